@@ -55,7 +55,8 @@ include $(sort $(wildcard dist/*.mk))        # rules of one area each; they may 
 WARN = -Wall -Wextra -Wshadow -Wvla
 WARN_STRICT = -Wconversion                   # in net/ and store/
 # Folders whose code runs seldom are optimized for size, which saves an eighth of them. A changed list needs `make clean`.
-SMALL = $(addprefix roles/,cli/% doctor/% install/% terminal/% agent/container_cli/% agent/host/% master/backup/% master/cosmos/% \
+SMALL = $(addprefix roles/,cli/% doctor/% install/% terminal/% agent/container_cli/% agent/host/% \
+	agent/fetch/% agent/image/% agent/network/% master/backup/% master/cosmos/% \
 	master/exhibitor/% master/iam/% master/metronome/% master/quorum/%)
 SMALL_musl = -Os
 MBEDTLS_CONFIG = -DMBEDTLS_USER_CONFIG_FILE="net/tls/mbedtls_config.h"

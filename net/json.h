@@ -11,6 +11,15 @@
 #include "net/base/buf.h"
 #include "net/base/err.h"
 
+/* The library's own loop adds to a null pointer when `obj` is NULL, which C leaves undefined. */
+#undef yyjson_obj_foreach
+#define yyjson_obj_foreach(obj, idx, max, key, val)                               \
+	for ((idx) = 0, (max) = yyjson_obj_size(obj),                             \
+	     (key) = (max) ? unsafe_yyjson_get_first(obj) : NULL,                 \
+	     (val) = (key) ? (key) + 1 : NULL;                                    \
+	     (idx) < (max);                                                       \
+	     (idx)++, (key) = unsafe_yyjson_get_next(val), (val) = (key) + 1)
+
 #define AUTO_JSON __attribute__((cleanup(json_doc_free_)))
 static inline void json_doc_free_(yyjson_doc **d) { yyjson_doc_free(*d); }
 

@@ -28,7 +28,7 @@ uint8_t *buf_room(struct buf *b, size_t len)
 		b->failed = true;
 		return NULL;
 	}
-	if (want > b->cap) {
+	if (want > b->cap || !b->data) {
 		size_t cap = MAX(b->cap * 2, (size_t)BUF_FIRST);
 		b->cap = MIN(MAX(cap, want), b->max);
 		b->data = xrealloc(b->data, b->cap);
