@@ -147,28 +147,55 @@ static bool fill(struct str part, struct str fields, struct buf *out)
 	return true;
 }
 
+struct event_line {
+	enum log_severity severity;      /* SEVERITY_NONE: not a line of log_write */
+	struct str text, fields;         /* text: all after the level */
+	const struct event_row *row;     /* NULL: none */
+};
+
+static struct event_line parse_line(struct str rest)
+{
+	struct event_line l = { .row = NULL };
+	(void)str_cut(&rest, ' ');                       /* the time */
+	l.severity = scan_severity_of(str_cut(&rest, ' '));
+	l.text = rest = str_trim(rest);                  /* log_write puts a space after the message */
+	struct str from = str_cut(&rest, ':');
+	if (!rest.p || l.severity == SEVERITY_NONE)
+		return (struct event_line){ .severity = SEVERITY_NONE };
+	rest = str_trim(rest);
+	struct str message = str_head(rest, next_field(rest));
+	l.fields = str_from(rest, message.len);
+	for (size_t i = 0; i < ARRAY_LEN(rows) && !l.row; i++)
+		if (str_eq_c(message, rows[i].message) && str_eq_c(from, rows[i].from))
+			l.row = &rows[i];
+	return l;
+}
+
 bool event_read(struct str line, struct buf *out)
 {
-	struct str rest = line;
+	struct event_line l = parse_line(line);
 	size_t before = out->len;
-	(void)str_cut(&rest, ' ');                       /* the time */
-	enum log_severity severity = scan_severity_of(str_cut(&rest, ' '));
-	rest = str_trim(rest);                           /* log_write puts a space after the message */
-	struct str text = rest, from = str_cut(&rest, ':');
-	if (!rest.p || severity == SEVERITY_NONE)
-		return false;
-	rest = str_trim(rest);
-	struct str message = str_head(rest, next_field(rest)), fields = str_from(rest, message.len);
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-		if (str_eq_c(message, rows[i].message) && str_eq_c(from, rows[i].from)) {
-			if (fill(str_of(rows[i].sentence), fields, out) && out->len > before)
-				return true;
-			out->len = before;
-			return false;
-		}
-	if (severity < SEVERITY_WARN)
-		return false;
-	return buf_str(out, text);
+	if (!l.row)
+		return l.severity >= SEVERITY_WARN && buf_str(out, l.text);
+	if (fill(str_of(l.row->sentence), l.fields, out) && out->len > before)
+		return true;
+	out->len = before;
+	return false;
+}
+
+struct event_owner event_owner_of(struct str line)
+{
+	struct event_line l = parse_line(line);
+	struct event_owner owner = { .job = STR(""), .ids = STR("") };
+	/* The sentence decides, because a task's message may contain text that looks like a field. */
+	const char *sentence = l.row ? l.row->sentence : "";
+	if (strstr(sentence, "{job}"))
+		owner.job = value_of(l.fields, STR("job"));
+	else if (strstr(sentence, "{task}"))
+		owner.ids = value_of(l.fields, STR("task"));
+	else if (strstr(sentence, "{of}"))
+		owner.ids = value_of(l.fields, STR("of"));
+	return owner;
 }
 
 /* ---- matching subjects ---- */

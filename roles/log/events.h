@@ -15,3 +15,10 @@ bool event_read(struct str line, struct buf *out);
  * (by address or ID). An app also matches its tasks. An empty list matches every line.
  */
 bool event_is_about(struct str line, struct str subjects);
+
+/* What an event concerns. Both are empty for warnings and for the events of frameworks and nodes. */
+struct event_owner {
+	struct str job;              /* "db.backup" */
+	struct str ids;              /* of a task, of apps or of a machine, separated by commas */
+};
+struct event_owner event_owner_of(struct str line);

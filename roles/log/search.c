@@ -18,6 +18,7 @@
 #include "roles/log/log_int.h"
 #include "roles/log/log_times.h"
 #include "roles/log/scan.h"
+#include "roles/node/app_sight.h"
 
 #define LINES_DEFAULT 1000
 #define PIECE_BYTES (256 * KIB)          /* fits a core's cache between pread and scan */
@@ -59,6 +60,7 @@ struct log_search {
 	int64_t since_us, until_us;
 	size_t limit;
 	struct str only;                 /* filter on the task or component name; empty: all */
+	struct app_sight sight;
 	atomic_bool stop;                /* the client disconnected */
 
 	/* used by the workers */
@@ -199,12 +201,27 @@ static int64_t time_of(struct search_reader *d, size_t offset, struct str line)
 	return !noted && time_follows(d, offset + line.len, changed_us) ? at : written_us;
 }
 
+/* A tenant sees an event only if all that it names is theirs. */
+static bool shows_event(const struct app_sight *sight, struct str line)
+{
+	if (!sight->policy)
+		return true;
+	struct event_owner owner = event_owner_of(line);
+	if (owner.job.len > 0)
+		return app_sight_has_job(sight, owner.job);
+	bool shown = owner.ids.len > 0;
+	while (shown && owner.ids.p)
+		shown = app_sight_has(sight, str_trim(str_cut(&owner.ids, ',')));
+	return shown;
+}
+
 static bool on_line(void *arg, size_t offset, struct str line)
 {
 	struct search_reader *d = arg;
 	struct log_search *s = d->s;
 	AUTO_BUF struct buf sentence = BUF_INIT;
-	if (s->kind == EVENTS && !(event_is_about(line, s->only) && event_read(line, &sentence)))
+	if (s->kind == EVENTS && !(event_is_about(line, s->only) && event_read(line, &sentence) &&
+				   shows_event(&s->sight, line)))
 		return true;
 	int64_t at = time_of(d, offset, line) / MSEC * MSEC;     /* clients see and query milliseconds */
 	if (at >= s->since_us && at <= s->until_us && at >= atomic_load(&s->oldest_us))
@@ -292,11 +309,22 @@ static void write_answer(struct log_search *s)
 
 static const char *top_of(const struct log_search *s) { return s->kind == TASKS ? s->lg->work_dir : s->lg->config.common.state_dir; }
 
+static void drop_hidden_tasks(struct log_search *s)
+{
+	size_t count = 0;
+	for (size_t i = 0; i < s->files.count; i++)
+		if (app_sight_has(&s->sight, str_of(s->files.rows[i].task)))
+			s->files.rows[count++] = s->files.rows[i];
+	s->files.count = count;
+}
+
 static void list_files(struct work *work)
 {
 	struct log_search *s = container_of(work, struct log_search, work);
 	s->files.arena = &s->arena;
 	(s->kind == TASKS ? log_files_of_tasks : log_files_of_components)(top_of(s), s->since_us, &s->files);
+	if (s->kind == TASKS)
+		drop_hidden_tasks(s);
 	if (s->files.count > 0)
 		qsort(s->files.rows, s->files.count, sizeof(*s->files.rows), newest_first);
 }
@@ -330,6 +358,7 @@ static void search_free(struct log_search *s)
 		free(s->hits[i].text);
 	free(s->hits);
 	log_times_fini(&s->times);
+	app_sight_fini(&s->sight);
 	buf_fini(&s->answer);
 	arena_fini(&s->arena);
 	pthread_mutex_destroy(&s->lock);
@@ -445,6 +474,10 @@ static void start(struct http_req *r, enum kind kind)
 	struct log_search *s = xcalloc(1, sizeof(*s));
 	s->lg = lg;
 	s->kind = kind;
+	if (kind == TASKS)
+		s->sight = app_sight_of(access_door_of(&lg->routes), r, "agent:files", "task:files");
+	else if (kind == EVENTS)
+		s->sight = app_sight_of(access_door_of(&lg->routes), r, "logs:read", "task:metrics");
 	s->answer = (struct buf)BUF_INIT;
 	arena_init(&s->arena, ARENA_MAX_DEFAULT);
 	pthread_mutex_init(&s->lock, NULL);
@@ -498,7 +531,7 @@ static void search_tasks(struct http_req *r)
 const struct route search_routes[] = {
 	/* method path                      handler            permission     body help */
 	{ GET, "/v2/search/components",     search_components, "logs:read",   0,   "Lines of this node's components" HELP },
-	{ GET, "/v2/search/tasks",          search_tasks,      "agent:files", 0,   "Lines of this node's tasks, including ended ones," HELP },
-	{ GET, "/v2/events",                search_events,     "logs:read",   0,   "Events on this node ?name=APP,NODE,… ?since= ?until= ?limit=" },
+	{ GET, "/v2/search/tasks",          search_tasks,      "logs:tasks",  0,   "Lines of this node's tasks, including ended ones," HELP },
+	{ GET, "/v2/events",                search_events,     "logs:events", 0,   "Events on this node ?name=APP,NODE,… ?since= ?until= ?limit=" },
 	ROUTE_END,
 };

@@ -424,8 +424,7 @@ static struct decision decide_by_grants(const struct access_door *door, const st
 		return d;
 	d.rid = arena_printf(&r->arena, "%s:%s", of->rid, app);
 	d.may = of->action;
-	d.allowed = policy_allows(policy, uid, d.rid, d.may, &d.why) ||
-		    policy_allows(policy, uid, arena_printf(&r->arena, PERMISSION_APPS ":%s", app), of->marathon, &d.why);
+	d.allowed = policy_allows_app(policy, &r->arena, uid, of, app, &d.why);
 	return d;
 }
 
@@ -669,6 +668,13 @@ void access_guard(struct http_routes *rs, const struct access_door *door)
 	rs->authorize = authorize;
 	rs->authorize_arg = (void *)door;
 }
+
+const struct access_door *access_door_of(const struct http_routes *rs)
+{
+	return rs->authorize == authorize ? rs->authorize_arg : NULL;
+}
+
+struct node *access_node(const struct access *a) { return a->node; }
 
 /* ---- Mesos' actions ---- */
 

@@ -44,6 +44,7 @@ void access_free(struct access *a);                  /* NULL ok */
 /* Replace the policy with an encoded iam.Policy. On error the old one stays. */
 int access_load(struct access *a, struct str encoded, struct err *e);
 iam_Mode access_mode(const struct access *a);
+struct node *access_node(const struct access *a);
 const struct policy *access_policy(const struct access *a);    /* NULL: not received yet */
 
 /* Access control settings of one listener. */
@@ -67,6 +68,8 @@ struct access_door {
 };
 /* Authorize all requests to rs from now on. The door is borrowed. */
 void access_guard(struct http_routes *rs, const struct access_door *door);
+/* The door that guards rs; NULL: none. */
+const struct access_door *access_door_of(const struct http_routes *rs);
 /* The mode is not `disabled`, or was not when the node last had a policy. door may be NULL. */
 bool access_is_closed(const struct access_door *door);
 /*

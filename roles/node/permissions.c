@@ -132,6 +132,9 @@ static const struct permission permissions[] = {
 	{ "task:metrics",                AR "ops:system-metrics",         MAY_FULL,    BY_MESOS,       false },
 	{ "task:terminal",               AGENT "nested_container_session", MAY_CREATE, BY_MESOS,       false },
 	{ "logs:read",                   AR "ops:system-logs",            MAY_FULL,    BY_MESOS,       false },
+	/* Searches, whose handlers show tenants only their own apps; see app_sight.h. */
+	{ "logs:events",                 AR "ops:system-logs",            MAY_FULL,    BY_MESOS,       false },
+	{ "logs:tasks",                  AGENT "sandbox:app_id",          MAY_READ,    BY_MESOS,       false },
 	/* Admin Router has already checked more; inside the cluster, names are not secret. */
 	{ "masters:read",                NULL,                            0,              BY_MESOS,       true },
 	{ "names:read",                  NULL,                            0,              BY_MESOS,       true },
@@ -179,9 +182,9 @@ bool permission_is_for_metrics(const struct permission *p)
 const struct app_permission *permission_for_apps(const struct permission *p)
 {
 	static const struct app_permission rows[] = {
-		{ "task:files",    AGENT "sandbox:app_id",                  MAY_READ,   MAY_UPDATE },
-		{ "task:metrics",  AGENT "task:app_id",                     MAY_READ,   MAY_READ },
-		{ "task:terminal", AGENT "nested_container_session:app_id", MAY_CREATE, MAY_UPDATE },
+		{ "task:files",    AGENT "sandbox:app_id",                  MAY_READ,   MAY_UPDATE, MAY_READ },
+		{ "task:metrics",  AGENT "task:app_id",                     MAY_READ,   MAY_READ,   MAY_READ },
+		{ "task:terminal", AGENT "nested_container_session:app_id", MAY_CREATE, MAY_UPDATE, MAY_UPDATE },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (strcmp(rows[i].name, p->name) == 0)
@@ -197,6 +200,11 @@ const char *permission_for_part(const struct permission *p, size_t n)
 		{ "agent:state",     AGENT "executor:app_id" },
 		{ "agent:state",     AGENT "framework:role" },
 		{ "agent:state",     AGENT "task:app_id" },
+		{ "logs:events",     PERMISSION_APPS },
+		{ "logs:events",     PERMISSION_JOBS },
+		{ "logs:tasks",      AGENT "sandbox:app_id" },
+		{ "logs:tasks",      PERMISSION_APPS },
+		{ "logs:tasks",      PERMISSION_JOBS },
 		{ "marathon:config", PERMISSION_APPS },      /* clients ask for Marathon's version first */
 		{ "marathon:events", PERMISSION_APPS },
 	};

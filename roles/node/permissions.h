@@ -42,6 +42,7 @@ struct app_permission {
 	const char *rid;             /* the app's id follows, after a colon */
 	enum may action;
 	enum may marathon;           /* this Marathon action on the app also suffices */
+	enum may metronome;          /* and for a run of a job, this action on the job */
 };
 const struct app_permission *permission_for_apps(const struct permission *p);       /* NULL: there is none */
 #define PERMISSION_APPS "dcos:service:marathon:marathon:services"
@@ -50,6 +51,8 @@ const struct app_permission *permission_for_apps(const struct permission *p);   
  * "shop_web.UUID". NULL if the id is not from Marathon or Metronome.
  */
 char *permission_app_of_task(struct arena *a, struct str id);
+/* Whether the app is a run of a job, such as "/db/backup/20260131120000a1b2c". */
+bool permission_app_is_run(const char *app);
 /*
  * Return the executor id in a sandbox path, parsed as by the agent's files API; .p is NULL if there
  * is none.

@@ -7,6 +7,8 @@
 #include "roles/node/permissions.h"
 
 #define UUID_LEN 36
+#define RUN_TIME_DIGITS 14               /* a run's id is its time and five random characters */
+#define RUN_ID_LEN 19
 
 static bool is_uuid(struct str s)
 {
@@ -53,6 +55,13 @@ char *permission_app_of_task(struct arena *a, struct str id)
 	for (char *p = app; *p; p++)
 		*p = *p == '_' ? '/' : *p;
 	return app;
+}
+
+bool permission_app_is_run(const char *app)
+{
+	const char *slash = strrchr(app, '/');
+	return slash && slash != app && strlen(slash + 1) == RUN_ID_LEN &&
+	       strspn(slash + 1, "0123456789") >= RUN_TIME_DIGITS;
 }
 
 /* "…/slaves/AGENT/frameworks/FRAMEWORK/executors/EXECUTOR/…", or the same from "/frameworks/" on. */

@@ -35,6 +35,7 @@ struct policy {
 	iam_Policy msg;
 	struct map users, resources, keys, revoked;      /* by uid, by rid, by kid (struct jwt_key), by digest */
 	struct map tokens;           /* verified ones, by digest: struct token on the heap */
+	size_t holders;              /* see policy_hold */
 };
 
 /* ---- building ---- */
@@ -174,9 +175,16 @@ static void forget_tokens(struct policy *p)
 	map_clear(&p->tokens);
 }
 
+struct policy *policy_hold(const struct policy *p)
+{
+	struct policy *held = (struct policy *)p;
+	held->holders++;
+	return held;
+}
+
 void policy_free(struct policy *p)
 {
-	if (!p)
+	if (!p || p->holders-- > 0)
 		return;
 	map_each(&p->resources, it)
 		map_fini(&((struct policy_resource *)it->value)->actions);
@@ -277,6 +285,16 @@ bool policy_allows_some(const struct policy *p, const char *uid, const char *rid
 			return true;
 	}
 	return false;
+}
+
+bool policy_allows_app(const struct policy *p, struct arena *a, const char *uid,
+		       const struct app_permission *of, const char *app, struct reason *out)
+{
+	if (policy_allows(p, uid, arena_printf(a, "%s:%s", of->rid, app), of->action, out) ||
+	    policy_allows(p, uid, arena_printf(a, PERMISSION_APPS ":%s", app), of->marathon, out))
+		return true;
+	return permission_app_is_run(app) &&
+	       policy_allows(p, uid, arena_printf(a, PERMISSION_JOBS ":%s", app), of->metronome, out);
 }
 
 /* ---- tokens ---- */

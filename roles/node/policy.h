@@ -21,6 +21,8 @@ struct policy;
 /* Copies what it needs. E_MALFORMED. */
 int policy_new(struct str encoded, struct policy **out, struct err *e);
 void policy_free(struct policy *p);                  /* NULL ok */
+/* Keep p until one more policy_free. Meanwhile other threads may call the policy_allows functions. */
+struct policy *policy_hold(const struct policy *p);
 iam_Mode policy_mode(const struct policy *p);
 
 /* A human-readable reason for a decision. */
@@ -31,6 +33,9 @@ struct reason {
 bool policy_allows(const struct policy *p, const char *uid, const char *rid, enum may action, struct reason *out);
 /* Whether the action is granted on rid or on anything below it. */
 bool policy_allows_some(const struct policy *p, const char *uid, const char *rid, enum may action);
+/* Whether a grant on the app, or on its job, gives this permission. Allocates in the arena. */
+bool policy_allows_app(const struct policy *p, struct arena *a, const char *uid,
+		       const struct app_permission *of, const char *app, struct reason *out);
 
 /* Whether the digest is that of a logged-out token or a removed node's public key. */
 bool policy_revokes(const struct policy *p, const uint8_t digest[32]);

@@ -81,6 +81,16 @@ own_apps() {
 	not as owner dcos package repo remove Built-in 2>"$WORK/said"
 	grep "Missing permission: dcos:registry:/dcos/packages update" "$WORK/said"
 	dcos package repo list | grep Built-in
+	searched() { as owner dcos log search "hello from" >"$WORK/found" && grep "hello from shop/web" "$WORK/found"; }
+	eventually 10 searched
+	not grep shop2 "$WORK/found"
+	not as owner dcos log search --component master
+	not as guest dcos log search hello
+	as viewer dcos explain --since 1h >"$WORK/found"
+	grep "deployment .* /shop/web" "$WORK/found"
+	grep "$shop runs" "$WORK/found"
+	not grep -v "shop[/_]web" "$WORK/found"
+	[ -z "$(as viewer dcos explain --since 1h /shop2/web)" ]
 	as classic dcos task log "$shop" | grep -x "hello from shop/web"
 	answers 403 guest /mesos/master/state
 	answers 403 guest "$(file read "$shop")"
@@ -120,6 +130,26 @@ test_case 'users of a group follow its events, kill its tasks and end its deploy
 	replaced() { task shop_web >"$WORK/next" && [ "$(wc -l <"$WORK/next")" = 1 ] && ! cmp -s "$WORK/next" "$WORK/shop"; }
 	eventually 30 replaced
 	mv "$WORK/next" "$WORK/shop"
+'
+
+test_case 'a user who may read a job reads the logs and events of its runs, and of no app in its path' '
+	org users create --password secret-clerk clerk
+	login clerk >"$WORK/token.clerk"
+	org users grant clerk dcos:adminrouter:service:metronome full
+	org users grant clerk dcos:service:metronome:metronome:jobs:/shop read
+	for job in shop.backup shop2.backup; do
+		dcos job add <<<"{\"id\": \"$job\", \"run\": {\"cmd\": \"echo hello from $job\", \"cpus\": 0.01, \"mem\": 32, \"disk\": 0}}"
+		dcos job run $job
+	done
+	ended() { as clerk dcos explain --since 1h >"$WORK/found" && grep "of job shop.backup ended" "$WORK/found"; }
+	eventually 30 ended
+	not grep -v "shop[._]backup" "$WORK/found"
+	[ "$(as clerk dcos job list --json | jq -r ".[].id")" = shop.backup ]
+	as clerk dcos task log --completed shop_backup | grep -x "hello from shop.backup"
+	as clerk dcos log search "hello from" >"$WORK/found"
+	grep shop.backup "$WORK/found"
+	not grep -e shop2 -e shop/web "$WORK/found"
+	not as clerk dcos task log "$(cat "$WORK/shop")"
 '
 
 test_case 'images are of a group by their names' '

@@ -126,7 +126,7 @@ TEST(access_apps, users_of_an_app_get_its_files_and_metrics_alone)
 		{ "/files/debug",    SHOP,                                         false, false, false },
 		{ "/state",          SHOP,                                         false, false, false },
 		{ "/flags",          "",                                           false, false, false },
-		{ "/v2/search/tasks", SHOP,                                        false, false, false },
+		{ "/v2/search/tasks", "",                                          true,  true,  true },      /* filtered */
 		{ "/v2/task/frameworks/f/executors/shop_web." UUID "/runs/r/stdout", "", true, false, true },
 		{ "/v2/task/frameworks/f/executors/shop2_web." UUID "/runs/r/stdout", SHOP, false, false, false },
 		{ "/v0/history/containers/shop_web." UUID, "",                     true,  true,  false },

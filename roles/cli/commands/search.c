@@ -138,6 +138,16 @@ static void ask_agent(struct cluster_log_search *s, yyjson_val *agent, const cha
 	ask(s, json_str(agent, "hostname", ""), "", above, what, about);
 }
 
+/* Lists the agents as "slaves". Tenants get only those that ran their tasks. */
+static int get_agents(struct cli *c, struct answer *out, bool *out_tenant, struct err *e)
+{
+	int rc = client_get(c, "/mesos/slaves", out, e);
+	*out_tenant = rc == E_DENIED;
+	if (*out_tenant && client_get(c, "/mesos/master/state", out, &(struct err){ 0 }) == 0)
+		*e = (struct err){ 0 };
+	return *out_tenant ? e->code : rc;
+}
+
 static int ask_all(struct cluster_log_search *s, struct err *e)
 {
 	struct cli *c = s->cli;
@@ -154,16 +164,18 @@ static int ask_all(struct cluster_log_search *s, struct err *e)
 		add(&s->query, "field", field);
 	}
 	add(&s->query, "name", f->task ? f->task : f->component);
-	int rc = client_get(c, "/mesos/slaves", &a, e);
+	bool tenant;
+	int rc = get_agents(c, &a, &tenant, e);
 	if (rc != 0)
 		return rc;
 	s->streams = client_streams_new(c);
-	if (!f->task && !s->own)
+	bool components = f->component || (!f->task && !s->own && !tenant);
+	if (components)
 		ask_masters(s, "search/components", NULL);
 	yyjson_arr_foreach(json_at(answer_json(&a), "slaves"), i, n, agent) {
 		if (report_lost(agent))
 			continue;
-		if (!f->task && !s->own)
+		if (components)
 			ask_agent(s, agent, "search/components", NULL);
 		if (!f->component)
 			ask_agent(s, agent, "search/tasks", NULL);
@@ -374,11 +386,12 @@ static int ask_events(struct cluster_log_search *s, struct err *e)
 	struct machine m = { .ip = NULL };
 	yyjson_val *agent;
 	size_t i, n;
-	int rc = client_get(c, "/mesos/slaves", &a, e);
+	bool tenant;
+	int rc = get_agents(c, &a, &tenant, e);
 	if (rc != 0)
 		return rc;
 	s->streams = client_streams_new(c);
-	if (subject && machine_find(c, subject, &m, &(struct err){ 0 }) == 0)
+	if (subject && !tenant && machine_find(c, subject, &m, &(struct err){ 0 }) == 0)
 		names = m.agent_id ? xasprintf("%s,%s", m.ip, m.agent_id) : xstrdup(m.ip);
 	ask_masters(s, "events", names ? names : subject);
 	yyjson_arr_foreach(json_at(answer_json(&a), "slaves"), i, n, agent) {

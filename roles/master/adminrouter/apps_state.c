@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `dcos task` and other clients look up tasks in Mesos' /state, which DC/OS filters by the user's
- * permissions: those for Marathon apps, and dcos:mesos:master:{framework:role,task:app_id}. View
+ * permissions: those for apps and jobs, and dcos:mesos:master:{framework:role,task:app_id}. View
  * rows are keyed by task id, which names the app, so other apps' rows are skipped without decoding.
  */
 #include "roles/master/adminrouter/apps_state.h"
@@ -42,7 +42,9 @@ static bool sees_app(struct apps_state *s, const char *app)
 	if (!known) {
 		bool sees = access_sees_object(s->door, s->req, PERMISSION_APPS, app, MAY_READ) ||
 			    access_sees_object(s->door, s->req, TASKS, app, MAY_READ) ||
-			    access_sees_object(s->door, s->req, EXECUTORS, app, MAY_READ);
+			    access_sees_object(s->door, s->req, EXECUTORS, app, MAY_READ) ||
+			    (permission_app_is_run(app) &&
+			     access_sees_object(s->door, s->req, PERMISSION_JOBS, app, MAY_READ));
 		known = sees ? &yes : &no;
 		(void)map_put_c(&s->apps, app, known);
 	}
@@ -160,6 +162,7 @@ static void get_state(struct http_req *r)
 	s.sight = sight_of(ms, r, &r->arena);
 	s.by_space = access_sees_some(s.door, r, TASKS, MAY_READ) || access_sees_some(s.door, r, EXECUTORS, MAY_READ);
 	if (!s.by_space && !access_sees_some(s.door, r, PERMISSION_APPS, MAY_READ) &&
+	    !access_sees_some(s.door, r, PERMISSION_JOBS, MAY_READ) &&
 	    !access_sees_some(s.door, r, FRAMEWORKS, MAY_READ)) {
 		/* replies with the refusal */
 		(void)access_permits(s.door, r, PERMISSION_APPS, MAY_READ);
