@@ -119,6 +119,35 @@ test_case 'a virtual IP, virtual host or port of another tenant is refused' '
 	for id in n m; do sends 201 POST $apps "$(app /shop/$id "$(names 0 /shop/n own.example)")"; done
 '
 
+test_case 'images of the cluster'"'"'s registry and networks other than dcos need a grant' '
+	image() { echo "{container: {type: \"${2:-DOCKER}\", docker: {image: \"$1\"}}}"; }
+	agent=$(dcos node --json | jq -r ".[0].hostname")
+	for host in master.mesos:5000 Registry.component.thisdcos.directory 192.168.65.90:5000 "$agent:5000"; do
+		refused "grant bob dcos:registry:/shop2/web read" POST $apps "$(app /shop/i "$(image $host/shop2/web:1)")"
+	done
+	other=master.mesos:5000/shop2/web
+	refused dcos:registry:/shop2/web POST $apps "$(app /shop/i "$(image $other MESOS)")"
+	refused "dcos:registry:/ read" POST $apps "$(app /shop/i "$(image master.mesos:5000/shop/../shop2/web)")"
+	refused dcos:registry:/shop2/web POST marathon/v2/pods "$(pod /shop/q "{image: {kind: \"DOCKER\", id: \"$other\"}}")"
+	refused dcos:registry:/shop2/web POST $jobs "$(job shop.i "{docker: {image: \"$other\"}}")"
+	sends 201 POST $apps "$(app /shop/own "$(image master.mesos:5000/shop/web:1)")"
+	sends 201 POST $apps "$(app /shop/far "$(image 192.0.2.7:5000/shop2/web:1)")"
+	network() { echo "{networks: [{mode: \"container\", name: \"$1\"}]}"; }
+	refused "grant bob dcos:host:network:lab full" POST $apps "$(app /shop/i "$(image i) + $(network lab)")"
+	refused dcos:host:network:lab POST marathon/v2/pods "$(pod /shop/q null "$(network lab)")"
+	sends 201 POST $apps "$(app /shop/near "$(image i) + $(network dcos)")"
+	org users grant bob dcos:host:network:lab full
+	org users grant bob dcos:registry:/shop2 read
+	eventually 10 sends 201 POST $apps "$(app /shop/i "$(image $other) + $(network lab)")"
+'
+
+test_case 'the agent fetches nothing but blobs with its own login' '
+	sends 201 POST $apps "$(app /shop/list "{instances: 1, fetch: [{uri: \"http://master.mesos:5000/v2/shop2/web/tags/list\"}]}")"
+	failed() { dcos marathon app show /shop/list | jq -r .lastTaskFailure.message | grep 401; }
+	eventually 30 failed
+	dcos marathon app remove --force /shop/list
+'
+
 test_case 'a grant allows its feature only; a mistyped resource gets a warning' '
 	org users grant bob dcos:host:file full 2>"$WORK/said"
 	grep "did you mean dcos:host:files" "$WORK/said"

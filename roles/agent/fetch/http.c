@@ -116,6 +116,16 @@ static bool leads_to_own(struct arena *a, const char *url, const char *registry,
 	return port.p && str_u64(port, &number) && number <= UINT16_MAX && sock_addr_parse(out, ip, (uint16_t)number, NULL) == 0;
 }
 
+/*
+ * The node's login can read every tenant's images, and a task chooses its URIs and their redirects.
+ * So it is sent only for a blob, whose digest is known only to those who may read the image.
+ */
+static bool gets_login(const char *url)
+{
+	struct url u;
+	return url_parse(url, &u) && registry_path_is_blob(u.path_query);
+}
+
 /* Performs one request. Sets d->next on a redirect. */
 static int request(struct fetch_download *d, const struct fetch_access *access)
 {
@@ -126,7 +136,7 @@ static int request(struct fetch_download *d, const struct fetch_access *access)
 	if (leads_to_own(d->arena, d->url, access->own_registry, &own)) {
 		spec.addr = &own;
 		spec.proxy = NULL;
-		spec.headers = login;
+		spec.headers = gets_login(d->url) ? login : NULL;
 	}
 	d->loop = loop_new();
 	d->told_us = loop_now_us(d->loop);

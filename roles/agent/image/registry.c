@@ -181,17 +181,6 @@ static struct str without_port(struct str name)
 	return colon < 0 ? name : str_head(name, (size_t)colon);
 }
 
-bool registry_is_own(const char *host)
-{
-	static const char *const names[] = {
-		"registry.component.thisdcos.directory", "registry.component.thisdcos.directory:5000", "master.mesos:5000", "leader.mesos:5000",
-	};
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (str_ieq(str_of(host), str_of(names[i])))
-			return true;
-	return false;
-}
-
 bool registry_leads_to_own(const char *host, const char *own, const char *masters)
 {
 	struct str here = str_of(own ? own : ""), rest = str_of(masters ? masters : ""), name = str_of(host);

@@ -9,6 +9,7 @@
 #include "net/http/http.h"
 #include "net/json.h"
 #include "net/tls/tls.h"
+#include "roles/node/own_registry.h"
 
 /* ---- names and credentials ---- */
 struct registry_ref {
@@ -34,8 +35,6 @@ struct registry_login {
 };
 /* Looks up `host` in `auths` of Docker's config.json. All Docker Hub names are equivalent. */
 bool registry_login_find(struct arena *a, yyjson_val *config, const char *host, struct registry_login *out);
-/* Whether host is a name of the cluster's own registry, which every node serves. */
-bool registry_is_own(const char *host);
 /*
  * Like registry_is_own, but also matches its address on this node (own: "IP:PORT") or on a master
  * (masters: one IP per line). Both may be NULL.

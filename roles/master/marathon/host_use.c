@@ -4,6 +4,7 @@
 
 #include "roles/master/marathon/ids.h"
 #include "roles/master/marathon/pod_launch.h"
+#include "roles/master/marathon/shared_use.h"
 #include "roles/master/marathon/task.h"
 
 #define SAMPLE_UUID "00000000-0000-0000-0000-000000000000"
@@ -21,21 +22,18 @@ static struct instance sample_instance(struct arena *a, const struct spec *s)
 	return in;
 }
 
-static int sample_tasks(struct arena *a, const struct spec *s, mesos_v1_TaskGroupInfo *out,
-			struct err *e)
+/* out->executor is NULL except for pods. */
+static int sample_tasks(struct arena *a, const struct spec *s,
+			mesos_v1_Offer_Operation_LaunchGroup *out, struct err *e)
 {
 	struct instance in = sample_instance(a, s);
-	mesos_v1_Offer_Operation_LaunchGroup pod = { 0 };
 	const struct taken nothing = { 0 };
-	if (!spec_is_pod(s)) {
-		out->tasks = arena_new(a, mesos_v1_TaskInfo);
-		out->tasks_count = 1;
-		return task_build(a, s, &in, &nothing, out->tasks, e);
-	}
-	if (pod_build(a, "", s, &in, &nothing, &pod, e) != 0)
-		return e->code;
-	*out = *pod.task_group;
-	return 0;
+	if (spec_is_pod(s))
+		return pod_build(a, "", s, &in, &nothing, out, e);
+	out->task_group = arena_new(a, mesos_v1_TaskGroupInfo);
+	out->task_group->tasks = arena_new(a, mesos_v1_TaskInfo);
+	out->task_group->tasks_count = 1;
+	return task_build(a, s, &in, &nothing, out->task_group->tasks, e);
 }
 
 /* The needs of all its tasks, in the arena. */
@@ -43,14 +41,27 @@ static struct host_need *needs_of(struct arena *a, const struct spec *s, enum ho
 {
 	static struct host_need everything = { PERMISSION_HOST, "the definition cannot be read", NULL };
 	struct host_need *first = NULL, **end = &first;
-	mesos_v1_TaskGroupInfo group = { 0 };
+	mesos_v1_Offer_Operation_LaunchGroup sample = { 0 };
 	struct err e = { 0 };
-	if (sample_tasks(a, s, &group, &e) != 0)
+	if (sample_tasks(a, s, &sample, &e) != 0)
 		return &everything;
-	for (size_t i = 0; i < group.tasks_count; i++)
-		for (*end = host_needs(a, &group.tasks[i], form); *end;)
+	for (size_t i = 0; i < sample.task_group->tasks_count; i++)
+		for (*end = host_needs(a, &sample.task_group->tasks[i], form); *end;)
 			end = &(*end)->next;
 	return first;
+}
+
+static bool permits_shared(const struct access_door *door, struct http_req *r, const struct spec *s,
+			   const char *id)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	mesos_v1_Offer_Operation_LaunchGroup sample = { 0 };
+	if (sample_tasks(&a, s, &sample, &(struct err){ 0 }) != 0)
+		return access_permits(door, r, PERMISSION_HOST, MAY_FULL);
+	for (size_t i = 0; i < sample.task_group->tasks_count; i++)
+		if (!shared_use_permits(door, r, sample.task_group->tasks[i].container, id))
+			return false;
+	return !sample.executor || shared_use_permits(door, r, sample.executor->container, id);
 }
 
 bool host_use_is_free(const struct access_door *door, const struct http_req *r)
@@ -68,7 +79,7 @@ bool host_use_permits(const struct access_door *door, struct http_req *r, const 
 		if (!access_permits_because(door, r, n->rid, MAY_FULL, reason))
 			return false;
 	}
-	return true;
+	return permits_shared(door, r, s, job ? job : s->id);
 }
 
 bool host_use_sets_user(const struct access_door *door, const struct http_req *r,
