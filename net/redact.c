@@ -2,6 +2,7 @@
 #include "net/redact.h"
 
 #define HIDDEN "(left out)"
+#define COMMAND_BYTES 256                /* searched for the program of an option */
 
 static char lower(char c) { return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c; }
 
@@ -18,8 +19,12 @@ static bool begins(struct str text, const char *word)
 /* The length of the secret-related keyword at the start of text, or 0. */
 static size_t secret_word(struct str text)
 {
-	static const char *const words[] = { "password", "passwd", "passphrase", "secret", "token", "credential", "private-key", "privatekey", "api-key",
-					     "apikey", "access-key", "accesskey", "authorization", "bearer", "-pass", "_pass", "pwd=" };
+	static const char *const words[] = {
+		"password", "passwd", "passphrase", "secret", "token", "credential", "private-key",
+		"privatekey", "api-key", "apikey", "access-key", "accesskey", "authorization",
+		"bearer", "-pass", "pwd=", "requirepass", "masterauth", "storepass", "keypass",
+		"-key=", "-signature=", "&sig=",
+	};
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		if (begins(text, words[i]))
 			return strlen(words[i]) - (str_ends(str_of(words[i]), STR("=")) ? 1 : 0);
@@ -40,7 +45,8 @@ static bool is_secret_name(const char *name)
 }
 
 static bool in_name(char c) { return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-' || c == '.'; }
-static bool ends_value(char c) { return (unsigned char)c <= ' ' || c == '"' || c == '\'' || c == ',' || c == '&' || c == ';' || c == '}' || c == '<'; }
+static bool is_quote(char c) { return c == '"' || c == '\''; }
+static bool ends_word(char c) { return (unsigned char)c <= ' ' || is_quote(c); }
 
 /*
  * Find the value after a keyword: skip the rest of the name, then "=", ":" or a space, and any
@@ -68,27 +74,77 @@ static size_t value_start(struct str text, bool option)
 	return at;
 }
 
-static size_t value_length(struct str text)
+/* The length of the value at `at`, up to its closing quote if it has one on the same line. */
+static size_t value_length(struct str text, size_t at, bool in_query)
 {
-	size_t len = 0;
-	while (len < text.len && !ends_value(text.p[len]))
-		len++;
-	return len;
+	char quote = is_quote(text.p[at - 1]) ? text.p[at - 1] : '\0';
+	bool escaped = quote && at > 1 && text.p[at - 2] == '\\';
+	size_t end = at;
+	for (; quote && end < text.len && text.p[end] != '\n'; end++) {
+		if (text.p[end] == quote)
+			return end - at;
+		end += !escaped && text.p[end] == '\\';
+	}
+	for (end = at; end < text.len && !ends_word(text.p[end]); end++)
+		if (text.p[end] == ';' || (in_query && text.p[end] == '&'))
+			break;
+	return end - at;
 }
 
-/*
- * Parse "user:password@host" after "://". Returns the length of "user:", or 0; *out_len is the
- * password's length.
- */
-static size_t url_password(struct str text, size_t *out_len)
+/* A secret's place, relative to where the search stands. len 0: there is none. */
+struct secret_span { size_t skip, len; };
+
+/* The password of "://user:password@host" at the start of text. It may contain '@' itself. */
+static struct secret_span url_password(struct str text)
 {
-	size_t colon = 0, at = 0;
-	for (; at < text.len && !ends_value(text.p[at]) && text.p[at] != '/' && text.p[at] != '@'; at++)
-		if (text.p[at] == ':' && colon == 0)
-			colon = at + 1;
-	bool there = colon > 0 && at < text.len && text.p[at] == '@';
-	*out_len = at - colon;
-	return there ? colon : 0;
+	size_t colon = 0, host = 0, at = strlen("://");
+	for (; at < text.len && !ends_word(text.p[at]) && text.p[at] != '/'; at++) {
+		colon = colon == 0 && text.p[at] == ':' ? at + 1 : colon;
+		host = text.p[at] == '@' ? at : host;
+	}
+	return colon > 0 && host > colon ? (struct secret_span){ colon, host - colon }
+					 : (struct secret_span){ 0 };
+}
+
+/* The value of a name such as DB_PASSWORD, if its keyword is at `at`. */
+static struct secret_span named_value(struct str text, size_t at)
+{
+	size_t word = secret_word(str_from(text, at)), begin = at;
+	while (word > 0 && begin > 0 && in_name(text.p[begin - 1]))
+		begin--;
+	char before = begin > 0 ? text.p[begin - 1] : ' ';
+	if (word == 0 || before == '/')
+		return (struct secret_span){ 0 };
+	size_t value = value_start(str_from(text, at + word), text.p[begin] == '-');
+	if (value == 0)
+		return (struct secret_span){ 0 };
+	bool in_query = before == '?' || before == '&' || text.p[at] == '&';
+	return (struct secret_span){ word + value, value_length(text, at + word + value, in_query) };
+}
+
+/* Options that take a password without saying so. */
+static const struct { const char *program, *option; } password_options[] = {
+	{ "curl", " -u" }, { "curl", " --user " }, { "mysql", " -p" }, { "mariadb", " -p" },
+	{ "mongo", " -p " }, { "login", " -p " }, { "sshpass", " -p" }, { "redis-cli", " -a " },
+	{ "mosquitto_", " -P " },
+};
+
+/* The value of one of password_options at `at`, if its program comes shortly before. */
+static struct secret_span option_value(struct str text, size_t at)
+{
+	struct str line = str_from(str_head(text, at), at - MIN(at, (size_t)COMMAND_BYTES));
+	line = str_from(line, (size_t)(str_rfind(line, '\n') + 1));
+	for (size_t i = 0; i < ARRAY_LEN(password_options); i++) {
+		const char *program = password_options[i].program;
+		size_t value = at + strlen(password_options[i].option);
+		if (!str_starts(str_from(text, at), str_of(password_options[i].option)) ||
+		    !memmem(line.p, line.len, program, strlen(program)))
+			continue;
+		while (value < text.len && (text.p[value] == ' ' || is_quote(text.p[value])))
+			value++;
+		return (struct secret_span){ value - at, value_length(text, value, false) };
+	}
+	return (struct secret_span){ 0 };
 }
 
 /* The length of the PEM private key or JWT at the start of text, or 0. */
@@ -107,35 +163,30 @@ static size_t key_length(struct str text)
 	return last ? (size_t)(last - text.p) : text.len;
 }
 
+static struct secret_span secret_at(struct str text, size_t at)
+{
+	struct str rest = str_from(text, at);
+	if (str_starts(rest, STR("://")))
+		return url_password(rest);
+	if (str_starts(rest, STR(" -")))
+		return option_value(text, at);
+	if (rest.p[0] == 'e' || str_starts(rest, STR("---")))
+		return (struct secret_span){ 0, key_length(rest) };
+	return strchr("abckmprst-_&", lower(rest.p[0])) ? named_value(text, at)
+							: (struct secret_span){ 0 };
+}
+
 void redact_text(struct str text, struct buf *out)
 {
-	size_t kept = 0, at = 0;
-	while (at < text.len) {
-		struct str rest = str_from(text, at);
-		size_t skip = 0, len = 0, word;
-		char c = lower(rest.p[0]);
-		if (c == ':' && str_starts(rest, STR("://"))) {
-			skip = 3;
-			size_t user = url_password(str_from(rest, 3), &len);
-			skip += user;
-			len = user > 0 ? len : 0;
-		} else if (c == 'e' || (c == '-' && at + 10 < text.len && rest.p[1] == '-' && rest.p[2] == '-')) {
-			len = key_length(rest);
-		} else if (strchr("pstcab-_", c) && (word = secret_word(rest)) > 0) {
-			size_t begin = at;
-			while (begin > 0 && in_name(text.p[begin - 1]))
-				begin--;
-			bool in_path = begin > 0 && text.p[begin - 1] == '/';
-			size_t value = in_path ? 0 : value_start(str_from(rest, word), text.p[begin] == '-');
-			skip = value > 0 ? word + value : 0;
-			len = value > 0 ? value_length(str_from(rest, skip)) : 0;
-		}
-		if (len > 0) {
-			buf_str(out, str_n(text.p + kept, at + skip - kept));
+	size_t kept = 0;
+	for (size_t at = 0; at < text.len;) {
+		struct secret_span s = secret_at(text, at);
+		if (s.len > 0) {
+			buf_str(out, str_n(text.p + kept, at + s.skip - kept));
 			buf_puts(out, HIDDEN);
-			kept = at + skip + len;
+			kept = at + s.skip + s.len;
 		}
-		at += MAX(skip + len, (size_t)1);
+		at += MAX(s.skip + s.len, (size_t)1);
 	}
 	buf_str(out, str_n(text.p + kept, text.len - kept));
 }
@@ -172,14 +223,56 @@ static void redact_string(yyjson_mut_doc *doc, yyjson_mut_val *v)
 	yyjson_mut_set_strn(v, yyjson_mut_get_str(copy), out.len);
 }
 
+/* Users name Marathon's variables, so is_plain says nothing about them. */
+static void hide_variables(yyjson_mut_val *env)
+{
+	yyjson_mut_val *key, *value;
+	size_t i, n;
+	if (yyjson_mut_is_obj(env))
+		yyjson_mut_obj_foreach(env, i, n, key, value)
+			if (yyjson_mut_is_str(value))
+				yyjson_mut_set_str(value, HIDDEN);
+}
+
+/* Whether the command line ends with a secret once `more` is appended. */
+static bool ends_in_secret(struct str command, const char *more)
+{
+	AUTO_BUF struct buf line = BUF_INIT, out = BUF_INIT;
+	buf_str(&line, str_from(command, command.len - MIN(command.len, (size_t)COMMAND_BYTES)));
+	buf_puts(&line, more);
+	redact_text(buf_view(&line), &out);
+	return str_ends(buf_view(&out), STR(HIDDEN));
+}
+
+static void redact(yyjson_mut_doc *doc, yyjson_mut_val *v, bool hide);
+
+/* An array may be a command line, as in "args": ["--password", "x"]. */
+static void redact_array(yyjson_mut_doc *doc, yyjson_mut_val *v, bool hide)
+{
+	AUTO_BUF struct buf command = BUF_INIT;
+	yyjson_mut_val *child;
+	size_t i, n;
+	bool secret = false;
+	yyjson_mut_arr_foreach(v, i, n, child) {
+		const char *word = yyjson_mut_get_str(child);
+		bool hidden = hide || secret;
+		if (word)
+			buf_printf(&command, " %s", word);
+		bool option = cstr_starts(word, "-");
+		secret = option && ends_in_secret(buf_view(&command), " x");
+		/* Without its program, redact_text would not recognize mysql's "-pSECRET". */
+		hidden |= option && word[1] != '-' && ends_in_secret(buf_view(&command), "");
+		redact(doc, child, hidden);
+	}
+}
+
 /* The depth is bounded by the parser's (LIMIT_JSON_DEPTH). */
 static void redact(yyjson_mut_doc *doc, yyjson_mut_val *v, bool hide)
 {
 	yyjson_mut_val *key, *child;
 	size_t i, n;
 	if (yyjson_mut_is_arr(v))
-		yyjson_mut_arr_foreach(v, i, n, child)
-			redact(doc, child, hide);
+		redact_array(doc, v, hide);
 	if (yyjson_mut_is_str(v) && hide)
 		yyjson_mut_set_str(v, HIDDEN);
 	else if (yyjson_mut_is_str(v))
@@ -192,6 +285,8 @@ static void redact(yyjson_mut_doc *doc, yyjson_mut_val *v, bool hide)
 	yyjson_mut_obj_foreach(v, i, n, key, child) {
 		const char *name = yyjson_mut_get_str(key);
 		bool own = yyjson_mut_is_str(child) && is_plain(name);
+		if (strcmp(name, "env") == 0)
+			hide_variables(child);
 		redact(doc, child, !own && (hide || labelled || holds_values(name) || (yyjson_mut_is_str(child) && is_secret_name(name))));
 	}
 }

@@ -329,7 +329,7 @@ static int making_start(struct making *m, struct err *e)
 {
 	struct bundles *b = m->all;
 	AUTO_FREE char *top = path_of(b, NULL, ""), *part = path_of(b, m->id, ".part"), *whole = path_of(b, m->id, ".zip");
-	if (busy(b))
+	if (busy(b) || (b->now && b->now->packing))      /* a worker outlasts a cancellation */
 		return err_set(e, E_BUSY, "Job is already running: '%s' is being created", b->now->id);
 	if (access(whole, F_OK) == 0)
 		return err_set(e, E_CONFLICT, "bundle '%s' already exists", m->id);

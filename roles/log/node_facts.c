@@ -19,6 +19,9 @@
 #define PROGRAM_US (20 * SEC)
 #define DOCUMENT_US (30 * SEC)
 
+/* Without arguments: shells expand secrets into them, and no pattern recognizes those. */
+#define PS "ps axww -o user,pid,ppid,pcpu,pmem,vsz,rss,stat,start,time,comm"
+
 enum kind { FACT_LOG, FACT_FILE, FACT_PROGRAM, FACT_DOCUMENT };
 static const char *const kinds[] = { "units", "files", "cmds", "documents" };
 
@@ -35,7 +38,7 @@ static const struct fact { enum kind kind; const char *name, *source; bool on_ma
 	{ FACT_PROGRAM,  "ip_addr.output",                 "ip addr",                        true,  true },
 	{ FACT_PROGRAM,  "ip_route.output",                "ip route",                       true,  true },
 	{ FACT_PROGRAM,  "iptables-save.output",           "iptables-save",                  true,  true },
-	{ FACT_PROGRAM,  "ps_aux_ww.output",               "ps aux ww",                      true,  true },
+	{ FACT_PROGRAM,  "ps_aux_ww.output",               PS,                               true,  true },
 	{ FACT_PROGRAM,  "sysctl_-a.output",               "sysctl -a",                      true,  true },
 	{ FACT_PROGRAM,  "systemctl_list-units_dcos*.output", "systemctl list-units dcos*",  true,  true },
 	{ FACT_PROGRAM,  "timedatectl.output",             "timedatectl",                    true,  true },

@@ -13,7 +13,7 @@ test_case 'secrets in many places of the cluster' '
 	cat >"$WORK/app.json" <<-END
 		{"id": "/keeper", "cpus": 0.1, "mem": 32, "env": {"DB_PASS": "PLANTED-2", "HARMLESS": "PLANTED-3", "S": {"secret": "s"}},
 		 "secrets": {"s": {"source": "keeper/password"}}, "labels": {"DCOS_PACKAGE_OPTIONS": "PLANTED-4", "api_key": "PLANTED-5", "tier": "SHOWN-1"},
-		 "cmd": "export TOKEN=PLANTED-6; echo --password PLANTED-7 SHOWN-2; exec sleep 1000",
+		 "cmd": "export TOKEN=PLANTED-6; echo --password PLANTED-7 SHOWN-2; exec sh -c \\"sleep 1000; :\\" \$S",
 		 "fetch": [{"uri": "file:///etc/hostname?user:PLANTED-8@x", "extract": false}]}
 	END
 	sed -i "s/, *$/,/; s/ \"fetch\".*/ \"constraints\": []}/" "$WORK/app.json"
@@ -39,6 +39,7 @@ test_case 'the masters make an archive of all nodes, without them' '
 	grep -q MemTotal all/*_agent/proc/meminfo
 	grep -rl SHOWN-1 all
 	grep -r SHOWN-3 all/*_agent/dcos-mesos-slave.service
+	[ -z "$(type -p ps)" ] || grep -w sleep all/*_agent/ps_aux_ww.output
 	not grep -r PLANTED all
 	dcos diagnostics delete "$id" | grep "Bundle $id deleted"
 	not dcos diagnostics download "$id"
@@ -59,7 +60,8 @@ test_case 'the same by version 1 of the API' '
 '
 test_case 'an archive for a bug report in this directory, without them too' '
 	cd "$WORK"
-	tar xzf "$(dcos node diagnostics create)"
+	tar xzf "$(dcos node diagnostics create masters agents)"
+	ls dcos-diagnostics-*/logs/{leading-master/master,192.168.65.111/agent}.log
 	grep -rq SHOWN-1 dcos-diagnostics-*/
 	not grep -r PLANTED dcos-diagnostics-*/
 '

@@ -24,6 +24,24 @@ TEST(redact, secrets_in_text_are_left_out)
 	becomes("x=eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9.eyJ1aWQiOiJhIn0.c2ln", "x=(left out)");
 }
 
+TEST(redact, a_password_is_left_out_whatever_it_contains)
+{
+	becomes("PASSWORD='a b;c' run", "PASSWORD='(left out)' run");
+	becomes("{\"token\": \"a\\\" b\"} x", "{\"token\": \"(left out)\"} x");
+	becomes("run --password=a,b&c} --port=80", "run --password=(left out) --port=80");
+	becomes("amqp://ann:a@b,c&d@mq/x", "amqp://ann:(left out)@mq/x");
+	becomes("GET /a?token=s3cret&b=1&sig=s3cret", "GET /a?token=(left out)&b=1&sig=(left out)");
+}
+
+TEST(redact, password_options_of_common_programs_are_known)
+{
+	becomes("redis-server --requirepass s3cret", "redis-server --requirepass (left out)");
+	becomes("curl -s -u 'ann:a b' http://x", "curl -s -u '(left out)' http://x");
+	becomes("mysqladmin -uroot -ps3cret ping", "mysqladmin -uroot -p(left out) ping");
+	becomes("mysql\nmkdir -p x; python3 -u y", "mysql\nmkdir -p x; python3 -u y");
+	becomes("curl -u", "curl -u");
+}
+
 TEST(redact, other_text_stays)
 {
 	becomes("", "");
@@ -37,7 +55,9 @@ TEST(redact, other_text_stays)
 
 TEST(redact, values_of_apps_are_left_out_their_names_stay)
 {
-	static const char text[] = "{\"id\":\"/db\",\"cmd\":\"run --token=s3cret\",\"env\":{\"A\":\"s3cret\",\"B\":{\"secret\":\"name\"}},"
+	static const char text[] = "{\"id\":\"/db\",\"cmd\":\"run --token=s3cret\","
+		"\"args\":[\"redis-cli\",\"-a\",\"s3cret\",\"--password\",\"s3cret x\",\"-n\",\"shown\"],"
+		"\"argv\":[\"mysql\",\"-ps3cret\"],\"env\":{\"A\":\"s3cret\",\"key\":\"s3cret\",\"B\":{\"secret\":\"name\"}},"
 		"\"secrets\":{\"name\":{\"source\":\"db/password\"}},\"labels\":{\"DCOS_PACKAGE_OPTIONS\":\"s3cret\",\"tier\":\"one\"},"
 		"\"container\":{\"docker\":{\"parameters\":[{\"key\":\"env\",\"value\":\"X=s3cret\"}]}},"
 		"\"labels2\":[{\"key\":\"db_password\",\"value\":\"s3cret\"}],"
@@ -52,6 +72,7 @@ TEST(redact, values_of_apps_are_left_out_their_names_stay)
 	HAS(out, "\"source\":\"db/password\"");
 	HAS(out, "\"tier\":\"one\"");
 	HAS(out, "\"name\":\"A\",\"type\":\"VALUE\",\"value\":\"(left out)\"");
+	HAS(out, "\"-n\",\"shown\"]");
 	HAS(out, "\"cpus\":1");
 	yyjson_mut_doc_free(m);
 	yyjson_doc_free(doc);

@@ -49,7 +49,8 @@ static void put_file(struct diagnostics_bundle *b, const char *name, struct str 
 	static const char zeros[BLOCK], magic[8] = { 'u', 's', 't', 'a', 'r', 0, '0', '0' };
 	char head[BLOCK] = "";
 	unsigned sum = 0;
-	(void)snprintf(head, 100, "%s/%s", b->top, name);
+	(void)snprintf(head, 100, "%s", name);
+	(void)snprintf(head + 345, 155, "%s", b->top);   /* the prefix leaves room for long host names */
 	(void)snprintf(head + 100, 24, "%07o%c%07o%c%07o", 0600u, 0, 0u, 0, 0u);
 	(void)snprintf(head + 124, 12, "%011llo", (unsigned long long)content.len);
 	(void)snprintf(head + 136, 12, "%011llo", (unsigned long long)b->unix_s);
@@ -119,37 +120,50 @@ static void add_logs(struct diagnostics_bundle *b, const char *node, const char 
 	}
 }
 
-static int add_agents(struct diagnostics_bundle *b, struct err *e)
+static void add_agents(struct diagnostics_bundle *b)
 {
+	struct err e = { 0 };
 	struct cli *c = b->cli;
 	AUTO_ANSWER struct answer a = { 0 };
 	yyjson_val *agent;
 	size_t i, n;
-	int rc = client_get(c, "/mesos/slaves", &a, e);
+	if (client_get(c, "/mesos/slaves", &a, &e) != 0)
+		buf_printf(&b->errors, "logs of the agents: %s\n", e.text);
 	yyjson_arr_foreach(json_at(answer_json(&a), "slaves"), i, n, agent) {
 		AUTO_FREE char *path = xasprintf("/system/v1/agent/%s/logs/v2/component", json_str(agent, "id", ""));
 		add_logs(b, json_str(agent, "hostname", ""), path);
 	}
+}
+
+/* word: all, masters, agents or a node */
+static int add_named(struct diagnostics_bundle *b, const char *word, struct err *e)
+{
+	static const char leader[] = "/system/v1/leader/mesos/logs/v2/component";
+	AUTO_MACHINE struct machine m = { .ip = NULL };
+	bool all = strcmp(word, "all") == 0, masters = strcmp(word, "masters") == 0;
+	bool agents = strcmp(word, "agents") == 0;
+	if (all || masters)
+		add_logs(b, "leading-master", leader);
+	if (all || agents)
+		add_agents(b);
+	if (all || masters || agents)
+		return 0;
+	int rc = machine_find(b->cli, word, &m, e);
+	if (rc == 0)
+		rc = machine_check_routed(&m, e);
+	AUTO_FREE char *path = m.agent_id ? xasprintf("/system/v1/agent/%s/logs/v2/component", m.agent_id)
+					  : xstrdup(leader);
+	if (rc == 0)
+		add_logs(b, m.ip, path);
 	return rc;
 }
 
 static int add_nodes(struct diagnostics_bundle *b, struct err *e)
 {
-	struct cli *c = b->cli;
-	bool all = c->argc == 0 || strcmp(c->args[0], "all") == 0;
-	int rc = 0;
-	if (all || strcmp(c->args[0], "masters") == 0)
-		add_logs(b, "leading-master", "/system/v1/leader/mesos/logs/v2/component");
-	if (all || strcmp(c->args[0], "agents") == 0)
-		return add_agents(b, e);
-	for (int i = 0; i < c->argc && rc == 0 && strcmp(c->args[0], "masters") != 0; i++) {
-		AUTO_MACHINE struct machine m = { .ip = NULL };
-		rc = machine_find(c, c->args[i], &m, e);
-		AUTO_FREE char *path = m.agent_id ? xasprintf("/system/v1/agent/%s/logs/v2/component", m.agent_id)
-						  : xstrdup("/system/v1/leader/mesos/logs/v2/component");
-		if (rc == 0)
-			add_logs(b, m.ip, path);
-	}
+	const struct cli *c = b->cli;
+	int rc = c->argc == 0 ? add_named(b, "all", e) : 0;
+	for (int i = 0; i < c->argc && rc == 0; i++)
+		rc = add_named(b, c->args[i], e);
 	return rc;
 }
 
@@ -163,9 +177,14 @@ int cli_diagnostics(struct cli *c, struct err *e)
 	struct diagnostics_bundle b = { .cli = c, .top = top, .unix_s = now, .errors = BUF_INIT, .file = gzopen(path, "wbe") };
 	if (!b.file)
 		return err_sys(e, "create '%s'", path);
+	bool answers = false;
 	for (size_t i = 0; i < ARRAY_LEN(documents); i++)
-		(void)add(&b, documents[i].name, documents[i].path);
-	int rc = add_nodes(&b, e);
+		answers |= add(&b, documents[i].name, documents[i].path) == 0;
+	/* If nothing could be read, a further request tells the user why. */
+	AUTO_ANSWER struct answer a = { 0 };
+	int rc = answers ? 0 : client_get(c, documents[0].path, &a, e);
+	if (rc == 0)
+		rc = add_nodes(&b, e);
 	put_file(&b, "errors.txt", buf_view(&b.errors));
 	if (rc == 0)
 		rc = close_file(&b, path, e);

@@ -82,9 +82,18 @@ int machine_find(struct cli *c, const char *word, struct machine *out, struct er
 				 : err_set(e, E_NOTFOUND, "unknown node '%s'; `dcos node` lists the nodes", word);
 	if (!found)
 		out->ip = xstrdup(wanted);
+	out->follower = !found && strcmp(wanted, leader) != 0;
 	if (node) {
 		out->dir = xasprintf("%s/%s", dir, json_str(node, "node", ""));
 		out->netns = xasprintf("%s/netns", out->dir);
 	}
 	return 0;
+}
+
+int machine_check_routed(const struct machine *m, struct err *e)
+{
+	if (!m->follower)
+		return 0;
+	return err_set(e, E_INVALID, "%s is neither an agent nor the leading master; name an agent "
+		       "or `leader`, or ask http://%s/system/v1/ directly", m->ip, m->ip);
 }

@@ -7,6 +7,7 @@
 struct machine {
 	char *ip;          /* all strings are owned */
 	char *agent_id;    /* NULL: a master */
+	bool follower;     /* a master that does not lead */
 	char *netns;       /* local cluster: network namespace file; else NULL */
 	char *dir;         /* local cluster: state directory; else NULL */
 };
@@ -15,6 +16,8 @@ void machine_fini(struct machine *m);
 
 /* E_NOTFOUND suggests the closest name. */
 int machine_find(struct cli *c, const char *word, struct machine *out, struct err *e);
+/* E_INVALID for a master that does not lead: Admin Router has no path to its logs and metrics. */
+int machine_check_routed(const struct machine *m, struct err *e);
 
 /* diagnostics.c: writes an archive of logs and state. */
 int cli_diagnostics(struct cli *c, struct err *e);
