@@ -16,6 +16,7 @@
 
 #define TIDY_US MINUTE                   /* interval for closing unused listeners */
 #define DATAGRAMS_A_TURN 64
+#define LABEL_BYTES_MAX 128              /* longer values are documents, such as configurations */
 
 struct listener {
 	struct statsd *all;
@@ -169,11 +170,18 @@ void statsd_stop(struct statsd *s)
 
 /* ---- HTTP ---- */
 
+/* Package options contain passwords, which readers of metrics must not get. */
+static bool is_for_metrics(const mesos_v1_Label *l)
+{
+	return !cstr_eq(l->key, "DCOS_PACKAGE_OPTIONS") && str_of(l->value).len <= LABEL_BYTES_MAX;
+}
+
 static void write_labels(struct jw *w, const mesos_v1_Labels *labels)
 {
 	jw_obj(w, "labels");
 	for (size_t i = 0; labels && i < labels->labels_count; i++)
-		jw_str(w, labels->labels[i].key, labels->labels[i].value);
+		if (is_for_metrics(&labels->labels[i]))
+			jw_str(w, labels->labels[i].key, labels->labels[i].value);
 	jw_end(w);
 }
 

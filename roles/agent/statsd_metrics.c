@@ -58,14 +58,18 @@ static void metric_free(struct statsd_metric *m)
 	free(m);
 }
 
+/* Returns false if the set is full. */
+static bool add_member(struct statsd_metric *m, struct str member)
+{
+	if (map_count(&m->members) >= LIMIT_STATSD_METRICS)
+		return map_find(&m->members, member) != NULL;
+	(void)map_put(&m->members, member, m);
+	return true;
+}
+
 static void add(struct statsd_metric *m, const struct statsd_line *l)
 {
 	double times = 1 / l->rate;
-	if (l->kind == 's') {
-		if (map_count(&m->members) < LIMIT_STATSD_METRICS)
-			(void)map_put(&m->members, l->text, m);
-		return;
-	}
 	if (l->kind == 'g') {
 		m->value = l->relative ? m->value + l->value : l->value;
 		return;
@@ -76,13 +80,38 @@ static void add(struct statsd_metric *m, const struct statsd_line *l)
 	m->count += times;
 }
 
+static int by_text(const void *a, const void *b)
+{
+	const struct str *x = a, *y = b;
+	int order = memcmp(x->p, y->p, MIN(x->len, y->len));
+	return order != 0 ? order : (int)x->len - (int)y->len;
+}
+
+#define KEY_BYTES (2 * LIMIT_STATSD_NAME_BYTES + 4)
+
+/* Writes "name|#tags". The tags are sorted, because some clients send them in any order. */
+static void key_of(const struct statsd_line *l, char out[KEY_BYTES])
+{
+	struct str tags[LIMIT_STATSD_NAME_BYTES / 2 + 1];
+	size_t count = 0;
+	for (struct str rest = l->tags; rest.len > 0;) {
+		tags[count] = str_cut(&rest, ',');
+		count += tags[count].len > 0;
+	}
+	qsort(tags, count, sizeof(*tags), by_text);
+	int len = snprintf(out, KEY_BYTES, STR_FMT "|#", STR_ARG(l->name));
+	for (size_t i = 0; i < count; i++)
+		len += snprintf(out + len, KEY_BYTES - (size_t)len, "%s" STR_FMT, i > 0 ? "," : "",
+				STR_ARG(tags[i]));
+}
+
 static bool take_line(struct statsd_metrics *m, struct str line)
 {
 	struct statsd_line l;
-	char key[2 * LIMIT_STATSD_NAME_BYTES + 4];
+	char key[KEY_BYTES];
 	if (!read_line(line, &l) || l.tags.len > LIMIT_STATSD_NAME_BYTES || !str_is_text(line))
 		return false;
-	(void)snprintf(key, sizeof(key), STR_FMT "|#" STR_FMT, STR_ARG(l.name), STR_ARG(l.tags));
+	key_of(&l, key);
 	struct statsd_metric *row = map_find_c(&m->rows, key);
 	if (!row && map_count(&m->rows) >= LIMIT_STATSD_METRICS)
 		return false;
@@ -93,6 +122,8 @@ static bool take_line(struct statsd_metrics *m, struct str line)
 	}
 	if (row->kind != l.kind)
 		return false;
+	if (l.kind == 's')
+		return add_member(row, l.text);
 	add(row, &l);
 	return true;
 }

@@ -54,6 +54,24 @@ TEST(agent_statsd, tags_tell_metrics_of_one_name_apart)
 	HAS(text, "\"tags\":{\"code\":\"500\"}");
 }
 
+TEST(agent_statsd, the_order_of_tags_does_not_matter)
+{
+	AUTO_FREE char *text = AFTER("hits:1|c|#b:2,a:1", "hits:1|c|#a:1,b:2,");
+	EQ_STR(text, "[{\"name\":\"hits\",\"value\":2.0,\"unit\":\"count\",\"counts\":true,"
+		     "\"tags\":{\"a\":\"1\",\"b\":\"2\"}}]");
+}
+
+TEST(agent_statsd, a_full_set_counts_new_values_as_refused)
+{
+	struct statsd_metrics m = { .refused = 0 };
+	for (int i = 0; i <= LIMIT_STATSD_METRICS; i++) {
+		AUTO_FREE char *lines = xasprintf("users:%d|s\nusers:0|s", i);
+		statsd_take(&m, str_of(lines));
+	}
+	EQ_INT(m.refused, 1);
+	statsd_fini(&m);
+}
+
 TEST(agent_statsd, what_is_no_metric_is_counted_as_refused)
 {
 	AUTO_FREE char *text = AFTER("hello", "a:b|c", "a:1|x", "a:1|c|@2", ":1|c", "a:nan|g", "ok:1|c\nok:1|g");
