@@ -50,6 +50,23 @@ void http_set_attachment(struct http_req *r, struct str name)
 	http_set_header(r, "Content-Disposition", "attachment; filename=%s" STR_FMT "%s", quote, STR_ARG(name), quote);
 }
 
+static void send_from(struct http_req *r, int fd, const char *content_type, int64_t length)
+{
+	struct file_sender *s = xcalloc(1, sizeof(*s));
+	s->fd = fd;
+	r->user = s;
+	r->gone = sending_free;
+	r->drained = write_on;
+	http_stream_start(r, 200, content_type, length);
+	http_stream_bulk(r);
+	write_on(r);
+}
+
+void http_reply_file_rest(struct http_req *r, int fd, const char *content_type)
+{
+	send_from(r, fd, content_type, -1);
+}
+
 void http_reply_file(struct http_req *r, int fd, const char *content_type, const char *name)
 {
 	struct stat st;
@@ -58,13 +75,6 @@ void http_reply_file(struct http_req *r, int fd, const char *content_type, const
 		http_reply_message(r, 500, "'%s' cannot be read", name);
 		return;
 	}
-	struct file_sender *s = xcalloc(1, sizeof(*s));
-	s->fd = fd;
-	r->user = s;
-	r->gone = sending_free;
-	r->drained = write_on;
 	http_set_attachment(r, str_of(name));
-	http_stream_start(r, 200, content_type, (int64_t)st.st_size);
-	http_stream_bulk(r);
-	write_on(r);
+	send_from(r, fd, content_type, (int64_t)st.st_size);
 }

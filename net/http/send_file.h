@@ -7,3 +7,5 @@
 void http_set_attachment(struct http_req *r, struct str name);
 /* Reply with a file of any size as an attachment. Takes ownership of fd and invalidates r. */
 void http_reply_file(struct http_req *r, int fd, const char *content_type, const char *name);
+/* The same, but not as an attachment, and from the current offset of fd. */
+void http_reply_file_rest(struct http_req *r, int fd, const char *content_type);

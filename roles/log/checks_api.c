@@ -43,25 +43,65 @@ static void running_free(struct check_run *g)
 
 /* ---- selecting checks ---- */
 
-struct check_choice { struct http_req *r; struct check_run *g; yyjson_val *named; };
+struct check_choice {
+	struct check_run *g;
+	const char *names[CHECKS_MAX];           /* requested; none: all */
+	size_t count;
+};
+
+static int add_name(struct check_choice *c, const char *name, struct err *e)
+{
+	if (!name || c->count == CHECKS_MAX)
+		return err_set(e, E_USAGE, "'check' must be a list of at most %d names", CHECKS_MAX);
+	c->names[c->count++] = name;
+	return 0;
+}
+
+/* Reads "check=a&check=b", of a query or a form. */
+static int read_form(struct check_choice *c, struct arena *a, struct str form, struct err *e)
+{
+	int rc = 0;
+	while (rc == 0 && form.len > 0) {
+		struct str value = str_cut(&form, '&'), name;
+		if (str_eq(str_cut(&value, '='), STR("check")) && value.p)
+			rc = add_name(c, url_decode(a, value, true, &name) ? arena_str(a, name) : NULL, e);
+	}
+	return rc;
+}
+
+static int read_names(struct check_choice *c, struct http_req *r, struct err *e)
+{
+	yyjson_val *body = NULL, *name;
+	size_t i, n;
+	int rc = read_form(c, &r->arena, r->query, e);
+	if (rc != 0 || r->body.len == 0)
+		return rc;
+	if (str_starts(r->body, STR("check=")))
+		return read_form(c, &r->arena, r->body, e);
+	rc = json_parse_in(&r->arena, r->body, &body, e);
+	yyjson_arr_foreach(json_at(body, "check"), i, n, name)
+		rc = rc != 0 ? rc : add_name(c, yyjson_get_str(name), e);
+	return rc;
+}
 
 static bool wanted(const struct check_choice *c, const char *name)
 {
-	yyjson_val *v;
-	size_t i, n;
-	bool any = false;
-	for (i = 0; ; i++) {
-		struct str asked = http_query_n(c->r, "check", i);
-		if (!asked.p)
-			break;
-		any = true;
-		if (str_eq_c(asked, name))
+	for (size_t i = 0; i < c->count; i++)
+		if (strcmp(c->names[i], name) == 0)
 			return true;
+	return c->count == 0;
+}
+
+/* Lists the requested checks that this node does not have. */
+static void list_missing(const struct check_choice *c, struct buf *out)
+{
+	for (size_t i = 0; i < c->count; i++) {
+		bool there = c->g->has_components && strcmp(c->names[i], "components") == 0;
+		for (size_t k = 0; k < c->g->count; k++)
+			there |= strcmp(c->g->rows[k].name, c->names[i]) == 0;
+		if (!there)
+			buf_printf(out, "%s%s", out->len > 0 ? " " : "", c->names[i]);
 	}
-	yyjson_arr_foreach(c->named, i, n, v)
-		if (cstr_eq(yyjson_get_str(v), name))
-			return true;
-	return !any && yyjson_arr_size(c->named) == 0;
 }
 
 static void choose(void *arg, const char *name, yyjson_val *check)
@@ -84,18 +124,17 @@ static struct check_run *choose_all(struct http_req *r)
 	struct logs *lg = r->arg;
 	struct err e = { 0 };
 	bool master, agent, cluster = str_eq(r->params[0], STR("cluster"));
-	yyjson_val *body = NULL;
+	AUTO_BUF struct buf missing = BUF_INIT;
 	if (!cluster && !str_eq(r->params[0], STR("node"))) {
 		http_reply_text(r, 404, "unrecognized check type: " STR_FMT "\n", STR_ARG(r->params[0]));
 		return NULL;
 	}
 	struct check_run *g = xcalloc(1, sizeof(*g));
-	struct check_choice c = { .r = r, .g = g };
+	struct check_choice c = { .g = g };
 	buf_init(&g->components, OUTPUT_BYTES);
 	int rc = custom_checks_load(lg->config.checks_file, &g->checks, &e);
-	if (rc == 0 && r->body.len > 0)
-		rc = json_parse_in(&r->arena, r->body, &body, &e);
-	c.named = json_at(body, "check");
+	if (rc == 0)
+		rc = read_names(&c, r, &e);
 	units_where(lg, &master, &agent);
 	if (rc == 0)
 		custom_checks_each(&g->checks, cluster, master ? "master" : "agent", choose, &c);
@@ -105,9 +144,10 @@ static struct check_run *choose_all(struct http_req *r)
 		http_reply_err(r, &e);
 		return NULL;
 	}
-	if (g->count == 0 && !g->has_components && !wanted(&c, "")) {
+	list_missing(&c, &missing);
+	if (missing.len > 0) {
 		running_free(g);
-		http_reply_text(r, 404, "missing checks: this node has none of the requested checks\n");
+		http_reply_text(r, 404, "missing checks: [%s]\n", buf_cstr(&missing));
 		return NULL;
 	}
 	return g;

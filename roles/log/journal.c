@@ -364,7 +364,10 @@ static void on_changed(struct journal *j, const struct inotify_event *ev)
 		bool own = ev->mask & IN_Q_OVERFLOW;      /* overflow: any file may have changed */
 		for (size_t i = 0; i < g->lines.count; i++)
 			own |= g->watches[i] == ev->wd;
-		if (!own || g->state != READ_WAIT)
+		if (!own)
+			continue;
+		g->watching = false;             /* a rotation may have replaced the watched file */
+		if (g->state != READ_WAIT)
 			continue;
 		g->state = READ_SEND;
 		step(g);

@@ -12,6 +12,7 @@
 #define WINDOW_BYTES (2 * LIMIT_LOG_LINE_BYTES)
 #define LOOK_BACK_BYTES 2048                     /* searched for a multi-line message's time */
 #define NEAR_BYTES (WINDOW_BYTES / 2)            /* a binary search by time turns linear here */
+#define SEARCHES_MAX 8                           /* for the next file, while rotations go on */
 
 void log_reader_init(struct log_reader *rd, const char *top, int64_t now_us)
 {
@@ -66,30 +67,44 @@ static bool same_file(int a, int b)
 
 /*
  * Opens the files next to t's file; -1 if there is none. If t's file was deleted, *newer is the
- * oldest file.
+ * oldest file. A rotation in progress leaves out one number, or gives a file two names.
  */
-static void neighbours(const struct log_reader *rd, const struct log_text *t, int *newer, int *older)
+static void find_neighbours(const struct log_reader *rd, const struct log_text *t, int *newer, int *older)
 {
 	*newer = *older = -1;
-	for (unsigned age = 0; age <= LIMIT_LOG_FILES; age++) {
-		int fd = open_file(rd, t, age);
-		if (fd < 0 && age > 0)
-			return;
+	for (unsigned age = 0, missing = 0; age <= LIMIT_LOG_FILES && missing < 2; age++) {
+		AUTO_FD int fd = open_file(rd, t, age);
+		missing = fd < 0 ? missing + 1 : 0;
 		if (same_file(fd, t->fd)) {
-			(void)close(fd);
 			*older = open_file(rd, t, age + 1);
 			return;
 		}
-		if (*newer >= 0)
+		if (fd >= 0 && *newer >= 0)
 			(void)close(*newer);
-		*newer = fd;
+		if (fd >= 0)
+			*newer = MOVE_FD(fd);
 	}
 }
 
-static bool go_newer(const struct log_reader *rd, struct log_text *t)
+/* Repeats the search until two agree: files that are renamed during one may be overlooked. */
+static void neighbours(const struct log_reader *rd, const struct log_text *t, int *newer, int *older)
+{
+	find_neighbours(rd, t, newer, older);
+	for (int i = 0; i < SEARCHES_MAX && *newer >= 0; i++) {
+		AUTO_FD int newer_before = *newer, older_before UNUSED = *older;
+		find_neighbours(rd, t, newer, older);
+		if (same_file(newer_before, *newer))
+			return;
+	}
+}
+
+/* `size` is that of t's file before the last read. Returns false if there is nothing more to read. */
+static bool go_newer(const struct log_reader *rd, struct log_text *t, int64_t size)
 {
 	AUTO_FD int newer = -1, older = -1;
 	neighbours(rd, t, &newer, &older);
+	if (newer >= 0 && size_of(t->fd) > size)
+		return true;                             /* it got more lines before it was rotated */
 	if (newer >= 0)
 		enter(t, MOVE_FD(newer), 0);
 	else if (size_of(t->fd) < t->offset)
@@ -230,7 +245,9 @@ static bool find_next(const struct log_reader *rd, struct log_text *t)
 	for (;;) {
 		struct str rest = behind(t, t->offset);
 		ssize_t newline = str_find(rest, '\n');
+		int64_t size = 0;
 		if (newline < 0 && rest.len < LIMIT_LOG_LINE_BYTES) {
+			size = size_of(t->fd);
 			load(t, t->offset);
 			rest = behind(t, t->offset);
 			newline = str_find(rest, '\n');
@@ -241,7 +258,7 @@ static bool find_next(const struct log_reader *rd, struct log_text *t)
 			found(rd, t, LOG_NEXT, t->offset, len, t->offset + (int64_t)len + (newline >= 0));
 			return true;
 		}
-		if (!go_newer(rd, t)) {
+		if (!go_newer(rd, t, size)) {
 			t->found = LOG_END;
 			return false;
 		}

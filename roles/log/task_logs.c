@@ -7,13 +7,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "net/http/send_file.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/log/journal.h"
 #include "roles/log/log_files.h"
 #include "roles/log/log_int.h"
 
-#define READ_BYTES_MAX (16 * MIB)        /* per reply */
+#define READ_BYTES_MAX (16 * MIB)        /* in memory at a time */
 
 /* ---- masters: locating the task ---- */
 
@@ -130,25 +131,51 @@ static struct str without_empty(struct str text)
 	return text;
 }
 
-static void reply_lines(struct http_req *r, int fd, int64_t size, const char *path)
+/* Reads up to READ_BYTES_MAX from `from` to `until` into *out_bytes (heap). */
+static struct str read_window(int fd, int64_t from, int64_t until, char **out_bytes)
 {
+	size_t len = (size_t)MIN(until - from, READ_BYTES_MAX);
+	*out_bytes = xmalloc(len + 1);
+	ssize_t n = pread(fd, *out_bytes, len, from);
+	return str_n(*out_bytes, n > 0 ? (size_t)n : 0);
+}
+
+/* Moves *at by `lines` lines. Returns false if they are longer than READ_BYTES_MAX. */
+static bool move_in_file(int fd, int64_t size, int64_t lines, int64_t *at)
+{
+	AUTO_FREE char *bytes = NULL;
+	if (lines == 0)
+		return true;
+	int64_t from = lines < 0 ? MAX(*at - READ_BYTES_MAX, 0) : *at;
+	struct str text = read_window(fd, from, lines < 0 ? *at : size, &bytes);
+	size_t to = move(text, lines < 0 ? text.len : 0, lines);
+	*at = from + (int64_t)to;
+	return lines < 0 ? to > 0 || from == 0 : to < READ_BYTES_MAX || *at == size;
+}
+
+/* Takes ownership of `file`. */
+static void reply_lines(struct http_req *r, int file, int64_t size, const char *path)
+{
+	AUTO_FD int fd = file;
+	AUTO_FREE char *bytes = NULL;
 	struct log_range p;
 	if (!read_part(r, &p)) {
 		http_reply_message(r, 400, "unable to parse cursor, skip or limit: not an integer");
 		return;
 	}
-	/* A negative skip needs the bytes before the cursor too. */
-	int64_t at = MIN(p.end ? size : p.from, size), start = p.skip < 0 ? MAX(at - READ_BYTES_MAX, 0) : at;
-	AUTO_FREE char *bytes = xmalloc((size_t)MIN(size - start, READ_BYTES_MAX) + 1);
-	ssize_t n = pread(fd, bytes, (size_t)MIN(size - start, READ_BYTES_MAX), start);
-	struct str text = str_n(bytes, n > 0 ? (size_t)n : 0);
-	size_t first = move(text, MIN((size_t)(at - start), text.len), p.skip);
-	if (str_starts(http_req_header(r, "Accept"), STR("text/event-stream"))) {
-		journal_follow_file(r, path, start + (int64_t)first);
-		return;
-	}
-	size_t last = p.limit > 0 ? move(text, first, p.limit) : text.len;
-	http_reply(r, 200, "text/plain", without_empty(str_head(str_from(text, first), last - first)));
+	bool follows = str_starts(http_req_header(r, "Accept"), STR("text/event-stream"));
+	int64_t first = MIN(p.end ? size : p.from, size);
+	bool near = move_in_file(fd, size, p.skip, &first), limited = p.limit > 0 && !follows;
+	int64_t last = limited ? first : size;
+	if (!near || (limited && !move_in_file(fd, size, p.limit, &last)))
+		http_reply_message(r, 400, "skip and limit may span at most %lld MB; ask for fewer lines, "
+				   "or download the file", (long long)(READ_BYTES_MAX / MIB));
+	else if (follows)
+		journal_follow_file(r, path, first);
+	else if (last - first > READ_BYTES_MAX && lseek(fd, first, SEEK_SET) == first)
+		http_reply_file_rest(r, MOVE_FD(fd), "text/plain");
+	else
+		http_reply(r, 200, "text/plain", without_empty(read_window(fd, first, last, &bytes)));
 }
 
 static void get_lines(struct http_req *r)
@@ -160,7 +187,7 @@ static void get_lines(struct http_req *r)
 	if (fd < 0 || fstat(fd, &st) != 0)
 		http_reply_message(r, 404, "File not found");
 	else
-		reply_lines(r, fd, st.st_size, path);
+		reply_lines(r, MOVE_FD(fd), st.st_size, path);
 }
 
 const struct route task_log_routes[] = {

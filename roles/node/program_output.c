@@ -37,8 +37,15 @@ static int spawn(const char *program, char *const argv[], char *const envp[], in
 	(void)posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
 	(void)posix_spawn_file_actions_adddup2(&files, out_fd, STDOUT_FILENO);
 	(void)posix_spawn_file_actions_adddup2(&files, out_fd, STDERR_FILENO);
-	/* so that we can kill its children too */
-	(void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP);
+	/* Worker threads block all signals, and roles ignore SIGPIPE. Programs must not inherit that. */
+	sigset_t signals;
+	(void)sigemptyset(&signals);
+	(void)posix_spawnattr_setsigmask(&attr, &signals);
+	(void)sigaddset(&signals, SIGPIPE);
+	(void)posix_spawnattr_setsigdefault(&attr, &signals);
+	/* Its own process group lets us kill its children too. */
+	(void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
+					      POSIX_SPAWN_SETSIGDEF);
 	int rc = posix_spawn(out_pid, program, &files, &attr, argv, envp ? envp : environ);
 	(void)posix_spawnattr_destroy(&attr);
 	(void)posix_spawn_file_actions_destroy(&files);

@@ -67,7 +67,7 @@ test_case 'machines and containers are measured, for people and for Prometheus' 
 	json "map(select(.labels.dcos_role)) | length == 3 and all(.targets[0] | endswith(\":61091\"))"
 '
 cat >"$WORK/counting.json" <<'END'
-{"id": "/counting", "cpus": 0.1, "mem": 32, "labels": {"team": "blue"}, "constraints": [["hostname", "LIKE", ".*"]],
+{"id": "/counting", "cpus": 0.1, "mem": 32, "labels": {"team": "blue", "DCOS_PACKAGE_OPTIONS": "e30="}, "constraints": [["hostname", "LIKE", ".*"]],
  "cmd": "exec bash -c 'while :; do echo \"jobs:1|c|#kind:small\" >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT; sleep 0.2; done'"}
 END
 test_case 'metrics that tasks send as statsd show with their labels' '
@@ -78,6 +78,7 @@ test_case 'metrics that tasks send as statsd show with their labels' '
 	scrape() { curl -sS "http://$ip:61091/metrics" | grep -E "$1"; }
 	eventually 20 scrape "^jobs\{.*task_id=\"counting\..*,label_team=\"blue\",kind=\"small\"\} [1-9]"
 	scrape "^# TYPE jobs counter"
+	not scrape DCOS_PACKAGE_OPTIONS
 	id=$(scrape "^jobs" | sed "s/.*container_id=\"\([^\"]*\).*/\1/")
 	expect 200 GET "/system/v1/agent/$slave/metrics/v0/containers/$id/app/jobs"
 	json ".datapoints[0].value > 0 and .datapoints[0].tags.kind == \"small\" and .dimensions.labels.team == \"blue\""
@@ -137,6 +138,7 @@ test_case 'doctor checks all nodes at once' '
 cat >"$WORK/checks.json" <<'END'
 {"node_checks": {"checks": {
   "fine": {"description": "says so", "cmd": ["sh", "-c", "echo $GREETING"], "timeout": "30s"},
+  "signals": {"description": "none is blocked", "cmd": ["grep", "^SigBlk:.0*$", "/proc/self/status"], "timeout": "30s"},
   "full": {"description": "make room", "cmd": ["sh", "-c", "echo the disk is full; exit 2"], "timeout": "30s"},
   "slow": {"description": "takes long", "cmd": ["sleep", "1000"], "timeout": "100ms", "roles": ["master"]}}},
  "check_env": {"PATH": "/usr/bin:/bin", "GREETING": "hello"}}
@@ -151,7 +153,8 @@ test_case 'operators add checks of their own' '
 	expect 200 POST $C/node
 	json ".status == 3 and .checks.fine == {output: \"hello\\n\", status: 0} and .checks.full.status == 2 and .checks.slow.status == 3"
 	expect 200 POST $C/node "{\"check\": [\"fine\"]}" && json ".status == 0 and (.checks | keys == [\"fine\"])"
-	expect 404 POST $C/node "{\"check\": [\"none\"]}"
+	expect 404 POST $C/node "{\"check\": [\"fine\", \"none\"]}" && grep -Fx "missing checks: [none]" "$WORK/body"
+	expect 200 POST $C/node "check=signals&check=fine" && json ".status == 0 and (.checks | length == 2)"
 	expect 404 GET $C/other
 	expect 200 POST $C/cluster && json ". == {status: 0, checks: {}}"
 	kill $role
@@ -220,7 +223,7 @@ test_case 'the output of tasks by the API of dcos-log' '
 
 cat >"$WORK/five.json" <<'END'
 {"id": "five", "run": {"cpus": 0.1, "mem": 32, "disk": 0, "restart": {"policy": "NEVER"},
- "cmd": "printf 'one\\ntwo\\nthree\\nfour\\nfive\\n\\n' >test; echo out; echo err >&2"}}
+ "cmd": "printf 'one\\ntwo\\nthree\\nfour\\nfive\\n\\n' >test; seq -f %0100.0f 180000 >large; echo out; echo err >&2"}}
 END
 test_case 'places in files as clients of dcos-log count them' '
 	dcos job add "$WORK/five.json"
@@ -238,6 +241,13 @@ test_case 'places in files as clients of dcos-log count them' '
 	grep -x "id: 24" "$WORK/events"
 	kill $follower
 '
+test_case 'a large file is served completely, or the request is refused' '
+	large=/system/v1/logs/v2/task/five/file/large
+	last() { curl -sSL --fail-with-body -m 60 "http://192.168.65.90$large?$1" | awk "END { print NR, \$1 + 0 }"; }
+	[ "$(last skip=1)" = "179999 180000" ]
+	[ "$(last "cursor=$((170000 * 101))&skip=-1&limit=3")" = "3 170002" ]
+	CURL_FLAGS=-L expect 400 GET "$large?skip=179000"
+'
 test_case 'entries by version 1 of dcos-log, of components and containers' '
 	at=$(dcos task five --completed --json | jq -r ".[0] | \"/system/v1/agent/\\(.slave_id)/logs/v1\"")
 	container=$(dcos task five --completed --json | jq -r ".[0] | \"framework/\\(.framework_id)/executor/\\(if .executor_id == \"\" then .id else .executor_id end)/container/\\(.statuses[0].container_status.container_id.value)\"")
@@ -247,6 +257,7 @@ test_case 'entries by version 1 of dcos-log, of components and containers' '
 	expect 200 GET "$at/fields/STREAM" && json "sort == [\"STDERR\", \"STDOUT\"]"
 	expect 200 GET "$at/range/?skip_prev=10&limit=10" && [ "$(grep -cE "^[0-9-]{10} [0-9:]{8}: " "$WORK/body")" = 10 ]
 	expect 200 GET "/system/v1/leader/mesos/logs/v2/component/dcos-marathon.service?skip=-2" && [ "$(wc -l <"$WORK/body")" = 2 ]
+	dcos node log --leader --component=dcos-net --lines=1 | grep " lb: "
 	dcos node log --leader --component=dcos-marathon --filter=PRIORITY:6 --lines=1 -o json | jq -e ".fields.PRIORITY == \"6\" and .realtime_timestamp > 0"
 '
 

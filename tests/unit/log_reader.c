@@ -70,6 +70,24 @@ static void free_lines(struct made *m)
 		free(m->line[--m->count]);
 }
 
+TEST(log_reader, a_rotation_in_progress_hides_no_file)
+{
+	struct log_line l;
+	append("a.log.2", "one");
+	append("a.log.1", "two");
+	append("a.log", "three");
+	struct log_reader rd = reader_of(names, 1);
+	for (int age = 2; age > 0; age--) {
+		AUTO_FREE char *from = xasprintf("%s/a.log.%d", test_dir(), age);
+		AUTO_FREE char *to = xasprintf("%s/a.log.%d", test_dir(), age + 1);
+		EQ_INT(rename(from, to), 0);
+	}
+	TRUE(log_reader_next(&rd, &l) && str_eq(l.line, STR("one")));
+	TRUE(log_reader_next(&rd, &l) && str_eq(l.line, STR("two")));
+	TRUE(log_reader_next(&rd, &l) && str_eq(l.line, STR("three")));
+	log_reader_fini(&rd);
+}
+
 TEST(log_reader, lines_of_all_logs_come_in_order_through_rotations_in_both_directions)
 {
 	struct rnd rnd;

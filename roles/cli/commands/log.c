@@ -95,12 +95,13 @@ int cli_task_log(struct cli *c, const char *filter, const char *file, struct err
 	int64_t lines = LINES_DEFAULT;
 	if (c->flags.lines && !str_i64(str_of(c->flags.lines), &lines))
 		return err_set(e, E_INVALID, "Error parsing string as int");
+	lines = lines < 0 ? -MAX(lines, -INT64_MAX) : lines;     /* as in DC/OS' CLI */
 	int rc = cli_tasks_require(c, all.filter, &t, e);
 	if (rc != 0)
 		return rc;
 	AUTO_FREE char *whole = cli_tasks_narrow(&t, filter);
 	all.filter = whole ? whole : filter;
-	struct err denied = { 0 };
+	struct err failed = { 0 };
 	for (size_t i = 0; i < t.count; i++) {
 		struct err why = { 0 };
 		struct source *s = source_new(&all, &t.rows[i]);
@@ -108,11 +109,14 @@ int cli_task_log(struct cli *c, const char *filter, const char *file, struct err
 			sources_add(&all, s);
 		else
 			source_free(s);
-		if (why.code == E_DENIED || why.code == E_UNAUTHORIZED)
-			denied = why;
+		if (why.code == 0 || why.code == E_NOTFOUND)
+			continue;
+		failed = why;
+		if (t.count > 1)
+			(void)fprintf(stderr, "Skipping the log of %s: %s\n", t.rows[i].id, why.text);
 	}
-	if (all.count == 0 && denied.code != 0) {
-		*e = denied;
+	if (all.count == 0 && failed.code != 0) {
+		*e = failed;
 		rc = e->code;
 	} else if (all.count == 0) {
 		rc = err_set(e, E_NOTFOUND, "No files exist. Exiting.");

@@ -161,6 +161,8 @@ static int task_summary(struct cli *c, struct err *e)
 static int machine(struct cli *c, struct machine *m, struct answer *a, struct err *e)
 {
 	int rc = machine_find(c, c->args[0], m, e);
+	if (rc == 0)
+		rc = machine_check_routed(m, e);
 	if (rc != 0)
 		return rc;
 	AUTO_FREE char *path = m->agent_id ? xasprintf("/slave/%s/system/stats.json", m->agent_id) : xstrdup("/mesos/system/stats.json");

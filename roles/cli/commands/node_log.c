@@ -66,7 +66,11 @@ static char *component_name(const char *given)
 		for (size_t i = 0; i < ARRAY_LEN(r->aliases) && r->aliases[i]; i++)
 			if (str_eq_c(s, r->aliases[i]) || str_eq_c(bare, r->aliases[i]))
 				return xstrdup(r->name);
-	return str_dup(bare);
+	for (const struct role *r = roles; r->name; r++)
+		if (str_eq_c(bare, r->name))
+			return str_dup(bare);
+	/* The node knows the other units of DC/OS, such as dcos-net. */
+	return bare.len < s.len ? xasprintf(STR_FMT ".service", STR_ARG(s)) : str_dup(bare);
 }
 
 /* ---- printing ---- */

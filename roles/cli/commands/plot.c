@@ -128,7 +128,7 @@ static int find_path(struct cli *c, char **out, struct err *e)
 	const char *word = c->argc > 0 ? c->args[0] : "leader";
 	if (machine_find(c, word, &m, &why) == 0) {
 		*out = path_of_machine(&m);
-		return 0;
+		return machine_check_routed(&m, e);
 	}
 	int rc = cli_tasks_load(c, word, &t, e);
 	if (rc == 0 && t.count == 0) {
