@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "net/base/array.h"
 #include "roles/log/log_int.h"
 #include "roles/log/scan.h"
 
@@ -45,14 +46,7 @@ static void add(struct log_files *fs, const struct log_source *source, int64_t s
 {
 	if (!S_ISREG(source->st.st_mode) || source->st.st_size == 0 || source->st.st_mtim.tv_sec < since_us / SEC)
 		return;
-	if (fs->count == fs->cap) {
-		size_t cap = fs->cap ? fs->cap * 2 : 64;
-		struct log_source *rows = arena_array(fs->arena, struct log_source, cap);
-		if (fs->count > 0)
-			memcpy(rows, fs->rows, fs->count * sizeof(*rows));
-		fs->rows = rows;
-		fs->cap = cap;
-	}
+	ARRAY_GROW_IN(fs->arena, fs->rows, fs->count, fs->cap, 64);
 	fs->rows[fs->count++] = *source;
 }
 

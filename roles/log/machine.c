@@ -8,6 +8,7 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
+#include "net/base/array.h"
 #include "net/base/buf.h"
 
 #define FILE_BYTES_MAX (256 * 1024)
@@ -15,14 +16,7 @@
 
 void measures_add(struct measures *m, const char *name, double value, const char *unit, const char *tag, const char *tag_value)
 {
-	if (m->count == m->cap) {
-		size_t cap = m->cap ? m->cap * 2 : 64;
-		struct measure *rows = arena_array(m->arena, struct measure, cap);
-		if (m->count > 0)
-			memcpy(rows, m->rows, m->count * sizeof(*rows));
-		m->rows = rows;
-		m->cap = cap;
-	}
+	ARRAY_GROW_IN(m->arena, m->rows, m->count, m->cap, 64);
 	m->rows[m->count++] = (struct measure){ name, value, unit, tag, tag_value };
 }
 

@@ -168,13 +168,13 @@ size_t series_prune(const char *dir, int64_t max_bytes)
 {
 	DIR *d = opendir(dir);
 	struct kept *all = NULL;
-	size_t count = 0, removed = 0;
+	size_t count = 0, cap = 0, removed = 0;
 	int64_t sum = 0;
 	struct stat st;
 	for (struct dirent *entry; d && (entry = readdir(d));) {
 		if (fstatat(dirfd(d), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
 			continue;
-		all = xrealloc(all, (count + 1) * sizeof(*all));
+		ARRAY_GROW(all, count, cap, 64);
 		all[count++] = (struct kept){ st.st_mtim.tv_sec, (int64_t)st.st_blocks * 512, xstrdup(entry->d_name) };
 		sum += (int64_t)st.st_blocks * 512;
 	}
