@@ -2,22 +2,29 @@
 #include "net/base/log.h"
 
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <strings.h>
 
 #include "net/base/time.h"
 
-/* Process-wide logging state: level, role name and the optional second descriptor. */
+struct log_sink {
+	int fd;                          /* -1: none */
+	atomic_uint lost;                /* lines that could not be written, as on a full disk */
+	atomic_bool torn;                /* the last write ended within a line */
+};
+
+/* Process-wide logging state: level, role name, stderr and the optional second descriptor. */
 static enum log_level level_now = LOG_INFO;
 static const char *name_now = "dcos-node";
-static int copy_fd = -1;
+static struct log_sink sinks[] = { { .fd = STDERR_FILENO }, { .fd = -1 } };
 
 static const char *const level_names[] = { "ERROR", "WARN", "INFO", "DEBUG" };
 
 void log_set_level(enum log_level level) { level_now = level; }
 enum log_level log_get_level(void) { return level_now; }
 void log_set_name(const char *name) { name_now = name; }
-void log_copy_to(int fd) { copy_fd = fd; }
+void log_copy_to(int fd) { sinks[1].fd = fd; }
 
 bool log_level_parse(const char *text, enum log_level *out)
 {
@@ -30,6 +37,33 @@ bool log_level_parse(const char *text, enum log_level *out)
 	return false;
 }
 
+/* Uses one write, so that the lines of several processes do not mix. */
+static bool put(struct log_sink *s, const char *line, size_t len)
+{
+	ssize_t n = write(s->fd, line, len);
+	if (n > 0)
+		s->torn = line[n - 1] != '\n';
+	return n == (ssize_t)len;
+}
+
+/* Writes a line, after a warning about the lines that were lost before it. */
+static void put_line(struct log_sink *s, const char *when, const char *line, size_t len)
+{
+	char notice[160];
+	unsigned lost = atomic_exchange(&s->lost, 0);
+	if (lost > 0) {
+		(void)snprintf(notice, sizeof(notice),
+			       "%s%s WARN  %.32s: log lines could not be written lines=%u\n",
+			       s->torn ? "\n" : "", when, name_now, lost);
+		if (!put(s, notice, strlen(notice))) {
+			s->lost += lost + 1;
+			return;
+		}
+	}
+	if (!put(s, line, len))
+		s->lost++;
+}
+
 void log_write(enum log_level level, const char *what, const char *fmt, ...)
 {
 	char line[2048], when[32];
@@ -37,14 +71,14 @@ void log_write(enum log_level level, const char *what, const char *fmt, ...)
 	time_iso(time_unix_us(), when);
 	int n = snprintf(line, sizeof(line), "%s %-5s %s: %s ", when, level_names[level], name_now, what);
 	va_start(ap, fmt);
-	int m = vsnprintf(line + n, sizeof(line) - (size_t)n - 1, fmt, ap);
+	int m = fmt ? vsnprintf(line + n, sizeof(line) - (size_t)n - 1, fmt, ap) : 0;
 	va_end(ap);
 	size_t len = MIN((size_t)n + (size_t)(m < 0 ? 0 : m), sizeof(line) - 2);
 	for (size_t i = 0; i < len; i++)
 		if (line[i] == '\n' || line[i] == '\r')
 			line[i] = ' ';     /* keep one line per event */
 	line[len] = '\n';
-	(void)!write(STDERR_FILENO, line, len + 1);   /* one write: lines of several processes do not mix */
-	if (copy_fd >= 0)
-		(void)!write(copy_fd, line, len + 1);
+	for (size_t i = 0; i < ARRAY_LEN(sinks); i++)
+		if (sinks[i].fd >= 0)
+			put_line(&sinks[i], when, line, len + 1);
 }
