@@ -12,9 +12,11 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "net/base/log.h"
 #include "net/limits.h"
 
 #define NAME_BYTES 64
+#define NOTICE_BYTES 160
 #define FLAGS (O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC)
 
 static ssize_t last_newline(struct str s) { return str_rfind(s, '\n'); }
@@ -47,12 +49,6 @@ int log_file_open(struct log_file *f, int dir_fd, const char *name, int64_t max_
 		return err_sys(e, "open '%s' in the sandbox", name);
 	f->size = st.st_size;
 	return 0;
-}
-
-void log_file_close(struct log_file *f)
-{
-	if (f->fd >= 0)
-		(void)close(MOVE_FD(f->fd));
 }
 
 /* ---- rotation ---- */
@@ -105,17 +101,40 @@ static void rotate(struct log_file *f)
 
 /* ---- writing ---- */
 
+static size_t format_loss(const struct log_file *f, int64_t lost, char out[NOTICE_BYTES])
+{
+	(void)snprintf(out, NOTICE_BYTES, "%s(%lld bytes of output were lost here: %s)\n",
+		       f->in_line ? "\n" : "", (long long)lost, strerror(f->lost_errno));
+	return strlen(out);
+}
+
 static void say_loss(struct log_file *f)
 {
-	char line[160];
-	int n = snprintf(line, sizeof(line), "%s(%lld bytes of output were lost here: %s)\n", f->in_line ? "\n" : "",
-			 (long long)f->lost, strerror(f->lost_errno));
-	ssize_t done = write(f->fd, line, (size_t)n);
-	if (done != n)
+	char line[NOTICE_BYTES];
+	size_t len = format_loss(f, f->lost, line);
+	ssize_t n = write(f->fd, line, len);
+	if (n <= 0)
 		return;                  /* still failing */
 	f->size += n;
-	f->in_line = false;
-	f->lost = 0;
+	f->in_line = line[n - 1] != '\n';
+	if ((size_t)n == len)
+		f->lost = 0;
+}
+
+/* Writes the notice over the end of the file, which needs no free space. */
+static bool say_loss_in_place(struct log_file *f)
+{
+	char line[NOTICE_BYTES];
+	size_t len = 0, overwritten;
+	struct stat st;
+	f->in_line = true;
+	do {                             /* the notice counts the bytes that it replaces */
+		overwritten = len;
+		len = format_loss(f, f->lost + (int64_t)overwritten, line);
+	} while (len != overwritten);
+	return fstat(f->fd, &st) == 0 && st.st_size >= (off_t)len &&
+	       fcntl(f->fd, F_SETFL, 0) == 0 &&          /* O_APPEND overrides pwrite's offset */
+	       pwrite(f->fd, line, len, st.st_size - (off_t)len) == (ssize_t)len;
 }
 
 static void append(struct log_file *f, struct str data)
@@ -148,4 +167,16 @@ void log_file_write(struct log_file *f, struct str data)
 			rotate(f);
 		data = str_from(data, n);
 	}
+}
+
+void log_file_close(struct log_file *f)
+{
+	if (f->fd < 0)
+		return;
+	if (f->lost > 0)
+		say_loss(f);
+	if (f->lost > 0 && !say_loss_in_place(f))
+		LOG(WARN, "output of a task was lost", "file=%s bytes=%lld reason=\"%s\"", f->name,
+		    (long long)f->lost, strerror(f->lost_errno));
+	(void)close(MOVE_FD(f->fd));
 }

@@ -23,6 +23,7 @@ struct log_file {
 
 /* Opens NAME for appending, creating it if needed. E_IO. */
 int log_file_open(struct log_file *f, int dir_fd, const char *name, int64_t max_bytes, unsigned files, struct err *e);
+/* Reports any loss that is still unreported, even if the disk is still full. */
 void log_file_close(struct log_file *f);
 /* Drops data that cannot be written, and logs the amount once writing works again. */
 void log_file_write(struct log_file *f, struct str data);
