@@ -27,7 +27,7 @@ struct node_report {
 	char *ip, *role;               /* role: from the view, until the node reports it */
 	char *mesos_id;                /* ID of its master or agent; NULL if unknown */
 	bool leader;
-	yyjson_doc *doc;               /* owned; NULL if the node did not reply */
+	yyjson_doc *doc;               /* owned; NULL while the node is polled */
 	struct http_call *call;
 	struct health_service *health;
 };
@@ -241,6 +241,22 @@ static void answer_waiting(struct health_service *h)
 	}
 }
 
+/* Stands in for the report of a node that does not answer: all units of its role are unhealthy. */
+static void assume_unhealthy(struct node_report *n)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct jw w = jw_start(&text);
+	struct own own = { .w = &w, .role = n->role };
+	jw_obj(&w, NULL);
+	jw_arr(&w, "units");
+	for (const struct unit *u = units; u->id; u++)
+		if (is_master(n->role) ? u->on_masters : u->on_agents)
+			out_unit(&own, u, false, "the node does not answer");
+	jw_end(&w);
+	jw_end(&w);
+	(void)json_parse(buf_cstr(&text), text.len, &n->doc, NULL);
+}
+
 static void ask_more(struct health_service *h);
 
 static void on_report(struct http_call *c, const struct http_answer *a, const struct err *e)
@@ -250,6 +266,8 @@ static void on_report(struct http_call *c, const struct http_answer *a, const st
 	n->call = NULL;
 	if (e->code == 0 && a->status == 200)
 		(void)json_parse(a->body.p, a->body.len, &n->doc, NULL);
+	if (!n->doc)
+		assume_unhealthy(n);
 	h->open--;
 	ask_more(h);
 }
@@ -313,7 +331,7 @@ static yyjson_val *units_of(const struct node_report *n) { return json_at(yyjson
 
 static int64_t health_of_node(const struct node_report *n)
 {
-	int64_t worst = n->doc ? HEALTHY : UNHEALTHY;
+	int64_t worst = HEALTHY;
 	yyjson_val *u;
 	size_t i, count;
 	yyjson_arr_foreach(units_of(n), i, count, u)
@@ -563,8 +581,6 @@ static void begin_report_node(struct jw *w, const char *key, const struct node_r
 	yyjson_arr_foreach(units_of(n), i, count, u)
 		if (!only || only == u)
 			jw_str(w, json_str(u, "id", ""), json_str(u, "output", ""));
-	if (!n->doc)
-		jw_str(w, "dcos-diagnostics.service", "the node does not answer");
 	jw_end(w);
 	jw_str(w, "MesosID", n->mesos_id ? n->mesos_id : "");
 }
