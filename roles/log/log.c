@@ -268,6 +268,7 @@ int log_main(int argc, char **argv)
 		log_forward_stop(lg->forward);
 		usage_free(lg->usage);
 		families_fini(&lg->measured);
+		procstat_fini(&lg->procstat);
 		bundles_free(lg->bundles);
 		health_free(lg->health);
 		journal_free(lg->journal);

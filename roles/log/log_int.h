@@ -7,6 +7,7 @@
  *   journal.c       logs as entries and live streams; log_reader.c reads the lines
  *   machine.c       machine metrics
  *   metrics.c       dcos-metrics API and the Prometheus scrape; families.c formats it
+ *   procstat.c      metrics of the roles' processes
  *   task_logs.c     dcos-log API for tasks
  *   agent_router.c  the same APIs under the paths of DC/OS agents
  *   targets.c       service discovery for Prometheus
@@ -27,6 +28,7 @@
 #include "net/json.h"
 #include "roles/log/families.h"
 #include "roles/log/machine.h"
+#include "roles/log/procstat.h"
 #include "roles/node/node.h"
 
 struct log_config {
@@ -54,6 +56,7 @@ struct logs {
 	/* container metrics as of measured_us (loop clock; 0: never) */
 	struct families measured;
 	int64_t measured_us;
+	struct procstat procstat;
 	struct health_service *health;
 	struct agent_router *router;
 	struct usage_sampler *usage;

@@ -468,6 +468,7 @@ static void answer_scrape(struct http_req *r, yyjson_val *const said[SOURCES])
 	yyjson_val *c;
 	size_t i, n;
 	put_machine(lg, &r->arena, &now);
+	procstat_measure(&lg->procstat, lg->config.common.state_dir, lg->node.hostname, &now);
 	put_mesos(&now, &r->arena, said[AGENT_METRICS], "Mesos Agent", open ? "unknown" : "untyped");
 	put_mesos(&now, &r->arena, said[MASTER_METRICS], "Mesos Master", open ? "unknown" : "untyped");
 	yyjson_arr_foreach(said[SENT], i, n, c)

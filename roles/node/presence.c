@@ -43,6 +43,7 @@ static void read_heartbeat(int fd, struct presence *p)
 	struct flock last = { .l_type = F_RDLCK, .l_start = 1 };
 	if (fcntl(fd, F_OFD_GETLK, &last) != 0 || last.l_type == F_UNLCK || last.l_len == 0)
 		return;                          /* an older version, which has no heartbeat */
+	p->pid = (int)last.l_len;
 	p->silent_us = time_now_us() - last.l_start * SEC;
 	p->hangs = p->silent_us > HANGS_US || is_stopped(last.l_len);
 	if (p->hangs)

@@ -16,6 +16,7 @@ struct presence {
 	char trouble[256];             /* current "problem; remedy", or "" */
 	int64_t since_unix_us;
 	int64_t silent_us;             /* since its last heartbeat */
+	int pid;                       /* 0 if it has died or is unknown */
 	bool alive;
 	bool hangs;                    /* alive but stopped or silent; also noted in `trouble` */
 };

@@ -49,6 +49,7 @@ test_case 'Prometheus finds all nodes, and what they and their tasks measure' '
 	is() { [ "$(query "$1")" = "$2" ]; }
 	eventually 60 is "count(up{dcos_role!=\"\"} == 1)" 3
 	eventually 30 is "count(mem_total_bytes{task_id=~\"serves.*\"})" 1
+	eventually 30 is "count(procstat_memory_rss{process_name=\"mesos-agent\"} > 1e5)" 2
 	eventually 30 is "sent" 7
 	eventually 30 is "served_total" 42
 '
