@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/http/http.h"
 #include "net/json.h"
@@ -49,9 +50,12 @@ static const struct flag *const flag_tables[] = { node_flags, log_flags, NULL };
 static int copy_rest(int in, int out, const char *path, struct err *e)
 {
 	AUTO_FREE char *chunk = xmalloc(COPY_BYTES);
-	for (ssize_t n; (n = read(in, chunk, COPY_BYTES)) != 0;)
+	for (ssize_t n; (n = read(in, chunk, COPY_BYTES)) != 0;) {
+		if (n > 0)
+			errno = ENOSPC;          /* a short write sets none */
 		if (n < 0 || write(out, chunk, (size_t)n) != n)
 			return err_sys(e, "copy '%s'", path);
+	}
 	return 0;
 }
 
@@ -68,31 +72,35 @@ static int shift(const struct logs *lg, const char *path, const char *next, stru
 }
 
 /*
- * Removes nothing until the copy is complete, so a full disk loses no lines. Lines written in the
- * meantime are copied last.
+ * Truncates nothing until the copy is on disk and the forwarder knows of it, so a full disk or a
+ * power failure loses no lines. Lines written in the meantime are copied last.
  */
 static int rotate_file(const struct logs *lg, const char *path, struct err *e)
 {
+	AUTO_FREE char *oldest = xasprintf("%s.%lld", path, (long long)lg->config.rotate_files);
 	AUTO_FREE char *next = xasprintf("%s.new", path);
+	(void)unlink(oldest);            /* first, because the copy may need its space */
 	AUTO_FD int in = open(path, O_RDWR | O_CLOEXEC);
 	AUTO_FD int out = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
 	if (in < 0 || out < 0)
 		return err_sys(e, "open '%s' and '%s'", path, next);
 	int rc = copy_rest(in, out, path, e);
+	if (rc == 0 && fdatasync(out) != 0)
+		rc = err_sys(e, "sync '%s'", next);
+	if (rc == 0)
+		rc = log_forward_copied(lg->forward, path, next, e);
 	if (rc == 0)
 		rc = shift(lg, path, next, e);
 	if (rc != 0) {
 		(void)unlink(next);
 		return rc;
 	}
+	(void)file_sync_parent(path);    /* not every file system can */
 	rc = copy_rest(in, out, path, e);
 	if (rc == 0 && ftruncate(in, 0) != 0)
 		rc = err_sys(e, "truncate '%s'", path);
-	AUTO_FREE char *copy = xasprintf("%s.1", path);
-	if (rc == 0) {
-		log_forward_rotated(lg->forward, path, copy);
+	if (rc == 0)
 		journal_rotated(lg->journal, strrchr(path, '/') + 1);
-	}
 	return rc;
 }
 
@@ -117,8 +125,9 @@ static void remove_old(struct logs *lg, const char *name)
 		struct stat st;
 		bool there = stat(path, &st) == 0;
 		bool old = there && lg->config.rotate_age_us > 0 && loop_unix_us(lg->node.loop) - st.st_mtim.tv_sec * SEC >= lg->config.rotate_age_us;
-		if (there && (old || n > lg->config.rotate_files))
-			(void)unlink(path);
+		if (there && (old || n > lg->config.rotate_files) && unlink(path) == 0)
+			LOG(INFO, "old log deleted", "file=%s limit=%s", path,
+			    old ? "rotate-age" : "rotate-files");
 		if (!there && n > lg->config.rotate_files)
 			return;
 	}

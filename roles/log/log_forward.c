@@ -17,6 +17,7 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include "net/base/file.h"
 #include "net/base/log.h"
@@ -42,8 +43,9 @@
 
 struct position {
 	int64_t sent, next;              /* next: `sent` once the batch is accepted */
-	int64_t size;                    /* at the last scan */
-	bool seen;
+	int64_t size, changed_sec;       /* at the last scan that found the file */
+	uint32_t stream;                 /* stream_of() while a task writes to the file; else 0 */
+	bool seen, missed;               /* by this scan; by an earlier one */
 };
 
 struct log_forward {
@@ -56,14 +58,17 @@ struct log_forward {
 	struct loop_timer timer;
 	struct work work;
 	struct http_call *call;
-	bool reading, failing, stopped;
+	bool reading, failing, unsaved, stopped;
 
 	/* owned by the worker */
 	int64_t since_us, all_us;        /* files older than since_us are done; all_us: last full scan */
-	int64_t now_us;
-	bool all, more;
+	int64_t now_us, newest_us;       /* newest_us: the latest mtime in this scan */
+	bool all, all_again, more;       /* all_again: a full scan has missed a file once */
+	const char *work_dir;            /* of the agent; NULL while it is unknown */
+	bool changed;                    /* the positions differ from the saved ones */
 	bool begun;                      /* this pass was the first to scan task logs */
 	int64_t lost;                    /* bytes deleted before they were read */
+	size_t overtaken;                /* logs that were rotated away between two scans */
 	size_t lines;
 	struct buf batch;
 	struct err err;
@@ -99,6 +104,12 @@ static bool key_of(int fd, const char *path, char kind, char out[64], int64_t *o
 	return true;
 }
 
+/* Identifies a container's stdout or stderr across rotations and restarts. Never 0. */
+static uint32_t stream_of(const struct log_source *source)
+{
+	return (uint32_t)crc32(0, (const uint8_t *)source->path, (unsigned)strlen(source->path)) | 1;
+}
+
 static struct position *position_of(struct log_forward *f, const char *key)
 {
 	struct position *p = map_find_c(&f->positions, key);
@@ -118,32 +129,71 @@ static void load(struct log_forward *f, const char *path)
 	while (rest.p && rest.len > 0) {
 		struct str line = str_cut(&rest, '\n'), key = str_cut(&line, ' ');
 		AUTO_FREE char *name = str_dup(key);
-		int64_t sent;
-		if (line.p && str_i64(line, &sent))
-			position_of(f, name)->sent = sent;
+		int64_t sent, unsent = 0, stream = 0;
+		if (!line.p || !str_i64(str_cut(&line, ' '), &sent))
+			continue;
+		(void)str_i64(str_cut(&line, ' '), &unsent);
+		(void)str_i64(line, &stream);
+		*position_of(f, name) = (struct position){ .sent = sent, .size = sent + unsent,
+							   .stream = (uint32_t)stream };
 	}
 }
 
+/* Writes a line "KEY SENT [UNSENT STREAM]" for each file. */
 static int save(struct log_forward *f, struct err *e)
 {
 	AUTO_FREE char *path = node_path(&f->lg->node, "log-forward");
 	AUTO_BUF struct buf out = BUF_INIT;
-	map_each(&f->positions, entry)
-		buf_printf(&out, "%s %lld\n", entry->key, (long long)((struct position *)entry->value)->sent);
-	return file_write(path, 0600, buf_view(&out), e);
+	map_each(&f->positions, entry) {
+		const struct position *p = entry->value;
+		buf_printf(&out, "%s %lld", entry->key, (long long)p->sent);
+		if (p->size > p->sent || p->stream != 0)
+			buf_printf(&out, " %lld %u", (long long)(p->size - p->sent), p->stream);
+		buf_putc(&out, '\n');
+	}
+	int rc = file_write(path, 0600, buf_view(&out), e);
+	f->changed = rc != 0;
+	return rc;
 }
 
-/* Drops the positions of deleted files and counts their unsent bytes as lost. */
+/* Whether the last scan would have found the file. */
+static bool was_sought(const struct log_forward *f, const char *key, const struct position *p)
+{
+	if (key[0] != 'c' && (!f->work_dir || strcmp(key, TASKS_BEGUN) == 0))
+		return false;
+	return f->all || p->changed_sec >= f->since_us / SEC;
+}
+
+/* Whether the last scan found a file to which this stream is written. */
+static bool continues(struct log_forward *f, uint32_t stream)
+{
+	map_each(&f->positions, entry) {
+		const struct position *p = entry->value;
+		if (p->seen && p->stream == stream)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Drops the positions of deleted files and counts their unsent bytes as lost. A scan can miss a
+ * file that is being renamed, so a file counts as deleted only after two scans.
+ */
 static void forget_gone(struct log_forward *f)
 {
-	bool knows_tasks = f->lg->work_dir != NULL;
 	map_each(&f->positions, entry) {
 		struct position *p = entry->value;
-		if (!p->seen && (entry->key[0] == 'c' || (knows_tasks && strcmp(entry->key, TASKS_BEGUN) != 0))) {
-			f->lost += MAX(p->size - p->sent, (int64_t)0);
-			(void)map_remove_c(&f->positions, entry->key);
-			free(p);
+		if (p->seen || !was_sought(f, entry->key, p))
+			continue;
+		if (!p->missed) {
+			p->missed = true;
+			f->all_again |= f->all;
+			continue;
 		}
+		f->lost += MAX(p->size - p->sent, (int64_t)0);
+		f->overtaken += p->stream != 0 && continues(f, p->stream);
+		f->changed = true;
+		free(map_remove_c(&f->positions, entry->key));
 	}
 }
 
@@ -187,7 +237,12 @@ static size_t read_source(struct log_forward *f, const char *top, const struct l
 	bool old = source->task ? !map_find_c(&f->positions, TASKS_BEGUN) && made_sec < f->started_sec : f->fresh;
 	struct position *p = position_of(f, key);
 	p->seen = true;
+	p->missed = false;
+	p->stream = source->task && source->age == 0 ? stream_of(source) : 0;
+	f->changed |= p->size != st.st_size;
 	p->size = st.st_size;
+	p->changed_sec = st.st_mtim.tv_sec;
+	f->newest_us = MAX(f->newest_us, p->changed_sec * SEC);
 	p->next = p->sent = old ? st.st_size : p->sent > st.st_size ? 0 : p->sent;
 	if (p->sent == st.st_size)
 		return 0;
@@ -279,18 +334,17 @@ static void on_worker(struct work *work)
 	if (!f->syslog_host)
 		w = log_otlp_begin(&f->batch, f->lg->node.hostname);
 	log_files_of_components(f->lg->config.common.state_dir, since, &components);
-	if (f->lg->work_dir)
-		log_files_of_tasks(f->lg->work_dir, since, &tasks);
+	if (f->work_dir)
+		log_files_of_tasks(f->work_dir, since, &tasks);
 	size_t room = read_all(f, f->lg->config.common.state_dir, &components, &w, BATCH_BYTES);
-	if (f->lg->work_dir) {
-		(void)read_all(f, f->lg->work_dir, &tasks, &w, room);
+	if (f->work_dir) {
+		(void)read_all(f, f->work_dir, &tasks, &w, room);
 		f->begun |= !map_find_c(&f->positions, TASKS_BEGUN);
 		(void)position_of(f, TASKS_BEGUN);
 	}
 	if (!f->syslog_host)
 		log_otlp_end(&w);
-	if (f->all)
-		forget_gone(f);
+	forget_gone(f);
 	if (f->syslog_host && f->lines > 0)
 		(void)send_syslog(f, &f->err);
 }
@@ -301,9 +355,18 @@ static void on_timer(struct loop_timer *t);
 
 static void rest(struct log_forward *f, int64_t delay_us) { loop_timer_start(f->lg->node.loop, &f->timer, delay_us, on_timer); }
 
-static void on_taken(struct log_forward *f)
+/* Warns once, not at each batch, while the disk is full. */
+static void save_or_warn(struct log_forward *f)
 {
 	struct err e = { 0 };
+	bool failed = save(f, &e) != 0;
+	if (failed && !f->unsaved)
+		LOG(WARN, "some lines will be forwarded twice after a restart", "reason=\"%s\"", e.text);
+	f->unsaved = failed;
+}
+
+static void on_taken(struct log_forward *f)
+{
 	map_each(&f->positions, entry) {
 		struct position *p = entry->value;
 		if (p->seen)
@@ -312,10 +375,13 @@ static void on_taken(struct log_forward *f)
 	if (f->failing)
 		LOG(INFO, "logs are forwarded again", "to=%s", f->url);
 	f->failing = false;
-	if ((f->lines > 0 || f->all) && save(f, &e) != 0)
-		LOG(WARN, "some lines will be forwarded twice after a restart", "reason=\"%s\"", e.text);
+	if (f->lines > 0 || f->changed)
+		save_or_warn(f);
 	if (!f->more) {
-		f->since_us = f->now_us - MINUTE;        /* mtimes are coarse, and a last line may be incomplete */
+		/*
+		 * A last line may be incomplete, and the clock may be ahead of the file system's.
+		 */
+		f->since_us = MIN(f->now_us, f->newest_us) - MINUTE;
 		f->all_us = f->all ? f->now_us : f->all_us;
 	}
 	rest(f, f->more ? 0 : PERIOD_US);
@@ -326,6 +392,8 @@ static void on_failed(struct log_forward *f, const struct err *e)
 	if (!f->failing)
 		LOG(WARN, "logs wait until they can be forwarded", "to=%s reason=\"%s\"", f->url, e->text);
 	f->failing = true;
+	if (f->changed)
+		save_or_warn(f);         /* the sizes, to report a loss even after a restart */
 	rest(f, RETRY_US);
 }
 
@@ -372,7 +440,11 @@ static void on_read(struct work *work)
 	}
 	if (f->lost > 0)
 		LOG(WARN, "log lines were removed before they could be forwarded", "bytes=%lld to=%s", (long long)f->lost, f->url);
+	if (f->overtaken > 0)
+		LOG(WARN, "task logs were rotated away before they could be forwarded",
+		    "files=%zu to=%s", f->overtaken, f->url);
 	f->lost = 0;
+	f->overtaken = 0;
 	/* Save the starting positions now, so that a restart cannot skip later lines. */
 	if ((f->fresh || f->begun) && save(f, &e) != 0)
 		LOG(WARN, "cannot save the forwarding positions", "reason=\"%s\"", e.text);
@@ -388,9 +460,15 @@ static void on_read(struct work *work)
 static void on_timer(struct loop_timer *t)
 {
 	struct log_forward *f = container_of(t, struct log_forward, timer);
-	f->now_us = loop_unix_us(t->loop);
-	f->all = f->now_us - f->all_us >= ALL_EVERY_US || f->now_us < f->all_us;
-	f->more = false;
+	int64_t now_us = loop_unix_us(t->loop);
+	/* Scan all files if the agent's are new to us, or if the clock has jumped back. */
+	if (f->all_again || f->work_dir != f->lg->work_dir || now_us < f->now_us)
+		f->all_us = 0;
+	f->work_dir = f->lg->work_dir;
+	f->now_us = now_us;
+	f->all = f->all_us == 0 || now_us - f->all_us >= ALL_EVERY_US;
+	f->all_again = f->more = false;
+	f->newest_us = 0;
 	f->lines = 0;
 	f->err = (struct err){ 0 };
 	buf_reset(&f->batch);
@@ -400,15 +478,25 @@ static void on_timer(struct loop_timer *t)
 
 bool log_forward_busy(const struct log_forward *f) { return f && (f->reading || f->call); }
 
-void log_forward_rotated(struct log_forward *f, const char *path, const char *copy)
+int log_forward_copied(struct log_forward *f, const char *path, const char *copy, struct err *e)
 {
 	char from[64], to[64];
 	int64_t made_sec;
-	if (!f || !key_of(AT_FDCWD, path, 'c', from, &made_sec) || !key_of(AT_FDCWD, copy, 'c', to, &made_sec))
-		return;
-	struct position *p = position_of(f, from);
-	position_of(f, to)->sent = p->sent;
-	p->sent = 0;
+	struct stat st;
+	if (!f)
+		return 0;
+	if (!key_of(AT_FDCWD, path, 'c', from, &made_sec) ||
+	    !key_of(AT_FDCWD, copy, 'c', to, &made_sec) || stat(copy, &st) != 0)
+		return err_sys(e, "stat '%s' and '%s'", path, copy);
+	struct position *p = position_of(f, from), before = *p;
+	*position_of(f, to) = (struct position){ .sent = p->sent, .size = st.st_size,
+						 .changed_sec = st.st_mtim.tv_sec };
+	*p = (struct position){ .sent = 0 };
+	if (save(f, e) == 0)
+		return 0;
+	*p = before;
+	free(map_remove_c(&f->positions, to));
+	return e->code;
 }
 
 /* ---- start ---- */

@@ -22,5 +22,8 @@ int log_forward_start(struct logs *lg, const char *url, struct log_forward **out
 void log_forward_stop(struct log_forward *f);            /* NULL ok, also in the functions below */
 /* Whether a batch is being read or sent, in which case rotation must wait. */
 bool log_forward_busy(const struct log_forward *f);
-/* Notifies the forwarder that `path` was copied to `copy` and truncated. */
-void log_forward_rotated(struct log_forward *f, const char *path, const char *copy);
+/*
+ * Records that `path` was copied to `copy` and is about to be truncated. If this fails, do not
+ * truncate: after a restart, the old position would skip new lines.
+ */
+int log_forward_copied(struct log_forward *f, const char *path, const char *copy, struct err *e);

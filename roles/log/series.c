@@ -48,7 +48,20 @@ static struct series_sample average_of(const struct average *a)
 
 /* ---- writing ---- */
 
-static bool put(int fd, const void *data, size_t len, off_t at) { return pwrite(fd, data, len, at) == (ssize_t)len; }
+/*
+ * Writes a row or the head. Both start with 32 bits that mark them as valid. A full disk can tear a
+ * row that spans two blocks; that row is marked as empty.
+ */
+static bool put(int fd, const void *data, size_t len, off_t at)
+{
+	static const uint32_t empty = 0;
+	ssize_t n = pwrite(fd, data, len, at);
+	if (n > 0 && (size_t)n < len) {
+		(void)!pwrite(fd, &empty, sizeof(empty), at);
+		errno = ENOSPC;
+	}
+	return n == (ssize_t)len;
+}
 
 /* Rewrites the average of the 5-minute interval that contains at_sec. */
 static bool put_average(int fd, int64_t at_sec)
@@ -81,7 +94,11 @@ static int open_head(const char *path, int *out_fd, struct series_head *out, str
 	if (fd < 0)
 		return errno == ENOENT ? err_set(e, E_NOTFOUND, "'%s' does not exist", path)
 				       : err_sys(e, "open '%s'", path);
-	if (pread(fd, out, sizeof(*out), 0) != sizeof(*out) || out->version != VERSION)
+	*out = (struct series_head){ .version = 0 };
+	ssize_t n = pread(fd, out, sizeof(*out), 0);
+	if (n >= 0 && out->version == 0)         /* created before a full disk or a power failure */
+		return err_set(e, E_NOTFOUND, "'%s' has no samples yet", path);
+	if (n != sizeof(*out) || out->version != VERSION)
 		return err_set(e, E_IO, "'%s' is not a sample file of this version", path);
 	out->container[sizeof(out->container) - 1] = out->executor[sizeof(out->executor) - 1] = '\0';
 	*out_fd = MOVE_FD(fd);

@@ -39,11 +39,14 @@ struct usage_sampler {
 	struct http_call *call;          /* to the agent */
 	struct cpu_times cpu;
 	double rx_bytes, tx_bytes;       /* of the machine; at measured_sec */
-	int64_t measured_sec, pruned_sec;
+	int64_t measured_sec;
+	int64_t prune_us;                /* loop time of the next pruning */
+	int64_t clock_us;                /* time of day minus loop time, at the last sample */
 	struct shortage disk_short, memory_short;
 	struct map containers;           /* id -> struct container_usage */
 	struct err failure;              /* write error in the last round of samples */
 	bool failed;                     /* a write error has been logged */
+	size_t lost;                     /* samples that were not written since then */
 	unsigned samples;
 };
 
@@ -55,12 +58,24 @@ static char *path_of(const struct usage_sampler *u, const char *id)
 	return id ? node_path(&u->lg->node, "metrics/containers/%s", id) : node_path(&u->lg->node, "metrics/machine");
 }
 
+static void make_directory(struct usage_sampler *u)
+{
+	AUTO_FREE char *dir = node_path(&u->lg->node, "metrics/containers");
+	struct err e = { 0 };
+	if (node_mkdirs(dir, 0700, &e) != 0)
+		u->failure = e;
+}
+
 static void write_sample(struct usage_sampler *u, const char *id, const struct series_head *head, const struct series_sample *s)
 {
 	AUTO_FREE char *path = path_of(u, id);
 	struct err e = { 0 };
-	if (series_add(path, head, s, &e) != 0)
-		u->failure = e;
+	if (series_add(path, head, s, &e) == 0)
+		return;
+	u->failure = e;
+	u->lost++;
+	if (e.code == E_NOTFOUND)        /* the disk may have been full at the start */
+		make_directory(u);
 }
 
 /*
@@ -71,19 +86,35 @@ static void report_failure(struct usage_sampler *u)
 	bool failed = u->failure.code != 0;
 	if (failed && !u->failed)
 		LOG(WARN, "metrics are not kept until this works again", "reason=\"%s\"", u->failure.text);
-	else if (!failed && u->failed)
-		LOG(INFO, "metrics are kept again", NULL);
+	if (!failed && u->failed) {
+		LOG(INFO, "metrics are kept again", "lost_samples=%zu", u->lost);
+		u->lost = 0;
+	}
 	u->failed = failed;
 	u->failure = (struct err){ 0 };
 }
 
-static void prune(struct usage_sampler *u, int64_t now_sec)
+/* Reports the time before this start for which there are no samples. */
+static void report_gap(struct usage_sampler *u)
+{
+	AUTO_FREE char *path = path_of(u, NULL);
+	struct stat st;
+	char since[32];
+	if (stat(path, &st) != 0)
+		return;
+	time_iso(st.st_mtim.tv_sec * SEC, since);
+	if (loop_unix_us(u->lg->node.loop) - st.st_mtim.tv_sec * SEC > 3 * PERIOD_US)
+		LOG(INFO, "metrics were not recorded before this start", "since=%s", since);
+}
+
+static void prune(struct usage_sampler *u)
 {
 	AUTO_FREE char *dir = node_path(&u->lg->node, "metrics/containers");
-	if (now_sec - u->pruned_sec < HOUR / SEC)
+	int64_t now_us = loop_now_us(u->lg->node.loop);
+	if (now_us < u->prune_us)
 		return;
 	size_t removed = series_prune(dir, u->lg->config.metrics_bytes);
-	u->pruned_sec = now_sec;
+	u->prune_us = now_us + HOUR;
 	if (removed > 0)
 		LOG(INFO, "metrics of old containers removed", "count=%zu", removed);
 }
@@ -220,7 +251,8 @@ static void forget_ended(struct usage_sampler *u)
 static bool note_log(struct log_note *last, const char *path, int64_t now_us)
 {
 	struct stat st;
-	if (now_us - last->unix_us < LOG_TIMES_EVERY_US || lstat(path, &st) != 0 || (st.st_ino == last->inode && st.st_size == last->bytes))
+	if (llabs(now_us - last->unix_us) < LOG_TIMES_EVERY_US || lstat(path, &st) != 0 ||
+	    (st.st_ino == last->inode && st.st_size == last->bytes))
 		return false;
 	*last = (struct log_note){ st.st_ino, st.st_size, now_us };
 	return true;
@@ -275,13 +307,29 @@ static void on_state(struct http_call *call, const struct http_answer *answer, c
 		logs_learn_agent(u->lg, answer);
 }
 
+/* Reports a jump of the clock, and discards the baselines of rates, which it would distort. */
+static void watch_clock(struct usage_sampler *u, struct loop *l)
+{
+	int64_t clock_us = loop_unix_us(l) - loop_now_us(l), jump_us = clock_us - u->clock_us;
+	u->clock_us = clock_us;
+	if (llabs(jump_us) < PERIOD_US)
+		return;
+	LOG(WARN, jump_us > 0 ? "the clock jumped ahead; metrics have a gap"
+			      : "the clock jumped back; new metrics replace those of the same times",
+	    "seconds=%lld", (llabs(jump_us) + SEC / 2) / SEC);
+	u->rx_bytes = u->tx_bytes = NAN;
+	map_each(&u->containers, entry)
+		((struct container_usage *)entry->value)->measured_sec = 0;
+}
+
 static void on_sample(struct loop_timer *t)
 {
 	struct usage_sampler *u = container_of(t, struct usage_sampler, timer);
 	int64_t now_us = loop_unix_us(t->loop);
 	report_failure(u);               /* of the previous round */
+	watch_clock(u, t->loop);
 	sample_machine(u, now_us / SEC);
-	prune(u, now_us / SEC);
+	prune(u);
 	if (!u->call && (!u->lg->agent_id || u->samples++ % STATE_EVERY == STATE_EVERY - 1))
 		u->call = logs_ask_agent(u->lg, "/state", on_state, u);
 	else if (!u->call)
@@ -293,11 +341,10 @@ static void on_sample(struct loop_timer *t)
 struct usage_sampler *usage_new(struct logs *lg)
 {
 	struct usage_sampler *u = xcalloc(1, sizeof(*u));
-	AUTO_FREE char *dir = node_path(&lg->node, "metrics/containers");
-	struct err e = { 0 };
 	u->lg = lg;
-	if (node_mkdirs(dir, 0700, &e) != 0)
-		LOG(WARN, "no metrics are kept", "reason=\"%s\"", e.text);
+	u->clock_us = loop_unix_us(lg->node.loop) - loop_now_us(lg->node.loop);
+	make_directory(u);
+	report_gap(u);
 	loop_timer_start(lg->node.loop, &u->timer, SEC, on_sample);
 	return u;
 }

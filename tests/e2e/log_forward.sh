@@ -43,7 +43,35 @@ test_case 'nothing is missing after an outage, a restart and a rotation' '
 	stop_log
 '
 
-test_case 'the same by syslog' '
+test_case 'a kill after a rotation skips no line' '
+	touch "$got.down"
+	start_log http://127.0.0.1:4318/v1/logs --rotate-bytes=64KB
+	seq -f "filler %.0f" 10000 >>"$component"
+	eventually 20 test ! -s "$component"
+	kill -9 "$role"
+	wait "$role" || :
+	seq -f "killed %.0f a line that is long enough to pass the old position" 2000 >>"$component"
+	rm "$got.down"
+	start_log http://127.0.0.1:4318/v1/logs
+	all() { [ "$(numbers killed)" = 2000 ] && [ "$(numbers filler)" = 10000 ]; }
+	eventually 40 all
+	stop_log
+'
+
+test_case 'lines that are deleted before they are sent are counted, even after a kill' '
+	touch "$got.down"
+	seq 1000 >"$WORK/node/dns.log.1"
+	start_log http://127.0.0.1:4318/v1/logs
+	eventually 20 grep " 0 3893 " "$WORK/node/log-forward"
+	kill -9 "$role"
+	wait "$role" || :
+	rm "$WORK/node/dns.log.1" "$got.down"
+	start_log http://127.0.0.1:4318/v1/logs
+	eventually 20 grep "removed before they could be forwarded bytes=3893 " "$WORK/log.out"
+	stop_log
+'
+
+test_case 'nothing is missing after an outage of a syslog server' '
 	touch "$got.down"
 	start_log syslog://127.0.0.1:5514
 	seq -f "fourth %.0f" 5000 >>"$component"

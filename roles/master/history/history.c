@@ -184,6 +184,8 @@ void history_lead(struct history_service *h, bool leads)
 {
 	stop(h);
 	clear(&h->minute);
+	if (leads && h->hour.count == 0)         /* samples are only in the masters' memory */
+		LOG(INFO, "the history service starts without earlier samples", NULL);
 	if (leads)
 		loop_timer_start(h->master->node.loop, &h->timer, 0, on_sample);
 	else
