@@ -335,6 +335,23 @@ TEST(marathon_app, update_replaces_what_it_names_and_keeps_the_rest)
 	TRUE(!strstr(normalise("{\"env\":{}}", stored), "\"env\""));
 }
 
+TEST(marathon_app, an_empty_cmd_or_args_clears_only_itself)
+{
+	char *stored = normalise("{\"id\":\"x\",\"cmd\":\"a\",\"container\":{\"docker\":{\"image\":\"i\"}}}", NULL);
+	EQ_STR(normalise("{\"args\":[]}", stored), stored);
+	TRUE(!strstr(normalise("{\"cmd\":\"\"}", stored), "\"cmd\""));
+	TRUE(!strstr(normalise("{\"cmd\":\"\",\"container\":{\"docker\":{\"image\":\"j\"}}}", stored), "\"cmd\""));
+	stored = normalise("{\"id\":\"x\",\"args\":[\"b\"]}", NULL);
+	EQ_STR(normalise("{\"cmd\":\"\"}", stored), stored);
+	HAS(normalise("{\"id\":\"x\",\"args\":[]}", NULL), "must either contain one of");
+}
+
+TEST(marathon_app, a_health_command_without_its_protocol_is_warned_of)
+{
+	(void)normalise("{\"id\":\"x\",\"cmd\":\"a\",\"healthChecks\":[{\"command\":{\"value\":\"true\"}}]}", NULL);
+	HAS(warning, "healthChecks[0].command has no effect with the protocol HTTP");
+}
+
 /* A Docker app with these members in docker, container and around them. */
 #define DOCKER(docker, container, more) "{\"id\":\"x\",\"container\":{\"docker\":{\"image\":\"i\"" docker "}" container "}" more "}"
 #define CMD(more) "{\"id\":\"x\",\"cmd\":\"a\"" more "}"

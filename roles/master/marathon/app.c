@@ -570,7 +570,6 @@ yyjson_mut_val *app_read(yyjson_mut_doc *doc, yyjson_mut_val *in, const char *ba
 	migrate_ports(doc, app, f);
 	migrate_networks(doc, app, f);
 	migrate_volumes(doc, app, f);
-	drop_empty_command(app);
 	if (yyjson_mut_is_str(get(app, "role")) && yyjson_mut_get_len(get(app, "role")) == 0)
 		take(app, "role");           /* Marathon's UI sends "" for no role */
 	raise_operators(doc, app, f);
@@ -593,10 +592,10 @@ yyjson_mut_val *app_merge(yyjson_mut_doc *doc, yyjson_mut_val *stored, yyjson_mu
 	yyjson_mut_obj_iter_init(update, &it);
 	while ((key = yyjson_mut_obj_iter_next(&it)))
 		put(doc, out, yyjson_mut_get_str(key), copy(doc, yyjson_mut_obj_iter_get_val(key)));
-	/* cmd and args are mutually exclusive; the one in the update wins. */
-	if (get(update, "cmd") && !get(update, "args"))
+	/* cmd and args are mutually exclusive; the one in the update wins, unless it is empty. */
+	if (yyjson_mut_get_len(get(update, "cmd")) > 0 && !get(update, "args"))
 		take(out, "args");
-	if (get(update, "args") && !get(update, "cmd"))
+	if (length(get(update, "args")) > 0 && !get(update, "cmd"))
 		take(out, "cmd");
 	return out;
 }
@@ -720,6 +719,7 @@ static void default_strategies(yyjson_mut_doc *doc, yyjson_mut_val *app)
 yyjson_mut_val *app_complete(yyjson_mut_doc *doc, yyjson_mut_val *app, const struct app_roles *roles, struct faults *f)
 {
 	struct schema_pass p = { .rows = app_fields, .doc = doc, .faults = f, .canonical = true };
+	drop_empty_command(app);
 	if (length(get(app, "networks")) == 0)
 		set_network(doc, app, "host", NULL);
 	app_name_networks(doc, get(app, "networks"));

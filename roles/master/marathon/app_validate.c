@@ -54,7 +54,8 @@ static void check_dependencies(yyjson_mut_val *app, struct faults *f)
 
 static void check_command(yyjson_mut_val *app, struct faults *f)
 {
-	bool cmd = get(app, "cmd"), args = get(app, "args"), image = get(get(app, "container"), "docker");
+	bool cmd = get(app, "cmd"), args = length(get(app, "args")) > 0;
+	bool image = get(get(app, "container"), "docker");
 	if (cmd && !*text(app, "cmd"))
 		fault_add(f, "/cmd", "must not be empty");
 	if ((cmd && args) || (!cmd && !args && !image))
@@ -323,6 +324,9 @@ static void check_health(yyjson_mut_val *app, struct faults *f)
 		by_mesos += !command && cstr_starts(text(row, "protocol"), "MESOS_");
 		if (command && !get(row, "command"))
 			fault_add(f, arena_printf(f->arena, "%s/command", path), "not defined");
+		if (!command && get(row, "command"))
+			fault_warn(f, "healthChecks[%zu].command has no effect with the protocol %s; "
+				   "set \"protocol\": \"COMMAND\"", i, text(row, "protocol"));
 		if (is(row, "ipProtocol", "IPv6") &&
 		    (!cstr_starts(text(row, "protocol"), "MESOS_") || !is(get(app, "container"), "type", "DOCKER")))
 			fault_add(f, path, "IPv6 can only be used for container type DOCKER and Mesos http/https/tcp health checks");

@@ -270,6 +270,11 @@ static void reply_unchanged(const struct change *c, const struct spec *s)
 	http_reply_json(r, 200, &out);
 }
 
+static bool replaces(struct http_req *r)
+{
+	return r->method == PUT && !http_query_bool(r, "partialUpdate", true);
+}
+
 /*
  * Handles {"version": …}, which requests an older version. Returns 1 with its spec in *out, 0 if
  * the body is no such request, or -1 after replying with an error.
@@ -284,8 +289,8 @@ static int older_version(struct change *c, yyjson_mut_val *body, const struct sp
 	if (!version || !before)
 		return 0;
 	if (members > other) {
-		/* Clients may send a GET reply back; its version is not a request then. */
-		if (yyjson_mut_obj_get(body, "versionInfo"))
+		/* The version in a GET reply or in a complete replacement is not a request. */
+		if (yyjson_mut_obj_get(body, "versionInfo") || replaces(r))
 			return 0;
 		fault_add(&f, "/", "The 'version' field may only be combined with the 'id' field.");
 		api_faults(r, &f);
@@ -318,7 +323,7 @@ static struct spec *updated(struct change *c, yyjson_mut_doc *doc, yyjson_mut_va
 		return s;
 	yyjson_mut_obj_put(in, yyjson_mut_str(doc, "id"), yyjson_mut_strcpy(doc, id));
 	struct api_group at = { .id = "/", .place = place };
-	return api_spec(c, doc, in, &at, before, r->method == PUT && !http_query_bool(r, "partialUpdate", true));
+	return api_spec(c, doc, in, &at, before, replaces(r));
 }
 
 void api_app_put(struct http_req *r)
