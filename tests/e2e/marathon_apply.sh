@@ -128,3 +128,28 @@ test_case 'an exported list of apps can be applied again' '
 	expect 200 GET $M/v2/apps
 	[ "$(dcos apply -f - <"$WORK/body")" = "Nothing to change" ]
 '
+
+test_case 'a change of a group alone is shown and applied' '
+	team() { dcos apply -f "{\"id\": \"/team\", \"groups\": []$1}"; }
+	[ "$(team "" | grep -v "^Created")" = "+ /team" ]
+	eventually 30 idle
+	team ", \"dependencies\": [\"/shop\"]" | grep -qF "~ dependencies: [] -> [\"/shop\"]"
+	expect 200 GET $M/v2/groups/team && json ".dependencies == [\"/shop\"]"
+	[ "$(team ", \"dependencies\": [\"/shop\"]")" = "Nothing to change" ]
+'
+
+test_case 'scaling a group gives no second instance to an app that may have only one' '
+	volume="{\"containerPath\": \"d\", \"mode\": \"RW\", \"external\": {\"provider\": \"ceph\", \"name\": \"d\"}}"
+	for only in "\"labels\": {\"MARATHON_SINGLE_INSTANCE_APP\": \"true\"}" "\"container\": {\"type\": \"MESOS\", \"volumes\": [$volume]}"; do
+		expect 201 POST "$M/v2/apps?force=true" "{\"id\": \"/one/db\", \"cmd\": \"true\", \"cpus\": 1000, $only}"
+		not dcos marathon group scale --force one 2 2>"$WORK/err"
+		grep -q "/one/db is limited to one instance" "$WORK/err"
+		dcos marathon group scale --force one 0
+		dcos marathon app remove --force one/db
+	done
+'
+
+test_case 'a complete replacement ignores its version, and a list names each app once' '
+	expect 200 PUT "$M/v2/apps/other?partialUpdate=false" "$(app /other ", \"version\": \"2020-01-01T00:00:00.000Z\"")"
+	expect 422 PUT $M/v2/apps "[{\"id\": \"/other\", \"mem\": 17}, {\"id\": \"/other\", \"instances\": 2}]"
+'

@@ -64,6 +64,19 @@ TEST(marathon_plan, dependencies_order_the_steps)
 	EQ_STR(circle(changes, 4), "/api -> /db -> /api");
 }
 
+TEST(marathon_plan, an_unchanged_app_passes_on_the_order_without_a_step)
+{
+	struct spec db = version("/db", V1, 1), api = version("/api", V1, 1), web = version("/web", V1, 1);
+	struct spec db2 = version("/db", V2, 1), web2 = version("/web", V2, 1);
+	api.dependencies = (const char *[]){ "/db" };
+	web2.dependencies = (const char *[]){ "/api" };
+	api.dependency_count = web2.dependency_count = 1;
+	struct app_change changes[] = { CHANGE("/web", &web, &web2), CHANGE("/db", &db, &db2), CHANGE("/api", &api, &api) };
+	EQ_STR(plan(changes, 3), "0 RestartApplication /db; 1 RestartApplication /web");
+	api.dependency_count = 0;
+	EQ_STR(plan(changes, 3), "0 RestartApplication /web; 0 RestartApplication /db");
+}
+
 TEST(marathon_plan, apps_wait_for_what_their_group_depends_on)
 {
 	static const char *const on_data[] = { "/data" };

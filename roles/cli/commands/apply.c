@@ -33,7 +33,8 @@ static void definitions_fini(struct definitions *d)
 static enum kind kind_of(yyjson_val *v)
 {
 	bool group = yyjson_obj_get(v, "apps") || yyjson_obj_get(v, "pods") || yyjson_obj_get(v, "groups");
-	return yyjson_obj_get(v, "containers") ? PODS : group ? GROUPS : APPS;
+	bool pod = yyjson_obj_get(v, "containers") || json_at(v, "spec.containers");
+	return pod ? PODS : group || yyjson_obj_get(v, "enforceRole") ? GROUPS : APPS;
 }
 
 static int add_definition(struct definitions *d, yyjson_val *v, const char *source, struct err *e)
@@ -172,16 +173,21 @@ static int preview(struct cli *c, const struct definitions *d, const char *name,
 	if (rc != 0)
 		return rc;
 	yyjson_val *changes = json_at(answer_json(&a), "changes");
+	if (!changes)           /* it would ignore partialUpdate and remove all other apps */
+		return err_set(e, E_INVALID, "the Marathon of marathon.url cannot compare definitions; "
+			       "use `dcos marathon app update`");
 	if (c->flags.json && c->flags.dry_run) {
 		print_json(answer_json(&a));
 		return 0;
 	}
-	size_t removed = print_changes(changes);
-	if (yyjson_arr_size(changes) == 0 || c->flags.dry_run)
+	yyjson_val *groups = json_at(answer_json(&a), "groupChanges");
+	bool same = yyjson_arr_size(changes) + yyjson_arr_size(groups) == 0;
+	size_t removed = print_changes(groups) + print_changes(changes);
+	if (same || c->flags.dry_run)
 		print_ignored_fields(answer_json(&a));          /* otherwise the real request repeats them */
-	if (yyjson_arr_size(changes) == 0)
+	if (same)
 		puts("Nothing to change");
-	if (yyjson_arr_size(changes) == 0 || c->flags.dry_run)
+	if (same || c->flags.dry_run)
 		return 0;
 	AUTO_FREE char *question = xasprintf("Remove %zu app%s or pod%s that no file defines any more?", removed, removed == 1 ? "" : "s",
 					     removed == 1 ? "" : "s");

@@ -99,11 +99,17 @@ static void add_dependencies(struct graph *g, size_t i)
 	}
 }
 
+/* Whether the node needs a step. Groups and unchanged apps only pass on the order. */
+static bool takes_step(const struct graph *g, size_t node)
+{
+	return node < g->count && g->apps[node].before != g->apps[node].after;
+}
+
 static void take(struct graph *g, size_t from, uint32_t *ready, size_t *ready_count)
 {
 	for (uint32_t e = g->nodes[from].edge; e != 0; e = g->edges[e].next) {
 		size_t to = g->edges[e].to;
-		g->nodes[to].depth = MAX(g->nodes[to].depth, g->nodes[from].depth + (to < g->count));
+		g->nodes[to].depth = MAX(g->nodes[to].depth, g->nodes[from].depth + takes_step(g, to));
 		if (--g->nodes[to].waits == 0)
 			ready[(*ready_count)++] = (uint32_t)to;
 	}
@@ -152,7 +158,7 @@ static bool depths(const struct app_change *apps, size_t count, uint32_t *out, s
 	struct graph g = { .apps = apps, .count = count };
 	size_t ready_count = 0;
 	for (size_t i = 0; i < count; i++)
-		(void)map_put_c(&g.app_at, apps[i].id, node_value(node_add(&g, 0)));
+		(void)map_put_c(&g.app_at, apps[i].id, node_value(node_add(&g, takes_step(&g, i) ? 0 : -1)));
 	for (size_t i = 0; i < count; i++)
 		add_groups(&g, &a, apps[i].id, i);
 	for (size_t i = 0; i < count; i++)

@@ -19,7 +19,7 @@ const char *action_name(const struct action *a);      /* "ScaleApplication", "Sc
 struct app_change {
 	const char *id;
 	const struct spec *before;      /* NULL: it did not exist */
-	const struct spec *after;       /* NULL: it is removed */
+	const struct spec *after;       /* NULL: it is removed; equal to `before`: unchanged */
 	const char *const *group_dependencies;      /* of its enclosing groups, in addition to its own */
 	size_t group_dependency_count;
 };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Rejects two apps that name the same exclusive external volume; each would take it from the other.
+ * Rejects changes that conflict over something exclusive: two apps or instances that name the same
+ * external volume, a second instance of a single-instance app, or two definitions of one app.
  */
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/change.h"
@@ -25,28 +26,72 @@ static void find_owners(const struct change *c, struct map *owners)
 	map_fini(&changed);
 }
 
-bool api_refuse_claims(struct change *c)
+static void check_volumes(const struct change *c, struct faults *f)
 {
-	struct http_req *r = c->req;
 	struct map owners = { 0 };
-	struct faults f = { .arena = r ? &r->arena : NULL };
 	size_t claims = 0;
 	for (size_t i = 0; i < c->count; i++)
 		claims += c->rows[i].after ? c->rows[i].after->claim_count : 0;
-	if (!r || claims == 0)
-		return false;
+	if (claims == 0)
+		return;
 	find_owners(c, &owners);
 	for (size_t i = 0; i < c->count; i++) {
 		const struct spec *s = c->rows[i].after;
 		for (size_t k = 0; s && k < s->claim_count; k++) {
 			const struct spec *other = map_find_c(&owners, s->claims[k]);
 			if (other && other != s)
-				fault_add(&f, "/container/volumes", "Volume name '%s' in %s conflicts with volume(s) of same name in app(s): %s",
+				fault_add(f, "/container/volumes", "Volume name '%s' in %s conflicts with volume(s) of same name in app(s): %s",
 					  strchr(s->claims[k], ' ') + 1, s->id, other->id);
 		}
 		add_claims(&owners, s);
 	}
 	map_fini(&owners);
+}
+
+static bool has_single_instance_label(const struct spec *s)
+{
+	static const char label[] = "labels.MARATHON_SINGLE_INSTANCE_APP";
+	AUTO_JSON yyjson_doc *doc = NULL;
+	return strstr(s->json, strchr(label, '.') + 1) &&
+	       json_parse(s->json, s->json_len, &doc, NULL) == 0 &&
+	       cstr_eq(json_str(yyjson_doc_get_root(doc), label, NULL), "true");
+}
+
+/* A group's scaleBy changes the number of instances without validating the definitions. */
+static void check_scaling(const struct change *c, struct faults *f)
+{
+	for (size_t i = 0; i < c->count; i++) {
+		const struct spec *s = c->rows[i].after;
+		const struct app *app = app_find(c->ma, c->rows[i].id);
+		if (!s || !app || !app->spec || s->instances <= MAX(app->spec->instances, (int64_t)1))
+			continue;
+		const char *why = s->claim_count > 0 ? "an external volume that is not shared"
+				: has_single_instance_label(s) ? "the label MARATHON_SINGLE_INSTANCE_APP"
+				: NULL;
+		if (why)
+			fault_add(f, "/instances", "%s is limited to one instance because it has %s; "
+				  "scale the other apps one by one", s->id, why);
+	}
+}
+
+static void check_repeated(const struct change *c, struct faults *f)
+{
+	struct map seen = { .borrows = true };
+	for (size_t i = 0; i < c->count; i++)
+		if (c->rows[i].after && map_put_c(&seen, c->rows[i].id, f))
+			fault_add(f, "/", "app '%s' is named twice", c->rows[i].id);
+	map_fini(&seen);
+}
+
+bool api_refuse_claims(struct change *c)
+{
+	struct http_req *r = c->req;
+	if (!r)
+		return false;
+	struct faults f = { .arena = &r->arena };
+	check_volumes(c, &f);
+	check_scaling(c, &f);
+	check_repeated(c, &f);
 	if (f.count == 0)
 		return false;
 	change_free(c);

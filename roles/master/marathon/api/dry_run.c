@@ -2,12 +2,13 @@
 /*
  * Dry runs: reports what a change would do. Marathon's reply has only the steps; ours is
  * {"steps":[…],"changes":[{"id","change":"create|update|remove",
- *  "fields":[{"field":"env.A","before":…,"after":…}]}]}
+ *  "fields":[{"field":"env.A","before":…,"after":…}]}],"groupChanges":[the same for groups]}
  */
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/out.h"
 #include "roles/master/marathon/change.h"
+#include "roles/master/marathon/groups.h"
 
 /* ---- differences of two definitions ---- */
 
@@ -118,6 +119,44 @@ static void write_change(struct jw *w, const struct app_change *c)
 	jw_end(w);
 }
 
+/* Returns the group's own settings. g NULL: it has no record, so it has the defaults. */
+static yyjson_doc *group_settings(const struct group *g)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct jw w = jw_start(&text);
+	yyjson_doc *doc = NULL;
+	jw_obj(&w, NULL);
+	jw_bool(&w, "enforceRole", g && g->enforce_role);
+	jw_arr(&w, "dependencies");
+	for (size_t i = 0; g && i < g->dependency_count; i++)
+		jw_str(&w, NULL, g->dependencies[i]);
+	jw_end(&w);
+	jw_end(&w);
+	(void)json_parse((const char *)text.data, text.len, &doc, NULL);
+	return doc;
+}
+
+/* Lists a group that is new or whose settings change. */
+static void write_group_change(struct jw *w, const struct marathon *ma, const struct group *g)
+{
+	const struct group *old = group_find(ma, g->id);
+	AUTO_JSON yyjson_doc *before = group_settings(old);
+	AUTO_JSON yyjson_doc *after = group_settings(g);
+	bool exists = group_exists(ma, g->id);
+	if (exists && yyjson_equals(yyjson_doc_get_root(before), yyjson_doc_get_root(after)))
+		return;
+	struct diff d = { w, BUF_INIT };
+	jw_obj(w, NULL);
+	jw_str(w, "id", g->id);
+	jw_str(w, "change", exists ? "update" : "create");
+	jw_arr(w, "fields");
+	if (exists)
+		compare(&d, yyjson_doc_get_root(before), yyjson_doc_get_root(after));
+	jw_end(w);
+	jw_end(w);
+	buf_fini(&d.field);
+}
+
 void api_dry_run(struct change *c)
 {
 	struct http_req *r = c->req;
@@ -143,6 +182,11 @@ void api_dry_run(struct change *c)
 	jw_arr(&w, "changes");
 	for (size_t i = 0; i < c->count; i++)
 		write_change(&w, &changes[i]);
+	jw_end(&w);
+	jw_arr(&w, "groupChanges");
+	for (size_t i = 0; i < c->group_count; i++)
+		if (!c->groups[i].removed)
+			write_group_change(&w, c->ma, c->groups[i].group);
 	jw_end(&w);
 	api_warn_of_missing(c);
 	api_warnings(&w, c);
