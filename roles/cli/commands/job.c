@@ -249,7 +249,7 @@ static int cmd_run(struct cli *c, struct err *e)
 	if (c->flags.json)
 		print_json(made);
 	for (size_t i = 0; i < count && !c->flags.json; i++)
-		printf("Run ID: %s\n", json_str(several ? yyjson_arr_get(made, i) : made, "id", ""));
+		puts(json_str(several ? yyjson_arr_get(made, i) : made, "id", ""));
 	if (c->flags.wait)
 		client_catch_interrupt(c);
 	struct str items = str_of(c->flags.items);
