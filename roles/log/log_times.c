@@ -2,9 +2,12 @@
 /* See log_times.h. */
 #include "roles/log/log_times.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
+
+#define NESTED_MAX 127                   /* nested containers that are noted, per sandbox */
 
 static char *path_of(const char *state_dir, bool old) { return xasprintf("%s/log-times%s", state_dir, old ? ".1" : ""); }
 
@@ -23,6 +26,41 @@ void log_times_add(const char *state_dir, const struct log_note *notes, size_t c
 		return;
 	AUTO_FREE char *old = path_of(state_dir, true);
 	(void)rename(path, old);
+}
+
+struct noting {
+	struct log_note notes[2 * (NESTED_MAX + 1)];
+	size_t count;
+	int64_t since_us, now_us;
+};
+
+static void note_streams(struct noting *n, int dir_fd, const char *dir)
+{
+	static const char *const streams[] = { "stdout", "stderr" };
+	for (size_t i = 0; i < ARRAY_LEN(streams); i++) {
+		AUTO_FREE char *path = xasprintf("%s/%s", dir, streams[i]);
+		struct stat st;
+		if (fstatat(dir_fd, path, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		    st.st_mtim.tv_sec + 1 >= n->since_us / SEC)          /* mtimes lag the clock */
+			n->notes[n->count++] = (struct log_note){ st.st_ino, st.st_size, n->now_us };
+	}
+}
+
+bool log_times_note(const char *state_dir, const char *sandbox, int64_t since_us, int64_t now_us)
+{
+	struct noting n = { .since_us = since_us, .now_us = now_us };
+	AUTO_FREE char *nested = xasprintf("%s/containers", sandbox);
+	DIR *d = opendir(nested);
+	struct dirent *entry;
+	note_streams(&n, AT_FDCWD, sandbox);
+	for (int i = 0; d && i < NESTED_MAX && (entry = readdir(d)); i++)
+		if (entry->d_name[0] != '.')
+			note_streams(&n, dirfd(d), entry->d_name);
+	if (d)
+		(void)closedir(d);
+	if (n.count > 0)
+		log_times_add(state_dir, n.notes, n.count);
+	return n.count > 0;
 }
 
 static void load(struct log_times *t, const char *path)

@@ -21,6 +21,11 @@ struct log_note {
 
 /* Appends notes. If the write fails, the affected lines get the time of the next note. */
 void log_times_add(const char *state_dir, const struct log_note *notes, size_t count);
+/*
+ * Notes the logs of a sandbox and its nested containers, such as the tasks of a pod, that have
+ * changed since since_us. Returns false if none has.
+ */
+bool log_times_note(const char *state_dir, const char *sandbox, int64_t since_us, int64_t now_us);
 
 struct log_times {
 	struct log_note *rows;           /* sorted by inode, then time */

@@ -113,19 +113,40 @@ void machine_parse_network(struct str text, struct measures *out)
 	}
 }
 
+/* The kernel's idle and iowait times can decrease. */
+static uint64_t grown(uint64_t before, uint64_t now) { return now > before ? now - before : 0; }
+
 void machine_cpu(const struct cpu_times *before, const struct cpu_times *now, struct measures *out)
 {
-	double all = (double)(now->total - before->total);
+	double all = (double)grown(before->total, now->total);
 	const struct { const char *name; uint64_t ticks; } rows[] = {
-		{ "cpu.total", now->user + now->system - before->user - before->system }, { "cpu.user", now->user - before->user },
-		{ "cpu.system", now->system - before->system }, { "cpu.idle", now->idle - before->idle }, { "cpu.wait", now->wait - before->wait },
+		{ "cpu.total",  grown(before->user + before->system, now->user + now->system) },
+		{ "cpu.user",   grown(before->user, now->user) },
+		{ "cpu.system", grown(before->system, now->system) },
+		{ "cpu.idle",   grown(before->idle, now->idle) },
+		{ "cpu.wait",   grown(before->wait, now->wait) },
 	};
 	measures_add(out, "cpu.cores", now->cores, "count", NULL, NULL);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		measures_add(out, rows[i].name, all > 0 ? (double)rows[i].ticks * 100 / all : 0, "percent", NULL, NULL);
 }
 
+bool machine_is_disk(struct str device, struct str type)
+{
+	static const char *const images[] = { "squashfs", "erofs", "iso9660", "udf" };
+	for (size_t i = 0; i < ARRAY_LEN(images); i++)
+		if (str_eq_c(type, images[i]))
+			return false;
+	return str_starts(device, STR("/dev/")) || str_eq(type, STR("zfs"));
+}
+
 /* ---- reading ---- */
+
+bool machine_is_network_card(const char *interface)
+{
+	AUTO_FREE char *path = xasprintf("/sys/class/net/%s/device", interface);
+	return access(path, F_OK) == 0;
+}
 
 static bool read_proc(const char *path, struct buf *out)
 {
@@ -156,7 +177,7 @@ static void file_systems(struct buf *text, struct measures *out)
 		struct str line = str_cut(&rest, '\n'), device = word(&line), path = word(&line);
 		struct statvfs s;
 		bool known = false;
-		if (!str_starts(device, STR("/dev/")))
+		if (!machine_is_disk(device, word(&line)))
 			continue;
 		const char *at = arena_str(out->arena, path);
 		if (statvfs(at, &s) != 0 || s.f_blocks == 0)

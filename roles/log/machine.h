@@ -29,6 +29,9 @@ bool machine_parse_stat(struct str text, struct cpu_times *out);                
 void machine_parse_memory(struct str text, struct measures *out);                               /* /proc/meminfo */
 void machine_parse_network(struct str text, struct measures *out);                              /* /proc/net/dev */
 void machine_cpu(const struct cpu_times *before, const struct cpu_times *now, struct measures *out);
+/* Whether a mount is a disk that can fill up. Images, such as Ubuntu's snaps, are always full. */
+bool machine_is_disk(struct str device, struct str type);
+bool machine_is_network_card(const char *interface);     /* not a bridge, tunnel, bond or veth */
 
 /*
  * Collects all metrics. *last holds the CPU times of the previous call and is updated; if it is

@@ -10,6 +10,7 @@
 
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "net/linux/netlink.h"
 #include "roles/log/log_int.h"
 #include "roles/log/log_times.h"
 #include "roles/log/series.h"
@@ -29,7 +30,7 @@ struct container_usage {
 	double periods, throttled;       /* CPU limit periods: total and throttled */
 	struct shortage cpu_short, memory_short;
 	char *framework;
-	struct log_note logs[2];         /* last noted sizes of stdout and stderr */
+	int64_t noted_us;                /* when the sizes of its logs were last noted */
 	bool seen;
 };
 
@@ -38,6 +39,7 @@ struct usage_sampler {
 	struct loop_timer timer;
 	struct http_call *call;          /* to the agent */
 	struct cpu_times cpu;
+	char link[16];                   /* the interface with the node's address; "": unknown */
 	double rx_bytes, tx_bytes;       /* of the machine; at measured_sec */
 	int64_t measured_sec;
 	int64_t prune_us;                /* loop time of the next pruning */
@@ -121,13 +123,32 @@ static void prune(struct usage_sampler *u)
 
 /* ---- the machine ---- */
 
-static double sum_of(const struct measures *m, const char *name, const char *except)
+static double sum_of(const struct measures *m, const char *name)
 {
 	double sum = 0;
 	for (size_t i = 0; i < m->count; i++)
-		if (cstr_eq(m->rows[i].name, name) && !(except && cstr_eq(m->rows[i].tag_value, except)))
+		if (cstr_eq(m->rows[i].name, name))
 			sum += m->rows[i].value;
 	return sum;
+}
+
+/*
+ * Sums the network cards' traffic. Bridges, tunnels and containers' links would count it again. A
+ * node without cards, as in a container, counts the interface that has its address.
+ */
+static double traffic_of(const struct usage_sampler *u, const struct measures *m, const char *name)
+{
+	double cards = NAN, own = NAN;
+	for (size_t i = 0; i < m->count; i++) {
+		const struct measure *row = &m->rows[i];
+		if (!cstr_eq(row->name, name))
+			continue;
+		if (cstr_eq(row->tag_value, u->link))
+			own = row->value;
+		if (machine_is_network_card(row->tag_value))
+			cards = isnan(cards) ? row->value : cards + row->value;
+	}
+	return isnan(cards) ? own : cards;
 }
 
 static double rate(double now, double before, double seconds) { return seconds > 0 && now >= before ? (now - before) / seconds : NAN; }
@@ -150,14 +171,16 @@ static void sample_machine(struct usage_sampler *u, int64_t now_sec)
 	struct measures m = { .arena = &a };
 	struct statvfs disk;
 	bool first = u->cpu.total == 0;
+	u->lg->cpu_read = u->cpu;        /* so /v0/node averages over at most two periods */
 	machine_measure_load(&u->cpu, &m);
 	machine_measure_network(&m);
-	double cores = sum_of(&m, "cpu.cores", NULL), memory = sum_of(&m, "memory.total", NULL);
-	double unused = sum_of(&m, "memory.free", NULL) + sum_of(&m, "memory.buffers", NULL) + sum_of(&m, "memory.cached", NULL);
-	double rx = sum_of(&m, "network.in", "lo"), tx = sum_of(&m, "network.out", "lo"), seconds = (double)(now_sec - u->measured_sec);
+	double cores = sum_of(&m, "cpu.cores"), memory = sum_of(&m, "memory.total");
+	double unused = sum_of(&m, "memory.free") + sum_of(&m, "memory.buffers") + sum_of(&m, "memory.cached");
+	double rx = traffic_of(u, &m, "network.in"), tx = traffic_of(u, &m, "network.out");
+	double seconds = (double)(now_sec - u->measured_sec);
 	struct series_head head = { .cpus = (float)cores, .memory = (float)memory };
 	struct series_sample s = { .at_sec = (uint32_t)now_sec, .used = {
-		[USED_CPUS] = (float)(sum_of(&m, "cpu.total", NULL) * cores / 100), [USED_MEMORY] = (float)(memory - unused), [USED_DISK] = NAN,
+		[USED_CPUS] = (float)(sum_of(&m, "cpu.total") * cores / 100), [USED_MEMORY] = (float)(memory - unused), [USED_DISK] = NAN,
 		[USED_NET_IN] = (float)rate(rx, u->rx_bytes, seconds), [USED_NET_OUT] = (float)rate(tx, u->tx_bytes, seconds) } };
 	if (statvfs(u->lg->config.common.state_dir, &disk) == 0) {
 		double used = (double)(disk.f_blocks - disk.f_bfree);
@@ -248,35 +271,19 @@ static void forget_ended(struct usage_sampler *u)
 
 /* ---- log sizes, for dating lines without a timestamp ---- */
 
-static bool note_log(struct log_note *last, const char *path, int64_t now_us)
-{
-	struct stat st;
-	if (llabs(now_us - last->unix_us) < LOG_TIMES_EVERY_US || lstat(path, &st) != 0 ||
-	    (st.st_ino == last->inode && st.st_size == last->bytes))
-		return false;
-	*last = (struct log_note){ st.st_ino, st.st_size, now_us };
-	return true;
-}
-
 static void note_logs(struct usage_sampler *u, const char *agent_id, int64_t now_us)
 {
-	static const char *const streams[] = { "stdout", "stderr" };
-	struct log_note notes[64];
-	size_t count = 0;
 	map_each(&u->containers, entry) {
 		struct container_usage *c = entry->value;
-		for (size_t i = 0; i < ARRAY_LEN(streams); i++) {
-			AUTO_FREE char *path = xasprintf("%s/slaves/%s/frameworks/%s/executors/%s/runs/%s/%s", u->lg->work_dir, agent_id, c->framework,
-							 c->head.executor, c->head.container, streams[i]);
-			if (note_log(&c->logs[i], path, now_us))
-				notes[count++] = c->logs[i];
-			if (count == ARRAY_LEN(notes)) {
-				log_times_add(u->lg->config.common.state_dir, notes, count);
-				count = 0;
-			}
-		}
+		if (now_us < c->noted_us)        /* the clock has jumped back */
+			c->noted_us = 0;
+		if (now_us - c->noted_us < LOG_TIMES_EVERY_US)
+			continue;
+		AUTO_FREE char *sandbox = xasprintf("%s/slaves/%s/frameworks/%s/executors/%s/runs/%s",
+			u->lg->work_dir, agent_id, c->framework, c->head.executor, c->head.container);
+		if (log_times_note(u->lg->config.common.state_dir, sandbox, c->noted_us, now_us))
+			c->noted_us = now_us;
 	}
-	log_times_add(u->lg->config.common.state_dir, notes, count);
 }
 
 /* ---- every ten seconds ---- */
@@ -341,7 +348,9 @@ static void on_sample(struct loop_timer *t)
 struct usage_sampler *usage_new(struct logs *lg)
 {
 	struct usage_sampler *u = xcalloc(1, sizeof(*u));
+	uint32_t mtu;
 	u->lg = lg;
+	(void)nl_link_of_addr(lg->node.ip4, u->link, &mtu, &(struct err){ 0 });
 	u->clock_us = loop_unix_us(lg->node.loop) - loop_now_us(lg->node.loop);
 	make_directory(u);
 	report_gap(u);

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/log/machine.h"
+#include "tests/lib/test.h"
+
+TEST(log_machine, a_cpu_time_that_decreases_has_no_share)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct measures m = { .arena = &a };
+	machine_cpu(&(struct cpu_times){ .idle = 100, .wait = 50, .total = 150 },
+		    &(struct cpu_times){ .idle = 201, .wait = 49, .total = 250 }, &m);
+	EQ_STR(m.rows[m.count - 1].name, "cpu.wait");
+	TRUE(m.rows[m.count - 1].value == 0);
+}
+
+TEST(log_machine, images_are_no_disks)
+{
+	TRUE(machine_is_disk(STR("/dev/sda1"), STR("ext4")));
+	TRUE(machine_is_disk(STR("tank/mesos"), STR("zfs")));
+	FALSE(machine_is_disk(STR("/dev/loop3"), STR("squashfs")));
+	FALSE(machine_is_disk(STR("tmpfs"), STR("tmpfs")));
+}
