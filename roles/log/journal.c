@@ -20,6 +20,7 @@
 #include "roles/log/log_files.h"
 #include "roles/log/log_int.h"
 #include "roles/log/log_reader.h"
+#include "roles/log/node_agent.h"
 #include "roles/log/scan.h"
 
 #define LINES_A_TURN 2000
@@ -636,8 +637,10 @@ static void task_v1(struct http_req *r, bool follows)
 	start_v1(g, follows, p.download && !follows, arena_printf(&r->arena, "task-" STR_FMT, STR_ARG(p.container)));
 }
 
-static void get_task_range(struct http_req *r) { task_v1(r, false); }
-static void get_task_stream(struct http_req *r) { task_v1(r, true); }
+static void task_range(struct http_req *r) { task_v1(r, false); }
+static void task_stream(struct http_req *r) { task_v1(r, true); }
+static void get_task_range(struct http_req *r) { logs_refresh_agent(r, task_range); }
+static void get_task_stream(struct http_req *r) { logs_refresh_agent(r, task_stream); }
 
 /* Lists the values that a field has in this node's task logs. */
 static void get_field(struct http_req *r)

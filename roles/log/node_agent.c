@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTP requests to this node's agent and master. */
+#include "roles/log/node_agent.h"
+
 #include "roles/log/log_int.h"
 #include "roles/node/access.h"
 #include "roles/node/check.h"
@@ -52,4 +54,33 @@ void logs_learn_agent(struct logs *lg, const struct http_answer *state)
 		lg->work_dir = xstrdup(dir);
 	free(lg->agent_id);
 	lg->agent_id = xstrdup(id);
+}
+
+/* In the request's arena. */
+struct agent_refresh {
+	struct http_req *r;
+	struct http_call *call;
+	void (*then)(struct http_req *r);
+};
+
+static void refresh_gone(struct http_req *r)
+{
+	http_call_cancel(((struct agent_refresh *)r->user)->call);
+}
+
+static void on_refreshed(struct http_call *call, const struct http_answer *answer, const struct err *e)
+{
+	const struct agent_refresh *f = http_call_arg(call);
+	f->r->gone = NULL;
+	if (e->code == 0)
+		logs_learn_agent(f->r->arg, answer);
+	f->then(f->r);
+}
+
+void logs_refresh_agent(struct http_req *r, void (*then)(struct http_req *r))
+{
+	struct agent_refresh *f = arena_new(&r->arena, struct agent_refresh);
+	*f = (struct agent_refresh){ r, logs_ask_agent(r->arg, "/state", on_refreshed, f), then };
+	r->user = f;
+	r->gone = refresh_gone;
 }

@@ -17,6 +17,7 @@
 #include "roles/log/log_files.h"
 #include "roles/log/log_int.h"
 #include "roles/log/log_times.h"
+#include "roles/log/node_agent.h"
 #include "roles/log/scan.h"
 #include "roles/node/app_sight.h"
 
@@ -500,31 +501,27 @@ static void search_events(struct http_req *r) { start(r, EVENTS); }
 
 /* ---- task search: needs the agent's work directory ---- */
 
-static void on_state(struct http_call *call, const struct http_answer *answer, const struct err *e)
+static void search_tasks_here(struct http_req *r)
 {
-	struct http_req *r = http_call_arg(call);
 	struct logs *lg = r->arg;
-	r->gone = NULL;
-	if (e->code == 0)
-		logs_learn_agent(lg, answer);
+	AUTO_FREE char *agent_log = node_path(&lg->node, "agent.log");
+	bool master, agent;
+	units_where(lg, &master, &agent);
 	if (lg->work_dir)
 		start(r, TASKS);
+	else if (agent || access(agent_log, F_OK) == 0)
+		http_reply_message(r, 503, "The agent of this node does not answer, so the logs of its "
+				   "tasks cannot be found; start the agent");
 	else
-		/* no agent here */
 		http_reply(r, 200, "application/json", STR("{\"lines\":[],\"more\":false,\"files\":0,\"bytes\":0}"));
 }
 
-static void state_gone(struct http_req *r) { http_call_cancel(r->user); }
-
 static void search_tasks(struct http_req *r)
 {
-	struct logs *lg = r->arg;
-	if (lg->work_dir) {
+	if (((struct logs *)r->arg)->work_dir)
 		start(r, TASKS);
-		return;
-	}
-	r->gone = state_gone;
-	r->user = logs_ask_agent(lg, "/state", on_state, r);
+	else
+		logs_refresh_agent(r, search_tasks_here);
 }
 
 #define HELP " that match ?text= ?level= ?field=NAME=VALUE ?name= ?since= ?until= ?limit="

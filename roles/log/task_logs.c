@@ -13,6 +13,7 @@
 #include "roles/log/journal.h"
 #include "roles/log/log_files.h"
 #include "roles/log/log_int.h"
+#include "roles/log/node_agent.h"
 
 #define READ_BYTES_MAX (16 * MIB)        /* in memory at a time */
 
@@ -178,16 +179,29 @@ static void reply_lines(struct http_req *r, int file, int64_t size, const char *
 		http_reply(r, 200, "text/plain", without_empty(read_window(fd, first, last, &bytes)));
 }
 
-static void get_lines(struct http_req *r)
+/* Returns false, without a reply, if there is no such file. */
+static bool serve_lines(struct http_req *r)
 {
 	struct logs *lg = r->arg;
 	struct stat st;
 	const char *path = arena_printf(&r->arena, "slaves/%s/frameworks/" STR_FMT, lg->agent_id ? lg->agent_id : "", STR_ARG(r->params[0]));
 	AUTO_FD int fd = lg->work_dir && !strstr(path, "/../") ? log_file_below(lg->work_dir, path) : -1;
 	if (fd < 0 || fstat(fd, &st) != 0)
+		return false;
+	reply_lines(r, MOVE_FD(fd), st.st_size, path);
+	return true;
+}
+
+static void get_lines_again(struct http_req *r)
+{
+	if (!serve_lines(r))
 		http_reply_message(r, 404, "File not found");
-	else
-		reply_lines(r, MOVE_FD(fd), st.st_size, path);
+}
+
+static void get_lines(struct http_req *r)
+{
+	if (!serve_lines(r))
+		logs_refresh_agent(r, get_lines_again);
 }
 
 const struct route task_log_routes[] = {

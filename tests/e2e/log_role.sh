@@ -26,6 +26,10 @@ test_case 'the last lines of one' '
 	[ "$(last "lb")" = "" ]
 '
 
+test_case 'a search of tasks does not come back empty because the agent is down' '
+	expect 503 GET "http://127.0.0.1:1050/v2/search/tasks?text=x" && json ".message | test(\"start the agent\")"
+'
+
 test_case 'other names are refused' '
 	expect 404 GET $URL/nobody
 	expect 404 GET $URL/..%2fnode%2fagent

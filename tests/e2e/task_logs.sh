@@ -62,6 +62,11 @@ test_case 'the name of an app stands for it alone, a part of one for all that ha
 	dcos marathon app remove talk-more
 '
 
+test_case 'characters stay whole where one read ends and the next begins' '
+	printf "€€€€€€€€€€\n%.0s" $(seq 20000) >"$(path_of talk)/euros"
+	[ "$(dcos task log --lines -15000 talk euros | grep . | uniq -c | tr -s " ")" = " 15000 €€€€€€€€€€" ]
+'
+
 # Lines 1 to N as the task writes them, in pieces of odd sizes.
 cat >"$WORK/write.py" <<'END'
 import os, sys, time

@@ -293,6 +293,17 @@ void files_get_follow(struct http_req *r)
 
 /* ---- read, waiting for data ---- */
 
+/* Drops a UTF-8 character of which `data` holds only the start, because JSON cannot carry that. */
+static struct str whole_characters(struct str data)
+{
+	for (size_t back = 1; back <= 3 && back < data.len; back++) {
+		struct str last = str_from(data, data.len - back);
+		if (((uint8_t)last.p[0] & 0xc0) == 0xc0)
+			return str_utf8_len(last) > 0 ? data : str_head(data, data.len - back);
+	}
+	return data;
+}
+
 static void answer_read(struct file_follower *o)
 {
 	struct http_req *r = o->req;
@@ -305,10 +316,13 @@ static void answer_read(struct file_follower *o)
 	int64_t want = MIN(left, most);
 	char *data = arena_alloc(&r->arena, (size_t)want + 1);
 	ssize_t got = want > 0 ? pread(o->fd, data, (size_t)want, o->offset) : 0;
+	struct str text = str_n(data, (size_t)MAX(got, (ssize_t)0));
+	if (want < left)
+		text = whole_characters(text);
 	jw_obj(&w, NULL);
-	jw_strn(&w, "data", str_n(data, (size_t)MAX(got, (ssize_t)0)));
+	jw_strn(&w, "data", text);
 	jw_int(&w, "offset", o->offset);
-	jw_int(&w, "next", o->offset + MAX(got, (ssize_t)0));
+	jw_int(&w, "next", o->offset + (int64_t)text.len);
 	jw_str(&w, "file", arena_printf(&r->arena, "%llx.%llx", (unsigned long long)st.st_dev, (unsigned long long)st.st_ino));
 	jw_end(&w);
 	reader_free(o);

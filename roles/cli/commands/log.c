@@ -20,15 +20,16 @@ static int read_from(struct cli *c, struct source *s, int64_t from, struct err *
 	while (from < s->end) {
 		AUTO_ANSWER struct answer a = { 0 };
 		int64_t length = MIN(s->end - from, READ_BYTES);
-		AUTO_FREE char *range = xasprintf("%s&offset=%lld&length=%lld", url, (long long)from, (long long)length);
+		AUTO_FREE char *range = xasprintf("%s&offset=%lld&length=%lld&follow=0", url,
+						  (long long)from, (long long)length);
 		int rc = client_get(c, range, &a, e);
 		if (rc != 0)
 			return rc;
 		yyjson_val *data = json_at(answer_json(&a), "data");
-		if (yyjson_get_len(data) == 0)
+		if (yyjson_get_len(data) == 0 || json_int(answer_json(&a), "offset", from) != from)
 			return 0;                        /* the file was truncated */
 		buf_append(&s->held, yyjson_get_str(data), yyjson_get_len(data));
-		from += length;
+		from = json_int(answer_json(&a), "next", from + length);
 	}
 	return 0;
 }

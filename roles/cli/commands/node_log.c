@@ -160,8 +160,12 @@ static int print_component(struct cli *c, const struct log_printer *p, const cha
 	c->accept = text ? NULL : "Accept: application/json";
 	int rc = client_get(c, path, &a, e);
 	c->accept = NULL;
-	for (struct str rest = str_n(a.body, rc == 0 ? a.len : 0); rest.p && rest.len > 0;)
+	size_t lines = 0;
+	for (struct str rest = str_n(a.body, rc == 0 ? a.len : 0); rest.p && rest.len > 0; lines++)
 		(text ? print_line : print_entry)(p, str_cut(&rest, '\n'));
+	if (lines == LINES_MAX)
+		(void)fprintf(stderr, "These are the last %d lines; `dcos log search --until TIME` finds "
+			      "older ones.\n", LINES_MAX);
 	if (rc == 0 && a.len == 0)
 		(void)fputs("No logs found\n", stderr);
 	return rc;

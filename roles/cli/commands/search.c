@@ -106,7 +106,7 @@ static int add_when(struct buf *out, const char *name, const char *value, struct
 static int make_query(struct cluster_log_search *s, struct err *e)
 {
 	const struct cli_flags *f = &s->cli->flags;
-	s->lines = LINES_DEFAULT;
+	s->lines = s->own ? LIMIT_LOG_SEARCH_LINES : LINES_DEFAULT;
 	if (f->lines && (!str_i64(str_of(f->lines), &s->lines) || s->lines <= 0 || s->lines > LIMIT_LOG_SEARCH_LINES))
 		return err_set(e, E_USAGE, "--lines must be a number from 1 to %d, not '%s'",
 			       LIMIT_LOG_SEARCH_LINES, f->lines);
@@ -346,7 +346,10 @@ static int print_found(struct cluster_log_search *s, struct err *e)
 	(void)fflush(stdout);
 	if (count == 0 && !s->own)
 		report_nothing(s);
-	if (more || from > 0)
+	if ((more || from > 0) && s->own && count > 0)
+		(void)fprintf(stderr, "Only the newest %zu lines were read; see the older ones with "
+			      "--until %s.\n", count - from, all[from].time);
+	else if (more || from > 0)
 		(void)fprintf(stderr,
 			      "Older lines match, too: see them with --until %s or a larger "
 			      "--lines.\n",
