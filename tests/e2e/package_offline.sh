@@ -130,6 +130,23 @@ test_case 'a closed cluster takes them, too' '
 	dcos package uninstall --yes --wait small
 '
 
+test_case 'where the cluster has an HTTPS address, its registry gets the token by HTTPS too' '
+	token=$(dcos config show core.dcos_acs_token)
+	curl -sS -o "$WORK/ca.pem" http://192.168.65.90/ca/dcos-ca.crt
+	nft -f - <<-END
+		table inet plain {
+			chain out {
+				type filter hook output priority 0
+				tcp dport 5000 @ih,0,32 { 0x47455420, 0x48454144, 0x504f5354, 0x50555420 } reject with tcp reset    # GET, HEAD, POST, PUT
+			}
+		}
+	END
+	not dcos package load "$WORK/own2.json"
+	DCOS_URL=https://192.168.65.90 DCOS_SSL_VERIFY=$WORK/ca.pem DCOS_ACS_TOKEN=$token dcos package load "$WORK/packages.tar" >"$WORK/said"
+	grep ^Pushing "$WORK/said"
+	nft delete table inet plain
+'
+
 test_case 'a generated password is created with the permissions of the user' '
 	dcos security org users create bob --password bobs-password
 	for grant in dcos:adminrouter:package /shop dcos:service:marathon:marathon:services:/lab; do

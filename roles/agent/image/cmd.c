@@ -22,6 +22,7 @@ static const struct flag image_flags[] = {
 	{ "docker-config",      FLAG_STRING, AT(docker_config), NULL,                         0, 0, "MESOS_DOCKER_CONFIG",    "credentials: Docker's config.json, or its path (default: ~/.docker/config.json)" },
 	{ "insecure-registry",  FLAG_LIST,   AT(insecure),      NULL,                         ADDRESS_REGISTRY, 0, "DCOS_INSECURE_REGISTRY", "HOST[:PORT] or network of registries without valid TLS" },
 	{ "own-registry",       FLAG_STRING, AT(own_registry),  NULL,                         ADDRESS_HOST_PORT, 0, "DCOS_OWN_REGISTRY",      "HOST:PORT to use for registry.component.thisdcos.directory (default: from DNS)" },
+	{ "own-registry-ca",    FLAG_STRING, AT(own_ca),        NULL,                         0, 0, "DCOS_OWN_REGISTRY_CA",   "the cluster's CA certificate; its registry is then reached by HTTPS" },
 	{ "registry-mirror",    FLAG_LIST,   AT(mirrors),       NULL,                         0, 0, "DCOS_REGISTRY_MIRROR",   "mirror URL to try before Docker Hub" },
 	{ "ca-bundle",          FLAG_STRING, AT(ca_bundle),     NULL,                         0, 0, "SSL_CERT_FILE",          "CA certificates for registries (default: the system's)" },
 	FLAG_END,

@@ -11,6 +11,7 @@
 struct image_cmd_config {
 	struct node_config common;       /* its flags are not accepted */
 	char *store_dir, *image_dir, *docker_config, *insecure, *mirrors, *ca_bundle, *own_registry;
+	char *own_ca;
 	/* flags of individual verbs */
 	char *output, *input, *tag, *from;
 	char *entrypoint, *cmd, *env, *labels, *expose, *workdir, *user;

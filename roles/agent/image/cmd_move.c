@@ -25,6 +25,7 @@ static void clear_progress(void)
 /* ---- registries of clusters configured in the dcos CLI ---- */
 
 #define OWN_PORT ":5000"
+#define CLUSTER_CA "dcos_ca.crt"         /* saved by `dcos cluster setup https://…` */
 
 /* Returns the directory of the first file matching `pattern` that contains "://HOST", or NULL. */
 static char *dir_naming(struct arena *a, const char *pattern, struct str host)
@@ -59,7 +60,7 @@ static char *login_in(struct arena *a, const char *dir)
 	return arena_printf(a, "Authorization: token=%.*s", (int)strcspn(at, "\"\n"), at);
 }
 
-/* If the image's registry is a known cluster's master (plain HTTP), sets its address and login. */
+/* If the image's registry is a known cluster's master, sets its address, login and CA. */
 static void use_known_registry(struct arena *a, const char *ref, dcos_ImageJob *job)
 {
 	const char *dir = getenv("DCOS_DIR");
@@ -76,6 +77,9 @@ static void use_known_registry(struct arena *a, const char *ref, dcos_ImageJob *
 		return;
 	job->own_registry = arena_str(a, registry);
 	job->own_login = login_in(a, cluster);
+	char *ca = arena_printf(a, "%s/" CLUSTER_CA, cluster);
+	if (!job->own_ca && access(ca, R_OK) == 0)
+		job->own_ca = ca;
 }
 
 static dcos_ImageJob job_for(struct image_cmd *c, char *ref)
@@ -83,7 +87,7 @@ static dcos_ImageJob job_for(struct image_cmd *c, char *ref)
 	const struct image_cmd_config *f = c->config;
 	dcos_ImageJob job = { .image = ref, .store = f->store_dir, .dirs = f->image_dir, .pull = true, .keep = true,
 				.docker_config = f->docker_config, .insecure = f->insecure, .mirrors = f->mirrors, .ca_bundle = f->ca_bundle,
-				.own_registry = f->own_registry };
+				.own_registry = f->own_registry, .own_ca = f->own_ca };
 	if (!job.own_registry)
 		use_known_registry(&c->arena, ref, &job);
 	return job;

@@ -61,13 +61,13 @@ static int read_pair(const char *dir, struct buf *cert, struct buf *key, struct 
  * Sets up TLS. As in Docker, DIR/HOST:PORT has CAs (*.crt) and a client certificate (*.cert,
  * *.key).
  */
-static int open_tls(const dcos_ImageJob *job, struct registry *r, struct err *e)
+static int open_tls(const dcos_ImageJob *job, const char *bundle, struct registry *r, struct err *e)
 {
 	AUTO_BUF struct buf authorities = BUF_INIT, cert = BUF_INIT, key = BUF_INIT;
 	AUTO_FREE char *dir = xasprintf("%s/%s", job->certs_dir ? job->certs_dir : "/etc/docker/certs.d", r->host);
 	struct tls_config config = { .verify = TLS_VERIFY_REQUIRED };
 	struct err missing = { 0 };
-	(void)read_authorities(job->ca_bundle, &authorities, &missing);
+	(void)read_authorities(bundle, &authorities, &missing);
 	buf_putc(&authorities, '\n');
 	int rc = read_ending(dir, ".crt", &authorities, e);
 	if (rc == 0)
@@ -203,14 +203,16 @@ static int add(struct arena *a, const dcos_ImageJob *job, const struct registry_
 	}
 	r->host = arena_str(a, str_cut(&host, '/'));
 	r->insecure = r->insecure || registry_listed(job->insecure, r->host);
+	const char *bundle = job->ca_bundle;
 	if (registry_leads_to_own(r->host, job->own_registry, job->masters)) {
-		r->insecure = r->plain = true;
+		r->insecure = r->plain = !job->own_ca;
+		bundle = job->own_ca;
 		r->authorization = job->own_login;
 		r->host = job->own_registry && job->own_registry[0] ? job->own_registry : strchr(r->host, ':') ? r->host
 											    : arena_printf(a, "%s:5000", r->host);
 	}
 	int rc = find_login(a, logins->task, logins->agent, r, e);
-	return rc != 0 || r->insecure ? rc : open_tls(job, r, e);
+	return rc != 0 || r->insecure ? rc : open_tls(job, bundle, r, e);
 }
 
 int registry_open(struct arena *a, const dcos_ImageJob *job, struct registry_list *out, struct err *e)

@@ -15,9 +15,12 @@
 
 #include "net/base/base64.h"
 #include "net/base/file.h"
+#include "net/base/parse.h"
 #include "net/tls/tls.h"
+#include "roles/cli/config.h"
 #include "roles/cli/package/bundle.h"
 #include "roles/cli/package/cosmos.h"
+#include "roles/node/authorities.h"
 
 #define TIMEOUT_US HOUR                  /* of one file */
 #define CHECKED_MAX 200                  /* most packages whose templates are checked */
@@ -25,7 +28,8 @@
 
 struct bundle_load {
 	struct cli *cli;
-	const char *registry;
+	char *registry;                  /* "HOST:PORT", owned */
+	const char *scheme;
 	struct scratch scratch;
 	yyjson_doc *packages;            /* the file's repository.json */
 	const char *name;                /* of the repository; in `packages` */
@@ -105,6 +109,56 @@ static void give_login(const struct cli *c, const char *registry)
 	(void)setenv("MESOS_DOCKER_CONFIG", config, 1);
 }
 
+/* A node's certificate has the node's address, but not the names of the cluster. */
+static void name_by_address(struct bundle_load *l)
+{
+	struct ip_range ip;
+	struct url u;
+	for (size_t i = 0; i < l->cli->url_count; i++) {
+		if (!url_parse(l->cli->urls[i], &u) || !parse_ip_range(u.host, &ip))
+			continue;
+		char *named = l->registry;
+		l->registry = xasprintf(STR_FMT "%s", STR_ARG(u.host), strrchr(named, ':'));
+		free(named);
+		return;
+	}
+}
+
+/* Adds a CA to those of the cluster's settings. An unverified cluster stays unverified. */
+static int trust_also(struct cli *c, const char *pem, struct err *e)
+{
+	AUTO_SETTINGS struct cli_settings s = { 0 };
+	AUTO_BUF struct buf all = BUF_INIT;
+	AUTO_FREE char *toml = NULL;
+	const char *verify = getenv("DCOS_SSL_VERIFY");
+	struct err none = { 0 };
+	if (!getenv("DCOS_URL") && config_path(&toml, &none) == 0 && settings_load(&s, toml, &none) == 0)
+		verify = settings_get(&s, KEY_VERIFY, NULL);
+	if (!verify || strcmp(verify, "false") == 0)
+		return 0;
+	if (read_authorities(strcmp(verify, "true") == 0 ? NULL : verify, &all, e) != 0)
+		return e->code;
+	buf_printf(&all, "\n%s", pem);
+	return http_client_trust(c->loop, buf_cstr(&all), e);
+}
+
+/*
+ * Keeps the token encrypted where the cluster's URL is HTTPS. The registry's certificate is from
+ * the cluster's own CA, even if Admin Router has another.
+ */
+static int use_tls(struct bundle_load *l, struct err *e)
+{
+	AUTO_ANSWER struct answer ca = { 0 };
+	AUTO_FREE char *path = scratch_path(&l->scratch, "ca.crt");
+	struct cli *c = l->cli;
+	if (client_get(c, "/ca/dcos-ca.crt", &ca, e) != 0 || file_write_text(path, 0600, ca.body, e) != 0)
+		return e->code;
+	l->scheme = "https";
+	name_by_address(l);
+	(void)setenv("DCOS_OWN_REGISTRY_CA", path, 1);
+	return trust_also(c, ca.body, e);
+}
+
 static int push_images(const char *archive, struct err *e)
 {
 	static const char loaded[] = "Loaded image: ";
@@ -127,7 +181,7 @@ static int push_images(const char *archive, struct err *e)
 static int send_bytes(struct bundle_load *l, enum http_method method, const char *path, const char *type, struct str bytes, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *url = xasprintf("http://%s/v2/dcos/packages/%s", l->registry, path);
+	AUTO_FREE char *url = xasprintf("%s://%s/v2/dcos/packages/%s", l->scheme, l->registry, path);
 	struct cli *c = l->cli;
 	int64_t timeout_us = c->timeout_us;
 	c->content_type = type;
@@ -210,7 +264,8 @@ static int send_repository(struct bundle_load *l, struct str text, char **out_ur
 static int read_loaded(struct bundle_load *l, const char *uri, struct answer *out, struct err *e)
 {
 	struct cli *c = l->cli;
-	AUTO_FREE char *url = xasprintf("http://%s/v2/dcos/packages/blobs/sha256:%s", l->registry, uri + strlen(OWN_BLOBS));
+	AUTO_FREE char *url = xasprintf("%s://%s/v2/dcos/packages/blobs/sha256:%s", l->scheme,
+					l->registry, uri + strlen(OWN_BLOBS));
 	c->accept = c->authorization;            /* as in send_bytes */
 	int rc = client_call(c, GET, url, NULL, NULL, out, e);
 	c->accept = NULL;
@@ -307,7 +362,7 @@ static int read_packages(struct bundle_load *l, struct err *e)
 
 int package_load(struct cli *c, const char *file, const char *registry, struct err *e)
 {
-	struct bundle_load l = { .cli = c, .registry = registry, .files = BUF_INIT };
+	struct bundle_load l = { .cli = c, .scheme = "http", .files = BUF_INIT };
 	struct stat st;
 	if (stat(file, &st) != 0)
 		return err_sys(e, "read '%s'", file);
@@ -318,8 +373,11 @@ int package_load(struct cli *c, const char *file, const char *registry, struct e
 			       file, file);
 	int rc = scratch_new(&l.scratch, e);
 	AUTO_FREE char *images = scratch_path(&l.scratch, "images.tar");
-	(void)setenv("DCOS_OWN_REGISTRY", registry, 1);
-	give_login(c, registry);
+	l.registry = xstrdup(registry);
+	if (rc == 0 && cstr_starts(c->urls[0], "https:"))
+		rc = use_tls(&l, e);
+	(void)setenv("DCOS_OWN_REGISTRY", l.registry, 1);
+	give_login(c, l.registry);
 	if (rc == 0)
 		rc = is_document(file) ? copy_document(&l.scratch, file, e) : unpack(&l.scratch, file, e);
 	if (rc == 0)
@@ -337,6 +395,7 @@ int package_load(struct cli *c, const char *file, const char *registry, struct e
 	if (rc == 0)
 		check_templates(&l);
 	buf_fini(&l.files);
+	free(l.registry);
 	yyjson_doc_free(l.packages);
 	return scratch_end(&l.scratch, rc, e);
 }
