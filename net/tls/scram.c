@@ -304,3 +304,13 @@ bool scram_client_check(const struct scram_client *c, struct str answer)
 	uint8_t given[32];
 	return str_starts(answer, STR("v=")) && read32(str_from(answer, 2), given) && bytes_same(given, c->server_signature, sizeof(given));
 }
+
+void scram_keys_fake(struct str secret, const char *name, struct scram_keys *out)
+{
+	uint8_t salt[32];
+	/* Clients choose the name and get the salt, so the prefix keeps them from other MACs. */
+	AUTO_FREE char *text = xasprintf("salt:%s", name);
+	hmac_sha256(secret, str_of(text), salt);
+	*out = (struct scram_keys){ .rounds = SCRAM_ROUNDS };
+	memcpy(out->salt, salt, sizeof(out->salt));
+}

@@ -34,6 +34,8 @@ void scram_hash(struct str password, struct str salt, uint32_t rounds, uint8_t o
  */
 void scram_keys_make(struct str password, struct scram_keys *keys);
 bool scram_keys_check(struct str password, const struct scram_keys *keys);
+/* Keys for an unknown user: no password matches them, and the salt is the same each time. */
+void scram_keys_fake(struct str secret, const char *name, struct scram_keys *out);
 
 /* Compare in constant time. */
 bool bytes_same(const void *a, const void *b, size_t len);

@@ -55,6 +55,35 @@ test_case 'services stand below /service/ by their labels and by their names' '
 	grep -x "404 Not Found: service not found." "$WORK/body"
 '
 
+test_case 'a WebSocket reaches a service, by HTTP and by TLS' '
+	cat >"$WORK/echo.py" <<-END
+		import os, socket
+		server = socket.create_server(("", int(os.environ["PORT0"])))
+		while True:
+		    with server.accept()[0] as c:
+		        head = c.recv(65536)
+		        if head.startswith(b"GET /ws ") and b"upgrade: websocket" in head.lower():
+		            c.sendall(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+		            c.sendall(c.recv(100).upper())
+	END
+	cat >"$WORK/talk.py" <<-END
+		import socket, ssl
+		for port in 80, 443:
+		    s = socket.create_connection(("192.168.65.90", port), timeout=10)
+		    s = s if port == 80 else ssl._create_unverified_context().wrap_socket(s)
+		    s.sendall(b"GET /service/echo/ws HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+		    answer = s.makefile("rb")
+		    assert answer.readline().startswith(b"HTTP/1.1 101 ")
+		    while answer.readline().strip():
+		        pass
+		    s.sendall(b"ping")
+		    assert answer.read(4) == b"PING"
+	END
+	dcos marathon app add <<<"{\"id\": \"/echo\", \"cmd\": \"exec python3 $WORK/echo.py\", \"cpus\": 0.1, \"mem\": 64, \"portDefinitions\": [{\"port\": 0}]}"
+	eventually 20 python3 "$WORK/talk.py"
+	dcos marathon app remove --force /echo
+'
+
 test_case 'names and virtual IPs' '
 	expect 200 GET /mesos_dns/v1/hosts/leader.mesos
 	json ".[0].ip == \"192.168.65.90\""

@@ -50,7 +50,7 @@ class Handler(BaseHTTPRequestHandler):
 			answer = urlencode({"code": query["nonce"], "state": query["state"]})
 			self.reply(b"", 302, [("Location", f"{query['redirect_uri']}?{answer}")])
 		elif url.path == "/token":
-			self.reply(id_token(**query).encode())
+			self.reply(id_token(**{k: int(v) if k == "exp" else v for k, v in query.items()}).encode())
 		else:
 			self.reply(b"", 404)
 

@@ -144,3 +144,17 @@ TEST(iam_scram, a_client_answers_only_a_server_that_asks_sensibly)
 		TRUE(scram_client_final(&a, &c, "pencil", str_of(challenges[i]), &final, &e) != 0);
 	}
 }
+
+/* The same secret signs the state of an OIDC login. */
+TEST(iam_scram, the_salt_of_an_unknown_user_is_stable_and_no_signature_of_the_name)
+{
+	struct scram_keys first, again, other;
+	uint8_t signature[32];
+	scram_keys_fake(STR("secret"), "eyJ1bnRpbCI6MX0", &first);
+	scram_keys_fake(STR("secret"), "eyJ1bnRpbCI6MX0", &again);
+	scram_keys_fake(STR("secret"), "other", &other);
+	hmac_sha256(STR("secret"), STR("eyJ1bnRpbCI6MX0"), signature);
+	TRUE(memcmp(first.salt, again.salt, sizeof(first.salt)) == 0);
+	TRUE(memcmp(first.salt, other.salt, sizeof(first.salt)) != 0);
+	TRUE(memcmp(first.salt, signature, sizeof(first.salt)) != 0);
+}

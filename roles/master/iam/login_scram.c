@@ -116,16 +116,6 @@ static void malformed(struct http_req *r, const char *why) { iam_reply_fault(r, 
 
 /* ---- the two requests ---- */
 
-static void fake_keys(const struct iam *iam, const char *uid, struct scram_keys *out)
-{
-	uint8_t salt[32];
-	/* The prefix keeps clients from getting the MAC of an OIDC state, which has no colon. */
-	AUTO_FREE char *text = xasprintf("salt:%s", uid);
-	hmac_sha256(str_n((const char *)iam->key, sizeof(iam->key)), str_of(text), salt);
-	*out = (struct scram_keys){ .rounds = SCRAM_ROUNDS };
-	memcpy(out->salt, salt, sizeof(out->salt));
-}
-
 static void begin(struct http_req *r, struct str message)
 {
 	struct iam *iam = r->arg;
@@ -145,7 +135,7 @@ static void begin(struct http_req *r, struct str message)
 	x->uid = arena_str(&x->arena, x->first.user);
 	x->known = login_user(iam, &x->arena, x->uid, &u, &e) == 0 && login_read_keys(u.password, &x->keys);
 	if (!x->known)
-		fake_keys(iam, x->uid, &x->keys);
+		scram_keys_fake(str_n((const char *)iam->key, sizeof(iam->key)), x->uid, &x->keys);
 	rnd_bytes(random, sizeof(random));
 	rnd_bytes(id, sizeof(id));
 	hex_encode(id, sizeof(id), x->sid);
