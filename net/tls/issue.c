@@ -114,13 +114,10 @@ int issue_request(const struct issue_subject *s, const struct issue_key *k, cons
 	return 0;
 }
 
-int issue_hosts(struct arena *a, const char *request, const char **out, struct err *e)
+static const char *hosts_of(struct arena *a, const mbedtls_x509_sequence *names)
 {
-	mbedtls_x509_csr csr;
 	const char *list = "";
-	mbedtls_x509_csr_init(&csr);
-	int rc = mbedtls_x509_csr_parse(&csr, (const uint8_t *)request, strlen(request) + 1);
-	for (const mbedtls_x509_sequence *s = &csr.subject_alt_names; rc == 0 && s && s->buf.p; s = s->next) {
+	for (const mbedtls_x509_sequence *s = names; s && s->buf.p; s = s->next) {
 		mbedtls_x509_subject_alternative_name alt;
 		char ip[INET6_ADDRSTRLEN];
 		if (mbedtls_x509_parse_subject_alt_name(&s->buf, &alt) != 0)
@@ -133,8 +130,16 @@ int issue_hosts(struct arena *a, const char *request, const char **out, struct e
 			list = arena_printf(a, "%s%s%s", list, *list ? "," : "", ip);
 		mbedtls_x509_free_subject_alt_name(&alt);
 	}
+	return list;
+}
+
+int issue_hosts(struct arena *a, const char *request, const char **out, struct err *e)
+{
+	mbedtls_x509_csr csr;
+	mbedtls_x509_csr_init(&csr);
+	int rc = mbedtls_x509_csr_parse(&csr, (const uint8_t *)request, strlen(request) + 1);
+	*out = rc == 0 ? hosts_of(a, &csr.subject_alt_names) : "";
 	mbedtls_x509_csr_free(&csr);
-	*out = list;
 	return rc == 0 ? 0 : tls_err(e, E_MALFORMED, rc, "read a certificate request");
 }
 
@@ -247,6 +252,63 @@ int issue_times(const char *cert, int64_t *out_from_us, int64_t *out_until_us, s
 	if (rc == 0) {
 		*out_from_us = read_time(&c.valid_from);
 		*out_until_us = read_time(&c.valid_to);
+	}
+	mbedtls_x509_crt_free(&c);
+	return rc == 0 ? 0 : tls_err(e, E_MALFORMED, rc, "read a certificate");
+}
+
+static const char *name_part(struct arena *a, const mbedtls_x509_name *name, const char *oid)
+{
+	const mbedtls_x509_name *part = mbedtls_asn1_find_named_data(name, oid, strlen(oid));
+	return part ? arena_str(a, str_n((const char *)part->val.p, part->val.len)) : NULL;
+}
+
+static struct issue_subject subject_of(struct arena *a, const mbedtls_x509_name *n)
+{
+	return (struct issue_subject){
+		.cn = name_part(a, n, MBEDTLS_OID_AT_CN), .c = name_part(a, n, MBEDTLS_OID_AT_COUNTRY),
+		.st = name_part(a, n, MBEDTLS_OID_AT_STATE), .l = name_part(a, n, MBEDTLS_OID_AT_LOCALITY),
+		.o = name_part(a, n, MBEDTLS_OID_AT_ORGANIZATION),
+		.ou = name_part(a, n, MBEDTLS_OID_AT_ORG_UNIT),
+	};
+}
+
+static const char *hex_pairs(struct arena *a, const mbedtls_x509_buf *bytes)
+{
+	const char *text = "";
+	for (size_t i = 0; i < bytes->len; i++)
+		text = arena_printf(a, "%s%s%02X", text, i > 0 ? ":" : "", bytes->p[i]);
+	return text;
+}
+
+static const char *decimal(struct arena *a, const mbedtls_x509_buf *bytes)
+{
+	char text[128] = "";
+	size_t len;
+	mbedtls_mpi n;
+	mbedtls_mpi_init(&n);
+	if (mbedtls_mpi_read_binary(&n, bytes->p, bytes->len) == 0)
+		(void)mbedtls_mpi_write_string(&n, 10, text, sizeof(text), &len);
+	mbedtls_mpi_free(&n);
+	return arena_strdup(a, text);
+}
+
+int issue_read(struct arena *a, const char *cert, struct issue_facts *out, struct err *e)
+{
+	mbedtls_x509_crt c;
+	mbedtls_x509_crt_init(&c);
+	int rc = mbedtls_x509_crt_parse(&c, (const uint8_t *)cert, strlen(cert) + 1);
+	if (rc == 0) {
+		*out = (struct issue_facts){
+			.subject = subject_of(a, &c.subject), .issuer = subject_of(a, &c.issuer),
+			.serial = decimal(a, &c.serial), .hosts = hosts_of(a, &c.subject_alt_names),
+			.key_id = hex_pairs(a, &c.subject_key_id),
+			.authority_key_id = hex_pairs(a, &c.authority_key_id.keyIdentifier),
+			.algorithm = "unknown",
+			.from_us = read_time(&c.valid_from), .until_us = read_time(&c.valid_to),
+		};
+		if (MBEDTLS_OID_CMP(MBEDTLS_OID_ECDSA_SHA256, &c.sig_oid) == 0)
+			out->algorithm = "ECDSAWithSHA256";
 	}
 	mbedtls_x509_crt_free(&c);
 	return rc == 0 ? 0 : tls_err(e, E_MALFORMED, rc, "read a certificate");

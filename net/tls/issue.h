@@ -26,5 +26,15 @@ int issue_request(const struct issue_subject *s, const struct issue_key *k, cons
 int issue_sign(const char *ca_cert, const char *ca_key, const char *request, const char *hosts, int days, char **out_cert, struct err *e);
 /* Names and addresses that a request asks for, comma-separated, in the arena; "" for none. E_MALFORMED. */
 int issue_hosts(struct arena *a, const char *request, const char **out, struct err *e);
+/* The contents of a certificate, in the arena. */
+struct issue_facts {
+	struct issue_subject subject, issuer;
+	const char *serial;          /* decimal */
+	const char *hosts;           /* comma-separated */
+	const char *key_id, *authority_key_id;       /* "A1:B2:…" */
+	const char *algorithm;       /* of the signature */
+	int64_t from_us, until_us;
+};
+int issue_read(struct arena *a, const char *cert, struct issue_facts *out, struct err *e);       /* E_MALFORMED */
 /* The validity period of the first certificate of a chain. E_MALFORMED. */
 int issue_times(const char *cert, int64_t *out_from_us, int64_t *out_until_us, struct err *e);

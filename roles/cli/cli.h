@@ -21,6 +21,7 @@ struct cli_flags {
 	char *lines, *app_version, *host, *mesos_id, *component, *output, *app_id, *package_version, *options, *name, *agent_id;
 	char *target_dir, *grace, *user, *username, *password, *password_file;
 	char *value, *file, *text_file, *store_id, *description, *public_key, *ca_certs, *cn, *key_algo;
+	char *country, *state, *locality, *organization, *unit, *profile;    /* of a certificate */
 	char *issuer, *base_url, *client_id, *client_secret;         /* of an identity provider */
 	bool strict;
 	int64_t key_size;

@@ -183,6 +183,8 @@ test_case 'people log in by a provider of OpenID Connect, in a browser and by it
 	as "$admin" 400 /acs/api/v1/users/max "${json_put[@]}" -d "{\"password\": \"secret-max\", \"provider_id\": \"x\"}"
 	as "$admin" 404 /acs/api/v1
 	by_token 200 ""
+	by_token 200 "exp=9223372036854775807"              # would overflow as microseconds
+	by_token 401 "exp=-10000000000000"
 	by_token 401 "aud=other"
 	by_token 401 "email=admin"
 	start="/acs/api/v1/auth/login?oidc-provider=test"
@@ -217,6 +219,27 @@ test_case 'services get certificates of an authority of their own, which makes n
 	openssl verify -CAfile "$WORK/services.pem" -verify_hostname web.example "$WORK/web.pem"
 	not openssl verify -CAfile "$WORK/ca.pem" "$WORK/web.pem"
 	dcos security cluster ca newcert --cn web --key-algo rsa --key-size 2048 --json | jq -r .private_key | openssl rsa -noout -check
+	dcos security cluster ca newcert --cn shop --host shop.example --name-c DE --name-o Shop -p server >"$WORK/shop.pem"
+	openssl x509 -in "$WORK/shop.pem" -noout -subject | grep "C *= *DE.*O *= *Shop\|O *= *Shop.*C *= *DE"
+	admin=$(login admin "$(cat "$WORK/password")")
+	listed() { as "$admin" "$1" /ca/api/v2/certificates -H "Content-Type: application/json" -d "$2"; }
+	listed 200 {}
+	jq -e "[.result[].subject.common_name] | sort == [\"shop\", \"web\", \"web\"]" "$WORK/body"
+	serial=$(python3 -c "print(0x$(openssl x509 -in "$WORK/shop.pem" -noout -serial | cut -d= -f2))")
+	listed 200 "{\"serial\": \"$serial\"}"
+	jq -e ".result | length == 1 and (.[0] | .status == \"good\" and .sans == [\"shop.example\"] and .subject.country == \"DE\")" "$WORK/body"
+	jq -j ".result[0].pem" "$WORK/body" | cmp - <(openssl x509 -in "$WORK/shop.pem")
+	listed 200 "{\"authority_key_id\": \"00:11\"}"
+	jq -e ".result == []" "$WORK/body"
+	listed 400 "{\"serial\": \"x\"}"
+'
+
+test_case 'the limits of a password count characters, not bytes' '
+	not dcos security org users create --password äöüß short
+	long=$(printf "ä%.0s" $(seq 1024))
+	not dcos security org users create --password "${long}a" long
+	dcos security org users create --password "$long" long
+	login long "$long"
 '
 
 test_case 'guessing is slowed for the guesser' '

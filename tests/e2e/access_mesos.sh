@@ -99,4 +99,12 @@ test_case 'commands of the documentation of DC/OS work word for word' '
 	dcos security cluster ca newkey --cn web --host a.example --host b.example --json | jq -r .certificate_request >web.csr
 	dcos security cluster ca sign --csr web.csr | openssl x509 -noout -text | grep "a.example.*b.example"
 	dcos security cluster ca profile | jq -e .expiry
+	dcos security cluster secret-store show | grep -x "initialized: true"
+	dcos security cluster secret-store seal-status -j default | jq -e ".sealed == false"
+	not dcos security cluster secret-store status other
+	says() { not dcos security "${@:2}" 2>said && grep "$1" said; }
+	says "has no unseal key" cluster secret-store unseal default KEY
+	says "logs in with a key" org service-accounts create -s phrase robot2
+	says "oidc add" cluster saml add --description x one
+	org service-accounts create -p - robot2 <public.pem
 '

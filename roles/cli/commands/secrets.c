@@ -140,6 +140,40 @@ static int cmd_create_account(struct cli *c, struct err *e)
 	return rc;
 }
 
+/* ---- the store ---- */
+
+/* Prints a JSON object, or its members as lines of YAML. */
+static int show_store(struct cli *c, const char *above, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = client_path(above, c->argc > 0 ? c->args[0] : "default", "");
+	yyjson_val *name, *value;
+	size_t i, n;
+	if (client_get(c, path, &a, e) != 0)
+		return e->code;
+	if (c->flags.json) {
+		print_json(answer_json(&a));
+		return 0;
+	}
+	yyjson_obj_foreach(answer_json(&a), i, n, name, value) {
+		AUTO_BUF struct buf text = BUF_INIT;
+		json_write(&text, value, false);
+		printf("%s: %s\n", yyjson_get_str(name),
+		       yyjson_is_str(value) ? yyjson_get_str(value) : buf_cstr(&text));
+	}
+	return 0;
+}
+
+static int cmd_store(struct cli *c, struct err *e) { return show_store(c, "/secrets/v1/store", e); }
+static int cmd_seal_status(struct cli *c, struct err *e) { return show_store(c, "/secrets/v1/seal-status", e); }
+
+static int cmd_unseal(struct cli *c UNUSED, struct err *e)
+{
+	return err_set(e, E_UNSUPPORTED,
+		       "the secret store has no unseal key: each master opens it with a key that is "
+		       "derived from the cluster's certificate authority");
+}
+
 #define FLAG_STORE { "store-id", FLAG_STRING, FLAG_AT(store_id), "default", 0, 0, NULL, "secret store; only 'default' exists" }, \
 		   { "s", FLAG_STRING, FLAG_AT(store_id), "default", 0, 0, NULL, NULL }
 static const struct flag value_flags[] = {
@@ -157,6 +191,8 @@ static const struct flag account_flags[] = {
 };
 static const struct flag store_flags[] = { FLAG_STORE, FLAG_END };
 static const struct flag read_flags[] = { FLAG_JSON, FLAG_STORE, FLAG_END };
+static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
+#define STORE "security cluster secret-store"
 const struct command secrets_commands[] = {
 	/* words                     args                min max flags        fn          help */
 	{ "security secrets",        "",                 0,  0,  NULL,        NULL,       "Manage secrets for tasks" },
@@ -167,5 +203,10 @@ const struct command secrets_commands[] = {
 	{ "security secrets get",    "<secret-path>",    1,  1,  read_flags,  cmd_get,    "Show a secret" },
 	{ "security secrets list",   "[<secret-path>]",  0,  1,  read_flags,  cmd_list,   "List the secrets below a path" },
 	{ "security secrets update", "<secret-path>",    1,  1,  value_flags, cmd_update, "Change a secret; new tasks get the new value" },
+	{ STORE,                     "",                 0,  0,  NULL,        NULL,       "Show the state of the secret store" },
+	{ STORE " seal-status",      "[<store>]",        0,  1,  json_flags,  cmd_seal_status, "Show whether secrets can be read" },
+	{ STORE " show",             "[<store>]",        0,  1,  json_flags,  cmd_store,  "Describe the store; only 'default' exists" },
+	{ STORE " status",           "[<store>]",        0,  1,  json_flags,  cmd_store,  "The same as show" },
+	{ STORE " unseal",           "<store> <key>",    0,  2,  json_flags,  cmd_unseal, "Not supported: masters unseal the store by themselves" },
 	CMD_END,
 };

@@ -267,11 +267,15 @@ static int cmd_account_create(struct cli *c, struct err *e)
 {
 	AUTO_BUF struct buf key = BUF_INIT;
 	AUTO_FREE char *path = path_of("users", c->args[0], "");
+	if (c->flags.password)
+		return err_set(e, E_USAGE,
+			       "--secret is not supported: a service account logs in with a key. Create "
+			       "one with `dcos security org service-accounts keypair` and give --public-key");
 	if (!c->flags.public_key)
 		return err_set(e, E_USAGE,
 			       "--public-key FILE is required; `dcos security org service-accounts "
 			       "keypair` creates a key pair");
-	int rc = cli_read_file(c->flags.public_key, &key, e);
+	int rc = cli_read_file(cstr_eq(c->flags.public_key, "-") ? NULL : c->flags.public_key, &key, e);
 	if (rc != 0)
 		return rc;
 	AUTO_FREE char *body = JSON_OF("description", c->flags.description ? c->flags.description : "", "public_key", buf_cstr(&key));
@@ -530,6 +534,15 @@ static void write_hosts(struct jw *w, const char *given)
 	jw_end(w);
 }
 
+static void write_names(struct jw *w, const struct cli_flags *f)
+{
+	AUTO_FREE char *name = JSON_OF("C", f->country, "ST", f->state, "L", f->locality,
+				       "O", f->organization, "OU", f->unit);
+	jw_arr(w, "names");
+	jw_raw(w, NULL, str_of(name));
+	jw_end(w);
+}
+
 static int new_key(struct cli *c, const char *call, const char *shown, struct err *e)
 {
 	AUTO_BUF struct buf body = BUF_INIT;
@@ -539,6 +552,7 @@ static int new_key(struct cli *c, const char *call, const char *shown, struct er
 	jw_obj(&w, NULL);
 	jw_str(&w, "CN", c->flags.cn);
 	write_hosts(&w, c->flags.host);
+	write_names(&w, &c->flags);
 	jw_obj(&w, "key");
 	jw_str(&w, "algo", c->flags.key_algo);
 	jw_int(&w, "size", c->flags.key_size);
@@ -560,6 +574,13 @@ static int cmd_sign(struct cli *c, struct err *e)
 		return e->code;
 	AUTO_FREE char *body = JSON_OF("certificate_request", buf_cstr(&request));
 	return ask_ca(c, "sign", body, "certificate", e);
+}
+
+static int cmd_no_provider(struct cli *c UNUSED, struct err *e)
+{
+	return err_set(e, E_UNSUPPORTED,
+		       "LDAP and SAML are not supported. Connect them to a provider of OpenID Connect, "
+		       "such as Dex or Keycloak, and run `dcos security cluster oidc add`");
 }
 
 /* ---- the table ---- */
@@ -585,8 +606,12 @@ static const struct flag keypair_flags[] = {
 	{ "l", FLAG_INT, FLAG_AT(key_size), "2048", 2048, 4096, NULL, NULL },
 	FLAG_END,
 };
+#define FLAG_PROFILE { "profile", FLAG_STRING, FLAG_AT(profile), NULL, 0, 0, NULL, "no effect: the CA has one profile" }, \
+		     { "p", FLAG_STRING, FLAG_AT(profile), NULL, 0, 0, NULL, NULL }
+static const struct flag profile_flags[] = { FLAG_PROFILE, FLAG_JSON, FLAG_END };
 static const struct flag sign_flags[] = {
 	{ "csr", FLAG_STRING, FLAG_AT(file), NULL, 0, 0, NULL, "file with the certificate signing request" },
+	FLAG_PROFILE,
 	FLAG_JSON,
 	FLAG_END,
 };
@@ -598,8 +623,10 @@ static const struct flag quota_flags[] = {
 };
 static const struct flag account_flags[] = {
 	FLAG_DESCRIPTION,
-	{ "public-key", FLAG_STRING, FLAG_AT(public_key), NULL, 0, 0, NULL, "file with the account's public key" },
+	{ "public-key", FLAG_STRING, FLAG_AT(public_key), NULL, 0, 0, NULL, "file with the account's public key; - for stdin" },
 	{ "p", FLAG_STRING, FLAG_AT(public_key), NULL, 0, 0, NULL, NULL },
+	{ "secret", FLAG_STRING, FLAG_AT(password), NULL, 0, 0, NULL, "not supported; use --public-key" },
+	{ "s", FLAG_STRING, FLAG_AT(password), NULL, 0, 0, NULL, NULL },
 	FLAG_END,
 };
 static const struct flag described_flags[] = { FLAG_DESCRIPTION, FLAG_END };
@@ -609,6 +636,12 @@ static const struct flag newcert_flags[] = {
 	{ "host", FLAG_LIST, FLAG_AT(host), NULL, 0, 0, NULL, "host name or IP address of the certificate (repeat)" },
 	{ "key-algo", FLAG_STRING, FLAG_AT(key_algo), "ecdsa", 0, 0, NULL, "ecdsa or rsa" },
 	{ "key-size", FLAG_INT, FLAG_AT(key_size), "0", 0, 4096, NULL, "size of the key in bits" },
+	{ "name-c", FLAG_STRING, FLAG_AT(country), NULL, 0, 0, NULL, "country" },
+	{ "name-st", FLAG_STRING, FLAG_AT(state), NULL, 0, 0, NULL, "state or province" },
+	{ "name-l", FLAG_STRING, FLAG_AT(locality), NULL, 0, 0, NULL, "locality" },
+	{ "name-o", FLAG_STRING, FLAG_AT(organization), NULL, 0, 0, NULL, "organization" },
+	{ "name-ou", FLAG_STRING, FLAG_AT(unit), NULL, 0, 0, NULL, "organizational unit" },
+	FLAG_PROFILE,
 	FLAG_JSON,
 	FLAG_END,
 };
@@ -625,8 +658,10 @@ const struct command security_commands[] = {
 	{ "security cluster ca cacert",     "",                        0,  0,   NULL,            cmd_cacert,            "Show the certificate of the CA for services" },
 	{ "security cluster ca newcert",    "",                        0,  0,   newcert_flags,   cmd_newcert,           "Create a key and a certificate" },
 	{ "security cluster ca newkey",     "",                        0,  0,   newcert_flags,   cmd_newkey,            "Create a key and a certificate signing request" },
-	{ "security cluster ca profile",    "",                        0,  0,   json_flags,      cmd_profile,           "Show the usages and the lifetime of new certificates" },
+	{ "security cluster ca profile",    "",                        0,  0,   profile_flags,   cmd_profile,           "Show the usages and the lifetime of new certificates" },
 	{ "security cluster ca sign",       "",                        0,  0,   sign_flags,      cmd_sign,              "Sign a certificate signing request" },
+	{ "security cluster directory",     "[<argument>...]",         0,  ARGS_COMMAND, NULL,   cmd_no_provider,       "Not supported: LDAP" },
+	{ "security cluster saml",          "[<argument>...]",         0,  ARGS_COMMAND, NULL,   cmd_no_provider,       "Not supported: SAML" },
 	{ "security org",                   "",                        0,  0,   NULL,            NULL,                  "Manage users, groups and permissions" },
 	{ ORG "users",                      "",                        0,  0,   NULL,            NULL,                  "Manage users" },
 	{ ORG "users create",               "<user>",                  1,  1,   user_flags,      cmd_user_create,       "Create a user" },

@@ -11,8 +11,6 @@
 #include "roles/master/iam/iam_int.h"
 
 #define BODY_MAX ((size_t)(64 * KIB))
-#define PASSWORD_BYTES_MIN 5
-#define PASSWORD_BYTES_MAX 1024
 
 /* ---- request bodies ---- */
 
@@ -81,12 +79,14 @@ static int read_wish(yyjson_val *body, struct user_fields *w, struct err *e)
 
 static int check_password(const char *password, struct err *e)
 {
-	size_t len = strlen(password);
-	return len >= PASSWORD_BYTES_MIN && len <= PASSWORD_BYTES_MAX
+	size_t len = 0;
+	for (const char *p = password; *p; p++)
+		len += (*p & 0xc0) != 0x80;      /* not a continuation byte of UTF-8 */
+	return len >= PASSWORD_CHARS_MIN && len <= PASSWORD_CHARS_MAX
 		       ? 0
 		       : err_set(e, E_INVALID,
 				 "ERR_INVALID_DATA: a password must have %d to %d characters",
-				 PASSWORD_BYTES_MIN, PASSWORD_BYTES_MAX);
+				 PASSWORD_CHARS_MIN, PASSWORD_CHARS_MAX);
 }
 
 static int check_key(const char *pem, struct err *e)

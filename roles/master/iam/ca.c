@@ -11,6 +11,8 @@
 #include "net/tls/keystore.h"
 #include "net/tls/tls.h"
 #include "roles/master/iam/iam_int.h"
+#include "roles/master/iam/issued.h"
+#include "roles/master/kv/call.h"
 
 #define BODY_MAX ((size_t)(64 * KIB))
 #define CERT_DAYS 365
@@ -69,9 +71,8 @@ static void issue_free(struct issue *i)
 	free(i);
 }
 
-static void done(struct work *work)
+static void finish(struct issue *i)
 {
-	struct issue *i = container_of(work, struct issue, work);
 	struct http_req *r = i->req;
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
@@ -97,6 +98,32 @@ static void done(struct work *work)
 	jw_end(&w);
 	end_envelope(r, 200, &w, &out, &i->err);
 	issue_free(i);
+}
+
+static void recorded(struct call *c, const keyval_Answer *a UNUSED, const struct err *e)
+{
+	struct issue *i = c->user;
+	i->err = *e;
+	finish(i);
+}
+
+/* A certificate is handed out only after it is in the list of issued ones. */
+static void done(struct work *work)
+{
+	struct issue *i = container_of(work, struct issue, work);
+	if (!i->req || !i->cert) {
+		finish(i);
+		return;
+	}
+	struct call *c = call_new(((struct iam *)i->req->arg)->master->keyval);
+	c->user = i;
+	c->done = recorded;
+	if (issued_change(&c->arena, i->cert, &c->in.change, &i->err) == 0) {
+		call_start(c);
+		return;
+	}
+	call_cancel(c);
+	finish(i);
 }
 
 static void run(struct work *work)
@@ -308,6 +335,31 @@ static void post_bundle(struct http_req *r)
 	end_envelope(r, 200, &w, &out, &e);
 }
 
+static void list_issued(struct http_req *r, void *query, const struct err *stale)
+{
+	const struct iam *iam = r->arg;
+	AUTO_TXN struct kv_txn *txn = NULL;
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	struct err e = *stale;
+	jw_obj(&w, NULL);
+	jw_arr(&w, "result");
+	if (e.code != 0 || store_read(iam->master->store, &txn, &e) != 0 ||
+	    issued_write(txn, query, loop_unix_us(r->loop), &w, &e) != 0) {
+		reply_failure(r, &e);
+		return;
+	}
+	jw_end(&w);
+	end_envelope(r, 200, &w, &out, &e);
+}
+
+static void post_certificates(struct http_req *r)
+{
+	yyjson_val *query = read_call(r);
+	if (query)
+		iam_freshen(r, query, list_issued);
+}
+
 static void get_authority(struct http_req *r)
 {
 	char *cert, *key;
@@ -340,5 +392,6 @@ const struct route iam_ca_routes[] = {
 	{ POST,    V2 "/sign",      post_sign,     "dcos:adminrouter:ops:ca:rw",  BODY_MAX, "Sign a {certificate_request}" },
 	{ POST,    V2 "/bundle",    post_bundle,   "dcos:adminrouter:ops:ca:rw",  BODY_MAX, "Add the authority's certificate to {certificate}" },
 	{ POST,    V2 "/newcert",   post_newcert,  "dcos:adminrouter:ops:ca:rw",  BODY_MAX, "Generate a key and sign it" },
+	{ POST,    V2 "/certificates", post_certificates, "dcos:adminrouter:ops:ca:ro", BODY_MAX, "List issued certificates: {serial, authority_key_id, expired_ok}" },
 	ROUTE_END,
 };

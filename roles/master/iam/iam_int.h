@@ -15,6 +15,8 @@
 
 #define IAM_PREFIX "/acs/api/v1"
 #define TOKEN_LIFE_US (5 * DAY)          /* as in DC/OS; clients log in again on expiry or a 401 */
+#define PASSWORD_CHARS_MIN 5
+#define PASSWORD_CHARS_MAX 1024
 
 struct logins;
 struct signing_keys;

@@ -20,7 +20,7 @@
 
 #define QUEUE_MAX 100                    /* a few seconds' worth of logins */
 #define SERVICE_TOKEN_BYTES_MAX 8192
-#define PASSWORD_BYTES_MAX 1024
+#define PASSWORD_BYTES_MAX ((size_t)4 * PASSWORD_CHARS_MAX)      /* in UTF-8 */
 
 struct login_job {
 	struct list link;
