@@ -332,11 +332,11 @@ journey('a job whose schedule is refused can be corrected', async page => {
 	await show(page, 'jobs/create');
 	await page.getByLabel('Name', { exact: true }).fill('nightly');
 	await page.getByLabel('Command').fill('true');
-	await page.getByLabel('Schedule').fill('every day');
+	await page.getByLabel('Schedule', { exact: true }).fill('every day');
 	await press(page, 'Create');
 	await page.getByRole('alert').waitFor();
 	await page.reload();                                                   /* nothing was made yet */
-	await page.getByLabel('Schedule').fill('0 3 * * *');
+	await page.getByLabel('Schedule', { exact: true }).fill('0 3 * * *');
 	await press(page, 'Create');
 	await page.locator('main h1', { hasText: 'nightly' }).waitFor();
 	dcos('job', 'remove', 'nightly');
@@ -356,6 +356,46 @@ journey('a found line of a log is shown in its place', async page => {
 	await page.getByRole('log').getByText('needle').waitFor();
 	await accessible(page, 'the log of a service');
 	dcos('marathon', 'app', 'remove', '--force', 'lines');
+});
+
+journey('a log of a million lines: follow, search, colours and time range', async page => {
+	const cmd = "echo 2020-01-01T12:00:00Z early; echo 2021-01-01T12:00:00Z later; seq 1000000; "
+		+ "printf '\\033[32mthe end\\033[0m\\n'; exec sleep 1000";
+	await page.request.post(base + '/service/marathon/v2/apps',
+		{ data: { id: '/million', cmd, mem: 32, cpus: 0.5 } });
+	await show(page, 'tasks?find=million.');
+	await page.getByRole('row').filter({ hasText: 'running' })
+		.getByRole('link', { name: /^Log of/ }).click();
+	const log = page.getByRole('log');
+	await log.locator('.green', { hasText: 'the end' }).waitFor();
+	assert.ok(await log.locator('div div div').count() < 200);
+	await page.getByPlaceholder('Search').fill('777777');
+	await page.getByText('1 line', { exact: true }).waitFor();
+	await page.getByPlaceholder('Search').fill('');
+	await page.getByText('Time range').click();
+	await page.getByLabel('To', { exact: true }).fill('2020-06-01T00:00:01');
+	await log.getByRole('button', { name: 'early' }).waitFor();
+	await page.getByText('1 line', { exact: true }).waitFor();
+	dcos('marathon', 'app', 'remove', '--force', 'million');
+});
+
+journey('the table and the map show 1,000 nodes', async page => {
+	await page.addInitScript(() => {               /* copies of a real agent's row */
+		const { parse } = JSON;
+		JSON.parse = text => {
+			const value = parse(text), agent = value?.kind === 'nodes' && value.rows.find(n => n.cpus);
+			const copy = (_, i) => ({ ...agent, id: 'agent:copy' + i, name: 'copy' + i });
+			if (agent) value.rows.push(...Array.from({ length: 1000 }, copy));
+			return value;
+		};
+	});
+	await page.reload();
+	await show(page, 'nodes?find=copy');
+	await page.locator('table[aria-rowcount="1001"]').waitFor();
+	assert.ok(await page.getByRole('row').count() < 100);
+	await press(page, 'Map');
+	await wait('all have a tile', async () => await page.locator('.map a').count() === 1000);
+	await narrow(page, 'the map');
 });
 
 journey('transfer leadership', async page => {
@@ -435,10 +475,10 @@ journey('a user with the right to read some secrets and jobs sees them, and no m
 	dcos('security', 'org', 'users', 'grant', 'ann', 'dcos:secrets:default:/single', 'read');
 	for (const name of ['team/key', 'single', 'other/key'])
 		dcos('security', 'secrets', 'create', '--value', 'x', name);
-	for (const id of ['hers', 'theirs'])
+	for (const id of ['hers.backup', 'theirs'])
 		await page.request.post(base + '/service/metronome/v1/jobs',
-			{ data: { id, run: { cmd: 'true', cpus: 0.01, mem: 32, disk: 0 } } });
-	for (const rid of ['adminrouter:service:metronome', 'service:metronome:metronome:jobs:/hers'])
+			{ data: { id, run: { cmd: 'echo saved', cpus: 0.1, mem: 32, disk: 0 } } });
+	for (const rid of ['adminrouter:service:metronome', 'service:metronome:metronome:jobs:hers'])
 		dcos('security', 'org', 'users', 'grant', 'ann', 'dcos:' + rid, 'full');
 	await show(page, 'users/user/ann');
 	await press(page, 'Grant a permission…');
@@ -462,7 +502,17 @@ journey('a user with the right to read some secrets and jobs sees them, and no m
 	await page.getByRole('link', { name: 'Jobs', exact: true }).click();
 	const jobs = page.getByRole('table', { name: 'Jobs' }).getByRole('link');
 	await jobs.first().waitFor();
-	assert.deepEqual(await jobs.allTextContents(), ['hers']);
+	assert.deepEqual(await jobs.allTextContents(), ['hers.backup']);
+	await page.locator('a.primary', { hasText: 'New job' }).waitFor();
+	await jobs.click();
+	await press(page, 'Run now');
+	await page.getByRole('link', { name: /^Log of/ }).click();
+	await page.getByRole('log').getByText('saved').waitFor();
+	await page.getByRole('link', { name: 'Tasks', exact: true }).first().click();
+	await page.getByLabel('Show ended tasks').check();
+	await page.getByRole('link', { name: 'hers.backup' }).waitFor();
+	await page.evaluate(() => { location.hash = '#/components'; });
+	await page.getByRole('heading', { name: 'No permission' }).waitFor();
 	dcos('security', 'disable');
 }, { ignoreHTTPSErrors: true });
 

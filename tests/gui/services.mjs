@@ -167,9 +167,9 @@ journey('a container of a pod has its own terminal; pods and runs of jobs can be
 	const containers = ['one', 'two'].map(name => ({ name, resources: { cpus: 0.3, mem: 64 }, environment: { WHO: name }, exec: { command: { shell: 'exec sleep 1000' } } }));
 	const running = async name => (await api(page, 'mesos/tasks')).tasks.find(t => t.name.endsWith(name) && t.state === 'TASK_RUNNING');
 	await post(page, 'marathon/v2/pods', { id: '/pair', containers });
-	await post(page, 'metronome/v1/jobs', { id: 'slow', run: { cmd: 'exec sleep 1000', cpus: 0.3, mem: 32, disk: 0 } });
-	await post(page, 'metronome/v1/jobs/slow/runs', {});
-	for (const name of ['two', '.slow']) {
+	await post(page, 'metronome/v1/jobs', { id: 'very.slow', run: { cmd: 'exec sleep 1000', cpus: 0.3, mem: 32, disk: 0 } });
+	await post(page, 'metronome/v1/jobs/very.slow/runs', {});
+	for (const name of ['two', '.very']) {
 		await wait(name + ' runs', () => running(name));
 		const task = await running(name);
 		await show(page, `tasks/${encodeURIComponent(task.framework_id + '/' + task.id)}/terminal`);
@@ -317,6 +317,169 @@ journey('maintenance that names a host can be cancelled', async page => {
 	await show(page, 'nodes/' + id);
 	await press(page, 'Cancel maintenance');
 	await wait('it is gone', async () => !(await api(page, 'mesos/maintenance/schedule')).windows?.length);
+});
+
+const put = (page, path, data) => page.request.put(`${base}/service/${path}`, { data });
+const resources = { cpus: 0.1, mem: 32 }, sleeps = { command: { shell: 'exec sleep 1000' } };
+
+journey('a pod gets volumes and placement by its form', async page => {
+	await show(page, 'services/create');
+	await field(page, 'Name').fill('/sharing');
+	await page.getByLabel('A pod (several containers)').check();
+	await field(page, 'Command').fill('echo shared | tee out/file >disk/file; exec sleep 1000');
+	await press(page, 'Add a container', 'Add a shared folder', 'Add a persistent volume');
+	await field(page, 'Command').nth(1).fill('until cat in/file; do sleep 1; done; sleep 1000');
+	await field(page, 'Path in main').first().fill('out');
+	await field(page, 'Path in main').nth(1).fill('disk');
+	await field(page, 'Path in container2').first().fill('in');
+	await field(page, 'Path in container2').nth(1).fill('');
+	await field(page, 'Read-only: volume1 in container2').check();
+	await field(page, 'Size (MiB)').fill('10');
+	await press(page, 'Add a rule');
+	await accessible(page, 'the volumes of a pod');
+	await press(page, 'Run service');
+	await page.getByRole('link', { name: 'Logs' }).click();
+	await page.getByRole('log').getByText(/container2.*shared/).waitFor();
+	const pod = await api(page, 'service/marathon/v2/pods/sharing');
+	assert.deepEqual(pod.containers[1].volumeMounts,
+		[{ name: 'volume1', mountPath: 'in', readOnly: true }]);
+	assert.equal(pod.volumes[1].persistent.size, 10);
+	assert.deepEqual(pod.scheduling.placement.constraints,
+		[{ fieldName: 'hostname', operator: 'UNIQUE' }]);
+	dcos('marathon', 'pod', 'remove', '--force', 'sharing');
+});
+
+journey('two people change containers of a pod; a shared secret stays', async page => {
+	const containers = ['a', 'b'].map(name =>
+		({ name, resources, exec: sleeps, environment: { KEY: { secret: 'key' } } }));
+	const pod = { id: '/two', scaling: { instances: 0 }, containers,
+		secrets: { key: { source: 'key' } } };
+	await post(page, 'marathon/v2/pods', pod);
+	await show(page, 'services/edit/%2Ftwo');
+	await press(page, 'Remove KEY');
+	const theirs = { ...containers[1], resources: { ...resources, mem: 99 } };
+	await put(page, 'marathon/v2/pods/two?force=true', { ...pod, containers: [containers[0], theirs] });
+	await press(page, 'Save changes');
+	await page.getByText('Someone else changed /two').waitFor();
+	await press(page, 'Save changes');
+	await page.getByText('/two is being updated').waitFor();
+	const { containers: [a, b], secrets } = await api(page, 'service/marathon/v2/pods/two');
+	assert.deepEqual([a.environment?.KEY, b.resources.mem, secrets], [undefined, 99, pod.secrets]);
+});
+
+journey('ports: the default one is kept, and checks go with theirs', async page => {
+	await post(page, 'marathon/v2/apps', { id: '/ported', instances: 0, cmd: 'true',
+		portDefinitions: [{ name: 'default', port: 10777 }], healthChecks: [{ protocol: 'TCP' }] });
+	await show(page, 'services/edit/%2Fported');
+	await press(page, 'Add a port', 'Add a port');
+	assert.equal((await formAsJson(page)).portDefinitions[0].port, 10777);
+	await page.getByRole('tab', { name: 'Form' }).click();
+	await field(page, 'Port to check').selectOption('1');
+	await press(page, 'Remove port 2');
+	assert.deepEqual((await formAsJson(page)).healthChecks, []);
+});
+
+journey('a copy gets a persistent volume, and a copied pod its own address', async page => {
+	await post(page, 'marathon/v2/pods', { id: '/first', scaling: { instances: 0 }, containers: [{
+		name: 'a', resources, exec: sleeps,
+		endpoints: [{ name: 'web', hostPort: 0, labels: { VIP_0: '/first:80' } }] }] });
+	await show(page, 'services/edit/%2Ffirst');
+	await page.getByRole('link', { name: 'duplicate this service' }).click();
+	await press(page, 'Add a persistent volume', 'Run service');
+	await page.getByText('first-copy.marathon.l4lb').waitFor();
+});
+
+journey('broken JSON in a draft does not undo later changes', async page => {
+	await post(page, 'marathon/v2/apps', { id: '/half', instances: 0, cmd: 'true', mem: 32 });
+	await show(page, 'services/edit/%2Fhalf');
+	const text = JSON.stringify({ ...await formAsJson(page), cmd: 'date' });
+	await page.getByLabel('Definition as JSON').fill(text + ',');
+	await put(page, 'marathon/v2/apps/half?force=true', { mem: 64 });
+	await page.reload();
+	await page.getByLabel('Definition as JSON').fill(text);
+	await press(page, 'Save changes');
+	await page.getByText('Someone else changed /half').waitFor();
+	await press(page, 'Save changes');
+	await wait('both changes are there', () => app('half').cmd === 'date' && app('half').mem === 64);
+});
+
+journey('the job form edits every schedule and keeps changes by others', async page => {
+	const at = 'metronome/v1/jobs/db.dump', now = () => api(page, `service/${at}/schedules`);
+	const schedules = ['a', 'b', 'c'].map(id =>
+		({ id, cron: '0 3 29 2 *', startingDeadlineSeconds: 77 }));
+	await post(page, 'metronome/v0/scheduled-jobs', { id: 'db.dump', schedules,
+		run: { ...resources, disk: 0, cmd: 'true', docker: { image: 'none' } } });
+	await show(page, 'jobs/edit/db.dump');
+	await field(page, 'Image').fill('');
+	await field(page, 'Schedule').nth(1).fill('0 4 29 2 *');
+	await press(page, 'Remove schedule c', 'Add a schedule');
+	await field(page, 'Schedule').nth(2).fill('0 5 29 2 *');
+	await accessible(page, 'the schedules of a job');
+	await put(page, at + '/schedules/a', { ...schedules[0], enabled: false });
+	await press(page, 'Save changes');
+	await page.getByText('Saved db.dump').waitFor();
+	assert.deepEqual((await now()).map(s => [s.id, s.cron[2], s.enabled, s.startingDeadlineSeconds]),
+		[['a', '3', false, 77], ['b', '4', true, 77], ['default', '5', true, 900]]);
+	const job = { id: 'other', run: { ...resources, disk: 0, cmd: 'date' } };
+	await paste(page, 'jobs/edit/db.dump', job);
+	await press(page, 'Save changes');
+	await page.getByText('A job cannot be renamed').waitFor();
+	await page.getByLabel('Definition as JSON').fill(JSON.stringify({ ...job, id: 'db.dump' }));
+	await press(page, 'Save changes');
+	await page.getByText('date', { exact: true }).waitFor();
+	assert.equal((await now()).length, 3);
+});
+
+journey('the log of a run opens after its task has left the live rows', async page => {
+	await post(page, 'metronome/v1/jobs',
+		{ id: 'create', run: { ...resources, disk: 0, cmd: 'echo last night' } });
+	await post(page, 'metronome/v1/jobs/create/runs', {});
+	await wait('it has run', async () =>
+		(await api(page, 'service/metronome/v1/jobs/create?embed=history')).history.successCount);
+	await page.addInitScript(() => {               /* as ten minutes later */
+		const { parse } = JSON;
+		JSON.parse = text => {
+			const value = parse(text);
+			return value?.kind === 'tasks' ? { ...value, rows: [] } : value;
+		};
+	});
+	await page.reload();
+	await show(page, 'jobs');
+	await page.getByRole('link', { name: 'create', exact: true }).click();
+	await page.getByRole('link', { name: /^Log of/ }).click();
+	await page.getByRole('log').getByText('last night').waitFor();
+});
+
+journey('package forms keep changes by others, with or without a draft', async page => {
+	const form = 'catalog/redis?change=%2Fredis';
+	const update = service =>
+		dcos('package', 'update', '--options', JSON.stringify({ service }), 'redis');
+	const memory = field(page, 'Memory'), cpus = field(page, 'CPUs');
+	dcos('package', 'install', '--yes', 'redis');
+	await show(page, form);
+	await show(page, 'catalog');
+	update({ mem: 201 });
+	await show(page, form);
+	assert.equal(await memory.inputValue(), '201');
+	await cpus.fill('0.21');
+	update({ mem: 202 });
+	await page.reload();
+	await page.getByText('Your unsaved changes were restored').waitFor();
+	assert.deepEqual([await cpus.inputValue(), await memory.inputValue()], ['0.21', '202']);
+	update({ mem: 203 });
+	await press(page, 'Update');
+	await wait('both are there', () => app('redis').cpus === 0.21 && app('redis').mem === 203);
+	dcos('package', 'uninstall', '--yes', 'redis');
+});
+
+journey('the links of the workshop open their views; addresses can be copied', async page => {
+	for (const [from, title] of [['frameworks', 'Frameworks'], ['slaves', 'Nodes']]) {
+		await page.goto(`${base}/mesos/#/${from}`);
+		await page.locator('main h1', { hasText: title }).waitFor();
+	}
+	assert.match(await page.locator('.brand .master').textContent(), /^\s*\d+(\.\d+){3}/);
+	await page.getByRole('table').getByRole('button', { name: /^Copy \d/ }).first().click();
+	await page.getByText(/^Copied \d/).waitFor();
 });
 
 journey('every page is accessible', async page => {

@@ -4,6 +4,7 @@
 #include "net/json.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/marathon/marathon.h"
+#include "roles/node/permissions.h"
 
 #define WHOLE "dcos:adminrouter:ops:mesos"
 
@@ -18,7 +19,20 @@ bool sight_is_whole(struct master *m, const struct http_req *r)
 	return !door || access_sees(door, r, WHOLE, MAY_FULL);
 }
 
-static bool sees(const struct sight *s, const char *id) { return id && marathon_shows(s->master->marathon, s->req, id); }
+/* Whether the task is a run of a job that the user may read. */
+static bool sees_run(const struct sight *s, const char *task_id)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *run = permission_app_of_task(&a, str_of(task_id));
+	return run && permission_app_is_run(run) &&
+	       access_sees(iam_door(s->master->iam, IAM_METRONOME), s->req,
+			   arena_printf(&a, PERMISSION_JOBS ":%s", run), MAY_READ);
+}
+
+static bool sees(const struct sight *s, const char *id)
+{
+	return id && (marathon_shows(s->master->marathon, s->req, id) || sees_run(s, id));
+}
 
 /* Checks an app by its ID, and a task by its app or, if it has no "app", by its task ID. */
 static bool sees_row(const struct sight *s, yyjson_val *row) { return sees(s, json_str(row, "app", json_str(row, "task", json_str(row, "id", NULL)))); }

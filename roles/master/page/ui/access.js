@@ -14,6 +14,11 @@ function cookie() {
 	try { return JSON.parse(atob(decodeURIComponent(text).replace(/^"|"$/g, ''))).uid; } catch { return null; }
 }
 
+/* As plain_rid of roles/node/policy.c: "jobs:db.backup" is "jobs:/db/backup", "/dev/*" is "/dev". */
+const plainRid = rid => rid
+	.replace(/(:metronome:jobs:)\/?(.*)/, (_, head, id) => `${head}/${id.replaceAll('.', '/')}`)
+	.replace(/^(dcos:secrets:default:)\/?/, '$1/').replace(/\/\*$/, '/').replace(/([^:])\/$/, '$1');
+
 export async function learn() {
 	const before = JSON.stringify([me.mode, me.uid, [...me.grants]]);
 	try { me.mode = (await get('/dcos/v1/security')).mode; } catch (e) { if (e.status === 404) me.mode = 'disabled'; }
@@ -23,7 +28,10 @@ export async function learn() {
 	if (me.mode !== 'disabled' && me.uid) {
 		try {
 			const all = await get(`/acs/api/v1/users/${encodeURIComponent(me.uid)}/permissions`);
-			for (const grant of [...all.direct, ...all.groups]) grants.set(grant.rid, [...(grants.get(grant.rid) || []), ...grant.actions.map(a => a.name)]);
+			for (const grant of [...all.direct, ...all.groups]) {
+				const rid = plainRid(grant.rid), names = grant.actions.map(a => a.name);
+				grants.set(rid, [...(grants.get(rid) || []), ...names]);
+			}
 			me.known = true;
 		} catch { me.known = false; }        /* then everything is offered, and the cluster says no */
 	}
@@ -54,30 +62,38 @@ function denied(action, rid, what) {
 }
 
 /* Things with names, and the cluster itself: as roles/node/permissions.c has them. */
-const NAMED = { service: 'dcos:service:marathon:marathon:services:/', job: 'dcos:service:metronome:metronome:jobs:/', secret: 'dcos:secrets:default:/' };
+const NAMED = { service: 'dcos:service:marathon:marathon:services:/', job: 'dcos:service:metronome:metronome:jobs:/', secret: 'dcos:secrets:default:/',
+	image: 'dcos:registry:/', 'secret name': 'dcos:secrets:list:default:/' };
 const DOORS = { service: 'dcos:adminrouter:service:marathon', job: 'dcos:adminrouter:service:metronome' };      /* all requests to one pass it */
 const POWERS = {
-	'administer the cluster': ['full', 'dcos:superuser'], 'use packages': ['full', 'dcos:adminrouter:package'], 'see nodes': ['full', 'dcos:adminrouter:ops:mesos'], 'change nodes': ['full', 'dcos:adminrouter:ops:mesos'],
+	'administer the cluster': ['full', 'dcos:superuser'], 'use packages': ['full', 'dcos:adminrouter:package'], 'see nodes': ['full', 'dcos:adminrouter:ops:mesos'],
 	'see networks': ['full', 'dcos:adminrouter:ops:networking'], 'see components': ['full', 'dcos:adminrouter:ops:system-health'], 'see ZooKeeper': ['full', 'dcos:adminrouter:ops:exhibitor'],
 	'manage users': ['full', 'dcos:adminrouter:acs'],
-	'transfer leadership': ['delete', 'dcos:service:marathon:marathon:admin:leader'],
+	'transfer leadership': ['update', 'dcos:service:marathon:marathon:admin:leader'],
+	'change repositories': ['update', 'dcos:registry:/dcos/packages'],
+	'drain or remove nodes': ['delete', 'dcos:mesos:master:agent'],
+	'activate or deactivate nodes': ['update', 'dcos:mesos:master:agent'],
+	'schedule maintenance': ['update', 'dcos:mesos:master:maintenance'],
 };
 const atDoor = (kind, what) => DOORS[kind] ? denied('full', DOORS[kind], what) : false;
 export function mayNot(action, kind, id) {
 	const what = `${action} ${id}`;
-	return atDoor(kind, what) || denied(action, NAMED[kind] + id.replace(/^\/+/, ''), what);
+	return atDoor(kind, what) || denied(action, plainRid(NAMED[kind] + id.replace(/^\/+/, '')), what);
 }
 /* What is allowed where there is any place for it. */
 function mayNotAnywhere(action, kind, what) {
 	const somewhere = [...me.grants].some(([rid, actions]) => rid.startsWith(NAMED[kind]) && actions.some(a => a === action || a === 'full'));
 	return atDoor(kind, what) || (!somewhere && denied(action, NAMED[kind], what));
 }
-/* Creating a job needs the permission on all jobs. */
-export const mayNotCreate = kind => kind === 'job'
-	? atDoor(kind, 'create a job') || denied('create', NAMED.job, 'create a job')
-	: mayNotAnywhere('create', kind, `create a ${kind}`);
+export const mayNotCreate = kind => mayNotAnywhere('create', kind, `create a ${kind}`);
 export const mayNotSee = kind => mayNotAnywhere('read', kind, `see ${kind}s`);
+export const mayNotListSecrets = () => mayNotSee('secret name') && mayNotSee('secret');
 export const mayNotDo = what => denied(...POWERS[what], what);
+export const mayNotOnNodes = what => mayNotDo('see nodes') || mayNotDo(what);
+
+/* The paths below which the user may read objects of a kind. */
+const readable = kind => [...me.grants.keys()].filter(rid => rid.startsWith(NAMED[kind]))
+	.map(rid => rid.slice(NAMED[kind].length)).filter(path => path && !mayNot('read', kind, path));
 
 /* The secrets that a permission on `path` covers: those below it, and the one with that name. */
 async function secretsAt(path) {
@@ -86,26 +102,18 @@ async function secretsAt(path) {
 	return [...itself, ...array.map(name => `${path}/${name}`)];
 }
 
-/*
- * Listing secrets or jobs needs a permission on all of them. If all() is refused, join the lists
- * that some(path) gives for each path that the user may read.
- */
-export async function listGranted(kind, all, some) {
+/* Listing all secrets needs a permission on all. Without it, list each path that is granted. */
+export async function secretNames() {
 	try {
-		return await all();
+		return (await get(secretPath('') + '?list=true')).array;
 	} catch (e) {
 		if (e.status !== 403) throw e;
 		await learn();
-		const paths = [...me.grants.keys()].filter(rid => rid.startsWith(NAMED[kind]))
-			.map(rid => rid.slice(NAMED[kind].length))
-			.filter(path => path && !mayNot('read', kind, path));
+		const paths = [...readable('secret'), ...readable('secret name')];
 		if (paths.length === 0) throw e;
-		return [...new Set((await Promise.all(paths.map(some))).flat())];
+		return [...new Set((await Promise.all(paths.map(secretsAt))).flat())];
 	}
 }
-
-const allSecrets = async () => (await get(secretPath('') + '?list=true')).array;
-export const secretNames = () => listGranted('secret', allSecrets, secretsAt);
 
 /* ---- logging in: in front of the page, so that what was typed there stays ---- */
 

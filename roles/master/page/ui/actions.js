@@ -2,10 +2,10 @@
 /* What can be done with services: the same in lists, on their pages and in the command palette. */
 import { html, useLayoutEffect, useState, count, memory } from './lib.js';
 import { call, marathon, appPath, podPath, groupPath } from './api.js';
-import { open, Ask, toast, useLoad } from './parts.js';
-import { rows, RUN } from './live.js';
+import { open, Ask, toast, useLoad, isOwnLock } from './parts.js';
+import { rows, runOf } from './live.js';
 import { go } from './router.js';
-import { mayNot, mayNotCreate, mayNotDo } from './access.js';
+import { mayNot, mayNotCreate, mayNotOnNodes } from './access.js';
 
 const forced = force => force ? '?force=true' : '';
 
@@ -84,14 +84,19 @@ export const persistent = spec => (spec.container?.volumes || spec.volumes || []
 const allIn = group => [...(group.apps || []), ...(group.pods || []), ...(group.groups || []).flatMap(allIn)];
 
 /* Which data is deleted with a service, with all services of a group, or with `several` (ids) of it: that of persistent volumes. */
-export function Lost({ id, group, several }) {
+export function Lost({ id, group, several, uninstalls }) {
 	const { value = [], error } = useLoad(async () => group ? allIn(await marathon('GET', groupPath(id))).filter(spec => !several || several.includes(spec.id)) : [(await definition(id)).spec], [id]);
 	const lost = value.flatMap(spec => persistent(spec).map(v => {
 		const n = instancesOf(spec);
 		return `${group ? spec.id + ' ' : ''}${v.containerPath || v.name} (${memory(v.persistent.size)}${n > 1 ? ` for each of ${n} instances` : ''})`;
 	}));
-	return error ? html`<p class="problem">Could not check for persistent volumes, whose data would be deleted: ${error.message}</p>`
-		: lost.length > 0 && html`<p class="problem">The data in these volumes will also be deleted: ${lost.join(', ')}.</p>`;
+	if (error) return html`<p class="problem">Could not check for persistent volumes, whose data would be deleted: ${error.message}</p>`;
+	const schedulers = value.filter(spec => !uninstalls && spec.labels?.DCOS_PACKAGE_FRAMEWORK_NAME);
+	return html`
+		${lost.length > 0 && html`<p class="problem">The data in these volumes will also be deleted: ${lost.join(', ')}.</p>`}
+		${schedulers.length > 0 && html`<p class="problem">The tasks that ${names(schedulers)}
+			${' '}started will keep running. To remove them too, uninstall the package in the
+			${' '}<a href="#/catalog">catalogue</a> instead.</p>`}`;
 }
 
 /* What becomes of n running instances when the service changes. With persistent volumes, or if its strategy leaves no room for more, old ones stop first. */
@@ -134,8 +139,20 @@ export function appActions(a) {
 
 /* ---- several services at once ---- */
 
-/* run(id, force) for each, in turn. When one has to wait, those before it are not done again. */
-const each = (list, run) => { const left = new Set(list); return async force => { for (const a of left) { await run(a.id, force); left.delete(a); } }; };
+/*
+ * run(id, force) for each, in turn. When one has to wait, those before it are not done again.
+ * Overriding one service's own deployment must not override those of the next services.
+ */
+function each(list, run) {
+	const left = new Set(list);
+	return async force => {
+		for (const a of left) {
+			await run(a.id, force)
+				.catch(e => isOwnLock(e) ? run(a.id, true) : Promise.reject(e));
+			left.delete(a);
+		}
+	};
+}
 const names = list => list.slice(0, 8).map(a => a.id).join(', ') + (list.length > 8 ? ` and ${list.length - 8} more` : '');
 
 function ScaleAll({ list, close }) {
@@ -186,21 +203,28 @@ export function rollBack(deployment) {
 
 export const agentId = n => n.id.slice('agent:'.length);
 export const operator = (type, body) => call('POST', '/mesos/api/v1', { type, [type.toLowerCase()]: body });
-export const reactivate = n => ({ name: 'Reactivate', why: mayNotDo('change nodes'),
+export const reactivate = n => ({ name: 'Reactivate', why: mayNotOnNodes('activate or deactivate nodes'),
 	run: () => operator('REACTIVATE_AGENT', { agent_id: { value: agentId(n) } }).then(() => toast(`${n.name || n.ip} accepts tasks again`), e => toast(e.message, 'bad')) });
 
 /* ---- tasks ---- */
 
+/* Marathon answers 200 for tasks that it does not know. */
+async function killOfApp(t) {
+	const { tasks } = await marathon('POST', 'tasks/delete', { ids: [t.task] });
+	if (tasks.length === 0)
+		throw new Error('Nothing was killed: the task has ended, or another framework runs it.');
+}
+
 /* Each scheduler kills its own tasks. Returns { text, why, run }; null: the page has no way to kill it. */
 function killer(t) {
-	const [, run, job] = RUN.exec(t.name) || [], [, instance] = /^(.+\.instance-[-0-9a-f]{36})\.(?!_app)/.exec(t.task) || [];
+	const [job, run] = runOf(t), [, instance] = /^(.+\.instance-[-0-9a-f]{36})\.(?!_app)/.exec(t.task) || [];
 	if (job) return { text: `Run ${run} of the job ${job} will be stopped.`, why: mayNot('update', 'job', job),
 		run: () => call('POST', `/service/metronome/v1/jobs/${encodeURIComponent(job)}/runs/${run}/actions/stop`) };
 	if (!rows.apps.has(t.app)) return null;
 	const why = mayNot('update', 'service', t.app);
 	if (instance) return { text: `All containers of this instance of ${t.app} will stop, and a new instance will start.`, why,
 		run: () => marathon('DELETE', podPath(t.app, '::instances/' + instance)) };
-	return { text: `${t.task} will stop, and a new instance will start.`, why, run: () => marathon('POST', 'tasks/delete', { ids: [t.task] }) };
+	return { text: `${t.task} will stop, and a new instance will start.`, why, run: () => killOfApp(t) };
 }
 
 function killAction(t) {

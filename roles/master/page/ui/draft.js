@@ -1,29 +1,73 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Unsaved edits. The browser keeps them with the document they were made on, until they are sent. */
-import { useLayoutEffect, store } from './lib.js';
+import { html, useLayoutEffect, useState, store } from './lib.js';
 
 const same = (a, b) => JSON.stringify(a) === JSON.stringify(b);
 const isObject = x => typeof x === 'object' && x !== null && !Array.isArray(x);
+const hasRecords = x => Array.isArray(x) && x.every(item => typeof item === 'object');
+
+/* Match the items of three lists by their names; else by their places; else by their values. */
+function rebaseList(...lists) {
+	const nameOf = item => item?.name ?? item?.id;
+	const named = lists.every(list =>
+		list.every(nameOf) && new Set(list.map(nameOf)).size === list.length);
+	const aligned = lists.every(list => list.length === lists[0].length);
+	const keyed = list => {
+		const items = new Map();
+		list.forEach((item, i) => {
+			let key = named ? nameOf(item) : aligned ? i : JSON.stringify(item);
+			while (items.has(key)) key += '+';
+			items.set(key, item);
+		});
+		return items;
+	};
+	const [before, typed, now] = lists.map(keyed);
+	return [...new Set([...typed.keys(), ...now.keys()])]
+		.filter(key => typed.has(key) || !before.has(key))
+		.map(key => rebase(before.get(key), typed.get(key), now.get(key)))
+		.filter(item => item !== undefined);
+}
 
 /* Apply the edits from `before` to `typed` on `now`. Other people's changes to other fields stay. */
 export function rebase(before, typed, now) {
 	if (same(before, typed)) return now;
-	if (!isObject(typed) || !isObject(now)) return typed;
-	const keys = [...new Set([...Object.keys(now), ...Object.keys(typed)])];
-	const merged = keys.map(key => [key, rebase(before?.[key], typed[key], now[key])]);
+	if (same(before, now)) return typed;
+	const lists = [before ?? [], typed ?? [], now];
+	if (lists.every(hasRecords)) return rebaseList(...lists);
+	if (!isObject(now) || !isObject(typed ?? before)) return typed;
+	const keys = [...new Set([...Object.keys(now), ...Object.keys(typed ?? {})])];
+	if (typed === undefined && keys.every(key => key in before)) return undefined;
+	const merged = keys.map(key => [key, rebase(before?.[key], typed?.[key], now[key])]);
 	return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
 }
 
-/* The document to open a form with: `now`, with the draft's edits if there is a draft. */
-export function restore(name, now) {
-	const kept = store.get(name);
-	return kept?.base ? rebase(kept.base, kept.typed, now) : now;
+/*
+ * The state of a form that edits `opened`. Returns
+ *   base      the document that the edits refer to: rebase from it when saving
+ *   value     the edited document; set(value or function) replaces it
+ *   text      JSON that does not parse yet, else null; setText(text) keeps it
+ *   restored  edits came from a draft; discard() drops them
+ */
+export function useDraft(name, opened) {
+	const untouched = { base: opened, value: opened, text: null, restored: false };
+	const [state, change] = useState(() => {
+		const { base, typed, text = null } = store.get(name) || {};
+		if (!base) return untouched;
+		/* Broken JSON cannot be rebased yet, so it keeps its old base. */
+		return text !== null ? { base, value: typed, text, restored: true }
+			: { ...untouched, value: rebase(base, typed, opened), restored: true };
+	});
+	const { base, value, text } = state;
+	useLayoutEffect(() => {
+		if (text === null && same(base, value)) store.drop(name);
+		else store.set(name, { base, typed: value, text });
+	}, [state]);
+	const set = next => change(old =>
+		({ ...old, text: null, value: typeof next === 'function' ? next(old.value) : next }));
+	return { ...state, set, setText: next => change(old => ({ ...old, text: next })),
+		discard: () => change(untouched) };
 }
 
-/* Keep the draft up to date. A form without edits leaves none. */
-export function useDraft(name, base, typed) {
-	useLayoutEffect(() => {
-		if (same(base, typed)) store.drop(name);
-		else store.set(name, { base, typed });
-	}, [JSON.stringify(typed)]);
-}
+export const Restored = ({ discard }) => html`
+	<p class="hint">Your unsaved changes were restored.${' '}
+		<button type="button" class="plain" onClick=${discard}>Discard them</button></p>`;

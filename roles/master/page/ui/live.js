@@ -58,16 +58,22 @@ function setState(state) {
 	drawSoon('state');
 }
 
+/* [job, run] of a job's task, else []. Its name is reversed: "RUN.backup.db" for "db.backup". */
+const RUN = /^(\d{14}\w{5})\.(.+)$/;
+export function runOf(t) {
+	const [, run, job] = RUN.exec(t.name) || [];
+	return run ? [job.split('.').reverse().join('.'), run] : [];
+}
+
 /* The service that a task of Marathon belongs to: "group_web.UUID", "group_pod.instance-UUID.container" */
-export const RUN = /^(\d{14}\w{5})\.(.+)$/;       /* of a job */
-function appOf(task, name) {
+export function appOf(task, name) {
 	if (RUN.test(name)) return '';
 	const at = task.search(/\.(instance-|marathon-)?[0-9a-f]{8}-[0-9a-f]{4}-/);
 	return at > 0 ? '/' + task.slice(0, at).replaceAll('_', '/') : '';
 }
 
 /* The task of a pod's container. If the pod is exposed, its row names POD/CONTAINER as its app. */
-const OF_POD = /\.instance-[-0-9a-f]{36}\.(?!_app)/;
+export const OF_POD = /\.instance-[-0-9a-f]{36}\.(?!_app)/;
 
 /*
  * What tells apart the tasks of one service: [the beginning of the unique part of its id, the name of a pod's container].
@@ -82,7 +88,7 @@ export function instanceOf(task) {
  * others as their framework names them.
  */
 export function namesOf(t) {
-	const [id, container] = instanceOf(t.task || ''), [, run, job] = RUN.exec(t.name) || [];
+	const [id, container] = instanceOf(t.task || ''), [job, run] = runOf(t);
 	return run ? [job, run] : [t.app || t.name || t.task, container ? `${container} ${id}` : id];
 }
 

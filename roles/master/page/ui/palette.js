@@ -46,11 +46,11 @@ function near(list, words, text, verbs) {
 
 /* What the live rows don't have: [kind, where its list comes from], with the modules that know what can be done with them. */
 const lists = {
-	jobs: async () => (await get('/service/metronome/v1/jobs')).map(j => ({ ...j, activeRuns: j.activeRuns || [] })),
+	jobs: async () => get('/service/metronome/v1/jobs?embed=schedules'),
 	secrets: secretNames,
 	packages: async () => (await cosmos('package/search')).packages,
 	images: async () => (await get('/dcos/v1/registry/_catalog?n=1000')).repositories,
-	users: async () => mayNotDo('administer the cluster') ? [] : (await get('/acs/api/v1/users')).array.map(u => u.uid),
+	users: async () => mayNotDo('manage users') ? [] : (await get('/acs/api/v1/users')).array.map(u => u.uid),
 	modules: async () => Object.assign({}, ...await Promise.all([import('./views/nodes.js'), import('./views/jobs.js'), import('./views/secrets.js'), import('./views/masters.js')])),
 };
 const more = { jobs: [], secrets: [], packages: [], images: [], users: [], modules: {} };
@@ -81,7 +81,7 @@ function everything(words) {
 	all('group', [...groups], { text: id => id, actions: groupActions, add: id => object('group', id, to('services', 'overview', id), 2) });
 	all('master', [...rows.nodes.values()].filter(n => !n.cpus), { text: n => `${nodeName(n)} ${n.ip}`, name: nodeName, actions: n => [{ name: 'Copy the address of', run: () => copyText(n.ip) }],
 		add: n => object('master', nodeName(n), to('masters'), 2, `${n.ip}, ${nodeState(n)[1]}`) });
-	all('job', more.jobs, { text: j => j.id, actions: jobActions && (j => jobActions(j, again)), add: j => object('job', j.id, to('jobs', j.id), 2) });
+	all('job', more.jobs, { text: j => j.id, actions: jobActions && (j => jobActions(j, again)), add: j => object('job', j.id, to('jobs', 'detail', j.id), 2) });
 	all('secret', more.secrets, { text: name => name, actions: secretActions && (name => secretActions(name, again)), add: name => object('secret', name, () => showSecret(name), 1) });
 	all('package', more.packages, { text: p => p.name, actions: p => [{ name: 'Install', run: to('catalog', p.name) }], add: p => object('package', p.name, to('catalog', p.name), 0) });
 	all('image', more.images, { text: name => name, add: name => object('image', name, to('images', name), 1) });

@@ -124,7 +124,8 @@ export function open(make) {
 }
 
 /* A deployment of one service alone gives way to the next change of that service: a broken one would never end. */
-const isOwn = ids => ids.every(({ id }) => cluster.deployments.find(d => d.id === id)?.affectedApps.length === 1);
+export const isOwnLock = error => error.body?.deployments?.length > 0
+	&& error.body.deployments.every(({ id }) => cluster.deployments.find(d => d.id === id)?.affectedApps.length === 1);
 
 /*
  * Services that are changed together refuse further changes until that deployment has ended: try again until then.
@@ -154,7 +155,7 @@ export function useChange(run, done) {
 				if (mine !== round.current) return;
 				if (error.status === 401 && await loggedIn()) continue;
 				const locked = error.status === 409 && error.body?.deployments?.length > 0;
-				if (locked && !force && isOwn(error.body.deployments)) { force = true; continue; }
+				if (locked && !force && isOwnLock(error)) { force = true; continue; }
 				set({ waiting: locked, error: locked ? null : error, busy: locked });
 				if (!locked) return;
 				await new Promise(next => setTimeout(next, 700));
@@ -200,8 +201,8 @@ export function Problem({ error }) {
 }
 
 /* A button or, with `to`, a link. why: it cannot be done, as that says; whoever presses it is told, too. */
-export function Act({ why, to, primary, run, label, children }) {
-	const kind = primary ? 'primary' : to ? 'button' : '';
+export function Act({ why, to, primary, danger, run, label, children }) {
+	const kind = primary ? 'primary' : danger ? 'danger' : to ? 'button' : '';
 	if (why) return html`<button type="button" class=${kind} aria-label=${label} aria-disabled="true" title=${why} onClick=${() => toast(why, 'wait')}>${children}</button>`;
 	return to ? html`<a class=${kind} href=${to}>${children}</a>` : html`<button type="button" class=${kind} aria-label=${label} onClick=${run}>${children}</button>`;
 }
@@ -308,6 +309,8 @@ export function Later({ load, ...props }) {
 
 export const Loaded = ({ from, children }) => {
 	if (from.value !== undefined) return html`${from.error && html`<${Problem} error=${from.error} />`}${children(from.value)}`;
+	if (from.error?.status === 403)
+		return html`<${Empty} icon="secrets" title="No permission">${from.error.message}<//>`;
 	if (from.error) return html`<${Problem} error=${from.error} /><p><button onClick=${from.again}>Try again</button></p>`;
 	return html`<p class="quiet" role="status">Loading…</p>`;
 };

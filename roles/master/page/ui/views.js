@@ -4,9 +4,9 @@
  *   path  first part of the address      title, icon  as the navigation shows it      section  its heading there
  *   needs()  why the user may not see anything there, and it is left out; false: something
  */
-import { mayNotDo, mayNotSee } from './access.js';
+import { mayNotDo, mayNotSee, mayNotListSecrets } from './access.js';
 
-const may = what => () => mayNotDo(what), nodes = may('see nodes'), jobs = () => mayNotSee('job'), secrets = () => mayNotSee('secret'), packages = may('use packages');
+const may = what => () => mayNotDo(what), nodes = may('see nodes'), jobs = () => mayNotSee('job'), secrets = mayNotListSecrets, packages = may('use packages');
 
 export const views = [
 	{ path: 'dashboard',   title: 'Dashboard',   icon: 'dashboard',   load: () => import('./views/dashboard.js') },
@@ -26,5 +26,5 @@ export const views = [
 	{ path: 'frameworks',  title: 'Frameworks',  icon: 'frameworks',  section: 'Cluster',   load: () => import('./views/frameworks.js'), needs: nodes },
 	{ path: 'components',  title: 'Components',  icon: 'components',  section: 'Cluster',   load: () => import('./views/components.js'), needs: may('see components') },
 	{ path: 'zookeeper',   title: 'ZooKeeper',   icon: 'tree',        section: 'Cluster',   load: () => import('./views/zookeeper.js'), needs: may('see ZooKeeper') },
-	{ path: 'users',       title: 'Users',       icon: 'users',       section: 'Cluster',   load: () => import('./views/users.js'), needs: may('administer the cluster') },
+	{ path: 'users',       title: 'Users',       icon: 'users',       section: 'Cluster',   load: () => import('./views/users.js'), needs: may('manage users') },
 ];

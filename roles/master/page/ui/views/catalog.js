@@ -4,12 +4,13 @@ import { html, useState, useMemo, byText, count, store } from '../lib.js';
 import { cosmos } from '../api.js';
 import { rows, useLive, appState } from '../live.js';
 import { link, go, amend } from '../router.js';
-import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, Dialog, toast, fits, open, Ask, State } from '../parts.js';
+import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, Dialog, toast, fits, open, Ask, Act, State } from '../parts.js';
+import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Table } from '../table.js';
 import { Lost } from '../actions.js';
 import { SecretNames } from './environment.js';
 import { errorsAt, getIn, put, number, useTyped } from '../form.js';
-import { restore, useDraft } from '../draft.js';
+import { rebase, useDraft, Restored } from '../draft.js';
 import { asText } from '../diff.js';
 
 const nameOf = p => p.packageInformation?.packageDefinition?.name || p.packageInformation?.name;
@@ -91,7 +92,8 @@ function Option({ title, path, schema, options, set, required, errors, installed
 	const ofSecret = type === 'string' && isSecretName(path.at(-1));
 	const generated = schema.generatedSecret && /\/password$/.test(value);      /* the cluster creates APP/password */
 	return html`<div class="field"><label for=${id}>${name}${must && html` <span class="quiet">required</span>`}</label>
-		${schema.enum ? html`<select ...${common} value=${value} onChange=${e => change(schema.enum.find(v => String(v) === e.target.value))}>${schema.enum.map(v => html`<option value=${String(v)}>${String(v)}</option>`)}</select>`
+		${schema.enum ? html`<select ...${common} required=${must} value=${value ?? ''} onChange=${e => set(now => putText(now, path, schema.enum.find(v => String(v) === e.target.value)))}>
+			${schema.default === undefined && html`<option value="">Not set</option>`}${schema.enum.map(v => html`<option value=${String(v)}>${String(v)}</option>`)}</select>`
 			: long ? html`<textarea ...${common} class="mono" rows="5" spellcheck=${false} autocomplete="off" required=${must} value=${value ?? ''} onInput=${e => typed(e.target.value)}></textarea>`
 			: numeric || type === 'string' || !type ? html`<input ...${common} type=${numeric ? 'number' : isHidden(path.at(-1), schema) ? 'password' : 'text'} list=${ofSecret ? id + '-names' : null} autocomplete="off"
 				step=${type === 'integer' ? '1' : 'any'} min=${schema.minimum} max=${schema.maximum} required=${must} placeholder=${numeric ? schema.default : null} value=${numeric ? shown : value ?? ''} onInput=${e => typed(e.target.value)} />`
@@ -121,26 +123,29 @@ function Preview({ p, appId, options }) {
 	return html`<details onToggle=${show}><summary>Preview the service definition</summary>${state?.error ? html`<${Problem} error=${state.error} />` : state && html`<pre class="card pad code" tabindex="0" aria-label="Definition">${state.text}</pre>`}</details>`;
 }
 
-/* A form made from the schema of p; run(options) does what the button says. given: options to begin with; appId: of an installed one. */
+/* A form made from the schema of p; run(options, base) does what the button says. given: options to begin with; appId: of an installed one. */
 function OptionsForm({ p, given = {}, appId, button, doing, run }) {
-	const draft = `draft:package:${p.name} ${appId || ''}`, [options, set] = useState(() => restore(draft, given)), [error, setError] = useState(null), [busy, setBusy] = useState(false), properties = Object.entries(p.config?.properties || {});
+	const draft = `draft:package:${p.name} ${appId || ''}`, { base, value: options, set, restored, discard } = useDraft(draft, given);
+	const why = appId ? mayNot('update', 'service', appId) : mayNotCreate('service');
+	const [error, setError] = useState(null), [busy, setBusy] = useState(false), properties = Object.entries(p.config?.properties || {});
 	/* Marathon's errors name the id, which packages take from this option. */
 	const errors = (error?.fields || [])
 		.map(f => f.path === '/id' ? { ...f, path: '/service/name' } : f);
-	useDraft(draft, given, options);
 	const submit = async e => {
 		e.preventDefault();
 		setBusy(true);
 		setError(null);
-		try { await run(options); store.drop(draft); } catch (failure) { setError(failure); }
+		try { await run(options, base); store.drop(draft); } catch (failure) { setError(failure); }
 		setBusy(false);
 	};
 	return html`
 		<form class="edit" onSubmit=${submit}>
-			${properties.map(([key, s]) => html`<${Option} key=${key} title=${key === p.name && 'Options'} path=${[key]} schema=${s} options=${options} set=${set} errors=${errors} installed=${appId} required=${p.config.required?.includes(key)} />`)}
+			${why && html`<p class="hint">${why}</p>`}
+			${restored && html`<${Restored} discard=${discard} />`}
+			${properties.map(([key, s]) => html`<${Option} key=${key + restored} title=${key === p.name && 'Options'} path=${[key]} schema=${s} options=${options} set=${set} errors=${errors} installed=${appId} required=${p.config.required?.includes(key)} />`)}
 			${p.marathon && html`<${Preview} p=${p} appId=${appId} options=${options} />`}
 			${error && html`<${Problem} error=${error} />`}
-			<div class="buttons sticky"><button class="primary" disabled=${busy}>${busy ? doing : button}</button></div>
+			<div class="buttons sticky"><button class="primary" disabled=${busy || !!why}>${busy ? doing : button}</button></div>
 		</form>`;
 }
 
@@ -161,8 +166,11 @@ function Change({ name, appId, version }) {
 		const wanted = version && version !== now.package.version ? (await cosmos('package/describe', { packageName: name, packageVersion: version }, 3)).package : now.package;
 		return { now, wanted, versions: [...new Set([now.package.version, ...await versionsOf(name).catch(() => [])])].sort((a, b) => byText(b, a)) };
 	}, [name, appId, version]);
-	const update = p => async options => {
-		const { warnings = [] } = await cosmos('cosmos/service/update', { appId, packageVersion: p.version, options, replace: true });
+	const update = p => async (typed, base) => {
+		const newest = await cosmos('cosmos/service/describe', { appId });
+		const options = rebase(base, typed, newest.userProvidedOptions || {});
+		const packageVersion = version ? p.version : newest.package.version;
+		const { warnings = [] } = await cosmos('cosmos/service/update', { appId, packageVersion, options, replace: true });
 		toast([`${appId} is being updated`, ...warnings].join('. '));
 		go('services', 'detail', appId);
 	};
@@ -189,13 +197,13 @@ function Package({ name, query }) {
 			toast(`${appId} is being uninstalled`);
 			state.again();
 			if (notes) open(shut => html`<${Dialog} title="${appId} is being uninstalled" onClose=${shut}><${Notes} text=${notes} /><div class="buttons"><button class="primary" autofocus onClick=${shut}>Close</button></div><//>`);
-		}}><${Lost} id=${appId} /><//>`);
+		}}><${Lost} id=${appId} uninstalls /><//>`);
 	return html`
 		<${Page} title=${name} path=${[['Catalogue', '#/catalog']]} actions=${state.value?.versions.length > 1 && html`<label class="check">Version
 			<select value=${state.value.p.version} onChange=${e => amend({ version: e.target.value })}>${state.value.versions.map(v => html`<option>${v}</option>`)}</select></label>`}>
 			<${Loaded} from=${state}>${({ p, have }) => html`
 				<div class="pkghead"><${PackageIcon} name=${p.name} images=${p.resource?.images} /><p>${p.description}</p></div>
-				${have.map(i => html`<div key=${i.appId} class="card pad between"><span><${State} of=${stateOf(i.appId)} /> as <a href=${link('services', 'detail', i.appId)}>${i.appId}</a>, version ${i.packageInformation?.packageDefinition?.version}</span><span><a class="button" href=${link('catalog', name, { change: i.appId })}>Change…</a> <button class="danger" onClick=${() => remove(i.appId)}>Uninstall…</button></span></div>`)}
+				${have.map(i => html`<div key=${i.appId} class="card pad between"><span><${State} of=${stateOf(i.appId)} /> as <a href=${link('services', 'detail', i.appId)}>${i.appId}</a>, version ${i.packageInformation?.packageDefinition?.version}</span><span><a class="button" href=${link('catalog', name, { change: i.appId })}>Change…</a> <${Act} danger why=${mayNot('delete', 'service', i.appId)} run=${() => remove(i.appId)}>Uninstall…<//></span></div>`)}
 				<section><${Facts} facts=${[['Version', p.version], ['Maintainer', p.maintainer], ['Tags', (p.tags || []).join(', ')], ['Licence', (p.licenses || []).map((l, i) => html`${i > 0 && ', '}<a href=${l.url} target="_blank" rel="noreferrer">${l.name}</a>`)],
 					['Website', p.website && html`<a href=${p.website} target="_blank" rel="noreferrer">${p.website}</a>`], ['Source', p.scm && html`<a href=${p.scm} target="_blank" rel="noreferrer">${p.scm}</a>`]]} /></section>
 				<${Notes} text=${p.preInstallNotes} />
@@ -222,10 +230,10 @@ function Repositories() {
 	const columns = useMemo(() => [
 		{ name: 'Repository', kind: 'first', width: '30%', cell: r => html`<b>${r.name}</b>` },
 		{ name: 'Address', kind: 'mono', cell: r => html`${r.uri} <${Copy} text=${r.uri} />` },
-		{ name: 'Remove', width: '9.5rem', hidden: true, cell: r => html`<button class="danger" aria-label="Remove ${r.name}" onClick=${() => remove(r)}>Remove…</button>` },
+		{ name: 'Remove', width: '9.5rem', hidden: true, cell: r => html`<${Act} danger why=${mayNotDo('change repositories')} label="Remove ${r.name}" run=${() => remove(r)}>Remove…<//>` },
 	], []);
 	return html`
-		<${Page} title="Repositories" path=${[['Catalogue', '#/catalog']]} actions=${html`<button class="primary" onClick=${() => open(close => html`<${AddRepository} close=${close} again=${state.again} />`)}>Add a repository…</button>`}>
+		<${Page} title="Repositories" path=${[['Catalogue', '#/catalog']]} actions=${html`<${Act} primary why=${mayNotDo('change repositories')} run=${() => open(close => html`<${AddRepository} close=${close} again=${state.again} />`)}>Add a repository…<//>`}>
 			<${Loaded} from=${state}>${all => html`<p class="quiet">${count(all.length, 'repository', 'repositories')}. If several have the same package, the first one is used.</p>
 				<${Table} label="Repositories" columns=${columns} rows=${all} id=${r => r.name} none="No repository: the catalogue is empty." />`}<//>
 		<//>`;

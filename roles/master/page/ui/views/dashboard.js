@@ -39,7 +39,7 @@ function problems(masters, jobs) {
 			failed: !unreachable(a) && failed, mend: failingWhy(a), remedies: [['Explain', to('explain')], ['Edit', link('services', 'edit', a.id, advice(a.waitingFor))]] });
 	}
 	for (const j of jobs || [])
-		if (lastFailed(j.historySummary) && j.schedules.some(s => s.enabled)) out.push({ kind: 'bad', what: `Job ${j.id}`, to: link('jobs', j.id), why: `Its last run failed, ${when(j.historySummary.lastFailureAt)}.`, remedies: [['Details', link('jobs', j.id)]] });
+		if (lastFailed(j.historySummary) && j.schedules.some(s => s.enabled)) out.push({ kind: 'bad', what: `Job ${j.id}`, to: link('jobs', 'detail', j.id), why: `Its last run failed, ${when(j.historySummary.lastFailureAt)}.`, remedies: [['Details', link('jobs', 'detail', j.id)]] });
 	const machine = p => /^(Master|Node) /.test(p.what);           /* may be the cause of the others */
 	return out.sort((a, b) => (b.kind === 'bad') - (a.kind === 'bad') || machine(b) - machine(a) || byText(a.what, b.what));
 }

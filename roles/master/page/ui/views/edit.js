@@ -10,14 +10,17 @@ import { link, go } from '../router.js';
 import { Page, Problem, useLoad, Loaded, toast, useChange, Waiting } from '../parts.js';
 import { definition, persistent, replacement } from '../actions.js';
 import { portsOf, publicPort, usesPort, exposed, balanced } from '../endpoints.js';
+import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Code, parse } from '../code.js';
 import { Diff, asText } from '../diff.js';
 import { Field, NumberInput, Wrong, RemoveLine, commandHint, fieldsOf, getIn, put, number, norm, without, CHECK_TIMING } from '../form.js';
-import { rebase } from '../draft.js';
+import { rebase, Restored } from '../draft.js';
 import { Environment } from './environment.js';
 import { Exposure, spliceLabels } from './exposure.js';
 import { Labels } from './labels.js';
-import { PodForm, podOf } from './pod.js';
+import { Placement } from './placement.js';
+import { NoNewVolume } from './podvolumes.js';
+import { PodForm, podOf, appOfPod } from './pod.js';
 import { REGISTRY, imageNames } from './images.js';
 
 const fresh = (group, image) => ({ id: (group || '') + '/' + (image ? image.split('/').at(-1).split(':')[0] : ''), ...(image ? { networks: [{ mode: 'container/bridge' }], container: { type: 'MESOS', docker: { image, ...(image.startsWith(REGISTRY) && { forcePullImage: true }) } } } : { cmd: '' }),
@@ -38,28 +41,41 @@ const vipName = s => '/' + ((s.id || '').split('/').filter(Boolean).join('/') ||
 
 /* Names inside the cluster that were made from that of the service follow it. */
 function rename(spec, id) {
-	const next = { ...spec, id }, path = portsPath(spec), ports = getIn(spec, path), old = `${vipName(spec)}:`;
-	return !ports ? next : put(next, path, ports.map(p => {
+	const old = `${vipName(spec)}:`, name = `${vipName({ id })}:`;
+	const follow = p => {
 		const key = vipKey(p), value = key && p.labels[key];
-		return value?.startsWith(old) ? { ...p, labels: { ...p.labels, [key]: `${vipName(next)}:${value.slice(old.length)}` } } : p;
-	}));
+		return value?.startsWith(old) ? put(p, ['labels', key], name + value.slice(old.length)) : p;
+	};
+	const paths = spec.containers?.map((_, i) => ['containers', i, 'endpoints']) ?? [portsPath(spec)];
+	return paths.filter(path => getIn(spec, path))
+		.reduce((next, path) => put(next, path, getIn(spec, path).map(follow)), { ...spec, id });
 }
 
-/* The app without its port i. Labels and health checks name the later ports by their index. */
+/* The index of the port that a health check uses; undefined: it uses none of the app's ports. */
+const checkedPort = c => c.protocol === 'COMMAND' || c.port ? undefined : c.portIndex ?? 0;
+
+/* The app without its port i and the checks of it. Labels and checks name ports by their index. */
 function withoutPort(spec, i) {
 	const path = portsPath(spec), next = put(spec, path, without(getIn(spec, path), i));
 	const follow = c => c.portIndex > i ? { ...c, portIndex: c.portIndex - 1 } : c;
-	return spliceLabels(put(next, ['healthChecks'], spec.healthChecks?.map(follow)), i, 1);
+	const left = spec.healthChecks?.filter(c => checkedPort(c) !== i).map(follow);
+	return spliceLabels(put(next, ['healthChecks'], left), i, 1);
 }
+
+/* Marathon gives a port named "default" to an app without any. */
+const isUnused = (p, spec) => p.name === 'default' && !p.containerPort && !p.hostPort
+	&& !spec.requirePorts && Object.keys(p.labels || {}).length === 0;
 
 function Ports({ spec, set, errors }) {
 	const path = portsPath(spec), own = bridged(spec), outside = exposed(spec), given = getIn(spec, path) || [];
-	/* Marathon gives a port named "default" to an app without any. */
-	const ports = !outside && given.length === 1 && given[0].name === 'default' && !vipKey(given[0]) ? [] : given;
+	const ports = !outside && given.length === 1 && isUnused(given[0], spec) ? [] : given;
 	const { text } = fieldsOf(spec, set, errors);
 	const change = (i, key, value) => set(put(spec, [...path, i, ...key], value));
 	const labels = { ['VIP_' + ports.length]: `${vipName(spec)}:${80 + ports.length}` };
-	const add = () => set(put(spec, path, [...ports, own ? { containerPort: 80, protocol: 'tcp', labels } : { port: 0, protocol: 'tcp', labels }]));
+	/* The first port that is added is the unused one: checks and clients may know it. */
+	const added = { protocol: 'tcp', ...(!own && { port: 0 }), ...given[ports.length],
+		...(own && { containerPort: 80 }), labels };
+	const add = () => set(put(spec, path, [...ports, added]));
 	return html`
 		<fieldset><legend>Ports</legend>
 			${own ? html`<p class="quiet">${ports.length === 0 ? 'No ports yet. Add the port that the program listens on.' : 'The container port is the one that the program listens on; 0 if it listens on $PORT0.'}</p>` : html`<p class="quiet">${ports.length === 0 && 'No ports yet. '}The program gets its port numbers in $PORT0, $PORT1 …</p>`}
@@ -105,12 +121,18 @@ function Health({ spec, set, errors }) {
 	const [check, ...others] = spec.healthChecks || [], protocol = check ? check.protocol || 'HTTP' : '';
 	const kind = 'MESOS_' + protocol in checks ? 'MESOS_' + protocol : protocol, { text } = fieldsOf(spec, set, errors);
 	const choose = to => set(put(spec, ['healthChecks'], to ? [asProtocol(check, to), ...others] : undefined));
+	const ports = getIn(spec, portsPath(spec)) || [], index = check && checkedPort(check);
+	const setPort = e => set(put(spec, ['healthChecks', 0, 'portIndex'], Number(e.target.value)));
 	const options = Object.entries({ ...checks, [kind]: checks[kind] || kind.replace('MESOS_', '') });
 	return html`
 		<fieldset><legend>Health check</legend><div class="pair">
 			<div class="field"><label for="health">Type</label>
 				<select id="health" value=${kind} onChange=${e => choose(e.target.value)}>${options.map(([k, name]) => html`<option value=${k} disabled=${!k && others.length > 0}>${name}</option>`)}</select></div>
 			${kind.includes('HTTP') && html`<${Field} label="Path" ...${text(['healthChecks', 0, 'path'])} />`}
+			${index !== undefined && ports.length > 1 && html`<div class="field">
+				<label for="health-port">Port to check</label>
+				<select id="health-port" value=${index} onChange=${setPort}>${ports.map((p, i) =>
+					html`<option value=${i}>${p.name || `Port ${i + 1}`}</option>`)}</select></div>`}
 			${kind === 'COMMAND' && html`<${Field} label="Check command" lines at="/healthChecks/0/command" errors=${errors} value=${check.command?.value} onInput=${v => set(put(spec, ['healthChecks', 0, 'command'], { value: v }))} />`}
 		</div>${others.length > 0 && html`<p class="quiet">The JSON tab has ${count(others.length, 'more health check')}.</p>`}</fieldset>`;
 }
@@ -121,7 +143,7 @@ function ImageNames({ id }) {
 	return html`<datalist id=${id}>${value.map(name => html`<option value=${`${REGISTRY}/${name}`}></option>`)}</datalist>`;
 }
 
-/* ---- volumes, placement ---- */
+/* ---- volumes ---- */
 
 /*
  * Marathon keeps a persistent volume as a name in the sandbox; a second volume brings it to a path in the container, such as /var/lib/mysql.
@@ -156,27 +178,11 @@ function Volumes({ spec, set, errors, had }) {
 					: v.hostPath !== undefined && html`<label><span>Path on the node</span><input class="mono" required value=${v.hostPath} onInput=${e => change(i, { hostPath: e.target.value })} /></label>`}
 				${!sizeOf(v) && html`<${RemoveLine} what="volume ${v.containerPath || i + 1}" onClick=${() => remove(i)} />`}
 				<${Wrong} errors=${errors} at=${'/' + [...path, i].join('/')} /></div>`)}
-			<p>${kept.length === 0 && html`<button type="button" onClick=${() => add({ containerPath: 'data', persistent: { size: 1024 }, mode: 'RW' })}>Add a persistent volume</button> `}
+			<p>${!had && html`<button type="button" onClick=${() => add({ containerPath: 'data', persistent: { size: 1024 }, mode: 'RW' })}>Add a persistent volume</button> `}
 				<button type="button" onClick=${() => add({ containerPath: '', hostPath: '', mode: 'RW' })}>Add a host directory</button></p>
+			${had && html`<${NoNewVolume} id=${had.id} />`}
 			${!hasImage && list.some(v => v.persistent && v.containerPath?.includes('/')) && html`<p class="hint">Only containers with an image have volumes at paths such as /var/lib/data. For a command, use a folder name without slashes; the folder appears in its working directory.</p>`}
 			${list.some(v => v.persistent) && html`<p class="quiet">A persistent volume stays on its node; its instance restarts there with the same data.${kept.length > 0 && ' It can grow, not shrink.'}</p>`}
-		</fieldset>`;
-}
-
-const operators = { UNIQUE: 'is unique per instance', GROUP_BY: 'spreads instances evenly', CLUSTER: 'is', LIKE: 'matches', UNLIKE: 'does not match', MAX_PER: 'has at most N instances' };
-function Placement({ spec, set, errors }) {
-	const list = spec.constraints || [], change = next => set(put(spec, ['constraints'], next.length > 0 ? next : undefined));
-	const typed = (i, k, text) => change(list.map((c, n) => n === i ? [0, 1, 2].map(m => m === k ? text : c[m]).filter((x, m, all) => m < 2 || (x && all[1] !== 'UNIQUE')) : c));
-	return html`
-		<fieldset><legend>Placement</legend>
-			${list.map((c, i) => html`<div class="line" key=${i}>
-				<label><span>Attribute</span><input list="attributes" required value=${c[0]} onInput=${e => typed(i, 0, e.target.value)} /></label>
-				<label><span>Rule</span><select value=${c[1]} onChange=${e => typed(i, 1, e.target.value)}>${Object.entries(operators).map(([k, text]) => html`<option value=${k}>${text}</option>`)}${!(c[1] in operators) && html`<option>${c[1]}</option>`}</select></label>
-				${c[1] !== 'UNIQUE' && html`<label><span>Value</span><input value=${c[2] ?? ''} onInput=${e => typed(i, 2, e.target.value)} /></label>`}
-				<${RemoveLine} what="rule ${i + 1}" onClick=${() => change(without(list, i))} />
-				<${Wrong} errors=${errors} at="/constraints/${i}" /></div>`)}
-			<datalist id="attributes"><option value="hostname" /><option value="@zone" /><option value="@region" /></datalist>
-			<p><button type="button" onClick=${() => change([...list, ['hostname', 'UNIQUE']])}>Add a rule</button></p>
 		</fieldset>`;
 }
 
@@ -190,11 +196,7 @@ function asKind(spec, kind) {
 	const now = kindOf(spec);
 	if (kind === now) return spec;
 	if (kind === 'pod') return podOf(spec);
-	if (now === 'pod') {
-		const c = spec.containers[0] || {}, app = { id: spec.id, cmd: c.exec?.command?.shell || '', cpus: c.resources?.cpus ?? 0.1, mem: c.resources?.mem ?? 128, instances: spec.scaling?.instances ?? 1,
-			env: c.environment, secrets: spec.secrets, labels: spec.labels };
-		return asKind(app, kind);
-	}
+	if (now === 'pod') return asKind(appOfPod(spec), kind);
 	if (kind === 'command') {
 		const { container: { volumes, portMappings }, networks, ...rest } = spec;
 		return { ...rest, ...(volumes?.length > 0 && { container: { type: 'MESOS', volumes } }),
@@ -223,9 +225,9 @@ function AppForm({ spec, set, errors, had }) {
 		${image && spec.networks?.length === 1 && html`<${Network} spec=${spec} set=${set} />`}
 		<${Ports} spec=${spec} set=${set} errors=${errors} />
 		<${Health} spec=${spec} set=${set} errors=${errors} />
-		<fieldset><legend>Environment</legend><${Environment} env=${spec.env} secrets=${spec.secrets} owner=${spec.id} errors=${errors} set=${(env, secrets) => set(put(put(spec, ['env'], env), ['secrets'], secrets))} /></fieldset>
+		<fieldset><legend>Environment</legend><${Environment} env=${spec.env} secrets=${spec.secrets} whole=${spec} owner=${spec.id} errors=${errors} set=${(env, secrets) => set(put(put(spec, ['env'], env), ['secrets'], secrets))} /></fieldset>
 		<details open=${more}><summary>Volumes and placement</summary>
-			<${Volumes} spec=${spec} set=${set} errors=${errors} had=${had} /><${Placement} spec=${spec} set=${set} errors=${errors} /></details>`;
+			<${Volumes} spec=${spec} set=${set} errors=${errors} had=${had} /><${Placement} of="app" spec=${spec} set=${set} errors=${errors} /></details>`;
 }
 
 function Form({ spec, set, errors, known, had }) {
@@ -238,20 +240,24 @@ function Form({ spec, set, errors, known, had }) {
 	};
 	return html`
 		<fieldset><legend>Service</legend>
-			<${Field} label="Name" ...${text(['id'], { required: true, disabled: known, autofocus: !known, hint: 'Use slashes for groups: /shop/cart is the service "cart" in the group "shop".' })} onInput=${v => set(kind === 'pod' ? { ...spec, id: v } : rename(spec, v))} />
+			<${Field} label="Name" ...${text(['id'], { required: true, disabled: known, autofocus: !known, hint: 'Use slashes for groups: /shop/cart is the service "cart" in the group "shop".' })} onInput=${v => set(rename(spec, v))} />
 			${!known && html`<div class="field" role="radiogroup" aria-label="What to run"><div class="pair">${Object.entries(kinds).map(([k, name]) => html`
 				<label class="check"><input type="radio" name="kind" checked=${kind === k} onChange=${() => choose(k)} />${name}</label>`)}</div></div>`}
 			${blank && html`<p class="quiet">New here? <button type="button" class="plain" onClick=${() => set(example)}>Fill in an example</button> that runs without internet access.</p>`}
 		</fieldset>
-		${kind === 'pod' ? html`<${PodForm} spec=${spec} set=${set} errors=${errors} />` : html`<${AppForm} spec=${spec} set=${set} errors=${errors} had=${had} />`}
+		${kind === 'pod' ? html`<${PodForm} spec=${spec} set=${set} errors=${errors} had=${had} />` : html`<${AppForm} spec=${spec} set=${set} errors=${errors} had=${had} />`}
 		<${Labels} spec=${spec} set=${set} errors=${errors} />`;
 }
 
 /* ---- sending ---- */
 
+/* A service that was exposed before may have another load balancer: an edit installs none. */
+const installsBalancer = (spec, had) =>
+	exposed(spec) && !(had && exposed(had)) && !balanced() && !mayNotDo('use packages');
+
 /* Marathon-LB, for a service that is to be reached from outside. It may have been installed a moment ago. */
-async function balance(spec) {
-	if (!exposed(spec) || balanced()) return;
+async function balance(spec, had) {
+	if (!installsBalancer(spec, had)) return;
 	try { await cosmos('package/install', { packageName: 'marathon-lb' }, 2); } catch (e) { if (e.status !== 409) throw e; }
 }
 
@@ -278,15 +284,24 @@ async function submit(spec, force) {
 }
 
 /* version: that which was changed, so that nobody's later change is lost. */
-async function update(spec, { id, pod, version }, force) {
+async function update(spec, { id, pod, version, had }, force) {
 	if (Array.isArray(spec) || (spec.id ?? id).replace(/^\/*|\/+$/g, '') !== id.slice(1))
 		throw new Error(`A service cannot be renamed. Set "id" to "${id}", or duplicate the service.`);
-	await balance(spec);
+	await balance(spec, had);
 	return call('PUT', '/service/marathon/v2/' + (pod ? podPath(id) + '?' : appPath(id) + '?partialUpdate=false&') + 'force=' + !!force, spec, { 'If-Match': `"${version}"` });
 }
 
 /* A pod's container without a command runs that of its image. */
 const withoutBlanks = spec => !spec.containers ? spec : { ...spec, containers: spec.containers.map(c => c.exec?.command?.shell === '' ? { ...c, exec: undefined } : c) };
+
+/* A copy of `had` that gets a persistent volume needs other strategies: let Marathon choose them. */
+function withFittingStrategies(spec, had) {
+	if (persistent(had).length > 0 || persistent(spec).length === 0) return spec;
+	const paths = spec.containers ? [['scheduling', 'upgrade'], ['scheduling', 'unreachableStrategy']]
+		: [['upgradeStrategy'], ['unreachableStrategy']];
+	const untouched = path => JSON.stringify(getIn(spec, path)) === JSON.stringify(getIn(had, path));
+	return paths.filter(untouched).reduce((next, path) => put(next, path, undefined), spec);
+}
 
 /* What a change does to what runs. */
 function effect(before, after) {
@@ -332,11 +347,16 @@ function useWarnings(spec, known) {
 	return list;
 }
 
-/* What was typed earlier and not sent */
+/*
+ * What was typed earlier and not sent. Broken JSON cannot be rebased yet: it keeps its old base
+ * and version, so that saving it finds the changes made since.
+ */
 function draftOf(name, now) {
 	const kept = store.get(name);
 	if (!kept?.base || asText(kept.base) === asText(now)) return kept;
-	return { ...kept, spec: rebase(kept.base, kept.spec, now), text: kept.text !== null && parse(kept.text).error ? kept.text : null };
+	if (kept.text !== null && parse(kept.text).error)
+		return { ...kept, stale: { first: kept.base, version: kept.version } };
+	return { ...kept, spec: rebase(kept.base, kept.spec, now), text: null };
 }
 
 /* Numbers that were written as text in the JSON: the form shows both alike. */
@@ -366,13 +386,13 @@ function notAtFields(error) {
 }
 
 function Editor({ first: opened, known, pod, old, version, draft }) {
-	const [kept] = useState(() => draftOf(draft, opened)), [base, setBase] = useState({ first: opened, version }), { first } = base;
+	const [kept] = useState(() => draftOf(draft, opened)), [base, setBase] = useState(kept?.stale ?? { first: opened, version }), { first } = base;
 	const [restored, setRestored] = useState(!!kept && !old && (asText(kept.spec) !== asText(first) || (kept.text !== null && !!parse(kept.text).error)));
 	const [spec, setSpec] = useState(kept?.spec || first), [text, setText] = useState(kept?.text ?? null), [json, setJson] = useState(!!kept?.json);
 	const same = known && asText(spec) === asText(first);
 	const form = useRef(), made = useRef(null), parsed = text === null ? { value: spec } : parse(text);
 	/* Who only looks leaves nothing behind. A layout effect runs even if the user leaves the page at once. */
-	useLayoutEffect(() => parsed.error || asText(spec) !== asText(first) ? store.set(draft, { spec, text, json, base: first }) : store.drop(draft), [spec, text, json, first]);
+	useLayoutEffect(() => parsed.error || asText(spec) !== asText(first) ? store.set(draft, { spec, text, json, base: first, version: base.version }) : store.drop(draft), [spec, text, json, first]);
 	/* GET /v2/apps/ID wraps the definition in "app". */
 	const typed = value => { const p = parse(value); setText(value); if (p.value) setSpec(p.value.app ?? p.value); };
 	const filled = next => { setSpec(next); setText(null); };
@@ -381,8 +401,8 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 	const change = useChange(async force => {
 		if (parsed.error) throw new Error(parsed.error);
 		sent.current = spec;
-		if (!known) { made.current = await submit(withoutBlanks(spec), force); return; }
-		try { return await update(withoutBlanks(spec), { id: known, pod, version: base.version }, force); } catch (e) {
+		if (!known) { made.current = await submit(withFittingStrategies(withoutBlanks(spec), first), force); return; }
+		try { return await update(withoutBlanks(spec), { id: known, pod, version: base.version, had: first }, force); } catch (e) {
 			if (e.status !== 412) throw e;
 			const { spec: newest } = await definition(known), now = JSON.parse(asText(newest));
 			setBase({ first: now, version: newest.version });
@@ -397,12 +417,20 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 	});
 	const { error: refused, busy } = change, errors = unchanged(refused?.fields || [], sent.current, spec), error = refused?.fields?.length > 0 && errors.length === 0 ? null : refused, warnings = useWarnings(spec, known);
 	useEffect(() => { if (refused) (form.current.querySelector('[aria-invalid=true]') || form.current.querySelector('.problem'))?.focus(); }, [refused]);
+	const why = known ? mayNot('update', 'service', known) : mayNotCreate('service');
+	const discard = () => {
+		setRestored(false);
+		change.stop();
+		setBase({ first: opened, version });
+		filled(opened);
+	};
 	const tab = (name, on) => html`<button type="button" role="tab" aria-selected=${json === on} disabled=${!on && (!formable || !!parsed.error)} onClick=${() => { setJson(on); if (!on && text !== null) filled(withNumbers(spec)); }}>${name}</button>`;
 	return html`
 		<form ref=${form} class="edit" onSubmit=${change.submit} onClick=${toNewLine}>
 			<div class="switch" role="tablist" aria-label="Editor">${tab('Form', false)}${tab('JSON', true)}</div>
 			${error && html`<${Problem} error=${json ? error : notAtFields(error)} />`}
-			${restored && html`<p class="hint">Your unsaved changes were restored. <button type="button" class="plain" onClick=${() => { setRestored(false); change.stop(); filled(first); }}>Discard them</button></p>`}
+			${why && html`<p class="hint">${why}</p>`}
+			${restored && html`<${Restored} discard=${discard} />`}
 			<div class=${known ? 'beside' : ''}>
 				<div>${json || !formable ? html`<${Code} label="Definition as JSON" value=${text ?? asText(spec)} onInput=${typed} wrong=${!!parsed.error} />`
 					: html`<${Form} spec=${spec} set=${filled} errors=${errors} known=${known} had=${known && first} />`}</div>
@@ -410,9 +438,11 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 			</div>
 			<${Waiting} change=${change} />
 			<div class="buttons sticky">
-				<div class="said" role="status">${parsed.error ? html`<div class="bad-text">${parsed.error}</div>` : warnings.filter(t => !refused?.fields?.some(f => f.text === t)).map(t => html`<div class="wait-text">${t}</div>`)}</div>
+				<div class="said" role="status">${parsed.error ? html`<div class="bad-text">${parsed.error}</div>` : warnings.filter(t => !refused?.fields?.some(f => f.text === t)).map(t => html`<div class="wait-text">${t}</div>`)}
+					${installsBalancer(spec, known && first) && html`<div>This needs the load balancer
+						${' '}Marathon-LB. It will be installed together with the service.</div>`}</div>
 				<button type="button" onClick=${() => { store.drop(draft); history.length > 1 ? history.back() : go('services'); }}>Cancel</button>
-				<button class="primary" disabled=${busy || !!parsed.error || same}>${busy ? 'Saving…' : known ? 'Save changes' : 'Run service'}</button>
+				<button class="primary" disabled=${busy || !!parsed.error || same || !!why}>${busy ? 'Saving…' : known ? 'Save changes' : 'Run service'}</button>
 			</div>
 		</form>`;
 }
@@ -421,7 +451,7 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 async function copyOf(id) {
 	const { spec } = await definition(id), next = JSON.parse(asText(spec)), free = p => ({ ...p, ...(p.port && { port: 0 }), ...(p.servicePort && { servicePort: 0 }) });
 	for (const path of [['portDefinitions'], ['container', 'portMappings']]) if (getIn(next, path)) getIn(next, path).forEach((p, i, all) => { all[i] = free(p); });
-	return spec.containers ? { ...next, id: id + '-copy' } : rename(next, id + '-copy');
+	return rename(next, id + '-copy');
 }
 
 /* cpus, mem: what a waiting service was advised to have */

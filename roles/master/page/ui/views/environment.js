@@ -22,12 +22,15 @@ export function SecretNames({ id, owner, wanted = [], needed }) {
 }
 
 const isSecret = value => typeof value === 'object' && value !== null;
+/* How many variables and volumes refer to the secret `name`. */
+const uses = (value, name) => !isSecret(value) ? 0
+	: Object.values(value).reduce((n, part) => n + uses(part, name), Number(value.secret === name));
 
 /*
  * Environment variables, without a frame: set(env, secrets). The value of a secret one has a name in the definition's `secrets`, which says
- * where it is kept.
+ * where it is kept. whole: the definition, in which volumes and other containers may use it too.
  */
-export function Environment({ env, secrets = {}, set, owner, errors = [], id = '' }) {
+export function Environment({ env, secrets = {}, set, whole, owner, errors = [], id = '' }) {
 	const [list, keep] = usePairs(env || {});
 	const change = (next, kept = secrets) => {
 		const named = keep(next);
@@ -41,7 +44,7 @@ export function Environment({ env, secrets = {}, set, owner, errors = [], id = '
 	};
 	const remove = i => {
 		const kept = { ...secrets };
-		if (isSecret(list[i][1]) && !list.some(([, v], k) => k !== i && v?.secret === list[i][1].secret)) delete kept[list[i][1].secret];
+		if (isSecret(list[i][1]) && uses(whole, list[i][1].secret) <= 1) delete kept[list[i][1].secret];
 		change(without(list, i), kept);
 	};
 	const refused = value => isSecret(value) ? errors.filter(e => norm(e.path).includes(`/secrets/${value.secret}`)).map(e => e.text).join('; ') : '';

@@ -31,8 +31,8 @@ function Needs() {
 		return html`<p class="hint">This cluster has no public agent yet, so nothing can
 			${' '}be reached from outside. <code>dcos-node agent --help</code> explains
 			${' '}how to add one.</p>`;
-	return !balanced() && html`<p class="hint">This needs the load balancer Marathon-LB.
-		${' '}It will be installed together with the service.</p>`;
+	return !balanced() && mayNotDo('use packages') && html`<p class="hint">This needs the load
+		${' '}balancer Marathon-LB. Ask an administrator to install it.</p>`;
 }
 
 /* children: the fields that appear once the service is exposed. */

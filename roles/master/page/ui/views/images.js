@@ -5,6 +5,7 @@ import { get, send } from '../api.js';
 import { cluster } from '../live.js';
 import { link } from '../router.js';
 import { Page, Loaded, useLoad, Copy, Menu, open, Ask, toast } from '../parts.js';
+import { mayNot } from '../access.js';
 import { Table } from '../table.js';
 
 const registry = '/dcos/v1/registry/', manifest = 'application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json, application/vnd.oci.image.index.v1+json, application/vnd.docker.distribution.manifest.list.v2+json';
@@ -28,7 +29,7 @@ function Tags({ name }) {
 		{ name: 'Tag', kind: 'first', width: '30%', by: (a, b) => byText(a.id, b.id), cell: t => html`<b>${t.id}</b> <${Copy} text=${reference(t.id)} what="the reference of ${t.id}" />` },
 		{ name: 'Size', kind: 'num', width: '16%', cell: t => t.size !== null ? bytes(t.size) : t.platforms }, { name: 'Digest', kind: 'mono', cell: t => t.digest },
 		{ name: 'Service', width: '8rem', cell: t => html`<a href=${link('services', 'create', { image: reference(t.id) })} aria-label="Run ${name}:${t.id}">Run</a>` },
-		{ name: 'Actions', kind: 'tool', hidden: true, cell: t => html`<${Menu} label="Actions for ${t.id}" items=${() => [{ name: 'Remove…', danger: true, run: () => remove(t) }]} />` },
+		{ name: 'Actions', kind: 'tool', hidden: true, cell: t => html`<${Menu} label="Actions for ${t.id}" items=${() => [{ name: 'Remove…', danger: true, why: mayNot('update', 'image', name), run: () => remove(t) }]} />` },
 	];
 	return html`<${Loaded} from=${tags}>${all => html`<${Table} label="Tags" columns=${columns} rows=${all} none="This image has no tags." />`}<//>`;
 }

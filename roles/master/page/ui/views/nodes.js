@@ -5,7 +5,7 @@ import { useLive, forgetNode, changes, nodeState, nodeName, bySort, cluster } fr
 import { call, get } from '../api.js';
 import { link, go, amend } from '../router.js';
 import { Page, State, Bar, Menu, Act, Copy, Filter, Facts, Ask, open, toast, fits, useLoad } from '../parts.js';
-import { mayNotDo } from '../access.js';
+import { mayNotDo, mayNotOnNodes } from '../access.js';
 import { agentId, operator, reactivate } from '../actions.js';
 import { Table } from '../table.js';
 import { taskColumns } from './tasks.js';
@@ -56,18 +56,21 @@ async function plan(n, unavailability) {
 function Maintenance({ n, close }) {
 	const soon = new Date(Date.now() + 3600000 - new Date().getTimezoneOffset() * 60000).toISOString().slice(0, 16);
 	const [at, setAt] = useState(soon), [hours, setHours] = useState('2');
+	const { value: old } = useLoad(async () => windowOf(await schedule(), n));
 	return html`
 		<${Ask} title="Maintenance of ${nodeName(n)}" yes="Schedule" close=${close} fields text="Frameworks are notified in advance, so that they can move their tasks."
 				run=${async () => { await plan(n, { start: { nanoseconds: new Date(at).getTime() * 1e6 }, duration: { nanoseconds: Math.round(Number(hours) * 3600e9) } }); toast('Maintenance is scheduled'); dispatchEvent(new Event('changed')); }}>
 			<div class="pair"><div class="field"><label for="at">Start</label><input id="at" type="datetime-local" required autofocus value=${at} onInput=${e => setAt(e.target.value)} /></div>
 				<div class="field"><label for="hours">Duration (hours)</label><input id="hours" type="number" min="0.1" step="any" required value=${hours} onInput=${e => setHours(e.target.value)} /></div></div>
+			${old && html`<p class="hint">This replaces the maintenance that is scheduled for
+				${' '}${when(old.unavailability.start.nanoseconds / 1e6)}.</p>`}
 		<//>`;
 }
 
 export function nodeActions(n) {
 	const away = n.state === 'drained' || n.state === 'draining' || n.state === 'deactivated', silent = nodeState(n)[0] === 'bad';
 	const ask = props => open(close => html`<${Ask} ...${props} close=${close} />`);
-	const no = mayNotDo('change nodes');
+	const no = mayNotOnNodes('drain or remove nodes');
 	const forget = { name: 'Remove permanently…', danger: true, why: no, run: () => ask({ title: `Remove ${nodeName(n)} permanently?`, yes: 'Remove node', danger: true,
 		text: 'Do this only if the machine will never return. Its tasks will start on other nodes. Its persistent volumes are abandoned, and their services start with empty ones.',
 		children: html`<${Volumes} n=${n} gone />`,
@@ -75,11 +78,11 @@ export function nodeActions(n) {
 	if (n.state === 'unreachable') return [forget];
 	return [
 		...(silent || n.state === 'drained' ? [forget] : []),
-		{ name: 'Drain…', why: no || away && 'The node is already ' + n.state || silent && 'The node is not responding, so its tasks cannot be stopped', run: () => open(close => html`<${Drain} n=${n} close=${close} />`) },
+		{ name: 'Drain…', why: no || away && n.state !== 'deactivated' && 'The node is already ' + n.state || silent && 'The node is not responding, so its tasks cannot be stopped', run: () => open(close => html`<${Drain} n=${n} close=${close} />`) },
 		away ? reactivate(n)
-			: { name: 'Deactivate…', why: no, run: () => ask({ title: `Deactivate ${nodeName(n)}?`, yes: 'Deactivate', text: 'Its tasks keep running. The node accepts no new tasks until you reactivate it.',
+			: { name: 'Deactivate…', why: mayNotOnNodes('activate or deactivate nodes'), run: () => ask({ title: `Deactivate ${nodeName(n)}?`, yes: 'Deactivate', text: 'Its tasks keep running. The node accepts no new tasks until you reactivate it.',
 				run: async () => { await operator('DEACTIVATE_AGENT', { agent_id: { value: agentId(n) } }); toast(`${nodeName(n)} is deactivated`); } }) },
-		{ name: 'Schedule maintenance…', why: no, run: () => open(close => html`<${Maintenance} n=${n} close=${close} />`) },
+		{ name: 'Schedule maintenance…', why: mayNotOnNodes('schedule maintenance'), run: () => open(close => html`<${Maintenance} n=${n} close=${close} />`) },
 	];
 }
 
@@ -142,7 +145,7 @@ function Node({ id }) {
 			${nodeState(n)[0] === 'bad' && html`<p class="problem">${n.since ? `It has not answered since ${when(n.since)}, and its tasks were given to other nodes; those with persistent volumes wait for it.` : html`This node is not responding. Unless it returns, its tasks are started on other nodes<${In} at=${Math.min(...here.map(t => apps.get(t.app)?.replacedAt).filter(Boolean))} />; those with persistent volumes wait for it.`}
 				${' '}Check that the machine is up and that dcos-node runs there: it joins again by itself. If it will never return, remove it permanently.</p>`}
 			${span && html`<p class="hint">Maintenance from ${when(span.unavailability.start.nanoseconds / 1e6)}${span.unavailability.duration && `, for ${amount(span.unavailability.duration.nanoseconds / 3600e9)} hours`}
-				<button onClick=${() => plan(n, null).then(() => { toast('Maintenance cancelled'); planned.again(); }, e => toast(e.message, 'bad'))}>Cancel maintenance</button></p>`}
+				<${Act} why=${mayNotOnNodes('schedule maintenance')} run=${() => plan(n, null).then(() => { toast('Maintenance cancelled'); planned.again(); }, e => toast(e.message, 'bad'))}>Cancel maintenance<//></p>`}
 			<section><div class="card pad"><${Facts} facts=${[['CPUs allocated', html`<${Use} pair=${n.cpus} text=${amount} what="CPUs" />`], ['Memory allocated', html`<${Use} pair=${n.mem} text=${memory} what="memory" />`],
 				['Disk allocated', html`<${Use} pair=${n.disk} text=${memory} what="disk" />`], ['ID', html`<span class="mono">${id}</span>`]]} /></div></section>
 			${used && html`<section><h2>Usage in the last hour</h2><${Graphs} of=${used} /></section>`}

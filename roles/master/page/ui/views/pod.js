@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The form of a pod: containers that start, move and end together, and share one address. */
-import { html } from '../lib.js';
-import { Field, NumberInput, Wrong, RemoveLine, commandHint, fieldsOf, getIn, put, number, without } from '../form.js';
+import { html, useState } from '../lib.js';
+import { Field, NumberInput, Wrong, RemoveLine, commandHint, fieldsOf, put, number, without } from '../form.js';
 import { portsOf } from '../endpoints.js';
 import { Environment } from './environment.js';
 import { Exposure, spliceLabels } from './exposure.js';
+import { Placement, rulesOf, withRules } from './placement.js';
+import { PodVolumes, volumesOfApp } from './podvolumes.js';
 import { PodHealth, checkOfApp, renameEndpoint } from './podhealth.js';
 
 const vipName = s => '/' + ((s.id || '').split('/').filter(Boolean).join('/') || 'pod');
@@ -16,16 +18,30 @@ export function podOf(app) {
 	const endpoints = ports.map((p, i) => ({ name: 'port' + i, hostPort: 0, protocol: ['tcp'],
 		...(image && { containerPort: p.containerPort || 80 }), labels: p.labels }));
 	const healthCheck = app.healthChecks?.[0] && checkOfApp(app.healthChecks[0], endpoints);
-	return {
-		id: app.id, scaling: { kind: 'fixed', instances: app.instances ?? 1 },
+	const { volumes, volumeMounts } = volumesOfApp(app);
+	return withRules({
+		id: app.id, volumes, scaling: { kind: 'fixed', instances: app.instances ?? 1 },
 		...(app.secrets && { secrets: app.secrets }), ...(app.labels && { labels: app.labels }),
 		networks: [{ mode: image ? 'container' : 'host', ...(image && { name: 'dcos' }) }],
 		containers: [{
 			...first, resources: { cpus: app.cpus ?? 0.1, mem: app.mem ?? 64 }, exec: app.cmd || !image ? { command: { shell: app.cmd || '' } } : undefined,
 			...(image !== undefined && { image: { kind: 'DOCKER', id: image } }), ...(app.env && { environment: app.env }),
-			...(ports.length && { endpoints }), healthCheck,
+			...(ports.length && { endpoints }), healthCheck, volumeMounts,
 		}],
-	};
+	}, 'pod', rulesOf(app, 'app'));
+}
+
+/* The first container of a pod as an app. */
+export function appOfPod(pod) {
+	const c = pod.containers[0] || {}, image = c.image?.id;
+	return withRules({
+		id: pod.id, cmd: c.exec?.command?.shell || (image ? undefined : ''),
+		cpus: c.resources?.cpus ?? 0.1, mem: c.resources?.mem ?? 128,
+		instances: pod.scaling?.instances ?? 1,
+		env: c.environment, secrets: pod.secrets, labels: pod.labels,
+		...(image && { networks: [{ mode: 'container/bridge' }],
+			container: { type: 'MESOS', docker: { image } } }),
+	}, 'app', rulesOf(pod, 'pod'));
 }
 
 /* The number of container i's first endpoint among all endpoints of the pod. */
@@ -74,7 +90,7 @@ function Container({ c, i, spec, set, errors }) {
 			<div class="pair"><${Field} label="CPUs" ...${num([...at, 'resources', 'cpus'], { required: true })} /><${Field} label="Memory (MiB)" ...${num([...at, 'resources', 'mem'], { required: true })} /></div>
 			<${Endpoints} c=${c} i=${i} spec=${spec} set=${set} errors=${errors} />
 			<${PodHealth} i=${i} spec=${spec} set=${set} errors=${errors} />
-			<${Environment} env=${c.environment} secrets=${spec.secrets} owner=${spec.id} errors=${errors} set=${(env, secrets) => set(put(put(spec, [...at, 'environment'], env), ['secrets'], secrets))} id=${i} />
+			<${Environment} env=${c.environment} secrets=${spec.secrets} whole=${spec} owner=${spec.id} errors=${errors} set=${(env, secrets) => set(put(put(spec, [...at, 'environment'], env), ['secrets'], secrets))} id=${i} />
 			${spec.containers.length > 1 && html`<p><button type="button" class="danger" onClick=${() => set(withoutContainer(spec, i))}>Remove container ${c.name}</button></p>`}
 		</fieldset>`;
 }
@@ -108,17 +124,40 @@ function nextName(containers) {
 	for (let n = containers.length + 1; ; n++) if (!containers.some(c => c.name === 'container' + n)) return 'container' + n;
 }
 
-export function PodForm({ spec, set, errors }) {
-	const { num } = fieldsOf(spec, set, errors), network = getIn(spec, ['networks', 0, 'mode']) || 'host';
+/* The pod in another network mode. Ports outside the host's network need a container port. */
+function withNetwork(spec, mode) {
+	const port = p => ({ ...p, containerPort: mode === 'host' ? undefined : p.containerPort ?? 80,
+		hostPort: p.hostPort ?? (mode === 'container' ? undefined : 0) });
+	return { ...spec, networks: [{ mode, ...(mode === 'container' && { name: 'dcos' }) }],
+		containers: spec.containers.map(c => put(c, ['endpoints'], c.endpoints?.map(port))) };
+}
+
+/* Variables of all containers. The form shows them only for a pod that has some. */
+function SharedEnvironment({ spec, set, errors }) {
+	const [shown] = useState(Object.keys(spec.environment || {}).length > 0);
+	const change = (env, secrets) => set(put(put(spec, ['environment'], env), ['secrets'], secrets));
+	return shown && html`<fieldset><legend>Environment of all containers</legend>
+		<${Environment} env=${spec.environment} secrets=${spec.secrets} whole=${spec}
+			owner=${spec.id} errors=${errors} set=${change} id="pod" /></fieldset>`;
+}
+
+/* had: the definition that runs */
+export function PodForm({ spec, set, errors, had }) {
+	const { num } = fieldsOf(spec, set, errors), networks = spec.networks || [];
+	const network = networks.length > 0 ? networks[0].mode ?? 'container' : 'host';
+	const names = networks.map(n => n.name).filter(Boolean).join(', ');
 	return html`
 		<fieldset><legend>Pod</legend><div class="pair">
-			<${Field} label="Instances" ...${num(['scaling', 'instances'], { step: '1' })} />
+			<${Field} label="Instances" ...${num(['scaling', 'instances'], { step: '1', required: !!had })} />
 			<div class="field"><label for="pod-network">Network</label>
-				<select id="pod-network" value=${network} onChange=${e => set({ ...spec, networks: [{ mode: e.target.value, ...(e.target.value === 'container' && { name: 'dcos' }) }] })}>
+				<select id="pod-network" value=${network} onChange=${e => set(withNetwork(spec, e.target.value))}>
 					<option value="host">Host network</option><option value="container/bridge">Bridge</option>
-				<option value="container">Virtual network (own IP address)</option></select></div>
+					<option value="container">Virtual network ${names || 'dcos'}: own IP address</option></select></div>
 		</div><p class="quiet">Each instance needs an extra 0.1 CPU and 32 MiB for its executor.${network === 'host' && ' Programs get their port numbers in $ENDPOINT_NAME, in capitals.'}</p></fieldset>
 		${(spec.containers || []).map((c, i) => html`<${Container} key=${i} c=${c} i=${i} spec=${spec} set=${set} errors=${errors} />`)}
 		<p><button type="button" onClick=${() => set({ ...spec, containers: [...(spec.containers || []), newContainer(nextName(spec.containers || []))] })}>Add a container</button></p>
+		<${SharedEnvironment} spec=${spec} set=${set} errors=${errors} />
+		<${PodVolumes} spec=${spec} set=${set} errors=${errors} had=${had} />
+		<${Placement} of="pod" spec=${spec} set=${set} errors=${errors} />
 		<${PublicAccess} spec=${spec} set=${set} />`;
 }

@@ -96,12 +96,15 @@ const appFacts = s => [...programFacts(s.container?.docker?.image, s.cmd || s.ar
 	['Network', listOf(s.networks, n => n.name ? `Virtual network ${n.name}` : n.mode === 'host' ? 'Host' : 'Bridge')],
 	['Health checks', listOf(s.healthChecks, checkText) || 'None'], ['Volumes', listOf(s.container?.volumes, volumeText)],
 	['Placement', listOf(s.constraints, c => mono(c.join(' ')))], ['Environment variables', mono(Object.keys(s.env || {}).join(', '))]];
+const containerFacts = c => [
+	...programFacts(c.image?.id, c.exec?.command?.shell ?? c.exec?.command?.argv?.join(' '), c.resources),
+	['Volumes', listOf(c.volumeMounts, m => `${m.mountPath}: ${m.name}`)]];
 const Summary = ({ title, facts }) => html`<section><h2>${title}</h2><div class="card pad"><${Facts} facts=${facts} /></div></section>`;
 
 function Configuration({ spec, id }) {
 	const text = asText(spec), of = spec.labels?.DCOS_PACKAGE_NAME;
 	return html`
-		${spec.containers ? spec.containers.map(c => html`<${Summary} title="Container ${c.name}" facts=${programFacts(c.image?.id, c.exec?.command?.shell, c.resources)} />`)
+		${spec.containers ? spec.containers.map(c => html`<${Summary} title="Container ${c.name}" facts=${containerFacts(c)} />`)
 			: html`<${Summary} title="Summary" facts=${appFacts(spec)} />`}
 		<div class="between"><h2>Definition</h2><span class="actions"><${Copy} text=${text} what="the definition" />${of && html`<a href=${link('catalog', of, { change: id })}>Package options</a>`}</span></div>
 		<pre class="card pad code" tabindex="0" aria-label="Definition">${coloured(text)}</pre>`;

@@ -43,19 +43,18 @@ async function linesOf(t, places) {
 }
 const nameOf = t => instanceOf(t.task).reverse().join(' ');
 
-/* Each instance is told of as it answers: found(all new lines so far). Returns how many did not. */
+/* Each instance is told of as it answers: found(all new lines so far). Returns the errors of those that did not. */
 async function round(tasks, places, found) {
-	const lines = [], left = [...tasks];
-	let silent = 0;
+	const lines = [], left = [...tasks], errors = [];
 	await Promise.all(Array.from({ length: AT_ONCE }, async () => {
 		for (let t; (t = left.shift());)
 			try {
 				const fresh = await linesOf(t, places);
 				lines.push(...fresh);
 				if (fresh.length > 0) found(lines.sort((a, b) => a.time - b.time));
-			} catch { silent++; }
+			} catch (e) { errors.push(e); }
 	}));
-	return silent;
+	return errors;
 }
 
 /* Ended instances to read one last time: those that were followed and, if instances are missing, the newest. */
@@ -79,11 +78,12 @@ export default function ServiceLog({ id }) {
 				const before = lines.current;
 				return round(list, places, fresh => { if (!over) { lines.current = [...before, ...fresh].slice(-KEPT_LINES); draw(n => n + 1); } });
 			};
-			await add(ended);
-			const silent = await add(read);
+			const past = await add(ended), errors = await add(read), silent = errors.length;
 			if (over) return;
 			const heard = read.length - silent;
-			setState([heard > 0 ? 'good' : tasks.length === 0 ? 'idle' : 'bad', heard < tasks.length ? `following ${heard} of ${count(tasks.length, 'instance')}${read.length < INSTANCES || silent > 0 ? ': the others are not responding' : ''}` : heard > 0 ? `following ${count(heard, 'instance')}` : 'no instance is running']);
+			const refused = [...past, ...errors].find(e => e.status === 403);
+			if (refused) setState(['wait', refused.message]);
+			else setState([heard > 0 ? 'good' : tasks.length === 0 ? 'idle' : 'bad', heard < tasks.length ? `following ${heard} of ${count(tasks.length, 'instance')}${read.length < INSTANCES || silent > 0 ? ': the others are not responding' : ''}` : heard > 0 ? `following ${count(heard, 'instance')}` : 'no instance is running']);
 			draw(n => n + 1);
 			timer = setTimeout(look, PAUSE_MS);
 		};

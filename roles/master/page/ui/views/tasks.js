@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* All tasks, of Marathon and of other frameworks; and one task with its logs, files and terminal. */
 import { html, useMemo, useState, useEffect, byText, bytes, cpus, memory, when } from '../lib.js';
-import { useLive, changes, taskState, messageOf, nodeState, namesOf, agentOf, nodeName, bySort, tasksInOrder, cluster, rows } from '../live.js';
+import { useLive, changes, taskState, messageOf, nodeState, namesOf, agentOf, nodeName, bySort, tasksInOrder, appOf, OF_POD, cluster, rows } from '../live.js';
 import { get } from '../api.js';
 import { link, amend } from '../router.js';
 import { Page, Tabs, State, Menu, Copy, Since, Filter, Facts, Loaded, Problem, Icon, useLoad, fits } from '../parts.js';
 import { Table } from '../table.js';
-import { mayNotSee } from '../access.js';
+import { mayNotSee, mayNotDo } from '../access.js';
 import { taskActions } from '../actions.js';
 import { Log } from '../log.js';
 import { filesUrl } from '../reasons.js';
@@ -38,7 +38,7 @@ function Overview({ query }) {
 		<${Page} title="Tasks" actions=${html`
 			<label class="check"><input type="checkbox" checked=${past} onChange=${e => amend({ ended: e.target.checked && 'yes' })} />Show ended tasks</label>
 			<${Filter} label="Filter tasks" value=${typed} onInput=${text => amend({ find: text })} />`}>
-			${cluster.loaded && html`<${Table} label="Tasks" columns=${taskColumns} rows=${shown} none=${find ? 'No task matches the filter.' : mayNotSee('service') || 'No tasks are running.'} />`}
+			${cluster.loaded && html`<${Table} label="Tasks" columns=${taskColumns} rows=${shown} none=${find ? 'No task matches the filter.' : mayNotSee('job') && mayNotSee('service') || 'No tasks are running.'} />`}
 		<//>`;
 }
 
@@ -113,12 +113,34 @@ function Terminal({ t }) {
 	return error ? html`<${Problem} error=${error} />` : module ? html`<${module.Terminal} t=${t} />` : html`<p class="quiet">Loading…</p>`;
 }
 
+/* id: "FRAMEWORK/TASK", or the task's id alone. */
+const liveTask = id => rows.tasks.get(id)
+	|| (id.includes('/') ? undefined : [...rows.tasks.values()].find(t => t.task === id));
+
+/* The live rows drop a task ten minutes after its end. Mesos and its sandbox keep it longer. */
+async function pastTask(id) {
+	const task = id.slice(id.indexOf('/') + 1);
+	const all = mayNotDo('see nodes')
+		? (await get('/mesos/state')).frameworks.flatMap(f => f.completed_tasks || [])
+		: (await get('/mesos/tasks?task_id=' + encodeURIComponent(task))).tasks;
+	const t = all.find(x => x.id === task), last = t?.statuses.at(-1);
+	if (!t || /_(STAGING|STARTING|RUNNING|KILLING|UNREACHABLE)$/.test(t.state)) return null;
+	const top = `/frameworks/${t.framework_id}/executors/${t.executor_id || task}/runs/latest`;
+	return { id, task, name: t.name, app: appOf(task, t.name), agent: t.slave_id, state: t.state,
+		ended: true, since: 1000 * (last?.timestamp ?? 0),
+		sandbox: OF_POD.test(task) ? `${top}/tasks/${task}` : top };
+}
+
 function Task({ id, tab, item }) {
-	const { tasks } = useLive('tasks', 'nodes', 'state'), [kept, keep] = useState(null), t = tasks.get(id) || kept;
-	useEffect(() => { if (tasks.get(id)) keep(tasks.get(id)); }, [tasks.get(id)]);
+	useLive('tasks', 'nodes', 'state');
+	const live = useMemo(() => liveTask(id), [changes.tasks]), [kept, keep] = useState(null);
+	const missing = cluster.loaded && !live && !kept;
+	const past = useLoad(() => missing ? pastTask(id) : undefined, [missing]);
+	const t = live || kept || past.value;
+	useEffect(() => { if (live) keep(live); }, [live]);
 	const to = (...more) => link('tasks', id, ...more);
 	const ofService = rows.apps.has(t?.app), path = ofService ? [['Services', '#/services'], [t.app.slice(1), link('services', 'detail', t.app)]] : [['Tasks', '#/tasks']];
-	if (!t) return html`<${Page} title=${id.split('/').at(-1)} path=${path}>${cluster.loaded ? html`<p>This task no longer exists.</p>` : html`<p class="quiet">Loading…</p>`}<//>`;
+	if (!t) return html`<${Page} title=${id.split('/').at(-1)} path=${path}>${past.value === null || past.error ? html`<p>The cluster no longer knows this task, or you may not see it.</p>` : html`<p class="quiet">Loading…</p>`}<//>`;
 	const away = !agentOf(t) ? t.lost : nodeState(agentOf(t))[0] === 'bad';
 	return html`
 		<${Page} title=${ofService ? `Instance ${namesOf(t)[1]}` : namesOf(t)[0]} path=${path} note=${html`<${State} of=${taskState(t)} /> <span class="quiet mono">${t.task}</span>`}

@@ -58,7 +58,7 @@ const examples = ['dcos:superuser', 'dcos:adminrouter:service:marathon', 'dcos:s
 /* What people mean, and the permissions that it takes; %: a name or group that they give. */
 const wishes = {
 	services: { name: 'Services of a group, with their logs', ask: 'Group', hint: 'Covers every service in the group. Use / for all services.', rids: ['dcos:service:marathon:marathon:services:/%', 'dcos:mesos:agent:sandbox:app_id:/%', '+dcos:adminrouter:service:marathon'] },
-	jobs: { name: 'Jobs', ask: 'Job', hint: 'Leave empty for all jobs. Creating jobs needs access to all.', rids: ['dcos:service:metronome:metronome:jobs:/%', '+dcos:adminrouter:service:metronome'] },
+	jobs: { name: 'Jobs, with their logs', ask: 'Job', hint: '"db" also covers "db.backup". Leave empty for all jobs.', rids: ['dcos:service:metronome:metronome:jobs:/%', '+dcos:adminrouter:service:metronome'] },
 	secrets: { name: 'Secrets below a path', ask: 'Path', hint: 'Leave empty for all.', rids: ['dcos:secrets:default:/%'] },
 	nodes: { name: 'Nodes, and all tasks on them', rids: ['+dcos:adminrouter:ops:mesos', '+dcos:adminrouter:ops:slave'] },
 	packages: { name: 'Install packages', rids: ['+dcos:adminrouter:package'] },
@@ -169,7 +169,7 @@ function Mode({ changed }) {
 	const set = to => open(close => html`<${Close} to=${to} first=${state.value.first && to !== 'disabled'} close=${close} done=${done} />`);
 	const mode = state.value?.mode;
 	return mode && html`<div class="card pad between"><div><${State} of=${mode === 'disabled' ? ['wait', 'Login is off'] : ['good', `Login is on: ${mode} mode`]} /><div class="quiet">${modes[mode]}</div></div>
-		<span class="actions">${Object.keys(modes).filter(m => m !== mode).map(m => html`<button onClick=${() => set(m)}>${wish(m)}…</button>`)}</span></div>`;
+		<span class="actions">${Object.keys(modes).filter(m => m !== mode).map(m => html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => set(m)}>${wish(m)}…<//>`)}</span></div>`;
 }
 
 export default function Users({ parts: [, kind = 'users', id] }) {
