@@ -29,7 +29,9 @@
 #define PERIOD_US (2 * SEC)
 #define RETRY_US (5 * SEC)
 #define TIMEOUT_SEC 10
-#define BATCH_BYTES (512 * KIB)
+#define BATCH_BYTES (512 * KIB)          /* read per batch */
+#define BODY_BYTES_MAX (3 * MIB)         /* sent per batch: short lines grow a hundredfold in OTLP */
+#define BODY_BYTES_MIN (16 * KIB)
 #define LINE_BYTES_MAX LIMIT_LOG_LINE_BYTES
 #define ENDED_SEC 30                     /* idle time that completes an unterminated line */
 #define ALL_EVERY_US (10 * MINUTE)       /* full scan, to forget deleted files */
@@ -71,6 +73,7 @@ struct log_forward {
 	size_t overtaken;                /* logs that were rotated away between two scans */
 	size_t lines;
 	struct buf batch;
+	size_t body_bytes;               /* the batch is full at this size; shrinks after HTTP 413 */
 	struct err err;
 };
 
@@ -199,13 +202,15 @@ static void forget_gone(struct log_forward *f)
 
 /* ---- reading ---- */
 
+static bool batch_full(const struct log_forward *f) { return f->batch.len >= f->body_bytes; }
+
 static int64_t take_lines(struct log_forward *f, const struct log_source *source, struct jw *w, struct str text, bool whole,
 			  int64_t shift_us)
 {
 	const char *host = f->lg->node.hostname;
 	int64_t changed_us = (int64_t)source->st.st_mtim.tv_sec * SEC, at_us = changed_us;
 	size_t done = 0;
-	while (done < text.len) {
+	while (done < text.len && !batch_full(f)) {
 		struct str rest = str_from(text, done);
 		ssize_t newline = str_find(rest, '\n');
 		if (newline < 0 && !whole && rest.len < LINE_BYTES_MAX)
@@ -246,7 +251,7 @@ static size_t read_source(struct log_forward *f, const char *top, const struct l
 	p->next = p->sent = old ? st.st_size : p->sent > st.st_size ? 0 : p->sent;
 	if (p->sent == st.st_size)
 		return 0;
-	if (room == 0) {
+	if (room == 0 || batch_full(f)) {
 		f->more = true;
 		return 0;
 	}
@@ -257,7 +262,7 @@ static size_t read_source(struct log_forward *f, const char *top, const struct l
 		return 0;
 	p->next = p->sent + take_lines(f, source, w, str_n(text, (size_t)n), ended && p->sent + n == st.st_size,
 				       log_file_zone_shift(fd));
-	f->more |= p->next < st.st_size && (size_t)n == room;
+	f->more |= p->next < st.st_size && ((size_t)n == room || batch_full(f));
 	return (size_t)n;
 }
 
@@ -402,6 +407,11 @@ static void on_sent(struct http_call *call, const struct http_answer *a, const s
 	struct log_forward *f = http_call_arg(call);
 	struct err refused = { 0 };
 	f->call = NULL;
+	if (e->code == 0 && a->status == 413 && f->body_bytes > BODY_BYTES_MIN) {
+		f->body_bytes = MAX(MIN(f->body_bytes, f->batch.len) / 2, (size_t)BODY_BYTES_MIN);
+		rest(f, 0);
+		return;
+	}
 	if (e->code == 0 && a->status >= 300)             /* a redirect delivers nothing */
 		(void)err_set(&refused, E_IO, "the collector answered HTTP %d", a->status);
 	if (e->code == 0 && refused.code == 0)
@@ -537,6 +547,7 @@ int log_forward_start(struct logs *lg, const char *url, struct log_forward **out
 	struct log_forward *f = xcalloc(1, sizeof(*f));
 	f->lg = lg;
 	f->url = xstrdup(url);
+	f->body_bytes = BODY_BYTES_MAX;
 	f->started_sec = loop_unix_us(lg->node.loop) / SEC;
 	buf_init(&f->batch, BUF_MAX_DEFAULT);
 	if (read_url(f, e) != 0) {

@@ -4,6 +4,7 @@
  * redirects the client to its agent, whose log role reads the file. Whole files and directories
  * come from the agent's files API. Source: dcos-log, api/v2.
  */
+#include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -179,12 +180,30 @@ static void reply_lines(struct http_req *r, int file, int64_t size, const char *
 		http_reply(r, 200, "text/plain", without_empty(read_window(fd, first, last, &bytes)));
 }
 
+/*
+ * dcos-log names the files of a pod's task …/runs/RUN/tasks/TASK/FILE. That is a symlink, which
+ * log_file_below does not follow. Returns …/runs/RUN/containers/CONTAINER/FILE, or else `path`.
+ */
+static const char *without_task_link(struct arena *a, const char *work_dir, const char *path)
+{
+	const char *run = strstr(path, "/runs/"), *tasks = run ? strchr(run + strlen("/runs/"), '/') : NULL;
+	const char *file = cstr_starts(tasks, "/tasks/") ? strchr(tasks + strlen("/tasks/"), '/') : NULL;
+	char to[PATH_MAX] = "";
+	if (!file || readlink(arena_printf(a, "%s/%.*s", work_dir, (int)(file - path), path), to,
+			      sizeof(to) - 1) <= 0)
+		return path;
+	const char *slash = strrchr(to, '/');
+	return arena_printf(a, "%.*s/containers/%s%s", (int)(tasks - path), path, slash ? slash + 1 : to, file);
+}
+
 /* Returns false, without a reply, if there is no such file. */
 static bool serve_lines(struct http_req *r)
 {
 	struct logs *lg = r->arg;
 	struct stat st;
 	const char *path = arena_printf(&r->arena, "slaves/%s/frameworks/" STR_FMT, lg->agent_id ? lg->agent_id : "", STR_ARG(r->params[0]));
+	if (lg->work_dir && !strstr(path, "/../"))
+		path = without_task_link(&r->arena, lg->work_dir, path);
 	AUTO_FD int fd = lg->work_dir && !strstr(path, "/../") ? log_file_below(lg->work_dir, path) : -1;
 	if (fd < 0 || fstat(fd, &st) != 0)
 		return false;

@@ -92,6 +92,13 @@ test_case 'a redirect is not taken for a delivery' '
 	stop_log
 '
 
+test_case 'a collector that limits the size of requests gets smaller ones' '
+	seq -f "sixth %.0f" 3000 >>"$component"
+	start_log http://127.0.0.1:4318/small
+	eventually 20 arrived sixth 3000
+	stop_log
+'
+
 test_case 'an address that is none is refused' '
 	not dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward nowhere
 '

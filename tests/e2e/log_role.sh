@@ -53,6 +53,41 @@ test_case 'a log is followed line by line, from the last ones on' '
 	[ "$(messages | wc -l)" = 30000 ]
 	kill $follower
 '
+test_case 'a follower keeps up with rotations while it reads' '
+	cat >"$WORK/busy.py" <<-END
+		import os, urllib.request
+		path, count = "$WORK/node/busy.log", 0
+		def write(lines):
+		    global count
+		    with open(path, "a") as log:
+		        log.write("".join(f"{count + i + 1}\n" for i in range(lines)))
+		    count += lines
+		def rotate():                  # as for the logs of tasks
+		    for age in range(5, 0, -1):
+		        if os.path.exists(f"{path}.{age}"): os.rename(f"{path}.{age}", f"{path}.{age + 1}")
+		    open(path + ".new", "w").close()
+		    os.link(path, path + ".1")
+		    os.rename(path + ".new", path)
+		def expect(first):
+		    for n in range(first, count + 1):
+		        line = next(line for line in events if line.startswith(b"data"))
+		        assert b":\"%d\"" % n in line, (n, line)
+		write(1)
+		events = urllib.request.urlopen(urllib.request.Request("$URL/busy", headers={"Accept": "text/event-stream"}))
+		expect(1)
+		for _ in range(40):
+		    first = count + 1
+		    for burst in 1, 2500, 1:
+		        for _ in range(40): write(1)
+		        write(burst)
+		        rotate()
+		    expect(first)
+		    write(1)
+		    expect(count)
+	END
+	timeout 60 python3 "$WORK/busy.py"
+	rm "$WORK"/node/busy.log*
+'
 test_case 'so many follow at a time, and no more' '
 	cat >"$WORK/many.py" <<-END
 		import socket

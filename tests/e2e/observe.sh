@@ -284,6 +284,8 @@ test_case 'a task of a pod has its own metrics and the statistics of the pod' '
 	shown() { dcos task metrics details inner >"$WORK/body" && grep -E "^depth +3.00" "$WORK/body"; }
 	eventually 20 shown
 	grep "^mem.limit_bytes" "$WORK/body"
+	at=$(curl -sS -o /dev/null -w "%{redirect_url}" http://192.168.65.90/system/v1/logs/v2/task/inner)
+	curl -sSf "${at%/containers/*}/tasks/$(dcos task inner --json | jq -r ".[0].id")/stdout"
 	dcos marathon pod remove --force /pair
 '
 

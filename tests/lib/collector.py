@@ -37,6 +37,9 @@ class Otlp(http.server.BaseHTTPRequestHandler):
         if down():
             self.send_error(503)
             return
+        if self.path == "/small" and len(text) > 100000:
+            self.send_error(413)
+            return
         if self.path == "/moved":
             self.send_response(301)
             self.send_header("Location", "/v1/logs")
