@@ -19,6 +19,30 @@ test_case 'a cluster with an app' '
 	eventually 60 task
 '
 
+test_case 'after a month a new key signs, nobody is logged out, and a task has a new identity' '
+	acs=http://10.9.0.1/acs/api/v1
+	set_days() { for m in m1 a1; do on $m sh -c "echo $(($1 * 86400)) >/run/clock-offset"; done; }
+	login() { curl -fsS -m 30 -H "Content-Type: application/json" -d "{\"uid\": \"eve\", \"password\": \"secret\"}" $acs/auth/login | jq -er .token; }
+	identity() { on m1 dcos task exec proof cat id.pem token </dev/null; }
+	on m1 dcos security org users create --password secret eve
+	on m1 dcos marathon app add --wait <<-END
+		{"id": "/proof", "cmd": "exec sleep 4712", "cpus": 0.1, "mem": 32,
+		 "secrets": {"c": {"source": "identity:certificate"}, "t": {"source": "identity:token"}},
+		 "container": {"type": "MESOS", "volumes": [{"containerPath": "id.pem", "secret": "c"}, {"containerPath": "token", "secret": "t"}]}}
+	END
+	identity >"$WORK/first"
+	set_days 29
+	old=$(login)
+	set_days 31
+	rotated() { new=$(login) && [ "${new%%.*}" != "${old%%.*}" ]; }          # the header names the key
+	eventually 60 rotated
+	for token in "$old" "$(login)"; do curl -fsS -m 30 -H "Authorization: token=$token" $acs/users/eve; done
+	renewed() { identity >"$WORK/next" && openssl x509 -in "$WORK/next" -noout -checkend $((29 * 86400)) && [ "$(tail -1 "$WORK/next")" != "$(tail -1 "$WORK/first")" ]; }
+	eventually 60 renewed
+	set_days 0
+	eventually 60 on m1 dcos marathon app remove --force /proof
+'
+
 test_case 'the clock jumps ahead and back, on one machine, then on the other' '
 	before=$(processes)
 	running=$(task)

@@ -18,7 +18,7 @@
 
 struct proof {
 	char *text;                      /* owned */
-	int64_t renew_us;                /* in loop time */
+	int64_t renew_us;                /* wall clock */
 };
 
 struct workloads {
@@ -62,16 +62,22 @@ void workloads_free(struct workloads *ws)
 	free(ws);
 }
 
+/* By the wall clock, as a proof expires. It may jump either way, for example after a suspend. */
+static bool is_fresh(const struct proof *p, int64_t unix_us)
+{
+	return p && unix_us < p->renew_us && unix_us >= p->renew_us - RENEW_US;
+}
+
 /* Drop proofs that are past renewal; those of finished tasks are never requested again. */
 static void sweep(struct workloads *ws, int64_t now_us)
 {
 	struct map kept = { 0 };
-	if (now_us - ws->swept_us < SWEEP_US)
+	if (now_us >= ws->swept_us && now_us - ws->swept_us < SWEEP_US)
 		return;
 	ws->swept_us = now_us;
 	map_each(&ws->proofs, it) {
 		struct proof *p = it->value;
-		if (now_us < p->renew_us)
+		if (is_fresh(p, now_us))
 			(void)map_put_c(&kept, it->key, p);
 		else
 			proof_free(p);
@@ -207,13 +213,13 @@ int workload_proof(struct iam *iam, const char *name, const char *framework, con
 		    { SCOPE_METRICS, make_metrics } };
 	struct workloads *ws = iam->workloads;
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	int64_t now_us = loop_now_us(iam->master->node.loop);
+	int64_t now_us = loop_unix_us(iam->master->node.loop);
 	const char *key = arena_printf(&a, "%s %s", name, task);
 	if (cstr_eq(name, SCOPE_METRICS) && !marathon_is_framework(iam->master->marathon, framework))
 		return err_set(e, E_DENIED, "only apps and pods can have 'identity:metrics'");
 	sweep(ws, now_us);
 	struct proof *p = map_find_c(&ws->proofs, key);
-	for (size_t i = 0; i < ARRAY_LEN(kinds) && (!p || now_us >= p->renew_us); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(kinds) && !is_fresh(p, now_us); i++) {
 		char *text;
 		if (strcmp(kinds[i].name, name) != 0)
 			continue;
