@@ -12,7 +12,7 @@
 #include "net/json.h"
 #include "net/limits.h"
 #include "roles/agent/containers.h"
-#include "roles/agent/statsd_metrics.h"
+#include "roles/node/statsd_metrics.h"
 
 #define TIDY_US MINUTE                   /* interval for closing unused listeners */
 #define DATAGRAMS_A_TURN 64

@@ -2,7 +2,7 @@
 #include "tests/lib/test.h"
 
 #include "net/limits.h"
-#include "roles/agent/statsd_metrics.h"
+#include "roles/node/statsd_metrics.h"
 
 /* What the datagrams add up to. */
 static char *after(const char *const *datagrams)

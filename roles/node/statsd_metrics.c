@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parses and aggregates statsd lines, see statsd_metrics.h. */
-#include "roles/agent/statsd_metrics.h"
+#include "roles/node/statsd_metrics.h"
 
 #include <math.h>
 #include <stdio.h>
