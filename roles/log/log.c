@@ -27,6 +27,7 @@ static const struct flag log_flags[] = {
 	/* name            type           field                default    min      max       env                   help */
 	{ "http-port",     FLAG_PORT,     AT(http_port),       "1050",    1,       65535,    "DCOS_LOG_HTTP_PORT", FLAG_UNDER("Logs") "HTTP API" },
 	{ "metrics-port",  FLAG_PORT,     AT(metrics_port),    "61091",   1,       65535,    "DCOS_METRICS_PORT",  "port for Prometheus metrics of this node and its containers" },
+	{ "statsd-port",   FLAG_PORT,     AT(statsd_port),     "61825",   0,       65535,    "DCOS_STATSD_PORT",   "UDP port for statsd on localhost; 0 disables it" },
 	{ "router-port",   FLAG_PORT,     AT(router_port),     "61001",   0,       65535,    "DCOS_AGENT_ROUTER_PORT", "Admin Router port, as on DC/OS agents; 0 disables it" },
 	{ "agent-port",    FLAG_PORT,     AT(agent_port),      "5051",    1,       65535,    "DCOS_AGENT_PORT",    "port of this node's agent" },
 	{ "rotate-bytes",  FLAG_BYTES,    AT(rotate_bytes),    "10MB",    64 * KIB, 10 * GIB, "DCOS_LOG_ROTATE_BYTES", "rotate a component's log at this size" },
@@ -256,6 +257,7 @@ static int start(struct logs *lg, struct err *e)
 	if (rc != 0)
 		return rc;
 	lg->router = agent_router_new(lg, lg->config.router_port);
+	lg->statsd = node_statsd_new(lg->node.loop, lg->config.statsd_port);
 	on_rotate(&lg->rotate);
 	node_ready(&lg->node);
 	return 0;
@@ -275,6 +277,7 @@ int log_main(int argc, char **argv)
 		http_server_free(lg->scrape);
 		http_server_free(lg->http);
 		log_forward_stop(lg->forward);
+		node_statsd_free(lg->statsd);
 		usage_free(lg->usage);
 		families_fini(&lg->measured);
 		procstat_fini(&lg->procstat);

@@ -8,6 +8,7 @@
  *   machine.c       machine metrics
  *   metrics.c       dcos-metrics API and the Prometheus scrape; families.c formats it
  *   procstat.c      metrics of the roles' processes
+ *   node_statsd.c   the statsd listener on localhost
  *   task_logs.c     dcos-log API for tasks
  *   agent_router.c  the same APIs under the paths of DC/OS agents
  *   targets.c       service discovery for Prometheus
@@ -33,7 +34,7 @@
 
 struct log_config {
 	struct node_config common;      /* first */
-	uint16_t http_port, metrics_port, router_port, agent_port;
+	uint16_t http_port, metrics_port, router_port, agent_port, statsd_port;
 	char *forward_url, *checks_file;
 	int64_t rotate_bytes, rotate_files, rotate_age_us, rotate_every_us, metrics_bytes;
 };
@@ -60,6 +61,7 @@ struct logs {
 	struct health_service *health;
 	struct agent_router *router;
 	struct usage_sampler *usage;
+	struct node_statsd *statsd;                  /* NULL: no listener */
 	char *work_dir, *agent_id;                   /* of this node's agent; NULL if unknown or none */
 	int searches;                                /* in progress */
 	bool doctor_runs;                            /* checks_api.c */
@@ -122,6 +124,13 @@ void agent_router_free(struct agent_router *ar);         /* NULL ok */
 /* ---- metrics.c ---- */
 #define AGENT_CONTAINERS "/containers?names=true"
 void metrics_measured(struct logs *lg, yyjson_val *containers);      /* caches the agent's /containers for scrapes */
+
+/* ---- node_statsd.c ---- */
+/* Returns NULL if the port is 0, or if it is in use, which is logged. The others accept NULL. */
+struct node_statsd *node_statsd_new(struct loop *l, uint16_t port);
+/* Returns an array of what statsd_write() writes. */
+yyjson_val *node_statsd_metrics(const struct node_statsd *s, struct arena *a);
+void node_statsd_free(struct node_statsd *s);
 
 /* ---- targets.c ---- */
 void targets_get(struct http_req *r);                    /* handler that lists Prometheus scrape targets */

@@ -415,22 +415,18 @@ static bool is_own_label(const char *name)
 }
 
 /*
- * Adds a task's statsd metrics. Task labels become label_NAME; metric tags keep their names. A
- * metric named like a container statistic becomes app_NAME. Of duplicate series, the first wins.
+ * Adds statsd metrics with the labels `common`; their tags keep their names. A metric named like a
+ * container statistic becomes app_NAME. Of duplicate series, the first wins.
  */
-static void put_sent(struct families *fs, const struct families *measured, yyjson_val *c,
-		     const char *counter)
+static void put_statsd(struct families *fs, const struct families *measured, struct str common,
+		       yyjson_val *metrics, const char *counter)
 {
 	struct map seen = { .count = 0 };
-	AUTO_BUF struct buf common = BUF_INIT;
 	yyjson_val *m, *key, *v;
 	size_t i, n, k, tags;
-	put_container_labels(&common, c, json_str(c, "task_id", ""));
-	yyjson_obj_foreach(json_at(c, "labels"), k, tags, key, v)
-		families_label(&common, "label_", yyjson_get_str(key), yyjson_is_str(v) ? yyjson_get_str(v) : "");
-	yyjson_arr_foreach(json_at(c, "metrics"), i, n, m) {
+	yyjson_arr_foreach(metrics, i, n, m) {
 		AUTO_BUF struct buf labels = BUF_INIT;
-		buf_str(&labels, buf_view(&common));
+		buf_str(&labels, common);
 		yyjson_obj_foreach(json_at(m, "tags"), k, tags, key, v)
 			families_label(&labels, is_own_label(yyjson_get_str(key)) ? "tag_" : "", yyjson_get_str(key),
 				       yyjson_is_str(v) ? yyjson_get_str(v) : "");
@@ -442,6 +438,29 @@ static void put_sent(struct families *fs, const struct families *measured, yyjso
 				     buf_cstr(&labels), json_num(m, "value", 0));
 	}
 	map_fini(&seen);
+}
+
+/* Adds a task's statsd metrics. Task labels become label_NAME. */
+static void put_sent(struct families *fs, const struct families *measured, yyjson_val *c,
+		     const char *counter)
+{
+	AUTO_BUF struct buf common = BUF_INIT;
+	yyjson_val *key, *v;
+	size_t i, n;
+	put_container_labels(&common, c, json_str(c, "task_id", ""));
+	yyjson_obj_foreach(json_at(c, "labels"), i, n, key, v)
+		families_label(&common, "label_", yyjson_get_str(key), yyjson_is_str(v) ? yyjson_get_str(v) : "");
+	put_statsd(fs, measured, buf_view(&common), json_at(c, "metrics"), counter);
+}
+
+/* Any local program can send these; the label `source` keeps them apart from the node's series. */
+static void put_node_statsd(struct logs *lg, struct arena *a, struct families *fs,
+			    const char *counter)
+{
+	AUTO_BUF struct buf common = BUF_INIT;
+	families_label(&common, "", "host", lg->node.hostname);
+	families_label(&common, "", "source", "statsd");
+	put_statsd(fs, &lg->measured, buf_view(&common), node_statsd_metrics(lg->statsd, a), counter);
 }
 
 /*
@@ -473,6 +492,7 @@ static void answer_scrape(struct http_req *r, yyjson_val *const said[SOURCES])
 	put_mesos(&now, &r->arena, said[MASTER_METRICS], "Mesos Master", open ? "unknown" : "untyped");
 	yyjson_arr_foreach(said[SENT], i, n, c)
 		put_sent(&now, &lg->measured, c, open ? "unknown" : "counter");      /* OpenMetrics counters must end in _total */
+	put_node_statsd(lg, &r->arena, &now, open ? "unknown" : "counter");
 	families_write(&lg->measured, &now, &out);
 	buf_puts(&out, open ? "# EOF\n" : "");
 	families_fini(&now);
