@@ -90,10 +90,11 @@ static const struct { const char *member, *name, *unit; } container_rows[] = {
  * The local endpoints that supply metrics. Their parsed replies (`said`) are in the request's
  * arena; NULL if a source was not queried or does not run here.
  */
-enum source { CONTAINERS, SENT, AGENT_METRICS, MASTER_METRICS, SOURCES };
+enum source { CONTAINERS, SENT, AGENT_METRICS, MASTER_METRICS, ZOOKEEPER, EXHIBITOR, SOURCES };
 static const struct { const char *path; bool master; } sources[SOURCES] = {
 	[CONTAINERS] = { AGENT_CONTAINERS, false }, [SENT] = { "/monitor/statsd", false },
 	[AGENT_METRICS] = { "/metrics/snapshot", false }, [MASTER_METRICS] = { "/metrics/snapshot", true },
+	[ZOOKEEPER] = { "/metrics/zookeeper", true }, [EXHIBITOR] = { "/metrics/exhibitor", true },
 };
 #define BIT(source) (1u << (source))
 #define MESOS (BIT(AGENT_METRICS) | BIT(MASTER_METRICS))
@@ -123,6 +124,8 @@ static void on_said(struct http_call *c, const struct http_answer *answer, const
 	struct metrics_call *a = http_call_arg(c);
 	if (e->code == 0 && answer->status == 200)
 		(void)json_parse_in(&a->r->arena, answer->body, &a->said[a->at], NULL);
+	if (a->at == MASTER_METRICS && a->said[a->at])   /* this node is a master */
+		a->left |= BIT(ZOOKEEPER) | BIT(EXHIBITOR);
 	ask_next(a);
 }
 
@@ -464,17 +467,35 @@ static void put_node_statsd(struct logs *lg, struct arena *a, struct families *f
 }
 
 /*
- * Adds Mesos' metrics under Telegraf's names, which DC/OS dashboards use: "master/uptime_secs"
- * becomes mesos_master_uptime_secs.
+ * Adds a component's metrics under Telegraf's names, which DC/OS dashboards use: Mesos'
+ * "master/uptime_secs" becomes mesos_master_uptime_secs.
  */
-static void put_mesos(struct families *fs, struct arena *a, yyjson_val *metrics, const char *component, const char *type)
+static void put_component(struct families *fs, struct arena *a, yyjson_val *metrics,
+			  const char *prefix, const char *component, const char *type)
 {
 	const char *labels = arena_printf(a, "{dcos_component_name=\"%s\"}", component);
 	yyjson_val *key, *v;
 	size_t i, n;
 	yyjson_obj_foreach(metrics, i, n, key, v)
 		if (yyjson_is_num(v))
-			families_add(fs, arena_printf(a, "mesos_%s", yyjson_get_str(key)), type, labels, yyjson_get_num(v));
+			families_add(fs, arena_printf(a, "%s_%s", prefix, yyjson_get_str(key)), type,
+				     labels, yyjson_get_num(v));
+}
+
+static void put_exhibitor(struct families *fs, yyjson_val *masters)
+{
+	yyjson_val *m;
+	size_t i, n;
+	yyjson_arr_foreach(masters, i, n, m) {
+		AUTO_BUF struct buf labels = BUF_INIT;
+		families_label(&labels, "", "dcos_component_name", "Exhibitor");
+		families_label(&labels, "", "exhibitor_address", json_str(m, "hostname", ""));
+		buf_putc(&labels, '}');
+		const char *text = buf_cstr(&labels);
+		families_add(fs, "exhibitor_status_code", "gauge", text, json_num(m, "code", 0));
+		families_add(fs, "exhibitor_status_isleader", "gauge", text,
+			     json_bool(m, "isLeader", false));
+	}
 }
 
 static void answer_scrape(struct http_req *r, yyjson_val *const said[SOURCES])
@@ -488,8 +509,11 @@ static void answer_scrape(struct http_req *r, yyjson_val *const said[SOURCES])
 	size_t i, n;
 	put_machine(lg, &r->arena, &now);
 	procstat_measure(&lg->procstat, lg->config.common.state_dir, lg->node.hostname, &now);
-	put_mesos(&now, &r->arena, said[AGENT_METRICS], "Mesos Agent", open ? "unknown" : "untyped");
-	put_mesos(&now, &r->arena, said[MASTER_METRICS], "Mesos Master", open ? "unknown" : "untyped");
+	const char *untyped = open ? "unknown" : "untyped";
+	put_component(&now, &r->arena, said[AGENT_METRICS], "mesos", "Mesos Agent", untyped);
+	put_component(&now, &r->arena, said[MASTER_METRICS], "mesos", "Mesos Master", untyped);
+	put_component(&now, &r->arena, said[ZOOKEEPER], "zookeeper", "ZooKeeper", untyped);
+	put_exhibitor(&now, said[EXHIBITOR]);
 	yyjson_arr_foreach(said[SENT], i, n, c)
 		put_sent(&now, &lg->measured, c, open ? "unknown" : "counter");      /* OpenMetrics counters must end in _total */
 	put_node_statsd(lg, &r->arena, &now, open ? "unknown" : "counter");

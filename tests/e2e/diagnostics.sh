@@ -79,6 +79,8 @@ test_case 'in a strict cluster bundles and scrapes are complete' '
 	not grep -r PLANTED strict
 	login="Authorization: token=$(dcos config show core.dcos_acs_token)"
 	curl -sS -H "$login" http://192.168.65.90:61091/metrics | grep "^mesos_master_elected"
+	curl -sS -H "$login" http://192.168.65.90:61091/metrics | grep "^zookeeper_avg_latency"
+	expect 401 GET http://192.168.65.90:5050/metrics/zookeeper
 	dcos node doctor --json | jq -e "map(select(.check == \"roles\")) | length == 2" || [ "${PIPESTATUS[1]}" = 0 ]
 '
 test_case 'a program on the port of a master does not get the token of an agent' '

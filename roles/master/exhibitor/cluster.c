@@ -175,6 +175,24 @@ void cluster_word(struct http_req *r)
 	reply_of(r, r->params[1].len > 0, buf_view(&out), "");
 }
 
+/* Turns the numeric lines of mntr, "zk_NAME\tVALUE", into one JSON object. */
+void cluster_metrics(struct http_req *r)
+{
+	struct exhibitor *ex = r->arg;
+	AUTO_BUF struct buf text = BUF_INIT, out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	(void)zookeeper_word(ex->master->zookeeper, STR("mntr"), &text);
+	jw_obj(&w, NULL);
+	for (struct str rest = buf_view(&text); rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n'), name = str_cut(&line, '\t');
+		double value;
+		if (str_starts(name, STR("zk_")) && str_f64(line, &value))
+			jw_num(&w, arena_str(&r->arena, str_from(name, strlen("zk_"))), value);
+	}
+	jw_end(&w);
+	http_reply_json(r, 200, &out);
+}
+
 void cluster_log(struct http_req *r)
 {
 	AUTO_BUF struct buf text = BUF_INIT, out = BUF_INIT;

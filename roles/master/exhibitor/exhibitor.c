@@ -88,6 +88,13 @@ static const struct route routes[] = {
 	ROUTE_END,
 };
 
+const struct route exhibitor_metrics_routes[] = {
+	/* method path                handler          permission    body help */
+	{ GET, "/metrics/exhibitor",  cluster_status,  "mesos:read", 0,   "The masters and the leader" },
+	{ GET, "/metrics/zookeeper",  cluster_metrics, "mesos:read", 0,   "The numbers of ZooKeeper's mntr as one JSON object" },
+	ROUTE_END,
+};
+
 /* ---- authentication ---- */
 
 static void ask_password(struct http_req *r)

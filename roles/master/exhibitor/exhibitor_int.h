@@ -37,6 +37,7 @@ void cluster_status(struct http_req *r);
 void cluster_list(struct http_req *r);
 void cluster_state(struct http_req *r);
 void cluster_word(struct http_req *r);
+void cluster_metrics(struct http_req *r);
 void cluster_log(struct http_req *r);
 void cluster_config(struct http_req *r);
 

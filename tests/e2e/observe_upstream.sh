@@ -1,0 +1,109 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck disable=SC2016
+# What DC/OS' integration tests of metrics, logs and checks require, under their names, as far as
+# observe.sh and diagnostics.sh do not check it.
+# long: a second cluster for the same role as in observe.sh
+needs_static=1
+. tests/lib/e2e.sh
+
+start_cluster --agents 1 >"$WORK/up.log" || { cat "$WORK/up.log"; exit 1; }
+MASTER=192.168.65.90 AGENT=192.168.65.111
+mapfile -t agents < <(curl -sS "http://$MASTER/mesos/slaves" | jq -r '.slaves[].hostname')
+routers=("$MASTER" "${agents[@]/%/:61001}")
+scraped() { curl -sS "http://$1:61091/metrics" | grep -E "$2"; }
+
+test_case 'test_metrics_ping, test_checks_api, test_dcos_diagnostics_health' '
+	for at in "${routers[@]}"; do
+		expect 200 GET "http://$at/system/v1/metrics/v0/ping"
+		json .ok
+		for kind in node cluster; do
+			expect 200 GET "http://$at/system/checks/v1/$kind/"
+			expect 200 POST "http://$at/system/checks/v1/$kind/"
+			json ".status == 0 and all(.checks[]; .status == 0)"
+		done
+		expect 200 GET "http://$at/system/health/v1/"
+		json "keys == [\"dcos_diagnostics_version\", \"dcos_version\", \"hostname\", \"ip\", \"mesos_id\", \"node_role\", \"units\"]"
+		json "all(.units[]; keys == [\"description\", \"health\", \"help\", \"id\", \"name\", \"output\"])"
+	done
+'
+
+test_case 'test_metrics_procstat' '
+	for ip in $MASTER "${agents[@]}"; do
+		scraped "$ip" "^procstat_lookup_pid_count\{.*systemd_unit=\"dcos-net.service\"\} 1.0$"
+	done
+	pid=$(pgrep -f "^dcos-node master ")
+	vms=$(scraped $MASTER "^procstat_memory_vms\{.*process_name=\"mesos-master\"" | sed "s/.* //")
+	awk -v ours="$vms" "{ exit !(ours > \$23 / 2 && ours < \$23 * 2) }" "/proc/$pid/stat"
+'
+
+test_case 'test_metrics_master_zookeeper, test_metrics_master_exhibitor_status' '
+	scraped $MASTER "^zookeeper_avg_latency\{dcos_component_name=\"ZooKeeper\"\} [0-9]"
+	labels="\{dcos_component_name=\"Exhibitor\",exhibitor_address=\"$MASTER\"\}"
+	scraped $MASTER "^exhibitor_status_code$labels 3.0$"
+	scraped $MASTER "^exhibitor_status_isleader$labels 1.0$"
+'
+
+cat >"$WORK/sends.json" <<'END'
+{"id": "/sends", "cpus": 0.1, "mem": 32, "cmd": "bash -c \"$SCRIPT\"; echo out; echo err >&2; exec sleep 1000",
+ "env": {"SCRIPT": "for m in gauge:100\\|g count:1\\|c count:1\\|c timing:1\\|ms histogram:1\\|h; do echo node.$m >/dev/udp/127.0.0.1/61825; echo app.$m >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT; done"}}
+END
+test_case 'test_metrics_agent_statsd, test_statsd_metrics_containers_app' '
+	dcos marathon app add "$WORK/sends.json"
+	for from in app node; do
+		eventually 20 scraped $AGENT "^${from}_histogram_count\{.*\} 1.0$"
+		scraped $AGENT "^${from}_gauge\{.*\} 100.0$"
+		scraped $AGENT "^${from}_count\{.*\} 2.0$"
+		scraped $AGENT "^${from}_timing_count\{.*\} 1.0$"
+	done
+	not scraped $MASTER "^node_gauge"
+'
+
+test_case 'test_log_json, test_log_server_sent_events, test_stream, test_log_v2_server_sent_events' '
+	at=http://$MASTER/system/v1/logs
+	curl -sS -H "Accept: application/json" "$at/v1/range/?limit=1" >"$WORK/body"
+	json "keys == [\"cursor\", \"fields\", \"monotonic_timestamp\", \"realtime_timestamp\"]"
+	curl -sS -D "$WORK/head" -H "Accept: text/event-stream" "$at/v1/range/?limit=1" | grep "^data: {"
+	grep -i "^Content-Type: text/event-stream" "$WORK/head"
+	grep -i "^Cache-Control: no-cache" "$WORK/head"
+	for path in "v1/stream/?skip_prev=1" "v2/component?skip=-1"; do
+		(exec curl -sSN -m 60 -H "Accept: text/event-stream" "$at/$path") >"$WORK/events" & follower=$!
+		eventually 20 grep "^data: {" "$WORK/events"
+		kill $follower
+		head -1 "$WORK/events" | grep -E "^id: s=[0-9a-f]+;i=[0-9a-f]+;b=[0-9a-f]+;m=[0-9a-f]+;t=[0-9a-f]+;x=[0-9a-f]+"
+	done
+'
+
+cat >"$WORK/pod.json" <<'END'
+{"id": "/pair", "containers": [{"name": "inner", "resources": {"cpus": 0.1, "mem": 32},
+ "exec": {"command": {"shell": "echo out; echo err >&2; exec sleep 1000"}}}]}
+END
+test_case 'test_log_v2_task_logs, test_log_v2_pod_logs' '
+	dcos marathon pod add "$WORK/pod.json"
+	get() { curl -sSL --fail-with-body -m 20 -D "$WORK/head" "http://$MASTER/system/v1/logs/v2/task/$1"; }
+	has() { get "$1" | grep -x "$2"; }
+	for task in sends pair; do
+		eventually 30 has "$task/file/stdout" out
+		eventually 30 has "$task/file/stderr" err
+		get "$task/browse" | jq -e "length > 0 and all(keys == [\"gid\", \"mode\", \"mtime\", \"nlink\", \"path\", \"size\", \"uid\"])"
+		has "$task/file/stdout/download" out
+		grep -i "^Content-Type: application/octet-stream" "$WORK/head"
+		grep -iE "^Content-Disposition: attachment; filename=\"?stdout" "$WORK/head"
+	done
+'
+
+cat >"$WORK/alone.json" <<'END'
+{"type": "LAUNCH_CONTAINER", "launch_container": {"container_id": {"value": "alone"},
+ "resources": [{"name": "cpus", "type": "SCALAR", "scalar": {"value": 0.1}}, {"name": "mem", "type": "SCALAR", "scalar": {"value": 32}}],
+ "command": {"value": "bash -c 'echo uptime:5\\|g >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT'; exec sleep 1000"}}}
+END
+test_case 'test_standalone_container_metrics' '
+	expect 200 POST "http://$AGENT:5051/api/v1" "@$WORK/alone.json"
+	at=http://$AGENT:61001/system/v1/metrics/v0/containers
+	eventually 20 expect 200 GET "$at/alone/app"
+	json ".datapoints[0] | .name == \"uptime\" and .value == 5"
+	expect 200 GET "$at"
+	json "index(\"alone\")"
+	expect 200 POST "http://$AGENT:5051/api/v1" "{\"type\": \"KILL_CONTAINER\", \"kill_container\": {\"container_id\": {\"value\": \"alone\"}}}"
+'
+stop_cluster
