@@ -264,6 +264,12 @@ static int fill_dev(const dcos_ContainerSpec *s, int dev_fd, struct err *e)
 	return rc != 0 || !s->privileged ? rc : copy_all_nodes(dev_fd, e);
 }
 
+void kernel_shm_options(const dcos_ContainerSpec *s, char out[64])
+{
+	long long bytes = s->has_shm_bytes ? s->shm_bytes : SHM_BYTES_DEFAULT;
+	(void)snprintf(out, 64, "mode=1777,size=%lld", bytes);
+}
+
 /* Mounts /dev/pts, /dev/shm and, if the kernel has POSIX message queues, /dev/mqueue. */
 static int mount_in_dev(const dcos_ContainerSpec *s, int dev_fd, struct err *e)
 {
@@ -272,7 +278,7 @@ static int mount_in_dev(const dcos_ContainerSpec *s, int dev_fd, struct err *e)
 	struct err ignored = { 0 };
 	(void)snprintf(pts_options, sizeof(pts_options), "newinstance,ptmxmode=0666,mode=0620,gid=%u",
 		       users_outside(s->rights ? s->rights->users : 0, TTY_GROUP));
-	(void)snprintf(shm_options, sizeof(shm_options), "mode=1777,size=%lld", (long long)(s->has_shm_bytes ? s->shm_bytes : SHM_BYTES_DEFAULT));
+	kernel_shm_options(s, shm_options);
 	int rc = mount_new(dev_fd, "pts", "devpts", MOUNTFD_NO_SUID | MOUNTFD_NO_EXEC, pts_options, &pts, e);
 	if (rc == 0)
 		rc = mount_new(dev_fd, "shm", "tmpfs", MOUNTFD_QUIET, shm_options, &shm, e);

@@ -14,3 +14,5 @@
  * namespace, or -1.
  */
 int kernel_mounts(const dcos_ContainerSpec *s, const struct cgroup_host *h, int root_fd, int users_fd, struct err *e);
+/* Writes the mount options of the container's /dev/shm. */
+void kernel_shm_options(const dcos_ContainerSpec *s, char out[64]);

@@ -512,11 +512,13 @@ static int hide_dir(const dcos_ContainerSpec *s, struct err *e)
 int mounts_host(const dcos_ContainerSpec *spec, struct err *e)
 {
 	AUTO_MOUNTFD struct mountfd proc = MOUNTFD_NONE, shm = MOUNTFD_NONE;
+	char shm_options[64];
+	kernel_shm_options(spec, shm_options);
 	int rc = mountfd_new("proc", MOUNTFD_QUIET, NULL, &proc, e);
 	if (rc == 0)
 		rc = put_over("/proc", &proc, e);
 	if (rc == 0)
-		rc = mountfd_new("tmpfs", MOUNTFD_NO_SUID | MOUNTFD_NO_DEV, "mode=1777,size=64m", &shm, e);
+		rc = mountfd_new("tmpfs", MOUNTFD_NO_SUID | MOUNTFD_NO_DEV, shm_options, &shm, e);
 	if (rc == 0)
 		rc = put_over("/dev/shm", &shm, e);
 	if (rc == 0)
