@@ -24,5 +24,6 @@ void event_health_checks(struct marathon *ma, const struct spec *before, const s
 void event_group_change(struct marathon *ma, const char *group, const char *version, const char *failed);   /* failed NULL: it succeeded */
 void event_app_terminated(struct marathon *ma, const char *app_id);
 void event_scheduler(struct marathon *ma, const char *type);
+void event_framework_message(struct marathon *ma, const mesos_v1_scheduler_Event_Message *m);
 void event_api_post(struct marathon *ma, const struct http_req *r, const struct app *app);
 void event_pod(struct marathon *ma, const struct http_req *r, const char *type);

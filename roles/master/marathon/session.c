@@ -365,11 +365,15 @@ static void on_event(void *arg, const mesos_v1_scheduler_Event *ev)
 		if (ev->update && ev->update->status)
 			on_update(ma, ev->update->status);
 		break;
+	case mesos_v1_scheduler_Event_Type_MESSAGE:
+		if (ev->message)
+			event_framework_message(ma, ev->message);
+		break;
 	case mesos_v1_scheduler_Event_Type_ERROR:
 		LOG(ERROR, "error from the master", "message=\"%s\"", ev->error ? ev->error->message : "");
 		break;
 	default:
-		break;     /* rescinds (accepting the offer yields TASK_LOST), heartbeats, executor messages */
+		break;     /* rescinds (accepting the offer yields TASK_LOST), heartbeats */
 	}
 }
 

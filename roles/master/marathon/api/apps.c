@@ -261,6 +261,9 @@ static void reply_unchanged(const struct change *c, const struct spec *s)
 	struct jw w = jw_start(&out);
 	char id[37];
 	rnd_uuid4(id);
+	struct deployment empty = { .id = id, .version = (char *)s->version };
+	event_api_post(c->ma, r, app_find(c->ma, s->id));
+	event_deployment(c->ma, "deployment_success", &empty, false);
 	jw_obj(&w, NULL);
 	jw_str(&w, "version", s->version);
 	jw_str(&w, "deploymentId", id);

@@ -9,6 +9,8 @@
 #include "roles/master/marathon/model.h"
 #include "roles/mesos/task.h"
 
+#define MESSAGE_BYTES_MAX (64 * KIB)      /* larger messages would displace other events */
+
 void event_status(struct marathon *ma, const struct instance *i, const mesos_v1_TaskStatus *status)
 {
 	struct event ev;
@@ -271,5 +273,22 @@ void event_scheduler(struct marathon *ma, const char *type)
 		jw_str(&ev.w, "frameworkId", ma->framework_id);
 	if (strcmp(type, "scheduler_disconnected_event") != 0)
 		jw_str(&ev.w, "master", ma->master->node.ip);
+	event_end(&ev);
+}
+
+/* As in Marathon, the message is an array of signed bytes. */
+void event_framework_message(struct marathon *ma, const mesos_v1_scheduler_Event_Message *m)
+{
+	struct str data = pb_bytes_view(m->data);
+	struct event ev;
+	if (!ma->events_wanted || data.len > MESSAGE_BYTES_MAX)
+		return;
+	event_begin(&ev, ma, "framework_message_event");
+	jw_str(&ev.w, "executorId", m->executor_id->value);
+	jw_str(&ev.w, "slaveId", m->agent_id->value);
+	jw_arr(&ev.w, "message");
+	for (size_t i = 0; i < data.len; i++)
+		jw_int(&ev.w, NULL, (int8_t)data.p[i]);
+	jw_end(&ev.w);
 	event_end(&ev);
 }
