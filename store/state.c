@@ -305,6 +305,7 @@ int store_read(struct store *s, struct kv_txn **out, struct err *e)
 }
 
 void store_feature_level(struct store *s, uint32_t lowest) { s->feature_level = lowest; }
+bool store_has_level(const struct store *s, uint32_t level) { return s->feature_level >= level; }
 
 /* ---- opening ---- */
 

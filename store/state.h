@@ -97,6 +97,7 @@ const char *store_cluster_id(struct store *s);       /* "" before the first lead
  * build's level.
  */
 void store_feature_level(struct store *s, uint32_t lowest);
+bool store_has_level(const struct store *s, uint32_t level);      /* all members have it */
 uint64_t store_member_id(const struct store *s);
 uint64_t store_leader(const struct store *s);        /* the leader as far as we know; 0: none */
 /*

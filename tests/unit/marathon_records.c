@@ -4,6 +4,7 @@
 
 #include "net/http/gzip.h"
 #include "net/limits.h"
+#include "roles/master/marathon/events.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
@@ -118,6 +119,56 @@ TEST(marathon_records, versions_of_a_removed_app_stay_until_its_deployment_has_e
 	close_marathon();
 }
 
+static void remove_apps(char **ids, size_t count, const char *removed_at)
+{
+	rec_AppsChange c = { .removed = ids, .removed_count = (pb_size_t)count, .removed_at = (char *)removed_at };
+	propose(rec_Op_OP_APPS, rec_AppsChange_fields, &c);
+}
+
+static void list_removed(void *arg, const rec_App *row, const char *removed_at)
+{
+	buf_printf(arg, "%s %s-%s;", row->id, row->version + 20, removed_at + 20);
+}
+
+static const char *removed_versions(void)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	EQ_INT(records_removed(ma, list_removed, &out, NULL), 0);
+	return arena_strdup(&arena, buf_cstr(&out));
+}
+
+TEST(marathon_records, removed_apps_are_kept_for_rollbacks_if_the_command_asks_for_it)
+{
+	open_marathon();
+	put_app("/x", 1);
+	put_app("/x", 2);
+	put_app("/y", 3);
+	remove_apps((char *[]){ "/x" }, 1, version(4));
+	remove_apps((char *[]){ "/y" }, 1, NULL);      /* while older masters are members */
+	EQ_STR(removed_versions(), "/x 001Z-004Z;/x 002Z-004Z;");
+	FALSE(records_removed_pruned(ma, version(1)));
+	close_marathon();
+}
+
+TEST(marathon_records, the_oldest_removed_apps_make_room)
+{
+	rec_App *rows = arena_array(&arena, rec_App, REMOVED_VERSIONS_MAX);
+	char **ids = arena_array(&arena, char *, REMOVED_VERSIONS_MAX);
+	for (int i = 0; i < REMOVED_VERSIONS_MAX; i++) {
+		ids[i] = arena_printf(&arena, "/a%d", i);
+		rows[i] = (rec_App){ .id = ids[i], .version = (char *)version(3) };
+	}
+	open_marathon();
+	put_app("/x", 1);
+	remove_apps((char *[]){ "/x" }, 1, version(2));
+	propose(rec_Op_OP_APPS, rec_AppsChange_fields, &(rec_AppsChange){ .put = rows, .put_count = REMOVED_VERSIONS_MAX });
+	remove_apps(ids, REMOVED_VERSIONS_MAX, version(4));
+	TRUE(cstr_starts(removed_versions(), "/a0 003Z-004Z;"));
+	TRUE(records_removed_pruned(ma, version(1)));
+	FALSE(records_removed_pruned(ma, version(4)));
+	close_marathon();
+}
+
 TEST(marathon_records, new_leader_loads_apps_instances_failures_and_locks)
 {
 	uint32_t port = 31000;
@@ -212,5 +263,38 @@ TEST(marathon_records, apps_of_a_whole_cluster_are_one_change)
 	EQ_INT(records_load(ma, &e), 0);
 	EQ_INT(map_count(&ma->apps), APPS);
 	TRUE(group_exists(ma, "/a"));
+	close_marathon();
+}
+
+TEST(marathon_delay, grows_by_its_factor_up_to_the_maximum_and_can_be_reset)
+{
+	rec_App row = app("/x", 1);
+	row.json = "{\"instances\":1,\"backoffSeconds\":10,\"backoffFactor\":2,\"maxLaunchDelaySeconds\":30}";
+	open_marathon();
+	propose(rec_Op_OP_APPS, rec_AppsChange_fields, &(rec_AppsChange){ .put = &row, .put_count = 1 });
+	EQ_INT(records_load(ma, NULL), 0);
+	struct app *x = app_find(ma, "/x");
+	for (int64_t seconds = 10; seconds <= 40; seconds += 10) {
+		app_delay(x);
+		EQ_INT(x->delay_us, MIN(seconds, (int64_t)30) * SEC);
+	}
+	app_delay_reset(x);
+	app_delay(x);
+	EQ_INT(x->delay_us, 10 * SEC);
+	close_marathon();
+}
+
+TEST(marathon_events, a_message_of_an_executor_is_an_array_of_bytes)
+{
+	mesos_v1_scheduler_Event_Message message = {
+		.agent_id = &(mesos_v1_AgentID){ "S0" }, .executor_id = &(mesos_v1_ExecutorID){ "e" },
+		.data = pb_bytes_put(&arena, STR("hi\xff")),
+	};
+	open_marathon();
+	ma->events_wanted = true;
+	event_framework_message(ma, &message);
+	EQ_STR(event_history_at(&ma->history, 0)->type, "framework_message_event");
+	HAS(event_history_at(&ma->history, 0)->data, "\"executorId\":\"e\",\"slaveId\":\"S0\",\"message\":[104,105,-1]}");
+	events_stop(ma);
 	close_marathon();
 }

@@ -290,6 +290,9 @@ static int encode(const struct change *c, struct buf *out, struct err *e)
 	}
 	if (c->deployment)
 		apps.started = deployment_record(&a, c->deployment);
+	/* Older masters would ignore the field, and their state would differ from ours. */
+	if (apps.removed_count > 0 && store_has_level(c->ma->store, 3))
+		apps.removed_at = (char *)c->version;
 	apps.ended = c->ended;
 	apps.ended_count = (pb_size_t)c->ended_count;
 	for (size_t i = 0; i < c->group_count; i++) {

@@ -2,7 +2,8 @@
 /*
  * Marathon's tables in the replicated store and the commands that change them. Keys: app id; app
  * id, NUL, version; task id; deployment id. The last VERSIONS_MAX versions of an app are kept. A
- * removed app's versions are kept until its deployment ends, so that it can be rolled back.
+ * removed app's versions are kept until its deployment ends, so that it can be rolled back. For
+ * the rollback of groups they are also copied to removed_table, whose keys sort by time of removal.
  */
 #include "roles/master/marathon/records.h"
 
@@ -23,8 +24,10 @@ static const struct kv_table failure_table = { .name = "marathon_failures", .ver
 static const struct kv_table reservation_table = { .name = "marathon_homes", .version = 1 };
 static const struct kv_table group_table = { .name = "marathon_groups", .version = 1 };
 static const struct kv_table deployment_table = { .name = "marathon_deployments", .version = 1 };
+static const struct kv_table removed_table = { .name = "marathon_removed_apps", .version = 1 };
 const struct kv_table *const marathon_tables[] = {
-	&meta_table, &app_table, &version_table, &instance_table, &failure_table, &deployment_table, &reservation_table, &group_table, NULL,
+	&meta_table, &app_table, &version_table, &instance_table, &failure_table, &deployment_table,
+	&reservation_table, &group_table, &removed_table, NULL,
 };
 
 static int put_row(struct kv_txn *txn, const struct kv_table *t, struct str key, const pb_msgdesc_t *desc, const void *row, struct err *e)
@@ -77,6 +80,107 @@ static int prune_versions(struct kv_txn *txn, struct arena *a, const char *id, s
 	return rc;
 }
 
+/* ---- removed apps ---- */
+
+/* Keys are the time of removal, a space, and a number that is unique within that change. */
+static char *removal_time(struct arena *a, struct str key)
+{
+	return arena_str(a, str_cut(&key, ' '));
+}
+
+struct nth_key { struct arena *arena; size_t skip; struct str key; };
+
+static bool on_nth_key(void *arg, struct str key, struct str value)
+{
+	struct nth_key *n = arg;
+	(void)value;
+	if (n->skip-- > 0)
+		return true;
+	n->key = str_of(arena_str(n->arena, key));
+	return false;
+}
+
+static int prune_removed(struct kv_txn *txn, struct arena *a, struct err *e)
+{
+	size_t count = kv_count(txn, &removed_table);
+	if (count <= REMOVED_VERSIONS_MAX)
+		return 0;
+	struct nth_key first_kept = { .arena = a, .skip = count - REMOVED_VERSIONS_MAX };
+	int rc = kv_each(txn, &removed_table, STR(""), on_nth_key, &first_kept, e);
+	return rc == 0 ? kv_del_before(txn, &removed_table, first_kept.key, e) : rc;
+}
+
+/* Copies the versions of one app to removed_table. *number counts the rows of the change. */
+static int keep_versions(struct kv_txn *txn, const char *id, const char *removed_at, size_t *number,
+			 struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct version_scan s;
+	int rc = scan_versions(txn, &a, id, &s, e);
+	for (size_t i = 0; rc == 0 && i < s.count; i++) {
+		struct str row, key = str_of(arena_printf(&a, "%s %08zu", removed_at, (*number)++));
+		rc = kv_get(txn, &version_table, s.keys[i], &row, e);
+		if (rc != 0)
+			break;
+		AUTO_FREE char *copy = str_dup(row);      /* a write invalidates `row` */
+		rc = kv_put(txn, &removed_table, key, str_n(copy, row.len), e);
+	}
+	return rc;
+}
+
+static int keep_removed(struct kv_txn *txn, struct arena *a, const rec_AppsChange *c, struct err *e)
+{
+	size_t number = 0;
+	int rc = 0;
+	for (size_t i = 0; rc == 0 && i < c->removed_count; i++)
+		rc = keep_versions(txn, c->removed[i], c->removed_at, &number, e);
+	return rc == 0 ? prune_removed(txn, a, e) : rc;
+}
+
+struct removed_scan {
+	void (*fn)(void *arg, const rec_App *app, const char *removed_at);
+	void *arg;
+	struct arena arena;
+	struct err *err;
+	int rc;
+};
+
+static bool on_removed(void *arg, struct str key, struct str value)
+{
+	struct removed_scan *s = arg;
+	rec_App app;
+	arena_reset(&s->arena);
+	s->rc = pb_read(&s->arena, rec_App_fields, value, &app, s->err);
+	if (s->rc == 0)
+		s->fn(s->arg, &app, removal_time(&s->arena, key));
+	return s->rc == 0;
+}
+
+int records_removed(struct marathon *ma,
+		    void (*fn)(void *arg, const rec_App *app, const char *removed_at), void *arg,
+		    struct err *e)
+{
+	struct removed_scan s = { .fn = fn, .arg = arg, .arena = ARENA_INIT, .err = e };
+	AUTO_TXN struct kv_txn *txn = NULL;
+	int rc = store_read(ma->store, &txn, e);
+	if (rc == 0)
+		rc = kv_each(txn, &removed_table, STR(""), on_removed, &s, e);
+	arena_fini(&s.arena);
+	return rc == 0 ? s.rc : rc;
+}
+
+bool records_removed_pruned(struct marathon *ma, const char *version)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct nth_key oldest = { .arena = &a };
+	if (store_read(ma->store, &txn, NULL) != 0 ||
+	    kv_count(txn, &removed_table) < REMOVED_VERSIONS_MAX ||
+	    kv_each(txn, &removed_table, STR(""), on_nth_key, &oldest, NULL) != 0)
+		return false;
+	return strcmp(version, removal_time(&a, oldest.key)) < 0;
+}
+
 /* ---- commands ---- */
 
 static int put_app(struct kv_txn *txn, struct arena *a, const rec_App *app, struct err *e)
@@ -116,7 +220,7 @@ static int end_deployment(struct kv_txn *txn, struct arena *a, const char *id, s
 
 static int change_apps(struct kv_txn *txn, struct arena *a, const rec_AppsChange *c, struct err *e)
 {
-	int rc = 0;
+	int rc = c->removed_at ? keep_removed(txn, a, c, e) : 0;
 	for (size_t i = 0; rc == 0 && i < c->put_count; i++)
 		rc = put_app(txn, a, &c->put[i], e);
 	for (size_t i = 0; rc == 0 && i < c->removed_count; i++)

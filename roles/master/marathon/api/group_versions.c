@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Versions of groups. A group has no stored versions: its state at a given time is derived from the
- * stored versions of its apps. Apps that were removed since are missing.
+ * stored versions of its apps and pods, including those that were removed since.
  */
 #include "net/base/time.h"
 #include "roles/master/marathon/api/api_int.h"
@@ -12,40 +12,46 @@
 
 static int newest_first(const void *a, const void *b) { return strcmp(*(char *const *)b, *(char *const *)a); }
 
-/* Lists the versions of all apps in the group, newest first, in the arena. */
+struct version_set { struct arena *arena; const char *group; struct map seen; };
+
+static void add_version(struct version_set *set, const char *version)
+{
+	if (map_find_c(&set->seen, version))
+		return;
+	char *copy = arena_strdup(set->arena, version);
+	(void)map_put_c(&set->seen, copy, copy);
+}
+
+static void add_removed_versions(void *arg, const rec_App *app, const char *removed_at)
+{
+	struct version_set *set = arg;
+	if (!path_within(app->id, set->group))
+		return;
+	add_version(set, app->version);
+	add_version(set, removed_at);
+}
+
+/* Lists the times at which an app of the group changed or was removed, newest first. */
 static int group_versions(struct marathon *ma, struct arena *a, const char *group, char ***out, size_t *out_count, struct err *e)
 {
-	struct map seen = { .borrows = true };
+	struct version_set set = { a, group, { .borrows = true } };
 	size_t apps, n = 0;
 	struct app **list = apps_within(ma, a, group, &apps);
-	int rc = 0;
+	int rc = records_removed(ma, add_removed_versions, &set, e);
 	for (size_t i = 0; rc == 0 && i < apps; i++) {
 		char **versions;
 		size_t count = 0;
 		rc = records_versions(ma, a, list[i]->id, &versions, &count, e);
 		for (size_t k = 0; rc == 0 && k < count; k++)
-			(void)map_put_c(&seen, versions[k], versions[k]);
+			add_version(&set, versions[k]);
 	}
-	*out = arena_array(a, char *, map_count(&seen) + 1);
-	map_each(&seen, entry)
+	*out = arena_array(a, char *, map_count(&set.seen) + 1);
+	map_each(&set.seen, entry)
 		(*out)[n++] = entry->value;
 	qsort(*out, n, sizeof(char *), newest_first);
 	*out_count = n;
-	map_fini(&seen);
+	map_fini(&set.seen);
 	return rc;
-}
-
-/* Returns the app as of `version`, or NULL if it did not exist then. */
-static struct spec *spec_at(struct marathon *ma, struct arena *a, const char *id, const char *version)
-{
-	struct spec *out = NULL;
-	char **versions;
-	size_t count, i = 0;
-	if (records_versions(ma, a, id, &versions, &count, NULL) != 0)
-		return NULL;
-	while (i < count && strcmp(versions[i], version) > 0)
-		i++;
-	return i < count && records_version(ma, id, versions[i], &out, NULL) == 0 ? out : NULL;
 }
 
 static void version_missing(struct http_req *r, const char *id, const char *version)
@@ -97,6 +103,120 @@ void api_group_versions(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
+/* ---- a group at an earlier time ---- */
+
+/* What happened last to one app until that time. */
+struct past_app {
+	const char *id;
+	char changed_at[32];            /* "": no version or removal until then is kept */
+	struct spec *spec;              /* owned; NULL: it was removed, or changed_at is "" */
+	bool existed;                   /* its first version is not later than that time */
+};
+
+struct past_group {
+	struct arena *arena;
+	const char *id;
+	char version[32];
+	int64_t then_us;
+	struct map apps;                /* id -> struct past_app in the arena */
+};
+
+static void past_group_fini(struct past_group *g)
+{
+	map_each(&g->apps, entry)
+		spec_free(((struct past_app *)entry->value)->spec);
+	map_fini(&g->apps);
+}
+
+static struct past_app *past_app_of(struct past_group *g, const char *id)
+{
+	struct past_app *p = map_find_c(&g->apps, id);
+	if (!p) {
+		p = arena_new(g->arena, struct past_app);
+		p->id = arena_strdup(g->arena, id);
+		(void)map_put_c(&g->apps, id, p);
+	}
+	return p;
+}
+
+/* If a change at this time is the last one so far, forgets the earlier one and returns true. */
+static bool supersede(const struct past_group *g, struct past_app *p, const char *changed_at)
+{
+	if (strcmp(changed_at, g->version) > 0 || strcmp(changed_at, p->changed_at) <= 0)
+		return false;
+	(void)str_put(p->changed_at, sizeof(p->changed_at), str_of(changed_at));
+	spec_free(MOVE(p->spec));
+	return true;
+}
+
+static void add_removed_app(void *arg, const rec_App *app, const char *removed_at)
+{
+	struct past_group *g = arg;
+	if (!path_within(app->id, g->id))
+		return;
+	struct past_app *p = past_app_of(g, app->id);
+	p->existed |= (app->has_first_us ? app->first_us : app->unix_us) <= g->then_us;
+	(void)supersede(g, p, removed_at);
+	if (supersede(g, p, app->version) && spec_new(app, &p->spec, NULL) != 0)
+		*p->changed_at = '\0';
+}
+
+static int add_present_app(struct marathon *ma, struct past_group *g, const struct app *app,
+			   struct err *e)
+{
+	struct past_app *p = past_app_of(g, app->id);
+	char **versions;
+	size_t count = 0, i = 0;
+	int rc = records_versions(ma, g->arena, app->id, &versions, &count, e);
+	p->existed |= app->spec->first_us <= g->then_us;
+	while (i < count && !supersede(g, p, versions[i]))
+		i++;
+	return i < count ? records_version(ma, app->id, versions[i], &p->spec, e) : rc;
+}
+
+/*
+ * Finds out what the group contained at the time `asked`. Returns false after an error reply. The
+ * caller finishes *out in either case.
+ */
+static bool read_past_group(struct http_req *r, const char *id, const char *asked,
+			    struct past_group *out)
+{
+	struct marathon *ma = r->arg;
+	struct err e = { 0 };
+	size_t count;
+	*out = (struct past_group){ .arena = &r->arena, .id = id };
+	if (!read_version(r, id, asked, &out->then_us, out->version))
+		return false;
+	struct app **present = apps_within(ma, &r->arena, id, &count);
+	int rc = records_removed(ma, add_removed_app, out, &e);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = add_present_app(ma, out, present[i], &e);
+	if (rc != 0) {
+		http_reply_err(r, &e);
+		return false;
+	}
+	map_each(&out->apps, entry)
+		if (((struct past_app *)entry->value)->existed)
+			return true;
+	version_missing(r, id, out->version);
+	return false;
+}
+
+static int by_path(const void *a, const void *b)
+{
+	return path_compare((*(struct past_app *const *)a)->id, (*(struct past_app *const *)b)->id);
+}
+
+static struct past_app **past_apps_sorted(const struct past_group *g)
+{
+	struct past_app **out = arena_array(g->arena, struct past_app *, map_count(&g->apps) + 1);
+	size_t n = 0;
+	map_each(&g->apps, entry)
+		out[n++] = entry->value;
+	qsort(out, n, sizeof(struct past_app *), by_path);
+	return out;
+}
+
 /* ---- a tree of old definitions ---- */
 
 static const char *below(const char *group, const char *id) { return id + (strcmp(group, "/") == 0 ? 1 : strlen(group) + 1); }
@@ -140,68 +260,92 @@ static void write_group(struct jw *w, struct arena *a, const char *group, const 
 	jw_end(w);
 }
 
-void api_group_version(struct http_req *r)
+static void reply_past_group(struct http_req *r, const struct past_group *g)
 {
-	struct marathon *ma = api_begin(r);
-	size_t apps, n = 0;
-	if (!ma)
-		return;
-	bool root = !r->params[1].p;
-	const char *id = root ? "/" : api_app_id(r, r->params[0]);
-	char version[32];
-	int64_t then_us;
-	if (!read_version(r, id, arena_str(&r->arena, r->params[root ? 0 : 1]), &then_us, version))
-		return;
-	struct app **list = apps_within(ma, &r->arena, id, &apps);
-	struct spec **specs = arena_array(&r->arena, struct spec *, apps + 1);
-	for (size_t i = 0; i < apps; i++) {
-		specs[n] = spec_at(ma, &r->arena, list[i]->id, version);
-		n += specs[n] != NULL;
-	}
-	if (n == 0) {
-		version_missing(r, id, version);
-		return;
-	}
+	struct past_app **apps = past_apps_sorted(g);
+	struct spec **specs = arena_array(&r->arena, struct spec *, map_count(&g->apps) + 1);
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	write_group(&w, &r->arena, id, version, specs, n, api_embed(r, 0));
-	for (size_t i = 0; i < n; i++)
-		spec_free(specs[i]);
+	size_t n = 0;
+	for (size_t i = 0; i < map_count(&g->apps); i++)
+		if (apps[i]->spec && strcmp(apps[i]->id, g->id) != 0)
+			specs[n++] = apps[i]->spec;
+	write_group(&w, &r->arena, g->id, g->version, specs, n, api_embed(r, 0));
 	http_reply_json(r, 200, &out);
 }
 
-static void version_forgotten(struct http_req *r, const char *id, const char *version)
+void api_group_version(struct http_req *r)
 {
-	struct err e;
-	(void)err_set(&e, E_CONFLICT, "App '%s' has changed so often since %s that its definition of "
-		      "that time is no longer kept; choose a later version", id, version);
-	http_reply_err(r, &e);
+	struct past_group g;
+	if (!api_begin(r))
+		return;
+	bool root = !r->params[1].p;
+	const char *id = root ? "/" : api_app_id(r, r->params[0]);
+	if (read_past_group(r, id, arena_str(&r->arena, r->params[root ? 0 : 1]), &g))
+		reply_past_group(r, &g);
+	past_group_fini(&g);
+}
+
+/* ---- rollback ---- */
+
+static const char *manager_of(const struct spec *s) { return s->managed_by ? s->managed_by : ""; }
+
+/* Restarts nothing that already runs the old configuration. `now` may be NULL. */
+static void restore_spec(struct change *c, const struct spec *now, const struct spec *old)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_mut_doc *doc = json_new_in(&a);
+	if (!now || strcmp(manager_of(now), manager_of(old)) != 0 ||
+	    app_config_differs(spec_definition(doc, now), spec_definition(doc, old)))
+		change_put(c, api_spec_again(c, old, old->instances, false));
+	else if (now->instances != old->instances)
+		change_put(c, api_spec_again(c, now, old->instances, false));
+}
+
+/* Adds to the change what makes one app as it was. */
+static int restore_app(struct change *c, const struct past_app *p, const char *version,
+		       struct err *e)
+{
+	const struct app *app = app_find(c->ma, p->id);
+	const struct spec *now = app ? app->spec : NULL;
+	if (p->existed && !*p->changed_at)
+		return err_set(e, E_CONFLICT, "App '%s' has changed so often since %s that its "
+			       "definition of that time is no longer kept; choose a later version",
+			       p->id, version);
+	if (now && p->spec && spec_is_pod(now) != spec_is_pod(p->spec))
+		return err_set(e, E_CONFLICT,
+			       "'%s' was %s in version %s; remove the %s of that name first",
+			       p->id, spec_is_pod(now) ? "an app" : "a pod", version,
+			       spec_is_pod(now) ? "pod" : "app");
+	if (now && !p->spec)
+		change_remove(c, p->id);
+	else if (p->spec)
+		restore_spec(c, now, p->spec);
+	return 0;
+}
+
+static bool restore_group(struct change *c, const struct past_group *g)
+{
+	struct past_app **apps = past_apps_sorted(g);
+	struct faults f = { .arena = g->arena, .id = g->id };
+	struct err e = { 0 };
+	for (size_t i = 0; i < map_count(&g->apps); i++) {
+		if (restore_app(c, apps[i], g->version, &e) != 0) {
+			http_reply_err(c->req, &e);
+			return false;
+		}
+	}
+	if (records_removed_pruned(c->ma, g->version))
+		fault_warn(&f, "this version is so old that apps which were removed after it "
+			   "may be missing; add them again");
+	change_warn(c, &f);
+	return true;
 }
 
 bool api_group_go_back(struct change *c, const char *group, const char *asked)
 {
-	struct arena *a = &c->req->arena;
-	size_t apps, found = 0;
-	struct app **list = apps_within(c->ma, a, group, &apps);
-	char version[32];
-	int64_t then_us;
-	if (!read_version(c->req, group, asked, &then_us, version))
-		return false;
-	for (size_t i = 0; i < apps; i++) {
-		struct spec *old = spec_at(c->ma, a, list[i]->id, version);
-		if (!old && list[i]->spec->first_us <= then_us) {
-			version_forgotten(c->req, list[i]->id, version);
-			return false;
-		}
-		found += old != NULL;
-		if (!old)
-			change_remove(c, list[i]->id);
-		else if (strcmp(old->version, list[i]->spec->version) != 0)
-			/* instances that still run it are kept */
-			change_put(c, api_spec_again(c, old, old->instances, false));
-		spec_free(old);
-	}
-	if (found == 0)
-		version_missing(c->req, group, version);
-	return found > 0;
+	struct past_group g;
+	bool done = read_past_group(c->req, group, asked, &g) && restore_group(c, &g);
+	past_group_fini(&g);
+	return done;
 }

@@ -431,7 +431,7 @@ static void prune(struct group_put *p)
 	}
 }
 
-/* POST creates: the group must not exist yet. */
+/* POST creates: the group must not exist yet. The root group always exists. */
 static bool refuse_existing(struct http_req *r, const char *id)
 {
 	struct marathon *ma = r->arg;
@@ -439,7 +439,7 @@ static bool refuse_existing(struct http_req *r, const char *id)
 	struct err e;
 	if (same && same->spec)
 		(void)err_set(&e, E_CONFLICT, "%s with the path %s already exists.", spec_is_pod(same->spec) ? "A pod" : "An app", id);
-	else if (r->method == POST && strcmp(id, "/") != 0 && group_exists(ma, id))
+	else if (r->method == POST && group_exists(ma, id))
 		(void)err_set(&e, E_CONFLICT, "Group %s is already created. Use PUT to change this group.", id);
 	else
 		return false;
