@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """What Marathon's own tests pin down of its API, phrase by phrase. Those that need no cluster of their own, or much of one, are here;
 tests/conformance/marathon_scope says where the others are."""
-from rest import call, eventually, expect, refused, test
+import http.client
+import json
+import time
+
+from rest import PATIENCE_S, call, eventually, expect, refused, stream, test
 
 QUIET = {"cmd": "sleep 1000", "cpus": 0.01, "mem": 16, "portDefinitions": []}
 HUGE = QUIET | {"cpus": 1000}                    # waits for ever: enough for what is about definitions
@@ -152,6 +156,51 @@ def delay(name):
     expect(200, "PUT", f"/v2/apps{name}?force=true", {"cmd": "sleep 1000"})
     running(name, 2)
     expect(404, "DELETE", f"/v2/queue{name}/delay")
+
+
+@test("AppDeploy", "the last failure is embedded on request; a restart ends the delay")
+def restart_delayed(name):
+    expect(201, "POST", "/v2/apps", QUIET | {"id": name, "cmd": "exit 1", "backoffSeconds": 3000, "maxLaunchDelaySeconds": 3600})
+    def failure():
+        return expect(200, "GET", f"/v2/apps?id={name}&embed=apps.lastTaskFailure").json["apps"][0]["lastTaskFailure"]
+    first = eventually(failure)
+    assert first["state"] == "TASK_FAILED" and first["appId"] == name
+    expect(200, "POST", f"/v2/apps{name}/restart?force=true")
+    eventually(lambda: failure()["taskId"] != first["taskId"])
+
+
+@test("AppDeploy", "a user or an artifact that does not exist fails the task, and the failure names it")
+def bad_launch(name):
+    for kind, members in (("user", {"user": "no-such-one"}), ("file", {"fetch": [{"uri": "file:///no-such-one"}]})):
+        expect(201, "POST", "/v2/apps", QUIET | {"id": f"{name}-{kind}", "backoffSeconds": 300} | members)
+    for kind in ("user", "file"):
+        assert "no-such-one" in eventually(lambda k=kind: app(f"{name}-{k}")["lastTaskFailure"])["message"]
+
+
+@test("AppDeploy", "a task has the terminal and the shared memory that its app asks for")
+def terminal(name):
+    container = {"type": "MESOS", "linuxInfo": {"ipcInfo": {"mode": "PRIVATE", "shmSize": 7}}}
+    cmd = "test -t 1 && df -k /dev/shm | grep -qw 7168 && touch ready; exec sleep 1000"
+    check = {"protocol": "COMMAND", "command": {"value": "test -e ready"}, "intervalSeconds": 2, "timeoutSeconds": 1}
+    expect(201, "POST", "/v2/apps", QUIET | {"id": name, "cmd": cmd, "tty": True, "container": container, "healthChecks": [check]})
+    eventually(lambda: app(name)["tasksHealthy"] == 1)
+
+
+@test("DeploymentPlan", "other args alone are a new configuration")
+def other_args(name):
+    expect(201, "POST", "/v2/apps", {"id": name, "cpus": 1000, "args": ["a"]})
+    expect(200, "PUT", f"/v2/apps{name}?force=true", {"args": ["b"]})
+    assert app(name)["versionInfo"]["lastConfigChangeAt"] == app(name)["version"]
+
+
+@test("AppUpdate", "an update keeps the container, the upgrade strategy, readiness checks and accepted roles")
+def update_keeps(name):
+    kept = {"container": {"type": "DOCKER", "docker": {"image": "x"}}, "acceptedResourceRoles": ["*"],
+            "upgradeStrategy": {"minimumHealthCapacity": 0.3, "maximumOverCapacity": 0.4},
+            "portDefinitions": [{"port": 0, "name": "web"}], "readinessChecks": [{"portName": "web"}]}
+    made = expect(201, "POST", "/v2/apps", HUGE | kept | {"id": name}).json
+    expect(200, "PUT", f"/v2/apps{name}?force=true", {"mem": 64})
+    assert {k: app(name)[k] for k in kept} == {k: made[k] for k in kept}
 
 
 @test("AppDeploy", "versions: one for each change, the newest in versionInfo by kind of change, each can be read")
@@ -334,6 +383,42 @@ def group_versions(name):
     assert call("POST", "/v2/groups", {"id": f"{name}/a"}).status == 409
 
 
+@test("GroupDeploy", "a rollback restores the apps and pods that were removed, also when the group is gone")
+def group_restored(name):
+    place = f"/v2/groups{name}"
+    def contents(version=""):
+        group = expect(200, "GET", place + (version and f"/versions/{version}")).json
+        return [(s["id"].removeprefix(name), s.get("cmd")) for s in group["apps"] + group["pods"]]
+    def change(method, body=None):
+        return deployed(expect(200, method, place, body)).json["version"]
+    both = [("/a", "sleep 1000"), ("/p", None)]
+    first = change("PUT", {"apps": [QUIET | {"id": "a"}], "pods": [pod("p")]})
+    emptied = change("PUT", {"apps": [], "pods": []})
+    other = change("PUT", {"apps": [QUIET | {"id": "a", "cmd": "other", "instances": 0}]})
+    assert expect(200, "GET", place + "/versions").json == [other, emptied, first]
+    assert [contents(v) for v in (first, emptied, other)] == [both, [], [("/a", "other")]]
+    change("PUT", {"version": emptied})
+    assert contents() == []
+    change("DELETE")
+    change("PUT", {"version": first})
+    assert contents() == both and expect(200, "GET", f"/v2/pods{name}/p::status").json["status"] == "STABLE"
+    task = running(f"{name}/a")[0]["id"]
+    change("PUT", {"version": first})
+    assert running(f"{name}/a")[0]["id"] == task
+    change("PUT", {"apps": [], "pods": []})
+    change("PUT", {"apps": [QUIET | {"id": "p", "instances": 0}]})
+    assert "was a pod" in expect(409, "PUT", place, {"version": first}).json["message"]
+
+
+@test("GroupsResource", "the root group exists, so POST cannot create it or overwrite its apps")
+def root_exists(name):
+    expect(201, "POST", "/v2/apps", HUGE | {"id": name})
+    for root in ({}, {"id": "/"}):
+        answer = expect(409, "POST", "/v2/groups?force=true", root | {"apps": [HUGE | {"id": name, "cmd": "other"}]})
+        assert answer.json["message"] == "Group / is already created. Use PUT to change this group."
+    assert app(name)["cmd"] == HUGE["cmd"]
+
+
 @test("GroupsResource", "apps and pods share no path with a group, however the two would come to be")
 def path_clash(name):
     text = "Groups and Applications may not have the same identifier."
@@ -401,7 +486,104 @@ def pod_networks(name):
             "is required when using container-mode networking", to="/v2/pods")
 
 
+def pod_instances(name, count):
+    def holds():
+        status = expect(200, "GET", f"/v2/pods{name}::status").json
+        return status["status"] == "STABLE" and len(status["instances"]) == count and status["instances"]
+    return eventually(holds)
+
+
+@test("PodsResource", "several instances are killed at once, but not by the API of tasks")
+def pod_kill(name):
+    expect(201, "POST", "/v2/pods", pod(name, scaling={"kind": "fixed", "instances": 2}))
+    before = pod_instances(name, 2)
+    task = before[0]["containers"][0]["containerId"]
+    # A meant difference: Marathon answers 200 and kills nothing.
+    assert "belongs to a pod" in expect(422, "POST", "/v2/tasks/delete", {"ids": [task]}).json["message"]
+    ids = {i["id"] for i in before}
+    expect(200, "DELETE", f"/v2/pods{name}::instances", sorted(ids))
+    eventually(lambda: not ids & {i["id"] for i in pod_instances(name, 2)})
+
+
+@test("PodsResource", "with legacySharedCgroups a container may use the memory of the others")
+def pod_shared_cgroups(name):
+    shared = pod(name, legacySharedCgroups=True)
+    small = shared["containers"][0]
+    shared["containers"].append(small | {"name": "two", "resources": {"cpus": 0.01, "mem": 128}})
+    small["exec"] = {"command": {"shell": "dd if=/dev/zero of=/dev/null bs=64M count=1 && touch ready; exec sleep 1000"}}
+    small["healthCheck"] = {"exec": {"command": {"shell": "test -e ready"}}, "intervalSeconds": 2, "timeoutSeconds": 1}
+    expect(201, "POST", "/v2/pods", shared)
+    pod_instances(name, 1)
+
+
+# ---- HttpEventStream, EventsIntegration, TaskKilling ----
+
+def listen(*types):
+    return stream("/v2/events?" + "&".join(f"event_type={t}" for t in types))
+
+
+def events(response):
+    end = time.monotonic() + PATIENCE_S
+    while line := response.readline():           # heartbeats come every 10 s
+        assert time.monotonic() < end, "the stream goes on without the expected event"
+        if line.startswith(b"data:") and line.endswith(b"\n"):
+            yield json.loads(line[5:])
+
+
+@test("EventsIntegration", "the events of an app's life come in order, TASK_KILLING among them")
+def life_events(name):
+    heard = []
+    with listen("add_health_check_event", "remove_health_check_event", "status_update_event",
+                "app_terminated_event") as response:
+        check = {"protocol": "COMMAND", "command": {"value": "true"}, "intervalSeconds": 2, "timeoutSeconds": 1}
+        deployed(expect(201, "POST", "/v2/apps", QUIET | {"id": name, "healthChecks": [check]}))
+        expect(200, "DELETE", f"/v2/apps{name}")
+        for event in events(response):
+            if event.get("appId") == name:
+                heard.append(event.get("taskStatus", event["eventType"]))
+            if "app_terminated_event" in heard:
+                break
+    assert [e for e in dict.fromkeys(heard) if e not in ("TASK_STAGING", "TASK_STARTING")] == [
+        "add_health_check_event", "TASK_RUNNING", "remove_health_check_event", "TASK_KILLING", "TASK_KILLED",
+        "app_terminated_event"], heard
+
+
+@test("EventsIntegration", "an update that changes nothing is announced, and its deployment succeeds")
+def unchanged_events(name):
+    deployed(expect(201, "POST", "/v2/apps", QUIET | {"id": name, "instances": 0}))
+    with listen("api_post_event") as posts, listen("deployment_success") as successes:
+        deployment = expect(200, "PUT", f"/v2/apps{name}", {}).json["deploymentId"]
+        assert any(event["appDefinition"]["id"] == name for event in events(posts))
+        assert any(event["id"] == deployment for event in events(successes))
+
+
+@test("HttpEventStream", "a listener that leaves is announced; one that does not read is cut off")
+def listeners(name):
+    with listen("event_stream_detached") as watcher:
+        listen("none").close()
+        assert next(events(watcher))["remoteAddress"]
+    large = HUGE | {"instances": 0, "labels": {"large": "x" * 100000}}
+    with listen("api_post_event") as slow:
+        for _ in range(200):                     # 20 MB: more than its backlog and the kernel's buffers
+            assert call("PUT", f"/v2/apps{name}?force=true", large).status in (200, 201)
+        try:
+            assert len(list(events(slow))) < 200
+        except (ConnectionError, http.client.IncompleteRead):
+            pass
+    expect(200, "DELETE", f"/v2/apps{name}?force=true")
+
+
 # ---- TasksResource ----
+
+@test("TasksResource", "killing with scale needs force while the app is being deployed")
+def tasks_force(name):
+    never_healthy = [{"protocol": "COMMAND", "command": {"value": "false"}, "gracePeriodSeconds": 3000}]
+    expect(201, "POST", "/v2/apps", QUIET | {"id": name, "healthChecks": never_healthy})
+    task = eventually(lambda: app(name)["tasks"][0]["id"])
+    expect(409, "POST", "/v2/tasks/delete?scale=true", {"ids": [task]})
+    deployed(expect(200, "POST", "/v2/tasks/delete?scale=true&force=true", {"ids": [task]}))
+    assert app(name)["instances"] == 0
+
 
 @test("TasksResource", "tasks are killed by their ids: replaced, scaled down, or with what they keep")
 def tasks_by_id(name):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A differential fuzzer: random changes of apps and groups go to the API and to a small model of
 Marathon's rules. Statuses and definitions must agree after each change, and every deployment must
-end. MODEL_SEED and MODEL_STEPS choose the run."""
+end or say why it cannot. MODEL_SEED and MODEL_STEPS choose the run."""
 import math
 import os
 import random
@@ -20,6 +20,7 @@ class Model:
 
     def __init__(self, root, rnd):
         self.root, self.rnd, self.apps = root, rnd, {}
+        self.history = []                        # (version, apps) after each change
 
     def some_app(self):
         return f"{self.root}/{self.rnd.choice(APPS)}"
@@ -64,6 +65,12 @@ class Model:
         scaled = {k: v | {"instances": math.ceil(v["instances"] * factor)} for k, v in self.apps.items()}
         return ("PUT", f"/v2/groups{self.root}?", {"scaleBy": factor}), 200, scaled
 
+    def change_rollback(self):
+        if not self.history:
+            return self.change_create()
+        version, apps = self.rnd.choice(self.history[-20:])
+        return ("PUT", f"/v2/groups{self.root}?", {"version": version}), 200, apps
+
     def step(self):
         """The next request, and the statuses that the rules allow."""
         change = self.rnd.choice([name for name in dir(self) if name.startswith("change_")])
@@ -78,6 +85,11 @@ class Model:
 
 def served(root):
     return {app["id"]: app for app in expect(200, "GET", f"/v2/apps?id={root}/").json["apps"]}
+
+
+def reasons_to_wait(name):
+    row = next(q for q in expect(200, "GET", "/v2/queue").json["queue"] if q.get("app", {}).get("id") == name)
+    return [r["reason"] for r in row["processedOffersSummary"]["rejectSummaryLastOffers"] if r["declined"]]
 
 
 def definition(app):
@@ -101,6 +113,7 @@ def random_changes(name):
     model, before = Model(root, random.Random(seed)), {}
     expect(201, "POST", "/v2/groups", {"id": root})
     for number in range(int(os.environ.get("MODEL_STEPS", "150"))):
+        earlier = model.apps
         (method, path, body), statuses = model.step()
         answer = call(method, path + "force=true", body)
         told = f"seed {seed}, step {number}: {method} {path} {body}: {answer.status} {answer.text[:300]}"
@@ -109,6 +122,10 @@ def random_changes(name):
         assert {name: definition(app) for name, app in after.items()} == model.apps, told
         compare_versions(before, after)
         before = after
+        if model.apps != earlier:
+            model.history.append((answer.json["version"], model.apps))
     eventually(lambda: all(not app["deployments"] and app["tasksRunning"] == app["instances"]
                            for app in served(root).values()))
+    expect(201, "POST", "/v2/apps", FIXED | {"id": f"{root}/large", "cpus": 1000})
+    eventually(lambda: "InsufficientCpus" in reasons_to_wait(f"{root}/large"))
     expect(200, "DELETE", f"/v2/groups{root}?force=true")

@@ -177,6 +177,19 @@ def passed_through(name):
     expect(200, "DELETE", f"/v1/jobs{name}?stopCurrentJobRuns=true")
 
 
+@test("JobRunExecutor", "a run waits for an agent that meets its constraints")
+def placement(name):
+    def start(suffix, operator):
+        constraints = [{"attribute": "@hostname", "operator": operator, "value": "nowhere"}]
+        create(name + suffix, run={"cmd": "exit 0", "placement": {"constraints": constraints}})
+        expect(201, "POST", f"/v1/jobs{name}{suffix}/runs")
+    start("-waits", "LIKE")
+    start("-runs", "UNLIKE")
+    eventually(lambda: history(name + "-runs")["successCount"] == 1)
+    assert expect(200, "GET", f"/v1/jobs{name}-waits/runs").json[0]["tasks"] == []
+    expect(200, "DELETE", f"/v1/jobs{name}-waits?stopCurrentJobRuns=true")
+
+
 # ---- JobSpec: dependencies, networks ----
 
 @test("JobSpec", "dependencies: known ones, no circles, no schedule beside them; a job that others need stays")

@@ -49,6 +49,13 @@ def call(method, path, body=None, **headers):
     return answer
 
 
+def stream(path):
+    """Opens a stream of server-sent events; the response is read line by line."""
+    connection = http.client.HTTPConnection(server, timeout=PATIENCE_S)
+    connection.request("GET", path, headers={"Accept": "text/event-stream"})
+    return connection.getresponse()
+
+
 def expect(status, method, path, body=None, **headers):
     answer = call(method, path, body, **headers)
     assert answer.status == status, f"{method} {path} answered {answer.status}, expected {status}: {answer.text[:1000]}"

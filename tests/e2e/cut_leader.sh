@@ -65,6 +65,18 @@ test_case 'standing still: the same' '
 	lose "kill -STOP \$pid" "kill -CONT \$pid"
 '
 
+test_case 'a run of a job is confirmed when a majority has it: not by a leader without one' '
+	eventually 30 whole
+	l=$(leader)
+	job="{\"id\": \"once\", \"run\": {\"cmd\": \"true\", \"cpus\": 1000, \"mem\": 32, \"disk\": 0}}"
+	eventually 10 expect 201 POST "http://$l:9000/v1/jobs" "$job"
+	frozen=$(for m in $(masters | grep -vx "$l"); do pid_of "$(node_of "$m")" master; done)
+	kill -STOP $frozen
+	got=$(curl -sS -m 20 -o "$WORK/body" -w "%{http_code}" -X POST "http://$l:9000/v1/jobs/once/runs") || true
+	kill -CONT $frozen
+	[ "$got" = 503 ]
+'
+
 test_case 'POST /teardown is answered when a majority has it: not by a leader without one' '
 	eventually 30 whole
 	l=$(leader)

@@ -70,6 +70,12 @@ test_case 'Marathon on a follower passes requests to the leader and says so' '
 	[ "$(status_of -H "X-Marathon-Via: 1.1 $f:8080" "http://$f:8080/v2/apps")" = 502 ]
 	grep -q "Detected proxying loop" "$WORK/body"
 	[ "$(status_of "http://$f:8080/v2/apps//nope")" = 404 ]
+	[ "$(status_of "http://$f:8080/v2/apps?id=nope")" = 200 ]
+	json ".apps == []"
+	[ "$(status_of "http://$f:8080/")" = 302 ]
+	[ "$(status_of "http://$f:8080/metrics")" = 200 ]
+	json ".gauges | has(\"marathon.apps.active.gauge\")"
+	[ "$(status_of -X POST "http://$f:8080/v2/apps//nope/restart")" = 404 ]     # no Content-Type
 '
 
 test_case 'everything works through the Admin Router of a follower, streams too' '

@@ -54,6 +54,12 @@ test_case 'service ports are given once, and kept' '
 	[ "$(ports)" = "$before" ]
 	eventually 20 idle
 '
+test_case 'when all service ports are taken, the next app is refused' '
+	jq -n "{apps: [range(101) | {id: \"a\(.)\", cmd: \"x\", instances: 0, portDefinitions: [range(100) | {port: 0}]}]}" >"$WORK/ports.json"
+	expect 500 PUT $M/v2/groups/ports "@$WORK/ports.json"
+	json ".message == \"All ports in the range [10000-20000) are already in use\""
+	expect 404 GET $M/v2/groups/ports
+'
 test_case 'a group is scaled by a factor; a client of pods may ask for their head' '
 	expect 200 PUT $M/v2/groups/find "{\"scaleBy\": 1.5}"
 	expect 200 GET $M/v2/groups/find && json "[.apps[].instances] == [2, 2]"

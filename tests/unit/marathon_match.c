@@ -335,6 +335,53 @@ TEST(marathon_match, constraints_hold)
 	}
 }
 
+/* Whether the offer of value `offered` fits, with one instance on each value of `placed`. */
+static bool holds_on(const char *field, const char *rest, const char *placed, char offered)
+{
+	struct spec *s = app(arena_printf(&arena, "{\"constraints\":[[\"%s\",%s]]}", field, rest));
+	size_t count = strlen(placed);
+	mesos_v1_Attribute *rows = arena_array(&arena, mesos_v1_Attribute, count + 1);
+	struct instance there[4], *list[4];
+	for (size_t i = 0; i <= count; i++) {
+		char digit = i < count ? placed[i] : offered;
+		bool number = strcmp(field, "floor") == 0;
+		rows[i].name = (char *)field;
+		rows[i].type = number ? mesos_v1_Value_Type_SCALAR : mesos_v1_Value_Type_TEXT;
+		rows[i].scalar = arena_new(&arena, mesos_v1_Value_Scalar);
+		rows[i].scalar->value = digit - '0';
+		rows[i].text = arena_new(&arena, mesos_v1_Value_Text);
+		rows[i].text->value = arena_printf(&arena, "%c", digit);
+		there[i] = (struct instance){ .host = "h", .config = V1, .attributes = &rows[i], .attribute_count = 1 };
+		list[i] = &there[i];
+	}
+	struct place at = { .hostname = "h", .attributes = &rows[count], .attribute_count = 1 };
+	bool holds = constraint_holds(&s->constraints[0], s, (struct placed){ list, count }, at);
+	spec_free(s);
+	return holds;
+}
+
+TEST(marathon_match, each_operator_holds_on_texts_numbers_regions_and_zones)
+{
+	static const char *const fields[] = { "rack", "floor", "@region", "@zone" };
+	static const struct { const char *rest, *placed; char fits, does_not; } table[] = {
+		{ "\"UNIQUE\"",           "1",   '2', '1' },
+		{ "\"CLUSTER\"",          "1",   '1', '2' },
+		{ "\"CLUSTER\",\"2\"",    "",    '2', '1' },
+		{ "\"GROUP_BY\"",         "122", '1', '2' },
+		{ "\"MAX_PER\",\"2\"",    "112", '2', '1' },
+		{ "\"LIKE\",\"[12]\"",    "",    '2', '3' },
+		{ "\"UNLIKE\",\"[12]\"",  "",    '3', '2' },
+		{ "\"IS\",\"1\"",         "",    '1', '2' },
+	};
+	for (size_t f = 0; f < ARRAY_LEN(fields); f++)
+		for (size_t i = 0; i < ARRAY_LEN(table); i++)
+			if (!holds_on(fields[f], table[i].rest, table[i].placed, table[i].fits) ||
+			    holds_on(fields[f], table[i].rest, table[i].placed, table[i].does_not))
+				FAIL("%s on %s", table[i].rest, fields[f]);
+	TRUE(holds_on("floor", "\"IS\",\"1.0004\"", "", '1'));
+	FALSE(holds_on("floor", "\"IS\",\"1.002\"", "", '1'));
+}
+
 TEST(marathon_match, instances_of_an_older_configuration_do_not_count_for_constraints)
 {
 	struct spec *s = app("{\"constraints\":[[\"hostname\",\"UNIQUE\"]]}");

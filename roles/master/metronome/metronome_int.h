@@ -153,6 +153,7 @@ void job_call_want_offers(struct metronome *me);        /* the queue changed; ca
 /* ---- session.c ---- */
 void job_session_start(struct metronome *me);
 void job_session_stop(struct metronome *me);
+void job_session_update(struct metronome *me, const mesos_v1_TaskStatus *s);
 
 /* ---- launch.c ---- */
 void job_launch_offers(struct metronome *me, const mesos_v1_Offer *offers, size_t count);

@@ -73,7 +73,7 @@ static void take_status(struct run *r, struct attempt *a, const mesos_v1_TaskSta
 	}
 }
 
-static void on_update(struct metronome *me, const mesos_v1_TaskStatus *s)
+void job_session_update(struct metronome *me, const mesos_v1_TaskStatus *s)
 {
 	struct run *r = s->task_id ? map_find_c(&me->tasks, s->task_id->value) : NULL;
 	struct attempt *a = r ? run_attempt(r, s->task_id->value) : NULL;
@@ -169,7 +169,7 @@ static void on_event(void *arg, const mesos_v1_scheduler_Event *ev)
 	else if (ev->type == mesos_v1_scheduler_Event_Type_OFFERS && ev->offers)
 		job_launch_offers(me, ev->offers->offers, ev->offers->offers_count);
 	else if (ev->type == mesos_v1_scheduler_Event_Type_UPDATE && ev->update && ev->update->status)
-		on_update(me, ev->update->status);
+		job_session_update(me, ev->update->status);
 	else if (ev->type == mesos_v1_scheduler_Event_Type_ERROR)
 		LOG(ERROR, "error from the master", "framework=metronome message=\"%s\"", ev->error ? ev->error->message : "");
 }

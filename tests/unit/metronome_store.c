@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Jobs and runs on a real store, without agents: edits, task updates, failed writes, a new leader. */
+#include <fcntl.h>
+
+#include "net/base/file.h"
+#include "net/base/log.h"
+#include "roles/master/marathon/task.h"
+#include "roles/master/mesos/mesos_int.h"
+#include "roles/master/metronome/metronome_int.h"
+#include "tests/lib/test.h"
+
+#define PLAIN "\"cmd\":\"true\""
+#define YEARLY "{\"id\":\"s\",\"cron\":\"0 0 1 1 *\"}"
+
+static struct master m;
+static struct mesos mesos;                   /* never leads, so Metronome cannot subscribe */
+static struct metronome *me;
+static struct arena arena = ARENA_INIT;
+
+static void stop_when_leading(void *arg, bool leads)
+{
+	(void)arg;
+	if (leads)
+		loop_stop(m.node.loop);
+}
+
+static void open_metronome(void)
+{
+	struct store_config c = { .dir = test_dir(), .member_id = 1, .address = "ab12" };
+	m.node.loop = loop_new();
+	m.mesos = &mesos;
+	EQ_INT(store_open(m.node.loop, &c, &m.store, NULL), 0);
+	me = metronome_new(&m);
+	EQ_INT(store_start(m.store, NULL), 0);
+	store_on_role(m.store, stop_when_leading, NULL);
+	loop_run(m.node.loop);
+	metronome_lead(me, true);
+}
+
+static void close_metronome(void)
+{
+	metronome_free(me);
+	store_close(m.store);
+}
+
+static void on_answer(struct job_change *c, const struct err *e)
+{
+	(void)e;
+	loop_stop(c->me->loop);
+}
+
+/* Returns when the change, and so all before it, has been stored or refused. */
+static void store(metronome_Change change)
+{
+	(void)job_store_change(me, &change, on_answer, NULL);
+	loop_run(m.node.loop);
+}
+
+static void settle(void) { store((metronome_Change){ .runs_count = 0 }); }
+
+static void new_leader(void)
+{
+	settle();
+	metronome_lead(me, false);
+	metronome_lead(me, true);
+}
+
+static struct job_definition *definition(const char *id, const char *run, const char *schedule)
+{
+	char *text = arena_printf(&arena, "{\"id\":\"%s\",\"run\":{\"cpus\":1,\"mem\":32,\"disk\":0,%s},"
+				  "\"schedules\":[%s]}", id, run, schedule);
+	yyjson_mut_doc *doc = json_new_in(&arena);
+	struct faults f = { .arena = &arena };
+	struct job_definition *d;
+	yyjson_val *in;
+	EQ_INT(json_parse_in(&arena, str_of(text), &in, NULL), 0);
+	yyjson_mut_val *job = job_read(doc, yyjson_val_mut_copy(doc, in), &f);
+	if (!job)
+		FAIL("%s: %s", f.rows[0].path, f.rows[0].text);
+	AUTO_FREE char *json = yyjson_mut_val_write(job, 0, NULL);
+	EQ_INT(definition_new(json, &d, NULL), 0);
+	return d;
+}
+
+static void store_row(const char *id, const char *json)
+{
+	metronome_Job row = { .id = (char *)id, .json = (char *)json };
+	store((metronome_Change){ .jobs = &row, .jobs_count = 1 });
+}
+
+static struct job *add(const char *id, const char *run, const char *schedule)
+{
+	struct job_definition *d = definition(id, run, schedule);
+	store_row(id, d->json);
+	return job_put(me, d, loop_unix_us(me->loop));
+}
+
+static struct run *start(struct job *j)
+{
+	struct run *r = run_start(j, NULL, 0, NULL);
+	settle();
+	return r;
+}
+
+static struct run *first_run(const char *id) { return list_entry(job_find(me, id)->runs.next, struct run, link); }
+
+static void launch(struct run *r, const char *task_id)
+{
+	(void)run_add_attempt(r, task_id, "S0", loop_unix_us(me->loop));
+	run_step(r);
+}
+
+static void update(const char *task_id, mesos_v1_TaskState state)
+{
+	job_session_update(me, &(mesos_v1_TaskStatus){ .task_id = &(mesos_v1_TaskID){ (char *)task_id }, .state = state });
+}
+
+/* Whether Metronome answers the update with KILL. Without a session, it logs each call. */
+static bool is_killed_after(const char *task_id, mesos_v1_TaskState state)
+{
+	const char *path = arena_printf(&arena, "%s/calls", test_dir());
+	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	AUTO_FREE char *calls = NULL;
+	log_set_level(LOG_WARN);
+	log_copy_to(fd);
+	me->registered = true;
+	update(task_id, state);
+	me->registered = false;
+	log_copy_to(-1);
+	EQ_INT(file_read(path, &calls, NULL), 0);
+	return strstr(calls, "type=KILL") != NULL;
+}
+
+/* ---- schedules ---- */
+
+/* The schedule comes due while the edit is being stored. */
+static struct job *edit_when_due(const char *schedule)
+{
+	struct job *j = add("a", PLAIN, YEARLY);
+	j->due[0].at_us = loop_unix_us(me->loop) - SEC;
+	return job_put(me, definition("a", "\"cmd\":\"edited\"", schedule), loop_unix_us(me->loop));
+}
+
+TEST(metronome_store, a_schedule_that_comes_due_during_an_edit_runs_the_new_definition)
+{
+	open_metronome();
+	EQ_INT(edit_when_due(YEARLY)->run_count, 1);
+	HAS(first_run("a")->definition->json, "edited");
+	new_leader();
+	EQ_INT(job_find(me, "a")->run_count, 1);
+	close_metronome();
+}
+
+TEST(metronome_store, a_schedule_that_is_removed_when_it_is_due_is_reported_as_missed)
+{
+	open_metronome();
+	struct job *j = edit_when_due("");
+	EQ_INT(j->run_count, 0);
+	EQ_INT(j->missed, 1);
+	close_metronome();
+}
+
+TEST(metronome_store, forbid_skips_a_due_time_only_while_a_run_is_active)
+{
+	static const char forbid[] = "{\"id\":\"s\",\"cron\":\"0 0 1 1 *\",\"concurrencyPolicy\":\"FORBID\"}";
+	open_metronome();
+	struct job *j = add("a", PLAIN, forbid);
+	for (int missed = 0; missed < 2; missed++) {
+		j->due[0].at_us = loop_unix_us(me->loop) - SEC;
+		loop_timer_start(me->loop, &j->due[0].timer, 0, j->due[0].timer.fn);
+		while (j->due[0].at_us < loop_unix_us(me->loop))
+			settle();
+		EQ_INT(j->run_count, 1);
+		EQ_INT(j->missed, missed);
+	}
+	close_metronome();
+}
+
+TEST(metronome_store, a_disabled_schedule_is_never_due_also_under_a_new_leader)
+{
+	open_metronome();
+	struct job *j = add("a", PLAIN, "{\"id\":\"s\",\"cron\":\"* * * * *\",\"enabled\":false}");
+	FALSE(loop_timer_active(&j->due[0].timer));
+	new_leader();
+	FALSE(loop_timer_active(&job_find(me, "a")->due[0].timer));
+	close_metronome();
+}
+
+/* ---- runs ---- */
+
+TEST(metronome_store, a_lost_task_that_returns_beside_its_retry_is_killed)
+{
+	open_metronome();
+	struct run *r = start(add("a", PLAIN ",\"restart\":{\"policy\":\"ON_FAILURE\"}", ""));
+	launch(r, "a.1");
+	update("a.1", mesos_v1_TaskState_TASK_UNREACHABLE);
+	FALSE(is_killed_after("a.1", mesos_v1_TaskState_TASK_RUNNING));      /* not replaced yet */
+	update("a.1", mesos_v1_TaskState_TASK_UNREACHABLE);
+	launch(r, "a.2");
+	FALSE(is_killed_after("a.2", mesos_v1_TaskState_TASK_RUNNING));
+	TRUE(is_killed_after("a.1", mesos_v1_TaskState_TASK_RUNNING));
+	update("a.1", mesos_v1_TaskState_TASK_KILLED);
+	EQ_INT(job_find(me, "a")->run_count, 1);
+	close_metronome();
+}
+
+TEST(metronome_store, a_task_without_a_run_is_killed)
+{
+	open_metronome();
+	TRUE(is_killed_after("gone.1", mesos_v1_TaskState_TASK_RUNNING));
+	close_metronome();
+}
+
+TEST(metronome_store, a_run_that_cannot_be_stored_does_not_start)
+{
+	open_metronome();
+	struct job *j = add("a", PLAIN, "");
+	store_feature_level(m.store, 1);             /* the store refuses Metronome's command */
+	(void)start(j);
+	EQ_INT(j->run_count, 0);
+	TRUE(list_empty(&me->queue));
+	close_metronome();
+}
+
+TEST(metronome_store, an_active_run_goes_on_when_an_update_cannot_be_stored)
+{
+	open_metronome();
+	struct job *j = add("a", PLAIN, "");
+	launch(start(j), "a.1");
+	store_feature_level(m.store, 1);
+	FALSE(is_killed_after("a.1", mesos_v1_TaskState_TASK_RUNNING));
+	settle();
+	EQ_INT(j->run_count, 1);
+	close_metronome();
+}
+
+/* ---- a new leader ---- */
+
+static void store_run_in(const char *job_id, mesos_v1_TaskState state)
+{
+	struct run *r = start(add(job_id, PLAIN, ""));
+	run_add_attempt(r, job_id, "S0", loop_unix_us(me->loop))->state = state;
+	metronome_Run row = run_record(&arena, r);
+	store((metronome_Change){ .runs = &row, .runs_count = 1 });
+}
+
+TEST(metronome_store, a_new_leader_continues_runs_in_every_state)
+{
+	open_metronome();
+	(void)start(add("waits", PLAIN, ""));
+	store_run_in("stages", mesos_v1_TaskState_TASK_STAGING);
+	store_run_in("runs", mesos_v1_TaskState_TASK_RUNNING);
+	store_run_in("finished", mesos_v1_TaskState_TASK_FINISHED);
+	store_run_in("failed", mesos_v1_TaskState_TASK_FAILED);
+	new_leader();
+	TRUE(list_linked(&first_run("waits")->queued));
+	FALSE(list_linked(&first_run("stages")->queued));
+	FALSE(list_linked(&first_run("runs")->queued));
+	EQ_INT(job_find(me, "finished")->success, 1);
+	EQ_INT(job_find(me, "failed")->failure, 1);
+	EQ_INT(map_count(&me->tasks), 2);
+	close_metronome();
+}
+
+TEST(metronome_store, an_unreadable_job_does_not_stop_the_others)
+{
+	open_metronome();
+	(void)add("a", PLAIN, YEARLY);
+	store_row("b", "{ not JSON");
+	(void)add("c", PLAIN, YEARLY);
+	new_leader();
+	TRUE(me->loaded);
+	TRUE(job_find(me, "a") && !job_find(me, "b") && job_find(me, "c"));
+	close_metronome();
+}
+
+/* ---- the task ---- */
+
+static mesos_v1_TaskInfo task_of(const char *run)
+{
+	struct instance in = { .task_id = "a.1", .agent_id = "S0", .host = "h" };
+	struct job_definition *d = definition("a", run, "");
+	struct err e = { 0 };
+	static struct spec *s;                       /* the task borrows from it */
+	mesos_v1_TaskInfo t;
+	s = definition_spec(d, "20260101000000abcde", NULL, 0, &e);
+	definition_free(d);
+	if (!s || task_build(&arena, s, &in, &(struct taken){ 0 }, &t, &e) != 0)
+		FAIL("%s", e.text);
+	return t;
+}
+
+TEST(metronome_task, carries_the_grace_period_and_the_options_of_docker)
+{
+	mesos_v1_TaskInfo t = task_of("\"taskKillGracePeriodSeconds\":7,\"docker\":{\"image\":\"x\",\"forcePullImage\":true,"
+				      "\"privileged\":true,\"parameters\":[{\"key\":\"hostname\",\"value\":\"h\"}]}");
+	EQ_INT(t.kill_policy->grace_period->nanoseconds, 7000000000);
+	TRUE(t.container->docker->force_pull_image && t.container->docker->privileged);
+	EQ_STR(t.container->docker->parameters[0].key, "hostname");
+}
+
+TEST(metronome_task, carries_artifacts_volumes_and_secret_files)
+{
+	mesos_v1_TaskInfo t = task_of(PLAIN ",\"ucr\":{\"image\":{\"id\":\"x\",\"forcePull\":true}},"
+				      "\"artifacts\":[{\"uri\":\"http://x/y\"}],\"secrets\":{\"s\":{\"source\":\"word\"}},"
+				      "\"volumes\":[{\"containerPath\":\"/d\",\"hostPath\":\"/tmp\",\"mode\":\"RO\"},"
+				      "{\"containerPath\":\"f\",\"secret\":\"s\"}]");
+	FALSE(t.container->mesos->image->cached);
+	EQ_STR(t.command->uris[0].value, "http://x/y");
+	EQ_STR(t.container->volumes[0].host_path, "/tmp");
+	EQ_STR(t.container->volumes[1].source->secret->reference->name, "word");
+}
