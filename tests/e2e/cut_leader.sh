@@ -65,19 +65,7 @@ test_case 'standing still: the same' '
 	lose "kill -STOP \$pid" "kill -CONT \$pid"
 '
 
-test_case 'a run of a job is confirmed when a majority has it: not by a leader without one' '
-	eventually 30 whole
-	l=$(leader)
-	job="{\"id\": \"once\", \"run\": {\"cmd\": \"true\", \"cpus\": 1000, \"mem\": 32, \"disk\": 0}}"
-	eventually 10 expect 201 POST "http://$l:9000/v1/jobs" "$job"
-	frozen=$(for m in $(masters | grep -vx "$l"); do pid_of "$(node_of "$m")" master; done)
-	kill -STOP $frozen
-	got=$(curl -sS -m 20 -o "$WORK/body" -w "%{http_code}" -X POST "http://$l:9000/v1/jobs/once/runs") || true
-	kill -CONT $frozen
-	[ "$got" = 503 ]
-'
-
-test_case 'POST /teardown is answered when a majority has it: not by a leader without one' '
+test_case 'POST /teardown and a run of a job are confirmed when a majority has them: not by a leader without one' '
 	eventually 30 whole
 	l=$(leader)
 	echo "{\"type\": \"SUBSCRIBE\", \"subscribe\": {\"framework_info\": {\"user\": \"root\", \"name\": \"outside\"}}}" >"$WORK/subscribe.json"
@@ -87,9 +75,14 @@ test_case 'POST /teardown is answered when a majority has it: not by a leader wi
 	id=$(curl -sS "http://$l:5050/frameworks" | jq -re ".frameworks[] | select(.name == \"outside\") | .id")
 	teardown() { curl -sS -m 10 -o "$WORK/body" -w "%{http_code}" -d "frameworkId=$id" "http://$1:5050/teardown"; }
 	frozen=$(for m in $(masters | grep -vx "$l"); do pid_of "$(node_of "$m")" master; done)
+	expect 201 POST "http://$l:9000/v1/jobs" "{\"id\": \"once\", \"run\": {\"cmd\": \"true\", \"cpus\": 1000, \"mem\": 32, \"disk\": 0}}"
 	kill -STOP $frozen
+	curl -sS -m 20 -o /dev/null -w "%{http_code}" -X POST "http://$l:9000/v1/jobs/once/runs" >"$WORK/run" &
+	run=$!
 	got=$(teardown "$l") || true
+	wait $run || true
 	kill -CONT $frozen
+	[ "$(cat "$WORK/run")" = 503 ]
 	[ "$got" = 503 ]
 	grep -q "check on the new leader whether" "$WORK/body"
 	wait $outside || true
