@@ -58,7 +58,7 @@ umount "$SMALL"
 start_cluster --agents 1 --public-agents 0 --role-flag log.forward=http://127.0.0.1:4318/v1/logs \
 	--role-flag agent.task-log-size=64KB --role-flag agent.task-log-files=2 >"$WORK/up.log" || { cat "$WORK/up.log"; exit 1; }
 nsenter --net --target "$(log_pid)" python3 tests/lib/collector.py 4318 5514 "$got" >"$WORK/collector.log" 2>&1 &
-collector=$!
+export collector=$!
 
 test_case 'on a full disk a task that ends says how much output it lost, and metrics resume' '
 	add_app ends "seq 5000"

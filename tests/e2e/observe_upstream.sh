@@ -8,13 +8,13 @@ needs_static=1
 . tests/lib/e2e.sh
 
 start_cluster --agents 1 >"$WORK/up.log" || { cat "$WORK/up.log"; exit 1; }
-MASTER=192.168.65.90 AGENT=192.168.65.111
-mapfile -t agents < <(curl -sS "http://$MASTER/mesos/slaves" | jq -r '.slaves[].hostname')
-routers=("$MASTER" "${agents[@]/%/:61001}")
+export MASTER=192.168.65.90 AGENT=192.168.65.111
+AGENTS=$(curl -sS "http://$MASTER/mesos/slaves" | jq -r '.slaves[].hostname')
+export AGENTS
 scraped() { curl -sS "http://$1:61091/metrics" | grep -E "$2"; }
 
 test_case 'test_metrics_ping, test_checks_api, test_dcos_diagnostics_health' '
-	for at in "${routers[@]}"; do
+	for at in $MASTER $(printf "%s:61001 " $AGENTS); do
 		expect 200 GET "http://$at/system/v1/metrics/v0/ping"
 		json .ok
 		for kind in node cluster; do
@@ -29,7 +29,7 @@ test_case 'test_metrics_ping, test_checks_api, test_dcos_diagnostics_health' '
 '
 
 test_case 'test_metrics_procstat' '
-	for ip in $MASTER "${agents[@]}"; do
+	for ip in $MASTER $AGENTS; do
 		scraped "$ip" "^procstat_lookup_pid_count\{.*systemd_unit=\"dcos-net.service\"\} 1.0$"
 	done
 	pid=$(pgrep -f "^dcos-node master ")
