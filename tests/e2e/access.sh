@@ -24,6 +24,9 @@ org() { dcos security org "$@"; }
 test_case 'an open cluster is closed while it runs, and the command that closes it says how to log in' '
 	start_cluster --agents 1 --public-agents 0
 	[ "$(dcos security status)" = disabled ]
+	eventually 10 grep "WARN .*the cluster is open" "$WORK/state/m1/master.log"
+	warned() { dcos-node status --state-dir "$WORK/state" >"$WORK/status" && grep "no login is required" "$WORK/status"; }
+	eventually 10 warned
 	answers 200 /service/marathon/v2/apps
 	dcos security enable >"$WORK/enabled"
 	cat "$WORK/enabled"
