@@ -26,7 +26,9 @@ static const struct schema a_code = { .name = "", .kind = SCHEMA_INT, .flags = S
 static const struct schema secret_ref_fields[] = { TEXT_NEEDED("secret"), SCHEMA_END };
 static const struct schema secret_ref = { .name = "", .kind = SCHEMA_OBJECT, .of = secret_ref_fields };
 static const struct schema env_value = { .name = "", .kind = SCHEMA_STRING_OR, .of = &secret_ref };
-static const struct schema secret_fields[] = { TEXT_NEEDED("source"), SCHEMA_END };
+static const struct schema secret_fields[] = {
+	TEXT_NEEDED("source"), WORD("hash", NULL, "bcrypt"), SCHEMA_END,
+};
 static const struct schema secret_value = { .name = "", .kind = SCHEMA_OBJECT, .of = secret_fields };
 
 static const struct schema key_value_fields[] = { TEXT_NEEDED("key"), TEXT("value", "\"\""), SCHEMA_END };

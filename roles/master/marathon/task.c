@@ -24,6 +24,7 @@ mesos_v1_Secret *task_secret(struct arena *a, yyjson_val *secrets, const char *n
 	s->type = mesos_v1_Secret_Type_REFERENCE;
 	s->reference = arena_new(a, mesos_v1_Secret_Reference);
 	s->reference->name = arena_strdup(a, json_str(yyjson_obj_get(secrets, name), "source", ""));
+	s->reference->key = arena_strdup(a, json_str(yyjson_obj_get(secrets, name), "hash", NULL));
 	return s;
 }
 

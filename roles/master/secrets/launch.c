@@ -3,11 +3,15 @@
 #include "net/base/log.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
+#include "net/tls/bcrypt.h"
+#include "net/tls/tls.h"
 #include "proto/cluster.pb.h"
 #include "roles/master/iam/workload.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/secrets/secrets_int.h"
 #include "roles/mesos/secrets.h"
+
+#define HASHES_MAX 2                     /* per task: each takes a millisecond of the loop */
 
 struct secret_store *secret_store_new(struct master *m)
 {
@@ -31,6 +35,7 @@ struct lookup {
 	struct arena *arena;
 	const char *framework, *service, *task;          /* task: "FRAMEWORK/TASK" */
 	size_t bytes;                    /* of all values so far */
+	size_t hashes;
 	bool failed;
 };
 
@@ -47,6 +52,22 @@ static int prove(struct lookup *l, mesos_v1_Secret *s, struct err *e)
 	return 0;
 }
 
+/* Replaces a value by its hash. The salt is stable, so a file changes only with its secret. */
+static int hash(struct lookup *l, const char *name, pb_bytes_array_t **value, struct err *e)
+{
+	struct str key = str_n((const char *)l->secret_store->key, sizeof(l->secret_store->key));
+	uint8_t salt[32];
+	char text[BCRYPT_TEXT];
+	if (++l->hashes > HASHES_MAX)
+		return err_set(e, E_TOOBIG, "a task can have at most %d hashed secrets", HASHES_MAX);
+	hmac_sha256(key, str_of(arena_printf(l->arena, "bcrypt salt of %s", name)), salt);
+	if (!bcrypt_quick(str_n((const char *)(*value)->bytes, (*value)->size), salt, text))
+		return err_set(e, E_INVALID, "secret '%s' cannot be hashed: bcrypt takes text of at most "
+			       "%d bytes", name, BCRYPT_PASSWORD_MAX);
+	*value = pb_bytes_put(l->arena, str_of(text));
+	return 0;
+}
+
 static int look_up(struct lookup *l, mesos_v1_Secret *s, struct err *e)
 {
 	keyval_Item item;
@@ -54,7 +75,7 @@ static int look_up(struct lookup *l, mesos_v1_Secret *s, struct err *e)
 	char *key = secret_key(l->arena, str_of(s->reference->name));
 	if (cstr_starts(s->reference->name, SECRET_IDENTITY))
 		return prove(l, s, e);
-	if (s->reference->key)
+	if (s->reference->key && !cstr_eq(s->reference->key, "bcrypt"))
 		return err_set(e, E_UNSUPPORTED,
 			       "secret '%s' has no keys: remove the key from the reference",
 			       s->reference->name);
@@ -67,6 +88,8 @@ static int look_up(struct lookup *l, mesos_v1_Secret *s, struct err *e)
 		rc = secret_open(l->secret_store->key, &item, l->arena, &secret, e);
 	if (rc == 0)
 		rc = secret_for_task(key, l->arena, &secret.value, e);
+	if (rc == 0 && s->reference->key)
+		rc = hash(l, s->reference->name, &secret.value, e);
 	if (rc == 0 && (l->bytes += secret.value->size) > LIMIT_TASK_SECRETS_BYTES)
 		rc = err_set(e, E_TOOBIG, "the task's secrets total more than %d bytes", LIMIT_TASK_SECRETS_BYTES);
 	if (rc != 0)
