@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Every package of the built-in catalogue is installed, upgraded, killed, drained, copied and removed. ONLY="redis nginx": only those.
-# long: seven servers are started three times each
+# long: eight servers are started three times each
 needs_static=1
 . tests/lib/package_images.sh
-packages=${ONLY:-redis postgresql nginx prometheus minio gitea mosquitto}
+packages=${ONLY:-redis postgresql nginx prometheus minio gitea mosquitto mysql}
 export BEGAN=${BEGAN:-$(date +%s)}
 [ -n "${E2E_INSIDE:-}" ] || programs_fetch $packages
 . tests/lib/e2e.sh
@@ -18,11 +18,14 @@ trap 'kill "$(cat "$WORK/www.pid" 2>/dev/null)" 2>/dev/null; e2e_end' EXIT
 
 in_task() { dcos task exec "$1" sh -c "$2"; }
 password() { dcos security secrets get "$1/password"; }
+sql() { dcos task exec mysql env MYSQL_PWD="$(password mysql)" mysql -h 127.0.0.1 -u root app -e "$1"; }
+prometheus_api() { in_task prometheus "wget -qO- 'http://admin:$(password prometheus)@127.0.0.1:9090/api/v1/$1'"; }
 # Something that is written once and read after each change.
 write_data() {
 	case $1 in
 	redis) in_task redis "redis-cli set k kept" | grep OK ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) psql -h 127.0.0.1 -U postgres -c \"create table t as select 'kept' as k\"" ;;
+	mysql) sql "create table t as select 'kept' as k" ;;
 	minio) in_task minio "mkdir -p /data/bucket && echo kept >/data/kept" ;;
 	gitea) in_task gitea "su git -c 'gitea admin user create --admin --username kept --password secret-gitea --email a@example.com'" ;;
 	mosquitto) in_task mosquitto "mosquitto_pub -u mqtt -P $(password mosquitto) -r -t kept -m kept" ;;
@@ -31,13 +34,16 @@ write_data() {
 }
 read_data() {
 	case $1 in
-	redis) in_task redis "redis-cli get k" | grep kept ;;
+	redis) in_task redis "redis-cli get k" | grep kept &&
+		in_task redis "env -u REDISCLI_AUTH redis-cli get k 2>&1; true" | grep NOAUTH ;;
+	mysql) sql "select * from t" | grep kept && not in_task mysql "mysql -h 127.0.0.1 -u root -e 'select 1'" ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) psql -h 127.0.0.1 -U postgres -c \"select * from t\"" | grep kept ;;
 	minio) in_task minio "cat /data/kept" | grep kept ;;
 	gitea) in_task gitea "su git -c 'gitea admin user list'" | grep kept ;;
 	nginx) in_task nginx "wget -qO- http://127.0.0.1/" | grep nginx ;;
-	prometheus) in_task prometheus "wget -qO- http://127.0.0.1:9090/api/v1/status/config" | grep scrape_interval &&
-		in_task prometheus "wget -qO- http://127.0.0.1:9090/api/v1/targets" | grep "\"job\":\"cluster\"" ;;
+	prometheus) prometheus_api targets | grep "\"job\":\"cluster\"" &&
+		prometheus_api query?query=up==1 | grep "\"job\":\"prometheus\"" &&
+		in_task prometheus "wget -qO- http://127.0.0.1:9090/api/v1/targets 2>&1; true" | grep 401 ;;
 	mosquitto) in_task mosquitto "mosquitto_sub -u mqtt -P $(password mosquitto) -t kept -C 1 -W 5" | grep kept &&
 		not in_task mosquitto "mosquitto_pub -t other -m anonymous" ;;
 	esac
@@ -49,6 +55,7 @@ copy_data() {
 	case $1 in
 	redis) manual redis ">" && grep -a kept "$WORK/redis.rdb" ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) pg_dumpall -h 127.0.0.1 -U postgres" >"$WORK/postgresql.sql" && grep -x kept "$WORK/postgresql.sql" ;;
+	mysql) manual mysql ">" && grep kept "$WORK/mysql.sql" ;;
 	gitea) manual gitea ">" && tar -tf "$WORK/gitea.tar" | grep gitea-db.sql ;;
 	mosquitto) manual mosquitto ">" && grep -a kept "$WORK/mosquitto.db" ;;
 	prometheus) manual prometheus ">" && tar -tf "$WORK/prometheus.tar" | grep wal/ ;;
@@ -71,6 +78,10 @@ restore_data() {
 		in_task postgresql "PGPASSWORD=$(password postgresql) psql -h 127.0.0.1 -U postgres -c \"drop table t\""
 		dcos task exec -i postgresql env PGPASSWORD="$(password postgresql)" psql -h 127.0.0.1 -U postgres <"$WORK/postgresql.sql"
 		;;
+	mysql)
+		sql "drop table t"
+		manual mysql "<"
+		;;
 	gitea)
 		in_task gitea "su git -c 'gitea admin user create --username later --password secret-gitea --email b@example.com'"
 		manual gitea "<" || true         # its server is killed
@@ -88,7 +99,7 @@ restore_data() {
 		restored() { in_task prometheus "[ ! -e /prometheus/wal/new ] && [ ! -e /prometheus/restore.tar ]"; }
 		eventually 60 restored
 		closed=$(date +%s)
-		collects() { in_task prometheus "wget -qO- \"http://127.0.0.1:9090/api/v1/query?query=timestamp(up%7Bdcos_role!=%27%27%7D==1)%3E$closed\"" | grep "\"job\":\"cluster\""; }
+		collects() { prometheus_api "query?query=timestamp(up%7Bdcos_role!=%27%27%7D==1)%3E$closed" | grep "\"job\":\"cluster\""; }
 		eventually 120 collects
 		dcos security disable
 		;;
@@ -125,8 +136,7 @@ for package in $packages; do
 			dcos-node image push "$image"
 		done
 		rm -rf "$WORK/images/$package" "$WORK/store"
-		case $package in redis | mosquitto) options="{\"$package\": {\"password_secret\": \"$package/password\"}}" ;; *) options="{}" ;; esac
-		dcos package install --yes --options=<(echo "$options") --package-version="$(echo "$versions" | head -1)" "$package"
+		dcos package install --yes --package-version="$(echo "$versions" | head -1)" "$package"
 		eventually 180 healthy "$package"
 		eventually 20 write_data "$package"
 		eventually 60 read_data "$package"

@@ -147,12 +147,34 @@ test_case 'the secret of earlier releases keeps working, also through an update 
 	dcos package uninstall --yes --wait minio
 '
 
-test_case 'a package without a login says so, and gets a password by one option' '
-	dcos package install --yes redis 2>"$WORK/err"
-	says "Every task can use this app without a password" "$WORK/err"
-	dcos package update --options="{\"redis\": {\"password_secret\": \"redis/password\"}}" redis 2>"$WORK/err"
-	says "dcos security secrets get redis/password" "$WORK/err"
-	dcos security secrets get "$(secret_of redis)"
+test_case 'servers have a password by default; an option turns it off and on' '
+	for name in redis mosquitto prometheus; do
+		dcos package install --yes "$name" >"$WORK/out" 2>"$WORK/err"
+		says "dcos security secrets get $name/password" "$WORK/out"
+		[ ! -s "$WORK/err" ]
+		dcos security secrets get "$(secret_of "$name")"
+		dcos package update --options="{\"$name\": {\"login\": false}}" "$name" 2>"$WORK/err"
+		says "Every task can use this app without a password" "$WORK/err"
+		[ "$(secret_of "$name")" = null ]
+		dcos package update --options="{\"$name\": {\"login\": true}}" "$name"
+		[ "$(secret_of "$name")" = "$name/password" ]
+		dcos package uninstall --yes --wait "$name"
+	done
+'
+
+test_case 'an update does not lock out the clients of an app that had no password' '
+	dcos package describe redis | jq "{name: \"old\", packages: [.package | .version = \"old\" |
+		del(.config.properties.redis.properties | .login, .password_secret)]}" >"$WORK/old.json"
+	dcos package load "$WORK/old.json"
+	dcos package install --yes --package-version=old --app-id=/open redis
+	dcos package repo remove old
+	dcos package update --package-version="$(dcos package describe redis | jq -r .version)" redis 2>"$WORK/err"
+	says "To require one, update it with" "$WORK/err"
+	dcos package update --replace redis
+	[ "$(secret_of open)" = null ]
+	dcos package update --options="{\"redis\": {\"login\": true}}" redis 2>"$WORK/err"
+	says "dcos security secrets get open/password" "$WORK/err"
+	dcos security secrets get "$(secret_of open)"
 	dcos package uninstall --yes --wait redis
 '
 

@@ -7,9 +7,9 @@
 #   package_image NAME REFERENCE     build it under that name; its entry point does what the original's does with our packages' settings
 PROGRAMS=${PROGRAMS:-$PWD/build/deps/programs}
 
-fetch_program() {                            # NAME PACKAGE
+fetch_program() {                            # NAME PACKAGE...
 	rm -rf "${PROGRAMS:?}/$1"
-	MAMBA_ROOT_PREFIX=$PROGRAMS/.mamba timeout 150 micromamba create -y -q -p "$PROGRAMS/$1" -c conda-forge --override-channels "$2"
+	MAMBA_ROOT_PREFIX=$PROGRAMS/.mamba timeout 150 micromamba create -y -q -p "$PROGRAMS/$1" -c conda-forge --override-channels "${@:2}"
 }
 
 programs_fetch() {
@@ -17,9 +17,11 @@ programs_fetch() {
 	[ "$(df --output=avail -m . | tail -1)" -ge 8000 ] || { echo "skip $(basename "$0" .sh): the images take 8 GB of disk while it runs"; exit 0; }
 	command -v micromamba >/dev/null || { echo "skip $(basename "$0" .sh): no micromamba, which fetches the programs of the images"; exit 0; }
 	for name in "$@"; do
-		case $name in redis) package=redis-server ;; postgresql) package=postgresql ;; minio) package=minio-server ;; *) package=$name ;; esac
+		case $name in redis) package=redis-server ;; postgresql) package=postgresql ;; minio) package=minio-server ;;
+			mysql) package="mysql-server mysql-client" ;; *) package=$name ;; esac
 		[ ! -e "$PROGRAMS/$name/.ready" ] || continue
-		fetch_program "$name" "$package" || fetch_program "$name" "$package" || { echo "skip $(basename "$0" .sh): conda-forge does not give $package now"; exit 0; }
+		# shellcheck disable=SC2086
+		fetch_program "$name" $package || fetch_program "$name" $package || { echo "skip $(basename "$0" .sh): conda-forge does not give $package now"; exit 0; }
 		(cd "$PROGRAMS/$name" && rm -rf include conda-meta man share/man share/doc share/terminfo lib/perl5 lib/*.a lib/terminfo ssl/man share/icu)
 		touch "$PROGRAMS/$name/.ready"
 	done
@@ -35,6 +37,17 @@ entry_point() {                              # NAME: what the original image's d
 			echo "host all all all scram-sha-256" >>"$PGDATA/pg_hba.conf"
 		fi
 		exec su postgres -c "exec postgres -c listen_addresses='*' -k /tmp -D $PGDATA"
+	END
+	;;
+	mysql) cat <<-'END'
+		set -- mysqld --user=mysql --datadir=/var/lib/mysql --socket=/tmp/mysql.sock --mysqlx=0
+		chown -R mysql /var/lib/mysql
+		if [ ! -d /var/lib/mysql/mysql ]; then
+			echo "ALTER USER root@localhost IDENTIFIED BY '$MYSQL_ROOT_PASSWORD'; CREATE DATABASE $MYSQL_DATABASE;
+				CREATE USER root IDENTIFIED BY '$MYSQL_ROOT_PASSWORD'; GRANT ALL ON *.* TO root WITH GRANT OPTION;" >/tmp/first.sql
+			"$@" --initialize-insecure --init-file=/tmp/first.sql && rm /tmp/first.sql || exit 1
+		fi
+		exec "$@"
 	END
 	;;
 	minio) echo 'exec minio "$@"' ;;
@@ -72,8 +85,8 @@ package_image() {                            # NAME REFERENCE
 			ln -s /opt/program/bin/prometheus "$tree/bin/prometheus"
 			mkdir "$tree/prometheus" && chown nobody:nogroup "$tree/prometheus"
 		fi
-		printf 'root:x:0:0:root:/root:/bin/sh\npostgres:x:999:999::/:/bin/sh\ngit:x:1000:1000::/data/git:/bin/sh\nmosquitto:x:1883:1883::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n' >"$tree/etc/passwd"
-		printf 'root:x:0:\npostgres:x:999:\ngit:x:1000:\nmosquitto:x:1883:\nnogroup:x:65534:\n' >"$tree/etc/group"
+		printf 'root:x:0:0:root:/root:/bin/sh\npostgres:x:999:999::/:/bin/sh\nmysql:x:998:998::/:/bin/sh\ngit:x:1000:1000::/data/git:/bin/sh\nmosquitto:x:1883:1883::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n' >"$tree/etc/passwd"
+		printf 'root:x:0:\npostgres:x:999:\nmysql:x:998:\ngit:x:1000:\nmosquitto:x:1883:\nnogroup:x:65534:\n' >"$tree/etc/group"
 		{ echo '#!/bin/sh'; entry_point "$1"; } >"$tree/bin/docker-entrypoint.sh"
 		chmod +x "$tree/bin/docker-entrypoint.sh"
 		if [ "$1" = nginx ]; then

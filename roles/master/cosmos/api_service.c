@@ -205,6 +205,8 @@ static void apply_update(struct http_req *r, struct package_service *s, const st
 	struct password p = password_of(r, wish);
 	if (p.missing || p.generate)
 		option_note(&s->notes, p.missing ? p.missing : password_hint(r, &p));
+	if (!p.secret && p.risk)
+		option_note(&s->notes, p.risk);
 	password_create(r, &p, replace_app, s);
 }
 

@@ -9,6 +9,7 @@
 #include "roles/master/secrets/secrets.h"
 
 #define PASSWORD_BYTES 16                /* written as hex digits, which need no quoting anywhere */
+#define LOGIN "login"
 
 /* ---- choosing the secret ---- */
 
@@ -40,13 +41,30 @@ static const char *value_of(struct arena *a, const struct render_wish *wish, con
 	return text ? arena_strdup(a, text) : NULL;
 }
 
-static void set_option(struct arena *a, struct render_wish *wish, const struct marked_option *o,
-		       const char *value)
+/* The section's option LOGIN, or its default. NULL: the package has none. */
+static yyjson_mut_val *login_of(struct arena *a, const struct render_wish *wish, const char *section)
+{
+	yyjson_mut_val *all = render_options(json_new_in(a), wish->package, wish->options);
+	return yyjson_mut_obj_get(yyjson_mut_obj_get(all, section), LOGIN);
+}
+
+/* The name of the app's secret. NULL: it has no password. */
+static const char *secret_of(struct arena *a, const struct render_wish *wish,
+			     const struct marked_option *o)
+{
+	const char *name = value_of(a, wish, o->section, o->name);
+	return name && name[0] && !yyjson_mut_is_false(login_of(a, wish, o->section)) ? name : NULL;
+}
+
+/* value NULL: false. */
+static void set_option(struct arena *a, struct render_wish *wish, const char *section,
+		       const char *name, const char *value)
 {
 	yyjson_alc memory = json_memory(a);
 	yyjson_mut_doc *doc = json_new_in(a);
 	yyjson_mut_val *change = yyjson_mut_obj(doc);
-	yyjson_mut_obj_add_str(doc, yyjson_mut_obj_add_obj(doc, change, o->section), o->name, value);
+	yyjson_mut_obj_add_val(doc, yyjson_mut_obj_add_obj(doc, change, section), name,
+			       value ? yyjson_mut_str(doc, value) : yyjson_mut_false(doc));
 	yyjson_mut_val *all = options_merge(doc, yyjson_val_mut_copy(doc, wish->options), change);
 	wish->options = yyjson_doc_get_root(yyjson_mut_val_imut_copy(all, &memory));
 }
@@ -80,12 +98,17 @@ void password_default(struct http_req *r, struct render_wish *wish,
 	if (!cstr_eq(json_str(o.schema, "generatedSecret", ""), "always") ||
 	    !cstr_eq(value_of(a, wish, o.section, o.name), ""))
 		return;
+	bool chosen = yyjson_obj_get(yyjson_obj_get(wish->options, o.section), LOGIN) != NULL;
+	if (installed && !chosen && login_of(a, wish, o.section) && !secret_of(a, installed, &o))
+		set_option(a, wish, o.section, LOGIN, NULL);     /* its clients send no password */
+	if (yyjson_mut_is_false(login_of(a, wish, o.section)))
+		return;
 	const char *former = json_str(o.schema, "formerDefault", NULL);
 	const char *secret = installed ? value_of(a, installed, o.section, o.name) : NULL;
 	if (!secret || !secret[0])
 		secret = former && secret_exists(r->arg, former) ? former : own_secret(a, wish);
 	if (secret)
-		set_option(a, wish, &o, secret);
+		set_option(a, wish, o.section, o.name, secret);
 }
 
 struct password password_of(struct http_req *r, const struct render_wish *wish)
@@ -101,7 +124,10 @@ struct password password_of(struct http_req *r, const struct render_wish *wish)
 	const char *advice = arena_printf(a, "For a generated password that only this app can read, "
 					  "install it with --options='{\"%s\": {\"%s\": \"%s\"}}'",
 					  o.section, o.name, own);
-	if (!secret[0]) {
+	if (!secret_of(a, wish, &o)) {
+		if (login_of(a, wish, o.section))
+			advice = arena_printf(a, "To require one, update it with --options='{\"%s\": "
+					      "{\"" LOGIN "\": true}}'", o.section);
 		p.risk = arena_printf(a, "Every task can use this app without a password. %s",
 				      advice);
 		return p;

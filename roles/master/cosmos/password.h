@@ -7,6 +7,9 @@
  *   "formerDefault"    the secret that earlier releases used by default. It wins if it exists, so
  *                      that scripts which create it keep working.
  *
+ * If the section also has the boolean option `login`, false turns the password off. An app that
+ * was installed without a password gets none by an update, unless the user asks for it.
+ *
  * Only the app APP may use the secret APP/password. Cosmos creates it with a random value if the
  * option names it and it does not exist. Cosmos never changes or deletes a secret. The chosen name
  * is stored with the user's options, so that updates keep it.
