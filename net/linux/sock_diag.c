@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Dumps the listening sockets of each address family; the kernel filters them by port. */
+/* See sock_diag.h. Listeners are dumped for each address family; the kernel filters by port. */
 #include "net/linux/sock_diag.h"
 
 #include <arpa/inet.h>
@@ -53,4 +53,36 @@ int sock_listens(const char *netns, uint16_t port, bool *out, struct err *e)
 	if (home >= 0)
 		netns_leave(home);
 	return rc;
+}
+
+/* The kernel falls back to a listener on the local port if it has no such connection. */
+static void on_connection(void *arg, const struct nlmsghdr *h)
+{
+	const struct inet_diag_msg *m = NLMSG_DATA(h);
+	if (h->nlmsg_len >= NLMSG_LENGTH(sizeof(*m)) && m->idiag_state == TCP_ESTABLISHED)
+		*(uint32_t *)arg = m->idiag_inode;
+}
+
+int sock_inode(const char *netns, const struct sock_addr *local, const struct sock_addr *remote,
+	       uint32_t *out, struct err *e)
+{
+	assert(local->sa.sa_family == AF_INET && remote->sa.sa_family == AF_INET);
+	NL_MSG(m, 256);
+	struct inet_diag_req_v2 *req = nl_begin(&m, SOCK_DIAG_BY_FAMILY, NLM_F_ACK, sizeof(*req));
+	*req = (struct inet_diag_req_v2){
+		.sdiag_family = AF_INET, .sdiag_protocol = IPPROTO_TCP,
+		.id.idiag_src = { local->in.sin_addr.s_addr }, .id.idiag_sport = local->in.sin_port,
+		.id.idiag_dst = { remote->in.sin_addr.s_addr }, .id.idiag_dport = remote->in.sin_port,
+		.id.idiag_cookie = { INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE },
+	};
+	int home = -1;
+	int rc = netns ? netns_enter(netns, &home, e) : 0;
+	*out = 0;
+	if (rc != 0)
+		return rc;
+	rc = nl_dump(NETLINK_SOCK_DIAG, &m, on_connection, out);
+	if (home >= 0)
+		netns_leave(home);
+	errno = -rc;
+	return rc == 0 || rc == -ENOENT ? 0 : err_sys(e, "look up the socket of a connection");
 }

@@ -3,9 +3,16 @@
 #pragma once
 
 #include "net/base/err.h"
+#include "net/sock.h"
 
 /*
  * Check whether an IPv4 or IPv6 TCP socket listens on the port. netns: the path of a network
  * namespace, or NULL for the current one. E_IO if the query fails.
  */
 int sock_listens(const char *netns, uint16_t port, bool *out, struct err *e);
+/*
+ * Get the inode of the established TCP socket between two IPv4 addresses, or 0 if there is none.
+ * It may be an IPv6 socket with mapped addresses, as Java uses. netns and errors are as above.
+ */
+int sock_inode(const char *netns, const struct sock_addr *local, const struct sock_addr *remote,
+	       uint32_t *out, struct err *e);

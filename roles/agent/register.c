@@ -11,6 +11,7 @@
 #include "net/base/log.h"
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/executors.h"
+#include "roles/agent/network/peer.h"
 #include "roles/agent/operations.h"
 #include "roles/agent/secret_files.h"
 #include "roles/mesos/task_digest.h"
@@ -439,6 +440,7 @@ static const struct rpc_method methods[] = {
 	{ .number = dcos_Method_FRAMEWORK_MESSAGE,  .name = "framework-message",  .fn = on_framework_message },
 	{ .number = dcos_Method_EXECUTOR_END,       .name = "executor-end",       .fn = on_executor_end },
 	{ .number = dcos_Method_AGENT_SHUTDOWN,     .name = "agent-shutdown",     .fn = on_agent_shutdown },
+	{ .number = dcos_Method_SERVICE_CONNECTION, .name = "service-connection", .fn = peer_on_service_connection },
 };
 
 static void follow(struct agent *a)

@@ -7,6 +7,7 @@
 
 #include "roles/mesos/capability.h"
 #include "roles/mesos/docker_run.h"
+#include "roles/mesos/sdk.h"
 #include "roles/node/permissions.h"
 
 #define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -181,11 +182,21 @@ static bool takes_service_name(const struct facts *f)
 	return false;
 }
 
+/* Such a task can fill the masters' disks through its nodes in ZooKeeper. */
+static bool is_scheduler(const struct facts *f)
+{
+	for (size_t i = 0; i < f->labels->labels_count; i++)
+		if (cstr_eq(f->labels->labels[i].key, SDK_SCHEDULER_LABEL))
+			return true;
+	return false;
+}
+
 /* ---- the rule ---- */
 
 #define PRIVILEGED PERMISSION_HOST ":privileged"
 #define FILES PERMISSION_HOST ":files"
 #define NAMES PERMISSION_HOST ":names"
+#define ZOOKEEPER PERMISSION_HOST ":zookeeper"
 #define PARAMETERS { "container.docker.parameters", NULL, "run.docker.parameters" }
 
 static const struct feature {
@@ -224,6 +235,8 @@ static const struct feature {
 	  "takes an IP address on all nodes; a name such as /GROUP/APP:80 does not" },
 	{ takes_service_name,  NAMES,      { "the label DCOS_SERVICE_NAME" },
 	  "differs from the app's id" },
+	{ is_scheduler,        ZOOKEEPER,  { "the label " SDK_SCHEDULER_LABEL },
+	  "lets the task store data in the masters' ZooKeeper" },
 };
 
 static void read_facts(struct arena *a, const mesos_v1_TaskInfo *task, struct facts *f)

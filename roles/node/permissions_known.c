@@ -18,6 +18,7 @@ static const char *const others[] = {
 	PERMISSION_HOST ":names",
 	PERMISSION_HOST ":privileged",
 	PERMISSION_HOST ":user",
+	PERMISSION_HOST ":zookeeper",
 };
 
 struct search {

@@ -11,12 +11,12 @@ service() { curl -sSf -H "Authorization: token=$(dcos config show core.dcos_acs_
 complete() { service plans/deploy | jq -e ".status == \"COMPLETE\""; }
 
 test_case 'a strict cluster with a service account that has the documented grants, and a package of the SDK' '
-	start_cluster --agents 1 --public-agents 0
+	start_cluster --masters 3 --agents 1 --public-agents 0
 	dcos security enable strict
 	org service-accounts keypair "$WORK/private.pem" "$WORK/public.pem"
 	org service-accounts create -p "$WORK/public.pem" -d "scheduler of hello" hello
 	dcos security secrets create-sa-secret "$WORK/private.pem" hello hello-account
-	for rid in "dcos:secrets:default:/hello/*" dcos:adminrouter:ops:ca:rw dcos:zookeeper; do org users grant hello "$rid" full; done
+	for rid in "dcos:secrets:default:/hello/*" dcos:adminrouter:ops:ca:rw; do org users grant hello "$rid" full; done
 	for rid in task:user:nobody {framework,reservation,volume}:role:hello-role; do org users grant hello "dcos:mesos:master:$rid" create; done
 	for rid in {reservation,volume}:principal:hello; do org users grant hello "dcos:mesos:master:$rid" delete; done
 	mkdir "$WORK/www"
@@ -55,6 +55,30 @@ test_case 'it reserves, creates a volume and runs its task with a certificate' '
 	dcos hello plan status deploy | jq -e ".status == \"COMPLETE\""
 	expect_reserved() { dcos node --json | jq -e ".[0].reserved_resources.\"hello-role\" | .disk == 16 and .cpus == 0.2"; }
 	eventually 20 expect_reserved
+'
+
+# What ZooKeeper serves to a process in a task, without a login.
+reach() { dcos task exec "$1" /usr/bin/python3 "$PWD/tests/lib/zookeeper_reach.py" "${3:-master.mesos}" "$2"; }
+add_app() {
+	dcos marathon app add "{\"id\": \"$1\", \"cmd\": \"exec sleep 1000\", \"cpus\": 0.1, \"mem\": 128, $2}"
+	eventually 40 dcos task exec "$1" true
+}
+scheduler='"labels": {"DCOS_COMMONS_API_VERSION": "v1"}'
+
+test_case 'only its own tasks use its nodes in ZooKeeper' '
+	own="masters read write multi"
+	add_app /plain "\"labels\": {\"target_configuration\": \"1\"}"
+	add_app /team/other "$scheduler, \"container\": {\"type\": \"MESOS\"}, \"networks\": [{\"mode\": \"container/bridge\"}]"
+	[ "$(reach node-0-server /dcos-service-hello)" = "$own" ]
+	[ "$(reach node-0-server /dcos-service-team__other)" = masters ]
+	for root in hello plain marathon; do [ "$(reach /plain /dcos-service-$root)" = masters ]; done
+	[ "$(reach /team/other /dcos-service-hello)" = masters ]
+	[ "$(tests/lib/zookeeper_reach.py 192.168.65.90 /dcos-service-hello)" = masters ]
+	for master in 192.168.65.{90,91,92}; do
+		[ "$(reach /team/other /dcos-service-team__other "$master")" = "$own" ]
+	done
+	dcos marathon app remove --force /plain
+	dcos marathon app remove --force /team/other
 '
 
 test_case 'its task is started again on the same volume' '

@@ -89,6 +89,8 @@ def keep_certificate():
         return
     for name, text in make_certificate().items():
         call("PUT", f"/secrets/v1/secret/default/{NAME}/node-0__{name}", 201, {"author": account["uid"], "value": text, "description": "made by the SDK"})
+        call("PATCH", f"/secrets/v1/secret/default/{NAME}/node-0__{name}", 204,
+             {"author": account["uid"], "value": text, "description": "renewed by the SDK"})
 
 
 # ---- resources and the task ----
@@ -110,6 +112,12 @@ def plain(row):
     return {key: v for key, v in row.items() if key != "disk"}
 
 
+def leading_master():
+    """As libmesos finds it for zk://master.mesos:2181/mesos."""
+    first = min(name for name in zk.get_children("/mesos") if name.startswith("json.info_"))
+    return "{ip}:{port}".format(**json.loads(zk.get("/mesos/" + first)[0])["address"])
+
+
 def resource_ids(rows):
     return {label["value"] for row in rows for r in row.get("reservations", []) for label in r.get("labels", {}).get("labels", [])}
 
@@ -122,6 +130,7 @@ def launch(offer, have):
     command = "openssl verify -CAfile node.ca node.crt && echo started >>data/starts && wc -l <data/starts && " \
         "until [ -e data/end ]; do sleep 0.1; done; rm data/end; sleep 1; exit 1"
     task = mesos.task(offer, f"{NAME}.node-0-server__{number}", command) | {
+        "labels": {"labels": [{"key": "target_configuration", "value": number}]},
         "name": "node-0-server", "resources": have["task"], "container": {"type": "MESOS", "volumes": [shared] + [secret(n) for n in ("crt", "ca")]}}
     executor = {"type": "DEFAULT", "executor_id": value(f"{NAME}.node__{number}"), "name": "node", "framework_id": value(framework.id), "resources": have["executor"]}
     return {"type": "LAUNCH_GROUP", "launch_group": {"executor": executor, "task_group": {"tasks": [task]}}}
@@ -179,19 +188,21 @@ def uninstall():
     for name in secrets():
         call("DELETE", f"/secrets/v1/secret/default/{NAME}/{name}", 204)
     framework.end()
-    zk.delete(HOME, recursive=True)
+    for name in set(zk.get_children(HOME)) - {"lock"}:
+        zk.delete(f"{HOME}/{name}", recursive=True)
 
 
 threading.Thread(target=http.server.ThreadingHTTPServer(("", int(os.environ["PORT_API"])), Api).serve_forever, daemon=True).start()
 assert int(mesos.Master("leader.mesos").get("/dcos-metadata/dcos-version.json")["version"].split(".")[1]) >= 10
 token = log_in()
-zk = KazooClient("master.mesos:2181", auth_data=[("digest", account["uid"] + ":" + token.removeprefix("token="))])
+zk = KazooClient("master.mesos:2181")        # the SDK sends no credentials
 zk.start()
+zk.Lock(HOME + "/lock").acquire()
 leaving, known = os.environ.get("SDK_UNINSTALL") == "true", zk.exists(HOME + "/FrameworkID")
 if not leaving or known:
     keep_certificate()
     old = {"id": value(zk.get(HOME + "/FrameworkID")[0].decode())} if known else {}
-    framework = mesos.Framework(mesos.Master("leader.mesos:5050", token), NAME, user="nobody", role=ROLE, principal=account["uid"], checkpoint=True, failover_timeout=TWO_WEEKS,
+    framework = mesos.Framework(mesos.Master(leading_master(), token), NAME, user="nobody", role=ROLE, principal=account["uid"], checkpoint=True, failover_timeout=TWO_WEEKS,
                                 capabilities=["PARTITION_AWARE", "RESERVATION_REFINEMENT"], **old)
     plan["framework"] = framework.id
     if not known:

@@ -90,6 +90,7 @@ TEST(host_needs, each_feature_needs_its_permission_and_ordinary_tasks_none)
 		{ SAFE LABEL("VIP_PORT0", "tcp://1.2.3.4:80"),        ":names" },
 		{ SAFE LABEL("DCOS_SERVICE_NAME", "kafka"),           ":names" },
 		{ SAFE LABEL("DCOS_SERVICE_NAME", "shop/web"),        "" },
+		{ SAFE LABEL("DCOS_COMMONS_API_VERSION", "v1"),       ":zookeeper" },
 		{ "'container':{'type':'MESOS'," VOLUME("/", "x") "}", ":files:user:root" },
 	};
 	AUTO_ARENA struct arena a = ARENA_INIT;

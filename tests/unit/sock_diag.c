@@ -2,6 +2,7 @@
 /* Who listens, as the kernel sees it. */
 #include <arpa/inet.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "net/linux/sock_diag.h"
@@ -41,4 +42,26 @@ TEST(sock_diag, a_port_listens_from_listen_to_close_and_no_other_does)
 		TRUE(!listens(port));
 		EQ_INT(close(other), 0);
 	}
+}
+
+TEST(sock_diag, a_connection_is_found_by_its_addresses_also_on_an_ipv6_socket)
+{
+	struct sock_addr server, client, mapped;
+	struct err e = { 0 };
+	struct stat st;
+	uint32_t inode;
+	AUTO_FD int listener = -1;
+	AUTO_FD int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	uint16_t port = bound(AF_INET, &listener);
+	EQ_INT(listen(listener, 1), 0);
+	EQ_INT(sock_addr_parse(&server, "127.0.0.1", port, &e), 0);
+	EQ_INT(sock_addr_parse(&mapped, "::ffff:127.0.0.1", port, &e), 0);
+	EQ_INT(connect(fd, &mapped.sa, mapped.len), 0);
+	EQ_INT(sock_local_addr(fd, &mapped, &e), 0);
+	EQ_INT(sock_addr_parse(&client, "127.0.0.1", sock_addr_port(&mapped), &e), 0);
+	EQ_INT(fstat(fd, &st), 0);
+	EQ_INT(sock_inode(NULL, &client, &server, &inode, &e), 0);
+	EQ_INT(inode, st.st_ino);
+	EQ_INT(sock_inode(NULL, &server, &server, &inode, &e), 0);       /* not the listener */
+	EQ_INT(inode, 0);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Deletes UDP entries from the kernel's connection tracking table with ctnetlink. */
+/* Reads and deletes entries of the kernel's connection tracking table with ctnetlink. */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <netinet/in.h>
@@ -75,4 +76,62 @@ void rules_forget_flows(const struct rules_port *ports, size_t count)
 		(void)nl_ask(NETLINK_NETFILTER, &m);          /* the flow may have expired already */
 	}
 	buf_fini(&s.tuples);
+}
+
+/* ---- the origin of a connection ---- */
+
+struct flow_ends {
+	struct sockaddr_in *from, *to;
+	bool read;
+};
+
+static bool copy_value(void *out, size_t size, struct str nest, uint16_t type)
+{
+	struct str value = nl_within(nest, type);
+	if (value.len == size)
+		memcpy(out, value.p, size);
+	return value.len == size;
+}
+
+static void on_origin(void *arg, const struct nlmsghdr *h)
+{
+	struct flow_ends *f = arg;
+	const size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
+	if (h->nlmsg_len <= head)
+		return;
+	struct str tuple = nl_find((const char *)h + head, h->nlmsg_len - head, CTA_TUPLE_ORIG);
+	struct str ip = nl_within(tuple, CTA_TUPLE_IP), ports = nl_within(tuple, CTA_TUPLE_PROTO);
+	f->read = copy_value(&f->from->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_SRC) &&
+		  copy_value(&f->to->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_DST) &&
+		  copy_value(&f->from->sin_port, sizeof(in_port_t), ports, CTA_PROTO_SRC_PORT) &&
+		  copy_value(&f->to->sin_port, sizeof(in_port_t), ports, CTA_PROTO_DST_PORT);
+}
+
+static void put_reply_tuple(struct nl_msg *m, const struct flow_ends *f)
+{
+	const uint8_t tcp = IPPROTO_TCP;
+	struct nlattr *tuple = nl_nest(m, CTA_TUPLE_REPLY), *part = nl_nest(m, CTA_TUPLE_IP);
+	nl_put_u32(m, CTA_IP_V4_SRC, f->to->sin_addr.s_addr);
+	nl_put_u32(m, CTA_IP_V4_DST, f->from->sin_addr.s_addr);
+	nl_nest_end(m, part);
+	part = nl_nest(m, CTA_TUPLE_PROTO);
+	(void)nl_put(m, CTA_PROTO_NUM, &tcp, sizeof(tcp));
+	(void)nl_put(m, CTA_PROTO_SRC_PORT, &f->to->sin_port, sizeof(in_port_t));
+	(void)nl_put(m, CTA_PROTO_DST_PORT, &f->from->sin_port, sizeof(in_port_t));
+	nl_nest_end(m, part);
+	nl_nest_end(m, tuple);
+}
+
+int rules_flow_origin(struct sock_addr *client, struct sock_addr *server, struct err *e)
+{
+	assert(client->sa.sa_family == AF_INET && server->sa.sa_family == AF_INET);
+	struct flow_ends f = { .from = &client->in, .to = &server->in };
+	NL_MSG(m, 64 + TUPLE_MAX);
+	begin(&m, TYPE(IPCTNL_MSG_CT_GET), NLM_F_ACK);
+	put_reply_tuple(&m, &f);
+	int rc = nl_dump(NETLINK_NETFILTER, &m, on_origin, &f);
+	if (rc == -ENOENT || (rc == 0 && f.read))        /* without an entry there is no NAT */
+		return 0;
+	errno = rc == 0 ? EPROTO : -rc;
+	return err_sys(e, "look up a connection in the conntrack table");
 }

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "net/sock.h"
 #include "net/linux/nft.h"
 
 struct rules_port {
@@ -30,6 +31,11 @@ int rules_port_taken(const struct rules_port *port, bool *out, struct err *e);
  * the first packet of a flow, so an existing flow would never reach the new container. Best effort.
  */
 void rules_forget_flows(const struct rules_port *ports, size_t count);
+/*
+ * Undo this machine's NAT: replace the IPv4 addresses of an outgoing TCP connection, as its server
+ * sees them, by those of the client's socket.
+ */
+int rules_flow_origin(struct sock_addr *client, struct sock_addr *server, struct err *e);
 
 struct rules_network { uint32_t ip4; int prefix; };     /* host byte order */
 /*

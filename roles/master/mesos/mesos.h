@@ -135,3 +135,8 @@ void mesos_explain_offers(struct mesos *ms, const char *framework_id, struct are
 const char *mesos_agent_trouble(struct mesos *ms, const char *agent_id, struct arena *a, const char **out_host);
 /* Gets the address of an agent's API, for proxies. Returns false if it is unknown. */
 bool mesos_agent_addr(struct mesos *ms, const char *agent_id, struct sock_addr *out);
+/*
+ * Gets the connection of the agent with that address, borrowed for this turn. Errors: E_NOTLEADER,
+ * E_BUSY (it is not connected), E_DENIED (there is no such agent).
+ */
+int mesos_agent_peer(struct mesos *ms, const char *ip, struct rpc_peer **out, struct err *e);

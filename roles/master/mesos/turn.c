@@ -165,6 +165,24 @@ static void on_pong(struct rpc_call *c, struct str reply, const struct err *e)
 		agents_pong(mesos_enter(ac->ms), ac->conn.agent, e->code == 0);
 }
 
+int mesos_agent_peer(struct mesos *ms, const char *ip, struct rpc_peer **out, struct err *e)
+{
+	bool known = false;
+	if (!ms->model)
+		return err_set(e, E_NOTLEADER, "no master leads at the moment");
+	list_each(&ms->model->agent_list, it) {
+		const struct agent *a = list_entry(it, struct agent, link);
+		if (!cstr_eq(a->ip, ip))
+			continue;
+		known = true;
+		*out = a->conn ? container_of(a->conn, struct agent_conn, conn)->peer : NULL;
+		if (*out)
+			return 0;
+	}
+	return known ? err_set(e, E_BUSY, "the agent at %s is not connected", ip)
+		     : err_set(e, E_DENIED, "%s is not the address of an agent", ip);
+}
+
 static void do_ping(struct mesos *ms, struct agent_conn *ac)
 {
 	if (!ac->peer || ac->pinging)

@@ -81,6 +81,7 @@ void zk_client_free(struct zk_client *c)
 	if (map_find(&zk->sessions, zk_session_key(&c->session)) == c)
 		map_remove(&zk->sessions, zk_session_key(&c->session));
 	zk_submit_cancel(&c->hello.submit);
+	zk_inquiry_cancel(&c->service.inquiry);
 	loop_timer_stop(&c->timer);
 	loop_defer_cancel(&c->end);
 	zk_pulse_forget(c);
@@ -233,21 +234,25 @@ static void start_first(struct zk_client *c, struct zk_call *call)
 /*
  * Answers finished requests and starts those that can start. c->next is the oldest one not yet
  * started; only changes or one sync precede it. Reads wait while the client's backlog is large.
+ * Nothing starts while the client is being identified.
  */
 static void advance(struct zk_client *c)
 {
+	bool held = c->service.state == ZK_SERVICE_ASKING;
 	while (c->state == ZK_OPEN && !list_empty(&c->calls)) {
 		struct zk_call *first = list_entry(c->calls.next, struct zk_call, link);
 		bool in_turn = first->op->kind != ZK_OP_CHANGE || c->read_only || first->refused;
 		if (first->done)
 			answer(c, first, buf_view(&first->answer));
-		else if (first == c->next && in_turn && c->wire->backlog(c->on) <= LIMIT_STREAM_HIGH_BYTES)
+		else if (!held && first == c->next && in_turn &&
+			 c->wire->backlog(c->on) <= LIMIT_STREAM_HIGH_BYTES)
 			start_first(c, first);
 		else
 			break;
 	}
 	bool syncing = !list_empty(&c->calls) && list_entry(c->calls.next, struct zk_call, link)->op->kind == ZK_OP_OTHER;
-	while (c->state == ZK_OPEN && c->next && c->next->op->kind == ZK_OP_CHANGE && !syncing && !c->read_only && !c->next->refused) {
+	while (!held && c->state == ZK_OPEN && c->next && c->next->op->kind == ZK_OP_CHANGE &&
+	       !syncing && !c->read_only && !c->next->refused) {
 		struct zk_call *call = c->next;
 		c->next = after(c, call);
 		start_change(call);
@@ -261,10 +266,17 @@ void zk_client_drained(struct zk_client *c)
 		advance(c);
 }
 
+static void on_service_decided(struct zk_client *c)
+{
+	for (struct zk_call *call = c->next; call; call = after(c, call))
+		call->refused = call->refused && !zk_client_may(c, call->op, body_of(call));
+	zk_client_drained(c);
+}
+
 static void take_request(struct zk_client *c, const struct zk_op *op, int32_t xid, struct str body)
 {
 	struct zk_call *call = call_new(c, op, xid, body);
-	call->refused = !zk_client_may(c, op);
+	call->refused = !zk_client_may(c, op, body);
 	list_push(&c->calls, &call->link);
 	c->call_count++;
 	c->call_bytes += body.len;
@@ -388,6 +400,7 @@ struct zk_client *zk_client_new(struct zookeeper *zk, const struct sock_addr *fr
 	arena_init(&c->ids_arena, ARENA_MAX_DEFAULT);
 	buf_init(&c->held, LIMIT_ZK_BACKLOG_BYTES);
 	c->ended = on_end;
+	c->service.decided = on_service_decided;
 	list_push(&zk->clients, &c->link);
 	zk->client_count++;
 	sock_addr_text(from, c->address);

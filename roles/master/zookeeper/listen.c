@@ -76,6 +76,18 @@ static bool may_come(const struct zookeeper *zk, const struct sock_addr *from)
 	return zk->client_count < LIMIT_ZK_CONNECTIONS && (most == 0 || connections_from(zk, from) < (size_t)most);
 }
 
+static void welcome(struct port *p, int fd, const struct sock_addr *from)
+{
+	struct sock_addr to;
+	struct err ignored = { 0 };
+	bool known = sock_local_addr(fd, &to, &ignored) == 0;
+	struct stream *s = stream_accepted(p->zk->loop, fd, p->tls, &stream_events, NULL);
+	struct zk_client *c = zk_client_new(p->zk, from, &wire, s);
+	if (known)
+		sock_addr_text(&to, c->server);
+	stream_set(s, &stream_events, c);
+}
+
 static void on_retry(struct loop_timer *t) { loop_fd_set(container_of(t, struct port, retry)->watch, LOOP_READ); }
 
 static void on_fd(struct loop_fd *w, int events UNUSED)
@@ -91,8 +103,7 @@ static void on_fd(struct loop_fd *w, int events UNUSED)
 		if (fd < 0)
 			return;
 		if (may_come(p->zk, &from)) {
-			struct stream *s = stream_accepted(p->zk->loop, fd, p->tls, &stream_events, NULL);
-			stream_set(s, &stream_events, zk_client_new(p->zk, &from, &wire, s));
+			welcome(p, fd, &from);
 			continue;
 		}
 		char text[SOCK_ADDR_TEXT];

@@ -2,7 +2,7 @@
 /*
  * The cluster's access control for ZooKeeper clients, in addition to node ACLs (access.c). In a
  * strict cluster a client must authenticate with a token or a node's certificate. A user who logged
- * in with a token is "dcos:USER" in ACLs.
+ * in with a token is "dcos:USER" in ACLs. services.c has the exceptions.
  */
 #include "roles/master/iam/iam.h"
 #include "roles/master/zookeeper/zookeeper_int.h"
@@ -23,7 +23,7 @@ bool zk_client_login(struct zk_client *c, struct str auth)
 	return true;
 }
 
-bool zk_client_may(const struct zk_client *c, const struct zk_op *op)
+bool zk_client_may(struct zk_client *c, const struct zk_op *op, struct str body)
 {
 	const char *uid = NULL;
 	if (!zk_wants_login(c->zk) || op->type == ZK_CLOSE_SESSION)
@@ -34,5 +34,9 @@ bool zk_client_may(const struct zk_client *c, const struct zk_op *op)
 		if (str_eq(c->ids.rows[i].scheme, STR("dcos")))
 			uid = c->ids.rows[i].id.p;
 	}
+	if (!uid && zk_service_may(c, op, body))
+		return true;
+	if (c->service.state == ZK_SERVICE_ASKING)
+		return false;                    /* not final, so the audit log gets no line yet */
 	return access_allows(iam_access(iam_of(c->zk)), uid, op->kind == ZK_OP_CHANGE ? "zookeeper:write" : "zookeeper:read", c->address);
 }

@@ -10,6 +10,7 @@
  *   listen.c    ports and connections                                           link.c     RPC between masters
  *   publish.c   the masters, for clients of zk://…                              edit.c     changes by operators
  *   login.c     which clients a strict cluster serves
+ *   services.c  the nodes of SDK services, whose tasks cannot log in
  *   jute.c tree.c access.c change.c quota.c events.c watches.c are pure
  *
  * Clients and the leader are reached through struct zk_wire and struct zk_link, which the simulator replaces.
@@ -134,6 +135,34 @@ void zk_foreign_stop(struct zookeeper *zk);      /* fails all of them with E_CLO
 void zk_serve_change(struct zookeeper *zk, struct zk_foreign *f, struct str payload,
 		     void (*done)(struct zk_foreign *f, struct str reply, const struct err *e));
 
+/* ---- services.c ---- */
+
+struct zk_client;
+
+/* Asks an agent whether a connection comes from a service's task. */
+struct zk_inquiry {
+	struct rpc_call call;
+	struct loop_timer deadline;
+	struct err failure;              /* the result if the deadline passes */
+	void (*done)(struct zk_inquiry *q, const struct err *e);
+};
+/*
+ * question: a dcos.ServiceConnection. relayed: from a follower, so it is not forwarded again. done
+ * runs in a later turn, with 0 for yes, E_DENIED for no, and another error if nobody can tell now.
+ */
+void zk_inquiry_start(struct zk_inquiry *q, struct master *m, struct str question, bool relayed,
+		      void (*done)(struct zk_inquiry *q, const struct err *e));
+void zk_inquiry_cancel(struct zk_inquiry *q);
+
+struct zk_service {
+	enum { ZK_SERVICE_UNASKED, ZK_SERVICE_ASKING, ZK_SERVICE_CONFIRMED, ZK_SERVICE_DENIED } state;
+	const char *root;                /* "/dcos-service-NAME", in the client's ids_arena */
+	struct zk_inquiry inquiry;
+	void (*decided)(struct zk_client *c);    /* the state has left ZK_SERVICE_ASKING */
+};
+/* Whether a request needs no login. If it sets the state to ZK_SERVICE_ASKING, ask again later. */
+bool zk_service_may(struct zk_client *c, const struct zk_op *op, struct str body);
+
 /* ---- client.c ---- */
 
 struct zk_client {
@@ -157,6 +186,8 @@ struct zk_client {
 	struct arena ids_arena;
 	struct zk_ids ids;               /* its identities, the ip first */
 	char address[SOCK_ADDR_TEXT];    /* with the port */
+	char server[SOCK_ADDR_TEXT];     /* the address that it connected to */
+	struct zk_service service;
 	struct list calls;               /* struct zk_call, in arrival order */
 	struct zk_call *next;            /* the oldest one not yet started */
 	size_t call_count, call_bytes, changing;
@@ -248,7 +279,7 @@ void zk_edits_end(struct zookeeper *zk);
 /* ---- login.c: users of the cluster ---- */
 bool zk_wants_login(const struct zookeeper *zk);
 bool zk_client_login(struct zk_client *c, struct str auth);      /* auth: "USER:TOKEN" in place of a password; false if invalid */
-bool zk_client_may(const struct zk_client *c, const struct zk_op *op);
+bool zk_client_may(struct zk_client *c, const struct zk_op *op, struct str body);
 
 /* ---- words.c ---- */
 

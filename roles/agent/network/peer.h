@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tells a master whether a TCP connection to it comes from a service of the DC/OS SDK on this
+ * agent. The kernel is the witness: a process in the cgroup of one of the service's tasks must have
+ * the connection's socket open. Addresses alone prove nothing, because tasks share the agent's.
+ */
+#pragma once
+
+#include "net/rpc.h"
+
+/* Serves SERVICE_CONNECTION. E_DENIED: no. E_BUSY, E_IO: unknown, ask again. */
+void peer_on_service_connection(struct rpc_peer *p, struct rpc_req *req, struct str payload);
