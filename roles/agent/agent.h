@@ -112,7 +112,7 @@ struct agent {
 	size_t nested_count;             /* containers launched through the API */
 	struct list ended_sessions;      /* struct nested, oldest first */
 	size_t ended_session_count;
-	int peer_checks;                 /* in progress, see network/peer.h */
+	int peer_checks;                 /* in progress, see peer.h */
 	int orphans_ending;              /* orphan destroy operations in progress */
 };
 

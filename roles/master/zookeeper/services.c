@@ -7,7 +7,7 @@
  *   - The tasks of the service team/kafka may use /dcos-service-team__kafka and the nodes below it.
  *
  * The first request for such a node names the service. The agent at the client's address then
- * checks that one of the service's tasks has the connection (roles/agent/network/peer.c). Followers
+ * checks that one of the service's tasks has the connection (roles/agent/peer.c). Followers
  * ask through the leader. The answer holds for the life of the connection.
  *
  *   UNASKED --> ASKING --> CONFIRMED or DENIED; without an answer the connection is closed

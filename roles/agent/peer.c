@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* See peer.h. A worker thread reads /proc, because a task may have very many descriptors. */
-#include "roles/agent/network/peer.h"
+#include "roles/agent/peer.h"
 
 #include <dirent.h>
 #include <stdio.h>
