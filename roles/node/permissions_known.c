@@ -16,6 +16,7 @@ static const char *const others[] = {
 	MASTER_RID("executor:app_id"),
 	PERMISSION_HOST ":files",
 	PERMISSION_HOST ":names",
+	PERMISSION_HOST ":network",
 	PERMISSION_HOST ":privileged",
 	PERMISSION_HOST ":user",
 	PERMISSION_HOST ":zookeeper",
