@@ -4,6 +4,8 @@
 #include <time.h>
 #include <zlib.h>
 
+#include "net/base/file.h"
+
 #define LOCAL 0x04034b50u
 #define CENTRAL 0x02014b50u
 #define DIRECTORY_END 0x06054b50u
@@ -34,12 +36,8 @@ static void put32(struct buf *b, uint32_t v)
 
 static int write_out(struct zip *z, const struct buf *b, struct err *e)
 {
-	for (size_t done = 0; done < b->len;) {
-		ssize_t n = write(z->fd, b->data + done, b->len - done);
-		if (n <= 0)
-			return err_sys(e, "write the archive");
-		done += (size_t)n;
-	}
+	if (file_write_all(z->fd, buf_view(b)) != 0)
+		return err_sys(e, "write the archive");
 	z->size += (int64_t)b->len;
 	return 0;
 }

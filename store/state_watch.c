@@ -5,6 +5,8 @@
  */
 #include "store/state_int.h"
 
+#include "net/base/array.h"
+
 struct store_watch {
 	void (*role)(void *arg, bool leads);             /* exactly one of the four is set */
 	void (*applied)(void *arg, uint64_t index);
@@ -16,7 +18,7 @@ struct store_watch {
 
 static void watch(struct store *s, struct store_watch w)
 {
-	s->watches = xrealloc(s->watches, (s->watch_count + 1) * sizeof(*s->watches));
+	ARRAY_GROW_ONE(s->watches, s->watch_count);
 	s->watches[s->watch_count++] = w;
 }
 

@@ -16,7 +16,7 @@
 		} \
 	} while (0)
 
-/* The same in an arena. Like arena_alloc, it does not fail at the arena's ceiling. */
+/* Like ARRAY_GROW, in an arena. As arena_alloc, it does not fail at the arena's ceiling. */
 #define ARRAY_GROW_IN(arena, v, count, cap, first) \
 	do { \
 		if ((count) == (cap)) { \
@@ -25,3 +25,7 @@
 			(v) = arena_resize((arena), (v), (count) * size_, (cap) * size_); \
 		} \
 	} while (0)
+
+/* Make room for v[count] and no more. For short arrays, which then need no capacity. */
+#define ARRAY_GROW_ONE(v, count) \
+	((v) = xrealloc((v), ((size_t)(count) + 1) * sizeof(__typeof__(*(v)))))

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <poll.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -14,15 +15,16 @@
 #define READ_STEP 4096
 #define REMOVE_ROUNDS 1000
 
-static int write_all(int fd, struct str text)
+int file_write_all(int fd, struct str bytes)
 {
-	while (text.len > 0) {
-		ssize_t n = write(fd, text.p, text.len);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
+	while (bytes.len > 0) {
+		ssize_t n = write(fd, bytes.p, bytes.len);
+		if (n >= 0)
+			bytes = str_from(bytes, (size_t)n);
+		else if (errno == EAGAIN)
+			(void)poll(&(struct pollfd){ .fd = fd, .events = POLLOUT }, 1, -1);
+		else if (errno != EINTR)
 			return -1;
-		text = str_from(text, (size_t)n);
 	}
 	return 0;
 }
@@ -43,7 +45,7 @@ int file_write(const char *path, int mode, struct str text, struct err *e)
 	AUTO_FD int fd = open(next, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
 	if (fd < 0)
 		return err_sys(e, "create '%s'", next);
-	if (fchmod(fd, (mode_t)mode) == 0 && write_all(fd, text) == 0 && fsync(fd) == 0 && rename(next, path) == 0 && file_sync_parent(path) == 0)
+	if (fchmod(fd, (mode_t)mode) == 0 && file_write_all(fd, text) == 0 && fsync(fd) == 0 && rename(next, path) == 0 && file_sync_parent(path) == 0)
 		return 0;
 	err_sys(e, "write '%s'", path);
 	(void)unlink(next);
@@ -53,7 +55,7 @@ int file_write(const char *path, int mode, struct str text, struct err *e)
 int file_replace(const char *next, const char *path, int mode, struct str text, struct err *e)
 {
 	AUTO_FD int fd = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
-	if (fd >= 0 && write_all(fd, text) == 0 && rename(next, path) == 0)
+	if (fd >= 0 && file_write_all(fd, text) == 0 && rename(next, path) == 0)
 		return 0;
 	int rc = err_sys(e, "write '%s'", path);
 	(void)unlink(next);

@@ -18,6 +18,11 @@ int file_write_text(const char *path, int mode, const char *text, struct err *e)
  * name.
  */
 int file_replace(const char *next, const char *path, int mode, struct str text, struct err *e);
+/*
+ * Write all of `bytes`, waiting for room if `fd` is non-blocking. Returns 0, or -1 with errno set:
+ * unlike a short write, it tells why a disk took only a part.
+ */
+int file_write_all(int fd, struct str bytes);
 /* Read a whole file as a NUL-terminated string that the caller frees. E_TOOBIG at FILE_READ_MAX. */
 int file_read(const char *path, char **out, struct err *e);
 /* Sync the directory that contains `path`, to make its entries durable. */

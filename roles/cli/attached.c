@@ -9,6 +9,7 @@
 #include <sys/ioctl.h>
 #include <termios.h>
 
+#include "net/base/file.h"
 #include "net/protobuf/pb_util.h"
 #include "net/http/recordio.h"
 #include "roles/cli/client_int.h"
@@ -70,18 +71,9 @@ static void end(struct attached *a)
 
 /* ---- output ---- */
 
-/* Writes all bytes, even to a non-blocking descriptor. */
 static void put(int fd, struct str bytes)
 {
-	while (bytes.len > 0) {
-		ssize_t n = write(fd, bytes.p, bytes.len);
-		struct pollfd wait = { .fd = fd, .events = POLLOUT };
-		if (n < 0 && errno == EAGAIN)
-			(void)poll(&wait, 1, -1);
-		else if (n < 0 && errno != EINTR)
-			return;                  /* the reader is gone */
-		bytes = str_from(bytes, n > 0 ? (size_t)n : 0);
-	}
+	(void)file_write_all(fd, bytes);         /* fails only if the reader is gone */
 }
 
 static int show(struct str record, struct err *e)

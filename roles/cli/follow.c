@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "net/base/array.h"
 #include "net/base/time.h"
 #include "net/http/sse.h"
 #include "roles/cli/marathon.h"
@@ -47,7 +48,7 @@ void source_free(struct source *s)
 
 void sources_add(struct sources *all, struct source *s)
 {
-	all->rows = xrealloc(all->rows, (all->count + 1) * sizeof(*all->rows));
+	ARRAY_GROW_ONE(all->rows, all->count);
 	all->rows[all->count++] = s;
 }
 

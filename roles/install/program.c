@@ -8,6 +8,8 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 
+#include "net/base/file.h"
+
 /* Pass the input in a memfd, so that a full pipe cannot block either side. */
 static int input_fd(struct str input)
 {
@@ -16,7 +18,7 @@ static int input_fd(struct str input)
 	if (input.len == 0)
 		return open("/dev/null", O_RDONLY | O_CLOEXEC);
 	int fd = memfd_create("input", MFD_CLOEXEC);
-	if (fd >= 0 && (write(fd, input.p, input.len) != (ssize_t)input.len || lseek(fd, 0, SEEK_SET) != 0)) {
+	if (fd >= 0 && (file_write_all(fd, input) != 0 || lseek(fd, 0, SEEK_SET) != 0)) {
 		(void)close(fd);
 		return -1;
 	}

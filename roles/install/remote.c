@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "net/base/file.h"
 #include "net/loop/loop.h"
 
 #define OUTPUT_BYTES_MAX (256 * KIB)
@@ -103,7 +104,7 @@ int remote_input(const struct site *s, struct str token, const char *file, int *
 	AUTO_FD int fd = memfd_create("installation", MFD_CLOEXEC);
 	struct stat st;
 	if (in < 0 || fd < 0 || fstat(in, &st) != 0 ||
-	    write(fd, lines.data, lines.len) != (ssize_t)lines.len)
+	    file_write_all(fd, buf_view(&lines)) != 0)
 		return err_sys(e, "copy '%s'", file);
 	for (off_t left = st.st_size; left > 0;) {
 		ssize_t n = sendfile(fd, in, NULL, (size_t)left);

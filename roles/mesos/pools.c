@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "net/base/array.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 
@@ -62,7 +63,7 @@ static struct pool *pool_get(struct pools *p, const char *role, struct kind *kin
 	struct pool *found = pool_find(p, role, kind);
 	if (found)
 		return found;
-	p->v = xrealloc(p->v, (p->count + 1) * sizeof(*p->v));
+	ARRAY_GROW_ONE(p->v, p->count);
 	p->v[p->count] = (struct pool){ .role = xstrdup(role), .kind = kind_ref(kind) };
 	return &p->v[p->count++];
 }

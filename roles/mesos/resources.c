@@ -8,6 +8,7 @@
 
 #include <math.h>
 
+#include "net/base/array.h"
 #include "net/limits.h"
 
 #define MILLI_MAX 1e15                 /* of one scalar: sums of a million of them still fit in int64 */
@@ -156,7 +157,7 @@ static struct named *named_get(struct resources *r, const char *name, mesos_v1_V
 	size_t at = r->other_count;
 	if (found)
 		return found;
-	r->others = xrealloc(r->others, (r->other_count + 1) * sizeof(*r->others));
+	ARRAY_GROW_ONE(r->others, r->other_count);
 	for (; at > 0 && strcmp(r->others[at - 1].name, name) > 0; at--)
 		r->others[at] = r->others[at - 1];
 	r->others[at] = (struct named){ .name = xstrdup(name), .type = type };
@@ -180,7 +181,7 @@ static void item_add(struct named *n, const char *item)
 	size_t at = item_at(n, item, &there);
 	if (there)
 		return;
-	n->items = xrealloc(n->items, (n->item_count + 1) * sizeof(char *));
+	ARRAY_GROW_ONE(n->items, n->item_count);
 	memmove(n->items + at + 1, n->items + at, (n->item_count - at) * sizeof(char *));
 	n->items[at] = xstrdup(item);
 	n->item_count++;

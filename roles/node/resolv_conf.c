@@ -37,7 +37,7 @@ bool resolv_conf_is_ours(const char *path)
 static int write_over(const char *path, struct str text, struct err *e)
 {
 	AUTO_FD int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
-	if (fd < 0 || write(fd, text.p, text.len) != (ssize_t)text.len)
+	if (fd < 0 || file_write_all(fd, text) != 0)
 		return err_sys(e, "write '%s'", path);
 	return 0;
 }

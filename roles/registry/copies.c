@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/limits.h"
 #include "net/tls/tls.h"
@@ -220,7 +221,7 @@ static void on_body(struct http_call *c, struct str piece)
 	if (a->err.code != 0 || a->status != 200)
 		return;
 	digest_add(a->sum, piece.p, piece.len);
-	if (write(a->fd, piece.p, piece.len) != (ssize_t)piece.len)
+	if (file_write_all(a->fd, piece) != 0)
 		(void)err_sys(&a->err, "write '%s'", a->temp);
 }
 

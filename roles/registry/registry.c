@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "net/base/address.h"
+#include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "net/http/both.h"
@@ -81,7 +82,7 @@ static void add_place(struct master_addresses *f, const char *ip)
 	struct err ignored = { 0 };
 	if (!ip || sock_addr_parse(&a, ip, 0, &ignored) != 0 || sock_addr_ip4(&a) == 0)
 		return;
-	f->ip4 = xrealloc(f->ip4, (f->count + 1) * sizeof(*f->ip4));
+	ARRAY_GROW_ONE(f->ip4, f->count);
 	f->ip4[f->count++] = sock_addr_ip4(&a);
 }
 

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/base/rnd.h"
 #include "net/limits.h"
@@ -186,7 +187,7 @@ static void on_piece(struct http_req *r, struct str piece)
 		u->looked_at = u->size + ROOM_EVERY_BYTES;
 		(void)blob_room(u->registry, &u->err);
 	}
-	if (u->err.code == 0 && write(u->fd, piece.p, piece.len) != (ssize_t)piece.len)
+	if (u->err.code == 0 && file_write_all(u->fd, piece) != 0)
 		(void)err_sys(&u->err, "write an upload");
 	if (u->err.code != 0) {
 		registry_refuse_err(let_go(u), &u->err);

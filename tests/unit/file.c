@@ -3,8 +3,12 @@
 #include "net/base/file.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -111,4 +115,18 @@ TEST(file, a_replaced_file_has_the_new_text_and_what_was_beside_it_is_gone)
 	EQ_INT(file_replace(none, path, 0600, STR("newer"), &e), E_NOTFOUND);
 	HAS(e.text, path);
 	EQ_INT(names_in_dir(), 1);
+}
+
+TEST(file, a_write_that_stops_halfway_tells_why)
+{
+	AUTO_FD int fd = memfd_create("small", 0);
+	TRUE(signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
+	struct rlimit old, small;
+	EQ_INT(getrlimit(RLIMIT_FSIZE, &old), 0);
+	small = (struct rlimit){ 4, old.rlim_max };
+	EQ_INT(setrlimit(RLIMIT_FSIZE, &small), 0);
+	int rc = file_write_all(fd, STR("more than four bytes")), why = errno;
+	EQ_INT(setrlimit(RLIMIT_FSIZE, &old), 0);
+	EQ_INT(rc, -1);
+	EQ_INT(why, EFBIG);
 }

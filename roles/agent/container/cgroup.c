@@ -503,7 +503,7 @@ static void names_add(void *arg, const char *name)
 	for (size_t i = 0; i < n->count; i++)
 		if (strcmp(n->rows[i], name) == 0)
 			return;
-	n->rows = xrealloc(n->rows, (n->count + 1) * sizeof(*n->rows));
+	ARRAY_GROW_ONE(n->rows, n->count);
 	n->rows[n->count++] = xstrdup(name);
 }
 

@@ -18,6 +18,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "net/base/file.h"
 #include "net/base/str.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/agent/container/mountfd.h"
@@ -368,13 +369,8 @@ int container_seed(const struct cgroup_host *h, const char *cgroup, const struct
 int container_run(struct container_seed *seed, struct str spec, struct err *e)
 {
 	int rc = 0;
-	while (spec.len > 0 && rc == 0) {
-		ssize_t n = write(seed->spec_fd, spec.p, spec.len);
-		if (n < 0 && errno != EINTR)
-			rc = err_sys(e, "send the spec to the container's first process");
-		if (n > 0)
-			spec = str_from(spec, (size_t)n);
-	}
+	if (file_write_all(seed->spec_fd, spec) != 0)
+		rc = err_sys(e, "send the spec to the container's first process");
 	(void)close(seed->spec_fd);
 	seed->spec_fd = -1;
 	return rc;

@@ -17,6 +17,7 @@
 #include <sys/vfs.h>
 
 #include "net/base/buf.h"
+#include "net/base/file.h"
 #include "net/base/map.h"
 #include "net/base/str.h"
 #include "roles/agent/container/fill.h"
@@ -413,7 +414,7 @@ static int copy_program(int root_fd, const char *path, struct err *e)
 		return rc;
 	AUTO_FD int to = paths_open(root_fd, path, O_WRONLY);
 	while (from >= 0 && to >= 0 && (n = read(from, block, sizeof(block))) > 0)
-		if (write(to, block, (size_t)n) != n)
+		if (file_write_all(to, str_n(block, (size_t)n)) != 0)
 			return err_sys(e, "copy this executable to '%s' in the image", path);
 	return from < 0 || to < 0 || fchmod(to, 0755) != 0
 		       ? err_sys(e, "copy this executable to '%s' in the image", path)
@@ -471,7 +472,7 @@ static int cover(const char *path, struct str text, struct err *e)
 	if (access(path, F_OK) != 0)
 		return 0;
 	AUTO_FD int fd = open(temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-	if (fd < 0 || write(fd, text.p, text.len) != (ssize_t)text.len)
+	if (fd < 0 || file_write_all(fd, text) != 0)
 		return err_sys(e, "write the container's '%s'", path);
 	int rc = bind(-1, -1, fd, path, false, e);
 	(void)unlink(temp);

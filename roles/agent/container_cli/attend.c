@@ -11,6 +11,8 @@
 #include <sys/wait.h>
 #include <termios.h>
 
+#include "net/base/file.h"
+
 #define PIECE_BYTES (64 * KIB)
 #define REST_MS 20                       /* time to drain output after the exit */
 #define LATE_MAX (3 * 64 * KIB)          /* more than pipes hold: another process is writing */
@@ -60,18 +62,7 @@ static void make_raw(struct attend_watch *w)
 /* ---- output ---- */
 
 /* Writes all of text. Returns false if the reader is gone. */
-static bool show(int fd, struct str text)
-{
-	while (text.len > 0) {
-		ssize_t n = write(fd, text.p, text.len);
-		if (n < 0 && errno == EAGAIN)
-			(void)poll(&(struct pollfd){ .fd = fd, .events = POLLOUT }, 1, -1);
-		else if (n < 0 && errno != EINTR)
-			return false;
-		text = str_from(text, n > 0 ? (size_t)n : 0);
-	}
-	return true;
-}
+static bool show(int fd, struct str text) { return file_write_all(fd, text) == 0; }
 
 static void on_output(struct attend_watch *w, int which)
 {

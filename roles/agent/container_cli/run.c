@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "net/base/file.h"
 #include "net/base/parse.h"
 #include "net/base/rnd.h"
 #include "net/base/time.h"
@@ -339,7 +340,7 @@ static int build_spec(struct run_options *r, const struct image *image, const ch
 static int write_id(const struct run_options *r, struct err *e)
 {
 	AUTO_FD int fd = r->cidfile ? open(r->cidfile, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644) : -1;
-	bool written = fd >= 0 && write(fd, r->c->row.id, strlen(r->c->row.id)) == (ssize_t)strlen(r->c->row.id);
+	bool written = fd >= 0 && file_write_all(fd, str_of(r->c->row.id)) == 0;
 	return !r->cidfile || written ? 0 : err_sys(e, "write the container's id to '%s'", r->cidfile);
 }
 

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "net/base/file.h"
 #include "net/http/http.h"
 #include "net/limits.h"
 #include "net/stream.h"
@@ -112,15 +113,12 @@ static void on_data(struct stream *s)
 		loop_stop(f->loop);
 		return;
 	}
-	while (in->len > 0) {
-		ssize_t n = write(f->fd, in->data, in->len);
-		if (n < 0 && errno != EINTR) {
-			(void)err_sys(&f->err, "write the fetched file");
-			loop_stop(f->loop);
-			return;
-		}
-		buf_drop(in, n > 0 ? (size_t)n : 0);
+	if (file_write_all(f->fd, buf_view(in)) != 0) {
+		(void)err_sys(&f->err, "write the fetched file");
+		loop_stop(f->loop);
+		return;
 	}
+	buf_drop(in, in->len);
 	if (now - f->told_us >= PROGRESS_US) {
 		f->told_us = now;
 		f->progress(f->arg, f->bytes, -1);

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "net/base/file.h"
 #include "net/http/http.h"
 #include "net/limits.h"
 #include "roles/agent/fetch/plan.h"
@@ -65,27 +66,18 @@ static void on_head(struct http_call *c UNUSED, const struct http_answer *a)
 	end(d);
 }
 
-static int write_all(int fd, struct str data, struct err *e)
-{
-	while (data.len > 0) {
-		ssize_t n = write(fd, data.p, data.len);
-		if (n < 0 && errno != EINTR)
-			return err_sys(e, "write the fetched file");
-		data = str_from(data, n > 0 ? (size_t)n : 0);
-	}
-	return 0;
-}
-
 static void on_body(struct http_call *c, struct str piece)
 {
 	struct fetch_download *d = http_call_arg(c);
 	int64_t now = loop_now_us(d->loop);
 	d->bytes += (int64_t)piece.len;
 	loop_timer_start(d->loop, &d->stall, LIMIT_FETCH_STALL_US, on_stall);
-	int rc = d->bytes > LIMIT_FETCH_BYTES
-			 ? err_set(&d->err, E_TOOBIG, "the file is larger than %lld bytes",
-				   LIMIT_FETCH_BYTES)
-			 : write_all(d->fd, piece, &d->err);
+	int rc = 0;
+	if (d->bytes > LIMIT_FETCH_BYTES)
+		rc = err_set(&d->err, E_TOOBIG, "the file is larger than %lld bytes",
+			     LIMIT_FETCH_BYTES);
+	else if (file_write_all(d->fd, piece) != 0)
+		rc = err_sys(&d->err, "write the fetched file");
 	if (rc != 0)
 		end(d);
 	else if (now - d->told_us >= PROGRESS_US) {

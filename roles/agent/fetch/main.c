@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "net/base/file.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/jobs.pb.h"
@@ -125,9 +126,8 @@ static int copy(int from, int to, struct err *e)
 		bytes += n;
 		if (bytes > LIMIT_FETCH_BYTES)
 			return err_set(e, E_TOOBIG, "the file is larger than %lld bytes", LIMIT_FETCH_BYTES);
-		for (ssize_t done = 0, part; done < n; done += part)
-			if ((part = write(to, block + done, (size_t)(n - done))) < 0)
-				return err_sys(e, "write the fetched file");
+		if (file_write_all(to, str_n(block, (size_t)n)) != 0)
+			return err_sys(e, "write the fetched file");
 	}
 	return n < 0 ? err_sys(e, "read") : 0;
 }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "net/base/array.h"
 #include "net/base/time.h"
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/containers.h"
@@ -49,7 +50,7 @@ static bool end_executor(void *arg, struct str key UNUSED, struct str value)
 	struct err e = { 0 };
 	if (pb_read(&arena, rec_CheckpointTask_fields, value, &row, &e) != 0 || !lives(&row) || kill(row.executor_pid, SIGTERM) != 0)
 		return true;
-	p->rows = xrealloc(p->rows, (p->count + 1) * sizeof(*p->rows));
+	ARRAY_GROW_ONE(p->rows, p->count);
 	p->rows[p->count++] = row.executor_pid;
 	return true;
 }

@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <sys/mman.h>
 
+#include "net/base/file.h"
+
 #define ERROR_BYTES_MAX 4096
 #define PIECE_BYTES 4096
 
@@ -114,7 +116,7 @@ static int input_file(struct str input, struct err *e)
 	if (input.len == 0)
 		return -1;
 	AUTO_FD int fd = memfd_create("dcos-job", MFD_CLOEXEC);
-	if (fd < 0 || write(fd, input.p, input.len) != (ssize_t)input.len || lseek(fd, 0, SEEK_SET) != 0) {
+	if (fd < 0 || file_write_all(fd, input) != 0 || lseek(fd, 0, SEEK_SET) != 0) {
 		(void)err_sys(e, "prepare the input of a process");
 		return -1;
 	}

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "net/base/file.h"
 #include "net/tls/tls.h"
 #include "roles/agent/sandbox.h"
 #include "roles/node/node.h"
@@ -25,7 +26,7 @@ static int write_file(struct image_builder *m, const char *name, struct str text
 {
 	const char *path = arena_printf(m->arena, "%s/%s", m->dir, name);
 	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-	return fd < 0 || write(fd, text.p, text.len) != (ssize_t)text.len ? err_sys(e, "write '%s'", path) : 0;
+	return fd < 0 || file_write_all(fd, text) != 0 ? err_sys(e, "write '%s'", path) : 0;
 }
 
 static int write_blob(struct image_builder *m, struct str text, struct image_blob *out, struct err *e)

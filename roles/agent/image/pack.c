@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <zlib.h>
 
+#include "net/base/file.h"
 #include "net/tls/tls.h"
 #include "roles/agent/image/documents.h"
 #include "roles/agent/image/pack_int.h"
@@ -15,18 +16,6 @@
 #define BLOCK_BYTES (64 * 1024)
 #define GZIP_HEADER 16                   /* added to windowBits; the header has no time or name */
 #define GZIP_MEMORY 8                    /* zlib's default */
-
-static int write_all(int fd, const uint8_t *data, size_t len, const char *name, struct err *e)
-{
-	while (len > 0) {
-		ssize_t n = write(fd, data, len);
-		if (n < 0 && errno != EINTR)
-			return err_sys(e, "write '%s'", name);
-		data += MAX(n, (ssize_t)0);
-		len -= (size_t)MAX(n, (ssize_t)0);
-	}
-	return 0;
-}
 
 /* Starts a tar archive that is written through fn. Returns NULL on E_IO. */
 static struct archive *begin_tar(void *arg, archive_write_callback *fn, struct err *e)
@@ -55,8 +44,9 @@ struct pack {
 static la_ssize_t on_tar(struct archive *a, void *arg, const void *data, size_t len)
 {
 	struct pack *p = arg;
-	if (write_all(p->fd, data, len, p->name, &p->err) == 0)
+	if (file_write_all(p->fd, str_n(data, len)) == 0)
 		return (la_ssize_t)len;
+	(void)err_sys(&p->err, "write '%s'", p->name);
 	archive_set_error(a, EIO, "%s", p->err.text);
 	return -1;
 }
@@ -156,8 +146,8 @@ static int deflate_on(struct packed_layer *l, const void *data, size_t len, int 
 		size_t n = sizeof(l->out) - l->z.avail_out;
 		digest_add(l->packed, l->out, n);
 		l->bytes += (int64_t)n;
-		if (write_all(l->fd, l->out, n, "a layer", &l->err) != 0)
-			return l->err.code;
+		if (file_write_all(l->fd, str_n((char *)l->out, n)) != 0)
+			return err_sys(&l->err, "write a layer");
 	} while (rc == Z_OK && (l->z.avail_out == 0 || flush == Z_FINISH));
 	return 0;
 }

@@ -205,13 +205,7 @@ static int layer_piece(struct registry_get *g, struct str piece, struct err *e)
 	struct fetched_layer *l = container_of(g, struct fetched_layer, get);
 	l->puller->untold += (int64_t)piece.len;
 	told_bytes(l->puller, TELL_BYTES);
-	while (piece.len > 0) {
-		ssize_t n = write(l->fd, piece.p, piece.len);
-		if (n < 0 && errno != EINTR)
-			return err_sys(e, "write a layer");
-		piece = str_from(piece, n > 0 ? (size_t)n : 0);
-	}
-	return 0;
+	return file_write_all(l->fd, piece) != 0 ? err_sys(e, "write a layer") : 0;
 }
 
 static void layer_done(struct registry_get *g)

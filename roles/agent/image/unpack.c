@@ -18,6 +18,7 @@
 #include <sys/syscall.h>
 #include <sys/xattr.h>
 
+#include "net/base/file.h"
 #include "net/base/str.h"
 #include "net/limits.h"
 #include "net/tls/tls.h"
@@ -433,7 +434,7 @@ static int copy_raw(struct archive *in, const char *name, int to_fd, struct err 
 		bytes += n;
 		if (bytes > LIMIT_FETCH_BYTES)
 			return err_set(e, E_TOOBIG, "'%s' holds more than %lld bytes", name, LIMIT_FETCH_BYTES);
-		if (write(to_fd, block, (size_t)n) != n)
+		if (file_write_all(to_fd, str_n(block, (size_t)n)) != 0)
 			return err_sys(e, "write the contents of '%s'", name);
 	}
 	return n < 0 ? archive_failed(in, e, "unpack", name) : 0;

@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include "net/base/file.h"
 #include "roles/agent/network/result.h"
 #include "roles/agent/host/read.h"
 #include "roles/node/node.h"
@@ -91,7 +92,7 @@ static int write_file(const char *path, const char *name, int flags, const char 
 	AUTO_FD int fd = open(file, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC | flags, 0600);
 	if (fd < 0)
 		return -errno;
-	if (write(fd, text, strlen(text)) == (ssize_t)strlen(text))
+	if (file_write_all(fd, str_of(text)) == 0)
 		return 0;
 	int error = errno;
 	(void)unlink(file);

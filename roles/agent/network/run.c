@@ -13,6 +13,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/agent/network/plugins.h"
@@ -56,7 +57,7 @@ static int start(struct plugin_program *p, const char *path, char *const *env, s
 {
 	int out[2], err[2];
 	AUTO_FD int in = memfd_create("cni", MFD_CLOEXEC);
-	if (in < 0 || write(in, request.p, request.len) != (ssize_t)request.len || lseek(in, 0, SEEK_SET) != 0)
+	if (in < 0 || file_write_all(in, request) != 0 || lseek(in, 0, SEEK_SET) != 0)
 		return err_sys(e, "prepare its configuration");
 	if (pipe2(out, O_CLOEXEC) != 0)
 		return err_sys(e, "open a pipe");

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "net/base/address.h"
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/tls/tls.h"
 #include "roles/cli/cli.h"
@@ -212,7 +213,7 @@ static int keep_authority(const char *pem, struct err *e)
 		return rc;
 	AUTO_FREE char *path = xasprintf("%.*s" CA_FILE, (int)(strrchr(toml, '/') + 1 - toml), toml);
 	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0 || write(fd, pem, strlen(pem)) != (ssize_t)strlen(pem))
+	if (fd < 0 || file_write_all(fd, str_of(pem)) != 0)
 		return err_sys(e, "write '%s'", path);
 	rc = settings_load(&s, toml, e);
 	if (rc == 0)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "net/base/array.h"
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/cli/cli.h"
@@ -66,7 +67,7 @@ static void ask(struct cluster_log_search *s, const char *node, const char *url,
 	p->node = xstrdup(node);
 	p->stream = (struct client_stream){ .path = buf_take(&path), .piece = on_piece, .accept = url[0] ? s->cli->authorization : NULL,
 					    .arg = p };
-	s->parts = xrealloc(s->parts, (s->count + 1) * sizeof(struct node_result *));
+	ARRAY_GROW_ONE(s->parts, s->count);
 	s->parts[s->count++] = p;
 	client_streams_add(s->streams, &p->stream);
 }

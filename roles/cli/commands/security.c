@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "net/base/file.h"
 #include "net/base/rnd.h"
 #include "net/jwt.h"
 #include "net/tls/sha512_crypt.h"
@@ -286,7 +287,7 @@ static int cmd_account_create(struct cli *c, struct err *e)
 static int write_key(const char *path, const char *pem, struct err *e)
 {
 	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0 || write(fd, pem, strlen(pem)) != (ssize_t)strlen(pem))
+	if (fd < 0 || file_write_all(fd, str_of(pem)) != 0)
 		return err_sys(e, "write '%s'", path);
 	return 0;
 }

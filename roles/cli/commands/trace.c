@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "net/base/array.h"
 #include "net/base/time.h"
 #include "roles/cli/cli.h"
 
@@ -73,7 +74,7 @@ static char *server_text(yyjson_val *tasks, struct str server)
 
 static void add_hop(struct trace *t, int64_t at_us, const char *where, char *what)
 {
-	t->hops = xrealloc(t->hops, (t->count + 1) * sizeof(*t->hops));
+	ARRAY_GROW_ONE(t->hops, t->count);
 	t->hops[t->count++] = (struct hop){ at_us, xstrdup(where), what };
 }
 
@@ -139,7 +140,7 @@ static void on_request(void *arg, const char *node UNUSED, yyjson_val *line)
 		return;
 	struct str id = r.trace;
 	(void)str_cut(&id, '-');                         /* VERSION-ID-SPAN-FLAGS */
-	t->slowest = xrealloc(t->slowest, (t->count + 1) * sizeof(*t->slowest));
+	ARRAY_GROW_ONE(t->slowest, t->count);
 	t->slowest[t->count++] = (struct slow){ r.total_ms, xstrdup(json_str(line, "time", "")), str_dup(r.status), str_dup(r.what),
 						str_dup(str_cut(&id, '-')) };
 }

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <sys/time.h>
 
+#include "net/base/file.h"
 #include "net/json.h"
 #include "roles/cli/config.h"
 #include "roles/cli/up/up.h"
@@ -150,7 +151,7 @@ int control_request(const char *state_dir, enum http_method method, const char *
 				       : control_none(state_dir, e);
 	AUTO_FREE char *text = xasprintf("%s %s HTTP/1.1\r\nHost: control\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
 					 http_method_name(method), path);
-	if (write(fd, text, strlen(text)) != (ssize_t)strlen(text))
+	if (file_write_all(fd, str_of(text)) != 0)
 		return err_sys(e, "send a request to the supervisor");
 	rc = read_answer(fd, &in, e);
 	if (rc != 0)

@@ -16,6 +16,7 @@
 #include <sys/statfs.h>
 #include <sys/wait.h>
 
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "net/linux/netlink.h"
@@ -292,7 +293,7 @@ static int take_bridge(const struct plan *p, struct err *e)
 	if (rc != 0)
 		return rc;
 	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-	if (fd < 0 || write(fd, c->state_dir, strlen(c->state_dir)) != (ssize_t)strlen(c->state_dir))
+	if (fd < 0 || file_write_all(fd, str_of(c->state_dir)) != 0)
 		return err_sys(e, "write '%s'", path);
 	return 0;
 }
@@ -501,7 +502,7 @@ int resolv_conf_point(const struct plan *p, struct err *e)
 	AUTO_FREE char *text = xasprintf("# dcos-node up --resolv-conf; `dcos-node down` brings the old file back\n"
 					 "options timeout:1 attempts:3\nnameserver %s\n", p->nodes[0].ip);
 	AUTO_FD int fd = open(RESOLV_CONF, O_WRONLY | O_TRUNC | O_CLOEXEC);
-	if (fd < 0 || write(fd, text, strlen(text)) != (ssize_t)strlen(text))
+	if (fd < 0 || file_write_all(fd, str_of(text)) != 0)
 		return err_sys(e, "write '%s'", RESOLV_CONF);
 	return 0;
 }

@@ -497,7 +497,7 @@ static int write_flags(const struct up_config *c, struct err *e)
 		}
 	}
 	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-	if (fd < 0 || write(fd, out.data, out.len) != (ssize_t)out.len)
+	if (fd < 0 || file_write_all(fd, buf_view(&out)) != 0)
 		return err_sys(e, "write '%s'", path);
 	return 0;
 }

@@ -8,6 +8,7 @@
  * Each group of changes is applied atomically. It is acknowledged to lb once the requests to
  * draining servers have ended, or shortly before lb's deadline for it.
  */
+#include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/json.h"
 #include "net/protobuf/pb_json.h"
@@ -367,7 +368,7 @@ void edge_sub_start(struct edge *e, const char *urls)
 			url.len--;
 		if (url.len == 0)
 			continue;
-		s->urls = xrealloc(s->urls, (s->url_count + 1) * sizeof(*s->urls));
+		ARRAY_GROW_ONE(s->urls, s->url_count);
 		s->urls[s->url_count++] = str_dup(url);
 	}
 	assert(s->url_count > 0);

@@ -16,6 +16,7 @@
 #include <stdio.h>
 
 #include "gen/version.h"
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
@@ -97,17 +98,9 @@ static void on_idle(struct loop_timer *t)
 static int write_aside(void *arg, const void *data, size_t len, struct err *e)
 {
 	struct backup_job *job = arg;
-	const uint8_t *p = data;
-	while (len > 0) {
-		ssize_t n = write(job->fd, p, len);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return err_sys(e, "write a temporary backup file in the master's state directory");
-		job->bytes += (uint64_t)n;
-		p += n;
-		len -= (size_t)n;
-	}
+	if (file_write_all(job->fd, str_n(data, len)) != 0)
+		return err_sys(e, "write a temporary backup file in the master's state directory");
+	job->bytes += len;
 	return 0;
 }
 

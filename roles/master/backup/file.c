@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "net/base/file.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "net/tls/seal.h"
@@ -35,18 +36,8 @@ static_assert(sizeof(struct backup_head) == 16, "head of a backup");
 
 static int put(struct backup_writer *w, const void *data, size_t len, struct err *e)
 {
-	const uint8_t *p = data;
 	digest_add(w->digest, data, len);
-	while (len > 0) {
-		ssize_t n = write(w->fd, p, len);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return err_sys(e, "write '%s'", w->tmp);
-		p += n;
-		len -= (size_t)n;
-	}
-	return 0;
+	return file_write_all(w->fd, str_n(data, len)) != 0 ? err_sys(e, "write '%s'", w->tmp) : 0;
 }
 
 int backup_writer_open(struct backup_writer *w, const char *path, struct err *e)

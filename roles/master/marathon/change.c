@@ -76,7 +76,7 @@ void change_remove(struct change *c, const char *id) { add_row(c, id, NULL); }
 
 void change_kill(struct change *c, const char *task_id)
 {
-	c->kill = xrealloc(c->kill, (c->kill_count + 1) * sizeof(*c->kill));
+	ARRAY_GROW_ONE(c->kill, c->kill_count);
 	c->kill[c->kill_count++] = xstrdup(task_id);
 }
 
@@ -242,7 +242,7 @@ static void cancel_conflicting(struct change *c)
 		const struct deployment *d = list_entry(it, struct deployment, link);
 		if (!d->marked)
 			continue;
-		c->ended = xrealloc(c->ended, (c->ended_count + 1) * sizeof(*c->ended));
+		ARRAY_GROW_ONE(c->ended, c->ended_count);
 		c->ended[c->ended_count++] = xstrdup(d->id);
 	}
 }

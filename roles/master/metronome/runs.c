@@ -3,6 +3,7 @@
  * Runs, from creation to history. A run is stored before its first task is launched, and each task
  * is stored with its launch, so a later leader can continue the run. run.h decides; this file acts.
  */
+#include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/master/metronome/metronome_int.h"
@@ -59,7 +60,7 @@ struct attempt *run_attempt(struct run *r, const char *task_id)
 
 struct attempt *run_add_attempt(struct run *r, const char *task_id, const char *agent_id, int64_t unix_us)
 {
-	r->attempts = xrealloc(r->attempts, (r->attempt_count + 1) * sizeof(*r->attempts));
+	ARRAY_GROW_ONE(r->attempts, r->attempt_count);
 	struct attempt *a = &r->attempts[r->attempt_count++];
 	*a = (struct attempt){ .task_id = xstrdup(task_id), .agent_id = xstrdup(agent_id), .state = mesos_v1_TaskState_TASK_STAGING, .since_us = unix_us };
 	(void)map_put_c(&r->job->me->tasks, task_id, r);

@@ -2,6 +2,7 @@
 /* See assets.h. */
 #include "roles/master/page/assets.h"
 
+#include "net/base/array.h"
 #include "net/http/gzip.h"
 
 #define FOR_EVER "public, max-age=31536000, immutable"
@@ -43,7 +44,7 @@ struct assets *assets_new(struct str bundle)
 		assert(length <= bytes.len);
 		a.gzip = str_head(bytes, length);
 		bytes = str_from(bytes, length);
-		as->rows = xrealloc(as->rows, (as->count + 1) * sizeof(a));
+		ARRAY_GROW_ONE(as->rows, as->count);
 		as->rows[as->count++] = a;
 	}
 	return as;

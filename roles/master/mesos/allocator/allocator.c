@@ -178,7 +178,7 @@ static uint32_t client_get(struct allocator *a, uint32_t fw, uint32_t role)
 	a->nodes[client].role = role;
 	a->nodes[client].fw = fw;
 	a->roles[role].clients++;
-	f->clients = xrealloc(f->clients, (f->client_count + 1) * sizeof(*f->clients));
+	ARRAY_GROW_ONE(f->clients, f->client_count);
 	f->clients[f->client_count++] = client;
 	return client;
 }

@@ -5,6 +5,8 @@
  */
 #include "roles/master/mesos/allocator/allocator_int.h"
 
+#include "net/base/array.h"
+
 bool alloc_minimum_met(const struct amount_min *any_of, size_t count, const struct vec *scalars, uint64_t ports)
 {
 	for (size_t i = 0; i < count; i++)
@@ -67,6 +69,6 @@ void allocator_framework_minimum(struct allocator *a, uint32_t fw, const char *r
 		return;
 	}
 	a->own_minimums += f->minimum_count == 0;
-	f->minimums = xrealloc(f->minimums, (f->minimum_count + 1) * sizeof(*f->minimums));
+	ARRAY_GROW_ONE(f->minimums, f->minimum_count);
 	f->minimums[f->minimum_count++] = (struct minimum){ xstrdup(role), minimum_new(a, any_of, count), count };
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One task's state, counters, statuses, visibility to other nodes, and memory. */
+#include "net/base/array.h"
 #include "net/limits.h"
 #include "roles/master/mesos/model/tasks.h"
 #include "roles/master/mesos/model/tasks_int.h"
@@ -70,7 +71,7 @@ void tasks_add_status(struct task *t, const mesos_v1_TaskStatus *status)
 		memmove(&t->statuses[0], &t->statuses[1], (LIMIT_STATUSES - 1) * sizeof(*t->statuses));
 		t->statuses[LIMIT_STATUSES - 1] = (struct blob){ 0 };
 	} else if (new_state) {
-		t->statuses = xrealloc(t->statuses, (t->status_count + 1) * sizeof(*t->statuses));
+		ARRAY_GROW_ONE(t->statuses, t->status_count);
 		t->statuses[t->status_count++] = (struct blob){ 0 };
 	}
 	int rc = blob_pack(&t->statuses[t->status_count - 1], mesos_v1_TaskStatus_fields, &kept, &e);
