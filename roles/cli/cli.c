@@ -257,6 +257,7 @@ static int run(struct cli *c, const struct command *row, char **words, int used,
 		rc = E_USAGE;
 		e.text[0] = '\0';
 	}
+	c->command = row->words;
 	if (rc == 0)
 		rc = row->fn(c, &e);
 	if (rc != 0 && e.text[0])

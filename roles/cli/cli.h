@@ -49,6 +49,9 @@ struct cli {
 	char *urls[CLI_URLS_MAX];/* masters, in the order to try; set by cli_url */
 	size_t url_count;
 	char *dir, *own_url;     /* cache directory (or NULL) and core.dcos_url */
+	const char *command;     /* its words, such as "marathon app add"; or NULL */
+	const char *service_path;/* requests below this path go to service_url instead */
+	char *service_url;       /* marathon.url or job.url, if the command follows one; or NULL */
 	bool urls_old;           /* the list of masters needs a refresh */
 	char *authorization;     /* header line, sent only to this cluster; or NULL */
 	int64_t timeout_us;      /* of one request; 0: three minutes */

@@ -114,6 +114,15 @@ void client_head_fini(struct client_head *h)
 	*h = (struct client_head){ 0 };
 }
 
+/* Returns the path of a URL on one of the cluster's masters, or NULL for any other URL. */
+static const char *path_in_cluster(const struct cli *c, const char *url)
+{
+	for (size_t i = 0; i < c->url_count; i++)
+		if (cstr_starts(url, c->urls[i]) && url[strlen(c->urls[i])] == '/')
+			return url + strlen(c->urls[i]);
+	return NULL;
+}
+
 int client_head_fill(struct cli *c, const char *path, const char *accept, size_t at, struct client_head *h, struct err *e)
 {
 	size_t n = 0;
@@ -129,6 +138,14 @@ int client_head_fill(struct cli *c, const char *path, const char *accept, size_t
 	int rc = cli_url(c, &base, e);
 	if (rc != 0)
 		return rc;
+	AUTO_FREE char *moved = c->service_url && cstr_starts(path, c->service_path)
+				? xasprintf("%s%s", c->service_url, path + strlen(c->service_path))
+				: NULL;
+	path = moved ? path_in_cluster(c, moved) : path;
+	if (!path) {                             /* another server: it must not get our token */
+		h->url = MOVE(moved);
+		return 0;
+	}
 	h->url = xasprintf("%s%s", c->urls[at], path);
 	h->lines[n++] = c->authorization;        /* last, because it may be NULL */
 	return 0;

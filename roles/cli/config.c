@@ -296,6 +296,30 @@ static bool load_installed(struct cli *c)
 	return true;
 }
 
+/* Settings that point a command to another Marathon or Metronome than the cluster's own. */
+static const struct { const char *command, *key, *variable, *path; } services[] = {
+	{ "marathon", KEY_MARATHON_URL, "DCOS_MARATHON_URL", "/service/marathon/" },
+	{ "apply",    KEY_MARATHON_URL, "DCOS_MARATHON_URL", "/service/marathon/" },
+	{ "job",      KEY_JOB_URL,      "DCOS_JOB_URL",      "/service/metronome/" },
+};
+
+static int load_service(struct cli *c, struct cli_settings *s, struct err *e)
+{
+	for (size_t i = 0; c->command && i < ARRAY_LEN(services); i++) {
+		const char *url = getenv(services[i].variable);
+		struct url parsed;
+		url = url ? url : settings_get(s, services[i].key, "");
+		if (!cstr_starts(c->command, services[i].command) || !*url)
+			continue;
+		if (!url_parse(url, &parsed))
+			return err_set(e, E_INVALID, "%s must be a URL, not '%s'", services[i].key, url);
+		free(c->service_url);
+		c->service_url = xasprintf("%s%s", url, str_ends(str_of(url), STR("/")) ? "" : "/");
+		c->service_path = services[i].path;
+	}
+	return 0;
+}
+
 static int load_cluster(struct cli *c, struct err *e)
 {
 	AUTO_SETTINGS struct cli_settings s = { 0 };
@@ -304,9 +328,11 @@ static int load_cluster(struct cli *c, struct err *e)
 	int64_t seconds;
 	int rc = env_url ? 0 : config_path(&path, e);
 	if (rc == E_NOTFOUND && load_installed(c))
-		return 0;
+		return load_service(c, &s, e);
 	if (rc == 0 && path)
 		rc = settings_load(&s, path, e);
+	if (rc == 0)
+		rc = load_service(c, &s, e);
 	if (rc != 0)
 		return rc;
 	const char *url = env_url ? env_url : settings_get(&s, KEY_URL, NULL);
@@ -377,6 +403,7 @@ void cli_fini(struct cli *c)
 	forget_urls(c);
 	free(c->dir);
 	free(c->own_url);
+	free(c->service_url);
 	free(c->authorization);
 }
 

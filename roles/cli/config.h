@@ -17,6 +17,8 @@
 #define CA_FILE "dcos_ca.crt"            /* in a cluster's directory */
 #define KEY_URL "core.dcos_url"
 #define KEY_NAME "cluster.name"
+#define KEY_MARATHON_URL "marathon.url"
+#define KEY_JOB_URL "job.url"
 
 struct cluster {
 	const char *id, *dir;

@@ -77,7 +77,7 @@ test_case 'config set, show, unset' '
 	[ "$(dcos config unset core.timeout)" = "Removed [core.timeout]" ]
 	fails "Property '"'core.timeout'"'" dcos config show core.timeout
 	dcos config validate
-	[ "$(dcos config keys -q | paste -sd,)" = cluster.name,core.dcos_acs_token,core.mesos_principal,core.mesos_secret,core.dcos_url,core.ssl_verify,core.timeout ]
+	[ "$(dcos config keys -q | paste -sd,)" = cluster.name,core.dcos_acs_token,core.mesos_principal,core.mesos_secret,core.dcos_url,core.ssl_verify,core.timeout,job.url,marathon.url ]
 '
 test_case 'a cluster without logins says so' '
 	[ "$(dcos auth login)" = "This cluster does not require authenticated requests. Skipping login." ]

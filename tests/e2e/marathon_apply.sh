@@ -153,3 +153,21 @@ test_case 'a complete replacement ignores its version, and a list names each app
 	expect 200 PUT "$M/v2/apps/other?partialUpdate=false" "$(app /other ", \"version\": \"2020-01-01T00:00:00.000Z\"")"
 	expect 422 PUT $M/v2/apps "[{\"id\": \"/other\", \"mem\": 17}, {\"id\": \"/other\", \"instances\": 2}]"
 '
+
+test_case 'a final slash does not turn tasks or versions into the id of an app' '
+	expect 200 GET $M/v2/apps/other/tasks/ && json ".tasks"
+	expect 200 GET $M/v2/apps/other/versions/ && json ".versions"
+	expect 200 DELETE "$M/v2/apps/other/tasks/?host=none"
+'
+
+test_case 'with marathon.url or job.url, commands leave the services of the cluster alone' '
+	url=$(dcos config show core.dcos_url)
+	dcos config set marathon.url "$url/service/marathon-user"
+	not dcos marathon app remove --force other
+	expect 200 GET $M/v2/apps/other
+	dcos config set marathon.url "$url:8080/"
+	dcos marathon app list -q | grep -qx /other
+	dcos config unset marathon.url
+	DCOS_JOB_URL=$url/service/metronome dcos job list
+	not env DCOS_JOB_URL="$url/service/metronome-user" dcos job list
+'

@@ -108,6 +108,8 @@ static const struct { const char *key, *about; } known_keys[] = {
 	{ KEY_URL, "URL of the cluster, such as http://192.168.65.90" },
 	{ KEY_VERIFY, "CA file that verifies the cluster; true: the system's CAs; false or unset: no check" },
 	{ "core.timeout", "timeout of one request, in seconds" },
+	{ KEY_JOB_URL, "Metronome for `dcos job`; default: the cluster's own" },
+	{ KEY_MARATHON_URL, "Marathon for `dcos marathon` and `dcos apply`; default: the cluster's own" },
 };
 
 const char *config_key(size_t i) { return i < ARRAY_LEN(known_keys) ? known_keys[i].key : NULL; }
