@@ -171,3 +171,29 @@ test_case 'with marathon.url or job.url, commands leave the services of the clus
 	DCOS_JOB_URL=$url/service/metronome dcos job list
 	not env DCOS_JOB_URL="$url/service/metronome-user" dcos job list
 '
+
+test_case 'a PUT of a group keeps what it lists at any depth, and stays inside the group' '
+	deep() { jq -cn "def app(\$id): {id: \$id, cmd: \"true\", instances: 0}; $1"; }
+	apps_are() { expect 200 GET "$M/v2/apps?id=/deep/" && json "[.apps[].id] == $1"; }
+	expect 201 POST $M/v2/apps "$(deep "app(\"/deep/b/unlisted\")")"
+	for _ in 1 2; do
+		expect 200 PUT "$M/v2/groups/deep?force=true" "$(deep "{apps: [app(\"b/c\")], groups: [{id: \"x/y\", apps: [app(\"z\")]}]}")"
+		apps_are "[\"/deep/b/c\", \"/deep/x/y/z\"]"
+	done
+	expect 422 PUT "$M/v2/groups/deep?force=true" "{\"groups\": [{\"id\": \"/shop\", \"apps\": []}]}"
+	expect 422 PUT "$M/v2/groups/deep?force=true" "{\"scaleBy\": \"2\"}"
+	expect 200 PUT "$M/v2/groups/deep?force=true" "{\"groups\": [{\"id\": \"b\"}]}"
+	apps_are "[\"/deep/b/c\"]"
+'
+
+test_case 'a group that is sent back as it was read keeps its pods' '
+	pod="{\"id\": \"/deep/pod\", \"scaling\": {\"instances\": 0}, \"containers\": [{\"name\": \"c\", \"exec\": {\"command\": {\"shell\": \"true\"}}}]}"
+	expect 201 POST $M/v2/pods "$pod"
+	for query in "" "?embed=group.apps"; do
+		expect 200 GET "$M/v2/groups/deep$query" && cp "$WORK/body" "$WORK/group.json"
+		expect 200 PUT "$M/v2/groups/deep?force=true" "@$WORK/group.json"
+		expect 200 GET $M/v2/pods/deep/pod
+	done
+	expect 200 GET $M/v2/groups
+	[ "$(dcos apply -f - <"$WORK/body")" = "Nothing to change" ]
+'

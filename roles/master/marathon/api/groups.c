@@ -211,6 +211,7 @@ struct group_put {
 	yyjson_mut_doc *doc;
 	struct change *change;
 	struct map named;        /* set of ids in the body; group ids end in a slash */
+	struct map above;        /* set of the groups that contain those; also with a slash */
 	bool services;           /* the body lists apps or pods */
 	bool enforces;           /* enforceRole of the current top-level group */
 	const char *place;       /* path of the current group in the body: "/groups(1)"; "": the root */
@@ -357,22 +358,57 @@ static void put_itself(struct group_put *p, yyjson_mut_val *body, const char *gr
 	(void)map_put_c(&p->named, arena_printf(&p->req->arena, "%s/", group), p);
 }
 
-/* For each kind (apps, pods, groups) that the body lists, removes those that it omits. */
+/* A reply lists pods as their status, which has the definition in `spec`. */
+static yyjson_mut_val *pod_definition(yyjson_mut_val *in)
+{
+	return member(in, "spec") && !member(in, "containers") ? member(in, "spec") : in;
+}
+
+/*
+ * Whether the body replaces the group's pods. Marathon ignores `pods`, and clients send back what
+ * GET returned: statuses, or an empty list if they did not ask for pods. Those must remove nothing.
+ */
+static bool lists_pods(yyjson_mut_val *body)
+{
+	yyjson_mut_val *first = yyjson_mut_arr_get_first(member(body, "pods"));
+	return first && pod_definition(first) == first;
+}
+
+/* Whether the request names the entry, or a group below `group` that contains it. */
+static bool is_named(const struct group_put *p, const char *group, struct str id)
+{
+	if (map_find(&p->named, id) || map_find(&p->above, id))
+		return true;
+	for (size_t i = strlen(group) + 1; i < id.len; i++)
+		if (id.p[i] == '/' && map_find(&p->named, str_head(id, i + 1)))
+			return true;
+	return false;
+}
+
+/*
+ * For each kind (apps, pods, groups) that the body lists, removes those that it omits. Runs after
+ * the whole request is read, because a group may list apps and groups at any depth below it.
+ */
 static void remove_unnamed(struct group_put *p, yyjson_mut_val *body, const char *group)
 {
-	size_t count;
+	struct arena *a = &p->req->arena;
+	yyjson_mut_val *element;
+	size_t count, k, n;
 	struct content *in = contents_of(p->req, group, &count);
 	for (size_t i = 0; i < count; i++) {
-		const char *sub = next_group(&p->req->arena, group, in[i].id);
-		const char *name = sub ? arena_printf(&p->req->arena, "%s/", sub) : in[i].id;
-		const char *kind = sub ? "groups" : !in[i].app ? "" : spec_is_pod(in[i].app->spec) ? "pods" : "apps";
-		if (!member(body, kind) || map_find_c(&p->named, name))
+		bool listed = next_group(a, group, in[i].id) ? member(body, "groups") != NULL
+			    : !in[i].app ? false
+			    : spec_is_pod(in[i].app->spec) ? lists_pods(body)
+			    : member(body, "apps") != NULL;
+		if (!listed || is_named(p, group, str_of(in[i].id)))
 			continue;
 		if (in[i].app)
 			change_remove(p->change, in[i].id);
 		else
-			change_remove_group(p->change, path_resolve(&p->req->arena, "/", in[i].id));
+			change_remove_group(p->change, path_resolve(a, "/", in[i].id));
 	}
+	yyjson_mut_arr_foreach(member(body, "groups"), k, n, element)
+		remove_unnamed(p, element, path_resolve(a, group, yyjson_mut_get_str(member(element, "id"))));
 }
 
 static void put_group(struct group_put *p, yyjson_mut_val *body, const char *group, int depth)
@@ -391,19 +427,36 @@ static void put_group(struct group_put *p, yyjson_mut_val *body, const char *gro
 			put_element(p, element, group, false, i);
 	yyjson_mut_arr_foreach(pods, i, n, element)
 		if (!p->answered)
-			put_element(p, element, group, true, i);
+			put_element(p, pod_definition(element), group, true, i);
 	yyjson_mut_arr_foreach(groups, i, n, element) {
 		const char *id = yyjson_mut_get_str(yyjson_mut_obj_get(element, "id"));
-		if (!id)
+		if (p->answered)
+			return;
+		const char *sub = id ? path_resolve(&p->req->arena, group, id) : NULL;
+		if (!sub)
 			refuse(p, "/groups", "each group needs an id");
+		else if (!path_within(sub, group))
+			refuse(p, "/groups", arena_printf(&p->req->arena, "'%s' is not in the group '%s' "
+							  "that lists it", sub, group));
+		if (p->answered)
+			return;
 		const char *above = p->place;
 		p->place = arena_printf(&p->req->arena, "%s/groups(%zu)", above, i);
-		if (!p->answered)
-			put_group(p, element, path_resolve(&p->req->arena, group, id), depth + 1);
+		put_group(p, element, sub, depth + 1);
 		p->place = above;
 	}
-	if (!p->answered && p->req->method == PUT && !p->merges)
-		remove_unnamed(p, body, group);
+}
+
+static void put_tree(struct group_put *p, yyjson_mut_val *body, const char *group)
+{
+	put_group(p, body, group, 0);
+	if (p->answered || p->req->method != PUT || p->merges)
+		return;
+	map_each(&p->named, entry)
+		for (const char *at = entry->key; (at = strchr(at + 1, '/'));)
+			(void)map_put(&p->above, str_n(entry->key, (size_t)(at + 1 - entry->key)), p);
+	remove_unnamed(p, body, group);
+	map_fini(&p->above);
 }
 
 static void scale_by(struct group_put *p, const char *group, double factor)
@@ -454,12 +507,14 @@ static void read_body(struct group_put *p, yyjson_mut_val *body, const char *gro
 		refuse(p, "/", "error.expected.jsobject");
 	else if (factor && yyjson_mut_obj_size(body) > 1)
 		refuse(p, "/scaleBy", "not allowed in conjunction with other properties.");
+	else if (factor && !yyjson_mut_is_num(factor))
+		refuse(p, "/scaleBy", "error.expected.jsnumber");
 	else if (factor)
 		scale_by(p, group, yyjson_mut_get_num(factor));
 	else if (yyjson_mut_is_str(member(body, "version")) && !member(body, "apps") && !member(body, "groups"))
 		p->answered = !api_group_go_back(p->change, group, yyjson_mut_get_str(member(body, "version")));
 	else
-		put_group(p, body, group, 0);
+		put_tree(p, body, group);
 }
 
 /*
