@@ -125,6 +125,17 @@ test_case 'wiped, it begins anew; removed, it leaves nothing' '
 	eventually 20 gone
 '
 
+test_case 'wiping a suspended app removes its volumes' '
+	expect 201 POST "$apps?force=true" "$(app)"
+	eventually 20 started 1
+	expect 200 PUT "$apps/keep?force=true" "{\"instances\": 0}"
+	eventually 20 started 1 0
+	expect 200 DELETE "$apps/keep/tasks?wipe=true"
+	wiped() { [ -z "$(volumes)" ] && expect 200 GET /mesos/slaves && json "[.slaves[].reserved_resources | length] | add == 0"; }
+	eventually 20 wiped
+	expect 200 DELETE $apps/keep
+'
+
 on_own_disks() {                             # MEMBERS MEMBERS: of `persistent` of a volume "path" and of one "mount"
 	app "$(jq -cn "[{type: \"path\", size: 30} + $1, {type: \"mount\", size: 50} + $2] | map({containerPath: .type, mode: \"RW\", persistent: .}) |
 		{id: \"/disks\", cmd: \"echo >>path/starts; echo >>mount/starts; exec sleep 100000\", container: {type: \"MESOS\", volumes: .}}")"

@@ -210,9 +210,13 @@ void api_app_tasks_delete(struct http_req *r)
 		api_app_missing(r, id);
 		return;
 	}
+	bool everywhere = !host.p || str_eq(host, STR("*"));
+	/* Marathon also wipes stopped instances. Here they have only a reservation, and no task. */
+	if (everywhere && http_query_bool(r, "wipe", false) && !http_query_bool(r, "scale", false))
+		reservations_give_up_app(ma, id);
 	v.list = arena_array(&r->arena, struct instance *, app->instance_count + 1);
 	for (size_t i = 0; i < app->instance_count; i++)
-		if (!host.p || str_eq(host, STR("*")) || str_eq_c(host, app->instances[i]->host))
+		if (everywhere || str_eq_c(host, app->instances[i]->host))
 			v.list[v.count++] = app->instances[i];
 	kill_victims(r, &v);
 }
