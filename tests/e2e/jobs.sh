@@ -98,7 +98,7 @@ test_case 'a job that fails is tried again as its definition says' '
 	add flaky "\"cmd\":\"test -e \$JOB_MARK || { touch \$JOB_MARK; exit 3; }\",\"restart\":{\"policy\":\"ON_FAILURE\"}"
 	run flaky "{\"env\":{\"JOB_MARK\":\"$WORK/once\"}}"
 	eventually 15 history flaky ".history.successCount == 1 and (.history.successfulFinishedRuns[0].tasks | length) == 2"
-	add both "\"cmd\":\"test \$# = 0\",\"args\":[\"ignored\"]"
+	add both "\"cmd\":\"false\",\"args\":[\"true\"]"
 	run both
 	eventually 20 history both ".history.successCount == 1"
 	add hopeless "\"cmd\":\"exit 4\",\"restart\":{\"policy\":\"ON_FAILURE\",\"maxRetries\":1}"
@@ -206,7 +206,7 @@ test_case 'dcos job does it all from a shell' '
 	dcos job add "$WORK/job.json"
 	dcos job list | grep -E "^report +Scheduled +N/A"
 	dcos job schedule show report | grep -E "^daily +0 6 \* \* \* +true "
-	id=$(dcos job run report --env WHO=me | sed "s/Run ID: //")
+	id=$(dcos job run report --env WHO=me)
 	eventually 10 eval "dcos job history report | grep \"^$id *success\""
 	dcos job run report --wait | grep " succeeded$"
 	echo "{\"id\":\"broken\",\"run\":{$tiny,\"cmd\":\"false\"}}" | dcos job add

@@ -14,6 +14,7 @@
 #define LAUNCH_DELAY_S 3600      /* default maxLaunchDelay */
 #define BACKOFF_S 1              /* default delay before the first retry */
 #define BACKOFF_MAX_S 300        /* default limit for later retries */
+#define SAMPLE_RUN_ID "20160711102707abc1d"      /* as long as a real one */
 
 /* ---- tables (Metronome's jobspec.schema.json) ---- */
 
@@ -328,7 +329,7 @@ static const char *place_in_job(struct arena *a, const char *path)
 static void check_as_app(yyjson_mut_doc *doc, yyjson_mut_val *job, struct faults *f)
 {
 	AUTO_FREE char *json = yyjson_mut_val_write(job, 0, NULL);
-	(void)job_app(doc, json, job_run_path(f->arena, text(job, "id"), "run"), NULL, f);
+	(void)job_app(doc, json, job_run_path(f->arena, text(job, "id"), SAMPLE_RUN_ID), NULL, f);
 	for (size_t i = 0; i < f->count; i++)
 		f->rows[i].path = place_in_job(f->arena, f->rows[i].path);
 	f->id = text(job, "id");
@@ -370,7 +371,8 @@ static int read_schedule(struct job_definition *d, yyjson_val *s, struct schedul
 	int rc = cron_parse(str_of(json_str(s, "cron", "")), &out->cron, e);
 	out->id = arena_strdup(&d->arena, json_str(s, "id", ""));
 	out->timezone = arena_strdup(&d->arena, json_str(s, "timezone", "UTC"));
-	out->starting_deadline_us = json_int(s, "startingDeadlineSeconds", 900) * SEC;
+	int64_t deadline_s = json_int(s, "startingDeadlineSeconds", 900);
+	out->starting_deadline_us = MIN(deadline_s, (int64_t)1e12) * SEC;
 	out->forbid = cstr_eq(json_str(s, "concurrencyPolicy", ""), "FORBID");
 	out->enabled = json_bool(s, "enabled", true);
 	out->catch_up = json_bool(s, "catchUp", false);
@@ -498,6 +500,47 @@ static void add_env(yyjson_mut_doc *doc, yyjson_mut_val *env, const char *json)
 		(void)yyjson_mut_obj_put(env, yyjson_mut_strcpy(doc, yyjson_get_str(key)), yyjson_val_mut_copy(doc, yyjson_obj_iter_get_val(key)));
 }
 
+/* Returns a shell command that runs `program` with the arguments after the first. */
+static yyjson_mut_val *exec_command(yyjson_mut_doc *doc, const char *program, yyjson_mut_val *args)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	yyjson_mut_val *word;
+	size_t i, n;
+	buf_puts(&out, "exec");
+	yyjson_mut_arr_foreach(args, i, n, word) {
+		buf_puts(&out, " '");
+		for (const char *s = i == 0 ? program : yyjson_mut_get_str(word); *s; s++)
+			*s == '\'' ? buf_puts(&out, "'\\''") : buf_putc(&out, *s);
+		buf_putc(&out, '\'');
+	}
+	return yyjson_mut_strcpy(doc, buf_cstr(&out));
+}
+
+/*
+ * A job may have both cmd and args; an app may not. In Metronome (Marathon's TaskBuilder), cmd is
+ * then no shell command: it is Docker's entrypoint, or the program that UCR runs with args as its
+ * argv. Without an image it is ignored.
+ */
+static void add_args(yyjson_mut_doc *doc, yyjson_mut_val *run, yyjson_mut_val *app)
+{
+	yyjson_mut_val *args = get(run, "args");
+	const char *cmd = text(run, "cmd");
+	if (yyjson_mut_arr_size(args) == 0)
+		return;
+	if (cmd && get(run, "ucr")) {
+		put(doc, app, "cmd", exec_command(doc, cmd, args));
+		return;
+	}
+	if (cmd && get(run, "docker")) {
+		yyjson_mut_val *parameters = get(get(get(app, "container"), "docker"), "parameters");
+		yyjson_mut_val *row = yyjson_mut_arr_add_obj(doc, parameters);
+		yyjson_mut_obj_add_str(doc, row, "key", "entrypoint");
+		yyjson_mut_obj_add_strcpy(doc, row, "value", cmd);
+	}
+	(void)yyjson_mut_obj_remove_key(app, "cmd");
+	put(doc, app, "args", args);
+}
+
 static yyjson_mut_val *as_app(yyjson_mut_doc *doc, yyjson_mut_val *job, const char *path, const char *env)
 {
 	static const char *const same[] = { "cpus", "mem", "disk", "gpus", "cmd", "user", "secrets", "taskKillGracePeriodSeconds" };
@@ -505,15 +548,13 @@ static yyjson_mut_val *as_app(yyjson_mut_doc *doc, yyjson_mut_val *job, const ch
 	yyjson_mut_obj_add_strcpy(doc, app, "id", path);
 	for (size_t i = 0; i < ARRAY_LEN(same); i++)
 		put(doc, app, same[i], get(run, same[i]));
-	/* Metronome ignores args if cmd is set; an app may not have both */
-	if (!text(run, "cmd"))
-		put(doc, app, "args", get(run, "args"));
 	add_env(doc, get(run, "env"), env);
 	put(doc, app, "env", get(run, "env"));
 	put(doc, app, "labels", get(job, "labels"));
 	put(doc, app, "constraints", app_constraints(doc, get(get(run, "placement"), "constraints")));
 	put(doc, app, "fetch", get(run, "artifacts"));
 	put(doc, app, "container", app_container(doc, run));
+	add_args(doc, run, app);
 	put(doc, app, "portDefinitions", yyjson_mut_arr(doc));
 	if (yyjson_mut_arr_size(get(run, "networks")) > 0)
 		put(doc, app, "networks", get(run, "networks"));
