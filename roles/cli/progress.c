@@ -338,13 +338,18 @@ static int judge_apps(struct cli *c, struct wait *w, struct err *e)
 	return rc;
 }
 
-/* E_CONFLICT if the finished deployment was rolled back. Older masters do not report this. */
+/* E_CONFLICT if the deployment was rolled back or cancelled. Older masters do not report this. */
 static int tell_rollback(struct cli *c, const char *id, struct err *e)
 {
 	static const int allow[] = { 404, 405, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_FREE char *path = marathon_path("/v2/deployments", id, "");
-	const char *why = client_call(c, GET, path, NULL, allow, &a, e) == 0 ? json_str(answer_json(&a), "rolledBack", NULL) : NULL;
+	if (client_call(c, GET, path, NULL, allow, &a, e) != 0)
+		return 0;
+	if (json_bool(answer_json(&a), "cancelled", false))
+		return err_set(e, E_CONFLICT, "the deployment did not finish: it was stopped, "
+			       "rolled back, or replaced by a forced change");
+	const char *why = json_str(answer_json(&a), "rolledBack", NULL);
 	return why ? err_set(e, E_CONFLICT, "the deployment was rolled back: %s", why) : 0;
 }
 

@@ -118,3 +118,31 @@ test_case 'a deployment is taken back although one of its apps was removed meanw
 	is pair/web ".cpus == 0.01 and .tasksRunning == 1"
 	not grep "cannot be rolled back" "$WORK/state/m1/master.log"
 '
+
+test_case 'a stopped deployment replaces no more instances, and who waits for it is told' '
+	expect 201 POST $M/v2/apps "$(app /halt v1 "{\"kind\": \"canary\", \"observeSeconds\": 1000}")"
+	eventually 30 idle
+	task_ids halt >"$WORK/old"
+	dcos marathon app update --wait halt env.V=v2 2>"$WORK/err" &
+	waiter=$!
+	eventually 30 waits ".waitingForReason == \"Observation\""
+	dcos marathon deployment stop halt
+	not wait $waiter
+	grep -q "the deployment did not finish" "$WORK/err"
+	only_old() { task_ids halt | cmp -s - "$WORK/old"; }
+	eventually 30 only_old
+	expect 200 GET "$M/v2/apps/halt?embed=app.taskStats" && json ".app.taskStats.withOutdatedConfig.stats.counts.running == 2"
+	dcos marathon app update --wait halt "upgradeStrategy={}"
+	[ "$(task_ids halt | comm -12 - "$WORK/old")" = "" ]
+'
+
+test_case 'dependencies order a deployment through an app that does not change' '
+	chain() { jq -cn "{apps: [[\"db\", [], $1], [\"api\", [\"db\"], 1], [\"web\", [\"api\"], $1]] |
+		map({id: .[0], dependencies: .[1], instances: .[2], cmd: \"true\", cpus: 1000})}"; }
+	expect 200 PUT $M/v2/groups/chain "$(chain 1)"
+	order="[.steps[].actions | map(.app)] == [[\"/chain/db\"], [\"/chain/web\"]]"
+	expect 200 PUT "$M/v2/groups/chain?dryRun=true" "$(chain 2)" && json "$order"
+	expect 200 PUT "$M/v2/groups/chain?force=true" "$(chain 2)"
+	expect 200 GET $M/v2/deployments && json ".[0] | $order"
+	expect 200 DELETE "$M/v2/groups/chain?force=true"
+'

@@ -12,6 +12,7 @@
 #include "net/base/time.h"
 #include "net/http/gzip.h"
 #include "net/limits.h"
+#include "roles/master/marathon/cancel.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/kill.h"
@@ -109,7 +110,8 @@ const struct change_group *change_find_group(const struct change *c, const char 
 	return at > 0 ? &c->groups[at - 1] : NULL;
 }
 
-struct app_change change_of_app(const struct change *c, struct arena *a, const char *id, const struct spec *after)
+/* Describes an app's change, with its groups' dependencies afterwards. */
+static struct app_change change_of_app(const struct change *c, struct arena *a, const char *id, const struct spec *after)
 {
 	const struct app *app = app_find(c->ma, id);
 	struct app_change out = { .id = id, .before = app ? app->spec : NULL, .after = after };
@@ -126,6 +128,34 @@ struct app_change change_of_app(const struct change *c, struct arena *a, const c
 		out.group_dependencies = all;
 	}
 	return out;
+}
+
+struct app_change *change_graph(const struct change *c, struct arena *a, size_t *out_count)
+{
+	struct app_change *all = xcalloc(c->count + 1, sizeof(*all));
+	struct map changed = { .borrows = true };
+	size_t n = 0, dependencies = 0;
+	for (size_t i = 0; i < c->group_count; i++)
+		dependencies += c->groups[i].group->dependency_count;
+	for (; n < c->count; n++) {
+		const struct spec *after = c->rows[n].after;
+		all[n] = change_of_app(c, a, c->rows[n].id, after);
+		dependencies += all[n].group_dependency_count + (after ? after->dependency_count : 0);
+	}
+	*out_count = n;
+	if (dependencies == 0)
+		return all;
+
+	all = xrealloc(all, (n + map_count(&c->ma->apps) + 1) * sizeof(*all));
+	for (size_t i = 0; i < c->count; i++)
+		(void)map_put_c(&changed, c->rows[i].id, c->ma);
+	map_each(&c->ma->apps, entry) {
+		const struct app *app = entry->value;
+		if (app->spec && !map_find_c(&changed, app->id))
+			all[(*out_count)++] = change_of_app(c, a, app->id, app->spec);
+	}
+	map_fini(&changed);
+	return all;
 }
 
 static void on_reader_gone(struct http_req *r)
@@ -211,12 +241,11 @@ static void set_version(struct change *c)
 static void plan(struct change *c)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct app_change *changes = xcalloc(c->count + 1, sizeof(*changes));
+	size_t count;
+	struct app_change *changes = change_graph(c, &a, &count);
 	struct action *actions = xcalloc(2 * c->count + 1, sizeof(*actions));
 	struct deployment *d = xcalloc(1, sizeof(*d));
-	for (size_t i = 0; i < c->count; i++)
-		changes[i] = change_of_app(c, &a, c->rows[i].id, c->rows[i].after);
-	d->action_count = plan_make(changes, c->count, actions, &d->step_count);
+	d->action_count = plan_make(changes, count, actions, &d->step_count);
 	d->actions = actions;
 	d->originals = xcalloc(c->count + 1, sizeof(*d->originals));
 	for (size_t i = 0; i < d->action_count; i++)
@@ -350,6 +379,10 @@ static void end_deployments(struct change *c)
 		AUTO_BUF struct buf apps = BUF_INIT;
 		name_apps(d, &apps);
 		LOG(INFO, d->step < d->step_count ? "deployment cancelled" : "deployment done", "id=%s of=\"%s\"", d->id, buf_cstr(&apps));
+		if (d->step < d->step_count)
+			cancel_remember(c->ma, d);
+		if (d->step < d->step_count && !c->deployment)
+			cancel_halt(c->ma, d);
 		deployment_drop(c->ma, d);
 	}
 }

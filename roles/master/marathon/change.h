@@ -45,8 +45,11 @@ void change_warn(struct change *c, const struct faults *f);      /* copies f's w
 void change_put_group(struct change *c, const rec_Group *r);
 void change_remove_group(struct change *c, const char *id);
 const struct change_group *change_find_group(const struct change *c, const char *id);      /* NULL: unchanged */
-/* Describes an app's change, with its groups' dependencies afterwards. In the arena or borrowed. */
-struct app_change change_of_app(const struct change *c, struct arena *a, const char *id, const struct spec *after);
+/*
+ * Describes the change's apps, in the order of its rows. If any has dependencies, all other apps
+ * follow as unchanged, because dependencies lead through them. The caller frees the array.
+ */
+struct app_change *change_graph(const struct change *c, struct arena *a, size_t *out_count);
 /*
  * Yields to other clients while a large request is parsed: go_on runs in a later loop iteration. If
  * the client disconnects or leadership is lost first, the change is freed instead.

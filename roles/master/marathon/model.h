@@ -141,6 +141,8 @@ struct marathon {
 	struct list deployments, dirty, queue;
 	struct rolled_back rolled_back[ROLLED_BACK_KEPT];       /* the last ones; a ring */
 	size_t rolled_back_count;               /* ever */
+	char cancelled[64][37];                 /* ids of the last cancelled deployments; a ring */
+	size_t cancelled_count;                 /* ever */
 	struct list changes, launches, acks;    /* being stored */
 	struct list parked;                     /* requests that wait for a change of the same app */
 	/* number of definitions that use each port */

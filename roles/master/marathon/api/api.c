@@ -9,6 +9,7 @@
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/out.h"
+#include "roles/master/marathon/cancel.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/rollback.h"
@@ -29,7 +30,7 @@ static void deployments_list(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
-/* GET /v2/deployments/{id}, our extension. Tells a waiting client if it was rolled back. */
+/* GET /v2/deployments/{id}, our extension. Tells a waiting client if it did not finish. */
 static void deployment_get(struct http_req *r)
 {
 	struct marathon *ma = api_begin(r);
@@ -39,7 +40,8 @@ static void deployment_get(struct http_req *r)
 	const struct deployment *d = deployment_find(ma, id);
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	if (!d && !reason) {
+	bool cancelled = !d && !reason && cancel_is_recent(ma, id);
+	if (!d && !reason && !cancelled) {
 		api_message(r, 404, arena_printf(&r->arena, "DeploymentPlan %s does not exist", id));
 		return;
 	}
@@ -47,6 +49,8 @@ static void deployment_get(struct http_req *r)
 	jw_str(&w, "id", id);
 	if (reason)
 		jw_str(&w, "rolledBack", reason);
+	if (cancelled)
+		jw_bool(&w, "cancelled", true);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
 }
@@ -365,7 +369,7 @@ const struct route marathon_routes[] = {
 	{ PATCH,       "/v2/groups/{*id}",                  api_group_patch,      "marathon:update", BODY_MAX, "Set {\"enforceRole\":…} of a top-level group" },
 	{ DELETE,      "/v2/groups/{*id}",                  api_group_delete,     "marathon:delete", 0,        "Destroy a group with its apps. ?force=" },
 	{ GET,         "/v2/deployments",                   deployments_list,     "marathon:own",    0,        "List running deployments" },
-	{ GET,         "/v2/deployments/{id}",              deployment_get,       "marathon:own",    0,        "Whether a deployment is running or was rolled back" },
+	{ GET,         "/v2/deployments/{id}",              deployment_get,       "marathon:own",    0,        "Whether a deployment is running, rolled back or cancelled" },
 	{ DELETE,      "/v2/deployments/{id}",              deployment_delete,    "marathon:some",   0,        "Roll back; ?force=true: only stop" },
 	{ GET,         "/v2/queue",                         queue_list,           "marathon:own",    0,        "Apps that wait for offers, and why. ?embed=lastUnusedOffers" },
 	{ DELETE,      "/v2/queue/{*id}/delay",             queue_delay,          "marathon:update", 0,        "Reset an app's launch delay" },

@@ -168,12 +168,12 @@ void api_dry_run(struct change *c)
 	}
 	if (api_refuse_clash(c) || api_refuse_circle(c) || api_refuse_claims(c) || api_refuse_room(c))
 		return;
-	struct app_change *changes = arena_array(&r->arena, struct app_change, c->count + 1);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	size_t count;
+	AUTO_FREE struct app_change *changes = change_graph(c, &a, &count);
 	struct action *actions = arena_array(&r->arena, struct action, 2 * c->count + 1);
 	uint32_t steps;
-	for (size_t i = 0; i < c->count; i++)
-		changes[i] = change_of_app(c, &r->arena, c->rows[i].id, c->rows[i].after);
-	size_t n = plan_make(changes, c->count, actions, &steps);
+	size_t n = plan_make(changes, count, actions, &steps);
 	jw_obj(&w, NULL);
 	jw_arr(&w, "steps");
 	for (uint32_t s = 0; s < steps; s++)

@@ -90,6 +90,12 @@ static void life_time(struct jw *w, struct life *life)
 
 enum section { AFTER_SCALING, LATEST_CONFIG, OUTDATED_CONFIG, TOTAL };
 
+/* An old instance that a stopped deployment left counts as current, but has an older version. */
+static bool runs_latest(const struct instance *i, const struct spec *s)
+{
+	return instance_current(i, s) && strcmp(i->version, s->last_config_change_at) >= 0;
+}
+
 static bool in_section(const struct instance *i, enum section which)
 {
 	const struct spec *s = i->app->spec;
@@ -97,9 +103,9 @@ static bool in_section(const struct instance *i, enum section which)
 	case AFTER_SCALING:
 		return strcmp(i->version, s->last_scaling_at) >= 0;
 	case LATEST_CONFIG:
-		return instance_current(i, s);
+		return runs_latest(i, s);
 	case OUTDATED_CONFIG:
-		return !instance_current(i, s);
+		return !runs_latest(i, s);
 	case TOTAL:
 		return true;
 	}

@@ -25,32 +25,13 @@ void api_deployed(struct change *c, const struct err *e)
 	http_reply_json(r, c->created ? 201 : 200, &out);
 }
 
-/*
- * Whether the change would create a dependency cycle, which is written to *out. Skips the search if
- * the change has no dependencies.
- */
+/* Whether the change would create a dependency cycle, which is written to *out. */
 static bool has_circle(const struct change *c, struct buf *out)
 {
-	struct app_change *all = xcalloc(map_count(&c->ma->apps) + c->count + 1, sizeof(*all));
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct map changed = { 0 };
-	size_t n = 0, dependencies = 0;
-	for (size_t i = 0; i < c->group_count; i++)
-		dependencies += c->groups[i].group->dependency_count;
-	for (size_t i = 0; i < c->count; i++) {
-		all[n] = change_of_app(c, &a, c->rows[i].id, c->rows[i].after);
-		dependencies += all[n++].group_dependency_count + (c->rows[i].after ? c->rows[i].after->dependency_count : 0);
-		(void)map_put_c(&changed, c->rows[i].id, c->ma);
-	}
-	map_each(&c->ma->apps, entry) {
-		const struct app *app = entry->value;
-		if (dependencies > 0 && app->spec && !map_find_c(&changed, app->id))
-			all[n++] = change_of_app(c, &a, app->id, app->spec);
-	}
-	bool found = dependencies > 0 && plan_circle(all, n, out);
-	map_fini(&changed);
-	free(all);
-	return found;
+	size_t count;
+	AUTO_FREE struct app_change *all = change_graph(c, &a, &count);
+	return plan_circle(all, count, out);
 }
 
 bool api_refuse_circle(struct change *c)
