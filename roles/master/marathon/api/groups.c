@@ -367,11 +367,14 @@ static yyjson_mut_val *pod_definition(yyjson_mut_val *in)
 /*
  * Whether the body replaces the group's pods. Marathon ignores `pods`, and clients send back what
  * GET returned: statuses, or an empty list if they did not ask for pods. Those must remove nothing.
+ * A reply is recognised by `version` or `dependencies`; without them, an empty list counts.
  */
 static bool lists_pods(yyjson_mut_val *body)
 {
 	yyjson_mut_val *first = yyjson_mut_arr_get_first(member(body, "pods"));
-	return first && pod_definition(first) == first;
+	if (first)
+		return pod_definition(first) == first;
+	return member(body, "pods") && !member(body, "version") && !member(body, "dependencies");
 }
 
 /* Whether the request names the entry, or a group below `group` that contains it. */
