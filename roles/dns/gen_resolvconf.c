@@ -16,6 +16,7 @@
 #include "net/sock.h"
 #include "roles/node/node.h"
 #include "roles/node/resolv_conf.h"
+#include "roles/node/versions.h"
 #include "roles/roles.h"
 
 #define ASK_EVERY (2 * SEC)
@@ -25,7 +26,7 @@
 
 struct resolvconf_config {
 	struct node_config common;      /* first */
-	char *file, *servers;
+	char *file, *servers, *search;
 	uint16_t port;
 };
 
@@ -34,6 +35,7 @@ static const struct flag own_flags[] = {
 	/* name      type         field         default       min max    env              help */
 	{ "file",    FLAG_STRING, AT(file),     RESOLV_CONF,  0,  0,     NULL,            FLAG_UNDER("Names") "path of the resolv.conf to manage" },
 	{ "server",  FLAG_LIST,   AT(servers),  NULL,         0,  0,     NULL,            "address of the name server (repeat); default 198.51.100.1, .2 and .3" },
+	{ "search",  FLAG_STRING, AT(search),   NULL,         0,  0,     NULL,            "domains to try for short names, separated by blanks" },
 	{ "port",    FLAG_PORT,   AT(port),     "53",         1,  65535, "DCOS_DNS_PORT", "its port" },
 	FLAG_END,
 };
@@ -88,7 +90,7 @@ static void decide(struct resolvconf *rc)
 	bool ours = resolv_conf_is_ours(rc->config.file);
 	rc->silences = rc->answered ? 0 : rc->silences + 1;
 	if (rc->answered && !ours) {
-		if (resolv_conf_take(rc->config.file, servers_of(rc), &e) == 0)
+		if (resolv_conf_take(rc->config.file, servers_of(rc), rc->config.search, &e) == 0)
 			LOG(INFO, "resolv.conf now uses this node's name server", "file=%s", rc->config.file);
 	} else if (ours && rc->silences >= SILENCES_MAX) {
 		if (resolv_conf_give_back(rc->config.file, &e) == 0)
@@ -124,6 +126,8 @@ static int start(struct resolvconf *rc, struct err *e)
 {
 	struct str servers = str_of(servers_of(rc));
 	AUTO_FREE char *first = str_dup(str_cut(&servers, '\n'));
+	for (char *at = rc->config.search; at && (at = strchr(at, ','));)
+		*at = ' ';
 	int status = sock_addr_parse(&rc->server, first, rc->config.port, e);
 	if (status != 0)
 		return status;
@@ -146,7 +150,8 @@ int gen_resolvconf_main(int argc, char **argv)
 		if (start(rc, &e) != 0)
 			exit(node_die("gen-resolvconf", &e));
 		code = node_run(&rc->node);
-		if (resolv_conf_give_back(rc->config.file, &e) != 0)
+		/* In an upgrade, names have to resolve until the next process takes over. */
+		if (!versions_switching() && resolv_conf_give_back(rc->config.file, &e) != 0)
 			code = node_die("gen-resolvconf", &e);
 		loop_fd_free(rc->watch);
 		loop_timer_stop(&rc->timer);

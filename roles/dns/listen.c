@@ -11,6 +11,7 @@
 #include "net/dns_wire.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
+#include "roles/node/versions.h"
 
 #define UDP_PER_TURN 64
 #define CLIENT_FORWARDS_MAX (LIMIT_DNS_FORWARDS * 3 / 4)      /* one client leaves room for the others */
@@ -24,6 +25,8 @@ static enum verdict answer_here(struct dns *d, const uint8_t *msg, size_t len, b
 	struct dns_query q;
 	if (dns_is_response(msg, len))
 		return VERDICT_SILENCE;      /* answering a reply could cause a loop */
+	if (!d->ready)
+		view_rows_catch_up(&d->names.rows);     /* or early queries get NXDOMAIN */
 	if (dns_query_parse(msg, len, &q, NULL) != 0)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_FORMERR);
 	else if (q.opcode != 0 || q.question_count != 1)
@@ -325,6 +328,23 @@ static void tcp_ready(struct loop_fd *watch, int events)
 
 /* ---- listening ---- */
 
+/* During an upgrade the installer keeps the old socket open; see roles/install/name_ports.h. */
+static int udp_listen(const struct sock_addr *a, int *out_fd, struct err *e)
+{
+	const int on = 1, off = 0;
+	int rc = sock_listen(a, SOCK_DGRAM, out_fd, e);
+	if (rc != E_BUSY || !versions_switching())
+		return rc;
+	AUTO_FD int fd = socket(a->sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
+	    bind(fd, &a->sa, a->len) != 0)
+		return rc;
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &off, sizeof(off));    /* keep others out */
+	*out_fd = MOVE_FD(fd);
+	*e = (struct err){ 0 };
+	return 0;
+}
+
 int dns_listen(struct dns *d, const char *ip, uint16_t port, bool only_ours, struct err *e)
 {
 	struct sock_addr a;
@@ -334,7 +354,7 @@ int dns_listen(struct dns *d, const char *ip, uint16_t port, bool only_ours, str
 		return err_set(e, E_TOOBIG, "more than %zu addresses to listen on", ARRAY_LEN(d->listeners));
 	int rc = sock_addr_parse(&a, ip, port, e);
 	if (rc == 0)
-		rc = sock_listen(&a, SOCK_DGRAM, &udp_fd, e);
+		rc = udp_listen(&a, &udp_fd, e);
 	if (rc == 0)
 		rc = sock_listen(&a, SOCK_STREAM, &tcp_fd, e);
 	if (rc != 0)

@@ -2,9 +2,9 @@
 /*
  * `dcos-node upgrade`: switches this machine, or all machines of a cluster, to another version.
  *
- * Services restart one by one, each once the previous one is ready. Tasks, virtual IPs and
- * connections are not affected. If the services do not become ready, the version is rolled back. A
- * cluster upgrade stops at the first machine that fails; repeating the command resumes there.
+ * Services restart one by one, each once the previous one is ready. Tasks, names, virtual IPs
+ * and connections are not affected. If the services do not become ready, the version is rolled
+ * back. A cluster upgrade stops at the first machine that fails; repeating the command resumes it.
  */
 #include "roles/install/install.h"
 
@@ -16,6 +16,7 @@
 #include "net/base/flag.h"
 #include "net/base/time.h"
 #include "roles/install/deploy.h"
+#include "roles/install/name_ports.h"
 #include "roles/install/remote.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
@@ -23,19 +24,41 @@
 
 /* ---- this machine ---- */
 
+/* Return the process of a service, or 0. */
+static pid_t pid_of(const struct service *s)
+{
+	struct service_state states[SERVICES_MAX];
+	struct err ignored = { 0 };
+	size_t count = 0;
+	if (services_states(states, &count, &ignored) != 0)
+		return 0;
+	for (size_t i = 0; i < count; i++)
+		if (states[i].service == s)
+			return (pid_t)states[i].pid;
+	return 0;
+}
+
+static int restart_one(const struct service *s, struct err *e)
+{
+	struct name_ports ports = { .count = 0 };
+	if (strcmp(s->role, "dns") == 0)
+		name_ports_hold(&ports, pid_of(s));
+	int rc = service_restart(s, e);
+	if (rc == 0)
+		rc = services_wait_ready(services_patience(), e);
+	name_ports_release(&ports);
+	return rc;
+}
+
 static int restart_one_by_one(struct err *e)
 {
 	enum machine_kind k;
 	int rc = 0;
 	if (!machine_installed(&k))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
-	for (const struct service *s = services; s->unit && rc == 0; s++) {
-		if (!(s->kinds & k))
-			continue;
-		rc = service_restart(s, e);
-		if (rc == 0)
-			rc = services_wait_ready(services_patience(), e);
-	}
+	for (const struct service *s = services; s->unit && rc == 0; s++)
+		if (s->kinds & k)
+			rc = restart_one(s, e);
 	return rc;
 }
 

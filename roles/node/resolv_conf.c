@@ -11,15 +11,19 @@
 
 #define MARK "# Written by dcos-node while its name server answers. The file of before: "
 
-void resolv_conf_text(struct str before, const char *servers, struct buf *out)
+void resolv_conf_text(struct str before, const char *servers, const char *search, struct buf *out)
 {
 	buf_puts(out, MARK RESOLV_CONF RESOLV_CONF_BEFORE "\n");
 	while (before.p && before.len > 0) {
 		struct str line = str_cut(&before, '\n');
 		struct str word = str_trim(line);
-		if (word.len > 0 && !str_starts(word, STR("nameserver")) && word.p[0] != '#' && word.p[0] != ';')
+		bool domains = str_starts(word, STR("search")) || str_starts(word, STR("domain"));
+		bool replaced = str_starts(word, STR("nameserver")) || (search && domains);
+		if (word.len > 0 && !replaced && word.p[0] != '#' && word.p[0] != ';')
 			buf_printf(out, STR_FMT "\n", STR_ARG(line));
 	}
+	if (search)
+		buf_printf(out, "search %s\n", search);
 	buf_puts(out, "options timeout:1 attempts:3\n");
 	for (struct str rest = str_of(servers); rest.p && rest.len > 0;) {
 		struct str server = str_cut(&rest, '\n');
@@ -56,7 +60,7 @@ static int set_aside(const char *path, const char *aside, struct str text, struc
 	return linkat(AT_FDCWD, path, AT_FDCWD, aside, 0) == 0 ? 0 : file_write(aside, 0644, text, e);
 }
 
-int resolv_conf_take(const char *path, const char *servers, struct err *e)
+int resolv_conf_take(const char *path, const char *servers, const char *search, struct err *e)
 {
 	AUTO_FREE char *aside = xasprintf("%s" RESOLV_CONF_BEFORE, path);
 	AUTO_FREE char *before = NULL;
@@ -66,7 +70,7 @@ int resolv_conf_take(const char *path, const char *servers, struct err *e)
 	int rc = access(path, F_OK) != 0 && errno == ENOENT ? 0 : set_aside(path, aside, str_of(before), e);
 	if (rc != 0)
 		return rc;
-	resolv_conf_text(str_of(before), servers, &text);
+	resolv_conf_text(str_of(before), servers, search, &text);
 	return replace(path, buf_view(&text), e);
 }
 

@@ -12,10 +12,13 @@
 #define RESOLV_CONF "/etc/resolv.conf"
 #define RESOLV_CONF_BEFORE ".before-dcos"      /* suffix of the saved file */
 
-/* Generate our file: `servers` (one per line) plus the other settings of `before`. Pure. */
-void resolv_conf_text(struct str before, const char *servers, struct buf *out);
+/*
+ * Generate our file: `servers` (one per line) plus the other settings of `before`. The domains of
+ * `search` replace those of `before`; NULL keeps them. Pure.
+ */
+void resolv_conf_text(struct str before, const char *servers, const char *search, struct buf *out);
 /* Whether we wrote the file. */
 bool resolv_conf_is_ours(const char *path);
-int resolv_conf_take(const char *path, const char *servers, struct err *e);
+int resolv_conf_take(const char *path, const char *servers, const char *search, struct err *e);
 /* Restore the saved file. Succeeds if there is nothing to restore. */
 int resolv_conf_give_back(const char *path, struct err *e);

@@ -2,7 +2,11 @@
 #include "roles/node/versions.h"
 
 #include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
+
+#include "net/base/file.h"
 
 #define PREFIX "dcos-node--"
 
@@ -56,4 +60,10 @@ bool versions_have(const struct versions *v, struct str id)
 		if (str_eq_c(id, v->ids[i]))
 			return true;
 	return false;
+}
+
+bool versions_switching(void)
+{
+	AUTO_FD int fd = open(PACKAGES_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
 }

@@ -30,3 +30,5 @@ bool versions_have(const struct versions *v, struct str id);
 bool version_id_ok(struct str id);
 /* Read the package id that a symlink points to. */
 bool version_link_read(const char *link, char out_id[PACKAGE_ID_MAX]);
+/* Whether an upgrade is restarting the services. It holds a lock on PACKAGES_DIR meanwhile. */
+bool versions_switching(void);

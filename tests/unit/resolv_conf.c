@@ -22,9 +22,17 @@ TEST(resolv_conf, what_is_no_name_server_stays)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	const char *before = "# by dhclient\nsearch example.com\n nameserver 10.0.0.1\noptions edns0\nnameserver 10.0.0.2";
-	resolv_conf_text(str_of(before), "198.51.100.1\n198.51.100.2", &out);
+	resolv_conf_text(str_of(before), "198.51.100.1\n198.51.100.2", NULL, &out);
 	const char *text = strchr(buf_cstr(&out), '\n') + 1;          /* behind the mark */
 	EQ_STR(text, "search example.com\noptions edns0\noptions timeout:1 attempts:3\nnameserver 198.51.100.1\nnameserver 198.51.100.2\n");
+}
+
+TEST(resolv_conf, search_domains_replace_those_of_the_machine)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	resolv_conf_text(STR("domain lan\nsearch example\n"), "198.51.100.1", "a.corp corp", &out);
+	EQ_STR(strchr(buf_cstr(&out), '\n') + 1,
+	       "search a.corp corp\noptions timeout:1 attempts:3\nnameserver 198.51.100.1\n");
 }
 
 TEST(resolv_conf, the_file_of_before_comes_back)
@@ -33,7 +41,7 @@ TEST(resolv_conf, the_file_of_before_comes_back)
 	struct err e = { 0 };
 	EQ_INT(file_write_text(file, 0640, "nameserver 10.0.0.1\n", &e), 0);
 	FALSE(resolv_conf_is_ours(file));
-	EQ_INT(resolv_conf_take(file, "198.51.100.1", &e), 0);
+	EQ_INT(resolv_conf_take(file, "198.51.100.1", NULL, &e), 0);
 	TRUE(resolv_conf_is_ours(file));
 	EQ_INT(resolv_conf_give_back(file, &e), 0);
 	struct stat st;
@@ -51,7 +59,7 @@ TEST(resolv_conf, a_link_comes_back_as_a_link_and_its_file_is_not_touched)
 	struct err e = { 0 };
 	EQ_INT(file_write_text(stub, 0644, "nameserver 127.0.0.53\n", &e), 0);
 	EQ_INT(symlink("stub", file), 0);
-	EQ_INT(resolv_conf_take(file, "198.51.100.1", &e), 0);
+	EQ_INT(resolv_conf_take(file, "198.51.100.1", NULL, &e), 0);
 	holds(stub, "nameserver 127.0.0.53\n");
 	EQ_INT(resolv_conf_give_back(file, &e), 0);
 	EQ_INT(readlink(file, to, sizeof(to) - 1), 4);
@@ -63,9 +71,9 @@ TEST(resolv_conf, what_another_program_writes_meanwhile_counts)
 	AUTO_FREE char *file = path("resolv.conf"), *aside = path("resolv.conf" RESOLV_CONF_BEFORE);
 	struct err e = { 0 };
 	EQ_INT(file_write_text(file, 0644, "nameserver 10.0.0.1\n", &e), 0);
-	EQ_INT(resolv_conf_take(file, "198.51.100.1", &e), 0);
+	EQ_INT(resolv_conf_take(file, "198.51.100.1", NULL, &e), 0);
 	EQ_INT(file_write_text(file, 0644, "nameserver 10.0.0.9\n", &e), 0);      /* as dhclient does */
-	EQ_INT(resolv_conf_take(file, "198.51.100.1", &e), 0);
+	EQ_INT(resolv_conf_take(file, "198.51.100.1", NULL, &e), 0);
 	holds(aside, "nameserver 10.0.0.9\n");
 	EQ_INT(file_write_text(file, 0644, "nameserver 10.0.0.7\n", &e), 0);
 	EQ_INT(resolv_conf_give_back(file, &e), 0);
@@ -77,7 +85,7 @@ TEST(resolv_conf, where_there_was_none_there_is_none_again)
 {
 	AUTO_FREE char *file = path("resolv.conf");
 	struct err e = { 0 };
-	EQ_INT(resolv_conf_take(file, "198.51.100.1", &e), 0);
+	EQ_INT(resolv_conf_take(file, "198.51.100.1", NULL, &e), 0);
 	TRUE(resolv_conf_is_ours(file));
 	EQ_INT(resolv_conf_give_back(file, &e), 0);
 	TRUE(access(file, F_OK) != 0);
