@@ -32,7 +32,8 @@ struct attached {
 	struct loop_timer beat;
 	struct key_filter keys;
 	struct termios before;
-	bool raw, over, left;
+	enum attached_end how;
+	bool raw, over;
 };
 
 /* ---- this terminal ---- */
@@ -107,6 +108,10 @@ static void on_out_done(struct http_call *call, const struct http_answer *answer
 {
 	struct attached *a = http_call_arg(call);
 	a->out = NULL;
+	if (failure->code != 0 && a->status == 200)
+		a->how = ATTACHED_BROKEN;
+	else if (failure->code != 0 || (a->status >= 502 && a->status <= 504))
+		a->how = ATTACHED_UNREACHED;
 	if (failure->code != 0)
 		a->err = *failure;
 	else if (a->status >= 300)
@@ -195,7 +200,7 @@ static void on_typed(struct loop_fd *w, int events UNUSED)
 	if (!a->spec->terminal)
 		buf_append(&passed, typed, (size_t)n);
 	else if (keys_take(&a->keys, str_n(typed, (size_t)n), &passed)) {
-		a->left = true;
+		a->how = ATTACHED_LEFT;
 		end(a);
 		return;
 	}
@@ -281,7 +286,8 @@ static void on_term(struct loop *l UNUSED, int signo UNUSED, void *arg)
 	end(a);
 }
 
-int attached_run(struct cli *c, const struct attached_spec *spec, bool *out_left, struct err *e)
+int attached_run(struct cli *c, const struct attached_spec *spec, enum attached_end *out_end,
+		 struct err *e)
 {
 	static const char *const lines[] = { "Content-Type: application/x-protobuf", "Message-Accept: application/x-protobuf" };
 	static const struct http_call_events events = { .head = on_head, .body = on_body, .done = on_out_done };
@@ -308,7 +314,7 @@ int attached_run(struct cli *c, const struct attached_spec *spec, bool *out_left
 	record_reader_fini(&a.records);
 	buf_fini(&a.refusal);
 	c->accept = NULL;
-	*out_left = a.left;
+	*out_end = a.how;
 	if (a.err.code != 0)
 		*e = a.err;
 	return a.err.code;

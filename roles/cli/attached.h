@@ -17,10 +17,15 @@ struct attached_spec {
 	bool redraw;                                 /* make the program redraw its screen */
 };
 
-/*
- * Runs until the program exits or the user detaches with Ctrl-P Ctrl-Q (*out_left). Errors carry
- * the agent's message.
- */
-int attached_run(struct cli *c, const struct attached_spec *spec, bool *out_left, struct err *e);
+enum attached_end {
+	ATTACHED_OVER,           /* the program exited, or the agent refused */
+	ATTACHED_LEFT,           /* the user detached with Ctrl-P Ctrl-Q */
+	ATTACHED_BROKEN,         /* the connection ended while the program ran */
+	ATTACHED_UNREACHED,      /* the master or the agent does not answer */
+};
+
+/* Runs until one of those happens. Errors carry the agent's message. */
+int attached_run(struct cli *c, const struct attached_spec *spec, enum attached_end *out_end,
+		 struct err *e);
 /* Gets the terminal's size. Returns false if stdin is not a terminal. */
 bool attached_window(mesos_v1_TTYInfo_WindowSize *out);

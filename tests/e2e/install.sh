@@ -85,6 +85,9 @@ test_case 'dcos node ssh opens a shell on a machine by its sshd' '
 	[ "$($ssh --private-ip 10.9.0.2 "hostname; exit 3" || echo $?)" = "a1
 3" ]
 	[ "$($ssh --leader hostname)" = m1 ]
+	for jump in --master-proxy "--proxy-ip 10.9.0.1:22"; do
+		$ssh $jump --private-ip 10.9.0.2 "echo \$SSH_CLIENT" | grep "^10.9.0.1 "
+	done
 	[ "$($ssh --mesos-id "$(jq -r ".slaves[0].id" "$WORK/body")" hostname)" = a1 ]
 	printf "Host *\n  IdentityFile %s\n  StrictHostKeyChecking no\n  UserKnownHostsFile /dev/null\n" "$WORK/ssh/key" >"$WORK/ssh/all"
 	[ "$(dcos node ssh --user root --config-file "$WORK/ssh/all" 10.9.0.2 hostname)" = a1 ]
@@ -214,17 +217,47 @@ test_case 'tasks go on while the services are restarted, and end with them at th
 	[ "$before" = "$(task)" ]
 '
 
-test_case 'another version takes over while tasks go on, and can be taken back' '
+test_case 'another version takes over while tasks go on and names resolve, and can be taken back' '
 	first=$(on a1 dcos-node pkgpanda list | sed -n "s/  (active)//p")
 	task=$(on a1 pgrep -fx "sleep 4711")
 	cp "$E2E_BIN" "$WORK/next" && echo >>"$WORK/next"
+	on a1 "$E2E_TOP/tests/lib/lookups.py" leader.mesos /run/lookups &
+	eventually 10 on a1 test -e /run/lookups
 	on a1 sh -c "cd $WORK && dcos-node upgrade next"
 	on a1 dcos-node pkgpanda list | tee "$WORK/list"
 	[ "$(wc -l <"$WORK/list")" = 2 ] && not grep -x "$first  (active)" "$WORK/list"
 	[ "$(on a1 sh -c "sha256sum /proc/\$(pgrep -f \"dcos-node agent\" | head -1)/exe" | cut -c1-12)" = "$(sha256sum "$WORK/next" | cut -c1-12)" ]
 	on a1 dcos-node pkgpanda rollback
 	on a1 dcos-node pkgpanda list | grep -x "$first  (active)"
+	for id in "$(sed -n "s/  (active)//p" "$WORK/list")" "$first"; do
+		on a1 dcos-node pkgpanda swap "$id" | grep "^$id is active"
+		[ "$(on a1 dcos-node pkgpanda active)" = "$id" ]
+	done
+	on a1 rm /run/lookups
+	wait $!
+	not on a1 dcos-node pkgpanda swap dcos-node--9 2>"$WORK/err"
+	grep "$first" "$WORK/err"
 	[ "$task" = "$(on a1 pgrep -fx "sleep 4711")" ]
+'
+
+test_case 'logs that are followed and attached terminals go on through upgrades; exec says why it ends' '
+	export DCOS_URL=http://10.9.0.1
+	dcos marathon app add --wait <<<"{\"id\": \"/clock\", \"cmd\": \"while date +%s; do sleep 0.2; done\", \"cpus\": 0.1, \"mem\": 32, \"tty\": true}"
+	dcos task log --follow clock >"$WORK/log" 9>&- &
+	dcos task attach --no-stdin clock >"$WORK/terminal" 9>&- &
+	dcos task exec clock sh -c "date +%s; exec sleep 4712" >"$WORK/exec" 2>&1 9>&- &
+	shows() { tr -d "\r" <"$WORK/$1" | awk -v since="$2" "\$1 > since { found = 1 } END { exit !found }"; }
+	for file in log terminal exec; do eventually 20 shows $file 0; done
+	for m in a1 m1; do
+		on $m dcos-node upgrade "$WORK/next"
+		on $m dcos-node pkgpanda rollback
+		now=$(date +%s)
+		for file in log terminal; do eventually 20 shows $file "$now"; done
+	done
+	not wait $!
+	grep "connection to the agent ended.* Run the command again" "$WORK/exec"
+	dcos marathon app remove clock
+	kill $(jobs -p) || true
 '
 
 test_case 'a version that does not start is taken back by itself' '

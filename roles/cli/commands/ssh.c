@@ -56,6 +56,37 @@ static char *jump_of(const struct cli *c)
 	return xasprintf("%s%s" STR_FMT, c->flags.user ? c->flags.user : "", c->flags.user ? "@" : "", STR_ARG(host));
 }
 
+/* Appends a quoted word to a ProxyCommand, in which ssh expands '%'. */
+static void add_word(struct buf *out, struct str word)
+{
+	buf_puts(out, " '");
+	for (size_t i = 0; i < word.len; i++) {
+		if (word.p[i] == '\'' || word.p[i] == '%')
+			buf_puts(out, word.p[i] == '%' ? "%%" : "'\\''");
+		else
+			buf_putc(out, word.p[i]);
+	}
+	buf_putc(out, '\'');
+}
+
+/* As in DC/OS, --option also applies to the jump host, which `ssh -J` would not give it to. */
+static char *proxy_option(const struct cli *c, const char *jump)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	buf_puts(&out, "-oProxyCommand=ssh -W '[%h]:%p'");
+	if (c->flags.ssh_config) {
+		buf_puts(&out, " -F");
+		add_word(&out, str_of(c->flags.ssh_config));
+	}
+	for (struct str rest = str_of(c->flags.ssh_options); rest.p && rest.len > 0;) {
+		buf_puts(&out, " -o");
+		add_word(&out, str_cut(&rest, '\n'));
+	}
+	AUTO_FREE char *url = xasprintf("ssh://%s", jump);       /* allows HOST:PORT, like -J */
+	add_word(&out, str_of(url));
+	return buf_take(&out);
+}
+
 static int run_ssh(const struct cli *c, const struct machine *m, char *command, struct err *e)
 {
 	char *argv[ARGS_MAX] = { "ssh", "-A" };
@@ -71,7 +102,10 @@ static int run_ssh(const struct cli *c, const struct machine *m, char *command, 
 		argv[n++] = c->flags.ssh_config;
 	}
 	AUTO_FREE char *jump = jump_of(c);
-	if (jump) {
+	AUTO_FREE char *proxy = jump && c->flags.ssh_options ? proxy_option(c, jump) : NULL;
+	if (proxy) {
+		argv[n++] = proxy;
+	} else if (jump) {
 		argv[n++] = "-J";
 		argv[n++] = jump;
 	}
