@@ -22,9 +22,11 @@ root_make() {                                # a root for all machines: they dif
 	cp -a "$VM"/kernel/lib/modules/* "$VM/root/lib/modules/"
 	cp "$DCOS_NODE" "$VM/root/root/dcos-node"
 	cp tests/vm/commands "$VM/root/root/commands"
+	# For all units: the API of Pkgpanda starts one, which would roll back after a minute.
+	mkdir -p "$VM/root/etc/systemd/system.conf.d"
+	printf '[Manager]\nDefaultEnvironment=DCOS_READY_SECONDS=600\n' >"$VM/root/etc/systemd/system.conf.d/slow.conf"
 	cat >"$VM/root/etc/systemd/system/commands.service" <<-END
 		[Service]
-		Environment=DCOS_READY_SECONDS=600
 		ExecStart=/bin/bash /root/commands
 		KillMode=process
 		Restart=always
