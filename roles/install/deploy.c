@@ -404,11 +404,18 @@ static int deploy(const struct deploy_config *c, const struct site *s, struct er
 
 /* ---- local steps ---- */
 
-static int validate(const struct site_problems *p, const char *path, struct err *e)
+/* without_masters: a load balancer replaces master_list for the steps that were asked for. */
+static int validate(const struct site_problems *p, bool without_masters, const char *path,
+		    struct err *e)
 {
-	for (size_t i = 0; i < p->count; i++)
+	int rc = 0;
+	for (size_t i = 0; i < p->count; i++) {
+		if (without_masters && strcmp(p->rows[i].key, "master_list") == 0)
+			continue;
 		printf("%s: %s\n", p->rows[i].key, p->rows[i].message);
-	return p->count == 0 ? 0 : err_set(e, E_INVALID, "%s cannot be used; correct the keys above", path);
+		rc = err_set(e, E_INVALID, "%s cannot be used; correct the keys above", path);
+	}
+	return rc;
 }
 
 #define SERVE "genconf/serve/"
@@ -422,7 +429,10 @@ static int serve_file(const char *name, int mode, const char *text, struct err *
 	return unlink(path) == 0 || errno == ENOENT ? 0 : err_sys(e, "remove '%s'", path);
 }
 
-/* Follows a line masters=A,B,C. Accepts the flags of DC/OS' script, which needed no token. */
+/*
+ * Follows the lines masters=A,B,C and first=yes|no. Accepts the flags of DC/OS' script, which
+ * needed no token. Behind a load balancer, --first has to say which master is the first.
+ */
 static const char install_script[] =
 	"here=$(dirname \"$0\")\n"
 	"fail() { echo \"dcos_install.sh: $*\" >&2; exit 1; }\n"
@@ -433,6 +443,7 @@ static const char install_script[] =
 	"\tcase $word in\n"
 	"\t-d | --disable-preflight | --no-block-dcos-setup) ;;\n"
 	"\t-p | --preflight-only) only=--preflight ;;\n"
+	"\t--first) first=yes ;;\n"
 	"\t*) set -- \"$@\" \"$word\" ;;\n"
 	"\tesac\n"
 	"done\n"
@@ -441,6 +452,8 @@ static const char install_script[] =
 	"case \" $* \" in\n"
 	"*' --join'*) set -- --masters \"$masters\" \"$@\" ;;\n"
 	"*)\n"
+	"\t[ \"$kind$first$only\" != masterno ] || [ -e " STATE_DIR "/identity/cert.pem ] ||\n"
+	"\t\tfail 'give --first on one master, and --join FILE on the others'\n"
 	"\tfor ip in $(echo \"$masters\" | cut -s -d, -f2- | tr , ' '); do\n"
 	"\t\t[ -z \"$only\" ] && [ ! -e " STATE_DIR "/identity/cert.pem ] || break\n"
 	"\t\t! grep -A1 -wF \"$ip\" /proc/net/fib_trie | grep -q 'host LOCAL' ||\n"
@@ -459,7 +472,9 @@ static int genconf(const struct site *s, bool upgrade, struct err *e)
 		     "others: dcos-node install token master|agent.\nset -eu\nmasters=");
 	for (size_t i = 0; i < s->master_count; i++)
 		buf_printf(&b, "%s%s", i > 0 ? "," : "", s->hosts[i].ip);
-	buf_printf(&b, "\n%s", install_script);
+	if (s->balancer)
+		buf_puts(&b, shell_word(&a, s->balancer));
+	buf_printf(&b, "\nfirst=%s\n%s", s->balancer ? "no" : "yes", install_script);
 	for (size_t i = 0; i < SITE_FILES; i++)
 		if (s->files[i])
 			buf_printf(&b, "set -- --%s \"$here/%s\" \"$@\"\n", site_file_names[i],
@@ -472,7 +487,8 @@ static int genconf(const struct site *s, bool upgrade, struct err *e)
 	if (rc == 0)
 		rc = serve_file("superuser", 0600, s->superuser, e);
 	for (size_t i = 0; i < SITE_FILES && rc == 0; i++)
-		rc = serve_file(site_file_names[i], i == SITE_IP_DETECT ? 0755 : 0600, s->files[i], e);
+		rc = serve_file(site_file_names[i], i <= SITE_FAULT_DOMAIN_DETECT ? 0755 : 0600,
+				s->files[i], e);
 	if (rc == 0)
 		rc = serve_file("dcos_install.sh", 0755, buf_cstr(&b), e);
 	if (rc == 0)
@@ -551,6 +567,13 @@ static bool confirmed(const struct deploy_config *c)
 	return fgets(line, sizeof(line), stdin) && strcmp(line, "yes\n") == 0;
 }
 
+static bool uses_ssh(const struct deploy_config *c)
+{
+	bool files = c->genconf || c->upgrade_script;
+	bool asked = c->preflight || c->deploy || c->postflight || c->uninstall;
+	return !c->validate && (asked || !files);
+}
+
 static int steps(const struct deploy_config *c, const struct site *s, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -614,13 +637,13 @@ static int run(const struct deploy_config *c, int argc, char **argv, struct err 
 	}
 	int rc = site_read(&s, c->config, &problems, e);
 	if (rc == 0)
-		rc = validate(&problems, c->config, e);
+		rc = validate(&problems, s.balancer && !uses_ssh(c), c->config, e);
 	if (rc == 0 && s.note && !c->uninstall)
 		printf("%s: %s\n", c->config, s.note);
 	if (rc == 0 && s.twice)
 		printf("%s: %s\n", c->config, s.twice);
 	if (rc == 0 && s.unused && !c->uninstall)
-		printf("%s: these keys are ignored: %s\n", c->config, s.unused);
+		printf("%s: these keys are ignored: %s\n%s", c->config, s.unused, s.advice);
 	if (rc == 0 && !c->validate)
 		rc = steps(c, &s, e);
 	site_fini(&s);

@@ -334,7 +334,7 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 	if (rc != 0)
 		return rc;
 	if (s->preflight)
-		return preflight(k, s->ip_detect) == 0 ? 0 : err_set(e, E_CONFLICT, "this machine is not ready; see the lines with FAIL");
+		return preflight(k, s) == 0 ? 0 : err_set(e, E_CONFLICT, "this machine is not ready; see the lines with FAIL");
 	if (geteuid() != 0)
 		return err_set(e, E_DENIED, "installing needs root; use sudo");
 	rc = install_here(s, k, e);

@@ -11,7 +11,7 @@
 #include <sys/utsname.h>
 
 #include "roles/discovery/netcheck.h"
-#include "roles/install/settings.h"
+#include "roles/install/scripts.h"
 
 #define DISK_BYTES_MIN (200 * MIB)
 #define VERSIONS_BYTES_MIN (20 * MIB)      /* the active version and the next */
@@ -71,6 +71,14 @@ static bool check_ip_detect(const char *script)
 	return report("the ip-detect script", ok, e.text);
 }
 
+static bool check_fault_domain(const char *script)
+{
+	AUTO_FREE char *json = NULL;
+	struct err e = { 0 };
+	bool ok = script_fault_domain(script, &json, &e) == 0;
+	return report("the fault-domain-detect script", ok, e.text);
+}
+
 /*
  * Failures of `dcos-node netcheck` are only warnings: the node still runs, and apps may not need
  * the feature.
@@ -87,14 +95,17 @@ static void warn_of_networks(void)
 	}
 }
 
-int preflight(enum machine_kind k, const char *ip_detect)
+int preflight(enum machine_kind k, const struct settings *s)
 {
+	const char *domain = script_choose(s->fault_domain_detect, DETECT_FAULT_DOMAIN);
 	enum machine_kind installed;
 	int failed = report("that this user is root", geteuid() == 0, "use sudo");
 	failed += check_kernel();
 	failed += check_disk();
-	if (ip_detect)
-		failed += check_ip_detect(ip_detect);
+	if (s->ip_detect)
+		failed += check_ip_detect(s->ip_detect);
+	if (domain)
+		failed += check_fault_domain(domain);
 	warn_of_networks();
 	failed += report("for an installation of DC/OS itself", access(OPT_DIR "/bin/pkgpanda", F_OK) != 0, "uninstall it first");
 	if (!machine_installed(&installed))      /* otherwise our own services hold the ports */

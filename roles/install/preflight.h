@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-#include "roles/install/install.h"
+#include "roles/install/settings.h"
 
 /* Prints a line for each check; returns how many have failed. */
-int preflight(enum machine_kind k, const char *ip_detect);
+int preflight(enum machine_kind k, const struct settings *s);

@@ -9,6 +9,8 @@
 #include "net/sock.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/overlay.h"
+#include "roles/install/scripts.h"
+#include "roles/node/custom_checks.h"
 #include "roles/node/join_token.h"
 #include "roles/node/node.h"
 #include "roles/node/resolv_conf.h"
@@ -17,7 +19,6 @@
 #define SETTINGS_FILE CONF_DIR "/install.conf"
 #define DOCKER_CONFIG CONF_DIR "/docker_credentials"
 #define NO_PROXY      ".mesos,.thisdcos.directory,.dcos.directory,.zk,127.0.0.1,localhost"
-#define DETECT_IP     BIN_DIR "/detect_ip"
 
 #define AT(field) offsetof(struct settings, field)
 const struct flag settings_flags[] = {
@@ -50,6 +51,9 @@ const struct flag settings_once_flags[] = {    /* not saved */
 	{ "no-keys",    FLAG_BOOL,   AT(no_keys),    "false", 0, 0,   NULL, "with --restore: restore without passphrase, losing all secrets" },
 	{ "proxy-env",  FLAG_STRING, AT(proxy_env),  NULL,    0, 0,   NULL, "file with lines http_proxy=URL, https_proxy=URL, no_proxy=HOSTS" },
 	{ "docker-config", FLAG_STRING, AT(docker_config), NULL, 0, 0, NULL, "Docker's config.json with registry credentials" },
+	{ "checks",     FLAG_STRING, AT(checks),     NULL,    0, 0,   NULL, "file with custom checks, as dcos-check-config.json" },
+	{ "ip-detect-public", FLAG_STRING, AT(ip_detect_public), NULL, 0, 0, NULL, "script that prints this machine's public address" },
+	{ "fault-domain-detect", FLAG_STRING, AT(fault_domain_detect), NULL, 0, 0, NULL, "script that prints this machine's region and zone" },
 	FLAG_END,
 };
 static const struct flag *const tables[] = { settings_flags, settings_once_flags, file_flags, NULL };
@@ -118,6 +122,8 @@ int settings_read(struct settings *s, int argc, char **argv, int *argi, struct e
 void settings_free(struct settings *s)
 {
 	free(MOVE(s->address));
+	free(MOVE(s->public_ip));
+	free(MOVE(s->domain));
 	flag_free(tables, s);
 }
 
@@ -168,32 +174,11 @@ static bool is_here(struct in_addr ip4)
 	return fd >= 0 && bind(fd, (struct sockaddr *)&own, sizeof(own)) == 0;
 }
 
-/*
- * Run a copy, since the script may not be executable. The installed script is replaced only after
- * this one passes.
- */
-static int run_copy(const char *script, struct buf *out, struct err *e)
-{
-	AUTO_FREE char *copy = xasprintf("/opt/dcos_detect_ip.%d", (int)getpid());
-	const char *const argv[] = { copy, NULL };
-	int rc = node_mkdirs("/opt", 0755, e);
-	if (rc == 0)
-		rc = file_copy(script, copy, 0700, e);
-	if (rc != 0)
-		return rc;
-	int status = program_run(argv, STR(""), out, e);
-	(void)unlink(copy);
-	return status >= 0 ? status
-			   : err_set(e, E_INVALID,
-				     "the ip-detect script does not start; its first line has to "
-				     "name a shell: #!/bin/sh");
-}
-
 int settings_detect_ip(const char *script, char **out_ip, struct err *e)
 {
 	AUTO_BUF struct buf said = BUF_INIT;
 	struct in_addr in;
-	int status = run_copy(script, &said, e);
+	int status = script_run("ip-detect", script, &said, e);
 	if (status < 0)
 		return status;
 	struct str text = buf_view(&said), line = str_trim(str_cut(&text, '\n'));
@@ -376,6 +361,16 @@ static int check(const struct settings *s, enum machine_kind k, struct err *e)
 	return 0;
 }
 
+static int run_scripts(struct settings *s, struct err *e)
+{
+	const char *public_ip = script_choose(s->ip_detect_public, DETECT_IP_PUBLIC);
+	const char *domain = script_choose(s->fault_domain_detect, DETECT_FAULT_DOMAIN);
+	s->public_ip = public_ip ? script_public_ip(public_ip) : NULL;
+	if (public_ip && !s->public_ip)
+		printf("The ip-detect-public script printed no address; using %s.\n", s->address);
+	return domain ? script_fault_domain(domain, &s->domain, e) : 0;
+}
+
 int settings_complete(struct settings *s, enum machine_kind k, struct err *e)
 {
 	for (char *at = s->masters; at && *at; at++)
@@ -386,6 +381,8 @@ int settings_complete(struct settings *s, enum machine_kind k, struct err *e)
 		rc = take_token(s, k, e);
 	if (rc == 0)
 		rc = settings_find_address(s, e);
+	if (rc == 0)
+		rc = run_scripts(s, e);
 	find_upstream(s);
 	return rc;
 }
@@ -432,6 +429,8 @@ void settings_role_text(const struct settings *s, enum machine_kind k, const str
 		add_list(out, "upstream", s->upstream ? s->upstream : s->resolvers);
 	if (strcmp(row->role, "agent") == 0 && access(DOCKER_CONFIG, F_OK) == 0)
 		add_line(out, "docker-config", DOCKER_CONFIG);
+	if (is_master || strcmp(row->role, "agent") == 0)
+		add_line(out, "domain", s->domain);
 	buf_puts(out, row->flags);
 	add_role_flags(out, row->role, s->role_flags);
 }
@@ -547,9 +546,9 @@ static void add_proxy_lines(struct buf *out, struct str rest, const char *addres
 	buf_putc(out, '\n');
 }
 
-/* Copy a file that may hold passwords. given == NULL keeps the copy; an empty file removes it. */
-static int take_private(const struct settings *s, const char *given, const char *path,
-			bool *changed, struct err *e)
+/* Copy a file of the operator. given == NULL keeps the copy; an empty file removes it. */
+static int take_file(const struct settings *s, const char *given, const char *path, int mode,
+		     bool *changed, struct err *e)
 {
 	AUTO_FREE char *text = NULL;
 	AUTO_BUF struct buf b = BUF_INIT;
@@ -566,7 +565,22 @@ static int take_private(const struct settings *s, const char *given, const char 
 		add_proxy_lines(&b, str_of(text), s->address);
 	else
 		buf_puts(&b, text);
-	return write_if_changed(path, 0600, &b, changed, e);
+	return write_if_changed(path, mode, &b, changed, e);
+}
+
+static int take_files(const struct settings *s, enum machine_kind k, bool *changed, struct err *e)
+{
+	const struct { const char *given, *path; int mode; } files[] = {
+		{ s->proxy_env,                                  PROXY_ENV,           0600 },
+		{ k == MACHINE_MASTER ? NULL : s->docker_config, DOCKER_CONFIG,       0600 },
+		{ s->checks,                                     CUSTOM_CHECKS_FILE,  0644 },
+		{ s->ip_detect_public,                           DETECT_IP_PUBLIC,    0755 },
+		{ s->fault_domain_detect,                        DETECT_FAULT_DOMAIN, 0755 },
+	};
+	int rc = 0;
+	for (size_t i = 0; i < ARRAY_LEN(files) && rc == 0; i++)
+		rc = take_file(s, files[i].given, files[i].path, files[i].mode, changed, e);
+	return rc;
 }
 
 static int write_settings(const struct settings *s, bool *changed, struct err *e)
@@ -588,9 +602,7 @@ int settings_write(const struct settings *s, enum machine_kind k, bool *out_chan
 	*out_changed = false;
 	int rc = node_mkdirs(CONF_DIR, 0755, e);
 	if (rc == 0)
-		rc = take_private(s, s->proxy_env, PROXY_ENV, out_changed, e);
-	if (rc == 0 && k != MACHINE_MASTER)
-		rc = take_private(s, s->docker_config, DOCKER_CONFIG, out_changed, e);
+		rc = take_files(s, k, out_changed, e);
 	for (const struct service *row = services; row->unit && rc == 0; row++) {
 		AUTO_BUF struct buf text = BUF_INIT;
 		AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", row->role);

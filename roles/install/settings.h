@@ -23,7 +23,9 @@ struct settings {
 	char *resolvers;       /* FLAG_LIST; default for upstream */
 	char *role_flags;      /* FLAG_LIST: "ROLE.FLAG=VALUE" */
 	char *ip_detect;       /* script that prints the address */
-	char *proxy_env, *docker_config;    /* files to copy */
+	char *ip_detect_public, *fault_domain_detect;    /* scripts to run and copy */
+	char *public_ip, *domain;           /* their results, set by settings_complete; or NULL */
+	char *proxy_env, *docker_config, *checks;        /* files to copy */
 	char *superuser;       /* file with the administrator's NAME:HASH; "-": stdin */
 	char *security;        /* mode of a new cluster: "permissive" … */
 	bool security_changed; /* since an earlier installation */
@@ -39,7 +41,7 @@ extern const struct flag settings_flags[], settings_once_flags[];
 /* Parse the flags, with the saved settings as defaults. *argi as in flag_parse. */
 int settings_read(struct settings *s, int argc, char **argv, int *argi, struct err *e);
 void settings_free(struct settings *s);
-/* Fill in address and resolvers, normalize lists, and read the token from its file. E_USAGE. */
+/* Run the scripts, find address and resolvers, normalize lists, and read the token. E_USAGE. */
 int settings_complete(struct settings *s, enum machine_kind k, struct err *e);
 /* Fill in only `address`. E_NOTFOUND. */
 int settings_find_address(struct settings *s, struct err *e);

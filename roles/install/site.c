@@ -13,7 +13,10 @@
 #include "net/tls/sha512_crypt.h"
 #include "net/yaml.h"
 
-const char *const site_file_names[SITE_FILES] = { "ip-detect", "proxy-env", "docker-config" };
+const char *const site_file_names[SITE_FILES] = {
+	"ip-detect", "ip-detect-public", "fault-domain-detect",
+	"proxy-env", "docker-config", "checks",
+};
 
 static int64_t get_int(struct site *s, struct site_problems *p, const char *key, int64_t fallback, int64_t min, int64_t max)
 {
@@ -51,15 +54,8 @@ static void add_host(struct site *s, struct site_problems *p, const char *key, c
 
 static void add_hosts(struct site *s, struct site_problems *p, const char *key, enum machine_kind kind, int64_t port)
 {
-	yyjson_val *list = site_get(s, key), *row;
-	yyjson_doc *inner = NULL;
+	yyjson_val *list = site_structure(s, key), *row;
 	size_t i, max;
-	if (yyjson_is_str(list) && yyjson_get_str(list)[0] == '[') {
-		inner = yyjson_read(yyjson_get_str(list), yyjson_get_len(list), 0);
-		list = yyjson_doc_get_root(inner);
-		if (!list)
-			site_problem(p, key, "has to be a list of addresses");
-	}
 	yyjson_arr_foreach(list, i, max, row) {
 		const char *text = site_text_of(s, row, NULL);
 		if (text)                        /* templates may leave an empty item */
@@ -70,7 +66,16 @@ static void add_hosts(struct site *s, struct site_problems *p, const char *key, 
 		for (char *word = strtok_r(text, ", \t\r\n", &at); word; word = strtok_r(NULL, ", \t\r\n", &at))
 			add_host(s, p, key, word, kind, port);
 	}
-	yyjson_doc_free(inner);
+}
+
+/* A load balancer lets machines join, but SSH needs the address of each master. */
+static void read_balancer(struct site *s, struct site_problems *p)
+{
+	s->balancer = site_text(s, "exhibitor_address", NULL);
+	if (!s->balancer)
+		site_problem(p, "exhibitor_address", "is missing: give the balancer's address");
+	site_problem(p, "master_list", "is missing: steps over SSH need the masters' addresses, "
+		     "also with master_http_loadbalancer; --genconf works without them");
 }
 
 static void read_hosts(struct site *s, struct site_problems *p)
@@ -80,9 +85,9 @@ static void read_hosts(struct site *s, struct site_problems *p)
 	s->hosts = arena_array(&s->arena, struct site_host, SITE_HOSTS_MAX);
 	add_hosts(s, p, "master_list", MACHINE_MASTER, port);
 	s->master_count = s->count;
-	if (s->master_count == 0 && site_get(s, "num_masters"))
-		site_problem(p, "master_list", "is missing: list the masters' addresses, also with "
-			     "master_http_loadbalancer; they may change later");
+	bool balanced = cstr_starts(site_text(s, "master_discovery", ""), "master_http_load");
+	if (s->master_count == 0 && p->count == before && balanced)
+		read_balancer(s, p);
 	else if (s->master_count == 0 && p->count == before)
 		site_problem(p, "master_list", "Must set master_list, no way to calculate value.");
 	else if (s->master_count > 0 && (s->master_count % 2 == 0 || s->master_count > 7))
@@ -96,14 +101,17 @@ static void read_hosts(struct site *s, struct site_problems *p)
 
 static void read_resolvers(struct site *s, struct site_problems *p)
 {
-	yyjson_val *list = site_get(s, "resolvers"), *row;
+	yyjson_val *list = site_structure(s, "resolvers"), *row;
 	AUTO_BUF struct buf out = BUF_INIT;
-	size_t i, max;
-	if (list && !yyjson_is_arr(list))
+	size_t i, max, before = p->count;
+	if (site_text_of(s, list, NULL) && !yyjson_is_arr(list))
 		site_problem(p, "resolvers", "has to be a list of addresses, such as [8.8.8.8, 8.8.4.4]");
 	yyjson_arr_foreach(list, i, max, row) {
-		const char *text = site_text_of(s, row, NULL);
-		buf_printf(&out, "%s%s", out.len > 0 ? "\n" : "", text ? text : "");
+		const char *text = site_text_of(s, row, "");
+		if (cstr_starts(text, "198.51.100.") && p->count == before)
+			site_problem(p, "resolvers", "198.51.100.x is the cluster's own name "
+				     "server, which would ask itself; list those of your network");
+		buf_printf(&out, "%s%s", out.len > 0 ? "\n" : "", text);
 	}
 	s->upstream = str_of(arena_strdup(&s->arena, buf_cstr(&out)));
 }
@@ -147,20 +155,48 @@ static const char *without_cr(struct site *s, const char *text)
 	return out;
 }
 
-static void read_ip_detect(struct site *s, const char *config_path, struct site_problems *p)
+/* Read the script that PREFIX_contents or PREFIX_filename gives. NULL if there is none. */
+static const char *read_script(struct site *s, const char *config_path, const char *prefix,
+			       const char *usual_name, struct site_problems *p)
 {
-	const char *name = site_text(s, "ip_detect_filename", site_text(s, "ip_detect_path", NULL));
-	const char *path = find_file(s, config_path, name ? name : "genconf/ip-detect");
-	const char *script = unquoted(s, site_text(s, "ip_detect_contents", NULL));
+	const char *key = arena_printf(&s->arena, "%s_filename", prefix);
+	const char *alias = arena_printf(&s->arena, "%s_path", prefix);
+	const char *name = site_text(s, key, site_text(s, alias, ""));
+	const char *script = site_text(s, arena_printf(&s->arena, "%s_contents", prefix), NULL);
 	AUTO_FREE char *text = NULL;
-	struct err e = { 0 };
-	if (!script && path && file_read(path, &text, &e) == 0)
-		script = text;
 	if (script)
-		s->files[SITE_IP_DETECT] = without_cr(s, script);
-	else if (name || path)
-		site_problem(p, "ip_detect_filename",
-			     arena_printf(&s->arena, "'%s' cannot be read", name ? name : path));
+		return without_cr(s, unquoted(s, script));
+	if (!name[0] && !usual_name)
+		return NULL;
+	const char *path = find_file(s, config_path, name[0] ? name : usual_name);
+	if (path && file_read(path, &text, NULL) == 0)
+		return without_cr(s, text);
+	if (name[0] || path)
+		site_problem(p, key,
+			     arena_printf(&s->arena, "'%s' cannot be read", name[0] ? name : path));
+	return NULL;
+}
+
+/* As in DC/OS Enterprise, genconf/fault-domain-detect is used unless it is switched off. */
+static const char *read_fault_domain(struct site *s, const char *config_path,
+				     struct site_problems *p)
+{
+	static const char key[] = "fault_domain_enabled";
+	size_t before = p->count;
+	if (site_get(s, key) && !site_is_true(s, key))
+		return "";
+	const char *script = read_script(s, config_path, "fault_domain_detect",
+					 "genconf/fault-domain-detect", p);
+	if (!script && site_get(s, key) && p->count == before)
+		site_problem(p, key, "is true, but genconf/fault-domain-detect is missing");
+	return script;
+}
+
+static void read_scripts(struct site *s, const char *config_path, struct site_problems *p)
+{
+	s->files[SITE_IP_DETECT] = read_script(s, config_path, "ip_detect", "genconf/ip-detect", p);
+	s->files[SITE_IP_DETECT_PUBLIC] = read_script(s, config_path, "ip_detect_public", NULL, p);
+	s->files[SITE_FAULT_DOMAIN_DETECT] = read_fault_domain(s, config_path, p);
 }
 
 static void read_key(struct site *s, const char *config_path, struct site_problems *p)
@@ -251,7 +287,7 @@ int site_parse(struct site *s, const char *path, struct str text, struct site_pr
 	s->timeout_us = get_int(s, out_problems, "process_timeout", 120, 1, 100000) * SEC;
 	read_hosts(s, out_problems);
 	read_resolvers(s, out_problems);
-	read_ip_detect(s, path, out_problems);
+	read_scripts(s, path, out_problems);
 	read_key(s, path, out_problems);
 	read_security(s, out_problems);
 	find_twice(s, text);

@@ -15,7 +15,10 @@ struct site_host {
 };
 
 /* Files copied to every machine. `install` has a flag of the same name for each. */
-enum site_file { SITE_IP_DETECT, SITE_PROXY_ENV, SITE_DOCKER_CONFIG, SITE_FILES };
+enum site_file {
+	SITE_IP_DETECT, SITE_IP_DETECT_PUBLIC, SITE_FAULT_DOMAIN_DETECT,    /* scripts */
+	SITE_PROXY_ENV, SITE_DOCKER_CONFIG, SITE_CHECKS, SITE_FILES
+};
 extern const char *const site_file_names[SITE_FILES];
 
 struct site {
@@ -23,12 +26,14 @@ struct site {
 	yyjson_doc *config;            /* all keys, including unused ones */
 	const char *cluster, *user, *key, *ssh_options, *security;
 	const char *superuser;         /* administrator's "NAME:HASH"; NULL: admin, generated password */
-	const char *files[SITE_FILES]; /* contents, or NULL */
+	const char *files[SITE_FILES]; /* contents; "" removes the file, NULL keeps it */
 	struct str upstream;           /* lines */
 	struct str role_flags;         /* lines ROLE.FLAG=VALUE */
 	const char *note;              /* warning about an overridden key, or NULL */
 	const char *twice;             /* warning about a duplicate key, or NULL */
 	const char *unused;            /* ignored keys, joined by ", ", or NULL */
+	const char *advice;            /* lines that say what to do instead of some of them */
+	const char *balancer;          /* load balancer in place of master_list, or NULL */
 	int64_t parallelism, timeout_us;
 	struct site_host *hosts;       /* masters first */
 	size_t count, master_count;

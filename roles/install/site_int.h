@@ -23,5 +23,10 @@ static inline const char *site_text(struct site *s, const char *key, const char 
 	return site_text_of(s, site_get(s, key), fallback);
 }
 
-/* Fill in role_flags, unused, and all files except ip-detect. Call after reading the hosts. */
+/* Return a list or map. DC/OS also takes them as JSON in a string. */
+yyjson_val *site_structure(struct site *s, const char *key);
+/* Whether the key is "true" in any spelling. */
+bool site_is_true(struct site *s, const char *key);
+
+/* Fill in role_flags, unused, advice, and all files except scripts. Needs the hosts. */
 void site_read_keys(struct site *s, struct site_problems *p);

@@ -9,19 +9,35 @@
 
 static const char *const used[] = {
 	"agent_list", "cluster_docker_credentials", "cluster_docker_credentials_enabled",
-	"cluster_docker_registry_url", "cluster_name", "dcos_overlay_network", "dns_forward_zones",
-	"extra_ssh_options", "gc_delay", "http_proxy", "https_proxy", "ip_detect_contents",
-	"ip_detect_filename", "ip_detect_path", "master_list", "no_proxy", "oauth_enabled",
-	"process_timeout", "public_agent_list", "resolvers", "security", "ssh_key_path",
-	"ssh_parallelism", "ssh_port", "ssh_user", "superuser_password_hash", "superuser_username",
-	"public_ip_address", "use_proxy", NULL,
+	"cluster_docker_registry_url", "cluster_name", "custom_checks", "dcos_overlay_encryption",
+	"dcos_overlay_network", "dns_forward_zones", "dns_search", "exhibitor_address",
+	"extra_ssh_options", "fault_domain_detect_contents", "fault_domain_detect_filename",
+	"fault_domain_enabled", "gc_delay", "http_proxy", "https_proxy", "ip_detect_contents",
+	"ip_detect_filename", "ip_detect_path", "ip_detect_public_contents",
+	"ip_detect_public_filename", "marathon_new_group_enforce_role", "master_discovery",
+	"master_list", "mesos_cgroups_enable_cfs", "mesos_recovery_timeout", "no_proxy",
+	"num_masters", "oauth_enabled", "process_timeout", "public_agent_list", "public_ip_address",
+	"resolvers", "role_flags", "security", "ssh_key_path", "ssh_parallelism", "ssh_port",
+	"ssh_user", "superuser_password_hash", "superuser_username", "use_proxy", NULL,
 };
 
-/* Keys that only concern DC/OS' own installation method. */
+/* Beginnings of keys that only concern DC/OS' own installation method and Exhibitor's storage. */
 static const char *const needless[] = {
-	"bootstrap_url", "check_time", "cluster_docker_credentials_dcos_owned",
-	"cluster_docker_credentials_write_to_etc", "exhibitor_storage_backend", "log_directory",
-	"master_discovery", "platform", "telemetry_enabled", NULL,
+	"aws_", "bootstrap_url", "check_time", "cluster_docker_credentials_dcos_owned",
+	"cluster_docker_credentials_write_to_etc", "exhibitor_azure_", "exhibitor_explicit_keys",
+	"exhibitor_fs_", "exhibitor_storage_backend", "exhibitor_zk_", "log_directory", "platform",
+	"s3_", "telemetry_enabled", NULL,
+};
+
+/* Ignored keys whose effect an operator would miss. */
+static const struct { const char *key, *instead; } advice[] = {
+	{ "ca_certificate_path",      "role_flags can set master.tls-cert and master.tls-key" },
+	{ "exhibitor_admin_password", "role_flags can set master.exhibitor-admin-password" },
+	{ "mesos_agent_work_dir",     "mount the disk at /var/lib/mesos" },
+	{ "mesos_master_work_dir",    "mount the disk at " STATE_DIR },
+	{ "oauth_issuer_url",         "run `dcos security cluster oidc add` later" },
+	{ "rexray_config",            "see external volumes in `dcos-node help apps`" },
+	{ "weights",                  "send them to /mesos/weights later" },
 };
 
 const char *site_text_of(struct site *s, yyjson_val *v, const char *fallback)
@@ -35,11 +51,45 @@ const char *site_text_of(struct site *s, yyjson_val *v, const char *fallback)
 	return arena_strdup(&s->arena, buf_cstr(&b));
 }
 
-static bool is_among(const char *key, const char *const *keys)
+yyjson_val *site_structure(struct site *s, const char *key)
 {
-	while (*keys && strcmp(*keys, key) != 0)
-		keys++;
-	return *keys;
+	yyjson_val *v = site_get(s, key), *inner;
+	const char *text = yyjson_get_str(v);
+	struct err e = { 0 };
+	bool is_json = text && (text[0] == '[' || text[0] == '{') &&
+		       json_parse_in(&s->arena, str_of(text), &inner, &e) == 0;
+	return is_json ? inner : v;
+}
+
+bool site_is_true(struct site *s, const char *key)
+{
+	return str_ieq(str_of(site_text(s, key, "")), STR("true"));
+}
+
+static bool is_known(const char *key)
+{
+	bool known = false;
+	for (const char *const *row = used; *row; row++)
+		known |= strcmp(key, *row) == 0;
+	for (const char *const *row = needless; *row; row++)
+		known |= cstr_starts(key, *row);
+	return known;
+}
+
+static void add_advice(struct site *s)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(advice); i++)
+		if (site_text(s, advice[i].key, "")[0])
+			buf_printf(&out, "  instead of %s: %s\n", advice[i].key, advice[i].instead);
+	s->advice = arena_strdup(&s->arena, buf_cstr(&out));
+}
+
+/* DC/OS has keys that resemble ours, such as dcos_overlay_network_default_name. */
+static bool is_other_key(const char *name, const char *near)
+{
+	return cstr_starts(name, "ip6_detect_") ||
+	       (cstr_starts(name, near) && strchr(name + strlen(near), '_'));
 }
 
 /* A misspelt key that resembles a missing one is an error: the cluster might lack its agents. */
@@ -50,10 +100,10 @@ static void check_names(struct site *s, struct site_problems *p)
 	size_t i, max;
 	yyjson_obj_foreach(yyjson_doc_get_root(s->config), i, max, key, value) {
 		const char *name = yyjson_get_str(key);
-		if (is_among(name, used) || is_among(name, needless))
+		if (is_known(name))
 			continue;
 		const char *near = closest_word(str_of(name), used);
-		if (near && !site_get(s, near) && !cstr_starts(name, "ip6_detect_"))
+		if (near && !site_get(s, near) && !is_other_key(name, near))
 			site_problem(p, name,
 				     arena_printf(&s->arena,
 						  "is not a known key; did you mean '%s'?", near));
@@ -66,7 +116,7 @@ static void check_names(struct site *s, struct site_problems *p)
 
 static void add_overlays(struct site *s, struct site_problems *p, struct buf *out)
 {
-	yyjson_val *list = json_at(site_get(s, "dcos_overlay_network"), "overlays"), *row;
+	yyjson_val *list = json_at(site_structure(s, "dcos_overlay_network"), "overlays"), *row;
 	AUTO_BUF struct buf all = BUF_INIT;
 	size_t i, max;
 	yyjson_arr_foreach(list, i, max, row) {
@@ -82,7 +132,7 @@ static void add_overlays(struct site *s, struct site_problems *p, struct buf *ou
 
 static void add_zones(struct site *s, struct site_problems *p, struct buf *out)
 {
-	yyjson_val *zones = site_get(s, "dns_forward_zones"), *zone, *servers, *server;
+	yyjson_val *zones = site_structure(s, "dns_forward_zones"), *zone, *servers, *server;
 	size_t i, max, k, count;
 	bool ok = !site_text(s, "dns_forward_zones", NULL) || yyjson_is_obj(zones);
 	yyjson_obj_foreach(zones, i, max, zone, servers) {
@@ -96,31 +146,72 @@ static void add_zones(struct site *s, struct site_problems *p, struct buf *out)
 			     "such as {corp.example: [\"10.0.0.2:53\"]}");
 }
 
+/* DC/OS takes domains separated by blanks; people also write lists. */
+static void add_search(struct site *s, struct buf *out)
+{
+	yyjson_val *list = site_structure(s, "dns_search"), *row;
+	size_t i, max;
+	if (!list)
+		return;
+	buf_printf(out, "gen-resolvconf.search=%s",
+		   yyjson_is_str(list) ? yyjson_get_str(list) : "");
+	yyjson_arr_foreach(list, i, max, row)
+		buf_printf(out, "%s%s", i > 0 ? " " : "", site_text_of(s, row, ""));
+	buf_putc(out, '\n');
+}
+
+static void add_encryption(struct site *s, struct site_problems *p, struct buf *out)
+{
+	static const char key[] = "dcos_overlay_encryption";
+	const char *text = site_text(s, key, NULL);
+	bool on = site_is_true(s, key) || cstr_eq(text, "on");
+	if (!text)
+		return;
+	if (!on && !str_ieq(str_of(text), STR("false")) && strcmp(text, "off") != 0)
+		site_problem(p, key, "has to be true or false");
+	buf_printf(out, "master.overlay-encryption=%s\n", on ? "on" : "off");
+}
+
+static void add_own_flags(struct site *s, struct site_problems *p, struct buf *out)
+{
+	yyjson_val *list = site_structure(s, "role_flags"), *row;
+	size_t i, max;
+	bool ok = !site_text_of(s, list, NULL) || yyjson_is_arr(list);
+	yyjson_arr_foreach(list, i, max, row) {
+		ok = ok && yyjson_is_str(row) && strchr(yyjson_get_str(row), '=');
+		buf_printf(out, "%s\n", site_text_of(s, row, ""));
+	}
+	if (!ok)
+		site_problem(p, "role_flags", "has to be a list of ROLE.FLAG=VALUE, such as "
+			     "[agent.gc-delay=1hrs]");
+}
+
 static void read_role_flags(struct site *s, struct site_problems *p)
 {
 	static const struct { const char *key, *flag; } plain[] = {
-		{ "cluster_docker_registry_url", "agent.registry-mirror" },
-		{ "gc_delay",                    "agent.gc-delay" },
+		{ "cluster_docker_registry_url",     "agent.registry-mirror" },
+		{ "gc_delay",                        "agent.gc-delay" },
+		{ "marathon_new_group_enforce_role", "master.new-group-enforce-role" },
+		{ "mesos_cgroups_enable_cfs",        "agent.cgroups-enable-cfs" },
+		{ "mesos_recovery_timeout",          "agent.recovery-timeout" },
 	};
 	AUTO_BUF struct buf out = BUF_INIT;
 	for (size_t i = 0; i < ARRAY_LEN(plain); i++)
 		if (site_get(s, plain[i].key))
 			buf_printf(&out, "%s=%s\n", plain[i].flag, site_text(s, plain[i].key, ""));
 	add_overlays(s, p, &out);
+	add_encryption(s, p, &out);
 	add_zones(s, p, &out);
+	add_search(s, &out);
+	add_own_flags(s, p, &out);
 	s->role_flags = str_of(arena_strdup(&s->arena, buf_cstr(&out)));
 }
 
 /* ---- files (may hold passwords) ---- */
 
-static bool is_true(struct site *s, const char *key)
-{
-	return str_ieq(str_of(site_text(s, key, "")), STR("true"));
-}
-
 static void add_no_proxy(struct site *s, struct buf *out)
 {
-	yyjson_val *list = site_get(s, "no_proxy"), *row;
+	yyjson_val *list = site_structure(s, "no_proxy"), *row;
 	size_t i, max;
 	buf_puts(out, "no_proxy=");
 	for (i = 0; i < s->master_count; i++)
@@ -142,7 +233,7 @@ static const char *read_proxy(struct site *s, struct site_problems *p)
 			buf_printf(&out, "%s=%s\n", keys[i], site_text(s, keys[i], ""));
 	if (!site_get(s, "use_proxy") && out.len > 0)
 		site_problem(p, "use_proxy", "is missing: set it to true to use the proxy, else to false");
-	if (!is_true(s, "use_proxy"))
+	if (!site_is_true(s, "use_proxy"))
 		return site_get(s, "use_proxy") ? "" : NULL;
 	if (out.len == 0)
 		site_problem(p, "use_proxy", "is true, but http_proxy and https_proxy are missing");
@@ -153,7 +244,7 @@ static const char *read_proxy(struct site *s, struct site_problems *p)
 static const char *read_docker_config(struct site *s)
 {
 	if (site_get(s, "cluster_docker_credentials_enabled") &&
-	    !is_true(s, "cluster_docker_credentials_enabled"))
+	    !site_is_true(s, "cluster_docker_credentials_enabled"))
 		return "";
 	return site_text(s, "cluster_docker_credentials", NULL);
 }
@@ -163,5 +254,9 @@ void site_read_keys(struct site *s, struct site_problems *p)
 	read_role_flags(s, p);
 	s->files[SITE_PROXY_ENV] = read_proxy(s, p);
 	s->files[SITE_DOCKER_CONFIG] = read_docker_config(s);
+	s->files[SITE_CHECKS] = site_text(s, "custom_checks", NULL);
+	if (s->files[SITE_CHECKS] && !yyjson_is_obj(site_structure(s, "custom_checks")))
+		site_problem(p, "custom_checks", "has to hold node_checks or cluster_checks");
 	check_names(s, p);
+	add_advice(s);
 }

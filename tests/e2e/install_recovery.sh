@@ -87,6 +87,35 @@ test_case 'all machines have other addresses, and other name servers: install ag
 	for m in m1 a1; do on $m grep -x "upstream = 10.9.0.253" /opt/mesosphere/etc/dns.conf; done
 '
 
+# A name server that answers every query with 192.0.2.7.
+ANSWER='
+import socket
+s = socket.socket(type=socket.SOCK_DGRAM)
+s.bind(("10.9.0.254", 53))
+while True:
+    query, client = s.recvfrom(4096)
+    question = query[12:query.index(0, 12) + 5]
+    head = query[:2] + bytes.fromhex("8180 0001 0001 0000 0000")
+    s.sendto(head + question + bytes.fromhex("c00c 0001 0001 0000003c 0004 c0000207"), client)
+'
+test_case 'the name servers of a machine change: install again there' '
+	on m1 dcos-node install token agent >"$WORK/token"
+	machine a2 10.9.0.25
+	resolver() { on a2 sh -c "rm -f /etc/resolv.conf && echo nameserver $1 >/etc/resolv.conf"; }
+	resolver 10.9.0.253
+	on a2 "$E2E_BIN" install agent --public --masters $ip --join - <"$WORK/token"
+	python3 -c "$ANSWER" 9>&- &
+	resolver 10.9.0.254
+	on a2 dcos-node install
+	on a2 grep -x "nameserver 198.51.100.1" /etc/resolv.conf
+	found() { on a2 getent ahostsv4 "$1" | grep "^$2"; }
+	eventually 20 found www.shop.example "192.0.2.7 "
+	eventually 20 found leader.mesos 10.9.0.2
+	kill $!
+	on a2 dcos-node uninstall --purge
+	machine_stop a2
+'
+
 expire() {                                   # MACHINE NAME: its certificate ended yesterday
 	on "$1" dcos-node services stop
 	on "$1" cat /var/lib/dcos/identity/key.pem >"$WORK/key.pem"
@@ -221,6 +250,22 @@ test_case 'everything is lost but for a backup: restored on bare machines, the a
 	deploy
 	eventually 60 voters 3
 	ip=10.9.0.31
+	eventually 60 running
+'
+
+test_case 'the passphrase is lost too: --no-keys restores the app into a cluster with new keys' '
+	ip=10.9.0.41
+	old=$(on m1 cksum /var/lib/dcos/identity/ca.pem)
+	stop_machines
+	for m in m1 m2 m3 a1; do rm -rf "${WORK:?}/machines/$m"; done
+	start_machines 4
+	restore() { on m1 "$E2E_BIN" install master --restore "$WORK/backup" --cluster shop --security disabled "$@"; }
+	not restore </dev/null 2>"$WORK/err"
+	grep -e --no-keys "$WORK/err"
+	restore --no-keys
+	[ "$old" != "$(on m1 cksum /var/lib/dcos/identity/ca.pem)" ]
+	deploy
+	eventually 60 voters 3
 	eventually 60 running
 '
 machines_end

@@ -52,6 +52,12 @@ test_case 'a config that cannot work is refused key by key' '
 	grep "broken.yaml: line 3" err
 	echo "agent_list: [10.9.0.5]" | cat genconf/config.yaml - | sed "/^public_agent_list/d" >twice.yaml
 	dcos-node install --config twice.yaml --validate-config | grep "agent_list is given twice, in lines 10 and 17; the last one counts"
+	for line in "fault_domain_enabled: true" "ip_detect_public_filename: none" "resolvers: [198.51.100.1]" \
+			"role_flags: [agent]" "dcos_overlay_encryption: wireguard" "custom_checks: all"; do
+		echo "$line" | cat genconf/config.yaml - >bad.yaml
+		not dcos-node install --config bad.yaml --validate-config >out
+		grep "^${line%%:*}: " out
+	done
 	chmod 644 genconf/ssh_key
 	not dcos-node install --validate-config >out
 	grep "^ssh_key_path: ssh ignores a key that others can read: chmod 600 genconf/ssh_key" out
@@ -64,6 +70,10 @@ test_case 'files of other installations are read as DC/OS read them, and ignored
 	{ cat genconf/config.yaml; printf "ssh_key_path: /genconf/ssh_key\nui_banner: true\n"; } >theirs.yaml
 	sed -i "s/^- 10.9.0.3/&\n-/" theirs.yaml
 	dcos-node install --config theirs.yaml --validate-config | grep "keys are ignored: ui_banner$"
+	printf "dcos_overlay_network_default_name: dcos\nmesos_agent_work_dir: /data\ns3_bucket: b\n" >>theirs.yaml
+	dcos-node install --config theirs.yaml --validate-config >out
+	grep "ignored: ui_banner, dcos_overlay_network_default_name, mesos_agent_work_dir$" out
+	grep "instead of mesos_agent_work_dir: mount the disk at /var/lib/mesos" out
 	printf "ip_detect_contents: |\n  %s\n" "\"#!/bin/sh\\r\\necho 1\\r\\n\"" >>theirs.yaml
 	dcos-node install --config theirs.yaml --genconf
 	[ "$(genconf/serve/ip-detect)" = 1 ]
@@ -123,6 +133,64 @@ test_case 'doing it again changes nothing, and brings back a machine that was lo
 	on a1 dcos-node services status
 '
 
+test_case 'a key with a passphrase works through ssh-agent, and machines are reached by a jump host' '
+	mkdir -p locked && cp genconf/ssh_key locked/key && ssh-keygen -q -p -N secret -a 1 -f locked/key
+	printf "UserKnownHostsFile %s\nHost 10.9.0.*\n ProxyJump jump\nHost jump\n HostName 10.9.0.5\n" "$WORK/ssh/known_hosts" >locked/config
+	sed "s|^extra_ssh_options.*|extra_ssh_options: -F $PWD/locked/config\nssh_key_path: locked/key|" genconf/config.yaml >locked.yaml
+	not dcos-node install --config locked.yaml --postflight >out
+	grep "10.9.0.1 .*FAILED: .*ssh-add" out
+	printf "#!/bin/sh\necho secret\n" >locked/ask && chmod +x locked/ask
+	SSH_ASKPASS=$PWD/locked/ask SSH_ASKPASS_REQUIRE=force ssh-agent -a "/proc/$BASHPID/cwd/locked/agent" \
+		sh -c "ssh-add locked/key && dcos-node install --config locked.yaml --postflight"
+	grep "Accepted publickey for root from 10.9.0.5" "$WORK/machine-m2.log"
+'
+
+cat >own-address <<'END'
+#!/bin/sh
+ip -o -4 addr show eth0 | grep -o '10\.9\.0\.[0-9]*'
+END
+cat >public-address <<'END'
+#!/bin/sh
+echo '  % Total    % Received' >&2
+case $(hostname) in m1) echo 203.0.113.1 ;; p1) printf 203.0.113.5 ;; *) exit 22 ;; esac
+END
+cat >zone <<'END'
+#!/bin/sh
+printf '{"fault_domain": {\n "region": {"name": "eu/west"},\n "zone": {"name": "rack #%s"}}}\n' "$(hostname)"
+END
+cat genconf/config.yaml - >scripts.yaml <<END
+ip_detect_filename: own-address
+ip_detect_public_filename: public-address
+fault_domain_detect_filename: zone
+dns_search: corp.example marathon.mesos
+role_flags: [log.rotate-files=3]
+custom_checks: {node_checks: {checks: {backup: {description: the backup runs, cmd: [sh, -c, exit 2], roles: [agent]}}}}
+END
+test_case 'scripts give each machine its addresses and zone; search domains and checks arrive; tasks go on' '
+	on m1 dcos marathon app add --wait <<<"{\"id\": \"/sleep\", \"cmd\": \"exec sleep 4711\", \"cpus\": 0.1, \"mem\": 32}"
+	task=$(eventually 20 on a1 pgrep -fx "sleep 4711")
+	sed "s/: zone/: own-address/" scripts.yaml >bad.yaml
+	not dcos-node install --config bad.yaml --preflight >out
+	grep "10.9.0.4 .*FAILED: Checking the fault-domain-detect script: FAIL .*printed .10.9.0.4." out
+	dcos-node install --config scripts.yaml
+	nodes() { on m1 dcos node | grep "$@"; }
+	eventually 20 nodes "10.9.0.4 .* eu/west  *rack #a1"
+	[ "$(on p1 /opt/mesosphere/bin/detect_ip_public)" = 203.0.113.5 ]
+	on a1 grep -x "search corp.example marathon.mesos" /etc/resolv.conf
+	on a1 grep -x "rotate-files=3" /opt/mesosphere/etc/log.conf
+	not on a1 dcos-node doctor >out
+	grep "backup" out
+	before=$(on a1 pgrep -of "^dcos-node agent")
+	on a1 dcos-node install | grep "ip-detect-public script printed no address; using 10.9.0.4"
+	[ "$before" = "$(on a1 pgrep -of "^dcos-node agent")" ]
+	printf "fault_domain_enabled: false\ndns_search:\ncustom_checks: {}\n" | cat genconf/config.yaml - >plain.yaml
+	dcos-node install --config plain.yaml --deploy
+	eventually 20 nodes "10.9.0.4 .*agent"
+	not nodes eu/west
+	not on a1 grep corp.example /etc/resolv.conf
+	[ "$task" = "$(on a1 pgrep -fx "sleep 4711")" ]
+'
+
 test_case 'proxy, logins of registries, zones and gc_delay reach the roles' '
 	cat genconf/config.yaml - >keys.yaml <<-END
 		use_proxy: "true"
@@ -131,6 +199,7 @@ test_case 'proxy, logins of registries, zones and gc_delay reach the roles' '
 		cluster_docker_credentials: {auths: {r.example: {auth: eDp5}}}
 		dns_forward_zones: {corp.example: ["10.9.0.254:5353"]}
 		gc_delay: 3hrs
+		dcos_overlay_encryption: false
 	END
 	dcos-node install --config keys.yaml --deploy
 	etc=/opt/mesosphere/etc
@@ -140,6 +209,7 @@ test_case 'proxy, logins of registries, zones and gc_delay reach the roles' '
 	on a1 jq -e ".auths[\"r.example\"].auth == \"eDp5\"" $etc/docker_credentials
 	[ "$(on a1 stat -c %a $etc/proxy.env $etc/docker_credentials | uniq)" = 600 ]
 	on a1 grep -x "docker-config = $etc/docker_credentials" $etc/agent.conf
+	on m2 grep -x "overlay-encryption=off" $etc/master.conf
 	on a1 grep -x "gc-delay=3hrs" $etc/agent.conf
 	on a1 grep -x "upstream=corp.example=10.9.0.254:5353" $etc/dns.conf
 	before=$(on a1 pgrep -of "^dcos-node agent")
@@ -202,6 +272,26 @@ test_case 'an agent that was uninstalled can become a master' '
 	CURL_FLAGS="-H Authorization:token=$(jq -r .token "$WORK/body")"
 	expect 200 GET http://10.9.0.4:5050/flags && json ".flags.cluster == \"Kaffee & Kuchen\""
 	for m in a1 m1; do on $m dcos-node uninstall --purge --force; done
+'
+
+test_case 'with master_http_loadbalancer, machines join through the load balancer' '
+	printf "master_discovery: master_http_loadbalancer\nexhibitor_address: 10.9.0.254\nnum_masters: 3\nsecurity: disabled\n" >balanced.yaml
+	not dcos-node install --config balanced.yaml --deploy >out
+	grep "^master_list: is missing: .*--genconf works without" out
+	dcos-node install --config balanced.yaml --genconf
+	script=$PWD/genconf/serve/dcos_install.sh
+	not on m1 sh "$script" master 2>err
+	grep "give --first on one master" err
+	on m1 sh "$script" master --first
+	ssh -F "$WORK/ssh/config" -N -L 10.9.0.254:5060:10.9.0.1:5060 m1 9>&- &
+	eventually 10 bash -c "exec 3<>/dev/tcp/10.9.0.254/5060"
+	on m1 dcos-node install token master | on m2 sh "$script" master --join -
+	on m1 dcos-node install token agent | on a1 sh "$script" slave --join -
+	on m1 dcos-node master members | grep 10.9.0.2
+	on m1 dcos node | grep 10.9.0.4
+	kill $!
+	on a1 dcos-node services restart
+	on a1 dcos-node services status
 '
 cd "$E2E_TOP" || exit 1
 machines_end
