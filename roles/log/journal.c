@@ -738,6 +738,8 @@ void journal_lines(struct http_req *r, const char *component, int64_t lines)
 	}
 	g->ask.follows = g->ask.ids = g->ask.form == LOG_AS_EVENTS;
 	g->ask.cursor = g->ask.follows ? http_req_header(r, "Last-Event-ID") : str_n(NULL, 0);
+	if (g->ask.cursor.len == 0)
+		g->ask.cursor = http_query(r, "cursor");
 	g->ask.back = g->ask.cursor.len > 0 ? 0 : (uint64_t)lines;
 	place_and_start(g);
 }

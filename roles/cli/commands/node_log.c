@@ -84,6 +84,8 @@ struct log_printer {
 	struct cli *cli;
 	struct sse_reader events;
 	struct client_streams *streams;
+	const char *path;                /* of the first request: "…?skip=-N&filter=…" */
+	struct buf cursor;               /* of the last entry that was printed */
 };
 
 static enum colour colour_of(struct str line)
@@ -121,28 +123,61 @@ static void print_entry(const struct log_printer *p, struct str json)
 	puts(buf_cstr(&out));
 }
 
+static void keep_cursor(struct log_printer *p, struct str json)
+{
+	AUTO_JSON yyjson_doc *doc = yyjson_read(json.p, json.len, 0);
+	const char *cursor = json_str(yyjson_doc_get_root(doc), "cursor", NULL);
+	if (!cursor)
+		return;
+	buf_reset(&p->cursor);
+	buf_puts(&p->cursor, cursor);
+}
+
 static void on_piece(struct client_stream *stream, struct str piece)
 {
 	struct log_printer *p = stream->arg;
 	struct sse_event ev;
 	struct err e = { 0 };
 	sse_reader_push(&p->events, piece);
-	while (sse_reader_next(&p->events, &ev, &e) == 1)
+	while (sse_reader_next(&p->events, &ev, &e) == 1) {
 		print_entry(p, ev.data);
+		keep_cursor(p, ev.data);
+	}
 	if (fflush(stdout) != 0)
 		p->cli->interrupted = true;      /* stdout was closed */
 }
 
+/* Continues after the last entry when a master or the log role has restarted. */
+static char *resume_component(struct client_stream *stream)
+{
+	struct log_printer *p = stream->arg;
+	AUTO_BUF struct buf url = BUF_INIT;
+	sse_reader_fini(&p->events);
+	sse_reader_init(&p->events);
+	if (p->cursor.len == 0)
+		return xstrdup(p->path);
+	buf_printf(&url, "%.*s?cursor=", (int)strcspn(p->path, "?"), p->path);
+	url_encode(&url, buf_view(&p->cursor));
+	buf_puts(&url, p->path + strcspn(p->path, "&"));
+	return buf_take(&url);
+}
+
 static int follow_component(struct cli *c, struct log_printer *p, const char *path, struct err *e)
 {
-	struct client_stream stream = { .path = xstrdup(path), .accept = "Accept: text/event-stream", .piece = on_piece, .arg = p };
+	struct client_stream stream = {
+		.path = xstrdup(path), .accept = "Accept: text/event-stream", .piece = on_piece,
+		.resume = resume_component, .arg = p,
+	};
 	struct client_streams *all = client_streams_new(c);
+	p->path = path;
+	buf_init(&p->cursor, KIB);
 	sse_reader_init(&p->events);
 	client_streams_add(all, &stream);
 	while (!stream.ended && !c->interrupted)
 		client_streams_run(all, MINUTE);
 	client_streams_free(all);
 	sse_reader_fini(&p->events);
+	buf_fini(&p->cursor);
 	free(stream.path);
 	if (c->interrupted)
 		return 0;
