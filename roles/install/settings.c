@@ -13,6 +13,7 @@
 #include "roles/node/custom_checks.h"
 #include "roles/node/join_token.h"
 #include "roles/node/node.h"
+#include "roles/node/public_ip.h"
 #include "roles/node/resolv_conf.h"
 #include "roles/node/server_cert.h"
 
@@ -583,6 +584,15 @@ static int take_files(const struct settings *s, enum machine_kind k, bool *chang
 	return rc;
 }
 
+static int write_public_ip(const char *ip, struct err *e)
+{
+	static const char path[] = STATE_DIR "/" PUBLIC_IP_FILE;
+	int rc = node_mkdirs(STATE_DIR, 0755, e);
+	if (rc != 0)
+		return rc;
+	return ip ? file_write_text(path, 0644, ip, e) : file_remove_tree(path, e);
+}
+
 static int write_settings(const struct settings *s, bool *changed, struct err *e)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
@@ -603,6 +613,8 @@ int settings_write(const struct settings *s, enum machine_kind k, bool *out_chan
 	int rc = node_mkdirs(CONF_DIR, 0755, e);
 	if (rc == 0)
 		rc = take_files(s, k, out_changed, e);
+	if (rc == 0)
+		rc = write_public_ip(s->public_ip, e);
 	for (const struct service *row = services; row->unit && rc == 0; row++) {
 		AUTO_BUF struct buf text = BUF_INIT;
 		AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", row->role);

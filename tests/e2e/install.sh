@@ -35,6 +35,9 @@ test_case 'one command founds a cluster, one more adds an agent to it' '
 	DCOS_DIR=$WORK/boss dcos cluster setup http://10.9.0.1 --username boss --password secret
 	expect 401 GET http://10.9.0.1/mesos/slaves
 	on m1 dcos security disable
+	printf "#!/bin/sh\necho 203.0.113.1\n" >"$WORK/public"
+	on m1 dcos-node install --ip-detect-public "$WORK/public"
+	expect 200 GET http://10.9.0.1/metadata && json ".PUBLIC_IPV4 == \"203.0.113.1\""
 	on m1 dcos-node install token agent >"$WORK/token"
 	on m1 script -qec "dcos-node install token agent" /dev/null | grep -o "curl -fsSO .*+x dcos-node" >"$WORK/fetch"
 	on a1 sh -c "cd /tmp && $(cat "$WORK/fetch") && ./dcos-node --version && rm dcos-node"
@@ -245,6 +248,7 @@ test_case 'logs that are followed and attached terminals go on through upgrades;
 	dcos marathon app add --wait <<<"{\"id\": \"/clock\", \"cmd\": \"while date +%s; do sleep 0.2; done\", \"cpus\": 0.1, \"mem\": 32, \"tty\": true}"
 	dcos task log --follow clock >"$WORK/log" 9>&- &
 	dcos task attach --no-stdin clock >"$WORK/terminal" 9>&- &
+	dcos node log --leader --follow >"$WORK/master" 9>&- &
 	dcos task exec clock sh -c "date +%s; exec sleep 4712" >"$WORK/exec" 2>&1 9>&- &
 	shows() { tr -d "\r" <"$WORK/$1" | awk -v since="$2" "\$1 > since { found = 1 } END { exit !found }"; }
 	for file in log terminal exec; do eventually 20 shows $file 0; done
@@ -255,6 +259,9 @@ test_case 'logs that are followed and attached terminals go on through upgrades;
 		for file in log terminal; do eventually 20 shows $file "$now"; done
 	done
 	not wait $!
+	restarts() { [ "$(grep -c "ready role=master" "$WORK/master")" -ge 2 ]; }
+	eventually 20 restarts
+	[ -z "$(grep "ready role=master" "$WORK/master" | uniq -d)" ]
 	grep "connection to the agent ended.* Run the command again" "$WORK/exec"
 	dcos marathon app remove clock
 	kill $(jobs -p) || true

@@ -88,7 +88,7 @@ test_case 'all machines have other addresses, and other name servers: install ag
 '
 
 # A name server that answers every query with 192.0.2.7.
-ANSWER='
+export ANSWER='
 import socket
 s = socket.socket(type=socket.SOCK_DGRAM)
 s.bind(("10.9.0.254", 53))

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "gen/version.h"
+#include "net/base/file.h"
 #include "net/json.h"
 #include "roles/discovery/records.h"
 #include "roles/master/adminrouter/apps_state.h"
@@ -23,6 +24,7 @@
 #include "roles/master/metronome/metronome.h"
 #include "roles/node/dcos_version.h"
 #include "roles/node/pkgpanda.h"
+#include "roles/node/public_ip.h"
 #include "roles/node/router_path.h"
 #include "roles/node/traffic.h"
 
@@ -330,14 +332,16 @@ static void get_cluster_key(struct http_req *r)
 static void to_mesos_dns(struct http_req *r) { to_local(r, MESOS_DNS_PORT); }
 static void to_net(struct http_req *r) { to_local(r, NET_PORT); }
 
-/* GET /metadata: this master's address and the cluster id. */
+/* GET /metadata: this master's public address, else its own, and the cluster id. */
 static void metadata(struct http_req *r)
 {
 	struct adminrouter *ar = r->arg;
 	AUTO_BUF struct buf out = BUF_INIT;
+	AUTO_FREE char *path = node_path(&ar->master->node, PUBLIC_IP_FILE);
+	AUTO_FREE char *ip = NULL;
 	struct jw w = jw_start(&out);
 	jw_obj(&w, NULL);
-	jw_str(&w, "PUBLIC_IPV4", ar->master->node.ip);
+	jw_str(&w, "PUBLIC_IPV4", file_read(path, &ip, NULL) == 0 ? ip : ar->master->node.ip);
 	jw_str(&w, "CLUSTER_ID", store_cluster_id(ar->master->store));
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
