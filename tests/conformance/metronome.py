@@ -61,6 +61,10 @@ def secrets(name):
     word = {"secrets": {"word": {"source": "/word"}}}
     create(name, run=word | {"env": {"WORD": {"secret": "word"}}})
     create(name + "-file", run=word | {"ucr": {"image": {"id": "busybox"}}, "volumes": [{"containerPath": "word", "secret": "word"}]})
+    as_file = word | {"volumes": [{"containerPath": "word", "secret": "word"}]}
+    create(name + "-command", run=as_file)
+    wrong(name + "-docker", "/run/volumes/0", "File based secrets are only supported by UCR",
+          run=as_file | {"docker": {"image": "busybox"}})
     assert call("POST", "/v1/jobs", job(name + "-2", run=word)).status == 422
     assert call("POST", "/v1/jobs", job(name + "-3", run={"env": {"WORD": {"secret": "word"}}})).status == 422
     assert call("POST", "/v1/jobs", job(name + "-4", run=word | {"volumes": [{"containerPath": "word", "hostPath": "/x", "secret": "word"}]})).status == 422

@@ -252,7 +252,7 @@ static void check_volumes(yyjson_mut_val *run, struct faults *f)
 		bool host = text(v, "hostPath") && text(v, "mode");
 		if (text(v, "secret") ? text(v, "hostPath") || text(v, "mode") : !host)
 			fault_add(f, path, "needs hostPath and mode, or secret alone");
-		else if (text(v, "secret") && !get(run, "ucr"))
+		else if (text(v, "secret") && get(run, "docker"))
 			fault_add(f, path, "File based secrets are only supported by UCR");
 	}
 }
