@@ -368,8 +368,8 @@ clean:                                       ## remove what was built, but keep 
 	$(Q)rm -rf $(filter-out $(D),$(wildcard $(B)/*)) dist/dcos-node
 help:                                        ## this list
 	$(Q)awk -F':.*## ' '/^##@/ { printf "%s\n", substr($$0, 5) } \
-		/^[a-z0-9%-]+:.*## / { n = $$1; sub(/%/, "NAME", n); printf "  make %-12s %s\n", n, $$2 }' Makefile dist/*.mk
+		/^[a-z0-9%-]+:.*## / { n = $$1; sub(/%/, "NAME", n); printf "  make %-13s %s\n", n, $$2 }' Makefile dist/*.mk
 
-.PHONY: all generated run test test-long test-fast test-e2e test-vm sim soak san bench lint lint-tree lint-compile lint-tidy install clean help FORCE
+.PHONY: all generated run test test-long test-fast test-e2e test-vm test-released sim soak san bench lint lint-tree lint-compile lint-tidy install clean help FORCE
 .DEFAULT_GOAL = all
 -include $(shell find $(B) -type f -name '*.d' -not -path '$(B)/peers/*' -not -path '$(B)/mutants/*' -not -path '$(D)/*' -not -path '$(B)/e2e/*' -not -path '$(B)/vm/*' 2>/dev/null)

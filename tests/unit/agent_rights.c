@@ -124,6 +124,7 @@ TEST(agent_seccomp, capabilities_open_the_calls_that_need_them)
 	EQ_INT(outcome(syscall(SYS_chroot, "/nowhere")), EPERM);
 }
 
+/* The profiles below leave getppid alone: LeakSanitizer needs it at exit. */
 static struct seccomp_profile parse(struct arena *a, const char *json)
 {
 	struct seccomp_profile p;
@@ -138,12 +139,12 @@ TEST(agent_seccomp, a_profile_in_dockers_format)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct seccomp_profile p = parse(&a,
 		"{\"defaultAction\": \"SCMP_ACT_ALLOW\", \"syscalls\": ["
-		"{\"names\": [\"getppid\", \"no_such_call\"], \"action\": \"SCMP_ACT_ERRNO\", \"errnoRet\": 5},"
+		"{\"names\": [\"getegid\", \"no_such_call\"], \"action\": \"SCMP_ACT_ERRNO\", \"errnoRet\": 5},"
 		"{\"name\": \"getpgid\", \"action\": \"SCMP_ACT_ERRNO\", \"args\": [{\"index\": 0, \"value\": 7, \"op\": \"SCMP_CMP_EQ\"}]},"
 		"{\"names\": [\"getpid\"], \"action\": \"SCMP_ACT_ERRNO\", \"includes\": {\"caps\": [\"CAP_SYS_ADMIN\"]}},"
 		"{\"names\": [\"getpid\"], \"action\": \"SCMP_ACT_ERRNO\", \"includes\": {\"arches\": [\"arm64\"]}}]}");
 	filter(&p, CAPABILITIES_DOCKER);
-	EQ_INT(outcome(syscall(SYS_getppid)), 5);
+	EQ_INT(outcome(syscall(SYS_getegid)), 5);
 	EQ_INT(outcome(syscall(SYS_getpgid, 7)), EPERM);
 	EQ_INT(outcome(syscall(SYS_getpgid, 0)), 0);
 	EQ_INT(outcome(syscall(SYS_getpid)), 0);
@@ -160,12 +161,12 @@ TEST(agent_seccomp, arguments_are_compared_with_all_their_bits)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		/* Rows pile up on this process: each has an argument of its own and an error of its own. */
-		struct seccomp_profile p = parse(&a, arena_printf(&a, "{\"defaultAction\": \"SCMP_ACT_ALLOW\", \"syscalls\": [{\"names\": [\"getppid\"], "
+		struct seccomp_profile p = parse(&a, arena_printf(&a, "{\"defaultAction\": \"SCMP_ACT_ALLOW\", \"syscalls\": [{\"names\": [\"getegid\"], "
 			"\"action\": \"SCMP_ACT_ERRNO\", \"errnoRet\": %zu, \"args\": [{\"index\": 0, \"value\": %zu, \"op\": \"SCMP_CMP_EQ\"}, "
 			"{\"index\": 1, \"value\": %llu, \"valueTwo\": %llu, \"op\": \"SCMP_CMP_%s\"}]}]}", 100 + i, i,
 			(unsigned long long)rows[i].value, (unsigned long long)rows[i].two, rows[i].op));
 		filter(&p, 0);
-		if (outcome(syscall(SYS_getppid, i, rows[i].yes)) != (int)(100 + i) || outcome(syscall(SYS_getppid, i, rows[i].no)) != 0)
+		if (outcome(syscall(SYS_getegid, i, rows[i].yes)) != (int)(100 + i) || outcome(syscall(SYS_getegid, i, rows[i].no)) != 0)
 			FAIL("row %zu: %s", i, rows[i].op);
 	}
 }
@@ -177,13 +178,13 @@ TEST(agent_seccomp, a_profile_with_hundreds_of_conditions_has_far_jumps)
 	buf_puts(&text, "{\"defaultAction\": \"SCMP_ACT_ALLOW\", \"syscalls\": [");
 	for (int i = 0; i < 200; i++)
 		buf_printf(&text, "%s{\"names\": [\"%s\"], \"action\": \"SCMP_ACT_ERRNO\", \"errnoRet\": %d, \"args\": [{\"index\": 2, \"value\": %d, "
-			   "\"op\": \"SCMP_CMP_EQ\"}]}", i ? "," : "", i % 2 ? "getppid" : "getpgid", i + 1, i);
+			   "\"op\": \"SCMP_CMP_EQ\"}]}", i ? "," : "", i % 2 ? "getegid" : "getpgid", i + 1, i);
 	buf_puts(&text, "]}");
 	struct seccomp_profile p = parse(&a, buf_cstr(&text));
 	filter(&p, 0);
 	for (int i = 0; i < 200; i++)
-		EQ_INT(outcome(syscall(i % 2 ? SYS_getppid : SYS_getpgid, 0, 0, i)), i + 1);
-	EQ_INT(outcome(syscall(SYS_getppid, 0, 0, 200)), 0);
+		EQ_INT(outcome(syscall(i % 2 ? SYS_getegid : SYS_getpgid, 0, 0, i)), i + 1);
+	EQ_INT(outcome(syscall(SYS_getegid, 0, 0, 200)), 0);
 	EQ_INT(outcome(syscall(SYS_getpid, 0, 0, 0)), 0);
 }
 

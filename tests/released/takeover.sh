@@ -1,0 +1,106 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# An agent of this build takes over the containers, pods and executors that an agent of the
+# released executable ($RELEASED) started, and restarts none of them.
+needs_static=1
+. tests/lib/e2e.sh
+
+DISK=$WORK/state/a1
+agent_pid() { pgrep -f 'dcos-node agent .*a1'; }
+programs() { pgrep -f '^sleep 100[0-9]|lib/executor.py' | sort; }
+running() {
+	expect 200 GET /mesos/state &&
+		jq -r '.frameworks[].tasks[] | select(.state == "TASK_RUNNING").id' "$WORK/body" | sort
+}
+count_is() { [ "$("$1" | wc -l)" = "$2" ]; }
+
+# The supervisor of `up` would start the released agent again, so it is paused. The new agent gets
+# the old one's namespaces, cgroups, command line and environment.
+replace_agent() {
+	local old arguments environment kind enter=()
+	old=$(agent_pid)
+	mapfile -d '' arguments <"/proc/$old/cmdline"
+	mapfile -d '' environment < <(grep -zv ^DCOS_READY_FD= "/proc/$old/environ")
+	ps -o ppid= "$old" | tr -d ' ' >"$WORK/supervisor"
+	kill -STOP "$(cat "$WORK/supervisor")"
+	(
+		grep -rlx "$old" --include=cgroup.procs /sys/fs/cgroup >"$WORK/cgroups"
+		while read -r file; do echo "$BASHPID" >"$file"; done <"$WORK/cgroups"
+		for kind in mnt:mount net:net uts:uts ipc:ipc cgroup:cgroup; do
+			exec {fd}<"/proc/$old/ns/${kind%:*}"
+			enter+=("--${kind#*:}=/proc/self/fd/$fd")
+		done
+		kill -KILL "$old"
+		eventually 10 not agent_pid
+		exec nsenter "${enter[@]}" env -i "${environment[@]}" "$E2E_BIN" "${arguments[@]:1}"
+	) >"$WORK/agent.log" 2>&1 &
+	echo $! >"$WORK/agent"
+}
+
+mkdir -p "$WORK/images"
+python3 tests/lib/mkimage.py docker "$WORK/images/small.tar" test/small:1
+cat >"$WORK/plain.json" <<'END'
+{"id": "/plain", "cmd": "echo before; exec sleep 1001", "cpus": 0.01, "mem": 16, "instances": 2}
+END
+cat >"$WORK/bridged.json" <<'END'
+{"id": "/bridged", "cpus": 0.01, "mem": 16, "networks": [{"mode": "container/bridge"}],
+ "cmd": "mkdir /www; echo served >/www/index.html; busybox httpd -h /www; exec sleep 1002",
+ "container": {"type": "MESOS", "docker": {"image": "test/small:1"},
+               "portMappings": [{"containerPort": 80, "hostPort": 31080}]}}
+END
+jq -n '{id: "/pod", containers: [3, 4] | map({name: "c\(.)", resources: {cpus: 0.01, mem: 16},
+	exec: {command: {shell: "exec sleep 100\(.)"}}})}' >"$WORK/pod.json"
+served() {
+	expect 200 GET /mesos/slaves &&
+		curl -sSf -m 5 "http://$(jq -r '.slaves[0].hostname' "$WORK/body"):31080/" | grep served
+}
+
+ln -sfn "$RELEASED" "$WORK/bin/dcos-node"
+ln -sfn "$RELEASED" "$WORK/bin/dcos"
+test_case 'the release runs commands, a bridged container and a pod' '
+	start_cluster --agents 1 --public-agents 0 --image-dir "$WORK/images"
+	dcos marathon app add "$WORK/plain.json"
+	dcos marathon app add "$WORK/bridged.json"
+	dcos marathon pod add "$WORK/pod.json"
+	eventually 30 count_is running 5
+	eventually 10 served
+'
+e2e_cluster=1
+PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=tests/lib:tests/conformance \
+	python3 tests/released/framework.py 192.168.65.90:5050 "$WORK" >"$WORK/framework.log" 2>&1 &
+framework=$!
+
+test_case 'the new agent takes them over, and the executor of a framework' '
+	eventually 30 test -e "$WORK/running"
+	eventually 10 count_is programs 6
+	programs >"$WORK/programs"
+	running >"$WORK/tasks"
+	replace_agent
+	recovered() {
+		expect 200 GET /mesos/slaves && json ".slaves[0] | .active and .reregistered_time"
+	}
+	eventually 30 recovered
+	[ "$(readlink "/proc/$(cat "$WORK/agent")/exe")" != "$RELEASED" ]
+	programs | diff "$WORK/programs" -
+	running | diff "$WORK/tasks" -
+	served
+	dcos task log "$(grep -m1 ^plain "$WORK/tasks")" | grep before
+	dcos task exec bridged cat /www/index.html | grep served
+'
+
+touch "$WORK/replaced"
+wait "$framework" || e2e_report "the executor kills a task and accepts another" "$WORK/framework.log"
+
+test_case 'the new agent sees their ends, and releases what they held' '
+	kill -KILL "$(pgrep -fx "sleep 1001" | head -1)"
+	replaced() { running | grep ^plain | grep -vxFf "$WORK/tasks"; }
+	eventually 30 replaced
+	dcos marathon app remove plain --force
+	dcos marathon app remove bridged --force
+	dcos marathon pod remove pod --force
+	eventually 30 count_is programs 0
+	unlinked() { ! nsenter --net="$DISK/netns" ip -o link | grep "veth[0-9a-f]"; }
+	eventually 30 unlinked
+'
+kill "$(cat "$WORK/agent")"
+kill -CONT "$(cat "$WORK/supervisor")"
