@@ -49,8 +49,15 @@ test_case 'all of it is written to one file' '
 
 test_case 'another cluster installs the package from it' '
 	start_cluster --agents 1 --public-agents 0
+	for block in $(tar -tRf "$WORK/packages.tar" | sed -n "2,\$s/^block \([0-9]*\):.*/\1/p"); do
+		head -c $((block * 512)) "$WORK/packages.tar" >"$WORK/cut.tar"       # a copy that stopped between two members
+		not dcos package load "$WORK/cut.tar" 2>"$WORK/err"
+		grep "cut.tar. is damaged: its end is missing" "$WORK/err"
+	done
+	[ -s "$WORK/cut.tar" ]
 	not dcos package describe small
-	dcos package load "$WORK/packages.tar"
+	gzip -k "$WORK/packages.tar"
+	dcos package load "$WORK/packages.tar.gz"
 	dcos package load "$WORK/packages.tar"                                   # again, as with a newer one
 	dcos package repo list | head -1 | grep "^offline: http://registry.component.thisdcos.directory:5000/"
 	dcos package install --yes small
@@ -59,6 +66,10 @@ test_case 'another cluster installs the package from it' '
 	dcos small | grep -x "small command"
 	expect 200 GET "$(dcos package describe small | jq -r ".package.resource.images.\"icon-small\"")"
 	grep -x picture "$WORK/body"
+	dcos package install --yes --app-id=second small
+	not dcos package uninstall --yes --app-id=third small
+	dcos package uninstall --yes --wait --app-id=second small
+	dcos small | grep -x "small command"                                     # the first app still needs it
 	dcos package uninstall --yes --wait small
 	[ -z "$(ls "$TMPDIR" | grep dcos-packages)" ]
 '
@@ -101,6 +112,18 @@ test_case 'a package of our own is built, loaded and installed' '
 	grep "repository .Built-in. already exists and comes from http://master.mesos/" "$WORK/err"
 	not dcos package build "$WORK/www" 2>"$WORK/err"
 	grep "there is no package.json in" "$WORK/err"
+'
+
+test_case 'a package whose template is misnamed is not reported as installed' '
+	mkdir "$WORK/misnamed"
+	jq ".name = \"misnamed\"" "$WORK/own/hello/3/package.json" >"$WORK/misnamed/package.json"
+	cp "$WORK/own/hello/3/marathon.json.mustache" "$WORK/misnamed/marathon.json"
+	dcos package build --name misnamed -o "$WORK/misnamed.json" "$WORK/misnamed" 2>"$WORK/err"
+	grep "marathon.json.mustache. is missing, so the package has no app" "$WORK/err"
+	dcos package load "$WORK/misnamed.json"
+	not dcos package install --yes misnamed 2>"$WORK/err"
+	grep "has nothing to install: it needs an app" "$WORK/err"
+	dcos package install --yes --cli hello 2>&1 | grep "Package .hello. has no command"
 '
 
 test_case 'a repository that cannot be read replaces none' '
@@ -157,6 +180,16 @@ test_case 'a generated password is created with the permissions of the user' '
 	bob cluster setup --no-check --username=bob --password=bobs-password "$url"
 	bob package install --yes --app-id=/shop/db postgresql
 	bob security secrets get shop/db/password
+	bob package install --yes --app-id=/shop/cache redis
+	secret_after() {                     # VALUE of the option
+		bob package update --options="{\"redis\": {\"password_secret\": $1}}" redis >&2
+		dcos marathon app show /shop/cache | jq -r ".secrets[].source"
+	}
+	secret_after "\"shop/typo\"" | grep -x shop/typo
+	secret_after null | grep -x shop/cache/password
+	bob security secrets create --value=chosen shop/shared
+	secret_after "\"shop/shared\"" | grep -x shop/shared
+	secret_after null | grep -x shop/shared                                 # its clients use this password
 	not bob package install --yes --app-id=/lab/db postgresql 2>"$WORK/err"
 	grep "Ask for the permission .dcos:secrets:default:/lab/db/password full" "$WORK/err"
 	not dcos marathon app show /lab/db

@@ -351,6 +351,21 @@ static int install_command(struct cli *c, yyjson_val *root, struct err *e)
 	return rc;
 }
 
+/* Fails for a package without app and command. Warns if it lacks the part that a flag asks for. */
+static int check_parts(const struct cli *c, yyjson_val *root, struct err *e)
+{
+	bool app = json_str(root, "marathonMustache", NULL) != NULL;
+	bool command = json_at(root, "resource.cli.binaries") || json_at(root, "command.pip");
+	if (!app && !command)
+		return err_set(e, E_INVALID,
+			       "Package [%s] has nothing to install: it needs an app (the file "
+			       "marathon.json.mustache) or a command", c->args[0]);
+	if ((c->flags.app && !app) || (c->flags.cli && !command))
+		(void)fprintf(stderr, "Warning: Package [%s] has no %s\n", c->args[0],
+			      app ? "command" : "app");
+	return 0;
+}
+
 static int cmd_install(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -360,6 +375,8 @@ static int cmd_install(struct cli *c, struct err *e)
 		return 0;
 	}
 	int rc = ask(c, "describe", 1, &a, e);
+	if (rc == 0)
+		rc = check_parts(c, answer_json(&a), e);
 	if (rc != 0)
 		return rc;
 	yyjson_val *root = answer_json(&a), *package = json_at(root, "package");
@@ -383,8 +400,9 @@ static int cmd_install(struct cli *c, struct err *e)
 	return 0;
 }
 
-/* Writes the IDs of the package's apps, filtered by --app-id: "/redis, /team/cache". */
-static int name_apps(struct cli *c, struct buf *out_ids, size_t *out_count, struct err *e)
+/* Writes the IDs of the package's apps, or only of `app_id`: "/redis, /team/cache". */
+static int name_apps(struct cli *c, const char *app_id, struct buf *out_ids, size_t *out_count,
+		     struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_BUF struct buf body = BUF_INIT;
@@ -393,8 +411,8 @@ static int name_apps(struct cli *c, struct buf *out_ids, size_t *out_count, stru
 	size_t i, n;
 	jw_obj(&w, NULL);
 	jw_str(&w, "packageName", c->args[0]);
-	if (c->flags.app_id)
-		jw_str(&w, "appId", c->flags.app_id);
+	if (app_id)
+		jw_str(&w, "appId", app_id);
 	jw_end(&w);
 	int rc = cosmos_call(c, "list", 1, &body, &a, e);
 	yyjson_val *apps = rc == 0 ? json_at(answer_json(&a), "packages") : NULL;
@@ -466,13 +484,15 @@ static int cmd_uninstall(struct cli *c, struct err *e)
 	AUTO_ANSWER struct answer a = { 0 };
 	yyjson_val *row;
 	size_t i, n;
-	size_t apps = 0;
+	size_t apps = 0, all_apps = 0;
 	bool command = has_command(c->args[0]) && !c->flags.app;
 	if (c->flags.cli && !c->flags.app)
 		return uninstall_command(c->args[0], e);
-	AUTO_BUF struct buf ids = BUF_INIT;
-	int rc = name_apps(c, &ids, &apps, e);
-	if (rc == 0 && command && apps == 0)
+	AUTO_BUF struct buf ids = BUF_INIT, all_ids = BUF_INIT;
+	int rc = name_apps(c, c->flags.app_id, &ids, &apps, e);
+	if (rc == 0 && command)
+		rc = name_apps(c, NULL, &all_ids, &all_apps, e);
+	if (rc == 0 && command && all_apps == 0)
 		return uninstall_command(c->args[0], e);
 	bool asks = apps == 1 || (apps > 1 && c->flags.all);     /* otherwise Cosmos reports the error */
 	AUTO_FREE char *question = xasprintf("Remove package [%s], %s and %s data?", c->args[0], buf_cstr(&ids), apps > 1 ? "all their" : "its");
@@ -500,7 +520,7 @@ static int cmd_uninstall(struct cli *c, struct err *e)
 	if (rc != 0)
 		return rc;
 	/* Remove the plugin with the last app. */
-	return command && (c->flags.all || apps == 1) ? uninstall_command(c->args[0], e) : 0;
+	return command && apps == all_apps ? uninstall_command(c->args[0], e) : 0;
 }
 
 /* ---- update and rollback ---- */

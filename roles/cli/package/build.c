@@ -90,12 +90,24 @@ static void warn_of_unknown_options(const char *path, const char *template, yyjs
 	}
 }
 
+/* Only a package that is just a command needs no template; otherwise the file is misnamed. */
+static void warn_of_no_template(yyjson_mut_val *package, const char *dir, const char *path)
+{
+	AUTO_FREE char *plain = xasprintf("%s/marathon.json", dir);
+	bool command = yyjson_mut_obj_get(package, "command") ||
+		       yyjson_mut_obj_get(yyjson_mut_obj_get(package, "resource"), "cli");
+	if (!yyjson_mut_obj_get(package, "marathon") && (!command || access(plain, F_OK) == 0))
+		(void)fprintf(stderr, "Warning: '%s' is missing, so the package has no app\n", path);
+}
+
 static int add_template(const struct building *b, yyjson_mut_val *package, const char *dir, struct err *e)
 {
 	AUTO_FREE char *path = xasprintf("%s/marathon.json.mustache", dir), *text = NULL;
 	AUTO_BUF struct buf packed = BUF_INIT;
-	if (access(path, F_OK) != 0)
+	if (access(path, F_OK) != 0) {
+		warn_of_no_template(package, dir, path);
 		return 0;
+	}
 	int rc = file_read(path, &text, e);
 	if (rc != 0)
 		return rc;

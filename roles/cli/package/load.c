@@ -61,15 +61,30 @@ static int copy_document(const struct scratch *s, const char *file, struct err *
 	return rc == 0 ? file_write(to, 0600, buf_view(&text), e) : rc;
 }
 
+/*
+ * Checks how the archive ended; `got` is the result of reading the last header. libarchive also
+ * reports a normal end if the file stops between two members, without tar's closing block.
+ */
+static int check_end(struct archive *in, int got, const char *file, struct err *e)
+{
+	if (got == ARCHIVE_EOF && archive_filter_bytes(in, 0) > archive_read_header_position(in))
+		return 0;
+	return err_set(e, E_MALFORMED, "'%s' is damaged: %s. Copy or create it again", file,
+		       got == ARCHIVE_EOF ? "its end is missing" : archive_error_string(in));
+}
+
 static int unpack(const struct scratch *s, const char *file, struct err *e)
 {
 	struct archive *in = archive_read_new();
 	struct archive_entry *entry;
 	bool found = false;
 	int rc = 0, got = ARCHIVE_OK;
+	(void)archive_read_support_filter_gzip(in);
 	(void)archive_read_support_format_tar(in);
 	if (archive_read_open_filename(in, file, 65536) != ARCHIVE_OK)
-		rc = err_set(e, E_IO, "read '%s': %s", file, archive_error_string(in));
+		rc = err_set(e, E_IO,
+			     "read '%s': %s; expected a file from `dcos package build` or `bundle`",
+			     file, archive_error_string(in));
 	while (rc == 0 && (got = archive_read_next_header(in, &entry)) == ARCHIVE_OK) {
 		const char *name = archive_entry_pathname(entry);
 		if (!name || !is_member(name))
@@ -81,8 +96,8 @@ static int unpack(const struct scratch *s, const char *file, struct err *e)
 			rc = err_set(e, E_IO, "unpack '%s' from '%s': %s", name, file,
 				     fd < 0 ? strerror(errno) : archive_error_string(in));
 	}
-	if (rc == 0 && found && got != ARCHIVE_EOF)
-		rc = err_set(e, E_MALFORMED, "'%s' is damaged: %s", file, archive_error_string(in));
+	if (rc == 0 && found)
+		rc = check_end(in, got, file, e);
 	(void)archive_read_free(in);
 	return rc != 0 || found ? rc
 				: err_set(e, E_INVALID,

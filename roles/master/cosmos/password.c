@@ -90,6 +90,20 @@ static const char *own_secret(struct arena *a, const struct render_wish *wish)
 	return arena_printf(a, "%s/password", without_slash(path));
 }
 
+/*
+ * The secret that an update keeps when the option is reset: a database still has that password.
+ * If the user named a secret that does not exist, the app returns to its own.
+ */
+static const char *kept_secret(struct http_req *r, const struct render_wish *wish,
+			       const struct render_wish *installed, const struct marked_option *o)
+{
+	const char *secret = value_of(&r->arena, installed, o->section, o->name);
+	bool named = yyjson_obj_get(yyjson_obj_get(installed->options, o->section), o->name) != NULL;
+	if (named && secret && secret[0] && !secret_exists(r->arg, secret))
+		return own_secret(&r->arena, wish);
+	return secret;
+}
+
 void password_default(struct http_req *r, struct render_wish *wish,
 		      const struct render_wish *installed)
 {
@@ -104,7 +118,7 @@ void password_default(struct http_req *r, struct render_wish *wish,
 	if (yyjson_mut_is_false(login_of(a, wish, o.section)))
 		return;
 	const char *former = json_str(o.schema, "formerDefault", NULL);
-	const char *secret = installed ? value_of(a, installed, o.section, o.name) : NULL;
+	const char *secret = installed ? kept_secret(r, wish, installed, &o) : NULL;
 	if (!secret || !secret[0])
 		secret = former && secret_exists(r->arg, former) ? former : own_secret(a, wish);
 	if (secret)
