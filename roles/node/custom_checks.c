@@ -85,6 +85,9 @@ int custom_check_run(const struct custom_checks *c, yyjson_val *check, struct bu
 		char limit[32];
 		time_duration(timeout_us, limit);
 		buf_printf(out, "command %s exceeded timeout %s and was killed", argv[0], limit);
+	} else if (status > STATUS_SIGNALLED) {
+		buf_printf(out, "command %s was ended by signal %d", argv[0],
+			   status - STATUS_SIGNALLED);
 	}
 	return status < 0 || status > CUSTOM_UNKNOWN ? CUSTOM_UNKNOWN : status;
 }

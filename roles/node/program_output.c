@@ -28,6 +28,16 @@ void output_read(int fd, int64_t until_us, struct buf *out)
 	}
 }
 
+/* Discards the output that did not fit, so that the program can run to its end. */
+static void output_discard(int fd, int64_t until_us)
+{
+	AUTO_BUF struct buf rest = { .max = 4 * PIECE_BYTES };
+	do {
+		buf_reset(&rest);
+		output_read(fd, until_us, &rest);
+	} while (!buf_ok(&rest));
+}
+
 static int spawn(const char *program, char *const argv[], char *const envp[], int out_fd, pid_t *out_pid)
 {
 	posix_spawn_file_actions_t files;
@@ -68,13 +78,18 @@ int program_output(char *const argv[], char *const envp[], int64_t timeout_us, s
 	if (rc == 0) {
 		int64_t until_us = time_now_us() + timeout_us;
 		output_read(fds[0], until_us, out);
+		if (!buf_ok(out))
+			output_discard(fds[0], until_us);
+		bool late = false;
 		/* It may keep running after closing its output. */
 		while (waitpid(pid, &status, WNOHANG) == 0) {
-			if (time_now_us() >= until_us || !buf_ok(out))
+			late = time_now_us() >= until_us;
+			if (late)
 				(void)kill(-pid, SIGKILL);
 			(void)usleep(5 * MSEC);
 		}
-		*out_status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+		*out_status = WIFEXITED(status) ? WEXITSTATUS(status)
+			    : late ? -1 : STATUS_SIGNALLED + WTERMSIG(status);
 	}
 	(void)close(fds[0]);
 	return rc;

@@ -139,7 +139,8 @@ cat >"$WORK/checks.json" <<'END'
 {"node_checks": {"checks": {
   "fine": {"description": "says so", "cmd": ["sh", "-c", "echo $GREETING"], "timeout": "30s"},
   "signals": {"description": "none is blocked", "cmd": ["grep", "^SigBlk:.0*$", "/proc/self/status"], "timeout": "30s"},
-  "full": {"description": "make room", "cmd": ["sh", "-c", "echo the disk is full; exit 2"], "timeout": "30s"},
+  "full": {"description": "make room", "cmd": ["sh", "-c", "echo the disk is full; seq 50000; exit 2"], "timeout": "30s"},
+  "crash": {"description": "ends by a signal", "cmd": ["sh", "-c", "kill -9 $$"], "timeout": "30s"},
   "slow": {"description": "takes long", "cmd": ["sleep", "1000"], "timeout": "100ms", "roles": ["master"]}}},
  "check_env": {"PATH": "/usr/bin:/bin", "GREETING": "hello"}}
 END
@@ -152,6 +153,7 @@ test_case 'operators add checks of their own' '
 	json ".full.description == \"make room\" and .fine.timeout == \"30s\" and (.slow.cmd | length == 2)"
 	expect 200 POST $C/node
 	json ".status == 3 and .checks.fine == {output: \"hello\\n\", status: 0} and .checks.full.status == 2 and .checks.slow.status == 3"
+	json ".checks.crash == {output: \"command sh was ended by signal 9\", status: 3}"
 	expect 200 POST $C/node "{\"check\": [\"fine\"]}" && json ".status == 0 and (.checks | keys == [\"fine\"])"
 	expect 404 POST $C/node "{\"check\": [\"fine\", \"none\"]}" && grep -Fx "missing checks: [none]" "$WORK/body"
 	expect 200 POST $C/node "check=signals&check=fine" && json ".status == 0 and (.checks | length == 2)"
