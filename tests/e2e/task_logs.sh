@@ -113,6 +113,8 @@ test_case 'output is rotated at its size, no byte is lost and no line torn, whoe
 	kill $follower
 	wait $poller
 	rotated "$dir" | cmp - "$dir/expected"
+	dcos task log --lines 20000 much | grep . | cmp - <(tail -n 20000 "$dir/expected")
+	dcos task log --lines 99999 much | grep . | cmp - "$dir/expected"
 	[ "$(ls "$dir" | grep -c "^stdout\.[0-9]*$")" -ge 15 ]
 	for file in "$dir"/stdout.*; do
 		[ "$(stat -c %s "$file")" -lt $((65536 + 20)) ]      # the rest of a line of which a part was there already

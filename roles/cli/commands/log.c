@@ -9,7 +9,7 @@
 
 #define LINES_DEFAULT 10
 #define READ_BYTES (64 * 1024LL)               /* the most that an agent returns per request */
-#define TAIL_BYTES_MAX (16 * 1024 * 1024LL)    /* limit for very long lines */
+#define TAIL_BYTES_MAX (64 * 1024 * 1024LL)    /* read no further back than this */
 
 /* ---- reading the tail ---- */
 
@@ -20,8 +20,9 @@ static int read_from(struct cli *c, struct source *s, int64_t from, struct err *
 	while (from < s->end) {
 		AUTO_ANSWER struct answer a = { 0 };
 		int64_t length = MIN(s->end - from, READ_BYTES);
-		AUTO_FREE char *range = xasprintf("%s&offset=%lld&length=%lld&follow=0", url,
-						  (long long)from, (long long)length);
+		AUTO_FREE char *range = xasprintf("%s&offset=%lld&length=%lld&follow=0%s%s", url,
+						  (long long)from, (long long)length,
+						  s->file ? "&file=" : "", s->file ? s->file : "");
 		int rc = client_get(c, range, &a, e);
 		if (rc != 0)
 			return rc;
@@ -50,21 +51,87 @@ static size_t tail_start(struct str text, int64_t lines, bool *out_enough)
 	return 0;
 }
 
-/* Reads the last lines into s, quadrupling the read size until there are enough. */
+/*
+ * Puts the end of `file` before the text in `tail`, quadrupling the read size until `tail` has
+ * enough lines. *out_enough is false if it has fewer.
+ */
+static int prepend_tail(struct cli *c, struct source *file, int64_t lines, struct buf *tail,
+			bool *out_enough, struct err *e)
+{
+	for (int64_t bytes = READ_BYTES;; bytes *= 4) {
+		int64_t from = MAX(file->end - bytes, (int64_t)0);
+		buf_reset(&file->held);
+		int rc = read_from(c, file, from, e);
+		if (rc != 0)
+			return rc;
+		buf_str(&file->held, buf_view(tail));
+		size_t at = tail_start(buf_view(&file->held), lines, out_enough);
+		if (*out_enough || from == 0 || bytes >= TAIL_BYTES_MAX) {
+			buf_reset(tail);
+			buf_str(tail, str_from(buf_view(&file->held), at));
+			return 0;
+		}
+	}
+}
+
+/* Seeks to the end of the n-th rotated file of s; 0 is the current one. NULL if that fails. */
+static struct source *seek_rotated(struct cli *c, const struct source *s, int n, struct err *e)
+{
+	struct source *r = xcalloc(1, sizeof(*r));
+	r->agent_id = xstrdup(s->agent_id);
+	r->path = n > 0 ? xasprintf("%s.%d", s->path, n) : xstrdup(s->path);
+	r->held = (struct buf)BUF_INIT;
+	if (source_seek(c, r, e) == 0)
+		return r;
+	source_free(r);
+	return NULL;
+}
+
+/* Fails if the log was rotated since s was opened: then its files have other numbers. */
+static int check_not_rotated(struct cli *c, const struct source *s, const struct source *older,
+			     struct err *e)
+{
+	struct source *now = seek_rotated(c, s, 0, e);
+	if (!now)
+		return e->code;
+	bool same = cstr_eq(now->file, s->file) && !cstr_eq(older->file, s->file);
+	source_free(now);
+	return same ? 0 : err_set(e, E_IO, "the log was rotated meanwhile; try again");
+}
+
+/* Extends `tail` with the rotated files of s, newest first, and warns if lines are left out. */
+static void prepend_rotated(struct cli *c, const struct source *s, int64_t lines, struct buf *tail)
+{
+	struct err e = { 0 };
+	bool enough = false;
+	for (int n = 1; !enough && e.code == 0 && tail->len < TAIL_BYTES_MAX; n++) {
+		struct source *older = seek_rotated(c, s, n, &e);
+		if (!older)
+			break;
+		if (check_not_rotated(c, s, older, &e) == 0)
+			(void)prepend_tail(c, older, lines, tail, &enough, &e);
+		source_free(older);
+	}
+	if (e.code != 0 && e.code != E_NOTFOUND)
+		(void)fprintf(stderr, "Older lines of %s are left out: %s\n", s->id, e.text);
+}
+
+/* Reads the last lines into s->held. For stdout and stderr, that includes their rotated files. */
 static int source_tail(struct cli *c, struct source *s, int64_t lines, struct err *e)
 {
+	AUTO_BUF struct buf tail = BUF_INIT;
+	bool enough = false;
+	bool rotates = cstr_eq(s->all->file, "stdout") || cstr_eq(s->all->file, "stderr");
 	int rc = source_seek(c, s, e);
-	for (int64_t bytes = READ_BYTES; rc == 0; bytes *= 4) {
-		bool enough;
-		int64_t from = MAX(s->end - bytes, (int64_t)0);
-		buf_reset(&s->held);
-		rc = read_from(c, s, from, e);
-		size_t at = tail_start(buf_view(&s->held), lines, &enough);
-		if (rc == 0 && !enough && from > 0 && bytes < TAIL_BYTES_MAX)
-			continue;
-		buf_drop(&s->held, at);
-		break;
-	}
+	if (rc == 0)
+		rc = prepend_tail(c, s, lines, &tail, &enough, e);
+	if (rc == 0 && !enough && rotates && s->file)
+		prepend_rotated(c, s, lines, &tail);
+	if (tail.len >= TAIL_BYTES_MAX)
+		(void)fprintf(stderr, "The log of %s is cut after %zu bytes; `dcos task download` "
+				      "gets all of it\n", s->id, tail.len);
+	buf_reset(&s->held);
+	buf_str(&s->held, buf_view(&tail));
 	return rc;
 }
 
