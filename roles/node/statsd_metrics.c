@@ -18,7 +18,10 @@ struct statsd_metric {
 
 static bool read_kind(struct str s, char *out)
 {
-	static const struct { const char *text; char kind; } kinds[] = { { "c", 'c' }, { "g", 'g' }, { "s", 's' }, { "ms", 'm' }, { "h", 'h' }, { "d", 'h' } };
+	static const struct { const char *text; char kind; } kinds[] = {
+		{ "c", 'c' }, { "m", 'c' }, { "g", 'g' }, { "s", 's' },      /* "m" is a meter */
+		{ "ms", 'm' }, { "h", 'h' }, { "d", 'h' },
+	};
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		if (str_eq_c(s, kinds[i].text)) {
 			*out = kinds[i].kind;
@@ -132,6 +135,8 @@ void statsd_take(struct statsd_metrics *m, struct str datagram)
 {
 	while (datagram.p) {
 		struct str line = str_cut(&datagram, '\n');
+		if (line.len > 0 && line.p[line.len - 1] == '\r')
+			line.len--;
 		if (line.len > 0 && !take_line(m, line))
 			m->refused++;
 	}

@@ -26,6 +26,12 @@ TEST(agent_statsd, counters_add_up_with_their_rate)
 	EQ_STR(text, "[{\"name\":\"jobs\",\"value\":13.0,\"unit\":\"count\",\"counts\":true}]");
 }
 
+TEST(agent_statsd, meters_count_and_lines_may_end_with_crlf)
+{
+	AUTO_FREE char *text = AFTER("jobs:1|m\r\njobs:2|c\r\n");
+	EQ_STR(text, "[{\"name\":\"jobs\",\"value\":3.0,\"unit\":\"count\",\"counts\":true}]");
+}
+
 TEST(agent_statsd, gauges_are_set_or_moved)
 {
 	AUTO_FREE char *text = AFTER("queue:7|g", "queue:+3|g", "queue:-1.5|g");
