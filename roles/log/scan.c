@@ -241,8 +241,11 @@ struct stamp { int64_t unix_us; bool has_zone; };
 static bool read_iso(const char *at, size_t len, struct stamp *out)
 {
 	char text[64];
-	if (!has_form(at, len, "dddd-dd-dd?dd:dd:dd") || !str_put(text, sizeof(text), str_n(at, time_len(at, len))))
+	bool fits = has_form(at, len, "dddd-dd-dd?dd:dd:dd") ||
+		    has_form(at, len, "dddd/dd/dd dd:dd:dd");                /* nginx, Go */
+	if (!fits || !str_put(text, sizeof(text), str_n(at, time_len(at, len))))
 		return false;
+	text[strlen("2026")] = text[strlen("2026-12")] = '-';
 	char *comma = strchr(text, ',');
 	if (comma)
 		*comma = '.';

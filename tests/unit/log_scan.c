@@ -90,6 +90,8 @@ TEST(log_scan, times_of_usual_forms)
 	EQ_INT(at, want + 500 * MSEC);
 	TRUE(scan_time(STR("10.0.0.1 - - [24/Dec/2026:07:21:24 +0000] \"GET /\""), want, &at));
 	EQ_INT(at, want);
+	TRUE(scan_time(STR("2026/12/24 07:21:23 [error] 7#7: x"), want, &at));
+	EQ_INT(at, want - SEC);
 	FALSE(scan_time(STR("certificate ends 2027-12-24T07:21:24Z"), want, &at));
 	FALSE(scan_time(STR("hello"), want, &at));
 }
