@@ -20,6 +20,13 @@ in_task() { dcos task exec "$1" sh -c "$2"; }
 password() { dcos security secrets get "$1/password"; }
 sql() { dcos task exec mysql env MYSQL_PWD="$(password mysql)" mysql -h 127.0.0.1 -u root app -e "$1"; }
 prometheus_api() { in_task prometheus "wget -qO- 'http://admin:$(password prometheus)@127.0.0.1:9090/api/v1/$1'"; }
+# Passwords with characters that are special in SQL and in Mosquitto's password file.
+choose_password() {
+	case $1 in
+	mysql) dcos security secrets create --value="it's \"a\\b\" #1" mysql/password ;;
+	mosquitto) dcos security secrets create --value=with:colon mosquitto/password ;;
+	esac
+}
 # Something that is written once and read after each change.
 write_data() {
 	case $1 in
@@ -27,7 +34,8 @@ write_data() {
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) psql -h 127.0.0.1 -U postgres -c \"create table t as select 'kept' as k\"" ;;
 	mysql) sql "create table t as select 'kept' as k" ;;
 	minio) in_task minio "mkdir -p /data/bucket && echo kept >/data/kept" ;;
-	gitea) in_task gitea "su git -c 'gitea admin user create --admin --username kept --password secret-gitea --email a@example.com'" ;;
+	gitea) in_task gitea "su git -c 'mkdir -p /data/git/lfs/ab && echo kept >/data/git/lfs/ab/object'" &&
+		in_task gitea "su git -c 'gitea admin user create --admin --username kept --password secret-gitea --email a@example.com'" ;;
 	mosquitto) in_task mosquitto "mosquitto_pub -u mqtt -P $(password mosquitto) -r -t kept -m kept" ;;
 	*) in_task "$1" "true" ;;
 	esac
@@ -84,9 +92,11 @@ restore_data() {
 		;;
 	gitea)
 		in_task gitea "su git -c 'gitea admin user create --username later --password secret-gitea --email b@example.com'"
+		in_task gitea "rm -rf /data/git/lfs/ab /data/git/.ssh/authorized_keys"
 		manual gitea "<" || true         # its server is killed
 		restored() { in_task gitea "su git -c 'gitea admin user list'" >"$WORK/users" && not grep later "$WORK/users"; }
 		eventually 60 restored
+		eventually 60 in_task gitea "ls /data/git/lfs/ab/object /data/git/.ssh/authorized_keys"
 		;;
 	mosquitto)
 		in_task mosquitto "mosquitto_pub -u mqtt -P $(password mosquitto) -r -n -t kept"
@@ -136,6 +146,7 @@ for package in $packages; do
 			dcos-node image push "$image"
 		done
 		rm -rf "$WORK/images/$package" "$WORK/store"
+		choose_password "$package"
 		dcos package install --yes --package-version="$(echo "$versions" | head -1)" "$package"
 		eventually 180 healthy "$package"
 		eventually 20 write_data "$package"
