@@ -54,7 +54,8 @@ test_case 'all machines are upgraded and taken back, twice' '
 	done
 	[ "$task" = "$(dcos task list --json | jq -r ".[].id" | sort)" ]
 '
-while [ $((2 * RATE * (SECONDS - begun))) -lt "$REQUESTS" ]; do sleep 1; done
+# The client of the edge waits for its answers and may fall behind, so count only the other one.
+while [ $((RATE * (SECONDS - begun))) -lt "$REQUESTS" ]; do sleep 1; done
 
 client_end() {                               # MACHINE PROGRAM FILE: nothing failed; shows what did
 	on "$1" pkill -TERM -x "$2"
@@ -66,5 +67,6 @@ client_end() {                               # MACHINE PROGRAM FILE: nothing fai
 }
 test_case 'no connection to the virtual IP failed' 'client_end a1 drain_client vip'
 test_case 'no request at the edge failed' 'client_end m1 keepalive_clien edge'
+test_case 'REQUESTS requests were made' '[ "$(awk "{ n += \$1 } END { print n }" "$WORK"/*.count)" -ge "$REQUESTS" ]'
 cat "$WORK"/*.count
 machines_end
