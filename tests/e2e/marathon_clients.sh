@@ -68,7 +68,7 @@ test_case 'a group is scaled by a factor; a client of pods may ask for their hea
 	eventually 20 idle
 '
 test_case 'a listener gets the events that it names' '
-	curl -sSN -H "Accept: text/event-stream" "$(dcos config show core.dcos_url)$M/v2/events?event_type=deployment_success&event_type=event_stream_attached&plan-format=light" >"$WORK/few" &
+	curl -sSN -H "Accept: text/event-stream" "$(dcos config show core.dcos_url)$M/v2/events?event_type=pod_created_event,deployment_success&event_type=event_stream_attached&plan-format=light" >"$WORK/few" &
 	stream=$!
 	eventually 10 grep -q event_stream_attached "$WORK/few"
 	expect 200 DELETE "$M/v2/groups/find?force=true"

@@ -34,17 +34,16 @@ struct event_subscriber {
 
 /* ---- sending ---- */
 
+/* ?event_type= may be repeated, and each may hold several types, separated by commas. */
 static bool listens_to(struct http_req *r, const char *type)
 {
-	struct str wanted = http_query_n(r, "event_type", 0);
-	for (size_t i = 1; wanted.p; i++) {
-		if (str_eq_c(wanted, type))
-			return true;
-		wanted = http_query_n(r, "event_type", i);
-		if (!wanted.p)
-			return false;
-	}
-	return true;
+	struct str list;
+	size_t i = 0;
+	for (; (list = http_query_n(r, "event_type", i)).p; i++)
+		while (list.p)
+			if (str_eq_c(str_cut(&list, ','), type))
+				return true;
+	return i == 0;
 }
 
 static void subscriber_free(struct event_subscriber *s)
