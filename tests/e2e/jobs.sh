@@ -48,6 +48,8 @@ test_case 'definitions that Metronome refuses are refused with the field and the
 {"id":"a","run":{"cpus":1,"mem":32,"disk":0,"cmd":"x"},"schedules":[{"id":"s","cron":"0 0 31 2 *"}]}|/schedules/0/cron|must exist in the provided month
 {"id":"a","run":{"cpus":1,"mem":32,"disk":0,"cmd":"x"},"schedules":[{"id":"s","cron":"0 0 12 * * ?"}]}|/schedules/0/cron|without seconds it is 0 12 * * ?
 {"id":"a","run":{"cpus":1,"mem":32,"disk":0,"cmd":"x"},"schedules":[{"id":"s","cron":"* * * * *","timezone":"Mars/Base"}]}|/schedules/0/timezone|No time zone found
+{"id":"a","run":{"cmd":"x"},"schedules":[{"id":"s","cron":"0 9 * * *","time_zone":"Asia/Tokyo"}]}|/schedules/0/time_zone|timezone
+{"id":"a","run":{"cmd":"x"},"schedules":[{"id":"s","cron":"0 9 * * *","suspend":true}]}|/schedules/0/suspend|enabled
 END
 '
 
@@ -83,6 +85,8 @@ test_case 'schedules are added, changed and removed; each says when it is due ne
 	add nightly "\"cmd\":\"true\""
 	expect 201 POST $J/nightly/schedules "{\"id\":\"night\",\"cron\":\"*/1 3 * * *\",\"timezone\":\"Europe/Berlin\"}"
 	json ".cron == \"* 3 * * *\" and .startingDeadlineSeconds == 900 and (.nextRunAt | endswith(\"+0000\"))"
+	expect 422 PUT $J/nightly/schedules/night "{\"cron\":\"0 4 * * *\",\"enable\":false}"
+	expect 200 PUT $J/nightly/schedules/night "{\"cron\":\"0 4 * * *\",\"comment\":\"ignored\"}"
 	expect 409 POST $J/nightly/schedules "{\"id\":\"night\",\"cron\":\"* * * * *\"}"
 	expect 200 PUT $J/nightly/schedules/night "{\"cron\":\"0 4 * * *\",\"enabled\":false}"
 	json ".enabled == false and .timezone == \"UTC\" and (.nextRunAt | contains(\"T04:00\"))"
@@ -101,7 +105,7 @@ test_case 'a job that fails is tried again as its definition says' '
 	add both "\"cmd\":\"false\",\"args\":[\"true\"]"
 	run both
 	eventually 20 history both ".history.successCount == 1"
-	add hopeless "\"cmd\":\"exit 4\",\"restart\":{\"policy\":\"ON_FAILURE\",\"maxRetries\":1}"
+	add hopeless "\"cmd\":\"exit 4\",\"restart\":{\"maxRetries\":1}"
 	run hopeless
 	eventually 15 history hopeless ".history.failureCount == 1 and (.history.failedFinishedRuns[0].tasks | length) == 2"
 '

@@ -112,14 +112,45 @@ static void refuse_unknown_members(const struct schema *rows, yyjson_mut_val *ob
 	}
 }
 
-/* Schedules may have unknown members, as in Metronome. */
+/* Returns the field of a schedule that `name` is or stands for, or NULL. */
+static const char *schedule_field_meant(const char *name)
+{
+	static const struct { const char *other, *ours; } synonyms[] = {
+		{ "tz", "timezone" }, { "zone", "timezone" }, { "suspend", "enabled" },
+		{ "paused", "enabled" }, { "policy", "concurrencyPolicy" },
+	};
+	struct closest meant = { .to = str_of(name) };
+	for (size_t i = 0; i < ARRAY_LEN(synonyms); i++)
+		if (str_ieq(meant.to, str_of(synonyms[i].other)))
+			return synonyms[i].ours;
+	for (const struct schema *row = schedule_fields; row->name; row++)
+		closest_try(&meant, row->name);
+	return meant.word;
+}
+
+/*
+ * Schedules may have unknown members, as in Metronome. But a misspelt field is refused: its
+ * default would apply, and the job would run at the wrong time.
+ */
+static void refuse_misspelt(yyjson_mut_val *schedule, const char *path, struct faults *f)
+{
+	yyjson_mut_val *key, *v;
+	size_t i, n;
+	yyjson_mut_obj_foreach(schedule, i, n, key, v) {
+		const char *name = unsafe_yyjson_get_str(key), *meant = schedule_field_meant(name);
+		if (meant && !yyjson_mut_obj_get(schedule, meant))
+			fault_add(f, arena_printf(f->arena, "%s/%s", path, name),
+				  "A schedule has no field '%s'. Did you mean '%s'?", name, meant);
+	}
+}
+
 static void refuse_unknown(const struct schema *row, yyjson_mut_val *v, const char *path, struct faults *f)
 {
 	yyjson_mut_val *element;
 	size_t i, n;
-	if (row->of == schedule_row)
-		return;
-	if (row->kind == SCHEMA_OBJECT && yyjson_mut_is_obj(v))
+	if (row->of == schedule_fields)
+		refuse_misspelt(v, path, f);
+	else if (row->kind == SCHEMA_OBJECT && yyjson_mut_is_obj(v))
 		refuse_unknown_members(row->of, v, path, f);
 	else if (row->kind == SCHEMA_LIST && yyjson_mut_is_arr(v))
 		yyjson_mut_arr_foreach(v, i, n, element)
@@ -290,6 +321,9 @@ static void read_as_meant(yyjson_mut_doc *doc, yyjson_mut_val *in)
 	size_t i, n;
 	if (text(run, "cmd") && !*text(run, "cmd"))
 		(void)yyjson_mut_obj_remove_key(run, "cmd");
+	yyjson_mut_val *restart = get(run, "restart");      /* maxRetries alone asks for retries */
+	if (yyjson_mut_is_num(get(restart, "maxRetries")) && !get(restart, "policy"))
+		(void)yyjson_mut_obj_add_str(doc, restart, "policy", "ON_FAILURE");
 	yyjson_mut_arr_foreach(list, i, n, s)
 		schedule_read_as_meant(doc, s);
 }
@@ -359,9 +393,11 @@ yyjson_mut_val *schedule_read(yyjson_mut_doc *doc, yyjson_mut_val *in, struct fa
 	const struct schema_pass p = { .rows = schedule_fields, .doc = doc, .faults = f, .canonical = true };
 	schedule_read_as_meant(doc, in);
 	yyjson_mut_val *s = schema_read(&p, in);
-	if (s && !f->types)
-		check_schedule(doc, s, "", f);
-	return s && f->count == 0 ? s : NULL;
+	if (!s || f->types)
+		return NULL;
+	refuse_misspelt(in, "", f);
+	check_schedule(doc, s, "", f);
+	return f->count == 0 ? s : NULL;
 }
 
 /* ---- as structs ---- */
