@@ -8,7 +8,9 @@
 
 #include "net/base/time.h"
 #include "net/limits.h"
+#include "net/protobuf/pb_util.h"
 #include "net/redact.h"
+#include "proto/cluster.pb.h"
 #include "roles/log/log_int.h"
 #include "roles/log/log_reader.h"
 #include "roles/node/program_output.h"
@@ -74,18 +76,49 @@ static void list_log(struct logs *lg UNUSED, const char *file, void *arg)
 	list_fact(arg, FACT_LOG, unit_of_role(role));
 }
 
+struct leader_search { const char *own_ip; bool elsewhere; };
+
+static bool on_master(void *arg, struct str key UNUSED, struct str value)
+{
+	struct leader_search *s = arg;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ViewMaster m;
+	if (pb_read(&a, dcos_ViewMaster_fields, value, &m, NULL) == 0 && m.leader)
+		s->elsewhere = !cstr_eq(m.ip, s->own_ip);
+	return true;
+}
+
+static bool other_master_leads(struct logs *lg)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct leader_search s = { .own_ip = lg->node.ip };
+	if (view_begin(lg->node.view, &txn, NULL) == 0)
+		(void)view_each(txn, dcos_ViewTable_VIEW_MASTER, on_master, &s, NULL);
+	return s.elsewhere;
+}
+
+/* Only the leader has these documents; the other masters redirect or forward to it. */
+static bool needs_leader(const struct fact *f)
+{
+	return cstr_starts(f->source, ":8080") ||
+	       (cstr_starts(f->source, ":5050") && !cstr_starts(f->source, ":5050/metrics"));
+}
+
 static void get_list(struct http_req *r)
 {
 	struct logs *lg = r->arg;
-	bool master = false, agent = false;
+	bool master = false, agent = false, follows = other_master_leads(lg);
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	units_where(lg, &master, &agent);
 	jw_obj(&w, NULL);
 	logs_each(lg, list_log, &w);
-	for (size_t i = 0; i < ARRAY_LEN(facts); i++)
+	for (size_t i = 0; i < ARRAY_LEN(facts); i++) {
+		if (follows && needs_leader(&facts[i]))
+			continue;
 		if ((facts[i].on_masters && master) || (facts[i].on_agents && agent))
 			list_fact(&w, facts[i].kind, facts[i].name);
+	}
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
 }

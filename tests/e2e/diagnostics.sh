@@ -102,4 +102,44 @@ test_case 'the command says what a bundle lacks' '
 	dcos diagnostics create --agents
 	dcos diagnostics wait 2>&1 | grep "^The bundle lacks 192.168.65.111: "
 '
+
+reported_lost() {
+	dcos node list | grep "^192.168.65.111 .* LOST$" &&
+		{ dcos node doctor || true; } | grep "^192.168.65.111  *PROBLEM" &&
+		dcos explain 192.168.65.111 | grep "^node 192.168.65.111: it does not answer" &&
+		dcos log search registered 2>&1 | grep "^Skipping the logs of 192.168.65.111" &&
+		{ dcos node log 192.168.65.111 2>&1 || true; } | grep "111 does not answer" &&
+		{ dcos metrics plot 192.168.65.111 2>&1 || true; } | grep "111 does not answer"
+}
+export -f reported_lost
+test_case 'an agent that a new leader has not heard from is reported' '
+	dcos security disable
+	dcos-node down --state-dir "$WORK/state" --node m1
+	dcos-node up --state-dir "$WORK/state" --node m1
+	recovered() { expect 200 GET /mesos/slaves && json ".recovered_slaves | length == 1"; }
+	eventually 30 recovered
+	reported_lost
+'
+stop_cluster
+
+test_case 'an unreachable agent is reported until it is decommissioned' '
+	rm -rf "$WORK/state"
+	start_cluster --masters 3 --agents 1 --public-agents 0 \
+		--role-flag master.agent-ping-timeout=1secs --role-flag master.max-agent-ping-timeouts=3
+	dcos diagnostics create --masters
+	dcos diagnostics wait >"$WORK/lacks" 2>&1
+	not grep -E "5050-|8080-" "$WORK/lacks"
+	dcos-node down --state-dir "$WORK/state" --node a1
+	omitted() { dcos node --json | jq -e "length == 0"; }
+	eventually 30 omitted
+	eventually 10 reported_lost
+	dcos node decommission --yes 192.168.65.111
+	forgotten() { dcos node list >"$WORK/nodes" && not grep LOST "$WORK/nodes"; }
+	eventually 10 forgotten
+'
+test_case 'a master that is down is listed as lost' '
+	dcos-node down --state-dir "$WORK/state" --node m3
+	listed() { dcos node list | grep " 192.168.65.92 .* LOST$"; }
+	eventually 30 listed
+'
 stop_cluster

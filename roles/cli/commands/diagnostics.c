@@ -129,6 +129,8 @@ static void add_agents(struct diagnostics_bundle *b)
 	size_t i, n;
 	if (client_get(c, "/mesos/slaves", &a, &e) != 0)
 		buf_printf(&b->errors, "logs of the agents: %s\n", e.text);
+	else
+		machines_add_absent(c, &a);
 	yyjson_arr_foreach(json_at(answer_json(&a), "slaves"), i, n, agent) {
 		AUTO_FREE char *path = xasprintf("/system/v1/agent/%s/logs/v2/component", json_str(agent, "id", ""));
 		add_logs(b, json_str(agent, "hostname", ""), path);

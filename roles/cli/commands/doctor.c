@@ -95,6 +95,7 @@ static int add_nodes(struct visit *v, struct err *e)
 		rc = client_get(c, "/mesos/slaves", &a, e);
 	if (rc != 0)
 		return rc;
+	machines_add_absent(c, &a);
 	v->began_us = time_now_us();
 	if (!one.agent_id)
 		add_masters(v, one.ip);
@@ -180,7 +181,9 @@ static void report_patient(struct visit *v, const struct patient *p, const struc
 	if (!yyjson_is_arr(findings))
 		report(v, p, "node", "problem", p->lost ? "the node does not answer"
 		       : arena_printf(&v->arena, "the checks could not be run: %s", p->doctor.stream.err.text),
-		       arena_printf(&v->arena, "run `dcos explain %s`, and `dcos-node doctor` on the node", p->name));
+		       arena_printf(&v->arena, "run `dcos explain %s`, and `dcos-node doctor` on the "
+				    "node%s", p->name,
+				    p->lost ? "; `dcos node decommission` removes it for good" : ""));
 	yyjson_arr_foreach(findings, i, n, f)
 		report(v, p, json_str(f, "check", ""), json_str(f, "verdict", ""),
 		       json_str(f, "detail", ""), json_str(f, "remedy", ""));

@@ -61,13 +61,14 @@ static void print_node(yyjson_val *slaves, const struct machine *m)
 {
 	yyjson_val *agent;
 	size_t i, n;
-	if (!m->agent_id)
-		printf("node %s: a master\n\n", m->ip);
+	if (!m->agent_id || m->lost) {
+		printf("node %s: %s\n\n", m->ip, m->lost ? "it does not answer" : "a master");
+		return;
+	}
 	yyjson_arr_foreach(slaves, i, n, agent) {
 		if (!cstr_eq(json_str(agent, "id", ""), m->agent_id))
 			continue;
-		const char *how = json_bool(agent, "lost", false)     ? "it does not answer"
-				  : !json_bool(agent, "active", true) ? "its agent is disconnected"
+		const char *how = !json_bool(agent, "active", true) ? "its agent is disconnected"
 				  : json_bool(agent, "deactivated", false)
 					  ? "it gets no new tasks until `dcos node reactivate`"
 					  : "an agent that takes tasks";

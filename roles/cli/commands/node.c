@@ -40,9 +40,13 @@ static const char *master_status(yyjson_val *troubles, const char *ip)
 	yyjson_arr_iter it;
 	yyjson_val *row;
 	yyjson_arr_iter_init(troubles, &it);
-	while ((row = yyjson_arr_iter_next(&it)))
-		if (strcmp(json_str(row, "hostname", ""), ip) == 0)
-			return json_str(row, "trouble", "")[0] ? "READ ONLY" : "ACTIVE";
+	while ((row = yyjson_arr_iter_next(&it))) {
+		if (strcmp(json_str(row, "hostname", ""), ip) != 0)
+			continue;
+		if (strcmp(json_str(row, "description", ""), "down") == 0)
+			return "LOST";
+		return json_str(row, "trouble", "")[0] ? "READ ONLY" : "ACTIVE";
+	}
 	return NULL;
 }
 
@@ -119,6 +123,8 @@ static int list(struct cli *c, bool more, struct err *e)
 		return rc;
 	if (more)
 		(void)client_get(c, MASTERS_STATUS_PATH, &troubles, &none);      /* the original DC/OS may deny access */
+	if (!c->flags.json && !c->flags.quiet)
+		machines_add_absent(c, &state);
 	struct table *t = table_new(more ? "<HOSTNAME|<IP|<ID|<TYPE|<REGION|<ZONE|<STATUS" : "<HOSTNAME|<IP|<ID|<TYPE|<REGION|<ZONE");
 	if (more)
 		table_colour(t, STATUS_COLUMN, status_colour);
@@ -131,7 +137,8 @@ static int list(struct cli *c, bool more, struct err *e)
 			puts(id);
 		if (c->flags.json)
 			add_json(&json, agent);
-		add_agent(t, agent);
+		if (more || !json_bool(agent, "absent", false))      /* `node` has no status column */
+			add_agent(t, agent);
 		add_reminder(&reminders, agent);
 	}
 	table_sort(t, 0);

@@ -44,6 +44,44 @@ static char *ip_of_pid(const char *pid)
 	return str_dup(str_cut(&s, ':'));
 }
 
+static void append_absent(yyjson_mut_doc *doc, yyjson_val *agents)
+{
+	yyjson_mut_val *slaves = yyjson_mut_obj_get(yyjson_mut_doc_get_root(doc), "slaves");
+	yyjson_val *agent;
+	size_t i, n;
+	yyjson_arr_foreach(agents, i, n, agent) {
+		const char *id = json_str(agent, "id.value", json_str(agent, "id", ""));
+		const char *host = json_str(agent, "hostname", NULL);
+		if (!host)                       /* the registry of Apache Mesos has only IDs */
+			continue;
+		yyjson_mut_val *row = yyjson_mut_arr_add_obj(doc, slaves);
+		(void)yyjson_mut_obj_add_str(doc, row, "id", id);
+		(void)yyjson_mut_obj_add_str(doc, row, "hostname", host);
+		(void)yyjson_mut_obj_add_str(doc, row, "pid", json_str(agent, "pid", host));
+		(void)yyjson_mut_obj_add_true(doc, row, "lost");
+		(void)yyjson_mut_obj_add_true(doc, row, "absent");
+	}
+}
+
+void machines_add_absent(struct cli *c, struct answer *a)
+{
+	AUTO_ANSWER struct answer registry = { 0 };
+	(void)client_get(c, "/mesos/registrar(1)/registry", &registry, &(struct err){ 0 });
+	yyjson_val *recovered = json_at(answer_json(a), "recovered_slaves");
+	yyjson_val *unreachable = json_at(answer_json(&registry), "unreachable.slaves");
+	if (yyjson_arr_size(recovered) + yyjson_arr_size(unreachable) == 0)
+		return;
+	yyjson_mut_doc *doc = yyjson_doc_mut_copy(a->doc, NULL);
+	append_absent(doc, recovered);
+	append_absent(doc, unreachable);
+	AUTO_FREE char *text = yyjson_mut_write(doc, 0, NULL);
+	yyjson_mut_doc_free(doc);
+	if (!text)
+		return;
+	yyjson_doc_free(a->doc);
+	a->doc = yyjson_read(text, strlen(text), 0);
+}
+
 /* Finds the agent with this ID, host name or address. */
 static bool find_agent(yyjson_val *state, const char *word, struct closest *near, struct machine *out)
 {
@@ -55,6 +93,7 @@ static bool find_agent(yyjson_val *state, const char *word, struct closest *near
 		if (strcmp(word, id) == 0 || strcmp(word, host) == 0 || strcmp(word, ip) == 0) {
 			out->agent_id = xstrdup(id);
 			out->ip = MOVE(ip);
+			out->lost = json_bool(agent, "lost", false);
 			return true;
 		}
 		closest_try(near, host);
@@ -72,10 +111,14 @@ int machine_find(struct cli *c, const char *word, struct machine *out, struct er
 	int rc = client_get(c, "/mesos/state", &a, e);
 	if (rc != 0)
 		return rc;
-	const char *leader = json_str(answer_json(&a), "leader_info.hostname", "");
+	AUTO_FREE char *leader = xstrdup(json_str(answer_json(&a), "leader_info.hostname", ""));
 	const char *wanted = strcmp(word, "leader") == 0 ? leader : named ? json_str(named, "ip", "") : word;
 	*out = (struct machine){ .ip = NULL };
 	bool found = find_agent(answer_json(&a), wanted, &near, out);
+	if (!found && strcmp(wanted, leader) != 0) {
+		machines_add_absent(c, &a);
+		found = find_agent(answer_json(&a), wanted, &near, out);
+	}
 	node = local_find(local, "ip", found ? out->ip : wanted);
 	if (!found && !node && strcmp(wanted, leader) != 0)
 		return near.word ? err_set(e, E_NOTFOUND, "unknown node '%s', did you mean %s?", word, near.word)
@@ -92,6 +135,9 @@ int machine_find(struct cli *c, const char *word, struct machine *out, struct er
 
 int machine_check_routed(const struct machine *m, struct err *e)
 {
+	if (m->lost)
+		return err_set(e, E_IO, "%s does not answer; `dcos explain %s` shows what happened "
+			       "to it", m->ip, m->ip);
 	if (!m->follower)
 		return 0;
 	return err_set(e, E_INVALID, "%s is neither an agent nor the leading master; name an agent "

@@ -8,15 +8,21 @@ struct machine {
 	char *ip;          /* all strings are owned */
 	char *agent_id;    /* NULL: a master */
 	bool follower;     /* a master that does not lead */
+	bool lost;         /* an agent that does not answer */
 	char *netns;       /* local cluster: network namespace file; else NULL */
 	char *dir;         /* local cluster: state directory; else NULL */
 };
 void machine_fini(struct machine *m);
 #define AUTO_MACHINE __attribute__((cleanup(machine_fini)))
 
+/*
+ * Adds the agents that Mesos omits to "slaves" of its answer, marked "lost" and "absent": those
+ * that have not registered with a new leader, and those that are unreachable.
+ */
+void machines_add_absent(struct cli *c, struct answer *a);
 /* E_NOTFOUND suggests the closest name. */
 int machine_find(struct cli *c, const char *word, struct machine *out, struct err *e);
-/* E_INVALID for a master that does not lead: Admin Router has no path to its logs and metrics. */
+/* Fails for a lost agent and a master that does not lead: Admin Router has no path to them. */
 int machine_check_routed(const struct machine *m, struct err *e);
 
 /* diagnostics.c: writes an archive of logs and state. */

@@ -37,6 +37,8 @@ static int node_path_of(struct cli *c, char **out, const char **out_component, s
 			       "'%s' is a master; use --leader to see the logs of the leading "
 			       "master",
 			       id);
+	if (machine_check_routed(&m, e) != 0)
+		return e->code;
 	buf_puts(&path, "/system/v1/agent/");
 	url_encode(&path, str_of(m.agent_id));
 	buf_puts(&path, "/logs/v2/component");

@@ -143,6 +143,8 @@ static void ask_agent(struct cluster_log_search *s, yyjson_val *agent, const cha
 static int get_agents(struct cli *c, struct answer *out, bool *out_tenant, struct err *e)
 {
 	int rc = client_get(c, "/mesos/slaves", out, e);
+	if (rc == 0)
+		machines_add_absent(c, out);
 	*out_tenant = rc == E_DENIED;
 	if (*out_tenant && client_get(c, "/mesos/master/state", out, &(struct err){ 0 }) == 0)
 		*e = (struct err){ 0 };

@@ -70,8 +70,15 @@ static void put_unreachable(struct registry_telling *t, struct arena *a, struct 
 {
 	rec_Agent row;
 	struct err e;
-	if (pb_read(a, rec_Agent_fields, value, &row, &e) == 0 && row.has_unreachable_us)
-		put_time(t, a, row.id, row.unreachable_us, said_of(t, a, row.id));
+	AUTO_BUF struct buf host = BUF_INIT;
+	if (pb_read(a, rec_Agent_fields, value, &row, &e) != 0 || !row.has_unreachable_us)
+		return;
+	struct jw w = jw_start(&host);
+	jw_str(&w, NULL, row.info->hostname);
+	/* "hostname" and "pid" are our extensions: no other document names an unreachable agent. */
+	put_time(t, a, row.id, row.unreachable_us,
+		 arena_printf(a, ",\"hostname\":%s,\"pid\":\"slave(1)@%s:%u\"%s", buf_cstr(&host),
+			      row.ip ? row.ip : "", row.port, said_of(t, a, row.id)));
 }
 
 static void put_gone(struct registry_telling *t, struct arena *a, struct str value)

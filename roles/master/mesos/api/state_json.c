@@ -87,19 +87,19 @@ static void write_drain(struct jw *w, const dcos_ViewAgent *a)
 
 static void write_agent_facts(struct jw *w, const dcos_ViewAgent *a)
 {
+	AUTO_FREE char *pid = xasprintf("slave(1)@%s:%u", a->ip ? a->ip : "", a->port);
 	jw_str(w, "id", a->info->id->value);
 	jw_str(w, "hostname", a->info->hostname);
 	jw_int(w, "port", a->port);
 	v0_attributes(w, a->info);
 	v0_message(w, "domain", &mesos_v1_DomainInfo_json, a->info->domain);
+	jw_str(w, "pid", pid);                       /* of a recovered agent: our extension */
 }
 
 void state_json_agent_open(struct jw *w, const dcos_ViewAgent *a, const dcos_ViewHolding *h, bool full)
 {
-	AUTO_FREE char *pid = xasprintf("slave(1)@%s:%u", a->ip ? a->ip : "", a->port);
 	jw_obj(w, NULL);
 	write_agent_facts(w, a);
-	jw_str(w, "pid", pid);
 	jw_num(w, "registered_time", seconds(a->registered_us));
 	if (a->has_reregistered_us)
 		jw_num(w, "reregistered_time", seconds(a->reregistered_us));
