@@ -325,7 +325,8 @@ test_case 'waiting for a deployment says for what' '
 	waiter=$!
 	eventually 10 grep "99 cpus needed" "$WORK/wait.err"
 	dcos marathon app update --force slow cpus=0.05
-	wait $waiter
+	not wait $waiter
+	grep "replaced by a forced change" "$WORK/wait.err"
 	dcos marathon app remove --force slow
 '
 test_case 'kill' '

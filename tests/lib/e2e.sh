@@ -18,6 +18,7 @@
 # image: it is skipped, saying so, with an executable that is not static (make san). Reports of the sanitizers are failures.
 set -u
 name=$(basename "$0" .sh)
+is_static() { ! readelf -lW "$E2E_BIN" | grep -qw INTERP; }
 
 # ---- First time: outside. Make a cgroup per hierarchy, run ourselves in namespaces, look what is left. ----
 if [ -z "${E2E_INSIDE:-}" ]; then
@@ -27,7 +28,7 @@ if [ -z "${E2E_INSIDE:-}" ]; then
 	fi
 	export E2E_TOP=$PWD E2E_BIN=${DCOS_NODE:-$PWD/dist/dcos-node} WORK=$PWD/build/e2e/$name
 	[ -x "$E2E_BIN" ] || { echo "not ok $name: $E2E_BIN is not built: run make"; exit 1; }
-	if [ -n "${needs_static:-}" ] && readelf -lW "$E2E_BIN" | grep -qw INTERP; then
+	if [ -n "${needs_static:-}" ] && ! is_static; then
 		echo "skip $name: runs the executable where there is no libc, and $E2E_BIN is not static"
 		exit 0
 	fi
