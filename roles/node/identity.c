@@ -302,7 +302,8 @@ int identity_sign(struct node *n, struct rpc_peer *p, const char *prefix, const 
 	if (!in->csr_pem)
 		return err_set(e, E_MALFORMED, "the request to join holds no certificate request");
 	if (!identity_name_ok(in->node))
-		return err_set(e, E_INVALID, "a node's name is 1 to 63 letters, digits, '-', '_' or '.'");
+		return err_set(e, E_INVALID, "a node's name is 1 to 63 letters, digits, '-', '_' "
+			       "or '.'; choose another with --node");
 	int rc = identity_read(n, "ca.key", &ca_key, e);
 	if (rc != 0)
 		return rc;

@@ -86,8 +86,7 @@ test_case 'users of its own: root inside, nobody outside, and files keep their o
 	has "^5[[:space:]]+1000$"
 '
 
-is_static || echo "skip $name: CVE-2019-5736 runs the executable in an image without a libc"
-is_static && test_case 'CVE-2019-5736: no container writes to our executable' '
+static_case 'CVE-2019-5736: no container writes to our executable' '
 	cp "$(readlink -f "$WORK/bin/dcos-node")" "$WORK/bin/exposed"        # in case it does
 	sum=$(sha256sum <"$WORK/bin/exposed")
 	"$WORK/bin/exposed" container run -d --name prey example/saved:1 sleep 1000

@@ -204,7 +204,7 @@ test_case 'up after a power cut' '
 	eventually 30 four
 '
 
-test_case 'on a node that was down, tasks reach virtual IPs again' '
+static_case 'on a node that was down, tasks reach virtual IPs again' '
 	dcos marathon app add --wait tests/data/example-service.json
 	for command in down "up --detach"; do dcos-node $command --state-dir "$WORK/state" --node a1; done
 	echo "{\"id\": \"client\", \"run\": {\"cmd\": \"curl -fsS -m 5 http://11.53.9.139/endpoint0\", \"cpus\": 0.01, \"mem\": 32,
@@ -212,7 +212,7 @@ test_case 'on a node that was down, tasks reach virtual IPs again' '
 	eventually 20 dcos job run --wait client
 '
 
-test_case 'virtual IPs end with the cluster, also when another process has a copy of the mounts' '
+static_case 'virtual IPs end with the cluster, also when another process has a copy of the mounts' '
 	eventually 10 curl -fsS -m 2 http://11.53.9.139/endpoint0
 	unshare -m sleep 1000 & holder=$!
 	trap "kill $holder" EXIT

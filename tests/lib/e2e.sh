@@ -7,6 +7,7 @@
 # Nothing of it can collide with another test or stay behind; what the program itself leaves is found and counted as a failure.
 #
 #   test_case NAME SCRIPT            run SCRIPT (bash, stops at the first failing command), print `ok NAME` or `not ok NAME` and its output
+#   static_case NAME SCRIPT          the same, but skipped if the executable is not static
 #   eventually SECONDS COMMAND...    try COMMAND until it succeeds; fails with its last output
 #   expect STATUS METHOD PATH [BODY] one request to the cluster's entry (or to a whole URL); BODY may be @FILE; answer in $WORK/body
 #   json FILTER                      jq over the last answer: is FILTER true of it?
@@ -88,6 +89,7 @@ fi
 cd "$E2E_TOP" || exit 1
 export HOME=$WORK/home TMPDIR=$WORK/tmp PATH=$WORK/bin:$PATH
 export DCOS_STEADY=0                         # --wait does not watch programs beyond their deployment: a test that needs it gives --steady
+unset DCOS_NODE                              # it chose the executable; roles would read it as --node
 unset http_proxy https_proxy HTTP_PROXY HTTPS_PROXY no_proxy NO_PROXY
 # Leaks are looked for by the unit tests: a role that ends leaves its memory to the kernel.
 export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0:log_path=$WORK/sanitizer
@@ -173,6 +175,10 @@ test_case() {                                # NAME SCRIPT
 		[ -z "$e2e_cluster$(ls "$WORK/state" 2>/dev/null)" ] || dcos-node status --state-dir "$WORK/state" >>"$log" 2>&1
 		e2e_report "$1" "$log"
 	fi
+}
+
+static_case() {                              # NAME SCRIPT
+	if is_static; then test_case "$@"; else echo "skip $name: $1: needs a static executable"; fi
 }
 
 # SECONDS are those of a quiet machine. A busy one gets six times as long, 30 s at least: what counts is that it happens.
