@@ -188,6 +188,21 @@ TEST(metronome_store, a_disabled_schedule_is_never_due_also_under_a_new_leader)
 
 /* ---- runs ---- */
 
+TEST(metronome_store, runs_that_draw_the_same_random_letters_get_different_ids)
+{
+	open_metronome();
+	struct job *j = add("a", PLAIN, "");
+	struct rnd before = *loop_rnd(me->loop);
+	const struct run *first = run_start(j, NULL, 0, NULL);
+	*loop_rnd(me->loop) = before;
+	const struct run *second = run_start(j, NULL, 0, NULL);
+	settle();
+	TRUE(first->stored && second->stored);
+	new_leader();
+	EQ_INT(job_find(me, "a")->run_count, 2);
+	close_metronome();
+}
+
 TEST(metronome_store, a_lost_task_that_returns_beside_its_retry_is_killed)
 {
 	open_metronome();

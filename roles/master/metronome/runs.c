@@ -187,7 +187,9 @@ struct run *run_start(struct job *j, const struct schedule *s, int64_t due_us, c
 {
 	struct metronome *me = j->me;
 	char id[32];
-	new_id(me, id);
+	do          /* among 1,000 runs of one second, a duplicate is not rare */
+		new_id(me, id);
+	while (run_find(j, id));
 	struct run *r = run_new(j, j->definition->json, id, env);
 	if (!r)
 		return NULL;
