@@ -355,6 +355,14 @@ static int tell_rollback(struct cli *c, const char *id, struct err *e)
 
 int64_t cli_wait_end_us(const struct cli *c) { return c->flags.wait_us > 0 ? loop_now_us(c->loop) + c->flags.wait_us : INT64_MAX; }
 
+int cli_wait_result(struct cli *c, int rc)
+{
+	if (!c->interrupted)
+		return rc;
+	c->exit_code = EXIT_INTERRUPTED;
+	return 0;
+}
+
 int cli_deployment_wait(struct cli *c, const char *id, struct err *e)
 {
 	__attribute__((cleanup(wait_fini))) struct wait w = { 0 };
@@ -373,13 +381,14 @@ int cli_deployment_wait(struct cli *c, const char *id, struct err *e)
 			client_pause(c, LOOK_EVERY_US);
 	}
 	progress_clear(&w.progress);
-	if (c->interrupted)
+	if (rc == 0 && !c->interrupted)
+		rc = tell_rollback(c, id, e);
+	if (rc == 0 && !c->interrupted)
+		rc = judge_apps(c, &w, e);
+	if (c->interrupted && !w.over)
 		(void)fprintf(stderr,
 			      "the deployment continues; follow it with `dcos marathon deployment "
 			      "watch %s`\n",
 			      id);
-	if (c->interrupted || rc != 0)
-		return c->interrupted ? 0 : rc;
-	rc = tell_rollback(c, id, e);
-	return rc != 0 ? rc : judge_apps(c, &w, e);
+	return cli_wait_result(c, rc);
 }

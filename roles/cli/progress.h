@@ -7,6 +7,8 @@
 
 #include "roles/cli/cli.h"
 
+#define EXIT_INTERRUPTED 130        /* as a shell reports SIGINT */
+
 struct progress {
 	bool tty;
 	size_t rows;             /* terminal rows in use */
@@ -24,6 +26,8 @@ void cli_deployment_text(yyjson_val *deployment, struct buf *out);
 /* Finds a deployment by ID, or returns NULL. */
 yyjson_val *cli_deployment_find(yyjson_val *deployments, const char *id);
 int64_t cli_wait_end_us(const struct cli *c);        /* the --timeout deadline on the loop's clock */
+/* Returns rc, the result of a wait. After Ctrl-C, returns 0 and sets the exit code instead. */
+int cli_wait_result(struct cli *c, int rc);
 /*
  * Shows a deployment's progress until it ends. E_CONFLICT: it was rolled back automatically, its
  * instances exit at once, or one of its apps was removed. E_TIMEOUT: --timeout expired. Ctrl-C

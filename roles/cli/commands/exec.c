@@ -9,9 +9,9 @@
 #include "net/base/time.h"
 #include "net/protobuf/pb_json.h"
 #include "roles/cli/attached.h"
+#include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
 
-#define EXIT_INTERRUPTED 130
 #define RETURN_US MINUTE             /* for a master or agent that restarts */
 #define RETRY_US (250 * MSEC)
 

@@ -207,10 +207,9 @@ static int wait_for_run(struct cli *c, const char *id, const char *item, struct 
 	int nowhere = 0;                              /* polls with the run neither active nor in the history */
 	for (int looks = 1;; client_pause(c, RUN_LOOK_US), looks++) {
 		AUTO_ANSWER struct answer a = { 0 };
-		if (c->interrupted)
-			return 0;
-		if (job_get(c, path, &a, e) != 0)
-			return e->code;
+		int rc = c->interrupted ? 0 : job_get(c, path, &a, e);
+		if (c->interrupted || rc != 0)
+			return cli_wait_result(c, rc);
 		if (find_run(json_at(answer_json(&a), "activeRuns"), id)) {
 			if (looks == LOOKS_UNTIL_TOLD)
 				tell_waiting(c, id);
@@ -284,9 +283,13 @@ static int cmd_kill(struct cli *c, struct err *e)
 			       "name a run, or use --all; `dcos job show runs %s` lists the runs",
 			       c->args[0]);
 	int rc = job_get(c, path, &a, e);
-	yyjson_arr_foreach(answer_json(&a), i, n, run)
-		if (rc == 0)
-			rc = stop_run(c, c->args[0], json_str(run, "id", ""), e);
+	yyjson_arr_foreach(answer_json(&a), i, n, run) {
+		rc = stop_run(c, c->args[0], json_str(run, "id", ""), e);
+		if (rc == E_NOTFOUND)       /* it has ended meanwhile */
+			rc = 0;
+		if (rc != 0)
+			break;
+	}
 	return rc;
 }
 

@@ -37,7 +37,7 @@ static int wait_for(struct cli *c, yyjson_val *moved, struct err *e)
 			return err_set(e, E_TIMEOUT, "not all instances have moved in time; the moves continue");
 		client_pause(c, LOOK_EVERY_US);
 	}
-	return rc;
+	return cli_wait_result(c, rc);
 }
 
 int cmd_rebalance(struct cli *c, struct err *e)
