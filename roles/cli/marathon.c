@@ -93,7 +93,8 @@ static const char *other_form(yyjson_val *d)
 	return NULL;
 }
 
-int definition_read(struct cli *c, const char *source, const char *what, struct definition *out, struct err *e)
+static int read_json(struct cli *c, const char *source, const char *what, bool list_allowed,
+		     struct definition *out, struct err *e)
 {
 	AUTO_BUF struct buf text = { .max = DEFINITION_BYTES_MAX };
 	int rc = !source || cstr_eq(source, "-") ? read_stdin(what, &text, e)
@@ -112,7 +113,8 @@ int definition_read(struct cli *c, const char *source, const char *what, struct 
 					 source)
 			       : err_wrap(e, "'%s' is not a valid %s definition",
 					  source ? source : "stdin", what);
-	if (!yyjson_is_obj(yyjson_doc_get_root(doc))) {
+	yyjson_val *root = yyjson_doc_get_root(doc);
+	if (!yyjson_is_obj(root) && !(list_allowed && yyjson_is_arr(root))) {
 		yyjson_doc_free(doc);
 		return err_set(e, E_MALFORMED,
 			       "'%s' is not a valid %s definition: expected a JSON object, {…}",
@@ -122,6 +124,17 @@ int definition_read(struct cli *c, const char *source, const char *what, struct 
 	unwrap(out, what);
 	const char *other = cstr_eq(what, "application") ? other_form(yyjson_doc_get_root(out->doc)) : NULL;
 	return other ? err_set(e, E_MALFORMED, "'%s': %s", source ? source : "stdin", other) : 0;
+}
+
+int definition_read(struct cli *c, const char *source, const char *what, struct definition *out,
+		    struct err *e)
+{
+	return read_json(c, source, what, false, out, e);
+}
+
+int definitions_read(struct cli *c, const char *source, struct definition *out, struct err *e)
+{
+	return read_json(c, source, "application", true, out, e);
 }
 
 int object_of_pairs(char *const *pairs, int count, struct buf *out, struct err *e)

@@ -23,6 +23,8 @@ void definition_fini(struct definition *d);
  * terminal. `what`, such as "application", is used in errors.
  */
 int definition_read(struct cli *c, const char *source, const char *what, struct definition *out, struct err *e);
+/* Like definition_read for apps, but also accepts a list of definitions. */
+int definitions_read(struct cli *c, const char *source, struct definition *out, struct err *e);
 
 /* Converts name=value pairs to a JSON object. Values that are not JSON become strings. E_USAGE. */
 int object_of_pairs(char *const *pairs, int count, struct buf *out, struct err *e);

@@ -49,26 +49,37 @@ static int add_definition(struct definitions *d, yyjson_val *v, const char *sour
 	return 0;
 }
 
-/* Adds one definition, or all elements of a GET /v2/apps or /v2/groups response. */
-static int add_document(struct definitions *d, yyjson_val *root, const char *source, struct err *e)
+static int add_list(struct definitions *d, yyjson_val *list, const char *source, struct err *e)
 {
 	yyjson_val *v;
 	size_t i, n;
 	int rc = 0;
+	if (list && !yyjson_is_null(list) && !yyjson_is_arr(list))
+		return err_set(e, E_INVALID, "'%s': apps, pods and groups must be lists", source);
+	yyjson_arr_foreach(list, i, n, v)
+		if (rc == 0)
+			rc = add_definition(d, v, source, e);
+	return rc;
+}
+
+/* Adds one definition, or all elements of a list or of a GET /v2/apps or /v2/groups response. */
+static int add_document(struct definitions *d, yyjson_val *root, const char *source, struct err *e)
+{
+	int rc = 0;
 	const char *id = json_str(root, "id", NULL);
+	if (yyjson_is_arr(root))
+		return add_list(d, root, source, e);
 	if (kind_of(root) != GROUPS || (id && strcmp(id, "/") != 0))
 		return add_definition(d, root, source, e);
-	for (size_t kind = 0; kind < KIND_COUNT; kind++)
-		yyjson_arr_foreach(yyjson_obj_get(root, kind_names[kind]), i, n, v)
-			if (rc == 0)
-				rc = add_definition(d, v, source, e);
+	for (size_t kind = 0; rc == 0 && kind < KIND_COUNT; kind++)
+		rc = add_list(d, yyjson_obj_get(root, kind_names[kind]), source, e);
 	return rc;
 }
 
 static int add_source(struct cli *c, struct definitions *d, const char *source, struct err *e)
 {
 	AUTO_DEFINITION struct definition one = { 0 };
-	int rc = definition_read(c, source, "application", &one, e);
+	int rc = definitions_read(c, source, &one, e);
 	d->files += rc == 0;
 	return rc != 0 ? rc : add_document(d, yyjson_doc_get_root(one.doc), source ? source : "stdin", e);
 }

@@ -36,10 +36,17 @@ static int cmd_list(struct cli *c, struct err *e)
 	return 0;
 }
 
+/* Returns the path for a GET. Without a final slash, ".../apps" would be a list of apps. */
+static char *show_path(const char *id)
+{
+	bool ambiguous = str_ends(str_of(id), STR("apps")) || str_ends(str_of(id), STR("apps/"));
+	return marathon_path(GROUPS, id, ambiguous ? "/" : "");
+}
+
 static int cmd_show(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *group = marathon_path(GROUPS, c->args[0], "");
+	AUTO_FREE char *group = show_path(c->args[0]);
 	AUTO_FREE char *versions = xasprintf("%s%sversions", group, str_ends(str_of(group), STR("/")) ? "" : "/");
 	AUTO_FREE char *old = c->flags.app_version ? client_path(versions, c->flags.app_version, "") : NULL;
 	int rc = client_get(c, old ? old : group, &a, e);
@@ -99,6 +106,8 @@ static int change(struct cli *c, enum http_method method, const char *body, stru
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_FREE char *path = marathon_path(GROUPS, c->args[0], c->flags.force ? "?force=true" : "?force=false");
+	if (!*c->args[0])       /* usually an unset shell variable; it would mean all apps */
+		return err_set(e, E_USAGE, "the group ID is empty; write / if you mean all apps");
 	int rc = client_call(c, method, path, body, NULL, &a, e);
 	return rc != 0 ? rc : method == DELETE ? wait_deployment(c, &a, e) : tell_deployment(c, &a, e);
 }
@@ -122,7 +131,7 @@ static int cmd_update(struct cli *c, struct err *e)
 	AUTO_DEFINITION struct definition d = { 0 };
 	AUTO_ANSWER struct answer before = { 0 };
 	AUTO_BUF struct buf body = BUF_INIT;
-	AUTO_FREE char *path = marathon_path(GROUPS, c->args[0], "");
+	AUTO_FREE char *path = show_path(c->args[0]);
 	int rc = c->argc > 1 ? object_of_pairs(c->args + 1, c->argc - 1, &body, e) : definition_read(c, NULL, "group", &d, e);
 	if (rc == 0)
 		rc = client_get(c, path, &before, e);    /* PUT would create a missing group */
