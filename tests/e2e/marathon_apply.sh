@@ -197,3 +197,78 @@ test_case 'a group that is sent back as it was read keeps its pods' '
 	expect 200 GET $M/v2/groups
 	[ "$(dcos apply -f - <"$WORK/body")" = "Nothing to change" ]
 '
+
+test_case 'the lists that dcos prints can be applied' '
+	for kind in app pod group; do
+		[ "$(dcos marathon "$kind" list --json | dcos apply -f -)" = "Nothing to change" ]
+	done
+	[ "$(echo "[$(app /first), $(app /second)]" | dcos apply -f - --dry-run | xargs)" = "+ /first + /second" ]
+	not dcos apply -f "{\"apps\": $(app /first)}" --name shop --prune --yes
+'
+
+test_case 'no request with dryRun changes anything' '
+	state() { for what in apps pods; do expect 200 GET "$M/v2/$what" && jq -c "[(.apps? // .)[] | .id, .version]" "$WORK/body"; done; }
+	would() { expect 200 "$2" "$M/v2/$3?dryRun=true" "${4-}" && json "[.changes[].change] | unique == [$1]"; }
+	expect 200 GET $M/v2/pods/deep/pod && pod=$(cat "$WORK/body")
+	before=$(state)
+	would \"create\" POST apps "$(app /dry)"
+	would \"update\" PUT apps/other "{\"mem\": 33}"
+	would \"update\" POST apps/other/restart
+	would \"remove\" DELETE apps/other
+	would \"create\" POST pods "$(jq ".id = \"/dry\"" <<<"$pod")"
+	would \"update\" PUT pods/deep/pod "$(jq ".scaling.instances = 1" <<<"$pod")"
+	would "" PUT pods/deep/pod "$pod"
+	would \"remove\" DELETE pods/deep/pod
+	would \"remove\" DELETE groups
+	for path in apps/other/tasks apps/other/tasks/x.y pods/deep/pod::instances/x deployments/x queue/other/delay leader; do
+		expect 400 DELETE "$M/v2/$path?dryRun=true" && json ".message | contains(\"dryRun\")"
+	done
+	expect 400 POST "$M/v2/tasks/delete?dryRun=true" "{\"ids\": []}"
+	expect 400 PATCH "$M/v2/groups/deep?dryRun=true" "{\"enforceRole\": true}"
+	[ "$(state)" = "$before" ]
+'
+
+test_case 'an empty group ID does not mean all apps' '
+	not dcos marathon group remove --force "" 2>"$WORK/err"
+	grep -q "group ID is empty" "$WORK/err"
+	not dcos marathon group scale --force "" 0
+	expect 200 GET $M/v2/apps/other && json ".app.instances == 1"
+'
+
+test_case 'scaling a group leaves its pods alone and says so' '
+	expect 200 GET $M/v2/pods/deep/pod
+	expect 200 PUT "$M/v2/pods/deep/pod?force=true" "$(jq ".scaling.instances = 1 | .containers[0].resources.cpus = 1000" "$WORK/body")"
+	dcos marathon group scale --force deep 0 2>"$WORK/err"
+	grep -q "/deep/pod is a pod and was not scaled" "$WORK/err"
+	expect 200 GET $M/v2/pods/deep/pod && json ".scaling.instances == 1"
+'
+
+test_case 'the apps of a group as a list, and groups that are named apps' '
+	expect 200 GET $M/v2/groups/deep/apps && json "[.apps[].id] == [\"/deep/b/c\"]"
+	expect 200 GET "$M/v2/groups/deep/apps?dialect=1.9" && json "map(.id) == [\"/deep/b/c\"]"
+	expect 200 GET $M/v2/groups/apps && json "any(.id == \"/other\")"
+	for id in /apps /deep/apps; do
+		not dcos marathon group show "$id"
+		dcos marathon group add --id "$id"
+		dcos marathon group show "$id" | jq -e ".id == \"$id\""
+	done
+	expect 200 GET $M/v2/groups/apps && json ".id == \"/apps\""
+'
+
+# Interrupts the command once it has said why it waits. Background jobs of a script ignore SIGINT.
+interrupted() {
+	local status=0 pid
+	: >"$WORK/said"
+	env --default-signal=INT dcos "$@" --wait 2>"$WORK/said" &
+	pid=$!
+	eventually 30 grep -q cpus "$WORK/said"
+	kill -INT "$pid"
+	wait "$pid" || status=$?
+	[ "$status" = 130 ]
+}
+
+test_case 'Ctrl-C during --wait is no success' '
+	interrupted apply -f "{\"id\": \"/huge\", \"cmd\": \"true\", \"cpus\": 1000}"
+	dcos job add "{\"id\": \"large\", \"run\": {\"cmd\": \"true\", \"cpus\": 1000}}"
+	interrupted job run large
+'

@@ -90,7 +90,7 @@ static void reply_under_way(struct http_req *r, const struct deployment *d)
 
 static void deployment_delete(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_action(r);
 	struct err e = { 0 };
 	if (!ma)
 		return;
@@ -137,7 +137,7 @@ static void queue_list(struct http_req *r)
 /* DELETE /v2/queue/{id}/delay */
 static void queue_delay(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_action(r);
 	if (!ma)
 		return;
 	const char *id = api_app_id(r, r->params[0]);
@@ -246,7 +246,7 @@ static void abdication_gone(struct http_req *r) { ((struct abdication *)r->user)
 /* DELETE /v2/leader: transfers leadership to the most up-to-date master. */
 static void leader_delete(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_action(r);
 	if (!ma)
 		return;
 	struct abdication *a = xcalloc(1, sizeof(*a));
@@ -359,7 +359,7 @@ const struct route marathon_routes[] = {
 	{ GET,         "/v2/groups",                        api_group_get,        "marathon:own",    0,        "All apps as a tree of groups. ?embed=" },
 	{ PUT | POST,  "/v2/groups",                        api_group_put,        "marathon:own",    ALL_MAX,  "Create or replace a group in one deployment. ?force= ?dryRun= ?partialUpdate=" },
 	{ DELETE,      "/v2/groups",                        api_group_delete,     "marathon:delete", 0,        "Destroy all apps. ?force=" },
-	{ GET,         "/v2/groups/{*id}/apps",             api_group_apps,       "marathon:read",   0,        "Apps of a group and its subgroups" },
+	{ GET,         "/v2/groups/{*id}/apps",             api_group_apps,       "marathon:read",   0,        "Apps of a group and its subgroups; a bare list with ?dialect=1.9" },
 	{ GET,         "/v2/groups/versions",               api_group_versions,   "marathon:read",   0,        "Versions of the root group, newest first" },
 	{ GET,         "/v2/groups/versions/{version}",     api_group_version,    "marathon:read",   0,        "All apps at an earlier version" },
 	{ GET,         "/v2/groups/{*id}/versions",         api_group_versions,   "marathon:read",   0,        "Versions of a group, newest first" },

@@ -19,6 +19,11 @@ void api_message(struct http_req *r, int status, const char *text);       /* rep
  * error and returns NULL.
  */
 struct marathon *api_begin(struct http_req *r);
+/* Like api_begin, for an action that cannot be previewed. Refuses ?dryRun=true. */
+struct marathon *api_begin_action(struct http_req *r);
+bool api_is_dry_run(struct http_req *r);
+/* The version of Marathon whose replies the client asks for; .p is NULL if it names none. */
+struct str api_dialect(struct http_req *r);
 void api_app_missing(struct http_req *r, const char *id);
 void api_locked(struct http_req *r, const struct buf *deployments);
 char *api_app_id(struct http_req *r, struct str rest);      /* absolute, in the request's arena */
@@ -32,7 +37,7 @@ void api_faults(struct http_req *r, const struct faults *f);
 bool api_strict(struct http_req *r);
 
 /* ---- submit.c ---- */
-/* Starts the change unless it must wait or conflicts. Takes ownership of c. */
+/* Starts the change unless it must wait, conflicts, or is a dry run. Takes ownership of c. */
 void api_change(struct change *c, bool force, void (*done)(struct change *c, const struct err *e));
 void api_deployed(struct change *c, const struct err *e);   /* {"version":…,"deploymentId":…} */
 void api_warn_of_missing(struct change *c);      /* missing dependencies are allowed, but often a mistake */

@@ -19,8 +19,8 @@ unsigned api_embed(struct http_req *r, unsigned embed)
 		{ "lastTaskFailure", EMBED_FAILURE }, { "failures", EMBED_TASKS | EMBED_FAILURE | EMBED_DEPLOYMENTS },
 		{ "taskStats", EMBED_STATS }, { "readiness", EMBED_READINESS }, { "waiting", EMBED_WAITING },
 	};
-	struct str word, dialect = http_query(r, "dialect").p ? http_query(r, "dialect") : http_req_header(r, "X-Marathon-Dialect");
-	if (str_eq(dialect, STR("1.4")))
+	struct str word;
+	if (str_eq(api_dialect(r), STR("1.4")))
 		embed |= EMBED_OLD;
 	for (size_t i = 0; (word = http_query_n(r, "embed", i)).p; i++) {
 		ssize_t dot = str_rfind(word, '.');
@@ -344,11 +344,8 @@ void api_app_put(struct http_req *r)
 	struct change *c = body ? change_new(ma, r) : NULL;
 	struct spec *s = body ? updated(c, doc, body, id, NULL) : NULL;
 	bool same = s && !created && strcmp(s->version, app->spec->version) == 0;
-	bool dry = s && http_query_bool(r, "dryRun", false);
 	yyjson_mut_doc_free(doc);
-	if (dry && !same)
-		change_put(c, MOVE(s));
-	if (dry) {
+	if (same && api_is_dry_run(r)) {
 		spec_free(s);
 		api_dry_run(c);
 		return;
@@ -404,10 +401,7 @@ static void reply_several(struct change *c, const struct err *e)
 
 static void several_done(struct change *c)
 {
-	if (http_query_bool(c->req, "dryRun", false))
-		api_dry_run(c);
-	else
-		api_change(c, http_query_bool(c->req, "force", false), reply_several);
+	api_change(c, http_query_bool(c->req, "force", false), reply_several);
 }
 
 static void put_several_at_once(struct http_req *r);

@@ -143,6 +143,26 @@ static const char *tree_version(struct http_req *r, const struct content *in, si
 	return now;
 }
 
+/* Replies with the apps of the group and its subgroups. wrapped: as {"apps":[…]}. */
+static void reply_apps(struct http_req *r, const char *group, bool wrapped)
+{
+	struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	unsigned embed = api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS);
+	size_t count;
+	struct app **apps = may_within(r, group, &count);
+	if (wrapped)
+		jw_obj(&w, NULL);
+	jw_arr(&w, wrapped ? "apps" : NULL);
+	for (size_t i = 0; i < count; i++)
+		if (!spec_is_pod(apps[i]->spec))
+			out_app(&w, NULL, apps[i], embed);
+	jw_end(&w);
+	if (wrapped)
+		jw_end(&w);
+	http_reply_json(r, 200, &out);
+}
+
 void api_group_get(struct http_req *r)
 {
 	struct marathon *ma = api_begin(r);
@@ -154,7 +174,13 @@ void api_group_get(struct http_req *r)
 	const char *id = api_app_id(r, r->params[0]);
 	struct content *in = contents_of(r, id, &count);
 	struct app *same = app_find(ma, id);
-	if ((count == 0 && strcmp(id, "/") != 0) || (same && same->spec)) {
+	bool missing = (count == 0 && strcmp(id, "/") != 0) || (same && same->spec);
+	/* In Marathon, /v2/groups/apps lists all apps. Here a group of that name comes first. */
+	if (str_eq(r->params[0], STR("apps")) && (missing || api_dialect(r).p)) {
+		reply_apps(r, "/", false);
+		return;
+	}
+	if (missing) {
 		group_missing(r, id);
 		return;
 	}
@@ -167,23 +193,11 @@ void api_group_get(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
+/* Marathon replies with a bare list. Our first release wrapped it, and that remains the default. */
 void api_group_apps(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
-	struct buf out = BUF_INIT;
-	struct jw w = jw_start(&out);
-	size_t count;
-	if (!ma)
-		return;
-	struct app **apps = may_within(r, api_app_id(r, r->params[0]), &count);
-	jw_obj(&w, NULL);
-	jw_arr(&w, "apps");
-	for (size_t i = 0; i < count; i++)
-		if (!spec_is_pod(apps[i]->spec))
-			out_app(&w, NULL, apps[i], api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS));
-	jw_end(&w);
-	jw_end(&w);
-	http_reply_json(r, 200, &out);
+	if (api_begin(r))
+		reply_apps(r, api_app_id(r, r->params[0]), !api_dialect(r).p);
 }
 
 /* ---- writing ---- */
@@ -462,8 +476,10 @@ static void put_tree(struct group_put *p, yyjson_mut_val *body, const char *grou
 	map_fini(&p->above);
 }
 
+/* As in Marathon, pods are not scaled. */
 static void scale_by(struct group_put *p, const char *group, double factor)
 {
+	struct faults f = { .arena = &p->req->arena };
 	size_t count;
 	struct app **apps = may_within(p->req, group, &count);
 	if (!(factor >= 0) || factor > 1e6) {
@@ -472,9 +488,15 @@ static void scale_by(struct group_put *p, const char *group, double factor)
 	}
 	for (size_t i = 0; i < count; i++) {
 		int64_t n = (int64_t)ceil((double)MIN(apps[i]->spec->instances, (int64_t)1000000000) * factor);
-		if (n != apps[i]->spec->instances)
+		if (n == apps[i]->spec->instances)
+			continue;
+		if (spec_is_pod(apps[i]->spec))
+			fault_warn(&f, "%s is a pod and was not scaled; change its scaling.instances",
+				   apps[i]->id);
+		else
 			change_put(p->change, api_spec_again(p->change, apps[i]->spec, n, false));
 	}
+	change_warn(p->change, &f);
 }
 
 /* Removes the apps with this managedBy that the request omits. */
@@ -549,10 +571,7 @@ static const char *group_meant(struct http_req *r, yyjson_mut_val *body)
 
 static void put_done(struct change *c)
 {
-	if (http_query_bool(c->req, "dryRun", false))
-		api_dry_run(c);
-	else
-		api_change(c, http_query_bool(c->req, "force", false), api_deployed);
+	api_change(c, http_query_bool(c->req, "force", false), api_deployed);
 }
 
 static void put_at_once(struct http_req *r);
@@ -603,7 +622,7 @@ static void reply_patched(struct change *c, const struct err *e)
 
 void api_group_patch(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_action(r);
 	struct faults f = { .arena = &r->arena };
 	yyjson_mut_doc *doc = NULL;
 	yyjson_mut_val *body = ma ? api_body(r, &doc) : NULL;

@@ -285,6 +285,11 @@ void api_pod_put(struct http_req *r)
 		change_free(c);
 		return;
 	}
+	if (same && api_is_dry_run(r)) {
+		spec_free(s);
+		api_dry_run(c);
+		return;
+	}
 	if (other)
 		refuse(r, E_MALFORMED, arena_printf(&r->arena, "'%s' does not match definition's id ('%s')", id, s->id));
 	if (same)
@@ -369,10 +374,10 @@ static void kill_listed(struct http_req *r, struct app *app)
 
 void api_pod_delete(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct pod_query wish = read_path(r);
+	struct marathon *ma = wish.what.p ? api_begin_action(r) : api_begin(r);
 	if (!ma)
 		return;
-	struct pod_query wish = read_path(r);
 	struct app *app = pod_of(r, wish.id);
 	if (!app)
 		return;

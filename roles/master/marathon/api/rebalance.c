@@ -116,7 +116,7 @@ static void look_at_app(struct agents *all, const struct spots *spots, struct ap
 
 static void rebalance(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_action(r);
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct str id = http_query(r, "id");
 	if (!ma)

@@ -34,6 +34,22 @@ void api_message(struct http_req *r, int status, const char *text)
 	http_reply_json(r, status, &out);
 }
 
+bool api_is_dry_run(struct http_req *r) { return http_query_bool(r, "dryRun", false); }
+
+struct marathon *api_begin_action(struct http_req *r)
+{
+	if (!api_is_dry_run(r))
+		return api_begin(r);
+	api_message(r, 400, "this request does not support dryRun; nothing was changed");
+	return NULL;
+}
+
+struct str api_dialect(struct http_req *r)
+{
+	struct str dialect = http_query(r, "dialect");
+	return dialect.p ? dialect : http_req_header(r, "X-Marathon-Dialect");
+}
+
 void api_app_missing(struct http_req *r, const char *id)
 {
 	api_message(r, 404, arena_printf(&r->arena, "App '%s' does not exist", id));

@@ -80,7 +80,9 @@ void api_change(struct change *c, bool force, void (*done)(struct change *c, con
 	struct http_req *r = c->req;
 	struct marathon *ma = c->ma;
 	AUTO_BUF struct buf deployments = BUF_INIT;
-	if (r && !may_change(c)) {
+	if (r && api_is_dry_run(r)) {
+		api_dry_run(c);
+	} else if (r && !may_change(c)) {
 		change_free(c);
 	} else if (change_must_wait(c)) {
 		change_free(c);

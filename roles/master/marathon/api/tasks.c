@@ -199,7 +199,7 @@ static void kill_victims(struct http_req *r, const struct victims *v)
 
 void api_app_tasks_delete(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_action(r);
 	if (!ma)
 		return;
 	const char *id = api_app_id(r, r->params[0]);
@@ -223,7 +223,7 @@ void api_app_tasks_delete(struct http_req *r)
 
 void api_app_task_delete(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_action(r);
 	if (!ma)
 		return;
 	const char *id = api_app_id(r, r->params[0]);
@@ -251,7 +251,7 @@ static bool id_plausible(const char *id)
 
 void api_tasks_delete(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_action(r);
 	yyjson_mut_doc *doc = NULL;
 	yyjson_mut_val *body = ma ? api_body(r, &doc) : NULL, *ids = yyjson_mut_obj_get(body, "ids"), *element;
 	struct victims v = { 0 };
