@@ -7,6 +7,7 @@
 #include "roles/cli/cli.h"
 #include "roles/cli/commands/node_find.h"
 #include "roles/cli/masters.h"
+#include "roles/cli/progress.h"
 
 #define STATUS_COLUMN 6
 #define LOOK_US (500 * MSEC)           /* polling interval of drain --wait */
@@ -272,7 +273,7 @@ static int cmd_drain(struct cli *c, struct err *e)
 		client_catch_interrupt(c);
 	while (c->flags.wait && !c->interrupted && (rc = look_drained(c, m.agent_id, e)) == 0)
 		client_pause(c, LOOK_US);
-	return MIN(rc, 0);
+	return cli_wait_result(c, MIN(rc, 0));
 }
 
 static int cmd_deactivate(struct cli *c, struct err *e) { return call_agent(c, "DEACTIVATE_AGENT", "deactivate_agent", NULL, e); }
