@@ -256,25 +256,27 @@ static int listen_http(struct master *m, uint16_t port, const struct http_routes
 	return rc != 0 ? rc : http_listen(m->node.loop, &a, NULL, routes, out, e);
 }
 
+static void add_methods(struct listeners *ls, const struct rpc_method *rows, size_t count)
+{
+	assert(ls->handlers.count + count <= METHODS_MAX);
+	for (size_t i = 0; i < count; i++)
+		ls->methods[ls->handlers.count++] = rows[i];
+}
+
 static int listen_rpc(struct master *m, struct listeners *ls, struct err *e)
 {
 	struct sock_addr a;
-	size_t own = ARRAY_LEN(master_methods);
-	size_t mesos = own + mesos_rpc_method_count, quorum = mesos + quorum_rpc_method_count;
-	size_t keyval = quorum + keyval_rpc_method_count, zookeeper = keyval + zookeeper_rpc_method_count, iam = zookeeper + iam_rpc_method_count,
-	       count = iam + secret_rpc_method_count;
-	assert(count <= METHODS_MAX);
-	memcpy(ls->methods, master_methods, sizeof(master_methods));
-	memcpy(ls->methods + own, mesos_rpc_methods, mesos_rpc_method_count * sizeof(*mesos_rpc_methods));
-	memcpy(ls->methods + mesos, quorum_rpc_methods, quorum_rpc_method_count * sizeof(*quorum_rpc_methods));
-	memcpy(ls->methods + quorum, keyval_rpc_methods, keyval_rpc_method_count * sizeof(*keyval_rpc_methods));
-	memcpy(ls->methods + keyval, zookeeper_rpc_methods, zookeeper_rpc_method_count * sizeof(*zookeeper_rpc_methods));
-	memcpy(ls->methods + zookeeper, iam_rpc_methods, iam_rpc_method_count * sizeof(*iam_rpc_methods));
-	memcpy(ls->methods + iam, secret_rpc_methods, secret_rpc_method_count * sizeof(*secret_rpc_methods));
 	ls->handlers = (struct rpc_handlers){
-		.methods = ls->methods, .count = count, .opened = on_rpc_opened, .closed = on_rpc_closed, .refused = quorum_peer_refused,
-		.gone = on_rpc_gone,
+		.methods = ls->methods, .opened = on_rpc_opened, .closed = on_rpc_closed,
+		.refused = quorum_peer_refused, .gone = on_rpc_gone,
 	};
+	add_methods(ls, master_methods, ARRAY_LEN(master_methods));
+	add_methods(ls, mesos_rpc_methods, mesos_rpc_method_count);
+	add_methods(ls, quorum_rpc_methods, quorum_rpc_method_count);
+	add_methods(ls, keyval_rpc_methods, keyval_rpc_method_count);
+	add_methods(ls, zookeeper_rpc_methods, zookeeper_rpc_method_count);
+	add_methods(ls, iam_rpc_methods, iam_rpc_method_count);
+	add_methods(ls, secret_rpc_methods, secret_rpc_method_count);
 	iam_drop_nodes(m->iam, drop_node);
 	int rc = sock_addr_parse(&a, m->node.ip, m->config.rpc_port, e);
 	return rc != 0 ? rc : rpc_listen(m->node.loop, &a, m->node.identity.server, &ls->handlers, m, &ls->rpc, e);
