@@ -53,7 +53,7 @@ static const struct flag deploy_flags[] = {
 	{ "yes",             FLAG_BOOL,   AT(yes),           "false",               0, 0,   NULL, "do not ask for confirmation" },
 	{ "hash-password",   FLAG_BOOL,   AT(hash_password), "false",               0, 0,   NULL, "[PASSWORD]: print its hash (sha512-crypt)" },
 	{ "set-superuser-password", FLAG_BOOL, AT(set_password), "false",           0, 0,   NULL, "[PASSWORD]: write its hash into config.yaml" },
-	{ "generate-node-upgrade-script", FLAG_STRING, AT(upgrade_script), NULL,    0, 0,   NULL, "installed version; runs --genconf and writes a node upgrade script" },
+	{ "generate-node-upgrade-script", FLAG_STRING, AT(upgrade_script), NULL,    0, 0,   NULL, "--genconf, and a script to upgrade from this version" },
 	{ "install-prereqs", FLAG_BOOL,   AT(prereqs),       "false",               0, 0,   NULL, "does nothing: there are no prerequisites" },
 	{ "cli-telemetry-disabled", FLAG_BOOL, AT(no_telemetry), "false",           0, 0,   NULL, "ignored: the installer sends no telemetry" },
 	{ "version",         FLAG_BOOL,   AT(version),       "false",               0, 0,   NULL, "print the version as JSON" },

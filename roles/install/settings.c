@@ -24,17 +24,17 @@
 #define AT(field) offsetof(struct settings, field)
 const struct flag settings_flags[] = {
 	/* name         type         field           default  min max env   help */
-	{ "masters",    FLAG_LIST,   AT(masters),    NULL,    0, 0,   NULL, "address of a master of the cluster to join; repeat, or separate by commas" },
+	{ "masters",    FLAG_LIST,   AT(masters),    NULL,    0, 0,   NULL, FLAG_UNDER("This machine") "addresses of the masters to join; repeat, or separate by commas" },
 	{ "join",       FLAG_STRING, AT(join),       NULL,    0, 0,   NULL, "file with a token from `dcos-node install token`; - for stdin" },
 	{ "public",     FLAG_BOOL,   AT(is_public),  "false", 0, 0,   NULL, "install a public agent, for tasks reachable from outside" },
 	{ "ip",         FLAG_STRING, AT(ip),         NULL,    0, 0,   NULL, "address of this machine (default: from the route to the masters)" },
 	{ "ip-detect",  FLAG_STRING, AT(ip_detect),  NULL,    0, 0,   NULL, "script that prints this machine's address" },
 	{ "node",       FLAG_STRING, AT(node),       NULL,    0, 0,   NULL, "name of this machine in the cluster (default: host name)" },
-	{ "cluster",    FLAG_STRING, AT(cluster),    "dcos",  0, 0,   NULL, "name of the cluster" },
+	{ "cluster",    FLAG_STRING, AT(cluster),    "dcos",  0, 0,   NULL, FLAG_UNDER("The cluster") "name of the cluster" },
 	{ "security",   FLAG_STRING, AT(security),   "permissive", 0, 0, NULL, "mode of a new cluster: permissive, strict or disabled" },
-	{ "superuser",  FLAG_STRING, AT(superuser),  NULL,    0, 0,   NULL, "file with the administrator's NAME:HASH (default: admin, password is printed)" },
+	{ "superuser",  FLAG_STRING, AT(superuser),  NULL,    0, 0,   NULL, "file with NAME:HASH (default: admin, with a printed password)" },
 	{ "upstream",   FLAG_LIST,   AT(upstream),   NULL,    0, 0,   NULL, "upstream name server; repeatable (default: from /etc/resolv.conf)" },
-	{ "role-flag",  FLAG_LIST,   AT(role_flags), NULL,    0, 0,   NULL, "ROLE.FLAG=VALUE: a setting of one role, such as agent.attributes=rack:1" },
+	{ "role-flag",  FLAG_LIST,   AT(role_flags), NULL,    0, 0,   NULL, "ROLE.FLAG=VALUE for one role, such as agent.attributes=rack:1" },
 	FLAG_END,
 };
 static const struct flag file_flags[] = {    /* only in the settings file */
@@ -43,7 +43,7 @@ static const struct flag file_flags[] = {    /* only in the settings file */
 	FLAG_END,
 };
 const struct flag settings_once_flags[] = {    /* not saved */
-	{ "start",      FLAG_BOOL,   AT(start),      "true",  0, 0,   NULL, "start the services and wait until they are ready" },
+	{ "start",      FLAG_BOOL,   AT(start),      "true",  0, 0,   NULL, FLAG_UNDER("This run only") "start the services and wait until they are ready" },
 	{ "preflight",  FLAG_BOOL,   AT(preflight),  "false", 0, 0,   NULL, "only check whether this machine can be installed" },
 	{ "recover",    FLAG_BOOL,   AT(recover),    "false", 0, 0,   NULL, "continue with this master alone after losing the majority" },
 	{ "yes",        FLAG_BOOL,   AT(yes),        "false", 0, 0,   NULL, "do not ask for confirmation" },

@@ -34,6 +34,9 @@ test_case 'help fits into 100 columns, a line for each flag' '
 		[ "$(wc -L <"$WORK/help")" -le 100 ]
 		not grep -nE "^ {3,}[^ -]" "$WORK/help"
 	done
+	for command in install uninstall upgrade verify doctor netcheck image "container ps"; do
+		[ "$(dcos-node $command --help | LC_ALL=C.UTF-8 wc -L)" -le 100 ]
+	done
 '
 
 test_case 'a role by hand finds the address of the machine, not one that dns has put on lo' '

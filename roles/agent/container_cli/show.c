@@ -25,7 +25,7 @@ struct list_options {
 #define AT(field) offsetof(struct list_options, field)
 const struct word list_words[] = {
 	{ "all",      'a',  WORD_ON,   AT(all),      "include stopped containers" },
-	{ "filter",   'f',  WORD_LIST, AT(filters),  "KEY=VALUE; repeat. Keys: ancestor, exited, id, label, name, network, status, volume" },
+	{ "filter",   'f',  WORD_LIST, AT(filters),  "KEY=VALUE; KEY is ancestor, exited, id, label, name, network, status, volume" },
 	{ "format",   '\0', WORD_TEXT, AT(format),   "output template, such as '{{.Names}} {{.Status}}', or json" },
 	{ "json",     '\0', WORD_ON,   AT(json),     "print JSON, as `inspect` does" },
 	{ "last",     'n',  WORD_TEXT, AT(count),    "show the N newest containers, running or not" },

@@ -18,10 +18,10 @@
 static const struct flag image_flags[] = {
 	/* name                 type         field              default                       min max env                       help */
 	{ "store-dir",          FLAG_STRING, AT(store_dir),     "/var/lib/mesos/slave/store", 0, 0, "MESOS_DOCKER_STORE_DIR", "directory of the agent's image store" },
-	{ "image-dir",          FLAG_LIST,   AT(image_dir),     NULL,                         0, 0, "DCOS_IMAGE_DIR",         "directory with OCI layouts and `docker save` archives, searched before registries" },
-	{ "docker-config",      FLAG_STRING, AT(docker_config), NULL,                         0, 0, "MESOS_DOCKER_CONFIG",    "credentials: Docker's config.json, or its path (default: ~/.docker/config.json)" },
+	{ "image-dir",          FLAG_LIST,   AT(image_dir),     NULL,                         0, 0, "DCOS_IMAGE_DIR",         "directory of OCI layouts and `docker save` archives, searched first" },
+	{ "docker-config",      FLAG_STRING, AT(docker_config), NULL,                         0, 0, "MESOS_DOCKER_CONFIG",    "Docker's config.json, or its path (default: ~/.docker/config.json)" },
 	{ "insecure-registry",  FLAG_LIST,   AT(insecure),      NULL,                         ADDRESS_REGISTRY, 0, "DCOS_INSECURE_REGISTRY", "HOST[:PORT] or network of registries without valid TLS" },
-	{ "own-registry",       FLAG_STRING, AT(own_registry),  NULL,                         ADDRESS_HOST_PORT, 0, "DCOS_OWN_REGISTRY",      "HOST:PORT to use for registry.component.thisdcos.directory (default: from DNS)" },
+	{ "own-registry",       FLAG_STRING, AT(own_registry),  NULL,                         ADDRESS_HOST_PORT, 0, "DCOS_OWN_REGISTRY",      "HOST:PORT of the cluster's registry (default: from DNS)" },
 	{ "own-registry-ca",    FLAG_STRING, AT(own_ca),        NULL,                         0, 0, "DCOS_OWN_REGISTRY_CA",   "the cluster's CA certificate; its registry is then reached by HTTPS" },
 	{ "registry-mirror",    FLAG_LIST,   AT(mirrors),       NULL,                         0, 0, "DCOS_REGISTRY_MIRROR",   "mirror URL to try before Docker Hub" },
 	{ "ca-bundle",          FLAG_STRING, AT(ca_bundle),     NULL,                         0, 0, "SSL_CERT_FILE",          "CA certificates for registries (default: the system's)" },
@@ -275,7 +275,8 @@ int image_main(int argc, char **argv)
 	struct err e = { 0 };
 	int code, argi;
 	AUTO_FREE char *words = v ? xasprintf("%s %s", v->name, v->words)
-				  : xstrdup("pull|push|inspect|rm NAME | build DIRECTORY | save NAME… | load | tag NAME NEW | ls | prune");
+				  : xstrdup("pull|push|inspect|rm NAME | build DIRECTORY | save NAME…\n"
+					    "       | load | tag NAME NEW | ls | prune");
 	(void)setlocale(LC_CTYPE, "C.UTF-8");    /* for file names in archives */
 	spell_out(argc, argv);
 	if (node_command_init(&n, "image", tables, &config, argc, argv, words,
