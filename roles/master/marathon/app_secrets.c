@@ -43,16 +43,16 @@ static void check_sources(yyjson_mut_val *app, struct faults *f)
 
 void app_check_secrets(yyjson_mut_val *app, struct faults *f)
 {
-	yyjson_mut_val *box = get(app, "container"), *pull = get(get(box, "docker"), "pullConfig"), *row;
+	yyjson_mut_val *container = get(app, "container"), *pull = get(get(container, "docker"), "pullConfig"), *row;
 	size_t i, n;
 	if (get(get(app, "secrets"), ""))
 		fault_add(f, "/secrets", "must not be empty");
 	check_sources(app, f);
 	check_variables(app, f);
-	yyjson_mut_arr_foreach(get(box, "volumes"), i, n, row)
+	yyjson_mut_arr_foreach(get(container, "volumes"), i, n, row)
 		if (get(row, "secret") && !defined(app, get(row, "secret")))
 			fault_add(f, arena_printf(f->arena, "/container/volumes(%zu)", i), "volume.secret must refer to an existing secret");
-	if (pull && cstr_eq(yyjson_mut_get_str(get(box, "type")), "DOCKER"))
+	if (pull && cstr_eq(yyjson_mut_get_str(get(container, "type")), "DOCKER"))
 		fault_add(f, "/container/docker/pullConfig", "pullConfig is not supported with Docker containerizer");
 	else if (pull && !defined(app, get(pull, "secret")))
 		fault_add(f, "/container/docker/pullConfig", "pullConfig.secret must refer to an existing secret");

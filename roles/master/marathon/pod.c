@@ -285,12 +285,12 @@ static void check_pod(const struct pod_reader *p)
 /* Defaults hostPort to 0 (any agent port), except on container networks, which need none. */
 static void complete_ports(const struct pod_reader *p)
 {
-	yyjson_mut_val *box, *row;
+	yyjson_mut_val *member, *row;
 	size_t i, n, k, m;
 	if (p->own_network && !p->bridged)
 		return;
-	yyjson_mut_arr_foreach(get(p->pod, "containers"), i, n, box)
-		yyjson_mut_arr_foreach(get(box, "endpoints"), k, m, row)
+	yyjson_mut_arr_foreach(get(p->pod, "containers"), i, n, member)
+		yyjson_mut_arr_foreach(get(member, "endpoints"), k, m, row)
 			if (!get(row, "hostPort"))
 				(void)yyjson_mut_obj_add_int(p->doc, row, "hostPort", 0);
 }

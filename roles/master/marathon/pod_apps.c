@@ -188,7 +188,7 @@ static yyjson_mut_val *linux_info(const struct pod_reader *p, yyjson_mut_val *c)
 	return out;
 }
 
-static yyjson_mut_val *box(const struct pod_reader *p, yyjson_mut_val *c)
+static yyjson_mut_val *app_container(const struct pod_reader *p, yyjson_mut_val *c)
 {
 	yyjson_mut_val *out = yyjson_mut_obj(p->doc), *image = get(c, "image");
 	put_text(p, out, "type", "MESOS");
@@ -214,7 +214,7 @@ static yyjson_mut_val *container_app(const struct pod_reader *p, yyjson_mut_val 
 		put(p, app, resources[i], get(get(c, "resources"), resources[i]));
 	(void)yyjson_mut_obj_add_val(doc, app, "env", merged(p, get(p->pod, "environment"), get(c, "environment")));
 	(void)yyjson_mut_obj_add_val(doc, app, "labels", container_labels(p, c));
-	(void)yyjson_mut_obj_add_val(doc, app, "container", box(p, c));
+	(void)yyjson_mut_obj_add_val(doc, app, "container", app_container(p, c));
 	put(p, app, "secrets", get(p->pod, "secrets"));
 	put(p, app, "networks", get(p->pod, "networks"));
 	add_ports(p, new_ports(p, app), get(c, "endpoints"));

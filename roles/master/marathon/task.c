@@ -333,18 +333,18 @@ static void add_terminal(struct arena *a, mesos_v1_ContainerInfo **c)
 /* A plain command with its own network runs in a container without an image. */
 static mesos_v1_ContainerInfo *container(struct arena *a, const struct spec *s, const struct instance *in, yyjson_val *app)
 {
-	yyjson_val *box = yyjson_obj_get(app, "container"), *docker = yyjson_obj_get(box, "docker");
-	if (!box && s->network == NETWORK_HOST)
+	yyjson_val *container = yyjson_obj_get(app, "container"), *docker = yyjson_obj_get(container, "docker");
+	if (!container && s->network == NETWORK_HOST)
 		return NULL;
 	mesos_v1_ContainerInfo *c = arena_new(a, mesos_v1_ContainerInfo);
-	if (cstr_eq(json_str(box, "type", ""), "DOCKER")) {
+	if (cstr_eq(json_str(container, "type", ""), "DOCKER")) {
 		c->type = mesos_v1_ContainerInfo_Type_DOCKER;
 		c->docker = docker_info(a, docker);
 	} else {
 		c->type = mesos_v1_ContainerInfo_Type_MESOS;
 		c->mesos = mesos_info(a, app);
 	}
-	c->linux_info = task_linux_info(a, yyjson_obj_get(box, "linuxInfo"));
+	c->linux_info = task_linux_info(a, yyjson_obj_get(container, "linuxInfo"));
 	add_volumes(a, c, app);
 	task_networks(a, s, in, app, c);
 	return c;

@@ -147,7 +147,7 @@ static int greet(struct quorum *q, struct rpc_peer *p, struct str payload, bool 
 		rc = check_double(q, l, &is, h.life, dialled, e);
 	if (rc != 0)
 		return rc;
-	bool anew = !l;
+	bool is_new = !l;
 	if (l) {
 		rpc_peer_close(MOVE(l->peer));
 	} else {
@@ -158,7 +158,7 @@ static int greet(struct quorum *q, struct rpc_peer *p, struct str payload, bool 
 	(void)str_put(l->life, sizeof(l->life), str_of(h.life));
 	l->peer = p;
 	l->dialled = dialled;
-	if (anew)
+	if (is_new)
 		LOG(INFO, "master connected", "name=%s ip=%s member=%llu key=%s", is.name, is.ip, (unsigned long long)is.member_id,
 		    is.fingerprint);
 	q->shut_out = false;

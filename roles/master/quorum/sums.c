@@ -38,7 +38,7 @@ ssize_t sums_majority(const struct str *said, size_t count, size_t voters)
 /* ---- the master that differs ---- */
 
 /* Write the mark and restart the process, which then discards the state. */
-static void start_anew(struct quorum *q, const char *reason)
+static void start_over(struct quorum *q, const char *reason)
 {
 	AUTO_FREE char *dir = node_path(&q->m->node, "master");
 	AUTO_FREE char *mark = xasprintf("%s/" MARK_FILE, dir);
@@ -93,7 +93,7 @@ static void differs(struct quorum *q, struct str truth)
 		return;
 	list_different(&own, &theirs, &reason);
 	AUTO_FREE char *text = xasprintf("at index %llu the majority has other tables: %.900s", (unsigned long long)own.index, buf_cstr(&reason));
-	start_anew(q, text);
+	start_over(q, text);
 }
 
 void sums_serve_differs(struct rpc_peer *p, struct rpc_req *req, struct str payload)
@@ -229,7 +229,7 @@ static void on_sum(void *arg, uint64_t index, const struct store_sum *sums, size
 	dcos_StateSums out = { .has_index = true, .index = index, .tables = arena_array(&a, dcos_TableSum, count),
 			       .tables_count = (pb_size_t)count };
 	if (e.code == E_CORRUPT)
-		start_anew(q, e.text);
+		start_over(q, e.text);
 	for (size_t i = 0; i < count; i++)
 		out.tables[i] = (dcos_TableSum){ .table = (char *)sums[i].table, .has_rows = true, .rows = sums[i].rows,
 						 .has_crc = true, .crc = sums[i].crc };

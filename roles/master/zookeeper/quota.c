@@ -93,7 +93,7 @@ int quota_count(struct zk_apply *a, struct str path, int64_t bytes, int64_t coun
 }
 
 /* Recomputes the usage of the path's subtree. */
-static int count_anew(struct zk_apply *a, struct str path)
+static int recount(struct zk_apply *a, struct str path)
 {
 	struct znode top, stats;
 	int64_t nodes = 0, bytes = 0;
@@ -114,7 +114,7 @@ int quota_node(struct zk_apply *a, struct str path, bool made)
 		return 0;
 	struct str of = str_from(parent, QUOTA.len);
 	if (str_eq(name, STR("zookeeper_stats")))
-		return made ? count_anew(a, of) : 0;
+		return made ? recount(a, of) : 0;
 	if (!str_eq(name, STR("zookeeper_limits")) || of.len > KV_KEY_MAX)
 		return 0;
 	return made ? kv_put(a->txn, &zk_quotas, of, STR(""), a->e) : kv_del(a->txn, &zk_quotas, of, a->e);

@@ -38,33 +38,33 @@ static void old_port_mappings(struct jw *w, yyjson_val *mappings)
 }
 
 /* Only for Docker containers; others describe their network in ipAddress. */
-static void old_docker_members(struct jw *w, yyjson_val *box, const struct spec *s)
+static void old_docker_members(struct jw *w, yyjson_val *container, const struct spec *s)
 {
 	static const char *const networks[] = { [NETWORK_HOST] = "HOST", [NETWORK_BRIDGE] = "BRIDGE", [NETWORK_CONTAINER] = "USER" };
 	jw_str(w, "network", networks[s->network]);
 	if (s->network == NETWORK_HOST)
 		jw_null(w, "portMappings");
 	else
-		old_port_mappings(w, get(box, "portMappings"));
-	member(w, get(box, "docker"), "privileged", "false");
-	member(w, get(box, "docker"), "parameters", "[]");
+		old_port_mappings(w, get(container, "portMappings"));
+	member(w, get(container, "docker"), "privileged", "false");
+	member(w, get(container, "docker"), "parameters", "[]");
 }
 
 static void old_container(struct jw *w, yyjson_val *app, const struct spec *s)
 {
-	yyjson_val *box = get(app, "container"), *docker = get(box, "docker");
-	if (!box) {
+	yyjson_val *container = get(app, "container"), *docker = get(container, "docker");
+	if (!container) {
 		jw_null(w, "container");
 		return;
 	}
 	jw_obj(w, "container");
-	member(w, box, "type", "\"DOCKER\"");
-	member(w, box, "volumes", "[]");
+	member(w, container, "type", "\"DOCKER\"");
+	member(w, container, "volumes", "[]");
 	if (docker) {
 		jw_obj(w, "docker");
 		member(w, docker, "image", "null");
 		if (runs_docker(app))
-			old_docker_members(w, box, s);
+			old_docker_members(w, container, s);
 		member(w, docker, "forcePullImage", "false");
 		jw_end(w);
 	}
