@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Replies to an HTTP request with the contents of a file. */
 #pragma once
 
 #include "net/http/http.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The tables of checks that `doctor` runs. */
 #pragma once
 
 #include "roles/node/check.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks a machine before installation. */
 #pragma once
 
 #include "roles/install/settings.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The version of DC/OS that this program reports to clients. */
 #pragma once
 
 #include "net/http/http.h"
