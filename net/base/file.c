@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "net/base/buf.h"
+#include "net/base/read_whole.h"
 
-#define READ_STEP 4096
 #define REMOVE_ROUNDS 1000
 
 int file_write_all(int fd, struct str bytes)
@@ -68,17 +68,9 @@ int file_read(const char *path, char **out, struct err *e)
 {
 	AUTO_BUF struct buf b = { .max = FILE_READ_MAX };
 	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : 1;
-	while (n > 0) {
-		uint8_t *at = buf_room(&b, READ_STEP);
-		if (!at)
-			return err_set(e, E_TOOBIG, "'%s' is larger than 1 MiB", path);
-		n = read(fd, at, READ_STEP);
-		if (n > 0)
-			buf_grew(&b, (size_t)n);
-	}
-	if (n < 0)
-		return err_sys(e, "read '%s'", path);
+	if (read_whole(fd, &b) != 0)
+		return errno == EFBIG ? err_set(e, E_TOOBIG, "'%s' is larger than 1 MiB", path)
+				      : err_sys(e, "read '%s'", path);
 	(void)buf_cstr(&b);
 	*out = b.len > 0 ? buf_take(&b) : xstrdup("");
 	return 0;

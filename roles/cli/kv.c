@@ -7,11 +7,13 @@
  *   watch:        request --event--> print --event…-- connection lost --> resume from last revision
  *   other verbs:  request --answer--> print; a list requests its next page --> end
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 
 #include "net/base/closest.h"
 #include "net/base/log.h"
+#include "net/base/read_whole.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_json.h"
 #include "net/protobuf/pb_util.h"
@@ -170,18 +172,17 @@ static int ask_change(struct kv_run *r, keyval_OpKind kind)
 /* path "-" or NULL: standard input. */
 static int read_input(struct kv_run *r, const char *path, size_t max, struct str *out, struct err *e)
 {
-	AUTO_BUF struct buf b = { .max = max };
+	AUTO_BUF struct buf b = { .max = max + 1 };
 	AUTO_FD int fd = -1;
 	bool from_file = path && strcmp(path, "-") != 0;
-	char piece[16 * KIB];
-	ssize_t n;
+	const char *name = from_file ? path : "standard input";
 	if (from_file && (fd = open(path, O_RDONLY | O_CLOEXEC)) < 0)
 		return err_sys(e, "open '%s'", path);
-	while ((n = read(from_file ? fd : STDIN_FILENO, piece, sizeof(piece))) > 0)
-		if (!buf_str(&b, str_n(piece, (size_t)n)))
-			return err_set(e, E_TOOBIG, "'%s' is over the limit of %zu bytes", from_file ? path : "standard input", max);
-	if (n < 0)
-		return err_sys(e, "read '%s'", from_file ? path : "standard input");
+	int rc = read_whole(from_file ? fd : STDIN_FILENO, &b);
+	if (rc != 0 && errno == EFBIG)
+		return err_set(e, E_TOOBIG, "'%s' is over the limit of %zu bytes", name, max);
+	if (rc != 0)
+		return err_sys(e, "read '%s'", name);
 	*out = str_n(arena_str(&r->arena, buf_view(&b)), b.len);
 	return 0;
 }

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "net/base/file.h"
+#include "net/base/read_whole.h"
 
 /* Pass the input in a memfd, so that a full pipe cannot block either side. */
 static int input_fd(struct str input)
@@ -27,19 +28,10 @@ static int input_fd(struct str input)
 
 static int read_output(int fd, struct buf *out, struct err *e)
 {
-	for (;;) {
-		uint8_t *at = buf_room(out, 4096);
-		if (!at)
-			return err_set(e, E_TOOBIG, "its output is too long");
-		ssize_t n = read(fd, at, 4096);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return err_sys(e, "read its output");
-		if (n == 0)
-			return 0;
-		buf_grew(out, (size_t)n);
-	}
+	if (read_whole(fd, out) == 0)
+		return 0;
+	return errno == EFBIG ? err_set(e, E_TOOBIG, "its output is too long")
+			      : err_sys(e, "read its output");
 }
 
 static int spawn(const char *const argv[], int in, int out, pid_t *pid)

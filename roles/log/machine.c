@@ -10,6 +10,7 @@
 
 #include "net/base/array.h"
 #include "net/base/buf.h"
+#include "net/base/read_whole.h"
 
 #define FILE_BYTES_MAX (256 * 1024)
 #define FILE_SYSTEMS_MAX 64
@@ -150,19 +151,10 @@ bool machine_is_network_card(const char *interface)
 
 static bool read_proc(const char *path, struct buf *out)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = -1;
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 	buf_reset(out);
-	while (fd >= 0 && out->len < FILE_BYTES_MAX) {
-		uint8_t *at = buf_room(out, 16 * KIB);
-		n = at ? read(fd, at, 16 * KIB) : -1;
-		if (n <= 0)
-			break;
-		buf_grew(out, (size_t)n);
-	}
-	if (fd >= 0)
-		(void)close(fd);
-	return n == 0;
+	out->max = FILE_BYTES_MAX;
+	return read_whole(fd, out) == 0;
 }
 
 /* Measures each disk file system once, under its first mount point. */

@@ -47,6 +47,13 @@ test_case 'parameters of docker run' '
 	has "^Cpus_allowed_list:.0$" && has " /run/x tmpfs .*size=1024k,mode=750" && has " /dev/shm tmpfs .*size=1024k"
 '
 
+test_case 'a long /etc/hosts of the machine arrives whole, with --add-host after it' '
+	seq -f "0.0.0.0 blocked-%g.example" 5000 >>/etc/hosts
+	run --network host --add-host db:10.1.2.3 "tail -n 2 /etc/hosts"
+	sed -i "/ blocked-/d" /etc/hosts
+	has "^0.0.0.0 blocked-5000.example$" && has "^10.1.2.3 db$"
+'
+
 test_case 'a read-only root; its tmpfs and volumes are not' '
 	run --read-only --tmpfs /run --volume "$WORK/dir:/vol" "echo x >/file; echo x >/etc/hosts; echo x >/run/a && echo x >/vol/a && echo written"
 	has "/file: Read-only" && has "/etc/hosts: Read-only" && has "^written$"

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "net/base/read_whole.h"
 #include "tests/lib/test.h"
 
 static char *in_dir(const char *name) { return xasprintf("%s/%s", test_dir(), name); }
@@ -67,6 +68,21 @@ TEST(file, one_that_is_missing_or_too_large_is_named)
 	EQ_INT(file_read(path, &got, &e), E_TOOBIG);
 	HAS(e.text, path);
 	TRUE(got == NULL);
+}
+
+TEST(file, a_descriptor_is_read_to_its_end_or_to_the_limit)
+{
+	AUTO_FREE char *path = in_dir("limit"), *text = xasprintf("%*s", 9999, "x");
+	AUTO_BUF struct buf fits = { .max = 10000 }, full = { .max = 9999 };
+	struct err e = { 0 };
+	EQ_INT(file_write_text(path, 0600, text, &e), 0);
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+	EQ_INT(read_whole(fd, &fits), 0);
+	TRUE(strcmp(buf_cstr(&fits), text) == 0);
+	EQ_INT(lseek(fd, 0, SEEK_SET), 0);
+	TRUE(read_whole(fd, &full) == -1 && errno == EFBIG);
+	errno = ENOENT;
+	TRUE(read_whole(-1, &fits) == -1 && errno == ENOENT);
 }
 
 TEST(file, a_missing_directory_is_named)

@@ -17,6 +17,7 @@
 #include <time.h>
 
 #include "net/base/array.h"
+#include "net/base/read_whole.h"
 #include "net/base/time.h"
 #include "roles/agent/container/mountfd.h"
 
@@ -39,14 +40,7 @@ static bool read_file(const char *path, size_t max, struct buf *out)
 {
 	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 	out->max = max;
-	while (fd >= 0) {
-		uint8_t *room = buf_room(out, 4096);
-		ssize_t n = room ? read(fd, room, 4096) : -1;
-		if (n <= 0)
-			return n == 0;
-		buf_grew(out, (size_t)n);
-	}
-	return false;
+	return read_whole(fd, out) == 0;
 }
 
 /* Writes each line separately, since the kernel accepts one line per write. */

@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 
 #include "net/base/file.h"
+#include "net/base/read_whole.h"
 #include "net/base/str.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/agent/container/mountfd.h"
@@ -26,7 +27,6 @@
 #include "roles/agent/container/users.h"
 
 #define ETC_FILE_MAX (4 * MIB)       /* images are untrusted */
-#define SPEC_PIECE_BYTES 4096
 #define RAMFS 0x858458f6             /* RAMFS_MAGIC */
 #define KEPT_FD 3                    /* first number of the fds kept until exec */
 /* at clone; the cgroup namespace comes later */
@@ -68,16 +68,12 @@ static int read_etc(const char *path, struct buf *out, struct err *e)
 	if (fd < 0 || fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
 		return 0;
 	out->max = ETC_FILE_MAX;
-	for (;;) {
-		uint8_t *room = buf_room(out, SPEC_PIECE_BYTES);
-		ssize_t n = room ? read(fd, room, SPEC_PIECE_BYTES) : -1;
-		if (n <= 0)
-			return n == 0 ? 0
-				      : err_set(e, E_TOOBIG,
-						"'%s' in the image is larger than %lld MB", path,
-						ETC_FILE_MAX / MIB);
-		buf_grew(out, (size_t)n);
-	}
+	if (read_whole(fd, out) == 0)
+		return 0;
+	if (errno != EFBIG)
+		return err_sys(e, "read '%s' in the image", path);
+	return err_set(e, E_TOOBIG, "'%s' in the image is larger than %lld MB", path,
+		       ETC_FILE_MAX / MIB);
 }
 
 /* Looks up the user and groups in the current root file system. */
@@ -255,15 +251,7 @@ static int run_below(struct err *e)
 /* Reads the spec until EOF. Exits if it is empty, since there is nothing to run. */
 static int read_spec(int fd, struct buf *out, struct err *e)
 {
-	ssize_t n = 1;
-	while (n > 0) {
-		uint8_t *room = buf_room(out, SPEC_PIECE_BYTES);
-		if (!room)
-			return err_set(e, E_TOOBIG, "the container's spec is too large");
-		n = read(fd, room, SPEC_PIECE_BYTES);
-		buf_grew(out, n > 0 ? (size_t)n : 0);
-	}
-	if (n < 0)
+	if (read_whole(fd, out) != 0)
 		return err_sys(e, "read the container's spec");
 	if (out->len == 0)
 		_exit(0);

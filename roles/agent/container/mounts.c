@@ -19,6 +19,7 @@
 #include "net/base/buf.h"
 #include "net/base/file.h"
 #include "net/base/map.h"
+#include "net/base/read_whole.h"
 #include "net/base/str.h"
 #include "roles/agent/container/fill.h"
 #include "roles/agent/container/kernel.h"
@@ -26,8 +27,6 @@
 #include "roles/agent/container/mountfd.h"
 #include "roles/agent/container/tree.h"
 #include "roles/agent/container/users.h"
-
-#define ETC_FILE_MAX (64 * KIB)
 
 /* Mounts over a host path in our own mount namespace. */
 static int put_over(const char *path, struct mountfd *t, struct err *e)
@@ -104,14 +103,7 @@ int mounts_root(const dcos_ContainerSpec *spec, int users_fd, int *out_root_fd, 
 static void read_host_file(const char *path, struct buf *out)
 {
 	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-	out->max = ETC_FILE_MAX;
-	for (;;) {
-		uint8_t *room = fd >= 0 ? buf_room(out, 4096) : NULL;
-		ssize_t n = room ? read(fd, room, 4096) : 0;
-		if (n <= 0)
-			return;
-		buf_grew(out, (size_t)n);
-	}
+	(void)read_whole(fd, out);       /* a missing file counts as empty */
 }
 
 /* Appends a newline unless the text is empty or already ends with one. */

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include "net/base/read_whole.h"
 #include "net/json.h"
 #include "net/limits.h"
 #include "roles/mesos/capability.h"
@@ -168,18 +169,13 @@ int seccomp_parse(struct arena *a, struct str json, struct seccomp_profile *out,
 static int read_profile(const char *path, struct arena *a, struct seccomp_profile *out, struct err *e)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
-	ssize_t n = 1;
 	AUTO_FD int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	text.max = LIMIT_SECCOMP_PROFILE_BYTES;
-	while (fd >= 0 && n > 0) {
-		uint8_t *room = buf_room(&text, 4096);
-		if (!room)
-			return err_set(e, E_TOOBIG, "seccomp profile '%s' is larger than %lld KB",
-				       path, LIMIT_SECCOMP_PROFILE_BYTES / KIB);
-		n = read(fd, room, 4096);
-		buf_grew(&text, n > 0 ? (size_t)n : 0);
-	}
-	if (fd < 0 || n < 0)
+	int rc = read_whole(fd, &text);
+	if (rc != 0 && errno == EFBIG)
+		return err_set(e, E_TOOBIG, "seccomp profile '%s' is larger than %lld KB", path,
+			       LIMIT_SECCOMP_PROFILE_BYTES / KIB);
+	if (rc != 0)
 		return err_sys(e, "read seccomp profile '%s'", path);
 	return seccomp_parse(a, buf_view(&text), out, e);
 }

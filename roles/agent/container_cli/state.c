@@ -13,6 +13,7 @@
 
 #include "net/base/array.h"
 #include "net/base/file.h"
+#include "net/base/read_whole.h"
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
@@ -118,13 +119,9 @@ static int read_row(struct local_container *c, const char *dir, struct err *e)
 	*c = (struct local_container){ .arena = ARENA_INIT };
 	c->dir = arena_strdup(&c->arena, dir);
 	AUTO_FD int fd = open_in(c, "container", O_RDONLY);
-	ssize_t n = fd < 0 ? -1 : 1;
-	while (n > 0) {
-		uint8_t *room = buf_room(&bytes, 64 * KIB);
-		n = room ? read(fd, room, 64 * KIB) : -1;
-		buf_grew(&bytes, n > 0 ? (size_t)n : 0);
-	}
-	int rc = n < 0 ? err_sys(e, "read '%s/container'", dir) : pb_read(&c->arena, dcos_StandaloneContainer_fields, buf_view(&bytes), &c->row, e);
+	int rc = read_whole(fd, &bytes) != 0 ? err_sys(e, "read '%s/container'", dir) : 0;
+	if (rc == 0)
+		rc = pb_read(&c->arena, dcos_StandaloneContainer_fields, buf_view(&bytes), &c->row, e);
 	if (rc == 0 && (!c->row.id || !c->row.name || !c->row.spec || strlen(c->row.id) != ID_DIGITS))
 		rc = err_set(e, E_CORRUPT, "'%s/container' is damaged; remove the directory", dir);
 	if (rc != 0)

@@ -6,20 +6,17 @@
 #include <linux/openat2.h>
 #include <sys/syscall.h>
 
-#define PIECE_BYTES (16 * 1024)
+#include "net/base/read_whole.h"
+
+#define SPARE_BYTES (16 * 1024)       /* for what callers append */
 
 int read_fd(int fd, const char *name, size_t max, struct buf *out, struct err *e)
 {
-	ssize_t n = 1;
-	out->max = out->len + max + PIECE_BYTES;
-	while (n > 0) {
-		uint8_t *room = buf_room(out, PIECE_BYTES);
-		n = room ? read(fd, room, PIECE_BYTES) : 0;
-		buf_grew(out, n > 0 ? (size_t)n : 0);
-		if (!room || out->len > max)
-			return err_set(e, E_TOOBIG, "'%s' is larger than %zu bytes", name, max);
-	}
-	return n < 0 ? err_sys(e, "read '%s'", name) : 0;
+	out->max = out->len + max + SPARE_BYTES;
+	int rc = read_whole(fd, out);
+	if (out->len > max)
+		return err_set(e, E_TOOBIG, "'%s' is larger than %zu bytes", name, max);
+	return rc != 0 ? err_sys(e, "read '%s'", name) : 0;
 }
 
 int read_path(const char *path, size_t max, struct buf *out, struct err *e)

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include "net/base/file.h"
+#include "net/base/read_whole.h"
 #include "roles/cli/package/bundle.h"
 
 int scratch_new(struct scratch *s, struct err *e)
@@ -35,7 +36,6 @@ int image_run(const char *const *words, struct buf *out, struct err *e)
 	const char *argv[IMAGE_WORDS_MAX + 3] = { "dcos-node", "image" };
 	posix_spawn_file_actions_t actions;
 	int ends[2], status = 0;
-	char piece[4096];
 	pid_t pid;
 	for (size_t i = 0; words[i] && i < IMAGE_WORDS_MAX; i++)
 		argv[i + 2] = words[i];
@@ -46,8 +46,8 @@ int image_run(const char *const *words, struct buf *out, struct err *e)
 	int rc = posix_spawn(&pid, "/proc/self/exe", &actions, NULL, (char *const *)(uintptr_t)argv, environ);
 	posix_spawn_file_actions_destroy(&actions);
 	(void)close(ends[1]);
-	for (ssize_t n; rc == 0 && (n = read(ends[0], piece, sizeof(piece))) > 0;)
-		buf_append(out, piece, (size_t)n);
+	if (rc == 0)
+		(void)read_whole(ends[0], out);  /* the exit status tells whether it is complete */
 	(void)close(ends[0]);
 	if (rc != 0 || waitpid(pid, &status, 0) < 0)
 		return err_set(e, E_IO, "cannot run dcos-node image %s", words[0]);

@@ -6,6 +6,7 @@
 #include <sys/time.h>
 
 #include "net/base/file.h"
+#include "net/base/read_whole.h"
 #include "net/json.h"
 #include "roles/cli/config.h"
 #include "roles/cli/up/up.h"
@@ -76,21 +77,13 @@ int control_listen(struct loop *l, const char *state_dir, struct cluster_supervi
 
 static int read_answer(int fd, struct buf *in, struct err *e)
 {
-	for (;;) {
-		uint8_t *at = buf_room(in, 4096);
-		if (!at)
-			return err_set(e, E_TOOBIG, "the supervisor's answer is too large");
-		ssize_t n = read(fd, at, 4096);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0 && errno == EAGAIN)
-			return err_set(e, E_TIMEOUT, "the supervisor has not answered for %d seconds", TIMEOUT_S);
-		if (n < 0)
-			return err_sys(e, "read the supervisor's answer");
-		if (n == 0)
-			return 0;
-		buf_grew(in, (size_t)n);
-	}
+	if (read_whole(fd, in) == 0)
+		return 0;
+	if (errno == EFBIG)
+		return err_set(e, E_TOOBIG, "the supervisor's answer is too large");
+	if (errno == EAGAIN)
+		return err_set(e, E_TIMEOUT, "the supervisor has not answered for %d seconds", TIMEOUT_S);
+	return err_sys(e, "read the supervisor's answer");
 }
 
 void control_running(struct buf *out)

@@ -6,11 +6,13 @@
  * and the others reload before their next handshake.
  */
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
 #include "net/base/log.h"
+#include "net/base/read_whole.h"
 #include "net/tls/alpn_proof.h"
 #include "roles/lb/edge/edge_int.h"
 
@@ -33,16 +35,11 @@ struct own_cert {
 static int read_pem(const char *path, struct buf *out, struct err *e)
 {
 	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : 1;
-	while (n > 0) {
-		uint8_t *room = buf_room(out, 64 * KIB);
-		if (!room)
-			return err_set(e, E_TOOBIG, "certificate '%s' is larger than %d bytes", path, PEM_BYTES_MAX);
-		n = read(fd, room, 64 * KIB);
-		if (n > 0)
-			buf_grew(out, (size_t)n);
-	}
-	return n < 0 ? err_sys(e, "read certificate '%s'", path) : 0;
+	if (read_whole(fd, out) == 0)
+		return 0;
+	if (errno != EFBIG)
+		return err_sys(e, "read certificate '%s'", path);
+	return err_set(e, E_TOOBIG, "certificate '%s' is larger than %d bytes", path, PEM_BYTES_MAX);
 }
 
 static int by_name(const struct dirent **a, const struct dirent **b) { return strcmp((*a)->d_name, (*b)->d_name); }
