@@ -11,6 +11,7 @@
 
 #include "net/base/log.h"
 #include "net/limits.h"
+#include "roles/agent/api/http_auth.h"
 #include "roles/agent/api/supervisor_api.h"
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/command.h"
@@ -89,6 +90,8 @@ static int prepare(struct agent *a, struct err *e)
 	if (rc == 0)
 		rc = acls_read(a->config.acls, &a->acls, e);
 	if (rc == 0)
+		rc = agent_auth_read(a, e);
+	if (rc == 0)
 		rc = node_mkdirs(roots, 0755, e);
 	if (rc == 0)
 		rc = node_mkdirs(a->config.store_dir, 0755, e);
@@ -111,16 +114,25 @@ static int prepare(struct agent *a, struct err *e)
 	return rc;
 }
 
+static const struct route *guard_calls(void *agent, struct http_req *r)
+{
+	const struct route *refusal = agent_auth_guard(agent, r);
+	return refusal ? refusal : attach_input_route(agent, r);
+}
+
 static int listen_http(struct agent *a, struct err *e)
 {
 	struct sock_addr at;
 	http_routes_add(&a->routes, files_routes, a);
+	a->routes.rows[a->routes.count - 1].guard = agent_auth_guard;
 	http_routes_add(&a->routes, statsd_routes, a);
+	a->routes.rows[a->routes.count - 1].guard = agent_auth_guard;
 	http_routes_add(&a->routes, agent_routes, a);
-	a->routes.rows[a->routes.count - 1].guard = attach_input_route;
+	a->routes.rows[a->routes.count - 1].guard = guard_calls;
 	driver_serve(a);
 	a->door = access_attach(&a->node, &a->routes, "mesos-agent");
 	access_use_acls(a->door->access, a->acls);
+	access_use_principals(a->door->access, agent_auth_principal, a);
 	int rc = sock_addr_parse(&at, a->node.ip, a->config.port, e);
 	if (rc == 0)
 		rc = http_listen(a->node.loop, &at, NULL, &a->routes, &a->http, e);
@@ -177,6 +189,7 @@ int agent_main(int argc, char **argv)
 	node_fini(&a->node);
 	seccomp_cache_fini(&a->seccomp);
 	acls_free(a->acls);
+	agent_auth_free(a);
 	checkpoint_close(a->checkpoint);
 	return code;
 }

@@ -34,7 +34,8 @@ struct agent_config {
 	int64_t log_bytes, log_files;    /* log rotation, per task stream */
 	int64_t fetch_cache_bytes;
 	char *ca_bundle, *hadoop_home;
-	char *acls;
+	char *acls, *http_credentials;
+	bool authenticate_http_readonly, authenticate_http_readwrite;
 	char *docker_config, *registry_netns, *own_registry;
 	char *seccomp_dir, *seccomp_profile;
 	bool container_users;            /* one user namespace per container, if possible */
@@ -72,6 +73,7 @@ struct agent {
 	int users_fd;                    /* user namespace for probing mounts; -1 until needed */
 	struct checkpoint *checkpoint;
 	struct acls *acls;               /* owned; NULL: none */
+	struct credentials *credentials; /* owned; NULL: none */
 	const struct access_door *door;  /* API access control; NULL in tests */
 	struct gc *gc;
 	struct image_gc *image_gc;

@@ -680,6 +680,13 @@ struct node *access_node(const struct access *a) { return a->node; }
 
 void access_use_acls(struct access *a, const struct acls *acls) { a->acls = acls; }
 
+void access_use_principals(struct access *a, const char *(*principal)(void *arg, struct http_req *r),
+			   void *arg)
+{
+	a->door.principal = principal;
+	a->door.principal_arg = arg;
+}
+
 struct subject access_subject(const struct access_door *door, struct http_req *r)
 {
 	struct subject who = { door, r->uid, r->uid, SUBJECT_CLIENT, is_limited(r) };

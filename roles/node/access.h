@@ -145,6 +145,9 @@ struct subject {
 
 /* The ACLs are borrowed; NULL: none. */
 void access_use_acls(struct access *a, const struct acls *acls);
+/* Set `principal` and `principal_arg` in the door of access_attach. */
+void access_use_principals(struct access *a, const char *(*principal)(void *arg, struct http_req *r),
+			   void *arg);
 struct subject access_subject(const struct access_door *door, struct http_req *r);
 /* The ACLs that apply to the subject; NULL: none. Superusers are exempt. */
 const struct acls *access_acls_for(const struct subject *who);

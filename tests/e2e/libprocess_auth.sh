@@ -122,6 +122,29 @@ test_case 'who reserves does so in his own name' '
 	kill "$(cat "$WORK/agent.pid")"
 	eventually 10 not kill -0 "$(cat "$WORK/agent.pid")"
 '
+test_case 'an agent has the same realms, with principals of its own that its ACLs know' '
+	agent=(dcos-node agent --state-dir "$WORK/agent" --ip 127.0.0.1 --masters 127.0.0.1 --no-isolate --authenticate-http-readonly --authenticate-http-readwrite)
+	not "${agent[@]}" 2>"$WORK/refused"
+	grep "needs --http-credentials" "$WORK/refused"
+	printf "ops one\nguest two\n" >"$WORK/agent.credentials"
+	"${agent[@]}" --http-credentials "$WORK/agent.credentials" \
+		--acls "{\"view_flags\": [{\"principals\": {\"values\": [\"guest\"]}, \"flags\": {\"type\": \"NONE\"}}]}" >"$WORK/agent.log" 2>&1 &
+	pid=$!
+	eventually 20 answers 200 :5051/health
+	answers 401 :5051/state
+	grep -i "^WWW-Authenticate: Basic realm=\"mesos-agent-readonly\"" "$WORK/head"
+	answers 401 :5051/state -u chronos:s3cret
+	answers 401 ":5051/files/browse?path=/"
+	eventually 20 answers 200 :5051/state -u guest:two
+	answers 403 :5051/flags -u guest:two
+	answers 200 :5051/flags -u ops:one
+	call=(:5051/api/v1 -H "Content-Type: application/json" -d "{\"type\": \"GET_HEALTH\"}")
+	answers 401 "${call[@]}"
+	grep -i mesos-agent-readwrite "$WORK/head"
+	answers 200 "${call[@]}" -u ops:one
+	kill $pid
+	wait $pid
+'
 test_case 'a scheduler over HTTP is who it proved to be' '
 	subscribes 401 ""
 	grep -i "mesos-master-scheduler" "$WORK/head"

@@ -6,7 +6,7 @@
 #include "net/http/libprocess.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/mesos_v0.pb.h"
-#include "roles/master/mesos/credentials.h"
+#include "roles/mesos/credentials.h"
 
 static const pb_msgdesc_t *const messages[] = {
 	mesos_internal_Call_fields, mesos_internal_RegisterFrameworkMessage_fields, mesos_internal_ReregisterFrameworkMessage_fields,

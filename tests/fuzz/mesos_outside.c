@@ -10,7 +10,7 @@ static void prove(struct str header, struct err *e)
 	struct arena arena = ARENA_INIT;
 	struct credentials c = { 0 };
 	if (credentials_parse(STR("ops s3cret\nempty\n"), &c, e) == 0)
-		(void)http_auth_check(&c, &arena, header);
+		(void)credentials_check(&c, &arena, header);
 	credentials_fini(&c);
 	arena_fini(&arena);
 }

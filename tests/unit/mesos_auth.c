@@ -9,7 +9,7 @@ static void proves(const char *header, const char *want)
 	struct credentials c = { 0 };
 	struct err e = { 0 };
 	EQ_INT(credentials_parse(STR("ops s3cret\nempty\ncolon a:b\n"), &c, &e), 0);
-	EQ_STR(http_auth_check(&c, &arena, str_of(header)), want);
+	EQ_STR(credentials_check(&c, &arena, str_of(header)), want);
 	credentials_fini(&c);
 }
 

@@ -7,7 +7,7 @@
 #include "roles/mesos/jsonp.h"
 #include "roles/node/access.h"
 #include "roles/node/log_toggle.h"
-#include "roles/master/mesos/credentials.h"
+#include "roles/mesos/credentials.h"
 #include "roles/master/mesos/model/model.h"
 #include "roles/master/mesos/model/rates.h"
 #include "roles/master/mesos/model/registry.h"
@@ -87,8 +87,6 @@ const char *http_auth_principal(const struct mesos *ms, struct http_req *r);
 const char *http_auth_known(void *ms, struct http_req *r);
 /* Guard for struct http_routes: rejects unauthenticated requests where the route requires it. */
 const struct route *http_auth_guard(void *ms, struct http_req *r);
-/* Returns the principal of a valid "Basic …" header, in the arena, or NULL. Pure. */
-const char *http_auth_check(const struct credentials *c, struct arena *a, struct str header);
 
 /* libprocess.c; NULL ok */
 void drivers_free(struct drivers *ds);

@@ -4,7 +4,6 @@
  * --credentials, which drivers use with CRAM-MD5, too. Source: Mesos' master.cpp (routes, initialize) and libprocess'
  * BasicAuthenticator.
  */
-#include "net/base/base64.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/mesos/mesos_int.h"
 
@@ -38,34 +37,11 @@ static enum realm realm_of(const struct route *row)
 	return permission_find(row->permission)->action == MAY_READ ? REALM_READONLY : REALM_READWRITE;
 }
 
-/* Compares in a time that depends only on the length of `given`. */
-static bool same_secret(const char *secret, struct str given)
-{
-	size_t len = strlen(secret), unequal = len ^ given.len;
-	for (size_t i = 0; i < given.len; i++)
-		unequal |= (size_t)(given.p[i] ^ secret[len > 0 ? i % len : 0]);
-	return unequal == 0;
-}
-
-const char *http_auth_check(const struct credentials *c, struct arena *a, struct str header)
-{
-	struct str word = str_trim(header), scheme = str_cut(&word, ' ');
-	size_t len;
-	if (!str_ieq(scheme, STR("Basic")) || !word.p)
-		return NULL;
-	uint8_t *plain = arena_alloc(a, base64_room(word.len));
-	if (!base64_read(str_trim(word), plain, &len))
-		return NULL;
-	struct str given = str_n((const char *)plain, len), principal = str_cut(&given, ':');
-	const char *secret = credentials_secret(c, principal);
-	return secret && given.p && same_secret(secret, given) ? arena_str(a, principal) : NULL;
-}
-
 const char *http_auth_principal(const struct mesos *ms, struct http_req *r)
 {
 	if (!wanted(&ms->master->config, realm_of(r->route)))
 		return NULL;
-	return http_auth_check(&ms->credentials, &r->arena, http_req_header(r, "Authorization"));
+	return credentials_check(&ms->credentials, &r->arena, http_req_header(r, "Authorization"));
 }
 
 /* ---- the route guard ---- */
@@ -87,7 +63,7 @@ const struct route *http_auth_guard(void *ms, struct http_req *r)
 
 const char *http_auth_known(void *ms, struct http_req *r)
 {
-	return http_auth_check(&((const struct mesos *)ms)->credentials, &r->arena, http_req_header(r, "Authorization"));
+	return credentials_check(&((const struct mesos *)ms)->credentials, &r->arena, http_req_header(r, "Authorization"));
 }
 
 const struct access_door *mesos_door(const struct mesos *ms) { return iam_door(ms->master->iam, IAM_MESOS); }

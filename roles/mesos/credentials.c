@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parses both formats of Mesos' credentials file. */
-#include "roles/master/mesos/credentials.h"
+#include "roles/mesos/credentials.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "net/base/base64.h"
 #include "net/json.h"
 
 static int add(struct credentials *c, struct str principal, struct str secret, struct err *e)
@@ -76,4 +77,27 @@ int credentials_read(const char *path, struct credentials *out, struct err *e)
 	if (n == FILE_BYTES_MAX)
 		return err_set(e, E_TOOBIG, "'%s' is larger than %lld bytes", path, (long long)FILE_BYTES_MAX);
 	return credentials_parse(str_n(text, (size_t)n), out, e) != 0 ? err_wrap(e, "credentials in '%s'", path) : 0;
+}
+
+/* Compares in a time that depends only on the length of `given`. */
+static bool same_secret(const char *secret, struct str given)
+{
+	size_t len = strlen(secret), unequal = len ^ given.len;
+	for (size_t i = 0; i < given.len; i++)
+		unequal |= (size_t)(given.p[i] ^ secret[len > 0 ? i % len : 0]);
+	return unequal == 0;
+}
+
+const char *credentials_check(const struct credentials *c, struct arena *a, struct str header)
+{
+	struct str word = str_trim(header), scheme = str_cut(&word, ' ');
+	size_t len;
+	if (!str_ieq(scheme, STR("Basic")) || !word.p)
+		return NULL;
+	uint8_t *plain = arena_alloc(a, base64_room(word.len));
+	if (!base64_read(str_trim(word), plain, &len))
+		return NULL;
+	struct str given = str_n((const char *)plain, len), principal = str_cut(&given, ':');
+	const char *secret = credentials_secret(c, principal);
+	return secret && given.p && same_secret(secret, given) ? arena_str(a, principal) : NULL;
 }
