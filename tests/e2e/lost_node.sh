@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Instances are spread over agents. A machine that stops answering shows within seconds everywhere, its addresses leave names and
 # virtual IPs, and its tasks run elsewhere, never twice.
+needs_static=1
 . tests/lib/e2e.sh
 e2e_cluster=1
 

@@ -159,7 +159,9 @@ static bool follows(const dcos_PublishedPort *p, const dcos_PublishedPort *next)
 
 void ports_list(const struct local_container *c, struct buf *out)
 {
-	const dcos_PublishedPort *p = c->row.ports, *end = p + (c->running ? c->row.ports_count : 0);
+	if (!c->running || c->row.ports_count == 0)
+		return;
+	const dcos_PublishedPort *p = c->row.ports, *end = p + c->row.ports_count;
 	for (const char *between = ""; p < end; p++, between = ", ") {
 		const dcos_PublishedPort *first = p;
 		while (p + 1 < end && follows(p, p + 1))

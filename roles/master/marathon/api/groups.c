@@ -73,7 +73,7 @@ static void group_begin(struct group_writer *t, const char *id)
 static char *next_group(struct arena *a, const char *group, const char *id)
 {
 	size_t from = strcmp(group, "/") == 0 ? 1 : strlen(group) + 1;
-	const char *slash = strchr(id + from, '/');
+	const char *slash = strchr(id + MIN(from, strlen(id)), '/');      /* `id` may be `group` */
 	return slash ? arena_str(a, str_n(id, (size_t)(slash - id))) : NULL;
 }
 
@@ -417,7 +417,8 @@ static void remove_unnamed(struct group_put *p, yyjson_mut_val *body, const char
 			    : !in[i].app ? false
 			    : spec_is_pod(in[i].app->spec) ? lists_pods(body)
 			    : member(body, "apps") != NULL;
-		if (!listed || is_named(p, group, str_of(in[i].id)))
+		/* An app with the group's own id stays, and so the request is refused. */
+		if (!listed || cstr_eq(in[i].id, group) || is_named(p, group, str_of(in[i].id)))
 			continue;
 		if (in[i].app)
 			change_remove(p->change, in[i].id);
