@@ -20,6 +20,7 @@ static const struct { struct str begins; const char *cause; } causes[] = {
 	{ STR("\xef\xbb\xbf"), "an invisible mark (BOM); remove it" },
 	{ STR("```"),          "a Markdown code fence; remove it" },
 	{ STR("<"),            "this looks like a page (HTML or XML)" },
+	{ STR("PK\3\4"),       "this is a zip archive; unpack it first" },
 	{ STR("True"),         "write true in lower case" },
 	{ STR("False"),        "write false in lower case" },
 	{ STR("None"),         "write null instead of None" },
@@ -42,6 +43,8 @@ static char before(struct str text, size_t pos)
 const char *json_cause(struct str text, size_t pos)
 {
 	struct str here = str_from(text, pos < text.len ? pos : text.len);
+	if (str_starts(here, STR("<")) && before(text, pos) == ':')
+		return "a placeholder; put the value there, without < and >";
 	for (size_t i = 0; i < ARRAY_LEN(causes); i++)
 		if (str_starts(here, causes[i].begins))
 			return causes[i].cause;

@@ -149,6 +149,8 @@ int login_remember(const struct login *l, struct err *e);     /* saves to the at
 int cli_read_file(const char *path, struct buf *out, struct err *e);
 /* Returns 1 for yes (or --yes) and 0 for no. E_USAGE if there is no user to ask. */
 int cli_confirm(const struct cli *c, const char *question, struct err *e);
+/* As cli_confirm, but `phrase` also means yes. */
+int cli_confirm_or(const struct cli *c, const char *question, const char *phrase, struct err *e);
 /* `task log` for matching tasks and `node log --leader`, also used by `service log`. */
 int cli_task_log(struct cli *c, const char *filter, const char *file, struct err *e);
 int cli_node_log(struct cli *c, struct err *e);

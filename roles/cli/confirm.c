@@ -5,7 +5,12 @@
 
 int cli_confirm(const struct cli *c, const char *question, struct err *e)
 {
-	char line[64];
+	return cli_confirm_or(c, question, "yes", e);
+}
+
+int cli_confirm_or(const struct cli *c, const char *question, const char *phrase, struct err *e)
+{
+	char line[256];
 	if (c->flags.yes)
 		return 1;
 	for (;;) {
@@ -21,6 +26,8 @@ int cli_confirm(const struct cli *c, const char *question, struct err *e)
 			return 1;
 		if (str_ieq(word, STR("n")) || str_ieq(word, STR("no")))
 			return 0;
+		if (str_eq_c(word, phrase))
+			return 1;
 		printf("'" STR_FMT "' is not a valid response.\n", STR_ARG(word));
 	}
 }

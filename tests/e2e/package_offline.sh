@@ -30,6 +30,13 @@ test_case 'a cluster with a package that needs an image and files' '
 	echo $! >"$WORK/www.pid"
 	eventually 20 curl -sfo "$WORK/body" http://192.168.65.1:8098/repo.json
 	dcos package repo add mine http://192.168.65.1:8098/repo
+	python3 -m zipfile -c "$WORK/www/master.zip" "$WORK/packed"
+	not dcos package repo add zipped http://192.168.65.1:8098/master.zip 2>"$WORK/err"
+	grep "this is a zip archive, not JSON. Unpack it, then run .dcos package build" "$WORK/err"
+	not dcos package build "$WORK/www/master.zip" 2>"$WORK/err"
+	grep "unpack an archive first" "$WORK/err"
+	not dcos package load "$WORK/www/master.zip" 2>"$WORK/err"
+	grep "unpack it and build the directory" "$WORK/err"
 '
 e2e_cluster=1
 fetched() { [ "$(dcos task log small)" = "$(printf 'data\ninside')" ]; }
@@ -68,9 +75,10 @@ test_case 'another cluster installs the package from it' '
 	grep -x picture "$WORK/body"
 	dcos package install --yes --app-id=second small
 	not dcos package uninstall --yes --app-id=third small
-	dcos package uninstall --yes --wait --app-id=second small
+	echo small | not dcos package uninstall --app-id=second small
+	echo second | dcos package uninstall --wait --app-id=second small
 	dcos small | grep -x "small command"                                     # the first app still needs it
-	dcos package uninstall --yes --wait small
+	echo "uninstall all small" | dcos package uninstall --all --wait small
 	[ -z "$(ls "$TMPDIR" | grep dcos-packages)" ]
 '
 
@@ -92,10 +100,11 @@ test_case 'a package of our own is built, loaded and installed' '
 	not grep "different definition" "$WORK/err"
 	sed -i "s/100000/200000/" "$WORK/own/hello/3/marathon.json.mustache"
 	dcos package build -o "$WORK/mended.json" "$WORK/own/"
-	dcos package load "$WORK/mended.json"
+	{ printf "\357\273\277\r\n"; cat "$WORK/mended.json"; } >"$WORK/saved.json"     # by Notepad
+	dcos package load "$WORK/saved.json"
 	dcos package update hello 2>"$WORK/err"                                 # it keeps what it was installed with, and says so
 	grep "different definition of version .1.0. now; --package-version=1.0 installs it" "$WORK/err"
-	dcos package uninstall --yes --wait hello
+	echo hello | dcos package uninstall --wait hello
 	sed -i "s/1\.0/1.1/" "$WORK/own/hello/3/package.json"
 	dcos package build -o "$WORK/own2.json" "$WORK/own/hello/3"
 	dcos package load "$WORK/own2.json" | grep "^Repository .own. has 2 packages now"

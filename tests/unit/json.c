@@ -30,6 +30,9 @@ TEST(json, names_the_place_of_an_error)
 	broken("{\"a\":\xc2\xa0" "1}", "invalid JSON at line 1 column 6: a no-break space; write an ordinary one instead");
 	broken("```json\n{}\n```", "invalid JSON at line 1 column 1: a Markdown code fence; remove it");
 	broken("<html>", "invalid JSON at line 1 column 1: this looks like a page (HTML or XML)");
+	broken("{\"a\": <port>}",
+	       "invalid JSON at line 1 column 7: a placeholder; put the value there, without < and >");
+	broken("PK\3\4", "invalid JSON at line 1 column 1: this is a zip archive; unpack it first");
 	broken("{\"a\": True}", "invalid JSON at line 1 column 7: write true in lower case");
 	broken("{\"a\": .5}", "invalid JSON at line 1 column 7: a number begins with a digit: 0.5");
 	broken("{\"a\": 0,5}", "invalid JSON at line 1 column 9: a comma in a number; decimals have a point: 0.5");

@@ -479,6 +479,14 @@ static int wait_gone(struct cli *c, yyjson_val *results, struct err *e)
 	return c->interrupted ? err_set(e, E_IO, "Stopped waiting; the cluster continues to uninstall the package") : 0;
 }
 
+/* Scripts written for DC/OS confirm with the package's name, the app's ID or "uninstall all NAME". */
+static int confirm_uninstall(const struct cli *c, const char *question, struct err *e)
+{
+	AUTO_FREE char *all = xasprintf("uninstall all %s", c->args[0]);
+	const char *one = c->flags.app_id ? c->flags.app_id : c->args[0];
+	return cli_confirm_or(c, question, c->flags.all ? all : one, e);
+}
+
 static int cmd_uninstall(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -497,7 +505,7 @@ static int cmd_uninstall(struct cli *c, struct err *e)
 	bool asks = apps == 1 || (apps > 1 && c->flags.all);     /* otherwise Cosmos reports the error */
 	AUTO_FREE char *question = xasprintf("Remove package [%s], %s and %s data?", c->args[0], buf_cstr(&ids), apps > 1 ? "all their" : "its");
 	if (rc == 0)
-		rc = asks ? cli_confirm(c, question, e) : 1;
+		rc = asks ? confirm_uninstall(c, question, e) : 1;
 	if (rc == 0)
 		puts("Nothing was uninstalled.");
 	if (rc <= 0)

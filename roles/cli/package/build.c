@@ -5,6 +5,7 @@
  * directory name is the package's release.
  */
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -152,6 +153,10 @@ static int walk(const struct building *b, const char *dir, int depth, struct err
 	if (access(here, F_OK) == 0)
 		return add_package(b, dir, e);
 	int count = scandir(dir, &names, NULL, alphasort);
+	if (count < 0 && errno == ENOTDIR)
+		return err_set(e, E_INVALID,
+			       "'%s' is a file. Name the directory of the packages; unpack an "
+			       "archive first", dir);
 	if (count < 0)
 		return err_sys(e, "read '%s'", dir);
 	for (int i = 0; i < count; i++) {

@@ -45,12 +45,12 @@ static bool is_member(const char *name)
 	       (digest && strlen(digest) == 64 && strspn(digest, "0123456789abcdef") == 64);
 }
 
-/* Whether the file is a bare repository document, as `package build` writes. */
+/* Whether the file is a bare repository document. Editors may put a BOM or spaces before it. */
 static bool is_document(const char *file)
 {
 	AUTO_FD int fd = open(file, O_RDONLY | O_CLOEXEC);
 	char first = 0;
-	return fd >= 0 && read(fd, &first, 1) == 1 && first == '{';
+	return fd >= 0 && read(fd, &first, 1) == 1 && first != '\0' && strchr("{ \t\r\n\xef", first);
 }
 
 static int copy_document(const struct scratch *s, const char *file, struct err *e)
@@ -58,7 +58,8 @@ static int copy_document(const struct scratch *s, const char *file, struct err *
 	AUTO_FREE char *to = scratch_path(s, "repository.json");
 	AUTO_BUF struct buf text = { .max = LIMIT_REPOSITORY_BYTES };
 	int rc = cli_read_file(file, &text, e);
-	return rc == 0 ? file_write(to, 0600, buf_view(&text), e) : rc;
+	size_t bom = str_starts(buf_view(&text), STR("\xef\xbb\xbf")) ? 3 : 0;
+	return rc == 0 ? file_write(to, 0600, str_from(buf_view(&text), bom), e) : rc;
 }
 
 /*
@@ -83,7 +84,8 @@ static int unpack(const struct scratch *s, const char *file, struct err *e)
 	(void)archive_read_support_format_tar(in);
 	if (archive_read_open_filename(in, file, 65536) != ARCHIVE_OK)
 		rc = err_set(e, E_IO,
-			     "read '%s': %s; expected a file from `dcos package build` or `bundle`",
+			     "read '%s': %s; expected a file from `dcos package build` or `bundle`. "
+			     "If it is a zip archive of packages, unpack it and build the directory",
 			     file, archive_error_string(in));
 	while (rc == 0 && (got = archive_read_next_header(in, &entry)) == ARCHIVE_OK) {
 		const char *name = archive_entry_pathname(entry);

@@ -89,6 +89,16 @@ static struct str first_file(struct str text)
 	return text;
 }
 
+/* Repositories for DC/OS 1.7 and earlier were zip archives of the packages' directories. */
+static int load(struct catalogue *packages, struct str text, struct err *e)
+{
+	if (str_starts(text, STR("PK\3\4")))
+		return err_set(e, E_INVALID,
+			       "this is a zip archive, not JSON. Unpack it, then run "
+			       "`dcos package build DIRECTORY` and `dcos package load`");
+	return catalogue_load(packages, first_file(text), e);
+}
+
 static void parse(struct work *w)
 {
 	struct download *d = container_of(w, struct download, work);
@@ -97,7 +107,7 @@ static void parse(struct work *w)
 	struct err *e = &d->result.err;
 	bool gzip = d->body.len > 2 && d->body.data[0] == 0x1f && d->body.data[1] == 0x8b;
 	if ((gzip && gzip_read(buf_view(&d->body), &plain, e) != 0) ||
-	    catalogue_load(packages, first_file(buf_view(gzip ? &plain : &d->body)), e) != 0)
+	    load(packages, buf_view(gzip ? &plain : &d->body), e) != 0)
 		free(MOVE(packages));
 	d->result.packages = packages;
 }
