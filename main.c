@@ -82,12 +82,26 @@ static int usage_main(FILE *out)
 	return out == stdout ? 0 : 2;
 }
 
+/* Name the pages of the manual that contain `word`, if there are any. */
+static void print_mentions(struct str pages, const char *word)
+{
+	AUTO_BUF struct buf topics = BUF_INIT;
+	struct manual_page page;
+	while (manual_next(&pages, &page)) {
+		AUTO_FREE char *text = str_dup(page.text);
+		if (strcasestr(text, word))
+			buf_printf(&topics, " " STR_FMT, STR_ARG(page.topic));
+	}
+	if (topics.len > 0)
+		(void)fprintf(stderr, "These topics mention it:%s\n", buf_cstr(&topics));
+}
+
 /* Report an unknown command or topic, and suggest the closest valid one. */
 static int unknown_main(const char *word, bool topic)
 {
 	struct closest c = { .to = str_of(word) };
 	AUTO_BUF struct buf pages = BUF_INIT;
-	struct str rest = manual_read(&pages);
+	struct str all = manual_read(&pages), rest = all;
 	struct manual_page page;
 	char topics[32][32];
 	for (const struct role *r = roles; r->name; r++)
@@ -100,6 +114,8 @@ static int unknown_main(const char *word, bool topic)
 		(void)fprintf(stderr, "dcos-node: no %s '%s', did you mean %s?\n", topic ? "topic" : "role", word, c.word);
 	else
 		(void)fprintf(stderr, "dcos-node: no %s '%s'; run `dcos-node` to list them\n", topic ? "topic" : "role", word);
+	if (topic)
+		print_mentions(all, word);
 	return 2;
 }
 

@@ -7,7 +7,8 @@
 #define ROWS_MAX 64                /* of a table */
 #define TEXT_INDENT 2
 #define CODE_INDENT 4
-#define CELL_LEAST 20              /* minimum width of a table's last column */
+#define CELL_LEAST 36              /* a table's last column is not wrapped to less than this */
+#define LIST_INDENT 6              /* of the later cells of a table that is shown as a list */
 
 /* ---- the parts of a page ---- */
 
@@ -219,6 +220,39 @@ static size_t read_table(struct str text, struct markdown_row rows[ROWS_MAX])
 	return n;
 }
 
+/* Appends cell c of row r. If a row has several values, each gets its column's heading in front. */
+static void put_named_cell(const struct markdown_row *rows, size_t r, size_t c, struct buf *out)
+{
+	if (c > 0 && rows[0].count > 2 && rows[0].cells[c].len > 0)
+		buf_printf(out, STR_FMT ": ", STR_ARG(rows[0].cells[c]));
+	buf_str(out, rows[r].cells[c]);
+}
+
+/* Shows a table that is too wide: each row's first cell, and the others indented below it. */
+static void text_list(const struct markdown_row *rows, size_t count, size_t columns, bool coloured,
+		      struct buf *out)
+{
+	for (size_t r = rows[0].count > 2 ? 1 : 0; r < count; r++)
+		for (size_t c = 0; c < rows[r].count; c++) {
+			AUTO_BUF struct buf cell = BUF_INIT;
+			size_t at = c == 0 ? TEXT_INDENT : LIST_INDENT;
+			if (rows[r].cells[c].len == 0)
+				continue;
+			put_named_cell(rows, r, c, &cell);
+			buf_printf(out, "%*s", (int)at, "");
+			(void)put_wrapped(out, buf_view(&cell), at, at, columns, coloured);
+			buf_putc(out, '\n');
+		}
+}
+
+static bool table_fits(const size_t *widths, size_t count, size_t columns)
+{
+	size_t needed = TEXT_INDENT;
+	for (size_t c = 0; c < count; c++)
+		needed += c + 1 < count ? widths[c] + 2 : MIN(widths[c], (size_t)CELL_LEAST);
+	return needed <= columns;
+}
+
 static void text_table(struct str text, size_t columns, bool coloured, struct buf *out)
 {
 	struct markdown_row rows[ROWS_MAX];
@@ -226,12 +260,17 @@ static void text_table(struct str text, size_t columns, bool coloured, struct bu
 	for (size_t r = 0; r < count; r++)
 		for (size_t c = 0; c < rows[r].count; c++)
 			widths[c] = MAX(widths[c], shown_width(rows[r].cells[c]));
+	if (count > 0 && !table_fits(widths, rows[0].count, columns)) {
+		text_list(rows, count, columns, coloured, out);
+		return;
+	}
 	for (size_t r = 0; r < count; r++) {
 		size_t at = TEXT_INDENT;
 		buf_printf(out, "%*s", TEXT_INDENT, "");
 		for (size_t c = 0; c < rows[r].count; c++) {
 			bool last = c + 1 == rows[r].count;
-			size_t used = put_wrapped(out, rows[r].cells[c], at, at, last ? MAX(columns, at + CELL_LEAST) : SIZE_MAX, coloured);
+			size_t used = put_wrapped(out, rows[r].cells[c], at, at,
+						  last ? columns : SIZE_MAX, coloured);
 			if (!last)
 				buf_printf(out, "%*s", (int)(at + widths[c] + 2 - used), "");
 			at += widths[c] + 2;
@@ -321,8 +360,12 @@ static void man_table(struct str text, struct buf *out)
 	for (size_t r = 1; r < count; r++) {
 		buf_puts(out, ".TP\n");
 		man_spans(rows[r].cells[0], out);
-		for (size_t c = 1; c < rows[r].count; c++)
-			man_spans(rows[r].cells[c], out);
+		for (size_t c = 1; c < rows[r].count; c++) {
+			AUTO_BUF struct buf cell = BUF_INIT;
+			put_named_cell(rows, r, c, &cell);
+			buf_puts(out, c > 1 ? ".br\n" : "");
+			man_spans(buf_view(&cell), out);
+		}
 	}
 }
 
