@@ -157,7 +157,8 @@ int cli_tasks_require(struct cli *c, const char *filter, struct tasks *t, struct
 	if (rc != 0 || t->count > 0)
 		return rc;
 	if (n == 0 || !filter)
-		return err_set(e, E_NOTFOUND, "No matching tasks. Exiting.");
+		return err_set(e, E_NOTFOUND, "No matching tasks. Exiting.\n"
+			       "`dcos task --all` lists the running and the ended tasks");
 	return err_set(e, E_NOTFOUND, "No running tasks match ID [%s]; however, there %s %zu matching completed task%s. "
 		       "Run with --completed to see these logs.", filter, n == 1 ? "is" : "are", n, n == 1 ? "" : "s");
 }

@@ -11,8 +11,8 @@ static const char usage[] =
 	"Usage: dcos-node pkgpanda list                           list the installed versions\n"
 	"       dcos-node pkgpanda active                         print the active version\n"
 	"       dcos-node pkgpanda add FILE                       install another version from a file\n"
-	"       dcos-node pkgpanda fetch --repository-url=URL ID  install URL/dcos-node, which every master serves\n"
-	"       dcos-node pkgpanda activate ID                    switch versions; tasks keep running (alias: swap)\n"
+	"       dcos-node pkgpanda fetch --repository-url=URL ID  install a version from a master\n"
+	"       dcos-node pkgpanda activate ID                    switch to a version (alias: swap)\n"
 	"       dcos-node pkgpanda rollback                       switch to the previous version\n"
 	"       dcos-node pkgpanda remove ID                      delete an inactive version\n";
 

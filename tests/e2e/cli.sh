@@ -209,6 +209,11 @@ test_case 'update: one variable, one label; what goes is named' '
 	grep -F "this removes labels.a, labels.b.c, because a new env or labels replaces the old one" "$WORK/err"
 	dcos marathon app show file | jq -e ".labels == {d: \"e\"} and .env == {B: \"x\"}"
 	fails "env.NAME=value" dcos marathon app update file env.A
+	dcos marathon app update --wait file upgradeStrategy.maximumOverCapacity=0.9
+	dcos marathon app update --wait file upgradeStrategy.minimumHealthCapacity=0.8
+	dcos marathon app show file |
+		jq -e ".upgradeStrategy | .maximumOverCapacity == 0.9 and .minimumHealthCapacity == 0.8"
+	fails "cpus is not an object" dcos marathon app update file cpus.most=1
 '
 test_case 'stop, start, restart' '
 	dcos marathon app stop file | grep -q "Created deployment"
@@ -288,6 +293,7 @@ test_case 'logs' '
 	fails "Error parsing string as int" dcos task log --lines=bogus file
 	fails "No files exist. Exiting." dcos task log file nosuch
 	fails "No matching tasks. Exiting." dcos task log nosuch
+	grep -F "dcos task --all" "$WORK/stderr"
 	[ "$(dcos task log --lines=1000000 file)" = hello ]
 '
 test_case 'logs followed side by side, with a header where the source changes; Ctrl-C ends it' '

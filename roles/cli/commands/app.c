@@ -40,7 +40,8 @@ static int cmd_add(struct cli *c, struct err *e)
 			       json_str(answer, "deployments.0.id", "ID"));
 	if (a.status == 409) {
 		const char *id = json_str(yyjson_doc_get_root(d.doc), "id", "");
-		return err_set(e, E_CONFLICT, "Application '/%s' already exists", id + (id[0] == '/'));
+		return err_set(e, E_CONFLICT, "Application '/%s' already exists; change it with "
+			       "`dcos marathon app update` or `dcos apply`", id + (id[0] == '/'));
 	}
 	return tell_deployment(c, &a, e);
 }
@@ -92,7 +93,9 @@ static int cmd_start(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE, "the number of instances must be 1 or more, not '%s'", c->args[1]);
 	int rc = instances_of(c, &now, &id, e);
 	if (rc == 0 && now > 0)
-		rc = err_set(e, E_CONFLICT, "Application '%s' already started: %lld instances.", id, (long long)now);
+		rc = err_set(e, E_CONFLICT, "Application '%s' already started: %lld instances. "
+			     "Scale it with `dcos marathon app update %s instances=N`",
+			     id, (long long)now, id);
 	return rc == 0 ? set_instances(c, wanted, e) : rc;
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `dcos marathon app update`. Marathon replaces env and labels as a whole. This command can change
- * a single member, keeps the app's package labels, and warns about members that are removed.
+ * a single member or nested field, keeps the app's package labels, and warns about members that
+ * are removed.
  */
 #include <stdio.h>
 
@@ -60,6 +61,41 @@ static int set_member(struct app_edit *u, const char *map, const char *pair, str
 	return 0;
 }
 
+/* Whether the pair names a field inside an object, as "container.docker.image=nginx" does. */
+static bool is_nested(const char *pair) { return pair[strcspn(pair, ".=")] == '.'; }
+
+/* Sets a nested field, or removes it if the value is null. Its neighbours keep their values. */
+static int set_nested(struct app_edit *u, const char *pair, struct err *e)
+{
+	struct str value = str_of(pair), path = str_cut(&value, '='), name = str_cut(&path, '.');
+	yyjson_mut_val *parent = u->body;
+	if (!value.p)
+		return err_set(e, E_USAGE, "'%s' has no value: write %s=value", pair, pair);
+	for (; path.p; name = str_cut(&path, '.')) {
+		yyjson_mut_val *child = yyjson_mut_obj_getn(parent, name.p, name.len);
+		if (!child) {
+			yyjson_val *now = yyjson_obj_getn(u->app, name.p, name.len);
+			yyjson_mut_val *key = yyjson_mut_strncpy(u->doc, name.p, name.len);
+			child = copy_of(u->doc, parent == u->body ? now : NULL);
+			(void)yyjson_mut_obj_add(parent, key, child);
+		}
+		if (!yyjson_mut_is_obj(child))
+			return err_set(e, E_USAGE, "cannot set '%s': " STR_FMT " is not an object; "
+				       "give its whole value as JSON", pair, STR_ARG(name));
+		parent = child;
+	}
+	AUTO_JSON yyjson_doc *read = yyjson_read(value.p, value.len, 0);
+	yyjson_val *given = yyjson_doc_get_root(read);
+	yyjson_mut_val *key = yyjson_mut_strncpy(u->doc, name.p, name.len);
+	if (yyjson_is_null(given))
+		(void)yyjson_mut_obj_remove(parent, key);
+	else if (given)
+		(void)yyjson_mut_obj_put(parent, key, copy_of(u->doc, given));
+	else
+		(void)yyjson_mut_obj_put(parent, key, yyjson_mut_strcpy(u->doc, value.p));
+	return 0;
+}
+
 /* Whether the label records the app's package or limits the app to a single instance. */
 static bool is_of_package(const char *label) { return cstr_starts(label, "DCOS_PACKAGE_") || cstr_eq(label, "MARATHON_SINGLE_INSTANCE_APP"); }
 
@@ -99,7 +135,7 @@ static int make_body(struct app_edit *u, char *const *pairs, int count, const ch
 	const char *map, *rest;
 	int wholes = 0, rc = 0;
 	for (int i = 0; i < count; i++)
-		if (!is_member(pairs[i], &map, &rest))
+		if (!is_nested(pairs[i]))
 			whole[wholes++] = pairs[i];
 	if (!text)
 		rc = object_of_pairs(whole, wholes, &object, e);
@@ -114,6 +150,8 @@ static int make_body(struct app_edit *u, char *const *pairs, int count, const ch
 	for (int i = 0; i < count && rc == 0; i++)
 		if (is_member(pairs[i], &map, &rest))
 			rc = set_member(u, map, rest, e);
+		else if (is_nested(pairs[i]))
+			rc = set_nested(u, pairs[i], e);
 	return rc;
 }
 

@@ -101,9 +101,11 @@ static int find_cluster(const char *what, char **out_id, struct err *e)
 	struct cluster_search s = { .what = what };
 	int rc = cluster_each(match_one, &s, e);
 	if (rc == 0 && s.count == 0)
-		rc = err_set(e, E_NOTFOUND, "no match found");
+		rc = err_set(e, E_NOTFOUND, "no match found for cluster '%s'; "
+			     "`dcos cluster list` shows the clusters", what);
 	else if (rc == 0 && s.count > 1)
-		rc = err_set(e, E_CONFLICT, "multiple matches found");
+		rc = err_set(e, E_CONFLICT, "multiple matches found for cluster '%s'; "
+			     "use an ID from `dcos cluster list`", what);
 	if (rc == 0)
 		*out_id = s.id;
 	else

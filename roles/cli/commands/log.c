@@ -162,7 +162,8 @@ int cli_task_log(struct cli *c, const char *filter, const char *file, struct err
 	struct sources all = { .cli = c, .filter = filter, .file = file };
 	int64_t lines = LINES_DEFAULT;
 	if (c->flags.lines && !str_i64(str_of(c->flags.lines), &lines))
-		return err_set(e, E_INVALID, "Error parsing string as int");
+		return err_set(e, E_INVALID, "Error parsing string as int: --lines needs a number, "
+			       "not '%s'", c->flags.lines);
 	lines = lines < 0 ? -MAX(lines, -INT64_MAX) : lines;     /* as in DC/OS' CLI */
 	int rc = cli_tasks_require(c, all.filter, &t, e);
 	if (rc != 0)
@@ -187,7 +188,9 @@ int cli_task_log(struct cli *c, const char *filter, const char *file, struct err
 		*e = failed;
 		rc = e->code;
 	} else if (all.count == 0) {
-		rc = err_set(e, E_NOTFOUND, "No files exist. Exiting.");
+		rc = err_set(e, E_NOTFOUND, "No files exist. Exiting.\nNo matching task has the "
+			     "file '%s'; `dcos task ls TASK` lists a task's files",
+			     file ? file : "stdout");
 	} else if (c->flags.follow) {
 		rc = follow_sources(&all, e);
 	} else {
