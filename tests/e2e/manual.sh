@@ -55,15 +55,20 @@ for page in dist/docs/*.md; do
 	fi
 done
 
-test_case 'every page is shown in 80 columns, and by man' '
+test_case 'every page is shown in 100 columns, and by man' '
 	for page in dist/docs/*.md; do
 		topic=$(basename "$page" .md)
 		dcos-node help "$topic" | grep -qx "$(sed -n "1s/^# //p" "$page")"
+		dcos-node help "$topic" | grep -vFf <(grep -E "^.{97}" "$page" | grep -v "^|") |
+			not env LC_ALL=C.UTF-8 grep -E "^.{101}"       # examples are not wrapped
 		dcos-node help --man "$topic" | grep -q "^.SH NAME"
 	done
 	dcos-node help agent | grep -q -- --port
 	not dcos-node help netwroks 2>"$WORK/words"
 	grep "did you mean networks" "$WORK/words"
+	not dcos-node help hostpath 2>"$WORK/words"
+	grep "These topics mention it:.* fields" "$WORK/words"
+	dcos-node help --man fields | grep -x "default: 128"
 '
 
 test_case 'links between the pages lead somewhere' '
