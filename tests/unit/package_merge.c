@@ -39,6 +39,12 @@ TEST(package_merge, the_same_version_is_replaced)
 	expect(LIST(P("a", "1", "4") "," P("b", "1", "0")), LIST(P("a", "1", "5")), "own, b 1 0, a 1 5");
 }
 
+TEST(package_merge, the_highest_release_of_a_version_in_one_file_wins)
+{
+	expect("null", LIST(P("a", "1", "10") "," P("a", "1", "11") "," P("a", "1", "9")),
+	       "own, a 1 11");
+}
+
 TEST(package_merge, a_version_whose_number_is_taken_becomes_the_newest)
 {
 	expect(LIST(P("a", "1.0", "0")), LIST(P("a", "1.1", "0")), "own, a 1.0 0, a 1.1 1");

@@ -40,6 +40,18 @@ static void add(yyjson_mut_doc *doc, yyjson_mut_val *packages, yyjson_mut_val *n
 	yyjson_mut_arr_append(packages, new);
 }
 
+/* Whether `list` has a higher release of the package's version, as Universe often does. */
+static bool is_superseded(yyjson_mut_val *list, yyjson_mut_val *package)
+{
+	yyjson_mut_val *p;
+	size_t i, n;
+	yyjson_mut_arr_foreach(list, i, n, p)
+		if (same(p, package, "name") && same(p, package, "version") &&
+		    release_of(p) > release_of(package))
+			return true;
+	return false;
+}
+
 yyjson_mut_val *packages_merge(yyjson_mut_doc *doc, yyjson_val *old, yyjson_val *new)
 {
 	yyjson_mut_val *out = yyjson_val_mut_copy(doc, new), *packages = yyjson_mut_arr(doc);
@@ -47,8 +59,10 @@ yyjson_mut_val *packages_merge(yyjson_mut_doc *doc, yyjson_val *old, yyjson_val 
 	size_t i, n;
 	yyjson_arr_foreach(had, i, n, p)
 		yyjson_mut_arr_append(packages, yyjson_val_mut_copy(doc, p));
-	yyjson_arr_foreach(json_at(new, "packages"), i, n, p)
-		add(doc, packages, yyjson_val_mut_copy(doc, p));
+	yyjson_mut_val *loaded = yyjson_mut_obj_get(out, "packages"), *package;
+	yyjson_mut_arr_foreach(loaded, i, n, package)
+		if (!is_superseded(loaded, package))
+			add(doc, packages, yyjson_mut_val_mut_copy(doc, package));
 	yyjson_mut_obj_put(out, yyjson_mut_str(doc, "packages"), packages);
 	return out;
 }
