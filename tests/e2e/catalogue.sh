@@ -44,12 +44,14 @@ read_data() {
 	case $1 in
 	redis) in_task redis "redis-cli get k" | grep kept &&
 		in_task redis "env -u REDISCLI_AUTH redis-cli get k 2>&1; true" | grep NOAUTH ;;
-	mysql) sql "select * from t" | grep kept && not in_task mysql "mysql -h 127.0.0.1 -u root -e 'select 1'" ;;
+	mysql) sql "select * from t where @@log_bin = 0" | grep kept && not in_task mysql "mysql -h 127.0.0.1 -u root -e 'select 1'" ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) psql -h 127.0.0.1 -U postgres -c \"select * from t\"" | grep kept ;;
 	minio) in_task minio "cat /data/kept" | grep kept ;;
 	gitea) in_task gitea "su git -c 'gitea admin user list'" | grep kept ;;
-	nginx) in_task nginx "wget -qO- http://127.0.0.1/" | grep nginx ;;
+	nginx) in_task nginx "wget -qO- http://127.0.0.1/" | grep nginx &&
+		in_task nginx "ps | grep -c 'nginx: [w]orker'" | grep -x 2 ;;
 	prometheus) prometheus_api targets | grep "\"job\":\"cluster\"" &&
+		prometheus_api status/flags | grep 'retention.size":"1GiB409MiB"' &&
 		prometheus_api query?query=up==1 | grep "\"job\":\"prometheus\"" &&
 		in_task prometheus "wget -qO- http://127.0.0.1:9090/api/v1/targets 2>&1; true" | grep 401 ;;
 	mosquitto) in_task mosquitto "mosquitto_sub -u mqtt -P $(password mosquitto) -t kept -C 1 -W 5" | grep kept &&
@@ -64,7 +66,7 @@ copy_data() {
 	redis) manual redis ">" && grep -a kept "$WORK/redis.rdb" ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) pg_dumpall -h 127.0.0.1 -U postgres" >"$WORK/postgresql.sql" && grep -x kept "$WORK/postgresql.sql" ;;
 	mysql) manual mysql ">" && grep kept "$WORK/mysql.sql" ;;
-	gitea) manual gitea ">" && tar -tf "$WORK/gitea.tar" | grep gitea-db.sql ;;
+	gitea) manual gitea ">" && tar -tf "$WORK/gitea.tar" | grep data/backup.db ;;
 	mosquitto) manual mosquitto ">" && grep -a kept "$WORK/mosquitto.db" ;;
 	prometheus) manual prometheus ">" && tar -tf "$WORK/prometheus.tar" | grep wal/ ;;
 	esac

@@ -18,7 +18,7 @@ programs_fetch() {
 	command -v micromamba >/dev/null || { echo "skip $(basename "$0" .sh): no micromamba, which fetches the programs of the images"; exit 0; }
 	for name in "$@"; do
 		case $name in redis) package=redis-server ;; postgresql) package=postgresql ;; minio) package=minio-server ;;
-			mysql) package="mysql-server mysql-client" ;; *) package=$name ;; esac
+			mysql) package="mysql-server mysql-client" ;; gitea) package="gitea sqlite" ;; *) package=$name ;; esac
 		[ ! -e "$PROGRAMS/$name/.ready" ] || continue
 		# shellcheck disable=SC2086
 		fetch_program "$name" $package || fetch_program "$name" $package || { echo "skip $(basename "$0" .sh): conda-forge does not give $package now"; exit 0; }
@@ -40,7 +40,8 @@ entry_point() {                              # NAME: what the original image's d
 	END
 	;;
 	mysql) cat <<-'END'
-		set -- mysqld --user=mysql --datadir=/var/lib/mysql --socket=/tmp/mysql.sock --mysqlx=0
+		shift
+		set -- mysqld --user=mysql --datadir=/var/lib/mysql --socket=/tmp/mysql.sock --mysqlx=0 "$@"
 		chown -R mysql /var/lib/mysql
 		if [ ! -d /var/lib/mysql/mysql ]; then
 			echo "ALTER USER root@localhost IDENTIFIED BY '$MYSQL_ROOT_PASSWORD'; CREATE DATABASE $MYSQL_DATABASE;
@@ -91,10 +92,10 @@ package_image() {                            # NAME REFERENCE
 		{ echo '#!/bin/sh'; entry_point "$1"; } >"$tree/bin/docker-entrypoint.sh"
 		chmod +x "$tree/bin/docker-entrypoint.sh"
 		if [ "$1" = nginx ]; then
-			mkdir -p "$tree/usr/share/nginx/html"
+			mkdir -p "$tree/usr/share/nginx/html" "$tree/etc/nginx"
 			echo 'Welcome to nginx' >"$tree/usr/share/nginx/html/index.html"
-			ln -sf /etc/nginx.conf "$tree/opt/program/etc/nginx/nginx.conf"      # so that it is found without -c, as in the original
-			printf 'user nobody nogroup;\npid /tmp/nginx.pid;\nevents {}\nhttp {\n  access_log /dev/stdout;\n  server { listen 80; root /usr/share/nginx/html; }\n}\n' >"$tree/etc/nginx.conf"
+			ln -sf /etc/nginx/nginx.conf "$tree/opt/program/etc/nginx/nginx.conf"      # so that it is found without -c, as in the original
+			printf 'user nobody nogroup;\nworker_processes  64;\npid /tmp/nginx.pid;\nevents {}\nhttp {\n  access_log /dev/stdout;\n  server { listen 80; root /usr/share/nginx/html; }\n}\n' >"$tree/etc/nginx/nginx.conf"
 		fi
 	fi
 	case $1 in
@@ -102,7 +103,7 @@ package_image() {                            # NAME REFERENCE
 	gitea) owner=(-e GITEA_CUSTOM=/data/gitea -e GITEA_WORK_DIR=/data/gitea) ;;
 	esac
 	case $1 in
-	nginx) user='["nginx", "-c", "/etc/nginx.conf", "-e", "/dev/stderr", "-g", "daemon off;"]' ;;
+	nginx) user='["nginx", "-c", "/etc/nginx/nginx.conf", "-e", "/dev/stderr", "-g", "daemon off;"]' ;;
 	postgresql) user='["postgres"]' ;;
 	*) user='[]' ;;
 	esac
