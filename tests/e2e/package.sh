@@ -209,6 +209,7 @@ test_case 'packages of another repository are installed by its order in the list
 	}
 	lost=$(printf "%s" "{\"id\": \"lost\", \"cpus\": 0.1, \"mem\": 32, \"cmd\": \"exec sleep 100000\", \"labels\": {\"DCOS_COMMONS_UNINSTALL\": \"true\", \"DCOS_PACKAGE_FRAMEWORK_NAME\": \"lost\"}}" | base64 -w0)
 	{ package lost 1 0 | jq --arg template "$lost" ".marathon.v2AppMustacheTemplate = \$template | del(.resource)"
+		package stepwise 1 0 | jq "del(.downgradesTo) | .upgradesFrom = []"; package stepwise 2 1; package stepwise 3 2 | jq ".upgradesFrom = [\"2\"] | .downgradesTo = []"
 		package sleeper 1.0 0; package sleeper 1.1 1; package marathon-lb 9.9 9; package managed 1 0 | jq ".manager = {packageName: \"boss\"}"
 		package broken 1 0 | jq --arg template "$(printf "{\"id\": {{service.name}}}" | base64 -w0)" ".marathon.v2AppMustacheTemplate = \$template"
 		package sized 1 0 | jq --arg template "$(printf "{\"id\": \"sized\", \"cmd\": \"true\", \"cpus\": {{resource.cpus}}, \"env\": {\"A\": \"{{resource.assets.uris.a}}\"}}" | base64 -w0)" \
@@ -239,6 +240,18 @@ test_case 'packages of another repository are installed by its order in the list
 	cosmos 200 repository/list null                  # as the genuine command asks
 	json ".repositories | length == 2"
 	dcos package describe --package-version=1.14.2 marathon-lb | jq -e ".version == \"1.14.2\""
+'
+
+test_case 'a change of version that the package excludes is refused' '
+	dcos package install --yes --app --app-id=/stepwise --package-version=1 stepwise
+	change() { cosmos "$1" service/update "{\"appId\": \"/stepwise\", \"packageVersion\": \"$2\"}"; }
+	change 400 3
+	json ".data.validVersions == [\"2\"]"
+	change 200 2
+	change 200 3
+	change 400 1
+	json ".type == \"BadVersionUpdate\" and .data.updateVersion == \"1\" and .data.validVersions == [\"2\"]"
+	dcos package uninstall --yes --wait stepwise
 '
 
 test_case 'an installed package is upgraded, and rolled back' '

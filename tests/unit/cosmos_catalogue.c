@@ -150,6 +150,29 @@ TEST(cosmos_catalogue, labels_without_quotes_become_text)
 	catalogue_fini(&c);
 }
 
+TEST(cosmos_catalogue, the_last_of_repeated_members_counts)
+{
+	struct catalogue c = load(TWO);
+	struct package p = c.rows[0];
+	p.template = STR("{\"id\":\"a\",\"labels\":{\"a\":\"1\"},\"labels\":{\"b\":\"2\"}}");
+	yyjson_val *app = app_of(&c, &p, "{}", NULL);
+	EQ_STR(json_str(app, "labels.a", ""), "");
+	EQ_STR(json_str(app, "labels.b", ""), "2");
+	catalogue_fini(&c);
+}
+
+TEST(cosmos_catalogue, definitions_of_many_apps_leave_room_for_the_response)
+{
+	struct catalogue c = built_in();
+	AUTO_ARENA struct arena a = { .max = 2 * MIB };
+	yyjson_val *labels = json_at(marathon_lb(&c, "{}", NULL), "labels");
+	struct origin origin;
+	for (int i = 0; i < 200; i++)
+		TRUE(origin_read(&a, labels, &origin));
+	FALSE(arena_full(&a));
+	catalogue_fini(&c);
+}
+
 /* Two instances would not share their data. */
 TEST(cosmos_catalogue, built_in_packages_with_a_volume_have_one_instance)
 {

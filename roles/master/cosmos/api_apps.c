@@ -121,6 +121,17 @@ static void choose_password(struct http_req *r, struct install *in, struct rende
 		option_note(&in->notes, in->password.risk);
 }
 
+/* Warns if a repository that takes priority over the package's own could not be searched. */
+static void note_skipped_repository(struct http_req *r, struct install *in)
+{
+	struct repositories *all = in->ask->cosmos->repositories;
+	const struct repository *missing = repositories_unreachable_before(all, in->package->source);
+	if (missing)
+		option_note(&in->notes, arena_printf(&r->arena,
+			"Repository [%s] cannot be fetched, so package [%s] comes from %s",
+			missing->name, in->package->name, in->package->source));
+}
+
 static void create_app(struct http_req *r, void *arg)
 {
 	struct install *in = arg;
@@ -144,6 +155,7 @@ static void install(struct http_req *r)
 	in->package = package_copy(&r->arena, in->package);      /* must outlive the Marathon request */
 	in->options = wish.options;
 	in->notes.arena = &r->arena;
+	note_skipped_repository(r, in);
 	if (!wish.package->template.p && in->ask->version > 1) {
 		reply_installed(r, in, NULL);        /* the package has no app */
 		return;

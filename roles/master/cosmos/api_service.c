@@ -194,6 +194,42 @@ static void note_older(struct http_req *r, struct package_service *s, const stru
 								"change back: --package-version=%s", next->version, now->version, now->version));
 }
 
+/* A package that lists no versions for a direction allows every change in that direction. */
+static bool may_change(const struct package *now, const struct package *next)
+{
+	yyjson_val *up = yyjson_obj_get(next->definition, "upgradesFrom");
+	yyjson_val *down = yyjson_obj_get(now->definition, "downgradesTo");
+	if (cstr_eq(now->version, next->version))
+		return true;
+	if (cstr_eq(next->source, CATALOGUE_URI) && !cstr_eq(now->source, CATALOGUE_URI))
+		return true;             /* built-in packages list only built-in versions */
+	return !(next->release < now->release ? down : up) ||
+	       allows(up, now->version) || allows(down, next->version);
+}
+
+static void fail_version(struct http_req *r, const struct catalogue *c, const struct package *now,
+			 const struct package *next)
+{
+	AUTO_BUF struct buf data = BUF_INIT, valid = BUF_INIT;
+	struct jw w = jw_start(&data);
+	jw_obj(&w, NULL);
+	jw_str(&w, "currentVersion", now->version);
+	jw_str(&w, "updateVersion", next->version);
+	jw_arr(&w, "validVersions");
+	for (const struct package *p = c->rows; p < c->rows + c->count; p++) {
+		if (!cstr_eq(p->name, now->name) || cstr_eq(p->version, now->version) ||
+		    !may_change(now, p))
+			continue;
+		jw_str(&w, NULL, p->version);
+		buf_printf(&valid, "%s%s", valid.len > 0 ? ", " : "", p->version);
+	}
+	jw_end(&w);
+	jw_end(&w);
+	ask_fail(r, COSMOS_BAD_VERSION_UPDATE, buf_cstr(&data),
+		 "Package [%s] does not support a change from version [%s] to [%s]. "
+		 "Valid versions: [%s]", now->name, now->version, next->version, buf_cstr(&valid));
+}
+
 static void replace_app(struct http_req *r, void *arg)
 {
 	struct package_service *s = arg;
@@ -224,6 +260,10 @@ static void update(struct http_req *r, struct package_service *s, const struct p
 	if (!wish.package) {
 		ask_fail(r, COSMOS_VERSION_NOT_FOUND, ask_data(r, "packageVersion", version),
 			 "Version [%s] of package [%s] not found", version, now->name);
+		return;
+	}
+	if (!may_change(now, wish.package)) {
+		fail_version(r, packages_of(s->ask->cosmos), now, wish.package);
 		return;
 	}
 	if (yyjson_equals(wish.package->definition, now->definition))

@@ -6,6 +6,7 @@
 	/* constant                           status  type */ \
 	X(COSMOS_AMBIGUOUS_APP_ID,               400, "AmbiguousAppId") \
 	X(COSMOS_APP_ID_CHANGED,                 400, "AppIdChanged") \
+	X(COSMOS_BAD_VERSION_UPDATE,             400, "BadVersionUpdate") \
 	X(COSMOS_CONCURRENT_ACCESS,              400, "ConcurrentAccess") \
 	X(COSMOS_CUSTOM_MANAGER_ERROR,           400, "CustomPackageManagerError") \
 	X(COSMOS_CUSTOM_MANAGER_NOT_FOUND,       400, "CustomPackageManagerNotFound") \

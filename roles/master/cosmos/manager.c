@@ -13,7 +13,8 @@ struct passing {                         /* in the request's arena */
 
 const char *manager_of(const struct ask *q, yyjson_val *definition)
 {
-	return json_str(q->body, "managerId", json_str(definition, "manager.packageName", NULL));
+	const char *named = json_str(q->body, "managerId", "");
+	return named[0] ? named : json_str(definition, "manager.packageName", NULL);
 }
 
 static void fail(struct http_req *r, const char *manager, const struct marathon_answer *a)
@@ -63,7 +64,8 @@ void manager_ask(struct http_req *r, struct ask *q, const char *manager, const c
 	int version = cstr_eq(q->name, "package.install") ? 2 : 1;
 	const char *const types[] = { arena_printf(&r->arena, "Content-Type: %s", media_request(&r->arena, q->name)),
 				      arena_printf(&r->arena, "Accept: %s", media_response(&r->arena, q->name, version)) };
-	*p = (struct passing){ .manager = manager, .done = done, .arg = arg };
+	*p = (struct passing){ .done = done, .arg = arg };
+	p->manager = arena_strdup(&r->arena, manager);   /* the catalogue may be refetched meanwhile */
 	buf_puts(&path, "/service");
 	url_encode_path(&path, str_of(manager));
 	buf_putc(&path, '/');

@@ -116,7 +116,8 @@ static const char *type_of(yyjson_val *v)
 
 static bool of_type(yyjson_val *v, const char *type)
 {
-	return cstr_eq(type_of(v), type) || (yyjson_is_num(v) && cstr_eq(type, "number"));
+	return cstr_eq(type_of(v), type) || cstr_eq(type, "any") ||
+	       (yyjson_is_num(v) && cstr_eq(type, "number"));
 }
 
 static bool of_types(yyjson_val *v, yyjson_val *types)

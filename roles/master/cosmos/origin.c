@@ -125,6 +125,8 @@ static yyjson_val *unpacked_definition(struct arena *a, const char *label)
 {
 	struct str envelope, packed, text;
 	yyjson_val *root, *definition;
+	if (a->used > a->max / 2)        /* very many apps: leave room for the response */
+		return NULL;
 	if (!decoded(a, label, &envelope) || json_parse_in(a, envelope, &root, NULL) != 0)
 		return NULL;
 	if (!decoded(a, json_str(root, "data", NULL), &packed) || !gunzip(a, packed, &text))

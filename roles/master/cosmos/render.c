@@ -73,19 +73,19 @@ static yyjson_val *context_of(yyjson_mut_doc *doc, const struct render_wish *wis
 }
 
 /* Copies the labels, converting numbers and booleans to strings. */
-static yyjson_mut_val *labels_of(yyjson_mut_doc *doc, yyjson_val *app)
+static yyjson_mut_val *labels_of(yyjson_mut_doc *doc, yyjson_mut_val *app)
 {
 	yyjson_mut_val *out = yyjson_mut_obj(doc);
-	yyjson_val *key, *value;
+	yyjson_mut_val *key, *value;
 	size_t i, n;
-	yyjson_obj_foreach(yyjson_obj_get(app, "labels"), i, n, key, value) {
-		bool bare = yyjson_is_num(value) || yyjson_is_bool(value);
-		AUTO_FREE char *text = bare ? yyjson_val_write(value, 0, NULL) : NULL;
-		yyjson_mut_val *name = yyjson_val_mut_copy(doc, key);
+	yyjson_mut_obj_foreach(yyjson_mut_obj_get(app, "labels"), i, n, key, value) {
+		bool bare = yyjson_mut_is_num(value) || yyjson_mut_is_bool(value);
+		AUTO_FREE char *text = bare ? yyjson_mut_val_write(value, 0, NULL) : NULL;
+		yyjson_mut_val *name = yyjson_mut_val_mut_copy(doc, key);
 		if (text)
 			yyjson_mut_obj_add(out, name, yyjson_mut_strcpy(doc, text));
-		else if (yyjson_is_str(value))
-			yyjson_mut_obj_add(out, name, yyjson_val_mut_copy(doc, value));
+		else if (yyjson_mut_is_str(value))
+			yyjson_mut_obj_add(out, name, yyjson_mut_val_mut_copy(doc, value));
 	}
 	return out;
 }
@@ -118,9 +118,10 @@ enum cosmos_error render_app(yyjson_mut_doc *doc, const struct render_wish *wish
 		return COSMOS_TEMPLATE_MUST_BE_JSON_OBJECT;
 	}
 	*out = yyjson_val_mut_copy(doc, app);
+	json_keep_last(*out);                    /* as Cosmos does, if "labels" appears twice */
 	if (wish->app_id)
 		yyjson_mut_obj_put(*out, yyjson_mut_str(doc, "id"), yyjson_mut_strcpy(doc, wish->app_id));
-	yyjson_mut_val *labels = labels_of(doc, app);
+	yyjson_mut_val *labels = labels_of(doc, *out);
 	origin_write(doc, labels, faults->arena, wish);
 	yyjson_mut_obj_put(*out, yyjson_mut_str(doc, "labels"), labels);
 	return COSMOS_OK;

@@ -221,12 +221,18 @@ void repositories_use(struct repositories *s, struct http_req *r, void (*then)(s
 
 const struct catalogue *repositories_packages(const struct repositories *s) { return &s->merged; }
 
-const struct repository *repositories_unreachable(const struct repositories *s)
+const struct repository *repositories_unreachable_before(const struct repositories *s,
+							 const char *uri)
 {
-	for (size_t i = 0; i < s->count; i++)
+	for (size_t i = 0; i < s->count && !cstr_eq(s->rows[i]->uri, uri); i++)
 		if (!s->rows[i]->packages)
 			return s->rows[i];
 	return NULL;
+}
+
+const struct repository *repositories_unreachable(const struct repositories *s)
+{
+	return repositories_unreachable_before(s, NULL);
 }
 
 /* ---- changing the list ---- */

@@ -34,6 +34,9 @@ void repositories_use(struct repositories *s, struct http_req *r, void (*then)(s
 const struct catalogue *repositories_packages(const struct repositories *s);
 /* Returns the first repository that was never fetched (so packages may be missing), or NULL. */
 const struct repository *repositories_unreachable(const struct repositories *s);
+/* The same, among the repositories listed before `uri`. */
+const struct repository *repositories_unreachable_before(const struct repositories *s,
+							 const char *uri);
 /* Returns this master's copy of the list, in priority order. */
 struct repository *const *repositories_list(struct repositories *s, size_t *out_count);
 
