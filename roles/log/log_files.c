@@ -102,9 +102,11 @@ static void each_below(struct dir_walk *w, int dir_fd, const char *name, const c
 {
 	int fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
-	for (struct dirent *e; d && (e = readdir(d));)
+	for (struct dirent *e; d && (e = readdir(d));) {
+		AUTO_FREE char *below = xasprintf("%s/%s", path, e->d_name);
 		if (e->d_name[0] != '.')
-			fn(w, dirfd(d), e->d_name, arena_printf(w->out->arena, "%s/%s", path, e->d_name));
+			fn(w, dirfd(d), e->d_name, below);
+	}
 	if (d)
 		(void)closedir(d);
 }
@@ -116,7 +118,7 @@ static void on_file(struct dir_walk *w, int dir_fd, const char *name, const char
 	for (size_t i = 0; i < ARRAY_LEN(streams); i++)
 		if (split_age(str_of(name), str_of(streams[i]), &s->age) && fstatat(dir_fd, name, &s->st, AT_SYMLINK_NOFOLLOW) == 0) {
 			s->file = streams[i];
-			s->path = path;
+			s->path = arena_strdup(w->out->arena, path);
 			add(w->out, s, w->since_us);
 		}
 }

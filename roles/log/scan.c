@@ -5,8 +5,10 @@
 #include <ctype.h>
 #include <emmintrin.h>
 #include <stdio.h>
+#include <time.h>
 
 #include "net/base/time.h"
+#include "net/json.h"
 
 #define HEAD_BYTES 200                   /* the level must be within this prefix */
 #define TIME_BYTES 64                    /* the timestamp must start within this prefix */
@@ -15,6 +17,9 @@
 #define ZONE_APART_US (26 * HOUR)        /* and by at most this */
 #define EARLY_US (2 * SEC)               /* mtime may lag the program's clock */
 #define LATE_US (30 * SEC)               /* a line may wait in the program's buffer */
+#define EARLIEST_US (946684800 * SEC)    /* 2000: earlier dates are data, such as Go's zero time */
+#define SHORT_YEAR_US (90 * DAY)         /* an older yy/mm/dd is probably dd/mm/yy */
+#define PATH_BYTES_MAX 256               /* of a nested field's name; bounds the recursion */
 
 /* ---- text ---- */
 
@@ -105,6 +110,10 @@ static const struct { struct str word; enum log_severity severity; } severities[
 	{ WORD("warn"), SEVERITY_WARN }, { WORD("warning"), SEVERITY_WARN },
 	{ WORD("info"), SEVERITY_INFO }, { WORD("notice"), SEVERITY_INFO },
 	{ WORD("debug"), SEVERITY_DEBUG }, { WORD("trace"), SEVERITY_DEBUG },
+	/* .NET, Serilog, zerolog */
+	{ WORD("ftl"), SEVERITY_ERROR }, { WORD("wrn"), SEVERITY_WARN },
+	{ WORD("inf"), SEVERITY_INFO }, { WORD("dbg"), SEVERITY_DEBUG },
+	{ WORD("dbug"), SEVERITY_DEBUG }, { WORD("trce"), SEVERITY_DEBUG },
 };
 
 /* Called for nearly every word of a log, so it checks length and first letter first. */
@@ -118,27 +127,45 @@ enum log_severity scan_severity_of(struct str word)
 	return SEVERITY_NONE;
 }
 
+static enum log_severity severity_of_letter(char letter)
+{
+	switch (letter) {
+	case 'D': return SEVERITY_DEBUG;
+	case 'I': return SEVERITY_INFO;
+	case 'W': return SEVERITY_WARN;
+	case 'E':
+	case 'F': return SEVERITY_ERROR;
+	default: return SEVERITY_NONE;
+	}
+}
+
 /* "W1224 07:21:24.123456 …" */
 static enum log_severity glog_severity(struct str line)
 {
-	static const struct { char letter; enum log_severity severity; } letters[] = {
-		{ 'I', SEVERITY_INFO }, { 'W', SEVERITY_WARN }, { 'E', SEVERITY_ERROR }, { 'F', SEVERITY_ERROR },
-	};
 	if (line.len < 6 || line.p[5] != ' ')
 		return SEVERITY_NONE;
 	for (size_t i = 1; i < 5; i++)
 		if (!isdigit((unsigned char)line.p[i]))
 			return SEVERITY_NONE;
-	for (size_t i = 0; i < ARRAY_LEN(letters); i++)
-		if (letters[i].letter == line.p[0])
-			return letters[i].severity;
-	return SEVERITY_NONE;
+	return severity_of_letter(line.p[0]);
+}
+
+/* {"t":{"$date":"…"},"s":"W",… */
+static enum log_severity mongodb_severity(struct str line)
+{
+	const struct str key = STR("\"s\":\"");
+	ssize_t at = str_starts(line, STR("{\"t\":{\"$date\"")) ? scan_find(line, key, false) : -1;
+	if (at < 0 || (size_t)at + key.len == line.len)
+		return SEVERITY_NONE;
+	return severity_of_letter(line.p[(size_t)at + key.len]);
 }
 
 /* Parses "level": "warn", or a numeric level of pino and Bunyan, where 40 is a warning. */
 static enum log_severity json_severity(struct str line)
 {
-	static const struct str keys[] = { WORD("\"level\":"), WORD("\"severity\":") };
+	static const struct str keys[] = {
+		WORD("\"level\":"), WORD("\"severity\":"), WORD("\"LogLevel\":"),
+	};
 	for (size_t i = 0; i < ARRAY_LEN(keys) && str_starts(line, STR("{")); i++) {
 		ssize_t at = scan_find(line, keys[i], false);
 		uint64_t n;
@@ -148,12 +175,32 @@ static enum log_severity json_severity(struct str line)
 		struct str value = skip(str_from(line, (size_t)at + keys[i].len), " \"");
 		while (len < value.len && isalnum((unsigned char)value.p[len]))
 			len++;
+		if (str_ieq(str_head(value, len), STR("information")))
+			return SEVERITY_INFO;
 		if (!str_u64(str_head(value, len), &n) || n < 10)
 			return scan_severity_of(str_head(value, len));
 		return n >= 50 ? SEVERITY_ERROR : n >= 40 ? SEVERITY_WARN : n >= 30 ? SEVERITY_INFO
 										    : SEVERITY_DEBUG;
 	}
-	return SEVERITY_NONE;
+	return mongodb_severity(line);
+}
+
+/*
+ * Returns the level of the word from `start` to `end`. Some words are levels only in a context:
+ * "E! " of Telegraf, "+0000 E  NETWORK" of MongoDB before 4.4, and "fail: Category[7]" of .NET.
+ */
+static enum log_severity word_severity(struct str line, size_t start, size_t end)
+{
+	struct str word = str_n(line.p + start, end - start), rest = str_from(line, end);
+	if (word.len == 1 && (start == 0 || word.p[-1] == ' ')) {
+		bool after_zone = start == strlen("2026-12-24T07:21:24.000+0000 ") &&
+				  line.p[strlen("2026-12-24")] == 'T';
+		if (str_starts(rest, STR("! ")) || (after_zone && str_starts(rest, STR(" "))))
+			return severity_of_letter(word.p[0]);
+	}
+	if (str_eq(word, STR("fail")) && str_starts(rest, STR(": ")) && str_find(rest, '[') >= 0)
+		return SEVERITY_ERROR;
+	return scan_severity_of(word);
 }
 
 /* Returns the length of the colour sequence at the start of s, such as ESC [31m, or 0. */
@@ -173,8 +220,9 @@ enum log_severity scan_severity(struct str line)
 		size_t start = i;
 		while (i < len && isalpha((unsigned char)line.p[i]))
 			i++;
-		found = scan_severity_of(str_n(line.p + start, i - start));
-		if (i == start)
+		if (i > start)
+			found = word_severity(line, start, i);
+		else
 			i += MAX(colour_len(str_from(line, i)), (size_t)1);
 	}
 	return found;
@@ -190,19 +238,90 @@ static bool value_follows(struct str rest, struct str value)
 	struct str at = skip(skip(rest, "\""), " ");
 	if (at.len == 0 || (*at.p != '=' && *at.p != ':'))
 		return false;
-	at = skip(skip(str_from(at, 1), " "), "\"'");
-	return str_starts(at, value) && ends_value(str_from(at, value.len));
+	at = skip(str_from(at, 1), " ");
+	struct str quote = str_head(at, at.len > 0 && (*at.p == '"' || *at.p == '\''));
+	at = str_from(at, quote.len);
+	if (!str_starts(at, value))
+		return false;
+	at = str_from(at, value.len);
+	return quote.len > 0 ? str_starts(at, quote) : ends_value(at);
+}
+
+/* Whether a name that follows `before` is only the end of a longer one. "--status" is not. */
+static bool ends_in_name(struct str before)
+{
+	if (str_ends(before, STR("-")))
+		before.len--;
+	if (before.len == 0)
+		return false;
+	char last = before.p[before.len - 1];
+	return isalnum((unsigned char)last) || last == '_' || last == '.';
+}
+
+static bool text_has_field(struct str line, struct str field, struct str value)
+{
+	size_t at = 0;
+	for (ssize_t n; (n = scan_find(str_from(line, at), field, false)) >= 0; at += field.len) {
+		at += (size_t)n;
+		if (!ends_in_name(str_head(line, at)) &&
+		    value_follows(str_from(line, at + field.len), value))
+			return true;
+	}
+	return false;
+}
+
+/* Returns a JSON scalar as text. Numbers must have been read as raw. */
+static struct str scalar_text(yyjson_val *v)
+{
+	if (yyjson_is_str(v))
+		return str_n(yyjson_get_str(v), yyjson_get_len(v));
+	if (yyjson_is_raw(v))
+		return str_n(yyjson_get_raw(v), yyjson_get_len(v));
+	return str_of(yyjson_is_null(v) ? "null" : yyjson_is_true(v) ? "true" : "false");
+}
+
+/* Whether `path` leads to `value`. Keys may contain dots themselves. */
+static bool object_has_field(yyjson_val *object, struct str path, struct str value)
+{
+	yyjson_val *key, *v;
+	size_t i, n;
+	yyjson_obj_foreach(object, i, n, key, v) {
+		if (!str_starts(path, scalar_text(key)))
+			continue;
+		struct str rest = str_from(path, yyjson_get_len(key));
+		if (rest.len == 0 && !yyjson_is_ctn(v) && str_eq(scalar_text(v), value))
+			return true;
+		if (str_starts(rest, STR(".")) && object_has_field(v, str_from(rest, 1), value))
+			return true;
+	}
+	return false;
 }
 
 bool scan_has_field(struct str line, struct str field, struct str value)
 {
-	for (ssize_t at; (at = scan_find(line, field, false)) >= 0; line = str_from(line, (size_t)at + field.len)) {
-		char before = at > 0 ? line.p[at - 1] : ' ';
-		if (!isalnum((unsigned char)before) && before != '_' && before != '.' &&
-		    value_follows(str_from(line, (size_t)at + field.len), value))
-			return true;
+	if (text_has_field(line, field, value))
+		return true;
+	/* Only nested members and escaped strings need the slower parser. */
+	ssize_t brace = str_find(line, '{');
+	if (brace < 0 || field.len > PATH_BYTES_MAX ||
+	    (str_find(field, '.') < 0 && str_find(line, '\\') < 0))
+		return false;
+	line = str_from(line, (size_t)brace);
+	const yyjson_read_flag flags = YYJSON_READ_NUMBER_AS_RAW | YYJSON_READ_STOP_WHEN_DONE;
+	AUTO_JSON yyjson_doc *doc = yyjson_read(line.p, line.len, flags);
+	return object_has_field(yyjson_doc_get_root(doc), field, value);
+}
+
+struct str scan_plain_part(struct str value)
+{
+	struct str longest = str_head(value, 0);
+	for (size_t start = 0, i = 0; i < value.len; i++) {
+		if (!isalnum((unsigned char)value.p[i]) && !strchr(" .-_:", value.p[i]))
+			start = i + 1;
+		else if (i + 1 - start > longest.len)
+			longest = str_n(value.p + start, i + 1 - start);
 	}
-	return false;
+	return longest;
 }
 
 /* ---- times ---- */
@@ -253,30 +372,85 @@ static bool read_iso(const char *at, size_t len, struct stamp *out)
 	return time_parse_iso(str_of(text), &out->unix_us);
 }
 
+/* Returns the number of the month whose three letters are at `at`, or 0. */
+static int month_of(const char *at)
+{
+	static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
+	for (size_t i = 0; i < 12; i++)
+		if (memcmp(months + 3 * i, at, 3) == 0)
+			return (int)i + 1;
+	return 0;
+}
+
 /* "24/Dec/2026:07:21:24 +0000", or "24/Dec/2026:07:21:24.655" as HAProxy writes it */
 static bool read_access(const char *at, size_t len, struct stamp *out)
 {
-	static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
-	char month[4], text[64];
+	char text[64];
 	bool zone = has_form(at, len, "dd/aaa/dddd:dd:dd:dd ") && len >= 26;
 	if (!zone && !has_form(at, len, "dd/aaa/dddd:dd:dd:dd.ddd]"))
 		return false;
-	(void)str_put(month, sizeof(month), str_n(at + 3, 3));
-	const char *found = strstr(months, month);
-	if (!found)
-		return false;
-	(void)snprintf(text, sizeof(text), "%.4s-%02d-%.2sT%.8s%.*s%s", at + 7, (int)(found - months) / 3 + 1, at, at + 12,
+	(void)snprintf(text, sizeof(text), "%.4s-%02d-%.2sT%.8s%.*s%s", at + 7, month_of(at + 3), at, at + 12,
 		       zone ? 5 : 4, zone ? at + 21 : at + 20, zone ? "" : "Z");
 	out->has_zone = zone;
 	return time_parse_iso(str_of(text), &out->unix_us);
 }
 
-static bool find_stamp(struct str line, struct stamp *out)
+/* Parses "Dec  4 07:21:24" and the `fraction` bytes after it, which the caller has matched. */
+static bool read_month_day(const char *at, size_t fraction, int year, struct stamp *out)
 {
+	char text[64];
+	(void)snprintf(text, sizeof(text), "%04d-%02d-%c%cT%.*s", year, month_of(at),
+		       at[4] == ' ' ? '0' : at[4], at[5], (int)(strlen("07:21:24") + fraction),
+		       at + 7);
+	out->has_zone = false;
+	return time_parse_iso(str_of(text), &out->unix_us);
+}
+
+/* "[Thu Dec 24 07:21:24.655123 2026]", with or without the fraction */
+static bool read_apache(struct str line, struct stamp *out)
+{
+	static const char form[] = "[aaa aaa dd dd:dd:dd";
+	uint64_t year;
+	if (!has_form(line.p, line.len, form))
+		return false;
+	struct str after = str_from(line, strlen(form)), rest = skip(after, ".0123456789");
+	return has_form(rest.p, rest.len, " dddd]") && str_u64(str_n(rest.p + 1, 4), &year) &&
+	       read_month_day(line.p + strlen("[Thu "), after.len - rest.len, (int)year, out);
+}
+
+/* "Dec 24 07:21:24 " (RFC 3164), in the last year that does not put it after latest_us */
+static bool read_syslog(struct str line, int64_t latest_us, struct stamp *out)
+{
+	const time_t limit = (latest_us + ZONE_APART_US) / SEC;
+	struct tm tm;
+	if (!has_form(line.p, line.len, "aaa dd dd:dd:dd ") &&
+	    !has_form(line.p, line.len, "aaa  d dd:dd:dd "))
+		return false;
+	return gmtime_r(&limit, &tm) && read_month_day(line.p, 0, 1900 + tm.tm_year, out) &&
+	       (out->unix_us <= limit * SEC || read_month_day(line.p, 0, 1899 + tm.tm_year, out));
+}
+
+/* "26/12/24 07:21:24 " */
+static bool read_spark(struct str line, int64_t latest_us, struct stamp *out)
+{
+	char text[32];
+	if (!has_form(line.p, line.len, "dd/dd/dd dd:dd:dd "))
+		return false;
+	(void)snprintf(text, sizeof(text), "20%.17s", line.p);
+	return read_iso(text, strlen(text), out) && out->unix_us > latest_us - SHORT_YEAR_US;
+}
+
+static bool find_stamp(struct str line, int64_t latest_us, struct stamp *out)
+{
+	if (read_apache(line, out) || read_syslog(line, latest_us, out) ||
+	    read_spark(line, latest_us, out))
+		return out->unix_us >= EARLIEST_US;
 	for (size_t i = 0; i < line.len && i < TIME_BYTES; i++) {
 		if (!isdigit((unsigned char)line.p[i]) || (i > 0 && isdigit((unsigned char)line.p[i - 1])))
 			continue;
-		if (read_iso(line.p + i, line.len - i, out) || read_access(line.p + i, line.len - i, out))
+		struct str s = str_from(line, i);
+		if ((read_iso(s.p, s.len, out) || read_access(s.p, s.len, out)) &&
+		    out->unix_us >= EARLIEST_US)
 			return true;
 	}
 	return false;
@@ -285,7 +459,7 @@ static bool find_stamp(struct str line, struct stamp *out)
 bool scan_time_shifted(struct str line, int64_t latest_us, int64_t shift_us, int64_t *out_unix_us)
 {
 	struct stamp s;
-	if (!find_stamp(line, &s))
+	if (!find_stamp(line, latest_us, &s))
 		return false;
 	int64_t at = s.unix_us + (s.has_zone ? 0 : shift_us);
 	if (at > latest_us + TIME_SLACK_US)
@@ -304,7 +478,7 @@ int64_t scan_zone_shift(struct str tail, int64_t written_us)
 	struct stamp s;
 	for (;;) {
 		ssize_t newline = str_rfind(tail, '\n');
-		if (find_stamp(str_from(tail, (size_t)(newline + 1)), &s))
+		if (find_stamp(str_from(tail, (size_t)(newline + 1)), written_us, &s))
 			break;
 		if (newline <= 0)
 			return 0;

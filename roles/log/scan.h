@@ -24,12 +24,18 @@ ssize_t scan_find(struct str text, struct str needle, bool fold);
 enum log_severity scan_severity_of(struct str word);
 /* Returns a line's level: from a JSON field, glog's letter, or the first word that names one. */
 enum log_severity scan_severity(struct str line);
-/* Whether the line contains a field such as `status=500` or `"status": "500"`. */
-bool scan_has_field(struct str line, struct str field, struct str value);
 /*
- * Parses the timestamp near the start of a line: ISO 8601, or access log style
- * "[24/Dec/2026:07:21:24 +0000]". Returns false if there is none, or if it is more than an hour
- * after `latest_us` and must therefore be part of the message.
+ * Whether the line contains a field such as `status=500` or `"status": "500"`. The field
+ * "http.status" also matches {"http": {"status": 500}}.
+ */
+bool scan_has_field(struct str line, struct str field, struct str value);
+/* Returns the longest part of a field's value that JSON writers do not escape. */
+struct str scan_plain_part(struct str value);
+/*
+ * Parses the timestamp near the start of a line: ISO 8601, access log style
+ * "[24/Dec/2026:07:21:24 +0000]", or that of Apache's error log, syslog or Spark. Returns false if
+ * there is none. A time before 2000, or more than an hour after `latest_us`, belongs to the
+ * message.
  */
 bool scan_time(struct str line, int64_t latest_us, int64_t *out_unix_us);
 /* Like scan_time, but adds shift_us to a timestamp without a zone. */

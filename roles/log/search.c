@@ -422,7 +422,7 @@ static bool read_fields(struct log_search *s, struct http_req *r)
 		q->fields[q->field_count].name = name;
 		q->fields[q->field_count++].value = value;
 		if (q->text.len == 0) {          /* a text search is faster than testing each line */
-			q->text = value;
+			q->text = scan_plain_part(value);
 			q->fold = false;
 		}
 	}

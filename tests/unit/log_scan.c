@@ -96,6 +96,61 @@ TEST(log_scan, times_of_usual_forms)
 	FALSE(scan_time(STR("hello"), want, &at));
 }
 
+TEST(log_scan, times_of_apache_spark_and_syslog)
+{
+	static const char *const lines[] = {
+		"[Fri Dec 04 07:21:24.000 2026] [core:error] x", "[Fri Dec 04 07:21:24 2026] [error] x",
+		"26/12/04 07:21:24 INFO x", "Dec  4 07:21:24 host sshd[7]: x", "Dec 04 07:21:24 host x",
+	};
+	int64_t at = 0, want;
+	TRUE(time_parse_iso(STR("2026-12-04 07:21:24"), &want));
+	for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
+		TRUE(scan_time(str_of(lines[i]), want + 40 * DAY, &at));         /* in the next year */
+		EQ_INT(at, want);
+	}
+	FALSE(scan_time(STR("04/12/26 07:21:24 INFO x"), want, &at));
+	FALSE(scan_time(STR("Foo  4 07:21:24 host x"), want, &at));
+}
+
+TEST(log_scan, zero_times_are_not_the_time_of_a_line)
+{
+	int64_t at = 0, want = 1798096884 * SEC;
+	FALSE(scan_time(STR("synced=0001-01-01T00:00:00Z"), want, &at));
+	TRUE(scan_time(STR("synced=1970-01-01T00:00:00Z now=2026-12-24T07:21:24Z"), want, &at));
+	EQ_INT(at, want);
+}
+
+TEST(log_scan, levels_of_mongodb_dotnet_and_telegraf)
+{
+	EQ_INT(scan_severity(STR("{\"t\":{\"$date\":\"x\"},\"s\":\"W\",\"msg\":\"error\"}")), SEVERITY_WARN);
+	EQ_INT(scan_severity(STR("2026-12-24T07:21:24.000+0000 E  NETWORK  [conn] x")), SEVERITY_ERROR);
+	EQ_INT(scan_severity(STR("fail: Shop.Orders[13]")), SEVERITY_ERROR);
+	EQ_INT(scan_severity(STR("{\"LogLevel\":\"Information\",\"Message\":\"error\"}")), SEVERITY_INFO);
+	EQ_INT(scan_severity(STR("[07:21:24 WRN] slow")), SEVERITY_WARN);
+	EQ_INT(scan_severity(STR("2026-12-24T07:21:24Z W! [agent] error")), SEVERITY_WARN);
+	EQ_INT(scan_severity(STR("pass: 3 fail: 0, I think")), SEVERITY_NONE);
+}
+
+TEST(log_scan, fields_may_be_nested_dotted_or_escaped)
+{
+	struct str line = STR("12:00 {\"a\":{\"b\":1.50,\"c.d\":{\"e\":true}},\"f.g\":2,\"p\":\"\\/x\"} end");
+	TRUE(scan_has_field(line, STR("a.b"), STR("1.50")));
+	TRUE(scan_has_field(line, STR("a.c.d.e"), STR("true")));
+	TRUE(scan_has_field(line, STR("f.g"), STR("2")));
+	TRUE(scan_has_field(line, STR("p"), STR("/x")));
+	FALSE(scan_has_field(line, STR("f.b"), STR("1.50")));
+	FALSE(scan_has_field(line, STR("a.c.d"), STR("false")));
+	TRUE(str_eq(scan_plain_part(STR("/a/long.one/b")), STR("long.one")));
+}
+
+TEST(log_scan, a_part_of_a_name_or_value_is_no_match)
+{
+	FALSE(scan_has_field(STR("{\"user\":\"ann smith\"}"), STR("user"), STR("ann")));
+	TRUE(scan_has_field(STR("user='ann smith'"), STR("user"), STR("ann smith")));
+	FALSE(scan_has_field(STR("x-status=500"), STR("status"), STR("500")));
+	TRUE(scan_has_field(STR("run --status=500"), STR("status"), STR("500")));
+}
+
 struct found { size_t count, offsets[8]; };
 
 static bool add(void *arg, size_t offset, struct str line UNUSED)
