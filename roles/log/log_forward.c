@@ -61,6 +61,7 @@ struct log_forward {
 	struct work work;
 	struct http_call *call;
 	bool reading, failing, unsaved, stopped;
+	int64_t refused;                 /* lines, since the last fully accepted batch */
 
 	/* owned by the worker */
 	int64_t since_us, all_us;        /* files older than since_us are done; all_us: last full scan */
@@ -402,11 +403,69 @@ static void on_failed(struct log_forward *f, const struct err *e)
 	rest(f, RETRY_US);
 }
 
+/* Logs the first refusal and, later, the total: a warning per batch would itself be forwarded. */
+static void count_refused(struct log_forward *f, int64_t lines)
+{
+	if (lines > 0 && f->refused == 0)
+		LOG(WARN, "the collector refuses log lines; they are not sent again, see its log",
+		    "lines=%lld to=%s", (long long)lines, f->url);
+	if (lines == 0 && f->refused > 0)
+		LOG(INFO, "the collector accepts all log lines again", "refused_lines=%lld to=%s",
+		    (long long)f->refused, f->url);
+	f->refused = lines > 0 ? f->refused + lines : 0;
+}
+
+/* Returns the count of OTLP's partial success, which JSON may carry as a string. */
+static int64_t rejected_in(const struct log_forward *f, struct str reply)
+{
+	static const char path[] = "partialSuccess.rejectedLogRecords";
+	AUTO_JSON yyjson_doc *doc = yyjson_read(reply.p, reply.len, 0);
+	yyjson_val *root = yyjson_doc_get_root(doc);
+	int64_t lines;
+	if (!str_i64(str_of(json_str(root, path, "")), &lines))
+		lines = json_int(root, path, 0);
+	return MIN(MAX(lines, (int64_t)0), (int64_t)f->lines);
+}
+
+static void post(struct log_forward *f, struct str body,
+		 void (*done)(struct http_call *c, const struct http_answer *a, const struct err *e))
+{
+	static const char *const headers[] = { "Content-Type: application/json", NULL };
+	struct http_call_spec spec = {
+		.method = POST, .url = f->url, .headers = headers, .body = body,
+		.timeout_us = TIMEOUT_SEC * SEC, .connect_timeout_us = TIMEOUT_SEC * SEC,
+	};
+	const struct http_call_events events = { .done = done };
+	f->call = http_call_start(f->lg->node.loop, &spec, &events, f);
+}
+
+/*
+ * OTLP forbids retrying a batch after HTTP 400, and it would block all later lines. But a wrong URL
+ * can cause that status too, and then the lines must wait. An empty request tells the two apart.
+ */
+static void on_probed(struct http_call *call, const struct http_answer *a, const struct err *e)
+{
+	struct log_forward *f = http_call_arg(call);
+	struct err refused = { 0 };
+	f->call = NULL;
+	if (e->code == 0 && (a->status < 300 || a->status == 422)) {     /* 422: no lines */
+		count_refused(f, (int64_t)f->lines);
+		on_taken(f);
+		return;
+	}
+	(void)err_set(&refused, E_IO, "the collector answered HTTP 400; does it take OTLP as JSON?");
+	on_failed(f, &refused);
+}
+
 static void on_sent(struct http_call *call, const struct http_answer *a, const struct err *e)
 {
 	struct log_forward *f = http_call_arg(call);
 	struct err refused = { 0 };
 	f->call = NULL;
+	if (e->code == 0 && a->status == 400) {
+		post(f, STR("{\"resourceLogs\":[]}"), on_probed);
+		return;
+	}
 	if (e->code == 0 && a->status == 413 && f->body_bytes > BODY_BYTES_MIN) {
 		f->body_bytes = MAX(MIN(f->body_bytes, f->batch.len) / 2, (size_t)BODY_BYTES_MIN);
 		rest(f, 0);
@@ -414,18 +473,12 @@ static void on_sent(struct http_call *call, const struct http_answer *a, const s
 	}
 	if (e->code == 0 && a->status >= 300)             /* a redirect delivers nothing */
 		(void)err_set(&refused, E_IO, "the collector answered HTTP %d", a->status);
-	if (e->code == 0 && refused.code == 0)
-		on_taken(f);
-	else
+	if (e->code != 0 || refused.code != 0) {
 		on_failed(f, e->code != 0 ? e : &refused);
-}
-
-static void send_otlp(struct log_forward *f)
-{
-	static const char *const headers[] = { "Content-Type: application/json", NULL };
-	struct http_call_spec spec = { .method = POST, .url = f->url, .headers = headers, .body = buf_view(&f->batch), .timeout_us = TIMEOUT_SEC * SEC,
-				       .connect_timeout_us = TIMEOUT_SEC * SEC };
-	f->call = http_call_start(f->lg->node.loop, &spec, &(struct http_call_events){ .done = on_sent }, f);
+		return;
+	}
+	count_refused(f, rejected_in(f, a->body));
+	on_taken(f);
 }
 
 static void log_forward_free(struct log_forward *f)
@@ -462,7 +515,7 @@ static void on_read(struct work *work)
 	if (f->err.code != 0)
 		on_failed(f, &f->err);
 	else if (f->lines > 0 && !f->syslog_host)
-		send_otlp(f);
+		post(f, buf_view(&f->batch), on_sent);
 	else
 		on_taken(f);
 }

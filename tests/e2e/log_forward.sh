@@ -99,6 +99,22 @@ test_case 'a collector that limits the size of requests gets smaller ones' '
 	stop_log
 '
 
+test_case 'lines that a collector refuses are reported and do not block later ones' '
+	echo "seventh 1 synced=0001-01-01T00:00:00Z" >>"$component"
+	start_log http://127.0.0.1:4318/wrong
+	eventually 20 grep "logs wait until they can be forwarded.*HTTP 400" "$WORK/log.out"
+	stop_log
+	start_log http://127.0.0.1:4318/v1/logs
+	eventually 20 arrived seventh 1
+	echo invalid-line >>"$component"
+	eventually 20 grep "the collector refuses log lines.* lines=1 " "$WORK/log.out"
+	echo "eighth 1 rejected-line" >>"$component"
+	eventually 20 arrived eighth 1
+	echo "ninth 1 line" >>"$component"
+	eventually 20 grep "accepts all log lines again refused_lines=2 " "$WORK/log.out"
+	stop_log
+'
+
 test_case 'an address that is none is refused' '
 	not dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward nowhere
 '

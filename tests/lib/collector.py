@@ -40,6 +40,9 @@ class Otlp(http.server.BaseHTTPRequestHandler):
         if self.path == "/small" and len(text) > 100000:
             self.send_error(413)
             return
+        if self.path == "/wrong" or b"invalid-line" in text:
+            self.send_error(400)
+            return
         if self.path == "/moved":
             self.send_response(301)
             self.send_header("Location", "/v1/logs")
@@ -54,11 +57,12 @@ class Otlp(http.server.BaseHTTPRequestHandler):
                 assert record["timeUnixNano"].isdigit()
                 lines.append((names.get("dcos.component") or names["dcos.task.id"]) + " " + record["body"]["stringValue"])
         keep(lines)
+        reply = b'{"partialSuccess":{"rejectedLogRecords":"1"}}' if b"rejected-line" in text else b"{}"
         self.send_response(200)
         self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", "2")
+        self.send_header("Content-Length", str(len(reply)))
         self.end_headers()
-        self.wfile.write(b"{}")
+        self.wfile.write(reply)
 
     def log_message(self, *_):
         pass
