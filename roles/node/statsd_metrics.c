@@ -30,24 +30,55 @@ static bool read_kind(struct str s, char *out)
 	return false;
 }
 
-/* Parses one line. Returns false if it is malformed. */
-static bool read_line(struct str line, struct statsd_line *out)
+static struct str tags_of(struct str rest)
 {
-	struct str rest = line;
-	*out = (struct statsd_line){ .rate = 1 };
-	out->name = str_cut(&rest, ':');
-	if (!rest.p || out->name.len == 0 || out->name.len > LIMIT_STATSD_NAME_BYTES)
-		return false;
-	out->text = str_cut(&rest, '|');
+	while (rest.p) {
+		struct str part = str_cut(&rest, '|');
+		if (str_starts(part, STR("#")))
+			return str_from(part, 1);
+	}
+	return STR("");
+}
+
+/*
+ * Cuts the first sample off "1|c|@0.5:2|c". A colon ends a sample only after its type or rate;
+ * those in tags and in other fields of DogStatsD do not.
+ */
+static struct str cut_sample(struct str *rest)
+{
+	struct str all = *rest, fields = all;
+	(void)str_cut(&fields, '|');
+	for (bool type = true; fields.p && (type || str_starts(fields, STR("@"))); type = false) {
+		struct str field = str_cut(&fields, '|');
+		ssize_t colon = str_find(field, ':');
+		if (colon < 0)
+			continue;
+		size_t len = (size_t)(field.p + colon - all.p);
+		*rest = str_from(all, len + 1);
+		return str_head(all, len);
+	}
+	*rest = str_n(NULL, 0);
+	return all;
+}
+
+/* Parses "TYPE|@RATE|…". Returns false if it is malformed. */
+static bool read_type(struct str rest, struct statsd_line *out)
+{
+	out->rate = 1;
 	if (!rest.p || !read_kind(str_cut(&rest, '|'), &out->kind))
 		return false;
 	while (rest.p) {
 		struct str part = str_cut(&rest, '|');
-		if (str_starts(part, STR("#")))
-			out->tags = str_from(part, 1);
-		else if (str_starts(part, STR("@")) && (!str_f64(str_from(part, 1), &out->rate) || !(out->rate > 0) || out->rate > 1))
+		if (str_starts(part, STR("@")) && !str_f64(str_from(part, 1), &out->rate))
 			return false;
 	}
+	return out->rate > 0 && out->rate <= 1;
+}
+
+/* Cuts the first value off DogStatsD's "1:2:3". The member of a set may contain colons. */
+static bool read_value(struct str *values, struct statsd_line *out)
+{
+	out->text = str_cut(values, out->kind == 's' ? '|' : ':');
 	bool plus = str_starts(out->text, STR("+"));
 	out->relative = out->kind == 'g' && (plus || str_starts(out->text, STR("-")));
 	return out->kind == 's' || (str_f64(str_from(out->text, plus), &out->value) && isfinite(out->value));
@@ -108,26 +139,43 @@ static void key_of(const struct statsd_line *l, char out[KEY_BYTES])
 				STR_ARG(tags[i]));
 }
 
-static bool take_line(struct statsd_metrics *m, struct str line)
+static bool take_value(struct statsd_metrics *m, const char *key, const struct statsd_line *l)
 {
-	struct statsd_line l;
-	char key[KEY_BYTES];
-	if (!read_line(line, &l) || l.tags.len > LIMIT_STATSD_NAME_BYTES || !str_is_text(line))
-		return false;
-	key_of(&l, key);
 	struct statsd_metric *row = map_find_c(&m->rows, key);
 	if (!row && map_count(&m->rows) >= LIMIT_STATSD_METRICS)
 		return false;
 	if (!row) {
 		row = xcalloc(1, sizeof(*row));
-		row->kind = l.kind;
+		row->kind = l->kind;
 		(void)map_put_c(&m->rows, key, row);
 	}
-	if (row->kind != l.kind)
+	if (row->kind != l->kind)
 		return false;
-	if (l.kind == 's')
-		return add_member(row, l.text);
-	add(row, &l);
+	if (l->kind == 's')
+		return add_member(row, l->text);
+	add(row, l);
+	return true;
+}
+
+/* Takes each value of a line, up to the first that is malformed or over a limit. */
+static bool take_line(struct statsd_metrics *m, struct str line)
+{
+	struct str rest = line;
+	struct statsd_line l = { .name = str_cut(&rest, ':') };
+	char key[KEY_BYTES];
+	l.tags = tags_of(rest);
+	if (!rest.p || l.name.len == 0 || MAX(l.name.len, l.tags.len) > LIMIT_STATSD_NAME_BYTES ||
+	    !str_is_text(line))
+		return false;
+	key_of(&l, key);
+	while (rest.p) {
+		struct str type = cut_sample(&rest), values = str_cut(&type, '|');
+		if (!read_type(type, &l))
+			return false;
+		while (values.p)
+			if (!read_value(&values, &l) || !take_value(m, key, &l))
+				return false;
+	}
 	return true;
 }
 

@@ -47,6 +47,17 @@ TEST(agent_statsd, times_have_a_count_a_sum_and_bounds)
 	HAS(text, "{\"name\":\"took.upper\",\"value\":30.0,");
 }
 
+TEST(agent_statsd, a_line_may_have_several_values)
+{
+	AUTO_FREE char *text = AFTER("took:10:30|d|@0.5", "jobs:1|c|@0.1:2|c:3|c|#a:b", "jobs:1|c|c:id|#a:b",
+				     "peers:10.0.0.1:80|s");
+	HAS(text, "\"took.count\",\"value\":4.0,");
+	HAS(text, "\"took.sum\",\"value\":80.0,");
+	HAS(text, "\"jobs\",\"value\":16.0,");
+	HAS(text, "\"peers\",\"value\":1.0,");
+	FALSE(strstr(text, "refused"));
+}
+
 TEST(agent_statsd, a_set_counts_different_values)
 {
 	AUTO_FREE char *text = AFTER("users:ann|s", "users:bob|s", "users:ann|s");
