@@ -76,6 +76,10 @@ own_apps() {
 	as viewer dcos package search redis | grep -w redis
 	as viewer dcos explain /shop/web | grep -F /shop/web
 	as viewer dcos explain "$shop" | grep -F "$shop"
+	as viewer dcos explain web | grep -F "app /shop/web"
+	as viewer dcos explain /shop | grep "^/shop/web "
+	not as viewer dcos explain /
+	not as classic dcos explain /shop2
 	not as viewer dcos explain /shop2/web
 	not as viewer dcos explain "$shop2"
 	not as owner dcos package repo remove Built-in 2>"$WORK/said"

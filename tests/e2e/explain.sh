@@ -107,6 +107,9 @@ test_case 'decisions of the allocator are made again from a file, and again afte
 test_case 'an app in a group by its last name; what nobody knows is said so' '
 	add "{\"id\": \"/deep/below\", \"cmd\": \"sleep 1000\", \"instances\": 0}"
 	says below "app /deep/below: "
+	says /deep/ "group /deep: all instances run in 1 of 1 app"
+	dcos explain / | grep -E "^/big +0/1 +.* cpus needed"
+	dcos explain --since 1h --until 2h 2>&1 | grep -e "--since 1h is later than --until 2h"
 	not dcos explain nothing
 	dcos explain nothing 2>&1 | grep "is not a known app, task, framework or job"
 '

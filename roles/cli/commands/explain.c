@@ -57,6 +57,25 @@ static void print_timeline(yyjson_val *events)
 		printf("%s  %s\n", json_str(ev, "time", ""), json_str(ev, "event", ""));
 }
 
+static void print_apps(yyjson_val *apps)
+{
+	yyjson_val *app;
+	size_t i, n;
+	if (yyjson_arr_size(apps) == 0)
+		return;
+	struct table *t = table_new("<APP|RUNNING|<WAITS FOR");
+	yyjson_arr_foreach(apps, i, n, app) {
+		AUTO_FREE char *running = xasprintf("%lld/%lld",
+						    (long long)json_int(app, "running", 0),
+						    (long long)json_int(app, "instances", 0));
+		table_add(t, (const char *[]){ json_str(app, "id", ""), running,
+					       json_str(app, "waitingFor", "") });
+	}
+	puts("");
+	table_print(t);
+	table_free(t);
+}
+
 static void print_node(yyjson_val *slaves, const struct machine *m)
 {
 	yyjson_val *agent;
@@ -142,6 +161,7 @@ static int explain(struct cli *c, const char *name, struct err *e)
 		       json_str(v, "failedTask", ""));
 	if (json_at(v, "smallestChange"))
 		printf("smallest change: %s\n", json_str(v, "smallestChange", ""));
+	print_apps(json_at(v, "apps"));
 	print_rules(json_at(v, "rules"));
 	print_offers(json_at(v, "offers"));
 	print_timeline(json_at(v, "timeline"));
@@ -156,9 +176,9 @@ static int cmd_explain(struct cli *c, struct err *e)
 	if (c->argc == 0)
 		return err_set(e, E_USAGE, "name an app, a task, a framework or a job; `dcos explain --since 1h` shows what happened in the cluster");
 	int rc = explain(c, c->args[0], e);
-	if (rc != E_NOTFOUND)
+	if (rc != E_NOTFOUND && rc != E_DENIED)      /* a tenant of /shop is denied "web" as /web */
 		return rc;
-	if (explain_node(c, &of_node)) {
+	if (rc == E_NOTFOUND && explain_node(c, &of_node)) {
 		*e = of_node;
 		return e->code;
 	}

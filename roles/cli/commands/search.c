@@ -88,19 +88,20 @@ static void search_fini(struct cluster_log_search *s)
 
 /* ---- building the requests ---- */
 
-static int add_when(struct buf *out, const char *name, const char *value, struct err *e)
+/* Without a value, *at stays as it is. */
+static int add_when(struct buf *out, const char *name, const char *value, int64_t *at,
+		    struct err *e)
 {
-	int64_t at;
 	if (!value)
 		return 0;
-	if (!time_parse_when(str_of(value), time_unix_us(), &at))
+	if (!time_parse_when(str_of(value), time_unix_us(), at))
 		return err_set(e, E_USAGE,
 			       "--%s: '%s' is not a time (expected one such as "
 			       "2026-01-31T12:00:00, or an age such as 1h)",
 			       name, value);
 	/* --since is rounded down, because many lines state only whole seconds. */
-	int64_t fraction_us = strcmp(name, "until") == 0 ? at % SEC : 0;
-	buf_printf(out, "&%s=%lld.%06lld", name, (long long)(at / SEC), (long long)fraction_us);
+	int64_t fraction_us = strcmp(name, "until") == 0 ? *at % SEC : 0;
+	buf_printf(out, "&%s=%lld.%06lld", name, (long long)(*at / SEC), (long long)fraction_us);
 	return 0;
 }
 
@@ -112,8 +113,14 @@ static int make_query(struct cluster_log_search *s, struct err *e)
 		return err_set(e, E_USAGE, "--lines must be a number from 1 to %d, not '%s'",
 			       LIMIT_LOG_SEARCH_LINES, f->lines);
 	buf_printf(&s->query, "?limit=%lld", (long long)s->lines);
-	int rc = add_when(&s->query, "since", f->since, e);
-	return rc != 0 ? rc : add_when(&s->query, "until", f->until, e);
+	int64_t since_us = INT64_MIN, until_us = INT64_MAX;
+	int rc = add_when(&s->query, "since", f->since, &since_us, e);
+	if (rc == 0)
+		rc = add_when(&s->query, "until", f->until, &until_us, e);
+	if (rc == 0 && since_us > until_us)
+		return err_set(e, E_USAGE, "--since %s is later than --until %s; swap them",
+			       f->since, f->until);
+	return rc;
 }
 
 static void ask_masters(struct cluster_log_search *s, const char *what, const char *about)

@@ -26,6 +26,15 @@ static bool may_ask(const struct master *m, struct http_req *r, const char *id, 
 	       access_permits(iam_door(m->iam, IAM_ADMINROUTER), r, "dcos:adminrouter:ops:mesos", MAY_FULL);
 }
 
+/* Unlike the other subjects, a group needs Marathon's permission, because it lists its apps. */
+static bool explain_group(struct master *m, struct http_req *r, struct str path, struct jw *w)
+{
+	path.len -= path.len > 1 && str_ends(path, STR("/"));
+	const char *group = arena_str(&r->arena, path);
+	return marathon_shows(m->marathon, r, group) &&
+	       marathon_explain_group(m->marathon, group, &r->arena, w);
+}
+
 /* As everywhere in `dcos`, an app's leading slash is optional. Task IDs contain a dot. */
 static void answer(struct master *m, struct http_req *r, const char *id)
 {
@@ -36,7 +45,8 @@ static void answer(struct master *m, struct http_req *r, const char *id)
 		return;
 	if (!marathon_hides(m->marathon, r, id) &&
 	    (mesos_explain(m->mesos, id, &r->arena, &w) || marathon_explain(m->marathon, app, &r->arena, &w) ||
-	     metronome_explain(m->metronome, id, &r->arena, &w)))
+	     metronome_explain(m->metronome, id, &r->arena, &w) ||
+	     explain_group(m, r, str_of(app), &w)))
 		http_reply_json(r, 200, &out);
 	else
 		http_reply_text(r, 404,

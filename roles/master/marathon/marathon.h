@@ -57,6 +57,8 @@ bool marathon_shows(struct marathon *ma, const struct http_req *r, const char *i
  * smallestChange and timeline. Returns false if the app does not exist.
  */
 bool marathon_explain(struct marathon *ma, const char *id, struct arena *a, struct jw *w);
+/* The same for a group: a summary, and `apps` with what each waits for. */
+bool marathon_explain_group(struct marathon *ma, const char *id, struct arena *a, struct jw *w);
 /*
  * Explains what a task without an app (a job's) waits for. Writes the members waitingFor,
  * waitingForReason, rules, smallestChange and offers.

@@ -5,6 +5,7 @@
  * (match.c).
  */
 #include "roles/master/marathon/api/group_quota.h"
+#include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/rollback.h"
 #include "roles/master/marathon/waiting.h"
@@ -138,12 +139,18 @@ static void write_timeline(const struct app *app, struct arena *a, struct jw *w)
 
 /* ---- the reply ---- */
 
-static void write_summary(const struct app *app, const struct survey *s, struct jw *w)
+static int64_t count_running(const struct app *app)
 {
-	AUTO_BUF struct buf out = BUF_INIT;
 	int64_t running = 0;
 	for (size_t i = 0; i < app->instance_count; i++)
 		running += instance_running(app->instances[i]);
+	return running;
+}
+
+static void write_summary(const struct app *app, const struct survey *s, struct jw *w)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	int64_t running = count_running(app);
 	if (app->spec)
 		buf_printf(&out, "%lld of %lld instance%s run%s", (long long)running, (long long)app->spec->instances,
 			   app->spec->instances == 1 ? "" : "s", app->spec->instances == 1 ? "s" : "");
@@ -196,6 +203,36 @@ bool marathon_explain(struct marathon *ma, const char *id, struct arena *a, stru
 	if (waits)
 		write_waiting(&q, ma->framework_id, w);
 	write_timeline(app, a, w);
+	jw_end(w);
+	return true;
+}
+
+bool marathon_explain_group(struct marathon *ma, const char *id, struct arena *a, struct jw *w)
+{
+	AUTO_BUF struct buf summary = BUF_INIT;
+	size_t count, complete = 0;
+	if (!ma->loaded || !group_exists(ma, id))
+		return false;
+	struct app **apps = apps_within(ma, a, id, &count);
+	jw_obj(w, NULL);
+	jw_str(w, "kind", "group");
+	jw_str(w, "id", id);
+	jw_arr(w, "apps");
+	for (size_t i = 0; i < count; i++) {
+		int64_t running = count_running(apps[i]);
+		complete += running >= apps[i]->spec->instances;
+		jw_obj(w, NULL);
+		jw_str(w, "id", apps[i]->id);
+		jw_int(w, "running", running);
+		jw_int(w, "instances", apps[i]->spec->instances);
+		out_waiting(w, apps[i]);
+		jw_end(w);
+	}
+	jw_end(w);
+	buf_printf(&summary, "all instances run in %zu of %zu app%s", complete, count,
+		   count == 1 ? "" : "s");
+	quotas_say(&summary, ma, id);
+	jw_strn(w, "summary", buf_view(&summary));
 	jw_end(w);
 	return true;
 }
