@@ -136,6 +136,29 @@ test_case 'wiping a suspended app removes its volumes' '
 	expect 200 DELETE $apps/keep
 '
 
+test_case 'constraints count the volumes of old and of stopped instances' '
+	settled() { expect 200 GET $apps/keep && json "[.app.tasks[] | select(.state == \"TASK_RUNNING\" and .version == \"$1\")] | length == $2"; }
+	change() { expect 200 PUT "$apps/keep?force=true" "$1" >&2 && jq -r .version <"$WORK/body"; }
+	expect 201 POST "$apps?force=true" "$(app "{\"instances\": 2, \"constraints\": [[\"hostname\", \"UNIQUE\"]]}")"
+	eventually 20 started 2 2
+	version=$(change "{\"instances\": 3, \"mem\": 33, \"upgradeStrategy\": {\"minimumHealthCapacity\": 0, \"maximumOverCapacity\": 0}}")
+	eventually 20 settled "$version" 2
+	[ "$(volumes | wc -l)" = 2 ]
+	expect 200 DELETE "$apps/keep?force=true"
+	eventually 20 eval "[ -z \"\$(volumes)\" ]"
+
+	expect 201 POST "$apps?force=true" "$(app "{\"constraints\": [[\"hostname\", \"CLUSTER\"]]}")"
+	eventually 20 started 1
+	for n in 2 3; do
+		change "{\"instances\": 0}"
+		eventually 20 eval "expect 200 GET $apps/keep && json \".app.tasks == []\""
+		version=$(change "{\"instances\": $n}")
+		eventually 20 settled "$version" $n
+		json ".app.tasks | map(.host) | unique | length == 1"
+	done
+	expect 200 DELETE "$apps/keep?force=true"
+'
+
 on_own_disks() {                             # MEMBERS MEMBERS: of `persistent` of a volume "path" and of one "mount"
 	app "$(jq -cn "[{type: \"path\", size: 30} + $1, {type: \"mount\", size: 50} + $2] | map({containerPath: .type, mode: \"RW\", persistent: .}) |
 		{id: \"/disks\", cmd: \"echo >>path/starts; echo >>mount/starts; exec sleep 100000\", container: {type: \"MESOS\", volumes: .}}")"

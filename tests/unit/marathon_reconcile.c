@@ -141,6 +141,10 @@ TEST(marathon_reconcile, old_instances_stay_until_new_ones_have_proven_themselve
 		{ "RRRr",   UPGRADE_CANARY,     3, 1,   1, 0,        0, 0, WAIT_TRIAL },
 		{ "RRRr",   UPGRADE_CANARY,     3, 1,   1, 10 * SEC, 2, 1, WAIT_LAUNCH },
 		{ "RRRR",   UPGRADE_CANARY,     4, 0.5, 0, 0,        0, 1, WAIT_OLD },        /* no room beside them: one makes it */
+		{ "RRRK",   UPGRADE_CANARY,     4, 0,   0, 0,        0, 0, WAIT_OLD },        /* and only one */
+		{ "RRRH",   UPGRADE_CANARY,     4, 0,   0, 0,        0, 1, WAIT_OLD },
+		{ "RRRR",   UPGRADE_CANARY,     2, 0,   0, 0,        0, 3, WAIT_OLD },
+		{ "RRrk",   UPGRADE_BLUE_GREEN, 2, 1,   1, 0,        0, 0, WAIT_TRIAL },
 		{ "RRR",    UPGRADE_CANARY,     4, 0.5, 0, 0,        1, 0, WAIT_LAUNCH },
 		{ "RR",     UPGRADE_BLUE_GREEN, 2, 1,   1, 0,        2, 0, WAIT_LAUNCH },
 		{ "RRrh",   UPGRADE_BLUE_GREEN, 2, 1,   1, 10 * SEC, 0, 0, WAIT_HEALTH },

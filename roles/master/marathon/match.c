@@ -98,7 +98,13 @@ const char *place_value(struct arena *a, struct place at, const char *field)
 	return NULL;
 }
 
-/* How instances of the current configuration are distributed over a field's values. */
+/* Old instances do not count for constraints, unless their volumes keep their successors there. */
+static bool keeps_its_place(const struct instance *in, const struct spec *s)
+{
+	return in->reservation || instance_current(in, s);
+}
+
+/* How the instances that keep their place are distributed over a field's values. */
 struct value_spread {
 	int64_t same;               /* instances with the given value */
 	int64_t all;
@@ -114,7 +120,7 @@ static struct value_spread spread_of(struct arena *a, const struct spec *s, stru
 	for (size_t i = 0; i < placed.count; i++) {
 		const struct instance *in = placed.instances[i];
 		struct place at = { .hostname = in->host, .attributes = in->attributes, .attribute_count = in->attribute_count };
-		const char *v = instance_current(in, s) ? place_value(a, at, field) : NULL;
+		const char *v = keeps_its_place(in, s) ? place_value(a, at, field) : NULL;
 		if (!v)
 			continue;
 		out.all++;

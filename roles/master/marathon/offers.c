@@ -181,12 +181,15 @@ static struct reservation *new_reservation(struct launch *l, struct launch_offer
  */
 static bool cut_one(struct launch *l, struct launch_offer *lo, struct app *app, struct instance **out)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct placed placed = { app->instances, app->instance_count };
 	const struct spec *s = app->spec;
 	struct taken taken;
 	bool make = false;
 	struct reservation *reservation = s->volume_count > 0 ? reservations_pick(app, lo->offer, &make) : NULL;
 	make &= strcmp(role_of(lo->offer), s->role) == 0;
+	if (make && s->constraint_count > 0)
+		placed = reservations_placed(&a, app);
 	lo->pool.reservation = reservation ? reservation->id : NULL;
 	unsigned why = s->volume_count > 0 && !reservation && !make ? 1u << REJECT_RESERVATION :
 		       lo->cpus_left < s->cpus_milli ? 1u << REJECT_CPUS : lo->mem_left < s->mem_milli ? 1u << REJECT_MEM :

@@ -270,6 +270,15 @@ static void say_what_it_waits_for(const struct reconcile_in *in, const struct ce
 	wait_for(out, WAIT_END, c->dying + (int64_t)out->kill_count, all);
 }
 
+/*
+ * Returns how many running old instances must stop so that those on trial can start. Dying
+ * instances do not count: their room is about to be free.
+ */
+static int64_t trial_lacks_room(const struct spec *s, const struct census *c, int64_t trial)
+{
+	return c->fresh.all < trial ? c->old.running + trial - reconcile_ceiling(s) : 0;
+}
+
 static void replace_old(const struct reconcile_in *in, const struct census *c, struct reconcile_out *out)
 {
 	const struct spec *s = in->spec;
@@ -281,8 +290,8 @@ static void replace_old(const struct reconcile_in *in, const struct census *c, s
 	int64_t crowding = s->instances - c->fresh.all - room, useless = MAX(replaced, crowding);
 	useless = MAX(MIN(useless, unready), (int64_t)0);
 	int64_t trial = on_trial(s, c);
-	if (trial > 0)      /* kill ready ones only to make room for those on trial */
-		spare = MIN(spare, MAX(trial - c->fresh.all - room, (int64_t)0));
+	if (trial > 0)
+		spare = MIN(spare, MAX(trial_lacks_room(s, c, trial) - useless, (int64_t)0));
 	kill_some(in, out, true, idle + useless + MIN(spare, c->old.ready));
 	kill_some(in, out, false, MIN(c->fresh.all - s->instances, spare - c->old.ready));
 }

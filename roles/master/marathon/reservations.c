@@ -132,6 +132,51 @@ struct reservation *reservations_pick(struct app *app, const mesos_v1_Offer *off
 	return NULL;
 }
 
+struct placeholders {
+	struct arena *arena;
+	struct reservation **unused;
+	size_t unused_count;
+	struct instance **out;
+	size_t count;
+};
+
+static bool add_placeholders(void *arg, const mesos_v1_AgentInfo *info,
+			     const struct resources *total, const struct resources *free_)
+{
+	struct placeholders *p = arg;
+	(void)total;
+	(void)free_;
+	for (size_t i = 0; info->id && i < p->unused_count; i++) {
+		if (!cstr_eq(p->unused[i]->agent_id, info->id->value))
+			continue;
+		struct place at = place_of(p->arena, info->hostname, info->attributes,
+					   info->attributes_count, info->domain, NULL);
+		struct instance *in = p->out[p->count++] = arena_new(p->arena, struct instance);
+		in->reservation = p->unused[i]->id;
+		in->host = info->hostname;
+		in->attributes = (mesos_v1_Attribute *)at.attributes;
+		in->attribute_count = at.attribute_count;
+	}
+	return true;
+}
+
+struct placed reservations_placed(struct arena *a, const struct app *app)
+{
+	size_t most = map_count(&app->ma->reservations);
+	struct placeholders p = {
+		.arena = a, .unused = arena_array(a, struct reservation *, most + 1),
+		.out = arena_array(a, struct instance *, app->instance_count + most + 1),
+	};
+	for (; p.count < app->instance_count; p.count++)
+		p.out[p.count] = app->instances[p.count];
+	map_each(&app->ma->reservations, entry)
+		if (reservation_is_free(app, entry->value))
+			p.unused[p.unused_count++] = entry->value;
+	if (p.unused_count > 0)
+		mesos_each_agent(app->ma->master->mesos, add_placeholders, &p);
+	return (struct placed){ p.out, p.count };
+}
+
 /* ---- creating a reservation ---- */
 
 static mesos_v1_Labels *labels_of(struct marathon *ma, struct arena *a, const char *reservation)

@@ -43,6 +43,11 @@ bool reservation_free_at(const struct app *app, const char *agent_id);
  * a new one may be made.
  */
 struct reservation *reservations_pick(struct app *app, const mesos_v1_Offer *offer, bool *out_make);
+/*
+ * Returns what a new reservation's constraints are checked against: the app's instances, and a
+ * placeholder for each free reservation on an active agent. Valid until the app or an agent changes.
+ */
+struct placed reservations_placed(struct arena *a, const struct app *app);
 /* Appends operations to `ops` that reserve the taken resources and create the app's volumes. */
 void reservation_make(struct arena *a, const struct app *app, const char *reservation, struct taken *t, struct reservation_operations *ops);
 /*
