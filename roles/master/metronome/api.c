@@ -186,6 +186,18 @@ static void on_edited(struct job_change *c, const struct err *e)
 	free(ed);
 }
 
+/* Whether an edit of this job is being stored. A new job is not in the table until then. */
+static bool is_being_edited(struct metronome *me, const char *job_id)
+{
+	list_each(&me->changes, it) {
+		const struct job_change *c = list_entry(it, struct job_change, link);
+		const struct job_edit *ed = c->done == on_edited ? c->arg : NULL;
+		if (ed && cstr_eq(ed->job_id, job_id))
+			return true;
+	}
+	return false;
+}
+
 /* Stores the definition, or deletes the job if d is NULL, then replies. Takes ownership of d. */
 static void edit(struct http_req *r, const char *job_id, struct job_definition *d, int status, const char *schedule_id)
 {
@@ -195,7 +207,7 @@ static void edit(struct http_req *r, const char *job_id, struct job_definition *
 		definition_free(d);
 		return;
 	}
-	if (j && j->changing) {
+	if (j ? j->changing : is_being_edited(me, job_id)) {
 		definition_free(d);
 		http_reply_message(r, 409, "Another change of job %s is in progress; try again", job_id);
 		return;
