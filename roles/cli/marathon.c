@@ -62,7 +62,10 @@ static bool is_yaml(const char *source)
 	return source && (str_ends(str_of(source), STR(".yaml")) || str_ends(str_of(source), STR(".yml")));
 }
 
-/* Unwraps "app" from a GET /v2/apps/ID response, or "spec" from a pod's status. */
+/*
+ * Unwraps "app" from a GET /v2/apps/ID response, "spec" from a pod's status, or the only schedule
+ * from the list that `dcos job schedule show --json` prints.
+ */
 static void unwrap(struct definition *d, const char *what)
 {
 	yyjson_val *root = yyjson_doc_get_root(d->doc), *inner = NULL;
@@ -70,6 +73,8 @@ static void unwrap(struct definition *d, const char *what)
 		inner = yyjson_obj_get(root, "app");
 	else if (cstr_eq(what, "pod") && !yyjson_obj_get(root, "containers"))
 		inner = yyjson_obj_get(root, "spec");
+	else if (cstr_eq(what, "schedule") && yyjson_arr_size(root) == 1)
+		inner = yyjson_arr_get_first(root);
 	char *text = yyjson_is_obj(inner) ? yyjson_val_write(inner, 0, NULL) : NULL;
 	if (!text)
 		return;
@@ -113,15 +118,16 @@ static int read_json(struct cli *c, const char *source, const char *what, bool l
 					 source)
 			       : err_wrap(e, "'%s' is not a valid %s definition",
 					  source ? source : "stdin", what);
-	yyjson_val *root = yyjson_doc_get_root(doc);
+	struct definition d = { .text = buf_take(&text), .doc = doc };
+	unwrap(&d, what);
+	yyjson_val *root = yyjson_doc_get_root(d.doc);
 	if (!yyjson_is_obj(root) && !(list_allowed && yyjson_is_arr(root))) {
-		yyjson_doc_free(doc);
+		definition_fini(&d);
 		return err_set(e, E_MALFORMED,
 			       "'%s' is not a valid %s definition: expected a JSON object, {…}",
 			       source ? source : "stdin", what);
 	}
-	*out = (struct definition){ .text = buf_take(&text), .doc = doc };
-	unwrap(out, what);
+	*out = d;
 	const char *other = cstr_eq(what, "application") ? other_form(yyjson_doc_get_root(out->doc)) : NULL;
 	return other ? err_set(e, E_MALFORMED, "'%s': %s", source ? source : "stdin", other) : 0;
 }
