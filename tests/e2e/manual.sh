@@ -59,8 +59,7 @@ test_case 'every page is shown in 100 columns, and by man' '
 	for page in dist/docs/*.md; do
 		topic=$(basename "$page" .md)
 		dcos-node help "$topic" | grep -qx "$(sed -n "1s/^# //p" "$page")"
-		dcos-node help "$topic" | grep -vFf <(grep -E "^.{97}" "$page" | grep -v "^|") |
-			not env LC_ALL=C.UTF-8 grep -E "^.{101}"       # examples are not wrapped
+		dcos-node help "$topic" | not env LC_ALL=C.UTF-8 grep -E "^.{101}"
 		dcos-node help --man "$topic" | grep -q "^.SH NAME"
 	done
 	dcos-node help agent | grep -q -- --port
