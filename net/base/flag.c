@@ -369,6 +369,12 @@ const char *flag_value_word(const struct flag *f)
 		[FLAG_BOOL] = "", [FLAG_INT] = "N", [FLAG_PORT] = "PORT", [FLAG_DURATION] = "TIME", [FLAG_BYTES] = "SIZE",
 		[FLAG_DOUBLE] = "N", [FLAG_STRING] = "VALUE", [FLAG_TEXT] = "VALUE", [FLAG_LIST] = "VALUE",
 	};
+	static const struct { const char *suffix, *word; } strings[] = {
+		{ "dir", "DIR" }, { "file", "FILE" }, { "config", "FILE" }, { "url", "URL" },
+	};
+	for (size_t i = 0; f->type == FLAG_STRING && i < ARRAY_LEN(strings); i++)
+		if (str_ends(str_of(f->name), str_of(strings[i].suffix)))
+			return strings[i].word;
 	return words[f->type];
 }
 

@@ -199,7 +199,8 @@ static bool told_by(struct buf *out, const struct app *app, const struct instanc
 		if (instance_running(i))
 			return false;
 		if (i->message && *i->message)
-			buf_printf(out, ": %s: %s", i->task_id, i->message);
+			buf_printf(out, ": %s: %.*s", i->task_id, (int)strcspn(i->message, "\n"),
+				   i->message);
 		return true;
 	case WAIT_HEALTH:
 		if (!instance_running(i) || instance_healthy(i))
