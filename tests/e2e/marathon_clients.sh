@@ -158,3 +158,23 @@ test_case 'clients of Marathon 1.4 get every member, and the old networks' '
 	expect 200 GET $M/v2/apps/old && json ".app | has(\"networks\") and (has(\"uris\") | not)"
 	expect 200 DELETE $M/v2/apps/old
 '
+
+# shellcheck disable=SC2034           # the next case uses it
+job='{"id": "twin", "run": {"cpus": 0.1, "mem": 32, "disk": 0, "cmd": "true"}}'
+test_case 'of simultaneous requests to create one job, one succeeds' '
+	curl -sS --parallel --parallel-immediate -o "$WORK/twin#1" -w "%{http_code}\n" \
+		-H "Content-Type: application/json" -d "$job" \
+		"$(dcos config show core.dcos_url)/service/metronome/v1/jobs?n=[1-20]" >"$WORK/codes"
+	[ "$(sort "$WORK/codes" | uniq -c | xargs)" = "1 201 19 409" ]
+'
+
+test_case 'a schedule can be added and updated from what schedule show prints' '
+	echo "{\"id\": \"daily\", \"cron\": \"0 7 * * *\", \"enabled\": false}" | dcos job schedule add twin
+	dcos job schedule show twin --json | sed "s/0 7 /0 8 /" >"$WORK/schedules.json"
+	dcos job schedule update twin "$WORK/schedules.json"
+	dcos job schedule show twin | grep -E "^daily +0 8 "
+	dcos job schedule remove twin daily
+	dcos job schedule add twin "$WORK/schedules.json"
+	dcos job schedule show twin | grep -E "^daily +0 8 "
+	dcos job remove twin
+'
