@@ -136,6 +136,25 @@ test_case 'users of a group follow its events, kill its tasks and end its deploy
 	mv "$WORK/next" "$WORK/shop"
 '
 
+test_case 'a PUT reveals nothing about a definition that the user may not read' '
+	puts() { answers "$1" "$2" "/service/marathon/v2/$3" -X PUT -H "Content-Type: application/json" -d "$4"; }
+	app=$(jq -nc "{id: \"/bank/db\", cmd: \"true\", instances: 0, secrets: {s: {source: \"bank/key\"}}, env: {HIDDEN: {secret: \"s\"}}}")
+	pod=$(jq -nc "{id: \"/bank/hidden\", containers: [{name: \"c\", exec: {command: {shell: \"true\"}}, resources: {cpus: 1000, mem: 32}}]}")
+	dcos marathon app add <<<"$app"
+	dcos marathon pod add <<<"$pod"
+	for query in "" "?dryRun=true"; do
+		puts 403 owner "apps/bank/db$query" "$app"
+		puts 403 owner "apps/bank/db$query" "{\"secrets\": {}}"
+		puts 403 owner "apps$query" "[$app]"
+		puts 403 owner "pods/bank/hidden$query" "$pod"
+	done
+	puts 403 owner "groups?partialUpdate=true&dryRun=true" "{\"apps\": [$app]}"
+	puts 200 owner "groups/bank?dryRun=true" "{\"scaleBy\": 2}"
+	not grep hidden "$WORK/body"
+	puts 200 viewer "apps/shop/web?dryRun=true" {}
+	dcos marathon group remove --force /bank
+'
+
 test_case 'a user who may read a job reads the logs and events of its runs, and of no app in its path' '
 	org users create --password secret-clerk clerk
 	login clerk >"$WORK/token.clerk"

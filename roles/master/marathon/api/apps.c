@@ -320,6 +320,8 @@ static struct spec *updated(struct change *c, yyjson_mut_doc *doc, yyjson_mut_va
 		api_app_missing(r, id);
 		return NULL;
 	}
+	if (!may_compare(r, before))
+		return NULL;
 	/* api_spec rejects a pod */
 	int older = before && spec_is_pod(before) ? 0 : older_version(c, in, before, &s);
 	if (older != 0)

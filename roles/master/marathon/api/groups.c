@@ -277,6 +277,8 @@ static bool read_element(struct slices *slices, size_t index)
 	const struct element *el = &p->elements[index];
 	const struct app *app = app_find(p->ma, el->id);
 	const struct spec *before = app ? app->spec : NULL;
+	if (!may_compare(p->req, before))
+		return false;
 	/* else its own group determines its role */
 	bool in_itself = strcmp(path_parent(&p->req->arena, el->id), el->group) == 0;
 	struct api_group at = { .id = el->group, .enforces = in_itself ? &el->enforces : NULL, .place = el->place };
@@ -491,11 +493,11 @@ static void scale_by(struct group_put *p, const char *group, double factor)
 		int64_t n = (int64_t)ceil((double)MIN(apps[i]->spec->instances, (int64_t)1000000000) * factor);
 		if (n == apps[i]->spec->instances)
 			continue;
-		if (spec_is_pod(apps[i]->spec))
+		if (!spec_is_pod(apps[i]->spec))
+			change_put(p->change, api_spec_again(p->change, apps[i]->spec, n, false));
+		else if (may_see(p->req, apps[i]->id))
 			fault_warn(&f, "%s is a pod and was not scaled; change its scaling.instances",
 				   apps[i]->id);
-		else
-			change_put(p->change, api_spec_again(p->change, apps[i]->spec, n, false));
 	}
 	change_warn(p->change, &f);
 }

@@ -159,6 +159,11 @@ static bool permits(const struct change *c, const char *id, enum may may)
 
 bool may_update(struct http_req *r, const char *app_id) { return permits_app(r->arg, r, app_id, MAY_UPDATE); }
 
+bool may_compare(struct http_req *r, const struct spec *stored)
+{
+	return !stored || may_see(r, stored->id) || may_update(r, stored->id);
+}
+
 bool may_end_deployment(struct http_req *r, const struct deployment *d)
 {
 	for (size_t i = 0; i < d->action_count; i++)

@@ -17,6 +17,11 @@ void may_filter_queue(const struct http_req *r, struct buf *json);
 /* Whether the client may update this app, or all apps of the deployment. If not, r is answered. */
 bool may_update(struct http_req *r, const char *app_id);
 bool may_end_deployment(struct http_req *r, const struct deployment *d);
+/*
+ * Whether a request may be merged or compared with this stored definition, which may be NULL. Even
+ * an error or the reply that nothing differs reveals its contents. If not, r is answered.
+ */
+bool may_compare(struct http_req *r, const struct spec *stored);
 /* A subscriber gets either all events or only those about apps that it may see. */
 bool may_hear_all(const struct http_req *r);
 bool may_hear(const struct http_req *r, struct str event);

@@ -196,6 +196,8 @@ struct spec *api_pod_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val 
 	const char *id = yyjson_mut_get_str(yyjson_mut_obj_get(pod, "id"));
 	const struct app *app = app_find(ma, id);
 	const struct spec *before = app ? app->spec : NULL;
+	if (!may_compare(r, before))
+		return NULL;
 	if (!before || spec_is_pod(before)) {
 		yyjson_mut_val *stored = before ? spec_definition(doc, before) : NULL;
 		app_check_strategy(stored, pod, "/scheduling/upgrade/maximumOverCapacity", &f);
