@@ -439,6 +439,8 @@ journey('who logs in sees what he may not do, and why', async page => {
 	for (const [resource, action] of [['dcos:adminrouter:service:marathon', 'full'], ['dcos:service:marathon:marathon:services:/', 'read'], ['dcos:service:marathon:marathon:services:/eve', 'full'], ['dcos:adminrouter:ops:metadata', 'full']])
 		dcos('security', 'org', 'users', 'grant', 'eve', resource, action);
 	for (const id of ['/eve/hers', '/others']) await page.request.post(base + '/service/marathon/v2/apps', { data: { id, cmd: 'sleep 1000', user: 'nobody', instances: 0, mem: 32 } });
+	await page.request.put(base + '/service/marathon/v2/apps/others?force=true',
+		{ data: { instances: 1, cpus: 0.01 } });
 	dcos('security', 'enable', 'permissive');
 	await page.reload();
 	await page.getByLabel('Name').fill('eve');
@@ -451,6 +453,14 @@ journey('who logs in sees what he may not do, and why', async page => {
 	await show(page, 'services/detail/%2Fothers');
 	await page.getByRole('button', { name: 'More actions' }).click();
 	await page.getByRole('menuitem', { name: /Remove/ }).and(page.locator('[aria-disabled=true]')).getByText('eve may not delete /others').waitFor();
+	assert.equal(await page.getByRole('link', { name: 'Login is off' }).count(), 0);
+	await page.keyboard.press('Escape');
+	await page.getByRole('link', { name: /^Log of/ }).click();
+	await page.locator('.tabs .denied', { hasText: 'Terminal' }).click();
+	await page.getByText('eve may not open a terminal in /others').waitFor();
+	await press(page, 'More actions');
+	await page.getByRole('menuitem', { name: /^Terminal/, disabled: true }).waitFor();
+	await page.keyboard.press('Escape');
 	await page.request.put(new URL('/service/marathon/v2/apps/eve/hers', page.url()).href, { data: { instances: 1, cpus: 0.3 } });
 	await show(page, 'tasks?find=eve_hers');
 	await page.getByRole('row').filter({ hasText: 'running' }).getByRole('link', { name: /^Log of/ }).click();

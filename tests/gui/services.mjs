@@ -201,6 +201,36 @@ journey('the log of a crashing service shows its last output', async page => {
 	dcos('marathon', 'app', 'remove', '--force', 'crash');
 });
 
+journey('a failing version is explained and rolled back; a new service is removed', async page => {
+	const rollBack = async yes => {
+		await press(page, 'Roll back…');
+		await page.getByRole('dialog').getByRole('button', { name: yes, exact: true }).click();
+	};
+	const good = { id: '/undo', cmd: 'sleep 1000', cpus: 0.01, mem: 32 };
+	await post(page, 'marathon/v2/apps', good);
+	await wait('it runs', () => app('undo').deployments.length === 0);
+	const healthChecks = [{ protocol: 'COMMAND', command: { value: 'false' } }];
+	await page.request.put(base + '/service/marathon/v2/apps/undo',
+		{ data: { cmd: 'exit 3', healthChecks, backoffSeconds: 300 } });
+	await show(page, 'services/detail/%2Fundo/explain');
+	await page.locator('.timeline').getByText(/TASK_FAILED.*status 3/).first().waitFor();
+	await page.locator('.timeline').getByText('the app was defined').waitFor();
+	await rollBack('Roll back');
+	await wait('the old version is back', () => app('undo').cmd === good.cmd);
+	dcos('marathon', 'app', 'remove', '--force', 'undo');
+
+	await post(page, 'marathon/v2/apps', { ...good, id: '/huge', cpus: 999 });
+	await show(page, 'services/detail/%2Fhuge/explain');
+	await page.locator('.rules li', { hasText: 'CPUs' }).getByText('not met by').waitFor();
+	await rollBack('Roll back and remove');
+	await page.getByText('The service /huge does not exist.').waitFor();
+});
+
+journey('an open cluster warns that login is off', async page => {
+	await page.getByRole('banner').getByRole('link', { name: 'Login is off' }).click();
+	await page.getByRole('button', { name: 'Use strict mode…' }).waitFor();
+});
+
 journey('a secret is copied without being shown', async page => {
 	dcos('security', 'secrets', 'create', '--value', 'hush', 'copied');
 	await show(page, 'secrets');

@@ -7,7 +7,8 @@ import { html, useState, useEffect, store } from './lib.js';
 import { get, call, send, secretPath } from './api.js';
 import { open, Ask, Dialog, Problem, toast, Icon, useLoad } from './parts.js';
 
-const me = { mode: 'disabled', uid: null, last: null, grants: new Map(), known: false };
+const me = { mode: 'disabled', uid: null, last: null, grants: new Map(), known: false,
+	open: false };                           /* the cluster has said that it needs no login */
 
 function cookie() {
 	const text = /(?:^|; )dcos-acs-info-cookie=([^;]*)/.exec(document.cookie)?.[1];
@@ -20,8 +21,11 @@ const plainRid = rid => rid
 	.replace(/^(dcos:secrets:default:)\/?/, '$1/').replace(/\/\*$/, '/').replace(/([^:])\/$/, '$1');
 
 export async function learn() {
-	const before = JSON.stringify([me.mode, me.uid, [...me.grants]]);
-	try { me.mode = (await get('/dcos/v1/security')).mode; } catch (e) { if (e.status === 404) me.mode = 'disabled'; }
+	const before = JSON.stringify([me.mode, me.open, me.uid, [...me.grants]]);
+	try {
+		me.mode = (await get('/dcos/v1/security')).mode;
+		me.open = me.mode === 'disabled';
+	} catch (e) { if (e.status === 404) me.mode = 'disabled'; }
 	me.uid = cookie();
 	me.last = me.uid || me.last;
 	const grants = new Map();
@@ -36,7 +40,7 @@ export async function learn() {
 		} catch { me.known = false; }        /* then everything is offered, and the cluster says no */
 	}
 	me.grants = grants;
-	if (JSON.stringify([me.mode, me.uid, [...me.grants]]) === before) return false;
+	if (JSON.stringify([me.mode, me.open, me.uid, [...me.grants]]) === before) return false;
 	dispatchEvent(new Event('access'));
 	return true;
 }
@@ -52,12 +56,14 @@ function* covering(rid) {
 	}
 }
 
+const has = (rid, action) => me.grants.get(rid)?.some(a => a === action || a === 'full');
+const granted = (action, rid) =>
+	has('dcos:superuser', 'full') || [...covering(rid)].some(id => has(id, action));
+
 /* false: it is allowed. Else a sentence that says why not, and what to ask an administrator for. */
 function denied(action, rid, what) {
 	if (me.mode === 'disabled' || !me.known || (me.mode === 'permissive' && rid.startsWith('dcos:mesos:'))) return false;
-	const has = (id, name) => me.grants.get(id)?.some(a => a === name || a === 'full');
-	if (has('dcos:superuser', 'full')) return false;
-	for (const id of covering(rid)) if (has(id, action)) return false;
+	if (granted(action, rid)) return false;
 	return `${me.uid} may not ${what}. This requires the permission ${rid} ${action}.`;
 }
 
@@ -90,6 +96,19 @@ export const mayNotSee = kind => mayNotAnywhere('read', kind, `see ${kind}s`);
 export const mayNotListSecrets = () => mayNotSee('secret name') && mayNotSee('secret');
 export const mayNotDo = what => denied(...POWERS[what], what);
 export const mayNotOnNodes = what => mayNotDo('see nodes') || mayNotDo(what);
+
+/*
+ * A terminal in a task of a service or job, as roles/agent/rights.c decides it. The page does not
+ * know a task's role, so a grant for any role counts.
+ */
+const SESSION = 'dcos:mesos:agent:nested_container_session';
+export function mayNotOpenTerminal(kind, id) {
+	const rid = plainRid(NAMED[kind] + id.replace(/^\/+/, '')), path = rid.slice(NAMED[kind].length);
+	const onAgents = granted('create', `${SESSION}:app_id:/${path}`)
+		|| [...me.grants.keys()].some(one => one.startsWith(SESSION + ':role'))
+		|| (me.mode === 'permissive' && granted('full', 'dcos:adminrouter:ops:slave'));
+	return !onAgents && denied('update', rid, `open a terminal in ${id}`);
+}
 
 /* The paths below which the user may read objects of a kind. */
 const readable = kind => [...me.grants.keys()].filter(rid => rid.startsWith(NAMED[kind]))
@@ -187,10 +206,14 @@ function OwnPassword({ uid, close }) {
 		<div class="field"><label for="own2">Repeat new password</label><input id="own2" type="password" required autocomplete="new-password" value=${again} onInput=${e => setAgain(e.target.value)} /></div><//>`;
 }
 
-/* Who one is, at the foot of the navigation. */
+const OpenWarning = () => html`<div class="account"><i class="dot wait"></i>
+	<a href="#/users" title="Anyone who reaches this cluster can do everything. Turn on login.">
+		Login is off</a></div>`;
+
+/* The user's name, or a warning that the cluster is open, at the foot of the navigation. */
 export function Account() {
 	useEffect(() => { learn(); }, []);
-	if (me.mode === 'disabled') return null;
+	if (me.mode === 'disabled') return me.open && html`<${OpenWarning} />`;
 	return me.uid ? html`<div class="account"><${Icon} name="users" /><span><button class="plain" title="New password for ${me.uid}" onClick=${() => open(close => html`<${OwnPassword} uid=${me.uid} close=${close} />`)}>${me.uid}</button></span><button class="plain" onClick=${logOut}>Log out</button></div>`
 		: html`<div class="account"><button onClick=${logIn}>Log in</button></div>`;
 }

@@ -5,7 +5,7 @@ import { call, marathon, appPath, podPath, groupPath } from './api.js';
 import { open, Ask, toast, useLoad, isOwnLock } from './parts.js';
 import { rows, runOf } from './live.js';
 import { go } from './router.js';
-import { mayNot, mayNotCreate, mayNotOnNodes } from './access.js';
+import { mayNot, mayNotCreate, mayNotOnNodes, mayNotOpenTerminal } from './access.js';
 
 const forced = force => force ? '?force=true' : '';
 
@@ -233,9 +233,16 @@ function killAction(t) {
 		run: () => ask({ title: 'Kill this task?', yes: 'Kill', danger: true, text: kill.text, run: async () => { await kill.run(); toast('Killing the task'); } }) };
 }
 
+/* For tasks of other frameworks, only the agent knows. */
+export function mayNotEnter(t) {
+	const [job] = runOf(t);
+	if (job) return mayNotOpenTerminal('job', job);
+	return rows.apps.has(t.app) && mayNotOpenTerminal('service', t.app);
+}
+
 export const taskActions = t => [
 	{ name: 'Logs', run: () => go('tasks', t.id, 'log') },
-	{ name: 'Terminal', run: () => go('tasks', t.id, 'terminal') },
+	{ name: 'Terminal', why: mayNotEnter(t), run: () => go('tasks', t.id, 'terminal') },
 	{ name: 'Files', run: () => go('tasks', t.id, 'files') },
 	killAction(t),
 ];

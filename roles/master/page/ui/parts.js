@@ -260,8 +260,11 @@ export function Page({ title, path, children, actions, note }) {
 }
 
 /* tabs: [[name, address, selected]]: each is a page of its own */
+/* tabs: [[name, link, current, why]]; with `why`, the tab only names a missing permission. */
 export const Tabs = ({ tabs, label }) => html`
-	<nav class="tabs" aria-label=${label}>${tabs.map(([name, to, on]) => html`<a href=${to} aria-current=${on ? 'page' : null}>${name}</a>`)}</nav>`;
+	<nav class="tabs" aria-label=${label}>${tabs.map(([name, to, on, why]) => html`
+		<a href=${to} aria-current=${on ? 'page' : null} class=${why ? 'denied' : null}
+			title=${why || null}>${name}</a>`)}</nav>`;
 
 export const Empty = ({ icon, title, children }) => html`
 	<div class="card none">${icon && html`<span class="emblem"><${Icon} name=${icon} /></span>`}${title && html`<h2>${title}</h2>`}${children}</div>`;

@@ -3,6 +3,7 @@
 import { html, useMemo, useState, useRef, count, cpus, amount, memory, byText, when, ago } from '../lib.js';
 import { useLive, rows, cluster, changes, instanceOf, appState, needsHelp, failure, failingWhy, oldOnes, answering, unreachable, agentOf, nodeName } from '../live.js';
 import { get, marathon } from '../api.js';
+import { mayNot } from '../access.js';
 import { link } from '../router.js';
 import { Page, Tabs, State, Menu, Act, Later, Copy, Facts, Loaded, Words, useLoad, useCalm } from '../parts.js';
 import { Table } from '../table.js';
@@ -80,7 +81,9 @@ function Versions({ id, pod, current, asked }) {
 			<ol class="card versions">${all.map((v, i) => html`<li><a href=${link('services', 'detail', id, 'versions', v)} aria-current=${v === chosen ? 'true' : null}>
 				${when(v)}<small title=${what(i, all)}>${i === 0 && html`<b>current</b> · `}${what(i, all)}</small></a></li>`)}</ol>
 			<div>${!chosen ? html`<p class="quiet">This service has only one version so far.</p>` : html`<${Loaded} from=${before}>${old => old && html`
-				<div class="between"><h2>Changes since this version</h2>${chosen !== all[0] && html`<a class="primary" href=${link('services', 'edit', id, { version: chosen })}>Restore this version…</a>`}</div>
+				<div class="between"><h2>Changes since this version</h2>${chosen !== all[0] && html`
+					<${Act} primary why=${mayNot('update', 'service', id)}
+						to=${link('services', 'edit', id, { version: chosen })}>Restore this version…<//>`}</div>
 				<${Diff} before=${asText(old)} after=${asText(current)} />`}<//>`}</div>
 		</div>`}<//>`;
 }
@@ -117,7 +120,9 @@ export default function Service({ id, tab = 'tasks', item }) {
 	const state = useLoad(() => definition(id), [id, a?.version]);
 	const parts = id.split('/').filter(Boolean), running = cluster.deployments.filter(d => d.affectedApps.includes(id));
 	const path = [['Services', '#/services'], ...parts.slice(0, -1).map((name, i) => [name, link('services', 'overview', '/' + parts.slice(0, i + 1).join('/'))])];
-	if (!a) return html`<${Page} title=${parts.at(-1) || id} path=${path}>${cluster.loaded && !state.value ? html`<p>The service ${id} does not exist.</p><p><a href="#/services">All services</a></p>` : html`<p class="quiet">Loading…</p>`}<//>`;
+	if (!a) return html`<${Page} title=${parts.at(-1) || id} path=${path}>${cluster.loaded && (!state.value || state.error) ? html`
+		<p>${mayNot('read', 'service', id) || `The service ${id} does not exist.`}</p>
+		<p><a href="#/services">All services</a></p>` : html`<p class="quiet">Loading…</p>`}<//>`;
 	const away = unreachable(a), actions = appActions(a), failed = failure(a), why = failingWhy(a), old = why ? oldOnes(a) : 0, to = (t, ...more) => link('services', 'detail', id, t, ...more);
 	return html`
 		<${Page} title=${parts.at(-1)} path=${path} note=${html`<${State} of=${appState(a)} /> <span class="quiet">${howMany(a)} · ${cpus(a.cpus)} and ${memory(a.mem)} each</span>`}

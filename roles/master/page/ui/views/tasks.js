@@ -7,7 +7,7 @@ import { link, amend } from '../router.js';
 import { Page, Tabs, State, Menu, Copy, Since, Filter, Facts, Loaded, Problem, Icon, useLoad, fits } from '../parts.js';
 import { Table } from '../table.js';
 import { mayNotSee, mayNotDo } from '../access.js';
-import { taskActions } from '../actions.js';
+import { taskActions, mayNotEnter } from '../actions.js';
 import { Log } from '../log.js';
 import { filesUrl } from '../reasons.js';
 import { Graphs, SpanSwitch, useHistory, ofAgent } from '../graph.js';
@@ -110,6 +110,8 @@ function Terminal({ t }) {
 	const [module, set] = useState(null), [error, setError] = useState(null);
 	useEffect(() => { import('../terminal.js').then(set, () => setError(new Error('The terminal cannot be loaded now.'))); }, []);
 	if (t.ended) return html`<p class="quiet">The task has ended.</p>`;
+	const why = mayNotEnter(t);
+	if (why) return html`<p class="hint">${why}</p>`;
 	return error ? html`<${Problem} error=${error} />` : module ? html`<${module.Terminal} t=${t} />` : html`<p class="quiet">Loading…</p>`;
 }
 
@@ -145,7 +147,7 @@ function Task({ id, tab, item }) {
 	return html`
 		<${Page} title=${ofService ? `Instance ${namesOf(t)[1]}` : namesOf(t)[0]} path=${path} note=${html`<${State} of=${taskState(t)} /> <span class="quiet mono">${t.task}</span>`}
 			actions=${!t.ended && html`<${Menu} label="More actions" items=${() => taskActions(t)} />`}>
-			<${Tabs} label="Parts of the task" tabs=${[['Logs', to('log'), tab === 'log'], ['Details', to('details'), tab === 'details'], ['Files', to('files'), tab === 'files'], ['Terminal', to('terminal'), tab === 'terminal']]} />
+			<${Tabs} label="Parts of the task" tabs=${[['Logs', to('log'), tab === 'log'], ['Details', to('details'), tab === 'details'], ['Files', to('files'), tab === 'files'], ['Terminal', to('terminal'), tab === 'terminal', mayNotEnter(t)]]} />
 			${away && tab !== 'details' ? html`<p class="problem">The task's node is not responding. Logs, files and the terminal are unavailable until it returns.</p>` : html`
 			${tab === 'log' && html`<${Logs} key=${item} t=${t} item=${item} to=${to} />`}
 			${tab === 'details' && html`<${Details} t=${t} />`}
