@@ -253,7 +253,7 @@ struct instance *instance_new(struct app *app, const rec_Instance *r)
 	i->version = arena_strdup(a, r->app_version);
 	i->config = arena_strdup(a, r->config ? r->config : config_of(app, r->app_version));
 	i->agent_id = arena_strdup(a, r->agent_id);
-	i->reservation = arena_strdup(a, r->reservation);
+	i->reservation = arena_strdup(a, r->home);
 	i->role = arena_strdup(a, r->role ? r->role : ROLE_BEFORE_ROLES);
 	i->host = arena_strdup(a, r->host);
 	i->placement = arena_strdup(a, r->placement);
@@ -324,7 +324,7 @@ rec_Instance instance_record(const struct instance *i)
 		.has_staged_us = true, .staged_us = i->staged_us, .has_started_us = i->started_us != 0, .started_us = i->started_us,
 		.has_state = true, .state = (int32_t)i->state, .has_killing = true, .killing = i->killing,
 		.has_since_us = true, .since_us = i->since_us, .checks = i->checks, .checks_count = (pb_size_t)i->check_count,
-		.has_awaits_readiness = i->check_reads_readiness, .awaits_readiness = i->awaits_readiness, .reservation = i->reservation, .role = i->role,
+		.has_awaits_readiness = i->check_reads_readiness, .awaits_readiness = i->awaits_readiness, .home = i->reservation, .role = i->role,
 		.placement = i->placement, .has_secrets_index = i->secrets_index > 0, .secrets_index = i->secrets_index,
 		.members = member_records(i), .members_count = (pb_size_t)i->member_count,
 	};

@@ -87,7 +87,7 @@ static struct instance *new_instance(struct app *app, const struct launch_offer 
 		.task_id = arena_printf(&a, spec_is_pod(s) ? "%s.instance-%s" : ma->master->config.instance_task_ids ? "%s.instance-%s._app.1" : "%s.%s",
 					path_safe(&a, app->id), uuid),
 		.app_id = app->id, .app_version = (char *)s->version,
-		.config = (char *)app->spec->last_config_change_at, .reservation = (char *)reservation, .role = (char *)role_of(offer),
+		.config = (char *)app->spec->last_config_change_at, .home = (char *)reservation, .role = (char *)role_of(offer),
 		.agent_id = offer->agent_id->value, .host = offer->hostname, .ports = taken->ports, .ports_count = (pb_size_t)taken->port_count,
 		.staged_us = now, .since_us = now, .state = (int32_t)mesos_v1_TaskState_TASK_STAGING, .secrets_index = store_applied(ma->store),
 		.agent_ip = offer->url && offer->url->address && offer->url->address->ip ? offer->url->address->ip : offer->hostname,

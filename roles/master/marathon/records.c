@@ -306,7 +306,7 @@ static const struct op_row ops[] = {
 	{ rec_Op_OP_APPS,         "marathon apps",         1, apply_apps },
 	{ rec_Op_OP_INSTANCES,    "marathon instances",    1, apply_instances },
 	{ rec_Op_OP_MARATHON,     "marathon",              1, apply_marathon },
-	{ rec_Op_OP_RESERVATIONS, "marathon reservations", 2, apply_reservations },
+	{ rec_Op_OP_HOMES, "marathon reservations", 2, apply_reservations },
 	{ rec_Op_OP_GROUPS,       "marathon groups",       2, apply_groups },
 	{ rec_Op_OP_GROUPS_PACKED, "a change of so many apps", 3, apply_packed_groups },
 };
@@ -328,7 +328,7 @@ void records_reservations(struct marathon *ma, const rec_Reservations *c)
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct err e = { 0 };
 	if (pb_write(rec_Reservations_fields, c, &bytes, &e) == 0)
-		store_propose_forget(ma->store, rec_Op_OP_RESERVATIONS, buf_view(&bytes));
+		store_propose_forget(ma->store, rec_Op_OP_HOMES, buf_view(&bytes));
 	else
 		LOG(ERROR, "reservation not recorded", "error=\"%s\"", e.text);
 }
@@ -338,7 +338,7 @@ int records_instances(rec_Instances *c, rec_Reservations *reservations, struct b
 	*out_op = rec_Op_OP_INSTANCES;
 	if (reservations->put_count == 0 && reservations->removed_count == 0)
 		return pb_write(rec_Instances_fields, c, out, e);
-	*out_op = rec_Op_OP_RESERVATIONS;
+	*out_op = rec_Op_OP_HOMES;
 	reservations->instances = c;
 	return pb_write(rec_Reservations_fields, reservations, out, e);
 }
