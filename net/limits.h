@@ -75,12 +75,12 @@
 #define LIMIT_REGISTRY_TOKEN_BYTES (64 * 1024)         /* response of a registry's token server; tokens must fit in a header */
 #define LIMIT_REGISTRY_REFUSAL_BYTES (64 * 1024)       /* body of a registry's error response */
 #define LIMIT_REGISTRY_DOWNLOADS   3                   /* concurrent layer downloads per image, as in Docker */
-#define LIMIT_DEPOT_REPO_BYTES     240                 /* repository name in the cluster's registry; with two digests it forms a store key */
-#define LIMIT_DEPOT_TAG_BYTES      128                 /* from the specification */
-#define LIMIT_DEPOT_MANIFEST_BYTES (LIMIT_KV_VALUE_BYTES - 1024) /* a store value, prefixed with its media type */
-#define LIMIT_DEPOT_UPLOADS        1000                /* uploads in progress on one node */
-#define LIMIT_DEPOT_UPLOAD_US      (3600LL * 1000000)  /* an idle upload expires after this */
-#define LIMIT_DEPOT_LIST           1000                /* names per response */
+#define LIMIT_REGISTRY_REPO_BYTES  240                 /* repository name in the cluster's registry; with two digests it forms a store key */
+#define LIMIT_REGISTRY_TAG_BYTES   128                 /* from the specification */
+#define LIMIT_REGISTRY_MANIFEST_BYTES (LIMIT_KV_VALUE_BYTES - 1024) /* a store value, prefixed with its media type */
+#define LIMIT_REGISTRY_UPLOADS     1000                /* uploads in progress on one node */
+#define LIMIT_REGISTRY_UPLOAD_US   (3600LL * 1000000)  /* an idle upload expires after this */
+#define LIMIT_REGISTRY_LIST        1000                /* names per response */
 #define LIMIT_CNI_BYTES            (1024 * 1024)       /* a network's configuration, or the output of one of its plugins */
 #define LIMIT_CNI_ROWS             256                 /* addresses, interfaces, routes of one result; plugins of one network */
 #define LIMIT_CNI_PLUGIN_US        (60LL * 1000000)    /* a plugin that takes longer is killed; those for DHCP take seconds */

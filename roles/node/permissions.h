@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Maps the permission names in route tables to resources and actions of DC/OS' access control. An
- * unknown name fails tests/unit/permissions.c and is denied to everybody.
+ * unknown name fails tests/unit/access_routes.c and is denied to everybody.
  */
 #pragma once
 

@@ -326,8 +326,8 @@ static keyval_List page(struct http_req *r, const char *prefix)
 {
 	struct str last = http_query(r, "last"), n = http_query(r, "n");
 	uint64_t limit;
-	if (!n.p || !str_u64(n, &limit) || limit == 0 || limit > LIMIT_DEPOT_LIST)
-		limit = LIMIT_DEPOT_LIST;
+	if (!n.p || !str_u64(n, &limit) || limit == 0 || limit > LIMIT_REGISTRY_LIST)
+		limit = LIMIT_REGISTRY_LIST;
 	return (keyval_List){ .prefix = (char *)prefix, .after = last.len > 0 ? arena_printf(&r->arena, "%s" STR_FMT, prefix, STR_ARG(last)) : NULL,
 			      .has_limit = true, .limit = (uint32_t)limit };
 }
@@ -433,5 +433,5 @@ void list_referrers(struct http_req *r)
 	struct asking *q = registry_digest(r, r->params[1], digest) ? asking_new(r) : NULL;
 	if (q)
 		ask_list(q, (keyval_List){ .prefix = arena_printf(q->arena, META_REFERRERS "%s/%s/", q->repo, digest), .has_values = true, .values = true,
-					   .has_limit = true, .limit = LIMIT_DEPOT_LIST }, on_referrers);
+					   .has_limit = true, .limit = LIMIT_REGISTRY_LIST }, on_referrers);
 }

@@ -20,7 +20,7 @@ static bool is_part(struct str s)
 
 bool names_repo(struct str s)
 {
-	if (s.len == 0 || s.len > LIMIT_DEPOT_REPO_BYTES)
+	if (s.len == 0 || s.len > LIMIT_REGISTRY_REPO_BYTES)
 		return false;
 	while (s.p)
 		if (!is_part(str_cut(&s, '/')))
@@ -30,7 +30,7 @@ bool names_repo(struct str s)
 
 bool names_tag(struct str s)
 {
-	if (s.len == 0 || s.len > LIMIT_DEPOT_TAG_BYTES || s.p[0] == '.' || s.p[0] == '-')
+	if (s.len == 0 || s.len > LIMIT_REGISTRY_TAG_BYTES || s.p[0] == '.' || s.p[0] == '-')
 		return false;
 	for (size_t i = 0; i < s.len; i++)
 		if (!is_low(s.p[i]) && !(s.p[i] >= 'A' && s.p[i] <= 'Z') && !is_sign(s.p[i]))

@@ -57,6 +57,6 @@ bool registry_repo(struct http_req *r)
 	registry_refuse(r, "NAME_INVALID",
 			"invalid repository name: use lower-case letters, digits, '.', '_' and '-' "
 			"between slashes, at most %d characters",
-			LIMIT_DEPOT_REPO_BYTES);
+			LIMIT_REGISTRY_REPO_BYTES);
 	return false;
 }

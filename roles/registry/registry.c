@@ -54,7 +54,7 @@ static const struct route registry_routes[] = {
 	{ GET,         "/v2/_catalog",                             list_repos,      "registry:own",   0,                      "Repositories that the caller may read; ?n= ?last=" },
 	{ GET,         ONE_NAME "tags/list",                       list_tags,       "image:read",     0,                      "Tags of a repository; ?n= ?last=" },
 	{ GET,         ONE_NAME "manifests/{reference}",           manifest_get,    "image:read",     0,                      "A manifest by tag or digest" },
-	{ PUT,         ONE_NAME "manifests/{reference}",           manifest_put,    "image:write",    LIMIT_DEPOT_MANIFEST_BYTES, "Store a manifest" },
+	{ PUT,         ONE_NAME "manifests/{reference}",           manifest_put,    "image:write",    LIMIT_REGISTRY_MANIFEST_BYTES, "Store a manifest" },
 	{ DELETE,      ONE_NAME "manifests/{reference}",           manifest_delete, "image:write",    0,                      "Remove a tag, or a manifest and its tags" },
 	{ GET,         ONE_NAME "referrers/{digest}",              list_referrers,  "image:read",     0,                      "Manifests that refer to this one; ?artifactType=" },
 	{ POST,        ONE_NAME "blobs/uploads/",                  upload_begin,    "image:write",    HTTP_BODY_STREAM,       "Begin an upload; ?mount=DIGEST ?digest=" },

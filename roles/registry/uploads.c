@@ -38,7 +38,7 @@ struct upload {
 
 static void on_idle(struct loop_timer *t);
 
-static void rest(struct upload *u) { loop_timer_start_lazy(u->registry->node.loop, &u->idle, LIMIT_DEPOT_UPLOAD_US, on_idle); }
+static void rest(struct upload *u) { loop_timer_start_lazy(u->registry->node.loop, &u->idle, LIMIT_REGISTRY_UPLOAD_US, on_idle); }
 
 static void upload_free(struct upload *u)
 {
@@ -299,11 +299,11 @@ static void begin(struct http_req *r)
 	struct err e = { 0 };
 	if (digest.p && !registry_digest(r, digest, whole))
 		return;
-	struct upload *u = d->session_count < LIMIT_DEPOT_UPLOADS && blob_room(d, &e) ? upload_new(d, &e) : NULL;
+	struct upload *u = d->session_count < LIMIT_REGISTRY_UPLOADS && blob_room(d, &e) ? upload_new(d, &e) : NULL;
 	if (!u && e.code == 0)
 		registry_refuse(r, "TOOMANYREQUESTS",
 				"%d uploads are already in progress on this node",
-				LIMIT_DEPOT_UPLOADS);
+				LIMIT_REGISTRY_UPLOADS);
 	if (!u && e.code != 0)
 		registry_refuse_err(r, &e);
 	if (!u)

@@ -63,11 +63,11 @@ TEST(registry_places, homes_are_spread_and_only_those_of_a_lost_node_move)
 
 TEST(registry_names, names_are_those_of_the_specification)
 {
-	char digest[NAMES_DIGEST], longest[LIMIT_DEPOT_REPO_BYTES + 2];
+	char digest[NAMES_DIGEST], longest[LIMIT_REGISTRY_REPO_BYTES + 2];
 	memset(longest, 'a', sizeof(longest));
 	TRUE(names_repo(STR("library/ng-inx_1.x")));
-	TRUE(names_repo(str_n(longest, LIMIT_DEPOT_REPO_BYTES)));
-	FALSE(names_repo(str_n(longest, LIMIT_DEPOT_REPO_BYTES + 1)));
+	TRUE(names_repo(str_n(longest, LIMIT_REGISTRY_REPO_BYTES)));
+	FALSE(names_repo(str_n(longest, LIMIT_REGISTRY_REPO_BYTES + 1)));
 	static const char *const bad[] = { "", "/a", "a/", "a//b", "A", "-a", "a.", "../a", "a b" };
 	for (size_t i = 0; i < ARRAY_LEN(bad); i++)
 		FALSE(names_repo(str_of(bad[i])));
@@ -75,8 +75,8 @@ TEST(registry_names, names_are_those_of_the_specification)
 	TRUE(names_tag(STR("v1.2_Beta-3")));
 	FALSE(names_tag(STR(".hidden")));
 	FALSE(names_tag(STR("a/b")));
-	TRUE(names_tag(str_n(longest, LIMIT_DEPOT_TAG_BYTES)));
-	FALSE(names_tag(str_n(longest, LIMIT_DEPOT_TAG_BYTES + 1)));
+	TRUE(names_tag(str_n(longest, LIMIT_REGISTRY_TAG_BYTES)));
+	FALSE(names_tag(str_n(longest, LIMIT_REGISTRY_TAG_BYTES + 1)));
 	TRUE(names_digest(STR("sha256:" HEX), digest));
 	FALSE(names_digest(STR("sha256:" HEX "a"), digest));
 	FALSE(names_digest(STR("sha256:../../../../../../../../../../../../../../../../../../../../../aaaa"), digest));

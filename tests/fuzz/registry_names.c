@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		for (size_t i = 0; i < text.len; i++)
 			assert(text.p[i] > ' ' && (text.p[i] != '/' || (i + 1 < text.len && text.p[i + 1] != '/' && text.p[i + 1] != '.')));
 	if (names_tag(text))
-		assert(text.len <= LIMIT_DEPOT_TAG_BYTES && str_find(text, '/') < 0 && str_find(text, '\0') < 0 && text.p[0] != '.');
+		assert(text.len <= LIMIT_REGISTRY_TAG_BYTES && str_find(text, '/') < 0 && str_find(text, '\0') < 0 && text.p[0] != '.');
 	if (names_digest(text, digest))
 		assert(strlen(digest) == NAMES_DIGEST - 1);
 	if (names_manifest(&a, text, &m, &e) == 0)
