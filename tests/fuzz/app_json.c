@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "net/json.h"
-#include "roles/master/marathon/app.h"
-#include "roles/master/marathon/spec.h"
+#include "roles/master/marathon/definition/app.h"
+#include "roles/master/marathon/definition/spec.h"
 
 static const struct app_roles roles = { "slave_public", { "slave_public" }, false };
 #define NOW "2026-01-01T00:00:00.000Z"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Label selectors of /v2/apps?label=: the first line is the selector, the rest the app's JSON. */
-#include "roles/master/marathon/labels.h"
+#include "roles/master/marathon/definition/labels.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

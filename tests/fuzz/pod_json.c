@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Definitions of pods from outside: whatever is accepted can be read back as a version with its containers, and launched. */
 #include "net/json.h"
-#include "roles/master/marathon/pod.h"
+#include "roles/master/marathon/definition/pod.h"
 #include "roles/master/marathon/pod_launch.h"
 
 static const struct app_roles roles = { "slave_public", { "slave_public" }, false };

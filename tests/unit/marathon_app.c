@@ -3,9 +3,9 @@
 #include "net/base/arena.h"
 #include "net/json.h"
 #include "net/limits.h"
-#include "roles/master/marathon/app.h"
-#include "roles/master/marathon/ids.h"
-#include "roles/master/marathon/like.h"
+#include "roles/master/marathon/definition/app.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/marathon/definition/like.h"
 #include "tests/lib/test.h"
 
 static struct app_roles roles = { "slave_public", { "slave_public", "dev" }, false };

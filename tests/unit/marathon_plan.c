@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plans of deployments, and label selectors. */
-#include "roles/master/marathon/labels.h"
+#include "roles/master/marathon/definition/labels.h"
 #include "roles/master/marathon/plan.h"
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Definitions of pods: what they become, and the texts of what is refused. */
 #include "net/json.h"
-#include "roles/master/marathon/pod.h"
+#include "roles/master/marathon/definition/pod.h"
 #include "tests/lib/test.h"
 
 static struct arena arena = ARENA_INIT;      /* each test is a process of its own */

@@ -5,7 +5,7 @@
  */
 #include "roles/master/cosmos/app_update.h"
 
-#include "roles/master/marathon/app.h"
+#include "roles/master/marathon/definition/app.h"
 
 #define OF_THE_PACKAGE "DCOS_PACKAGE_"   /* prefix of the labels that record an app's package */
 

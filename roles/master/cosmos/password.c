@@ -5,7 +5,7 @@
 #include "net/base/rnd.h"
 #include "net/tls/tls.h"
 #include "roles/master/cosmos/cosmos_int.h"
-#include "roles/master/marathon/ids.h"
+#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/secrets/secrets.h"
 
 #define PASSWORD_BYTES 16                /* written as hex digits, which need no quoting anywhere */

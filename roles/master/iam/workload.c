@@ -7,7 +7,7 @@
 #include "net/tls/tls.h"
 #include "proto/records.pb.h"
 #include "roles/master/iam/iam_int.h"
-#include "roles/master/marathon/ids.h"
+#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/marathon.h"
 
 #define LIFE_DAYS 1

@@ -2,9 +2,9 @@
 /* See host_use.h. A definition is judged by the tasks of an instance that is never launched. */
 #include "roles/master/marathon/host_use.h"
 
-#include "roles/master/marathon/ids.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/marathon/definition/shared_use.h"
 #include "roles/master/marathon/pod_launch.h"
-#include "roles/master/marathon/shared_use.h"
 #include "roles/master/marathon/task.h"
 
 #define SAMPLE_UUID "00000000-0000-0000-0000-000000000000"

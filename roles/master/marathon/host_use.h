@@ -2,7 +2,7 @@
 /* Applies the rule of roles/node/host_needs.h to the definitions of apps, pods and jobs. */
 #pragma once
 
-#include "roles/master/marathon/spec.h"
+#include "roles/master/marathon/definition/spec.h"
 #include "roles/node/access.h"
 #include "roles/node/host_needs.h"
 

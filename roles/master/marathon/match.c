@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/marathon/match.h"
 
-#include "roles/master/marathon/like.h"
+#include "roles/master/marathon/definition/like.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -19,8 +19,8 @@
 
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
-#include "roles/master/marathon/app.h"
-#include "roles/master/marathon/ids.h"
+#include "roles/master/marathon/definition/app.h"
+#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/marathon/match.h"
 #include "roles/master/marathon/event_history.h"

@@ -3,7 +3,7 @@
 
 #include "net/base/array.h"
 #include "net/base/map.h"
-#include "roles/master/marathon/ids.h"
+#include "roles/master/marathon/definition/ids.h"
 
 const char *action_name(const struct action *a)
 {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/json.h"
-#include "roles/master/marathon/spec.h"
+#include "roles/master/marathon/definition/spec.h"
 
 enum action_kind { ACTION_STOP, ACTION_START, ACTION_SCALE, ACTION_RESTART };     /* stored: append only */
 

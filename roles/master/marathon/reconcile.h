@@ -7,7 +7,7 @@
 #pragma once
 
 #include "proto/mesos.pb.h"
-#include "roles/master/marathon/spec.h"
+#include "roles/master/marathon/definition/spec.h"
 
 struct app;
 

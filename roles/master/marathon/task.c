@@ -5,7 +5,7 @@
 #include <math.h>
 
 #include "net/json.h"
-#include "roles/master/marathon/ids.h"
+#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/task_checks.h"
 #include "roles/master/marathon/task_ports.h"
 #include "roles/mesos/task.h"

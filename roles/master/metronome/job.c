@@ -7,8 +7,8 @@
 #include "net/base/map.h"
 #include "net/json.h"
 #include "net/limits.h"
-#include "roles/master/marathon/app.h"
-#include "roles/master/marathon/schema_rows.h"
+#include "roles/master/marathon/definition/app.h"
+#include "roles/master/marathon/definition/schema_rows.h"
 
 #define ROLE "*"         /* Metronome uses unreserved resources */
 #define LAUNCH_DELAY_S 3600      /* default maxLaunchDelay */

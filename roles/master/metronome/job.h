@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Job definitions as JSON: validates what Metronome accepts and fills in defaults. Pure. Violations
- * are collected with their paths, as for apps (marathon/schema.h). A job runs like an app with one
+ * are collected with their paths, as for apps (marathon/definition/schema.h). A job runs like an app with one
  * instance; job_app translates it.
  */
 #pragma once
 
-#include "roles/master/marathon/schema.h"
+#include "roles/master/marathon/definition/schema.h"
 #include "roles/master/metronome/cron.h"
 
 struct schedule {

@@ -6,8 +6,8 @@
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/out.h"
 #include "roles/master/marathon/change.h"
+#include "roles/master/marathon/definition/labels.h"
 #include "roles/master/marathon/events.h"
-#include "roles/master/marathon/labels.h"
 #include "roles/master/marathon/records.h"
 
 /* ---- reading ---- */

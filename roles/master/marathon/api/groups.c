@@ -11,8 +11,8 @@
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/out.h"
 #include "roles/master/marathon/change.h"
+#include "roles/master/marathon/definition/schema_rows.h"
 #include "roles/master/marathon/groups.h"
-#include "roles/master/marathon/schema_rows.h"
 
 #define GROUP_DEPTH_MAX 32
 

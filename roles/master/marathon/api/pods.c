@@ -7,10 +7,10 @@
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/out.h"
 #include "roles/master/marathon/change.h"
+#include "roles/master/marathon/definition/pod.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/host_use.h"
 #include "roles/master/marathon/kill.h"
-#include "roles/master/marathon/pod.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/spec.h"
+#include "roles/master/marathon/definition/spec.h"
 
 #include <math.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/ids.h"
+#include "roles/master/marathon/definition/ids.h"
 
 #include <stdio.h>
 

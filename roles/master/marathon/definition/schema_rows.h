@@ -4,7 +4,7 @@
 
 #include <math.h>
 
-#include "roles/master/marathon/schema.h"
+#include "roles/master/marathon/definition/schema.h"
 
 #define NUM(name_, def_, lo_, hi_) { .name = (name_), .kind = SCHEMA_NUM, .def = (def_), .flags = SCHEMA_RANGE, .lo = (lo_), .hi = (hi_) }
 #define INT(name_, def_, lo_, hi_) { .name = (name_), .kind = SCHEMA_INT, .def = (def_), .flags = SCHEMA_RANGE, .lo = (lo_), .hi = (hi_) }

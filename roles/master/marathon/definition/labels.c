@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The grammar is that of Marathon's LabelSelector. Every operator requires the label to exist. */
-#include "roles/master/marathon/labels.h"
+#include "roles/master/marathon/definition/labels.h"
 
 #include <ctype.h>
 

@@ -6,7 +6,7 @@
 #include <ctype.h>
 #include <strings.h>
 
-#include "roles/master/marathon/pod_int.h"
+#include "roles/master/marathon/definition/pod_int.h"
 
 /* Adds a copy of v as a member, unless v is NULL. */
 static void put(const struct pod_reader *p, yyjson_mut_val *obj, const char *key, yyjson_mut_val *v)

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Schema and validation of pods. Sources: Marathon's RAML for pods, and PodsValidation. */
-#include "roles/master/marathon/pod.h"
+#include "roles/master/marathon/definition/pod.h"
 
 #include "net/base/map.h"
 #include "net/limits.h"
-#include "roles/master/marathon/ids.h"
-#include "roles/master/marathon/pod_int.h"
-#include "roles/master/marathon/schema_rows.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/marathon/definition/pod_int.h"
+#include "roles/master/marathon/definition/schema_rows.h"
 
 static const struct schema a_string = { .name = "", .kind = SCHEMA_STRING };
 static const struct schema a_protocol = { .name = "", .kind = SCHEMA_STRING, .flags = SCHEMA_NONEMPTY, .hi = 63 };

@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "roles/master/marathon/app.h"
+#include "roles/master/marathon/definition/app.h"
 
 /*
  * Converts a client's pod to the stored form. It is invalid if the result is NULL or f has faults.

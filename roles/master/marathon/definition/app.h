@@ -9,7 +9,7 @@
  */
 #pragma once
 
-#include "roles/master/marathon/schema.h"
+#include "roles/master/marathon/definition/schema.h"
 
 /* The roles that an app may have: the default role and its group's role (groups.c). */
 struct app_roles {

@@ -3,15 +3,15 @@
  * Validates a completed definition beyond types and ranges, with Marathon's error texts.
  * Unsupported features are rejected with an explanation, not silently ignored.
  */
-#include "roles/master/marathon/app.h"
+#include "roles/master/marathon/definition/app.h"
 
 #include <strings.h>
 
 #include "net/base/map.h"
 #include "roles/mesos/docker_run.h"
-#include "roles/master/marathon/ids.h"
-#include "roles/master/marathon/like.h"
-#include "roles/master/marathon/spec.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/marathon/definition/like.h"
+#include "roles/master/marathon/definition/spec.h"
 
 static yyjson_mut_val *get(yyjson_mut_val *obj, const char *key) { return yyjson_mut_obj_get(obj, key); }
 static const char *text(yyjson_mut_val *obj, const char *key) { return yyjson_mut_get_str(get(obj, key)); }

@@ -3,13 +3,13 @@
  * The schema of an app, and the conversion of client input to the canonical form. Sources:
  * Marathon's RAML types and AppNormalization.scala. Semantic rules are in app_validate.c.
  */
-#include "roles/master/marathon/app.h"
+#include "roles/master/marathon/definition/app.h"
 
 #include <ctype.h>
 
 #include "net/limits.h"
-#include "roles/master/marathon/ids.h"
-#include "roles/master/marathon/schema_rows.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/marathon/definition/schema_rows.h"
 
 #define DEFAULT_NETWORK "dcos"       /* DC/OS sets MARATHON_DEFAULT_NETWORK_NAME to its overlay */
 

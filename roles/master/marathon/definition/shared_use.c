@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/shared_use.h"
+#include "roles/master/marathon/definition/shared_use.h"
 
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Validates an app's secrets: aliases for stored secrets, used by env, volumes and pullConfig. */
-#include "roles/master/marathon/app.h"
+#include "roles/master/marathon/definition/app.h"
 #include "roles/master/secrets/secret.h"
 
 static yyjson_mut_val *get(yyjson_mut_val *obj, const char *key) { return yyjson_mut_obj_get(obj, key); }

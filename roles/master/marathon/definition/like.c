@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/like.h"
+#include "roles/master/marathon/definition/like.h"
 
 #include <regex.h>
 

@@ -2,7 +2,7 @@
 /* Shared by pod.c, which parses pods, and pod_apps.c, which translates them into apps. */
 #pragma once
 
-#include "roles/master/marathon/app.h"
+#include "roles/master/marathon/definition/app.h"
 
 struct pod_reader {
 	yyjson_mut_doc *doc;

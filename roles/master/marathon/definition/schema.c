@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/schema.h"
+#include "roles/master/marathon/definition/schema.h"
 
 #include <math.h>
 #include <stdarg.h>
