@@ -2,7 +2,7 @@
 /* Definitions of pods from outside: whatever is accepted can be read back as a version with its containers, and launched. */
 #include "net/json.h"
 #include "roles/master/marathon/definition/pod.h"
-#include "roles/master/marathon/pod_launch.h"
+#include "roles/master/marathon/scheduler/pod_launch.h"
 
 static const struct app_roles roles = { "slave_public", { "slave_public" }, false };
 #define NOW "2026-01-01T00:00:00.000Z"

@@ -4,7 +4,7 @@
 #include "net/limits.h"
 #include "roles/master/marathon/health.h"
 #include "roles/master/marathon/model.h"
-#include "roles/master/marathon/task.h"
+#include "roles/master/marathon/scheduler/task.h"
 #include "tests/lib/test.h"
 
 #define V1 "2026-01-01T00:00:00.000Z"

@@ -2,7 +2,7 @@
 /* Offers against apps: resources, roles, ports, constraints; and the task that is made of a match. */
 #include <stdio.h>
 
-#include "roles/master/marathon/task.h"
+#include "roles/master/marathon/scheduler/task.h"
 #include "tests/lib/test.h"
 
 #define V1 "2026-01-01T00:00:00.000Z"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plans of deployments, and label selectors. */
 #include "roles/master/marathon/definition/labels.h"
-#include "roles/master/marathon/plan.h"
+#include "roles/master/marathon/scheduler/plan.h"
 #include "tests/lib/test.h"
 
 /* Of an app whose groups depend on nothing. */

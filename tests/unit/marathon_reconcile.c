@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "net/base/rnd.h"
-#include "roles/master/marathon/reconcile.h"
+#include "roles/master/marathon/scheduler/reconcile.h"
 #include "tests/lib/test.h"
 
 #define V1 "2026-01-01T00:00:00.000Z"

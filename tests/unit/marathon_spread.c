@@ -2,7 +2,7 @@
 /* Where the next instance of an app goes, and when one on a lost machine is replaced. */
 #include <stdio.h>
 
-#include "roles/master/marathon/spread.h"
+#include "roles/master/marathon/scheduler/spread.h"
 #include "tests/lib/test.h"
 
 #define V1 "2026-01-01T00:00:00.000Z"

@@ -4,7 +4,7 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
-#include "roles/master/marathon/task.h"
+#include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/metronome/metronome_int.h"
 #include "tests/lib/test.h"

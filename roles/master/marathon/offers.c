@@ -15,11 +15,11 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
-#include "roles/master/marathon/pod_launch.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
-#include "roles/master/marathon/spread.h"
-#include "roles/master/marathon/task.h"
+#include "roles/master/marathon/scheduler/pod_launch.h"
+#include "roles/master/marathon/scheduler/spread.h"
+#include "roles/master/marathon/scheduler/task.h"
 
 #define REFUSE_SECONDS 300.0          /* --decline_offer_duration of DC/OS */
 #define INSTANCES_PER_OFFER 100       /* --max_instances_per_offer of DC/OS */

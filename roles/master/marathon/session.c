@@ -14,13 +14,13 @@
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/health.h"
 #include "roles/master/marathon/kill.h"
-#include "roles/master/marathon/members.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/offers.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/roles.h"
 #include "roles/master/marathon/rollback.h"
+#include "roles/master/marathon/scheduler/members.h"
 #include "roles/mesos/task.h"
 
 #define RETRY_US SEC

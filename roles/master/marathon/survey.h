@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "roles/master/marathon/match.h"
+#include "roles/master/marathon/scheduler/match.h"
 
 /* The agent that needs the fewest and smallest changes to take an instance. */
 struct nearest {

@@ -5,8 +5,8 @@
  * the same log, so any later leader knows every task that may be running.
  */
 #include "net/base/log.h"
-#include "roles/master/marathon/match.h"
-#include "roles/master/marathon/task.h"
+#include "roles/master/marathon/scheduler/match.h"
+#include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/metronome/metronome_int.h"
 
 #define REFUSE_SECONDS 120.0          /* a new run revives offers at once */

@@ -3,7 +3,7 @@
 #include "roles/master/metronome/may.h"
 
 #include "roles/master/iam/iam.h"
-#include "roles/master/marathon/host_use.h"
+#include "roles/master/marathon/scheduler/host_use.h"
 #include "roles/master/metronome/metronome_int.h"
 
 static const struct access_door *door_of(const struct http_req *r)

@@ -8,7 +8,7 @@
 #include "roles/master/marathon/api/shared_names.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/groups.h"
-#include "roles/master/marathon/host_use.h"
+#include "roles/master/marathon/scheduler/host_use.h"
 
 #define SERVICES "dcos:service:marathon:marathon:services:"
 #define METRICS "dcos:adminrouter:ops:system-metrics"

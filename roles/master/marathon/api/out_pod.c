@@ -2,8 +2,8 @@
 /* Pods, their instances and their status as Marathon's JSON. */
 #include "roles/master/marathon/api/out.h"
 
-#include "roles/master/marathon/members.h"
 #include "roles/master/marathon/model.h"
+#include "roles/master/marathon/scheduler/members.h"
 #include "roles/mesos/task.h"
 
 static void raw_member(struct jw *w, const char *key, yyjson_val *v)

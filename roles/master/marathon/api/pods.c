@@ -9,10 +9,10 @@
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/definition/pod.h"
 #include "roles/master/marathon/events.h"
-#include "roles/master/marathon/host_use.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
+#include "roles/master/marathon/scheduler/host_use.h"
 
 struct pod_query {
 	const char *id;             /* "/" if there is none */

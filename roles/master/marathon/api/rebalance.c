@@ -8,7 +8,7 @@
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/records.h"
-#include "roles/master/marathon/spread.h"
+#include "roles/master/marathon/scheduler/spread.h"
 
 #define MOVED "moved"                    /* an instance's `config` that matches no version */
 

@@ -4,7 +4,7 @@
 
 #include "roles/discovery/edge_labels.h"
 #include "roles/discovery/vip_names.h"
-#include "roles/master/marathon/task_ports.h"
+#include "roles/master/marathon/scheduler/task_ports.h"
 #include "roles/node/host_needs.h"
 
 #define VHOST "virtual host "

@@ -8,7 +8,7 @@
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/groups.h"
-#include "roles/master/marathon/host_use.h"
+#include "roles/master/marathon/scheduler/host_use.h"
 
 /* ---- service ports (AssignDynamicServiceLogic) ---- */
 

@@ -6,8 +6,8 @@
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/reservations.h"
+#include "roles/master/marathon/scheduler/task_ports.h"
 #include "roles/master/marathon/session.h"
-#include "roles/master/marathon/task_ports.h"
 
 /* ---- listing ---- */
 

@@ -9,7 +9,7 @@
  */
 #pragma once
 
-#include "roles/master/marathon/match.h"
+#include "roles/master/marathon/scheduler/match.h"
 
 /* A candidate agent and its usage. */
 struct spot {

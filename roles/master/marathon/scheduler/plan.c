@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/plan.h"
+#include "roles/master/marathon/scheduler/plan.h"
 
 #include "net/base/array.h"
 #include "net/base/map.h"

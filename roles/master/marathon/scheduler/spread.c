@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/spread.h"
+#include "roles/master/marathon/scheduler/spread.h"
 
 #include "net/base/map.h"
 

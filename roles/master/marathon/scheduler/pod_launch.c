@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/pod_launch.h"
+#include "roles/master/marathon/scheduler/pod_launch.h"
 
 #include <ctype.h>
 #include <math.h>
 
 #include "net/json.h"
-#include "roles/master/marathon/task.h"
-#include "roles/master/marathon/task_ports.h"
+#include "roles/master/marathon/scheduler/task.h"
+#include "roles/master/marathon/scheduler/task_ports.h"
 
 struct builder {
 	struct arena *arena;

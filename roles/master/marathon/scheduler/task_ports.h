@@ -4,7 +4,7 @@
 
 #include <yyjson.h>
 
-#include "roles/master/marathon/reconcile.h"
+#include "roles/master/marathon/scheduler/reconcile.h"
 
 /* Returns the app's portDefinitions, or portMappings if it has its own network. NULL ok. */
 yyjson_val *task_port_rows(const struct spec *s, yyjson_val *app);

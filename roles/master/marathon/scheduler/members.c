@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/members.h"
+#include "roles/master/marathon/scheduler/members.h"
 
 #include "net/limits.h"
 #include "roles/mesos/task.h"

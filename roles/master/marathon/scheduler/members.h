@@ -2,7 +2,7 @@
 /* Combines the tasks of a pod instance into one state. Pure. */
 #pragma once
 
-#include "roles/master/marathon/reconcile.h"
+#include "roles/master/marathon/scheduler/reconcile.h"
 
 /* "<instance>.<container>" -> "<instance>", in the arena; NULL if the id has no dot. */
 char *member_instance_id(struct arena *a, const char *task_id);

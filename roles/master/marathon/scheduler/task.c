@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/task.h"
+#include "roles/master/marathon/scheduler/task.h"
 
 #include <ctype.h>
 #include <math.h>
 
 #include "net/json.h"
 #include "roles/master/marathon/definition/ids.h"
-#include "roles/master/marathon/task_checks.h"
-#include "roles/master/marathon/task_ports.h"
+#include "roles/master/marathon/scheduler/task_checks.h"
+#include "roles/master/marathon/scheduler/task_ports.h"
 #include "roles/mesos/task.h"
 
 #define LABEL_ENV_MAX 512     /* longer keys and values are not exported (EnvironmentHelper) */

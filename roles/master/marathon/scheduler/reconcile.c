@@ -21,11 +21,11 @@
  * one exists. A fresh instance replaces an old one only when it is also visible: reachable by DNS
  * name and virtual IP on every node.
  */
-#include "roles/master/marathon/reconcile.h"
+#include "roles/master/marathon/scheduler/reconcile.h"
 
 #include <math.h>
 
-#include "roles/master/marathon/match.h"
+#include "roles/master/marathon/scheduler/match.h"
 
 static bool needs_own_place(const struct spec *s) { return s->volume_count > 0 || s->claim_count > 0; }
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "net/json.h"
-#include "roles/master/marathon/match.h"
+#include "roles/master/marathon/scheduler/match.h"
 
 /* Returns a reference to the stored secret that `secrets` calls `name`. */
 mesos_v1_Secret *task_secret(struct arena *a, yyjson_val *secrets, const char *name);

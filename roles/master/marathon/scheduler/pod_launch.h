@@ -3,7 +3,7 @@
 #pragma once
 
 #include "proto/mesos_scheduler.pb.h"
-#include "roles/master/marathon/match.h"
+#include "roles/master/marathon/scheduler/match.h"
 
 /* Like task_build, for all members. Divides `taken` among them and the executor. */
 int pod_build(struct arena *a, const char *framework_id, const struct spec *s, const struct instance *in, const struct taken *taken,

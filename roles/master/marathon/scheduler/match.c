@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/match.h"
+#include "roles/master/marathon/scheduler/match.h"
 
 #include "roles/master/marathon/definition/like.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* See host_use.h. A definition is judged by the tasks of an instance that is never launched. */
-#include "roles/master/marathon/host_use.h"
+#include "roles/master/marathon/scheduler/host_use.h"
 
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/shared_use.h"
-#include "roles/master/marathon/pod_launch.h"
-#include "roles/master/marathon/task.h"
+#include "roles/master/marathon/scheduler/pod_launch.h"
+#include "roles/master/marathon/scheduler/task.h"
 
 #define SAMPLE_UUID "00000000-0000-0000-0000-000000000000"
 

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "roles/master/marathon/reconcile.h"
+#include "roles/master/marathon/scheduler/reconcile.h"
 #include "roles/mesos/resources.h"
 
 #define REJECT_TABLE(X) \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/task_ports.h"
+#include "roles/master/marathon/scheduler/task_ports.h"
 
 #include "net/json.h"
 #include "roles/mesos/task.h"

@@ -7,8 +7,8 @@
 #include <strings.h>
 
 #include "net/json.h"
-#include "roles/master/marathon/task_checks.h"
-#include "roles/master/marathon/task_ports.h"
+#include "roles/master/marathon/scheduler/task_checks.h"
+#include "roles/master/marathon/scheduler/task_ports.h"
 
 #define FIRST_PROBE_SECONDS 5.0
 #define MESOS_DELAY_SECONDS 15.0      /* of MESOS_* and COMMAND */
