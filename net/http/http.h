@@ -132,7 +132,7 @@ struct route {
 	unsigned methods;              /* GET | POST … */
 	const char *path;              /* "/v2/apps/{id}" one segment; "/v2/apps/{*id}" the rest, may be empty; literal otherwise */
 	void (*fn)(struct http_req *r);
-	const char *permission;        /* from roles/node/permissions.c, e.g. "marathon:read"; or "public" */
+	const char *permission;        /* from roles/node/access/permissions.c, e.g. "marathon:read"; or "public" */
 	size_t body_max;               /* bytes; larger bodies get 413. 0: a small one is ignored */
 	const char *help;
 };

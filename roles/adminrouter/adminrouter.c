@@ -14,7 +14,7 @@
 #include "net/json.h"
 #include "roles/adminrouter/gate.h"
 #include "roles/adminrouter/router_int.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/node/router_path.h"
 #include "roles/node/server_cert.h"
 #include "roles/node/traffic.h"

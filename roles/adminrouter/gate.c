@@ -6,7 +6,7 @@
 #include "net/base/log.h"
 #include "net/json.h"
 #include "net/jwt.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "store/disk.h"
 
 #define KEY_BYTES_MAX ((size_t)(64 * KIB))

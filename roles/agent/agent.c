@@ -24,7 +24,7 @@
 #include "roles/agent/image/gc.h"
 #include "roles/agent/statsd.h"
 #include "roles/agent/usage.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/roles.h"
 
 /* ---- start ---- */

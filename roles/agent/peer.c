@@ -11,7 +11,7 @@
 #include "roles/agent/network/network.h"
 #include "roles/agent/network/rules.h"
 #include "roles/mesos/sdk.h"
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 
 #define CHECKS_MAX 64                    /* waiting for a worker thread */
 

@@ -8,8 +8,8 @@
 #include "roles/agent/tasks.h"
 #include "roles/mesos/secrets.h"
 #include "roles/mesos/task.h"
-#include "roles/node/access.h"
-#include "roles/node/host_needs.h"
+#include "roles/node/access/access.h"
+#include "roles/node/access/host_needs.h"
 
 #define ALL "agent:operate"
 

@@ -7,7 +7,7 @@
 
 #include "proto/mesos_agent.pb.h"
 #include "roles/agent/agent.h"
-#include "roles/node/mesos_actions.h"
+#include "roles/node/access/mesos_actions.h"
 
 /* For requests whose arg is the agent. False: r has been answered. */
 bool rights_permit_call(struct http_req *r, const mesos_v1_agent_Call *call);

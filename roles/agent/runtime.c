@@ -17,8 +17,8 @@
 #include "roles/agent/container/tree.h"
 #include "roles/agent/container/users.h"
 #include "roles/mesos/capability.h"
-#include "roles/node/access.h"
-#include "roles/node/host_needs.h"
+#include "roles/node/access/access.h"
+#include "roles/node/access/host_needs.h"
 
 /* Returns the agent's bounding set. It cannot grant capabilities that it lacks. */
 static uint64_t own_capabilities(void)

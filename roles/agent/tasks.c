@@ -12,7 +12,7 @@
 #include "roles/agent/nested/parent.h"
 #include "roles/agent/sandbox.h"
 #include "roles/mesos/task.h"
-#include "roles/node/acls.h"
+#include "roles/node/access/acls.h"
 
 #define RESEND_MIN_US (10 * SEC)             /* as in Mesos: 10 s, doubling up to 10 min */
 #define RESEND_MAX_US (10 * MINUTE)

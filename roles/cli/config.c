@@ -12,7 +12,7 @@
 #include "net/base/file.h"
 #include "net/base/time.h"
 #include "roles/cli/cli.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/node/authorities.h"
 #include "store/disk.h"
 

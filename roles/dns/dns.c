@@ -10,7 +10,7 @@
 #include "net/linux/netlink.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/node/authorities.h"
 #include "roles/node/leader_client.h"
 #include "roles/roles.h"

@@ -18,7 +18,7 @@
 #include "net/tls/sha512_crypt.h"
 #include "roles/install/install.h"
 #include "roles/install/settings.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 #define CLOSING STATE_DIR "/close-cluster"
 

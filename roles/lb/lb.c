@@ -17,7 +17,7 @@
 #include "roles/lb/edge/feed.h"
 #include "roles/lb/l4.h"
 #include "roles/lb/tunnel.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/node/leader_client.h"
 #include "roles/discovery/records_api.h"
 #include "roles/discovery/records_view.h"

@@ -18,7 +18,7 @@
 #include "roles/log/journal.h"
 #include "roles/log/log_forward.h"
 #include "roles/log/log_int.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/node/custom_checks.h"
 #include "roles/roles.h"
 

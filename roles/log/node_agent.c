@@ -3,7 +3,7 @@
 #include "roles/log/node_agent.h"
 
 #include "roles/log/log_int.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/node/check.h"
 
 #define TIMEOUT_US (5 * SEC)

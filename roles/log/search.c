@@ -19,7 +19,7 @@
 #include "roles/log/log_times.h"
 #include "roles/log/node_agent.h"
 #include "roles/log/scan.h"
-#include "roles/node/app_sight.h"
+#include "roles/node/access/app_sight.h"
 
 #define LINES_DEFAULT 1000
 #define PIECE_BYTES (256 * KIB)          /* fits a core's cache between pread and scan */

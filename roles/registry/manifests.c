@@ -9,7 +9,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "net/tls/tls.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/registry/registry.h"
 
 #define TYPE_INDEX "application/vnd.oci.image.index.v1+json"

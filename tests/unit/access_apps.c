@@ -5,7 +5,7 @@
 #include "roles/agent/statsd.h"
 #include "roles/dns/dns.h"
 #include "roles/log/log_int.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "tests/lib/test.h"
 
 #define UUID "0f8fad5b-d9cb-469f-a165-70867728950e"

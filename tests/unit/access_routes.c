@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Every route of masters, asked for by somebody without a login, of the wrong group, of the right one, with an expired and with a revoked token,
- * and by an administrator. A row whose permission is not in roles/node/permissions.c fails. Routes of other roles: access_apps.c.
+ * and by an administrator. A row whose permission is not in roles/node/access/permissions.c fails. Routes of other roles: access_apps.c.
  */
 #include <stdio.h>
 
@@ -18,7 +18,7 @@
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/page/page.h"
 #include "roles/master/secrets/secrets.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "tests/lib/test.h"
 
 enum who { NOBODY, WRONG_GROUP, RIGHT_GROUP, EXPIRED, REVOKED, ADMINISTRATOR, WHOS };

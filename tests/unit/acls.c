@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Mesos' --acls: which rule decides, and which documents are refused. */
-#include "roles/node/acls.h"
+#include "roles/node/access/acls.h"
 #include "tests/lib/test.h"
 
 #define ANY_ONE "{\"type\":\"ANY\"}"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which features of a task need which permission below dcos:host. */
 #include "net/protobuf/pb_json.h"
-#include "roles/node/host_needs.h"
+#include "roles/node/access/host_needs.h"
 #include "tests/lib/test.h"
 
 /* The cases quote with ' instead of ". */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a grant covers, and what it does not. */
 #include "net/protobuf/pb_util.h"
-#include "roles/node/policy.h"
+#include "roles/node/access/policy.h"
 #include "tests/lib/test.h"
 
 #define APPS "dcos:service:marathon:marathon:services:"

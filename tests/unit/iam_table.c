@@ -3,7 +3,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/records.pb.h"
 #include "roles/master/iam/table.h"
-#include "roles/node/policy.h"
+#include "roles/node/access/policy.h"
 #include "tests/lib/test.h"
 
 static struct loop *loop;

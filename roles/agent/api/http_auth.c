@@ -2,7 +2,7 @@
 #include "roles/agent/api/http_auth.h"
 
 #include "roles/mesos/credentials.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 int agent_auth_read(struct agent *a, struct err *e)
 {

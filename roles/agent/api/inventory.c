@@ -10,7 +10,7 @@
 #include "roles/agent/executors.h"
 #include "roles/agent/rights.h"
 #include "roles/mesos/task.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/agent/nested/ids.h"
 #include "roles/agent/usage.h"
 #include "roles/mesos/resources.h"

@@ -14,7 +14,7 @@
 #include "roles/mesos/file_info.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/v0_json.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 /* ---- resources ---- */
 

@@ -11,7 +11,7 @@
 #include "net/jwt.h"
 #include "net/tls/sha512_crypt.h"
 #include "roles/cli/config.h"
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 #include "roles/terminal/term.h"
 
 #define ACS "/acs/api/v1"

@@ -16,7 +16,7 @@
 #include "roles/cli/config.h"
 #include "roles/cli/masters.h"
 #include "roles/cli/up/up.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "store/disk.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"

@@ -23,7 +23,7 @@
 #include "roles/install/progress.h"
 #include "roles/install/settings.h"
 #include "roles/install/web/config.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/node/node.h"
 
 #define COOKIE "dcos-install"

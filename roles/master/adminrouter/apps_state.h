@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 /* The apps_only callback of the access door for Mesos' routes. */
 const struct route *apps_state_route(const struct route *row, const struct http_req *r);

@@ -8,7 +8,7 @@
 #include "roles/discovery/vip_names.h"
 #include "roles/master/cosmos/cosmos_int.h"
 #include "roles/master/master.h"
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 
 struct vip_search {
 	struct arena *arena;

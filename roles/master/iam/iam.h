@@ -7,7 +7,7 @@
 
 #include "net/rpc.h"
 #include "roles/master/master.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 struct iam;
 

@@ -5,7 +5,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/records.pb.h"
-#include "roles/node/policy.h"
+#include "roles/node/access/policy.h"
 
 const struct kv_table iam_users = { "iam.users", 1, false };
 const struct kv_table iam_groups = { "iam.groups", 1, false };

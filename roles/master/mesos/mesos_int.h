@@ -5,7 +5,7 @@
 #include "proto/mesos_operator.pb.h"
 #include "net/base/timing.h"
 #include "roles/mesos/jsonp.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 #include "roles/node/log_toggle.h"
 #include "roles/mesos/credentials.h"
 #include "roles/master/mesos/model/model.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a job may use of its agent: roles/node/host_needs.h. r->arg is the struct metronome. */
+/* What a job may use of its agent: roles/node/access/host_needs.h. r->arg is the struct metronome. */
 #pragma once
 
 #include "roles/master/metronome/job.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 /* Sets the default user in the request's `job`. before: the stored definition; NULL: none. */
 void job_set_user(struct http_req *r, yyjson_mut_doc *doc, yyjson_mut_val *job,

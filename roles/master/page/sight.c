@@ -4,7 +4,7 @@
 #include "net/json.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/marathon/marathon.h"
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 
 #define WHOLE "dcos:adminrouter:ops:mesos"
 

@@ -5,7 +5,7 @@
 #include "roles/discovery/edge_labels.h"
 #include "roles/discovery/vip_names.h"
 #include "roles/master/marathon/scheduler/task_ports.h"
-#include "roles/node/host_needs.h"
+#include "roles/node/access/host_needs.h"
 
 #define VHOST "virtual host "
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "roles/master/marathon/change.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 /* Checks only the names that the change adds to an app. False: its request has been answered. */
 bool shared_names_permit(const struct access_door *door, const struct change *c);

@@ -3,7 +3,7 @@
 
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
-#include "roles/node/host_needs.h"
+#include "roles/node/access/host_needs.h"
 #include "roles/node/own_registry.h"
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"

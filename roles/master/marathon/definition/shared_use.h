@@ -6,7 +6,7 @@
 #pragma once
 
 #include "proto/mesos.pb.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 /* Whether r's sender may use the container's images and networks. False: r is answered. */
 bool shared_use_permits(const struct access_door *door, struct http_req *r,

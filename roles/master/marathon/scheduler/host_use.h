@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Applies the rule of roles/node/host_needs.h to the definitions of apps, pods and jobs. */
+/* Applies the rule of roles/node/access/host_needs.h to the definitions of apps, pods and jobs. */
 #pragma once
 
 #include "roles/master/marathon/definition/spec.h"
-#include "roles/node/access.h"
-#include "roles/node/host_needs.h"
+#include "roles/node/access/access.h"
+#include "roles/node/access/host_needs.h"
 
 /* r's sender may use every feature, so definitions need no check. */
 bool host_use_is_free(const struct access_door *door, const struct http_req *r);

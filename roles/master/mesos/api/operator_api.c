@@ -120,7 +120,7 @@ static void get_maintenance_schedule(struct operator_call *c)
 
 struct operator_row {
 	void (*fn)(struct operator_call *c);
-	const char *permission;          /* see roles/node/permissions.c */
+	const char *permission;          /* see roles/node/access/permissions.c */
 	/* for --acls; ACTION_NONE if unchecked, or checked per object by the handler */
 	enum mesos_action action;
 	const char *payload;             /* name of the required member, or NULL */

@@ -7,7 +7,7 @@
 
 #include "proto/cluster.pb.h"
 #include "proto/mesos_master.pb.h"
-#include "roles/node/acls.h"
+#include "roles/node/access/acls.h"
 
 struct mesos;
 struct model;

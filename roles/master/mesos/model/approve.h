@@ -6,7 +6,7 @@
 #pragma once
 
 #include "proto/mesos.pb.h"
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 int approve_roles(const struct subject *who, const mesos_v1_FrameworkInfo *info, struct err *e);
 /* executor: of the task or of its group; may be NULL. */

@@ -15,7 +15,7 @@ function cookie() {
 	try { return JSON.parse(atob(decodeURIComponent(text).replace(/^"|"$/g, ''))).uid; } catch { return null; }
 }
 
-/* As plain_rid of roles/node/policy.c: "jobs:db.backup" is "jobs:/db/backup", "/dev/*" is "/dev". */
+/* As plain_rid of roles/node/access/policy.c: "jobs:db.backup" is "jobs:/db/backup", "/dev/*" is "/dev". */
 const plainRid = rid => rid
 	.replace(/(:metronome:jobs:)\/?(.*)/, (_, head, id) => `${head}/${id.replaceAll('.', '/')}`)
 	.replace(/^(dcos:secrets:default:)\/?/, '$1/').replace(/\/\*$/, '/').replace(/([^:])\/$/, '$1');
@@ -67,7 +67,7 @@ function denied(action, rid, what) {
 	return `${me.uid} may not ${what}. This requires the permission ${rid} ${action}.`;
 }
 
-/* Things with names, and the cluster itself: as roles/node/permissions.c has them. */
+/* Things with names, and the cluster itself: as roles/node/access/permissions.c has them. */
 const NAMED = { service: 'dcos:service:marathon:marathon:services:/', job: 'dcos:service:metronome:metronome:jobs:/', secret: 'dcos:secrets:default:/',
 	image: 'dcos:registry:/', 'secret name': 'dcos:secrets:list:default:/' };
 const DOORS = { service: 'dcos:adminrouter:service:marathon', job: 'dcos:adminrouter:service:metronome' };      /* all requests to one pass it */

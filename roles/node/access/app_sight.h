@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 struct app_sight {
 	struct policy *policy;       /* held; NULL: the client sees everything */

@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "roles/node/mesos_actions.h"
+#include "roles/node/access/mesos_actions.h"
 
 struct acls;
 /*

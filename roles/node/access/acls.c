@@ -3,7 +3,7 @@
  * See acls.h. Mesos ignores unknown keys. We reject them, because a misspelt list would silently
  * allow what it was meant to forbid.
  */
-#include "roles/node/acls.h"
+#include "roles/node/access/acls.h"
 
 #include "net/base/closest.h"
 #include "net/base/file.h"

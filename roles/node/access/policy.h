@@ -10,7 +10,7 @@
 #pragma once
 
 #include "proto/iam.pb.h"
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 
 #define SUPERUSER_RID "dcos:superuser"
 #define SUPERUSERS "superusers"

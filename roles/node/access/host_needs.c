@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* See host_needs.h. Each feature is one row of `features` and one function that detects it. */
-#include "roles/node/host_needs.h"
+#include "roles/node/access/host_needs.h"
 
 #include <arpa/inet.h>
 #include <sys/resource.h>
@@ -8,7 +8,7 @@
 #include "roles/mesos/capability.h"
 #include "roles/mesos/docker_run.h"
 #include "roles/mesos/sdk.h"
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 
 #define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 

@@ -2,7 +2,7 @@
 /*
  * See policy.h. Grant subjects are "u" + uid or "g" + gid, so a user and a group may share a name.
  */
-#include "roles/node/policy.h"
+#include "roles/node/access/policy.h"
 
 #include "net/base/map.h"
 #include "net/json.h"

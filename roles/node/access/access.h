@@ -7,9 +7,9 @@
 #pragma once
 
 #include "net/http/http.h"
-#include "roles/node/acls.h"
+#include "roles/node/access/acls.h"
+#include "roles/node/access/policy.h"
 #include "roles/node/node.h"
-#include "roles/node/policy.h"
 
 #define AUTH_COOKIE "dcos-acs-auth-cookie"
 #define INFO_COOKIE "dcos-acs-info-cookie"

@@ -2,7 +2,7 @@
 /*
  * The permission names used in route tables. Resources follow DC/OS 1.13's "Permissions reference".
  */
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 
 static const struct { enum may action; const char *name; } actions[] = {
 	{ MAY_CREATE, "create" }, { MAY_READ, "read" }, { MAY_UPDATE, "update" }, { MAY_DELETE, "delete" }, { MAY_FULL, "full" },

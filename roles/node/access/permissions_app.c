@@ -4,7 +4,7 @@
  * build task and executor ids from the app's name and a UUID. Tasks of other frameworks belong to
  * no app.
  */
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 
 #define UUID_LEN 36
 #define RUN_TIME_DIGITS 14               /* a run's id is its time and five random characters */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds resources that no part of the cluster asks about, so that a mistyped grant gets a warning. */
 #include "net/base/closest.h"
-#include "roles/node/host_needs.h"
-#include "roles/node/mesos_actions.h"
-#include "roles/node/permissions.h"
+#include "roles/node/access/host_needs.h"
+#include "roles/node/access/mesos_actions.h"
+#include "roles/node/access/permissions.h"
 
 /* Resources that handlers ask about by themselves, without a row in a table. */
 static const char *const others[] = {

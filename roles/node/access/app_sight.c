@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/node/app_sight.h"
+#include "roles/node/access/app_sight.h"
 
 struct app_sight app_sight_of(const struct access_door *door, struct http_req *r, const char *all,
 			      const char *each)

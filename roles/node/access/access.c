@@ -10,7 +10,7 @@
  * The mode is saved on disk, so that a node that starts while no master is reachable does not treat
  * a closed cluster as open.
  */
-#include "roles/node/access.h"
+#include "roles/node/access/access.h"
 
 #include "net/base/base64.h"
 #include "net/base/file.h"

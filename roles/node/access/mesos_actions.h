@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "roles/node/permissions.h"
+#include "roles/node/access/permissions.h"
 
 /* What the object of an action is. */
 enum object_kind {
