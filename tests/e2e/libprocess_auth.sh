@@ -126,6 +126,11 @@ test_case 'an agent has the same realms, with principals of its own that its ACL
 	agent=(dcos-node agent --state-dir "$WORK/agent" --ip 127.0.0.1 --masters 127.0.0.1 --no-isolate --authenticate-http-readonly --authenticate-http-readwrite)
 	not "${agent[@]}" 2>"$WORK/refused"
 	grep "needs --http-credentials" "$WORK/refused"
+	MESOS_AUTHENTICATE_HTTP_READONLY=true "${agent[@]:0:9}" >"$WORK/agent.log" 2>&1 &
+	eventually 20 answers 200 :5051/state
+	grep "ignoring MESOS_AUTHENTICATE_HTTP" "$WORK/agent.log"
+	kill $!
+	wait $!
 	printf "ops one\nguest two\n" >"$WORK/agent.credentials"
 	"${agent[@]}" --http-credentials "$WORK/agent.credentials" \
 		--acls "{\"view_flags\": [{\"principals\": {\"values\": [\"guest\"]}, \"flags\": {\"type\": \"NONE\"}}]}" >"$WORK/agent.log" 2>&1 &

@@ -1,19 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/api/http_auth.h"
 
+#include <stdlib.h>
+
+#include "net/base/log.h"
 #include "roles/mesos/credentials.h"
 #include "roles/node/access/access.h"
 
 int agent_auth_read(struct agent *a, struct err *e)
 {
-	const struct agent_config *c = &a->config;
+	struct agent_config *c = &a->config;
 	if (c->http_credentials) {
 		a->credentials = xcalloc(1, sizeof(*a->credentials));
 		return credentials_read(c->http_credentials, a->credentials, e);
 	}
-	if (c->authenticate_http_readonly || c->authenticate_http_readwrite)
+	if (!c->authenticate_http_readonly && !c->authenticate_http_readwrite)
+		return 0;
+	/* Masters read the same variables, and an agent may share their environment. */
+	if (!getenv("MESOS_AUTHENTICATE_HTTP_READONLY") && !getenv("MESOS_AUTHENTICATE_HTTP_READWRITE"))
 		return err_set(e, E_USAGE, "--authenticate-http-%s needs --http-credentials",
 			       c->authenticate_http_readonly ? "readonly" : "readwrite");
+	LOG(WARN, "ignoring MESOS_AUTHENTICATE_HTTP_*", "reason=%s", "--http-credentials is not set");
+	c->authenticate_http_readonly = c->authenticate_http_readwrite = false;
 	return 0;
 }
 
