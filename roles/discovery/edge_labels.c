@@ -19,8 +19,8 @@
 
 struct edge_task {
 	const char *key;
-	uint32_t ip4;
 	uint16_t *ports;              /* by index */
+	uint32_t *ip4s;               /* by index: the agent's or the container's; 0: not known yet */
 	size_t port_count;
 	bool up, draining;
 	enum task_rank rank;
@@ -151,15 +151,24 @@ void edge_table_app(struct edge_table *t, const struct edge_app_in *in)
 		(void)app_for(t, in);
 }
 
+static uint32_t address_of(const dcos_ViewName *task, const dcos_ViewPort *port)
+{
+	struct in_addr in;
+	const char *ip = task_ip(task, port);
+	return ip && inet_pton(AF_INET, ip, &in) == 1 ? ntohl(in.s_addr) : 0;
+}
+
 /* List the task's ports. A port for both tcp and udp has two entries but counts once. */
-static size_t ports_of(const dcos_ViewName *task, uint16_t *numbers, uint16_t *service_ports, bool *http)
+static size_t ports_of(const dcos_ViewName *task, struct edge_task *row, uint16_t *service_ports,
+		       bool *http)
 {
 	size_t n = 0;
 	for (size_t i = 0; i < task->ports_count && n <= PORT_INDEX_MAX; i++) {
 		const dcos_ViewPort *p = &task->ports[i];
 		if (p->number == 0 || p->number > UINT16_MAX || (i > 0 && p->number == task->ports[i - 1].number))
 			continue;
-		numbers[n] = (uint16_t)p->number;
+		row->ports[n] = (uint16_t)p->number;
+		row->ip4s[n] = address_of(task, p);
 		http[n] = p->has_http && p->http;
 		service_ports[n++] = p->service_port <= UINT16_MAX ? (uint16_t)p->service_port : 0;
 	}
@@ -168,15 +177,15 @@ static size_t ports_of(const dcos_ViewName *task, uint16_t *numbers, uint16_t *s
 
 void edge_table_task(struct edge_table *t, struct str key, const dcos_ViewName *task)
 {
-	struct in_addr in;
-	const char *ip = task_ip(task, task->ports_count > 0 ? &task->ports[0] : NULL);
-	if (!edge_labels_any(task->labels, task->labels_count) || !ip || inet_pton(AF_INET, ip, &in) != 1)
+	const dcos_ViewPort *first = task->ports_count > 0 ? &task->ports[0] : NULL;
+	if (!edge_labels_any(task->labels, task->labels_count) || address_of(task, first) == 0)
 		return;
 	uint16_t *service_ports = arena_array(&t->arena, uint16_t, PORT_INDEX_MAX + 1);
 	bool *http = arena_array(&t->arena, bool, PORT_INDEX_MAX + 1);
 	struct edge_task *row = arena_new(&t->arena, struct edge_task);
 	row->ports = arena_array(&t->arena, uint16_t, PORT_INDEX_MAX + 1);
-	row->port_count = ports_of(task, row->ports, service_ports, http);
+	row->ip4s = arena_array(&t->arena, uint32_t, task->ports_count + 1);
+	row->port_count = ports_of(task, row, service_ports, http);
 	const char *name = task->name ? task->name : "";
 	struct edge_app_in app_in = {
 		.id = task->app_id ? task->app_id : arena_printf(&t->arena, "/%s", name),
@@ -186,7 +195,6 @@ void edge_table_task(struct edge_table *t, struct str key, const dcos_ViewName *
 	};
 	struct edge_app *app = app_for(t, &app_in);
 	row->key = arena_str(&t->arena, key);
-	row->ip4 = ntohl(in.s_addr);
 	row->draining = task->has_draining && task->draining;
 	row->up = task->state == mesos_v1_TaskState_TASK_RUNNING && !(task->has_healthy && !task->healthy) && !(task->has_opening && task->opening);
 	row->rank = task_rank(task);
@@ -304,6 +312,27 @@ static bool apply_labels(struct edge_table *t, const struct edge_app *app, struc
 	return open;
 }
 
+/* Whether raw HAProxy configuration restricts access to the port. Warns of the first such label. */
+static bool restricted_by_template(struct edge_table *t, const struct edge_app *app,
+				   const struct edge_service *s)
+{
+	for (size_t i = 0; i < app->label_count; i++) {
+		const struct raw_label *l = &app->labels[i];
+		uint64_t index;
+		struct str name;
+		if (!label_index(l->name, &index, &name) || index != s->index ||
+		    !edge_template_restricts(&s->rules, name, l->value))
+			continue;
+		warn(t, app,
+		     "port %u is not exposed: label " PREFIX STR_FMT " restricts access with HAProxy "
+		     "configuration, which this edge cannot apply; remove it, and use " PREFIX
+		     "%u_AUTH or " PREFIX "%u_BACKEND_NETWORK_ALLOWED_ACL",
+		     s->index, STR_ARG(l->name), s->index, s->index);
+		return true;
+	}
+	return false;
+}
+
 static char *server_name(struct arena *a, const char *ip, uint16_t port)
 {
 	char *out = arena_printf(a, "%s_%u", ip, port);
@@ -340,16 +369,17 @@ static void add_backends(struct edge_table *t, const struct edge_app *app, struc
 	list = arena_array(&t->arena, struct edge_backend *, n + 1);
 	n = 0;
 	for (const struct edge_task *k = app->tasks; k; k = k->next) {
-		if (s->index >= k->port_count)
+		if (s->index >= k->port_count || k->ip4s[s->index] == 0)
 			continue;
-		struct in_addr in = { htonl(k->ip4) };
+		struct in_addr in = { htonl(k->ip4s[s->index]) };
 		char ip[INET_ADDRSTRLEN];
 		(void)inet_ntop(AF_INET, &in, ip, sizeof(ip));
 		struct edge_backend *b = arena_new(&t->arena, struct edge_backend);
 		*b = (struct edge_backend){
 			.key = arena_printf(&t->arena, "%s/%u", k->key, s->index),
 			.name = server_name(&t->arena, ip, k->ports[s->index]),
-			.ip4 = k->ip4, .port = k->ports[s->index], .up = k->up && (k->draining || k->rank == best), .draining = k->draining,
+			.ip4 = k->ip4s[s->index], .port = k->ports[s->index],
+			.up = k->up && (k->draining || k->rank == best), .draining = k->draining,
 		};
 		list[n++] = b;
 	}
@@ -393,7 +423,7 @@ static struct edge_service *make_service(struct edge_table *t, const struct edge
 {
 	struct edge_service *s = arena_new(&t->arena, struct edge_service);
 	*s = (struct edge_service){ .app = app->id, .version = app->version, .index = (uint32_t)index, .port = app->ports[index] };
-	if (!apply_labels(t, app, s) || !settle_mode(t, app, s))
+	if (!apply_labels(t, app, s) || restricted_by_template(t, app, s) || !settle_mode(t, app, s))
 		return NULL;
 	if (s->weight == 0)
 		s->weight = s->path_count > 0;       /* like Marathon-LB, even for an explicit 0 */
@@ -475,8 +505,9 @@ static void claim_route(struct edge_table *t, struct claims *c, const struct edg
 
 static void claim_routes(struct edge_table *t, struct claims *c, const struct edge_app *app, struct edge_service *s)
 {
+	bool whole_host = label_of(app, s->index, "PATH").len == 0;   /* an invalid PATH matches nothing */
 	for (size_t h = 0; h < s->host_count; h++) {
-		if (s->path_count == 0)
+		if (whole_host && s->path_count == 0)
 			claim_route(t, c, app, s, s->hosts[h], NULL);
 		for (size_t p = 0; p < s->path_count; p++)
 			claim_route(t, c, app, s, s->hosts[h], s->paths[p]);

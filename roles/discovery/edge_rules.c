@@ -341,3 +341,45 @@ bool edge_label_is_template(struct str name)
 			return !edge_label_find(name);
 	return false;
 }
+
+/* ---- raw HAProxy configuration ---- */
+
+static bool has_word(struct str line, const char *word)
+{
+	for (size_t from = 0, i = 0; i <= line.len; i++) {
+		if (i < line.len && !isspace((unsigned char)line.p[i]))
+			continue;
+		if (str_eq_c(str_n(line.p + from, i - from), word))
+			return true;
+		from = i + 1;
+	}
+	return false;
+}
+
+static bool line_restricts(const struct edge_rules *r, struct str line, bool bind)
+{
+	static const char *const refusals[] = { "block", "deny", "reject", "silent-drop", "tarpit" };
+	bool rule = str_starts(line, STR("http-request")) || str_starts(line, STR("tcp-request")) ||
+		    str_starts(line, STR("block"));
+	if (bind || str_starts(line, STR("bind")))
+		return has_word(line, "verify") && has_word(line, "required");
+	if (str_starts(line, STR("acl")))
+		return has_word(line, "src") && !has_word(line, "{network_allowed}");
+	if (str_starts(line, STR("reqdeny")) || str_starts(line, STR("reqideny")))
+		return true;
+	for (size_t i = 0; rule && i < ARRAY_LEN(refusals); i++)
+		if (has_word(line, refusals[i]))
+			return true;
+	return rule && has_word(line, "auth") && !r->realm;
+}
+
+bool edge_template_restricts(const struct edge_rules *r, struct str name, struct str value)
+{
+	bool bind = str_eq_c(name, "BIND_OPTIONS");
+	if (!bind && !edge_label_is_template(name))
+		return false;
+	for (struct str rest = value; rest.p; )
+		if (line_restricts(r, str_trim(str_cut(&rest, '\n')), bind))
+			return true;
+	return false;
+}

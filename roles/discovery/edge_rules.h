@@ -44,5 +44,7 @@ struct edge_label {
 const struct edge_label *edge_label_find(struct str name);
 /* Whether the label is an HAProxy configuration template, which we do not support. */
 bool edge_label_is_template(struct str name);
+/* Whether the label holds raw HAProxy configuration that keeps out clients whom `r` admits. */
+bool edge_template_restricts(const struct edge_rules *r, struct str name, struct str value);
 /* Whether the value is "true", "t", "yes" or "y", ignoring case. */
 bool edge_label_true(struct str value);

@@ -369,3 +369,55 @@ TEST(edge_labels, blue_hands_over_to_green_as_with_zdd)
 	EQ_STR(draining, "blue.1/0blue.2/0");        /* three are left */
 	edge_table_fini(&table);
 }
+
+TEST(edge_labels, haproxy_configuration_that_restricts_access_closes_the_port)
+{
+	static const struct { mesos_v1_Label label; bool closes; } rows[] = {
+		{ L("0_BACKEND_HTTP_OPTIONS", "  option forwardfor\r\n  http-request deny\r\n"), true },
+		{ L("0_BACKEND_HEAD", "backend {backend}\n  http-request auth unless ok\n"), true },
+		{ L("0_FRONTEND_BACKEND_GLUE", "  acl inner src 10.0.0.0/8\n"), true },
+		{ L("0_BIND_OPTIONS", "ca-file /ca.pem verify required"), true },
+		{ L("0_BACKEND_SERVER_OPTIONS", "  server {serverName} ssl verify required\n"), false },
+		{ L("0_BACKEND_STICKY_OPTIONS", "  stick on src\n  # http-request deny\n"), false },
+		{ L("0_BACKEND_HTTP_OPTIONS", "  http-response set-header X-Frame-Options deny"), false },
+		{ L("1_BACKEND_HTTP_OPTIONS", "  http-request deny\n"), false },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		begin("*");
+		app("/a", 1, 10000, &rows[i].label, 1);
+		edge_table_finish(&table);
+		EQ_INT(table.service_count, !rows[i].closes);
+		edge_table_fini(&table);
+	}
+}
+
+TEST(edge_labels, an_invalid_path_does_not_take_the_whole_host)
+{
+	begin("*");
+	APP("/a", 1, 10000, L("0_VHOST", "x.example"), L("0_PATH", "api"));
+	edge_table_finish(&table);
+	EQ_STR(routed("x.example", "/admin"), "nobody");
+	HAS(warned("/a"), "HAPROXY_0_PATH has an invalid value");
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, each_port_is_reached_at_its_own_address)
+{
+	mesos_v1_Label labels[] = { L("GROUP", "external") };
+	char *own[] = { (char *)"9.0.0.2" };
+	dcos_ViewPort ports[] = {
+		{ .number = 31000, .service_port = 10000 },
+		{ .number = 80, .service_port = 10001, .has_inside = true, .inside = true },
+	};
+	dcos_ViewName row = {
+		.app_id = (char *)"/a", .agent_ip = (char *)"10.0.0.1", .labels = labels,
+		.labels_count = 1, .container_ips = own, .container_ips_count = 1, .ports = ports,
+		.ports_count = 2,
+	};
+	begin("external");
+	edge_table_task(&table, STR("a.1"), &row);
+	edge_table_finish(&table);
+	EQ_STR(service("a_10000")->backends->name, "10_0_0_1_31000");
+	EQ_STR(service("a_10001")->backends->name, "9_0_0_2_80");
+	edge_table_fini(&table);
+}
