@@ -174,6 +174,24 @@ test_case 'who may use a port: addresses, passwords, rates' '
 	grep -c 200 "$WORK/codes" && grep -c 429 "$WORK/codes"
 '
 
+test_case 'a connection that NTLM has logged in is not reused; h2c is not offered to the app' '
+	timeout 20 python3 -c "
+import http.server as h
+class Peer(h.BaseHTTPRequestHandler):
+    protocol_version = \"HTTP/1.1\"
+    def do_GET(self):
+        self.wfile.write(b\"HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\n%05d\n\" % self.client_address[1])
+h.ThreadingHTTPServer((\"127.0.0.1\", 31034), Peer).serve_forever()" & listener=$!
+	eventually 20 eval "ss -ltn | grep -q :31034"
+	feed "{\"rows\": [$(row w windows 31034 10034 "$(label MODE http)")]}"
+	connections() { get -H "Authorization: $1" http://127.0.0.1:10034/{a,b} | sort -u | wc -l; }
+	[ "$(connections "Bearer x") $(connections "NTLM x") $(connections "Negotiate x")" = "1 2 2" ]
+	kill $listener
+	feed "{\"gone\": [\"f/w\"]}"
+	get -H "Connection: Upgrade" -H "Upgrade: h2c, x" http://127.0.0.1:10002/head >"$WORK/head"
+	not grep h2c "$WORK/head"
+'
+
 test_case 'apps below a path; the root of a host; PROXY protocol in and out' '
 	feed "{\"rows\": [$(row p1 below 31003 10031 "$(label VHOST below.example)$(label HTTP_BACKEND_PROXYPASS_PATH /shop)$(label HTTP_BACKEND_REDIR /shop/)"),
 		$(row p2 proxied 31003 10032 "$(label MODE http)$(label BIND_OPTIONS accept-proxy)"),

@@ -82,6 +82,8 @@ TEST(edge_client, with_an_ipv6_address_comes_in_only_where_everybody_may)
 	struct edge_client six = { .ip.s6_addr = { 0x20, 0x01, [15] = 1 } }, other = six, far = six, four = edge_client_new(0x0a000001, 1);
 	TRUE(edge_client_allowed(&six, &open) && edge_client_allowed(&six, &wide) && !edge_client_allowed(&six, &closed));
 	TRUE(edge_client_allowed(&four, &closed));
+	static const struct edge_net ends[] = { { 0, 0x80000000 }, { 0xc0000000, 0xc0000000 } };
+	FALSE(edge_client_allowed(&six, &(struct edge_rules){ .allowed = ends, .allowed_count = 2 }));
 	other.ip.s6_addr[15] = 2;                    /* its privacy extensions chose another address */
 	far.ip.s6_addr[4] = 1;
 	EQ_INT(edge_client_id(&six), edge_client_id(&other));

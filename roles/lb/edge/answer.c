@@ -118,6 +118,17 @@ static void answer_piece(struct edge_conn *c, struct str piece)
 		edge_conn_give(c, STR("\r\n"));
 }
 
+/*
+ * NTLM and Negotiate log in the connection, not the request (RFC 4559). The next client to use that
+ * connection would act as this user.
+ */
+static bool logs_in_connection(const struct edge_conn *c)
+{
+	struct str value = http_header_get(&c->head.headers, "Authorization");
+	struct str scheme = value.p ? str_cut(&value, ' ') : STR("");
+	return str_ieq(scheme, STR("NTLM")) || str_ieq(scheme, STR("Negotiate"));
+}
+
 static void answer_end(struct edge_conn *c)
 {
 	struct edge_back *b = c->back;
@@ -127,7 +138,7 @@ static void answer_end(struct edge_conn *c)
 		return;
 	}
 	bool keep = http_parser_keep_alive(&b->parser) && !b->eof && stream_in(b->stream)->len == 0 && c->body_done &&
-		    stream_backlog(b->stream) == 0;
+		    stream_backlog(b->stream) == 0 && !logs_in_connection(c);
 	if (c->framing == EDGE_CHUNKED) {
 		struct buf *out = &c->edge->scratch;
 		struct http_headers trailers = http_parser_trailers(&b->parser, &c->arena);

@@ -517,7 +517,7 @@ static void conn_begin(struct edge_conn *c)
 	begin_body(c);
 	if (c->body_done && !c->http10 && http_header_lists(&c->head.headers, "Connection", "upgrade"))
 		c->upgrade = http_header_get(&c->head.headers, "Upgrade");
-	if (str_ieq(c->upgrade, STR("h2c")))
+	if (c->upgrade.p && http_header_lists(&c->head.headers, "Upgrade", "h2c"))
 		c->upgrade.p = NULL;                     /* h2c requests would bypass our checks */
 	if (c->edge->acme_secret && c->front->kind == FRONT_VHOST && str_starts(c->target, STR(ACME_CHALLENGE))) {
 		conn_prove(c);
