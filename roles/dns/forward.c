@@ -12,6 +12,7 @@
 #include "roles/dns/cache.h"
 
 #define RACE 2
+#define TRUNCATED 0x02                   /* TC, in the third byte of a message */
 #define FORGIVEN_US (60 * SEC)
 #define CACHE_BYTES ((size_t)(4 * MIB))
 #define STALE_AFTER_US (1800 * MSEC)     /* RFC 8767: then serve a stale answer */
@@ -172,6 +173,10 @@ static void forward_finish(struct forward *w, uint8_t *answer, size_t len)
 		answer = f->answer;
 	if (!answer && (len = w->error.len) > 0)
 		answer = memcpy(f->answer, w->error.data, len);
+	if (answer && len > w->answer_max) {     /* it came by TCP or TLS, and the client uses UDP */
+		len = dns_error_write(answer, w->answer_max, w->query, w->query_len, DNS_NOERROR);
+		answer[2] |= TRUNCATED;
+	}
 	if (answer)
 		memcpy(answer, w->id, sizeof(w->id));
 	if (answer && len >= DNS_HEADER + w->question_len)

@@ -347,6 +347,7 @@ static struct server *server_new(int64_t timeout_us, bool only_ours)
 	EQ_INT(forwarder_add(s->dns.forwarder, s->upstream.text, NULL), 0);
 	records_init(&s->dns.names.records, 0x0a000001, 1);
 	records_put_master(&s->dns.names.records, STR("m"), &m);
+	s->dns.ready = true;                        /* there is no view to catch up with */
 	do {                                        /* a port free for UDP and TCP */
 		int fd;
 		EQ_INT(sock_listen(&a, SOCK_STREAM, &fd, NULL), 0);
@@ -684,6 +685,37 @@ TEST(dns_forward, an_upstream_by_tls_is_verified_by_its_name)
 	}
 	tls_ctx_free(server_tls);
 	tls_ctx_free(client_tls);
+	upstream_close(&u);
+	loop_free(l);
+}
+
+TEST(dns_forward, a_long_answer_by_tcp_is_truncated_for_a_udp_client)
+{
+	struct loop *l = loop_new();
+	struct forwarder *f = forwarder_new(l, FORWARD_TIMEOUT_US);
+	struct upstream u;
+	struct asked a = { 0 };
+	uint8_t q[300], seen[DNS_UDP_MAX], msg[2 + 2000] = { 0 };
+	struct sock_addr from;
+	size_t n = question(q, "example.com");
+	int fd = -1;
+	upstream_open(&u);
+	EQ_INT(forwarder_add(f, u.text, NULL), 0);
+	(void)forward_start(f, q, n, false, on_done, &a);
+	EQ_INT(upstream_question(l, &u, seen, &from), n);
+	seen[DNS_HEADER + 1] ^= 0x20;               /* another case: the forwarder asks again by TCP */
+	upstream_answer(&u, seen, n, &from, 0);
+	UNTIL(l, (fd = accept4(u.tcp, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0);
+	UNTIL(l, recv(fd, msg, sizeof(msg), 0) > 0);
+	msg[0] = 2000 >> 8;
+	msg[1] = 2000 & 255;
+	msg[4] |= 0x80;
+	EQ_INT(send(fd, msg, sizeof(msg), 0), sizeof(msg));
+	UNTIL(l, a.calls == 1);
+	TRUE(a.len <= DNS_UDP_MIN && dns_is_cut(a.answer, a.len));
+	EQ_MEM(a.answer + DNS_HEADER, q + DNS_HEADER, n - DNS_HEADER);
+	(void)close(fd);
+	forwarder_free(f);
 	upstream_close(&u);
 	loop_free(l);
 }
