@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "net/base/file.h"
@@ -46,12 +47,6 @@ static int write_over(const char *path, struct str text, struct err *e)
 	return 0;
 }
 
-static int replace(const char *path, struct str text, struct err *e)
-{
-	struct err ignored = { 0 };
-	return file_write(path, 0644, text, &ignored) == 0 ? 0 : write_over(path, text, e);
-}
-
 /* Save the file as a hard link, which preserves its owner, mode and type. */
 static int set_aside(const char *path, const char *aside, struct str text, struct err *e)
 {
@@ -65,13 +60,18 @@ int resolv_conf_take(const char *path, const char *servers, const char *search, 
 	AUTO_FREE char *aside = xasprintf("%s" RESOLV_CONF_BEFORE, path);
 	AUTO_FREE char *before = NULL;
 	AUTO_BUF struct buf text = BUF_INIT;
+	struct err ignored = { 0 };
+	struct stat st;
 	if (file_read(path, &before, NULL) != 0)
 		before = xstrdup("");                     /* missing, or a dangling symlink */
-	int rc = access(path, F_OK) != 0 && errno == ENOENT ? 0 : set_aside(path, aside, str_of(before), e);
+	int rc = lstat(path, &st) != 0 && errno == ENOENT ? 0 : set_aside(path, aside, str_of(before), e);
 	if (rc != 0)
 		return rc;
 	resolv_conf_text(str_of(before), servers, search, &text);
-	return replace(path, buf_view(&text), e);
+	if (file_write(path, 0644, buf_view(&text), &ignored) == 0)
+		return 0;
+	rc = file_write(aside, 0644, str_of(before), e);      /* a link would be overwritten too */
+	return rc == 0 ? write_over(path, buf_view(&text), e) : rc;
 }
 
 int resolv_conf_give_back(const char *path, struct err *e)

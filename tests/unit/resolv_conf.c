@@ -90,3 +90,14 @@ TEST(resolv_conf, where_there_was_none_there_is_none_again)
 	EQ_INT(resolv_conf_give_back(file, &e), 0);
 	TRUE(access(file, F_OK) != 0);
 }
+
+TEST(resolv_conf, a_link_whose_file_does_not_exist_yet_comes_back)
+{
+	AUTO_FREE char *file = path("resolv.conf");
+	char to[64] = "";
+	struct err e = { 0 };
+	EQ_INT(symlink("stub", file), 0);
+	EQ_INT(resolv_conf_take(file, "198.51.100.1", NULL, &e), 0);
+	EQ_INT(resolv_conf_give_back(file, &e), 0);
+	EQ_INT(readlink(file, to, sizeof(to) - 1), 4);
+}
