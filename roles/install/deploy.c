@@ -574,6 +574,17 @@ static bool uses_ssh(const struct deploy_config *c)
 	return !c->validate && (asked || !files);
 }
 
+/* An earlier uninstall may have left data but no executable, so --purge brings one. */
+static const char *uninstall_command(struct arena *a, const struct site *s, bool purge)
+{
+	static const char setup[] =
+		"[ ! -e " EXECUTABLE " ] || { " EXECUTABLE " uninstall --force --purge; exit; }; "
+		"[ -e " STATE_DIR " ] || exit 0; ";
+	if (purge)
+		return remote_with_file(a, s, setup, "uninstall --force --purge");
+	return remote_as_root(a, "test ! -e " EXECUTABLE " || " EXECUTABLE " uninstall --force");
+}
+
 static int steps(const struct deploy_config *c, const struct site *s, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -589,11 +600,9 @@ static int steps(const struct deploy_config *c, const struct site *s, struct err
 		false,
 		"run `dcos-node services` there for details",
 	};
-	const char *purge = c->purge ? " --purge" : "";
 	const struct step uninstall = {
 		"uninstall", "Removing DC/OS from",
-		remote_as_root(&a, arena_printf(&a, "test ! -e " EXECUTABLE " || " EXECUTABLE " uninstall --force%s", purge)), NULL, false,
-		"repeat this command",
+		uninstall_command(&a, s, c->purge), NULL, c->purge, "repeat this command",
 	};
 	bool files = c->genconf || c->upgrade_script, all = !files && !c->preflight && !c->deploy && !c->postflight && !c->uninstall;
 	int rc = files ? genconf(s, c->upgrade_script, e) : 0;

@@ -389,6 +389,7 @@ int install_main(int argc, char **argv)
 	}
 	if (deploy_is_meant(argc, argv))
 		return deploy_main(argc, argv);
+	(void)umask(022);        /* users and tasks have to pass through our directories */
 	run_installed_version(argc, argv);
 	int rc = settings_read(&s, argc - 1, argv + 1, &argi, &e);
 	if (rc == 0)
@@ -446,10 +447,23 @@ static void end_agent(void)
 	}
 }
 
+/* The directory may be the mount point of a disk, which stays behind empty. */
+static int remove_data(const char *dir, struct err *e)
+{
+	AUTO_FREE char *pattern = xasprintf("%s/*", dir);
+	glob_t left = { 0 };
+	int rc = file_remove_tree(dir, e);
+	if (rc != 0 && rmdir(dir) != 0 && errno == EBUSY &&
+	    glob(pattern, 0, NULL, &left) == GLOB_NOMATCH)
+		rc = 0;
+	globfree(&left);
+	return rc;
+}
+
 static int remove_all(bool purge, struct err *e)
 {
 	static const char *const installed[] = { OPT_DIR, "/etc/mesosphere", RUN_DIR, "/etc/profile.d/dcos.sh" };
-	static const char *const data[] = { STATE_DIR, "/var/lib/mesos", "/var/log/mesos" };
+	static const char *const data[] = { "/var/lib/mesos", "/var/log/mesos", STATE_DIR };
 	int rc = services_stop(e);
 	if (rc == 0)
 		rc = machine_clean(e);
@@ -459,8 +473,9 @@ static int remove_all(bool purge, struct err *e)
 		remove_shell_links();
 	for (size_t i = 0; i < ARRAY_LEN(installed) && rc == 0; i++)
 		rc = file_remove_tree(installed[i], e);
+	/* STATE_DIR goes last: while it exists, a failed --purge can be repeated. */
 	for (size_t i = 0; i < ARRAY_LEN(data) && rc == 0 && purge; i++)
-		rc = file_remove_tree(data[i], e);
+		rc = remove_data(data[i], e);
 	return rc;
 }
 

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "gen/version.h"
 #include "net/http/http.h"
@@ -99,7 +100,9 @@ int package_add(const char *given, char out_id[PACKAGE_ID_MAX], struct err *e)
 	AUTO_FREE char *parent = xasprintf(PACKAGES_DIR "/%s", out_id);
 	AUTO_FREE char *dir = xasprintf("%s/bin", parent);
 	AUTO_FREE char *to = xasprintf("%s/dcos-node", dir);
+	mode_t mask = umask(022);                              /* every user runs `dcos` from here */
 	rc = node_mkdirs(dir, 0755, e);
+	(void)umask(mask);
 	if (rc == 0)
 		rc = file_copy(file, to, 0755, e);
 	if (rc != 0 && rmdir(dir) == 0)                        /* fails if it holds a version */

@@ -5,6 +5,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "net/sock.h"
 #include "net/tls/tls.h"
@@ -13,12 +14,15 @@
 #include "roles/node/custom_checks.h"
 #include "roles/node/join_token.h"
 #include "roles/node/node.h"
+#include "roles/node/notify.h"
 #include "roles/node/public_ip.h"
 #include "roles/node/resolv_conf.h"
 #include "roles/node/server_cert.h"
 
 #define SETTINGS_FILE CONF_DIR "/install.conf"
 #define DOCKER_CONFIG CONF_DIR "/docker_credentials"
+#define RESOLVED_STUB "127.0.0.53"
+#define RESOLVED_CONF "/run/systemd/resolve/resolv.conf"
 #define NO_PROXY      ".mesos,.thisdcos.directory,.dcos.directory,.zk,127.0.0.1,localhost"
 
 #define AT(field) offsetof(struct settings, field)
@@ -52,6 +56,7 @@ const struct flag settings_once_flags[] = {    /* not saved */
 	{ "no-keys",    FLAG_BOOL,   AT(no_keys),    "false", 0, 0,   NULL, "with --restore: restore without passphrase, losing all secrets" },
 	{ "proxy-env",  FLAG_STRING, AT(proxy_env),  NULL,    0, 0,   NULL, "file with lines http_proxy=URL, https_proxy=URL, no_proxy=HOSTS" },
 	{ "docker-config", FLAG_STRING, AT(docker_config), NULL, 0, 0, NULL, "Docker's config.json with registry credentials" },
+	{ "role-flags", FLAG_STRING, AT(role_flags_file), NULL, 0, 0, NULL, "file with lines ROLE.FLAG=VALUE, for passwords" },
 	{ "checks",     FLAG_STRING, AT(checks),     NULL,    0, 0,   NULL, "file with custom checks, as dcos-check-config.json" },
 	{ "ip-detect-public", FLAG_STRING, AT(ip_detect_public), NULL, 0, 0, NULL, "script that prints this machine's public address" },
 	{ "fault-domain-detect", FLAG_STRING, AT(fault_domain_detect), NULL, 0, 0, NULL, "script that prints this machine's region and zone" },
@@ -86,6 +91,34 @@ static char *merge_role_flags(const char *before, const char *given)
 			buf_printf(&out, "%s" STR_FMT, out.len > 0 ? "\n" : "", STR_ARG(line));
 	}
 	return out.len > 0 ? buf_take(&out) : NULL;
+}
+
+bool settings_have_password(const char *lines)
+{
+	for (struct str rest = str_of(lines); rest.p && rest.len > 0;) {
+		struct str value = str_cut(&rest, '\n'), name = str_trim(str_cut(&value, '='));
+		if (str_ends(name, STR("password")) || (value.p && str_find(value, '@') >= 0))
+			return true;
+	}
+	return false;
+}
+
+static int take_role_flags(struct settings *s, struct err *e)
+{
+	AUTO_FREE char *text = NULL;
+	AUTO_BUF struct buf lines = BUF_INIT;
+	if (!s->role_flags_file)
+		return 0;
+	if (file_read(s->role_flags_file, &text, e) != 0)
+		return err_wrap(e, "--role-flags");
+	for (struct str rest = str_of(text); rest.p && rest.len > 0;) {
+		struct str line = str_trim(str_cut(&rest, '\n'));
+		if (line.len > 0 && line.p[0] != '#')
+			buf_printf(&lines, STR_FMT "\n", STR_ARG(line));
+	}
+	AUTO_FREE char *before = s->role_flags;
+	s->role_flags = merge_role_flags(before, buf_cstr(&lines));
+	return 0;
 }
 
 static int merge_with_file(struct settings *s, struct err *e)
@@ -278,24 +311,37 @@ int settings_find_address(struct settings *s, struct err *e)
 	return 0;
 }
 
-static void find_upstream(struct settings *s)
+static void read_name_servers(const char *file, struct buf *out)
 {
 	AUTO_FREE char *text = NULL;
-	AUTO_BUF struct buf list = BUF_INIT;
-	const char *file = resolv_conf_is_ours(RESOLV_CONF) ? RESOLV_CONF RESOLV_CONF_BEFORE : RESOLV_CONF;
-	if (s->upstream || file_read(file, &text, NULL) != 0)
+	if (file_read(file, &text, NULL) != 0)
 		return;
 	for (struct str rest = str_of(text); rest.p && rest.len > 0;) {
 		AUTO_FREE char *line = str_dup(str_cut(&rest, '\n'));
 		char ip[64];
 		struct in_addr in;
 		if (sscanf(line, " nameserver %63s", ip) == 1 && inet_pton(AF_INET, ip, &in) == 1 && !cstr_starts(ip, "198.51.100."))
-			buf_printf(&list, "%s%s", list.len > 0 ? "\n" : "", ip);
+			buf_printf(out, "%s%s", out->len > 0 ? "\n" : "", ip);
 	}
+}
+
+/*
+ * systemd-resolved adopts the name servers of our /etc/resolv.conf, so queries to its stub would
+ * come back to us. Ask its own upstream servers instead.
+ */
+static void find_upstream(struct settings *s)
+{
+	AUTO_BUF struct buf list = BUF_INIT, behind_stub = BUF_INIT;
+	bool ours = resolv_conf_is_ours(RESOLV_CONF);
+	if (s->upstream)
+		return;
+	read_name_servers(ours ? RESOLV_CONF RESOLV_CONF_BEFORE : RESOLV_CONF, &list);
 	if (list.len == 0)
 		return;
+	if (strcmp(buf_cstr(&list), RESOLVED_STUB) == 0)
+		read_name_servers(RESOLVED_CONF, &behind_stub);
 	free(s->resolvers);
-	s->resolvers = buf_take(&list);
+	s->resolvers = buf_take(behind_stub.len > 0 ? &behind_stub : &list);
 }
 
 /* ---- the token ---- */
@@ -378,6 +424,8 @@ int settings_complete(struct settings *s, enum machine_kind k, struct err *e)
 		if (*at == ',')
 			*at = '\n';
 	int rc = check(s, k, e);
+	if (rc == 0)
+		rc = take_role_flags(s, e);
 	if (rc == 0)
 		rc = take_token(s, k, e);
 	if (rc == 0)
@@ -466,6 +514,19 @@ static char *role_flag_value(const char *role_flags, const char *name)
 	return NULL;
 }
 
+/* Services have another working directory, and systemd hides some directories from them. */
+static bool service_finds(const char *file)
+{
+	static const char *const hidden[] = {
+		"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/",
+	};
+	AUTO_FREE char *real = realpath(file, NULL);
+	for (size_t i = 0; i < ARRAY_LEN(hidden) && systemd_runs(); i++)
+		if (cstr_starts(file, hidden[i]) || (real && cstr_starts(real, hidden[i])))
+			return false;
+	return file[0] == '/';
+}
+
 /* Check the files that roles read at startup. */
 static int check_files(const char *role_flags, struct err *e)
 {
@@ -477,6 +538,10 @@ static int check_files(const char *role_flags, struct err *e)
 		AUTO_FREE char *file = role_flag_value(role_flags, names[i]);
 		if (file && access(file, R_OK) != 0)
 			return err_sys(e, "--role-flag %s: read '%s'", names[i], file);
+		if (file && !service_finds(file))
+			return err_set(e, E_USAGE, "--role-flag %s: the service would not find "
+				       "'%s'; copy the file to /etc and give its full path",
+				       names[i], file);
 	}
 	if (!cert != !key)
 		return err_set(e, E_USAGE,
@@ -495,7 +560,7 @@ static int check_service(const struct settings *s, enum machine_kind k, const st
 	const char *const argv[] = { "/proc/self/exe", row->role, file, NULL };
 	const char *path = strchr(file, '=') + 1;
 	settings_role_text(s, k, row, &text);
-	int rc = file_write(path, 0644, buf_view(&text), e);
+	int rc = file_write(path, 0600, buf_view(&text), e);
 	if (rc != 0)
 		return rc;
 	(void)setenv(NODE_ONLY_CHECK, "1", 1);
@@ -523,9 +588,16 @@ static int write_if_changed(const char *path, int mode, struct buf *text, bool *
 {
 	AUTO_FREE char *before = NULL;
 	if (file_read(path, &before, NULL) == 0 && strcmp(before, buf_cstr(text)) == 0)
-		return 0;
+		return chmod(path, (mode_t)mode) == 0 ? 0 : err_sys(e, "protect '%s'", path);
 	*changed = true;
 	return file_write(path, mode, buf_view(text), e);
+}
+
+static int write_conf(const char *path, struct buf *text, const char *role_flags, bool *changed,
+		      struct err *e)
+{
+	bool secret = role_flags && settings_have_password(role_flags);
+	return write_if_changed(path, secret ? 0600 : 0644, text, changed, e);
 }
 
 /* Exempt the cluster's domains and this machine (with its registry) from the proxy. */
@@ -604,7 +676,7 @@ static int write_settings(const struct settings *s, bool *changed, struct err *e
 		add_list(&out, f->name, buf_cstr(&value));
 	}
 	add_list(&out, "resolvers", s->resolvers);
-	return write_if_changed(SETTINGS_FILE, 0644, &out, changed, e);
+	return write_conf(SETTINGS_FILE, &out, s->role_flags, changed, e);
 }
 
 int settings_write(const struct settings *s, enum machine_kind k, bool *out_changed, struct err *e)
@@ -621,7 +693,7 @@ int settings_write(const struct settings *s, enum machine_kind k, bool *out_chan
 		if (!(row->kinds & k))
 			continue;
 		settings_role_text(s, k, row, &text);
-		rc = write_if_changed(path, 0644, &text, out_changed, e);
+		rc = write_conf(path, &text, buf_cstr(&text), out_changed, e);
 	}
 	return rc == 0 ? write_settings(s, out_changed, e) : rc;
 }

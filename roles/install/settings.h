@@ -22,6 +22,7 @@ struct settings {
 	char *upstream;        /* FLAG_LIST */
 	char *resolvers;       /* FLAG_LIST; default for upstream */
 	char *role_flags;      /* FLAG_LIST: "ROLE.FLAG=VALUE" */
+	char *role_flags_file; /* more of them, one per line */
 	char *ip_detect;       /* script that prints the address */
 	char *ip_detect_public, *fault_domain_detect;    /* scripts to run and copy */
 	char *public_ip, *domain;           /* their results, set by settings_complete; or NULL */
@@ -41,6 +42,8 @@ extern const struct flag settings_flags[], settings_once_flags[];
 /* Parse the flags, with the saved settings as defaults. *argi as in flag_parse. */
 int settings_read(struct settings *s, int argc, char **argv, int *argi, struct err *e);
 void settings_free(struct settings *s);
+/* Whether lines of NAME=VALUE hold a password, by a name or as part of a URL. */
+bool settings_have_password(const char *lines);
 /* Run the scripts, find address and resolvers, normalize lists, and read the token. E_USAGE. */
 int settings_complete(struct settings *s, enum machine_kind k, struct err *e);
 /* Fill in only `address`. E_NOTFOUND. */

@@ -15,7 +15,7 @@
 
 const char *const site_file_names[SITE_FILES] = {
 	"ip-detect", "ip-detect-public", "fault-domain-detect",
-	"proxy-env", "docker-config", "checks",
+	"proxy-env", "docker-config", "checks", "role-flags",
 };
 
 static int64_t get_int(struct site *s, struct site_problems *p, const char *key, int64_t fallback, int64_t min, int64_t max)

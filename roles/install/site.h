@@ -17,7 +17,7 @@ struct site_host {
 /* Files copied to every machine. `install` has a flag of the same name for each. */
 enum site_file {
 	SITE_IP_DETECT, SITE_IP_DETECT_PUBLIC, SITE_FAULT_DOMAIN_DETECT,    /* scripts */
-	SITE_PROXY_ENV, SITE_DOCKER_CONFIG, SITE_CHECKS, SITE_FILES
+	SITE_PROXY_ENV, SITE_DOCKER_CONFIG, SITE_CHECKS, SITE_ROLE_FLAGS, SITE_FILES
 };
 extern const char *const site_file_names[SITE_FILES];
 
@@ -28,7 +28,7 @@ struct site {
 	const char *superuser;         /* administrator's "NAME:HASH"; NULL: admin, generated password */
 	const char *files[SITE_FILES]; /* contents; "" removes the file, NULL keeps it */
 	struct str upstream;           /* lines */
-	struct str role_flags;         /* lines ROLE.FLAG=VALUE */
+	struct str role_flags;         /* lines ROLE.FLAG=VALUE; those with passwords: `files` */
 	const char *note;              /* warning about an overridden key, or NULL */
 	const char *twice;             /* warning about a duplicate key, or NULL */
 	const char *unused;            /* ignored keys, joined by ", ", or NULL */

@@ -6,6 +6,7 @@
 #include "roles/install/site_int.h"
 
 #include "net/base/closest.h"
+#include "roles/install/settings.h"
 
 static const char *const used[] = {
 	"agent_list", "cluster_docker_credentials", "cluster_docker_credentials_enabled",
@@ -186,6 +187,19 @@ static void add_own_flags(struct site *s, struct site_problems *p, struct buf *o
 			     "[agent.gc-delay=1hrs]");
 }
 
+/* Passwords travel in a file: other users can read a command line, and sudo logs it. */
+static void split_role_flags(struct site *s, struct str rest)
+{
+	AUTO_BUF struct buf plain = BUF_INIT, secret = BUF_INIT;
+	while (rest.p && rest.len > 0) {
+		const char *line = arena_str(&s->arena, str_cut(&rest, '\n'));
+		buf_printf(settings_have_password(line) ? &secret : &plain, "%s\n", line);
+	}
+	s->role_flags = str_of(arena_strdup(&s->arena, buf_cstr(&plain)));
+	if (secret.len > 0)
+		s->files[SITE_ROLE_FLAGS] = arena_strdup(&s->arena, buf_cstr(&secret));
+}
+
 static void read_role_flags(struct site *s, struct site_problems *p)
 {
 	static const struct { const char *key, *flag; } plain[] = {
@@ -204,7 +218,7 @@ static void read_role_flags(struct site *s, struct site_problems *p)
 	add_zones(s, p, &out);
 	add_search(s, &out);
 	add_own_flags(s, p, &out);
-	s->role_flags = str_of(arena_strdup(&s->arena, buf_cstr(&out)));
+	split_role_flags(s, buf_view(&out));
 }
 
 /* ---- files (may hold passwords) ---- */

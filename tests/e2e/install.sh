@@ -46,7 +46,8 @@ test_case 'one command founds a cluster, one more adds an agent to it' '
 	grep "the join token is not this cluster.s; on a master, .dcos-node install token agent. prints one" "$WORK/err"
 	on a1 "$E2E_BIN" uninstall --purge
 	not on a1 "$E2E_BIN" uninstall
-	on a1 "$E2E_BIN" install agent --masters 10.9.0.1 --join - --role-flag agent.attributes=rack:7 <"$WORK/token"
+	on a1 sh -c "umask 077; exec \"\$@\"" - "$E2E_BIN" install agent --masters 10.9.0.1 --join - --role-flag agent.attributes=rack:7 <"$WORK/token"
+	on a1 su nobody -s /bin/sh -c "dcos-node --version && cd /var/lib/mesos/slave"
 	on m1 dcos-node services | grep "dcos-mesos-master .* ready"
 	on a1 dcos-node services | grep "dcos-mesos-slave .* ready"
 	expect 200 GET http://10.9.0.1:5050/slaves
@@ -129,6 +130,12 @@ test_case 'a setting that a role would refuse changes nothing; others are kept' 
 	[ "$before" = "$(on a1 dcos-node services | awk "{ print \$3 }")" ]
 	not on m1 dcos-node install --role-flag master.tls-cert=/none.pem --role-flag master.tls-key=/none.pem 2>"$WORK/err"
 	grep "read ./none.pem" "$WORK/err"
+	not on m1 sh -c "cd /etc && dcos-node install --role-flag master.whitelist=hostname" 2>"$WORK/err"
+	grep "would not find .hostname." "$WORK/err"
+	on m1 sh -c "mkdir -p /run/systemd/system && touch /tmp/list"
+	not on m1 dcos-node install --role-flag master.whitelist=/tmp/list 2>"$WORK/err"
+	on m1 rm -r /run/systemd/system /tmp/list
+	grep "would not find ./tmp/list." "$WORK/err"
 	on m1 dcos-node services status
 	on a1 dcos-node install --role-flag log.rotate-files= --role-flag agent.attributes=rack:7
 	not on a1 grep rotate-files /opt/mesosphere/etc/log.conf
@@ -313,5 +320,30 @@ test_case 'uninstall --purge names persistent volumes and leaves the machine as 
 	on a1 dcos-node uninstall --purge </dev/null | grep -A 1 "volumes that were deleted" | grep "$volume"
 	on m1 dcos-node uninstall --purge
 	for m in m1 a1; do machine_world $m | diff "$WORK/$m.before" -; done
+'
+
+test_case 'over SSH: passwords stay private, systemd-resolved is bypassed, --purge works later too' '
+	cd "$WORK"
+	cat >config.yaml <<-END
+		master_list: [10.9.0.1]
+		oauth_enabled: false
+		ssh_user: root
+		ssh_key_path: $WORK/ssh/key
+		extra_ssh_options: -oUserKnownHostsFile=/dev/null
+		role_flags: [master.exhibitor-admin-password=sesame]
+	END
+	on m1 sh -ec "mkdir -p /run/systemd/resolve /var/lib/mesos
+		mount -t tmpfs disk /var/lib/mesos; touch /var/lib/mesos/data
+		echo nameserver 10.9.0.254 >/run/systemd/resolve/resolv.conf
+		echo nameserver 127.0.0.53 >/etc/resolv.conf"
+	dcos-node install --config config.yaml --genconf --deploy
+	not grep sesame genconf/serve/dcos_install.sh
+	on m1 grep -x exhibitor-admin-password=sesame /opt/mesosphere/etc/master.conf
+	not on m1 su nobody -s /bin/sh -c "cat /opt/mesosphere/etc/* | grep sesame"
+	on m1 grep -x "upstream = 10.9.0.254" /opt/mesosphere/etc/dns.conf
+	dcos-node install --config config.yaml --uninstall --yes
+	on m1 test -e /var/lib/dcos/identity/ca.key
+	for _ in 1 2; do dcos-node install --config config.yaml --uninstall --purge --yes; done
+	on m1 test ! -e /var/lib/dcos -a ! -e /var/lib/mesos/data
 '
 machines_end
