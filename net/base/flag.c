@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/flag.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <sys/stat.h>
 
 #include "net/base/address.h"
 #include "net/base/closest.h"
 #include "net/base/parse.h"
+#include "net/base/read_whole.h"
 #include "net/base/time.h"
 
 #define FILE_BYTES_MAX (1 << 20)
@@ -81,21 +82,14 @@ static void set_text(const struct flag *f, char **field, struct str v, bool fres
 static char *read_file(const char *path, struct err *e)
 {
 	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-	struct stat st;
-	if (fd < 0 || fstat(fd, &st) != 0) {
-		(void)err_sys(e, "read '%s'", path);
-		return NULL;
-	}
-	if (st.st_size > FILE_BYTES_MAX) {
+	AUTO_BUF struct buf text = { .max = FILE_BYTES_MAX };
+	if (read_whole(fd, &text) == 0)
+		return str_dup(buf_view(&text));
+	if (errno == EFBIG)
 		(void)err_set(e, E_TOOBIG, "'%s' is larger than 1 MiB", path);
-		return NULL;
-	}
-	AUTO_FREE char *text = xcalloc(1, (size_t)st.st_size + 1);
-	if (read(fd, text, (size_t)st.st_size) < 0) {
+	else
 		(void)err_sys(e, "read '%s'", path);
-		return NULL;
-	}
-	return MOVE(text);
+	return NULL;
 }
 
 static int set_text_or_file(const struct flag *f, char **field, struct str v, struct err *e)

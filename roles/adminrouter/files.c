@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Serves and reads the local files that Admin Router has routes for. */
 #include <errno.h>
 #include <sys/stat.h>
 

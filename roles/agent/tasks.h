@@ -6,8 +6,10 @@
  *
  * Each task has one ordered stream of status updates. A task exists from TASK_LAUNCH until its
  * terminal update is acknowledged and its checkpoint row is removed; then it becomes history for
- * /state.
+ * /state. task_step takes a task and its updates from each state to the next:
  *
+ *   task:   QUEUED --on disk, executor runs--> GIVEN --terminal status--> TERMINAL --all acknowledged--> REMOVING
+ *           (a command task has no executor and starts at GIVEN; QUEUED may also end at once)
  *   update: WRITTEN --on disk, or kept by its sender--> SENT, retried with backoff --acknowledged by the scheduler--> dropped
  *
  * A terminal update is held back until the container is fully gone, so that its ports and address

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Asks the user to confirm a command that removes or stops something. */
 #include <stdio.h>
 
 #include "roles/cli/cli.h"

@@ -13,6 +13,8 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 
+#include "net/base/array.h"
+
 /* ---- phash2 (Bob Jenkins' 96-bit mix, as in Erlang/OTP's make_hash2 for binaries) ---- */
 
 static void mix(uint32_t *a, uint32_t *b, uint32_t *c)
@@ -152,18 +154,18 @@ static int by_text(const void *a, const void *b)
  */
 static void arrange_run(struct vip_names *n, uint32_t place, struct vip_name *more)
 {
-	size_t count = 0, cap = 8;
-	struct vip_name **run = xcalloc(cap, sizeof(struct vip_name *));
+	size_t count = 0, cap = 0;
+	struct vip_name **run = NULL;
 	uint32_t first = place;
 	while (at_place(n, (first + VIP_NAMED_COUNT - 1) % VIP_NAMED_COUNT))
 		first = (first + VIP_NAMED_COUNT - 1) % VIP_NAMED_COUNT;
 	for (struct vip_name *name; (name = map_remove(&n->by_place, place_key(&first))); first = next_place(first)) {
 		if (name->refs == 0)
 			continue;
-		if (count + 1 == cap)                    /* keep one slot free for `more` */
-			run = xrealloc(run, (cap *= 2) * sizeof(struct vip_name *));
+		ARRAY_GROW(run, count, cap, 8);
 		run[count++] = name;
 	}
+	ARRAY_GROW(run, count, cap, 8);
 	if (more)
 		run[count++] = more;
 	qsort(run, count, sizeof(struct vip_name *), by_text);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Renews an installed node's certificate. */
 #include "roles/install/install.h"
 
 #include <errno.h>

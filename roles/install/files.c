@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Copies files and replaces symbolic links atomically. */
 #include "roles/install/install.h"
 
 #include <errno.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs another program and collects its output. */
 #include "roles/install/install.h"
 
 #include <errno.h>

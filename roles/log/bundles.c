@@ -15,6 +15,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
+#include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/http/send_file.h"
 #include "net/limits.h"
@@ -289,7 +290,7 @@ static void choose(void *arg, const char *ip, const char *role, const char *agen
 	for (size_t i = 0; i < m->count; i++)
 		if (strcmp(m->nodes[i].ip, ip) == 0)
 			return;
-	m->nodes = xrealloc(m->nodes, (m->count + 1) * sizeof(*m->nodes));
+	ARRAY_GROW_ONE(m->nodes, m->count);
 	m->nodes[m->count++] = (struct bundle_node){ xstrdup(ip), xstrdup(role) };
 }
 

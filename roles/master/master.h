@@ -15,7 +15,7 @@ struct metronome;
 struct history_service;
 struct adminrouter;
 struct backups;
-struct lead;
+struct leadership;
 struct quorum;
 struct listeners;
 struct keyval;
@@ -77,7 +77,7 @@ struct master {
 	struct metronome *metronome;
 	struct history_service *history;
 	struct adminrouter *adminrouter;
-	struct lead *lead;
+	struct leadership *lead;
 	struct backups *backups;
 	struct quorum *quorum;
 	struct keyval *keyval;

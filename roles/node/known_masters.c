@@ -9,7 +9,6 @@
 #include "net/base/log.h"
 #include "net/base/parse.h"
 
-#define FILE_BYTES_MAX 8192
 
 static void add_line(struct buf *out, struct str line)
 {
@@ -57,20 +56,20 @@ static size_t add(struct sock_addr *out, size_t count, const struct sock_addr *a
 	return count + 1;
 }
 
-static void read_file(const struct node *n, char text[FILE_BYTES_MAX])
+/* Returns the file's text on the heap; it is empty if the file cannot be read. */
+static char *read_file(const struct node *n)
 {
 	AUTO_FREE char *path = node_path(n, "masters");
-	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t len = fd < 0 ? 0 : read(fd, text, FILE_BYTES_MAX - 1);
-	text[len < 0 ? 0 : len] = '\0';
+	struct err e;
+	char *text = NULL;
+	return file_read(path, &text, &e) == 0 ? text : xstrdup("");
 }
 
 static size_t add_file(const struct node *n, struct sock_addr *out, size_t count)
 {
-	char text[FILE_BYTES_MAX];
+	AUTO_FREE char *text = read_file(n);
 	struct err e;
 	struct sock_addr a;
-	read_file(n, text);
 	for (struct str rest = str_of(text); rest.p && rest.len > 0;) {
 		AUTO_FREE char *line = str_dup(str_cut(&rest, '\n'));
 		if (line[0] && sock_addr_parse_hostport(&a, line, RPC_PORT_MASTER, &e) == 0)
@@ -96,14 +95,13 @@ void known_masters_write(const struct node *n, const struct sock_addr *addrs, si
 {
 	AUTO_FREE char *path = node_path(n, "masters");
 	AUTO_BUF struct buf text = BUF_INIT;
-	char old[FILE_BYTES_MAX];
+	AUTO_FREE char *old = read_file(n);
 	struct err e;
 	for (size_t i = 0; i < count; i++) {
 		char line[SOCK_ADDR_TEXT];
 		sock_addr_text(&addrs[i], line);
 		buf_printf(&text, "%s\n", line);
 	}
-	read_file(n, old);
 	if (text.len == 0 || strcmp(old, buf_cstr(&text)) == 0)
 		return;
 	if (file_write(path, 0644, buf_view(&text), &e) != 0)

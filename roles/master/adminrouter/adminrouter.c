@@ -113,7 +113,7 @@ static void no_mesos_leader(struct http_req *r)
 static void to_mesos(struct http_req *r)
 {
 	struct adminrouter *ar = r->arg;
-	struct lead *lead = ar->master->lead;
+	struct leadership *lead = ar->master->lead;
 	struct lead_facts f;
 	if (!lead_now(lead, &f)) {
 		lead_wait(lead, r, to_mesos, no_mesos_leader);

@@ -72,7 +72,7 @@ static void nobody_leads(struct http_req *r)
 static void get_live(struct http_req *r)
 {
 	struct page *p = r->arg;
-	struct lead *lead = p->master->lead;
+	struct leadership *lead = p->master->lead;
 	static const char *const headers[] = { FORWARDED ": true", NULL };
 	struct lead_facts f;
 	if (!lead_now(lead, &f)) {

@@ -23,7 +23,7 @@
 #define CONNECT_US (2 * SEC)
 #define HOLD_US SEC                          /* then the client tries another master */
 
-struct lead {
+struct leadership {
 	struct master *master;               /* borrowed */
 	struct leader *leader;               /* owned; NULL: see above */
 	bool started, leads;
@@ -34,7 +34,7 @@ struct lead {
 /* A WHO_LEADS call, held until the leader is no longer ip:port. */
 struct held_ask {
 	struct list link;
-	struct lead *lead;
+	struct leadership *lead;
 	struct rpc_peer *peer;
 	struct rpc_req *req;
 	struct loop_timer late;              /* runs while there is no leader */
@@ -52,7 +52,7 @@ struct held_request {                        /* in the request's arena */
 
 /* ---- facts ---- */
 
-bool lead_now(const struct lead *l, struct lead_facts *out)
+bool lead_now(const struct leadership *l, struct lead_facts *out)
 {
 	const struct master *m = l->master;
 	const dcos_Leader *f = leader_facts(l->leader);
@@ -86,7 +86,7 @@ static int64_t spread_us(const struct master *m)
 	return agents * SEC / m->config.agent_reregister_rate;
 }
 
-static void answer(const struct lead *l, struct rpc_req *req, int64_t spread)
+static void answer(const struct leadership *l, struct rpc_req *req, int64_t spread)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
@@ -131,13 +131,13 @@ static void ask_answer(struct held_ask *a, int64_t spread)
 static void on_ask_late(struct loop_timer *t) { ask_answer(container_of(t, struct held_ask, late), 0); }
 
 /* Whether the client already knows the current leader, or that there is none. */
-static bool may_wait(const struct lead *l, const char *ip, uint32_t port)
+static bool may_wait(const struct leadership *l, const char *ip, uint32_t port)
 {
 	struct lead_facts f;
 	return lead_now(l, &f) ? strcmp(f.ip, ip) == 0 && f.rpc_port == port : ip[0] == '\0';
 }
 
-static void hold(struct lead *l, struct rpc_peer *p, struct rpc_req *req, const dcos_LeaderAsk *q)
+static void hold(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, const dcos_LeaderAsk *q)
 {
 	struct held_ask *a = xcalloc(1, sizeof(*a));
 	struct lead_facts f;
@@ -149,7 +149,7 @@ static void hold(struct lead *l, struct rpc_peer *p, struct rpc_req *req, const 
 		loop_timer_start(l->master->node.loop, &a->late, HOLD_US, on_ask_late);
 }
 
-void lead_serve(struct lead *l, struct rpc_peer *p, struct rpc_req *req, struct str payload)
+void lead_serve(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	dcos_LeaderAsk q = { 0 };
@@ -167,7 +167,7 @@ void lead_serve(struct lead *l, struct rpc_peer *p, struct rpc_req *req, struct 
 		answer(l, req, l->leads ? 0 : spread_us(l->master));
 }
 
-void lead_peer_closed(struct lead *l, const struct rpc_peer *p)
+void lead_peer_closed(struct leadership *l, const struct rpc_peer *p)
 {
 	struct rpc_peer *key = (struct rpc_peer *)p;
 	struct held_ask *a = map_find(&l->by_peer, peer_key(&key));
@@ -201,7 +201,7 @@ static void on_request_gone(struct http_req *r)
 }
 
 /* Call fn once there is a leader, or late after wait_us. If fn is NULL, always wait for wait_us. */
-static void hold_request(struct lead *l, struct http_req *r, void (*fn)(struct http_req *r), void (*late)(struct http_req *r),
+static void hold_request(struct leadership *l, struct http_req *r, void (*fn)(struct http_req *r), void (*late)(struct http_req *r),
 			 void *user, int64_t wait_us)
 {
 	struct held_request *h = arena_new(&r->arena, struct held_request);
@@ -214,7 +214,7 @@ static void hold_request(struct lead *l, struct http_req *r, void (*fn)(struct h
 	loop_timer_start(l->master->node.loop, &h->timer, wait_us, on_request_late);
 }
 
-void lead_wait(struct lead *l, struct http_req *r, void (*fn)(struct http_req *r), void (*late)(struct http_req *r))
+void lead_wait(struct leadership *l, struct http_req *r, void (*fn)(struct http_req *r), void (*late)(struct http_req *r))
 {
 	hold_request(l, r, fn, late, NULL, LEAD_WAIT_US);
 }
@@ -223,7 +223,7 @@ void lead_wait(struct lead *l, struct http_req *r, void (*fn)(struct http_req *r
 
 /* A request being proxied; lives in the request's arena. */
 struct errand {
-	struct lead *lead;
+	struct leadership *lead;
 	struct lead_service to;
 	int64_t until_us;                    /* retry deadline; 0: no failure yet */
 };
@@ -281,7 +281,7 @@ static void errand_go(struct http_req *r)
 	}
 }
 
-void lead_proxy(struct lead *l, struct http_req *r, const struct lead_service *to)
+void lead_proxy(struct leadership *l, struct http_req *r, const struct lead_service *to)
 {
 	struct errand *e = arena_new(&r->arena, struct errand);
 	*e = (struct errand){ .lead = l, .to = *to };
@@ -292,7 +292,7 @@ void lead_proxy(struct lead *l, struct http_req *r, const struct lead_service *t
 /* ---- leader changes ---- */
 
 /* Answer the calls that wait for this state. Calls that arrive meanwhile see the new state. */
-static void tell(struct lead *l)
+static void tell(struct leadership *l)
 {
 	struct list requests;
 	struct lead_facts f;
@@ -316,7 +316,7 @@ static void tell(struct lead *l)
 
 static void on_up(void *arg, struct rpc_peer *p)
 {
-	struct lead *l = arg;
+	struct leadership *l = arg;
 	(void)p;
 	tell(l);
 	node_ready(&l->master->node);
@@ -324,7 +324,7 @@ static void on_up(void *arg, struct rpc_peer *p)
 
 static void on_down(void *arg) { tell(arg); }
 
-static void follow(struct lead *l)
+static void follow(struct leadership *l)
 {
 	static const struct leader_events events = { .up = on_up, .down = on_down };
 	struct master *m = l->master;
@@ -338,16 +338,16 @@ static void follow(struct lead *l)
 		l->leader = leader_start_master(&m->node, &own, &events, l);
 }
 
-struct rpc_peer *lead_peer(const struct lead *l) { return l->leader ? leader_peer(l->leader) : NULL; }
+struct rpc_peer *lead_peer(const struct leadership *l) { return l->leader ? leader_peer(l->leader) : NULL; }
 
-void lead_start(struct lead *l)
+void lead_start(struct leadership *l)
 {
 	l->started = true;
 	if (!l->leads)
 		follow(l);
 }
 
-void lead_set(struct lead *l, bool leads)
+void lead_set(struct leadership *l, bool leads)
 {
 	if (l->leads == leads)
 		return;
@@ -358,13 +358,13 @@ void lead_set(struct lead *l, bool leads)
 	tell(l);
 }
 
-void lead_changed(struct lead *l, const struct sock_addr *to)
+void lead_changed(struct leadership *l, const struct sock_addr *to)
 {
 	if (l->leader)
 		leader_point(l->leader, to);
 }
 
-void lead_masters_changed(struct lead *l)
+void lead_masters_changed(struct leadership *l)
 {
 	struct lead_facts f;
 	list_each_safe(&l->asks, it)
@@ -374,16 +374,16 @@ void lead_masters_changed(struct lead *l)
 
 /* ---- lifecycle ---- */
 
-struct lead *lead_new(struct master *m)
+struct leadership *lead_new(struct master *m)
 {
-	struct lead *l = xcalloc(1, sizeof(*l));
+	struct leadership *l = xcalloc(1, sizeof(*l));
 	l->master = m;
 	list_init(&l->asks);
 	list_init(&l->requests);
 	return l;
 }
 
-void lead_free(struct lead *l)
+void lead_free(struct leadership *l)
 {
 	if (!l)
 		return;

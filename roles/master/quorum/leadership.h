@@ -9,7 +9,7 @@
 #include "net/http/http.h"
 #include "roles/master/master.h"
 
-struct lead;
+struct leadership;
 
 /* The leader, possibly this master. The strings are valid until the end of the loop iteration. */
 struct lead_facts {
@@ -18,31 +18,31 @@ struct lead_facts {
 	uint16_t rpc_port, mesos_port, marathon_port, adminrouter_port;
 };
 
-struct lead *lead_new(struct master *m);
-void lead_free(struct lead *l);
+struct leadership *lead_new(struct master *m);
+void lead_free(struct leadership *l);
 /* Start following, unless this master already leads. Needs a readable store and the identity. */
-void lead_start(struct lead *l);
+void lead_start(struct leadership *l);
 /*
  * Called from store_on_role: after the subsystems when gaining leadership, before them when losing
  * it.
  */
-void lead_set(struct lead *l, bool leads);
+void lead_set(struct leadership *l, bool leads);
 /* The store reports that the leader is at `to`. */
-void lead_changed(struct lead *l, const struct sock_addr *to);
+void lead_changed(struct leadership *l, const struct sock_addr *to);
 
 /* The set of masters has changed: send the new addresses to waiting clients. */
-void lead_masters_changed(struct lead *l);
+void lead_masters_changed(struct leadership *l);
 
 /* Returns false if no leader is known. */
-bool lead_now(const struct lead *l, struct lead_facts *out);
+bool lead_now(const struct leadership *l, struct lead_facts *out);
 /* Return the connection to the leader; NULL if there is none or this master leads. */
-struct rpc_peer *lead_peer(const struct lead *l);
+struct rpc_peer *lead_peer(const struct leadership *l);
 /*
  * Hold r until a leader is known, then call fn(r); after LEAD_WAIT_US call late(r) instead. Uses
  * r->user meanwhile.
  */
 #define LEAD_WAIT_US (2500 * MSEC)           /* as long as Marathon's ten retries */
-void lead_wait(struct lead *l, struct http_req *r, void (*fn)(struct http_req *r), void (*late)(struct http_req *r));
+void lead_wait(struct leadership *l, struct http_req *r, void (*fn)(struct http_req *r), void (*late)(struct http_req *r));
 /*
  * Proxy r to a service of the leader, which must be another master. If the leader dies meanwhile,
  * requests that are safe to repeat go to the next leader: to `local` if that is this master, or to
@@ -55,8 +55,8 @@ struct lead_service {
 	const char *const *headers;
 	void (*local)(struct http_req *r), (*late)(struct http_req *r);
 };
-void lead_proxy(struct lead *l, struct http_req *r, const struct lead_service *to);
+void lead_proxy(struct leadership *l, struct http_req *r, const struct lead_service *to);
 
 /* RPC handlers for WHO_LEADS and for closed connections. */
-void lead_serve(struct lead *l, struct rpc_peer *p, struct rpc_req *req, struct str payload);
-void lead_peer_closed(struct lead *l, const struct rpc_peer *p);
+void lead_serve(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, struct str payload);
+void lead_peer_closed(struct leadership *l, const struct rpc_peer *p);

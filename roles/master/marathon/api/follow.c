@@ -8,7 +8,7 @@
 
 #define VIA "X-Marathon-Via"
 
-static struct lead *lead_of(const struct http_req *r) { return ((const struct marathon *)r->arg)->master->lead; }
+static struct leadership *lead_of(const struct http_req *r) { return ((const struct marathon *)r->arg)->master->lead; }
 
 static void nobody_leads(struct http_req *r)
 {

@@ -50,10 +50,9 @@ static size_t node_add(struct graph *g, int64_t depth)
 /* `to` waits for `from`. */
 static void edge_add(struct graph *g, size_t from, size_t to)
 {
-	if (g->edge_count + 1 >= g->edge_cap) {
-		g->edge_cap = g->edge_cap ? g->edge_cap * 2 : 64;
-		g->edges = xrealloc(g->edges, g->edge_cap * sizeof(*g->edges));
-	}
+	if (g->edge_cap == 0)
+		ARRAY_GROW(g->edges, g->edge_count, g->edge_cap, 64);    /* edge 0 ends a list */
+	ARRAY_GROW(g->edges, g->edge_count + 1, g->edge_cap, 64);
 	g->edges[++g->edge_count] = (struct graph_edge){ (uint32_t)to, g->nodes[from].edge };
 	g->nodes[from].edge = (uint32_t)g->edge_count;
 	g->nodes[to].waits++;

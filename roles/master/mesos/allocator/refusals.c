@@ -56,8 +56,10 @@ static uint32_t refused_put(struct alloc_agent *ag, const struct pools *r)
 	}
 	if (unused == REFUSED_MAX)
 		return unused - 1;       /* the table is full: share the last slot */
-	if (unused == ag->refused_count)
-		ag->refused = xrealloc(ag->refused, ++ag->refused_count * sizeof(*ag->refused));
+	if (unused == ag->refused_count) {
+		ARRAY_GROW_ONE(ag->refused, ag->refused_count);
+		ag->refused_count++;
+	}
 	ag->refused[unused] = (struct refused){ 0 };
 	pools_copy(&ag->refused[unused].r, r);
 	return unused;

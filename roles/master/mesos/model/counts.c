@@ -4,7 +4,6 @@
  * end. Names follow Mesos (src/master/metrics.cpp, framework metrics, allocator metrics); for
  * Prometheus, the variable parts become labels.
  */
-#include "net/http/http.h"
 #include "proto/mesos_scheduler.pb.h"
 #include "roles/master/mesos/model/operations.h"
 #include "roles/master/mesos/model/quota.h"
