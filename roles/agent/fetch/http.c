@@ -110,7 +110,7 @@ static bool leads_to_own(struct arena *a, const char *url, const char *registry,
 
 /*
  * The node's login can read every tenant's images, and a task chooses its URIs and their redirects.
- * So it is sent only for a blob, whose digest is known only to those who may read the image.
+ * So the fetcher sends it only for blobs: only users who can read an image know their digests.
  */
 static bool gets_login(const char *url)
 {
