@@ -40,7 +40,6 @@ bool api_strict(struct http_req *r);
 /* Starts the change unless it must wait, conflicts, or is a dry run. Takes ownership of c. */
 void api_change(struct change *c, bool force, void (*done)(struct change *c, const struct err *e));
 void api_deployed(struct change *c, const struct err *e);   /* {"version":…,"deploymentId":…} */
-void api_warn_of_missing(struct change *c);      /* missing dependencies are allowed, but often a mistake */
 
 /* ---- extras.c ---- */
 void api_warnings(struct jw *w, const struct change *c);    /* writes the member `warnings`, if any */
@@ -55,10 +54,13 @@ const char *api_group_tag(struct http_req *r, const char *group);
  */
 bool api_matches(struct http_req *r, const char *tag);
 
+/* ---- dependencies.c ---- */
+bool api_refuse_circle(struct change *c);       /* on a dependency cycle: replies, frees c, returns true */
+void api_warn_of_missing(struct change *c);      /* missing dependencies are allowed, but often a mistake */
+
 /* ---- dry_run.c ---- */
 void api_dry_run(struct change *c);     /* replies with what the change would do; takes c */
-bool api_refuse_circle(struct change *c);       /* on a dependency cycle: replies, frees c, returns true */
-bool api_refuse_claims(struct change *c);       /* api/claims.c; likewise for another app's external volume */
+bool api_refuse_claims(struct change *c);       /* api/claims.c; refuses another app's external volume */
 bool api_refuse_room(struct change *c);         /* api/room.c; likewise if the volumes' agent lacks resources */
 bool api_refuse_clash(struct change *c);        /* api/clash.c; likewise if an app and a group share a path */
 
