@@ -63,6 +63,7 @@ add_app() {
 	dcos marathon app add "{\"id\": \"$1\", \"cmd\": \"exec sleep 1000\", \"cpus\": 0.1, \"mem\": 128, $2}"
 	eventually 40 dcos task exec "$1" true
 }
+# shellcheck disable=SC2034           # the cases below use it
 scheduler='"labels": {"DCOS_COMMONS_API_VERSION": "v1"}'
 
 test_case 'only its own tasks use its nodes in ZooKeeper' '

@@ -5,7 +5,6 @@
 needs_static=1
 . tests/lib/e2e.sh
 
-DISK=$WORK/state/a1
 agent_pid() { pgrep -f 'dcos-node agent .*a1'; }
 programs() { pgrep -f '^sleep 100[0-9]|lib/executor.py' | sort; }
 running() {
@@ -99,7 +98,7 @@ test_case 'the new agent sees their ends, and releases what they held' '
 	dcos marathon app remove bridged --force
 	dcos marathon pod remove pod --force
 	eventually 30 count_is programs 0
-	unlinked() { ! nsenter --net="$DISK/netns" ip -o link | grep "veth[0-9a-f]"; }
+	unlinked() { ! nsenter --net="$WORK/state/a1/netns" ip -o link | grep "veth[0-9a-f]"; }
 	eventually 30 unlinked
 '
 kill "$(cat "$WORK/agent")"
