@@ -410,12 +410,15 @@ def group_restored(name):
     assert "was a pod" in expect(409, "PUT", place, {"version": first}).json["message"]
 
 
-@test("GroupsResource", "the root group exists, so POST cannot create it or overwrite its apps")
+@test("GroupsResource", "POST adds to the root group, but overwrites none of its apps")
 def root_exists(name):
     expect(201, "POST", "/v2/apps", HUGE | {"id": name})
     for root in ({}, {"id": "/"}):
         answer = expect(409, "POST", "/v2/groups?force=true", root | {"apps": [HUGE | {"id": name, "cmd": "other"}]})
-        assert answer.json["message"] == "Group / is already created. Use PUT to change this group."
+        assert answer.json["message"] == f"{name} already exists. Use PUT to change it."
+    expect(201, "POST", "/v2/groups?force=true", {"id": "/", "apps": [HUGE | {"id": name + "-new"}]})
+    assert app(name + "-new")["cmd"] == HUGE["cmd"]
+    expect(200, "DELETE", f"/v2/apps{name}-new?force=true")
     assert app(name)["cmd"] == HUGE["cmd"]
 
 

@@ -279,6 +279,12 @@ static bool read_element(struct slices *slices, size_t index)
 	const struct spec *before = app ? app->spec : NULL;
 	if (!may_compare(p->req, before))
 		return false;
+	if (before && p->req->method == POST) {
+		struct err e;
+		(void)err_set(&e, E_CONFLICT, "%s already exists. Use PUT to change it.", el->id);
+		http_reply_err(p->req, &e);
+		return false;
+	}
 	/* else its own group determines its role */
 	bool in_itself = strcmp(path_parent(&p->req->arena, el->id), el->group) == 0;
 	struct api_group at = { .id = el->group, .enforces = in_itself ? &el->enforces : NULL, .place = el->place };
@@ -512,7 +518,7 @@ static void prune(struct group_put *p)
 	}
 }
 
-/* POST creates: the group must not exist yet. The root group always exists. */
+/* POST creates: the group must not exist yet. Unlike in Marathon, it may add to the root group. */
 static bool refuse_existing(struct http_req *r, const char *id)
 {
 	struct marathon *ma = r->arg;
@@ -520,7 +526,7 @@ static bool refuse_existing(struct http_req *r, const char *id)
 	struct err e;
 	if (same && same->spec)
 		(void)err_set(&e, E_CONFLICT, "%s with the path %s already exists.", spec_is_pod(same->spec) ? "A pod" : "An app", id);
-	else if (r->method == POST && group_exists(ma, id))
+	else if (r->method == POST && strcmp(id, "/") != 0 && group_exists(ma, id))
 		(void)err_set(&e, E_CONFLICT, "Group %s is already created. Use PUT to change this group.", id);
 	else
 		return false;
