@@ -93,8 +93,10 @@ void statsd_offer(struct container *c, dcos_ContainerSpec *spec)
 	if (!l)
 		l = listen_at(s, c->id, 0, &e);
 	AUTO_FREE char *path = path_of(c->agent, c->id);
+	AUTO_FREE char *next = xasprintf("%s.new", path);
 	AUTO_FREE char *port = l ? xasprintf("%u", port_of(l)) : NULL;
-	if (!l || file_write_text(path, 0600, port, &e) != 0) {
+	/* No fsync: a power failure ends the container too. */
+	if (!l || file_replace(next, path, 0600, str_of(port), &e) != 0) {
 		LOG(WARN, "a container starts without a statsd listener", "container=%s reason=\"%s\"", c->id, e.text);
 		return;
 	}
