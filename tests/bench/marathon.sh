@@ -15,7 +15,7 @@ tasks=${MARATHON_TASKS:-10000} agents=${MARATHON_AGENTS:-1000} patience=${MARATH
 export M=http://127.0.9.1:8080/v2 J=http://127.0.9.1:9000/v1/jobs
 
 apps() {                                     # GROUP APPS INSTANCES: a definition
-	jq -cn --arg id "$1" --argjson apps "$2" --argjson instances "$3" '{id: $id, apps: [range($apps) | {id: "a\(.)", cmd: "sleep 100000", cpus: 0.001, mem: 1,
+	jq -cn --arg id "/$1" --argjson apps "$2" --argjson instances "$3" '{id: $id, apps: [range($apps) | {id: "a\(.)", cmd: "sleep 100000", cpus: 0.001, mem: 1,
 		instances: $instances, portDefinitions: [], backoffSeconds: 0}]}'
 }
 deployed() { curl -fsS "$M/deployments" | jq -e 'length == 0'; }
