@@ -137,23 +137,27 @@ static void close_output(struct remote_run *r)
 	(void)close(r->fd);
 }
 
-static void on_output(struct loop_fd *w, int events)
+/* Reads one piece. Returns whether there was one. */
+static bool read_output(struct remote_run *r)
 {
-	struct remote_run *r = loop_fd_arg(w);
 	char piece[4096];
-	(void)events;
 	ssize_t n = read(r->fd, piece, sizeof(piece));
 	if (n > 0)
 		(void)buf_append(&r->job->output, piece, (size_t)n);      /* output past the limit is discarded */
 	else if (n == 0 || errno != EAGAIN)
 		close_output(r);
+	return n > 0;
 }
+
+static void on_output(struct loop_fd *w, int events UNUSED) { (void)read_output(loop_fd_arg(w)); }
 
 static void on_exit_of(struct child *c, int status)
 {
 	struct remote_run *r = container_of(c, struct remote_run, child);
-	while (r->watch)
-		on_output(r->watch, LOOP_READ);      /* ssh has exited, so the pipe reaches EOF */
+	/* Do not wait for EOF: a child of ssh (ProxyCommand, ControlPersist) may hold the pipe. */
+	for (bool more = r->watch; more;)
+		more = read_output(r) && buf_ok(&r->job->output);
+	close_output(r);
 	end(r, WIFEXITED(status) ? WEXITSTATUS(status) : -1);
 }
 
@@ -175,6 +179,7 @@ static void ssh_words(struct arena *a, const struct site *s, const struct remote
 	out[n++] = "ssh";
 	for (char *word = strtok_r(options, " \t", &at); word && n < SSH_WORDS_MAX - 20; word = strtok_r(NULL, " \t", &at))
 		out[n++] = word;
+	out[n++] = "-T";                         /* beats -tt: a terminal would corrupt our stdin */
 	out[n++] = "-oBatchMode=yes";
 	out[n++] = "-oConnectTimeout=10";
 	out[n++] = "-oStrictHostKeyChecking=accept-new";
@@ -309,6 +314,7 @@ const char *remote_reason(struct arena *a, const struct remote_job *j)
 		{ "timed out",                    "it does not answer: check the address and any firewalls" },
 		{ "No route to host",             "it does not answer: check the address and any firewalls" },
 		{ "a password is required",       "allow ssh_user to use sudo without a password" },
+		{ "must have a tty",              "remove `requiretty` for ssh_user from its /etc/sudoers" },
 		{ "sudo: not found",              "install sudo there, or log in as root: ssh_user: root" },
 		{ "No space left",                "make room on its disk, then repeat this command" },
 	};
