@@ -90,6 +90,7 @@ static int restart_all(enum machine_kind k, struct err *e)
 	for (const struct service *s = services; s->unit && rc == 0; s++)
 		if (s->kinds & k)
 			rc = service_restart(s, e);
+	services_mark_outdated(rc != 0);
 	return rc;
 }
 
@@ -159,6 +160,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = settings_write(s, k, &new_settings, e);
 	if (rc == 0)
 		rc = certificate_renew(k, s->address, &new_certificate, e);
+	bool outdated = again && (new_settings || new_executable || new_certificate || services_outdated());
+	services_mark_outdated(outdated);
 	if (rc == 0)
 		rc = node_mkdirs(STATE_DIR, 0755, e);
 	if (rc == 0 && k != MACHINE_MASTER)
@@ -176,7 +179,7 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 	if (rc != 0 || !s->start)
 		return rc;
 	rc = services_start(e);
-	if (rc == 0 && again && (new_settings || new_executable || new_certificate))
+	if (rc == 0 && outdated)
 		rc = restart_all(k, e);
 	if (rc == 0)
 		rc = wait_ready(s, k, again, e);

@@ -108,6 +108,12 @@ int machine_remove_services(struct err *e);
 int services_start(struct err *e);                        /* does not wait until they are ready */
 int services_stop(struct err *e);                         /* tasks keep running; OK if already stopped */
 int service_restart(const struct service *s, struct err *e);
+/*
+ * A mark that the services run with outdated settings or an outdated version. It lets a repeated
+ * command finish the restarts of an interrupted one. A reboot removes it.
+ */
+void services_mark_outdated(bool outdated);
+bool services_outdated(void);
 int machine_end_tasks(struct err *e);
 /* Stop all tasks and remove the DNS addresses and virtual IPs. Stop the services first. */
 int machine_clean(struct err *e);

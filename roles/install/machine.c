@@ -16,6 +16,7 @@
 #define TARGET       UNIT_DIR "/dcos.target"
 #define AT_BOOT_LINK UNIT_DIR "/multi-user.target.wants/dcos.target"
 #define INIT_SCRIPT  "/etc/init.d/dcos-node"
+#define OUTDATED     RUN_DIR "/outdated"
 #define LOOK_US      (100 * MSEC)
 
 static const char *const start_links[] = { "/etc/rc2.d/S99dcos-node", "/etc/rc3.d/S99dcos-node", "/etc/rc5.d/S99dcos-node" };
@@ -172,6 +173,18 @@ int services_stop(struct err *e)
 			return 0;
 	return err_set(e, E_TIMEOUT, "the services did not stop; see " STATE_DIR "/services.log");
 }
+
+/* Failures are ignored: the mark only matters after an interruption. */
+void services_mark_outdated(bool outdated)
+{
+	struct err ignored = { 0 };
+	if (!outdated)
+		(void)unlink(OUTDATED);
+	else if (node_mkdirs(RUN_DIR, 0755, &ignored) == 0)
+		(void)file_write_text(OUTDATED, 0644, "", &ignored);
+}
+
+bool services_outdated(void) { return access(OUTDATED, F_OK) == 0; }
 
 /* Restart a unit and wait up to a minute. services_wait_ready reports slower ones. */
 static int restart_unit(const char *unit, struct err *e)

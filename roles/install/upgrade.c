@@ -56,10 +56,22 @@ static int restart_one_by_one(struct err *e)
 	int rc = 0;
 	if (!machine_installed(&k))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
+	services_mark_outdated(true);
 	for (const struct service *s = services; s->unit && rc == 0; s++)
 		if (s->kinds & k)
 			rc = restart_one(s, e);
+	services_mark_outdated(rc != 0);
 	return rc;
+}
+
+/* The version is active, but an interrupted command may have left services on the old one. */
+static int finish_switch(const char *id, struct err *e)
+{
+	bool outdated = services_outdated();
+	if (outdated && restart_one_by_one(e) != 0)
+		return err_wrap(e, "%s is active, but its services did not restart", id);
+	printf("%s is active%s.\n", id, outdated ? ", and all services now run it" : " already");
+	return 0;
 }
 
 static int switch_to(const char *id, struct err *e)
@@ -68,10 +80,8 @@ static int switch_to(const char *id, struct err *e)
 	struct err why = { 0 };
 	if (!package_active(before))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
-	if (strcmp(before, id) == 0) {
-		printf("%s is active already.\n", id);
-		return 0;
-	}
+	if (strcmp(before, id) == 0)
+		return finish_switch(id, e);
 	bool reverts = package_reverted(id);
 	int rc = package_activate(id, e);
 	if (rc != 0)
@@ -106,6 +116,8 @@ static int revert_here(void)
 	char id[PACKAGE_ID_MAX];
 	if (!package_active(id) || !package_reverted(id))
 		return pkgpanda_main(2, (char *[]){ (char *)"dcos-node", (char *)"rollback", NULL });
+	if (services_outdated())
+		return pkgpanda_main(3, (char *[]){ (char *)"dcos-node", (char *)"activate", id, NULL });
 	printf("This machine has already been rolled back to %s.\n", id);
 	return 0;
 }
