@@ -4,37 +4,14 @@
 # released executable ($RELEASED) started, and restarts none of them.
 needs_static=1
 . tests/lib/e2e.sh
+. tests/lib/replace.sh
 
-agent_pid() { pgrep -f 'dcos-node agent .*a1'; }
 programs() { pgrep -f '^sleep 100[0-9]|lib/executor.py' | sort; }
 running() {
 	expect 200 GET /mesos/state &&
 		jq -r '.frameworks[].tasks[] | select(.state == "TASK_RUNNING").id' "$WORK/body" | sort
 }
 count_is() { [ "$("$1" | wc -l)" = "$2" ]; }
-
-# The supervisor of `up` would start the released agent again, so it is paused. The new agent gets
-# the old one's namespaces, cgroups, command line and environment.
-replace_agent() {
-	local old arguments environment kind enter=()
-	old=$(agent_pid)
-	mapfile -d '' arguments <"/proc/$old/cmdline"
-	mapfile -d '' environment < <(grep -zv ^DCOS_READY_FD= "/proc/$old/environ")
-	ps -o ppid= "$old" | tr -d ' ' >"$WORK/supervisor"
-	kill -STOP "$(cat "$WORK/supervisor")"
-	(
-		grep -rlx "$old" --include=cgroup.procs /sys/fs/cgroup >"$WORK/cgroups"
-		while read -r file; do echo "$BASHPID" >"$file"; done <"$WORK/cgroups"
-		for kind in mnt:mount net:net uts:uts ipc:ipc cgroup:cgroup; do
-			exec {fd}<"/proc/$old/ns/${kind%:*}"
-			enter+=("--${kind#*:}=/proc/self/fd/$fd")
-		done
-		kill -KILL "$old"
-		eventually 10 not agent_pid
-		exec nsenter "${enter[@]}" env -i "${environment[@]}" "$E2E_BIN" "${arguments[@]:1}"
-	) >"$WORK/agent.log" 2>&1 &
-	echo $! >"$WORK/agent"
-}
 
 mkdir -p "$WORK/images"
 python3 tests/lib/mkimage.py docker "$WORK/images/small.tar" test/small:1
@@ -74,12 +51,12 @@ test_case 'the new agent takes them over, and the executor of a framework' '
 	eventually 10 count_is programs 6
 	programs >"$WORK/programs"
 	running >"$WORK/tasks"
-	replace_agent
+	replace_role a1 agent "$E2E_BIN"
 	recovered() {
 		expect 200 GET /mesos/slaves && json ".slaves[0] | .active and .reregistered_time"
 	}
 	eventually 30 recovered
-	[ "$(readlink "/proc/$(cat "$WORK/agent")/exe")" != "$RELEASED" ]
+	[ "$(readlink "/proc/$(role_pid a1 agent)/exe")" != "$RELEASED" ]
 	programs | diff "$WORK/programs" -
 	running | diff "$WORK/tasks" -
 	served
@@ -101,5 +78,4 @@ test_case 'the new agent sees their ends, and releases what they held' '
 	unlinked() { ! nsenter --net="$WORK/state/a1/netns" ip -o link | grep "veth[0-9a-f]"; }
 	eventually 30 unlinked
 '
-kill "$(cat "$WORK/agent")"
-kill -CONT "$(cat "$WORK/supervisor")"
+replace_end
