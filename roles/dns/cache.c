@@ -12,6 +12,7 @@
 struct cache_entry {
 	struct list link;            /* least recently used first */
 	int64_t put_us, expires_us;
+	int64_t recheck_us;          /* after a failed refresh: served stale until then */
 	size_t key_len, len;
 	uint8_t bytes[];             /* key, then the answer */
 };
@@ -94,20 +95,34 @@ void dns_cache_put(struct dns_cache *c, const uint8_t *query, size_t query_len, 
 	c->bytes += sizeof(*e) + key_len + e->len;
 }
 
+static struct cache_entry *entry_find(struct dns_cache *c, const uint8_t *query, size_t len,
+				      struct dns_query *q)
+{
+	uint8_t key[DNS_QUESTION_MAX + 2];
+	if (!parse(query, len, q))
+		return NULL;
+	return map_find(&c->entries, str_n((const char *)key, key_write(query, q, key)));
+}
+
+void dns_cache_failed(struct dns_cache *c, const uint8_t *query, size_t query_len, int64_t now_us)
+{
+	struct dns_query q;
+	struct cache_entry *e = entry_find(c, query, query_len, &q);
+	if (e)
+		e->recheck_us = now_us + CACHE_STALE_TTL * SEC;
+}
+
 size_t dns_cache_get(struct dns_cache *c, const uint8_t *query, size_t query_len, bool stale, int64_t now_us, uint8_t *out, size_t max)
 {
 	struct dns_query q;
-	uint8_t key[DNS_QUESTION_MAX + 2];
-	if (!parse(query, query_len, &q))
-		return 0;
-	struct cache_entry *e = map_find(&c->entries, str_n((const char *)key, key_write(query, &q, key)));
+	struct cache_entry *e = entry_find(c, query, query_len, &q);
 	if (!e || e->len > max)
 		return 0;
 	if (now_us >= e->expires_us + STALE_US) {
 		entry_drop(c, e);
 		return 0;
 	}
-	if (now_us >= e->expires_us && !stale)
+	if (now_us >= MAX(e->expires_us, e->recheck_us) && !stale)
 		return 0;
 	list_remove(&e->link);
 	list_push(&c->by_use, &e->link);

@@ -20,3 +20,8 @@ void dns_cache_put(struct dns_cache *c, const uint8_t *query, size_t query_len, 
  * its length, or 0 on a miss. `stale` also accepts an expired answer.
  */
 size_t dns_cache_get(struct dns_cache *c, const uint8_t *query, size_t query_len, bool stale, int64_t now_us, uint8_t *out, size_t max);
+/*
+ * Record that no upstream has answered this query. Its expired answer then counts as a hit for
+ * CACHE_STALE_TTL seconds, so that clients do not wait again (RFC 8767: failure recheck timer).
+ */
+void dns_cache_failed(struct dns_cache *c, const uint8_t *query, size_t query_len, int64_t now_us);

@@ -10,6 +10,7 @@
 #include "net/limits.h"
 #include "net/stream.h"
 #include "roles/dns/cache.h"
+#include "roles/dns/tls_upstream.h"
 
 #define RACE 2
 #define TRUNCATED 0x02                   /* TC, in the third byte of a message */
@@ -22,6 +23,7 @@ struct dns_upstream {
 	char *zone;                      /* owned; lower case, e.g. "corp.example"; NULL: a default upstream */
 	bool tls;
 	char *tls_name;                  /* owned; certificate name; NULL: use the address */
+	struct tls_upstream *connection; /* owned; NULL until the first query over TLS */
 	unsigned failures;               /* in a row */
 	int64_t failed_us;               /* time of the last failure */
 };
@@ -45,6 +47,7 @@ struct upstream_query {
 	int fd;                          /* UDP; -1: none */
 	struct loop_fd *watch;
 	struct stream *stream;           /* TCP */
+	struct tls_query tls;
 };
 
 /*
@@ -130,6 +133,7 @@ static void attempt_close(struct upstream_query *a)
 {
 	loop_fd_free(MOVE(a->watch));
 	stream_free(MOVE(a->stream));
+	tls_query_cancel(&a->tls);
 	if (a->fd >= 0)
 		(void)close(MOVE_FD(a->fd));
 	a->upstream = NULL;
@@ -158,6 +162,7 @@ void forwarder_free(struct forwarder *f)
 	for (size_t i = 0; i < f->count; i++) {
 		free(f->upstreams[i].zone);
 		free(f->upstreams[i].tls_name);
+		tls_upstream_free(f->upstreams[i].connection);
 	}
 	dns_cache_free(f->cache);
 	free(f);
@@ -169,8 +174,13 @@ static void forward_finish(struct forward *w, uint8_t *answer, size_t len)
 	void (*done)(void *, const uint8_t *, size_t) = w->done;
 	void *arg = w->arg;
 	struct forwarder *f = w->f;
-	if (!answer && (len = dns_cache_get(f->cache, w->query, w->query_len, true, loop_now_us(f->loop), f->answer, w->answer_max)) > 0)
-		answer = f->answer;
+	if (!answer) {
+		int64_t now_us = loop_now_us(f->loop);
+		dns_cache_failed(f->cache, w->query, w->query_len, now_us);
+		len = dns_cache_get(f->cache, w->query, w->query_len, true, now_us, f->answer,
+				    w->answer_max);
+		answer = len > 0 ? f->answer : NULL;
+	}
 	if (!answer && (len = w->error.len) > 0)
 		answer = memcpy(f->answer, w->error.data, len);
 	if (answer && len > w->answer_max) {     /* it came by TCP or TLS, and the client uses UDP */
@@ -287,23 +297,37 @@ static void tcp_closed(struct stream *s, const struct err *e)
 	attempt_failed(stream_arg(s));
 }
 
-/* Connect over TLS. The certificate must match the upstream's name, or else its address. */
-static struct stream *connect_tls(struct upstream_query *a, const struct stream_events *ev)
-{
-	const struct forwarder *f = a->owner->f;
-	char host[SOCK_ADDR_TEXT];
-	sock_addr_host(&a->upstream->addr, host);
-	return stream_connect(f->loop, &a->upstream->addr, f->tls, a->upstream->tls_name ? a->upstream->tls_name : host, f->timeout_us, ev, a);
-}
-
-static bool ask_tcp(struct upstream_query *a)
+/* A failure is reported by the callback. */
+static void ask_tcp(struct upstream_query *a)
 {
 	static const struct stream_events ev = { .opened = tcp_opened, .data = tcp_data, .closed = tcp_closed };
 	struct forwarder *f = a->owner->f;
-	if (a->upstream->tls && !f->tls)
+	a->stream = stream_connect(f->loop, &a->upstream->addr, NULL, NULL, f->timeout_us, &ev, a);
+}
+
+/* ---- TLS: one connection per upstream ---- */
+
+static void tls_done(struct tls_query *q, const uint8_t *answer, size_t len)
+{
+	struct upstream_query *a = container_of(q, struct upstream_query, tls);
+	if (!answer) {
+		attempt_failed(a);
+		return;
+	}
+	memcpy(a->owner->f->answer, answer, len);
+	forward_answered(a, len);
+}
+
+static bool ask_tls(struct upstream_query *a)
+{
+	const struct forward *w = a->owner;
+	struct dns_upstream *u = a->upstream;
+	if (!w->f->tls)
 		return false;
-	a->stream = a->upstream->tls ? connect_tls(a, &ev) : stream_connect(f->loop, &a->upstream->addr, NULL, NULL, f->timeout_us, &ev, a);
-	return true;
+	if (!u->connection)
+		u->connection = tls_upstream_new(w->f->loop, &u->addr, w->f->tls, u->tls_name);
+	a->tls = (struct tls_query){ .msg = w->query, .len = w->query_len, .done = tls_done };
+	return tls_upstream_ask(u->connection, &a->tls);
 }
 
 /* ---- UDP: one socket per attempt, so that the source port is random too ---- */
@@ -319,7 +343,7 @@ static void ask_again_by_tcp(struct upstream_query *a)
 	struct dns_upstream *u = a->upstream;
 	attempt_close(a);
 	a->upstream = u;
-	(void)ask_tcp(a);                /* a failure is reported by the callback */
+	ask_tcp(a);
 }
 
 static void udp_ready(struct loop_fd *watch, int events)
@@ -375,11 +399,21 @@ static struct dns_upstream *pick(struct forward *w)
 	return &f->upstreams[best];
 }
 
+static bool ask(struct upstream_query *a)
+{
+	if (a->upstream->tls)
+		return ask_tls(a);
+	if (!a->owner->tcp)
+		return ask_udp(a);
+	ask_tcp(a);
+	return true;
+}
+
 static void attempt_start(struct upstream_query *a)
 {
 	struct forward *w = a->owner;
 	while (!a->upstream && (a->upstream = pick(w))) {
-		if (w->tcp || a->upstream->tls ? ask_tcp(a) : ask_udp(a))
+		if (ask(a))
 			return;
 		upstream_blame(w->f, a->upstream);
 		attempt_close(a);

@@ -8,7 +8,7 @@
  * s.
  *
  * An upstream given as "ZONE=IP" is used exclusively for names in that zone.
- * "tls://IP[:PORT][#NAME]" uses DNS over TLS (RFC 7858).
+ * "tls://IP[:PORT][#NAME]" uses DNS over TLS (tls_upstream.h).
  *
  * To prevent spoofing, UDP queries have a random ID, source port and letter case. If an answer has
  * a different case, the query is repeated over TCP.

@@ -57,6 +57,17 @@ TEST(dns_cache, an_answer_is_kept_as_long_as_it_says_and_grows_old)
 	dns_cache_free(cache);
 }
 
+TEST(dns_cache, after_a_failure_the_expired_answer_is_served_at_once_for_30_seconds)
+{
+	cache = dns_cache_new(100000);
+	answered("a.example", 60, 0, DNS_NOERROR, 0);
+	dns_cache_failed(cache, query, query_len, 100 * SEC);
+	EQ_INT(known("a.example", false, 129 * SEC), answer_len);
+	EQ_INT(first_ttl(11), CACHE_STALE_TTL);
+	EQ_INT(known("a.example", false, 130 * SEC), 0);
+	dns_cache_free(cache);
+}
+
 TEST(dns_cache, the_cookie_of_one_client_is_not_given_to_another)
 {
 	static const uint8_t opt[] = { 0, 0, 41, 4, 208, 0, 0, 0, 0, 0, 12, 0, 10, 0, 8, 1, 2, 3, 4, 5, 6, 7, 8 };

@@ -649,21 +649,90 @@ static void tls_question(struct stream *s)
 }
 static void tls_over(struct stream *s UNUSED, const struct err *e UNUSED) { }
 
+/* Make the contexts of a server named dns.example and of a client that trusts it. */
+static void tls_pair(struct tls_ctx **server, struct tls_ctx **client)
+{
+	AUTO_FREE char *ca = NULL, *ca_key = NULL, *key = NULL, *csr = NULL, *cert = NULL;
+	struct err e;
+	EQ_INT(pki_ca_new("test CA", &ca, &ca_key, &e), 0);
+	EQ_INT(pki_key_new(&key, &e), 0);
+	EQ_INT(pki_csr_new(key, "dns.example", &csr, &e), 0);
+	EQ_INT(pki_sign(ca, ca_key, csr, "dns.example", "dns.example", 30, &cert, &e), 0);
+	EQ_INT(tls_ctx_new(&(struct tls_config){ .server = true, .cert_pem = cert, .key_pem = key }, server, &e), 0);
+	EQ_INT(tls_ctx_new(&(struct tls_config){ .verify = TLS_VERIFY_REQUIRED, .ca_pem = ca }, client, &e), 0);
+}
+
+static void tls_keep(struct stream *s UNUSED) { }
+
+/* Accept a connection and wait until `bytes` of queries are in its input buffer. */
+static struct stream *tls_accept(struct loop *l, struct upstream *u, struct tls_ctx *tls, size_t bytes)
+{
+	static const struct stream_events ev = { .data = tls_keep, .closed = tls_over };
+	int fd = -1;
+	UNTIL(l, (fd = accept4(u->tcp, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0);
+	struct stream *s = stream_accepted(l, fd, tls, &ev, NULL);
+	UNTIL(l, stream_in(s)->len == bytes);
+	return s;
+}
+
+/* Answer the connection's query number i. Each query has `size` bytes with its length. */
+static void tls_answer(struct stream *s, size_t i, size_t size)
+{
+	uint8_t *msg = stream_in(s)->data + i * size;
+	msg[4] |= 0x80;
+	stream_write(s, msg, size);
+}
+
+TEST(dns_forward, queries_share_one_tls_connection_and_survive_its_end)
+{
+	struct loop *l = loop_new();
+	struct forwarder *f = forwarder_new(l, MINUTE);
+	struct upstream u;
+	struct tls_ctx *server_tls, *client_tls;
+	struct asked a[4] = { 0 };
+	uint8_t q[300];
+	upstream_open(&u);
+	tls_pair(&server_tls, &client_tls);
+	AUTO_FREE char *text = xasprintf("tls://%s#dns.example", u.text);
+	EQ_INT(forwarder_add(f, text, NULL), 0);
+	forwarder_set_tls(f, client_tls);
+	const size_t size = 2 + question(q, "0.example");
+	struct forward *cancelled = forward_start(f, q, size - 2, false, on_done, &a[0]);
+	(void)forward_start(f, q, question(q, "1.example"), false, on_done, &a[1]);
+	(void)forward_start(f, q, question(q, "2.example"), true, on_done, &a[2]);
+	struct stream *s = tls_accept(l, &u, server_tls, 3 * size);
+	forward_cancel(cancelled);
+	tls_answer(s, 0, size);
+	tls_answer(s, 2, size);
+	UNTIL(l, a[2].answered);
+	EQ_INT(a[0].calls + a[1].calls, 0);
+	(void)forward_start(f, q, question(q, "3.example"), false, on_done, &a[3]);
+	UNTIL(l, stream_in(s)->len == 4 * size);
+	stream_free(s);
+	s = tls_accept(l, &u, server_tls, 2 * size);
+	tls_answer(s, 0, size);
+	UNTIL(l, a[1].answered);
+	EQ_INT(a[1].answer[0] << 8 | a[1].answer[1], 0x1234);
+	stream_free(s);
+	stream_free(tls_accept(l, &u, server_tls, size));    /* no answer here: no further attempt */
+	UNTIL(l, a[3].calls == 1);
+	FALSE(a[3].answered);
+	forwarder_free(f);
+	tls_ctx_free(server_tls);
+	tls_ctx_free(client_tls);
+	upstream_close(&u);
+	loop_free(l);
+}
+
 TEST(dns_forward, an_upstream_by_tls_is_verified_by_its_name)
 {
 	static const struct stream_events ev = { .data = tls_question, .closed = tls_over };
 	struct loop *l = loop_new();
 	struct upstream u;
 	struct tls_ctx *server_tls, *client_tls;
-	AUTO_FREE char *ca = NULL, *ca_key = NULL, *key = NULL, *csr = NULL, *cert = NULL;
 	struct err e;
 	upstream_open(&u);
-	EQ_INT(pki_ca_new("test CA", &ca, &ca_key, &e), 0);
-	EQ_INT(pki_key_new(&key, &e), 0);
-	EQ_INT(pki_csr_new(key, "dns.example", &csr, &e), 0);
-	EQ_INT(pki_sign(ca, ca_key, csr, "dns.example", "dns.example", 30, &cert, &e), 0);
-	EQ_INT(tls_ctx_new(&(struct tls_config){ .server = true, .cert_pem = cert, .key_pem = key }, &server_tls, &e), 0);
-	EQ_INT(tls_ctx_new(&(struct tls_config){ .verify = TLS_VERIFY_REQUIRED, .ca_pem = ca }, &client_tls, &e), 0);
+	tls_pair(&server_tls, &client_tls);
 	for (int right = 0; right < 2; right++) {
 		struct forwarder *f = forwarder_new(l, FORWARD_TIMEOUT_US);
 		struct asked a = { 0 };
