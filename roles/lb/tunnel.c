@@ -257,16 +257,16 @@ static void remove_stale_peers(struct tunnel *t)
 	map_fini(&wanted);
 }
 
-static void set_peers(struct tunnel *t)
+/* Apply at most `left` pending removals, or other changes. Returns the unused part of `left`. */
+static int set_peers(struct tunnel *t, bool gone, int left)
 {
 	struct err e = { 0 };
-	int left = PEERS_A_TURN;
 	map_each(&t->peers, entry) {
 		struct tunnel_peer *p = entry->value;
-		if (!p->due)
+		if (!p->due || p->gone != gone)
 			continue;
 		if (left-- == 0)
-			return;
+			return 0;
 		if (p->number >= overlay_room(t->networks, t->network_count))
 			LOG(WARN, "no overlay subnet for a node", "node=%s", entry->key);
 		else if (t->number < 0 && !t->encrypted)
@@ -279,6 +279,7 @@ static void set_peers(struct tunnel *t)
 			free(p);
 		}
 	}
+	return left;
 }
 
 static void on_more(struct loop_timer *timer)
@@ -286,7 +287,9 @@ static void on_more(struct loop_timer *timer)
 	struct tunnel *t = container_of(timer, struct tunnel, more);
 	if (t->number >= 0 && !t->ready)
 		return;                      /* rows have changed: tunnel_settle follows */
-	set_peers(t);
+	/* Removals come first: a new node may have the number and routes of one that left. */
+	int left = set_peers(t, true, PEERS_A_TURN);
+	(void)set_peers(t, false, left);
 	map_each(&t->peers, entry)
 		if (((struct tunnel_peer *)entry->value)->due) {
 			loop_timer_start(t->node->loop, &t->more, 0, on_more);

@@ -3,8 +3,15 @@
 #include "roles/discovery/overlay.h"
 
 #include <arpa/inet.h>
+#include <sched.h>
+#include <stdio.h>
 
-#include "tests/lib/test.h"
+#include "net/base/file.h"
+#include "net/linux/netlink.h"
+#include "net/protobuf/pb_util.h"
+#include "proto/cluster.pb.h"
+#include "roles/lb/tunnel.h"
+#include "tests/lib/net.h"
 
 static struct overlay_network networks[OVERLAY_NETWORKS_MAX];
 static size_t count;
@@ -85,4 +92,44 @@ TEST(overlay, packets_of_containers_leave_room_for_the_tunnel)
 	EQ_INT(overlay_mtu(1500, true), 1420);       /* running containers need no change */
 	EQ_INT(overlay_mtu(1400, true), 1340);
 	EQ_INT(overlay_mtu(635, true), 0);
+}
+
+static void put_row(struct tunnel *t, const char *key, const dcos_ViewOverlay *row)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	EQ_INT(pb_write(dcos_ViewOverlay_fields, row, &bytes, NULL), 0);
+	tunnel_row(t, str_of(key), buf_view(&bytes));
+}
+
+/* Whether the kernel routes 9.0.1.0/24 through that gateway, as /proc/net/route prints it. */
+static bool routes_by(const char *gateway)
+{
+	AUTO_FREE char *text = NULL, *wanted = xasprintf("00010009\t%s", gateway);
+	return file_read("/proc/self/net/route", &text, NULL) == 0 && strstr(text, wanted);
+}
+
+TEST(overlay, a_new_node_keeps_its_routes_when_it_gets_the_number_of_one_that_left)
+{
+	const dcos_ViewOverlay one = { .has_number = true, .number = 1 };
+	if (geteuid() != 0) {
+		printf("left out, needs root\n");
+		return;
+	}
+	struct node n = { .loop = loop_new(), .ip = "10.0.0.1" };
+	struct tunnel *t = tunnel_new(&n);
+	EQ_INT(unshare(CLONE_NEWNET), 0);
+	EQ_INT(nl_bridge_add("wire", NULL), 0);
+	EQ_INT(nl_addr_add("wire", 0x0a000001, 24, NULL), 0);
+	EQ_INT(nl_link_up("wire", NULL), 0);
+	put_row(t, OVERLAY_NETWORKS_KEY, &(dcos_ViewOverlay){ .networks = "dcos=9.0.0.0/8" });
+	put_row(t, "10.0.0.2", &(dcos_ViewOverlay){ .has_number = true, .number = 2 });
+	put_row(t, "10.0.0.3", &one);
+	tunnel_settle(t);
+	UNTIL(n.loop, routes_by("0300000A"));
+	put_row(t, "10.0.0.2", &one);
+	tunnel_row(t, STR("10.0.0.3"), (struct str){ NULL, 0 });
+	tunnel_settle(t);
+	UNTIL(n.loop, routes_by("0200000A"));
+	tunnel_free(t);
+	loop_free(n.loop);
 }
