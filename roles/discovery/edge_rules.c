@@ -29,11 +29,20 @@ struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from
 	return r;
 }
 
-bool edge_rules_allow(const struct edge_rules *r, uint32_t ip4)
+static bool net_contains(const struct edge_net *n, const struct in6_addr *ip)
+{
+	const unsigned bytes = n->prefix / 8, bits = n->prefix % 8;
+	if (n->prefix == EDGE_MAPPED_PREFIX && IN6_IS_ADDR_V4MAPPED(&n->ip))
+		return true;
+	return memcmp(&n->ip, ip, bytes) == 0 &&
+	       (bits == 0 || (n->ip.s6_addr[bytes] ^ ip->s6_addr[bytes]) >> (8 - bits) == 0);
+}
+
+bool edge_rules_allow(const struct edge_rules *r, const struct in6_addr *ip)
 {
 	bool allowed = r->allowed_count == 0;
 	for (size_t i = 0; i < r->allowed_count && !allowed; i++)
-		allowed = ((ip4 ^ r->allowed[i].ip4) & r->allowed[i].mask) == 0;
+		allowed = net_contains(&r->allowed[i], ip);
 	return allowed;
 }
 
@@ -189,12 +198,16 @@ static bool take_auth(struct arena *a, struct edge_service *s, struct str v)
 static bool read_net(struct str text, struct edge_net *out)
 {
 	struct str rest = text, ip = str_cut(&rest, '/');
-	char host[INET_ADDRSTRLEN];
-	struct in_addr in;
-	uint64_t prefix = 32;
-	if (!str_put(host, sizeof(host), ip) || inet_pton(AF_INET, host, &in) != 1 || (rest.p && (!str_u64(rest, &prefix) || prefix > 32)))
+	char host[INET6_ADDRSTRLEN];
+	const bool six = str_find(ip, ':') >= 0;
+	const unsigned longest = six ? 128 : 32;
+	uint64_t prefix = longest;
+	*out = (struct edge_net){ .ip.s6_addr = { [10] = 0xff, 0xff } };
+	if (!str_put(host, sizeof(host), ip) ||
+	    inet_pton(six ? AF_INET6 : AF_INET, host, &out->ip.s6_addr[six ? 0 : 12]) != 1 ||
+	    (rest.p && (!str_u64(rest, &prefix) || prefix > longest)))
 		return false;
-	*out = (struct edge_net){ .ip4 = ntohl(in.s_addr), .mask = prefix == 0 ? 0 : ~0u << (32 - prefix) };
+	out->prefix = 128 - longest + (unsigned)prefix;
 	return true;
 }
 
@@ -253,9 +266,9 @@ static bool take_bind_addr(struct arena *a UNUSED, struct edge_service *s, struc
 	struct edge_net n;
 	if (str_eq(v, STR("*")))
 		return true;
-	if (!read_net(v, &n) || n.mask != ~0u)
+	if (!read_net(v, &n) || n.prefix != 128 || !IN6_IS_ADDR_V4MAPPED(&n.ip))
 		return false;
-	s->rules.bind_ip4 = n.ip4;
+	s->rules.bind_ip4 = ntohl(n.ip.s6_addr32[3]);
 	return true;
 }
 

@@ -2,13 +2,17 @@
 /* Access, routing and rate limits that the labels of a port set. Part of a service of the edge's table. Pure. */
 #pragma once
 
+#include <netinet/in.h>
+
 #include "net/base/arena.h"
 
 struct edge_service;
 
 enum edge_balance { BALANCE_ROUND_ROBIN, BALANCE_LEAST, BALANCE_SOURCE };
 
-struct edge_net { uint32_t ip4, mask; };         /* host byte order */
+/* A network. IPv4 networks are stored in mapped form: 10.0.0.0/8 is ::ffff:10.0.0.0/104. */
+struct edge_net { struct in6_addr ip; unsigned prefix; };
+#define EDGE_MAPPED_PREFIX 96
 
 struct edge_rules {
 	enum edge_balance balance;
@@ -29,8 +33,8 @@ struct edge_rules {
 
 /* Copy the rules, with their strings, into the arena. */
 struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from);
-/* Whether the ACL allows a client with that address. */
-bool edge_rules_allow(const struct edge_rules *r, uint32_t ip4);
+/* Whether the ACL allows a client with that address. 0.0.0.0/0 allows IPv6 clients too. */
+bool edge_rules_allow(const struct edge_rules *r, const struct in6_addr *ip);
 
 /* ---- labels ---- */
 

@@ -148,7 +148,7 @@ test_case 'statistics' '
 test_case 'who may use a port: addresses, passwords, rates' '
 	hash=$(openssl passwd -6 -salt abc secret)
 	feed "{\"rows\": [$(row s1 s 31001 10021 "$(label VHOST s.example)$(label AUTH "The shop:anna:$hash")"),
-		$(row s2 net 31001 10022 "$(label MODE http)$(label BACKEND_NETWORK_ALLOWED_ACL "10.0.0.0/8 127.0.0.2")"),
+		$(row s2 net 31001 10022 "$(label MODE http)$(label BACKEND_NETWORK_ALLOWED_ACL "10.0.0.0/8 fd00::/8 127.0.0.2")"),
 		$(row s3 nettcp 31001 10023 "$(label BACKEND_NETWORK_ALLOWED_ACL 127.0.0.2)"),
 		$(row s4 rate 31001 10024 "$(label MODE http)$(label RATE_LIMIT 3)"),
 		$(row s5 port 31001 10025 "$(label AUTH "The port:anna:$hash")"),
@@ -166,6 +166,7 @@ test_case 'who may use a port: addresses, passwords, rates' '
 	[ "$(code -H "Host: secure.example" http://127.0.0.1/)" = 200 ]            # no certificate yet: nothing answers on port 443
 	get http://127.0.0.1:9090/_haproxy_getconfig | grep "no redirect to https: this edge has no certificate"
 	grep "app=/closed reason=port 0 is not exposed: label HAPROXY_0_AUTH needs mode http" "$WORK/edge.log"
+	get http://127.0.0.1:9090/_haproxy_getconfig | grep "src 10.0.0.0/8 fd00::/8 127.0.0.2/32$"
 	[ "$(code http://127.0.0.1:10022/)" = 403 ]
 	[ "$(code --interface 127.0.0.2 http://127.0.0.1:10022/)" = 200 ]
 	not get http://127.0.0.1:10023/

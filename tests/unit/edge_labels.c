@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <arpa/inet.h>
+
 #include "net/base/buf.h"
 #include "roles/discovery/edge_labels.h"
 #include "tests/lib/test.h"
@@ -299,6 +301,13 @@ TEST(edge_labels, tasks_are_backends_of_their_ports_and_the_newest_version_speak
 	edge_table_fini(&table);
 }
 
+static bool allows(const struct edge_rules *r, const char *client)
+{
+	struct in6_addr ip;
+	EQ_INT(inet_pton(AF_INET6, client, &ip), 1);
+	return edge_rules_allow(r, &ip);
+}
+
 TEST(edge_labels, who_may_use_a_port_and_where_its_requests_go)
 {
 	begin("*");
@@ -321,9 +330,32 @@ TEST(edge_labels, who_may_use_a_port_and_where_its_requests_go)
 	EQ_INT(r->rate, 50);
 	EQ_INT(r->bind_ip4, 0x7f000001);
 	TRUE(r->accept_proxy);
-	TRUE(edge_rules_allow(r, 0x0a01ffff) && edge_rules_allow(r, 0x0a020304));
-	TRUE(!edge_rules_allow(r, 0x0a020305) && !edge_rules_allow(r, 0x0b010000));
+	TRUE(allows(r, "::ffff:10.1.255.255") && allows(r, "::ffff:10.2.3.4"));
+	TRUE(!allows(r, "::ffff:10.2.3.5") && !allows(r, "::ffff:11.1.0.0"));
 	edge_table_fini(&table);
+}
+
+TEST(edge_labels, an_access_list_may_have_ipv6_networks)
+{
+	static const struct { char *list; const char *allowed, *denied; } rows[] = {
+		{ "10.0.0.0/9,2001:db8::/33", "2001:db8:7fff::1",  "2001:db8:8000::1" },
+		{ "2001:db8::/33 10.0.0.0/9", "::ffff:10.127.0.1", "::ffff:10.128.0.1" },
+		{ "2001:db8::7",              "2001:db8::7",       "2001:db8::6" },
+		{ "::1",                      "::1",               "::ffff:0.0.0.1" },
+		{ "0.0.0.0/1 128.0.0.0/1",    "::ffff:10.0.0.1",   "2001:db8::1" },
+		{ "0.0.0.0/0",                "2001:db8::1",       NULL },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		begin("*");
+		APP("/a", 1, 10000, L("0_BACKEND_NETWORK_ALLOWED_ACL", rows[i].list));
+		APP("/b", 1, 10001, L("0_BACKEND_NETWORK_ALLOWED_ACL", "2001:db8::/129"));
+		edge_table_finish(&table);
+		EQ_STR(warned("/a"), "");
+		HAS(warned("/b"), "port 0 is not exposed");
+		TRUE(allows(&service("a_10000")->rules, rows[i].allowed));
+		TRUE(!rows[i].denied || !allows(&service("a_10000")->rules, rows[i].denied));
+		edge_table_fini(&table);
+	}
 }
 
 TEST(edge_labels, configuration_of_haproxy_is_named)

@@ -75,15 +75,9 @@ TEST(edge_proxy, version_2_names_clients_with_ipv6_addresses)
 	EQ_INT(from.port, 8080);
 }
 
-TEST(edge_client, with_an_ipv6_address_comes_in_only_where_everybody_may)
+TEST(edge_client, an_ipv6_client_is_identified_by_its_network)
 {
-	static const struct edge_net ten = { 0x0a000000, 0xff000000 }, all = { 0, 0 };
-	const struct edge_rules open = { .allowed_count = 0 }, closed = { .allowed = &ten, .allowed_count = 1 }, wide = { .allowed = &all, .allowed_count = 1 };
-	struct edge_client six = { .ip.s6_addr = { 0x20, 0x01, [15] = 1 } }, other = six, far = six, four = edge_client_new(0x0a000001, 1);
-	TRUE(edge_client_allowed(&six, &open) && edge_client_allowed(&six, &wide) && !edge_client_allowed(&six, &closed));
-	TRUE(edge_client_allowed(&four, &closed));
-	static const struct edge_net ends[] = { { 0, 0x80000000 }, { 0xc0000000, 0xc0000000 } };
-	FALSE(edge_client_allowed(&six, &(struct edge_rules){ .allowed = ends, .allowed_count = 2 }));
+	struct edge_client six = { .ip.s6_addr = { 0x20, 0x01, [15] = 1 } }, other = six, far = six;
 	other.ip.s6_addr[15] = 2;                    /* its privacy extensions chose another address */
 	far.ip.s6_addr[4] = 1;
 	EQ_INT(edge_client_id(&six), edge_client_id(&other));

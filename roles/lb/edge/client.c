@@ -37,14 +37,7 @@ void edge_client_text(const struct edge_client *c, char out[INET6_ADDRSTRLEN])
 	(void)inet_ntop(mapped ? AF_INET : AF_INET6, mapped ? &c->ip.s6_addr[12] : (const void *)&c->ip, out, INET6_ADDRSTRLEN);
 }
 
-/* ACLs list IPv4 networks, so an IPv6 client passes only one that has 0.0.0.0/0. */
 bool edge_client_allowed(const struct edge_client *c, const struct edge_rules *r)
 {
-	uint32_t ip4 = edge_client_ip4(c);
-	if (ip4 != 0)
-		return edge_rules_allow(r, ip4);
-	for (size_t i = 0; i < r->allowed_count; i++)
-		if (r->allowed[i].mask == 0)
-			return true;
-	return r->allowed_count == 0;
+	return edge_rules_allow(r, &c->ip);
 }

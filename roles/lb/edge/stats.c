@@ -177,9 +177,13 @@ static void put_front(struct buf *out, const struct edge *e, const struct edge_f
 
 static void put_rules(struct buf *out, const struct edge_rules *r)
 {
-	for (size_t i = 0; i < r->allowed_count; i++)
-		(void)buf_printf(out, "%s%u.%u.%u.%u/%d", i > 0 ? " " : "  acl network_allowed src ", r->allowed[i].ip4 >> 24, r->allowed[i].ip4 >> 16 & 255,
-				 r->allowed[i].ip4 >> 8 & 255, r->allowed[i].ip4 & 255, __builtin_popcount(r->allowed[i].mask));
+	for (size_t i = 0; i < r->allowed_count; i++) {
+		const struct edge_net *n = &r->allowed[i];
+		char ip[INET6_ADDRSTRLEN];
+		edge_client_text(&(struct edge_client){ .ip = n->ip }, ip);
+		(void)buf_printf(out, "%s %s/%u", i > 0 ? "" : "  acl network_allowed src", ip,
+				 strchr(ip, ':') ? n->prefix : n->prefix - EDGE_MAPPED_PREFIX);
+	}
 	if (r->allowed_count > 0)
 		(void)buf_puts(out, "\n  http-request deny if !network_allowed\n");
 	if (r->realm)
