@@ -288,7 +288,28 @@ void vips_put(struct vips *v, struct str key, const dcos_ViewName *task)
 
 /* ---- reporting changes ---- */
 
-static void choose_backends(struct vip *vip)
+static int by_address(const void *a, const void *b)
+{
+	const struct vip_backend *x = a, *y = b;
+	return x->ip4 != y->ip4 ? (x->ip4 < y->ip4 ? -1 : 1) : x->port - y->port;
+}
+
+/*
+ * The data planes map a client to a fixed index, so the order must depend only on the set of
+ * backends. Each node starts at another backend, because the programs of all machines get the same
+ * index.
+ */
+static void order_backends(struct vip *vip, uint32_t node4)
+{
+	size_t n = vip->backend_count, first = (node4 * 0x9e3779b1u >> 16) % n;
+	AUTO_FREE struct vip_backend *sorted = vip->backends;
+	qsort(sorted, n, sizeof(*sorted), by_address);
+	vip->backends = xcalloc(n, sizeof(*sorted));
+	for (size_t i = 0; i < n; i++)
+		vip->backends[i] = sorted[(first + i) % n];
+}
+
+static void choose_backends(struct vip *vip, uint32_t node4)
 {
 	int best = TASK_RANK_LOST;
 	size_t n = 0;
@@ -307,6 +328,8 @@ static void choose_backends(struct vip *vip)
 		vip->locality = MAX(vip->locality, m->locality);
 	}
 	vip->backend_count = n;
+	if (n > 1 && (vip->choice == VIP_CLIENT || vip->udp))
+		order_backends(vip, node4);
 }
 
 #define SLOTS_MAX 4096                 /* per weighted virtual IP */
@@ -391,7 +414,7 @@ void vips_settle(struct vips *v, const struct vip_events *ev, void *arg)
 		if (vip->told_ip4 != 0 && vip->told_ip4 != ip4)
 			tell_left(v, vip->told_ip4, vip->port, vip->udp, ev, arg);
 		vip->ip4 = vip->told_ip4 = ip4;
-		choose_backends(vip);
+		choose_backends(vip, v->node4);
 	}
 	for (size_t i = 0; i < gone_count; i++)
 		tell_left(v, gone[i].ip4, gone[i].port, gone[i].udp, ev, arg);

@@ -58,6 +58,7 @@ struct vips {
 	struct map rows;               /* key of the view -> struct vip_row */
 	struct vip_names names;
 	struct list changes;
+	uint32_t node4;                /* this node's address, for the order of backends; may be 0 */
 };
 
 void vips_init(struct vips *v);

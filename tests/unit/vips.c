@@ -176,3 +176,37 @@ TEST(vips, labels_of_the_port_say_how_backends_are_chosen)
 	TRUE(slots[0].ip4 != slots[1].ip4);          /* one that fails is passed over by its neighbour */
 	vips_fini(&v);
 }
+
+/* Add tasks on these agents, remove the first, and return the address of the first backend. */
+static uint32_t first_backend(uint32_t node4, const char *const agents[4])
+{
+	struct vips v;
+	dcos_ViewPort port;
+	char *labels[1];
+	mesos_v1_Label source = { .key = "VIP_BALANCE", .value = "source" };
+	vips_init(&v);
+	v.node4 = node4;
+	for (size_t i = 0; i < 4; i++) {
+		dcos_ViewName t = task_on(agents[i], "/sise:80", &port, labels);
+		port.labels = &source;
+		port.labels_count = 1;
+		vips_put(&v, str_of(agents[i]), &t);
+	}
+	vips_put(&v, str_of(agents[0]), NULL);
+	vips_settle(&v, &quiet, NULL);
+	uint32_t ip4 = first(&v)->backends[0].ip4;
+	vips_fini(&v);
+	return ip4;
+}
+
+TEST(vips, with_affinity_the_order_of_backends_depends_on_the_node_and_not_on_history)
+{
+	static const char *const one[] = { "10.0.0.9", "10.0.0.1", "10.0.0.2", "10.0.0.3" };
+	static const char *const other[] = { "10.0.0.8", "10.0.0.3", "10.0.0.1", "10.0.0.2" };
+	unsigned seen = 0;
+	for (uint32_t node4 = 0x0a000001; node4 < 0x0a000010; node4++) {
+		EQ_INT(first_backend(node4, one), first_backend(node4, other));
+		seen |= 1u << (first_backend(node4, one) & 3);
+	}
+	EQ_INT(seen, 0xe);
+}
