@@ -217,33 +217,38 @@ static void check_mtu(const struct node *n, struct finding *f)
 
 /* ---- ports ---- */
 
-static bool port_is_free(uint16_t port)
+/* ip4 is the address to try; 0 means all addresses. */
+static bool port_is_free(uint32_t ip4, uint16_t port)
 {
 	struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons(port) };
 	int on = 1;
+	a.sin_addr.s_addr = htonl(ip4);
 	AUTO_FD int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0)
 		return false;
-	/* unprivileged users cannot tell */
-	return bind(fd, (struct sockaddr *)&a, sizeof(a)) == 0 || errno == EACCES;
+	/* Other errors say nothing about the port: the user is not root, or ip4 is not local. */
+	return bind(fd, (struct sockaddr *)&a, sizeof(a)) == 0 || errno != EADDRINUSE;
 }
 
 void ports_taken(const uint16_t *ports, size_t count, struct buf *out)
 {
 	for (size_t i = 0; i < count; i++)
-		if (!port_is_free(ports[i]))
+		if (!port_is_free(0, ports[i]))
 			buf_printf(out, "%s%u", out->len > 0 ? ", " : "", ports[i]);
 }
 
 static void check_ports(const struct node *n, struct finding *f)
 {
-	static const uint16_t ports[] = { 53, 80, 443, 1050, 2181, 5000, 5050, 5051, 5060, 8080, 8123, 8181, 9090, 61053, 62080 };
+	static const uint16_t ports[] = { 80, 443, 1050, 2181, 5000, 5050, 5051, 5060, 8080, 8123, 8181, 9090, 61053, 62080 };
 	AUTO_BUF struct buf taken = BUF_INIT;
 	char note[128];
 	if (check_serves(n, "agent", note) || check_serves(n, "master", note) || check_serves(n, "lb", note)) {
 		found(f, CHECK_OK, "", "in use by this node's roles");
 		return;
 	}
+	/* `dns` listens on single addresses, so it runs beside systemd-resolved on 127.0.0.53. */
+	if (!port_is_free(n->ip4, 53))
+		buf_puts(&taken, "53");
 	ports_taken(ports, ARRAY_LEN(ports), &taken);
 	if (taken.len > 0)
 		found(f, CHECK_WARN,
@@ -276,8 +281,11 @@ static void check_resolv_conf(const struct node *n UNUSED, struct finding *f)
 	char text[4096];
 	int servers = 0;
 	check_read(RESOLV_CONF, text, sizeof(text));
-	for (const char *at = text; (at = strstr(at, "nameserver ")); at++)
-		servers += at == text || at[-1] == '\n';
+	for (struct str rest = str_of(text); rest.p; ) {
+		struct str line = str_cut(&rest, '\n');
+		servers += str_starts(line, STR("nameserver ")) ||
+			   str_starts(line, STR("nameserver\t"));
+	}
 	const char *author = resolv_conf_author(text);
 	if (servers > 0)
 		found(f, CHECK_OK, "", "%d name server%s in " RESOLV_CONF "%s%s",

@@ -319,9 +319,12 @@ static void read_name_servers(const char *file, struct buf *out)
 	for (struct str rest = str_of(text); rest.p && rest.len > 0;) {
 		AUTO_FREE char *line = str_dup(str_cut(&rest, '\n'));
 		char ip[64];
-		struct in_addr in;
-		if (sscanf(line, " nameserver %63s", ip) == 1 && inet_pton(AF_INET, ip, &in) == 1 && !cstr_starts(ip, "198.51.100."))
-			buf_printf(out, "%s%s", out->len > 0 ? "\n" : "", ip);
+		struct in6_addr in;
+		if (sscanf(line, " nameserver %63s", ip) != 1 || cstr_starts(ip, "198.51.100."))
+			continue;
+		bool six = inet_pton(AF_INET6, ip, &in) == 1 && !IN6_IS_ADDR_LOOPBACK(&in);
+		if (six || inet_pton(AF_INET, ip, &in) == 1)
+			buf_printf(out, six ? "%s[%s]" : "%s%s", out->len > 0 ? "\n" : "", ip);
 	}
 }
 

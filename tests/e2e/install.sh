@@ -335,12 +335,14 @@ test_case 'over SSH: passwords stay private, systemd-resolved is bypassed, --pur
 	on m1 sh -ec "mkdir -p /run/systemd/resolve /var/lib/mesos
 		mount -t tmpfs disk /var/lib/mesos; touch /var/lib/mesos/data
 		echo nameserver 10.9.0.254 >/run/systemd/resolve/resolv.conf
+		echo nameserver fd00::53 >>/run/systemd/resolve/resolv.conf
 		echo nameserver 127.0.0.53 >/etc/resolv.conf"
 	dcos-node install --config config.yaml --genconf --deploy
 	not grep sesame genconf/serve/dcos_install.sh
 	on m1 grep -x exhibitor-admin-password=sesame /opt/mesosphere/etc/master.conf
 	not on m1 su nobody -s /bin/sh -c "cat /opt/mesosphere/etc/* | grep sesame"
 	on m1 grep -x "upstream = 10.9.0.254" /opt/mesosphere/etc/dns.conf
+	on m1 grep -xF "upstream = [fd00::53]" /opt/mesosphere/etc/dns.conf
 	dcos-node install --config config.yaml --uninstall --yes
 	on m1 test -e /var/lib/dcos/identity/ca.key
 	for _ in 1 2; do dcos-node install --config config.yaml --uninstall --purge --yes; done

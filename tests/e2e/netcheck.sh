@@ -23,8 +23,10 @@ test_case 'firewalls that drop by their policy, whoever wrote them' '
 '
 test_case 'a port that somebody else has, small packets, a file without name servers' '
 	python3 -m http.server 5050 --bind 127.0.0.1 >/dev/null 2>&1 & server=$!
-	eventually 20 says ports "warning: in use: 5050"
-	kill $server
+	python3 -m http.server 53 --bind 127.0.0.53 >/dev/null 2>&1 & stub=$!
+	eventually 20 says ports "warning: in use: 53, 5050" --ip 127.0.0.53
+	says ports "warning: in use: 5050" --ip 127.0.0.1
+	kill $server $stub
 	ip link add thin type bridge && ip link set thin mtu 1400 up && ip addr add 10.9.8.7/24 dev thin
 	says "packet size" "(10.9.8.7) has an MTU of 1400 bytes; overlay networks get 1350" --ip 10.9.8.7
 	ip link set thin mtu 600
@@ -33,5 +35,6 @@ test_case 'a port that somebody else has, small packets, a file without name ser
 	echo "search example.com" >/etc/resolv.conf
 	not dcos-node netcheck >"$WORK/all"
 	grep -A1 "PROBLEM  names" "$WORK/all" | grep -e "-> add a line .nameserver"
-	echo "nameserver 127.0.0.1" >/etc/resolv.conf
+	printf "nameserver\t127.0.0.1\n" >/etc/resolv.conf
+	says names "ok: 1 name server"
 '
