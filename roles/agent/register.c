@@ -15,6 +15,7 @@
 #include "roles/agent/peer.h"
 #include "roles/agent/secret_files.h"
 #include "roles/mesos/task_digest.h"
+#include "roles/node/public_ip.h"
 #include "roles/node/removed.h"
 
 #define REGISTER_TIMEOUT_US (30 * SEC)
@@ -111,6 +112,7 @@ static void fill(struct agent *a, struct arena *arena, dcos_AgentRegister *msg)
 	*msg = (dcos_AgentRegister){
 		.info = &a->info, .version = DCOS_NODE_VERSION, .ip = a->node.ip, .has_port = true, .port = a->config.port,
 		.boot_id = a->boot_id, .node = a->node.name,
+		.public_ip = public_ip_read(&a->node, arena_alloc(arena, INET_ADDRSTRLEN)),
 	};
 	fill_opening(a, arena, msg);
 	operations_fill(a, arena, msg);

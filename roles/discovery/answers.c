@@ -64,6 +64,37 @@ static const struct dns_zone *zone_of(const char *name)
 
 bool records_ours(const char *name) { return zone_of(name) != NULL; }
 
+static bool cut_suffix(struct str *name, struct str suffix)
+{
+	bool found = str_ends(*name, suffix);
+	if (found)
+		name->len -= suffix.len;
+	return found;
+}
+
+/* Remove the suffix thisdcos.directory or one of its aliases, but not the dot before it. */
+static bool cut_own_zone(const struct records *r, struct str *name)
+{
+	if (cut_suffix(name, STR("thisdcos.directory")) || cut_suffix(name, STR("thisdcos.global")))
+		return true;
+	return r->cluster_key[0] && cut_suffix(name, STR(".dcos.directory")) &&
+	       cut_suffix(name, str_of(r->cluster_key));
+}
+
+const struct record_set *records_resolve(const struct records *r, const char *name)
+{
+	char stored[DNS_NAME_MAX + 1];
+	struct str head = str_of(name);
+	if (!cut_own_zone(r, &head))
+		return records_find(r, name);
+	if (str_eq(head, STR("mesos.")) || str_ends(head, STR(".mesos.")))
+		return map_find(&r->names, str_head(head, head.len - 1));
+	if (cstr_eq(name + head.len, "thisdcos.directory"))
+		return records_find(r, name);
+	int n = snprintf(stored, sizeof(stored), STR_FMT "thisdcos.directory", STR_ARG(head));
+	return n > 0 && n <= DNS_NAME_MAX ? records_find(r, stored) : NULL;
+}
+
 /* ---- answers ---- */
 
 struct dns_answer {
@@ -188,9 +219,7 @@ size_t records_answer(const struct records *r, const struct dns_query *q, uint32
 	assert(a.z);
 	clean_wild(q->name.text, name);
 	bool apex = strcmp(name, a.z->suffix) == 0;
-	if (a.z->tail && str_ends(str_of(name), str_of(a.z->tail)))
-		name[strlen(name) - strlen(a.z->tail)] = '\0';
-	const struct record_set *set = records_find(r, name);
+	const struct record_set *set = records_resolve(r, name);
 	dns_answer_begin(&a.w, out, max, q);
 	if (q->class != DNS_IN && q->class != DNS_ANY)
 		return dns_answer_end(&a.w, q, true, true, DNS_REFUSED);

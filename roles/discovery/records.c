@@ -117,6 +117,15 @@ void mesos_hash(const char *task_id, char out[6])
 	zbase32(digest, sizeof(digest), 5, out);
 }
 
+int cluster_key(const char *ca_pem, char out[CLUSTER_KEY_LETTERS + 1], struct err *e)
+{
+	uint8_t digest[32];
+	int rc = pki_cert_key_sha256(ca_pem, digest, e);
+	if (rc == 0)
+		zbase32(digest, sizeof(digest), CLUSTER_KEY_LETTERS, out);
+	return rc;
+}
+
 /* ---- names ---- */
 
 static void set_unref(struct records *r, struct record_set *set)
@@ -557,6 +566,20 @@ static void put_internal(struct records *r, struct record_row *row, const struct
 }
 
 /*
+ * dcos-net makes one label of a framework's name, so "data.kafka" becomes "data-kafka". Services of
+ * the DC/OS SDK build their host names that way.
+ */
+static void put_internal_dashed(struct records *r, struct record_row *row, struct task_names n)
+{
+	AUTO_BUF struct buf label = BUF_INIT;
+	mesos_label(&label, str_of(n.t->framework));
+	if (label.len == 0 || cstr_eq(buf_cstr(&label), n.framework))
+		return;
+	n.framework = buf_cstr(&label);
+	put_internal(r, row, &n);
+}
+
+/*
  * Write the lower-case name with its dots kept, such as "db.shop" for the app /shop/db; Mesos-DNS
  * serves it in addition to "db-shop". Returns false if it is invalid or equals `label`.
  */
@@ -644,6 +667,7 @@ static void name_task(struct records *r, struct record_row *row, const dcos_View
 	struct task_names n = { .t = t, .label = buf_cstr(&label), .framework = buf_cstr(&framework), .agent_ip4 = ip4_of(t->agent_ip) };
 	put_mesos(r, row, &n);
 	put_internal(r, row, &n);
+	put_internal_dashed(r, row, n);
 	if (t->has_discovery && name_as_given(t->name, n.label, given)) {
 		n.label = given;
 		put_mesos(r, row, &n);
@@ -652,12 +676,47 @@ static void name_task(struct records *r, struct record_row *row, const dcos_View
 	row_join(row, service_of(r, buf_cstr(&service)), t->lost);
 }
 
+/* ---- schedulers ---- */
+
+/* Whether NAME.mesos belongs to the masters or agents. A framework must not add to such a name. */
+static bool is_reserved(const char *name)
+{
+	static const char *const names[] = { "leader", "master", "marathon", "ns1", "slave" };
+	uint64_t number;
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (cstr_eq(name, names[i]))
+			return true;
+	return cstr_starts(name, "master") && str_u64(str_of(name + strlen("master")), &number);
+}
+
+/* Add FRAMEWORK.mesos and, if the scheduler has a port, _framework._tcp.FRAMEWORK.mesos. */
+static void name_scheduler(struct records *r, struct record_row *row, const dcos_ViewName *t)
+{
+	AUTO_BUF struct buf labels = BUF_INIT;
+	framework_labels(&labels, str_of(t->framework));
+	const char *name = buf_cstr(&labels);
+	if (labels.len == 0 || is_reserved(name))
+		return;
+	struct record_set *host = set_named(r, "%s.mesos", name);
+	struct record_set *service = set_named(r, "_framework._tcp.%s.mesos", name);
+	put_ip(r, row, host, t->scheduler_ip);
+	if (t->scheduler_port != 0)
+		put_srv(r, row, service, host, (uint16_t)t->scheduler_port);
+	set_unref(r, service);
+	set_unref(r, host);
+	row_show(row, true);
+}
+
+/* ---- rows of VIEW_NAME ---- */
+
 void records_put_task(struct records *r, struct str key, const dcos_ViewName *t)
 {
 	struct record_row *row = t ? xcalloc(1, sizeof(*row)) : NULL;
 	for (size_t i = 0; t && i < t->container_ips_count; i++)
 		row->six |= strchr(t->container_ips[i], ':') != NULL;
-	if (t) {
+	if (t && t->scheduler_ip) {
+		name_scheduler(r, row, t);
+	} else if (t) {
 		name_task(r, row, t);
 		vips_each_name(t, ref_vip, &(struct vip_refs){ r, row });
 	}
@@ -682,6 +741,13 @@ void records_init(struct records *r, uint32_t own_ip4, uint32_t serial)
 	put_name_a(r, r->fixed, "ns.spartan", 0xc6336401);           /* 198.51.100.1 */
 	put_name_a(r, r->fixed, "localhost", INADDR_LOOPBACK);
 	put_name_a(r, r->fixed, "thisnode.thisdcos.directory", own_ip4);
+	row_show(r->fixed, true);
+}
+
+void records_put_public_ip(struct records *r, const char *ip)
+{
+	row_show(r->fixed, false);
+	put_name_a(r, r->fixed, "public.thisnode.thisdcos.directory", ip4_of(ip));
 	row_show(r->fixed, true);
 }
 

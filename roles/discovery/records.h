@@ -16,6 +16,7 @@
 #include "roles/discovery/vip_names.h"
 
 #define RECORDS_TTL_MESOS 60     /* seconds; zone mesos */
+#define CLUSTER_KEY_LETTERS 52   /* 256 bits at 5 bits per letter */
 
 struct record_set;
 
@@ -55,6 +56,7 @@ struct records {
 	uint32_t leader_ip4;           /* 0: none known */
 	uint32_t own_ip4;
 	size_t own_rows;               /* masters and agents with that address */
+	char cluster_key[CLUSTER_KEY_LETTERS + 1];     /* KEY of KEY.dcos.directory; "": unknown */
 };
 
 /*
@@ -67,6 +69,8 @@ void records_fini(struct records *r);
 void records_put_master(struct records *r, struct str key, const dcos_ViewMaster *m);
 void records_put_agent(struct records *r, struct str key, const dcos_ViewAgent *a);
 void records_put_task(struct records *r, struct str key, const dcos_ViewName *t);
+/* Add the node's public address as public.thisnode.thisdcos.directory. */
+void records_put_public_ip(struct records *r, const char *ip);
 
 /* Whether the name is in one of our zones, so that it is answered here and not forwarded. */
 bool records_ours(const char *name);
@@ -86,6 +90,8 @@ bool records_transfer(const struct records *r, const struct dns_query *q, uint8_
 		      void (*send)(void *arg, const uint8_t *msg, size_t len), void *arg);
 /* Look up a lower-case name without a trailing dot. Returns NULL if it does not exist. */
 const struct record_set *records_find(const struct records *r, const char *name);
+/* Like records_find, and also for aliases such as leader.mesos.thisdcos.directory. */
+const struct record_set *records_resolve(const struct records *r, const char *name);
 /* Return the task's record number i, or NULL past the last. */
 const struct record *records_of_task(const struct records *r, struct str key, size_t i);
 /* First IPv4 address among the records of a name, 0 if there is none. */
@@ -101,5 +107,7 @@ void mesos_label(struct buf *out, struct str text);
  * keys. `out` needs room for a terminating NUL.
  */
 void zbase32(const uint8_t *bytes, size_t len, size_t letters, char *out);
+/* Derive the "cryptographic cluster id". DC/OS uses a key of dcos-net; we use the CA's. */
+int cluster_key(const char *ca_pem, char out[CLUSTER_KEY_LETTERS + 1], struct err *e);
 /* First five characters of zbase32(SHA-1(task id)). */
 void mesos_hash(const char *task_id, char out[6]);

@@ -41,7 +41,7 @@ void records_reply_hosts(struct http_req *r, const struct records *rec, enum rec
 	const char *name = asked_name(r);
 	size_t n = 0;
 	jw_arr(&w, NULL);
-	const struct record_set *set = records_find(rec, name);
+	const struct record_set *set = records_resolve(rec, name);
 	for (uint32_t i = 0; set && i < set->count; i++) {
 		if (set->records[i]->id.type == DNS_SRV)
 			continue;
@@ -69,7 +69,7 @@ void records_reply_services(struct http_req *r, const struct records *rec, enum 
 	const char *name = asked_name(r);
 	size_t n = 0;
 	jw_arr(&w, NULL);
-	const struct record_set *set = records_find(rec, name);
+	const struct record_set *set = records_resolve(rec, name);
 	for (uint32_t i = 0; set && i < set->count; i++) {
 		const struct record_id *srv = &set->records[i]->id;
 		if (srv->type != DNS_SRV)

@@ -6,6 +6,7 @@
  * cluster, Mesos-DNS' port 61053, and Mesos-DNS' HTTP API on 8123.
  */
 #include "net/base/address.h"
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/linux/netlink.h"
 #include "roles/dns/dns.h"
@@ -13,6 +14,7 @@
 #include "roles/node/access/access.h"
 #include "roles/node/authorities.h"
 #include "roles/node/leader_client.h"
+#include "roles/node/public_ip.h"
 #include "roles/roles.h"
 
 #define AT(field) offsetof(struct dns_config, field)
@@ -32,11 +34,23 @@ static const struct flag *const flag_tables[] = { node_flags, dns_flags, NULL };
 
 static const char default_listen[] = "198.51.100.1\n198.51.100.2\n198.51.100.3";
 
+/* Add the names that follow from the node's own files, which exist once the node has joined. */
+static void add_own_names(struct dns *d)
+{
+	AUTO_FREE char *path = node_path(&d->node, "identity/ca.pem"), *ca = NULL;
+	char ip[INET_ADDRSTRLEN];
+	struct err ignored = { 0 };
+	if (file_read(path, &ca, &ignored) == 0)
+		(void)cluster_key(ca, d->names.records.cluster_key, &ignored);
+	records_put_public_ip(&d->names.records, public_ip_read(&d->node, ip));
+}
+
 static void on_names(struct records_view *v)
 {
 	struct dns *d = container_of(v, struct dns, names);
 	if (d->ready || d->names.records.leader_ip4 == 0)
 		return;
+	add_own_names(d);
 	d->ready = true;
 	node_ready(&d->node);
 }

@@ -78,8 +78,10 @@ static void on_answer(struct loop_fd *watch, int events)
 	ssize_t n;
 	(void)events;
 	while ((n = recv(rc->fd, answer, sizeof(answer), MSG_DONTWAIT)) >= 0)
-		if (n > DNS_HEADER && (answer[0] << 8 | answer[1]) == rc->id && dns_address(answer, (size_t)n, DNS_A, address))
-			rc->answered = true;
+		if (n > DNS_HEADER && (answer[0] << 8 | answer[1]) == rc->id)
+			/* Over its --rate-limit, the server sends empty, truncated answers. */
+			rc->answered |= dns_is_cut(answer, (size_t)n) ||
+					dns_address(answer, (size_t)n, DNS_A, address);
 	if (rc->answered && rc->patience_us > 0)
 		loop_timer_start(rc->node.loop, &rc->timer, 0, on_first);
 }

@@ -376,16 +376,19 @@ struct node_listing {
 	struct jw *w;
 	int64_t updated_us;
 	int table;
+	struct map listed;              /* addresses; a machine may be both master and agent */
 };
 
-static void put_node(struct node_listing *n, const char *ip, const char *hostname)
+static void put_node(struct node_listing *n, const char *ip, const char *public_ip,
+		     const char *hostname)
 {
-	if (!ip)
+	if (!ip || map_put_c(&n->listed, ip, n))
 		return;
 	jw_obj(n->w, NULL);
 	jw_str(n->w, "private_ip", ip);
-	jw_arr(n->w, "public_ips");      /* like DC/OS, fall back to the private address */
-	jw_str(n->w, NULL, ip);
+	jw_arr(n->w, "public_ips");
+	if (public_ip)
+		jw_str(n->w, NULL, public_ip);
 	jw_end(n->w);
 	jw_str(n->w, "hostname", hostname ? hostname : ip);
 	jw_time(n->w, "updated", n->updated_us);
@@ -400,9 +403,9 @@ static bool put_node_row(void *arg, struct str key, struct str value)
 	dcos_ViewAgent g;
 	(void)key;
 	if (n->table == dcos_ViewTable_VIEW_MASTER && pb_read(&a, dcos_ViewMaster_fields, value, &m, NULL) == 0)
-		put_node(n, m.ip, m.hostname);
+		put_node(n, m.ip, m.public_ip, m.hostname);
 	else if (n->table == dcos_ViewTable_VIEW_AGENT && pb_read(&a, dcos_ViewAgent_fields, value, &g, NULL) == 0)
-		put_node(n, g.ip, g.info ? g.info->hostname : NULL);
+		put_node(n, g.ip, g.public_ip, g.info ? g.info->hostname : NULL);
 	return true;
 }
 
@@ -410,11 +413,13 @@ static int put_nodes(struct lb *lb, struct jw *w, struct err *e)
 {
 	static const int tables[] = { dcos_ViewTable_VIEW_MASTER, dcos_ViewTable_VIEW_AGENT };
 	AUTO_TXN struct kv_txn *txn = NULL;
+	struct node_listing n = { .w = w, .updated_us = loop_unix_us(lb->node.loop) };
 	int rc = view_begin(lb->node.view, &txn, e);
 	for (size_t i = 0; i < ARRAY_LEN(tables) && rc == 0; i++) {
-		struct node_listing n = { .w = w, .updated_us = loop_unix_us(lb->node.loop), .table = tables[i] };
+		n.table = tables[i];
 		rc = view_each(txn, tables[i], put_node_row, &n, e);
 	}
+	map_fini(&n.listed);
 	return rc;
 }
 
@@ -442,6 +447,7 @@ static const struct route lb_routes[] = {
 	{ GET, "/v1/nodes",               get_nodes,    "names:read", 0, "Nodes of the cluster" },
 	{ GET, "/v1/version",             get_version,  "names:read", 0, "Service, version, data plane" },
 	{ GET, "/v1/metrics",             get_metrics,  "names:read", 0, "Metrics in Prometheus' text format" },
+	{ GET, "/v1/metrics/{registry}",  get_metrics,  "names:read", 0, "The same, for any registry of dcos-net" },
 	{ GET, "/metrics",                get_metrics,  "names:read", 0, "The same" },
 	ROUTE_END,
 };
@@ -484,6 +490,7 @@ static int start(struct lb *lb, struct err *e)
 	static const int tables[] = { dcos_ViewTable_VIEW_MASTER, dcos_ViewTable_VIEW_AGENT, dcos_ViewTable_VIEW_NAME, dcos_ViewTable_VIEW_OVERLAY, 0 };
 	struct sock_addr a;
 	vips_init(&lb->vips);
+	lb->vips.node4 = lb->node.ip4;
 	int rc = node_open_view(&lb->node, e);
 	if (rc == 0 && lb->config.vips)
 		rc = open_plane(lb, e);

@@ -36,6 +36,9 @@ test_case 'a name whose answer is too long for UDP is looked up by TCP' '
 '
 
 test_case 'a cluster with an app' '
+	mkdir -p "$WORK"/state/{m1,a1}
+	echo 203.0.113.1 >"$WORK/state/m1/public-ip"
+	echo 203.0.113.2 >"$WORK/state/a1/public-ip"
 	start_cluster --upstream $UPSTREAM:5301 --role-flag dns.transfer-to=192.168.65.1
 	dcos marathon app add tests/data/example-service.json
 	eventually 20 running 1
@@ -55,7 +58,11 @@ test_case 'masters and agents' '
 	says leader.mesos.thisdcos.directory A 192.168.65.90
 	says zk-1.zk A 192.168.65.90
 	says thisnode.thisdcos.directory A 192.168.65.111
+	says public.thisnode.thisdcos.directory A 203.0.113.2
 	says ready.spartan A 127.0.0.1
+	says leader.dcos.thisdcos.global A 192.168.65.90
+	expect 200 GET /navstar/lashup/key
+	says "leader.dcos.$(jq -r .zbase32_public_key "$WORK/body").dcos.directory" A 192.168.65.90
 '
 
 test_case 'a task: its agent, its port, its virtual IP' '
@@ -81,6 +88,9 @@ test_case 'names that do not exist' '
 	status_is leader.mesos AAAA NOERROR
 	status_is _nobody._tcp.marathon.mesos SRV NOERROR
 	status_is nobody.marathon.l4lb.thisdcos.directory A NXDOMAIN
+	for name in _tcp.marathon.mesos marathon.slave.mesos {l4lb,autoip.dcos,component}.thisdcos.directory; do
+		status_is $name A NOERROR                                     # only names below it have records
+	done
 	not asked_upstream "mesos\|thisdcos"
 '
 
@@ -153,7 +163,28 @@ test_case 'dcos-net over HTTP' '
 	expect 200 GET /net/v1/services/_leader._tcp.mesos && json ".[0].port == 5050"
 	expect 200 GET /net/v1/records && json "any(.name == \"sise.marathon.l4lb.thisdcos.directory.\" and .host == \"11.53.9.139\")"
 	expect 200 GET /net/v1/nodes && json "map(.private_ip) | sort == [\"192.168.65.111\", \"192.168.65.112\", \"192.168.65.60\", \"192.168.65.90\"]"
+	json "map(.public_ips) | sort == [[], [], [], [\"203.0.113.1\"]]"
+	expect 200 GET /net/v1/hosts/leader.mesos.thisdcos.directory && json ".[0].ip == \"192.168.65.90\""
+	expect 200 GET /net/v1/metrics/l4lb
 	expect 200 GET /net/v1/vips && json ".[0].vip == \"sise.marathon.l4lb.thisdcos.directory:80\""
+'
+
+test_case 'gen-resolvconf uses the name server only while it answers, also over its rate limit' '
+	echo "nameserver 192.0.2.53" >"$WORK/resolv.conf"
+	own=(--state-dir "$WORK/own" --ip 127.0.0.1 --port 5302)
+	dcos-node dns "${own[@]}" --listen 127.0.0.1 --rate-limit 1 2>/dev/null & server=$!
+	python3 -c "if True:
+		import socket, time
+		s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+		while s.sendto(bytes(12), (\"127.0.0.1\", 5302)):
+			time.sleep(0.005)" & busy=$!
+	cut() { dig +ignore +time=1 +tries=1 -p 5302 @127.0.0.1 ready.spartan | grep "flags:.* tc "; }
+	eventually 20 cut
+	dcos-node gen-resolvconf "${own[@]}" --server 127.0.0.1 --file "$WORK/resolv.conf" 2>/dev/null & keeper=$!
+	eventually 20 grep -x "nameserver 127.0.0.1" "$WORK/resolv.conf"
+	kill $server $busy
+	eventually 20 grep -x "nameserver 192.0.2.53" "$WORK/resolv.conf"
+	kill $keeper
 '
 
 test_case 'a removed app has no names any more' '

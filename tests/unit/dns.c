@@ -366,3 +366,60 @@ TEST(dns_records, only_zones_of_the_cluster_are_ours)
 	FALSE(records_ours("mesos.example.com"));
 	FALSE(records_ours(""));
 }
+
+TEST(dns_records, thisdcos_directory_has_two_aliases)
+{
+	static const struct { const char *name; int rcode, answers; } rows[] = {
+		{ "leader.dcos.thisdcos.global",         DNS_NOERROR,  1 },
+		{ "leader.mesos.thisdcos.global",        DNS_NOERROR,  1 },
+		{ "dcos.thisdcos.global",                DNS_NOERROR,  0 },
+		{ "nobody.dcos.thisdcos.global",         DNS_NXDOMAIN, 0 },
+		{ "sise.marathon.l4lb.k3y.dcos.directory", DNS_NOERROR, 1 },
+		{ "leader.mesos.k3y.dcos.directory",     DNS_NOERROR,  1 },
+		{ "k3y.dcos.directory",                  DNS_NOERROR,  0 },
+		{ "leader.dcos.other.dcos.directory",    DNS_NXDOMAIN, 0 },
+		{ "leader.dcos.xk3y.dcos.directory",     DNS_NXDOMAIN, 0 },
+	};
+	struct cluster c;
+	int answers;
+	cluster_init(&c);
+	(void)str_put(c.r.cluster_key, sizeof(c.r.cluster_key), STR("k3y"));
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		EQ_INT(rcode_of(&c.r, rows[i].name, DNS_A, &answers), rows[i].rcode);
+		EQ_INT(answers, rows[i].answers);
+	}
+	records_fini(&c.r);
+}
+
+TEST(dns_records, a_framework_name_with_dots_is_one_label_as_in_dcos_net)
+{
+	dcos_ViewName t = {
+		.task_id = "k", .name = "broker-0", .framework = "/dev/data.kafka", .agent_ip = "10.0.0.2",
+		.has_state = true, .state = mesos_v1_TaskState_TASK_RUNNING,
+	};
+	struct cluster c;
+	cluster_init(&c);
+	records_put_task(&c.r, STR("k"), &t);
+	EQ_STR(first(&c.r, "broker-0.devdata-kafka.autoip.dcos.thisdcos.directory"), "A 10.0.0.2");
+	EQ_STR(first(&c.r, "broker-0.devdata.kafka.autoip.dcos.thisdcos.directory"), "A 10.0.0.2");
+	EQ_STR(first(&c.r, "broker-0.devdata.kafka.mesos"), "A 10.0.0.2");
+	records_fini(&c.r);
+}
+
+TEST(dns_records, a_scheduler_has_a_name_unless_that_is_reserved)
+{
+	dcos_ViewName s = { .framework = "My_Spark", .scheduler_ip = "10.0.0.9", .scheduler_port = 4040 };
+	struct cluster c;
+	cluster_init(&c);
+	records_put_task(&c.r, STR("f"), &s);
+	EQ_STR(first(&c.r, "my-spark.mesos"), "A 10.0.0.9");
+	EQ_STR(first(&c.r, "_framework._tcp.my-spark.mesos"), "SRV my-spark.mesos:4040");
+	static char *const reserved[] = { "leader", "Master", "master0", "marathon", "slave", "ns1" };
+	for (size_t i = 0; i < ARRAY_LEN(reserved); i++) {
+		s.framework = reserved[i];
+		records_put_task(&c.r, STR("f"), &s);
+		TRUE(records_of_task(&c.r, STR("f"), 0) == NULL);
+	}
+	TRUE(records_find(&c.r, "my-spark.mesos") == NULL);
+	records_fini(&c.r);
+}

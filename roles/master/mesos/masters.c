@@ -3,6 +3,7 @@
 #include "net/base/log.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/quorum/quorum.h"
+#include "roles/node/public_ip.h"
 
 static void put_master(struct master *m, dcos_ViewMaster *v)
 {
@@ -11,9 +12,14 @@ static void put_master(struct master *m, dcos_ViewMaster *v)
 	struct err e = { 0 };
 	size_t count = quorum_masters(m->quorum, all);
 	v->trouble = NULL;
-	for (size_t i = 0; i < count; i++)
-		if (all[i].trouble[0] && strcmp(all[i].host, v->ip) == 0)
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(all[i].host, v->ip) != 0)
+			continue;
+		if (all[i].trouble[0])
 			v->trouble = all[i].trouble;
+		if (all[i].connected && !all[i].self)
+			v->public_ip = all[i].public_ip[0] ? all[i].public_ip : NULL;
+	}
 	if (pb_write(dcos_ViewMaster_fields, v, &row, &e) == 0)
 		view_put(m->node.view, dcos_ViewTable_VIEW_MASTER, str_of(v->ip), buf_view(&row));
 }
@@ -63,12 +69,14 @@ static void add_other(struct other_masters *o, const dcos_MasterAddress *a)
 
 static void publish_self(struct master *m)
 {
+	char public_ip[INET_ADDRSTRLEN];
 	dcos_ViewMaster v = {
 		.ip = m->node.ip, .id = m->id, .has_leader = true, .leader = true, .has_port = true, .port = m->config.mesos_port,
 		.node = m->node.name, .hostname = m->node.hostname, .cluster = m->node.config->cluster,
 		.has_start_us = true, .start_us = m->node.started_unix_us, .has_elected_us = true, .elected_us = m->elected_unix_us,
 		.has_rpc_port = true, .rpc_port = m->config.rpc_port,
 		.cluster_id = (char *)store_cluster_id(m->store),
+		.public_ip = public_ip_read(&m->node, public_ip),
 	};
 	put_master(m, &v);
 }

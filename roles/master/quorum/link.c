@@ -18,6 +18,7 @@
 #include "gen/version.h"
 #include "net/base/log.h"
 #include "roles/node/known_masters.h"
+#include "roles/node/public_ip.h"
 #include "roles/master/quorum/leadership.h"
 
 #define HELLO_TIMEOUT_US (3 * SEC)
@@ -49,6 +50,7 @@ static void dial_go(struct loop_timer *t);
 static int write_hello(struct quorum *q, struct buf *out, struct err *e)
 {
 	struct master_row r;
+	char public_ip[INET_ADDRSTRLEN];
 	quorum_self(q, &r);
 	dcos_MasterHello h = {
 		.has_member_id = true, .member_id = r.member_id, .name = r.name, .ip = r.ip, .has_rpc_port = true, .rpc_port = r.rpc_port,
@@ -56,6 +58,7 @@ static int write_hello(struct quorum *q, struct buf *out, struct err *e)
 		.has_adminrouter_port = true, .adminrouter_port = r.adminrouter_port,
 		.cluster_id = (char *)store_cluster_id(q->m->store), .version = r.version, .has_feature_level = true,
 		.feature_level = r.feature_level, .life = q->m->id,
+		.public_ip = public_ip_read(&q->m->node, public_ip),
 	};
 	return pb_write(dcos_MasterHello_fields, &h, out, e);
 }
@@ -156,6 +159,7 @@ static int greet(struct quorum *q, struct rpc_peer *p, struct str payload, bool 
 	}
 	l->is = is;
 	(void)str_put(l->life, sizeof(l->life), str_of(h.life));
+	(void)str_put(l->public_ip, sizeof(l->public_ip), str_of(h.public_ip));
 	l->peer = p;
 	l->dialled = dialled;
 	if (is_new)

@@ -21,6 +21,8 @@ size_t quorum_masters(struct quorum *q, struct quorum_master out[STORE_MEMBERS_M
 		out[i].mesos_port = row ? row->mesos_port : 0;
 		out[i].marathon_port = row ? row->marathon_port : 0;
 		(void)str_put(out[i].trouble, sizeof(out[i].trouble), str_of(m->self ? q->trouble : l ? l->trouble : ""));
+		if (l)
+			memcpy(out[i].public_ip, l->public_ip, sizeof(l->public_ip));
 		(void)str_put(out[i].id, sizeof(out[i].id), str_of(id));
 		(void)str_put(out[i].name, sizeof(out[i].name), str_of(row ? row->name : ""));
 		(void)str_put(out[i].host, sizeof(out[i].host), str_of(where));

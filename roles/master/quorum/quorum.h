@@ -63,6 +63,7 @@ struct quorum_master {
 	char host[80];               /* address, or key fingerprint if never seen */
 	char name[64];               /* node name; "" if never seen */
 	char id[40];                 /* master.id; "" if not connected */
+	char public_ip[INET_ADDRSTRLEN];     /* of another, connected master; else "" */
 	uint16_t mesos_port, marathon_port;
 	bool voter, leads, self;
 	bool connected;              /* to this master, or is this one */

@@ -56,6 +56,7 @@ struct link {
 	struct list link;
 	struct master_row is;        /* from its hello; `leaving` is unused */
 	char life[40];
+	char public_ip[INET_ADDRSTRLEN];     /* "": none */
 	char trouble[TROUBLE_BYTES]; /* why its store cannot write, or "" */
 	int64_t trouble_us;          /* when it last reported that */
 	struct rpc_peer *peer;
