@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* URIs of tasks and redirects of servers: refused, or a source and a name that stays in the sandbox; a URL that can be asked for. */
 #include "net/http/http.h"
+#include "net/http/redirect.h"
 #include "net/limits.h"
 #include "roles/agent/fetch/ftp.h"
 #include "roles/agent/fetch/plan.h"
@@ -30,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		assert(ftp.path[0] && !strpbrk(ftp.path, "\r\n") && ftp.port != 0);
 	(void)ftp_data_port(227, first);
 	(void)ftp_data_port(229, first);
-	char *next = other ? fetch_redirect(&a, uri, str_of(other)) : NULL;
+	char *next = other ? redirect_resolve(&a, uri, str_of(other)) : NULL;
 	struct url url;
 	if (next)
 		assert(url_parse(next, &url));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What URIs of a task mean, and where redirects lead. */
+#include "net/http/redirect.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_json.h"
 #include "roles/agent/fetch/ftp.h"
@@ -150,5 +151,5 @@ TEST(agent_fetch, redirects_are_seen_from_where_they_are_given)
 	};
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-		EQ_STR(fetch_redirect(&a, rows[i][0], str_of(rows[i][1])), rows[i][2]);
+		EQ_STR(redirect_resolve(&a, rows[i][0], str_of(rows[i][1])), rows[i][2]);
 }

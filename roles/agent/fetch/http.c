@@ -6,8 +6,8 @@
 
 #include "net/base/file.h"
 #include "net/http/http.h"
+#include "net/http/redirect.h"
 #include "net/limits.h"
-#include "roles/agent/fetch/plan.h"
 #include "roles/agent/image/registry.h"
 
 #define PROGRESS_US SEC
@@ -49,7 +49,7 @@ static void on_head(struct http_call *c UNUSED, const struct http_answer *a)
 	if (!length.p || !str_i64(length, &d->total))
 		d->total = -1;
 	if (redirect && location.p) {
-		d->next = fetch_redirect(d->arena, d->url, location);
+		d->next = redirect_resolve(d->arena, d->url, location);
 		if (!d->next)
 			(void)err_set(&d->err, E_INVALID,
 				      "it redirects to '" STR_FMT

@@ -17,6 +17,3 @@ int fetch_plan(struct arena *a, const mesos_v1_CommandInfo *c, const char *cache
 /* Classify a file by its name: a tar or zip archive, or a single gzipped file. */
 bool fetch_is_archive(const char *name);
 bool fetch_is_gzip(const char *name);
-
-/* Resolves a redirect's `location` against `url`, in the arena. NULL if it must not be followed. */
-char *fetch_redirect(struct arena *a, const char *url, struct str location);

@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
+#include "net/http/redirect.h"
 #include "net/limits.h"
-#include "roles/agent/fetch/plan.h"
 
 #define TRIES_MAX 6                      /* tries without progress: 0.2 + 0.4 + … s of backoff */
 #define PAUSE_US (200 * MSEC)
@@ -110,7 +110,7 @@ static void complete(struct registry_get *g)
 
 static void follow(struct registry_get *g)
 {
-	char *next = fetch_redirect(g->registry->arena, g->url, str_of(g->location));
+	char *next = redirect_resolve(g->registry->arena, g->url, str_of(g->location));
 	if (!next || g->redirects++ >= LIMIT_FETCH_REDIRECTS) {
 		fail(g, E_INVALID,
 		     next ? "it redirects too often"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Sends one request with a body of any size to a registry, see registry.h. */
+#include "net/http/redirect.h"
 #include "net/limits.h"
-#include "roles/agent/fetch/plan.h"
 #include "roles/agent/image/registry.h"
 
 #define PIECE_BYTES (64 * 1024)
@@ -80,7 +80,7 @@ static void on_done(struct http_call *c, const struct http_answer *a, const stru
 	struct str location = http_header_get(&a->headers, "Location"), range = http_header_get(&a->headers, "Range");
 	r->reached = true;
 	s->status = a->status;
-	s->location = location.p ? fetch_redirect(r->arena, s->url, location) : NULL;
+	s->location = location.p ? redirect_resolve(r->arena, s->url, location) : NULL;
 	s->range = range.p ? arena_str(r->arena, range) : NULL;
 	s->answer = str_of(arena_str(r->arena, a->body));
 	registry_proof_read(&s->proof, r, &a->headers);

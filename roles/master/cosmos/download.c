@@ -11,6 +11,7 @@
 
 #include "gen/version.h"
 #include "net/http/gzip.h"
+#include "net/http/redirect.h"
 
 #define REDIRECTS_MAX 5
 #define TIMEOUT_US (30 * SEC)
@@ -30,17 +31,6 @@ struct download {
 	void (*done)(void *arg, const struct download_result *result);
 	void *arg;
 };
-
-char *download_redirect(struct arena *a, const char *url, struct str location)
-{
-	struct url from, to;
-	if (location.len == 0 || !url_parse(url, &from))
-		return NULL;
-	struct str host = str_n(from.host.p, (size_t)(from.path_query.p - from.host.p));     /* with its port */
-	char *next = location.p[0] != '/' ? arena_str(a, location)
-		     : arena_printf(a, "%s://" STR_FMT STR_FMT, from.tls ? "https" : "http", STR_ARG(host), STR_ARG(location));
-	return url_parse(next, &to) && (to.tls || !from.tls) ? next : NULL;
-}
 
 bool download_own_address(const char *url, const char *own_ip, struct sock_addr *out)
 {
@@ -138,7 +128,8 @@ static void on_answer(struct http_call *c, const struct http_answer *a, const st
 	if (e->code != 0) {
 		d->result.err = *e;
 	} else if (a->status >= 301 && a->status <= 308 && a->status != 304) {
-		d->spec.url = download_redirect(&d->arena, d->spec.url, http_header_get(&a->headers, "Location"));
+		struct str location = http_header_get(&a->headers, "Location");
+		d->spec.url = redirect_resolve(&d->arena, d->spec.url, location);
 		if (d->spec.url && ++d->redirects <= REDIRECTS_MAX) {
 			ask(d);
 			return;

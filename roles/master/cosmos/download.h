@@ -24,8 +24,6 @@ struct download *download_start(struct loop *l, const struct download_spec *spec
 				void *arg);
 void download_cancel(struct download *d);        /* NULL ok */
 
-/* Resolves a Location ("/path" or a full URL) in the arena. NULL if invalid or https to http. */
-char *download_redirect(struct arena *a, const char *url, struct str location);
 /* Resolves the cluster's own names (master.mesos, the registry, …) to own_ip without DNS. */
 bool download_own_address(const char *url, const char *own_ip, struct sock_addr *out);
 /*

@@ -5,6 +5,7 @@
  */
 #include <ctype.h>
 
+#include "net/http/redirect.h"
 #include "roles/master/cosmos/cosmos_int.h"
 #include "roles/master/cosmos/download.h"
 #include "roles/node/node_token.h"
@@ -151,7 +152,7 @@ static void on_head(struct http_call *c, const struct http_answer *a)
 	struct str type = http_header_get(&a->headers, "Content-Type"), length = http_header_get(&a->headers, "Content-Length");
 	uint64_t bytes = 0;
 	if (a->status >= 301 && a->status <= 308 && a->status != 304)
-		t->redirect = download_redirect(&t->r->arena, t->url, http_header_get(&a->headers, "Location"));
+		t->redirect = redirect_resolve(&t->r->arena, t->url, http_header_get(&a->headers, "Location"));
 	if (a->status != 200)
 		return;
 	bool sized = length.p && str_u64(length, &bytes) && bytes <= INT64_MAX;
