@@ -50,6 +50,27 @@ test_case 'all of it is written to one file' '
 	not dcos package bundle -o "$WORK/damaged.tar" damaged 2>"$WORK/err"
 	grep "small-command is damaged: its SHA-256 is .* expected 00ff" "$WORK/err"
 	kill "$(cat "$WORK/www.pid")"
+'
+
+own_package() {                              # NAME IMAGE [REQUIRED OPTION]
+	mkdir -p "$WORK/images/$1"
+	jq -n --arg name "$1" '{packagingVersion: "4.0", $name, version: "1", description: "", maintainer: "me"}' >"$WORK/images/$1/package.json"
+	jq -n '{properties: {image: {default: "example/small:1"}, note: {default: "example/small:1"}, tag: {default: "2"}}, required: $ARGS.positional}' \
+		--args "${@:3}" >"$WORK/images/$1/config.json"
+	jq -n --arg image "$2" '{id: "app", container: {type: "DOCKER", docker: {$image}}}' >"$WORK/images/$1/marathon.json.mustache"
+}
+test_case 'an image that an option names is bundled; one that cannot be is reported' '
+	own_package chosen "{{image}}"
+	own_package tagged "example/small:{{tag}}"
+	own_package licensed example/small:1 licence
+	dcos package build -o "$WORK/images.json" "$WORK/images"
+	dcos package load "$WORK/images.json"
+	dcos package bundle --registry-mirror=http://192.168.65.90:5000 -o "$WORK/chosen.tar" chosen | grep "has 1 package, 1 image"
+	tar -xOf "$WORK/chosen.tar" repository.json | jq -e ".packages[0].config.properties |
+		.image.default == \"registry.component.thisdcos.directory:5000/example/small:1\" and .note.default == \"example/small:1\""
+	dcos package bundle -o "$WORK/others.tar" tagged licensed 2>"$WORK/err"
+	grep "^Warning: image example/small:2 is left out" "$WORK/err"
+	grep "^Warning: package .licensed. needs options" "$WORK/err"
 	stop_cluster
 	rm -rf "$WORK/state"
 '

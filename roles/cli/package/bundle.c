@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `dcos package bundle`; see bundle.h. Fetches each image and file named in resource.json
- * or in the app's template, and replaces its name with the one in the target cluster.
+ * `dcos package bundle`; see bundle.h. Fetches each image and file named in resource.json,
+ * the app's template or an option's default, and replaces its name with the target cluster's.
  */
 #include <archive.h>
 #include <archive_entry.h>
@@ -28,6 +28,16 @@ struct bundle_packing {
 	struct map files;                /* URL -> URL in the target cluster; in the arena */
 	struct map digests;              /* of files */
 };
+
+static yyjson_mut_val *get(yyjson_mut_val *v, const char *name)
+{
+	return yyjson_mut_obj_get(v, name);
+}
+
+static yyjson_mut_val *image_of(yyjson_mut_val *app)
+{
+	return get(get(get(app, "container"), "docker"), "image");
+}
 
 /* ---- images ---- */
 
@@ -217,7 +227,7 @@ static int take_template(struct bundle_packing *p, yyjson_mut_val *definition, y
 	if (!packed.p || !app || !base64_read(packed, (uint8_t *)buf_room(&template, base64_room(packed.len)), &len))
 		return 0;
 	buf_grew(&template, len);
-	int rc = take_literal(p, &template, yyjson_mut_obj_get(yyjson_mut_obj_get(yyjson_mut_obj_get(app, "container"), "docker"), "image"), true, e);
+	int rc = take_literal(p, &template, image_of(app), true, e);
 	yyjson_mut_arr_foreach(yyjson_mut_obj_get(app, "fetch"), i, n, v)
 		if (rc == 0)
 			rc = take_literal(p, &template, yyjson_mut_obj_get(v, "uri"), false, e);
@@ -230,10 +240,55 @@ static int take_template(struct bundle_packing *p, yyjson_mut_val *definition, y
 	return rc;
 }
 
+/* ---- images that options name ---- */
+
+static bool has_image(struct bundle_packing *p, const char *image)
+{
+	return is_built_in(image) || map_find_c(&p->images, own_image(&p->arena, image));
+}
+
+/*
+ * Bundles the default of an option such as "docker-image" if it is the app's image or one of the
+ * bundle. The option's name must match too: a service often has the name of its image.
+ */
+static int take_defaults(struct bundle_packing *p, yyjson_mut_val *schema, const char *app_image,
+			 struct err *e)
+{
+	yyjson_mut_val *key, *option;
+	size_t i, n;
+	yyjson_mut_obj_foreach(get(schema, "properties"), i, n, key, option) {
+		const char *image = yyjson_mut_get_str(get(option, "default")), *own;
+		if (take_defaults(p, option, app_image, e) != 0)
+			return e->code;
+		if (!image || !image[0] || !strcasestr(yyjson_mut_get_str(key), "image") ||
+		    get(option, "enum") || !(cstr_eq(image, app_image) || has_image(p, image)))
+			continue;
+		if (take_image(p, image, &own, e) != 0)
+			return e->code;
+		unsafe_yyjson_set_strn(get(option, "default"), own, strlen(own));
+	}
+	return 0;
+}
+
+/* Warns if the app will still need the internet for its image. */
+static void warn_of_missing(struct bundle_packing *p, yyjson_mut_val *definition,
+			    yyjson_mut_val *app)
+{
+	const char *name = yyjson_mut_get_str(get(definition, "name"));
+	const char *image = yyjson_mut_get_str(image_of(app));
+	if (get(definition, "marathon") && !yyjson_mut_is_obj(app))
+		(void)fprintf(stderr, "Warning: package [%s] needs options, so only the images and "
+			      "files in its resource.json are bundled\n", name);
+	else if (image && !has_image(p, image))
+		(void)fprintf(stderr, "Warning: image %s is left out, because package [%s] builds "
+			      "its name from options. Name the image in resource.json\n",
+			      image, name);
+}
+
 static int take_package(struct bundle_packing *p, yyjson_mut_val *definition, yyjson_mut_val *app, struct err *e)
 {
 	yyjson_mut_val *resource = yyjson_mut_obj_get(definition, "resource"), *assets = yyjson_mut_obj_get(resource, "assets"), *key, *v;
-	const char *own;
+	const char *image = yyjson_mut_get_str(image_of(app)), *own;
 	size_t i, n;
 	int rc = take_template(p, definition, app, e);
 	yyjson_mut_obj_foreach(yyjson_mut_obj_get(yyjson_mut_obj_get(assets, "container"), "docker"), i, n, key, v) {
@@ -243,7 +298,11 @@ static int take_package(struct bundle_packing *p, yyjson_mut_val *definition, yy
 			unsafe_yyjson_set_strn(v, own, strlen(own));
 	}
 	if (rc == 0)
-		rc = take_files(p, yyjson_mut_obj_get(assets, "uris"), true, e);
+		rc = take_defaults(p, get(definition, "config"), image, e);
+	if (rc != 0)
+		return rc;
+	warn_of_missing(p, definition, app);
+	rc = take_files(p, yyjson_mut_obj_get(assets, "uris"), true, e);
 	if (rc == 0)
 		rc = take_files(p, yyjson_mut_obj_get(resource, "cli"), false, e);
 	return rc == 0 ? take_files(p, yyjson_mut_obj_get(resource, "images"), false, e) : rc;
