@@ -26,6 +26,7 @@ TEST(cosmos_mustache, dotted_names_lead_into_objects_and_outward)
 {
 	EQ_STR(fill("{{a.b-c}} {{a.x.y}}", "{\"a\":{\"b-c\":1}}"), "1 ");
 	EQ_STR(fill("{{#a}}{{inner}}{{outer}}{{/a}}", "{\"a\":{\"inner\":1},\"outer\":2}"), "12");
+	EQ_STR(fill("{{#a}}{{log.hours}}{{/a}}", "{\"a\":{\"log.hours\":3}}"), "3");
 }
 
 TEST(cosmos_mustache, sections_show_for_what_is_true)

@@ -82,14 +82,18 @@ static int next_tag(struct template_walk *w, bool show, struct tag *out)
 
 /* ---- values ---- */
 
+/* As in mustache.java, a key that contains dots comes before a path of the same name. */
 static yyjson_val *look_up(const struct frame *f, struct str name)
 {
 	if (str_eq(name, STR(".")))
 		return f->v;
-	struct str first = str_cut(&name, '.');
+	struct str whole = name, first = str_cut(&name, '.');
 	yyjson_val *v = NULL;
-	for (; f && !v; f = f->up)
+	for (; f && !v; f = f->up) {
+		if ((v = yyjson_obj_getn(f->v, whole.p, whole.len)))
+			return v;
 		v = yyjson_obj_getn(f->v, first.p, first.len);
+	}
 	while (v && name.p) {
 		struct str step = str_cut(&name, '.');
 		v = yyjson_obj_getn(v, step.p, step.len);
