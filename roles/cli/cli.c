@@ -202,6 +202,23 @@ static int help_for(FILE *to, char *const *words, int count)
 	return to == stdout ? 0 : 1;
 }
 
+/* `dcos help WORDS…`. A plugin prints its own help: it is run with --help. */
+static int help_command(struct cli *c, char *const *words, int count)
+{
+	static char flag[] = "--help";
+	struct err e = { 0 };
+	int used;
+	if (count == 0 || cli_find(words, count, &used))
+		return help_for(stdout, words, count);
+	AUTO_FREE char **asked = xcalloc((size_t)count + 1, sizeof(char *));
+	for (int i = 0; i <= count; i++)
+		asked[i] = i < count ? words[i] : flag;
+	if (plugin_exec(c, asked, count + 1, &e) == E_NOTFOUND)
+		return help_for(stdout, words, count);
+	(void)fprintf(stderr, "%s\n", e.text);
+	return 1;
+}
+
 static int print_version(struct cli *c)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -344,7 +361,7 @@ static int dispatch(struct cli *c, int count, char **words)
 	if (other || count == 0)
 		return help_for(stdout, words, 0);
 	if (strcmp(words[0], "help") == 0)
-		return help_for(stdout, words + 1, count - 1);
+		return help_command(c, words + 1, count - 1);
 	const struct command *row = cli_find(words, count, &used);
 	if (!row && plugin_exec(c, words, count, &e) == E_NOTFOUND)
 		return unknown(words, 0, words[0]);

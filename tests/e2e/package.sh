@@ -339,6 +339,13 @@ test_case 'a service of the SDK whose scheduler never registered is removed at o
 	not dcos marathon app show lost
 '
 
+test_case 'a healthy scheduler is asked to uninstall its service, whatever its framework is called' '
+	dcos package install --yes lost
+	dcos marathon app update --force --wait lost "healthChecks=[{\"protocol\": \"COMMAND\", \"command\": {\"value\": \"true\"}, \"intervalSeconds\": 1, \"delaySeconds\": 0}]"
+	dcos package uninstall --yes lost | grep "^The scheduler of /lost is releasing its resources"
+	dcos marathon app remove --force lost
+'
+
 test_case 'a package with a manager is left to that' '
 	cosmos 400 install "{\"packageName\": \"managed\"}"
 	json ".type == \"CustomPackageManagerNotFound\" and .data.managerId == \"boss\""
@@ -361,6 +368,8 @@ test_case 'the command that a package brings is installed, run and removed' '
 	dcos sleeper nap --long "two words" >"$WORK/out" || status=$?
 	[ "$status" = 7 ]
 	says "4 words: sleeper nap --long two words, of $(dcos config show core.dcos_url), colour red" "$WORK/out"
+	not dcos help sleeper nap >"$WORK/out"
+	says "3 words: sleeper nap --help," "$WORK/out"
 	dcos plugin list | grep -x "sleeper  *sleeper *"
 	dcos package uninstall --cli sleeper
 	not dcos sleeper 2>"$WORK/err"
@@ -427,6 +436,19 @@ test_case 'files that packages name are fetched by the master, others are not' '
 	grep -x picture "$WORK/body"
 	expect 403 GET "/package/resource?url=http%3A%2F%2F192.168.65.1%3A8098%2Frepo.json"
 	json ".type == \"Forbidden\""
+'
+
+test_case 'a repository that has failed and is now silent holds up commands only briefly' '
+	cp "$WORK/www/repo.json" "$WORK/www/second.json"
+	dcos package repo add second http://192.168.65.1:8098/second.json
+	rm "$WORK/www/second.json"
+	dcos package search redis 2>"$WORK/err"
+	says "repository '"'second'"' cannot be fetched" "$WORK/err"
+	touch "$WORK/www/silent"
+	asked() { { timeout 20 dcos package search redis || touch "$WORK/slow"; } && [ -s "$WORK/www/silent" ]; }
+	eventually 40 asked
+	[ ! -e "$WORK/slow" ]
+	dcos package repo remove second
 '
 
 test_case 'a repository that went away serves its last content; without it the error names it' '

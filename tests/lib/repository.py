@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 # repository.py IP PORT DIR: serve DIR as Universe's server does: /repo redirects to the document, which is sent with gzip and an ETag.
-import http.server, pathlib, sys
+# While DIR/silent exists, requests get no answer and are logged in that file.
+import http.server, pathlib, sys, threading
 
 ip, port, top = sys.argv[1], int(sys.argv[2]), pathlib.Path(sys.argv[3])
 
@@ -16,8 +17,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 	def do_GET(self):
 		file = top / self.path.lstrip("/")
-		if self.path == "/repo":
-			self.answer(302, Location="/repo.json")
+		if (top / "silent").exists():
+			(top / "silent").write_text(self.path)
+			threading.Event().wait()
+		elif self.path == "/repo":
+			self.answer(302, Location="repo.json")
 		elif not file.is_file():
 			self.answer(404)
 		elif self.headers.get("If-None-Match") == '"1"':

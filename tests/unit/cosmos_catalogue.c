@@ -32,6 +32,22 @@ static struct catalogue built_in(void)
 	"{\"name\":\"b\",\"version\":\"2\",\"releaseVersion\":10,\"description\":\"Newer one\",\"tags\":[\"Queue\"]}," \
 	"{\"name\":\"a\",\"version\":\"1\",\"releaseVersion\":0,\"description\":\"x\"}]}"
 
+TEST(cosmos_catalogue, an_unrelated_package_of_the_same_name_is_no_newer_version)
+{
+	struct catalogue c = load(TWO);
+	struct catalogue own = load("{\"packages\":[{\"name\":\"b\",\"version\":\"7\","
+		"\"releaseVersion\":0,\"description\":\"x\",\"maintainer\":\"me\"}]}");
+	yyjson_val *older = catalogue_find(&c, "b", "1")->definition;
+	for (size_t i = 0; i < c.count; i++)
+		c.rows[i].source = "http://theirs";
+	EQ_STR(catalogue_newer(&c, older, "http://moved")->version, "2");
+	EQ_STR(catalogue_newer(&c, own.rows[0].definition, "http://theirs")->version, "2");
+	TRUE(catalogue_newer(&c, own.rows[0].definition, "http://mine") == NULL);
+	TRUE(catalogue_newer(&c, NULL, NULL) == NULL);
+	catalogue_fini(&c);
+	catalogue_fini(&own);
+}
+
 TEST(cosmos_catalogue, the_newest_version_is_found_unless_another_is_named)
 {
 	struct catalogue c = load(TWO);

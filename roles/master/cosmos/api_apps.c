@@ -237,9 +237,8 @@ static struct list_wish *read_wish(struct http_req *r, const char *operation, bo
 /* Extension: writes a newer version that `update` can install. Uses cached repositories only. */
 static void write_newer(struct jw *w, const struct catalogue *c, const struct origin *origin)
 {
-	const struct package *newest = catalogue_find(c, origin->name, NULL);
-	if (newest && origin->definition && newest->release > json_int(origin->definition, "releaseVersion", INT64_MAX) &&
-	    !cstr_eq(newest->version, origin->version))
+	const struct package *newest = catalogue_newer(c, origin->definition, origin->source);
+	if (newest)
 		jw_str(w, "newerVersion", newest->version);
 }
 
@@ -341,12 +340,15 @@ static void destroy(struct http_req *r, struct uninstall *u)
 	marathon_ask(r, DELETE, marathon_app_path(r, u->apps[u->at].app_id, "?force=true"), STR(""), on_destroyed, u);
 }
 
-/* An SDK scheduler that never registered (say, after a failed fetch) has nothing to release. */
+/*
+ * An SDK scheduler that never registered (say, after a failed fetch) has nothing to release. A
+ * healthy one is always asked: its framework may have another name, or be hidden from the user.
+ */
 static void on_known(struct http_req *r, void *arg, bool known)
 {
 	struct uninstall *u = arg;
 	const struct installed_package *app = &u->apps[u->at];
-	if (known)
+	if (known || json_int(app->app, "tasksHealthy", 0) > 0)
 		marathon_ask(r, PUT, marathon_app_path(r, app->app_id, "?force=true"), str_of(sdk_uninstall_change(r, app->app)), on_leaving, u);
 	else
 		destroy(r, u);

@@ -174,9 +174,10 @@ static void keep_initial_options(struct http_req *r, struct package_service *s, 
 /* Reports a newer version or a changed definition; an app keeps the one it was installed with. */
 static void note_other_versions(struct http_req *r, struct package_service *s, const struct package *now)
 {
-	const struct package *today = catalogue_find(packages_of(s->ask->cosmos), now->name, now->version);
-	const struct package *newest = catalogue_find(packages_of(s->ask->cosmos), now->name, NULL);
-	if (newest && newest->release > now->release && !cstr_eq(newest->version, now->version))
+	const struct catalogue *c = packages_of(s->ask->cosmos);
+	const struct package *today = catalogue_find(c, now->name, now->version);
+	const struct package *newest = catalogue_newer(c, now->definition, now->source);
+	if (newest)
 		option_note(&s->notes, arena_printf(&r->arena, "Version [%s] is available; --package-version=%s installs it",
 						    newest->version, newest->version));
 	if (today && !yyjson_equals(today->definition, now->definition))

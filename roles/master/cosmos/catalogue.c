@@ -129,6 +129,20 @@ const struct package *catalogue_find(const struct catalogue *c, const char *name
 	return NULL;
 }
 
+const struct package *catalogue_newer(const struct catalogue *c, yyjson_val *definition,
+				      const char *source)
+{
+	const struct package *p = catalogue_find(c, json_str(definition, "name", ""), NULL);
+	if (!p || p->release <= json_int(definition, "releaseVersion", INT64_MAX) ||
+	    cstr_eq(p->version, json_str(definition, "version", "")))
+		return NULL;
+	/* Another repository may have an unrelated package of this name, with its own releases. */
+	const char *maintainer = json_str(definition, "maintainer", "");
+	bool related = cstr_eq(p->source, source ? source : "") ||
+		       cstr_eq(json_str(p->definition, "maintainer", ""), maintainer);
+	return related ? p : NULL;
+}
+
 /*
  * Glob match in which only '*' is special. On a mismatch, the last star takes one more character.
  */

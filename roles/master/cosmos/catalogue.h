@@ -43,6 +43,12 @@ void catalogue_fini(struct catalogue *c);
 /* Finds a package, or returns NULL. version NULL: the newest in the first repository with it. */
 const struct package *catalogue_find(const struct catalogue *c, const char *name, const char *version);
 /*
+ * Finds a newer version of the package that was installed with this definition from `source`, or
+ * returns NULL. Both may be NULL.
+ */
+const struct package *catalogue_newer(const struct catalogue *c, yyjson_val *definition,
+				      const char *source);
+/*
  * Whether p's name, description or a tag matches as in Cosmos: the query is a case-insensitive
  * substring or, if it contains '*', a pattern for the whole text.
  */

@@ -19,6 +19,7 @@
 #define LIST_KEY "dcos/cosmos/repositories"
 #define KEEP_US MINUTE
 #define RETRY_US (5 * SEC)               /* after a failure */
+#define PATIENCE_US (3 * SEC)            /* how long requests wait for a repeated download */
 
 struct repositories {
 	struct master *master;           /* borrowed */
@@ -49,6 +50,7 @@ static void free_packages(const struct repositories *s, struct catalogue *packag
 static void free_row(struct repository *p)
 {
 	download_cancel(p->download);
+	loop_timer_stop(&p->patience);
 	free_packages(p->all, p->packages);
 	free(p->name);
 	free(p->uri);
@@ -130,11 +132,11 @@ static void read_list(struct repositories *s)
 	set_list(s, yyjson_obj_get(root, "repositories"));
 }
 
-/* Whether requests must wait. They do not wait for a failing repository with cached content. */
+/* Whether requests must wait. */
 static bool downloading(const struct repositories *s)
 {
 	for (size_t i = 0; i < s->count; i++)
-		if (s->rows[i]->download && (!s->rows[i]->packages || s->rows[i]->trouble.code == 0))
+		if (s->rows[i]->download && s->rows[i]->awaited)
 			return true;
 	return false;
 }
@@ -165,6 +167,7 @@ static void on_downloaded(void *arg, const struct download_result *result)
 	struct repository *p = arg;
 	struct repositories *s = p->all;
 	p->download = NULL;
+	loop_timer_stop(&p->patience);
 	p->asked_us = loop_now_us(s->master->node.loop);
 	p->trouble = result->err;
 	p->status = result->status;
@@ -191,6 +194,17 @@ struct download *repositories_download(struct repositories *s, const char *uri, 
 	return spec.tls ? download_start(node->loop, &spec, done, arg) : NULL;
 }
 
+static void on_impatient(struct loop_timer *t)
+{
+	struct repository *p = container_of(t, struct repository, patience);
+	p->awaited = false;
+	go_on(p->all);
+}
+
+/*
+ * Requests wait for the first download until it ends, and for later ones only briefly. They do not
+ * wait for a failing repository with cached content.
+ */
 static void refresh(struct repository *p)
 {
 	struct repositories *s = p->all;
@@ -198,6 +212,9 @@ static void refresh(struct repository *p)
 	if (p->download || p->packages == &s->built_in || (p->asked_us != 0 && age < (p->trouble.code != 0 ? RETRY_US : KEEP_US)))
 		return;
 	p->download = repositories_download(s, p->uri, p->packages ? p->etag : NULL, on_downloaded, p, &p->trouble);
+	p->awaited = !p->packages || p->trouble.code == 0;
+	if (p->download && p->asked_us != 0)
+		loop_timer_start(s->master->node.loop, &p->patience, PATIENCE_US, on_impatient);
 }
 
 static void on_gone(struct http_req *r)

@@ -2,8 +2,8 @@
 /*
  * The list of package repositories and their content. The list is stored under the key
  * "dcos/cosmos/repositories"; the default is the built-in catalogue alone. Each master caches the
- * content in memory and revalidates it on demand after a minute. An unreachable repository is
- * served from the cache.
+ * content in memory and revalidates it on demand after a minute. An unreachable or slow
+ * repository is served from the cache.
  */
 #pragma once
 
@@ -23,6 +23,8 @@ struct repository {
 	int status;                      /* HTTP status of a failed download, or 0 */
 	struct err trouble;              /* of the last download; code 0: it succeeded */
 	struct download *download;       /* under way, or NULL */
+	bool awaited;                    /* requests wait for the download */
+	struct loop_timer patience;      /* ends that wait */
 	struct repositories *all;
 };
 
