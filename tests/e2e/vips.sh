@@ -97,6 +97,21 @@ test_case 'a port nobody announced fails at once' '
 
 test_case 'UDP: the answer comes from the virtual IP, one socket stays with one task' udp
 
+test_case 'lb counts the connections to each backend' '
+	expect 200 GET http://192.168.65.1:62080/v1/backends
+	plane_is proxy || json "any(.vip == \"sise.marathon\" and .connections > 0 and .failures == 0)"
+'
+
+test_case 'names and virtual IPs work while no master answers, also after dns and lb restart' '
+	master=$(pid_of m1 master) roles=$(pid_of host dns; pid_of host lb)
+	kill -STOP "$master"
+	trap "kill -CONT $master" EXIT
+	kill -9 $roles
+	eventually 20 backends sise.marathon.l4lb.thisdcos.directory:80 1
+	eventually 20 sh -c "dig +short +time=1 @192.168.65.1 sise.marathon.mesos | grep ^192.168.65"
+	eventually 20 answers
+'
+
 test_case 'lb killed: virtual IPs work on, and the next lb follows changes' '
 	ten() { for i in 1 2 3 4 5 6 7 8 9 10; do answers; done; }
 	kill_lb host ten

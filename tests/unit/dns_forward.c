@@ -636,6 +636,26 @@ TEST(dns_forward, an_upstream_of_a_zone_is_asked_for_its_names_and_no_others)
 	loop_free(l);
 }
 
+TEST(dns_forward, an_upstream_may_have_an_ipv6_address)
+{
+	struct upstream six = { .tcp = -1 }, none = { .udp = -1 };
+	struct sock_addr a;
+	EQ_INT(sock_addr_parse(&a, "::1", 0, NULL), 0);
+	if (sock_listen(&a, SOCK_DGRAM, &six.udp, NULL) != 0) {
+		printf("left out, needs IPv6\n");
+		return;
+	}
+	struct loop *l = loop_new();
+	struct forwarder *f = forwarder_new(l, FORWARD_TIMEOUT_US);
+	EQ_INT(sock_local_addr(six.udp, &a, NULL), 0);
+	(void)snprintf(six.text, sizeof(six.text), "[::1]:%u", sock_addr_port(&a));
+	EQ_INT(forwarder_add(f, six.text, NULL), 0);
+	asked_for(l, f, "example.com", &six, &none);
+	forwarder_free(f);
+	upstream_close(&six);
+	loop_free(l);
+}
+
 /* ---- DNS over TLS ---- */
 
 static void tls_question(struct stream *s)
