@@ -8,7 +8,7 @@
 
 #include "net/base/array.h"
 #include "roles/master/mesos/mesos_int.h"
-#include "roles/master/mesos/api/operator_rows.h"
+#include "roles/master/mesos/model/operator_rows.h"
 #include "roles/master/mesos/model/port_set.h"
 #include "roles/master/mesos/api/state_json.h"
 #include "roles/mesos/task.h"

@@ -8,7 +8,7 @@
 
 #include "roles/mesos/v1_call.h"
 #include "proto/mesos_master.pb.h"
-#include "roles/master/mesos/api/operator_rows.h"
+#include "roles/master/mesos/model/operator_rows.h"
 #include "roles/master/mesos/model/maintenance.h"
 #include "roles/master/mesos/model/port_set.h"
 

@@ -2,7 +2,7 @@
 /* Writes the objects of the v0 documents, one function each. */
 #include "roles/master/mesos/api/state_json.h"
 
-#include "roles/master/mesos/api/operator_rows.h"
+#include "roles/master/mesos/model/operator_rows.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/v0_json.h"
 #include "roles/mesos/v1_shapes.h"

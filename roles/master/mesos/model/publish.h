@@ -19,7 +19,7 @@ struct str publish_task_key(struct model *m, const struct task *t);
 void inverse_look(struct model *m, struct agent *a);           /* its frameworks may need inverse offers */
 void agents_drain_look(struct model *m, struct agent *a);      /* a task or operation ended: it may be drained */
 
-/* ---- ../publish.c ---- */
+/* ---- publish.c ---- */
 /*
  * Queues a task loaded from the registry for publishing in batches. shown: its name row, if the
  * view's rows are already up to date; else NULL.
@@ -33,7 +33,7 @@ void publish_holding_row(const struct agent *a, struct arena *arena, dcos_ViewHo
 void publish_framework_row(const struct framework *f, struct arena *arena, dcos_ViewFramework *out);
 void publish_task_row(const struct task *t, struct arena *arena, dcos_ViewTask *out);
 
-/* ---- ../api/operator_events.c: call right after the change ---- */
+/* ---- operator_events.c: call right after the change ---- */
 void operator_task_added(struct model *m, const struct task *t);
 void operator_task_updated(struct model *m, const struct task *t);                /* has a new status; not for a repeated state */
 void operator_agent_added(struct model *m, const struct agent *a);                /* also when it returns from unreachable */

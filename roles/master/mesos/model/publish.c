@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Writes the model as view rows. model/changed.c records what changed in a turn, and each row is
+ * Writes the model as view rows. changed.c records what changed in a turn, and each row is
  * written once at the turn's end. A name row is deleted when its task ends; task and framework rows
  * stay as long as their history is kept.
  */

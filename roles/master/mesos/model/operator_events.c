@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Events for subscribers of /api/v1, as acts of the model. Each event is encoded once for all subscribers, and not at all when there are
- * none. operator_stream.c sends them.
+ * Events for subscribers of /api/v1, as acts of the model. Each event is encoded once for all
+ * subscribers, and not at all when there are none. api/operator_stream.c sends them.
  */
 #include "proto/mesos_master.pb.h"
-#include "roles/master/mesos/api/operator_rows.h"
+#include "roles/master/mesos/model/operator_rows.h"
 #include "roles/master/mesos/model/publish.h"
 
 static void tell(struct model *m, const mesos_v1_master_Event *ev)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* See operator_rows.h. */
-#include "roles/master/mesos/api/operator_rows.h"
+#include "roles/master/mesos/model/operator_rows.h"
 
 #include "roles/mesos/v1_shapes.h"
 
