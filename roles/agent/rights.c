@@ -2,8 +2,8 @@
 #include "roles/agent/rights.h"
 
 #include "roles/agent/api/files_int.h"
+#include "roles/agent/container/ids.h"
 #include "roles/agent/containers.h"
-#include "roles/agent/nested/ids.h"
 #include "roles/agent/nested/read.h"
 #include "roles/agent/tasks.h"
 #include "roles/mesos/secrets.h"

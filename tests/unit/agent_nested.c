@@ -2,7 +2,7 @@
 /* Containers in containers: their ids, what calls about them say, and what keys at a terminal that leads into one mean. */
 #include "net/protobuf/pb_json.h"
 #include "net/protobuf/pb_util.h"
-#include "roles/agent/nested/ids.h"
+#include "roles/agent/container/ids.h"
 #include "roles/agent/nested/read.h"
 #include "roles/cli/keys.h"
 #include "tests/lib/test.h"

@@ -11,7 +11,7 @@
 #include "roles/agent/rights.h"
 #include "roles/mesos/task.h"
 #include "roles/node/access/access.h"
-#include "roles/agent/nested/ids.h"
+#include "roles/agent/container/ids.h"
 #include "roles/agent/usage.h"
 #include "roles/mesos/resources.h"
 #include "roles/mesos/v1_shapes.h"

@@ -12,7 +12,7 @@
 #include "roles/agent/image/gc.h"
 #include "roles/agent/api/inventory.h"
 #include "roles/agent/rights.h"
-#include "roles/agent/nested/ids.h"
+#include "roles/agent/container/ids.h"
 #include "roles/agent/nested/nested.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/v1_call.h"

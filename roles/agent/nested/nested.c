@@ -5,9 +5,9 @@
 #include "net/base/log.h"
 #include "net/limits.h"
 #include "roles/agent/command.h"
+#include "roles/agent/container/ids.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/nested/exec.h"
-#include "roles/agent/nested/ids.h"
 #include "roles/agent/nested/parent.h"
 #include "roles/mesos/task.h"
 

@@ -12,8 +12,8 @@
 
 #include "net/base/log.h"
 #include "net/limits.h"
+#include "roles/agent/container/ids.h"
 #include "roles/agent/host/job.h"
-#include "roles/agent/nested/ids.h"
 #include "roles/agent/nested/parent.h"
 #include "roles/agent/network/attach.h"
 

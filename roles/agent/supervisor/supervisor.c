@@ -34,7 +34,7 @@
 #include "roles/agent/container/cgroup.h"
 #include "roles/agent/supervisor/checker.h"
 #include "roles/agent/container/container.h"
-#include "roles/agent/container/host_user.h"
+#include "roles/agent/host/host_user.h"
 #include "roles/agent/container/limits.h"
 #include "roles/agent/supervisor/log_pump.h"
 #include "roles/agent/supervisor/outcome.h"

@@ -2,7 +2,6 @@
 /* `dcos task download`: copies files from a task's sandbox to a local directory. */
 #include <errno.h>
 #include <fnmatch.h>
-#include <stdio.h>
 #include <sys/stat.h>
 
 #include "roles/cli/tasks.h"
@@ -15,43 +14,6 @@ struct sandbox_download {
 	const char *pattern;     /* matches top-level entries of the sandbox */
 	size_t count;            /* files and directories that matched */
 };
-
-struct sink {
-	struct client_streams *all;
-	FILE *file;
-	bool failed;
-};
-
-static void on_piece(struct client_stream *stream, struct str piece)
-{
-	struct sink *s = stream->arg;
-	if (s->failed || fwrite(piece.p, 1, piece.len, s->file) == piece.len)
-		return;
-	s->failed = true;
-	client_streams_wake(s->all);
-}
-
-int client_download(struct cli *c, const char *path, const char *to, struct err *e)
-{
-	struct client_stream stream = { .path = (char *)(uintptr_t)path, .piece = on_piece };
-	struct sink s = { .all = client_streams_new(c), .file = fopen(to, "we") };
-	int rc = s.file ? 0 : err_sys(e, "create '%s'", to);
-	stream.arg = &s;
-	if (rc == 0)
-		client_streams_add(s.all, &stream);
-	while (rc == 0 && !stream.ended && !s.failed && !c->interrupted)
-		client_streams_run(s.all, MINUTE);
-	client_streams_free(s.all);
-	if (rc == 0 && (s.failed || fflush(s.file) != 0))
-		rc = err_sys(e, "write '%s'", to);
-	else if (rc == 0 && c->interrupted)
-		rc = err_set(e, E_IO, "interrupted; '%s' is incomplete", to);
-	else if (rc == 0 && stream.err.code != 0)
-		rc = err_set(e, stream.err.code, "%s", stream.err.text);
-	if (s.file)
-		(void)fclose(s.file);    /* flushed above */
-	return rc;
-}
 
 static int fetch_file(const struct sandbox_download *d, const char *from, const char *to, struct err *e)
 {

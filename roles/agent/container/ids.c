@@ -3,7 +3,7 @@
  * Container ids, see ids.h. Rules and messages: Mesos' src/common/validation.cpp,
  * src/slave/validation.cpp.
  */
-#include "roles/agent/nested/ids.h"
+#include "roles/agent/container/ids.h"
 
 #include <ctype.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/container/host_user.h"
+#include "roles/agent/host/host_user.h"
 
 #include <errno.h>
 #include <fcntl.h>
