@@ -16,7 +16,7 @@
 #include <netinet/tcp.h>
 
 #include "net/limits.h"
-#include "net/tls/tls_int.h"
+#include "net/tls/conn.h"
 
 enum stream_state { STREAM_CONNECT, STREAM_HANDSHAKE, STREAM_OPEN, STREAM_BROKEN };
 enum { DUE_OPENED = 1, DUE_DATA = 2, DUE_EOF = 4, DUE_DRAINED = 8, DUE_CLOSED = 16 };

@@ -25,6 +25,7 @@
 #include "net/base/str.h"
 #include "net/base/time.h"
 #include "net/tls/alpn_proof.h"
+#include "net/tls/conn.h"
 #include "net/tls/tls_int.h"
 #include "net/tls/ticket.h"
 

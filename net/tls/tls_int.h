@@ -1,19 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * A TLS connection over a non-blocking descriptor, for stream.c, and helpers shared within this
- * folder. No other file includes this.
- */
+/* Helpers around Mbed TLS that the files of this folder share. */
 #pragma once
 
 #include "net/tls/tls.h"
-
-enum tls_io {
-	TLS_OK,
-	TLS_WANT_READ,       /* retry when the descriptor is readable */
-	TLS_WANT_WRITE,
-	TLS_EOF,             /* the peer sent close_notify */
-	TLS_FAILED           /* e tells */
-};
 
 /* The random number callback for Mbed TLS. */
 int tls_random(void *arg, unsigned char *out, size_t len);
@@ -25,22 +14,3 @@ int tls_err(struct err *e, int code, int rc, const char *what);
  */
 struct mbedtls_x509_crt;
 int tls_certs_parse(struct mbedtls_x509_crt *into, const char *pem);
-
-/*
- * fd is borrowed; ctx gets a reference. server_name is the name (also sent as SNI) or address that
- * the certificate must carry, or NULL for any.
- */
-struct tls_conn *tls_conn_new(struct tls_ctx *ctx, int fd, const char *server_name, struct err *e);
-void tls_conn_free(struct tls_conn *c);
-enum tls_io tls_handshake(struct tls_conn *c, struct err *e);
-enum tls_io tls_read(struct tls_conn *c, void *data, size_t size, size_t *out_len, struct err *e);
-/* After TLS_WANT_*, retry with the same bytes (more may follow them). */
-enum tls_io tls_write(struct tls_conn *c, const void *data, size_t len, size_t *out_len, struct err *e);
-enum tls_io tls_close_notify(struct tls_conn *c);
-/* Whether input is buffered inside TLS, even if the descriptor is not readable. */
-bool tls_pending(const struct tls_conn *c);
-/*
- * For an idle connection: return most of the record buffers (32 KB) to the kernel. Cheap if little
- * was sent since the last call.
- */
-void tls_rest(struct tls_conn *c);

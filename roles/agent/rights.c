@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/rights.h"
 
-#include "roles/agent/api/files_int.h"
+#include "roles/agent/api/files.h"
 #include "roles/agent/container/ids.h"
 #include "roles/agent/containers.h"
 #include "roles/agent/nested/read.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The certificate authorities that this machine trusts. */
 #pragma once
 
 #include "net/base/buf.h"

@@ -19,7 +19,7 @@
  * has read: the quorum rejects its certificate (quorum.c checks the address book), but only a new
  * CA would revoke the rest.
  */
-#include "roles/node/identity_int.h"
+#include "roles/node/identity_files.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -10,7 +10,7 @@
  * The key is saved before it is sent anywhere: a master token is valid for one key, so a master
  * that is killed midway must retry with the same one.
  */
-#include "roles/node/identity_int.h"
+#include "roles/node/identity_files.h"
 
 #include <fcntl.h>
 #include <sys/file.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/node/node_token.h"
 
-#include "roles/node/identity_int.h"
+#include "roles/node/identity_files.h"
 
 #define LIFE_US (2 * HOUR)               /* long enough for a large image pull */
 #define SKEW_US (10 * MINUTE)            /* other nodes' clocks may be ahead of ours */

@@ -2,7 +2,7 @@
 #include "roles/node/server_cert.h"
 
 #include "net/http/h2.h"
-#include "roles/node/identity_int.h"
+#include "roles/node/identity_files.h"
 #include "store/disk.h"
 
 #define PEM_BYTES_MAX ((size_t)(256 * KIB))

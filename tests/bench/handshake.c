@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "net/base/time.h"
-#include "net/tls/tls_int.h"
+#include "net/tls/conn.h"
 
 static char *ca, *ca_key;
 

@@ -7,7 +7,7 @@
 
 #include "net/base/rnd.h"
 #include "net/base/time.h"
-#include "net/tls/tls_int.h"
+#include "net/tls/conn.h"
 #include "net/tls/ticket.h"
 #include "tests/lib/test.h"
 

@@ -4,7 +4,7 @@
  * web pages. Formats and messages follow Mesos. See files_open.c for paths and files_follow.c for
  * growing files.
  */
-#include "roles/agent/api/files_int.h"
+#include "roles/agent/api/files.h"
 #include "roles/agent/container/ids.h"
 #include "roles/agent/nested/nested.h"
 #include "roles/agent/rights.h"

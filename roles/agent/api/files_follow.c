@@ -10,7 +10,7 @@
  * number. Nothing is lost or repeated unless the reader falls so far behind that its files are
  * deleted.
  */
-#include "roles/agent/api/files_int.h"
+#include "roles/agent/api/files.h"
 
 #include <errno.h>
 #include <fcntl.h>

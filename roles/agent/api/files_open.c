@@ -7,7 +7,7 @@
  *   /frameworks/FRAMEWORK/executors/EXECUTOR/runs/RUN
  * The task controls the sandbox's contents, so the inner path is confined to it (openat2).
  */
-#include "roles/agent/api/files_int.h"
+#include "roles/agent/api/files.h"
 
 #include <fcntl.h>
 #include <linux/openat2.h>

@@ -3,7 +3,7 @@
  * A persistent volume is mounted only inside the container. On the host, its mount point in the
  * sandbox is an empty directory.
  */
-#include "roles/agent/api/files_int.h"
+#include "roles/agent/api/files.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
  */
 #include "gen/version.h"
 #include "proto/mesos_agent.pb.h"
-#include "roles/agent/api/files_int.h"
+#include "roles/agent/api/files.h"
 #include "roles/agent/operations.h"
 #include "roles/agent/api/http_int.h"
 #include "roles/agent/image/gc.h"

@@ -12,7 +12,7 @@
 #include "net/base/file.h"
 #include "net/json.h"
 #include "roles/discovery/records.h"
-#include "roles/master/adminrouter/apps_state.h"
+#include "roles/master/mesos/api/apps_state.h"
 #include "roles/master/adminrouter/executable.h"
 #include "roles/master/adminrouter/public_cert.h"
 #include "roles/master/adminrouter/services.h"

@@ -6,7 +6,7 @@
 #include "net/http/acme.h"
 #include "net/tls/issue.h"
 #include "roles/node/authorities.h"
-#include "roles/node/identity_int.h"
+#include "roles/node/identity_files.h"
 
 #define FILE_NAME "acme.pem"             /* the chain, then its key */
 #define FIRST_US (2 * SEC)               /* by then this master is listening */

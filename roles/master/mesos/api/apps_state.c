@@ -4,7 +4,7 @@
  * permissions: those for apps and jobs, and dcos:mesos:master:{framework:role,task:app_id}. View
  * rows are keyed by task id, which names the app, so other apps' rows are skipped without decoding.
  */
-#include "roles/master/adminrouter/apps_state.h"
+#include "roles/master/mesos/api/apps_state.h"
 
 #include "proto/cluster.pb.h"
 #include "roles/master/iam/iam.h"

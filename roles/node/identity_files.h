@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Shared by identity.c (files, signing) and identity_join.c (getting a certificate from a master).
- */
+/* The keys and certificates that a node keeps in its state directory. */
 #pragma once
 
 #include "roles/node/node.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Internal interface of the /files handlers. */
+/* Opens and lists the files of sandboxes, for /files and the operator API. */
 #pragma once
 
 #include "roles/agent/agent.h"
