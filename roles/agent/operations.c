@@ -35,7 +35,7 @@ struct volume_removal {
 
 struct operations {
 	struct agent *agent;
-	struct pools total;                  /* the agent's resources after all operations */
+	struct resource_set total;           /* the agent's resources after all operations */
 	struct list waiting, removing;       /* struct agent_operation, struct volume_removal */
 	size_t waiting_count;
 	uint64_t on_disk;
@@ -48,14 +48,16 @@ struct operations {
 /* ---- checkpoint row ---- */
 
 /* Returns the part of `total` that operations created: dynamic reservations and volumes. */
-static mesos_v1_Resource *made(struct arena *arena, const struct pools *total, pb_size_t *out_count)
+static mesos_v1_Resource *made(struct arena *arena, const struct resource_set *total,
+			       pb_size_t *out_count)
 {
-	struct pools some = { arena_array(arena, struct pool, total->count + 1), 0 };
+	struct resource_set some = { arena_array(arena, struct resource_entry, total->count + 1),
+				     0 };
 	size_t count;
 	for (size_t i = 0; i < total->count; i++)
 		if (total->v[i].kind && (total->v[i].kind->dynamic || total->v[i].kind->volume))
 			some.v[some.count++] = total->v[i];
-	mesos_v1_Resource *rows = pools_to_v1(arena, &some, NULL, true, &count);
+	mesos_v1_Resource *rows = resource_set_to_v1(arena, &some, NULL, true, &count);
 	*out_count = (pb_size_t)count;
 	return rows;
 }
@@ -160,7 +162,7 @@ void operations_fill(struct agent *a, struct arena *arena, dcos_AgentRegister *m
 mesos_v1_Resource *operations_resources(const struct agent *a, struct arena *arena, pb_size_t *out_count)
 {
 	size_t count;
-	mesos_v1_Resource *rows = pools_to_endpoint(arena, &a->operations->total, &count);
+	mesos_v1_Resource *rows = resource_set_to_endpoint(arena, &a->operations->total, &count);
 	*out_count = (pb_size_t)count;
 	return rows;
 }
@@ -170,15 +172,15 @@ mesos_v1_Resource *operations_resources(const struct agent *a, struct arena *are
 /* Whether a volume with the same role and id has been created since. */
 static bool is_there(const struct operations *ops, const mesos_v1_Resource *volume)
 {
-	struct pools one = { 0 };
+	struct resource_set one = { 0 };
 	struct err e;
 	bool there = false;
-	(void)pools_from_v1(&one, volume, 1, &e);      /* parsed successfully before */
+	(void)resource_set_from_v1(&one, volume, 1, &e); /* parsed successfully before */
 	for (size_t i = 0; i < ops->total.count && one.count == 1; i++) {
-		const struct pool *p = &ops->total.v[i];
+		const struct resource_entry *p = &ops->total.v[i];
 		there |= p->kind && cstr_eq(p->kind->volume, one.v[0].kind->volume) && strcmp(p->role, one.v[0].role) == 0;
 	}
-	pools_fini(&one);
+	resource_set_fini(&one);
 	return there;
 }
 
@@ -260,13 +262,13 @@ static int apply(struct operations *ops, const mesos_v1_Offer_Operation *info, s
 	int rc = conversion_of(&c, info, e);
 	if (rc != 0)
 		return rc;
-	if (!pools_contains(&ops->total, &c.from))
+	if (!resource_set_contains(&ops->total, &c.from))
 		rc = err_set(e, E_CONFLICT, "this agent does not have the resources %s",
-			     pools_text(&arena, &c.from));
+			     resource_set_text(&arena, &c.from));
 	if (rc == 0)
 		rc = make_volumes(ops, info->create, e);
 	if (rc == 0)
-		(void)pools_replace(&ops->total, &c.from, &c.to);
+		(void)resource_set_replace(&ops->total, &c.from, &c.to);
 	for (size_t i = 0; rc == 0 && info->destroy && i < info->destroy->volumes_count; i++)
 		(void)removal_new(ops, &info->destroy->volumes[i]);
 	conversion_fini(&c);
@@ -362,17 +364,17 @@ int operations_check(const struct agent *a, const mesos_v1_TaskInfo *task, struc
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	mesos_v1_Resource *rows = arena_array(&arena, mesos_v1_Resource, task->resources_count + 1);
-	struct pools wanted;
+	struct resource_set wanted;
 	size_t count = 0;
 	for (size_t i = 0; i < task->resources_count; i++)
 		if (conversion_made(&task->resources[i]))
 			rows[count++] = task->resources[i];
-	int rc = pools_from_v1(&wanted, rows, count, e);
+	int rc = resource_set_from_v1(&wanted, rows, count, e);
 	if (rc != 0)
 		return rc;
-	if (!pools_contains(&a->operations->total, &wanted))
+	if (!resource_set_contains(&a->operations->total, &wanted))
 		rc = err_set(e, E_NOTFOUND, "The checkpointed resources being used by the task or task group are unknown to the agent");
-	pools_fini(&wanted);
+	resource_set_fini(&wanted);
 	return rc;
 }
 
@@ -412,7 +414,7 @@ int operations_open(struct agent *a, void (*settled)(struct agent *a), struct er
 	list_init(&ops->waiting);
 	list_init(&ops->removing);
 	a->operations = ops;
-	int rc = pools_from_v1(&ops->total, a->info.resources, a->info.resources_count, e);
+	int rc = resource_set_from_v1(&ops->total, a->info.resources, a->info.resources_count, e);
 	if (rc == 0)
 		rc = checkpoint_each(a->checkpoint, &checkpoint_resources_table, read_row, &r, e);
 	if (rc == 0 && r.err.code != 0) {

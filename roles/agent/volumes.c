@@ -48,7 +48,8 @@ int volumes_path(const struct agent *a, const mesos_v1_Resource *volume, char **
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	pb_size_t count;
-	const mesos_v1_Resource_ReservationInfo *all = pools_reservations(&arena, volume, &count);
+	const mesos_v1_Resource_ReservationInfo *all =
+		resource_set_reservations(&arena, volume, &count);
 	const char *id = volume->disk && volume->disk->persistence ? volume->disk->persistence->id : "";
 	char *role = arena_strdup(&arena, count > 0 ? all[count - 1].role : "");
 	for (char *p = role; *p; p++)

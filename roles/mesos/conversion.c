@@ -6,8 +6,8 @@
 
 void conversion_fini(struct conversion *c)
 {
-	pools_fini(&c->from);
-	pools_fini(&c->to);
+	resource_set_fini(&c->from);
+	resource_set_fini(&c->to);
 }
 
 /* ---- rows ---- */
@@ -17,7 +17,7 @@ static mesos_v1_Resource pop_reservation(struct arena *a, const mesos_v1_Resourc
 {
 	mesos_v1_Resource out = *row;
 	pb_size_t count;
-	out.reservations = pools_reservations(a, row, &count);
+	out.reservations = resource_set_reservations(a, row, &count);
 	out.reservations_count = count > 0 ? count - 1 : 0;
 	out.role = NULL;
 	out.reservation = NULL;
@@ -54,10 +54,10 @@ static int change_all(struct conversion *c, const mesos_v1_Resource *rows, size_
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	mesos_v1_Resource *changed = arena_array(&arena, mesos_v1_Resource, count + 1);
-	int rc = pools_from_v1(&c->from, rows, count, e);
+	int rc = resource_set_from_v1(&c->from, rows, count, e);
 	for (size_t i = 0; i < count; i++)
 		changed[i] = change(&arena, &rows[i]);
-	return rc != 0 ? rc : pools_from_v1(&c->to, changed, count, e);
+	return rc != 0 ? rc : resource_set_from_v1(&c->to, changed, count, e);
 }
 
 static void turn_round(struct conversion *c) { *c = (struct conversion){ .from = c->to, .to = c->from }; }
@@ -70,8 +70,8 @@ static int reserve(struct conversion *c, const mesos_v1_Offer_Operation_Reserve 
 	turn_round(c);
 	if (rc != 0 || op->source_count == 0)
 		return rc;
-	pools_fini(&c->from);
-	return pools_from_v1(&c->from, op->source, op->source_count, e);
+	resource_set_fini(&c->from);
+	return resource_set_from_v1(&c->from, op->source, op->source_count, e);
 }
 
 static int create(struct conversion *c, const mesos_v1_Offer_Operation_Create *op, struct err *e)
@@ -86,8 +86,8 @@ static int grow(struct conversion *c, const mesos_v1_Offer_Operation_GrowVolume 
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	const mesos_v1_Resource used[] = { *op->volume, *op->addition };
 	const mesos_v1_Resource grown = with_size(&arena, op->volume, size_of(op->volume) + size_of(op->addition));
-	int rc = pools_from_v1(&c->from, used, ARRAY_LEN(used), e);
-	return rc != 0 ? rc : pools_from_v1(&c->to, &grown, 1, e);
+	int rc = resource_set_from_v1(&c->from, used, ARRAY_LEN(used), e);
+	return rc != 0 ? rc : resource_set_from_v1(&c->to, &grown, 1, e);
 }
 
 static int shrink(struct conversion *c, const mesos_v1_Offer_Operation_ShrinkVolume *op, struct err *e)
@@ -97,8 +97,8 @@ static int shrink(struct conversion *c, const mesos_v1_Offer_Operation_ShrinkVol
 	const mesos_v1_Resource parts[] = {
 		with_size(&arena, op->volume, size_of(op->volume) - op->subtract->value), with_size(&arena, &disk, op->subtract->value),
 	};
-	int rc = pools_from_v1(&c->from, op->volume, 1, e);
-	return rc != 0 ? rc : pools_from_v1(&c->to, parts, ARRAY_LEN(parts), e);
+	int rc = resource_set_from_v1(&c->from, op->volume, 1, e);
+	return rc != 0 ? rc : resource_set_from_v1(&c->to, parts, ARRAY_LEN(parts), e);
 }
 
 static int convert(struct conversion *c, const mesos_v1_Offer_Operation *op, struct err *e)
@@ -135,7 +135,8 @@ bool conversion_made(const mesos_v1_Resource *row)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	pb_size_t count;
-	const mesos_v1_Resource_ReservationInfo *all = pools_reservations(&arena, row, &count);
+	const mesos_v1_Resource_ReservationInfo *all =
+		resource_set_reservations(&arena, row, &count);
 	return (row->disk && row->disk->persistence) ||
 	       (count > 0 && all[count - 1].type == mesos_v1_Resource_ReservationInfo_Type_DYNAMIC);
 }
@@ -144,41 +145,42 @@ mesos_v1_Resource conversion_origin(struct arena *a, const mesos_v1_Resource *ro
 {
 	mesos_v1_Resource out = strip_volume(a, row);
 	pb_size_t count;
-	out.reservations = pools_reservations(a, row, &count);
+	out.reservations = resource_set_reservations(a, row, &count);
 	out.reservations_count = count > 0 && out.reservations[0].type == mesos_v1_Resource_ReservationInfo_Type_STATIC;
 	out.role = NULL;
 	out.reservation = NULL;
 	return out;
 }
 
-static int restore(struct pools *total, const mesos_v1_Resource *row, struct err *e)
+static int restore(struct resource_set *total, const mesos_v1_Resource *row, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	const mesos_v1_Resource origin = conversion_origin(&arena, row);
 	struct conversion c = { 0 };
-	int rc = pools_from_v1(&c.from, &origin, 1, e);
+	int rc = resource_set_from_v1(&c.from, &origin, 1, e);
 	if (rc == 0)
-		rc = pools_from_v1(&c.to, row, 1, e);
-	if (rc == 0 && !pools_replace(total, &c.from, &c.to))
+		rc = resource_set_from_v1(&c.to, row, 1, e);
+	if (rc == 0 && !resource_set_replace(total, &c.from, &c.to))
 		rc = err_set(e, E_CONFLICT, "%s was created from %s, but the agent has only %s",
-			     pools_text(&arena, &c.to), pools_text(&arena, &c.from),
-			     pools_text(&arena, total));
+			     resource_set_text(&arena, &c.to), resource_set_text(&arena, &c.from),
+			     resource_set_text(&arena, total));
 	conversion_fini(&c);
 	return rc;
 }
 
-int conversion_restore(struct pools *total, const mesos_v1_Resource *made, size_t count, struct err *e)
+int conversion_restore(struct resource_set *total, const mesos_v1_Resource *made, size_t count,
+		       struct err *e)
 {
-	struct pools out;
+	struct resource_set out;
 	int rc = 0;
-	pools_copy(&out, total);
+	resource_set_copy(&out, total);
 	for (size_t i = 0; i < count && rc == 0; i++)
 		rc = restore(&out, &made[i], e);
 	if (rc == 0) {
-		struct pools old = *total;
+		struct resource_set old = *total;
 		*total = out;
 		out = old;
 	}
-	pools_fini(&out);
+	resource_set_fini(&out);
 	return rc;
 }

@@ -7,10 +7,10 @@
 #pragma once
 
 #include "proto/mesos.pb.h"
-#include "roles/mesos/pools.h"
+#include "roles/mesos/resource_set.h"
 
 struct conversion {
-	struct pools from, to;
+	struct resource_set from, to;
 };
 void conversion_fini(struct conversion *c);
 /*
@@ -30,4 +30,5 @@ mesos_v1_Resource conversion_origin(struct arena *a, const mesos_v1_Resource *ro
  * Apply the checkpointed results of operations (`made`) to an agent's total. *total is untouched on
  * failure. Errors: E_CONFLICT (the agent lacks the original resources), E_INVALID.
  */
-int conversion_restore(struct pools *total, const mesos_v1_Resource *made, size_t count, struct err *e);
+int conversion_restore(struct resource_set *total, const mesos_v1_Resource *made, size_t count,
+		       struct err *e);

@@ -36,10 +36,10 @@ static long private_bytes(void)
 	return kib * 1024;
 }
 
-static struct pools pools_of(struct resources r)
+static struct resource_set resource_set_of(struct resources r)
 {
-	struct pools p = { 0 };
-	pools_put(&p, "*", &r);
+	struct resource_set p = { 0 };
+	resource_set_put(&p, "*", &r);
 	return p;
 }
 
@@ -70,7 +70,7 @@ static long place(struct allocator *a, struct slot (*slots)[SLOTS], int64_t now_
 				slots[o.agent][i] = (struct slot){ o.framework, o.role };
 				placed++;
 			}
-		pools_fini(&o.r);
+		resource_set_fini(&o.r);
 	}
 	return placed;
 }
@@ -81,13 +81,14 @@ static void tasks(long agents)
 	struct range all = { 31000, 31000 + SLOTS - 1 };
 	struct slot (*slots)[SLOTS] = xcalloc((size_t)agents, sizeof(*slots));
 	struct allocator *a = allocator_new();
-	struct pools total = pools_of((struct resources){ SLOTS * 1000, SLOTS * 2048000LL, .ports = &all, .port_count = 1 }), task[SLOTS];
+	struct resource_set total = resource_set_of((struct resources){ SLOTS * 1000, SLOTS * 2048000LL, .ports = &all, .port_count = 1 }), task[SLOTS];
 	struct rnd rnd;
 	long placed = 0;
 	rnd_seed(&rnd, 1);
 	for (int i = 0; i < SLOTS; i++) {
 		struct range port = { 31000 + (uint64_t)i, 31000 + (uint64_t)i };
-		task[i] = pools_of((struct resources){ 1000, 2048000, .ports = &port, .port_count = 1 });
+		task[i] = resource_set_of((struct resources){ 1000, 2048000, .ports = &port,
+							      .port_count = 1 });
 	}
 	for (long i = 0; i < 10; i++)
 		(void)add_framework(a, i, roles[i % 5]);
@@ -123,7 +124,7 @@ static int64_t run_us(struct allocator *a, long want)
 	long got = 0;
 	for (; allocator_next(a, &o); got++) {
 		allocator_recover(a, o.framework, o.role, o.agent, &o.r, ALLOC_REFUSE_MAX_US, 0);
-		pools_fini(&o.r);
+		resource_set_fini(&o.r);
 	}
 	if (got != want)
 		abort();
@@ -137,9 +138,9 @@ static int64_t one_agent_us(struct allocator *a)
 	allocator_run(a, 0);
 	(void)allocator_next(a, &first);
 	while (allocator_next(a, &o))
-		pools_fini(&o.r);
+		resource_set_fini(&o.r);
 	allocator_recover(a, first.framework, first.role, first.agent, &first.r, ALLOC_REFUSE_MAX_US, 0);
-	pools_fini(&first.r);
+	resource_set_fini(&first.r);
 	int64_t begin = cpu_us();
 	allocator_run(a, 0);
 	return cpu_us() - begin;
@@ -152,8 +153,8 @@ static void decline(long agents, long frameworks, long rounds)
 	int64_t *us = xcalloc((size_t)rounds, sizeof(*us));
 	for (uint64_t i = 0; i < ARRAY_LEN(used); i++)
 		used[i] = (struct range){ 31000 + i * 60, 31020 + i * 60 };
-	struct pools total = pools_of((struct resources){ 24000, 4096000, 4096000, .ports = &all, .port_count = 1 });
-	struct pools taken = pools_of((struct resources){ 16000, 2014000, 1024000, .ports = used, .port_count = ARRAY_LEN(used) });
+	struct resource_set total = resource_set_of((struct resources){ 24000, 4096000, 4096000, .ports = &all, .port_count = 1 });
+	struct resource_set taken = resource_set_of((struct resources){ 16000, 2014000, 1024000, .ports = used, .port_count = ARRAY_LEN(used) });
 	for (long i = 0; i < frameworks; i++)
 		(void)add_framework(a, i, "*");
 	long bytes = private_bytes();

@@ -364,10 +364,10 @@ void world_running(struct world *w, bool partition_aware) { world_running_at(w, 
 
 int64_t world_free_cpus(struct world *w)
 {
-	struct pools p;
+	struct resource_set p;
 	allocator_agent_free(w->m.alloc, w->conn.agent->slot, &p);
-	const struct resources *left = pools_find(&p, "*");
+	const struct resources *left = resource_set_find(&p, "*");
 	int64_t cpus = left ? left->cpus_milli : 0;
-	pools_fini(&p);
+	resource_set_fini(&p);
 	return cpus;
 }

@@ -49,7 +49,7 @@ struct chore {
 	struct list link;                /* machine.chores */
 	char *framework_id, *id;
 	struct blob info, framework;     /* mesos.v1.TaskInfo, FrameworkInfo */
-	struct pools used;
+	struct resource_set used;
 	struct list words;               /* oldest first */
 	struct word latest;              /* has_latest: the newest, also when it was acknowledged */
 	bool has_latest, ended;
@@ -68,7 +68,7 @@ struct machine {
 	int64_t heard_us;                /* from its master */
 	uint64_t calls;                  /* number of its registration under way */
 	struct list chores;
-	struct pools total;              /* with what operations have made of it */
+	struct resource_set total;       /* with what operations have made of it */
 	struct blob operations[64];      /* carried out, not acknowledged */
 };
 

@@ -16,54 +16,57 @@
 
 /* ---- what holds at any time ---- */
 
-static void must_equal(struct cluster *c, const char *what, const char *whose, const struct pools *x, const struct pools *y)
+static void must_equal(struct cluster *c, const char *what, const char *whose,
+		       const struct resource_set *x, const struct resource_set *y)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	if (!pools_contains(x, y) || !pools_contains(y, x))
-		cluster_fail(c, "%s of %s: %s, but it should be %s", what, whose, pools_text(&arena, x), pools_text(&arena, y));
+	if (!resource_set_contains(x, y) || !resource_set_contains(y, x))
+		cluster_fail(c, "%s of %s: %s, but it should be %s", what, whose,
+			     resource_set_text(&arena, x), resource_set_text(&arena, y));
 }
 
 /* All there is = free + offered + used. */
 static void check_agent(struct cluster *c, const struct agent *a)
 {
-	struct pools held = { 0 }, offered = { 0 }, left;
+	struct resource_set held = { 0 }, offered = { 0 }, left;
 	if (a->slot == ALLOC_NONE) {
 		CLUSTER_MUST(c, list_empty(&a->offers));
 		return;
 	}
 	agents_used(a, &held);
 	list_each(&a->offers, it)
-		pools_add(&offered, &list_entry(it, struct offer, agent_link)->r);
+		resource_set_add(&offered, &list_entry(it, struct offer, agent_link)->r);
 	must_equal(c, "what is offered", a->id, &a->offered, &offered);
 	allocator_agent_free(c->m->alloc, a->slot, &left);
-	pools_add(&held, &offered);
-	pools_add(&held, &left);
+	resource_set_add(&held, &offered);
+	resource_set_add(&held, &left);
 	must_equal(c, "the sum", a->id, &held, allocator_agent_total(c->m->alloc, a->slot));
-	pools_fini(&held);
-	pools_fini(&offered);
-	pools_fini(&left);
+	resource_set_fini(&held);
+	resource_set_fini(&offered);
+	resource_set_fini(&left);
 }
 
 static void check_framework(struct cluster *c, const struct framework *f)
 {
-	struct pools used = { 0 }, offered = { 0 };
+	struct resource_set used = { 0 }, offered = { 0 };
 	map_each(&f->tasks, entry) {
 		const struct task *t = entry->value;
 		if (t->holds)
-			pools_add_scalars(&used, &t->used);
+			resource_set_add_scalars(&used, &t->used);
 	}
 	list_each(&f->offers, it)
-		pools_add_scalars(&offered, &list_entry(it, struct offer, framework_link)->r);
+		resource_set_add_scalars(&offered,
+					 &list_entry(it, struct offer, framework_link)->r);
 	must_equal(c, "what is used", f->id, &f->used, &used);
 	must_equal(c, "what is offered", f->id, &f->offered, &offered);
-	pools_fini(&used);
-	pools_fini(&offered);
+	resource_set_fini(&used);
+	resource_set_fini(&offered);
 }
 
-static int64_t cpus_in(const struct pools *p)
+static int64_t cpus_in(const struct resource_set *p)
 {
 	struct resources sum = { 0 };
-	pools_total(p, &sum);
+	resource_set_total(p, &sum);
 	int64_t cpus = sum.cpus_milli;
 	resources_fini(&sum);
 	return cpus;

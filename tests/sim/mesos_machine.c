@@ -35,7 +35,7 @@ static void chore_free(struct chore *ch)
 		free(list_entry(it, struct word, link));
 	blob_fini(&ch->info);
 	blob_fini(&ch->framework);
-	pools_fini(&ch->used);
+	resource_set_fini(&ch->used);
 	free(ch->framework_id);
 	free(ch->id);
 	free(ch);
@@ -165,7 +165,7 @@ static void say_all(struct machine *a)
 		const struct framework *f = frameworks_find(a->cluster->m, ch->framework_id);
 		const struct task *t = f ? tasks_find(f, ch->id) : NULL;
 		cluster_say(a->cluster, "  %s %s %s: master %s%s", ch->id, ch->has_latest ? task_state_name(ch->latest.state) : "new",
-			    pools_text(&arena, &ch->used), t ? task_state_name(t->state) : "does not know it", t && !t->holds ? ", holds nothing" : "");
+			    resource_set_text(&arena, &ch->used), t ? task_state_name(t->state) : "does not know it", t && !t->holds ? ", holds nothing" : "");
 	}
 }
 
@@ -180,17 +180,18 @@ static bool counts(const struct machine *a, const struct chore *ch)
 static void check_fits(struct machine *a, const struct chore *ch)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct pools sum;
-	pools_copy(&sum, &ch->used);
+	struct resource_set sum;
+	resource_set_copy(&sum, &ch->used);
 	list_each(&a->chores, it)
 		if (counts(a, list_entry(it, struct chore, link)))
-			pools_add(&sum, &list_entry(it, struct chore, link)->used);
-	if (!pools_contains(&a->total, &sum)) {
+			resource_set_add(&sum, &list_entry(it, struct chore, link)->used);
+	if (!resource_set_contains(&a->total, &sum)) {
 		say_all(a);
-		cluster_fail(a->cluster, "machine %d is over-committed by %s: %s of %s", a->n, ch->id, pools_text(&arena, &sum),
-			     pools_text(&arena, &a->total));
+		cluster_fail(a->cluster, "machine %d is over-committed by %s: %s of %s", a->n,
+			     ch->id, resource_set_text(&arena, &sum),
+			     resource_set_text(&arena, &a->total));
 	}
-	pools_fini(&sum);
+	resource_set_fini(&sum);
 }
 
 static void launch(struct machine *a, struct str payload)
@@ -215,7 +216,8 @@ static void launch(struct machine *a, struct str payload)
 	list_init(&ch->words);
 	CLUSTER_MUST(c, blob_pack(&ch->info, mesos_v1_TaskInfo_fields, l.task, &e) == 0);
 	CLUSTER_MUST(c, blob_pack(&ch->framework, mesos_v1_FrameworkInfo_fields, l.framework, &e) == 0);
-	CLUSTER_MUST(c, pools_from_v1(&ch->used, l.task->resources, l.task->resources_count, &e) == 0);
+	CLUSTER_MUST(c, resource_set_from_v1(&ch->used, l.task->resources, l.task->resources_count,
+					     &e) == 0);
 	check_fits(a, ch);
 	list_push(&a->chores, &ch->link);
 	cluster_say(c, "machine %d: launches %s", a->n, id);
@@ -245,8 +247,9 @@ static void operate(struct machine *a, struct str payload)
 	size_t at = 0;
 	CLUSTER_MUST(c, pb_read(&arena, mesos_v1_Operation_fields, payload, &op, &e) == 0);
 	CLUSTER_MUST(c, conversion_of(&conv, op.info, &e) == 0);
-	if (!pools_replace(&a->total, &conv.from, &conv.to))
-		cluster_fail(c, "machine %d has not %s", a->n, pools_text(&arena, &conv.from));
+	if (!resource_set_replace(&a->total, &conv.from, &conv.to))
+		cluster_fail(c, "machine %d has not %s", a->n,
+			     resource_set_text(&arena, &conv.from));
 	conversion_fini(&conv);
 	while (at + 1 < ARRAY_LEN(a->operations) && a->operations[at].len > 0)
 		at++;
@@ -390,12 +393,13 @@ static void fill_digest(struct machine *a, struct arena *arena, dcos_AgentRegist
 
 static void fill_made(struct machine *a, struct arena *arena, dcos_AgentRegister *reg)
 {
-	struct pools made = { arena_array(arena, struct pool, a->total.count + 1), 0 };
+	struct resource_set made = { arena_array(arena, struct resource_entry, a->total.count + 1),
+				     0 };
 	size_t rows;
 	for (size_t i = 0; i < a->total.count; i++)
 		if (a->total.v[i].kind && (a->total.v[i].kind->dynamic || a->total.v[i].kind->volume))
 			made.v[made.count++] = a->total.v[i];
-	reg->converted = pools_to_v1(arena, &made, NULL, true, &rows);
+	reg->converted = resource_set_to_v1(arena, &made, NULL, true, &rows);
 	reg->converted_count = (pb_size_t)rows;
 	reg->operations = arena_array(arena, mesos_v1_Operation, ARRAY_LEN(a->operations));
 	for (size_t i = 0; i < ARRAY_LEN(a->operations); i++)
@@ -420,7 +424,7 @@ static void send_register(struct machine *a)
 	info.resources_count = (pb_size_t)rows;
 	info.id = a->id[0] ? &id : NULL;
 	if (a->total.count == 0)
-		CLUSTER_MUST(c, pools_from_v1(&a->total, info.resources, rows, &e) == 0);
+		CLUSTER_MUST(c, resource_set_from_v1(&a->total, info.resources, rows, &e) == 0);
 	fill_made(a, &arena, &reg);
 	if (a->by_list)
 		fill_tasks(a, &arena, &reg);
@@ -580,7 +584,7 @@ void machine_replace(struct machine *a)
 		chore_free(list_entry(it, struct chore, link));
 	for (size_t i = 0; i < ARRAY_LEN(a->operations); i++)
 		blob_fini(&a->operations[i]);
-	pools_fini(&a->total);
+	resource_set_fini(&a->total);
 	a->id[0] = '\0';
 	a->unwanted = a->drained = false;
 	(void)cluster_after(a->cluster, (int64_t)below(a->cluster, 30 * SEC), on_replaced, a);

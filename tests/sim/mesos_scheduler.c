@@ -140,13 +140,14 @@ static void take_offer(struct scheduler *s, struct arena *arena, const mesos_v1_
 	mesos_v1_scheduler_Call_Accept accept = { 1, o->id, 0, arena_array(arena, mesos_v1_Offer_Operation, 4), &filters };
 	mesos_v1_scheduler_Call call = { .type = mesos_v1_scheduler_Call_Type_ACCEPT, .accept = &accept };
 	mesos_v1_Offer_Operation_Launch launch = { 0, arena_array(arena, mesos_v1_TaskInfo, TASKS_AT_ONCE) };
-	struct pools all;
+	struct resource_set all;
 	struct resources rest = { 0 };
 	struct err e = { 0 };
-	CLUSTER_MUST(c, pools_from_v1(&all, o->resources, o->resources_count, &e) == 0);
-	if (pools_find(&all, "*"))
-		rest = (struct resources){ .cpus_milli = pools_find(&all, "*")->cpus_milli, .mem_milli = pools_find(&all, "*")->mem_milli,
-					   .disk_milli = pools_find(&all, "*")->disk_milli };
+	CLUSTER_MUST(c, resource_set_from_v1(&all, o->resources, o->resources_count, &e) == 0);
+	if (resource_set_find(&all, "*"))
+		rest = (struct resources){ .cpus_milli = resource_set_find(&all, "*")->cpus_milli,
+					   .mem_milli = resource_set_find(&all, "*")->mem_milli,
+					   .disk_milli = resource_set_find(&all, "*")->disk_milli };
 	const mesos_v1_Resource *volume = offered_volume(o);
 	if (volume && below(c, 8) == 0 && !c->calm) {
 		destroy_volume(arena, &accept, volume);
@@ -163,7 +164,7 @@ static void take_offer(struct scheduler *s, struct arena *arena, const mesos_v1_
 		accept.operations[accept.operations_count++] = (mesos_v1_Offer_Operation){
 			.has_type = true, .type = mesos_v1_Offer_Operation_Type_LAUNCH, .launch = &launch };
 	talk_call(s, &call);
-	pools_fini(&all);
+	resource_set_fini(&all);
 }
 
 static void on_offer(struct scheduler *s, struct arena *arena, const mesos_v1_Offer *o)

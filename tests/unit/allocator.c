@@ -4,19 +4,19 @@
 
 #include "tests/lib/test.h"
 
-static struct pools pools_of(const char *role, int64_t cpus, int64_t mem)
+static struct resource_set resource_set_of(const char *role, int64_t cpus, int64_t mem)
 {
-	struct pools p = { 0 };
+	struct resource_set p = { 0 };
 	struct resources r = { .cpus_milli = cpus * 1000, .mem_milli = mem * 1000 };
-	pools_put(&p, role, &r);
+	resource_set_put(&p, role, &r);
 	return p;
 }
 
 static uint32_t add_agent(struct allocator *a, int64_t cpus, int64_t mem)
 {
-	struct pools p = pools_of("*", cpus, mem);
+	struct resource_set p = resource_set_of("*", cpus, mem);
 	uint32_t id = allocator_agent_add(a, &p);
-	pools_fini(&p);
+	resource_set_fini(&p);
 	return id;
 }
 
@@ -48,7 +48,7 @@ static void no_offer(struct allocator *a, int64_t now_us)
 static void give_back(struct allocator *a, struct alloc_offer *o, int64_t refuse_us, int64_t now_us)
 {
 	allocator_recover(a, o->framework, o->role, o->agent, &o->r, refuse_us, now_us);
-	pools_fini(&o->r);
+	resource_set_fini(&o->r);
 }
 
 static enum alloc_rule why(struct allocator *a, uint32_t fw, const char *role, uint32_t agent) { return allocator_why(a, fw, role, agent).rule; }
@@ -57,7 +57,7 @@ TEST(allocator, says_which_rule_keeps_an_agent_from_a_framework)
 {
 	struct allocator *a = allocator_new();
 	uint32_t agent = add_agent(a, 4, 2048), far = add_agent(a, 4, 2048), small = add_agent(a, 0, 8), fw = add_framework(a, "f", "web");
-	struct pools kept = pools_of("db", 4, 2048);
+	struct resource_set kept = resource_set_of("db", 4, 2048);
 	uint32_t reserved = allocator_agent_add(a, &kept);
 	struct resources limit = { 1000, INT64_MAX, INT64_MAX, INT64_MAX, NULL, 0, NULL, 0 }, all = { .cpus_milli = 12000, .mem_milli = 8192000 };
 	allocator_agent_remote(a, far, true);
@@ -82,7 +82,7 @@ TEST(allocator, says_which_rule_keeps_an_agent_from_a_framework)
 	limit.cpus_milli = limit.mem_milli = 0;
 	allocator_quota_set(a, "web", NULL, &limit);
 	EQ_INT(why(a, fw, "web", agent), ALLOC_LIMIT);
-	pools_fini(&kept);
+	resource_set_fini(&kept);
 	allocator_free(a);
 }
 
@@ -92,8 +92,8 @@ TEST(allocator, one_framework_gets_a_whole_agent_in_one_offer)
 	add_agent(a, 4, 2048);
 	add_framework(a, "f", "*");
 	struct alloc_offer o = one_offer(a, 0);
-	EQ_INT(pools_find(&o.r, "*")->cpus_milli, 4000);
-	EQ_INT(pools_find(&o.r, "*")->mem_milli, 2048000);
+	EQ_INT(resource_set_find(&o.r, "*")->cpus_milli, 4000);
+	EQ_INT(resource_set_find(&o.r, "*")->mem_milli, 2048000);
 	give_back(a, &o, 0, 0);
 	allocator_free(a);
 }
@@ -110,7 +110,7 @@ TEST(allocator, two_roles_alternate_by_dominant_share)
 	allocator_run(a, 0);
 	for (int i = 0; allocator_next(a, &o); i++) {
 		got[o.framework == f ? 0 : 1]++;
-		pools_fini(&o.r);
+		resource_set_fini(&o.r);
 	}
 	EQ_INT(got[0], 3);
 	EQ_INT(got[1], 3);
@@ -150,19 +150,19 @@ TEST(allocator, more_than_was_declined_passes_the_filter)
 	struct allocator *a = allocator_new();
 	uint32_t agent = add_agent(a, 4, 2048);
 	uint32_t f = add_framework(a, "f", "*");
-	struct pools task = pools_of("*", 1, 128), rest;
+	struct resource_set task = resource_set_of("*", 1, 128), rest;
 	struct alloc_offer o = one_offer(a, 0);
-	pools_copy(&rest, &o.r);
-	pools_sub(&rest, &task);
+	resource_set_copy(&rest, &o.r);
+	resource_set_sub(&rest, &task);
 	allocator_recover(a, f, "*", agent, &rest, 100 * SEC, 0);
 	no_offer(a, 1);
 	allocator_recover(a, f, "*", agent, &task, 0, 2);
 	struct alloc_offer all = one_offer(a, 2);
-	EQ_INT(pools_find(&all.r, "*")->cpus_milli, 4000);
+	EQ_INT(resource_set_find(&all.r, "*")->cpus_milli, 4000);
 	give_back(a, &all, 0, 2);
-	pools_fini(&o.r);
-	pools_fini(&rest);
-	pools_fini(&task);
+	resource_set_fini(&o.r);
+	resource_set_fini(&rest);
+	resource_set_fini(&task);
 	allocator_free(a);
 }
 
@@ -185,34 +185,34 @@ TEST(allocator, revive_clears_filters_and_suppression)
 TEST(allocator, reservations_go_only_to_their_role_and_the_roles_below)
 {
 	struct allocator *a = allocator_new();
-	struct pools p = pools_of("slave_public", 4, 2048);
+	struct resource_set p = resource_set_of("slave_public", 4, 2048);
 	allocator_agent_add(a, &p);
 	add_framework(a, "f", "*");
 	no_offer(a, 0);
 	uint32_t g = add_framework(a, "g", "slave_public/web");
 	struct alloc_offer o = one_offer(a, 0);
 	EQ_INT(o.framework, g);
-	EQ_INT(pools_find(&o.r, "slave_public")->cpus_milli, 4000);
+	EQ_INT(resource_set_find(&o.r, "slave_public")->cpus_milli, 4000);
 	give_back(a, &o, 0, 0);
-	pools_fini(&p);
+	resource_set_fini(&p);
 	allocator_free(a);
 }
 
 TEST(allocator, slivers_below_the_minimum_are_not_offered)
 {
 	struct allocator *a = allocator_new();
-	struct pools p = { 0 };
+	struct resource_set p = { 0 };
 	struct resources r = { .cpus_milli = 9, .mem_milli = 31999, .disk_milli = 1000000 };
-	pools_put(&p, "*", &r);
+	resource_set_put(&p, "*", &r);
 	uint32_t agent = allocator_agent_add(a, &p);
 	add_framework(a, "f", "*");
 	no_offer(a, 0);
 	r = (struct resources){ .cpus_milli = 1 };
-	pools_put(&p, "*", &r);
+	resource_set_put(&p, "*", &r);
 	allocator_agent_resize(a, agent, &p);
 	struct alloc_offer o = one_offer(a, 0);
 	give_back(a, &o, 0, 0);
-	pools_fini(&p);
+	resource_set_fini(&p);
 	allocator_free(a);
 }
 
@@ -234,54 +234,56 @@ TEST(allocator, what_a_framework_reserves_there_stays_its_own_and_comes_back_as_
 	struct allocator *a = allocator_new();
 	uint32_t agent = add_agent(a, 4, 2048), f = add_framework(a, "f", "eng");
 	struct alloc_offer o = one_offer(a, 0);
-	struct pools from = pools_of("*", 1, 128), to = pools_of("eng", 1, 128);
+	struct resource_set from = resource_set_of("*", 1, 128),
+		to = resource_set_of("eng", 1, 128);
 	allocator_convert(a, f, "eng", agent, &from, &to);
-	pools_sub(&o.r, &from);
-	pools_add(&o.r, &to);
+	resource_set_sub(&o.r, &from);
+	resource_set_add(&o.r, &to);
 	give_back(a, &o, 0, 0);
-	EQ_INT(pools_find(allocator_agent_total(a, agent), "eng")->cpus_milli, 1000);
+	EQ_INT(resource_set_find(allocator_agent_total(a, agent), "eng")->cpus_milli, 1000);
 	add_framework(a, "a", "web");
 	allocator_framework_activate(a, f, false);
 	o = one_offer(a, 0);
-	EQ_INT(pools_find(&o.r, "*")->cpus_milli, 3000);
-	FALSE(pools_find(&o.r, "eng"));
+	EQ_INT(resource_set_find(&o.r, "*")->cpus_milli, 3000);
+	FALSE(resource_set_find(&o.r, "eng"));
 	give_back(a, &o, 0, 0);
-	pools_fini(&from);
-	pools_fini(&to);
+	resource_set_fini(&from);
+	resource_set_fini(&to);
 	allocator_free(a);
 }
 
-static struct pools data_of(double mib)
+static struct resource_set data_of(double mib)
 {
 	static mesos_v1_Resource_DiskInfo_Persistence persistence = { .id = "v" };
 	static mesos_v1_Resource_DiskInfo disk = { .persistence = &persistence };
 	mesos_v1_Value_Scalar size = { mib };
 	mesos_v1_Resource row = { .name = "disk", .type = mesos_v1_Value_Type_SCALAR, .scalar = &size, .role = "eng", .disk = &disk };
-	struct pools p = { 0 };
-	EQ_INT(pools_from_v1(&p, &row, 1, NULL), 0);
+	struct resource_set p = { 0 };
+	EQ_INT(resource_set_from_v1(&p, &row, 1, NULL), 0);
 	return p;
 }
 
 TEST(allocator, a_volume_that_grew_is_not_offered_while_it_is_held)
 {
 	struct allocator *a = allocator_new();
-	struct pools total = pools_of("eng", 4, 2048), small = data_of(16), large = data_of(40);
-	pools_add(&total, &small);
+	struct resource_set total = resource_set_of("eng", 4, 2048), small = data_of(16),
+		large = data_of(40);
+	resource_set_add(&total, &small);
 	uint32_t agent = allocator_agent_add(a, &total), f = add_framework(a, "f", "eng");
 	struct alloc_offer o = one_offer(a, 0);
 	allocator_convert(a, f, "eng", agent, &small, &large);
-	pools_sub(&o.r, &small);
+	resource_set_sub(&o.r, &small);
 	give_back(a, &o, 0, 0);                /* `large` is held */
 	o = one_offer(a, 0);
-	FALSE(pools_contains(&o.r, &large));
+	FALSE(resource_set_contains(&o.r, &large));
 	give_back(a, &o, 0, 0);
 	allocator_recover(a, f, "eng", agent, &large, 0, 0);
 	o = one_offer(a, 0);
-	TRUE(pools_contains(&o.r, &large));
+	TRUE(resource_set_contains(&o.r, &large));
 	give_back(a, &o, 0, 0);
-	pools_fini(&total);
-	pools_fini(&small);
-	pools_fini(&large);
+	resource_set_fini(&total);
+	resource_set_fini(&small);
+	resource_set_fini(&large);
 	allocator_free(a);
 }
 
@@ -304,7 +306,7 @@ TEST(allocator, six_agents_go_to_three_roles_by_their_weights)
 	while (allocator_next(a, &o)) {
 		for (int i = 0; i < 3; i++)
 			got[i] += o.framework == fw[i];
-		pools_fini(&o.r);
+		resource_set_fini(&o.r);
 	}
 	EQ_INT(got[0], 1);
 	EQ_INT(got[1], 2);
@@ -325,7 +327,7 @@ TEST(allocator, frameworks_of_a_role_together_compete_with_each_role_below_it)
 	allocator_run(a, 0);
 	while (allocator_next(a, &o)) {
 		below += o.framework == h;
-		pools_fini(&o.r);
+		resource_set_fini(&o.r);
 	}
 	EQ_INT(below, 4);
 	allocator_free(a);
@@ -335,7 +337,7 @@ TEST(allocator, who_declines_everything_does_not_keep_it_from_who_holds_more)
 {
 	struct allocator *a = allocator_new();
 	uint32_t big = add_framework(a, "big", "big"), full = add_agent(a, 8, 4096);
-	struct pools held = pools_of("*", 8, 4096);
+	struct resource_set held = resource_set_of("*", 8, 4096);
 	allocator_take(a, big, "big", full, &held);
 	for (int i = 0; i < 3; i++)
 		(void)add_framework(a, (const char *[]){ "x", "y", "z" }[i], "small");
@@ -348,7 +350,7 @@ TEST(allocator, who_declines_everything_does_not_keep_it_from_who_holds_more)
 		give_back(a, &o, 5 * SEC, now + 2 * SEC);
 	}
 	TRUE(seen);
-	pools_fini(&held);
+	resource_set_fini(&held);
 	allocator_free(a);
 }
 
@@ -388,11 +390,11 @@ TEST(allocator, what_is_guaranteed_is_kept_for_a_role_that_nobody_is_in_yet)
 	add_framework(a, "f", "other");
 	add_agent(a, 6, 2048);
 	struct alloc_offer rest = one_offer(a, 0);
-	EQ_INT(pools_find(&rest.r, "*")->cpus_milli, 2000);
+	EQ_INT(resource_set_find(&rest.r, "*")->cpus_milli, 2000);
 	uint32_t g = add_framework(a, "g", "quota/below");
 	struct alloc_offer o = one_offer(a, 0);
 	EQ_INT(o.framework, g);
-	EQ_INT(pools_find(&o.r, "*")->cpus_milli, 4000);
+	EQ_INT(resource_set_find(&o.r, "*")->cpus_milli, 4000);
 	give_back(a, &o, 0, 0);
 	give_back(a, &rest, 0, 0);
 	allocator_free(a);
@@ -401,7 +403,7 @@ TEST(allocator, what_is_guaranteed_is_kept_for_a_role_that_nobody_is_in_yet)
 TEST(allocator, a_guarantee_comes_before_shares)
 {
 	struct allocator *a = allocator_new();
-	struct pools held = pools_of("*", 8, 4096);
+	struct resource_set held = resource_set_of("*", 8, 4096);
 	uint32_t q = add_framework(a, "q", "quota"), full = add_agent(a, 8, 4096);
 	allocator_take(a, q, "quota", full, &held);
 	add_framework(a, "f", "other");
@@ -410,14 +412,14 @@ TEST(allocator, a_guarantee_comes_before_shares)
 	struct alloc_offer o = one_offer(a, 0);
 	EQ_INT(o.framework, q);
 	give_back(a, &o, 0, 0);
-	pools_fini(&held);
+	resource_set_fini(&held);
 	allocator_free(a);
 }
 
 TEST(allocator, a_limit_cuts_offers_and_opens_again_when_something_is_given_back)
 {
 	struct allocator *a = allocator_new();
-	struct pools one = pools_of("*", 1, 0);
+	struct resource_set one = resource_set_of("*", 1, 0);
 	add_framework(a, "f", "eng/dev");
 	set_quota(a, "eng", 0, 3);
 	add_agent(a, 2, 1024);
@@ -425,18 +427,18 @@ TEST(allocator, a_limit_cuts_offers_and_opens_again_when_something_is_given_back
 	struct alloc_offer o[2];
 	allocator_run(a, 0);
 	TRUE(allocator_next(a, &o[0]) && allocator_next(a, &o[1]));
-	EQ_INT(pools_find(&o[0].r, "*")->cpus_milli, 2000);
-	EQ_INT(pools_find(&o[1].r, "*")->cpus_milli, 1000);
+	EQ_INT(resource_set_find(&o[0].r, "*")->cpus_milli, 2000);
+	EQ_INT(resource_set_find(&o[1].r, "*")->cpus_milli, 1000);
 	no_offer(a, SEC);
 	allocator_recover(a, o[0].framework, o[0].role, o[0].agent, &one, 0, SEC);
 	allocator_agent_activate(a, o[0].agent, false);
 	struct alloc_offer more = one_offer(a, SEC + MSEC);
 	EQ_INT(more.agent, second);
-	EQ_INT(pools_find(&more.r, "*")->cpus_milli, 1000);
-	pools_fini(&more.r);
-	pools_fini(&o[0].r);
-	pools_fini(&o[1].r);
-	pools_fini(&one);
+	EQ_INT(resource_set_find(&more.r, "*")->cpus_milli, 1000);
+	resource_set_fini(&more.r);
+	resource_set_fini(&o[0].r);
+	resource_set_fini(&o[1].r);
+	resource_set_fini(&one);
 	allocator_free(a);
 }
 
@@ -444,10 +446,10 @@ TEST(allocator, a_limit_cuts_offers_and_opens_again_when_something_is_given_back
 
 #define CAN(c) (1u << mesos_v1_FrameworkInfo_Capability_Type_##c)
 
-static struct pools volume_of(const char *role, double cpus)
+static struct resource_set volume_of(const char *role, double cpus)
 {
 	struct err e = { 0 };
-	struct pools p;
+	struct resource_set p;
 	mesos_v1_Value_Scalar amounts[] = { { cpus }, { 100 } };
 	mesos_v1_Resource_ReservationInfo reservation = { .has_type = true, .type = mesos_v1_Resource_ReservationInfo_Type_DYNAMIC, .role = (char *)role };
 	mesos_v1_Resource_DiskInfo_Persistence id = { .id = (char *)"v" };
@@ -458,11 +460,11 @@ static struct pools volume_of(const char *role, double cpus)
 		{ .name = (char *)"disk", .type = mesos_v1_Value_Type_SCALAR, .scalar = &amounts[1], .disk = &disk, .shared = &shared,
 		  .reservations = &reservation, .reservations_count = 1 },
 	};
-	EQ_INT(pools_from_v1(&p, rows, 2, &e), 0);
+	EQ_INT(resource_set_from_v1(&p, rows, 2, &e), 0);
 	return p;
 }
 
-static bool has_volume(const struct pools *p)
+static bool has_volume(const struct resource_set *p)
 {
 	for (size_t i = 0; i < p->count; i++)
 		if (p->v[i].kind && p->v[i].kind->volume)
@@ -473,7 +475,7 @@ static bool has_volume(const struct pools *p)
 TEST(allocator, a_shared_volume_is_offered_with_what_is_free_however_many_hold_it)
 {
 	struct allocator *a = allocator_new();
-	struct pools total = volume_of("eng", 4), cpu = pools_of("*", 1, 0);
+	struct resource_set total = volume_of("eng", 4), cpu = resource_set_of("*", 1, 0);
 	(void)allocator_agent_add(a, &total);
 	uint32_t plain = add_framework(a, "a", "eng"), f = add_framework(a, "f", "eng");
 	allocator_framework_capabilities(a, f, CAN(SHARED_RESOURCES));
@@ -489,23 +491,23 @@ TEST(allocator, a_shared_volume_is_offered_with_what_is_free_however_many_hold_i
 	allocator_recover(a, f, "eng", o.agent, &cpu, 0, 0);
 	struct alloc_offer again = one_offer(a, 0);
 	TRUE(has_volume(&again.r));
-	EQ_INT(pools_find(&again.r, "*")->cpus_milli, 1000);
+	EQ_INT(resource_set_find(&again.r, "*")->cpus_milli, 1000);
 	no_offer(a, DAY);                      /* nor is the volume alone an offer */
-	pools_fini(&again.r);
-	pools_fini(&o.r);
-	pools_fini(&total);
-	pools_fini(&cpu);
+	resource_set_fini(&again.r);
+	resource_set_fini(&o.r);
+	resource_set_fini(&total);
+	resource_set_fini(&cpu);
 	allocator_free(a);
 }
 
 TEST(allocator, a_shared_volume_counts_once_in_the_share_of_all_who_hold_it)
 {
 	struct allocator *a = allocator_new();
-	struct pools total = volume_of("eng", 4), volume = { 0 }, disk = { 0 };
+	struct resource_set total = volume_of("eng", 4), volume = { 0 }, disk = { 0 };
 	struct resources half = { .disk_milli = total.v[1].r.disk_milli };
-	pools_put_pool(&volume, &total.v[1]);
-	pools_put(&disk, "*", &half);
-	pools_add(&total, &disk);                      /* as much again */
+	resource_set_put_entry(&volume, &total.v[1]);
+	resource_set_put(&disk, "*", &half);
+	resource_set_add(&total, &disk);               /* as much again */
 	uint32_t agent = allocator_agent_add(a, &total), f = add_framework(a, "f", "eng"), g = add_framework(a, "g", "eng");
 	allocator_take(a, f, "eng", agent, &volume);
 	TRUE(allocator_role_share(a, "eng") == 0.5);
@@ -517,9 +519,9 @@ TEST(allocator, a_shared_volume_counts_once_in_the_share_of_all_who_hold_it)
 	TRUE(allocator_role_share(a, "eng") == 0.5);
 	allocator_recover(a, f, "eng", agent, &volume, 0, 0);
 	TRUE(allocator_role_share(a, "eng") == 0);
-	pools_fini(&total);
-	pools_fini(&volume);
-	pools_fini(&disk);
+	resource_set_fini(&total);
+	resource_set_fini(&volume);
+	resource_set_fini(&disk);
 	allocator_free(a);
 }
 
@@ -527,8 +529,9 @@ TEST(allocator, agents_of_other_regions_and_with_gpus_are_for_who_knows_them)
 {
 	struct allocator *a = allocator_new();
 	uint32_t far = add_agent(a, 4, 2048), f = add_framework(a, "f", "*");
-	struct pools total = { 0 };
-	pools_put(&total, "*", &(struct resources){ .cpus_milli = 1000, .gpus_milli = 1000 });
+	struct resource_set total = { 0 };
+	resource_set_put(&total, "*",
+			 &(struct resources){ .cpus_milli = 1000, .gpus_milli = 1000 });
 	allocator_agent_remote(a, far, true);
 	no_offer(a, 0);
 	allocator_framework_capabilities(a, f, CAN(REGION_AWARE));
@@ -540,7 +543,7 @@ TEST(allocator, agents_of_other_regions_and_with_gpus_are_for_who_knows_them)
 	EQ_INT(p.agent, gpus);
 	give_back(a, &o, 0, 0);
 	give_back(a, &p, 0, 0);
-	pools_fini(&total);
+	resource_set_fini(&total);
 	allocator_free(a);
 }
 
@@ -549,11 +552,11 @@ TEST(allocator, the_smallest_offer_is_as_the_operator_says_or_the_framework_for_
 	struct allocator *a = allocator_new();
 	struct range port = { 80, 80 };
 	const struct resources all = { .cpus_milli = 10, .mem_milli = 32000, .ports = &port, .port_count = 1 }, much = { .cpus_milli = 5000 };
-	struct pools total = pools_of("*", 4, 2048);
+	struct resource_set total = resource_set_of("*", 4, 2048);
 	allocator_minimum(a, &all, 1);
 	uint32_t agent = allocator_agent_add(a, &total), f = add_framework(a, "f", "*");
 	no_offer(a, 0);
-	pools_put(&total, "*", &(struct resources){ .ports = &port, .port_count = 1 });
+	resource_set_put(&total, "*", &(struct resources){ .ports = &port, .port_count = 1 });
 	allocator_agent_resize(a, agent, &total);
 	struct alloc_offer o = one_offer(a, 0);
 	give_back(a, &o, 0, 0);
@@ -563,7 +566,7 @@ TEST(allocator, the_smallest_offer_is_as_the_operator_says_or_the_framework_for_
 	allocator_framework_minimum(a, f, "*", NULL, 0);
 	o = one_offer(a, 0);
 	give_back(a, &o, 0, 0);
-	pools_fini(&total);
+	resource_set_fini(&total);
 	allocator_free(a);
 }
 
@@ -587,7 +590,7 @@ TEST(allocator, where_chance_decides_roles_come_first_by_weight_whatever_they_ho
 	int got[2] = { 0 };
 	allocator_random(a, true, true, 7);
 	uint32_t agent = add_agent(a, 4, 2048), busy = add_agent(a, 400, 204800), f = add_framework(a, "f", "one");
-	struct pools held = pools_of("*", 400, 204800);
+	struct resource_set held = resource_set_of("*", 400, 204800);
 	add_framework(a, "g", "two");
 	allocator_take(a, f, "one", busy, &held);
 	allocator_weight_set(a, "one", 3);
@@ -598,7 +601,7 @@ TEST(allocator, where_chance_decides_roles_come_first_by_weight_whatever_they_ho
 		give_back(a, &o, 0, i);
 	}
 	TRUE(got[0] > 2850 && got[0] < 3150);
-	pools_fini(&held);
+	resource_set_fini(&held);
 	allocator_free(a);
 }
 

@@ -18,10 +18,10 @@ static const char *const role_names[] = { "*", "eng", "eng/dev", "eng/dev/a", "s
 static const char *const tops[] = { "*", "eng", "slave_public", "web" };
 #define TOPS ARRAY_LEN(tops)
 
-struct held { bool used; size_t fw, agent; struct pools r; };
-struct refusal { bool used; int64_t until_us; struct pools r; };
+struct held { bool used; size_t fw, agent; struct resource_set r; };
+struct refusal { bool used; int64_t until_us; struct resource_set r; };
 struct fw { uint32_t id, can; const char *role; bool active, suppressed; };
-struct ag { uint32_t id; bool on, remote; struct pools total; };
+struct ag { uint32_t id; bool on, remote; struct resource_set total; };
 struct quota { struct resources guarantee, limit; };
 
 struct slow {
@@ -52,10 +52,13 @@ static void add(struct amounts *to, const struct resources *r)
 		to->v[i] += a.v[i];
 }
 
-static bool plain(const struct pool *p) { return strcmp(p->role, "*") == 0 && !(p->kind && (p->kind->revocable || p->kind->shared)); }
-static bool shared(const struct pool *p) { return p->kind && p->kind->shared; }
+static bool plain(const struct resource_entry *p)
+{
+	return strcmp(p->role, "*") == 0 && !(p->kind && (p->kind->revocable || p->kind->shared));
+}
+static bool shared(const struct resource_entry *p) { return p->kind && p->kind->shared; }
 
-static void add_plain(struct amounts *to, const struct pools *p)
+static void add_plain(struct amounts *to, const struct resource_set *p)
 {
 	for (size_t i = 0; i < p->count; i++)
 		if (plain(&p->v[i]))
@@ -64,13 +67,14 @@ static void add_plain(struct amounts *to, const struct pools *p)
 
 /* ---- what the rules say ---- */
 
-static void free_part(const struct slow *s, size_t agent, struct pools *out)
+static void free_part(const struct slow *s, size_t agent, struct resource_set *out)
 {
-	pools_copy(out, &s->agents[agent].total);
+	resource_set_copy(out, &s->agents[agent].total);
 	for (size_t i = 0; i < HELD; i++)
 		for (size_t k = 0; s->held[i].used && s->held[i].agent == agent && k < s->held[i].r.count; k++)
 			if (!shared(&s->held[i].r.v[k]))
-				pools_sub(out, &(struct pools){ &s->held[i].r.v[k], 1 });
+				resource_set_sub(out,
+						 &(struct resource_set){ &s->held[i].r.v[k], 1 });
 }
 
 static struct amounts consumed(const struct slow *s, const char *top)
@@ -81,7 +85,7 @@ static struct amounts consumed(const struct slow *s, const char *top)
 			add_plain(&sum, &s->held[i].r);
 	for (size_t i = 0; i < AGENTS; i++)
 		for (size_t k = 0; k < s->agents[i].total.count; k++) {
-			const struct pool *p = &s->agents[i].total.v[k];
+			const struct resource_entry *p = &s->agents[i].total.v[k];
 			if (strcmp(p->role, "*") != 0 && role_name_within(p->role, top) && !(p->kind && p->kind->revocable))
 				add(&sum, &p->r);
 		}
@@ -113,11 +117,11 @@ static struct amounts headroom(const struct slow *s)
 {
 	struct amounts sum = { 0 };
 	for (size_t i = 0; i < AGENTS; i++) {
-		struct pools left;
+		struct resource_set left;
 		free_part(s, i, &left);
 		if (s->agents[i].on)
 			add_plain(&sum, &left);
-		pools_fini(&left);
+		resource_set_fini(&left);
 	}
 	return sum;
 }
@@ -145,14 +149,14 @@ static struct amounts allowed(const struct slow *s, const char *role, const stru
 	return out;
 }
 
-static bool may_have(const struct fw *f, const struct pool *p)
+static bool may_have(const struct fw *f, const struct resource_entry *p)
 {
 	return role_name_may_have(f->role, p->role) && !resources_empty(&p->r) &&
 	       (!p->kind || ((!p->kind->revocable || f->can & CAN(REVOCABLE_RESOURCES)) && (!p->kind->shared || f->can & CAN(SHARED_RESOURCES)) &&
 			     (!p->kind->refined || f->can & CAN(RESERVATION_REFINEMENT))));
 }
 
-static void cut_plain(struct pools *p, struct amounts most)
+static void cut_plain(struct resource_set *p, struct amounts most)
 {
 	for (size_t i = 0; i < p->count; i++) {
 		int64_t *v[DIMS] = { &p->v[i].r.cpus_milli, &p->v[i].r.mem_milli, &p->v[i].r.disk_milli, &p->v[i].r.gpus_milli };
@@ -162,18 +166,19 @@ static void cut_plain(struct pools *p, struct amounts most)
 }
 
 /* What the framework would be offered there, if anything; the caller finishes *out. */
-static bool part_for(const struct slow *s, size_t fw, size_t agent, bool first, struct pools *out)
+static bool part_for(const struct slow *s, size_t fw, size_t agent, bool first,
+		     struct resource_set *out)
 {
 	const struct fw *f = &s->frameworks[fw];
 	const struct ag *g = &s->agents[agent];
 	struct amounts sum = { 0 }, free_plain = { 0 }, gpus = { 0 };
-	struct pools left;
+	struct resource_set left;
 	free_part(s, agent, &left);
-	*out = (struct pools){ 0 };
+	*out = (struct resource_set){ 0 };
 	for (size_t i = 0; i < left.count; i++)
 		if (may_have(f, &left.v[i]))
-			pools_put_pool(out, &left.v[i]);
-	pools_fini(&left);
+			resource_set_put_entry(out, &left.v[i]);
+	resource_set_fini(&left);
 	add_plain(&free_plain, out);
 	cut_plain(out, allowed(s, f->role, &free_plain, first));
 	for (size_t i = 0; i < out->count; i++)
@@ -186,10 +191,11 @@ static bool part_for(const struct slow *s, size_t fw, size_t agent, bool first, 
 }
 
 /* Refused it now, or, when that is over, before. */
-static const struct refusal *refusal_of(const struct slow *s, size_t fw, size_t agent, const struct pools *part)
+static const struct refusal *refusal_of(const struct slow *s, size_t fw, size_t agent,
+					const struct resource_set *part)
 {
 	const struct refusal *r = &s->refused[fw][agent];
-	return r->used && pools_contains(&r->r, part) ? r : NULL;
+	return r->used && resource_set_contains(&r->r, part) ? r : NULL;
 }
 
 /* ---- who comes first ---- */
@@ -249,17 +255,17 @@ static bool ahead(const struct slow *s, size_t x, size_t y)
 static void check_first(struct slow *s, size_t fw, size_t agent)
 {
 	struct amounts need = all_lack(s);
-	struct pools part;
+	struct resource_set part;
 	if (any(&need))
 		return;
 	TRUE(part_for(s, fw, agent, false, &part));
 	const struct refusal *mine = refusal_of(s, fw, agent, &part);
-	pools_fini(&part);
+	resource_set_fini(&part);
 	for (size_t other = 0; other < FRAMEWORKS; other++) {
 		bool could = other != fw && part_for(s, other, agent, false, &part);
 		const struct refusal *theirs = could ? refusal_of(s, other, agent, &part) : NULL;
 		if (other != fw)
-			pools_fini(&part);
+			resource_set_fini(&part);
 		if (!could || (theirs && theirs->until_us > s->now_us))
 			continue;
 		if (mine)
@@ -274,7 +280,7 @@ static void check_first(struct slow *s, size_t fw, size_t agent)
 static void take_offer(struct slow *s, struct alloc_offer *o)
 {
 	size_t fw = 0, agent = 0, at = 0;
-	struct pools first, rest, left;
+	struct resource_set first, rest, left;
 	while (s->frameworks[fw].id != o->framework)
 		fw++;
 	while (s->agents[agent].id != o->agent)
@@ -282,16 +288,16 @@ static void take_offer(struct slow *s, struct alloc_offer *o)
 	bool may_first = part_for(s, fw, agent, true, &first), may = part_for(s, fw, agent, false, &rest);
 	free_part(s, agent, &left);
 	TRUE(may_first || may);
-	TRUE(pools_contains(&left, &o->r));
-	TRUE(pools_contains(&o->r, &first) || pools_contains(&o->r, &rest));
-	TRUE(pools_contains(&first, &o->r) || pools_contains(&rest, &o->r));
+	TRUE(resource_set_contains(&left, &o->r));
+	TRUE(resource_set_contains(&o->r, &first) || resource_set_contains(&o->r, &rest));
+	TRUE(resource_set_contains(&first, &o->r) || resource_set_contains(&rest, &o->r));
 	const struct refusal *f = refusal_of(s, fw, agent, &o->r);
 	TRUE(!f || f->until_us <= s->now_us);
 	check_first(s, fw, agent);
-	pools_fini(&first);
-	pools_fini(&rest);
-	pools_fini(&left);
-	pools_fini(&s->refused[fw][agent].r);
+	resource_set_fini(&first);
+	resource_set_fini(&rest);
+	resource_set_fini(&left);
+	resource_set_fini(&s->refused[fw][agent].r);
 	s->refused[fw][agent] = (struct refusal){ 0 };
 	while (s->held[at].used)
 		TRUE(++at < HELD);
@@ -315,10 +321,10 @@ static void give_back(struct slow *s, struct held *h, int64_t refuse_us)
 	struct refusal *f = &s->refused[h->fw][h->agent];
 	allocator_recover(s->a, s->frameworks[h->fw].id, s->frameworks[h->fw].role, s->agents[h->agent].id, &h->r, refuse_us, s->now_us);
 	if (refuse_us > 0) {
-		pools_fini(&f->r);
-		*f = (struct refusal){ true, s->now_us + refuse_us, pools_move(&h->r) };
+		resource_set_fini(&f->r);
+		*f = (struct refusal){ true, s->now_us + refuse_us, resource_set_move(&h->r) };
 	}
-	pools_fini(&h->r);
+	resource_set_fini(&h->r);
 	*h = (struct held){ 0 };
 }
 
@@ -338,18 +344,19 @@ static void check_why(struct slow *s, size_t fw, size_t agent, bool refused)
 static void check_rest(struct slow *s)
 {
 	for (size_t agent = 0; agent < AGENTS; agent++) {
-		struct pools left, theirs;
+		struct resource_set left, theirs;
 		free_part(s, agent, &left);
 		allocator_agent_free(s->a, s->agents[agent].id, &theirs);
-		TRUE(pools_contains(&left, &theirs) && pools_contains(&theirs, &left));
-		pools_fini(&left);
-		pools_fini(&theirs);
+		TRUE(resource_set_contains(&left, &theirs) &&
+		     resource_set_contains(&theirs, &left));
+		resource_set_fini(&left);
+		resource_set_fini(&theirs);
 		for (size_t i = 0; i < 2 * FRAMEWORKS; i++) {
-			struct pools part;
+			struct resource_set part;
 			struct amounts due = lacks(s, top_of(s->frameworks[i / 2].role));
 			bool could = part_for(s, i / 2, agent, i % 2, &part) && (i % 2 == 0 || any(&due));
 			const struct refusal *f = refusal_of(s, i / 2, agent, &part);
-			pools_fini(&part);
+			resource_set_fini(&part);
 			if (could && !(f && f->until_us > s->now_us))
 				FAIL("framework %zu could have agent %zu (%s)", i / 2, agent, i % 2 ? "guaranteed" : "free");
 			check_why(s, i / 2, agent, could);
@@ -370,7 +377,7 @@ static void check_rest(struct slow *s)
 static void revived(struct slow *s, size_t fw)
 {
 	for (size_t i = 0; i < AGENTS; i++) {
-		pools_fini(&s->refused[fw][i].r);
+		resource_set_fini(&s->refused[fw][i].r);
 		s->refused[fw][i] = (struct refusal){ 0 };
 	}
 }
@@ -440,10 +447,10 @@ static mesos_v1_Resource row(const char *name, mesos_v1_Value_Scalar *value, con
 }
 
 /* Of each kind something now and then. */
-static struct pools random_total(struct slow *s)
+static struct resource_set random_total(struct slow *s)
 {
 	struct err e = { 0 };
-	struct pools out;
+	struct resource_set out;
 	mesos_v1_Value_Scalar v[6];
 	mesos_v1_Resource rows[6];
 	mesos_v1_Resource_RevocableInfo revocable = mesos_v1_Resource_RevocableInfo_init_zero;
@@ -470,7 +477,7 @@ static struct pools random_total(struct slow *s)
 	}
 	if (below(s, 4) == 0)
 		rows[n] = row("gpus", &v[n], "*"), n++;
-	EQ_INT(pools_from_v1(&out, rows, n, &e), 0);
+	EQ_INT(resource_set_from_v1(&out, rows, n, &e), 0);
 	return out;
 }
 
@@ -513,7 +520,7 @@ static void slow_fini(struct slow *s)
 	EQ_INT(allocator_filter_count(s->a), 0);
 	for (size_t i = 0; i < AGENTS; i++) {
 		allocator_agent_remove(s->a, s->agents[i].id);
-		pools_fini(&s->agents[i].total);
+		resource_set_fini(&s->agents[i].total);
 	}
 	allocator_free(s->a);
 }

@@ -276,7 +276,7 @@ TEST(mesos_tasks, a_terminal_update_frees_the_resources_at_once_and_its_acknowle
 	TRUE(world_update(&w, mesos_v1_TaskState_TASK_FINISHED)->uuid);
 	struct framework *f = frameworks_find(&w.m, w.framework_id);
 	FALSE(tasks_find(f, "t1")->holds);
-	EQ_INT(pools_find(&f->used, "*")->cpus_milli, 0);
+	EQ_INT(resource_set_find(&f->used, "*")->cpus_milli, 0);
 	world_offer(&w);                        /* four cpus are more than the three that were refused */
 	world_acknowledge(&w, "t1", 2);
 	world_sent(&w, dcos_Method_TASK_UPDATE_ACK);

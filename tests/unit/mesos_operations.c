@@ -65,11 +65,11 @@ static void take(struct world *w, const char *operations) { take_for(w, world_of
 static void offered(const mesos_v1_Offer *o, const char *text)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct pools p;
+	struct resource_set p;
 	struct err e = { 0 };
-	EQ_INT(pools_from_v1(&p, o->resources, o->resources_count, &e), 0);
-	EQ_STR(pools_text(&arena, &p), text);
-	pools_fini(&p);
+	EQ_INT(resource_set_from_v1(&p, o->resources, o->resources_count, &e), 0);
+	EQ_STR(resource_set_text(&arena, &p), text);
+	resource_set_fini(&p);
 }
 
 static mesos_v1_Operation *sent_operation(struct world *w)
@@ -171,10 +171,12 @@ TEST(mesos_operations, tasks_of_one_call_can_share_a_volume)
 	world_sent(&w, dcos_Method_TASK_LAUNCH);
 	world_agent_update(&w, "t1", mesos_v1_TaskState_TASK_FINISHED, 1);
 	world_agent_update(&w, "t2", mesos_v1_TaskState_TASK_FINISHED, 2);
-	struct pools left;
+	struct resource_set left;
 	allocator_agent_free(w.m.alloc, w.conn.agent->slot, &left);
-	EQ_INT(allocator_role_held(w.m.alloc, "eng").disk_milli, pools_empty(&left) ? 100000 : 0);     /* what is shared counts once */
-	pools_fini(&left);
+	/* what is shared counts once */
+	EQ_INT(allocator_role_held(w.m.alloc, "eng").disk_milli,
+	       resource_set_empty(&left) ? 100000 : 0);
+	resource_set_fini(&left);
 	world_fini(&w);
 }
 
@@ -464,6 +466,7 @@ TEST(mesos_operations, an_agent_has_no_more_separate_resources_than_it_can_name)
 	}
 	EQ_INT(operate(&w, many(&w.arena, 800), &x, &e), E_INVALID);
 	EQ_STR(e.text, "Agent m-S0 would have more than 1024 separate resources");
-	TRUE(pools_rows(allocator_agent_total(w.m.alloc, w.conn.agent->slot)) <= LIMIT_RESOURCE_ROWS);
+	TRUE(resource_set_rows(allocator_agent_total(w.m.alloc,
+						     w.conn.agent->slot)) <= LIMIT_RESOURCE_ROWS);
 	world_fini(&w);
 }

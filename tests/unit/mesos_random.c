@@ -24,7 +24,7 @@ struct sim_agent {
 	struct conn *conn;                 /* NULL: away. Old ones stay allocated, so that writes to them are noticed */
 	char id[64];
 	struct sim_task tasks[32];
-	struct pools total;                /* with what operations made of it */
+	struct resource_set total;         /* with what operations made of it */
 	struct blob operations[32];        /* carried out, not acknowledged */
 };
 
@@ -78,17 +78,21 @@ static void task_drop(struct sim_task *t)
 
 /* ---- its reservations and volumes ---- */
 
-static bool is_made(const struct pool *p) { return p->kind && (p->kind->dynamic || p->kind->volume); }
+static bool is_made(const struct resource_entry *p)
+{
+	return p->kind && (p->kind->dynamic || p->kind->volume);
+}
 
 static void has_made(const struct sim_agent *a, const mesos_v1_TaskInfo *task)
 {
-	struct pools used;
+	struct resource_set used;
 	struct err e = { 0 };
-	EQ_INT(pools_from_v1(&used, task->resources, task->resources_count, &e), 0);
+	EQ_INT(resource_set_from_v1(&used, task->resources, task->resources_count, &e), 0);
 	for (size_t i = 0; i < used.count; i++)
 		if (is_made(&used.v[i]))
-			TRUE(pools_contains(&a->total, &(struct pools){ &used.v[i], 1 }));
-	pools_fini(&used);
+			TRUE(resource_set_contains(&a->total,
+						   &(struct resource_set){ &used.v[i], 1 }));
+	resource_set_fini(&used);
 }
 
 static void send_operation(struct sim *s, struct sim_agent *a, size_t at)
@@ -109,7 +113,7 @@ static void agent_operation(struct sim *s, struct sim_agent *a, struct str paylo
 	size_t at = 0;
 	EQ_INT(pb_read(&arena, mesos_v1_Operation_fields, payload, &op, &e), 0);
 	EQ_INT(conversion_of(&c, op.info, &e), 0);
-	TRUE(pools_replace(&a->total, &c.from, &c.to));
+	TRUE(resource_set_replace(&a->total, &c.from, &c.to));
 	conversion_fini(&c);
 	while (at + 1 < ARRAY_LEN(a->operations) && a->operations[at].len > 0)
 		at++;
@@ -138,12 +142,13 @@ static void agent_operation_acknowledged(struct sim_agent *a, struct str payload
 
 static void report_made(struct sim_agent *a, struct arena *arena, dcos_AgentRegister *reg)
 {
-	struct pools made = { arena_array(arena, struct pool, a->total.count + 1), 0 };
+	struct resource_set made = { arena_array(arena, struct resource_entry, a->total.count + 1),
+				     0 };
 	size_t rows;
 	for (size_t i = 0; i < a->total.count; i++)
 		if (is_made(&a->total.v[i]))
 			made.v[made.count++] = a->total.v[i];
-	reg->converted = pools_to_v1(arena, &made, NULL, true, &rows);
+	reg->converted = resource_set_to_v1(arena, &made, NULL, true, &rows);
 	reg->converted_count = (pb_size_t)rows;
 	reg->operations = arena_array(arena, mesos_v1_Operation, ARRAY_LEN(a->operations));
 	for (size_t i = 0; i < ARRAY_LEN(a->operations); i++)
@@ -227,7 +232,7 @@ static void agent_register(struct sim *s, struct sim_agent *a)
 	info.resources_count = (pb_size_t)rows;
 	info.id = a->id[0] ? &aid : NULL;
 	if (a->total.count == 0)
-		EQ_INT(pools_from_v1(&a->total, info.resources, rows, &e), 0);
+		EQ_INT(resource_set_from_v1(&a->total, info.resources, rows, &e), 0);
 	report_made(a, &arena, &reg);
 	for (size_t i = 0; i < ARRAY_LEN(a->tasks); i++) {
 		struct sim_task *t = &a->tasks[i];
@@ -349,12 +354,12 @@ static mesos_v1_Resource *volume(struct sim *s, struct arena *arena, const mesos
 /* Something that can be done with a part of the offer, or nearly. */
 static bool random_operation(struct sim *s, struct arena *arena, const struct offer *o, mesos_v1_Offer_Operation *op)
 {
-	const struct pool *p = &o->r.v[below(s, o->r.count)];
+	const struct resource_entry *p = &o->r.v[below(s, o->r.count)];
 	struct resources some = { .cpus_milli = (int64_t)below(s, 2000), .disk_milli = (int64_t)below(s, 60) * 1000 };
 	size_t count;
 	*op = (mesos_v1_Offer_Operation)mesos_v1_Offer_Operation_init_zero;
 	op->has_type = true;
-	mesos_v1_Resource *rows = pools_to_v1(arena, &(struct pools){ (struct pool *)p, 1 }, NULL, true, &count);
+	mesos_v1_Resource *rows = resource_set_to_v1(arena, &(struct resource_set){ (struct resource_entry *)p, 1 }, NULL, true, &count);
 	const mesos_v1_Resource *disk = NULL;
 	for (size_t i = 0; i < count; i++)
 		disk = strcmp(rows[i].name, "disk") == 0 ? &rows[i] : disk;
@@ -407,7 +412,7 @@ static void sched_accept(struct sim *s, struct sim_sched *c)
 	while (o && accept.operations_count < 2 && below(s, 2) > 0 && random_operation(s, &arena, o, &ops[accept.operations_count]))
 		accept.operations_count++;
 	if (o && below(s, 3) == 0)         /* all of one kind: a volume, what is reserved */
-		task.resources = pools_to_v1(&arena, &(struct pools){ &o->r.v[below(s, o->r.count)], 1 }, NULL, true, &rows);
+		task.resources = resource_set_to_v1(&arena, &(struct resource_set){ &o->r.v[below(s, o->r.count)], 1 }, NULL, true, &rows);
 	else
 		task.resources = resources_to_v1(&arena, &r, o && o->r.count > 0 ? o->r.v[0].role : "*", NULL, &rows);
 	task.resources_count = (pb_size_t)rows;
@@ -569,43 +574,43 @@ static void turn(struct sim *s)
 
 /* ---- what must hold ---- */
 
-static void same_pools(const struct pools *a, const struct pools *b)
+static void same_resource_set(const struct resource_set *a, const struct resource_set *b)
 {
-	TRUE(pools_contains(a, b));
-	TRUE(pools_contains(b, a));
+	TRUE(resource_set_contains(a, b));
+	TRUE(resource_set_contains(b, a));
 }
 
 static void check_agent(struct sim *s, const struct agent *a)
 {
-	struct pools held = { 0 }, offered = { 0 }, left, expect;
+	struct resource_set held = { 0 }, offered = { 0 }, left, expect;
 	if (a->slot == ALLOC_NONE) {
 		TRUE(list_empty(&a->offers));
 		return;
 	}
 	agents_used(a, &held);
 	list_each(&a->offers, it)
-		pools_add(&offered, &list_entry(it, struct offer, agent_link)->r);
-	same_pools(&offered, &a->offered);
-	pools_add(&held, &offered);
-	pools_copy(&expect, allocator_agent_total(s->m.alloc, a->slot));
-	TRUE(pools_contains(&expect, &held));
-	pools_sub(&expect, &held);
+		resource_set_add(&offered, &list_entry(it, struct offer, agent_link)->r);
+	same_resource_set(&offered, &a->offered);
+	resource_set_add(&held, &offered);
+	resource_set_copy(&expect, allocator_agent_total(s->m.alloc, a->slot));
+	TRUE(resource_set_contains(&expect, &held));
+	resource_set_sub(&expect, &held);
 	allocator_agent_free(s->m.alloc, a->slot, &left);
-	same_pools(&expect, &left);
+	same_resource_set(&expect, &left);
 	if (a->sm.state != AGENT_ACTIVE)
 		TRUE(list_empty(&a->offers));
 	EQ_INT(a->conn != NULL, a->sm.state == AGENT_ACTIVE);
 	if (a->conn)
 		TRUE(a->conn->agent == a);
-	pools_fini(&held);
-	pools_fini(&offered);
-	pools_fini(&left);
-	pools_fini(&expect);
+	resource_set_fini(&held);
+	resource_set_fini(&offered);
+	resource_set_fini(&left);
+	resource_set_fini(&expect);
 }
 
 static void check_framework(const struct framework *f, int64_t *running)
 {
-	struct pools used = { 0 }, offered = { 0 };
+	struct resource_set used = { 0 }, offered = { 0 };
 	map_each(&f->tasks, entry) {
 		const struct task *t = entry->value;
 		FALSE(t->completed);
@@ -613,16 +618,17 @@ static void check_framework(const struct framework *f, int64_t *running)
 		*running += t->state == mesos_v1_TaskState_TASK_RUNNING;
 		if (t->holds) {
 			FALSE(task_state_terminal(t->state));
-			pools_add_scalars(&used, &t->used);
+			resource_set_add_scalars(&used, &t->used);
 		}
 	}
 	list_each(&f->offers, it)
-		pools_add_scalars(&offered, &list_entry(it, struct offer, framework_link)->r);
-	same_pools(&used, &f->used);
-	same_pools(&offered, &f->offered);
+		resource_set_add_scalars(&offered,
+					 &list_entry(it, struct offer, framework_link)->r);
+	same_resource_set(&used, &f->used);
+	same_resource_set(&offered, &f->offered);
 	EQ_INT(f->session != NULL, f->sm.state == FRAMEWORK_ACTIVE);
-	pools_fini(&used);
-	pools_fini(&offered);
+	resource_set_fini(&used);
+	resource_set_fini(&offered);
 }
 
 static void check(struct sim *s)
@@ -730,7 +736,7 @@ static void sim_fini(struct sim *s)
 			task_drop(&s->agents[i].tasks[k]);
 		for (size_t k = 0; k < ARRAY_LEN(s->agents[i].operations); k++)
 			blob_fini(&s->agents[i].operations[k]);
-		pools_fini(&s->agents[i].total);
+		resource_set_fini(&s->agents[i].total);
 	}
 	for (size_t i = 0; i < SCHEDS; i++)
 		if (s->scheds[i].connected)

@@ -266,16 +266,16 @@ void mesos_each_agent(struct mesos *ms, bool (*fn)(void *arg, const mesos_v1_Age
 		return;
 	list_each(&ms->model->agent_list, it) {
 		const struct agent *a = list_entry(it, struct agent, link);
-		struct pools left;
+		struct resource_set left;
 		struct resources total = { 0 }, free_part = { 0 };
 		if (a->sm.state != AGENT_ACTIVE || !more)
 			continue;
 		allocator_agent_free(ms->model->alloc, a->slot, &left);
-		pools_total(&left, &free_part);
-		pools_total(&a->offered, &free_part);
-		pools_total(allocator_agent_total(ms->model->alloc, a->slot), &total);
+		resource_set_total(&left, &free_part);
+		resource_set_total(&a->offered, &free_part);
+		resource_set_total(allocator_agent_total(ms->model->alloc, a->slot), &total);
 		more = fn(arg, a->info, &total, &free_part);
-		pools_fini(&left);
+		resource_set_fini(&left);
 		resources_fini(&total);
 		resources_fini(&free_part);
 	}
@@ -311,17 +311,17 @@ void mesos_agent_use(struct mesos *ms, const char *agent_id, int64_t *out_cpus, 
 {
 	const struct agent *a = ms->model ? agents_find(ms->model, agent_id) : NULL;
 	struct resources total = { 0 }, used = { 0 };
-	struct pools held = { 0 };
+	struct resource_set held = { 0 };
 	if (a && a->slot != ALLOC_NONE) {
-		pools_total(allocator_agent_total(ms->model->alloc, a->slot), &total);
+		resource_set_total(allocator_agent_total(ms->model->alloc, a->slot), &total);
 		agents_used(a, &held);
-		pools_total(&held, &used);
+		resource_set_total(&held, &used);
 	}
 	*out_cpus = total.cpus_milli;
 	*out_mem = total.mem_milli;
 	*out_cpus_used = used.cpus_milli;
 	*out_mem_used = used.mem_milli;
-	pools_fini(&held);
+	resource_set_fini(&held);
 	resources_fini(&total);
 	resources_fini(&used);
 }
@@ -329,16 +329,16 @@ void mesos_agent_use(struct mesos *ms, const char *agent_id, int64_t *out_cpus, 
 bool mesos_agent_spare(struct mesos *ms, const char *agent_id, struct resources *out)
 {
 	const struct agent *a = ms->model ? agents_find(ms->model, agent_id) : NULL;
-	struct pools left = { 0 };
+	struct resource_set left = { 0 };
 	*out = (struct resources){ 0 };
 	if (!a || a->sm.state != AGENT_ACTIVE || a->slot == ALLOC_NONE)
 		return false;
 	allocator_agent_free(ms->model->alloc, a->slot, &left);
-	pools_add(&left, &a->offered);
-	const struct resources *free_ = pools_find(&left, "*");
+	resource_set_add(&left, &a->offered);
+	const struct resources *free_ = resource_set_find(&left, "*");
 	if (free_)
 		resources_copy(out, free_);
-	pools_fini(&left);
+	resource_set_fini(&left);
 	return true;
 }
 

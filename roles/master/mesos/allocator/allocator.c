@@ -10,16 +10,17 @@
 
 /* ---- amounts ---- */
 
-/* Sums the pools, except shared volumes, which many frameworks may hold: see shared.c. */
-static void sum(struct allocator *a, const struct pools *p, struct vec *all, struct vec *plain)
+/* Sums the entries, except shared volumes, which many frameworks may hold: see shared.c. */
+static void sum(struct allocator *a, const struct resource_set *p, struct vec *all,
+		struct vec *plain)
 {
 	*all = *plain = (struct vec){ 0 };
 	for (size_t i = 0; i < p->count; i++) {
 		struct vec v = alloc_vec(a, &p->v[i].r);
-		if (pool_shared(&p->v[i]))
+		if (entry_shared(&p->v[i]))
 			continue;
 		vec_add(all, &v, 1);
-		if (pool_plain(&p->v[i]))
+		if (entry_plain(&p->v[i]))
 			vec_add(plain, &v, 1);
 	}
 }
@@ -41,7 +42,7 @@ static struct alloc_agent *agent_get(const struct allocator *a, uint32_t agent)
 	return &a->agents[agent];
 }
 
-static void reserve(struct allocator *a, const struct pool *p, int sign)
+static void reserve(struct allocator *a, const struct resource_entry *p, int sign)
 {
 	struct vec v = alloc_vec(a, &p->r);
 	uint32_t role = alloc_role_get(a, p->role);
@@ -52,16 +53,17 @@ static void reserve(struct allocator *a, const struct pool *p, int sign)
 }
 
 /* Adds `p` to the sums of the agent and the cluster, or subtracts it (sign -1). */
-static void total_add(struct allocator *a, struct alloc_agent *ag, const struct pools *p, int sign)
+static void total_add(struct allocator *a, struct alloc_agent *ag, const struct resource_set *p,
+		      int sign)
 {
 	struct vec all, plain;
 	sum(a, p, &all, &plain);
 	vec_add(&a->total, &all, sign);
 	left_add(a, ag, &all, &plain, sign);
 	for (size_t i = 0; i < p->count; i++) {
-		if (strcmp(p->v[i].role, "*") != 0 && !pool_revocable(&p->v[i]))
+		if (strcmp(p->v[i].role, "*") != 0 && !entry_revocable(&p->v[i]))
 			reserve(a, &p->v[i], sign);
-		if (pool_shared(&p->v[i])) {
+		if (entry_shared(&p->v[i])) {
 			struct vec v = alloc_vec(a, &p->v[i].r);
 			vec_add(&a->total, &v, sign);
 		}
@@ -75,7 +77,7 @@ static void find_gpus(struct alloc_agent *ag)
 		ag->has_gpus |= ag->total.v[i].r.gpus_milli > 0;
 }
 
-uint32_t allocator_agent_add(struct allocator *a, const struct pools *total)
+uint32_t allocator_agent_add(struct allocator *a, const struct resource_set *total)
 {
 	uint32_t at = a->agent_hint;
 	while (at < a->agent_count && a->agents[at].used)
@@ -88,21 +90,21 @@ uint32_t allocator_agent_add(struct allocator *a, const struct pools *total)
 	struct alloc_agent *ag = &a->agents[at];
 	*ag = (struct alloc_agent){ .used = true, .active = true, .dirty = ag->dirty, .held_back = ag->held_back,
 				    .last_client = ALLOC_NONE };
-	pools_copy(&ag->total, total);
+	resource_set_copy(&ag->total, total);
 	total_add(a, ag, &ag->total, 1);
 	find_gpus(ag);
 	alloc_mark(a, at);
 	return at;
 }
 
-void allocator_agent_resize(struct allocator *a, uint32_t agent, const struct pools *total)
+void allocator_agent_resize(struct allocator *a, uint32_t agent, const struct resource_set *total)
 {
 	struct alloc_agent *ag = agent_get(a, agent);
-	struct pools copy;
-	pools_copy(&copy, total);
+	struct resource_set copy;
+	resource_set_copy(&copy, total);
 	total_add(a, ag, &copy, 1);            /* add first, so that no role is dropped briefly */
 	total_add(a, ag, &ag->total, -1);
-	pools_fini(&ag->total);
+	resource_set_fini(&ag->total);
 	ag->total = copy;
 	find_gpus(ag);
 	alloc_mark(a, agent);
@@ -139,23 +141,26 @@ void allocator_agent_renew(struct allocator *a, uint32_t agent)
 void allocator_agent_remove(struct allocator *a, uint32_t agent)
 {
 	struct alloc_agent *ag = agent_get(a, agent);
-	assert(pools_empty(&ag->allocated));
+	assert(resource_set_empty(&ag->allocated));
 	total_add(a, ag, &ag->total, -1);
 	refusals_drop(a, agent);
-	pools_fini(&ag->total);
-	pools_fini(&ag->allocated);
+	resource_set_fini(&ag->total);
+	resource_set_fini(&ag->allocated);
 	/* may still be in those lists */
 	*ag = (struct alloc_agent){ .dirty = ag->dirty, .held_back = ag->held_back };
 	a->agent_hint = MIN(a->agent_hint, agent);
 }
 
-const struct pools *allocator_agent_total(const struct allocator *a, uint32_t agent) { return &agent_get(a, agent)->total; }
+const struct resource_set *allocator_agent_total(const struct allocator *a, uint32_t agent)
+{
+	return &agent_get(a, agent)->total;
+}
 
-void allocator_agent_free(const struct allocator *a, uint32_t agent, struct pools *out)
+void allocator_agent_free(const struct allocator *a, uint32_t agent, struct resource_set *out)
 {
 	const struct alloc_agent *ag = agent_get(a, agent);
-	pools_copy(out, &ag->total);
-	pools_sub_part(out, &ag->allocated);
+	resource_set_copy(out, &ag->total);
+	resource_set_sub_part(out, &ag->allocated);
 }
 
 /* ---- frameworks ---- */
@@ -317,7 +322,8 @@ void allocator_ask(struct allocator *a, allocator_asks *fn, void *arg)
 
 /* ---- resources ---- */
 
-static void hold(struct allocator *a, uint32_t node, uint32_t agent, const struct pools *r, int sign, bool offered)
+static void hold(struct allocator *a, uint32_t node, uint32_t agent, const struct resource_set *r,
+		 int sign, bool offered)
 {
 	struct vec all, plain;
 	sum(a, r, &all, &plain);
@@ -325,13 +331,14 @@ static void hold(struct allocator *a, uint32_t node, uint32_t agent, const struc
 	quotas_consume(a, a->nodes[node].role, &plain, sign);
 	left_add(a, agent_get(a, agent), &all, &plain, -sign);
 	for (size_t i = 0; i < r->count; i++)
-		if (pool_shared(&r->v[i]))
+		if (entry_shared(&r->v[i]))
 			shared_hold(a, node, agent, &r->v[i], sign);
 }
 
-void alloc_hold(struct allocator *a, uint32_t node, uint32_t agent, const struct pools *r, bool offered)
+void alloc_hold(struct allocator *a, uint32_t node, uint32_t agent, const struct resource_set *r,
+		bool offered)
 {
-	pools_add(&agent_get(a, agent)->allocated, r);
+	resource_set_add(&agent_get(a, agent)->allocated, r);
 	hold(a, node, agent, r, 1, offered);
 }
 
@@ -345,18 +352,19 @@ static uint32_t holder(struct allocator *a, uint32_t fw, const char *role)
 	return client == ALLOC_NONE ? a->roles[at].own : client;
 }
 
-void allocator_take(struct allocator *a, uint32_t fw, const char *role, uint32_t agent, const struct pools *r)
+void allocator_take(struct allocator *a, uint32_t fw, const char *role, uint32_t agent,
+		    const struct resource_set *r)
 {
 	alloc_hold(a, client_get(a, fw, alloc_role_get(a, role)), agent, r, false);
 }
 
-void allocator_recover(struct allocator *a, uint32_t fw, const char *role, uint32_t agent, const struct pools *r,
-		       int64_t refuse_us, int64_t now_us)
+void allocator_recover(struct allocator *a, uint32_t fw, const char *role, uint32_t agent,
+		       const struct resource_set *r, int64_t refuse_us, int64_t now_us)
 {
 	uint32_t node = holder(a, fw, role), at = a->nodes[node].role;
-	pools_sub_part(&agent_get(a, agent)->allocated, r);
+	resource_set_sub_part(&agent_get(a, agent)->allocated, r);
 	hold(a, node, agent, r, -1, false);
-	if (refuse_us > 0 && !pools_empty(r) && a->nodes[node].fw != ALLOC_NONE)
+	if (refuse_us > 0 && !resource_set_empty(r) && a->nodes[node].fw != ALLOC_NONE)
 		refusals_put(a, agent, node, r, refuse_us, now_us);
 	if (fw != ALLOC_NONE)
 		clients_settle(a, alloc_framework(a, fw));
@@ -365,16 +373,18 @@ void allocator_recover(struct allocator *a, uint32_t fw, const char *role, uint3
 	alloc_mark(a, agent);
 }
 
-void allocator_convert(struct allocator *a, uint32_t fw, const char *role, uint32_t agent, const struct pools *from, const struct pools *to)
+void allocator_convert(struct allocator *a, uint32_t fw, const char *role, uint32_t agent,
+		       const struct resource_set *from, const struct resource_set *to)
 {
 	struct alloc_agent *ag = agent_get(a, agent);
 	uint32_t node = fw == ALLOC_NONE ? ALLOC_NONE : holder(a, fw, role);
 	total_add(a, ag, to, 1);
 	total_add(a, ag, from, -1);
-	pools_sub(&ag->total, from);
-	pools_add(&ag->total, to);
+	resource_set_sub(&ag->total, from);
+	resource_set_add(&ag->total, to);
 	if (node != ALLOC_NONE) {
-		pools_sub_part(&ag->allocated, from);      /* first: a grown volume keeps its identity */
+		/* first: a grown volume keeps its identity */
+		resource_set_sub_part(&ag->allocated, from);
 		alloc_hold(a, node, agent, to, false);
 		hold(a, node, agent, from, -1, false);
 	}
@@ -398,11 +408,11 @@ void allocator_free(struct allocator *a)
 	if (!a)
 		return;
 	for (; a->out_at < a->out_count; a->out_at++)      /* uncollected offers */
-		pools_fini(&a->out[a->out_at].r);
+		resource_set_fini(&a->out[a->out_at].r);
 	for (uint32_t i = 0; i < a->agent_count; i++) {
 		refusals_drop(a, i);
-		pools_fini(&a->agents[i].total);
-		pools_fini(&a->agents[i].allocated);
+		resource_set_fini(&a->agents[i].total);
+		resource_set_fini(&a->agents[i].allocated);
 	}
 	for (uint32_t i = 0; i < a->framework_count; i++) {
 		alloc_minimums_forget(a, &a->frameworks[i]);

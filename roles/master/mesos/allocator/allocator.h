@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include "roles/mesos/pools.h"
+#include "roles/mesos/resource_set.h"
 
 #define ALLOC_NONE UINT32_MAX
 #define ALLOC_REFUSE_MAX_US (365 * DAY)        /* longer filters are capped, as in Mesos */
@@ -27,8 +27,8 @@ struct allocator *allocator_new(void);
 void allocator_free(struct allocator *a);
 
 /* ---- agents ---- */
-uint32_t allocator_agent_add(struct allocator *a, const struct pools *total);
-void allocator_agent_resize(struct allocator *a, uint32_t agent, const struct pools *total);
+uint32_t allocator_agent_add(struct allocator *a, const struct resource_set *total);
+void allocator_agent_resize(struct allocator *a, uint32_t agent, const struct resource_set *total);
 /* Inactive agents are not offered, but their allocations still count. A new agent is active. */
 void allocator_agent_activate(struct allocator *a, uint32_t agent, bool active);
 /* Agents that are not on the operator's whitelist are never offered. A new agent is listed. */
@@ -40,12 +40,12 @@ void allocator_agent_remote(struct allocator *a, uint32_t agent, bool remote);
 /* Drops all refusals of an agent, after its attributes or host name changed. */
 void allocator_agent_renew(struct allocator *a, uint32_t agent);
 /* The result is valid until the next change. */
-const struct pools *allocator_agent_total(const struct allocator *a, uint32_t agent);
+const struct resource_set *allocator_agent_total(const struct allocator *a, uint32_t agent);
 /*
  * Computes the total minus what is offered or allocated, including shared volumes in use. The
  * caller releases *out.
  */
-void allocator_agent_free(const struct allocator *a, uint32_t agent, struct pools *out);
+void allocator_agent_free(const struct allocator *a, uint32_t agent, struct resource_set *out);
 
 /* ---- frameworks ---- */
 /* `name` breaks ties (the framework's id); copied. A new framework is inactive and has no role. */
@@ -83,19 +83,21 @@ void allocator_framework_minimum(struct allocator *a, uint32_t fw, const char *r
 
 /* ---- resources ---- */
 /* Records resources that a framework already uses (tasks an agent reports), even if not free. */
-void allocator_take(struct allocator *a, uint32_t fw, const char *role, uint32_t agent, const struct pools *r);
+void allocator_take(struct allocator *a, uint32_t fw, const char *role, uint32_t agent,
+		    const struct resource_set *r);
 /*
  * Releases resources of a framework. If refuse_us > 0, it is not offered them or a subset on this
  * agent for that long. fw may be ALLOC_NONE if the framework is gone.
  */
-void allocator_recover(struct allocator *a, uint32_t fw, const char *role, uint32_t agent, const struct pools *r,
-		       int64_t refuse_us, int64_t now_us);
+void allocator_recover(struct allocator *a, uint32_t fw, const char *role, uint32_t agent,
+		       const struct resource_set *r, int64_t refuse_us, int64_t now_us);
 /*
  * Converts resources atomically: a reservation, a volume, a resize. fw holds `from` (in an offer or
  * a task) before and `to` afterwards; with ALLOC_NONE, `from` is free. The agent's total must
  * contain `from`.
  */
-void allocator_convert(struct allocator *a, uint32_t fw, const char *role, uint32_t agent, const struct pools *from, const struct pools *to);
+void allocator_convert(struct allocator *a, uint32_t fw, const char *role, uint32_t agent,
+		       const struct resource_set *from, const struct resource_set *to);
 
 /* ---- operator settings ---- */
 /*
@@ -151,7 +153,7 @@ struct alloc_why allocator_why(struct allocator *a, uint32_t fw, const char *rol
 struct alloc_offer {
 	uint32_t framework, agent;
 	const char *role;            /* borrowed from the allocator */
-	struct pools r;              /* counts as allocated from now on */
+	struct resource_set r;       /* counts as allocated from now on */
 };
 /*
  * allocator_run makes all possible offers. allocator_next returns them one at a time, then false;

@@ -2,7 +2,7 @@
 /*
  * Declarations shared by the allocator's files. Agents, roles and the nodes of the line (the offer
  * order) have dense numbers. Amounts that are compared often are vectors of scalars; everything
- * else stays in struct pools.
+ * else stays in struct resource_set.
  *
  * The line is a tree. A role's node has a child for each subrole and one child for its own
  * frameworks ("." in Mesos, so that they compete with the subroles). That child holds the clients;
@@ -66,7 +66,7 @@ struct refusal {
 
 /* A set of refused resources, often shared by many refusals. */
 struct refused {
-	struct pools r;
+	struct resource_set r;
 	uint32_t refs;                 /* 0: unused slot */
 	uint32_t visit;                /* the visit for which `covers` is cached */
 	bool covers;                   /* r contains all of the agent's free resources */
@@ -81,7 +81,7 @@ struct alloc_wake {
 struct alloc_agent {
 	bool used, active, unlisted, remote, has_gpus, dirty, held_back;
 	struct alloc_wake *wake;       /* owned; NULL if no refusal will expire */
-	struct pools total, allocated;
+	struct resource_set total, allocated;
 	struct vec left;               /* negative if overcommitted */
 	struct vec plain_left;         /* the unreserved, non-revocable part of `left` */
 	struct refusal *refusals;
@@ -168,7 +168,7 @@ struct allocator {
 	void *asks_arg;
 	/* State of a run: */
 	uint32_t visit;
-	struct pool *parts;              /* scratch space for a subset of free resources */
+	struct resource_entry *parts;    /* scratch space for a subset of free resources */
 	size_t part_cap;
 	struct refusal *late;            /* scratch space for an agent's expired refusals */
 	size_t late_cap;
@@ -176,11 +176,17 @@ struct allocator {
 	size_t out_count, out_cap, out_at;
 };
 
-static inline bool pool_shared(const struct pool *p) { return p->kind && p->kind->shared; }
-static inline bool pool_revocable(const struct pool *p) { return p->kind && p->kind->revocable; }
-static inline bool pool_whole(const struct pool *p) { return p->kind && p->kind->whole; }
-/* Whether the pool is unreserved and neither revocable nor shared: quota applies to these. */
-static inline bool pool_plain(const struct pool *p)
+static inline bool entry_shared(const struct resource_entry *p)
+{
+	return p->kind && p->kind->shared;
+}
+static inline bool entry_revocable(const struct resource_entry *p)
+{
+	return p->kind && p->kind->revocable;
+}
+static inline bool entry_whole(const struct resource_entry *p) { return p->kind && p->kind->whole; }
+/* Whether the entry is unreserved and neither revocable nor shared: quota applies to these. */
+static inline bool entry_plain(const struct resource_entry *p)
 {
 	return p->role[0] == '*' && p->role[1] == '\0' && !(p->kind && (p->kind->revocable || p->kind->shared));
 }
@@ -207,7 +213,8 @@ void alloc_node_remove(struct allocator *a, uint32_t node);
 /* ALLOC_NONE if not in the role */
 uint32_t alloc_client(const struct allocator *a, uint32_t fw, const char *role);
 /* Allocates r on the agent to `node`, a client or a role's own node. offered: as an offer. */
-void alloc_hold(struct allocator *a, uint32_t node, uint32_t agent, const struct pools *r, bool offered);
+void alloc_hold(struct allocator *a, uint32_t node, uint32_t agent, const struct resource_set *r,
+		bool offered);
 
 /* ---- line.c: the offer order ---- */
 uint32_t line_add(struct allocator *a, uint32_t parent, const char *name);
@@ -224,11 +231,13 @@ double line_share(const struct allocator *a, const struct vec *held);   /* by th
 
 /* ---- shared.c ---- */
 /* the node and its ancestors */
-void shared_hold(struct allocator *a, uint32_t node, uint32_t agent, const struct pool *p, int sign);
+void shared_hold(struct allocator *a, uint32_t node, uint32_t agent, const struct resource_entry *p,
+		 int sign);
 void shared_forget(struct allocator *a, uint32_t node);                 /* before removing the node */
 
 /* ---- refusals.c ---- */
-void refusals_put(struct allocator *a, uint32_t agent, uint32_t client, const struct pools *r, int64_t refuse_us, int64_t now_us);
+void refusals_put(struct allocator *a, uint32_t agent, uint32_t client,
+		  const struct resource_set *r, int64_t refuse_us, int64_t now_us);
 /* cancels all refusals by the client */
 void refusals_forget(struct allocator *a, uint32_t client);
 /* removes all refusals of the agent */
@@ -237,9 +246,11 @@ void refusals_expire(struct allocator *a, int64_t now_us);
 /* Starts a visit of the agent: points a->marks[client] at each client's refusal of it. */
 void refusals_mark(struct allocator *a, uint32_t agent, int64_t now_us);
 struct refusal *refusals_find(const struct allocator *a, const struct alloc_agent *ag, uint32_t client);
-bool refusals_cover(struct allocator *a, struct alloc_agent *ag, const struct refusal *f, const struct pools *free_part);
+bool refusals_cover(struct allocator *a, struct alloc_agent *ag, const struct refusal *f,
+		    const struct resource_set *free_part);
 /* Returns when the client's last active refusal that covers `part` expires, or 0 if none. */
-int64_t refusals_until(const struct allocator *a, uint32_t agent, uint32_t client, const struct pools *part);
+int64_t refusals_until(const struct allocator *a, uint32_t agent, uint32_t client,
+		       const struct resource_set *part);
 void refusals_offered(struct allocator *a, uint32_t agent, uint32_t client);    /* drops the client's earlier refusal */
 
 /* ---- quota.c ---- */
@@ -263,14 +274,16 @@ void quotas_release(struct allocator *a, int64_t now_us);               /* revis
 
 /* ---- run.c: what a framework may have ---- */
 bool alloc_fits(const struct alloc_framework *f, const struct alloc_agent *ag);
-bool alloc_may_have(const struct alloc_framework *f, const char *role, const struct pool *p);
+bool alloc_may_have(const struct alloc_framework *f, const char *role,
+		    const struct resource_entry *p);
 /*
  * Reduces the view `p` to `allowed` and deducts it. An indivisible disk is kept or dropped whole.
  */
-void alloc_cut(struct allocator *a, struct pool *p, struct vec *allowed);
+void alloc_cut(struct allocator *a, struct resource_entry *p, struct vec *allowed);
 
 /* ---- minimum.c ---- */
 bool alloc_minimum_met(const struct amount_min *any_of, size_t count, const struct vec *scalars, uint64_t ports);
 /* Whether `p` meets the minimum. A shared volume alone does not: it could be offered forever. */
-bool alloc_worth_offering(struct allocator *a, const struct alloc_framework *f, const char *role, const struct pools *p);
+bool alloc_worth_offering(struct allocator *a, const struct alloc_framework *f, const char *role,
+			  const struct resource_set *p);
 void alloc_minimums_forget(struct allocator *a, struct alloc_framework *f);

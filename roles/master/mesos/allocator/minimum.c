@@ -15,7 +15,8 @@ bool alloc_minimum_met(const struct amount_min *any_of, size_t count, const stru
 	return count == 0;
 }
 
-bool alloc_worth_offering(struct allocator *a, const struct alloc_framework *f, const char *role, const struct pools *p)
+bool alloc_worth_offering(struct allocator *a, const struct alloc_framework *f, const char *role,
+			  const struct resource_set *p)
 {
 	struct vec scalars = { 0 };
 	uint64_t ports = 0;
@@ -24,7 +25,7 @@ bool alloc_worth_offering(struct allocator *a, const struct alloc_framework *f, 
 		struct vec v = alloc_vec(a, &p->v[i].r);
 		vec_add(&scalars, &v, 1);
 		ports += resources_port_count(&p->v[i].r);
-		some |= !pool_shared(&p->v[i]) && !resources_empty(&p->v[i].r);
+		some |= !entry_shared(&p->v[i]) && !resources_empty(&p->v[i].r);
 	}
 	for (size_t i = 0; i < f->minimum_count; i++)
 		if (strcmp(f->minimums[i].role, role) == 0)

@@ -42,10 +42,13 @@ int64_t allocator_due_us(const struct allocator *a)
 
 /* ---- refused resources ---- */
 
-static bool same(const struct pools *x, const struct pools *y) { return pools_contains(x, y) && pools_contains(y, x); }
+static bool same(const struct resource_set *x, const struct resource_set *y)
+{
+	return resource_set_contains(x, y) && resource_set_contains(y, x);
+}
 
 /* Returns a slot that holds `r`. Searches only the last 8 slots: older ones rarely match. */
-static uint32_t refused_put(struct alloc_agent *ag, const struct pools *r)
+static uint32_t refused_put(struct alloc_agent *ag, const struct resource_set *r)
 {
 	uint32_t unused = ag->refused_count;
 	for (uint32_t i = ag->refused_count, tries = 0; i-- > 0 && tries < 8; tries++) {
@@ -61,7 +64,7 @@ static uint32_t refused_put(struct alloc_agent *ag, const struct pools *r)
 		ag->refused_count++;
 	}
 	ag->refused[unused] = (struct refused){ 0 };
-	pools_copy(&ag->refused[unused].r, r);
+	resource_set_copy(&ag->refused[unused].r, r);
 	return unused;
 }
 
@@ -69,7 +72,7 @@ static void refused_unref(struct alloc_agent *ag, uint32_t what)
 {
 	if (--ag->refused[what].refs > 0)
 		return;
-	pools_fini(&ag->refused[what].r);
+	resource_set_fini(&ag->refused[what].r);
 	while (ag->refused_count > 0 && ag->refused[ag->refused_count - 1].refs == 0)
 		ag->refused_count--;
 }
@@ -95,7 +98,8 @@ static void remove_at(struct allocator *a, struct alloc_agent *ag, uint32_t at)
 	ag->refusals[at] = ag->refusals[--ag->refusal_count];
 }
 
-void refusals_put(struct allocator *a, uint32_t agent, uint32_t client, const struct pools *r, int64_t refuse_us, int64_t now_us)
+void refusals_put(struct allocator *a, uint32_t agent, uint32_t client,
+		  const struct resource_set *r, int64_t refuse_us, int64_t now_us)
 {
 	struct alloc_agent *ag = &a->agents[agent];
 	uint32_t again = ag->last_client == client ? ag->last_again : 0, what = refused_put(ag, r);
@@ -192,23 +196,26 @@ struct refusal *refusals_find(const struct allocator *a, const struct alloc_agen
 	return a->marks[client].visit == a->visit ? &ag->refusals[a->marks[client].refusal] : NULL;
 }
 
-bool refusals_cover(struct allocator *a, struct alloc_agent *ag, const struct refusal *f, const struct pools *free_part)
+bool refusals_cover(struct allocator *a, struct alloc_agent *ag, const struct refusal *f,
+		    const struct resource_set *free_part)
 {
 	struct refused *q = &ag->refused[f->what];
 	if (q->visit != a->visit) {
-		q->covers = pools_contains(&q->r, free_part);
+		q->covers = resource_set_contains(&q->r, free_part);
 		q->visit = a->visit;
 	}
 	return q->covers;
 }
 
-int64_t refusals_until(const struct allocator *a, uint32_t agent, uint32_t client, const struct pools *part)
+int64_t refusals_until(const struct allocator *a, uint32_t agent, uint32_t client,
+		       const struct resource_set *part)
 {
 	const struct alloc_agent *ag = &a->agents[agent];
 	int64_t until_us = 0;
 	for (uint32_t i = 0; i < ag->refusal_count; i++) {
 		const struct refusal *f = &ag->refusals[i];
-		if (f->client == client && !f->over && f->until_us > until_us && current(a, f) && pools_contains(&ag->refused[f->what].r, part))
+		if (f->client == client && !f->over && f->until_us > until_us && current(a, f) &&
+		    resource_set_contains(&ag->refused[f->what].r, part))
 			until_us = f->until_us;
 	}
 	return until_us;

@@ -15,15 +15,16 @@ struct agent_look {
 	bool first;                    /* first stage: only for unmet guarantees */
 	bool shared_gone;              /* its shared volumes have been offered in this run */
 	bool open;                     /* some free resources are unreserved */
-	struct pools left;             /* the free resources */
-	struct pools part;             /* what the client may have: a view in a->parts */
+	struct resource_set left;      /* the free resources */
+	struct resource_set part;      /* what the client may have: a view in a->parts */
 	bool whole;                    /* `part` is all of `left` */
 	uint32_t client;               /* the framework that gets the offer; ALLOC_NONE: none */
 };
 
 /* ---- what a client may have ---- */
 
-bool alloc_may_have(const struct alloc_framework *f, const char *role, const struct pool *p)
+bool alloc_may_have(const struct alloc_framework *f, const char *role,
+		    const struct resource_entry *p)
 {
 	if (!role_name_may_have(role, p->role) || resources_empty(&p->r))
 		return false;
@@ -38,10 +39,10 @@ static int64_t cut_one(int64_t have, int64_t *allowed)
 	return got;
 }
 
-void alloc_cut(struct allocator *a, struct pool *p, struct vec *allowed)
+void alloc_cut(struct allocator *a, struct resource_entry *p, struct vec *allowed)
 {
 	struct vec v = alloc_vec(a, &p->r);
-	if (pool_whole(p) && !vec_covers(allowed, &v)) {
+	if (entry_whole(p) && !vec_covers(allowed, &v)) {
 		p->r = (struct resources){ 0 };
 		return;
 	}
@@ -64,7 +65,7 @@ static bool cut_to_quota(struct allocator *a, struct agent_look *k, uint32_t rol
 	struct vec plain = { 0 };
 	for (size_t i = 0; i < k->part.count; i++) {
 		struct vec v = alloc_vec(a, &k->part.v[i].r);
-		if (pool_plain(&k->part.v[i]))
+		if (entry_plain(&k->part.v[i]))
 			vec_add(&plain, &v, 1);
 	}
 	struct vec allowed;
@@ -75,7 +76,7 @@ static bool cut_to_quota(struct allocator *a, struct agent_look *k, uint32_t rol
 	quotas_hold_back(a, k->agent);
 	k->whole = false;
 	for (size_t i = 0; i < k->part.count; i++)
-		if (pool_plain(&k->part.v[i]))
+		if (entry_plain(&k->part.v[i]))
 			alloc_cut(a, &k->part.v[i], &allowed);
 	return true;
 }
@@ -84,9 +85,10 @@ static void view(struct allocator *a, struct agent_look *k, const struct alloc_f
 {
 	size_t n = 0;
 	for (size_t i = 0; i < k->left.count; i++)
-		if (alloc_may_have(f, role, &k->left.v[i]) && !(k->shared_gone && pool_shared(&k->left.v[i])))
+		if (alloc_may_have(f, role, &k->left.v[i]) &&
+		    !(k->shared_gone && entry_shared(&k->left.v[i])))
 			a->parts[n++] = k->left.v[i];
-	k->part = (struct pools){ a->parts, n };
+	k->part = (struct resource_set){ a->parts, n };
 	k->whole = n == k->left.count;
 }
 
@@ -115,7 +117,8 @@ static bool eligible(struct allocator *a, struct agent_look *k, const struct all
 static bool known(struct allocator *a, const struct agent_look *k, const struct refusal *f)
 {
 	struct alloc_agent *ag = &a->agents[k->agent];
-	return refusals_cover(a, ag, f, &k->left) || pools_contains(&ag->refused[f->what].r, &k->part);
+	return refusals_cover(a, ag, f, &k->left) ||
+	       resource_set_contains(&ag->refused[f->what].r, &k->part);
 }
 
 static bool try_client(struct allocator *a, struct agent_look *k, uint32_t client)
@@ -201,25 +204,25 @@ static bool pick_late(struct allocator *a, struct agent_look *k)
 
 /* ---- making an offer ---- */
 
-static void part_copy(struct agent_look *k, struct pools *out)
+static void part_copy(struct agent_look *k, struct resource_set *out)
 {
-	*out = (struct pools){ 0 };
+	*out = (struct resource_set){ 0 };
 	if (k->whole) {
-		*out = pools_move(&k->left);
+		*out = resource_set_move(&k->left);
 		return;
 	}
 	for (size_t i = 0; i < k->part.count; i++)
 		if (!resources_empty(&k->part.v[i].r))
-			pools_put_pool(out, &k->part.v[i]);
+			resource_set_put_entry(out, &k->part.v[i]);
 }
 
 static void give(struct allocator *a, struct agent_look *k)
 {
 	struct alloc_node *x = &a->nodes[k->client];
-	struct pools r;
+	struct resource_set r;
 	part_copy(k, &r);
 	for (size_t i = 0; i < r.count; i++)
-		k->shared_gone |= pool_shared(&r.v[i]);
+		k->shared_gone |= entry_shared(&r.v[i]);
 	refusals_offered(a, k->agent, k->client);
 	alloc_hold(a, k->client, k->agent, &r, true);
 	ARRAY_GROW(a->out, a->out_count, a->out_cap, 16);
@@ -237,7 +240,7 @@ static bool nothing_left(const struct allocator *a, const struct alloc_agent *ag
 static bool look_once(struct allocator *a, struct agent_look *k, int64_t now_us)
 {
 	refusals_mark(a, k->agent, now_us);
-	pools_less(&k->left, &a->agents[k->agent].total, &a->agents[k->agent].allocated);
+	resource_set_less(&k->left, &a->agents[k->agent].total, &a->agents[k->agent].allocated);
 	k->open = false;
 	for (size_t i = 0; i < k->left.count; i++)
 		k->open |= strcmp(k->left.v[i].role, "*") == 0 && !resources_empty(&k->left.v[i].r);
@@ -246,7 +249,7 @@ static bool look_once(struct allocator *a, struct agent_look *k, int64_t now_us)
 	bool found = walk(a, k, 0) || pick_late(a, k);
 	if (found)
 		give(a, k);
-	pools_fini(&k->left);
+	resource_set_fini(&k->left);
 	return found;
 }
 

@@ -7,12 +7,13 @@
 
 #include "roles/master/mesos/allocator/allocator_int.h"
 
-static char *key_of(uint32_t node, uint32_t agent, const struct pool *p)
+static char *key_of(uint32_t node, uint32_t agent, const struct resource_entry *p)
 {
 	return xasprintf("%u %u %s %s", node, agent, p->role, p->kind->volume ? p->kind->volume : "");
 }
 
-void shared_hold(struct allocator *a, uint32_t node, uint32_t agent, const struct pool *p, int sign)
+void shared_hold(struct allocator *a, uint32_t node, uint32_t agent, const struct resource_entry *p,
+		 int sign)
 {
 	struct vec v = alloc_vec(a, &p->r);
 	for (uint32_t n = node; n != 0; n = a->nodes[n].parent) {

@@ -95,7 +95,7 @@ void agent_set_facts(struct model *m, struct agent *a, const struct agent_facts 
 	arena_fini(&old);
 }
 
-static void slot_put(struct model *m, struct agent *a, const struct pools *total)
+static void slot_put(struct model *m, struct agent *a, const struct resource_set *total)
 {
 	if (a->slot != ALLOC_NONE) {
 		allocator_agent_resize(m->alloc, a->slot, total);
@@ -112,10 +112,11 @@ static void slot_put(struct model *m, struct agent *a, const struct pools *total
 	rules_of_agent(m, a);
 }
 
-void agent_set_total(struct model *m, struct agent *a, const struct pools *total)
+void agent_set_total(struct model *m, struct agent *a, const struct resource_set *total)
 {
-	const struct pools *known = a->slot != ALLOC_NONE ? allocator_agent_total(m->alloc, a->slot) : total;
-	if (!pools_contains(known, total) || !pools_contains(total, known))
+	const struct resource_set *known = a->slot != ALLOC_NONE ?
+		allocator_agent_total(m->alloc, a->slot) : total;
+	if (!resource_set_contains(known, total) || !resource_set_contains(total, known))
 		offers_rescind_of_agent(m, a);
 	slot_put(m, a, total);
 }
@@ -150,7 +151,7 @@ void agents_free(struct model *m, struct agent *a)
 	m->recovered_count -= a->sm.state == AGENT_RECOVERED;
 	address_drop(m, a);
 	map_remove_c(&m->agents, a->id);
-	pools_fini(&a->offered);
+	resource_set_fini(&a->offered);
 	arena_fini(&a->arena);
 	free(a->id);
 	free(a);

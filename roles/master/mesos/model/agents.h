@@ -48,7 +48,7 @@ void agents_drain_flush(struct model *m);
 /* ---- agents_read.c ---- */
 static inline bool agents_offered(const struct agent *a) { return a->sm.state == AGENT_ACTIVE && !a->life.deactivated && !a->leaving; }
 /* adds what its tasks and idle executors use */
-void agents_used(const struct agent *a, struct pools *out);
+void agents_used(const struct agent *a, struct resource_set *out);
 int64_t agents_gone_us(const struct model *m, const char *id);                    /* wall time it was marked gone, or 0 */
 mesos_v1_DrainInfo *agents_drain_info(struct arena *arena, const struct agent *a);    /* NULL: not draining */
 /* Adjusts a task update for its framework while the agent drains. */

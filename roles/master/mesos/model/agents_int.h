@@ -34,7 +34,7 @@ void agent_record(struct model *m, const struct agent_facts *f, int64_t register
 /* Copies `f` into the agent. Call maintenance_agent afterwards: the address may have changed. */
 void agent_set_facts(struct model *m, struct agent *a, const struct agent_facts *f);
 /* Sets the agent's resources in the allocator, and rescinds its offers if they changed. */
-void agent_set_total(struct model *m, struct agent *a, const struct pools *total);
+void agent_set_total(struct model *m, struct agent *a, const struct resource_set *total);
 /* Closes the agent's connection. The agent notices and registers again. */
 void agent_drop_conn(struct model *m, struct agent *a);
 /* Enables or disables offers of the agent, according to its state and operator commands. */

@@ -4,14 +4,14 @@
 #include "roles/master/mesos/model/agents_int.h"
 #include "roles/master/mesos/model/executors.h"
 
-void agents_used(const struct agent *a, struct pools *out)
+void agents_used(const struct agent *a, struct resource_set *out)
 {
 	list_each(&a->tasks, it) {
 		const struct task *t = list_entry(it, struct task, agent_link);
 		if (!t->holds)
 			continue;
-		pools_add(out, &t->used);
-		pools_add(out, &t->executor_used);
+		resource_set_add(out, &t->used);
+		resource_set_add(out, &t->executor_used);
 	}
 	executors_used(a, out);
 }

@@ -135,7 +135,7 @@ static void admit(struct model *m, struct agent *a, struct conn *conn, void *req
 {
 	struct arena arena = ARENA_INIT;
 	struct agent_facts f = facts_of(reg, a->id, conn->key);
-	struct pools total = { 0 };
+	struct resource_set total = { 0 };
 	struct err e = { 0 };
 	bool first = a->registered_us == 0, again = a->conn == conn;
 	bool away = first || a->sm.state == AGENT_RECOVERED || a->sm.state == AGENT_UNREACHABLE;
@@ -184,7 +184,7 @@ static void admit(struct model *m, struct agent *a, struct conn *conn, void *req
 	LOG(INFO, first ? "agent registered" : "agent re-registered", "id=%s ip=%s node=%s tasks=%u by=%s", a->id, a->ip, a->node,
 	    (unsigned)(reg->digest ? reg->task_count : reg->tasks_count), reg->digest ? "digest" : "list");
 	agent_recovery_check(m);
-	pools_fini(&total);
+	resource_set_fini(&total);
 	arena_fini(&arena);
 }
 
@@ -391,12 +391,12 @@ static void register_known(struct model *m, struct conn *conn, void *req, const 
 
 static int check_info(const mesos_v1_AgentInfo *info, const mesos_v1_Resource *converted, size_t converted_count, struct err *e)
 {
-	struct pools total = { 0 };
+	struct resource_set total = { 0 };
 	size_t size;
 	if (!pb_get_encoded_size(&size, mesos_v1_AgentInfo_fields, info) || size > LIMIT_AGENT_INFO_BYTES)
 		return err_set(e, E_TOOBIG, "an agent's info must not be larger than %d bytes", LIMIT_AGENT_INFO_BYTES);
 	int rc = operations_total(info->resources, info->resources_count, converted, converted_count, &total, e);
-	pools_fini(&total);
+	resource_set_fini(&total);
 	return rc;
 }
 
@@ -513,7 +513,7 @@ void agents_resources(struct model *m, struct agent *a, struct str payload)
 	struct arena arena = ARENA_INIT;
 	dcos_AgentResources msg;
 	mesos_v1_AgentInfo info = *a->info;
-	struct pools total = { 0 };
+	struct resource_set total = { 0 };
 	struct err e = { 0 };
 	int rc = pb_read(&arena, dcos_AgentResources_fields, payload, &msg, &e);
 	m->metrics.messages_update_slave++;
@@ -535,6 +535,6 @@ void agents_resources(struct model *m, struct agent *a, struct str payload)
 		m->metrics.dropped_messages++;
 		LOG(WARN, "agent's resources ignored", "id=%s error=%s", a->id, e.text);
 	}
-	pools_fini(&total);
+	resource_set_fini(&total);
 	arena_fini(&arena);
 }

@@ -13,7 +13,7 @@ struct idle {
 	struct list link;
 	struct framework *framework;           /* borrowed; see executors_framework_removed */
 	char *id, *role;
-	struct pools used;                     /* allocated, and counted in framework.used */
+	struct resource_set used;              /* allocated, and counted in framework.used */
 };
 
 static struct idle *find(const struct agent *a, const struct framework *f, const char *id)
@@ -29,18 +29,19 @@ static struct idle *find(const struct agent *a, const struct framework *f, const
 static void idle_free(struct idle *x)
 {
 	list_remove(&x->link);
-	pools_fini(&x->used);
+	resource_set_fini(&x->used);
 	free(x->role);
 	free(x->id);
 	free(x);
 }
 
-static void give_back(struct model *m, struct agent *a, struct framework *f, const char *role, struct pools *used)
+static void give_back(struct model *m, struct agent *a, struct framework *f, const char *role,
+		      struct resource_set *used)
 {
-	pools_sub_scalars(&f->used, used);
+	resource_set_sub_scalars(&f->used, used);
 	if (a->slot != ALLOC_NONE)
 		allocator_recover(m->alloc, f->slot, role, a->slot, used, 0, m->now_us);
-	pools_fini(used);
+	resource_set_fini(used);
 	publish_agent(m, a);
 	publish_framework(m, f);
 }
@@ -56,7 +57,8 @@ bool executors_idle(const struct agent *a, const struct framework *f, const char
 void executors_rest(struct task *t)
 {
 	struct idle *x = xcalloc(1, sizeof(*x));
-	*x = (struct idle){ .framework = t->framework, .id = xstrdup(t->executor_id), .role = xstrdup(t->role), .used = pools_move(&t->executor_used) };
+	*x = (struct idle){ .framework = t->framework, .id = xstrdup(t->executor_id),
+			    .role = xstrdup(t->role), .used = resource_set_move(&t->executor_used) };
 	list_push(&t->agent->idle, &x->link);
 }
 
@@ -65,7 +67,7 @@ void executors_wake(struct task *t)
 	struct idle *x = t->executor_id[0] ? find(t->agent, t->framework, t->executor_id) : NULL;
 	if (!x)
 		return;
-	pools_add(&t->executor_used, &x->used);
+	resource_set_add(&t->executor_used, &x->used);
 	idle_free(x);
 }
 
@@ -76,7 +78,8 @@ void executors_ended(struct model *m, struct agent *a, struct framework *f, cons
 		end(m, a, x);
 	list_each(&a->tasks, it) {
 		struct task *t = list_entry(it, struct task, agent_link);
-		if (t->framework == f && t->holds && strcmp(t->executor_id, id) == 0 && !pools_empty(&t->executor_used))
+		if (t->framework == f && t->holds && strcmp(t->executor_id, id) == 0 &&
+		    !resource_set_empty(&t->executor_used))
 			give_back(m, a, f, t->role, &t->executor_used);
 	}
 }
@@ -93,7 +96,9 @@ void executors_free(struct agent *a)
 		idle_free(list_entry(it, struct idle, link));
 }
 
-void executors_each_idle(const struct agent *a, void (*fn)(void *arg, const char *framework, const char *role, const char *agent, const struct pools *used),
+void executors_each_idle(const struct agent *a,
+			 void (*fn)(void *arg, const char *framework, const char *role,
+				    const char *agent, const struct resource_set *used),
 			 void *arg)
 {
 	list_each(&a->idle, it) {
@@ -115,17 +120,17 @@ void executors_framework_removed(struct model *m, struct framework *f)
 static void learn(struct model *m, struct agent *a, const dcos_AgentExecutor *from)
 {
 	struct framework *f = from->framework_id ? frameworks_find(m, from->framework_id) : NULL;
-	struct pools used = { 0 };
+	struct resource_set used = { 0 };
 	struct err e = { 0 };
 	if (!f || !from->executor_id || executors_live(a, f, from->executor_id, NULL) ||
-	    pools_from_v1(&used, from->resources, from->resources_count, &e) != 0 || pools_empty(&used))
+	    resource_set_from_v1(&used, from->resources, from->resources_count, &e) != 0 || resource_set_empty(&used))
 		return;
 	struct idle *x = xcalloc(1, sizeof(*x));
 	*x = (struct idle){ .framework = f, .id = xstrdup(from->executor_id), .used = used,
 			    .role = xstrdup(tasks_role(f, from->resources, from->resources_count)) };
 	list_push(&a->idle, &x->link);
 	allocator_take(m->alloc, f->slot, x->role, a->slot, &used);
-	pools_add_scalars(&f->used, &used);
+	resource_set_add_scalars(&f->used, &used);
 	publish_holding(m, a);
 	publish_framework(m, f);
 }
@@ -152,10 +157,10 @@ void executors_reported(struct model *m, struct agent *a, const dcos_AgentRegist
 	map_fini(&there);
 }
 
-void executors_used(const struct agent *a, struct pools *out)
+void executors_used(const struct agent *a, struct resource_set *out)
 {
 	list_each(&a->idle, it)
-		pools_add(out, &list_entry(it, struct idle, link)->used);
+		resource_set_add(out, &list_entry(it, struct idle, link)->used);
 }
 
 size_t executors_ids(const struct agent *a, const struct framework *f, struct arena *arena, mesos_v1_ExecutorID *out)

@@ -20,9 +20,11 @@ void executors_framework_removed(struct model *m, struct framework *f);
  * allocated.
  */
 void executors_reported(struct model *m, struct agent *a, const dcos_AgentRegister *reg, dcos_AgentRegistered *reply, struct arena *arena);
-void executors_used(const struct agent *a, struct pools *out);                    /* adds */
+void executors_used(const struct agent *a, struct resource_set *out);             /* adds */
 /* Visits each executor without a task, with its resources. */
-void executors_each_idle(const struct agent *a, void (*fn)(void *arg, const char *framework, const char *role, const char *agent, const struct pools *used),
+void executors_each_idle(const struct agent *a,
+			 void (*fn)(void *arg, const char *framework, const char *role,
+				    const char *agent, const struct resource_set *used),
 			 void *arg);
 /* Lists the framework's executor IDs and returns their number. out NULL: only count. */
 size_t executors_ids(const struct agent *a, const struct framework *f, struct arena *arena, mesos_v1_ExecutorID *out);

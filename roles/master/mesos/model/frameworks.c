@@ -120,8 +120,8 @@ void frameworks_free(struct model *m, struct framework *f)
 	map_remove_c(&m->frameworks, f->id);
 	map_fini(&f->tasks);
 	operations_framework_gone(f);
-	pools_fini(&f->used);
-	pools_fini(&f->offered);
+	resource_set_fini(&f->used);
+	resource_set_fini(&f->offered);
 	constraints_free(f->constraints);
 	arena_fini(&f->arena);
 	free(f->pid);

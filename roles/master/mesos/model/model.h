@@ -28,7 +28,7 @@
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/mesos/model/metrics.h"
 #include "roles/master/mesos/model/outbox.h"
-#include "roles/mesos/pools.h"
+#include "roles/mesos/resource_set.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/task_digest.h"
 
@@ -102,7 +102,7 @@ struct agent {
 	struct list tasks, offers;             /* task.agent_link, offer.agent_link */
 	struct list operations;                /* operations.c: sent there, not acknowledged */
 	struct list idle;                      /* executors without a task, see executors.c */
-	struct pools offered;
+	struct resource_set offered;
 	int64_t registered_us, reregistered_us, unreachable_us;    /* wall clock; 0: never */
 	struct deadline due;                   /* next ping, or the reconnection timeout */
 	int64_t missed_pings;
@@ -162,7 +162,7 @@ struct framework {
 	size_t completed_count;
 	struct list offers;                    /* offer.framework_link */
 	size_t fresh_offers;                   /* the last of `offers`, not sent yet */
-	struct pools used, offered;            /* scalars only, over all agents */
+	struct resource_set used, offered;     /* scalars only, over all agents */
 	int64_t registered_us, reregistered_us, unregistered_us;
 	struct deadline failover;
 	struct list past_link;                 /* model.history.frameworks */
@@ -183,7 +183,7 @@ struct offer {
 	struct framework *framework;
 	struct agent *agent;
 	char *role;
-	struct pools r;
+	struct resource_set r;
 	struct list framework_link, agent_link;
 	struct deadline timeout;
 };
@@ -204,7 +204,7 @@ struct task {
 	uint8_t uuid[16];                      /* of the last update that needs an acknowledgement */
 	bool has_uuid;
 	bool terminal_forwarded;               /* the last update was terminal: its acknowledgement ends the task */
-	struct pools used, executor_used;      /* one task of each executor holds executor_used */
+	struct resource_set used, executor_used; /* one task of each executor holds executor_used */
 	bool holds;                            /* used + executor_used are allocated */
 	bool launched;                         /* recorded and sent */
 	bool names_secrets;                    /* references secrets, resolved at launch */

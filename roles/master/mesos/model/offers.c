@@ -37,7 +37,8 @@ static void set_executors(struct arena *arena, const struct offer *o, mesos_v1_O
 	out->executor_ids_count = (pb_size_t)executors_ids(o->agent, o->framework, arena, out->executor_ids);
 	list_each(&o->agent->tasks, it) {
 		const struct task *t = list_entry(it, struct task, agent_link);
-		if (t->framework == o->framework && t->executor_id[0] && !pools_empty(&t->executor_used))
+		if (t->framework == o->framework && t->executor_id[0] &&
+		    !resource_set_empty(&t->executor_used))
 			out->executor_ids[out->executor_ids_count++].value = arena_strdup(arena, t->executor_id);
 	}
 }
@@ -54,8 +55,8 @@ static void offer_to_v1(struct arena *arena, const struct offer *o, mesos_v1_Off
 	out->framework_id->value = f->id;
 	out->agent_id = o->agent->info->id;
 	out->hostname = o->agent->info->hostname;
-	out->resources = pools_to_v1(arena, &o->r, multi ? o->role : NULL,
-				     framework_can(f, mesos_v1_FrameworkInfo_Capability_Type_RESERVATION_REFINEMENT), &count);
+	out->resources = resource_set_to_v1(arena, &o->r, multi ? o->role : NULL,
+					    framework_can(f, mesos_v1_FrameworkInfo_Capability_Type_RESERVATION_REFINEMENT), &count);
 	out->resources_count = (pb_size_t)count;
 	out->attributes = o->agent->info->attributes;
 	out->attributes_count = o->agent->info->attributes_count;
@@ -77,13 +78,13 @@ static struct offer *offer_new(struct model *m, struct alloc_offer *from)
 	*o = (struct offer){
 		.id = xasprintf("%s-O%" PRIu64, m->config.master_id, m->offers_made++),
 		.framework = m->framework_of[from->framework], .agent = m->agent_of[from->agent],
-		.role = xstrdup(from->role), .r = pools_move(&from->r),
+		.role = xstrdup(from->role), .r = resource_set_move(&from->r),
 	};
 	o->framework->counts.offers_sent++;
 	list_push(&o->framework->offers, &o->framework_link);
 	list_push(&o->agent->offers, &o->agent_link);
-	pools_add_scalars(&o->framework->offered, &o->r);
-	pools_add(&o->agent->offered, &o->r);
+	resource_set_add_scalars(&o->framework->offered, &o->r);
+	resource_set_add(&o->agent->offered, &o->r);
 	map_put_c(&m->offers, o->id, o);
 	deadline_set(&m->deadlines, &o->timeout, m->now_us + m->config.offer_timeout_us, on_timeout);
 	publish_holding(m, o->agent);
@@ -126,11 +127,11 @@ void offers_end(struct model *m, struct offer *o)
 	list_remove(&o->framework_link);
 	list_remove(&o->agent_link);
 	map_remove_c(&m->offers, o->id);
-	pools_sub_scalars(&o->framework->offered, &o->r);
-	pools_sub(&o->agent->offered, &o->r);
+	resource_set_sub_scalars(&o->framework->offered, &o->r);
+	resource_set_sub(&o->agent->offered, &o->r);
 	publish_holding(m, o->agent);
 	publish_framework(m, o->framework);
-	pools_fini(&o->r);
+	resource_set_fini(&o->r);
 	free(o->role);
 	free(o->id);
 	free(o);

@@ -75,24 +75,25 @@ static void refuse_accept(struct model *m, struct framework *f, const mesos_v1_s
  * Returns unused resources with the call's filter. Those that the call's operations created are not
  * filtered, because the framework wants them offered. Source: Mesos' master.
  */
-static void recover_rest(struct model *m, struct accepting *x, const struct pools *offered, int64_t refuse_us)
+static void recover_rest(struct model *m, struct accepting *x, const struct resource_set *offered,
+			 int64_t refuse_us)
 {
-	struct pools made, declined;
-	pools_add(&x->left, &x->resized);
-	pools_copy(&made, &x->left);
-	pools_sub_part(&made, offered);
-	pools_copy(&declined, &x->left);
-	pools_sub_part(&declined, &made);
+	struct resource_set made, declined;
+	resource_set_add(&x->left, &x->resized);
+	resource_set_copy(&made, &x->left);
+	resource_set_sub_part(&made, offered);
+	resource_set_copy(&declined, &x->left);
+	resource_set_sub_part(&declined, &made);
 	allocator_recover(m->alloc, x->framework->slot, x->role, x->agent->slot, &made, 0, m->now_us);
 	allocator_recover(m->alloc, x->framework->slot, x->role, x->agent->slot, &declined, refuse_us, m->now_us);
-	pools_fini(&made);
-	pools_fini(&declined);
+	resource_set_fini(&made);
+	resource_set_fini(&declined);
 }
 
 void offers_accept(struct model *m, struct framework *f, const mesos_v1_scheduler_Call_Accept *call)
 {
 	struct accepting x = { .framework = f };
-	struct pools offered = { 0 };
+	struct resource_set offered = { 0 };
 	struct err e = { 0 };
 	m->metrics.messages_accept++;
 	if (check_offers(m, f, call, &e) != 0) {
@@ -104,18 +105,18 @@ void offers_accept(struct model *m, struct framework *f, const mesos_v1_schedule
 		x.agent = o->agent;
 		if (!x.role)
 			x.role = xstrdup(o->role);
-		pools_add(&x.left, &o->r);
+		resource_set_add(&x.left, &o->r);
 		offers_end(m, o);
 	}
 	assert(x.agent);      /* check_offers requires at least one offer */
-	pools_copy(&offered, &x.left);
+	resource_set_copy(&offered, &x.left);
 	operations_accept(m, &x, call->operations, call->operations_count);
 	if (x.launched == 0)
 		m->metrics.messages_decline++;
 	int64_t refuse_us = refuse_us_of(call->filters);
 	recover_rest(m, &x, &offered, x.launched + x.converted > 0 ? refuse_us : MAX(refuse_us, REFUSE_FLOOR_US));
-	pools_fini(&offered);
-	pools_fini(&x.left);
-	pools_fini(&x.resized);
+	resource_set_fini(&offered);
+	resource_set_fini(&x.left);
+	resource_set_fini(&x.resized);
 	free((char *)x.role);
 }

@@ -239,7 +239,7 @@ void operations_update(struct model *m, struct agent *a, struct str payload)
 }
 
 /* Applies to `total` an operation that was still in transit when the agent sent its report. */
-static void apply_again(const struct operation *op, struct pools *total)
+static void apply_again(const struct operation *op, struct resource_set *total)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	mesos_v1_Operation info;
@@ -248,7 +248,7 @@ static void apply_again(const struct operation *op, struct pools *total)
 	blob_unpack(&op->info, &arena, mesos_v1_Operation_fields, &info);
 	if (conversion_of(&c, info.info, &e) != 0)
 		return;
-	(void)pools_replace(total, &c.from, &c.to);
+	(void)resource_set_replace(total, &c.from, &c.to);
 	conversion_fini(&c);
 }
 
@@ -260,7 +260,8 @@ static bool listed(const struct operation *op, const mesos_v1_Operation *ops, si
 	return false;
 }
 
-void operations_reported(struct model *m, struct agent *a, const mesos_v1_Operation *ops, size_t count, bool again, struct pools *total)
+void operations_reported(struct model *m, struct agent *a, const mesos_v1_Operation *ops,
+			 size_t count, bool again, struct resource_set *total)
 {
 	list_each_safe(&a->operations, it) {
 		struct operation *op = list_entry(it, struct operation, agent_link);
@@ -277,29 +278,29 @@ void operations_reported(struct model *m, struct agent *a, const mesos_v1_Operat
 }
 
 /* Subtracts `r` from `left`, except shared volumes, which stay available to all. */
-static void take_own(struct pools *left, const struct pools *r)
+static void take_own(struct resource_set *left, const struct resource_set *r)
 {
 	for (size_t i = 0; i < r->count; i++)
 		if (!(r->v[i].kind && r->v[i].kind->shared))
-			pools_sub_part(left, &(struct pools){ &r->v[i], 1 });
+			resource_set_sub_part(left, &(struct resource_set){ &r->v[i], 1 });
 }
 
 void operations_check_launches(struct model *m, struct agent *a)
 {
-	struct pools left;
-	pools_copy(&left, allocator_agent_total(m->alloc, a->slot));
+	struct resource_set left;
+	resource_set_copy(&left, allocator_agent_total(m->alloc, a->slot));
 	for (int sent = 1; sent >= 0; sent--) {           /* launched tasks first */
 		list_each_safe(&a->tasks, it) {
 			struct task *t = list_entry(it, struct task, agent_link);
-			struct pools both = { 0 };
+			struct resource_set both = { 0 };
 			if (!t->holds || t->launched != sent)
 				continue;
-			pools_add(&both, &t->used);
-			pools_add(&both, &t->executor_used);
-			bool there = sent || pools_contains(&left, &both);
+			resource_set_add(&both, &t->used);
+			resource_set_add(&both, &t->executor_used);
+			bool there = sent || resource_set_contains(&left, &both);
 			if (there)
 				take_own(&left, &both);
-			pools_fini(&both);
+			resource_set_fini(&both);
 			if (there)
 				continue;
 			tasks_report(m, t, (struct task_report){ tasks_state_for(t->framework, mesos_v1_TaskState_TASK_DROPPED),
@@ -307,20 +308,20 @@ void operations_check_launches(struct model *m, struct agent *a)
 			tasks_complete(m, t);
 		}
 	}
-	pools_fini(&left);
+	resource_set_fini(&left);
 }
 
 int operations_total(const mesos_v1_Resource *own, size_t own_count, const mesos_v1_Resource *converted, size_t converted_count,
-		     struct pools *out, struct err *e)
+		     struct resource_set *out, struct err *e)
 {
-	struct pools total = { 0 };
-	int rc = pools_from_v1(&total, own, own_count, e);
+	struct resource_set total = { 0 };
+	int rc = resource_set_from_v1(&total, own, own_count, e);
 	if (rc == 0)
 		rc = conversion_restore(&total, converted, converted_count, e);
 	if (rc == 0)
 		*out = total;
 	else
-		pools_fini(&total);
+		resource_set_fini(&total);
 	return rc;
 }
 
@@ -394,53 +395,57 @@ void operations_reconcile(struct model *m, struct framework *f, const mesos_v1_s
 /* ---- operators ---- */
 
 /* Whether rescinding the offer would free some of `lacking`. */
-static bool helps(const struct offer *o, const struct pools *lacking)
+static bool helps(const struct offer *o, const struct resource_set *lacking)
 {
-	struct pools rest;
-	pools_copy(&rest, lacking);
-	pools_sub_part(&rest, &o->r);
-	bool less = !pools_contains(&rest, lacking);
-	pools_fini(&rest);
+	struct resource_set rest;
+	resource_set_copy(&rest, lacking);
+	resource_set_sub_part(&rest, &o->r);
+	bool less = !resource_set_contains(&rest, lacking);
+	resource_set_fini(&rest);
 	return less;
 }
 
 /* Computes the agent's free resources; with `offered`, including outstanding offers. */
-static void free_there(struct model *m, const struct agent *a, bool offered, struct pools *out)
+static void free_there(struct model *m, const struct agent *a, bool offered,
+		       struct resource_set *out)
 {
 	allocator_agent_free(m->alloc, a->slot, out);
 	if (offered)
-		pools_add(out, &a->offered);
+		resource_set_add(out, &a->offered);
 }
 
-static bool is_free(struct model *m, const struct agent *a, bool offered, const struct pools *what)
+static bool is_free(struct model *m, const struct agent *a, bool offered,
+		    const struct resource_set *what)
 {
-	struct pools there;
+	struct resource_set there;
 	free_there(m, a, offered, &there);
-	bool yes = pools_contains(&there, what);
-	pools_fini(&there);
+	bool yes = resource_set_contains(&there, what);
+	resource_set_fini(&there);
 	return yes;
 }
 
-static void rescind_for(struct model *m, struct agent *a, const struct pools *what)
+static void rescind_for(struct model *m, struct agent *a, const struct resource_set *what)
 {
 	list_each_safe(&a->offers, it) {
-		struct pools lacking, there;
+		struct resource_set lacking, there;
 		if (is_free(m, a, false, what))
 			return;
 		free_there(m, a, false, &there);
-		pools_copy(&lacking, what);
-		pools_sub_part(&lacking, &there);
+		resource_set_copy(&lacking, what);
+		resource_set_sub_part(&lacking, &there);
 		if (helps(list_entry(it, struct offer, agent_link), &lacking))
 			offers_rescind(m, list_entry(it, struct offer, agent_link));
-		pools_fini(&lacking);
-		pools_fini(&there);
+		resource_set_fini(&lacking);
+		resource_set_fini(&there);
 	}
 }
 
 int operations_room(const struct model *m, const struct agent *a, const struct conversion *c, struct err *e)
 {
-	size_t rows = pools_rows(allocator_agent_total(m->alloc, a->slot)) + pools_rows(&c->to) - MIN(pools_rows(&c->from), pools_rows(&c->to));
-	if (pools_rows(&c->to) <= pools_rows(&c->from) || rows <= LIMIT_RESOURCE_ROWS)
+	size_t rows = resource_set_rows(allocator_agent_total(m->alloc, a->slot)) +
+		      resource_set_rows(&c->to) -
+		      MIN(resource_set_rows(&c->from), resource_set_rows(&c->to));
+	if (resource_set_rows(&c->to) <= resource_set_rows(&c->from) || rows <= LIMIT_RESOURCE_ROWS)
 		return 0;
 	return err_set(e, E_INVALID, "Agent %s would have more than %d separate resources", a->id, LIMIT_RESOURCE_ROWS);
 }
@@ -457,7 +462,8 @@ int operations_operator(struct model *m, struct agent *a, const char *principal,
 	if (rc == 0)
 		rc = operations_room(m, a, &c, e);
 	if (rc == 0 && !is_free(m, a, true, &c.from))
-		rc = err_set(e, E_CONFLICT, "%s is not free on agent %s", pools_text(&arena, &c.from), operations_agent_text(&arena, a));
+		rc = err_set(e, E_CONFLICT, "%s is not free on agent %s",
+			     resource_set_text(&arena, &c.from), operations_agent_text(&arena, a));
 	if (rc == 0) {
 		rescind_for(m, a, &c.from);
 		allocator_convert(m->alloc, ALLOC_NONE, NULL, a->slot, &c.from, &c.to);

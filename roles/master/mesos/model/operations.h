@@ -26,13 +26,14 @@ void operations_reconcile(struct model *m, struct framework *f, const mesos_v1_s
  * fit.
  */
 int operations_total(const mesos_v1_Resource *own, size_t own_count, const mesos_v1_Resource *converted, size_t converted_count,
-		     struct pools *out, struct err *e);
+		     struct resource_set *out, struct err *e);
 /*
  * Reconciles with the operations that an agent reports. Unreported ones are dropped, unless `again`
  * (same connection): then they are still in transit and are applied to *total, the agent's
  * resources.
  */
-void operations_reported(struct model *m, struct agent *a, const mesos_v1_Operation *ops, size_t count, bool again, struct pools *total);
+void operations_reported(struct model *m, struct agent *a, const mesos_v1_Operation *ops,
+			 size_t count, bool again, struct resource_set *total);
 /* Drops unsent launches whose reservations or volumes are not on the agent. */
 void operations_check_launches(struct model *m, struct agent *a);
 void operations_agent_lost(struct model *m, struct agent *a, mesos_v1_OperationState state, const char *message);

@@ -49,71 +49,73 @@ static const struct subject *caller(const struct accepting *x)
 	return x->framework->session ? x->framework->session->caller : NULL;
 }
 
-static void add_shared(struct pools *to, const struct pools *from)
+static void add_shared(struct resource_set *to, const struct resource_set *from)
 {
 	for (size_t i = 0; i < from->count; i++) {
-		struct pools one = { &from->v[i], 1 };
-		if (from->v[i].kind && from->v[i].kind->shared && !pools_contains(to, &one))
-			pools_add(to, &one);
+		struct resource_set one = { &from->v[i], 1 };
+		if (from->v[i].kind && from->v[i].kind->shared && !resource_set_contains(to, &one))
+			resource_set_add(to, &one);
 	}
 }
 
 /* Computes what the next task may use, including shared volumes that earlier tasks hold. */
-static void available(const struct accepting *x, struct pools *out)
+static void available(const struct accepting *x, struct resource_set *out)
 {
-	pools_copy(out, &x->left);
+	resource_set_copy(out, &x->left);
 	add_shared(out, &x->shared);
 }
 
-static void take(struct model *m, struct accepting *x, const struct pools *r)
+static void take(struct model *m, struct accepting *x, const struct resource_set *r)
 {
 	for (size_t i = 0; i < r->count; i++) {
-		struct pools one = { &r->v[i], 1 };
-		if (pools_contains(&x->left, &one))
-			pools_sub(&x->left, &one);
+		struct resource_set one = { &r->v[i], 1 };
+		if (resource_set_contains(&x->left, &one))
+			resource_set_sub(&x->left, &one);
 		else      /* one more holder of a shared volume */
 			allocator_take(m->alloc, x->framework->slot, x->role, x->agent->slot, &one);
 	}
 }
 
 /* Computes the task's resources, and its executor's unless that already runs on the agent. */
-static int needed(const struct accepting *x, const mesos_v1_TaskInfo *info, struct pools *used, struct pools *executor_used, struct err *e)
+static int needed(const struct accepting *x, const mesos_v1_TaskInfo *info,
+		  struct resource_set *used, struct resource_set *executor_used, struct err *e)
 {
 	const mesos_v1_ExecutorInfo *ex = info->executor;
-	if (pools_from_v1(used, info->resources, info->resources_count, e) != 0)
+	if (resource_set_from_v1(used, info->resources, info->resources_count, e) != 0)
 		return err_wrap(e, "Task uses invalid resources");
-	if (pools_empty(used))
+	if (resource_set_empty(used))
 		return err_set(e, E_INVALID, "Task uses no resources");
 	if (ex && !executors_live(x->agent, x->framework, ex->executor_id->value, NULL) &&
-	    pools_from_v1(executor_used, ex->resources, ex->resources_count, e) != 0)
+	    resource_set_from_v1(executor_used, ex->resources, ex->resources_count, e) != 0)
 		return err_wrap(e, "Executor uses invalid resources");
 	return 0;
 }
 
-static int fits(const struct accepting *x, const struct pools *r, const char *whose, struct err *e)
+static int fits(const struct accepting *x, const struct resource_set *r, const char *whose,
+		struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct pools all;
+	struct resource_set all;
 	int rc = 0;
 	available(x, &all);
-	if (!pools_contains(&all, r))
-		rc = err_set(e, E_INVALID, "Total resources %s required by %s more than available %s", pools_text(&arena, r), whose,
-			     pools_text(&arena, &all));
-	pools_fini(&all);
+	if (!resource_set_contains(&all, r))
+		rc = err_set(e, E_INVALID, "Total resources %s required by %s more than available %s", resource_set_text(&arena, r), whose,
+			     resource_set_text(&arena, &all));
+	resource_set_fini(&all);
 	return rc;
 }
 
 /* Launches a validated task. group: the name of its group of group_size tasks, or NULL. */
 static int launch_valid(struct model *m, struct accepting *x, const mesos_v1_TaskInfo *task, const char *group, size_t group_size, struct err *e)
 {
-	struct pools used = { 0 }, executor_used = { 0 }, both = { 0 };
+	struct resource_set used = { 0 }, executor_used = { 0 }, both = { 0 };
 	mesos_v1_TaskInfo own = *task, *info = &own;
 	own.dcos_group = (char *)group;
 	own.has_dcos_group_size = group != NULL;
 	own.dcos_group_size = (uint32_t)group_size;
 	int rc = needed(x, info, &used, &executor_used, e);
-	pools_add(&both, &used);
-	pools_add(&both, &executor_used);
+	resource_set_add(&both, &used);
+	resource_set_add(&both, &executor_used);
 	if (rc == 0)
 		rc = fits(x, &both, "task and its executor is", e);
 	if (rc == 0)
@@ -122,9 +124,9 @@ static int launch_valid(struct model *m, struct accepting *x, const mesos_v1_Tas
 		take(m, x, &both);
 		x->launched++;
 	}
-	pools_fini(&used);
-	pools_fini(&executor_used);
-	pools_fini(&both);
+	resource_set_fini(&used);
+	resource_set_fini(&executor_used);
+	resource_set_fini(&both);
 	return rc;
 }
 
@@ -152,26 +154,28 @@ static void launch_all(struct model *m, struct accepting *x, const mesos_v1_Offe
 
 static int group_fits(const struct accepting *x, const mesos_v1_Offer_Operation_LaunchGroup *g, struct err *e)
 {
-	struct pools sum = { 0 }, one = { 0 };
-	int rc = pools_from_v1(&sum, g->executor->resources, g->executor->resources_count, e);
+	struct resource_set sum = { 0 }, one = { 0 };
+	int rc = resource_set_from_v1(&sum, g->executor->resources, g->executor->resources_count,
+				      e);
 	for (size_t i = 0; i < g->task_group->tasks_count && rc == 0; i++) {
-		rc = pools_from_v1(&one, g->task_group->tasks[i].resources, g->task_group->tasks[i].resources_count, e);
-		pools_add(&sum, &one);
-		pools_fini(&one);
+		rc = resource_set_from_v1(&one, g->task_group->tasks[i].resources,
+					  g->task_group->tasks[i].resources_count, e);
+		resource_set_add(&sum, &one);
+		resource_set_fini(&one);
 	}
 	if (rc == 0)
 		rc = fits(x, &sum, "task group and its executor are", e);
-	pools_fini(&sum);
+	resource_set_fini(&sum);
 	return rc;
 }
 
 static int member_needs(const struct accepting *x, const mesos_v1_TaskInfo *task, struct err *e)
 {
-	struct pools used = { 0 }, none = { 0 };
+	struct resource_set used = { 0 }, none = { 0 };
 	mesos_v1_TaskInfo alone = *task;
 	alone.executor = NULL;
 	int rc = needed(x, &alone, &used, &none, e);
-	pools_fini(&used);
+	resource_set_fini(&used);
 	return rc;
 }
 
@@ -242,13 +246,14 @@ static void launch_group(struct model *m, struct accepting *x, const mesos_v1_Of
 /* ---- reservations and volumes ---- */
 
 /* Rescinds offers that contain a destroyed volume: a shared one may be offered to others. */
-static void rescind_volumes(struct model *m, struct agent *a, const struct pools *volumes)
+static void rescind_volumes(struct model *m, struct agent *a, const struct resource_set *volumes)
 {
 	list_each_safe(&a->offers, it) {
 		struct offer *o = list_entry(it, struct offer, agent_link);
 		bool has = false;
 		for (size_t i = 0; i < volumes->count; i++)
-			has |= pools_contains(&o->r, &(struct pools){ &volumes->v[i], 1 });
+			has |= resource_set_contains(&o->r,
+						     &(struct resource_set){ &volumes->v[i], 1 });
 		if (has)
 			offers_rescind(m, o);
 	}
@@ -258,15 +263,16 @@ static int replace(struct accepting *x, const mesos_v1_Offer_Operation *op, cons
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	bool grows = op->type == mesos_v1_Offer_Operation_Type_GROW_VOLUME, shrinks = op->type == mesos_v1_Offer_Operation_Type_SHRINK_VOLUME;
-	if (!pools_contains(&x->left, &c->from))
+	if (!resource_set_contains(&x->left, &c->from))
 		return err_set(e, E_INVALID, "%s%s does not contain %s", grows ? "Invalid GROW_VOLUME operation: " :
-			       shrinks ? "Invalid SHRINK_VOLUME operation: " : "", pools_text(&arena, &x->left), pools_text(&arena, &c->from));
-	pools_sub(&x->left, &c->from);
-	if (op->type == mesos_v1_Offer_Operation_Type_DESTROY && pools_contains(&x->left, &c->from)) {
-		pools_add(&x->left, &c->from);
-		return err_set(e, E_INVALID, "Persistent volume %s cannot be removed due to additional shared copies", pools_text(&arena, &c->from));
+			       shrinks ? "Invalid SHRINK_VOLUME operation: " : "", resource_set_text(&arena, &x->left), resource_set_text(&arena, &c->from));
+	resource_set_sub(&x->left, &c->from);
+	if (op->type == mesos_v1_Offer_Operation_Type_DESTROY &&
+	    resource_set_contains(&x->left, &c->from)) {
+		resource_set_add(&x->left, &c->from);
+		return err_set(e, E_INVALID, "Persistent volume %s cannot be removed due to additional shared copies", resource_set_text(&arena, &c->from));
 	}
-	pools_add(grows || shrinks ? &x->resized : &x->left, &c->to);
+	resource_set_add(grows || shrinks ? &x->resized : &x->left, &c->to);
 	return 0;
 }
 
@@ -300,7 +306,7 @@ static void convert(struct model *m, struct accepting *x, const mesos_v1_Offer_O
 		operations_refuse(m, x->framework, op, e.text);
 	}
 	if (rc == 0 && (destroys || op->type == mesos_v1_Offer_Operation_Type_CREATE)) {
-		pools_fini(&x->shared);
+		resource_set_fini(&x->shared);
 		add_shared(&x->shared, &x->left);
 	}
 	conversion_fini(&c);
@@ -325,5 +331,5 @@ void operations_accept(struct model *m, struct accepting *x, const mesos_v1_Offe
 	add_shared(&x->shared, &x->left);
 	for (size_t i = 0; i < count; i++)
 		accept_one(m, x, &ops[i]);
-	pools_fini(&x->shared);
+	resource_set_fini(&x->shared);
 }

@@ -10,9 +10,10 @@ struct accepting {
 	struct framework *framework;
 	struct agent *agent;
 	const char *role;
-	struct pools left;       /* what the next operation can use */
-	struct pools resized;    /* resized volumes; as in Mesos, later operations may not use them */
-	struct pools shared;     /* shared volumes that any task of this call may use */
+	struct resource_set left; /* what the next operation can use */
+	/* resized volumes; as in Mesos, later operations may not use them */
+	struct resource_set resized;
+	struct resource_set shared; /* shared volumes that any task of this call may use */
 	size_t launched, converted;
 };
 

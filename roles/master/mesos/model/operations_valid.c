@@ -55,7 +55,8 @@ static const char *text(const struct asked_operation *q, const mesos_v1_Resource
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	pb_size_t count;
-	const mesos_v1_Resource_ReservationInfo *all = pools_reservations(q->arena, r, &count);
+	const mesos_v1_Resource_ReservationInfo *all =
+		resource_set_reservations(q->arena, r, &count);
 	buf_puts(&out, r->name);
 	if (q->f)
 		buf_printf(&out, "(allocated: %s)", q->role);
@@ -186,7 +187,8 @@ static int check_rows(const mesos_v1_Resource *rows, size_t count, struct err *e
 static const mesos_v1_Resource_ReservationInfo *last_reservation(const struct asked_operation *q, const mesos_v1_Resource *r, size_t *out_count)
 {
 	pb_size_t count;
-	const mesos_v1_Resource_ReservationInfo *all = pools_reservations(q->arena, r, &count);
+	const mesos_v1_Resource_ReservationInfo *all =
+		resource_set_reservations(q->arena, r, &count);
 	*out_count = count;
 	return count > 0 ? &all[count - 1] : NULL;
 }
@@ -331,7 +333,7 @@ static int check_unreserve(const struct asked_operation *q, const mesos_v1_Offer
 
 /* ---- volumes ---- */
 
-static bool same_volume(const struct pool *p, const char *role, const char *id)
+static bool same_volume(const struct resource_entry *p, const char *role, const char *id)
 {
 	return p->kind && p->kind->volume && strcmp(p->kind->volume, id) == 0 && strcmp(p->role, role) == 0;
 }
@@ -339,7 +341,7 @@ static bool same_volume(const struct pool *p, const char *role, const char *id)
 /* Volume IDs must be unique per role and agent, because they name directories. */
 static int check_unique(const struct asked_operation *q, const mesos_v1_Resource *rows, size_t count, struct err *e)
 {
-	const struct pools *total = allocator_agent_total(q->m->alloc, q->agent->slot);
+	const struct resource_set *total = allocator_agent_total(q->m->alloc, q->agent->slot);
 	for (size_t i = 0; i < count; i++) {
 		size_t n;
 		const char *id = rows[i].disk->persistence->id, *role = last_reservation(q, &rows[i], &n)->role;
@@ -377,19 +379,19 @@ static int check_create(const struct asked_operation *q, const mesos_v1_Offer_Op
 
 static int check_destroy(const struct asked_operation *q, const mesos_v1_Offer_Operation_Destroy *op, struct err *e)
 {
-	struct pools used = { 0 };
+	struct resource_set used = { 0 };
 	int rc = check_are_volumes(q, op->volumes, op->volumes_count, e);
 	agents_used(q->agent, &used);
 	for (size_t i = 0; i < op->volumes_count && rc == 0; i++) {
-		struct pools volume = { 0 };
-		rc = pools_from_v1(&volume, &op->volumes[i], 1, e);
-		if (rc == 0 && !pools_contains(allocator_agent_total(q->m->alloc, q->agent->slot), &volume))
+		struct resource_set volume = { 0 };
+		rc = resource_set_from_v1(&volume, &op->volumes[i], 1, e);
+		if (rc == 0 && !resource_set_contains(allocator_agent_total(q->m->alloc, q->agent->slot), &volume))
 			rc = err_set(e, E_INVALID, "Persistent volumes not found");
-		if (rc == 0 && pools_contains(&used, &volume))
+		if (rc == 0 && resource_set_contains(&used, &volume))
 			rc = err_set(e, E_INVALID, "Persistent volumes in use");
-		pools_fini(&volume);
+		resource_set_fini(&volume);
 	}
-	pools_fini(&used);
+	resource_set_fini(&used);
 	return rc;
 }
 
@@ -400,14 +402,15 @@ static bool adds_up(const mesos_v1_Resource *volume, const mesos_v1_Resource *ad
 	const mesos_v1_Offer_Operation op = { .has_type = true, .type = mesos_v1_Offer_Operation_Type_DESTROY,
 					      .destroy = (mesos_v1_Offer_Operation_Destroy *)&destroy };
 	struct conversion c;
-	struct pools more = { 0 };
+	struct resource_set more = { 0 };
 	struct err e;
 	if (strcmp(volume->name, addition->name) != 0 || conversion_of(&c, &op, &e) != 0)
 		return false;
-	bool one = pools_from_v1(&more, addition, 1, &e) == 0 && !(more.v[0].kind && more.v[0].kind->whole);
-	pools_add(&more, &c.to);
+	bool one = resource_set_from_v1(&more, addition, 1, &e) == 0 &&
+		!(more.v[0].kind && more.v[0].kind->whole);
+	resource_set_add(&more, &c.to);
 	one = one && more.count == 1;
-	pools_fini(&more);
+	resource_set_fini(&more);
 	conversion_fini(&c);
 	return one;
 }

@@ -28,10 +28,11 @@ static void keep(struct model *m, dcos_ViewTable table, struct str key)
 
 /* ---- rows ---- */
 
-static mesos_v1_Resource *rows_of(struct arena *arena, const struct pools *p, pb_size_t *out_count)
+static mesos_v1_Resource *rows_of(struct arena *arena, const struct resource_set *p,
+				  pb_size_t *out_count)
 {
 	size_t count;
-	mesos_v1_Resource *rows = pools_to_v1(arena, p, NULL, false, &count);
+	mesos_v1_Resource *rows = resource_set_to_v1(arena, p, NULL, false, &count);
 	*out_count = (pb_size_t)count;
 	return rows;
 }
@@ -42,7 +43,7 @@ void publish_agent_row(const struct model *m, const struct agent *a, struct aren
 	*info = *a->info;
 	if (a->slot != ALLOC_NONE) {
 		size_t count;
-		info->resources = pools_to_endpoint(arena, allocator_agent_total(m->alloc, a->slot), &count);
+		info->resources = resource_set_to_endpoint(arena, allocator_agent_total(m->alloc, a->slot), &count);
 		info->resources_count = (pb_size_t)count;
 	}
 	*out = (dcos_ViewAgent){
@@ -71,14 +72,14 @@ static void write_agent(struct model *m, const struct agent *a)
 
 void publish_holding_row(const struct agent *a, struct arena *arena, dcos_ViewHolding *out)
 {
-	struct pools used = { 0 };
+	struct resource_set used = { 0 };
 	size_t offers = 0;
 	*out = (dcos_ViewHolding){ 0 };
 	agents_used(a, &used);
 	out->used = rows_of(arena, &used, &out->used_count);
 	out->offered = rows_of(arena, &a->offered, &out->offered_count);
 	out->inverse_offers = inverse_offers(arena, a, &out->inverse_offers_count);
-	pools_fini(&used);
+	resource_set_fini(&used);
 	list_each(&a->offers, it)
 		offers++;
 	out->offers = arena_array(arena, dcos_ViewOffer, offers);
@@ -310,7 +311,7 @@ static void set_amount(double *total, double *used, double *percent, int64_t tot
 }
 
 /* Adds the revocable resources of `all` to `sum`. */
-static void add_revocable(const struct pools *all, struct resources *sum)
+static void add_revocable(const struct resource_set *all, struct resources *sum)
 {
 	for (size_t i = 0; i < all->count; i++)
 		if (all->v[i].kind && all->v[i].kind->revocable)
@@ -325,7 +326,7 @@ static void count_agents(struct model *m, struct resources *total)
 		const struct agent *a = list_entry(it, struct agent, link);
 		bool active = a->sm.state == AGENT_ACTIVE;
 		if (active)
-			pools_total(allocator_agent_total(m->alloc, a->slot), total);
+			resource_set_total(allocator_agent_total(m->alloc, a->slot), total);
 		x->slaves_active += agents_offered(a);
 		x->slaves_connected += active;
 		x->slaves_inactive += a->sm.state == AGENT_DISCONNECTED || (active && a->life.deactivated);
@@ -341,7 +342,7 @@ static void count_frameworks(struct model *m, struct resources *used)
 	list_each(&m->framework_list, it) {
 		const struct framework *f = list_entry(it, struct framework, link);
 		bool active = f->sm.state == FRAMEWORK_ACTIVE;
-		pools_total(&f->used, used);
+		resource_set_total(&f->used, used);
 		x->frameworks_active += active;
 		x->frameworks_inactive += !active;
 		x->frameworks_connected += f->session != NULL;
@@ -375,7 +376,7 @@ static void count_held(struct model *m, const struct resources *total, const str
 	struct master_metrics *x = &m->metrics;
 	resources_copy(&held, used);
 	list_each(&m->framework_list, it)
-		pools_total(&list_entry(it, struct framework, link)->offered, &held);
+		resource_set_total(&list_entry(it, struct framework, link)->offered, &held);
 	x->allocator_cpus = (double)total->cpus_milli / 1000.0;
 	x->allocator_mem = (double)total->mem_milli / 1000.0;
 	x->allocator_disk = (double)total->disk_milli / 1000.0;

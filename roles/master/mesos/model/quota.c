@@ -230,7 +230,7 @@ static int check_config(struct arena *arena, const mesos_v1_quota_QuotaConfig *c
 static void offered_plain(const struct offer *o, struct resources *sum)
 {
 	for (size_t i = 0; i < o->r.count; i++) {
-		const struct pool *p = &o->r.v[i];
+		const struct resource_entry *p = &o->r.v[i];
 		struct resources scalars = { .cpus_milli = p->r.cpus_milli, .mem_milli = p->r.mem_milli, .disk_milli = p->r.disk_milli,
 					     .gpus_milli = p->r.gpus_milli };
 		if (strcmp(p->role, "*") == 0 && !(p->kind && p->kind->revocable))
@@ -291,7 +291,8 @@ static void add_capacity(const struct model *m, struct resources *sum)
 {
 	list_each(&m->agent_list, it) {
 		const struct agent *a = list_entry(it, struct agent, link);
-		const struct pools *total = a->slot == ALLOC_NONE ? &(struct pools){ 0 } : allocator_agent_total(m->alloc, a->slot);
+		const struct resource_set *total = a->slot == ALLOC_NONE ?
+			&(struct resource_set){ 0 } : allocator_agent_total(m->alloc, a->slot);
 		for (size_t i = 0; i < total->count; i++)
 			if (!(total->v[i].kind && total->v[i].kind->revocable))
 				resources_add(sum, &total->v[i].r);

@@ -21,11 +21,11 @@ static void write_message(struct jw *w, const char *key, const struct pb_json_ty
 		jw_raw(w, key, buf_view(&text));
 }
 
-static void write_pools(struct jw *w, const char *key, const struct pools *p)
+static void write_resource_set(struct jw *w, const char *key, const struct resource_set *p)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	size_t count;
-	const mesos_v1_Resource *rows = pools_to_v1(&a, p, NULL, true, &count);
+	const mesos_v1_Resource *rows = resource_set_to_v1(&a, p, NULL, true, &count);
 	jw_arr(w, key);
 	for (size_t i = 0; i < count; i++)
 		write_message(w, NULL, &mesos_v1_Resource_json, &rows[i]);
@@ -55,22 +55,24 @@ static void write_weight(void *arg, const char *role, double weight)
 	jw_end(w);
 }
 
-static void write_refusal(void *arg, uint32_t fw, const char *role, uint32_t agent, const struct pools *r, int64_t for_us)
+static void write_refusal(void *arg, uint32_t fw, const char *role, uint32_t agent,
+			  const struct resource_set *r, int64_t for_us)
 {
 	struct replay_writer *x = arg;
 	write_subject(&x->w, x->m->framework_of[fw]->id, role, x->m->agent_of[agent]->id);
 	jw_num(&x->w, "seconds", (double)for_us / (double)SEC);
-	write_pools(&x->w, "resources", r);
+	write_resource_set(&x->w, "resources", r);
 	jw_end(&x->w);
 }
 
-static void write_held(void *arg, const char *framework, const char *role, const char *agent, const struct pools *used)
+static void write_held(void *arg, const char *framework, const char *role, const char *agent,
+		       const struct resource_set *used)
 {
 	struct jw *w = arg;
-	if (pools_empty(used))
+	if (resource_set_empty(used))
 		return;
 	write_subject(w, framework, role, agent);
-	write_pools(w, "resources", used);
+	write_resource_set(w, "resources", used);
 	jw_end(w);
 }
 
@@ -87,7 +89,7 @@ static void write_agents(struct replay_writer *x)
 		jw_str(&x->w, "hostname", a->info->hostname);
 		jw_bool(&x->w, "offered", allocator_agent_offered(alloc, a->slot));
 		jw_bool(&x->w, "remote", allocator_agent_is_remote(alloc, a->slot));
-		write_pools(&x->w, "resources", allocator_agent_total(alloc, a->slot));
+		write_resource_set(&x->w, "resources", allocator_agent_total(alloc, a->slot));
 		jw_end(&x->w);
 	}
 	jw_end(&x->w);
@@ -221,7 +223,8 @@ struct replay_run {
 	struct map excluded;             /* "framework role agent" */
 };
 
-static int read_pools(struct replay_run *r, yyjson_val *list, struct pools *out, struct err *e)
+static int read_resource_set(struct replay_run *r, yyjson_val *list, struct resource_set *out,
+			     struct err *e)
 {
 	mesos_v1_Resource *rows = arena_array(r->arena, mesos_v1_Resource, yyjson_arr_size(list) + 1);
 	yyjson_val *row;
@@ -231,7 +234,7 @@ static int read_pools(struct replay_run *r, yyjson_val *list, struct pools *out,
 		if (rc != 0)
 			return rc;
 	}
-	return pools_from_v1(out, rows, yyjson_arr_size(list), e);
+	return resource_set_from_v1(out, rows, yyjson_arr_size(list), e);
 }
 
 static void put_handle(struct map *ids, const char *id, uint32_t handle) { (void)map_put_c(ids, id, (void *)(uintptr_t)(handle + 1)); }
@@ -302,12 +305,12 @@ static int read_agents(struct replay_run *r, yyjson_val *in, struct err *e)
 	size_t i, n;
 	r->agent_of = arena_array(r->arena, const char *, yyjson_arr_size(json_at(in, "agents")) + 1);
 	yyjson_arr_foreach(json_at(in, "agents"), i, n, row) {
-		struct pools total = { 0 };
-		int rc = read_pools(r, json_at(row, "resources"), &total, e);
+		struct resource_set total = { 0 };
+		int rc = read_resource_set(r, json_at(row, "resources"), &total, e);
 		if (rc != 0)
 			return rc;
 		uint32_t agent = allocator_agent_add(alloc, &total);
-		pools_fini(&total);
+		resource_set_fini(&total);
 		r->agent_of[agent] = json_str(row, "id", "");
 		put_handle(&r->agents, r->agent_of[agent], agent);
 		allocator_agent_remote(alloc, agent, json_bool(row, "remote", false));
@@ -322,12 +325,12 @@ static int read_held(struct replay_run *r, yyjson_val *list, bool refused, struc
 	yyjson_val *row;
 	size_t i, n;
 	yyjson_arr_foreach(list, i, n, row) {
-		struct pools held = { 0 };
+		struct resource_set held = { 0 };
 		uint32_t fw = 0, agent = 0;
 		const char *role = json_str(row, "role", "*");
 		int rc = read_subject(r, row, &fw, &agent, e);
 		if (rc == 0)
-			rc = read_pools(r, json_at(row, "resources"), &held, e);
+			rc = read_resource_set(r, json_at(row, "resources"), &held, e);
 		if (rc == 0 && !allocator_has_role(r->m.alloc, fw, role) && refused)
 			rc = err_set(e, E_MALFORMED, "framework '%s' refused resources in role '%s', which it does not have",
 				     json_str(row, "framework", ""), role);
@@ -335,7 +338,7 @@ static int read_held(struct replay_run *r, yyjson_val *list, bool refused, struc
 			allocator_take(r->m.alloc, fw, role, agent, &held);
 		if (rc == 0 && refused)
 			allocator_recover(r->m.alloc, fw, role, agent, &held, (int64_t)(json_num(row, "seconds", 0) * (double)SEC), 0);
-		pools_fini(&held);
+		resource_set_fini(&held);
 		if (rc != 0)
 			return rc;
 	}
@@ -367,8 +370,8 @@ static void make_offers(struct replay_run *r, struct replay_offers *out)
 			out->v = v;
 		}
 		out->v[out->count++] = (struct replay_offer){ r->framework_of[o.framework], arena_strdup(r->arena, o.role), r->agent_of[o.agent],
-							      pools_text(r->arena, &o.r) };
-		pools_fini(&o.r);
+							      resource_set_text(r->arena, &o.r) };
+		resource_set_fini(&o.r);
 	}
 }
 

@@ -22,8 +22,8 @@ void tasks_hold(struct model *m, struct task *t)
 {
 	assert(!t->holds);
 	t->holds = true;
-	pools_add_scalars(&t->framework->used, &t->used);
-	pools_add_scalars(&t->framework->used, &t->executor_used);
+	resource_set_add_scalars(&t->framework->used, &t->used);
+	resource_set_add_scalars(&t->framework->used, &t->executor_used);
 	executors_wake(t);                         /* those resources are already counted */
 	publish_holding(m, t->agent);
 	publish_framework(m, t->framework);
@@ -31,27 +31,27 @@ void tasks_hold(struct model *m, struct task *t)
 
 void tasks_release(struct model *m, struct task *t)
 {
-	struct pools r = { 0 };
+	struct resource_set r = { 0 };
 	if (!t->holds)
 		return;
 	struct task *heir = t->agent ? executors_heir(t->agent, t->framework, t->executor_id, t) : NULL;
 	/* another task of the executor takes over its resources */
-	if (heir && !pools_empty(&t->executor_used)) {
-		pools_add(&heir->executor_used, &t->executor_used);
-		pools_fini(&t->executor_used);
-	} else if (t->agent && t->agent->conn && t->launched && !pools_empty(&t->executor_used)) {
+	if (heir && !resource_set_empty(&t->executor_used)) {
+		resource_set_add(&heir->executor_used, &t->executor_used);
+		resource_set_fini(&t->executor_used);
+	} else if (t->agent && t->agent->conn && t->launched && !resource_set_empty(&t->executor_used)) {
 		executors_rest(t);
 	}
-	pools_add(&r, &t->used);
-	pools_add(&r, &t->executor_used);
-	pools_sub_scalars(&t->framework->used, &r);
+	resource_set_add(&r, &t->used);
+	resource_set_add(&r, &t->executor_used);
+	resource_set_sub_scalars(&t->framework->used, &r);
 	if (t->agent && t->agent->slot != ALLOC_NONE)
 		allocator_recover(m->alloc, t->framework->slot, t->role, t->agent->slot, &r, 0, m->now_us);
 	t->holds = false;
 	if (t->agent)
 		publish_holding(m, t->agent);
 	publish_framework(m, t->framework);
-	pools_fini(&r);
+	resource_set_fini(&r);
 	if (t->agent)
 		agents_drain_look(m, t->agent);
 }

@@ -32,7 +32,7 @@ void tasks_complete(struct model *m, struct task *t);
 /* ---- tasks_launch.c ---- */
 /* Accepts a launch whose resources are already allocated. Copies `used` and `executor_used`. */
 int tasks_launch(struct model *m, struct framework *f, struct agent *a, const char *role, const mesos_v1_TaskInfo *info,
-		 struct pools *used, struct pools *executor_used, struct err *e);
+		 struct resource_set *used, struct resource_set *executor_used, struct err *e);
 /* proposes this turn's launches and ends */
 void tasks_propose(struct model *m);
 

@@ -100,21 +100,23 @@ static bool wants_resources(const struct task *t) { return !t->holds && !task_st
 static void set_needs(const struct agent *a, struct task *t, const mesos_v1_TaskInfo *info)
 {
 	struct err e = { 0 };
-	pools_fini(&t->used);
-	pools_fini(&t->executor_used);
-	(void)pools_from_v1(&t->used, info->resources, info->resources_count, &e);      /* validated at launch */
+	resource_set_fini(&t->used);
+	resource_set_fini(&t->executor_used);
+	/* validated at launch */
+	(void)resource_set_from_v1(&t->used, info->resources, info->resources_count, &e);
 	if (info->executor && !executors_live(a, t->framework, t->executor_id, t))
-		(void)pools_from_v1(&t->executor_used, info->executor->resources, info->executor->resources_count, &e);
+		(void)resource_set_from_v1(&t->executor_used, info->executor->resources,
+					   info->executor->resources_count, &e);
 }
 
 static void take_resources(struct model *m, const struct agent *a, struct task *t)
 {
-	struct pools sum = { 0 };
-	pools_add(&sum, &t->used);
-	pools_add(&sum, &t->executor_used);
+	struct resource_set sum = { 0 };
+	resource_set_add(&sum, &t->used);
+	resource_set_add(&sum, &t->executor_used);
 	allocator_take(m->alloc, t->framework->slot, t->role, a->slot, &sum);
 	tasks_hold(m, t);
-	pools_fini(&sum);
+	resource_set_fini(&sum);
 }
 
 static void report_one(struct model *m, struct agent *a, struct framework *f, const dcos_AgentTask *from, bool was_unreachable)

@@ -30,7 +30,7 @@ static mesos_v1_TaskInfo allocated_to(struct arena *arena, const char *role, con
 }
 
 int tasks_launch(struct model *m, struct framework *f, struct agent *a, const char *role, const mesos_v1_TaskInfo *info,
-		 struct pools *used, struct pools *executor_used, struct err *e)
+		 struct resource_set *used, struct resource_set *executor_used, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	if (map_count(&f->tasks) >= m->config.framework_tasks_max)
@@ -48,8 +48,8 @@ int tasks_launch(struct model *m, struct framework *f, struct agent *a, const ch
 	t->used = *used;
 	t->executor_used = *executor_used;
 	t->grouped = info->dcos_group != NULL;
-	pools_copy(used, &t->used);                /* the caller still subtracts them from its offer */
-	pools_copy(executor_used, &t->executor_used);
+	resource_set_copy(used, &t->used); /* the caller still subtracts them from its offer */
+	resource_set_copy(executor_used, &t->executor_used);
 	tasks_hold(m, t);
 	list_push(&m->launching, &t->launch_link);
 	return 0;

@@ -124,8 +124,8 @@ void tasks_free(struct model *m, struct task *t)
 	free(t->statuses);
 	blob_fini(&t->info);
 	blob_fini(&t->whole);
-	pools_fini(&t->used);
-	pools_fini(&t->executor_used);
+	resource_set_fini(&t->used);
+	resource_set_fini(&t->executor_used);
 	free(t->container_id);
 	free(t->sandbox);
 	free(t->role);

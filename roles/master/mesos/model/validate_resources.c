@@ -50,12 +50,12 @@ int validate_disk(const mesos_v1_Resource *r, struct err *e)
 
 static int validate_rows(const mesos_v1_Resource *rows, size_t count, struct err *e)
 {
-	struct pools p = { 0 };
+	struct resource_set p = { 0 };
 	struct err why;
 	double gpus = 0;
-	if (pools_from_v1(&p, rows, count, &why) != 0)
+	if (resource_set_from_v1(&p, rows, count, &why) != 0)
 		return err_set(e, E_INVALID, "Invalid resources: %s", why.text);
-	pools_fini(&p);
+	resource_set_fini(&p);
 	for (size_t i = 0; i < count; i++)
 		gpus += strcmp(rows[i].name, "gpus") == 0 && rows[i].scalar ? rows[i].scalar->value : 0;
 	if (llrint(gpus * 1000) % 1000 != 0)
@@ -142,10 +142,10 @@ int validate_resources(const mesos_v1_Resource *rows, size_t count, const char *
  * Counts ports and the members of other ranges and sets. If two holders overlap, their union counts
  * less than the sum of both.
  */
-static uint64_t counted(const struct pools *p)
+static uint64_t counted(const struct resource_set *p)
 {
 	struct resources r = { 0 };
-	pools_total(p, &r);
+	resource_set_total(p, &r);
 	uint64_t n = resources_port_count(&r);
 	for (size_t i = 0; i < r.other_count; i++) {
 		n += r.others[i].item_count;
@@ -158,36 +158,37 @@ static uint64_t counted(const struct pools *p)
 
 static const char *text_of(struct arena *a, const struct holder *holders, size_t count)
 {
-	struct pools all = { 0 };
+	struct resource_set all = { 0 };
 	struct err none;
 	for (size_t i = 0; i < count; i++) {
-		struct pools own = { 0 };
-		(void)pools_from_v1(&own, holders[i].rows, holders[i].count, &none);      /* validated earlier */
-		pools_add(&all, &own);
-		pools_fini(&own);
+		struct resource_set own = { 0 };
+		/* validated earlier */
+		(void)resource_set_from_v1(&own, holders[i].rows, holders[i].count, &none);
+		resource_set_add(&all, &own);
+		resource_set_fini(&own);
 	}
-	const char *text = pools_text(a, &all);
-	pools_fini(&all);
+	const char *text = resource_set_text(a, &all);
+	resource_set_fini(&all);
 	return text;
 }
 
 static int validate_apart(const struct holder *holders, size_t count, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct pools all = { 0 };
+	struct resource_set all = { 0 };
 	int rc = 0;
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct pools own = { 0 };
+		struct resource_set own = { 0 };
 		uint64_t before = counted(&all);
-		rc = pools_from_v1(&own, holders[i].rows, holders[i].count, e);
+		rc = resource_set_from_v1(&own, holders[i].rows, holders[i].count, e);
 		uint64_t sum = before + counted(&own);
-		pools_add(&all, &own);
+		resource_set_add(&all, &own);
 		if (rc == 0 && counted(&all) != sum)
 			rc = err_set(e, E_INVALID, "There are overlapping resources in the task resources %s and executor resources %s",
 				     text_of(&arena, holders, i), text_of(&arena, &holders[i], 1));
-		pools_fini(&own);
+		resource_set_fini(&own);
 	}
-	pools_fini(&all);
+	resource_set_fini(&all);
 	return rc;
 }
 

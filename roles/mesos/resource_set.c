@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Resources by what they are: arithmetic pool by pool on roles/mesos/resources.c. */
-#include "roles/mesos/pools.h"
+/* Arithmetic on sets of resources, entry by entry; see resource_set.h. */
+#include "roles/mesos/resource_set.h"
 
 #include <inttypes.h>
 
@@ -33,24 +33,25 @@ static bool kind_equal(const struct kind *a, const struct kind *b)
 	return a->key_len == b->key_len && memcmp(a->bytes, b->bytes, a->key_len) == 0;
 }
 
-/* ---- pools ---- */
+/* ---- entries ---- */
 
-static void pool_fini(struct pool *p)
+static void entry_fini(struct resource_entry *p)
 {
 	free(p->role);
 	kind_unref(p->kind);
 	resources_fini(&p->r);
 }
 
-void pools_fini(struct pools *p)
+void resource_set_fini(struct resource_set *p)
 {
 	for (size_t i = 0; i < p->count; i++)
-		pool_fini(&p->v[i]);
+		entry_fini(&p->v[i]);
 	free(p->v);
-	*p = (struct pools){ 0 };
+	*p = (struct resource_set){ 0 };
 }
 
-static struct pool *pool_find(const struct pools *p, const char *role, const struct kind *kind)
+static struct resource_entry *entry_find(const struct resource_set *p, const char *role,
+					 const struct kind *kind)
 {
 	for (size_t i = 0; i < p->count; i++)
 		if (strcmp(p->v[i].role, role) == 0 && kind_equal(p->v[i].kind, kind))
@@ -58,46 +59,50 @@ static struct pool *pool_find(const struct pools *p, const char *role, const str
 	return NULL;
 }
 
-static struct pool *pool_get(struct pools *p, const char *role, struct kind *kind)
+static struct resource_entry *entry_get(struct resource_set *p, const char *role, struct kind *kind)
 {
-	struct pool *found = pool_find(p, role, kind);
+	struct resource_entry *found = entry_find(p, role, kind);
 	if (found)
 		return found;
 	ARRAY_GROW_ONE(p->v, p->count);
-	p->v[p->count] = (struct pool){ .role = xstrdup(role), .kind = kind_ref(kind) };
+	p->v[p->count] = (struct resource_entry){ .role = xstrdup(role), .kind = kind_ref(kind) };
 	return &p->v[p->count++];
 }
 
-const struct resources *pools_find(const struct pools *p, const char *role)
+const struct resources *resource_set_find(const struct resource_set *p, const char *role)
 {
-	const struct pool *found = pool_find(p, role, NULL);
+	const struct resource_entry *found = entry_find(p, role, NULL);
 	return found ? &found->r : NULL;
 }
 
-void pools_put(struct pools *p, const char *role, const struct resources *r) { resources_add(&pool_get(p, role, NULL)->r, r); }
-
-static bool is_shared(const struct pool *p) { return p->kind && p->kind->shared; }
-static bool is_whole(const struct pool *p) { return p->kind && p->kind->whole; }
-
-void pools_put_pool(struct pools *p, const struct pool *from)
+void resource_set_put(struct resource_set *p, const char *role, const struct resources *r)
 {
-	struct pool *to = pool_get(p, from->role, from->kind);
+	resources_add(&entry_get(p, role, NULL)->r, r);
+}
+
+static bool is_shared(const struct resource_entry *p) { return p->kind && p->kind->shared; }
+static bool is_whole(const struct resource_entry *p) { return p->kind && p->kind->whole; }
+
+void resource_set_put_entry(struct resource_set *p, const struct resource_entry *from)
+{
+	struct resource_entry *to = entry_get(p, from->role, from->kind);
 	if (!is_shared(from) || to->copies == 0)
 		resources_add(&to->r, &from->r);
 	to->copies += from->copies;
 }
 
-void pools_copy(struct pools *dst, const struct pools *src)
+void resource_set_copy(struct resource_set *dst, const struct resource_set *src)
 {
-	*dst = (struct pools){ src->count > 0 ? xcalloc(src->count, sizeof(*dst->v)) : NULL, src->count };
+	*dst = (struct resource_set){ src->count > 0 ? xcalloc(src->count, sizeof(*dst->v)) : NULL, src->count };
 	for (size_t i = 0; i < src->count; i++) {
-		const struct pool *from = &src->v[i];
-		dst->v[i] = (struct pool){ .role = xstrdup(from->role), .kind = kind_ref(from->kind), .copies = from->copies };
+		const struct resource_entry *from = &src->v[i];
+		dst->v[i] = (struct resource_entry){ .role = xstrdup(from->role), .copies = from->copies,
+						     .kind = kind_ref(from->kind) };
 		resources_copy(&dst->v[i].r, &from->r);
 	}
 }
 
-size_t pools_rows(const struct pools *p)
+size_t resource_set_rows(const struct resource_set *p)
 {
 	size_t n = 0;
 	for (size_t i = 0; i < p->count; i++) {
@@ -107,84 +112,87 @@ size_t pools_rows(const struct pools *p)
 	return n;
 }
 
-void pools_add(struct pools *a, const struct pools *b)
+void resource_set_add(struct resource_set *a, const struct resource_set *b)
 {
 	for (size_t i = 0; i < b->count; i++)
-		pools_put_pool(a, &b->v[i]);
+		resource_set_put_entry(a, &b->v[i]);
 }
 
-static bool pool_contains(const struct pool *a, const struct pool *b)
+static bool entry_contains(const struct resource_entry *a, const struct resource_entry *b)
 {
 	return resources_contains(&a->r, &b->r) && (!is_whole(a) || resources_contains(&b->r, &a->r));
 }
 
-bool pools_contains(const struct pools *a, const struct pools *b)
+bool resource_set_contains(const struct resource_set *a, const struct resource_set *b)
 {
 	for (size_t i = 0; i < b->count; i++) {
-		const struct pool *mine = pool_find(a, b->v[i].role, b->v[i].kind);
-		if (!resources_empty(&b->v[i].r) && !(mine && pool_contains(mine, &b->v[i])))
+		const struct resource_entry *mine = entry_find(a, b->v[i].role, b->v[i].kind);
+		if (!resources_empty(&b->v[i].r) && !(mine && entry_contains(mine, &b->v[i])))
 			return false;
 	}
 	return true;
 }
 
 /* Release copies of a shared volume; the last one removes it. */
-static void leave_shared(struct pool *from, const struct pool *what)
+static void leave_shared(struct resource_entry *from, const struct resource_entry *what)
 {
 	from->copies -= MIN(from->copies, what->copies);
 	if (from->copies == 0)
 		resources_fini(&from->r);
 }
 
-void pools_sub(struct pools *a, const struct pools *b)
+void resource_set_sub(struct resource_set *a, const struct resource_set *b)
 {
-	assert(pools_contains(a, b));
-	pools_sub_part(a, b);
+	assert(resource_set_contains(a, b));
+	resource_set_sub_part(a, b);
 }
 
-/* Remove an empty pool with a kind, so that the pools of destroyed volumes do not pile up. */
-static void drop_empty(struct pools *p, struct pool *at)
+/* Remove an empty entry with a kind, so that the entries of destroyed volumes do not pile up. */
+static void drop_empty(struct resource_set *p, struct resource_entry *at)
 {
 	if (!at->kind || !resources_empty(&at->r))
 		return;
-	pool_fini(at);
+	entry_fini(at);
 	memmove(at, at + 1, (size_t)(&p->v[--p->count] - at) * sizeof(*at));
 }
 
-void pools_sub_part(struct pools *a, const struct pools *b)
+void resource_set_sub_part(struct resource_set *a, const struct resource_set *b)
 {
 	for (size_t i = 0; i < b->count; i++) {
-		struct pool *mine = pool_find(a, b->v[i].role, b->v[i].kind);
+		struct resource_entry *mine = entry_find(a, b->v[i].role, b->v[i].kind);
 		if (!mine)
 			continue;
 		if (is_shared(mine))
 			leave_shared(mine, &b->v[i]);
-		else if (!is_whole(mine) || pool_contains(mine, &b->v[i]))
+		else if (!is_whole(mine) || entry_contains(mine, &b->v[i]))
 			resources_sub_part(&mine->r, &b->v[i].r);
 		drop_empty(a, mine);
 	}
 }
 
-bool pools_replace(struct pools *p, const struct pools *from, const struct pools *to)
+bool resource_set_replace(struct resource_set *p, const struct resource_set *from,
+			  const struct resource_set *to)
 {
-	if (!pools_contains(p, from))
+	if (!resource_set_contains(p, from))
 		return false;
-	pools_sub(p, from);
-	pools_add(p, to);
+	resource_set_sub(p, from);
+	resource_set_add(p, to);
 	return true;
 }
 
-void pools_less(struct pools *dst, const struct pools *a, const struct pools *b)
+void resource_set_less(struct resource_set *dst, const struct resource_set *a,
+		       const struct resource_set *b)
 {
-	*dst = (struct pools){ .v = a->count > 0 ? xcalloc(a->count, sizeof(*a->v)) : NULL };
+	*dst = (struct resource_set){ .v = a->count > 0 ? xcalloc(a->count, sizeof(*a->v)) : NULL };
 	for (size_t i = 0; i < a->count; i++) {
-		const struct pool *from = &a->v[i], *like = is_shared(from) ? NULL : pool_find(b, from->role, from->kind);
+		const struct resource_entry *from = &a->v[i],
+			*like = is_shared(from) ? NULL : entry_find(b, from->role, from->kind);
 		struct resources left;
-		if (like && is_whole(from) && !pool_contains(from, like))
+		if (like && is_whole(from) && !entry_contains(from, like))
 			like = NULL;
 		resources_less(&left, &from->r, like ? &like->r : &(struct resources){ 0 });
 		if (!resources_empty(&left))
-			dst->v[dst->count++] = (struct pool){ xstrdup(from->role), kind_ref(from->kind), from->copies, left };
+			dst->v[dst->count++] = (struct resource_entry){ xstrdup(from->role), kind_ref(from->kind), from->copies, left };
 		else
 			resources_fini(&left);
 	}
@@ -195,23 +203,23 @@ static struct resources scalars_of(const struct resources *r)
 	return (struct resources){ r->cpus_milli, r->mem_milli, r->disk_milli, r->gpus_milli, NULL, 0, NULL, 0 };
 }
 
-void pools_add_scalars(struct pools *a, const struct pools *b)
+void resource_set_add_scalars(struct resource_set *a, const struct resource_set *b)
 {
 	for (size_t i = 0; i < b->count; i++) {
 		struct resources r = scalars_of(&b->v[i].r);
-		pools_put(a, b->v[i].role, &r);
+		resource_set_put(a, b->v[i].role, &r);
 	}
 }
 
-void pools_sub_scalars(struct pools *a, const struct pools *b)
+void resource_set_sub_scalars(struct resource_set *a, const struct resource_set *b)
 {
 	for (size_t i = 0; i < b->count; i++) {
 		struct resources r = scalars_of(&b->v[i].r);
-		resources_sub(&pool_get(a, b->v[i].role, NULL)->r, &r);
+		resources_sub(&entry_get(a, b->v[i].role, NULL)->r, &r);
 	}
 }
 
-bool pools_empty(const struct pools *p)
+bool resource_set_empty(const struct resource_set *p)
 {
 	for (size_t i = 0; i < p->count; i++)
 		if (!resources_empty(&p->v[i].r))
@@ -219,7 +227,7 @@ bool pools_empty(const struct pools *p)
 	return true;
 }
 
-void pools_total(const struct pools *p, struct resources *out)
+void resource_set_total(const struct resource_set *p, struct resources *out)
 {
 	for (size_t i = 0; i < p->count; i++)
 		resources_add(out, &p->v[i].r);
@@ -227,7 +235,7 @@ void pools_total(const struct pools *p, struct resources *out)
 
 /* ---- v1 messages ---- */
 
-mesos_v1_Resource_ReservationInfo *pools_reservations(struct arena *a, const mesos_v1_Resource *row, pb_size_t *out_count)
+mesos_v1_Resource_ReservationInfo *resource_set_reservations(struct arena *a, const mesos_v1_Resource *row, pb_size_t *out_count)
 {
 	*out_count = row->reservations_count;
 	if (row->reservations_count > 0 || !row->role || !row->role[0] || strcmp(row->role, "*") == 0)
@@ -288,14 +296,14 @@ static int kind_new(const mesos_v1_Resource *full, struct arena *a, struct kind 
 	return 0;
 }
 
-static int put_row(struct pools *to, const mesos_v1_Resource *row, struct err *e)
+static int put_row(struct resource_set *to, const mesos_v1_Resource *row, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct pool one = { .role = (char *)"*" };
+	struct resource_entry one = { .role = (char *)"*" };
 	mesos_v1_Resource kind = { .name = (char *)"", .type = mesos_v1_Value_Type_SCALAR, .disk = row->disk, .revocable = row->revocable,
 				   .shared = row->shared, .provider_id = row->provider_id };
 	int rc = resources_from_v1(&one.r, row, 1, e);
-	kind.reservations = pools_reservations(&arena, row, &kind.reservations_count);
+	kind.reservations = resource_set_reservations(&arena, row, &kind.reservations_count);
 	const mesos_v1_Resource_ReservationInfo *last = kind.reservations_count > 0 ? &kind.reservations[kind.reservations_count - 1] : NULL;
 	if (rc == 0 && last && (!last->role || !last->role[0]))
 		rc = err_set(e, E_INVALID, "resource '%s' is reserved without a role", row->name);
@@ -306,22 +314,23 @@ static int put_row(struct pools *to, const mesos_v1_Resource *row, struct err *e
 	if (rc == 0) {
 		one.kind = kind_ref(one.kind);
 		one.copies = is_shared(&one);
-		pools_put_pool(to, &one);
+		resource_set_put_entry(to, &one);
 		kind_unref(one.kind);
 	}
 	resources_fini(&one.r);
 	return rc;
 }
 
-int pools_from_v1(struct pools *out, const mesos_v1_Resource *rows, size_t count, struct err *e)
+int resource_set_from_v1(struct resource_set *out, const mesos_v1_Resource *rows, size_t count,
+			 struct err *e)
 {
-	struct pools sum = { 0 };
+	struct resource_set sum = { 0 };
 	if (count > LIMIT_RESOURCE_ROWS)
 		return err_set(e, E_TOOBIG, "more than %d resources in one message", LIMIT_RESOURCE_ROWS);
 	for (size_t i = 0; i < count; i++) {
 		int rc = put_row(&sum, &rows[i], e);
 		if (rc != 0) {
-			pools_fini(&sum);
+			resource_set_fini(&sum);
 			return rc;
 		}
 	}
@@ -329,8 +338,8 @@ int pools_from_v1(struct pools *out, const mesos_v1_Resource *rows, size_t count
 	return 0;
 }
 
-/* Decode the pool's kind into a Resource in the arena. */
-static mesos_v1_Resource kind_to_v1(struct arena *a, const struct pool *p)
+/* Decode the entry's kind into a Resource in the arena. */
+static mesos_v1_Resource kind_to_v1(struct arena *a, const struct resource_entry *p)
 {
 	mesos_v1_Resource k = mesos_v1_Resource_init_zero;
 	struct err e = { 0 };
@@ -352,7 +361,7 @@ static mesos_v1_Resource kind_to_v1(struct arena *a, const struct pool *p)
  * Convert to the old format: the reservation goes into `role`, and a dynamic one also into
  * `reservation`.
  */
-static void unrefine(struct arena *a, const struct pool *p, mesos_v1_Resource *k)
+static void unrefine(struct arena *a, const struct resource_entry *p, mesos_v1_Resource *k)
 {
 	if (p->kind && p->kind->dynamic) {
 		k->reservation = arena_new(a, mesos_v1_Resource_ReservationInfo);
@@ -368,7 +377,8 @@ struct out {
 	size_t count, cap;
 };
 
-static void pool_to_v1(struct arena *a, const struct pool *p, const char *alloc_role, bool refined, struct out *out)
+static void entry_to_v1(struct arena *a, const struct resource_entry *p, const char *alloc_role,
+			bool refined, struct out *out)
 {
 	size_t more;
 	mesos_v1_Resource kind = kind_to_v1(a, p);
@@ -398,19 +408,21 @@ static void pool_to_v1(struct arena *a, const struct pool *p, const char *alloc_
 	}
 }
 
-mesos_v1_Resource *pools_to_v1(struct arena *a, const struct pools *p, const char *alloc_role, bool refined, size_t *out_count)
+mesos_v1_Resource *resource_set_to_v1(struct arena *a, const struct resource_set *p,
+				      const char *alloc_role, bool refined, size_t *out_count)
 {
 	struct out out = { 0 };
 	for (size_t i = 0; i < p->count; i++)
 		if (!resources_empty(&p->v[i].r))
-			pool_to_v1(a, &p->v[i], alloc_role, refined, &out);
+			entry_to_v1(a, &p->v[i], alloc_role, refined, &out);
 	*out_count = out.count;
 	return out.v;
 }
 
-mesos_v1_Resource *pools_to_endpoint(struct arena *a, const struct pools *p, size_t *out_count)
+mesos_v1_Resource *resource_set_to_endpoint(struct arena *a, const struct resource_set *p,
+					    size_t *out_count)
 {
-	mesos_v1_Resource *rows = pools_to_v1(a, p, NULL, true, out_count);
+	mesos_v1_Resource *rows = resource_set_to_v1(a, p, NULL, true, out_count);
 	for (size_t i = 0; i < *out_count; i++) {
 		const mesos_v1_Resource_ReservationInfo *r = rows[i].reservations;
 		if (rows[i].reservations_count > 1)
@@ -440,7 +452,7 @@ static void value_text(struct buf *out, const mesos_v1_Resource *row)
 	buf_puts(out, row->ranges ? "]" : "}");
 }
 
-static void pool_text(struct arena *a, struct buf *out, const struct pool *p)
+static void entry_text(struct arena *a, struct buf *out, const struct resource_entry *p)
 {
 	size_t count;
 	const mesos_v1_Resource *rows = resources_to_v1(a, &p->r, p->role, NULL, &count);
@@ -455,10 +467,10 @@ static void pool_text(struct arena *a, struct buf *out, const struct pool *p)
 	}
 }
 
-const char *pools_text(struct arena *a, const struct pools *p)
+const char *resource_set_text(struct arena *a, const struct resource_set *p)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	for (size_t i = 0; i < p->count; i++)
-		pool_text(a, &out, &p->v[i]);
+		entry_text(a, &out, &p->v[i]);
 	return arena_str(a, buf_view(&out));
 }

@@ -14,24 +14,24 @@
 #define MOUNTED_VOLUME ",\"disk\":{\"source\":{\"type\":\"MOUNT\",\"mount\":{\"root\":\"/m\"}},\"persistence\":{\"id\":\"v\"},"\
 	"\"volume\":{\"container_path\":\"p\",\"mode\":\"RW\"}}"
 
-static struct pools from_json(const char *json)
+static struct resource_set from_json(const char *json)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct pools p = { 0 };
+	struct resource_set p = { 0 };
 	struct err e = { 0 };
 	mesos_v1_Resource *rows;
 	size_t count;
 	EQ_INT(resources_parse(&arena, json, "*", &rows, &count, &e), 0);
-	EQ_INT(pools_from_v1(&p, rows, count, &e), 0);
+	EQ_INT(resource_set_from_v1(&p, rows, count, &e), 0);
 	return p;
 }
 
-static void same(const struct pools *got, const char *json)
+static void same(const struct resource_set *got, const char *json)
 {
-	struct pools want = from_json(json);
-	TRUE(pools_contains(got, &want));
-	TRUE(pools_contains(&want, got));
-	pools_fini(&want);
+	struct resource_set want = from_json(json);
+	TRUE(resource_set_contains(got, &want));
+	TRUE(resource_set_contains(&want, got));
+	resource_set_fini(&want);
 }
 
 static void converts(const char *operation, const char *from, const char *to)
@@ -75,7 +75,7 @@ TEST(conversion, volumes_grow_and_shrink)
 		 "[" DISK(5, BY_ANN VOLUME) "]", "[" DISK(3, BY_ANN VOLUME) "," DISK(2, BY_ANN) "]");
 }
 
-static int restore(struct pools *total, const char *json, struct err *e)
+static int restore(struct resource_set *total, const char *json, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	mesos_v1_Resource *rows;
@@ -88,19 +88,19 @@ static int restore(struct pools *total, const char *json, struct err *e)
 
 TEST(conversion, what_was_made_is_carved_out_of_the_agents_own_again)
 {
-	struct pools total = from_json("[" DISK(10, "") "," DISK(10, STATIC) "]");
+	struct resource_set total = from_json("[" DISK(10, "") "," DISK(10, STATIC) "]");
 	struct err e = { 0 };
 	EQ_INT(restore(&total, "[" DISK(4, BY_ANN) "," DISK(3, BY_ANN VOLUME) "," DISK(2, REFINED) "]", &e), 0);
 	same(&total, "[" DISK(3, "") "," DISK(8, STATIC) "," DISK(4, BY_ANN) "," DISK(3, BY_ANN VOLUME) "," DISK(2, REFINED) "]");
-	pools_fini(&total);
+	resource_set_fini(&total);
 }
 
 TEST(conversion, what_an_agent_no_longer_has_cannot_have_been_converted)
 {
-	struct pools total = from_json("[" DISK(5, "") "]");
+	struct resource_set total = from_json("[" DISK(5, "") "]");
 	struct err e = { 0 };
 	EQ_INT(restore(&total, "[" DISK(4, BY_ANN) "," DISK(3, BY_ANN VOLUME) "]", &e), E_CONFLICT);
 	EQ_STR(e.text, "disk(eng)[v]:3 was created from disk:3, but the agent has only disk:1; disk(eng):4");
 	same(&total, "[" DISK(5, "") "]");
-	pools_fini(&total);
+	resource_set_fini(&total);
 }
