@@ -83,7 +83,7 @@ struct agent {
 	struct disk_usage *usage;             /* disk usage of sandboxes */
 	struct statsd *statsd;           /* task metrics; NULL until recovery is done */
 
-	struct leader *leader;
+	struct leader_client *leader;
 	struct rpc_call register_call, leave_call;
 	struct loop_timer register_retry, ping_silence, ending;
 	int64_t ending_us;               /* deadline for the last tasks after AGENT_SHUTDOWN or SIGUSR1 */

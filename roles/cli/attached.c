@@ -179,7 +179,7 @@ static void on_beat(struct loop_timer *t)
 	send_io(a, &(mesos_v1_agent_ProcessIO){ .control = &control });
 }
 
-static void stop_typing(struct attached *a)
+static void stop_input(struct attached *a)
 {
 	loop_fd_free(MOVE(a->typed));
 	send_typed(a, STR(""));
@@ -194,7 +194,7 @@ static void on_typed(struct loop_fd *w, int events UNUSED)
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	if (n <= 0) {
-		stop_typing(a);
+		stop_input(a);
 		return;
 	}
 	if (!a->spec->terminal)
@@ -245,7 +245,7 @@ static struct http_call *start(struct attached *a, const char *const more[2], st
 	return http_call_start(a->cli->loop, spec, ev, a);
 }
 
-static void start_typing(struct attached *a)
+static void start_input(struct attached *a)
 {
 	static const char *const lines[] = { "Content-Type: application/recordio", "Message-Content-Type: application/x-protobuf" };
 	static const struct http_call_events events = { .body = on_in_body, .done = on_in_done, .drained = on_drained };
@@ -275,7 +275,7 @@ static void on_head(struct http_call *call, const struct http_answer *answer)
 	struct attached *a = http_call_arg(call);
 	a->status = answer->status;
 	if (a->status < 300)
-		start_typing(a);
+		start_input(a);
 }
 
 /* Stops on a signal, so that the terminal is restored. */

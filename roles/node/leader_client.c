@@ -27,7 +27,7 @@
 #define TROUBLE_AFTER_US (3 * SEC)    /* longer than an election */
 #define METHODS_MAX 32
 
-struct leader {
+struct leader_client {
 	struct node *node;
 	struct rpc_method methods[METHODS_MAX];
 	struct rpc_handlers handlers;
@@ -50,13 +50,16 @@ struct leader {
 	dcos_Leader facts;           /* the leader's details, while UP */
 };
 
-static void connect_now(struct leader *l);
-static void ask(struct leader *l);
+static void connect_now(struct leader_client *l);
+static void ask(struct leader_client *l);
 
-static void on_retry(struct loop_timer *t) { connect_now(container_of(t, struct leader, retry)); }
+static void on_retry(struct loop_timer *t)
+{
+	connect_now(container_of(t, struct leader_client, retry));
+}
 static void on_late(struct loop_timer *t);
 
-static void disconnect(struct leader *l)
+static void disconnect(struct leader_client *l)
 {
 	bool was_up = l->is_up;
 	rpc_call_cancel(&l->ask);
@@ -69,7 +72,7 @@ static void disconnect(struct leader *l)
 }
 
 /* Publish the problem for `services` and `doctor`; the log reports it only once. */
-static void tell_trouble(struct leader *l, const struct err *e)
+static void tell_trouble(struct leader_client *l, const struct err *e)
 {
 	int64_t now_us = loop_now_us(l->node->loop);
 	if (l->alone_since_us == 0)
@@ -82,14 +85,14 @@ static void tell_trouble(struct leader *l, const struct err *e)
 	presence_trouble(l->node, text);
 }
 
-static void end_trouble(struct leader *l)
+static void end_trouble(struct leader_client *l)
 {
 	l->alone_since_us = 0;
 	presence_trouble(l->node, "");
 }
 
 /* Drop the connection and try again after the backoff, with up to half of it as jitter. */
-static void again(struct leader *l, const struct err *e)
+static void again(struct leader_client *l, const struct err *e)
 {
 	if (e && e->code != 0 && !l->complained) {
 		LOG(WARN, "no leading master yet", "reason=%s", e->text);
@@ -103,7 +106,7 @@ static void again(struct leader *l, const struct err *e)
 	l->backoff_us = MIN(l->backoff_us * 2, BACKOFF_MAX_US);
 }
 
-static void keep_facts(struct leader *l, const dcos_Leader *answer)
+static void keep_facts(struct leader_client *l, const dcos_Leader *answer)
 {
 	struct arena *a = &l->arena;
 	arena_fini(a);
@@ -115,7 +118,7 @@ static void keep_facts(struct leader *l, const dcos_Leader *answer)
 }
 
 /* Save the masters' addresses, in case those in our flags are dead at the next start. */
-static void remember(struct leader *l, const dcos_Leader *answer)
+static void remember(struct leader_client *l, const dcos_Leader *answer)
 {
 	struct sock_addr all[KNOWN_MASTERS_MAX];
 	struct err e;
@@ -128,7 +131,7 @@ static void remember(struct leader *l, const dcos_Leader *answer)
 	known_masters_write(l->node, all, count);
 }
 
-static void go_up(struct leader *l, const dcos_Leader *answer)
+static void go_up(struct leader_client *l, const dcos_Leader *answer)
 {
 	char where[SOCK_ADDR_TEXT];
 	keep_facts(l, answer);
@@ -148,13 +151,13 @@ static void go_up(struct leader *l, const dcos_Leader *answer)
 		l->ev.up(l->arg, l->peer);
 }
 
-static bool is_own(const struct leader *l, const struct sock_addr *to)
+static bool is_own(const struct leader_client *l, const struct sock_addr *to)
 {
 	return l->all && sock_addr_ip4(&l->own) == sock_addr_ip4(to) && sock_addr_port(&l->own) == sock_addr_port(to);
 }
 
 /* Switch to another leader after a random delay within the reply's spread. */
-static void go_to(struct leader *l, const struct sock_addr *to, const dcos_Leader *answer)
+static void go_to(struct leader_client *l, const struct sock_addr *to, const dcos_Leader *answer)
 {
 	disconnect(l);
 	l->target = *to;
@@ -165,7 +168,7 @@ static void go_to(struct leader *l, const struct sock_addr *to, const dcos_Leade
 }
 
 /* Another master leads: connect there. */
-static void follow(struct leader *l, const dcos_Leader *answer)
+static void follow(struct leader_client *l, const dcos_Leader *answer)
 {
 	struct err e = { 0 };
 	struct sock_addr to;
@@ -185,7 +188,7 @@ static void follow(struct leader *l, const dcos_Leader *answer)
 /* Detector callback. Our leader may be partitioned and never report the change itself. */
 static void on_other_leader(void *arg, const dcos_Leader *answer)
 {
-	struct leader *l = arg;
+	struct leader_client *l = arg;
 	struct sock_addr to;
 	struct err e;
 	if (!l->is_up || answer->term <= l->facts.term || sock_addr_parse(&to, answer->ip, (uint16_t)answer->rpc_port, &e) != 0)
@@ -195,7 +198,7 @@ static void on_other_leader(void *arg, const dcos_Leader *answer)
 }
 
 /* The leader is unchanged, but the set of masters may have changed. */
-static void go_on(struct leader *l, const dcos_Leader *answer)
+static void go_on(struct leader_client *l, const dcos_Leader *answer)
 {
 	remember(l, answer);
 	if (l->detector)
@@ -205,7 +208,7 @@ static void go_on(struct leader *l, const dcos_Leader *answer)
 
 static void on_answer(struct rpc_call *c, struct str reply, const struct err *failure)
 {
-	struct leader *l = container_of(c, struct leader, ask);
+	struct leader_client *l = container_of(c, struct leader_client, ask);
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct err e = *failure;
 	dcos_Leader answer = { 0 };
@@ -219,7 +222,7 @@ static void on_answer(struct rpc_call *c, struct str reply, const struct err *fa
 		go_up(l, &answer);
 }
 
-static void ask(struct leader *l)
+static void ask(struct leader_client *l)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
@@ -234,7 +237,7 @@ static void ask(struct leader *l)
 /* Time out a dial: a machine that is powered off does not even refuse the connection. */
 static void on_late(struct loop_timer *t)
 {
-	struct leader *l = container_of(t, struct leader, retry);
+	struct leader_client *l = container_of(t, struct leader_client, retry);
 	char where[SOCK_ADDR_TEXT];
 	struct err e = { 0 };
 	sock_addr_text(&l->target, where);
@@ -244,7 +247,7 @@ static void on_late(struct loop_timer *t)
 
 static void on_open(struct rpc_peer *p)
 {
-	struct leader *l = rpc_peer_arg(p);
+	struct leader_client *l = rpc_peer_arg(p);
 	loop_timer_stop(&l->retry);
 	char name[128];
 	struct err e = { 0 };
@@ -259,7 +262,7 @@ static void on_open(struct rpc_peer *p)
 
 static void on_close(struct rpc_peer *p, const struct err *e)
 {
-	struct leader *l = rpc_peer_arg(p);
+	struct leader_client *l = rpc_peer_arg(p);
 	if (l->node->view)
 		view_serve_closed(l->node->view, p);
 	l->peer = NULL;
@@ -268,20 +271,20 @@ static void on_close(struct rpc_peer *p, const struct err *e)
 
 static void on_delta(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
-	struct leader *l = rpc_peer_arg(p);
+	struct leader_client *l = rpc_peer_arg(p);
 	if (!req && l->node->view)
 		view_on_delta(l->node->view, p, payload);
 }
 
 static void on_view_ask(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
-	struct leader *l = rpc_peer_arg(p);
+	struct leader_client *l = rpc_peer_arg(p);
 	if (!req && l->node->view)
 		view_on_ask(l->node->view, p, payload);
 }
 
 /* Pick the next known master, from the flags or the saved addresses. */
-static int pick_master(struct leader *l, struct err *e)
+static int pick_master(struct leader_client *l, struct err *e)
 {
 	struct sock_addr all[KNOWN_MASTERS_MAX];
 	size_t count = known_masters_read(l->node, all);
@@ -295,7 +298,7 @@ static int pick_master(struct leader *l, struct err *e)
 	return err_set(e, E_USAGE, "no master is known; give one with --masters");
 }
 
-static void connect_now(struct leader *l)
+static void connect_now(struct leader_client *l)
 {
 	struct err e = { 0 };
 	int rc = l->redirected ? 0 : pick_master(l, &e);
@@ -307,9 +310,10 @@ static void connect_now(struct leader *l)
 	loop_timer_start(l->node->loop, &l->retry, DIAL_US, on_late);
 }
 
-static struct leader *leader_new(struct node *n, const struct rpc_method *methods, size_t count, const struct leader_events *ev, void *arg)
+static struct leader_client *leader_new(struct node *n, const struct rpc_method *methods,
+					size_t count, const struct leader_events *ev, void *arg)
 {
-	struct leader *l = xcalloc(1, sizeof(*l));
+	struct leader_client *l = xcalloc(1, sizeof(*l));
 	assert(count + 2 <= METHODS_MAX);
 	arena_init(&l->arena, ARENA_MAX_DEFAULT);
 	l->node = n;
@@ -326,22 +330,24 @@ static struct leader *leader_new(struct node *n, const struct rpc_method *method
 	return l;
 }
 
-struct leader *leader_start(struct node *n, const struct rpc_method *methods, size_t count, const struct leader_events *ev, void *arg)
+struct leader_client *leader_start(struct node *n, const struct rpc_method *methods, size_t count,
+				   const struct leader_events *ev, void *arg)
 {
-	struct leader *l = leader_new(n, methods, count, ev, arg);
+	struct leader_client *l = leader_new(n, methods, count, ev, arg);
 	l->detector = leader_detector_new(n, on_other_leader, l);
 	return l;
 }
 
-struct leader *leader_start_master(struct node *n, const struct sock_addr *own, const struct leader_events *ev, void *arg)
+struct leader_client *leader_start_master(struct node *n, const struct sock_addr *own,
+					  const struct leader_events *ev, void *arg)
 {
-	struct leader *l = leader_new(n, NULL, 0, ev, arg);
+	struct leader_client *l = leader_new(n, NULL, 0, ev, arg);
 	l->all = true;
 	l->own = *own;
 	return l;
 }
 
-void leader_stop(struct leader *l)
+void leader_stop(struct leader_client *l)
 {
 	if (!l)
 		return;
@@ -356,9 +362,12 @@ void leader_stop(struct leader *l)
 	free(l);
 }
 
-const dcos_Leader *leader_facts(const struct leader *l) { return l && l->is_up ? &l->facts : NULL; }
+const dcos_Leader *leader_facts(const struct leader_client *l)
+{
+	return l && l->is_up ? &l->facts : NULL;
+}
 
-void leader_point(struct leader *l, const struct sock_addr *to)
+void leader_point(struct leader_client *l, const struct sock_addr *to)
 {
 	char now[SOCK_ADDR_TEXT], next[SOCK_ADDR_TEXT];
 	sock_addr_text(&l->target, now);
@@ -372,11 +381,11 @@ void leader_point(struct leader *l, const struct sock_addr *to)
 	loop_timer_start(l->node->loop, &l->retry, 0, on_retry);
 }
 
-struct rpc_peer *leader_peer(struct leader *l) { return l->is_up ? l->peer : NULL; }
+struct rpc_peer *leader_peer(struct leader_client *l) { return l->is_up ? l->peer : NULL; }
 
 void *leader_arg(struct rpc_peer *p)
 {
-	struct leader *l = rpc_peer_arg(p);
+	struct leader_client *l = rpc_peer_arg(p);
 	return l->arg;
 }
 
@@ -384,7 +393,7 @@ void *leader_arg(struct rpc_peer *p)
 
 struct view_follower {
 	struct node *node;
-	struct leader *leader;       /* NULL: another process follows, or still joining */
+	struct leader_client *leader;       /* NULL: another process follows, or still joining */
 	bool joining;
 };
 

@@ -10,7 +10,7 @@
 #include "proto/cluster.pb.h"
 #include "roles/node/node.h"
 
-struct leader;
+struct leader_client;
 
 struct leader_events {
 	void (*up)(void *arg, struct rpc_peer *p);      /* connected to the leader */
@@ -21,18 +21,20 @@ struct leader_events {
  * `methods` are served on the connection (agents: TASK_LAUNCH …), besides VIEW_DELTA and VIEW_ASK,
  * which are built in. Needs node->identity.
  */
-struct leader *leader_start(struct node *n, const struct rpc_method *methods, size_t count, const struct leader_events *ev, void *arg);
+struct leader_client *leader_start(struct node *n, const struct rpc_method *methods, size_t count,
+				   const struct leader_events *ev, void *arg);
 /*
  * Like leader_start, for a follower master: subscribes to the whole view and never dials `own`, its
  * own RPC address.
  */
-struct leader *leader_start_master(struct node *n, const struct sock_addr *own, const struct leader_events *ev, void *arg);
+struct leader_client *leader_start_master(struct node *n, const struct sock_addr *own,
+					  const struct leader_events *ev, void *arg);
 /* Switch to `to` at once; the caller knows that it is the leader. */
-void leader_point(struct leader *l, const struct sock_addr *to);
+void leader_point(struct leader_client *l, const struct sock_addr *to);
 /* Return the leader's details, valid until the connection ends, or NULL if not connected. */
-const dcos_Leader *leader_facts(const struct leader *l);
-void leader_stop(struct leader *l);                     /* NULL ok */
-struct rpc_peer *leader_peer(struct leader *l);         /* NULL if not connected */
+const dcos_Leader *leader_facts(const struct leader_client *l);
+void leader_stop(struct leader_client *l);              /* NULL ok */
+struct rpc_peer *leader_peer(struct leader_client *l);  /* NULL if not connected */
 void *leader_arg(struct rpc_peer *p);                   /* leader_start's arg, for method handlers */
 
 /*

@@ -46,7 +46,7 @@ struct emu {
 
 static struct {
 	struct node node;
-	struct leader *leader;
+	struct leader_client *leader;
 	struct sock_addr at;           /* the one that leads */
 	bool led;
 	struct emu *v;

@@ -25,7 +25,7 @@
 
 struct leadership {
 	struct master *master;               /* borrowed */
-	struct leader *leader;               /* owned; NULL: see above */
+	struct leader_client *leader;        /* owned; NULL: see above */
 	bool started, leads;
 	struct list asks, requests;          /* struct held_ask, struct held_request; owned by their requests */
 	struct map by_peer;                  /* peer -> struct held_ask; one per connection */
