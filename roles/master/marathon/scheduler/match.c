@@ -503,7 +503,7 @@ static bool take_disks(const struct spec *s, struct offer_pool *p, mesos_v1_Reso
 
 /*
  * An app with volumes takes only unreserved resources, and an offer has one row of unreserved disk
- * (app_validate, pools_to_v1), so each volume is one row.
+ * (app_validate, resource_set_to_v1), so each volume is one row.
  */
 static void take_volumes(const struct spec *s, struct offer_pool *p, struct taken *t)
 {
