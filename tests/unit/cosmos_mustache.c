@@ -42,6 +42,13 @@ TEST(cosmos_mustache, sections_show_for_what_is_true)
 	EQ_STR(fill("{{#v}}yes{{/v}}{{^v}}no{{/v}}", "{}"), "no");
 }
 
+TEST(cosmos_mustache, lists_tell_whether_they_are_empty)
+{
+	const char *template = "{{^a.l.isEmpty}}some{{/a.l.isEmpty}}|{{a.l.isEmpty}}";
+	EQ_STR(fill(template, "{\"a\":{\"l\":[]}}"), "|true");
+	EQ_STR(fill(template, "{\"a\":{\"l\":[1]}}"), "some|false");
+}
+
 TEST(cosmos_mustache, lists_repeat_their_section)
 {
 	EQ_STR(fill("{{#l}}<{{k}}{{o}}>{{/l}}", "{\"l\":[{\"k\":1},{\"k\":2}],\"o\":9}"), "<19><29>");

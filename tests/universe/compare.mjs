@@ -21,7 +21,7 @@ function defaults(schema) {
 
 // To mustache.java, which the original uses, 0 is true; to mustache.js it is not, but "0" is. A list inserted as a value is JSON.
 const asJava = v => typeof v === 'number' ? String(v).replace('e+', 'e')
-	: Array.isArray(v) ? Object.assign(v.map(asJava), { toString: () => JSON.stringify(v) })
+	: Array.isArray(v) ? Object.assign(v.map(asJava), { toString: () => JSON.stringify(v), isEmpty: v.length === 0 })
 	: v && typeof v === 'object' ? Object.fromEntries(Object.entries(v).map(([k, x]) => [k, asJava(x)])) : v;
 const escape = v => typeof v === 'string' ? JSON.stringify(v).slice(1, -1) : String(v);
 

@@ -82,6 +82,16 @@ static int next_tag(struct template_walk *w, bool show, struct tag *out)
 
 /* ---- values ---- */
 
+/* mustache.java calls Java's methods. Templates of the Universe use one: {{^list.isEmpty}}. */
+static yyjson_val *member(yyjson_val *v, struct str name)
+{
+	static yyjson_val yes = { .tag = YYJSON_TYPE_BOOL | YYJSON_SUBTYPE_TRUE };
+	static yyjson_val no = { .tag = YYJSON_TYPE_BOOL | YYJSON_SUBTYPE_FALSE };
+	if ((yyjson_is_arr(v) || yyjson_is_str(v)) && str_eq(name, STR("isEmpty")))
+		return yyjson_get_len(v) == 0 ? &yes : &no;
+	return yyjson_obj_getn(v, name.p, name.len);
+}
+
 /* As in mustache.java, a key that contains dots comes before a path of the same name. */
 static yyjson_val *look_up(const struct frame *f, struct str name)
 {
@@ -94,10 +104,8 @@ static yyjson_val *look_up(const struct frame *f, struct str name)
 			return v;
 		v = yyjson_obj_getn(f->v, first.p, first.len);
 	}
-	while (v && name.p) {
-		struct str step = str_cut(&name, '.');
-		v = yyjson_obj_getn(v, step.p, step.len);
-	}
+	while (v && name.p)
+		v = member(v, str_cut(&name, '.'));
 	return v;
 }
 
