@@ -313,6 +313,28 @@ def volumes(name):
     expect(200, "PUT", f"/v2/apps{name}?force=true", put(size=16) | {"cpus": 5})
 
 
+def resident(name, *paths):
+    rows = [{"containerPath": path, "mode": "RW", "persistent": {"size": 8}} for path in paths]
+    return QUIET | {"id": name, "container": {"type": "MESOS", "volumes": rows}}
+
+
+@test("AppDefinition", "two persistent volumes cannot have one path")
+def volume_twice(name):
+    refused(resident(name, "data", "data"), "/container/volumes", "two persistent volumes at 'data'")
+
+
+@test("ResidentTask", "a killed task returns to its volume with a new id; a wiped one gets a new volume")
+def incarnation(name):
+    def successor(task, query):
+        expect(200, "DELETE", f"/v2/apps{name}/tasks/{task['id']}{query}")
+        return eventually(lambda: next(t for t in running(name) if t["id"] != task["id"]))
+    expect(201, "POST", "/v2/apps", resident(name, "data"))
+    first = running(name)[0]
+    second = successor(first, "")
+    assert second["localVolumes"] == first["localVolumes"]
+    assert successor(second, "?wipe=true")["localVolumes"] != first["localVolumes"]
+
+
 @test("AppDefinition", "MARATHON_SINGLE_INSTANCE_APP: one instance, which goes before the next comes")
 def single(name):
     one = HUGE | {"id": name, "labels": {"MARATHON_SINGLE_INSTANCE_APP": "true"}, "upgradeStrategy": {"minimumHealthCapacity": 0, "maximumOverCapacity": 0}}
@@ -408,6 +430,64 @@ def group_restored(name):
     change("PUT", {"apps": [], "pods": []})
     change("PUT", {"apps": [QUIET | {"id": "p", "instances": 0}]})
     assert "was a pod" in expect(409, "PUT", place, {"version": first}).json["message"]
+
+
+@test("GroupDeploy", "the version that a group shows is that of its last change, also of a removal")
+def group_shown_version(name):
+    place = f"/v2/groups{name}"
+    expect(200, "PUT", place, {"apps": [HUGE | {"id": "a"}, HUGE | {"id": "b"}]})
+    removal = expect(200, "DELETE", f"/v2/apps{name}/b").json["version"]
+    assert expect(200, "GET", place).json["version"] == removal
+
+
+def group_settings(place):
+    def flat(group):
+        return [(group["id"], group["enforceRole"], group["dependencies"])] + [s for g in group["groups"] for s in flat(g)]
+    return flat(expect(200, "GET", place).json)
+
+
+@test("GroupDeploy", "a rollback restores subgroups, their dependencies and enforceRole")
+def group_settings_restored(name):
+    place = f"/v2/groups{name}"
+    def change(method, body=None):
+        return deployed(expect(200, method, place, body)).json["version"]
+    empty = change("PUT", {"enforceRole": True})
+    first = change("PUT", {"groups": [{"id": "a", "dependencies": ["../b"]}, {"id": "b"}]})
+    then = [(name, True, []), (f"{name}/a", False, [f"{name}/b"]), (f"{name}/b", False, [])]
+    change("PUT", {"groups": [{"id": "a", "dependencies": []}, {"id": "c"}]})
+    expect(200, "PATCH", place, {"enforceRole": False})
+    versions = expect(200, "GET", place + "/versions").json
+    assert versions[2:] == [first, empty] and versions[0] == expect(200, "GET", place).json["version"]
+    assert group_settings(f"{place}/versions/{first}") == then
+    change("PUT", {"version": first})
+    assert group_settings(place) == then
+    change("DELETE")
+    change("PUT", {"version": first})
+    assert group_settings(place) == then
+    change("PUT", {"version": empty})
+    assert group_settings(place) == then[:1]
+    expect(404, "PUT", place, {"version": "2001-01-01T00:00:00.000Z"})
+
+
+@test("GroupDeploy", "the rollback of a deployment restores the dependencies of its groups")
+def group_deployment_undone(name):
+    place = f"/v2/groups{name}"
+    deployed(expect(200, "PUT", place, {"dependencies": ["/old"]}))
+    tree = {"dependencies": ["/new"], "groups": [{"id": "g", "dependencies": ["/new"], "apps": [HUGE | {"id": "a"}]}]}
+    deployment = expect(200, "PUT", place, tree).json["deploymentId"]
+    deployed(expect(200, "DELETE", f"/v2/deployments/{deployment}"))
+    assert group_settings(place) == [(name, False, ["/old"]), (f"{name}/g", False, [])]
+
+
+@test("GroupDeploy", "a rollback does not start an old definition on other persistent volumes")
+def group_other_volumes(name):
+    place = f"/v2/groups{name}"
+    first = deployed(expect(200, "PUT", place, {"apps": [resident("db", "old") | {"instances": 0}]})).json["version"]
+    deployed(expect(200, "DELETE", f"/v2/apps{name}/db"))
+    deployed(expect(201, "POST", "/v2/apps", resident(f"{name}/db", "new") | {"instances": 0}))
+    refused({"version": first}, "/container/volumes", "had other persistent volumes", method="PUT", to=place)
+    deployed(expect(200, "DELETE", f"/v2/apps{name}/db"))
+    expect(200, "PUT", place, {"version": first})
 
 
 @test("GroupsResource", "POST adds to the root group, but overwrites none of its apps")

@@ -25,6 +25,12 @@ test_case 'If-Match keeps a change from undoing one that came between' '
 	if_match "$mine" 412 POST $M/v2/apps/tags/web/restart
 	if_match "$group" 412 PUT $M/v2/groups/tags "{\"apps\": []}"
 	if_match "$all" 412 DELETE $M/v2/groups/tags
+	if_match "$group" 412 PATCH $M/v2/groups/tags "{\"enforceRole\": true}"
+	if_match "$all" 412 PUT $M/v2/apps "[$(app /tags/web)]"
+	CURL_FLAGS="-H If-None-Match:*" expect 412 PUT $M/v2/apps "[$(app /tags/new), $(app /tags/web)]"
+	CURL_FLAGS="-H If-None-Match:*" expect 200 PUT $M/v2/apps "[$(app /tags/new)]"
+	if_match "$(tag $M/v2/apps)" 200 PATCH "$M/v2/apps?force=true" "[{\"id\": \"/tags/new\", \"mem\": 17}]"
+	eventually 20 idle
 	expect 200 GET $M/v2/apps/tags/web && json ".app.labels.by == \"me\""
 	if_match "\"x\",W/$(tag $M/v2/groups/tags)" 200 PUT $M/v2/groups/tags "{\"apps\": []}"
 	eventually 20 idle

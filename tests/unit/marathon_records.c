@@ -133,7 +133,7 @@ static void list_removed(void *arg, const rec_App *row, const char *removed_at)
 static const char *removed_versions(void)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
-	EQ_INT(records_removed(ma, list_removed, &out, NULL), 0);
+	EQ_INT(records_removed(ma, "", list_removed, &out, NULL), 0);
 	return arena_strdup(&arena, buf_cstr(&out));
 }
 
@@ -166,6 +166,33 @@ TEST(marathon_records, the_oldest_removed_apps_make_room)
 	TRUE(cstr_starts(removed_versions(), "/a0 003Z-004Z;"));
 	TRUE(records_removed_pruned(ma, version(1)));
 	FALSE(records_removed_pruned(ma, version(4)));
+	close_marathon();
+}
+
+static void change_groups(rec_Groups c, int n)
+{
+	c.apps = &(rec_AppsChange){ .removed_at = (char *)version(n) };
+	propose(rec_Op_OP_GROUPS, rec_Groups_fields, &c);
+}
+
+TEST(marathon_records, each_real_change_of_a_group_keeps_the_record_that_it_replaces)
+{
+	rec_Group plain = { .id = "/g", .has_enforce_role = true }, enforcing = plain, other = plain;
+	struct group_change *rows;
+	size_t count;
+	enforcing.enforce_role = true;
+	other.id = "/g-other";
+	open_marathon();
+	change_groups((rec_Groups){ .put = &plain, .put_count = 1 }, 1);
+	change_groups((rec_Groups){ .put = (rec_Group[]){ plain, other }, .put_count = 2 }, 2);
+	change_groups((rec_Groups){ .put = &enforcing, .put_count = 1 }, 3);
+	change_groups((rec_Groups){ .removed = &plain.id, .removed_count = 1 }, 4);
+	EQ_INT(records_group_changes(ma, &arena, "/g", "", &rows, &count, NULL), 0);
+	EQ_INT(count, 3);
+	TRUE(rows[0].created && !rows[1].created && !rows[2].created);
+	TRUE(!rows[1].before.enforce_role && rows[2].before.enforce_role);
+	EQ_INT(records_group_changes(ma, &arena, "/g", version(3), &rows, &count, NULL), 0);
+	EQ_STR(rows[0].at, version(3));
 	close_marathon();
 }
 
@@ -281,6 +308,31 @@ TEST(marathon_delay, grows_by_its_factor_up_to_the_maximum_and_can_be_reset)
 	app_delay_reset(x);
 	app_delay(x);
 	EQ_INT(x->delay_us, 10 * SEC);
+	close_marathon();
+}
+
+static bool has_event(size_t at, const char *type, const char *text)
+{
+	return cstr_eq(event_history_at(&ma->history, at)->type, type) &&
+	       strstr(event_history_at(&ma->history, at)->data, text);
+}
+
+TEST(marathon_events, rare_events_have_the_fields_of_marathon)
+{
+	open_marathon();
+	ma->events_wanted = true;
+	ma->framework_id = xstrdup("f-0000");
+	event_group_change(ma, "/g", version(1), "no room");
+	event_stranger_ended(ma, "g_x.1", mesos_v1_TaskState_TASK_FAILED);
+	event_scheduler(ma, "scheduler_registered_event");
+	event_scheduler(ma, "scheduler_reregistered_event");
+	event_scheduler(ma, "scheduler_disconnected_event");
+	TRUE(has_event(0, "group_change_failed", "001Z\",\"reason\":\"no room\""));
+	TRUE(has_event(1, "unknown_instance_terminated_event", "\"/g/x\",\"condition\":\"Failed\""));
+	TRUE(has_event(2, "scheduler_registered_event", "\"frameworkId\":\"f-0000\",\"master\":"));
+	TRUE(has_event(3, "scheduler_reregistered_event", "\"master\":"));
+	TRUE(has_event(4, "scheduler_disconnected_event", "\"timestamp\":"));
+	events_stop(ma);
 	close_marathon();
 }
 

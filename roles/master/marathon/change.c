@@ -320,7 +320,7 @@ static int encode(const struct change *c, struct buf *out, struct err *e)
 	if (c->deployment)
 		apps.started = deployment_record(&a, c->deployment);
 	/* Older masters would ignore the field, and their state would differ from ours. */
-	if (apps.removed_count > 0 && store_has_level(c->ma->store, 3))
+	if (apps.removed_count + c->group_count > 0 && store_has_level(c->ma->store, 3))
 		apps.removed_at = (char *)c->version;
 	apps.ended = c->ended;
 	apps.ended_count = (pb_size_t)c->ended_count;
@@ -560,6 +560,7 @@ void change_start(struct change *c, void (*done)(struct change *c, const struct 
 void change_start_groups(struct change *c, void (*done)(struct change *c, const struct err *e))
 {
 	c->done = done;
+	set_version(c);
 	submit(c);
 }
 

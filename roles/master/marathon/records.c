@@ -4,9 +4,11 @@
  * id, NUL, version; task id; deployment id. The last VERSIONS_MAX versions of an app are kept. A
  * removed app's versions are kept until its deployment ends, so that it can be rolled back. For
  * the rollback of groups they are also copied to removed_table, whose keys sort by time of removal.
+ * Likewise, replaced_table keeps what each change of a group's record has replaced.
  */
 #include "roles/master/marathon/records.h"
 
+#include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/http/gzip.h"
 #include "net/limits.h"
@@ -25,9 +27,10 @@ static const struct kv_table reservation_table = { .name = "marathon_homes", .ve
 static const struct kv_table group_table = { .name = "marathon_groups", .version = 1 };
 static const struct kv_table deployment_table = { .name = "marathon_deployments", .version = 1 };
 static const struct kv_table removed_table = { .name = "marathon_removed_apps", .version = 1 };
+static const struct kv_table replaced_table = { .name = "marathon_replaced_groups", .version = 1 };
 const struct kv_table *const marathon_tables[] = {
 	&meta_table, &app_table, &version_table, &instance_table, &failure_table, &deployment_table,
-	&reservation_table, &group_table, &removed_table, NULL,
+	&reservation_table, &group_table, &removed_table, &replaced_table, NULL,
 };
 
 static int put_row(struct kv_txn *txn, const struct kv_table *t, struct str key, const pb_msgdesc_t *desc, const void *row, struct err *e)
@@ -80,9 +83,14 @@ static int prune_versions(struct kv_txn *txn, struct arena *a, const char *id, s
 	return rc;
 }
 
-/* ---- removed apps ---- */
+/* ---- removed apps and replaced groups ---- */
 
 /* Keys are the time of removal, a space, and a number that is unique within that change. */
+static struct str removal_key(struct arena *a, const char *removed_at, size_t number)
+{
+	return str_of(arena_printf(a, "%s %08zu", removed_at, number));
+}
+
 static char *removal_time(struct arena *a, struct str key)
 {
 	return arena_str(a, str_cut(&key, ' '));
@@ -100,14 +108,15 @@ static bool on_nth_key(void *arg, struct str key, struct str value)
 	return false;
 }
 
-static int prune_removed(struct kv_txn *txn, struct arena *a, struct err *e)
+static int prune_oldest(struct kv_txn *txn, struct arena *a, const struct kv_table *t,
+			struct err *e)
 {
-	size_t count = kv_count(txn, &removed_table);
+	size_t count = kv_count(txn, t);
 	if (count <= REMOVED_VERSIONS_MAX)
 		return 0;
 	struct nth_key first_kept = { .arena = a, .skip = count - REMOVED_VERSIONS_MAX };
-	int rc = kv_each(txn, &removed_table, STR(""), on_nth_key, &first_kept, e);
-	return rc == 0 ? kv_del_before(txn, &removed_table, first_kept.key, e) : rc;
+	int rc = kv_each(txn, t, STR(""), on_nth_key, &first_kept, e);
+	return rc == 0 ? kv_del_before(txn, t, first_kept.key, e) : rc;
 }
 
 /* Copies the versions of one app to removed_table. *number counts the rows of the change. */
@@ -118,7 +127,7 @@ static int keep_versions(struct kv_txn *txn, const char *id, const char *removed
 	struct version_scan s;
 	int rc = scan_versions(txn, &a, id, &s, e);
 	for (size_t i = 0; rc == 0 && i < s.count; i++) {
-		struct str row, key = str_of(arena_printf(&a, "%s %08zu", removed_at, (*number)++));
+		struct str row, key = removal_key(&a, removed_at, (*number)++);
 		rc = kv_get(txn, &version_table, s.keys[i], &row, e);
 		if (rc != 0)
 			break;
@@ -134,7 +143,39 @@ static int keep_removed(struct kv_txn *txn, struct arena *a, const rec_AppsChang
 	int rc = 0;
 	for (size_t i = 0; rc == 0 && i < c->removed_count; i++)
 		rc = keep_versions(txn, c->removed[i], c->removed_at, &number, e);
-	return rc == 0 ? prune_removed(txn, a, e) : rc;
+	return rc == 0 ? prune_oldest(txn, a, &removed_table, e) : rc;
+}
+
+/*
+ * Copies a group's record to replaced_table, unless it equals `after` (NULL: it is removed). If
+ * there is no record, the row has only the id; real records always have enforce_role.
+ */
+static int keep_group(struct kv_txn *txn, struct str key, char *id, const rec_Group *after,
+		      struct err *e)
+{
+	AUTO_BUF struct buf next = BUF_INIT;
+	const rec_Group none = { .id = id };
+	struct str row;
+	int rc = kv_get(txn, &group_table, str_of(id), &row, e);
+	if (rc == E_NOTFOUND)
+		return put_row(txn, &replaced_table, key, rec_Group_fields, &none, e);
+	if (rc == 0 && after)
+		rc = pb_write(rec_Group_fields, after, &next, e);
+	if (rc != 0 || str_eq(row, buf_view(&next)))
+		return rc;
+	AUTO_FREE char *copy = str_dup(row);      /* a write invalidates `row` */
+	return kv_put(txn, &replaced_table, key, str_n(copy, row.len), e);
+}
+
+static int keep_replaced(struct kv_txn *txn, struct arena *a, const rec_Groups *c, struct err *e)
+{
+	const char *at = c->apps->removed_at;
+	int rc = 0;
+	for (size_t i = 0; rc == 0 && i < c->put_count; i++)
+		rc = keep_group(txn, removal_key(a, at, i), c->put[i].id, &c->put[i], e);
+	for (size_t i = 0; rc == 0 && i < c->removed_count; i++)
+		rc = keep_group(txn, removal_key(a, at, c->put_count + i), c->removed[i], NULL, e);
+	return rc == 0 ? prune_oldest(txn, a, &replaced_table, e) : rc;
 }
 
 struct removed_scan {
@@ -156,7 +197,7 @@ static bool on_removed(void *arg, struct str key, struct str value)
 	return s->rc == 0;
 }
 
-int records_removed(struct marathon *ma,
+int records_removed(struct marathon *ma, const char *since,
 		    void (*fn)(void *arg, const rec_App *app, const char *removed_at), void *arg,
 		    struct err *e)
 {
@@ -164,21 +205,63 @@ int records_removed(struct marathon *ma,
 	AUTO_TXN struct kv_txn *txn = NULL;
 	int rc = store_read(ma->store, &txn, e);
 	if (rc == 0)
-		rc = kv_each(txn, &removed_table, STR(""), on_removed, &s, e);
+		rc = kv_each(txn, &removed_table, str_of(since), on_removed, &s, e);
 	arena_fini(&s.arena);
 	return rc == 0 ? s.rc : rc;
 }
 
-bool records_removed_pruned(struct marathon *ma, const char *version)
+struct replaced_scan {
+	struct arena *arena;
+	const char *group;
+	struct group_change *rows;
+	size_t count, cap;
+	struct err *err;
+	int rc;
+};
+
+static bool on_replaced(void *arg, struct str key, struct str value)
+{
+	struct replaced_scan *s = arg;
+	rec_Group g;
+	s->rc = pb_read(s->arena, rec_Group_fields, value, &g, s->err);
+	if (s->rc != 0 || !path_within(g.id, s->group))
+		return s->rc == 0;
+	ARRAY_GROW_IN(s->arena, s->rows, s->count, s->cap, 16);
+	s->rows[s->count++] = (struct group_change){
+		.at = removal_time(s->arena, key), .created = !g.has_enforce_role, .before = g,
+	};
+	return true;
+}
+
+int records_group_changes(struct marathon *ma, struct arena *a, const char *group,
+			  const char *since, struct group_change **out, size_t *out_count,
+			  struct err *e)
+{
+	struct replaced_scan s = { .arena = a, .group = group, .err = e };
+	AUTO_TXN struct kv_txn *txn = NULL;
+	int rc = store_read(ma->store, &txn, e);
+	if (rc == 0)
+		rc = kv_each(txn, &replaced_table, str_of(since), on_replaced, &s, e);
+	*out = s.rows;
+	*out_count = s.count;
+	return rc == 0 ? s.rc : rc;
+}
+
+static bool is_pruned(struct kv_txn *txn, const struct kv_table *t, const char *version)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_TXN struct kv_txn *txn = NULL;
 	struct nth_key oldest = { .arena = &a };
-	if (store_read(ma->store, &txn, NULL) != 0 ||
-	    kv_count(txn, &removed_table) < REMOVED_VERSIONS_MAX ||
-	    kv_each(txn, &removed_table, STR(""), on_nth_key, &oldest, NULL) != 0)
+	return kv_count(txn, t) >= REMOVED_VERSIONS_MAX &&
+	       kv_each(txn, t, STR(""), on_nth_key, &oldest, NULL) == 0 &&
+	       strcmp(version, removal_time(&a, oldest.key)) < 0;
+}
+
+bool records_removed_pruned(struct marathon *ma, const char *version)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	if (store_read(ma->store, &txn, NULL) != 0)
 		return false;
-	return strcmp(version, removal_time(&a, oldest.key)) < 0;
+	return is_pruned(txn, &removed_table, version) || is_pruned(txn, &replaced_table, version);
 }
 
 /* ---- commands ---- */
@@ -247,6 +330,8 @@ static int apply_groups(struct kv_txn *txn, struct str payload, const struct op_
 	(void)reply;
 	if (rc == 0 && c.apps)
 		rc = change_apps(txn, ctx->arena, c.apps, e);
+	if (rc == 0 && c.apps && c.apps->removed_at)
+		rc = keep_replaced(txn, ctx->arena, &c, e);
 	for (size_t i = 0; rc == 0 && i < c.put_count; i++)
 		rc = put_row(txn, &group_table, str_of(c.put[i].id), rec_Group_fields, &c.put[i], e);
 	for (size_t i = 0; rc == 0 && i < c.removed_count; i++)

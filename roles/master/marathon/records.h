@@ -4,7 +4,14 @@
 
 #include "roles/master/marathon/model.h"
 
-#define REMOVED_VERSIONS_MAX 20000      /* of all removed apps together */
+#define REMOVED_VERSIONS_MAX 20000      /* of all removed apps, and of all replaced groups */
+
+/* The creation, change or removal of a group's own record. */
+struct group_change {
+	const char *at;                 /* its version */
+	bool created;                   /* there was no record, so `before` has only the id */
+	rec_Group before;
+};
 
 void records_register(struct marathon *ma);
 int records_load(struct marathon *ma, struct err *e);
@@ -13,13 +20,17 @@ int records_version(struct marathon *ma, const char *id, const char *version, st
 /* Versions of an app, newest first; array of arena strings. */
 int records_versions(struct marathon *ma, struct arena *a, const char *id, char ***out, size_t *out_count, struct err *e);
 /*
- * Calls fn for each kept version of each removed app or pod, oldest removal first. The arguments
- * are valid only during the call.
+ * Calls fn for each kept version of each app or pod that was removed at or after `since`, oldest
+ * removal first. The arguments are valid only during the call.
  */
-int records_removed(struct marathon *ma,
+int records_removed(struct marathon *ma, const char *since,
 		    void (*fn)(void *arg, const rec_App *app, const char *removed_at), void *arg,
 		    struct err *e);
-/* Whether apps that were removed after `version` may be missing from records_removed. */
+/* Lists the kept changes of `group` and its subgroups at or after `since`, oldest first. */
+int records_group_changes(struct marathon *ma, struct arena *a, const char *group,
+			  const char *since, struct group_change **out, size_t *out_count,
+			  struct err *e);
+/* Whether those two functions may lack something that happened after `version`. */
 bool records_removed_pruned(struct marathon *ma, const char *version);
 /* Propose changes without waiting for the result. */
 void records_put_instance(struct marathon *ma, const struct instance *i);

@@ -53,6 +53,9 @@ const char *api_group_tag(struct http_req *r, const char *group);
  * exist). If not, replies 412.
  */
 bool api_matches(struct http_req *r, const char *tag);
+/* The same for only one of the two headers. */
+bool api_if_match(struct http_req *r, const char *tag);
+bool api_if_none_match(struct http_req *r, const char *tag);
 
 /* ---- dependencies.c ---- */
 bool api_refuse_circle(struct change *c);       /* on a dependency cycle: replies, frees c, returns true */
@@ -60,7 +63,7 @@ void api_warn_of_missing(struct change *c);      /* missing dependencies are all
 
 /* ---- dry_run.c ---- */
 void api_dry_run(struct change *c);     /* replies with what the change would do; takes c */
-bool api_refuse_claims(struct change *c);       /* api/claims.c; refuses another app's external volume */
+bool api_refuse_claims(struct change *c);       /* api/claims.c; refuses conflicts over volumes */
 bool api_refuse_room(struct change *c);         /* api/room.c; likewise if the volumes' agent lacks resources */
 bool api_refuse_clash(struct change *c);        /* api/clash.c; likewise if an app and a group share a path */
 
@@ -142,5 +145,10 @@ void api_group_delete(struct http_req *r);
 /* ---- group_versions.c ---- */
 void api_group_versions(struct http_req *r);
 void api_group_version(struct http_req *r);
+/*
+ * Returns the version of the group's last change: `newest`, which is that of its newest app or "",
+ * unless an app was removed or a group was changed later. Borrowed, or in the request's arena.
+ */
+const char *api_group_last_version(struct http_req *r, const char *group, const char *newest);
 /* Adds to the change what restores the group to `version`. Returns false after an error reply. */
 bool api_group_go_back(struct change *c, const char *group, const char *version);

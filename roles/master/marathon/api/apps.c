@@ -76,6 +76,7 @@ void api_apps_list(struct http_req *r)
 			out_app(&w, NULL, apps[i], embed);
 	jw_end(&w);
 	jw_end(&w);
+	api_set_tag(r, api_group_tag(r, "/"));
 	http_reply_json(r, 200, &out);
 }
 
@@ -387,11 +388,12 @@ static bool read_element(struct slices *slices, size_t index)
 	if (!s)
 		return false;
 	const struct app *app = app_find(c->ma, s->id);
-	if (app && app->spec && strcmp(app->spec->version, s->version) == 0)
+	const char *before = app && app->spec ? app->spec->version : NULL;
+	if (cstr_eq(before, s->version))
 		spec_free(s);
 	else
 		change_put(c, s);
-	return true;
+	return api_if_none_match(r, before);
 }
 
 static void reply_several(struct change *c, const struct err *e)
@@ -420,6 +422,10 @@ static void put_several(struct http_req *r, bool at_once)
 		(void)err_set(&e, E_MALFORMED, "expected an array of apps; PUT a single app to /v2/apps/{id}");
 		yyjson_mut_doc_free(doc);
 		http_reply_err(r, &e);
+		return;
+	}
+	if (!api_if_match(r, api_group_tag(r, "/"))) {
+		yyjson_mut_doc_free(doc);
 		return;
 	}
 	struct several *all = arena_new(&r->arena, struct several);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Rejects changes that conflict over something exclusive: two apps or instances that name the same
- * external volume, a second instance of a single-instance app, or two definitions of one app.
+ * external volume, two persistent volumes at one path, a second instance of a single-instance app,
+ * or two definitions of one app. Also rejects a rollback to other persistent volumes.
  */
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/change.h"
@@ -48,6 +49,42 @@ static void check_volumes(const struct change *c, struct faults *f)
 	map_fini(&owners);
 }
 
+static void check_new_persistent(const struct spec *s, struct faults *f)
+{
+	struct map paths = { .borrows = true };
+	for (size_t i = 0; i < s->volume_count; i++)
+		if (map_put_c(&paths, s->volumes[i].path, f))
+			fault_add(f, "/container/volumes", "%s has two persistent volumes at '%s'; "
+				  "give each its own containerPath", s->id, s->volumes[i].path);
+	map_fini(&paths);
+}
+
+static bool same_persistent(const struct spec *a, const struct spec *b)
+{
+	for (size_t i = 0; i < MIN(a->volume_count, b->volume_count); i++)
+		if (!cstr_eq(a->volumes[i].path, b->volumes[i].path))
+			return false;
+	return a->volume_count == b->volume_count;
+}
+
+/*
+ * A rollback does not validate the old definition. If the app was removed and added again since,
+ * that definition would start on the present volumes and find none at its own paths.
+ */
+static void check_persistent(const struct change *c, struct faults *f)
+{
+	for (size_t i = 0; i < c->count; i++) {
+		const struct spec *s = c->rows[i].after;
+		const struct app *app = app_find(c->ma, c->rows[i].id);
+		const struct spec *now = app ? app->spec : NULL;
+		if (s && !now)
+			check_new_persistent(s, f);
+		else if (s && now->volume_count > 0 && !same_persistent(now, s))
+			fault_add(f, "/container/volumes", "%s had other persistent volumes in "
+				  "that version; remove it first, which deletes its data", s->id);
+	}
+}
+
 static bool has_single_instance_label(const struct spec *s)
 {
 	static const char label[] = "labels.MARATHON_SINGLE_INSTANCE_APP";
@@ -90,6 +127,7 @@ bool api_refuse_claims(struct change *c)
 		return false;
 	struct faults f = { .arena = &r->arena };
 	check_volumes(c, &f);
+	check_persistent(c, &f);
 	check_scaling(c, &f);
 	check_repeated(c, &f);
 	if (f.count == 0)

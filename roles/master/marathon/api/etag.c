@@ -58,19 +58,30 @@ static bool lists(struct str list, const char *tag)
 	return false;
 }
 
-bool api_matches(struct http_req *r, const char *tag)
+static bool refuse(struct http_req *r, const char *tag, const char *message)
 {
-	struct str match = http_req_header(r, "If-Match"), none = http_req_header(r, "If-None-Match");
-	struct buf out = BUF_INIT;
-	struct jw w = jw_start(&out);
-	if ((!match.p || lists(match, tag)) && (!none.p || !lists(none, tag)))
-		return true;
-	jw_obj(&w, NULL);
-	jw_str(&w, "message", !tag ? "It does not exist, so If-Match cannot match." :
-	       match.p ? "It was changed since you read it. Read it again, and repeat your change." : "It exists already.");
-	jw_end(&w);
 	if (tag)
 		api_set_tag(r, tag);
-	http_reply_json(r, 412, &out);
+	api_message(r, 412, message);
 	return false;
+}
+
+bool api_if_match(struct http_req *r, const char *tag)
+{
+	struct str list = http_req_header(r, "If-Match");
+	if (!list.p || lists(list, tag))
+		return true;
+	return refuse(r, tag, !tag ? "It does not exist, so If-Match cannot match." :
+		      "It was changed since you read it. Read it again, and repeat your change.");
+}
+
+bool api_if_none_match(struct http_req *r, const char *tag)
+{
+	struct str list = http_req_header(r, "If-None-Match");
+	return !lists(list, tag) || refuse(r, tag, "It exists already.");
+}
+
+bool api_matches(struct http_req *r, const char *tag)
+{
+	return api_if_match(r, tag) && api_if_none_match(r, tag);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Versions of groups. A group has no stored versions: its state at a given time is derived from the
- * stored versions of its apps and pods, including those that were removed since.
+ * stored versions of its apps and pods, including those that were removed since, and from the
+ * records of groups that were replaced since.
  */
 #include "net/base/time.h"
 #include "roles/master/marathon/api/api_int.h"
@@ -31,13 +32,36 @@ static void add_removed_versions(void *arg, const rec_App *app, const char *remo
 	add_version(set, removed_at);
 }
 
-/* Lists the times at which an app of the group changed or was removed, newest first. */
+/* Adds the versions from `since` on that removed an app or changed a group, and those apps' own. */
+static int add_history(struct marathon *ma, struct version_set *set, const char *since,
+		       struct err *e)
+{
+	struct group_change *changes;
+	size_t count;
+	int rc = records_group_changes(ma, set->arena, set->group, since, &changes, &count, e);
+	for (size_t i = 0; i < count; i++)
+		add_version(set, changes[i].at);
+	return rc == 0 ? records_removed(ma, since, add_removed_versions, set, e) : rc;
+}
+
+const char *api_group_last_version(struct http_req *r, const char *group, const char *newest)
+{
+	struct version_set set = { &r->arena, group, { .borrows = true } };
+	(void)add_history(r->arg, &set, newest, NULL);      /* the group is still worth showing */
+	map_each(&set.seen, entry)
+		if (strcmp(entry->value, newest) > 0)
+			newest = entry->value;
+	map_fini(&set.seen);
+	return newest;
+}
+
+/* Lists the times at which something in the group changed, newest first. */
 static int group_versions(struct marathon *ma, struct arena *a, const char *group, char ***out, size_t *out_count, struct err *e)
 {
 	struct version_set set = { a, group, { .borrows = true } };
 	size_t apps, n = 0;
 	struct app **list = apps_within(ma, a, group, &apps);
-	int rc = records_removed(ma, add_removed_versions, &set, e);
+	int rc = add_history(ma, &set, "", e);
 	for (size_t i = 0; rc == 0 && i < apps; i++) {
 		char **versions;
 		size_t count = 0;
@@ -105,12 +129,14 @@ void api_group_versions(struct http_req *r)
 
 /* ---- a group at an earlier time ---- */
 
-/* What happened last to one app until that time. */
+/* What happened last to one app, pod or group record until that time. */
 struct past_app {
-	const char *id;
+	const char *id;                 /* of a group: ends in a slash */
 	char changed_at[32];            /* "": no version or removal until then is kept */
 	struct spec *spec;              /* owned; NULL: it was removed, or changed_at is "" */
 	bool existed;                   /* its first version is not later than that time */
+	const rec_Group *record;        /* of a group, in the arena; NULL: it had none */
+	struct group_change *undo;      /* of a group: its first change after that time, or NULL */
 };
 
 struct past_group {
@@ -174,6 +200,32 @@ static int add_present_app(struct marathon *ma, struct past_group *g, const stru
 	return i < count ? records_version(ma, app->id, versions[i], &p->spec, e) : rc;
 }
 
+/* A group had the record that its next change replaced, or else the one that it has now. */
+static int add_records(struct marathon *ma, struct past_group *g, struct err *e)
+{
+	struct group_change *changes;
+	size_t count;
+	int rc = records_group_changes(ma, g->arena, g->id, "", &changes, &count, e);
+	map_each(&ma->groups, entry) {
+		if (!path_within(entry->key, g->id))
+			continue;
+		rec_Group *now = arena_new(g->arena, rec_Group);
+		*now = group_record(entry->value);
+		past_app_of(g, arena_printf(g->arena, "%s/", now->id))->record = now;
+	}
+	for (size_t i = count; i-- > 0;) {
+		const char *id = arena_printf(g->arena, "%s/", changes[i].before.id);
+		struct past_app *p = past_app_of(g, id);
+		if (strcmp(changes[i].at, g->version) <= 0) {
+			p->existed = true;
+			continue;
+		}
+		p->undo = &changes[i];
+		p->record = p->undo->created ? NULL : &p->undo->before;
+	}
+	return rc;
+}
+
 /*
  * Finds out what the group contained at the time `asked`. Returns false after an error reply. The
  * caller finishes *out in either case.
@@ -188,7 +240,9 @@ static bool read_past_group(struct http_req *r, const char *id, const char *aske
 	if (!read_version(r, id, asked, &out->then_us, out->version))
 		return false;
 	struct app **present = apps_within(ma, &r->arena, id, &count);
-	int rc = records_removed(ma, add_removed_app, out, &e);
+	int rc = add_records(ma, out, &e);
+	if (rc == 0)
+		rc = records_removed(ma, "", add_removed_app, out, &e);
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = add_present_app(ma, out, present[i], &e);
 	if (rc != 0) {
@@ -221,23 +275,27 @@ static struct past_app **past_apps_sorted(const struct past_group *g)
 
 static const char *below(const char *group, const char *id) { return id + (strcmp(group, "/") == 0 ? 1 : strlen(group) + 1); }
 
-static void write_specs(struct jw *w, const char *key, const char *group, struct spec *const *in, size_t count, bool pods, unsigned embed)
+static void write_specs(struct jw *w, const char *key, const char *group,
+			struct past_app *const *in, size_t count, bool pods, unsigned embed)
 {
 	jw_arr(w, key);
 	for (size_t i = 0; i < count; i++) {
-		if (strchr(below(group, in[i]->id), '/') || spec_is_pod(in[i]) != pods)
+		const struct spec *s = in[i]->spec;
+		if (!s || strchr(below(group, s->id), '/') || spec_is_pod(s) != pods)
 			continue;
 		if (pods)
-			out_pod(w, NULL, in[i], embed);
+			out_pod(w, NULL, s, embed);
 		else
-			out_spec(w, NULL, in[i], embed);
+			out_spec(w, NULL, s, embed);
 	}
 	jw_end(w);
 }
 
-/* `in` has everything in the group, sorted so that each subgroup is contiguous. */
-static void write_group(struct jw *w, struct arena *a, const char *group, const char *version, struct spec *const *in, size_t count, unsigned embed)
+/* `in` has everything in the group: its own record, if any, then each subgroup contiguously. */
+static void write_group(struct jw *w, struct arena *a, const char *group, const char *version,
+			struct past_app *const *in, size_t count, unsigned embed)
 {
+	const rec_Group *own = count > 0 && !*below(group, in[0]->id) ? in[0]->record : NULL;
 	jw_obj(w, NULL);
 	jw_str(w, "id", group);
 	jw_str(w, "version", version);
@@ -255,7 +313,10 @@ static void write_group(struct jw *w, struct arena *a, const char *group, const 
 		write_group(w, a, sub, version, in + i, n, embed);
 	}
 	jw_end(w);
+	jw_bool(w, "enforceRole", own && own->enforce_role);
 	jw_arr(w, "dependencies");
+	for (size_t i = 0; own && i < own->dependencies_count; i++)
+		jw_str(w, NULL, own->dependencies[i]);
 	jw_end(w);
 	jw_end(w);
 }
@@ -263,14 +324,13 @@ static void write_group(struct jw *w, struct arena *a, const char *group, const 
 static void reply_past_group(struct http_req *r, const struct past_group *g)
 {
 	struct past_app **apps = past_apps_sorted(g);
-	struct spec **specs = arena_array(&r->arena, struct spec *, map_count(&g->apps) + 1);
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	size_t n = 0;
 	for (size_t i = 0; i < map_count(&g->apps); i++)
-		if (apps[i]->spec && strcmp(apps[i]->id, g->id) != 0)
-			specs[n++] = apps[i]->spec;
-	write_group(&w, &r->arena, g->id, g->version, specs, n, api_embed(r, 0));
+		if ((apps[i]->spec || apps[i]->record) && strcmp(apps[i]->id, g->id) != 0)
+			apps[n++] = apps[i];
+	write_group(&w, &r->arena, g->id, g->version, apps, n, api_embed(r, 0));
 	http_reply_json(r, 200, &out);
 }
 
@@ -324,19 +384,39 @@ static int restore_app(struct change *c, const struct past_app *p, const char *v
 	return 0;
 }
 
+/* Adds to the change what makes a group's record as it was. `in` continues with its contents. */
+static void restore_record(struct change *c, struct past_app *const *in, size_t count)
+{
+	const struct group_change *undo = in[0]->undo;
+	bool was_there = !undo->created;
+	if (undo->created && !group_find(c->ma, undo->before.id))
+		return;
+	/* A group that had contents but no record had the default settings. */
+	for (size_t i = 1; !was_there && i < count && cstr_starts(in[i]->id, in[0]->id); i++)
+		was_there = in[i]->spec || in[i]->record;
+	if (was_there)
+		change_put_group(c, &undo->before);
+	else
+		change_remove_group(c, undo->before.id);
+}
+
 static bool restore_group(struct change *c, const struct past_group *g)
 {
 	struct past_app **apps = past_apps_sorted(g);
 	struct faults f = { .arena = g->arena, .id = g->id };
 	struct err e = { 0 };
 	for (size_t i = 0; i < map_count(&g->apps); i++) {
+		if (apps[i]->undo)
+			restore_record(c, apps + i, map_count(&g->apps) - i);
+		if (str_ends(str_of(apps[i]->id), STR("/")))
+			continue;
 		if (restore_app(c, apps[i], g->version, &e) != 0) {
 			http_reply_err(c->req, &e);
 			return false;
 		}
 	}
 	if (records_removed_pruned(c->ma, g->version))
-		fault_warn(&f, "this version is so old that apps which were removed after it "
+		fault_warn(&f, "this version is so old that apps and settings of groups "
 			   "may be missing; add them again");
 	change_warn(c, &f);
 	return true;

@@ -128,14 +128,16 @@ static void group_missing(struct http_req *r, const char *id)
 	http_reply_err(r, &e);
 }
 
-/* Returns the latest version among the apps, which is when the tree last changed. */
-static const char *tree_version(struct http_req *r, const struct content *in, size_t count)
+/* Returns when the tree last changed. A rollback to this version restores what it has now. */
+static const char *tree_version(struct http_req *r, const char *id, const struct content *in,
+				size_t count)
 {
-	const char *latest = NULL;
+	const char *latest = "";
 	for (size_t i = 0; i < count; i++)
-		if (in[i].app && (!latest || strcmp(in[i].app->spec->version, latest) > 0))
+		if (in[i].app && strcmp(in[i].app->spec->version, latest) > 0)
 			latest = in[i].app->spec->version;
-	if (latest)
+	latest = api_group_last_version(r, id, latest);
+	if (*latest)
 		return latest;
 	struct marathon *ma = r->arg;
 	char *now = arena_array(&r->arena, char, 32);
@@ -185,7 +187,8 @@ void api_group_get(struct http_req *r)
 		return;
 	}
 	struct group_writer t = {
-		.ma = ma, .arena = &r->arena, .w = &w, .embed = api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS), .version = tree_version(r, in, count),
+		.ma = ma, .arena = &r->arena, .w = &w, .version = tree_version(r, id, in, count),
+		.embed = api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS),
 		.apps = embeds(r, "group.apps"), .pods = embeds(r, "group.pods"),
 	};
 	write_group(&t, id, in, count);
@@ -649,7 +652,7 @@ void api_group_patch(struct http_req *r)
 		api_faults(r, &f);
 	} else if (!group_exists(ma, id)) {
 		group_missing(r, id);
-	} else {
+	} else if (api_matches(r, api_group_tag(r, id))) {
 		struct change *c = change_new(ma, r);
 		const struct group *g = group_find(ma, id);
 		rec_Group row = g ? group_record(g) : (rec_Group){ .id = (char *)id };

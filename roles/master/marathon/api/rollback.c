@@ -9,7 +9,33 @@
 #include "net/base/log.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/change.h"
+#include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/records.h"
+
+/*
+ * Restores the settings of the deployment's groups, except those changed since. A group that it
+ * created loses its dependencies but stays, as other apps may have joined it.
+ */
+static int add_groups(struct change *c, const struct deployment *d, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct map later = { .borrows = true };
+	struct group_change *rows;
+	size_t count;
+	int rc = records_group_changes(c->ma, &a, "/", d->version, &rows, &count, e);
+	for (size_t i = count; rc == 0 && i-- > 0;) {
+		rec_Group *before = &rows[i].before;
+		const struct group *now = group_find(c->ma, before->id);
+		if (map_put_c(&later, before->id, before) || !cstr_eq(rows[i].at, d->version))
+			continue;
+		if (rows[i].created && now)
+			before->enforce_role = now->enforce_role;
+		if (!rows[i].created || (now && now->dependency_count > 0))
+			change_put_group(c, before);
+	}
+	map_fini(&later);
+	return rc;
+}
 
 int rollback_add(struct change *c, const struct deployment *d, struct err *e)
 {
@@ -34,7 +60,7 @@ int rollback_add(struct change *c, const struct deployment *d, struct err *e)
 		change_put(c, api_spec_again(c, s, s->instances, false));
 		spec_free(s);
 	}
-	return 0;
+	return add_groups(c, d, e);
 }
 
 /* ---- automatic rollback ---- */
