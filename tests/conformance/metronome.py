@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What Metronome's own tests pin down of its API, phrase by phrase. tests/conformance/marathon_scope says where the others are."""
+import concurrent.futures
 import re
 
 from rest import call, eventually, expect, refused, test
@@ -117,6 +118,20 @@ def schedule(name):
     expect(404, "PUT", place + "/none", YEARLY)
     expect(200, "DELETE", place + "/yearly")
     expect(404, "DELETE", place + "/yearly")
+
+
+@test("JobSpecService", "an update or a removal is refused while another change of the job is being stored")
+def in_flight(name):
+    def together(method, path, body=None):
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            return list(pool.map(lambda _: call(method, path, body), range(8)))
+    def collides(method, body=None):
+        call("POST", "/v1/jobs", job(name))
+        return any(a.status == 409 and "is in progress" in a.text for a in together(method, f"/v1/jobs{name}", body))
+    assert sorted(a.status for a in together("POST", "/v1/jobs", job(name))) == [201] + [409] * 7
+    eventually(lambda: collides("PUT", job(name)))
+    eventually(lambda: collides("DELETE"))
+    expect(404, "GET", f"/v1/jobs{name}")
 
 
 @test("ScheduledJobController", "the older API: job and schedules in one body, replaced together")

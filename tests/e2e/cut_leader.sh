@@ -65,7 +65,7 @@ test_case 'standing still: the same' '
 	lose "kill -STOP \$pid" "kill -CONT \$pid"
 '
 
-test_case 'POST /teardown and a run of a job are confirmed when a majority has them: not by a leader without one' '
+test_case 'POST /teardown, a run of a job and the removal of a job are confirmed when a majority has them: not by a leader without one' '
 	eventually 30 whole
 	l=$(leader)
 	echo "{\"type\": \"SUBSCRIBE\", \"subscribe\": {\"framework_info\": {\"user\": \"root\", \"name\": \"outside\"}}}" >"$WORK/subscribe.json"
@@ -76,13 +76,17 @@ test_case 'POST /teardown and a run of a job are confirmed when a majority has t
 	teardown() { curl -sS -m 10 -o "$WORK/body" -w "%{http_code}" -d "frameworkId=$id" "http://$1:5050/teardown"; }
 	frozen=$(for m in $(masters | grep -vx "$l"); do pid_of "$(node_of "$m")" master; done)
 	expect 201 POST "http://$l:9000/v1/jobs" "{\"id\": \"once\", \"run\": {\"cmd\": \"true\", \"cpus\": 1000, \"mem\": 32, \"disk\": 0}}"
+	expect 201 POST "http://$l:9000/v1/jobs" "{\"id\": \"spare\", \"run\": {\"cmd\": \"true\"}}"
 	kill -STOP $frozen
+	curl -sS -m 20 -o /dev/null -w "%{http_code}" -X DELETE "http://$l:9000/v1/jobs/spare" >"$WORK/removal" &
+	removal=$!
 	curl -sS -m 20 -o /dev/null -w "%{http_code}" -X POST "http://$l:9000/v1/jobs/once/runs" >"$WORK/run" &
 	run=$!
 	got=$(teardown "$l") || true
-	wait $run || true
+	wait $run $removal || true
 	kill -CONT $frozen
 	[ "$(cat "$WORK/run")" = 503 ]
+	[ "$(cat "$WORK/removal")" = 503 ]
 	[ "$got" = 503 ]
 	grep -q "check on the new leader whether" "$WORK/body"
 	wait $outside || true

@@ -76,6 +76,9 @@ test_case 'Marathon on a follower passes requests to the leader and says so' '
 	[ "$(status_of "http://$f:8080/metrics")" = 200 ]
 	json ".gauges | has(\"marathon.apps.active.gauge\")"
 	[ "$(status_of -X POST "http://$f:8080/v2/apps//nope/restart")" = 404 ]     # no Content-Type
+	jq -n "[{id: (\"/a\", \"/b\"), cmd: \"x\", ports: [range(5001) | 0]}]" >"$WORK/greedy.json"
+	expect 500 PUT "http://$f:8080/v2/apps" "@$WORK/greedy.json"
+	grep -q "All ports in the range" "$WORK/body"
 '
 
 test_case 'everything works through the Admin Router of a follower, streams too' '

@@ -37,6 +37,7 @@ e2e_cluster=1
 	task http "$(serve 7001)" "{health_check: $(check '{type: "HTTP", http: {port: 7001, path: "/health"}}')}"
 	task http-404 "$(serve 7002)" "{health_check: $(check '{type: "HTTP", http: {port: 7002, path: "/nothing"}}'), kill_policy: {grace_period: {nanoseconds: 500000000}}}"
 	task https "exec python3 $WORK/https.py 7006" "{health_check: $(check '{type: "HTTP", grace_period_seconds: 60, http: {port: 7006, path: "/", scheme: "https"}}')}"
+	task ipv6 'exec python3 -m http.server --bind ::1 7007' "{health_check: $(check '{type: "HTTP", grace_period_seconds: 60, http: {port: 7007, path: "/", protocol: "IPv6"}}')}"
 	task tcp "$(serve 7003)" "{health_check: $(check '{type: "TCP", tcp: {port: 7003}}')}"
 	task tcp-refused 'exec sleep 1000' "{health_check: $(check '{type: "TCP", tcp: {port: 7004}}')}"
 	task command 'touch here; exec sleep 1000' "{health_check: $(check '{type: "COMMAND", command: {value: "echo looked >> looks; test -e $MESOS_SANDBOX/here && test $COLOUR = red", environment: {variables: [{name: "COLOUR", value: "red"}]}}}')}"
@@ -51,7 +52,7 @@ python3 tests/lib/scheduler.py $MASTER:5050 "$WORK/tasks.json" >"$WORK/updates" 
 scheduler=$!
 
 test_case 'answers, connections and commands make tasks healthy' '
-	for id in http https tcp command; do
+	for id in http https ipv6 tcp command; do
 		eventually 30 told $id ".healthy == true and .reason == \"REASON_TASK_HEALTH_CHECK_STATUS_UPDATED\""
 	done
 	states command | grep "^STARTING RUNNING .*RUNNING+$"

@@ -271,6 +271,22 @@ TEST(marathon_reconcile, scaling_down_leaves_groups_even)
 	EQ_STR(w->out.kill[1]->task_id, "t02");
 }
 
+TEST(marathon_reconcile, scaling_down_with_a_constraint_takes_the_unreachable_one)
+{
+	struct constraint by_host = { .field = "hostname", .op = OP_GROUP_BY };
+	struct spec s = wanted(2, 1, 1);
+	s.constraints = &by_host;
+	s.constraint_count = 1;
+	s.inactive_after_us = s.expunge_after_us = HOUR;
+	AUTO_FREE struct world *w = world("urr");      /* the two that run share a host */
+	for (size_t k = 0; k < w->count; k++)
+		w->all[k].host = k == 0 ? "a" : "b";
+	ask(w, &s, 1);
+	EQ_INT(w->out.kill_count, 1);
+	EQ_STR(w->out.kill[0]->task_id, "t00");
+	EQ_INT(w->out.launch, 0);
+}
+
 TEST(marathon_reconcile, says_what_it_waits_for_first)
 {
 	static const struct { const char *there; enum wait waits; int64_t waiting, of; } table[] = {
