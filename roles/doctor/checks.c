@@ -124,11 +124,14 @@ static void check_descriptors(const struct node *n UNUSED, struct finding *f)
 
 static void check_cgroups(const struct node *n UNUSED, struct finding *f)
 {
-	char text[8192];
-	bool v1, v2;
-	check_read("/proc/self/mounts", text, sizeof(text));
-	v1 = strstr(text, " cgroup rw") || strstr(text, "/memory cgroup ");
-	v2 = strstr(text, " cgroup2 ") != NULL;
+	AUTO_FREE char *text = NULL;
+	struct err e = { 0 };
+	if (file_read("/proc/self/mounts", &text, &e) != 0) {
+		found(f, CHECK_SKIP, "", "%s", e.text);
+		return;
+	}
+	bool v1 = strstr(text, " cgroup rw") || strstr(text, "/memory cgroup ");
+	bool v2 = strstr(text, " cgroup2 ") != NULL;
 	if (!v1 && !v2)
 		found(f, CHECK_FAIL, "mount them: mount -t cgroup2 none /sys/fs/cgroup", "no cgroups are mounted: containers cannot be limited");
 	else
@@ -256,7 +259,8 @@ static void check_logs(const struct node *n, struct finding *f)
 		struct str name = str_of(row->d_name);
 		char one[64];
 		if (!str_ends(name, STR(".log")) || !str_put(one, sizeof(one), str_head(name, name.len - 4)) ||
-		    !log_reason_read(n->config->state_dir, one, &why) || why.warning || (worst.fatal && !why.fatal))
+		    !log_reason_read(n->config->state_dir, one, &why) ||
+		    !(why.fatal || (why.error[0] && !worst.fatal)))
 			continue;
 		worst = why;
 		(void)str_put(role, sizeof(role), str_of(one));
@@ -268,9 +272,9 @@ static void check_logs(const struct node *n, struct finding *f)
 		      "'%s' does not start: %s", role, worst.text);
 	else if (role[0])
 		found(f, CHECK_WARN, "`dcos node log --component ROLE` shows the preceding lines",
-		      "%s: %s", role, worst.text);
+		      "%s: %s", role, worst.error);
 	else
-		found(f, CHECK_OK, "", "no errors since the roles became ready");
+		found(f, CHECK_OK, "", "no recent errors");
 }
 
 /* Reports the warnings of `dcos-node master members`: voters down, or an even number of voters. */

@@ -46,18 +46,33 @@ void custom_checks_each(const struct custom_checks *c, bool cluster, const char 
 	}
 }
 
-/* Build the environment from check_env, which replaces ours entirely. NULL if it is empty. */
+/* Returns our environment, with the variables of check_env added or replaced. */
 static char **environment_of(struct arena *a, yyjson_val *values)
 {
 	yyjson_val *key, *value;
-	size_t i, n, count = 0;
-	if (yyjson_obj_size(values) == 0)
-		return NULL;
-	char **envp = arena_array(a, char *, yyjson_obj_size(values) + 1);
+	size_t i, n, count = 0, ours = 0;
+	while (environ[ours])
+		ours++;
+	char **envp = arena_array(a, char *, ours + yyjson_obj_size(values) + 1);
+	for (i = 0; i < ours; i++)
+		if (!yyjson_obj_getn(values, environ[i], strcspn(environ[i], "=")))
+			envp[count++] = environ[i];
 	yyjson_obj_foreach(values, i, n, key, value)
 		envp[count++] = arena_printf(a, "%s=%s", yyjson_get_str(key), yyjson_is_str(value) ? yyjson_get_str(value) : "");
 	envp[count] = NULL;
 	return envp;
+}
+
+/* Looks for a program in the PATH of check_env. Returns `name` if it is not there. */
+static char *program_in(struct arena *a, struct str path, char *name)
+{
+	while (path.len > 0 && !strchr(name, '/')) {
+		struct str dir = str_cut(&path, ':');
+		char *file = arena_printf(a, STR_FMT "/%s", STR_ARG(dir), name);
+		if (dir.len > 0 && access(file, X_OK) == 0)
+			return file;
+	}
+	return name;
 }
 
 int custom_check_run(const struct custom_checks *c, yyjson_val *check, struct buf *out)
@@ -77,17 +92,19 @@ int custom_check_run(const struct custom_checks *c, yyjson_val *check, struct bu
 		return CUSTOM_UNKNOWN;
 	}
 	(void)time_parse_duration(str_of(json_str(check, "timeout", "")), &timeout_us);
-	if (program_output(argv, environment_of(&a, json_at(yyjson_doc_get_root(c->doc), "check_env")), timeout_us, out, &status, &e) != 0) {
+	yyjson_val *env = json_at(yyjson_doc_get_root(c->doc), "check_env");
+	char *name = argv[0];
+	argv[0] = program_in(&a, str_of(json_str(env, "PATH", "")), name);
+	if (program_output(argv, environment_of(&a, env), timeout_us, out, &status, &e) != 0) {
 		buf_puts(out, e.text);
 		return CUSTOM_UNKNOWN;
 	}
 	if (status < 0) {
 		char limit[32];
 		time_duration(timeout_us, limit);
-		buf_printf(out, "command %s exceeded timeout %s and was killed", argv[0], limit);
+		buf_printf(out, "command %s exceeded timeout %s and was killed", name, limit);
 	} else if (status > STATUS_SIGNALLED) {
-		buf_printf(out, "command %s was ended by signal %d", argv[0],
-			   status - STATUS_SIGNALLED);
+		buf_printf(out, "command %s was ended by signal %d", name, status - STATUS_SIGNALLED);
 	}
 	return status < 0 || status > CUSTOM_UNKNOWN ? CUSTOM_UNKNOWN : status;
 }

@@ -29,6 +29,7 @@ bool log_reason_find(struct str log, const char *role, struct log_reason *out)
 {
 	AUTO_FREE char *ended = xasprintf("dcos-node %s: ", role);
 	bool found = false;
+	out->error[0] = '\0';
 	while (log.p && log.len > 0) {
 		struct str line = str_cut(&log, '\n');
 		struct str message = message_of(line);
@@ -38,9 +39,12 @@ bool log_reason_find(struct str log, const char *role, struct log_reason *out)
 			(void)snprintf(out->text, sizeof(out->text), STR_FMT, STR_ARG(text));
 			out->fatal = fatal;
 			out->warning = !fatal && has_level(line, " WARN ");
+			if (!fatal && !out->warning)
+				(void)str_put(out->error, sizeof(out->error), text);
 			found = true;
 		} else if (has_level(line, " INFO ") && str_starts(message, STR("ready "))) {
 			found = false;
+			out->error[0] = '\0';
 		}
 	}
 	return found;

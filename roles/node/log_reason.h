@@ -8,6 +8,7 @@ struct log_reason {
 	bool fatal;               /* the role exited with this error */
 	bool warning;             /* only a warning */
 	char text[240];
+	char error[240];          /* the last error since the role became ready, or "" */
 };
 
 /*

@@ -35,10 +35,29 @@ const struct flag node_flags[] = {
 	FLAG_END,
 };
 
+/* The file of $DCOS_LOG_FILE, or -1. */
+static int log_file_fd = -1;
+
+/* Copy the log to a file: stderr goes to systemd's journal, but the log role serves files. */
+static void copy_log(void)
+{
+	const char *path = getenv("DCOS_LOG_FILE");
+	if (!path)
+		return;
+	log_file_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+	if (log_file_fd < 0)
+		LOG(WARN, "cannot write a log file", "path=%s reason=%s", path, strerror(errno));
+	log_copy_to(log_file_fd);
+	(void)unsetenv("DCOS_LOG_FILE");
+}
+
 int node_die(const char *role, const struct err *e)
 {
 	(void)fflush(stdout);                    /* keep the order if stdout and stderr share a file */
 	(void)fprintf(stderr, "dcos-node %s: %s\n", role, e->text);
+	copy_log();                              /* a bad flag ends a role before it has done so */
+	if (log_file_fd >= 0)                    /* `doctor` and `services` look for this line */
+		(void)dprintf(log_file_fd, "dcos-node %s: %s\n", role, e->text);
 	return err_exit(e->code);
 }
 
@@ -97,17 +116,6 @@ int node_find_names(struct node *n, struct err *e)
 	else if (gethostname(n->name, sizeof(n->name) - 1) != 0)
 		return err_sys(e, "read the host's name");
 	return 0;
-}
-
-/* Copy the log to a file: stderr goes to systemd's journal, but the log role serves files. */
-static void copy_log(void)
-{
-	const char *path = getenv("DCOS_LOG_FILE");
-	int fd = path ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644) : -1;
-	if (path && fd < 0)
-		LOG(WARN, "cannot write a log file", "path=%s reason=%s", path, strerror(errno));
-	log_copy_to(fd);
-	(void)unsetenv("DCOS_LOG_FILE");
 }
 
 static int set_up(struct node *n, struct err *e)

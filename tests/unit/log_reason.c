@@ -5,6 +5,7 @@
 #include "tests/lib/test.h"
 
 #define READY   "2026-12-24T11:48:13.692Z INFO  agent: ready role=agent node=a1 ip=10.9.0.2 note=\n"
+#define FAILURE "2026-12-24T11:48:14.000Z ERROR agent: disk full\n"
 #define WARNING "2026-12-24T11:48:14.692Z WARN  agent: cannot join the cluster yet reason=connect to 10.9.0.3:5060: Connection refused\n"
 
 TEST(log_reason, the_last_complaint_counts)
@@ -13,6 +14,15 @@ TEST(log_reason, the_last_complaint_counts)
 	TRUE(log_reason_find(STR("2026-12-24T11:48:13.692Z ERROR agent: old=1\n" READY WARNING), "agent", &r));
 	EQ_STR(r.text, "cannot join the cluster yet reason=connect to 10.9.0.3:5060: Connection refused");
 	FALSE(r.fatal);
+}
+
+TEST(log_reason, a_warning_does_not_hide_an_earlier_error)
+{
+	struct log_reason r;
+	TRUE(log_reason_find(STR(READY FAILURE WARNING), "agent", &r));
+	EQ_STR(r.error, "disk full");
+	TRUE(log_reason_find(STR(FAILURE READY WARNING), "agent", &r));
+	EQ_STR(r.error, "");
 }
 
 TEST(log_reason, what_a_role_ended_with_is_fatal)

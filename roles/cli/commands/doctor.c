@@ -70,16 +70,34 @@ static void add_patient(struct visit *v, const char *name, const char *checks)
 	ask(v, &p->doctor, checks, "doctor");
 }
 
-/* only: the address of one master; NULL: all. */
+/* Returns the host of a master's URL, in the arena. */
+static const char *host_of(struct visit *v, const char *url)
+{
+	struct url u;
+	return url_parse(url, &u) ? arena_str(&v->arena, u.host) : url;
+}
+
+static bool is_master(struct visit *v, const char *host)
+{
+	for (size_t i = 0; i < v->cli->url_count; i++)
+		if (strcmp(host_of(v, v->cli->urls[i]), host) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * only: the address of one master; NULL: all. Several masters are asked by their URLs, because a
+ * request for a path fails over to another master.
+ */
 static void add_masters(struct visit *v, const char *only)
 {
 	const struct cli *c = v->cli;
 	for (size_t i = 0; i < c->url_count; i++) {
-		const char *scheme_end = strstr(c->urls[i], "://");
-		struct str rest = str_of(scheme_end ? scheme_end + 3 : c->urls[i]);
-		const char *host = arena_str(&v->arena, str_cut(&rest, ':'));
-		if (!only || c->url_count == 1 || strcmp(host, only) == 0)
-			add_patient(v, host, arena_printf(&v->arena, "%s" CHECKS, i == 0 ? "" : c->urls[i]));
+		const char *host = host_of(v, c->urls[i]);
+		if (c->url_count == 1)
+			add_patient(v, host, CHECKS);
+		else if (!only || strcmp(host, only) == 0)
+			add_patient(v, host, arena_printf(&v->arena, "%s" CHECKS, c->urls[i]));
 	}
 }
 
@@ -91,6 +109,11 @@ static int add_nodes(struct visit *v, struct err *e)
 	yyjson_val *agent;
 	size_t i, n;
 	int rc = c->argc > 0 ? machine_find(c, c->args[0], &one, e) : 0;
+	if (rc == E_NOTFOUND && is_master(v, c->args[0])) {      /* one that does not lead */
+		one.ip = xstrdup(c->args[0]);
+		*e = (struct err){ 0 };
+		rc = 0;
+	}
 	if (rc == 0)
 		rc = client_get(c, "/mesos/slaves", &a, e);
 	if (rc != 0)

@@ -123,11 +123,13 @@ static int make_query(struct cluster_log_search *s, struct err *e)
 	return rc;
 }
 
+/* Several masters are asked by their URLs, because a request for a path fails over to another. */
 static void ask_masters(struct cluster_log_search *s, const char *what, const char *about)
 {
 	const struct cli *c = s->cli;
 	for (size_t k = 0; k < c->url_count; k++)
-		ask(s, k == 0 ? "master" : c->urls[k], k == 0 ? "" : c->urls[k], "/system/v1", what, about);
+		ask(s, k == 0 ? "master" : c->urls[k], c->url_count == 1 ? "" : c->urls[k],
+		    "/system/v1", what, about);
 }
 
 /* Reports an agent that the master considers lost. Returns true if it should be skipped. */
