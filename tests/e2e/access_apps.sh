@@ -173,6 +173,13 @@ test_case 'a user who may read a job reads the logs and events of its runs, and 
 	grep shop.backup "$WORK/found"
 	not grep -e shop2 -e shop/web "$WORK/found"
 	not as clerk dcos task log "$(cat "$WORK/shop")"
+	as clerk dcos explain shop.backup | grep "^job shop.backup: "
+	not as clerk dcos explain shop2.backup
+	not as clerk dcos explain /shop/web
+	not as viewer dcos explain shop.backup
+	run=$(dcos task --completed shop_backup --json | jq -r ".[0].id")
+	as clerk dcos explain "$run"
+	not as clerk dcos explain "$(cat "$WORK/shop")"
 '
 
 test_case 'images are of a group by their names' '

@@ -9,6 +9,7 @@
 #include "roles/master/metronome/metronome.h"
 
 #define FORWARDED "DCOS-Forwarded"       /* header on requests between masters */
+#define MESOS "dcos:adminrouter:ops:mesos"
 
 static void nobody_leads(struct http_req *r)
 {
@@ -16,14 +17,20 @@ static void nobody_leads(struct http_req *r)
 	http_reply_text(r, 503, "no master leads now; try again in a moment");
 }
 
-/*
- * Whether the client may query `id`. Permission to see an app covers the app and its tasks;
- * anything else needs full access to Mesos. If false, an error reply was sent.
- */
-static bool may_ask(const struct master *m, struct http_req *r, const char *id, const char *app)
+/* Whether the client may see `id` as an app or as one of an app's tasks. */
+static bool sees_app(const struct master *m, struct http_req *r, const char *id, const char *app)
 {
-	return marathon_shows(m->marathon, r, app) || (strchr(id, '.') && marathon_shows(m->marathon, r, id)) ||
-	       access_permits(iam_door(m->iam, IAM_ADMINROUTER), r, "dcos:adminrouter:ops:mesos", MAY_FULL);
+	return marathon_shows(m->marathon, r, app) ||
+	       (strchr(id, '.') && marathon_shows(m->marathon, r, id));
+}
+
+/* Whether `id` is a task of a job that the client may see. */
+static bool sees_run(const struct master *m, struct http_req *r, const char *id)
+{
+	const char *run = permission_app_of_task(&r->arena, str_of(id));
+	return run && permission_app_is_run(run) &&
+	       access_sees(iam_door(m->iam, IAM_METRONOME), r,
+			   arena_printf(&r->arena, PERMISSION_JOBS ":%s", run), MAY_READ);
 }
 
 /* Unlike the other subjects, a group needs Marathon's permission, because it lists its apps. */
@@ -35,18 +42,26 @@ static bool explain_group(struct master *m, struct http_req *r, struct str path,
 	       marathon_explain_group(m->marathon, group, &r->arena, w);
 }
 
-/* As everywhere in `dcos`, an app's leading slash is optional. Task IDs contain a dot. */
+/*
+ * As everywhere in `dcos`, an app's leading slash is optional. Task IDs contain a dot. Apps and
+ * jobs need their own permissions; anything else needs full access to Mesos.
+ */
 static void answer(struct master *m, struct http_req *r, const char *id)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
+	const struct access_door *door = iam_door(m->iam, IAM_ADMINROUTER);
 	const char *app = arena_printf(&r->arena, "/%s", id + (id[0] == '/'));
-	if (!may_ask(m, r, id, app))
+	bool job = metronome_shows(m->metronome, r, id), run = sees_run(m, r, id);
+	bool own = sees_app(m, r, id, app);
+	if (!job && !run && !own && !access_permits(door, r, MESOS, MAY_FULL))
 		return;
-	if (!marathon_hides(m->marathon, r, id) &&
-	    (mesos_explain(m->mesos, id, &r->arena, &w) || marathon_explain(m->marathon, app, &r->arena, &w) ||
-	     metronome_explain(m->metronome, id, &r->arena, &w) ||
-	     explain_group(m, r, str_of(app), &w)))
+	bool shown = (own || access_sees(door, r, MESOS, MAY_FULL)) &&
+		     !marathon_hides(m->marathon, r, id);
+	if (((shown || run) && mesos_explain(m->mesos, id, &r->arena, &w)) ||
+	    (shown && marathon_explain(m->marathon, app, &r->arena, &w)) ||
+	    (job && metronome_explain(m->metronome, id, &r->arena, &w)) ||
+	    (shown && explain_group(m, r, str_of(app), &w)))
 		http_reply_json(r, 200, &out);
 	else
 		http_reply_text(r, 404,
