@@ -103,6 +103,10 @@ test_case 'decisions of the allocator are made again from a file, and again afte
 	not dcos-node replay "$WORK/changed" >"$WORK/offers"
 	grep -E "^\+ +[-0-9a-f]+ +[a-z_*]+ +[-0-9a-f]+-S[0-9] +.*cpus:" "$WORK/offers"
 	not dcos-node replay "$WORK/world.before"
+	jq ".quotas = [{role: \"a/b\", limits: {cpus: {value: 1}}}]" "$WORK/allocation" >"$WORK/changed"
+	dcos-node replay "$WORK/changed" 2>&1 | grep "only top-level roles can have a quota"
+	jq ".min_allocatable = \"cpus=1\"" "$WORK/allocation" >"$WORK/changed"
+	dcos-node replay "$WORK/changed" 2>&1 | grep "is not a list of amounts"
 '
 test_case 'an app in a group by its last name; what nobody knows is said so' '
 	add "{\"id\": \"/deep/below\", \"cmd\": \"sleep 1000\", \"instances\": 0}"

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "roles/master/mesos/model/offers.h"
 #include "roles/master/mesos/model/replay.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
@@ -58,6 +59,18 @@ static size_t add_rows(struct table *t, const struct replay_offers *offers, cons
 	return marked;
 }
 
+/* Refuses settings of an edited file that a master would refuse too. */
+static int check_settings(yyjson_val *in, struct err *e)
+{
+	yyjson_val *quota;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(in, "quotas"), i, n, quota)
+		if (strchr(json_str(quota, "role", ""), '/'))
+			return err_set(e, E_MALFORMED, "only top-level roles can have a quota, not '%s'",
+				       json_str(quota, "role", ""));
+	return rules_check_minimum(json_str(in, "min_allocatable", ""), e);
+}
+
 static int replay(const char *path, size_t *out_differ, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -66,8 +79,8 @@ static int replay(const char *path, size_t *out_differ, struct err *e)
 	struct replay_offers now;
 	if (!doc)
 		return err_set(e, E_MALFORMED, "'%s' cannot be read as JSON: %s", path, why.msg);
-	int rc = replay_run(yyjson_doc_get_root(doc), &a, &now, e);
-	if (rc != 0)
+	if (check_settings(yyjson_doc_get_root(doc), e) != 0 ||
+	    replay_run(yyjson_doc_get_root(doc), &a, &now, e) != 0)
 		return err_wrap(e, "%s", path);
 	struct replay_offers before = captured(&a, json_at(yyjson_doc_get_root(doc), "offers"));
 	struct table *t = table_new("< |<FRAMEWORK|<ROLE|<AGENT|<RESOURCES");
