@@ -5,13 +5,21 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <strings.h>
+#include <sys/xattr.h>
 
 #include "net/base/time.h"
+
+/*
+ * Lost lines are also counted in this attribute of the log file, which needs no free block. If this
+ * process ends before it can report them, the next writer of the file does.
+ */
+#define LOST_ATTRIBUTE "user.dcos.lost"
 
 struct log_sink {
 	int fd;                          /* -1: none */
 	atomic_uint lost;                /* lines that could not be written, as on a full disk */
 	atomic_bool torn;                /* the last write ended within a line */
+	atomic_bool recalled;            /* LOST_ATTRIBUTE was read */
 };
 
 /* Process-wide logging state: level, role name, stderr and the optional second descriptor. */
@@ -24,7 +32,12 @@ static const char *const level_names[] = { "ERROR", "WARN", "INFO", "DEBUG" };
 void log_set_level(enum log_level level) { level_now = level; }
 enum log_level log_get_level(void) { return level_now; }
 void log_set_name(const char *name) { name_now = name; }
-void log_copy_to(int fd) { sinks[1].fd = fd; }
+
+void log_copy_to(int fd)
+{
+	sinks[1].fd = fd;
+	sinks[1].recalled = false;
+}
 
 bool log_level_parse(const char *text, enum log_level *out)
 {
@@ -46,22 +59,40 @@ static bool put(struct log_sink *s, const char *line, size_t len)
 	return n == (ssize_t)len;
 }
 
+static void count_lost(struct log_sink *s, unsigned lines)
+{
+	unsigned all = atomic_fetch_add(&s->lost, lines) + lines;
+	(void)fsetxattr(s->fd, LOST_ATTRIBUTE, &all, sizeof(all), 0);      /* not every file can */
+}
+
+static void recall_lost(struct log_sink *s)
+{
+	unsigned lines;
+	if (fgetxattr(s->fd, LOST_ATTRIBUTE, &lines, sizeof(lines)) != sizeof(lines))
+		return;
+	s->lost += lines;
+	s->torn = true;                  /* it may be */
+}
+
 /* Writes a line, after a warning about the lines that were lost before it. */
 static void put_line(struct log_sink *s, const char *when, const char *line, size_t len)
 {
 	char notice[160];
+	if (!atomic_exchange(&s->recalled, true))
+		recall_lost(s);
 	unsigned lost = atomic_exchange(&s->lost, 0);
 	if (lost > 0) {
 		(void)snprintf(notice, sizeof(notice),
 			       "%s%s WARN  %.32s: log lines could not be written lines=%u\n",
 			       s->torn ? "\n" : "", when, name_now, lost);
 		if (!put(s, notice, strlen(notice))) {
-			s->lost += lost + 1;
+			count_lost(s, lost + 1);
 			return;
 		}
+		(void)fremovexattr(s->fd, LOST_ATTRIBUTE);
 	}
 	if (!put(s, line, len))
-		s->lost++;
+		count_lost(s, 1);
 }
 
 void log_write(enum log_level level, const char *what, const char *fmt, ...)

@@ -3,6 +3,7 @@
  * Diagnostics bundles (dcos-diagnostics API, versions 1 and 2): a zip archive with the facts that
  * node_facts.c provides for each node. The node that receives the request fetches them one at a
  * time with the client's credentials, and keeps the newest archives in <state dir>/diagnostics.
+ * A master also lists, serves and deletes the archives of the other masters.
  *
  *   LIST --names--> FETCH --content--> PACK --in the archive--> FETCH …
  *    ^ `--no answer--> next node         `--no more names-----> next node --none--> DONE
@@ -44,7 +45,7 @@ struct making {
 	int64_t started_us, stopped_us;          /* wall clock */
 	struct bundle_node *nodes;
 	size_t count, at;                        /* at: number of nodes finished */
-	char *headers[3];                        /* the client's credentials */
+	char *headers[CLIENT_HEADERS];           /* the client's credentials */
 	yyjson_doc *names;                       /* the current node's list of facts */
 	size_t name_at;
 	struct http_call *call;
@@ -103,7 +104,7 @@ static void list_archives(const struct bundles *b, struct archives *out)
 		if (!id_ok(name) || !str_put(a->id, sizeof(a->id), name))
 			continue;
 		a->size = st.st_size;
-		a->unix_us = st.st_mtim.tv_sec * SEC;
+		a->unix_us = st.st_mtim.tv_sec * SEC + st.st_mtim.tv_nsec / 1000;
 		out->count++;
 	}
 	if (d)
@@ -120,6 +121,18 @@ static void remove_old(const struct bundles *b)
 		AUTO_FREE char *path = path_of(b, a.rows[--a.count].id, ".zip");
 		(void)unlink(path);
 	}
+}
+
+/* Deletes the unfinished archive that a crash or a restart has left. */
+static void remove_parts(const struct bundles *b)
+{
+	AUTO_FREE char *top = path_of(b, NULL, "");
+	DIR *d = opendir(top);
+	for (struct dirent *e; d && (e = readdir(d));)
+		if (str_ends(str_of(e->d_name), STR(".part")) && unlinkat(dirfd(d), e->d_name, 0) == 0)
+			LOG(WARN, "unfinished diagnostics bundle deleted", "file=%s", e->d_name);
+	if (d)
+		(void)closedir(d);
 }
 
 /* ---- creating a bundle ---- */
@@ -310,19 +323,13 @@ static int add_nodes(struct making *m, struct str wanted, struct err *e)
 
 static struct making *making_new(struct http_req *r, const char *id)
 {
-	static const char *const passed[] = { "Authorization", "Cookie" };
 	struct logs *lg = r->arg;
 	struct making *m = xcalloc(1, sizeof(*m));
-	size_t n = 0;
 	*m = (struct making){ .all = lg->bundles, .started_us = loop_unix_us(r->loop), .fd = -1 };
 	(void)str_put(m->id, sizeof(m->id), str_of(id));
 	buf_init(&m->content, FACT_BYTES_MAX);
 	buf_init(&m->errors, MIB);
-	for (size_t i = 0; i < ARRAY_LEN(passed); i++) {
-		struct str value = http_req_header(r, passed[i]);
-		if (value.len > 0)
-			m->headers[n++] = xasprintf("%s: " STR_FMT, passed[i], STR_ARG(value));
-	}
+	logs_client_headers(r, m->headers);
 	return m;
 }
 
@@ -345,6 +352,67 @@ static int making_start(struct making *m, struct err *e)
 	b->now = m;
 	step(m);
 	return 0;
+}
+
+/* ---- bundles of other masters ---- */
+
+static void write_json(struct jw *w, const char *key, yyjson_val *v)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	json_write(&text, v, false);
+	jw_raw(w, key, buf_view(&text));
+}
+
+/* Returns the bundle ID from the path, without any .zip. */
+static const char *id_asked(struct http_req *r)
+{
+	struct str id = r->params[0];
+	if (str_ends(id, STR(".zip")))
+		id.len -= 4;
+	return arena_str(&r->arena, id);
+}
+
+/* Returns the reply of the master that has the bundle. NULL: an error reply was sent. */
+static const struct master_reply *owner_of(struct http_req *r, const struct master_reply *rows,
+					   size_t count)
+{
+	const char *silent = NULL;
+	for (size_t i = 0; i < count; i++) {
+		if (rows[i].json)
+			return &rows[i];
+		silent = rows[i].status == 404 ? silent : rows[i].ip;
+	}
+	http_reply_message(r, 404, "no bundle '%s'%s%s", id_asked(r),
+			   silent ? "; it may be on this master, which does not answer: " : "",
+			   silent ? silent : "");
+	return NULL;
+}
+
+static void reply_of_owner(struct http_req *r, const struct master_reply *rows, size_t count)
+{
+	const struct master_reply *owner = owner_of(r, rows, count);
+	struct buf out = BUF_INIT;
+	if (!owner)
+		return;
+	json_write(&out, owner->json, false);
+	http_reply_json(r, 200, &out);
+}
+
+static void file_of_owner(struct http_req *r, const struct master_reply *rows, size_t count)
+{
+	const struct master_reply *owner = owner_of(r, rows, count);
+	if (owner)
+		other_master_proxy(r, owner->ip, arena_printf(&r->arena, V2 "/%s/file", id_asked(r)));
+}
+
+/* Repeats the request at PREFIX/ID of the other masters. */
+static void ask_owner(struct http_req *r, const char *prefix, master_replies_fn *then)
+{
+	const char *id = id_asked(r);
+	if (id_ok(str_of(id)))
+		other_masters_ask(r, arena_printf(&r->arena, "%s/%s", prefix, id), then);
+	else
+		http_reply_message(r, 400, "invalid bundle name '%s'", id);
 }
 
 /* ---- version 1 ---- */
@@ -480,64 +548,62 @@ static void write_list(struct jw *w, const char *key, const struct bundles *b)
 	jw_end(w);
 }
 
-/*
- * …/all keys the reply by master address. Admin Router forwards to the leader, which has the
- * bundles.
- */
-static void reply_written(struct http_req *r, void (*write)(struct jw *w, const char *key, const struct bundles *b))
+/* …/all keys the reply by master address. */
+static void reply_written(struct http_req *r, const struct master_reply *rows, size_t count)
 {
 	struct logs *lg = r->arg;
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	bool all = str_ends(r->path, STR("/all"));
+	bool all = str_ends(r->path, STR("/all")), list = str_starts(r->path, STR(V1 "/list"));
 	if (all)
 		jw_obj(&w, NULL);
-	write(&w, all ? lg->node.ip : NULL, lg->bundles);
+	(list ? write_list : write_status)(&w, all ? lg->node.ip : NULL, lg->bundles);
+	for (size_t i = 0; all && i < count; i++)
+		if (rows[i].json)
+			write_json(&w, rows[i].ip, rows[i].json);
 	if (all)
 		jw_end(&w);
 	http_reply_json(r, 200, &out);
 }
 
-static void get_status(struct http_req *r) { reply_written(r, write_status); }
-static void get_list(struct http_req *r) { reply_written(r, write_list); }
+static void get_own(struct http_req *r) { reply_written(r, NULL, 0); }
+static void get_statuses(struct http_req *r) { other_masters_ask(r, V1 "/status", reply_written); }
+static void get_lists(struct http_req *r) { other_masters_ask(r, V1 "/list", reply_written); }
 
-/* Returns the archive ID from the path, without any .zip. NULL: an error reply was sent. */
-static const char *archive_asked(struct http_req *r)
+/* Returns the path (heap) of the requested archive, or NULL if its ID is invalid. */
+static char *archive_asked(struct http_req *r)
 {
-	struct bundles *b = ((struct logs *)r->arg)->bundles;
-	struct str id = r->params[0];
-	if (str_ends(id, STR(".zip")))
-		id.len -= 4;
-	char *name = arena_str(&r->arena, id);
-	AUTO_FREE char *path = path_of(b, name, ".zip");
-	if (id_ok(id) && access(path, F_OK) == 0)
-		return name;
-	http_reply_message(r, id_ok(id) ? 404 : 400,
-			   id_ok(id) ? "no bundle '%s'" : "invalid bundle name '%s'", name);
-	return NULL;
+	const char *id = id_asked(r);
+	return id_ok(str_of(id)) ? path_of(((struct logs *)r->arg)->bundles, id, ".zip") : NULL;
 }
 
 static void get_file(struct http_req *r)
 {
-	const char *id = archive_asked(r);
-	if (!id)
-		return;
-	AUTO_FREE char *path = path_of(((struct logs *)r->arg)->bundles, id, ".zip");
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	AUTO_FREE char *path = archive_asked(r);
+	int fd = path ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
 	if (fd >= 0)
-		http_reply_file(r, fd, "application/zip", arena_printf(&r->arena, "%s.zip", id));
+		http_reply_file(r, fd, "application/zip", arena_printf(&r->arena, "%s.zip", id_asked(r)));
 	else
-		http_reply_message(r, 404, "no bundle '%s'", id);
+		ask_owner(r, V2, file_of_owner);
+}
+
+/* Deletes a finished, failed or canceled bundle. Returns false if this node does not have it. */
+static bool delete_own(struct http_req *r)
+{
+	struct bundles *b = ((struct logs *)r->arg)->bundles;
+	AUTO_FREE char *path = archive_asked(r);
+	bool latest = b->now && !busy(b) && !b->now->packing && strcmp(b->now->id, id_asked(r)) == 0;
+	if (latest)
+		making_free(MOVE(b->now));
+	return (path && unlink(path) == 0) || latest;
 }
 
 static void post_delete(struct http_req *r)
 {
-	const char *id = archive_asked(r);
-	if (!id)
-		return;
-	AUTO_FREE char *path = path_of(((struct logs *)r->arg)->bundles, id, ".zip");
-	(void)unlink(path);
-	reply_v1(r, 200, arena_printf(&r->arena, "Deleted %s.zip", id), NULL);
+	if (delete_own(r))
+		reply_v1(r, 200, arena_printf(&r->arena, "Deleted %s.zip", id_asked(r)), NULL);
+	else
+		ask_owner(r, V1 "/delete", reply_of_owner);
 }
 
 /* ---- version 2 ---- */
@@ -568,21 +634,51 @@ static void write_making(struct jw *w, const struct making *m)
 	jw_end(w);
 }
 
-static void get_bundles(struct http_req *r)
+static void write_own(struct jw *w, const struct bundles *b)
 {
-	struct bundles *b = ((struct logs *)r->arg)->bundles;
 	struct archives a;
+	list_archives(b, &a);
+	jw_arr(w, NULL);
+	if (b->now && b->now->status != DONE)
+		write_making(w, b->now);
+	for (size_t i = 0; i < a.count; i++)
+		write_archive(w, &a.rows[i]);
+	jw_end(w);
+}
+
+/* Takes the newest of the first bundles of all lists. NULL: all are used up. */
+static yyjson_val *take_newest(yyjson_arr_iter *lists, size_t count)
+{
+	yyjson_arr_iter *newest = NULL;
+	for (yyjson_arr_iter *it = lists; it < lists + count; it++)
+		if (yyjson_arr_iter_has_next(it) &&
+		    (!newest || strcmp(json_str(it->cur, "started_at", ""),
+				       json_str(newest->cur, "started_at", "")) > 0))
+			newest = it;
+	return yyjson_arr_iter_next(newest);
+}
+
+/* Merges the lists of all masters, newest first. */
+static void reply_bundles(struct http_req *r, const struct master_reply *rows, size_t count)
+{
+	yyjson_arr_iter *lists = arena_array(&r->arena, yyjson_arr_iter, count + 1);
+	yyjson_val *own = NULL;
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	list_archives(b, &a);
+	write_own(&w, ((struct logs *)r->arg)->bundles);
+	(void)json_parse_in(&r->arena, buf_view(&out), &own, NULL);
+	for (size_t i = 0; i <= count; i++)
+		lists[i] = yyjson_arr_iter_with(i == 0 ? own : rows[i - 1].json);
+	buf_reset(&out);
+	w = jw_start(&out);
 	jw_arr(&w, NULL);
-	if (b->now && b->now->status != DONE)
-		write_making(&w, b->now);
-	for (size_t i = 0; i < a.count; i++)
-		write_archive(&w, &a.rows[i]);
+	for (yyjson_val *bundle; (bundle = take_newest(lists, count + 1));)
+		write_json(&w, NULL, bundle);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
 }
+
+static void get_bundles(struct http_req *r) { other_masters_ask(r, V2, reply_bundles); }
 
 static void get_bundle(struct http_req *r)
 {
@@ -599,7 +695,7 @@ static void get_bundle(struct http_req *r)
 	if (out.len > 0)
 		http_reply_json(r, 200, &out);
 	else
-		http_reply_message(r, 404, "no bundle '" STR_FMT "'", STR_ARG(r->params[0]));
+		ask_owner(r, V2, reply_of_owner);
 }
 
 static void put_bundle(struct http_req *r)
@@ -613,11 +709,13 @@ static void put_bundle(struct http_req *r)
 				   "a bundle ID may contain only letters, digits, '-' and '_'");
 	if (rc == 0 && r->body.len > 0)
 		rc = json_parse_in(&r->arena, r->body, &body, &e);
-	bool masters = json_bool(body, "masters", false), agents = json_bool(body, "agents", false);
+	bool masters = json_bool(body, "masters", true), agents = json_bool(body, "agents", true);
 	struct making *m = making_new(r, id);
-	if (rc == 0 && (masters || !agents))
+	if (rc == 0 && !masters && !agents)
+		rc = err_set(&e, E_USAGE, "the bundle would be empty; set 'masters' or 'agents' to true");
+	if (rc == 0 && masters)
 		rc = add_nodes(m, STR("masters"), &e);
-	if (rc == 0 && (agents || !masters))
+	if (rc == 0 && agents)
 		rc = add_nodes(m, STR("agents"), &e);
 	if (rc == 0)
 		rc = making_start(m, &e);
@@ -635,16 +733,11 @@ static void delete_bundle(struct http_req *r)
 	if (busy(b) && str_eq_c(r->params[0], b->now->id)) {
 		cancel(b->now);
 		get_bundle(r);
-		return;
+	} else if (delete_own(r)) {
+		http_reply(r, 200, "application/json", STR("{}"));
+	} else {
+		ask_owner(r, V2, reply_of_owner);
 	}
-	const char *id = archive_asked(r);
-	if (!id)
-		return;
-	AUTO_FREE char *path = path_of(b, id, ".zip");
-	(void)unlink(path);
-	if (b->now && strcmp(b->now->id, id) == 0)
-		making_free(MOVE(b->now));
-	http_reply(r, 200, "application/json", STR("{}"));
 }
 
 #define BODY (64 * KIB)
@@ -652,13 +745,13 @@ const struct route bundle_routes[] = {
 	/* method   path                     handler        permission   body  help */
 	{ POST,     V1 "/create",            post_create,   "logs:read", BODY, "Create a diagnostics bundle: {\"nodes\": [\"all\"]}" },
 	{ POST,     V1 "/cancel",            post_cancel,   "logs:read", BODY, "Cancel the bundle in progress" },
-	{ GET,      V1 "/status",            get_status,    "logs:read", 0,    "Progress of the latest bundle" },
-	{ GET,      V1 "/status/all",        get_status,    "logs:read", 0,    "… by address" },
-	{ GET,      V1 "/list",              get_list,      "logs:read", 0,    "List the bundles on this node" },
-	{ GET,      V1 "/list/all",          get_list,      "logs:read", 0,    "… by address" },
+	{ GET,      V1 "/status",            get_own,       "logs:read", 0,    "Progress of the latest bundle" },
+	{ GET,      V1 "/status/all",        get_statuses,  "logs:read", 0,    "… of each master, by address" },
+	{ GET,      V1 "/list",              get_own,       "logs:read", 0,    "List the bundles on this node" },
+	{ GET,      V1 "/list/all",          get_lists,     "logs:read", 0,    "… of each master, by address" },
 	{ GET,      V1 "/serve/{file}",      get_file,      "logs:read", 0,    "Download a bundle" },
 	{ POST,     V1 "/delete/{file}",     post_delete,   "logs:read", BODY, "Remove it" },
-	{ GET,      V2,                      get_bundles,   "logs:read", 0,    "List diagnostics bundles (API version 2)" },
+	{ GET,      V2,                      get_bundles,   "logs:read", 0,    "List the bundles of all masters (API version 2)" },
 	{ PUT,      V2 "/{id}",              put_bundle,    "logs:read", BODY, "Create a bundle: {\"masters\": true, \"agents\": true}" },
 	{ GET,      V2 "/{id}",              get_bundle,    "logs:read", 0,    "Status of a bundle" },
 	{ DELETE,   V2 "/{id}",              delete_bundle, "logs:read", 0,    "Cancel or delete a bundle" },
@@ -670,6 +763,7 @@ struct bundles *bundles_new(struct logs *lg)
 {
 	struct bundles *b = xcalloc(1, sizeof(*b));
 	b->lg = lg;
+	remove_parts(b);
 	return b;
 }
 

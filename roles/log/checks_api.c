@@ -258,10 +258,16 @@ static void post_checks(struct http_req *r)
 
 struct doctor {
 	struct work work;
-	struct http_req *r;                      /* NULL: the client disconnected */
+	struct list waiting;                     /* of struct doctor_client */
 	struct logs *lg;
 	struct buf output;
 	struct err err;
+};
+
+/* In the request's arena. */
+struct doctor_client {
+	struct list link;
+	struct http_req *r;
 };
 
 static void doctor_run(struct work *w)
@@ -279,34 +285,36 @@ static void doctor_run(struct work *w)
 static void doctor_done(struct work *w)
 {
 	struct doctor *d = container_of(w, struct doctor, work);
-	if (d->r)
-		d->r->gone = NULL;
-	if (d->r && d->err.code != 0)
-		http_reply_err(d->r, &d->err);
-	else if (d->r)
-		http_reply_json(d->r, 200, &d->output);
-	d->lg->doctor_runs = false;
+	d->lg->doctor = NULL;
+	for (struct list *it; (it = list_pop(&d->waiting));) {
+		struct http_req *r = list_entry(it, struct doctor_client, link)->r;
+		r->gone = NULL;
+		if (d->err.code != 0)
+			http_reply_err(r, &d->err);
+		else
+			http_reply(r, 200, "application/json", buf_view(&d->output));
+	}
 	buf_fini(&d->output);
 	free(d);
 }
 
-static void doctor_gone(struct http_req *r) { ((struct doctor *)r->user)->r = NULL; }
+static void doctor_gone(struct http_req *r) { list_remove(&((struct doctor_client *)r->user)->link); }
 
-/* Runs one doctor at a time, so that a worker thread stays free for searches. */
+/* Concurrent requests share one run, so that a worker thread stays free for searches. */
 static void get_doctor(struct http_req *r)
 {
 	struct logs *lg = r->arg;
-	if (lg->doctor_runs) {
-		http_set_header(r, "Retry-After", "1");
-		http_reply_message(r, 503, "A check of this node is already running; try again in a moment");
-		return;
+	struct doctor_client *client = arena_new(&r->arena, struct doctor_client);
+	if (!lg->doctor) {
+		lg->doctor = xcalloc(1, sizeof(*lg->doctor));
+		*lg->doctor = (struct doctor){ .lg = lg, .output = { .max = MIB } };
+		list_init(&lg->doctor->waiting);
+		work_submit(r->loop, &lg->doctor->work, doctor_run, doctor_done);
 	}
-	struct doctor *d = xcalloc(1, sizeof(*d));
-	*d = (struct doctor){ .r = r, .lg = lg, .output = { .max = MIB } };
-	lg->doctor_runs = true;
-	r->user = d;
+	*client = (struct doctor_client){ .r = r };
+	list_push(&lg->doctor->waiting, &client->link);
+	r->user = client;
 	r->gone = doctor_gone;
-	work_submit(r->loop, &d->work, doctor_run, doctor_done);
 }
 
 /* Returns this machine's time, so that clients can compare the clocks of all nodes. */

@@ -4,14 +4,8 @@
  * supervisor) under dcos-log's v2 paths, and rotates them so that they do not fill the disk. The
  * agent owns the task sandboxes.
  */
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "net/base/file.h"
-#include "net/base/log.h"
 #include "net/http/http.h"
 #include "net/json.h"
 #include "net/limits.h"
@@ -43,114 +37,6 @@ static const struct flag *const flag_tables[] = { node_flags, log_flags, NULL };
 
 #define LINES_DEFAULT 10
 #define LINES_MAX 100000
-#define COPY_BYTES 65536
-
-/* ---- rotation: copy, then truncate, since the writers keep the file open (in append mode) ---- */
-
-/* Copies from the current offset of `in` to its end. */
-static int copy_rest(int in, int out, const char *path, struct err *e)
-{
-	AUTO_FREE char *chunk = xmalloc(COPY_BYTES);
-	for (ssize_t n; (n = read(in, chunk, COPY_BYTES)) != 0;) {
-		if (n > 0)
-			errno = ENOSPC;          /* a short write sets none */
-		if (n < 0 || write(out, chunk, (size_t)n) != n)
-			return err_sys(e, "copy '%s'", path);
-	}
-	return 0;
-}
-
-/* Renames PATH.N to PATH.N+1, and `next` to PATH.1. */
-static int shift(const struct logs *lg, const char *path, const char *next, struct err *e)
-{
-	for (int64_t n = lg->config.rotate_files; n > 0; n--) {
-		AUTO_FREE char *from = n > 1 ? xasprintf("%s.%lld", path, (long long)n - 1) : xstrdup(next);
-		AUTO_FREE char *to = xasprintf("%s.%lld", path, (long long)n);
-		if (rename(from, to) != 0 && errno != ENOENT)
-			return err_sys(e, "rename '%s' to '%s'", from, to);
-	}
-	return 0;
-}
-
-/*
- * Truncates nothing until the copy is on disk and the forwarder knows of it, so a full disk or a
- * power failure loses no lines. Lines written in the meantime are copied last.
- */
-static int rotate_file(const struct logs *lg, const char *path, struct err *e)
-{
-	AUTO_FREE char *oldest = xasprintf("%s.%lld", path, (long long)lg->config.rotate_files);
-	AUTO_FREE char *next = xasprintf("%s.new", path);
-	(void)unlink(oldest);            /* first, because the copy may need its space */
-	AUTO_FD int in = open(path, O_RDWR | O_CLOEXEC);
-	AUTO_FD int out = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-	if (in < 0 || out < 0)
-		return err_sys(e, "open '%s' and '%s'", path, next);
-	int rc = copy_rest(in, out, path, e);
-	if (rc == 0 && fdatasync(out) != 0)
-		rc = err_sys(e, "sync '%s'", next);
-	if (rc == 0)
-		rc = log_forward_copied(lg->forward, path, next, e);
-	if (rc == 0)
-		rc = shift(lg, path, next, e);
-	if (rc != 0) {
-		(void)unlink(next);
-		return rc;
-	}
-	(void)file_sync_parent(path);    /* not every file system can */
-	rc = copy_rest(in, out, path, e);
-	if (rc == 0 && ftruncate(in, 0) != 0)
-		rc = err_sys(e, "truncate '%s'", path);
-	if (rc == 0)
-		journal_rotated(lg->journal, strrchr(path, '/') + 1);
-	return rc;
-}
-
-static void rotate_one(struct logs *lg, const char *name)
-{
-	AUTO_FREE char *path = node_path(&lg->node, "%s", name);
-	struct stat st;
-	struct err e = { 0 };
-	if (stat(path, &st) != 0 || st.st_size < lg->config.rotate_bytes)
-		return;
-	if (rotate_file(lg, path, &e) != 0)
-		LOG(WARN, "cannot rotate a log", "reason=%s", e.text);
-	else
-		LOG(INFO, "log rotated", "file=%s bytes=%lld", path, (long long)st.st_size);
-}
-
-/* Deletes rotated files beyond the count or age limit, even if the limits were lowered. */
-static void remove_old(struct logs *lg, const char *name)
-{
-	for (int64_t n = 1; n <= LIMIT_LOG_FILES; n++) {
-		AUTO_FREE char *path = node_path(&lg->node, "%s.%lld", name, (long long)n);
-		struct stat st;
-		bool there = stat(path, &st) == 0;
-		bool old = there && lg->config.rotate_age_us > 0 && loop_unix_us(lg->node.loop) - st.st_mtim.tv_sec * SEC >= lg->config.rotate_age_us;
-		if (there && (old || n > lg->config.rotate_files) && unlink(path) == 0)
-			LOG(INFO, "old log deleted", "file=%s limit=%s", path,
-			    old ? "rotate-age" : "rotate-files");
-		if (!there && n > lg->config.rotate_files)
-			return;
-	}
-}
-
-static void rotate_entry(struct logs *lg, const char *name, void *arg)
-{
-	(void)arg;
-	rotate_one(lg, name);
-	remove_old(lg, name);
-}
-
-static void on_rotate(struct loop_timer *t)
-{
-	struct logs *lg = container_of(t, struct logs, rotate);
-	if (log_forward_busy(lg->forward)) {
-		loop_timer_start(lg->node.loop, &lg->rotate, 100 * MSEC, on_rotate);
-		return;
-	}
-	logs_each(lg, rotate_entry, NULL);
-	loop_timer_start_lazy(lg->node.loop, &lg->rotate, lg->config.rotate_every_us, on_rotate);
-}
 
 /* ---- HTTP ---- */
 
@@ -258,7 +144,7 @@ static int start(struct logs *lg, struct err *e)
 		return rc;
 	lg->router = agent_router_new(lg, lg->config.router_port);
 	lg->statsd = node_statsd_new(lg->node.loop, lg->config.statsd_port);
-	on_rotate(&lg->rotate);
+	lg->rotation = log_rotation_start(lg);
 	node_ready(&lg->node);
 	return 0;
 }
@@ -276,6 +162,7 @@ int log_main(int argc, char **argv)
 		agent_router_free(lg->router);
 		http_server_free(lg->scrape);
 		http_server_free(lg->http);
+		log_rotation_stop(lg->rotation);
 		log_forward_stop(lg->forward);
 		node_statsd_free(lg->statsd);
 		usage_free(lg->usage);
@@ -284,7 +171,6 @@ int log_main(int argc, char **argv)
 		bundles_free(lg->bundles);
 		health_free(lg->health);
 		journal_free(lg->journal);
-		loop_timer_stop(&lg->rotate);
 		node_fini(&lg->node);
 	}
 	flag_free(flag_tables, &lg->config);

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -25,6 +26,7 @@
 #include "net/limits.h"
 #include "roles/log/log_format.h"
 #include "roles/log/log_int.h"
+#include "roles/node/log_marks.h"
 
 #define PERIOD_US (2 * SEC)
 #define RETRY_US (5 * SEC)
@@ -108,10 +110,17 @@ static bool key_of(int fd, const char *path, char kind, char out[64], int64_t *o
 	return true;
 }
 
+/* Returns the length of a file's path without the number that rotation appends. */
+static size_t stem_len(const struct log_source *source)
+{
+	struct str path = str_of(source->path);
+	return source->age > 0 ? (size_t)str_rfind(path, '.') : path.len;
+}
+
 /* Identifies a container's stdout or stderr across rotations and restarts. Never 0. */
 static uint32_t stream_of(const struct log_source *source)
 {
-	return (uint32_t)crc32(0, (const uint8_t *)source->path, (unsigned)strlen(source->path)) | 1;
+	return (uint32_t)crc32(0, (const uint8_t *)source->path, (unsigned)stem_len(source)) | 1;
 }
 
 static struct position *position_of(struct log_forward *f, const char *key)
@@ -201,6 +210,28 @@ static void forget_gone(struct log_forward *f)
 	}
 }
 
+/*
+ * Whether rotation deleted the files before this new one unseen. forget_gone reports the streams
+ * that an earlier scan has found.
+ */
+static bool lacks_beginning(struct log_forward *f, const char *top, const struct log_source *source,
+			    int fd)
+{
+	if (!source->task || fgetxattr(fd, LOG_MARK_SUCCESSOR, NULL, 0) <= 0)
+		return false;
+	for (unsigned age = source->age + 1; age <= source->age + 2; age++) {   /* a rotation skips one */
+		AUTO_FREE char *path = xasprintf("%.*s.%u", (int)stem_len(source), source->path, age);
+		AUTO_FD int older = log_file_below(top, path);
+		if (older >= 0)
+			return false;
+	}
+	uint32_t stream = stream_of(source);
+	map_each(&f->positions, entry)
+		if (((const struct position *)entry->value)->stream == stream)
+			return false;
+	return true;
+}
+
 /* ---- reading ---- */
 
 static bool batch_full(const struct log_forward *f) { return f->batch.len >= f->body_bytes; }
@@ -241,6 +272,8 @@ static size_t read_source(struct log_forward *f, const char *top, const struct l
 	if (fd < 0 || fstat(fd, &st) != 0 || !key_of(fd, "", source->task ? 't' : 'c', key, &made_sec))
 		return 0;
 	bool old = source->task ? !map_find_c(&f->positions, TASKS_BEGUN) && made_sec < f->started_sec : f->fresh;
+	if (!old && !map_find_c(&f->positions, key))
+		f->overtaken += lacks_beginning(f, top, source, fd);
 	struct position *p = position_of(f, key);
 	p->seen = true;
 	p->missed = false;

@@ -2,7 +2,8 @@
 /*
  * Declarations shared by the files of the log role.
  *
- *   log.c           flags, rotation, component logs
+ *   log.c           flags, component logs
+ *   rotation.c      rotation of component logs
  *   node_agent.c    requests to this node's agent
  *   journal.c       logs as entries and live streams; log_reader.c reads the lines
  *   machine.c       machine metrics
@@ -18,6 +19,7 @@
  *                   shortage.c reports shortages
  *   node_facts.c    this node's part of a diagnostics bundle
  *   bundles.c       diagnostics bundles of the cluster; zip.c writes the archive
+ *   other_masters.c requests for the bundles that other masters keep
  *   checks_api.c    the operator's custom checks
  *   log_forward.c   forwarding logs to a collector
  *   search.c        log search by text, level and time; log_files.c finds the files, scan.c
@@ -40,6 +42,7 @@ struct log_config {
 };
 
 struct log_forward;
+struct log_rotation;
 struct health_service;
 struct journal;
 struct bundles;
@@ -52,7 +55,7 @@ struct logs {
 	struct journal *journal;
 	struct bundles *bundles;
 	struct log_forward *forward;                     /* NULL: no forwarding */
-	struct loop_timer rotate;
+	struct log_rotation *rotation;
 	struct cpu_times cpu_read, cpu_scraped;      /* at each API's last reply; baseline for CPU shares */
 	/* container metrics as of measured_us (loop clock; 0: never) */
 	struct families measured;
@@ -64,7 +67,7 @@ struct logs {
 	struct node_statsd *statsd;                  /* NULL: no listener */
 	char *work_dir, *agent_id;                   /* of this node's agent; NULL if unknown or none */
 	int searches;                                /* in progress */
-	bool doctor_runs;                            /* checks_api.c */
+	struct doctor *doctor;                       /* checks_api.c: the run in progress, or NULL */
 };
 
 extern const struct route metrics_routes[], scrape_routes[], health_routes[], usage_routes[], search_routes[], task_log_routes[], node_facts_routes[],
@@ -90,6 +93,10 @@ void logs_learn_agent(struct logs *lg, const struct http_answer *state);
 /* ---- log_files.c ---- */
 /* Call fn for each file NAME.log of the state directory. */
 void logs_each(struct logs *lg, void (*fn)(struct logs *lg, const char *file, void *arg), void *arg);
+
+/* ---- rotation.c ---- */
+struct log_rotation *log_rotation_start(struct logs *lg);
+void log_rotation_stop(struct log_rotation *r);
 
 /* ---- units.c ---- */
 struct unit {
@@ -138,6 +145,25 @@ void targets_get(struct http_req *r);                    /* handler that lists P
 /* ---- usage.c ---- */
 struct usage_sampler *usage_new(struct logs *lg);
 void usage_free(struct usage_sampler *u);                        /* NULL ok */
+
+/* ---- other_masters.c ---- */
+#define CLIENT_HEADERS 3
+/* Copies the headers with the client's credentials to the heap. `out` must be all NULL. */
+void logs_client_headers(struct http_req *r, char *out[CLIENT_HEADERS]);
+struct master_reply {
+	const char *ip;
+	int status;                    /* 0: no answer */
+	yyjson_val *json;              /* NULL unless the status is 200 */
+	struct http_call *call;
+};
+typedef void master_replies_fn(struct http_req *r, const struct master_reply *rows, size_t count);
+/*
+ * Sends r's method and `path` to the other masters, and calls `then` with their replies. There are
+ * none if r has ?local=true or this node is an agent.
+ */
+void other_masters_ask(struct http_req *r, const char *path, master_replies_fn *then);
+/* Streams the reply of one master. r must have no body. */
+void other_master_proxy(struct http_req *r, const char *ip, const char *path);
 
 /* ---- bundles.c ---- */
 struct bundles *bundles_new(struct logs *lg);

@@ -58,6 +58,12 @@ test_case 'the same by version 1 of the API' '
 	expect 200 POST "$B/delete/$name"
 	expect 404 POST "$B/delete/$name"
 '
+test_case 'a request can leave out the masters' '
+	expect 400 PUT /system/health/v1/diagnostics/none "{\"masters\": false, \"agents\": false}"
+	expect 200 PUT /system/health/v1/diagnostics/agents "{\"masters\": false}"
+	dcos diagnostics download -o "$WORK/agents.zip"
+	[ "$(python3 -m zipfile -l "$WORK/agents.zip" | grep -c _master/)" = 0 ]
+'
 test_case 'an archive for a bug report in this directory, without them too' '
 	cd "$WORK"
 	tar xzf "$(dcos node diagnostics create masters agents)"
@@ -136,6 +142,33 @@ test_case 'an unreachable agent is reported until it is decommissioned' '
 	dcos node decommission --yes 192.168.65.111
 	forgotten() { dcos node list >"$WORK/nodes" && not grep LOST "$WORK/nodes"; }
 	eventually 10 forgotten
+'
+test_case 'bundles of a former leader are listed, downloaded and deleted' '
+	cd "$WORK"
+	kept=$(echo state/m?/diagnostics/*.zip) id=$(dcos diagnostics list -q)
+	[ -d state/m1/diagnostics ] && former=m2 || former=m1
+	mkdir state/$former/diagnostics
+	cp "$kept" state/$former/diagnostics/newer.zip
+	cp "$kept" state/$former/diagnostics/bundle-older.zip
+	touch -d yesterday state/$former/diagnostics/bundle-older.zip
+	[ "$(dcos diagnostics list -q | paste -sd" ")" = "newer $id bundle-older" ]
+	cmp "$kept" "$(dcos diagnostics download)"
+	dcos diagnostics delete newer
+	not dcos diagnostics download newer
+	expect 200 GET $B/list/all && json "length == 3 and (flatten | length == 2)"
+	expect 200 GET $B/serve/bundle-older.zip && cmp "$kept" body
+	expect 200 POST $B/delete/bundle-older.zip "{}"
+	[ "$(dcos diagnostics list -q)" = "$id" ]
+'
+test_case 'no master answers in place of one whose log role is down' '
+	# Its supervisor would start a killed role again, so a rule refuses the connections.
+	in_m1() { nsenter --net="$WORK/state/m1/netns" "$@"; }
+	in_m1 nft "add table ip down; add chain ip down in { type filter hook input priority 0; };
+		add rule ip down in tcp dport 1050 reject with tcp reset"
+	trap "in_m1 nft delete table ip down" EXIT
+	not dcos node doctor >"$WORK/doctor"
+	grep "^192.168.65.90  *PROBLEM  node " "$WORK/doctor"
+	dcos log search ready --component master 2>&1 | grep "^Skipping the logs of master"
 '
 test_case 'a master that is down is listed as lost' '
 	dcos-node down --state-dir "$WORK/state" --node m3

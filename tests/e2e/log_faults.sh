@@ -53,6 +53,23 @@ test_case 'on a full disk a log is rotated within its limits, and lost lines are
 	rm "$SMALL/filler"
 	eventually 20 grep -a "WARN  log: log lines could not be written lines=[1-9]" "$SMALL/own"
 '
+
+test_case 'lines that a role lost before it was killed are counted at its next start' '
+	start_log() {
+		DCOS_LOG_FILE=$SMALL/own dcos-node log --state-dir "$WORK/big" --ip 127.0.0.1 --node n & role=$!
+		eventually 20 expect 200 GET http://127.0.0.1:1050/v2/component
+	}
+	: >"$SMALL/own"
+	fill "$SMALL"
+	start_log
+	kill -9 $role
+	wait $role || :
+	rm "$SMALL/filler"
+	start_log
+	kill $role
+	wait $role
+	[ "$(grep -c "WARN  log: log lines could not be written lines=[1-9]" "$SMALL/own")" = 1 ]
+'
 umount "$SMALL"
 
 start_cluster --agents 1 --public-agents 0 --role-flag log.forward=http://127.0.0.1:4318/v1/logs \
@@ -94,6 +111,13 @@ test_case 'output that is rotated away before it is forwarded is reported' '
 	[ "$(cat "$sandbox"/stdout* | wc -c)" -le $((3 * 65536)) ]
 	eventually 30 logged "task logs were rotated away before they could be forwarded files=1"
 	eventually 30 grep " 200000$" "$got"
+	kill -STOP "$(log_pid)"                  # it never sees the first file of this one
+	add_app unseen "seq 300000; exec sleep 1000"
+	go unseen
+	eventually 30 grep -x 300000 "$(stdout_of unseen)"
+	kill -CONT "$(log_pid)"
+	eventually 30 grep " 300000$" "$got"
+	[ "$(logged "task logs were rotated away before they could be forwarded files=1" | wc -l)" = 2 ]
 '
 
 test_case 'clock jumps are reported; forwarding, metrics and history continue' '

@@ -132,6 +132,22 @@ test_case 'a log over the size is set aside, once, and goes on' '
 	wait $role
 '
 
+test_case 'requests are answered while a rotation waits for the disk' '
+	mkfifo "$WORK/node/slow.log.new"
+	seq 20000 >"$WORK/node/slow.log"
+	mkdir "$WORK/node/diagnostics" && touch "$WORK/node/diagnostics/crashed.part"
+	dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --rotate-bytes=64KB --rotate-every=1secs >"$WORK/log.out" 2>&1 &
+	role=$!
+	answers() { [ "$(last "slow?skip=-1")" = 20000 ]; }
+	eventually 10 answers
+	[ ! -e "$WORK/node/diagnostics/crashed.part" ]
+	cmp "$WORK/node/slow.log.new" <(seq 20000)       # a pipe cannot be synced, so it starts over
+	eventually 10 test ! -s "$WORK/node/slow.log"
+	cmp "$WORK/node/slow.log.1" <(seq 20000)
+	kill $role
+	wait $role
+'
+
 test_case 'old logs go by their number and their age' '
 	touch -d "40 days ago" "$WORK/node/dns.log.2"
 	for n in 3 4 5; do echo $n >"$WORK/node/dns.log.$n"; done

@@ -121,9 +121,17 @@ test_case 'doctor says what is wrong with a node, and what to do' '
 	grep "ok  *masters  *1, with a leader" "$WORK/body"
 	mkdir -p "$WORK/ill/serving" && touch "$WORK/ill/serving/agent"
 	echo "2026-01-01T00:00:00.000Z ERROR agent: disk full file=/x" >"$WORK/ill/agent.log"
+	echo "2026-01-01T00:00:01.000Z WARN  agent: slow" >>"$WORK/ill/agent.log"
 	not dcos-node doctor --state-dir "$WORK/ill" >"$WORK/body"
 	grep -A1 "PROBLEM  roles .*but not: agent" "$WORK/body" | grep -e "-> see their logs for the cause"
 	grep "warning  logs .*disk full" "$WORK/body"
+	# Under systemd, stderr goes to the journal and DCOS_LOG_FILE names the log.
+	for flag in --forward=nowhere --rotate-files=0; do
+		rm -f "$WORK/ill/log.log"
+		not env DCOS_LOG_FILE="$WORK/ill/log.log" dcos-node log --state-dir "$WORK/ill" --ip 127.0.0.1 $flag
+		not dcos-node doctor --confined --state-dir "$WORK/ill" >"$WORK/body"
+		grep "PROBLEM  logs .*does not start: .*${flag%=*}" "$WORK/body"
+	done
 '
 test_case 'doctor checks all nodes at once' '
 	dcos node doctor --json >"$WORK/body" || true            # the disk of this machine may be full
@@ -135,19 +143,22 @@ test_case 'doctor checks all nodes at once' '
 	{ dcos node doctor 192.168.65.111 || true; } | grep "^Nodes checked: 1\."
 '
 
-cat >"$WORK/checks.json" <<'END'
+mkdir "$WORK/checks"
+printf '#!/bin/sh\necho "$GREETING$OURS"\n' >"$WORK/checks/greet"
+chmod +x "$WORK/checks/greet"
+sed "s|CHECKS|$WORK/checks|" >"$WORK/checks.json" <<'END'
 {"node_checks": {"checks": {
-  "fine": {"description": "says so", "cmd": ["sh", "-c", "echo $GREETING"], "timeout": "30s"},
+  "fine": {"description": "says so", "cmd": ["greet"], "timeout": "30s"},
   "signals": {"description": "none is blocked", "cmd": ["grep", "^SigBlk:.0*$", "/proc/self/status"], "timeout": "30s"},
   "full": {"description": "make room", "cmd": ["sh", "-c", "echo the disk is full; seq 50000; exit 2"], "timeout": "30s"},
   "crash": {"description": "ends by a signal", "cmd": ["sh", "-c", "kill -9 $$"], "timeout": "30s"},
   "slow": {"description": "takes long", "cmd": ["sleep", "1000"], "timeout": "100ms", "roles": ["master"]}}},
- "check_env": {"PATH": "/usr/bin:/bin", "GREETING": "hello"}}
+ "check_env": {"PATH": "CHECKS:/usr/bin:/bin", "GREETING": "hel"}}
 END
 test_case 'operators add checks of their own' '
 	expect 200 GET /system/checks/v1/node/ && json "keys == [\"components\"]"
 	expect 200 POST /system/checks/v1/node/ && json ".status == 0 and .checks.components.status == 0"
-	DCOS_CHECK_CONFIG=$WORK/checks.json dcos-node log --state-dir "$WORK/state/m1" --ip 127.0.0.1 --http-port 1051 --metrics-port 61092 >"$WORK/log.out" 2>&1 & role=$!
+	GREETING=no OURS=lo DCOS_CHECK_CONFIG=$WORK/checks.json dcos-node log --state-dir "$WORK/state/m1" --ip 127.0.0.1 --http-port 1051 --metrics-port 61092 >"$WORK/log.out" 2>&1 & role=$!
 	C=http://127.0.0.1:1051/system/checks/v1
 	eventually 20 expect 200 GET $C/node
 	json ".full.description == \"make room\" and .fine.timeout == \"30s\" and (.slow.cmd | length == 2)"
@@ -157,6 +168,7 @@ test_case 'operators add checks of their own' '
 	expect 200 POST $C/node "{\"check\": [\"fine\"]}" && json ".status == 0 and (.checks | keys == [\"fine\"])"
 	expect 404 POST $C/node "{\"check\": [\"fine\", \"none\"]}" && grep -Fx "missing checks: [none]" "$WORK/body"
 	expect 200 POST $C/node "check=signals&check=fine" && json ".status == 0 and (.checks | length == 2)"
+	[ "$(curl -sSZ --parallel-immediate $C/doctor $C/doctor | jq -r type | paste -sd" ")" = "array array" ]
 	expect 404 GET $C/other
 	expect 200 POST $C/cluster && json ". == {status: 0, checks: {}}"
 	kill $role

@@ -11,9 +11,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 
 #include "net/base/log.h"
 #include "net/limits.h"
+#include "roles/node/log_marks.h"
 
 #define NAME_BYTES 64
 #define NOTICE_BYTES 160
@@ -66,6 +68,8 @@ static int make_next(const struct log_file *f, const char *next)
 	int fd = openat(f->dir_fd, next, FLAGS | O_EXCL, 0644);
 	if (fd >= 0 && fstat(f->fd, &st) == 0)
 		(void)!fchown(fd, st.st_uid, st.st_gid);     /* without root, we are the owner anyway */
+	if (fd >= 0)
+		(void)fsetxattr(fd, LOG_MARK_SUCCESSOR, "y", 1, 0);      /* not every file system can */
 	return fd;
 }
 
