@@ -163,10 +163,18 @@ test_case 'dcos-net over HTTP' '
 	expect 200 GET /net/v1/services/_leader._tcp.mesos && json ".[0].port == 5050"
 	expect 200 GET /net/v1/records && json "any(.name == \"sise.marathon.l4lb.thisdcos.directory.\" and .host == \"11.53.9.139\")"
 	expect 200 GET /net/v1/nodes && json "map(.private_ip) | sort == [\"192.168.65.111\", \"192.168.65.112\", \"192.168.65.60\", \"192.168.65.90\"]"
-	json "map(.public_ips) | sort == [[], [], [], [\"203.0.113.1\"]]"
+	json "map(.public_ips) | sort == [[], [], [\"203.0.113.1\"], [\"203.0.113.2\"]]"
 	expect 200 GET /net/v1/hosts/leader.mesos.thisdcos.directory && json ".[0].ip == \"192.168.65.90\""
 	expect 200 GET /net/v1/metrics/l4lb
 	expect 200 GET /net/v1/vips && json ".[0].vip == \"sise.marathon.l4lb.thisdcos.directory:80\""
+'
+
+test_case 'a scheduler has a name while its framework exists' '
+	curl -sSN -m 60 -H "Content-Type: application/json" http://192.168.65.90:5050/api/v1/scheduler -d "{\"type\": \"SUBSCRIBE\",
+		\"subscribe\": {\"framework_info\": {\"user\": \"root\", \"name\": \"mine\", \"hostname\": \"192.0.2.7\"}}}" >/dev/null &
+	eventually 20 says mine.mesos A 192.0.2.7
+	kill $!
+	eventually 20 status_is mine.mesos A NXDOMAIN
 '
 
 test_case 'gen-resolvconf uses the name server only while it answers, also over its rate limit' '

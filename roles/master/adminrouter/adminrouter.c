@@ -33,7 +33,6 @@
 #define LOG_PORT 1050
 #define AGENT_ROUTER_PORT 61001
 #define SERVICE_SEGMENTS_MAX 10
-#define KEY_LETTERS 52                 /* 256 bits at 5 bits per letter */
 #define FORWARDED "DCOS-Forwarded"     /* marks requests forwarded between masters */
 
 struct adminrouter {
@@ -309,20 +308,18 @@ static void get_traffic_status(struct http_req *r)
 	traffic_reply_status(ar->traffic, r);
 }
 
-/* The "cryptographic cluster id" that dcos-ui shows. DC/OS uses a dcos_net key; we use the CA's. */
+/* The "cryptographic cluster id" that dcos-ui shows. */
 static void get_cluster_key(struct http_req *r)
 {
 	struct adminrouter *ar = r->arg;
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	struct err e = { 0 };
-	uint8_t digest[32];
-	char text[KEY_LETTERS + 1];
-	if (pki_cert_key_sha256(ar->master->node.identity.ca_pem, digest, &e) != 0) {
+	char text[CLUSTER_KEY_LETTERS + 1];
+	if (cluster_key(ar->master->node.identity.ca_pem, text, &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}
-	zbase32(digest, sizeof(digest), KEY_LETTERS, text);
 	jw_obj(&w, NULL);
 	jw_str(&w, "zbase32_public_key", text);
 	jw_end(&w);

@@ -147,6 +147,7 @@ static void admit(struct model *m, struct agent *a, struct conn *conn, void *req
 		agent_drop_conn(m, a);
 	a->conn = conn;
 	conn->agent = a;
+	(void)str_put(a->public_ip, sizeof(a->public_ip), str_of(reg->public_ip));
 	a->missed_pings = 0;
 	a->changing = a->leaving = false;
 	a->unreachable_us = 0;

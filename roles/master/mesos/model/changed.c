@@ -56,7 +56,12 @@ void publish_agent_gone(struct model *m, const struct agent *a)
 	del(m, dcos_ViewTable_VIEW_HOLDING, outbox_text(&m->out, a->id));
 }
 
-void publish_framework_gone(struct model *m, const struct framework *f) { del(m, dcos_ViewTable_VIEW_FRAMEWORK, outbox_text(&m->out, f->id)); }
+void publish_framework_gone(struct model *m, const struct framework *f)
+{
+	del(m, dcos_ViewTable_VIEW_FRAMEWORK, outbox_text(&m->out, f->id));
+	if (f->named)
+		del(m, dcos_ViewTable_VIEW_NAME, outbox_text(&m->out, f->id));
+}
 
 struct str publish_task_key(struct model *m, const struct task *t)
 {

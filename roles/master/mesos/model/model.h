@@ -11,6 +11,8 @@
  */
 #pragma once
 
+#include <netinet/in.h>
+
 #include "net/base/arena.h"
 #include "net/base/list.h"
 #include "net/base/map.h"
@@ -96,6 +98,7 @@ struct agent {
 	struct arena arena;                    /* of `info` and the strings below */
 	mesos_v1_AgentInfo *info;              /* with id */
 	const char *ip, *node, *version, *key; /* key: conn.key */
+	char public_ip[INET_ADDRSTRLEN];       /* as of its last registration; "": none */
 	uint32_t port;
 	uint32_t slot;                         /* allocator's handle; ALLOC_NONE while RECOVERED or UNREACHABLE */
 	struct conn *conn;                     /* set while ACTIVE */
@@ -154,6 +157,7 @@ struct framework {
 	uint32_t slot;                         /* allocator's handle; ALLOC_NONE when completed */
 	struct sched *session;                 /* NULL: not connected */
 	struct constraints *constraints;       /* NULL: every agent matches */
+	bool named;                            /* VIEW_NAME has a row for its scheduler */
 	char *pid;                             /* of its driver, kept after a disconnect; or NULL */
 	bool inactive;                         /* connected, but wants no offers: frameworks_deactivate */
 	struct map tasks;                      /* id -> struct task: live, terminal but not acknowledged, unreachable */

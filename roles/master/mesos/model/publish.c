@@ -4,6 +4,8 @@
  * written once at the turn's end. A name row is deleted when its task ends; task and framework rows
  * stay as long as their history is kept.
  */
+#include <arpa/inet.h>
+
 #include "roles/master/mesos/model/agents.h"
 #include "roles/master/mesos/model/check.h"
 #include "roles/master/mesos/model/maintenance.h"
@@ -53,6 +55,7 @@ void publish_agent_row(const struct model *m, const struct agent *a, struct aren
 		.has_registered_us = a->registered_us != 0, .registered_us = a->registered_us,
 		.has_reregistered_us = a->reregistered_us != 0, .reregistered_us = a->reregistered_us,
 		.node = (char *)a->node, .version = (char *)a->version,
+		.public_ip = a->public_ip[0] ? (char *)a->public_ip : NULL,
 		.has_recovered = a->sm.state == AGENT_RECOVERED, .recovered = a->sm.state == AGENT_RECOVERED,
 		.has_suspect = a->suspect, .suspect = a->suspect, .has_lost = a->lost_us != 0, .lost = a->lost_us != 0,
 	};
@@ -116,12 +119,42 @@ void publish_framework_row(const struct framework *f, struct arena *arena, dcos_
 	out->offered = rows_of(arena, &f->offered, &out->offered_count);
 }
 
-static void write_framework(struct model *m, const struct framework *f)
+/*
+ * Writes the scheduler's address for DNS. As in Mesos-DNS, that is the address of its driver, or
+ * else its hostname. Host names other than this master's are not resolved.
+ */
+static void write_scheduler(struct model *m, struct framework *f)
+{
+	struct str address = str_of(f->pid);         /* "scheduler-1@10.0.0.1:4040" */
+	const char *hostname = f->info->hostname;
+	char ip[INET_ADDRSTRLEN];
+	struct in_addr in;
+	uint64_t port = 0;
+	(void)str_cut(&address, '@');
+	if (!address.p)
+		address = str_of(cstr_eq(hostname, m->config.hostname) ? m->config.ip : hostname);
+	bool was_named = f->named;
+	f->named = f->unregistered_us == 0 && str_put(ip, sizeof(ip), str_cut(&address, ':')) &&
+		   inet_pton(AF_INET, ip, &in) == 1;
+	if (f->named) {
+		dcos_ViewName row = { .framework = f->info->name, .scheduler_ip = ip };
+		row.has_scheduler_port = address.p && str_u64(address, &port) && port <= UINT16_MAX;
+		row.scheduler_port = (uint32_t)port;
+		struct str key = outbox_text(&m->out, f->id);
+		put(m, dcos_ViewTable_VIEW_NAME, key, outbox_encode(&m->out, dcos_ViewName_fields, &row));
+	} else if (was_named) {
+		outbox_put(&m->out, (struct act){ .kind = ACT_VIEW_DEL, .number = dcos_ViewTable_VIEW_NAME,
+						  .key = outbox_text(&m->out, f->id) });
+	}
+}
+
+static void write_framework(struct model *m, struct framework *f)
 {
 	struct arena arena = ARENA_INIT;
 	dcos_ViewFramework row;
 	publish_framework_row(f, &arena, &row);
 	put(m, dcos_ViewTable_VIEW_FRAMEWORK, outbox_text(&m->out, f->id), outbox_encode(&m->out, dcos_ViewFramework_fields, &row));
+	write_scheduler(m, f);
 	arena_fini(&arena);
 }
 
