@@ -10,7 +10,7 @@
 #define PIECE_BYTES (256 * KIB)      /* read size per stream and turn; large writes are also faster */
 #define PIPE_BYTES (64 * KIB)        /* default pipe capacity */
 #define PIPE_BYTES_MAX (1 * MIB)     /* maximum pipe capacity */
-#define PIECES_LAST (PIPE_BYTES_MAX / PIECE_BYTES + 1)
+#define LAST_BYTES (PIPE_BYTES_MAX + 1)
 
 struct pumped {
 	struct log_pump *owner;
@@ -54,13 +54,13 @@ static void widen(struct pumped *s)
 	s->wide = true;
 }
 
-/* Reads and forwards at most `pieces` chunks. */
-static void pump(struct pumped *s, size_t pieces)
+/* Reads and forwards chunks until it has `bytes`. A terminal gives only 4 KiB at a time. */
+static void pump(struct pumped *s, ssize_t bytes)
 {
 	char *piece = s->owner->piece;
 	assert(s->fd >= 0);
 	ssize_t n = 1;
-	for (size_t i = 0; i < pieces && n > 0 && !s->held; i++) {
+	for (ssize_t left = bytes; left > 0 && n > 0 && !s->held; left -= n) {
 		n = read(s->fd, piece, PIECE_BYTES);
 		if (n >= PIPE_BYTES && !s->wide)
 			widen(s);
@@ -101,7 +101,7 @@ bool log_pump_drained(struct log_pump *p)
 	for (size_t i = 0; p && i < ARRAY_LEN(p->streams); i++) {
 		struct pumped *s = &p->streams[i];
 		if (s->watch && !s->held)
-			pump(s, PIECES_LAST);
+			pump(s, LAST_BYTES);
 		held |= s->held;
 	}
 	return !held;
@@ -146,7 +146,7 @@ void log_pump_finish(struct log_pump *p)
 		struct pumped *s = &p->streams[i];
 		s->held = false;
 		if (s->watch)
-			pump(s, PIECES_LAST);
+			pump(s, LAST_BYTES);
 		end_stream(s);
 		log_file_close(&s->file);
 	}
