@@ -27,6 +27,7 @@ struct agent_config {
 	char *dns;                       /* FLAG_LIST of nameservers for containers */
 	bool public, isolate, cfs, favor_moves;
 	int64_t registration_timeout_us, reregistration_timeout_us, recovery_timeout_us, shutdown_grace_us;
+	int64_t session_timeout_us;
 	int64_t gc_delay_us, disk_watch_us, gc_sandboxes;
 	double gc_headroom;
 	bool enforce_disk;

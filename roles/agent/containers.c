@@ -142,7 +142,7 @@ static void check(const struct container *c)
 	assert(!c->removing || c->phase == CONTAINER_ENDED);
 	assert(container_find(c->agent, c->id) == c);
 	assert(c->phase != CONTAINER_DESTROYING || c->end_message);
-	assert(!c->session || c->on_disk == 0);
+	assert(!c->session || container_resumable(c) || c->on_disk == 0);
 	assert(!c->kill_has_grace || c->kill_wanted);
 	/* a restarted agent must know all that runs */
 	assert(c->phase != CONTAINER_LAUNCHED || c->on_disk >= c->started_seq);
@@ -165,7 +165,7 @@ uint64_t container_save(struct container *c)
 	struct err e = { 0 };
 	if (c->removing)
 		return 0;
-	if (c->session) {
+	if (c->session && !container_resumable(c)) {
 		container_step_later(c);
 		return 0;
 	}

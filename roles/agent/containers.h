@@ -79,7 +79,7 @@ struct container {
 	char *id, *framework_id, *task_id, *executor_id, *sandbox;
 	int64_t created_unix_us;
 	enum container_phase phase;
-	bool session;                    /* extra process tree in the parent container; not checkpointed */
+	bool session;                    /* extra process tree in the parent container */
 
 	/* launch.c */
 	struct arena spec_arena;
@@ -145,6 +145,11 @@ void container_free(struct container *c);        /* does not free the owner */
 static inline struct container *container_find(const struct agent *a, const char *id) { return map_find_c(&a->by_container, id); }
 /* Returns the TaskInfo with secret values. Use only for the launch and for the supervisor. */
 static inline const mesos_v1_TaskInfo *container_info(const struct container *c) { return c->whole ? c->whole : c->info; }
+/* Whether it is a resumable session (roles/mesos/resume.h). Its info's data is the client's key. */
+static inline bool container_resumable(const struct container *c)
+{
+	return c->session && c->info->data;
+}
 /* Advances the state machine as far as possible. */
 void container_step(struct container *c);
 void container_step_later(struct container *c);

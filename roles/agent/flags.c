@@ -29,6 +29,7 @@ const struct flag agent_flags[] = {
 	{ "executor-reregistration-timeout", FLAG_DURATION, AT(reregistration_timeout_us), "10secs",  SEC, HOUR,      "MESOS_EXECUTOR_REREGISTRATION_TIMEOUT", "time to reconnect after an agent restart" },
 	{ "executor-shutdown-grace-period", FLAG_DURATION, AT(shutdown_grace_us), "5secs",             0, DAY,         "MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD", "time for an executor to shut down" },
 	{ "recovery-timeout",    FLAG_DURATION, AT(recovery_timeout_us),       "24hrs",               SEC, 52 * WEEK, "MESOS_RECOVERY_TIMEOUT",  "executors exit after this long without an agent" },
+	{ "session-timeout",     FLAG_DURATION, AT(session_timeout_us),        "1mins",               SEC, DAY,       "DCOS_SESSION_TIMEOUT",    "time for a terminal or `dcos task exec` to reconnect" },
 	{ "gc-delay",            FLAG_DURATION, AT(gc_delay_us),               "2days",               0, 52 * WEEK,   "MESOS_GC_DELAY",          FLAG_UNDER("Disk space") "age at which old sandboxes are deleted" },
 	{ "gc-disk-headroom",    FLAG_DOUBLE,   AT(gc_headroom),               "0.1",                 0, 0,           "MESOS_GC_DISK_HEADROOM",  "fraction of the disk to keep free by deleting sandboxes" },
 	{ "gc-framework-sandboxes", FLAG_INT,   AT(gc_sandboxes),              "1000",                0, 1000000,     "DCOS_GC_FRAMEWORK_SANDBOXES", "old sandboxes kept for each framework; 0: no limit" },

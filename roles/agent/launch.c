@@ -466,6 +466,8 @@ void launch_start(struct container *c)
 	loop_timer_start(c->agent->node.loop, &c->deadline, c->agent->config.registration_timeout_us, on_registration_due);
 	/* This write makes the launch durable: nothing runs before it is on disk. */
 	c->started_seq = container_say(c, mesos_v1_TaskState_TASK_STARTING, false, mesos_v1_TaskStatus_Reason_REASON_COMMAND_EXECUTOR_FAILED, NULL);
+	if (c->session)                          /* it must also start when the disk is full */
+		c->started_seq = 0;
 }
 
 /* ---- preparation ---- */

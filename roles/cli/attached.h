@@ -2,6 +2,9 @@
 /*
  * Connects stdin, stdout and stderr to a container through its agent. Uses two concurrent requests:
  * one streams the output in its response, the other streams the input in its body.
+ *
+ * It connects again when the agent or a master restarts. A resumable session (roles/mesos/resume.h)
+ * loses nothing then; a task's terminal misses the output of the gap.
  */
 #pragma once
 
@@ -11,21 +14,18 @@
 struct attached_spec {
 	const char *agent_id;
 	const mesos_v1_ContainerID *container;       /* receives the input */
-	const mesos_v1_agent_Call *call;             /* the call whose response is the output */
+	const mesos_v1_agent_Call *launch;           /* starts a session; NULL: attach to a task */
 	bool typed;                                  /* forward stdin; false: send EOF at once */
 	bool terminal;                               /* use a TTY at both ends */
-	bool redraw;                                 /* make the program redraw its screen */
 };
 
-enum attached_end {
-	ATTACHED_OVER,           /* the program exited, or the agent refused */
-	ATTACHED_LEFT,           /* the user detached with Ctrl-P Ctrl-Q */
-	ATTACHED_BROKEN,         /* the connection ended while the program ran */
-	ATTACHED_UNREACHED,      /* the master or the agent does not answer */
+struct attached_end {
+	bool left;                                   /* the user detached with Ctrl-P Ctrl-Q */
+	int wait_status;                             /* -1: the agent did not send it */
 };
 
-/* Runs until one of those happens. Errors carry the agent's message. */
-int attached_run(struct cli *c, const struct attached_spec *spec, enum attached_end *out_end,
+/* Runs until the program exits, the user leaves or a signal arrives. */
+int attached_run(struct cli *c, const struct attached_spec *spec, struct attached_end *out_end,
 		 struct err *e);
 /* Gets the terminal's size. Returns false if stdin is not a terminal. */
 bool attached_window(mesos_v1_TTYInfo_WindowSize *out);

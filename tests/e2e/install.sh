@@ -250,28 +250,46 @@ test_case 'another version takes over while tasks go on and names resolve, and c
 	[ "$task" = "$(on a1 pgrep -fx "sleep 4711")" ]
 '
 
-test_case 'logs that are followed and attached terminals go on through upgrades; exec says why it ends' '
+test_case 'followed logs, terminals and commands go on through upgrades' '
 	export DCOS_URL=http://10.9.0.1
-	dcos marathon app add --wait <<<"{\"id\": \"/clock\", \"cmd\": \"while date +%s; do sleep 0.2; done\", \"cpus\": 0.1, \"mem\": 32, \"tty\": true}"
+	count="n=0; while echo \$((n += 1)); do sleep 0.1; done"
+	jq -n --arg cmd "$count" "{id: \"/clock\", cmd: \$cmd, cpus: 0.1, mem: 32, tty: true}" | dcos marathon app add --wait
 	dcos task log --follow clock >"$WORK/log" 9>&- &
 	dcos task attach --no-stdin clock >"$WORK/terminal" 9>&- &
 	dcos node log --leader --follow >"$WORK/master" 9>&- &
-	dcos task exec clock sh -c "date +%s; exec sleep 4712" >"$WORK/exec" 2>&1 9>&- &
-	shows() { tr -d "\r" <"$WORK/$1" | awk -v since="$2" "\$1 > since { found = 1 } END { exit !found }"; }
-	for file in log terminal exec; do eventually 20 shows $file 0; done
+	dcos task exec clock sh -c "$count" >"$WORK/exec" 2>&1 9>&- &
+	numbers() { tr -d "\r" <"$WORK/$1"; }
+	passes() { [ "$(numbers "$1" | tail -n 1)" -gt "$2" ]; }
+	for file in log terminal exec; do eventually 20 passes $file 0; done
 	for m in a1 m1; do
 		on $m dcos-node upgrade "$WORK/next"
 		on $m dcos-node pkgpanda rollback
-		now=$(date +%s)
-		for file in log terminal; do eventually 20 shows $file "$now"; done
+		for file in log terminal exec; do eventually 20 passes $file "$(numbers $file | tail -n 1)"; done
 	done
-	not wait $!
+	for file in log exec; do numbers $file | awk "NR > 1 && \$1 != last + 1 { print last, \$1; exit 1 } { last = \$1 }"; done
 	restarts() { [ "$(grep -c "ready role=master" "$WORK/master")" -ge 2 ]; }
 	eventually 20 restarts
 	[ -z "$(grep "ready role=master" "$WORK/master" | uniq -d)" ]
-	grep "connection to the agent ended.* Run the command again" "$WORK/exec"
 	dcos marathon app remove clock
 	kill $(jobs -p) || true
+'
+
+test_case 'an interrupted upgrade or installation is finished by repeating it' '
+	pid_of() { on a1 dcos-node services --json | jq ".[] | select(.role == \"$1\").pid"; }
+	agent=$(pid_of agent) dns=$(pid_of dns)
+	on a1 kill -STOP "$dns"                      # holds up the upgrade
+	on a1 sh -c "echo \$\$ >/run/upgrade; exec dcos-node upgrade $WORK/next" &
+	eventually 20 not on a1 kill -0 "$agent"
+	on a1 sh -c "kill \$(cat /run/upgrade); rm /run/upgrade; kill -CONT $dns" || true
+	wait $! || true
+	on a1 dcos-node upgrade "$WORK/next"
+	on a1 cmp "/proc/$(pid_of registry)/exe" "$WORK/next"
+	on a1 dcos-node upgrade "$WORK/next" | grep "is active already"
+	on a1 dcos-node pkgpanda rollback
+	log=$(pid_of log)
+	on a1 dcos-node install --role-flag log.rotate-files=4 --start=false
+	on a1 dcos-node install
+	[ "$(pid_of log)" != "$log" ]
 '
 
 test_case 'a version that does not start is taken back by itself' '
@@ -324,12 +342,15 @@ test_case 'uninstall --purge names persistent volumes and leaves the machine as 
 
 test_case 'over SSH: passwords stay private, systemd-resolved is bypassed, --purge works later too' '
 	cd "$WORK"
+	# Early installers of DC/OS wrote -tt into config.yaml. A child of ssh keeps its output open.
+	printf "PermitLocalCommand yes\nLocalCommand sleep 1000 </dev/null & echo \$! >>$WORK/children\n" >ssh/lingers
+	trap "xargs kill <children" EXIT
 	cat >config.yaml <<-END
 		master_list: [10.9.0.1]
 		oauth_enabled: false
 		ssh_user: root
 		ssh_key_path: $WORK/ssh/key
-		extra_ssh_options: -oUserKnownHostsFile=/dev/null
+		extra_ssh_options: -tt -oUserKnownHostsFile=/dev/null -F $WORK/ssh/lingers
 		role_flags: [master.exhibitor-admin-password=sesame]
 	END
 	on m1 sh -ec "mkdir -p /run/systemd/resolve /var/lib/mesos

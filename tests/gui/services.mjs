@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import { journey, finish, accessible, pages, show, wait, dcos, base } from './journey.mjs';
+import { journey, finish, accessible, pages, show, wait, dcos, node, base } from './journey.mjs';
 
 const settled = () => wait('the deployment ends', () => !dcos('marathon', 'deployment', 'list', '--json').includes('/web'));
 const app = id => JSON.parse(dcos('marathon', 'app', 'show', id));
@@ -46,6 +47,14 @@ journey('search a log, look at its folder, type into a terminal', async page => 
 	await page.getByText('connected', { exact: true }).waitFor();
 	await page.keyboard.type('echo $((6 * 7)) | sed s/^/it.is./\n');
 	await page.locator('.xterm-rows').getByText('it.is.42').waitFor();
+	await page.keyboard.type('n=43; sleep 4456 & echo after.$n\n');
+	await page.locator('.xterm-rows').getByText('after.43').waitFor();
+	for (const p of JSON.parse(node('status', '--json')).processes)
+		if (p.role === 'agent') process.kill(p.pid, 'SIGKILL');
+	await page.keyboard.type('echo still.$n\n');
+	await page.locator('.xterm-rows').getByText('still.43').waitFor();
+	await page.goto('about:blank');
+	await wait('the shell ends with the page', () => spawnSync('pgrep', ['-fx', 'sleep 4456']).status === 1);
 });
 
 journey('suspend, resume, restart, change and remove a service', async page => {

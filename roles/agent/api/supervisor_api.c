@@ -115,7 +115,7 @@ static void on_update(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str
 static void on_output(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct container *c = rpc_peer_user(p);
-	if (c && req && !c->terminal)
+	if (c && !c->terminal)
 		attach_take_output(c, req, payload);
 	else if (req)
 		rpc_reply(req, STR(""));

@@ -5,6 +5,8 @@
  */
 #include "roles/agent/nested/attach.h"
 
+#include "net/tls/scram.h"
+#include "roles/mesos/resume.h"
 #include "roles/mesos/v1_call.h"
 
 #define HEARTBEAT_US (30 * SEC)
@@ -15,6 +17,7 @@ struct attached_client {
 	struct container *container;
 	struct http_req *r;
 	bool json;
+	bool owner;                      /* of a resumable session */
 	void (*left)(struct container *c);       /* set only for the session's launcher */
 	struct loop_timer beat;
 };
@@ -22,6 +25,12 @@ struct attached_client {
 bool attach_possible(const struct container *c)
 {
 	return c->session || (c->info->container && c->info->container->tty_info);
+}
+
+bool attach_owns(const struct http_req *r, const struct container *c)
+{
+	struct str given = http_req_header(r, RESUME_HEADER), key = pb_bytes_view(c->info->data);
+	return container_resumable(c) && given.len == key.len && bytes_same(given.p, key.p, key.len);
 }
 
 static struct attach *attach_of(struct container *c)
@@ -46,20 +55,30 @@ void attach_set_input(struct container *c, struct attach_input *input, void (*en
 
 /* ---- the supervisor ---- */
 
-static void tell_supervisor(struct container *c, bool attached)
+/* Whether a reader is attached. In a resumable session only the owner counts. */
+static bool is_read(const struct container *c)
+{
+	list_each(&c->attach->readers, it)
+		if (!c->session || list_entry(it, struct attached_client, link)->owner)
+			return true;
+	return false;
+}
+
+static void tell_supervisor(struct container *c)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
-	dcos_ContainerAttach msg = { .has_attached = true, .attached = attached };
+	dcos_ContainerAttach msg = { .has_attached = true, .attached = is_read(c) };
 	(void)pb_write(dcos_ContainerAttach_fields, &msg, &out, &e);         /* one bool: cannot fail */
-	if (c->peer && !c->session)                                /* sessions are attached from the start */
+	/* Other sessions are attached from the start. */
+	if (c->peer && (!c->session || container_resumable(c)))
 		rpc_send(c->peer, dcos_Method_EXECUTOR_ATTACH, buf_view(&out));
 }
 
 void attach_again(struct container *c)
 {
-	if (c->attach && !list_empty(&c->attach->readers))
-		tell_supervisor(c, true);
+	if (c->attach)
+		tell_supervisor(c);
 }
 
 static void let_go_on(struct attach *a)
@@ -81,13 +100,20 @@ static bool say(struct attached_client *x, const mesos_v1_agent_ProcessIO *io)
 	return http_record_send(x->r, buf_view(&out));
 }
 
-static bool say_output(struct attached_client *x, bool is_stderr, pb_bytes_array_t *bytes)
+static bool say_output(struct attached_client *x, const dcos_ContainerOutput *msg)
 {
 	mesos_v1_agent_ProcessIO_Data data = {
-		.has_type = true, .type = is_stderr ? mesos_v1_agent_ProcessIO_Data_Type_STDERR : mesos_v1_agent_ProcessIO_Data_Type_STDOUT,
-		.data = bytes,
+		.has_type = true, .data = msg->data,
+		.type = msg->stderr ? mesos_v1_agent_ProcessIO_Data_Type_STDERR
+				    : mesos_v1_agent_ProcessIO_Data_Type_STDOUT,
 	};
-	return say(x, &(mesos_v1_agent_ProcessIO){ .has_type = true, .type = mesos_v1_agent_ProcessIO_Type_DATA, .data = &data });
+	return say(x, &(mesos_v1_agent_ProcessIO){
+		.has_type = msg->data != NULL, .type = mesos_v1_agent_ProcessIO_Type_DATA,
+		.data = msg->data ? &data : NULL,
+		.has_dcos_number = x->owner && msg->has_number, .dcos_number = msg->number,
+		.has_dcos_received = msg->has_received, .dcos_received = msg->received,
+		.has_dcos_wait_status = msg->has_wait_status, .dcos_wait_status = msg->wait_status,
+	});
 }
 
 static void on_beat(struct loop_timer *t)
@@ -110,11 +136,14 @@ static bool tell_all(struct attach *a, struct str payload)
 	dcos_ContainerOutput msg;
 	struct err e = { 0 };
 	bool ready = true;
-	if (pb_read(&arena, dcos_ContainerOutput_fields, payload, &msg, &e) != 0 || !msg.data)
+	if (pb_read(&arena, dcos_ContainerOutput_fields, payload, &msg, &e) != 0)
 		return true;
+	bool is_news = msg.data && (!msg.has_number || msg.number > a->relayed);
+	a->relayed = MAX(a->relayed, msg.number);
 	list_each_safe(&a->readers, it) {
 		struct attached_client *x = list_entry(it, struct attached_client, link);
-		ready &= say_output(x, msg.stderr, msg.data) || !x->left;
+		if (x->owner || is_news)
+			ready &= say_output(x, &msg) || !x->left;
 	}
 	return ready;
 }
@@ -123,6 +152,10 @@ void attach_take_output(struct container *c, struct rpc_req *req, struct str pay
 {
 	struct attach *a = attach_of(c);
 	size_t i = a->held[0] ? 1 : 0;           /* one call per stream, so at most two */
+	if (!req) {
+		(void)tell_all(a, payload);
+		return;
+	}
 	if (a->held[i]) {
 		struct err e = { 0 };
 		(void)err_set(&e, E_BUSY, "the previous output has not been consumed yet");
@@ -152,8 +185,8 @@ static void on_gone(struct http_req *r)
 	struct container *c = x->container;
 	void (*left)(struct container *c) = x->left;
 	reader_free(x);
-	if (list_empty(&c->attach->readers))
-		tell_supervisor(c, false);
+	if (!is_read(c))
+		tell_supervisor(c);
 	if (!left)
 		return;
 	let_go_on(c->attach);
@@ -193,20 +226,26 @@ static void start_stream(struct http_req *r, const struct attach_form *form)
 void attach_reader(struct http_req *r, struct container *c, const struct attach_form *form, void (*left)(struct container *c))
 {
 	struct attach *a = attach_of(c);
-	bool first = list_empty(&a->readers);
+	bool first = list_empty(&a->readers), owner = attach_owns(r, c);
 	assert(!left || c->session);
 	assert(!c->terminal);
 	struct attached_client *x = xcalloc(1, sizeof(*x));
-	*x = (struct attached_client){ .container = c, .r = r, .json = form->json, .left = left };
+	*x = (struct attached_client){ .container = c, .r = r, .json = form->json, .owner = owner };
+	if (owner) {
+		http_set_header(r, RESUME_HEADER, "resumable");
+		r->backlog_max = 4 * RESUME_WINDOW_BYTES;    /* a window twice, in base64 */
+	} else {
+		x->left = left;
+	}
 	list_push(&a->readers, &x->link);
 	r->user = x;
 	r->gone = on_gone;
 	r->drained = on_drained;
 	start_stream(r, form);
 	loop_timer_start_lazy(r->loop, &x->beat, HEARTBEAT_US, on_beat);
-	if (first)
-		tell_supervisor(c, true);
-	if (!left)
+	if (first || owner)
+		tell_supervisor(c);
+	if (!x->left)
 		return;
 	a->awaited = false;
 	for (size_t i = 0; i < ARRAY_LEN(a->early); i++) {

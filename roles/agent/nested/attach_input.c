@@ -23,6 +23,7 @@ struct attach_input {
 	struct str data;                 /* its unsent input */
 	bool ends;                       /* it signals EOF */
 	const mesos_v1_TTYInfo_WindowSize *window;
+	const mesos_v1_agent_ProcessIO *io;      /* the whole record, in a resumable session */
 	struct rpc_call call;            /* to the supervisor */
 	bool busy;
 };
@@ -80,7 +81,14 @@ static void send_some(struct attach_input *y)
 		tty = (dcos_ContainerTty){ true, y->window->rows, true, y->window->columns };
 		msg.tty = &tty;
 	}
+	if (y->io) {
+		msg.has_number = msg.has_received = msg.has_leave = true;
+		msg.number = y->io->dcos_number;
+		msg.received = y->io->dcos_received;
+		msg.leave = y->io->dcos_leave;
+	}
 	y->data = str_from(y->data, piece.len);
+	y->io = NULL;
 	y->ends = false;
 	y->window = NULL;
 	if (!y->container->peer) {
@@ -111,7 +119,10 @@ static int take_container(struct attach_input *y, const mesos_v1_ContainerID *co
 		(void)err_set(e, E_UNSUPPORTED, "I/O switchboard server was disabled for this container");
 		return 500;
 	}
-	if (c->attach && c->attach->input) {
+	bool busy = c->attach && c->attach->input, owner = attach_owns(y->r, c);
+	if (busy && owner)                       /* its old connection may be dead without notice */
+		finish(c->attach->input, 409, "A newer input connection has replaced this one");
+	if (!owner && (busy || container_resumable(c))) {
 		(void)err_set(e, E_BUSY, "Multiple input connections are not allowed");
 		return 409;
 	}
@@ -135,6 +146,12 @@ static int take_record(struct attach_input *y, struct str record, struct err *e)
 		(void)err_set(e, E_INVALID, "The container has no terminal whose size could be set");
 		return 400;
 	}
+	y->io = container_resumable(y->container) ? typed.io : NULL;
+	if (y->io && typed.data.len > LIMIT_ATTACHED_INPUT_BYTES) {
+		(void)err_set(e, E_TOOBIG, "A record of a resumable session has at most %d bytes",
+			      LIMIT_ATTACHED_INPUT_BYTES);
+		return 400;
+	}
 	y->data = typed.data;
 	y->ends = typed.ends;
 	y->window = typed.window;
@@ -146,7 +163,7 @@ static void step(struct attach_input *y)
 	struct str record;
 	struct err e = { 0 };
 	while (!y->busy) {
-		if (y->data.len > 0 || y->ends || y->window) {
+		if (y->data.len > 0 || y->ends || y->window || y->io) {
 			send_some(y);
 			return;
 		}

@@ -42,6 +42,8 @@ static int build_spec(struct container *c, struct str place, struct err *e)
 	s->env_count = run.env_count;
 	s->has_session = s->session = s->has_grace_us = true;
 	s->grace_us = 0;
+	s->has_resume_us = container_resumable(c);
+	s->resume_us = c->agent->config.session_timeout_us;
 	s->has_tells_killing = s->has_yields = false;
 	s->tells_killing = s->yields = false;
 	if (command->user && command->user[0] && cgroup && !is_parents_user(c, command->user))
@@ -71,6 +73,7 @@ static void on_place(struct rpc_call *call, struct str reply, const struct err *
 void exec_start(struct nested *session, const struct container *parent)
 {
 	assert(session->container->session);
-	attach_expect(session->container);
+	if (!container_resumable(session->container))    /* else its supervisor keeps the output */
+		attach_expect(session->container);
 	rpc_call_start(parent->peer, &session->place, dcos_Method_EXECUTOR_PLACE, STR(""), PLACE_TIMEOUT_US, on_place);
 }

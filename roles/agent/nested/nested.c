@@ -9,6 +9,8 @@
 #include "roles/agent/gc.h"
 #include "roles/agent/nested/exec.h"
 #include "roles/agent/nested/parent.h"
+#include "roles/agent/rights.h"
+#include "roles/mesos/resume.h"
 #include "roles/mesos/task.h"
 
 static const struct container_events events;
@@ -89,7 +91,7 @@ static void on_status(struct container *c, const mesos_v1_TaskStatus *s, bool of
 	struct http_req *r = take_launcher(n);
 	if (r)
 		http_reply_text(r, 400, "%s", s->message ? s->message : "The container ended before it ran");
-	if (c->session)
+	if (c->session && !container_resumable(c))
 		keep_session(n);
 }
 
@@ -100,7 +102,10 @@ static int on_save(const struct container *c, struct arena *a UNUSED, rec_Checkp
 	return 0;
 }
 
-static bool on_step(struct container *c) { return ((const struct nested *)c->owner)->unwanted; }
+static bool on_step(struct container *c)
+{
+	return ((const struct nested *)c->owner)->unwanted || container_resumable(c);
+}
 
 static void on_orphaned(struct container *c)
 {
@@ -138,15 +143,25 @@ int nested_restore(struct agent *a, const rec_CheckpointTask *row, struct err *e
 	struct container *c = container_restore(a, row, &events, NULL, e);
 	if (!c)
 		return e->code;
+	c->session = c->info->data != NULL;
 	nested_new(c)->unwanted = container_id_parent(c->id) > 0 && !nested_parent(c);       /* rows are read parents first */
 	return 0;
 }
 
 /* ---- launching ---- */
 
-/* Creates the container. It inherits the parent's framework and, by default, its user. */
-static struct nested *make(struct agent *a, const struct nested_launch *what, const char *id, const struct container *parent, struct err *e)
+/* Returns the key of a client that asks for a resumable session and may confirm output, or NULL. */
+static pb_bytes_array_t *resume_key(struct http_req *r, const char *id)
 {
+	struct str key = http_req_header(r, RESUME_HEADER);
+	return key.len > 0 && rights_see_container(r, id) ? pb_bytes_put(&r->arena, key) : NULL;
+}
+
+/* Creates the container. It inherits the parent's framework and, by default, its user. */
+static struct nested *make(struct http_req *r, const struct nested_launch *what, const char *id,
+			   const struct container *parent, struct err *e)
+{
+	struct agent *a = r->arg;
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	mesos_v1_CommandInfo command = mesos_v1_CommandInfo_init_default;
 	mesos_v1_TaskID task_id = { what->id->value };
@@ -159,6 +174,7 @@ static struct nested *make(struct agent *a, const struct nested_launch *what, co
 		.name = what->id->value, .task_id = &task_id, .agent_id = a->info.id ? a->info.id : &nowhere, .command = &command,
 		.container = (mesos_v1_ContainerInfo *)what->container, .resources = (mesos_v1_Resource *)what->resources,
 		.resources_count = what->resources_count,
+		.data = what->session ? resume_key(r, id) : NULL,
 	};
 	const char *sandbox = parent ? nested_sandbox(&arena, parent, id) : arena_printf(&arena, "%s/containers/%s", a->config.work_dir, id);
 	struct container *c = container_new(a, parent ? parent->framework : &nobody, &info, id, sandbox, &events, NULL, e);
@@ -206,7 +222,7 @@ void nested_launch(struct http_req *r, const struct nested_launch *what)
 	}
 	if (known)
 		(void)err_set(&e, E_CONFLICT, "Container %s has already ended; remove it first", id);
-	struct nested *n = e.code == 0 && check(a, what, parent, id, &e) == 0 ? make(a, what, id, parent, &e) : NULL;
+	struct nested *n = e.code == 0 && check(a, what, parent, id, &e) == 0 ? make(r, what, id, parent, &e) : NULL;
 	if (!n) {
 		http_reply_text(r, 400, "%s", e.text);
 		return;

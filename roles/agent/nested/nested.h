@@ -2,7 +2,8 @@
 /*
  * Containers launched through the operator API: nested, session or standalone. No scheduler knows
  * them. An ended one is kept for WAIT calls until it is removed or its parent is gone. A session
- * belongs to the connection that launched it and is not checkpointed.
+ * belongs to the connection that launched it and is not checkpointed. A resumable session
+ * (roles/mesos/resume.h) is checkpointed, and is removed as soon as it has ended.
  */
 #pragma once
 

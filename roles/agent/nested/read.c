@@ -95,6 +95,7 @@ static int read_io(const mesos_v1_agent_Call_AttachContainerInput *in, struct ty
 			       in->has_type ? mesos_v1_agent_Call_AttachContainerInput_Type_name(in->type) : "");
 	if (!io || !io->has_type)
 		return err_set(e, E_INVALID, "Expecting 'process_io.type' to be present");
+	out->io = io;
 	if (io->type == mesos_v1_agent_ProcessIO_Type_DATA)
 		return read_data(io->data, out, e);
 	return io->type == mesos_v1_agent_ProcessIO_Type_CONTROL ? read_control(io->control, out, e)

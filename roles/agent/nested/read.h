@@ -18,6 +18,7 @@ struct typed {
 	struct str data;
 	bool ends;                                   /* EOF */
 	const mesos_v1_TTYInfo_WindowSize *window;   /* new terminal size, or NULL */
+	const mesos_v1_agent_ProcessIO *io;          /* all of it; NULL in the first record */
 };
 /* Decodes a record into the arena. Returns 0, or an HTTP error status with its text in e. */
 int read_typed(struct arena *a, struct str record, bool json, bool first, struct typed *out, struct err *e);

@@ -304,7 +304,15 @@ static void on_deadline(struct loop_timer *t)
 	step(x);
 }
 
-static void on_board_moved(void *arg) { step(arg); }
+static void on_board_moved(void *arg)
+{
+	struct supervisor *x = arg;
+	if (x->board.deserted)
+		want_kill(x, NULL);              /* a session has no grace period */
+	else
+		step(x);
+}
+
 static void on_look(struct loop_timer *t) { step(container_of(t, struct supervisor, look)); }
 
 /* Schedules the next poll, with exponential backoff. */
@@ -343,7 +351,7 @@ static void keep_of_spec(struct supervisor *x, const dcos_ContainerSpec *s)
 	x->tells_killing = s->tells_killing;
 	x->shares_limits = s->shares_limits;
 	x->terminal = s->tty != NULL;
-	x->board.attached = s->session;
+	switchboard_configure(&x->board, s);
 	x->stop_signal = s->has_stop_signal ? s->stop_signal : SIGTERM;
 	x->below = s->init;
 	x->cpu_shares = s->limits ? s->limits->cpu_shares : 0;
@@ -691,7 +699,8 @@ static void step(struct supervisor *x)
 		begin_emptying(x);
 		continue;
 	case EX_EMPTYING:
-		if (!emptied(x) || !log_pump_drained(x->output)) {
+		if (!emptied(x) || !log_pump_drained(x->output) ||
+		    (x->runs && !switchboard_finish(&x->board, x->wait_status))) {
 			look_again(x);
 			return;
 		}
@@ -724,6 +733,7 @@ static void want_kill(struct supervisor *x, const int64_t *grace_us)
 					 on_deadline);
 	}
 	x->kill_wanted = true;
+	switchboard_hurry(&x->board);
 	step(x);
 }
 
@@ -769,7 +779,7 @@ static void on_attach(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str
 	dcos_ContainerAttach msg;
 	struct err e = { 0 };
 	if (pb_read(&a, dcos_ContainerAttach_fields, payload, &msg, &e) == 0)
-		x->board.attached = msg.attached;
+		switchboard_attach(&x->board, msg.attached);
 }
 
 /* Returns the program's PID: the first child of our init, or else the first process itself. */
@@ -831,7 +841,7 @@ static void lost_agent(struct supervisor *x)
 	switchboard_agent_lost(&x->board);
 	rpc_peer_close(MOVE(x->agent));
 	x->registered = false;
-	if (x->config.session) {                     /* its client was connected through the agent */
+	if (x->config.session && !x->board.resume_us) {      /* its client is gone too */
 		x->told_to_end = true;
 		want_kill(x, &no_grace);
 		return;
@@ -868,6 +878,7 @@ static void on_registered(struct rpc_call *c, struct str reply, const struct err
 		return;
 	}
 	LOG(WARN, "the agent does not know this executor", "container=%s", x->config.container_id);
+	x->told_to_end = true;                       /* it will not acknowledge the last update */
 	if (x->state == EX_DONE)
 		quit(x, "the agent does not know it");
 	else

@@ -15,6 +15,91 @@ void switchboard_init(struct switchboard *b, struct loop *l, void (*moved)(void 
 	*b = (struct switchboard){ .loop = l, .moved = moved, .arg = arg, .in_fd = -1, .in = { .max = 2 * LIMIT_ATTACHED_INPUT_BYTES } };
 	for (size_t i = 0; i < ARRAY_LEN(b->out); i++)
 		b->out[i].owner = b;
+	list_init(&b->unconfirmed.records);
+}
+
+static void resume_pump(struct switchboard *b)
+{
+	for (int i = 0; b->output && i < 2; i++)
+		log_pump_resume(b->output, i == 1);
+}
+
+/* ---- resumable sessions ---- */
+
+static void send_output(struct switchboard *b, struct str message)
+{
+	if (b->agent)
+		rpc_send(b->agent, dcos_Method_EXECUTOR_OUTPUT, message);
+}
+
+static void send_numbered(struct switchboard *b, dcos_ContainerOutput *msg)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct err e = { 0 };
+	msg->has_number = true;
+	msg->number = b->unconfirmed.last + 1;
+	(void)pb_write(dcos_ContainerOutput_fields, msg, &bytes, &e);    /* bounded: cannot fail */
+	resume_keep(&b->unconfirmed, buf_view(&bytes));
+	send_output(b, buf_view(&bytes));
+}
+
+static void confirm_input(struct switchboard *b)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct err e = { 0 };
+	dcos_ContainerOutput msg = { .has_received = true, .received = b->in_written };
+	(void)pb_write(dcos_ContainerOutput_fields, &msg, &bytes, &e);   /* a number: cannot fail */
+	send_output(b, buf_view(&bytes));
+}
+
+static void on_absent(struct loop_timer *t)
+{
+	struct switchboard *b = container_of(t, struct switchboard, absent);
+	b->deserted = true;
+	b->moved(b->arg);
+}
+
+void switchboard_attach(struct switchboard *b, bool attached)
+{
+	const struct resume_queue *q = &b->unconfirmed;
+	b->attached = attached;
+	if (!b->resume_us)
+		return;
+	if (!attached) {
+		if (!loop_timer_active(&b->absent))
+			loop_timer_start(b->loop, &b->absent, b->resume_us, on_absent);
+		return;
+	}
+	loop_timer_stop(&b->absent);
+	confirm_input(b);
+	for (const struct resume_record *r = resume_after(q, 0); r; r = resume_next(q, r))
+		send_output(b, str_n(r->bytes, r->len));
+}
+
+void switchboard_configure(struct switchboard *b, const dcos_ContainerSpec *s)
+{
+	b->resume_us = s->resume_us;
+	if (b->resume_us)
+		b->in.max += RESUME_WINDOW_BYTES;
+	switchboard_attach(b, s->session && !b->resume_us);
+}
+
+void switchboard_hurry(struct switchboard *b)
+{
+	b->hurried = true;
+	if (b->resume_us)
+		resume_pump(b);
+}
+
+bool switchboard_finish(struct switchboard *b, int wait_status)
+{
+	dcos_ContainerOutput last = { .has_wait_status = true, .wait_status = wait_status };
+	if (!b->resume_us)
+		return true;
+	if (!b->status_sent)
+		send_numbered(b, &last);
+	b->status_sent = true;
+	return b->hurried;
 }
 
 /* ---- output ---- */
@@ -35,9 +120,13 @@ bool switchboard_tee(void *arg, bool is_stderr, struct str piece)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct err e = { 0 };
-	if (!b->attached || !b->agent)
+	if (!b->resume_us && (!b->attached || !b->agent))
 		return true;
 	dcos_ContainerOutput msg = { .has_stderr = true, .stderr = is_stderr, .data = pb_bytes_put(&a, piece) };
+	if (b->resume_us) {
+		send_numbered(b, &msg);
+		return b->hurried || !resume_full(&b->unconfirmed);
+	}
 	(void)pb_write(dcos_ContainerOutput_fields, &msg, &bytes, &e);       /* a bool and bytes: cannot fail */
 	rpc_call_start(b->agent, &b->out[is_stderr].call, dcos_Method_EXECUTOR_OUTPUT, buf_view(&bytes), 0, on_taken);
 	return false;
@@ -46,12 +135,12 @@ bool switchboard_tee(void *arg, bool is_stderr, struct str piece)
 void switchboard_agent_lost(struct switchboard *b)
 {
 	b->agent = NULL;
-	b->attached = false;
+	switchboard_attach(b, false);
 	b->in_req = NULL;                        /* freed with the connection */
 	for (size_t i = 0; i < ARRAY_LEN(b->out); i++)
 		rpc_call_cancel(&b->out[i].call);
-	for (int i = 0; b->output && i < 2; i++)
-		log_pump_resume(b->output, i == 1);
+	if (!b->resume_us)
+		resume_pump(b);
 }
 
 /* ---- input ---- */
@@ -106,6 +195,10 @@ static void write_input(struct switchboard *b)
 	if (b->in_ends && !b->is_terminal)
 		close_input(b);
 	answer(b, NULL);
+	if (b->in_written < b->in_taken) {
+		b->in_written = b->in_taken;
+		confirm_input(b);
+	}
 }
 
 static void on_writable(struct loop_fd *w, int events UNUSED) { write_input(loop_fd_arg(w)); }
@@ -129,6 +222,35 @@ void switchboard_connect(struct switchboard *b, int fd, bool is_terminal)
 	write_input(b);
 }
 
+static void take_input(struct switchboard *b, const dcos_ContainerInput *msg)
+{
+	b->in_ends |= msg->end;
+	buf_str(&b->in, pb_bytes_view(msg->data));
+	if (msg->tty) {
+		b->rows = (unsigned short)MIN(msg->tty->rows, 0xffffu);
+		b->columns = (unsigned short)MIN(msg->tty->columns, 0xffffu);
+		resize(b);
+	}
+	write_input(b);
+}
+
+static void take_numbered(struct switchboard *b, const dcos_ContainerInput *msg)
+{
+	bool was_full = resume_full(&b->unconfirmed);
+	bool fits = pb_bytes_view(msg->data).len < b->in.max - b->in.len;
+	if (msg->number == b->in_taken + 1 && fits) {
+		b->in_taken++;
+		take_input(b, msg);
+	}
+	resume_confirm(&b->unconfirmed, msg->received);
+	bool has_room = was_full && !resume_full(&b->unconfirmed);
+	if (has_room)
+		resume_pump(b);
+	b->deserted |= msg->leave;
+	if (has_room || msg->leave)
+		b->moved(b->arg);
+}
+
 void switchboard_input(struct switchboard *b, struct rpc_req *req, struct str payload)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -142,15 +264,13 @@ void switchboard_input(struct switchboard *b, struct rpc_req *req, struct str pa
 		rpc_fail(req, &e);
 		return;
 	}
-	b->in_req = req;
-	b->in_ends |= msg.end;
-	buf_str(&b->in, pb_bytes_view(msg.data));
-	if (msg.tty) {
-		b->rows = (unsigned short)MIN(msg.tty->rows, 0xffffu);
-		b->columns = (unsigned short)MIN(msg.tty->columns, 0xffffu);
-		resize(b);
+	if (b->resume_us) {
+		rpc_reply(req, STR(""));
+		take_numbered(b, &msg);
+	} else {
+		b->in_req = req;
+		take_input(b, &msg);
 	}
-	write_input(b);
 }
 
 void switchboard_end_input(struct switchboard *b)

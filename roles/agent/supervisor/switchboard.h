@@ -3,12 +3,15 @@
  * Connects a program to its attached clients through the agent (Mesos' I/O switchboard). Output is
  * sent one chunk at a time, the next after the agent has replied, so a slow reader slows the
  * program and nothing is lost. The clients' input arrives here.
+ *
+ * For a resumable session this is also the server's end of roles/mesos/resume.h.
  */
 #pragma once
 
 #include "net/rpc.h"
 #include "proto/container.pb.h"
 #include "roles/agent/supervisor/log_pump.h"
+#include "roles/mesos/resume.h"
 
 struct switchboard {
 	struct loop *loop;
@@ -16,7 +19,7 @@ struct switchboard {
 	struct rpc_peer *agent;          /* borrowed; NULL: disconnected */
 	bool attached;
 	bool is_terminal;
-	void (*moved)(void *arg);        /* called when log_pump_drained may have become true */
+	void (*moved)(void *arg);        /* log_pump_drained or `deserted` may have become true */
 	void *arg;
 	struct outward {
 		struct switchboard *owner;
@@ -29,9 +32,20 @@ struct switchboard {
 	bool in_ends, in_closed;
 	struct rpc_req *in_req;          /* answered once its input is written */
 	unsigned short rows, columns;    /* terminal size; 0: never set */
+
+	/* a resumable session */
+	int64_t resume_us;               /* how long it waits for its client; 0: not resumable */
+	struct loop_timer absent;
+	struct resume_queue unconfirmed; /* dcos.ContainerOutput */
+	uint64_t in_taken, in_written;   /* numbers of input records */
+	bool status_sent;
+	bool deserted;                   /* the client has left, or did not return */
+	bool hurried;                    /* the program is being killed: do not wait for the client */
 };
 
 void switchboard_init(struct switchboard *b, struct loop *l, void (*moved)(void *arg), void *arg);
+void switchboard_configure(struct switchboard *b, const dcos_ContainerSpec *s);
+void switchboard_attach(struct switchboard *b, bool attached);
 log_pump_tee switchboard_tee;                    /* arg: the switchboard */
 /* Takes ownership of our end of the program's terminal or standard input. */
 void switchboard_connect(struct switchboard *b, int fd, bool is_terminal);
@@ -40,3 +54,7 @@ void switchboard_input(struct switchboard *b, struct rpc_req *req, struct str pa
 void switchboard_agent_lost(struct switchboard *b);
 /* Discards pending input after the program has exited. */
 void switchboard_end_input(struct switchboard *b);
+/* Stops waiting for the client of a resumable session, because the program is being killed. */
+void switchboard_hurry(struct switchboard *b);
+/* Call after the last output. Returns false while a resumable session waits for its client. */
+bool switchboard_finish(struct switchboard *b, int wait_status);

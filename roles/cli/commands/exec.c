@@ -6,14 +6,10 @@
  */
 #include <stdio.h>
 
-#include "net/base/time.h"
 #include "net/protobuf/pb_json.h"
 #include "roles/cli/attached.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
-
-#define RETURN_US MINUTE             /* for a master or agent that restarts */
-#define RETRY_US (250 * MSEC)
 
 /* ---- which container ---- */
 
@@ -96,38 +92,19 @@ static int ask_exit(struct cli *c, const char *agent_id, const mesos_v1_Containe
 	return 0;
 }
 
-static int run_session(struct cli *c, const struct attached_spec *spec, struct err *e)
+static int run(struct cli *c, const struct attached_spec *spec, struct err *e)
 {
-	enum attached_end how;
-	int rc = attached_run(c, spec, &how, e);
-	if (how == ATTACHED_BROKEN)
-		return err_set(e, rc, "The connection to the agent ended, and with it the command; "
-			       "the agent or a master may have restarted. Run the command again");
-	if (rc == 0 && c->interrupted)
+	struct attached_end end;
+	int rc = attached_run(c, spec, &end, e);
+	if (rc != 0)
+		return rc;
+	if (c->interrupted)
 		c->exit_code = EXIT_INTERRUPTED;
-	else if (rc == 0 && how != ATTACHED_LEFT)
-		rc = ask_exit(c, spec->agent_id, spec->container, e);
-	return rc;
-}
-
-/* A task's terminal outlives restarts of its agent and the masters, so attach again. */
-static int run_attached(struct cli *c, const struct attached_spec *spec, struct err *e)
-{
-	for (int64_t until_us = 0;; (void)usleep((useconds_t)RETRY_US)) {
-		enum attached_end how;
-		struct err why = { 0 };
-		int rc = attached_run(c, spec, &how, &why);
-		if (how == ATTACHED_BROKEN)
-			until_us = time_now_us() + RETURN_US;
-		if (c->interrupted) {
-			c->exit_code = EXIT_INTERRUPTED;
-			return 0;
-		}
-		if (rc == 0)
-			return 0;
-		if (how == ATTACHED_OVER || time_now_us() >= until_us)
-			return err_set(e, rc, "%s", why.text);
-	}
+	else if (end.wait_status >= 0)
+		c->exit_code = exit_code(end.wait_status);
+	else if (spec->launch && !end.left)
+		return ask_exit(c, spec->agent_id, spec->container, e);
+	return 0;
 }
 
 /* ---- the commands ---- */
@@ -162,8 +139,8 @@ static int cmd_exec(struct cli *c, struct err *e)
 	mesos_v1_agent_Call call = {
 		.has_type = true, .type = mesos_v1_agent_Call_Type_LAUNCH_NESTED_CONTAINER_SESSION, .launch_nested_container_session = &launch,
 	};
-	return run_session(c, &(struct attached_spec){
-		.agent_id = task->agent_id, .container = &id, .call = &call, .typed = typed,
+	return run(c, &(struct attached_spec){
+		.agent_id = task->agent_id, .container = &id, .launch = &call, .typed = typed,
 		.terminal = terminal }, e);
 }
 
@@ -183,13 +160,8 @@ static int cmd_attach(struct cli *c, struct err *e)
 		rc = container_of_task(&a, task, &id, e);
 	if (rc != 0)
 		return rc;
-	mesos_v1_agent_Call_AttachContainerOutput output = { &id };
-	mesos_v1_agent_Call call = {
-		.has_type = true, .type = mesos_v1_agent_Call_Type_ATTACH_CONTAINER_OUTPUT, .attach_container_output = &output,
-	};
-	rc = run_attached(c, &(struct attached_spec){
-		.agent_id = task->agent_id, .container = &id, .call = &call, .typed = typed,
-		.terminal = typed, .redraw = true }, e);
+	rc = run(c, &(struct attached_spec){
+		.agent_id = task->agent_id, .container = &id, .typed = typed, .terminal = typed }, e);
 	if (rc != 0 && strstr(e->text, "I/O switchboard"))
 		return err_set(e, E_UNSUPPORTED, "Task %s has no terminal to attach to: its app was not defined with \"tty\": true", task->id);
 	return rc;

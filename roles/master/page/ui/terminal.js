@@ -2,6 +2,7 @@
 /*
  * A shell in a task's container, as `dcos task exec -it TASK sh` opens it: the agent's LAUNCH_NESTED_CONTAINER_SESSION streams what it
  * writes, and each bit that is typed is a request ATTACH_CONTAINER_INPUT of its own, one after the other.
+ * The session is resumable, so it survives restarts of the agent and the masters: see roles/mesos/resume.h.
  */
 import { html, useEffect, useRef, useState } from './lib.js';
 import { send, get } from './api.js';
@@ -28,7 +29,7 @@ function styled(tag, ...rest) {
 
 const encoder = new TextEncoder(), decoder = new TextDecoder();
 const record = value => { const text = JSON.stringify(value); return encoder.encode(text).length + '\n' + text; };
-const base64 = text => btoa(String.fromCharCode(...encoder.encode(text)));
+const base64 = bytes => btoa(String.fromCharCode(...bytes));
 const unbase64 = text => Uint8Array.from(atob(text), c => c.charCodeAt(0));
 
 /* Records of a stream: their length in digits, a newline, their bytes. */
@@ -44,7 +45,7 @@ async function* records(body) {
 			const length = Number(decoder.decode(have.subarray(0, cut)));
 			if (have.length < cut + 1 + length) break;
 			yield JSON.parse(decoder.decode(have.subarray(cut + 1, cut + 1 + length)));
-			have = have.slice(cut + 1 + length);
+			have = have.subarray(cut + 1 + length);
 		}
 	}
 }
@@ -61,41 +62,102 @@ async function containerOf(t) {
 
 const explained = text => /'\/bin\/sh': No such file/.test(text) ? 'This image has no shell (/bin/sh), so it cannot have a terminal. Use the Logs and Files tabs.' : text;
 
-/* Says what happens by these: write(bytes), state(kind, text) */
+const random = () => Array.from(crypto.getRandomValues(new Uint8Array(16)), b => b.toString(16).padStart(2, '0')).join('');
+const pause = () => new Promise(done => setTimeout(done, RETRY_MS));
+/* Whether the error can come from a restart. The 404 of a master means that it does not know the agent yet. */
+const passes = e => [0, 502, 503, 504].includes(e.status) || (e.status === 404 && !e.message.startsWith('Container '));
+const RETRY_MS = 250, RETURN_MS = 60000;
+/* Input stays within the window of 4 MiB, and output is confirmed after a quarter of it. */
+const PIECE_BYTES = 32768, PIECES_MAX = 100, RECORD_BYTES = 128, CONFIRM_BYTES = 1 << 20;
+
+/* Reports through write(bytes) and state(kind, text). */
 class Session {
 	constructor(t, write, state) {
-		Object.assign(this, { api: `/agent/${encodeURIComponent(t.agent)}/api/v1`, t, write, state, queue: [], sending: true, abort: new AbortController() });
+		Object.assign(this, { api: `/agent/${encodeURIComponent(t.agent)}/api/v1`, t, write, state, key: random(), abort: new AbortController() });
+		/* queue: input that is not confirmed; last, sent, received: numbers of records; owed: bytes of output that we have not confirmed */
+		Object.assign(this, { queue: [], last: 0, sent: 0, received: 0, owed: 0 });
+	}
+	open(call) {
+		return send('POST', this.api, call, { Accept: 'application/recordio', 'Message-Accept': 'application/json', 'Dcos-Session': this.key }, { signal: this.abort.signal });
 	}
 	async run(size) {
 		const parent = await containerOf(this.t);
-		this.id = { value: crypto.randomUUID?.() || Array.from(crypto.getRandomValues(new Uint8Array(16)), b => b.toString(16).padStart(2, '0')).join(''), parent };
-		const answer = await send('POST', this.api, { type: 'LAUNCH_NESTED_CONTAINER_SESSION', launch_nested_container_session: {
+		this.id = { value: random(), parent };
+		let answer = await this.open({ type: 'LAUNCH_NESTED_CONTAINER_SESSION', launch_nested_container_session: {
 			container_id: this.id, container: { type: 'MESOS', tty_info: { window_size: size } },
-			command: { shell: false, value: '/bin/sh', arguments: ['sh', '-c', 'export LANG="${LANG:-C.UTF-8}" PROMPT_DIRTRIM=1; command -v bash >/dev/null && exec bash; exec sh'], environment: { variables: [{ name: 'TERM', value: 'xterm-256color' }] } } } },
-		{ Accept: 'application/recordio', 'Message-Accept': 'application/json' }, { signal: this.abort.signal });
-		this.state('good', 'connected');
-		this.sending = false;                /* nobody was there to read before */
-		this.flush();
-		for await (const io of records(answer.body))
-			if (io.data?.data) this.write(unbase64(io.data.data));
-		this.state('idle', 'the shell has ended');
+			command: { shell: false, value: '/bin/sh', arguments: ['sh', '-c', 'export LANG="${LANG:-C.UTF-8}" PROMPT_DIRTRIM=1; command -v bash >/dev/null && exec bash; exec sh'], environment: { variables: [{ name: 'TERM', value: 'xterm-256color' }] } } } });
+		this.resumable = answer.headers.has('Dcos-Session');
+		while (!await this.show(answer) && !this.closed)
+			answer = await this.reopen();
+		if (!this.closed) this.state('idle', 'the shell has ended');
+		this.close();
 	}
-	put(io) { this.queue.push(io); this.flush(); }
-	type(text) { this.put({ type: 'DATA', data: { type: 'STDIN', data: base64(text) } }); }
+	/* Shows the output of one connection. Returns whether the shell has ended. */
+	async show(answer) {
+		this.state('good', 'connected');
+		this.connected = true;
+		this.flush();
+		try {
+			for await (const io of records(answer.body)) {
+				if (io.dcos_received) this.confirm(Number(io.dcos_received));
+				if (this.resumable && Number(io.dcos_number) !== this.received + 1) continue;
+				if ('dcos_wait_status' in io) return true;
+				const bytes = unbase64(io.data?.data || '');
+				this.write(bytes);
+				this.received++;
+				this.owed += bytes.length + RECORD_BYTES;
+				this.flush();
+			}
+		} catch (e) { if (!this.resumable) throw e; }
+		this.connected = false;
+		return !this.resumable;
+	}
+	async reopen() {
+		this.state('busy', 'reconnecting');
+		for (const until = Date.now() + RETURN_MS; ;) {
+			await pause();
+			const answer = await this.open({ type: 'ATTACH_CONTAINER_OUTPUT', attach_container_output: { container_id: this.id } }).catch(e => {
+				if (!passes(e) || Date.now() > until) throw e.status === 404 ? new Error('The shell ended while the connection was lost.') : e;
+			});
+			if (!answer) continue;
+			if (!answer.headers.has('Dcos-Session')) throw new Error('The agent now runs an older version, which cannot resume the shell.');
+			this.rewind();
+			return answer;
+		}
+	}
+	confirm(number) { this.queue = this.queue.filter(io => io.dcos_number > number); this.flush(); }
+	rewind() { this.sent = 0; this.owed = CONFIRM_BYTES; }
+	put(io) { this.queue.push({ ...io, dcos_number: ++this.last }); this.flush(); }
+	type(text) {
+		for (let bytes = encoder.encode(text), at = 0; at < bytes.length; at += PIECE_BYTES)
+			this.put({ type: 'DATA', data: { type: 'STDIN', data: base64(bytes.subarray(at, at + PIECE_BYTES)) } });
+	}
 	resize(size) { this.put({ type: 'CONTROL', control: { type: 'TTY_INFO', tty_info: { window_size: size } } }); }
-	async flush() {
-		if (this.sending || this.queue.length === 0) return;
-		this.sending = true;
+	/* Sends records, and a heartbeat that confirms the output. */
+	post(list, leave = false) {
 		const input = body => record({ type: 'ATTACH_CONTAINER_INPUT', attach_container_input: body });
-		const body = input({ type: 'CONTAINER_ID', container_id: this.id }) + this.queue.splice(0).map(process_io => input({ type: 'PROCESS_IO', process_io })).join('');
-		try { await send('POST', this.api, body, { 'Content-Type': 'application/recordio', 'Message-Content-Type': 'application/json' }); }
-		catch (e) { if (!this.abort.signal.aborted) this.state('bad', e.message); }
+		const all = [...list, { type: 'CONTROL', control: { type: 'HEARTBEAT' }, dcos_received: this.received, dcos_leave: leave }];
+		const body = input({ type: 'CONTAINER_ID', container_id: this.id }) + all.map(process_io => input({ type: 'PROCESS_IO', process_io })).join('');
+		return send('POST', this.api, body, { 'Content-Type': 'application/recordio', 'Message-Content-Type': 'application/json', 'Dcos-Session': this.key }, { keepalive: leave });
+	}
+	async flush() {
+		const due = this.queue.slice(0, PIECES_MAX).filter(io => io.dcos_number > this.sent);
+		if (this.sending || !this.connected || this.closed || (due.length === 0 && !(this.resumable && this.owed >= CONFIRM_BYTES))) return;
+		Object.assign(this, { sending: true, owed: 0, sent: due.at(-1)?.dcos_number ?? this.sent });
+		if (!this.resumable) this.confirm(this.sent);
+		try { await this.post(due); }
+		catch (e) {
+			if (!this.closed && (!this.resumable || [400, 401, 403].includes(e.status))) this.state('bad', e.message);
+			else await pause().then(() => this.rewind());
+		}
 		this.sending = false;
 		this.flush();
 	}
 	close() {
+		if (this.closed) return;
+		this.closed = true;
 		this.abort.abort();
-		if (this.id) send('POST', this.api, { type: 'KILL_CONTAINER', kill_container: { container_id: this.id } }, {}, { keepalive: true }).catch(() => {});
+		if (this.resumable) this.post([], true).catch(() => {});
 	}
 }
 
@@ -130,15 +192,17 @@ export function Terminal({ t }) {
 		fit.fit();
 		const session = new Session(t, data => term.write(data), (kind, text) => setState([kind, text]));
 		setState(['busy', 'connecting']);
-		session.run(size()).catch(e => { if (!session.abort.signal.aborted) setState(['bad', explained(e.message)]); });
+		session.run(size()).catch(e => { if (!session.closed) setState(['bad', explained(e.message)]); session.close(); });
 		term.onData(text => session.type(text));
 		typeWithoutKeys(term.textarea, text => session.type(text));
 		term.onResize(() => session.resize(size()));
 		term.focus();
 		const watch = new ResizeObserver(() => fit.fit()), recolour = () => { term.options.theme = theme(); };
 		watch.observe(box.current);
+		const close = () => session.close();
 		addEventListener('theme', recolour);
-		return () => { watch.disconnect(); removeEventListener('theme', recolour); session.close(); term.dispose(); delete document.createElement; };
+		addEventListener('pagehide', close);
+		return () => { watch.disconnect(); removeEventListener('theme', recolour); removeEventListener('pagehide', close); close(); term.dispose(); delete document.createElement; };
 	}, [t.id, again, ready]);
 	return html`
 		<div class="logtop"><span class="link" role="status"><span class="dot ${state[0]}"></span>${state[1]}</span><span class="space"></span>
