@@ -98,6 +98,12 @@ test_case 'each app of a package has an address of its own' '
 	says "dcos task exec /team/redis sh -c" "$WORK/out"
 	not dcos marathon app update /team/redis instances=2 2>"$WORK/err"
 	says "a second instance would not share its data" "$WORK/err"
+	echo no | dcos package uninstall redis >"$WORK/out"
+	says "Remove package [redis], /team/redis and its data?" "$WORK/out"
+	says "Nothing was uninstalled." "$WORK/out"
+	not dcos package uninstall redis </dev/null 2>"$WORK/err"
+	says "--yes to continue without asking" "$WORK/err"
+	dcos package list redis
 	dcos package uninstall --yes --wait redis
 	not dcos marathon app show /team/redis
 '
@@ -509,13 +515,7 @@ test_case 'an installed package is given other options' '
 '
 
 test_case 'uninstalled, it is gone' '
-	echo no | dcos package uninstall marathon-lb >"$WORK/out"
-	says "Remove package [marathon-lb], /marathon-lb and its data?" "$WORK/out"
-	says "Nothing was uninstalled." "$WORK/out"
-	not dcos package uninstall marathon-lb </dev/null 2>"$WORK/err"
-	says "--yes to continue without asking" "$WORK/err"
-	dcos package list marathon-lb
-	dcos package uninstall --yes marathon-lb >"$WORK/out"
+	dcos package uninstall marathon-lb </dev/null >"$WORK/out"       # scripts need no --yes for this one
 	says "Uninstalled package [marathon-lb] version [1.14.2]" "$WORK/out"
 	says "Marathon-LB is gone" "$WORK/out"
 	gone() { dcos marathon app list --json | jq -e ". == []" && ! dcos task | grep marathon-lb; }
