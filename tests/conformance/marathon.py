@@ -502,14 +502,35 @@ def root_exists(name):
     assert app(name)["cmd"] == HUGE["cmd"]
 
 
-@test("GroupsResource", "apps and pods share no path with a group, however the two would come to be")
+@test("GroupsResource", "a relative id that repeats the group of the path means that group")
+def own_id(name):
+    for given in ("db", f"{name[1:]}/db"):
+        group = {"id": given, "apps": [HUGE | {"id": "a"}]}
+        steps = expect(200, "PUT", f"/v2/groups{name}/db?dryRun=true", group).json["steps"]
+        assert {a["app"] for s in steps for a in s["actions"]} == {f"{name}/db/a"}, steps
+
+
+@test("GroupDeploy", "dependencies: ../db is the app's sibling, if there is one")
+def sibling(name):
+    apps = [HUGE | {"id": "api", "dependencies": ["../db"]}, HUGE | {"id": "db"}]
+    expect(201, "POST", "/v2/groups", {"id": name, "apps": apps})
+    expect(201, "POST", "/v2/apps", HUGE | {"id": f"{name}/web", "dependencies": ["../api"]})
+    assert app(f"{name}/api")["dependencies"] == [f"{name}/db"]
+    assert app(f"{name}/web")["dependencies"] == [f"{name}/api"]
+
+
+@test("GroupsResource", "an app may be below another app, but not have the id of a created group")
 def path_clash(name):
     text = "Groups and Applications may not have the same identifier."
     expect(201, "POST", "/v2/apps", HUGE | {"id": f"{name}/a"})
-    refused(HUGE | {"id": name}, "/", text)
-    refused(HUGE | {"id": f"{name}/a/b/c"}, "/", text)
+    for other in (f"{name}/a/b/c", f"{name}/a/b"):
+        expect(201, "POST", "/v2/apps", HUGE | {"id": other})
+    for other in (f"{name}/a/b/c", f"{name}/a/b"):
+        deployed(expect(200, "DELETE", f"/v2/apps{other}?force=true"))
+    expect(201, "POST", "/v2/groups", {"id": f"{name}/g"})
+    refused(HUGE | {"id": f"{name}/g"}, "/", text)
     refused({"id": name, "apps": [HUGE | {"id": "x"}], "groups": [{"id": "x"}]}, "/", text, method="PUT", to=f"/v2/groups{name}")
-    refused({"id": f"{name}/a/b"}, "/", text, to="/v2/groups")
+    refused({"id": name, "groups": [{"id": "a"}]}, "/", text, method="PUT", to=f"/v2/groups{name}")
     # One change may put one in the place of the other.
     tree = {"id": name, "apps": [], "groups": [{"id": "a", "apps": [HUGE | {"id": "b"}]}]}
     expect(200, "PUT", f"/v2/groups{name}?force=true", tree)

@@ -12,7 +12,7 @@ DEFAULTS = {"mem": 128, "instances": 1, "env": {}, "labels": {}}
 FIXED = {"cmd": "sleep 1000", "cpus": 0.01, "portDefinitions": [], "taskKillGracePeriodSeconds": 1}
 VALUES = {"mem": [16, 24, 32, 32, 32, -1], "instances": [0, 0, 0, 1, 2],
           "env": [{}, {"A": "1"}, {"B": "2"}], "labels": [{}, {"x": "1"}, {"y": "2"}]}
-APPS = ["a", "b", "g", "g/a", "g/b", "h/a", "h/b"]      # "g" is an app or a group, never both
+APPS = ["a", "b", "g", "g/a", "g/b", "h/a", "h/b"]      # unlike in Marathon, "g" may exist beside "g/a"
 
 
 class Model:
@@ -75,8 +75,7 @@ class Model:
         """The next request, and the statuses that the rules allow."""
         change = self.rnd.choice([name for name in dir(self) if name.startswith("change_")])
         request, status, after = getattr(self, change)()
-        clash = any(other.startswith(name + "/") for name in after for other in after)
-        if clash or any(app["mem"] < 0 for app in after.values()):
+        if any(app["mem"] < 0 for app in after.values()):
             return request, {422, 409} if status == 409 else {422}
         if status < 300:
             self.apps = after

@@ -160,7 +160,7 @@ test_case 'a group is one deployment in the order of dependencies' '
 	expect 422 PUT $M/v2/groups/prod "{\"apps\": [$(app api ", \"dependencies\": [\"db\"]"), $(app db ", \"dependencies\": [\"api\"]")]}"
 	expect 422 PUT $M/v2/groups/prod "{\"apps\": [$(app db), $(app db)]}"
 	json ".details[0].errors[0] == \"app '"'/prod/db'"' is named twice\""
-	for other in prod /team ../team; do                          # an id that is not in the group of the path, or hardly means what it says
+	for other in /team ../team; do                               # an id that is not in the group of the path
 		expect 422 PUT $M/v2/groups/prod "{\"id\": \"$other\", \"apps\": []}" && json ".details[0].path == \"/id\""
 	done
 	expect 200 PUT $M/v2/groups/prod "{\"id\": \"sub\", \"apps\": [$(app one)]}"

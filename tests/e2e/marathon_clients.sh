@@ -84,8 +84,8 @@ test_case 'a listener gets the events that it names' '
 	grep "\"plan\"" "$WORK/few"
 	not grep "\"original\"" "$WORK/few"
 '
-test_case 'a client that accepts nothing but JSON gets only the members that Marathon has' '
-	plain() { CURL_FLAGS="-H Accept:application/json" expect 200 GET "$M/v2/$1" && json "$2"; }
+test_case 'marathon-python gets only the members that Marathon has' '
+	plain() { CURL_FLAGS="-H Accept:application/json -A python-requests/2" expect 200 GET "$M/v2/$1" && json "$2"; }
 	extra=".waitingFor? // .waitingForReason? // .managedBy? // .warnings?"
 	expect 200 PUT "$M/v2/groups?partialUpdate=true&managedBy=set" "{\"apps\": [$(app /plain/big ", \"instances\": 2, \"constraints\": [[\"hostname\", \"LIKE\", \"none\"]]")]}"
 	waits() { expect 200 GET $M/v2/apps/plain/big && json ".app | .managedBy == \"set\" and has(\"waitingFor\")"; }
@@ -95,6 +95,8 @@ test_case 'a client that accepts nothing but JSON gets only the members that Mar
 	plain groups/plain ".apps[0].id == \"/plain/big\" and ([.. | $extra] | map(select(.)) == [])"
 	plain deployments "any(.affectedApps == [\"/plain/big\"]) and ([.. | $extra] | map(select(.)) == [])"
 	plain queue ".queue[0].count == 2 and (.queue[0] | has(\"role\") | not) and ([.. | $extra] | map(select(.)) == [])"
+	CURL_FLAGS="-H Accept:application/json" waits
+	CURL_FLAGS="-H Accept:application/json" expect 200 GET $M/v2/queue && json ".queue[0].role"
 	plain "apps/plain/big?embed=waiting" ".app | .managedBy == \"set\" and has(\"waitingFor\")"
 	curl -sSN -H "Accept: text/event-stream" -A python-requests/2 "$(dcos config show core.dcos_url)$M/v2/events" >"$WORK/python" &
 	stream=$!

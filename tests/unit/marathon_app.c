@@ -73,7 +73,7 @@ TEST(marathon_app, canonical_form_is_its_own_canonical_form)
 			       "\"constraints\":[[\"hostname\",\"UNIQUE\"]],\"healthChecks\":[{\"path\":\"/\"}],\"mem\":1.5,"
 			       "\"unreachableStrategy\":\"disabled\",\"dependencies\":[\"../db\"]}", NULL);
 	HAS(once, "\"id\":\"/a/b\"");
-	HAS(once, "\"dependencies\":[\"/db\"]");
+	HAS(once, "\"dependencies\":[\"/a/db\"]");
 	HAS(once, "\"portDefinitions\":[{\"labels\":{},\"port\":0,\"protocol\":\"tcp\"},{\"labels\":{},\"port\":8080,\"protocol\":\"tcp\"}]");
 	HAS(once, "\"portIndex\":0");
 	EQ_STR(normalise(once, NULL), once);
@@ -396,15 +396,10 @@ TEST(marathon_app, what_marathon_refuses_of_networks_is_refused)
 {
 #define MESOS(docker) CMD(",\"container\":{\"type\":\"MESOS\",\"docker\":{\"image\":\"i\"" docker "}}")
 	static const struct { const char *app, *says; } rows[] = {
-		{ MESOS(",\"network\":\"BRIDGE\""), "{\"path\":\"/container/docker/network\",\"errors\":[\"must be empty\"]}" },
-		{ MESOS(",\"parameters\":[{\"key\":\"a\"}]"), "{\"path\":\"/container/docker/parameters\",\"errors\":[\"must be empty\"]}" },
-		{ MESOS(",\"portMappings\":[{}]"), "{\"path\":\"/container/docker/portMappings\",\"errors\":[\"must be empty\"]}" },
 		{ MESOS(",\"parameters\":[],\"portMappings\":null"), "\"image\":\"i\"" },
 		{ CMD(",\"ipAddress\":{},\"ports\":[0]"), "cannot specify both an IP address and port" },
 		{ CMD(",\"ipAddress\":{},\"portDefinitions\":[{}]"), "cannot specify both an IP address and port" },
 		{ CMD(",\"ipAddress\":{\"discovery\":{\"ports\":[{\"number\":80,\"name\":\"w\"}]}},\"ports\":[]"), "\"containerPort\":80" },
-		{ DOCKER(",\"network\":\"USER\"", "", ",\"ipAddress\":{\"discovery\":{\"ports\":[{\"number\":80,\"name\":\"w\"}]}}"),
-		  "ipAddress/discovery is not allowed for Docker containers" },
 		{ DOCKER(",\"network\":\"USER\"", "", ",\"ipAddress\":{\"discovery\":{\"ports\":[]}}"), "\"mode\":\"container\"" },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
@@ -413,27 +408,36 @@ TEST(marathon_app, what_marathon_refuses_of_networks_is_refused)
 
 #define DISK ",\"container\":{\"type\":\"MESOS\",\"volumes\":[{\"containerPath\":\"d\",\"mode\":\"RW\",\"persistent\":{\"size\":1}}]}"
 
-TEST(marathon_app, no_instance_runs_on_top_of_those_with_volumes)
+#define NAMED_PORT "{\"ports\":[{\"number\":80,\"name\":\"w\"}]}"
+
+TEST(marathon_app, what_the_first_release_took_is_taken_although_marathon_refuses_it)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	static const struct { const char *before, *after; size_t faults; } rows[] = {
-		{ NULL, CMD(DISK ",\"upgradeStrategy\":{\"maximumOverCapacity\":0.2}"), 1 },
-		{ NULL, CMD(DISK ",\"upgradeStrategy\":{\"maximumOverCapacity\":0}"), 0 },
-		{ NULL, CMD(DISK), 0 },
-		{ NULL, CMD(",\"upgradeStrategy\":{\"maximumOverCapacity\":1}"), 0 },
-		/* An older version took it: it can be scaled all the same. */
-		{ CMD(DISK ",\"upgradeStrategy\":{\"maximumOverCapacity\":1}"), CMD(DISK ",\"instances\":2,\"upgradeStrategy\":{\"maximumOverCapacity\":1}"), 0 },
-		{ CMD(DISK ",\"upgradeStrategy\":{\"maximumOverCapacity\":0}"), CMD(DISK ",\"upgradeStrategy\":{\"maximumOverCapacity\":1}"), 1 },
+	static const struct { const char *app, *becomes, *warns; } rows[] = {
+		{ MESOS(",\"network\":\"BRIDGE\""), "\"mode\":\"container/bridge\"", "" },
+		{ MESOS(",\"network\":\"BRIDGE\",\"portMappings\":[{\"containerPort\":80}]"),
+		  "\"containerPort\":80", "" },
+		{ MESOS(",\"parameters\":[{\"key\":\"label\",\"value\":\"a=b\"}]"), "\"a=b\"",
+		  "parameters have no effect" },
+		{ DOCKER(",\"network\":\"USER\"", "", ",\"ipAddress\":{\"discovery\":" NAMED_PORT "}"),
+		  "\"mode\":\"container\"", "discovery has no effect" },
+		{ CMD(DISK ",\"upgradeStrategy\":{\"maximumOverCapacity\":1}"), "\"persistent\"",
+		  "maximumOverCapacity has no effect" },
+		{ CMD(",\"networks\":[{\"name\":\"My.Net\"}]"), "\"name\":\"My.Net\"", "" },
+		{ CMD(",\"dependencies\":[\"/Old_DB\"]"), "[\"/Old_DB\"]", "" },
+		{ CMD(",\"fetch\":[{\"uri\":\"/a\",\"destPath\":\"\"}]"), "\"uri\":\"/a\"", "" },
+		{ CMD(",\"check\":{\"http\":{\"path\":\"\"}}"), "\"path\":\"\"", "" },
+		{ CMD(",\"constraints\":[[\"a\",\"LIKE\",\"n[[:digit:]x]+\"]]"), "[:digit:]", "" },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct faults f = { .arena = &a };
-		yyjson_mut_doc *doc = json_new_in(&a);
-		AUTO_JSON yyjson_doc *after = yyjson_read(normalise(rows[i].after, NULL), strlen(normalise(rows[i].after, NULL)), 0);
-		AUTO_JSON yyjson_doc *before = rows[i].before ? yyjson_read(normalise(rows[i].before, NULL), strlen(normalise(rows[i].before, NULL)), 0) : NULL;
-		app_check_strategy(before ? yyjson_val_mut_copy(doc, yyjson_doc_get_root(before)) : NULL,
-				   yyjson_val_mut_copy(doc, yyjson_doc_get_root(after)), "/x", &f);
-		EQ_INT(f.count, rows[i].faults);
+		const char *got = normalise(rows[i].app, NULL);
+		HAS(got, "\"backoffFactor\"");
+		HAS(got, rows[i].becomes);
+		HAS(warning, rows[i].warns);
 	}
+	/* A signed URL has a long query. */
+	HAS(normalise(arena_printf(&a, CMD(",\"uris\":[\"http://h/f?%02000d\"]"), 0), NULL),
+	    "\"uri\":\"http://h/f?000");
 }
 
 TEST(marathon_app, a_volume_for_a_place_of_an_image_is_a_directory_and_a_mount_of_it)
@@ -460,7 +464,7 @@ TEST(marathon_app, residency_follows_from_volumes)
 /* What our expressions take and Java refuses, or understands in another way; each was compared with java.util.regex. */
 TEST(marathon_app, patterns_that_java_reads_otherwise_are_refused)
 {
-	static const char *const bad[] = { "a{", "{1}", "a{x}", "a?{2}", "a|{2}", "({2})", "[[:alpha:]]", "[a[b]]", "[a-z&&b]", "(?P<n>a)" };
+	static const char *const bad[] = { "a{", "{1}", "a{x}", "a?{2}", "a|{2}", "({2})", "[[:alpha:][b]]", "[a[b]]", "[a-z&&b]", "(?P<n>a)" };
 	static const char *const good[] = { "a{2}", "a{2,}b", "(ab){1,2}", "[]a]", "[^]a&]", "a\\{", "[\\[a]", "[{}]", "(?<n>a)", "a}" };
 	struct err e;
 	for (size_t i = 0; i < ARRAY_LEN(bad); i++)

@@ -476,9 +476,36 @@ static void put_group(struct group_put *p, yyjson_mut_val *body, const char *gro
 	}
 }
 
+/* Whether the request names this app or group, or it exists. */
+static bool is_known(const struct group_put *p, const char *id)
+{
+	const struct app *app = app_find(p->ma, id);
+	return (app && app->spec) || group_find(p->ma, id) || map_find_c(&p->named, id) ||
+	       map_find_c(&p->named, arena_printf(&p->req->arena, "%s/", id));
+}
+
+/*
+ * Marathon resolves the dependency "../db" from the app's group, and the first release did so from
+ * the app itself. Definitions of both kinds exist, so the second reading wins if its target does.
+ */
+static void resolve_from_app(struct group_put *p, const struct element *el)
+{
+	yyjson_mut_val *row;
+	size_t i, n;
+	yyjson_mut_arr_foreach(member(el->in, "dependencies"), i, n, row) {
+		if (!yyjson_mut_is_str(row) || !cstr_starts(yyjson_mut_get_str(row), "../"))
+			continue;
+		const char *id = path_resolve(&p->req->arena, el->id, yyjson_mut_get_str(row));
+		if (strcmp(id, el->id) != 0 && is_known(p, id))
+			(void)yyjson_mut_set_str(row, id);
+	}
+}
+
 static void put_tree(struct group_put *p, yyjson_mut_val *body, const char *group)
 {
 	put_group(p, body, group, 0);
+	for (size_t i = 0; !p->answered && i < p->slices.count; i++)
+		resolve_from_app(p, &p->elements[i]);
 	if (p->answered || p->req->method != PUT || p->merges)
 		return;
 	map_each(&p->named, entry)
@@ -557,8 +584,7 @@ static void read_body(struct group_put *p, yyjson_mut_val *body, const char *gro
 /*
  * Returns the group that the body describes, or NULL after replying with an error. As in Marathon,
  * its id is relative to the group in the path: PUT /v2/groups/prod with id "db" changes only
- * /prod/db. The id "prod", or that of an unrelated group, is almost certainly a mistake and is
- * rejected.
+ * /prod/db. An id that repeats that group's name or path means the group itself.
  */
 static const char *group_meant(struct http_req *r, yyjson_mut_val *body)
 {
@@ -569,14 +595,14 @@ static const char *group_meant(struct http_req *r, yyjson_mut_val *body)
 	const char *id = given && *given ? path_resolve(a, base, given) : base;
 	if (r->method != PUT || strcmp(base, "/") == 0 || strcmp(id, base) == 0)
 		return id;
-	if (!path_within(id, base))
-		fault_add_plain(&f, "/id", arena_printf(a, "Identifier is not child of '%s'", base),
-				arena_printf(a, "the request changes the group '%s', and its body is about '%s'", base, id));
-	else if (strcmp(path_resolve(a, path_parent(a, base), given), base) == 0)
-		fault_add_plain(&f, "/id", arena_printf(a, "'%s' in the group '%s' is '%s'", given, base, id),
-				arena_printf(a, "the id '%s' in the group '%s' means '%s'; write \"%s\" if you mean the group itself", given, base, id, base));
-	if (f.count == 0)
+	if (strcmp(path_resolve(a, path_parent(a, base), given), base) == 0 ||
+	    strcmp(path_resolve(a, "/", given), base) == 0)
+		return base;
+	if (path_within(id, base))
 		return id;
+	fault_add_plain(&f, "/id", arena_printf(a, "Identifier is not child of '%s'", base),
+			arena_printf(a, "the request changes the group '%s', and its body is "
+				     "about '%s'", base, id));
 	api_faults(r, &f);
 	return NULL;
 }

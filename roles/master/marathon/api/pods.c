@@ -200,7 +200,6 @@ struct spec *api_pod_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val 
 		return NULL;
 	if (!before || spec_is_pod(before)) {
 		yyjson_mut_val *stored = before ? spec_definition(doc, before) : NULL;
-		app_check_strategy(stored, pod, "/scheduling/upgrade/maximumOverCapacity", &f);
 		if (stored)
 			app_check_resident_update(stored, pod, &roles, &f);
 		if (f.count == 0)

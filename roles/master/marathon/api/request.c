@@ -101,10 +101,9 @@ yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc)
 }
 
 /*
- * Our replies have extra members: waitingFor, failing, warnings, managedBy. Clients that map
- * replies to objects, such as marathon-python, fail on unknown members. So a request that accepts
- * exactly application/json gets only Marathon's members, unless it has ?embed=waiting. Event
- * subscribers all accept the same type, so for them the User-Agent decides.
+ * Our replies have extra members: waitingFor, failing, warnings, managedBy. marathon-python maps
+ * replies to objects and fails on unknown members. So requests with its User-Agent and its Accept
+ * header get only Marathon's members, unless they have ?embed=waiting.
  */
 bool api_strict(struct http_req *r)
 {
@@ -113,7 +112,8 @@ bool api_strict(struct http_req *r)
 	for (size_t i = 0; (word = http_query_n(r, "embed", i)).p; i++)
 		if (str_ends(word, STR("waiting")))
 			return false;
-	return str_eq(accept, STR("application/json")) || (str_eq(accept, STR("text/event-stream")) && python);
+	return python && (str_eq(accept, STR("application/json")) ||
+			  str_eq(accept, STR("text/event-stream")));
 }
 
 void api_faults(struct http_req *r, const struct faults *f)

@@ -157,8 +157,6 @@ struct spec *api_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *in,
 	if (app && !f.types)
 		app_check(app, &roles, &f);
 	yyjson_mut_val *stored = before ? spec_definition(doc, before) : NULL;
-	if (app && !f.types)
-		app_check_strategy(stored, app, "/upgradeStrategy/maximumOverCapacity", &f);
 	if (app && !f.types && stored)
 		app_check_resident_update(stored, app, &roles, &f);
 	change_warn(c, &f);

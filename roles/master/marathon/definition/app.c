@@ -14,12 +14,12 @@
 #define DEFAULT_NETWORK "dcos"       /* DC/OS sets MARATHON_DEFAULT_NETWORK_NAME to its overlay */
 
 #define NAME_MAX_BYTES 63            /* both limits are Marathon's */
-#define URI_MAX_BYTES 1024
+#define PATH_MAX_BYTES 1024
 
 static const struct schema a_string = { .name = "", .kind = SCHEMA_STRING };
 static const struct schema a_port = { .name = "", .kind = SCHEMA_INT, .flags = SCHEMA_RANGE, .lo = 0, .hi = 65535 };
 static const struct schema a_network = { .name = "", .kind = SCHEMA_STRING, .flags = SCHEMA_NETWORK, .hi = NAME_MAX_BYTES };
-static const struct schema a_uri = { .name = "", .kind = SCHEMA_STRING, .flags = SCHEMA_NONEMPTY, .hi = URI_MAX_BYTES };
+static const struct schema a_uri = { .name = "", .kind = SCHEMA_STRING, .flags = SCHEMA_NONEMPTY };
 static const struct schema a_string_list = { .name = "", .kind = SCHEMA_LIST, .of = &a_string };
 static const struct schema a_code = { .name = "", .kind = SCHEMA_INT, .flags = SCHEMA_RANGE, .lo = 100, .hi = 999 };
 
@@ -147,7 +147,8 @@ static const struct schema readiness_check_fields[] = {
 static const struct schema readiness_check = { .name = "", .kind = SCHEMA_OBJECT, .of = readiness_check_fields };
 
 static const struct schema check_http_fields[] = {
-	TEXT_FILLED("path", URI_MAX_BYTES), INT("port", NULL, 0, 65535), INT("portIndex", NULL, 0, INFINITY), TEXT("scheme", NULL), SCHEMA_END,
+	NAME("path", 0, PATH_MAX_BYTES), INT("port", NULL, 0, 65535),
+	INT("portIndex", NULL, 0, INFINITY), TEXT("scheme", NULL), SCHEMA_END,
 };
 static const struct schema check_tcp_fields[] = { INT("port", NULL, 0, 65535), INT("portIndex", NULL, 0, INFINITY), SCHEMA_END };
 static const struct schema check_command_fields[] = { LIST("argv", &a_string, NULL, 0), TEXT_FILLED("shell", 0), SCHEMA_END };
@@ -163,8 +164,8 @@ static const struct schema check_fields[] = {
 };
 
 static const struct schema fetch_fields[] = {
-	BOOL("cache", "false"), TEXT_FILLED("destPath", URI_MAX_BYTES), BOOL("executable", "false"), BOOL("extract", "true"),
-	{ .name = "uri", .kind = SCHEMA_STRING, .flags = SCHEMA_REQUIRED | SCHEMA_NONEMPTY, .hi = URI_MAX_BYTES }, SCHEMA_END,
+	BOOL("cache", "false"), NAME("destPath", 0, PATH_MAX_BYTES), BOOL("executable", "false"),
+	BOOL("extract", "true"), TEXT_NEEDED("uri"), SCHEMA_END,
 };
 static const struct schema fetch_row = { .name = "", .kind = SCHEMA_OBJECT, .of = fetch_fields };
 
@@ -367,28 +368,22 @@ static void migrate_discovery(yyjson_mut_doc *doc, yyjson_mut_val *container, yy
 	put(doc, container, "portMappings", mappings);
 }
 
-/* Marathon rejects these combinations first (AppValidation.scala, validateOldAppAPI). */
-static void refuse_mixed_networks(yyjson_mut_val *app, struct faults *f)
+static void check_combinations(yyjson_mut_val *app, struct faults *f)
 {
-	static const char *const of_docker[] = { "network", "parameters", "portMappings" };
-	yyjson_mut_val *ip = get(app, "ipAddress"), *container = get(app, "container"), *docker = get(container, "docker");
-	bool runs_docker = cstr_eq(yyjson_mut_get_str(get(container, "type")), "DOCKER");
-	if (ip && (length(get(app, "ports")) > 0 || length(get(app, "portDefinitions")) > 0))
+	yyjson_mut_val *container = get(app, "container");
+	bool ports = length(get(app, "ports")) > 0 || length(get(app, "portDefinitions")) > 0;
+	if (get(app, "ipAddress") && ports)
 		fault_add_plain(f, "/", "cannot specify both an IP address and port",
 				"ipAddress and ports are mutually exclusive; a container with its "
 				"own address uses container.portMappings");
-	if (runs_docker && length(get(get(ip, "discovery"), "ports")) > 0)
-		fault_add_plain(f, "/ipAddress", "ipAddress/discovery is not allowed for Docker containers",
-				"discovery is for containers of type MESOS; with DOCKER use container.portMappings");
-	for (size_t i = 0; i < ARRAY_LEN(of_docker) && docker && !runs_docker; i++) {
-		yyjson_mut_val *v = get(docker, of_docker[i]);
-		if (yyjson_mut_is_str(v) || length(v) > 0)
-			fault_add_plain(f,
-					arena_printf(f->arena, "/container/docker/%s", of_docker[i]),
-					"must be empty",
-					"applies only to containers of type DOCKER; with MESOS use "
-					"networks and container.portMappings");
-	}
+	if (cstr_eq(yyjson_mut_get_str(get(container, "type")), "MESOS") &&
+	    length(get(get(container, "docker"), "parameters")) > 0)
+		fault_warn(f, "container.docker.parameters have no effect with the type MESOS; "
+			   "use the type DOCKER");
+	if (get(get(container, "docker"), "network") &&
+	    length(get(get(get(app, "ipAddress"), "discovery"), "ports")) > 0)
+		fault_warn(f, "ipAddress.discovery has no effect with container.docker.network; "
+			   "use container.portMappings");
 }
 
 static void migrate_docker_network(yyjson_mut_doc *doc, yyjson_mut_val *app, yyjson_mut_val *network_name, yyjson_mut_val *ip, struct faults *f)
@@ -523,8 +518,13 @@ static void resolve_ids(yyjson_mut_doc *doc, yyjson_mut_val *app, const char *ba
 	if (!deps)
 		return;
 	yyjson_mut_val *resolved = yyjson_mut_arr(doc);
-	yyjson_mut_arr_foreach(deps, i, n, dep)
-		yyjson_mut_arr_add_strcpy(doc, resolved, path_resolve(f->arena, base, yyjson_mut_get_str(dep)));
+	yyjson_mut_arr_foreach(deps, i, n, dep) {
+		/* Nothing is above the root, so there "../db" starts at the app: its sibling. */
+		const char *path = yyjson_mut_get_str(dep);
+		bool from_app = id && strcmp(base, "/") == 0 && cstr_starts(path, "../");
+		path = path_resolve(f->arena, from_app ? f->id : base, path);
+		yyjson_mut_arr_add_strcpy(doc, resolved, path);
+	}
 	put(doc, app, "dependencies", resolved);
 }
 
@@ -567,7 +567,7 @@ yyjson_mut_val *app_read(yyjson_mut_doc *doc, yyjson_mut_val *in, const char *ba
 		return NULL;
 	if (length(take(app, "storeUrls")) > 0)
 		fault_add(f, "/storeUrls", "the artifact store is no longer supported; use fetch");
-	refuse_mixed_networks(app, f);
+	check_combinations(app, f);
 	migrate_uris(doc, app, f);
 	migrate_ports(doc, app, f);
 	migrate_networks(doc, app, f);

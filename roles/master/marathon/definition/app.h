@@ -39,12 +39,6 @@ void app_check_secrets(yyjson_mut_val *app, struct faults *f);
 void app_refuse_unsupported(yyjson_mut_val *app, struct faults *f);
 /* Rejects changes that an app with persistent volumes may not make. Both must be completed. */
 void app_check_resident_update(yyjson_mut_val *before, yyjson_mut_val *after, const struct app_roles *roles, struct faults *f);
-/*
- * Requires maximumOverCapacity 0 with persistent volumes. Older versions accepted other values, so
- * an unchanged strategy passes. before: NULL for a new app. path: of maximumOverCapacity in the
- * request.
- */
-void app_check_strategy(yyjson_mut_val *before, yyjson_mut_val *after, const char *path, struct faults *f);
 
 /* Gives unnamed container networks the name of the DC/OS overlay. */
 void app_name_networks(yyjson_mut_doc *doc, yyjson_mut_val *networks);

@@ -41,17 +41,6 @@ static void check_id(yyjson_mut_val *app, struct faults *f)
 		fault_add(f, "/id", "%s", fault);
 }
 
-static void check_dependencies(yyjson_mut_val *app, struct faults *f)
-{
-	yyjson_mut_val *row;
-	size_t i, n;
-	yyjson_mut_arr_foreach(get(app, "dependencies"), i, n, row) {
-		const char *fault = path_fault(yyjson_mut_get_str(row));
-		if (fault)
-			fault_add(f, arena_printf(f->arena, "/dependencies(%zu)", i), "%s", fault);
-	}
-}
-
 static void check_command(yyjson_mut_val *app, struct faults *f)
 {
 	bool cmd = get(app, "cmd"), args = length(get(app, "args")) > 0;
@@ -165,6 +154,9 @@ static void check_upgrade(yyjson_mut_val *app, struct faults *f)
 {
 	yyjson_mut_val *s = get(app, "upgradeStrategy");
 	bool room = yyjson_mut_get_num(get(s, "maximumOverCapacity")) == 1 && count_persistent(app) == 0;
+	if (count_persistent(app) > 0 && yyjson_mut_get_num(get(s, "maximumOverCapacity")) > 0)
+		fault_warn(f, "maximumOverCapacity has no effect with persistent volumes: an "
+			   "instance is replaced on the agent that holds its volumes");
 	if (is(s, "kind", "blueGreen") && !room)
 		fault_add(f, "/upgradeStrategy/kind", "blueGreen runs all new instances beside the old ones: it needs maximumOverCapacity 1 and no "
 			  "persistent volumes");
@@ -544,19 +536,9 @@ void app_check_resident_update(yyjson_mut_val *before, yyjson_mut_val *after, co
 				"upwards; for other changes create a new service");
 }
 
-void app_check_strategy(yyjson_mut_val *before, yyjson_mut_val *after, const char *path, struct faults *f)
-{
-	double over = yyjson_mut_get_num(get(get(after, "upgradeStrategy"), "maximumOverCapacity"));
-	if (count_persistent(after) > 0 && over > 0 && (!before || !same(before, after, "upgradeStrategy")))
-		fault_add_plain(f, path, arena_printf(f->arena, "got %.1f, expected 0.0", over),
-				"must be 0 with persistent volumes: an instance is replaced on the "
-				"agent that holds its volumes");
-}
-
 void app_validate(yyjson_mut_val *app, const struct app_roles *roles, struct faults *f)
 {
 	check_id(app, f);
-	check_dependencies(app, f);
 	check_command(app, f);
 	check_env(app, f);
 	app_check_secrets(app, f);

@@ -24,7 +24,9 @@ static const char *skip_class(const char *at, const char **out_fault)
 {
 	at += *at == '^';
 	for (const char *first = at; *at && (*at != ']' || at == first); at++) {
-		if (*at == '[' || cstr_starts(at, "&&"))
+		if (cstr_starts(at, "[:") && strstr(at, ":]"))
+			at = strstr(at, ":]") + 1;      /* POSIX's [:digit:] is unambiguous */
+		else if (*at == '[' || cstr_starts(at, "&&"))
 			*out_fault = "in [], Java reads [ and && as operations on sets: write \\[ or \\&";
 		at += *at == '\\' && at[1];
 	}

@@ -41,7 +41,9 @@ static const struct schema image_fields[] = {
 	OBJECT("pullConfig", secret_ref_fields, NULL, 0), SCHEMA_END,
 };
 static const struct schema check_http_fields[] = {
-	TEXT_NEEDED("endpoint"), { .name = "path", .kind = SCHEMA_STRING, .flags = SCHEMA_NONEMPTY, .def = "\"/\"", .hi = 1024 }, WORD("scheme", "\"HTTP\"", "HTTP|HTTPS"), SCHEMA_END,
+	TEXT_NEEDED("endpoint"),
+	{ .name = "path", .kind = SCHEMA_STRING, .def = "\"/\"", .hi = 1024 },
+	WORD("scheme", "\"HTTP\"", "HTTP|HTTPS"), SCHEMA_END,
 };
 static const struct schema check_tcp_fields[] = { TEXT_NEEDED("endpoint"), SCHEMA_END };
 static const struct schema check_exec_fields[] = { OBJECT("command", command_fields, NULL, SCHEMA_REQUIRED), SCHEMA_END };

@@ -215,13 +215,16 @@ static void unknown_word(const struct schema_pass *p, const struct at *at, const
 	fault_add_plain(p->faults, path_of(p, at), "error.unknown.enum.literal", buf_cstr(&plain));
 }
 
+#define NAME_CHARS "abcdefghijklmnopqrstuvwxyz0123456789-"
+#define NETWORK_CHARS NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_."      /* as CNI allows */
+
 static const char *name_fault(unsigned flags, const char *s)
 {
 	bool network = flags & SCHEMA_NETWORK;
-	size_t n = strlen(s), plain = strspn(s, network ? "abcdefghijklmnopqrstuvwxyz0123456789-_" : "abcdefghijklmnopqrstuvwxyz0123456789-");
-	if (n > 0 && plain == n && !strchr("-_", s[0]) && !strchr("-_", s[n - 1]))
+	size_t n = strlen(s), plain = strspn(s, network ? NETWORK_CHARS : NAME_CHARS);
+	if (n > 0 && plain == n && !strchr("-_.", s[0]) && (network || s[n - 1] != '-'))
 		return NULL;
-	return network ? "must fully match regular expression '^[a-z0-9]([-a-z0-9_]*[a-z0-9])?$'"
+	return network ? "must fully match regular expression '^[a-zA-Z0-9][-a-zA-Z0-9_.]*$'"
 		       : "must fully match regular expression '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'";
 }
 

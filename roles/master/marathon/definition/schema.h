@@ -60,7 +60,7 @@ enum {
 	SCHEMA_NONEMPTY = 16,
 	SCHEMA_IGNORED = 32,    /* silently dropped: fields that Marathon adds to replies */
 	SCHEMA_NAME = 64,       /* lower-case letters, digits, and hyphens between them */
-	SCHEMA_NETWORK = 128,   /* the same with underscores */
+	SCHEMA_NETWORK = 128,   /* the name of a CNI network */
 };
 
 struct schema {
