@@ -22,7 +22,7 @@ struct cli_flags {
 	char *target_dir, *grace, *user, *username, *password, *password_file;
 	char *value, *file, *text_file, *store_id, *description, *public_key, *ca_certs, *cn, *key_algo;
 	char *country, *state, *locality, *organization, *unit, *profile;    /* of a certificate */
-	char *issuer, *base_url, *client_id, *client_secret;         /* of an identity provider */
+	char *provider, *issuer, *base_url, *client_id, *client_secret;      /* of an identity provider */
 	bool strict;
 	int64_t key_size;
 	double cpu, mem, disk, gpu;  /* of a quota; negative: not given */
@@ -109,6 +109,8 @@ bool command_hidden(const struct command *row);
 	{ "username", FLAG_STRING, FLAG_AT(username), NULL, 0, 0, NULL, "user name; prompted for if omitted" }, \
 	{ "password", FLAG_STRING, FLAG_AT(password), NULL, 0, 0, NULL, "password; visible to other local users, so prefer the prompt" }, \
 	{ "password-file", FLAG_STRING, FLAG_AT(password_file), NULL, 0, 0, NULL, "file whose first line is the password" }
+#define FLAG_PROVIDER \
+	{ "provider", FLAG_STRING, FLAG_AT(provider), NULL, 0, 0, NULL, "login provider; `dcos auth list-providers` shows them" }
 #define FLAG_FORCE { "force", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "override a running deployment" }
 
 /*

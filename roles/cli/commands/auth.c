@@ -13,6 +13,7 @@
 
 #define LOGOUT_US (5 * SEC)
 #define KEY_LOGIN_US (5 * MINUTE)            /* how long the signed request for a token is valid */
+#define PROVIDERS "/acs/api/v1/auth/providers"
 #define ASKED "/pkgpanda/active.buildinfo.full.json"    /* answers 401 if a login is required */
 
 /* One endpoint from each of the Mesos master's two realms: read-only and read-write. */
@@ -152,9 +153,40 @@ static int login_by_key(struct cli *c, const char *uid, const char *key_path, ch
 	return 0;
 }
 
-/* Logs in to the cluster with a private key or a password. */
+/* Asks for the token that a login in the browser at `start` has shown, and checks it. */
+static int login_by_browser(struct cli *c, const char *start, char **out_token, struct err *e)
+{
+	static const int allow[] = { 401, 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	const char *url;
+	if (cli_url(c, &url, e) != 0)
+		return e->code;
+	(void)fprintf(stderr, "Open this link in a browser:\n\n    %s%s\n\n", start[0] == '/' ? url : "",
+		      start);
+	if (term_ask("Token from the browser", true, out_token, e) != 0)
+		return e->code;
+	cli_be_token(c, *out_token);
+	if (client_call(c, GET, ASKED, NULL, allow, &a, e) != 0)
+		return e->code;
+	return a.status == 401 ? err_set(e, E_UNAUTHORIZED, "Login failed: the token is not valid") : 0;
+}
+
+static int login_by_provider(struct cli *c, const char *id, char **out_token, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	if (client_get(c, PROVIDERS, &a, e) != 0)
+		return e->code;
+	const char *start = json_str(yyjson_obj_get(answer_json(&a), id), "config.start_flow_url", NULL);
+	return start ? login_by_browser(c, start, out_token, e)
+		     : err_set(e, E_USAGE, "unknown provider '%s'; see `dcos auth list-providers`", id);
+}
+
+/* Logs in to the cluster through a provider, or with a private key or a password. */
 static int log_in(struct cli *c, struct login *out, struct err *e)
 {
+	const char *provider = c->flags.provider;
+	if (provider && !cstr_eq(provider, "dcos-users") && !cstr_eq(provider, "dcos-services"))
+		return login_by_provider(c, provider, &out->token, e);
 	AUTO_FREE char *uid = NULL;
 	AUTO_FREE char *password = NULL;
 	const char *key_path = c->flags.file ? c->flags.file : getenv("DCOS_PRIVATE_KEY_PATH");
@@ -199,12 +231,6 @@ int login_where_asked(struct cli *c, struct login *out, struct err *e)
 static int cmd_login(struct cli *c, struct err *e)
 {
 	AUTO_LOGIN struct login l = { 0 };
-	const char *provider = c->flags.name;
-	if (provider && strcmp(provider, "dcos-users") != 0 && strcmp(provider, "dcos-services") != 0)
-		return err_set(e, E_USAGE,
-			       "to log in through '%s', open the cluster's /login page in a "
-			       "browser",
-			       provider);
 	int rc = login_where_asked(c, &l, e);
 	if (rc == 0)
 		rc = login_remember(&l, e);
@@ -249,7 +275,7 @@ static int cmd_providers(struct cli *c, struct err *e)
 	yyjson_val *key;
 	if (c->argc == 1)
 		cli_use_url(c, c->args[0]);
-	int rc = client_call(c, GET, "/acs/api/v1/auth/providers", NULL, allow, &a, e);
+	int rc = client_call(c, GET, PROVIDERS, NULL, allow, &a, e);
 	yyjson_val *providers = a.status == 404 ? NULL : answer_json(&a);
 	if (rc != 0)
 		return rc;
@@ -273,7 +299,7 @@ static int cmd_providers(struct cli *c, struct err *e)
 static const struct flag login_flags[] = {
 	FLAGS_LOGIN,
 	{ "private-key", FLAG_STRING, FLAG_AT(file), NULL, 0, 0, NULL, "file with the private key of a service account" },
-	{ "provider", FLAG_STRING, FLAG_AT(name), NULL, 0, 0, NULL, "dcos-users or dcos-services" },
+	FLAG_PROVIDER,
 	FLAG_END,
 };
 static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };

@@ -288,6 +288,7 @@ static const struct flag setup_flags[] = {
 	{ "ca-certs", FLAG_STRING, FLAG_AT(ca_certs), NULL, 0, 0, NULL, "file with the cluster's certificate authority" },
 	FLAG_YES,
 	FLAGS_LOGIN,
+	FLAG_PROVIDER,
 	FLAG_END,
 };
 const struct command cluster_commands[] = {

@@ -37,7 +37,9 @@ static int cmd_add(struct cli *c, struct err *e)
 	jw_end(&w);
 	rc = client_call(c, PUT, path, buf_cstr(&body), NULL, &a, e);
 	if (rc == 0)
-		printf("Register this redirect URI with the provider: %s/acs/api/v1/auth/oidc/callback\n", own);
+		printf("Register this redirect URI with the provider: %s/acs/api/v1/auth/oidc/callback\n"
+		       "Add its users with: dcos security org users create --provider %s ADDRESS\n",
+		       own, c->args[0]);
 	return rc;
 }
 

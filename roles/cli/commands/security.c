@@ -191,10 +191,24 @@ static int cmd_why(struct cli *c, struct err *e)
 
 /* ---- users and service accounts ---- */
 
+/* Creates a user who logs in through --provider. The cluster knows a provider by its issuer. */
+static int create_remote_user(struct cli *c, const char *path, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *provider = path_of("auth/oidc/providers", c->flags.provider, "");
+	if (client_get(c, provider, &a, e) != 0)
+		return e->code;
+	AUTO_FREE char *body = JSON_OF("description", c->flags.description, "provider_type", "oidc",
+				       "provider_id", json_str(answer_json(&a), "issuer", NULL));
+	return tell(c, PUT, path, body, NULL, e);
+}
+
 static int cmd_user_create(struct cli *c, struct err *e)
 {
 	AUTO_FREE char *path = path_of("users", c->args[0], "");
 	AUTO_FREE char *password = NULL;
+	if (c->flags.provider)
+		return create_remote_user(c, path, e);
 	int rc = login_secret(c, &password, e);
 	if (rc != 0)
 		return rc;
@@ -602,6 +616,13 @@ static const struct flag user_flags[] = {
 	{ "p", FLAG_STRING, FLAG_AT(password), NULL, 0, 0, NULL, NULL },
 	FLAG_END,
 };
+static const struct flag new_user_flags[] = {
+	FLAG_DESCRIPTION,
+	FLAGS_PASSWORD,
+	{ "p", FLAG_STRING, FLAG_AT(password), NULL, 0, 0, NULL, NULL },
+	FLAG_PROVIDER,
+	FLAG_END,
+};
 static const struct flag keypair_flags[] = {
 	{ "key-length", FLAG_INT, FLAG_AT(key_size), "2048", 2048, 4096, NULL, "size of the RSA key in bits" },
 	{ "l", FLAG_INT, FLAG_AT(key_size), "2048", 2048, 4096, NULL, NULL },
@@ -665,7 +686,7 @@ const struct command security_commands[] = {
 	{ "security cluster saml",          "[<argument>...]",         0,  ARGS_COMMAND, NULL,   cmd_no_provider,       "Not supported: SAML" },
 	{ "security org",                   "",                        0,  0,   NULL,            NULL,                  "Manage users, groups and permissions" },
 	{ ORG "users",                      "",                        0,  0,   NULL,            NULL,                  "Manage users" },
-	{ ORG "users create",               "<user>",                  1,  1,   user_flags,      cmd_user_create,       "Create a user" },
+	{ ORG "users create",               "<user>",                  1,  1,   new_user_flags,  cmd_user_create,       "Create a user" },
 	{ ORG "users update",               "<user>",                  1,  1,   user_flags,      cmd_user_update,       "Change a password or description; a new password ends all logins" },
 	{ ORG "users delete",               "<user>",                  1,  1,   NULL,            cmd_user_delete,       "Delete a user" },
 	{ ORG "users show",                 "[<user>...]",             0,  99,  json_flags,      cmd_users,             "Show all users, or the named ones" },

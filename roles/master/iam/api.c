@@ -305,7 +305,8 @@ static int write_providers(struct http_req *r, struct kv_txn *txn, struct jw *w,
 		write_provider(w, own_providers[i].id, own_providers[i].type, own_providers[i].method, own_providers[i].description, IAM_PREFIX "/auth/login");
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		write_provider(w, more[i].id, "oidc-authorization-code-flow", "browser-prompt-authtoken", more[i].description ? more[i].description : "",
-			       arena_printf(&r->arena, IAM_PREFIX "/auth/login?oidc-provider=%s", more[i].id));
+			       arena_printf(&r->arena, IAM_PREFIX "/auth/login?oidc-provider=%s&target=" CLI_TARGET,
+					    more[i].id));
 	jw_end(w);
 	return rc;
 }

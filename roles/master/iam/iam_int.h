@@ -14,6 +14,8 @@
 #include "roles/master/iam/table.h"
 
 #define IAM_PREFIX "/acs/api/v1"
+/* The ?target= of a login through a provider that ends with a page that shows the token. */
+#define CLI_TARGET "dcos:authenticationresponse:html"
 #define TOKEN_LIFE_US (5 * DAY)          /* as in DC/OS; clients log in again on expiry or a 401 */
 #define PASSWORD_CHARS_MIN 5
 #define PASSWORD_CHARS_MAX 1024
@@ -106,6 +108,9 @@ void login_get(struct http_req *r);
 bool login_throttled(struct http_req *r, const char *uid);
 /* Reply with 401, write an audit log line, and count a failure for r's address. */
 void login_refuse(struct http_req *r, const char *uid, const char *how, const char *why);
+/* Like login_refuse, with a message for the client. */
+void login_refuse_saying(struct http_req *r, const char *uid, const char *how, const char *why,
+			 const char *message);
 /* Reply with a token for an authenticated user. info is the Authentication-Info header, or NULL. */
 void login_proved(struct http_req *r, const char *uid, const char *info);
 /*
@@ -114,7 +119,8 @@ void login_proved(struct http_req *r, const char *uid, const char *info);
  */
 void login_proved_to(struct http_req *r, const char *uid, const char *target);
 int login_user(struct iam *iam, struct arena *a, const char *uid, iam_User *out, struct err *e);      /* E_NOTFOUND */
-bool login_read_keys(const iam_Verifier *v, struct scram_keys *out);   /* false: none */
+/* Returns false if the user cannot log in with a password. */
+bool login_read_keys(const iam_User *u, struct scram_keys *out);
 void logout_get(struct http_req *r);
 /*
  * Compute a password's verifier on a worker, store it in u->password, and call `after`. r's body

@@ -171,9 +171,10 @@ static void job_start(struct login_job *j)
 
 /* ---- passwords ---- */
 
-bool login_read_keys(const iam_Verifier *v, struct scram_keys *out)
+bool login_read_keys(const iam_User *u, struct scram_keys *out)
 {
-	if (!v)
+	const iam_Verifier *v = u->password;
+	if (!v || u->provider_type)
 		return false;
 	struct str salt = pb_bytes_view(v->salt), stored = pb_bytes_view(v->stored_key), server = pb_bytes_view(v->server_key);
 	if (salt.len != sizeof(out->salt) || stored.len != 32 || server.len != 32)
@@ -223,7 +224,7 @@ void login_hash(struct http_req *r, const char *password, iam_User *u, void (*af
 
 static bool is_password_right(struct login_job *j)
 {
-	bool usable = login_read_keys(j->known ? j->user.password : NULL, &j->keys);
+	bool usable = j->known && login_read_keys(&j->user, &j->keys);
 	if (!usable) {
 		/* Do the same work for unknown users and users without a password. */
 		j->keys.rounds = SCRAM_ROUNDS;
@@ -385,7 +386,8 @@ bool login_throttled(struct http_req *r, const char *uid)
 	return true;
 }
 
-void login_refuse(struct http_req *r, const char *uid, const char *how, const char *why)
+void login_refuse_saying(struct http_req *r, const char *uid, const char *how, const char *why,
+			 const char *message)
 {
 	struct iam *iam = r->arg;
 	char from[SOCK_ADDR_TEXT];
@@ -393,7 +395,12 @@ void login_refuse(struct http_req *r, const char *uid, const char *how, const ch
 	log_login(r, uid, how, false, why);
 	throttle_failed(&iam->logins->throttle, from, uid, loop_now_us(r->loop));
 	http_set_header(r, "WWW-Authenticate", "acsjwt");
-	iam_reply_fault(r, 401, "ERR_INVALID_CREDENTIALS", "The uid or its credentials are wrong");
+	iam_reply_fault(r, 401, "ERR_INVALID_CREDENTIALS", "%s", message);
+}
+
+void login_refuse(struct http_req *r, const char *uid, const char *how, const char *why)
+{
+	login_refuse_saying(r, uid, how, why, "The uid or its credentials are wrong");
 }
 
 static void login_done(struct login_job *j)

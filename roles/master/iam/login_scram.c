@@ -133,7 +133,7 @@ static void begin(struct http_req *r, struct str message)
 		return;
 	}
 	x->uid = arena_str(&x->arena, x->first.user);
-	x->known = login_user(iam, &x->arena, x->uid, &u, &e) == 0 && login_read_keys(u.password, &x->keys);
+	x->known = login_user(iam, &x->arena, x->uid, &u, &e) == 0 && login_read_keys(&u, &x->keys);
 	if (!x->known)
 		scram_keys_fake(str_n((const char *)iam->key, sizeof(iam->key)), x->uid, &x->keys);
 	rnd_bytes(random, sizeof(random));

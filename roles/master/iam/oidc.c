@@ -25,7 +25,6 @@
 #define ANSWER_BYTES_MAX ((size_t)(256 * KIB))
 #define ASK_TIMEOUT_US (10 * SEC)
 #define BODY_MAX ((size_t)(64 * KIB))
-#define CLI_TARGET "dcos:authenticationresponse:html"      /* show the token instead of redirecting */
 
 /* One login through a provider; lives in its request's arena. */
 struct oidc_flow {
@@ -56,6 +55,17 @@ static void on_gone(struct http_req *r) { (void)flow_end(r->user); }
 static void flow_refuse(struct oidc_flow *f, const char *uid, const char *why)
 {
 	login_refuse(flow_end(f), uid, "oidc-login", why);
+}
+
+/* The provider has confirmed the address, so its owner may learn that it is not a user here. */
+static void flow_refuse_stranger(struct oidc_flow *f, const char *email, const char *why)
+{
+	struct http_req *r = flow_end(f);
+	login_refuse_saying(r, email, "oidc-login", why,
+			    arena_printf(&r->arena,
+					 "'%s' is not a user of this provider here; an administrator "
+					 "can run `dcos security org users create --provider %s`",
+					 email, f->provider.id));
 }
 
 /* ---- requests to the provider ---- */
@@ -196,9 +206,9 @@ static void log_in(struct oidc_flow *f, const char *email)
 		(void)flow_end(f);
 		iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_USER_CREATE, .user = made }, made->uid, on_created);
 	} else if (rc != 0) {
-		flow_refuse(f, email, "unknown user");
+		flow_refuse_stranger(f, email, "unknown user");
 	} else if (!cstr_eq(u.provider_type, "oidc") || !cstr_eq(u.provider_id, f->provider.issuer)) {
-		flow_refuse(f, email, "the user belongs to another provider");
+		flow_refuse_stranger(f, email, "the user belongs to another provider");
 	} else {
 		bool browser = f->browser;
 		const char *target = f->target;

@@ -212,6 +212,11 @@ static int user_update(struct apply *a)
 		return rc;
 	if (in->password && u.public_key)
 		return err_set(a->e, E_INVALID, "ERR_INVALID_DATA: '%s' is a service account and has no password", in->uid);
+	/* A password would outlast the user's removal at the provider. */
+	if (in->password && u.provider_type)
+		return err_set(a->e, E_INVALID,
+			       "ERR_INVALID_DATA: '%s' logs in through a provider and has no password",
+			       in->uid);
 	if (in->description)
 		u.description = in->description;
 	if (in->password) {

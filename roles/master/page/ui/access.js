@@ -142,6 +142,16 @@ export const Authority = () => html`<p class="hint">Your browser will show a cer
 /* Whether the cluster sends browsers to HTTPS by now */
 export const hasMoved = async () => location.protocol === 'http:' && (await fetch('/', { headers: { Accept: 'text/html' }, redirect: 'manual' })).type === 'opaqueredirect';
 
+/* Links to the OpenID Connect providers. Each leads back to the present view. */
+function Providers() {
+	const all = useLoad(() => get('/acs/api/v1/auth/providers'));
+	const back = encodeURIComponent('/' + location.hash);
+	return Object.entries(all.value ?? {})
+		.filter(([, provider]) => provider['client-method'] === 'browser-prompt-authtoken')
+		.map(([id, provider]) => html`<p><a href="/acs/api/v1/auth/login?oidc-provider=${id}&target=${back}">
+			Log in with ${provider.description || id}</a></p>`);
+}
+
 function Login({ close }) {
 	const [uid, setUid] = useState(''), [password, setPassword] = useState(''), [error, setError] = useState(null), [busy, setBusy] = useState(false);
 	const submit = async e => {
@@ -175,6 +185,7 @@ function Login({ close }) {
 				${error && html`<${Problem} error=${error} />`}
 				<div class="buttons"><button type="button" onClick=${close}>Cancel</button><button class="primary" disabled=${busy}>Log in</button></div>
 			</form>
+			<${Providers} />
 		<//>`;
 }
 
