@@ -235,6 +235,15 @@ static void load_login(struct cli *c, struct cli_settings *s, const char *toml)
 		cli_be(c, principal ? principal : settings_get(s, KEY_PRINCIPAL, NULL), secret ? secret : settings_get(s, KEY_SECRET, NULL));
 }
 
+const char *config_verify_of_environment(void)
+{
+	const char *verify = getenv("DCOS_SSL_VERIFY");
+	if (verify || getenv("DCOS_TLS_INSECURE"))
+		return verify;
+	verify = getenv("DCOS_TLS_CA_PATH");
+	return !verify && getenv("DCOS_CLI_EXECUTABLE_PATH") ? "true" : verify;
+}
+
 int config_trust(struct cli *c, const char *verify, struct err *e)
 {
 	AUTO_BUF struct buf ca = BUF_INIT;
@@ -346,7 +355,7 @@ static int load_cluster(struct cli *c, struct err *e)
 	if (path && c->url_count > 0)
 		load_masters(c, path);
 	load_login(c, &s, path);
-	rc = config_trust(c, env_url ? getenv("DCOS_SSL_VERIFY") : settings_get(&s, KEY_VERIFY, NULL), e);
+	rc = config_trust(c, env_url ? config_verify_of_environment() : settings_get(&s, KEY_VERIFY, NULL), e);
 	if (rc != 0)
 		return rc;
 	if (timeout)

@@ -41,6 +41,11 @@ bool config_log_out(struct cli_settings *s);
  * use.
  */
 bool config_log_in_locally(struct cli *c);
+/*
+ * The KEY_VERIFY value for the cluster at DCOS_URL: DCOS_SSL_VERIFY, or what a `dcos` that runs this
+ * one as a plugin passes. That is DCOS_TLS_INSECURE, DCOS_TLS_CA_PATH, or neither for the system's CAs.
+ */
+const char *config_verify_of_environment(void);
 /* Sets up certificate verification from a KEY_VERIFY value; NULL disables it. */
 int config_trust(struct cli *c, const char *verify, struct err *e);
 /* Directs requests to the masters of the cluster configured in `dir`. */

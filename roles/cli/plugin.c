@@ -363,7 +363,7 @@ static void export_cluster(struct cli *c, const char *command)
 	if (cli_url(c, &url, &ignored) != 0 || config_path(&toml, &ignored) != 0 || settings_load(&s, toml, &ignored) != 0)
 		return;
 	bool token = c->authorization && cstr_starts(c->authorization, header);
-	export_trust(url, getenv("DCOS_URL") ? getenv("DCOS_SSL_VERIFY") : settings_get(&s, KEY_VERIFY, NULL));
+	export_trust(url, getenv("DCOS_URL") ? config_verify_of_environment() : settings_get(&s, KEY_VERIFY, NULL));
 	export_settings(&s, command);
 	(void)setenv("DCOS_URL", url, 1);
 	(void)setenv("DCOS_ACS_TOKEN", token ? c->authorization + strlen(header) : "", 1);

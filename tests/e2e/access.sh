@@ -181,7 +181,9 @@ test_case 'people log in by a provider of OpenID Connect, in a browser and by it
 	not grep s3cret "$WORK/body"
 	by_token() { answers "$1" /acs/api/v1/auth/login -H "Content-Type: application/json" -d "{\"token\": \"$(curl -sS "$issuer/token?$2")\"}"; }
 	by_token 401 ""
-	as "$admin" 201 /acs/api/v1/users/eve@example.com "${json_put[@]}" -d "{\"provider_type\": \"oidc\", \"provider_id\": \"$issuer\"}"
+	grep "users create --provider test" "$WORK/body"
+	not org users create --provider none eve@example.com
+	org users create --provider test eve@example.com
 	as "$admin" 201 /acs/api/v1/users/lydia "${json_put[@]}" -d "{\"provider_type\": \"ldap\"}"
 	as "$admin" 400 /acs/api/v1/users/max "${json_put[@]}" -d "{\"password\": \"secret-max\", \"provider_id\": \"x\"}"
 	as "$admin" 404 /acs/api/v1
@@ -195,6 +197,23 @@ test_case 'people log in by a provider of OpenID Connect, in a browser and by it
 	grep dcos-acs-auth-cookie "$WORK/jar"
 	answers 200 "$start&target=//evil.example/" -L -c "$WORK/jar" -b "$WORK/jar"
 	answers 401 "$start" -L
+
+	# Commands send their user to start_flow_url, which ends with a page that shows the token.
+	answers 200 /acs/api/v1/auth/providers
+	link=$front$(jq -r .test.config.start_flow_url "$WORK/body")
+	answers 200 "$link" -L -c "$WORK/jar" -b "$WORK/jar"
+	eve=$(sed -n "s|.*<pre>\(.*\)</pre>.*|\1|p" "$WORK/body")
+	as "$eve" 200 /acs/api/v1/users/eve@example.com
+	as_eve() { DCOS_DIR=$WORK/eve dcos "$@"; }
+	as_eve cluster setup $front --provider test <<<"$eve" 2>&1 | grep -F "$link"
+	[ "$(as_eve config show core.dcos_acs_token)" = "$eve" ]
+	not as_eve auth login --provider test <<<wrong
+	as_eve auth login --provider none 2>&1 | grep "unknown provider"
+
+	# With a password, she could log in after the provider has removed her.
+	as "$eve" 400 /acs/api/v1/users/eve@example.com -X PATCH -H "Content-Type: application/json" \
+		-d "{\"password\": \"secret-eve\"}"
+	not login eve@example.com secret-eve
 '
 
 test_case 'Admin Router has TLS: browsers are sent there, and the dcos command verifies it' '
@@ -252,6 +271,45 @@ test_case 'guessing is slowed for the guesser' '
 	done
 	[ "$status" = 429 ]
 	login admin "$(cat "$WORK/password")"
+'
+
+# The requests and the plugin's environment are those of dcos-cli 1.2.0, in its order.
+test_case 'the dcos of DC/OS sets the cluster up, logs in and runs its commands' '
+	url=https://192.168.65.90 ca=$WORK/original.crt json="Content-Type: application/json"
+	answers 200 $url/ca/dcos-ca.crt --insecure
+	cp "$WORK/body" "$ca"
+	asks() { answers "$1" "$url$2" --http1.1 --compressed --cacert "$ca" "${@:3}"; }
+	asks 200 / --head
+	asks 401 /pkgpanda/active.buildinfo.full.json --head
+	grep -i "^WWW-Authenticate: acsjwt" "$WORK/head"
+	asks 200 /acs/api/v1/auth/providers
+	json ".[\"dcos-users\"] | .[\"authentication-type\"] == \"dcos-uid-password\" and
+		.[\"client-method\"] == \"dcos-usercredential-post-receive-authtoken\""
+	asks 200 "$(jq -r ".[\"dcos-users\"].config.start_flow_url" "$WORK/body")" -H "$json" \
+		-d "{\"uid\":\"admin\",\"password\":\"$(cat "$WORK/password")\"}"
+	token=$(jq -er .token "$WORK/body")
+	knows() { asks 200 "$@" -H "Authorization: token=$token"; }
+	knows /metadata
+	json ".CLUSTER_ID | length == 36"
+	knows /mesos/state-summary
+	json ".cluster == \"dcos\""
+	knows /dcos-metadata/dcos-version.json
+	json ".[\"dcos-variant\"] == \"open\""
+	type="application/vnd.dcos.package.describe-%s+json;charset=utf-8;version=%s"
+	knows /package/describe -d "{\"packageName\":\"dcos-core-cli\"}" \
+		-H "Content-Type: $(printf "$type" request v1)" -H "Accept: $(printf "$type" response v3)"
+	json ".package.resource.cli.binaries.linux[\"x86-64\"].url == \"$url/package/dcos-core-cli.zip\""
+	knows /package/dcos-core-cli.zip
+	python3 -m zipfile -e "$WORK/body" "$WORK/core"
+	chmod +x "$WORK/core/bin/dcos"
+	plugin() {
+		env DCOS_CLI_EXECUTABLE_PATH=/usr/bin/dcos DCOS_URL=$url DCOS_ACS_TOKEN="$token" "$@" \
+			"$WORK/core/bin/dcos" marathon app list
+	}
+	plugin DCOS_TLS_CA_PATH="$ca"
+	plugin DCOS_TLS_INSECURE=1
+	not plugin DCOS_TLS_CA_PATH="$WORK/fake.pem"
+	not plugin                                   # the CAs of the system
 '
 
 test_case 'permissive mode keeps programs inside working, strict mode does not' '

@@ -147,7 +147,7 @@ static int trust_also(struct cli *c, const char *pem, struct err *e)
 	AUTO_SETTINGS struct cli_settings s = { 0 };
 	AUTO_BUF struct buf all = BUF_INIT;
 	AUTO_FREE char *toml = NULL;
-	const char *verify = getenv("DCOS_SSL_VERIFY");
+	const char *verify = config_verify_of_environment();
 	struct err none = { 0 };
 	if (!getenv("DCOS_URL") && config_path(&toml, &none) == 0 && settings_load(&s, toml, &none) == 0)
 		verify = settings_get(&s, KEY_VERIFY, NULL);
