@@ -76,6 +76,15 @@ test_case 'over HTTP each realm asks for itself, where it is told to' '
 	answers 401 :5050/master/state -u chronos:guess
 	answers 401 /mesos/state
 	answers 200 /mesos/state -u chronos:s3cret
+	for path in snapshot zookeeper exhibitor; do
+		answers 401 :5050/metrics/$path
+		answers 200 :5050/metrics/$path -u chronos:s3cret
+	done
+	dcos-node log --state-dir "$WORK/master" --ip 127.0.0.1 >"$WORK/log.log" 2>&1 &
+	scraped() { answers 200 :61091/metrics && grep -q "^zookeeper" "$WORK/body"; }
+	eventually 10 scraped
+	kill $!
+	wait $!
 	answers 401 :5050/weights
 	grep -i "mesos-master-readwrite" "$WORK/head"
 	answers 401 :5050/api/v1 -H "Content-Type: application/json" -d "{\"type\": \"GET_HEALTH\"}"

@@ -4,6 +4,7 @@
 #include "net/base/base64.h"
 #include "net/http/html.h"
 #include "net/tls/tls.h"
+#include "roles/master/mesos/mesos.h"
 
 #define START "exhibitor/v1/ui/index.html"
 
@@ -60,7 +61,7 @@ static void to_page(struct http_req *r) { http_redirect(r, 302, START); }
 
 #define V1 "/exhibitor/v1"
 #define SEE "dcos:adminrouter:ops:exhibitor"
-static const struct route routes[] = {
+const struct route exhibitor_routes[] = {
 	/* method     path                                  handler            permission  body max           help */
 	{ GET,        "/",                                  to_page,           "public",   0,                 "To the page" },
 	{ GET,        V1 "/ui/index.html",                  get_page,          SEE,        0,                 "Masters, sessions and the tree of znodes" },
@@ -120,6 +121,18 @@ static const struct route *guard(void *arg, struct http_req *r)
 
 void exhibitor_routes_add(struct http_routes *rs, struct exhibitor *ex)
 {
-	http_routes_add(rs, routes, ex);
+	http_routes_add(rs, exhibitor_routes, ex);
 	rs->rows[rs->count - 1].guard = guard;
+}
+
+static const struct route *guard_metrics(void *arg, struct http_req *r)
+{
+	const struct exhibitor *ex = arg;
+	return http_auth_guard(ex->master->mesos, r);
+}
+
+void exhibitor_metrics_routes_add(struct http_routes *rs, struct exhibitor *ex)
+{
+	http_routes_add(rs, exhibitor_metrics_routes, ex);
+	rs->rows[rs->count - 1].guard = guard_metrics;
 }

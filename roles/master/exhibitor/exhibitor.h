@@ -14,5 +14,6 @@ struct exhibitor;
 struct exhibitor *exhibitor_new(struct master *m);   /* after zookeeper_new */
 void exhibitor_free(struct exhibitor *ex);           /* NULL ok; after the servers */
 void exhibitor_routes_add(struct http_routes *rs, struct exhibitor *ex);
-/* For the log role's scrape; served on the Mesos port. arg: struct exhibitor */
-extern const struct route exhibitor_metrics_routes[];
+/* For the log role's scrape, on the Mesos port. --authenticate-http-readonly applies. */
+void exhibitor_metrics_routes_add(struct http_routes *rs, struct exhibitor *ex);
+extern const struct route exhibitor_routes[], exhibitor_metrics_routes[];    /* added by these two */

@@ -80,6 +80,8 @@ void mesos_agent_gone(struct mesos *ms, struct rpc_peer *p);
 extern const struct route mesos_routes[];          /* arg: struct mesos * */
 /* Adds mesos_routes, with the authentication that the --authenticate-http-… flags require. */
 void mesos_routes_add(struct http_routes *rs, struct mesos *ms);
+/* Guard for struct http_routes: rejects unauthenticated requests where the route requires it. */
+const struct route *http_auth_guard(void *ms, struct http_req *r);
 /* Also accepts messages from libmesos drivers on these routes. */
 void mesos_serve_drivers(struct mesos *ms, struct http_routes *rs);
 /*

@@ -85,8 +85,6 @@ bool mesos_permits(struct http_req *r, enum mesos_action action, const char *obj
 const char *http_auth_principal(const struct mesos *ms, struct http_req *r);
 /* Like http_auth_principal, even if the route needs no authentication. */
 const char *http_auth_known(void *ms, struct http_req *r);
-/* Guard for struct http_routes: rejects unauthenticated requests where the route requires it. */
-const struct route *http_auth_guard(void *ms, struct http_req *r);
 
 /* libprocess.c; NULL ok */
 void drivers_free(struct drivers *ds);

@@ -58,7 +58,12 @@ static const struct route refusal = { .fn = refuse, .body_max = HTTP_BODY_STREAM
 const struct route *http_auth_guard(void *ms, struct http_req *r)
 {
 	const struct master *m = ((const struct mesos *)ms)->master;
-	return !wanted(&m->config, realm_of(r->route)) || http_auth_principal(ms, r) ? NULL : &refusal;
+	enum realm realm = realm_of(r->route);
+	if (!wanted(&m->config, realm) || http_auth_principal(ms, r))
+		return NULL;
+	/* The log role of this node reads the metrics as root. */
+	bool is_root = cstr_eq(access_subject(mesos_door(ms), r).uid, LOCAL_ROOT);
+	return realm == REALM_READONLY && is_root ? NULL : &refusal;
 }
 
 const char *http_auth_known(void *ms, struct http_req *r)
