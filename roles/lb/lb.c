@@ -4,6 +4,8 @@
  * sync with them. It uses eBPF if the kernel supports it and the proxy otherwise; the choice is
  * made at startup and shown by `status`.
  */
+#include "roles/lb/lb.h"
+
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <strings.h>
@@ -437,7 +439,7 @@ static void get_nodes(struct http_req *r)
 		http_reply_err(r, &e);
 }
 
-static const struct route lb_routes[] = {
+const struct route lb_routes[] = {
 	/* method path                    handler       permission   body help */
 	{ GET, "/v1/vips",                get_vips,     "names:read", 0, "Virtual IPs and their backends" },
 	{ GET, "/v1/backends",            get_backends, "names:read", 0, "Backends of virtual IPs with this node's connections to them" },

@@ -48,7 +48,7 @@ static void refuse_delete(struct http_req *r)
 }
 
 #define ONE_NAME "/v2/{*name}/"
-static const struct route registry_routes[] = {
+const struct route registry_routes[] = {
 	/* method      path                                        handler          permission       body                   help */
 	{ GET,         "/v2/",                                     get_base,        "registry:login", 0,                      "OCI distribution API" },
 	{ GET,         "/v2/_catalog",                             list_repos,      "registry:own",   0,                      "Repositories that the caller may read; ?n= ?last=" },

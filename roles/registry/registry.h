@@ -54,6 +54,8 @@ struct registry_node {
 	struct tidy *tidy;
 };
 
+extern const struct route registry_routes[];     /* arg: struct registry_node */
+
 /* ---- refuse.c ---- */
 /* Sends {"errors":[{"code":…,"message":…}]} with the HTTP status for the code. */
 void registry_refuse(struct http_req *r, const char *code, const char *fmt, ...) PRINTF(3, 4);

@@ -2,8 +2,6 @@
 /* Users of single apps: which app a task and a file belong to, and what of an agent's API they may use. */
 #include "net/protobuf/pb_util.h"
 #include "roles/agent/agent.h"
-#include "roles/agent/statsd.h"
-#include "roles/dns/dns.h"
 #include "roles/log/log_int.h"
 #include "roles/node/access/access.h"
 #include "tests/lib/test.h"
@@ -169,32 +167,5 @@ TEST(access_apps, tasks_without_an_app_are_for_operators)
 	r.uid = "operator";
 	TRUE(access_sees_task(&door, &r, "task:terminal", "kafka-0-broker__" UUID));
 	arena_fini(&r.arena);
-	access_free(door.access);
-}
-
-/* Masters' tables: access_routes.c. */
-TEST(access_apps, every_route_of_other_roles_wants_a_login)
-{
-	static const struct route *const tables[] = {
-		files_routes, agent_routes, statsd_routes, metrics_routes, scrape_routes, health_routes, usage_routes, search_routes, task_log_routes,
-		mesos_dns_routes, agent_router_routes,
-	};
-	struct access_door door = { .access = make_access(iam_Mode_STRICT), .name = "test" };
-	struct http_routes rs = { .count = 0 };
-	access_guard(&rs, &door);
-	for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
-		for (const struct route *row = tables[t]; row->path; row++) {
-			const struct permission *p = permission_find(row->permission);
-			struct http_req r = { .loop = node.loop, .method = GET, .path = str_of(row->path), .target = str_of(row->path) };
-			if (!p)
-				FAIL("%s: the permission '%s' is unknown", row->path, row->permission ? row->permission : "NULL");
-			arena_init(&r.arena, ARENA_MAX_DEFAULT);
-			(void)sock_addr_parse(&r.peer, "127.0.0.1", 1, NULL);
-			bool open = !rs.authorize(&door, row, &r);
-			arena_fini(&r.arena);
-			if (open != (!p->rid && !p->self))
-				FAIL("%s (%s): %s to somebody without a login", row->path, row->permission, open ? "open" : "closed");
-		}
-	}
 	access_free(door.access);
 }

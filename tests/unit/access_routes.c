@@ -1,33 +1,87 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Every route of masters, asked for by somebody without a login, of the wrong group, of the right one, with an expired and with a revoked token,
- * and by an administrator. A row whose permission is not in roles/node/access/permissions.c fails. Routes of other roles: access_apps.c.
+ * Every route of every role, requested without a login, by users of the wrong and of the right
+ * group, with an expired and with a revoked token, and by an administrator. These fail: a row with
+ * an unknown permission, an open row that open_paths lacks, and a table that `tables` lacks.
  */
 #include <stdio.h>
 
 #include "net/protobuf/pb_util.h"
 #include "net/jwt.h"
 #include "net/tls/tls.h"
+#include "roles/agent/agent.h"
+#include "roles/agent/statsd.h"
+#include "roles/dns/dns.h"
+#include "roles/lb/edge/feed.h"
+#include "roles/lb/lb.h"
+#include "roles/log/journal.h"
+#include "roles/log/log_int.h"
 #include "roles/master/adminrouter/adminrouter.h"
 #include "roles/master/cosmos/cosmos.h"
 #include "roles/master/exhibitor/exhibitor.h"
 #include "roles/master/explain/explain.h"
+#include "roles/master/history/history.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/kv/keyval.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/mesos/mesos.h"
+#include "roles/master/metronome/api.h"
+#include "roles/master/overlay/overlay.h"
 #include "roles/master/page/page.h"
 #include "roles/master/secrets/secrets.h"
 #include "roles/node/access/access.h"
+#include "roles/registry/registry.h"
 #include "tests/lib/test.h"
 
 enum who { NOBODY, WRONG_GROUP, RIGHT_GROUP, EXPIRED, REVOKED, ADMINISTRATOR, WHOS };
 static const char *const who_names[] = { "nobody", "of the wrong group", "of the right group", "with an expired token",
 					      "with a revoked token", "an administrator" };
 
-static const struct route *const tables[] = {
-	adminrouter_routes, cosmos_routes, explain_routes, iam_routes, iam_ca_routes, iam_group_routes, keyval_routes, marathon_routes, mesos_routes,
-	page_routes, secret_store_routes,
+/* front: Admin Router serves the table itself. */
+#define FRONT(table) { #table, table, true }
+#define INNER(table) { #table, table, false }
+static const struct { const char *name; const struct route *rows; bool front; } tables[] = {
+	FRONT(adminrouter_routes), FRONT(cosmos_routes), FRONT(explain_routes), FRONT(history_routes),
+	FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
+	FRONT(page_routes), FRONT(secret_store_routes),
+	/* the other ports of masters */
+	INNER(exhibitor_metrics_routes), INNER(exhibitor_routes), INNER(keyval_routes),
+	INNER(marathon_rebalance_routes), INNER(marathon_routes), INNER(mesos_routes),
+	INNER(metronome_routes), INNER(overlay_routes),
+	/* agents */
+	INNER(agent_routes), INNER(files_routes), INNER(statsd_routes),
+	/* the roles of all nodes */
+	INNER(agent_router_routes), INNER(bundle_routes), INNER(checks_routes), INNER(edge_feed_routes),
+	INNER(health_routes), INNER(journal_routes), INNER(lb_routes),
+	INNER(mesos_dns_routes), INNER(metrics_routes), INNER(node_facts_routes), INNER(registry_routes),
+	INNER(scrape_routes), INNER(search_routes), INNER(task_log_routes), INNER(usage_routes),
+};
+
+/* Tables that the cluster's access control does not guard, as "FILE:NAME". */
+static const char *const other_tables[] = {
+	"roles/agent/simpleservice.c:routes",                        /* a task */
+	"roles/cli/up/control.c:control_routes",                     /* a Unix socket */
+	"roles/install/supervisor.c:routes",                         /* a Unix socket */
+	"roles/install/web/web.c:routes",                            /* before there is a cluster */
+	"roles/lb/edge/stats.c:stats_routes",                        /* a task, as Marathon-LB */
+	"roles/log/log.c:log_routes",
+	"roles/master/adminrouter/adminrouter.c:agent_permissions",  /* is not served */
+};
+
+/* The paths that need no login in a closed cluster, without their prefix "/master" or "/slave(1)". */
+static const char *const open_paths[] = {
+	"/", "/.well-known/acme-challenge/{token}", "/acs/api/v1/auth/jwks",
+	"/acs/api/v1/auth/login", "/acs/api/v1/auth/logout", "/acs/api/v1/auth/oidc/callback",
+	"/acs/api/v1/auth/providers", "/acs/api/v1/uiconfig", "/api/v1/executor",
+	"/assets/{version}/{*name}", "/ca/cacerts.jks", "/ca/dcos-ca.crt", "/ca/services.crt",
+	"/dcos-history-service/ping", "/dcos-metadata/bootstrap-config.json",
+	"/dcos-metadata/dcos-version.json", "/dcos-metadata/ui-config.json", "/dcos-node",
+	"/dcos/v1/security", "/edge/v1/applied", "/edge/v1/stream", "/exhibitor",
+	"/exhibitor/exhibitor/v1/cluster/status", "/health", "/help", "/login", "/marathon",
+	"/mesos", "/mesos/", "/mesos_dns", "/metadata", "/net", "/nginx/metrics", "/nginx/status",
+	"/ping", "/pkgpanda/repository", "/redirect", "/secrets/v1/ping",
+	"/secrets/v1/ping/backends/{store}", "/service/marathon", "/service/metronome",
+	"/system/v1/logs", "/system/v1/metrics", "/ui/", "/v0/ping", "/version",
 };
 
 static const bool tokens_good[WHOS] = { [WRONG_GROUP] = true, [RIGHT_GROUP] = true, [ADMINISTRATOR] = true };
@@ -67,7 +121,7 @@ static size_t grant_all(iam_Resource *rows, iam_Grant *grant)
 {
 	size_t n = 0;
 	for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
-		for (const struct route *row = tables[t]; row->path; row++) {
+		for (const struct route *row = tables[t].rows; row->path; row++) {
 			const struct permission *p = permission_find(row->permission);
 			struct http_req r;
 			if (!p)
@@ -135,26 +189,78 @@ static int refusal(const struct http_routes *rs, const struct route *row, const 
 	return status;
 }
 
+static bool is_among(const char *const *list, size_t count, const char *text)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(list[i], text) == 0)
+			return true;
+	return false;
+}
+
+static bool is_open(const struct route *table, const char *path)
+{
+	if (table == agent_router_routes && cstr_starts(path, "/system/"))
+		return true;                     /* passed on to the log role's tables, which decide */
+	if (cstr_starts(path, "/master/") || cstr_starts(path, "/slave(1)/"))
+		path = strchr(path + 1, '/');
+	return is_among(open_paths, ARRAY_LEN(open_paths), path);
+}
+
+/* The status with which strict mode refuses `who`; 0: it does not. */
+static int wanted_refusal(const struct route *table, const struct route *row, enum who who)
+{
+	const struct permission *p = permission_find(row->permission);
+	if (!p->rid && !p->self && is_open(table, row->path))
+		return 0;
+	if (!tokens_good[who])
+		return 401;
+	if (!p->rid || who == ADMINISTRATOR)
+		return 0;
+	if (who == WRONG_GROUP)
+		return permission_passes_limited(p) ? 0 : 403;       /* the service behind refuses */
+	return strcmp(p->rid, SUPERUSER_RID) == 0 ? 403 : 0;
+}
+
 TEST(access_routes, each_is_for_those_it_is_granted_to)
 {
-	static const int wanted[WHOS] = { 401, 403, 0, 401, 401, 0 };
-	struct access_door door = { .access = make_access(iam_Mode_STRICT), .name = "test", .front = true };
+	struct access_door door = { .access = make_access(iam_Mode_STRICT), .name = "test" };
 	struct http_routes rs = { .count = 0 };
 	access_guard(&rs, &door);
 	for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
-		for (const struct route *row = tables[t]; row->path; row++) {
-			const struct permission *p = permission_find(row->permission);
+		door.front = tables[t].front;
+		for (const struct route *row = tables[t].rows; row->path; row++) {
 			for (enum who who = 0; who < WHOS; who++) {
-				bool for_root = p->rid && strcmp(p->rid, SUPERUSER_RID) == 0;
-				bool passes = who == WRONG_GROUP && permission_passes_limited(p);       /* … to a service that refuses him */
-				int want = passes ? 0 : !p->rid ? (p->self && !tokens_good[who] ? 401 : 0) : for_root && who == RIGHT_GROUP ? 403 : wanted[who];
+				int want = wanted_refusal(tables[t].rows, row, who);
 				int got = refusal(&rs, row, tokens[who]);
 				if (got != want)
-					FAIL("%s (%s): somebody %s got %d, not %d", row->path, row->permission, who_names[who], got, want);
+					FAIL("%s (%s): somebody %s got %d, not %d", row->path, row->permission,
+					     who_names[who], got, want);
 			}
 		}
 	}
 	access_free(door.access);
+}
+
+static bool is_in_tables(const char *name)
+{
+	for (size_t t = 0; t < ARRAY_LEN(tables); t++)
+		if (strcmp(tables[t].name, name) == 0)
+			return true;
+	return false;
+}
+
+TEST(access_routes, no_table_of_the_source_is_left_out)
+{
+	FILE *found = popen("grep -roP 'struct route \\K\\w+(?=\\[\\] =)' roles", "r");
+	char line[256];
+	TRUE(found != NULL);
+	while (fgets(line, sizeof(line), found)) {
+		line[strcspn(line, "\n")] = '\0';
+		if (!is_in_tables(strchr(line, ':') + 1) &&
+		    !is_among(other_tables, ARRAY_LEN(other_tables), line))
+			FAIL("%s is neither in tables[] nor in other_tables[]", line);
+	}
+	EQ_INT(pclose(found), 0);
 }
 
 /* Programs inside the cluster that know nothing of logins go on working; the front door is closed to them. */

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Metronome's HTTP API: jobs, schedules, runs and the queue. Clients match on the error texts. */
+#include "roles/master/metronome/api.h"
+
 #include <ctype.h>
 
 #include "gen/version.h"
@@ -758,7 +760,7 @@ static void metrics_get(struct http_req *r)
 
 #define BODY_MAX (1 * MIB)
 
-static const struct route routes[] = {
+const struct route metronome_routes[] = {
 	/* method  path                                  handler            permission           body max  help */
 	{ GET,     "/v1/jobs",                           jobs_list,         "metronome:list",    0,        "List jobs. ?embed=activeRuns,schedules,history,historySummary,missedRuns" },
 	{ POST,    "/v1/jobs",                           job_create,        "metronome:create",  BODY_MAX, "Create a job; 409 if the id is taken" },
@@ -803,7 +805,7 @@ static void pass_on(struct http_req *r)
 	if (!lead_now(m->lead, &f)) {
 		lead_wait(m->lead, r, pass_on, nobody_leads);
 	} else if (f.self) {                 /* this master became the leader */
-		http_routes_add(&own, routes, me);
+		http_routes_add(&own, metronome_routes, me);
 		http_routes_serve(&own, r);
 	} else if (http_req_header(r, VIA).p) {
 		http_reply_message(r, 400, "Prevent proxying already proxied request");
@@ -829,7 +831,7 @@ static const struct route *gate(void *arg, const struct http_req *r)
 
 void metronome_routes_add(struct http_routes *rs, struct metronome *me)
 {
-	http_routes_add(rs, routes, me);
+	http_routes_add(rs, metronome_routes, me);
 	rs->gate = gate;
 	rs->gate_arg = me;
 }
