@@ -298,7 +298,7 @@ $(eval $(call program,musl,linear,$(call parts,musl) $(call objects,musl,tests/l
 $(eval $(call program,musl,steps,$(call ours,musl) $(call objects,musl,tests/lib/steps_main.c)))
 $(B)/musl/steps: LDFLAGS_musl += $(shell sed -n "s/^STEP(\(.*\));$$/-Wl,--wrap=\1/p" tests/lib/steps_main.c)
 $(eval $(call program,musl,clock,$(call ours,musl) $(call objects,musl,tests/lib/clock_main.c)))
-$(B)/musl/clock: LDFLAGS_musl += -Wl,--wrap=time,--wrap=time_unix_us
+$(B)/musl/clock: LDFLAGS_musl += -Wl,--wrap=time,--wrap=time_unix_us,--wrap=loop_timer_start,--wrap=loop_timer_start_lazy
 $(foreach n,$(FUZZ),$(eval $(call program,fuzz,$(n),$(call parts,fuzz) $(call objects,fuzz,tests/fuzz/$(n).c))))
 $(foreach n,$(BENCH),$(eval $(call program,musl,bench/$(n),$(call parts,musl) $(call objects,musl,tests/bench/$(n).c))))
 

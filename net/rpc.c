@@ -40,6 +40,7 @@ struct rpc_peer {
 	bool opened;
 	bool said;                       /* something was sent since the last beat */
 	bool trusted;                    /* verified certificate, or a socket only we can reach */
+	bool master;                     /* the certificate is a master's */
 	bool broken;                     /* peer_fail is running */
 	bool closing;                    /* rpc_peer_close was called; freed when not busy */
 };
@@ -294,6 +295,9 @@ static int peer_may_call(const struct rpc_peer *p, const struct rpc_method *m, u
 			       "unknown RPC method %u; do both nodes run the same version?", number);
 	if (!p->trusted && !m->anonymous)
 		return err_set(e, E_UNAUTHORIZED, "RPC method %s needs a certificate of this cluster; join it first", m->name);
+	if (!p->master && m->masters_only)
+		return err_set(e, E_DENIED,
+			       "only masters may call %s; run the command as root on a master", m->name);
 	if (p->req_count >= LIMIT_RPC_CALLS)
 		return err_set(e, E_BUSY,
 			       "RPC method %s: %d calls are already pending on this connection",
@@ -403,8 +407,10 @@ static bool peer_is_trusted(const struct rpc_peer *p)
 
 static void peer_opened(struct rpc_peer *p)
 {
+	char name[256];
 	p->opened = true;
 	p->trusted = peer_is_trusted(p);
+	p->master = rpc_peer_name(p, name, sizeof name) && cstr_starts(name, "master/");
 	p->heard_us = loop_now_us(p->loop);
 	loop_timer_start_lazy(p->loop, &p->beat, BEAT_US, peer_on_beat);
 	p->busy++;

@@ -24,7 +24,13 @@ struct rpc_method {
 	 */
 	void (*fn)(struct rpc_peer *p, struct rpc_req *req, struct str payload);
 	bool anonymous;    /* allowed without a client certificate (joining) */
+	bool masters_only;
 };
+
+/* Each row of a method that is served over the network ends with one of these: who may call it. */
+#define RPC_ANYONE .anonymous = true
+#define RPC_NODES .anonymous = false         /* with a certificate of this cluster */
+#define RPC_MASTERS .masters_only = true     /* with one whose name begins with "master/" */
 
 struct rpc_handlers {
 	const struct rpc_method *methods;

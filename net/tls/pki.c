@@ -92,13 +92,12 @@ static void pki_time(int64_t unix_us, char out[16])
 
 /* Set the fields that root and leaf certificates share. */
 static int pki_begin(mbedtls_x509write_cert *w, const char *subject, const char *issuer, mbedtls_pk_context *subject_key,
-		     mbedtls_pk_context *issuer_key, int days)
+		     mbedtls_pk_context *issuer_key, int64_t from_us, int days)
 {
 	char from[16], to[16];
 	uint8_t serial[16];
-	int64_t now = time_unix_us();
-	pki_time(now - SKEW_US, from);
-	pki_time(now + days * DAY, to);
+	pki_time(from_us, from);
+	pki_time(time_unix_us() + days * DAY, to);
 	rnd_bytes(serial, sizeof serial);
 	serial[0] = (uint8_t)((serial[0] & 0x7f) | 0x40);      /* positive, and of fixed length */
 
@@ -145,7 +144,7 @@ int pki_ca_new(const char *name, char **out_cert_pem, char **out_key_pem, struct
 	if (code == 0)
 		code = pki_key_write(&key, &key_pem, e);
 	if (code == 0) {
-		int rc = pki_begin(&w, subject, subject, &key, &key, CA_DAYS);
+		int rc = pki_begin(&w, subject, subject, &key, &key, time_unix_us() - SKEW_US, CA_DAYS);
 		if (rc == 0)
 			rc = mbedtls_x509write_crt_set_basic_constraints(&w, 1, 0);
 		if (rc == 0)
@@ -221,13 +220,14 @@ static int signing_read(struct signing *s, const char *ca_cert_pem, const char *
 	return rc > 0 ? 0 : tls_err(e, E_CORRUPT, rc, "read the CA's name");
 }
 
-static int signing_sign(struct signing *s, const char *subject, int days, char **out_pem)
+static int signing_sign(struct signing *s, const char *subject, int64_t from_us, int days,
+			char **out_pem)
 {
 	mbedtls_asn1_sequence client = { .buf = { MBEDTLS_ASN1_OID, MBEDTLS_OID_SIZE(MBEDTLS_OID_CLIENT_AUTH),
 						  (unsigned char *)MBEDTLS_OID_CLIENT_AUTH } };
 	mbedtls_asn1_sequence server = { .buf = { MBEDTLS_ASN1_OID, MBEDTLS_OID_SIZE(MBEDTLS_OID_SERVER_AUTH),
 						  (unsigned char *)MBEDTLS_OID_SERVER_AUTH }, .next = &client };
-	int rc = pki_begin(&s->w, subject, s->issuer, &s->csr.pk, &s->ca_key, days);
+	int rc = pki_begin(&s->w, subject, s->issuer, &s->csr.pk, &s->ca_key, from_us, days);
 	if (rc == 0)
 		rc = mbedtls_x509write_crt_set_basic_constraints(&s->w, 0, -1);
 	if (rc == 0)
@@ -239,8 +239,9 @@ static int signing_sign(struct signing *s, const char *subject, int days, char *
 	return rc == 0 ? pki_finish(&s->w, out_pem) : rc;
 }
 
-int pki_sign(const char *ca_cert_pem, const char *ca_key_pem, const char *csr_pem, const char *common_name,
-	     const char *alt_names, int days, char **out_cert_pem, struct err *e)
+int pki_sign_since(const char *ca_cert_pem, const char *ca_key_pem, const char *csr_pem,
+		   const char *common_name, const char *alt_names, int64_t from_us, int days,
+		   char **out_cert_pem, struct err *e)
 {
 	char subject[NAME_BYTES * 3 + 4];
 	AUTO_FREE char *alt_text = alt_names ? xstrdup(alt_names) : NULL;
@@ -257,7 +258,7 @@ int pki_sign(const char *ca_cert_pem, const char *ca_key_pem, const char *csr_pe
 	if (code == 0 && alt_text)
 		code = alt_names_read(&s->alt, alt_text, e);
 	if (code == 0) {
-		int rc = signing_sign(s, subject, days, out_cert_pem);
+		int rc = signing_sign(s, subject, from_us, days, out_cert_pem);
 		if (rc != 0)
 			code = tls_err(e, E_IO, rc, "sign a certificate");
 	}
@@ -267,6 +268,13 @@ int pki_sign(const char *ca_cert_pem, const char *ca_key_pem, const char *csr_pe
 	mbedtls_x509_crt_free(&s->ca);
 	free(s);
 	return code;
+}
+
+int pki_sign(const char *ca_cert_pem, const char *ca_key_pem, const char *csr_pem, const char *common_name,
+	     const char *alt_names, int days, char **out_cert_pem, struct err *e)
+{
+	return pki_sign_since(ca_cert_pem, ca_key_pem, csr_pem, common_name, alt_names,
+			      time_unix_us() - SKEW_US, days, out_cert_pem, e);
 }
 
 int pki_cert_sha256(const char *cert_pem, uint8_t out[32], struct err *e)

@@ -20,6 +20,7 @@
 #include <mbedtls/x509_crt.h>
 #include <psa/crypto.h>
 
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/base/rnd.h"
 #include "net/base/str.h"
@@ -30,6 +31,7 @@
 #include "net/tls/ticket.h"
 
 #define SESSION_BYTES_MAX 1024           /* a session in our tickets, which has no certificate */
+#define EXPIRES_SOON_US (30 * DAY)
 #define PAGE ((size_t)4096)
 #define SEQUENCE_BYTES 8                 /* sequence number at the start of Mbed TLS' record buffers */
 
@@ -56,6 +58,7 @@ struct tls_ctx {
 	mbedtls_ssl_config conf;
 	mbedtls_x509_crt ca, own;
 	mbedtls_pk_context key;
+	char *cert_file;                 /* owned; may be NULL */
 	struct tls_cert *more;           /* owned; server certificates selected by SNI */
 	struct tls_cert *proofs;         /* owned; alpn_proof.h */
 	uint8_t ticket_secret[TICKET_SECRET_BYTES];      /* for servers that issue tickets */
@@ -396,6 +399,7 @@ int tls_ctx_new(const struct tls_config *c, struct tls_ctx **out, struct err *e)
 	t->refs = 1;
 	t->server = c->server;
 	t->verify = c->verify;
+	t->cert_file = c->cert_file ? xstrdup(c->cert_file) : NULL;
 	mbedtls_ssl_config_init(&t->conf);
 	mbedtls_x509_crt_init(&t->ca);
 	mbedtls_x509_crt_init(&t->own);
@@ -562,6 +566,7 @@ void tls_ctx_free(struct tls_ctx *t)
 		free(t->kept->session);
 	}
 	free(t->kept);
+	free(t->cert_file);
 	free(t);
 }
 
@@ -613,9 +618,33 @@ static int tls_set_server(struct tls_conn *c, const char *server)
 	return mbedtls_ssl_set_hostname(&c->ssl, NULL);
 }
 
+/*
+ * See tls_config.cert_file. Handshakes in progress are not disturbed: they refer to &t->own, and
+ * the key stays.
+ */
+static void tls_take_renewed(struct tls_ctx *t)
+{
+	AUTO_FREE char *pem = NULL;
+	struct err e;
+	mbedtls_x509_crt other;
+	int64_t end_us = t->cert_file ? tls_cert_end_us(&t->own) : INT64_MAX;
+	if (end_us > time_unix_us() + EXPIRES_SOON_US || file_read(t->cert_file, &pem, &e) != 0)
+		return;
+	mbedtls_x509_crt_init(&other);
+	if (tls_certs_parse(&other, pem) == 0 && !other.next && tls_cert_end_us(&other) > end_us &&
+	    mbedtls_pk_check_pair(&other.pk, &t->key, tls_random, NULL) == 0) {
+		mbedtls_x509_crt old = t->own;
+		t->own = other;
+		t->own.next = MOVE(old.next);    /* the CA */
+		other = old;
+	}
+	mbedtls_x509_crt_free(&other);
+}
+
 struct tls_conn *tls_conn_new(struct tls_ctx *ctx, int fd, const char *server_name, struct err *e)
 {
 	struct tls_conn *c = xcalloc(1, sizeof *c);
+	tls_take_renewed(ctx);
 	mbedtls_ssl_init(&c->ssl);
 	c->fd = fd;
 	c->ctx = ctx;

@@ -17,6 +17,11 @@ struct tls_config {
 	const char *ca_pem;             /* trusted roots; NULL: none (then pin or VERIFY_NONE) */
 	const char *cert_pem, *key_pem; /* own chain and key; NULL: none (clients) */
 	/*
+	 * Optional; copied. When the own certificate is about to expire, new connections look in
+	 * this file for a later one with the same key.
+	 */
+	const char *cert_file;
+	/*
 	 * Session resumption. A client with `resume` offers its newest session to every server.
 	 * With TLS 1.3, any of our servers that has the same ticket_secret (32 bytes; NULL: no
 	 * tickets) accepts the ticket, and neither side resends its certificate. The server still
@@ -54,6 +59,10 @@ int pki_csr_new(const char *key_pem, const char *common_name, char **out_csr_pem
 /* alt_names: comma-separated DNS names and IPs, may be NULL. days: validity. */
 int pki_sign(const char *ca_cert_pem, const char *ca_key_pem, const char *csr_pem, const char *common_name,
 	     const char *alt_names, int days, char **out_cert_pem, struct err *e);
+/* Like pki_sign, for a certificate that is valid from from_us until `days` from now. */
+int pki_sign_since(const char *ca_cert_pem, const char *ca_key_pem, const char *csr_pem,
+		   const char *common_name, const char *alt_names, int64_t from_us, int days,
+		   char **out_cert_pem, struct err *e);
 /* Read a certificate's common name and expiry time. */
 int pki_cert_read(const char *cert_pem, char *out_name, size_t name_size, int64_t *out_end_unix_us, struct err *e);
 int pki_cert_sha256(const char *cert_pem, uint8_t out[32], struct err *e);

@@ -432,17 +432,17 @@ static void on_agent_shutdown(struct rpc_peer *p, struct rpc_req *req UNUSED, st
 }
 
 static const struct rpc_method methods[] = {
-	{ .number = dcos_Method_AGENT_PING,         .name = "agent-ping",         .fn = on_ping },
-	{ .number = dcos_Method_TASK_LAUNCH,        .name = "task-launch",        .fn = on_launch },
-	{ .number = dcos_Method_TASK_KILL,          .name = "task-kill",          .fn = on_kill },
-	{ .number = dcos_Method_TASK_UPDATE_ACK,    .name = "task-update-ack",    .fn = on_ack },
-	{ .number = dcos_Method_FRAMEWORK_SHUTDOWN, .name = "framework-shutdown", .fn = on_framework_shutdown },
-	{ .number = dcos_Method_OPERATION_APPLY,    .name = "operation-apply",    .fn = operations_on_apply },
-	{ .number = dcos_Method_OPERATION_ACK,      .name = "operation-ack",      .fn = operations_on_ack },
-	{ .number = dcos_Method_FRAMEWORK_MESSAGE,  .name = "framework-message",  .fn = on_framework_message },
-	{ .number = dcos_Method_EXECUTOR_END,       .name = "executor-end",       .fn = on_executor_end },
-	{ .number = dcos_Method_AGENT_SHUTDOWN,     .name = "agent-shutdown",     .fn = on_agent_shutdown },
-	{ .number = dcos_Method_SERVICE_CONNECTION, .name = "service-connection", .fn = peer_on_service_connection },
+	{ dcos_Method_AGENT_PING,         "agent-ping",         on_ping,                    RPC_MASTERS },
+	{ dcos_Method_TASK_LAUNCH,        "task-launch",        on_launch,                  RPC_MASTERS },
+	{ dcos_Method_TASK_KILL,          "task-kill",          on_kill,                    RPC_MASTERS },
+	{ dcos_Method_TASK_UPDATE_ACK,    "task-update-ack",    on_ack,                     RPC_MASTERS },
+	{ dcos_Method_FRAMEWORK_SHUTDOWN, "framework-shutdown", on_framework_shutdown,      RPC_MASTERS },
+	{ dcos_Method_OPERATION_APPLY,    "operation-apply",    operations_on_apply,        RPC_MASTERS },
+	{ dcos_Method_OPERATION_ACK,      "operation-ack",      operations_on_ack,          RPC_MASTERS },
+	{ dcos_Method_FRAMEWORK_MESSAGE,  "framework-message",  on_framework_message,       RPC_MASTERS },
+	{ dcos_Method_EXECUTOR_END,       "executor-end",       on_executor_end,            RPC_MASTERS },
+	{ dcos_Method_AGENT_SHUTDOWN,     "agent-shutdown",     on_agent_shutdown,          RPC_MASTERS },
+	{ dcos_Method_SERVICE_CONNECTION, "service-connection", peer_on_service_connection, RPC_MASTERS },
 };
 
 static void follow(struct agent *a)

@@ -35,6 +35,7 @@
 #include "roles/master/zookeeper/tree.h"
 #include "roles/master/zookeeper/zoo_cfg.h"
 #include "roles/master/zookeeper/zookeeper.h"
+#include "roles/node/renewal.h"
 #include "roles/roles.h"
 #include "store/disk.h"
 
@@ -107,6 +108,7 @@ struct listeners {
 	struct http_routes mesos_routes, marathon_routes, metronome_routes, adminrouter_routes, exhibitor_routes;
 	struct http_server *mesos, *marathon, *metronome, *adminrouter, *exhibitor;
 	struct https *https;
+	struct renewal renewal;          /* of the certificate on the RPC port */
 	struct rpc_method methods[METHODS_MAX];
 	struct rpc_handlers handlers;
 	struct rpc_server *rpc;
@@ -133,12 +135,19 @@ static void on_who_leads(struct rpc_peer *p, struct rpc_req *req, struct str pay
 	lead_serve(m->lead, p, req, payload);
 }
 
+static void on_renew(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	struct master *m = rpc_peer_arg(p);
+	renewal_serve(&m->node, p, req, payload);
+}
+
 static const struct rpc_method master_methods[] = {
-	{ dcos_Method_VIEW_SUBSCRIBE, "view-subscribe", on_view_subscribe, false },
-	{ dcos_Method_VIEW_APPLIED,   "view-applied",   on_view_applied,   false },
-	{ dcos_Method_WHO_LEADS,      "who-leads",      on_who_leads,      false },
-	{ dcos_Method_BACKUP,         "backup",         backups_serve,     false },
-	{ dcos_Method_OVERLAY_KEY,    "overlay-key",    overlay_serve_key, false },
+	{ dcos_Method_VIEW_SUBSCRIBE,    "view-subscribe",    on_view_subscribe, RPC_NODES },
+	{ dcos_Method_VIEW_APPLIED,      "view-applied",      on_view_applied,   RPC_NODES },
+	{ dcos_Method_WHO_LEADS,         "who-leads",         on_who_leads,      RPC_NODES },
+	{ dcos_Method_BACKUP,            "backup",            backups_serve,     RPC_MASTERS },
+	{ dcos_Method_OVERLAY_KEY,       "overlay-key",       overlay_serve_key, RPC_NODES },
+	{ dcos_Method_CERTIFICATE_RENEW, "certificate-renew", on_renew,          RPC_NODES },
 };
 
 static void on_rpc_opened(struct rpc_peer *p)
@@ -278,6 +287,7 @@ static int listen_rpc(struct master *m, struct listeners *ls, struct err *e)
 	add_methods(ls, iam_rpc_methods, iam_rpc_method_count);
 	add_methods(ls, secret_rpc_methods, secret_rpc_method_count);
 	iam_drop_nodes(m->iam, drop_node);
+	renewal_start(&ls->renewal, &m->node, NULL);
 	int rc = sock_addr_parse(&a, m->node.ip, m->config.rpc_port, e);
 	return rc != 0 ? rc : rpc_listen(m->node.loop, &a, m->node.identity.server, &ls->handlers, m, &ls->rpc, e);
 }
@@ -502,6 +512,7 @@ static void stop(struct master *m, struct listeners *ls)
 	http_server_free(ls->metronome);
 	http_server_free(ls->marathon);
 	http_server_free(ls->mesos);
+	renewal_stop(&ls->renewal);
 	rpc_server_free(ls->rpc);
 	lead_free(m->lead);
 	backups_free(m->backups);

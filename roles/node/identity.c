@@ -33,7 +33,6 @@
 #include "roles/node/join_token.h"
 
 #define PEM_BYTES_MAX (64 * 1024)
-#define CERT_DAYS 3650
 #define AUTHORITY_NAME "dcos-node cluster "
 
 int identity_file_read(const char *path, char **out, struct err *e)
@@ -116,8 +115,10 @@ int identity_load(struct node *n, const char *prefix, struct err *e)
 	hex_encode(digest, sizeof(digest), id->fingerprint);
 	/* include the root for joining nodes that pin it */
 	AUTO_FREE char *chain = xasprintf("%s%s", id->cert_pem, id->ca_pem);
+	id->cert_file = identity_path(n, "cert.pem");
 	struct tls_config c = {
 		.tls13_only = true, .ca_pem = id->ca_pem, .cert_pem = chain, .key_pem = id->key_pem,
+		.cert_file = id->cert_file,
 	};
 	/*
 	 * Masters accept each other's session tickets, but as clients they never resume a session.
@@ -147,6 +148,7 @@ void identity_fini(struct identity *id)
 	tls_ctx_free(id->server);
 	tls_ctx_free(id->client);
 	free(id->cert_pem);
+	free(id->cert_file);
 	free(id->key_pem);
 	free(id->ca_pem);
 	free(id->token);
@@ -178,7 +180,7 @@ static int make_own(struct node *n, const char *ca_pem, const char *ca_key, stru
 	if (rc == 0)
 		rc = pki_csr_new(key, name, &csr, e);
 	if (rc == 0)
-		rc = pki_sign(ca_pem, ca_key, csr, name, n->ip, CERT_DAYS, &cert, e);
+		rc = pki_sign(ca_pem, ca_key, csr, name, n->ip, IDENTITY_DAYS, &cert, e);
 	if (rc == 0)
 		rc = identity_write(n, "key.pem", key, 0600, e);
 	return rc == 0 ? identity_write(n, "cert.pem", cert, 0644, e) : rc;
@@ -314,7 +316,7 @@ int identity_sign(struct node *n, struct rpc_peer *p, const char *prefix, const 
 		LOG(INFO, "a joining node connects from another address than it reports", "node=%s states=%s signed=%s", in->node,
 		    identity_name_ok(in->ip) ? in->ip : "?", ip);
 	AUTO_FREE char *name = xasprintf("%s%s", prefix, in->node);
-	return pki_sign(n->identity.ca_pem, ca_key, in->csr_pem, name, ip[0] ? ip : NULL, CERT_DAYS, out_cert, e);
+	return pki_sign(n->identity.ca_pem, ca_key, in->csr_pem, name, ip[0] ? ip : NULL, IDENTITY_DAYS, out_cert, e);
 }
 
 static int sign_node(struct node *n, struct rpc_peer *p, const dcos_JoinRequest *in, char **out_cert, struct err *e)

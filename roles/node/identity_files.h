@@ -4,6 +4,8 @@
 
 #include "roles/node/node.h"
 
+#define IDENTITY_DAYS 3650               /* lifetime of a node's certificate */
+
 /* Files of <state dir>/identity. */
 int identity_make_dir(struct node *n, struct err *e);
 bool identity_have(struct node *n, const char *name);

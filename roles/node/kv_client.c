@@ -185,7 +185,7 @@ struct kv_client *kv_client_new(const struct kv_client_config *config)
 	c->at = config->first % config->count;
 	if (c->config.attempt_us == 0)
 		c->config.attempt_us = ATTEMPT_US;
-	c->methods[0] = (struct rpc_method){ .number = dcos_Method_KV_EVENTS, .name = "kv-events", .fn = on_events };
+	c->methods[0] = (struct rpc_method){ dcos_Method_KV_EVENTS, "kv-events", on_events, RPC_MASTERS };
 	c->handlers = (struct rpc_handlers){ .methods = c->methods, .count = 1, .opened = on_open, .closed = on_closed };
 	buf_init(&c->payload, LIMIT_RPC_FRAME_BYTES);
 	return c;
@@ -256,8 +256,9 @@ int kv_client_identity(const char *state_dir, struct tls_ctx **out, struct err *
 		rc = read_pem(state_dir, "ca.pem", &ca, e);
 	if (rc != 0)
 		return rc;
+	AUTO_FREE char *file = xasprintf("%s/identity/cert.pem", state_dir);
 	struct tls_config c = {
-		.tls13_only = true, .verify = TLS_VERIFY_REQUIRED,
+		.tls13_only = true, .verify = TLS_VERIFY_REQUIRED, .cert_file = file,
 		.ca_pem = buf_cstr(&ca), .cert_pem = buf_cstr(&cert), .key_pem = buf_cstr(&key),
 	};
 	return tls_ctx_new(&c, out, e);

@@ -18,6 +18,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/leader_detector.h"
 #include "roles/node/presence.h"
+#include "roles/node/renewal.h"
 
 #define BACKOFF_MIN_US (5 * MSEC)
 #define BACKOFF_MAX_US SEC
@@ -42,6 +43,7 @@ struct leader_client {
 	struct rpc_peer *peer;
 	struct rpc_call ask;         /* while UP: the long poll for a leader change */
 	struct leader_detector *detector;    /* owned; NULL in a master, whose store reports elections */
+	struct renewal renewal;      /* unused in a master */
 	bool complained;
 	int64_t alone_since_us;      /* since when no leader is known; 0: one is */
 	bool all;                    /* masters only: subscribe to every table */
@@ -323,11 +325,16 @@ static struct leader_client *leader_new(struct node *n, const struct rpc_method 
 		l->ev = *ev;
 	for (size_t i = 0; i < count; i++)
 		l->methods[i] = methods[i];
-	l->methods[count] = (struct rpc_method){ .number = dcos_Method_VIEW_DELTA, .name = "view-delta", .fn = on_delta };
-	l->methods[count + 1] = (struct rpc_method){ .number = dcos_Method_VIEW_ASK, .name = "view-ask", .fn = on_view_ask };
+	l->methods[count] = (struct rpc_method){ dcos_Method_VIEW_DELTA, "view-delta", on_delta, RPC_MASTERS };
+	l->methods[count + 1] = (struct rpc_method){ dcos_Method_VIEW_ASK, "view-ask", on_view_ask, RPC_MASTERS };
 	l->handlers = (struct rpc_handlers){ .methods = l->methods, .count = count + 2, .opened = on_open, .closed = on_close };
 	loop_timer_start(n->loop, &l->retry, 0, on_retry);
 	return l;
+}
+
+static struct rpc_peer *peer_for_renewal(struct renewal *r)
+{
+	return leader_peer(container_of(r, struct leader_client, renewal));
 }
 
 struct leader_client *leader_start(struct node *n, const struct rpc_method *methods, size_t count,
@@ -335,6 +342,7 @@ struct leader_client *leader_start(struct node *n, const struct rpc_method *meth
 {
 	struct leader_client *l = leader_new(n, methods, count, ev, arg);
 	l->detector = leader_detector_new(n, on_other_leader, l);
+	renewal_start(&l->renewal, n, peer_for_renewal);
 	return l;
 }
 
@@ -353,6 +361,7 @@ void leader_stop(struct leader_client *l)
 		return;
 	end_trouble(l);
 	rpc_call_cancel(&l->ask);
+	renewal_stop(&l->renewal);
 	leader_detector_free(l->detector);
 	if (l->peer && l->node->view)
 		view_serve_closed(l->node->view, l->peer);

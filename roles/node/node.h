@@ -37,6 +37,7 @@ struct master_names;
 
 struct identity {
 	char *cert_pem, *key_pem, *ca_pem;
+	char *cert_file;             /* path of cert_pem, for tls_config */
 	struct tls_ctx *server;      /* RPC: TLS 1.3, client certificate optional (rpc.c refuses methods without one) */
 	struct tls_ctx *client;      /* RPC: TLS 1.3, own certificate, CA required */
 	char name[128];              /* common name: "node/<name>", "master/<name>" */

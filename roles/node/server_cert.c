@@ -33,7 +33,8 @@ int server_cert_of_node(struct node *n, struct tls_ctx **out, struct err *e)
 	int rc = identity_read(n, "cert.pem", &cert, e);
 	if (rc == 0)
 		rc = identity_read(n, "key.pem", &key, e);
-	struct tls_config c = { .server = true, .cert_pem = cert, .key_pem = key };
+	AUTO_FREE char *file = node_path(n, "identity/cert.pem");
+	struct tls_config c = { .server = true, .cert_pem = cert, .key_pem = key, .cert_file = file };
 	if (rc == 0)
 		rc = tls_ctx_new(&c, out, e);
 	if (key)

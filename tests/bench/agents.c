@@ -322,10 +322,10 @@ static void on_closed(struct rpc_peer *p, const struct err *e UNUSED)
 }
 
 static const struct rpc_method methods[] = {
-	{ .number = dcos_Method_AGENT_PING,      .name = "agent-ping",      .fn = on_ping },
-	{ .number = dcos_Method_TASK_LAUNCH,     .name = "task-launch",     .fn = on_launch },
-	{ .number = dcos_Method_TASK_KILL,       .name = "task-kill",       .fn = on_kill },
-	{ .number = dcos_Method_TASK_UPDATE_ACK, .name = "task-update-ack", .fn = on_ack },
+	{ .number = dcos_Method_AGENT_PING,      .name = "agent-ping",      .fn = on_ping, RPC_MASTERS },
+	{ .number = dcos_Method_TASK_LAUNCH,     .name = "task-launch",     .fn = on_launch, RPC_MASTERS },
+	{ .number = dcos_Method_TASK_KILL,       .name = "task-kill",       .fn = on_kill, RPC_MASTERS },
+	{ .number = dcos_Method_TASK_UPDATE_ACK, .name = "task-update-ack", .fn = on_ack, RPC_MASTERS },
 };
 static const struct rpc_handlers handlers = { .methods = methods, .count = ARRAY_LEN(methods), .opened = on_open, .closed = on_closed };
 

@@ -60,7 +60,7 @@ test_case 'what cannot be asked or written is said in one sentence, and leaves n
 	refused dcos-node backup --no-keys --state-dir "$WORK/none" "$WORK/file"
 	said "load the master identity from --state-dir '\''$WORK/none'\''"
 	refused dcos-node backup --no-keys --state-dir "$WORK/a1" "$WORK/file"
-	said "only masters may take a backup"
+	said "only masters may call backup; run the command as root on a master"
 	refused dcos-node backup --no-keys --state-dir "$WORK/m1" --masters 127.0.0.1:1 "$WORK/file"
 	said "127.0.0.1:1"
 	mkdir "$WORK/full-disk"

@@ -94,7 +94,7 @@ TEST(rpc_frame, an_error_comes_back_with_code_and_sentence_and_is_never_code_0)
 
 /* ---- Connections ---- */
 
-enum { ECHO = 1, FAILS, LATER, NOTE, JOIN, CLOSES, CALLS_BACK };
+enum { ECHO = 1, FAILS, LATER, NOTE, JOIN, CLOSES, CALLS_BACK, RULE };
 
 static struct loop *the_loop;
 static struct rpc_peer *left, *right;   /* right answers; left calls */
@@ -157,13 +157,14 @@ static void m_calls_back(struct rpc_peer *p, struct rpc_req *req, struct str pay
 }
 
 static const struct rpc_method methods[] = {
-	{ ECHO,       "ECHO",       m_echo,       false },
-	{ FAILS,      "FAILS",      m_fails,      false },
-	{ LATER,      "LATER",      m_later,      false },
-	{ NOTE,       "NOTE",       m_note,       false },
-	{ JOIN,       "JOIN",       m_echo,       true },
-	{ CLOSES,     "CLOSES",     m_closes,     false },
-	{ CALLS_BACK, "CALLS_BACK", m_calls_back, false },
+	{ ECHO,       "ECHO",       m_echo,       RPC_NODES },
+	{ FAILS,      "FAILS",      m_fails,      RPC_NODES },
+	{ LATER,      "LATER",      m_later,      RPC_NODES },
+	{ NOTE,       "NOTE",       m_note,       RPC_NODES },
+	{ JOIN,       "JOIN",       m_echo,       RPC_ANYONE },
+	{ RULE,       "RULE",       m_echo,       RPC_MASTERS },
+	{ CLOSES,     "CLOSES",     m_closes,     RPC_NODES },
+	{ CALLS_BACK, "CALLS_BACK", m_calls_back, RPC_NODES },
 };
 
 static char closed_text[512];
@@ -659,6 +660,28 @@ TEST(rpc, without_a_certificate_only_anonymous_methods_are_served)
 	TRUE(strstr(trace, "must not arrive") == NULL);
 	buf_fini(&b.reply);
 	end_tls();
+}
+
+TEST(rpc, a_method_serves_only_the_callers_that_its_row_declares)
+{
+	static const uint32_t asked[] = { JOIN, ECHO, RULE };
+	static const struct { const char *name; int codes[ARRAY_LEN(asked)]; } callers[] = {
+		{ NULL,          { 0, E_UNAUTHORIZED, E_UNAUTHORIZED } },
+		{ "node/a1",     { 0, 0,              E_DENIED } },
+		{ "node/master", { 0, 0,              E_DENIED } },
+		{ "master/m2",   { 0, 0,              0 } },
+	};
+	for (size_t c = 0; c < ARRAY_LEN(callers); c++) {
+		begin_tls(callers[c].name);
+		for (size_t m = 0; m < ARRAY_LEN(asked); m++) {
+			struct asked a;
+			ask(&a, "answered", asked[m], STR("x"), 30 * SEC);
+			run_until("answered");
+			EQ_INT(a.code, callers[c].codes[m]);
+			buf_fini(&a.reply);
+		}
+		end_tls();
+	}
 }
 
 TEST(rpc, without_a_certificate_a_frame_is_bounded_tightly)

@@ -8,7 +8,7 @@
 #include "roles/node/server_cert.h"
 
 #define RENEW_US (SERVER_CERT_DAYS / 3 * DAY)
-#define LOOK_US HOUR                     /* interval for reloading certificate files */
+#define LOOK_US HOUR                     /* also the interval for reloading certificate files */
 
 struct https {
 	struct master *master;               /* borrowed */
@@ -19,7 +19,7 @@ struct https {
 	struct tls_ctx *tls;
 	struct public_cert *public;          /* owned; NULL: ACME is off */
 	struct loop_timer timer;
-	int64_t made_us;
+	int64_t made_us;                     /* wall clock, as the certificate expires by it */
 };
 
 /* Create the TLS context. Our own certificate covers DC/OS' names and this machine's. */
@@ -48,7 +48,7 @@ static void renew(void *arg)
 		http_server_take_tls(h->others[i], fresh);
 	tls_ctx_free(h->tls);
 	h->tls = fresh;
-	h->made_us = loop_now_us(h->master->node.loop);
+	h->made_us = loop_unix_us(h->master->node.loop);
 }
 
 static void prove(void *arg, const char *cert_pem, const char *key_pem)
@@ -62,8 +62,9 @@ static void prove(void *arg, const char *cert_pem, const char *key_pem)
 static void on_timer(struct loop_timer *t)
 {
 	struct https *h = container_of(t, struct https, timer);
+	int64_t age_us = loop_unix_us(t->loop) - h->made_us;     /* negative: the clock was set back */
 	loop_timer_start(t->loop, t, LOOK_US, on_timer);
-	if (h->config.cert_file || loop_now_us(t->loop) - h->made_us >= RENEW_US)
+	if (h->config.cert_file || age_us < 0 || age_us >= RENEW_US)
 		renew(h);
 }
 
@@ -77,7 +78,7 @@ int https_listen(struct master *m, const struct http_routes *routes, const struc
 	if (!c->cert_file != !c->key_file)
 		return err_set(e, E_USAGE, "--tls-cert and --tls-key must be given together");
 	struct https *h = xcalloc(1, sizeof(*h));
-	*h = (struct https){ .master = m, .config = *c, .made_us = loop_now_us(m->node.loop) };
+	*h = (struct https){ .master = m, .config = *c, .made_us = loop_unix_us(m->node.loop) };
 	if (c->public.hosts && c->public.hosts[0])
 		h->public = public_cert_new(m, &c->public, renew, prove, h);
 	int rc = make_tls(h, &h->tls, e);

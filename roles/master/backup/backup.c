@@ -235,14 +235,6 @@ static int serve_piece(struct backups *b, struct rpc_peer *p, struct rpc_req *re
 	return 0;
 }
 
-static int check_asker(const struct rpc_peer *p, struct err *e)
-{
-	char name[128];
-	if (rpc_peer_name(p, name, sizeof(name)) && cstr_starts(name, "master/"))
-		return 0;
-	return err_set(e, E_DENIED, "only masters may take a backup; run it on one, with its --state-dir");
-}
-
 void backups_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct master *m = rpc_peer_arg(p);
@@ -251,9 +243,7 @@ void backups_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 	backup_Read in = { 0 };
 	if (!req)
 		return;
-	int rc = check_asker(p, &e);
-	if (rc == 0)
-		rc = pb_read(&a, backup_Read_fields, payload, &in, &e);
+	int rc = pb_read(&a, backup_Read_fields, payload, &in, &e);
 	if (rc == 0)
 		rc = in.begin ? begin(m->backups, p, req, in.keys, &e) : serve_piece(m->backups, p, req, in.offset, &e);
 	if (rc != 0) {

@@ -107,15 +107,8 @@ static void on_foreign(struct propose *p, struct str reply UNUSED, const struct 
 static void serve_change(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct master *m = rpc_peer_arg(p);
-	struct err e = { 0 };
-	char name[128];
 	if (!req)
 		return;
-	if (!rpc_peer_name(p, name, sizeof(name)) || !cstr_starts(name, "master/")) {
-		(void)err_set(&e, E_DENIED, "only masters may change users and permissions");
-		rpc_fail(req, &e);
-		return;
-	}
 	struct foreign *f = xcalloc(1, sizeof(*f));
 	f->req = req;
 	list_push(&m->iam->foreign, &f->link);
@@ -123,7 +116,7 @@ static void serve_change(struct rpc_peer *p, struct rpc_req *req, struct str pay
 }
 
 const struct rpc_method iam_rpc_methods[] = {
-	{ dcos_Method_IAM_CHANGE, "iam-change", serve_change, false },
+	{ dcos_Method_IAM_CHANGE, "iam-change", serve_change, RPC_MASTERS },
 };
 const size_t iam_rpc_method_count = ARRAY_LEN(iam_rpc_methods);
 

@@ -230,8 +230,8 @@ static void on_call(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 }
 
 const struct rpc_method keyval_rpc_methods[] = {
-	{ dcos_Method_KV_CALL,  "kv-call",  on_call,   false },
-	{ dcos_Method_KV_WATCH, "kv-watch", watch_rpc, false },
+	{ dcos_Method_KV_CALL,  "kv-call",  on_call,   RPC_NODES },
+	{ dcos_Method_KV_WATCH, "kv-watch", watch_rpc, RPC_NODES },
 };
 const size_t keyval_rpc_method_count = ARRAY_LEN(keyval_rpc_methods);
 

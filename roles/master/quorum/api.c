@@ -60,22 +60,9 @@ static void reply_message(struct rpc_req *req, const pb_msgdesc_t *desc, const v
 		rpc_reply(req, buf_view(&out));
 }
 
-static int check_master(struct rpc_peer *p, struct err *e)
+static int check_leads(const struct quorum *q, struct err *e)
 {
-	char name[128];
-	if (rpc_peer_name(p, name, sizeof(name)) && cstr_starts(name, "master/"))
-		return 0;
-	return err_set(e, E_DENIED, "only masters may ask this; run the command as root on a master");
-}
-
-/* Check that the peer is a master and that this master is the leader. */
-static int check_leads(struct rpc_peer *p, struct err *e)
-{
-	struct quorum *q = quorum_of(p);
-	int rc = check_master(p, e);
-	if (rc == 0 && !store_leads(q->m->store))
-		rc = err_set(e, E_NOTLEADER, "this master does not lead");
-	return rc;
+	return store_leads(q->m->store) ? 0 : err_set(e, E_NOTLEADER, "this master does not lead");
 }
 
 /* ---- members ---- */
@@ -113,14 +100,9 @@ static void serve_members(struct rpc_peer *p, struct rpc_req *req, struct str pa
 	struct quorum *q = quorum_of(p);
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct store_member all[STORE_MEMBERS_MAX];
-	struct err e = { 0 };
 	(void)payload;
 	if (!req)
 		return;
-	if (check_master(p, &e) != 0) {
-		rpc_fail(req, &e);
-		return;
-	}
 	const struct book *b = quorum_book(q);
 	size_t count = store_members(q->m->store, all);
 	uint64_t last = 0;
@@ -215,7 +197,7 @@ static void serve_remove(struct rpc_peer *p, struct rpc_req *req, struct str pay
 	struct err e = { 0 };
 	if (!req)
 		return;
-	int rc = check_leads(p, &e);
+	int rc = check_leads(q, &e);
 	if (rc == 0)
 		rc = find_target(q, payload, &target, &e);
 	if (rc == 0)
@@ -259,7 +241,7 @@ static void serve_transfer(struct rpc_peer *p, struct rpc_req *req, struct str p
 	struct err e = { 0 };
 	if (!req)
 		return;
-	int rc = check_leads(p, &e);
+	int rc = check_leads(q, &e);
 	if (rc == 0 && payload.len > 0)
 		rc = find_target(q, payload, &target, &e);
 	if (rc == 0 && payload.len > 0 && target.member_id == store_member_id(q->m->store))
@@ -311,7 +293,7 @@ static void serve_token(struct rpc_peer *p, struct rpc_req *req, struct str payl
 	struct err e = { 0 };
 	if (!req)
 		return;
-	if (check_leads(p, &e) != 0) {
+	if (check_leads(q, &e) != 0) {
 		rpc_fail(req, &e);
 		return;
 	}
@@ -329,18 +311,18 @@ void api_fini(struct quorum *q)
 }
 
 const struct rpc_method quorum_rpc_methods[] = {
-	{ dcos_Method_JOIN,            "join",            join_serve,         true },
-	{ dcos_Method_MASTER_HELLO,    "master-hello",    links_serve_hello,  false },
-	{ dcos_Method_MASTER_FRAME,    "master-frame",    links_serve_frame,  false },
-	{ dcos_Method_MASTER_SECRETS,  "master-secrets",  join_serve_secrets, false },
-	{ dcos_Method_MASTER_SUM_AT,   "master-sum-at",   sums_serve_at,      false },
-	{ dcos_Method_MASTER_SUMS,     "master-sums",     sums_serve_report,  false },
-	{ dcos_Method_MASTER_DIFFERS,  "master-differs",  sums_serve_differs, false },
-	{ dcos_Method_MASTER_TROUBLE,  "master-trouble",  trouble_serve,      false },
-	{ dcos_Method_MASTER_EXCLUDED, "master-excluded", excluded_serve,     false },
-	{ dcos_Method_MASTER_MEMBERS,  "master-members",  serve_members,  false },
-	{ dcos_Method_MASTER_REMOVE,   "master-remove",   serve_remove,   false },
-	{ dcos_Method_MASTER_TRANSFER, "master-transfer", serve_transfer, false },
-	{ dcos_Method_MASTER_TOKEN,    "master-token",    serve_token,    false },
+	{ dcos_Method_JOIN,            "join",            join_serve,         RPC_ANYONE },
+	{ dcos_Method_MASTER_HELLO,    "master-hello",    links_serve_hello,  RPC_MASTERS },
+	{ dcos_Method_MASTER_FRAME,    "master-frame",    links_serve_frame,  RPC_MASTERS },
+	{ dcos_Method_MASTER_SECRETS,  "master-secrets",  join_serve_secrets, RPC_MASTERS },
+	{ dcos_Method_MASTER_SUM_AT,   "master-sum-at",   sums_serve_at,      RPC_MASTERS },
+	{ dcos_Method_MASTER_SUMS,     "master-sums",     sums_serve_report,  RPC_MASTERS },
+	{ dcos_Method_MASTER_DIFFERS,  "master-differs",  sums_serve_differs, RPC_MASTERS },
+	{ dcos_Method_MASTER_TROUBLE,  "master-trouble",  trouble_serve,      RPC_MASTERS },
+	{ dcos_Method_MASTER_EXCLUDED, "master-excluded", excluded_serve,     RPC_MASTERS },
+	{ dcos_Method_MASTER_MEMBERS,  "master-members",  serve_members,      RPC_MASTERS },
+	{ dcos_Method_MASTER_REMOVE,   "master-remove",   serve_remove,       RPC_MASTERS },
+	{ dcos_Method_MASTER_TRANSFER, "master-transfer", serve_transfer,     RPC_MASTERS },
+	{ dcos_Method_MASTER_TOKEN,    "master-token",    serve_token,        RPC_MASTERS },
 };
 const size_t quorum_rpc_method_count = ARRAY_LEN(quorum_rpc_methods);

@@ -190,13 +190,13 @@ void join_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 void join_serve_secrets(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct quorum *q = quorum_of(p);
-	char name[128], fingerprint[RPC_FINGERPRINT];
+	char fingerprint[RPC_FINGERPRINT];
 	struct err e = { 0 };
 	(void)payload;
 	if (!req)
 		return;
 	const struct master_row *row = rpc_peer_fingerprint(p, fingerprint) ? book_find(quorum_book(q), fingerprint) : NULL;
-	if (row && !row->leaving && rpc_peer_name(p, name, sizeof(name)) && cstr_starts(name, "master/")) {
+	if (row && !row->leaving) {
 		LOG(INFO, "the CA's key goes to a new master", "name=%s key=%s", row->name, fingerprint);
 		identity_serve_secrets(&q->m->node, req);
 		return;

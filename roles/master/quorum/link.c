@@ -187,15 +187,9 @@ void links_serve_hello(struct rpc_peer *p, struct rpc_req *req, struct str paylo
 	struct quorum *q = quorum_of(p);
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
-	char name[128];
 	if (!req)
 		return;
-	bool master = rpc_peer_name(p, name, sizeof(name)) && cstr_starts(name, "master/");
-	int rc = master ? 0 : err_set(&e, E_DENIED, "its certificate is not a master's");
-	if (rc == 0 && !q->started)
-		rc = err_set(&e, E_BUSY, "starting");
-	if (rc == 0)
-		rc = write_hello(q, &out, &e);
+	int rc = q->started ? write_hello(q, &out, &e) : err_set(&e, E_BUSY, "starting");
 	if (rc == 0)
 		rc = greet(q, p, payload, false, &e);
 	if (rc == 0) {
@@ -500,12 +494,12 @@ bool links_full(void *ctx, uint64_t member, const char *address)
 /* ---- lifecycle ---- */
 
 static const struct rpc_method link_methods[] = {
-	{ dcos_Method_MASTER_FRAME,   "master-frame",   links_serve_frame,  false },
-	{ dcos_Method_MASTER_SUM_AT,  "master-sum-at",  sums_serve_at,      false },
-	{ dcos_Method_MASTER_SUMS,    "master-sums",    sums_serve_report,  false },
-	{ dcos_Method_MASTER_DIFFERS, "master-differs", sums_serve_differs, false },
-	{ dcos_Method_MASTER_TROUBLE, "master-trouble", trouble_serve,      false },
-	{ dcos_Method_MASTER_EXCLUDED, "master-excluded", excluded_serve,   false },
+	{ dcos_Method_MASTER_FRAME,   "master-frame",   links_serve_frame,  RPC_MASTERS },
+	{ dcos_Method_MASTER_SUM_AT,  "master-sum-at",  sums_serve_at,      RPC_MASTERS },
+	{ dcos_Method_MASTER_SUMS,    "master-sums",    sums_serve_report,  RPC_MASTERS },
+	{ dcos_Method_MASTER_DIFFERS, "master-differs", sums_serve_differs, RPC_MASTERS },
+	{ dcos_Method_MASTER_TROUBLE, "master-trouble", trouble_serve,      RPC_MASTERS },
+	{ dcos_Method_MASTER_EXCLUDED, "master-excluded", excluded_serve,   RPC_MASTERS },
 };
 
 void links_init(struct quorum *q)

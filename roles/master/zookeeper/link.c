@@ -54,15 +54,8 @@ typedef void serve_fn(struct zookeeper *zk, struct zk_foreign *f, struct str pay
 static void serve(struct rpc_peer *p, struct rpc_req *req, struct str payload, serve_fn *fn)
 {
 	struct master *m = rpc_peer_arg(p);
-	struct err e = { 0 };
-	char name[128];
 	if (!req)
 		return;
-	if (!rpc_peer_name(p, name, sizeof(name)) || !cstr_starts(name, "master/")) {
-		(void)err_set(&e, E_DENIED, "only masters may forward ZooKeeper requests");
-		rpc_fail(req, &e);
-		return;
-	}
 	struct asked_leader *a = xcalloc(1, sizeof(*a));
 	a->req = req;
 	fn(m->zookeeper, &a->foreign, payload, on_done);
@@ -90,8 +83,8 @@ static void on_change(struct rpc_peer *p, struct rpc_req *req, struct str payloa
 static void on_pulse(struct rpc_peer *p, struct rpc_req *req, struct str payload) { serve(p, req, payload, zk_serve_pulse); }
 
 const struct rpc_method zookeeper_rpc_methods[] = {
-	{ dcos_Method_ZOOKEEPER_CHANGE, "zookeeper-change", on_change, false },
-	{ dcos_Method_ZOOKEEPER_PULSE,  "zookeeper-pulse",  on_pulse,  false },
-	{ dcos_Method_SERVICE_CONNECTION, "service-connection", on_inquiry, false },
+	{ dcos_Method_ZOOKEEPER_CHANGE, "zookeeper-change", on_change, RPC_MASTERS },
+	{ dcos_Method_ZOOKEEPER_PULSE,  "zookeeper-pulse",  on_pulse,  RPC_MASTERS },
+	{ dcos_Method_SERVICE_CONNECTION, "service-connection", on_inquiry, RPC_MASTERS },
 };
 const size_t zookeeper_rpc_method_count = ARRAY_LEN(zookeeper_rpc_methods);

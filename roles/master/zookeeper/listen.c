@@ -141,7 +141,7 @@ static int secure_open(struct port *p, struct zookeeper *zk, uint16_t number, st
 {
 	const struct identity *id = &zk->master->node.identity;
 	struct tls_config c = { .server = true, .verify = TLS_VERIFY_OPTIONAL, .ca_pem = id->ca_pem, .cert_pem = id->cert_pem,
-				.key_pem = id->key_pem };
+				.key_pem = id->key_pem, .cert_file = id->cert_file };
 	int rc = tls_ctx_new(&c, &p->tls, e);
 	return rc == 0 ? port_open(p, zk, number, e) : rc;
 }

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: Apache-2.0
+"""access_rpc.py HOST PORT AGENT-IDENTITY MASTER-IDENTITY: calls every RPC method of a master without
+a certificate, with an agent's and with a master's, and compares the refusals with CALLERS.
+
+A method of proto/cluster.proto that CALLERS lacks fails, and so does a row of the source that does
+not declare its callers."""
+import glob
+import re
+import socket
+import ssl
+import struct
+import sys
+
+ANYONE, NODES, MASTERS, NOT_SERVED = "anyone", "nodes", "masters", "not served by masters"
+CALLERS = {
+    ANYONE: "JOIN",
+    NODES: """VIEW_SUBSCRIBE VIEW_APPLIED WHO_LEADS OVERLAY_KEY CERTIFICATE_RENEW KV_CALL KV_WATCH
+        AGENT_REGISTER AGENT_RESOURCES AGENT_LEAVE TASK_UPDATE TASK_OPEN FRAMEWORK_MESSAGE
+        EXECUTOR_EXITED OPERATION_UPDATE SECRETS_ASK""",
+    MASTERS: """BACKUP IAM_CHANGE ZOOKEEPER_CHANGE ZOOKEEPER_PULSE SERVICE_CONNECTION MASTER_HELLO
+        MASTER_FRAME MASTER_SECRETS MASTER_SUM_AT MASTER_SUMS MASTER_DIFFERS MASTER_TROUBLE
+        MASTER_EXCLUDED MASTER_MEMBERS MASTER_REMOVE MASTER_TRANSFER MASTER_TOKEN""",
+    NOT_SERVED: """METHOD_NONE VIEW_DELTA VIEW_ASK VIEW_ATTACH KV_EVENTS AGENT_PING AGENT_SHUTDOWN
+        TASK_LAUNCH TASK_KILL TASK_UPDATE_ACK FRAMEWORK_SHUTDOWN OPERATION_APPLY OPERATION_ACK
+        EXECUTOR_END EXECUTOR_REGISTER EXECUTOR_UPDATE EXECUTOR_OUTPUT EXECUTOR_LAUNCH EXECUTOR_KILL
+        EXECUTOR_UPDATE_ACK EXECUTOR_SHUTDOWN EXECUTOR_INPUT EXECUTOR_ATTACH EXECUTOR_SIGNAL
+        EXECUTOR_PLACE""",
+}
+NO_CERTIFICATE, NO_MASTER, UNKNOWN = "needs a certificate", "only masters may call", "unknown RPC method"
+REFUSALS = {  # without a certificate, to an agent, to a master
+    ANYONE: [None, None, None],
+    NODES: [NO_CERTIFICATE, None, None],
+    MASTERS: [NO_CERTIFICATE, NO_MASTER, None],
+    NOT_SERVED: [UNKNOWN, UNKNOWN, UNKNOWN],
+}
+CALL, REPLY, ERROR = 1, 2, 3
+HEAD = struct.Struct("<IBQI")  # length, kind, id, method: net/rpc_frame.h
+host, port, agent, master = sys.argv[1:]
+
+
+def refusal(identity, method):
+    """Why the method's row refuses this caller, or None if the call reaches its handler."""
+    tls = ssl.create_default_context(cafile=f"{master}/ca.pem")
+    if identity:
+        tls.load_cert_chain(f"{identity}/cert.pem", f"{identity}/key.pem")
+    with tls.wrap_socket(socket.create_connection((host, port), 60), server_hostname=host) as peer:
+        # Some handlers never answer. The second call is always refused, after the first was served.
+        peer.sendall(HEAD.pack(13, CALL, 1, method) + HEAD.pack(13, CALL, 2, 0))
+        frames = peer.makefile("rb")
+        while head := frames.read(HEAD.size):
+            length, kind, call, _ = HEAD.unpack(head)
+            text = frames.read(length - 13).decode(errors="replace")
+            if kind == ERROR and call == 1:
+                return next((r for r in (NO_CERTIFICATE, NO_MASTER, UNKNOWN) if r in text), None)
+            if kind in (REPLY, ERROR):
+                break
+    return None
+
+
+for file in glob.glob("roles/**/*.c", recursive=True):
+    for row in re.findall(r'\{ (?:\.number = )?dcos_Method_\w+, +(?:\.name = )?"[^}]*\}', open(file).read()):
+        local = "/supervisor" in file  # served on a Unix socket in the agent's state directory
+        assert local or re.search(r"RPC_(ANYONE|NODES|MASTERS) \}", row), f"{file}: {row} declares no callers"
+
+callers = {name: who for who, names in CALLERS.items() for name in names.split()}
+methods = re.search(r"^enum Method \{(.*?)^\}", open("proto/cluster.proto").read(), re.S | re.M)[1]
+for name, number in re.findall(r"^\t(\w+) = (\d+);", methods, re.M):
+    assert name in callers, f"{name} is missing in CALLERS"
+    got = [refusal(identity, int(number)) for identity in (None, agent, master)]
+    assert got == REFUSALS[callers.pop(name)], f"{name}: {got}"
+assert not callers, f"not in proto/cluster.proto: {callers}"

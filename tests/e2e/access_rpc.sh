@@ -1,0 +1,12 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Each RPC method serves only the callers that its row declares. The table is in access_rpc.py.
+. tests/lib/e2e.sh
+
+test_case 'a cluster' 'start_cluster --agents 1 --public-agents 0'
+e2e_cluster=1
+
+test_case 'every method is called without a certificate, by an agent and by a master' '
+	python3 tests/e2e/access_rpc.py 192.168.65.90 5060 "$WORK"/state/{a1,m1}/identity
+	dcos-node status --json --state-dir "$WORK/state" | jq -e "[.. | .restarts? // 0] | add == 0"
+'
