@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { journey, finish, accessible, narrow, pages, show, tabTo, wait, dcos, node, base } from './journey.mjs';
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).first().click();
@@ -377,6 +378,86 @@ journey('a log of a million lines: follow, search, colours and time range', asyn
 	await log.getByRole('button', { name: 'early' }).waitFor();
 	await page.getByText('1 line', { exact: true }).waitFor();
 	dcos('marathon', 'app', 'remove', '--force', 'million');
+});
+
+/* Runs an app that writes "start", and the numbers to 40,000 when write() is called. Its log rotates. */
+async function counter(page, name) {
+	const go = `${process.env.WORK}/${name}.go`;
+	const cmd = `echo start; until [ -e ${go} ]; do sleep 0.1; done; seq 40000; exec sleep 1000`;
+	const env = { CONTAINER_LOGGER_MAX_STDOUT_SIZE: '100KB' };
+	await page.request.post(base + '/service/marathon/v2/apps',
+		{ data: { id: name, cmd, env, mem: 32, cpus: 0.1 } });
+	await wait('it runs', () => JSON.parse(dcos('marathon', 'app', 'show', name)).tasksRunning === 1);
+	return () => fs.writeFileSync(go, '');
+}
+const logLine = (page, text) => page.getByRole('log').getByText(text, { exact: true });
+
+journey("a service's log keeps every line of a burst, across rotations", async page => {
+	const write = await counter(page, 'burst');
+	await show(page, 'services/detail/%2Fburst/log');
+	await page.getByRole('log').getByText('start').waitFor();
+	write();
+	await page.getByRole('log').getByText('40000').waitFor();
+	const [saved] = await Promise.all([page.waitForEvent('download'), press(page, 'Download')]);
+	const numbers = fs.readFileSync(await saved.path(), 'utf8').match(/\d+$/gm).map(Number);
+	assert.deepEqual([numbers.length, numbers.findIndex((n, i) => n !== 20001 + i)], [20000, -1]);
+	dcos('marathon', 'app', 'remove', '--force', 'burst');
+});
+
+journey("a task's log reads on from its oldest file to the newest", async page => {
+	const write = await counter(page, 'rotated');
+	await show(page, 'tasks?find=rotated.');
+	await page.getByRole('link', { name: /^Log of/ }).first().click();
+	await logLine(page, 'start').waitFor();
+	write();
+	await logLine(page, '40000').waitFor();
+	await press(page, 'Oldest');
+	await logLine(page, 'start').waitFor();
+	await wait('the newest line comes', async () => {
+		await page.getByRole('log').evaluate(box => { box.scrollTop = box.scrollHeight; });
+		return logLine(page, '40000').isVisible();
+	}, 20);
+	const height = await page.locator('.lines > div').evaluate(all => all.offsetHeight);
+	assert.equal(height / 18, 40001);
+	dcos('marathon', 'app', 'remove', '--force', 'rotated');
+});
+
+journey('"uris" of a pasted definition stay in the editor', async page => {
+	const uris = ['file:///etc/hostname'], text = page.getByLabel('Definition as JSON');
+	await show(page, 'services/create');
+	await page.getByRole('tab', { name: 'JSON' }).click();
+	await text.fill(JSON.stringify({ id: '/uris', cmd: 'true', instances: 0, uris }));
+	for (const name of ['Form', 'JSON']) await page.getByRole('tab', { name }).click();
+	await text.press('Control+End');
+	await text.press('Space');
+	await press(page, 'Run service');
+	await page.getByRole('link', { name: 'Configuration' }).click();
+	const shown = JSON.parse(await page.getByLabel('Definition', { exact: true }).textContent());
+	assert.deepEqual([shown.fetch?.map(f => f.uri), shown.uris], [uris, undefined]);
+	dcos('marathon', 'app', 'remove', '--force', 'uris');
+});
+
+journey('dialogs close when the address changes', async page => {
+	dcos('security', 'secrets', 'create', '--value', 'hush', 'left');
+	for (const opens of ['left', 'New secret…', 'Search Ctrl K']) {
+		await show(page, 'nodes');
+		await show(page, 'secrets');
+		await press(page, opens);
+		await page.getByRole('dialog').waitFor();
+		await page.goBack();
+		await page.getByRole('dialog').waitFor({ state: 'detached' });
+	}
+	dcos('security', 'secrets', 'delete', 'left');
+});
+
+journey("the bar of a deployment's running step is not full", async page => {
+	const path = base + '/service/marathon/v2/apps/stuck';
+	await page.request.put(path, { data: { cmd: 'true', cpus: 999 } });
+	await show(page, 'services/detail/%2Fstuck');
+	const [track, filled] = await page.locator('.steps .busy').evaluate(step =>
+		[step.offsetWidth, parseFloat(getComputedStyle(step, '::before').width)]);
+	assert.ok(filled > 0 && filled < track / 2);
+	await page.request.delete(path + '?force=true');
 });
 
 journey('the table and the map show 1,000 nodes', async page => {

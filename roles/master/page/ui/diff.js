@@ -3,8 +3,13 @@
 import { html, count } from './lib.js';
 
 /* What Marathon adds to a definition, and nobody writes. */
-const hidden = new Set(['version', 'versionInfo', 'tasksStaged', 'tasksRunning', 'tasksHealthy', 'tasksUnhealthy', 'deployments', 'tasks', 'uris', 'fetch', 'waitingFor', 'waitingForReason', 'failing', 'warnings', 'lastTaskFailure']);
-const plain = spec => Object.fromEntries(Object.entries(spec || {}).filter(([k, v]) => !hidden.has(k) || (k === 'fetch' && v?.length)));
+const hidden = new Set(['version', 'versionInfo', 'tasksStaged', 'tasksRunning', 'tasksHealthy', 'tasksUnhealthy', 'deployments', 'tasks', 'waitingFor', 'waitingForReason', 'failing', 'warnings', 'lastTaskFailure']);
+/* Marathon repeats "fetch" as "uris". Other "uris" are the user's. */
+const isRepeated = ({ uris, fetch }) =>
+	JSON.stringify(uris) === JSON.stringify(Array.isArray(fetch) ? fetch.map(f => f?.uri) : []);
+const isShown = (spec, key) => key === 'uris' ? !isRepeated(spec)
+	: key === 'fetch' ? spec.fetch?.length !== 0 : !hidden.has(key);
+const plain = spec => Object.fromEntries(Object.entries(spec || {}).filter(([k]) => isShown(spec, k)));
 export const asText = spec => JSON.stringify(plain(spec), null, 2);
 
 const words = { cmd: 'command', args: 'arguments', cpus: 'CPUs', mem: 'memory', healthChecks: 'health checks', portDefinitions: 'ports', constraints: 'placement', upgradeStrategy: 'replacement of instances', containers: 'containers' };

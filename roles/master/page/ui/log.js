@@ -9,6 +9,8 @@ import { send, get, ApiError } from './api.js';
 
 const PIECE = 262144;                      /* bytes read at once */
 const KEPT_LINES = 400000, FOUND_MAX = 20000, LINE_MAX = 4000, AHEAD = 20000;
+const WAIT_SEC = 20;                       /* one request waits this long for new lines */
+const SHORT = 16000, BATCH_MS = 100;       /* after fewer characters, let more lines gather */
 const LINE = 18;                           /* pixels, as in style.css */
 
 /* ---- text with the colours of terminals ---- */
@@ -71,7 +73,7 @@ async function files(agent, path) {
 /* Lines of a range that grows at both ends. */
 class Part {
 	/* older: files before the one that the range begins in, as they were called then */
-	constructor(agent, file, older) { Object.assign(this, { agent, file, older, lines: [], from: 0, to: 0, rest: '', abort: new AbortController(), wanted: Infinity, wake: null }); }
+	constructor(agent, file, older) { Object.assign(this, { agent, file, older, lines: [], from: 0, caughtUp: false, rest: '', abort: new AbortController(), wanted: Infinity, wake: null }); }
 
 	/* How many lines somebody may see soon; more are read when that has grown. */
 	want(count) { this.wanted = count; this.wake?.(); }
@@ -121,26 +123,40 @@ class Part {
 	close() { this.abort.abort(); this.wake?.(); }
 }
 
-/* From part.to on, through all rotations. */
-async function follow(part, changed, say) {
-	const signal = part.abort.signal, decoder = new TextDecoder(), path = part.file.path;
-	while (!signal.aborted) {
+/*
+ * The text of a log after `at`, { offset, file }, which moves on; '' if none comes within
+ * `seconds`. The agent finds the file by that id after a rotation, and continues with the next one.
+ */
+export async function readOn(agent, path, at, seconds, signal) {
+	const query = `&offset=${at.offset}&follow=${seconds}${at.file ? '&file=' + at.file : ''}`;
+	const { data, next, file } = await get(url(agent, 'read', path, query), { signal });
+	Object.assign(at, { offset: next, file });
+	return data;
+}
+
+const pause = ms => new Promise(done => setTimeout(done, ms));
+
+/* Read from `offset` of `first`, which may be a rotated file, through all later ones. */
+async function follow(part, first, offset, changed, say) {
+	const { agent, path, abort: { signal } } = part, at = { offset };
+	for (let connected = false; !signal.aborted;)
 		try {
-			const answer = await send('GET', url(part.agent, 'follow', path, '&offset=' + part.to), undefined, {}, { signal }), reader = answer.body.getReader();
-			say('good', 'following');
-			for (let piece; !(piece = await reader.read()).done;) {
-				part.to += piece.value.length;
-				part.add(decoder.decode(piece.value, { stream: true }));
-				changed();
-				await part.room();
-			}
+			const seconds = connected && part.caughtUp ? WAIT_SEC : 0;
+			const text = await readOn(agent, at.file ? path : first.path, at, seconds, signal);
+			if (!connected) say('good', 'following');
+			connected = true;
+			part.caughtUp = !text;
+			part.add(text);
+			changed();
+			await part.room();
+			if (text.length < SHORT) await pause(BATCH_MS);
 		} catch (e) {
 			if (signal.aborted) return;
 			if (e.status === 404 || e.status === 400) { say('idle', 'the file no longer exists'); return; }
+			connected = false;
+			say('wait', 'reconnecting');
+			await pause(2000);
 		}
-		say('wait', 'reconnecting');
-		await new Promise(done => setTimeout(done, 2000));
-	}
 }
 
 /* Where lines begin and end that `probe` finds something in; without one: all lines. */
@@ -223,14 +239,14 @@ export function Log({ agent, path, name, ended }) {
 		try {
 			const all = await files(agent, path), at = where === 'start' ? all.length - 1 : where ? find(all, where.file) : 0;
 			if (at < 0) throw new ApiError(404, 'that part of the log has been deleted');
-			Object.assign(p, { path, file: all[at], older: all.slice(at + 1), end: all[at].size });
-			p.from = p.to = where === 'start' ? 0 : where ? where.offset : all[0].size;
+			Object.assign(p, { path, file: all[at], older: all.slice(at + 1) });
+			const offset = p.from = where === 'start' ? 0 : where ? where.offset : all[0].size;
 			const before = where === 'start' ? 0 : await p.earlier();
 			if (p !== part.current) return;
 			atEnd.current = !where;
 			p.want(where ? before + AHEAD : Infinity);
 			changed();
-			follow(p, changed, say);
+			follow(p, all[at], offset, changed, say);
 			target.current = where ? Math.max(0, before - 8) : null;
 			asked.current = !!where;
 		} catch (e) {
@@ -264,7 +280,7 @@ export function Log({ agent, path, name, ended }) {
 	if (!hits && p?.rest && last === total) shown.push(p.rest);
 	useLayoutEffect(() => {
 		if (hits || !box.current) return;
-		if (target.current !== null && (total > target.current + 60 || (total > target.current && p.to >= p.end))) {
+		if (target.current !== null && (total > target.current + 60 || (total > target.current && p.caughtUp))) {
 			box.current.scrollTop = target.current * LINE;
 			target.current = null;
 			asked.current = false;

@@ -4,7 +4,7 @@ import { html, useState, useMemo, useRef, useEffect } from './lib.js';
 import { rows, cluster, appState, nodeState, taskState, nodeName } from './live.js';
 import { get, cosmos } from './api.js';
 import { go } from './router.js';
-import { Dialog, open, copyText, toast } from './parts.js';
+import { PageDialog, open, copyText, toast } from './parts.js';
 import { views } from './views.js';
 import { appActions, groupActions, taskActions, rollBack, mayNotRollBack } from './actions.js';
 import { mayNotCreate, mayNotDo, secretNames } from './access.js';
@@ -110,7 +110,7 @@ function Palette({ close }) {
 		if (e.key === 'Enter') { e.preventDefault(); run(found[at]); }
 	};
 	return html`
-		<${Dialog} title="Search" onClose=${close}>
+		<${PageDialog} title="Search" onClose=${close}>
 			<input autofocus role="combobox" aria-expanded="true" aria-controls="found" aria-activedescendant=${found[at] && 'found-' + at} aria-label="A page, service, task, node or action"
 				placeholder="A page, service, task, node or action" autocomplete="off" spellcheck=${false} value=${typed} onInput=${e => { type(e.target.value); set(0); }} onKeyDown=${keys} />
 			<ul id="found" class="found" role="listbox" aria-label="Results" ref=${list}>${found.map((one, i) => html`

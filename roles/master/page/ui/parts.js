@@ -114,6 +114,16 @@ export function Dialog({ title, onClose, children, wide }) {
 		</dialog>`;
 }
 
+/* A dialog that closes when the user leaves the page behind it. */
+export function PageDialog(props) {
+	useLayoutEffect(() => {
+		const at = location.hash, left = () => { if (location.hash !== at) props.onClose(); };
+		addEventListener('hashchange', left);
+		return () => removeEventListener('hashchange', left);
+	}, []);
+	return html`<${Dialog} ...${props} />`;
+}
+
 /* Show a dialog that belongs to no view: open(close => vnode). */
 export function open(make) {
 	const place = document.createElement('div');
@@ -175,9 +185,8 @@ function Locked({ change }) {
 /* A question with one way to say yes. run() may fail: its error is shown, and the dialog stays. */
 export function Ask({ title, text, yes, danger, run, close, children, fields }) {
 	const change = useChange(run, close);
-	useEffect(() => { addEventListener('hashchange', close); return () => removeEventListener('hashchange', close); }, []);       /* it is about another page */
 	return html`
-		<${Dialog} title=${title} onClose=${close}>
+		<${PageDialog} title=${title} onClose=${close}>
 			<form onSubmit=${change.submit}>
 				${text && html`<p>${text}</p>`}
 				${children}

@@ -4,7 +4,7 @@ import { html, useState, useMemo, byText, count, store } from '../lib.js';
 import { cosmos } from '../api.js';
 import { rows, useLive, appState } from '../live.js';
 import { link, go, amend } from '../router.js';
-import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, Dialog, toast, fits, open, Ask, Act, State } from '../parts.js';
+import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, PageDialog, toast, fits, open, Ask, Act, State } from '../parts.js';
 import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Table } from '../table.js';
 import { Lost } from '../actions.js';
@@ -108,7 +108,7 @@ const putText = (o, [key, ...rest], value) => ({ ...o, [key]: rest.length > 0 ? 
 const Notes = ({ text }) => text && html`<p class="hint notes">${text.split(/(https?:\/\/[^\s)]+)/).map((part, i) => i % 2 ? html`<a href=${part} target="_blank" rel="noreferrer">${part}</a>` : part)}</p>`;
 
 const installed = (p, appId, notes) => open(close => html`
-	<${Dialog} title="${p.name} is being installed" onClose=${close}>
+	<${PageDialog} title="${p.name} is being installed" onClose=${close}>
 		<${Notes} text=${notes || 'The service is starting.'} />
 		<div class="buttons"><button onClick=${close}>Close</button><button class="primary" autofocus onClick=${() => { close(); go('services', 'detail', appId); }}>Show the service</button></div>
 	<//>`);
@@ -196,7 +196,7 @@ function Package({ name, query }) {
 			const { results = [] } = await cosmos('package/uninstall', { packageName: name, appId }), notes = results.map(r => r.postUninstallNotes).filter(Boolean).join('\n');
 			toast(`${appId} is being uninstalled`);
 			state.again();
-			if (notes) open(shut => html`<${Dialog} title="${appId} is being uninstalled" onClose=${shut}><${Notes} text=${notes} /><div class="buttons"><button class="primary" autofocus onClick=${shut}>Close</button></div><//>`);
+			if (notes) open(shut => html`<${PageDialog} title="${appId} is being uninstalled" onClose=${shut}><${Notes} text=${notes} /><div class="buttons"><button class="primary" autofocus onClick=${shut}>Close</button></div><//>`);
 		}}><${Lost} id=${appId} uninstalls /><//>`);
 	return html`
 		<${Page} title=${name} path=${[['Catalogue', '#/catalog']]} actions=${state.value?.versions.length > 1 && html`<label class="check">Version

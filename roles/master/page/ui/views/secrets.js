@@ -2,7 +2,7 @@
 /* Secrets: their names are listed; a value is fetched only when somebody asks to see it. */
 import { html, useState, byText, bytes } from '../lib.js';
 import { get, call, send, marathon, secretPath } from '../api.js';
-import { Page, Loaded, useLoad, Menu, Act, Copy, open, Ask, Dialog, toast } from '../parts.js';
+import { Page, Loaded, useLoad, Menu, Act, Copy, open, Ask, PageDialog, toast } from '../parts.js';
 import { mayNot, mayNotCreate, secretNames } from '../access.js';
 import { Table } from '../table.js';
 
@@ -50,11 +50,11 @@ async function read(name) {
 
 function Show({ name, close }) {
 	const secret = useLoad(() => read(name), [name]), [shown, show] = useState(false);
-	if (secret.value?.size) return html`<${Dialog} title=${name} onClose=${close}>
+	if (secret.value?.size) return html`<${PageDialog} title=${name} onClose=${close}>
 		<p>This secret is a binary file of ${bytes(secret.value.size)}.</p>
 		<div class="buttons"><button onClick=${close}>Close</button><a class="primary"
 			href=${secretPath(name)} download=${name.split('/').at(-1)}>Download</a></div><//>`;
-	return html`<${Dialog} title=${name} onClose=${close}>
+	return html`<${PageDialog} title=${name} onClose=${close}>
 		<${Loaded} from=${secret}>${s => html`<div class="between"><pre class="code" tabindex="0" aria-label="Value">${shown ? s.value : '••••••••'}</pre><${Copy} text=${s.value} what="the value" /></div>`}<//>
 		<div class="buttons"><button onClick=${close}>Close</button><button class="primary" autofocus onClick=${() => show(!shown)}>${shown ? 'Hide value' : 'Show value'}</button></div><//>`;
 }

@@ -8,25 +8,31 @@ import { send } from '../api.js';
 import { rows, instanceOf, isLost } from '../live.js';
 import { link } from '../router.js';
 import { filesUrl } from '../reasons.js';
-import { coloured, rank, timeOf } from '../log.js';
+import { coloured, rank, readOn, timeOf } from '../log.js';
 
-const INSTANCES = 20, ENDED = 3, FIRST_BYTES = 16384, READ_BYTES = 262144, KEPT_LINES = 20000, PAUSE_MS = 2000;
+const INSTANCES = 20, ENDED = 3, FIRST_BYTES = 16384, KEPT_LINES = 20000, PAUSE_MS = 2000;
+const READS_MAX = 16;                      /* of one file in one round; each has at most 64 KB */
 const AT_ONCE = 3, PATIENCE_MS = 5000;      /* an agent that hangs must not hold up the others */
 const LINE = 18;                           /* pixels, as in style.css */
 
 const get = async url => (await send('GET', url, undefined, {}, { signal: AbortSignal.timeout(PATIENCE_MS) })).json();
 
-/* New lines of one file, whose place is remembered in `at`: { offset, rest } */
-async function grown(t, file, at) {
-	if (at.offset === undefined) Object.assign(at, { offset: Math.max(0, file.size - FIRST_BYTES), rest: '', whole: file.size <= FIRST_BYTES });
-	if (file.size < at.offset) Object.assign(at, { offset: 0, rest: '' });        /* it was rotated */
-	if (file.size === at.offset) return [];
-	const length = Math.min(READ_BYTES, file.size - at.offset), { data } = await get(`${filesUrl(t, 'read', file.path)}&offset=${at.offset}&length=${length}`);
-	at.offset += length;
-	const lines = (at.rest + data).split('\n');
-	at.rest = lines.pop();
-	if (!at.whole) lines.shift();                /* reading began within it */
-	at.whole = true;
+/* New lines of one file, whose place is remembered in `at`: { offset, file, rest, whole } */
+async function grown(t, { path, size }, at) {
+	if (at.offset === undefined)
+		Object.assign(at, { offset: Math.max(0, size - FIRST_BYTES), rest: '', whole: size <= FIRST_BYTES });
+	const rotated = size < at.offset;
+	for (let n = 0; n < READS_MAX && (rotated || at.offset < size); n++) {
+		const text = await readOn(t.agent, path, at, 0, AbortSignal.timeout(PATIENCE_MS));
+		if (!text) break;
+		at.rest += text;                     /* kept if the next request fails */
+	}
+	const lines = at.rest.split('\n');
+	at.rest = t.ended && lines.at(-1) ? '' : lines.pop();
+	if (lines.length > 0 && !at.whole) {         /* reading began within the first line */
+		lines.shift();
+		at.whole = true;
+	}
 	return lines;
 }
 
