@@ -18,12 +18,25 @@ static void reject_summary(struct jw *w, const char *key, const int64_t *decline
 	jw_end(w);
 }
 
+/*
+ * "lastUnusedOffers" lists unsuitable agents even if none has made an offer yet, as during a launch
+ * delay. The counts must include them: dcos-ui crashes if it gets that list with a count of 0.
+ */
+static int64_t not_offered(const struct launch_stats *st, const struct survey *s)
+{
+	int64_t unsuitable = 0;
+	for (unsigned r = 0; r < REJECT_COUNT; r++)
+		unsuitable += s->rejected[r];
+	return MAX(unsuitable - st->unused, (int64_t)0);
+}
+
 static void offers_summary(struct jw *w, const struct app *app, const struct survey *s)
 {
 	const struct launch_stats *st = &app->stats;
+	int64_t more = not_offered(st, s);
 	jw_obj(w, "processedOffersSummary");
-	jw_int(w, "processedOffersCount", st->processed);
-	jw_int(w, "unusedOffersCount", st->unused);
+	jw_int(w, "processedOffersCount", st->processed + more);
+	jw_int(w, "unusedOffersCount", st->unused + more);
 	if (st->last_unused_us)
 		jw_time(w, "lastUnusedOfferAt", st->last_unused_us);
 	if (st->last_used_us)
