@@ -56,8 +56,9 @@ WARN = -Wall -Wextra -Wshadow -Wvla
 WARN_STRICT = -Wconversion                   # in net/ and store/
 # Folders whose code runs seldom are optimized for size, which saves an eighth of them. A changed list needs `make clean`.
 SMALL = $(addprefix roles/,cli/% doctor/% install/% terminal/% agent/container_cli/% agent/host/% \
-	agent/fetch/% agent/image/% agent/network/% master/backup/% master/cosmos/% \
-	master/exhibitor/% master/iam/% master/metronome/% master/quorum/%)
+	agent/api/% agent/fetch/% agent/image/% agent/nested/% agent/network/% registry/% \
+	master/backup/% master/cosmos/% master/exhibitor/% master/iam/% master/metronome/% \
+	master/overlay/% master/quorum/% master/secrets/% master/marathon/definition/%)
 SMALL_musl = -Os
 MBEDTLS_CONFIG = -DMBEDTLS_USER_CONFIG_FILE="net/tls/mbedtls_config.h"
 DEFS = -D_GNU_SOURCE -DPB_FIELD_32BIT -DPB_ENABLE_MALLOC -DPB_SYSTEM_HEADER='"net/protobuf/pb_alloc.h"'
