@@ -101,7 +101,7 @@ static void get_component(struct http_req *r)
 		http_reply_message(r, 404, "no component '%s' logs on this node", name);
 }
 
-static const struct route log_routes[] = {
+const struct route log_routes[] = {
 	/* method path                   handler         permission  body help */
 	{ GET, "/v2/component",          get_components, "logs:read", 0, "List the components that log on this node; with ?skip= ?limit= ?cursor= ?filter=FIELD:VALUE, their entries" },
 	{ GET, "/v2/component/{name}",   get_component,  "logs:read", 0, "Last lines of a component (?skip=-N), followed with Accept: text/event-stream; or entries of a unit, e.g. dcos-marathon.service" },

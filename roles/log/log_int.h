@@ -71,7 +71,7 @@ struct logs {
 };
 
 extern const struct route metrics_routes[], scrape_routes[], health_routes[], usage_routes[], search_routes[], task_log_routes[], node_facts_routes[],
-			  bundle_routes[], checks_routes[];      /* arg: struct logs */
+			  bundle_routes[], checks_routes[], log_routes[];      /* arg: struct logs */
 
 /* ---- node_agent.c ---- */
 /*

@@ -52,7 +52,7 @@ static const struct { const char *name; const struct route *rows; bool front; } 
 	INNER(agent_routes), INNER(files_routes), INNER(statsd_routes),
 	/* the roles of all nodes */
 	INNER(agent_router_routes), INNER(bundle_routes), INNER(checks_routes), INNER(edge_feed_routes),
-	INNER(health_routes), INNER(journal_routes), INNER(lb_routes),
+	INNER(health_routes), INNER(journal_routes), INNER(lb_routes), INNER(log_routes),
 	INNER(mesos_dns_routes), INNER(metrics_routes), INNER(node_facts_routes), INNER(registry_routes),
 	INNER(scrape_routes), INNER(search_routes), INNER(task_log_routes), INNER(usage_routes),
 };
@@ -64,7 +64,6 @@ static const char *const other_tables[] = {
 	"roles/install/supervisor.c:routes",                         /* a Unix socket */
 	"roles/install/web/web.c:routes",                            /* before there is a cluster */
 	"roles/lb/edge/stats.c:stats_routes",                        /* a task, as Marathon-LB */
-	"roles/log/log.c:log_routes",
 	"roles/master/adminrouter/adminrouter.c:agent_permissions",  /* is not served */
 };
 
