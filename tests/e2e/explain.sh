@@ -73,8 +73,18 @@ test_case 'an app whose volume is on a drained agent says where, and how it come
 		[{\"containerPath\": \"data\", \"mode\": \"RW\", \"persistent\": {\"size\": 16}}]}}"
 	eventually 20 says db "1 of 1 instance runs"
 	host=$(dcos marathon app show db | jq -r ".tasks[0].host")
+	# A task that is slow to end keeps the agent draining, and reactivating it would be refused.
+	add "{\"id\": \"/slow\", \"cpus\": 0.1, \"mem\": 32, \"taskKillGracePeriodSeconds\": 600,
+		\"constraints\": [[\"hostname\", \"IS\", \"$host\"]],
+		\"cmd\": \"trap : TERM; echo ready; until [ -e go ]; do sleep 0.1; done\"}"
+	eventually 20 eval "dcos task log slow | grep ready"
 	dcos node drain "$host"
+	eventually 30 says db "waiting for its volume on $host, which is still being drained"
+	for sandbox in "$WORK"/state/a?/slave/slaves/*/frameworks/*/executors/slow.*/runs/latest; do
+		touch "$sandbox/go"
+	done
 	eventually 30 says db "waiting for its volume on $host, which is drained: \`dcos node reactivate $host\`"
+	dcos marathon app remove --force slow
 	dcos explain db | grep -E "^volume +an agent that has it .* 2 +3$" || { dcos explain db; false; }
 	not says db "smallest change"
 	expect 200 GET /service/marathon/v2/queue && json ".queue[] | select(.app.id == \"/db\") | .waitingForReason == \"NoCorrespondingReservationFound\""
