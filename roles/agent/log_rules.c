@@ -50,6 +50,11 @@ static int read_options(const dcos_ContainerSpec *s, const char *name, int64_t *
 static int read_stream(struct arena *a, const dcos_ContainerSpec *s, const char *stream, int64_t bytes, int64_t files,
 		       dcos_ContainerLog **out, struct err *e)
 {
+	int64_t asked = bytes;
+	/* An invalid value under this name is ignored, so that stored apps with one still start. */
+	const char *name = arena_printf(a, "CONTAINER_LOGGER_LOGROTATE_MAX_%s_SIZE", stream);
+	if (read_size(s, name, &asked, &(struct err){ 0 }) == 0)
+		bytes = asked;
 	int rc = read_size(s, arena_printf(a, "CONTAINER_LOGGER_MAX_%s_SIZE", stream), &bytes, e);
 	if (rc == 0)
 		rc = read_options(s, arena_printf(a, "CONTAINER_LOGGER_LOGROTATE_%s_OPTIONS", stream), &files, e);

@@ -13,6 +13,7 @@
  * Fills log_stdout and log_stderr of *out, whose env must be complete. bytes and files are the
  * defaults, which the task can override with
  *   CONTAINER_LOGGER_MAX_STDOUT_SIZE=10MB                       (and …_STDERR_…)
+ *   CONTAINER_LOGGER_LOGROTATE_MAX_STDOUT_SIZE=10MB             the same, as DC/OS 1.13 names it
  *   CONTAINER_LOGGER_LOGROTATE_STDOUT_OPTIONS="rotate 5"        other logrotate options are ignored
  * E_INVALID if a value cannot be parsed.
  */

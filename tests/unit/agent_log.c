@@ -173,6 +173,20 @@ TEST(agent_log, a_task_may_ask_for_its_own_rules)
 	EQ_INT(s.log_stderr->files, 5);
 }
 
+TEST(agent_log, sizes_are_also_read_under_the_names_of_dcos_1_13)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	char *env[] = {
+		"CONTAINER_LOGGER_LOGROTATE_MAX_STDOUT_SIZE=8MB",
+		"CONTAINER_LOGGER_LOGROTATE_MAX_STDERR_SIZE=1KB",
+	};
+	dcos_ContainerSpec s = { .env = env, .env_count = ARRAY_LEN(env) };
+	struct err e = { 0 };
+	EQ_INT(log_rules_build(&a, 2 * MIB, 9, &s, &e), 0);
+	EQ_INT(s.log_stdout->max_bytes, 8 * MIB);
+	EQ_INT(s.log_stderr->max_bytes, 2 * MIB);
+}
+
 TEST(agent_log, rules_that_make_no_sense_are_refused)
 {
 	static const char *const bad[] = {
