@@ -205,6 +205,7 @@ struct client_stream {
 	char *path;              /* as for client_call; heap, owned by the caller */
 	const char *accept;      /* "Accept: …", or NULL */
 	int64_t timeout_us;      /* until the response starts; 0: the default */
+	const char *probe;       /* or NULL: a cheap path on the same node; see streams.c */
 	void (*piece)(struct client_stream *s, struct str bytes);
 	/* After a broken connection, returns the path (heap) to resume from, or NULL to end. */
 	char *(*resume)(struct client_stream *s);

@@ -153,8 +153,12 @@ int client_head_fill(struct cli *c, const char *path, const char *accept, size_t
 
 size_t client_masters_for(const struct cli *c, const char *path) { return path[0] == '/' ? c->url_count : 1; }
 
-int client_unreachable(const struct cli *c, const struct err *why, struct err *e)
+int client_unreachable(const struct cli *c, const char *path, const struct err *why, struct err *e)
 {
+	if (path[0] != '/' && c->url_count > 0)          /* one master, or another server */
+		return err_set(e, why->code, "%s", why->text);
+	if (why->code == E_TIMEOUT && cstr_starts(path, "/system/v1/agent/"))
+		return err_set(e, why->code, "%s; `dcos node doctor` checks the agent", why->text);
 	if (c->url_count > 1)
 		return err_set(e, why->code, "%s; is one of the cluster's %zu masters up?", why->text, c->url_count);
 	return err_set(e, why->code, "%s; is the cluster at %s up?", why->text, c->url_count > 0 ? c->urls[0] : "that address");
@@ -282,7 +286,7 @@ int client_call(struct cli *c, enum http_method method, const char *path, const 
 			       "on the machine of %s to see why",
 			       none.url);
 	if (s.err.code != 0)
-		return client_unreachable(c, &s.err, e);
+		return client_unreachable(c, path, &s.err, e);
 	if (allowed(out->status, allow)) {
 		if (path[0] == '/')
 			settle_on(c, t.at);

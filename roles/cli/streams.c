@@ -2,6 +2,9 @@
 /*
  * Streams any number of responses concurrently. After a broken connection a stream resumes, at
  * another master if necessary (failover.h).
+ *
+ * A node that hangs looks like one that needs long for its answer. To tell them apart, a stream
+ * with a `probe` requests that path while it waits, and fails if the probe times out.
  */
 #include <stdio.h>
 
@@ -9,6 +12,8 @@
 #include "roles/cli/failover.h"
 
 #define ERROR_BODY_BYTES_MAX (64 * 1024)
+#define PROBE_EVERY_US (2 * SEC)
+#define PROBE_TIMEOUT_US (8 * SEC)
 
 struct client_streams {
 	struct cli *cli;
@@ -28,6 +33,9 @@ struct stream_state {
 	struct buf error_body;           /* of an error response */
 	struct tries tries;
 	struct loop_timer timer;         /* until the next try */
+	struct http_call *probe;         /* NULL: between two probes */
+	struct client_head probe_head;
+	struct loop_timer probe_timer;   /* until the next probe */
 };
 
 static void stream_start(struct stream_state *s);
@@ -38,6 +46,9 @@ static void state_free(struct stream_state *s)
 	http_call_cancel(s->call);
 	loop_timer_stop(&s->timer);
 	client_head_fini(&s->head);
+	http_call_cancel(s->probe);
+	loop_timer_stop(&s->probe_timer);
+	client_head_fini(&s->probe_head);
 	buf_fini(&s->error_body);
 	free(s);
 }
@@ -102,7 +113,7 @@ static void stream_on_done(struct http_call *call, const struct http_answer *a, 
 	if ((broken || s->status >= 400) && stream_again(s, broken, a->sent))
 		return;
 	if (broken)
-		(void)client_unreachable(s->all->cli, failure, &s->stream->err);
+		(void)client_unreachable(s->all->cli, s->stream->path, failure, &s->stream->err);
 	else if (s->status >= 400)
 		(void)client_explain(s->status, buf_cstr(&s->error_body), &s->stream->err);
 	stream_end(s);
@@ -125,6 +136,41 @@ static void stream_start(struct stream_state *s)
 		.connect_timeout_us = client_masters_for(c, s->stream->path) > 1 ? CONNECT_TIMEOUT_US : 0,
 	};
 	s->call = http_call_start(c->loop, &spec, &events, s);
+}
+
+static void probe_on_timer(struct loop_timer *t);
+
+/* Any response, even a refusal, counts as a sign of life. The stream reports other failures. */
+static void probe_on_done(struct http_call *call, const struct http_answer *a,
+			  const struct err *failure)
+{
+	struct stream_state *s = http_call_arg(call);
+	(void)a;
+	s->probe = NULL;
+	if (failure->code != E_TIMEOUT) {
+		loop_timer_start(s->all->cli->loop, &s->probe_timer, PROBE_EVERY_US, probe_on_timer);
+		return;
+	}
+	(void)err_set(&s->stream->err, E_TIMEOUT, "the node did not answer within %d s",
+		      (int)(PROBE_TIMEOUT_US / SEC));
+	stream_end(s);
+}
+
+static void probe_on_timer(struct loop_timer *t)
+{
+	static const struct http_call_events events = { .done = probe_on_done };
+	struct stream_state *s = container_of(t, struct stream_state, probe_timer);
+	struct client_head *head = &s->probe_head;
+	struct cli *c = s->all->cli;
+	struct err e = { 0 };
+	client_head_fini(head);
+	if (client_head_fill(c, s->stream->probe, s->stream->accept, s->tries.at, head, &e) != 0)
+		return;
+	struct http_call_spec spec = {
+		.method = GET, .url = head->url, .headers = head->lines,
+		.timeout_us = PROBE_TIMEOUT_US,
+	};
+	s->probe = http_call_start(c->loop, &spec, &events, s);
 }
 
 struct client_streams *client_streams_new(struct cli *c)
@@ -151,6 +197,8 @@ void client_streams_add(struct client_streams *all, struct client_stream *stream
 	stream->ended = false;
 	stream->err = (struct err){ 0 };
 	list_push(&all->running, &s->link);
+	if (stream->probe)
+		loop_timer_start(all->cli->loop, &s->probe_timer, PROBE_EVERY_US, probe_on_timer);
 	stream_start(s);
 }
 

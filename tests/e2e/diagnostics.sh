@@ -168,7 +168,7 @@ test_case 'no master answers in place of one whose log role is down' '
 	trap "in_m1 nft delete table ip down" EXIT
 	not dcos node doctor >"$WORK/doctor"
 	grep "^192.168.65.90  *PROBLEM  node " "$WORK/doctor"
-	dcos log search ready --component master 2>&1 | grep "^Skipping the logs of master"
+	dcos log search ready --component master 2>&1 | grep "^Skipping the logs of 192.168.65.90: "
 '
 test_case 'a master that is down is listed as lost' '
 	dcos-node down --state-dir "$WORK/state" --node m3

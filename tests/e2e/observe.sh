@@ -303,6 +303,19 @@ test_case 'a task of a pod has its own metrics and the statistics of the pod' '
 	dcos marathon pod remove --force /pair
 '
 
+test_case 'a node that hangs is named within seconds, and the others are heard' '
+	pid=$(dcos-node status --json --state-dir "$WORK/state" |
+		jq -r ".processes[] | select(.node == \"a1\" and .role == \"log\").pid")
+	kill -STOP "$pid"
+	trap "kill -CONT $pid" EXIT
+	timeout 60 dcos log search registered >"$WORK/found" 2>&1 &
+	search=$!
+	timeout 60 dcos node doctor >"$WORK/body" || [ $? = 1 ]
+	wait $search
+	grep "^192.168.65.111  *PROBLEM  node .* did not answer within" "$WORK/body"
+	grep "^Skipping the logs of 192.168.65.111: the node did not answer within" "$WORK/found"
+	grep " master .*registered" "$WORK/found"
+'
 test_case 'a lost node is named, and nobody waits for it' '
 	dcos-node down --state-dir "$WORK/state" --node a1
 	lost() { expect 200 GET /mesos/slaves && json "any(.slaves[]; .lost)"; }

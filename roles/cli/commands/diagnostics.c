@@ -300,8 +300,8 @@ static int wait_for(struct cli *c, const char *id, struct err *e)
 			return 0;
 		}
 		if (strcmp(status, "InProgress") != 0)
-			return err_set(e, E_IO, "bundle '%s' was not created: %s %s", id, status,
-				       json_str(answer_json(&a), "errors.0", ""));
+			return err_set(e, E_IO, "bundle '%s' was not created: %s", id,
+				       json_str(answer_json(&a), "errors.0", status));
 		client_pause(c, POLL_US);
 	}
 	return err_set(e, E_IO, "interrupted; the masters are still creating '%s'", id);

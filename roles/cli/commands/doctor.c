@@ -53,6 +53,7 @@ static void ask(struct visit *v, struct question *q, const char *checks, const c
 	q->answer = (struct buf)BUF_INIT;
 	q->stream = (struct client_stream){
 		.path = arena_printf(&v->arena, "%s/%s", checks, what), .piece = on_piece, .arg = q,
+		.probe = arena_printf(&v->arena, "%s/clock", checks),
 		.accept = checks[0] != '/' ? v->cli->authorization : NULL,
 	};
 	client_streams_add(v->streams, &q->stream);

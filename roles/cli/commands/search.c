@@ -15,13 +15,14 @@
 #include "roles/terminal/term.h"
 
 #define LINES_DEFAULT 1000
+#define MASTER_API "/system/v1"
 #define PATIENCE_US (5 * SEC)            /* then print which nodes are slow */
 
 /* One request to one node. */
 struct node_result {
 	struct client_stream stream;
 	struct buf answer;
-	char *node;
+	char *node, *probe;
 	yyjson_doc *doc;
 };
 
@@ -65,8 +66,12 @@ static void ask(struct cluster_log_search *s, const char *node, const char *url,
 	add(&path, "name", about);
 	p->answer = (struct buf)BUF_INIT;
 	p->node = xstrdup(node);
-	p->stream = (struct client_stream){ .path = buf_take(&path), .piece = on_piece, .accept = url[0] ? s->cli->authorization : NULL,
-					    .arg = p };
+	bool master = strcmp(above, MASTER_API) == 0;
+	p->probe = xasprintf("%s%s/checks/v1/clock", url, master ? "/system" : above);
+	p->stream = (struct client_stream){
+		.path = buf_take(&path), .probe = p->probe, .piece = on_piece, .arg = p,
+		.accept = url[0] ? s->cli->authorization : NULL,
+	};
 	ARRAY_GROW_ONE(s->parts, s->count);
 	s->parts[s->count++] = p;
 	client_streams_add(s->streams, &p->stream);
@@ -80,6 +85,7 @@ static void search_fini(struct cluster_log_search *s)
 		buf_fini(&s->parts[i]->answer);
 		free(s->parts[i]->stream.path);
 		free(s->parts[i]->node);
+		free(s->parts[i]->probe);
 		free(s->parts[i]);
 	}
 	free(s->parts);
@@ -127,9 +133,15 @@ static int make_query(struct cluster_log_search *s, struct err *e)
 static void ask_masters(struct cluster_log_search *s, const char *what, const char *about)
 {
 	const struct cli *c = s->cli;
-	for (size_t k = 0; k < c->url_count; k++)
-		ask(s, k == 0 ? "master" : c->urls[k], c->url_count == 1 ? "" : c->urls[k],
-		    "/system/v1", what, about);
+	if (c->url_count == 1) {
+		ask(s, "master", "", MASTER_API, what, about);
+		return;
+	}
+	for (size_t k = 0; k < c->url_count; k++) {
+		struct url u;
+		AUTO_FREE char *host = str_dup(url_parse(c->urls[k], &u) ? u.host : STR("master"));
+		ask(s, host, c->urls[k], MASTER_API, what, about);
+	}
 }
 
 /* Reports an agent that the master considers lost. Returns true if it should be skipped. */
