@@ -51,6 +51,19 @@ test_case 'a canary that fails its checks is taken back, and who waits is told' 
 	kill $stream
 '
 
+test_case 'a change forced on a canary is rolled back to the version before that canary' '
+	for forced in env.V=v4 instances=3; do
+		touch "$WORK/v3"
+		dcos marathon app update canary env.V=v3 upgradeStrategy.observeSeconds=1000
+		eventually 30 waits ".waitingForReason == \"Observation\""
+		dcos marathon app update --force canary $forced
+		rm "$WORK/v3"
+		eventually 30 idle
+		is canary ".env.V == \"v2\" and .instances == 2"
+		task_ids canary | cmp - "$WORK/old"
+	done
+'
+
 test_case 'blue/green: no old instance goes before all new ones are healthy' '
 	expect 201 POST $M/v2/apps "$(app /green v1 "{\"kind\": \"blueGreen\"}")"
 	eventually 30 idle

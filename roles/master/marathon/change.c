@@ -238,6 +238,34 @@ static void set_version(struct change *c)
 		time_iso(change_version_us(c), c->version);
 }
 
+const char *change_replaced_version(const struct app *app)
+{
+	const struct deployment *d = app->deployment;
+	for (size_t i = 0; app->spec && d && i < d->original_count; i++) {
+		const char *old = d->originals[i].version;
+		if (old && strcmp(d->originals[i].id, app->id) == 0)
+			return strcmp(app->spec->last_config_change_at, old) > 0 ? old : NULL;
+	}
+	return NULL;
+}
+
+/*
+ * Returns the version that a rollback of the row restores, or NULL for a new app. If the change
+ * interrupts an update that could still be rolled back automatically, that update's version is
+ * unproven, so the rollback restores the version before it.
+ */
+static const char *version_to_restore(const struct change *c, const struct change_row *row)
+{
+	const struct app *app = app_find(c->ma, row->id);
+	if (!app || !app->spec)
+		return NULL;
+	bool on_trial = app->spec->rolls_back || app->spec->deadline_us > 0;
+	const char *proven = on_trial && row->after ? change_replaced_version(app) : NULL;
+	if (proven && strcmp(row->after->last_config_change_at, proven) > 0)
+		return proven;
+	return app->spec->version;
+}
+
 static void plan(struct change *c)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -251,8 +279,9 @@ static void plan(struct change *c)
 	for (size_t i = 0; i < d->action_count; i++)
 		actions[i].app = xstrdup(actions[i].app);
 	for (size_t i = 0; i < c->count; i++) {
-		const struct spec *before = changes[i].before;
-		d->originals[d->original_count++] = (struct original){ xstrdup(c->rows[i].id), before ? xstrdup(before->version) : NULL };
+		const char *version = version_to_restore(c, &c->rows[i]);
+		d->originals[d->original_count++] =
+			(struct original){ xstrdup(c->rows[i].id), version ? xstrdup(version) : NULL };
 	}
 	list_init(&d->link);
 	d->unix_us = loop_unix_us(c->ma->loop);

@@ -66,14 +66,7 @@ int rollback_add(struct change *c, const struct deployment *d, struct err *e)
 /* ---- automatic rollback ---- */
 
 /* Whether the deployment installs a newer configuration, as opposed to restoring an older one. */
-static bool brings_news(const struct app *app)
-{
-	const struct deployment *d = app->deployment;
-	for (size_t i = 0; app->spec && d && i < d->original_count; i++)
-		if (strcmp(d->originals[i].id, app->id) == 0)
-			return d->originals[i].version && strcmp(app->spec->last_config_change_at, d->originals[i].version) > 0;
-	return false;
-}
+static bool brings_news(const struct app *app) { return change_replaced_version(app) != NULL; }
 
 static void blame(struct app *app, char *why)
 {
