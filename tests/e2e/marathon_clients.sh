@@ -23,6 +23,14 @@ test_case 'If-Match keeps a change from undoing one that came between' '
 	json ".message | test(\"changed since you read it\")"
 	if_match "$mine" 412 DELETE $M/v2/apps/tags/web
 	if_match "$mine" 412 POST $M/v2/apps/tags/web/restart
+	expect 200 GET $M/v2/apps/tags/web/tasks
+	task=$(jq -r ".tasks[0].id" <"$WORK/body")
+	if_match "$mine" 412 DELETE "$M/v2/apps/tags/web/tasks?scale=true"
+	if_match "$mine" 412 DELETE "$M/v2/apps/tags/web/tasks/$task?scale=true"
+	expect 201 POST $M/v2/pods "{\"id\": \"/tagged\", \"scaling\": {\"instances\": 0}, \"containers\": [{\"name\": \"a\",
+		\"resources\": {\"cpus\": 0.01, \"mem\": 16}, \"exec\": {\"command\": {\"shell\": \"true\"}}}]}"
+	if_match "$mine" 412 DELETE "$M/v2/pods/tagged::instances?wipe=true" "[]"
+	if_match "$(tag $M/v2/pods/tagged)" 202 DELETE "$M/v2/pods/tagged?force=true"
 	if_match "$group" 412 PUT $M/v2/groups/tags "{\"apps\": []}"
 	if_match "$all" 412 DELETE $M/v2/groups/tags
 	if_match "$group" 412 PATCH $M/v2/groups/tags "{\"enforceRole\": true}"

@@ -380,7 +380,7 @@ void api_pod_delete(struct http_req *r)
 	if (!ma)
 		return;
 	struct app *app = pod_of(r, wish.id);
-	if (!app)
+	if (!app || !api_matches(r, app->spec->version))
 		return;
 	if (str_eq(wish.what, STR("instances")) && wish.which.len > 0) {
 		kill_one(r, app, arena_str(&r->arena, wish.which));
@@ -388,7 +388,7 @@ void api_pod_delete(struct http_req *r)
 		kill_listed(r, app);
 	} else if (wish.what.p) {
 		refuse(r, E_NOTFOUND, "only a pod itself or its ::instances can be deleted");
-	} else if (api_matches(r, app->spec->version)) {
+	} else {
 		struct change *c = change_new(ma, r);
 		change_remove(c, app->id);
 		api_change(c, http_query_bool(r, "force", false), on_removed);

@@ -210,6 +210,8 @@ void api_app_tasks_delete(struct http_req *r)
 		api_app_missing(r, id);
 		return;
 	}
+	if (!api_matches(r, app->spec->version))
+		return;
 	bool everywhere = !host.p || str_eq(host, STR("*"));
 	/* Marathon also wipes stopped instances. Here they have only a reservation, and no task. */
 	if (everywhere && http_query_bool(r, "wipe", false) && !http_query_bool(r, "scale", false))
@@ -239,7 +241,8 @@ void api_app_task_delete(struct http_req *r)
 		http_reply_err(r, &e);
 		return;
 	}
-	kill_victims(r, &(struct victims){ .list = &i, .count = 1, .single = true });
+	if (api_matches(r, app->spec->version))
+		kill_victims(r, &(struct victims){ .list = &i, .count = 1, .single = true });
 }
 
 /* Task ids have the form <safe path>.<uuid> in all versions of Marathon. */
