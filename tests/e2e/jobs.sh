@@ -78,6 +78,7 @@ test_case 'the older API, and what is asked for in vain' '
 	expect 409 DELETE $J/old && json ".message | contains(\"children=[child]\")"
 	expect 422 PUT $J/old "{\"id\":\"old\",\"run\":{$tiny,\"cmd\":\"true\"},\"dependencies\":[{\"id\":\"child\"}]}" && json "tostring | contains(\"cycle\")"
 	expect 422 POST $J "{\"id\":\"gpu\",\"run\":{$tiny,\"gpus\":1,\"docker\":{\"image\":\"x\"}}}" && json ".details[0].path == \"/run/gpus\""
+	expect 400 DELETE "$J/child?dryRun=true"
 	expect 200 DELETE $J/child && expect 200 DELETE $J/old
 '
 

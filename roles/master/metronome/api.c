@@ -19,6 +19,11 @@
 static struct metronome *begin(struct http_req *r)
 {
 	struct metronome *me = r->arg;
+	/* Marathon's API has this parameter. Ignoring it here would make the change. */
+	if (http_query_bool(r, "dryRun", false)) {
+		http_reply_message(r, 400, "jobs do not support dryRun; nothing was changed");
+		return NULL;
+	}
 	if (me->leads && me->loaded)
 		return me;
 	http_set_header(r, "Retry-After", "1");
