@@ -119,56 +119,44 @@ const char *jobs_cycle(const struct metronome *me, const struct job_definition *
 
 /* ---- the job table ---- */
 
-/* Returns the schedule that came due last and is not handled yet, or NULL. */
-static const struct due *pending_due(const struct job *j)
-{
-	const struct due *latest = NULL;
-	for (size_t i = 0; j->due && i < j->definition->schedule_count; i++) {
-		const struct due *d = &j->due[i];
-		bool passed = d->at_us > 0 && d->at_us <= loop_unix_us(j->me->loop);
-		if (passed && (!latest || d->at_us > latest->at_us))
-			latest = d;
-	}
-	return latest;
-}
-
-/* Handles a time that came due while the definition was changing; uses the new definition. */
+/* Handles the times of one schedule from due_us on, with the job's new definition. */
 static void run_pending(struct job *j, const char *schedule_id, int64_t due_us)
 {
-	const struct schedule *s = NULL;
-	for (size_t i = 0; i < j->definition->schedule_count; i++)
-		if (strcmp(j->definition->schedules[i].id, schedule_id) == 0)
-			s = &j->definition->schedules[i];
+	const struct schedule *s = definition_schedule(j->definition, schedule_id);
 	j->last_due_us = MAX(j->last_due_us, due_us);
-	if (s && s->enabled && !(s->forbid && j->run_count > 0))
-		(void)run_start(j, s, due_us, NULL);
-	else
+	if (s && s->enabled) {
+		start_due(j, s, due_us);
+		look_back(j, s, due_us);
+	} else {
 		run_missed(j, due_us, "its schedule was changed when it was due");
+	}
+}
+
+/* Takes ownership of d, and handles the times that came due while it was being stored. */
+static void replace_definition(struct job *j, struct job_definition *d)
+{
+	struct job_definition *old = j->definition;
+	AUTO_FREE struct due *due = MOVE(j->due);
+	j->definition = d;
+	for (size_t i = 0; due && i < old->schedule_count; i++) {
+		loop_timer_stop(&due[i].timer);
+		if (due[i].at_us > 0 && due[i].at_us <= loop_unix_us(j->me->loop))
+			run_pending(j, old->schedules[i].id, due[i].at_us);
+	}
+	definition_free(old);
 }
 
 struct job *job_put(struct metronome *me, struct job_definition *d, int64_t last_due_us)
 {
 	struct job *j = job_find(me, d->id);
-	AUTO_FREE char *pending_id = NULL;
-	int64_t pending_us = 0;
 	if (!j) {
 		j = xcalloc(1, sizeof(*j));
 		j->me = me;
 		list_init(&j->runs);
 		(void)map_put_c(&me->jobs, d->id, j);
-	} else {
-		const struct due *pending = pending_due(j);
-		if (pending) {
-			pending_id = xstrdup(j->definition->schedules[pending->schedule].id);
-			pending_us = pending->at_us;
-		}
-		schedules_stop(j);
-		definition_free(j->definition);
 	}
-	j->definition = d;
 	j->last_due_us = MAX(j->last_due_us, last_due_us);
-	if (pending_id)
-		run_pending(j, pending_id, pending_us);
+	replace_definition(j, d);
 	if (me->loaded)
 		schedules_start(j, false);
 	return j;

@@ -21,7 +21,11 @@
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/metronome/run.h"
 
-#define STORE_TIMEOUT_US (10 * SEC)
+/*
+ * A change that times out may still be stored, and the jobs in memory would then differ from the
+ * stored ones. So a change waits for a slow disk; it ends early if this master stops leading.
+ */
+#define STORE_TIMEOUT_US HOUR
 
 struct metronome {
 	struct master *master;             /* borrowed */
