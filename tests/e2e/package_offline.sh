@@ -63,6 +63,9 @@ test_case 'an image that an option names is bundled; one that cannot be is repor
 	own_package chosen "{{image}}"
 	own_package tagged "example/small:{{tag}}"
 	own_package licensed example/small:1 licence
+	digest=$(skopeo inspect --raw --tls-verify=false docker://192.168.65.90:5000/example/small:1 | sha256sum | cut -c-64)
+	own_package pinned "example/small@sha256:$digest"
+	own_package both "example/small:1@sha256:$digest"
 	dcos package build -o "$WORK/images.json" "$WORK/images"
 	dcos package load "$WORK/images.json"
 	dcos package bundle --registry-mirror=http://192.168.65.90:5000 -o "$WORK/chosen.tar" chosen | grep "has 1 package, 1 image"
@@ -71,6 +74,8 @@ test_case 'an image that an option names is bundled; one that cannot be is repor
 	dcos package bundle -o "$WORK/others.tar" tagged licensed 2>"$WORK/err"
 	grep "^Warning: image example/small:2 is left out" "$WORK/err"
 	grep "^Warning: package .licensed. needs options" "$WORK/err"
+	dcos package bundle --name pinned --registry-mirror=http://192.168.65.90:5000 -o "$WORK/pinned.tar" pinned both |
+		grep "has 2 packages, 1 image"
 	stop_cluster
 	rm -rf "$WORK/state"
 '
@@ -101,6 +106,23 @@ test_case 'another cluster installs the package from it' '
 	dcos small | grep -x "small command"                                     # the first app still needs it
 	echo "uninstall all small" | dcos package uninstall --all --wait small
 	[ -z "$(ls "$TMPDIR" | grep dcos-packages)" ]
+'
+
+test_case 'images that are pinned by digest are loaded; images of other registries are not' '
+	dcos package load "$WORK/pinned.tar"
+	for name in pinned both; do
+		image=$(dcos package describe --app --render $name | jq -r .container.docker.image)
+		skopeo inspect --raw --tls-verify=false "docker://192.168.65.90:5000/${image#registry.component.thisdcos.directory:5000/}"
+	done
+	dcos package repo remove pinned
+	mkdir "$WORK/foreign"
+	tar -C "$WORK/foreign" -xf "$WORK/pinned.tar"
+	export MESOS_DOCKER_STORE_DIR=$WORK/foreign/store
+	dcos-node image build -t 192.168.65.90:5000/foreign:1 "$WORK/packed"
+	dcos-node image save -o "$WORK/foreign/images.tar" 192.168.65.90:5000/foreign:1
+	tar -C "$WORK/foreign" -cf "$WORK/foreign.tar" repository.json images.tar
+	not dcos package load "$WORK/foreign.tar" 2>"$WORK/err"
+	grep "foreign:1 is not named for the cluster.s registry" "$WORK/err"
 '
 
 test_case 'a package of our own is built, loaded and installed' '

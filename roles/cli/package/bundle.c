@@ -42,11 +42,29 @@ static yyjson_mut_val *image_of(yyjson_mut_val *app)
 /* ---- images ---- */
 
 /*
+ * Turns a digest into a tag: "redis:7@sha256:HEX" -> "redis:sha256-HEX". An archive names images
+ * only by tags, and holds one platform's manifest, whose digest may differ from the pulled one.
+ */
+static const char *digest_as_tag(struct arena *a, const char *image)
+{
+	struct str digest = str_of(image), name = str_cut(&digest, '@');
+	if (!digest.p)
+		return image;
+	struct str algorithm = str_cut(&digest, ':');
+	ssize_t colon = str_rfind(name, ':');
+	if (colon > str_rfind(name, '/'))
+		name = str_head(name, (size_t)colon);
+	return arena_printf(a, STR_FMT ":" STR_FMT "-" STR_FMT, STR_ARG(name), STR_ARG(algorithm),
+			    STR_ARG(digest));
+}
+
+/*
  * Maps an image to the cluster's registry: "redis:7" -> "library/redis:7". Another registry's host
  * becomes a directory, with '-' for the colon.
  */
-static char *own_image(struct arena *a, const char *image)
+static char *own_image(struct arena *a, const char *reference)
 {
+	const char *image = digest_as_tag(a, reference);
 	const char *slash = strchr(image, '/');
 	if (cstr_starts(image, OWN_REGISTRY))
 		return arena_strdup(a, image);
@@ -365,7 +383,7 @@ static int write_archive(const struct bundle_packing *p, struct err *e)
 {
 	struct archive *out = archive_write_new();
 	(void)archive_write_set_format_pax_restricted(out);
-	int rc = archive_write_open_filename(out, p->b->file) == ARCHIVE_OK ? 0 : err_set(e, E_IO, "write '%s': %s", p->b->file, archive_error_string(out));
+	int rc = archive_write_open_filename(out, p->b->file) == ARCHIVE_OK ? 0 : err_set(e, E_IO, "write '%s': %s", p->b->file, strerror(archive_errno(out)));
 	if (rc == 0)
 		rc = add_member(out, &p->scratch, "repository.json", e);
 	map_each(&p->digests, entry) {

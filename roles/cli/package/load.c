@@ -187,6 +187,11 @@ static int push_images(const char *archive, struct err *e)
 		if (!str_starts(line, STR(loaded)))
 			continue;
 		AUTO_FREE char *ref = xasprintf(STR_FMT, STR_ARG(str_from(line, strlen(loaded))));
+		if (!cstr_starts(ref, OWN_REGISTRY))         /* it would go to another registry */
+			return err_set(e, E_MALFORMED,
+				       "the bundle's image %s is not named for the cluster's "
+				       "registry. Make the file again with `dcos package bundle`",
+				       ref);
 		printf("Pushing %s\n", ref);
 		(void)fflush(stdout);
 		rc = IMAGE_RUN(&pushed, e, "push", ref);
