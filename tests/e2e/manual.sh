@@ -55,6 +55,11 @@ for page in dist/docs/*.md; do
 	fi
 done
 
+test_case 'the users of the page "security" have the password that it chose' '
+	expect 200 POST http://192.168.65.90/acs/api/v1/auth/login "{\"uid\": \"alice\", \"password\": \"choose your own\"}"
+	expect 401 POST http://192.168.65.90/acs/api/v1/auth/login "{\"uid\": \"alice\", \"password\": \"password\"}"
+'
+
 test_case 'every page is shown in 100 columns, and by man' '
 	for page in dist/docs/*.md; do
 		topic=$(basename "$page" .md)

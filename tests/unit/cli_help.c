@@ -36,6 +36,17 @@ TEST(cli_help, lines_fit_and_other_names_of_a_flag_stand_beside_it)
 	     "  -y, --yes  do not ask for\n             confirmation\n", "service", "shutdown");
 }
 
+/* Help prints an alias beside the row above it, so both must set the same field. */
+TEST(cli_help, an_alias_follows_the_flag_that_it_stands_for)
+{
+	AUTO_BUF struct buf wrong = BUF_INIT;
+	for (const struct command *row = cli_next(NULL); row; row = cli_next(row))
+		for (const struct flag *f = row->flags; f && f->name; f++)
+			if (f != row->flags && !f->help && f->offset != f[-1].offset)
+				buf_printf(&wrong, "%s: %s\n", row->words, f->name);
+	EQ_STR(buf_cstr(&wrong), "");
+}
+
 TEST(cli_help, what_is_no_command_has_no_help)
 {
 	AUTO_BUF struct buf out = BUF_INIT;

@@ -172,7 +172,7 @@ static const struct flag exec_flags[] = {
 	{ "i", FLAG_BOOL, FLAG_AT(interactive), "false", 0, 0, NULL, NULL },
 	{ "tty", FLAG_BOOL, FLAG_AT(tty), "false", 0, 0, NULL, "allocate a terminal; Ctrl-P Ctrl-Q detaches" },
 	{ "t", FLAG_BOOL, FLAG_AT(tty), "false", 0, 0, NULL, NULL },
-	{ "it", FLAG_BOOL, FLAG_AT(interactive_tty), "false", 0, 0, NULL, NULL },
+	{ "it", FLAG_BOOL, FLAG_AT(interactive_tty), "false", 0, 0, NULL, "both -i and -t" },
 	{ "ti", FLAG_BOOL, FLAG_AT(interactive_tty), "false", 0, 0, NULL, NULL },
 	{ "user", FLAG_STRING, FLAG_AT(user), NULL, 0, 0, NULL, "run as USER[:GROUP], by name or ID (default: the task's)" },
 	{ "u", FLAG_STRING, FLAG_AT(user), NULL, 0, 0, NULL, NULL },

@@ -603,8 +603,8 @@ static int cmd_no_provider(struct cli *c UNUSED, struct err *e)
 #define FLAG_DESCRIPTION { "description", FLAG_STRING, FLAG_AT(description), NULL, 0, 0, NULL, "description" }, \
 			 { "d", FLAG_STRING, FLAG_AT(description), NULL, 0, 0, NULL, NULL }
 #define FLAGS_PASSWORD \
-	{ "password", FLAG_STRING, FLAG_AT(password), NULL, 0, 0, NULL, "password; visible to other local users, so prefer the prompt" }, \
-	{ "password-file", FLAG_STRING, FLAG_AT(password_file), NULL, 0, 0, NULL, "file whose first line is the password or its $6$ crypt(3) hash" }
+	{ "password-file", FLAG_STRING, FLAG_AT(password_file), NULL, 0, 0, NULL, "file whose first line is the password or its $6$ crypt(3) hash" }, \
+	{ "password", FLAG_STRING, FLAG_AT(password), NULL, 0, 0, NULL, "password; visible to other local users, so prefer the prompt" }
 static const struct flag enable_flags[] = {
 	{ "username", FLAG_STRING, FLAG_AT(username), NULL, 0, 0, NULL, "name of the first administrator (default: admin)" },
 	{ "reset", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "set a new password even if an administrator exists" },
