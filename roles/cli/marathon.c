@@ -121,11 +121,13 @@ static int read_json(struct cli *c, const char *source, const char *what, bool l
 	struct definition d = { .text = buf_take(&text), .doc = doc };
 	unwrap(&d, what);
 	yyjson_val *root = yyjson_doc_get_root(d.doc);
-	if (!yyjson_is_obj(root) && !(list_allowed && yyjson_is_arr(root))) {
+	bool is_list = yyjson_is_arr(root);
+	if (!yyjson_is_obj(root) && !(list_allowed && is_list)) {
 		definition_fini(&d);
 		return err_set(e, E_MALFORMED,
-			       "'%s' is not a valid %s definition: expected a JSON object, {…}",
-			       source ? source : "stdin", what);
+			       "'%s' is not a valid %s definition: expected a JSON object, {…}%s",
+			       source ? source : "stdin", what,
+			       is_list ? "; `dcos apply -f FILE` takes a list of apps" : "");
 	}
 	*out = d;
 	const char *other = cstr_eq(what, "application") ? other_form(yyjson_doc_get_root(out->doc)) : NULL;

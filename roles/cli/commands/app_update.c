@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "net/base/parse.h"
 #include "roles/cli/marathon.h"
 
 struct app_edit {
@@ -126,6 +127,16 @@ static void note_removed(struct app_edit *u, const char *map)
 			buf_printf(&u->removed, "%s%s.%s", u->removed.len > 0 ? ", " : "", map, yyjson_get_str(key));
 }
 
+/* Converts a size with a unit, as in mem=1g, to Marathon's MiB. A bare number already is in MiB. */
+static void convert_size(struct app_edit *u, const char *field)
+{
+	yyjson_mut_val *value = yyjson_mut_obj_get(u->body, field);
+	const char *text = yyjson_mut_get_str(value);
+	int64_t bytes;
+	if (text && strpbrk(text, "kKmMgGtT") && parse_size(str_of(text), &bytes))
+		(void)yyjson_mut_set_real(value, (double)bytes / (1 << 20));
+}
+
 /* Builds the body from the name=value pairs, or from `text` if there are none. */
 static int make_body(struct app_edit *u, char *const *pairs, int count, const char *text, struct err *e)
 {
@@ -144,6 +155,8 @@ static int make_body(struct app_edit *u, char *const *pairs, int count, const ch
 	if (rc != 0)
 		return rc;
 	u->body = yyjson_val_mut_copy(u->doc, yyjson_doc_get_root(read));
+	convert_size(u, "mem");
+	convert_size(u, "disk");
 	keep_package_labels(u);
 	note_removed(u, "env");
 	note_removed(u, "labels");
