@@ -13,6 +13,8 @@ static const struct event_row {
 	const char *message, *from, *sentence;
 } rows[] = {
 	{ "agent lost: its machine does not answer", "master", "node {ip} does not answer" },
+	{ "too many agents stopped answering at once: none of them is treated as lost", "master",
+	  "{silent} of {agents} agents do not answer: too many to treat any of them as lost" },
 	{ "agent registered",        "master",   "node {node} at {ip} registered, with {tasks} tasks" },
 	{ "agent re-registered",     "master",   "node {node} at {ip} registered again, with {tasks} tasks" },
 	{ "deployment cancelled",    "master",   "deployment {id}[ of {of}] was cancelled" },

@@ -18,6 +18,12 @@ test_case 'four instances stand on all three agents, and explain says why' '
 	jq ".instances = 4" tests/data/example-service.json >"$WORK/app.json"
 	dcos marathon app add --wait "$WORK/app.json"
 	on_agents 3
+	idle() {
+		jq -n "{id: \"$1\", cmd: \"sleep 1000\", instances: 3, cpus: 0.01, mem: 32, unreachableStrategy: $2}" |
+			dcos marathon app add --wait --steady 0
+	}
+	idle patient "{inactiveAfterSeconds: 300, expungeAfterSeconds: 600}"
+	idle kept "\"disabled\""
 	dcos explain sise >"$WORK/why"
 	grep "fewest instances of the app" "$WORK/why"
 '
@@ -42,6 +48,15 @@ test_case 'a lost machine shows within 5 seconds, and its addresses go' '
 	for i in 1 2 3 4 5 6; do curl -fsS -m 2 http://11.53.9.139/endpoint0; done
 '
 
+test_case 'an update finishes without the lost machine, or names it' '
+	dcos marathon task list patient | grep "False .* $(cat "$WORK/lost.ip") "
+	dcos marathon app update --wait --steady 0 --timeout 30 patient mem=0.0625g
+	dcos marathon app show patient | jq -e ".mem == 64"
+	dcos marathon app update kept instances=2
+	names_it() { dcos explain kept | grep "to end; machine $(cat "$WORK/lost.ip") does not answer"; }
+	eventually 10 names_it
+'
+
 test_case 'its tasks run elsewhere, and once it is back they are not doubled' '
 	eventually 20 runs 4
 	on_agents 2
@@ -50,11 +65,28 @@ test_case 'its tasks run elsewhere, and once it is back they are not doubled' '
 	eventually 15 back
 	once() { [ "$(pgrep -xc simpleservice)" = 4 ] && runs 4; }
 	eventually 10 once
+	five_sleep() { [ "$(pgrep -xc -f "sleep 1000")" = 5 ]; }
+	eventually 20 five_sleep
 '
 test_case 'nothing moves by itself; a rebalance evens it out' '
 	dcos marathon app rebalance
 	eventually 20 on_agents 3
 	eventually 10 runs 4
+'
+
+test_case 'when most machines are silent, none is lost, and the lists say so' '
+	ip link set dcos0-a1 down
+	ip link set dcos0-a2 down
+	told() { dcos marathon app list 2>&1 | grep "sise.* more than a third of the agents"; }
+	eventually 15 told
+	suspects() { [ "$(dcos node list | grep -c SUSPECT)" = "$1" ]; }
+	eventually 5 suspects 2
+	runs 4
+	ip link set dcos0-a1 up
+	ip link set dcos0-a2 up
+	all_active() { [ "$(dcos node list | grep -c "agent .* ACTIVE")" = 3 ]; }
+	eventually 30 all_active
+	eventually 10 not told
 '
 
 test_case 'a master with a full disk shows in status, the list of nodes and explanations' '

@@ -80,6 +80,8 @@ TEST(marathon_failing, failures_of_an_older_definition_do_not_count)
 	EQ_INT(app_fails_until_us(&app), 0);
 	fail_at(5, "Executor terminated");                  /* from outside: its agent has ended */
 	EQ_INT(app_fails_until_us(&app), 0);
+	fail_at(5, "Executor terminated while the agent was down");
+	EQ_INT(app_fails_until_us(&app), 0);
 	fail_at(5, "Unreachable agent re-reregistered");    /* its task was replaced meanwhile */
 	EQ_INT(app_fails_until_us(&app), 0);
 	rec_TaskFailure of_old_instance = { .task_id = "web.1", .message = "x", .version = "2025-12-31T00:00:00.000Z", .unix_us = DEFINED_US + SEC };

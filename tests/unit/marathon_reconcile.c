@@ -227,6 +227,29 @@ TEST(marathon_reconcile, unreachable_is_kept_as_long_as_its_strategy_says)
 	EQ_INT(w->out.expunge_count, 0);
 }
 
+TEST(marathon_reconcile, a_deployment_does_not_wait_for_a_kill_on_a_lost_machine)
+{
+	struct spec s = wanted(2, 1, 1);
+	AUTO_FREE struct world *w = world("Urr");
+	w->all[0].killing = true;
+	s.inactive_after_us = s.expunge_after_us = HOUR;
+	ask(w, &s, 1);
+	TRUE(w->out.done);
+	s.volume_count = 1;
+	ask(w, &s, 1);
+	EQ_INT(w->out.waits, WAIT_END);
+	s.volume_count = 0;
+	s.unreachable_kept = true;
+	ask(w, &s, 1);
+	EQ_INT(w->out.waits, WAIT_END);
+
+	s = wanted(3, 0.5, 0);      /* it may still run, so it takes room */
+	s.inactive_after_us = s.expunge_after_us = HOUR;
+	ask(w, &s, 1);
+	EQ_INT(w->out.launch, 0);
+	FALSE(w->out.done);
+}
+
 TEST(marathon_reconcile, held_app_is_left_as_it_is)
 {
 	struct spec s = wanted(3, 1, 1);

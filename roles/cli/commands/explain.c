@@ -88,6 +88,7 @@ static void print_node(yyjson_val *slaves, const struct machine *m)
 		if (!cstr_eq(json_str(agent, "id", ""), m->agent_id))
 			continue;
 		const char *how = !json_bool(agent, "active", true) ? "its agent is disconnected"
+				  : json_bool(agent, "suspect", false) ? "it does not answer"
 				  : json_bool(agent, "deactivated", false)
 					  ? "it gets no new tasks until `dcos node reactivate`"
 					  : "an agent that takes tasks";

@@ -266,7 +266,7 @@ static bool healthy(yyjson_val *task)
 	while ((result = yyjson_arr_iter_next(&it)))
 		if (!json_bool(result, "alive", false))
 			return false;
-	return true;
+	return !cstr_eq(json_str(task, "state", ""), "TASK_UNREACHABLE");
 }
 
 static int cmd_task_list(struct cli *c, struct err *e)

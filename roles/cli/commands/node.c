@@ -66,10 +66,14 @@ static void add_masters(struct table *t, yyjson_val *hosts, yyjson_val *state, y
 	}
 }
 
-/* "lost" is our extension: the agent's machine does not answer. */
+/* "lost" and "suspect" are our extensions; see roles/master/mesos/model/agents_lost.c. */
 static const char *status_of(yyjson_val *agent)
 {
-	return json_str(agent, "drain_info.state", json_bool(agent, "lost", false) ? "LOST" : json_bool(agent, "active", true) ? "ACTIVE" : "DEACTIVATED");
+	return json_str(agent, "drain_info.state",
+			json_bool(agent, "lost", false)      ? "LOST"
+			: json_bool(agent, "suspect", false) ? "SUSPECT"
+			: json_bool(agent, "active", true)   ? "ACTIVE"
+							     : "DEACTIVATED");
 }
 
 static void add_agent(struct table *t, yyjson_val *agent)
@@ -97,11 +101,11 @@ static void add_json(struct json_list *list, yyjson_val *agent)
 	yyjson_mut_doc_free(doc);
 }
 
-/* Adds a hint for an agent that is lost or still deactivated. */
+/* Adds a hint for an agent that is lost, suspect or still deactivated. */
 static void add_reminder(struct buf *out, yyjson_val *agent)
 {
 	AUTO_FREE char *ip = ip_of_pid(json_str(agent, "pid", ""));
-	if (json_bool(agent, "lost", false))
+	if (json_bool(agent, "lost", false) || json_bool(agent, "suspect", false))
 		buf_printf(out, "%s does not answer; `dcos explain %s` shows what happened to it\n", ip, ip);
 	if (json_bool(agent, "deactivated", false))
 		buf_printf(out, "%s gets no new tasks until `dcos node reactivate %s`\n", ip, ip);

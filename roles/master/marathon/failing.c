@@ -16,7 +16,9 @@
  */
 static bool is_from_outside(const char *message)
 {
-	return cstr_eq(message, "Executor terminated") || cstr_eq(message, "Unreachable agent re-reregistered");
+	return cstr_eq(message, "Executor terminated") ||
+	       cstr_eq(message, "Executor terminated while the agent was down") ||
+	       cstr_eq(message, "Unreachable agent re-reregistered");
 }
 
 /* Whether the last failure belongs to the app's current definition and had no external cause. */

@@ -221,11 +221,12 @@ static bool told_by(struct buf *out, const struct app *app, const struct instanc
 	}
 }
 
-/* Returns the first instance on an unreachable machine, or NULL. */
-static const struct instance *unreachable(const struct app *app)
+/* Returns the first unreachable instance among the killed ones or among the others, or NULL. */
+static const struct instance *unreachable(const struct app *app, bool killed)
 {
 	for (size_t k = 0; app->spec && k < app->instance_count; k++)
-		if (app->instances[k]->state == mesos_v1_TaskState_TASK_UNREACHABLE && !app->instances[k]->killing)
+		if (app->instances[k]->state == mesos_v1_TaskState_TASK_UNREACHABLE &&
+		    app->instances[k]->killing == killed)
 			return app->instances[k];
 	return NULL;
 }
@@ -244,10 +245,34 @@ static void waiting_for_machine(struct buf *out, const struct app *app, const st
 		buf_puts(out, "its instance is being replaced elsewhere");
 }
 
+/* Appends why a killed instance does not end, if its machine is lost. */
+static void say_lost_kill(struct buf *out, const struct app *app)
+{
+	const struct instance *i = unreachable(app, true);
+	if (i)
+		buf_printf(out, "; machine %s does not answer: if it is gone for good, run "
+			   "`dcos node decommission %s`", i->host, i->host);
+}
+
+/* During a mass outage no machine counts as lost, and its instances still count as running. */
+static bool say_outage(struct buf *out, const struct app *app)
+{
+	for (size_t k = 0; k < app->instance_count; k++) {
+		const struct instance *i = app->instances[k];
+		if (!mesos_agent_in_outage(app->ma->master->mesos, i->agent_id))
+			continue;
+		buf_printf(out, "machine %s does not answer, like more than a third of the agents: "
+			   "their instances count as running and are not replaced; check the "
+			   "network", i->host);
+		return true;
+	}
+	return false;
+}
+
 static void waiting_for_instances(struct buf *out, const struct app *app)
 {
-	if (app->waits == WAIT_RUNNING && unreachable(app)) {
-		waiting_for_machine(out, app, unreachable(app));
+	if (app->waits == WAIT_RUNNING && unreachable(app, false)) {
+		waiting_for_machine(out, app, unreachable(app, false));
 		return;
 	}
 	if (app->waits == WAIT_TURN)
@@ -260,6 +285,8 @@ static void waiting_for_instances(struct buf *out, const struct app *app)
 		if (!i->killing && instance_current(i, app->spec) && !app_fails(app) && told_by(out, app, i))
 			break;
 	}
+	if (app->waits == WAIT_OLD || app->waits == WAIT_END)
+		say_lost_kill(out, app);
 }
 
 bool waits_for_offer(const struct app *app) { return app->spec && app->to_launch > 0 && app->waits == WAIT_LAUNCH; }
@@ -278,7 +305,7 @@ static void write_waiting(struct jw *w, const struct app *app, const char *reaso
 			   buf_cstr(&cause));
 	else
 		buf_printf(&text, "%s; %s", buf_cstr(&cause), buf_cstr(what));
-	if (app->waits != WAIT_NOTHING) {
+	if (app->waits != WAIT_NOTHING || what->len > 0) {
 		jw_strn(w, "waitingFor", buf_view(&text));
 		jw_str(w, "waitingForReason", reason);
 	}
@@ -293,6 +320,8 @@ void out_waiting_by(struct jw *w, const struct app *app, const struct survey *ag
 	bool is_short = false;
 	if (waits_for_offer(app))
 		reason = waiting_for_offer(&what, app, agents, &is_short);
+	else if (say_outage(&what, app))
+		reason = "Outage";
 	else if (app->waits != WAIT_NOTHING)
 		waiting_for_instances(&what, app);
 	write_waiting(w, app, reason, is_short, &what);

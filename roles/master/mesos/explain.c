@@ -143,6 +143,13 @@ const char *mesos_agent_trouble(struct mesos *ms, const char *agent_id, struct a
 	}
 }
 
+bool mesos_agent_in_outage(struct mesos *ms, const char *agent_id)
+{
+	const struct model *m = ms->model;
+	const struct agent *at = m && m->too_many_silent ? agents_find(m, agent_id) : NULL;
+	return at && at->suspect && at->lost_us == 0;
+}
+
 static void count(struct offer_tally *t, const char *host, int64_t until_us)
 {
 	t->until_us = t->agents > 0 ? MIN(t->until_us, until_us) : until_us;

@@ -135,6 +135,8 @@ void mesos_explain_offers(struct mesos *ms, const char *framework_id, struct are
  * NULL if it can. *out_host: its host name, or its ID if it is no longer known.
  */
 const char *mesos_agent_trouble(struct mesos *ms, const char *agent_id, struct arena *a, const char **out_host);
+/* Whether the agent does not answer, but is not lost because too many others are silent too. */
+bool mesos_agent_in_outage(struct mesos *ms, const char *agent_id);
 /* Gets the address of an agent's API, for proxies. Returns false if it is unknown. */
 bool mesos_agent_addr(struct mesos *ms, const char *agent_id, struct sock_addr *out);
 /*

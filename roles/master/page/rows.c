@@ -47,7 +47,9 @@ static const char *agent_state(const dcos_ViewAgent *a)
 		return "drained";
 	if (a->drain)
 		return a->lost ? "lost" : "draining";
-	return a->deactivated ? "deactivated" : a->lost ? "lost" : a->active ? "active" : "disconnected";
+	if (a->deactivated)
+		return "deactivated";
+	return a->lost ? "lost" : a->active && !a->suspect ? "active" : "disconnected";
 }
 
 void row_agent(struct jw *w, const char *id, const dcos_ViewAgent *a, const dcos_ViewHolding *holding)

@@ -5,7 +5,7 @@
  *
  *     fresh   instances of the current configuration
  *     old     all other instances
- *     dying   instances being killed; they count until they have ended
+ *     dying   instances being killed; they take room until they have ended
  *
  *     launch  while fresh < wanted and all < ceiling
  *     kill    old instances that are not running
@@ -54,6 +54,7 @@ struct tally { int64_t all, running, healthy, ready, visible; };
 struct census {
 	struct tally fresh, old;        /* of the current configuration; of others */
 	int64_t dying;
+	int64_t stranded;               /* dying ones that a deployment does not wait for */
 	int64_t proven;                 /* fresh ones that were visible for observe_us */
 };
 
@@ -216,6 +217,16 @@ static bool is_proven(const struct reconcile_in *in, const struct instance *i, s
 	return in->unix_us >= then;
 }
 
+/*
+ * A lost machine cannot confirm a kill, so a deployment finishes without it, as in Marathon. The
+ * kill is repeated if the machine returns. Apps that must never run twice wait for it.
+ */
+static bool is_stranded(const struct spec *s, const struct instance *i)
+{
+	return i->state == mesos_v1_TaskState_TASK_UNREACHABLE && s && !s->unreachable_kept &&
+	       !needs_own_place(s);
+}
+
 static struct census take_census(const struct reconcile_in *in, struct reconcile_out *out)
 {
 	struct census c = { 0 };
@@ -226,6 +237,7 @@ static struct census take_census(const struct reconcile_in *in, struct reconcile
 			continue;
 		if (i->killing) {
 			c.dying++;
+			c.stranded += is_stranded(in->spec, i);
 			continue;
 		}
 		count_in(is_old(in, i) ? &c.old : &c.fresh, i);
@@ -314,7 +326,7 @@ void reconcile(const struct reconcile_in *in, struct reconcile_out *out)
 	int64_t trial = on_trial(s, &c), wanted = trial > 0 ? trial : s ? s->instances : 0;
 	if (s)
 		out->launch = MAX(MIN(wanted - c.fresh.all, reconcile_ceiling(s) - c.fresh.all - c.old.all - c.dying), (int64_t)0);
-	out->done = c.old.all == 0 && c.dying == 0 && out->kill_count == 0 &&
+	out->done = c.old.all == 0 && c.dying == c.stranded && out->kill_count == 0 &&
 		    (s ? c.fresh.all == s->instances && c.fresh.visible == s->instances : c.fresh.all == 0);
 	if (!out->done)
 		say_what_it_waits_for(in, &c, out);

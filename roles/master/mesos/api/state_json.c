@@ -117,6 +117,8 @@ void state_json_agent_open(struct jw *w, const dcos_ViewAgent *a, const dcos_Vie
 	jw_bool(w, "active", a->active);
 	if (a->lost)                                 /* our extension: its machine does not answer */
 		jw_bool(w, "lost", true);
+	else if (a->suspect)                         /* our extension: disconnected or silent */
+		jw_bool(w, "suspect", true);
 	jw_bool(w, "deactivated", a->deactivated);
 	jw_str(w, "version", MESOS_VERSION);
 	jw_arr(w, "capabilities");
