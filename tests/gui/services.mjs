@@ -511,6 +511,16 @@ journey('package forms keep changes by others, with or without a draft', async p
 	dcos('package', 'uninstall', '--yes', 'redis');
 });
 
+journey('a package form shows a group of options that has no type', async page => {
+	await page.route('**/package/describe', async route => {
+		const response = await route.fetch(), json = await response.json();
+		delete json.package.config.properties.service.type;
+		await route.fulfill({ response, json });
+	});
+	await show(page, 'catalog/nginx');
+	assert.equal(await field(page, 'Memory').inputValue(), '64');
+});
+
 journey('the links of the workshop open their views; addresses can be copied', async page => {
 	for (const [from, title] of [['frameworks', 'Frameworks'], ['slaves', 'Nodes']]) {
 		await page.goto(`${base}/mesos/#/${from}`);

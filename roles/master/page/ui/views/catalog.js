@@ -56,7 +56,9 @@ function words(name) {
 	const all = name.replace(/([a-z])([A-Z])/g, '$1 $2').split(/[-_ ]+/).map(w => known[w.toLowerCase()] || w.toLowerCase());
 	return all.join(' ').replace(/^./, c => c.toUpperCase());
 }
-const typeOf = schema => Array.isArray(schema.type) ? schema.type.find(t => t !== 'null') : schema.type;
+/* Some packages of the Universe give a group of options no type. */
+const typeOf = ({ type, properties }) =>
+	Array.isArray(type) ? type.find(t => t !== 'null') : type ?? (properties && 'object');
 
 /* Text that is JSON once it is whole: lists and free objects. */
 function JsonInput({ value, onInput, ...rest }) {
