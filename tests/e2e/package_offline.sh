@@ -59,6 +59,28 @@ own_package() {                              # NAME IMAGE [REQUIRED OPTION]
 		--args "${@:3}" >"$WORK/images/$1/config.json"
 	jq -n --arg image "$2" '{id: "app", container: {type: "DOCKER", docker: {$image}}}' >"$WORK/images/$1/marathon.json.mustache"
 }
+test_case 'the name of an image without a tag is replaced only where it means the image' '
+	skopeo --insecure-policy copy --dest-tls-verify=false "oci:$WORK/small:example/small:1" docker://192.168.65.90:5000/library/postgres
+	own_package untagged postgres
+	template=$WORK/images/untagged/marathon.json.mustache
+	jq ".id = \"postgres\" | .env = {TASK_IMAGE: \"postgres\", USER: \"postgres\"}" "$template" >"$WORK/app.json"
+	mv "$WORK/app.json" "$template"
+	dcos package build -o "$WORK/untagged.json" "$WORK/images/untagged"
+	dcos package load "$WORK/untagged.json"
+	dcos package bundle --registry-mirror=http://192.168.65.90:5000 -o "$WORK/untagged.tar" untagged
+	tar -xOf "$WORK/untagged.tar" repository.json | jq -e ".packages[0].marathon.v2AppMustacheTemplate | @base64d | fromjson |
+		.id == \"postgres\" and .env == {TASK_IMAGE: .container.docker.image, USER: \"postgres\"} and
+		.container.docker.image == \"registry.component.thisdcos.directory:5000/library/postgres\""
+'
+
+test_case 'the options of an app can be changed after its repository is removed' '
+	dcos package install --yes untagged
+	dcos package repo remove own
+	dcos package update --package-version=1 --options="{\"tag\": \"3\"}" untagged      # the web page names the version
+	not dcos package update --package-version=2 untagged
+	dcos package uninstall --yes untagged
+'
+
 test_case 'an image that an option names is bundled; one that cannot be is reported' '
 	own_package chosen "{{image}}"
 	own_package tagged "example/small:{{tag}}"

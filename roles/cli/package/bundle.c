@@ -208,32 +208,58 @@ static int take_files(struct bundle_packing *p, yyjson_mut_val *v, bool needed, 
 
 /* ---- images and files in the template ---- */
 
-static void replace_all(struct buf *text, const char *old, const char *new)
+/* Whether the last JSON key in `text` has "image" in its name, as "DOCKER_IMAGE" has. */
+static bool follows_image_key(struct str text)
+{
+	for (ssize_t colon; (colon = str_rfind(text, ':')) >= 0;) {
+		text = str_trim(str_head(text, (size_t)colon));
+		if (!str_ends(text, STR("\"")))
+			continue;
+		text.len--;
+		struct str name = str_from(text, (size_t)(str_rfind(text, '"') + 1));
+		AUTO_FREE char *key = xasprintf(STR_FMT, STR_ARG(name));
+		return strcasestr(key, "image") != NULL;
+	}
+	return false;
+}
+
+/*
+ * Finds a quoted image or URL in the template, starting at `from`. An image without a tag counts
+ * only under a key for images: "postgres" may also be the app's ID or a user.
+ */
+static const char *find_literal(const char *template, const char *from, const char *quoted)
+{
+	const char *at = strstr(from, quoted);
+	while (at && !strchr(quoted, ':') &&
+	       !follows_image_key(str_n(template, (size_t)(at - template))))
+		at = strstr(at + 1, quoted);
+	return at;
+}
+
+static void replace_literal(struct buf *template, const char *quoted, const char *own)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
-	const char *rest = buf_cstr(text), *at;
-	for (; (at = strstr(rest, old)); rest = at + strlen(old)) {
+	const char *text = buf_cstr(template), *rest = text, *at;
+	for (; (at = find_literal(text, rest, quoted)); rest = at + strlen(quoted)) {
 		buf_append(&out, rest, (size_t)(at - rest));
-		buf_puts(&out, new);
+		buf_printf(&out, "\"%s\"", own);
 	}
 	buf_puts(&out, rest);
-	buf_reset(text);
-	buf_str(text, buf_view(&out));
+	buf_reset(template);
+	buf_str(template, buf_view(&out));
 }
 
 /* Bundles an image or file if the template names it literally, not through an option. */
 static int take_literal(struct bundle_packing *p, struct buf *template, yyjson_mut_val *v, bool image, struct err *e)
 {
-	const char *name = yyjson_mut_get_str(v), *own;
-	AUTO_FREE char *quoted = xasprintf("\"%s\"", name ? name : ""), *new = NULL;
-	if (!name || (!image && !plain_url(&p->arena, name)) || !strstr(buf_cstr(template), quoted))
+	const char *name = yyjson_mut_get_str(v), *text = buf_cstr(template), *own;
+	AUTO_FREE char *quoted = xasprintf("\"%s\"", name ? name : "");
+	if (!name || (!image && !plain_url(&p->arena, name)) || !find_literal(text, text, quoted))
 		return 0;
 	int rc = image ? take_image(p, name, &own, e) : take_file(p, name, &own, e);
-	if (rc != 0)
-		return rc;
-	new = xasprintf("\"%s\"", own);
-	replace_all(template, quoted, new);
-	return 0;
+	if (rc == 0)
+		replace_literal(template, quoted, own);
+	return rc;
 }
 
 static int take_template(struct bundle_packing *p, yyjson_mut_val *definition, yyjson_mut_val *app, struct err *e)

@@ -258,6 +258,8 @@ static void update(struct http_req *r, struct package_service *s, const struct p
 		wish.package = catalogue_find(packages_of(s->ask->cosmos), now->name, version);
 	else
 		note_other_versions(r, s, now);
+	if (!wish.package && cstr_eq(version, now->version))
+		wish.package = now;              /* no repository has the installed version any more */
 	if (!wish.package) {
 		ask_fail(r, COSMOS_VERSION_NOT_FOUND, ask_data(r, "packageVersion", version),
 			 "Version [%s] of package [%s] not found", version, now->name);
