@@ -221,16 +221,28 @@ static int call_once(struct call_state *s, enum http_method method, const char *
 	return err_set(e, E_TIMEOUT, "interrupted");
 }
 
+/* Makes a plain request, without the headers and the body length of the caller's own one. */
+static void refresh_masters(struct cli *c)
+{
+	const char *content_type = MOVE(c->content_type), *accept = MOVE(c->accept);
+	size_t body_len = c->body_len;
+	struct err e = { 0 };
+	c->body_len = 0;
+	(void)client_learn_masters(c, &e);       /* on failure, keep the cached list */
+	c->content_type = content_type;
+	c->accept = accept;
+	c->body_len = body_len;
+}
+
 /* Prefers the master that answered, and refreshes the list of masters if needed. */
 static void settle_on(struct cli *c, size_t at)
 {
-	struct err e = { 0 };
 	bool learn = at > 0 || c->urls_old;
 	if (at > 0)
 		cli_prefer_url(c, at);
 	c->urls_old = false;
 	if (learn)
-		(void)client_learn_masters(c, &e);    /* on failure, keep the cached list */
+		refresh_masters(c);
 }
 
 /* A master that reported no leader, which is more informative than a connection error. */

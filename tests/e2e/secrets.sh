@@ -27,7 +27,9 @@ test_case 'secrets are created, shown, listed, changed and deleted, by the words
 	[ "$(secrets get lines --json | jq .value)" = "\"two\nlines\n\"" ]
 	secrets delete line
 	secrets delete lines
+	touch -d yesterday ~/.dcos/clusters/*/masters     # a second request refreshes this list
 	printf "a\0b\377" | secrets create -f - raw
+	[ -n "$(find ~/.dcos/clusters/*/masters -mmin -60)" ]
 	[ "$(secrets get raw | od -An -tx1)" = " 61 00 62 ff" ]
 	secrets update -v "a\"b" raw
 	[ "$(secrets get raw)" = "a\"b" ]
