@@ -115,7 +115,8 @@ export const CHECK_TIMING = { delaySeconds: 2, gracePeriodSeconds: 60, intervalS
 
 /* The hint below a Command field. argv: arguments that only the JSON editor can change. */
 export const commandHint = argv => argv?.length > 0
-	? html`Runs with the arguments <code>${JSON.stringify(argv)}</code>. Edit them in the JSON tab.`
+	? html`Runs with the arguments <code>${JSON.stringify(argv)}</code>. Edit them in the JSON tab,
+		or remove them there to use a command instead.`
 	: 'Runs in /bin/sh. Shift-Enter adds a line.';
 
 export const RemoveLine = ({ what, onClick }) => html`<button type="button" class="round tight" aria-label="Remove ${what}" onClick=${onClick}><${Icon} name="close" /></button>`;
