@@ -132,7 +132,7 @@ static void on_view_applied(struct rpc_peer *p, struct rpc_req *req, struct str 
 static void on_who_leads(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct master *m = rpc_peer_arg(p);
-	lead_serve(m->lead, p, req, payload);
+	leadership_serve(m->lead, p, req, payload);
 }
 
 static void on_renew(struct rpc_peer *p, struct rpc_req *req, struct str payload)
@@ -167,7 +167,7 @@ static void on_rpc_closed(struct rpc_peer *p, const struct err *e)
 {
 	struct master *m = rpc_peer_arg(p);
 	view_serve_closed(m->node.view, p);
-	lead_peer_closed(m->lead, p);
+	leadership_peer_closed(m->lead, p);
 	quorum_peer_closed(m->quorum, p, e);
 	mesos_agent_gone(m->mesos, p);
 	backups_gone(m->backups, p);
@@ -211,7 +211,7 @@ static void on_prepared(void *arg)
 	keyval_lead(m->keyval, true);
 	iam_lead(m->iam, true);
 	overlay_lead(m->overlay, !m->config.only);
-	lead_set(m->lead, true);       /* last, so that held requests find the subsystems ready */
+	leadership_set(m->lead, true);       /* last, so that held requests find the subsystems ready */
 	node_ready(&m->node);
 }
 
@@ -237,7 +237,7 @@ static void on_role(void *arg, bool leads)
 	iam_lead(m->iam, false);
 	overlay_lead(m->overlay, false);
 	page_lead(m->page, false);
-	lead_set(m->lead, false);
+	leadership_set(m->lead, false);
 }
 
 /* ---- start ---- */
@@ -382,7 +382,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 		return rc;
 	metrics_add(&m->node.metrics, (struct metric_set){ rpc_metrics, ARRAY_LEN(rpc_metrics), tls_ctx_counts(m->node.identity.server), NULL, NULL, NULL });
 	quorum_attach(m->quorum);
-	m->lead = lead_new(m);
+	m->lead = leadership_new(m);
 	m->iam = iam_new(m);
 	m->overlay = overlay_new(m);
 	m->mesos = mesos_new(m);
@@ -404,7 +404,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	if (rc == 0) {
 		iam_start(m->iam);
 		quorum_start(m->quorum);
-		lead_start(m->lead);
+		leadership_start(m->lead);
 	}
 	return rc;
 }
@@ -514,7 +514,7 @@ static void stop(struct master *m, struct listeners *ls)
 	http_server_free(ls->mesos);
 	renewal_stop(&ls->renewal);
 	rpc_server_free(ls->rpc);
-	lead_free(m->lead);
+	leadership_free(m->lead);
 	backups_free(m->backups);
 	adminrouter_free(m->adminrouter);
 	page_free(m->page);

@@ -113,17 +113,17 @@ static void to_mesos(struct http_req *r)
 {
 	struct adminrouter *ar = r->arg;
 	struct leadership *lead = ar->master->lead;
-	struct lead_facts f;
-	if (!lead_now(lead, &f)) {
-		lead_wait(lead, r, to_mesos, no_mesos_leader);
+	struct leader_info f;
+	if (!leadership_current(lead, &f)) {
+		leadership_wait(lead, r, to_mesos, no_mesos_leader);
 	} else if (f.self) {
 		serve_below(r, &ar->mesos);
 	} else if (str_eq(http_req_header(r, FORWARDED), STR("true"))) {
 		no_mesos_leader(r);          /* each master takes the other for the leader */
 	} else {
 		static const char *const headers[] = { FORWARDED ": true", NULL };
-		struct lead_service to = { LEAD_MESOS, router_path_rest(r, 1), headers, to_mesos, no_mesos_leader };
-		lead_proxy(lead, r, &to);
+		struct leader_service to = { LEADER_MESOS, router_path_rest(r, 1), headers, to_mesos, no_mesos_leader };
+		leadership_proxy(lead, r, &to);
 	}
 }
 
@@ -232,22 +232,22 @@ static void to_health(struct http_req *r)
 static void to_leader_log(struct http_req *r)
 {
 	struct adminrouter *ar = r->arg;
-	struct lead_facts f;
-	if (lead_now(ar->master->lead, &f))
+	struct leader_info f;
+	if (leadership_current(ar->master->lead, &f))
 		to_node(r, f.self ? ar->master->node.ip : f.ip, LOG_PORT, 5);
 	else
-		lead_wait(ar->master->lead, r, to_leader_log, no_mesos_leader);
+		leadership_wait(ar->master->lead, r, to_leader_log, no_mesos_leader);
 }
 
 /* The leading master collects diagnostics bundles. */
 static void to_leader_health(struct http_req *r)
 {
 	struct adminrouter *ar = r->arg;
-	struct lead_facts f;
-	if (lead_now(ar->master->lead, &f))
+	struct leader_info f;
+	if (leadership_current(ar->master->lead, &f))
 		to_node(r, f.self ? ar->master->node.ip : f.ip, LOG_PORT, 0);
 	else
-		lead_wait(ar->master->lead, r, to_leader_health, no_mesos_leader);
+		leadership_wait(ar->master->lead, r, to_leader_health, no_mesos_leader);
 }
 
 static void to_agent_port(struct http_req *r, uint16_t port, int segments)

@@ -75,18 +75,18 @@ static void get_explain(struct http_req *r)
 	struct master *m = r->arg;
 	static const char *const headers[] = { FORWARDED ": true", NULL };
 	struct str id = http_query(r, "id");
-	struct lead_facts f;
+	struct leader_info f;
 	if (!id.p || id.len == 0) {
 		http_reply_text(r, 400, "missing ?id=: specify an app, task, framework or job");
-	} else if (!lead_now(m->lead, &f)) {
-		lead_wait(m->lead, r, get_explain, nobody_leads);
+	} else if (!leadership_current(m->lead, &f)) {
+		leadership_wait(m->lead, r, get_explain, nobody_leads);
 	} else if (f.self) {
 		answer(m, r, arena_str(&r->arena, id));
 	} else if (str_eq(http_req_header(r, FORWARDED), STR("true"))) {
 		nobody_leads(r);             /* each master believes that the other leads */
 	} else {
-		struct lead_service to = { LEAD_ADMINROUTER, arena_str(&r->arena, r->target), headers, get_explain, nobody_leads };
-		lead_proxy(m->lead, r, &to);
+		struct leader_service to = { LEADER_ADMINROUTER, arena_str(&r->arena, r->target), headers, get_explain, nobody_leads };
+		leadership_proxy(m->lead, r, &to);
 	}
 }
 

@@ -150,8 +150,8 @@ static void on_copy(struct loop_timer *t)
 {
 	struct history_service *h = container_of(t, struct history_service, timer);
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct lead_facts f;
-	if (!lead_now(h->master->lead, &f) || f.self) {
+	struct leader_info f;
+	if (!leadership_current(h->master->lead, &f) || f.self) {
 		loop_timer_start_lazy(h->master->node.loop, t, FIRST_COPY_US, on_copy);
 		return;
 	}
@@ -241,14 +241,14 @@ static bool here(struct http_req *r)
 static void pass_on(struct http_req *r)
 {
 	struct history_service *h = r->arg;
-	struct lead_facts f;
-	struct lead_service to = { LEAD_ADMINROUTER, arena_str(&r->arena, r->target), NULL, r->route->fn, nobody_leads };
-	if (!lead_now(h->master->lead, &f))
-		lead_wait(h->master->lead, r, r->route->fn, nobody_leads);
+	struct leader_info f;
+	struct leader_service to = { LEADER_ADMINROUTER, arena_str(&r->arena, r->target), NULL, r->route->fn, nobody_leads };
+	if (!leadership_current(h->master->lead, &f))
+		leadership_wait(h->master->lead, r, r->route->fn, nobody_leads);
 	else if (f.self)
 		nobody_leads(r);               /* elected, but not ready yet */
 	else
-		lead_proxy(h->master->lead, r, &to);
+		leadership_proxy(h->master->lead, r, &to);
 }
 
 static void get_last(struct http_req *r)

@@ -72,7 +72,7 @@ void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)
 	struct iam_ask *ask = ask_new(r, arg, done);
 	struct master *m = ask->iam->master;
 	struct err e = { 0 };
-	struct rpc_peer *leader = lead_peer(m->lead);
+	struct rpc_peer *leader = leadership_peer(m->lead);
 	if (pb_write(iam_Change_fields, c, &payload, &e) != 0) {
 		finish(ask, &e);
 	} else if (store_leads(m->store)) {

@@ -159,7 +159,7 @@ static void forward_change(struct call *c)
 {
 	AUTO_BUF struct buf payload = BUF_INIT;
 	struct err e = { 0 };
-	struct rpc_peer *leader = c->in.forwarded ? NULL : lead_peer(c->kv->master->lead);
+	struct rpc_peer *leader = c->in.forwarded ? NULL : leadership_peer(c->kv->master->lead);
 	if (!leader) {
 		(void)err_set(&e, E_NOTLEADER,
 			      "this master does not lead and is not connected to the leader; try "

@@ -102,7 +102,7 @@ static void on_whitelist(struct loop_timer *t)
 	loop_timer_start_lazy(ms->loop, t, 5 * SEC, on_whitelist);
 }
 
-static void lead_start(struct mesos *ms)
+static void leadership_start(struct mesos *ms)
 {
 	assert(ms->coming && registry_loaded(&ms->read));
 	ms->model = MOVE(ms->coming);
@@ -115,7 +115,7 @@ static void lead_start(struct mesos *ms)
 	mesos_masters_changed(ms);
 }
 
-static void lead_stop(struct mesos *ms)
+static void stop_leading(struct mesos *ms)
 {
 	operator_stream_stop(ms);
 	machine_ask_stop(ms);
@@ -131,9 +131,9 @@ void mesos_lead(struct mesos *ms, bool leads)
 	if (leads == (ms->model != NULL))
 		return;
 	if (leads)
-		lead_start(ms);
+		leadership_start(ms);
 	else
-		lead_stop(ms);
+		stop_leading(ms);
 }
 
 /* ---- lifetime ---- */

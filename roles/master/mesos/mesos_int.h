@@ -26,7 +26,7 @@ struct mesos {
 	struct outbox spare;                /* the last turn's emptied outbox, for reuse */
 	struct loop_timer timer;
 	struct loop_timer past;             /* loads the next history rows */
-	char *past_key;                     /* the last history key loaded; NULL: none */
+	char *history_key;                     /* the last history key loaded; NULL: none */
 	struct loop_timer whitelist;        /* reloads the whitelist file */
 	struct list conns, scheds;          /* live struct agent_conn and struct sched */
 	struct list dead_conns, dead_scheds;/* freed after a flush: acts may refer to them */
@@ -46,7 +46,7 @@ struct mesos {
 	void (*operator_event)(struct mesos *ms, struct str event);      /* sends an event to them */
 };
 
-struct lead_facts;
+struct leader_info;
 struct jw;
 
 /* ---- turn.c ---- */
@@ -140,7 +140,7 @@ void maintenance_post_up(struct http_req *r);
 /* replies.c */
 /* Whether this master leads. If not, r was answered with a redirect to the leader or 503. */
 bool mesos_leads_or_redirect(struct mesos *ms, struct http_req *r);
-void redirect_to_leader(struct http_req *r, const struct lead_facts *leader, struct str target);
+void redirect_to_leader(struct http_req *r, const struct leader_info *leader, struct str target);
 
 /* flags.c */
 size_t endpoints_flags(struct mesos *ms, struct arena *arena, mesos_v1_Flag **out);      /* sorted by name */

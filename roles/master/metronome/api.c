@@ -746,8 +746,8 @@ static void info_get(struct http_req *r)
 static void leader_get(struct http_req *r)
 {
 	const struct metronome *me = r->arg;
-	struct lead_facts f;
-	if (!lead_now(me->master->lead, &f))
+	struct leader_info f;
+	if (!leadership_current(me->master->lead, &f))
 		http_reply_message(r, 404, "There is no leader");
 	else
 		http_reply(r, 200, "application/json", str_of(arena_printf(&r->arena, "{\"leader\":\"%s:%u\"}", f.ip, me->master->config.metronome_port)));
@@ -806,9 +806,9 @@ static void pass_on(struct http_req *r)
 	struct metronome *me = r->arg;
 	const struct master *m = me->master;
 	struct http_routes own = { 0 };
-	struct lead_facts f;
-	if (!lead_now(m->lead, &f)) {
-		lead_wait(m->lead, r, pass_on, nobody_leads);
+	struct leader_info f;
+	if (!leadership_current(m->lead, &f)) {
+		leadership_wait(m->lead, r, pass_on, nobody_leads);
 	} else if (f.self) {                 /* this master became the leader */
 		http_routes_add(&own, metronome_routes, me);
 		http_routes_serve(&own, r);
@@ -819,10 +819,10 @@ static void pass_on(struct http_req *r)
 		const char **headers = arena_array(&r->arena, const char *, 2);     /* ends with NULL */
 		headers[0] = arena_printf(&r->arena, VIA ": %s:%u", m->node.ip, m->config.metronome_port);
 		url_encode_path(&path, r->path);
-		struct lead_service to = { LEAD_ADMINROUTER, arena_printf(&r->arena, "/service/metronome%s%s" STR_FMT, buf_cstr(&path),
+		struct leader_service to = { LEADER_ADMINROUTER, arena_printf(&r->arena, "/service/metronome%s%s" STR_FMT, buf_cstr(&path),
 				           r->query.len > 0 ? "?" : "", STR_ARG(r->query)), headers, pass_on, nobody_leads };
 		http_set_header(r, "X-LEADER", "%s:%u", f.ip, m->config.metronome_port);
-		lead_proxy(m->lead, r, &to);
+		leadership_proxy(m->lead, r, &to);
 	}
 }
 

@@ -74,16 +74,16 @@ static void get_live(struct http_req *r)
 	struct page *p = r->arg;
 	struct leadership *lead = p->master->lead;
 	static const char *const headers[] = { FORWARDED ": true", NULL };
-	struct lead_facts f;
-	if (!lead_now(lead, &f)) {
-		lead_wait(lead, r, get_live, nobody_leads);
+	struct leader_info f;
+	if (!leadership_current(lead, &f)) {
+		leadership_wait(lead, r, get_live, nobody_leads);
 	} else if (f.self) {
 		live_serve(p->live, r);
 	} else if (str_eq(http_req_header(r, FORWARDED), STR("true"))) {
 		nobody_leads(r);             /* avoid a forwarding loop */
 	} else {
-		struct lead_service to = { LEAD_ADMINROUTER, "/dcos/v1/live", headers, get_live, nobody_leads };
-		lead_proxy(lead, r, &to);
+		struct leader_service to = { LEADER_ADMINROUTER, "/dcos/v1/live", headers, get_live, nobody_leads };
+		leadership_proxy(lead, r, &to);
 	}
 }
 

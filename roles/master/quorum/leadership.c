@@ -52,15 +52,15 @@ struct held_request {                        /* in the request's arena */
 
 /* ---- facts ---- */
 
-bool lead_now(const struct leadership *l, struct lead_facts *out)
+bool leadership_current(const struct leadership *l, struct leader_info *out)
 {
 	const struct master *m = l->master;
 	const dcos_Leader *f = leader_facts(l->leader);
 	if (l->leads)
-		*out = (struct lead_facts){ true, m->node.ip, m->node.hostname, m->id, m->config.rpc_port, m->config.mesos_port,
+		*out = (struct leader_info){ true, m->node.ip, m->node.hostname, m->id, m->config.rpc_port, m->config.mesos_port,
 					    m->config.marathon_port, m->config.adminrouter_port };
 	else if (f)
-		*out = (struct lead_facts){ false, f->ip, f->hostname, f->id, (uint16_t)f->rpc_port, (uint16_t)f->mesos_port,
+		*out = (struct leader_info){ false, f->ip, f->hostname, f->id, (uint16_t)f->rpc_port, (uint16_t)f->mesos_port,
 					    (uint16_t)f->marathon_port, (uint16_t)f->adminrouter_port };
 	return l->leads || f;
 }
@@ -90,10 +90,10 @@ static void answer(const struct leadership *l, struct rpc_req *req, int64_t spre
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
-	struct lead_facts f;
+	struct leader_info f;
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	dcos_Leader a = { .has_self = true, .self = l->leads, .has_term = true, .term = store_term(l->master->store) };
-	if (lead_now(l, &f)) {
+	if (leadership_current(l, &f)) {
 		quorum_addresses(l->master->quorum, &arena, &a);
 		a.ip = (char *)f.ip;
 		a.hostname = (char *)f.hostname;
@@ -133,23 +133,23 @@ static void on_ask_late(struct loop_timer *t) { ask_answer(container_of(t, struc
 /* Whether the client already knows the current leader, or that there is none. */
 static bool may_wait(const struct leadership *l, const char *ip, uint32_t port)
 {
-	struct lead_facts f;
-	return lead_now(l, &f) ? strcmp(f.ip, ip) == 0 && f.rpc_port == port : ip[0] == '\0';
+	struct leader_info f;
+	return leadership_current(l, &f) ? strcmp(f.ip, ip) == 0 && f.rpc_port == port : ip[0] == '\0';
 }
 
 static void hold(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, const dcos_LeaderAsk *q)
 {
 	struct held_ask *a = xcalloc(1, sizeof(*a));
-	struct lead_facts f;
+	struct leader_info f;
 	*a = (struct held_ask){ .lead = l, .peer = p, .req = req, .port = q->rpc_port };
 	(void)str_put(a->ip, sizeof(a->ip), str_of(q->ip ? q->ip : ""));
 	list_push(&l->asks, &a->link);
 	map_put(&l->by_peer, peer_key(&a->peer), a);
-	if (!lead_now(l, &f))
+	if (!leadership_current(l, &f))
 		loop_timer_start(l->master->node.loop, &a->late, HOLD_US, on_ask_late);
 }
 
-void lead_serve(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, struct str payload)
+void leadership_serve(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	dcos_LeaderAsk q = { 0 };
@@ -160,14 +160,14 @@ void lead_serve(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, s
 		rpc_fail(req, &e);
 		return;
 	}
-	lead_peer_closed(l, p);              /* answer any earlier call from this peer */
+	leadership_peer_closed(l, p);              /* answer any earlier call from this peer */
 	if (q.wait && may_wait(l, q.ip ? q.ip : "", q.rpc_port))
 		hold(l, p, req, &q);
 	else
 		answer(l, req, l->leads ? 0 : spread_us(l->master));
 }
 
-void lead_peer_closed(struct leadership *l, const struct rpc_peer *p)
+void leadership_peer_closed(struct leadership *l, const struct rpc_peer *p)
 {
 	struct rpc_peer *key = (struct rpc_peer *)p;
 	struct held_ask *a = map_find(&l->by_peer, peer_key(&key));
@@ -214,9 +214,9 @@ static void hold_request(struct leadership *l, struct http_req *r, void (*fn)(st
 	loop_timer_start(l->master->node.loop, &h->timer, wait_us, on_request_late);
 }
 
-void lead_wait(struct leadership *l, struct http_req *r, void (*fn)(struct http_req *r), void (*late)(struct http_req *r))
+void leadership_wait(struct leadership *l, struct http_req *r, void (*fn)(struct http_req *r), void (*late)(struct http_req *r))
 {
-	hold_request(l, r, fn, late, NULL, LEAD_WAIT_US);
+	hold_request(l, r, fn, late, NULL, LEADER_WAIT_US);
 }
 
 /* ---- proxying to the leader ---- */
@@ -224,7 +224,7 @@ void lead_wait(struct leadership *l, struct http_req *r, void (*fn)(struct http_
 /* A request being proxied; lives in the request's arena. */
 struct errand {
 	struct leadership *lead;
-	struct lead_service to;
+	struct leader_service to;
 	int64_t until_us;                    /* retry deadline; 0: no failure yet */
 };
 
@@ -233,8 +233,8 @@ static void errand_go(struct http_req *r);
 static void errand_on_pause(struct http_req *r)
 {
 	struct errand *e = r->user;
-	struct lead_facts f;
-	if (lead_now(e->lead, &f))
+	struct leader_info f;
+	if (leadership_current(e->lead, &f))
 		errand_go(r);
 	else
 		hold_request(e->lead, r, errand_go, e->to.late, e, MAX(e->until_us - loop_now_us(r->loop), (int64_t)0));
@@ -245,7 +245,7 @@ static void errand_failed(struct http_req *r, void *arg, bool sent, const struct
 	struct errand *e = arg;
 	int64_t now_us = loop_now_us(r->loop);
 	if (e->until_us == 0)
-		e->until_us = now_us + LEAD_WAIT_US;
+		e->until_us = now_us + LEADER_WAIT_US;
 	if ((sent && r->method != GET) || now_us >= e->until_us) {
 		http_proxy_answer_failure(r, sent, why);
 		return;
@@ -254,22 +254,22 @@ static void errand_failed(struct http_req *r, void *arg, bool sent, const struct
 	hold_request(e->lead, r, NULL, errand_on_pause, e, RESEND_US);
 }
 
-static uint16_t port_of(const struct lead_service *to, const struct lead_facts *f)
+static uint16_t port_of(const struct leader_service *to, const struct leader_info *f)
 {
-	return to->port == LEAD_MESOS ? f->mesos_port : to->port == LEAD_MARATHON ? f->marathon_port : f->adminrouter_port;
+	return to->port == LEADER_MESOS ? f->mesos_port : to->port == LEADER_MARATHON ? f->marathon_port : f->adminrouter_port;
 }
 
 static void errand_go(struct http_req *r)
 {
 	struct errand *e = r->user;
-	struct lead_facts f;
+	struct leader_info f;
 	struct sock_addr addr;
 	struct err why = { 0 };
-	bool known = lead_now(e->lead, &f);
+	bool known = leadership_current(e->lead, &f);
 	if (known && f.self) {
 		e->to.local(r);
 	} else if (!known) {
-		hold_request(e->lead, r, errand_go, e->to.late, e, LEAD_WAIT_US);
+		hold_request(e->lead, r, errand_go, e->to.late, e, LEADER_WAIT_US);
 	} else if (sock_addr_parse(&addr, f.ip, port_of(&e->to, &f), &why) != 0) {
 		http_reply_err(r, &why);
 	} else {
@@ -281,7 +281,7 @@ static void errand_go(struct http_req *r)
 	}
 }
 
-void lead_proxy(struct leadership *l, struct http_req *r, const struct lead_service *to)
+void leadership_proxy(struct leadership *l, struct http_req *r, const struct leader_service *to)
 {
 	struct errand *e = arena_new(&r->arena, struct errand);
 	*e = (struct errand){ .lead = l, .to = *to };
@@ -295,8 +295,8 @@ void lead_proxy(struct leadership *l, struct http_req *r, const struct lead_serv
 static void tell(struct leadership *l)
 {
 	struct list requests;
-	struct lead_facts f;
-	bool known = lead_now(l, &f);
+	struct leader_info f;
+	bool known = leadership_current(l, &f);
 	int64_t spread = known && !l->leads ? spread_us(l->master) : 0;
 	list_each_safe(&l->asks, it) {
 		struct held_ask *a = list_entry(it, struct held_ask, link);
@@ -338,16 +338,16 @@ static void follow(struct leadership *l)
 		l->leader = leader_start_master(&m->node, &own, &events, l);
 }
 
-struct rpc_peer *lead_peer(const struct leadership *l) { return l->leader ? leader_peer(l->leader) : NULL; }
+struct rpc_peer *leadership_peer(const struct leadership *l) { return l->leader ? leader_peer(l->leader) : NULL; }
 
-void lead_start(struct leadership *l)
+void leadership_start(struct leadership *l)
 {
 	l->started = true;
 	if (!l->leads)
 		follow(l);
 }
 
-void lead_set(struct leadership *l, bool leads)
+void leadership_set(struct leadership *l, bool leads)
 {
 	if (l->leads == leads)
 		return;
@@ -358,23 +358,23 @@ void lead_set(struct leadership *l, bool leads)
 	tell(l);
 }
 
-void lead_changed(struct leadership *l, const struct sock_addr *to)
+void leadership_changed(struct leadership *l, const struct sock_addr *to)
 {
 	if (l->leader)
 		leader_point(l->leader, to);
 }
 
-void lead_masters_changed(struct leadership *l)
+void leadership_masters_changed(struct leadership *l)
 {
-	struct lead_facts f;
+	struct leader_info f;
 	list_each_safe(&l->asks, it)
-		if (lead_now(l, &f))
+		if (leadership_current(l, &f))
 			ask_answer(list_entry(it, struct held_ask, link), 0);
 }
 
 /* ---- lifecycle ---- */
 
-struct leadership *lead_new(struct master *m)
+struct leadership *leadership_new(struct master *m)
 {
 	struct leadership *l = xcalloc(1, sizeof(*l));
 	l->master = m;
@@ -383,7 +383,7 @@ struct leadership *lead_new(struct master *m)
 	return l;
 }
 
-void lead_free(struct leadership *l)
+void leadership_free(struct leadership *l)
 {
 	if (!l)
 		return;

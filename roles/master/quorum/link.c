@@ -356,7 +356,7 @@ static void keep(struct quorum *q, const struct sock_addr *addrs, size_t count)
 		return;
 	q->links.kept = hash;
 	known_masters_write(&q->m->node, addrs, count);
-	lead_masters_changed(q->m->lead);
+	leadership_masters_changed(q->m->lead);
 }
 
 /*

@@ -206,7 +206,7 @@ static void point_to_leader(struct quorum *q)
 	struct err e;
 	bool self;
 	if (quorum_leader(q, &leader, &self, &e) == 0 && !self && sock_addr_parse(&to, leader.ip, leader.rpc_port, &e) == 0)
-		lead_changed(q->m->lead, &to);
+		leadership_changed(q->m->lead, &to);
 }
 
 static void step(struct loop_defer *d)

@@ -15,7 +15,7 @@ static void on_answer(struct rpc_call *call, struct str reply, const struct err 
 static bool ask(void *ctx, struct zk_ask *a, uint32_t method, struct str payload, int64_t timeout_us)
 {
 	struct master *m = ctx;
-	struct rpc_peer *leader = lead_peer(m->lead);
+	struct rpc_peer *leader = leadership_peer(m->lead);
 	if (leader)
 		rpc_call_start(leader, &a->rpc, method, payload, timeout_us, on_answer);
 	return leader != NULL;

@@ -128,7 +128,7 @@ void zk_inquiry_start(struct zk_inquiry *q, struct master *m, struct str questio
 	struct rpc_peer *peer = NULL;
 	*q = (struct zk_inquiry){ .done = done };
 	if (find_agent(m, question, &peer, &q->failure) == E_NOTLEADER && !relayed)
-		peer = lead_peer(m->lead);
+		peer = leadership_peer(m->lead);
 	/* The deadline is our own, because closing a peer drops its calls without an answer. */
 	loop_timer_start(m->node.loop, &q->deadline, peer ? ANSWER_US : 0, on_deadline);
 	if (!peer)

@@ -8,7 +8,7 @@
 
 #define VIA "X-Marathon-Via"
 
-static struct leadership *lead_of(const struct http_req *r) { return ((const struct marathon *)r->arg)->master->lead; }
+static struct leadership *leadership_of(const struct http_req *r) { return ((const struct marathon *)r->arg)->master->lead; }
 
 static void nobody_leads(struct http_req *r)
 {
@@ -48,10 +48,10 @@ static void pass_on(struct http_req *r)
 	struct marathon *ma = r->arg;
 	const struct master *m = ma->master;
 	struct http_routes own = { 0 };
-	struct lead_facts f;
+	struct leader_info f;
 	const char *self = arena_printf(&r->arena, "1.1 %s:%u", m->node.ip, m->config.marathon_port);
-	if (!lead_now(m->lead, &f)) {
-		lead_wait(m->lead, r, pass_on, nobody_leads);
+	if (!leadership_current(m->lead, &f)) {
+		leadership_wait(m->lead, r, pass_on, nobody_leads);
 	} else if (f.self) {                 /* this master became the leader */
 		http_routes_add(&own, marathon_routes, ma);
 		http_routes_add(&own, marathon_rebalance_routes, ma);
@@ -63,9 +63,9 @@ static void pass_on(struct http_req *r)
 		const char **headers = arena_array(&r->arena, const char *, 2);     /* ends with NULL */
 		headers[0] = seen.p ? arena_printf(&r->arena, VIA ": " STR_FMT ", %s", STR_ARG(seen), self)
 				    : arena_printf(&r->arena, VIA ": %s", self);
-		struct lead_service to = { LEAD_MARATHON, target_of(r), headers, pass_on, nobody_leads };
+		struct leader_service to = { LEADER_MARATHON, target_of(r), headers, pass_on, nobody_leads };
 		http_set_header(r, VIA, "%s", self);
-		lead_proxy(m->lead, r, &to);
+		leadership_proxy(m->lead, r, &to);
 	}
 }
 
@@ -73,10 +73,10 @@ static void pass_on(struct http_req *r)
 
 static void leader_get(struct http_req *r)
 {
-	struct lead_facts f;
+	struct leader_info f;
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	if (!lead_now(lead_of(r), &f)) {
+	if (!leadership_current(leadership_of(r), &f)) {
 		http_reply_message(r, 404, "There is no leader");
 		return;
 	}

@@ -48,8 +48,8 @@ static void get_flags(struct http_req *r)
 static void get_redirect(struct http_req *r)
 {
 	struct mesos *ms = r->arg;
-	struct lead_facts f;
-	if (lead_now(ms->master->lead, &f))
+	struct leader_info f;
+	if (leadership_current(ms->master->lead, &f))
 		redirect_to_leader(r, &f, STR(""));
 	else
 		http_reply_text(r, 503, "No leader elected");

@@ -23,14 +23,14 @@ static bool read_row(void *arg, struct str key, struct str value)
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	rec_PastTask row;
 	struct err e = { 0 };
-	if (r->ms->past_key && str_eq_c(key, r->ms->past_key))
+	if (r->ms->history_key && str_eq_c(key, r->ms->history_key))
 		return true;
 	if (pb_read(&arena, rec_PastTask_fields, value, &row, &e) == 0)
 		history_load_task(r->ms->model, &row);
 	else
 		LOG(WARN, "past task not readable", "key=" STR_FMT " reason=%s", STR_ARG(key), e.text);
-	free(r->ms->past_key);
-	r->ms->past_key = str_dup(key);
+	free(r->ms->history_key);
+	r->ms->history_key = str_dup(key);
 	return ++r->rows < ROWS;
 }
 
@@ -43,7 +43,7 @@ static void on_past(struct loop_timer *t)
 	(void)mesos_enter(ms);
 	int rc = store_read(ms->master->store, &txn, &e);
 	if (rc == 0)
-		rc = kv_each(txn, &registry_past_tasks, str_of(ms->past_key ? ms->past_key : ""), read_row, &r, &e);
+		rc = kv_each(txn, &registry_past_tasks, str_of(ms->history_key ? ms->history_key : ""), read_row, &r, &e);
 	if (rc != 0)
 		LOG(WARN, "history not read to its end", "reason=%s", e.text);
 	else if (r.rows == ROWS)
@@ -55,6 +55,6 @@ void history_read_start(struct mesos *ms) { loop_timer_start(ms->loop, &ms->past
 void history_read_stop(struct mesos *ms)
 {
 	loop_timer_stop(&ms->past);
-	free(ms->past_key);
-	ms->past_key = NULL;
+	free(ms->history_key);
+	ms->history_key = NULL;
 }

@@ -5,17 +5,17 @@
 #include "roles/mesos/v1_shapes.h"
 
 /* The URL is scheme-relative, so clients behind a TLS-terminating proxy keep their scheme. */
-void redirect_to_leader(struct http_req *r, const struct lead_facts *leader, struct str target)
+void redirect_to_leader(struct http_req *r, const struct leader_info *leader, struct str target)
 {
 	http_redirect(r, 307, arena_printf(&r->arena, "//%s:%u" STR_FMT, leader->hostname, leader->mesos_port, STR_ARG(target)));
 }
 
 bool mesos_leads_or_redirect(struct mesos *ms, struct http_req *r)
 {
-	struct lead_facts f;
+	struct leader_info f;
 	if (ms->model)
 		return true;
-	if (lead_now(ms->master->lead, &f) && !f.self)
+	if (leadership_current(ms->master->lead, &f) && !f.self)
 		/* the target may be an absolute URL */
 		redirect_to_leader(r, &f, r->target.p[0] == '/' ? r->target : r->path);
 	else

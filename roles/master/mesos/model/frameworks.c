@@ -115,7 +115,7 @@ void frameworks_free(struct model *m, struct framework *f)
 		tasks_free(m, list_entry(it, struct task, completed_link));
 	deadline_clear(&m->deadlines, &f->failover);
 	list_remove(&f->link);
-	list_remove(&f->past_link);
+	list_remove(&f->history_link);
 	list_remove(&f->dirty_link);
 	map_remove_c(&m->frameworks, f->id);
 	map_fini(&f->tasks);

@@ -102,10 +102,10 @@ void history_task_ended(struct model *m, struct task *t)
 	for (size_t i = 0; i < t->status_count; i++)
 		shorten_status(&t->statuses[i]);
 	t->number = m->history.last = MAX(m->history.last + 1, (uint64_t)m->unix_us);
-	list_push(&m->history.tasks, &t->past_link);
+	list_push(&m->history.tasks, &t->history_link);
 }
 
-void history_framework_ended(struct model *m, struct framework *f) { list_push(&m->history.frameworks, &f->past_link); }
+void history_framework_ended(struct model *m, struct framework *f) { list_push(&m->history.frameworks, &f->history_link); }
 
 static void forget(struct model *m, char *key)
 {
@@ -119,7 +119,7 @@ static char *key_of(const char *framework_id, uint64_t number) { return xasprint
 /* A task that has not been written yet needs no removal. */
 void history_task_forgotten(struct model *m, struct task *t)
 {
-	if (!list_linked(&t->past_link))
+	if (!list_linked(&t->history_link))
 		forget(m, key_of(t->framework->id, t->number));
 }
 
@@ -173,9 +173,9 @@ static void propose_some(struct model *m)
 		.frameworks = arena_array(&arena, rec_PastFramework, count(&h->frameworks)),
 	};
 	for (struct list *it; (it = list_pop(&h->frameworks)); )
-		add_framework(list_entry(it, struct framework, past_link), &msg.frameworks[msg.frameworks_count++]);
+		add_framework(list_entry(it, struct framework, history_link), &msg.frameworks[msg.frameworks_count++]);
 	while (!list_empty(&h->tasks) && bytes < PAST_BYTES)
-		bytes += add_task(m, &arena, list_entry(list_pop(&h->tasks), struct task, past_link), &msg.tasks[msg.tasks_count++]);
+		bytes += add_task(m, &arena, list_entry(list_pop(&h->tasks), struct task, history_link), &msg.tasks[msg.tasks_count++]);
 	model_propose(m, rec_Op_OP_HISTORY, rec_History_fields, &msg, NULL);
 	for (size_t i = 0; i < h->forgotten_count; i++)
 		free(h->forgotten[i]);

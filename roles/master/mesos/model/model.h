@@ -169,7 +169,7 @@ struct framework {
 	struct resource_set used, offered;     /* scalars only, over all agents */
 	int64_t registered_us, reregistered_us, unregistered_us;
 	struct deadline failover;
-	struct list past_link;                 /* model.history.frameworks */
+	struct list history_link;                 /* model.history.frameworks */
 	struct list dirty_link;
 };
 
@@ -229,7 +229,7 @@ struct task {
 	char *container_id, *sandbox;
 	int64_t updated_us;                    /* wall clock */
 	struct list agent_link, completed_link, launch_link, dirty_link, await_link;
-	struct list past_link;                 /* model.history.tasks */
+	struct list history_link;                 /* model.history.tasks */
 };
 
 #define AWAIT_LINGER (-1)
@@ -291,7 +291,7 @@ struct maintenance {
 
 /* Tasks and frameworks that ended this turn, to be written by history.c. */
 struct task_history {
-	struct list tasks, frameworks;         /* past_link */
+	struct list tasks, frameworks;         /* history_link */
 	char **forgotten;                      /* task keys to delete; "ID/": a whole framework */
 	size_t forgotten_count, forgotten_cap;
 	uint64_t last;                         /* task.number */

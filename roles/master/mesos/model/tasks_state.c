@@ -115,7 +115,7 @@ void tasks_free(struct model *m, struct task *t)
 	}
 	tasks_leave_agent(t);
 	list_remove(&t->completed_link);
-	list_remove(&t->past_link);
+	list_remove(&t->history_link);
 	list_remove(&t->launch_link);
 	list_remove(&t->await_link);
 	list_remove(&t->dirty_link);
