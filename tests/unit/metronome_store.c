@@ -7,6 +7,7 @@
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/metronome/metronome_int.h"
+#include "tests/lib/slow_disk.h"
 #include "tests/lib/test.h"
 
 #define PLAIN "\"cmd\":\"true\""
@@ -298,35 +299,10 @@ TEST(metronome_store, an_unreadable_job_does_not_stop_the_others)
 
 #define MINUTELY(id) "{\"id\":\"" id "\",\"cron\":\"* * * * *\"}"
 
-static struct work *disk_work[16];
-static size_t disk_work_count;
-
-static void take_work(struct loop_virtual *v UNUSED, struct work *w)
-{
-	TRUE(disk_work_count < ARRAY_LEN(disk_work));
-	disk_work[disk_work_count++] = w;
-}
-
-static struct loop_virtual clocks = { .now_us = SEC, .unix_us = HOUR, .work = take_work };
-
-static void pass_time(int64_t us, bool disk_works)
-{
-	for (; us > 0; us -= 100 * MSEC) {
-		clocks.now_us += 100 * MSEC;
-		clocks.unix_us += 100 * MSEC;
-		loop_virtual_turn(m.node.loop);
-		while (disk_works && disk_work_count > 0) {
-			struct work *w = disk_work[--disk_work_count];
-			loop_virtual_work_run(w);
-			loop_virtual_work_done(w);
-		}
-	}
-}
-
 static struct job *open_virtual_with_job(const char *schedules)
 {
-	start_store(loop_new_virtual(&clocks, 1));
-	pass_time(5 * SEC, true);
+	start_store(slow_disk_loop());
+	slow_disk_pass(m.node.loop, 5 * SEC, true);
 	TRUE(store_leads(m.store));
 	metronome_lead(me, true);
 	return job_put(me, definition("a", PLAIN, schedules), loop_unix_us(me->loop));
@@ -336,8 +312,8 @@ TEST(metronome_store, a_change_that_a_slow_disk_stores_late_takes_effect)
 {
 	struct job *j = open_virtual_with_job("");
 	(void)run_start(j, NULL, 0, NULL);
-	pass_time(MINUTE, false);
-	pass_time(SEC, true);
+	slow_disk_pass(m.node.loop, MINUTE, false);
+	slow_disk_pass(m.node.loop, SEC, true);
 	EQ_INT(j->run_count, 1);
 	TRUE(first_run("a")->stored);
 	close_metronome();
@@ -349,10 +325,10 @@ TEST(metronome_store, every_time_that_comes_due_during_a_slow_edit_runs_or_is_re
 	struct job *j = open_virtual_with_job(schedules);
 	int64_t since_us = loop_unix_us(me->loop);
 	j->changing = true;
-	pass_time(3 * MINUTE, true);
+	slow_disk_pass(m.node.loop, 3 * MINUTE, true);
 	j->changing = false;
 	(void)job_put(me, definition("a", PLAIN, schedules), since_us);
-	pass_time(SEC, true);
+	slow_disk_pass(m.node.loop, SEC, true);
 	EQ_INT(j->run_count, 2);
 	EQ_INT(j->missed, 4);
 	close_metronome();

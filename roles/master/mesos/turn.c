@@ -16,6 +16,7 @@
 
 #define IN_EFFECT_MAX_US (900 * MSEC)      /* longest wait for nodes to confirm a view change */
 #define PROPOSE_TIMEOUT_US (20 * SEC)      /* Mesos' registry_store_timeout */
+#define OPERATOR_TIMEOUT_US HOUR           /* see timeout_of */
 
 struct agent_conn {
 	struct conn conn;                  /* first */
@@ -78,6 +79,18 @@ static void on_proposed(struct propose *p, struct str reply, const struct err *e
 	free(pr);
 }
 
+/*
+ * A command that times out may still be stored. Agents and schedulers repeat their requests, but an
+ * operator's change would be missing from the model until the next leader loads it. So it waits for
+ * a slow disk; it ends early if this master stops leading.
+ */
+static int64_t timeout_of(int op)
+{
+	bool of_operator = op == rec_Op_OP_AGENT_LIFE || op == rec_Op_OP_MAINTENANCE ||
+			   op == rec_Op_OP_QUOTAS || op == rec_Op_OP_WEIGHTS;
+	return of_operator ? OPERATOR_TIMEOUT_US : PROPOSE_TIMEOUT_US;
+}
+
 static void do_propose(struct mesos *ms, const struct act *act)
 {
 	if (!act->pending) {
@@ -89,7 +102,8 @@ static void do_propose(struct mesos *ms, const struct act *act)
 	pr->pending = act->pending;
 	pr->since_us = loop_now_us(ms->loop);
 	list_push(&ms->proposals, &pr->link);
-	store_propose(ms->master->store, (uint32_t)act->number, act->payload, PROPOSE_TIMEOUT_US, &pr->p, on_proposed);
+	store_propose(ms->master->store, (uint32_t)act->number, act->payload,
+		      timeout_of(act->number), &pr->p, on_proposed);
 }
 
 static void do_event(struct sched *s, struct str payload)
