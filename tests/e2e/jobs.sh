@@ -188,6 +188,8 @@ test_case 'dcos job prints for scripts what the CLI of DC/OS prints' '
 	add scripted "\"cmd\":\"sleep \$FOR\""
 	id=$(dcos job run scripted --env FOR=1000 --json | jq -r .id)
 	[ "$(dcos job show runs scripted --quiet)" = "$id" ]
+	[ "$(dcos job show runs scripted --run-id "$id" --quiet)" = "$id" ]
+	not dcos job show runs scripted --run-id ended
 	not dcos job remove scripted 2>"$WORK/said" && grep -e --stop-current-job-runs "$WORK/said"
 	dcos job kill scripted "$id"
 	eventually 15 history scripted ".history.failureCount == 1"

@@ -303,6 +303,10 @@ static int cmd_show_runs(struct cli *c, struct err *e)
 	int rc = job_get(c, path, &a, e);
 	if (rc != 0)
 		return rc;
+	if (c->flags.run_id && !find_run(answer_json(&a), c->flags.run_id))
+		return err_set(e, E_NOTFOUND, "job '%s' has no active run '%s'; "
+			       "`dcos job history %s` lists the finished runs",
+			       c->args[0], c->flags.run_id, c->args[0]);
 	struct table *t = table_new("<TASK ID|<JOB ID|<STARTED AT");
 	yyjson_arr_foreach(answer_json(&a), i, n, run) {
 		if (c->flags.run_id && strcmp(c->flags.run_id, json_str(run, "id", "")) != 0)
