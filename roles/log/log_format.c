@@ -8,6 +8,7 @@
 #include "net/base/time.h"
 
 #define APP_NAME_BYTES 48                /* RFC 5424, 6 */
+#define TEXT_BYTES 7000                  /* with the header, within rsyslog's default of 8,096 */
 #define FACILITY_USER (1 * 8)
 #define ENTERPRISE "32473"               /* example number of RFC 5612; we have none */
 
@@ -87,25 +88,59 @@ static void put_word(struct buf *out, const char *text, size_t most)
 		buf_putc(out, '-');
 }
 
-void log_syslog(struct buf *out, const char *hostname, const struct log_source *source, int64_t at_us, struct str line)
+static void put_header(struct buf *out, const char *hostname, const struct log_source *source,
+		       int64_t at_us, enum log_severity severity)
 {
-	AUTO_BUF struct buf m = BUF_INIT;
 	char at[32];
 	time_iso(at_us, at);
-	buf_printf(&m, "<%d>1 %s ", FACILITY_USER + levels[scan_severity(line)].syslog, at);
-	put_word(&m, hostname, 255);
-	buf_putc(&m, ' ');
-	put_word(&m, source->task ? source->task : source->component, APP_NAME_BYTES);
-	buf_puts(&m, " - ");
-	put_word(&m, source->component ? "log" : source->file, 32);
+	buf_printf(out, "<%d>1 %s ", FACILITY_USER + levels[severity].syslog, at);
+	put_word(out, hostname, 255);
+	buf_putc(out, ' ');
+	put_word(out, source->task ? source->task : source->component, APP_NAME_BYTES);
+	buf_puts(out, " - ");
+	put_word(out, source->component ? "log" : source->file, 32);
 	if (source->task) {
-		buf_puts(&m, " [dcos@" ENTERPRISE " task=\"");
-		put_word(&m, source->task, SIZE_MAX);
-		buf_puts(&m, "\"] ");
+		buf_puts(out, " [dcos@" ENTERPRISE " task=\"");
+		put_word(out, source->task, SIZE_MAX);
+		buf_puts(out, "\"] ");
 	} else {
-		buf_puts(&m, " - ");
+		buf_puts(out, " - ");
 	}
-	buf_str(&m, line);
-	buf_printf(out, "%zu ", m.len);
-	buf_str(out, buf_view(&m));
+}
+
+/* Cuts the text of one message off `line`, between two UTF-8 characters. */
+static struct str cut_text(struct str *line)
+{
+	size_t len = MIN(line->len, (size_t)TEXT_BYTES);
+	for (int i = 0; i < 3 && len < line->len && (line->p[len] & 0xc0) == 0x80; i++)
+		len--;
+	struct str text = str_head(*line, len);
+	*line = str_from(*line, len);
+	return text;
+}
+
+/* Servers also end a message at a NUL, so each becomes a space. */
+static void put_text(struct buf *out, struct str text)
+{
+	while (text.p) {
+		buf_str(out, str_cut(&text, '\0'));
+		buf_putc(out, text.p ? ' ' : '\n');
+	}
+}
+
+void log_syslog(struct buf *out, enum syslog_framing framing, const char *hostname,
+		const struct log_source *source, int64_t at_us, struct str line)
+{
+	AUTO_BUF struct buf header = BUF_INIT;
+	put_header(&header, hostname, source, at_us, scan_severity(line));
+	if (framing == SYSLOG_OCTETS) {
+		buf_printf(out, "%zu ", header.len + line.len);
+		buf_str(out, buf_view(&header));
+		buf_str(out, line);
+		return;
+	}
+	while (line.len > 0) {
+		buf_str(out, buf_view(&header));
+		put_text(out, cut_text(&line));
+	}
 }

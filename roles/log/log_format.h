@@ -10,5 +10,9 @@
 struct jw log_otlp_begin(struct buf *out, const char *hostname);
 void log_otlp_record(struct jw *w, const struct log_source *source, int64_t at_us, struct str line);
 void log_otlp_end(struct jw *w);
-/* Appends an RFC 5424 message with RFC 6587 framing: "LENGTH MESSAGE". */
-void log_syslog(struct buf *out, const char *hostname, const struct log_source *source, int64_t at_us, struct str line);
+
+/* RFC 6587: "MESSAGE\n", which most servers expect, or "LENGTH MESSAGE". */
+enum syslog_framing { SYSLOG_NEWLINE, SYSLOG_OCTETS };
+/* Appends a line as an RFC 5424 message. With SYSLOG_NEWLINE, a long line becomes several. */
+void log_syslog(struct buf *out, enum syslog_framing framing, const char *hostname,
+		const struct log_source *source, int64_t at_us, struct str line);

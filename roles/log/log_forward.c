@@ -30,6 +30,7 @@
 
 #define PERIOD_US (2 * SEC)
 #define RETRY_US (5 * SEC)
+#define PAUSE_US (500 * MSEC)            /* between two batches, while a rotation waits */
 #define TIMEOUT_SEC 10
 #define BATCH_BYTES (512 * KIB)          /* read per batch */
 #define BODY_BYTES_MAX (3 * MIB)         /* sent per batch: short lines grow a hundredfold in OTLP */
@@ -56,6 +57,7 @@ struct log_forward {
 	struct logs *lg;
 	char *url, *syslog_host;         /* syslog_host NULL: OTLP */
 	uint16_t syslog_port;
+	enum syslog_framing framing;
 	struct map positions;            /* key_of -> struct position; TASKS_BEGUN */
 	bool fresh;                      /* first start: skip existing component lines */
 	int64_t started_sec;
@@ -63,6 +65,7 @@ struct log_forward {
 	struct work work;
 	struct http_call *call;
 	bool reading, failing, unsaved, stopped;
+	bool awaited;                    /* a rotation waits for the end of this batch */
 	int64_t refused;                 /* lines, since the last fully accepted batch */
 
 	/* owned by the worker */
@@ -254,7 +257,7 @@ static int64_t take_lines(struct log_forward *f, const struct log_source *source
 		if (line.len == 0)
 			continue;
 		if (f->syslog_host)
-			log_syslog(&f->batch, host, source, at_us, line);
+			log_syslog(&f->batch, f->framing, host, source, at_us, line);
 		else
 			log_otlp_record(w, source, at_us, line);
 		f->lines++;
@@ -423,7 +426,7 @@ static void on_taken(struct log_forward *f)
 		f->since_us = MIN(f->now_us, f->newest_us) - MINUTE;
 		f->all_us = f->all ? f->now_us : f->all_us;
 	}
-	rest(f, f->more ? 0 : PERIOD_US);
+	rest(f, !f->more ? PERIOD_US : f->awaited ? PAUSE_US : 0);
 }
 
 static void on_failed(struct log_forward *f, const struct err *e)
@@ -563,7 +566,7 @@ static void on_timer(struct loop_timer *t)
 	f->work_dir = f->lg->work_dir;
 	f->now_us = now_us;
 	f->all = f->all_us == 0 || now_us - f->all_us >= ALL_EVERY_US;
-	f->all_again = f->more = false;
+	f->all_again = f->more = f->awaited = false;
 	f->newest_us = 0;
 	f->lines = 0;
 	f->err = (struct err){ 0 };
@@ -572,7 +575,12 @@ static void on_timer(struct loop_timer *t)
 	work_submit(t->loop, &f->work, on_worker, on_read);
 }
 
-bool log_forward_busy(const struct log_forward *f) { return f && (f->reading || f->call); }
+bool log_forward_busy(struct log_forward *f)
+{
+	if (f)
+		f->awaited = f->reading || f->call;
+	return f && f->awaited;
+}
 
 int log_forward_copied(struct log_forward *f, const char *path, const char *copy, struct err *e)
 {
@@ -597,18 +605,28 @@ int log_forward_copied(struct log_forward *f, const char *path, const char *copy
 
 /* ---- start ---- */
 
+/* rest: "HOST[:PORT][?framing=octets]" */
+static int read_syslog_url(struct log_forward *f, struct str rest, struct err *e)
+{
+	AUTO_FREE char *address = str_dup(str_cut(&rest, '?'));
+	char host[256];
+	if (rest.p && !str_eq(rest, STR("framing=octets")))
+		return err_set(e, E_USAGE, "--forward: the only option of syslog:// is "
+			       "?framing=octets, not '?" STR_FMT "'", STR_ARG(rest));
+	if (sock_split_hostport(address, 514, host, &f->syslog_port, e) != 0)
+		return e->code;
+	f->syslog_host = xstrdup(host);
+	f->framing = rest.p ? SYSLOG_OCTETS : SYSLOG_NEWLINE;
+	return 0;
+}
+
 static int read_url(struct log_forward *f, struct err *e)
 {
 	AUTO_FREE char *ca = NULL;
 	struct err none = { 0 };
 	struct url url;
-	char host[256];
-	if (cstr_starts(f->url, "syslog://")) {
-		if (sock_split_hostport(f->url + strlen("syslog://"), 514, host, &f->syslog_port, e) != 0)
-			return e->code;
-		f->syslog_host = xstrdup(host);
-		return 0;
-	}
+	if (cstr_starts(f->url, "syslog://"))
+		return read_syslog_url(f, str_of(f->url + strlen("syslog://")), e);
 	if (!url_parse(f->url, &url))
 		return err_set(e, E_USAGE,
 			       "--forward: expected syslog://HOST:PORT or the http URL of an OTLP "

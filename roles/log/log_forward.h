@@ -20,8 +20,11 @@ struct logs;
  */
 int log_forward_start(struct logs *lg, const char *url, struct log_forward **out, struct err *e);
 void log_forward_stop(struct log_forward *f);            /* NULL ok, also in the functions below */
-/* Whether a batch is being read or sent, in which case rotation must wait. */
-bool log_forward_busy(const struct log_forward *f);
+/*
+ * Whether a batch is being read or sent, in which case rotation must wait. If so, the forwarder
+ * pauses after that batch, even if it has a backlog.
+ */
+bool log_forward_busy(struct log_forward *f);
 /*
  * Records that `path` was copied to `copy` and is about to be truncated. If this fails, do not
  * truncate: after a restart, the old position would skip new lines.

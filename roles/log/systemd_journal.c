@@ -49,18 +49,27 @@ static void on_drained(struct http_req *r)
 
 /* ---- entries ---- */
 
-/* journalctl prints text that is not UTF-8 as an array of bytes. */
+/*
+ * Appends a field's value. journalctl prints text with control characters or invalid UTF-8 as an
+ * array of bytes, and a repeated field as an array of values, of which dcos-log keeps the last.
+ */
+static void put_value(struct buf *out, yyjson_val *v)
+{
+	yyjson_val *byte;
+	size_t i, n;
+	if (yyjson_is_arr(v) && !yyjson_is_num(yyjson_arr_get_last(v)))
+		v = yyjson_arr_get_last(v);
+	if (yyjson_is_str(v))
+		buf_append(out, yyjson_get_str(v), yyjson_get_len(v));
+	yyjson_arr_foreach(v, i, n, byte)
+		buf_putc(out, (char)yyjson_get_int(byte));
+}
+
 static void write_value(struct jw *w, const char *name, yyjson_val *v)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
-	yyjson_val *byte;
-	size_t i, n;
-	yyjson_arr_foreach(v, i, n, byte)
-		buf_putc(&text, (char)yyjson_get_int(byte));
-	if (yyjson_is_str(v))
-		jw_strn(w, name, str_n(yyjson_get_str(v), yyjson_get_len(v)));
-	else if (yyjson_is_arr(v))
-		jw_strn(w, name, buf_view(&text));
+	put_value(&text, v);
+	jw_strn(w, name, str_n(buf_cstr(&text), text.len));
 }
 
 static int64_t number(yyjson_val *entry, const char *name)
@@ -94,7 +103,9 @@ static void write_entry(const struct journal_printer *p, yyjson_val *entry, stru
 	const time_t seconds = number(entry, "__REALTIME_TIMESTAMP") / SEC;
 	if (p->ask.form == LOG_AS_TEXT) {
 		(void)strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S", localtime_r(&seconds, &tm));
-		buf_printf(out, "%s: %s\n", when, json_str(entry, "MESSAGE", ""));
+		buf_printf(out, "%s: ", when);
+		put_value(out, json_at(entry, "MESSAGE"));
+		buf_putc(out, '\n');
 		return;
 	}
 	if (p->ask.ids)

@@ -310,8 +310,10 @@ static void on_state(struct http_call *call, const struct http_answer *answer, c
 {
 	struct usage_sampler *u = http_call_arg(call);
 	u->call = NULL;
-	if (e->code == 0)
-		logs_learn_agent(u->lg, answer);
+	if (e->code != 0)
+		return;
+	logs_learn_agent(u->lg, answer);
+	u->call = logs_ask_agent(u->lg, AGENT_CONTAINERS, on_containers, u);
 }
 
 /* Reports a jump of the clock, and discards the baselines of rates, which it would distort. */

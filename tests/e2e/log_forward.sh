@@ -82,6 +82,14 @@ test_case 'nothing is missing after an outage of a syslog server' '
 	stop_log
 '
 
+test_case 'a syslog server can get octet-counted frames' '
+	touch "$got.octets"
+	seq -f "counted %.0f" 3 >>"$component"
+	start_log "syslog://127.0.0.1:5514?framing=octets"
+	eventually 20 arrived counted 3
+	stop_log
+'
+
 test_case 'a redirect is not taken for a delivery' '
 	start_log http://127.0.0.1:4318/moved
 	echo "fifth 1 line" >>"$component"
@@ -115,8 +123,18 @@ test_case 'lines that a collector refuses are reported and do not block later on
 	stop_log
 '
 
+test_case 'logs are rotated while the forwarder has a backlog' '
+	start_log http://127.0.0.1:4318/slow --rotate-bytes=64KB
+	seq -f "backlog %.0f" 100000 >"$WORK/node/dns.log.1"
+	eventually 20 grep -m1 "^dns backlog" "$got"
+	seq -f "late %.0f" 10000 >>"$WORK/node/lb.log"
+	eventually 20 test ! -s "$WORK/node/lb.log"
+	stop_log
+'
+
 test_case 'an address that is none is refused' '
 	not dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward nowhere
+	not dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward "syslog://h?udp"
 '
 kill "$collector"
 wait "$collector" || :               # it ends by the signal

@@ -223,7 +223,7 @@ cat >"$WORK/bin/journalctl" <<'END'
 #!/bin/sh
 # Says what it was asked, and prints two entries; follows until it is ended.
 echo "$*" >"$WORK/journalctl.args"
-echo '{"__CURSOR":"s=1;i=1","__REALTIME_TIMESTAMP":"1769860801000000","__MONOTONIC_TIMESTAMP":"7","MESSAGE":"engine starts","_PID":"12"}'
+echo '{"__CURSOR":"s=1;i=1","__REALTIME_TIMESTAMP":"1769860801000000","__MONOTONIC_TIMESTAMP":"7","MESSAGE":"engine starts","_PID":["11","12"]}'
 echo '{"__CURSOR":"s=1;i=2","__REALTIME_TIMESTAMP":"1769860802000000","__MONOTONIC_TIMESTAMP":"8","MESSAGE":[98,121,101,255],"_PID":"12"}'
 case $* in *--follow*) exec sleep 1000 ;; esac
 END
@@ -234,6 +234,7 @@ test_case 'other units come from the journal of systemd' '
 	eventually 20 expect 200 GET "$V2/component/docker.service?skip=-2"
 	grep -x -e "--output=json --all --quiet --no-pager --lines=2 _SYSTEMD_UNIT=docker.service + UNIT=docker.service" "$WORK/journalctl.args"
 	[ "$(head -1 "$WORK/body" | cut -c20-)" = ": engine starts" ]
+	grep -a ": bye" "$WORK/body"
 	get -H "Accept: application/json" "$V1/range/?filter=_SYSTEMD_UNIT:ssh.service&limit=1" >"$WORK/body"
 	json ".fields == {MESSAGE: \"engine starts\", _PID: \"12\"} and .cursor == \"s=1;i=1\" and .monotonic_timestamp == 7"
 	(exec curl -sSN -m 60 -H "Accept: text/event-stream" "$V2/component/docker.service") >"$WORK/events" & follower=$!

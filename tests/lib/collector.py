@@ -10,6 +10,7 @@ import os
 import socket
 import sys
 import threading
+import time
 
 try:
     from google.protobuf.json_format import Parse
@@ -37,9 +38,11 @@ class Otlp(http.server.BaseHTTPRequestHandler):
         if down():
             self.send_error(503)
             return
-        if self.path == "/small" and len(text) > 100000:
+        if self.path in ("/small", "/slow") and len(text) > 100000:
             self.send_error(413)
             return
+        if self.path == "/slow":
+            time.sleep(0.5)
         if self.path == "/wrong" or b"invalid-line" in text:
             self.send_error(400)
             return
@@ -69,14 +72,18 @@ class Otlp(http.server.BaseHTTPRequestHandler):
 
 
 def syslog(connection):
-    """Frames are "LENGTH MESSAGE"; a message has its text behind the structured data."""
+    """Reads a message per line, as Fluent Bit does; "LENGTH MESSAGE" while FILE.octets exists."""
     with connection, connection.makefile("rb") as stream:
         data = b"" if down() else stream.read()
     lines = []
     while data:
-        length, _, data = data.partition(b" ")
-        message, data = data[:int(length)].decode(), data[int(length):]
-        _, _, _, app, _, _, rest = message.split(" ", 6)
+        if os.path.exists(path + ".octets"):
+            length, _, data = data.partition(b" ")
+            message, data = data[:int(length)], data[int(length):]
+        else:
+            message, data = data.split(b"\n", 1)
+        assert message.startswith(b"<")
+        _, _, _, app, _, _, rest = message.decode().split(" ", 6)
         lines.append(app + " " + rest[2 if rest.startswith("- ") else rest.index('"] ') + 3:])
     keep(lines)
 
