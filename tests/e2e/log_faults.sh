@@ -14,7 +14,7 @@ mount -t tmpfs -o size=2m tmpfs "$SMALL"
 fill() { not dd if=/dev/zero of="$1/filler" bs=4k; }
 logged() { grep -ah "$1" "$DISK"/log.log*; }
 stdout_of() { find "$DISK" -path "*/executors/$1.*" -name stdout -printf '%T@ %p\n' | sort -n | tail -1 | cut -d' ' -f2; }
-log_pid() { pgrep -f "^dcos-node log .*a1"; }
+log_pid() { pgrep -f "^dcos-node log .* --node=a1 "; }
 # Each app waits for the file "go" in its sandbox before it runs the command.
 add_app() {                                  # NAME COMMAND
 	dcos marathon app add <<<"{\"id\": \"/$1\", \"cpus\": 0.1, \"mem\": 32, \"backoffSeconds\": 3000,
