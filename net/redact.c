@@ -3,6 +3,7 @@
 
 #define HIDDEN "(left out)"
 #define COMMAND_BYTES 256                /* searched for the program of an option */
+#define TOKEN_BYTES 16                   /* shorter words are not taken for tokens or hashes */
 
 static char lower(char c) { return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c; }
 
@@ -23,7 +24,8 @@ static size_t secret_word(struct str text)
 		"password", "passwd", "passphrase", "secret", "token", "credential", "private-key",
 		"privatekey", "api-key", "apikey", "access-key", "accesskey", "authorization",
 		"bearer", "-pass", "pwd=", "requirepass", "masterauth", "storepass", "keypass",
-		"-key=", "-signature=", "&sig=",
+		"-key=", "-signature=", "&sig=", "-auth=", "basicauth", "digestauth", "auth.basic",
+		"auth.digest", "webhook",
 	};
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		if (begins(text, words[i]))
@@ -39,7 +41,7 @@ static bool is_secret_name(const char *name)
 	if (names_file(str_of(name)))
 		return false;
 	for (struct str s = str_of(name); s.len > 0; s = str_from(s, 1))
-		if (secret_word(s) > 0)
+		if (secret_word(s) > 0 || (s.len == strlen("-auth") && begins(s, "-auth")))
 			return true;
 	return str_ieq(str_of(name), STR("pass")) || str_ieq(str_of(name), STR("pwd"));
 }
@@ -94,14 +96,32 @@ static size_t value_length(struct str text, size_t at, bool in_query)
 /* A secret's place, relative to where the search stands. len 0: there is none. */
 struct secret_span { size_t skip, len; };
 
-/* The password of "://user:password@host" at the start of text. It may contain '@' itself. */
-static struct secret_span url_password(struct str text)
+/* The length of the word at the start of text. */
+static size_t word_length(struct str text)
 {
-	size_t colon = 0, host = 0, at = strlen("://");
+	size_t len = 0;
+	while (len < text.len && !ends_word(text.p[len]))
+		len++;
+	return len;
+}
+
+/*
+ * The secret of the URL at the start of text: the password of "://user:password@host", which may
+ * contain '@' itself, the token of "://token@host", or the path of a Slack webhook.
+ */
+static struct secret_span url_secret(struct str text)
+{
+	const struct str hook = STR("://hooks.slack.com/");
+	if (str_starts(text, hook))
+		return (struct secret_span){ hook.len, word_length(str_from(text, hook.len)) };
+	const size_t user = strlen("://");
+	size_t colon = 0, host = 0, at = user;
 	for (; at < text.len && !ends_word(text.p[at]) && text.p[at] != '/'; at++) {
 		colon = colon == 0 && text.p[at] == ':' ? at + 1 : colon;
 		host = text.p[at] == '@' ? at : host;
 	}
+	if (host >= user + TOKEN_BYTES && (colon == 0 || colon >= host))
+		return (struct secret_span){ user, host - user };
 	return colon > 0 && host > colon ? (struct secret_span){ colon, host - colon }
 					 : (struct secret_span){ 0 };
 }
@@ -163,16 +183,30 @@ static size_t key_length(struct str text)
 	return last ? (size_t)(last - text.p) : text.len;
 }
 
+/* The length of the password hash, as crypt and htpasswd write it, at the start of text, or 0. */
+static size_t hash_length(struct str text)
+{
+	static const char *const kinds[] = {
+		"$1$", "$2a$", "$2b$", "$2y$", "$5$", "$6$", "$y$", "$apr1$", "$argon2",
+	};
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		if (str_starts(text, str_of(kinds[i])))
+			return word_length(text) >= TOKEN_BYTES ? word_length(text) : 0;
+	return 0;
+}
+
 static struct secret_span secret_at(struct str text, size_t at)
 {
 	struct str rest = str_from(text, at);
 	if (str_starts(rest, STR("://")))
-		return url_password(rest);
+		return url_secret(rest);
+	if (rest.p[0] == '$')
+		return (struct secret_span){ 0, hash_length(rest) };
 	if (str_starts(rest, STR(" -")))
 		return option_value(text, at);
 	if (rest.p[0] == 'e' || str_starts(rest, STR("---")))
 		return (struct secret_span){ 0, key_length(rest) };
-	return strchr("abckmprst-_&", lower(rest.p[0])) ? named_value(text, at)
+	return strchr("abcdkmprstw-_&", lower(rest.p[0])) ? named_value(text, at)
 							: (struct secret_span){ 0 };
 }
 

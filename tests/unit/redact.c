@@ -42,6 +42,19 @@ TEST(redact, password_options_of_common_programs_are_known)
 	becomes("curl -u", "curl -u");
 }
 
+TEST(redact, hashes_and_tokens_are_known_by_their_form)
+{
+	becomes("user ann password $6$salt$s3cret/s3cret. x", "user ann password (left out) x");
+	becomes("echo 'ann:$apr1$salt$s3cret' >f", "echo 'ann:(left out)' >f");
+	becomes("echo $1$2 $", "echo $1$2 $");
+	becomes("https://s3crets3crets3cret@host:8/1", "https://(left out)@host:8/1");
+	becomes("https://s3crets3crets3cret:@host", "https://(left out)@host");
+	becomes("ssh://git@host/x", "ssh://git@host/x");
+	becomes("https://hooks.slack.com/services/s3cret x", "https://hooks.slack.com/(left out) x");
+	becomes("WEBHOOK_URL=https://host/s3cret x", "WEBHOOK_URL=(left out) x");
+	becomes("REDISCLI_AUTH=s3cret x", "REDISCLI_AUTH=(left out) x");
+}
+
 TEST(redact, other_text_stays)
 {
 	becomes("", "");
@@ -60,6 +73,8 @@ TEST(redact, values_of_apps_are_left_out_their_names_stay)
 		"\"argv\":[\"mysql\",\"-ps3cret\"],\"env\":{\"A\":\"s3cret\",\"key\":\"s3cret\",\"B\":{\"secret\":\"name\"}},"
 		"\"secrets\":{\"name\":{\"source\":\"db/password\"}},\"labels\":{\"DCOS_PACKAGE_OPTIONS\":\"s3cret\",\"tier\":\"one\"},"
 		"\"container\":{\"docker\":{\"parameters\":[{\"key\":\"env\",\"value\":\"X=s3cret\"}]}},"
+		"\"edge\":{\"HAPROXY_0_AUTH\":\"r:u:s3cret\",\"traefik.auth.basic\":\"u:s3cret\"},"
+		"\"edge2\":[{\"key\":\"HAPROXY_0_AUTH\",\"value\":\"r:u:s3cret\"}],"
 		"\"labels2\":[{\"key\":\"db_password\",\"value\":\"s3cret\"}],"
 		"\"variables\":[{\"name\":\"x\"}],\"environment\":{\"variables\":[{\"name\":\"A\",\"type\":\"VALUE\",\"value\":\"s3cret\"}]},\"cpus\":1}";
 	yyjson_doc *doc = NULL;
