@@ -258,13 +258,29 @@ static int newest_first(const void *a, const void *b)
 	return x->st.st_mtim.tv_sec != y->st.st_mtim.tv_sec ? (x->st.st_mtim.tv_sec > y->st.st_mtim.tv_sec ? -1 : 1) : 0;
 }
 
+/* Whether `name` is a part of the task's id, or the id of its app, group or job. */
+static bool names_task(struct str name, struct str task)
+{
+	if (name.len > 1 && str_ends(name, STR("/")))
+		return event_is_about(task, str_head(name, name.len - 1));
+	if (str_find(name, '/') >= 0)
+		return event_is_about(task, name);
+	/* The tasks of the job nightly.backup have ids such as nightly_backup_RUN.UUID. */
+	size_t same = 0;
+	while (same < MIN(name.len, task.len) &&
+	       task.p[same] == (name.p[same] == '.' ? '_' : name.p[same]))
+		same++;
+	return (same == name.len && str_starts(str_from(task, same), STR("_"))) ||
+	       scan_find(task, name, false) >= 0;
+}
+
 static bool wanted(const struct log_search *s, const struct log_source *f)
 {
 	if (s->only.len == 0 || s->kind == EVENTS)
 		return true;
-	if (f->task && str_find(s->only, '/') >= 0)      /* the path of an app or a group */
-		return event_is_about(str_of(f->task), s->only);
-	return scan_find(str_of(f->task ? f->task : f->component), s->only, false) >= 0;
+	if (f->task)
+		return names_task(s->only, str_of(f->task));
+	return scan_find(str_of(f->component), s->only, false) >= 0;
 }
 
 /* ---- the reply ---- */

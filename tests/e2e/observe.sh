@@ -212,6 +212,11 @@ test_case 'a search finds lines by the names that people know, and by their real
 	has() { found "${@:2}" | grep -e "$1"; }
 	eventually 20 has "from the west" west --task /shop/abroad --since 10m
 	has "from the west" west --task /shop
+	has "from the west" west --task /shop/
+	jq ".id = \"nightly.backup\" | .run.cmd = \"echo saved\"" "$WORK/job.json" >"$WORK/dotted.json"
+	dcos job add "$WORK/dotted.json"
+	dcos job run nightly.backup --wait
+	[ "$(found saved --task nightly.backup)" = saved ]
 	has "0 far  end$" far --task abroad
 	[ "$(found later --task abroad --since 10m --field a=1 --field b=2)" = "later a=1 b=2" ]
 	[ "$(found later --task abroad --until "$(jq -r ".[0].time" <"$WORK/found")" --field a=1)" = "later a=1 b=2" ]
