@@ -380,11 +380,11 @@ journey('a log of a million lines: follow, search, colours and time range', asyn
 	dcos('marathon', 'app', 'remove', '--force', 'million');
 });
 
-/* Runs an app that writes "start", and the numbers to 40,000 when write() is called. Its log rotates. */
-async function counter(page, name) {
+/* Runs an app that writes "start", and runs `then` when write() is called. Its log rotates. */
+async function counter(page, name, then = 'seq 40000', size = '100KB') {
 	const go = `${process.env.WORK}/${name}.go`;
-	const cmd = `echo start; until [ -e ${go} ]; do sleep 0.1; done; seq 40000; exec sleep 1000`;
-	const env = { CONTAINER_LOGGER_MAX_STDOUT_SIZE: '100KB' };
+	const cmd = `echo start; until [ -e ${go} ]; do sleep 0.1; done; ${then}; exec sleep 1000`;
+	const env = { CONTAINER_LOGGER_MAX_STDOUT_SIZE: size };
 	await page.request.post(base + '/service/marathon/v2/apps',
 		{ data: { id: name, cmd, env, mem: 32, cpus: 0.1 } });
 	await wait('it runs', () => JSON.parse(dcos('marathon', 'app', 'show', name)).tasksRunning === 1);
@@ -420,6 +420,61 @@ journey("a task's log reads on from its oldest file to the newest", async page =
 	const height = await page.locator('.lines > div').evaluate(all => all.offsetHeight);
 	assert.equal(height / 18, 40001);
 	dcos('marathon', 'app', 'remove', '--force', 'rotated');
+});
+
+journey("a service's log shows a burst of very short lines", async page => {
+	const write = await counter(page, 'short', 'yes | head -n 400000; echo end', '2MB');
+	await show(page, 'services/detail/%2Fshort/log');
+	await page.getByRole('log').getByText('start').waitFor();
+	await page.route('**/files/browse*', async route => {      /* one round gets all lines */
+		write();
+		await wait('all is written', async () =>
+			(await (await route.fetch()).json()).some(f => f.size > 800009));
+		await route.continue();
+	}, { times: 1 });
+	await page.getByRole('log').getByText('end').waitFor();
+	dcos('marathon', 'app', 'remove', '--force', 'short');
+});
+
+journey("a task's log survives a master without its agent, and a long line", async page => {
+	const write = await counter(page, 'wide', 'printf "%0300000d\\n" 0; echo end', '2MB');
+	await page.route('**/files/read*', route =>
+		route.fulfill({ status: 404, body: '404 Not Found: agent `a` unknown.' }), { times: 1 });
+	await show(page, 'tasks?find=wide.');
+	await page.getByRole('link', { name: /^Log of/ }).first().click();
+	await logLine(page, 'start').waitFor();
+	write();
+	await logLine(page, 'end').waitFor();
+	await page.reload();
+	await logLine(page, 'start').waitFor();
+	dcos('marathon', 'app', 'remove', '--force', 'wide');
+});
+
+/* Playwright keeps all its pages visible. */
+const setHidden = (page, value) => page.evaluate(value => {
+	Object.defineProperty(document, 'hidden', { value, configurable: true });
+	document.dispatchEvent(new Event('visibilitychange'));
+}, value);
+
+journey('more tabs than a browser has connections; hidden ones catch up', async (page, context) => {
+	const write = await counter(page, 'tabs');
+	await show(page, 'tasks?find=tabs.');
+	await page.getByRole('link', { name: /^Log of/ }).first().click();
+	await logLine(page, 'start').waitFor();
+	let tab = page;
+	for (let i = 0; i < 6; i++) {
+		await setHidden(tab, true);
+		await (tab = await context.newPage()).goto(page.url());
+		await logLine(tab, 'start').waitFor();
+	}
+	write();
+	await setHidden(page, false);
+	await logLine(page, '40000').waitFor();
+	await setHidden(tab, true);
+	await tab.locator('.brand').getByText('connecting').waitFor();
+	dcos('marathon', 'app', 'remove', '--force', 'tabs');
+	await setHidden(tab, false);
+	await tab.locator('.pagehead').getByText('killed').waitFor();
 });
 
 journey('"uris" of a pasted definition stay in the editor', async page => {

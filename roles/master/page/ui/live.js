@@ -21,6 +21,7 @@ export const changes = { nodes: 0, apps: 0, tasks: 0, deployments: 0, state: 0 }
 
 const ENDED_KEPT = 500;                    /* tasks */
 const SILENCE_MS = 16000;                  /* three heartbeats */
+const HIDDEN_MS = 2000;                    /* a hidden tab keeps its stream this long */
 const listeners = new Set();
 let drawn = false, earliest = 0, heardAt = 0, source = null;
 let told = null;                           /* ids since `begin`; null: all rows have been told */
@@ -158,6 +159,13 @@ function withPods(d) {
 		steps: d.steps.map(s => ({ ...s, actions: named(s.actions || []) })) };
 }
 
+function forgetRow(kind, id) {
+	if (kind === 'tasks' && lost.size > 0) noteLost(rows.tasks.get(id)?.app, id, false);
+	rows[kind].delete(id);
+	ended.delete(id);
+	if (kind === 'nodes') noteAway(id.slice(6), false);
+}
+
 const events = {
 	begin(d) {
 		told = { nodes: new Set(), apps: new Set(), tasks: new Set() };
@@ -189,12 +197,7 @@ const events = {
 			if (kind === 'nodes') noteAway(row.id.slice(6), isAway(row));
 			if (told) told[kind].add(row.id);
 		}
-		for (const id of gone) {
-			if (kind === 'tasks' && lost.size > 0) noteLost(rows.tasks.get(id)?.app, id, false);
-			rows[kind].delete(id);
-			ended.delete(id);
-			if (kind === 'nodes') noteAway(id.slice(6), false);
-		}
+		for (const id of gone) forgetRow(kind, id);
 		if (kind === 'tasks') forgetOldest();
 		drawSoon(kind);
 	},
@@ -202,7 +205,7 @@ const events = {
 	end() {
 		for (const kind in rows)
 			for (const id of rows[kind].keys())
-				if (told && !told[kind].has(id)) { rows[kind].delete(id); ended.delete(id); drawSoon(kind); }
+				if (told && !told[kind].has(id)) { forgetRow(kind, id); drawSoon(kind); }
 		told = null;
 		cluster.loaded = true;
 		setState('live');
@@ -211,7 +214,23 @@ const events = {
 	beat() {},
 };
 
+/*
+ * A browser opens six connections to a server for all its tabs together, and further requests wait.
+ * So a hidden tab closes its stream, and gets all rows again when it is shown.
+ */
+let hiddenTimer = null;
+function closeIfHidden() {
+	clearTimeout(hiddenTimer);
+	if (!document.hidden) return;
+	hiddenTimer = setTimeout(() => {
+		source?.close();
+		source = null;
+		if (cluster.state === 'live') setState('connecting');
+	}, HIDDEN_MS);
+}
+
 export function connect() {
+	closeIfHidden();
 	if (source) source.close();
 	heardAt = Date.now();
 	source = new EventSource('/dcos/v1/live');
@@ -235,7 +254,12 @@ export function connect() {
 
 export function start() {
 	connect();
-	setInterval(() => { if (Date.now() - heardAt > SILENCE_MS) { if (cluster.state !== 'logged out') setState('reconnecting'); connect(); } }, 5000);
+	document.addEventListener('visibilitychange', () => source ? closeIfHidden() : connect());
+	setInterval(() => {
+		if (!source || Date.now() - heardAt <= SILENCE_MS) return;
+		if (cluster.state !== 'logged out') setState('reconnecting');
+		connect();
+	}, 5000);
 }
 
 /* ---- what the rows mean ---- */

@@ -8,8 +8,10 @@ import { html, useState, useEffect, useLayoutEffect, useRef, count, when } from 
 import { send, get, ApiError } from './api.js';
 
 const PIECE = 262144;                      /* bytes read at once */
+const SCREEN_LINES = 200, PIECES_MAX = 16;
 const KEPT_LINES = 400000, FOUND_MAX = 20000, LINE_MAX = 4000, AHEAD = 20000;
-const WAIT_SEC = 20;                       /* one request waits this long for new lines */
+const WAIT_SEC = 5;                        /* one request waits this long for new lines */
+const HIDDEN_MS = 2000;                    /* a hidden tab polls, to hold no connection */
 const SHORT = 16000, BATCH_MS = 100;       /* after fewer characters, let more lines gather */
 const LINE = 18;                           /* pixels, as in style.css */
 
@@ -108,12 +110,20 @@ class Part {
 	async earlier() {
 		if (this.from === 0 && !(this.older.length > 0 && await this.stepBack())) return 0;
 		const start = Math.max(0, this.from - PIECE), piece = await this.read(start, this.from - start);
-		const cut = start === 0 ? 0 : piece.indexOf(10) + 1;        /* it may begin within a line */
+		/* Skip a line that began earlier, unless it fills the whole piece. */
+		const cut = start === 0 ? 0 : piece.subarray(0, -1).indexOf(10) + 1;
 		const fresh = new TextDecoder().decode(piece.subarray(cut)).split('\n'), last = fresh.pop();
 		if (this.lines.length === 0 && this.rest === '') this.rest = last;
 		this.from = start + cut;
 		this.lines = fresh.concat(this.lines);
 		return fresh.length;
+	}
+	/* Like earlier(), but enough lines to scroll, also if they are long or the file is new. */
+	async screenful() {
+		let n = await this.earlier();
+		for (let i = 1; i < PIECES_MAX && n < SCREEN_LINES && this.hasEarlier; i++)
+			n += await this.earlier();
+		return n;
 	}
 	add(text) {
 		const fresh = (this.rest + text).split('\n');
@@ -136,12 +146,15 @@ export async function readOn(agent, path, at, seconds, signal) {
 
 const pause = ms => new Promise(done => setTimeout(done, ms));
 
+/* A master that has just started also answers 404, until the agent has registered. */
+const isGone = e => e.status === 400 || (e.status === 404 && !/agent .* unknown/.test(e.message));
+
 /* Read from `offset` of `first`, which may be a rotated file, through all later ones. */
 async function follow(part, first, offset, changed, say) {
 	const { agent, path, abort: { signal } } = part, at = { offset };
 	for (let connected = false; !signal.aborted;)
 		try {
-			const seconds = connected && part.caughtUp ? WAIT_SEC : 0;
+			const seconds = connected && part.caughtUp && !document.hidden ? WAIT_SEC : 0;
 			const text = await readOn(agent, at.file ? path : first.path, at, seconds, signal);
 			if (!connected) say('good', 'following');
 			connected = true;
@@ -149,10 +162,10 @@ async function follow(part, first, offset, changed, say) {
 			part.add(text);
 			changed();
 			await part.room();
-			if (text.length < SHORT) await pause(BATCH_MS);
+			if (text.length < SHORT) await pause(document.hidden ? HIDDEN_MS : BATCH_MS);
 		} catch (e) {
 			if (signal.aborted) return;
-			if (e.status === 404 || e.status === 400) { say('idle', 'the file no longer exists'); return; }
+			if (isGone(e)) { say('idle', 'the file no longer exists'); return; }
 			connected = false;
 			say('wait', 'reconnecting');
 			await pause(2000);
@@ -221,12 +234,15 @@ export function Log({ agent, path, name, ended }) {
 	const say = (kind, text) => setState([kind, text]);
 	const pending = useRef(false);
 	const changed = () => {
+		const p = part.current;
+		if (p && atEnd.current && p.lines.length > KEPT_LINES) {       /* hidden tabs too */
+			p.lines.splice(0, KEPT_LINES / 2);
+			Object.assign(p, { from: 0, older: [] });      /* only `Oldest` leads back */
+		}
 		if (pending.current) return;
 		pending.current = true;
 		requestAnimationFrame(() => {
-			const p = part.current;
 			pending.current = false;
-			if (p && atEnd.current && p.lines.length > KEPT_LINES) { p.lines.splice(0, KEPT_LINES / 2); p.from = 0; p.older = []; }     /* far behind: no way back but `Oldest` */
 			draw(n => n + 1);
 		});
 	};
@@ -241,7 +257,7 @@ export function Log({ agent, path, name, ended }) {
 			if (at < 0) throw new ApiError(404, 'that part of the log has been deleted');
 			Object.assign(p, { path, file: all[at], older: all.slice(at + 1) });
 			const offset = p.from = where === 'start' ? 0 : where ? where.offset : all[0].size;
-			const before = where === 'start' ? 0 : await p.earlier();
+			const before = where === 'start' ? 0 : await p.screenful();
 			if (p !== part.current) return;
 			atEnd.current = !where;
 			p.want(where ? before + AHEAD : Infinity);
@@ -294,7 +310,7 @@ export function Log({ agent, path, name, ended }) {
 		if (p && !hits) p.want(atEnd.current ? Infinity : Math.ceil((b.scrollTop + b.clientHeight) / LINE) + AHEAD);
 		if (hits || !p || !p.file || !p.hasEarlier || b.scrollTop > 40 * LINE || asked.current) return;
 		asked.current = true;                    /* the lines that are seen stay where they are */
-		try { const n = await p.earlier(), old = b.scrollTop; draw(x => x + 1); requestAnimationFrame(() => { b.scrollTop = old + n * LINE; asked.current = false; }); } catch { asked.current = false; }
+		try { const n = await p.screenful(), old = b.scrollTop; draw(x => x + 1); requestAnimationFrame(() => { b.scrollTop = old + n * LINE; asked.current = false; }); } catch { asked.current = false; }
 	};
 	const all = () => { setWords(''); setLeast(0); setSpan(['', '']); setHits(null); };
 	const show = hit => { all(); openAt(hit); };

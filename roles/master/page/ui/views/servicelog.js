@@ -33,7 +33,7 @@ async function grown(t, { path, size }, at) {
 		lines.shift();
 		at.whole = true;
 	}
-	return lines;
+	return lines.slice(-KEPT_LINES);
 }
 
 async function linesOf(t, places) {
