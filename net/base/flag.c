@@ -129,6 +129,20 @@ static int set_addresses(const struct flag *f, char **field, struct str v, bool 
 	return 0;
 }
 
+/* Mesos counts mem and disk in MiB, so flags with these names also take sizes such as 1g. */
+static int set_double(const struct flag *f, double *field, struct str v, struct err *e)
+{
+	bool in_mib = cstr_eq(f->name, "mem") || cstr_eq(f->name, "disk");
+	int64_t bytes;
+	if (str_f64(v, field))
+		return 0;
+	if (!in_mib || !parse_size(v, &bytes))
+		return err_set(e, E_USAGE, "--%s expects a number%s, not '" STR_FMT "'", f->name,
+			       in_mib ? " of MiB or a size such as 1g" : "", STR_ARG(v));
+	*field = (double)bytes / (1 << 20);
+	return 0;
+}
+
 static int flag_set(const struct flag *f, void *config, struct str v, bool fresh, struct err *e)
 {
 	void *field = (char *)config + f->offset;
@@ -153,10 +167,7 @@ static int flag_set(const struct flag *f, void *config, struct str v, bool fresh
 			*(uint16_t *)field = (uint16_t)n;
 		return rc;
 	case FLAG_DOUBLE:
-		if (!str_f64(v, field))
-			return err_set(e, E_USAGE, "--%s expects a number, not '" STR_FMT "'",
-				       f->name, STR_ARG(v));
-		return 0;
+		return set_double(f, field, v, e);
 	case FLAG_STRING:
 	case FLAG_LIST:
 		if (f->min != ADDRESS_ANY)

@@ -43,7 +43,7 @@ test_case 'a quota is for a group or a role that there is, and has a limit' '
 	echo "{\"id\": \"/team/web\", \"cmd\": \"true\", \"cpus\": 0.1, \"mem\": 32, \"instances\": 0}" | dcos marathon app add --wait
 	dcos marathon app show team/web | jq -e ".role == \"team\""
 	dcos marathon group show team | jq -e .enforceRole
-	dcos quota create team --cpu=1 --mem=2048
+	dcos quota create team --cpu=1 --mem=2g
 	fails "team is an existing quota" dcos quota create team --cpu 1
 '
 test_case 'list and get tell what is used of it' '

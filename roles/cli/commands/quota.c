@@ -220,10 +220,10 @@ static int cmd_delete(struct cli *c, struct err *e)
 
 static const struct flag limit_flags[] = {
 	{ "cpu", FLAG_DOUBLE, FLAG_AT(cpu), "-1", 0, 0, NULL, "CPU limit" },
-	{ "disk", FLAG_DOUBLE, FLAG_AT(disk), "-1", 0, 0, NULL, "disk limit in MiB" },
+	{ "disk", FLAG_DOUBLE, FLAG_AT(disk), "-1", 0, 0, NULL, "disk limit in MiB, or with a unit: 10g" },
 	{ "force", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "set the limits even if current usage exceeds them" },
 	{ "gpu", FLAG_DOUBLE, FLAG_AT(gpu), "-1", 0, 0, NULL, "GPU limit" },
-	{ "mem", FLAG_DOUBLE, FLAG_AT(mem), "-1", 0, 0, NULL, "memory limit in MiB" },
+	{ "mem", FLAG_DOUBLE, FLAG_AT(mem), "-1", 0, 0, NULL, "memory limit in MiB, or with a unit: 1g" },
 	FLAG_END,
 };
 static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
