@@ -33,8 +33,17 @@ test_case 'a lost machine shows within 5 seconds, and its addresses go' '
 	dcos task --json sise | jq -r ".[0].statuses[-1].container_status.network_infos[0].ip_addresses[0].ip_address" >"$WORK/lost.ip"
 	dcos-node status --state-dir "$WORK/state" --json |
 		jq -r ".processes[] | select(.ip == \"$(cat "$WORK/lost.ip")\" and .role == \"agent\").node" >"$WORK/lost"
+	curl -sSN -m 60 -H "Accept: text/event-stream" "$(dcos config show core.dcos_url)/marathon/v2/events" >"$WORK/events" 2>&1 &
+	listener=$!
+	eventually 10 grep -q event_stream_attached "$WORK/events"
 	ip link set "dcos0-$(cat "$WORK/lost")" down
 	eventually 5 not runs 4
+	reported() {
+		sed -n "s/^data: //p" "$WORK/events" |
+			jq -es "any(.[]; .appId == \"/sise\" and .taskStatus == \"TASK_UNREACHABLE\" and .host == \"$(cat "$WORK/lost.ip")\")"
+	}
+	eventually 5 reported
+	kill "$listener"
 	dcos marathon app list
 	dcos task --all --json sise | jq -e "any(.[]; .state == \"TASK_UNREACHABLE\")"
 	dcos explain sise >"$WORK/why"

@@ -453,3 +453,31 @@ TEST(edge_labels, each_port_is_reached_at_its_own_address)
 	EQ_STR(service("a_10001")->backends->name, "9_0_0_2_80");
 	edge_table_fini(&table);
 }
+
+static void task_of_node(const char *id, bool suspect)
+{
+	mesos_v1_Label labels[] = { L("GROUP", "external") };
+	dcos_ViewPort port = { .number = 31000, .service_port = 10000 };
+	dcos_ViewName row = {
+		.app_id = "/a", .app_version = "1", .agent_ip = suspect ? "10.0.0.1" : "10.0.0.2",
+		.state = mesos_v1_TaskState_TASK_RUNNING, .ports = &port, .ports_count = 1,
+		.labels = labels, .labels_count = 1, .has_suspect = true, .suspect = suspect,
+	};
+	edge_table_task(&table, str_of(id), &row);
+}
+
+TEST(edge_labels, a_suspect_node_gets_connections_only_if_there_is_no_other)
+{
+	begin("external");
+	task_of_node("a", true);
+	task_of_node("b", false);
+	edge_table_finish(&table);
+	FALSE(table.services->backends->up);
+	TRUE(table.services->backends->next->up);
+	edge_table_fini(&table);
+	begin("external");
+	task_of_node("a", true);
+	edge_table_finish(&table);
+	TRUE(table.services->backends->up);
+	edge_table_fini(&table);
+}

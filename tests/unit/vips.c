@@ -210,3 +210,24 @@ TEST(vips, with_affinity_the_order_of_backends_depends_on_the_node_and_not_on_hi
 	}
 	EQ_INT(seen, 0xe);
 }
+
+TEST(vips, a_suspect_node_gets_connections_only_if_there_is_no_other)
+{
+	struct vips v;
+	dcos_ViewPort port;
+	char *labels[1];
+	dcos_ViewName suspect = task_on("10.0.0.1", "/sise:80", &port, labels);
+	dcos_ViewName good = task_on("10.0.0.2", "/sise:80", &port, labels);
+	suspect.has_suspect = suspect.suspect = true;
+	vips_init(&v);
+	vips_put(&v, STR("suspect"), &suspect);
+	vips_put(&v, STR("good"), &good);
+	vips_settle(&v, &quiet, NULL);
+	EQ_INT(first(&v)->backend_count, 1);
+	EQ_INT(first(&v)->backends[0].ip4, 0x0a000002);
+	vips_put(&v, STR("good"), NULL);
+	vips_settle(&v, &quiet, NULL);
+	EQ_INT(first(&v)->backend_count, 1);
+	EQ_INT(first(&v)->backends[0].ip4, 0x0a000001);
+	vips_fini(&v);
+}
