@@ -5,6 +5,7 @@
 #include "net/base/str.h"
 #include "net/limits.h"
 #include "roles/agent/command.h"
+#include "roles/mesos/second_check.h"
 
 #define LOOPBACK "127.0.0.1"
 #define SECONDS_MAX 1e9              /* about 30 years; longer times are pointless */
@@ -152,15 +153,20 @@ static_assert((int)mesos_v1_CheckInfo_Type_TCP == (int)mesos_v1_HealthCheck_Type
 int checks_build(struct arena *a, const mesos_v1_TaskInfo *task, const char *ip, dcos_ContainerSpec *out, struct err *e)
 {
 	size_t count = (task->health_check != NULL) + (size_t)task->dcos_health_checks_count + (task->check != NULL);
+	const mesos_v1_Labels *labels = task->check && task->discovery ? task->discovery->labels : NULL;
+	mesos_v1_CheckInfo second;
+	bool has_second = second_check_get(a, labels, &mesos_v1_CheckInfo_json, &second);
 	int rc = 0;
-	if (count > LIMIT_TASK_CHECKS)
+	if (count + has_second > LIMIT_TASK_CHECKS)
 		return err_set(e, E_TOOBIG, "the task has more than %d checks", LIMIT_TASK_CHECKS);
-	out->checks = arena_array(a, dcos_ContainerCheck, count + 1);
+	out->checks = arena_array(a, dcos_ContainerCheck, count + 2);
 	if (task->health_check)
 		rc = add_health(a, task->health_check, ip, out, e);
 	for (size_t i = 0; i < task->dcos_health_checks_count && rc == 0; i++)
 		rc = add_health(a, &task->dcos_health_checks[i], ip, out, e);
 	if (task->check && rc == 0)
 		rc = add_general(a, task->check, ip, out, e);
+	if (has_second && rc == 0)
+		rc = add_general(a, &second, ip, out, e);
 	return rc;
 }

@@ -241,7 +241,8 @@ static void set_container_ips(struct arena *a, const mesos_v1_ContainerStatus *c
 
 static char *env_of(const mesos_v1_TaskInfo *task, const char *name)
 {
-	const mesos_v1_Environment *env = task->command ? task->command->environment : NULL;
+	const mesos_v1_CommandInfo *c = task->command || !task->executor ? task->command : task->executor->command;
+	const mesos_v1_Environment *env = c ? c->environment : NULL;
 	for (size_t i = 0; env && i < env->variables_count; i++)
 		if (cstr_eq(env->variables[i].name, name))
 			return env->variables[i].value;

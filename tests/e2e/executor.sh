@@ -11,6 +11,20 @@ MASTER=$(curl -sS "$(dcos config show core.dcos_url)/mesos/state" | jq -r '.lead
 python3 tests/conformance/run.py "$MASTER" executors agents ${CONFORMANCE:+-- $CONFORMANCE} >"$WORK/conformance" 2>&1 || e2e_failed=1
 cat "$WORK/conformance"
 
+# An executor that is fetched without its x bit.
+cat >"$WORK/own" <<END
+#!/bin/sh
+echo "\$MARATHON_APP_ID \$*" >started
+exec python3 $PWD/tests/lib/executor.py
+END
+test_case 'an app runs under its own executor, which reports its health' '
+	jq -n "{id: \"/own\", cpus: 0.1, mem: 64, executor: \"./own\", cmd: \"one two\", fetch: [{uri: \"file://$WORK/own\"}],
+		env: {APP: \"1\"}, healthChecks: [{protocol: \"MESOS_TCP\"}]}" | dcos marathon app add --wait --steady 0 --timeout 60
+	dcos marathon app show own | jq -e ".tasksHealthy == 1"
+	dcos task log own started | grep -x "/own one two"
+	dcos marathon app remove --wait own
+'
+
 test_case 'no executor outlives its framework' '
 	gone() { not pgrep -f lib/executor.py && not pgrep -f "dcos-node executor"; }
 	eventually 30 gone

@@ -134,6 +134,17 @@ test_case 'readiness is seen over HTTPS too' '
 	dcos marathon app remove secure
 '
 
+test_case 'an app has both a check and a readiness check' '
+	jq -n "{id: \"/both\", cpus: 0.02, mem: 32, cmd: \"exec python3 $WORK/https.py \$PORT0\", portDefinitions: [{name: \"api\"}],
+		check: {exec: {command: {shell: \"exit 7\"}}, delaySeconds: 1},
+		readinessChecks: [{protocol: \"HTTPS\", portName: \"api\", intervalSeconds: 2, timeoutSeconds: 1, preserveLastResponse: true}]}" |
+		dcos marathon app add --wait --steady 0
+	checked() { expect 200 GET "/marathon/v2/apps/both?embed=app.readiness" && json ".app.tasks[0].checkResult.command.exitCode == 7"; }
+	eventually 20 checked
+	json ".app.readinessCheckResults[0] | .ready and .lastResponse.status == 200"
+	dcos marathon app remove both
+'
+
 test_case 'what does not answer yet shows as unhealthy and not ready, and is not killed' '
 	deaf="{cpus: 0.02, mem: 32, cmd: \"exec sleep 1000\", portDefinitions: [{name: \"api\"}]}"
 	jq -n "$deaf + {id: \"/deaf\", healthChecks: [{protocol: \"HTTP\"}]}" | dcos marathon app add

@@ -5,7 +5,7 @@
 What a task does is in its `data`: "run" runs until it is killed, "finish" ends at once, "deaf" ignores kills, "eat" takes memory, "tell" runs
 and says the digest of all secrets that there are: $WORD, the file `key`, and that of the task's own first volume. A message is answered by the same one with "echo " before it; "update TASK STATE" says that of TASK, "exit N" ends the process. It keeps what
 Mesos' library keeps, tasks and updates that are not acknowledged, and subscribes again with them whenever the agent is gone. With $DEAF
-it ignores SHUTDOWN too. What it hears it says on stdout.
+it ignores SHUTDOWN too. With $APP it reports its task as healthy and exits after it. What it hears it says on stdout.
 """
 import base64
 import hashlib
@@ -55,6 +55,8 @@ def launch(task):
     tasks[task_id] = task
     what = base64.b64decode(task.get("data", "")).decode()
     update(task_id, "TASK_RUNNING", message=secrets(task) if what == "tell" else what)
+    if "APP" in os.environ:
+        update(task_id, "TASK_RUNNING", healthy=True)
     if what == "finish":
         update(task_id, "TASK_FINISHED")
     if what == "eat":
@@ -82,7 +84,9 @@ def on_event(event):
         if base64.b64decode(tasks.get(task_id, {}).get("data", "")) != b"deaf":
             update(task_id, "TASK_KILLED")
     elif event["type"] == "ACKNOWLEDGED":
-        updates.pop(event["acknowledged"]["uuid"], None)
+        done = updates.pop(event["acknowledged"]["uuid"], None)
+        if "APP" in os.environ and done and done["status"]["state"] == "TASK_KILLED":
+            sys.exit(0)
         tasks.pop(event["acknowledged"]["task_id"]["value"], None)
     elif event["type"] == "MESSAGE":
         message(base64.b64decode(event["message"]["data"]).decode())

@@ -92,6 +92,16 @@ TEST(marathon_checks, check_of_an_app_is_passed_on)
 	EQ_INT(t.check->tcp->port, 31006);
 }
 
+TEST(marathon_checks, an_own_executor_gets_the_command_and_the_container)
+{
+	mesos_v1_TaskInfo t = task("{\"args\":[\"a b\",\"it's\"],\"container\":{\"type\":\"MESOS\"}}");
+	task_use_executor(&arena, "./x", &t);
+	TRUE(!t.command && !t.container && t.executor->container && t.executor->command->shell);
+	EQ_STR(t.executor->executor_id->value, "web.1");
+	EQ_STR(t.executor->command->value,
+	       "test -x './x' || chmod ug+rx './x' && exec './x' 'a b' 'it'\\''s'");
+}
+
 TEST(marathon_checks, fetch_becomes_uris_of_the_command)
 {
 	mesos_v1_TaskInfo t = task("{\"cmd\":\"x\",\"fetch\":[{\"uri\":\"http://h/a.tgz\"},{\"uri\":\"file:///b\",\"extract\":false,"
@@ -181,7 +191,7 @@ TEST(marathon_health, readiness_is_reached_once)
 	s.check_status = &check;
 	FALSE(health_take(i, NULL, &s));
 	FALSE(instance_ready(i));
-	EQ_INT(i->check_value, 503);
+	EQ_INT(i->readiness_status, 503);
 	http.status_code = 204;
 	TRUE(health_take(i, NULL, &s));
 	TRUE(instance_ready(i));

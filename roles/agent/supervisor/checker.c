@@ -9,6 +9,7 @@
 #include "net/protobuf/pb_util.h"
 #include "roles/agent/supervisor/health.h"
 #include "roles/agent/supervisor/probe.h"
+#include "roles/mesos/second_check.h"
 
 struct running_check {
 	struct checker *owner;
@@ -159,7 +160,7 @@ static void fill_result(const struct health *h, struct arena *a, mesos_v1_CheckR
 static void fill_general(const struct running_check *k, struct arena *a, mesos_v1_TaskStatus *s)
 {
 	const struct probe_result *r = &k->seen;
-	mesos_v1_CheckStatusInfo *i = s->check_status = arena_new(a, mesos_v1_CheckStatusInfo);
+	mesos_v1_CheckStatusInfo *i = arena_new(a, mesos_v1_CheckStatusInfo);
 	i->has_type = true;
 	i->type = (mesos_v1_CheckInfo_Type)k->what->type;
 	switch (i->type) {
@@ -176,6 +177,13 @@ static void fill_general(const struct running_check *k, struct arena *a, mesos_v
 		*i->tcp = (mesos_v1_CheckStatusInfo_Tcp){ .has_succeeded = r->answered, .succeeded = r->ok };
 		break;
 	}
+	if (!s->check_status) {
+		s->check_status = i;
+		return;
+	}
+	s->labels = arena_new(a, mesos_v1_Labels);
+	s->labels->labels = arena_new(a, mesos_v1_Label);
+	second_check_put(a, s->labels, &mesos_v1_CheckStatusInfo_json, i);
 }
 
 /* The task is unhealthy if any check is, and healthy once all checks are. */

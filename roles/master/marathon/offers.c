@@ -127,7 +127,10 @@ static int build(struct launch *l, const struct spec *s, const struct instance *
 	if (spec_is_pod(s))
 		return pod_build(&l->arena, l->ma->framework_id, s, i, taken, &out->group, e);
 	out->task = arena_new(&l->arena, mesos_v1_TaskInfo);
-	return task_build(&l->arena, s, i, taken, out->task, e);
+	int rc = task_build(&l->arena, s, i, taken, out->task, e);
+	if (rc == 0 && s->executor)
+		task_use_executor(&l->arena, s->executor, out->task);
+	return rc;
 }
 
 /* If the task cannot be built, removes the instance and returns false. */

@@ -210,11 +210,11 @@ static bool told_by(struct buf *out, const struct app *app, const struct instanc
 	case WAIT_READY:
 		if (!instance_running(i) || !instance_healthy(i) || !i->awaits_readiness)
 			return false;
-		if (i->check_type == mesos_v1_CheckInfo_Type_UNKNOWN)
+		if (i->readiness_status == 0)
 			buf_printf(out, ": the readiness check of %s has no result yet", i->task_id);
 		else
-			buf_printf(out, ": the readiness check of %s answered %lld", i->task_id,
-				   (long long)i->check_value);
+			buf_printf(out, ": the readiness check of %s answered %u", i->task_id,
+				   i->readiness_status);
 		return true;
 	default:
 		return true;

@@ -49,7 +49,7 @@ static void check_result(struct jw *w, const struct instance *i)
 		[mesos_v1_CheckInfo_Type_TCP] = { "tcp", "succeeded" },
 	};
 	mesos_v1_CheckInfo_Type type = i->check_type;
-	if (type == mesos_v1_CheckInfo_Type_UNKNOWN || i->check_reads_readiness)
+	if (type == mesos_v1_CheckInfo_Type_UNKNOWN)
 		return;
 	jw_obj(w, "checkResult");
 	jw_obj(w, names[type].kind);
@@ -137,7 +137,7 @@ void out_readiness(struct jw *w, const struct app *app)
 	jw_arr(w, "readinessCheckResults");
 	for (size_t k = 0; app->spec && app->spec->readiness_name && k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
-		bool answered = i->check_type != mesos_v1_CheckInfo_Type_UNKNOWN;
+		bool answered = i->readiness_status != 0;
 		if (!i->check_reads_readiness || (!answered && !instance_running(i)) || !instance_current(i, app->spec))
 			continue;
 		jw_obj(w, NULL);
@@ -147,7 +147,7 @@ void out_readiness(struct jw *w, const struct app *app)
 		if (app->spec->readiness_kept) {
 			jw_obj(w, "lastResponse");
 			/* Marathon reports 504 if there is no response */
-			jw_int(w, "status", answered ? i->check_value : 504);
+			jw_int(w, "status", answered ? i->readiness_status : 504);
 			jw_end(w);
 		}
 		jw_end(w);

@@ -563,13 +563,13 @@ void app_validate(yyjson_mut_val *app, const struct app_roles *roles, struct fau
 
 /* ---- unsupported features ---- */
 
-static void refuse_checks(yyjson_mut_val *app, struct faults *f)
+static void warn_of_executor(yyjson_mut_val *app, struct faults *f)
 {
-	yyjson_mut_val *ready = yyjson_mut_arr_get_first(get(app, "readinessChecks"));
-	if (ready && get(app, "check"))
-		fault_add(f, "/readinessChecks",
-			  "an app cannot have both check and readinessChecks in this version; "
-			  "remove one");
+	const char *executor = text(app, "executor");
+	bool checked = length(get(app, "healthChecks")) + length(get(app, "readinessChecks")) > 0;
+	if (checked && *executor && !cstr_eq(executor, "//cmd"))
+		fault_warn(f, "the app's own executor has to run its health and readiness checks; "
+			      "if it does not, remove them, or the deployment never finishes");
 }
 
 static const char *volume_constraint_fault(struct arena *a, yyjson_mut_val *c)
@@ -678,10 +678,7 @@ static void check_parameters(yyjson_mut_val *parameters, struct faults *f)
 
 void app_refuse_unsupported(yyjson_mut_val *app, struct faults *f)
 {
-	const char *executor = text(app, "executor");
-	if (*executor && strcmp(executor, "//cmd") != 0)
-		fault_add(f, "/executor", "this version runs apps with its own executor only; remove executor");
-	refuse_checks(app, f);
+	warn_of_executor(app, f);
 	check_parameters(get(get(get(app, "container"), "docker"), "parameters"), f);
 	refuse_volumes(app, f);
 }

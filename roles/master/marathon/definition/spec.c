@@ -231,6 +231,8 @@ static void read_definition(struct spec *s, yyjson_val *app)
 	s->expunge_after_us = seconds(app, "unreachableStrategy.expungeAfterSeconds");
 	s->edge_group = arena_strdup(&s->arena, yyjson_get_str(yyjson_obj_get(yyjson_obj_get(app, "labels"), "HAPROXY_GROUP")));
 	s->managed_by = arena_strdup(&s->arena, json_str(app, "managedBy", NULL));
+	const char *executor = json_str(app, "executor", "");
+	s->executor = *executor && !cstr_eq(executor, "//cmd") ? arena_strdup(&s->arena, executor) : NULL;
 	s->require_ports = json_bool(app, "requirePorts", false);
 	s->dependencies = strings(&s->arena, yyjson_obj_get(app, "dependencies"), &s->dependency_count);
 	read_health_checks(s, yyjson_obj_get(app, "healthChecks"));

@@ -107,6 +107,7 @@ struct spec {
 	 * bit per health check (first 64) of a Marathon type: failures show during the grace period
 	 */
 	uint64_t early_checks;
+	const char *executor;                   /* the app's own executor; NULL: the agent's */
 	const char *readiness_name;             /* NULL: no readiness check */
 	bool readiness_kept;                    /* preserveLastResponse */
 	uint32_t *readiness_codes;              /* HTTP statuses that pass it */

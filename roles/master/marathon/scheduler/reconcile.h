@@ -47,7 +47,8 @@ struct instance {
 	size_t check_count;
 	bool check_reads_readiness;    /* TaskInfo.check is its readiness check, not its `check` */
 	bool awaits_readiness;         /* it has not passed its readiness check yet */
-	mesos_v1_CheckInfo_Type check_type;     /* of the last TaskInfo.check result; UNKNOWN: none seen by this master */
+	uint32_t readiness_status;     /* the last HTTP status of that check; 0: none seen */
+	mesos_v1_CheckInfo_Type check_type;     /* of the last result of `check`; UNKNOWN: none seen by this master */
 	int64_t check_value;           /* its exit code, HTTP status or success */
 	char *message;                 /* heap: message of its last update, or NULL */
 	int64_t visible_us;            /* wall clock: when this master saw it become `visible` */

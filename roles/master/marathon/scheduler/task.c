@@ -357,7 +357,7 @@ static mesos_v1_DiscoveryInfo *discovery(struct arena *a, const struct spec *s, 
 	mesos_v1_DiscoveryInfo *d = arena_new(a, mesos_v1_DiscoveryInfo);
 	d->visibility = mesos_v1_DiscoveryInfo_Visibility_FRAMEWORK;
 	d->name = (char *)name;
-	d->labels = task_labels(a, NULL, 1);
+	d->labels = task_labels(a, NULL, 2);        /* task_checks may add the second */
 	task_add_label(a, d->labels, TASK_LABEL_APP_SINCE, arena_printf(a, "%lld", (long long)s->first_us));
 	d->ports = task_discovery_ports(a, s, in, app);
 	return d;
@@ -425,4 +425,45 @@ int task_build(struct arena *a, const struct spec *s, const struct instance *in,
 	task_checks(a, s, app, in, out);
 	out->kill_policy = kill_policy(a, yyjson_obj_get(app, "taskKillGracePeriodSeconds"));
 	return 0;
+}
+
+/* ---- an app's own executor ---- */
+
+/* Appends a space and `word`, quoted for the shell. */
+static void put_word(struct buf *out, const char *word)
+{
+	buf_puts(out, " '");
+	for (; *word; word++)
+		*word == '\'' ? buf_puts(out, "'\\''") : buf_putc(out, *word);
+	buf_puts(out, "'");
+}
+
+/* The executor gets the app's cmd or args as its arguments. A fetched file may lack its x bit. */
+static char *executor_line(struct arena *a, const char *path, const mesos_v1_CommandInfo *c)
+{
+	AUTO_BUF struct buf line = BUF_INIT;
+	static const char *const steps[] = { "test -x", " || chmod ug+rx", " && exec" };
+	for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+		buf_puts(&line, steps[i]);
+		put_word(&line, path);
+	}
+	if (c->shell)
+		buf_printf(&line, " %s", c->value);
+	for (size_t i = 0; i < c->arguments_count; i++)
+		put_word(&line, c->arguments[i]);
+	return arena_strdup(a, buf_cstr(&line));
+}
+
+void task_use_executor(struct arena *a, const char *path, mesos_v1_TaskInfo *task)
+{
+	assert(task->command && !task->executor);
+	mesos_v1_ExecutorInfo *x = task->executor = arena_new(a, mesos_v1_ExecutorInfo);
+	x->executor_id = arena_new(a, mesos_v1_ExecutorID);
+	/* No "marathon-" prefix: agents derive the app, and so its permissions, from this id. */
+	x->executor_id->value = task->task_id->value;
+	x->container = MOVE(task->container);
+	x->command = MOVE(task->command);
+	x->command->value = executor_line(a, path, x->command);
+	x->command->shell = true;
+	x->command->arguments_count = 0;
 }

@@ -21,3 +21,8 @@ mesos_v1_LinuxInfo *task_linux_info(struct arena *a, yyjson_val *info);      /* 
  */
 int task_build(struct arena *a, const struct spec *s, const struct instance *in, const struct taken *taken, mesos_v1_TaskInfo *out,
 	       struct err *e);
+/*
+ * Moves the command and container of a built task to the executor at `path`. This is a step of its
+ * own because the permission checks (host_use.c) read them from the task.
+ */
+void task_use_executor(struct arena *a, const char *path, mesos_v1_TaskInfo *task);

@@ -9,6 +9,7 @@
 #include "net/json.h"
 #include "roles/master/marathon/scheduler/task_checks.h"
 #include "roles/master/marathon/scheduler/task_ports.h"
+#include "roles/mesos/second_check.h"
 
 #define FIRST_PROBE_SECONDS 5.0
 #define MESOS_DELAY_SECONDS 15.0      /* of MESOS_* and COMMAND */
@@ -103,7 +104,7 @@ static void set_health_checks(struct arena *a, yyjson_val *checks, const struct 
 	}
 }
 
-/* ---- check and readinessChecks: both use TaskInfo.check, so an app has only one ---- */
+/* ---- check and readinessChecks: see second_check.h for an app that has both ---- */
 
 static mesos_v1_CheckInfo *general(struct arena *a, yyjson_val *check, double delay)
 {
@@ -179,4 +180,7 @@ void task_checks(struct arena *a, const struct spec *s, yyjson_val *app, const s
 		out->check = readiness(a, ready, task_port_rows(s, app), &x);
 	else if (plain)
 		out->check = check(a, plain, &x);
+	if (ready && plain)
+		second_check_put(a, out->discovery->labels, &mesos_v1_CheckInfo_json,
+				 check(a, plain, &x));
 }

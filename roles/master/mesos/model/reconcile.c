@@ -38,6 +38,7 @@ static void tell_latest(struct model *m, struct task *t)
 	s->has_healthy = last.has_healthy;
 	s->healthy = last.healthy;
 	s->check_status = last.check_status;
+	s->labels = last.labels;
 	s->dcos_check_results = last.dcos_check_results;
 	s->dcos_check_results_count = last.dcos_check_results_count;
 	s->container_status = last.container_status;
