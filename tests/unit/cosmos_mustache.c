@@ -69,6 +69,16 @@ TEST(cosmos_mustache, as_json_inserts_an_option_that_holds_json)
 	       "{\"foo\":[\"bar\"]}null");
 }
 
+TEST(cosmos_mustache, other_delimiters_leave_braces_alone)
+{
+	static const char context[] = "{\"a\":\"x\",\"l\":[1,2]}";
+	EQ_STR(fill("{{=<% %>=}}<%a%> {{ $b }} <%{a}%><%={{ }}=%>{{a}}", context), "x {{ $b }} xx");
+	EQ_STR(fill("{{= | | =}}|#l||.||/l||#asJson|a|/asJson|", context), "12x");
+	EQ_STR(fill("{{#l}}{{.}}{{=[ ]=}}{{a}}[/l]{{a}}", context), "1{{a}}2{{a}}x");
+	EQ_STR(fill("{{=<%=}}", context), "template, line 1: invalid delimiters '<%'");
+	EQ_STR(fill("{{==}}", context), "template, line 1: invalid delimiters ''");
+}
+
 TEST(cosmos_mustache, what_is_broken_is_named_with_its_line)
 {
 	EQ_STR(fill("a\n{{#x}}", "{}"), "template, line 2: unclosed section 'x'");
@@ -76,6 +86,8 @@ TEST(cosmos_mustache, what_is_broken_is_named_with_its_line)
 	EQ_STR(fill("{{/y}}", "{}"), "template, line 1: unmatched closing tag 'y'");
 	EQ_STR(fill("{{x", "{}"), "template, line 1: unterminated tag '{{x'");
 	EQ_STR(fill("{{}}", "{}"), "template, line 1: missing name in '{{}}'");
+	EQ_STR(fill("{{>x}} ", "{}"),
+	       "template, line 1: a package cannot include another template: '{{>x}}'");
 }
 
 TEST(cosmos_mustache, depth_and_size_are_bounded)

@@ -3,8 +3,10 @@
 #include "roles/master/cosmos/mustache.h"
 
 #include <math.h>
+#include <stdio.h>
 
 #define DEPTH_MAX 32                     /* nested sections */
+#define DELIMITER_MAX 8                  /* bytes */
 #define PASSED_MAX ((size_t)(64 * MIB))  /* template bytes read, including repetitions */
 
 struct frame {
@@ -13,8 +15,13 @@ struct frame {
 	bool of_list;                    /* v is an element of a list */
 };
 
+struct delimiters {
+	struct str open, close;
+};
+
 struct template_walk {
 	struct str text;
+	struct delimiters delimiters;
 	size_t at;
 	struct buf *out;
 	struct err *e;
@@ -25,7 +32,7 @@ struct template_walk {
 };
 
 struct tag {
-	char kind;                       /* 'v'alue, '#', '^', '/', '!'; 0: end of text */
+	char kind;                       /* 'v'alue, '#', '^', '/', '!', '='; 0: end of text */
 	struct str name;
 };
 
@@ -39,39 +46,56 @@ static int broken(struct template_walk *w, const char *what, struct str name)
 	return err_set(w->e, E_MALFORMED, "template, line %zu: %s '" STR_FMT "'", line, what, STR_ARG(name));
 }
 
-static ssize_t find(struct str s, const char *what)
+static ssize_t find(struct str s, struct str what)
 {
-	const char *p = memmem(s.p, s.len, what, strlen(what));
+	const char *p = memmem(s.p, s.len, what.p, what.len);
 	return p ? p - s.p : -1;
+}
+
+/* Parses the "<% %>" of a tag {{=<% %>=}}. */
+static int set_delimiters(struct template_walk *w, struct str both)
+{
+	struct str close = both, open = str_cut(&close, ' ');
+	if (close.p)
+		close = str_trim(close);
+	if (close.len == 0 || open.len > DELIMITER_MAX || close.len > DELIMITER_MAX)
+		return broken(w, "invalid delimiters", both);
+	w->delimiters = (struct delimiters){ open, close };
+	return 0;
 }
 
 /* Parses the tag that starts at w->at. */
 static int read_tag(struct template_walk *w, struct tag *out)
 {
-	struct str rest = str_from(w->text, w->at);
-	bool triple = str_starts(rest, STR("{{{"));
-	const char *closing = triple ? "}}}" : "}}";
-	size_t braces = strlen(closing);
-	ssize_t end = find(rest, closing);
+	struct str whole = str_from(w->text, w->at), rest = str_from(whole, w->delimiters.open.len);
+	bool triple = str_starts(rest, STR("{")), change = str_starts(rest, STR("="));
+	char closing[DELIMITER_MAX + 2];
+	(void)snprintf(closing, sizeof(closing), "%s" STR_FMT, triple ? "}" : change ? "=" : "",
+		       STR_ARG(w->delimiters.close));
+	rest = str_from(rest, triple || change ? 1 : 0);
+	ssize_t end = find(rest, str_of(closing));
 	if (end < 0)
-		return broken(w, "unterminated tag", str_head(rest, MIN(rest.len, (size_t)32)));
-	struct str name = str_trim(str_n(rest.p + braces, (size_t)end - braces));
-	*out = (struct tag){ .kind = 'v', .name = name };
-	if (!triple && name.len > 0 && name.p[0] && strchr("#^/!&", name.p[0])) {
+		return broken(w, "unterminated tag", str_head(whole, MIN(whole.len, (size_t)32)));
+	struct str name = str_trim(str_head(rest, (size_t)end));
+	whole.len -= rest.len - (size_t)end - strlen(closing);
+	w->at += whole.len;
+	*out = (struct tag){ .kind = change ? '=' : 'v', .name = name };
+	if (change)
+		return set_delimiters(w, name);
+	if (!triple && name.len > 0 && name.p[0] && strchr("#^/!&>", name.p[0])) {
 		out->kind = name.p[0] == '&' ? 'v' : name.p[0];
 		out->name = str_trim(str_from(name, 1));
 	}
-	w->at += (size_t)end + braces;
-	return out->name.len > 0 || out->kind == '!'
-		       ? 0
-		       : broken(w, "missing name in", str_head(rest, (size_t)end + braces));
+	if (out->kind == '>')
+		return broken(w, "a package cannot include another template:", whole);
+	return out->name.len > 0 || out->kind == '!' ? 0 : broken(w, "missing name in", whole);
 }
 
 /* Consumes the text up to the next tag, copying it if `show`, and parses that tag. */
 static int next_tag(struct template_walk *w, bool show, struct tag *out)
 {
 	struct str rest = str_from(w->text, w->at);
-	ssize_t open = find(rest, "{{");
+	ssize_t open = find(rest, w->delimiters.open);
 	size_t len = open < 0 ? rest.len : (size_t)open;
 	if (show)
 		buf_str(w->out, str_head(rest, len));
@@ -173,7 +197,7 @@ static int insert_json(struct template_walk *w, const struct frame *f, bool show
 		return rc != 0 ? rc : broken(w, "unclosed section", STR("asJson"));
 	while (f->up)
 		f = f->up;
-	struct str name = str_trim(str_head(rest, (size_t)find(rest, "{{")));
+	struct str name = str_trim(str_head(rest, (size_t)find(rest, w->delimiters.open)));
 	const char *text = yyjson_get_str(yyjson_obj_getn(f->v, name.p, name.len));
 	if (show)
 		buf_puts(w->out, text ? text : "null");
@@ -185,6 +209,7 @@ static int walk_section(struct template_walk *w, const struct frame *f, struct s
 {
 	yyjson_val *v = show ? look_up(f, name) : NULL, *element;
 	yyjson_arr_iter it;
+	struct delimiters outer = w->delimiters;
 	size_t begin = w->at;
 	int rc = 0;
 	if (!inverted && str_eq(name, STR("asJson")))
@@ -197,11 +222,13 @@ static int walk_section(struct template_walk *w, const struct frame *f, struct s
 		yyjson_arr_iter_init(v, &it);
 		while (rc == 0 && (element = yyjson_arr_iter_next(&it))) {
 			w->at = begin;
+			w->delimiters = outer;
 			rc = walk_body(w, &(struct frame){ element, f, true }, name, true);
 		}
 	} else {
 		rc = walk_body(w, &(struct frame){ v, f, false }, name, true);
 	}
+	w->delimiters = outer;           /* as in mustache.java, a change ends with its section */
 	w->depth--;
 	return rc;
 }
@@ -239,13 +266,14 @@ static int walk_body(struct template_walk *w, const struct frame *f, struct str 
 				insert_named(w, f, t.name);
 			break;
 		default:
-			break;               /* a comment */
+			break;               /* a comment, or new delimiters */
 		}
 	}
 }
 
 int mustache_render(struct str template, yyjson_val *context, struct buf *out, struct err *e)
 {
-	struct template_walk w = { .text = template, .out = out, .e = e, .scanned = out->len };
+	struct template_walk w = { .text = template, .out = out, .e = e, .scanned = out->len,
+				   .delimiters = { STR("{{"), STR("}}") } };
 	return walk_body(&w, &(struct frame){ context, NULL, false }, str_n(NULL, 0), true);
 }

@@ -4,7 +4,8 @@
  * {{^inverted}}, {{!comment}} and dotted names. The output is JSON: strings are JSON-escaped and
  * unquoted, numbers have no ".0", and nothing is HTML-escaped. Absent values, null, false, "" and
  * [] are false; 0 and {} are true. {{#asJson}}name{{/asJson}} inserts a value verbatim. {{.}}
- * quotes the strings of a list, except inside a JSON string. No I/O.
+ * quotes the strings of a list, except inside a JSON string. {{=<% %>=}} changes the delimiters
+ * until the enclosing section ends. No I/O.
  */
 #pragma once
 
