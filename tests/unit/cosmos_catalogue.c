@@ -258,6 +258,21 @@ static const char *redis_vip(struct catalogue *c, const char *options, const cha
 	return json_str(yyjson_doc_get_root(yyjson_mut_val_imut_copy(app, &memory)), "container.portMappings.0.labels.VIP_0", NULL);
 }
 
+TEST(cosmos_catalogue, an_option_named_address_keeps_its_value)
+{
+	struct catalogue c = load("{\"packages\":[{\"name\":\"a\",\"version\":\"1\","
+		"\"releaseVersion\":0,\"description\":\"x\",\"config\":{\"properties\":{\"service\":"
+		"{\"properties\":{\"name\":{\"default\":\"a\"},\"address\":{\"default\":\"own\"}}}}}}]}");
+	struct option_faults faults = { .arena = &c.arena };
+	struct render_wish wish = { .package = &c.rows[0] };
+	yyjson_mut_val *app;
+	struct err e;
+	c.rows[0].template = STR("{\"cmd\":\"{{service.address}}\"}");
+	EQ_INT(render_app(json_new_in(&c.arena), &wish, &faults, &app, &e), COSMOS_OK);
+	EQ_STR(yyjson_mut_get_str(yyjson_mut_obj_get(app, "cmd")), "own");
+	catalogue_fini(&c);
+}
+
 TEST(cosmos_catalogue, an_app_of_another_id_has_another_address)
 {
 	struct catalogue c = built_in();

@@ -6,7 +6,7 @@
 #include "roles/discovery/vip_names.h"
 #include "roles/master/cosmos/mustache.h"
 
-#define ADDRESS_TAG "{{service.address}}"
+#define ADDRESS_NAME "service.address"
 
 yyjson_mut_val *render_options(yyjson_mut_doc *doc, const struct package *p, yyjson_val *options)
 {
@@ -29,13 +29,14 @@ static void name_service(yyjson_mut_doc *doc, const struct render_wish *wish, yy
 	yyjson_mut_obj_put(service, yyjson_mut_str(doc, "name"), yyjson_mut_strcpy(doc, value));
 }
 
-/* Extension: sets {{service.address}} to the app's virtual address. */
+/* Extension: sets {{service.address}} to the app's virtual address, unless it is an option. */
 static void add_address(yyjson_mut_doc *doc, const struct package *p, yyjson_mut_val *options)
 {
 	yyjson_mut_val *service = yyjson_mut_obj_get(options, "service");
 	const char *name = yyjson_mut_get_str(yyjson_mut_obj_get(service, "name")), *vip = yyjson_mut_get_str(yyjson_mut_obj_get(service, "vip"));
 	AUTO_BUF struct buf out = BUF_INIT;
-	if (!name || !memmem(p->template.p, p->template.len, ADDRESS_TAG, strlen(ADDRESS_TAG)))
+	if (!name || json_at(p->definition, "config.properties.service.properties.address") ||
+	    !memmem(p->template.p, p->template.len, ADDRESS_NAME, strlen(ADDRESS_NAME)))
 		return;
 	dcos_name(&out, str_of(vip && vip[0] ? vip : name));
 	buf_puts(&out, VIP_DOMAIN);
