@@ -116,17 +116,19 @@ restore_data() {
 		dcos security disable
 		;;
 	nginx)                               # a site of one's own: nothing else of the sandbox is served
-		mkdir "$WORK/site"
+		mkdir -p "$WORK/site/.well-known"
+		touch "$WORK/site/.well-known/security.txt"
 		echo "a page for nginx" >"$WORK/site/index.html"
-		tar -C "$WORK/site" -czf "$WORK/site.tar.gz" index.html
+		tar -C "$WORK/site" -czf "$WORK/site.tar.gz" index.html .well-known
 		python3 -m http.server --bind 192.168.65.1 --directory "$WORK" 8099 >"$WORK/www.log" 2>&1 &
 		echo $! >"$WORK/www.pid"
-		echo "{\"nginx\": {\"content_url\": \"http://192.168.65.1:8099/site.tar.gz\"}}" >"$WORK/options.json"
+		echo "{\"nginx\": {\"content_url\": \"http://192.168.65.1:8099/site.tar.gz?signature=1\"}}" >"$WORK/options.json"
 		dcos package update --options="$WORK/options.json" nginx
 		own_page() { in_task nginx "wget -qO- http://127.0.0.1/" | grep -x "a page for nginx"; }
 		eventually 60 own_page
+		in_task nginx "wget -qO- http://127.0.0.1/.well-known/security.txt"
 		not in_task nginx "wget -qO- http://127.0.0.1/stderr"
-		not in_task nginx "wget -qO- http://127.0.0.1/site.tar.gz"
+		not in_task nginx "wget -qO- http://127.0.0.1/.site.tar"
 		;;
 	esac
 }
