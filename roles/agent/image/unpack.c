@@ -11,9 +11,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <linux/openat2.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/xattr.h>
@@ -187,6 +189,17 @@ static int open_dir(struct extract *x, const char *dir, struct err *e)
 	return fd < 0 ? err_sys(e, "open '%s' of archive '%s'", dir, x->name) : fd;
 }
 
+/* Reports a refused whiteout. Overlayfs, such as a Docker container's root, cannot store any. */
+static int mark_failed(int fd, const char *name, const char *as, struct err *e)
+{
+	struct statfs fs;
+	int rc = err_sys(e, "mark '%s' as %s", name, as);
+	if (fstatfs(fd, &fs) != 0 || fs.f_type != OVERLAYFS_SUPER_MAGIC)
+		return rc;
+	return err_set(e, rc, "the image store is on overlayfs, which cannot hold layers that "
+		       "delete files. Put `up --state-dir` or `agent --store-dir` on a disk");
+}
+
 /* Marks a directory as opaque, which hides its contents in lower layers. */
 static int replace_below(int dir_fd, const char *name, struct err *e)
 {
@@ -194,7 +207,7 @@ static int replace_below(int dir_fd, const char *name, struct err *e)
 	if (fd < 0)
 		return 0;                        /* a file hides the lower layers anyway */
 	return fsetxattr(fd, "trusted.overlay.opaque", "y", 1, 0) != 0
-		       ? err_sys(e, "mark '%s' as opaque", name)
+		       ? mark_failed(fd, name, "opaque", e)
 		       : 0;
 }
 
@@ -209,7 +222,7 @@ static int whiteout(struct extract *x, const char *name, struct err *e)
 		return e->code;
 	if (strcmp(base, OPAQUE) == 0)
 		return fsetxattr(fd, "trusted.overlay.opaque", "y", 1, 0) != 0
-			       ? err_sys(e, "mark '%s' as opaque", dir)
+			       ? mark_failed(fd, dir, "opaque", e)
 			       : 0;
 	const char *hidden = base + strlen(WHITEOUT);
 	if (!hidden[0] || strcmp(hidden, ".") == 0 || strcmp(hidden, "..") == 0)
@@ -217,7 +230,7 @@ static int whiteout(struct extract *x, const char *name, struct err *e)
 	if (mknodat(fd, hidden, S_IFCHR, 0) == 0)
 		return 0;
 	if (errno != EEXIST)
-		return err_sys(e, "mark '%s' as removed", name);
+		return mark_failed(fd, name, "removed", e);
 	return replace_below(fd, hidden, e);     /* this layer recreates that name */
 }
 
