@@ -49,7 +49,6 @@ test_case 'all of it is written to one file' '
 	dcos package bundle -o "$WORK/edge.tar" marathon-lb | grep "has 1 package, 0 images and 0 files"        # its image is built in
 	not dcos package bundle -o "$WORK/damaged.tar" damaged 2>"$WORK/err"
 	grep "small-command is damaged: its SHA-256 is .* expected 00ff" "$WORK/err"
-	kill "$(cat "$WORK/www.pid")"
 '
 
 own_package() {                              # NAME IMAGE [REQUIRED OPTION]
@@ -59,6 +58,35 @@ own_package() {                              # NAME IMAGE [REQUIRED OPTION]
 		--args "${@:3}" >"$WORK/images/$1/config.json"
 	jq -n --arg image "$2" '{id: "app", container: {type: "DOCKER", docker: {$image}}}' >"$WORK/images/$1/marathon.json.mustache"
 }
+test_case 'files and images in sections are bundled; files that cannot be are reported' '
+	www=http://192.168.65.1:8098
+	skopeo --insecure-policy copy --dest-tls-verify=false "oci:$WORK/small:example/small:1" docker://192.168.65.90:5000/library/plain:latest
+	own_package plain plain
+	cat >"$WORK/images/plain/marathon.json.mustache" <<-END
+		{"id": "plain", "container": {"docker": {"image": {{#extra}}"example/small:1"{{/extra}}{{^extra}}"plain"{{/extra}} }},
+		"fetch": [{"uri": "http:\/\/192.168.65.1:8098\/data.txt"}, {"uri": "$www/{{tag}}.txt"}{{#extra}}, {"uri" : "$www/packed.tar.gz"}{{/extra}}]
+		{{#extra}}, "uris": ["$www/gone.txt", "http://master.mesos/ca/dcos-ca.crt", "$www/icon.png"]{{/extra}} }
+	END
+	dcos package build -o "$WORK/plain.json" "$WORK/images/plain"
+	dcos package load "$WORK/plain.json"
+	dcos package bundle --registry-mirror=http://192.168.65.90:5000 -o "$WORK/plain.tar" plain 2>"$WORK/err" | grep "2 images and 3 files"
+	grep "^Warning: file $www/2.txt is left out" "$WORK/err"
+	grep "^Warning: $www/gone.txt is left out" "$WORK/err"
+	tar -xOf "$WORK/plain.tar" repository.json | jq -r ".packages[0].marathon.v2AppMustacheTemplate | @base64d" >"$WORK/template"
+	grep "^{.id.: .plain.,.*:5000/example/small:1.*:5000/library/plain" "$WORK/template"
+	grep "?/data.txt.*?/packed.tar.gz" "$WORK/template"
+	grep "/gone.txt.*master.mesos.*?/icon.png" "$WORK/template"
+	kill "$(cat "$WORK/www.pid")"
+'
+
+test_case 'an image store on overlayfs is named as the cause of a failed pull' '
+	mkdir "$WORK"/{lower,upper,work,overlay}
+	mount -t overlay -o "lowerdir=$WORK/lower,upperdir=$WORK/upper,workdir=$WORK/work" overlay "$WORK/overlay"
+	not env MESOS_DOCKER_STORE_DIR="$WORK/overlay" dcos-node image pull --insecure-registry 192.168.65.90:5000 192.168.65.90:5000/example/small:1 2>"$WORK/err"
+	umount "$WORK/overlay"
+	grep "the image store is on overlayfs" "$WORK/err"
+'
+
 test_case 'the name of an image without a tag is replaced only where it means the image' '
 	skopeo --insecure-policy copy --dest-tls-verify=false "oci:$WORK/small:example/small:1" docker://192.168.65.90:5000/library/postgres
 	own_package untagged postgres

@@ -262,6 +262,98 @@ static int take_literal(struct bundle_packing *p, struct buf *template, yyjson_m
 	return rc;
 }
 
+#define BLANKS " \t\r\n"
+
+/* The fields of an app whose strings name images or files. */
+static const struct asset_field {
+	const char *key;
+	const char *separators;          /* what may precede each of its strings */
+	bool image;
+} asset_fields[] = {
+	{ "\"image\"", BLANKS,      true },
+	{ "\"uri\"",   BLANKS,      false },
+	{ "\"uris\"",  BLANKS "[,", false },
+};
+
+/* Skips the separators and the tags that open and close sections. */
+static const char *skip_to_value(const char *at, const char *separators)
+{
+	for (;;) {
+		at += strspn(at, separators);
+		bool section = cstr_starts(at, "{{") && at[2] && strchr("#^/", at[2]);
+		const char *end = section ? strstr(at, "}}") : NULL;
+		if (!end)
+			return at;
+		at = end + 2;
+	}
+}
+
+/* Reads the JSON string at *at and moves past it. Returns NULL if there is none. */
+static const char *read_string(struct arena *a, const char **at)
+{
+	if (**at != '"')
+		return NULL;
+	yyjson_doc *doc = yyjson_read(*at, strlen(*at), YYJSON_READ_STOP_WHEN_DONE);
+	if (!doc)
+		return NULL;
+	const char *text = arena_strdup(a, yyjson_get_str(yyjson_doc_get_root(doc)));
+	*at += yyjson_doc_get_read_size(doc);
+	yyjson_doc_free(doc);
+	return text;
+}
+
+/* Whether the target cluster has the file: it is in the bundle, or each cluster serves its own. */
+static bool has_file(struct bundle_packing *p, const char *url)
+{
+	if (cstr_starts(url, OWN_BLOBS)) {
+		struct str blob = str_of(url + strlen(OWN_BLOBS));
+		return map_find_c(&p->digests, arena_str(&p->arena, str_cut(&blob, '?')));
+	}
+	const char *rest = strstr(url, "://");
+	struct str host = rest ? str_n(rest + 3, strcspn(rest + 3, ":/")) : STR("");
+	return str_ends(host, STR(".mesos")) || str_ends(host, STR(".thisdcos.directory"));
+}
+
+/* Bundles what only some options need. Returns its new name, or NULL if it keeps the old one. */
+static const char *take_optional(struct bundle_packing *p, const char *name, bool image)
+{
+	struct err e;
+	const char *own = NULL;
+	if (!name[0] || strstr(name, "{{") || p->cli->interrupted ||
+	    (!image && (!plain_url(&p->arena, name) || has_file(p, name))))
+		return NULL;
+	if ((image ? take_image(p, name, &own, &e) : take_file(p, name, &own, &e)) == 0)
+		return own;
+	(void)fprintf(stderr, "Warning: %s is left out: %s\n", name, e.text);
+	return NULL;
+}
+
+/* Bundles the field's literal values, also in sections that the default options do not render. */
+static void take_field(struct bundle_packing *p, struct buf *template, const struct asset_field *f)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	const char *copied = buf_cstr(template), *at = copied;
+	while ((at = strstr(at, f->key))) {
+		at = skip_to_value(at + strlen(f->key), BLANKS);
+		if (*at != ':')
+			continue;
+		for (at++;;) {
+			at = skip_to_value(at, f->separators);
+			const char *start = at, *name = read_string(&p->arena, &at);
+			if (!name)
+				break;
+			const char *own = take_optional(p, name, f->image);
+			if (!own)
+				continue;
+			buf_printf(&out, "%.*s\"%s\"", (int)(start - copied), copied, own);
+			copied = at;
+		}
+	}
+	buf_puts(&out, copied);
+	buf_reset(template);
+	buf_str(template, buf_view(&out));
+}
+
 static int take_template(struct bundle_packing *p, yyjson_mut_val *definition, yyjson_mut_val *app, struct err *e)
 {
 	yyjson_mut_val *value = yyjson_mut_obj_get(yyjson_mut_obj_get(definition, "marathon"), "v2AppMustacheTemplate"), *v;
@@ -278,6 +370,10 @@ static int take_template(struct bundle_packing *p, yyjson_mut_val *definition, y
 	yyjson_mut_arr_foreach(yyjson_mut_obj_get(app, "uris"), i, n, v)
 		if (rc == 0)
 			rc = take_literal(p, &template, v, false, e);
+	for (i = 0; rc == 0 && i < ARRAY_LEN(asset_fields); i++)
+		take_field(p, &template, &asset_fields[i]);
+	if (rc == 0 && p->cli->interrupted)
+		rc = err_set(e, E_TIMEOUT, "interrupted");
 	base64_write(&out, buf_view(&template));
 	const char *text = arena_str(&p->arena, buf_view(&out));
 	unsafe_yyjson_set_strn(value, text, strlen(text));
@@ -314,7 +410,15 @@ static int take_defaults(struct bundle_packing *p, yyjson_mut_val *schema, const
 	return 0;
 }
 
-/* Warns if the app will still need the internet for its image. */
+static void warn_of_file(struct bundle_packing *p, const char *package, yyjson_mut_val *uri)
+{
+	const char *url = plain_url(&p->arena, yyjson_mut_get_str(uri));
+	if (url && !map_find_c(&p->files, url) && !has_file(p, url))
+		(void)fprintf(stderr, "Warning: file %s is left out, because package [%s] builds "
+			      "its URL from options. Name it in resource.json\n", url, package);
+}
+
+/* Warns if the app will still need the internet for its image or files. */
 static void warn_of_missing(struct bundle_packing *p, yyjson_mut_val *definition,
 			    yyjson_mut_val *app)
 {
@@ -327,6 +431,12 @@ static void warn_of_missing(struct bundle_packing *p, yyjson_mut_val *definition
 		(void)fprintf(stderr, "Warning: image %s is left out, because package [%s] builds "
 			      "its name from options. Name the image in resource.json\n",
 			      image, name);
+	yyjson_mut_val *v;
+	size_t i, n;
+	yyjson_mut_arr_foreach(get(app, "fetch"), i, n, v)
+		warn_of_file(p, name, get(v, "uri"));
+	yyjson_mut_arr_foreach(get(app, "uris"), i, n, v)
+		warn_of_file(p, name, v);
 }
 
 static int take_package(struct bundle_packing *p, yyjson_mut_val *definition, yyjson_mut_val *app, struct err *e)
@@ -343,12 +453,12 @@ static int take_package(struct bundle_packing *p, yyjson_mut_val *definition, yy
 	}
 	if (rc == 0)
 		rc = take_defaults(p, get(definition, "config"), image, e);
+	if (rc == 0)
+		rc = take_files(p, yyjson_mut_obj_get(assets, "uris"), true, e);
 	if (rc != 0)
 		return rc;
 	warn_of_missing(p, definition, app);
-	rc = take_files(p, yyjson_mut_obj_get(assets, "uris"), true, e);
-	if (rc == 0)
-		rc = take_files(p, yyjson_mut_obj_get(resource, "cli"), false, e);
+	rc = take_files(p, yyjson_mut_obj_get(resource, "cli"), false, e);
 	return rc == 0 ? take_files(p, yyjson_mut_obj_get(resource, "images"), false, e) : rc;
 }
 

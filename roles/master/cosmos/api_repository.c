@@ -101,7 +101,7 @@ static bool check_addition(struct http_req *r, struct repository_edit *edit)
 	else if (!cstr_starts(new->uri, "http://") && !cstr_starts(new->uri, "https://"))
 		ask_fail(r, COSMOS_UNSUPPORTED_REPOSITORY_URI, ask_data(r, "uri", new->uri),
 			 "Repository URI [%s] uses an unsupported scheme. Only http and https are supported%s", new->uri,
-			 cstr_starts(new->uri, "file:") || new->uri[0] == '/' ?
+			 cstr_starts(new->uri, "file:") || strspn(new->uri, "/.~") > 0 ?
 			 ". Add a file with `dcos package load FILE`" :
 			 ": begin the address with http:// or https://");
 	else if (!url_parse(new->uri, &url))
