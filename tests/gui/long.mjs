@@ -437,7 +437,8 @@ journey("a service's log shows a burst of very short lines", async page => {
 });
 
 journey("a task's log survives a master without its agent, and a long line", async page => {
-	const write = await counter(page, 'wide', 'printf "%0300000d\\n" 0; echo end', '2MB');
+	const lines = String.raw`printf "head%0700000d\n\033[?25l1%%\r2%%\nend\n" 0`;
+	const write = await counter(page, 'wide', lines, '2MB');
 	await page.route('**/files/read*', route =>
 		route.fulfill({ status: 404, body: '404 Not Found: agent `a` unknown.' }), { times: 1 });
 	await show(page, 'tasks?find=wide.');
@@ -447,6 +448,7 @@ journey("a task's log survives a master without its agent, and a long line", asy
 	await logLine(page, 'end').waitFor();
 	await page.reload();
 	await logLine(page, 'start').waitFor();
+	assert.match(await page.getByRole('log').innerText(), /^start\nhead0+ …\n1% 2%\nend/);
 	dcos('marathon', 'app', 'remove', '--force', 'wide');
 });
 

@@ -18,10 +18,11 @@ const LINE = 18;                           /* pixels, as in style.css */
 /* ---- text with the colours of terminals ---- */
 
 const palette = ['', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', ''];
-const ansi = /\x1b\[([\d;]*)([A-Za-z])|\x1b\][^\x07]*\x07/g;
+const ansi = /\x1b\[([\d;:?]*)([A-Za-z])|\x1b\][^\x07]*\x07/g;
 const bare = line => line.includes('\x1b') ? line.replace(ansi, '') : line;
 
-export function coloured(line) {
+export function coloured(written) {
+	const line = written.replaceAll('\r', ' ');      /* keeps the steps of a progress bar apart */
 	if (!line.includes('\x1b')) return line;
 	const out = [];
 	let at = 0, style = '';
@@ -113,7 +114,8 @@ class Part {
 		/* Skip a line that began earlier, unless it fills the whole piece. */
 		const cut = start === 0 ? 0 : piece.subarray(0, -1).indexOf(10) + 1;
 		const fresh = new TextDecoder().decode(piece.subarray(cut)).split('\n'), last = fresh.pop();
-		if (this.lines.length === 0 && this.rest === '') this.rest = last;
+		if (this.lines.length > 0) this.lines[0] = last + this.lines[0];
+		else this.rest = last + this.rest;
 		this.from = start + cut;
 		this.lines = fresh.concat(this.lines);
 		return fresh.length;
