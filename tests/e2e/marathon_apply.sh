@@ -69,6 +69,10 @@ test_case 'without --prune a removed file changes nothing; with it, its app goes
 	mkdir "$WORK/empty"
 	not dcos apply -f "$WORK/empty" --name "$(basename "$set")" --prune --yes 2>"$WORK/said"
 	grep -q "nothing is removed" "$WORK/said"
+	ln -s "$WORK/moved" "$set/team"
+	not dcos apply -f "$set" --name "$(basename "$set")" --prune --yes 2>"$WORK/said"
+	grep -q "follow the link .*/team" "$WORK/said"
+	rm "$set/team"
 	not dcos apply -f "$set" --name "$(basename "$set")" --prune </dev/null
 	dcos apply -f "$set" --name "$(basename "$set")" --prune --yes --wait
 	expect 404 GET $M/v2/pods/shop/pair

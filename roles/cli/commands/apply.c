@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "roles/cli/marathon.h"
 
@@ -101,7 +102,10 @@ static int add_directory(struct cli *c, struct definitions *d, const char *dir, 
 		return depth < DEPTH_MAX ? err_sys(e, "read directory '%s'", dir) : err_set(e, E_INVALID, "'%s' is nested too deeply", dir);
 	for (int i = 0; i < count; i++) {
 		AUTO_FREE char *path = xasprintf("%s/%s", dir, list[i]->d_name);
-		if (rc == 0 && is_directory(path))
+		/* A broken link may stand for a directory, whose apps --prune would remove. */
+		if (rc == 0 && access(path, F_OK) != 0)
+			rc = err_sys(e, "follow the link '%s'", path);
+		else if (rc == 0 && is_directory(path))
 			rc = add_directory(c, d, path, depth + 1, e);
 		else if (rc == 0 && str_ends(str_of(path), STR(".json")))
 			rc = add_source(c, d, path, e);
