@@ -308,6 +308,7 @@ export function Log({ agent, path, name, ended }) {
 		const b = box.current;
 		if (!b) return;
 		setTop(b.scrollTop);
+		if (target.current !== null) return;     /* the box only shrank while the lines load */
 		atEnd.current = b.scrollHeight - b.scrollTop - b.clientHeight < 2 * LINE && !(p?.lines.length > p?.wanted);
 		if (p && !hits) p.want(atEnd.current ? Infinity : Math.ceil((b.scrollTop + b.clientHeight) / LINE) + AHEAD);
 		if (hits || !p || !p.file || !p.hasEarlier || b.scrollTop > 40 * LINE || asked.current) return;
