@@ -27,7 +27,7 @@ struct rpc_method {
 	bool masters_only;
 };
 
-/* Each row of a method that is served over the network ends with one of these: who may call it. */
+/* The permitted callers. Each row of a method served over the network ends with one of these. */
 #define RPC_ANYONE .anonymous = true
 #define RPC_NODES .anonymous = false         /* with a certificate of this cluster */
 #define RPC_MASTERS .masters_only = true     /* with one whose name begins with "master/" */
