@@ -81,7 +81,7 @@ void zk_client_free(struct zk_client *c)
 	if (map_find(&zk->sessions, zk_session_key(&c->session)) == c)
 		map_remove(&zk->sessions, zk_session_key(&c->session));
 	zk_submit_cancel(&c->hello.submit);
-	zk_inquiry_cancel(&c->service.inquiry);
+	zk_service_end(c);
 	loop_timer_stop(&c->timer);
 	loop_defer_cancel(&c->end);
 	zk_pulse_forget(c);

@@ -140,9 +140,22 @@ void zk_inquiry_start(struct zk_inquiry *q, struct master *m, struct str questio
 
 /* ---- a client's claim ---- */
 
+struct zk_claim {
+	struct zk_inquiry inquiry;
+	struct zk_client *client;
+};
+
+void zk_service_end(struct zk_client *c)
+{
+	if (c->service.claim)
+		zk_inquiry_cancel(&c->service.claim->inquiry);
+	free(c->service.claim);
+	c->service.claim = NULL;
+}
+
 static void on_identified(struct zk_inquiry *q, const struct err *e)
 {
-	struct zk_client *c = container_of(q, struct zk_client, service.inquiry);
+	struct zk_client *c = container_of(q, struct zk_claim, inquiry)->client;
 	assert(c->service.state == ZK_SERVICE_ASKING);
 	if (e->code != 0 && e->code != E_DENIED) {
 		zk_client_refuse(c, e->text);    /* clients retry after that, but not after NoAuth */
@@ -180,7 +193,9 @@ static void claim(struct zk_client *c, struct str root)
 		return;
 	c->service.root = arena_str(&c->ids_arena, root);
 	c->service.state = ZK_SERVICE_ASKING;
-	zk_inquiry_start(&c->service.inquiry, c->zk->master, buf_view(&question), false,
+	c->service.claim = xcalloc(1, sizeof(*c->service.claim));
+	c->service.claim->client = c;
+	zk_inquiry_start(&c->service.claim->inquiry, c->zk->master, buf_view(&question), false,
 			 on_identified);
 }
 

@@ -157,11 +157,12 @@ void zk_inquiry_cancel(struct zk_inquiry *q);
 struct zk_service {
 	enum { ZK_SERVICE_UNASKED, ZK_SERVICE_ASKING, ZK_SERVICE_CONFIRMED, ZK_SERVICE_DENIED } state;
 	const char *root;                /* "/dcos-service-NAME", in the client's ids_arena */
-	struct zk_inquiry inquiry;
+	struct zk_claim *claim;          /* owned; NULL until asked, since few clients ever are */
 	void (*decided)(struct zk_client *c);    /* the state has left ZK_SERVICE_ASKING */
 };
 /* Whether a request needs no login. If it sets the state to ZK_SERVICE_ASKING, ask again later. */
 bool zk_service_may(struct zk_client *c, const struct zk_op *op, struct str body);
+void zk_service_end(struct zk_client *c);
 
 /* ---- client.c ---- */
 
