@@ -113,7 +113,7 @@ static void call_finish(struct http_call *c)
 
 static void call_fail(struct http_call *c, int code, const char *what)
 {
-	(void)err_set(&c->err, code, "%s %s: %s", http_method_name(c->method), c->url_text, what);
+	(void)err_set(&c->err, code, "%s %.250s: %s", http_method_name(c->method), c->url_text, what);
 	call_finish(c);
 }
 
@@ -532,7 +532,7 @@ struct http_call *http_call_start(struct loop *l, const struct http_call_spec *s
 	buf_init(&c->waiting, BUF_MAX_DEFAULT);
 	buf_init(&c->body, spec->body_max ? spec->body_max : LIMIT_HTTP_BODY_BYTES);
 	if (call_prepare(c, spec, &e) != 0) {
-		(void)err_set(&c->err, e.code, "%s %s: %s", http_method_name(c->method), c->url_text, e.text);
+		(void)err_set(&c->err, e.code, "%s %.250s: %s", http_method_name(c->method), c->url_text, e.text);
 		loop_defer(l, &c->defer, call_on_defer);
 		return c;
 	}

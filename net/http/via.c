@@ -72,7 +72,7 @@ static bool is_for_port(struct str *one, unsigned port)
 }
 
 /*
- * Whether no_proxy covers the URL. Entries are names, suffixes (".example.com", "example.com"),
+ * Whether no_proxy covers the URL. Entries are names, suffixes (".a.com", "*.a.com", "a.com"),
  * addresses or networks ("10.0.0.0/8"), each optionally with a port, or "*".
  */
 static bool exempt(const char *list, const struct url *to)
@@ -89,7 +89,9 @@ static bool exempt(const char *list, const struct url *to)
 			continue;
 		if (parse_ip_range(one, &range) && ip_range_has(&range, host))
 			return true;
-		if (one.len > 0 && one.p[0] == '.')
+		if (str_starts(one, STR("*.")))
+			one = str_from(one, 1);
+		if (str_starts(one, STR(".")))
 			one = str_from(one, 1);
 		bool below = one.len > 0 && host.len > one.len && host.p[host.len - one.len - 1] == '.' && str_ends(host, one);
 		if (one.len > 0 && (str_ieq(host, one) || below))

@@ -29,7 +29,14 @@ import http.server, ssl, sys, time
 class Handler(http.server.SimpleHTTPRequestHandler):
     def do_GET(self):
         open(sys.argv[2], "a").write(self.path + "\n")
-        if self.path.startswith("/to/"):
+        login = self.headers.get("Authorization")
+        if self.path.startswith("/private/") and login != "Basic bWU6cEBzcw==":
+            self.send_error(401)
+        elif self.path.startswith("/private/"):
+            self.path = self.path[8:]; super().do_GET()
+        elif self.path == "/elsewhere":
+            self.send_response(302); self.send_header("Location", "https://192.168.65.1:8443/private/hello"); self.end_headers()
+        elif self.path.startswith("/to/"):
             self.send_response(302); self.send_header("Location", "../../" + self.path[4:]); self.end_headers()
         elif self.path == "/round":
             self.send_response(302); self.send_header("Location", "/round"); self.end_headers()
@@ -109,7 +116,7 @@ open("hello", "w").write("hello\n")
 open("run", "w").write("#!/bin/sh\necho it ran\n")
 END
 mkdir -p "$www/d"
-(cd "$www" && python3 "$WORK/archives.py" && cp hello d/hello)
+(cd "$www" && python3 "$WORK/archives.py" && cp hello d/hello && chmod +x run)
 echo secret >"$WORK/secret"
 chmod 600 "$WORK/secret"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN=test -addext "subjectAltName=IP:$HOST" \
@@ -145,12 +152,15 @@ test_case 'files, archives and programs are in the sandbox before the task runs'
 			"[$(uri $web/hello), $(uri $web/run "{executable: true}"), $(uri $web/good.tar.gz), $(uri $web/plain.tar), $(uri $web/good.zip),
 			$(uri $web/lone.gz), $(uri $web/d/hello "{output_file: \"named/so\"}"), $(uri file://$www/hello "{output_file: \"from-file\"}"),
 			$(uri $web/to/d/hello "{output_file: \"again\"}")]"
+		task login "grep hello hello && grep hello again && ! grep 40ss stderr" \
+			"[$(uri http://me:p%40ss@$HOST:8000/private/hello), $(uri http://me:p%40ss@$HOST:8000/to/private/hello "{output_file: \"./again\"}")]"
+		task program "./run && ./cached && ! test -x hello" "[$(uri $www/run), $(uri $www/run "{cache: true, output_file: \"cached\"}"), $(uri $www/hello)]"
 		task packed "test -e good.tar.gz && ! test -e dir" "[$(uri $web/good.tar.gz "{extract: false}")]"
 		task https "grep hello hello" "[$(uri https://$HOST:8443/hello)]"
 		task tls-1.2-by-rsa "grep hello hello" "[$(uri https://$HOST:8445/hello)]"
 		task nobody "test \$(stat -c %U hello) = nobody && touch hello && test \$(id -un) = nobody" "[$(uri $web/hello)]" "{user: \"nobody\"}"
 	} | launch
-	for id in files packed https tls-1.2-by-rsa nobody; do
+	for id in files login program packed https tls-1.2-by-rsa nobody; do
 		eventually 30 told $id ".state | test(\"FINISHED|FAILED\")"
 		told $id ".state == \"TASK_FINISHED\""
 	done
@@ -168,6 +178,8 @@ test_case 'what cannot be had or would do harm fails the task, with a sentence' 
 	{
 		task absent true "[$(uri $web/nothing)]"
 		task refused true "[$(uri http://$HOST:1/x)]"
+		task signed true "[$(uri "http://$HOST:1/x?$(printf %0900d 1)" "{output_file: \"x\"}")]"
+		task elsewhere true "[$(uri http://me:p%40ss@$HOST:8000/elsewhere)]"
 		task round true "[$(uri $web/round)]"
 		task no-file true "[$(uri /no/such/file)]"
 		task root-only true "[$(uri "$WORK/secret")]" "{user: \"nobody\"}"
@@ -179,6 +191,8 @@ test_case 'what cannot be had or would do harm fails the task, with a sentence' 
 	} | launch
 	fails absent "fetch .http://$HOST:8000/nothing.: the server answered 404 Not Found"
 	fails refused "fetch .http://$HOST:1/x.: .*refused"
+	fails signed ".*refused"
+	fails elsewhere "fetch .http://[*]+@$HOST:8000/elsewhere.: redirected to .https://$HOST:8443/private/hello.: the server answered 401"
 	fails round ".*it redirects more than 10 times"
 	fails no-file ".*No such file or directory"
 	fails root-only ".*secret.*Permission denied"
@@ -201,7 +215,7 @@ test_case 'names that leave the sandbox and schemes that are not known are refus
 	for id in above absolute nameless scheme; do
 		eventually 30 told $id ".state == \"TASK_FAILED\" and .reason == \"REASON_CONTAINER_LAUNCH_FAILED\""
 	done
-	told above ".message | test(\"gives no usable name in the sandbox: .../up.\")"
+	told above ".message | test(\"gives no usable name in the sandbox; set destPath\")"
 	told scheme ".message | test(\"x/y. has no scheme and is not an absolute path\")"
 	land
 '
@@ -221,7 +235,7 @@ test_case 'by FTP, and with the client of Hadoop, whose words are told' '
 		told $id ".state == \"TASK_FINISHED\""
 	done
 	fails no-ftp "fetch .ftp://$HOST/nothing.: the server answered 550 .*"
-	fails no-login ".*the server answered 530 .*"
+	fails no-login "fetch .ftp://[*]+@$HOST/hello.: the server answered 530 .*"
 	fails no-hdfs "fetch .hdfs://names/nothing.: hadoop failed: copyToLocal: .hdfs://names/nothing.: No such file or directory"
 	land
 	mv "$WORK/bin/hadoop" "$WORK/hadoop"

@@ -20,6 +20,7 @@ TEST(agent_fetch, sources_are_urls_or_paths)
 {
 	static const char *const rows[][2] = {
 		{ "http://h/a", "http://h/a" }, { "https://h:1/a?b", "https://h:1/a?b" }, { "/a/b", "/a/b" }, { "file:///a/b", "/a/b" },
+		{ "https://u:p%40@h/a", "https://u:p%40@h/a" },
 		{ "file://localhost/a/b", "/a/b" }, { "ftp://h/a", "ftp://h/a" }, { "hdfs://h:8020/a", "hdfs://h:8020/a" }, { "s3a://b/a", "s3a://b/a" },
 	};
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -41,6 +42,8 @@ TEST(agent_fetch, the_last_part_is_the_name_and_says_whether_it_is_unpacked)
 		{ "{\"value\": \"http://h/get?x=1\", \"output_file\": \"d/b.tar.xz\"}", "d/b.tar.xz", true },
 		{ "{\"value\": \"http://h/a.json.gz\"}", "a.json.gz", true },
 		{ "{\"value\": \"http://h/a.jar\"}", "a.jar", false },
+		{ "{\"value\": \"http://h/a\", \"output_file\": \"./b\"}", "b", false },
+		{ "{\"value\": \"http://u:p@h\"}", "h", false },
 	};
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -54,6 +57,19 @@ TEST(agent_fetch, the_last_part_is_the_name_and_says_whether_it_is_unpacked)
 	TRUE(fetch_is_archive("x.tar.gz"));
 	FALSE(fetch_is_gzip("x.tar.gz"));
 	TRUE(fetch_is_gzip("x.gz"));
+}
+
+TEST(agent_fetch, messages_show_no_login_and_no_long_uri)
+{
+	static const char *const rows[][2] = {
+		{ "ftp://u:p@h/a", "ftp://***@h/a" }, { "https://token@h/a", "https://***@h/a" },
+		{ "http://u:p@#@h", "http://***@h" }, { "http://h/a@b", "http://h/a@b" },
+		{ "/a@b", "/a@b" },
+	};
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		EQ_STR(fetch_shown(&a, rows[i][0]), rows[i][1]);
+	TRUE(strlen(fetch_shown(&a, arena_printf(&a, "http://h/a?%01000d", 1))) < 150);
 }
 
 TEST(agent_fetch, ftp_urls_say_who_and_where)
@@ -111,7 +127,7 @@ TEST(agent_fetch, names_that_leave_the_sandbox_are_refused)
 	static const char *const bad[] = {
 		"{\"value\": \"http://h/\"}", "{\"value\": \"http://h/..\"}", "{\"value\": \"/\"}", "{\"value\": \"\"}", "{\"value\": \"http://h/a'b\"}",
 		"{\"value\": \"http://h/a\", \"output_file\": \"/etc/passwd\"}", "{\"value\": \"http://h/a\", \"output_file\": \"a/../b\"}",
-		"{\"value\": \"http://h/a\", \"output_file\": \"a//b\"}", "{\"value\": \"http://h/a\", \"output_file\": \"./b\"}",
+		"{\"value\": \"http://h/a\", \"output_file\": \"a//b\"}", "{\"value\": \"http://h/a\", \"output_file\": \".//b\"}",
 		"{\"value\": \"file://other/a\"}", "{\"value\": \"http://h:0/a\"}",
 	};
 	AUTO_ARENA struct arena a = ARENA_INIT;

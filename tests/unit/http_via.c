@@ -63,6 +63,8 @@ TEST(http_via, the_environment_names_a_proxy_and_who_needs_none)
 	EQ_STR(proxy_for("https://[fd00::1]/"), "none");
 	EQ_STR(proxy_for("https://r.example:5000/"), "none");
 	EQ_STR(proxy_for("https://r.example/"), "http://p:1");
+	(void)setenv("no_proxy", "*.example", 1);
+	EQ_STR(proxy_for("https://r.example/"), "none");
 	(void)setenv("no_proxy", "*", 1);
 	EQ_STR(proxy_for("https://r.example/v2/"), "none");
 	(void)unsetenv("https_proxy");

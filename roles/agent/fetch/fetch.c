@@ -196,8 +196,9 @@ static void on_printed(void *arg, struct buf *out)
 		return;
 	f->told_us = now;
 	AUTO_FREE char *of = total > 0 ? xasprintf(" of %lld", total / MIB) : xstrdup("");
-	AUTO_FREE char *text = xasprintf("Fetching %s: %lld%s MB", f->job_msg.items[item].uri, bytes / MIB, of);
-	f->progress(f->container, text);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *uri = fetch_shown(&a, f->job_msg.items[item].uri);
+	f->progress(f->container, arena_printf(&a, "Fetching %s: %lld%s MB", uri, bytes / MIB, of));
 }
 
 static int run(struct fetch *f, struct err *e)

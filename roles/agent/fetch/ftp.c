@@ -248,12 +248,12 @@ int fetch_ftp(const char *url, const char *ca_pem, int fd, void (*progress)(void
 	struct tls_ctx *tls = NULL;
 	struct ftp_url u;
 	if (!ftp_url_parse(&a, url, &u))
-		return err_set(e, E_INVALID, "'%s' is not a valid URL of a file", url);
+		return err_set(e, E_INVALID, "not a valid URL of a file");
 	if (u.tls && (!ca_pem || tls_ctx_new(&config, &tls, e) != 0))
 		return err_set(e, E_UNSUPPORTED,
 			       "no CA certificates were found to verify '%s'; specify them with "
 			       "the agent's --ca-bundle",
-			       url);
+			       u.host);
 	struct ftp f = { .loop = loop_new(), .url = &u, .tls = tls, .fd = fd, .progress = progress, .arg = arg };
 	f.told_us = loop_now_us(f.loop);
 	alive(&f);

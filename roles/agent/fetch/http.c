@@ -4,10 +4,13 @@
 
 #include <errno.h>
 
+#include "net/base/base64.h"
 #include "net/base/file.h"
 #include "net/http/http.h"
 #include "net/http/redirect.h"
+#include "net/http/via.h"
 #include "net/limits.h"
+#include "roles/agent/fetch/plan.h"
 #include "roles/agent/image/registry.h"
 
 #define PROGRESS_US SEC
@@ -15,7 +18,8 @@
 struct fetch_download {
 	struct loop *loop;
 	struct arena *arena;
-	const char *url;
+	const char *first, *url;         /* before and after redirects; without a login */
+	const char *login;               /* Authorization header for the server of `first`, or NULL */
 	int fd;
 	int64_t bytes, total;
 	char *next;                      /* redirect target */
@@ -52,9 +56,8 @@ static void on_head(struct http_call *c UNUSED, const struct http_answer *a)
 		d->next = redirect_resolve(d->arena, d->url, location);
 		if (!d->next)
 			(void)err_set(&d->err, E_INVALID,
-				      "it redirects to '" STR_FMT
-				      "', which is invalid or a downgrade from https",
-				      STR_ARG(location));
+				      "it redirects to '%s', which is invalid or a downgrade from https",
+				      fetch_shown(d->arena, arena_str(d->arena, location)));
 	} else if (a->status != 200) {
 		(void)err_set(&d->err, E_NOTFOUND, "the server answered %d %s", a->status, http_status_text(a->status));
 	} else if (d->total > LIMIT_FETCH_BYTES) {
@@ -90,7 +93,10 @@ static void on_done(struct http_call *c, const struct http_answer *a UNUSED, con
 {
 	struct fetch_download *d = http_call_arg(c);
 	d->call = NULL;
-	d->err = *e;
+	/* drop "GET URL: ", since the caller names the URL */
+	const char *cause = cstr_starts(e->text, "GET ") ? strstr(e->text, ": ") : NULL;
+	if (e->code != 0)
+		(void)err_set(&d->err, e->code, "%s", cause ? cause + strlen(": ") : e->text);
 	loop_stop(d->loop);
 }
 
@@ -118,17 +124,47 @@ static bool gets_login(const char *url)
 	return url_parse(url, &u) && registry_path_is_blob(u.path_query);
 }
 
+static const char *basic_header(struct arena *a, struct str login)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	const char *colon = str_find(login, ':') < 0 ? ":" : "";
+	if (login.len == 0 || !url_decode(a, login, false, &login))
+		return NULL;
+	base64_write(&out, str_of(arena_printf(a, STR_FMT "%s", STR_ARG(login), colon)));
+	return arena_printf(a, "Authorization: Basic %s", buf_cstr(&out));
+}
+
+static bool same_server(const char *one, const char *other)
+{
+	struct url a, b;
+	return url_parse(one, &a) && url_parse(other, &b) && a.tls == b.tls && a.port == b.port &&
+	       str_ieq(a.host, b.host);
+}
+
+/* Adds the proxy and the redirect to an error: either may be its cause. */
+static void name_detours(struct fetch_download *d, const char *proxy)
+{
+	struct http_via via;
+	struct err ignored = { 0 };
+	if (proxy && http_via_parse(d->arena, proxy, &via, &ignored) == 0)
+		(void)err_wrap(&d->err, "through the proxy %s:%u", via.host, via.port);
+	if (d->url != d->first)
+		(void)err_wrap(&d->err, "redirected to '%s'", fetch_shown(d->arena, d->url));
+}
+
 /* Performs one request. Sets d->next on a redirect. */
 static int request(struct fetch_download *d, const struct fetch_access *access)
 {
 	struct http_call_spec spec = { .method = GET, .url = d->url, .tls = access->tls, .streaming = true, .proxy = http_proxy_for(d->url),
 				       .timeout_us = LIMIT_FETCH_STALL_US };
-	const char *login[] = { access->own_login, NULL };
+	const char *login = same_server(d->first, d->url) ? d->login : NULL;
+	const char *headers[] = { "Accept: */*", login, NULL };
 	struct sock_addr own;
+	spec.headers = headers;
 	if (leads_to_own(d->arena, d->url, access->own_registry, &own)) {
 		spec.addr = &own;
 		spec.proxy = NULL;
-		spec.headers = gets_login(d->url) ? login : NULL;
+		headers[1] = gets_login(d->url) ? access->own_login : login;
 	}
 	d->loop = loop_new();
 	d->told_us = loop_now_us(d->loop);
@@ -138,6 +174,8 @@ static int request(struct fetch_download *d, const struct fetch_access *access)
 	loop_run(d->loop);
 	loop_timer_stop(&d->stall);
 	loop_free(MOVE(d->loop));
+	if (d->err.code != 0)
+		name_detours(d, spec.proxy);
 	return d->err.code;
 }
 
@@ -145,13 +183,16 @@ int fetch_http(const char *url, const struct fetch_access *access, int fd, void 
 	       struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct fetch_download d = { .arena = &arena, .url = url, .fd = fd, .progress = progress, .arg = arg };
+	struct fetch_download d = { .arena = &arena, .fd = fd, .progress = progress, .arg = arg };
+	struct str login;
+	d.first = d.url = fetch_split_login(&arena, url, &login);
+	d.login = basic_header(&arena, login);
 	for (int n = 0; n <= LIMIT_FETCH_REDIRECTS; n++) {
 		if (!access->tls && cstr_starts(d.url, "https:"))
 			return err_set(e, E_UNSUPPORTED,
 				       "no CA certificates were found to verify '%s'; specify them "
 				       "with the agent's --ca-bundle",
-				       d.url);
+				       fetch_shown(&arena, d.url));
 		d.next = NULL;
 		if (request(&d, access) != 0)
 			return err_set(e, d.err.code, "%s", d.err.text);

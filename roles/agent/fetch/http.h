@@ -15,7 +15,7 @@ struct fetch_access {
 };
 /*
  * Downloads an http or https URL into fd, following redirects. Calls progress(arg, bytes, total)
- * periodically; total is -1 if unknown.
+ * periodically; total is -1 if unknown. A login in the URL goes only to that URL's server.
  */
 int fetch_http(const char *url, const struct fetch_access *access, int fd, void (*progress)(void *arg, int64_t bytes, int64_t total), void *arg,
 	       struct err *e);

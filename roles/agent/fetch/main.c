@@ -203,6 +203,14 @@ static int finish(struct fetcher *f, const dcos_FetchItem *item, int fd, struct 
 	return rc != 0 ? rc : unpack_fetched(fd, item->output, dir[0] ? dir : ".", e);
 }
 
+/* A program on the agent stays executable, as with Mesos' `cp`. */
+static bool is_program(const dcos_FetchItem *item)
+{
+	struct stat st;
+	bool local = item->uri[0] == '/' && stat(item->uri, &st) == 0;
+	return item->executable || (local && (st.st_mode & S_IXUSR));
+}
+
 /* Whether another task or an earlier item of this job has already cached the item. */
 static bool in_cache(const struct fetcher *f, size_t at)
 {
@@ -223,7 +231,7 @@ static int fetch_cached(struct fetcher *f, const dcos_FetchItem *item, struct er
 	int rc = there ? 0 : get(f, item, cache, e);
 	if (rc != 0 || item->extract)
 		return rc != 0 ? rc : finish(f, item, cache, e);
-	AUTO_FD int to = open_output(f, item->output, item->executable ? 0755 : 0644, e);
+	AUTO_FD int to = open_output(f, item->output, is_program(item) ? 0755 : 0644, e);
 	if (to < 0)
 		return e->code;
 	if (lseek(cache, 0, SEEK_SET) != 0)
@@ -239,7 +247,7 @@ static int fetch_item(struct fetcher *f, const dcos_FetchItem *item, struct err 
 	if (to < 0)
 		return e->code;
 	int rc = get(f, item, to, e);
-	if (rc == 0 && item->executable && fchmod(to, 0755) != 0)
+	if (rc == 0 && is_program(item) && fchmod(to, 0755) != 0)
 		rc = err_sys(e, "make '%s' executable", item->output);
 	return rc != 0 || !item->extract ? rc : finish(f, item, to, e);
 }
@@ -247,12 +255,14 @@ static int fetch_item(struct fetcher *f, const dcos_FetchItem *item, struct err 
 static int fetch_all(struct fetcher *f, struct err *e)
 {
 	for (f->item = 0; f->item < f->job->items_count; f->item++) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
 		const dcos_FetchItem *item = &f->job->items[f->item];
+		const char *uri = fetch_shown(&a, item->uri);
 		if (fetch_item(f, item, e) != 0) {
-			note(f, "Failed to fetch '%s': %s\n", item->uri, e->text);
-			return err_wrap(e, "fetch '%s'", item->uri);
+			note(f, "Failed to fetch '%s': %s\n", uri, e->text);
+			return err_wrap(e, "fetch '%s'", uri);
 		}
-		note(f, "Fetched '%s' to '%s/%s'\n", item->uri, f->job->sandbox, item->output);
+		note(f, "Fetched '%s' to '%s/%s'\n", uri, f->job->sandbox, item->output);
 	}
 	return 0;
 }

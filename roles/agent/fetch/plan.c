@@ -9,6 +9,36 @@
 #include "net/tls/tls.h"
 #include "roles/agent/fetch/ftp.h"
 
+#define SHOWN_BYTES_MAX 140
+
+/* Replaces the login, which ends at the last '@' before any character of `ends`. */
+static const char *replace_login(struct arena *a, const char *uri, const char *ends, const char *by,
+				 struct str *out_login)
+{
+	const char *scheme_end = strstr(uri, "://");
+	const char *start = scheme_end ? scheme_end + strlen("://") : "";
+	ssize_t at = str_rfind(str_n(start, strcspn(start, ends)), '@');
+	*out_login = str_n(start, at < 0 ? 0 : (size_t)at);
+	return at < 0 ? uri : arena_printf(a, "%.*s%s%s", (int)(start - uri), uri, by, start + at + 1);
+}
+
+const char *fetch_split_login(struct arena *a, const char *url, struct str *out_login)
+{
+	return replace_login(a, url, "/?#", "", out_login);
+}
+
+const char *fetch_shown(struct arena *a, const char *uri)
+{
+	struct str login;
+	const char *shown = replace_login(a, uri, "/", "***@", &login);
+	int len = SHOWN_BYTES_MAX;
+	if (strlen(shown) <= SHOWN_BYTES_MAX)
+		return shown;
+	while (len > 0 && (shown[len] & 0xc0) == 0x80)
+		len--;                           /* keep UTF-8 sequences whole */
+	return arena_printf(a, "%.*s…", len, shown);
+}
+
 static bool has_suffix(const char *name, const char *const *suffixes, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
@@ -55,8 +85,9 @@ static bool has_scheme(struct str uri)
  */
 static int find_source(struct arena *a, const char *uri, char **out, struct err *e)
 {
-	struct str rest = str_of(uri);
+	struct str rest = str_of(uri), login;
 	struct url url;
+	const char *shown = fetch_shown(a, uri);
 	bool file = str_starts(rest, STR("file://"));
 	if (str_starts(rest, STR("file://localhost/")))
 		rest = str_from(rest, strlen("file://localhost"));
@@ -67,33 +98,42 @@ static int find_source(struct arena *a, const char *uri, char **out, struct err 
 		return 0;
 	}
 	if (file)
-		return err_set(e, E_INVALID, "URI '%s' refers to a file on another host", uri);
+		return err_set(e, E_INVALID, "URI '%s' refers to a file on another host", shown);
 	if (str_starts(rest, STR("http://")) || str_starts(rest, STR("https://"))) {
 		*out = arena_strdup(a, uri);
-		return url_parse(uri, &url) ? 0 : err_set(e, E_INVALID, "'%s' is not a valid URL", uri);
+		bool valid = url_parse(fetch_split_login(a, uri, &login), &url) &&
+			     url_decode(a, login, false, &login);
+		return valid ? 0 : err_set(e, E_INVALID, "'%s' is not a valid URL", shown);
 	}
 	if (str_starts(rest, STR("ftp://")) || str_starts(rest, STR("ftps://"))) {
 		struct ftp_url ftp;
 		*out = arena_strdup(a, uri);
-		return ftp_url_parse(a, uri, &ftp) ? 0 : err_set(e, E_INVALID, "'%s' is not a valid URL of a file", uri);
+		return ftp_url_parse(a, uri, &ftp) ? 0 : err_set(e, E_INVALID, "'%s' is not a valid URL of a file", shown);
 	}
 	if (has_scheme(rest)) {
 		*out = arena_strdup(a, uri);
 		return 0;
 	}
-	return err_set(e, E_INVALID, "URI '%s' has no scheme and is not an absolute path", uri);
+	return err_set(e, E_INVALID, "URI '%s' has no scheme and is not an absolute path", shown);
 }
 
 /* Picks the output name. Like Mesos, the default is the URI's last component, query included. */
 static int find_output(struct arena *a, const mesos_v1_CommandInfo_URI *u, char **out, struct err *e)
 {
-	struct str name = str_of(u->output_file && u->output_file[0] ? u->output_file : u->value);
-	if (!u->output_file || !u->output_file[0])
+	struct str login;
+	bool named = u->output_file && u->output_file[0];
+	struct str name = str_of(named ? u->output_file : fetch_split_login(a, u->value, &login));
+	if (!named)
 		name = str_from(name, (size_t)(str_rfind(name, '/') + 1));
-	if (!stays_inside(name))
-		return err_set(e, E_INVALID, "URI '%s' gives no usable name in the sandbox: '" STR_FMT "'", u->value, STR_ARG(name));
+	if (str_starts(name, STR("./")))
+		name = str_from(name, strlen("./"));
 	*out = arena_str(a, name);
-	return 0;
+	if (stays_inside(name))
+		return 0;
+	return err_set(e, E_INVALID,
+		       "URI '%s' gives no usable name in the sandbox; set destPath (in Mesos, "
+		       "output_file) to a relative path without '..'",
+		       fetch_shown(a, u->value));
 }
 
 static char *cache_name(struct arena *a, const char *dir, const char *user, const char *uri)
