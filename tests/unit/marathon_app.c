@@ -397,6 +397,7 @@ TEST(marathon_app, what_marathon_refuses_of_networks_is_refused)
 #define MESOS(docker) CMD(",\"container\":{\"type\":\"MESOS\",\"docker\":{\"image\":\"i\"" docker "}}")
 	static const struct { const char *app, *says; } rows[] = {
 		{ MESOS(",\"parameters\":[],\"portMappings\":null"), "\"image\":\"i\"" },
+		{ CMD(",\"fetch\":[{\"uri\":\"/a\",\"outputFile\":\"b\"}]"), "\"destPath\":\"b\"" },
 		{ CMD(",\"ipAddress\":{},\"ports\":[0]"), "cannot specify both an IP address and port" },
 		{ CMD(",\"ipAddress\":{},\"portDefinitions\":[{}]"), "cannot specify both an IP address and port" },
 		{ CMD(",\"ipAddress\":{\"discovery\":{\"ports\":[{\"number\":80,\"name\":\"w\"}]}},\"ports\":[]"), "\"containerPort\":80" },

@@ -114,6 +114,14 @@ TEST(marathon_checks, fetch_becomes_uris_of_the_command)
 	EQ_STR(u[1].output_file, "c");
 }
 
+TEST(marathon_checks, the_docker_parameter_name_does_not_reach_mesos)
+{
+	mesos_v1_TaskInfo t = task("{\"container\":{\"type\":\"DOCKER\",\"docker\":{\"image\":\"i\","
+				   "\"parameters\":[{\"key\":\"name\"},{\"key\":\"init\"}]}}}");
+	EQ_INT(t.container->docker->parameters_count, 1);
+	EQ_STR(t.container->docker->parameters[0].key, "init");
+}
+
 /* ---- heard ---- */
 
 static struct marathon ma;

@@ -165,7 +165,7 @@ static const struct schema check_fields[] = {
 
 static const struct schema fetch_fields[] = {
 	BOOL("cache", "false"), NAME("destPath", 0, PATH_MAX_BYTES), BOOL("executable", "false"),
-	BOOL("extract", "true"), TEXT_NEEDED("uri"), SCHEMA_END,
+	BOOL("extract", "true"), NAME("outputFile", SCHEMA_OLD, 0), TEXT_NEEDED("uri"), SCHEMA_END,
 };
 static const struct schema fetch_row = { .name = "", .kind = SCHEMA_OBJECT, .of = fetch_fields };
 
@@ -275,6 +275,18 @@ static bool is_archive(const char *uri)
 		if (str_ends(str_of(uri), str_of(endings[i])))
 			return true;
 	return false;
+}
+
+/* Marathon 1.4 calls destPath outputFile. */
+static void migrate_output_files(yyjson_mut_doc *doc, yyjson_mut_val *app)
+{
+	yyjson_mut_val *row;
+	size_t i, n;
+	yyjson_mut_arr_foreach(get(app, "fetch"), i, n, row) {
+		yyjson_mut_val *name = take(row, "outputFile");
+		if (name && !get(row, "destPath"))
+			put(doc, row, "destPath", copy(doc, name));
+	}
 }
 
 static void migrate_uris(yyjson_mut_doc *doc, yyjson_mut_val *app, struct faults *f)
@@ -568,6 +580,7 @@ yyjson_mut_val *app_read(yyjson_mut_doc *doc, yyjson_mut_val *in, const char *ba
 	if (length(take(app, "storeUrls")) > 0)
 		fault_add(f, "/storeUrls", "the artifact store is no longer supported; use fetch");
 	check_combinations(app, f);
+	migrate_output_files(doc, app);
 	migrate_uris(doc, app, f);
 	migrate_ports(doc, app, f);
 	migrate_networks(doc, app, f);

@@ -279,9 +279,11 @@ static mesos_v1_ContainerInfo_DockerInfo *docker_info(struct arena *a, yyjson_va
 	d->force_pull_image = json_bool(docker, "forcePullImage", false);
 	d->parameters = arena_array(a, mesos_v1_Parameter, yyjson_arr_size(parameters) + 1);
 	yyjson_arr_foreach(parameters, i, n, row)
-		d->parameters[d->parameters_count++] = (mesos_v1_Parameter){
-			.key = arena_strdup(a, json_str(row, "key", "")), .value = arena_strdup(a, json_str(row, "value", "")),
-		};
+		if (!cstr_eq(json_str(row, "key", ""), "name"))      /* Mesos refuses a task with it */
+			d->parameters[d->parameters_count++] = (mesos_v1_Parameter){
+				.key = arena_strdup(a, json_str(row, "key", "")),
+				.value = arena_strdup(a, json_str(row, "value", "")),
+			};
 	return d;
 }
 
