@@ -45,6 +45,20 @@ static const char *nearest(const struct flag *const tables[], struct str name)
 	return c.word;
 }
 
+static int out_of_range(const struct flag *f, int64_t max, struct str v, struct err *e)
+{
+	char from[32], to[32];
+	if (f->type == FLAG_DURATION) {
+		time_duration(f->min, from);
+		time_duration(max, to);
+	} else {
+		(void)snprintf(from, sizeof(from), "%lld", (long long)f->min);
+		(void)snprintf(to, sizeof(to), "%lld", (long long)max);
+	}
+	return err_set(e, E_USAGE, "--%s expects a value from %s to %s%s, not '" STR_FMT "'", f->name,
+		       from, to, f->type == FLAG_BYTES ? " bytes" : "", STR_ARG(v));
+}
+
 static int parse_int(const struct flag *f, struct str v, int64_t *out, struct err *e)
 {
 	bool ok = f->type == FLAG_DURATION ? time_parse_duration(v, out)
@@ -61,9 +75,7 @@ static int parse_int(const struct flag *f, struct str v, int64_t *out, struct er
 	if (f->type == FLAG_PORT && max == 0)
 		max = 65535;
 	if ((min != 0 || max != 0) && (*out < min || *out > max))
-		return err_set(e, E_USAGE,
-			       "--%s expects a value from %lld to %lld, not '" STR_FMT "'", f->name,
-			       (long long)min, (long long)max, STR_ARG(v));
+		return out_of_range(f, max, v, e);
 	return 0;
 }
 

@@ -169,6 +169,14 @@ static int parse_flags(const struct flag *const *tables, struct node_config *c, 
 	return rc;
 }
 
+/* Masters and agents are often started with a command line that was written for Mesos. */
+static void point_to_mesos_flags(const char *role, struct err *e)
+{
+	const struct err was = *e;
+	if (cstr_starts(was.text, "unknown flag") && (cstr_eq(role, "master") || cstr_eq(role, "agent")))
+		(void)err_set(e, was.code, "%s (for flags of Mesos, see `dcos-node help flags`)", was.text);
+}
+
 bool node_init(struct node *n, const char *role, const struct flag *const *tables, void *config, int argc, char **argv,
 	       const char *help_intro, int *exit_code)
 {
@@ -180,6 +188,8 @@ bool node_init(struct node *n, const char *role, const struct flag *const *table
 	if (usage_asked(&usage, argc, argv))
 		return false;
 	int rc = parse_flags(tables, n->config, argc, argv, false, &argi, &e);
+	if (rc != 0)
+		point_to_mesos_flags(role, &e);
 	if (rc == 0 && argi < argc - 1)
 		rc = err_set(&e, E_USAGE, "unexpected argument '%s'; see `dcos-node %s --help`",
 			     argv[1 + argi], role);

@@ -68,6 +68,10 @@ test_case 'every page is shown in 100 columns, and by man' '
 		dcos-node help --man "$topic" | grep -q "^.SH NAME"
 	done
 	dcos-node help agent | grep -q -- --port
+	not dcos-node agent --containerizers=docker,mesos 2>"$WORK/words"
+	grep "dcos-node help flags" "$WORK/words"
+	not dcos-node agent --executor_registration_timeout=0 2>"$WORK/words"
+	grep "from 1secs to 1days" "$WORK/words"
 	not dcos-node help netwroks 2>"$WORK/words"
 	grep "did you mean networks" "$WORK/words"
 	not dcos-node help hostpath 2>"$WORK/words"
