@@ -2,6 +2,7 @@
 """What Metronome's own tests pin down of its API, phrase by phrase. tests/conformance/marathon_scope says where the others are."""
 import concurrent.futures
 import re
+import time
 
 from rest import call, eventually, expect, refused, test
 
@@ -140,8 +141,8 @@ def older(name):
     made = expect(201, "POST", "/v0/scheduled-jobs", first).json
     assert made["schedules"][0]["concurrencyPolicy"] == "FORBID" and made["run"]["user"] == "root" and made["run"]["artifacts"][0]["uri"] == "http://x/y"
     assert call("POST", "/v0/scheduled-jobs", job(name + "-2", schedules=[YEARLY | {"startingDeadlineSeconds": 0}])).status == 422
-    changed = expect(200, "PUT", f"/v0/scheduled-jobs{name}", job(name, schedules=[YEARLY | {"id": "other", "cron": "0 1 * * *"}])).json
-    assert [s["id"] for s in changed["schedules"]] == ["other"]
+    changed = expect(200, "PUT", f"/v0/scheduled-jobs{name}", job(name, schedules=[YEARLY | {"id": "a.b", "cron": "0 1 * * *"}])).json
+    assert [s["id"] for s in changed["schedules"]] == ["a.b"]
     assert expect(200, "PUT", f"/v0/scheduled-jobs{name}", job(name)).json.get("schedules", []) == []
 
 
@@ -152,12 +153,14 @@ def runs(name):
     assert expect(404, "POST", f"/v1/jobs{name}/runs").json["message"] == "Job not found"
     create(name)
     run = expect(201, "POST", f"/v1/jobs{name}/runs").json
-    assert re.fullmatch(r"\d{14}[0-9A-Za-z]{5}", run["id"]) and run["jobId"] == name[1:] and run["status"] in ("INITIAL", "STARTING", "ACTIVE"), run
+    assert re.fullmatch(r"\d{14}[0-9A-Za-z]{5}", run["id"]) and run["jobId"] == name[1:] and run["status"] in ("INITIAL", "ACTIVE"), run
     place = f"/v1/jobs{name}/runs/{run['id']}"
     eventually(lambda: expect(200, "GET", place).json["status"] == "ACTIVE")
     assert [r["id"] for r in expect(200, "GET", f"/v1/jobs{name}/runs").json] == [run["id"]]
     assert "Override with stopCurrentJobRuns=true" in expect(409, "DELETE", f"/v1/jobs{name}").json["message"]
+    began = time.monotonic()
     expect(200, "POST", place + "/actions/stop")
+    assert call("GET", place).status == 404 or time.monotonic() - began >= 2
     eventually(lambda: call("GET", place).status == 404)
     assert expect(404, "POST", place + "/actions/stop").json["message"] == "Job Run not found"
     assert eventually(lambda: history(name)["failedFinishedRuns"])[0]["id"] == run["id"] and history(name)["failureCount"] == 1

@@ -119,7 +119,7 @@ test_case 'a run that waits for an agent says why' '
 	dcos explain --json huge | jq -e ".rules | any(.rule == \"cpus\" and .refused > 0)"
 	dcos job run huge --wait 2>"$WORK/told" &
 	eventually 20 grep "1000 cpus needed" "$WORK/told"
-	dcos job remove --stop-current-job-runs huge
+	dcos job remove --stopCurrentJobRuns huge
 	wait $! || true
 '
 
@@ -134,6 +134,14 @@ test_case 'a run is stopped; removing a job with runs wants to be asked for' '
 	expect 200 DELETE "$J/long?stopCurrentJobRuns=true"
 	expect 404 GET $J/long
 	eventually 10 eval "dcos task --json | jq -e \"length == 0\""
+'
+
+test_case 'a job can be removed as soon as its runs are stopped, however slowly their tasks end' '
+	add slow "\"cmd\":\"trap : TERM; echo deaf; while :; do sleep 1; done\",\"taskKillGracePeriodSeconds\":4"
+	id=$(run slow | tail -1)
+	eventually 10 eval "dcos task log $id | grep deaf"
+	dcos job kill slow --all
+	dcos job remove slow
 '
 
 test_case 'a job runs once all that it depends on have succeeded' '

@@ -483,7 +483,8 @@ static int cmd_schedule_show(struct cli *c, struct err *e)
 static const struct flag list_flags[] = { FLAG_JSON, FLAG_QUIET, FLAG_END };
 static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
 static const struct flag remove_flags[] = {
-	{ "stop-current-job-runs", FLAG_BOOL, FLAG_AT(stop_runs), "false", 0, 0, NULL, "also stop its active runs" }, FLAG_END,
+	{ "stop-current-job-runs", FLAG_BOOL, FLAG_AT(stop_runs), "false", 0, 0, NULL, "also stop its active runs" },
+	{ "stopCurrentJobRuns", FLAG_BOOL, FLAG_AT(stop_runs), "false", 0, 0, NULL, NULL }, FLAG_END,
 };
 static const struct flag run_flags[] = {
 	FLAG_JSON,

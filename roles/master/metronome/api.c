@@ -13,6 +13,8 @@
 
 #define VIA "X-VIA"
 #define BATCH_BYTES_MAX (8 * MIB)      /* each run of a batch has its own copy of definition and env */
+#define STOP_WAIT_US (2 * SEC)         /* how long the reply to a stop waits for the task's end */
+#define STOP_LOOK_US (10 * MSEC)
 
 /* ---- shared ---- */
 
@@ -426,6 +428,15 @@ static void job_put_route(struct http_req *r)
 		edit(r, arena_strdup(&r->arena, d->id), d, 200, NULL);
 }
 
+/* Counts the runs that were stopped and whose task has not ended yet. */
+static size_t count_stopped(const struct job *j)
+{
+	size_t count = 0;
+	list_each(&j->runs, it)
+		count += list_entry(it, struct run, link)->stopped;
+	return count;
+}
+
 static void job_delete(struct http_req *r)
 {
 	const struct job *j = job_asked(r);
@@ -440,7 +451,7 @@ static void job_delete(struct http_req *r)
 	}
 	if (children.len > 0)
 		http_reply_message(r, 409, "There are jobs with a dependency on %s. children=[%s]", j->definition->id, buf_cstr(&children));
-	else if (j->run_count > 0 && !http_query_bool(r, "stopCurrentJobRuns", false))
+	else if (j->run_count > count_stopped(j) && !http_query_bool(r, "stopCurrentJobRuns", false))
 		http_reply_message(r, 409, "There are active job runs. Override with stopCurrentJobRuns=true");
 	else
 		edit(r, arena_strdup(&r->arena, j->definition->id), NULL, 200, NULL);
@@ -567,12 +578,12 @@ static void on_held_stored(struct job_change *c, const struct err *e)
 }
 
 /* The log is ordered: once an empty command is stored, so are all commands before it. */
-static void reply_when_stored(struct http_req *r, int status, const struct buf *body)
+static void reply_when_stored(struct http_req *r, int status, struct str body)
 {
 	struct held_reply *h = arena_new(&r->arena, struct held_reply);
 	h->req = r;
 	h->status = status;
-	h->body = str_of(arena_str(&r->arena, buf_view(body)));
+	h->body = str_of(arena_str(&r->arena, body));
 	h->change = job_store_change(r->arg, &(metronome_Change){ .runs_count = 0 }, on_held_stored, h);
 	r->user = h;
 	r->gone = held_reply_gone;
@@ -668,7 +679,7 @@ static void run_create(struct http_req *r)
 	}
 	if (items)
 		jw_end(&w);
-	reply_when_stored(r, 201, &out);
+	reply_when_stored(r, 201, buf_view(&out));
 }
 
 static void run_get(struct http_req *r)
@@ -678,6 +689,37 @@ static void run_get(struct http_req *r)
 		reply_run(r, 200, run);
 }
 
+/* A reply that waits for the end of a stopped run. Lives in the request's arena. */
+struct stop_wait {
+	struct loop_timer timer;
+	struct http_req *req;
+	const char *job_id, *run_id, *body;
+	int64_t until_us;
+};
+
+static void stop_wait_gone(struct http_req *r)
+{
+	loop_timer_stop(&((struct stop_wait *)r->user)->timer);
+}
+
+static void stop_wait_look(struct loop_timer *t)
+{
+	struct stop_wait *s = container_of(t, struct stop_wait, timer);
+	struct metronome *me = s->req->arg;
+	const struct job *j = job_find(me, s->job_id);
+	if (j && run_find(j, s->run_id) && loop_now_us(me->loop) < s->until_us) {
+		loop_timer_start(me->loop, t, STOP_LOOK_US, stop_wait_look);
+		return;
+	}
+	s->req->gone = NULL;
+	if (begin(s->req))
+		reply_when_stored(s->req, 200, str_of(s->body));
+}
+
+/*
+ * Clients expect the run to be gone after the reply. Here it lasts as long as its task, so the reply
+ * waits, unless the job's tasks are slow to end: clients stop many runs one after the other.
+ */
 static void run_stop_route(struct http_req *r)
 {
 	struct run *run = run_asked(r);
@@ -686,8 +728,19 @@ static void run_stop_route(struct http_req *r)
 	if (!run)
 		return;
 	out_run(&w, NULL, run);            /* run_stop may free the run */
+	bool slow = count_stopped(run->job) > 0;
+	struct stop_wait *s = arena_new(&r->arena, struct stop_wait);
+	*s = (struct stop_wait){
+		.req = r,
+		.job_id = arena_str(&r->arena, r->params[0]),
+		.run_id = arena_str(&r->arena, r->params[1]),
+		.body = arena_str(&r->arena, buf_view(&out)),
+		.until_us = slow ? 0 : loop_now_us(run->job->me->loop) + STOP_WAIT_US,
+	};
+	r->user = s;
+	r->gone = stop_wait_gone;
 	run_stop(run);
-	reply_when_stored(r, 200, &out);
+	stop_wait_look(&s->timer);
 }
 
 static void queue_list(struct http_req *r)

@@ -162,8 +162,8 @@ static void refuse_unknown(const struct schema *row, yyjson_mut_val *v, const ch
 static yyjson_mut_val *get(yyjson_mut_val *v, const char *name) { return v ? yyjson_mut_obj_get(v, name) : NULL; }
 static const char *text(yyjson_mut_val *v, const char *name) { return yyjson_mut_get_str(get(v, name)); }
 
-/* A valid id is like "a-b.c": parts of lowercase letters and digits, with inner hyphens. */
-const char *job_id_fault(const char *id)
+/* Jobs and schedules have ids like "a-b.c": lowercase letters and digits, with inner hyphens. */
+static const char *name_fault(const char *id)
 {
 	static const char wanted[] = "must consist of lowercase letters and digits, with single "
 				     "dots and hyphens between them";
@@ -175,16 +175,12 @@ const char *job_id_fault(const char *id)
 			return wanted;
 		edge = !plain;
 	}
-	return edge ? wanted : strlen(id) > LIMIT_JOB_ID_BYTES ? "is too long" : NULL;
+	return edge ? wanted : NULL;
 }
 
-static bool schedule_id_ok(const char *id)
+const char *job_id_fault(const char *id)
 {
-	size_t n = strlen(id);
-	for (size_t i = 0; i < n; i++)
-		if (!islower((unsigned char)id[i]) && !isdigit((unsigned char)id[i]) && (id[i] != '-' || i == 0 || i == n - 1))
-			return false;
-	return n > 0;
+	return strlen(id) > LIMIT_JOB_ID_BYTES ? "is too long" : name_fault(id);
 }
 
 /*
@@ -209,10 +205,9 @@ static void check_schedule(yyjson_mut_doc *doc, yyjson_mut_val *s, const char *p
 	struct cron c;
 	struct time_zone *z = NULL;
 	struct err e = { 0 };
-	if (!schedule_id_ok(text(s, "id")))
-		fault_add(f, arena_printf(f->arena, "%s/id", path),
-			  "must consist of lowercase letters and digits, with hyphens between "
-			  "them");
+	const char *wrong = name_fault(text(s, "id"));
+	if (wrong)
+		fault_add(f, arena_printf(f->arena, "%s/id", path), "%s", wrong);
 	if (cron_parse(str_of(text(s, "cron")), &c, &e) != 0)
 		fault_add(f, arena_printf(f->arena, "%s/cron", path), "%s", e.text);
 	else if (seconds_form(f->arena, c.text))

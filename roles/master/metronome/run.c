@@ -126,7 +126,8 @@ size_t schedule_overdue(const struct schedule *s, int64_t since_us, int64_t now_
 	return n;
 }
 
+/* Metronome shows STARTING only after a failover, and clients take it for a failure. */
 const char *run_status(const struct run_facts *f)
 {
-	return f->count == 0 ? "STARTING" : "ACTIVE";
+	return f->count == 0 ? "INITIAL" : "ACTIVE";
 }

@@ -57,5 +57,5 @@ struct overdue {
  */
 size_t schedule_overdue(const struct schedule *s, int64_t since_us, int64_t now_us, struct overdue out[OVERDUE_MAX]);
 
-/* Returns the API's status of an active run: "STARTING" or "ACTIVE". */
+/* Returns the API's status of an active run: "INITIAL" or "ACTIVE". */
 const char *run_status(const struct run_facts *f);

@@ -85,7 +85,9 @@ function Job({ id }) {
 	], [id]);
 	return html`<${Loaded} from=${state}>${j => {
 		const h = j.history, past = [...h.successfulFinishedRuns.map(r => ({ ...r, state: ['good', 'succeeded'] })), ...h.failedFinishedRuns.map(r => ({ ...r, state: ['bad', 'failed'] }))].sort((a, b) => byText(b.createdAt, a.createdAt));
-		const list = [...j.activeRuns.map(r => ({ ...r, active: true, state: ['busy', r.status.toLowerCase()] })), ...past], all = jobActions(j, state.again);
+		const word = r => r.status === 'ACTIVE' ? 'active' : 'starting';
+		const list = [...j.activeRuns.map(r => ({ ...r, active: true, state: ['busy', word(r)] })), ...past];
+		const all = jobActions(j, state.again);
 		return html`<${Page} title=${id} path=${[['Jobs', '#/jobs']]} note=${html`<${State} of=${jobState(j)} /> <span class="quiet">${j.description}</span>`} actions=${html`<${Act} primary why=${all[0].why} run=${all[0].run}>Run now<//><${Menu} label="More actions" items=${() => all.slice(1)} />`}>
 			<section><div class="card pad"><${Facts} facts=${[['Command', j.run.cmd && html`<code>${j.run.cmd}</code>`], ['Image', j.run.docker?.image || j.run.ucr?.image?.id], ['Resources per run', `${cpus(j.run.cpus)}, ${memory(j.run.mem)}`],
 				['Schedule', j.schedules.length > 0 && j.schedules.map(s => html`<div><code>${s.cron}</code> ${s.timezone}${s.enabled ? '' : ', paused'}</div>`)], ['Next run', next(j) && when(next(j))]]} /></div></section>
