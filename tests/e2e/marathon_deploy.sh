@@ -168,6 +168,18 @@ test_case 'of two apps that want one virtual host the newer one says that it doe
 	eventually 10 idle
 '
 
+test_case 'a request that changes nothing adds nothing to the list of deployments' '
+	same="[{\"id\": \"/same\", \"cmd\": \"true\", \"instances\": 0}]"
+	url=${DCOS_URL:-$(dcos config show core.dcos_url)}$M/v2
+	expect 200 PUT "$url/apps" "$same"
+	eventually 20 eval "expect 200 GET $url/deployments && not grep /same $WORK/body"
+	for _ in $(seq 10); do
+		curl -sS -X PUT -H "Content-Type: application/json" -d "$same" "$url/apps" --next "$url/deployments" |
+			jq -se ".[0].deploymentId as \$id | \$id and all(.[1][]; .id != \$id)"
+	done
+	expect 200 DELETE "$url/apps/same"
+'
+
 test_case 'fetch brings files from a path and from a web server' '
 	printf "#!/bin/sh\ncp data ran; exec sleep 1000\n" >"$WORK/www/run.sh"
 	echo fetched >"$WORK/www/data"

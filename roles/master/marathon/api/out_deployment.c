@@ -73,6 +73,8 @@ void out_deployments(struct jw *w, struct marathon *ma, unsigned embed)
 	jw_arr(w, NULL);
 	list_each(&ma->deployments, it) {
 		const struct deployment *d = list_entry(it, struct deployment, link);
+		if (d->original_count == 0)      /* clients take a listed deployment for a change */
+			continue;
 		jw_obj(w, NULL);
 		plan_members(w, d);
 		current_actions(w, ma, d, embed, &surveys);
