@@ -97,7 +97,7 @@
 #define LIMIT_LOG_FOLLOWERS        64                  /* concurrent followers of one node's logs */
 #define LIMIT_STATSD_METRICS       1000                /* metrics (name plus tags) per container; also values per set */
 #define LIMIT_STATSD_NAME_BYTES    512                 /* a metric's name, or its tags */
-#define LIMIT_STATSD_DATAGRAM_BYTES 8932               /* clients keep below the MTU, or the 8,932 bytes of jumbo frames at most */
+#define LIMIT_STATSD_DATAGRAM_BYTES 65536              /* all that UDP carries, so no line is cut */
 #define LIMIT_LOG_SEARCHES         4                   /* concurrent log searches: each has a worker thread */
 #define LIMIT_LOG_SEARCH_LINES     10000               /* lines per response, at most 16 KiB each */
 #define LIMIT_FILES_PATH_BYTES     4096                /* name of a file that is followed */

@@ -2,6 +2,8 @@
 /*
  * The agents' Admin Router (DC/OS port 61001). Serves this node's logs, metrics, health and checks
  * under the same paths as on masters. The log role's route tables check permissions.
+ *
+ * Collectors for DC/OS ask localhost, so this file also serves the role's three ports there.
  */
 #include "net/base/log.h"
 #include "roles/log/log_int.h"
@@ -12,6 +14,7 @@ struct agent_router {
 	struct logs *logs;           /* borrowed */
 	struct http_routes routes;
 	struct http_server *http;
+	struct http_server *local, *local_api, *local_scrape;        /* may be NULL */
 	struct traffic *traffic;
 };
 
@@ -45,11 +48,25 @@ const struct route agent_router_routes[] = {
 	{ GET,        "/system/v1/metrics/{*rest}",      to_tables_below, "public",  0,                 "Metrics of this machine and its containers" },
 	{ GET,        "/system/health/v1",               to_tables,       "public",  0,                 "Health of this node's components" },
 	{ GET,        "/system/health/v1/{*rest}",       to_tables,       "public",  0,                 "Health of all nodes" },
+	{ PUT | DELETE, "/system/health/v1/node/{*rest}", to_tables,      "public",  HTTP_BODY_STREAM,  "Diagnostics bundles of this node" },
 	{ GET | POST, "/system/checks/v1/{*rest}",       to_tables,       "public",  HTTP_BODY_STREAM,  "Checks of this node: GET lists them, POST runs them" },
 	{ GET,        "/dcos-metadata/dcos-version.json", dcos_version_get, "public", 0,                "Version of this node" },
 	{ GET,        "/nginx/metrics",                  get_traffic,     "public",  0,                 "Request metrics of this router, for Prometheus" },
 	ROUTE_END,
 };
+
+static struct http_server *listen_local(struct logs *lg, uint16_t port, const struct http_routes *routes)
+{
+	struct sock_addr a;
+	struct http_server *server = NULL;
+	struct err e = { 0 };
+	if (cstr_starts(lg->node.ip, "127."))            /* such nodes share 127.0.0.1 */
+		return NULL;
+	if (sock_addr_parse(&a, "127.0.0.1", port, &e) != 0 ||
+	    http_listen(lg->node.loop, &a, NULL, routes, &server, &e) != 0)
+		LOG(WARN, "cannot listen on localhost; use the node's address", "reason=\"%s\"", e.text);
+	return server;
+}
 
 struct agent_router *agent_router_new(struct logs *lg, uint16_t port)
 {
@@ -59,12 +76,16 @@ struct agent_router *agent_router_new(struct logs *lg, uint16_t port)
 	ar->logs = lg;
 	ar->traffic = traffic_new(lg->node.loop);
 	http_routes_add(&ar->routes, agent_router_routes, ar);
+	ar->local_api = listen_local(lg, lg->config.http_port, &lg->routes);
+	ar->local_scrape = listen_local(lg, lg->config.metrics_port, &lg->scrape_routes);
 	if (port == 0)
 		return ar;
 	/* Not fatal: earlier versions did not use this port, so another program may have it. */
 	if (sock_addr_parse(&a, lg->node.ip, port, &e) != 0 || http_listen(lg->node.loop, &a, NULL, &ar->routes, &ar->http, &e) != 0)
 		LOG(WARN, "no Admin Router on this node", "port=%u reason=%s", port, e.text);
+	ar->local = ar->http ? listen_local(lg, port, &ar->routes) : NULL;
 	traffic_watch(ar->traffic, ar->http);
+	traffic_watch(ar->traffic, ar->local);
 	return ar;
 }
 
@@ -72,6 +93,9 @@ void agent_router_free(struct agent_router *ar)
 {
 	if (!ar)
 		return;
+	http_server_free(ar->local_scrape);
+	http_server_free(ar->local_api);
+	http_server_free(ar->local);
 	http_server_free(ar->http);
 	traffic_free(ar->traffic);
 	free(ar);

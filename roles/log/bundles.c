@@ -26,6 +26,7 @@
 #define PATH "/system/health/v1"
 #define V1 PATH "/report/diagnostics"
 #define V2 PATH "/diagnostics"
+#define NODE PATH "/node/diagnostics"
 #define LIST_US (5 * SEC)
 #define FACT_US (60 * SEC)
 #define FACT_BYTES_MAX (96 * MIB)
@@ -679,6 +680,7 @@ static void reply_bundles(struct http_req *r, const struct master_reply *rows, s
 }
 
 static void get_bundles(struct http_req *r) { other_masters_ask(r, V2, reply_bundles); }
+static void get_own_bundles(struct http_req *r) { reply_bundles(r, NULL, 0); }
 
 static void get_bundle(struct http_req *r)
 {
@@ -710,12 +712,15 @@ static void put_bundle(struct http_req *r)
 	if (rc == 0 && r->body.len > 0)
 		rc = json_parse_in(&r->arena, r->body, &body, &e);
 	bool masters = json_bool(body, "masters", true), agents = json_bool(body, "agents", true);
+	bool alone = str_starts(r->path, STR(NODE));
 	struct making *m = making_new(r, id);
 	if (rc == 0 && !masters && !agents)
 		rc = err_set(&e, E_USAGE, "the bundle would be empty; set 'masters' or 'agents' to true");
-	if (rc == 0 && masters)
+	if (rc == 0 && alone)
+		rc = add_nodes(m, str_of(m->all->lg->node.ip), &e);
+	if (rc == 0 && masters && !alone)
 		rc = add_nodes(m, STR("masters"), &e);
-	if (rc == 0 && agents)
+	if (rc == 0 && agents && !alone)
 		rc = add_nodes(m, STR("agents"), &e);
 	if (rc == 0)
 		rc = making_start(m, &e);
@@ -756,6 +761,11 @@ const struct route bundle_routes[] = {
 	{ GET,      V2 "/{id}",              get_bundle,    "logs:read", 0,    "Status of a bundle" },
 	{ DELETE,   V2 "/{id}",              delete_bundle, "logs:read", 0,    "Cancel or delete a bundle" },
 	{ GET,      V2 "/{id}/file",         get_file,      "logs:read", 0,    "The archive" },
+	{ GET,      NODE,                    get_own_bundles, "logs:read", 0,  "List the bundles on this node" },
+	{ PUT,      NODE "/{id}",            put_bundle,    "logs:read", BODY, "Create a bundle of this node alone" },
+	{ GET,      NODE "/{id}",            get_bundle,    "logs:read", 0,    "Its status" },
+	{ DELETE,   NODE "/{id}",            delete_bundle, "logs:read", 0,    "Cancel or delete it" },
+	{ GET,      NODE "/{id}/file",       get_file,      "logs:read", 0,    "Its archive" },
 	ROUTE_END,
 };
 

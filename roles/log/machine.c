@@ -219,12 +219,13 @@ void machine_measure_network(struct measures *out)
 		machine_parse_network(buf_view(&text), out);
 }
 
-void machine_measure(struct cpu_times *last, struct measures *out)
+void machine_measure(const struct cpu_times *since, struct measures *out)
 {
+	struct cpu_times last = *since;
 	AUTO_BUF struct buf text = BUF_INIT;
 	struct sysinfo s;
 	double load[3];
-	machine_measure_load(last, out);
+	machine_measure_load(&last, out);
 	if (getloadavg(load, 3) == 3) {
 		measures_add(out, "load.1min", load[0], "count", NULL, NULL);
 		measures_add(out, "load.5min", load[1], "count", NULL, NULL);

@@ -33,11 +33,8 @@ void machine_cpu(const struct cpu_times *before, const struct cpu_times *now, st
 bool machine_is_disk(struct str device, struct str type);
 bool machine_is_network_card(const char *interface);     /* not a bridge, tunnel, bond or veth */
 
-/*
- * Collects all metrics. *last holds the CPU times of the previous call and is updated; if it is
- * zero, CPU shares are averages since boot.
- */
-void machine_measure(struct cpu_times *last, struct measures *out);
-/* Collects only CPU and memory metrics, which never wait for a file system. */
+/* Collects all metrics. CPU shares are averages from `since` on, or from boot if that is zero. */
+void machine_measure(const struct cpu_times *since, struct measures *out);
+/* Collects only CPU and memory metrics, which never wait for a file system. Updates *last. */
 void machine_measure_load(struct cpu_times *last, struct measures *out);
 void machine_measure_network(struct measures *out);

@@ -3,43 +3,31 @@
  * The statsd listener on localhost, for programs of this machine that are not tasks. DC/OS has it
  * in Telegraf. Each task has its own listener in the agent.
  */
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "net/base/log.h"
-#include "net/limits.h"
 #include "roles/log/log_int.h"
-#include "roles/node/statsd_metrics.h"
-
-#define DATAGRAMS_PER_TURN 64
+#include "roles/node/statsd_socket.h"
 
 struct node_statsd {
 	int fd;
 	struct loop_fd *watch;
 	struct statsd_metrics metrics;
-	char datagram[LIMIT_STATSD_DATAGRAM_BYTES];
 };
 
 static void on_datagrams(struct loop_fd *w, int events UNUSED)
 {
 	struct node_statsd *s = loop_fd_arg(w);
-	for (int i = 0; i < DATAGRAMS_PER_TURN; i++) {
-		ssize_t n = recv(s->fd, s->datagram, sizeof(s->datagram), MSG_DONTWAIT);
-		if (n < 0)
-			return;
-		statsd_take(&s->metrics, str_n(s->datagram, (size_t)n));
-	}
+	statsd_socket_read(s->fd, &s->metrics);
 }
 
 struct node_statsd *node_statsd_new(struct loop *l, uint16_t port)
 {
-	struct sock_addr at;
 	struct err e = { 0 };
 	int fd = -1;
 	if (port == 0)
 		return NULL;
-	if (sock_addr_parse(&at, "127.0.0.1", port, &e) != 0 ||
-	    sock_listen(&at, SOCK_DGRAM, &fd, &e) != 0) {
+	if (statsd_socket_open("127.0.0.1", port, &fd, &e) != 0) {
 		LOG(WARN, "cannot listen for statsd; choose another --statsd-port, or 0 for none",
 		    "reason=\"%s\"", e.text);
 		return NULL;

@@ -16,10 +16,13 @@ enum stat_field {
 	STAT_RESIDENT_PAGES = 24, STAT_FIELDS
 };
 
+#define CPU_WINDOW_US (5 * SEC)          /* CPU times count in ticks, so shorter ones give noise */
+
 struct cpu_reading {
 	int pid;
 	double seconds;
 	int64_t at_us;
+	double percent;                  /* since the reading before */
 };
 
 struct procstat_scrape {
@@ -57,20 +60,22 @@ static double open_files(int pid)
 	return count;
 }
 
-/* Returns the percentage of one CPU used since the previous scrape; 0 at a process's first. */
+/* Returns the percentage of one CPU used since the previous reading; 0 at a process's first. */
 static double cpu_usage(struct procstat *ps, const struct presence *p, double seconds)
 {
-	struct cpu_reading now = { p->pid, seconds, time_now_us() };
+	struct cpu_reading now = { p->pid, seconds, time_now_us(), 0 };
 	struct cpu_reading *last = map_find_c(&ps->last, p->role);
 	if (!last) {
 		last = xcalloc(1, sizeof(*last));
 		(void)map_put_c(&ps->last, p->role, last);
 	}
-	struct cpu_reading before = *last;
+	if (last->pid == now.pid) {
+		if (now.at_us - last->at_us < CPU_WINDOW_US)
+			return last->percent;
+		now.percent = 100 * (now.seconds - last->seconds) * SEC / (double)(now.at_us - last->at_us);
+	}
 	*last = now;
-	if (before.pid != now.pid || now.at_us <= before.at_us)
-		return 0;
-	return 100 * (now.seconds - before.seconds) * SEC / (double)(now.at_us - before.at_us);
+	return now.percent;
 }
 
 static void put_process(struct procstat_scrape *s, const struct presence *p, const char *labels)

@@ -100,6 +100,19 @@ static struct str skip(struct str s, const char *chars)
 	return s;
 }
 
+/* Matches a pattern in which 'd' is a digit, 'a' a letter, and '?' is 'T' or a space. */
+static bool has_form(const char *at, size_t len, const char *form)
+{
+	size_t i = 0;
+	for (; form[i] && i < len; i++) {
+		unsigned char c = (unsigned char)at[i];
+		bool fits = form[i] == 'd' ? isdigit(c) : form[i] == 'a' ? isalpha(c) : form[i] == '?' ? c == 'T' || c == ' ' : c == (unsigned char)form[i];
+		if (!fits)
+			return false;
+	}
+	return form[i] == '\0';
+}
+
 /* ---- levels ---- */
 
 #define WORD(text) { text, sizeof(text) - 1 }
@@ -114,6 +127,9 @@ static const struct { struct str word; enum log_severity severity; } severities[
 	{ WORD("ftl"), SEVERITY_ERROR }, { WORD("wrn"), SEVERITY_WARN },
 	{ WORD("inf"), SEVERITY_INFO }, { WORD("dbg"), SEVERITY_DEBUG },
 	{ WORD("dbug"), SEVERITY_DEBUG }, { WORD("trce"), SEVERITY_DEBUG },
+	/* logrus, log15 */
+	{ WORD("erro"), SEVERITY_ERROR }, { WORD("eror"), SEVERITY_ERROR }, { WORD("fata"), SEVERITY_ERROR },
+	{ WORD("pani"), SEVERITY_ERROR }, { WORD("debu"), SEVERITY_DEBUG },
 };
 
 /* Called for nearly every word of a log, so it checks length and first letter first. */
@@ -160,29 +176,81 @@ static enum log_severity mongodb_severity(struct str line)
 	return severity_of_letter(line.p[(size_t)at + key.len]);
 }
 
-/* Parses "level": "warn", or a numeric level of pino and Bunyan, where 40 is a warning. */
+/* A warning is 40 for pino and Bunyan, and 300 for Monolog. */
+static enum log_severity severity_of_number(uint64_t n)
+{
+	n = n >= 100 ? n / 10 + 10 : n;
+	return n >= 50 ? SEVERITY_ERROR : n >= 40 ? SEVERITY_WARN : n >= 30 ? SEVERITY_INFO : SEVERITY_DEBUG;
+}
+
+/* Returns the level that the value of a field names, as a word or a number. */
+static enum log_severity value_severity(struct str value)
+{
+	uint64_t n;
+	size_t len = 0;
+	value = skip(value, " \"");
+	while (len < value.len && isalnum((unsigned char)value.p[len]))
+		len++;
+	value.len = len;
+	if (str_ieq(value, STR("information")))
+		return SEVERITY_INFO;
+	return str_u64(value, &n) && n >= 10 ? severity_of_number(n) : scan_severity_of(value);
+}
+
+/* {"level": "warn", … */
 static enum log_severity json_severity(struct str line)
 {
 	static const struct str keys[] = {
-		WORD("\"level\":"), WORD("\"severity\":"), WORD("\"LogLevel\":"),
+		WORD("\"level\":"), WORD("\"severity\":"), WORD("\"LogLevel\":"), WORD("\"levelname\":"),
+		WORD("\"log.level\":"), WORD("\"@level\":"), WORD("\"@l\":"), WORD("\"lvl\":"),
 	};
-	for (size_t i = 0; i < ARRAY_LEN(keys) && str_starts(line, STR("{")); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
 		ssize_t at = scan_find(line, keys[i], false);
-		uint64_t n;
-		size_t len = 0;
-		if (at < 0)
-			continue;
-		struct str value = skip(str_from(line, (size_t)at + keys[i].len), " \"");
-		while (len < value.len && isalnum((unsigned char)value.p[len]))
-			len++;
-		if (str_ieq(str_head(value, len), STR("information")))
-			return SEVERITY_INFO;
-		if (!str_u64(str_head(value, len), &n) || n < 10)
-			return scan_severity_of(str_head(value, len));
-		return n >= 50 ? SEVERITY_ERROR : n >= 40 ? SEVERITY_WARN : n >= 30 ? SEVERITY_INFO
-										    : SEVERITY_DEBUG;
+		if (at >= 0)
+			return value_severity(str_from(line, (size_t)at + keys[i].len));
 	}
 	return mongodb_severity(line);
+}
+
+/* "ts=… msg=… level=warn", where other fields may hold the name of a level */
+static enum log_severity logfmt_severity(struct str line)
+{
+	static const struct str keys[] = { WORD(" level="), WORD(" lvl=") };
+	size_t key_len = 0;
+	while (key_len < line.len && (isalpha((unsigned char)line.p[key_len]) || line.p[key_len] == '_'))
+		key_len++;
+	if (!str_starts(str_from(line, key_len), STR("=")) || str_starts(line, STR("level=")))
+		return SEVERITY_NONE;
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+		ssize_t at = scan_find(line, keys[i], false);
+		if (at >= 0)
+			return value_severity(str_from(line, (size_t)at + keys[i].len));
+	}
+	return SEVERITY_NONE;
+}
+
+/* "1:M 24 Dec 2026 07:21:24.123 # ": '#' marks both warnings and errors. */
+static enum log_severity redis_severity(struct str line)
+{
+	static const char form[] = ":a dd aaa dddd dd:dd:dd.ddd ";
+	struct str rest = line;
+	while (rest.len > 0 && isdigit((unsigned char)*rest.p))
+		rest = str_from(rest, 1);
+	if (!has_form(rest.p, rest.len, form) || rest.len == strlen(form))
+		return SEVERITY_NONE;
+	char mark = rest.p[strlen(form)];
+	return mark == '#' ? SEVERITY_WARN : mark == '*' ? SEVERITY_INFO : SEVERITY_DEBUG;
+}
+
+/* Whether a word is part of a path or a name, as in "/error", "trace_id" or "alert.go". */
+static bool is_in_name(struct str line, size_t start, size_t end)
+{
+	struct str rest = str_from(line, end);
+	if (isupper((unsigned char)line.p[end - 1]))     /* "[main/ERROR]", "INFO-started" */
+		return false;
+	if (start > 0 && (line.p[start - 1] == '/' || line.p[start - 1] == '_'))
+		return true;
+	return rest.len > 1 && rest.p[0] && strchr("_.-/", rest.p[0]) && isalnum((unsigned char)rest.p[1]);
 }
 
 /*
@@ -200,7 +268,8 @@ static enum log_severity word_severity(struct str line, size_t start, size_t end
 	}
 	if (str_eq(word, STR("fail")) && str_starts(rest, STR(": ")) && str_find(rest, '[') >= 0)
 		return SEVERITY_ERROR;
-	return scan_severity_of(word);
+	enum log_severity named = scan_severity_of(word);
+	return named != SEVERITY_NONE && is_in_name(line, start, end) ? SEVERITY_NONE : named;
 }
 
 /* Returns the length of the colour sequence at the start of s, such as ESC [31m, or 0. */
@@ -212,9 +281,10 @@ static size_t colour_len(struct str s)
 	return str_starts(rest, STR("m")) ? s.len - rest.len + 1 : 0;
 }
 
-enum log_severity scan_severity(struct str line)
+/* Returns the level of the first word that names one. */
+static enum log_severity text_severity(struct str line)
 {
-	enum log_severity found = MAX(glog_severity(line), json_severity(line));
+	enum log_severity found = SEVERITY_NONE;
 	size_t len = MIN(line.len, (size_t)HEAD_BYTES), i = 0;
 	while (found == SEVERITY_NONE && i < len) {
 		size_t start = i;
@@ -226,6 +296,18 @@ enum log_severity scan_severity(struct str line)
 			i += MAX(colour_len(str_from(line, i)), (size_t)1);
 	}
 	return found;
+}
+
+enum log_severity scan_severity(struct str line)
+{
+	enum log_severity stated = redis_severity(line);
+	if (stated == SEVERITY_WARN && text_severity(line) == SEVERITY_ERROR)
+		return SEVERITY_ERROR;
+	if (stated == SEVERITY_NONE)
+		stated = glog_severity(line);
+	if (stated == SEVERITY_NONE)
+		stated = str_starts(line, STR("{")) ? json_severity(line) : logfmt_severity(line);
+	return stated != SEVERITY_NONE ? stated : text_severity(line);
 }
 
 /* ---- fields ---- */
@@ -325,19 +407,6 @@ struct str scan_plain_part(struct str value)
 }
 
 /* ---- times ---- */
-
-/* Matches a pattern in which 'd' is a digit, 'a' a letter, and '?' is 'T' or a space. */
-static bool has_form(const char *at, size_t len, const char *form)
-{
-	size_t i = 0;
-	for (; form[i] && i < len; i++) {
-		unsigned char c = (unsigned char)at[i];
-		bool fits = form[i] == 'd' ? isdigit(c) : form[i] == 'a' ? isalpha(c) : form[i] == '?' ? c == 'T' || c == ' ' : c == (unsigned char)form[i];
-		if (!fits)
-			return false;
-	}
-	return form[i] == '\0';
-}
 
 /* Returns the length of an ISO timestamp, including any fraction and zone. */
 static size_t time_len(const char *at, size_t len)

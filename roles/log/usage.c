@@ -171,7 +171,7 @@ static void sample_machine(struct usage_sampler *u, int64_t now_sec)
 	struct measures m = { .arena = &a };
 	struct statvfs disk;
 	bool first = u->cpu.total == 0;
-	u->lg->cpu_read = u->cpu;        /* so /v0/node averages over at most two periods */
+	u->lg->cpu_read = u->lg->cpu_scraped = u->cpu;   /* replies average over one to two periods */
 	machine_measure_load(&u->cpu, &m);
 	machine_measure_network(&m);
 	double cores = sum_of(&m, "cpu.cores"), memory = sum_of(&m, "memory.total");

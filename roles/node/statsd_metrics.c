@@ -11,6 +11,7 @@ struct statsd_metric {
 	char kind;
 	double value;                    /* current value of a gauge, else the sum */
 	double count, lowest, highest;   /* for timers and histograms */
+	double squares;                  /* their sum of squared distances from the mean */
 	struct map members;              /* for sets */
 };
 
@@ -108,6 +109,8 @@ static void add(struct statsd_metric *m, const struct statsd_line *l)
 		m->value = l->relative ? m->value + l->value : l->value;
 		return;
 	}
+	double distance = m->count > 0 ? l->value - m->value / m->count : 0;
+	m->squares += distance * distance * times * m->count / (m->count + times);
 	m->value += l->value * times;
 	m->lowest = m->count > 0 ? fmin(m->lowest, l->value) : l->value;
 	m->highest = m->count > 0 ? fmax(m->highest, l->value) : l->value;
@@ -121,22 +124,49 @@ static int by_text(const void *a, const void *b)
 	return order != 0 ? order : (int)x->len - (int)y->len;
 }
 
-#define KEY_BYTES (2 * LIMIT_STATSD_NAME_BYTES + 4)
-
-/* Writes "name|#tags". The tags are sorted, because some clients send them in any order. */
-static void key_of(const struct statsd_line *l, char out[KEY_BYTES])
+/* Cuts InfluxDB's tags off "name,a=1,b=2", and returns them in `text` as "a:1,b:2". */
+static struct str cut_name_tags(struct str *name, char text[LIMIT_STATSD_NAME_BYTES])
 {
-	struct str tags[LIMIT_STATSD_NAME_BYTES / 2 + 1];
-	size_t count = 0;
-	for (struct str rest = l->tags; rest.len > 0;) {
-		tags[count] = str_cut(&rest, ',');
+	struct str all = *name, bare = str_cut(&all, ',');
+	if (all.len == 0 || bare.len == 0)
+		return STR("");
+	memcpy(text, all.p, all.len);
+	for (struct str rest = all; rest.len > 0;) {
+		struct str tag = str_cut(&rest, ',');
+		ssize_t equals = str_find(tag, '=');
+		if (equals <= 0)
+			return STR("");          /* the comma belongs to the name */
+		text[tag.p - all.p + equals] = ':';
+	}
+	*name = bare;
+	return str_n(text, all.len);
+}
+
+/* Appends the tags of a list to `tags` and returns the new count. */
+static size_t split_tags(struct str list, struct str *tags, size_t count)
+{
+	while (list.len > 0) {
+		tags[count] = str_cut(&list, ',');
 		count += tags[count].len > 0;
 	}
+	return count;
+}
+
+#define KEY_BYTES (2 * LIMIT_STATSD_NAME_BYTES + 4)
+
+/* Writes "name|#tags". The tags are sorted and unique: some clients shuffle or repeat them. */
+static void key_of(const struct statsd_line *l, char out[KEY_BYTES])
+{
+	struct str tags[LIMIT_STATSD_NAME_BYTES + 1], name = l->name;
+	char text[LIMIT_STATSD_NAME_BYTES];
+	size_t count = split_tags(cut_name_tags(&name, text), tags, 0);
+	count = split_tags(l->tags, tags, count);
 	qsort(tags, count, sizeof(*tags), by_text);
-	int len = snprintf(out, KEY_BYTES, STR_FMT "|#", STR_ARG(l->name));
+	int len = snprintf(out, KEY_BYTES, STR_FMT "|#", STR_ARG(name));
 	for (size_t i = 0; i < count; i++)
-		len += snprintf(out + len, KEY_BYTES - (size_t)len, "%s" STR_FMT, i > 0 ? "," : "",
-				STR_ARG(tags[i]));
+		if (i == 0 || !str_eq(tags[i], tags[i - 1]))
+			len += snprintf(out + len, KEY_BYTES - (size_t)len, "%s" STR_FMT,
+					i > 0 ? "," : "", STR_ARG(tags[i]));
 }
 
 static bool take_value(struct statsd_metrics *m, const char *key, const struct statsd_line *l)
@@ -227,6 +257,8 @@ static void write_distribution(struct jw *w, const char *key, const struct stats
 	const char *unit = m->kind == 'm' ? "ms" : "";
 	write_value(w, key, ".count", m->count, "count", true);
 	write_value(w, key, ".sum", m->value, unit, true);
+	write_value(w, key, ".mean", m->value / m->count, unit, false);
+	write_value(w, key, ".stddev", sqrt(m->squares / m->count), unit, false);
 	write_value(w, key, ".lower", m->lowest, unit, false);
 	write_value(w, key, ".upper", m->highest, unit, false);
 }
@@ -244,4 +276,6 @@ void statsd_write(const struct statsd_metrics *m, struct jw *w)
 	}
 	if (m->refused > 0)
 		write_value(w, "statsd.refused|#", "", (double)m->refused, "count", true);
+	if (m->dropped > 0)
+		write_value(w, "statsd.dropped|#", "", (double)m->dropped, "count", true);
 }

@@ -21,6 +21,7 @@ struct statsd_line {
 struct statsd_metrics {
 	struct map rows;                 /* "name|#tags" -> struct statsd_metric */
 	uint64_t refused;                /* lines that were malformed or over the metric limit */
+	uint64_t dropped;                /* datagrams that found the socket's queue full */
 };
 void statsd_take(struct statsd_metrics *m, struct str datagram);
 void statsd_fini(struct statsd_metrics *m);

@@ -116,6 +116,26 @@ test_case 'an agent has an Admin Router of its own, with the paths of masters' '
 	expect 404 GET "$at/mesos/version"
 '
 
+test_case 'an agent makes an archive of itself' '
+	at=http://192.168.65.111:61001/system/health/v1/node/diagnostics
+	expect 200 PUT $at/own
+	done_() { expect 200 GET $at && json ".[0].status == \"Done\""; }
+	eventually 40 done_
+	expect 200 GET $at/own/file
+	[ "$(python3 -m zipfile -l "$WORK/body" | grep -o "^[0-9.]*_[a-z]*/" | sort -u)" = 192.168.65.111_agent/ ]
+	expect 200 DELETE $at/own
+	expect 404 GET $at/own
+'
+
+test_case 'collectors on a node ask localhost, as often as they like' '
+	on_agent() { nsenter --net="$WORK/state/a1/netns" curl -sSf "http://localhost:$1"; }
+	on_agent 1050/system/health/v1 | jq -e ".node_role == \"agent\""
+	on_agent "61001/system/v1/metrics/v0/node?[1-30]" >"$WORK/body"
+	jq -se "all([.datapoints[] | select(.name | test(\"^cpu.(total|idle|wait)\")).value] | add > 0)" "$WORK/body"
+	on_agent "61091/metrics?[1-10]" >"$WORK/body"
+	[ "$(grep "^procstat_cpu_usage.*dcos-log" "$WORK/body" | sort -u | wc -l)" -le 2 ]
+'
+
 test_case 'the ports of Mesos, Marathon, jobs and images take TLS beside plain HTTP' '
 	curl -sS -o "$WORK/ca" "$(dcos config show core.dcos_url)/ca/dcos-ca.crt"
 	for at in 192.168.65.90:5050/version 192.168.65.90:8080/ping 192.168.65.90:9000/ping 192.168.65.90:5000/v2/ 192.168.65.111:5000/v2/; do

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/lib/test.h"
 
+#include <sys/socket.h>
+
 #include "net/limits.h"
-#include "roles/node/statsd_metrics.h"
+#include "roles/node/statsd_socket.h"
 
 /* What the datagrams add up to. */
 static char *after(const char *const *datagrams)
@@ -43,6 +45,8 @@ TEST(agent_statsd, times_have_a_count_a_sum_and_bounds)
 	AUTO_FREE char *text = AFTER("took:10|ms", "took:30|ms");
 	HAS(text, "{\"name\":\"took.count\",\"value\":2.0,");
 	HAS(text, "{\"name\":\"took.sum\",\"value\":40.0,\"unit\":\"ms\"");
+	HAS(text, "{\"name\":\"took.mean\",\"value\":20.0,");
+	HAS(text, "{\"name\":\"took.stddev\",\"value\":10.0,");
 	HAS(text, "{\"name\":\"took.lower\",\"value\":10.0,");
 	HAS(text, "{\"name\":\"took.upper\",\"value\":30.0,");
 }
@@ -76,6 +80,38 @@ TEST(agent_statsd, the_order_of_tags_does_not_matter)
 	AUTO_FREE char *text = AFTER("hits:1|c|#b:2,a:1", "hits:1|c|#a:1,b:2,");
 	EQ_STR(text, "[{\"name\":\"hits\",\"value\":2.0,\"unit\":\"count\",\"counts\":true,"
 		     "\"tags\":{\"a\":\"1\",\"b\":\"2\"}}]");
+}
+
+TEST(agent_statsd, tags_may_be_in_the_name_or_repeated)
+{
+	AUTO_FREE char *text = AFTER("hits,b=x=y,a=1:1|c", "hits,a=1:1|c|#b:x=y,a:1", "a,b=1,c:1|g");
+	HAS(text, "\"hits\",\"value\":2.0,\"unit\":\"count\",\"counts\":true,"
+		  "\"tags\":{\"a\":\"1\",\"b\":\"x=y\"}}");
+	HAS(text, "\"name\":\"a,b=1,c\"");
+}
+
+TEST(agent_statsd, large_datagrams_arrive_whole_or_count_as_dropped)
+{
+	static const char last[] = "\njobs:1|c";
+	static char datagram[60000];
+	AUTO_FD int fd = -1;
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct statsd_metrics m = { .refused = 0 };
+	struct sock_addr at;
+	memset(datagram, '\n', sizeof(datagram));
+	memcpy(datagram + sizeof(datagram) - sizeof(last), last, sizeof(last) - 1);
+	EQ_INT(statsd_socket_open("127.0.0.1", 0, &fd, NULL), 0);
+	EQ_INT(sock_local_addr(fd, &at, NULL), 0);
+	for (int i = 0; i < 60; i++)
+		EQ_INT(sendto(fd, datagram, sizeof(datagram), 0, &at.sa, at.len), sizeof(datagram));
+	statsd_socket_read(fd, &m);
+	struct jw w = jw_start(&out);
+	jw_arr(&w, NULL);
+	statsd_write(&m, &w);
+	jw_end(&w);
+	HAS(buf_cstr(&out), "\"jobs\"");
+	HAS(buf_cstr(&out), "\"statsd.dropped\"");
+	statsd_fini(&m);
 }
 
 TEST(agent_statsd, a_full_set_counts_new_values_as_refused)

@@ -131,6 +131,26 @@ TEST(log_scan, levels_of_mongodb_dotnet_and_telegraf)
 	EQ_INT(scan_severity(STR("pass: 3 fail: 0, I think")), SEVERITY_NONE);
 }
 
+TEST(log_scan, a_stated_level_wins_over_words_in_names_and_messages)
+{
+	static const struct { const char *line; enum log_severity want; } rows[] = {
+		{ "10.0.0.1 - - [24/Dec/2026:07:21:24 +0000] \"GET /error HTTP/1.1\" 200", SEVERITY_NONE },
+		{ "07:21:24 [trace_id=7] [info-pool-1] ERROR no database", SEVERITY_ERROR },
+		{ "[07:21:24] [main/WARN]: slow", SEVERITY_WARN },
+		{ "ts=1 caller=alert.go:7 msg=\"no info\" level=warn", SEVERITY_WARN },
+		{ "level=error msg=\"cannot set level=debug\"", SEVERITY_ERROR },
+		{ "{\"message\":\"ok\",\"level\":200,\"level_name\":\"INFO\"}", SEVERITY_INFO },
+		{ "{\"message\":\"ok\",\"level\":300,\"level_name\":\"WARNING\"}", SEVERITY_WARN },
+		{ "{\"message\":\"no info\",\"levelname\":\"ERROR\"}", SEVERITY_ERROR },
+		{ "ERRO[0000] no database", SEVERITY_ERROR },
+		{ "1:M 24 Dec 2026 07:21:24.123 # Can't save in background", SEVERITY_WARN },
+		{ "1:S 24 Dec 2026 07:21:24.123 # Error condition on socket", SEVERITY_ERROR },
+		{ "1:S 24 Dec 2026 07:21:24.123 * (Non critical) no capa", SEVERITY_INFO },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		EQ_INT(scan_severity(str_of(rows[i].line)), rows[i].want);
+}
+
 TEST(log_scan, fields_may_be_nested_dotted_or_escaped)
 {
 	struct str line = STR("12:00 {\"a\":{\"b\":1.50,\"c.d\":{\"e\":true}},\"f.g\":2,\"p\":\"\\/x\"} end");
