@@ -166,6 +166,10 @@ test_case 'one request runs a job for each item of a list' '
 	eventually 15 history each ".history.successCount == 2"
 	expect 422 POST $J/each/runs "{\"items\":[1,2]}" && json ".message | contains(\"items[0]\")"
 	expect 422 POST $J/each/runs "{\"items\":\"a\"}"
+	expect 422 POST $J/each/runs "{\"item\":[\"a\"]}" && json ".message | test(\"mean .items.\")"
+	expect 422 POST $J/each/runs "{\"environment\":{\"A\":\"1\"}}"
+	expect 400 POST $J/each/runs "{\"items\":[\"a\",]}"
+	for ignored in each "\"each\"" "{\"id\":\"each\",\"run\":{}}"; do run each "$ignored"; done
 	expect 422 POST $J/each/runs "{\"env\":[\"A=1\"]}"
 '
 

@@ -5,6 +5,7 @@
 #include <ctype.h>
 
 #include "gen/version.h"
+#include "net/base/closest.h"
 #include "net/limits.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/metronome/may.h"
@@ -118,13 +119,18 @@ static void reply_faults(struct http_req *r, const struct faults *f)
 	http_reply_json(r, 422, &out);
 }
 
+static void refuse_json(struct http_req *r, const char *why)
+{
+	const char *message = arena_printf(&r->arena, "Invalid Json: %s", why);
+	reply_named(r, 400, message, "requestPath", arena_str(&r->arena, r->path), NULL, NULL);
+}
+
 static yyjson_mut_val *body_asked(struct http_req *r, yyjson_mut_doc *doc)
 {
 	yyjson_val *v = NULL;
 	struct err e = { 0 };
 	if (json_parse_in(&r->arena, r->body, &v, &e) != 0 || !yyjson_is_obj(v)) {
-		const char *message = arena_printf(&r->arena, "Invalid Json: %s", e.code ? e.text : "an object is expected");
-		reply_named(r, 400, message, "requestPath", arena_str(&r->arena, r->path), NULL, NULL);
+		refuse_json(r, e.code ? e.text : "an object is expected");
 		return NULL;
 	}
 	yyjson_mut_val *out = yyjson_val_mut_copy(doc, v);
@@ -618,6 +624,33 @@ static yyjson_val *parameter(yyjson_val *body, const char *name)
 	return yyjson_is_null(v) ? NULL : v;
 }
 
+/*
+ * Metronome ignores the body, and its clients send all sorts. So only a broken object or a misspelt
+ * member is refused: the job would run without its parameters. Returns false after an error reply.
+ */
+static bool parameters_asked(struct http_req *r, yyjson_val **out)
+{
+	static const char *const names[] = { "env", "items", NULL };
+	struct err e = { 0 };
+	yyjson_val *key, *v;
+	size_t i, n;
+	if (!str_starts(str_trim(r->body), STR("{")))
+		return true;
+	if (json_parse_in(&r->arena, r->body, out, &e) != 0) {
+		refuse_json(r, e.text);
+		return false;
+	}
+	yyjson_obj_foreach(*out, i, n, key, v) {
+		const char *name = yyjson_get_str(key), *meant = closest_word(str_of(name), names);
+		if (meant && !yyjson_obj_get(*out, meant)) {
+			http_reply_message(r, 422, "A run has no field '%s'. Did you mean '%s'?",
+					   name, meant);
+			return false;
+		}
+	}
+	return true;
+}
+
 static const char *env_of_item(struct arena *a, yyjson_val *env, const char *item, size_t index)
 {
 	yyjson_mut_doc *doc = json_new_in(a);
@@ -631,9 +664,8 @@ static const char *env_of_item(struct arena *a, yyjson_val *env, const char *ite
 }
 
 /*
- * Metronome ignores the body. We accept {"env": {…}, "items": ["a", "b"]}: env adds variables to
- * this run, and items starts one parallel run per item, with the item in JOB_ITEM. With items, the
- * reply is a list.
+ * The body may be {"env": {…}, "items": ["a", "b"]}: env adds variables to this run, and items
+ * starts one parallel run per item, with the item in JOB_ITEM. With items, the reply is a list.
  */
 static void run_create(struct http_req *r)
 {
@@ -641,10 +673,8 @@ static void run_create(struct http_req *r)
 	yyjson_val *body = NULL;
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	if (!j)
+	if (!j || !parameters_asked(r, &body))
 		return;
-	if (r->body.len > 0)
-		(void)json_parse_in(&r->arena, r->body, &body, NULL);        /* invalid JSON is ignored too */
 	yyjson_val *env = parameter(body, "env"), *items = parameter(body, "items");
 	const char *fault = parameters_fault(&r->arena, env, items);
 	size_t count = items ? yyjson_arr_size(items) : 1;
