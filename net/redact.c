@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/redact.h"
 
+#include "net/base/time.h"
+
 #define HIDDEN "(left out)"
+#define COMMAND_NOTE "(Command: "        /* in the name of an executor, before the start of its command */
 #define COMMAND_BYTES 256                /* searched for the program of an option */
-#define TOKEN_BYTES 16                   /* shorter words are not taken for tokens or hashes */
+#define TOKEN_BYTES 16                   /* shorter words are not taken for hashes */
 
 static char lower(char c) { return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c; }
 
@@ -24,8 +27,8 @@ static size_t secret_word(struct str text)
 		"password", "passwd", "passphrase", "secret", "token", "credential", "private-key",
 		"privatekey", "api-key", "apikey", "access-key", "accesskey", "authorization",
 		"bearer", "-pass", "pwd=", "requirepass", "masterauth", "storepass", "keypass",
-		"-key=", "-signature=", "&sig=", "-auth=", "basicauth", "digestauth", "auth.basic",
-		"auth.digest", "webhook",
+		"-key=", "-signature=", "-auth=", "basicauth", "digestauth", "auth.basic",
+		"auth.digest", "webhook", "fastopen-key",
 	};
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		if (begins(text, words[i]))
@@ -36,22 +39,12 @@ static size_t secret_word(struct str text)
 /* Whether the name denotes a path ("--join-token-file"), which is not itself a secret. */
 static bool names_file(struct str name) { return str_ends(name, STR("file")) || str_ends(name, STR("dir")) || str_ends(name, STR("path")); }
 
-static bool is_secret_name(const char *name)
-{
-	if (names_file(str_of(name)))
-		return false;
-	for (struct str s = str_of(name); s.len > 0; s = str_from(s, 1))
-		if (secret_word(s) > 0 || (s.len == strlen("-auth") && begins(s, "-auth")))
-			return true;
-	return str_ieq(str_of(name), STR("pass")) || str_ieq(str_of(name), STR("pwd"));
-}
-
 static bool in_name(char c) { return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-' || c == '.'; }
 static bool is_quote(char c) { return c == '"' || c == '\''; }
 static bool ends_word(char c) { return (unsigned char)c <= ' ' || is_quote(c); }
 
 /*
- * Find the value after a keyword: skip the rest of the name, then "=", ":" or a space, and any
+ * Find the value after a keyword: skip the rest of the name, then "=", " =", ":" or a space, and any
  * quotes. Returns its offset, or 0. A space counts only after an option ("--password x"), or
  * ordinary prose would be redacted.
  */
@@ -64,6 +57,7 @@ static size_t value_start(struct str text, bool option)
 		return 0;
 	while (at < text.len && (text.p[at] == '"' || text.p[at] == '\'' || text.p[at] == '\\'))
 		at++;
+	at += str_starts(str_from(text, at), STR(" ="));
 	if (at == text.len || !(text.p[at] == '=' || text.p[at] == ':' || (option && text.p[at] == ' ')))
 		return 0;
 	at++;
@@ -77,7 +71,7 @@ static size_t value_start(struct str text, bool option)
 }
 
 /* The length of the value at `at`, up to its closing quote if it has one on the same line. */
-static size_t value_length(struct str text, size_t at, bool in_query)
+static size_t value_length(struct str text, size_t at)
 {
 	char quote = is_quote(text.p[at - 1]) ? text.p[at - 1] : '\0';
 	bool escaped = quote && at > 1 && text.p[at - 2] == '\\';
@@ -87,9 +81,8 @@ static size_t value_length(struct str text, size_t at, bool in_query)
 			return end - at;
 		end += !escaped && text.p[end] == '\\';
 	}
-	for (end = at; end < text.len && !ends_word(text.p[end]); end++)
-		if (text.p[end] == ';' || (in_query && text.p[end] == '&'))
-			break;
+	for (end = at; end < text.len && !ends_word(text.p[end]) && text.p[end] != ';'; end++)
+		;
 	return end - at;
 }
 
@@ -105,25 +98,64 @@ static size_t word_length(struct str text)
 	return len;
 }
 
+static struct str first_line(struct str text) { return str_cut(&text, '\n'); }
+
+/* The length of the URL, or the part of one, at the start of text. It may contain quotes. */
+static size_t url_length(struct str text)
+{
+	size_t len = 0;
+	while (len < text.len && (unsigned char)text.p[len] > ' ')
+		len++;
+	return len > 0 && is_quote(text.p[len - 1]) ? len - 1 : len;
+}
+
 /*
- * The secret of the URL at the start of text: the password of "://user:password@host", which may
- * contain '@' itself, the token of "://token@host", or the path of a Slack webhook.
+ * All that follows "://host:port", because tokens hide in paths too. If there is a user, the host
+ * goes as well: a password may contain any separator.
  */
 static struct secret_span url_secret(struct str text)
 {
-	const struct str hook = STR("://hooks.slack.com/");
-	if (str_starts(text, hook))
-		return (struct secret_span){ hook.len, word_length(str_from(text, hook.len)) };
-	const size_t user = strlen("://");
-	size_t colon = 0, host = 0, at = user;
-	for (; at < text.len && !ends_word(text.p[at]) && text.p[at] != '/'; at++) {
-		colon = colon == 0 && text.p[at] == ':' ? at + 1 : colon;
-		host = text.p[at] == '@' ? at : host;
+	struct str url = str_head(text, url_length(text));
+	size_t at = strlen("://");
+	if (str_find(url, '@') < 0) {
+		while (at < url.len && !strchr("/?#", url.p[at]))
+			at++;
+		at += at < url.len;
 	}
-	if (host >= user + TOKEN_BYTES && (colon == 0 || colon >= host))
-		return (struct secret_span){ user, host - user };
-	return colon > 0 && host > colon ? (struct secret_span){ colon, host - colon }
-					 : (struct secret_span){ 0 };
+	return (struct secret_span){ at, url.len - at };
+}
+
+/*
+ * What a message quotes, as in "run 'WORDS': No such file", unless it is one name or path. The
+ * words may contain quotes, and the message may have been cut, so only the line's last "': " ends
+ * them. A program that cannot run may be a misplaced argument, so it needs an absolute path. The
+ * URI of a fetch never stays.
+ */
+static struct secret_span quoted_words(struct str before, struct str text)
+{
+	const size_t begin = strlen(" '");
+	struct str words = str_from(first_line(text), begin);
+	bool program = str_ends(before, STR("run"));
+	size_t len = 0;
+	while (len < words.len && (in_name(words.p[len]) || words.p[len] == '/'))
+		len++;
+	if (str_starts(str_from(words, len), program ? STR("':") : STR("'")) &&
+	    (!program || words.p[0] == '/') && !str_ends(before, STR("fetch")))
+		return (struct secret_span){ 0 };
+	for (len = words.len; len > 0 && !str_starts(str_from(words, len), STR("': ")); len--)
+		;
+	return (struct secret_span){ begin, len > 0 ? len : words.len };
+}
+
+/* The output of a health check, in "exited with status 1: OUTPUT". */
+static struct secret_span check_output(struct str text, size_t at)
+{
+	size_t digits = at;
+	while (digits > 0 && text.p[digits - 1] >= '0' && text.p[digits - 1] <= '9')
+		digits--;
+	if (!str_ends(str_head(text, digits), STR("exited with status ")))
+		return (struct secret_span){ 0 };
+	return (struct secret_span){ strlen(": "), first_line(str_from(text, at)).len - strlen(": ") };
 }
 
 /* The value of a name such as DB_PASSWORD, if its keyword is at `at`. */
@@ -138,8 +170,7 @@ static struct secret_span named_value(struct str text, size_t at)
 	size_t value = value_start(str_from(text, at + word), text.p[begin] == '-');
 	if (value == 0)
 		return (struct secret_span){ 0 };
-	bool in_query = before == '?' || before == '&' || text.p[at] == '&';
-	return (struct secret_span){ word + value, value_length(text, at + word + value, in_query) };
+	return (struct secret_span){ word + value, value_length(text, at + word + value) };
 }
 
 /* Options that take a password without saying so. */
@@ -162,7 +193,7 @@ static struct secret_span option_value(struct str text, size_t at)
 			continue;
 		while (value < text.len && (text.p[value] == ' ' || is_quote(text.p[value])))
 			value++;
-		return (struct secret_span){ value - at, value_length(text, value, false) };
+		return (struct secret_span){ value - at, value_length(text, value) };
 	}
 	return (struct secret_span){ 0 };
 }
@@ -200,13 +231,23 @@ static struct secret_span secret_at(struct str text, size_t at)
 	struct str rest = str_from(text, at);
 	if (str_starts(rest, STR("://")))
 		return url_secret(rest);
+	if (str_starts(rest, STR("GET /")))
+		return (struct secret_span){ strlen("GET /"), url_length(str_from(rest, strlen("GET /"))) };
+	if (str_starts(rest, STR(COMMAND_NOTE)))
+		return (struct secret_span){ strlen(COMMAND_NOTE), first_line(rest).len - strlen(COMMAND_NOTE) };
+	if (rest.p[0] == '?')
+		return (struct secret_span){ 1, url_length(str_from(rest, 1)) };
+	if (str_starts(rest, STR(" '")))
+		return quoted_words(str_head(text, at), rest);
+	if (str_starts(rest, STR(": ")))
+		return check_output(text, at);
 	if (rest.p[0] == '$')
 		return (struct secret_span){ 0, hash_length(rest) };
 	if (str_starts(rest, STR(" -")))
 		return option_value(text, at);
 	if (rest.p[0] == 'e' || str_starts(rest, STR("---")))
 		return (struct secret_span){ 0, key_length(rest) };
-	return strchr("abcdkmprstw-_&", lower(rest.p[0])) ? named_value(text, at)
+	return strchr("abcdfkmprstw-_", lower(rest.p[0])) ? named_value(text, at)
 							: (struct secret_span){ 0 };
 }
 
@@ -227,102 +268,90 @@ void redact_text(struct str text, struct buf *out)
 
 /* ---- JSON ---- */
 
-/* Whether this member holds user-supplied values under arbitrary names. */
-static bool holds_values(const char *name)
-{
-	static const char *const names[] = { "env", "environment", "parameters", "options", "secrets", "credentials", "data" };
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (strcmp(names[i], name) == 0)
-			return true;
-	/* Package labels contain the install options in base64. */
-	return str_ends(str_of(name), STR("_OPTIONS")) || str_ends(str_of(name), STR("_METADATA")) || str_ends(str_of(name), STR("_DEFINITION"));
-}
+/*
+ * The members whose texts stay: the cluster writes them, or they name something. Each word of these
+ * lists has a space on both sides.
+ */
+static const char kept_members[] =
+	" id ip host hostname name key type kind mode state status reason message output description"
+	" role roles user principal pid leader cluster version source image protocol ports timestamp"
+	" unit units app affectedApps affectedPods action constraints capabilities containerPath"
+	" hostPath container_path host_path networkName networkNames ipAddress ip_address executor"
+	" dependencies killSelection visibility node_role default_role framework_role"
+	" executor_name task_name framework_name lastScalingAt lastConfigChangeAt stagedAt startedAt"
+	" since firstSuccess lastSuccess lastFailure lastFailureCause acceptedResourceRoles vip rtype"
+	" interface dcos_version dcos_diagnostics_version build_date directory work_dir failing"
+	" allocator cgroup ipProtocol log_level master_hostname masters mesos_role node state_dir ";
+/* Members that hold values under names that users choose. */
+static const char users_members[] = " env environment labels options parameters ";
+static const char kept_labels[] =
+	" DCOS_PACKAGE_NAME DCOS_PACKAGE_VERSION DCOS_SERVICE_NAME DCOS_SERVICE_PORT_INDEX"
+	" DCOS_SERVICE_SCHEME HAPROXY_GROUP HAPROXY_0_VHOST VIP_0 VIP_1 network-scope ";
 
-static bool is_plain(const char *name)
+static bool is_listed(const char *list, const char *word)
 {
-	static const char *const names[] = { "name", "type", "key", "source", "secret" };
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (strcmp(names[i], name) == 0)
+	size_t len = strlen(word);
+	for (const char *at = list; len > 0 && (at = strstr(at + 1, word));)
+		if (at[-1] == ' ' && at[len] == ' ')
 			return true;
 	return false;
 }
 
+static bool is_kept_member(const char *name)
+{
+	return is_listed(kept_members, name) || str_ends(str_of(name), STR("_id")) ||
+	       str_ends(str_of(name), STR("Id"));
+}
+
+/* Whether the text of the member `name` stays. `parent` is the name of `object`. */
+static bool stays(const char *parent, yyjson_mut_val *object, const char *name, yyjson_mut_val *v)
+{
+	const char *text = yyjson_mut_get_str(v);
+	const char *label = yyjson_mut_get_str(yyjson_mut_obj_get(object, "key"));
+	int64_t us;
+	if (is_listed(users_members, parent))
+		return is_listed(kept_labels, name);
+	if (strcmp(name, "value") == 0)          /* Mesos wraps IDs, labels and commands alike */
+		return label ? is_listed(kept_labels, label) : is_kept_member(parent);
+	if (strcmp(parent, "flags") == 0 && text &&
+	    (is_listed(" true false ", text) || time_parse_duration(str_of(text), &us)))
+		return true;
+	return is_kept_member(name) || strcmp(parent, "attributes") == 0;
+}
+
+/* Joins the lines, as the log does: quoted words may span several. */
 static void redact_string(yyjson_mut_doc *doc, yyjson_mut_val *v)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
-	redact_text(str_n(yyjson_mut_get_str(v), yyjson_mut_get_len(v)), &out);
-	if (str_eq(buf_view(&out), str_n(yyjson_mut_get_str(v), yyjson_mut_get_len(v))))
-		return;
-	yyjson_mut_val *copy = yyjson_mut_strncpy(doc, (const char *)out.data, out.len);
-	yyjson_mut_set_strn(v, yyjson_mut_get_str(copy), out.len);
+	AUTO_FREE char *line = xstrdup(yyjson_mut_get_str(v));
+	for (char *p = line; (p = strchr(p, '\n'));)
+		*p = ' ';
+	redact_text(str_of(line), &out);
+	if (!str_eq_c(buf_view(&out), yyjson_mut_get_str(v)))
+		yyjson_mut_set_str(v, yyjson_mut_get_str(yyjson_mut_strcpy(doc, buf_cstr(&out))));
 }
 
-/* Users name Marathon's variables, so is_plain says nothing about them. */
-static void hide_variables(yyjson_mut_val *env)
-{
-	yyjson_mut_val *key, *value;
-	size_t i, n;
-	if (yyjson_mut_is_obj(env))
-		yyjson_mut_obj_foreach(env, i, n, key, value)
-			if (yyjson_mut_is_str(value))
-				yyjson_mut_set_str(value, HIDDEN);
-}
-
-/* Whether the command line ends with a secret once `more` is appended. */
-static bool ends_in_secret(struct str command, const char *more)
-{
-	AUTO_BUF struct buf line = BUF_INIT, out = BUF_INIT;
-	buf_str(&line, str_from(command, command.len - MIN(command.len, (size_t)COMMAND_BYTES)));
-	buf_puts(&line, more);
-	redact_text(buf_view(&line), &out);
-	return str_ends(buf_view(&out), STR(HIDDEN));
-}
-
-static void redact(yyjson_mut_doc *doc, yyjson_mut_val *v, bool hide);
-
-/* An array may be a command line, as in "args": ["--password", "x"]. */
-static void redact_array(yyjson_mut_doc *doc, yyjson_mut_val *v, bool hide)
-{
-	AUTO_BUF struct buf command = BUF_INIT;
-	yyjson_mut_val *child;
-	size_t i, n;
-	bool secret = false;
-	yyjson_mut_arr_foreach(v, i, n, child) {
-		const char *word = yyjson_mut_get_str(child);
-		bool hidden = hide || secret;
-		if (word)
-			buf_printf(&command, " %s", word);
-		bool option = cstr_starts(word, "-");
-		secret = option && ends_in_secret(buf_view(&command), " x");
-		/* Without its program, redact_text would not recognize mysql's "-pSECRET". */
-		hidden |= option && word[1] != '-' && ends_in_secret(buf_view(&command), "");
-		redact(doc, child, hidden);
-	}
-}
-
-/* The depth is bounded by the parser's (LIMIT_JSON_DEPTH). */
-static void redact(yyjson_mut_doc *doc, yyjson_mut_val *v, bool hide)
+/*
+ * `name` is the member whose value is v, or "" in an array; `kept` applies to texts in v, but not to
+ * those in its objects. The depth is bounded by the parser's (LIMIT_JSON_DEPTH).
+ */
+static void redact(yyjson_mut_doc *doc, yyjson_mut_val *v, const char *name, bool kept)
 {
 	yyjson_mut_val *key, *child;
 	size_t i, n;
-	if (yyjson_mut_is_arr(v))
-		redact_array(doc, v, hide);
-	if (yyjson_mut_is_str(v) && hide)
-		yyjson_mut_set_str(v, HIDDEN);
-	else if (yyjson_mut_is_str(v))
+	if (yyjson_mut_is_str(v) && kept) {
 		redact_string(doc, v);
-	if (!yyjson_mut_is_obj(v))
-		return;
-	/* {"name": "DB_PASSWORD", "value": …} in flags and labels */
-	const char *called = yyjson_mut_get_str(yyjson_mut_obj_get(v, "key"));
-	bool labelled = called && (holds_values(called) || is_secret_name(called));
-	yyjson_mut_obj_foreach(v, i, n, key, child) {
-		const char *name = yyjson_mut_get_str(key);
-		bool own = yyjson_mut_is_str(child) && is_plain(name);
-		if (strcmp(name, "env") == 0)
-			hide_variables(child);
-		redact(doc, child, !own && (hide || labelled || holds_values(name) || (yyjson_mut_is_str(child) && is_secret_name(name))));
+	} else if (yyjson_mut_is_str(v) && yyjson_mut_get_len(v) > 0) {
+		yyjson_mut_set_str(v, HIDDEN);
+	} else if (yyjson_mut_is_arr(v)) {
+		yyjson_mut_arr_foreach(v, i, n, child)
+			redact(doc, child, "", kept);
+	} else if (yyjson_mut_is_obj(v)) {
+		yyjson_mut_obj_foreach(v, i, n, key, child) {
+			const char *member = yyjson_mut_get_str(key);
+			redact(doc, child, member, stays(name, v, member, child));
+		}
 	}
 }
 
-void redact_json(yyjson_mut_doc *doc) { redact(doc, yyjson_mut_doc_get_root(doc), false); }
+void redact_json(yyjson_mut_doc *doc) { redact(doc, yyjson_mut_doc_get_root(doc), "", false); }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Removes secrets from data that goes into a bug report: values of variables and options, passwords
- * in URLs and on command lines, tokens, private keys. Errs on the side of hiding too much. Pure.
+ * Removes secrets from data that goes into a bug report. No pattern can recognize a password in a
+ * command, so documents keep only the texts of known members. Log lines and those texts lose what
+ * they may repeat of a definition, and what looks like a secret. Pure.
  */
 #pragma once
 

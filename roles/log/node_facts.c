@@ -50,6 +50,7 @@ static const struct fact { enum kind kind; const char *name, *source; bool on_ma
 	{ FACT_DOCUMENT, "5050-metrics_snapshot.json",     ":5050/metrics/snapshot",         true,  false },
 	{ FACT_DOCUMENT, "5050-quota.json",                ":5050/quota",                    true,  false },
 	{ FACT_DOCUMENT, "8080-v2_apps.json",              ":8080/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure", true, false },
+	{ FACT_DOCUMENT, "8080-v2_pods.json",              ":8080/v2/pods",                  true,  false },
 	{ FACT_DOCUMENT, "8080-v2_deployments.json",       ":8080/v2/deployments",           true,  false },
 	{ FACT_DOCUMENT, "8080-v2_queue.json",             ":8080/v2/queue",                 true,  false },
 	{ FACT_DOCUMENT, "5051-state.json",                ":5051/state",                    false, true },

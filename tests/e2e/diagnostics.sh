@@ -8,16 +8,30 @@ needs_static=1
 start_cluster --agents 1 --public-agents 0 >"$WORK/up.log" || { cat "$WORK/up.log"; exit 1; }
 export B=/system/health/v1/report/diagnostics
 
+# The messages of these failures repeat parts of the definition.
+cat >"$WORK/fails-check.json" <<'END'
+{"id": "/check", "cpus": 0.1, "mem": 32, "cmd": "exec sleep 1000", "env": {"A": "PLANTED-11"},
+ "healthChecks": [{"protocol": "COMMAND", "command": {"value": "echo $A PLANTED-12; false"},
+  "gracePeriodSeconds": 0, "intervalSeconds": 2, "timeoutSeconds": 1, "delaySeconds": 0, "maxConsecutiveFailures": 1}]}
+END
+echo '{"id": "/args", "cpus": 0.1, "mem": 32, "args": ["app PLANTED-13"]}' >"$WORK/fails-args.json"
+echo '{"id": "/fetch", "cpus": 0.1, "mem": 32, "cmd": "true", "fetch": [{"uri": "file:///none/PLANTED-14"}]}' >"$WORK/fails-fetch.json"
 test_case 'secrets in many places of the cluster' '
 	echo -n PLANTED-1 | dcos security secrets create keeper/password
 	cat >"$WORK/app.json" <<-END
 		{"id": "/keeper", "cpus": 0.1, "mem": 32, "env": {"DB_PASS": "PLANTED-2", "HARMLESS": "PLANTED-3", "S": {"secret": "s"}},
-		 "secrets": {"s": {"source": "keeper/password"}}, "labels": {"DCOS_PACKAGE_OPTIONS": "PLANTED-4", "api_key": "PLANTED-5", "tier": "SHOWN-1"},
-		 "cmd": "export TOKEN=PLANTED-6; echo --password PLANTED-7 SHOWN-2; exec sh -c \\"sleep 1000; :\\" \$S",
+		 "secrets": {"s": {"source": "keeper/password"}}, "labels": {"DCOS_PACKAGE_OPTIONS": "PLANTED-4", "api_key": "PLANTED-5", "tier": "PLANTED-1", "HAPROXY_GROUP": "SHOWN-1"},
+		 "cmd": "export TOKEN=PLANTED-6; echo PLANTED-7; exec sh -c \\"sleep 1000; :\\" \$S",
 		 "fetch": [{"uri": "file:///etc/hostname?user:PLANTED-8@x", "extract": false}]}
 	END
 	sed -i "s/, *$/,/; s/ \"fetch\".*/ \"constraints\": []}/" "$WORK/app.json"
 	dcos marathon app add "$WORK/app.json"
+	for app in "$WORK"/fails-*.json; do dcos marathon app add "$app"; done
+	for app in check args fetch; do
+		failed() { dcos marathon app show "$app" | jq -e ".lastTaskFailure.message | contains(\"PLANTED\")"; }
+		eventually 30 failed
+		dcos marathon app update --force "$app" instances=0
+	done
 	running() { [ "$(dcos marathon app show keeper | jq .tasksRunning)" = 1 ]; }
 	eventually 20 running
 	echo "2026-01-31T12:00:00.000Z WARN  agent: login failed url=http://ann:PLANTED-9@host Authorization: token=PLANTED-10 SHOWN-3" >>"$WORK/state/a1/agent.log"
@@ -34,7 +48,7 @@ test_case 'the masters make an archive of all nodes, without them' '
 	(cd all && ls -d ./*_master ./*_agent && [ "$(ls | grep -vc summaryErrors)" = 2 ])
 	grep -q "INFO  master: ready" all/*_master/dcos-mesos-master.service
 	jq -e ".frameworks | length > 0" all/*_master/5050-master_state.json
-	jq -e ".apps[0].id == \"/keeper\"" all/*_master/8080-v2_apps.json
+	jq -e "any(.apps[]; .id == \"/keeper\")" all/*_master/8080-v2_apps.json
 	jq -e ".units | length > 0" all/*_agent/dcos-diagnostics-health.json
 	grep -q MemTotal all/*_agent/proc/meminfo
 	grep -rl SHOWN-1 all
@@ -79,7 +93,7 @@ test_case 'in a strict cluster bundles and scrapes are complete' '
 	dcos diagnostics create
 	dcos diagnostics download -o strict.zip
 	python3 -m zipfile -e strict.zip strict
-	jq -e ".apps[0].id == \"/keeper\"" strict/*_master/8080-v2_apps.json
+	jq -e "any(.apps[]; .id == \"/keeper\")" strict/*_master/8080-v2_apps.json
 	jq -e ".frameworks | length > 0" strict/*_master/5050-master_state.json
 	jq -e ".units | length > 0" strict/*_agent/dcos-diagnostics-health.json
 	not grep -r PLANTED strict

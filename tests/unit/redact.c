@@ -12,8 +12,8 @@ static void becomes(const char *text, const char *want)
 
 TEST(redact, secrets_in_text_are_left_out)
 {
-	becomes("psql postgres://ann:s3cret@db:5432/x", "psql postgres://ann:(left out)@db:5432/x");
-	becomes("see http://host:80/a:b@c", "see http://host:80/a:b@c");
+	becomes("psql postgres://ann:s3cret@db:5432/x", "psql postgres://(left out)");
+	becomes("net.ipv4.tcp_fastopen_key = s3cret\na = 1", "net.ipv4.tcp_fastopen_key = (left out)\na = 1");
 	becomes("run --db-password=s3cret --port=80", "run --db-password=(left out) --port=80");
 	becomes("run --password s3cret --port 80", "run --password (left out) --port 80");
 	becomes("DB_PASS=s3cret;API_KEY='s3cret'", "DB_PASS=(left out);API_KEY='(left out)'");
@@ -29,8 +29,25 @@ TEST(redact, a_password_is_left_out_whatever_it_contains)
 	becomes("PASSWORD='a b;c' run", "PASSWORD='(left out)' run");
 	becomes("{\"token\": \"a\\\" b\"} x", "{\"token\": \"(left out)\"} x");
 	becomes("run --password=a,b&c} --port=80", "run --password=(left out) --port=80");
-	becomes("amqp://ann:a@b,c&d@mq/x", "amqp://ann:(left out)@mq/x");
-	becomes("GET /a?token=s3cret&b=1&sig=s3cret", "GET /a?token=(left out)&b=1&sig=(left out)");
+	becomes("amqp://ann:a/@b,'c&d@mq/x y", "amqp://(left out) y");
+}
+
+TEST(redact, what_a_message_repeats_of_a_definition_is_left_out)
+{
+	becomes("run 'app s3cret': No such file", "run '(left out)': No such file");
+	becomes("run '/bin/app 'a': s3cret': No such file", "run '(left out)': No such file");
+	becomes("run '/bin/app -p's3c\nnext", "run '(left out)\nnext");
+	becomes("run '/bin/app': No such file", "run '/bin/app': No such file");
+	becomes("run '-ps3cret': No such file", "run '(left out)': No such file");
+	becomes("the role 'dns' hangs", "the role 'dns' hangs");
+	becomes("fetch '/s3cret': open '/s3cret': gone", "fetch '(left out)': gone");
+	becomes("(Task: a) (Command: [app s3c...])", "(Task: a) (Command: (left out)");
+	becomes("run '", "run '");
+	becomes("exited with status 12: s3cret (a)\nnext", "exited with status 12: (left out)\nnext");
+	becomes("GET /s3cret answered 500", "GET /(left out) answered 500");
+	becomes("url=\"https://host:8/s3cret\" x", "url=\"https://host:8/(left out)\" x");
+	becomes("to=syslog://host:514 x", "to=syslog://host:514 x");
+	becomes("path=/a?k=s3cret x", "path=/a?(left out) x");
 }
 
 TEST(redact, password_options_of_common_programs_are_known)
@@ -45,12 +62,8 @@ TEST(redact, password_options_of_common_programs_are_known)
 TEST(redact, hashes_and_tokens_are_known_by_their_form)
 {
 	becomes("user ann password $6$salt$s3cret/s3cret. x", "user ann password (left out) x");
-	becomes("echo 'ann:$apr1$salt$s3cret' >f", "echo 'ann:(left out)' >f");
+	becomes("echo ann:$apr1$salt$s3cret >f", "echo ann:(left out) >f");
 	becomes("echo $1$2 $", "echo $1$2 $");
-	becomes("https://s3crets3crets3cret@host:8/1", "https://(left out)@host:8/1");
-	becomes("https://s3crets3crets3cret:@host", "https://(left out)@host");
-	becomes("ssh://git@host/x", "ssh://git@host/x");
-	becomes("https://hooks.slack.com/services/s3cret x", "https://hooks.slack.com/(left out) x");
 	becomes("WEBHOOK_URL=https://host/s3cret x", "WEBHOOK_URL=(left out) x");
 	becomes("REDISCLI_AUTH=s3cret x", "REDISCLI_AUTH=(left out) x");
 }
@@ -66,17 +79,19 @@ TEST(redact, other_text_stays)
 	becomes("::::://", "::::://");
 }
 
-TEST(redact, values_of_apps_are_left_out_their_names_stay)
+TEST(redact, documents_keep_only_the_texts_of_known_members)
 {
-	static const char text[] = "{\"id\":\"/db\",\"cmd\":\"run --token=s3cret\","
-		"\"args\":[\"redis-cli\",\"-a\",\"s3cret\",\"--password\",\"s3cret x\",\"-n\",\"shown\"],"
-		"\"argv\":[\"mysql\",\"-ps3cret\"],\"env\":{\"A\":\"s3cret\",\"key\":\"s3cret\",\"B\":{\"secret\":\"name\"}},"
-		"\"secrets\":{\"name\":{\"source\":\"db/password\"}},\"labels\":{\"DCOS_PACKAGE_OPTIONS\":\"s3cret\",\"tier\":\"one\"},"
+	static const char text[] = "{\"id\":\"/db\",\"cmd\":\"run s3cret\",\"args\":[\"app\",\"s3cret\"],"
+		"\"env\":{\"A\":\"s3cret\",\"key\":\"s3cret\",\"MY_id\":\"s3cret\",\"B\":{\"secret\":\"name\"}},"
+		"\"secrets\":{\"name\":{\"source\":\"db/password\"}},\"unknown\":[[\"s3cret\"]],"
+		"\"labels\":{\"DCOS_PACKAGE_OPTIONS\":\"s3cret\",\"name\":\"s3cret\",\"HAPROXY_GROUP\":\"external\"},"
 		"\"container\":{\"docker\":{\"parameters\":[{\"key\":\"env\",\"value\":\"X=s3cret\"}]}},"
-		"\"edge\":{\"HAPROXY_0_AUTH\":\"r:u:s3cret\",\"traefik.auth.basic\":\"u:s3cret\"},"
-		"\"edge2\":[{\"key\":\"HAPROXY_0_AUTH\",\"value\":\"r:u:s3cret\"}],"
-		"\"labels2\":[{\"key\":\"db_password\",\"value\":\"s3cret\"}],"
-		"\"variables\":[{\"name\":\"x\"}],\"environment\":{\"variables\":[{\"name\":\"A\",\"type\":\"VALUE\",\"value\":\"s3cret\"}]},\"cpus\":1}";
+		"\"healthChecks\":[{\"command\":{\"value\":\"s3cret\"}},{\"path\":\"/s3cret\"}],"
+		"\"fetch\":[{\"uri\":\"http://host/s3cret\"}],\"exec\":{\"command\":{\"shell\":\"s3cret\"}},"
+		"\"task\":{\"labels\":[{\"key\":\"a\",\"value\":\"s3cret\"},{\"key\":\"VIP_0\",\"value\":\"db:1\"}],"
+		"\"container_id\":{\"value\":\"c1\"},\"message\":\"Failed: run 'app\\ns3cret': gone\"},"
+		"\"flags\":{\"zk\":\"s3cret\",\"strict\":\"true\",\"gc_delay\":\"1weeks\"},"
+		"\"environment\":{\"variables\":[{\"name\":\"A\",\"type\":\"VALUE\",\"value\":\"s3cret\"}]},\"cpus\":1}";
 	yyjson_doc *doc = NULL;
 	EQ_INT(json_parse(text, strlen(text), &doc, NULL), 0);
 	yyjson_mut_doc *m = yyjson_doc_mut_copy(doc, NULL);
@@ -85,9 +100,11 @@ TEST(redact, values_of_apps_are_left_out_their_names_stay)
 	TRUE(!strstr(out, "s3cret"));
 	HAS(out, "\"id\":\"/db\"");
 	HAS(out, "\"source\":\"db/password\"");
-	HAS(out, "\"tier\":\"one\"");
+	HAS(out, "\"HAPROXY_GROUP\":\"external\"");
+	HAS(out, "\"value\":\"db:1\"");
+	HAS(out, "\"value\":\"c1\"");
+	HAS(out, "\"strict\":\"true\",\"gc_delay\":\"1weeks\"");
 	HAS(out, "\"name\":\"A\",\"type\":\"VALUE\",\"value\":\"(left out)\"");
-	HAS(out, "\"-n\",\"shown\"]");
 	HAS(out, "\"cpus\":1");
 	yyjson_mut_doc_free(m);
 	yyjson_doc_free(doc);
