@@ -35,6 +35,8 @@ static double unit_us(struct str name)
 		{ "m", 60e6 }, { "min", 60e6 }, { "mins", 60e6 }, { "minute", 60e6 }, { "minutes", 60e6 },
 		{ "h", 3600e6 }, { "hr", 3600e6 }, { "hrs", 3600e6 }, { "hour", 3600e6 }, { "hours", 3600e6 },
 		{ "d", 86400e6 }, { "day", 86400e6 }, { "days", 86400e6 }, { "w", 604800e6 }, { "week", 604800e6 }, { "weeks", 604800e6 },
+		{ "mo", 30 * 86400e6 }, { "month", 30 * 86400e6 }, { "months", 30 * 86400e6 },
+		{ "y", 365 * 86400e6 }, { "year", 365 * 86400e6 }, { "years", 365 * 86400e6 },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(units); i++)
 		if (str_ieq(name, str_of(units[i].name)))
@@ -178,6 +180,6 @@ bool time_parse_when(struct str s, int64_t now_unix_us, int64_t *out_unix_us)
 		s.len -= 4;
 	if (!time_parse_duration(s, &ago))
 		return false;
-	*out_unix_us = now_unix_us - ago;
+	*out_unix_us = MAX(now_unix_us - ago, (int64_t)0);
 	return true;
 }

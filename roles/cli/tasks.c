@@ -12,22 +12,33 @@ void cli_tasks_fini(struct tasks *t)
 	*t = (struct tasks){ 0 };
 }
 
+/* Whether the ID starts with the name. It has '_' for the slashes of apps and the dots of jobs. */
+static bool starts_with_service(const char *task_id, struct str name)
+{
+	for (size_t i = 0; i < name.len; i++)
+		if (task_id[i] != name.p[i] && !(task_id[i] == '_' && strchr("/.", name.p[i])))
+			return false;
+	return name.len > 0;
+}
+
 /*
  * Tasks of the app /shop/web and of the job shop.web are named shop_web.UUID; both names match
  * them. With a leading slash, a name must be the full ID of an app or group, so `dcos task exec
  * /redis` reaches no other redis.
  */
-static bool is_of_service(const char *name, const char *task_id)
+static bool is_of_service(const char *filter, const char *task_id)
 {
-	bool whole = *name == '/';
-	AUTO_FREE char *safe = xstrdup(whole ? name + 1 : name);
-	size_t len = strlen(safe);
-	for (char *p = safe; *p; p++)
-		if (*p == '/' || *p == '.')
-			*p = '_';
-	if (whole)
-		return len > 0 && strncmp(task_id, safe, len) == 0 && (task_id[len] == '.' || task_id[len] == '_');
-	return len > 0 && strstr(task_id, safe);
+	bool whole = *filter == '/';
+	struct str name = str_from(str_of(filter), whole);
+	name.len -= str_ends(name, STR("/"));
+	if (!whole) {
+		while (*task_id && !starts_with_service(task_id, name))
+			task_id++;
+		return *task_id != '\0';
+	}
+	AUTO_FREE char *app = cli_task_app_id(task_id);
+	return starts_with_service(task_id, name) &&
+	       (task_id[name.len] == '_' || strlen(app) == strlen("/") + name.len);
 }
 
 bool cli_task_matches(const char *filter, const char *id)

@@ -162,6 +162,7 @@ int series_read(const char *path, int64_t from_sec, int64_t until_sec, int64_t s
 	int64_t whole = step_sec % SERIES_COARSE_SEC == 0 && step_sec > 0 ? step_sec : SERIES_COARSE_SEC;
 	int64_t fine_from = now_sec - (SERIES_FINE_ROWS - PER_COARSE) * SERIES_FINE_SEC;
 	fine_from += whole - fine_from % whole;
+	until_sec = MIN(until_sec, now_sec + SERIES_FINE_SEC);   /* a ring reaches back from there */
 	struct series_reading r = { .fd = fd, .step_sec = MAX(step_sec, (int64_t)SERIES_FINE_SEC) };
 	read_ring(&r, &coarse, from_sec, MIN(until_sec, fine_from));
 	read_ring(&r, &fine, MAX(from_sec, fine_from), until_sec);

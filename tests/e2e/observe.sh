@@ -289,6 +289,7 @@ test_case 'what machines and containers used is kept, and drawn' '
 	expect 200 GET "$history/node?since=1week&points=7" && json ".step == 86400 and (.samples | length <= 2)"
 	expect 400 GET "$history/node?since=whenever"
 	expect 404 GET "$history/containers/..%2fmachine"
+	dcos metrics plot /busy --since 1y | grep "^Memory: "
 	dcos metrics plot busy | grep -E "^Memory: .* of 64.0M"
 	dcos metrics plot "$(dcos node --json | jq -r ".[0].hostname")" --since 10m | grep "^Received per second: "
 	not dcos metrics plot nothing

@@ -61,6 +61,19 @@ test_case 'the name of an app stands for it alone, a part of one for all that ha
 	eventually 15 both
 	dcos marathon app remove talk-more
 '
+test_case 'the path of an app or a group selects its tasks' '
+	for name in web web.v2; do
+		add "{\"id\": \"/prod/$name\", \"cpus\": 0.1, \"mem\": 32, \"cmd\": \"echo $name; exec sleep 1000\"}"
+	done
+	says() { [ "$(dcos task log "$1" | grep ^web | sort | xargs)" = "$2" ]; }
+	eventually 15 says /prod "web web.v2"
+	says /prod/ "web web.v2"
+	says /prod/web web
+	says prod/web web
+	says /prod/web.v2 web.v2
+	[ "$({ dcos metrics plot /prod --since 1y || true; } | grep -c "^===> prod_web")" = 2 ]
+	dcos marathon group remove --force /prod
+'
 
 test_case 'characters stay whole where one read ends and the next begins' '
 	printf "€€€€€€€€€€\n%.0s" $(seq 20000) >"$(path_of talk)/euros"

@@ -88,6 +88,13 @@ TEST(log_series, what_a_clock_ahead_wrote_does_not_show)
 	NEAR(s[1].used[USED_CPUS], 2, 0);
 }
 
+TEST(log_series, an_end_in_the_future_hides_no_samples)
+{
+	AUTO_FREE struct series_sample *s = NULL;
+	add(START, 1);
+	EQ_INT(get(START, START + 7 * DAY_SEC, 10, START + 20, &s), 1);
+}
+
 TEST(log_series, the_longest_unchanged_make_room)
 {
 	AUTO_FREE char *dir = xasprintf("%s/all", test_dir());

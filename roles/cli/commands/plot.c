@@ -13,6 +13,7 @@
 #define COLUMNS_DEFAULT 80               /* if the terminal's width is unknown */
 #define LABEL_COLUMNS 10
 #define BARS_MAX 400
+#define TASKS_MAX 20                     /* plotted by one command */
 
 /* `column` is the index in a sample; index 0 is the time. */
 static const struct { const char *name, *limit; int column; bool bytes; } plots[] = {
@@ -119,35 +120,35 @@ static char *path_of_machine(const struct machine *m)
 			   : xstrdup("/system/v1/leader/mesos/metrics/v0/history/node");
 }
 
-/* Gets the history path (heap) of a node, or else of a running or completed task. */
-static int find_path(struct cli *c, char **out, struct err *e)
+static char *path_of_task(const struct task_ref *t)
 {
-	AUTO_MACHINE struct machine m = { .ip = NULL };
-	AUTO_TASKS struct tasks t = { 0 };
-	struct err why = { 0 };
-	const char *word = c->argc > 0 ? c->args[0] : "leader";
-	if (machine_find(c, word, &m, &why) == 0) {
-		*out = path_of_machine(&m);
-		return machine_check_routed(&m, e);
-	}
-	int rc = cli_tasks_load(c, word, &t, e);
-	if (rc == 0 && t.count == 0) {
-		cli_tasks_fini(&t);
+	const char *executor = json_str(t->task, "executor_id", "");
+	AUTO_FREE char *history = client_path("/metrics/v0/history/containers",
+					      executor[0] ? executor : t->id, "");
+	return client_path("/system/v1/agent", t->agent_id, history);
+}
+
+/* Finds the running tasks that match `word`, or else the completed ones. */
+static int find_tasks(struct cli *c, const char *word, struct tasks *t, struct err *e)
+{
+	int rc = cli_tasks_load(c, word, t, e);
+	if (rc == 0 && t->count == 0) {
+		cli_tasks_fini(t);
 		c->flags.all = true;
-		rc = cli_tasks_require(c, word, &t, e);
+		rc = cli_tasks_require(c, word, t, e);
 	}
 	if (rc != 0)
 		return rc;
-	if (t.count > 1)
+	free(cli_tasks_narrow(t, word));
+	if (t->count > (c->flags.json ? 1 : TASKS_MAX))
 		return err_set(e, E_CONFLICT,
 			       "%zu tasks match '%s'; use one of the IDs that `dcos task --all %s` "
 			       "lists",
-			       t.count, word, word);
-	const char *executor = json_str(t.rows[0].task, "executor_id", "");
-	AUTO_FREE char *history = client_path("/metrics/v0/history/containers", executor[0] ? executor : t.rows[0].id, "");
-	*out = client_path("/system/v1/agent", t.rows[0].agent_id, history);
+			       t->count, word, word);
 	return 0;
 }
+
+/* ---- the command ---- */
 
 static int read_times(const struct cli *c, struct bars *b, struct err *e)
 {
@@ -164,24 +165,55 @@ static int read_times(const struct cli *c, struct bars *b, struct err *e)
 	return 0;
 }
 
-static int cmd_plot(struct cli *c, struct err *e)
+static int plot(struct cli *c, const char *path, struct bars *b, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = NULL;
-	size_t columns = term_columns(1);
-	struct bars b = { .count = MIN(MAX(columns > 0 ? columns : COLUMNS_DEFAULT, (size_t)40) - LABEL_COLUMNS, (size_t)BARS_MAX) };
-	int rc = read_times(c, &b, e);
-	if (rc == 0)
-		rc = find_path(c, &path, e);
-	if (rc != 0)
-		return rc;
-	AUTO_FREE char *query = xasprintf("%s?since=%lld&until=%lld&points=%zu", path, (long long)b.from_sec, (long long)b.until_sec, 2 * b.count);
-	rc = client_get(c, query, &a, e);
+	AUTO_FREE char *query = xasprintf("%s?since=%lld&until=%lld&points=%zu", path, (long long)b->from_sec,
+					  (long long)b->until_sec, 2 * b->count);
+	int rc = client_get(c, query, &a, e);
 	if (rc == 0 && c->flags.json)
 		print_json(answer_json(&a));
 	else if (rc == 0)
-		print_plots(answer_json(&a), &b);
+		print_plots(answer_json(&a), b);
 	return rc;
+}
+
+/* Fails only if none of the tasks can be plotted. */
+static int plot_tasks(struct cli *c, const char *word, struct bars *b, struct err *e)
+{
+	AUTO_TASKS struct tasks t = { 0 };
+	struct err why = { 0 };
+	size_t failed = 0;
+	int rc = find_tasks(c, word, &t, e);
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; i < t.count; i++) {
+		AUTO_FREE char *path = path_of_task(&t.rows[i]);
+		if (t.count > 1)
+			printf("%s===> %s <===\n", i > 0 ? "\n" : "", t.rows[i].id);
+		why = (struct err){ 0 };
+		if (plot(c, path, b, &why) != 0 && ++failed < t.count)
+			puts(why.text);
+	}
+	if (failed == t.count)
+		*e = why;
+	return e->code;
+}
+
+static int cmd_plot(struct cli *c, struct err *e)
+{
+	AUTO_MACHINE struct machine m = { .ip = NULL };
+	const char *word = c->argc > 0 ? c->args[0] : "leader";
+	size_t columns = term_columns(1);
+	struct bars b = { .count = MIN(MAX(columns > 0 ? columns : COLUMNS_DEFAULT, (size_t)40) - LABEL_COLUMNS, (size_t)BARS_MAX) };
+	int rc = read_times(c, &b, e);
+	if (rc != 0)
+		return rc;
+	if (machine_find(c, word, &m, &(struct err){ 0 }) != 0)
+		return plot_tasks(c, word, &b, e);
+	AUTO_FREE char *path = path_of_machine(&m);
+	rc = machine_check_routed(&m, e);
+	return rc != 0 ? rc : plot(c, path, &b, e);
 }
 
 static const struct flag plot_flags[] = {
@@ -192,6 +224,6 @@ static const struct flag plot_flags[] = {
 const struct command plot_commands[] = {
 	/* words         args            min max flags       fn        help */
 	{ "metrics",      "",            0,  0,  NULL,       NULL,     "Show the usage history of nodes and tasks" },
-	{ "metrics plot", "[<node>|<task>]", 0, 1, plot_flags, cmd_plot, "Plot CPU, memory, disk and network use of a node or task" },
+	{ "metrics plot", "[<node>|<task>]", 0, 1, plot_flags, cmd_plot, "Plot CPU, memory, disk and network use of a node, task or app" },
 	CMD_END,
 };
