@@ -209,7 +209,7 @@ static void get_metrics(struct http_req *r)
 	map_each(&s->listeners, entry) {
 		const struct listener *l = entry->value;
 		const struct container *c = container_find(s->agent, entry->key);
-		if (!c || map_count(&l->metrics.rows) == 0)
+		if (!c || (map_count(&l->metrics.rows) == 0 && l->metrics.refused == 0))
 			continue;
 		jw_obj(&w, NULL);
 		jw_str(&w, "container_id", c->id);

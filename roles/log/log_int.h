@@ -7,7 +7,8 @@
  *   node_agent.c    requests to this node's agent
  *   journal.c       logs as entries and live streams; log_reader.c reads the lines
  *   machine.c       machine metrics
- *   metrics.c       dcos-metrics API and the Prometheus scrape; families.c formats it
+ *   metrics.c       dcos-metrics API and the Prometheus scrape; families.c formats it,
+ *                   exposition.c reads what tasks serve
  *   procstat.c      metrics of the roles' processes
  *   node_statsd.c   the statsd listener on localhost
  *   task_logs.c     dcos-log API for tasks
@@ -141,6 +142,8 @@ void node_statsd_free(struct node_statsd *s);
 
 /* ---- targets.c ---- */
 void targets_get(struct http_req *r);                    /* handler that lists Prometheus scrape targets */
+/* Returns the first URL (heap) at which a task of this node serves metrics. NULL: none, or no ID. */
+char *targets_url_of(const struct logs *lg, const char *task_id);
 
 /* ---- usage.c ---- */
 struct usage_sampler *usage_new(struct logs *lg);

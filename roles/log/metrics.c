@@ -5,9 +5,12 @@
  * latest sample of usage.c, because Prometheus polls often and for all containers.
  */
 #include "net/base/time.h"
+#include "roles/log/exposition.h"
 #include "roles/log/log_int.h"
 
 #define MEASURED_MAX_AGE_US (15 * SEC)
+#define SERVED_US (3 * SEC)              /* for a task's own metrics */
+#define SERVED_BYTES_MAX MIB
 
 /* ---- messages ---- */
 
@@ -88,9 +91,10 @@ static const struct { const char *member, *name, *unit; } container_rows[] = {
 
 /*
  * The local endpoints that supply metrics. Their parsed replies (`said`) are in the request's
- * arena; NULL if a source was not queried or does not run here.
+ * arena; NULL if a source was not queried or does not run here. SERVED is the task of the requested
+ * container.
  */
-enum source { CONTAINERS, SENT, AGENT_METRICS, MASTER_METRICS, ZOOKEEPER, EXHIBITOR, SOURCES };
+enum source { CONTAINERS, SENT, AGENT_METRICS, MASTER_METRICS, ZOOKEEPER, EXHIBITOR, SERVED, SOURCES };
 static const struct { const char *path; bool master; } sources[SOURCES] = {
 	[CONTAINERS] = { AGENT_CONTAINERS, false }, [SENT] = { "/monitor/statsd", false },
 	[AGENT_METRICS] = { "/metrics/snapshot", false }, [MASTER_METRICS] = { "/metrics/snapshot", true },
@@ -109,6 +113,23 @@ struct metrics_call {
 	enum source at;
 	yyjson_val *said[SOURCES];
 };
+
+/* Returns CHILD for a nested container "PARENT.CHILD": dcos-metrics clients use that ID. */
+static struct str own_id(yyjson_val *container)
+{
+	struct str id = str_of(json_str(container, "container_id", ""));
+	return str_from(id, (size_t)(str_rfind(id, '.') + 1));
+}
+
+static yyjson_val *find_container(struct str id, yyjson_val *list)
+{
+	yyjson_val *c, *found = NULL;
+	size_t i, n;
+	yyjson_arr_foreach(list, i, n, c)
+		if (str_eq_c(id, json_str(c, "container_id", "")) || str_eq(id, own_id(c)))
+			found = c;
+	return found;
+}
 
 static void ask_gone(struct http_req *r)
 {
@@ -129,8 +150,37 @@ static void on_said(struct http_call *c, const struct http_answer *answer, const
 	ask_next(a);
 }
 
+static void on_served(struct http_call *c, const struct http_answer *answer, const struct err *e)
+{
+	struct metrics_call *a = http_call_arg(c);
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct jw w = jw_start(&text);
+	jw_arr(&w, NULL);
+	exposition_write(e->code == 0 && answer->status == 200 ? answer->body : STR("scrape_failed 1"), &w);
+	jw_end(&w);
+	(void)json_parse_in(&a->r->arena, buf_view(&text), &a->said[SERVED], NULL);
+	ask_next(a);
+}
+
+/* Returns false if the container's task serves no metrics. It gets no credentials. */
+static bool ask_task(struct metrics_call *a)
+{
+	yyjson_val *container = find_container(a->r->params[0], a->said[CONTAINERS]);
+	AUTO_FREE char *url = targets_url_of(a->r->arg, json_str(container, "source", NULL));
+	struct http_call_spec spec = { .method = GET, .url = url, .timeout_us = SERVED_US,
+				       .body_max = SERVED_BYTES_MAX };
+	if (url)
+		a->call = http_call_start(a->r->loop, &spec, &(struct http_call_events){ .done = on_served }, a);
+	return url != NULL;
+}
+
 static void ask_next(struct metrics_call *a)
 {
+	if (a->left == BIT(SERVED)) {
+		a->left = 0;
+		if (ask_task(a))
+			return;
+	}
 	if (a->left == 0) {
 		a->r->gone = NULL;
 		a->answer(a->r, a->said);
@@ -149,23 +199,6 @@ static void ask_here(struct http_req *r, unsigned what, answer_fn *answer)
 	r->user = a;
 	r->gone = ask_gone;
 	ask_next(a);
-}
-
-/* Returns CHILD for a nested container "PARENT.CHILD": dcos-metrics clients use that ID. */
-static struct str own_id(yyjson_val *container)
-{
-	struct str id = str_of(json_str(container, "container_id", ""));
-	return str_from(id, (size_t)(str_rfind(id, '.') + 1));
-}
-
-static yyjson_val *find_container(struct str id, yyjson_val *list)
-{
-	yyjson_val *c, *found = NULL;
-	size_t i, n;
-	yyjson_arr_foreach(list, i, n, c)
-		if (str_eq_c(id, json_str(c, "container_id", "")) || str_eq(id, own_id(c)))
-			found = c;
-	return found;
 }
 
 static void answer_list(struct http_req *r, yyjson_val *const said[SOURCES])
@@ -257,33 +290,43 @@ static void out_tags(struct jw *w, const struct logs *lg, const char *cluster_id
 	jw_end(w);
 }
 
-/* Replies with a task's statsd metrics: all of them, or every series of the named one. */
-static void answer_app(struct http_req *r, yyjson_val *const said[SOURCES])
+/* Writes all of a task's metrics, or every series of the requested one. Returns their number. */
+static size_t out_app_points(struct jw *w, struct http_req *r, yyjson_val *metrics)
 {
 	struct logs *lg = r->arg;
-	AUTO_BUF struct buf out = BUF_INIT;
 	const char *cluster_id = health_cluster_id(lg, &r->arena);
-	struct jw w = jw_start(&out);
-	yyjson_val *found = find_container(r->params[0], said[SENT]), *m;
+	yyjson_val *m;
 	size_t i, n, count = 0;
 	char now[32];
 	now_text(lg, now);
-	jw_obj(&w, NULL);
-	jw_arr(&w, "datapoints");
-	yyjson_arr_foreach(json_at(found, "metrics"), i, n, m) {
+	yyjson_arr_foreach(metrics, i, n, m) {
 		if (r->params[1].len > 0 && !str_eq_c(r->params[1], json_str(m, "name", "")))
 			continue;
-		jw_obj(&w, NULL);
-		jw_str(&w, "name", json_str(m, "name", ""));
-		jw_num(&w, "value", json_num(m, "value", 0));
-		jw_str(&w, "unit", json_str(m, "unit", ""));
-		jw_str(&w, "timestamp", now);
-		out_tags(&w, lg, cluster_id, json_at(m, "tags"));
-		jw_end(&w);
+		jw_obj(w, NULL);
+		jw_str(w, "name", json_str(m, "name", ""));
+		jw_num(w, "value", json_num(m, "value", 0));
+		jw_str(w, "unit", json_str(m, "unit", ""));
+		jw_str(w, "timestamp", now);
+		out_tags(w, lg, cluster_id, json_at(m, "tags"));
+		jw_end(w);
 		count++;
 	}
+	return count;
+}
+
+/* Replies with what a task sent as statsd and what it serves for Prometheus. */
+static void answer_app(struct http_req *r, yyjson_val *const said[SOURCES])
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	yyjson_val *sent = find_container(r->params[0], said[SENT]);
+	yyjson_val *found = sent ? sent : find_container(r->params[0], said[CONTAINERS]);
+	jw_obj(&w, NULL);
+	jw_arr(&w, "datapoints");
+	size_t count = out_app_points(&w, r, json_at(sent, "metrics"));
+	count += out_app_points(&w, r, said[SERVED]);
 	jw_end(&w);
-	out_dimensions(&w, r, found, json_str(found, "task_id", ""));
+	out_dimensions(&w, r, found, json_str(found, sent ? "task_id" : "source", ""));
 	jw_end(&w);
 	if (count > 0)
 		http_reply_json(r, 200, &out);
@@ -293,7 +336,7 @@ static void answer_app(struct http_req *r, yyjson_val *const said[SOURCES])
 
 static void get_containers(struct http_req *r) { ask_here(r, BIT(CONTAINERS) | BIT(SENT), answer_list); }
 static void get_container(struct http_req *r) { ask_here(r, BIT(CONTAINERS), answer_one); }
-static void get_app(struct http_req *r) { ask_here(r, BIT(SENT), answer_app); }
+static void get_app(struct http_req *r) { ask_here(r, BIT(CONTAINERS) | BIT(SENT) | BIT(SERVED), answer_app); }
 
 const struct route metrics_routes[] = {
 	/* method path                             handler         permission   body help */
@@ -301,8 +344,8 @@ const struct route metrics_routes[] = {
 	{ GET, "/v0/node",                         get_node,       "metrics:read", 0, "Metrics of this machine" },
 	{ GET, "/v0/containers",                   get_containers, "metrics:read", 0, "IDs of the containers on this node" },
 	{ GET, "/v0/containers/{id}",              get_container,  "metrics:read", 0, "Resource usage of a container" },
-	{ GET, "/v0/containers/{id}/app",          get_app,        "metrics:read", 0, "Metrics that a task sends by statsd" },
-	{ GET, "/v0/containers/{id}/app/{metric}", get_app,        "metrics:read", 0, "One statsd metric of a task" },
+	{ GET, "/v0/containers/{id}/app",          get_app,        "metrics:read", 0, "Metrics that a task sends by statsd or serves for Prometheus" },
+	{ GET, "/v0/containers/{id}/app/{metric}", get_app,        "metrics:read", 0, "One metric of a task" },
 	{ GET, "/v0/targets",                      targets_get,    "metrics:read", 0, "All nodes, and the tasks that serve metrics, for Prometheus' HTTP service discovery" },
 	ROUTE_END,
 };
@@ -409,8 +452,11 @@ void metrics_measured(struct logs *lg, yyjson_val *containers)
 	lg->measured_us = loop_now_us(lg->node.loop);
 }
 
-static bool is_own_label(const char *name)
+/* Whether the scrape itself sets this label: for the node's listener, or for a task's. */
+static bool is_own_label(const char *name, bool of_node)
 {
+	if (of_node && (strcmp(name, "host") == 0 || strcmp(name, "source") == 0))
+		return true;
 	for (size_t i = 0; i < ARRAY_LEN(name_labels); i++)
 		if (strcmp(name, name_labels[i].label) == 0)
 			return true;
@@ -425,14 +471,15 @@ static void put_statsd(struct families *fs, const struct families *measured, str
 		       yyjson_val *metrics, const char *counter)
 {
 	struct map seen = { .count = 0 };
+	bool of_node = str_starts(common, STR("{host="));
 	yyjson_val *m, *key, *v;
 	size_t i, n, k, tags;
 	yyjson_arr_foreach(metrics, i, n, m) {
 		AUTO_BUF struct buf labels = BUF_INIT;
 		buf_str(&labels, common);
 		yyjson_obj_foreach(json_at(m, "tags"), k, tags, key, v)
-			families_label(&labels, is_own_label(yyjson_get_str(key)) ? "tag_" : "", yyjson_get_str(key),
-				       yyjson_is_str(v) ? yyjson_get_str(v) : "");
+			families_label(&labels, is_own_label(yyjson_get_str(key), of_node) ? "tag_" : "",
+				       yyjson_get_str(key), yyjson_is_str(v) ? yyjson_get_str(v) : "");
 		buf_putc(&labels, '}');
 		const char *sent = json_str(m, "name", "");
 		AUTO_FREE char *name = xasprintf("%s%s", families_has(measured, sent) ? "app_" : "", sent);

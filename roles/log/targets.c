@@ -3,11 +3,13 @@
  * Lists Prometheus scrape targets in the format of its HTTP service discovery (http_sd_configs):
  * each node once, and tasks that serve their own metrics. As in DC/OS, the label
  * DCOS_METRICS_FORMAT=prometheus marks a port, or marks a task whose DCOS_METRICS_PORT_INDEX
- * selects the port.
+ * or DCOS_METRICS_PORT_NAME selects the port.
  */
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/log/log_int.h"
+
+#define LABEL_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
 struct target_listing {
 	const struct logs *lg;
@@ -65,37 +67,104 @@ static const char *label(const mesos_v1_Label *rows, size_t count, const char *k
 	return NULL;
 }
 
-static void out_port(struct target_listing *l, const dcos_ViewName *t, const dcos_ViewPort *p)
+/* ---- tasks ---- */
+
+static bool has_format(const mesos_v1_Label *rows, size_t count)
 {
+	return cstr_eq(label(rows, count, "DCOS_METRICS_FORMAT"), "prometheus");
+}
+
+static const char *host_of(const dcos_ViewName *t, const dcos_ViewPort *p)
+{
+	return p->inside && t->container_ips_count > 0 ? t->container_ips[0] : t->agent_ip;
+}
+
+/* Whether the task's labels select this port. Without an index or a name, they select the first. */
+static bool is_selected(const dcos_ViewName *t, size_t port)
+{
+	const char *number = label(t->labels, t->labels_count, "DCOS_METRICS_PORT_INDEX");
+	const char *name = label(t->labels, t->labels_count, "DCOS_METRICS_PORT_NAME");
+	uint64_t index = 0;
+	if (!number && name)
+		return cstr_eq(t->ports[port].name, name);
+	return (!number || str_u64(str_of(number), &index)) && index == port;
+}
+
+/* Returns the path and query at which a port serves metrics, or NULL if it serves none. */
+static const char *endpoint_of(const dcos_ViewName *t, size_t port)
+{
+	const dcos_ViewPort *p = &t->ports[port];
 	const char *path = label(p->labels, p->labels_count, "DCOS_METRICS_ENDPOINT");
-	const char *host = p->inside && t->container_ips_count > 0 ? t->container_ips[0] : t->agent_ip;
-	if (!host || p->number == 0)
-		return;
+	bool marked = has_format(p->labels, p->labels_count) ||
+		      (has_format(t->labels, t->labels_count) && is_selected(t, port));
+	if (!marked || t->state != (int32_t)mesos_v1_TaskState_TASK_RUNNING || !host_of(t, p) ||
+	    p->number == 0)
+		return NULL;
 	path = path ? path : label(t->labels, t->labels_count, "DCOS_METRICS_ENDPOINT");
-	out_target(l, host, p->number);
-	jw_str(&l->w, "__metrics_path__", path ? path : "/metrics");
-	jw_str(&l->w, "task_id", t->task_id ? t->task_id : "");
-	jw_str(&l->w, "task_name", t->name ? t->name : "");
-	jw_str(&l->w, "framework_name", t->framework ? t->framework : "");
-	jw_end(&l->w);
-	jw_end(&l->w);
+	return path && path[0] ? path : "/metrics";
+}
+
+/* Prometheus would escape a '?' in the path; it takes each parameter as a label. */
+static void out_endpoint(struct target_listing *l, struct str rest)
+{
+	jw_strn(&l->w, "__metrics_path__", str_cut(&rest, '?'));
+	while (rest.len > 0) {
+		struct str value = str_cut(&rest, '&'), name = str_cut(&value, '=');
+		const char *key = arena_printf(&l->arena, "__param_" STR_FMT, STR_ARG(name));
+		/* One invalid name would make it refuse the whole list. */
+		if (!key[strspn(key, LABEL_CHARACTERS)] && value.p && url_decode(&l->arena, value, true, &value))
+			jw_strn(&l->w, key, value);
+	}
 }
 
 static bool on_task(void *arg, struct str key UNUSED, struct str value)
 {
 	struct target_listing *l = arg;
 	dcos_ViewName t;
-	int64_t index = 0;
-	if (pb_read(&l->arena, dcos_ViewName_fields, value, &t, NULL) != 0 || t.state != (int32_t)mesos_v1_TaskState_TASK_RUNNING)
+	if (pb_read(&l->arena, dcos_ViewName_fields, value, &t, NULL) != 0)
 		return true;
-	bool whole = cstr_eq(label(t.labels, t.labels_count, "DCOS_METRICS_FORMAT"), "prometheus");
-	const char *wanted = label(t.labels, t.labels_count, "DCOS_METRICS_PORT_INDEX");
-	if (wanted && !str_i64(str_of(wanted), &index))
-		whole = false;
-	for (size_t i = 0; i < t.ports_count; i++)
-		if ((whole && (int64_t)i == index) || cstr_eq(label(t.ports[i].labels, t.ports[i].labels_count, "DCOS_METRICS_FORMAT"), "prometheus"))
-			out_port(l, &t, &t.ports[i]);
+	for (size_t i = 0; i < t.ports_count; i++) {
+		const char *endpoint = endpoint_of(&t, i);
+		if (!endpoint)
+			continue;
+		out_target(l, host_of(&t, &t.ports[i]), t.ports[i].number);
+		out_endpoint(l, str_of(endpoint));
+		jw_str(&l->w, "task_id", t.task_id ? t.task_id : "");
+		jw_str(&l->w, "task_name", t.name ? t.name : "");
+		jw_str(&l->w, "framework_name", t.framework ? t.framework : "");
+		jw_end(&l->w);
+		jw_end(&l->w);
+	}
 	return true;
+}
+
+struct target_search { const char *task_id, *own_ip; char *url; };
+
+static bool find_url(void *arg, struct str key UNUSED, struct str value)
+{
+	struct target_search *s = arg;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ViewName t;
+	if (!memmem(value.p, value.len, s->task_id, strlen(s->task_id)) ||       /* faster than decoding */
+	    pb_read(&a, dcos_ViewName_fields, value, &t, NULL) != 0 ||
+	    !cstr_eq(t.task_id, s->task_id) || !cstr_eq(t.agent_ip, s->own_ip))
+		return true;
+	for (size_t i = 0; i < t.ports_count && !s->url; i++) {
+		const char *endpoint = endpoint_of(&t, i);
+		if (endpoint)
+			s->url = xasprintf("http://%s:%u/%s", host_of(&t, &t.ports[i]), t.ports[i].number,
+					   endpoint + (endpoint[0] == '/'));
+	}
+	return false;
+}
+
+char *targets_url_of(const struct logs *lg, const char *task_id)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct target_search s = { task_id, lg->node.ip, NULL };
+	if (task_id && view_begin(lg->node.view, &txn, NULL) == 0)
+		(void)view_each(txn, dcos_ViewTable_VIEW_NAME, find_url, &s, NULL);
+	return s.url;
 }
 
 void targets_get(struct http_req *r)

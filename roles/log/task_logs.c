@@ -196,18 +196,49 @@ static const char *without_task_link(struct arena *a, const char *work_dir, cons
 	return arena_printf(a, "%.*s/containers/%s%s", (int)(tasks - path), path, slash ? slash + 1 : to, file);
 }
 
-/* Returns false, without a reply, if there is no such file. */
+/* Returns the descriptor of a sandbox file, or -1. Resolves the link of a pod's task in *path. */
+static int open_file(struct http_req *r, const char **path)
+{
+	const struct logs *lg = r->arg;
+	*path = without_task_link(&r->arena, lg->work_dir, *path);
+	return strstr(*path, "/../") ? -1 : log_file_below(lg->work_dir, *path);
+}
+
+/* Returns `path` without the ending, or NULL if it has another. */
+static const char *before(struct arena *a, const char *path, struct str ending)
+{
+	struct str text = str_of(path);
+	return str_ends(text, ending) ? arena_str(a, str_head(text, text.len - ending.len)) : NULL;
+}
+
+static void redirect_to_directory(struct http_req *r, const char *path)
+{
+	const struct logs *lg = r->arg;
+	AUTO_BUF struct buf to = BUF_INIT;
+	buf_printf(&to, "/agent/%s/files/browse?path=", lg->agent_id);
+	url_encode(&to, str_of(arena_printf(&r->arena, "%s/%s", lg->work_dir, path)));
+	http_redirect(r, 303, buf_cstr(&to));
+}
+
+/* Serves FILE, FILE/download or files/browse. Returns false, without a reply, if there is none. */
 static bool serve_lines(struct http_req *r)
 {
 	struct logs *lg = r->arg;
 	struct stat st;
 	const char *path = arena_printf(&r->arena, "slaves/%s/frameworks/" STR_FMT, lg->agent_id ? lg->agent_id : "", STR_ARG(r->params[0]));
-	if (lg->work_dir && !strstr(path, "/../"))
-		path = without_task_link(&r->arena, lg->work_dir, path);
-	AUTO_FD int fd = lg->work_dir && !strstr(path, "/../") ? log_file_below(lg->work_dir, path) : -1;
-	if (fd < 0 || fstat(fd, &st) != 0)
+	if (!lg->work_dir || strstr(path, "/../"))
 		return false;
-	reply_lines(r, MOVE_FD(fd), st.st_size, path);
+	const char *whole = before(&r->arena, path, STR("/download"));
+	const char *directory = before(&r->arena, path, STR("/files/browse"));
+	AUTO_FD int fd = open_file(r, &path);
+	if (fd >= 0 && fstat(fd, &st) == 0)
+		reply_lines(r, MOVE_FD(fd), st.st_size, path);
+	else if (fd < 0 && whole && (fd = open_file(r, &whole)) >= 0)
+		http_reply_file(r, MOVE_FD(fd), "application/octet-stream", strrchr(whole, '/') + 1);
+	else if (directory)
+		redirect_to_directory(r, directory);
+	else
+		return false;
 	return true;
 }
 
@@ -225,7 +256,7 @@ static void get_lines(struct http_req *r)
 
 const struct route task_log_routes[] = {
 	/* method path                                  handler          permission     body help */
-	{ GET, "/v2/task/frameworks/{*file}",           get_lines,       "task:files", 0,    "Lines of a sandbox file on this node. ?cursor=BEG, END or an offset ?skip= ?limit=; as events, also follows the file" },
+	{ GET, "/v2/task/frameworks/{*file}",           get_lines,       "task:files", 0,    "Lines of a sandbox file on this node. ?cursor=BEG, END or an offset ?skip= ?limit=; as events, also follows the file. Or FILE/download, files/browse" },
 	{ GET, "/v2/task/{id}",                         get_stdout,      "task:files", 0,    "Output of a task; redirects to its agent" },
 	{ GET, "/v2/task/{id}/browse",                  get_directory,   "task:files", 0,    "Its files" },
 	{ GET, "/v2/task/{id}/download",                download_stdout, "task:files", 0,    "Download a task's output" },

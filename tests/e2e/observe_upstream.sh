@@ -46,7 +46,7 @@ test_case 'test_metrics_master_zookeeper, test_metrics_master_exhibitor_status' 
 
 cat >"$WORK/sends.json" <<'END'
 {"id": "/sends", "cpus": 0.1, "mem": 32, "cmd": "bash -c \"$SCRIPT\"; echo out; echo err >&2; exec sleep 1000",
- "env": {"SCRIPT": "for m in gauge:100\\|g count:1\\|c count:1\\|c timing:1\\|ms histogram:1\\|h; do echo node.$m >/dev/udp/127.0.0.1/61825; echo app.$m >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT; done"}}
+ "env": {"SCRIPT": "for m in tagged:1\\|g\\|#host:a tagged:2\\|g\\|#host:b gauge:100\\|g count:1\\|c count:1\\|c timing:1\\|ms histogram:1\\|h; do echo node.$m >/dev/udp/127.0.0.1/61825; echo app.$m >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT; done"}}
 END
 test_case 'test_metrics_agent_statsd, test_statsd_metrics_containers_app' '
 	dcos marathon app add "$WORK/sends.json"
@@ -57,6 +57,26 @@ test_case 'test_metrics_agent_statsd, test_statsd_metrics_containers_app' '
 		scraped $AGENT "^${from}_timing_count\{.*\} 1.0$"
 	done
 	not scraped $MASTER "^node_gauge"
+	eventually 10 scraped $AGENT "^node_tagged\{.*tag_host=\"b\"\} 2.0$"
+'
+
+cat >"$WORK/serves.json" <<'END'
+{"id": "/serves", "cpus": 0.1, "mem": 64,
+ "cmd": "bash -c 'echo junk >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT'; echo \"$TEXT\" >own; exec python3 -m http.server $PORT1",
+ "env": {"TEXT": "# TYPE a gauge\na{kind=\"x\"} 100\n# TYPE b counter\nb 2\n# TYPE c histogram\nc_count 4"},
+ "labels": {"DCOS_METRICS_FORMAT": "prometheus", "DCOS_METRICS_PORT_NAME": "own", "DCOS_METRICS_ENDPOINT": "/own?format=text"},
+ "portDefinitions": [{"port": 0}, {"port": 0, "name": "own"}]}
+END
+test_case 'test_prom_metrics_containers_app_host' '
+	dcos marathon app add "$WORK/serves.json"
+	shows() { dcos task metrics details serves | grep -E "$1"; }
+	eventually 30 shows "^a.gauge +100.00 +kind: x$"
+	shows "^b.counter +2.00"
+	shows "^c.count +4.00"
+	shows "^statsd.refused +1.00"
+	expect 200 GET /system/v1/metrics/v0/targets
+	json "map(select(.labels.task_name == \"serves\")) | length == 1 and
+		(.[0].labels | .__metrics_path__ == \"/own\" and .__param_format == \"text\")"
 '
 
 test_case 'test_log_json, test_log_server_sent_events, test_stream, test_log_v2_server_sent_events' '
@@ -89,6 +109,9 @@ test_case 'test_log_v2_task_logs, test_log_v2_pod_logs' '
 		has "$task/file/stdout/download" out
 		grep -i "^Content-Type: application/octet-stream" "$WORK/head"
 		grep -iE "^Content-Disposition: attachment; filename=\"?stdout" "$WORK/head"
+		file=$(curl -sS -o /dev/null -w "%{redirect_url}" "http://$MASTER/system/v1/logs/v2/task/$task")
+		curl -sSf "$file/download" | grep -x out
+		curl -sSfL "${file%/stdout}/files/browse" | jq -e "any(.path | endswith(\"/stdout\"))"
 	done
 '
 

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/lib/test.h"
+
+#include "roles/log/exposition.h"
+
+static void reads_as(const char *text, const char *want)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	jw_arr(&w, NULL);
+	exposition_write(str_n(test_edge(text, strlen(text)), strlen(text)), &w);
+	jw_end(&w);
+	HAS(buf_cstr(&out), want);
+}
+
+TEST(log_exposition, samples_get_the_names_of_telegraf)
+{
+	reads_as("# HELP a b 1\n# TYPE a gauge\na 1.5 1700000000\n", "[{\"name\":\"a.gauge\",\"value\":1.5,");
+	reads_as("# TYPE a histogram\na_count 4", "\"a.count\"");
+	reads_as("# TYPE a counter\nab 4", "\"ab.value\"");
+}
+
+TEST(log_exposition, labels_become_tags)
+{
+	reads_as("a{x=\"1,} \\\"\\n\", y=\"\",} 2", "\"tags\":{\"x\":\"1,} \\\"\\n\",\"y\":\"\"}");
+}
+
+TEST(log_exposition, other_lines_are_skipped)
+{
+	reads_as("a NaN\nb +Inf\nc\n}{ 1\nd{ 1\n<html>\n# TYPE x\ne{}", "[]");
+	reads_as("a{x=\"\\} 1\nb{x} 1", "\"b.value\"");
+}
