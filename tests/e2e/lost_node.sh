@@ -45,7 +45,8 @@ test_case 'a lost machine shows within 5 seconds, and its addresses go' '
 	eventually 5 reported
 	kill "$listener"
 	dcos marathon app list
-	dcos task --all --json sise | jq -e "any(.[]; .state == \"TASK_UNREACHABLE\")"
+	dcos task --json sise | jq -e "any(.[]; .state == \"TASK_UNREACHABLE\")"
+	dcos task patient | grep "$(cat "$WORK/lost.ip") .* U "
 	dcos explain sise >"$WORK/why"
 	grep UNREACHABLE "$WORK/why"
 	dcos node list >"$WORK/nodes"

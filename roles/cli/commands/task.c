@@ -41,11 +41,30 @@ static void only_of_agent(struct tasks *t, const char *agent_id)
 	t->count = n;
 }
 
+/*
+ * Loads the tasks in progress, and the unreachable ones of agents that are listed as lost. The
+ * master keeps such tasks for weeks after it has removed the agent; only --all shows them then.
+ */
+static int load_with_lost(struct cli *c, const char *filter, struct tasks *t, struct err *e)
+{
+	size_t n = 0;
+	c->flags.all = true;
+	int rc = cli_tasks_load(c, filter, t, e);
+	for (size_t i = 0; i < t->count; i++) {
+		const struct task_ref *r = &t->rows[i];
+		if (!r->completed && (r->agent || !cstr_eq(json_str(r->task, "state", ""), "TASK_UNREACHABLE")))
+			t->rows[n++] = *r;
+	}
+	t->count = n;
+	return rc;
+}
+
 static int list(struct cli *c, bool more, struct err *e)
 {
 	AUTO_TASKS struct tasks t = { 0 };
 	const char *filter = c->argc == 1 ? c->args[0] : NULL;
-	int rc = cli_tasks_load(c, filter, &t, e);
+	bool chosen = c->flags.all || c->flags.completed;
+	int rc = chosen ? cli_tasks_load(c, filter, &t, e) : load_with_lost(c, filter, &t, e);
 	if (rc != 0)
 		return rc;
 	if (t.count == 0 && filter && !c->flags.json)
