@@ -7,9 +7,9 @@
  *   OPERATION_APPLY -> resources in memory, directories of new volumes -> row on disk -> files of destroyed volumes removed
  *                   -> OPERATION_UPDATE, repeated until OPERATION_ACK
  *
- * A task that follows an operation need not wait for it: the task's row is written later, and
- * nothing runs before that row is on disk. Tasks wait only for the removal of destroyed volumes
- * (operations_settled), so that recovery cannot mistake new files for old ones.
+ * A task that follows an operation need not wait for it: the task's row is in the same commit or a
+ * later one, and nothing runs before that row is on disk. Tasks wait only for the removal of
+ * destroyed volumes (operations_settled), so that recovery cannot mistake new files for old ones.
  */
 #include "roles/agent/operations.h"
 
@@ -19,6 +19,7 @@
 
 #define RESEND_MIN_US (10 * SEC)             /* same as for task status updates */
 #define RESEND_MAX_US (10 * MINUTE)
+#define UNSAVED UINT64_MAX                   /* a seq: not in any write yet */
 
 struct agent_operation {
 	struct list link;
@@ -40,6 +41,7 @@ struct operations {
 	size_t waiting_count;
 	uint64_t on_disk;
 	uint64_t settled_seq;                /* first write after the last removal */
+	struct loop_defer save;              /* one write for all changes of a loop iteration */
 	struct loop_timer resend;
 	int64_t resend_us;
 	void (*settled)(struct agent *a);
@@ -84,7 +86,7 @@ static mesos_v1_Operation *waiting(struct arena *arena, const struct operations 
 
 static void on_saved(void *arg, uint64_t seq);
 
-static uint64_t save(struct operations *ops)
+static uint64_t write_row(struct operations *ops)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	AUTO_BUF struct buf out = BUF_INIT;
@@ -104,6 +106,24 @@ static uint64_t save(struct operations *ops)
 		return checkpoint_write(ops->agent->checkpoint, &checkpoint_resources_table, "resources", NULL, on_saved, ops);
 	return checkpoint_write(ops->agent->checkpoint, &checkpoint_resources_table, "resources", &out, on_saved, ops);
 }
+
+static uint64_t save(struct operations *ops)
+{
+	uint64_t seq = write_row(ops);
+	loop_defer_cancel(&ops->save);
+	list_each(&ops->waiting, it) {
+		struct agent_operation *op = list_entry(it, struct agent_operation, link);
+		op->seq = MIN(op->seq, seq);
+	}
+	list_each(&ops->removing, it) {
+		struct volume_removal *r = list_entry(it, struct volume_removal, link);
+		r->seq = MIN(r->seq, seq);
+	}
+	return seq;
+}
+
+static void on_save(struct loop_defer *d) { (void)save(container_of(d, struct operations, save)); }
+static void save_soon(struct operations *ops) { loop_defer(ops->agent->node.loop, &ops->save, on_save); }
 
 /* ---- reporting to the master ---- */
 
@@ -229,6 +249,7 @@ static struct volume_removal *removal_new(struct operations *ops, const mesos_v1
 	struct volume_removal *r = xcalloc(1, sizeof(*r));
 	struct err e;
 	r->volume = (struct buf)BUF_INIT;
+	r->seq = UNSAVED;
 	int rc = pb_write(mesos_v1_Resource_fields, volume, &r->volume, &e);
 	assert(rc == 0);
 	list_push(&ops->removing, &r->link);
@@ -313,12 +334,8 @@ static void keep(struct operations *ops, mesos_v1_Operation *info, int rc, const
 	info->latest_status = &status;
 	info->statuses = &status;
 	info->statuses_count = 1;
-	struct agent_operation *op = operation_new(ops, info);
-	op->seq = save(ops);
-	list_each(&ops->removing, it) {
-		struct volume_removal *r = list_entry(it, struct volume_removal, link);
-		r->seq = r->seq ? r->seq : op->seq;
-	}
+	operation_new(ops, info)->seq = UNSAVED;
+	save_soon(ops);
 }
 
 void operations_on_apply(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload)
@@ -355,7 +372,7 @@ void operations_on_ack(struct rpc_peer *p, struct rpc_req *req UNUSED, struct st
 	assert(a->operations->waiting_count > 0);
 	operation_free(op);
 	a->operations->waiting_count--;
-	(void)save(a->operations);
+	save_soon(a->operations);
 	if (list_empty(&a->operations->waiting))
 		loop_timer_stop(&a->operations->resend);
 }
