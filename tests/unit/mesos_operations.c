@@ -442,11 +442,11 @@ TEST(mesos_operations, an_operator_hears_when_the_agent_could_not)
 	world_fini(&w);
 }
 
-/* 400 reservations of 1 MB, each with a label of its own. */
-static char *many(struct arena *a, int from)
+/* Reservations of 1 MB, each with a label of its own. */
+static char *many(struct arena *a, int from, int count)
 {
 	AUTO_BUF struct buf rows = BUF_INIT;
-	for (int i = 0; i < 400; i++)
+	for (int i = 0; i < count; i++)
 		buf_printf(&rows, "%s" R("mem", 1, ",\"role\":\"eng\",\"reservation\":{\"labels\":{\"labels\":[{\"key\":\"n%d\"}]}}"), i > 0 ? "," : "",
 			   from + i);
 	return arena_printf(a, OP("RESERVE", "reserve", "\"resources\":[%s]"), buf_cstr(&rows));
@@ -460,12 +460,20 @@ TEST(mesos_operations, an_agent_has_no_more_separate_resources_than_it_can_name)
 	struct err e;
 	begin(&w, "");
 	for (int i = 0; i < 2; i++) {
-		EQ_INT(operate(&w, many(&w.arena, 400 * i), &x, &e), 0);
+		EQ_INT(operate(&w, many(&w.arena, 400 * i, 400), &x, &e), 0);
 		finished(&w);
 		world_sent(&w, dcos_Method_OPERATION_ACK);
 	}
-	EQ_INT(operate(&w, many(&w.arena, 800), &x, &e), E_INVALID);
+	EQ_INT(operate(&w, many(&w.arena, 800, 400), &x, &e), E_INVALID);
 	EQ_STR(e.text, "Agent m-S0 would have more than 1024 separate resources");
+	int next = 800;                  /* nearly fill it, then add one at a time */
+	for (int count = 216; next < 1030; next += count, count = 1) {
+		if (operate(&w, many(&w.arena, next, count), &x, &e) != 0)
+			break;
+		finished(&w);
+		world_sent(&w, dcos_Method_OPERATION_ACK);
+	}
+	TRUE(next > 1016);
 	TRUE(resource_set_rows(allocator_agent_total(w.m.alloc,
 						     w.conn.agent->slot)) <= LIMIT_RESOURCE_ROWS);
 	world_fini(&w);

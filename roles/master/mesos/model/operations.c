@@ -440,12 +440,29 @@ static void rescind_for(struct model *m, struct agent *a, const struct resource_
 	}
 }
 
+/* Counts the rows that disappear when `from` is taken. A row that is only reduced stays. */
+static size_t rows_used_up(const struct resource_set *total, const struct resource_set *from)
+{
+	size_t rows = 0;
+	for (size_t i = 0; i < total->count; i++) {
+		const struct resource_set one = { &total->v[i], 1 };
+		rows += resource_set_contains(from, &one) ? resource_set_rows(&one) : 0;
+	}
+	return rows;
+}
+
 int operations_room(const struct model *m, const struct agent *a, const struct conversion *c, struct err *e)
 {
-	size_t rows = resource_set_rows(allocator_agent_total(m->alloc, a->slot)) +
-		      resource_set_rows(&c->to) -
-		      MIN(resource_set_rows(&c->from), resource_set_rows(&c->to));
-	if (resource_set_rows(&c->to) <= resource_set_rows(&c->from) || rows <= LIMIT_RESOURCE_ROWS)
+	const struct resource_set *total = allocator_agent_total(m->alloc, a->slot);
+	size_t added = 0, rows = resource_set_rows(total);
+	for (size_t i = 0; i < c->to.count; i++) {
+		const struct resource_set one = { &c->to.v[i], 1 };
+		added += one.v->kind && !resource_set_contains(total, &one) ? resource_set_rows(&one) : 0;
+	}
+	if (rows + added <= LIMIT_RESOURCE_ROWS)
+		return 0;
+	size_t gone = rows_used_up(total, &c->from);
+	if (added <= gone || rows + added - gone <= LIMIT_RESOURCE_ROWS)
 		return 0;
 	return err_set(e, E_INVALID, "Agent %s would have more than %d separate resources", a->id, LIMIT_RESOURCE_ROWS);
 }
