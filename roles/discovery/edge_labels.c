@@ -16,6 +16,7 @@
 
 #define PREFIX "HAPROXY_"
 #define PORT_INDEX_MAX 255            /* highest port index; later ports are ignored */
+#define LIMIT_EDGE_PORT_ROUTES 10000  /* virtual hosts times paths of one port */
 
 struct edge_task {
 	const char *key;
@@ -52,6 +53,7 @@ void edge_table_fini(struct edge_table *t)
 {
 	map_fini(&t->apps);
 	map_fini(&t->by_host);
+	map_fini(&t->first_warning);
 	arena_fini(&t->arena);
 }
 
@@ -433,6 +435,11 @@ static struct edge_service *make_service(struct edge_table *t, const struct edge
 		warn(t, app, "label " PREFIX "%u_VHOST needs mode http, and " PREFIX "%u_MODE says tcp", s->index, s->index);
 		s->host_count = 0;
 	}
+	if (s->host_count * s->path_count > LIMIT_EDGE_PORT_ROUTES) {
+		warn(t, app, "labels " PREFIX "%u_VHOST and " PREFIX "%u_PATH are ignored: they make more "
+		     "than %d pairs; list fewer", s->index, s->index, LIMIT_EDGE_PORT_ROUTES);
+		s->host_count = 0;
+	}
 	if (s->host_count > 0 && s->hosts[0][0] != '*')
 		s->rules.host = s->hosts[0];
 	s->name = service_name(&t->arena, app, s);
@@ -670,6 +677,9 @@ void edge_table_finish(struct edge_table *t)
 	SORT_LIST(&t->arena, struct edge_route, t->routes, t->route_count, route_order);
 	SORT_LIST(&t->arena, struct edge_warning, t->warnings, t->warning_count, warning_order);
 	index_routes(t);
+	for (struct edge_warning *w = t->warnings; w; w = w->next)
+		if (!map_find_c(&t->first_warning, w->app))
+			(void)map_put_c(&t->first_warning, w->app, w);
 	t->options = (struct edge_options){ 0 };
 }
 
@@ -677,10 +687,8 @@ void edge_table_finish(struct edge_table *t)
 
 const struct edge_warning *edge_table_warning(const struct edge_table *t, const char *app, const struct edge_warning *at)
 {
-	const struct edge_warning *w = at ? at->next : t->warnings;
-	while (w && strcmp(w->app, app) != 0)
-		w = w->next;
-	return w;
+	const struct edge_warning *w = at ? at->next : map_find_c(&t->first_warning, app);
+	return w && strcmp(w->app, app) == 0 ? w : NULL;
 }
 
 static bool path_fits(const struct edge_route *r, struct str path)

@@ -91,6 +91,7 @@ struct edge_table {
 	struct edge_service *services; /* sorted by (app, index) */
 	struct edge_route *routes;     /* by (weight, path length, app), descending */
 	struct edge_warning *warnings; /* sorted by (app, text) */
+	struct map first_warning;      /* by app */
 	size_t service_count, route_count, warning_count;
 };
 

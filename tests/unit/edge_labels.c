@@ -481,3 +481,23 @@ TEST(edge_labels, a_suspect_node_gets_connections_only_if_there_is_no_other)
 	TRUE(table.services->backends->up);
 	edge_table_fini(&table);
 }
+
+TEST(edge_labels, hosts_times_paths_have_a_limit)
+{
+	AUTO_BUF struct buf hosts = BUF_INIT;
+	AUTO_BUF struct buf paths = BUF_INIT;
+	for (int i = 0; i < 100; i++) {
+		buf_printf(&hosts, "%sh%d.example", i > 0 ? "," : "", i);
+		buf_printf(&paths, "/p%d/ ", i);
+	}
+	begin("*");
+	APP("/a", 1, 10000, L("0_VHOST", buf_cstr(&hosts)), L("0_PATH", buf_cstr(&paths)));
+	buf_puts(&paths, "/more");
+	APP("/b", 2, 10001, L("0_VHOST", buf_cstr(&hosts)), L("0_PATH", buf_cstr(&paths)));
+	edge_table_finish(&table);
+	EQ_STR(routed("h99.example", "/p99/"), "a_10000");
+	EQ_STR(routed("h99.example", "/more"), "nobody");
+	TRUE(edge_table_warning(&table, "/a", NULL) == NULL);
+	HAS(edge_table_warning(&table, "/b", NULL)->text, "more than 10000 pairs");
+	edge_table_fini(&table);
+}
