@@ -118,6 +118,21 @@ test_case 'exec: a further program in it, with its environment, input, a termina
 	echo typed | run -i "read x; echo got \$x" | grep -qx "got typed"
 '
 
+test_case 'as with Docker: TERM, /.dockerenv, an --env-file from Windows, top and stats; prune keeps what containers need' '
+	run -t "echo \$TERM" | grep "^xterm"
+	printf "\357\273\277A=1\r\nB=2\r\n" >"$WORK/variables"
+	[ "$(run --env-file "$WORK/variables" "test -e /.dockerenv && echo \$A,\$B,")" = 1,2, ]
+	c run -d --name kept example/saved:1 sleep 3000
+	eventually 10 eval "c top kept | grep \"sleep 3000\""
+	c stats --no-stream kept | grep kept
+	c kill kept
+	c wait kept
+	dcos-node image prune -a -f
+	not dcos-node image rm example/saved:1
+	c start kept
+	c rm -f kept
+'
+
 serves() { curl -sS -m 2 "http://127.0.0.1:$1/greeting" | grep -qx "$2"; }
 export -f serves
 # shellcheck disable=SC2034           # the script below uses it
