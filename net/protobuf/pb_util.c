@@ -11,6 +11,10 @@
 
 #include "net/limits.h"
 
+/* Empty fields cost time but hardly any memory, so the arena's limit also bounds their number. */
+#define FIELD_BYTES 32
+#define FIELDS_MIN 1000000
+
 _Thread_local struct arena *pb_arena;
 
 struct pb_block {
@@ -41,9 +45,10 @@ void arena_pb_free(void *p) { (void)p; }
 
 /*
  * Whether the message is nested at most `depth` levels. Each level takes at least two bytes, so
- * short messages need no check. Malformed input is left for pb_decode to report.
+ * short messages need no check. Malformed input is left for pb_decode to report. Also false when
+ * *fields_left reaches 0.
  */
-static bool depth_within(pb_istream_t *s, const pb_msgdesc_t *desc, int depth)
+static bool depth_within(pb_istream_t *s, const pb_msgdesc_t *desc, int depth, size_t *fields_left)
 {
 	pb_field_iter_t it;
 	pb_wire_type_t wire;
@@ -56,6 +61,8 @@ static bool depth_within(pb_istream_t *s, const pb_msgdesc_t *desc, int depth)
 	(void)pb_field_iter_begin(&it, desc, NULL);
 	while (pb_decode_tag(s, &wire, &tag, &eof)) {
 		pb_istream_t sub;
+		if (--*fields_left == 0)
+			return false;
 		bool nested = wire == PB_WT_STRING && pb_field_iter_find(&it, tag) && PB_LTYPE_IS_SUBMSG(it.type);
 		if (!nested) {
 			if (!pb_skip_field(s, wire))
@@ -64,7 +71,7 @@ static bool depth_within(pb_istream_t *s, const pb_msgdesc_t *desc, int depth)
 		}
 		if (!pb_make_string_substream(s, &sub))
 			return true;
-		if (!depth_within(&sub, it.submsg_desc, depth - 1))
+		if (!depth_within(&sub, it.submsg_desc, depth - 1, fields_left))
 			return false;
 		if (!pb_close_string_substream(s, &sub))
 			return true;
@@ -88,7 +95,11 @@ int pb_read(struct arena *a, const pb_msgdesc_t *desc, struct str bytes, void *o
 {
 	pb_istream_t walk = pb_istream_from_buffer((const pb_byte_t *)bytes.p, bytes.len);
 	pb_istream_t s = walk;
-	if (!depth_within(&walk, desc, LIMIT_PB_DEPTH))
+	size_t fields = MAX(a->max / FIELD_BYTES, (size_t)FIELDS_MIN), left = fields;
+	bool within = depth_within(&walk, desc, LIMIT_PB_DEPTH, &left);
+	if (left == 0)
+		return err_set(e, E_TOOBIG, "protobuf message has more than %zu fields; split it", fields);
+	if (!within)
 		return err_set(e, E_TOOBIG, "protobuf message is nested more than %d levels deep", LIMIT_PB_DEPTH);
 	struct arena *outer = pb_arena;
 	pb_arena = a;

@@ -2,7 +2,7 @@
 /* Bodies of Mesos' v1 calls, see v1_call.h. Content types are read leniently: parameters and case do not matter. */
 #include "roles/mesos/v1_call.h"
 
-#include "net/json.h"
+#include "net/json_request.h"
 #include "net/protobuf/pb_util.h"
 
 bool v1_media_is(struct str header, const char *type)
@@ -15,7 +15,7 @@ static bool read_json(struct http_req *r, struct v1_message type, void *out)
 {
 	AUTO_JSON yyjson_doc *doc = NULL;
 	struct err e = { 0 };
-	if (json_parse(r->body.p, r->body.len, &doc, &e) != 0)
+	if (json_parse_request(r->body, &doc, &e) != 0)
 		http_reply_text(r, 400, "Failed to parse body into JSON: %s", e.text);
 	else if (pb_json_read(&r->arena, type.json, yyjson_doc_get_root(doc), out, &e) != 0)
 		http_reply_text(r, 400, "Failed to convert JSON into Call protobuf: %s", e.text);
@@ -24,7 +24,7 @@ static bool read_json(struct http_req *r, struct v1_message type, void *out)
 	return false;
 }
 
-bool v1_read(struct http_req *r, struct v1_message type, void *out)
+static bool read_body(struct http_req *r, struct v1_message type, void *out)
 {
 	struct str media = http_req_header(r, "Content-Type");
 	struct err e = { 0 };
@@ -43,6 +43,16 @@ bool v1_read(struct http_req *r, struct v1_message type, void *out)
 		return false;
 	}
 	return true;
+}
+
+bool v1_read(struct http_req *r, struct v1_message type, void *out)
+{
+	size_t max = r->arena.max;
+	r->arena.max = r->arena.used + LIMIT_CALL_DECODED_BYTES;
+	bool ok = read_body(r, type, out);
+	if (ok)                          /* else the reply has ended the request */
+		r->arena.max = max;
+	return ok;
 }
 
 bool v1_accept(struct http_req *r, bool *out_json)

@@ -22,3 +22,60 @@ test_case 'an app with thousands of ports does not silence DNS' '
 	eventually 30 named next
 	[ ! -e "$WORK/silent" ]
 '
+
+M=/service/marathon/v2
+apps() {                                     # COUNT FILTER: apps a0, a1 …; FILTER adds members and knows $i
+	jq -nc "[range($1) as \$i | {id: \"a\(\$i)\", cmd: \"true\", instances: 0, portDefinitions: []} | $2]"
+}
+deployed() { expect 200 GET $M/deployments && json "length == 0"; }
+
+test_case 'requests over a limit on counts are refused with the limit' '
+	refused() { expect "$1" "$2" "$3" "@$WORK/request"; grep "$4" "$WORK/body"; }
+	jq -nc "{apps: [range(20001) | {}]}" >"$WORK/request"
+	refused 413 PUT $M/groups/many "the limit is 20000"
+	jq -nc "[range(20001) | {}]" >"$WORK/request"
+	refused 413 PUT $M/apps "the limit is 20000"
+	python3 -c "print([0] * 1500000)" >"$WORK/request"
+	refused 413 PUT $M/apps "more than 1500000 JSON values"
+	refused 400 POST /mesos/api/v1/scheduler "more than 1500000 JSON values"
+	jq -nc "{type: \"ACCEPT\", accept: {operations: [range(700000) | {}]}}" >"$WORK/request"
+	refused 400 POST /mesos/api/v1/scheduler "more memory than a request may use"
+	apps 501 . | jq -c "{apps: ., dependencies: [range(500) | \"/d\(.)\"]}" >"$WORK/request"
+	refused 413 PUT $M/groups/many "more than 250000 dependencies"
+	jq -nc "{id: \"/wide-pod\", environment: {A: (\"x\" * 20000)}, containers: [range(256) | {name: \"c\(.)\"}]}" >"$WORK/request"
+	refused 422 POST $M/pods "more than 4 MiB"
+'
+
+test_case 'events of a long chain of dependencies do not repeat the whole plan' '
+	curl -sSN -m 100 -H "Accept: text/event-stream" "http://192.168.65.90$M/events" >"$WORK/events" &
+	eventually 10 grep -q event_stream_attached "$WORK/events"
+	apps 300 ".dependencies = [\"/chain/a\(\$i + 1)\"]" | jq -c "{apps: .}" >"$WORK/request"
+	expect 200 PUT $M/groups/chain "@$WORK/request"
+	eventually 20 grep -q "^data: .*deployment_success.*/chain/a0" "$WORK/events"
+	eventually 10 deployed
+	kill $!
+	sed -n "/chain/s/^data: //p" "$WORK/events" | jq -cs "map(select(.eventType == \"deployment_step_success\"))" >"$WORK/body"
+	json "length == 301 and all(.[]; .plan.steps == [.currentStep]) and .[-1].plan.affectedApps == [\"/chain/a0\"]"
+'
+
+test_case 'a group of many groups loses only what a request leaves out' '
+	tree() { apps 1000 "{id: \"g\(\$i)\", apps: [., .id = \"b\"] | .[:(if \$i == $1 then 1 else 2 end)]}" | jq -c "{groups: .}"; }
+	for without in -1 10; do
+		tree $without >"$WORK/request"
+		expect 200 PUT $M/groups/tree "@$WORK/request"
+		eventually 20 deployed
+	done
+	expect 200 GET "$M/apps?id=/tree/"
+	json ".apps | length == 1999 and all(.[]; .id != \"/tree/g10/b\")"
+'
+
+test_case 'a directory of 20,000 files and a line of 5 MB are read' '
+	jq -n "{id: \"/messy\", cpus: 1, mem: 64,
+		cmd: \"seq 20000 | xargs touch; head -c 5000000 /dev/zero | tr -c x x; echo; echo end; exec sleep 1000\"}" | dcos marathon app add
+	ended() { [ "$(dcos task log --lines=1 messy)" = end ]; }
+	eventually 30 ended
+	dcos task ls --long messy 2>"$WORK/said" | wc -l | grep -x 10000
+	grep "only 10000 are listed" "$WORK/said"
+	dcos log search xxx --task messy >"$WORK/found"
+	grep -c xxx "$WORK/found"
+'

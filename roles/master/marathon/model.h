@@ -152,6 +152,7 @@ struct marathon {
 	struct uuid1 uuid;
 	struct loop_defer step;
 	void (*take_step)(struct loop_defer *d);
+	struct loop_timer step_later;           /* the next step of a large deployment */
 	struct loop_timer end_retry;            /* deployments whose end could not be stored */
 
 	/* session.c */

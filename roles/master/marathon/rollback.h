@@ -11,6 +11,7 @@
 /* Reports that an instance ended by itself, which may fail the deployment that launched it. */
 void rollback_blame(struct app *app, const struct instance *i, const char *why);
 int64_t rollback_deadline_us(const struct app *app);         /* of its deployment; wall clock */
+void rollback_check_deadline(struct app *app);               /* fails its deployment if overdue */
 /* Starts the rollback if it is due. Returns true if the deployment is being rolled back. */
 bool rollback_step(struct marathon *ma, struct deployment *d);
 /* Adds to the change what restores the deployment's apps, except those changed since. */

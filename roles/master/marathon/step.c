@@ -18,6 +18,8 @@
 #include "roles/master/marathon/rollback.h"
 
 #define KILL_RETRY_US (30 * SEC)      /* --kill_retry_timeout */
+#define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */
+#define STEPS_AT_ONCE 100             /* if it has more steps, they are cheap: see events_say.c */
 
 /* Whether the app's action belongs to a later step of its deployment. */
 static bool on_hold(const struct app *app) { return app->deployment && app->deployment_step > app->deployment->step; }
@@ -114,6 +116,7 @@ static void step_app(struct app *app)
 	if (app->spec && app->spec->deadline_us > 0 && app->deployment && !out.done && rollback_deadline_us(app) > unix_us)
 		wake_at(app, rollback_deadline_us(app));
 	app->done = out.done;
+	rollback_check_deadline(app);
 	if (app_fails_until_us(app) > unix_us)      /* so that listeners learn of its recovery */
 		wake_at(app, app_fails_until_us(app));
 	app->waits = out.waits;
@@ -137,78 +140,103 @@ static bool action_done(struct marathon *ma, const struct action *act)
 	return act->kind == ACTION_START || !app || app->done;
 }
 
+/* Returns the index of the first action of the current step. */
+static size_t step_start(const struct deployment *d)
+{
+	return plan_step_start(d->actions, d->action_count, d->step);
+}
+
+static bool in_step(const struct deployment *d, size_t i)
+{
+	return i < d->action_count && d->actions[i].step == d->step;
+}
+
 static bool step_done(struct marathon *ma, const struct deployment *d)
 {
-	for (size_t i = 0; i < d->action_count; i++)
-		if (d->actions[i].step == d->step && !action_done(ma, &d->actions[i]))
+	for (size_t i = step_start(d); in_step(d, i); i++)
+		if (!action_done(ma, &d->actions[i]))
 			return false;
 	return true;
 }
 
-static void touch_apps(struct marathon *ma, const struct deployment *d)
+/* Reconciles the apps that were on hold until the current step. */
+static void begin_step(struct marathon *ma, const struct deployment *d)
 {
-	for (size_t i = 0; i < d->action_count; i++) {
+	for (size_t i = step_start(d); in_step(d, i); i++) {
 		struct app *app = app_find(ma, d->actions[i].app);
 		if (app)
 			app_touch(app);
 	}
 }
 
-/* Unlocks the apps whose last step is done, so that other requests may change them. */
-static void unlock_done(struct marathon *ma, const struct deployment *d)
+/* Unlocks the apps that have no later step, so that other requests may change them. */
+static void end_step(struct marathon *ma, const struct deployment *d)
 {
-	for (size_t i = 0; i < d->action_count; i++) {
+	for (size_t i = step_start(d); in_step(d, i); i++) {
 		struct app *app = app_find(ma, d->actions[i].app);
-		if (!app || app->deployment != d || app->deployment_step >= d->step)
+		if (!app || app->deployment != d || app->deployment_step > d->step)
 			continue;
 		app->deployment = NULL;
 		live_app_changed(app);
+		app_release(app);
 	}
 }
 
-static void step_deployment(struct marathon *ma, struct deployment *d)
+/* Advances by at most one step. Returns whether another step has begun. */
+static bool step_deployment(struct marathon *ma, struct deployment *d)
 {
 	if (rollback_step(ma, d))
-		return;
-	while (d->step < d->step_count) {
+		return false;
+	if (d->step < d->step_count) {
 		if (!d->announced)
 			event_deployment(ma, "deployment_info", d, true);
 		d->announced = true;
 		if (!step_done(ma, d))
-			return;
+			return false;
 		event_deployment(ma, "deployment_step_success", d, true);
+		end_step(ma, d);
 		d->step++;
-		unlock_done(ma, d);
 		d->announced = false;
-		if (d->step < d->step_count) {
-			touch_apps(ma, d);     /* those that were on hold */
-			return;
-		}
+		begin_step(ma, d);
 	}
-	if (!d->ending)
+	if (d->step == d->step_count && !d->ending)
 		change_end_deployment(ma, d);
+	return d->step < d->step_count;
 }
 
 /* ---- entry point ---- */
+
+static void on_later(struct loop_timer *t) { step_soon(container_of(t, struct marathon, step_later)); }
 
 void step_take(struct loop_defer *d)
 {
 	struct marathon *ma = container_of(d, struct marathon, step);
 	struct list *it;
+	bool yield = false;
 	if (!ma->loaded)
 		return;
 	while ((it = list_pop(&ma->dirty)))
 		step_app(list_entry(it, struct app, dirty));
 	for (struct list *at = ma->deployments.next, *next; at != &ma->deployments; at = next) {
+		struct deployment *one = list_entry(at, struct deployment, link);
+		bool pauses = one->action_count > ACTIONS_AT_ONCE &&
+			      (one->step_count <= STEPS_AT_ONCE || one->step % STEPS_AT_ONCE == 0);
 		next = at->next;
-		step_deployment(ma, list_entry(at, struct deployment, link));
+		yield |= step_deployment(ma, one) && pauses;
 	}
-	if (!list_empty(&ma->dirty)) {
+	if (yield) {
+		loop_defer_cancel(&ma->step);
+		loop_timer_start(ma->loop, &ma->step_later, 1, on_later);
+	} else if (!list_empty(&ma->dirty)) {
 		step_soon(ma);
-		return;
+	} else {
+		roles_step(ma);
+		live_deployments_changed(ma);
 	}
-	roles_step(ma);
-	live_deployments_changed(ma);
 }
 
-void step_cancel(struct marathon *ma) { loop_defer_cancel(&ma->step); }
+void step_cancel(struct marathon *ma)
+{
+	loop_defer_cancel(&ma->step);
+	loop_timer_stop(&ma->step_later);
+}

@@ -92,6 +92,8 @@ struct slices {
 	size_t next;
 	const char *state;          /* the group's state at the first pause; NULL: no pause yet */
 };
+/* Replies 413 and returns true if a request has too many definitions. */
+bool api_refuse_count(struct http_req *r, size_t definitions);
 /* Takes ownership of s->change, whose `body` holds the definitions. */
 void api_read_in_slices(struct slices *s);
 

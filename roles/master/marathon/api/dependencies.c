@@ -4,6 +4,8 @@
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/groups.h"
 
+#define LIMIT_CHANGE_DEPENDENCIES 250000      /* planning visits each of them twice */
+
 /* Whether the change would create a dependency cycle, which is written to *out. */
 static bool has_circle(const struct change *c, struct buf *out)
 {
@@ -13,11 +15,54 @@ static bool has_circle(const struct change *c, struct buf *out)
 	return plan_circle(all, count, out);
 }
 
+static size_t inherited_count(const struct change *c, struct arena *a, const char *id)
+{
+	size_t count = 0;
+	for (const char *at = path_parent(a, id); strcmp(at, "/") != 0; at = path_parent(a, at)) {
+		const struct change_group *coming = change_find_group(c, at);
+		const struct group *g = coming ? coming->group : group_find(c->ma, at);
+		count += g ? g->dependency_count : 0;
+	}
+	return count;
+}
+
+/* Estimates the dependencies that the change sets. Those of a group count for each of its apps. */
+static size_t dependency_count(const struct change *c)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	size_t count = 0, of_groups = 0;
+	for (size_t i = 0; i < c->count; i++)
+		if (c->rows[i].after)
+			count += c->rows[i].after->dependency_count + inherited_count(c, &a, c->rows[i].id);
+	for (size_t i = 0; i < c->group_count; i++)
+		of_groups += c->groups[i].group->dependency_count;
+	if (of_groups == 0)
+		return count;
+	map_each(&c->ma->apps, entry)
+		count += inherited_count(c, &a, entry->key);
+	return count;
+}
+
+static bool refuse_too_many(struct change *c)
+{
+	struct http_req *r = c->req;
+	struct err e;
+	if (!r || dependency_count(c) <= LIMIT_CHANGE_DEPENDENCIES)
+		return false;
+	change_free(c);
+	(void)err_set(&e, E_TOOBIG, "these apps have more than %d dependencies, with those of their "
+		      "groups; depend on a group instead of each of its apps", LIMIT_CHANGE_DEPENDENCIES);
+	http_reply_err(r, &e);
+	return true;
+}
+
 bool api_refuse_circle(struct change *c)
 {
 	struct http_req *r = c->req;
 	AUTO_BUF struct buf circle = BUF_INIT;
 	struct faults f = { .arena = r ? &r->arena : NULL };
+	if (refuse_too_many(c))
+		return true;
 	if (!r || !has_circle(c, &circle))
 		return false;
 	change_free(c);

@@ -10,6 +10,7 @@
 #include "roles/mesos/task.h"
 
 #define MESSAGE_BYTES_MAX (64 * KIB)      /* larger messages would displace other events */
+#define FULL_PLAN_STEPS 100
 
 void event_status(struct marathon *ma, const struct instance *i, const mesos_v1_TaskStatus *status)
 {
@@ -205,6 +206,27 @@ void event_health_checks(struct marathon *ma, const struct spec *before, const s
 
 /* ---- deployments and requests ---- */
 
+/*
+ * Each step has two events, and each repeats the plan. So that a long plan does not cost the square
+ * of its length, these events get a plan that has only the current step and its apps.
+ */
+static void out_short_plan(struct jw *w, const struct deployment *d)
+{
+	size_t first = plan_step_start(d->actions, d->action_count, d->step);
+	size_t count = plan_step_start(d->actions, d->action_count, d->step + 1) - first;
+	AUTO_FREE struct action *actions = xcalloc(count + 1, sizeof(*actions));
+	AUTO_FREE struct original *apps = xcalloc(count + 1, sizeof(*apps));
+	for (size_t i = 0; i < count; i++) {
+		actions[i] = d->actions[first + i];
+		actions[i].step = 0;
+		apps[i].id = actions[i].app;
+	}
+	out_plan(w, "plan", &(struct deployment){
+		.id = d->id, .version = d->version, .step_count = 1,
+		.actions = actions, .action_count = count, .originals = apps, .original_count = count,
+	});
+}
+
 void event_deployment(struct marathon *ma, const char *type, const struct deployment *d, bool with_step)
 {
 	struct event ev;
@@ -213,7 +235,10 @@ void event_deployment(struct marathon *ma, const char *type, const struct deploy
 	event_begin(&ev, ma, type);
 	if (!with_step)
 		jw_str(&ev.w, "id", d->id);
-	out_plan(&ev.w, "plan", d);
+	if (with_step && d->step_count > FULL_PLAN_STEPS)
+		out_short_plan(&ev.w, d);
+	else
+		out_plan(&ev.w, "plan", d);
 	if (with_step)
 		plan_write_step(&ev.w, "currentStep", d->actions, d->action_count, d->step);
 	if (!with_step && d->blame)

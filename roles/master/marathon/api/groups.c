@@ -357,6 +357,17 @@ static bool names_services(yyjson_mut_val *body)
 	return any;
 }
 
+/* Counts the apps, pods and groups below a group. */
+static size_t count_definitions(yyjson_mut_val *body)
+{
+	yyjson_mut_val *group;
+	size_t i, n;
+	size_t count = yyjson_mut_arr_size(member(body, "apps")) + yyjson_mut_arr_size(member(body, "pods"));
+	yyjson_mut_arr_foreach(member(body, "groups"), i, n, group)
+		count += 1 + count_definitions(group);
+	return count;
+}
+
 /* Adds the group's own record to the change. If enforceRole is absent, it is unchanged. */
 static void put_itself(struct group_put *p, yyjson_mut_val *body, const char *group)
 {
@@ -413,17 +424,37 @@ static bool is_named(const struct group_put *p, const char *group, struct str id
 	return false;
 }
 
+struct contents { const struct content *in; size_t count; };
+
+/* Returns the part that is within the group. */
+static struct contents contents_within(struct contents all, const char *group)
+{
+	size_t from = 0, to = all.count;
+	while (from < to) {
+		size_t mid = from + (to - from) / 2;
+		if (path_compare(all.in[mid].id, group) < 0)
+			from = mid + 1;
+		else
+			to = mid;
+	}
+	while (to < all.count && path_within(all.in[to].id, group))
+		to++;
+	return (struct contents){ all.in + from, to - from };
+}
+
 /*
  * For each kind (apps, pods, groups) that the body lists, removes those that it omits. Runs after
  * the whole request is read, because a group may list apps and groups at any depth below it.
  */
-static void remove_unnamed(struct group_put *p, yyjson_mut_val *body, const char *group)
+static void remove_unnamed(struct group_put *p, yyjson_mut_val *body, const char *group,
+			   struct contents above)
 {
 	struct arena *a = &p->req->arena;
 	yyjson_mut_val *element;
-	size_t count, k, n;
-	struct content *in = contents_of(p->req, group, &count);
-	for (size_t i = 0; i < count; i++) {
+	size_t k, n;
+	struct contents own = contents_within(above, group);
+	const struct content *in = own.in;
+	for (size_t i = 0; i < own.count; i++) {
 		bool listed = next_group(a, group, in[i].id) ? member(body, "groups") != NULL
 			    : !in[i].app ? false
 			    : spec_is_pod(in[i].app->spec) ? lists_pods(body)
@@ -437,7 +468,7 @@ static void remove_unnamed(struct group_put *p, yyjson_mut_val *body, const char
 			change_remove_group(p->change, path_resolve(a, "/", in[i].id));
 	}
 	yyjson_mut_arr_foreach(member(body, "groups"), k, n, element)
-		remove_unnamed(p, element, path_resolve(a, group, yyjson_mut_get_str(member(element, "id"))));
+		remove_unnamed(p, element, path_resolve(a, group, yyjson_mut_get_str(member(element, "id"))), own);
 }
 
 static void put_group(struct group_put *p, yyjson_mut_val *body, const char *group, int depth)
@@ -511,7 +542,9 @@ static void put_tree(struct group_put *p, yyjson_mut_val *body, const char *grou
 	map_each(&p->named, entry)
 		for (const char *at = entry->key; (at = strchr(at + 1, '/'));)
 			(void)map_put(&p->above, str_n(entry->key, (size_t)(at + 1 - entry->key)), p);
-	remove_unnamed(p, body, group);
+	struct contents all;
+	all.in = contents_of(p->req, group, &all.count);
+	remove_unnamed(p, body, group, all);
 	map_fini(&p->above);
 }
 
@@ -622,7 +655,8 @@ static void put(struct http_req *r, bool at_once)
 	if (!body)
 		return;
 	const char *group = group_meant(r, body);
-	if (!group || refuse_existing(r, group) || !api_matches(r, group_exists(ma, group) ? api_group_tag(r, group) : NULL)) {
+	if (!group || api_refuse_count(r, count_definitions(body)) || refuse_existing(r, group) ||
+	    !api_matches(r, group_exists(ma, group) ? api_group_tag(r, group) : NULL)) {
 		yyjson_mut_doc_free(doc);
 		return;
 	}

@@ -178,6 +178,22 @@ static void set_users(const struct change *c, yyjson_mut_doc *doc, yyjson_mut_va
 			host_use_set_user(doc, one);
 }
 
+/* Each container gets a copy of these members, so a small pod can stand for a huge one. */
+static void check_copies(yyjson_mut_val *pod, struct faults *f)
+{
+	static const char *const shared[] = { "environment", "labels", "secrets", "networks" };
+	size_t bytes = 0, count = yyjson_mut_arr_size(yyjson_mut_obj_get(pod, "containers"));
+	for (size_t i = 0; count > 1 && i < ARRAY_LEN(shared); i++) {
+		size_t len = 0;
+		free(yyjson_mut_val_write(yyjson_mut_obj_get(pod, shared[i]), 0, &len));
+		bytes += len;
+	}
+	if (bytes * count > LIMIT_OP_BYTES)
+		fault_add(f, "/containers", "each gets the pod's environment, labels and secrets, which "
+			  "makes more than %d MiB; give each container only what it needs",
+			  LIMIT_OP_BYTES / (int)MIB);
+}
+
 struct spec *api_pod_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *in, const struct api_group *g)
 {
 	struct http_req *r = c->req;
@@ -187,7 +203,8 @@ struct spec *api_pod_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val 
 	const char *path = path_resolve(&r->arena, g->id, given ? given : "");
 	struct app_roles roles = api_roles(r, g, path);
 	set_users(c, doc, in, path);
-	yyjson_mut_val *pod = pod_read(doc, in, g->id, &roles, &f);
+	check_copies(in, &f);
+	yyjson_mut_val *pod = f.count == 0 ? pod_read(doc, in, g->id, &roles, &f) : NULL;
 	change_warn(c, &f);
 	if (!pod || f.count > 0) {
 		api_faults(r, &f);

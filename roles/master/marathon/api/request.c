@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Shared by all handlers: leader headers, body parsing and error replies. */
+#include "net/json_request.h"
 #include "roles/master/marathon/api/api_int.h"
 
 const char *api_address(const struct marathon *ma, struct arena *a)
@@ -84,10 +85,13 @@ yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc)
 {
 	AUTO_JSON yyjson_doc *doc = NULL;
 	struct err e = { 0 };
-	if (json_parse(r->body.p, r->body.len, &doc, &e) != 0) {
+	int rc = json_parse_request(r->body, &doc, &e);
+	if (rc == E_TOOBIG)
+		http_reply_err(r, &e);
+	else if (rc != 0)
 		reply_bad_json(r, "Invalid JSON", e.text);
+	if (rc != 0)
 		return NULL;
-	}
 	yyjson_val *root = yyjson_doc_get_root(doc);
 	if (!yyjson_is_obj(root) && !yyjson_is_arr(root)) {
 		reply_bad_json(r, "Please specify data in JSON format", "an object or an array is expected");

@@ -88,14 +88,13 @@ void rollback_blame(struct app *app, const struct instance *i, const char *why)
 
 int64_t rollback_deadline_us(const struct app *app) { return app->deployment->unix_us + app->spec->deadline_us; }
 
-static void look_at_deadlines(struct marathon *ma, const struct deployment *d)
+void rollback_check_deadline(struct app *app)
 {
-	for (size_t i = 0; i < d->action_count && !d->blame && !d->for_good; i++) {
-		struct app *app = app_find(ma, d->actions[i].app);
-		if (app && app->deployment == d && app->spec && app->spec->deadline_us > 0 && !app->done && brings_news(app) &&
-		    loop_unix_us(ma->loop) >= rollback_deadline_us(app))
-			blame(app, xasprintf("%s was not deployed within %lld s", app->id, (long long)(app->spec->deadline_us / SEC)));
-	}
+	const struct deployment *d = app->deployment;
+	if (!d || d->blame || d->for_good || d->ending || app->done || !app->spec || app->spec->deadline_us <= 0)
+		return;
+	if (loop_unix_us(app->ma->loop) >= rollback_deadline_us(app) && brings_news(app))
+		blame(app, xasprintf("%s was not deployed within %lld s", app->id, (long long)(app->spec->deadline_us / SEC)));
 }
 
 static void remember(struct marathon *ma, const struct deployment *d)
@@ -126,8 +125,6 @@ static void on_undone(struct change *c, const struct err *e)
 bool rollback_step(struct marathon *ma, struct deployment *d)
 {
 	struct err e = { 0 };
-	if (!d->ending)
-		look_at_deadlines(ma, d);
 	if (!d->blame || d->ending)
 		return false;
 	struct change *c = change_new(ma, NULL);

@@ -5,10 +5,13 @@
  * another request has changed the group by the end, the result is dropped and the request is parsed
  * again without pauses, so it always finishes.
  */
+#include "net/base/time.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/groups.h"
 
-#define SLICE 200       /* definitions per iteration: about 5 ms */
+#define LIMIT_REQUEST_APPS 20000 /* with pods and groups: twice the number of service ports */
+#define SLICE 200               /* definitions per iteration: about 5 ms */
+#define SLICE_US (30 * MSEC)    /* ends an iteration early if they are large */
 
 static const char *state_of(const struct slices *s)
 {
@@ -19,16 +22,30 @@ static const char *state_of(const struct slices *s)
 
 static void go_on(struct change *c) { api_read_in_slices(c->reader); }
 
+bool api_refuse_count(struct http_req *r, size_t definitions)
+{
+	struct err e;
+	if (definitions <= LIMIT_REQUEST_APPS)
+		return false;
+	(void)err_set(&e, E_TOOBIG, "the request has %zu apps, pods and groups, but the limit is %d; "
+		      "split it into several requests", definitions, LIMIT_REQUEST_APPS);
+	http_reply_err(r, &e);
+	return true;
+}
+
 void api_read_in_slices(struct slices *s)
 {
 	struct change *c = s->change;
 	struct http_req *r = c->req;
 	size_t end = s->at_once ? s->count : MIN(s->next + SLICE, s->count);
-	for (; s->next < end; s->next++) {
-		if (!s->read(s, s->next)) {
+	int64_t until_us = s->at_once ? INT64_MAX : time_now_us() + SLICE_US;
+	while (s->next < end) {
+		if (!s->read(s, s->next++)) {
 			change_free(c);
 			return;
 		}
+		if (time_now_us() >= until_us)
+			break;
 	}
 	if (s->next < s->count) {
 		s->state = s->state ? s->state : state_of(s);

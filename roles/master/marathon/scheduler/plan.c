@@ -252,8 +252,7 @@ size_t plan_make(const struct app_change *changes, size_t count, struct action *
 	return n;
 }
 
-/* Binary search; the actions are sorted by step. */
-static size_t first_of_step(const struct action *actions, size_t count, uint32_t step)
+size_t plan_step_start(const struct action *actions, size_t count, uint32_t step)
 {
 	size_t from = 0, to = count;
 	while (from < to) {
@@ -270,7 +269,7 @@ void plan_write_step(struct jw *w, const char *key, const struct action *actions
 {
 	jw_obj(w, key);
 	jw_arr(w, "actions");
-	for (size_t i = first_of_step(actions, count, step); i < count && actions[i].step == step; i++) {
+	for (size_t i = plan_step_start(actions, count, step); i < count && actions[i].step == step; i++) {
 		jw_obj(w, NULL);
 		jw_str(w, "action", action_name(&actions[i]));
 		jw_str(w, actions[i].pod ? "pod" : "app", actions[i].app);

@@ -30,6 +30,8 @@ struct app_change {
  * nothing changes.
  */
 size_t plan_make(const struct app_change *changes, size_t count, struct action *out, uint32_t *out_step_count);
+/* Returns the index of the first action in that step or a later one. Actions are sorted by step. */
+size_t plan_step_start(const struct action *actions, size_t count, uint32_t step);
 /*
  * Writes one step as {"actions":[{"action":…,"app":…}]} ("pod" for a pod), as member `key` or, if
  * that is NULL, as an array element.

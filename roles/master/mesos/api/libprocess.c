@@ -7,6 +7,7 @@
  */
 #include "roles/master/mesos/api/libprocess_int.h"
 #include "roles/master/mesos/model/frameworks.h"
+#include "roles/mesos/v1_call.h"
 
 /* A message being handled. */
 struct post {
@@ -266,7 +267,10 @@ static bool take(struct drivers *ds, const struct libprocess_message *m)
 		return false;
 	}
 	void *msg = arena_alloc(&p.arena, messages[i].size);
-	if (pb_read(&p.arena, messages[i].fields, m->body, msg, &e) == 0)
+	p.arena.max = LIMIT_CALL_DECODED_BYTES;
+	int rc = pb_read(&p.arena, messages[i].fields, m->body, msg, &e);
+	p.arena.max = ARENA_MAX_DEFAULT;
+	if (rc == 0)
 		messages[i].fn(&p, msg);
 	else
 		drop(&p);

@@ -49,10 +49,10 @@ static struct amounts limits_of(struct arena *arena, const mesos_v1_quota_QuotaC
 /* "cpus:1; mem:2", as Mesos prints quantities. */
 static const char *amounts_text(struct arena *arena, const struct amounts *a)
 {
-	const char *out = a->count > 0 ? "" : "{}";
+	AUTO_BUF struct buf out = BUF_INIT;
 	for (size_t i = 0; i < a->count; i++)
-		out = arena_printf(arena, "%s%s%s:%.15g", out, i > 0 ? "; " : "", a->v[i].name, a->v[i].value);
-	return out;
+		buf_printf(&out, "%s%s:%.15g", i > 0 ? "; " : "", a->v[i].name, a->v[i].value);
+	return a->count > 0 ? arena_str(arena, buf_view(&out)) : "{}";
 }
 
 /* "{ cpus: 1, mem: 2 }", as Mesos prints a protobuf map. */
