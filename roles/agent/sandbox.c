@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "roles/agent/container/paths.h"
+#include "roles/agent/container/who.h"
 #include "roles/agent/containers.h"
 
 #define TREE_DEPTH_MAX 512
@@ -32,17 +33,25 @@ static bool usable_name(const char *id)
 }
 
 /*
- * Makes the task's user own the sandbox. Skips users that exist only in the image; a container that
- * runs as root can write anyway.
+ * Makes the task's user own the sandbox, whether it is given by name or by number. Skips names that
+ * exist only in the image; a container that runs as root can write anyway.
  */
 static void give_to_user(struct container *c, int dir_fd, int file_fd)
 {
-	const char *user = c->info->command && c->info->command->user ? c->info->command->user : c->framework->user;
-	struct passwd *pw = user && user[0] ? getpwnam(user) : NULL;
-	if (!pw || geteuid() != 0)
+	const mesos_v1_CommandInfo *command = c->info->command;
+	const char *text = command && command->user ? command->user : c->framework->user;
+	if (!text || !text[0] || geteuid() != 0)
 		return;
-	(void)!fchown(dir_fd, pw->pw_uid, pw->pw_gid);
-	(void)!fchown(file_fd, pw->pw_uid, pw->pw_gid);
+	AUTO_FREE char *user = str_dup(str_head(str_of(text), strcspn(text, ":")));
+	const struct passwd *pw = getpwnam(user);
+	struct err ignored = { 0 };
+	struct who who;
+	if (pw)
+		who = (struct who){ .uid = pw->pw_uid, .gid = pw->pw_gid };
+	else if (who_find(STR(""), STR(""), user, &who, &ignored) != 0)
+		return;
+	(void)!fchown(dir_fd, who.uid, who.gid);
+	(void)!fchown(file_fd, who.uid, who.gid);
 }
 
 int sandbox_make(struct container *c, struct err *e)

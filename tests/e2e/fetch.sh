@@ -112,6 +112,7 @@ tar("device.tgz", ("null", D, ""))
 with zipfile.ZipFile("good.zip", "w") as z: z.writestr("zipped", "from a zip")
 open("lone.gz", "wb").write(gzip.compress(b"from a gz"))
 open("broken.tgz", "wb").write(b"\x1f\x8bno more of it")
+open("crlf", "w").write("#!/bin/sh\r\n")
 open("hello", "w").write("hello\n")
 open("run", "w").write("#!/bin/sh\necho it ran\n")
 END
@@ -159,8 +160,10 @@ test_case 'files, archives and programs are in the sandbox before the task runs'
 		task https "grep hello hello" "[$(uri https://$HOST:8443/hello)]"
 		task tls-1.2-by-rsa "grep hello hello" "[$(uri https://$HOST:8445/hello)]"
 		task nobody "test \$(stat -c %U hello) = nobody && touch hello && test \$(id -un) = nobody" "[$(uri $web/hello)]" "{user: \"nobody\"}"
+		task number "touch hello new && test \$(id -u) = 4321" "[$(uri $web/hello)]" "{user: \"4321\"}"
+		task group "touch hello new" "[$(uri $web/hello)]" "{user: \"nobody:4321\"}"
 	} | launch
-	for id in files login program packed https tls-1.2-by-rsa nobody; do
+	for id in files login program packed https tls-1.2-by-rsa nobody number group; do
 		eventually 30 told $id ".state | test(\"FINISHED|FAILED\")"
 		told $id ".state == \"TASK_FINISHED\""
 	done
@@ -188,7 +191,11 @@ test_case 'what cannot be had or would do harm fails the task, with a sentence' 
 		task broken true "[$(uri $web/broken.tgz)]"
 		for bad in dots link hard device; do task $bad true "[$(uri $web/$bad.tgz)]"; done
 		task unverified true "[$(uri https://$HOST:8444/hello)]"
+		task crlf ./crlf "[$(uri $web/crlf "{executable: true}")]" "{shell: false}"
+		task one-string "sleep 1" "[]" "{shell: false}"
 	} | launch
+	eventually 30 told crlf ".message // \"\" | test(\"exists, but its interpreter does not\")"
+	eventually 30 told one-string ".message // \"\" | test(\"as separate strings\")"
 	fails absent "fetch .http://$HOST:8000/nothing.: the server answered 404 Not Found"
 	fails refused "fetch .http://$HOST:1/x.: .*refused"
 	fails signed ".*refused"
@@ -196,7 +203,7 @@ test_case 'what cannot be had or would do harm fails the task, with a sentence' 
 	fails round ".*it redirects more than 10 times"
 	fails no-file ".*No such file or directory"
 	fails root-only ".*secret.*Permission denied"
-	fails no-user "cannot fetch as user .nobodyatall.: no such user on this host"
+	fails no-user "cannot fetch as user .nobodyatall.: no such user on this host; .* its number"
 	fails device-file ".*/dev/zero. is not a regular file"
 	for bad in broken dots link hard device; do fails $bad ".*$bad.tgz.*"; done
 	fails unverified ".*certificate is not accepted"

@@ -173,6 +173,22 @@ static void env_default(char **env, const char *name, const char *value)
 		env[at] = xasprintf("%s=%s", name, value);
 }
 
+/* Reports why execvp failed. ENOENT is misleading in two frequent cases. */
+static int cannot_run(const char *program, struct err *e)
+{
+	int failure = errno;
+	const char *hint = NULL;
+	if (failure == ENOENT && strchr(program, '/') && access(program, F_OK) == 0)
+		hint = "the file exists, but its interpreter does not: check its #! line and "
+		       "line ends, or the C library that it was built for";
+	else if (failure == ENOENT && strchr(program, ' '))
+		hint = "give the program and each of its arguments as separate strings";
+	errno = failure;
+	if (!hint)
+		return err_sys(e, "run '%s'", program);
+	return err_set(e, E_NOTFOUND, "run '%s': %s (%s)", program, strerror(failure), hint);
+}
+
 /* Executes the command. Sets environ first, so that execvp searches the container's PATH. */
 static int run(char *const *words, size_t word_count, char *const *variables, size_t variable_count, const char *home, bool on_terminal,
 	       struct err *e)
@@ -188,7 +204,7 @@ static int run(char *const *words, size_t word_count, char *const *variables, si
 		env_default(env, "TERM", "xterm");       /* as in Docker; clear, top and less need it */
 	environ = env;
 	(void)execvp(argv[0], argv);
-	return err_sys(e, "run '%s'", argv[0]);
+	return cannot_run(argv[0], e);
 }
 
 /*

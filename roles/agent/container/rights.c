@@ -33,7 +33,9 @@ int rights_limits(const dcos_ContainerRights *r, struct err *e)
 		const dcos_ContainerRlimit *row = &r->rlimits[i];
 		struct rlimit limit = { .rlim_cur = row->soft, .rlim_max = row->hard };
 		if (setrlimit((int)row->resource, &limit) != 0)
-			return err_sys(e, "set resource limit %u to %llu:%llu", row->resource, (unsigned long long)row->soft, (unsigned long long)row->hard);
+			return err_sys(e, "set resource limit %u to %lld:%lld (the task's ulimit; "
+				       "lower it, or raise the agent's own)",
+				       row->resource, (long long)row->soft, (long long)row->hard);
 	}
 	return 0;
 }

@@ -81,7 +81,9 @@ static int become(const struct fetcher *f, const char *user, struct err *e)
 		return 0;
 	AUTO_FREE char *name = str_dup(str_head(str_of(user), strcspn(user, ":")));
 	if (host_user_find(name, &who, &asked, &ignored) != 0)
-		return err_set(e, E_INVALID, "cannot fetch as user '%s': no such user on this host", name);
+		return err_set(e, E_INVALID,
+			       "cannot fetch as user '%s': no such user on this host; "
+			       "for a user of the image, set `user` to its number", name);
 	if (asked && (fchown(f->sandbox, who.uid, who.gid) != 0 || (f->log >= 0 && fchown(f->log, who.uid, who.gid) != 0)))
 		return err_sys(e, "change the owner of the sandbox to user '%s'", name);         /* the agent knows only users in /etc/passwd */
 	if (setgroups(who.group_count, who.groups) != 0 || setgid(who.gid) != 0 || setuid(who.uid) != 0)
