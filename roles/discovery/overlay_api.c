@@ -2,9 +2,10 @@
 #include "roles/discovery/overlay_api.h"
 
 #include <arpa/inet.h>
+#include <net/if.h>
 
+#include "net/linux/netlink.h"
 #include "net/protobuf/pb_util.h"
-#include "proto/cluster.pb.h"
 
 const char *overlay_net_text(struct arena *a, uint32_t ip4, int prefix)
 {
@@ -38,7 +39,16 @@ static const char *net6_text(struct arena *a, const uint8_t ip6[16], int prefix)
 	return arena_printf(a, "%s/%d", inet_ntop(AF_INET6, ip6, ip, sizeof(ip)), prefix);
 }
 
-/* Write the tunnel and state members, and end the network's object. */
+static void put_state(struct jw *w, const struct overlay_node *node, bool six)
+{
+	const char *error = six || !node->row.only_ipv6 ? node->row.error : NULL;
+	jw_obj(w, "state");
+	jw_str(w, "status", error ? "STATUS_FAILED" : node->pending ? "STATUS_CONFIGURING" : "STATUS_OK");
+	if (error || node->pending)
+		jw_str(w, "error", error ? error : node->pending);
+	jw_end(w);
+}
+
 static void put_tunnel(struct jw *w, struct arena *a, uint32_t number, bool six)
 {
 	uint8_t mac[6], ip6[16];
@@ -54,15 +64,11 @@ static void put_tunnel(struct jw *w, struct arena *a, uint32_t number, bool six)
 	jw_str(w, "vtep_mac", arena_printf(a, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]));
 	jw_end(w);
 	jw_end(w);
-	jw_obj(w, "state");
-	jw_str(w, "status", "STATUS_OK");
-	jw_end(w);
-	jw_end(w);
 }
 
-static void put_network(struct jw *w, struct arena *a, const struct overlay_network *n, uint32_t number)
+static void put_network(struct jw *w, struct arena *a, const struct overlay_network *n, const struct overlay_node *node)
 {
-	uint32_t subnet = overlay_subnet(n, number);
+	uint32_t subnet = overlay_subnet(n, node->row.number);
 	jw_obj(w, NULL);
 	overlay_write_info(w, a, "info", n);
 	jw_str(w, "subnet", overlay_net_text(a, subnet, OVERLAY_NODE_PREFIX));
@@ -70,11 +76,14 @@ static void put_network(struct jw *w, struct arena *a, const struct overlay_netw
 	jw_str(w, "name", arena_printf(a, "m-%s", n->name));
 	jw_str(w, "ip", overlay_net_text(a, subnet, OVERLAY_NODE_PREFIX + 1));
 	jw_end(w);
-	put_tunnel(w, a, number, false);
+	put_tunnel(w, a, node->row.number, false);
+	put_state(w, node, false);
+	jw_end(w);
 }
 
-static void put_network6(struct jw *w, struct arena *a, const struct overlay_network *networks, size_t count, uint32_t number)
+static void put_network6(struct jw *w, struct arena *a, const struct overlay_network *networks, size_t count, const struct overlay_node *node)
 {
+	uint32_t number = node->row.number;
 	uint8_t subnet[16];
 	overlay_ip6(number, 0, subnet);
 	jw_obj(w, NULL);
@@ -86,17 +95,19 @@ static void put_network6(struct jw *w, struct arena *a, const struct overlay_net
 	jw_str(w, "ip6", net6_text(a, subnet, OVERLAY6_NODE_PREFIX));
 	jw_end(w);
 	put_tunnel(w, a, number, true);
+	put_state(w, node, true);
+	jw_end(w);
 }
 
-void overlay_write_node(struct jw *w, struct arena *a, const struct overlay_network *networks, size_t count, const char *ip, uint32_t number)
+void overlay_write_node(struct jw *w, struct arena *a, const struct overlay_network *networks, size_t count, const struct overlay_node *node)
 {
 	jw_obj(w, NULL);
-	jw_str(w, "ip", ip);
+	jw_str(w, "ip", node->ip);
 	jw_arr(w, "overlays");
 	for (size_t i = 0; i < count; i++)
-		put_network(w, a, &networks[i], number);
+		put_network(w, a, &networks[i], node);
 	if (overlay_has6(networks, count))
-		put_network6(w, a, networks, count, number);
+		put_network6(w, a, networks, count, node);
 	jw_end(w);
 	jw_end(w);
 }
@@ -107,6 +118,17 @@ static int read_row(struct arena *a, struct kv_txn *txn, struct str key, dcos_Vi
 	struct str value;
 	int rc = view_get(txn, dcos_ViewTable_VIEW_OVERLAY, key, &value, e);
 	return rc == 0 ? pb_read(a, dcos_ViewOverlay_fields, value, out, e) : rc;
+}
+
+/* Return what this node's end of the tunnel still lacks, or NULL. */
+static const char *own_pending(const dcos_ViewOverlay *all, const dcos_ViewOverlay *own)
+{
+	char device[IFNAMSIZ];
+	uint32_t mtu;
+	struct err e;
+	if (nl_link_of_addr(overlay_tunnel_ip(own->number), device, &mtu, &e) != 0)
+		return "this node has no tunnel interface; start or restart its lb";
+	return all->encrypted && !own->public_key ? OVERLAY_NO_KEY : NULL;
 }
 
 int overlay_write_own(struct jw *w, struct arena *a, struct view *view, const char *ip, struct err *e)
@@ -125,6 +147,6 @@ int overlay_write_own(struct jw *w, struct arena *a, struct view *view, const ch
 	if (rc == 0 && own.number >= overlay_room(networks, count))
 		rc = err_set(e, E_NOTFOUND, "the networks have no room for this node");
 	if (rc == 0)
-		overlay_write_node(w, a, networks, count, ip, own.number);
+		overlay_write_node(w, a, networks, count, &(struct overlay_node){ ip, own, own_pending(&all, &own) });
 	return rc;
 }

@@ -3,13 +3,22 @@
 #pragma once
 
 #include "net/json.h"
+#include "proto/cluster.pb.h"
 #include "roles/discovery/overlay.h"
 #include "store/view.h"
+
+#define OVERLAY_NO_KEY "the masters do not have the WireGuard key of this node yet"
 
 const char *overlay_net_text(struct arena *a, uint32_t ip4, int prefix);         /* "9.0.1.0/24" */
 /* Write the info object of "dcos6", if that network exists. */
 void overlay_write_info6(struct jw *w, const char *key, const struct overlay_network *networks, size_t count);
 void overlay_write_info(struct jw *w, struct arena *a, const char *key, const struct overlay_network *n);
-void overlay_write_node(struct jw *w, struct arena *a, const struct overlay_network *networks, size_t count, const char *ip, uint32_t number);
-/* Write the node with this address from the local view. E_NOTFOUND: it has no subnet yet. */
+
+struct overlay_node {
+	const char *ip;
+	dcos_ViewOverlay row;          /* its number, and the error that it has reported */
+	const char *pending;           /* what its setup still waits for; NULL: nothing */
+};
+void overlay_write_node(struct jw *w, struct arena *a, const struct overlay_network *networks, size_t count, const struct overlay_node *node);
+/* Write this node, which has that address. E_NOTFOUND: it has no subnet yet. */
 int overlay_write_own(struct jw *w, struct arena *a, struct view *view, const char *ip, struct err *e);

@@ -17,6 +17,7 @@
 #include <arpa/inet.h>
 #include <net/if.h>
 
+#include "net/base/base64.h"
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/linux/netlink.h"
@@ -38,6 +39,13 @@ struct tunnel_peer {
 	bool due, gone;                      /* a pending change; a pending removal */
 };
 
+/* What the masters are told about this node. Zero-filled, so that it compares as bytes. */
+struct tunnel_state {
+	struct wg_key key;                   /* all zeros: none */
+	bool only_ipv6;
+	char error[sizeof(((struct err *)0)->text)];
+};
+
 struct tunnel {
 	struct node *node;
 	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
@@ -46,12 +54,16 @@ struct tunnel {
 	int64_t number;                      /* this node's number; -1: none yet */
 	uint32_t mtu;                        /* the containers' MTU */
 	bool ready, failed;                  /* tunnel setup has run; it failed */
+	struct err error, error6;            /* why it failed; why it carries no IPv6 */
+	struct err config_error;             /* why the agent has no configuration */
 	bool six;                            /* it carries IPv6 */
-	bool isolated, isolation_failed;     /* networks must be isolated; that failed */
+	bool isolated;                       /* networks must be isolated */
+	struct err isolation_error;
 	bool encrypted;                      /* the cluster requires it */
 	struct tunnel_wg wg;
-	struct wg_key published;             /* our key in the view; all zeros: none */
-	struct tunnel_announce *announce;    /* owned; NULL: no key to announce */
+	struct tunnel_state published;       /* as in the view */
+	struct tunnel_state announced;       /* while `announce` runs */
+	struct tunnel_announce *announce;    /* owned; NULL: nothing to announce */
 	bool stale_peers;                    /* WireGuard may have peers of removed nodes */
 	struct map peers;                    /* address -> struct tunnel_peer; excludes this node */
 	struct loop_timer more, retry, isolate;
@@ -178,15 +190,15 @@ static int make_end(struct tunnel *t, struct err *e)
 }
 
 /* Add the tunnel's IPv6 address. On failure the overlay continues with IPv4 only. */
-static bool make_end6(const struct tunnel *t)
+static bool make_end6(struct tunnel *t)
 {
 	uint8_t ip6[16];
-	struct err e;
+	struct err *e = &t->error6;
 	overlay_tunnel_ip6((uint32_t)t->number, ip6);
-	int rc = t->mtu < OVERLAY6_MTU_MIN ? err_set(&e, E_UNSUPPORTED, "packets of %u bytes are too small", t->mtu)
-					   : nl_addr6_add(OVERLAY_DEVICE, ip6, OVERLAY6_TUNNEL_PREFIX, &e);
+	int rc = t->mtu < OVERLAY6_MTU_MIN ? err_set(e, E_UNSUPPORTED, "packets of %u bytes are too small for IPv6", t->mtu)
+					   : nl_addr6_add(OVERLAY_DEVICE, ip6, OVERLAY6_TUNNEL_PREFIX, e);
 	if (rc != 0)
-		LOG(INFO, "no IPv6 between containers of different nodes", "reason=\"%s\"", e.text);
+		LOG(INFO, "no IPv6 between containers of different nodes", "reason=\"%s\"", e->text);
 	return rc == 0;
 }
 
@@ -346,6 +358,15 @@ static void set_node(struct tunnel *t, const char *ip, uint32_t ip4, const dcos_
 	p->has_key = row && row->public_key && wg_key_parse(str_of(row->public_key), &p->key);
 }
 
+static void set_published(struct tunnel *t, const dcos_ViewOverlay *row)
+{
+	t->published = (struct tunnel_state){ .only_ipv6 = row->only_ipv6 };
+	if (row->public_key)
+		(void)wg_key_parse(str_of(row->public_key), &t->published.key);
+	if (row->error)
+		(void)str_put(t->published.error, sizeof(t->published.error), str_of(row->error));
+}
+
 void tunnel_row(struct tunnel *t, struct str key, struct str value)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -360,8 +381,8 @@ void tunnel_row(struct tunnel *t, struct str key, struct str value)
 	} else if (strcmp(ip, t->node->ip) == 0) {
 		t->ready = t->ready && there && t->number == row.number;
 		t->number = there ? (int64_t)row.number : -1;
-		if (!there || !row.public_key || !wg_key_parse(str_of(row.public_key), &t->published))
-			t->published = (struct wg_key){ 0 };
+		if (there)
+			set_published(t, &row);
 	} else if (inet_pton(AF_INET, ip, &in) == 1 && (!there || row.number < OVERLAY_NODES_MAX)) {
 		set_node(t, ip, ntohl(in.s_addr), there ? &row : NULL);
 	}
@@ -369,56 +390,101 @@ void tunnel_row(struct tunnel *t, struct str key, struct str value)
 
 /* ---- applying changes ---- */
 
-static void open_encrypted(struct tunnel *t);
+static void get_state(const struct tunnel *t, struct tunnel_state *out)
+{
+	const struct err *errors[] = { &t->error, &t->config_error, &t->isolation_error, &t->error6 };
+	*out = (struct tunnel_state){ .key = t->encrypted && !t->failed ? t->wg.public_key : t->published.key };
+	for (size_t i = 0; i < ARRAY_LEN(errors) && !out->error[0]; i++)
+		if (errors[i]->code != 0) {
+			(void)str_put(out->error, sizeof(out->error), str_of(errors[i]->text));
+			out->only_ipv6 = errors[i] == &t->error6;
+		}
+}
+
+/* Announce this node's state for as long as the view shows another. */
+static void announce(struct tunnel *t)
+{
+	AUTO_BUF struct buf key = BUF_INIT;
+	struct tunnel_state now;
+	get_state(t, &now);
+	bool known = t->number < 0 || memcmp(&now, &t->published, sizeof(now)) == 0;
+	if (known || memcmp(&now, &t->announced, sizeof(now)) != 0)
+		tunnel_announce_stop(MOVE(t->announce));
+	if (known || t->announce)
+		return;
+	base64_write(&key, str_n((const char *)now.key.bytes, sizeof(now.key.bytes)));
+	const dcos_OverlayKey m = {
+		.ip = t->node->ip, .public_key = t->encrypted && !t->failed ? (char *)buf_cstr(&key) : NULL,
+		.error = now.error[0] ? now.error : NULL, .has_only_ipv6 = true, .only_ipv6 = now.only_ipv6,
+	};
+	t->announced = now;
+	t->announce = tunnel_announce_start(t->node, &m);
+}
+
+static void isolate(struct tunnel *t);
+
+static void on_isolate(struct loop_timer *timer)
+{
+	struct tunnel *t = container_of(timer, struct tunnel, isolate);
+	isolate(t);
+	if (t->ready)
+		announce(t);
+}
+
+static void isolate(struct tunnel *t)
+{
+	bool wanted = t->isolated && t->network_count > 1;
+	struct err e;
+	bool failed = isolation_set(t->networks, wanted ? t->network_count : 0, &e) != 0 && wanted;
+	if (failed && t->isolation_error.code == 0)
+		LOG(ERROR, "containers of different networks can reach each other", "error=\"%s\"", e.text);
+	t->isolation_error = failed ? e : (struct err){ 0 };
+	if (wanted)
+		loop_timer_start_lazy(t->node->loop, &t->isolate, ISOLATE_US, on_isolate);
+}
+
+static int open_plain(struct tunnel *t, struct err *e)
+{
+	int rc = make_end(t, e);
+	t->six = rc == 0 && make_end6(t);
+	if (rc != 0 && !t->failed)
+		LOG(WARN, "no overlay: containers reach other nodes only through host ports", "error=\"%s\"", e->text);
+	return rc;
+}
+
+static int open_encrypted(struct tunnel *t, struct err *e)
+{
+	const struct tunnel_wg_config c = wg_config(t);
+	int rc = tunnel_wg_open(&t->wg, t->node, &c, e);
+	if (rc == 0)
+		LOG(INFO, "the overlay is encrypted by WireGuard", "interface=%s mtu=%u", OVERLAY_WG_DEVICE, t->mtu);
+	else if (!t->failed)
+		LOG(ERROR, "the overlay cannot be encrypted, so containers do not reach other nodes",
+		    "error=\"%s\"", e->text);
+	return rc;
+}
+
+static void on_retry(struct loop_timer *timer);
+
+static void open_device(struct tunnel *t)
+{
+	struct err e;
+	t->error6 = (struct err){ 0 };
+	t->failed = (t->encrypted ? open_encrypted : open_plain)(t, &e) != 0;
+	t->error = t->failed ? e : (struct err){ 0 };
+	if (t->failed)
+		loop_timer_start_lazy(t->node->loop, &t->retry, RETRY_US, on_retry);
+}
 
 static void on_retry(struct loop_timer *timer)
 {
 	struct tunnel *t = container_of(timer, struct tunnel, retry);
 	if (t->number < 0 || !t->ready)
 		return;                      /* rows have changed: tunnel_settle follows */
-	open_encrypted(t);
-	if (t->failed)
-		return;
-	all_peers_due(t);
-	tunnel_settle(t);
-}
-
-static void isolate(struct loop_timer *timer)
-{
-	struct tunnel *t = container_of(timer, struct tunnel, isolate);
-	bool wanted = t->isolated && t->network_count > 1;
-	struct err e;
-	bool failed = isolation_set(t->networks, wanted ? t->network_count : 0, &e) != 0 && wanted;
-	if (failed && !t->isolation_failed)
-		LOG(ERROR, "containers of different networks can reach each other", "error=\"%s\"", e.text);
-	t->isolation_failed = failed;
-	if (wanted)
-		loop_timer_start_lazy(t->node->loop, timer, ISOLATE_US, isolate);
-}
-
-static void open_plain(struct tunnel *t)
-{
-	struct err e;
-	t->failed = make_end(t, &e) != 0;
-	t->six = !t->failed && make_end6(t);
-	if (t->failed)
-		LOG(WARN, "no overlay: containers reach other nodes only through host ports", "error=\"%s\"", e.text);
-}
-
-static void open_encrypted(struct tunnel *t)
-{
-	const struct tunnel_wg_config c = wg_config(t);
-	struct err e;
-	bool failed_before = t->failed;
-	tunnel_announce_stop(MOVE(t->announce));     /* the key may change */
-	t->failed = tunnel_wg_open(&t->wg, t->node, &c, &e) != 0;
+	open_device(t);
 	if (!t->failed)
-		LOG(INFO, "the overlay is encrypted by WireGuard", "interface=%s mtu=%u", OVERLAY_WG_DEVICE, t->mtu);
-	else if (!failed_before)
-		LOG(ERROR, "the overlay cannot be encrypted, so containers do not reach other nodes",
-		    "error=\"%s\"", e.text);
-	if (t->failed)
-		loop_timer_start_lazy(t->node->loop, &t->retry, RETRY_US, on_retry);
+		all_peers_due(t);
+	tunnel_settle(t);
 }
 
 /*
@@ -427,28 +493,16 @@ static void open_encrypted(struct tunnel *t)
  */
 static void open_end(struct tunnel *t)
 {
-	struct err e;
 	loop_timer_stop(&t->retry);
 	t->ready = true;
 	t->mtu = find_mtu(t);
-	isolate(&t->isolate);
-	if (t->encrypted)
-		open_encrypted(t);
-	else
-		open_plain(t);
+	isolate(t);
+	open_device(t);
 	all_peers_due(t);
-	if (tell_agent(t, &e) != 0)
-		LOG(WARN, "cannot write the overlay configuration for the agent", "error=\"%s\"", e.text);
-}
-
-static void follow_own_key(struct tunnel *t)
-{
-	bool missing = t->encrypted && t->number >= 0 && !t->failed &&
-		       memcmp(&t->published, &t->wg.public_key, sizeof(t->published)) != 0;
-	if (!missing)
-		tunnel_announce_stop(MOVE(t->announce));
-	else if (!t->announce)
-		t->announce = tunnel_announce_start(t->node, &t->wg.public_key);
+	if (tell_agent(t, &t->config_error) == 0)
+		t->config_error.code = 0;
+	else
+		LOG(WARN, "cannot write the overlay configuration for the agent", "error=\"%s\"", t->config_error.text);
 }
 
 void tunnel_settle(struct tunnel *t)
@@ -457,7 +511,7 @@ void tunnel_settle(struct tunnel *t)
 		return;
 	if (t->number >= 0 && !t->ready)
 		open_end(t);
-	follow_own_key(t);
+	announce(t);
 	if ((!t->failed || t->encrypted) && !loop_timer_active(&t->more))
 		loop_timer_start(t->node->loop, &t->more, 0, on_more);
 }

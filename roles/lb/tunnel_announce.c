@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/lb/tunnel_announce.h"
 
-#include "net/base/base64.h"
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
-#include "proto/cluster.pb.h"
 #include "roles/node/identity_files.h"
 
 #define PAUSE_MIN_US (250 * MSEC)
@@ -13,7 +11,7 @@
 
 struct tunnel_announce {
 	struct node node;                    /* a copy: lb loads its own identity only to follow the view */
-	struct buf key;                      /* in base64 */
+	struct buf message;
 	struct rpc_peer *peer;               /* NULL between two attempts */
 	struct rpc_call call;
 	struct loop_timer timer;             /* the attempt's deadline, or the next attempt */
@@ -32,7 +30,7 @@ static void hang_up(struct tunnel_announce *a)
 static void attempt_ended(struct tunnel_announce *a, const struct err *e)
 {
 	if (e->code != 0 && a->pause_us == PAUSE_MAX_US && !a->warned) {
-		LOG(WARN, "the masters do not have this node's WireGuard key yet", "reason=\"%s\"", e->text);
+		LOG(WARN, "the masters do not have this node's WireGuard key or overlay state yet", "reason=\"%s\"", e->text);
 		a->warned = true;
 	}
 	hang_up(a);
@@ -48,12 +46,7 @@ static void on_reply(struct rpc_call *c, struct str reply UNUSED, const struct e
 static void on_opened(struct rpc_peer *p)
 {
 	struct tunnel_announce *a = rpc_peer_arg(p);
-	AUTO_BUF struct buf out = BUF_INIT;
-	const dcos_OverlayKey m = { .ip = a->node.ip, .public_key = (char *)buf_cstr(&a->key) };
-	struct err e;
-	int rc = pb_write(dcos_OverlayKey_fields, &m, &out, &e);
-	assert(rc == 0);                     /* it has no required fields */
-	rpc_call_start(p, &a->call, dcos_Method_OVERLAY_KEY, buf_view(&out), 0, on_reply);
+	rpc_call_start(p, &a->call, dcos_Method_OVERLAY_KEY, buf_view(&a->message), 0, on_reply);
 }
 
 static void on_closed(struct rpc_peer *p, const struct err *e)
@@ -105,12 +98,13 @@ static void attempt(struct loop_timer *t)
 	loop_timer_start(a->node.loop, &a->timer, TIMEOUT_US, on_late);
 }
 
-struct tunnel_announce *tunnel_announce_start(const struct node *n, const struct wg_key *key)
+struct tunnel_announce *tunnel_announce_start(const struct node *n, const dcos_OverlayKey *m)
 {
 	struct tunnel_announce *a = xcalloc(1, sizeof(*a));
-	*a = (struct tunnel_announce){ .node = *n, .key = BUF_INIT, .pause_us = PAUSE_MIN_US };
+	*a = (struct tunnel_announce){ .node = *n, .message = BUF_INIT, .pause_us = PAUSE_MIN_US };
 	a->node.identity = (struct identity){ 0 };
-	base64_write(&a->key, str_n((const char *)key->bytes, sizeof(key->bytes)));
+	int rc = pb_write(dcos_OverlayKey_fields, m, &a->message, NULL);
+	assert(rc == 0);                     /* it has no required fields */
 	loop_timer_start(n->loop, &a->timer, 0, attempt);
 	return a;
 }
@@ -122,6 +116,6 @@ void tunnel_announce_stop(struct tunnel_announce *a)
 	hang_up(a);
 	loop_timer_stop(&a->timer);
 	identity_fini(&a->node.identity);
-	buf_fini(&a->key);
+	buf_fini(&a->message);
 	free(a);
 }

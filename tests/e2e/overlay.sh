@@ -111,3 +111,24 @@ test_case 'subnets stay with their nodes when master and balancer start again' '
 	eventually 20 same
 	eventually 20 client_seen one "$(ip_of two):8000" "$(ip_of one)"
 '
+
+test_case 'a node whose tunnel fails says why, on its agent and on the master, until it works again' '
+	pid_of() { dcos-node status --json --state-dir "$WORK/state" | jq -r ".processes[] | select(.node == \"$1\" and .role == \"$2\") | .pid"; }
+	on_agent() { expect 200 GET http://192.168.65.111:5051/overlay-agent/overlay && json "all(.overlays[].state; $1)"; }
+	on_master() { expect 200 GET http://leader.mesos:5050/overlay-master/state && json "all(.agents[] | select(.ip == \"$1\").overlays[].state; $2)"; }
+	ok=". == {status: \"STATUS_OK\"}" failed=".status == \"STATUS_FAILED\" and (.error | contains(\"vtep1024\"))"
+	on_agent "$ok"
+	in_node a1 ip link del vtep1024
+	on_agent ".status == \"STATUS_CONFIGURING\""
+	in_node a1 ip link add taken type vxlan id 1024 dstport 64000
+	kill -9 "$(pid_of a1 lb)"
+	eventually 20 on_agent "$failed"
+	on_master 192.168.65.111 "$failed"
+	on_master 192.168.65.112 "$ok"
+	kill -9 "$(pid_of m1 master)"                # the next leader is told again
+	eventually 20 on_master 192.168.65.111 "$failed"
+	in_node a1 ip link del taken
+	eventually 20 on_master 192.168.65.111 "$ok"
+	eventually 20 on_agent "$ok"
+	eventually 20 client_seen one "$(ip_of two):8000" "$(ip_of one)"
+'

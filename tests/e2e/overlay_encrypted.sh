@@ -82,6 +82,7 @@ if unshare --net ip link add try0 type wireguard 2>/dev/null; then
 		not has a1 vtep1024
 		eventually 20 in_node m1 curl -sSf -m 3 "http://$two:8000/secret"
 		says a1 encryption "ok: in effect: WireGuard"
+		state "all(.agents[].overlays[].state; .status == \"STATUS_OK\")"
 	'
 	test_case 'only public keys leave a node' '
 		key=$WORK/state/a1/identity/wireguard.key
@@ -114,6 +115,7 @@ else
 		nothing_in_plain
 		in_node a1 ip route get "${two6//[][]/}" | grep "dev dcos-no-wg"
 		eventually 20 eval "! ip route | grep ^9[.]"           # the machine around the cluster is no node
+		eventually 20 state "all(.agents[].overlays[].state; .status == \"STATUS_FAILED\" and (.error | contains(\"no WireGuard\")))"
 		says a1 encryption "required, but this kernel has no WireGuard"
 		grep -r "the overlay cannot be encrypted.*this kernel has no WireGuard.*modprobe wireguard" "$WORK/state/a1" --include "*.log"
 		reaches "$(ip_of one)"

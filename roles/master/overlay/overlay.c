@@ -9,6 +9,7 @@
  *
  * The same table holds whether the overlay is encrypted, so that a master without the flag does not turn that off, and each node's public
  * WireGuard key. A key is dropped when its node leaves the view; the node announces it again when it returns.
+ * Errors that nodes report are only published, not stored: nodes repeat them to a new leader.
  */
 #include "roles/master/overlay/overlay.h"
 
@@ -37,6 +38,11 @@ struct present_node {
 	char name[128];                      /* as in its certificate */
 };
 
+struct node_error {
+	bool only_ipv6;
+	char text[sizeof(((struct err *)0)->text)];
+};
+
 struct overlay {
 	struct master *master;
 	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
@@ -45,6 +51,7 @@ struct overlay {
 	struct map present;                  /* "TABLE/key" of the view -> struct present_node, owned */
 	struct map keys;                     /* address -> stored public key, owned */
 	struct map announced;                /* address -> public key not yet stored, owned */
+	struct map errors;                   /* address -> struct node_error, owned */
 	bool encrypted;                      /* as stored */
 	struct map numbers;                  /* address -> number + 1 */
 	struct map beyond;                   /* addresses whose number no longer fits the networks */
@@ -139,6 +146,24 @@ static void publish(struct overlay *o, struct str key, const dcos_ViewOverlay *r
 	view_put(o->master->node.view, dcos_ViewTable_VIEW_OVERLAY, key, buf_view(&bytes));
 }
 
+/* Return the view's row for a node that has a number. */
+static dcos_ViewOverlay row_of(const struct overlay *o, struct str ip)
+{
+	struct node_error *error = map_find(&o->errors, ip);
+	dcos_ViewOverlay row = {
+		.has_number = true, .number = (uint32_t)(uintptr_t)map_find(&o->numbers, ip) - 1,
+		.public_key = map_find(&o->keys, ip), .error = error ? error->text : NULL,
+	};
+	row.has_only_ipv6 = row.only_ipv6 = error && error->only_ipv6;
+	return row;
+}
+
+static void publish_node(struct overlay *o, struct str ip)
+{
+	const dcos_ViewOverlay row = row_of(o, ip);
+	publish(o, ip, &row);
+}
+
 static void clear_owned(struct map *m)
 {
 	map_each(m, entry)
@@ -170,7 +195,7 @@ static bool on_stored(void *arg, struct str key, struct str value)
 	(void)map_put(&o->numbers, key, (void *)(uintptr_t)(row.number + 1));
 	if (row.public_key)
 		(void)map_put(&o->keys, key, xstrdup(row.public_key));
-	publish(o, key, &(dcos_ViewOverlay){ .has_number = true, .number = row.number, .public_key = row.public_key });
+	publish_node(o, key);
 	return true;
 }
 
@@ -338,7 +363,7 @@ static void on_settled(struct view_rows *r)
 	look(o);
 }
 
-/* ---- keys ---- */
+/* ---- what nodes announce ---- */
 
 /*
  * Whether the peer's certificate belongs to the node with this address. Any master's certificate is
@@ -356,15 +381,11 @@ static bool owns_address(const struct overlay *o, const struct rpc_peer *p, cons
 	return false;
 }
 
-static int take_key(struct overlay *o, const struct rpc_peer *p, const dcos_OverlayKey *m, struct err *e)
+static int take_key(struct overlay *o, const dcos_OverlayKey *m, struct err *e)
 {
 	struct wg_key key;
-	if (!o->leads)
-		return err_set(e, E_NOTLEADER, "another master leads");
-	if (!m->ip || !m->public_key || !wg_key_parse(str_of(m->public_key), &key))
-		return err_set(e, E_INVALID, "the address or the WireGuard key is missing or malformed");
-	if (!owns_address(o, p, m->ip))
-		return err_set(e, E_DENIED, "this node is not registered with the address %.16s; is its agent running?", m->ip);
+	if (!wg_key_parse(str_of(m->public_key), &key))
+		return err_set(e, E_INVALID, "the WireGuard key is malformed");
 	map_each(&o->keys, entry)
 		if (cstr_eq(entry->value, m->public_key) && !cstr_eq(entry->key, m->ip))
 			return err_set(e, E_CONFLICT, "node %s has the same key; delete identity/wireguard.key "
@@ -375,6 +396,31 @@ static int take_key(struct overlay *o, const struct rpc_peer *p, const dcos_Over
 	return 0;
 }
 
+static void take_error(struct overlay *o, const dcos_OverlayKey *m)
+{
+	free(map_remove_c(&o->errors, m->ip));
+	if (m->error) {
+		struct node_error *error = xcalloc(1, sizeof(*error));
+		error->only_ipv6 = m->only_ipv6;
+		memcpy(error->text, m->error, strnlen(m->error, sizeof(error->text) - 1));
+		(void)map_put_c(&o->errors, m->ip, error);
+	}
+	if (map_find_c(&o->numbers, m->ip))
+		publish_node(o, str_of(m->ip));
+}
+
+static int take_announcement(struct overlay *o, const struct rpc_peer *p, const dcos_OverlayKey *m, struct err *e)
+{
+	if (!o->leads)
+		return err_set(e, E_NOTLEADER, "another master leads");
+	if (!m->ip)
+		return err_set(e, E_INVALID, "the node's address is missing");
+	if (!owns_address(o, p, m->ip))
+		return err_set(e, E_DENIED, "this node is not registered with the address %.16s; is its agent running?", m->ip);
+	take_error(o, m);
+	return m->public_key ? take_key(o, m, e) : 0;
+}
+
 void overlay_serve_key(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct master *master = rpc_peer_arg(p);
@@ -383,7 +429,7 @@ void overlay_serve_key(struct rpc_peer *p, struct rpc_req *req, struct str paylo
 	struct err e = { 0 };
 	if (!req)
 		return;
-	if (pb_read(&a, dcos_OverlayKey_fields, payload, &m, &e) == 0 && take_key(master->overlay, p, &m, &e) == 0)
+	if (pb_read(&a, dcos_OverlayKey_fields, payload, &m, &e) == 0 && take_announcement(master->overlay, p, &m, &e) == 0)
 		rpc_reply(req, STR(""));
 	else
 		rpc_fail(req, &e);
@@ -399,6 +445,7 @@ static void forget(struct overlay *o)
 	clear_owned(&o->present);
 	clear_owned(&o->keys);
 	clear_owned(&o->announced);
+	clear_owned(&o->errors);
 	map_clear(&o->numbers);
 	map_clear(&o->beyond);
 	o->settled = o->full = o->said = false;
@@ -449,6 +496,7 @@ void overlay_free(struct overlay *o)
 	map_fini(&o->present);
 	map_fini(&o->keys);
 	map_fini(&o->announced);
+	map_fini(&o->errors);
 	map_fini(&o->numbers);
 	map_fini(&o->beyond);
 	free(o);
@@ -481,7 +529,9 @@ static void get_state(struct http_req *r)
 	jw_end(&w);
 	jw_arr(&w, "agents");
 	map_each(&o->numbers, entry) {
-		overlay_write_node(&w, &r->arena, o->networks, o->network_count, entry->key, (uint32_t)(uintptr_t)entry->value - 1);
+		struct overlay_node node = { .ip = entry->key, .row = row_of(o, str_of(entry->key)) };
+		node.pending = wants_encryption(o) && !node.row.public_key ? OVERLAY_NO_KEY : NULL;
+		overlay_write_node(&w, &r->arena, o->networks, o->network_count, &node);
 	}
 	jw_end(&w);
 	jw_end(&w);

@@ -17,6 +17,6 @@ int overlay_check(const struct master_config *c, struct err *e);       /* valida
 struct overlay *overlay_new(struct master *m);
 void overlay_free(struct overlay *o);                        /* NULL ok */
 void overlay_lead(struct overlay *o, bool leads);
-/* OVERLAY_KEY: a node announces its public WireGuard key. */
+/* OVERLAY_KEY: a node announces its public WireGuard key, or why its overlay does not work. */
 void overlay_serve_key(struct rpc_peer *p, struct rpc_req *req, struct str payload);
 extern const struct route overlay_routes[];                  /* arg: struct overlay */

@@ -42,10 +42,12 @@ function Names({ find }) {
 	return html`<${Loaded} from=${state}>${() => html`<${Table} label="Names" columns=${recordColumns} rows=${rows} none="No name matches the filter." />`}<//>`;
 }
 
+const overlayStates = { STATUS_OK: ['good', 'ready'], STATUS_FAILED: ['bad', 'failed'], STATUS_CONFIGURING: ['busy', 'configuring'] };
 const overlayColumns = [
 	{ name: 'Node', kind: 'first', width: '22%', by: (a, b) => byText(a.node, b.node), cell: r => r.to ? html`<a href=${r.to}>${r.node}</a>` : r.node },
 	{ name: 'Network', width: '16%', by: (a, b) => byText(a.network, b.network), cell: r => r.network },
 	{ name: 'Container subnet', kind: 'mono', width: '24%', by: (a, b) => byText(a.subnet, b.subnet), cell: r => r.subnet },
+	{ name: 'Status', by: (a, b) => byText(a.state.status, b.state.status), cell: r => html`<${State} of=${overlayStates[r.state.status] || overlayStates.STATUS_CONFIGURING} /> ${r.state.error}` },
 	{ name: 'Tunnel', kind: 'mono rare', cell: r => r.tunnel },
 ];
 function Overlays({ find }) {
@@ -54,7 +56,7 @@ function Overlays({ find }) {
 	return html`<${Loaded} from=${state}>${({ network, agents = [] }) => {
 		const rows = agents.flatMap(a => (a.overlays || []).map(o => {
 			const n = at.get(a.ip);
-			return { id: a.ip + o.info.name, node: n ? nodeName(n) : a.ip, to: n && link('nodes', n.id.slice(6)), network: o.info.name, subnet: o.subnet || o.subnet6, tunnel: o.backend?.vxlan?.vtep_ip };
+			return { id: a.ip + o.info.name, node: n ? nodeName(n) : a.ip, to: n && link('nodes', n.id.slice(6)), network: o.info.name, subnet: o.subnet || o.subnet6, state: o.state || {}, tunnel: o.backend?.vxlan?.vtep_ip };
 		})).filter(r => fits(find, [r.node, r.network, r.subnet]));
 		return html`
 			<p>${network.overlays.map(o => html`<b>${o.name}</b> <span class="mono">${o.subnet || o.subnet6}</span> `)}<span class="quiet">Containers in a virtual network reach each other across all nodes. Choose one in a service's Network section.</span></p>
