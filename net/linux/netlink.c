@@ -326,6 +326,11 @@ int nl_addr_del(const char *name, uint32_t ip4, int prefix, struct err *e)
 	return nl_addr(RTM_DELADDR, 0, name, AF_INET, &(uint32_t){ htonl(ip4) }, prefix, EADDRNOTAVAIL, e);
 }
 
+int nl_addr6_del(const char *name, const uint8_t ip6[16], int prefix, struct err *e)
+{
+	return nl_addr(RTM_DELADDR, 0, name, AF_INET6, ip6, prefix, EADDRNOTAVAIL, e);
+}
+
 int nl_addr_del_within(const char *name, uint32_t net4, int prefix, struct err *e)
 {
 	struct ifaddrs *all = NULL;

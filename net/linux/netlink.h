@@ -36,6 +36,7 @@ int nl_link_del(const char *name, struct err *e);
 int nl_addr_add(const char *name, uint32_t ip4, int prefix, struct err *e);
 int nl_addr6_add(const char *name, const uint8_t ip6[16], int prefix, struct err *e);
 int nl_addr_del(const char *name, uint32_t ip4, int prefix, struct err *e);
+int nl_addr6_del(const char *name, const uint8_t ip6[16], int prefix, struct err *e);
 /* all IPv4 addresses in that subnet, if any */
 int nl_addr_del_within(const char *name, uint32_t net4, int prefix, struct err *e);
 /* Return the name and MTU of the interface that has the address, or E_NOTFOUND. */

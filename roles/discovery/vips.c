@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "net/base/array.h"
+#include "net/sock.h"
 #include "roles/mesos/task.h"
 
 /* One port of a task behind one virtual IP. Owned by the task's row. */
@@ -15,6 +16,7 @@ struct vip_member {
 	enum vip_choice choice;
 	enum vip_locality locality;
 	bool draining;
+	bool six;                      /* the task has an IPv6 address */
 	size_t place;                  /* index in vip->members */
 };
 
@@ -23,11 +25,41 @@ struct vip_row {
 	struct vip_member members[];
 };
 
+/* ---- addresses ---- */
+
+static bool has_ip6(const struct vip *v) { return !IN6_IS_ADDR_UNSPECIFIED(&v->ip6); }
+
+static struct vip_front front4(uint32_t ip4, uint16_t port, bool udp)
+{
+	return (struct vip_front){ .ip.s6_addr32 = { 0, 0, htonl(0xffff), htonl(ip4) }, .port = port, .udp = udp };
+}
+
+struct vip_front vip_front(const struct vip *v)
+{
+	return has_ip6(v) ? (struct vip_front){ v->ip6, v->port, v->udp } : front4(v->ip4, v->port, v->udp);
+}
+
+uint32_t vip_front_ip4(const struct vip_front *f) { return IN6_IS_ADDR_V4MAPPED(&f->ip) ? ntohl(f->ip.s6_addr32[3]) : 0; }
+
+bool vip_ip6_is_named(const struct in6_addr *ip)
+{
+	uint8_t first[16];
+	vip_ip6(VIP_NAMED_FIRST, first);
+	return memcmp(ip, first, 12 + VIP_NAMED_PREFIX / 8) == 0;
+}
+
+static bool may_be_vip(const struct in6_addr *ip)
+{
+	return !IN6_IS_ADDR_UNSPECIFIED(ip) && !IN6_IS_ADDR_LOOPBACK(ip) && !IN6_IS_ADDR_MULTICAST(ip) &&
+	       !IN6_IS_ADDR_LINKLOCAL(ip) && !IN6_IS_ADDR_V4MAPPED(ip) && !vip_ip6_is_named(ip);
+}
+
 /* ---- labels ---- */
 
 struct vip_label {
 	struct str name;               /* len 0: an address */
 	uint32_t ip4;
+	struct in6_addr ip6;
 	uint16_t port;
 	const dcos_ViewPort *of;
 	bool tcp, udp;
@@ -44,7 +76,10 @@ static bool has_protocol(const dcos_ViewPort *p, const char *name)
 	return false;
 }
 
-/* Parse "/sise:80" or "1.2.3.4:80", splitting at the last colon. `l` supplies the other fields. */
+/*
+ * Parse "/sise:80", "1.2.3.4:80", "fd01::1:80" or "[fd01::1]:80", splitting at the last colon. `l`
+ * supplies the other fields.
+ */
 static void parse_label(const char *text, const char *framework, struct vip_label l, label_fn *fn, void *arg)
 {
 	AUTO_BUF struct buf name = BUF_INIT;
@@ -52,15 +87,19 @@ static void parse_label(const char *text, const char *framework, struct vip_labe
 	ssize_t colon = str_rfind(s, ':');
 	uint64_t port;
 	struct in_addr in;
-	struct in6_addr in6;
+	struct sock_addr a;
 	char host[64];
 	if (colon <= 0 || !str_u64(str_from(s, (size_t)colon + 1), &port) || port == 0 || port > 65535)
 		return;
 	s = str_head(s, (size_t)colon);
 	l.port = (uint16_t)port;
 	bool short_enough = str_put(host, sizeof(host), s);
-	if (short_enough && inet_pton(AF_INET6, host, &in6) == 1)
-		return;                         /* only IPv4 is balanced */
+	if (short_enough && sock_addr_parse(&a, host, 0, NULL) == 0 && a.sa.sa_family == AF_INET6) {
+		l.ip6 = a.in6.sin6_addr;
+		if (may_be_vip(&l.ip6))
+			fn(arg, &l);
+		return;
+	}
 	if (short_enough && inet_pton(AF_INET, host, &in) == 1) {
 		l.ip4 = ntohl(in.s_addr);
 		fn(arg, &l);
@@ -165,15 +204,23 @@ static void key_of(char out[KEY_BYTES], struct str name, uint32_t ip4, uint16_t 
 	(void)snprintf(out, KEY_BYTES, "%s " STR_FMT " %u:%u", udp ? "udp" : "tcp", STR_ARG(name), name.len > 0 ? 0 : ip4, port);
 }
 
+/* Write the key of a virtual IP. An IPv6 address takes the name's place. */
+static void key_of_vip(char out[KEY_BYTES], struct str name, const struct vip *v)
+{
+	char ip[INET6_ADDRSTRLEN];
+	key_of(out, has_ip6(v) ? str_of(inet_ntop(AF_INET6, &v->ip6, ip, sizeof(ip))) : name, v->ip4, v->port, v->udp);
+}
+
 static struct vip *vip_for(struct vips *v, const struct vip_label *l, bool udp)
 {
+	const struct vip fresh = { .ip4 = l->ip4, .ip6 = l->ip6, .port = l->port, .udp = udp };
 	char key[KEY_BYTES];
-	key_of(key, l->name, l->ip4, l->port, udp);
+	key_of_vip(key, l->name, &fresh);
 	struct vip *vip = map_find_c(&v->by_key, key);
 	if (vip)
 		return vip;
 	vip = xcalloc(1, sizeof(*vip));
-	*vip = (struct vip){ .ip4 = l->ip4, .port = l->port, .udp = udp };
+	*vip = fresh;
 	if (l->name.len > 0) {
 		vip->named = vip_names_ref(&v->names, l->name);
 		vip->name = vip->named->text;
@@ -186,7 +233,7 @@ static struct vip *vip_for(struct vips *v, const struct vip_label *l, bool udp)
 static void vip_remove(struct vips *v, struct vip *vip)
 {
 	char key[KEY_BYTES];
-	key_of(key, str_of(vip->name), vip->ip4, vip->port, vip->udp);
+	key_of_vip(key, str_of(vip->name), vip);
 	(void)map_remove_c(&v->by_key, key);
 	if (vip->named)
 		vip_names_unref(&v->names, vip->named);
@@ -255,6 +302,8 @@ static void add_member(struct vip_reading *r, const struct vip_label *l, bool ud
 		m->at = (struct vip_backend){ .ip4 = ntohl(in.s_addr), .port = (uint16_t)l->of->number };
 	}
 	read_options(l->of, m);
+	for (size_t i = 0; i < r->task->container_ips_count; i++)
+		m->six |= strchr(r->task->container_ips[i], ':') != NULL;
 	if (r->task->agent_ip && inet_pton(AF_INET, r->task->agent_ip, &in) == 1)
 		m->at.node4 = ntohl(in.s_addr);
 	join(r->v, m);
@@ -319,8 +368,10 @@ static void choose_backends(struct vip *vip, uint32_t node4)
 	vip->backends = xcalloc(vip->member_count, sizeof(*vip->backends));
 	vip->choice = VIP_RANDOM;
 	vip->locality = VIP_ANYWHERE;
+	vip->six = false;
 	for (size_t i = 0; i < vip->member_count; i++) {
 		const struct vip_member *m = vip->members[i];
+		vip->six |= m->six && vip->named;
 		if (m->rank != best)
 			continue;
 		vip->backends[n++] = m->at;
@@ -386,11 +437,12 @@ static struct vip *vip_at(const struct vips *v, uint32_t ip4, uint16_t port, boo
 /* Report a vacated address. If another virtual IP now has it, mark that one as changed instead. */
 static void tell_left(struct vips *v, uint32_t ip4, uint16_t port, bool udp, const struct vip_events *ev, void *arg)
 {
+	const struct vip_front front = front4(ip4, port, udp);
 	struct vip *other = vip_at(v, ip4, port, udp);
 	if (other)
 		changed(v, other);
 	else if (ev->left)
-		ev->left(arg, ip4, port, udp);
+		ev->left(arg, &front);
 }
 
 void vips_settle(struct vips *v, const struct vip_events *ev, void *arg)
@@ -401,6 +453,8 @@ void vips_settle(struct vips *v, const struct vip_events *ev, void *arg)
 		struct vip *vip = list_entry(it, struct vip, change);
 		if (vip->member_count > 0)
 			continue;
+		if (has_ip6(vip) && ev->left)
+			ev->left(arg, &(struct vip_front){ vip->ip6, vip->port, vip->udp });
 		if (vip->told_ip4 != 0) {
 			ARRAY_GROW(gone, gone_count, cap, 8);
 			gone[gone_count++] = (struct gone){ vip->told_ip4, vip->port, vip->udp };
@@ -421,7 +475,7 @@ void vips_settle(struct vips *v, const struct vip_events *ev, void *arg)
 	free(gone);
 	for (struct list *at; (at = list_pop(&v->changes)); ) {
 		struct vip *vip = list_entry(at, struct vip, change);
-		if (ev->set && vip_at(v, vip->ip4, vip->port, vip->udp) == vip)
+		if (ev->set && (has_ip6(vip) || vip_at(v, vip->ip4, vip->port, vip->udp) == vip))
 			ev->set(arg, vip);
 	}
 }
@@ -430,6 +484,8 @@ static int by_name(const void *a, const void *b)
 {
 	const struct vip *x = *(struct vip *const *)a, *y = *(struct vip *const *)b;
 	int c = strcmp(x->name ? x->name : "", y->name ? y->name : "");
+	if (c == 0)
+		c = memcmp(&x->ip6, &y->ip6, sizeof(x->ip6));
 	if (c != 0)
 		return c;
 	if (x->ip4 != y->ip4)

@@ -8,6 +8,8 @@
  */
 #pragma once
 
+#include <netinet/in.h>
+
 #include "proto/cluster.pb.h"
 #include "roles/discovery/vip_names.h"
 
@@ -34,9 +36,16 @@ enum vip_locality {
 	VIP_NODE,                      /* on the client's node, then in its zone */
 };
 
+/* Where clients connect to. It has no padding, so it serves as a key. */
+struct vip_front {
+	struct in6_addr ip;            /* IPv4 as ::ffff:a.b.c.d */
+	uint16_t port, udp;
+};
+
 struct vip {
 	const char *name;              /* "sise.marathon"; NULL: the label gave an address */
-	uint32_t ip4;                  /* host byte order */
+	uint32_t ip4;                  /* host byte order; 0 if the label gave an IPv6 address */
+	struct in6_addr ip6;           /* that address, else all zeros */
 	uint16_t port;
 	bool udp;
 	/* As of vips_settle: */
@@ -44,6 +53,7 @@ struct vip {
 	size_t backend_count;
 	enum vip_choice choice;
 	enum vip_locality locality;
+	bool six;                      /* its name has an IPv6 address too (vip_ip6) */
 	size_t draining_count;         /* draining backends, not in `backends` */
 	/* Private: */
 	struct vip_name *named;        /* holds a reference */
@@ -61,6 +71,12 @@ struct vips {
 	uint32_t node4;                /* this node's address, for the order of backends; may be 0 */
 };
 
+struct vip_front vip_front(const struct vip *v);
+/* Return the front's IPv4 address in host byte order, or 0 if it is an IPv6 one. */
+uint32_t vip_front_ip4(const struct vip_front *f);
+/* Whether the address is in the range that vip_ip6 derives from the addresses of names. */
+bool vip_ip6_is_named(const struct in6_addr *ip);
+
 void vips_init(struct vips *v);
 void vips_fini(struct vips *v);
 /* Add or replace a task; NULL removes it. Invalid labels are ignored. */
@@ -70,7 +86,7 @@ void vips_put(struct vips *v, struct str key, const dcos_ViewName *task);
  * for each new or changed virtual IP. Either callback may be NULL.
  */
 struct vip_events {
-	void (*left)(void *arg, uint32_t ip4, uint16_t port, bool udp);
+	void (*left)(void *arg, const struct vip_front *front);
 	void (*set)(void *arg, const struct vip *vip);
 };
 void vips_settle(struct vips *v, const struct vip_events *ev, void *arg);

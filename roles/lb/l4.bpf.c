@@ -3,8 +3,8 @@
  * Virtual IPs without a proxy or NAT: when a process in the cgroup connects or sends to a VIP, the
  * destination is rewritten to a backend before any packet is sent. getpeername and recvmsg report
  * the VIP. This covers IPv4, including IPv4-mapped addresses on IPv6 sockets (::ffff:a.b.c.d),
- * which Java uses. Each VIP also has the IPv6 address fd01:c::a.b.c.d, which leads to the same
- * backends by their mapped IPv4 addresses.
+ * which Java uses. An IPv6 VIP, given by a label or derived as fd01:c::a.b.c.d from an IPv4 one,
+ * leads to the mapped IPv4 addresses of its backends.
  *
  * After a failed connection, all processes on the node skip that backend as long as the VIP has
  * another. The failure is reported to lb, which probes the backend and re-enables it when it
@@ -22,6 +22,8 @@
 #define PASS 1
 #define REFUSE 0
 #define PICKS_MAX 8
+#define MAPPED_END bpf_htonl(0xffff)             /* ::ffff:0:0/96 */
+#define VIP6_BEGIN bpf_htonl(0xfd01000c)         /* fd01:c::/96, as in vip_ip6 of vip_names.c */
 
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -52,7 +54,7 @@ struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, L4_SENDERS_MAX);
 	__type(key, struct l4_sender);
-	__type(value, struct l4_addr);
+	__type(value, struct l4_vip);
 } senders SEC(".maps");
 
 /* Backends with a failed connection, and until when (bpf_ktime_get_ns) they are skipped. */
@@ -133,22 +135,34 @@ static __always_inline struct l4_addr *pick_least(struct l4_service *service, __
 	return open_at(b) < open_at(a) ? b : a;
 }
 
-/* If *to is a VIP, replace it with a backend and set *moved. Otherwise just return PASS. */
-static __always_inline int choose(struct bpf_sock_addr *ctx, struct l4_addr *to, __u16 proto, __u32 draw, bool *moved)
+static __always_inline struct l4_vip mapped(struct l4_addr a, __u16 proto)
 {
-	struct l4_vip vip = { .ip = to->ip, .port = to->port, .proto = proto };
-	struct l4_service *service = bpf_map_lookup_elem(&services, &vip);
+	return (struct l4_vip){ .ip = { 0, 0, MAPPED_END, a.ip }, .port = a.port, .proto = proto };
+}
+
+static __always_inline struct l4_service *service_of(struct l4_vip *vip)
+{
+	struct l4_service *service = bpf_map_lookup_elem(&services, vip);
+	if (service || vip->ip[0] != VIP6_BEGIN || vip->ip[1] != 0 || vip->ip[2] != 0)
+		return service;
+	struct l4_vip four = mapped((struct l4_addr){ .ip = vip->ip[3], .port = vip->port }, vip->proto);
+	return bpf_map_lookup_elem(&services, &four);
+}
+
+/* If `vip` is a VIP, write one of its backends to *to. Otherwise just return PASS. */
+static __always_inline int choose(struct bpf_sock_addr *ctx, struct l4_vip *vip, __u32 draw, struct l4_addr *to)
+{
+	struct l4_service *service = service_of(vip);
 	if (!service || !is_ours(ctx))
 		return PASS;
 	if (service->choice == L4_CLIENT)
 		draw = (bpf_get_netns_cookie(ctx) * 0x9e3779b97f4a7c15ull) >> 32;
-	struct l4_addr *backend = service->choice == L4_LEAST ? pick_least(service, draw, proto) : pick(service, draw, proto);
+	struct l4_addr *backend = service->choice == L4_LEAST ? pick_least(service, draw, vip->proto) : pick(service, draw, vip->proto);
 	if (!backend) {
 		bpf_set_retval(-ECONNREFUSED);
 		return REFUSE;
 	}
 	*to = *backend;
-	*moved = true;
 	return PASS;
 }
 
@@ -160,57 +174,34 @@ static __always_inline struct l4_peer *peer_of(__u64 cookie)
 
 static __always_inline bool equal(struct l4_addr a, struct l4_addr b) { return a.ip == b.ip && a.port == b.port; }
 
-static __always_inline int connect_to(struct bpf_sock_addr *ctx, struct l4_addr *to, bool six)
+/* Return the VIP through which the socket connected to this backend, or NULL. */
+static __always_inline struct l4_vip *peer_vip(__u64 cookie, struct l4_addr backend)
 {
-	struct l4_addr vip = *to;
-	bool moved = false;
-	__u16 proto = ctx->protocol == IPPROTO_UDP ? IPPROTO_UDP : IPPROTO_TCP;
-	int verdict = choose(ctx, to, proto, bpf_get_prandom_u32(), &moved);
-	if (!moved)
+	struct l4_peer *peer = peer_of(cookie);
+	return peer && peer->cookie == (__u32)cookie && equal(peer->backend, backend) ? &peer->vip : NULL;
+}
+
+/* Likewise for a socket that may have sent without connecting. */
+static __always_inline struct l4_vip *sender_vip(__u64 cookie, struct l4_addr backend)
+{
+	struct l4_sender sender = { .cookie = cookie, .backend = backend };
+	struct l4_vip *vip = bpf_map_lookup_elem(&senders, &sender);
+	return vip ? vip : peer_vip(cookie, backend);
+}
+
+static __always_inline __u16 proto_of(struct bpf_sock_addr *ctx) { return ctx->protocol == IPPROTO_UDP ? IPPROTO_UDP : IPPROTO_TCP; }
+
+/* to->port stays 0 unless `vip` is a VIP with backends. */
+static __always_inline int connect_to(struct bpf_sock_addr *ctx, struct l4_vip *vip, struct l4_addr *to)
+{
+	int verdict = choose(ctx, vip, bpf_get_prandom_u32(), to);
+	if (to->port == 0)
 		return verdict;
 	__u64 cookie = bpf_get_socket_cookie(ctx);
 	struct l4_peer *peer = peer_of(cookie);
 	if (peer)
-		*peer = (struct l4_peer){ .cookie = cookie, .vip = vip, .backend = *to, .six = six };
+		*peer = (struct l4_peer){ .cookie = cookie, .vip = *vip, .backend = *to };
 	return verdict;
-}
-
-/* A socket's datagrams to a VIP all go to the same backend while the backend set is unchanged. */
-static __always_inline int send_to(struct bpf_sock_addr *ctx, struct l4_addr *to)
-{
-	struct l4_addr vip = *to;
-	struct l4_sender sender = { .cookie = bpf_get_socket_cookie(ctx) };
-	bool moved = false;
-	__u32 draw = (sender.cookie * 0x9e3779b97f4a7c15ull) >> 32;
-	int verdict = choose(ctx, to, IPPROTO_UDP, draw, &moved);
-	if (!moved)
-		return verdict;
-	sender.backend = *to;
-	struct l4_addr *known = bpf_map_lookup_elem(&senders, &sender);
-	if (!known || !equal(*known, vip))
-		bpf_map_update_elem(&senders, &sender, &vip, BPF_ANY);
-	return verdict;
-}
-
-/* Replace the backend in *from with its VIP. Returns true if the socket used the IPv6 address. */
-static __always_inline bool show_peer(struct bpf_sock_addr *ctx, struct l4_addr *from)
-{
-	__u64 cookie = bpf_get_socket_cookie(ctx);
-	struct l4_peer *peer = peer_of(cookie);
-	if (!peer || peer->cookie != cookie || !equal(peer->backend, *from))
-		return false;
-	*from = peer->vip;
-	return peer->six;
-}
-
-static __always_inline bool show_sender(struct bpf_sock_addr *ctx, struct l4_addr *from)
-{
-	struct l4_sender sender = { .cookie = bpf_get_socket_cookie(ctx), .backend = *from };
-	struct l4_addr *vip = bpf_map_lookup_elem(&senders, &sender);
-	if (!vip)
-		return show_peer(ctx, from);
-	*from = *vip;
-	return false;
 }
 
 /* ---- IPv4 sockets ---- */
@@ -220,68 +211,62 @@ static __always_inline struct l4_addr addr4(struct bpf_sock_addr *ctx)
 	return (struct l4_addr){ .ip = ctx->user_ip4, .port = (__u16)ctx->user_port };
 }
 
-static __always_inline void set_addr4(struct bpf_sock_addr *ctx, struct l4_addr a)
+static __always_inline void set_addr4(struct bpf_sock_addr *ctx, __u32 ip, __u16 port)
 {
-	ctx->user_ip4 = a.ip;
-	ctx->user_port = a.port;
+	ctx->user_ip4 = ip;
+	ctx->user_port = port;
 }
 
 SEC("cgroup/connect4")
 int vip_connect4(struct bpf_sock_addr *ctx)
 {
-	struct l4_addr a = addr4(ctx);
-	int verdict = connect_to(ctx, &a, false);
-	set_addr4(ctx, a);
+	struct l4_vip vip = mapped(addr4(ctx), proto_of(ctx));
+	struct l4_addr to = { 0 };
+	int verdict = connect_to(ctx, &vip, &to);
+	if (to.port != 0)
+		set_addr4(ctx, to.ip, to.port);
 	return verdict;
 }
 
+/* A socket's datagrams to a VIP all go to the same backend while the backend set is unchanged. */
 SEC("cgroup/sendmsg4")
 int vip_sendmsg4(struct bpf_sock_addr *ctx)
 {
-	struct l4_addr a = addr4(ctx);
-	int verdict = send_to(ctx, &a);
-	set_addr4(ctx, a);
+	struct l4_vip vip = mapped(addr4(ctx), IPPROTO_UDP);
+	struct l4_sender sender = { .cookie = bpf_get_socket_cookie(ctx) };
+	int verdict = choose(ctx, &vip, (sender.cookie * 0x9e3779b97f4a7c15ull) >> 32, &sender.backend);
+	if (sender.backend.port == 0)
+		return verdict;
+	struct l4_vip *known = bpf_map_lookup_elem(&senders, &sender);
+	if (!known || known->ip[3] != vip.ip[3] || known->port != vip.port)
+		bpf_map_update_elem(&senders, &sender, &vip, BPF_ANY);
+	set_addr4(ctx, sender.backend.ip, sender.backend.port);
 	return verdict;
 }
 
 SEC("cgroup/recvmsg4")
 int vip_recvmsg4(struct bpf_sock_addr *ctx)
 {
-	struct l4_addr a = addr4(ctx);
-	(void)show_sender(ctx, &a);
-	set_addr4(ctx, a);
+	struct l4_vip *vip = sender_vip(bpf_get_socket_cookie(ctx), addr4(ctx));
+	if (vip)
+		set_addr4(ctx, vip->ip[3], vip->port);
 	return PASS;
 }
 
 SEC("cgroup/getpeername4")
 int vip_getpeername4(struct bpf_sock_addr *ctx)
 {
-	struct l4_addr a = addr4(ctx);
-	(void)show_peer(ctx, &a);
-	set_addr4(ctx, a);
+	struct l4_vip *vip = peer_vip(bpf_get_socket_cookie(ctx), addr4(ctx));
+	if (vip)
+		set_addr4(ctx, vip->ip[3], vip->port);
 	return PASS;
 }
 
 /* ---- IPv6 sockets: mapped IPv4 or IPv6 VIPs; sends to mapped addresses use sendmsg4 ---- */
 
-#define MAPPED_END bpf_htonl(0xffff)             /* ::ffff:0:0/96 */
-#define VIP6_BEGIN bpf_htonl(0xfd01000c)         /* fd01:c::/96, as in vip_ip6 of vip_names.c */
-
 static __always_inline bool is_mapped(struct bpf_sock_addr *ctx)
 {
 	return ctx->user_ip6[0] == 0 && ctx->user_ip6[1] == 0 && ctx->user_ip6[2] == MAPPED_END;
-}
-
-static __always_inline bool is_vip6(struct bpf_sock_addr *ctx)
-{
-	return ctx->user_ip6[0] == VIP6_BEGIN && ctx->user_ip6[1] == 0 && ctx->user_ip6[2] == 0;
-}
-
-/* Turn a mapped address into the VIP's IPv6 address. */
-static __always_inline void show_six(struct bpf_sock_addr *ctx)
-{
-	ctx->user_ip6[0] = VIP6_BEGIN;
-	ctx->user_ip6[2] = 0;
 }
 
 static __always_inline struct l4_addr addr6(struct bpf_sock_addr *ctx)
@@ -289,49 +274,45 @@ static __always_inline struct l4_addr addr6(struct bpf_sock_addr *ctx)
 	return (struct l4_addr){ .ip = ctx->user_ip6[3], .port = (__u16)ctx->user_port };
 }
 
-static __always_inline void set_addr6(struct bpf_sock_addr *ctx, struct l4_addr a)
+static __always_inline void set_addr6(struct bpf_sock_addr *ctx, const struct l4_vip *a)
 {
-	ctx->user_ip6[3] = a.ip;
-	ctx->user_port = a.port;
+	ctx->user_ip6[0] = a->ip[0];
+	ctx->user_ip6[1] = a->ip[1];
+	ctx->user_ip6[2] = a->ip[2];
+	ctx->user_ip6[3] = a->ip[3];
+	ctx->user_port = a->port;
 }
 
 SEC("cgroup/connect6")
 int vip_connect6(struct bpf_sock_addr *ctx)
 {
-	bool six = is_vip6(ctx);
-	if (!six && !is_mapped(ctx))
-		return PASS;
-	struct l4_addr vip = addr6(ctx), a = vip;
-	int verdict = connect_to(ctx, &a, six);
-	if (six && !equal(a, vip)) {
-		ctx->user_ip6[0] = 0;
-		ctx->user_ip6[2] = MAPPED_END;
-	}
-	set_addr6(ctx, a);
+	struct l4_vip vip = {
+		.ip = { ctx->user_ip6[0], ctx->user_ip6[1], ctx->user_ip6[2], ctx->user_ip6[3] },
+		.port = (__u16)ctx->user_port, .proto = proto_of(ctx),
+	};
+	struct l4_addr to = { 0 };
+	int verdict = connect_to(ctx, &vip, &to);
+	struct l4_vip backend = mapped(to, vip.proto);
+	if (to.port != 0)
+		set_addr6(ctx, &backend);
 	return verdict;
 }
 
 SEC("cgroup/recvmsg6")
 int vip_recvmsg6(struct bpf_sock_addr *ctx)
 {
-	if (!is_mapped(ctx))
-		return PASS;
-	struct l4_addr a = addr6(ctx);
-	if (show_sender(ctx, &a))
-		show_six(ctx);
-	set_addr6(ctx, a);
+	struct l4_vip *vip = is_mapped(ctx) ? sender_vip(bpf_get_socket_cookie(ctx), addr6(ctx)) : NULL;
+	if (vip)
+		set_addr6(ctx, vip);
 	return PASS;
 }
 
 SEC("cgroup/getpeername6")
 int vip_getpeername6(struct bpf_sock_addr *ctx)
 {
-	if (!is_mapped(ctx))
-		return PASS;
-	struct l4_addr a = addr6(ctx);
-	if (show_peer(ctx, &a))
-		show_six(ctx);
-	set_addr6(ctx, a);
+	struct l4_vip *vip = is_mapped(ctx) ? peer_vip(bpf_get_socket_cookie(ctx), addr6(ctx)) : NULL;
+	if (vip)
+		set_addr6(ctx, vip);
 	return PASS;
 }
 
@@ -371,9 +352,7 @@ int vip_sockops(struct bpf_sock_ops *ctx)
 	__u32 op = ctx->op;
 	struct l4_addr backend = { .ip = ctx->remote_ip4, .port = (__u16)(ctx->remote_port >> 16) };
 	if (op == BPF_SOCK_OPS_TCP_CONNECT_CB) {
-		__u64 cookie = bpf_get_socket_cookie(ctx);
-		struct l4_peer *peer = peer_of(cookie);
-		if (peer && peer->cookie == cookie && equal(peer->backend, backend))
+		if (peer_vip(bpf_get_socket_cookie(ctx), backend))
 			bpf_sock_ops_cb_flags_set(ctx, BPF_SOCK_OPS_STATE_CB_FLAG);
 		return 1;
 	}

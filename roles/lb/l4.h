@@ -24,7 +24,7 @@ struct l4_type {
 	int (*open)(struct loop *l, const struct l4_config *c, struct l4 **out, struct err *e);
 	/* Add a virtual IP or replace its backends. Without backends it refuses connections. */
 	int (*set)(struct l4 *l4, const struct vip *v, struct err *e);
-	void (*remove)(struct l4 *l4, uint32_t ip4, uint16_t port, bool udp);
+	void (*remove)(struct l4 *l4, const struct vip_front *front);
 	/* Finish a batch of set and remove calls. The first call activates the table. */
 	int (*settle)(struct l4 *l4, struct err *e);
 	size_t (*failing)(const struct l4 *l4);   /* number of backends skipped after failed connections */

@@ -270,14 +270,17 @@ static bool has_backend(const struct installed_vip *s, const struct l4_addr *a)
 	return false;
 }
 
-static struct l4_vip key_of(uint32_t ip4, uint16_t port, bool udp)
+static struct l4_vip key_of(const struct vip_front *f)
 {
-	return (struct l4_vip){ .ip = htonl(ip4), .port = htons(port), .proto = udp ? IPPROTO_UDP : IPPROTO_TCP };
+	struct l4_vip key = { .port = htons(f->port), .proto = f->udp ? IPPROTO_UDP : IPPROTO_TCP };
+	memcpy(key.ip, &f->ip, sizeof(key.ip));
+	return key;
 }
 
 static int ebpf_set(struct l4 *l4, const struct vip *v, struct err *e)
 {
-	struct l4_vip key = key_of(v->ip4, v->port, v->udp);
+	const struct vip_front front = vip_front(v);
+	struct l4_vip key = key_of(&front);
 	struct str key_bytes = str_n((const char *)&key, sizeof(key));
 	struct installed_vip *s = map_find(&l4->services, key_bytes);
 	if (!s) {
@@ -300,9 +303,9 @@ static void installed_free(struct installed_vip *s)
 	free(s);
 }
 
-static void ebpf_remove(struct l4 *l4, uint32_t ip4, uint16_t port, bool udp)
+static void ebpf_remove(struct l4 *l4, const struct vip_front *front)
 {
-	struct l4_vip key = key_of(ip4, port, udp);
+	struct l4_vip key = key_of(front);
 	struct installed_vip *s = map_remove(&l4->services, str_n((const char *)&key, sizeof(key)));
 	if (!s)
 		return;

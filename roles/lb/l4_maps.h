@@ -17,7 +17,7 @@
 #define L4_FAILING_NS 1000000000ull    /* how long a failed backend is skipped, unless lb changes it */
 
 struct l4_vip {
-	__u32 ip;
+	__u32 ip[4];              /* IPv4 as ::ffff:a.b.c.d */
 	__u16 port;
 	__u16 proto;              /* IPPROTO_TCP, IPPROTO_UDP */
 };
@@ -58,9 +58,9 @@ struct l4_counts {
  * getpeername then shows the backend.
  */
 struct l4_peer {
-	__u64 cookie;             /* of the socket */
-	struct l4_addr vip, backend;
-	__u64 six;                /* it connected to the VIP's IPv6 address */
+	__u32 cookie;             /* the low half of the socket's */
+	struct l4_vip vip;
+	struct l4_addr backend;
 };
 
 /* The key that maps a backend back to its VIP for recvfrom on an unconnected socket. */

@@ -8,6 +8,7 @@
  * stays open. An error on one side resets the other, as it would without a proxy.
  */
 #include <errno.h>
+#include <ifaddrs.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -26,19 +27,18 @@
 #define TRIES_MAX 8
 #define KEEPALIVE_S 60          /* idle time before keepalive probes */
 
-/* A VIP; owned by the map of fronts. */
+/* One address of a VIP; owned by the map of fronts. */
 struct front {
 	struct l4 *l4;
-	uint32_t ip4;
-	uint16_t port;
-	bool udp;
+	struct vip_front at;
 	int fd;                         /* TCP; -1: no backends, not listening */
 	struct loop_fd *watch;
 	struct udp_relay *relay;        /* UDP; owned; NULL: no backends, not listening */
 	struct vip_backend *backends;   /* owned array */
 	size_t backend_count, next;
 	enum vip_choice choice;
-	bool has_address;               /* ip4 has been added to lo */
+	bool has_address;               /* the address has been added to lo */
+	bool warned;                    /* its failure has been logged */
 };
 
 /*
@@ -49,8 +49,7 @@ struct pass {
 	struct list link;
 	struct l4 *l4;
 	struct stream *client, *backend; /* owned; NULL: that side is closed */
-	uint32_t vip_ip4;               /* to find the front for a retry */
-	uint16_t vip_port;
+	struct vip_front vip;           /* to find the front for a retry */
 	uint32_t client_hash;           /* of its address */
 	int tries;
 	bool connected;                 /* the client is not read until then */
@@ -58,21 +57,14 @@ struct pass {
 
 struct l4 {
 	struct loop *loop;
-	struct map fronts;              /* struct front_key bytes -> struct front */
+	struct map fronts;              /* struct vip_front bytes -> struct front */
 	struct list passes;
 	size_t pass_count, flow_count;
 };
 
-struct front_key {
-	uint32_t ip4;
-	uint16_t port, udp;
-};
+static struct str key_of(const struct vip_front *at) { return str_n((const char *)at, sizeof(*at)); }
 
-static struct front *front_find(struct l4 *l4, uint32_t ip4, uint16_t port, bool udp)
-{
-	struct front_key key = { ip4, port, udp };
-	return map_find(&l4->fronts, str_n((const char *)&key, sizeof(key)));
-}
+static struct front *front_find(struct l4 *l4, const struct vip_front *at) { return map_find(&l4->fronts, key_of(at)); }
 
 /* ---- bytes ---- */
 
@@ -137,7 +129,7 @@ static bool connect_backend(struct pass *p);
 /* Return the number of connection attempts: one per backend, within the limits. */
 static int tries_of(const struct pass *p)
 {
-	const struct front *f = front_find(p->l4, p->vip_ip4, p->vip_port, false);
+	const struct front *f = front_find(p->l4, &p->vip);
 	return f ? (int)MIN(MAX(f->backend_count, (size_t)TRIES_MIN), (size_t)TRIES_MAX) : 0;
 }
 
@@ -185,7 +177,7 @@ static void keep_alive(const struct stream *s)
 /* Connect to the VIP's next backend. Returns false if it has none. */
 static bool connect_backend(struct pass *p)
 {
-	struct front *f = front_find(p->l4, p->vip_ip4, p->vip_port, false);
+	struct front *f = front_find(p->l4, &p->vip);
 	struct sock_addr to = { .len = sizeof(to.in) };
 	if (!f || f->backend_count == 0)
 		return false;
@@ -195,6 +187,13 @@ static bool connect_backend(struct pass *p)
 	p->backend = stream_connect(p->l4->loop, &to, NULL, NULL, CONNECT_TIMEOUT_US, &pass_events, p);
 	keep_alive(p->backend);
 	return true;
+}
+
+static uint32_t client_hash(const struct sock_addr *a)
+{
+	if (a->sa.sa_family == AF_INET6)
+		return (uint32_t)map_hash(&a->in6.sin6_addr, sizeof(a->in6.sin6_addr));
+	return sock_addr_ip4(a) * 0x9e3779b1u >> 8;
 }
 
 static void front_on_accept(struct loop_fd *watch, int events)
@@ -211,7 +210,7 @@ static void front_on_accept(struct loop_fd *watch, int events)
 		return;
 	}
 	struct pass *p = xcalloc(1, sizeof(*p));
-	*p = (struct pass){ .l4 = l4, .vip_ip4 = f->ip4, .vip_port = f->port, .client_hash = sock_addr_ip4(&from) * 0x9e3779b1u >> 8 };
+	*p = (struct pass){ .l4 = l4, .vip = f->at, .client_hash = client_hash(&from) };
 	list_push(&l4->passes, &p->link);
 	l4->pass_count++;
 	p->client = stream_accepted(l4->loop, fd, NULL, &pass_events, p);
@@ -231,15 +230,26 @@ static void front_unlisten(struct front *f)
 		(void)close(MOVE_FD(f->fd));
 }
 
+static struct sock_addr address_of(const struct vip_front *at)
+{
+	struct sock_addr a = { .len = sizeof(a.in6) };
+	if (!IN6_IS_ADDR_V4MAPPED(&at->ip)) {
+		a.in6 = (struct sockaddr_in6){ .sin6_family = AF_INET6, .sin6_port = htons(at->port), .sin6_addr = at->ip };
+		return a;
+	}
+	a.len = sizeof(a.in);
+	a.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons(at->port), .sin_addr.s_addr = htonl(vip_front_ip4(at)) };
+	return a;
+}
+
 static int front_listen(struct front *f, struct err *e)
 {
-	struct sock_addr a = { .len = sizeof(a.in) };
+	struct sock_addr a = address_of(&f->at);
 	AUTO_FD int fd = -1;
-	a.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons(f->port), .sin_addr.s_addr = htonl(f->ip4) };
-	int rc = sock_listen(&a, f->udp ? SOCK_DGRAM : SOCK_STREAM, &fd, e);
+	int rc = sock_listen(&a, f->at.udp ? SOCK_DGRAM : SOCK_STREAM, &fd, e);
 	if (rc != 0)
 		return rc;
-	if (f->udp) {
+	if (f->at.udp) {
 		f->relay = udp_relay_new(f->l4->loop, MOVE_FD(fd), &f->l4->flow_count);
 		return 0;
 	}
@@ -248,27 +258,31 @@ static int front_listen(struct front *f, struct err *e)
 	return 0;
 }
 
-static struct front *front_for(struct l4 *l4, const struct vip *v)
+static struct front *front_for(struct l4 *l4, const struct vip_front *at)
 {
-	struct front_key key = { v->ip4, v->port, v->udp };
-	struct front *f = front_find(l4, v->ip4, v->port, v->udp);
+	struct front *f = front_find(l4, at);
 	if (f)
 		return f;
 	f = xcalloc(1, sizeof(*f));
-	*f = (struct front){ .l4 = l4, .ip4 = v->ip4, .port = v->port, .udp = v->udp, .fd = -1 };
-	(void)map_put(&l4->fronts, str_n((const char *)&key, sizeof(key)), f);
+	*f = (struct front){ .l4 = l4, .at = *at, .fd = -1 };
+	(void)map_put(&l4->fronts, key_of(at), f);
 	return f;
 }
 
-static int proxy_set(struct l4 *l4, const struct vip *v, struct err *e)
+static int add_address(const struct vip_front *at, struct err *e)
 {
-	struct front *f = front_for(l4, v);
+	return IN6_IS_ADDR_V4MAPPED(&at->ip) ? nl_addr_add(DEVICE, vip_front_ip4(at), 32, e)
+					     : nl_addr6_add(DEVICE, at->ip.s6_addr, 128, e);
+}
+
+static int front_set(struct front *f, const struct vip *v, struct err *e)
+{
 	free(f->backends);
 	f->backends = vip_slots(v, &f->backend_count);
 	f->choice = v->choice;
 	if (f->backend_count == 0)
 		front_unlisten(f);
-	int rc = f->has_address ? 0 : nl_addr_add(DEVICE, f->ip4, 32, e);
+	int rc = f->has_address ? 0 : add_address(&f->at, e);
 	f->has_address = rc == 0;
 	if (rc == 0 && f->backend_count > 0 && f->fd < 0 && !f->relay)
 		rc = front_listen(f, e);
@@ -277,34 +291,67 @@ static int proxy_set(struct l4 *l4, const struct vip *v, struct err *e)
 	return rc;
 }
 
+/* A node without IPv6 still serves all other VIPs, so a failure is only logged. */
+static void front_set6(struct front *f, const struct vip *v)
+{
+	struct err e;
+	bool failed = front_set(f, v, &e) != 0;
+	if (failed && !f->warned)
+		LOG(WARN, "an IPv6 virtual IP does not work on this node", "reason=%s", e.text);
+	f->warned = failed;
+}
+
 /* Remove the address from lo, unless another VIP port still uses it. */
-static void drop_address(struct l4 *l4, uint32_t ip4)
+static void drop_address(struct l4 *l4, const struct vip_front *at)
 {
 	struct err e = { 0 };
 	map_each(&l4->fronts, entry) {
 		struct front *f = entry->value;
-		if (f->ip4 == ip4)
+		if (memcmp(&f->at.ip, &at->ip, sizeof(at->ip)) == 0)
 			return;
 	}
-	if (nl_addr_del(DEVICE, ip4, 32, &e) != 0)
+	int rc = IN6_IS_ADDR_V4MAPPED(&at->ip) ? nl_addr_del(DEVICE, vip_front_ip4(at), 32, &e)
+					       : nl_addr6_del(DEVICE, at->ip.s6_addr, 128, &e);
+	if (rc != 0)
 		LOG(WARN, "cannot remove the address of a VIP", "reason=%s", e.text);
 }
 
-static void front_free(struct front *f)
+static void front_remove(struct l4 *l4, struct vip_front at)
 {
+	struct front *f = map_remove(&l4->fronts, key_of(&at));
+	if (!f)
+		return;
 	front_unlisten(f);
 	free(f->backends);
 	free(f);
+	drop_address(l4, &at);
 }
 
-static void proxy_remove(struct l4 *l4, uint32_t ip4, uint16_t port, bool udp)
+/* Give the name at this IPv4 address its IPv6 address too. v NULL removes that. */
+static void set_name6(struct l4 *l4, struct vip_front at, const struct vip *v)
 {
-	struct front_key key = { ip4, port, udp };
-	struct front *f = map_remove(&l4->fronts, str_n((const char *)&key, sizeof(key)));
-	if (!f)
-		return;
-	front_free(f);
-	drop_address(l4, ip4);
+	vip_ip6(vip_front_ip4(&at), at.ip.s6_addr);
+	if (v)
+		front_set6(front_for(l4, &at), v);
+	else if (vip_ip6_is_named(&at.ip))
+		front_remove(l4, at);
+}
+
+static int proxy_set(struct l4 *l4, const struct vip *v, struct err *e)
+{
+	const struct vip_front at = vip_front(v);
+	if (!IN6_IS_ADDR_V4MAPPED(&at.ip)) {
+		front_set6(front_for(l4, &at), v);
+		return 0;
+	}
+	set_name6(l4, at, v->six ? v : NULL);
+	return front_set(front_for(l4, &at), v, e);
+}
+
+static void proxy_remove(struct l4 *l4, const struct vip_front *at)
+{
+	set_name6(l4, *at, NULL);
+	front_remove(l4, *at);
 }
 
 /* Nothing to do: proxy_set applies each change immediately. */
@@ -315,13 +362,27 @@ static int proxy_settle(struct l4 *l4, struct err *e)
 	return 0;
 }
 
+/* Remove the addresses of names that a killed proxy has left on lo. */
+static int drop_old_addresses(struct err *e)
+{
+	struct ifaddrs *all = NULL;
+	if (getifaddrs(&all) != 0)
+		return err_sys(e, "list the addresses of this machine");
+	for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
+		const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)a->ifa_addr;
+		if (in6 && in6->sin6_family == AF_INET6 && vip_ip6_is_named(&in6->sin6_addr))
+			(void)nl_addr6_del(DEVICE, in6->sin6_addr.s6_addr, 128, e);      /* one that stays only refuses */
+	}
+	freeifaddrs(all);
+	return nl_addr_del_within(DEVICE, VIP_NAMED_FIRST, VIP_NAMED_PREFIX, e);
+}
+
 static int proxy_open(struct loop *l, const struct l4_config *c, struct l4 **out, struct err *e)
 {
 	(void)c;
 	if (geteuid() != 0)
 		return err_set(e, E_UNSUPPORTED, "virtual IPs need root");
-	/* left by a proxy that was killed */
-	int rc = nl_addr_del_within(DEVICE, VIP_NAMED_FIRST, VIP_NAMED_PREFIX, e);
+	int rc = drop_old_addresses(e);
 	if (rc != 0)
 		return rc;
 	struct l4 *l4 = xcalloc(1, sizeof(*l4));
@@ -337,7 +398,7 @@ static void proxy_close(struct l4 *l4)
 		pass_free(list_entry(it, struct pass, link));
 	map_each(&l4->fronts, entry) {
 		const struct front *f = entry->value;
-		proxy_remove(l4, f->ip4, f->port, f->udp);
+		front_remove(l4, f->at);
 	}
 	map_fini(&l4->fronts);
 	free(l4);

@@ -7,6 +7,7 @@
 #include "net/base/list.h"
 #include "net/base/map.h"
 #include "net/limits.h"
+#include "net/sock.h"
 
 #define FLOW_IDLE_US (60 * SEC)
 #define LOOK_US (15 * SEC)          /* interval of the sweep for idle flows */
@@ -17,7 +18,7 @@
 struct udp_flow {
 	struct list link;                /* least recently used first */
 	struct udp_relay *relay;
-	struct sockaddr_in client;
+	struct sock_addr client;
 	struct vip_backend backend;
 	int fd;                          /* connected to the backend */
 	struct loop_fd *watch;
@@ -30,7 +31,7 @@ struct udp_relay {
 	struct loop_fd *watch;
 	struct vip_backend *backends;    /* owned array */
 	size_t backend_count, next;
-	struct map by_client;            /* struct sockaddr_in bytes -> struct udp_flow */
+	struct map by_client;            /* socket address bytes -> struct udp_flow */
 	struct list flows;
 	size_t *flow_count;
 	struct loop_timer idle;
@@ -39,7 +40,7 @@ struct udp_relay {
 
 /* ---- flows ---- */
 
-static struct str client_key(const struct sockaddr_in *client) { return str_n((const char *)client, sizeof(*client)); }
+static struct str client_key(const struct sock_addr *client) { return str_n((const char *)&client->sa, client->len); }
 
 static void flow_free(struct udp_flow *f)
 {
@@ -83,7 +84,7 @@ static void flow_ready(struct loop_fd *watch, int events)
 		if (n < 0)
 			return;            /* drained, or refused; the client gets no reply */
 		flow_used(f);
-		(void)sendto(r->fd, r->datagram, (size_t)n, 0, (const struct sockaddr *)&f->client, sizeof(f->client));
+		(void)sendto(r->fd, r->datagram, (size_t)n, 0, &f->client.sa, f->client.len);
 	}
 }
 
@@ -95,7 +96,7 @@ static int connect_to(const struct vip_backend *b)
 }
 
 /* Create a flow, evicting the least recently used one at the limit. Returns NULL on failure. */
-static struct udp_flow *flow_new(struct udp_relay *r, const struct sockaddr_in *client)
+static struct udp_flow *flow_new(struct udp_relay *r, const struct sock_addr *client)
 {
 	if (*r->flow_count >= LIMIT_VIP_FLOWS && !list_empty(&r->flows))
 		flow_free(list_entry(r->flows.next, struct udp_flow, link));
@@ -122,9 +123,8 @@ static void relay_ready(struct loop_fd *watch, int events)
 	struct udp_relay *r = loop_fd_arg(watch);
 	(void)events;
 	for (int i = 0; i < PER_TURN; i++) {
-		struct sockaddr_in client = { 0 };
-		socklen_t len = sizeof(client);
-		ssize_t n = recvfrom(r->fd, r->datagram, sizeof(r->datagram), 0, (struct sockaddr *)&client, &len);
+		struct sock_addr client = { .len = sizeof(client.storage) };
+		ssize_t n = recvfrom(r->fd, r->datagram, sizeof(r->datagram), 0, &client.sa, &client.len);
 		if (n < 0)
 			return;
 		struct udp_flow *f = map_find(&r->by_client, client_key(&client));

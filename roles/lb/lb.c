@@ -129,10 +129,10 @@ struct lb_update {
 	struct err e;                   /* the first error */
 };
 
-static void on_vip_left(void *arg, uint32_t ip4, uint16_t port, bool udp)
+static void on_vip_left(void *arg, const struct vip_front *front)
 {
 	struct lb *lb = ((struct lb_update *)arg)->lb;
-	lb->plane->remove(lb->l4, ip4, port, udp);
+	lb->plane->remove(lb->l4, front);
 }
 
 static bool is_near(const struct lb *lb, const struct vip_backend *b, enum vip_locality locality)
@@ -237,6 +237,15 @@ static const char *ip_text(uint32_t ip4, char out[INET_ADDRSTRLEN])
 	return inet_ntop(AF_INET, &in, out, INET_ADDRSTRLEN);
 }
 
+/* "1.2.3.4" or "[fd01::1]" */
+static const char *address_text(struct arena *a, const struct vip *v)
+{
+	char ip[INET6_ADDRSTRLEN];
+	if (IN6_IS_ADDR_UNSPECIFIED(&v->ip6))
+		return arena_strdup(a, ip_text(v->ip4, ip));
+	return arena_printf(a, "[%s]", inet_ntop(AF_INET6, &v->ip6, ip, sizeof(ip)));
+}
+
 static void get_vips(struct http_req *r)
 {
 	struct lb *lb = r->arg;
@@ -250,7 +259,7 @@ static void get_vips(struct http_req *r)
 		const struct vip *v = all[i];
 		jw_obj(&w, NULL);
 		jw_str(&w, "vip", v->name ? arena_printf(&r->arena, "%s.l4lb.thisdcos.directory:%u", v->name, v->port)
-					  : arena_printf(&r->arena, "%s:%u", ip_text(v->ip4, ip), v->port));
+					  : arena_printf(&r->arena, "%s:%u", address_text(&r->arena, v), v->port));
 		jw_str(&w, "protocol", v->udp ? "udp" : "tcp");
 		jw_arr(&w, "backend");
 		for (size_t j = 0; j < v->backend_count; j++) {
@@ -269,12 +278,13 @@ static void get_vips(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
-static void put_backend(struct lb *lb, struct jw *w, const struct vip *v, const struct vip_backend *b)
+static void put_backend(struct http_req *r, struct jw *w, const struct vip *v, const struct vip_backend *b)
 {
+	struct lb *lb = r->arg;
 	char ip[INET_ADDRSTRLEN];
 	struct l4_counts c;
 	jw_obj(w, NULL);
-	jw_str(w, "vip", v->name ? v->name : ip_text(v->ip4, ip));
+	jw_str(w, "vip", v->name ? v->name : address_text(&r->arena, v));
 	jw_int(w, "vip_port", v->port);
 	jw_str(w, "protocol", v->udp ? "udp" : "tcp");
 	jw_str(w, "ip", ip_text(b->ip4, ip));
@@ -302,7 +312,7 @@ static void get_backends(struct http_req *r)
 	jw_arr(&w, NULL);
 	for (size_t i = 0; i < count; i++)
 		for (size_t j = 0; j < all[i]->backend_count; j++)
-			put_backend(lb, &w, all[i], &all[i]->backends[j]);
+			put_backend(r, &w, all[i], &all[i]->backends[j]);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
 }

@@ -26,7 +26,7 @@ at_once() {                                  # COMMAND...: fails, but in less th
 }
 
 add_sise() {
-	jq ".portDefinitions[0].labels.VIP_1 = \"1.2.3.4:5000\"" tests/data/example-service.json >"$WORK/sise.json"
+	jq ".portDefinitions[0].labels.VIP_1 = \"1.2.3.4:5000\" | .portDefinitions[0].labels.VIP_2 = \"fd01:c::2:5000\"" tests/data/example-service.json >"$WORK/sise.json"
 	dcos marathon app add "$WORK/sise.json"
 	eventually 20 running sise 1
 	eventually 20 answers
@@ -80,6 +80,8 @@ test_case 'from the host, by name and by address' '
 	backends sise.marathon.l4lb.thisdcos.directory:80 1
 	answers http://11.53.9.139/endpoint0
 	answers http://1.2.3.4:5000/endpoint0
+	answers "http://[fd01:c::2]:5000/endpoint0"
+	backends "[fd01:c::2]:5000" 1
 	[ "$(curl -sS -o /dev/null -w "%{remote_ip}:%{remote_port}" "$URL")" = 11.53.9.139:80 ]
 '
 
@@ -139,7 +141,15 @@ test_case 'by the proxy: from the host and from inside a task' '
 	eventually 20 not running sise 0
 	add_sise
 	answers http://1.2.3.4:5000/endpoint0
+	eventually 20 answers "http://[fd01:c::2]:5000/endpoint0"
 	from_inside_a_task
+'
+
+test_case 'by the proxy: a container in dcos6 reaches its name and an address by IPv6' '
+	jq -n --arg cmd "exec busybox httpd -f -p 8000 -h $PWD/tests/data" "{id: \"/six\", cpus: 0.1, mem: 32, cmd: \$cmd, networks: [{mode: \"container\", name: \"dcos6\"}],
+		container: {type: \"MESOS\", portMappings: [{containerPort: 8000, labels: {VIP_0: \"/six:80\"}}]}}" | dcos marathon app add
+	eventually 20 dcos task exec six curl -6 -sSf -m 3 http://six.marathon.l4lb.thisdcos.directory/example-service.json
+	eventually 20 dcos task exec six curl -sSf -m 3 "http://[fd01:c::2]:5000/endpoint0"
 '
 
 test_case 'by the proxy: UDP' udp
@@ -157,9 +167,10 @@ test_case 'by the proxy: lb killed, the next one serves' '
 test_case 'by the proxy: addresses of virtual IPs that are no more do not stay' '
 	ip -4 addr show lo | grep 11.53.9.139
 	ip addr add 11.7.7.7/32 dev lo               # as if left by one that was killed
+	ip addr add fd01:c::b07:707/128 dev lo
 	kill_lb host
 	eventually 20 answers
-	not sh -c "ip -4 addr show lo | grep 11.7.7.7"
+	not sh -c "ip addr show lo | grep -e 11.7.7.7 -e fd01:c::b07:707"
 '
 
 test_case 'by the proxy: the last task gone: fails at once' '

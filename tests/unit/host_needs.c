@@ -86,6 +86,8 @@ TEST(host_needs, each_feature_needs_its_permission_and_ordinary_tasks_none)
 		{ FETCH("https://example.com/a"),                     "" },
 		{ SAFE LABEL("HAPROXY_0_SSL_CERT", "/a.pem"),         ":files" },
 		{ VIP("1.2.3.4:80"),                                  ":names" },
+		{ VIP("fd01:c::2:80"),                                ":names" },
+		{ VIP("[2001:db8::1]:80"),                            ":names" },
 		{ VIP("/shop/web:80"),                                "" },
 		{ SAFE LABEL("VIP_PORT0", "tcp://1.2.3.4:80"),        ":names" },
 		{ SAFE LABEL("DCOS_SERVICE_NAME", "kafka"),           ":names" },

@@ -23,6 +23,7 @@ struct world {
 	char cgroup[256], bpf[256];
 	struct loop *loop;
 	struct l4 *l4;
+	struct in6_addr literal;     /* the VIP's address instead of VIP, unless all zeros */
 };
 
 /* Own network and mounts, own cgroup with this process in it, a bpffs. False: not root; as root each step has to work. */
@@ -74,14 +75,15 @@ static void l4_start(struct world *w)
 static void apply(struct world *w, bool udp, const uint16_t *ports)
 {
 	struct vip_backend backends[8];
-	struct vip vip = { .ip4 = VIP, .port = 80, .udp = udp, .backends = backends };
+	struct vip vip = { .ip4 = VIP, .ip6 = w->literal, .port = 80, .udp = udp, .backends = backends };
+	const struct vip_front front = vip_front(&vip);
 	struct err e = { 0 };
 	for (; ports && ports[vip.backend_count]; vip.backend_count++)
 		backends[vip.backend_count] = (struct vip_backend){ .ip4 = INADDR_LOOPBACK, .port = ports[vip.backend_count] };
 	if (ports)
 		EQ_INT(l4_ebpf.set(w->l4, &vip, &e), 0);
 	else
-		l4_ebpf.remove(w->l4, VIP, 80, udp);
+		l4_ebpf.remove(w->l4, &front);
 	EQ_INT(l4_ebpf.settle(w->l4, &e), 0);
 }
 
@@ -400,7 +402,9 @@ static void reach_by_ip6(struct world *w, int type)
 	struct sockaddr_in client;
 	socklen_t len = sizeof(peer), client_len = sizeof(client);
 	char byte = 0;
-	vip_ip6(VIP, to.sin6_addr.s6_addr);
+	to.sin6_addr = w->literal;
+	if (IN6_IS_ADDR_UNSPECIFIED(&w->literal))
+		vip_ip6(VIP, to.sin6_addr.s6_addr);
 	apply(w, type == SOCK_DGRAM, (uint16_t[]){ port, 0 });
 	EQ_INT(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);
 	TRUE(getpeername(fd, (struct sockaddr *)&peer, &len) == 0);
@@ -424,6 +428,9 @@ TEST(lb_ebpf, the_ipv6_address_of_a_vip_leads_to_its_backends_too)
 	if (!world_open(&w))
 		return;
 	l4_start(&w);
+	reach_by_ip6(&w, SOCK_STREAM);
+	reach_by_ip6(&w, SOCK_DGRAM);
+	EQ_INT(inet_pton(AF_INET6, "2001:db8:1:2:3:4:5:6", &w.literal), 1);
 	reach_by_ip6(&w, SOCK_STREAM);
 	reach_by_ip6(&w, SOCK_DGRAM);
 	l4_ebpf.close(w.l4);

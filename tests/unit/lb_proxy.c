@@ -2,6 +2,7 @@
 /* The proxy data plane with real sockets, in a network namespace of the test's own. Needs root; left out elsewhere. */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <sched.h>
 #include <stdio.h>
@@ -18,6 +19,8 @@
 struct world {
 	struct loop *loop;
 	struct l4 *l4;
+	struct in6_addr literal;     /* the VIP's address instead of VIP, unless all zeros */
+	bool six;
 };
 
 static bool world_open(struct world *w)
@@ -45,14 +48,15 @@ static void world_close(struct world *w)
 static void apply_proto(struct world *w, bool udp, const uint16_t *ports)
 {
 	struct vip_backend backends[8];
-	struct vip vip = { .ip4 = VIP, .port = 80, .udp = udp, .backends = backends };
+	struct vip vip = { .ip4 = VIP, .ip6 = w->literal, .six = w->six, .port = 80, .udp = udp, .backends = backends };
+	const struct vip_front front = vip_front(&vip);
 	struct err e = { 0 };
 	for (; ports && ports[vip.backend_count]; vip.backend_count++)
 		backends[vip.backend_count] = (struct vip_backend){ .ip4 = INADDR_LOOPBACK, .port = ports[vip.backend_count] };
 	if (ports)
 		EQ_INT(l4_proxy.set(w->l4, &vip, &e), 0);
 	else
-		l4_proxy.remove(w->l4, VIP, 80, udp);
+		l4_proxy.remove(w->l4, &front);
 	EQ_INT(l4_proxy.settle(w->l4, &e), 0);
 }
 
@@ -316,5 +320,67 @@ TEST(lb_proxy, of_too_many_datagram_clients_the_longest_silent_one_is_forgotten)
 	for (int i = 0; i < 2; i++)
 		(void)close(clients[i]);
 	(void)close(backend);
+	world_close(&w);
+}
+
+/* ---- IPv6 ---- */
+
+/* Connect a socket that takes only IPv6. Returns -1 on failure. */
+static int dial6(const char *ip, int type)
+{
+	struct sock_addr a;
+	const int on = 1;
+	AUTO_FD int fd = socket(AF_INET6, type | SOCK_CLOEXEC, 0);
+	EQ_INT(sock_addr_parse(&a, ip, 80, NULL), 0);
+	TRUE(setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) == 0);
+	return connect(fd, &a.sa, a.len) == 0 ? MOVE_FD(fd) : -1;
+}
+
+static void reach_by_ip6(struct world *w, const char *ip)
+{
+	uint16_t tcp_port, udp_port;
+	char text[16];
+	AUTO_FD int listener = server(&tcp_port);
+	AUTO_FD int udp_backend = server_of(SOCK_DGRAM, &udp_port);
+	AUTO_FD int client = -1;
+	apply_proto(w, false, (uint16_t[]){ tcp_port, 0 });
+	apply_proto(w, true, (uint16_t[]){ udp_port, 0 });
+	UNTIL(w->loop, client >= 0 || (client = dial6(ip, SOCK_STREAM)) >= 0);      /* the kernel adds the route a moment later */
+	EQ_INT(send(client, "x", 1, 0), 1);
+	AUTO_FD int backend = serve(w, listener);
+	EQ_INT(receive(w, backend, text, sizeof(text)), 1);
+	AUTO_FD int sender = dial6(ip, SOCK_DGRAM);
+	EQ_INT(send(sender, "ping", 4, 0), 4);
+	udp_echo(w, udp_backend);
+	EQ_INT(receive(w, sender, text, sizeof(text)), 4);
+	apply_proto(w, false, NULL);
+	apply_proto(w, true, NULL);
+	EQ_INT(dial6(ip, SOCK_DGRAM), -1);
+}
+
+TEST(lb_proxy, ipv6_addresses_of_names_and_of_labels_lead_to_the_backends)
+{
+	struct world w = { .six = true };
+	if (!world_open(&w))
+		return;
+	reach_by_ip6(&w, "fd01:c::b35:98b");
+	EQ_INT(inet_pton(AF_INET6, "2001:db8::7", &w.literal), 1);
+	reach_by_ip6(&w, "2001:db8::7");
+	world_close(&w);
+}
+
+TEST(lb_proxy, a_node_without_ipv6_serves_the_ipv4_address)
+{
+	struct world w = { .six = true };
+	if (!world_open(&w))
+		return;
+	uint16_t port;
+	int no;
+	AUTO_FD int listener = server(&port);
+	AUTO_FD int off = open("/proc/sys/net/ipv6/conf/lo/disable_ipv6", O_WRONLY | O_CLOEXEC);
+	EQ_INT(write(off, "1", 1), 1);
+	apply(&w, (uint16_t[]){ port, 0 });
+	(void)close(dial(&no));
+	EQ_INT(no, 0);
 	world_close(&w);
 }

@@ -110,11 +110,11 @@ static char *backends_text(const struct vip *v)
 	return xstrdup(buf_cstr(&out));
 }
 
-static void on_left(void *arg, uint32_t ip4, uint16_t port, bool udp)
+static void on_left(void *arg, const struct vip_front *front)
 {
 	struct table *t = arg;
 	char key[64];
-	free(map_remove(&t->plane, plane_key(key, ip4, port, udp)));
+	free(map_remove(&t->plane, plane_key(key, vip_front_ip4(front), front->port, front->udp)));
 }
 
 static void on_set(void *arg, const struct vip *v)

@@ -77,7 +77,8 @@ TEST(vips, draining_unhealthy_starting_and_opening_tasks_take_no_connections_but
 
 TEST(vips, damaged_labels_are_left_out)
 {
-	static const char *const bad[] = { "", ":80", "sise", "sise:", "sise:0", "sise:65536", "sise:8a", "//:80", "fd01::1:80" };
+	static const char *const bad[] = { "", ":80", "sise", "sise:", "sise:0", "sise:65536", "sise:8a", "//:80", "::1:80", "[::]:80", "fe80::1:80", "ff02::1:80",
+					   "::ffff:1.2.3.4:80", "fd01:c::b35:98b:80" };
 	for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
 		struct vips v;
 		dcos_ViewPort port;
@@ -89,6 +90,33 @@ TEST(vips, damaged_labels_are_left_out)
 		EQ_INT(map_count(&v.by_key), 0);
 		vips_fini(&v);
 	}
+}
+
+static void on_left(void *arg, const struct vip_front *front) { *(struct vip_front *)arg = *front; }
+
+TEST(vips, a_label_may_give_an_ipv6_address_in_any_spelling)
+{
+	static const char *const spellings[] = { "fd01:c::2:80", "[FD01:C:0::2]:80" };
+	const struct vip_front want = { .ip.s6_addr = { 0xfd, 1, 0, 0xc, [15] = 2 }, .port = 80 };
+	struct vip_front left = { 0 };
+	struct vips v;
+	dcos_ViewPort port;
+	char *labels[1];
+	vips_init(&v);
+	for (size_t i = 0; i < ARRAY_LEN(spellings); i++) {
+		dcos_ViewName t = task_on("10.0.0.1", spellings[i], &port, labels);
+		vips_put(&v, str_of(spellings[i]), &t);
+	}
+	vips_settle(&v, &quiet, NULL);
+	const struct vip_front front = vip_front(first(&v));
+	EQ_MEM(&front, &want, sizeof(want));
+	EQ_INT(first(&v)->backend_count, 2);
+	for (size_t i = 0; i < ARRAY_LEN(spellings); i++)
+		vips_put(&v, str_of(spellings[i]), NULL);
+	vips_settle(&v, &(struct vip_events){ .left = on_left }, &left);
+	EQ_MEM(&left, &want, sizeof(want));
+	EQ_INT(map_count(&v.by_key), 0);
+	vips_fini(&v);
 }
 
 TEST(vips, a_label_of_the_task_names_one_of_its_ports)

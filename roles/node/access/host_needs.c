@@ -2,9 +2,9 @@
 /* See host_needs.h. Each feature is one row of `features` and one function that detects it. */
 #include "roles/node/access/host_needs.h"
 
-#include <arpa/inet.h>
 #include <sys/resource.h>
 
+#include "net/sock.h"
 #include "roles/mesos/capability.h"
 #include "roles/mesos/docker_run.h"
 #include "roles/mesos/sdk.h"
@@ -147,15 +147,20 @@ static bool reads_edge_file(const struct facts *f)
 
 /* ---- addresses and names ---- */
 
+static bool is_address(struct str text)
+{
+	char host[INET6_ADDRSTRLEN + 2];
+	struct sock_addr a;
+	return str_put(host, sizeof(host), text) && host[0] != '/' && sock_addr_parse(&a, host, 0, NULL) == 0;
+}
+
 static bool has_vip_address(const mesos_v1_Labels *labels, bool of_port)
 {
 	for (size_t i = 0; labels && i < labels->labels_count; i++) {
 		const mesos_v1_Label *l = &labels->labels[i];
 		const char *vip = host_vip_of_label(l->key, l->value, of_port);
-		char host[INET_ADDRSTRLEN];
-		struct in_addr in;
-		if (vip && str_put(host, sizeof(host), str_n(vip, strcspn(vip, ":"))) &&
-		    inet_pton(AF_INET, host, &in) == 1)
+		const char *colon = vip ? strrchr(vip, ':') : NULL;
+		if (colon && is_address(str_n(vip, (size_t)(colon - vip))))
 			return true;
 	}
 	return false;
