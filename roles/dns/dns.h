@@ -35,6 +35,8 @@ struct dns_listener {
 	bool only_ours;                  /* Mesos-DNS' port: other names are refused */
 };
 
+#define DNS_UDP_BATCH 16                 /* datagrams per system call */
+
 struct dns {
 	struct node node;
 	struct dns_config config;
@@ -48,8 +50,8 @@ struct dns {
 	struct dns_client clients[DNS_CLIENTS];
 	uint32_t rotate;
 	bool ready;
-	uint8_t in[DNS_UDP_MAX];         /* buffers for the current query and its answer */
-	uint8_t out[DNS_TCP_MAX];
+	uint8_t in[DNS_UDP_BATCH][DNS_UDP_MAX];  /* UDP queries, each then replaced by its answer */
+	uint8_t out[DNS_TCP_MAX];        /* the answer being written */
 };
 
 /* ---- listen.c ---- */

@@ -7,13 +7,14 @@
  */
 #include <errno.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 
 #include "net/dns_wire.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
 #include "roles/node/versions.h"
 
-#define UDP_PER_TURN 64
+#define BATCHES_PER_TURN 4
 #define CLIENT_FORWARDS_MAX (LIMIT_DNS_FORWARDS * 3 / 4)      /* one client leaves room for the others */
 #define TRUNCATED 0x02                                        /* TC, in the third byte of a message */
 
@@ -103,16 +104,14 @@ static bool within_rate(struct dns *d, const struct sock_addr *from)
 }
 
 /*
- * Send an empty, truncated answer: real clients retry over TCP, and spoofed queries gain no
+ * Write an empty, truncated answer: real clients retry over TCP, and spoofed queries gain no
  * amplification.
  */
-static void udp_send_to_tcp(struct dns_listener *l, const uint8_t *msg, size_t len, const struct sock_addr *to)
+static enum verdict answer_truncated(struct dns *d, const uint8_t *msg, size_t len, size_t *out_len)
 {
-	uint8_t *out = l->dns->out;
-	size_t out_len = dns_is_response(msg, len) ? 0 : dns_error_write(out, DNS_UDP_MIN, msg, len, DNS_NOERROR);
-	out[2] |= TRUNCATED;
-	if (out_len > 0)
-		udp_send(l, out, out_len, to);
+	*out_len = dns_is_response(msg, len) ? 0 : dns_error_write(d->out, DNS_UDP_MIN, msg, len, DNS_NOERROR);
+	d->out[2] |= TRUNCATED;
+	return *out_len > 0 ? VERDICT_ANSWER : VERDICT_SILENCE;
 }
 
 static void udp_forward(struct dns_listener *l, const uint8_t *msg, size_t len, const struct sock_addr *from)
@@ -130,30 +129,63 @@ static void udp_forward(struct dns_listener *l, const uint8_t *msg, size_t len, 
 	u->forward = forward_start(l->dns->forwarder, msg, len, false, udp_forwarded, u);
 }
 
-static void udp_ready(struct loop_fd *watch, int events)
+/* Handle one datagram. If it is answered at once, replace it with the answer and return true. */
+static bool udp_serve(struct dns_listener *l, struct iovec *io, const struct sock_addr *from)
 {
-	struct dns_listener *l = loop_fd_arg(watch);
 	struct dns *d = l->dns;
-	struct sock_addr from;
-	(void)events;
-	for (int i = 0; i < UDP_PER_TURN; i++) {
-		size_t len = 0;
-		from.len = sizeof(from.storage);
-		ssize_t n = recvfrom(l->udp_fd, d->in, sizeof(d->in), 0, &from.sa, &from.len);
-		if (n < 0)
-			return;
-		if (n < DNS_HEADER)
-			continue;
-		if (!within_rate(d, &from)) {
-			udp_send_to_tcp(l, d->in, (size_t)n, &from);
-			continue;
-		}
-		enum verdict v = answer_here(d, d->in, (size_t)n, false, l->only_ours, &len);
-		if (v == VERDICT_ANSWER)
-			udp_send(l, d->out, len, &from);
-		else if (v == VERDICT_FORWARD)
-			udp_forward(l, d->in, (size_t)n, &from);
+	size_t len = 0;
+	if (io->iov_len < DNS_HEADER)
+		return false;
+	enum verdict v = within_rate(d, from) ? answer_here(d, io->iov_base, io->iov_len, false, l->only_ours, &len)
+					      : answer_truncated(d, io->iov_base, io->iov_len, &len);
+	if (v == VERDICT_FORWARD)
+		udp_forward(l, io->iov_base, io->iov_len, from);
+	if (v != VERDICT_ANSWER)
+		return false;
+	assert(len <= DNS_UDP_MAX);
+	memcpy(io->iov_base, d->out, len);
+	io->iov_len = len;
+	return true;
+}
+
+/* musl's sendmmsg makes a system call for each message. One that cannot be sent is skipped. */
+static void udp_send_all(int fd, struct mmsghdr *msgs, int count)
+{
+	for (long at = 0; at < count; ) {
+		long sent = syscall(SYS_sendmmsg, fd, msgs + at, count - at, 0);
+		at += MAX(sent, 1L);
 	}
+}
+
+/* Serve the datagrams of one system call, and return their number. */
+static int udp_serve_batch(struct dns_listener *l)
+{
+	struct sock_addr from[DNS_UDP_BATCH];
+	struct iovec io[DNS_UDP_BATCH];
+	struct mmsghdr msgs[DNS_UDP_BATCH];
+	int answers = 0;
+	for (int i = 0; i < DNS_UDP_BATCH; i++) {
+		io[i] = (struct iovec){ l->dns->in[i], DNS_UDP_MAX };
+		msgs[i] = (struct mmsghdr){
+			.msg_hdr = { .msg_name = &from[i].sa, .msg_namelen = sizeof(from[i].storage), .msg_iov = &io[i], .msg_iovlen = 1 },
+		};
+	}
+	int count = recvmmsg(l->udp_fd, msgs, DNS_UDP_BATCH, 0, NULL);
+	for (int i = 0; i < count; i++) {
+		from[i].len = msgs[i].msg_hdr.msg_namelen;
+		io[i].iov_len = msgs[i].msg_len;
+		if (udp_serve(l, &io[i], &from[i]))
+			msgs[answers++] = msgs[i];
+	}
+	udp_send_all(l->udp_fd, msgs, answers);
+	return count;
+}
+
+static void udp_ready(struct loop_fd *watch, int events UNUSED)
+{
+	for (int i = 0; i < BATCHES_PER_TURN; i++)
+		if (udp_serve_batch(loop_fd_arg(watch)) < DNS_UDP_BATCH)
+			return;
 }
 
 /* ---- TCP ---- */

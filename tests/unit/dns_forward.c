@@ -401,6 +401,27 @@ TEST(dns_listen, names_of_the_cluster_are_answered_others_forwarded_over_udp)
 	server_free(s);
 }
 
+TEST(dns_listen, in_a_burst_each_client_gets_its_own_answer)
+{
+	struct server *s = server_new(FORWARD_TIMEOUT_US, false);
+	uint8_t q[300], msg[DNS_UDP_MAX];
+	int fds[5 * DNS_UDP_BATCH + 1];
+	for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
+		size_t n = dns_query_write(q, sizeof(q), (uint16_t)i, "leader.mesos", DNS_A);
+		fds[i] = client_udp(s, q, i % 3 == 0 ? DNS_HEADER - 1 : n);      /* every third gets no answer */
+	}
+	for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
+		if (i % 3 != 0) {
+			UNTIL(s->loop, recv(fds[i], msg, sizeof(msg), 0) > 0);
+			EQ_INT(msg[1], i);
+			EQ_INT(msg[7], 1);
+		}
+		EQ_INT(recv(fds[i], msg, sizeof(msg), 0), -1);
+		(void)close(fds[i]);
+	}
+	server_free(s);
+}
+
 TEST(dns_listen, no_answer_in_time_is_servfail)
 {
 	struct server *s = server_new(20 * MSEC, false);
