@@ -11,6 +11,7 @@ app() {                                      # NAME NETWORK HOST [JSON]: a serve
 		networks: [{mode: "container", name: $network}], constraints: [["hostname", "CLUSTER", $host]], cmd: $cmd} + $more' | dcos marathon app add
 	eventually 20 runs "$1"
 }
+pid_of() { dcos-node status --json --state-dir "$WORK/state" | jq -r ".processes[] | select(.node == \"$1\" and .role == \"$2\") | .pid"; }
 in_app() { dcos task exec "$@"; }
 client_seen() { in_app "$1" curl -sS -m 3 "http://$2/" | grep -qx "$3"; }      # APP HOST:PORT ADDRESS
 
@@ -105,7 +106,6 @@ test_case 'another network has its own addresses, and is isolated from the first
 
 test_case 'subnets stay with their nodes when master and balancer start again' '
 	before=$(curl -sS http://leader.mesos:5050/overlay-master/state | jq -S ".agents | sort_by(.ip)")
-	pid_of() { dcos-node status --json --state-dir "$WORK/state" | jq -r ".processes[] | select(.node == \"$1\" and .role == \"$2\") | .pid"; }
 	kill -9 "$(pid_of m1 master)" "$(pid_of a1 lb)"
 	same() { [ "$(curl -sS -m 3 http://leader.mesos:5050/overlay-master/state | jq -S ".agents | sort_by(.ip)")" = "$before" ]; }
 	eventually 20 same
@@ -113,7 +113,6 @@ test_case 'subnets stay with their nodes when master and balancer start again' '
 '
 
 test_case 'a node whose tunnel fails says why, on its agent and on the master, until it works again' '
-	pid_of() { dcos-node status --json --state-dir "$WORK/state" | jq -r ".processes[] | select(.node == \"$1\" and .role == \"$2\") | .pid"; }
 	on_agent() { expect 200 GET http://192.168.65.111:5051/overlay-agent/overlay && json "all(.overlays[].state; $1)"; }
 	on_master() { expect 200 GET http://leader.mesos:5050/overlay-master/state && json "all(.agents[] | select(.ip == \"$1\").overlays[].state; $2)"; }
 	ok=". == {status: \"STATUS_OK\"}" failed=".status == \"STATUS_FAILED\" and (.error | contains(\"vtep1024\"))"
