@@ -4,22 +4,18 @@
 
 #include <dirent.h>
 #include <stdio.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/json.h"
-#include "net/limits.h"
 #include "roles/agent/containers.h"
-#include "roles/node/statsd_metrics.h"
+#include "roles/node/statsd_socket.h"
 
 #define TIDY_US MINUTE                   /* interval for closing unused listeners */
-#define DATAGRAMS_A_TURN 64
 #define LABEL_BYTES_MAX 128              /* longer values are documents, such as configurations */
 
 struct listener {
-	struct statsd *all;
 	int fd;
 	struct loop_fd *watch;
 	struct statsd_metrics metrics;
@@ -29,7 +25,7 @@ struct statsd {
 	struct agent *agent;
 	struct map listeners;            /* container id -> struct listener */
 	struct loop_timer tidy;
-	char datagram[LIMIT_STATSD_DATAGRAM_BYTES];      /* receive buffer */
+	size_t bytes;                    /* of the metrics of all listeners */
 };
 
 static char *path_of(const struct agent *a, const char *id) { return node_path(&a->node, "statsd/%s", id); }
@@ -46,21 +42,17 @@ static void listener_free(struct listener *l)
 static void on_datagrams(struct loop_fd *w, int events UNUSED)
 {
 	struct listener *l = loop_fd_arg(w);
-	char *datagram = l->all->datagram;
-	ssize_t n;
-	for (int i = 0; i < DATAGRAMS_A_TURN && (n = recv(l->fd, datagram, LIMIT_STATSD_DATAGRAM_BYTES, MSG_DONTWAIT)) > 0; i++)
-		statsd_take(&l->metrics, str_n(datagram, (size_t)n));
+	statsd_socket_read(l->fd, &l->metrics);
 }
 
 /* Opens a listener for container `id`. port 0: any free port. */
 static struct listener *listen_at(struct statsd *s, const char *id, uint16_t port, struct err *e)
 {
-	struct sock_addr at;
 	AUTO_FD int fd = -1;
-	if (sock_addr_parse(&at, s->agent->node.ip, port, e) != 0 || sock_listen(&at, SOCK_DGRAM, &fd, e) != 0)
+	if (statsd_socket_open(s->agent->node.ip, port, &fd, e) != 0)
 		return NULL;
 	struct listener *l = xcalloc(1, sizeof(*l));
-	l->all = s;
+	l->metrics.node_bytes = &s->bytes;
 	l->fd = MOVE_FD(fd);
 	l->watch = loop_fd_new(s->agent->node.loop, l->fd, LOOP_READ, on_datagrams, l);
 	(void)map_put_c(&s->listeners, id, l);
@@ -200,9 +192,17 @@ void statsd_write_names(struct jw *w, const struct container *c, bool is_task)
 	write_labels(w, c->info->labels);
 }
 
+/* `wanted` is a container's ID, or CHILD for the nested container "PARENT.CHILD". */
+static bool is_wanted(struct str id, struct str wanted)
+{
+	return !wanted.p || str_eq(id, wanted) ||
+	       str_eq(str_from(id, (size_t)(str_rfind(id, '.') + 1)), wanted);
+}
+
 static void get_metrics(struct http_req *r)
 {
 	struct statsd *s = ((struct agent *)r->arg)->statsd;
+	struct str wanted = http_query(r, "values_of");
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	jw_arr(&w, NULL);
@@ -218,7 +218,8 @@ static void get_metrics(struct http_req *r)
 		jw_str(&w, "task_id", c->task_id);
 		statsd_write_names(&w, c, true);
 		jw_arr(&w, "metrics");
-		statsd_write(&l->metrics, &w);
+		if (is_wanted(str_of(c->id), wanted))
+			statsd_write(&l->metrics, &w);
 		jw_end(&w);
 		jw_end(&w);
 	}
@@ -228,6 +229,6 @@ static void get_metrics(struct http_req *r)
 
 const struct route statsd_routes[] = {
 	/* method path               handler      permission    body help */
-	{ GET, "/monitor/statsd",    get_metrics, "agent:read", 0,   "Metrics that containers sent as statsd" },
+	{ GET, "/monitor/statsd",    get_metrics, "agent:read", 0,   "Metrics that containers sent as statsd. ?values_of=CONTAINER omits the values of the others" },
 	ROUTE_END,
 };

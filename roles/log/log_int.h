@@ -57,7 +57,7 @@ struct logs {
 	struct bundles *bundles;
 	struct log_forward *forward;                     /* NULL: no forwarding */
 	struct log_rotation *rotation;
-	struct cpu_times cpu_read, cpu_scraped;      /* at each API's last reply; baseline for CPU shares */
+	struct cpu_times cpu_read, cpu_scraped;      /* baseline of CPU shares, set by usage.c */
 	/* container metrics as of measured_us (loop clock; 0: never) */
 	struct families measured;
 	int64_t measured_us;

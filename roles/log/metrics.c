@@ -174,6 +174,17 @@ static bool ask_task(struct metrics_call *a)
 	return url != NULL;
 }
 
+/* Statsd metrics can take megabytes, and only a scrape needs those of all containers. */
+static void put_path(struct buf *out, const struct metrics_call *a)
+{
+	bool scrape = a->left & MESOS;
+	buf_puts(out, sources[a->at].path);
+	if (a->at != SENT || scrape)
+		return;
+	buf_puts(out, "?values_of=");
+	url_encode(out, a->left & BIT(SERVED) ? a->r->params[0] : STR("none"));
+}
+
 static void ask_next(struct metrics_call *a)
 {
 	if (a->left == BIT(SERVED)) {
@@ -189,7 +200,9 @@ static void ask_next(struct metrics_call *a)
 	}
 	a->at = (enum source)__builtin_ctz(a->left);
 	a->left &= a->left - 1;
-	a->call = (sources[a->at].master ? logs_ask_master : logs_ask_agent)(a->r->arg, sources[a->at].path, on_said, a);
+	AUTO_BUF struct buf path = BUF_INIT;
+	put_path(&path, a);
+	a->call = (sources[a->at].master ? logs_ask_master : logs_ask_agent)(a->r->arg, buf_cstr(&path), on_said, a);
 }
 
 static void ask_here(struct http_req *r, unsigned what, answer_fn *answer)
@@ -483,7 +496,7 @@ static void put_statsd(struct families *fs, const struct families *measured, str
 		buf_putc(&labels, '}');
 		const char *sent = json_str(m, "name", "");
 		AUTO_FREE char *name = xasprintf("%s%s", families_has(measured, sent) ? "app_" : "", sent);
-		if (families_first(&seen, name, buf_cstr(&labels)))
+		if (families_first(&seen, name, buf_cstr(&labels) + common.len))
 			families_add(fs, name, json_bool(m, "counts", false) ? counter : "gauge",
 				     buf_cstr(&labels), json_num(m, "value", 0));
 	}

@@ -2,6 +2,9 @@
 /*
  * Serves entries of systemd's journal. journalctl prints them as JSON lines, which are converted
  * and streamed to the client. It is terminated when the client disconnects or the limit is reached.
+ *
+ * journalctl cannot skip backward from a cursor. A first run in reverse finds the entry at which
+ * the second run starts.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -23,6 +26,8 @@ struct journal_printer {
 	int fd;
 	struct buf text;                 /* output that is not yet a complete line */
 	bool started;
+	bool seeks;                      /* the first of two runs */
+	struct buf passed;               /* the cursor of the last entry that it skipped */
 };
 
 static void on_exited(struct child *c, int wait_status UNUSED) { c->pid = 0; }      /* output may remain in the pipe */
@@ -36,6 +41,7 @@ static void printer_free(struct journal_printer *p)
 	loop_fd_free(p->out);
 	(void)close(p->fd);
 	buf_fini(&p->text);
+	buf_fini(&p->passed);
 	free(p);
 }
 
@@ -128,6 +134,21 @@ static void start_answer(struct journal_printer *p)
 	http_stream_start(p->r, 200, types[p->ask.form], -1);
 }
 
+enum journal_run { RUN_AFTER_CURSOR, RUN_SEEK, RUN_AT_CURSOR };
+static void run(struct http_req *r, const struct log_ask *ask, enum journal_run how);
+
+static void finish_seek(struct journal_printer *p)
+{
+	struct http_req *r = p->r;
+	struct log_ask ask = p->ask;
+	if (p->passed.len > 0)
+		ask.cursor = str_of(arena_str(&r->arena, buf_view(&p->passed)));
+	ask.back = 0;
+	r->gone = r->drained = NULL;
+	printer_free(p);
+	run(r, &ask, RUN_AT_CURSOR);
+}
+
 static void finish(struct journal_printer *p)
 {
 	struct http_req *r = p->r;
@@ -140,6 +161,15 @@ static void finish(struct journal_printer *p)
 		http_reply(r, 204, "text/plain", STR(""));
 }
 
+static void pass_entry(struct journal_printer *p, yyjson_val *entry)
+{
+	if (p->ask.back == 0)
+		return;
+	p->ask.back--;
+	buf_drop(&p->passed, p->passed.len);
+	buf_puts(&p->passed, json_str(entry, "__CURSOR", ""));
+}
+
 /* Sends the complete lines received so far. Returns false if the send buffer is full. */
 static bool send_entries(struct journal_printer *p)
 {
@@ -149,6 +179,10 @@ static bool send_entries(struct journal_printer *p)
 		AUTO_JSON yyjson_doc *doc = yyjson_read(rest.p, (size_t)at, 0);
 		if (!doc)
 			continue;
+		if (p->seeks) {
+			pass_entry(p, yyjson_doc_get_root(doc));
+			continue;
+		}
 		if (p->ask.forth > 1) {
 			p->ask.forth--;
 			continue;
@@ -172,7 +206,9 @@ static void on_output(struct loop_fd *w, int events UNUSED)
 		return;
 	buf_grew(&p->text, (size_t)n);
 	bool space = send_entries(p);
-	if (n == 0 || p->ask.limit == 0)
+	if (p->seeks && (n == 0 || p->ask.back == 0))
+		finish_seek(p);
+	else if (n == 0 || p->ask.limit == 0)
 		finish(p);
 	else if (!space)
 		loop_fd_set(w, 0);
@@ -200,22 +236,24 @@ static void add_matches(struct args *a, const struct log_ask *ask, const char *u
 		add(a, arena_printf(a->arena, "%s=" STR_FMT, ask->filters[i].name, STR_ARG(ask->filters[i].value)));
 }
 
-static void build_args(struct args *a, const struct log_ask *ask)
+static void build_args(struct args *a, const struct log_ask *ask, enum journal_run how)
 {
+	bool seeks = how == RUN_SEEK, follows = ask->follows && !seeks;
 	add(a, "journalctl");
 	add(a, "--output=json");
 	add(a, "--all");
 	add(a, "--quiet");
 	add(a, "--no-pager");
-	if (ask->reverse)
+	if (ask->reverse || seeks)
 		add(a, "--reverse");
-	if (ask->follows)
+	if (follows)
 		add(a, "--follow");
 	if (ask->cursor.len > 0)
-		add(a, arena_printf(a->arena, "--after-cursor=" STR_FMT, STR_ARG(ask->cursor)));
+		add(a, arena_printf(a->arena, "--%scursor=" STR_FMT, how == RUN_AT_CURSOR ? "" : "after-",
+				    STR_ARG(ask->cursor)));
 	if (ask->back > 0 && ask->cursor.len == 0)
 		add(a, arena_printf(a->arena, "--lines=%llu", (unsigned long long)MIN(ask->back, (uint64_t)INT32_MAX)));
-	else if (ask->follows)
+	else if (follows)
 		add(a, "--lines=all");
 	add_matches(a, ask, "_SYSTEMD_UNIT");
 	if (ask->unit) {
@@ -224,7 +262,7 @@ static void build_args(struct args *a, const struct log_ask *ask)
 	}
 }
 
-void systemd_journal_get(struct http_req *r, const struct log_ask *ask)
+static void run(struct http_req *r, const struct log_ask *ask, enum journal_run how)
 {
 	AUTO_FREE char *program = file_program("journalctl");
 	struct args args = { .arena = &r->arena };
@@ -239,14 +277,15 @@ void systemd_journal_get(struct http_req *r, const struct log_ask *ask)
 		http_reply_err(r, &e);
 		return;
 	}
-	build_args(&args, ask);
+	build_args(&args, ask, how);
 	struct child_spec spec = CHILD_SPEC_INIT;
 	spec.path = program;
 	spec.argv = args.v;
 	spec.stdout_fd = out[1];
 	spec.pdeathsig = SIGTERM;
 	struct journal_printer *p = xcalloc(1, sizeof(*p));
-	*p = (struct journal_printer){ .r = r, .ask = *ask, .fd = out[0], .text = BUF_INIT };
+	*p = (struct journal_printer){ .r = r, .ask = *ask, .fd = out[0], .text = BUF_INIT,
+				       .seeks = how == RUN_SEEK, .passed = BUF_INIT };
 	int rc = child_start(r->loop, &p->child, &spec, on_exited, &e);
 	(void)close(out[1]);
 	if (rc != 0) {
@@ -259,6 +298,12 @@ void systemd_journal_get(struct http_req *r, const struct log_ask *ask)
 	r->user = p;
 	r->gone = on_gone;
 	r->drained = on_drained;
-	if (ask->follows)
+	if (ask->follows && !p->seeks)
 		start_answer(p);
+}
+
+void systemd_journal_get(struct http_req *r, const struct log_ask *ask)
+{
+	bool seeks = ask->back > 0 && (ask->cursor.len > 0 || ask->reverse);
+	run(r, ask, seeks ? RUN_SEEK : RUN_AFTER_CURSOR);
 }

@@ -7,6 +7,8 @@
 
 #include "net/limits.h"
 
+#define DISTRIBUTION_VALUES 6            /* that write_distribution() writes */
+
 struct statsd_metric {
 	char kind;
 	double value;                    /* current value of a gauge, else the sum */
@@ -93,12 +95,28 @@ static void metric_free(struct statsd_metric *m)
 	free(m);
 }
 
-/* Returns false if the set is full. */
-static bool add_member(struct statsd_metric *m, struct str member)
+/* Counts more bytes. Returns false if they are over a limit. */
+static bool reserve(struct statsd_metrics *m, size_t bytes)
 {
-	if (map_count(&m->members) >= LIMIT_STATSD_METRICS)
-		return map_find(&m->members, member) != NULL;
-	(void)map_put(&m->members, member, m);
+	bool node_full = m->node_bytes && *m->node_bytes + bytes > STATSD_NODE_BYTES;
+	if (m->bytes + bytes > STATSD_CONTAINER_BYTES ||
+	    (node_full && map_count(&m->rows) >= LIMIT_STATSD_METRICS))
+		return false;
+	m->bytes += bytes;
+	if (m->node_bytes)
+		*m->node_bytes += bytes;
+	return true;
+}
+
+/* Returns false if there is no room for a new member. */
+static bool add_member(struct statsd_metrics *m, struct statsd_metric *set, struct str member)
+{
+	if (map_find(&set->members, member))
+		return true;
+	if (map_count(&set->members) >= LIMIT_STATSD_METRICS ||
+	    !reserve(m, member.len + 2 * sizeof(struct map_entry)))
+		return false;
+	(void)map_put(&set->members, member, set);
 	return true;
 }
 
@@ -172,9 +190,10 @@ static void key_of(const struct statsd_line *l, char out[KEY_BYTES])
 static bool take_value(struct statsd_metrics *m, const char *key, const struct statsd_line *l)
 {
 	struct statsd_metric *row = map_find_c(&m->rows, key);
-	if (!row && map_count(&m->rows) >= LIMIT_STATSD_METRICS)
-		return false;
 	if (!row) {
+		size_t values = l->kind == 'm' || l->kind == 'h' ? DISTRIBUTION_VALUES : 1;
+		if (!reserve(m, values * (strlen(key) + STATSD_VALUE_BYTES)))
+			return false;
 		row = xcalloc(1, sizeof(*row));
 		row->kind = l->kind;
 		(void)map_put_c(&m->rows, key, row);
@@ -182,7 +201,7 @@ static bool take_value(struct statsd_metrics *m, const char *key, const struct s
 	if (row->kind != l->kind)
 		return false;
 	if (l->kind == 's')
-		return add_member(row, l->text);
+		return add_member(m, row, l->text);
 	add(row, l);
 	return true;
 }
@@ -225,6 +244,8 @@ void statsd_fini(struct statsd_metrics *m)
 	map_each(&m->rows, entry)
 		metric_free(entry->value);
 	map_fini(&m->rows);
+	if (m->node_bytes)
+		*m->node_bytes -= m->bytes;
 }
 
 /* ---- JSON output ---- */

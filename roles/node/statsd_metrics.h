@@ -18,9 +18,20 @@ struct statsd_line {
 	struct str tags;                 /* "path:/,code:200", as in DogStatsD; may be empty */
 };
 
+/*
+ * Cassandra and Kafka send tens of thousands of metrics, so the limit is on bytes. A metric counts
+ * with its size as JSON, which is near its size in memory. The node's limit does not apply to the
+ * first LIMIT_STATSD_METRICS of a container, so that no task can take them from another.
+ */
+#define STATSD_CONTAINER_BYTES ((size_t)(8 * MIB))
+#define STATSD_NODE_BYTES ((size_t)(32 * MIB))
+#define STATSD_VALUE_BYTES 100           /* of each value, besides its name and tags */
+
 struct statsd_metrics {
 	struct map rows;                 /* "name|#tags" -> struct statsd_metric */
-	uint64_t refused;                /* lines that were malformed or over the metric limit */
+	size_t bytes;
+	size_t *node_bytes;              /* borrowed: the sum for all containers; may be NULL */
+	uint64_t refused;                /* lines that were malformed or over a limit */
 	uint64_t dropped;                /* datagrams that found the socket's queue full */
 };
 void statsd_take(struct statsd_metrics *m, struct str datagram);

@@ -8,7 +8,7 @@
 #include "net/limits.h"
 
 #define DATAGRAMS_PER_TURN 64
-#define QUEUE_BYTES (1 * MIB)            /* reporters send all their metrics at once, one per datagram */
+#define QUEUE_BYTES (4 * MIB)            /* reporters send all their metrics at once, one per datagram */
 
 int statsd_socket_open(const char *ip, uint16_t port, int *out_fd, struct err *e)
 {

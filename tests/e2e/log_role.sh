@@ -4,7 +4,7 @@
 . tests/lib/e2e.sh
 
 URL=http://127.0.0.1:1050/v2/component
-last() { curl -sS -m 5 "$URL/$1"; }          # NAME[?skip=-N]
+last() { curl -sS -m 30 "$URL/$1"; }         # NAME[?skip=-N]
 mkdir "$WORK/node"
 seq 5000 >"$WORK/node/agent.log"
 seq 100000 | sed 's/^/a rather long line of a log: /' >"$WORK/node/dns.log"
@@ -228,7 +228,16 @@ echo '{"__CURSOR":"s=1;i=2","__REALTIME_TIMESTAMP":"1769860802000000","__MONOTON
 case $* in *--follow*) exec sleep 1000 ;; esac
 END
 chmod +x "$WORK/bin/journalctl"
-test_case 'other units come from the journal of systemd' '
+cat >"$WORK/numbers" <<'END'
+#!/bin/sh
+# A journal whose messages and cursors are the numbers from 1 to 9.
+case $* in *--reverse*) at=9 step=-1 last=1 ;; *) at=1 step=1 last=9 ;; esac
+for arg; do
+	case $arg in --cursor=*) at=${arg#*=} ;; --after-cursor=*) at=$((${arg#*=} + step)) ;; esac
+done
+seq "$at" "$step" "$last" | sed 's/.*/{"__CURSOR":"&","MESSAGE":"&"}/'
+END
+test_case 'other units come from the journal of systemd, also backward from a cursor' '
 	dcos-node log --state-dir "$WORK/quiet" --ip 127.0.0.1 --node n >"$WORK/log.out" 2>&1 &
 	role=$!
 	eventually 20 expect 200 GET "$V2/component/docker.service?skip=-2"
@@ -242,6 +251,18 @@ test_case 'other units come from the journal of systemd' '
 	kill $follower
 	gone() { not pgrep -f "sleep 1000"; }
 	eventually 20 gone
+	cat "$WORK/numbers" >"$WORK/bin/journalctl"
+	entries() { get -H "Accept: application/json" "$1" | jq -j .fields.MESSAGE; }
+	ssh="$V1/range/?filter=_SYSTEMD_UNIT:ssh.service"
+	[ "$(entries "$V2/component/ssh.service?cursor=6&skip=-2")" = 456789 ]
+	[ "$(entries "$ssh&cursor=6")" = 789 ]
+	[ "$(entries "$ssh&cursor=6&skip_prev=3&limit=3")" = 345 ]
+	[ "$(entries "$ssh&cursor=3&skip_prev=50&limit=2")" = 12 ]
+	[ "$(entries "$ssh&cursor=1&skip_prev=1&limit=2")" = 12 ]
+	[ "$(entries "$ssh&cursor=6&skip_prev=2&read_reverse=true")" = 4321 ]
+	[ "$(entries "$ssh&skip_prev=2&read_reverse=true&limit=3")" = 876 ]
+	get -H "Accept: text/event-stream" "$V2/component/ssh.service?cursor=9&skip=-1" >"$WORK/events"
+	[ "$(sed -n "s/^id: //p" "$WORK/events" | xargs)" = "8 9" ]
 	rm "$WORK/bin/journalctl"
 	kill $role
 	wait $role

@@ -70,7 +70,13 @@ cat >"$WORK/counting.json" <<'END'
 {"id": "/counting", "cpus": 0.1, "mem": 32, "labels": {"team": "blue", "DCOS_PACKAGE_OPTIONS": "e30="}, "constraints": [["hostname", "LIKE", ".*"]],
  "cmd": "exec bash -c 'while :; do echo \"jobs:1|c|#kind:small\" >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT; sleep 0.2; done'"}
 END
-test_case 'metrics that tasks send as statsd show with their labels' '
+cat >"$WORK/burst.py" <<'END'
+import socket, sys
+s = socket.socket(type=socket.SOCK_DGRAM)
+for i in range(5000):
+    s.sendto(b"table.%d.reads:1|g" % i, (sys.argv[1], int(sys.argv[2])))
+END
+test_case 'metrics that tasks send as statsd show with their labels, also thousands at once' '
 	dcos marathon app add "$WORK/counting.json"
 	eventually 20 eval "dcos task counting --json | jq -e \".[0].state == \\\"TASK_RUNNING\\\"\""
 	slave=$(dcos task counting --json | jq -r ".[0].slave_id")
@@ -84,6 +90,11 @@ test_case 'metrics that tasks send as statsd show with their labels' '
 	json ".datapoints[0].value > 0 and .datapoints[0].tags.kind == \"small\" and .dimensions.labels.team == \"blue\""
 	expect 204 GET "/system/v1/agent/$slave/metrics/v0/containers/$id/app/none"
 	dcos task metrics details counting | grep -E "^jobs +[0-9.]+ +kind: small$"
+	python3 "$WORK/burst.py" "$ip" "$(cat "$WORK"/state/*/statsd/"$id")"
+	all() { [ "$(scrape "^table_[0-9]+_reads" | wc -l)" = 5000 ]; }
+	eventually 20 all
+	expect 200 GET "/system/v1/agent/$slave/metrics/v0/containers/$id/app"
+	json ".datapoints | length == 5001"
 	dcos marathon app remove /counting
 '
 test_case 'the use of the cluster is kept for graphs' '

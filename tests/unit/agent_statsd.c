@@ -102,7 +102,7 @@ TEST(agent_statsd, large_datagrams_arrive_whole_or_count_as_dropped)
 	memcpy(datagram + sizeof(datagram) - sizeof(last), last, sizeof(last) - 1);
 	EQ_INT(statsd_socket_open("127.0.0.1", 0, &fd, NULL), 0);
 	EQ_INT(sock_local_addr(fd, &at, NULL), 0);
-	for (int i = 0; i < 60; i++)
+	for (int i = 0; i < 200; i++)
 		EQ_INT(sendto(fd, datagram, sizeof(datagram), 0, &at.sa, at.len), sizeof(datagram));
 	statsd_socket_read(fd, &m);
 	struct jw w = jw_start(&out);
@@ -132,14 +132,44 @@ TEST(agent_statsd, what_is_no_metric_is_counted_as_refused)
 	HAS(text, "\"name\":\"ok\",\"value\":1.0,");
 }
 
+#define GAUGES_MAX (STATSD_CONTAINER_BYTES / (strlen("m00000|#") + STATSD_VALUE_BYTES))
+
+static void take_gauges(struct statsd_metrics *m, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		AUTO_FREE char *line = xasprintf("m%05zu:1|g", i);
+		statsd_take(m, str_of(line));
+	}
+}
+
 TEST(agent_statsd, a_task_has_so_many_metrics_and_no_more)
 {
 	struct statsd_metrics m = { .refused = 0 };
-	for (int i = 0; i <= LIMIT_STATSD_METRICS; i++) {
-		AUTO_FREE char *line = xasprintf("m%d:1|c", i);
-		statsd_take(&m, str_of(line));
-	}
+	take_gauges(&m, GAUGES_MAX + 1);
+	statsd_take(&m, STR("m00000:2|g"));
+	EQ_INT(map_count(&m.rows), GAUGES_MAX);
+	EQ_INT(m.refused, 1);
+	statsd_fini(&m);
+}
+
+TEST(agent_statsd, a_full_node_leaves_each_task_its_first_metrics)
+{
+	size_t node_bytes = STATSD_NODE_BYTES;
+	struct statsd_metrics m = { .node_bytes = &node_bytes };
+	take_gauges(&m, LIMIT_STATSD_METRICS + 1);
 	EQ_INT(map_count(&m.rows), LIMIT_STATSD_METRICS);
 	EQ_INT(m.refused, 1);
+	statsd_fini(&m);
+	EQ_INT(node_bytes, STATSD_NODE_BYTES);
+}
+
+TEST(agent_statsd, the_members_of_sets_count_as_bytes)
+{
+	struct statsd_metrics m = { .refused = 0 };
+	for (int i = 0; i < 200; i++) {
+		AUTO_FREE char *line = xasprintf("users:%060000d|s", i);
+		statsd_take(&m, str_of(line));
+	}
+	EQ_INT(m.refused, 200 - STATSD_CONTAINER_BYTES / 60000);
 	statsd_fini(&m);
 }
