@@ -20,6 +20,7 @@
 
 #include "net/dns_wire.h"
 #include "net/linux/firewall.h"
+#include "net/linux/memlock.h"
 #include "net/linux/netlink.h"
 #include "net/linux/nft.h"
 #include "net/sock.h"
@@ -42,6 +43,7 @@ static int try_bpf(void)
 		.prog_type = BPF_PROG_TYPE_CGROUP_SOCK_ADDR, .expected_attach_type = BPF_CGROUP_INET4_CONNECT,
 		.insns = (uintptr_t)code, .insn_cnt = ARRAY_LEN(code), .license = (uintptr_t)"GPL",
 	};
+	(void)memlock_lift();
 	long fd = syscall(SYS_bpf, BPF_PROG_LOAD, &a, sizeof(a));
 	if (fd < 0)
 		return errno;

@@ -179,7 +179,7 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 	if (rc != 0 || !s->start)
 		return rc;
 	rc = services_start(e);
-	if (rc == 0 && outdated)
+	if (rc == 0 && (outdated || services_outdated()))
 		rc = restart_all(k, e);
 	if (rc == 0)
 		rc = wait_ready(s, k, again, e);

@@ -49,7 +49,11 @@ static int write_unit(const struct service *s, struct err *e)
 	AUTO_BUF struct buf text = BUF_INIT;
 	AUTO_FREE char *path = xasprintf(UNIT_DIR "/%s.service", s->unit);
 	AUTO_FREE char *link = xasprintf(WANTS_DIR "/%s.service", s->unit);
+	AUTO_FREE char *before = NULL;
 	service_unit_text(s, &text);
+	if (systemd_runs() && file_read(path, &before, NULL) == 0 &&
+	    strcmp(before, buf_cstr(&text)) != 0)
+		services_mark_outdated(true);    /* a unit takes effect when its service starts */
 	int rc = file_write(path, 0644, buf_view(&text), e);
 	return rc == 0 ? link_replace(path, link, e) : rc;
 }

@@ -14,6 +14,9 @@
 #define ONLY_ITS_STATE CONFINED \
 	"ProtectSystem=strict\nReadWritePaths=" STATE_DIR "\nProtectKernelTunables=yes\nProtectControlGroups=yes\nRestrictNamespaces=yes\n" \
 	"CapabilityBoundingSet=CAP_NET_BIND_SERVICE CAP_DAC_OVERRIDE CAP_CHOWN CAP_FOWNER\n"
+/* Root's login token is in /run, which ProtectSystem=strict covers in some versions of systemd. */
+#define MASTER ONLY_ITS_STATE \
+	"RuntimeDirectory=dcos/login\nRuntimeDirectoryMode=0700\nRuntimeDirectoryPreserve=yes\n"
 #define NETWORK CONFINED "ProtectSystem=full\nCapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_BIND_SERVICE CAP_NET_RAW CAP_DAC_OVERRIDE\n"
 /* Replacing /etc/resolv.conf needs write access to /etc. */
 #define WRITES_ETC CONFINED "ProtectSystem=yes\nCapabilityBoundingSet=CAP_DAC_OVERRIDE\n"
@@ -27,7 +30,7 @@
 
 const struct service services[] = {
 	/* unit                      role        flags                 kinds                 env_files      limits          description */
-	{ "dcos-mesos-master",       "master",   "",                   MACHINE_MASTER,       MASTER_ENV,    ONLY_ITS_STATE, "Mesos Master, Marathon, ZooKeeper, Admin Router" },
+	{ "dcos-mesos-master",       "master",   "",                   MACHINE_MASTER,       MASTER_ENV,    MASTER,         "Mesos Master, Marathon, ZooKeeper, Admin Router" },
 	{ "dcos-mesos-slave",        "agent",    "",                   MACHINE_AGENT,        AGENT_ENV,     STARTS_TASKS,   "Mesos Agent" },
 	{ "dcos-mesos-slave-public", "agent",    "public = true\n",    MACHINE_PUBLIC_AGENT, AGENT_ENV,     STARTS_TASKS,   "Mesos Agent Public" },
 	{ "dcos-mesos-dns",          "dns",      "mesos-dns = true\n", MACHINE_MASTER,       "",            NETWORK,        "Mesos DNS and DNS forwarder" },
@@ -53,7 +56,10 @@ void service_unit_text(const struct service *s, struct buf *out)
 {
 	buf_printf(out,
 		"[Unit]\nDescription=DC/OS: %s\nWants=network-online.target\nAfter=network-online.target\nPartOf=dcos.target\n"
-		"StartLimitIntervalSec=0\n\n", s->description);
+		"StartLimitIntervalSec=0\n", s->description);
+	/* Boot does not wait for disks with `nofail`; a master would use the empty mount point. */
+	buf_printf(out, "RequiresMountsFor=" OPT_DIR " " STATE_DIR "%s\n\n",
+		   strcmp(s->role, "agent") == 0 ? " " WORK_DIR : "");
 	/* No start timeout: a role is ready only once it has reached a master. */
 	buf_printf(out,
 		"[Service]\nType=notify\nExecStart=" EXECUTABLE " %s --config=" CONF_DIR "/%s.conf\n"
@@ -67,7 +73,12 @@ void service_unit_text(const struct service *s, struct buf *out)
 		"[Install]\nWantedBy=dcos.target\n", s->limits);
 }
 
+/*
+ * A target waits for the units that it wants, unless they are ordered after it. Without
+ * After=multi-user.target, a machine would not finish booting while the masters are down.
+ */
 void service_target_text(struct buf *out)
 {
-	buf_puts(out, "[Unit]\nDescription=DC/OS\nAfter=network-online.target\n\n[Install]\nWantedBy=multi-user.target\n");
+	buf_puts(out, "[Unit]\nDescription=DC/OS\nAfter=network-online.target multi-user.target\n\n"
+		      "[Install]\nWantedBy=multi-user.target\n");
 }

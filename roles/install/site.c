@@ -194,7 +194,8 @@ static const char *read_fault_domain(struct site *s, const char *config_path,
 
 static void read_scripts(struct site *s, const char *config_path, struct site_problems *p)
 {
-	s->files[SITE_IP_DETECT] = read_script(s, config_path, "ip_detect", "genconf/ip-detect", p);
+	const char *script = read_script(s, config_path, "ip_detect", "genconf/ip-detect", p);
+	s->files[SITE_IP_DETECT] = script && script[0] ? script : NULL;
 	s->files[SITE_IP_DETECT_PUBLIC] = read_script(s, config_path, "ip_detect_public", NULL, p);
 	s->files[SITE_FAULT_DOMAIN_DETECT] = read_fault_domain(s, config_path, p);
 }

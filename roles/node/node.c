@@ -37,6 +37,7 @@ const struct flag node_flags[] = {
 
 /* The file of $DCOS_LOG_FILE, or -1. */
 static int log_file_fd = -1;
+static char log_file_path[256];
 
 /* Copy the log to a file: stderr goes to systemd's journal, but the log role serves files. */
 static void copy_log(void)
@@ -48,6 +49,7 @@ static void copy_log(void)
 	if (log_file_fd < 0)
 		LOG(WARN, "cannot write a log file", "path=%s reason=%s", path, strerror(errno));
 	log_copy_to(log_file_fd);
+	(void)str_put(log_file_path, sizeof(log_file_path), str_of(path));
 	(void)unsetenv("DCOS_LOG_FILE");
 }
 
@@ -258,6 +260,8 @@ int node_run(struct node *n)
 int node_start_again(const struct node *n, char **argv, struct err *e)
 {
 	notify_hand_on(&n->notify);
+	if (log_file_fd >= 0)
+		(void)setenv("DCOS_LOG_FILE", log_file_path, 1);
 	(void)execv("/proc/self/exe", argv);
 	return err_sys(e, "start again");
 }

@@ -99,6 +99,13 @@ test_case 'dcos node ssh opens a shell on a machine by its sshd' '
 
 test_case 'systemd finds nothing wrong with the units' '
 	on m1 sh -c "systemd-analyze verify /etc/systemd/system/dcos.target /etc/systemd/system/dcos-*.service"
+	loaded() { on m1 env SYSTEMD_LOG_LEVEL=debug systemd-analyze verify "$1" >"$WORK/unit" 2>&1 || true; }
+	loaded multi-user.target             # boot does not wait for a quorum
+	grep "Before: dcos.target" "$WORK/unit"
+	not grep -e "After: dcos" -e "ordering cycle" "$WORK/unit"
+	loaded dcos-mesos-master.service
+	grep "RequiresMountsFor: /var/lib/dcos .origin-file" "$WORK/unit"
+	grep "RuntimeDirectory: dcos/login" "$WORK/unit"
 '
 
 test_case 'installing again keeps the settings, and restarts services only when something changed' '

@@ -10,6 +10,8 @@ machine m1 10.9.0.1
 machine a1 10.9.0.2
 mkdir -p "$WORK/site/genconf"
 printf 'gc_delay: 2days\nextra_ssh_options: -oUserKnownHostsFile=%s\n' "$WORK/ssh/known_hosts" >"$WORK/site/genconf/config.yaml"
+printf 'security: disabled\nip_detect_contents: exit 1\npublic_agent_list: "[]"\n' >>"$WORK/site/genconf/config.yaml"
+chmod 600 "$WORK/site/genconf/config.yaml"
 (cd "$WORK/site" && exec bash "$E2E_TOP/dist/dcos_generate_config.sh" --web -v) >"$WORK/web.out" 2>&1 9>&- &
 web=$!
 api=http://127.0.0.1:9000/api/v1
@@ -40,7 +42,9 @@ test_case 'it serves the API of DC/OS on this machine' '
 test_case 'other machines need the code, which works once; pages of other sites get nothing' '
 	expect 403 GET http://10.9.0.254:9000/api/v1/configure
 	expect 403 GET http://10.9.0.254:9000/?code=0123456789abcdef0123456789abcdef
-	CURL_FLAGS="-H Host:evil.example" expect 403 GET $api/configure
+	for host in evil.example 127.evil.example:9000 127.0.0.1.evil.example localhost.evil.example; do
+		CURL_FLAGS="-H Host:$host" expect 403 GET $api/configure
+	done
 	CURL_FLAGS="-H Origin:http://evil.example" expect 403 POST $api/configure "{\"ssh_user\": \"x\"}"
 	link=$(sed -n "s/^From another machine: \(.*code=[0-9a-f]*\).*/\1/p" "$WORK/web.out")
 	on a1 curl -sSf -L -c /root/cookies -o /dev/null "$link"
@@ -52,12 +56,16 @@ test_case 'a mistake is shown beside its field, and a machine that is not ready 
 	on a1 python3 -c "import socket, time; s = socket.create_server((\"\", 5051)); time.sleep(600)" &
 	eventually 20 on a1 bash -c "exec 3<>/dev/tcp/127.0.0.1/5051"
 	page "$(text "What you need")" shot:"$WORK/begin.png" "$(press "Begin Installation")" "$(text "Describe the cluster")" \
+		"wait:ip_detect_script.value === \"exit 1\" && !document.forms[0].oauth_enabled.checked" \
+		"do:document.forms[0].oauth_enabled.click()" \
+		"do:document.querySelector(\"select\").value = \"\"" "do:document.querySelector(\"select\").dispatchEvent(new Event(\"change\"))" \
 		"wait:!document.querySelector(\"[name=ip_detect_script]\").checkVisibility()" \
 		"$(fill master_list 10.9.0.1)" "$(fill agent_list 10.9.0.1)" "$(fill ssh_key "$(cat "$WORK/ssh/key")")" "$(fill resolvers 10.9.0.254)" \
 		"$(press "Run Pre-Flight")" "$(text "10.9.0.1 is given twice")" shot:"$WORK/setup.png" \
 		"$(fill agent_list 10.9.0.2)" "$(press "Run Pre-Flight")" "$(text "1 of 2 machines failed")" \
 		"$(text "FAIL (in use: 5051")" shot:"$WORK/preflight.png"
 	[ "$(stat -c %a "$WORK/site/genconf/ssh_key")" = 600 ]
+	[ "$(stat -c %a "$WORK/site/genconf/config.yaml")" = 600 ]
 	on a1 pkill -x python3
 '
 
@@ -84,6 +92,13 @@ test_case 'a step that is repeated has none of the results before' '
 	expect 200 POST $api/action/postflight ""
 	expect 200 GET $api/action/postflight && json "(.hosts | length) == 2 and all(.hosts[]; .host_status != \"failed\")"
 	eventually 60 ended
+'
+
+test_case 'a step that is started before another one has ended follows it' '
+	curl -sSf -X POST $api/action/preflight $api/action/postflight | jq -se "map(.status) == [\"preflight started\", \"postflight started\"]"
+	passed() { expect 200 GET "$api/action/$1" && json "all(.hosts[]; .host_status == \"success\")"; }
+	eventually 60 passed preflight
+	eventually 60 passed postflight
 '
 
 test_case 'the log has all steps, without the password' '

@@ -15,6 +15,7 @@
 
 #include "net/base/buf.h"
 #include "net/base/str.h"
+#include "net/linux/memlock.h"
 
 #define ANY (-1)
 
@@ -123,7 +124,9 @@ static int attach_program(const struct cgroup_host *h, const char *path, struct 
 				.insn_cnt = (uint32_t)(program->len / sizeof(struct bpf_insn)), .insns = (uintptr_t)program->data,
 				.license = (uintptr_t)"Apache-2.0" };
 	AUTO_FD int group_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct rlimit memlock = memlock_lift();
 	AUTO_FD int program_fd = (int)syscall(SYS_bpf, BPF_PROG_LOAD, &load, sizeof(load));
+	memlock_restore(memlock);                /* the container inherits it */
 	union bpf_attr attach = { .target_fd = (uint32_t)group_fd, .attach_bpf_fd = (uint32_t)program_fd, .attach_type = at,
 				  .attach_flags = BPF_F_ALLOW_MULTI };
 	return group_fd < 0 || program_fd < 0 ? -1 : (int)syscall(SYS_bpf, BPF_PROG_ATTACH, &attach, sizeof(attach));

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/install/web/config.h"
 
+#include <sys/stat.h>
+
 #include "net/yaml.h"
 #include "roles/install/site.h"
 
@@ -203,6 +205,18 @@ static int take(const char *path, yyjson_val *sent, yyjson_mut_doc *doc, struct 
 	return 0;
 }
 
+/* Keep the file's owner and mode: it may hold passwords. */
+static int replace_config(const char *path, struct str text, struct err *e)
+{
+	struct stat st;
+	if (stat(path, &st) != 0)
+		return err_sys(e, "read '%s'", path);
+	int rc = file_write(path, (int)(st.st_mode & 0777), text, e);
+	if (rc == 0)
+		(void)!lchown(path, st.st_uid, st.st_gid);       /* only root may */
+	return rc;
+}
+
 int web_config_change(const char *path, struct str changes, struct buf *out, struct err *e)
 {
 	AUTO_JSON yyjson_doc *before = NULL;
@@ -222,7 +236,7 @@ int web_config_change(const char *path, struct str changes, struct buf *out, str
 	yyjson_mut_doc_free(doc);
 	if (rc == 0)
 		rc = check(path, buf_view(&text), yyjson_doc_get_root(sent), &problems, out, e);
-	return rc == 0 ? file_write(path, 0644, buf_view(&text), e) : rc;
+	return rc == 0 ? replace_config(path, buf_view(&text), e) : rc;
 }
 
 /* ---- other queries of the page ---- */

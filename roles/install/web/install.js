@@ -57,7 +57,17 @@ const presets = {
 	gce: ['Google Cloud', "#!/bin/sh\ncurl -fsSL -H 'Metadata-Flavor: Google' http://169.254.169.254/computeMetadata/v1/instance/network-interfaces/0/ip\n"],
 	own: ['A script of your own', '#!/bin/sh\n'],
 };
-const list = value => Array.isArray(value) ? value.join(', ') : value ?? '';
+/* config.yaml may have lists as JSON in a string, and booleans as strings. */
+const list = value => Array.isArray(value) ? value.join(', ') : String(value ?? '').replace(/^\[\s*("[^]*")?\s*\]$/, '$1').replaceAll('"', '');
+const isOn = value => String(value) !== 'false';
+const hasLogin = config => config.security ? config.security !== 'disabled' : isOn(config.oauth_enabled) || Boolean(config.superuser_username);
+
+/* The file that config.yaml names as its script, unless it is the one whose text the API returns. */
+function scriptFile(config) {
+	const file = config.ip_detect_filename ?? config.ip_detect_path ?? '';
+	return config.ip_detect_contents != null || file.split('/').pop() === 'ip-detect' ? '' : file;
+}
+const scriptOf = config => config.ip_detect_contents ?? (scriptFile(config) ? '' : config.ip_detect_script ?? '');
 const words = text => text.split(/[\s,]+/).filter(Boolean);
 
 function field(name, label, hint, input) {
@@ -86,25 +96,38 @@ function keyField(config) {
 }
 
 function addressFields(config) {
-	const script = area(config.ip_detect_script);
+	const script = area(scriptOf(config)), file = scriptFile(config);
 	const select = el('select', { 'aria-label': 'How machines find their own address', onchange: () => { script.value = presets[select.value][1]; reveal(); } },
-		Object.entries(presets).map(([value, [text]]) => el('option', { value }, text)));
+		Object.entries(presets).map(([value, [text]]) => el('option', { value }, file && !value ? `The script ${file}` : text)));
 	const whole = field('ip_detect_script', 'Address of each machine',
 		'A script that prints the one IPv4 address by which other machines reach this one.', script);
 	const reveal = () => { script.hidden = select.value === ''; };
-	select.value = config.ip_detect_script ? 'own' : '';
+	select.value = script.value ? 'own' : '';
 	whole.insertBefore(select, script);
 	reveal();
 	return whole;
 }
 
-function values(form) {
+/* Keys that would override a changed field have to change with it. */
+function scriptValues(script, config) {
+	if (script === scriptOf(config)) return {};
+	if (!script.trim()) return { ip_detect_contents: '' };
+	const overriding = ['ip_detect_contents', 'ip_detect_filename'].filter(key => key in config);
+	return { ip_detect_script: script, ...Object.fromEntries(overriding.map(key => [key, null])) };
+}
+
+function loginValues(login, config) {
+	const overridden = login !== hasLogin(config) && (config.security || config.superuser_username);
+	return { oauth_enabled: login, ...overridden && { security: login ? 'permissive' : 'disabled' } };
+}
+
+function values(form, config) {
 	const f = form.elements;
 	return {
 		master_list: words(f.master_list.value), agent_list: words(f.agent_list.value), public_agent_list: words(f.public_agent_list.value),
 		public_ip_address: f.public_ip_address.value.trim(), ssh_user: f.ssh_user.value.trim(), ssh_port: Number(f.ssh_port.value) || f.ssh_port.value,
-		ssh_key: f.ssh_key.value, resolvers: words(f.resolvers.value), ip_detect_script: f.ip_detect_script.value,
-		telemetry_enabled: f.telemetry_enabled.checked, oauth_enabled: f.oauth_enabled.checked,
+		ssh_key: f.ssh_key.value, resolvers: words(f.resolvers.value), telemetry_enabled: f.telemetry_enabled.checked,
+		...scriptValues(f.ip_detect_script.value, config), ...loginValues(f.oauth_enabled.checked, config),
 	};
 }
 
@@ -129,7 +152,8 @@ async function save(event) {
 	const form = event.target, run = form.querySelector('.primary');
 	run.disabled = true;
 	try {
-		let answer = await ask('POST', 'configure', JSON.stringify(values(form)));
+		const { body: config } = await ask('GET', 'configure');
+		let answer = await ask('POST', 'configure', JSON.stringify(values(form, config)));
 		if (answer.ok) answer = await ask('GET', 'configure/status');
 		run.disabled = false;
 		if (answer.ok) start('preflight');
@@ -157,8 +181,8 @@ async function setup() {
 		el('section', { class: 'card' }, el('h2', {}, 'Cluster'), el('div', { class: 'fields' },
 			field('resolvers', 'Upstream DNS servers', 'For names outside the cluster. None: those of each machine.', input(list(config.resolvers))),
 			addressFields(config),
-			check('oauth_enabled', 'Authentication', 'Users log in. The password of the administrator is shown after the installation.', config.oauth_enabled !== false),
-			check('telemetry_enabled', 'Telemetry', 'This version has none to send. The choice is kept in config.yaml.', config.telemetry_enabled !== false))),
+			check('oauth_enabled', 'Authentication', 'Users log in. The password of the administrator is shown after the installation.', hasLogin(config)),
+			check('telemetry_enabled', 'Telemetry', 'This version has none to send. The choice is kept in config.yaml.', isOn(config.telemetry_enabled)))),
 		el('p', { class: 'error', id: 'other-error', role: 'alert' }),
 		el('div', { class: 'buttons' }, el('button', { class: 'primary' }, 'Run Pre-Flight')));
 	show('setup', 'Describe the cluster', form);

@@ -2,7 +2,8 @@
 /*
  * The web installer. Each step (`install --preflight` and so on) runs in a child process that
  * writes its progress to genconf/state/STEP.json; this process only starts it and serves the file.
- * One step runs at a time.
+ * One step runs at a time. Another one may wait for it: scripts go on as soon as all machines are
+ * done, which is before the process ends.
  *
  * A user of the page can install machines as root, so remote clients need the code printed on the
  * terminal. A code works once: the browser gets a cookie and the next code is printed. Local
@@ -10,6 +11,7 @@
  */
 #include "roles/install/web/web.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -46,6 +48,7 @@ struct web {
 
 	struct child child;            /* the running step */
 	const char *action;            /* its name; NULL if idle */
+	const char *next;              /* the step that waits for it, or NULL */
 	int output;
 	struct loop_fd *output_watch;
 	struct buf line;               /* incomplete output line */
@@ -83,7 +86,11 @@ static void print_address(struct web *w)
 /* Accept only loopback hosts: any other name would allow DNS rebinding. */
 static bool is_own_host(struct str host)
 {
-	return str_starts(host, STR("127.")) || str_starts(host, STR("[::1]")) || str_eq_c(host, "localhost") || str_starts(host, STR("localhost:"));
+	struct str port = host, name = str_cut(&port, ':');
+	AUTO_FREE char *text = str_dup(name);
+	struct in_addr ip;
+	return str_starts(host, STR("[::1]")) || str_eq_c(name, "localhost") ||
+	       (inet_pton(AF_INET, text, &ip) == 1 && ntohl(ip.s_addr) >> 24 == 127);
 }
 
 static bool is_own_page(const struct http_req *r)
@@ -159,6 +166,8 @@ static void on_output(struct loop_fd *watch, int events)
 	(void)close(w->output);
 }
 
+static int start_action(struct web *w, const char *action, struct err *e);
+
 static void on_exit_of(struct child *c, int status)
 {
 	struct web *w = container_of(c, struct web, child);
@@ -169,6 +178,10 @@ static void on_exit_of(struct child *c, int status)
 	if (status == 0)
 		w->last_error[0] = '\0';
 	w->action = NULL;
+	struct err e = { 0 };
+	if (w->next && start_action(w, w->next, &e) != 0)
+		(void)str_put(w->last_error, sizeof(w->last_error), str_of(e.text));
+	w->next = NULL;
 }
 
 static int start_action(struct web *w, const char *action, struct err *e)
@@ -331,7 +344,7 @@ static void get_current(struct http_req *r)
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw j = jw_start(&out);
 	jw_obj(&j, NULL);
-	jw_str(&j, "current_action", w->action ? w->action : "");
+	jw_str(&j, "current_action", w->next ? w->next : w->action ? w->action : "");
 	jw_str(&j, "message", w->action ? "" : w->last_error);
 	jw_str(&j, "login", w->login);
 	jw_end(&j);
@@ -398,7 +411,7 @@ static void post_action(struct http_req *r)
 		http_reply_message(r, 404, "unknown action (expected preflight, deploy or postflight)");
 		return;
 	}
-	if (w->action) {
+	if (w->action == action || w->next) {
 		reply_pair(r, 200, "status", arena_printf(&r->arena, "%s is running, skipping", w->action));
 		return;
 	}
@@ -411,7 +424,9 @@ static void post_action(struct http_req *r)
 	int rc = web_config_check(w->config, &problems, &e);
 	if (rc == 0)
 		rc = announce(w, action, &e);
-	if (rc == 0)
+	if (rc == 0 && w->action)
+		w->next = action;
+	else if (rc == 0)
 		rc = start_action(w, action, &e);
 	if (rc != 0)
 		reply_pair(r, 400, "errors", arena_printf(&r->arena, "Configuration generation failed: %s %s", e.text, buf_cstr(&problems)));
