@@ -47,6 +47,12 @@ test_case 'parameters of docker run' '
 	has "^Cpus_allowed_list:.0$" && has " /run/x tmpfs .*size=1024k,mode=750" && has " /dev/shm tmpfs .*size=1024k"
 '
 
+test_case 'a container does not inherit protection from the OOM killer' '
+	echo -500 >/proc/self/oom_score_adj || exit 0    # needs CAP_SYS_RESOURCE
+	run "cat /proc/self/oom_score_adj"
+	has "^0$"
+'
+
 test_case 'a long /etc/hosts of the machine arrives whole, with --add-host after it' '
 	seq -f "0.0.0.0 blocked-%g.example" 5000 >>/etc/hosts
 	run --network host --add-host db:10.1.2.3 "tail -n 2 /etc/hosts"

@@ -17,12 +17,21 @@
 #include <sys/resource.h>
 #include <sys/syscall.h>
 
+/* Whether we inherited protection from the OOM killer, which the agent has under systemd. */
+static bool is_protected(void)
+{
+	char sign = 0;
+	AUTO_FD int fd = open("/proc/self/oom_score_adj", O_RDONLY | O_CLOEXEC);
+	return fd >= 0 && read(fd, &sign, 1) == 1 && sign == '-';
+}
+
 int rights_score(const dcos_ContainerRights *r, struct err *e)
 {
 	char text[16];
-	if (!r || !r->has_oom_score_adj)
+	bool given = r && r->has_oom_score_adj;
+	if (!given && !is_protected())
 		return 0;
-	int n = snprintf(text, sizeof(text), "%d", (int)r->oom_score_adj);
+	int n = snprintf(text, sizeof(text), "%d", given ? (int)r->oom_score_adj : 0);
 	AUTO_FD int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	return fd < 0 || write(fd, text, (size_t)n) != n ? err_sys(e, "set the container's OOM score to %s", text) : 0;
 }
