@@ -34,6 +34,7 @@ struct raw_label {
 
 struct edge_app {
 	const char *id, *version;
+	const char *group;            /* "/" and its DEPLOYMENT_GROUP; NULL: none */
 	int64_t since_us;
 	struct raw_label *labels;         /* sorted by name */
 	size_t label_count;
@@ -160,14 +161,21 @@ static uint32_t address_of(const dcos_ViewName *task, const dcos_ViewPort *port)
 	return ip && inet_pton(AF_INET, ip, &in) == 1 ? ntohl(in.s_addr) : 0;
 }
 
-/* List the task's ports. A port for both tcp and udp has two entries but counts once. */
+/* A port for both tcp and udp has two entries. Separate ports may have one number too. */
+static bool same_port(const dcos_ViewPort *a, const dcos_ViewPort *b)
+{
+	return a->number == b->number && a->service_port == b->service_port &&
+	       str_eq(str_of(a->name), str_of(b->name));
+}
+
+/* List the task's ports by their index in the app's definition. */
 static size_t ports_of(const dcos_ViewName *task, struct edge_task *row, uint16_t *service_ports,
 		       bool *http)
 {
 	size_t n = 0;
 	for (size_t i = 0; i < task->ports_count && n <= PORT_INDEX_MAX; i++) {
 		const dcos_ViewPort *p = &task->ports[i];
-		if (p->number == 0 || p->number > UINT16_MAX || (i > 0 && p->number == task->ports[i - 1].number))
+		if (p->number == 0 || p->number > UINT16_MAX || (i > 0 && same_port(p, p - 1)))
 			continue;
 		row->ports[n] = (uint16_t)p->number;
 		row->ip4s[n] = address_of(task, p);
@@ -300,8 +308,13 @@ static bool apply_labels(struct edge_table *t, const struct edge_app *app, struc
 		const struct edge_label *row = label_index(l->name, &index, &name) && index == s->index ? edge_label_find(name) : NULL;
 		if (!row || !row->take || row->take(&t->arena, s, l->value))
 			continue;
-		if (row->closes) {
-			open = false;
+		open = open && !row->closes;
+		if (str_eq_c(name, "AUTH")) {        /* the value may hold a password */
+			warn(t, app,
+			     "port %u is not exposed: label " PREFIX "%u_AUTH must be realm:user:hash, "
+			     "with a hash from `openssl passwd -6`",
+			     s->index, s->index);
+		} else if (row->closes) {
 			warn(t, app,
 			     "port %u is not exposed: label " PREFIX STR_FMT
 			     ", which restricts access, has an invalid value: '" STR_FMT "'",
@@ -344,9 +357,9 @@ static char *server_name(struct arena *a, const char *ip, uint16_t port)
 	return out;
 }
 
-static const char *service_name(struct arena *a, const struct edge_app *app, const struct edge_service *s)
+static const char *service_name(struct arena *a, const struct edge_service *s)
 {
-	const char *id = app->id[0] == '/' ? app->id + 1 : app->id;
+	const char *id = s->app[0] == '/' ? s->app + 1 : s->app;
 	char *flat = arena_strdup(a, id);
 	for (char *c = flat; *c; c++)
 		if (*c == '/')
@@ -424,7 +437,10 @@ static bool settle_mode(struct edge_table *t, const struct edge_app *app, struct
 static struct edge_service *make_service(struct edge_table *t, const struct edge_app *app, size_t index)
 {
 	struct edge_service *s = arena_new(&t->arena, struct edge_service);
-	*s = (struct edge_service){ .app = app->id, .version = app->version, .index = (uint32_t)index, .port = app->ports[index] };
+	*s = (struct edge_service){
+		.app = app->group ? app->group : app->id, .grouped = app->group != NULL,
+		.version = app->version, .index = (uint32_t)index, .port = app->ports[index],
+	};
 	if (!apply_labels(t, app, s) || restricted_by_template(t, app, s) || !settle_mode(t, app, s))
 		return NULL;
 	if (s->weight == 0)
@@ -442,7 +458,7 @@ static struct edge_service *make_service(struct edge_table *t, const struct edge
 	}
 	if (s->host_count > 0 && s->hosts[0][0] != '*')
 		s->rules.host = s->hosts[0];
-	s->name = service_name(&t->arena, app, s);
+	s->name = service_name(&t->arena, s);
 	add_backends(t, app, s);
 	return s;
 }
@@ -535,8 +551,12 @@ static int service_order(const void *a, const void *b)
 {
 	const struct edge_service *x = *(struct edge_service *const *)a, *y = *(struct edge_service *const *)b;
 	int c = strcmp(x->app, y->app);
+	if (c == 0)
+		c = x->grouped - y->grouped;
 	return c != 0 ? c : (x->index > y->index) - (x->index < y->index);
 }
+
+static size_t wildcard_length(const char *host) { return host[0] == '*' ? strlen(host) : 0; }
 
 static int route_order(const void *a, const void *b)
 {
@@ -546,6 +566,8 @@ static int route_order(const void *a, const void *b)
 		return x->service->weight > y->service->weight ? -1 : 1;
 	if (xl != yl)
 		return xl > yl ? -1 : 1;
+	if (wildcard_length(x->host) != wildcard_length(y->host))
+		return wildcard_length(x->host) > wildcard_length(y->host) ? -1 : 1;
 	int c = service_order(&x->service, &y->service);
 	if (c == 0)
 		c = strcmp(x->host, y->host);
@@ -602,27 +624,48 @@ static int task_order(const void *a, const void *b)
 }
 
 /*
- * Merge the newer app's tasks into the older app, whose labels apply. One old task drains per
- * healthy new task, as long as the target instance count is kept. Marathon-LB's zdd.py kills the
- * draining tasks next.
+ * Drain one task of `from` for each healthy task of `to`, as long as the target instance count is
+ * kept. Marathon-LB's zdd.py kills the draining tasks next.
  */
-static void join_colours(struct edge_table *t, struct edge_app *older, struct edge_app *newer)
+static void hand_over(struct edge_table *t, struct edge_app *from, const struct edge_app *to)
 {
 	uint64_t target = 0;
 	int64_t old_count = 0, healthy = 0;
-	struct edge_task **end = &older->tasks;
-	for (const struct edge_task *k = newer->tasks; k; k = k->next)
+	for (const struct edge_task *k = to->tasks; k; k = k->next)
 		healthy += k->up && !k->draining;
-	for (const struct edge_task *k = older->tasks; k; k = k->next)
+	for (const struct edge_task *k = from->tasks; k; k = k->next)
 		old_count++;
-	if (!str_u64(app_label(newer, "DEPLOYMENT_TARGET_INSTANCES"), &target) || target > INT32_MAX)
+	if (!str_u64(app_label(to, "DEPLOYMENT_TARGET_INSTANCES"), &target) || target > INT32_MAX)
 		target = INT32_MAX;
 	int64_t drain = MAX(healthy + old_count - (int64_t)target, 0);
 	drain = MIN(drain, healthy);
-	SORT_LIST(&t->arena, struct edge_task, older->tasks, (size_t)old_count, task_order);
-	for (; *end; end = &(*end)->next, drain--)
-		(*end)->draining |= drain > 0;
-	*end = newer->tasks;
+	SORT_LIST(&t->arena, struct edge_task, from->tasks, (size_t)old_count, task_order);
+	for (struct edge_task *k = from->tasks; k && drain > 0; k = k->next, drain--)
+		k->draining = true;
+}
+
+/*
+ * Whether `zdd.py --complete-prev` is undoing a split deployment. It scales the older app up, whose
+ * new tasks then have the latest version.
+ */
+static bool goes_back(const struct edge_app *older, const struct edge_app *later)
+{
+	uint64_t split;
+	return str_u64(app_label(later, "DEPLOYMENT_NEW_INSTANCES"), &split) && split > 0 &&
+	       newer(older->version, later->version);
+}
+
+/* Merge the later app's tasks into the older app, whose labels apply. */
+static void join_colours(struct edge_table *t, struct edge_app *older, struct edge_app *later)
+{
+	struct edge_task **end = &older->tasks;
+	if (goes_back(older, later))
+		hand_over(t, later, older);
+	else
+		hand_over(t, older, later);
+	while (*end)
+		end = &(*end)->next;
+	*end = later->tasks;
 }
 
 /*
@@ -635,11 +678,12 @@ static void join_groups(struct edge_table *t, struct edge_app **apps)
 	for (struct edge_app **at = apps; *at; ) {
 		struct edge_app *app = *at;
 		struct str name = app_label(app, "DEPLOYMENT_GROUP");
-		struct edge_app *other = name.len > 0 ? map_find(&groups, name) : NULL;
-		if (name.len > 0 && !other) {
-			(void)map_put(&groups, name, app);
-			app->id = arena_printf(&t->arena, "/" STR_FMT, STR_ARG(name));
-		}
+		if (name.len > 0)
+			app->group = arena_printf(&t->arena, "%s" STR_FMT, name.p[0] == '/' ? "" : "/",
+						  STR_ARG(name));
+		struct edge_app *other = app->group ? map_find_c(&groups, app->group) : NULL;
+		if (app->group && !other)
+			(void)map_put_c(&groups, app->group, app);
 		if (!other) {
 			at = &app->next;
 			continue;
@@ -648,7 +692,6 @@ static void join_groups(struct edge_table *t, struct edge_app **apps)
 		if (str_cmp(app_label(app, "DEPLOYMENT_STARTED_AT"), app_label(other, "DEPLOYMENT_STARTED_AT")) < 0) {
 			struct edge_app swapped = *other;
 			*other = *app;
-			other->id = swapped.id;
 			other->next = swapped.next;
 			*app = swapped;
 		}

@@ -47,6 +47,7 @@ struct edge_backend {
 struct edge_service {
 	const char *name;              /* "group_web_10000" */
 	const char *app, *version;     /* version is from the definition; may be NULL */
+	bool grouped;                  /* `app` is a deployment group; an app may have the same name */
 	uint32_t index;
 	uint16_t port;                 /* listening port; 0: none, or lost in a conflict */
 	bool http;
@@ -89,7 +90,7 @@ struct edge_table {
 	struct edge_options options;   /* borrowed until edge_table_finish */
 	struct map apps, by_host;
 	struct edge_service *services; /* sorted by (app, index) */
-	struct edge_route *routes;     /* by (weight, path length, app), descending */
+	struct edge_route *routes;     /* by (weight, path length, wildcard length, app) */
 	struct edge_warning *warnings; /* sorted by (app, text) */
 	struct map first_warning;      /* by app */
 	size_t service_count, route_count, warning_count;

@@ -48,6 +48,18 @@ bool edge_rules_allow(const struct edge_rules *r, const struct in6_addr *ip)
 
 /* ---- values ---- */
 
+static bool has_word(struct str line, const char *word)
+{
+	for (size_t from = 0, i = 0; i <= line.len; i++) {
+		if (i < line.len && !isspace((unsigned char)line.p[i]))
+			continue;
+		if (str_eq_c(str_n(line.p + from, i - from), word))
+			return true;
+		from = i + 1;
+	}
+	return false;
+}
+
 bool edge_label_true(struct str v)
 {
 	return str_ieq(v, STR("true")) || str_ieq(v, STR("t")) || str_ieq(v, STR("yes")) || str_ieq(v, STR("y"));
@@ -228,9 +240,10 @@ static bool take_allowed(struct arena *a, struct edge_service *s, struct str v)
 	return s->rules.allowed_count > 0;
 }
 
-static bool path_ok(struct str v)
+/* Whether the text can be part of a request line or a Location. */
+static bool url_ok(struct str v)
 {
-	bool ok = v.len > 0 && v.p[0] == '/';
+	bool ok = v.len > 0;
 	for (size_t i = 0; i < v.len; i++)
 		ok = ok && (unsigned char)v.p[i] > ' ' && v.p[i] != 0x7f;
 	return ok;
@@ -240,10 +253,12 @@ static bool path_ok(struct str v)
 static bool take_prefix(struct arena *a, struct str v, const char **out)
 {
 	struct str path = v;
+	if (!url_ok(v))
+		return false;
 	while (path.len > 0 && path.p[path.len - 1] == '/')
 		path.len--;
 	*out = path.len > 0 ? arena_str(a, path) : NULL;
-	return path_ok(v);
+	return v.p[0] == '/';
 }
 
 static bool take_strip(struct arena *a, struct edge_service *s, struct str v) { return take_prefix(a, v, &s->rules.strip); }
@@ -251,8 +266,10 @@ static bool take_below(struct arena *a, struct edge_service *s, struct str v) { 
 
 static bool take_root(struct arena *a, struct edge_service *s, struct str v)
 {
+	if (!url_ok(v) || str_eq(v, STR("/")))
+		return false;
 	s->rules.root = arena_str(a, v);
-	return path_ok(v) && v.len > 1;
+	return true;
 }
 
 static bool take_cert(struct arena *a, struct edge_service *s, struct str v)
@@ -275,8 +292,8 @@ static bool take_bind_addr(struct arena *a UNUSED, struct edge_service *s, struc
 /* Only accept-proxy is supported: it is the option that changes what clients must send. */
 static bool take_bind_options(struct arena *a UNUSED, struct edge_service *s, struct str v)
 {
-	s->rules.accept_proxy = str_eq(v, STR("accept-proxy"));
-	return s->rules.accept_proxy;
+	s->rules.accept_proxy = has_word(v, "accept-proxy");
+	return str_eq(v, STR("accept-proxy"));
 }
 
 static bool take_send_proxy(struct arena *a UNUSED, struct edge_service *s, struct str v)
@@ -357,29 +374,25 @@ bool edge_label_is_template(struct str name)
 
 /* ---- raw HAProxy configuration ---- */
 
-static bool has_word(struct str line, const char *word)
+static bool asks_password(struct str line)
 {
-	for (size_t from = 0, i = 0; i <= line.len; i++) {
-		if (i < line.len && !isspace((unsigned char)line.p[i]))
-			continue;
-		if (str_eq_c(str_n(line.p + from, i - from), word))
-			return true;
-		from = i + 1;
-	}
-	return false;
+	return memmem(line.p, line.len, "http_auth", strlen("http_auth")) != NULL;
 }
 
 static bool line_restricts(const struct edge_rules *r, struct str line, bool bind)
 {
 	static const char *const refusals[] = { "block", "deny", "reject", "silent-drop", "tarpit" };
+	static const char *const filters[] = { "reqdeny", "reqideny", "reqtarpit", "reqitarpit" };
 	bool rule = str_starts(line, STR("http-request")) || str_starts(line, STR("tcp-request")) ||
 		    str_starts(line, STR("block"));
 	if (bind || str_starts(line, STR("bind")))
 		return has_word(line, "verify") && has_word(line, "required");
-	if (str_starts(line, STR("acl")))
-		return has_word(line, "src") && !has_word(line, "{network_allowed}");
-	if (str_starts(line, STR("reqdeny")) || str_starts(line, STR("reqideny")))
-		return true;
+	if (str_starts(line, STR("acl")) || str_starts(line, STR("use_backend")))
+		return (has_word(line, "src") && !has_word(line, "{network_allowed}")) ||
+		       (asks_password(line) && !r->realm);
+	for (size_t i = 0; i < ARRAY_LEN(filters); i++)
+		if (str_starts(line, str_of(filters[i])))
+			return true;
 	for (size_t i = 0; rule && i < ARRAY_LEN(refusals); i++)
 		if (has_word(line, refusals[i]))
 			return true;

@@ -75,6 +75,8 @@ test_case 'interim answers, reasons and trailers are sent on; odd answers are ta
 	printf "HTTP/1.1 103 Early Hints\nLink: </style.css>\n\nHTTP/1.1 200 Quite Fine\nContent-Length: 3\n\nok\n" | diff "$WORK/hints" -
 	get --raw http://127.0.0.1:10002/chunked | tr -d "\r" | tail -3 >"$WORK/trailers"
 	printf "0\nX-Sum: 12\n\n" | diff "$WORK/trailers" -
+	printf "GET /only-hints HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n" >"$WORK/ask"
+	(exec 3<>/dev/tcp/127.0.0.1/10002; cat "$WORK/ask" >&3; head -c 2000000 <&3) | grep -c "^HTTP/1.1 502"
 '
 
 test_case 'WebSocket, mode tcp' '
@@ -116,6 +118,8 @@ test_case 'sticky cookies' '
 	not grep -q mesosphere <(get -b "$WORK/jar" -i -b x=y http://127.0.0.1:10001/head)
 	get -b "$WORK/jar" http://127.0.0.1:10001/head | not grep mesosphere
 	get -i http://127.0.0.1:10001/ | grep -i "^set-cookie: mesosphere_server_id=[0-9a-f]\{10\}; path=/"
+	# the server closes a reused connection
+	[ "$(get -b "$WORK/jar" http://127.0.0.1:10001/{,first-only,first-only} | uniq)" = "$first" ]
 '
 
 test_case 'labels that clash: the older app wins and the newer is told' '
@@ -132,6 +136,13 @@ test_case 'labels that clash: the older app wins and the newer is told' '
 	grep "an app does not get all it asks for app=/new" "$WORK/edge.log"
 	feed "{\"gone\": [\"f/o\"]}"
 	[ "$(get http://127.0.0.1:10004/)" = 31002 ]
+'
+
+test_case 'a deployment group with the name of another app shares nothing with it' '
+	feed "{\"rows\": [$(row g1 shop 31001 10050 "$(label MODE http)"),
+		$(row g2 shop-blue 31002 10051 ", {\"key\": \"HAPROXY_DEPLOYMENT_GROUP\", \"value\": \"shop\"}")]}"
+	[ "$(get http://127.0.0.1:{10050,10051}/ | paste -sd+)" = 31001+31002 ]
+	feed "{\"gone\": [\"f/g1\", \"f/g2\"]}"
 '
 
 test_case 'statistics' '
@@ -229,6 +240,32 @@ test_case 'a canary gets its share until it fails' '
 	feed "{\"rows\": [$(canary 2)]}"
 	served() { get -H "Host: canary.example" http://127.0.0.1/ | grep -x 31002; }
 	eventually 20 served
+'
+
+test_case 'a sticky client stays with the canary or with the older app' '
+	both=$(label VHOST stay.example)$(label STICKY true)
+	feed "{\"rows\": [$(row k3 stay 31001 0 "$both" ",\"app_since_us\": 1"),
+		$(row k4 stay-new 31002 0 "$both$(label CANARY 50)" ",\"app_since_us\": 2")]}"
+	[ "$(get -c "$WORK/stay" -H "Host: stay.example" "http://127.0.0.1/?[1-30]" | uniq | wc -l)" = 1 ]
+'
+
+test_case 'redirects by any virtual host; the root with a query; HSTS behind another proxy' '
+	feed "{\"rows\": [$(row m moved 31003 0 "$(label VHOST one.example,two.example)$(label USE_HSTS true)
+		$(label HTTP_BACKEND_PROXYPASS_PATH /m)$(label HTTP_BACKEND_REVPROXY_PATH /m)$(label HTTP_BACKEND_REDIR /m/)")]}"
+	two() { get -i -H "Host: two.example" "$@" | tr -d "\r"; }
+	two http://127.0.0.1/m/moved | grep -x "Location: http://one.example/m/new"
+	two "http://127.0.0.1/?from=mail" | grep -x "Location: /m/"
+	two -H "X-Forwarded-Proto: https" http://127.0.0.1/m/ | grep "^Strict-Transport-Security"
+	two http://127.0.0.1/m/ | not grep "^Strict-Transport-Security"
+'
+
+test_case 'an edge without virtual hosts leaves their ports to apps' '
+	dcos-node lb --edge --lb-url $LB --group bare --workers 1 --stats-port 9098 --dont-bind-http-https 2>"$WORK/bare.log" &
+	bare=$!
+	feed "{\"rows\": [$(row bare bare 31002 10052 "$(label GROUP bare)$(label PORT 443)")]}"
+	eventually 10 up 443 || { kill $bare; false; }
+	kill $bare
+	wait $bare
 '
 
 test_case 'the workers count, limit and judge together' '

@@ -28,6 +28,7 @@
 /* A connection being read: bytes not yet taken. */
 struct in {
 	int fd;
+	bool answered;
 	size_t len;
 	char bytes[BUF];
 };
@@ -232,6 +233,15 @@ static bool serve_one(struct in *in)
 	if (strcmp(path, "/hints") == 0)
 		return say(in->fd, "HTTP/1.1 103 Early Hints\r\nLink: </style.css>\r\n\r\n"
 				   "HTTP/1.1 200 Quite Fine\nContent-Length: 3\nContent-Length: 3\n\nok\n");
+	while (strcmp(path, "/only-hints") == 0)
+		if (!say(in->fd, "HTTP/1.1 103 Early Hints\r\nLink: </%01000d>\r\n\r\n", 0))
+			return false;
+	if (strcmp(path, "/moved") == 0)
+		return say(in->fd, "HTTP/1.1 302 Found\r\nLocation: http://%s/new\r\nContent-Length: 0\r\n\r\n",
+			   header(text, "Host"));
+	if (strcmp(path, "/first-only") == 0 && in->answered)
+		return false;
+	in->answered = true;
 	if (strcmp(path, "/chunked") == 0)
 		return say(in->fd, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nfirst \r\n") &&
 		       say(in->fd, "6\r\nsecond\r\n0\r\nX-Sum: 12\r\nContent-Length: 7\r\n\r\n");

@@ -117,6 +117,7 @@ TEST(edge_head, a_prefix_is_taken_off_whole_path_segments)
 	static const struct { const char *target, *prefix, *out; } rows[] = {
 		{ "/app/x?y", "/app", "/x?y" }, { "/app", "/app", "/" }, { "/app/", "/app", "/" }, { "/app?q", "/app", "/?q" },
 		{ "/apple", "/app", "/apple" }, { "/other", "/app", "/other" }, { "*", "/app", "*" },
+		{ "/App/X", "/app", "/X" },
 	};
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

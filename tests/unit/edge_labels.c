@@ -402,12 +402,111 @@ TEST(edge_labels, blue_hands_over_to_green_as_with_zdd)
 	edge_table_fini(&table);
 }
 
+static void hybrid_task(char *id, char *version)
+{
+	const bool blue = id[0] == 'b';
+	mesos_v1_Label labels[] = {
+		L("DEPLOYMENT_GROUP", "shop"), L("DEPLOYMENT_STARTED_AT", blue ? "2026-01-01" : "2026-01-02"),
+		L("DEPLOYMENT_TARGET_INSTANCES", "2"), L("DEPLOYMENT_NEW_INSTANCES", blue ? "0" : "1"),
+	};
+	dcos_ViewPort port = { .number = 31000, .service_port = 10000 };
+	dcos_ViewName row = {
+		.app_id = blue ? "/shop-blue" : "/shop-green", .app_version = version, .agent_ip = "10.0.0.1",
+		.state = mesos_v1_TaskState_TASK_RUNNING, .ports = &port, .ports_count = 1,
+		.labels = labels, .labels_count = ARRAY_LEN(labels),
+	};
+	edge_table_task(&table, str_of(id), &row);
+}
+
+TEST(edge_labels, a_split_deployment_goes_to_the_colour_that_grew_last)
+{
+	for (int back = 0; back < 2; back++) {
+		begin("*");
+		hybrid_task("blue.1", "1");
+		hybrid_task("green.1", "2");
+		hybrid_task("blue.2", back ? "3" : "1");
+		edge_table_finish(&table);
+		for (const struct edge_backend *b = table.services->backends; b; b = b->next)
+			EQ_INT(b->draining, cstr_eq(b->key, back ? "green.1/0" : "blue.1/0"));
+		edge_table_fini(&table);
+	}
+}
+
+TEST(edge_labels, a_colour_has_the_name_of_its_group_and_its_own_warnings)
+{
+	begin("*");
+	APP("/shop-blue", 1, 10000, L("DEPLOYMENT_GROUP", "/shop"), L("0_PORT", "x"));
+	APP("/shop-green", 2, 10001, L("DEPLOYMENT_GROUP", "shop"));
+	edge_table_finish(&table);
+	EQ_INT(table.service_count, 1);
+	EQ_STR(table.services->app, "/shop");
+	EQ_STR(table.services->name, "shop_10000");
+	HAS(warned("/shop-blue"), "HAPROXY_0_PORT has an invalid value");
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, ports_with_one_number_keep_their_indexes)
+{
+	mesos_v1_Label labels[] = { L("2_AUTH", "r:paul:" HASH) };
+	dcos_ViewPort ports[] = {
+		{ .number = 53, .protocol = "tcp", .service_port = 10000 },
+		{ .number = 53, .protocol = "udp", .service_port = 10001 },
+		{ .number = 80, .protocol = "tcp", .service_port = 10002 },
+	};
+	dcos_ViewName row = {
+		.app_id = "/a", .agent_ip = "10.0.0.1", .labels = labels, .labels_count = 1,
+		.ports = ports, .ports_count = 3,
+	};
+	begin("*");
+	edge_table_task(&table, STR("a.1"), &row);
+	edge_table_finish(&table);
+	TRUE(service("a_10002")->rules.realm);
+	EQ_INT(table.service_count, 3);
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, the_narrower_wildcard_comes_first)
+{
+	begin("*");
+	APP("/a", 1, 10000, L("0_VHOST", "*.example"));
+	APP("/b", 2, 10001, L("0_VHOST", "*.eu.example"));
+	edge_table_finish(&table);
+	EQ_STR(routed("x.eu.example", "/"), "b_10001");
+	EQ_STR(routed("x.us.example", "/"), "a_10000");
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, invalid_values_have_no_effect_and_passwords_are_not_shown)
+{
+	begin("*");
+	APP("/loop", 1, 10000, L("0_HTTP_BACKEND_REDIR", "/"));
+	APP("/lines", 1, 10001, L("0_HTTP_BACKEND_REDIR", "/a\r\nX: y"),
+	    L("0_HTTP_BACKEND_REVPROXY_PATH", "/a\r\nX: y"));
+	APP("/away", 1, 10002, L("0_HTTP_BACKEND_REDIR", "https://b.example/"));
+	APP("/plain", 1, 10003, L("0_AUTH", "r:paul:hunter2"));
+	APP("/options", 1, 10004, L("0_BIND_OPTIONS", "accept-proxy defer-accept"));
+	edge_table_finish(&table);
+	TRUE(!service("loop_10000")->rules.root);
+	TRUE(!service("lines_10001")->rules.root && !service("lines_10001")->rules.below);
+	EQ_STR(service("away_10002")->rules.root, "https://b.example/");
+	EQ_STR(warned("/away"), "");
+	HAS(warned("/plain"), "openssl passwd -6");
+	TRUE(!strstr(warned("/plain"), "hunter2"));
+	TRUE(service("options_10004")->rules.accept_proxy);
+	HAS(warned("/options"), "HAPROXY_0_BIND_OPTIONS");
+	edge_table_fini(&table);
+}
+
 TEST(edge_labels, haproxy_configuration_that_restricts_access_closes_the_port)
 {
 	static const struct { mesos_v1_Label label; bool closes; } rows[] = {
 		{ L("0_BACKEND_HTTP_OPTIONS", "  option forwardfor\r\n  http-request deny\r\n"), true },
 		{ L("0_BACKEND_HEAD", "backend {backend}\n  http-request auth unless ok\n"), true },
 		{ L("0_FRONTEND_BACKEND_GLUE", "  acl inner src 10.0.0.0/8\n"), true },
+		{ L("0_FRONTEND_BACKEND_GLUE", "  use_backend {backend} if {{ src 10.0.0.0/8 }}\n"), true },
+		{ L("0_FRONTEND_BACKEND_GLUE", "  use_backend {backend} if {{ http_auth(staff) }}\n"), true },
+		{ L("0_BACKEND_HTTP_OPTIONS", "  reqitarpit ^GET\\ /admin\n"), true },
+		{ L("0_BACKEND_HTTP_OPTIONS", "  http-request set-header X-In 1 if {{ src 10.0.0.0/8 }}"), false },
 		{ L("0_BIND_OPTIONS", "ca-file /ca.pem verify required"), true },
 		{ L("0_BACKEND_SERVER_OPTIONS", "  server {serverName} ssl verify required\n"), false },
 		{ L("0_BACKEND_STICKY_OPTIONS", "  stick on src\n  # http-request deny\n"), false },

@@ -127,7 +127,8 @@ TEST(edge_args, marathon_lbs_command_line_is_taken)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	char *argv[] = { "lb", "sse", "-m", "http://a:8080", "http://b:8080", "--group", "external", "-H", "--dont-bind-http-https",
-			 "--max-backoff=3", "--reload-interval", "5", "--command", "true", "--log-level", "debug", NULL };
+			 "--max-backoff=3", "--reload-interval", "5", "--command", "true",
+			 "--dcos-auth-credentials", "{}", "--log-level", "WARNING", NULL };
 	int argc;
 	TRUE(edge_args_wanted(ARRAY_LEN(argv) - 1, argv));
 	char **own = edge_args_own(&a, ARRAY_LEN(argv) - 1, argv, &argc, ignored);
@@ -135,7 +136,7 @@ TEST(edge_args, marathon_lbs_command_line_is_taken)
 	EQ_STR(own[1], "--group");
 	EQ_STR(own[2], "external");
 	EQ_STR(own[3], "--no-bind-http-https");
-	EQ_STR(own[5], "debug");
+	EQ_STR(own[5], "warn");
 	TRUE(!own[6]);
 	EQ_INT(ignored_count, 1);
 	FALSE(edge_args_wanted(2, (char *[]){ "lb", "--vips", NULL }));

@@ -39,10 +39,20 @@ static enum edge_framing framing_of(struct edge_conn *c, int64_t length)
 /* Rewrite Location and Content-Location to the path prefix that clients see. */
 static void redirect_below(struct edge_conn *c, struct http_headers *h)
 {
-	struct str host = http_header_get(&c->head.headers, "Host");
-	for (size_t i = 0; i < h->count; i++)
-		if (str_ieq(h->rows[i].name, STR("Location")) || str_ieq(h->rows[i].name, STR("Content-Location")))
-			h->rows[i].value = edge_location(&c->arena, h->rows[i].value, c->svc->rules.below, host);
+	const struct edge_rules *r = &c->svc->rules;
+	for (struct http_header *f = h->rows; f < h->rows + h->count; f++) {
+		if (!str_ieq(f->name, STR("Location")) && !str_ieq(f->name, STR("Content-Location")))
+			continue;
+		f->value = edge_location(&c->arena, f->value, r->below, c->host);
+		if (r->strip && r->host)         /* the server got this name as Host */
+			f->value = edge_location(&c->arena, f->value, r->below, str_of(r->host));
+	}
+}
+
+/* Whether the client uses TLS, to the edge or to a proxy in front of it. */
+static bool is_https(const struct edge_conn *c)
+{
+	return c->front->tls || http_header_lists(&c->head.headers, "X-Forwarded-Proto", "https");
 }
 
 static void answer_begin(struct edge_conn *c, const struct http_head *head)
@@ -59,7 +69,7 @@ static void answer_begin(struct edge_conn *c, const struct http_head *head)
 	buf_reset(out);
 	edge_head_answer(out, &(struct edge_answer){
 		.status = c->status, .reason = head->target, .headers = &head->headers, .framing = c->framing, .length = length, .keep_alive = c->keep_alive,
-		.http10 = c->http10, .cookie = c->sticky_new ? c->server->cookie : NULL, .hsts = c->svc->hsts && c->front->tls,
+		.http10 = c->http10, .cookie = c->sticky_new ? c->server->cookie : NULL, .hsts = c->svc->hsts && is_https(c),
 		.trace = c->edge->trace ? c->visit.trace : "",
 	});
 	edge_conn_give(c, buf_view(out));
@@ -88,13 +98,14 @@ static void answer_head(struct edge_conn *c)
 	struct str coding = http_header_get(&head.headers, "Transfer-Encoding");
 	c->status = c->back->parser.ll.status_code;
 	c->interim = c->status >= 100 && c->status < 200 && c->status != 101;
-	if (c->interim) {
+	if (c->interim && !arena_full(&c->arena)) {
 		answer_interim(c, &head);
 	} else if (c->status == 101 && c->upgrade.p) {
 		answer_upgrade(c, &head);
 	} else if (c->status < 200 || (coding.p && !str_ieq(coding, STR("chunked")))) {
 		c->svc->counts->answer_errors++;
-		edge_conn_give_up(c, false);                  /* invalid status, unrequested 101 or unknown coding */
+		/* invalid status, unrequested 101, endless interim responses or unknown coding */
+		edge_conn_give_up(c, false);
 	} else {
 		answer_begin(c, &head);
 	}

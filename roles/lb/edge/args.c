@@ -34,7 +34,7 @@ static const struct args_row {
 	{ "--syslog-socket",             NULL,       1, ARGS_NOTHING, NULL },
 	{ "--log-format",                NULL,       1, ARGS_NOTHING, NULL },
 	{ "--auth-credentials",          NULL,       1, ARGS_NOTHING, NULL },
-	{ "--dcos-auth-credentials",     NULL,       0, ARGS_NOTHING, NULL },
+	{ "--dcos-auth-credentials",     NULL,      -1, ARGS_NOTHING, NULL },
 	{ "--marathon-auth-credential-file", NULL,   1, ARGS_NOTHING, NULL },
 	{ "--marathon-ca-cert",          NULL,       1, ARGS_NOTHING, NULL },
 	{ "--dont-bind-http-https",      NULL,       0, ARGS_OURS,    "--no-bind-http-https" },
@@ -57,6 +57,16 @@ static const struct args_row *row_of(const char *arg)
 	return NULL;
 }
 
+/* Translate a log level of Python, such as "WARNING". */
+static char *own_level(char *level)
+{
+	static char *const names[][2] = { { "warning", "warn" }, { "critical", "error" } };
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (str_ieq(str_of(level), str_of(names[i][0])))
+			return names[i][1];
+	return level;
+}
+
 bool edge_args_wanted(int argc, char **argv)
 {
 	for (int i = 1; i < argc; i++)
@@ -72,7 +82,8 @@ char **edge_args_own(struct arena *a, int argc, char **argv, int *out_argc, void
 	for (int i = 0; i < argc; i++) {
 		const struct args_row *row = i > 0 ? row_of(argv[i]) : NULL;
 		if (!row) {
-			out[n++] = argv[i];
+			bool level = i > 0 && cstr_eq(argv[i - 1], "--log-level");
+			out[n++] = level ? own_level(argv[i]) : argv[i];
 			continue;
 		}
 		if (row->kind == ARGS_OURS)

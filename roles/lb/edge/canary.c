@@ -6,13 +6,20 @@
 #define CANARY_ANSWERS_MIN 20
 #define CANARY_ERRORS_MAX 10             /* percent */
 
-struct edge_svc *edge_svc_for(struct edge *e, const struct edge_route *r)
+static bool sticks_to(struct edge_svc *s, const struct http_headers *h)
 {
-	struct edge_svc *canary = r->canary ? r->canary->user : NULL;
-	if (canary && canary->canary && !canary->canary->reverted && edge_svc_up(canary) > 0 &&
-	    rnd_below(loop_rnd(e->loop), 100) < canary->rules.canary)
+	return s->sticky && edge_pick_sticky(s, edge_cookie(h));
+}
+
+struct edge_svc *edge_svc_for(struct edge *e, const struct edge_route *r, const struct http_headers *h)
+{
+	struct edge_svc *older = edge_svc_of(r), *canary = r->canary ? r->canary->user : NULL;
+	if (!canary || !canary->canary || canary->canary->reverted || edge_svc_up(canary) == 0 ||
+	    sticks_to(older, h))
+		return older;
+	if (sticks_to(canary, h) || rnd_below(loop_rnd(e->loop), 100) < canary->rules.canary)
 		return canary;
-	return edge_svc_of(r);
+	return older;
 }
 
 void edge_svc_judge(struct edge_svc *s, int status)

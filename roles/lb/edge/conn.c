@@ -310,7 +310,7 @@ static void conn_try(struct edge_conn *c)
 {
 	struct edge_server *s = NULL;
 	int64_t now = loop_now_us(c->edge->loop);
-	struct str cookie = c->svc->sticky && c->attempts == 0 ? edge_cookie(&c->head.headers) : (struct str){ NULL, 0 };
+	struct str cookie = c->svc->sticky && c->tried_count == 0 ? edge_cookie(&c->head.headers) : (struct str){ NULL, 0 };
 	if (cookie.p)
 		s = edge_pick_sticky(c->svc, cookie);
 	if (!s && c->attempts < EDGE_TRIES) {
@@ -399,16 +399,16 @@ static bool may_repeat(struct str method)
 	return false;
 }
 
+static struct str path_of(struct str target) { return str_cut(&target, '?'); }
+
 static struct edge_svc *route(struct edge_conn *c)
 {
 	struct edge *e = c->edge;
-	ssize_t query = str_find(c->target, '?');
-	struct str path = query < 0 ? c->target : str_head(c->target, (size_t)query);
 	if (c->front->kind == FRONT_SERVICE)
 		return c->front->svc;
 	if (c->front->kind == FRONT_VHOST) {
-		const struct edge_route *r = edge_table_route(&e->table, c->host, path);
-		return r ? edge_svc_for(e, r) : NULL;
+		const struct edge_route *r = edge_table_route(&e->table, c->host, path_of(c->target));
+		return r ? edge_svc_for(e, r, &c->head.headers) : NULL;
 	}
 	char id[256];
 	struct str lower;
@@ -474,7 +474,7 @@ static void conn_admit(struct edge_conn *c)
 		conn_reply(c, 429, "Retry-After: 1\r\n", "Too many requests from your address");
 	} else if (c->svc->redirect_to_https && by_name && !c->front->tls && c->edge->tls) {
 		conn_redirect(c);
-	} else if (r->root && by_name && str_eq(c->target, STR("/"))) {
+	} else if (r->root && by_name && str_eq(path_of(c->target), STR("/"))) {
 		char *header = arena_printf(&c->arena, "Location: %s\r\n", r->root);
 		conn_reply(c, 301, header, "This resource has moved");
 	} else {
@@ -494,7 +494,8 @@ static void conn_prove(struct edge_conn *c)
 	}
 	int n = snprintf(head, sizeof(head), "HTTP/1.1 200 OK\r\nContent-Type: application/octet-stream\r\nContent-Length: %zu\r\n\r\n", out.len);
 	edge_conn_give(c, str_n(head, (size_t)n));
-	edge_conn_give(c, buf_view(&out));
+	if (!c->is_head)
+		edge_conn_give(c, buf_view(&out));
 	edge_conn_count(c, 200);
 	edge_conn_answered(c);
 }

@@ -179,8 +179,11 @@ bool edge_services_drained(const struct edge *e);
 static inline struct edge_svc *edge_svc_of(const struct edge_route *r) { return r->service->user; }
 
 /* ---- canary.c ---- */
-/* Choose the route's service, or for a share of requests its canary, unless that has failed. */
-struct edge_svc *edge_svc_for(struct edge *e, const struct edge_route *r);
+/*
+ * Choose the route's service, or for a share of requests its canary, unless that has failed. A
+ * sticky cookie in `h` keeps the client where it is.
+ */
+struct edge_svc *edge_svc_for(struct edge *e, const struct edge_route *r, const struct http_headers *h);
 /* Count a canary's response, and revert the canary if too many are errors. */
 void edge_svc_judge(struct edge_svc *s, int status);
 

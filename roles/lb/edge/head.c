@@ -269,9 +269,11 @@ void edge_head_trailers(struct buf *out, const struct http_headers *trailers)
 
 /* ---- targets and hosts ---- */
 
+/* Ignores case, as Marathon-LB does when it removes a prefix. */
 static bool below_prefix(struct str path, struct str prefix)
 {
-	return str_starts(path, prefix) && (path.len == prefix.len || strchr("/?#", path.p[prefix.len]));
+	return path.len >= prefix.len && str_ieq(str_head(path, prefix.len), prefix) &&
+	       (path.len == prefix.len || strchr("/?#", path.p[prefix.len]));
 }
 
 struct str edge_strip(struct arena *a, struct str target, const char *prefix)
@@ -299,7 +301,8 @@ struct str edge_location(struct arena *a, struct str location, const char *below
 		path = str_from(path, (size_t)slash);
 		begin.len = location.len - path.len;
 	}
-	if (below_prefix(path, str_of(below)) || str_starts(path, STR("//")))
+	bool has_prefix = str_starts(path, str_of(below)) && below_prefix(path, str_of(below));
+	if (has_prefix || str_starts(path, STR("//")))
 		return location;
 	return str_of(arena_printf(a, STR_FMT "%s" STR_FMT, STR_ARG(begin), below, STR_ARG(path)));
 }

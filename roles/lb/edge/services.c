@@ -51,7 +51,7 @@ static void server_set(struct edge_server *s, const struct edge_backend *b, bool
 
 static struct edge_svc *svc_for(struct edge *e, const struct edge_service *from)
 {
-	AUTO_FREE char *key = xasprintf("%s %u", from->app, from->index);
+	AUTO_FREE char *key = xasprintf("%s %u%s", from->app, from->index, from->grouped ? " group" : "");
 	struct edge_svc *s = map_find_c(&e->services, key);
 	if (s)
 		return s;

@@ -158,8 +158,11 @@ static void say_warnings(const struct edge *e, const struct edge_table *t)
 static void make_table(struct edge_sub *s)
 {
 	struct edge *e = s->edge;
-	const uint16_t reserved[] = { e->http_port, e->https_port, e->app_id_port, e->stats_port };
-	struct edge_options o = { .groups = e->groups, .strict = e->strict, .reserved = reserved, .reserved_count = ARRAY_LEN(reserved) };
+	const uint16_t reserved[] = { e->stats_port, e->http_port, e->https_port, e->app_id_port };
+	struct edge_options o = {
+		.groups = e->groups, .strict = e->strict,
+		.reserved = reserved, .reserved_count = e->http_https ? ARRAY_LEN(reserved) : 1,
+	};
 	struct edge_table t;
 	edge_table_init(&t, &o);
 	map_each(&s->rows, entry) {
