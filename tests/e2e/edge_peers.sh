@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # long: fetches HAProxy and nginx from Debian, and grpcurl from conda-forge
-# The edge treats unusual answers of servers as HAProxy or nginx does, and grpcurl works through it.
+# The edge treats unusual answers of servers as HAProxy or nginx does, and a browser and grpcurl work through it.
 . tests/lib/bench.sh
 . tests/lib/proxies.sh
 grpcurl=$PEERS/grpcurl/bin/grpcurl
@@ -17,6 +17,7 @@ openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=grpc.example -addext
 cat "$WORK/crt" "$WORK/key" >"$WORK/pem"
 python3 tests/data/edge-lb.py 62080 &
 python3 tests/data/odd-answers.py 31001 &
+python3 -m http.server 31002 --bind 127.0.0.1 --directory "$WORK/www" >"$WORK/www.log" 2>&1 &
 /usr/bin/python3 tests/data/grpc-peer.py server 31009 &
 dcos-node lb --edge --group external --lb-url $LB --ssl-certs "$WORK/pem" 2>"$WORK/edge.log" &
 start_haproxy 'listen odd
@@ -40,6 +41,20 @@ test_case 'unusual answers end as with HAProxy or as with nginx' '
 	done >"$WORK/outcomes"
 	# Only the edge refuses "Content-Length: 2, 2", as RFC 9110 8.6 allows.
 	awk -F"|" "\$2 != \$3 && \$2 != \$4 { print \$1, \$2 }" "$WORK/outcomes" | diff - <(echo length-list failed)
+'
+
+mkdir "$WORK/www"
+cat >"$WORK/www/index.html" <<'END'
+<script src="large.js"></script>
+<script>document.write('loaded ', large.length, ' by ', performance.getEntriesByType('navigation')[0].nextHopProtocol)</script>
+END
+printf 'const large = "%s";\n' "$(head -c 1000000 /dev/zero | tr '\0' x)" >"$WORK/www/large.js"
+
+test_case 'a browser follows the redirect to HTTPS and loads a page by HTTP/2' '
+	feed "{\"rows\": [$(row w www 31002 10002 "$(label VHOST www.example)$(label REDIRECT_TO_HTTPS true)")]}"
+	eventually 20 up 31002
+	timeout 200 chromium --headless --no-sandbox --disable-gpu --disable-background-networking --ignore-certificate-errors \
+		--host-resolver-rules="MAP www.example 127.0.0.1, MAP * ~NOTFOUND" --dump-dom http://www.example/ | grep "loaded 1000000 by h2"
 '
 
 cat >"$WORK/test.proto" <<'END'

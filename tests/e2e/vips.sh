@@ -99,6 +99,20 @@ test_case 'a port nobody announced fails at once' '
 
 test_case 'UDP: the answer comes from the virtual IP, one socket stays with one task' udp
 
+test_case 'with VIP_LOCALITY node, clients use the backend on their own node' '
+	jq -n --arg cmd "echo \$HOST >host && exec busybox httpd -f -p \$PORT0" "{id: \"/local\", cpus: 0.1, mem: 32, cmd: \$cmd, instances: 2,
+		constraints: [[\"hostname\", \"UNIQUE\"]], portDefinitions: [{port: 0, labels: {VIP_0: \"/local:80\", VIP_LOCALITY: \"node\"}}]}" |
+		dcos marathon app add --wait
+	seen() { dcos task exec "$1" curl -sS -m 10 -H "Connection: close" "http://local.marathon.l4lb.thisdcos.directory/host?[1-12]" | grep ^192 | sort -u; }
+	dcos marathon app show local | jq -r ".tasks[] | .id + \" \" + .host" >"$WORK/local"
+	while read -r task host; do
+		only_own() { [ "$(seen "$task" </dev/null)" = "$host" ]; }
+		eventually 20 only_own
+	done <"$WORK/local"
+	[ "$(wc -l <"$WORK/local")" = 2 ]
+	dcos marathon app remove local
+'
+
 test_case 'lb counts the connections to each backend' '
 	expect 200 GET http://192.168.65.1:62080/v1/backends
 	plane_is proxy || json "any(.vip == \"sise.marathon\" and .connections > 0 and .failures == 0)"

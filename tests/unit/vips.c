@@ -77,8 +77,8 @@ TEST(vips, draining_unhealthy_starting_and_opening_tasks_take_no_connections_but
 
 TEST(vips, damaged_labels_are_left_out)
 {
-	static const char *const bad[] = { "", ":80", "sise", "sise:", "sise:0", "sise:65536", "sise:8a", "//:80", "::1:80", "[::]:80", "fe80::1:80", "ff02::1:80",
-					   "::ffff:1.2.3.4:80", "fd01:c::b35:98b:80" };
+	static const char *const bad[] = { "", ":80", "sise", "sise:", "sise:0", "sise:65536", "sise:8a", "//:80",
+					   "::1:80", "[::]:80", "fe80::1:80", "ff02::1:80", "::ffff:1.2.3.4:80", "fd01:c::b35:98b:80" };
 	for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
 		struct vips v;
 		dcos_ViewPort port;
