@@ -108,7 +108,7 @@ static __always_inline struct l4_addr *pick(struct l4_service *service, __u32 dr
 	__u32 count = service->count;
 	if (count == 0)
 		return NULL;
-#pragma clang loop unroll(full)
+#pragma clang loop unroll(disable)
 	for (__u32 i = 0; i < PICKS_MAX; i++) {
 		struct l4_slot slot = { .set = service->set, .index = (draw % count + i) % count };
 		struct l4_addr *backend = i < count ? bpf_map_lookup_elem(&backends, &slot) : NULL;
