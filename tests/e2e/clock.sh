@@ -19,7 +19,7 @@ test_case 'a cluster with an app' '
 	eventually 60 task
 '
 
-test_case 'after a month a new key signs, nobody is logged out, and a task has a new identity' '
+test_case 'after a month a new key signs, nobody is logged out, a task has a new identity, and lasting tokens outlive the old key' '
 	acs=http://10.9.0.1/acs/api/v1
 	set_days() { for m in m1 a1; do on $m sh -c "echo $(($1 * 86400)) >/run/clock-offset"; done; }
 	login() { curl -fsS -m 30 -H "Content-Type: application/json" -d "{\"uid\": \"eve\", \"password\": \"secret\"}" $acs/auth/login | jq -er .token; }
@@ -31,6 +31,14 @@ test_case 'after a month a new key signs, nobody is logged out, and a task has a
 		 "container": {"type": "MESOS", "volumes": [{"containerPath": "id.pem", "secret": "c"}, {"containerPath": "token", "secret": "t"}]}}
 	END
 	identity >"$WORK/first"
+	openssl genrsa -out "$WORK/robot.pem" 2048
+	openssl rsa -in "$WORK/robot.pem" -pubout | on m1 dcos security org service-accounts create -p /dev/stdin robot
+	base64url() { base64 -w0 | tr +/ -_ | tr -d =; }
+	proof=$(printf "{\"alg\":\"RS256\"}" | base64url).$(printf "{\"uid\":\"robot\"}" | base64url)
+	proof=$proof.$(printf %s "$proof" | openssl dgst -sha256 -sign "$WORK/robot.pem" | base64url)
+	for until in 0 $(($(date +%s) + 365 * 86400)); do
+		curl -fsS -m 60 -d "{\"uid\": \"robot\", \"token\": \"$proof\", \"exp\": $until}" $acs/auth/login | jq -er .token
+	done >"$WORK/lasting"
 	set_days 29
 	old=$(login)
 	set_days 31
@@ -39,6 +47,12 @@ test_case 'after a month a new key signs, nobody is logged out, and a task has a
 	for token in "$old" "$(login)"; do curl -fsS -m 30 -H "Authorization: token=$token" $acs/users/eve; done
 	renewed() { identity >"$WORK/next" && openssl x509 -in "$WORK/next" -noout -checkend $((29 * 86400)) && [ "$(tail -1 "$WORK/next")" != "$(tail -1 "$WORK/first")" ]; }
 	eventually 60 renewed
+	kid() { jq -Rr "split(\".\")[0] | @base64d | fromjson | .kid" <<<"$1"; }
+	curl -fsS -m 30 $acs/auth/jwks | jq -e ".keys[0].kid == \"$(kid "$(login)")\""
+	set_days 61
+	removed() { curl -fsS -m 30 $acs/auth/jwks | jq -e "all(.keys[]; .kid != \"$(kid "$old")\")"; }
+	eventually 60 removed
+	while read -r token; do curl -fsS -m 30 -H "Authorization: token=$token" $acs/users/robot; done <"$WORK/lasting"
 	set_days 0
 	eventually 60 on m1 dcos marathon app remove --force /proof
 '

@@ -246,11 +246,20 @@ static void get_user(struct http_req *r) { iam_reply_read(r, write_one_user); }
 
 /* ---- keys and providers ---- */
 
+static int newest_first(const void *a, const void *b)
+{
+	const iam_Key *x = a, *y = b;
+	return (x->created_us < y->created_us) - (x->created_us > y->created_us);
+}
+
+/* Some clients take only the first key, so it is the one that signs now. */
 static int write_keys(struct http_req *r, struct kv_txn *txn, struct jw *w, struct err *e)
 {
 	iam_Key *keys;
 	size_t count;
 	int rc = IAM_LIST(txn, &iam_keys, iam_Key, &r->arena, &keys, &count, e);
+	if (rc == 0 && count > 0)
+		qsort(keys, count, sizeof(*keys), newest_first);
 	jw_obj(w, NULL);
 	jw_arr(w, "keys");
 	for (size_t i = 0; rc == 0 && i < count; i++) {

@@ -84,10 +84,13 @@ struct signing_keys *keys_new(struct iam *iam);
 void keys_free(struct signing_keys *k);
 /* Renew keys and root's token if needed. Call when the mode, the keys or the time has changed. */
 void keys_check(struct signing_keys *k);
-/* Get the newest key as decrypted PEM, which the caller frees. E_NOTFOUND if there is none yet. */
-int iam_signing_key(struct iam *iam, char **out_pem, char **out_kid, struct err *e);
+/* The monthly keys are removed in time. The lasting key signs tokens that would outlive them. */
+enum key_use { KEY_MONTHLY, KEY_LASTING };
+/* Get the newest such key as decrypted PEM, which the caller frees. E_NOTFOUND if there is none yet. */
+int iam_signing_key(struct iam *iam, enum key_use use, char **out_pem, char **out_kid, struct err *e);
 /* Build the replicated row for a new key, in the arena. */
-int iam_key_seal(struct iam *iam, struct arena *a, const char *kid, const char *private_pem, char *public_pem, iam_Key *out, struct err *e);
+int iam_key_seal(struct iam *iam, struct arena *a, enum key_use use, const char *kid,
+		 const char *private_pem, char *public_pem, iam_Key *out, struct err *e);
 
 /* ---- nodes that were removed (nodes.c) ---- */
 

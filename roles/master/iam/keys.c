@@ -6,6 +6,9 @@
  *
  *   newest key missing or too old          -> worker creates one -> replicate it
  *   root's token missing or half expired   -> worker signs one   -> write it
+ *
+ * The lasting key has no creation time and is never removed. The first login that needs it
+ * creates it.
  */
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -109,7 +112,9 @@ static void propose(struct iam *iam, iam_Kind kind, iam_Key *key)
 		store_propose_forget(iam->master->store, rec_Op_OP_IAM, buf_view(&payload));
 }
 
-int iam_signing_key(struct iam *iam, char **out_pem, char **out_kid, struct err *e)
+static enum key_use use_of(const iam_Key *key) { return key->has_created_us ? KEY_MONTHLY : KEY_LASTING; }
+
+int iam_signing_key(struct iam *iam, enum key_use use, char **out_pem, char **out_kid, struct err *e)
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -125,7 +130,7 @@ int iam_signing_key(struct iam *iam, char **out_pem, char **out_kid, struct err 
 	if (rc == 0)
 		rc = IAM_LIST(txn, &iam_keys, iam_Key, &a, &keys, &count, e);
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		if (!newest || keys[i].created_us > newest->created_us)
+		if (use_of(&keys[i]) == use && (!newest || keys[i].created_us > newest->created_us))
 			newest = &keys[i];
 	if (rc == 0 && !newest)
 		rc = err_set(e, E_NOTFOUND, "there is no key to sign tokens with yet");
@@ -139,13 +144,15 @@ int iam_signing_key(struct iam *iam, char **out_pem, char **out_kid, struct err 
 	return 0;
 }
 
-int iam_key_seal(struct iam *iam, struct arena *a, const char *kid, const char *private_pem, char *public_pem, iam_Key *out, struct err *e)
+int iam_key_seal(struct iam *iam, struct arena *a, enum key_use use, const char *kid,
+		 const char *private_pem, char *public_pem, iam_Key *out, struct err *e)
 {
 	AUTO_BUF struct buf sealed = BUF_INIT;
 	int rc = seal_write_by_key(iam->key, str_of(kid), str_of(private_pem), &sealed, e);
 	if (rc == 0)
 		*out = (iam_Key){ .kid = arena_strdup(a, kid), .public_key = arena_strdup(a, public_pem), .sealed = pb_bytes_put(a, buf_view(&sealed)),
-				  .has_created_us = true, .created_us = loop_unix_us(iam->master->node.loop) };
+				  .has_created_us = use == KEY_MONTHLY,
+				  .created_us = loop_unix_us(iam->master->node.loop) };
 	return rc;
 }
 
@@ -155,7 +162,8 @@ static void use_result(struct signing_keys *k)
 	AUTO_FREE char *path = local_path(k->iam);
 	struct err e = k->err;
 	iam_Key key;
-	if (e.code == 0 && k->make && iam_key_seal(k->iam, &a, k->kid, k->private_pem, k->public_pem, &key, &e) == 0)
+	if (e.code == 0 && k->make &&
+	    iam_key_seal(k->iam, &a, KEY_MONTHLY, k->kid, k->private_pem, k->public_pem, &key, &e) == 0)
 		propose(k->iam, iam_Kind_KEY_ADD, &key);
 	else if (e.code == 0 && !k->make && write_local(path, buf_view(&k->token), &e) == 0)
 		k->local_until_us = k->now_us + LOCAL_LIFE_US;
@@ -191,7 +199,8 @@ static void submit(struct signing_keys *k, bool make)
 static void drop_old(struct iam *iam, const iam_Key *keys, size_t count, int64_t newest_us, int64_t now_us)
 {
 	for (size_t i = 0; i < count; i++)
-		if (keys[i].created_us < newest_us && now_us - newest_us > KEY_AGE_US / 2 && now_us - keys[i].created_us > 2 * KEY_AGE_US)
+		if (use_of(&keys[i]) == KEY_MONTHLY && keys[i].created_us < newest_us &&
+		    now_us - newest_us > KEY_AGE_US / 2 && now_us - keys[i].created_us > 2 * KEY_AGE_US)
 			propose(iam, iam_Kind_KEY_REMOVE, &(iam_Key){ .kid = keys[i].kid });
 }
 
@@ -230,7 +239,8 @@ void keys_check(struct signing_keys *k)
 	}
 	if (store_leads(iam->master->store) && iam->trouble.code == 0 && now_us - newest_us(iam) > KEY_AGE_US)
 		submit(k, true);
-	else if (k->local_until_us - now_us < LOCAL_LIFE_US / 2 && iam_signing_key(iam, &k->private_pem, &k->kid, &e) == 0)
+	else if (k->local_until_us - now_us < LOCAL_LIFE_US / 2 &&
+		 iam_signing_key(iam, KEY_MONTHLY, &k->private_pem, &k->kid, &e) == 0)
 		submit(k, false);
 }
 

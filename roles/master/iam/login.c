@@ -20,6 +20,7 @@
 
 #define QUEUE_MAX 100                    /* a few seconds' worth of logins */
 #define SERVICE_TOKEN_BYTES_MAX 8192
+#define TOKEN_SECONDS_MAX 1000000000000  /* policy.c refuses later times */
 #define PASSWORD_BYTES_MAX ((size_t)4 * PASSWORD_CHARS_MAX)      /* in UTF-8 */
 
 struct login_job {
@@ -357,6 +358,11 @@ static void key_kept(struct http_req *r, void *arg, const struct err *e)
 		reply_token(r, &p->user, p->token, p->seconds, p->target);
 }
 
+static enum key_use key_for(const struct login_job *j)
+{
+	return j->until_us == 0 || j->until_us > j->now_us + TOKEN_LIFE_US ? KEY_LASTING : KEY_MONTHLY;
+}
+
 /*
  * Replicate the key that the first login created. Its token is valid only once the masters have the
  * key.
@@ -365,7 +371,8 @@ static void keep_key(struct http_req *r, struct login_job *j, struct reply *p)
 {
 	struct err e = { 0 };
 	iam_Key key;
-	if (iam_key_seal(r->arg, &r->arena, j->kid, j->key_pem, j->new_public_pem, &key, &e) != 0)
+	if (iam_key_seal(r->arg, &r->arena, key_for(j), j->kid, j->key_pem, j->new_public_pem,
+			 &key, &e) != 0)
 		iam_reply_err(r, &e);
 	else
 		iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_KEY_ADD, .key = &key }, p, key_kept);
@@ -452,22 +459,20 @@ static int load_user(struct iam *iam, struct login_job *j, const char *uid, stru
 
 /*
  * Read the token's expiry. A service account may set "exp" (0: never); the default is
- * TOKEN_LIFE_US.
+ * TOKEN_LIFE_US. As in DC/OS, a login by password ignores it.
  */
-static bool read_until(struct login_job *j, yyjson_val *body, struct err *e)
+static int read_until(struct login_job *j, yyjson_val *body, struct err *e)
 {
 	yyjson_val *until = yyjson_obj_get(body, "exp");
 	j->until_us = j->now_us + TOKEN_LIFE_US;
-	if (!until)
-		return true;
-	if (!j->token || !yyjson_is_int(until) || yyjson_get_sint(until) < 0 || yyjson_get_sint(until) > INT64_MAX / SEC) {
-		(void)err_set(e, E_MALFORMED,
-			      "ERR_INVALID_DATA: \"exp\" must be a time in seconds, and is only "
-			      "for service accounts");
-		return false;
-	}
-	j->until_us = yyjson_get_sint(until) * SEC;
-	return true;
+	if (!until || !j->token)
+		return 0;
+	if (!yyjson_is_uint(until) || yyjson_get_uint(until) >= TOKEN_SECONDS_MAX)
+		return err_set(e, E_MALFORMED,
+			       "ERR_INVALID_DATA: \"exp\" must be a time in seconds since 1970, "
+			       "or 0 for a token that does not expire");
+	j->until_us = (int64_t)yyjson_get_uint(until) * SEC;
+	return 0;
 }
 
 int login_user(struct iam *iam, struct arena *a, const char *uid, iam_User *out, struct err *e)
@@ -490,7 +495,7 @@ static void proved(struct http_req *r, const char *uid, const char *info, const 
 	if (rc == 0 && !j->known)
 		rc = err_set(&e, E_NOTFOUND, "ERR_UNKNOWN_USER_ID: the user was deleted meanwhile");
 	if (rc == 0)
-		rc = iam_signing_key(iam, &j->key_pem, &j->kid, &e);
+		rc = iam_signing_key(iam, key_for(j), &j->key_pem, &j->kid, &e);
 	if (rc == 0 || (rc == E_NOTFOUND && j->known)) {
 		job_start(j);
 		return;
@@ -514,12 +519,14 @@ static int read_login(struct iam *iam, struct login_job *j, yyjson_val *body, st
 		return err_set(e, E_MALFORMED, "ERR_INVALID_DATA: the uid, password or token is too long");
 	j->password = arena_strdup(&j->arena, password);
 	j->token = arena_strdup(&j->arena, token);
-	int rc = load_user(iam, j, uid, e);
+	int rc = read_until(j, body, e);
 	if (rc == 0)
-		rc = iam_signing_key(iam, &j->key_pem, &j->kid, e);
+		rc = load_user(iam, j, uid, e);
+	if (rc == 0)
+		rc = iam_signing_key(iam, key_for(j), &j->key_pem, &j->kid, e);
 	if (rc == E_NOTFOUND)
 		rc = e->code = 0;
-	return rc == 0 && !read_until(j, body, e) ? e->code : rc;
+	return rc;
 }
 
 void login_by_secret(struct http_req *r, yyjson_val *body)

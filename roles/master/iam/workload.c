@@ -174,7 +174,7 @@ static int sign_token(struct workloads *ws, const char *app, const char *scope, 
 	jw_int(&w, "iat", now_us / SEC);
 	jw_int(&w, "exp", (now_us + LIFE_DAYS * DAY) / SEC);
 	jw_end(&w);
-	int rc = iam_signing_key(ws->iam, &pem, &kid, e);
+	int rc = iam_signing_key(ws->iam, KEY_MONTHLY, &pem, &kid, e);
 	if (rc == E_NOTFOUND)
 		return err_set(e, E_UNSUPPORTED,
 			       "tokens need a signing key; run `dcos security enable` to create "
