@@ -305,11 +305,23 @@ static int peer_may_call(const struct rpc_peer *p, const struct rpc_method *m, u
 	return 0;
 }
 
+/* In the form of the audit lines for HTTP requests. */
+static void peer_audit_denial(const struct rpc_peer *p, const struct rpc_method *m)
+{
+	char name[128], from[SOCK_ADDR_TEXT];
+	sock_addr_host(&p->addr, from);
+	LOG(INFO, "audit", "result=deny uid=\"%s\" action=\"%s\" authorizer=rpc srcip=%s reason=\"%s\"",
+	    p->trusted && rpc_peer_name(p, name, sizeof(name)) ? name : "anonymous", m->name, from,
+	    m->masters_only ? "only for masters" : "only for nodes");
+}
+
 static void peer_on_call(struct rpc_peer *p, const struct rpc_frame *f)
 {
 	struct err e;
 	const struct rpc_method *m = peer_method(p, f->method);
 	if (peer_may_call(p, m, f->method, &e) != 0) {
+		if (m && e.code != E_BUSY)
+			peer_audit_denial(p, m);
 		if (f->kind == RPC_CALL)
 			peer_write_error(p, f->id, f->method, &e);
 		if (e.code == E_UNAUTHORIZED && p->handlers->refused)
