@@ -295,7 +295,7 @@ static int listen_rpc(struct master *m, struct listeners *ls, struct err *e)
 static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 {
 	mesos_routes_add(&ls->mesos_routes, m->mesos);
-	http_routes_add(&ls->mesos_routes, keyval_routes, m->keyval);
+	keyval_mesos_routes_add(&ls->mesos_routes, m->keyval);
 	exhibitor_metrics_routes_add(&ls->mesos_routes, m->exhibitor);
 	marathon_routes_add(&ls->marathon_routes, m->marathon);
 	metronome_routes_add(&ls->metronome_routes, m->metronome);

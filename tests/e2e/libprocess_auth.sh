@@ -170,4 +170,17 @@ test_case 'a scheduler over HTTP is who it proved to be' '
 	eventually 5 subscribed
 	kill $!
 '
+test_case 'the flags guard the keys on the port of Mesos once Admin Router guards them too' '
+	answers 201 :5050/kv/v1/keys/color -X PUT -d blue
+	answers 201 /acs/api/v1/users/ann -m 60 -X PUT -H "Content-Type: application/json" -d "{\"password\": \"secret\"}"
+	answers 204 /acs/api/v1/groups/superusers/users/ann -X PUT
+	answers 204 /dcos/v1/security -X PUT -H "Content-Type: application/json" -d "{\"mode\": \"permissive\"}"
+	eventually 5 answers 401 :5050/kv/v1/keys/color
+	grep -i mesos-master-readonly "$WORK/head"
+	answers 401 :5050/kv/v1/keys/color -X DELETE
+	grep -i mesos-master-readwrite "$WORK/head"
+	answers 200 :5050/kv/v1/keys/color -u chronos:s3cret
+	answers 200 /acs/api/v1/auth/login -m 60 -d "{\"uid\": \"ann\", \"password\": \"secret\"}"
+	answers 200 :5050/kv/v1/keys/color -X DELETE -H "Authorization: token=$(jq -r .token "$WORK/body")"
+'
 end_master >/dev/null

@@ -17,9 +17,12 @@
 #include "net/protobuf/pb_json.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/terminal/keyval_show.h"
+#include "roles/master/iam/iam.h"
 #include "roles/master/kv/keyval_int.h"
 #include "roles/master/kv/request.h"
+#include "roles/master/mesos/mesos.h"
 
+#define CLUSTER_KEYS "dcos/"             /* secrets, quotas, images and package repositories */
 #define JSON_TYPE "application/json"
 #define PROTOBUF_TYPE "application/x-protobuf"
 #define EVENTS_TYPE "text/event-stream"
@@ -72,6 +75,31 @@ struct http_req *call_request(struct call *c)
 static void refuse(struct call *c, const struct err *e)
 {
 	http_reply_err(call_request(c), e);
+	call_cancel(c);
+}
+
+static bool changes_cluster_keys(const keyval_Change *change)
+{
+	for (size_t i = 0; change && i < change->ops_count; i++) {
+		const keyval_Op *op = &change->ops[i];
+		if (op->kind != keyval_OpKind_CHECK && op->key && cstr_starts(op->key, CLUSTER_KEYS))
+			return true;
+	}
+	return false;
+}
+
+/* Start a call. The permission for keys must not bypass those for what the cluster stores in them. */
+static void start_if_permitted(struct call *c)
+{
+	struct http_req *r = c->user;
+	const struct keyval *kv = r->arg;
+	const struct access_door *door = iam_door(kv->master->iam, IAM_ADMINROUTER);
+	if (!r->uid || !changes_cluster_keys(c->in.change) || access_sees(door, r, SUPERUSER_RID, MAY_FULL)) {
+		call_start(c);
+		return;
+	}
+	(void)access_permits_because(door, call_request(c), SUPERUSER_RID, MAY_FULL,
+				     "the keys below " CLUSTER_KEYS " belong to the cluster");
 	call_cancel(c);
 }
 
@@ -196,7 +224,7 @@ static void change_key(struct http_req *r, keyval_OpKind kind)
 	if (rc != 0)
 		refuse(c, &e);
 	else
-		call_start(c);
+		start_if_permitted(c);
 }
 
 static void put_key(struct http_req *r) { change_key(r, keyval_OpKind_PUT); }
@@ -231,7 +259,7 @@ static void post_call(struct http_req *r)
 	if (rc != 0)
 		refuse(c, &e);
 	else
-		call_start(c);
+		start_if_permitted(c);
 }
 
 /* ---- watching ---- */
@@ -353,3 +381,16 @@ const struct route keyval_routes[] = {
 	{ POST,    "/kv/v1/call",        post_call,  KV_PERMISSION, CALL_BODY_MAX,                             "Several keys in one atomic change (keyval.Call)" },
 	ROUTE_END,
 };
+
+/* In an open cluster Admin Router serves the same keys to everybody, so there is nothing to guard. */
+static const struct route *guard_mesos_port(void *arg, struct http_req *r)
+{
+	const struct master *m = ((const struct keyval *)arg)->master;
+	return r->uid || !access_is_closed(iam_door(m->iam, IAM_MESOS)) ? NULL : http_auth_guard(m->mesos, r);
+}
+
+void keyval_mesos_routes_add(struct http_routes *rs, struct keyval *kv)
+{
+	http_routes_add(rs, keyval_routes, kv);
+	rs->rows[rs->count - 1].guard = guard_mesos_port;
+}

@@ -31,6 +31,8 @@ static enum realm realm_of(const struct route *row)
 		return REALM_NONE;
 	if (strcmp(row->permission, "mesos:scheduler") == 0)
 		return REALM_SCHEDULER;
+	if (cstr_starts(row->path, "/kv/"))      /* not of Mesos; one permission covers all methods */
+		return row->methods == GET ? REALM_READONLY : REALM_READWRITE;
 	for (size_t i = 0; i < ARRAY_LEN(changed_too); i++)
 		if (str_ends(str_of(row->path), str_of(changed_too[i])))
 			return REALM_READWRITE;
