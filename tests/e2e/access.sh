@@ -82,11 +82,33 @@ test_case 'a user may do what is granted, below its resource and not beside it' 
 	grep -x allowed "$WORK/why" && grep "services:/dev/web read: granted to the group .dev. on .*services:/dev$" "$WORK/why"
 	dcos security why bob GET /mesos/flags | tee "$WORK/why"
 	grep -x denied "$WORK/why" && grep "dcos:mesos:master:flags read: nothing that covers it is granted" "$WORK/why"
+	dcos security why bob GET /cache/master/flags | grep -x denied
+	dcos security why bob GET /service
+	dcos security why bob GET /service/kafka/v1/plans | tee "$WORK/why"
+	grep -x denied "$WORK/why"
+	grep "dcos:adminrouter:service:kafka full: nothing" "$WORK/why"
 	grep "audit result=deny uid=\"bob\" action=\"GET\" object=\"/flags\"" "$WORK/state/m1/master.log"
 	org groups revoke dev dcos:service:marathon:marathon:services:/dev full
 	eventually 1 as "$bob" 403 /service/marathon/v2/apps//dev/web
 	org users delete bob
 	eventually 1 as "$bob" 401 /service/marathon/v2/apps//dev/web
+'
+
+test_case 'the resources of components are granted without creating them; keys do not lead to secrets' '
+	org users create --password secret-kim kim
+	admin=$(login admin "$(cat "$WORK/password")") kim=$(login kim secret-kim)
+	as "$admin" 400 /acs/api/v1/acls/dcos:superusr/users/kim/full -X PUT
+	as "$admin" 400 /acs/api/v1/acls/dcos:superuser/users/nobody/full -X PUT
+	as "$admin" 204 /acs/api/v1/acls/dcos:adminrouter:ops:kv/users/kim/full -X PUT
+	eventually 2 as "$kim" 201 /kv/v1/keys/dcos2/color -X PUT -d blue
+	dcos security secrets create --value s3cret kept
+	for at in $front $front:5050; do
+		as "$kim" 403 $at/kv/v1/keys/dcos/secrets/default/kept -X DELETE
+		as "$kim" 403 $at/kv/v1/call -d "{\"change\": {\"ops\": [{\"key\": \"a\", \"text\": \"\"}, {\"key\": \"dcos/quotas/a\", \"text\": \"{}\"}]}}"
+	done
+	as "$admin" 204 /acs/api/v1/acls/dcos:superuser/users/kim/full -X PUT
+	eventually 2 as "$kim" 200 /kv/v1/keys/dcos/secrets/default/kept -X DELETE
+	org users delete kim
 '
 
 test_case 'the users of a group have its apps to themselves' '
@@ -136,10 +158,13 @@ test_case 'a service account logs in with its key' '
 			print((part + b"." + b(sign)).decode())
 		END
 	}
-	robot() { answers "$1" /acs/api/v1/auth/login -H "Content-Type: application/json" -d "{\"uid\": \"robot\", \"token\": \"$(service_token "$2")\"}"; }
+	robot() { answers "$1" /acs/api/v1/auth/login -H "Content-Type: application/json" -d "{\"uid\": \"robot\", \"token\": \"$(service_token "$2")\"${3:+, \"exp\": $3}}"; }
 	robot 200 "{\"uid\": \"robot\", \"exp\": $(($(date +%s) + 60))}"
 	robot 401 "{\"uid\": \"robot\", \"exp\": $(($(date +%s) - 60))}"
 	robot 401 "{\"uid\": \"admin\"}"
+	robot 400 "{\"uid\": \"robot\"}" "$(date +%s)000"
+	answers 200 /acs/api/v1/auth/login -d "{\"uid\": \"admin\", \"password\": \"$(cat "$WORK/password")\", \"exp\": 0}"
+	jq -e ".token | split(\".\")[1] | @base64d | fromjson | .exp > now" "$WORK/body"
 	dcos security secrets create-sa-secret --strict "$WORK/private.pem" robot robot/login
 	dcos security secrets get robot/login | jq -e ".uid == \"robot\" and .scheme == \"RS256\" and (.login_endpoint | startswith(\"https:\"))"
 '

@@ -155,32 +155,52 @@ static const char *service_path(struct http_req *r, const struct routed_service 
 	return arena_printf(&r->arena, "%s%s", to->prefix, router_path_rest(r, to->keeps_path ? 0 : segments));
 }
 
-/* Service names may contain slashes, so the shortest prefix that names a service wins. */
-static void to_service(struct http_req *r)
+/*
+ * Return the number of segments that name the request's service, or 0. Service names may contain
+ * slashes, so the shortest prefix that names a service wins.
+ */
+static int find_service(struct adminrouter *ar, struct http_req *r, struct routed_service *out)
 {
-	struct adminrouter *ar = r->arg;
-	struct routed_service to;
 	for (int count = 1; count <= SERVICE_SEGMENTS_MAX; count++) {
 		char *name = router_service_name(&r->arena, r->params[0], (size_t)count);
 		if (!name)
 			break;
-		if (!services_find(ar->services, &r->arena, name, &to))
-			continue;
-		struct str rest = router_path_skip(r->path, 1 + count);
-		struct str id = str_head(r->path, r->path.len - rest.len);
-		const char *below = arena_str(&r->arena, id);
-		char *rid = arena_printf(&r->arena, "dcos:adminrouter:service:%s", below + strlen("/service/"));
-		if (!access_permits(iam_door(ar->master->iam, IAM_ADMINROUTER), r, rid, MAY_FULL))
-			return;
-		if (rest.len == 0 && r->method == GET) {
-			add_slash(r);
-			return;
-		}
-		struct proxy_spec spec = { .origin = to.origin, .below = below, .path_and_query = service_path(r, &to, 1 + count) };
-		http_proxy(r, &spec);
+		if (services_find(ar->services, &r->arena, name, out))
+			return count;
+	}
+	return 0;
+}
+
+/* Return "/service/NAME" for a name of `count` segments. */
+static const char *service_root(struct http_req *r, int count)
+{
+	return arena_str(&r->arena, str_head(r->path, r->path.len - router_path_skip(r->path, 1 + count).len));
+}
+
+static const char *service_rid(struct http_req *r, int count)
+{
+	return arena_printf(&r->arena, "dcos:adminrouter:service:" STR_FMT,
+			    STR_ARG(str_from(str_of(service_root(r, count)), strlen("/service/"))));
+}
+
+static void to_service(struct http_req *r)
+{
+	struct adminrouter *ar = r->arg;
+	struct routed_service to;
+	int count = find_service(ar, r, &to);
+	if (count == 0) {
+		http_reply_text(r, 404, "404 Not Found: service not found.");
 		return;
 	}
-	http_reply_text(r, 404, "404 Not Found: service not found.");
+	if (!access_permits(iam_door(ar->master->iam, IAM_ADMINROUTER), r, service_rid(r, count), MAY_FULL))
+		return;
+	if (router_path_skip(r->path, 1 + count).len == 0 && r->method == GET) {
+		add_slash(r);
+		return;
+	}
+	struct proxy_spec spec = { .origin = to.origin, .below = service_root(r, count),
+				   .path_and_query = service_path(r, &to, 1 + count) };
+	http_proxy(r, &spec);
 }
 
 static void to_agent(struct http_req *r)
@@ -392,6 +412,7 @@ static const struct http_routes *tables_below(struct adminrouter *ar, const stru
 {
 	static const struct { void (*fn)(struct http_req *r); enum iam_port port; size_t at, param; } inner[] = {
 		{ to_mesos, IAM_MESOS, offsetof(struct adminrouter, mesos), 0 },
+		{ to_mesos_cached, IAM_MESOS, offsetof(struct adminrouter, mesos), 0 },
 		{ to_marathon, IAM_MARATHON, offsetof(struct adminrouter, marathon), 0 },
 		{ to_metronome, IAM_METRONOME, offsetof(struct adminrouter, metronome), 0 },
 		{ to_exhibitor, IAM_EXHIBITOR, offsetof(struct adminrouter, exhibitor), 0 },
@@ -405,6 +426,34 @@ static const struct http_routes *tables_below(struct adminrouter *ar, const stru
 		return (const struct http_routes *)((const char *)ar + inner[i].at);
 	}
 	return NULL;
+}
+
+static void write_step(struct jw *w, struct http_req *asked, const char *route, const char *permission,
+		       bool allowed, const struct reason *why)
+{
+	const char *group = why->gid ? arena_printf(&asked->arena, " '%s'", why->gid) : "";
+	jw_obj(w, NULL);
+	jw_str(w, "route", route);
+	jw_str(w, "permission", permission);
+	jw_bool(w, "allowed", allowed);
+	jw_str(w, "reason", why->rid ? arena_printf(&asked->arena, "%s%s on %s", why->text, group, why->rid)
+				     : why->text);
+	jw_end(w);
+}
+
+/* Report the check of to_service. A service that does not run is taken to have a name of one segment. */
+static bool explain_service(struct adminrouter *ar, struct http_req *asked, const char *uid, struct jw *w)
+{
+	const struct access *access = iam_door(ar->master->iam, IAM_ADMINROUTER)->access;
+	struct routed_service to;
+	struct reason why;
+	if (access_mode(access) == iam_Mode_DISABLED || !router_service_name(&asked->arena, asked->params[0], 1))
+		return true;
+	int found = find_service(ar, asked, &to), count = MAX(found, 1);
+	const char *rid = service_rid(asked, count);
+	bool allowed = policy_allows(access_policy(access), uid, rid, MAY_FULL, &why);
+	write_step(w, asked, service_root(asked, count), arena_printf(&asked->arena, "%s full", rid), allowed, &why);
+	return allowed;
 }
 
 /* Report the permission check of each route table that the request would pass through. */
@@ -439,13 +488,9 @@ static void get_why(struct http_req *r)
 		if (!row)
 			break;
 		allowed = access_explain(iam_door(ar->master->iam, port), arena_str(&asked.arena, uid), row, &asked, &rid, &why);
-		jw_obj(&w, NULL);
-		jw_str(&w, "route", row->path);
-		jw_str(&w, "permission", rid ? rid : row->permission);
-		jw_bool(&w, "allowed", allowed);
-		jw_str(&w, "reason", why.gid ? arena_printf(&asked.arena, "%s '%s' on %s", why.text, why.gid, why.rid)
-				     : why.rid ? arena_printf(&asked.arena, "%s on %s", why.text, why.rid) : why.text);
-		jw_end(&w);
+		write_step(&w, &asked, row->path, rid ? rid : row->permission, allowed, &why);
+		if (allowed && row->fn == to_service)
+			allowed = explain_service(ar, &asked, arena_str(&asked.arena, uid), &w);
 		table = tables_below(ar, row, &port, &param);
 		if (table)
 			asked.path = str_of(arena_printf(&asked.arena, "/" STR_FMT, STR_ARG(asked.params[param])));

@@ -395,12 +395,19 @@ static void delete_resource(struct http_req *r)
 
 static bool of_group(const struct http_req *r) { return strstr(r->route->path, "/groups/") != NULL; }
 
+/* DC/OS comes with the resources of its components, so its clients grant them without creating them. */
 static void change_grant(struct http_req *r, iam_Kind kind, unsigned actions)
 {
-	char *who = PART(r, 1);
-	bool group = of_group(r);
-	iam_change(r, &(iam_Change){ .has_kind = true, .kind = kind, .rid = rid_of(r), .uid = group ? NULL : who, .gid = group ? who : NULL,
-				     .has_actions = true, .actions = actions }, NULL, iam_done_changed);
+	iam_Change c = { .has_kind = true, .kind = kind, .rid = rid_of(r), .has_actions = true,
+			 .actions = actions };
+	const char *similar;
+	if (of_group(r))
+		c.gid = PART(r, 1);
+	else
+		c.uid = PART(r, 1);
+	if (kind == iam_Kind_GRANT && permission_is_known(&r->arena, c.rid, &similar))
+		c.description = (char *)"Built in";
+	iam_change(r, &c, NULL, iam_done_changed);
 }
 
 /* Parse the path's action. If it is unknown, reply and return 0. */

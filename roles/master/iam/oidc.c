@@ -513,7 +513,8 @@ void oidc_put(struct http_req *r)
 		.client_secret = pb_bytes_put(a, buf_view(&sealed)), .ca_certs = (char *)json_str(body, "ca_certs", NULL),
 		.has_unverified = true, .unverified = !json_bool(body, "verify_server_certificate", true),
 	};
-	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_PROVIDER_PUT, .provider = &p }, NULL, iam_done_created);
+	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_PROVIDER_PUT, .provider = &p }, NULL,
+		   r->method == PATCH ? iam_done_changed : iam_done_created);
 }
 
 void oidc_delete(struct http_req *r)

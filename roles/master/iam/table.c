@@ -399,10 +399,16 @@ static int check_subject(struct apply *a)
 	return a->in->uid ? get_user(a, a->in->uid, &u) : get_group(a, a->in->gid, &g);
 }
 
+/* With a description, a missing resource is created. */
 static int grant(struct apply *a)
 {
 	iam_Resource r;
 	int rc = get_resource(a, a->in->rid, &r);
+	if (rc == E_NOTFOUND && a->in->description) {
+		r = (iam_Resource){ .rid = a->in->rid, .description = a->in->description };
+		a->e->code = 0;
+		rc = iam_check_rid(r.rid, a->e);
+	}
 	if (rc == 0)
 		rc = check_subject(a);
 	if (rc != 0)
