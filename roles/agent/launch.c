@@ -195,6 +195,10 @@ static int add_mount(struct container *c, const mesos_v1_Volume *v, size_t slot,
 {
 	if (v->source && v->source->type == mesos_v1_Volume_Source_Type_SECRET && v->container_path && v->container_path[0])
 		return add_secret(c, v, s, e);
+	if (v->source && v->source->csi_volume)
+		return err_set(e, E_UNSUPPORTED, "volume '%s' needs the CSI plugin '%s', but agents have no "
+			       "CSI plugins; use the provider nfs or a volume plugin",
+			       v->container_path, v->source->csi_volume->plugin_name);
 	struct arena *a = &c->spec_arena;
 	dcos_ContainerMount *m = &s->mounts[s->mounts_count];
 	if (v->source && v->source->type == mesos_v1_Volume_Source_Type_SANDBOX_PATH && nested_volume(c, v, m, e) != 0)

@@ -143,6 +143,32 @@ test_case 'a check of an app and of a container in a pod is run, and its result 
 	expect 200 DELETE $M/v2/apps/checked
 '
 
+# fails ID TEXT MEMBERS: the app is accepted with a warning, and its task fails with TEXT
+fails() {
+	expect 201 POST $M/v2/apps "$(app "$1" ", $(jq -cn "{$3}" | sed 's/^{//; s/}$//')")"
+	json '.warnings[0] | test("will fail to start")'
+	eventually 30 says_why "$1" "$2"
+	expect 200 DELETE "$M/v2/apps$1"
+}
+says_why() { expect 200 GET "$M/v2/apps$1" && json ".app.lastTaskFailure.message | test(\"$2\")"; }
+test_case 'what Marathon accepts and no agent can do fails at the launch with the reason' '
+	fails /from "volumes-from. is not supported" "container: {docker: {
+		image: \"mhausenblas/simpleservice:0.3.0\", parameters: [{key: \"volumes-from\", value: \"a\"}]}}"
+	fails /csi "needs the CSI plugin .p." "container: {type: \"MESOS\", volumes: [{containerPath: \"d\",
+		mode: \"RW\", external: {provider: \"csi\", name: \"v\", options: {pluginName: \"p\"}}}]}"
+'
+
+test_case 'an app runs with a check path without its slash, and a long name for its volume' '
+	jq -n "{id: (\"/\" + \"a\" * 160), cmd: \"exec python3 -m http.server \$PORT0\", cpus: 0.2, mem: 64,
+		healthChecks: [{path: \"stdout\", intervalSeconds: 1}], container: {type: \"MESOS\", volumes: [
+		{containerPath: (\"d\" * 200), mode: \"RW\", persistent: {size: 1}}]}}" >"$WORK/long.json"
+	expect 201 POST $M/v2/apps "@$WORK/long.json"
+	id=$(jq -r .id "$WORK/long.json")
+	healthy() { expect 200 GET "$M/v2/apps$id" && json ".app.tasksHealthy == 1"; }
+	eventually 30 healthy
+	expect 200 DELETE "$M/v2/apps$id"
+'
+
 test_case 'resourceLimits let a task use more than it requests' '
 	expect 201 POST $M/v2/apps "$(app /limited ", \"mem\": 32, \"resourceLimits\": {\"mem\": 100, \"cpus\": \"unlimited\"}")"
 	most=$((132 * 1024 * 1024))          # with 32 MiB of the executor

@@ -69,6 +69,8 @@ def read_table(name):
 
 def fits(rule, v):
     """As the table has it, for a value of the right type."""
+    if "blank" in rule and v in ("", {}):
+        return True
     if isinstance(v, dict):
         return not rule["needs"]
     if isinstance(v, str):

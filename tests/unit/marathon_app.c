@@ -194,11 +194,10 @@ TEST(marathon_app, an_external_volume_names_its_driver_and_has_one_user)
 	HAS(app, "\"external\":{\"name\":\"v\",\"options\":{\"dvdi/driver\":\"rexray\"},\"provider\":\"dvdi\"}");
 	HAS(app, "\"upgradeStrategy\":{\"maximumOverCapacity\":0,\"minimumHealthCapacity\":0.5}");
 	HAS(normalise(EXTERNAL("\"name\":\"v\",\"provider\":\"dvdi\"") "}", NULL), "not defined");
-	HAS(normalise(EXTERNAL("\"name\":\"v\",\"provider\":\"ceph\",\"options\":{\"dvdi/x\":\"1\"}") "}", NULL), "has to begin with ceph/");
+	HAS(normalise(EXTERNAL("\"name\":\"v\",\"provider\":\"ceph\",\"options\":{\"ceph/x\":{}}") "}", NULL), "must be text");
 	HAS(normalise(EXTERNAL("\"name\":\"v\",\"provider\":\"ceph\"") ",\"instances\":2}", NULL), "Number of instances is limited to 1");
 	HAS(normalise(EXTERNAL("\"name\":\"v\",\"provider\":\"ceph\",\"shared\":true") ",\"instances\":2}", NULL), "\"instances\":2");
 	HAS(normalise(EXTERNAL("\"name\":\"nas:/x\",\"provider\":\"nfs\"") ",\"instances\":2}", NULL), "\"instances\":2");
-	HAS(normalise(EXTERNAL("\"name\":\"x\",\"provider\":\"nfs\"") "}", NULL), "an NFS volume is named SERVER:/PATH");
 }
 
 TEST(marathon_app, labels_for_virtual_ips_that_change_nothing_are_told)
@@ -390,6 +389,44 @@ TEST(marathon_app, what_marathon_takes_is_taken)
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		HAS(normalise(rows[i].app, NULL), rows[i].becomes);
+}
+
+TEST(marathon_app, what_marathon_takes_and_has_no_use_here_is_taken_with_a_warning)
+{
+#define PARAMETER(text) DOCKER(",\"parameters\":[" text "]", "", "")
+#define WITH_VOLUME(text) DOCKER("", ",\"volumes\":[{\"containerPath\":\"d\",\"mode\":\"RW\"," text "}]", "")
+	static const struct { const char *app, *warns; } rows[] = {
+		{ PARAMETER("{\"key\":\"volumes-from\",\"value\":\"a\"}"),
+		  "will fail to start: docker parameter 'volumes-from' is not supported" },
+		{ PARAMETER("{\"key\":\"lxc-conf\",\"value\":\"a\"}"),
+		  "will fail to start: docker parameter 'lxc-conf' is not known" },
+		{ PARAMETER("{\"key\":\"ulimit\",\"value\":\"a\"}"),
+		  "will fail to start: docker parameter 'ulimit' expects" },
+		{ WITH_VOLUME("\"external\":{\"provider\":\"csi\",\"name\":\"v\",\"options\":{\"pluginName\":\"p\","
+			      "\"capability\":{\"accessType\":\"mount\",\"mountFlags\":[\"a\"]}}}"),
+		  "will fail to start: agents have no CSI plugins" },
+		{ WITH_VOLUME("\"external\":{\"provider\":\"dvdi\",\"name\":\"v\",\"options\":{\"dvdi/driver\":\"nfs\"}}"),
+		  "will fail to start: an NFS volume is named SERVER:/PATH" },
+		{ WITH_VOLUME("\"external\":{\"provider\":\"dvdi\",\"name\":\"v\",\"options\":{\"dvdi/driver\":\"d\",\"a/b\":\"1\"}}"),
+		  "option a/b has no effect" },
+		{ DOCKER("", ",\"linuxInfo\":{\"ipcInfo\":{\"mode\":\"PRIVATE\"}}", ""),
+		  "linuxInfo has no effect with the type DOCKER" },
+		{ CMD(",\"container\":{\"type\":\"MESOS\",\"linuxInfo\":{\"ipcInfo\":{\"mode\":\"SHARE_PARENT\"}}}"),
+		  "SHARE_PARENT has no effect" },
+		{ CMD(",\"storeUrls\":[\"http://h/a\"]"),
+		  "storeUrls has no effect" },
+		{ WITH_VOLUME("\"hostPath\":\"\",\"persistent\":{\"size\":1}"), "" },
+		{ WITH_VOLUME("\"hostPath\":\"/a\",\"persistent\":{},\"secret\":\"\""), "" },
+		{ CMD(",\"uris\":[\"\",\"\"],\"user\":\"\""), "" },
+		{ CMD(",\"constraints\":[[\"a\",\"LIKE\",\"\"],[\"a\",\"IS\"]]"), "" },
+		{ CMD(",\"healthChecks\":[{\"protocol\":\"COMMAND\",\"command\":{\"value\":\"\"}}]"), "" },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const char *got = normalise(rows[i].app, NULL);
+		HAS(got, "\"backoffFactor\"");
+		TRUE(!strstr(got, "\"user\"") && !strstr(got, "\"fetch\""));
+		HAS(warning, rows[i].warns);
+	}
 }
 
 TEST(marathon_app, what_marathon_refuses_of_networks_is_refused)

@@ -149,6 +149,12 @@ TEST(marathon_pod, what_marathon_takes_is_taken)
 		{ POD(BOX("a", ""), ",\"networks\":[{}]"), "\"networks\":[{\"mode\":\"container\",\"name\":\"dcos\"}]" },
 		{ POD(BOX("a", ",\"image\":{\"kind\":\"docker\",\"id\":\"i\"}"), ""), "\"kind\":\"DOCKER\"" },
 		{ POD(BOX("a", ",\"environment\":{\"a.b\":\"1\"}"), ""), "\"env\":{\"a.b\":\"1\"}" },
+		{ POD(BOX("a", ",\"linuxInfo\":{\"ipcInfo\":{\"mode\":\"PRIVATE\",\"shmSize\":16}}"), ""), "\"members\"" },
+		{ POD(BOX("a", ""), ",\"linuxInfo\":{\"ipcInfo\":{\"mode\":\"SHARE_PARENT\"}}"), "\"members\"" },
+		{ POD(BOX("a", ",\"artifacts\":[{\"uri\":\"/a b\"}]"), ""), "\"members\"" },
+		{ POD(BOX("a", ""), ",\"labels\":{\"MARATHON_SINGLE_INSTANCE_APP\":\"true\"}"), "\"members\"" },
+		{ POD("{\"name\":\"a\"}", ""), "\"members\"" },
+		{ POD(BOX("a", ",\"user\":\"\""), ",\"user\":\"u\""), "\"user\":\"u\"}}]" },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		HAS(read_pod(rows[i].pod), rows[i].becomes);

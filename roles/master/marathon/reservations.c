@@ -201,7 +201,9 @@ void reservation_mark(struct marathon *ma, struct arena *a, const char *reservat
 
 char *reservation_volume_id(struct arena *a, const struct app *app, const char *path, const char *reservation)
 {
-	return arena_printf(a, "%.150s#%s#%s", path_safe(a, app->id), path, reservation);
+	/* The id is a file name. With the reservation, 214 bytes are left for the app and the path. */
+	int app_bytes = MIN(150, 214 - (int)strlen(path));
+	return arena_printf(a, "%.*s#%s#%s", app_bytes, path_safe(a, app->id), path, reservation);
 }
 
 static mesos_v1_Resource volume_of(struct arena *a, const struct app *app, const struct persistent *p, const char *reservation,

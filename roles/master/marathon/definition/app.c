@@ -19,7 +19,6 @@
 static const struct schema a_string = { .name = "", .kind = SCHEMA_STRING };
 static const struct schema a_port = { .name = "", .kind = SCHEMA_INT, .flags = SCHEMA_RANGE, .lo = 0, .hi = 65535 };
 static const struct schema a_network = { .name = "", .kind = SCHEMA_STRING, .flags = SCHEMA_NETWORK, .hi = NAME_MAX_BYTES };
-static const struct schema a_uri = { .name = "", .kind = SCHEMA_STRING, .flags = SCHEMA_NONEMPTY };
 static const struct schema a_string_list = { .name = "", .kind = SCHEMA_LIST, .of = &a_string };
 static const struct schema a_code = { .name = "", .kind = SCHEMA_INT, .flags = SCHEMA_RANGE, .lo = 100, .hi = 999 };
 
@@ -66,9 +65,13 @@ const struct schema app_persistent_fields[] = {
 	LIST("constraints", &a_string_list, "[]", 0),
 	SCHEMA_END,
 };
+/* Only the options of a CSI volume are nested: {"capability": {"mountFlags": […]}}. */
+static const struct schema csi_value = { .name = "", .kind = SCHEMA_STRING_OR, .of = &a_string_list };
+static const struct schema csi_option = { .name = "", .kind = SCHEMA_MAP, .of = &csi_value };
+static const struct schema an_option = { .name = "", .kind = SCHEMA_STRING_OR, .of = &csi_option };
 static const struct schema external_fields[] = {
 	TEXT("name", NULL),
-	MAP("options", &a_string, "{}", 0),
+	MAP("options", &an_option, "{}", 0),
 	TEXT("provider", NULL),
 	BOOL("shared", NULL),
 	INT("size", NULL, 1, INFINITY),
@@ -115,7 +118,9 @@ static const struct schema network_fields[] = {
 };
 static const struct schema network = { .name = "", .kind = SCHEMA_OBJECT, .of = network_fields };
 
-static const struct schema command_fields[] = { TEXT_NEEDED("value"), SCHEMA_END };
+static const struct schema command_fields[] = {
+	{ .name = "value", .kind = SCHEMA_STRING, .flags = SCHEMA_REQUIRED }, SCHEMA_END,
+};
 static const struct schema health_check_fields[] = {
 	OBJECT("command", command_fields, NULL, 0),
 	INT("delaySeconds", NULL, 0, INFINITY),
@@ -239,13 +244,13 @@ static const struct schema app_fields[] = {
 	{ .name = "unreachableStrategy", .kind = SCHEMA_STRING_OR, .of = &unreachable_object, .words = "disabled",
 	  .def = "{\"expungeAfterSeconds\":0,\"inactiveAfterSeconds\":0}" },
 	OBJECT("upgradeStrategy", upgrade_fields, "{\"maximumOverCapacity\":1,\"minimumHealthCapacity\":1}", 0),
-	{ .name = "user", .kind = SCHEMA_STRING, .flags = SCHEMA_NONEMPTY },
+	TEXT("user", NULL),
 	TEXT("managedBy", NULL),      /* must be last: spec.c omits it for strict Marathon clients */
 	OBJECT("ipAddress", ip_address_fields, NULL, SCHEMA_OLD),
 	LIST("ports", &a_port, NULL, SCHEMA_OLD),
 	OBJECT("residency", residency_fields, NULL, SCHEMA_OLD),     /* derived from the volumes */
 	LIST("storeUrls", &a_string, NULL, SCHEMA_OLD),
-	LIST("uris", &a_uri, NULL, SCHEMA_OLD),
+	LIST("uris", &a_string, NULL, SCHEMA_OLD),
 	ANSWERED("version"), ANSWERED("versionInfo"), ANSWERED("tasksStaged"), ANSWERED("tasksRunning"), ANSWERED("tasksHealthy"),
 	ANSWERED("tasksUnhealthy"), ANSWERED("deployments"), ANSWERED("tasks"), ANSWERED("lastTaskFailure"), ANSWERED("taskStats"),
 	ANSWERED("readinessCheckResults"), ANSWERED("waitingFor"), ANSWERED("waitingForReason"), ANSWERED("failing"), ANSWERED("warnings"),
@@ -301,6 +306,8 @@ static void migrate_uris(yyjson_mut_doc *doc, yyjson_mut_val *app, struct faults
 	}
 	fetch = yyjson_mut_arr(doc);
 	yyjson_mut_arr_foreach(uris, i, n, uri) {
+		if (yyjson_mut_get_len(uri) == 0)
+			continue;
 		yyjson_mut_val *row = yyjson_mut_arr_add_obj(doc, fetch);
 		yyjson_mut_obj_add_bool(doc, row, "cache", false);
 		yyjson_mut_obj_add_bool(doc, row, "executable", false);
@@ -553,6 +560,24 @@ static void drop_empty_command(yyjson_mut_val *app)
 		take(app, "cmd");
 }
 
+/*
+ * Forms and templates leave empty members of the other kinds in a volume. Marathon reads a volume
+ * as the first kind that fits and ignores the rest.
+ */
+static void drop_blank_sources(yyjson_mut_val *in)
+{
+	static const char *const sources[] = { "hostPath", "persistent", "secret" };
+	yyjson_mut_val *row;
+	size_t i, n;
+	yyjson_mut_arr_foreach(get(get(in, "container"), "volumes"), i, n, row) {
+		for (size_t k = 0; k < ARRAY_LEN(sources); k++) {
+			yyjson_mut_val *v = get(row, sources[k]);
+			if ((yyjson_mut_is_str(v) || yyjson_mut_is_obj(v)) && yyjson_mut_get_len(v) == 0)
+				take(row, sources[k]);
+		}
+	}
+}
+
 #define NO_PROGRAM "AppDefinition must either contain one of 'cmd' or 'args', and/or a 'container'."
 
 /* Detects a group or pod that was sent as an app, a common mistake. */
@@ -574,11 +599,12 @@ yyjson_mut_val *app_read(yyjson_mut_doc *doc, yyjson_mut_val *in, const char *ba
 		f->id = path_resolve(f->arena, base, id);
 	if (is_something_else(in, f))
 		return NULL;
+	drop_blank_sources(in);
 	yyjson_mut_val *app = schema_read(&p, in);
 	if (!app || f->types)
 		return NULL;
 	if (length(take(app, "storeUrls")) > 0)
-		fault_add(f, "/storeUrls", "the artifact store is no longer supported; use fetch");
+		fault_warn(f, "storeUrls has no effect: there is no artifact store; use fetch");
 	check_combinations(app, f);
 	migrate_output_files(doc, app);
 	migrate_uris(doc, app, f);
@@ -735,6 +761,8 @@ yyjson_mut_val *app_complete(yyjson_mut_doc *doc, yyjson_mut_val *app, const str
 {
 	struct schema_pass p = { .rows = app_fields, .doc = doc, .faults = f, .canonical = true };
 	drop_empty_command(app);
+	if (cstr_eq(yyjson_mut_get_str(get(app, "user")), ""))
+		take(app, "user");
 	if (length(get(app, "networks")) == 0)
 		set_network(doc, app, "host", NULL);
 	app_name_networks(doc, get(app, "networks"));
@@ -749,5 +777,5 @@ yyjson_mut_val *app_complete(yyjson_mut_doc *doc, yyjson_mut_val *app, const str
 void app_check(yyjson_mut_val *app, const struct app_roles *roles, struct faults *f)
 {
 	app_validate(app, roles, f);
-	app_refuse_unsupported(app, f);
+	app_check_launch(app, f);
 }

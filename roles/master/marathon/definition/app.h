@@ -31,12 +31,14 @@ yyjson_mut_val *app_read(yyjson_mut_doc *doc, yyjson_mut_val *in, const char *ba
 yyjson_mut_val *app_merge(yyjson_mut_doc *doc, yyjson_mut_val *stored, yyjson_mut_val *update);
 /* Fills in defaults and puts members in canonical order. roles is NULL for a pod's container. */
 yyjson_mut_val *app_complete(yyjson_mut_doc *doc, yyjson_mut_val *app, const struct app_roles *roles, struct faults *f);
-/* Validates a completed app: Marathon's rules (422), and features that are not supported yet. */
+/* Validates a completed app: Marathon's rules (422). Warns of what an agent cannot do. */
 void app_check(yyjson_mut_val *app, const struct app_roles *roles, struct faults *f);
+/* Begins the warning about something that Marathon accepts and that no agent can start. */
+#define WILL_FAIL "its tasks will fail to start: "
 /* The parts of app_check. */
 void app_validate(yyjson_mut_val *app, const struct app_roles *roles, struct faults *f);
 void app_check_secrets(yyjson_mut_val *app, struct faults *f);
-void app_refuse_unsupported(yyjson_mut_val *app, struct faults *f);
+void app_check_launch(yyjson_mut_val *app, struct faults *f);
 /* Rejects changes that an app with persistent volumes may not make. Both must be completed. */
 void app_check_resident_update(yyjson_mut_val *before, yyjson_mut_val *after, const struct app_roles *roles, struct faults *f);
 

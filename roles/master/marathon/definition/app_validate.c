@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates a completed definition beyond types and ranges, with Marathon's error texts.
- * Unsupported features are rejected with an explanation, not silently ignored.
+ * What Marathon accepts and an agent cannot do gets a warning; the agent repeats it at the launch.
  */
 #include "roles/master/marathon/definition/app.h"
 
@@ -41,13 +41,13 @@ static void check_id(yyjson_mut_val *app, struct faults *f)
 		fault_add(f, "/id", "%s", fault);
 }
 
-static void check_command(yyjson_mut_val *app, struct faults *f)
+static void check_command(yyjson_mut_val *app, bool in_pod, struct faults *f)
 {
 	bool cmd = get(app, "cmd"), args = length(get(app, "args")) > 0;
 	bool image = get(get(app, "container"), "docker");
 	if (cmd && !*text(app, "cmd"))
 		fault_add(f, "/cmd", "must not be empty");
-	if ((cmd && args) || (!cmd && !args && !image))
+	if ((cmd && args) || (!cmd && !args && !image && !in_pod))
 		fault_add(f, "/", "AppDefinition must either contain one of 'cmd' or 'args', and/or a 'container'.");
 	if (is(get(app, "container"), "type", "DOCKER") && !image)
 		fault_add(f, "/container/docker", "not defined");
@@ -181,14 +181,12 @@ static void check_linux_info(yyjson_mut_val *app, bool in_pod, struct faults *f)
 	yyjson_mut_val *info = get(get(app, "container"), "linuxInfo"), *ipc = get(info, "ipcInfo"), *seccomp = get(info, "seccomp");
 	bool shares = is(ipc, "mode", "SHARE_PARENT");
 	if (info && is(get(app, "container"), "type", "DOCKER"))
-		fault_add(f, "/container/linuxInfo",
-			  "applies only to containers of type MESOS; with DOCKER use the "
-			  "parameters security-opt, ipc and shm-size");
-	if (ipc && !in_pod && shares)
-		fault_add(f, "/container/linuxInfo/ipcInfo/mode", "an app's container has no parent to share IPC with");
-	if (ipc && in_pod && (!shares || get(ipc, "shmSize")))
-		fault_add(f, "/container/linuxInfo/ipcInfo", "the containers of a pod share their IPC namespace: only SHARE_PARENT without "
-			  "shmSize is possible");
+		fault_warn(f, "container.linuxInfo has no effect with the type DOCKER; "
+			   "use the parameters security-opt, ipc and shm-size");
+	else if (shares && !in_pod)
+		fault_warn(f, "ipcInfo.mode SHARE_PARENT has no effect: an app has an IPC namespace of its own");
+	if (shares && get(ipc, "shmSize"))
+		fault_add(f, "/container/linuxInfo/ipcInfo", "ipcInfo shmSize can NOT be set when mode is SHARE_PARENT");
 	if (get(seccomp, "profileName") && yyjson_mut_is_true(get(seccomp, "unconfined")))
 		fault_add(f, "/container/linuxInfo/seccomp", "profileName and unconfined are mutually exclusive");
 }
@@ -389,19 +387,17 @@ static const char *constraint_fault(struct arena *a, const char *op, const char 
 	struct err e = { 0 };
 	if (strcmp(op, "UNIQUE") == 0)
 		return value ? "UNIQUE does not accept a value" : NULL;
-	if (strcmp(op, "CLUSTER") == 0)
+	if (strcmp(op, "CLUSTER") == 0 || strcmp(op, "IS") == 0)
 		return NULL;
 	if (strcmp(op, "MAX_PER") == 0)
 		return whole_number(value) ? NULL : "MAX_PER requires an integer value";
 	if (strcmp(op, "GROUP_BY") == 0)
 		return !value || whole_number(value) ? NULL : "GROUP BY must define an integer value or else no value at all";
 	if (strcmp(op, "LIKE") == 0 || strcmp(op, "UNLIKE") == 0) {
-		if (!value || !*value)
+		if (!value)
 			return "LIKE and UNLIKE require a non-empty, regular expression value";
-		return like_check(value, &e) == 0 ? NULL : arena_printf(a, "is not a valid regular expression: %s", e.text);
+		return !*value || like_check(value, &e) == 0 ? NULL : arena_printf(a, "is not a valid regular expression: %s", e.text);
 	}
-	if (strcmp(op, "IS") == 0)
-		return value ? NULL : "IS only supports Mesos text and float values (see http://mesos.apache.org/documentation/latest/attributes-resources/)";
 	return "operator must be one of the following UNIQUE, CLUSTER, GROUP_BY, LIKE, MAX_PER, UNLIKE or IS";
 }
 
@@ -539,10 +535,9 @@ void app_check_resident_update(yyjson_mut_val *before, yyjson_mut_val *after, co
 void app_validate(yyjson_mut_val *app, const struct app_roles *roles, struct faults *f)
 {
 	check_id(app, f);
-	check_command(app, f);
+	check_command(app, !roles, f);
 	check_env(app, f);
 	app_check_secrets(app, f);
-	check_labels(app, f);
 	check_vip_labels(app, f);
 	check_unreachable(app, f);
 	check_upgrade(app, f);
@@ -554,14 +549,16 @@ void app_validate(yyjson_mut_val *app, const struct app_roles *roles, struct fau
 	check_health(app, f);
 	check_readiness(app, f);
 	check_check(app, f);
-	check_fetch(app, f);
 	check_constraints(app, f);
-	if (roles)
+	if (roles) {
+		check_labels(app, f);
+		check_fetch(app, f);
 		check_role(app, roles, f);
+	}
 	check_resident(app, f);
 }
 
-/* ---- unsupported features ---- */
+/* ---- what the agent is given ---- */
 
 static void warn_of_executor(yyjson_mut_val *app, struct faults *f)
 {
@@ -603,22 +600,36 @@ static void check_disk(yyjson_mut_val *p, const char *path, struct faults *f)
 static void check_persistent(yyjson_mut_val *row, const char *path, struct faults *f)
 {
 	const char *inside = text(row, "containerPath");
-	if (!inside || !*inside || strchr(inside, '/') || strcmp(inside, ".") == 0 || strcmp(inside, "..") == 0 || strlen(inside) > 64)
+	if (!inside || !*inside || strchr(inside, '/') || strcmp(inside, ".") == 0 || strcmp(inside, "..") == 0)
 		fault_add_plain(f, arena_printf(f->arena, "%s/containerPath", path),
 				"value must not contain \"/\"",
 				"must be the name of a directory in the sandbox, such as data; an "
 				"app with an image may use an absolute path, such as /data");
+	else if (strlen(inside) > VOLUME_PATH_MAX)
+		fault_add(f, arena_printf(f->arena, "%s/containerPath", path), "error.maxLength");
 	if (!is(row, "mode", "RW"))
 		fault_add(f, arena_printf(f->arena, "%s/mode", path), "got %s, expected RW", text(row, "mode") ? text(row, "mode") : "nothing");
 	check_disk(get(row, "persistent"), arena_printf(f->arena, "%s/persistent", path), f);
 }
 
+static void check_options(yyjson_mut_val *options, const char *provider, const char *path, struct faults *f)
+{
+	yyjson_mut_val *key, *value;
+	size_t i, n;
+	yyjson_mut_obj_foreach(options, i, n, key, value) {
+		const char *option = yyjson_mut_get_str(key);
+		if (!yyjson_mut_is_str(value))
+			fault_add(f, arena_printf(f->arena, "%s/options/%s", path, option), "error.expected.jsstring");
+		else if (!external_option(provider, option))
+			fault_warn(f, "volume option %s has no effect: it does not begin with %s/", option, provider);
+	}
+}
+
 /* The provider is either dvdi, with the driver in option dvdi/driver as in DC/OS, or the driver. */
 static void check_external(yyjson_mut_val *app, yyjson_mut_val *row, const char *path, struct faults *f)
 {
-	yyjson_mut_val *external = get(row, "external"), *options = get(external, "options"), *key;
+	yyjson_mut_val *external = get(row, "external"), *options = get(external, "options");
 	const char *provider = text(external, "provider"), *name = text(external, "name");
-	yyjson_mut_obj_iter it;
 	if (!get(row, "containerPath") || !get(row, "mode"))
 		fault_add(f, path, "a volume needs containerPath and mode");
 	if (!name || !*name)
@@ -627,23 +638,22 @@ static void check_external(yyjson_mut_val *app, yyjson_mut_val *row, const char 
 		fault_add(f, arena_printf(f->arena, "%s/provider", path), "not defined");
 		return;
 	}
+	if (strcmp(provider, "csi") == 0 && text(options, EXTERNAL_CSI_OPTION)) {
+		fault_warn(f, WILL_FAIL "agents have no CSI plugins; use the provider nfs or a volume plugin");
+		return;
+	}
 	bool dvdi = strcmp(provider, "dvdi") == 0, nfs = is(external, "provider", "nfs") || is(options, EXTERNAL_DRIVER_OPTION, "nfs");
 	if (dvdi && !text(options, EXTERNAL_DRIVER_OPTION))
 		fault_add(f, arena_printf(f->arena, "%s/options/\"" EXTERNAL_DRIVER_OPTION "\"", path), "not defined");
 	if (nfs && name && !strstr(name, ":/"))
-		fault_add(f, arena_printf(f->arena, "%s/name", path), "an NFS volume is named SERVER:/PATH");
-	yyjson_mut_obj_iter_init(options, &it);
-	while (options && (key = yyjson_mut_obj_iter_next(&it))) {
-		const char *option = yyjson_mut_get_str(key);
-		if (!cstr_starts(option, provider) || option[strlen(provider)] != '/')
-			fault_add(f, arena_printf(f->arena, "%s/options", path), "option %s has to begin with %s/", option, provider);
-	}
+		fault_warn(f, WILL_FAIL "an NFS volume is named SERVER:/PATH, not '%s'", name);
+	check_options(options, provider, path, f);
 	yyjson_mut_val *shared = get(external, "shared");
 	if (integer(app, "instances") > 1 && (shared ? !yyjson_mut_get_bool(shared) : !nfs))
 		fault_add(f, "/container/volumes", "Number of instances is limited to 1 when declaring DVDI volumes in app [%s]", text(app, "id"));
 }
 
-static void refuse_volumes(yyjson_mut_val *app, struct faults *f)
+static void check_volumes(yyjson_mut_val *app, struct faults *f)
 {
 	yyjson_mut_val *row;
 	size_t i, n;
@@ -669,16 +679,20 @@ static void check_parameters(yyjson_mut_val *parameters, struct faults *f)
 	docker_run_init(&run);
 	yyjson_mut_arr_foreach(parameters, i, n, row) {
 		const char *key = text(row, "key"), *ignored = docker_run_ignored(key);
-		if (docker_run_read(&run, f->arena, key, text(row, "value"), &e) != 0)
-			fault_add(f, arena_printf(f->arena, "/container/docker/parameters(%zu)", i), "%s", e.text);
+		int rc = docker_run_read(&run, f->arena, key, text(row, "value"), &e);
+		if (rc == E_TOOBIG)
+			fault_add(f, "/container/docker/parameters", "%s", e.text);
+		else if (rc != 0)
+			fault_warn(f, WILL_FAIL "%s", e.text);
 		else if (ignored)
 			fault_warn(f, "docker parameter '%s' has no effect: %s", key, ignored);
 	}
 }
 
-void app_refuse_unsupported(yyjson_mut_val *app, struct faults *f)
+void app_check_launch(yyjson_mut_val *app, struct faults *f)
 {
 	warn_of_executor(app, f);
-	check_parameters(get(get(get(app, "container"), "docker"), "parameters"), f);
-	refuse_volumes(app, f);
+	if (is(get(app, "container"), "type", "DOCKER"))
+		check_parameters(get(get(get(app, "container"), "docker"), "parameters"), f);
+	check_volumes(app, f);
 }

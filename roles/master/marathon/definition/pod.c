@@ -261,6 +261,11 @@ static void check_container(const struct pod_reader *p, yyjson_mut_val *c, struc
 	if (check && timeout >= interval)
 		fault_add(p->f, arena_printf(p->f->arena, "%s/healthCheck/timeoutSeconds", path), "got %lld, expected less than %lld",
 			  (long long)timeout, (long long)interval);
+	if (!command && !get(c, "image"))
+		fault_warn(p->f, WILL_FAIL "container %s has neither exec nor image", text(c, "name"));
+	if (cstr_eq(text(get(get(c, "linuxInfo"), "ipcInfo"), "mode"), "PRIVATE"))
+		fault_warn(p->f, "ipcInfo.mode PRIVATE has no effect on container %s: the containers "
+			   "of a pod share one IPC namespace", text(c, "name"));
 	check_endpoints(p, get(c, "endpoints"), seen, path);
 }
 
@@ -336,7 +341,7 @@ yyjson_mut_val *pod_read(yyjson_mut_doc *doc, yyjson_mut_val *in, const char *ba
 	complete_ports(&p);
 	complete_strategies(&p, in);
 	if (cstr_eq(text(get(get(p.pod, "linuxInfo"), "ipcInfo"), "mode"), "SHARE_PARENT"))
-		fault_add(f, "/linuxInfo/ipcInfo/mode", "a pod has no parent to share IPC with");
+		fault_warn(f, "ipcInfo.mode SHARE_PARENT has no effect: a pod has an IPC namespace of its own");
 	check_pod(&p);
 	return length(get(p.pod, "containers")) <= LIMIT_GROUP_TASKS ? pod_as_app(&p) : NULL;
 }

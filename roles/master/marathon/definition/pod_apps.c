@@ -219,7 +219,7 @@ static yyjson_mut_val *container_app(const struct pod_reader *p, yyjson_mut_val 
 	put(p, app, "networks", get(p->pod, "networks"));
 	add_ports(p, new_ports(p, app), get(c, "endpoints"));
 	put(p, app, "fetch", get(c, "artifacts"));
-	put(p, app, "user", get(c, "user") ? get(c, "user") : get(p->pod, "user"));
+	put(p, app, "user", yyjson_mut_get_len(get(c, "user")) > 0 ? get(c, "user") : get(p->pod, "user"));
 	put(p, app, "tty", get(c, "tty"));
 	put(p, app, "resourceLimits", get(c, "resourceLimits"));
 	put(p, app, "taskKillGracePeriodSeconds", get(get(c, "lifecycle"), "killGracePeriodSeconds"));
@@ -285,7 +285,6 @@ static yyjson_mut_val *whole_app(const struct pod_reader *p)
 		(void)yyjson_mut_obj_add_real(doc, app, arena_strdup(p->f->arena, resources[k]), sum_of(p, resources[k]));
 	(void)yyjson_mut_obj_add_sint(doc, app, "gpus", (int64_t)sum_of(p, "gpus"));
 	put(p, app, "instances", get(get(p->pod, "scaling"), "instances"));
-	put(p, app, "labels", get(p->pod, "labels"));
 	put(p, app, "secrets", get(p->pod, "secrets"));
 	put(p, app, "backoffSeconds", get(get(how, "backoff"), "backoff"));
 	/* Pods allow a factor below 1 and apps do not; the delay then stays constant. */
@@ -382,6 +381,7 @@ yyjson_mut_val *pod_as_app(const struct pod_reader *p)
 	}
 	if (!whole)
 		return NULL;
+	put(p, whole, "labels", get(p->pod, "labels"));      /* late: the rules for an app's labels do not apply */
 	(void)yyjson_mut_obj_remove_key(whole, "cmd");
 	(void)yyjson_mut_obj_remove_key(p->pod, "id");
 	(void)yyjson_mut_obj_remove_key(p->pod, "scaling");

@@ -112,7 +112,18 @@ const char *external_driver(yyjson_val *external)
 					     : yyjson_get_str(yyjson_obj_get(yyjson_obj_get(external, "options"), EXTERNAL_DRIVER_OPTION));
 }
 
-bool external_is_shared(yyjson_val *external) { return json_bool(external, "shared", cstr_eq(external_driver(external), "nfs")); }
+const char *external_option(const char *provider, const char *key)
+{
+	size_t len = strlen(provider);
+	return cstr_starts(key, provider) && key[len] == '/' ? key + len + 1 : NULL;
+}
+
+bool external_is_shared(yyjson_val *external)
+{
+	const char *csi_mode = json_str(external, "options.capability.accessMode", "");
+	bool usual = cstr_eq(external_driver(external), "nfs") || cstr_starts(csi_mode, "MULTI_NODE");
+	return json_bool(external, "shared", usual);
+}
 
 static struct persistent read_volume(struct arena *a, yyjson_val *row)
 {

@@ -134,7 +134,11 @@ static inline bool spec_is_pod(const struct spec *s) { return s->member_count > 
  * is shared by default; other drivers are not.
  */
 #define EXTERNAL_DRIVER_OPTION "dvdi/driver"
+#define EXTERNAL_CSI_OPTION "pluginName"      /* with the provider "csi", marks a CSI volume */
+#define VOLUME_PATH_MAX 200                   /* of a persistent volume, whose id contains it */
 const char *external_driver(yyjson_val *external);
+/* The option as its driver gets it: "dvdi/iops" -> "iops". NULL: it is not for this provider. */
+const char *external_option(const char *provider, const char *key);
 bool external_is_shared(yyjson_val *external);
 size_t spec_agent_ports(const struct spec *s);      /* how many an instance takes */
 /* Returns a record that borrows from the spec. */

@@ -97,7 +97,7 @@ bool host_use_sets_user(const struct access_door *door, const struct http_req *r
 void host_use_set_user(yyjson_mut_doc *doc, yyjson_mut_val *object)
 {
 	yyjson_mut_val *user = yyjson_mut_obj_get(object, "user");
-	if (!user || yyjson_mut_is_null(user))
+	if (!user || yyjson_mut_is_null(user) || yyjson_mut_equals_str(user, ""))
 		(void)yyjson_mut_obj_put(object, yyjson_mut_str(doc, "user"),
 					 yyjson_mut_str(doc, HOST_SAFE_USER));
 }

@@ -168,7 +168,7 @@ bool constraint_holds(const struct constraint *c, const struct spec *s, struct p
 	case OP_MAX_PER:
 		return sp.same < atoll(c->value);
 	case OP_IS:
-		return is_value(&a, c->value, v);
+		return is_value(&a, c->value ? c->value : "", v);
 	}
 	return false;
 }

@@ -221,13 +221,26 @@ static void add_option(struct arena *a, mesos_v1_Parameters *to, const char *key
 	to->parameter[to->parameter_count++] = (mesos_v1_Parameter){ .key = arena_strdup(a, key), .value = arena_strdup(a, value) };
 }
 
-/* The volume driver gets the options of its provider without their prefix: "dvdi/iops" is its "iops". */
+/* Agents refuse these, so the plugin's name for their message is enough. */
+static mesos_v1_Volume_Source *csi_source(struct arena *a, const char *plugin)
+{
+	mesos_v1_Volume_Source *out = arena_new(a, mesos_v1_Volume_Source);
+	out->has_type = true;
+	out->type = mesos_v1_Volume_Source_Type_CSI_VOLUME;
+	out->csi_volume = arena_new(a, mesos_v1_Volume_Source_CSIVolume);
+	out->csi_volume->plugin_name = arena_strdup(a, plugin);
+	return out;
+}
+
 static mesos_v1_Volume_Source *external_source(struct arena *a, yyjson_val *external)
 {
+	const char *provider = json_str(external, "provider", "");
+	const char *plugin = json_str(external, "options." EXTERNAL_CSI_OPTION, NULL);
+	if (plugin && strcmp(provider, "csi") == 0)
+		return csi_source(a, plugin);
 	mesos_v1_Volume_Source *out = arena_new(a, mesos_v1_Volume_Source);
 	mesos_v1_Volume_Source_DockerVolume *v = out->docker_volume = arena_new(a, mesos_v1_Volume_Source_DockerVolume);
 	yyjson_val *options = yyjson_obj_get(external, "options"), *key;
-	size_t prefix = strlen(json_str(external, "provider", "")) + 1;
 	yyjson_obj_iter it;
 	out->has_type = true;
 	out->type = mesos_v1_Volume_Source_Type_DOCKER_VOLUME;
@@ -240,9 +253,11 @@ static mesos_v1_Volume_Source *external_source(struct arena *a, yyjson_val *exte
 	if (yyjson_obj_get(external, "size"))
 		add_option(a, v->driver_options, "size", arena_printf(a, "%lld", (long long)json_int(external, "size", 0)));
 	yyjson_obj_iter_init(options, &it);
-	while ((key = yyjson_obj_iter_next(&it)))
-		if (strcmp(yyjson_get_str(key), EXTERNAL_DRIVER_OPTION) != 0)
-			add_option(a, v->driver_options, yyjson_get_str(key) + prefix, yyjson_get_str(yyjson_obj_iter_get_val(key)));
+	while ((key = yyjson_obj_iter_next(&it))) {
+		const char *option = external_option(provider, yyjson_get_str(key));
+		if (option && !yyjson_equals_str(key, EXTERNAL_DRIVER_OPTION))
+			add_option(a, v->driver_options, option, yyjson_get_str(yyjson_obj_iter_get_val(key)));
+	}
 	return out;
 }
 
@@ -345,8 +360,8 @@ static mesos_v1_ContainerInfo *container(struct arena *a, const struct spec *s, 
 	} else {
 		c->type = mesos_v1_ContainerInfo_Type_MESOS;
 		c->mesos = mesos_info(a, app);
+		c->linux_info = task_linux_info(a, yyjson_obj_get(container, "linuxInfo"));
 	}
-	c->linux_info = task_linux_info(a, yyjson_obj_get(container, "linuxInfo"));
 	add_volumes(a, c, app);
 	task_networks(a, s, in, app, c);
 	return c;

@@ -48,12 +48,18 @@ static mesos_v1_NetworkInfo_Protocol ip_protocol(yyjson_val *check)
 	return six ? mesos_v1_NetworkInfo_Protocol_IPv6 : mesos_v1_NetworkInfo_Protocol_IPv4;
 }
 
+/* Marathon's HTTP checks may omit the first slash, which Mesos requires. */
+static char *rooted(struct arena *a, const char *path)
+{
+	return arena_printf(a, "%s%s", *path == '/' ? "" : "/", path);
+}
+
 static void set_http(struct arena *a, mesos_v1_HealthCheck *h, const struct about *x, yyjson_val *check, bool tls)
 {
 	h->type = mesos_v1_HealthCheck_Type_HTTP;
 	h->http = arena_new(a, mesos_v1_HealthCheck_HTTPCheckInfo);
 	h->http->port = port_of(x, check);
-	h->http->path = arena_strdup(a, json_str(check, "path", "/"));
+	h->http->path = rooted(a, json_str(check, "path", "/"));
 	h->http->scheme = arena_strdup(a, tls ? "https" : "http");
 	h->http->has_protocol = true;
 	h->http->protocol = ip_protocol(check);
@@ -121,7 +127,7 @@ static void set_http_check(struct arena *a, mesos_v1_CheckInfo *c, uint32_t port
 	c->type = mesos_v1_CheckInfo_Type_HTTP;
 	c->http = arena_new(a, mesos_v1_CheckInfo_Http);
 	c->http->port = port;
-	c->http->path = arena_strdup(a, path);
+	c->http->path = rooted(a, path);
 	c->http->dcos_scheme = strcasecmp(scheme, "https") == 0 ? arena_strdup(a, "https") : NULL;
 }
 
