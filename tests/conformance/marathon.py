@@ -371,7 +371,7 @@ def group_again(name):
     deployed(expect(201, "POST", "/v2/groups", group))
     task = running(f"{name}/a")[0]["id"]
     for query, count in (("", 1), ("?embed=group.apps&embed=group.apps.tasks", 1), ("?embed=group.groups", 0), ("?embed=group.pods", 0)):
-        assert len(expect(200, "GET", f"/v2/groups{name}{query}").json["apps"]) == count, query
+        assert len(expect(200, "GET", f"/v2/groups{name}{query}").json.get("apps", [])) == count, query
     deployed(expect(200, "PUT", f"/v2/groups{name}", group))
     assert running(f"{name}/a")[0]["id"] == task
     change = expect(200, "PUT", f"/v2/groups{name}", {"id": name, "apps": [HUGE | {"id": "a"}]}).json

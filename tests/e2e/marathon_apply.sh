@@ -190,16 +190,36 @@ test_case 'a PUT of a group keeps what it lists at any depth, and stays inside t
 	apps_are "[\"/deep/b/c\"]"
 '
 
-test_case 'a group that is sent back as it was read keeps its pods' '
+test_case 'a group that is sent back as it was read keeps its apps and pods' '
 	pod="{\"id\": \"/deep/pod\", \"scaling\": {\"instances\": 0}, \"containers\": [{\"name\": \"c\", \"exec\": {\"command\": {\"shell\": \"true\"}}}]}"
 	expect 201 POST $M/v2/pods "$pod"
-	for query in "" "?embed=group.apps"; do
+	for query in "" "?embed=group.apps" "?embed=group.groups" "?embed=group.pods"; do
 		expect 200 GET "$M/v2/groups/deep$query" && cp "$WORK/body" "$WORK/group.json"
 		expect 200 PUT "$M/v2/groups/deep?force=true" "@$WORK/group.json"
 		expect 200 GET $M/v2/pods/deep/pod
+		expect 200 GET $M/v2/apps/deep/b/c
 	done
 	expect 200 GET $M/v2/groups
 	[ "$(dcos apply -f - <"$WORK/body")" = "Nothing to change" ]
+'
+
+test_case 'a group that is gone can be restored, also with an app below another app' '
+	for id in /site/web /site/web/canary; do app $id ", \"instances\": 0" | dcos marathon app add --wait; done
+	dcos marathon group show site >"$WORK/site.json"
+	canary_leaves_no_group() {
+		dcos marathon app remove --wait site/web/canary &&
+			expect 200 GET $M/v2/groups/site && json "[.apps[].id] == [\"/site/web\"] and .groups == []"
+	}
+	dcos marathon group update --wait site <"$WORK/site.json"
+	canary_leaves_no_group
+	dcos marathon group remove --wait site
+	dcos marathon group update --wait site "version=$(jq -r .version "$WORK/site.json")"
+	canary_leaves_no_group
+	dcos marathon group remove --wait site
+	dcos apply -f "$WORK/site.json" --wait
+	canary_leaves_no_group
+	dcos marathon group remove --wait site
+	not dcos marathon group update nosuch "version=$(jq -r .version "$WORK/site.json")"
 '
 
 test_case 'the lists that dcos prints can be applied' '

@@ -64,6 +64,43 @@ test_case 'a change forced on a canary is rolled back to the version before that
 	done
 '
 
+test_case 'a change forced on one app leaves the others of its deployment on trial' '
+	how="{\"kind\": \"canary\", \"observeSeconds\": 1000}"
+	trio() { echo "{\"apps\": [$(app a "$1" "$how" "{instances: 1}"), $(app b "$1" "$how" "{instances: 1}"),
+		$(app c "$1" "{}" "{instances: 1, dependencies: [\"b\"]}")]}"; }
+	expect 200 PUT $M/v2/groups/trio "$(trio v1)"
+	eventually 30 idle
+	task_ids trio/c >"$WORK/old"
+	touch "$WORK/v5"
+	expect 200 PUT $M/v2/groups/trio "$(trio v5)"
+	id=$(jq -r .deploymentId <"$WORK/body")
+	expect 200 PUT "$M/v2/apps/trio/a?force=true" "$(app /trio/a v2 "{}" "{instances: 1}")"
+	is trio/b ".deployments == [{id: \"$id\"}]"
+	rm "$WORK/v5"
+	eventually 30 idle
+	expect 200 GET $M/v2/groups/trio && json "[.apps[].env.V] == [\"v2\", \"v1\", \"v1\"]"
+	task_ids trio/c | cmp - "$WORK/old"
+	expect 200 PUT $M/v2/groups/trio "$(trio v5)"
+	expect 200 DELETE "$M/v2/groups/trio?force=true"
+	eventually 30 idle
+'
+
+test_case 'a rollback does not bring back an app that is being removed' '
+	slow="{instances: 1, healthChecks: [], taskKillGracePeriodSeconds: 100,
+		cmd: \"trap : TERM; touch $WORK/trapped; until test -e $WORK/may_end; do sleep 0.1; done\"}"
+	expect 201 POST $M/v2/apps "$(app /late/db v1 "{}" "$slow + {instances: 0}")"
+	eventually 30 idle
+	expect 200 PUT $M/v2/groups/late "{\"apps\": [$(app db v1 "{}" "$slow"), $(app web v1 "{}" "{cpus: 1000, dependencies: [\"db\"]}")]}"
+	id=$(jq -r .deploymentId <"$WORK/body")
+	eventually 30 waits ".app == \"/late/web\""
+	eventually 30 test -e "$WORK/trapped"
+	expect 200 DELETE $M/v2/apps/late/db
+	expect 200 DELETE $M/v2/deployments/$id
+	touch "$WORK/may_end"
+	eventually 30 idle
+	expect 404 GET $M/v2/apps/late/db
+'
+
 test_case 'blue/green: no old instance goes before all new ones are healthy' '
 	expect 201 POST $M/v2/apps "$(app /green v1 "{\"kind\": \"blueGreen\"}")"
 	eventually 30 idle

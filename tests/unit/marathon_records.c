@@ -241,6 +241,22 @@ static bool allows(const char *id, bool enforces, const char *usual, const char 
 	return strcmp(r.usual, usual) == 0 && strcmp(buf_cstr(&out), all) == 0;
 }
 
+/* Deployments are loaded in the order of their ids, which are random. */
+TEST(marathon_records, an_app_in_two_deployments_is_locked_by_the_later_one)
+{
+	rec_DeploymentAction actions[] = { { .app = "/changed" }, { .app = "/removed" } };
+	rec_Deployment first = { .id = "z", .version = (char *)version(1), .actions = actions, .actions_count = 2 };
+	rec_Deployment later = { .id = "a", .version = (char *)version(2), .actions = actions, .actions_count = 2 };
+	rec_App row = app("/changed", 2);
+	open_marathon();
+	propose(rec_Op_OP_APPS, rec_AppsChange_fields, &(rec_AppsChange){ .started = &first });
+	propose(rec_Op_OP_APPS, rec_AppsChange_fields, &(rec_AppsChange){ .put = &row, .put_count = 1, .started = &later });
+	EQ_INT(records_load(ma, NULL), 0);
+	EQ_STR(app_find(ma, "/changed")->deployment->id, "a");
+	EQ_STR(app_find(ma, "/removed")->deployment->id, "a");
+	close_marathon();
+}
+
 TEST(marathon_groups, one_made_by_name_is_kept_empty_and_says_which_roles_its_apps_may_have)
 {
 	rec_App row = app("/dev/x", 1), other = app("/old/x", 1);

@@ -133,7 +133,8 @@ static int cmd_update(struct cli *c, struct err *e)
 	AUTO_BUF struct buf body = BUF_INIT;
 	AUTO_FREE char *path = show_path(c->args[0]);
 	int rc = c->argc > 1 ? object_of_pairs(c->args + 1, c->argc - 1, &body, e) : definition_read(c, NULL, "group", &d, e);
-	if (rc == 0)
+	bool restores = c->argc == 2 && cstr_starts(c->args[1], "version=");
+	if (rc == 0 && !restores)
 		rc = client_get(c, path, &before, e);    /* PUT would create a missing group */
 	return rc == 0 ? change(c, PUT, d.text ? d.text : buf_cstr(&body), e) : rc;
 }

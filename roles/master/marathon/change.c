@@ -81,6 +81,12 @@ void change_kill(struct change *c, const char *task_id)
 	c->kill[c->kill_count++] = xstrdup(task_id);
 }
 
+void change_end(struct change *c, const struct deployment *d)
+{
+	ARRAY_GROW_ONE(c->ended, c->ended_count);
+	c->ended[c->ended_count++] = xstrdup(d->id);
+}
+
 void change_warn(struct change *c, const struct faults *f)
 {
 	for (size_t i = 0; i < f->warning_count; i++) {
@@ -238,13 +244,20 @@ static void set_version(struct change *c)
 		time_iso(change_version_us(c), c->version);
 }
 
+static bool is_newer(const struct spec *s, const char *old)
+{
+	return old && strcmp(s->last_config_change_at, old) > 0;
+}
+
+static bool may_roll_back(const struct spec *s) { return s->rolls_back || s->deadline_us > 0; }
+
 const char *change_replaced_version(const struct app *app)
 {
 	const struct deployment *d = app->deployment;
 	for (size_t i = 0; app->spec && d && i < d->original_count; i++) {
 		const char *old = d->originals[i].version;
 		if (old && strcmp(d->originals[i].id, app->id) == 0)
-			return strcmp(app->spec->last_config_change_at, old) > 0 ? old : NULL;
+			return is_newer(app->spec, old) ? old : NULL;
 	}
 	return NULL;
 }
@@ -259,11 +272,9 @@ static const char *version_to_restore(const struct change *c, const struct chang
 	const struct app *app = app_find(c->ma, row->id);
 	if (!app || !app->spec)
 		return NULL;
-	bool on_trial = app->spec->rolls_back || app->spec->deadline_us > 0;
-	const char *proven = on_trial && row->after ? change_replaced_version(app) : NULL;
-	if (proven && strcmp(row->after->last_config_change_at, proven) > 0)
-		return proven;
-	return app->spec->version;
+	bool on_trial = row->after && may_roll_back(app->spec);
+	const char *proven = on_trial ? change_replaced_version(app) : NULL;
+	return is_newer(row->after, proven) ? proven : app->spec->version;
 }
 
 static void plan(struct change *c)
@@ -292,16 +303,37 @@ static void plan(struct change *c)
 	free(changes);
 }
 
+/*
+ * Whether a conflicting deployment continues with its other apps. It does if it may still be rolled
+ * back automatically: without it, they would be replaced with nothing to watch them.
+ */
+static bool outlives(const struct deployment *d, const struct change *c)
+{
+	size_t locked = 0, taken = 0;
+	bool on_trial = false;
+	for (size_t i = 0; i < d->original_count; i++) {
+		const struct app *app = app_find(c->ma, d->originals[i].id);
+		if (!app || app->deployment != d)
+			continue;
+		locked++;
+		if (app->spec && may_roll_back(app->spec))
+			on_trial |= is_newer(app->spec, d->originals[i].version);
+	}
+	for (size_t i = 0; on_trial && i < c->count; i++) {
+		const struct app *app = app_find(c->ma, c->rows[i].id);
+		taken += app && app->deployment == d;
+	}
+	return on_trial && taken < locked;
+}
+
 /* Adds the conflicting deployments to those that this change ends. */
 static void cancel_conflicting(struct change *c)
 {
 	(void)mark_conflicting(c);
 	list_each(&c->ma->deployments, it) {
 		const struct deployment *d = list_entry(it, struct deployment, link);
-		if (!d->marked)
-			continue;
-		ARRAY_GROW_ONE(c->ended, c->ended_count);
-		c->ended[c->ended_count++] = xstrdup(d->id);
+		if (d->marked && !outlives(d, c))
+			change_end(c, d);
 	}
 }
 
@@ -448,6 +480,7 @@ static void make_in_model(struct change *c)
 		service_ports_count(c->ma, after, -1);     /* app_set_spec counts them again */
 		event_health_checks(c->ma, app->spec, after);
 		app_set_spec(app, after);
+		app->deployment = NULL;                    /* it leaves one that continues */
 	}
 	tell_group(c, NULL);
 	for (size_t i = 0; i < c->kill_count; i++) {
@@ -612,8 +645,7 @@ static void on_ended(struct change *c, const struct err *e)
 void change_cancel_deployment(struct marathon *ma, struct deployment *d, struct http_req *r, void (*done)(struct change *c, const struct err *e))
 {
 	struct change *c = change_new(ma, r);
-	c->ended = xcalloc(1, sizeof(*c->ended));
-	c->ended[c->ended_count++] = xstrdup(d->id);
+	change_end(c, d);
 	c->done = done;
 	submit(c);
 }

@@ -41,6 +41,7 @@ int64_t change_version_us(struct change *c);
 void change_put(struct change *c, struct spec *after);     /* takes */
 void change_remove(struct change *c, const char *id);
 void change_kill(struct change *c, const char *task_id);
+void change_end(struct change *c, const struct deployment *d);
 void change_warn(struct change *c, const struct faults *f);      /* copies f's warnings */
 void change_put_group(struct change *c, const rec_Group *r);
 void change_remove_group(struct change *c, const char *id);
@@ -65,8 +66,8 @@ bool change_must_wait(const struct change *c);
 /* Appends the conflicting deployments as [{"id":…}]. Returns false if there are none. */
 bool change_conflicts(const struct change *c, struct buf *out);
 /*
- * Plans, stores and applies the change. Cancels conflicting deployments, so check change_conflicts
- * first unless the request has force.
+ * Plans, stores and applies the change. Cancels conflicting deployments or takes its apps from
+ * them, so check change_conflicts first unless the request has force.
  */
 void change_start(struct change *c, void (*done)(struct change *c, const struct err *e));
 /* Stores and applies a change of groups only, which needs no deployment. */

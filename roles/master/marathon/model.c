@@ -368,11 +368,19 @@ void deployment_free(struct deployment *d)
 	free(d);
 }
 
+bool deployment_lost_app(const struct deployment *d, const struct app *app)
+{
+	return (app->spec && strcmp(app->spec->version, d->version) > 0) ||
+	       (app->deployment && strcmp(app->deployment->version, d->version) > 0);
+}
+
 void deployment_add(struct marathon *ma, struct deployment *d)
 {
 	list_push(&ma->deployments, &d->link);
 	for (size_t i = 0; i < d->action_count; i++) {
 		struct app *app = app_get_or_new(ma, d->actions[i].app);
+		if (deployment_lost_app(d, app))      /* only when loading */
+			continue;
 		app->deployment = d;
 		app->deployment_step = d->actions[i].step;
 		app_touch(app);

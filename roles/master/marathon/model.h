@@ -200,6 +200,8 @@ void instance_remove(struct instance *i);                    /* removes it from 
 rec_Instance instance_record(const struct instance *i);      /* borrows from i */
 struct deployment *deployment_new(const rec_Deployment *r);
 void deployment_free(struct deployment *d);                  /* NULL ok */
+/* whether a later change has replaced the app or is removing it */
+bool deployment_lost_app(const struct deployment *d, const struct app *app);
 /* adds it to the model and locks its apps */
 void deployment_add(struct marathon *ma, struct deployment *d);
 /* removes it from the model and frees it */

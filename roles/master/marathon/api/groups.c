@@ -93,20 +93,27 @@ static bool embeds(struct http_req *r, const char *what)
 	return !any;
 }
 
+static void write_apps(struct group_writer *t, const char *group, const struct content *in,
+		       size_t count)
+{
+	jw_arr(t->w, "apps");
+	for (size_t i = 0; i < count; i++)
+		if (in[i].app && !spec_is_pod(in[i].app->spec) && !next_group(t->arena, group, in[i].id))
+			out_app(t->w, NULL, in[i].app, t->embed);
+	jw_end(t->w);
+}
+
 static void write_group(struct group_writer *t, const char *group, const struct content *in, size_t count)
 {
-	size_t pods = t->pods ? count : 0, apps = t->apps ? count : 0;
+	size_t pods = t->pods ? count : 0;
 	group_begin(t, group);
 	jw_arr(t->w, "pods");
 	for (size_t i = 0; i < pods; i++)
 		if (in[i].app && spec_is_pod(in[i].app->spec) && !next_group(t->arena, group, in[i].id))
 			out_pod_status(t->w, NULL, in[i].app, t->embed);
 	jw_end(t->w);
-	jw_arr(t->w, "apps");
-	for (size_t i = 0; i < apps; i++)
-		if (in[i].app && !spec_is_pod(in[i].app->spec) && !next_group(t->arena, group, in[i].id))
-			out_app(t->w, NULL, in[i].app, t->embed);
-	jw_end(t->w);
+	if (t->apps)        /* an empty list would remove the apps if the client sent it back */
+		write_apps(t, group, in, count);
 	jw_arr(t->w, "groups");
 	for (size_t i = 0, n; i < count; i += n) {
 		char *sub = next_group(t->arena, group, in[i].id);
@@ -368,6 +375,22 @@ static size_t count_definitions(yyjson_mut_val *body)
 	return count;
 }
 
+/*
+ * Whether the group only stands for the ids below an app, as /web does for /web/canary. It needs no
+ * record, and one would remain as an empty group that the app hides.
+ */
+static bool is_below_app(const struct group_put *p, yyjson_mut_val *body, const rec_Group *g)
+{
+	const struct app *app = app_find(p->ma, g->id);
+	if (g->enforce_role || g->dependencies_count > 0 || group_find(p->ma, g->id))
+		return false;
+	if (!(app && app->spec) && !map_find_c(&p->named, g->id))
+		return false;
+	return yyjson_mut_arr_size(member(body, "apps")) > 0 ||
+	       yyjson_mut_arr_size(member(body, "pods")) > 0 ||
+	       yyjson_mut_arr_size(member(body, "groups")) > 0 || group_exists(p->ma, g->id);
+}
+
 /* Adds the group's own record to the change. If enforceRole is absent, it is unchanged. */
 static void put_itself(struct group_put *p, yyjson_mut_val *body, const char *group)
 {
@@ -387,7 +410,8 @@ static void put_itself(struct group_put *p, yyjson_mut_val *body, const char *gr
 	else if (now != before && p->services && group_exists(p->ma, group))
 		refuse(p, "/enforceRole", "enforceRole cannot be modified in a request that adds, removes or modifies services; please make these "
 		       "changes in separate requests.");
-	else if (strcmp(group, "/") != 0 && (!group_find(p->ma, group) || now != before || member(body, "dependencies")))
+	else if (strcmp(group, "/") != 0 && !is_below_app(p, body, &row) &&
+		 (!group_find(p->ma, group) || now != before || member(body, "dependencies")))
 		change_put_group(p->change, &row);
 	if (top)
 		p->enforces = now;

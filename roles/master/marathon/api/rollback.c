@@ -39,11 +39,12 @@ static int add_groups(struct change *c, const struct deployment *d, struct err *
 
 int rollback_add(struct change *c, const struct deployment *d, struct err *e)
 {
+	change_end(c, d);
 	for (size_t i = 0; i < d->original_count; i++) {
 		const struct original *o = &d->originals[i];
 		const struct app *app = app_find(c->ma, o->id);
 		struct spec *s = NULL;
-		if (app && app->spec && strcmp(app->spec->version, d->version) > 0)
+		if (app && deployment_lost_app(d, app))
 			continue;
 		if (!o->version) {
 			change_remove(c, o->id);
