@@ -467,15 +467,14 @@ static bool same(yyjson_mut_val *a, yyjson_mut_val *b, const char *key)
 	return x == y || (x && y && yyjson_mut_equals(x, y));
 }
 
-/* Returns the nth persistent volume, counted from 0, or NULL. */
-static yyjson_mut_val *persistent_volume(yyjson_mut_val *app, size_t n)
+/* Advances to the next persistent volume. Returns NULL at the end. */
+static yyjson_mut_val *next_persistent(yyjson_mut_arr_iter *volumes)
 {
 	yyjson_mut_val *row;
-	size_t i, count;
-	yyjson_mut_arr_foreach(get(get(app, "container"), "volumes"), i, count, row)
-		if (get(row, "persistent") && n-- == 0)
-			return row;
-	return NULL;
+	while ((row = yyjson_mut_arr_iter_next(volumes)))
+		if (get(row, "persistent"))
+			break;
+	return row;
 }
 
 static bool same_but(yyjson_mut_val *a, yyjson_mut_val *b, const char *key)
@@ -507,11 +506,13 @@ static bool keeps_volume(yyjson_mut_val *before, yyjson_mut_val *after)
 /* Other volumes, such as secret files, may be added and removed. */
 static bool keeps_persistent_volumes(yyjson_mut_val *before, yyjson_mut_val *after)
 {
-	size_t count = count_persistent(before);
-	for (size_t i = 0; i < count; i++)
-		if (!keeps_volume(persistent_volume(before, i), persistent_volume(after, i)))
+	yyjson_mut_arr_iter old, new;
+	(void)yyjson_mut_arr_iter_init(get(get(before, "container"), "volumes"), &old);
+	(void)yyjson_mut_arr_iter_init(get(get(after, "container"), "volumes"), &new);
+	for (yyjson_mut_val *row; (row = next_persistent(&old));)
+		if (!keeps_volume(row, next_persistent(&new)))
 			return false;
-	return count == count_persistent(after);
+	return !next_persistent(&new);
 }
 
 /*

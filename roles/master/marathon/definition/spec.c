@@ -3,6 +3,7 @@
 
 #include <math.h>
 
+#include "net/base/map.h"
 #include "net/json.h"
 
 #define CANARY_SECONDS 60  /* default observation time for canaries */
@@ -153,14 +154,20 @@ static void read_env_secrets(struct spec *s, yyjson_val *env, yyjson_val *secret
 {
 	yyjson_val *key, *name;
 	yyjson_obj_iter it = yyjson_obj_iter_with(env);
+	struct map by_name = { .borrows = true };
+	yyjson_val *secret;
+	size_t i, n;
+	yyjson_obj_foreach(secrets, i, n, key, secret)
+		(void)map_put_c(&by_name, yyjson_get_str(key), secret);
 	s->env_secrets = arena_array(&s->arena, const char *, yyjson_obj_size(env) + 1);
 	while ((key = yyjson_obj_iter_next(&it))) {
 		if (!(name = yyjson_obj_get(yyjson_obj_iter_get_val(key), "secret")))
 			continue;
-		const char *source = json_str(yyjson_obj_getn(secrets, yyjson_get_str(name), yyjson_get_len(name)), "source", NULL);
+		const char *source = json_str(map_find(&by_name, str_n(yyjson_get_str(name), yyjson_get_len(name))), "source", NULL);
 		if (source)
 			s->env_secrets[s->env_secret_count++] = arena_strdup(&s->arena, source);
 	}
+	map_fini(&by_name);
 }
 
 static void read_volumes(struct spec *s, yyjson_val *list)
