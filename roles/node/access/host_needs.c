@@ -64,8 +64,10 @@ static bool has_capabilities(const struct facts *f)
 static bool adds_privileges(const struct facts *f)
 {
 	return f->run.privileged || (f->run.cap_add & ~CAPABILITIES_DOCKER) || f->run.seccomp ||
-	       f->run.devices_count > 0 || f->unreadable;
+	       f->run.devices_count > 0;
 }
+
+static bool is_unreadable(const struct facts *f) { return f->unreadable; }
 
 static bool shares_namespaces(const struct facts *f)
 {
@@ -218,6 +220,8 @@ static const struct feature {
 	  "sets capabilities" },
 	{ adds_privileges,     PRIVILEGED, PARAMETERS,
 	  "adds privileges (privileged, cap-add, device or security-opt)" },
+	{ is_unreadable,       PRIVILEGED, PARAMETERS,
+	  "has an unknown or unsupported parameter" },
 	{ shares_namespaces,   PRIVILEGED, PARAMETERS,
 	  "shares a namespace with the agent (pid, ipc, uts or userns)" },
 	{ tunes_host,          PRIVILEGED, PARAMETERS,
@@ -258,10 +262,10 @@ static void read_facts(struct arena *a, const mesos_v1_TaskInfo *task, struct fa
 	};
 	const mesos_v1_ContainerInfo_DockerInfo *d = f->container->docker;
 	docker_run_init(&f->run);
-	for (size_t i = 0; d && i < d->parameters_count && !f->unreadable; i++) {
+	for (size_t i = 0; d && i < d->parameters_count; i++) {
 		const mesos_v1_Parameter *p = &d->parameters[i];
 		struct err e = { 0 };
-		f->unreadable = docker_run_read(&f->run, a, p->key, p->value, &e) != 0;
+		f->unreadable |= docker_run_read(&f->run, a, p->key, p->value, &e) != 0;
 	}
 }
 
