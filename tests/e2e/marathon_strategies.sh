@@ -22,7 +22,7 @@ test_case 'a cluster' 'start_cluster --agents 1 --public-agents 0'
 e2e_cluster=1
 
 test_case 'a canary has to stay healthy before the others are replaced' '
-	expect 201 POST $M/v2/apps "$(app /canary v1 "{\"kind\": \"canary\", \"observeSeconds\": 3}")"
+	expect 201 POST $M/v2/apps "$(app /canary v1 "{\"kind\": \"canary\", \"observeSeconds\": 6}")"
 	eventually 30 idle
 	task_ids canary >"$WORK/old"
 	expect 200 PUT $M/v2/apps/canary "{\"env\": {\"V\": \"v2\"}}"
