@@ -2,6 +2,8 @@
 /* The time for parsing depends on the number of values much more than on the length of the text. */
 #include "net/json_request.h"
 
+#include "net/limits.h"
+
 /* Each value but the outermost follows a comma, or is the first in its list or object. */
 static bool has_too_many(struct str text)
 {

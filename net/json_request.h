@@ -4,8 +4,5 @@
 
 #include "net/json.h"
 
-/* Fits 10,000 apps as GET lists them, or 300,000 tasks to reconcile. */
-#define LIMIT_JSON_VALUES 1500000
-
 /* Like json_parse, but E_TOOBIG if the text has more than LIMIT_JSON_VALUES values. */
 int json_parse_request(struct str body, yyjson_doc **out, struct err *e);

@@ -25,6 +25,7 @@
 #define LIMIT_EVENTS_KEPT_BYTES    (4 * 1024 * 1024)   /* replayed all at once, so below the slow-listener limit */
 #define LIMIT_PATTERN_STEPS        200                 /* of a regular expression: a match costs this times the text length; Mesos' RE2 has 100 */
 #define LIMIT_JSON_DEPTH           64                  /* nesting of untrusted JSON */
+#define LIMIT_JSON_VALUES          1500000             /* per request: 10,000 apps as GET lists them */
 #define LIMIT_PB_DEPTH             64                  /* nesting of untrusted protobuf messages */
 #define LIMIT_RPC_FRAME_BYTES      (16 * 1024 * 1024)  /* one frame between our own nodes */
 #define LIMIT_RPC_ANONYMOUS_BYTES  (64 * 1024)         /* one frame of a peer without a certificate: a join request fits */
@@ -64,6 +65,7 @@
 #define LIMIT_EDGE_RETRY_BYTES     (64 * 1024)         /* bytes of a request buffered for a retry on another backend */
 #define LIMIT_EDGE_CHECKS          256                 /* passwords waiting to be hashed, some milliseconds each: a second's worth */
 #define LIMIT_EDGE_ROWS            100000              /* tasks that one load balancer may report */
+#define LIMIT_EDGE_PORT_ROUTES     10000               /* virtual hosts times paths of one port */
 #define LIMIT_VIP_FLOWS            4000                /* UDP clients of the userspace proxy, a descriptor each; the longest idle is evicted */
 #define LIMIT_IMAGE_LAYERS         200                 /* layers of an image; Docker allows 127. Their names fit two pages of mount options */
 #define LIMIT_IMAGE_MANIFESTS      1000                /* images in one archive or layout */
@@ -95,7 +97,9 @@
 #define LIMIT_FILES_READ_BYTES     (64 * 1024)         /* one response of /files/read: 16 pages, as in Mesos */
 #define LIMIT_LOG_LINE_BYTES       (64 * 1024)         /* of a component's log; a longer one is sent in pieces */
 #define LIMIT_LOG_FOLLOWERS        64                  /* concurrent followers of one node's logs */
-#define LIMIT_STATSD_METRICS       1000                /* metrics (name plus tags) per container; also values per set */
+#define LIMIT_STATSD_METRICS       1000                /* per container on a full node; also values per set */
+#define LIMIT_STATSD_BYTES         ((size_t)8 << 20)   /* per container: Kafka sends 10,000s of metrics */
+#define LIMIT_STATSD_NODE_BYTES    ((size_t)32 << 20)  /* all containers of a node */
 #define LIMIT_STATSD_NAME_BYTES    512                 /* a metric's name, or its tags */
 #define LIMIT_STATSD_DATAGRAM_BYTES 65536              /* all that UDP carries, so no line is cut */
 #define LIMIT_LOG_SEARCHES         4                   /* concurrent log searches: each has a worker thread */
@@ -123,6 +127,7 @@
 #define LIMIT_STATUSES             32                  /* statuses kept per task, newest last */
 #define LIMIT_GROUP_TASKS          256                 /* tasks per group: all of them wait for the last one */
 #define LIMIT_SCHED_CALL_BYTES     (32 * 1024 * 1024)  /* one scheduler call: a RECONCILE of 100,000 tasks, an ACCEPT with thousands */
+#define LIMIT_CALL_DECODED_BYTES   (64 * 1024 * 1024)  /* one decoded call: 250,000 tasks to reconcile */
 #define LIMIT_SCHED_BACKLOG_BYTES  (128 * 1024 * 1024) /* events a scheduler has not read: offers of 50,000 agents at once are 50 MB */
 #define LIMIT_SCHED_CALLS_PER_S    20000               /* sustained calls per framework; excess and large calls are delayed */
 #define LIMIT_SCHED_CALLS_AT_ONCE  20000               /* burst before throttling: acknowledgements after a partition */
@@ -147,6 +152,8 @@
 #define LIMIT_CHECK_CAUSE_BYTES    256                 /* one-line cause of a failed health check, or launch progress */
 #define LIMIT_APP_ID_BYTES         200                 /* with the 37 characters a task ID adds, it still fits a file name and a store key */
 #define LIMIT_APPS_CHANGE_BYTES    (64 * 1024 * 1024)  /* definitions that one request changes; compressed they are one replicated command */
+#define LIMIT_REQUEST_APPS         20000               /* with pods and groups: twice the service ports */
+#define LIMIT_CHANGE_DEPENDENCIES  250000              /* planning visits each of them twice */
 #define LIMIT_APP_ELEMENTS         10000               /* elements per list or map in an app definition; a thousand is already many */
 #define LIMIT_KV_KEY_BYTES         400                 /* a key of the key-value service; an LMDB key holds 511 */
 #define LIMIT_KV_VALUE_BYTES       (1024 * 1024)       /* its value: four fit one replicated command */

@@ -12,11 +12,11 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "net/limits.h"
 #include "roles/mesos/task.h"
 
 #define PREFIX "HAPROXY_"
 #define PORT_INDEX_MAX 255            /* highest port index; later ports are ignored */
-#define LIMIT_EDGE_PORT_ROUTES 10000  /* virtual hosts times paths of one port */
 
 struct edge_task {
 	const char *key;

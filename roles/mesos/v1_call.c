@@ -3,6 +3,7 @@
 #include "roles/mesos/v1_call.h"
 
 #include "net/json_request.h"
+#include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 
 bool v1_media_is(struct str header, const char *type)

@@ -9,9 +9,6 @@
 #include "net/http/http.h"
 #include "net/protobuf/pb_json.h"
 
-/* Memory of one decoded call, and thereby its time: fits 250,000 tasks to reconcile. */
-#define LIMIT_CALL_DECODED_BYTES (64 * MIB)
-
 #define V1_JSON "application/json"
 #define V1_PROTOBUF "application/x-protobuf"
 

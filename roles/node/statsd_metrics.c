@@ -98,8 +98,8 @@ static void metric_free(struct statsd_metric *m)
 /* Counts more bytes. Returns false if they are over a limit. */
 static bool reserve(struct statsd_metrics *m, size_t bytes)
 {
-	bool node_full = m->node_bytes && *m->node_bytes + bytes > STATSD_NODE_BYTES;
-	if (m->bytes + bytes > STATSD_CONTAINER_BYTES ||
+	bool node_full = m->node_bytes && *m->node_bytes + bytes > LIMIT_STATSD_NODE_BYTES;
+	if (m->bytes + bytes > LIMIT_STATSD_BYTES ||
 	    (node_full && map_count(&m->rows) >= LIMIT_STATSD_METRICS))
 		return false;
 	m->bytes += bytes;

@@ -19,12 +19,9 @@ struct statsd_line {
 };
 
 /*
- * Cassandra and Kafka send tens of thousands of metrics, so the limit is on bytes. A metric counts
- * with its size as JSON, which is near its size in memory. The node's limit does not apply to the
- * first LIMIT_STATSD_METRICS of a container, so that no task can take them from another.
+ * A metric counts toward the limits with its size as JSON, which is near its size in memory. The
+ * node's limit spares the first LIMIT_STATSD_METRICS of a container, so no task starves another.
  */
-#define STATSD_CONTAINER_BYTES ((size_t)(8 * MIB))
-#define STATSD_NODE_BYTES ((size_t)(32 * MIB))
 #define STATSD_VALUE_BYTES 100           /* of each value, besides its name and tags */
 
 struct statsd_metrics {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Datagrams that a task sends, split at NULs: what they add up to is valid JSON within its bounds. */
 #include "net/json.h"
+#include "net/limits.h"
 #include "roles/node/statsd_metrics.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -11,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	AUTO_JSON yyjson_doc *doc = NULL;
 	while (rest.p)
 		statsd_take(&m, str_cut(&rest, '\0'));
-	assert(m.bytes <= STATSD_CONTAINER_BYTES);
+	assert(m.bytes <= LIMIT_STATSD_BYTES);
 	struct jw w = jw_start(&out);
 	jw_arr(&w, NULL);
 	statsd_write(&m, &w);

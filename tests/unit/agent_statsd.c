@@ -132,7 +132,7 @@ TEST(agent_statsd, what_is_no_metric_is_counted_as_refused)
 	HAS(text, "\"name\":\"ok\",\"value\":1.0,");
 }
 
-#define GAUGES_MAX (STATSD_CONTAINER_BYTES / (strlen("m00000|#") + STATSD_VALUE_BYTES))
+#define GAUGES_MAX (LIMIT_STATSD_BYTES / (strlen("m00000|#") + STATSD_VALUE_BYTES))
 
 static void take_gauges(struct statsd_metrics *m, size_t count)
 {
@@ -154,13 +154,13 @@ TEST(agent_statsd, a_task_has_so_many_metrics_and_no_more)
 
 TEST(agent_statsd, a_full_node_leaves_each_task_its_first_metrics)
 {
-	size_t node_bytes = STATSD_NODE_BYTES;
+	size_t node_bytes = LIMIT_STATSD_NODE_BYTES;
 	struct statsd_metrics m = { .node_bytes = &node_bytes };
 	take_gauges(&m, LIMIT_STATSD_METRICS + 1);
 	EQ_INT(map_count(&m.rows), LIMIT_STATSD_METRICS);
 	EQ_INT(m.refused, 1);
 	statsd_fini(&m);
-	EQ_INT(node_bytes, STATSD_NODE_BYTES);
+	EQ_INT(node_bytes, LIMIT_STATSD_NODE_BYTES);
 }
 
 TEST(agent_statsd, the_members_of_sets_count_as_bytes)
@@ -170,6 +170,6 @@ TEST(agent_statsd, the_members_of_sets_count_as_bytes)
 		AUTO_FREE char *line = xasprintf("users:%060000d|s", i);
 		statsd_take(&m, str_of(line));
 	}
-	EQ_INT(m.refused, 200 - STATSD_CONTAINER_BYTES / 60000);
+	EQ_INT(m.refused, 200 - LIMIT_STATSD_BYTES / 60000);
 	statsd_fini(&m);
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks the dependencies of a change: refuses cycles, and warns of those that do not exist. */
+#include "net/limits.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/groups.h"
-
-#define LIMIT_CHANGE_DEPENDENCIES 250000      /* planning visits each of them twice */
 
 /* Whether the change would create a dependency cycle, which is written to *out. */
 static bool has_circle(const struct change *c, struct buf *out)

@@ -6,10 +6,10 @@
  * again without pauses, so it always finishes.
  */
 #include "net/base/time.h"
+#include "net/limits.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/groups.h"
 
-#define LIMIT_REQUEST_APPS 20000 /* with pods and groups: twice the number of service ports */
 #define SLICE 200               /* definitions per iteration: about 5 ms */
 #define SLICE_US (30 * MSEC)    /* ends an iteration early if they are large */
 

@@ -5,6 +5,7 @@
  * Calls, and the legacy messages, each of which is translated to a Call. Source: Mesos'
  * src/master/master.cpp (receive and the handlers near it).
  */
+#include "net/limits.h"
 #include "roles/master/mesos/api/libprocess_int.h"
 #include "roles/master/mesos/model/frameworks.h"
 #include "roles/mesos/v1_call.h"
