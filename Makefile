@@ -58,7 +58,9 @@ WARN_STRICT = -Wconversion                   # in net/ and store/
 SMALL = $(addprefix roles/,cli/% doctor/% install/% terminal/% agent/container_cli/% agent/host/% \
 	agent/api/% agent/fetch/% agent/image/% agent/nested/% agent/network/% registry/% \
 	master/backup/% master/cosmos/% master/exhibitor/% master/iam/% master/metronome/% \
-	master/overlay/% master/quorum/% master/secrets/% master/marathon/definition/%)
+	master/overlay/% master/quorum/% master/secrets/% master/marathon/definition/% \
+	$(addprefix log/,bundles.c checks_api.c events.c health.c journal.c other_masters.c rotation.c \
+	shortage.c systemd_journal.c targets.c units.c))
 SMALL_musl = -Os
 MBEDTLS_CONFIG = -DMBEDTLS_USER_CONFIG_FILE="net/tls/mbedtls_config.h"
 DEFS = -D_GNU_SOURCE -DPB_FIELD_32BIT -DPB_ENABLE_MALLOC -DPB_SYSTEM_HEADER='"net/protobuf/pb_alloc.h"'
