@@ -10,6 +10,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <sys/sysinfo.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
@@ -43,11 +44,12 @@ static void check_root(const struct node *n UNUSED, struct finding *f)
 static void check_kernel(const struct node *n UNUSED, struct finding *f)
 {
 	struct utsname u;
-	unsigned major = 0, minor = 0;
-	if (uname(&u) != 0 || sscanf(u.release, "%u.%u", &major, &minor) != 2)
+	AUTO_FD int self = (int)syscall(SYS_pidfd_open, getpid(), 0);    /* net/loop/child.c needs it */
+	bool too_old = self < 0 && errno == ENOSYS;
+	if (uname(&u) != 0)
 		found(f, CHECK_WARN, "compare it with the page on compatibility", "Linux of an unknown version");
-	else if (major < 4 || (major == 4 && minor < 18))
-		found(f, CHECK_FAIL, "install Linux 4.18 or newer", "Linux %s is too old", u.release);
+	else if (too_old)
+		found(f, CHECK_FAIL, "install Linux 5.3 or newer", "Linux %s lacks pidfd_open", u.release);
 	else
 		found(f, CHECK_OK, "", "Linux %s", u.release);
 }

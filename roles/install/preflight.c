@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
-#include <sys/utsname.h>
 
 #include "roles/discovery/netcheck.h"
 #include "roles/install/scripts.h"
@@ -38,14 +37,9 @@ static bool check_ports(enum machine_kind k)
 
 static bool check_kernel(void)
 {
-	struct utsname u;
-	unsigned major = 0, minor = 0;
-	bool known = uname(&u) == 0 && sscanf(u.release, "%u.%u", &major, &minor) == 2;
-	AUTO_FD int self = (int)syscall(SYS_pidfd_open, getpid(), 0);
-	if (self < 0 && errno == ENOSYS)         /* net/loop/child.c needs it */
-		return report("the kernel", false, "it lacks pidfd_open; install Linux 5.3 or newer");
-	AUTO_FREE char *why = xasprintf("Linux 4.18 or newer is needed, this is %s", known ? u.release : "something else");
-	return report("the kernel", known && (major > 4 || (major == 4 && minor >= 18)), why);
+	AUTO_FD int self = (int)syscall(SYS_pidfd_open, getpid(), 0);    /* net/loop/child.c needs it */
+	return report("the kernel", self >= 0 || errno != ENOSYS,
+		      "it lacks pidfd_open; install Linux 5.3 or newer");
 }
 
 /* Check each directory, because each may be on a separate disk. */

@@ -42,7 +42,7 @@ function begin() {
 		el('section', { class: 'card' },
 			el('h2', {}, 'What you need'),
 			el('ul', {},
-				el('li', {}, 'machines with Linux 4.18 or newer that reach each other: one, three or five masters, and any number of agents'),
+				el('li', {}, 'machines with Linux 5.3 or newer that reach each other: one, three or five masters, and any number of agents'),
 				el('li', {}, 'a user who may log in to all of them over SSH: root, or one who can use sudo without a password'),
 				el('li', {}, 'the private key of this user, or an ssh-agent that the installer was started with')),
 			el('div', { class: 'buttons' }, button('Begin Installation', setup, 'primary'))));
