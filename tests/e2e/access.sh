@@ -289,8 +289,9 @@ test_case 'the limits of a password count characters, not bytes' '
 	login long "$long"
 '
 
+# One failure is forgiven every five seconds, so a slow machine needs more than ten guesses.
 test_case 'guessing is slowed for the guesser' '
-	for i in $(seq 20); do
+	for i in $(seq 60); do
 		status=$(curl -sS -o /dev/null -w "%{http_code}" -H "Content-Type: application/json" -d "{\"uid\": \"victim\", \"password\": \"$i\"}" $front/acs/api/v1/auth/login)
 		[ "$status" != 429 ] || break
 	done
