@@ -390,6 +390,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->metronome = metronome_new(m);
 	m->history = history_new(m);
 	m->keyval = keyval_new(m);
+	keyval_set_doors(m->keyval, iam_door(m->iam, IAM_ADMINROUTER), iam_door(m->iam, IAM_MESOS));
 	m->secret_store = secret_store_new(m);
 	m->zookeeper = zookeeper_new(m);
 	m->exhibitor = exhibitor_new(m);

@@ -17,10 +17,10 @@
 #include "net/protobuf/pb_json.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/terminal/keyval_show.h"
-#include "roles/master/iam/iam.h"
 #include "roles/master/kv/keyval_int.h"
 #include "roles/master/kv/request.h"
 #include "roles/master/mesos/mesos.h"
+#include "roles/node/access/access.h"
 
 #define CLUSTER_KEYS "dcos/"             /* secrets, quotas, images and package repositories */
 #define JSON_TYPE "application/json"
@@ -93,7 +93,7 @@ static void start_if_permitted(struct call *c)
 {
 	struct http_req *r = c->user;
 	const struct keyval *kv = r->arg;
-	const struct access_door *door = iam_door(kv->master->iam, IAM_ADMINROUTER);
+	const struct access_door *door = kv->router_door;
 	if (!r->uid || !changes_cluster_keys(c->in.change) || access_sees(door, r, SUPERUSER_RID, MAY_FULL)) {
 		call_start(c);
 		return;
@@ -385,8 +385,15 @@ const struct route keyval_routes[] = {
 /* In an open cluster Admin Router serves the same keys to everybody, so there is nothing to guard. */
 static const struct route *guard_mesos_port(void *arg, struct http_req *r)
 {
-	const struct master *m = ((const struct keyval *)arg)->master;
-	return r->uid || !access_is_closed(iam_door(m->iam, IAM_MESOS)) ? NULL : http_auth_guard(m->mesos, r);
+	const struct keyval *kv = arg;
+	return r->uid || !access_is_closed(kv->mesos_door) ? NULL : http_auth_guard(kv->master->mesos, r);
+}
+
+void keyval_set_doors(struct keyval *kv, const struct access_door *router,
+		      const struct access_door *mesos)
+{
+	kv->router_door = router;
+	kv->mesos_door = mesos;
 }
 
 void keyval_mesos_routes_add(struct http_routes *rs, struct keyval *kv)

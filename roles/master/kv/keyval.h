@@ -10,6 +10,7 @@
 #include "net/rpc.h"
 #include "roles/master/master.h"
 
+struct access_door;
 struct keyval;
 
 struct keyval *keyval_new(struct master *m);         /* before store_start */
@@ -22,3 +23,6 @@ extern const size_t keyval_rpc_method_count;
 extern const struct route keyval_routes[];           /* arg: struct keyval */
 /* Adds keyval_routes for Mesos' port. In a closed cluster the --authenticate-http-… flags apply. */
 void keyval_mesos_routes_add(struct http_routes *rs, struct keyval *kv);
+/* Sets the doors of Admin Router and Mesos' port. Call it before the routes are served. */
+void keyval_set_doors(struct keyval *kv, const struct access_door *router,
+		      const struct access_door *mesos);

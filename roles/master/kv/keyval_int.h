@@ -11,6 +11,7 @@
 
 struct keyval {
 	struct master *master;           /* borrowed */
+	const struct access_door *router_door, *mesos_door;  /* borrowed */
 	struct loop *loop;               /* borrowed */
 	struct list calls;               /* struct call */
 	size_t call_count;
