@@ -253,19 +253,20 @@ static void check_container(const struct pod_reader *p, yyjson_mut_val *c, struc
 {
 	yyjson_mut_val *command = get(get(c, "exec"), "command"), *check = get(c, "healthCheck");
 	int64_t timeout = yyjson_mut_get_sint(get(check, "timeoutSeconds")), interval = yyjson_mut_get_sint(get(check, "intervalSeconds"));
-	if (!name_ok(text(c, "name")))
+	const char *name = text(c, "name");
+	if (!name_ok(name))
 		fault_add(p->f, arena_printf(p->f->arena, "%s/name", path), "must fully match regular expression '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'");
-	once(p->f, &seen->containers, text(c, "name"), "/containers", "container names must be unique");
+	once(p->f, &seen->containers, name, "/containers", "container names must be unique");
 	if (command && !get(command, "shell") == (length(get(command, "argv")) == 0))
 		fault_add(p->f, arena_printf(p->f->arena, "%s/exec/command", path), "either shell or argv must be given");
 	if (check && timeout >= interval)
 		fault_add(p->f, arena_printf(p->f->arena, "%s/healthCheck/timeoutSeconds", path), "got %lld, expected less than %lld",
 			  (long long)timeout, (long long)interval);
-	if (!command && !get(c, "image"))
-		fault_warn(p->f, WILL_FAIL "container %s has neither exec nor image", text(c, "name"));
-	if (cstr_eq(text(get(get(c, "linuxInfo"), "ipcInfo"), "mode"), "PRIVATE"))
+	if (name && !command && !get(c, "image"))
+		fault_warn(p->f, WILL_FAIL "container %s has neither exec nor image", name);
+	if (name && cstr_eq(text(get(get(c, "linuxInfo"), "ipcInfo"), "mode"), "PRIVATE"))
 		fault_warn(p->f, "ipcInfo.mode PRIVATE has no effect on container %s: the containers "
-			   "of a pod share one IPC namespace", text(c, "name"));
+			   "of a pod share one IPC namespace", name);
 	check_endpoints(p, get(c, "endpoints"), seen, path);
 }
 
