@@ -47,4 +47,6 @@ until ip link show eth0 >/dev/null 2>&1; do sleep 0.02; done
 ip addr add "$MACHINE_IP/24" dev eth0
 ip link set eth0 up
 ip route replace unreachable 11.0.0.0/8
-exec "$SSHD" -D -e -f /dev/null -h "$WORK/ssh/host_key" -o PidFile=none -o PermitRootLogin=prohibit-password -o UsePAM=no -o StrictModes=no
+exec "$SSHD" -D -e -f /dev/null -h "$WORK/ssh/host_key" -o PidFile=none -o UsePAM=no \
+	-o PermitRootLogin=prohibit-password -o StrictModes=no \
+	-o "SetEnv \"ASAN_OPTIONS=$ASAN_OPTIONS\" \"UBSAN_OPTIONS=$UBSAN_OPTIONS\""
