@@ -289,13 +289,14 @@ test_case 'the limits of a password count characters, not bytes' '
 	login long "$long"
 '
 
-# One failure is forgiven every five seconds, so a slow machine needs more than ten guesses.
+# Ten guesses are free and one more every five seconds, so twenty pass only if they take 50 seconds.
 test_case 'guessing is slowed for the guesser' '
-	for i in $(seq 60); do
+	start=$SECONDS
+	for i in $(seq 20); do
 		status=$(curl -sS -o /dev/null -w "%{http_code}" -H "Content-Type: application/json" -d "{\"uid\": \"victim\", \"password\": \"$i\"}" $front/acs/api/v1/auth/login)
 		[ "$status" != 429 ] || break
 	done
-	[ "$status" = 429 ]
+	[ "$status" = 429 ] || [ $((SECONDS - start)) -ge 50 ]
 	login admin "$(cat "$WORK/password")"
 '
 
