@@ -50,7 +50,7 @@ test_case 'apps that fail again and again say the cause first, wherever they are
 '
 test_case 'how a task ended, and when' '
 	add "{\"id\": \"/bad\", \"cmd\": \"echo oh; exit 3\", \"cpus\": 0.1, \"mem\": 32}"
-	ended() { dcos task --completed bad --quiet | head -n 1 | grep bad; }
+	ended() { dcos task --completed /bad --quiet | head -n 1 | grep "^bad\."; }
 	id=$(eventually 20 ended)
 	says "$id" "TASK_FAILED on 192.168.65.1"
 	says "$id" "exited with status 3"
