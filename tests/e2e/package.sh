@@ -52,6 +52,13 @@ test_case 'what Cosmos refuses, it refuses with its types' '
 	json ".type == \"RepositoryAlreadyPresent\" and .data.name == \"Built-in\""
 	cosmos 400 repository/add "{\"name\": \"x\", \"uri\": \"http://192.168.65.1:1/\", \"index\": 9}"
 	json ".type == \"RepositoryAddIndexOutOfBounds\" and .message == \"Index (9) is out of range. Index value must be between 0 and 1 inclusive.\""
+	add_at() { cosmos 400 repository/add "{\"name\": \"x\", \"uri\": \"http://192.168.65.1:1/\", \"index\": $1}"; }
+	add_at "\"9\""
+	json ".message | startswith(\"Index (9) is out of range.\")"
+	for index in "\"first\"" 0.5 true; do
+		add_at "$index"
+		json ".message | endswith(\"has to be a whole number\")"
+	done
 	not dcos package repo add --index=-1 x http://192.168.65.1:1/ 2>"$WORK/err"
 	says "Index (-1) is out of range." "$WORK/err"
 	cosmos 400 repository/add "{\"name\": \"x\", \"uri\": \"http://192.168.65.1:1/\"}"
@@ -216,6 +223,7 @@ test_case 'packages of another repository are installed by its order in the list
 	lost=$(printf "%s" "{\"id\": \"lost\", \"cpus\": 0.1, \"mem\": 32, \"cmd\": \"exec sleep 100000\", \"labels\": {\"DCOS_COMMONS_UNINSTALL\": \"true\", \"DCOS_PACKAGE_FRAMEWORK_NAME\": \"lost\"}}" | base64 -w0)
 	{ package lost 1 0 | jq --arg template "$lost" ".marathon.v2AppMustacheTemplate = \$template | del(.resource)"
 		package stepwise 1 0 | jq "del(.downgradesTo) | .upgradesFrom = []"; package stepwise 2 1; package stepwise 3 2 | jq ".upgradesFrom = [\"2\"] | .downgradesTo = []"
+		package stub a 0; package stub b 0
 		package sleeper 1.0 0; package sleeper 1.1 1; package marathon-lb 9.9 9; package managed 1 0 | jq ".manager = {packageName: \"boss\"}"
 		package broken 1 0 | jq --arg template "$(printf "{\"id\": {{service.name}}}" | base64 -w0)" ".marathon.v2AppMustacheTemplate = \$template"
 		package sized 1 0 | jq --arg template "$(printf "{\"id\": \"sized\", \"cmd\": \"true\", \"cpus\": {{resource.cpus}}, \"env\": {\"A\": \"{{resource.assets.uris.a}}\"}}" | base64 -w0)" \
@@ -255,9 +263,18 @@ test_case 'a change of version that the package excludes is refused' '
 	json ".data.validVersions == [\"2\"]"
 	change 200 2
 	change 200 3
+	cosmos 200 service/describe "{\"appId\": \"/stepwise\"}"
+	json ".upgradesTo + .downgradesTo == [\"2\"]"
 	change 400 1
 	json ".type == \"BadVersionUpdate\" and .data.updateVersion == \"1\" and .data.validVersions == [\"2\"]"
 	dcos package uninstall --yes --wait stepwise
+'
+
+test_case 'a version with the same release is offered as an upgrade' '
+	dcos package install --yes --app --app-id=/stub --package-version=a stub
+	cosmos 200 service/describe "{\"appId\": \"/stub\"}"
+	json ".upgradesTo == [\"b\"] and .downgradesTo == []"
+	dcos package uninstall --yes --wait stub
 '
 
 test_case 'an installed package is upgraded, and rolled back' '

@@ -92,6 +92,15 @@ TEST(cosmos_catalogue, packages_that_cannot_be_used_are_refused_by_name)
 	EQ_INT(catalogue_load(&c, STR("{\"packages\":7}"), &e), E_INVALID);
 }
 
+TEST(cosmos_catalogue, a_quoted_release_becomes_a_number)
+{
+	struct catalogue c = load("{\"packages\":[{\"name\":\"b\",\"version\":\"1\","
+				  "\"releaseVersion\":\"100\",\"description\":\"x\"}]}");
+	EQ_INT(c.rows[0].release, 100);
+	EQ_INT(json_int(c.rows[0].definition, "releaseVersion", -1), 100);
+	catalogue_fini(&c);
+}
+
 TEST(cosmos_catalogue, repositories_are_merged_in_their_order)
 {
 	struct catalogue first = load("{\"packages\":[{\"name\":\"b\",\"version\":\"1\",\"releaseVersion\":0,\"description\":\"mine\"}]}");

@@ -68,15 +68,31 @@ static void on_gone(struct http_req *r)
 	download_cancel(edit->download);
 }
 
+/* Reads "index", which may be quoted as in Cosmos. If it is absent, *index keeps its value. */
+static bool read_index(yyjson_val *body, int64_t *index)
+{
+	yyjson_val *v = yyjson_obj_get(body, "index");
+	if (yyjson_is_str(v))
+		return str_i64(str_of(yyjson_get_str(v)), index);
+	if (v && !yyjson_is_null(v))
+		*index = json_int(body, "index", INT64_MIN);
+	return *index != INT64_MIN;
+}
+
 /* Checks for duplicates, a usable URI and a valid index. Returns false after sending an error. */
 static bool check_addition(struct http_req *r, struct repository_edit *edit)
 {
 	size_t count;
 	struct repository *const *rows = repositories_list(edit->ask->cosmos->repositories, &count);
 	struct repository_change *new = &edit->change;
-	int64_t index = json_int(edit->ask->body, "index", (int64_t)count);
+	int64_t index = (int64_t)count;
 	bool same_name = false, same_uri = false, replaced = false;
 	struct url url;
+	if (!read_index(edit->ask->body, &index)) {
+		ask_fail(r, COSMOS_JSON_DECODING, NULL,
+			 "Unable to decode the JSON value: 'index' has to be a whole number");
+		return false;
+	}
 	new->place = index < 0 ? SIZE_MAX : (size_t)index;
 	for (size_t i = 0; i < count; i++) {
 		if (edit->replaces && cstr_eq(rows[i]->name, new->name) && cstr_eq(rows[i]->uri, edit->replaces)) {

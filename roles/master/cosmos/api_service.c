@@ -38,20 +38,23 @@ static bool allows(yyjson_val *list, const char *version)
 	return false;
 }
 
-/* Writes the versions to which p can be upgraded and downgraded. */
-static void write_changes(struct jw *w, const struct catalogue *c, const struct package *p)
+/*
+ * Writes the versions to which p can be upgraded, or downgraded. Releases only decide where both
+ * rules allow a version: they are not comparable across repositories.
+ */
+static void write_changes(struct jw *w, const struct catalogue *c, const struct package *p,
+			  bool upgrades)
 {
-	jw_arr(w, "upgradesTo");
-	for (size_t i = 0; i < c->count; i++)
-		if (cstr_eq(c->rows[i].name, p->name) && c->rows[i].release > p->release &&
-		    allows(yyjson_obj_get(c->rows[i].definition, "upgradesFrom"), p->version))
-			jw_str(w, NULL, c->rows[i].version);
-	jw_end(w);
-	jw_arr(w, "downgradesTo");
-	for (size_t i = 0; i < c->count; i++)
-		if (cstr_eq(c->rows[i].name, p->name) && c->rows[i].release < p->release &&
-		    allows(yyjson_obj_get(p->definition, "downgradesTo"), c->rows[i].version))
-			jw_str(w, NULL, c->rows[i].version);
+	jw_arr(w, upgrades ? "upgradesTo" : "downgradesTo");
+	for (const struct package *to = c->rows; to < c->rows + c->count; to++) {
+		if (!cstr_eq(to->name, p->name) || cstr_eq(to->version, p->version))
+			continue;
+		bool up = allows(yyjson_obj_get(to->definition, "upgradesFrom"), p->version);
+		bool down = allows(yyjson_obj_get(p->definition, "downgradesTo"), to->version);
+		bool is_upgrade = up && (!down || to->release >= p->release);
+		if ((up || down) && is_upgrade == upgrades)
+			jw_str(w, NULL, to->version);
+	}
 	jw_end(w);
 }
 
@@ -61,7 +64,8 @@ static void describe(struct http_req *r, struct package_service *s, const struct
 	struct jw w = jw_start(&out);
 	jw_obj(&w, NULL);
 	write_package(r, &w, "package", p->definition);
-	write_changes(&w, packages_of(s->ask->cosmos), p);
+	write_changes(&w, packages_of(s->ask->cosmos), p, true);
+	write_changes(&w, packages_of(s->ask->cosmos), p, false);
 	if (s->origin.options) {
 		write_mut(&w, "resolvedOptions", render_options(s->doc, p, s->origin.options));
 		write_definition(&w, "userProvidedOptions", s->origin.options);

@@ -62,6 +62,15 @@ static int by_name(const void *a, const void *b)
 	return c != 0 ? c : (x->release < y->release) - (x->release > y->release);
 }
 
+/* Cosmos reads "100" as 100, and its clients expect a number. */
+static void unquote_release(yyjson_val *definition)
+{
+	yyjson_val *v = yyjson_obj_get(definition, "releaseVersion");
+	int64_t release;
+	if (yyjson_is_str(v) && str_i64(str_of(yyjson_get_str(v)), &release))
+		(void)yyjson_set_sint(v, release);
+}
+
 int catalogue_load(struct catalogue *c, struct str text, struct err *e)
 {
 	yyjson_val *root, *v;
@@ -73,6 +82,7 @@ int catalogue_load(struct catalogue *c, struct str text, struct err *e)
 		rc = err_set(e, E_INVALID, "the document has no 'packages' list");
 	c->rows = arena_array(&c->arena, struct package, yyjson_arr_size(list) + 1);
 	yyjson_arr_foreach(list, i, n, v) {
+		unquote_release(v);
 		if (rc == 0)
 			rc = package_read(&c->arena, v, &c->rows[c->count++], e);
 	}
