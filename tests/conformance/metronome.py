@@ -109,7 +109,7 @@ def schedule(name):
     assert made["timezone"] == "Europe/Berlin" and made["concurrencyPolicy"] == "FORBID" and made["startingDeadlineSeconds"] == 900 and made["enabled"] is True
     assert re.fullmatch(r"\d{4}-12-31T23:00:00\.000\+0000", made["nextRunAt"]), made
     assert "A schedule with id yearly already exists" in expect(409, "POST", place, YEARLY).json["message"]
-    expect(201, "POST", place, YEARLY | {"id": "other"})      # Metronome has one schedule only
+    expect(201, "POST", place, YEARLY | {"id": "other", "startingDeadlineSeconds": 20})      # Metronome has one schedule only
     expect(200, "DELETE", place + "/other")
     expect(404, "POST", f"/v1/jobs{name}-none/schedules", YEARLY)
     assert "Can not read cron expression" in expect(422, "PUT", place + "/yearly", YEARLY | {"cron": "never"}).text
@@ -159,7 +159,8 @@ def runs(name):
     assert [r["id"] for r in expect(200, "GET", f"/v1/jobs{name}/runs").json] == [run["id"]]
     assert "Override with stopCurrentJobRuns=true" in expect(409, "DELETE", f"/v1/jobs{name}").json["message"]
     began = time.monotonic()
-    expect(200, "POST", place + "/actions/stop")
+    stopped = expect(200, "POST", place + "/actions/stop").json
+    assert stopped["status"] == "FAILED" and stopped["completedAt"] >= stopped["createdAt"], stopped
     assert call("GET", place).status == 404 or time.monotonic() - began >= 2
     eventually(lambda: call("GET", place).status == 404)
     assert expect(404, "POST", place + "/actions/stop").json["message"] == "Job Run not found"

@@ -15,7 +15,7 @@ static const struct job_definition minute = { .retry = true, .max_retries = -1, 
 static const struct job_definition twice = { .retry = true, .max_retries = 1, .max_launch_delay_us = HOUR };
 static const struct job_definition slowly = { .retry = true, .max_retries = -1, .backoff_us = 10 * SEC, .max_launch_delay_us = 25 * SEC };
 
-static const struct job_definition patient = { .max_retries = -1, .max_launch_delay_us = 30 * SEC, .launch_deadline_us = 30 * SEC };
+static const struct job_definition patient = { .max_retries = -1, .max_launch_delay_us = 30 * SEC };
 
 static const struct job_definition limited = { .retry = true, .max_retries = -1, .backoff_us = 20 * SEC,
 					   .max_launch_delay_us = HOUR, .timeout_us = 30 * SEC };
@@ -34,8 +34,8 @@ static const struct {
 	{ "a new run is launched",              &never,  { 0 }, 0, 0, 0, 0, false, RUN_LAUNCH, 0 },
 	{ "… until its starting deadline",      &never,  { 0 }, 0, 0, 10, 60, false, RUN_LAUNCH, 60 },
 	{ "… and then no more",                 &never,  { 0 }, 0, 0, 60, 60, false, RUN_FAIL, 0 },
-	{ "… or until maxLaunchDelay",          &patient, { 0 }, 0, 0, 10, 60, false, RUN_LAUNCH, 30 },
-	{ "… also one that was asked for",      &patient, { 0 }, 0, 0, 30, 0, false, RUN_FAIL, 0 },
+	{ "maxLaunchDelay does not end the wait", &patient, { 0 }, 0, 0, 40, 60, false, RUN_LAUNCH, 60 },
+	{ "… nor that of a manual run",         &patient, { 0 }, 0, 0, 40, 0, false, RUN_LAUNCH, 0 },
 	{ "one that runs is waited for",        &never,  { RUNNING }, 1, 0, 5000, 60, false, RUN_WAIT, 0 },
 	{ "one that is stopped is killed",      &always, { RUNNING }, 1, 0, 5, 0, true, RUN_KILL, 0 },
 	{ "… and not launched again",           &always, { KILLED }, 1, 5, 6, 0, true, RUN_FAIL, 0 },

@@ -757,7 +757,7 @@ static void run_stop_route(struct http_req *r)
 	struct jw w = jw_start(&out);
 	if (!run)
 		return;
-	out_run(&w, NULL, run);            /* run_stop may free the run */
+	out_stopped_run(&w, run);          /* run_stop may free the run */
 	bool slow = count_stopped(run->job) > 0;
 	struct stop_wait *s = arena_new(&r->arena, struct stop_wait);
 	*s = (struct stop_wait){

@@ -67,7 +67,7 @@ static const struct schema run_fields[] = {
 	/* Ours: */ INT("timeoutSeconds", NULL, 1, 1e9), SCHEMA_END,
 };
 static const struct schema schedule_fields[] = {
-	TEXT_NEEDED("id"), TEXT_NEEDED("cron"), TEXT("timezone", "\"UTC\""), INT("startingDeadlineSeconds", "900", 60, INFINITY),
+	TEXT_NEEDED("id"), TEXT_NEEDED("cron"), TEXT("timezone", "\"UTC\""), INT("startingDeadlineSeconds", "900", 1, INFINITY),
 	WORD("concurrencyPolicy", "\"ALLOW\"", "ALLOW|FORBID"), BOOL("enabled", "true"),
 	/* Ours: */ BOOL("catchUp", NULL), SCHEMA_END,
 };
@@ -435,7 +435,6 @@ static int read_members(struct job_definition *d, yyjson_val *job, struct err *e
 	d->backoff_us = (int64_t)(MIN(json_num(restart, "backoffSeconds", BACKOFF_S), 1e9) * SEC);
 	int64_t delay_s = MIN(json_int(job, "run.maxLaunchDelay", LAUNCH_DELAY_S), (int64_t)1e9);
 	d->max_launch_delay_us = delay_s * SEC;
-	d->launch_deadline_us = delay_s == LAUNCH_DELAY_S ? 0 : d->max_launch_delay_us;
 	if (!json_at(restart, "backoffSeconds"))
 		d->max_launch_delay_us = MIN(d->max_launch_delay_us, BACKOFF_MAX_S * SEC);
 	return rc;

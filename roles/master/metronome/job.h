@@ -34,7 +34,6 @@ struct job_definition {
 	int64_t max_retries;           /* -1: unlimited */
 	int64_t backoff_us;            /* before the first retry; doubles with each */
 	int64_t max_launch_delay_us;
-	int64_t launch_deadline_us;             /* a run not placed by then fails; 0: no limit */
 };
 
 /*

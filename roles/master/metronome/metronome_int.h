@@ -173,3 +173,4 @@ void out_time(struct jw *w, const char *key, int64_t unix_us);             /* "2
 void out_job(struct jw *w, const char *key, const struct job *j, unsigned embed);
 void out_schedule(struct jw *w, const char *key, const struct job *j, const struct schedule *s);
 void out_run(struct jw *w, const char *key, const struct run *r);
+void out_stopped_run(struct jw *w, const struct run *r);     /* as in Metronome: FAILED, ended now */

@@ -44,15 +44,15 @@ static void out_schedules(struct jw *w, const struct job *j)
 	jw_end(w);
 }
 
-void out_run(struct jw *w, const char *key, const struct run *r)
+static void write_run(struct jw *w, const char *key, const struct run *r, const char *status,
+		      int64_t completed_us)
 {
-	struct run_facts f = run_facts(r);
 	jw_obj(w, key);
 	jw_str(w, "id", r->id);
 	jw_str(w, "jobId", r->job->definition->id);
-	jw_str(w, "status", run_status(&f));
+	jw_str(w, "status", status);
 	out_time(w, "createdAt", r->created_us);
-	jw_null(w, "completedAt");
+	out_time(w, "completedAt", completed_us);
 	jw_arr(w, "tasks");
 	for (size_t i = 0; i < r->attempt_count; i++) {
 		const struct attempt *a = &r->attempts[i];
@@ -65,6 +65,17 @@ void out_run(struct jw *w, const char *key, const struct run *r)
 	}
 	jw_end(w);
 	jw_end(w);
+}
+
+void out_run(struct jw *w, const char *key, const struct run *r)
+{
+	struct run_facts f = run_facts(r);
+	write_run(w, key, r, run_status(&f), 0);
+}
+
+void out_stopped_run(struct jw *w, const struct run *r)
+{
+	write_run(w, NULL, r, "FAILED", loop_unix_us(r->job->me->loop));
 }
 
 static void out_summary(struct jw *w, const struct job *j)

@@ -67,7 +67,6 @@ struct run_decision run_decide(const struct run_facts *f, int64_t unix_us)
 {
 	const struct attempt *last = f->count > 0 ? &f->attempts[f->count - 1] : NULL;
 	int64_t due = f->due_us ? f->due_us + f->starting_deadline_us : INT64_MAX;
-	int64_t waited = f->definition->launch_deadline_us ? f->created_us + f->definition->launch_deadline_us : INT64_MAX, latest = MIN(due, waited);
 	int64_t timeout = timeout_at(f);
 	if (last && !task_state_terminal(last->state) && !is_lost(last, unix_us)) {
 		int64_t lost = attempt_is_silent(last) ? last->since_us + RUN_UNREACHABLE_US : 0;
@@ -83,9 +82,9 @@ struct run_decision run_decide(const struct run_facts *f, int64_t unix_us)
 		return fail("it ran for longer than timeoutSeconds");
 	if (last)
 		return wake_by(after_failure(f, last, unix_us), timeout);
-	if (unix_us >= latest)
-		return fail(due <= waited ? "no agent had room for it within startingDeadlineSeconds" : "no agent had room for it within maxLaunchDelay");
-	return (struct run_decision){ RUN_LAUNCH, latest == INT64_MAX ? 0 : latest, NULL };
+	if (unix_us >= due)
+		return fail("no agent had room for it within startingDeadlineSeconds");
+	return (struct run_decision){ RUN_LAUNCH, due == INT64_MAX ? 0 : due, NULL };
 }
 
 static int64_t next_us(const struct schedule *s, int64_t after_us)
