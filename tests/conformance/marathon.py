@@ -476,7 +476,24 @@ def group_deployment_undone(name):
     tree = {"dependencies": ["/new"], "groups": [{"id": "g", "dependencies": ["/new"], "apps": [HUGE | {"id": "a"}]}]}
     deployment = expect(200, "PUT", place, tree).json["deploymentId"]
     deployed(expect(200, "DELETE", f"/v2/deployments/{deployment}"))
-    assert group_settings(place) == [(name, False, ["/old"]), (f"{name}/g", False, [])]
+    assert group_settings(place) == [(name, False, ["/old"])]
+
+
+@test("GroupDeploy", "the rollback of a deployment removes the groups it created, unless they are in use")
+def group_creation_undone(name):
+    place = f"/v2/groups{name}"
+    tree = {"id": name, "groups": [{"id": g, "dependencies": ["/new"], "apps": [HUGE | {"id": "a"}]} for g in ("g", "h")]}
+    deployment = expect(201, "POST", "/v2/groups", tree).json["deploymentId"]
+    deployed(expect(200, "DELETE", f"/v2/deployments/{deployment}"))
+    expect(404, "GET", place)
+    for kind, joined in ("apps", HUGE | {"instances": 0}), ("groups", {}):
+        deployment = expect(201, "POST", "/v2/groups", tree).json["deploymentId"]
+        expect(201, "POST", f"/v2/{kind}", joined | {"id": f"{name}/g/joined"})
+        deployed(expect(200, "DELETE", f"/v2/deployments/{deployment}"))
+        assert group_settings(place)[:2] == [(name, False, []), (f"{name}/g", False, [])]
+        expect(200, "GET", f"/v2/{kind}{name}/g/joined")
+        expect(404, "GET", f"{place}/h")
+        deployed(expect(200, "DELETE", f"{place}?force=true"))
 
 
 @test("GroupDeploy", "a rollback does not start an old definition on other persistent volumes")

@@ -12,27 +12,71 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/records.h"
 
-/*
- * Restores the settings of the deployment's groups, except those changed since. A group that it
- * created loses its dependencies but stays, as other apps may have joined it.
- */
+/* Adds the groups that contain `id` to the set. */
+static void add_parents(struct map *set, const char *id)
+{
+	for (const char *at = id; (at = strchr(at + 1, '/'));)
+		(void)map_put(set, str_n(id, (size_t)(at - id)), set);
+}
+
+/* Collects the groups that contain something after the change, not counting the groups `created`. */
+static void find_used(const struct change *c, const struct map *created, struct map *used)
+{
+	struct map changed = { .borrows = true };
+	for (size_t i = 0; i < c->count; i++) {
+		(void)map_put_c(&changed, c->rows[i].id, used);
+		if (c->rows[i].after)
+			add_parents(used, c->rows[i].id);
+	}
+	map_each(&c->ma->apps, entry) {
+		const struct app *app = entry->value;
+		if (app->spec && !map_find_c(&changed, app->id))
+			add_parents(used, app->id);
+	}
+	for (size_t i = 0; i < c->group_count; i++)
+		add_parents(used, c->groups[i].group->id);
+	map_each(&c->ma->groups, entry)
+		if (!map_find_c(created, entry->key))
+			add_parents(used, entry->key);
+	map_fini(&changed);
+}
+
+/* Removes the groups `created`. One that others have joined only loses its dependencies. */
+static void remove_created(struct change *c, const struct map *created)
+{
+	struct map used = { 0 };
+	find_used(c, created, &used);
+	map_each(created, entry) {
+		const struct group *g = entry->value;
+		if (!map_find_c(&used, g->id))
+			change_remove_group(c, g->id);
+		else if (g->dependency_count > 0)
+			change_put_group(c, &(rec_Group){ .id = g->id, .enforce_role = g->enforce_role });
+	}
+	map_fini(&used);
+}
+
+/* Undoes what the deployment did to groups, except to those changed since. */
 static int add_groups(struct change *c, const struct deployment *d, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct map later = { .borrows = true };
+	struct map later = { .borrows = true }, created = { .borrows = true };
 	struct group_change *rows;
 	size_t count;
 	int rc = records_group_changes(c->ma, &a, "/", d->version, &rows, &count, e);
 	for (size_t i = count; rc == 0 && i-- > 0;) {
 		rec_Group *before = &rows[i].before;
-		const struct group *now = group_find(c->ma, before->id);
+		struct group *now = group_find(c->ma, before->id);
 		if (map_put_c(&later, before->id, before) || !cstr_eq(rows[i].at, d->version))
 			continue;
-		if (rows[i].created && now)
-			before->enforce_role = now->enforce_role;
-		if (!rows[i].created || (now && now->dependency_count > 0))
+		if (!rows[i].created)
 			change_put_group(c, before);
+		else if (now)
+			(void)map_put_c(&created, now->id, now);
 	}
+	if (map_count(&created) > 0)
+		remove_created(c, &created);
+	map_fini(&created);
 	map_fini(&later);
 	return rc;
 }
