@@ -105,7 +105,14 @@ test_case 'the options of an app can be changed after its repository is removed'
 	dcos package install --yes untagged
 	dcos package repo remove own
 	dcos package update --package-version=1 --options="{\"tag\": \"3\"}" untagged      # the web page names the version
-	not dcos package update --package-version=2 untagged
+	not dcos package update --package-version=2 untagged 2>"$WORK/err"
+	grep "describe --package-versions" "$WORK/err"
+	dcos marathon app update --force postgres "constraints=[[\"hostname\", \"UNIQUE\"]]" disk=10
+	dcos package rollback untagged 2>"$WORK/err"
+	grep -x "Warning: these fields revert: constraints, disk" "$WORK/err"
+	dcos marathon app update --force postgres labels.DCOS_PACKAGE_PREVIOUS=2020-01-01T00:00:00.000Z
+	not dcos package rollback untagged 2>"$WORK/err"
+	grep "no longer has app ./postgres. as it was at 2020" "$WORK/err"
 	dcos package uninstall --yes untagged
 '
 
@@ -203,6 +210,10 @@ test_case 'a package of our own is built, loaded and installed' '
 	dcos package load "$WORK/own2.json" | grep "^Repository .own. has 2 packages now"
 	dcos package describe hello | jq -e ".version == \"1.1\""                  # the later one is the newest, the first one stays
 	dcos package describe --package-versions hello | jq -e ". == [\"1.1\", \"1.0\"]"
+	dcos package bundle --package-version=1.0 -o "$WORK/older.tar" hello
+	tar -xOf "$WORK/older.tar" repository.json | jq -e "[.packages[].version] == [\"1.0\"]"
+	not dcos package load "$WORK/own/hello/3/package.json" 2>"$WORK/err"
+	grep "package.json. has no list of packages" "$WORK/err"
 	jq ".name = \"offline\"" "$WORK/own.json" >"$WORK/second.json"
 	dcos package load "$WORK/second.json" | grep "^Repository .offline. has 2 packages now"
 	dcos package repo list | cut -d: -f1 | head -2 | paste -sd" " | grep -x "offline own"

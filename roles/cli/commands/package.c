@@ -640,6 +640,36 @@ static void warn_of_removed(yyjson_val *now, yyjson_val *old, const char *member
 	}
 }
 
+static bool is_among(const char *name, const char *const *names)
+{
+	while (*names && !cstr_eq(name, *names))
+		names++;
+	return *names != NULL;
+}
+
+/* Names the fields that differ, except for those whose values warn_of_lost shows. */
+static void warn_of_other_fields(yyjson_val *now, yyjson_val *old)
+{
+	static const char *const skipped[] = {
+		"instances", "cpus", "mem", "labels", "env", "version", "versionInfo", NULL,
+	};
+	AUTO_BUF struct buf names = BUF_INIT;
+	yyjson_val *key, *value;
+	size_t i, n;
+	yyjson_obj_foreach(now, i, n, key, value) {
+		const char *name = yyjson_get_str(key);
+		if (!is_among(name, skipped) && !yyjson_equals(value, yyjson_obj_get(old, name)))
+			buf_printf(&names, ", %s", name);
+	}
+	yyjson_obj_foreach(old, i, n, key, value) {
+		const char *name = yyjson_get_str(key);
+		if (!is_among(name, skipped) && !yyjson_obj_get(now, name))
+			buf_printf(&names, ", %s", name);
+	}
+	if (names.len > 0)
+		(void)fprintf(stderr, "Warning: these fields revert: %s\n", buf_cstr(&names) + 2);
+}
+
 /* A rollback restores the whole app, so warn of changes made since, also outside the package. */
 static void warn_of_lost(yyjson_val *now, yyjson_val *old)
 {
@@ -651,6 +681,7 @@ static void warn_of_lost(yyjson_val *now, yyjson_val *old)
 	}
 	warn_of_removed(now, old, "labels");
 	warn_of_removed(now, old, "env");
+	warn_of_other_fields(now, old);
 	const char *from = json_str(now, "labels.DCOS_PACKAGE_VERSION", "?"), *to = json_str(old, "labels.DCOS_PACKAGE_VERSION", "?");
 	if (json_at(now, "container.volumes.0.persistent") && !cstr_eq(from, to))
 		(void)fprintf(stderr, "Warning: Version [%s] may not be able to read the data that [%s] has written. If it does not start, change back: "
@@ -658,24 +689,40 @@ static void warn_of_lost(yyjson_val *now, yyjson_val *old)
 			      json_str(now, "labels.DCOS_PACKAGE_NAME", "?"));
 }
 
+/* Gets the app's definition at the version `at`. Marathon keeps only the latest ones. */
+static int get_version(struct cli *c, const char *app_id, const char *at, struct answer *out,
+		       struct err *e)
+{
+	static const int absent[] = { 404, 0 };
+	AUTO_FREE char *versions = marathon_path("/v2/apps", app_id, "/versions");
+	AUTO_FREE char *path = client_path(versions, at, "");
+	int rc = client_call(c, GET, path, NULL, absent, out, e);
+	if (rc != 0 || out->status != 404)
+		return rc;
+	return err_set(e, E_NOTFOUND,
+		       "Marathon no longer has app [%s] as it was at %s. Go back with "
+		       "`dcos package update` and --package-version or --options", app_id, at);
+}
+
 /* Gets the app version (heap) that the last update replaced, from the label that Cosmos sets. */
 static int find_previous(struct cli *c, const char *app_id, char **out, struct err *e)
 {
-	AUTO_ANSWER struct answer now = { 0 }, old = { 0 };
-	AUTO_FREE char *app = marathon_path("/v2/apps", app_id, ""), *versions = marathon_path("/v2/apps", app_id, "/versions");
-	int rc = client_get(c, app, &now, e);
+	AUTO_ANSWER struct answer app = { 0 }, now = { 0 }, old = { 0 };
+	AUTO_FREE char *path = marathon_path("/v2/apps", app_id, "");
+	int rc = client_get(c, path, &app, e);
 	if (rc != 0)
 		return rc;
-	const char *at = json_str(answer_json(&now), "app.labels.DCOS_PACKAGE_PREVIOUS", NULL);
+	const char *at = json_str(answer_json(&app), "app.labels.DCOS_PACKAGE_PREVIOUS", NULL);
 	if (!at)
 		return err_set(e, E_NOTFOUND, "App [%s] has no update to undo", app_id);
-	AUTO_FREE char *path = client_path(versions, at, "");
-	rc = client_get(c, path, &old, e);
+	rc = get_version(c, app_id, at, &old, e);
+	if (rc == 0)                             /* without the app's tasks and counters */
+		rc = get_version(c, app_id, json_str(answer_json(&app), "app.version", ""), &now, e);
 	if (rc != 0)
 		return rc;
 	printf("Rolling app [%s] back to version [%s] of package [%s], as it was at %s\n", app_id,
 	       json_str(answer_json(&old), "labels.DCOS_PACKAGE_VERSION", "?"), c->args[0], at);
-	warn_of_lost(json_at(answer_json(&now), "app"), answer_json(&old));
+	warn_of_lost(answer_json(&now), answer_json(&old));
 	*out = xstrdup(at);
 	return 0;
 }
@@ -791,6 +838,8 @@ static int cmd_bundle(struct cli *c, struct err *e)
 		struct jw w = jw_start(&body);
 		jw_obj(&w, NULL);
 		jw_str(&w, "packageName", c->args[i]);
+		if (c->flags.package_version)
+			jw_str(&w, "packageVersion", c->flags.package_version);
 		jw_end(&w);
 		rc = cosmos_call(c, "describe", 3, &body, &a, e);
 		if (rc != 0)
@@ -863,6 +912,7 @@ static const struct flag repo_add_flags[] = {
 static const struct flag build_flags[] = { FLAGS_FILE("own", "packages.json"), FLAG_END };
 static const struct flag bundle_flags[] = {
 	FLAGS_FILE("bundle", "packages.tar"),
+	FLAG_VERSION,
 	{ "image-dir", FLAG_STRING, FLAG_AT(image_dir), NULL, 0, 0, NULL, "directory to search for images before any registry" },
 	{ "registry-mirror", FLAG_STRING, FLAG_AT(registry_mirror), NULL, 0, 0, NULL, "URL of a Docker Hub mirror to try first" },
 	{ "insecure-registry", FLAG_STRING, FLAG_AT(insecure_registry), NULL, 0, 0, NULL, "HOST[:PORT] of a registry that needs no valid certificate" },

@@ -23,6 +23,8 @@ static int explain(const struct answer *a, struct err *e)
 	if (strcmp(json_str(root, "type", ""), "JsonSchemaMismatch") == 0)
 		return explain_options(errors, e);
 	buf_puts(&text, json_str(root, "message", "the cluster rejected the request without giving a reason"));
+	if (cstr_eq(json_str(root, "type", ""), "VersionNotFound"))
+		buf_puts(&text, "\n`dcos package describe --package-versions NAME` lists the versions");
 	yyjson_arr_foreach(plain, i, n, row)
 		buf_printf(&text, "\n  %s", yyjson_get_str(row) ? yyjson_get_str(row) : "");
 	yyjson_arr_foreach(plain ? NULL : errors, i, n, row)         /* Marathon's details */

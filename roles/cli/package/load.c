@@ -370,14 +370,18 @@ static void check_templates(struct bundle_load *l)
 
 /* ---- the command ---- */
 
-static int read_packages(struct bundle_load *l, struct err *e)
+static int read_packages(struct bundle_load *l, const char *file, struct err *e)
 {
 	AUTO_FREE char *path = scratch_path(&l->scratch, "repository.json");
 	yyjson_read_err why;
 	l->packages = yyjson_read_file(path, 0, NULL, &why);
+	if (!l->packages)
+		return err_set(e, E_MALFORMED, "the list of packages in '%s' is damaged: %s", file,
+			       why.msg);
 	if (!yyjson_is_arr(json_at(yyjson_doc_get_root(l->packages), "packages")))
-		return err_set(e, E_MALFORMED, "its list of packages is damaged: %s",
-			       l->packages ? "the list is missing" : why.msg);
+		return err_set(e, E_MALFORMED,
+			       "'%s' has no list of packages. Load the file that `dcos package "
+			       "build` or `bundle` writes", file);
 	l->name = json_str(yyjson_doc_get_root(l->packages), "name", "bundle");
 	return 0;
 }
@@ -403,7 +407,7 @@ int package_load(struct cli *c, const char *file, const char *registry, struct e
 	if (rc == 0)
 		rc = is_document(file) ? copy_document(&l.scratch, file, e) : unpack(&l.scratch, file, e);
 	if (rc == 0)
-		rc = read_packages(&l, e);
+		rc = read_packages(&l, file, e);
 	if (rc == 0 && access(images, F_OK) == 0)
 		rc = push_images(images, e);
 	if (rc == 0)
