@@ -47,6 +47,8 @@ test_case 'Mesos on a follower redirects, and answers what is about itself' '
 	[ "$(header location)" = "//$l:5050" ]
 	[ "$(status_of "http://$l:5050/redirect")" = 307 ]
 	[ "$(header location)" = "//$l:5050" ]
+	[ "$(status_of -L "http://$f:5050/redirect")" = 200 ]        # how Sensu finds the leader
+	[ "$(status_of "http://$l:5050/nothing/here")" = 404 ]
 	for path in /health /version /flags; do [ "$(status_of "http://$f:5050$path")" = 200 ]; done
 	curl -sS "http://$f:5050/metrics/snapshot" | jq -e ".\"master/elected\" == 0"
 	curl -sS "http://$l:5050/metrics/snapshot" | jq -e ".\"master/elected\" == 1"

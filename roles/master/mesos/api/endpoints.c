@@ -291,6 +291,7 @@ const struct route mesos_routes[] = {
 	BOTH(GET,  "/frameworks",        get_frameworks,       "mesos:read",      0,                      "Frameworks and their tasks. ?framework_id=")
 	BOTH(GET,  "/health",            get_health,           "public",          0,                      "200 while this master runs")
 	{    GET,  "/help",              get_help,             "public",          0,                      "This list" },
+	{    GET,  "/",                  get_help,             "public",          0,                      "As /help; clients that follow /redirect arrive here" },
 	{    GET | POST, "/logging/toggle", toggle_logging,    "mesos:log-level", 0,                      "Show the log level; ?level=0..3 ?duration=10mins changes it for that time" },
 	BOTH(POST, "/machine/down",      maintenance_post_down, "mesos:maintenance", LIMIT_MAINTENANCE_BYTES, "Begin the maintenance of machines: [{\"hostname\":…,\"ip\":…}]")
 	BOTH(POST, "/machine/up",        maintenance_post_up,  "mesos:maintenance", LIMIT_MAINTENANCE_BYTES, "End the maintenance of machines")
