@@ -57,11 +57,13 @@ bool machine_parse_stat(struct str text, struct cpu_times *out)
 		}
 		uint64_t user = number(&line), nice = number(&line), system = number(&line), idle = number(&line), wait = number(&line);
 		uint64_t irq = number(&line), soft = number(&line), steal = number(&line);
-		out->user = user + nice;
+		uint64_t guest = number(&line), guest_nice = number(&line);
+		out->guest = MIN(guest + guest_nice, user + nice);
+		out->user = user + nice - out->guest;
 		out->system = system + irq + soft;
 		out->idle = idle;
 		out->wait = wait;
-		out->total = out->user + out->system + idle + wait + steal;
+		out->total = user + nice + out->system + idle + wait + steal;
 		found = true;
 	}
 	return found && out->total > 0;
@@ -114,6 +116,8 @@ void machine_parse_network(struct str text, struct measures *out)
 	}
 }
 
+static uint64_t busy(const struct cpu_times *t) { return t->user + t->guest + t->system; }
+
 /* The kernel's idle and iowait times can decrease. */
 static uint64_t grown(uint64_t before, uint64_t now) { return now > before ? now - before : 0; }
 
@@ -121,8 +125,9 @@ void machine_cpu(const struct cpu_times *before, const struct cpu_times *now, st
 {
 	double all = (double)grown(before->total, now->total);
 	const struct { const char *name; uint64_t ticks; } rows[] = {
-		{ "cpu.total",  grown(before->user + before->system, now->user + now->system) },
+		{ "cpu.total",  grown(busy(before), busy(now)) },
 		{ "cpu.user",   grown(before->user, now->user) },
+		{ "cpu.guest",  grown(before->guest, now->guest) },
 		{ "cpu.system", grown(before->system, now->system) },
 		{ "cpu.idle",   grown(before->idle, now->idle) },
 		{ "cpu.wait",   grown(before->wait, now->wait) },

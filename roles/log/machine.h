@@ -22,8 +22,8 @@ struct measures {
 };
 void measures_add(struct measures *m, const char *name, double value, const char *unit, const char *tag, const char *tag_value);
 
-/* Total times of all CPUs since boot, in ticks. */
-struct cpu_times { uint64_t user, system, idle, wait, total; int cores; };
+/* Total times of all CPUs since boot, in ticks. `user` excludes `guest`, unlike in /proc/stat. */
+struct cpu_times { uint64_t user, guest, system, idle, wait, total; int cores; };
 
 bool machine_parse_stat(struct str text, struct cpu_times *out);                                /* /proc/stat */
 void machine_parse_memory(struct str text, struct measures *out);                               /* /proc/meminfo */

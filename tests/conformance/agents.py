@@ -86,6 +86,7 @@ def statistics(c):
     row = next(row for row in agent.get("/slave(1)/monitor/statistics.json") if row["executor_id"] == "a7")
     assert row["framework_id"] == f.id and row["source"] == "a7" and row["executor_name"].startswith("Command Executor (Task: a7) (Command: sh -c '")
     assert row["statistics"]["cpus_limit"] == 0.11 and row["statistics"]["mem_limit_bytes"] == 64 << 20 and row["statistics"]["timestamp"]
+    assert row["statistics"]["cpus_soft_limit"] == 0.11 and row["statistics"]["mem_soft_limit_bytes"] == 64 << 20
     assert row["statistics"]["threads"] >= row["statistics"]["processes"] >= 1
     disk = lambda: agent.get(f"/containers?container_id={container}")[0]["statistics"].get("disk_used_bytes")
     assert 0 < eventually(disk) < 1 << 20           # the first question begins to measure

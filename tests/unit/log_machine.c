@@ -12,6 +12,13 @@ TEST(log_machine, a_cpu_time_that_decreases_has_no_share)
 	TRUE(m.rows[m.count - 1].value == 0);
 }
 
+TEST(log_machine, guests_count_once)
+{
+	struct cpu_times t;
+	TRUE(machine_parse_stat(STR("cpu  50 10 10 30 0 0 0 0 20 5\n"), &t));
+	TRUE(t.user == 35 && t.guest == 25 && t.total == 100);
+}
+
 TEST(log_machine, images_are_no_disks)
 {
 	TRUE(machine_is_disk(STR("/dev/sda1"), STR("ext4")));

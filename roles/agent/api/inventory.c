@@ -239,15 +239,19 @@ static void set_limits(const struct container *c, mesos_v1_ResourceStatistics *o
 {
 	struct resources r = { 0 };
 	struct err e = { 0 };
-	int64_t cpus = 0, mem;
+	int64_t cpus = 0, mem = 0;
 	const struct executor *x = executor_of(c);
 	bool command = task_of_container(c) && !c->info->executor;
-	if (x)
+	if (x) {
 		executor_limits(x, &cpus, &mem);
-	else if (resources_from_v1(&r, c->info->resources, c->info->resources_count, &e) == 0)
+	} else if (resources_from_v1(&r, c->info->resources, c->info->resources_count, &e) == 0) {
 		cpus = r.cpus_milli + (command ? EXECUTOR_CPUS_MILLI : 0);
+		mem = r.mem_milli * MIB / 1000 + (command ? EXECUTOR_MEM_BYTES : 0);
+	}
 	resources_fini(&r);
 	SET(cpus_limit, (double)cpus / 1000.0);
+	SET(cpus_soft_limit, out->cpus_limit);
+	SET(mem_soft_limit_bytes, (uint64_t)mem);
 }
 
 /*

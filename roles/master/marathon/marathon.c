@@ -22,9 +22,12 @@ static void refresh_metrics(void *arg)
 {
 	struct marathon *ma = arg;
 	struct marathon_metrics *m = &ma->metrics;
-	m->apps = m->deployments = m->running = m->staged = m->killing = 0;
-	map_each(&ma->apps, entry)
-		m->apps += ((const struct app *)entry->value)->spec != NULL;
+	m->apps = m->pods = m->deployments = m->running = m->staged = m->killing = 0;
+	map_each(&ma->apps, entry) {
+		const struct spec *s = ((const struct app *)entry->value)->spec;
+		m->apps += s && !spec_is_pod(s);
+		m->pods += s && spec_is_pod(s);
+	}
 	list_each(&ma->deployments, it)
 		m->deployments++;
 	map_each(&ma->instances, entry) {

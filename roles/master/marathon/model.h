@@ -114,6 +114,7 @@ struct deployment {
 #define MARATHON_METRICS(X) \
 	/* type         name                                          field              unit           meaning */ \
 	X(METRIC_GAUGE,   "marathon.apps.active.gauge",                 apps,              "apps",        "apps that are defined") \
+	X(METRIC_GAUGE,   "marathon.pods.active.gauge",                 pods,              "pods",        "pods that are defined") \
 	X(METRIC_GAUGE,   "marathon.deployments.active.gauge",          deployments,       "deployments", "deployments in progress") \
 	X(METRIC_COUNTER, "marathon.deployments.counter",               deployments_begun, "deployments", "deployments begun") \
 	X(METRIC_GAUGE,   "marathon.instances.running.gauge",           running,           "instances",   "instances in TASK_RUNNING") \
