@@ -29,6 +29,7 @@ struct dns_listener {
 	struct dns *dns;                 /* borrowed */
 	int udp_fd, tcp_fd;
 	struct loop_fd *udp_watch, *tcp_watch;
+	struct loop_timer tcp_retry;     /* resumes accepting */
 	struct list udp_askers;          /* forwarded queries; at most LIMIT_DNS_FORWARDS plus one batch */
 	struct list tcp_askers;
 	size_t tcp_count;

@@ -15,6 +15,7 @@
 #include "roles/node/versions.h"
 
 #define BATCHES_PER_TURN 4
+#define ACCEPT_RETRY_US (100 * MSEC)
 #define CLIENT_FORWARDS_MAX (LIMIT_DNS_FORWARDS * 3 / 4)      /* one client leaves room for the others */
 #define TRUNCATED 0x02                                        /* TC, in the third byte of a message */
 
@@ -335,6 +336,11 @@ static bool may_copy(const struct dns *d, const struct sock_addr *from)
 	return false;
 }
 
+static void tcp_on_retry(struct loop_timer *t)
+{
+	loop_fd_set(container_of(t, struct dns_listener, tcp_retry)->tcp_watch, LOOP_READ);
+}
+
 static void tcp_ready(struct loop_fd *watch, int events)
 {
 	static const struct stream_events ev = { .data = tcp_data, .drained = tcp_drained, .eof = tcp_eof, .closed = tcp_closed };
@@ -343,6 +349,10 @@ static void tcp_ready(struct loop_fd *watch, int events)
 	(void)events;
 	struct sock_addr from = { .len = sizeof(from.storage) };
 	int fd = accept4(l->tcp_fd, &from.sa, &from.len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	if (fd < 0 && errno != EAGAIN && errno != ECONNABORTED) {    /* out of descriptors or memory */
+		loop_fd_set(watch, 0);
+		loop_timer_start(loop, &l->tcp_retry, ACCEPT_RETRY_US, tcp_on_retry);
+	}
 	if (fd < 0)
 		return;
 	if (l->tcp_count >= LIMIT_DNS_TCP_CONNECTIONS) {
@@ -410,6 +420,7 @@ static void listener_close(struct dns_listener *l)
 	list_each_safe(&l->tcp_askers, it)
 		tcp_free(list_entry(it, struct tcp_asker, link));
 	loop_fd_free(l->udp_watch);
+	loop_timer_stop(&l->tcp_retry);
 	loop_fd_free(l->tcp_watch);
 	(void)close(l->udp_fd);
 	(void)close(l->tcp_fd);

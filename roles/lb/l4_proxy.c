@@ -19,12 +19,14 @@
 #include "net/linux/netlink.h"
 #include "net/stream.h"
 #include "roles/lb/l4.h"
+#include "roles/lb/l4_proxy_pool.h"
 #include "roles/lb/l4_proxy_udp.h"
 
 #define DEVICE "lo"
 #define CONNECT_TIMEOUT_US (2 * SEC)
 #define TRIES_MIN 2             /* the table may change between attempts */
 #define TRIES_MAX 8
+#define ACCEPT_RETRY_US (100 * MSEC)
 #define KEEPALIVE_S 60          /* idle time before keepalive probes */
 
 /* One address of a VIP; owned by the map of fronts. */
@@ -33,10 +35,9 @@ struct front {
 	struct vip_front at;
 	int fd;                         /* TCP; -1: no backends, not listening */
 	struct loop_fd *watch;
+	struct loop_timer retry;        /* resumes accepting */
 	struct udp_relay *relay;        /* UDP; owned; NULL: no backends, not listening */
-	struct vip_backend *backends;   /* owned array */
-	size_t backend_count, next;
-	enum vip_choice choice;
+	struct proxy_pool pool;
 	bool has_address;               /* the address has been added to lo */
 	bool warned;                    /* its failure has been logged */
 };
@@ -50,7 +51,8 @@ struct pass {
 	struct l4 *l4;
 	struct stream *client, *backend; /* owned; NULL: that side is closed */
 	struct vip_front vip;           /* to find the front for a retry */
-	uint32_t client_hash;           /* of its address */
+	struct proxy_backend *to;       /* holds a reference */
+	size_t slot;                    /* of `to` in the front's pool */
 	int tries;
 	bool connected;                 /* the client is not read until then */
 };
@@ -58,6 +60,7 @@ struct pass {
 struct l4 {
 	struct loop *loop;
 	struct map fronts;              /* struct vip_front bytes -> struct front */
+	struct map backends;            /* struct l4_addr bytes -> struct proxy_backend */
 	struct list passes;
 	size_t pass_count, flow_count;
 };
@@ -77,8 +80,18 @@ static void stream_reset(struct stream *s)
 	stream_free(s);
 }
 
+static void pass_leave_backend(struct pass *p)
+{
+	if (p->connected)
+		p->to->counts.open--;
+	else
+		p->to->connecting--;
+	proxy_backend_unref(MOVE(p->to));
+}
+
 static void pass_free(struct pass *p)
 {
+	pass_leave_backend(p);
 	stream_reset(p->client);
 	stream_reset(p->backend);
 	list_remove(&p->link);
@@ -121,16 +134,28 @@ static void pass_on_opened(struct stream *s)
 {
 	struct pass *p = stream_arg(s);
 	p->connected = true;
+	p->to->connecting--;
+	p->to->counts.connections++;
+	p->to->counts.open++;
 	stream_pause(p->client, false);
 }
 
-static bool connect_backend(struct pass *p);
+static void connect_backend(struct pass *p, const struct proxy_pool *pool, size_t slot);
 
-/* Return the number of connection attempts: one per backend, within the limits. */
-static int tries_of(const struct pass *p)
+/* Handle a failed attempt. A connection gets one per backend, within the limits. */
+static void pass_try_another(struct pass *p)
 {
 	const struct front *f = front_find(p->l4, &p->vip);
-	return f ? (int)MIN(MAX(f->backend_count, (size_t)TRIES_MIN), (size_t)TRIES_MAX) : 0;
+	size_t count = f ? f->pool.count : 0;
+	p->to->counts.failures++;
+	if (count == 0 || ++p->tries >= (int)MIN(MAX(count, (size_t)TRIES_MIN), (size_t)TRIES_MAX)) {
+		pass_free(p);
+		return;
+	}
+	size_t slot = proxy_pool_after(&f->pool, p->slot, p->to);
+	stream_free(MOVE(p->backend));
+	pass_leave_backend(p);
+	connect_backend(p, &f->pool, slot);
 }
 
 /* Handle a fully closed side: forward its remaining bytes and shut down the other side. */
@@ -150,16 +175,12 @@ static void pass_side_over(struct pass *p, struct stream *s)
 static void pass_on_closed(struct stream *s, const struct err *e)
 {
 	struct pass *p = stream_arg(s);
-	if (p->connected && e->code == 0) {
+	if (p->connected && e->code == 0)
 		pass_side_over(p, s);
-		return;
-	}
-	if (s == p->backend && !p->connected && ++p->tries < tries_of(p)) {
-		stream_free(MOVE(p->backend));
-		if (connect_backend(p))
-			return;
-	}
-	pass_free(p);
+	else if (s == p->backend && !p->connected)
+		pass_try_another(p);
+	else
+		pass_free(p);
 }
 
 static const struct stream_events pass_events = {
@@ -174,27 +195,20 @@ static void keep_alive(const struct stream *s)
 	(void)setsockopt(stream_fd(s), IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
 }
 
-/* Connect to the VIP's next backend. Returns false if it has none. */
-static bool connect_backend(struct pass *p)
+static void connect_backend(struct pass *p, const struct proxy_pool *pool, size_t slot)
 {
-	struct front *f = front_find(p->l4, &p->vip);
+	struct proxy_backend *b = pool->slots[slot];
 	struct sock_addr to = { .len = sizeof(to.in) };
-	if (!f || f->backend_count == 0)
-		return false;
-	size_t draw = f->choice == VIP_CLIENT ? p->client_hash + (size_t)p->tries : f->next++;
-	const struct vip_backend *b = &f->backends[draw % f->backend_count];
-	to.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons(b->port), .sin_addr.s_addr = htonl(b->ip4) };
+	to.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = b->addr.port, .sin_addr.s_addr = b->addr.ip };
+	b->refs++;
+	b->connecting++;
+	p->to = b;
+	p->slot = slot;
 	p->backend = stream_connect(p->l4->loop, &to, NULL, NULL, CONNECT_TIMEOUT_US, &pass_events, p);
 	keep_alive(p->backend);
-	return true;
 }
 
-static uint32_t client_hash(const struct sock_addr *a)
-{
-	if (a->sa.sa_family == AF_INET6)
-		return (uint32_t)map_hash(&a->in6.sin6_addr, sizeof(a->in6.sin6_addr));
-	return sock_addr_ip4(a) * 0x9e3779b1u >> 8;
-}
+static void front_on_retry(struct loop_timer *t) { loop_fd_set(container_of(t, struct front, retry)->watch, LOOP_READ); }
 
 static void front_on_accept(struct loop_fd *watch, int events)
 {
@@ -203,6 +217,10 @@ static void front_on_accept(struct loop_fd *watch, int events)
 	(void)events;
 	struct sock_addr from = { .len = sizeof(from.storage) };
 	int fd = accept4(f->fd, &from.sa, &from.len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	if (fd < 0 && errno != EAGAIN && errno != ECONNABORTED) {    /* out of descriptors or memory */
+		loop_fd_set(watch, 0);
+		loop_timer_start(l4->loop, &f->retry, ACCEPT_RETRY_US, front_on_retry);
+	}
 	if (fd < 0)
 		return;
 	if (l4->pass_count >= LIMIT_VIP_CONNECTIONS) {
@@ -210,14 +228,13 @@ static void front_on_accept(struct loop_fd *watch, int events)
 		return;
 	}
 	struct pass *p = xcalloc(1, sizeof(*p));
-	*p = (struct pass){ .l4 = l4, .vip = f->at, .client_hash = client_hash(&from) };
+	*p = (struct pass){ .l4 = l4, .vip = f->at };
 	list_push(&l4->passes, &p->link);
 	l4->pass_count++;
 	p->client = stream_accepted(l4->loop, fd, NULL, &pass_events, p);
 	stream_pause(p->client, true);
 	keep_alive(p->client);
-	if (!connect_backend(p))
-		pass_free(p);
+	connect_backend(p, &f->pool, proxy_pool_pick(&f->pool, &from, loop_rnd(l4->loop)));
 }
 
 /* ---- the table ---- */
@@ -225,6 +242,7 @@ static void front_on_accept(struct loop_fd *watch, int events)
 static void front_unlisten(struct front *f)
 {
 	udp_relay_free(MOVE(f->relay));
+	loop_timer_stop(&f->retry);
 	loop_fd_free(MOVE(f->watch));
 	if (f->fd >= 0)
 		(void)close(MOVE_FD(f->fd));
@@ -277,17 +295,18 @@ static int add_address(const struct vip_front *at, struct err *e)
 
 static int front_set(struct front *f, const struct vip *v, struct err *e)
 {
-	free(f->backends);
-	f->backends = vip_slots(v, &f->backend_count);
-	f->choice = v->choice;
-	if (f->backend_count == 0)
+	size_t count;
+	AUTO_FREE struct vip_backend *slots = vip_slots(v, &count);
+	proxy_pool_set(&f->pool, &f->l4->backends, slots, count);
+	f->pool.choice = v->choice;
+	if (count == 0)
 		front_unlisten(f);
 	int rc = f->has_address ? 0 : add_address(&f->at, e);
 	f->has_address = rc == 0;
-	if (rc == 0 && f->backend_count > 0 && f->fd < 0 && !f->relay)
+	if (rc == 0 && count > 0 && f->fd < 0 && !f->relay)
 		rc = front_listen(f, e);
 	if (f->relay)
-		udp_relay_set(f->relay, f->backends, f->backend_count);
+		udp_relay_set(f->relay, slots, count, v->choice);
 	return rc;
 }
 
@@ -322,7 +341,7 @@ static void front_remove(struct l4 *l4, struct vip_front at)
 	if (!f)
 		return;
 	front_unlisten(f);
-	free(f->backends);
+	proxy_pool_fini(&f->pool);
 	free(f);
 	drop_address(l4, &at);
 }
@@ -401,6 +420,7 @@ static void proxy_close(struct l4 *l4)
 		front_remove(l4, f->at);
 	}
 	map_fini(&l4->fronts);
+	map_fini(&l4->backends);
 	free(l4);
 }
 
@@ -411,6 +431,11 @@ static size_t proxy_failing(const struct l4 *l4)
 	return 0;
 }
 
-static bool proxy_counts(const struct l4 *l4 UNUSED, const struct vip_backend *b UNUSED, struct l4_counts *out UNUSED) { return false; }
+static bool proxy_counts(const struct l4 *l4, const struct vip_backend *b, struct l4_counts *out)
+{
+	const struct proxy_backend *known = proxy_backend_find(&l4->backends, b);
+	*out = known ? known->counts : (struct l4_counts){ 0 };
+	return true;
+}
 
 const struct l4_type l4_proxy = { "proxy", proxy_open, proxy_set, proxy_remove, proxy_settle, proxy_failing, proxy_counts, proxy_close };

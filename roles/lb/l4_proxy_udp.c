@@ -8,6 +8,7 @@
 #include "net/base/map.h"
 #include "net/limits.h"
 #include "net/sock.h"
+#include "roles/lb/l4_proxy_pool.h"
 
 #define FLOW_IDLE_US (60 * SEC)
 #define LOOK_US (15 * SEC)          /* interval of the sweep for idle flows */
@@ -31,6 +32,7 @@ struct udp_relay {
 	struct loop_fd *watch;
 	struct vip_backend *backends;    /* owned array */
 	size_t backend_count, next;
+	enum vip_choice choice;
 	struct map by_client;            /* socket address bytes -> struct udp_flow */
 	struct list flows;
 	size_t *flow_count;
@@ -102,7 +104,8 @@ static struct udp_flow *flow_new(struct udp_relay *r, const struct sock_addr *cl
 		flow_free(list_entry(r->flows.next, struct udp_flow, link));
 	if (*r->flow_count >= LIMIT_VIP_FLOWS)
 		return NULL;
-	struct vip_backend backend = r->backends[r->next++ % r->backend_count];
+	size_t draw = r->choice == VIP_CLIENT ? proxy_client_hash(client) : r->next++;
+	struct vip_backend backend = r->backends[draw % r->backend_count];
 	int fd = connect_to(&backend);
 	if (fd < 0)
 		return NULL;
@@ -158,13 +161,14 @@ static bool has_backend(const struct udp_relay *r, const struct vip_backend *b)
 	return false;
 }
 
-void udp_relay_set(struct udp_relay *r, const struct vip_backend *backends, size_t count)
+void udp_relay_set(struct udp_relay *r, const struct vip_backend *backends, size_t count, enum vip_choice choice)
 {
 	assert(count > 0);
 	free(r->backends);
 	r->backends = xcalloc(count, sizeof(*backends));
 	memcpy(r->backends, backends, count * sizeof(*backends));
 	r->backend_count = count;
+	r->choice = choice;
 	list_each_safe(&r->flows, it) {
 		struct udp_flow *f = list_entry(it, struct udp_flow, link);
 		if (!has_backend(r, &f->backend))

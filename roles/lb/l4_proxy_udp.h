@@ -20,5 +20,5 @@ struct udp_relay *udp_relay_new(struct loop *l, int fd, size_t *flow_count);
  * Copy the new backends (at least one). Clients of removed backends get another with their next
  * datagram.
  */
-void udp_relay_set(struct udp_relay *r, const struct vip_backend *backends, size_t count);
+void udp_relay_set(struct udp_relay *r, const struct vip_backend *backends, size_t count, enum vip_choice choice);
 void udp_relay_free(struct udp_relay *r);        /* NULL ok */

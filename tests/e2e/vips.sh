@@ -115,7 +115,7 @@ test_case 'with VIP_LOCALITY node, clients use the backend on their own node' '
 
 test_case 'lb counts the connections to each backend' '
 	expect 200 GET http://192.168.65.1:62080/v1/backends
-	plane_is proxy || json "any(.vip == \"sise.marathon\" and .connections > 0 and .failures == 0)"
+	json "any(.vip == \"sise.marathon\" and .connections > 0 and .failures == 0)"
 '
 
 test_case 'names and virtual IPs work while no master answers, also after dns and lb restart' '
@@ -171,6 +171,8 @@ test_case 'by the proxy: UDP' udp
 test_case 'by the proxy: a hundred requests' '
 	for i in $(seq 100); do echo "url = \"$URL\""; done >"$WORK/many"
 	[ "$(curl -sS -m 20 -K "$WORK/many" | grep -o "all is well" | wc -l)" = 100 ]
+	expect 200 GET http://192.168.65.1:62080/v1/backends
+	json "any(.vip == \"sise.marathon\" and .connections > 0)"
 '
 
 test_case 'by the proxy: lb killed, the next one serves' '

@@ -21,6 +21,7 @@ struct world {
 	struct l4 *l4;
 	struct in6_addr literal;     /* the VIP's address instead of VIP, unless all zeros */
 	bool six;
+	enum vip_choice choice;
 };
 
 static bool world_open(struct world *w)
@@ -48,7 +49,7 @@ static void world_close(struct world *w)
 static void apply_proto(struct world *w, bool udp, const uint16_t *ports)
 {
 	struct vip_backend backends[8];
-	struct vip vip = { .ip4 = VIP, .ip6 = w->literal, .six = w->six, .port = 80, .udp = udp, .backends = backends };
+	struct vip vip = { .ip4 = VIP, .ip6 = w->literal, .six = w->six, .port = 80, .udp = udp, .choice = w->choice, .backends = backends };
 	const struct vip_front front = vip_front(&vip);
 	struct err e = { 0 };
 	for (; ports && ports[vip.backend_count]; vip.backend_count++)
@@ -227,6 +228,60 @@ TEST(lb_proxy, connections_outlive_the_vip_they_came_by)
 	world_close(&w);
 }
 
+static struct l4_counts counts_of(struct world *w, uint16_t port)
+{
+	struct l4_counts c;
+	TRUE(l4_proxy.counts(w->l4, &(struct vip_backend){ .ip4 = INADDR_LOOPBACK, .port = port }, &c));
+	return c;
+}
+
+TEST(lb_proxy, connections_and_failures_are_counted_across_changes_of_the_table)
+{
+	struct world w = { 0 };
+	if (!world_open(&w))
+		return;
+	uint16_t dead, alive;
+	int no, clients[4];
+	AUTO_FD int listener = server(&alive);
+	(void)close(server(&dead));
+	apply(&w, (uint16_t[]){ dead, alive, 0 });
+	for (int i = 0; i < 4; i++)
+		clients[i] = dial(&no);              /* at once: no retry may come back to the dead one */
+	UNTIL(w.loop, counts_of(&w, alive).open == 4);
+	EQ_INT(counts_of(&w, dead).failures, 2);
+	EQ_INT(counts_of(&w, dead).connections, 0);
+	apply(&w, (uint16_t[]){ 0 });
+	apply(&w, (uint16_t[]){ alive, 0 });
+	EQ_INT(counts_of(&w, dead).failures, 0);
+	for (int i = 0; i < 4; i++) {
+		(void)close(clients[i]);
+		(void)close(serve(&w, listener));
+	}
+	UNTIL(w.loop, counts_of(&w, alive).open == 0);
+	EQ_INT(counts_of(&w, alive).connections, 4);
+	world_close(&w);
+}
+
+TEST(lb_proxy, leastconn_prefers_the_backend_with_fewer_connections)
+{
+	struct world w = { .choice = VIP_LEAST };
+	if (!world_open(&w))
+		return;
+	uint16_t busy, calm;
+	int no, clients[120];
+	AUTO_FD int first = server(&busy);
+	AUTO_FD int second = server(&calm);
+	for (int i = 0; i < 120; i++) {
+		apply(&w, (uint16_t[]){ busy, i < 60 ? 0 : calm, 0 });
+		clients[i] = dial(&no);
+		UNTIL(w.loop, counts_of(&w, busy).open + counts_of(&w, calm).open == i + 1);
+	}
+	TRUE(counts_of(&w, calm).open > 31);         /* in turn it would get 30; fails once in 10^7 runs */
+	for (int i = 0; i < 120; i++)
+		(void)close(clients[i]);
+	world_close(&w);
+}
+
 /* ---- UDP ---- */
 
 /* A connected datagram socket: a refusal shows as an error. */
@@ -278,6 +333,32 @@ TEST(lb_proxy, datagrams_go_to_one_backend_and_answers_find_back)
 	world_close(&w);
 }
 
+TEST(lb_proxy, with_balance_source_all_datagrams_of_an_address_go_to_one_backend)
+{
+	struct world w = { .choice = VIP_CLIENT };
+	if (!world_open(&w))
+		return;
+	uint16_t ports[3] = { 0 };
+	int backends[2], clients[4], got[2] = { 0 };
+	char byte;
+	for (int i = 0; i < 2; i++)
+		backends[i] = server_of(SOCK_DGRAM, &ports[i]);
+	apply_proto(&w, true, ports);
+	for (int i = 0; i < 4; i++) {
+		int at = 0;
+		clients[i] = udp_client();
+		EQ_INT(send(clients[i], "x", 1, 0), 1);
+		UNTIL(w.loop, recv(backends[at = 0], &byte, 1, 0) == 1 || recv(backends[at = 1], &byte, 1, 0) == 1);
+		got[at]++;
+	}
+	TRUE(got[0] == 4 || got[1] == 4);
+	for (int i = 0; i < 4; i++)
+		(void)close(clients[i]);
+	for (int i = 0; i < 2; i++)
+		(void)close(backends[i]);
+	world_close(&w);
+}
+
 TEST(lb_proxy, datagrams_to_a_vip_without_backends_are_refused)
 {
 	struct world w = { 0 };
@@ -305,7 +386,7 @@ TEST(lb_proxy, of_too_many_datagram_clients_the_longest_silent_one_is_forgotten)
 	EQ_INT(sock_listen(&vip, SOCK_DGRAM, &fd, NULL), 0);
 	EQ_INT(sock_local_addr(fd, &vip, NULL), 0);
 	struct udp_relay *r = udp_relay_new(w.loop, fd, &flows);
-	udp_relay_set(r, &b, 1);
+	udp_relay_set(r, &b, 1, VIP_RANDOM);
 	for (int i = 0; i < 2; i++) {
 		char text[16];
 		clients[i] = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
