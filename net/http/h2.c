@@ -61,7 +61,7 @@ struct h2 {
 	void *arg;
 	struct list exchanges, idle;
 	size_t count, idle_count;
-	int64_t idle_us;
+	int64_t idle_us, idle_since_us;
 	struct loop_timer timer;
 	struct loop_end end;             /* after h2_leave: frees h with the loop at the latest */
 	struct loop_defer defer;
@@ -510,6 +510,7 @@ static void go_on(struct h2 *h)
 		stream_close_after_flush(MOVE(h->net));
 		h2_gone(h);
 	} else if (h->count == 0 && h->idle_us > 0 && !loop_timer_active(&h->timer)) {
+		h->idle_since_us = loop_now_us(h->loop);
 		loop_timer_start_lazy(h->loop, &h->timer, h->idle_us, on_timer);
 	}
 }
@@ -685,6 +686,7 @@ struct h2 *h2_server(struct stream *client, int64_t idle_us, const struct h2_eve
 	struct h2 *h = h2_new(stream_loop(client), true, ev, arg);
 	h->net = client;
 	h->idle_us = idle_us;
+	h->idle_since_us = loop_now_us(h->loop);
 	session_begin(h);
 	loop_timer_start_lazy(h->loop, &h->timer, idle_us, on_timer);
 	stream_set(client, &net_events, h);
@@ -738,6 +740,19 @@ void h2_leave(struct h2 *h)
 	}
 	loop_end_add(h->loop, &h->end, on_loop_end);
 	h2_end_soon(h);
+}
+
+bool h2_free_if_idle(struct h2 *h, int64_t since_us)
+{
+	const uint8_t *bytes;
+	if (h->count > 0 || h->idle_since_us > since_us || stream_backlog(h->net) > 0)
+		return false;
+	(void)nghttp2_session_terminate_session(h->session, NGHTTP2_NO_ERROR);
+	for (nghttp2_ssize n; (n = nghttp2_session_mem_send2(h->session, &bytes)) > 0; )
+		stream_write(h->net, bytes, (size_t)n);
+	stream_close_after_flush(MOVE(h->net));
+	h2_free(h);
+	return true;
 }
 
 void h2_free(struct h2 *h)

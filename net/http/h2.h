@@ -47,4 +47,6 @@ bool h2_has_room(const struct h2 *h);
 void h2_end_soon(struct h2 *h);
 /* Like h2_end_soon, but the owner gives up h and gets no more callbacks. */
 void h2_leave(struct h2 *h);
+/* Free h after a GOAWAY if it has had no request since `since_us`. Returns false if it stays. */
+bool h2_free_if_idle(struct h2 *h, int64_t since_us);
 void h2_free(struct h2 *h);                              /* at once; NULL ok */

@@ -465,7 +465,15 @@ static struct edge_service *make_service(struct edge_table *t, const struct edge
 
 /* ---- conflicts ---- */
 
+/* A service with the label CANARY. It claims its virtual hosts after all others, whatever its age. */
+struct canary {
+	const struct edge_app *app;
+	struct edge_service *service;
+	struct canary *next;
+};
+
 struct claims {
+	struct canary *canaries, **canaries_end;     /* oldest first */
 	struct map ports;      /* "10000" -> struct edge_app */
 	struct map hosts;      /* "host path" -> struct edge_app */
 	struct map routes;     /* "host path" -> struct edge_route */
@@ -510,8 +518,12 @@ static void claim_route(struct edge_table *t, struct claims *c, const struct edg
 	const char *what = arena_printf(&t->arena, "%s %s", host, path ? path : "");
 	const struct edge_app *owner = claim(&c->hosts, what, app);
 	struct edge_route *theirs = owner && owner != app ? map_find_c(&c->routes, what) : NULL;
-	if (theirs && s->rules.canary > 0 && !theirs->canary) {
-		theirs->canary = s;
+	if (theirs && s->rules.canary > 0) {
+		if (theirs->canary)
+			warn(t, app, "virtual host %s%s has the canary %s already; remove one of the two", host,
+			     path ? path : "", theirs->canary->app);
+		else
+			theirs->canary = s;
 		return;
 	}
 	if (owner) {
@@ -535,6 +547,14 @@ static void claim_routes(struct edge_table *t, struct claims *c, const struct ed
 		for (size_t p = 0; p < s->path_count; p++)
 			claim_route(t, c, app, s, s->hosts[h], s->paths[p]);
 	}
+}
+
+static void claim_routes_later(struct edge_table *t, struct claims *c, const struct edge_app *app, struct edge_service *s)
+{
+	struct canary *k = arena_new(&t->arena, struct canary);
+	*k = (struct canary){ .app = app, .service = s };
+	*c->canaries_end = k;
+	c->canaries_end = &k->next;
 }
 
 /* ---- order ---- */
@@ -592,7 +612,10 @@ static void make_services(struct edge_table *t, struct claims *c, const struct e
 		if (!s)
 			continue;
 		claim_port(t, c, app, s);
-		claim_routes(t, c, app, s);
+		if (s->rules.canary > 0)
+			claim_routes_later(t, c, app, s);
+		else
+			claim_routes(t, c, app, s);
 		s->next = t->services;
 		t->services = s;
 		t->service_count++;
@@ -702,7 +725,7 @@ static void join_groups(struct edge_table *t, struct edge_app **apps)
 
 void edge_table_finish(struct edge_table *t)
 {
-	struct claims c = { 0 };
+	struct claims c = { .canaries_end = &c.canaries };
 	struct edge_app *apps = NULL;
 	map_each(&t->apps, entry) {
 		struct edge_app *app = entry->value;
@@ -713,6 +736,8 @@ void edge_table_finish(struct edge_table *t)
 	join_groups(t, &apps);
 	for (const struct edge_app *app = apps; app; app = app->next)
 		make_services(t, &c, app);
+	for (const struct canary *k = c.canaries; k; k = k->next)
+		claim_routes(t, &c, k->app, k->service);
 	map_fini(&c.ports);
 	map_fini(&c.hosts);
 	map_fini(&c.routes);

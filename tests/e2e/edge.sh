@@ -67,6 +67,8 @@ test_case 'bodies of every kind, both ways' '
 	[ "$(get -o /dev/null -w "%{http_code}" http://127.0.0.1:10002/garbage)" = 502 ]
 	[ "$(get -o /dev/null -w "%{http_code}" http://127.0.0.1:10002/silent)" = 504 ]
 	[ "$(get -o /dev/null -w "%{http_code}" http://127.0.0.1:10002/drop)" = 502 ]
+	feed "{\"rows\": [$(row refuses refuses 31998 10060 "$(label MODE http)")]}"
+	[ "$(get -o /dev/null -w "%{http_code}" http://127.0.0.1:10060/)" = 503 ]
 	for i in 1 2 3 4 5 6; do [ "$(get http://127.0.0.1:10001/drop-odd)" = 31002 ]; done
 '
 

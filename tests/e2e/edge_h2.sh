@@ -69,11 +69,20 @@ test_case 'gRPC with servers that speak HTTP/2: every kind of call, errors, larg
 	get "http://127.0.0.1:9090/haproxy?stats;csv" | grep "^g_10009,127_0_0_1_31009,.*,UP,"
 '
 
-test_case 'a server of HTTP/2 that is gone: 502, and again when it is back' '
+test_case 'a server of HTTP/2 that is gone: 503, and again when it is back' '
 	feed "{\"rows\": [$(row x x 31010 10010 "$(label BACKEND_PROTO h2)")]}"
-	[ "$(h2 -o /dev/null -w "%{http_code}" http://127.0.0.1:10010/)" = 502 ]
+	[ "$(h2 -o /dev/null -w "%{http_code}" http://127.0.0.1:10010/)" = 503 ]
 	/usr/bin/python3 tests/data/grpc-peer.py server 31010 &
 	eventually 20 timeout 60 /usr/bin/python3 tests/data/grpc-peer.py client 127.0.0.1:10010
+'
+
+test_case 'at the limit idle connections make room, after a GOAWAY; without descriptors clients wait' '
+	dcos-node lb --edge --lb-url $LB --group few --workers 1 --stats-port 9098 --dont-bind-http-https --max-connections 4 2>"$WORK/few.log" &
+	few=$!
+	trap "kill $few; wait $few" EXIT
+	feed "{\"rows\": [$(row f f 31001 10011 "$(label GROUP few)$(label MODE http)")]}"
+	eventually 20 up 10011
+	timeout 30 python3 tests/data/edge-full.py 10011 $few
 '
 
 test_case 'SIGTERM: requests under way end, and so does the edge' '

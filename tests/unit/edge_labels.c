@@ -383,6 +383,21 @@ static void colour_task(const char *id, const char *app, uint16_t port, const ch
 	edge_table_task(&table, str_of(id), &task);
 }
 
+TEST(edge_labels, a_canary_gets_only_its_share_whatever_its_age)
+{
+	begin("*");
+	APP("/bird", 1, 10001, L("0_VHOST", "shop,own"), L("0_CANARY", "5"));
+	APP("/late-bird", 2, 10002, L("0_VHOST", "shop"), L("0_CANARY", "5"));
+	APP("/shop", 3, 10003, L("0_VHOST", "shop"));
+	edge_table_finish(&table);
+	EQ_STR(routed("shop", "/"), "shop_10003");
+	TRUE(edge_table_route(&table, STR("shop"), STR("/"))->canary == service("bird_10001"));
+	EQ_STR(routed("own", "/"), "bird_10001");
+	EQ_STR(warned("/shop"), "");
+	EQ_STR(warned("/late-bird"), "virtual host shop has the canary /bird already; remove one of the two");
+	edge_table_fini(&table);
+}
+
 TEST(edge_labels, blue_hands_over_to_green_as_with_zdd)
 {
 	char draining[64] = "";

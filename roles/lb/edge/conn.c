@@ -21,7 +21,6 @@
 #include "roles/lb/edge/conn_int.h"
 
 #define KEPT_BYTES 1024             /* buffer kept between requests; fits a typical one */
-#define ROOM_CONNECTIONS 500        /* idle connections closed per batch at the limit */
 
 static void conn_step(struct edge_conn *c);
 static void conn_on_timer(struct loop_timer *t);
@@ -144,6 +143,7 @@ void edge_conn_answered(struct edge_conn *c)
 	if (goes_on) {
 		http_parser_next(&c->parser, false, false);
 		c->state = CONN_HEAD;
+		c->idle_since_us = loop_now_us(c->edge->loop);
 		list_remove(&c->link);
 		list_push(&c->edge->conns, &c->link);
 		conn_timer(c, c->edge->times.idle_us);
@@ -295,7 +295,7 @@ static void conn_send(struct edge_conn *c)
 
 void edge_conn_give_up(struct edge_conn *c, bool late)
 {
-	bool asked = c->attempts > 0;
+	bool asked = c->state >= CONN_ANSWER;            /* the last attempt had a connection */
 	edge_conn_release(c, false);
 	if (late)
 		conn_reply(c, 504, "", "The server did not answer in time");
@@ -833,7 +833,7 @@ void edge_conn_cut_all(struct edge *e)
 static struct edge_conn *conn_new(struct edge_front *f)
 {
 	struct edge_conn *c = xcalloc(1, sizeof(*c));
-	*c = (struct edge_conn){ .edge = f->edge, .front = f };
+	*c = (struct edge_conn){ .edge = f->edge, .front = f, .idle_since_us = loop_now_us(f->edge->loop) };
 	f->refs++;
 	f->edge->counts->connections++;
 	arena_init(&c->arena, 2 * (2 * LIMIT_HTTP_HEAD_BYTES + LIMIT_HTTP_HEADERS * sizeof(struct http_header) + 4096));
@@ -867,14 +867,26 @@ static void conn_new_h2(struct edge_front *f, struct stream *client, const struc
 	conn_timer(c, f->edge->times.idle_us);
 }
 
+static bool conn_idle(const struct edge_conn *c) { return c->state == CONN_HEAD && stream_backlog(c->client) == 0; }
+
+int64_t edge_conn_idle_since_us(const struct edge *e)
+{
+	list_each(&e->conns, it) {
+		const struct edge_conn *c = list_entry(it, struct edge_conn, link);
+		if (conn_idle(c) && !c->h2)
+			return c->idle_since_us;
+	}
+	return INT64_MAX;
+}
+
 bool edge_conn_make_room(struct edge *e)
 {
 	size_t count = e->counts->connections;
 	list_each_safe(&e->conns, it) {
 		struct edge_conn *c = list_entry(it, struct edge_conn, link);
-		if (count - e->counts->connections == ROOM_CONNECTIONS)
+		if (count - e->counts->connections == EDGE_ROOM_CONNECTIONS)
 			break;
-		if (c->state != CONN_HEAD || stream_backlog(c->client) > 0)
+		if (!conn_idle(c))
 			continue;
 		conn_enter(c);
 		edge_conn_gone(c);

@@ -33,6 +33,7 @@ struct edge_conn {
 	char peer[INET6_ADDRSTRLEN];
 	struct edge_client from;         /* `peer` in binary form */
 	struct loop_timer timer;
+	int64_t idle_since_us;           /* when it began, or its last request ended */
 	uint64_t given_bytes, asked_bytes, taken_bytes;   /* to the client, to servers, from both */
 	uint64_t progress_seen;
 	size_t discarded_bytes;          /* while lingering */

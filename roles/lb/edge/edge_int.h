@@ -136,7 +136,8 @@ struct edge {
 	struct http_server *stats;
 	struct edge_sub *sub;
 	void (*drained)(struct edge *e);        /* called when a draining server is idle; may be NULL */
-	struct loop_timer retry;        /* retries failed listens, and accepts after EMFILE */
+	struct loop_timer retry;        /* retries failed listens */
+	struct loop_timer accept_retry; /* runs while accept_paused */
 	bool accept_paused, stopping;
 	bool has_table;                 /* a table has arrived from lb */
 	struct buf scratch;             /* a head being written */
@@ -163,7 +164,7 @@ void edge_svc_unref(struct edge_svc *s);
 void edge_server_ref(struct edge_server *s);
 void edge_server_unref(struct edge_server *s);
 void edge_front_unref(struct edge_front *f);
-/* Stop accepting connections, until edge_accept_again. */
+/* Stop accepting connections for a moment, or until edge_accept_again. */
 void edge_accept_off(struct edge *e);
 /* Resume accepting connections if there is room. Call it after a connection has ended. */
 void edge_accept_again(struct edge *e);
@@ -242,12 +243,15 @@ void edge_back_free(struct edge_back *b);      /* NULL ok */
 void edge_back_drop_idle(struct edge_server *s);
 
 /* ---- conn.c ---- */
+#define EDGE_ROOM_CONNECTIONS 500       /* idle connections closed per batch at the limit */
 void edge_conn_new(struct edge_front *f, int fd, const struct edge_client *peer);
 /* Close each of the front's connections as soon as it has no running request. */
 void edge_conn_end_soon(struct edge_front *f);
 void edge_conn_cut_all(struct edge *e);
 /* Close a batch of idle connections, longest idle first. Returns false if all are busy. */
 bool edge_conn_make_room(struct edge *e);
+/* Return since when the longest idle HTTP/1 connection has been idle; INT64_MAX: none is. */
+int64_t edge_conn_idle_since_us(const struct edge *e);
 
 /* ---- front_h2.c ---- */
 /* Receives a request as an open HTTP/1.1 stream without events, and takes ownership of it. */
@@ -257,6 +261,8 @@ void edge_h2_new(struct edge_front *f, struct stream *client, const struct edge_
 /* Refuse new requests on the front's HTTP/2 connections, or close all of them at once. */
 void edge_h2_end_soon(struct edge_front *f);
 void edge_h2_cut_all(struct edge *e);
+/* Close a batch of the connections that have been idle since `since_us`. Returns false if none has. */
+bool edge_h2_make_room(struct edge *e, int64_t since_us);
 
 /* ---- relay.c ---- */
 /* Relay a connection to a front in mode tcp. Takes ownership of `fd`. */

@@ -48,14 +48,27 @@ static void front_take(struct edge_front *f, int fd, const struct edge_client *p
 		edge_conn_new(f, fd, peer);
 }
 
+/* Close idle connections of the protocol that has the longest idle one. Returns false if all are busy. */
+static bool make_room(struct edge *e)
+{
+	return edge_h2_make_room(e, edge_conn_idle_since_us(e)) || edge_conn_make_room(e);
+}
+
+/*
+ * Room is made only for the first client of a turn. No other is known to wait, and the connections
+ * just accepted look idle until they have been read.
+ */
 static void front_on_accept(struct loop_fd *w, int events UNUSED)
 {
 	struct edge_front *f = loop_fd_arg(w);
 	struct edge *e = f->edge;
 	for (int i = 0; i < ACCEPTS_PER_TURN; i++) {
 		struct sock_addr peer = { .len = sizeof(peer.storage) };
-		if (e->counts->connections >= e->max_connections && !edge_conn_make_room(e)) {
-			edge_accept_off(e);           /* until a connection ends */
+		bool full = e->counts->connections >= e->max_connections;
+		if (full && i > 0)
+			return;
+		if (full && !make_room(e)) {
+			edge_accept_off(e);
 			return;
 		}
 		int fd = accept4(f->fd, &peer.sa, &peer.len, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -65,6 +78,8 @@ static void front_on_accept(struct loop_fd *w, int events UNUSED)
 				edge_certs_follow(e);
 			f->accept_proxy ? edge_proxy_accept(f, fd, front_take) : front_take(f, fd, &client);
 		} else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+			if (i == 0)
+				(void)make_room(e);
 			edge_accept_off(e);
 			return;
 		} else if (errno == EAGAIN) {

@@ -64,3 +64,17 @@ void edge_h2_cut_all(struct edge *e)
 		front_free(f);
 	}
 }
+
+bool edge_h2_make_room(struct edge *e, int64_t since_us)
+{
+	size_t closed = 0;
+	list_each_safe(&e->h2_fronts, it) {
+		struct edge_h2_front *f = list_entry(it, struct edge_h2_front, link);
+		if (!h2_free_if_idle(f->h2, since_us))
+			continue;
+		front_free(f);
+		if (++closed == EDGE_ROOM_CONNECTIONS)
+			break;
+	}
+	return closed > 0;
+}

@@ -2,6 +2,8 @@
 /* Reference counts of services, servers and fronts, and the limit on accepted connections. */
 #include "roles/lb/edge/edge_int.h"
 
+#define ACCEPT_RETRY_US (100 * MSEC)
+
 void edge_svc_ref(struct edge_svc *s) { s->refs++; }
 
 void edge_svc_unref(struct edge_svc *s)
@@ -45,20 +47,29 @@ void edge_front_unref(struct edge_front *f)
 
 /* ---- connection limit ---- */
 
+static void set_paused(struct edge *e, bool paused)
+{
+	e->accept_paused = paused;
+	list_each(&e->fronts, it) {
+		const struct edge_front *f = list_entry(it, struct edge_front, link);
+		if (f->watch)
+			loop_fd_set(f->watch, paused ? 0 : LOOP_READ);
+	}
+}
+
+/* Connections may become idle, and descriptors free, without any connection ending. */
+static void on_accept_retry(struct loop_timer *t) { set_paused(container_of(t, struct edge, accept_retry), false); }
+
 void edge_accept_off(struct edge *e)
 {
-	e->accept_paused = true;
-	list_each(&e->fronts, it)
-		if (list_entry(it, struct edge_front, link)->watch)
-			loop_fd_set(list_entry(it, struct edge_front, link)->watch, 0);
+	set_paused(e, true);
+	loop_timer_start(e->loop, &e->accept_retry, ACCEPT_RETRY_US, on_accept_retry);
 }
 
 void edge_accept_again(struct edge *e)
 {
 	if (!e->accept_paused || e->counts->connections >= e->max_connections)
 		return;
-	e->accept_paused = false;
-	list_each(&e->fronts, it)
-		if (list_entry(it, struct edge_front, link)->watch)
-			loop_fd_set(list_entry(it, struct edge_front, link)->watch, LOOP_READ);
+	loop_timer_stop(&e->accept_retry);
+	set_paused(e, false);
 }

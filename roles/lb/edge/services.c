@@ -209,9 +209,6 @@ static void on_retry(struct loop_timer *t)
 	list_each(&e->fronts, it)
 		if (list_entry(it, struct edge_front, link)->failed)
 			front_try(list_entry(it, struct edge_front, link));
-	edge_accept_again(e);
-	if (e->accept_paused)
-		loop_timer_start(e->loop, &e->retry, SEC, on_retry);
 }
 
 /*
@@ -288,6 +285,7 @@ void edge_services_apply(struct edge *e, struct edge_table *t)
 void edge_services_close(struct edge *e)
 {
 	loop_timer_stop(&e->retry);
+	loop_timer_stop(&e->accept_retry);
 	list_each_safe(&e->fronts, it)
 		edge_front_close(list_entry(it, struct edge_front, link));
 	map_each(&e->services, entry)
