@@ -199,36 +199,42 @@ static bool is_wanted(struct str id, struct str wanted)
 	       str_eq(str_from(id, (size_t)(str_rfind(id, '.') + 1)), wanted);
 }
 
+static void write_container(struct jw *w, const struct container *c, struct str wanted)
+{
+	const struct listener *l = map_find_c(&c->agent->statsd->listeners, c->id);
+	bool silent = !l || (map_count(&l->metrics.rows) == 0 && l->metrics.refused == 0);
+	/* /containers lacks the tasks of pods, whose own endpoints the log role has to find. */
+	if (silent && (!wanted.p || c->terminal || !strchr(c->id, '.')))
+		return;
+	jw_obj(w, NULL);
+	jw_str(w, "container_id", c->id);
+	jw_str(w, "executor_id", c->executor_id);
+	jw_str(w, "framework_id", c->framework_id);
+	jw_str(w, "task_id", c->task_id);
+	jw_bool(w, "silent", silent);
+	statsd_write_names(w, c, true);
+	jw_arr(w, "metrics");
+	if (l && is_wanted(str_of(c->id), wanted))
+		statsd_write(&l->metrics, w);
+	jw_end(w);
+	jw_end(w);
+}
+
 static void get_metrics(struct http_req *r)
 {
-	struct statsd *s = ((struct agent *)r->arg)->statsd;
+	struct agent *a = r->arg;
 	struct str wanted = http_query(r, "values_of");
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	jw_arr(&w, NULL);
-	map_each(&s->listeners, entry) {
-		const struct listener *l = entry->value;
-		const struct container *c = container_find(s->agent, entry->key);
-		if (!c || (map_count(&l->metrics.rows) == 0 && l->metrics.refused == 0))
-			continue;
-		jw_obj(&w, NULL);
-		jw_str(&w, "container_id", c->id);
-		jw_str(&w, "executor_id", c->executor_id);
-		jw_str(&w, "framework_id", c->framework_id);
-		jw_str(&w, "task_id", c->task_id);
-		statsd_write_names(&w, c, true);
-		jw_arr(&w, "metrics");
-		if (is_wanted(str_of(c->id), wanted))
-			statsd_write(&l->metrics, &w);
-		jw_end(&w);
-		jw_end(&w);
-	}
+	map_each(&a->by_container, entry)
+		write_container(&w, entry->value, wanted);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
 }
 
 const struct route statsd_routes[] = {
 	/* method path               handler      permission    body help */
-	{ GET, "/monitor/statsd",    get_metrics, "agent:read", 0,   "Metrics that containers sent as statsd. ?values_of=CONTAINER omits the values of the others" },
+	{ GET, "/monitor/statsd",    get_metrics, "agent:read", 0,   "Metrics that containers sent as statsd. ?values_of=CONTAINER omits the values of the others, and adds nested containers that sent none" },
 	ROUTE_END,
 };

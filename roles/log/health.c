@@ -558,7 +558,7 @@ static void begin_report_unit(struct jw *w, const char *key, const struct health
 	jw_obj(w, key);
 	jw_str(w, "UnitName", json_str(u, "id", ""));
 	jw_int(w, "Health", health);
-	jw_str(w, "Title", json_str(u, "name", ""));
+	jw_str(w, "Title", json_str(u, "description", ""));
 	jw_time(w, "Timestamp", h->asked_unix_us);
 	jw_str(w, "PrettyName", json_str(u, "name", ""));
 }

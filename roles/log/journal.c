@@ -3,9 +3,12 @@
  * See journal.h. Source: dcos-log, api/v1 and api/v2. Each request has one struct journal_reading, which
  * handles a bounded number of lines per loop iteration:
  *
- *   BACK --skipped backward--> FORTH --skipped forward--> SEND --limit or end--> DONE
- *                                                          ^ `--end, following--> WAIT
- *                                                          `----a file changed-----'
+ *   FORTH --> BACK --> TURN --> SEND --limit or end--> DONE
+ *                                ^ `--end, following--> WAIT
+ *                                `----a file changed-----'
+ *
+ * FORTH and BACK skip entries. The reader stands between two entries, so TURN takes it to the side
+ * from which it reads the first one to send.
  *
  * One inotify descriptor watches all followed files.
  */
@@ -25,7 +28,6 @@
 
 #define LINES_A_TURN 2000
 #define FIELDS_MAX 8
-#define PING_US (15 * SEC)                       /* proxies close connections that idle longer */
 
 struct journal {
 	struct logs *lg;
@@ -35,7 +37,7 @@ struct journal {
 	int fd;
 };
 
-enum state { READ_BACK, READ_FORTH, READ_SEND, READ_WAIT, READ_DONE };
+enum state { READ_FORTH, READ_BACK, READ_TURN, READ_SEND, READ_WAIT, READ_DONE };
 
 /* The state of one request; freed with the request. */
 struct journal_reading {
@@ -51,7 +53,6 @@ struct journal_reading {
 	bool file;                       /* a sandbox file: event IDs are offsets */
 	bool watching;                   /* the watches were set before the last read */
 	bool started;                    /* the response headers were sent */
-	int64_t back, forth;             /* entries still to skip before sending */
 	int64_t passed_back, passed_forth;       /* entries skipped, as dcos-log counts them */
 	struct log_field task[FIELDS_MAX];       /* fields shared by all lines of a task's output */
 	size_t task_count;
@@ -211,18 +212,23 @@ static void reading_free(struct journal_reading *g)
 
 static void on_gone(struct http_req *r) { reading_free(r->user); }
 
+void journal_set_headers(struct http_req *r, const struct log_ask *ask, int64_t forth, int64_t back)
+{
+	http_set_header(r, "X-Journal-Skip-Next", "%lld", (long long)forth);
+	http_set_header(r, "X-Journal-Skip-Prev", "%lld", (long long)MAX(back, (int64_t)0));
+	http_set_header(r, "Cache-Control", "no-cache");
+	http_set_header(r, "Access-Control-Allow-Origin", "*");
+	if (ask->follows)
+		http_set_header(r, "X-Accel-Buffering", "no");
+}
+
 static void start_answer(struct journal_reading *g)
 {
 	static const char *const types[] = { [LOG_AS_TEXT] = "text/plain", [LOG_AS_JSON] = "application/json", [LOG_AS_EVENTS] = "text/event-stream" };
 	if (g->started)
 		return;
 	g->started = true;
-	http_set_header(g->r, "X-Journal-Skip-Next", "%lld", (long long)MAX(g->passed_forth, (int64_t)0));
-	http_set_header(g->r, "X-Journal-Skip-Prev", "%lld", (long long)MAX(g->passed_back, (int64_t)0));
-	http_set_header(g->r, "Cache-Control", "no-cache");
-	http_set_header(g->r, "Access-Control-Allow-Origin", "*");
-	if (g->ask.follows)
-		http_set_header(g->r, "X-Accel-Buffering", "no");
+	journal_set_headers(g->r, &g->ask, g->passed_forth, g->passed_back);
 	http_stream_start(g->r, 200, g->gzip ? "application/octet-stream" : types[g->ask.form], -1);
 }
 
@@ -258,6 +264,8 @@ static void finish(struct journal_reading *g)
 	bool started = g->started, plain = g->plain;
 	if (started && g->gzip)
 		(void)send_packed(g, STR(""), Z_FINISH);
+	if (!started)
+		journal_set_headers(r, &g->ask, g->passed_forth, g->passed_back);
 	r->gone = r->drained = NULL;
 	reading_free(g);
 	if (started)
@@ -285,31 +293,59 @@ static void on_turn(struct loop_timer *t) { step(container_of(t, struct journal_
 static void on_silence(struct loop_timer *t)
 {
 	struct journal_reading *g = container_of(t, struct journal_reading, timer);
-	loop_timer_start_lazy(t->loop, t, PING_US, on_silence);
+	loop_timer_start_lazy(t->loop, t, JOURNAL_PING_US, on_silence);
 	if (g->ask.form == LOG_AS_EVENTS)
 		(void)http_stream_write(g->r, ": ping\n\n", 8);
+}
+
+/* Skips one line towards `wanted` entries. Returns false if the skip is over. */
+static bool skip_line(struct journal_reading *g, bool back, uint64_t wanted, int64_t *passed)
+{
+	struct log_line l;
+	if ((*passed >= 0 && (uint64_t)*passed >= wanted) ||
+	    !(back ? log_reader_prev : log_reader_next)(&g->lines, &l))
+		return false;
+	*passed += matches(g, &l);
+	return true;
+}
+
+static void start_back(struct journal_reading *g)
+{
+	const struct log_ask *ask = &g->ask;
+	g->state = READ_BACK;
+	if (ask->cursor.len > 0)
+		g->passed_back = -(ask->back > 0);       /* the entry it starts at does not count */
+	else if (ask->back > 0 || (ask->reverse && ask->forth == 0))
+		log_reader_to_end(&g->lines);
+}
+
+/* Whether the reader has to cross the entry that the skips have reached. */
+static bool must_turn(const struct journal_reading *g)
+{
+	const struct log_ask *ask = &g->ask;
+	bool marked = ask->cursor.len > 0, ahead = (ask->back > 0) != ask->reverse;
+	bool sent = !marked || g->passed_forth != g->passed_back;
+	bool reached = marked ? g->passed_back >= 0 : g->passed_forth + g->passed_back > 0;
+	return reached && sent != ahead;
 }
 
 /* Advances the state machine. Returns false if it must wait or has finished. */
 static bool step_once(struct journal_reading *g)
 {
 	struct log_line l;
+	int64_t turned = 0;
 	switch (g->state) {
-	case READ_BACK:
-		if (g->back == 0 || !log_reader_prev(&g->lines, &l)) {
-			g->state = READ_FORTH;
-		} else if (matches(g, &l)) {
-			g->back--;
-			g->passed_back++;
-		}
-		return true;
 	case READ_FORTH:
-		if (g->forth == 0 || !log_reader_next(&g->lines, &l)) {
+		if (!skip_line(g, false, g->ask.forth, &g->passed_forth))
+			start_back(g);
+		return true;
+	case READ_BACK:
+		if (!skip_line(g, true, g->ask.back, &g->passed_back))
+			g->state = must_turn(g) ? READ_TURN : READ_SEND;
+		return true;
+	case READ_TURN:
+		if (!skip_line(g, g->ask.back == 0, 1, &turned) || turned > 0)
 			g->state = READ_SEND;
-		} else if (matches(g, &l)) {
-			g->forth--;
-			g->passed_forth++;
-		}
 		return true;
 	case READ_SEND:
 		if (g->ask.follows)
@@ -331,7 +367,7 @@ static bool step_once(struct journal_reading *g)
 		}
 		return true;
 	case READ_WAIT:
-		loop_timer_start_lazy(g->r->loop, &g->timer, PING_US, on_silence);
+		loop_timer_start_lazy(g->r->loop, &g->timer, JOURNAL_PING_US, on_silence);
 		return false;
 	case READ_DONE:
 		finish(g);
@@ -483,26 +519,6 @@ static bool read_count(struct http_req *r, const char *name, uint64_t *out)
 	return text.len == 0 || str_u64(text, out);
 }
 
-/* Prepares the skips to the first entry, like sd_journal_next_skip. False: invalid cursor. */
-static bool place(struct journal_reading *g)
-{
-	const struct log_ask *ask = &g->ask;
-	bool marked = ask->cursor.len > 0, backwards = ask->back > 0 || (ask->reverse && ask->forth == 0);
-	if (marked && !log_reader_seek(&g->lines, ask->cursor))
-		return false;
-	if (!marked && backwards)
-		log_reader_to_end(&g->lines);
-	/*
-	 * The reader is positioned between entries: after the cursor's entry, and, when reading
-	 * backward, after the first entry to send.
-	 */
-	g->passed_back = -(marked && ask->back > 0);
-	g->back = (int64_t)MIN(ask->back, (uint64_t)INT64_MAX / 2) + (marked && backwards);
-	g->passed_forth = (ask->forth > 0 && !ask->reverse) - (ask->back > 0 && ask->reverse);
-	g->forth = (int64_t)MIN(ask->forth, (uint64_t)INT64_MAX / 2) - g->passed_forth;
-	return true;
-}
-
 static void reading_start(struct journal_reading *g)
 {
 	struct http_req *r = g->r;
@@ -521,7 +537,7 @@ static void reading_start(struct journal_reading *g)
 
 static void place_and_start(struct journal_reading *g)
 {
-	if (!g->foreign && !place(g))
+	if (!g->foreign && g->ask.cursor.len > 0 && !log_reader_seek(&g->lines, g->ask.cursor))
 		refuse(g, "Incorrect cursor string");
 	else
 		reading_start(g);
@@ -694,7 +710,7 @@ static const char *read_v2(struct journal_reading *g)
 		cursor = last;
 		skip = 0;
 	} else if (str_eq(cursor, STR("BEG")) || str_eq(cursor, STR("END"))) {
-		skip = str_eq(cursor, STR("END")) && skip == 0 ? -1 : skip;
+		skip = str_eq(cursor, STR("END")) && skip >= 0 ? -1 : skip;
 		cursor = STR("");
 	}
 	g->ask.limit = limit > 0 ? limit : UINT64_MAX;

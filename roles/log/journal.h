@@ -7,6 +7,8 @@
 
 #include "net/http/http.h"
 
+#define JOURNAL_PING_US (15 * SEC)       /* proxies close connections that idle longer */
+
 enum log_form { LOG_AS_TEXT, LOG_AS_JSON, LOG_AS_EVENTS };
 struct log_field { const char *name; struct str value; };
 
@@ -16,8 +18,9 @@ struct log_ask {
 	bool ids, follows, reverse;
 	struct str cursor;
 	/*
-	 * entries to skip backward or forward from the cursor; without one, from the end or the
-	 * start
+	 * Entries to skip from the cursor, first forward and then backward. Without a cursor, they
+	 * count from the start and from the end. The reply starts with the entry that is reached,
+	 * or with the next one if that is the cursor's.
 	 */
 	uint64_t back, forth;
 	uint64_t limit;                  /* entries to send */
@@ -44,6 +47,8 @@ void journal_lines(struct http_req *r, const char *component, int64_t lines);
 void journal_follow_file(struct http_req *r, const char *path, int64_t offset);
 /* GET /v2/component of dcos-log; unit: NULL for all. */
 void journal_of_unit(struct http_req *r, const char *unit);
+/* Sets the headers of a reply. forth, back: the entries that were skipped. */
+void journal_set_headers(struct http_req *r, const struct log_ask *ask, int64_t forth, int64_t back);
 extern const struct route journal_routes[];              /* arg: struct logs */
 
 /* ---- systemd_journal.c ---- */

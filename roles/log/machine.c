@@ -12,7 +12,7 @@
 #include "net/base/buf.h"
 #include "net/base/read_whole.h"
 
-#define FILE_BYTES_MAX (256 * 1024)
+#define FILE_BYTES_MAX (16 * MIB)        /* the mount of a container can take 4 KB */
 #define FILE_SYSTEMS_MAX 64
 
 void measures_add(struct measures *m, const char *name, double value, const char *unit, const char *tag, const char *tag_value)

@@ -166,7 +166,9 @@ static void on_served(struct http_call *c, const struct http_answer *answer, con
 static bool ask_task(struct metrics_call *a)
 {
 	yyjson_val *container = find_container(a->r->params[0], a->said[CONTAINERS]);
-	AUTO_FREE char *url = targets_url_of(a->r->arg, json_str(container, "source", NULL));
+	yyjson_val *sent = find_container(a->r->params[0], a->said[SENT]);
+	const char *task_id = json_str(container, "source", json_str(sent, "task_id", NULL));
+	AUTO_FREE char *url = targets_url_of(a->r->arg, task_id);
 	struct http_call_spec spec = { .method = GET, .url = url, .timeout_us = SERVED_US,
 				       .body_max = SERVED_BYTES_MAX };
 	if (url)
@@ -214,6 +216,15 @@ static void ask_here(struct http_req *r, unsigned what, answer_fn *answer)
 	ask_next(a);
 }
 
+/* c: an entry of SENT */
+static bool has_app_metrics(const struct logs *lg, yyjson_val *c)
+{
+	if (!json_bool(c, "silent", false))
+		return true;
+	AUTO_FREE char *url = targets_url_of(lg, json_str(c, "task_id", NULL));
+	return url != NULL;
+}
+
 static void answer_list(struct http_req *r, yyjson_val *const said[SOURCES])
 {
 	yyjson_val *containers = said[CONTAINERS];
@@ -228,9 +239,10 @@ static void answer_list(struct http_req *r, yyjson_val *const said[SOURCES])
 	jw_arr(&w, NULL);
 	yyjson_arr_foreach(containers, i, n, c)
 		jw_str(&w, NULL, json_str(c, "container_id", ""));
-	/* The tasks of a pod have no statistics of their own, but they may send metrics. */
+	/* The tasks of a pod have no statistics of their own, but they may send or serve metrics. */
 	yyjson_arr_foreach(said[SENT], i, n, c)
-		if (!find_container(str_of(json_str(c, "container_id", "")), containers))
+		if (!find_container(str_of(json_str(c, "container_id", "")), containers) &&
+		    has_app_metrics(r->arg, c))
 			jw_strn(&w, NULL, own_id(c));
 	jw_end(&w);
 	http_reply_json(r, 200, &out);

@@ -3,8 +3,8 @@
  * Serves entries of systemd's journal. journalctl prints them as JSON lines, which are converted
  * and streamed to the client. It is terminated when the client disconnects or the limit is reached.
  *
- * journalctl cannot skip backward from a cursor. A first run in reverse finds the entry at which
- * the second run starts.
+ * journalctl cannot skip from a cursor, so it runs once for each skip and once more for the reply.
+ * Each run starts at the entry that the one before has reached.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -18,30 +18,43 @@
 #define PIECE_BYTES 65536
 #define ARGS_MAX 64
 
+enum journal_run { RUN_FORTH, RUN_BACK, RUN_SEND };
+
+/* The state of one request; freed with the request. */
 struct journal_printer {
 	struct http_req *r;
 	struct log_ask ask;
+	enum journal_run run;
 	struct child child;
-	struct loop_fd *out;
+	struct loop_fd *out;             /* NULL after the end of the output */
 	int fd;
 	struct buf text;                 /* output that is not yet a complete line */
-	bool started;
-	bool seeks;                      /* the first of two runs */
-	struct buf passed;               /* the cursor of the last entry that it skipped */
+	struct buf at;                   /* the cursor of the entry that the skips have reached */
+	int64_t passed[RUN_SEND];        /* entries skipped by each run */
+	struct loop_timer ping;
+	bool started, failed;
 };
 
-static void on_exited(struct child *c, int wait_status UNUSED) { c->pid = 0; }      /* output may remain in the pipe */
-
-static void printer_free(struct journal_printer *p)
+static void stop_run(struct journal_printer *p)
 {
 	if (p->child.pid > 0) {
 		(void)kill(p->child.pid, SIGTERM);
 		child_forget(&p->child);
 	}
-	loop_fd_free(p->out);
-	(void)close(p->fd);
+	p->child.pid = 0;
+	loop_fd_free(MOVE(p->out));
+	if (p->fd >= 0)
+		(void)close(MOVE_FD(p->fd));
+	buf_reset(&p->text);
+}
+
+static void printer_free(struct journal_printer *p)
+{
+	p->r->gone = p->r->drained = NULL;
+	stop_run(p);
+	loop_timer_stop(&p->ping);
 	buf_fini(&p->text);
-	buf_fini(&p->passed);
+	buf_fini(&p->at);
 	free(p);
 }
 
@@ -50,7 +63,8 @@ static void on_gone(struct http_req *r) { printer_free(r->user); }
 static void on_drained(struct http_req *r)
 {
 	struct journal_printer *p = r->user;
-	loop_fd_set(p->out, LOOP_READ);
+	if (p->out)
+		loop_fd_set(p->out, LOOP_READ);
 }
 
 /* ---- entries ---- */
@@ -121,80 +135,104 @@ static void write_entry(const struct journal_printer *p, yyjson_val *entry, stru
 	buf_puts(out, p->ask.form == LOG_AS_EVENTS ? "\n\n" : "\n");
 }
 
+/* ---- sending the reply ---- */
+
+static void on_ping(struct loop_timer *t)
+{
+	struct journal_printer *p = container_of(t, struct journal_printer, ping);
+	loop_timer_start_lazy(t->loop, t, JOURNAL_PING_US, on_ping);
+	(void)http_stream_write(p->r, ": ping\n\n", 8);
+}
+
 static void start_answer(struct journal_printer *p)
 {
 	static const char *const types[] = { "text/plain", "application/json", "text/event-stream" };
 	if (p->started)
 		return;
 	p->started = true;
-	http_set_header(p->r, "Cache-Control", "no-cache");
-	http_set_header(p->r, "Access-Control-Allow-Origin", "*");
-	if (p->ask.follows)
-		http_set_header(p->r, "X-Accel-Buffering", "no");
+	journal_set_headers(p->r, &p->ask, p->passed[RUN_FORTH], p->passed[RUN_BACK]);
 	http_stream_start(p->r, 200, types[p->ask.form], -1);
-}
-
-enum journal_run { RUN_AFTER_CURSOR, RUN_SEEK, RUN_AT_CURSOR };
-static void run(struct http_req *r, const struct log_ask *ask, enum journal_run how);
-
-static void finish_seek(struct journal_printer *p)
-{
-	struct http_req *r = p->r;
-	struct log_ask ask = p->ask;
-	if (p->passed.len > 0)
-		ask.cursor = str_of(arena_str(&r->arena, buf_view(&p->passed)));
-	ask.back = 0;
-	r->gone = r->drained = NULL;
-	printer_free(p);
-	run(r, &ask, RUN_AT_CURSOR);
+	if (p->ask.ids)
+		loop_timer_start_lazy(p->r->loop, &p->ping, JOURNAL_PING_US, on_ping);
 }
 
 static void finish(struct journal_printer *p)
 {
 	struct http_req *r = p->r;
-	bool started = p->started;
-	r->gone = r->drained = NULL;
+	bool started = p->started, failed = p->failed, marked = p->ask.cursor.len > 0;
+	if (!started)
+		journal_set_headers(r, &p->ask, p->passed[RUN_FORTH], p->passed[RUN_BACK]);
 	printer_free(p);
 	if (started)
 		http_stream_end(r);
+	else if (failed)
+		http_reply_message(r, marked ? 400 : 500, "journalctl failed; check the cursor, the "
+				   "filters, and that the log role may read the journal");
 	else
 		http_reply(r, 204, "text/plain", STR(""));
 }
 
-static void pass_entry(struct journal_printer *p, yyjson_val *entry)
+/* Whether this run needs more entries. */
+static bool wants_more(const struct journal_printer *p)
 {
-	if (p->ask.back == 0)
-		return;
-	p->ask.back--;
-	buf_drop(&p->passed, p->passed.len);
-	buf_puts(&p->passed, json_str(entry, "__CURSOR", ""));
+	if (p->run == RUN_SEND)
+		return p->ask.limit > 0;
+	return (uint64_t)p->passed[p->run] < (p->run == RUN_BACK ? p->ask.back : p->ask.forth);
 }
 
-/* Sends the complete lines received so far. Returns false if the send buffer is full. */
-static bool send_entries(struct journal_printer *p)
+/* A skip does not count the entry it starts at. A reply does not start with the client's own. */
+static void take_entry(struct journal_printer *p, yyjson_val *entry, struct buf *out)
+{
+	struct str cursor = str_of(json_str(entry, "__CURSOR", ""));
+	if (str_eq(cursor, buf_view(&p->at)) && (p->run != RUN_SEND || str_eq(cursor, p->ask.cursor)))
+		return;
+	if (p->run == RUN_SEND) {
+		write_entry(p, entry, out);
+		p->ask.limit--;
+		return;
+	}
+	p->passed[p->run]++;
+	buf_reset(&p->at);
+	buf_str(&p->at, cursor);
+}
+
+/* Takes the complete lines received so far. Returns false if the send buffer is full. */
+static bool take_entries(struct journal_printer *p)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct str rest = buf_view(&p->text);
-	for (ssize_t at; p->ask.limit > 0 && (at = str_find(rest, '\n')) >= 0; rest = str_from(rest, (size_t)at + 1)) {
-		AUTO_JSON yyjson_doc *doc = yyjson_read(rest.p, (size_t)at, 0);
-		if (!doc)
-			continue;
-		if (p->seeks) {
-			pass_entry(p, yyjson_doc_get_root(doc));
-			continue;
-		}
-		if (p->ask.forth > 1) {
-			p->ask.forth--;
-			continue;
-		}
-		write_entry(p, yyjson_doc_get_root(doc), &out);
-		p->ask.limit--;
+	while (wants_more(p) && str_find(rest, '\n') >= 0) {
+		struct str line = str_cut(&rest, '\n');
+		AUTO_JSON yyjson_doc *doc = yyjson_read(line.p, line.len, 0);
+		if (doc)
+			take_entry(p, yyjson_doc_get_root(doc), &out);
 	}
 	buf_drop(&p->text, p->text.len - rest.len);
 	if (out.len == 0)
 		return true;
 	start_answer(p);
 	return http_stream_write(p->r, out.data, out.len);
+}
+
+static void start_run(struct journal_printer *p, enum journal_run run);
+
+static void end_run(struct journal_printer *p)
+{
+	stop_run(p);
+	if (p->run == RUN_SEND || p->failed)
+		finish(p);
+	else
+		start_run(p, p->run == RUN_FORTH && p->ask.back > 0 ? RUN_BACK : RUN_SEND);
+}
+
+/* Output may remain in the pipe. */
+static void on_exited(struct child *c, int wait_status)
+{
+	struct journal_printer *p = container_of(c, struct journal_printer, child);
+	c->pid = 0;
+	p->failed = wait_status != 0;
+	if (!p->out)
+		end_run(p);
 }
 
 static void on_output(struct loop_fd *w, int events UNUSED)
@@ -205,11 +243,11 @@ static void on_output(struct loop_fd *w, int events UNUSED)
 	if (n < 0)
 		return;
 	buf_grew(&p->text, (size_t)n);
-	bool space = send_entries(p);
-	if (p->seeks && (n == 0 || p->ask.back == 0))
-		finish_seek(p);
-	else if (n == 0 || p->ask.limit == 0)
-		finish(p);
+	bool space = take_entries(p);
+	if (n > 0 ? !wants_more(p) : !room || p->child.pid == 0)
+		end_run(p);
+	else if (n == 0)
+		loop_fd_free(MOVE(p->out));      /* on_exited continues */
 	else if (!space)
 		loop_fd_set(w, 0);
 }
@@ -236,25 +274,23 @@ static void add_matches(struct args *a, const struct log_ask *ask, const char *u
 		add(a, arena_printf(a->arena, "%s=" STR_FMT, ask->filters[i].name, STR_ARG(ask->filters[i].value)));
 }
 
-static void build_args(struct args *a, const struct log_ask *ask, enum journal_run how)
+static void build_args(struct args *a, const struct journal_printer *p)
 {
-	bool seeks = how == RUN_SEEK, follows = ask->follows && !seeks;
+	const struct log_ask *ask = &p->ask;
 	add(a, "journalctl");
 	add(a, "--output=json");
 	add(a, "--all");
 	add(a, "--quiet");
 	add(a, "--no-pager");
-	if (ask->reverse || seeks)
+	if (p->run == RUN_BACK || (p->run == RUN_SEND && ask->reverse))
 		add(a, "--reverse");
-	if (follows)
+	if (p->run == RUN_SEND && ask->follows) {
 		add(a, "--follow");
-	if (ask->cursor.len > 0)
-		add(a, arena_printf(a->arena, "--%scursor=" STR_FMT, how == RUN_AT_CURSOR ? "" : "after-",
-				    STR_ARG(ask->cursor)));
-	if (ask->back > 0 && ask->cursor.len == 0)
-		add(a, arena_printf(a->arena, "--lines=%llu", (unsigned long long)MIN(ask->back, (uint64_t)INT32_MAX)));
-	else if (follows)
 		add(a, "--lines=all");
+	}
+	/* --after-cursor would drop an entry if that of the cursor is gone. */
+	if (p->at.len > 0)
+		add(a, arena_printf(a->arena, "--cursor=" STR_FMT, STR_ARG(buf_view(&p->at))));
 	add_matches(a, ask, "_SYSTEMD_UNIT");
 	if (ask->unit) {
 		add(a, "+");
@@ -262,48 +298,54 @@ static void build_args(struct args *a, const struct log_ask *ask, enum journal_r
 	}
 }
 
-static void run(struct http_req *r, const struct log_ask *ask, enum journal_run how)
+static int start_journalctl(struct journal_printer *p, struct err *e)
 {
 	AUTO_FREE char *program = file_program("journalctl");
-	struct args args = { .arena = &r->arena };
-	struct err e = { 0 };
+	struct args args = { .arena = &p->r->arena };
 	int out[2];
-	if (!program) {
-		http_reply_message(r, 404, "no such component logs on this node, and journalctl is not installed");
-		return;
-	}
-	if (pipe2(out, O_CLOEXEC) != 0) {
-		(void)err_sys(&e, "make a pipe for journalctl");
-		http_reply_err(r, &e);
-		return;
-	}
-	build_args(&args, ask, how);
+	if (!program)
+		return err_set(e, E_NOTFOUND,
+			       "no such component logs on this node, and journalctl is not installed");
+	if (pipe2(out, O_CLOEXEC) != 0)
+		return err_sys(e, "make a pipe for journalctl");
+	AUTO_FD int input = out[1];
+	p->fd = out[0];
+	build_args(&args, p);
 	struct child_spec spec = CHILD_SPEC_INIT;
 	spec.path = program;
 	spec.argv = args.v;
-	spec.stdout_fd = out[1];
+	spec.stdout_fd = input;
 	spec.pdeathsig = SIGTERM;
-	struct journal_printer *p = xcalloc(1, sizeof(*p));
-	*p = (struct journal_printer){ .r = r, .ask = *ask, .fd = out[0], .text = BUF_INIT,
-				       .seeks = how == RUN_SEEK, .passed = BUF_INIT };
-	int rc = child_start(r->loop, &p->child, &spec, on_exited, &e);
-	(void)close(out[1]);
-	if (rc != 0) {
+	return child_start(p->r->loop, &p->child, &spec, on_exited, e);
+}
+
+static void start_run(struct journal_printer *p, enum journal_run run)
+{
+	struct http_req *r = p->r;
+	struct err e = { 0 };
+	p->run = run;
+	if (run == RUN_BACK && p->ask.cursor.len == 0)
+		buf_reset(&p->at);               /* from the end */
+	if (start_journalctl(p, &e) != 0) {
 		printer_free(p);
 		http_reply_err(r, &e);
 		return;
 	}
 	(void)fcntl(p->fd, F_SETFL, O_NONBLOCK);
 	p->out = loop_fd_new(r->loop, p->fd, LOOP_READ, on_output, p);
-	r->user = p;
-	r->gone = on_gone;
-	r->drained = on_drained;
-	if (ask->follows && !p->seeks)
+	if (run == RUN_SEND && p->ask.follows)
 		start_answer(p);
 }
 
 void systemd_journal_get(struct http_req *r, const struct log_ask *ask)
 {
-	bool seeks = ask->back > 0 && (ask->cursor.len > 0 || ask->reverse);
-	run(r, ask, seeks ? RUN_SEEK : RUN_AFTER_CURSOR);
+	struct journal_printer *p = xcalloc(1, sizeof(*p));
+	*p = (struct journal_printer){ .r = r, .ask = *ask, .fd = -1, .text = BUF_INIT, .at = BUF_INIT };
+	buf_str(&p->at, ask->cursor);
+	r->user = p;
+	r->gone = on_gone;
+	r->drained = on_drained;
+	/* A stream sends its status at once, so a skip of no entries tries its cursor first. */
+	bool forth = ask->forth > 0 || (ask->follows && ask->cursor.len > 0);
+	start_run(p, forth ? RUN_FORTH : ask->back > 0 ? RUN_BACK : RUN_SEND);
 }

@@ -30,6 +30,19 @@ test_case 'a search of tasks does not come back empty because the agent is down'
 	expect 503 GET "http://127.0.0.1:1050/v2/search/tasks?text=x" && json ".message | test(\"start the agent\")"
 '
 
+test_case 'disks are measured on a machine with a long table of mounts' '
+	disks() { curl -sS http://127.0.0.1:61091/metrics | grep -o "^disk_total{.*}" || true; }
+	before=$(disks) deep=/run/many$(printf "/%0240d" $(seq 14))
+	mkdir /run/many
+	mount -t tmpfs tmpfs /run/many
+	mkdir -p "$deep"
+	for _ in $(seq 80); do mount -t tmpfs tmpfs "$deep"; done
+	after=$(disks)
+	umount -l /run/many
+	rmdir /run/many
+	[ "$after" = "$before" ]
+'
+
 test_case 'other names are refused' '
 	expect 404 GET $URL/nobody
 	expect 404 GET $URL/..%2fnode%2fagent
@@ -233,15 +246,31 @@ cat >"$WORK/numbers" <<'END'
 # A journal whose messages and cursors are the numbers from 1 to 9.
 case $* in *--reverse*) at=9 step=-1 last=1 ;; *) at=1 step=1 last=9 ;; esac
 for arg; do
-	case $arg in --cursor=*) at=${arg#*=} ;; --after-cursor=*) at=$((${arg#*=} + step)) ;; esac
+	case $arg in --cursor=[0-9]) at=${arg#*=} ;; --cursor=*) exit 1 ;; esac
 done
 seq "$at" "$step" "$last" | sed 's/.*/{"__CURSOR":"&","MESSAGE":"&"}/'
 END
-test_case 'other units come from the journal of systemd, also backward from a cursor' '
+# The cursor (0: none), the query, and from dcos-log: entries,X-Journal-Skip-Next,X-Journal-Skip-Prev
+cat >"$WORK/skips" <<'END'
+6 limit=5 789,0,0
+6 skip_prev=3&limit=3 345,0,3
+3 skip_prev=50&limit=2 12,0,2
+1 skip_prev=1&limit=2 23,0,0
+6 skip_prev=2&read_reverse=true 4321,0,2
+1 skip_prev=1&read_reverse=true ,0,0
+0 skip_prev=2&read_reverse=true&limit=3 876,0,2
+0 skip_prev=50&limit=2 12,0,9
+0 skip_next=3&read_reverse=true 321,3,0
+2 skip_next=2&read_reverse=true 4321,2,0
+6 skip_next=50 9,3,0
+9 skip_next=1 ,0,0
+6 skip_next=1&skip_prev=2 56789,1,2
+END
+test_case 'other units come from the journal of systemd, and skips work as in the logs of components' '
 	dcos-node log --state-dir "$WORK/quiet" --ip 127.0.0.1 --node n >"$WORK/log.out" 2>&1 &
 	role=$!
 	eventually 20 expect 200 GET "$V2/component/docker.service?skip=-2"
-	grep -x -e "--output=json --all --quiet --no-pager --lines=2 _SYSTEMD_UNIT=docker.service + UNIT=docker.service" "$WORK/journalctl.args"
+	grep -x -e "--output=json --all --quiet --no-pager --cursor=s=1;i=2 _SYSTEMD_UNIT=docker.service + UNIT=docker.service" "$WORK/journalctl.args"
 	[ "$(head -1 "$WORK/body" | cut -c20-)" = ": engine starts" ]
 	grep -a ": bye" "$WORK/body"
 	get -H "Accept: application/json" "$V1/range/?filter=_SYSTEMD_UNIT:ssh.service&limit=1" >"$WORK/body"
@@ -252,15 +281,19 @@ test_case 'other units come from the journal of systemd, also backward from a cu
 	gone() { not pgrep -f "sleep 1000"; }
 	eventually 20 gone
 	cat "$WORK/numbers" >"$WORK/bin/journalctl"
-	entries() { get -H "Accept: application/json" "$1" | jq -j .fields.MESSAGE; }
-	ssh="$V1/range/?filter=_SYSTEMD_UNIT:ssh.service"
+	entries() { get -D "$WORK/head" -H "Accept: application/json" "$1" | jq -j .fields.MESSAGE; }
 	[ "$(entries "$V2/component/ssh.service?cursor=6&skip=-2")" = 456789 ]
-	[ "$(entries "$ssh&cursor=6")" = 789 ]
-	[ "$(entries "$ssh&cursor=6&skip_prev=3&limit=3")" = 345 ]
-	[ "$(entries "$ssh&cursor=3&skip_prev=50&limit=2")" = 12 ]
-	[ "$(entries "$ssh&cursor=1&skip_prev=1&limit=2")" = 12 ]
-	[ "$(entries "$ssh&cursor=6&skip_prev=2&read_reverse=true")" = 4321 ]
-	[ "$(entries "$ssh&skip_prev=2&read_reverse=true&limit=3")" = 876 ]
+	[ "$(entries "$V2/component/ssh.service?cursor=END&skip=2")" = 9 ]
+	expect 400 GET "$V2/component/ssh.service?cursor=nonsense"
+	get -H "Accept: text/event-stream" "$V2/component/ssh.service?cursor=nonsense" | grep "check the cursor"
+	seq 9 >"$WORK/quiet/lb.log"
+	cursors=($(get -H "Accept: application/json" "$V1/range/?filter=SYSLOG_IDENTIFIER:lb" | jq -r ".cursor | @uri"))
+	skipped() { entries "$V1/range/?$1" && sed -n "s/^X-Journal-Skip-....: \([0-9]*\).*/,\1/ip" "$WORK/head" | tr -d "\n"; }
+	while read -r cursor query result; do
+		[ "$(skipped "filter=_SYSTEMD_UNIT:ssh.service&cursor=${cursor#0}&$query")" = "$result" ]
+		own=; [ "$cursor" = 0 ] || own=${cursors[cursor - 1]}
+		[ "$(skipped "filter=SYSLOG_IDENTIFIER:lb&cursor=$own&$query")" = "$result" ]
+	done <"$WORK/skips"
 	get -H "Accept: text/event-stream" "$V2/component/ssh.service?cursor=9&skip=-1" >"$WORK/events"
 	[ "$(sed -n "s/^id: //p" "$WORK/events" | xargs)" = "8 9" ]
 	rm "$WORK/bin/journalctl"

@@ -14,6 +14,8 @@ export AGENTS
 scraped() { curl -sS "http://$1:61091/metrics" | grep -E "$2"; }
 
 test_case 'test_metrics_ping, test_checks_api, test_dcos_diagnostics_health' '
+	expect 200 GET /system/health/v1/report
+	json ".Units[\"dcos-marathon.service\"] | .PrettyName == \"Marathon\" and (.Title | test(\"^starts\"))"
 	for at in $MASTER $(printf "%s:61001 " $AGENTS); do
 		expect 200 GET "http://$at/system/v1/metrics/v0/ping"
 		json .ok
@@ -77,6 +79,28 @@ test_case 'test_prom_metrics_containers_app_host' '
 	expect 200 GET /system/v1/metrics/v0/targets
 	json "map(select(.labels.task_name == \"serves\")) | length == 1 and
 		(.[0].labels | .__metrics_path__ == \"/own\" and .__param_format == \"text\")"
+'
+
+cat >"$WORK/exports.json" <<'END'
+{"id": "/exports", "networks": [{"mode": "container/bridge"}], "containers": [
+ {"name": "silent", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "exec sleep 1000"}}},
+ {"name": "exporter", "resources": {"cpus": 0.1, "mem": 64},
+  "exec": {"command": {"shell": "echo 'queued 7' >metrics; exec python3 -m http.server 8000"}},
+  "endpoints": [{"name": "own", "containerPort": 8000, "hostPort": 0, "labels": {"DCOS_METRICS_FORMAT": "prometheus"}}]}]}
+END
+test_case 'test_prom_metrics_containers_app_bridge, for a task of a pod' '
+	dcos marathon pod add "$WORK/exports.json"
+	shows() { dcos task metrics details exporter | grep -E "$1"; }
+	eventually 30 shows "^queued.value +7.00"
+	at=http://$AGENT:61001/system/v1/metrics/v0/containers
+	id_of() { dcos task "$1" --json | jq -er ".[0].statuses[-1].container_status.container_id.value"; }
+	exporter=$(id_of exporter) silent=$(id_of silent)
+	expect 200 GET "$at"
+	json "index(\"$exporter\") and (index(\"$silent\") | not)"
+	expect 200 GET "$at/$exporter/app"
+	json ".dimensions.task_name == \"exporter\""
+	expect 204 GET "$at/$silent/app"
+	dcos marathon pod remove --force /exports
 '
 
 test_case 'test_log_json, test_log_server_sent_events, test_stream, test_log_v2_server_sent_events' '

@@ -34,6 +34,24 @@ journey('from an empty cluster to a running, scaled, exposed service with its lo
 	await page.getByRole('log').getByText('so it begins').waitFor();
 });
 
+journey('the dashboard shows the last hour, day and week', async page => {
+	const AGES = { '1h': 1800, '1day': 43200, '1week': 302400 }, SHARES = { '1h': 0.1, '1day': 0.2, '1week': 0.3 };
+	/* The cluster is minutes old: each real answer gets samples that only its span has. */
+	await page.route('**/metrics/v0/history/node?since=*', async route => {
+		const response = await route.fetch(), h = await response.json(), span = new URL(route.request().url()).searchParams.get('since');
+		const sample = age => [Math.floor(Date.now() / 1000) - age, 4 * SHARES[span], 0, null, null, null];
+		await route.fulfill({ response, json: { ...h, cpus: 4, samples: [sample(AGES[span]), sample(0)] } });
+	});
+	await show(page, 'dashboard');
+	const spans = page.getByRole('group', { name: 'Show the last' });
+	for (const [name, label] of [['Day', /^CPU: 20 % now/], ['Week', /^CPU: 30 % now.* since .*\p{L}/u], ['Hour', /^CPU: 10 % now.* since \d+:\d+$/]]) {
+		await spans.getByRole('button', { name }).click();
+		await page.getByRole('img', { name: label }).waitFor();
+		assert.deepEqual(await spans.getByRole('button', { pressed: true }).allTextContents(), [name]);
+	}
+	await page.unrouteAll({ behavior: 'ignoreErrors' });
+});
+
 journey('search a log, look at its folder, type into a terminal', async page => {
 	await page.goto(base + '/#/tasks?find=web.');
 	await page.getByRole('link', { name: /^Log of/ }).first().click();
