@@ -21,7 +21,9 @@
 #define RETRY_US (30 * SEC)              /* after a failed unmount */
 #define KEY_MAX 240                      /* the key is part of a file name */
 
-enum external_state { EXTERNAL_ABSENT, EXTERNAL_MOUNTING, EXTERNAL_MOUNTED, EXTERNAL_UNMOUNTING };
+enum external_state {
+	EXTERNAL_ABSENT, EXTERNAL_MOUNTING, EXTERNAL_MOUNTED, EXTERNAL_UNMOUNTING, EXTERNAL_DOUBTFUL,
+};
 
 struct external {
 	struct list link;                /* in agent->external */
@@ -29,7 +31,7 @@ struct external {
 	char *key, *driver, *name;       /* key: "DRIVER,NAME", escaped */
 	char *options;                   /* a JSON object */
 	bool exclusive;
-	char *mountpoint;                /* NULL: not mounted */
+	char *mountpoint;                /* NULL: certainly not mounted */
 	enum external_state state;
 	struct host_job *job;                 /* the running plugin */
 	struct loop_timer retry;
@@ -151,6 +153,13 @@ static int write_claim(const struct external *x, struct err *e)
 
 static void on_retry(struct loop_timer *t) { external_step(container_of(t, struct external, retry)->agent); }
 
+/* The plugin failed halfway, so the mount point may be an empty directory of this machine. */
+static void doubt(struct external *x)
+{
+	x->state = EXTERNAL_DOUBTFUL;
+	loop_timer_start(x->agent->node.loop, &x->retry, RETRY_US, on_retry);
+}
+
 static char *mountpoint_of(const struct external *x, struct str answer, struct err *e)
 {
 	AUTO_JSON yyjson_doc *doc = NULL;
@@ -172,18 +181,23 @@ static void on_mounted(void *arg, struct str out, const struct err *failed)
 	struct external *x = arg;
 	struct agent *a = x->agent;
 	struct err e = *failed;
-	assert(x->state == EXTERNAL_MOUNTING && !x->mountpoint);
+	assert(x->state == EXTERNAL_MOUNTING);
 	x->job = NULL;
-	if (e.code == 0)
-		x->mountpoint = mountpoint_of(x, out, &e);
-	x->state = x->mountpoint ? EXTERNAL_MOUNTED : EXTERNAL_ABSENT;
-	LOG(INFO, x->mountpoint ? "external volume mounted" : "external volume not mounted", "driver=%s name=%s at=%s", x->driver, x->name,
-	    x->mountpoint ? x->mountpoint : "");
+	char *at = e.code == 0 ? mountpoint_of(x, out, &e) : NULL;
+	x->state = at ? EXTERNAL_MOUNTED : EXTERNAL_ABSENT;
+	if (at) {
+		free(x->mountpoint);
+		x->mountpoint = at;
+	} else if (x->mountpoint) {
+		doubt(x);
+	}
+	LOG(INFO, at ? "external volume mounted" : "external volume not mounted",
+	    "driver=%s name=%s at=%s", x->driver, x->name, at ? at : "");
 	if (e.code != 0)
 		(void)err_wrap(&e, "mount volume '%s' of driver '%s'", x->name, x->driver);
 	else if (write_claim(x, &e) != 0)
 		LOG(WARN, "mount point of a volume not recorded", "name=%s error=\"%s\"", x->name, e.text);
-	for (struct container *c; !x->mountpoint && (c = next_waiting(x)); )
+	for (struct container *c; !at && (c = next_waiting(x)); )
 		(*MOVE(c->volumes_ready))(c, &e);
 	external_step(a);
 }
@@ -195,8 +209,8 @@ static void on_unmounted(void *arg, struct str out UNUSED, const struct err *e)
 	x->job = NULL;
 	if (e->code != 0) {
 		LOG(WARN, "external volume not unmounted, trying again", "driver=%s name=%s error=\"%s\"", x->driver, x->name, e->text);
-		x->state = EXTERNAL_MOUNTED;
-		loop_timer_start(x->agent->node.loop, &x->retry, RETRY_US, on_retry);
+		doubt(x);
+		external_step(x->agent);
 		return;
 	}
 	LOG(INFO, "external volume unmounted", "driver=%s name=%s", x->driver, x->name);
@@ -267,6 +281,7 @@ static void unmount_nfs(struct external *x)
 static void start_mount(struct external *x)
 {
 	struct err e = { 0 };
+	loop_timer_stop(&x->retry);
 	x->state = EXTERNAL_MOUNTING;
 	if (write_claim(x, &e) != 0 || (is_nfs(x) ? mount_nfs(x, &e) : run_plugin(x, "mount", on_mounted, &e)) != 0)
 		on_mounted(x, STR(""), &e);
@@ -285,10 +300,10 @@ static void start_unmount(struct external *x)
 /* Asserts the invariants that hold between events. */
 static void check(const struct external *x)
 {
-	assert(!x->job == (x->state == EXTERNAL_ABSENT || x->state == EXTERNAL_MOUNTED));
-	assert(x->state != EXTERNAL_MOUNTED || x->mountpoint);
+	assert(!!x->job == (x->state == EXTERNAL_MOUNTING || x->state == EXTERNAL_UNMOUNTING));
+	assert((x->state != EXTERNAL_MOUNTED && x->state != EXTERNAL_DOUBTFUL) || x->mountpoint);
 	assert(x->state != EXTERNAL_ABSENT || !x->mountpoint);
-	assert(!loop_timer_active(&x->retry) || x->state == EXTERNAL_MOUNTED);
+	assert(!loop_timer_active(&x->retry) || x->state == EXTERNAL_DOUBTFUL);
 	assert(x->options);
 }
 
@@ -300,9 +315,17 @@ static bool step_one(struct external *x)
 	case EXTERNAL_UNMOUNTING:
 		return false;
 	case EXTERNAL_MOUNTED:
-		if (is_used(x) || loop_timer_active(&x->retry))
+		if (is_used(x))
 			return false;
 		start_unmount(x);
+		return true;
+	case EXTERNAL_DOUBTFUL:
+		if (next_waiting(x))
+			start_mount(x);
+		else if (!loop_timer_active(&x->retry))
+			start_unmount(x);
+		else
+			return false;
 		return true;
 	case EXTERNAL_ABSENT:
 		if (next_waiting(x))

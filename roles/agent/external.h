@@ -9,6 +9,9 @@
  *     ^ '--no container waits--> freed   `--failed--> ABSENT     | no container uses it
  *     '-------------------------- UNMOUNTING <-------------------'
  *
+ * After a failed unmount the volume is DOUBTFUL: the unmount is repeated later, and a container that
+ * comes first waits for another mount.
+ *
  * The driver `nfs` is built in; its volumes are named SERVER:/PATH. Any other driver is a program
  * of that name in --volume-plugins-dir. It reads one JSON object from stdin, such as
  *   {"action":"mount","name":"data","options":{"size":"10"},"exclusive":true,"node":"10.0.0.5","target":"/var/lib/…/data.mnt"}
