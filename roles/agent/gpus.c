@@ -11,6 +11,7 @@
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/http/http.h"
+#include "roles/agent/executors.h"
 
 #define GPUS_MAX 64
 #define DRIVER_FILES_MAX 256
@@ -194,24 +195,39 @@ static void add_variable(struct arena *a, struct docker_run *run, const char *te
 	run->env.rows[run->env.count++] = (char *)text;
 }
 
+static void add_devices(struct arena *a, struct docker_run *run, const struct image_strings *gpus)
+{
+	static const char *const of_all[] = {
+		"/dev/nvidiactl", "/dev/nvidia-uvm", "/dev/nvidia-uvm-tools", "/dev/nvidia-modeset", "/dev/kfd",
+	};
+	size_t room = run->devices_count + gpus->count + ARRAY_LEN(of_all);
+	dcos_ContainerDevice *all = arena_array(a, dcos_ContainerDevice, room);
+	if (run->devices_count > 0)
+		memcpy(all, run->devices, run->devices_count * sizeof(*all));
+	run->devices = all;
+	for (size_t i = 0; i < gpus->count; i++)
+		add_device(a, run, gpus->rows[i]);
+	for (size_t i = 0; i < ARRAY_LEN(of_all); i++)
+		add_device(a, run, of_all[i]);
+}
+
 int gpus_give(struct container *c, bool has_image, struct docker_run *run, struct err *e)
 {
-	static const char *const of_all[] = { "/dev/nvidiactl", "/dev/nvidia-uvm", "/dev/nvidia-uvm-tools", "/dev/nvidia-modeset", "/dev/kfd" };
 	struct arena *a = &c->spec_arena;
 	size_t wanted = gpus_in(c->info->resources, c->info->resources_count);
-	if (wanted == 0 || c->agent->gpus.count == 0)
+	if (c->agent->gpus.count == 0)
+		return 0;
+	/* A pod's containers cannot open more than their parent, which runs no program of the user. */
+	if (executor_of(c) && executor_is_default(c->info->executor)) {
+		add_devices(a, run, &c->agent->gpus);
+		return 0;
+	}
+	if (wanted == 0)
 		return 0;
 	struct image_strings own = { arena_array(a, char *, wanted), 0 };
 	if (choose(c, wanted, &own, e) != 0)
 		return e->code;
-	dcos_ContainerDevice *all = arena_array(a, dcos_ContainerDevice, run->devices_count + wanted + ARRAY_LEN(of_all));
-	if (run->devices_count > 0)
-		memcpy(all, run->devices, run->devices_count * sizeof(*all));
-	run->devices = all;
-	for (size_t i = 0; i < own.count; i++)
-		add_device(a, run, own.rows[i]);
-	for (size_t i = 0; i < ARRAY_LEN(of_all); i++)
-		add_device(a, run, of_all[i]);
+	add_devices(a, run, &own);
 	char *numbers = nvidia_numbers(a, &own);
 	if (numbers)
 		add_variable(a, run, arena_printf(a, "NVIDIA_VISIBLE_DEVICES=%s", numbers));

@@ -187,10 +187,10 @@ static int set_disk_limits(struct arena *arena, const struct docker_run *run, dc
 	return 0;
 }
 
-static int set_limits(struct arena *arena, const struct docker_run *run, bool limited, dcos_ContainerSpec *s, struct err *e)
+static int set_limits(struct arena *arena, const struct docker_run *run, dcos_ContainerSpec *s, struct err *e)
 {
 	dcos_ContainerLimits *l = s->limits = arena_new(arena, dcos_ContainerLimits);
-	l->all_devices = !limited;
+	l->has_all_devices = l->all_devices = s->privileged;
 	l->has_pids_max = run->pids_max != 0;
 	l->pids_max = run->pids_max;
 	l->has_swap_bytes = run->swap_bytes != -2;
@@ -490,7 +490,7 @@ int runtime_build(struct agent *a, struct arena *arena, const mesos_v1_TaskInfo 
 	if (rc == 0)
 		rc = set_filter(a, arena, l->seccomp, run, limited, r, e);
 	if (rc == 0)
-		rc = set_limits(arena, run, limited, s, e);
+		rc = set_limits(arena, run, s, e);
 	if (rc == 0 && !image)
 		confine(a, arena, task, s);
 	if (rc == 0 && l->has_shm_size && !s->has_shm_bytes) {

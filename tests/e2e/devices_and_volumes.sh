@@ -4,9 +4,9 @@
 # long: a machine is lost, and its task replaced
 . tests/lib/e2e.sh
 
-# Character devices that anybody may write to, under the names that NVIDIA's have.
+# Character devices without a driver, under the names that NVIDIA's have: who may open one gets ENXIO, others get EPERM.
 mkdir -p "$WORK/dev" "$WORK/plugins" "$WORK/disks" "$WORK/images"
-for i in 0 1; do mknod -m 666 "$WORK/dev/nvidia$i" c 1 3; done
+for i in 0 1; do mknod -m 666 "$WORK/dev/nvidia$i" c 60 $i; done
 
 # … and a file of NVIDIA's driver.
 mkdir -p "$WORK/lib64" && echo driver >"$WORK/lib64/libcuda.so.1"
@@ -23,8 +23,10 @@ case \$(member action) in
 mount)
 	[ "\$(member name)" != broken ] || { echo "the disk is broken" >&2; exit 1; }
 	[ ! -e "\$owner" ] || [ "\$(cat "\$owner")" = "\$(member node)" ] || [ "\$(member exclusive)" = true ] || { echo "in use" >&2; exit 1; }
+	[ ! -e "\$disk.away" ] || mv -T "\$disk.away" "\$disk"
 	mkdir -p "\$disk" && member node >"\$owner" && echo "{\"mountpoint\": \"\$disk\"}" ;;
 unmount)
+	[ ! -e "\$disk.stuck" ] || { mv "\$disk" "\$disk.away"; mkdir "\$disk"; rm "\$disk.stuck"; echo "unmounted, but not detached" >&2; exit 1; }
 	[ "\$(cat "\$owner" 2>/dev/null)" != "\$(member node)" ] || rm "\$owner" ;;
 esac
 END
@@ -51,7 +53,8 @@ test_case 'a cluster whose agents have two GPUs each' '
 e2e_cluster=1
 
 # What a task sees: its device, and nothing of the others.
-look='echo "gpus=$NVIDIA_VISIBLE_DEVICES of $MARATHON_APP_RESOURCE_GPUS: $(ls $DEV | xargs)"; echo x >$DEV/nvidia$NVIDIA_VISIBLE_DEVICES && echo usable; cat /usr/local/nvidia/lib64/libcuda.so.1; exec sleep 100000'
+opens='for i in 0 1; do { true <$DEV/nvidia$i; } 2>&1 | grep -q "No such device" && echo opens $i; done'
+look='echo "gpus=$NVIDIA_VISIBLE_DEVICES of $MARATHON_APP_RESOURCE_GPUS: $(ls $DEV | xargs)"; '"$opens"'; cat /usr/local/nvidia/lib64/libcuda.so.1; exec sleep 100000'
 gpu_app() {                                  # ID [MEMBERS]
 	jq -cn --arg id "$1" --arg cmd "$look" --arg dev "$WORK/dev" --argjson more "${2:-{\}}" '{id: $id, cmd: $cmd, cpus: 0.01, mem: 32, gpus: 1, env: {DEV: $dev},
 		container: {type: "MESOS", docker: {image: "example/saved:1"}}} + $more'
@@ -65,7 +68,7 @@ all_differ() {
 	dcos task --json gpu | jq -r '.[].id' >"$WORK/tasks"
 	: >"$WORK/seen"
 	while read -r task; do
-		eventually 10 eval "dcos task log $task | grep -x usable"
+		eventually 10 eval "dcos task log $task | grep ^opens"
 		dcos task log "$task" | grep '^gpus=' >>"$WORK/seen"
 	done <"$WORK/tasks"
 	sort "$WORK/seen" | uniq -c | awk '{ print $1, $2, $NF }' >"$WORK/counted"
@@ -96,6 +99,31 @@ test_case 'one more waits, and is told for what' '
 	ended() { expect 200 GET /mesos/slaves && json "[.slaves[].used_resources.gpus] == [0, 0]"; }
 	eventually 20 ended
 '
+test_case 'a task can open only its own GPU, with or without an image, also in a pod' '
+	opens_own() {
+		eventually 20 eval "dcos task log --all $1 | grep -x looked"
+		dcos task log --all "$1" | grep "^opens\|^own" | xargs | grep -xE "own (.) opens \1"
+	}
+	cmd="echo own \$NVIDIA_VISIBLE_DEVICES; $opens; echo looked; exec sleep 100000"
+	expect 201 POST $M/apps "$(gpu_app /host | jq --arg cmd "$cmd" "del(.container) | .cmd = \$cmd")"
+	expect 201 POST $M/pods "$(jq -n --arg cmd "$cmd" --arg dev "$WORK/dev" "{resources: {cpus: 0.01, mem: 32, gpus: 1}, exec: {command: {shell: \$cmd}}} |
+		{id: \"/pair\", environment: {DEV: \$dev}, containers: [. + {name: \"without\"}, . + {name: \"inimage\", image: {kind: \"DOCKER\", id: \"example/saved:1\"}}]}")"
+	for task in host without inimage; do opens_own $task; done
+	expect 200 DELETE "$M/apps/host?force=true"
+	expect 202 DELETE "$M/pods/pair?force=true"
+'
+test_case 'a privileged container can open any device, and others only those that they are given' '
+	probe() {                                # ID PRIVILEGED
+		expect 201 POST /service/metronome/v1/jobs "$(jq -n --arg id "$1" --argjson all "$2" --arg dev "$WORK/dev" --arg cmd "$opens; echo looked" "{id: \$id,
+			labels: {GPU_SCHEDULING_BEHAVIOR: \"unrestricted\"}, run: {cpus: 0.01, mem: 32, cmd: \$cmd, env: {DEV: \"/hostdev\"},
+			docker: {image: \"example/saved:1\", privileged: \$all}, volumes: [{containerPath: \"/hostdev\", hostPath: \$dev, mode: \"RW\"}]}}")"
+		dcos job run "$1" --wait
+	}
+	probe mighty true
+	[ "$(dcos task log --completed mighty | xargs)" = "opens 0 opens 1 looked" ]
+	probe modest false
+	[ "$(dcos task log --completed modest | xargs)" = looked ]
+'
 test_case 'jobs and pods have GPUs too; other tasks stay away from these agents' '
 	expect 201 POST /service/metronome/v1/jobs "{\"id\": \"train\", \"run\": {\"cpus\": 0.01, \"mem\": 32, \"disk\": 0, \"gpus\": 2, \"cmd\": \"echo numbers=\$NVIDIA_VISIBLE_DEVICES\"}}"
 	dcos job run train --wait
@@ -124,11 +152,20 @@ test_case 'an external volume is mounted for its task, and released with it' '
 	twice() { [ "$(wc -l <"$WORK/disks/one/hosts")" = 2 ] && running db 1; }
 	eventually 20 twice
 '
+test_case 'after an unmount that failed halfway, the next task gets the volume and not the empty mount point' '
+	host=$(cat "$WORK/disks/one.owner")
+	touch "$WORK/disks/one.stuck"
+	expect 200 PUT "$M/apps/db?force=true" "{\"instances\": 0}"
+	eventually 20 test ! -e "$WORK/disks/one.stuck"
+	expect 200 PUT "$M/apps/db?force=true" "{\"instances\": 1, \"constraints\": [[\"hostname\", \"IS\", \"$host\"]]}"
+	thrice() { [ "$(wc -l <"$WORK/disks/one/hosts")" = 3 ] && running db 1; }
+	eventually 20 thrice
+'
 test_case 'an agent that starts again releases it when its task ends' '
 	agents | xargs kill -9
 	expect 200 PUT "$M/apps/db?force=true" "{\"instances\": 0}"
 	eventually 20 test ! -e "$WORK/disks/one.owner"
-	expect 200 PUT "$M/apps/db?force=true" "{\"instances\": 1}"
+	expect 200 PUT "$M/apps/db?force=true" "{\"instances\": 1, \"constraints\": []}"
 	eventually 20 running db 1
 '
 test_case 'when its machine is lost, it moves with its task' '
