@@ -240,6 +240,15 @@ test_case 'dcos job does it all from a shell' '
 	not dcos job show report
 '
 
+test_case 'the output of each run can be read after it has ended' '
+	add talks "\"cmd\":\"echo out \$JOB_ITEM; echo err \$JOB_ITEM >&2; test \$JOB_ITEM = good\""
+	not dcos job run talks --wait --item good --item bad 2>"$WORK/hint"
+	good=$(dcos job history talks --quiet) bad=$(dcos job history talks --quiet --failures)
+	[ "$(dcos task log --completed "$good" | xargs)" = "out good" ]
+	[ "$(dcos task log --completed "$bad" | xargs)" = "out bad" ]
+	$(grep -o "dcos task log [^ ]* [^ ]* stderr" "$WORK/hint") | grep -x "err bad"
+'
+
 test_case 'jobs, runs and history outlive the master' '
 	add keeps "\"cmd\":\"sleep 3; test -d /proc\""
 	run keeps
@@ -247,5 +256,6 @@ test_case 'jobs, runs and history outlive the master' '
 	dcos-node status --state-dir "$WORK/state" | awk "\$2 == \"master\" { print \$4 }" | xargs kill -9
 	eventually 20 history keeps ".history.successCount == 1 and (.history.successfulFinishedRuns[0].tasks | length) == 1"
 	history prod.hello ".history.successCount == 1"
+	eventually 20 eval "dcos task log --completed talks | grep -x \"out good\""
 '
 stop_cluster

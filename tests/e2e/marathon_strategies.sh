@@ -113,6 +113,20 @@ test_case 'blue/green: no old instance goes before all new ones are healthy' '
 	expect 422 PUT $M/v2/apps/green "{\"upgradeStrategy\": {\"kind\": \"blueGreen\", \"maximumOverCapacity\": 0.5}}"
 '
 
+test_case 'blue/green: if the new instances fail while they are watched, all old ones stay' '
+	task_ids green >"$WORK/old"
+	touch "$WORK/v6"
+	expect 200 PUT $M/v2/apps/green "$(app /green v6 "{\"kind\": \"blueGreen\", \"observeSeconds\": 1000}")"
+	id=$(jq -r .deploymentId <"$WORK/body")
+	eventually 30 is green ".tasksHealthy == 4"
+	eventually 30 waits ".waitingForReason == \"Observation\""
+	rm "$WORK/v6"
+	eventually 30 idle
+	is green ".env.V == \"v2\" and .tasksHealthy == 2"
+	task_ids green | cmp - "$WORK/old"
+	expect 200 GET $M/v2/deployments/$id && json ".rolledBack | test(\"^new instance green[.].* failed\")"
+'
+
 test_case 'a deployment that takes longer than its deadline is taken back' '
 	expect 200 PUT $M/v2/apps/green "$(app /green v2 "{\"kind\": \"rolling\", \"deadlineSeconds\": 3}" "{cpus: 1000}")"
 	id=$(jq -r .deploymentId <"$WORK/body")
