@@ -7,6 +7,7 @@
 #include "net/base/time.h"
 #include "roles/log/exposition.h"
 #include "roles/log/log_int.h"
+#include "roles/log/mesos_series.h"
 
 #define MEASURED_MAX_AGE_US (15 * SEC)
 #define SERVED_US (3 * SEC)              /* for a task's own metrics */
@@ -81,6 +82,8 @@ static const struct { const char *member, *name, *unit; } container_rows[] = {
 	{ "mem_anon_bytes", "mem.anon_bytes", "bytes" }, { "mem_cache_bytes", "mem.cache_bytes", "bytes" },
 	{ "mem_file_bytes", "mem.file_bytes", "bytes" }, { "mem_mapped_file_bytes", "mem.mapped_file_bytes", "bytes" },
 	{ "mem_rss_bytes", "mem.rss_bytes", "bytes" },
+	{ "cpus_soft_limit", "cpus.soft_limit", "count" }, { "mem_soft_limit_bytes", "mem.soft_limit_bytes", "bytes" },
+	{ "processes", "container.processes", "count" }, { "threads", "container.threads", "count" },
 	{ "disk_limit_bytes", "disk.limit_bytes", "bytes" }, { "disk_used_bytes", "disk.used_bytes", "bytes" },
 	{ "net_rx_bytes", "net.rx.bytes", "bytes" }, { "net_rx_packets", "net.rx.packets", "count" }, { "net_rx_errors", "net.rx.errors", "count" },
 	{ "net_rx_dropped", "net.rx.dropped", "count" }, { "net_tx_bytes", "net.tx.bytes", "bytes" }, { "net_tx_packets", "net.tx.packets", "count" },
@@ -382,6 +385,7 @@ static const struct { const char *ours, *telegrafs; } machine_aliases[] = {
 	{ "cpu.idle",                  "cpu_usage_idle" },
 	{ "cpu.system",                "cpu_usage_system" },
 	{ "cpu.user",                  "cpu_usage_user" },
+	{ "cpu.guest",                 "cpu_usage_guest" },
 	{ "cpu.wait",                  "cpu_usage_iowait" },
 	{ "cpu.cores",                 "system_n_cpus" },
 	{ "load.1min",                 "system_load1" },
@@ -459,8 +463,10 @@ static void put_containers(struct families *fs, yyjson_val *containers)
 	yyjson_arr_foreach(containers, i, n, c) {
 		AUTO_BUF struct buf labels = BUF_INIT;
 		put_container_labels(&labels, c, json_str(c, "source", ""));
-		if (!json_at(c, "task_name"))
+		if (!json_at(c, "task_name")) {
 			families_label(&labels, "", "executor_name", json_str(c, "executor_name", ""));
+			families_label(&labels, "", "executor_id", json_str(c, "executor_id", ""));
+		}
 		buf_putc(&labels, '}');
 		for (size_t k = 0; k < ARRAY_LEN(container_rows); k++) {
 			yyjson_val *v = yyjson_obj_get(json_at(c, "statistics"), container_rows[k].member);
@@ -538,23 +544,22 @@ static void put_node_statsd(struct logs *lg, struct arena *a, struct families *f
 	put_statsd(fs, &lg->measured, buf_view(&common), node_statsd_metrics(lg->statsd, a), counter);
 }
 
-/*
- * Adds a component's metrics under Telegraf's names, which DC/OS dashboards use: Mesos'
- * "master/uptime_secs" becomes mesos_master_uptime_secs.
- */
-static void put_component(struct families *fs, struct arena *a, yyjson_val *metrics,
-			  const char *prefix, const char *component, const char *type)
+static void put_zookeeper(struct families *fs, struct arena *a, yyjson_val *metrics,
+			  const char *host, const char *type)
 {
-	const char *labels = arena_printf(a, "{dcos_component_name=\"%s\"}", component);
+	AUTO_BUF struct buf labels = BUF_INIT;
 	yyjson_val *key, *v;
 	size_t i, n;
+	families_label(&labels, "", "dcos_component_name", "ZooKeeper");
+	families_label(&labels, "", "host", host);
+	buf_putc(&labels, '}');
 	yyjson_obj_foreach(metrics, i, n, key, v)
 		if (yyjson_is_num(v))
-			families_add(fs, arena_printf(a, "%s_%s", prefix, yyjson_get_str(key)), type,
-				     labels, yyjson_get_num(v));
+			families_add(fs, arena_printf(a, "zookeeper_%s", yyjson_get_str(key)), type,
+				     buf_cstr(&labels), yyjson_get_num(v));
 }
 
-static void put_exhibitor(struct families *fs, yyjson_val *masters)
+static void put_exhibitor(struct families *fs, yyjson_val *masters, const char *host)
 {
 	yyjson_val *m;
 	size_t i, n;
@@ -562,6 +567,7 @@ static void put_exhibitor(struct families *fs, yyjson_val *masters)
 		AUTO_BUF struct buf labels = BUF_INIT;
 		families_label(&labels, "", "dcos_component_name", "Exhibitor");
 		families_label(&labels, "", "exhibitor_address", json_str(m, "hostname", ""));
+		families_label(&labels, "", "host", host);
 		buf_putc(&labels, '}');
 		const char *text = buf_cstr(&labels);
 		families_add(fs, "exhibitor_status_code", "gauge", text, json_num(m, "code", 0));
@@ -582,10 +588,10 @@ static void answer_scrape(struct http_req *r, yyjson_val *const said[SOURCES])
 	put_machine(lg, &r->arena, &now);
 	procstat_measure(&lg->procstat, lg->config.common.state_dir, lg->node.hostname, &now);
 	const char *untyped = open ? "unknown" : "untyped";
-	put_component(&now, &r->arena, said[AGENT_METRICS], "mesos", "Mesos Agent", untyped);
-	put_component(&now, &r->arena, said[MASTER_METRICS], "mesos", "Mesos Master", untyped);
-	put_component(&now, &r->arena, said[ZOOKEEPER], "zookeeper", "ZooKeeper", untyped);
-	put_exhibitor(&now, said[EXHIBITOR]);
+	mesos_series_add(&now, said[AGENT_METRICS], lg->node.hostname, untyped);
+	mesos_series_add(&now, said[MASTER_METRICS], lg->node.hostname, untyped);
+	put_zookeeper(&now, &r->arena, said[ZOOKEEPER], lg->node.hostname, untyped);
+	put_exhibitor(&now, said[EXHIBITOR], lg->node.hostname);
 	yyjson_arr_foreach(said[SENT], i, n, c)
 		put_sent(&now, &lg->measured, c, open ? "unknown" : "counter");      /* OpenMetrics counters must end in _total */
 	put_node_statsd(lg, &r->arena, &now, open ? "unknown" : "counter");

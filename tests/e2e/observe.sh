@@ -60,8 +60,9 @@ test_case 'machines and containers are measured, for people and for Prometheus' 
 	grep -E "^cpu_usage_idle\{host=\"$ip\",cpu=\"cpu-total\"\} [0-9]" "$WORK/scrape"
 	grep -E "^mem_used\{host=\"$ip\"\} [1-9]" "$WORK/scrape"
 	grep -c "^# TYPE cpu_total gauge" "$WORK/scrape" | grep -x 1
-	grep -E "^mesos_slave_uptime_secs\{dcos_component_name=\"Mesos Agent\"\} [0-9]" "$WORK/scrape"
-	curl -sS http://192.168.65.90:61091/metrics | grep -E "^mesos_master_elected\{dcos_component_name=\"Mesos Master\"\} 1"
+	grep -E "^mesos_slave_uptime_secs\{dcos_component_name=\"Mesos Agent\",host=\"$ip\"\} [0-9]" "$WORK/scrape"
+	grep -E "^mem_soft_limit_bytes\{container_id=\"$id\".*\} [1-9]" "$WORK/scrape"
+	curl -sS http://192.168.65.90:61091/metrics | grep -E "^mesos_master_elected\{dcos_component_name=\"Mesos Master\",host=\"192.168.65.90\",state=\"leader\"\} 1"
 	curl -sS -H "Accept: application/openmetrics-text; version=1.0.0" "http://$ip:61091/metrics" | tail -1 | grep -x "# EOF"
 	expect 200 GET /system/v1/metrics/v0/targets
 	json "map(select(.labels.dcos_role)) | length == 3 and all(.targets[0] | endswith(\":61091\"))"

@@ -40,8 +40,8 @@ test_case 'test_metrics_procstat' '
 '
 
 test_case 'test_metrics_master_zookeeper, test_metrics_master_exhibitor_status' '
-	scraped $MASTER "^zookeeper_avg_latency\{dcos_component_name=\"ZooKeeper\"\} [0-9]"
-	labels="\{dcos_component_name=\"Exhibitor\",exhibitor_address=\"$MASTER\"\}"
+	scraped $MASTER "^zookeeper_avg_latency\{dcos_component_name=\"ZooKeeper\",host=\"$MASTER\"\} [0-9]"
+	labels="\{dcos_component_name=\"Exhibitor\",exhibitor_address=\"$MASTER\",host=\"$MASTER\"\}"
 	scraped $MASTER "^exhibitor_status_code$labels 3.0$"
 	scraped $MASTER "^exhibitor_status_isleader$labels 1.0$"
 '
