@@ -28,6 +28,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/resolv_conf.h"
 
+#define RESOLVED_STUB "127.0.0.53"
 #define ANSWER_MS 1000
 
 /* ---- virtual IPs ---- */
@@ -325,16 +326,32 @@ static bool master_of_up_answers(const struct node *n)
 	return answers(host);
 }
 
+/* Whether programs ask systemd-resolved instead of resolv.conf, and it does not ask us. */
+static bool resolved_hides_names(void)
+{
+	char text[8192];
+	check_read("/etc/nsswitch.conf", text, sizeof(text));
+	for (struct str rest = str_of(text); rest.p; ) {
+		AUTO_FREE char *line = str_dup(str_cut(&rest, '\n'));
+		if (cstr_starts(line, "hosts:") && strstr(line, "resolve"))
+			return !port_is_free(ntohl(inet_addr(RESOLVED_STUB)), 53) && !answers(RESOLVED_STUB);
+	}
+	return false;
+}
+
 static void check_name_server(const struct node *n, struct finding *f)
 {
 	char note[128];
 	if (!check_serves(n, "dns", note))
 		found(f, CHECK_SKIP, "", "no role `dns` runs on this node");
-	else if (answers("198.51.100.1") || answers(n->ip) || master_of_up_answers(n))
-		found(f, CHECK_OK, "", "this node's name server answers");
-	else
+	else if (!answers("198.51.100.1") && !answers(n->ip) && !master_of_up_answers(n))
 		found(f, CHECK_FAIL, "`dcos node log --component dns` says why; dcos-node services restart dns",
 		      "the role `dns` runs, but answers neither at 198.51.100.1 nor at %s", n->ip);
+	else if (resolv_conf_is_ours(RESOLV_CONF) && resolved_hides_names())
+		found(f, CHECK_WARN, "remove `resolve` and the [...] after it from `hosts:` in /etc/nsswitch.conf",
+		      "programs ask systemd-resolved, which does not find the cluster's names");
+	else
+		found(f, CHECK_OK, "", "this node's name server answers");
 }
 
 const struct check netchecks[] = {
