@@ -8,6 +8,7 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "net/base/log.h"
 #include "net/limits.h"
@@ -178,6 +179,7 @@ int agent_main(int argc, char **argv)
 	if (!node_init(&a->node, "agent", tables, &a->config, argc, argv,
 		       "Run tasks in containers on this machine, for the masters given with --masters.", &code))
 		return code;
+	(void)umask(022);        /* all users of a container must be able to enter its volumes */
 	measure_start(a);
 	if (prepare(a, &e) != 0)
 		return node_die("agent", &e);

@@ -10,15 +10,29 @@ export BEGAN=${BEGAN:-$(date +%s)}
 . tests/lib/e2e.sh
 
 export MESOS_DOCKER_STORE_DIR=$WORK/store DCOS_OWN_REGISTRY=192.168.65.90:5000 OWN=registry.component.thisdcos.directory:5000
-test_case 'a cluster whose agents ask its own registry for images of Docker Hub' '
-	start_cluster --agents 1 --public-agents 0 --role-flag agent.registry-mirror=http://192.168.65.90:5000
+test_case 'a cluster whose agents ask its own registry for images of Docker Hub, started with a strict umask' '
+	mkdir "$WORK/archives"
+	(umask 077 && start_cluster --agents 1 --public-agents 0 --role-flag agent.registry-mirror=http://192.168.65.90:5000 \
+		--role-flag agent.image-dir="$WORK/archives")
 '
 e2e_cluster=1
 trap 'kill "$(cat "$WORK/www.pid" 2>/dev/null)" 2>/dev/null; e2e_end' EXIT
 
+test_case 'MinIO comes from quay.io, unless an option names another image' '
+	image_of() { dcos package describe --app --render "$@" minio | jq -r .container.docker.image; }
+	image_of | grep "^quay.io/minio/minio:"
+	[ "$(image_of --options="{\"minio\": {\"image\": \"own/minio:1\"}}")" = own/minio:1 ]
+'
+
 in_task() { dcos task exec "$1" sh -c "$2"; }
 password() { dcos security secrets get "$1/password"; }
 sql() { dcos task exec mysql env MYSQL_PWD="$(password mysql)" mysql -h 127.0.0.1 -u root app -e "$1"; }
+s3() {                                       # PATH [CURL_ARGUMENT...]
+	local address
+	address=$(dcos marathon app show minio | jq -r '.tasks[0] | "\(.host):\(.ports[0])"')
+	curl -sSf -m 10 --aws-sigv4 aws:amz:us-east-1:s3 -u "admin:$(password minio)" \
+		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:2}" "http://$address/$1"
+}
 prometheus_api() { in_task prometheus "wget -qO- 'http://admin:$(password prometheus)@127.0.0.1:9090/api/v1/$1'"; }
 # Passwords with characters that are special in SQL and in Mosquitto's password file.
 choose_password() {
@@ -33,7 +47,7 @@ write_data() {
 	redis) in_task redis "redis-cli set k kept" | grep OK ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) psql -h 127.0.0.1 -U postgres -c \"create table t as select 'kept' as k\"" ;;
 	mysql) sql "create table t as select 'kept' as k" ;;
-	minio) in_task minio "mkdir -p /data/bucket && echo kept >/data/kept" ;;
+	minio) { s3 bucket -I || s3 bucket -X PUT; } && s3 bucket/object -X PUT -d kept ;;
 	gitea) in_task gitea "su git -c 'mkdir -p /data/git/lfs/ab && echo kept >/data/git/lfs/ab/object'" &&
 		in_task gitea "su git -c 'gitea admin user create --admin --username kept --password secret-gitea --email a@example.com'" ;;
 	mosquitto) in_task mosquitto "mosquitto_pub -u mqtt -P $(password mosquitto) -r -t kept -m kept" ;;
@@ -46,7 +60,7 @@ read_data() {
 		in_task redis "env -u REDISCLI_AUTH redis-cli get k 2>&1; true" | grep NOAUTH ;;
 	mysql) sql "select * from t where @@log_bin = 0" | grep kept && not in_task mysql "mysql -h 127.0.0.1 -u root -e 'select 1'" ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) psql -h 127.0.0.1 -U postgres -c \"select * from t\"" | grep kept ;;
-	minio) in_task minio "cat /data/kept" | grep kept ;;
+	minio) s3 bucket/object | grep kept && not s3 bucket/object -u admin:wrong ;;
 	gitea) in_task gitea "su git -c 'gitea admin user list'" | grep kept ;;
 	nginx) in_task nginx "wget -qO- http://127.0.0.1/" | grep nginx &&
 		in_task nginx "ps | grep -c 'nginx: [w]orker'" | grep -x 2 ;;
@@ -145,9 +159,12 @@ for package in $packages; do
 		built=
 		for version in $versions; do
 			image=$(dcos package describe --app --render --package-version="$version" "$package" | jq -r .container.docker.image)
-			case $image in */*) image=$OWN/$image ;; *) image=$OWN/library/$image ;; esac
+			case $image in quay.io/*) ;; */*) image=$OWN/$image ;; *) image=$OWN/library/$image ;; esac
 			if [ "$built" ]; then dcos-node image tag "$built" "$image"; else package_image "$package" "$image"; built=$image; fi
-			dcos-node image push "$image"
+			case $image in
+			"$OWN"/*) dcos-node image push "$image" ;;
+			*) dcos-node image save -o "$WORK/archives/$package-$version.tar" "$image" ;;
+			esac
 		done
 		rm -rf "$WORK/images/$package" "$WORK/store"
 		choose_password "$package"
@@ -158,6 +175,10 @@ for package in $packages; do
 		dcos package update --package-version="$(echo "$versions" | tail -1)" "$package"
 		eventually 180 healthy "$package"
 		eventually 60 read_data "$package"
+		case $package in redis | gitea)              # their older versions cannot read the data
+			not dcos package update --package-version="$(echo "$versions" | head -1)" "$package" 2>"$WORK/err"
+			grep "does not support a change from version" "$WORK/err"
+		esac
 		before=$(dcos marathon app show "$package" | jq -r ".tasks[0].id")
 		expect 200 DELETE "/service/marathon/v2/apps/$package/tasks/$before"
 		replaced() { dcos marathon app show "$package" | jq -e --arg before "$before" ".tasks | length == 1 and .[0].id != \$before"; }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 #
-# Images of the names and layout of those on Docker Hub, made of conda-forge's programs, for tests of packages.
+# Images of the names and layout of the official ones, made of conda-forge's programs, for tests of packages.
 #
 #   programs_fetch NAME...           outside of the small machine, as it needs the network: into build/deps/programs/NAME
 #   package_image NAME REFERENCE     build it under that name; its entry point does what the original's does with our packages' settings
@@ -31,7 +31,7 @@ entry_point() {                              # NAME: what the original image's d
 	case $1 in
 	postgresql) cat <<-'END'
 		if [ ! -s "$PGDATA/PG_VERSION" ]; then
-			mkdir -p "$PGDATA" && chown -R postgres "${PGDATA%/*}"
+			mkdir -p "$PGDATA" && chown -R postgres "$PGDATA"
 			printf %s "$POSTGRES_PASSWORD" >/tmp/password && chown postgres /tmp/password
 			su postgres -c "initdb -A scram-sha-256 -U '$POSTGRES_USER' --pwfile=/tmp/password -D $PGDATA" && rm /tmp/password || exit 1
 			echo "host all all all scram-sha-256" >>"$PGDATA/pg_hba.conf"
@@ -61,7 +61,7 @@ entry_point() {                              # NAME: what the original image's d
 			last=$section
 			echo "$key = $value"
 		done >/data/gitea/conf/app.ini
-		chown -R git /data
+		chown -R git /data/gitea /data/git
 		exec su git -c 'export HOME=/data/git; exec gitea web'
 	END
 	;;
