@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include <mbedtls/oid.h>
+#include <mbedtls/pem.h>
 #include <mbedtls/pk.h>
 #include <mbedtls/rsa.h>
 #include <mbedtls/x509_crt.h>
@@ -133,11 +134,41 @@ static const char *hosts_of(struct arena *a, const mbedtls_x509_sequence *names)
 	return list;
 }
 
+/*
+ * Mbed TLS refuses a request with a critical extension that it does not parse, such as the extended
+ * key usage that the DC/OS SDK sends. We copy only the names from a request, so the flag is cleared.
+ */
+static void clear_critical(uint8_t *der, size_t len)
+{
+	static const char id_ce[] = "\x06\x03\x55\x1d", critical[] = "\x01\x01\xff";     /* OID 2.5.29.N, TRUE */
+	for (size_t i = 0; i + 8 <= len; i++)
+		if (memcmp(der + i, id_ce, 4) == 0 && memcmp(der + i + 5, critical, 3) == 0)
+			der[i + 7] = 0;
+}
+
+static int read_request(mbedtls_x509_csr *out, const char *request)
+{
+	const char *kind = strstr(request, "-----BEGIN CERTIFICATE REQUEST-----") ? "" : "NEW ";
+	AUTO_FREE char *first = xasprintf("-----BEGIN %sCERTIFICATE REQUEST-----", kind);
+	AUTO_FREE char *last = xasprintf("-----END %sCERTIFICATE REQUEST-----", kind);
+	mbedtls_pem_context pem;
+	size_t len;
+	mbedtls_pem_init(&pem);
+	int rc = mbedtls_pem_read_buffer(&pem, first, last, (const uint8_t *)request, NULL, 0, &len);
+	if (rc == 0) {
+		uint8_t *der = (uint8_t *)(uintptr_t)mbedtls_pem_get_buffer(&pem, &len);
+		clear_critical(der, len);
+		rc = mbedtls_x509_csr_parse_der(out, der, len);
+	}
+	mbedtls_pem_free(&pem);
+	return rc;
+}
+
 int issue_hosts(struct arena *a, const char *request, const char **out, struct err *e)
 {
 	mbedtls_x509_csr csr;
 	mbedtls_x509_csr_init(&csr);
-	int rc = mbedtls_x509_csr_parse(&csr, (const uint8_t *)request, strlen(request) + 1);
+	int rc = read_request(&csr, request);
 	*out = rc == 0 ? hosts_of(a, &csr.subject_alt_names) : "";
 	mbedtls_x509_csr_free(&csr);
 	return rc == 0 ? 0 : tls_err(e, E_MALFORMED, rc, "read a certificate request");
@@ -204,7 +235,7 @@ static int sign(struct issuing *s, const char *ca_cert, const char *ca_key, cons
 		rc = mbedtls_pk_parse_key(&s->ca_key, (const uint8_t *)ca_key, strlen(ca_key) + 1, NULL, 0, tls_random, NULL);
 	if (rc != 0)
 		return tls_err(e, E_CORRUPT, rc, "read the authority");
-	rc = mbedtls_x509_csr_parse(&s->request, (const uint8_t *)request, strlen(request) + 1);
+	rc = read_request(&s->request, request);
 	if (rc == 0 && (mbedtls_x509_dn_gets(s->subject, sizeof(s->subject), &s->request.subject) <= 0 ||
 			mbedtls_x509_dn_gets(s->issuer, sizeof(s->issuer), &s->ca.subject) <= 0))
 		rc = MBEDTLS_ERR_X509_INVALID_NAME;

@@ -105,6 +105,12 @@ test_case 'commands of the documentation of DC/OS work word for word' '
 	not env DCOS_DIR="$WORK/one" dcos auth login --username=svc --private-key=private.pem
 	dcos security cluster ca newkey --cn web --host a.example --host b.example --json | jq -r .certificate_request >web.csr
 	dcos security cluster ca sign --csr web.csr | openssl x509 -noout -text | grep "a.example.*b.example"
+	# As the DC/OS SDK asks: critical extensions, and a comma in the subject.
+	openssl req -new -newkey rsa:2048 -nodes -keyout sdk.key -out sdk.csr -subj "/CN=node/O=Example, Inc" \
+		-addext extendedKeyUsage=critical,clientAuth,serverAuth -addext subjectAltName=critical,DNS:node.example
+	dcos security cluster ca sign --csr sdk.csr | openssl x509 -noout -text >sdk.txt
+	grep "Subject:.*Example, Inc" sdk.txt
+	grep DNS:node.example sdk.txt
 	dcos security cluster ca profile | jq -e .expiry
 	dcos security cluster secret-store show | grep -x "initialized: true"
 	dcos security cluster secret-store seal-status -j default | jq -e ".sealed == false"

@@ -73,7 +73,10 @@ def call(method, path, status, body=None):
 
 
 def make_certificate():
-    run("openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-keyout", "node.key", "-out", "node.csr", "-subj", "/CN=node-0." + NAME)
+    run("openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-keyout", "node.key", "-out", "node.csr",
+        "-subj", f"/CN=node-0.{NAME}/O=Mesosphere, Inc/L=San Francisco/ST=CA/C=US", "-addext", "keyUsage=critical,digitalSignature",
+        "-addext", "extendedKeyUsage=critical,clientAuth,serverAuth",
+        "-addext", f"subjectAltName=critical,DNS:node-0.{NAME}.autoip.dcos.thisdcos.directory")
     signed = call("POST", "/ca/api/v2/sign", 200, {"certificate_request": open("node.csr").read(), "profile": ""})
     bundle = call("POST", "/ca/api/v2/bundle", 200, {"certificate": signed["result"]["certificate"]})
     assert signed["success"] and bundle["success"] and bundle["result"]["bundle"].startswith("-----BEGIN CERTIFICATE")
