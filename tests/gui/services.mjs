@@ -549,6 +549,12 @@ journey('the links of the workshop open their views; addresses can be copied', a
 	await page.getByText(/^Copied \d/).waitFor();
 });
 
+journey('the virtual networks of each agent are shown as ready', async page => {
+	await show(page, 'networking/networks');
+	for (const subnet of [/9\.\d+\.\d+\.0\/24/, /fd01:b:/])
+		await page.getByRole('row').filter({ has: page.getByRole('link', { name: 'a1' }), hasText: subnet }).getByText('ready').waitFor();
+});
+
 journey('every page is accessible', async page => {
 	for (const at of pages) {
 		await show(page, at);
