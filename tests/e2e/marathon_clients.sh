@@ -195,7 +195,15 @@ test_case 'clients of Marathon 1.4 get every member, and the old networks' '
 	jq -c "[.app]" <"$WORK/body" >"$WORK/own.json"
 	expect 200 PUT $M/v2/apps?dryRun=true "@$WORK/own.json"
 	json ".changes == []"
-	expect 200 DELETE $M/v2/apps/own
+	expect 200 GET "$M/v2/apps/own/versions/$(jq -r ".[0].version" "$WORK/own.json")?dialect=1.4"
+	json "has(\"uris\") and .killSelection == \"YOUNGEST_FIRST\" and (.unreachableStrategy | has(\"expungeAfterSeconds\"))"
+	for container in "type: \"DOCKER\"" "linuxInfo: {ipcInfo: {shmSize: 7}}, portMappings: [{containerPort: 80, hostPort: 31080}]"; do
+		expect 200 PUT "$M/v2/apps/own?force=true" "$(jq -n "{container: ({type: \"MESOS\", docker: {image: \"x\"}, portMappings: [{containerPort: 80}]} + {$container})}")"
+		expect 200 GET "$M/v2/apps/own?dialect=1.4"
+		expect 200 PUT "$M/v2/apps?dryRun=true" "$(jq -c "[.app]" <"$WORK/body")"
+		json ".changes == []"
+	done
+	expect 200 DELETE "$M/v2/apps/own?force=true"
 	expect 200 GET "$M/v2/apps?dialect=1.4" && json ".apps[0] | has(\"storeUrls\")"
 	expect 200 GET $M/v2/apps/old && json ".app | has(\"networks\") and (has(\"uris\") | not)"
 	expect 200 DELETE $M/v2/apps/old

@@ -48,6 +48,10 @@ static void spec_members(struct jw *w, const struct spec *s, unsigned embed)
 	size_t first = strlen("{\"id\":\"\"") + strlen(s->id);     /* ids need no escaping */
 	struct str json = { s->json, s->json_len };
 	assert(json.len > first && json.p[json.len - 1] == '}');
+	if (embed & EMBED_OLD) {
+		out_old_members(w, s);
+		return;
+	}
 	jw_str(w, "id", s->id);
 	buf_str(w->out, str_n(json.p + first, (embed & EMBED_STRICT ? s->known_len : json.len - 1) - first));
 	if (s->volume_count > 0)
@@ -183,10 +187,7 @@ static void last_failure(struct jw *w, const struct app *app)
 
 void out_app_members(struct jw *w, const struct app *app, unsigned embed)
 {
-	if (embed & EMBED_OLD)
-		out_old_members(w, app->spec);
-	else
-		spec_members(w, app->spec, embed);
+	spec_members(w, app->spec, embed);
 	if (embed & EMBED_COUNTS)
 		out_counts(w, app);
 	if (embed & EMBED_DEPLOYMENTS) {

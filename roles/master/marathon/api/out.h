@@ -14,7 +14,7 @@ enum embed {
 void out_old_members(struct jw *w, const struct spec *s);     /* out_old.c */
 void out_app(struct jw *w, const char *key, const struct app *app, unsigned embed);
 void out_app_members(struct jw *w, const struct app *app, unsigned embed);
-void out_spec(struct jw *w, const char *key, const struct spec *s, unsigned embed);      /* uses only EMBED_STRICT of embed */
+void out_spec(struct jw *w, const char *key, const struct spec *s, unsigned embed);      /* embed: only STRICT and OLD */
 /* `residency` of apps with persistent volumes. Marathon accepts any value but always uses this. */
 #define RESIDENCY STR("{\"relaunchEscalationTimeoutSeconds\":3600,\"taskLostBehavior\":\"WAIT_FOREVER\"}")
 void out_counts(struct jw *w, const struct app *app);         /* members tasksStaged, tasksRunning, tasksHealthy, tasksUnhealthy */

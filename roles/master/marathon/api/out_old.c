@@ -18,6 +18,23 @@ static void member(struct jw *w, yyjson_val *from, const char *key, const char *
 	jw_raw(w, key, str_of(text ? text : none));
 }
 
+static void member_if_set(struct jw *w, yyjson_val *from, const char *key)
+{
+	if (get(from, key))
+		member(w, from, key, "null");
+}
+
+/* Whether a non-Docker container maps ports to its agent's. `ipAddress` cannot express that. */
+static bool has_host_ports(yyjson_val *app)
+{
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(app, "container.portMappings"), i, n, row)
+		if (get(row, "hostPort"))
+			return !runs_docker(app);
+	return false;
+}
+
 static void old_port_mappings(struct jw *w, yyjson_val *mappings)
 {
 	yyjson_val *row;
@@ -26,11 +43,10 @@ static void old_port_mappings(struct jw *w, yyjson_val *mappings)
 	yyjson_arr_foreach(mappings, i, n, row) {
 		jw_obj(w, NULL);
 		member(w, row, "containerPort", "0");
-		member(w, row, "hostPort", "0");
+		member_if_set(w, row, "hostPort");
 		member(w, row, "servicePort", "0");
 		member(w, row, "protocol", "\"tcp\"");
-		if (get(row, "name"))
-			member(w, row, "name", "null");
+		member_if_set(w, row, "name");
 		member(w, row, "labels", "{}");
 		jw_end(w);
 	}
@@ -50,6 +66,7 @@ static void old_docker_members(struct jw *w, yyjson_val *container, const struct
 	member(w, get(container, "docker"), "parameters", "[]");
 }
 
+/* Keeps newer members that are set: a client that sends the container back replaces all of it. */
 static void old_container(struct jw *w, yyjson_val *app, const struct spec *s)
 {
 	yyjson_val *container = get(app, "container"), *docker = get(container, "docker");
@@ -60,12 +77,16 @@ static void old_container(struct jw *w, yyjson_val *app, const struct spec *s)
 	jw_obj(w, "container");
 	member(w, container, "type", "\"DOCKER\"");
 	member(w, container, "volumes", "[]");
+	member_if_set(w, container, "linuxInfo");
+	if (has_host_ports(app))
+		member_if_set(w, container, "portMappings");
 	if (docker) {
 		jw_obj(w, "docker");
 		member(w, docker, "image", "null");
 		if (runs_docker(app))
 			old_docker_members(w, container, s);
 		member(w, docker, "forcePullImage", "false");
+		member_if_set(w, docker, "pullConfig");
 		jw_end(w);
 	}
 	jw_end(w);
@@ -105,9 +126,10 @@ static void old_discovery(struct jw *w, yyjson_val *app)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	yyjson_val *row;
 	size_t i, n;
+	bool elsewhere = runs_docker(app) || has_host_ports(app);
 	jw_obj(w, "discovery");
 	jw_arr(w, "ports");
-	yyjson_arr_foreach(runs_docker(app) ? NULL : json_at(app, "container.portMappings"), i, n, row) {
+	yyjson_arr_foreach(elsewhere ? NULL : json_at(app, "container.portMappings"), i, n, row) {
 		jw_obj(w, NULL);
 		jw_int(w, "number", json_int(row, "containerPort", 0));
 		/* a name was required in 1.4 */
@@ -148,8 +170,7 @@ static void old_ports(struct jw *w, yyjson_val *app, const struct spec *s)
 		jw_obj(w, NULL);
 		jw_int(w, "port", s->ports[i]);
 		member(w, row, "protocol", "\"tcp\"");
-		if (get(row, "name"))
-			member(w, row, "name", "null");
+		member_if_set(w, row, "name");
 		member(w, row, "labels", "{}");
 		jw_end(w);
 	}
@@ -174,6 +195,7 @@ void out_old_members(struct jw *w, const struct spec *s)
 		{ "backoffSeconds", "1" }, { "backoffFactor", "1.15" }, { "maxLaunchDelaySeconds", "3600" }, { "healthChecks", "[]" },
 		{ "readinessChecks", "[]" }, { "dependencies", "[]" }, { "upgradeStrategy", "{}" }, { "labels", "{}" },
 		{ "acceptedResourceRoles", "null" }, { "secrets", "{}" }, { "taskKillGracePeriodSeconds", "null" },
+		{ "unreachableStrategy", "null" }, { "killSelection", "null" },
 	};
 	AUTO_JSON yyjson_doc *doc = NULL;
 	(void)json_parse(s->json, strlen(s->json), &doc, NULL);      /* it was parsed before */
