@@ -182,7 +182,7 @@ static void on_mounted(void *arg, struct str out, const struct err *failed)
 	struct agent *a = x->agent;
 	struct err e = *failed;
 	assert(x->state == EXTERNAL_MOUNTING);
-	x->job = NULL;
+	bool ran = MOVE(x->job) != NULL;
 	char *at = e.code == 0 ? mountpoint_of(x, out, &e) : NULL;
 	x->state = at ? EXTERNAL_MOUNTED : EXTERNAL_ABSENT;
 	if (at) {
@@ -190,6 +190,9 @@ static void on_mounted(void *arg, struct str out, const struct err *failed)
 		x->mountpoint = at;
 	} else if (x->mountpoint) {
 		doubt(x);
+	} else if (ran) {                        /* it may have attached the volume: unmount at once */
+		x->mountpoint = path_of(x, ".mnt");
+		x->state = EXTERNAL_DOUBTFUL;
 	}
 	LOG(INFO, at ? "external volume mounted" : "external volume not mounted",
 	    "driver=%s name=%s at=%s", x->driver, x->name, at ? at : "");

@@ -6,10 +6,10 @@
  *
  *            container waits           mounted
  *   ABSENT ------------------> MOUNTING -------> MOUNTED
- *     ^ '--no container waits--> freed   `--failed--> ABSENT     | no container uses it
+ *     ^ '--no container waits--> freed   `--failed--> DOUBTFUL   | no container uses it
  *     '-------------------------- UNMOUNTING <-------------------'
  *
- * After a failed unmount the volume is DOUBTFUL: the unmount is repeated later, and a container that
+ * After a failed mount or unmount the volume is DOUBTFUL: an unmount follows, and a container that
  * comes first waits for another mount.
  *
  * The driver `nfs` is built in; its volumes are named SERVER:/PATH. Any other driver is a program
