@@ -8,10 +8,13 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "roles/agent/command.h"
+#include "roles/agent/container/limits.h"
 #include "roles/agent/gc.h"
+#include "roles/agent/gpus.h"
 #include "roles/agent/nested/group.h"
 #include "roles/agent/nested/parent.h"
 #include "roles/agent/operations.h"
+#include "roles/agent/runtime.h"
 #include "roles/agent/sandbox.h"
 #include "roles/mesos/resources.h"
 #include "roles/mesos/task.h"
@@ -144,25 +147,54 @@ static bool yields(const struct executor *x)
 	return any;
 }
 
-/* Updates the limits. As in Mesos, memory is never lowered: programs rarely release it. */
+static struct headroom tasks_headroom(const struct executor *x)
+{
+	struct headroom sum = { 0 };
+	list_each(&x->tasks, it) {
+		const struct task *t = list_entry(it, struct task, executor_link);
+		struct headroom own = t->terminal ? (struct headroom){ 0 } : runtime_headroom(t->info);
+		sum.cpus_milli += own.cpus_milli;
+		sum.mem_bytes = MIN(sum.mem_bytes + own.mem_bytes, INT64_MAX / 2);
+	}
+	return sum;
+}
+
+static int fit_memory(struct executor *x, const char *cgroup, int64_t request, int64_t limit,
+		      struct err *e)
+{
+	const struct cgroup_host *h = &x->container->agent->cgroups;
+	if (limit <= x->mem_bytes)               /* as in Mesos: programs rarely release memory */
+		return 0;
+	x->mem_bytes = limit;
+	int rc = cgroup_limit_memory(h, cgroup, limit, e);
+	return rc == 0 && limit > request ? cgroup_limit_memory_softly(h, cgroup, request, e) : rc;
+}
+
+static int fit_cpus(struct executor *x, const char *cgroup, int64_t request, int64_t limit,
+		    struct err *e)
+{
+	const struct agent *a = x->container->agent;
+	if (limit == x->cpus_milli || request == 0)
+		return 0;
+	x->cpus_milli = limit;
+	int rc = cgroup_limit_cpu(&a->cgroups, cgroup, limit, a->config.cfs, yields(x), e);
+	if (rc != 0 || limit == request)
+		return rc;
+	return limits_cpu_shares(&a->cgroups, cgroup, cgroup_cpu_shares(request, yields(x)), e);
+}
+
+/* The tasks' cgroups are inside the executor's, so it must allow the sum of their limits. */
 static void fit_container(struct executor *x)
 {
-	struct agent *a = x->container->agent;
-	AUTO_FREE char *cgroup = container_cgroup(a, x->container->id);
+	AUTO_FREE char *cgroup = container_cgroup(x->container->agent, x->container->id);
+	struct headroom extra = tasks_headroom(x);
 	struct err e = { 0 };
 	int64_t cpus, mem;
-	int rc = 0;
 	executor_limits(x, &cpus, &mem);
-	if (!cgroup || (cpus == x->cpus_milli && mem <= x->mem_bytes))
-		return;
-	if (mem > x->mem_bytes)
-		rc = cgroup_limit_memory(&a->cgroups, cgroup, mem, &e);
-	if (rc == 0 && cpus != x->cpus_milli && cpus > 0)
-		rc = cgroup_limit_cpu(&a->cgroups, cgroup, cpus, a->config.cfs, yields(x), &e);
-	if (rc != 0)
-		LOG(WARN, "cannot update a container's limits", "container=%s reason=%s", x->container->id, e.text);
-	x->cpus_milli = cpus;
-	x->mem_bytes = MAX(mem, x->mem_bytes);
+	if (cgroup && (fit_memory(x, cgroup, mem, mem + extra.mem_bytes, &e) != 0 ||
+		       fit_cpus(x, cgroup, cpus, cpus + extra.cpus_milli, &e) != 0))
+		LOG(WARN, "cannot update a container's limits", "container=%s reason=%s",
+		    x->container->id, e.text);
 }
 
 /* ---- shutdown ---- */
@@ -572,6 +604,11 @@ static bool refused(struct task *t, const struct executor *x)
 			    mesos_v1_TaskStatus_Reason_REASON_CONTAINER_LAUNCH_FAILED,
 			    "Failed to launch container: cannot add a persistent volume to a "
 			    "running executor; only its first task can bring one");
+	else if (!executor_is_default(x->info) && !gpus_suffice(x->container, t->info))
+		task_refuse(t, mesos_v1_TaskState_TASK_FAILED,
+			    mesos_v1_TaskStatus_Reason_REASON_CONTAINER_LAUNCH_FAILED,
+			    "Failed to launch container: cannot add a GPU to a running executor; "
+			    "give the executor itself the gpus, or use a new executor");
 	else
 		return false;
 	return true;

@@ -92,16 +92,40 @@ int gpus_detect(struct agent *a, struct err *e)
 
 /* ---- allocation ---- */
 
-/* Whether the GPU belongs to a known container that has not ended. */
-static bool is_taken(const struct agent *a, size_t gpu)
+/* Returns the GPU's container, or NULL if that is unknown or has ended. */
+static struct container *owner_of(const struct agent *a, size_t gpu)
 {
-	const struct container *c = a->gpu_owners[gpu] ? container_find(a, a->gpu_owners[gpu]) : NULL;
-	return c && c->phase != CONTAINER_ENDED;
+	struct container *c = a->gpu_owners[gpu] ? container_find(a, a->gpu_owners[gpu]) : NULL;
+	return c && c->phase != CONTAINER_ENDED ? c : NULL;
 }
 
+/* Whether it is an executor whose GPUs belonged to its tasks, all of which have ended. */
+static bool is_idle(const struct container *c)
+{
+	const struct executor *x = executor_of(c);
+	if (!x || gpus_in(c->info->resources, c->info->resources_count) > 0)
+		return false;
+	list_each(&x->tasks, it)
+		if (!list_entry(it, struct task, executor_link)->terminal)
+			return false;
+	return true;
+}
+
+static bool is_taken(const struct agent *a, size_t gpu)
+{
+	const struct container *c = owner_of(a, gpu);
+	return c && !is_idle(c);
+}
+
+/* A container's access to a device cannot be withdrawn, so an idle owner is killed. */
 static int take(struct agent *a, size_t gpu, const char *container_id, struct err *e)
 {
 	AUTO_FREE char *path = owner_path(a, gpu);
+	struct container *idle = owner_of(a, gpu);
+	if (idle && !idle->terminal) {
+		LOG(INFO, "killing an idle executor for its GPU", "executor=%s", idle->executor_id);
+		container_kill(idle, &(int64_t){ 0 });
+	}
 	free(a->gpu_owners[gpu]);
 	a->gpu_owners[gpu] = xstrdup(container_id);
 	return file_write_text(path, 0600, container_id, e);
@@ -124,6 +148,31 @@ static int choose(struct container *c, size_t wanted, struct image_strings *out,
 		out->rows[out->count++] = a->gpus.rows[i];
 	}
 	return 0;
+}
+
+/* A custom executor runs its tasks in its own container, so it needs their devices too. */
+static size_t gpus_needed(const struct container *c)
+{
+	const struct executor *x = executor_of(c);
+	size_t count = gpus_in(c->info->resources, c->info->resources_count);
+	if (!x)
+		return count;
+	list_each(&x->tasks, it) {
+		const struct task *t = list_entry(it, struct task, executor_link);
+		count += t->terminal ? 0 : gpus_in(t->info->resources, t->info->resources_count);
+	}
+	return count;
+}
+
+bool gpus_suffice(const struct container *c, const mesos_v1_TaskInfo *task)
+{
+	const struct agent *a = c->agent;
+	size_t more = gpus_in(task->resources, task->resources_count), held = 0;
+	if (more == 0 || a->gpus.count == 0 || c->phase == CONTAINER_PREPARING)
+		return true;
+	for (size_t i = 0; i < a->gpus.count; i++)
+		held += cstr_eq(a->gpu_owners[i], c->id);
+	return gpus_needed(c) + more <= held;
 }
 
 /* ---- driver files, control devices and variables ---- */
@@ -214,7 +263,7 @@ static void add_devices(struct arena *a, struct docker_run *run, const struct im
 int gpus_give(struct container *c, bool has_image, struct docker_run *run, struct err *e)
 {
 	struct arena *a = &c->spec_arena;
-	size_t wanted = gpus_in(c->info->resources, c->info->resources_count);
+	size_t wanted = gpus_needed(c);
 	if (c->agent->gpus.count == 0)
 		return 0;
 	/* A pod's containers cannot open more than their parent, which runs no program of the user. */

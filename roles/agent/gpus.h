@@ -22,3 +22,5 @@ int gpus_read(struct arena *a, const char *text, struct image_strings *out, stru
  * variables. E_CONFLICT if too few are free.
  */
 int gpus_give(struct container *c, bool has_image, struct docker_run *run, struct err *e);
+/* Whether a custom executor's container has, or will get, the devices for this task too. */
+bool gpus_suffice(const struct container *c, const mesos_v1_TaskInfo *task);

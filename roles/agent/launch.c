@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <math.h>
 #include <signal.h>
 #include <stdio.h>
 
@@ -36,8 +35,6 @@
 #include "roles/node/node_token.h"
 
 #define IMAGE_PROGRESS_US (2 * SEC)
-#define CPUS_MAX 1e6                     /* effectively unlimited */
-#define MEM_MAX_MB 1e9
 
 static void prepare_images(struct container *c);
 
@@ -232,30 +229,14 @@ static int add_mount(struct container *c, const mesos_v1_Volume *v, size_t slot,
 	return v->container_path[0] == '/' ? 0 : sandbox_make_dir(c, v->container_path, e);
 }
 
-static double reserved(const mesos_v1_TaskInfo *t, const char *name)
-{
-	double sum = 0;
-	for (size_t i = 0; i < t->resources_count; i++)
-		sum += cstr_eq(t->resources[i].name, name) && t->resources[i].scalar ? t->resources[i].scalar->value : 0;
-	return sum;
-}
-
 /* Derives the limits from the resources. container_events.describe may override them. */
 static void set_limits(const struct container *c, dcos_ContainerSpec *s)
 {
 	s->has_cpus_milli = s->has_mem_bytes = s->has_yields = true;
-	s->cpus_milli = (int64_t)(reserved(c->info, "cpus") * 1000.0 + 0.5);
-	s->mem_bytes = MAX((int64_t)(reserved(c->info, "mem") * (double)MIB), (int64_t)CGROUP_MEM_MIN);
+	s->cpus_milli = (int64_t)(runtime_request(c->info, "cpus") * 1000.0 + 0.5);
+	s->mem_bytes = (int64_t)(runtime_request(c->info, "mem") * (double)MIB);
+	s->mem_bytes = MAX(s->mem_bytes, (int64_t)CGROUP_MEM_MIN);
 	s->yields = resources_any_revocable(c->info->resources, c->info->resources_count);
-}
-
-/* Returns how far TaskInfo.limits exceeds the request for this resource; 0 without a limit. */
-static double extra(const mesos_v1_TaskInfo *t, const char *name)
-{
-	for (size_t i = 0; i < t->limits_count; i++)
-		if (cstr_eq(t->limits[i].key, name) && t->limits[i].value)
-			return MAX(t->limits[i].value->value - reserved(t, name), 0.0);
-	return 0;
 }
 
 /*
@@ -265,16 +246,16 @@ static double extra(const mesos_v1_TaskInfo *t, const char *name)
  */
 static void raise_limits(const mesos_v1_TaskInfo *t, dcos_ContainerSpec *s)
 {
-	double cpus = extra(t, "cpus"), mem = extra(t, "mem");
-	if (cpus > 0) {
-		s->cfs = isfinite(cpus);
+	struct headroom extra = runtime_headroom(t);
+	if (extra.cpus_milli > 0) {
+		s->cfs = extra.cpus_milli < HEADROOM_CPUS_MILLI_MAX;
 		s->has_cpus_cap_milli = s->cfs;
-		s->cpus_cap_milli = s->cfs ? s->cpus_milli + (int64_t)(MIN(cpus, CPUS_MAX) * 1000.0) : 0;
+		s->cpus_cap_milli = s->cfs ? s->cpus_milli + extra.cpus_milli : 0;
 	}
-	if (mem > 0) {
+	if (extra.mem_bytes > 0) {
 		s->has_mem_soft_bytes = true;
 		s->mem_soft_bytes = s->mem_bytes;
-		s->mem_bytes += (int64_t)(MIN(mem, MEM_MAX_MB) * (double)MIB);
+		s->mem_bytes += extra.mem_bytes;
 	}
 }
 

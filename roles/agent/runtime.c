@@ -13,12 +13,16 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "roles/agent/container/ids.h"
+#include "roles/agent/container/kernel.h"
 #include "roles/agent/container/mountfd.h"
 #include "roles/agent/container/tree.h"
 #include "roles/agent/container/users.h"
 #include "roles/mesos/capability.h"
 #include "roles/node/access/access.h"
 #include "roles/node/access/host_needs.h"
+
+#define MEM_MAX_MB 1e9
 
 /* Returns the agent's bounding set. It cannot grant capabilities that it lacks. */
 static uint64_t own_capabilities(void)
@@ -153,6 +157,31 @@ static int set_filter(struct agent *a, struct arena *arena, const mesos_v1_Secco
 }
 
 /* ---- devices and limits ---- */
+
+double runtime_request(const mesos_v1_TaskInfo *t, const char *name)
+{
+	double sum = 0;
+	for (size_t i = 0; i < t->resources_count; i++)
+		sum += cstr_eq(t->resources[i].name, name) && t->resources[i].scalar ? t->resources[i].scalar->value : 0;
+	return sum;
+}
+
+/* Returns how far TaskInfo.limits exceeds the request for this resource; 0 without a limit. */
+static double extra(const mesos_v1_TaskInfo *t, const char *name)
+{
+	for (size_t i = 0; i < t->limits_count; i++)
+		if (cstr_eq(t->limits[i].key, name) && t->limits[i].value)
+			return MAX(t->limits[i].value->value - runtime_request(t, name), 0.0);
+	return 0;
+}
+
+struct headroom runtime_headroom(const mesos_v1_TaskInfo *t)
+{
+	return (struct headroom){
+		.cpus_milli = (int64_t)MIN(extra(t, "cpus") * 1000, (double)HEADROOM_CPUS_MILLI_MAX),
+		.mem_bytes = (int64_t)(MIN(extra(t, "mem"), MEM_MAX_MB) * (double)MIB),
+	};
+}
 
 static int set_devices(const struct docker_run *run, dcos_ContainerSpec *s, struct err *e)
 {
@@ -386,6 +415,19 @@ static void set_namespaces(struct arena *arena, const struct docker_run *run, dc
 	s->mounts_count++;
 }
 
+/* A Docker parameter or a volume at /dev/shm comes before LinuxInfo. */
+static void set_shm(const mesos_v1_LinuxInfo *l, dcos_ContainerSpec *s)
+{
+	bool shares = l->ipc_mode == mesos_v1_LinuxInfo_IpcMode_SHARE_PARENT &&
+		      container_id_parent(s->container_id) > 0;
+	for (size_t i = 0; i < s->mounts_count; i++)
+		shares &= !cstr_eq(s->mounts[i].target, "/dev/shm");
+	if (s->has_shm_bytes || (!shares && !l->has_shm_size))
+		return;
+	s->has_shm_bytes = true;
+	s->shm_bytes = shares ? SHM_OF_PARENT : l->shm_size * MIB;
+}
+
 static bool is_below(const char *path, const char *dir)
 {
 	size_t len = strlen(dir);
@@ -493,9 +535,6 @@ int runtime_build(struct agent *a, struct arena *arena, const mesos_v1_TaskInfo 
 		rc = set_limits(arena, run, s, e);
 	if (rc == 0 && !image)
 		confine(a, arena, task, s);
-	if (rc == 0 && l->has_shm_size && !s->has_shm_bytes) {
-		s->has_shm_bytes = true;
-		s->shm_bytes = l->shm_size * MIB;
-	}
+	set_shm(l, s);
 	return rc != 0 ? rc : set_users(a, task, image, run, limited, s, e);
 }

@@ -5,6 +5,13 @@
 #include "roles/agent/agent.h"
 #include "roles/mesos/docker_run.h"
 
+/* How far a task's limits exceed its requests. "Unlimited" is more than any machine has. */
+struct headroom { int64_t cpus_milli, mem_bytes; };
+#define HEADROOM_CPUS_MILLI_MAX 10000000
+
+/* Returns how much of a scalar resource the task requests. */
+double runtime_request(const mesos_v1_TaskInfo *t, const char *name);
+struct headroom runtime_headroom(const mesos_v1_TaskInfo *t);
 /*
  * Parses a task's Docker parameters. If they change the image, *image becomes a copy in the arena.
  */

@@ -637,6 +637,34 @@ def pod_shared_cgroups(name):
     pod_instances(name, 1)
 
 
+def when_ready(container, command):
+    """The container, healthy once the command has succeeded."""
+    return container | {"exec": {"command": {"shell": f"{command} && touch ready; exec sleep 1000"}},
+                        "healthCheck": {"exec": {"command": {"shell": "test -e ready"}}, "intervalSeconds": 2,
+                                        "timeoutSeconds": 1, "delaySeconds": 0}}
+
+
+@test("PodsResource", "resourceLimits let a container use more than the whole pod requests")
+def pod_limits(name):
+    made = pod(name)
+    one = made["containers"][0] | {"resourceLimits": {"mem": 200, "cpus": "unlimited"}}
+    made["containers"] = [when_ready(one, "dd if=/dev/zero of=/dev/null bs=100M count=1")]
+    expect(201, "POST", "/v2/pods", made)
+    pod_instances(name, 1)
+
+
+@test("PodsResource", "containers with SHARE_PARENT share the pod's /dev/shm, and others have their own")
+def pod_shared_memory(name):
+    made = pod(name, linuxInfo={"ipcInfo": {"mode": "PRIVATE", "shmSize": 7}})
+    alone = made["containers"][0]
+    shares = alone | {"linuxInfo": {"ipcInfo": {"mode": "SHARE_PARENT"}}}
+    made["containers"] = [when_ready(alone, "df -k /dev/shm | grep -qw 65536"),
+                          when_ready(shares | {"name": "two"}, "df -k /dev/shm | grep -qw 7168 && touch /dev/shm/word"),
+                          when_ready(shares | {"name": "three"}, "until test -e /dev/shm/word; do sleep 0.1; done")]
+    expect(201, "POST", "/v2/pods", made)
+    pod_instances(name, 1)
+
+
 # ---- HttpEventStream, EventsIntegration, TaskKilling ----
 
 def listen(*types):

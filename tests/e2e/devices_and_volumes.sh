@@ -112,6 +112,12 @@ test_case 'a task can open only its own GPU, with or without an image, also in a
 	expect 200 DELETE "$M/apps/host?force=true"
 	expect 202 DELETE "$M/pods/pair?force=true"
 '
+test_case 'a custom executor has the GPU of its task' '
+	cmd="($opens) >$WORK/custom; exec sleep 100000"
+	expect 201 POST $M/apps "$(gpu_app /custom | jq --arg cmd "$cmd" "del(.container, .cmd) | .executor = \"/bin/sh\" | .args = [\"-c\", \$cmd]")"
+	eventually 20 grep -x "opens [01]" "$WORK/custom"
+	expect 200 DELETE "$M/apps/custom?force=true"
+'
 test_case 'a privileged container can open any device, and others only those that they are given' '
 	probe() {                                # ID PRIVILEGED
 		expect 201 POST /service/metronome/v1/jobs "$(jq -n --arg id "$1" --argjson all "$2" --arg dev "$WORK/dev" --arg cmd "$opens; echo looked" "{id: \$id,
@@ -190,5 +196,6 @@ test_case 'a directory of an NFS server is there for every instance' '
 test_case 'a driver that fails says why' '
 	expect 201 POST $M/apps "$(disk_app /bad broken)"
 	eventually 20 eval "dcos explain bad | grep \"mount volume .broken. of driver .disk.: the disk is broken\""
+	eventually 20 grep "^unmount broken" "$WORK/disks/log"
 	expect 200 DELETE "$M/apps/bad?force=true"
 '

@@ -22,6 +22,7 @@
 #include "net/base/read_whole.h"
 #include "net/base/str.h"
 #include "net/protobuf/pb_util.h"
+#include "roles/agent/container/kernel.h"
 #include "roles/agent/container/mountfd.h"
 #include "roles/agent/container/rights.h"
 #include "roles/agent/container/users.h"
@@ -247,6 +248,35 @@ static int set_up_root(const dcos_ContainerSpec *s, const struct cgroup_host *h,
 	return root_fd >= 0 ? mounts_image(s, h, root_fd, *users_fd, e) : mounts_host(s, e);
 }
 
+/* A mount can be cloned only from inside its namespace, so this goes there and back. */
+static int copy_parent_shm(const struct container_join *join, struct mountfd *out, struct err *e)
+{
+	AUTO_FD int home = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+	if (home < 0 || setns(join->pid_fd, CLONE_NEWNS) != 0)
+		return err_sys(e, "enter the mount namespace of the parent container");
+	int rc = mountfd_copy(AT_FDCWD, "/dev/shm", 0, -1, out, e);
+	return setns(home, CLONE_NEWNS) == 0 ? rc : err_sys(e, "return from the parent container");
+}
+
+static int put_shm(struct mountfd *shm, struct err *e)
+{
+	AUTO_FD int fd = open("/dev/shm", O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	return fd < 0 ? err_sys(e, "open '/dev/shm'") : mountfd_put(shm, fd, "/dev/shm", e);
+}
+
+/* The parent's /dev/shm is mounted last, because the other steps keep temporary files there. */
+static int set_up_files(const dcos_ContainerSpec *s, const struct cgroup_host *h,
+			const struct container_join *join, int *users_fd, struct err *e)
+{
+	AUTO_MOUNTFD struct mountfd shm = MOUNTFD_NONE;
+	int rc = s->shm_bytes == SHM_OF_PARENT ? copy_parent_shm(join, &shm, e) : 0;
+	if (rc == 0)
+		rc = set_up_root(s, h, users_fd, e);
+	if (rc == 0)
+		rc = give_mounts(s, e);
+	return rc == 0 && shm.fd >= 0 ? put_shm(&shm, e) : rc;
+}
+
 /*
  * Forks the program and stays behind as a minimal init that reaps orphans and exits with the
  * program's status. It need not forward signals: they are sent to all processes of the container.
@@ -282,9 +312,7 @@ static int child_steps(const dcos_ContainerSpec *s, const struct cgroup_host *h,
 	if (rc == 0)
 		rc = container_enter(join, e);
 	if (rc == 0 && s->cgroup && !join->session)
-		rc = set_up_root(s, h, &users_fd, e);
-	if (rc == 0 && s->cgroup && !join->session)
-		rc = give_mounts(s, e);
+		rc = set_up_files(s, h, join, &users_fd, e);
 	if (rc == 0)
 		rc = container_stdio(s, *report_fd, e);
 	if (rc == 0 && join->session && s->rights && s->rights->users)

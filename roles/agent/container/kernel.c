@@ -266,7 +266,7 @@ static int fill_dev(const dcos_ContainerSpec *s, int dev_fd, struct err *e)
 
 void kernel_shm_options(const dcos_ContainerSpec *s, char out[64])
 {
-	long long bytes = s->has_shm_bytes ? s->shm_bytes : SHM_BYTES_DEFAULT;
+	long long bytes = s->has_shm_bytes && s->shm_bytes >= 0 ? s->shm_bytes : SHM_BYTES_DEFAULT;
 	(void)snprintf(out, 64, "mode=1777,size=%lld", bytes);
 }
 

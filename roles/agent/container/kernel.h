@@ -9,6 +9,8 @@
 #include "proto/container.pb.h"
 #include "roles/agent/container/cgroup.h"
 
+#define SHM_OF_PARENT (-1)      /* as shm_bytes: a nested container uses its parent's /dev/shm */
+
 /*
  * root_fd: the image's future root. h: the cgroups to expose, or NULL. users_fd: the user
  * namespace, or -1.

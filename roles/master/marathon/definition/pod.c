@@ -265,8 +265,8 @@ static void check_container(const struct pod_reader *p, yyjson_mut_val *c, struc
 	if (name && !command && !get(c, "image"))
 		fault_warn(p->f, WILL_FAIL "container %s has neither exec nor image", name);
 	if (name && cstr_eq(text(get(get(c, "linuxInfo"), "ipcInfo"), "mode"), "PRIVATE"))
-		fault_warn(p->f, "ipcInfo.mode PRIVATE has no effect on container %s: the containers "
-			   "of a pod share one IPC namespace", name);
+		fault_warn(p->f, "ipcInfo.mode PRIVATE gives container %s only its own /dev/shm: the "
+			   "containers of a pod share one IPC namespace", name);
 	check_endpoints(p, get(c, "endpoints"), seen, path);
 }
 
