@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/dns_tcp.h"
 
-#include <stdio.h>
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "net/base/file.h"
 #include "net/base/rnd.h"
 #include "net/dns_wire.h"
+#include "net/resolv.h"
 
 #define PATIENCE_S 5                     /* timeout per step; the default of resolv.conf(5) */
 #define SERVERS_MAX 3                    /* likewise */
@@ -75,18 +76,13 @@ static bool lookup(const struct sock_addr *server, const char *host, uint16_t po
 
 bool dns_lookup_tcp(const char *resolv_conf, const char *host, uint16_t port, struct sock_addr *out)
 {
-	char line[256], ip[128];
+	AUTO_FREE char *text = NULL;
+	struct sock_addr server;
 	bool found = false;
-	struct err ignored;
-	FILE *f = fopen(resolv_conf, "re");
-	for (int left = SERVERS_MAX; f && !found && left > 0 && fgets(line, sizeof(line), f); ) {
-		struct sock_addr server;
-		if (sscanf(line, " nameserver %127s", ip) != 1 || sock_addr_parse(&server, ip, 53, &ignored) != 0)
-			continue;
-		left--;
+	if (file_read(resolv_conf, &text, NULL) != 0)
+		return false;
+	struct str rest = str_of(text);
+	for (int left = SERVERS_MAX; !found && left > 0 && resolv_next_server(&rest, &server); left--)
 		found = lookup(&server, host, port, out);
-	}
-	if (f)
-		(void)fclose(f);
 	return found;
 }

@@ -120,6 +120,18 @@ bool parse_ip_range(struct str s, struct ip_range *out)
 	return true;
 }
 
+bool parse_ip4_range(struct str s, uint32_t *out_ip4, int *out_prefix)
+{
+	struct ip_range r;
+	uint32_t ip4;
+	if (str_find(s, ':') >= 0 || !parse_ip_range(s, &r))
+		return false;
+	memcpy(&ip4, r.ip + sizeof(r.ip) - sizeof(ip4), sizeof(ip4));
+	*out_ip4 = ntohl(ip4);
+	*out_prefix = (int)r.bits - (128 - 32);
+	return true;
+}
+
 bool ip_range_has(const struct ip_range *r, struct str address)
 {
 	uint8_t ip[16];

@@ -29,5 +29,7 @@ struct ip_range {
 	unsigned bits;         /* prefix length, out of 128 */
 };
 bool parse_ip_range(struct str s, struct ip_range *out);
+/* An IPv4 range only: its address in host byte order, and its prefix length, which is 32 without a slash. */
+bool parse_ip4_range(struct str s, uint32_t *out_ip4, int *out_prefix);
 /* Whether the range contains the address. False if the address is invalid. */
 bool ip_range_has(const struct ip_range *r, struct str address);

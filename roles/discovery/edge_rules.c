@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 
+#include "net/base/parse.h"
 #include "net/tls/sha512_crypt.h"
 #include "roles/discovery/edge_labels.h"
 
@@ -209,17 +210,11 @@ static bool take_auth(struct arena *a, struct edge_service *s, struct str v)
 
 static bool read_net(struct str text, struct edge_net *out)
 {
-	struct str rest = text, ip = str_cut(&rest, '/');
-	char host[INET6_ADDRSTRLEN];
-	const bool six = str_find(ip, ':') >= 0;
-	const unsigned longest = six ? 128 : 32;
-	uint64_t prefix = longest;
-	*out = (struct edge_net){ .ip.s6_addr = { [10] = 0xff, 0xff } };
-	if (!str_put(host, sizeof(host), ip) ||
-	    inet_pton(six ? AF_INET6 : AF_INET, host, &out->ip.s6_addr[six ? 0 : 12]) != 1 ||
-	    (rest.p && (!str_u64(rest, &prefix) || prefix > longest)))
+	struct ip_range range;
+	if (!parse_ip_range(text, &range))
 		return false;
-	out->prefix = 128 - longest + (unsigned)prefix;
+	memcpy(out->ip.s6_addr, range.ip, sizeof(range.ip));
+	out->prefix = range.bits;
 	return true;
 }
 

@@ -23,6 +23,7 @@
 #include "net/linux/memlock.h"
 #include "net/linux/netlink.h"
 #include "net/linux/nft.h"
+#include "net/resolv.h"
 #include "net/sock.h"
 #include "roles/discovery/overlay.h"
 #include "roles/node/known_masters.h"
@@ -284,11 +285,9 @@ static void check_resolv_conf(const struct node *n UNUSED, struct finding *f)
 	char text[4096];
 	int servers = 0;
 	check_read(RESOLV_CONF, text, sizeof(text));
-	for (struct str rest = str_of(text); rest.p; ) {
-		struct str line = str_cut(&rest, '\n');
-		servers += str_starts(line, STR("nameserver ")) ||
-			   str_starts(line, STR("nameserver\t"));
-	}
+	struct resolv_entry one;
+	for (struct str rest = str_of(text); resolv_next(&rest, &one); )
+		servers += one.kind == RESOLV_SERVER;
 	const char *author = resolv_conf_author(text);
 	if (servers > 0)
 		found(f, CHECK_OK, "", "%d name server%s in " RESOLV_CONF "%s%s",

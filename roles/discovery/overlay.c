@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "net/base/parse.h"
 #include "roles/discovery/overlay.h"
 
 #include <arpa/inet.h>
@@ -37,17 +38,15 @@ static int read_name(struct str name, struct overlay_network *out, struct err *e
 
 static int read_addresses(struct str text, struct overlay_network *out, struct err *e)
 {
-	struct str rest = text, ip = str_cut(&rest, '/');
-	char host[INET_ADDRSTRLEN];
-	struct in_addr in;
-	uint64_t prefix = 0;
-	if (!str_put(host, sizeof(host), ip) || inet_pton(AF_INET, host, &in) != 1 || !rest.p || !str_u64(rest, &prefix) || prefix > OVERLAY_NODE_PREFIX)
+	uint32_t ip4;
+	int prefix;
+	if (!parse_ip4_range(text, &ip4, &prefix) || prefix > OVERLAY_NODE_PREFIX)
 		return err_set(e, E_USAGE,
 			       "network '%s' requires a subnet such as 9.0.0.0/8 (a prefix of up "
 			       "to %d), not '" STR_FMT "'",
 			       out->name, OVERLAY_NODE_PREFIX, STR_ARG(text));
-	out->prefix = (int)prefix;
-	out->ip4 = ntohl(in.s_addr) & mask_of(out->prefix);
+	out->prefix = prefix;
+	out->ip4 = ip4 & mask_of(out->prefix);
 	return 0;
 }
 

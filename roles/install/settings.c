@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "net/resolv.h"
 #include "net/sock.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/overlay.h"
@@ -316,14 +317,12 @@ static void read_name_servers(const char *file, struct buf *out)
 	AUTO_FREE char *text = NULL;
 	if (file_read(file, &text, NULL) != 0)
 		return;
-	for (struct str rest = str_of(text); rest.p && rest.len > 0;) {
-		AUTO_FREE char *line = str_dup(str_cut(&rest, '\n'));
-		char ip[64];
-		struct in6_addr in;
-		if (sscanf(line, " nameserver %63s", ip) != 1 || cstr_starts(ip, "198.51.100."))
-			continue;
-		bool six = inet_pton(AF_INET6, ip, &in) == 1 && !IN6_IS_ADDR_LOOPBACK(&in);
-		if (six || inet_pton(AF_INET, ip, &in) == 1)
+	struct sock_addr server;
+	for (struct str rest = str_of(text); resolv_next_server(&rest, &server); ) {
+		char ip[SOCK_ADDR_TEXT];
+		bool six = server.sa.sa_family == AF_INET6;
+		sock_addr_host(&server, ip);
+		if (six ? !IN6_IS_ADDR_LOOPBACK(&server.in6.sin6_addr) : !cstr_starts(ip, "198.51.100."))
 			buf_printf(out, six ? "%s[%s]" : "%s%s", out->len > 0 ? "\n" : "", ip);
 	}
 }

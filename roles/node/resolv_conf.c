@@ -9,19 +9,17 @@
 #include <unistd.h>
 
 #include "net/base/file.h"
+#include "net/resolv.h"
 
 #define MARK "# Written by dcos-node while its name server answers. The file of before: "
 
 void resolv_conf_text(struct str before, const char *servers, const char *search, struct buf *out)
 {
 	buf_puts(out, MARK RESOLV_CONF RESOLV_CONF_BEFORE "\n");
-	while (before.p && before.len > 0) {
-		struct str line = str_cut(&before, '\n');
-		struct str word = str_trim(line);
-		bool domains = str_starts(word, STR("search")) || str_starts(word, STR("domain"));
-		bool replaced = str_starts(word, STR("nameserver")) || (search && domains);
-		if (word.len > 0 && !replaced && word.p[0] != '#' && word.p[0] != ';')
-			buf_printf(out, STR_FMT "\n", STR_ARG(line));
+	for (struct resolv_entry one; resolv_next(&before, &one); ) {
+		bool replaced = one.kind == RESOLV_SERVER || (search && one.kind == RESOLV_SEARCH);
+		if (!replaced && one.kind != RESOLV_COMMENT)
+			buf_printf(out, STR_FMT "\n", STR_ARG(one.line));
 	}
 	if (search)
 		buf_printf(out, "search %s\n", search);

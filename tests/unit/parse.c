@@ -116,6 +116,18 @@ TEST(parse, points_in_time)
 			FAIL("'%s' was taken for a point in time", bad[i]);
 }
 
+TEST(parse, ranges_of_ipv4_alone)
+{
+	static const char *const bad[] = { "", "10.0.0/8", "10.0.0.0/", "10.0.0.0/33", "fd00::/8", "::ffff:10.0.0.0/104" };
+	uint32_t ip4 = 0;
+	int prefix = 0;
+	TRUE(parse_ip4_range(STR(" 10.1.2.0/24 "), &ip4, &prefix) && ip4 == 0x0a010200 && prefix == 24);
+	TRUE(parse_ip4_range(STR("192.0.2.1"), &ip4, &prefix) && ip4 == 0xc0000201 && prefix == 32);
+	for (size_t i = 0; i < ARRAY_LEN(bad); i++)
+		if (parse_ip4_range(str_of(bad[i]), &ip4, &prefix))
+			FAIL("'%s' was taken for a range", bad[i]);
+}
+
 TEST(closest, names_what_was_meant)
 {
 	static const char *const keys[] = { "id", "cmd", "args", "cpus", "mem", "disk", "instances", "healthChecks", "portDefinitions", "env", "labels",

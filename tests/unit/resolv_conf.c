@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "net/base/file.h"
+#include "net/resolv.h"
 #include "tests/lib/test.h"
 
 static char *path(const char *name) { return xasprintf("%s/%s", test_dir(), name); }
@@ -33,6 +34,30 @@ TEST(resolv_conf, search_domains_replace_those_of_the_machine)
 	resolv_conf_text(STR("domain lan\nsearch example\n"), "198.51.100.1", "a.corp corp", &out);
 	EQ_STR(strchr(buf_cstr(&out), '\n') + 1,
 	       "search a.corp corp\noptions timeout:1 attempts:3\nnameserver 198.51.100.1\n");
+}
+
+TEST(resolv_conf, lines_are_read_with_tabs_comments_and_windows_line_ends)
+{
+	static const struct { const char *line, *value; enum resolv_kind kind; } rows[] = {
+		{ "nameserver 10.0.0.1", "10.0.0.1", RESOLV_SERVER },
+		{ " nameserver\t127.0.0.53 # note: a stub\n", "127.0.0.53", RESOLV_SERVER },
+		{ "nameserver  ::1\r\n", "::1", RESOLV_SERVER },
+		{ "nameserver", "", RESOLV_SERVER },
+		{ "nameservers 10.0.0.1", "10.0.0.1", RESOLV_OTHER },
+		{ "domain lan", "lan", RESOLV_SEARCH },
+		{ "search\ta b", "a", RESOLV_SEARCH },
+		{ "options ndots:2", "ndots:2", RESOLV_OPTIONS },
+		{ ";nameserver", "", RESOLV_COMMENT },
+		{ "\r\n", "", RESOLV_COMMENT },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct str rest = str_of(rows[i].line);
+		struct resolv_entry one;
+		TRUE(resolv_next(&rest, &one));
+		EQ_INT(one.kind, rows[i].kind);
+		TRUE(str_eq_c(one.value, rows[i].value));
+		TRUE(!resolv_next(&rest, &one));
+	}
 }
 
 TEST(resolv_conf, the_file_of_before_comes_back)

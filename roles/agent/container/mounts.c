@@ -21,6 +21,7 @@
 #include "net/base/map.h"
 #include "net/base/read_whole.h"
 #include "net/base/str.h"
+#include "net/resolv.h"
 #include "roles/agent/container/fill.h"
 #include "roles/agent/container/kernel.h"
 #include "roles/agent/container/paths.h"
@@ -132,14 +133,15 @@ static void resolv_conf(const dcos_ContainerSpec *s, struct buf *out)
 		buf_puts(&given, s->resolv_conf);
 	else
 		read_host_file("/etc/resolv.conf", &given);
-	for (struct str rest = buf_view(&given); rest.p && rest.len > 0; ) {
-		struct str line = str_cut(&rest, '\n'), value = str_trim(line), word = str_cut(&value, ' ');
-		bool server = str_starts(word, STR("nameserver")), search = str_starts(word, STR("search")) || str_starts(word, STR("domain"));
-		bool replaced = server ? !s->resolv_conf && s->nameservers_count > 0 : search ? s->search_count > 0
-				: str_starts(word, STR("options")) && s->resolv_options_count > 0;
-		if (!replaced)
-			buf_printf(out, STR_FMT "\n", STR_ARG(line));
-	}
+	const bool replaced[RESOLV_OTHER + 1] = {
+		[RESOLV_SERVER] = !s->resolv_conf && s->nameservers_count > 0,
+		[RESOLV_SEARCH] = s->search_count > 0,
+		[RESOLV_OPTIONS] = s->resolv_options_count > 0,
+	};
+	struct resolv_entry one;
+	for (struct str rest = buf_view(&given); resolv_next(&rest, &one); )
+		if (!replaced[one.kind])
+			buf_printf(out, STR_FMT "\n", STR_ARG(one.line));
 	for (size_t i = 0; !s->resolv_conf && i < s->nameservers_count; i++)
 		buf_printf(out, "nameserver %s\n", s->nameservers[i]);
 	resolv_line("search", s->search, s->search_count, out);

@@ -14,6 +14,7 @@
 
 #include "net/base/file.h"
 #include "net/protobuf/pb_util.h"
+#include "net/resolv.h"
 #include "roles/agent/container_cli/container_cli.h"
 #include "roles/agent/host/read.h"
 #include "roles/agent/network/attach.h"
@@ -23,7 +24,6 @@
 
 #define OTHER "container:"
 #define RESOLV_MAX (64 * KIB)
-#define SERVER "nameserver"
 #define NET "172.31.253."
 #define SYSTEMD_SERVER 0x7f000035        /* 127.0.0.53, reachable only from the host */
 #define SYSTEMD_ASKS "/run/systemd/resolve/resolv.conf"         /* lists its upstream servers */
@@ -53,17 +53,17 @@ static bool read_names(const char *path, bool on_bridge, struct buf *out, uint32
 	bool any = false;
 	if (read_path(path, RESOLV_MAX, &in, &(struct err){ 0 }) != 0)
 		return false;
-	for (struct str rest = buf_view(&in); rest.p && rest.len > 0; ) {
-		struct str line = str_trim(str_cut(&rest, '\n'));
-		bool server = str_starts(line, STR(SERVER));
-		struct str ip = server ? str_trim(str_from(line, strlen(SERVER))) : str_of("");
+	struct resolv_entry one;
+	for (struct str rest = buf_view(&in); resolv_next(&rest, &one); ) {
+		bool server = one.kind == RESOLV_SERVER;
+		struct str ip = server ? one.value : str_of("");
 		bool local = str_starts(ip, STR("127.")) || str_eq(ip, STR("::1"));
 		AUTO_FREE char *own = local && *out_own4 == 0 ? str_dup(ip) : NULL;
 		(void)cni_ip4(own, out_own4);
 		if (local || (on_bridge && str_find(ip, ':') >= 0))
 			continue;
 		any |= server;
-		(void)buf_printf(out, STR_FMT "\n", STR_ARG(line));
+		(void)buf_printf(out, STR_FMT "\n", STR_ARG(one.line));
 	}
 	return any;
 }
@@ -82,7 +82,7 @@ static int set_names(struct local_container *c, struct err *e)
 	*out = arena_str(&c->arena, buf_view(theirs ? &systemd : &text));
 	if (any || theirs || !on_bridge)
 		return 0;
-	*out = arena_printf(&c->arena, SERVER " " NET "1\n%s", *out);
+	*out = arena_printf(&c->arena, "nameserver " NET "1\n%s", *out);
 	(void)cni_ip4(NET "1", &gateway4);
 	return rules_names(LOCAL_BRIDGE, gateway4, own4 ? own4 : INADDR_LOOPBACK, e);
 }

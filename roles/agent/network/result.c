@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 
+#include "net/base/parse.h"
 #include "net/limits.h"
 
 /* ---- addresses ---- */
@@ -19,14 +20,7 @@ bool cni_ip4(const char *text, uint32_t *out_ip4)
 
 bool cni_net4(const char *text, uint32_t *out_ip4, int *out_prefix)
 {
-	char ip[INET_ADDRSTRLEN];
-	struct str rest = str_of(text);
-	uint64_t prefix = 32;
-	bool fits = str_put(ip, sizeof(ip), str_cut(&rest, '/'));
-	if (!fits || !cni_ip4(ip, out_ip4) || (rest.p && (!str_u64(rest, &prefix) || prefix > 32)))
-		return false;
-	*out_prefix = (int)prefix;
-	return true;
+	return parse_ip4_range(str_of(text), out_ip4, out_prefix);
 }
 
 char *cni_ip4_text(struct arena *a, uint32_t ip4)

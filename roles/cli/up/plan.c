@@ -13,6 +13,8 @@
 #include <stdio.h>
 
 #include "net/base/closest.h"
+#include "net/base/parse.h"
+#include "net/resolv.h"
 #include "roles/cli/up/up.h"
 #include "roles/mesos/resources.h"
 
@@ -207,19 +209,18 @@ static void add_node(struct arena *a, struct plan *p, enum node_kind kind, const
 
 static int parse_subnet(struct plan *p, struct err *e)
 {
-	struct str rest = str_of(p->config->isolate ? p->config->subnet : "127.0.65.0/24");
+	struct str text = str_of(p->config->isolate ? p->config->subnet : "127.0.65.0/24");
 	static const struct { uint32_t net4, mask; const char *by; } taken[] = {
 		{ 0xc6336400, 0xffffff00, "the cluster's name server uses 198.51.100.1" },
 		{ 0x7f000000, 0xff000000, "127.0.0.0/8 is each node's loopback network" },
 	};
-	char host[INET_ADDRSTRLEN];
-	struct in_addr in;
-	bool ok = str_put(host, sizeof(host), str_cut(&rest, '/')) && inet_pton(AF_INET, host, &in) == 1;
-	if (!ok || !str_eq(rest, STR("24")))
+	uint32_t ip4;
+	int prefix;
+	if (!parse_ip4_range(text, &ip4, &prefix) || prefix != 24)
 		return err_set(e, E_USAGE,
 			       "--subnet: expected a /24 network such as 192.168.65.0/24, not '%s'",
 			       p->config->subnet);
-	p->net4 = ntohl(in.s_addr) & 0xffffff00u;
+	p->net4 = ip4 & 0xffffff00u;
 	for (size_t i = 0; i < ARRAY_LEN(taken) && p->config->isolate; i++)
 		if ((p->net4 & taken[i].mask) == taken[i].net4)
 			return err_set(e, E_USAGE, "--subnet: cannot use '%s': %s",
@@ -314,19 +315,12 @@ static int check_resources(struct arena *a, const struct plan *p, struct err *e)
 
 void plan_upstreams(struct str resolv_conf, struct buf *out)
 {
-	size_t count = 0;
-	while (resolv_conf.p && count < UPSTREAMS_MAX) {
-		char line[256], host[64], text[SOCK_ADDR_TEXT];
-		struct sock_addr a;
-		if (!str_put(line, sizeof(line), str_cut(&resolv_conf, '\n')) || sscanf(line, " nameserver %63s", host) != 1)
-			continue;
-		/*
-		 * Skip scoped addresses such as fe80::1%eth0: other namespaces cannot reach them.
-		 */
-		if (cstr_starts(host, "198.51.100.") || sock_addr_parse(&a, host, 53, NULL) != 0 || a.sa.sa_family == AF_UNIX)
-			continue;
-		sock_addr_text(&a, text);
-		buf_printf(out, "%s%s", count++ > 0 ? "\n" : "", text);
+	char text[SOCK_ADDR_TEXT];
+	struct sock_addr server;
+	for (size_t count = 0; count < UPSTREAMS_MAX && resolv_next_server(&resolv_conf, &server); ) {
+		sock_addr_text(&server, text);
+		if (!cstr_starts(text, "198.51.100."))
+			buf_printf(out, "%s%s", count++ > 0 ? "\n" : "", text);
 	}
 }
 
