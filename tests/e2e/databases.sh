@@ -2,84 +2,115 @@
 # SPDX-License-Identifier: Apache-2.0
 # long: starts seven programs of Debian from an image of 700 MB, on two agents
 # Databases and runtimes as people run them: their data outlives kills and moves, and they see their memory limits.
+# A persistent volume ties an app to its agent, so each program runs twice: with one, and with a directory that both agents have.
 . tests/lib/e2e.sh
 image=${PROGRAMS_IMAGE:-build/deps/programs/image.tar}
 [ -e "$image" ] || { echo "not ok databases: $image is missing: make $image"; exit 1; }
-mkdir -p "$WORK/images" "$WORK/shared"
-chmod 777 "$WORK/shared"
+mkdir -p "$WORK/images"
 ln "$image" "$WORK/images/" 2>/dev/null || cp "$image" "$WORK/images/"
+
+# Each starts by tests/data/programs/NAME.sh and keeps its data in /data. CLIENT_put and CLIENT_get write and read a text.
+# HEAP prints the bytes that a runtime allows itself, which must lie between LEAST and MOST MB.
+#         NAME       PROCESS       MEM  CLIENT     HEAP            LEAST MOST
+programs='postgres   postgres      256  postgres
+          mariadb    mariadbd      384  mariadb
+          redis      redis-server  64   redis
+          nginx      nginx         32   http
+          zookeeper  java          512  zookeeper  zookeeper_heap  120   140
+          nodejs     node          256  http       http_heap       100   288
+          python     python3       64   http       http_heap       96    96'
+EXECUTOR_MB=32                               # Mesos adds them to every task's limit
+
+inside() { dcos task exec "$app" "$@" </dev/null; }
+task() { dcos marathon app show "$app" | jq -er ".tasks | map(select(.state == \"TASK_RUNNING\"))[0] | $1"; }
+address() { task '"\(.host):\(.ports[0])"'; }
+
+postgres_sql() { inside psql -h /tmp -U postgres -Atc "$1"; }
+postgres_put() { postgres_sql "DROP TABLE IF EXISTS kept; CREATE TABLE kept AS SELECT '$1' AS what"; }
+postgres_get() { postgres_sql "SELECT what FROM kept"; }
+mariadb_sql() { inside mariadb -S /tmp/socket -u root -Ne "$1"; }
+mariadb_put() { mariadb_sql "CREATE OR REPLACE DATABASE kept; CREATE TABLE kept.kept AS SELECT '$1' AS what"; }
+mariadb_get() { mariadb_sql "SELECT what FROM kept.kept"; }
+redis_put() { [ "$(inside redis-cli set kept "$1")" = OK ]; }
+redis_get() { inside redis-cli get kept; }
+http_put() { curl -fsS -m 5 -X PUT -d "$1" "http://$(address)/kept"; }
+http_get() { curl -fsS -m 5 "http://$(address)/kept"; }
+http_heap() { curl -fsS -m 5 "http://$(address)/heap"; }
+zookeeper_do() { /usr/bin/python3 -c "import kazoo.client; zk = kazoo.client.KazooClient('$(address)'); zk.start(5); $1; zk.stop()"; }
+zookeeper_put() { zookeeper_do "zk.ensure_path('/kept'); zk.set('/kept', b'$1')"; }
+zookeeper_get() { zookeeper_do "print(zk.get('/kept')[0].decode())"; }
+zookeeper_heap() { zookeeper_do "print(zk.command(b'envi'))" | awk -F= '$1 == "os.memory.max" { print $2 * 2 ^ 20 }'; }
+
+each() {                                     # COMMAND...: for every row, with its columns as variables
+	local app process mem client heap least most
+	while read -r -u 3 app process mem client heap least most; do
+		echo "$app: $*"
+		"$@"
+	done 3<<<"$programs"
+}
+add() {                                      # persistent | shared
+	install -d -o 999 -g 999 -m 700 "$WORK/shared/$app"
+	jq -n --arg app "$app" --argjson mem "$mem" --arg volume "$1" --arg top "$PWD" --arg shared "$WORK/shared/$app" '{
+		id: "/\($app)", cmd: "exec sh /programs/\($app).sh", user: "service", cpus: 0.2, mem: $mem, portDefinitions: [{port: 0}],
+		container: {type: "DOCKER", docker: {image: "programs:1"}, volumes: ([
+			{containerPath: "/programs", hostPath: "\($top)/tests/data/programs", mode: "RO"},
+			{containerPath: "/usr/share/java", hostPath: "/usr/share/java", mode: "RO"}] +
+			if $volume == "shared" then [{containerPath: "/data", hostPath: $shared, mode: "RW"}]
+			else [{containerPath: "kept", mode: "RW", persistent: {size: 200}}, {containerPath: "/data", hostPath: "kept", mode: "RW"}] end)}}' |
+		dcos marathon app add
+}
+put() { eventually 30 "${client}_put" "$1"; }
+has() { [ "$("${client}_get")" = "$1" ]; }
+keeps() { eventually 30 has "$1"; }
+kill_it() {
+	task .id >"$WORK/$app.killed"
+	kill -9 "$(pgrep -o -x "$process")"
+}
+runs_without() { local now; now=$(task "$1") && [ "$now" != "$2" ]; }            # FIELD VALUE
+is_back() { eventually 30 runs_without .id "$(cat "$WORK/$app.killed")"; }
+has_left() { eventually 30 runs_without .slaveId "$1"; }
+sees_its_limit() {
+	local bytes
+	bytes=$(inside sh -c 'cd /sys/fs/cgroup; cat memory.max 2>/dev/null || cat memory/memory.limit_in_bytes')
+	echo "cgroup: $bytes"
+	[ "$bytes" = $(((mem + EXECUTOR_MB) << 20)) ]
+	[ -n "$heap" ] || return 0
+	bytes=$("$heap")
+	echo "heap: $bytes"
+	[ "$bytes" -ge $((least << 20)) ]
+	[ "$bytes" -le $((most << 20)) ]
+}
+remove() { dcos marathon app remove --force "$app"; }
+has_ended() { eventually 30 not pgrep -x "$process"; }
 
 test_case 'a cluster' 'start_cluster --agents 2 --public-agents 0 --image-dir "$WORK/images"'
 e2e_cluster=1
 
-# NAME MEM VOLUME SCRIPT: an app whose data is in /data. VOLUME: "keep" is a persistent volume, a path one of the machine's directories.
-app() {
-	jq -n --arg id "/$1" --argjson mem "$2" --arg volume "$3" --arg cmd "$4" '{id: $id, cmd: $cmd, user: "service", cpus: 0.2, mem: $mem,
-		container: {type: "DOCKER", docker: {image: "programs:1"}, volumes: (if $volume == "keep"
-			then [{containerPath: "kept", mode: "RW", persistent: {size: 200}}, {containerPath: "/data", hostPath: "kept", mode: "RW"}]
-			else [{containerPath: "/data", hostPath: $volume, mode: "RW"}] end)}}' | dcos marathon app add
-}
-inside() { local name=$1; shift; dcos task exec "$name" "$@"; }
-running() { dcos marathon app show "$1" | jq -e '.tasksRunning == 1 and (.deployments | length) == 0'; }
-agent_of() { dcos task --json "$1" | jq -er 'map(select(.state == "TASK_RUNNING"))[0].slave_id'; }
-killed() {                                   # APP PROCESS: ended with SIGKILL, and another instance runs
-	local old
-	old=$(dcos task --json "$1" | jq -er '.[0].id')
-	kill -9 "$(pgrep -o -x "$2")"
-	another() { [ "$(dcos task --json "$1" | jq -er 'map(select(.state == "TASK_RUNNING"))[0].id')" != "$2" ]; }
-	eventually 90 another "$1" "$old"
-}
-sql() { inside postgres psql -h /tmp -U postgres -Atc "$1"; }
-mysql() { inside mariadb mariadb -S /tmp/socket -u root -Ne "$1"; }
-redis() { inside redis redis-cli "$@"; }
+for volume in persistent shared; do
+	test_case "seven programs start with $volume volumes, take data and see their memory limits" '
+		each add "$volume"
+		each put "before the kill"
+		each sees_its_limit
+	'
+	test_case "killed, they come back with the data of their $volume volumes" '
+		each kill_it
+		each is_back
+		each keeps "before the kill"
+	'
+	[ $volume = shared ] || test_case 'they end when they are removed' 'each remove; each has_ended'
+done
 
-test_case 'PostgreSQL, MariaDB and Redis start, each as a user of its own' '
-	app postgres 256 keep "export PATH=\$PATH:/usr/lib/postgresql/15/bin; [ -s /data/PG_VERSION ] || initdb -D /data -A trust -U postgres && exec postgres -D /data -k /tmp"
-	app mariadb 384 keep "[ -d /data/mysql ] || mariadb-install-db --no-defaults --datadir=/data --auth-root-authentication-method=normal && exec mariadbd --no-defaults --datadir=/data --socket=/tmp/socket --pid-file=/tmp/pid"
-	app redis 64 "$WORK/shared" "exec redis-server --dir /data --appendonly yes --appendfsync always"
-	eventually 120 sql "CREATE TABLE IF NOT EXISTS kept (what text)"
-	eventually 60 mysql "CREATE DATABASE IF NOT EXISTS kept; CREATE TABLE IF NOT EXISTS kept.kept (what text)"
-	eventually 60 redis set kept "since the beginning"
-	sql "INSERT INTO kept VALUES (\$\$since the beginning\$\$)"
-	mysql "INSERT INTO kept.kept VALUES (\"since the beginning\")"
-'
-test_case 'killed, they come back with their data' '
-	killed postgres postgres
-	killed mariadb mariadbd
-	killed redis redis-server
-	has() { [ "$("$@")" = "since the beginning" ]; }
-	eventually 60 has sql "SELECT what FROM kept"
-	eventually 60 has mysql "SELECT what FROM kept.kept"
-	eventually 60 has redis get kept
-'
-test_case 'Redis moves with its directory when its agent is drained' '
-	old=$(agent_of redis)
-	dcos node drain "$old"
-	moved() { new=$(agent_of redis) && [ "$new" != "$old" ] && [ "$(redis get kept)" = "since the beginning" ]; }
-	eventually 120 moved
-	dcos node reactivate "$old"
-'
-test_case 'nginx serves a directory, and a restart keeps its address' '
-	echo "a page" >"$WORK/shared/index.html"
-	app nginx 32 "$WORK/shared" "printf \"pid /tmp/pid; error_log stderr; events {} http { access_log off; client_body_temp_path /tmp/b; proxy_temp_path /tmp/p; fastcgi_temp_path /tmp/f; uwsgi_temp_path /tmp/u; scgi_temp_path /tmp/s; server { listen \$PORT0; root /data; } }\" >/tmp/conf; exec nginx -c /tmp/conf -g \"daemon off;\""
-	page() { [ "$(curl -fsS -m 5 "http://$(dcos marathon app show nginx | jq -er ".tasks[0] | .host + \":\" + (.ports[0] | tostring)")/")" = "a page" ]; }
-	eventually 60 page
-	eventually 20 dcos marathon app restart nginx              # its first deployment may not have ended
-	eventually 60 running nginx
-	eventually 20 page
-'
-test_case 'a JVM, Node.js and Python see how much memory they have' '
-	app runtimes 512 "$WORK/shared" "exec sleep 100000"
-	eventually 60 running runtimes
-	heap=$(inside runtimes sh -c "/usr/lib/jvm/java-17-openjdk-amd64/bin/java -XX:+PrintFlagsFinal -version 2>/dev/null" | awk "\$2 == \"MaxHeapSize\" { print \$4 }")
-	echo "JVM: $heap"
-	[ "$heap" -ge $((120 << 20)) ] && [ "$heap" -le $((140 << 20)) ]
-	heap=$(inside runtimes node -p "v8.getHeapStatistics().heap_size_limit")
-	echo "Node.js: $heap"
-	[ "$heap" -le $((512 << 20)) ]
-	limit=$(inside runtimes python3 -c "import glob; print(open((glob.glob(\"/sys/fs/cgroup/memory.max\") + glob.glob(\"/sys/fs/cgroup/memory/memory.limit_in_bytes\"))[0]).read())")
-	echo "Python: $limit"
-	[ "$limit" = $((544 << 20)) ]                # Mesos adds 32 MB for the executor
+test_case 'each agent is drained in turn: they move with their data, and still see their limits' '
+	for agent in $(dcos node list --json | jq -r ".[] | select(.type == \"agent\").id"); do
+		each put "before leaving $agent"
+		dcos node drain "$agent"
+		each has_left "$agent"
+		each keeps "before leaving $agent"
+		eventually 10 dcos node reactivate "$agent"
+		echo "$agent" >>"$WORK/drained"
+	done
+	[ "$(wc -l <"$WORK/drained")" = 2 ]
+	each sees_its_limit
 '
 stop_cluster >/dev/null && e2e_cluster=
-rm -rf "$WORK/images" "$WORK"/state/a?/slave/store       # 2 GB
+rm -rf "$WORK/images" "$WORK/shared" "$WORK"/state/a?/slave/store       # 2 GB
