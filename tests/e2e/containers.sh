@@ -83,6 +83,12 @@ test_case 'a persistent volume at an absolute path, as databases are set up: dat
 	dcos marathon app remove --force base
 '
 
+test_case 'root listens on a port below 1024 of its node, which the image does not expose' '
+	app low "{$(image DOCKER example/saved:1), \"cmd\": \"exec busybox httpd -f -p 82 -h /\"}"
+	eventually 10 expect 200 GET http://192.168.65.111:82/layer
+	dcos marathon app remove --force low
+'
+
 test_case 'names of the cluster resolve inside' '
 	app resolv "{$(image DOCKER example/saved:1), \"cmd\": \"cat /etc/resolv.conf; exec sleep 100000\"}"
 	eventually 30 says resolv "^nameserver 198.51.100.1$"

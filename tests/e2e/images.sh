@@ -128,6 +128,26 @@ test_case 'what others have saved is loaded too, and goes on as it is' '
 	[ "$(config_of "docker-archive:$WORK/both.tar:docker.io/example/oci:1")" = "$(config_of "oci:$WORK/oci:example/oci:1")" ]
 '
 
+test_case 'a layer that an archive has as a symlink, and an index within an index with several variants' '
+	mkdir -p "$WORK/linked/again"
+	tar -C "$WORK/linked" -xf "$WORK/docker.tar"
+	ln -s ../1/layer.tar "$WORK/linked/again/layer.tar"
+	tar -xOf "$WORK/docker.tar" manifest.json | jq ".[0] |= (.Layers[1] = \"again/layer.tar\" | .RepoTags = [\"example/linked:1\"])" >"$WORK/linked/manifest.json"
+	(cd "$WORK/linked" && tar -c ./*) | image load --store-dir "$WORK/odd"
+
+	python3 tests/lib/mkimage.py oci "$WORK/nested" example/nested:1
+	jq ".manifests |= (.[0] | del(.annotations) | .platform = {os: \"linux\", architecture: \"amd64\"} |
+		[(.platform.variant = \"v3\" | .digest = \"sha256:\" + \"0\" * 64), .])" "$WORK/nested/index.json" >"$WORK/inner"
+	digest=$(sha256sum <"$WORK/inner" | cut -d" " -f1)
+	cp "$WORK/inner" "$WORK/nested/blobs/sha256/$digest"
+	jq ".manifests = [{mediaType: \"application/vnd.oci.image.index.v1+json\", digest: \"sha256:$digest\", size: $(stat -c %s "$WORK/inner"),
+		annotations: {\"org.opencontainers.image.ref.name\": \"example/nested:1\"}}]" "$WORK/inner" >"$WORK/nested/index.json"
+	image load --store-dir "$WORK/odd" -i "$WORK/nested"
+	for name in linked nested; do
+		grep -x upper "$(image inspect --store-dir "$WORK/odd" example/$name:1 | jq -r ".image.layers[1]")/layer"
+	done
+'
+
 test_case 'helpers know credentials, for one registry or for all' '
 	cat >"$WORK/bin/docker-credential-test" <<END
 #!/bin/sh

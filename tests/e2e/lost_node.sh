@@ -35,7 +35,10 @@ test_case 'a lost machine shows within 5 seconds, and its addresses go' '
 		jq -r ".processes[] | select(.ip == \"$(cat "$WORK/lost.ip")\" and .role == \"agent\").node" >"$WORK/lost"
 	curl -sSN -m 60 -H "Accept: text/event-stream" "$(dcos config show core.dcos_url)/marathon/v2/events" >"$WORK/events" 2>&1 &
 	listener=$!
+	curl -sSN -m 60 "$(dcos config show core.dcos_url)/dcos/v1/live" >"$WORK/page" 2>&1 &
+	page=$!
 	eventually 10 grep -q event_stream_attached "$WORK/events"
+	eventually 10 grep -q "\"state\":\"active\"" "$WORK/page"
 	ip link set "dcos0-$(cat "$WORK/lost")" down
 	eventually 5 not runs 4
 	reported() {
@@ -43,7 +46,12 @@ test_case 'a lost machine shows within 5 seconds, and its addresses go' '
 			jq -es "any(.[]; .appId == \"/sise\" and .taskStatus == \"TASK_UNREACHABLE\" and .host == \"$(cat "$WORK/lost.ip")\")"
 	}
 	eventually 5 reported
-	kill "$listener"
+	page_is_told() {
+		sed -n "s/^data: //p" "$WORK/page" |
+			jq -es "any(.. | objects; .state == \"lost\" and .ip == \"$(cat "$WORK/lost.ip")\")"
+	}
+	eventually 5 page_is_told
+	kill "$listener" "$page"
 	dcos marathon app list
 	dcos task --json sise | jq -e "any(.[]; .state == \"TASK_UNREACHABLE\")"
 	dcos task patient | grep "$(cat "$WORK/lost.ip") .* U "

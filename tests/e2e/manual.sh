@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The manual: README's first commands are pasted into a fresh shell, and every ```sh block of dist/docs is run as it stands.
+# The manual: README's "Run" is pasted into a fresh shell (readme.sh pastes "Install"), and every ```sh block of dist/docs is run as it stands.
 needs_static=1
 . tests/lib/e2e.sh
 
@@ -16,22 +16,7 @@ test_case 'the commands under "Run" work when pasted into a fresh shell' '
 	section Run >"$WORK/run.md"
 	blocks "$WORK/run.md" >"$WORK/run.sh"
 	[ "$(wc -l <"$WORK/run.sh")" -le 8 ]
-	cat >"$WORK/paste.py" <<-END
-		import os, pty, select, sys, time
-		pid, fd = pty.fork()
-		if pid == 0:
-		    os.environ["PS1"] = "ready> "
-		    os.execvp("bash", ["bash", "--norc", "--noprofile", "-i"])
-		said, paste, end = b"", open(sys.argv[1], "rb").read(), time.time() + 90
-		while time.time() < end and b"all is well" not in said:
-		    if paste and b"ready> " in said:
-		        paste = paste[os.write(fd, paste):]
-		    if select.select([fd], [], [], 0.1)[0]:
-		        said += os.read(fd, 65536)
-		sys.stdout.write(said.decode(errors="replace"))
-		sys.exit(b"all is well" not in said)
-	END
-	python3 "$WORK/paste.py" "$WORK/run.sh"
+	python3 tests/lib/paste.py "$WORK/run.sh" "all is well" 90
 '
 e2e_cluster=default
 stop_cluster() { dcos-node down; }

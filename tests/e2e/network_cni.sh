@@ -116,3 +116,17 @@ test_case 'our plugins, run by somebody else' '
 	umount /run/netns
 	ip link del br-other
 '
+
+test_case 'CNI 1.1: STATUS succeeds, and GC frees the addresses of all but the valid attachments' '
+	plugin() {                               # COMMAND [CONTAINER]
+		CNI_COMMAND=$1 CNI_CONTAINERID=${2-} CNI_IFNAME=${2+eth0} CNI_NETNS=${2+/proc/self/ns/net} "$WORK/plugins/host-local" <<-END
+			{"cniVersion": "1.1.0", "name": "swept", "ipam": {"type": "host-local", "subnet": "10.79.0.0/24", "dataDir": "$WORK/pools"},
+			 "cni.dev/valid-attachments": [{"containerID": "alive", "ifname": "eth0"}]}
+		END
+	}
+	plugin STATUS
+	plugin ADD dead
+	plugin ADD alive
+	plugin GC
+	[ "$(cd "$WORK/pools/swept" && echo 10.*)" = 10.79.0.3 ]
+'

@@ -18,7 +18,8 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -s
 	-keyout "$WORK/key.pem" -out "$WORK/ca.pem" 2>/dev/null
 cat "$WORK/key.pem" "$WORK/ca.pem" >"$WORK/both.pem"
 python3 tests/lib/registry_front.py 127.0.0.1:5000 "$asked" 5001:cut 5002:damage 5003:plain 5008:limited \
-	5004:token+away=http://127.0.0.1:5003 5005:proxy 5007:slow "5006:tls=$WORK/both.pem" >"$WORK/front.log" 2>&1 &
+	5004:token+away=http://127.0.0.1:5003 5005:proxy 5007:slow "5006:tls=$WORK/both.pem" \
+	"5009:tls=$WORK/both.pem+clients=$WORK/ca.pem" >"$WORK/front.log" 2>&1 &
 pids="$pids $!"
 trap 'kill $pids; wait $pids; e2e_end' EXIT
 
@@ -145,6 +146,19 @@ test_case 'over TLS with an authority of its own, through a proxy' '
 	cp "$WORK/ca.pem" /etc/docker/certs.d/registry.example:5006/ca.crt
 	dcos-node image pull --store-dir "$WORK/tls" $image
 	grep "^5005 CONNECT registry.example:5006 " "$asked"
+'
+
+test_case 'a registry that wants a client certificate gets one with its own key' '
+	export https_proxy=http://someone:secret@127.0.0.1:5005
+	image=registry.example:5009/example/small:1 certs=/etc/docker/certs.d/registry.example:5009
+	mkdir -p $certs
+	cp "$WORK/ca.pem" $certs/ca.crt
+	not dcos-node image pull --store-dir "$WORK/mutual" $image
+	for name in a b; do
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$name -CA "$WORK/ca.pem" -CAkey "$WORK/key.pem" \
+			-keyout $certs/$name.key -out $certs/$name.cert
+	done
+	dcos-node image pull --store-dir "$WORK/mutual" $image
 '
 
 test_case 'what cannot be had is said in one sentence' '

@@ -162,6 +162,32 @@ test_case 'networks: its own with ports of this machine, the host, none, and tha
 	eventually 30 serves 8080 ${id:0:12}
 '
 
+# Not by BusyBox's ping: it opens only raw sockets, which Docker too denies to all but root.
+test_case 'any user pings in a network of its own' '
+	ping="import socket; s = socket.socket(type=socket.SOCK_DGRAM, proto=socket.IPPROTO_ICMP); s.settimeout(30)
+s.sendto(bytes([8] + 7 * [0]), (\"127.0.0.1\", 0)); assert s.recv(8)[0] == 0"
+	for network in none bridge; do
+		c run --rm --network $network -u 1000:1000 -v /usr:/usr:ro -v /lib:/lib:ro -v /lib64:/lib64:ro example/saved:1 /usr/bin/python3 -c "$ping"
+	done
+'
+
+test_case 'a container sees what the machine mounts and unmounts later below its volume' '
+	mkdir "$WORK/mounts"
+	mount -t tmpfs --make-shared tmpfs "$WORK/mounts"
+	mkdir "$WORK/mounts/early" "$WORK/mounts/late"
+	mount -t tmpfs tmpfs "$WORK/mounts/early"
+	touch "$WORK/mounts/early/file"
+	c run -d --name watcher --network none -v "$WORK/mounts:/mounts" example/saved:1 sleep 1000
+	c exec watcher test -e /mounts/early/file
+	umount "$WORK/mounts/early"
+	mount -t tmpfs tmpfs "$WORK/mounts/late"
+	touch "$WORK/mounts/late/file"
+	seen=$(c exec watcher sh -c "echo /mounts/*/file")
+	c rm -f watcher
+	umount -R "$WORK/mounts"
+	[ "$seen" = /mounts/late/file ]
+'
+
 test_case 'ports of one address, and ranges: one to one, or any that is free' '
 	c run -d --name many -p 127.0.0.1:7000:80 -p 8000-8001:80-81 -p 9000-9002:80 -p 9000-9002:81 -p 127.0.0.1:7000:53/udp example/saved:1 sh -c "$web"
 	diff - <(c port many) <<-END

@@ -8,6 +8,7 @@ authorization=…" lines. MODE, joined by '+':
   damage    the first byte of blobs over 4 KB is another one
   away=URL  blobs are elsewhere
   tls=FILE  speaks TLS with this certificate and key
+  clients=FILE  with tls: wants a client certificate that this one has signed
   proxy     a proxy for CONNECT, to that port of this machine, whatever the name
   token     wants tokens; gives them to user:secret at /token, each for three requests
   limited   answers 429 and that one may come again in a second, then all is well; with "hour" in the path, in an hour
@@ -171,5 +172,8 @@ for spec in sys.argv[3:]:
     if "tls" in options:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(options["tls"])
+        if "clients" in options:
+            context.verify_mode = ssl.CERT_REQUIRED
+            context.load_verify_locations(options["clients"])
         server.socket = context.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever).start()

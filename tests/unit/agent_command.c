@@ -231,6 +231,19 @@ TEST(agent_command, a_secret_is_a_variable_by_its_value_and_refused_with_the_rea
 	EQ_STR(s.e.text, "environment variable 'PASSWORD': secret 'x' does not exist");
 }
 
+TEST(agent_command, a_docker_task_has_20_seconds_to_end_unless_it_says_otherwise)
+{
+	AUTO_SETUP struct setup s;
+	mesos_v1_DurationInfo period = { .nanoseconds = 7 * SEC * 1000 };
+	mesos_v1_KillPolicy policy = { .grace_period = &period };
+	setup(&s);
+	EQ_INT(command_grace_us(&s.task), 3 * SEC);
+	with_image(&s, mesos_v1_ContainerInfo_Type_DOCKER);
+	EQ_INT(command_grace_us(&s.task), 20 * SEC);
+	s.task.kill_policy = &policy;
+	EQ_INT(command_grace_us(&s.task), 7 * SEC);
+}
+
 TEST(agent_command, words_are_bounded)
 {
 	AUTO_SETUP struct setup s;
