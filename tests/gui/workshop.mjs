@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The workshop (tests/e2e/workshop.sh) on the web page: once with the mouse, once with the keyboard alone. */
+import { execFileSync } from 'node:child_process';
 import { journey, finish, show, tabTo, wait, dcos, node, base } from './journey.mjs';
 
 const mouse = page => ({
@@ -116,6 +117,29 @@ journey('a node is lost: the dashboard says so, its instances come back elsewher
 });
 
 const api = base + '/service/marathon/v2/apps';
+
+journey('a cable is pulled: the open page shows the node as lost and its service as unreachable, until it is back', async page => {
+	const cable = state => execFileSync('ip', ['link', 'set', 'dcos0-a1', state]);
+	await page.request.post(api, { data: { id: '/wired', cmd: 'exec sleep 100000', mem: 32, cpus: 0.1, instances: 2, constraints: [['hostname', 'UNIQUE']] } });
+	await wait('it runs', () => JSON.parse(dcos('marathon', 'app', 'show', 'wired')).tasksRunning === 2, 60);
+	await show(page, 'nodes');
+	const status = word => page.getByRole('row').filter({ hasText: '192.168.65.111' }).getByText(word, { exact: true }).waitFor({ timeout: 60000 });
+	await status('active');
+	cable('down');
+	try {
+		await status('lost');
+		await show(page, 'services/detail/%2Fwired');
+		await page.locator('.pagehead').getByText('unreachable').waitFor();
+		await page.locator('.pagehead').getByText('1 of 2 instance').waitFor();
+		await page.getByText('a1 is not responding').first().waitFor();
+	} finally {
+		cable('up');
+	}
+	await running(page, 2);
+	await show(page, 'nodes');
+	await status('active');
+	dcos('marathon', 'app', 'remove', '--force', 'wired');
+});
 
 journey('a draft from before a colleague\'s change keeps that change', async page => {
 	await page.request.post(api, { data: { id: '/draft', cmd: 'sleep 1000', instances: 0, mem: 32, cpus: 0.1 } });
