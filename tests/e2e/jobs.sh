@@ -121,6 +121,10 @@ test_case 'a run that waits for an agent says why' '
 	eventually 20 grep "1000 cpus needed" "$WORK/told"
 	dcos job remove --stopCurrentJobRuns huge
 	wait $! || true
+	add patient "\"cmd\":\"exit 4\",\"restart\":{\"maxRetries\":1,\"backoffSeconds\":1000}"
+	run patient
+	eventually 20 eval "dcos explain patient | grep \"pauses for another [0-9]* s, because its task failed\""
+	dcos job remove --stopCurrentJobRuns patient
 '
 
 test_case 'a run is stopped; removing a job with runs wants to be asked for' '

@@ -101,11 +101,45 @@ test_case 'a rollback does not bring back an app that is being removed' '
 	expect 404 GET $M/v2/apps/late/db
 '
 
+test_case 'a pruned app keeps its volumes as long as its deployment may be rolled back' '
+	store=$(app /set/store v1 "{}" "{instances: 1, healthChecks: [], cmd: \"echo x >>data/starts; cp data/starts $WORK; exec sleep 100000\",
+		container: {type: \"MESOS\", volumes: [{containerPath: \"data\", mode: \"RW\", persistent: {size: 10}}]}}")
+	web() { app /set/web v1 "{\"kind\": \"canary\", \"observeSeconds\": $1}" "{instances: 1, healthChecks: [], cmd: \"$2\"}"; }
+	apply() { echo "[$1]" | dcos apply -f - --name set --prune --yes; }
+	starts() { [ "$(wc -l <"$WORK/starts")" = "$1" ]; }
+	no_volume() { expect 200 GET /mesos/slaves && not grep -q persistence "$WORK/body"; }
+	apply "$store, $(web 0 "exec sleep 100000")"
+	eventually 30 idle
+	eventually 30 starts 1
+	apply "$(web 1000 "exit 1")" | grep -x -- "- /set/store (with the data in its persistent volumes)"
+	eventually 30 starts 2
+	eventually 30 idle
+	not no_volume
+	apply "$(web 0 "exec sleep 100001")"
+	eventually 30 idle
+	eventually 30 no_volume
+	apply "$store, $(web 0 "exec sleep 100001")"
+	eventually 30 idle
+	eventually 30 starts 1
+	apply "$(web 1000 "exec sleep 100002")"
+	eventually 30 waits ".waitingForReason == \"Observation\""
+	dcos marathon deployment stop set/web
+	eventually 30 no_volume
+	dcos marathon group remove --wait set
+'
+
+test_case 'settings of a trial that cannot work get a warning' '
+	app /odd v1 "{\"observeSeconds\": 5}" | dcos marathon app diff 2>&1 | grep "no effect in a rolling update"
+	app /odd v1 "{\"kind\": \"canary\", \"deadlineSeconds\": 30}" | dcos marathon app diff 2>&1 | grep "must exceed observeSeconds (60)"
+'
+
 test_case 'blue/green: no old instance goes before all new ones are healthy' '
 	expect 201 POST $M/v2/apps "$(app /green v1 "{\"kind\": \"blueGreen\"}")"
 	eventually 30 idle
 	task_ids green >"$WORK/old"
 	expect 200 PUT $M/v2/apps/green "{\"env\": {\"V\": \"v2\"}}"
+	eventually 30 waits ".waitingForReason == \"Observation\""
+	expect 200 PUT "$M/v2/apps/green?force=true" "{\"upgradeStrategy\": {\"kind\": \"blueGreen\", \"observeSeconds\": 0}}"
 	until idle >/dev/null; do
 		is green "(.tasks | map(select(.state == \"TASK_RUNNING\")) | length) >= 2"
 	done

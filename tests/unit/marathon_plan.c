@@ -47,6 +47,18 @@ TEST(marathon_plan, one_app_starts_scales_restarts_and_stops)
 	EQ_STR(plan(&(struct app_change)CHANGE("/x", &three, &three), 1), "");
 }
 
+TEST(marathon_plan, volumes_are_removed_last_if_a_rollback_may_need_them)
+{
+	struct spec db = version("/db", V1, 1), web = version("/web", V1, 1), next = version("/web", V2, 1);
+	struct app_change changes[] = { CHANGE("/db", &db, NULL), CHANGE("/web", &web, &next) };
+	db.volume_count = 1;
+	EQ_STR(plan(changes, 2), "0 StopApplication /db; 1 RestartApplication /web");
+	next.rolls_back = true;
+	EQ_STR(plan(changes, 2), "0 StopApplication /db; 1 RestartApplication /web; 2 StopApplication /db");
+	db.volume_count = 0;
+	EQ_STR(plan(changes, 2), "0 StopApplication /db; 1 RestartApplication /web");
+}
+
 TEST(marathon_plan, dependencies_order_the_steps)
 {
 	const char *on_db[] = { "/db" }, *on_api[] = { "/api", "/elsewhere" };

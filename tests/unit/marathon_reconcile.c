@@ -150,6 +150,8 @@ TEST(marathon_reconcile, old_instances_stay_until_new_ones_have_proven_themselve
 		{ "RRrh",   UPGRADE_BLUE_GREEN, 2, 1,   1, 10 * SEC, 0, 0, WAIT_HEALTH },
 		{ "RRrr",   UPGRADE_BLUE_GREEN, 2, 1,   1, 9 * SEC,  0, 0, WAIT_TRIAL },
 		{ "RRrr",   UPGRADE_BLUE_GREEN, 2, 1,   1, 10 * SEC, 0, 2, WAIT_OLD },
+		{ "rrrR",   UPGRADE_CANARY,     3, 1,   1, 0,        0, 1, WAIT_OLD },        /* a rollback needs no trial */
+		{ "rrRR",   UPGRADE_BLUE_GREEN, 2, 1,   1, 0,        0, 2, WAIT_OLD },
 		{ "",       UPGRADE_CANARY,     3, 1,   1, 0,        3, 0, WAIT_LAUNCH },     /* nothing old: nothing to compare with */
 	};
 	for (size_t i = 0; i < ARRAY_LEN(table); i++) {

@@ -145,7 +145,8 @@ static size_t print_changes(yyjson_val *changes)
 	yyjson_arr_foreach(changes, i, n, one) {
 		const char *change = json_str(one, "change", "");
 		bool goes = strcmp(change, "remove") == 0;
-		printf("%s %s\n", goes ? "-" : strcmp(change, "create") == 0 ? "+" : "~", json_str(one, "id", ""));
+		printf("%s %s%s\n", goes ? "-" : strcmp(change, "create") == 0 ? "+" : "~", json_str(one, "id", ""),
+		       json_bool(one, "removesVolumes", false) ? " (with the data in its persistent volumes)" : "");
 		yyjson_arr_foreach(yyjson_obj_get(one, "fields"), k, m, row)
 			print_field(row);
 		removed += goes;

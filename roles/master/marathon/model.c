@@ -396,8 +396,7 @@ void deployment_drop(struct marathon *ma, struct deployment *d)
 		if (!app || app->deployment != d)
 			continue;
 		app->deployment = NULL;
-		app_touch(app);
-		app_release(app);
+		app_touch(app);         /* step.c frees a removed app, once it has given up its volumes */
 	}
 	deployment_free(d);
 	step_soon(ma);

@@ -102,7 +102,8 @@ static void step_app(struct app *app)
 	size_t room = app->instance_count + 1;
 	struct instance **victims = xcalloc(2 * room, sizeof(struct instance *));
 	struct reconcile_in in = {
-		.spec = app->spec, .instances = app->instances, .count = app->instance_count, .hold = on_hold(app), .unix_us = unix_us,
+		.spec = app->spec, .instances = app->instances, .count = app->instance_count, .unix_us = unix_us,
+		.hold = app->spec && on_hold(app),      /* a removed app stops at once; only its volumes wait */
 		.lost_grace_us = app->ma->master->config.replace_lost_us,
 	};
 	struct reconcile_out out = { .kill = victims, .expunge = victims + room };

@@ -27,15 +27,29 @@ static const char *next_due(struct arena *a, const struct job *j)
 	return first ? arena_printf(a, "; schedule %s is due next at %s", first->id, iso) : "";
 }
 
-static void write_summary(const struct job *j, struct arena *a, struct jw *w)
+/* Describes the oldest run that pauses between two tasks. */
+static const char *pausing(struct arena *a, const struct job *j, int64_t unix_us)
+{
+	list_each(&j->runs, it) {
+		const struct run *r = list_entry(it, struct run, link);
+		struct run_facts f = run_facts(r);
+		struct run_decision next = run_decide(&f, unix_us);
+		if (next.act == RUN_WAIT && f.count > 0 && task_state_terminal(f.attempts[f.count - 1].state))
+			return arena_printf(a, "; run %s pauses for another %lld s, because its task failed", r->id,
+					    (long long)((next.wake_us - unix_us) / SEC + 1));
+	}
+	return "";
+}
+
+static void write_summary(const struct job *j, int64_t unix_us, struct arena *a, struct jw *w)
 {
 	size_t waiting = 0;
 	list_each(&j->runs, it)
 		waiting += !list_empty(&list_entry(it, struct run, link)->queued);
 	jw_str(w, "summary",
-	       arena_printf(a, "%zu run%s active, %zu of them wait%s for an agent%s", j->run_count,
+	       arena_printf(a, "%zu run%s active, %zu of them wait%s for an agent%s%s", j->run_count,
 			    j->run_count == 1 ? " is" : "s are", waiting, waiting == 1 ? "s" : "",
-			    next_due(a, j)));
+			    pausing(a, j, unix_us), next_due(a, j)));
 }
 
 static const struct run *first_waiting(const struct job *j)
@@ -92,7 +106,7 @@ bool metronome_explain(struct metronome *me, const char *id, struct arena *a, st
 	jw_obj(w, NULL);
 	jw_str(w, "kind", "job");
 	jw_str(w, "id", id);
-	write_summary(j, a, w);
+	write_summary(j, loop_unix_us(me->loop), a, w);
 	if (spec)
 		marathon_explain_task(me->master->marathon, spec, me->framework_id, a, w);
 	else if (waiting)

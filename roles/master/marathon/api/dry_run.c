@@ -3,6 +3,7 @@
  * Dry runs: reports what a change would do. Marathon's reply has only the steps; ours is
  * {"steps":[…],"changes":[{"id","change":"create|update|remove",
  *  "fields":[{"field":"env.A","before":…,"after":…}]}],"groupChanges":[the same for groups]}
+ * A removal that destroys persistent volumes also has "removesVolumes":true.
  */
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
@@ -107,6 +108,8 @@ static void write_change(struct jw *w, const struct app_change *c)
 	jw_obj(w, NULL);
 	jw_str(w, "id", c->id);
 	jw_str(w, "change", !c->before ? "create" : !c->after ? "remove" : "update");
+	if (c->before && !c->after && c->before->volume_count > 0)
+		jw_bool(w, "removesVolumes", true);
 	jw_arr(w, "fields");
 	if (c->before && c->after) {
 		AUTO_JSON yyjson_doc *before = definition(c->before);

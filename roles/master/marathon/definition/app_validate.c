@@ -150,6 +150,18 @@ static void warn_of_separate_data(yyjson_mut_val *app, struct faults *f)
 			   (long long)integer(app, "instances"), name);
 }
 
+static void check_observation(yyjson_mut_val *strategy, struct faults *f)
+{
+	bool observes = is(strategy, "kind", "canary") || is(strategy, "kind", "blueGreen");
+	int64_t seconds = get(strategy, "observeSeconds") ? integer(strategy, "observeSeconds") : OBSERVE_SECONDS;
+	int64_t deadline = integer(strategy, "deadlineSeconds");
+	if (!observes && (get(strategy, "observeSeconds") || get(strategy, "canaryInstances")))
+		fault_warn(f, "observeSeconds and canaryInstances have no effect in a rolling update; set kind to canary");
+	if (observes && deadline > 0 && deadline <= seconds)
+		fault_warn(f, "every update will be rolled back: deadlineSeconds must exceed observeSeconds (%lld)",
+			   (long long)seconds);
+}
+
 static void check_upgrade(yyjson_mut_val *app, struct faults *f)
 {
 	yyjson_mut_val *s = get(app, "upgradeStrategy");
@@ -160,6 +172,7 @@ static void check_upgrade(yyjson_mut_val *app, struct faults *f)
 	if (is(s, "kind", "blueGreen") && !room)
 		fault_add(f, "/upgradeStrategy/kind", "blueGreen runs all new instances beside the old ones: it needs maximumOverCapacity 1 and no "
 			  "persistent volumes");
+	check_observation(s, f);
 }
 
 /* Only numeric limits are checked; "unlimited" always passes. */

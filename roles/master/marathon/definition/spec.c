@@ -6,7 +6,6 @@
 #include "net/base/map.h"
 #include "net/json.h"
 
-#define CANARY_SECONDS 60  /* default observation time for canaries */
 #define MILLI_MAX 1e15     /* in thousandths: far above any machine, far below INT64_MAX */
 
 static int64_t milli(yyjson_val *app, const char *member)
@@ -223,7 +222,7 @@ static void read_upgrade(struct spec *s, yyjson_val *strategy)
 	s->over_max = json_num(strategy, "maximumOverCapacity", 1);
 	s->upgrade = strcmp(kind, "canary") == 0 ? UPGRADE_CANARY : strcmp(kind, "blueGreen") == 0 ? UPGRADE_BLUE_GREEN : UPGRADE_ROLLING;
 	s->canaries = json_int(strategy, "canaryInstances", 1);
-	s->observe_us = (int64_t)(MIN(json_num(strategy, "observeSeconds", s->upgrade == UPGRADE_CANARY ? CANARY_SECONDS : 0), 1e10) * (double)SEC);
+	s->observe_us = (int64_t)(MIN(json_num(strategy, "observeSeconds", s->upgrade == UPGRADE_ROLLING ? 0 : OBSERVE_SECONDS), 1e10) * (double)SEC);
 	s->rolls_back = json_bool(strategy, "rollback", s->upgrade != UPGRADE_ROLLING);
 	s->deadline_us = seconds(strategy, "deadlineSeconds");
 }

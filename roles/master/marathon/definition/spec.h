@@ -29,6 +29,7 @@ struct constraint {
  * together.
  */
 enum upgrade_kind { UPGRADE_ROLLING, UPGRADE_CANARY, UPGRADE_BLUE_GREEN };
+#define OBSERVE_SECONDS 60      /* the default for CANARY and BLUE_GREEN */
 
 enum network_mode { NETWORK_HOST, NETWORK_BRIDGE, NETWORK_CONTAINER };
 
@@ -129,6 +130,7 @@ void spec_free(struct spec *s);     /* NULL ok */
 /* Copy the canonical JSON definition into doc. */
 yyjson_mut_val *spec_definition(yyjson_mut_doc *doc, const struct spec *s);
 static inline bool spec_is_pod(const struct spec *s) { return s->member_count > 0; }
+static inline bool spec_may_roll_back(const struct spec *s) { return s->rolls_back || s->deadline_us > 0; }
 /*
  * For a volume's `external`: the driver is the provider or, for provider "dvdi", this option. NFS
  * is shared by default; other drivers are not.

@@ -213,6 +213,28 @@ static bool add_step(const struct app_change *changes, size_t count, int kind, u
 	return *n > before;
 }
 
+/* Whether the deployment updates an app that may roll it back automatically. */
+static bool is_on_trial(const struct app_change *changes, size_t count)
+{
+	for (const struct app_change *c = changes; c < changes + count; c++)
+		if (changed_kind(c) == ACTION_RESTART && spec_may_roll_back(c->after))
+			return true;
+	return false;
+}
+
+/*
+ * A removed app loses its persistent volumes with its last action. A second stop at the end keeps
+ * them for a rollback.
+ */
+static bool add_last_stops(const struct app_change *changes, size_t count, uint32_t step, struct action *out, size_t *n)
+{
+	size_t before = *n;
+	for (const struct app_change *c = changes; c < changes + count; c++)
+		if (c->before && !c->after && c->before->volume_count > 0)
+			out[(*n)++] = (struct action){ (char *)c->id, ACTION_STOP, step, is_pod(c) };
+	return *n > before;
+}
+
 /* Returns the apps' indexes in a stable order by depth. */
 static uint32_t *by_depth(const uint32_t *depth, size_t count)
 {
@@ -246,6 +268,8 @@ size_t plan_make(const struct app_change *changes, size_t count, struct action *
 			out[n++] = (struct action){ (char *)c->id, changed_kind(c), step, is_pod(c) };
 	}
 	step += n > level_start;
+	if (is_on_trial(changes, count))
+		step += add_last_stops(changes, count, step, out, &n);
 	free(order);
 	free(depth);
 	*out_step_count = step;

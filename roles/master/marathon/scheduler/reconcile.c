@@ -207,10 +207,23 @@ static void count_in(struct tally *t, const struct instance *i)
 	t->visible += instance_ready(i) && i->visible;
 }
 
-static bool is_proven(const struct reconcile_in *in, const struct instance *i, struct reconcile_out *out)
+/* Returns when the newest old instance was launched, or 0. */
+static int64_t last_old_us(const struct reconcile_in *in)
+{
+	int64_t last = 0;
+	for (size_t k = 0; k < in->count; k++)
+		if (is_old(in, in->instances[k]))
+			last = MAX(last, in->instances[k]->staged_us);
+	return last;
+}
+
+/* An instance that was launched before an old one needs no trial: a rollback is returning to it. */
+static bool is_proven(const struct reconcile_in *in, const struct instance *i, int64_t old_us, struct reconcile_out *out)
 {
 	if (!instance_ready(i) || !i->visible)
 		return false;
+	if (i->staged_us < old_us)
+		return true;
 	int64_t then = i->visible_us + in->spec->observe_us;
 	if (in->unix_us < then)
 		wake_at(out, then);
@@ -230,6 +243,8 @@ static bool is_stranded(const struct spec *s, const struct instance *i)
 static struct census take_census(const struct reconcile_in *in, struct reconcile_out *out)
 {
 	struct census c = { 0 };
+	bool has_trial = in->spec && in->spec->upgrade != UPGRADE_ROLLING;
+	int64_t old_us = has_trial ? last_old_us(in) : 0;
 	for (size_t k = 0; k < in->count; k++) {
 		struct instance *i = in->instances[k];
 		expunge_or_wait(in, i, out);
@@ -241,8 +256,8 @@ static struct census take_census(const struct reconcile_in *in, struct reconcile
 			continue;
 		}
 		count_in(is_old(in, i) ? &c.old : &c.fresh, i);
-		if (in->spec && in->spec->upgrade != UPGRADE_ROLLING && !is_old(in, i))
-			c.proven += is_proven(in, i, out);
+		if (has_trial && !is_old(in, i))
+			c.proven += is_proven(in, i, old_us, out);
 	}
 	return c;
 }
