@@ -119,7 +119,7 @@ void progress_say(struct progress *p, const char *text)
 /* ---- deployments ---- */
 
 /* Writes a step's actions. For a long step, only the first few that are still waiting. */
-static void say_actions(yyjson_val *actions, struct buf *out)
+static void say_actions(yyjson_val *actions, bool last_step, struct buf *out)
 {
 	yyjson_val *action;
 	size_t i, all, said = 0, more = 0;
@@ -139,14 +139,15 @@ static void say_actions(yyjson_val *actions, struct buf *out)
 	if (more > 0)
 		buf_printf(out, "; and %zu more", more);
 	else if (said == 0)
-		buf_puts(out, all > 0 ? " almost done" : " about to begin");
+		buf_puts(out, all > 0 || last_step ? " almost done" : " about to begin");
 }
 
 void cli_deployment_text(yyjson_val *deployment, struct buf *out)
 {
-	buf_printf(out, "step %lld of %lld:", (long long)json_int(deployment, "currentStep", 1),
-		   (long long)json_int(deployment, "totalSteps", (int64_t)yyjson_arr_size(json_at(deployment, "steps"))));
-	say_actions(json_at(deployment, "currentActions"), out);
+	int64_t step = json_int(deployment, "currentStep", 1);
+	int64_t steps = json_int(deployment, "totalSteps", (int64_t)yyjson_arr_size(json_at(deployment, "steps")));
+	buf_printf(out, "step %lld of %lld:", (long long)step, (long long)steps);
+	say_actions(json_at(deployment, "currentActions"), step == steps, out);
 }
 
 yyjson_val *cli_deployment_find(yyjson_val *deployments, const char *id)

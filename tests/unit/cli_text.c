@@ -39,6 +39,7 @@ TEST(cli_text, a_deployment_says_its_step_its_actions_and_what_they_wait_for)
 	stands("{\"currentStep\":1,\"totalSteps\":2,\"currentActions\":[{\"action\":\"ScaleApplication\",\"app\":\"/a\",\"waitingFor\":\"an offer\"},"
 	       "{\"action\":\"StartPod\",\"pod\":\"/p\"}]}", "step 1 of 2: scale /a: an offer; start /p");
 	stands("{\"steps\":[{},{}],\"currentActions\":[]}", "step 1 of 2: about to begin");
+	stands("{\"currentStep\":2,\"totalSteps\":2,\"currentActions\":[]}", "step 2 of 2: almost done");
 #define STARTS(app, why) "{\"action\":\"StartApplication\",\"app\":\"" app "\"" why "}"
 #define WAITS ",\"waitingFor\":\"w\""
 	stands("{\"totalSteps\":1,\"currentActions\":[" STARTS("/done", "") "," STARTS("/a", WAITS) "," STARTS("/b", WAITS) "," STARTS("/c", WAITS) ","
