@@ -32,6 +32,8 @@ struct visit {
 	struct arena arena;
 	struct client_streams *streams;
 	struct list patients;
+	char masters[MASTERS_MAX][64];
+	size_t master_count;
 	int64_t began_us;                /* monotonic */
 	struct buf json;
 	struct jw w;
@@ -47,19 +49,17 @@ static void on_piece(struct client_stream *stream, struct str piece)
 	q->answered_us = time_now_us();
 }
 
-/* Streams add no credentials to full URLs, so the header is passed as `accept`. */
 static void ask(struct visit *v, struct question *q, const char *checks, const char *what)
 {
 	q->answer = (struct buf)BUF_INIT;
 	q->stream = (struct client_stream){
 		.path = arena_printf(&v->arena, "%s/%s", checks, what), .piece = on_piece, .arg = q,
 		.probe = arena_printf(&v->arena, "%s/clock", checks),
-		.accept = checks[0] != '/' ? v->cli->authorization : NULL,
 	};
 	client_streams_add(v->streams, &q->stream);
 }
 
-/* `checks` is the path or URL of the node's checks API, or NULL if the node is lost. */
+/* `checks` is the path of the node's checks API, or NULL if the node is lost. */
 static void add_patient(struct visit *v, const char *name, const char *checks)
 {
 	struct patient *p = arena_new(&v->arena, struct patient);
@@ -71,34 +71,25 @@ static void add_patient(struct visit *v, const char *name, const char *checks)
 	ask(v, &p->doctor, checks, "doctor");
 }
 
-/* Returns the host of a master's URL, in the arena. */
-static const char *host_of(struct visit *v, const char *url)
+static bool is_master(const struct visit *v, const char *host)
 {
-	struct url u;
-	return url_parse(url, &u) ? arena_str(&v->arena, u.host) : url;
-}
-
-static bool is_master(struct visit *v, const char *host)
-{
-	for (size_t i = 0; i < v->cli->url_count; i++)
-		if (strcmp(host_of(v, v->cli->urls[i]), host) == 0)
+	for (size_t i = 0; i < v->master_count; i++)
+		if (strcmp(v->masters[i], host) == 0)
 			return true;
 	return false;
 }
 
-/*
- * only: the address of one master; NULL: all. Several masters are asked by their URLs, because a
- * request for a path fails over to another master.
- */
+/* only: the address of one master. NULL, or a name that is not in the list: all. */
 static void add_masters(struct visit *v, const char *only)
 {
-	const struct cli *c = v->cli;
-	for (size_t i = 0; i < c->url_count; i++) {
-		const char *host = host_of(v, c->urls[i]);
-		if (c->url_count == 1)
-			add_patient(v, host, CHECKS);
-		else if (!only || strcmp(host, only) == 0)
-			add_patient(v, host, arena_printf(&v->arena, "%s" CHECKS, c->urls[i]));
+	if (v->master_count <= 1) {
+		add_patient(v, v->master_count > 0 ? v->masters[0] : "master", CHECKS);
+		return;
+	}
+	for (size_t i = 0; i < v->master_count; i++) {
+		AUTO_FREE char *checks = client_path("/system/v1/master", v->masters[i], "/checks/v1");
+		if (!only || !is_master(v, only) || strcmp(v->masters[i], only) == 0)
+			add_patient(v, v->masters[i], checks);
 	}
 }
 
@@ -109,6 +100,7 @@ static int add_nodes(struct visit *v, struct err *e)
 	AUTO_MACHINE struct machine one = { .ip = NULL };
 	yyjson_val *agent;
 	size_t i, n;
+	v->master_count = machines_masters(c, v->masters);
 	int rc = c->argc > 0 ? machine_find(c, c->args[0], &one, e) : 0;
 	if (rc == E_NOTFOUND && is_master(v, c->args[0])) {      /* one that does not lead */
 		one.ip = xstrdup(c->args[0]);

@@ -82,6 +82,14 @@ void machines_add_absent(struct cli *c, struct answer *a)
 	a->doc = yyjson_read(text, strlen(text), 0);
 }
 
+size_t machines_masters(struct cli *c, char out[MASTERS_MAX][64])
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	if (client_get(c, MASTERS_STATUS_PATH, &a, &(struct err){ 0 }) != 0)
+		return 0;
+	return masters_hosts(answer_json(&a), out);
+}
+
 /* Finds the agent with this ID, host name or address. */
 static bool find_agent(yyjson_val *state, const char *word, struct closest *near, struct machine *out)
 {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "roles/cli/cli.h"
+#include "roles/cli/masters.h"
 
 struct machine {
 	char *ip;          /* all strings are owned */
@@ -20,6 +21,11 @@ void machine_fini(struct machine *m);
  * that have not registered with a new leader, and those that are unreachable.
  */
 void machines_add_absent(struct cli *c, struct answer *a);
+/*
+ * Lists the addresses of all masters, for /system/v1/master/IP. The URLs of the cluster would not
+ * do: they may be aliases of one master, a load balancer, or only some masters. 0: unknown.
+ */
+size_t machines_masters(struct cli *c, char out[MASTERS_MAX][64]);
 /* E_NOTFOUND suggests the closest name. */
 int machine_find(struct cli *c, const char *word, struct machine *out, struct err *e);
 /* Fails for a lost agent and a master that does not lead: Admin Router has no path to them. */

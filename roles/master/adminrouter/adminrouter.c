@@ -19,6 +19,7 @@
 #include "roles/master/exhibitor/exhibitor.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/quorum/leadership.h"
+#include "roles/master/quorum/quorum.h"
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/metronome/metronome.h"
@@ -283,14 +284,39 @@ static void to_agent_port(struct http_req *r, uint16_t port, int segments)
 	to_node(r, ip, port, segments);
 }
 
-/* /system/v1/agent/ID/checks/v1/node maps to /system/checks/v1/node on the agent. */
-static void to_agent_checks(struct http_req *r)
+static void to_master_port(struct http_req *r, uint16_t port, int segments)
+{
+	struct adminrouter *ar = r->arg;
+	struct quorum_master rows[STORE_MEMBERS_MAX];
+	size_t count = quorum_masters(ar->master->quorum, rows);
+	for (size_t i = 0; i < count; i++)
+		if (str_eq_c(r->params[0], rows[i].host)) {
+			to_node(r, rows[i].host, port, segments);
+			return;
+		}
+	http_reply_text(r, 404, "404 Not Found: master `" STR_FMT "` unknown.", STR_ARG(r->params[0]));
+}
+
+/* /system/v1/agent/ID/checks/v1/node maps to /system/checks/v1/node on that node. */
+static void rewrite_checks(struct http_req *r)
 {
 	r->target = str_of(arena_printf(&r->arena, "/system%s", router_path_rest(r, 4)));
 	r->path = str_of(arena_printf(&r->arena, "/system/checks/v1/" STR_FMT, STR_ARG(r->params[1])));
+}
+
+static void to_agent_checks(struct http_req *r)
+{
+	rewrite_checks(r);
 	to_agent_port(r, LOG_PORT, 0);
 }
 
+static void to_master_checks(struct http_req *r)
+{
+	rewrite_checks(r);
+	to_master_port(r, LOG_PORT, 0);
+}
+
+static void to_master_log(struct http_req *r) { to_master_port(r, LOG_PORT, 5); }
 static void to_agent_log(struct http_req *r) { to_agent_port(r, LOG_PORT, 5); }
 /* Proxy /system/v1/agent/ID/… to the agent's Admin Router. */
 static void to_agent_router(struct http_req *r) { to_agent_port(r, AGENT_ROUTER_PORT, 4); }
@@ -530,6 +556,8 @@ const struct route adminrouter_routes[] = {
 	{ GET,        "/system/v1/leader/marathon/logs/{*rest}", to_leader_log, "dcos:adminrouter:ops:system-logs",    0,                    "The same: Marathon runs on the leading master" },
 	{ GET,        "/system/v1/leader/mesos/metrics/{*rest}", to_leader_log, "dcos:adminrouter:ops:system-metrics", 0,                    "Metrics of the leading master's machine" },
 	{ GET,        "/system/v1/leader/marathon/metrics/{*rest}", to_leader_log, "dcos:adminrouter:ops:system-metrics", 0,                    "The same" },
+	{ GET,        "/system/v1/master/{ip}/logs/{*rest}", to_master_log, "dcos:adminrouter:ops:system-logs or apps", 0,              "Logs of one master's components" },
+	{ GET,        "/system/v1/master/{ip}/checks/v1/{*rest}", to_master_checks, "dcos:adminrouter:ops:system-health", 0,          "Checks of one master's node" },
 	{ GET,        "/system/v1/agent/{id}/logs/{*rest}", to_agent_log, "dcos:adminrouter:ops:system-logs or apps",    0,                   "Logs of an agent's components" },
 	{ GET,        "/system/v1/metrics/{*rest}",        to_log,       "dcos:adminrouter:ops:system-metrics", 0,                    "Metrics of this master's machine" },
 	{ GET,        "/system/v1/agent/{id}/metrics/{*rest}", to_agent_log, "dcos:adminrouter:ops:system-metrics or apps", 0,                    "Metrics of an agent's machine and containers" },
