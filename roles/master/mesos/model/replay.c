@@ -268,6 +268,8 @@ static int read_rules(struct replay_run *r, yyjson_val *in, struct err *e)
 		int rc = pb_json_read(r->arena, &mesos_v1_WeightInfo_json, row, &weight, e);
 		if (rc != 0)
 			return rc;
+		if (!weight.role)
+			return err_set(e, E_MALFORMED, "a row of 'weights' lacks its 'role'");
 		if (!(weight.weight > 0))
 			return err_set(e, E_MALFORMED,
 				       "the weight of role '%s' must be greater than 0",
