@@ -239,13 +239,25 @@ static bool has_app(struct str line, struct str app)
 	return has_id(line, str_of(path + 1), "._");
 }
 
+/* The tasks of the job nightly.backup have IDs such as nightly_backup_RUN.UUID. */
+static bool has_job_task(struct str line, struct str job)
+{
+	char start[512];
+	if (str_find(job, '.') < 0 || str_find(job, '/') >= 0 || !str_put(start, sizeof(start), job))
+		return false;
+	for (char *c = start; *c; c++)
+		*c = *c == '.' ? '_' : *c;
+	return has_id(line, str_of(start), "_");
+}
+
 bool event_is_about(struct str line, struct str subjects)
 {
 	if (subjects.len == 0)
 		return true;
 	while (subjects.p) {
 		struct str one = str_cut(&subjects, ',');
-		if (has_app(line, one.len > 0 && one.p[0] == '/' ? str_from(one, 1) : one))
+		if (has_app(line, one.len > 0 && one.p[0] == '/' ? str_from(one, 1) : one) ||
+		    has_job_task(line, one))
 			return true;
 	}
 	return false;

@@ -70,6 +70,8 @@ TEST(log_events, a_line_is_about_apps_by_their_id_and_their_tasks)
 		{ "app=/shop/web", "shop", true },
 		{ "of=/db,/shop/web steps=1", "shop/web", true },
 		{ "job=talk run=2026", "talk", true },
+		{ "task=nightly_backup_2026.1b7b", "nightly.backup", true },
+		{ "task=nightly_backups_2026.1b7b", "nightly.backup", false },
 		{ "ip=10.0.0.11 node=a1", "10.0.0.1", false },
 		{ "ip=10.0.0.11 node=a1", "10.0.0.1,a1", true },
 		{ "ip=10.0.0.1", "x,10.0.0.1", true },

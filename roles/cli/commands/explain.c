@@ -169,11 +169,26 @@ static int explain(struct cli *c, const char *name, struct err *e)
 	return 0;
 }
 
+/* As without --since, "web" also names the only app whose ID ends in /web. */
+static int explain_events(struct cli *c, struct err *e)
+{
+	char *name = c->argc > 0 ? c->args[0] : NULL;
+	AUTO_FREE char *app = name && name[0] != '/' ? app_that_ends_in(c, name) : NULL;
+	AUTO_MACHINE struct machine m = { 0 };
+	if (!app || machine_find(c, name, &m, &(struct err){ 0 }) == 0)
+		return cli_events(c, e);
+	AUTO_FREE char *both = xasprintf("%s,%s", name, app);
+	c->args[0] = both;
+	int rc = cli_events(c, e);
+	c->args[0] = name;
+	return rc;
+}
+
 static int cmd_explain(struct cli *c, struct err *e)
 {
 	struct err of_node = { 0 };
 	if (c->flags.since)
-		return cli_events(c, e);
+		return explain_events(c, e);
 	if (c->argc == 0)
 		return err_set(e, E_USAGE, "name an app, a task, a framework or a job; `dcos explain --since 1h` shows what happened in the cluster");
 	int rc = explain(c, c->args[0], e);
