@@ -56,7 +56,6 @@ struct journal_reading {
 	int64_t passed_back, passed_forth;       /* entries skipped, as dcos-log counts them */
 	struct log_field task[FIELDS_MAX];       /* fields shared by all lines of a task's output */
 	size_t task_count;
-	z_stream *gzip;                  /* NULL: no compression */
 	int watches[LOG_READER_TEXTS];   /* inotify watch descriptors; 0: none */
 };
 
@@ -195,6 +194,13 @@ static void unwatch(struct journal_reading *g, size_t i)
 		(void)inotify_rm_watch(g->journal->fd, wd);
 }
 
+void journal_ask_fini(struct log_ask *ask)
+{
+	if (ask->gzip)
+		(void)deflateEnd(ask->gzip);
+	free(MOVE(ask->gzip));
+}
+
 static void reading_free(struct journal_reading *g)
 {
 	struct journal *j = g->journal;
@@ -203,9 +209,7 @@ static void reading_free(struct journal_reading *g)
 	list_remove(&g->link);
 	j->count--;
 	loop_timer_stop(&g->timer);
-	if (g->gzip)
-		(void)deflateEnd(g->gzip);
-	free(g->gzip);
+	journal_ask_fini(&g->ask);
 	log_reader_fini(&g->lines);
 	free(g);
 }
@@ -222,31 +226,48 @@ void journal_set_headers(struct http_req *r, const struct log_ask *ask, int64_t 
 		http_set_header(r, "X-Accel-Buffering", "no");
 }
 
-static void start_answer(struct journal_reading *g)
+void journal_begin(struct http_req *r, const struct log_ask *ask)
 {
 	static const char *const types[] = { [LOG_AS_TEXT] = "text/plain", [LOG_AS_JSON] = "application/json", [LOG_AS_EVENTS] = "text/event-stream" };
+	http_stream_start(r, 200, ask->gzip ? "application/octet-stream" : types[ask->form], -1);
+}
+
+static void start_answer(struct journal_reading *g)
+{
 	if (g->started)
 		return;
 	g->started = true;
 	journal_set_headers(g->r, &g->ask, g->passed_forth, g->passed_back);
-	http_stream_start(g->r, 200, g->gzip ? "application/octet-stream" : types[g->ask.form], -1);
+	journal_begin(g->r, &g->ask);
 }
 
 /* Compresses and sends `text`. Returns false if the send buffer is full. */
-static bool send_packed(struct journal_reading *g, struct str text, int flush)
+static bool send_packed(struct http_req *r, z_stream *gzip, struct str text, int flush)
 {
 	unsigned char piece[4096];
 	bool room = true;
-	g->gzip->next_in = (unsigned char *)(uintptr_t)text.p;
-	g->gzip->avail_in = (unsigned)text.len;
+	gzip->next_in = (unsigned char *)(uintptr_t)text.p;
+	gzip->avail_in = (unsigned)text.len;
 	do {
-		g->gzip->next_out = piece;
-		g->gzip->avail_out = sizeof(piece);
-		(void)deflate(g->gzip, flush);
-		if (g->gzip->avail_out < sizeof(piece))
-			room = http_stream_write(g->r, piece, sizeof(piece) - g->gzip->avail_out);
-	} while (g->gzip->avail_out == 0);
+		gzip->next_out = piece;
+		gzip->avail_out = sizeof(piece);
+		(void)deflate(gzip, flush);
+		if (gzip->avail_out < sizeof(piece))
+			room = http_stream_write(r, piece, sizeof(piece) - gzip->avail_out);
+	} while (gzip->avail_out == 0);
 	return room;
+}
+
+bool journal_send(struct http_req *r, const struct log_ask *ask, struct str entries)
+{
+	return ask->gzip ? send_packed(r, ask->gzip, entries, Z_NO_FLUSH)
+			 : http_stream_write(r, entries.p, entries.len);
+}
+
+void journal_flush(struct http_req *r, const struct log_ask *ask)
+{
+	if (ask->gzip)
+		(void)send_packed(r, ask->gzip, STR(""), Z_FINISH);
 }
 
 static bool send_entry(struct journal_reading *g, const struct log_line *l)
@@ -255,16 +276,16 @@ static bool send_entry(struct journal_reading *g, const struct log_line *l)
 	write_entry(g, l, &out);
 	start_answer(g);
 	g->ask.limit--;
-	return g->gzip ? send_packed(g, buf_view(&out), Z_NO_FLUSH) : http_stream_write(g->r, out.data, out.len);
+	return journal_send(g->r, &g->ask, buf_view(&out));
 }
 
 static void finish(struct journal_reading *g)
 {
 	struct http_req *r = g->r;
 	bool started = g->started, plain = g->plain;
-	if (started && g->gzip)
-		(void)send_packed(g, STR(""), Z_FINISH);
-	if (!started)
+	if (started)
+		journal_flush(r, &g->ask);
+	else
 		journal_set_headers(r, &g->ask, g->passed_forth, g->passed_back);
 	r->gone = r->drained = NULL;
 	reading_free(g);
@@ -524,6 +545,7 @@ static void reading_start(struct journal_reading *g)
 	struct http_req *r = g->r;
 	if (g->foreign) {
 		struct log_ask ask = g->ask;
+		g->ask.gzip = NULL;
 		reading_free(g);
 		systemd_journal_get(r, &ask);
 		return;
@@ -579,15 +601,13 @@ static void start_v1(struct journal_reading *g, bool follows, bool download, con
 	for (size_t i = 0; i < postfix.len && !wrong; i++)
 		if (postfix.p[i] <= ' ' || postfix.p[i] >= 127 || strchr("\";/\\", postfix.p[i]))
 			wrong = "postfix must be valid as part of a file name";
-	if (!wrong && download && g->foreign)
-		wrong = "only the logs of DC/OS components can be downloaded";
 	if (wrong) {
 		refuse(g, wrong);
 		return;
 	}
 	if (download) {
-		g->gzip = xcalloc(1, sizeof(*g->gzip));
-		(void)deflateInit2(g->gzip, Z_BEST_SPEED, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY);
+		g->ask.gzip = xcalloc(1, sizeof(*g->ask.gzip));
+		(void)deflateInit2(g->ask.gzip, Z_BEST_SPEED, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY);
 		http_set_header(r, "Content-Disposition", "attachment; filename=%s%s" STR_FMT ".log.gz", name, postfix.len > 0 ? "-" : "",
 				STR_ARG(postfix));
 	}

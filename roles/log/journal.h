@@ -27,6 +27,7 @@ struct log_ask {
 	struct log_field filters[16];    /* names in upper case; all in the request's arena */
 	size_t filter_count;
 	const char *unit;                /* systemd unit; NULL: given by the filters */
+	struct z_stream_s *gzip;         /* compresses a download, else NULL; see journal_ask_fini */
 };
 
 struct journal;
@@ -47,10 +48,18 @@ void journal_lines(struct http_req *r, const char *component, int64_t lines);
 void journal_follow_file(struct http_req *r, const char *path, int64_t offset);
 /* GET /v2/component of dcos-log; unit: NULL for all. */
 void journal_of_unit(struct http_req *r, const char *unit);
+void journal_ask_fini(struct log_ask *ask);
 /* Sets the headers of a reply. forth, back: the entries that were skipped. */
 void journal_set_headers(struct http_req *r, const struct log_ask *ask, int64_t forth, int64_t back);
+/*
+ * A reply is begun, sent in pieces, and flushed before its end. journal_send returns false if the
+ * send buffer is full.
+ */
+void journal_begin(struct http_req *r, const struct log_ask *ask);
+bool journal_send(struct http_req *r, const struct log_ask *ask, struct str entries);
+void journal_flush(struct http_req *r, const struct log_ask *ask);
 extern const struct route journal_routes[];              /* arg: struct logs */
 
 /* ---- systemd_journal.c ---- */
-/* Serves the request from systemd's journal through journalctl, for units other than ours. */
+/* Serves units other than ours from systemd's journal, through journalctl. Takes over ask->gzip. */
 void systemd_journal_get(struct http_req *r, const struct log_ask *ask);

@@ -29,7 +29,8 @@
 #include "roles/node/log_marks.h"
 
 #define PERIOD_US (2 * SEC)
-#define RETRY_US (5 * SEC)
+#define RETRY_US (5 * SEC)               /* unless the collector sends Retry-After */
+#define RETRY_SEC_MAX 300
 #define PAUSE_US (500 * MSEC)            /* between two batches, while a rotation waits */
 #define TIMEOUT_SEC 10
 #define BATCH_BYTES (512 * KIB)          /* read per batch */
@@ -429,14 +430,23 @@ static void on_taken(struct log_forward *f)
 	rest(f, !f->more ? PERIOD_US : f->awaited ? PAUSE_US : 0);
 }
 
-static void on_failed(struct log_forward *f, const struct err *e)
+static void on_failed(struct log_forward *f, const struct err *e, int64_t retry_us)
 {
 	if (!f->failing)
-		LOG(WARN, "logs wait until they can be forwarded", "to=%s reason=\"%s\"", f->url, e->text);
+		LOG(WARN, "logs wait until they can be forwarded", "to=%s reason=\"%s\" retry_secs=%d",
+		    f->url, e->text, (int)(retry_us / SEC));
 	f->failing = true;
 	if (f->changed)
 		save_or_warn(f);         /* the sizes, to report a loss even after a restart */
-	rest(f, RETRY_US);
+	rest(f, retry_us);
+}
+
+static int64_t retry_after(const struct http_answer *a)
+{
+	uint64_t seconds;
+	if (!str_u64(http_header_get(&a->headers, "Retry-After"), &seconds))
+		return RETRY_US;
+	return MAX((int64_t)MIN(seconds, (uint64_t)RETRY_SEC_MAX), (int64_t)1) * SEC;
 }
 
 /* Logs the first refusal and, later, the total: a warning per batch would itself be forwarded. */
@@ -490,7 +500,7 @@ static void on_probed(struct http_call *call, const struct http_answer *a, const
 		return;
 	}
 	(void)err_set(&refused, E_IO, "the collector answered HTTP 400; does it take OTLP as JSON?");
-	on_failed(f, &refused);
+	on_failed(f, &refused, RETRY_US);
 }
 
 static void on_sent(struct http_call *call, const struct http_answer *a, const struct err *e)
@@ -507,14 +517,15 @@ static void on_sent(struct http_call *call, const struct http_answer *a, const s
 		rest(f, 0);
 		return;
 	}
-	if (e->code == 0 && a->status >= 300)             /* a redirect delivers nothing */
+	if (e->code != 0) {
+		on_failed(f, e, RETRY_US);
+	} else if (a->status >= 300) {                   /* a redirect delivers nothing */
 		(void)err_set(&refused, E_IO, "the collector answered HTTP %d", a->status);
-	if (e->code != 0 || refused.code != 0) {
-		on_failed(f, e->code != 0 ? e : &refused);
-		return;
+		on_failed(f, &refused, retry_after(a));
+	} else {
+		count_refused(f, rejected_in(f, a->body));
+		on_taken(f);
 	}
-	count_refused(f, rejected_in(f, a->body));
-	on_taken(f);
 }
 
 static void log_forward_free(struct log_forward *f)
@@ -549,7 +560,7 @@ static void on_read(struct work *work)
 		LOG(WARN, "cannot save the forwarding positions", "reason=\"%s\"", e.text);
 	f->fresh = f->begun = false;
 	if (f->err.code != 0)
-		on_failed(f, &f->err);
+		on_failed(f, &f->err, RETRY_US);
 	else if (f->lines > 0 && !f->syslog_host)
 		post(f, buf_view(&f->batch), on_sent);
 	else

@@ -146,6 +146,21 @@ bool machine_is_disk(struct str device, struct str type)
 	return str_starts(device, STR("/dev/")) || str_eq(type, STR("zfs"));
 }
 
+const char *machine_mount_point(struct arena *a, struct str escaped)
+{
+	char *path = arena_str(a, escaped), *to = path;
+	for (const char *p = path; *p; p++) {
+		if (*p != '\\' || strspn(p + 1, "01234567") < 3) {
+			*to++ = *p;
+			continue;
+		}
+		*to++ = (char)((p[1] - '0') << 6 | (p[2] - '0') << 3 | (p[3] - '0'));
+		p += 3;
+	}
+	*to = '\0';
+	return path;
+}
+
 /* ---- reading ---- */
 
 bool machine_is_network_card(const char *interface)
@@ -176,7 +191,7 @@ static void file_systems(struct buf *text, struct measures *out)
 		bool known = false;
 		if (!machine_is_disk(device, word(&line)))
 			continue;
-		const char *at = arena_str(out->arena, path);
+		const char *at = machine_mount_point(out->arena, path);
 		if (statvfs(at, &s) != 0 || s.f_blocks == 0)
 			continue;
 		for (size_t i = 0; i < count; i++)

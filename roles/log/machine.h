@@ -31,6 +31,8 @@ void machine_parse_network(struct str text, struct measures *out);              
 void machine_cpu(const struct cpu_times *before, const struct cpu_times *now, struct measures *out);
 /* Whether a mount is a disk that can fill up. Images, such as Ubuntu's snaps, are always full. */
 bool machine_is_disk(struct str device, struct str type);
+/* Decodes a path of /proc/self/mounts, where a space is \040. The result is in the arena. */
+const char *machine_mount_point(struct arena *a, struct str escaped);
 bool machine_is_network_card(const char *interface);     /* not a bridge, tunnel, bond or veth */
 
 /* Collects all metrics. CPU shares are averages from `since` on, or from boot if that is zero. */

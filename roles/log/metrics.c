@@ -273,12 +273,20 @@ static void out_dimensions(struct jw *w, struct http_req *r, yyjson_val *c, cons
 	jw_end(w);
 }
 
+/* The tasks of a pod are measured together, so a nested container stands for its top one. */
+static yyjson_val *find_measured(struct str id, yyjson_val *const said[SOURCES])
+{
+	yyjson_val *found = find_container(id, said[CONTAINERS]);
+	struct str nested = str_of(json_str(find_container(id, said[SENT]), "container_id", ""));
+	return found || nested.len == 0 ? found : find_container(str_cut(&nested, '.'), said[CONTAINERS]);
+}
+
 static void answer_one(struct http_req *r, yyjson_val *const said[SOURCES])
 {
 	struct logs *lg = r->arg;
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	yyjson_val *found = find_container(r->params[0], said[CONTAINERS]);
+	yyjson_val *found = find_measured(r->params[0], said);
 	char now[32];
 	if (!found) {
 		http_reply(r, 204, "application/json; charset=UTF-8", STR(""));
@@ -363,7 +371,7 @@ static void answer_app(struct http_req *r, yyjson_val *const said[SOURCES])
 }
 
 static void get_containers(struct http_req *r) { ask_here(r, BIT(CONTAINERS) | BIT(SENT), answer_list); }
-static void get_container(struct http_req *r) { ask_here(r, BIT(CONTAINERS), answer_one); }
+static void get_container(struct http_req *r) { ask_here(r, BIT(CONTAINERS) | BIT(SENT), answer_one); }
 static void get_app(struct http_req *r) { ask_here(r, BIT(CONTAINERS) | BIT(SENT) | BIT(SERVED), answer_app); }
 
 const struct route metrics_routes[] = {

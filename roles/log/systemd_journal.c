@@ -55,6 +55,7 @@ static void printer_free(struct journal_printer *p)
 	loop_timer_stop(&p->ping);
 	buf_fini(&p->text);
 	buf_fini(&p->at);
+	journal_ask_fini(&p->ask);
 	free(p);
 }
 
@@ -146,12 +147,11 @@ static void on_ping(struct loop_timer *t)
 
 static void start_answer(struct journal_printer *p)
 {
-	static const char *const types[] = { "text/plain", "application/json", "text/event-stream" };
 	if (p->started)
 		return;
 	p->started = true;
 	journal_set_headers(p->r, &p->ask, p->passed[RUN_FORTH], p->passed[RUN_BACK]);
-	http_stream_start(p->r, 200, types[p->ask.form], -1);
+	journal_begin(p->r, &p->ask);
 	if (p->ask.ids)
 		loop_timer_start_lazy(p->r->loop, &p->ping, JOURNAL_PING_US, on_ping);
 }
@@ -160,7 +160,9 @@ static void finish(struct journal_printer *p)
 {
 	struct http_req *r = p->r;
 	bool started = p->started, failed = p->failed, marked = p->ask.cursor.len > 0;
-	if (!started)
+	if (started)
+		journal_flush(r, &p->ask);
+	else
 		journal_set_headers(r, &p->ask, p->passed[RUN_FORTH], p->passed[RUN_BACK]);
 	printer_free(p);
 	if (started)
@@ -211,7 +213,7 @@ static bool take_entries(struct journal_printer *p)
 	if (out.len == 0)
 		return true;
 	start_answer(p);
-	return http_stream_write(p->r, out.data, out.len);
+	return journal_send(p->r, &p->ask, buf_view(&out));
 }
 
 static void start_run(struct journal_printer *p, enum journal_run run);

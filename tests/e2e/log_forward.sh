@@ -90,10 +90,13 @@ test_case 'a syslog server can get octet-counted frames' '
 	stop_log
 '
 
-test_case 'a redirect is not taken for a delivery' '
+test_case 'a redirect is not taken for a delivery, and a busy collector sets the pause' '
 	start_log http://127.0.0.1:4318/moved
 	echo "fifth 1 line" >>"$component"
 	eventually 20 grep "logs wait until they can be forwarded.*HTTP 301" "$WORK/log.out"
+	stop_log
+	start_log http://127.0.0.1:4318/busy
+	eventually 20 grep "HTTP 429.* retry_secs=60" "$WORK/log.out"
 	stop_log
 	start_log http://127.0.0.1:4318/v1/logs
 	eventually 20 arrived fifth 1

@@ -284,6 +284,7 @@ test_case 'other units come from the journal of systemd, and skips work as in th
 	entries() { get -D "$WORK/head" -H "Accept: application/json" "$1" | jq -j .fields.MESSAGE; }
 	[ "$(entries "$V2/component/ssh.service?cursor=6&skip=-2")" = 456789 ]
 	[ "$(entries "$V2/component/ssh.service?cursor=END&skip=2")" = 9 ]
+	[ "$(get "$V1/range/download?filter=UNIT:ssh.service&skip_prev=2" | zcat | cut -c22- | xargs)" = "8 9" ]
 	expect 400 GET "$V2/component/ssh.service?cursor=nonsense"
 	get -H "Accept: text/event-stream" "$V2/component/ssh.service?cursor=nonsense" | grep "check the cursor"
 	seq 9 >"$WORK/quiet/lb.log"

@@ -100,6 +100,9 @@ test_case 'test_prom_metrics_containers_app_bridge, for a task of a pod' '
 	expect 200 GET "$at/$exporter/app"
 	json ".dimensions.task_name == \"exporter\""
 	expect 204 GET "$at/$silent/app"
+	expect 200 GET "$at/$silent"
+	json "(.dimensions.executor_id | test(\"exports\")) and any(.datapoints[]; .name == \"mem.limit_bytes\")"
+	expect 204 GET "$at/unknown"
 	dcos marathon pod remove --force /exports
 '
 

@@ -51,6 +51,11 @@ class Otlp(http.server.BaseHTTPRequestHandler):
             self.send_header("Location", "/v1/logs")
             self.end_headers()
             return
+        if self.path == "/busy":
+            self.send_response(429)
+            self.send_header("Retry-After", "60")
+            self.end_headers()
+            return
         if Parse:
             Parse(text, ExportLogsServiceRequest())
         lines = []

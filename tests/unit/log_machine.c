@@ -26,3 +26,10 @@ TEST(log_machine, images_are_no_disks)
 	FALSE(machine_is_disk(STR("/dev/loop3"), STR("squashfs")));
 	FALSE(machine_is_disk(STR("tmpfs"), STR("tmpfs")));
 }
+
+TEST(log_machine, mount_points_are_decoded)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	EQ_STR(machine_mount_point(&a, STR("/mnt/disk\\0402\\134")), "/mnt/disk 2\\");
+	EQ_STR(machine_mount_point(&a, STR("/mnt/a\\04")), "/mnt/a\\04");
+}
