@@ -279,6 +279,31 @@ static void check_logs(const struct node *n, struct finding *f)
 		found(f, CHECK_OK, "", "no recent errors");
 }
 
+struct crash_search { const char *state_dir; struct buf roles; };
+
+static void note_crash(void *arg, const struct presence *p)
+{
+	struct crash_search *s = arg;
+	struct log_reason why = { .crashed_unix_us = 0 };
+	(void)log_reason_read(s->state_dir, p->role, &why);
+	if (why.crashed_unix_us > time_unix_us() - HOUR)
+		buf_printf(&s->roles, "%s%s", s->roles.len ? ", " : "", p->role);
+}
+
+/* A role that crashes is back within a second, so it nearly always counts as present. */
+static void check_crashes(const struct node *n, struct finding *f)
+{
+	struct crash_search s = { n->config->state_dir, BUF_INIT };
+	presence_each(s.state_dir, note_crash, &s);
+	if (s.roles.len > 0)
+		found(f, CHECK_WARN,
+		      "`dcos explain NODE` says when; `dmesg` shows faults and kills for lack of memory",
+		      "crashed or killed in the last hour: %s", buf_cstr(&s.roles));
+	else
+		found(f, CHECK_OK, "", "none in the last hour");
+	buf_fini(&s.roles);
+}
+
 /* Reports the warnings of `dcos-node master members`: voters down, or an even number of voters. */
 static void check_masters(const struct node *n, struct finding *f)
 {
@@ -363,6 +388,7 @@ const struct check confined_checks[] = {
 	{ "Machine",      "memory",             check_memory },
 	{ "Machine",      "disk",               check_disk },
 	{ "This node",    "roles",              check_present },
+	{ "This node",    "crashes",            check_crashes },
 	{ "This node",    "masters",            check_masters },
 	{ "This node",    "certificate",        check_certificate },
 	{ "This node",    "logs",               check_logs },
@@ -370,6 +396,7 @@ const struct check confined_checks[] = {
 };
 const struct check node_checks[] = {
 	{ "This node",    "roles",              check_roles },
+	{ "This node",    "crashes",            check_crashes },
 	{ "This node",    "masters",            check_masters },
 	{ "This node",    "certificate",        check_certificate },
 	{ "This node",    "logs",               check_logs },

@@ -106,11 +106,23 @@ static const char *role_here(const struct node *n)
 	return master == check_serves(n, "agent", note) ? NULL : master ? "master" : "agent";
 }
 
+/* Unlike custom_checks_load, fails if a file is missing that was named, or has no checks section. */
+static int load_customs(const char *path, struct custom_checks *out, struct err *e)
+{
+	int rc = custom_checks_load(path, out, e);
+	yyjson_val *root = yyjson_doc_get_root(out->doc);
+	if (rc == 0 && !root && !cstr_eq(path, CUSTOM_CHECKS_FILE))
+		return err_set(e, E_NOTFOUND, "'%s' does not exist", path);
+	if (yyjson_get_len(root) > 0 && !json_at(root, "node_checks.checks") && !json_at(root, "cluster_checks"))
+		return err_set(e, E_MALFORMED, "'%s' lacks {\"node_checks\": {\"checks\": …}}", path);
+	return rc;
+}
+
 static int run_customs(const struct node *n, const struct doctor_config *c, struct jw *w, const char *group)
 {
 	struct custom u = { .config = c, .w = w, .group = group };
 	struct err e = { 0 };
-	if (custom_checks_load(c->checks_file, &u.checks, &e) != 0) {
+	if (load_customs(c->checks_file, &u.checks, &e) != 0) {
 		struct finding f;
 		found(&f, CHECK_WARN, "correct the file; until then its checks do not run", "%s", e.text);
 		report_custom(&u, "file", &f);

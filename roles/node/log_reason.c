@@ -8,10 +8,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "net/base/base.h"
+#include "net/base/time.h"
+#include "roles/node/presence.h"
 
 #define TAIL_BYTES (64 * 1024)
 #define HEAD_BYTES 40             /* covers a line's time and level */
+#define OUTAGE "logs wait until they can be forwarded"     /* see roles/log/log_forward.c */
+#define OUTAGE_OVER "logs are forwarded again"
 
 static bool has_level(struct str line, const char *level)
 {
@@ -25,15 +28,28 @@ static struct str message_of(struct str line)
 	return colon < 0 ? line : str_trim(str_from(line, 25 + (size_t)colon + 1));
 }
 
+/* Notes the lines below the level ERROR that an operator still has to hear of. */
+static void note_incident(struct str line, struct str message, struct log_reason *out)
+{
+	if (str_starts(message, STR(PRESENCE_CRASHED)))
+		(void)time_parse_iso(str_cut(&line, ' '), &out->crashed_unix_us);
+	else if (str_starts(message, STR(OUTAGE)))
+		(void)str_put(out->error, sizeof(out->error), message);
+	else if (str_starts(message, STR(OUTAGE_OVER)) && cstr_starts(out->error, OUTAGE))
+		out->error[0] = '\0';
+}
+
 bool log_reason_find(struct str log, const char *role, struct log_reason *out)
 {
 	AUTO_FREE char *ended = xasprintf("dcos-node %s: ", role);
 	bool found = false;
 	out->error[0] = '\0';
+	out->crashed_unix_us = 0;
 	while (log.p && log.len > 0) {
 		struct str line = str_cut(&log, '\n');
 		struct str message = message_of(line);
 		bool fatal = str_starts(line, str_of(ended));
+		note_incident(line, message, out);
 		if (fatal || has_level(line, " ERROR ") || has_level(line, " WARN ")) {
 			struct str text = fatal ? str_from(line, strlen(ended)) : message;
 			(void)snprintf(out->text, sizeof(out->text), STR_FMT, STR_ARG(text));

@@ -260,6 +260,7 @@ int node_run(struct node *n)
 int node_start_again(const struct node *n, char **argv, struct err *e)
 {
 	notify_hand_on(&n->notify);
+	presence_hand_on();
 	if (log_file_fd >= 0)
 		(void)setenv("DCOS_LOG_FILE", log_file_path, 1);
 	(void)execv("/proc/self/exe", argv);
@@ -286,6 +287,7 @@ void node_ready_note(struct node *n, const char *note)
 {
 	const char *text = getenv("DCOS_READY_FD");
 	uint64_t fd;
+	presence_report_crash(n);
 	LOG(INFO, "ready", "role=%s node=%s ip=%s note=%s", n->role, n->name, n->ip, note);
 	AUTO_FREE char *lines = xasprintf("READY=1\nSTATUS=Ready%s%s", note[0] ? ": " : "", note);
 	notify_send(&n->notify, lines);

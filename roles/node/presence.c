@@ -12,6 +12,7 @@
 #include "net/base/time.h"
 
 #define FOLDER "serving"
+#define HANDED_ON "DCOS_STARTED_AGAIN"
 #define HEARTBEAT_US (4 * SEC)
 #define HANGS_US (15 * SEC)
 
@@ -50,6 +51,17 @@ static void read_heartbeat(int fd, struct presence *p)
 		(void)snprintf(p->trouble, sizeof(p->trouble),
 			       PRESENCE_HANGS "; end it, so that it is started again: kill -9 %lld",
 			       (long long)last.l_len);
+}
+
+void presence_hand_on(void) { (void)setenv(HANDED_ON, "1", 1); }
+
+void presence_report_crash(const struct node *n)
+{
+	struct presence before = presence_of(n->config->state_dir, n->role);
+	if (getenv(HANDED_ON))
+		(void)unsetenv(HANDED_ON);
+	else if (before.role[0] && !before.alive)
+		LOG(WARN, PRESENCE_CRASHED, "role=%s", n->role);
 }
 
 void presence_begin(struct node *n, const char *note)

@@ -9,6 +9,7 @@
 #include "roles/node/node.h"
 
 #define PRESENCE_HANGS "it runs, but does not answer"
+#define PRESENCE_CRASHED "started again after a crash, a kill or a power cut"
 
 struct presence {
 	char role[32];
@@ -21,6 +22,10 @@ struct presence {
 	bool hangs;                    /* alive but stopped or silent; also noted in `trouble` */
 };
 
+/* Log a warning if this role's previous process did not end cleanly. Call it before presence_begin. */
+void presence_report_crash(const struct node *n);
+/* Tell the program that replaces this process by execv that it does not follow a crash. */
+void presence_hand_on(void);
 void presence_begin(struct node *n, const char *note);      /* a failure is logged */
 /*
  * Publish this role's current problem ("" clears it) for `services`, `doctor` and systemd.

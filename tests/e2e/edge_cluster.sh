@@ -58,7 +58,27 @@ test_case 'where a request spent its time, by the id that the client was told' '
 	eventually 20 traced "marathon-lb[^ ]* +sise\.[^ ]* at 192.168.65.111:[0-9]+ answered 200 after [0-9]+ ms"
 	traced "\"GET /endpoint0.traced HTTP/1.1\" came from 192.168.65.1:"
 	dcos log trace | grep -F "$id"
+	dcos log trace "00-${id^^}-0123456789abcdef-01" | tail -1 | grep "the request ended after"
 	not dcos log trace 00000000000000000000000000000001
+'
+
+cat >"$WORK/mute.py" <<'END'
+import os, socket
+server = socket.create_server(("", int(os.environ["PORT0"])))
+while True:
+    with server.accept()[0] as client:
+        client.recv(4096)
+END
+test_case 'a trace tells an error of the edge from the answer of a task' '
+	jq -n --arg cmd "exec /usr/bin/python3 $WORK/mute.py" "{id: \"mute\", cpus: 0.01, mem: 32, cmd: \$cmd,
+		portDefinitions: [{port: 10090}], labels: {HAPROXY_GROUP: \"external\", HAPROXY_0_VHOST: \"mute\"}}" | dcos marathon app add
+	failed() { curl -sS -m 5 -D "$WORK/head" -H "Host: mute" "http://$PUBLIC/" | grep "502"; }
+	eventually 30 failed
+	header=$(sed -n "s/^traceresponse: \([0-9a-f-]*\).*/\1/p" "$WORK/head")
+	traced() { dcos log trace "${header:?}" | grep -E "no answer from mute\..*; answered 502 itself"; }
+	eventually 20 traced
+	dcos log search "$header" | grep -E "/-1/[0-9]+ 502 [0-9]+ - - SH-- "
+	dcos marathon app remove --force mute
 '
 
 test_case 'labels of a pod count the endpoints of all its containers, labels of a container its own' '

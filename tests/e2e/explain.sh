@@ -124,6 +124,7 @@ test_case 'an app in a group by its last name; what nobody knows is said so' '
 	says /deep/ "group /deep: all instances run in 1 of 1 app"
 	dcos explain / | grep -E "^/big +0/1 +.* cpus needed"
 	dcos explain --since 1h --until 2h 2>&1 | grep -e "--since 1h is later than --until 2h"
+	dcos explain --since 2999-01-01 2>&1 | grep "is in the future"
 	not dcos explain nothing
 	dcos explain nothing 2>&1 | grep "is not a known app, task, framework or job"
 '

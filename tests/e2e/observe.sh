@@ -154,6 +154,15 @@ test_case 'doctor checks all nodes at once' '
 	grep -A1 "^192.168.65.111  *PROBLEM  roles .*but not: edge" "$WORK/body" | grep -e "-> see their logs for the cause"
 	{ dcos node doctor 192.168.65.111 || true; } | grep "^Nodes checked: 1\."
 '
+test_case 'a role that was killed and is back shows in the timeline and to the doctor' '
+	crashes() { { dcos node doctor || true; } | grep "crashes"; }
+	not crashes
+	kill -9 "$(dcos-node status --json --state-dir "$WORK/state" |
+		jq -r ".processes[] | select(.node == \"a1\" and .role == \"dns\").pid")"
+	eventually 20 crashes
+	crashes | grep -x "192.168.65.111  *warning  crashes .*: dns"
+	dcos explain 192.168.65.111 | grep "dns: started again after a crash"
+'
 
 mkdir "$WORK/checks"
 printf '#!/bin/sh\necho "$GREETING$OURS"\n' >"$WORK/checks/greet"
@@ -187,6 +196,10 @@ test_case 'operators add checks of their own' '
 	wait $role
 	not dcos-node doctor --state-dir "$WORK/state/a1" --checks "$WORK/checks.json" >"$WORK/body"
 	grep -A1 "PROBLEM  full .*the disk is full" "$WORK/body" | grep -e "-> make room"
+	own() { { dcos-node doctor --confined --state-dir "$WORK/none" --checks "$1" || true; } | grep "warning  file .*$2"; }
+	own "$WORK/none" "does not exist"
+	jq .node_checks "$WORK/checks.json" >"$WORK/inner.json"
+	own "$WORK/inner.json" "lacks .*node_checks"
 '
 
 # shellcheck disable=SC2317
@@ -332,6 +345,7 @@ test_case 'a node that hangs is named within seconds, and the others are heard' 
 	wait $search
 	grep "^192.168.65.111  *PROBLEM  node .* did not answer within" "$WORK/body"
 	grep "^Skipping the logs of 192.168.65.111: the node did not answer within" "$WORK/found"
+	[ "$(grep -c "^Skipping" "$WORK/found")" = 1 ]
 	grep " master .*registered" "$WORK/found"
 '
 test_case 'a lost node is named, and nobody waits for it' '

@@ -27,7 +27,10 @@ static void amount(double value, bool bytes, char out[32])
 	size_t unit = 0;
 	for (; bytes && value >= 1024 && unit + 1 < ARRAY_LEN(units); unit++)
 		value /= 1024;
-	(void)snprintf(out, 32, value >= 100 || (bytes && unit == 0) ? "%.0f%s" : value >= 10 ? "%.1f%s" : "%.2f%s", value, units[unit]);
+	int decimals = value >= 100 || (bytes && unit == 0) ? 0 : value >= 10 ? 1 : 2;
+	if (!bytes && value > 0 && value < 0.01)         /* an idle task's CPUs */
+		decimals = 4;
+	(void)snprintf(out, 32, "%.*f%s", decimals, value, units[unit]);
 }
 
 /* ---- bars ---- */
@@ -39,9 +42,14 @@ struct bars {
 	double highest, last;
 };
 
-/* Each bar is the average of the samples that fall into it. */
-static bool fill(struct bars *b, yyjson_val *samples, int column)
+/*
+ * Each bar is the average of the samples that fall into it. A sample that is wider than a bar fills
+ * several, so that a gap always means that nothing was measured.
+ */
+static bool fill(struct bars *b, yyjson_val *history, int column)
 {
+	yyjson_val *samples = json_at(history, "samples");
+	int64_t step = json_int(history, "step", 0), span = b->until_sec - b->from_sec;
 	double sums[BARS_MAX] = { 0 };
 	size_t counts[BARS_MAX] = { 0 }, i, n;
 	yyjson_val *s;
@@ -50,11 +58,14 @@ static bool fill(struct bars *b, yyjson_val *samples, int column)
 	yyjson_arr_foreach(samples, i, n, s) {
 		yyjson_val *v = yyjson_arr_get(s, (size_t)column);
 		int64_t at = (int64_t)yyjson_get_num(yyjson_arr_get_first(s)) - b->from_sec;
-		if (!yyjson_is_num(v) || at < 0 || at >= b->until_sec - b->from_sec)
+		if (!yyjson_is_num(v) || at < 0 || at >= span)
 			continue;
-		size_t bar = (size_t)(at * (int64_t)b->count / (b->until_sec - b->from_sec));
-		sums[bar] += yyjson_get_num(v);
-		counts[bar]++;
+		size_t bar = (size_t)(at * (int64_t)b->count / span);
+		size_t end = (size_t)((at + step) * (int64_t)b->count / span);
+		do {
+			sums[bar] += yyjson_get_num(v);
+			counts[bar]++;
+		} while (++bar < MIN(end, b->count));
 		b->last = yyjson_get_num(v);
 		any = true;
 	}
@@ -97,7 +108,7 @@ static void print_plots(yyjson_val *history, struct bars *b)
 	bool any = false;
 	for (size_t i = 0; i < ARRAY_LEN(plots); i++) {
 		char last[32], limit[32];
-		if (!fill(b, json_at(history, "samples"), plots[i].column))
+		if (!fill(b, history, plots[i].column))
 			continue;
 		double most = plots[i].limit ? json_num(history, plots[i].limit, 0) : 0;
 		amount(b->last, plots[i].bytes, last);

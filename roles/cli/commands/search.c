@@ -33,6 +33,7 @@ struct cluster_log_search {
 	size_t count;
 	struct buf query;                /* "?text=…" */
 	int64_t lines;
+	bool future;                     /* --since is later than now */
 	int64_t searched;                /* files, on all nodes */
 	const struct line_search *own;   /* the caller's callback; NULL: print the lines */
 };
@@ -123,6 +124,7 @@ static int make_query(struct cluster_log_search *s, struct err *e)
 	int rc = add_when(&s->query, "since", f->since, &since_us, e);
 	if (rc == 0)
 		rc = add_when(&s->query, "until", f->until, &until_us, e);
+	s->future = since_us > time_unix_us();
 	if (rc == 0 && since_us > until_us)
 		return err_set(e, E_USAGE, "--since %s is later than --until %s; swap them",
 			       f->since, f->until);
@@ -172,6 +174,16 @@ static int get_agents(struct cli *c, struct answer *out, bool *out_tenant, struc
 	return *out_tenant ? e->code : rc;
 }
 
+/* Only a leader lists the agents. Without one, the masters' own logs can still say why. */
+static bool only_masters(const struct cli *c, struct err *e)
+{
+	if (e->code != E_IO || c->url_count < 2 || c->interrupted)
+		return false;
+	(void)fprintf(stderr, "Skipping the logs of all agents: %s\n", e->text);
+	*e = (struct err){ 0 };
+	return true;
+}
+
 static int ask_all(struct cluster_log_search *s, struct err *e)
 {
 	struct cli *c = s->cli;
@@ -190,7 +202,7 @@ static int ask_all(struct cluster_log_search *s, struct err *e)
 	add(&s->query, "name", f->task ? f->task : f->component);
 	bool tenant;
 	int rc = get_agents(c, &a, &tenant, e);
-	if (rc != 0)
+	if (rc != 0 && (f->task || s->own || !only_masters(c, e)))
 		return rc;
 	s->streams = client_streams_new(c);
 	bool components = f->component || (!f->task && !s->own && !tenant);
@@ -242,6 +254,19 @@ static int by_time(const void *a, const void *b)
 	return order != 0 ? order : x->order < y->order ? -1 : 1;
 }
 
+/* An agent is asked twice, for components and for tasks, but is named once. */
+static void report_skipped(const struct cluster_log_search *s)
+{
+	const char *named = NULL;
+	for (size_t k = 0; k < s->count; k++) {
+		const struct node_result *p = s->parts[k];
+		if (p->doc || cstr_eq(named, p->node))
+			continue;
+		named = p->node;
+		(void)fprintf(stderr, "Skipping the logs of %s: %s\n", named, p->stream.err.text);
+	}
+}
+
 /* Merges the nodes' lines by time. Sets e if no node answered. */
 static struct found_line *collect(struct cluster_log_search *s, size_t *out_count, bool *out_more, struct err *e)
 {
@@ -262,10 +287,8 @@ static struct found_line *collect(struct cluster_log_search *s, size_t *out_coun
 			count++;
 		}
 	}
-	for (size_t k = 0; k < s->count && answers > 0; k++)
-		if (!s->parts[k]->doc)
-			(void)fprintf(stderr, "Skipping the logs of %s: %s\n", s->parts[k]->node,
-				      s->parts[k]->stream.err.text);
+	if (answers > 0)
+		report_skipped(s);
 	if (answers == 0 && s->count > 0)
 		*e = s->parts[0]->stream.err;
 	if (count > 0)
@@ -334,7 +357,10 @@ static void report_nothing(const struct cluster_log_search *s)
 {
 	const struct cli_flags *f = &s->cli->flags;
 	const char *when = f->since ? " in that time" : "";
-	if (s->searched == 0 && f->task)
+	if (s->future)
+		(void)fprintf(stderr, "--since %s is in the future; a time without a zone, such as "
+			      "+02:00, is in UTC.\n", f->since);
+	else if (s->searched == 0 && f->task)
 		(void)fprintf(stderr, "No task that matches '%s' wrote a log%s; `dcos task --all` lists "
 			      "the tasks.\n", f->task, when);
 	else if (s->searched == 0 && f->component)
@@ -415,7 +441,7 @@ static int ask_events(struct cluster_log_search *s, struct err *e)
 	size_t i, n;
 	bool tenant;
 	int rc = get_agents(c, &a, &tenant, e);
-	if (rc != 0)
+	if (rc != 0 && (subject || !only_masters(c, e)))
 		return rc;
 	s->streams = client_streams_new(c);
 	if (subject && !tenant && machine_find(c, subject, &m, &(struct err){ 0 }) == 0)

@@ -4,6 +4,7 @@
  * its trace ID (roles/lb/edge/log.c) and forward the ID. Lines of any task that logs it are
  * included, also behind virtual IPs.
  */
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "net/base/array.h"
@@ -11,6 +12,8 @@
 #include "roles/cli/cli.h"
 
 #define SLOWEST_SHOWN 20
+#define TRACE_ID_LEN 32
+#define TRACEPARENT_LEN 55               /* 00-ID-SPAN-FLAGS */
 
 /* A line of an edge's access log. */
 struct request {
@@ -18,7 +21,7 @@ struct request {
 	int64_t read_ms, connect_ms, answer_ms, total_ms;     /* -1: the phase was not reached */
 };
 
-struct hop { int64_t at_us; char *where, *what; };
+struct hop { int64_t at_us; char *where, *what; size_t order; };
 struct slow { int64_t ms; char *time, *status, *what, *trace; };
 
 struct trace {
@@ -75,7 +78,37 @@ static char *server_text(yyjson_val *tasks, struct str server)
 static void add_hop(struct trace *t, int64_t at_us, const char *where, char *what)
 {
 	ARRAY_GROW_ONE(t->hops, t->count);
-	t->hops[t->count++] = (struct hop){ at_us, xstrdup(where), what };
+	t->hops[t->count] = (struct hop){ at_us, xstrdup(where), what, t->count };
+	t->count++;
+}
+
+/* Says how a request ended. Without a server's answer, a status is the edge's own. Heap. */
+static char *ending_text(const struct request *r, const char *server)
+{
+	long long ms = r->total_ms;
+	if (r->answer_ms >= 0)
+		return xasprintf("the request ended after %lld ms", ms);
+	if (str_eq_c(r->status, "-1"))
+		return xasprintf("the client left after %lld ms, without an answer from %s", ms, server);
+	if (str_ends(r->server, STR("<NOSRV>")))
+		return xasprintf("answered " STR_FMT " itself", STR_ARG(r->status));
+	return xasprintf("no %s %s; answered " STR_FMT " itself after %lld ms",
+			 r->connect_ms < 0 ? "connection to" : "answer from", server, STR_ARG(r->status), ms);
+}
+
+static void add_request(struct trace *t, int64_t begun_us, const char *edge, const struct request *r)
+{
+	AUTO_FREE char *server = server_text(t->tasks, r->server);
+	int64_t at = begun_us + MAX(r->read_ms, 0) * MSEC;
+	add_hop(t, at, edge, xasprintf(STR_FMT " came from " STR_FMT, STR_ARG(r->what), STR_ARG(r->client)));
+	if (r->connect_ms >= 0)
+		add_hop(t, at + r->connect_ms * MSEC, edge,
+			xasprintf("connected to %s within %lld ms", server, (long long)r->connect_ms));
+	if (r->answer_ms >= 0)
+		add_hop(t, at + (r->connect_ms + r->answer_ms) * MSEC, edge,
+			xasprintf("%s answered " STR_FMT " after %lld ms", server, STR_ARG(r->status),
+				  (long long)r->answer_ms));
+	add_hop(t, begun_us + r->total_ms * MSEC, edge, ending_text(r, server));
 }
 
 static void on_line(void *arg, const char *node, yyjson_val *line)
@@ -90,24 +123,13 @@ static void on_line(void *arg, const char *node, yyjson_val *line)
 		add_hop(t, at, task, str_dup(message));
 		return;
 	}
-	AUTO_FREE char *server = server_text(t->tasks, r.server);
-	at += MAX(r.read_ms, 0) * MSEC;
-	add_hop(t, at, task, xasprintf(STR_FMT " came from " STR_FMT, STR_ARG(r.what), STR_ARG(r.client)));
-	if (r.connect_ms < 0) {
-		add_hop(t, at, task, xasprintf("answered " STR_FMT " itself", STR_ARG(r.status)));
-		return;
-	}
-	add_hop(t, at + r.connect_ms * MSEC, task, xasprintf("connected to %s within %lld ms", server, (long long)r.connect_ms));
-	if (r.answer_ms >= 0)
-		add_hop(t, at + (r.connect_ms + r.answer_ms) * MSEC, task,
-			xasprintf("%s answered " STR_FMT " after %lld ms", server, STR_ARG(r.status), (long long)r.answer_ms));
-	add_hop(t, at + (r.total_ms - MAX(r.read_ms, 0)) * MSEC, task, xasprintf("the request ended after %lld ms", (long long)r.total_ms));
+	add_request(t, at, task, &r);
 }
 
 static int by_time(const void *a, const void *b)
 {
 	const struct hop *x = a, *y = b;
-	return x->at_us != y->at_us ? (x->at_us < y->at_us ? -1 : 1) : 0;
+	return (x->at_us != y->at_us ? x->at_us < y->at_us : x->order < y->order) ? -1 : 1;
 }
 
 static void print_hops(struct trace *t)
@@ -175,22 +197,35 @@ static void trace_fini(struct trace *t)
 	free(t->slowest);
 }
 
+/* Returns the ID in lower case. Of a whole traceparent, only the ID stays the same on every hop. */
+static char *id_of(const char *given)
+{
+	struct str id = str_of(given);
+	if (id.len == TRACEPARENT_LEN && cstr_starts(given, "00-"))
+		id = str_n(given + strlen("00-"), TRACE_ID_LEN);
+	char *lower = str_dup(id);
+	for (char *at = lower; *at; at++)
+		*at = (char)tolower((unsigned char)*at);
+	return lower;
+}
+
 static int cmd_trace(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	struct trace t = { 0 };
-	const char *id = c->argc > 0 ? c->args[0] : NULL;
+	AUTO_FREE char *id = c->argc > 0 ? id_of(c->args[0]) : NULL;
+	const char *when = c->flags.since || c->flags.until ? " in that time" : "";
 	int rc = id ? client_get(c, "/service/marathon/v2/tasks", &a, e) : 0;
 	if (rc != 0)
 		return rc;
 	t.tasks = id ? json_at(answer_json(&a), "tasks") : NULL;
 	rc = cli_search_tasks(c, &(struct line_search){ id ? id : "{00-", id ? on_line : on_request, &t }, e);
 	if (rc == 0 && t.count == 0)
-		rc = id ? err_set(e, E_NOTFOUND, "no task logged '%s'", id)
+		rc = id ? err_set(e, E_NOTFOUND, "no task logged '%s'%s; `dcos log trace` lists trace IDs", id, when)
 			: err_set(e, E_NOTFOUND,
-				  "no edge load balancer logged a traced request; start it with "
+				  "no edge load balancer logged a traced request%s; start it with "
 				  "--trace-headers and --access-log -, or set the package option "
-				  "marathon-lb.trace-requests");
+				  "marathon-lb.trace-requests", when);
 	else if (rc == 0 && id)
 		print_hops(&t);
 	else if (rc == 0)

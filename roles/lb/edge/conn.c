@@ -181,11 +181,14 @@ static void conn_reply(struct edge_conn *c, int status, const char *header, cons
 			 status, http_status_text(status), n, keep ? (c->http10 ? "Connection: keep-alive\r\n" : "") : "Connection: close\r\n");
 	edge_conn_give(c, str_n(head, (size_t)MIN(m, (int)sizeof(head) - 1)));
 	edge_conn_give(c, str_of(header));
+	if (c->edge->trace && c->visit.trace[0])
+		edge_conn_give(c, str_of(arena_printf(&c->arena, "traceresponse: %s\r\n", c->visit.trace)));
 	edge_conn_give(c, STR("\r\n"));
 	if (!c->is_head)
 		edge_conn_give(c, str_n(body, (size_t)n));
 	c->keep_alive = keep;
 	edge_conn_count(c, status);
+	c->visit.answer_us = 0;                          /* no server has answered */
 	edge_conn_answered(c);
 }
 

@@ -149,6 +149,16 @@ static const char *front_name(const struct edge_front *f)
 	return f->kind == FRONT_APP_ID ? "marathon_http_appid_in" : f->tls ? "marathon_https_in" : "marathon_http_in";
 }
 
+/* HAProxy's termination state: C: the client left; SH, sH: the server failed, or was too slow. */
+static const char *ending(const struct edge_visit *v)
+{
+	if (v->status == 0)
+		return "C---";
+	if (v->status < 502 || v->asked_us == 0 || v->answer_us != 0)
+		return "----";
+	return v->status == 504 ? "sH--" : "SH--";
+}
+
 void edge_log_request(struct edge_log *l, const struct edge_conn *c)
 {
 	struct buf *out = &l->lines;
@@ -161,7 +171,7 @@ void edge_log_request(struct edge_log *l, const struct edge_conn *c)
 	(void)buf_printf(out, " %s%s %s/%s %lld/0/%lld/%lld/%lld %d %llu - - %s %zu/%zu/%u/%u/%zu 0/0 ", front_name(c->front), c->front->tls ? "~" : "",
 			 service, v->server[0] ? v->server : "<NOSRV>", (long long)ms(v->begun_us, v->head_us), (long long)ms(v->head_us, v->asked_us),
 			 (long long)ms(v->asked_us, v->answer_us), (long long)ms(v->begun_us, now), v->status != 0 ? v->status : -1,
-			 (unsigned long long)(c->given_bytes - v->given_before), v->status == 0 ? "C---" : "----", connections,
+			 (unsigned long long)(c->given_bytes - v->given_before), ending(v), connections,
 			 connections, c->svc ? c->svc->slot->current : 0, c->server ? c->server->slot->current : 0,
 			 c->attempts > 0 ? c->attempts - 1 : 0);
 	if (v->trace[0]) {

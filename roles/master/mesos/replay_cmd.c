@@ -77,6 +77,8 @@ static int replay(const char *path, size_t *out_differ, struct err *e)
 	yyjson_read_err why;
 	AUTO_JSON yyjson_doc *doc = yyjson_read_file(path, 0, NULL, &why);
 	struct replay_offers now;
+	if (!doc && why.code == YYJSON_READ_ERROR_FILE_OPEN)
+		return err_sys(e, "open '%s'", path);
 	if (!doc)
 		return err_set(e, E_MALFORMED, "'%s' cannot be read as JSON: %s", path, why.msg);
 	if (check_settings(yyjson_doc_get_root(doc), e) != 0 ||
