@@ -89,7 +89,7 @@ def change(name):
     expect(404, "PUT", f"/v1/jobs{name}", job(name))
     expect(404, "DELETE", f"/v1/jobs{name}")
     create(name, schedules=[YEARLY])
-    assert "schedules" not in expect(200, "GET", f"/v1/jobs{name}").json
+    assert expect(200, "GET", f"/v1/jobs{name}").json["schedules"][0]["id"] == "yearly"
     assert id_ in [j["id"] for j in expect(200, "GET", "/v1/jobs").json]
     changed = expect(200, "PUT", f"/v1/jobs{name}", job("/another", description="new")).json
     assert changed["id"] == id_ and changed["description"] == "new"
@@ -258,7 +258,7 @@ def networks(name):
 def embed(name):
     create(name, schedules=[YEARLY])
     place = f"/v1/jobs{name}"
-    assert set(expect(200, "GET", place).json).isdisjoint({"schedules", "activeRuns", "history", "historySummary"})
+    assert set(expect(200, "GET", place).json).isdisjoint({"activeRuns", "history", "historySummary"})
     full = expect(200, "GET", place + "?embed=schedules,activeRuns&embed=history&embed=historySummary").json
     assert full["activeRuns"] == [] and full["schedules"][0]["id"] == "yearly"
     assert full["historySummary"] == {"successCount": 0, "failureCount": 0, "lastSuccessAt": None, "lastFailureAt": None}, full["historySummary"]

@@ -19,7 +19,7 @@ test_case 'a job is answered with all its defaults, and its id is taken' '
 	expect 409 POST $J "{\"id\":\"prod.hello\",\"run\":{$tiny,\"cmd\":\"true\"}}"
 	json ".message == \"Job with this id already exists\""
 	expect 200 GET $J
-	json "length == 1 and (.[0] | has(\"schedules\") | not)"
+	json "length == 1 and .[0].schedules == []"
 	expect 200 GET "$J?embed=activeRuns&embed=schedules" && json ".[0] | .schedules == [] and (has(\"activeRuns\") | not)"
 	expect 400 POST $J "{" && json "(.message | startswith(\"Invalid Json: \")) and .requestPath == \"/v1/jobs\""
 '

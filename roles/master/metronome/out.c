@@ -116,8 +116,7 @@ static void out_past(struct jw *w, const struct job *j, const char *key, metrono
 
 static void out_embedded(struct jw *w, const struct job *j, unsigned embed)
 {
-	if (embed & EMBED_SCHEDULES)
-		out_schedules(w, j);
+	out_schedules(w, j);      /* Metronome accepts ?embed=schedules, but no longer needs it */
 	if (embed & EMBED_RUNS) {
 		jw_arr(w, "activeRuns");
 		list_each(&j->runs, it)
