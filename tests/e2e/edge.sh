@@ -301,6 +301,20 @@ test_case 'a second edge gets no port of the first, and ends when one of its wor
 	grep "a worker has failed, so the edge ends" "$WORK/second.log"
 '
 
+test_case 'the metrics of many apps arrive whole, in several parts' '
+	many() { for i in {1..1000}; do "$1" "$i"; done | sed "\$ s/,\$//"; }
+	one_row() { row "many$1" "many$1" 31001 0 ", {\"key\": \"HAPROXY_0_VHOST\", \"value\": \"many$1.example\"}"; echo ,; }
+	one_key() { echo "\"f/many$1\","; }
+	echo "{\"rows\": [$(many one_row)]}" >"$WORK/many.json"
+	feed "@$WORK/many.json"
+	get -D "$WORK/head" -o "$WORK/metrics" http://127.0.0.1:9090/metrics
+	grep -i "^Transfer-Encoding: chunked" "$WORK/head"
+	[ "$(grep -c "^haproxy_server_up{backend=.many" "$WORK/metrics")" = 1000 ]
+	[ "$(grep -c "^haproxy_server_status{backend=.many" "$WORK/metrics")" = 3000 ]
+	not get -m 0.3 --limit-rate 1k -o "$WORK/metrics" http://127.0.0.1:9090/metrics   # leaves in the middle
+	feed "{\"gone\": [$(many one_key)]}"
+'
+
 test_case 'hostile HTTP is refused and reaches no server' '
 	before=$(get http://127.0.0.1:31003/served)
 	python3 tests/data/hostile-http.py 127.0.0.1 10002 /hostile /echo

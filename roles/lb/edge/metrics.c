@@ -162,24 +162,78 @@ static void put_metric(struct buf *out, const char *name, const char *type, cons
 	(void)buf_printf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
+/* These metrics have several series for each frontend, backend or server. */
+static const struct { enum metric_of of; const char *codes, *states; } several[] = {
+	{ OF_FRONT, "haproxy_frontend_http_responses_total", "haproxy_frontend_status" },
+	{ OF_SERVICE, "haproxy_backend_http_responses_total", "haproxy_backend_status" },
+	{ OF_SERVER, "haproxy_server_http_responses_total", "haproxy_server_status" },
+};
+#define PARTS (ARRAY_LEN(metric_rows) + ARRAY_LEN(several))
+
+static void put_part(struct buf *out, struct edge *e, size_t part)
+{
+	if (part < ARRAY_LEN(metric_rows)) {
+		const struct metric_row *m = &metric_rows[part];
+		put_metric(out, m->name, m->type, m->help);
+		each_sample(e, m->of, put_value, &(struct metrics_writer){ out, part, m->of, m->name });
+		return;
+	}
+	size_t i = part - ARRAY_LEN(metric_rows);
+	put_metric(out, several[i].codes, "counter", "responses by status class");
+	each_sample(e, several[i].of, put_codes, &(struct metrics_writer){ out, 0, several[i].of, several[i].codes });
+	put_metric(out, several[i].states, "gauge", "1 for the current state, else 0");
+	each_sample(e, several[i].of, put_states, &(struct metrics_writer){ out, 0, several[i].of, several[i].states });
+}
+
+/* ---- 10,000 apps make 60 MB, so other clients are served between the parts ---- */
+
+#define CONTENT_TYPE "text/plain; version=0.0.4"
+
+struct scrape {
+	struct http_req *req;
+	struct loop_timer more;
+	size_t next;                 /* part */
+};
+
+static void put_parts(struct scrape *s, struct buf *out)
+{
+	while (s->next < PARTS && out->len < MIB)
+		put_part(out, s->req->arg, s->next++);
+}
+
+static void on_gone(struct http_req *r) { loop_timer_stop(&((struct scrape *)r->user)->more); }
+
+static void on_more(struct loop_timer *t)
+{
+	struct scrape *s = container_of(t, struct scrape, more);
+	AUTO_BUF struct buf out = BUF_INIT;
+	put_parts(s, &out);
+	bool has_room = http_stream_write(s->req, out.data, out.len);
+	if (s->next == PARTS)
+		http_stream_end(s->req);
+	else if (has_room)
+		loop_timer_start(s->req->loop, &s->more, 1, on_more);
+}
+
+static void on_drained(struct http_req *r)
+{
+	loop_timer_start(r->loop, &((struct scrape *)r->user)->more, 1, on_more);
+}
+
 void edge_metrics_get(struct http_req *r)
 {
-	static const struct { enum metric_of of; const char *codes, *states; } several[] = {
-		{ OF_FRONT, "haproxy_frontend_http_responses_total", "haproxy_frontend_status" },
-		{ OF_SERVICE, "haproxy_backend_http_responses_total", "haproxy_backend_status" },
-		{ OF_SERVER, "haproxy_server_http_responses_total", "haproxy_server_status" },
-	};
+	struct scrape *s = arena_new(&r->arena, struct scrape);
 	AUTO_BUF struct buf out = BUF_INIT;
-	for (size_t i = 0; i < ARRAY_LEN(metric_rows); i++) {
-		const struct metric_row *m = &metric_rows[i];
-		put_metric(&out, m->name, m->type, m->help);
-		each_sample(r->arg, m->of, put_value, &(struct metrics_writer){ &out, i, m->of, m->name });
+	s->req = r;
+	put_parts(s, &out);
+	if (s->next == PARTS) {
+		http_reply(r, 200, CONTENT_TYPE, buf_view(&out));
+		return;
 	}
-	for (size_t i = 0; i < ARRAY_LEN(several); i++) {
-		put_metric(&out, several[i].codes, "counter", "responses by status class");
-		each_sample(r->arg, several[i].of, put_codes, &(struct metrics_writer){ &out, 0, several[i].of, several[i].codes });
-		put_metric(&out, several[i].states, "gauge", "1 for the current state, else 0");
-		each_sample(r->arg, several[i].of, put_states, &(struct metrics_writer){ &out, 0, several[i].of, several[i].states });
-	}
-	http_reply(r, 200, "text/plain; version=0.0.4", buf_view(&out));
+	r->user = s;
+	r->gone = on_gone;
+	r->drained = on_drained;
+	http_stream_start(r, 200, CONTENT_TYPE, -1);
+	if (http_stream_write(r, out.data, out.len))
+		on_drained(r);
 }
