@@ -249,16 +249,19 @@ static char *env_of(const mesos_v1_TaskInfo *task, const char *name)
 	return NULL;
 }
 
-/*
- * Set the task's Marathon app, for the edge load balancer. Only tasks with HAPROXY_ labels need it.
- */
+bool task_is_exposed(const mesos_v1_TaskInfo *task)
+{
+	for (size_t i = 0; task->labels && i < task->labels->labels_count; i++)
+		if (cstr_starts(task->labels->labels[i].key, "HAPROXY_"))
+			return true;
+	return false;
+}
+
+/* Set the task's Marathon app, for the edge load balancer. */
 static void set_app(struct arena *a, const mesos_v1_TaskInfo *task, dcos_ViewName *out)
 {
 	const mesos_v1_Labels *labels = task->discovery ? task->discovery->labels : NULL;
-	bool exposed = false;
-	for (size_t i = 0; i < out->labels_count && !exposed; i++)
-		exposed = cstr_starts(out->labels[i].key, "HAPROXY_");
-	if (!exposed)
+	if (!task_is_exposed(task))
 		return;
 	/* in a pod, each container has its own labels and ports */
 	const char *container = env_of(task, "MARATHON_CONTAINER_ID");

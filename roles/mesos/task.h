@@ -42,6 +42,8 @@ size_t task_vip_ports(const dcos_ViewName *row, bool inside, uint16_t *out, size
 /* The name-and-VIP row of a task; memory in the arena, strings borrowed from the inputs. */
 void task_view_name(struct arena *a, const mesos_v1_TaskInfo *task, const char *framework_name, const char *agent_ip,
 		    const mesos_v1_TaskStatus *latest, bool draining, dcos_ViewName *out);
+/* Whether it has labels for the edge. Only then does task_view_name read its command. */
+bool task_is_exposed(const mesos_v1_TaskInfo *task);
 /* The Linux user of a command, which may be NULL, and of a task: its own, its executor's, or its framework's. */
 const char *task_command_user(const mesos_v1_FrameworkInfo *f, const mesos_v1_CommandInfo *command);
 const char *task_user(const mesos_v1_FrameworkInfo *f, const mesos_v1_TaskInfo *task);

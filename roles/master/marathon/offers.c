@@ -23,6 +23,8 @@
 
 #define REFUSE_SECONDS 300.0          /* --decline_offer_duration of DC/OS */
 #define INSTANCES_PER_OFFER 100       /* --max_instances_per_offer of DC/OS */
+#define ROUND_COST (4 * MIB)          /* about 0.1 s; further instances wait for the next offers */
+#define PAUSE_SECONDS 0.01            /* until those, so that other clients are served */
 
 /* An instance to launch: an app's task or a pod's task group. */
 struct start {
@@ -49,11 +51,12 @@ struct launch {
 	struct arena arena;
 	struct launch_offer *offers;
 	size_t offer_count;
+	size_t cost;                  /* see ROUND_COST */
 };
 
-static void decline(struct marathon *ma, const mesos_v1_OfferID *ids, size_t count)
+static void decline(struct marathon *ma, const mesos_v1_OfferID *ids, size_t count, double seconds)
 {
-	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = REFUSE_SECONDS };
+	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = seconds };
 	mesos_v1_scheduler_Call_Decline d = { .offer_ids = (mesos_v1_OfferID *)ids, .offer_ids_count = (pb_size_t)count, .filters = &filters };
 	mesos_v1_scheduler_Call call = { .has_type = true, .type = mesos_v1_scheduler_Call_Type_DECLINE, .decline = &d };
 	ma->metrics.offers_declined += (double)count;
@@ -219,6 +222,13 @@ struct seeker {
 	struct spread *spread;
 };
 
+/* Estimates the work of a launch. A definition beyond the usual size consists of variables. */
+static size_t instance_cost(const struct spec *s)
+{
+	const size_t base = 200, per_port = 700, per_byte = 6, usual_bytes = 2048;
+	return base + per_port * s->port_count + per_byte * (MAX(s->json_len, usual_bytes) - usual_bytes);
+}
+
 static bool try_spot(struct launch *l, struct spot *spot, size_t at, const struct seeker *k)
 {
 	struct launch_offer *lo = &l->offers[at];
@@ -233,6 +243,7 @@ static bool try_spot(struct launch *l, struct spot *spot, size_t at, const struc
 				? arena_strdup(&i->arena, "this agent holds its persistent volumes")
 				: spread_reason(&i->arena, k->spread, at);
 	spread_take(k->spread, at);
+	l->cost += instance_cost(k->app->spec);
 	spot->cpus_used += k->app->spec->cpus_milli;
 	spot->mem_used += k->app->spec->mem_milli;
 	return true;
@@ -266,7 +277,7 @@ static struct spot spot_of(struct launch *l, struct launch_offer *lo)
 	return out;
 }
 
-/* Places instances round-robin, one per app, until nothing fits. */
+/* Places instances round-robin, one per app, until nothing fits or the round is full. */
 static void use_offers(struct launch *l)
 {
 	struct marathon *ma = l->ma;
@@ -286,7 +297,7 @@ static void use_offers(struct launch *l)
 	}
 	for (size_t left = at; left > 0; ) {
 		left = 0;
-		for (size_t i = 0; i < at; i++) {
+		for (size_t i = 0; i < at && l->cost < ROUND_COST; i++) {
 			if (!seekers[i].app || !app_wants_offers(seekers[i].app) || !place_one(l, spots, &seekers[i]))
 				seekers[i].app = NULL;
 			left += seekers[i].app != NULL;
@@ -351,7 +362,7 @@ static int accept_offer(struct launch *l, struct launch_offer *lo)
 	count += add_launches(l, lo, &ops[count]);
 	if (unreserve.resources_count > 0)
 		ops[count++] = (mesos_v1_Offer_Operation){ .has_type = true, .type = mesos_v1_Offer_Operation_Type_UNRESERVE, .unreserve = &unreserve };
-	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = 0 };
+	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = l->cost < ROUND_COST ? 0 : PAUSE_SECONDS };
 	mesos_v1_scheduler_Call_Accept a = {
 		.offer_ids = lo->offer->id, .offer_ids_count = 1, .operations = ops, .operations_count = (pb_size_t)count, .filters = &filters,
 	};
@@ -438,7 +449,7 @@ void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count
 	}
 	l->offer_count = used;
 	if (unused_count > 0)
-		decline(ma, unused, unused_count);
+		decline(ma, unused, unused_count, l->cost < ROUND_COST ? REFUSE_SECONDS : PAUSE_SECONDS);
 	if (l->offer_count > 0)
 		store_launch(l);
 	else

@@ -4,6 +4,8 @@
 #include <ctype.h>
 #include <math.h>
 
+#include "net/base/array.h"
+#include "net/base/map.h"
 #include "net/json.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/scheduler/task_checks.h"
@@ -43,28 +45,24 @@ struct env {
 	struct arena *arena;
 	mesos_v1_Environment_Variable *rows;
 	size_t count, cap;
+	struct map places;           /* name -> index in rows, plus 1 */
 };
 
 /* Sets a variable and returns its row. */
 static mesos_v1_Environment_Variable *env_put(struct env *env, const char *name, const char *value)
 {
-	size_t i = 0;
-	while (i < env->count && strcmp(env->rows[i].name, name) != 0)
-		i++;
-	if (i == env->cap) {
-		size_t cap = env->cap ? env->cap * 2 : 32;
-		mesos_v1_Environment_Variable *rows = arena_array(env->arena, mesos_v1_Environment_Variable, cap);
-		if (env->count > 0)
-			memcpy(rows, env->rows, env->count * sizeof(*rows));
-		env->rows = rows;
-		env->cap = cap;
+	size_t place = (size_t)map_find_c(&env->places, name);
+	char *copy = arena_strdup(env->arena, name);
+	if (place == 0) {
+		ARRAY_GROW_IN(env->arena, env->rows, env->count, env->cap, 32);
+		place = ++env->count;
+		(void)map_put_c(&env->places, copy, (void *)place);
 	}
-	env->rows[i] = (mesos_v1_Environment_Variable){
-		.name = arena_strdup(env->arena, name), .value = arena_strdup(env->arena, value),
+	env->rows[place - 1] = (mesos_v1_Environment_Variable){
+		.name = copy, .value = arena_strdup(env->arena, value),
 		.has_type = true, .type = mesos_v1_Environment_Variable_Type_VALUE,
 	};
-	env->count = MAX(env->count, i + 1);
-	return &env->rows[i];
+	return &env->rows[place - 1];
 }
 
 /* Converts letters to upper case and each run of invalid characters to one '_'. */
@@ -134,11 +132,12 @@ static void env_context(struct env *env, const struct spec *s, const struct inst
 static void env_ports(struct env *env, const struct spec *s, const struct instance *in, yyjson_val *definitions)
 {
 	AUTO_BUF struct buf all = BUF_INIT;
+	yyjson_arr_iter rows = yyjson_arr_iter_with(definitions);
 	env_put(env, "HOST", in->host);
 	for (size_t i = 0; i < in->port_count && i < s->port_count; i++) {
 		uint32_t number = task_port_outside(s, in, i), named = s->mappings ? s->mappings[i].container : s->ports[i];
 		const char *port = arena_printf(env->arena, "%u", number);
-		const char *name = json_str(yyjson_arr_get(definitions, i), "name", NULL);
+		const char *name = json_str(yyjson_arr_iter_next(&rows), "name", NULL);
 		env_put(env, arena_printf(env->arena, "PORT%zu", i), port);
 		env_put(env, arena_printf(env->arena, "PORT_%u", named ? named : number), port);
 		if (name)
@@ -168,11 +167,12 @@ static void env_user(struct env *env, yyjson_val *app)
 
 static mesos_v1_Environment *environment(struct arena *a, const struct spec *s, const struct instance *in, yyjson_val *app)
 {
-	struct env env = { .arena = a };
+	struct env env = { .arena = a, .places.borrows = true };
 	mesos_v1_Environment *out = arena_new(a, mesos_v1_Environment);
 	env_context(&env, s, in, app);
 	env_ports(&env, s, in, task_port_rows(s, app));
 	env_user(&env, app);
+	map_fini(&env.places);
 	out->variables = env.rows;
 	out->variables_count = (pb_size_t)env.count;
 	return out;

@@ -81,11 +81,11 @@ static void add_port(struct arena *a, const struct spec *s, const struct instanc
 
 mesos_v1_Ports *task_discovery_ports(struct arena *a, const struct spec *s, const struct instance *in, yyjson_val *app)
 {
-	yyjson_val *rows = task_port_rows(s, app);
+	yyjson_arr_iter rows = yyjson_arr_iter_with(task_port_rows(s, app));
 	mesos_v1_Ports *out = arena_new(a, mesos_v1_Ports);
 	out->ports = arena_array(a, mesos_v1_Port, 2 * in->port_count + 1);
 	for (size_t i = 0; i < in->port_count; i++) {
-		yyjson_val *row = yyjson_arr_get(rows, i);
+		yyjson_val *row = yyjson_arr_iter_next(&rows);
 		struct str rest = str_of(json_str(row, "protocol", "tcp"));
 		while (rest.p)
 			add_port(a, s, in, i, row, str_cut(&rest, ','), out);
@@ -100,11 +100,11 @@ struct network_mapping { const char *network; uint32_t host, container; char *pr
 /* Lists the mappings from agent ports into the container; "udp,tcp" yields two. */
 static struct network_mapping *mappings_of(struct arena *a, const struct spec *s, const struct instance *in, yyjson_val *app, size_t *out_count)
 {
-	yyjson_val *rows = task_port_rows(s, app);
+	yyjson_arr_iter rows = yyjson_arr_iter_with(task_port_rows(s, app));
 	struct network_mapping *out = arena_array(a, struct network_mapping, 2 * in->port_count + 1);
 	size_t n = 0;
 	for (size_t i = 0; i < in->port_count; i++) {
-		yyjson_val *row = yyjson_arr_get(rows, i);
+		yyjson_val *row = yyjson_arr_iter_next(&rows);
 		struct str rest = str_of(json_str(row, "protocol", "tcp"));
 		while (rest.p && agent_port(in, i) != 0)
 			out[n++] = (struct network_mapping){network_of(s, row), agent_port(in, i),

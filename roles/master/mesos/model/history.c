@@ -46,9 +46,7 @@ static void shorten_info(struct blob *info)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	mesos_v1_TaskInfo t;
-	blob_unpack(info, &arena, mesos_v1_TaskInfo_fields, &t);
-	t.data = NULL;
-	t.command = user_of(&arena, t.command);
+	blob_task_outline(info, &arena, &t);
 	t.check = NULL;
 	t.dcos_health_checks_count = 0;
 	if (t.executor) {

@@ -59,6 +59,8 @@ int blob_pack(struct blob *out, const pb_msgdesc_t *fields, const void *msg, str
 void blob_put(struct blob *out, struct str bytes);
 /* Decodes a blob that we encoded ourselves; asserts success. */
 void blob_unpack(const struct blob *b, struct arena *a, const pb_msgdesc_t *fields, void *out_msg);
+/* Decodes a TaskInfo without most of its bytes: `data`, and all of its command but the user. */
+void blob_task_outline(const struct blob *b, struct arena *a, mesos_v1_TaskInfo *out);
 static inline struct str blob_view(const struct blob *b) { return str_n((const char *)b->p, b->len); }
 
 /* A proposal whose result is awaited. `done` frees it. */

@@ -196,7 +196,9 @@ static void write_name(struct model *m, struct task *t, struct str key, struct a
 	}
 	if (!t->agent || (starts(t) && !t->draining))
 		return;      /* not started, or not yet confirmed: keep any existing row */
-	blob_unpack(&t->info, arena, mesos_v1_TaskInfo_fields, &info);
+	blob_task_outline(&t->info, arena, &info);
+	if (task_is_exposed(&info))
+		blob_unpack(&t->info, arena, mesos_v1_TaskInfo_fields, &info);
 	if (known > 0) {
 		latest = &status;
 		blob_unpack(&t->statuses[known - 1], arena, mesos_v1_TaskStatus_fields, latest);
