@@ -29,20 +29,32 @@ static int broken(const char *text, size_t len, size_t pos, const char *what, st
 	return err_set(e, E_MALFORMED, "invalid JSON at line %zu column %zu: %s", line, column, what);
 }
 
+size_t json_string_end(struct str text, size_t open)
+{
+	for (size_t from = open + 1; from < text.len; ) {
+		const char *quote = memchr(text.p + from, '"', text.len - from), *escapes = quote;
+		if (!quote)
+			break;
+		while (escapes[-1] == '\\')
+			escapes--;
+		from = (size_t)(quote - text.p) + 1;
+		if ((quote - escapes) % 2 == 0)
+			return from - 1;
+	}
+	return text.len;
+}
+
 /* Offset of the bracket that goes too deep, or -1. Brackets in strings do not count. */
 static ssize_t too_deep_at(const char *text, size_t len)
 {
 	int depth = 0;
-	bool in_string = false;
 	for (size_t i = 0; i < len; i++) {
 		char c = text[i];
-		if (in_string && c == '\\')
-			i++;
-		else if (c == '"')
-			in_string = !in_string;
-		else if (!in_string && (c == '{' || c == '[') && ++depth > LIMIT_JSON_DEPTH)
+		if (c == '"')
+			i = json_string_end(str_n(text, len), i);
+		else if ((c == '{' || c == '[') && ++depth > LIMIT_JSON_DEPTH)
 			return (ssize_t)i;
-		else if (!in_string && (c == '}' || c == ']'))
+		else if (c == '}' || c == ']')
 			depth--;
 	}
 	return -1;
@@ -110,7 +122,20 @@ static bool same_key(yyjson_mut_val *a, yyjson_mut_val *b)
 	return yyjson_mut_get_len(a) == yyjson_mut_get_len(b) && memcmp(yyjson_mut_get_str(a), yyjson_mut_get_str(b), yyjson_mut_get_len(a)) == 0;
 }
 
-static void drop_among_few(yyjson_mut_val *object)
+struct dropping {
+	json_dropped_fn *tell;       /* may be NULL */
+	void *arg;
+	const char *parent;
+};
+
+static void drop(const struct dropping *d, yyjson_mut_obj_iter *it, yyjson_mut_val *key)
+{
+	if (d->tell)
+		d->tell(d->arg, yyjson_mut_get_str(key), d->parent);
+	(void)yyjson_mut_obj_iter_remove(it);
+}
+
+static void drop_among_few(const struct dropping *d, yyjson_mut_val *object)
 {
 	yyjson_mut_val *keys[FEW_MEMBERS], *key;
 	yyjson_mut_obj_iter it;
@@ -124,42 +149,51 @@ static void drop_among_few(yyjson_mut_val *object)
 		while (later < n && !same_key(key, keys[later]))
 			later++;
 		if (later < n)
-			(void)yyjson_mut_obj_iter_remove(&it);
+			drop(d, &it, key);
 	}
 }
 
-static void drop_among_many(yyjson_mut_val *object)
+static void drop_among_many(const struct dropping *d, yyjson_mut_val *object)
 {
 	struct map last = { .borrows = true };
 	yyjson_mut_val *key;
 	yyjson_mut_obj_iter it;
 	bool doubled = false;
+	map_reserve(&last, yyjson_mut_obj_size(object));
 	yyjson_mut_obj_iter_init(object, &it);
 	while ((key = yyjson_mut_obj_iter_next(&it)))
 		doubled |= map_put(&last, str_n(yyjson_mut_get_str(key), yyjson_mut_get_len(key)), key) != NULL;
 	yyjson_mut_obj_iter_init(object, &it);
 	while (doubled && (key = yyjson_mut_obj_iter_next(&it)))
 		if (map_find(&last, str_n(yyjson_mut_get_str(key), yyjson_mut_get_len(key))) != key)
-			(void)yyjson_mut_obj_iter_remove(&it);
+			drop(d, &it, key);
 	map_fini(&last);
 }
 
-void json_keep_last(yyjson_mut_val *v)
+static void keep_last(struct dropping d, yyjson_mut_val *v)
 {
 	yyjson_mut_val *key, *element;
 	yyjson_mut_obj_iter it;
 	size_t i, n;
-	if (yyjson_mut_is_obj(v)) {
-		if (yyjson_mut_obj_size(v) <= FEW_MEMBERS)
-			drop_among_few(v);
-		else
-			drop_among_many(v);
-		yyjson_mut_obj_iter_init(v, &it);
-		while ((key = yyjson_mut_obj_iter_next(&it)))
-			json_keep_last(yyjson_mut_obj_iter_get_val(key));
-	}
 	yyjson_mut_arr_foreach(v, i, n, element)
-		json_keep_last(element);
+		keep_last(d, element);
+	if (!yyjson_mut_is_obj(v))
+		return;
+	if (yyjson_mut_obj_size(v) <= FEW_MEMBERS)
+		drop_among_few(&d, v);
+	else
+		drop_among_many(&d, v);
+	yyjson_mut_obj_iter_init(v, &it);
+	while ((key = yyjson_mut_obj_iter_next(&it))) {
+		d.parent = yyjson_mut_get_str(key);
+		if (yyjson_mut_is_ctn(yyjson_mut_obj_iter_get_val(key)))
+			keep_last(d, yyjson_mut_obj_iter_get_val(key));
+	}
+}
+
+void json_keep_last(yyjson_mut_val *v, json_dropped_fn *tell, void *arg)
+{
+	keep_last((struct dropping){ .tell = tell, .arg = arg }, v);
 }
 
 yyjson_val *json_at(yyjson_val *v, const char *path)

@@ -31,9 +31,13 @@ yyjson_mut_doc *json_new_in(struct arena *a);
 yyjson_alc json_memory(struct arena *a);
 /*
  * Remove all but the last of duplicate keys, recursively. The parser keeps all, and lookups find
- * the first.
+ * the first. `tell`, if given, gets each removed key and the member that holds it (NULL: v itself).
  */
-void json_keep_last(yyjson_mut_val *v);
+typedef void json_dropped_fn(void *arg, const char *key, const char *parent);
+void json_keep_last(yyjson_mut_val *v, json_dropped_fn *tell, void *arg);
+
+/* Offset of the quote that closes the string opened at `open`, or text.len. */
+size_t json_string_end(struct str text, size_t open);
 /* Value at "a.b.0.c" below v, or NULL. */
 yyjson_val *json_at(yyjson_val *v, const char *path);
 /* Read the scalar at `path` below v, or return the fallback. Strings point into the document. */

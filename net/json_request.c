@@ -11,10 +11,8 @@ static bool has_too_many(struct str text)
 	for (size_t i = 0; i < text.len && values <= LIMIT_JSON_VALUES; i++) {
 		char c = text.p[i];
 		values += c == ',' || c == '[' || c == '{';
-		if (c != '"')
-			continue;
-		for (i++; i < text.len && text.p[i] != '"'; i++)
-			i += text.p[i] == '\\';
+		if (c == '"')
+			i = json_string_end(text, i);
 	}
 	return values > LIMIT_JSON_VALUES;
 }

@@ -23,9 +23,10 @@
 #define LIMIT_SSE_BACKLOG_BYTES    (8 * 1024 * 1024)   /* a subscriber this far behind is disconnected */
 #define LIMIT_EVENTS_KEPT          4096                /* Marathon events kept for listeners that reconnect */
 #define LIMIT_EVENTS_KEPT_BYTES    (4 * 1024 * 1024)   /* replayed all at once, so below the slow-listener limit */
+#define LIMIT_EVENTS_UNSENT_BYTES  (64 * 1024 * 1024)  /* beyond this they are sent without pauses for other clients */
 #define LIMIT_PATTERN_STEPS        200                 /* of a regular expression: a match costs this times the text length; Mesos' RE2 has 100 */
 #define LIMIT_JSON_DEPTH           64                  /* nesting of untrusted JSON */
-#define LIMIT_JSON_VALUES          1500000             /* per request: 10,000 apps as GET lists them */
+#define LIMIT_JSON_VALUES          1000000             /* per request: 10,000 apps as GET lists them */
 #define LIMIT_PB_DEPTH             64                  /* nesting of untrusted protobuf messages */
 #define LIMIT_RPC_FRAME_BYTES      (16 * 1024 * 1024)  /* one frame between our own nodes */
 #define LIMIT_RPC_ANONYMOUS_BYTES  (64 * 1024)         /* one frame of a peer without a certificate: a join request fits */
@@ -152,7 +153,8 @@
 #define LIMIT_CHECK_CAUSE_BYTES    256                 /* one-line cause of a failed health check, or launch progress */
 #define LIMIT_APP_ID_BYTES         200                 /* with the 37 characters a task ID adds, it still fits a file name and a store key */
 #define LIMIT_APPS_CHANGE_BYTES    (64 * 1024 * 1024)  /* definitions that one request changes; compressed they are one replicated command */
-#define LIMIT_REQUEST_APPS         20000               /* with pods and groups: twice the service ports */
+#define LIMIT_REQUEST_APPS_BYTES   (24 * 1024 * 1024)  /* of those, what a master proposes: they are stored in one step */
+#define LIMIT_REQUEST_APPS         12000               /* with pods and groups: more than there are service ports */
 #define LIMIT_CHANGE_DEPENDENCIES  250000              /* planning visits each of them twice */
 #define LIMIT_APP_ELEMENTS         10000               /* elements per list or map in an app definition; a thousand is already many */
 #define LIMIT_KV_KEY_BYTES         400                 /* a key of the key-value service; an LMDB key holds 511 */

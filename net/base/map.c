@@ -43,9 +43,8 @@ static uint32_t slot_of(const struct map *m, uint32_t hash, struct str key, bool
 	return reuse == UINT32_MAX ? i : reuse;
 }
 
-static void rebuild(struct map *m)
+static void rebuild(struct map *m, uint32_t cap)
 {
-	uint32_t cap = m->count < 6 ? 8 : m->count * 2;
 	uint32_t slots = 16;
 	while (slots < cap * 2)
 		slots *= 2;
@@ -67,6 +66,13 @@ static void rebuild(struct map *m)
 			at = (at + 1) & (slots - 1);
 		m->slots[at] = i + 1;
 	}
+}
+
+void map_reserve(struct map *m, size_t count)
+{
+	assert(count <= UINT32_MAX / 4);
+	if (count > m->entry_cap)
+		rebuild(m, (uint32_t)count);
 }
 
 void map_fini(struct map *m)
@@ -101,7 +107,7 @@ void *map_put(struct map *m, struct str key, void *value)
 	uint32_t hash = map_hash(key.p, key.len);
 	assert(key.len <= UINT32_MAX);
 	if (m->used == m->entry_cap)
-		rebuild(m);
+		rebuild(m, m->count < 6 ? 8 : m->count * 2);
 	uint32_t at = slot_of(m, hash, key, &found);
 	if (found) {
 		struct map_entry *e = &m->entries[m->slots[at] - 1];

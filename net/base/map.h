@@ -33,6 +33,7 @@ void *map_put(struct map *m, struct str key, void *value);
 void *map_put_c(struct map *m, const char *key, void *value);
 void *map_remove(struct map *m, struct str key);         /* the removed value, or NULL */
 void *map_remove_c(struct map *m, const char *key);
+void map_reserve(struct map *m, size_t count);           /* room for that many entries */
 void map_clear(struct map *m);
 static inline size_t map_count(const struct map *m) { return m->count; }
 uint32_t map_hash(const void *data, size_t len);

@@ -24,7 +24,7 @@ MASTER, AGENT, WORK = "192.168.65.90", "192.168.65.111", os.environ["WORK"]
 MARATHON, MESOS, FEEDER = f"http://{MASTER}/marathon/v2", f"http://{MASTER}:5050", "http://127.0.0.1:62081"
 MIB, AIM_MS, PATIENCE = 1 << 20, 300, 300
 ELEMENTS = 10000            # LIMIT_APP_ELEMENTS
-DEFINITIONS = 20000         # LIMIT_REQUEST_APPS
+DEFINITIONS = 12000         # LIMIT_REQUEST_APPS
 KINDS = []
 
 
@@ -241,7 +241,7 @@ def quotas_of_1000_roles():
 def scheduler_calls_of_32_MiB():
     f = mesos.Framework(mesos.Master(MASTER + ":5050"), "large")
     head = b'{"framework_id":{"value":"%s"},' % f.id.encode()
-    scheduler_call(202, f, filled(head + b'"type":"DECLINE","decline":{"offer_ids":[', compact(mesos.value("x" * 40)), b"]}}", 32 * MIB))
+    scheduler_call(202, f, filled(head + b'"type":"DECLINE","decline":{"offer_ids":[', compact(mesos.value("x" * 60)), b"]}}", 32 * MIB))
     scheduler_call("400|413", f, filled(head + b'"type":"ACCEPT","accept":{"operations":[', b"{}", b"]}}", 32 * MIB))
     task = compact({"task_id": mesos.value("t" * 100), "agent_id": mesos.value("a" * 200)})
     scheduler_call(202, f, filled(head + b'"type":"RECONCILE","reconcile":{"tasks":[', task, b"]}}", 32 * MIB))
@@ -351,7 +351,7 @@ def group_of_empty_members():
 
 @kind
 def group_of_the_most_apps():
-    put_group(413, apps=[app(f"a{i}") for i in range(150000)])
+    put_group(413, apps=[app(f"a{i}") for i in range(100000)])
     for mem in 32, 64:
         put_group(apps=[app(f"a{i}", mem=mem, labels=names(60)) for i in range(DEFINITIONS)])
     for path in "/apps", "/groups", "/groups/large/versions", "/apps?label=K1==w":
@@ -360,13 +360,13 @@ def group_of_the_most_apps():
 
 @kind
 def group_of_the_largest_apps():
-    put_group(apps=[app(f"a{i}", env=names(ELEMENTS)) for i in range(145)])
+    put_group(apps=[app(f"a{i}", env=names(ELEMENTS)) for i in range(98)])
 
 
 @kind
-def group_of_10000_groups():
+def group_of_the_most_groups():
     for mem in 32, 64:
-        put_group(groups=[{"id": f"g{i}", "apps": [app("a", mem=mem)]} for i in range(10000)])
+        put_group(groups=[{"id": f"g{i}", "apps": [app("a", mem=mem)]} for i in range(DEFINITIONS // 2)])
 
 
 @kind
@@ -425,6 +425,11 @@ def names_of_25_tasks_with_1000_ports():
 
 
 @kind
+def tasks_with_10000_variables():
+    start(app(instances=100, env=names(ELEMENTS)))
+
+
+@kind
 def edge_with_10000_hosts_and_8000_connections():
     def feed(**change):
         seq = json.loads(send(200, "POST", FEEDER + "/feed", change))["seq"]
@@ -459,7 +464,7 @@ def image_with_100000_files():
 @kind
 def log_line_of_50_MB():
     start(app(instances=1, cpus=1, cmd="head -c 50000000 /dev/zero | tr '\\0' x; echo; echo end; exec sleep 100000"))
-    until(lambda: run("dcos", "task", "log", "--lines=1", "/large/x") == b"end\n")
+    until(lambda: run("dcos", "task", "log", "--lines=1", "/large/x").strip() == b"end")
     run("dcos", "task", "log", "--lines=1000", "/large/x")
     run("dcos", "log", "search", "xxx", "--task", "/large/x")
 
@@ -467,7 +472,7 @@ def log_line_of_50_MB():
 @kind
 def sandbox_with_100000_files():
     start(app(instances=1, cpus=1, cmd="seq 100000 | xargs touch; echo end; exec sleep 100000"))
-    until(lambda: run("dcos", "task", "log", "--lines=1", "/large/x") == b"end\n")
+    until(lambda: run("dcos", "task", "log", "--lines=1", "/large/x").strip() == b"end")
     run("dcos", "task", "ls", "--long", "/large/x")
 
 

@@ -31,14 +31,14 @@ deployed() { expect 200 GET $M/deployments && json "length == 0"; }
 
 test_case 'requests over a limit on counts are refused with the limit' '
 	refused() { expect "$1" "$2" "$3" "@$WORK/request"; grep "$4" "$WORK/body"; }
-	jq -nc "{apps: [range(20001) | {}]}" >"$WORK/request"
-	refused 413 PUT $M/groups/many "the limit is 20000"
-	jq -nc "[range(20001) | {}]" >"$WORK/request"
-	refused 413 PUT $M/apps "the limit is 20000"
-	python3 -c "print([0] * 1500000)" >"$WORK/request"
-	refused 413 PUT $M/apps "more than 1500000 JSON values"
-	refused 400 POST /mesos/api/v1/scheduler "more than 1500000 JSON values"
-	jq -nc "{type: \"ACCEPT\", accept: {operations: [range(700000) | {}]}}" >"$WORK/request"
+	jq -nc "{apps: [range(12001) | {}]}" >"$WORK/request"
+	refused 413 PUT $M/groups/many "the limit is 12000"
+	jq -nc "[range(12001) | {}]" >"$WORK/request"
+	refused 413 PUT $M/apps "the limit is 12000"
+	python3 -c "print([0] * 1000000)" >"$WORK/request"
+	refused 413 PUT $M/apps "more than 1000000 JSON values"
+	refused 400 POST /mesos/api/v1/scheduler "more than 1000000 JSON values"
+	jq -nc "{type: \"ACCEPT\", accept: {operations: [{launch: {task_infos: [range(499000) | {}]}}]}}" >"$WORK/request"
 	refused 400 POST /mesos/api/v1/scheduler "more memory than a request may use"
 	apps 501 . | jq -c "{apps: ., dependencies: [range(500) | \"/d\(.)\"]}" >"$WORK/request"
 	refused 413 PUT $M/groups/many "more than 250000 dependencies"
@@ -56,6 +56,29 @@ test_case 'events of a long chain of dependencies do not repeat the whole plan' 
 	kill $!
 	sed -n "/chain/s/^data: //p" "$WORK/events" | jq -cs "map(select(.eventType == \"deployment_step_success\"))" >"$WORK/body"
 	json "length == 301 and all(.[]; .plan.steps == [.currentStep]) and .[-1].plan.affectedApps == [\"/chain/a0\"]"
+'
+
+test_case 'a listener gets all events of one request, although they are more than are kept' '
+	curl -sSN -m 100 -H "Accept: text/event-stream" "http://192.168.65.90$M/events" >"$WORK/events" &
+	eventually 10 grep -q event_stream_attached "$WORK/events"
+	apps 5000 ".id |= \"/burst/\" + ." >"$WORK/request"
+	expect 200 PUT $M/apps "@$WORK/request"
+	eventually 30 grep -q "^data: .*deployment_success.*/burst/a0" "$WORK/events"
+	kill $!
+	[ "$(grep -c "^event: api_post_event" "$WORK/events")" = 5000 ]
+	sed -n "s/^id: .*-//p" "$WORK/events" | awk "NR > 1 && \$1 != last + 1 { exit 1 } { last = \$1 + 0 }"
+	expect 200 DELETE $M/groups/burst
+	eventually 20 deployed
+'
+
+test_case 'instances that take several rounds of offers all start; a duplicate key gets a warning' '
+	jq -nc "{id: \"/heavy\", cmd: \"exec sleep 1000\", instances: 8, cpus: 0.01, mem: 32,
+		labels: {A: \"1\"}, env: {BIG: (\"x\" * 120000)}}" | sed "s/\"A\":/&\"0\",&/" >"$WORK/request"
+	expect 201 POST $M/apps "@$WORK/request"
+	json ".labels.A == \"1\" and .warnings == [\"A is given twice in labels; the last one counts\"]"
+	eventually 30 deployed
+	expect 200 DELETE $M/apps/heavy
+	eventually 20 deployed
 '
 
 test_case 'a group of many groups loses only what a request leaves out' '

@@ -145,3 +145,13 @@ TEST(json, a_mark_at_the_begin_of_the_text_is_skipped)
 	EQ_INT(json_int(yyjson_doc_get_root(doc), "a", 0), 1);
 	yyjson_doc_free(doc);
 }
+
+TEST(json, a_string_ends_at_its_first_unescaped_quote)
+{
+	static const struct { const char *text; size_t end; } rows[] = {
+		{ "\"\"", 1 }, { "\"a\" \"b\"", 2 }, { "\"\\\"\"", 3 }, { "\"\\\\\"\"", 3 },
+		{ "\"\\\\\\\"\"", 5 }, { "\"", 1 }, { "\"a\\\"", 4 },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		EQ_INT(json_string_end(str_of(rows[i].text), 0), rows[i].end);
+}

@@ -31,7 +31,7 @@ static char *normalise(const char *text, const char *stored)
 	if (json_parse(text, strlen(text), &doc, &e) != 0)
 		FAIL("%s", e.text);
 	yyjson_mut_val *in = yyjson_val_mut_copy(m, yyjson_doc_get_root(doc));
-	json_keep_last(in);
+	json_keep_last(in, NULL, NULL);
 	yyjson_mut_val *app = app_read(m, in, "/", &f);
 	if (app && stored) {
 		EQ_INT(json_parse(stored, strlen(stored), &old, &e), 0);

@@ -9,7 +9,7 @@ static void add(struct event_history *p, size_t n, size_t bytes)
 	AUTO_FREE char *data = xcalloc(1, bytes + 1);
 	memset(data, 'x', bytes);
 	while (n-- > 0)
-		(void)event_history_add(p, "t", str_n(data, bytes));
+		event_history_sent(p, event_history_add(p, "t", str_n(data, bytes)));
 }
 
 TEST(marathon_event_history, what_was_missed_is_there)
@@ -59,5 +59,23 @@ TEST(marathon_event_history, bytes_are_bounded_too)
 	add(&p, 1, 1);
 	EQ_INT(p.count, 1);
 	EQ_INT(p.bytes, 1);
+	event_history_fini(&p);
+}
+
+TEST(marathon_event_history, unsent_events_stay_beyond_the_limits)
+{
+	struct event_history p = { 0 };
+	size_t from;
+	add(&p, LIMIT_EVENTS_KEPT + 100, 1);          /* the ring has wrapped before it grows */
+	int64_t sent = p.number;
+	for (size_t i = 0; i < 3 * LIMIT_EVENTS_KEPT; i++)
+		(void)event_history_add(&p, "t", STR("x"));
+	event_history_sent(&p, sent + 1);
+	TRUE(event_history_after(&p, sent + 1, &from));
+	EQ_INT(from, 0);
+	for (size_t k = 0; k < p.count; k++)
+		EQ_INT(event_history_at(&p, k)->number, sent + 2 + (int64_t)k);
+	event_history_sent(&p, p.number);
+	EQ_INT(p.count, LIMIT_EVENTS_KEPT);
 	event_history_fini(&p);
 }

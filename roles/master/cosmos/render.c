@@ -119,7 +119,7 @@ enum cosmos_error render_app(yyjson_mut_doc *doc, const struct render_wish *wish
 		return COSMOS_TEMPLATE_MUST_BE_JSON_OBJECT;
 	}
 	*out = yyjson_val_mut_copy(doc, app);
-	json_keep_last(*out);                    /* as Cosmos does, if "labels" appears twice */
+	json_keep_last(*out, NULL, NULL);        /* as Cosmos does, if "labels" appears twice */
 	if (wish->app_id)
 		yyjson_mut_obj_put(*out, yyjson_mut_str(doc, "id"), yyjson_mut_strcpy(doc, wish->app_id));
 	yyjson_mut_val *labels = labels_of(doc, *out);

@@ -596,11 +596,11 @@ static void submit(struct change *c)
 		c->req->gone = on_client_gone;
 	}
 	int rc = encode(c, &bytes, &e);
-	if (rc == 0 && bytes.len > LIMIT_APPS_CHANGE_BYTES)
+	if (rc == 0 && bytes.len > LIMIT_REQUEST_APPS_BYTES)
 		rc = err_set(&e, E_TOOBIG,
 			     "these definitions total %zu MiB, but one change is limited to %d "
 			     "MiB; send them in several requests",
-			     (size_t)(bytes.len / MIB), LIMIT_APPS_CHANGE_BYTES / (int)MIB);
+			     (size_t)(bytes.len / MIB), LIMIT_REQUEST_APPS_BYTES / (int)MIB);
 	if (rc != 0)
 		finish(c, &e);
 	else if (bytes.len > PACKED_FROM)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Recent status events, numbered from 1, so that a reconnecting subscriber gets the ones it missed.
- * Bounded in count and bytes. Pure.
+ * Those that all subscribers have been sent are bounded in count and bytes. Pure.
  */
 #pragma once
 
@@ -17,19 +17,19 @@ struct kept_event {
 
 /* A zeroed struct is an empty history. */
 struct event_history {
-	struct kept_event *ring;    /* LIMIT_EVENTS_KEPT entries; NULL until the first */
-	size_t first, count, bytes;
+	struct kept_event *ring;    /* `cap` entries */
+	size_t first, count, cap, bytes;
 	int64_t number;             /* of the last event */
 
 	/* For events.c, which sends one loop iteration's events to each subscriber in one write. */
-	int64_t sent;               /* the last event sent to all subscribers */
-	size_t unsent_bytes;
 	struct loop_defer send;
 	struct loop_timer send_more;
 };
 
-/* Returns the event's number. Drops the oldest events to make room. */
+/* Returns the event's number. */
 int64_t event_history_add(struct event_history *p, const char *type, struct str data);
+/* All subscribers have the events up to `number`. Drops the oldest of these that exceed the limits. */
+void event_history_sent(struct event_history *p, int64_t number);
 /*
  * Sets *out_from to the index of the first event after `number`, or to p->count. Returns false if
  * some were dropped or the number is in the future.

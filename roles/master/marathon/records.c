@@ -76,10 +76,10 @@ static int scan_versions(struct kv_txn *txn, struct arena *a, const char *id, st
 /* Deletes all versions except the newest `keep`. */
 static int prune_versions(struct kv_txn *txn, struct arena *a, const char *id, size_t keep, struct err *e)
 {
-	struct version_scan *s = arena_new(a, struct version_scan);
-	int rc = scan_versions(txn, a, id, s, e);
-	for (size_t i = 0; rc == 0 && i + keep < s->count; i++)
-		rc = kv_del(txn, &version_table, s->keys[i], e);
+	struct version_scan s;
+	int rc = scan_versions(txn, a, id, &s, e);
+	for (size_t i = 0; rc == 0 && i + keep < s.count; i++)
+		rc = kv_del(txn, &version_table, s.keys[i], e);
 	return rc;
 }
 
@@ -268,9 +268,12 @@ bool records_removed_pruned(struct marathon *ma, const char *version)
 
 static int put_app(struct kv_txn *txn, struct arena *a, const rec_App *app, struct err *e)
 {
-	int rc = put_row(txn, &app_table, str_of(app->id), rec_App_fields, app, e);
+	AUTO_BUF struct buf row = BUF_INIT;
+	int rc = pb_write(rec_App_fields, app, &row, e);
 	if (rc == 0)
-		rc = put_row(txn, &version_table, version_key(a, app->id, app->version), rec_App_fields, app, e);
+		rc = kv_put(txn, &app_table, str_of(app->id), buf_view(&row), e);
+	if (rc == 0)
+		rc = kv_put(txn, &version_table, version_key(a, app->id, app->version), buf_view(&row), e);
 	return rc == 0 ? prune_versions(txn, a, app->id, VERSIONS_MAX, e) : rc;
 }
 

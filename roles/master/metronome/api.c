@@ -134,7 +134,7 @@ static yyjson_mut_val *body_asked(struct http_req *r, yyjson_mut_doc *doc)
 		return NULL;
 	}
 	yyjson_mut_val *out = yyjson_val_mut_copy(doc, v);
-	json_keep_last(out);
+	json_keep_last(out, NULL, NULL);
 	return out;
 }
 

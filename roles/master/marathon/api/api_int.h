@@ -29,9 +29,12 @@ void api_locked(struct http_req *r, const struct buf *deployments);
 char *api_app_id(struct http_req *r, struct str rest);      /* absolute, in the request's arena */
 /*
  * Parses the body into *out_doc, which must not outlive the request; free it with
- * yyjson_mut_doc_free. Returns NULL after replying with an error.
+ * yyjson_mut_doc_free. Returns NULL after replying with an error. `twice`, if given, gets a warning
+ * for each duplicate key.
  */
-yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc);
+yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc, struct faults *twice);
+/* A new change for the request, with those warnings. */
+struct change *api_change_new(struct http_req *r, const struct faults *twice);
 void api_faults(struct http_req *r, const struct faults *f);
 /* Whether the client may fail on members that Marathon does not have. */
 bool api_strict(struct http_req *r);
@@ -43,7 +46,6 @@ void api_deployed(struct change *c, const struct err *e);   /* {"version":…,"d
 
 /* ---- extras.c ---- */
 void api_warnings(struct jw *w, const struct change *c);    /* writes the member `warnings`, if any */
-void api_warn_of_twice(struct change *c);                   /* warns of duplicate keys in the body */
 
 /* ---- etag.c ---- */
 void api_set_tag(struct http_req *r, const char *tag);

@@ -236,8 +236,9 @@ void api_apps_create(struct http_req *r)
 {
 	struct marathon *ma = api_begin(r);
 	yyjson_mut_doc *doc = NULL;
-	yyjson_mut_val *body = ma ? api_body(r, &doc) : NULL;
-	struct change *c = body ? change_new(ma, r) : NULL;
+	struct faults twice = { .arena = &r->arena };
+	yyjson_mut_val *body = ma ? api_body(r, &doc, &twice) : NULL;
+	struct change *c = body ? api_change_new(r, &twice) : NULL;
 	struct spec *s = body ? api_spec(c, doc, body, API_ROOT, NULL, true) : NULL;
 	struct app *app = s ? app_find(ma, s->id) : NULL;
 	yyjson_mut_doc_free(doc);
@@ -336,7 +337,8 @@ void api_app_put(struct http_req *r)
 {
 	struct marathon *ma = api_begin(r);
 	yyjson_mut_doc *doc = NULL;
-	yyjson_mut_val *body = ma ? api_body(r, &doc) : NULL;
+	struct faults twice = { .arena = &r->arena };
+	yyjson_mut_val *body = ma ? api_body(r, &doc, &twice) : NULL;
 	const char *id = body ? api_app_id(r, r->params[0]) : NULL;
 	struct app *app = id ? app_find(ma, id) : NULL;
 	bool created = !app || !app->spec;
@@ -344,7 +346,7 @@ void api_app_put(struct http_req *r)
 		yyjson_mut_doc_free(doc);
 		return;
 	}
-	struct change *c = body ? change_new(ma, r) : NULL;
+	struct change *c = body ? api_change_new(r, &twice) : NULL;
 	struct spec *s = body ? updated(c, doc, body, id, NULL) : NULL;
 	bool same = s && !created && strcmp(s->version, app->spec->version) == 0;
 	yyjson_mut_doc_free(doc);
@@ -414,7 +416,8 @@ static void put_several(struct http_req *r, bool at_once)
 {
 	struct marathon *ma = api_begin(r);
 	yyjson_mut_doc *doc = NULL;
-	yyjson_mut_val *body = ma ? api_body(r, &doc) : NULL;
+	struct faults twice = { .arena = &r->arena };
+	yyjson_mut_val *body = ma ? api_body(r, &doc, &twice) : NULL;
 	if (!body)
 		return;
 	if (!yyjson_mut_is_arr(body)) {
@@ -430,7 +433,7 @@ static void put_several(struct http_req *r, bool at_once)
 	}
 	struct several *all = arena_new(&r->arena, struct several);
 	all->slices = (struct slices){
-		.change = change_new(ma, r), .group = "/", .count = yyjson_mut_arr_size(body),
+		.change = api_change_new(r, &twice), .group = "/", .count = yyjson_mut_arr_size(body),
 		.at_once = at_once, .read = read_element, .done = several_done,
 		.again = put_several_at_once,
 	};

@@ -20,7 +20,7 @@
 
 #define HEARTBEAT_US (10 * SEC)
 #define SUBSCRIBERS_MAX 1000
-#define UNSENT_EVENTS_MAX 1024       /* flush at this many; far below the number kept */
+#define BATCH_MAX 1024               /* events in one write to a subscriber */
 #define PIECE_US (5 * MSEC)          /* time slice for writing to subscribers */
 
 struct event_subscriber {
@@ -81,13 +81,13 @@ static void write_event(struct buf *out, struct marathon *ma, const struct kept_
 	http_sse_write(out, p->type, strict ? buf_view(&data) : str_n(p->data, p->len), id);
 }
 
-/* Sends the kept events from index `from` on. A full stream is detected later by its backlog. */
-static void send_from(struct event_subscriber *s, size_t from)
+/* Sends the kept events with the indexes [from, end). A full stream is detected later by its backlog. */
+static void send_filtered(struct event_subscriber *s, size_t from, size_t end)
 {
 	const struct event_history *history = &s->ma->history;
 	AUTO_BUF struct buf text = BUF_INIT;
 	bool all = may_hear_all(s->req);
-	for (size_t k = from; k < history->count; k++) {
+	for (size_t k = from; k < end; k++) {
 		const struct kept_event *p = event_history_at(history, k);
 		if (listens_to(s->req, p->type) && (all || may_hear(s->req, str_n(p->data, p->len))))
 			write_event(&text, s->ma, p, s->strict);
@@ -117,57 +117,82 @@ void event_begin(struct event *ev, struct marathon *ma, const char *type)
 	jw_time(&ev->w, "timestamp", loop_unix_us(ma->loop));
 }
 
-/* Formats the last `count` events into one buffer and records where each begins. */
-static void write_last(struct marathon *ma, size_t count, struct buf *text, size_t *begins)
+/* Events that are formatted once for all subscribers that take them unfiltered. */
+struct batch {
+	int64_t after, last;            /* their numbers */
+	size_t first;                   /* index in the history */
+	struct buf text;
+	size_t begins[BATCH_MAX + 1];   /* offset of each in text, and of the end */
+};
+
+/* Formats the events that follow number b->after. It takes at least one. */
+static void batch_write(struct marathon *ma, struct batch *b)
 {
 	const struct event_history *history = &ma->history;
-	assert(count <= UNSENT_EVENTS_MAX && count <= history->count);
-	for (size_t k = 0; k < count; k++) {
-		begins[k] = text->len;
-		write_event(text, ma, event_history_at(history, history->count - count + k), false);
+	size_t k = 0;
+	b->first = history->count - (size_t)(history->number - b->after);
+	for (; k < BATCH_MAX && b->first + k < history->count && b->text.len < MIB; k++) {
+		b->begins[k] = b->text.len;
+		write_event(&b->text, ma, event_history_at(history, b->first + k), false);
 	}
-	begins[count] = text->len;
+	b->begins[k] = b->text.len;
+	b->last = b->after + (int64_t)k;
 }
 
-static struct event_subscriber *first_subscriber(const struct marathon *ma)
+/* May free s. */
+static void batch_send(const struct batch *b, struct event_subscriber *s)
 {
-	return list_empty(&ma->subscribers) ? NULL : list_entry(ma->subscribers.next, struct event_subscriber, link);
+	size_t from = (size_t)(s->seen - b->after), end = (size_t)(b->last - b->after);
+	if (s->strict || http_query_n(s->req, "event_type", 0).p || !may_hear_all(s->req))
+		send_filtered(s, b->first + from, b->first + end);
+	else
+		(void)http_stream_write(s->req, b->text.data + b->begins[from], b->text.len - b->begins[from]);
+	s->seen = b->last;
+	cut_off_if_slow(s);
+}
+
+static int64_t seen_by_all(const struct marathon *ma)
+{
+	int64_t seen = ma->history.number;
+	list_each(&ma->subscribers, it)
+		seen = MIN(seen, list_entry(it, struct event_subscriber, link)->seen);
+	return seen;
+}
+
+/* Sends the events after `seen` to those that lack them. Returns false if the time ran out. */
+static bool send_batch(struct marathon *ma, int64_t seen, int64_t until_us)
+{
+	struct batch b = { .after = seen, .text = BUF_INIT };
+	bool in_time = true;
+	batch_write(ma, &b);
+	list_each_safe(&ma->subscribers, it) {
+		struct event_subscriber *s = list_entry(it, struct event_subscriber, link);
+		if (in_time && s->seen < b.last) {
+			batch_send(&b, s);
+			in_time = time_now_us() < until_us;
+		}
+	}
+	buf_fini(&b.text);
+	return in_time;
 }
 
 static void on_send_more(struct loop_timer *t);
 
 /*
- * Writes new events to the subscribers. The one furthest behind is first in the list and moves to
- * the end when it has caught up. When hundreds connect at once, each gets an event for every other,
- * so they share one buffer, and other clients are served in between.
+ * Writes new events to the subscribers, the oldest first. One request can cause thousands of events
+ * for hundreds of subscribers, so other clients are served in between.
  */
 static void send_until(struct marathon *ma, int64_t until_us)
 {
 	struct event_history *history = &ma->history;
-	struct event_subscriber *s = first_subscriber(ma);
-	size_t begins[UNSENT_EVENTS_MAX + 1], count = s ? (size_t)(history->number - s->seen) : 0;
-	AUTO_BUF struct buf text = BUF_INIT;
+	int64_t seen = seen_by_all(ma);
 	loop_defer_cancel(&history->send);
 	loop_timer_stop(&history->send_more);
-	write_last(ma, count, &text, begins);
-	for (; s && s->seen < history->number; s = first_subscriber(ma)) {
-		size_t unseen = (size_t)(history->number - s->seen), begin = begins[count - unseen];
-		if (time_now_us() >= until_us) {
-			history->sent = s->seen;
-			loop_timer_start(ma->loop, &history->send_more, 1, on_send_more);
-			return;
-		}
-		if (s->strict || http_query_n(s->req, "event_type", 0).p || !may_hear_all(s->req))
-			send_from(s, history->count - unseen);
-		else
-			(void)http_stream_write(s->req, text.data + begin, text.len - begin);
-		s->seen = history->number;
-		list_remove(&s->link);
-		list_push(&ma->subscribers, &s->link);
-		cut_off_if_slow(s);
-	}
-	history->sent = history->number;
-	history->unsent_bytes = 0;
+	for (bool in_time = true; in_time && seen < history->number; seen = seen_by_all(ma))
+		in_time = send_batch(ma, seen, until_us);
+	event_history_sent(history, seen);
+	if (seen < history->number)
+		loop_timer_start(ma->loop, &history->send_more, 1, on_send_more);
 }
 
 static void on_send(struct loop_defer *d) { send_until(container_of(d, struct marathon, history.send), time_now_us() + PIECE_US); }
@@ -182,10 +207,9 @@ void event_end(struct event *ev)
 	struct marathon *ma = ev->ma;
 	struct event_history *history = &ma->history;
 	jw_end(&ev->w);
-	if (history->number - history->sent >= UNSENT_EVENTS_MAX || history->unsent_bytes + ev->text.len > LIMIT_EVENTS_KEPT_BYTES)
-		send_until(ma, INT64_MAX);  /* the next event could evict unsent ones */
 	(void)event_history_add(history, ev->type, buf_view(&ev->text));
-	history->unsent_bytes += ev->text.len;
+	if (history->bytes > LIMIT_EVENTS_UNSENT_BYTES)
+		send_until(ma, INT64_MAX);
 	buf_fini(&ev->text);
 	if (!loop_timer_active(&history->send_more))
 		loop_defer(ma->loop, &history->send, on_send);
@@ -215,7 +239,7 @@ static void tell_gap(struct event_subscriber *s, struct str last)
 	(void)http_sse_send(s->req, "event_stream_gap", buf_view(&text), NULL);
 }
 
-/* Sends the events after the subscriber's Last-Event-ID. */
+/* Goes back to the subscriber's Last-Event-ID. */
 static void resume(struct event_subscriber *s, struct str last)
 {
 	struct str rest = last;
@@ -226,7 +250,7 @@ static void resume(struct event_subscriber *s, struct str last)
 		tell_gap(s, last);
 		return;
 	}
-	send_from(s, from);
+	s->seen = number;
 }
 
 static void attached(struct marathon *ma, const char *type, const char *peer)

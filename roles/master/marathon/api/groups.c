@@ -675,7 +675,8 @@ static void put(struct http_req *r, bool at_once)
 {
 	struct marathon *ma = api_begin(r);
 	yyjson_mut_doc *doc = NULL;
-	yyjson_mut_val *body = ma ? api_body(r, &doc) : NULL;
+	struct faults twice = { .arena = &r->arena };
+	yyjson_mut_val *body = ma ? api_body(r, &doc, &twice) : NULL;
 	if (!body)
 		return;
 	const char *group = group_meant(r, body);
@@ -684,7 +685,7 @@ static void put(struct http_req *r, bool at_once)
 		yyjson_mut_doc_free(doc);
 		return;
 	}
-	struct change *c = change_new(ma, r);
+	struct change *c = api_change_new(r, &twice);
 	struct group_put *p = arena_new(&r->arena, struct group_put);
 	*p = (struct group_put){
 		.slices = { .change = c, .group = group, .at_once = at_once, .read = read_element,
@@ -721,7 +722,7 @@ void api_group_patch(struct http_req *r)
 	struct marathon *ma = api_begin_action(r);
 	struct faults f = { .arena = &r->arena };
 	yyjson_mut_doc *doc = NULL;
-	yyjson_mut_val *body = ma ? api_body(r, &doc) : NULL;
+	yyjson_mut_val *body = ma ? api_body(r, &doc, NULL) : NULL;
 	const char *id = body ? api_app_id(r, r->params[0]) : NULL;
 	if (!body)
 		return;

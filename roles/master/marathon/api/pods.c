@@ -249,8 +249,9 @@ static void on_stored(struct change *c, const struct err *e)
 static struct spec *read_body(struct http_req *r, struct change **out)
 {
 	yyjson_mut_doc *doc = NULL;
-	yyjson_mut_val *body = api_begin(r) ? api_body(r, &doc) : NULL;
-	struct change *c = body ? change_new(r->arg, r) : NULL;
+	struct faults twice = { .arena = &r->arena };
+	yyjson_mut_val *body = api_begin(r) ? api_body(r, &doc, &twice) : NULL;
+	struct change *c = body ? api_change_new(r, &twice) : NULL;
 	struct spec *s = body ? api_pod_spec(c, doc, body, API_ROOT) : NULL;
 	yyjson_mut_doc_free(doc);
 	if (s)
@@ -371,7 +372,7 @@ static void kill_one(struct http_req *r, struct app *app, const char *id)
 static void kill_listed(struct http_req *r, struct app *app)
 {
 	yyjson_mut_doc *doc = NULL;
-	yyjson_mut_val *body = api_body(r, &doc), *id;
+	yyjson_mut_val *body = api_body(r, &doc, NULL), *id;
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	size_t k, n;

@@ -81,7 +81,13 @@ static void reply_bad_json(struct http_req *r, const char *message, const char *
 	http_reply_json(r, 400, &out);
 }
 
-yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc)
+static void warn_of_twice(void *faults, const char *key, const char *parent)
+{
+	fault_warn(faults, "%s is given twice%s%s; the last one counts", key, parent ? " in " : "",
+		   parent ? parent : "");
+}
+
+yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc, struct faults *twice)
 {
 	AUTO_JSON yyjson_doc *doc = NULL;
 	struct err e = { 0 };
@@ -99,7 +105,7 @@ yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc)
 	}
 	yyjson_mut_doc *m = yyjson_mut_doc_new(NULL);
 	yyjson_mut_val *body = yyjson_val_mut_copy(m, root);
-	json_keep_last(body);
+	json_keep_last(body, twice ? warn_of_twice : NULL, twice);
 	*out_doc = m;
 	return body;
 }

@@ -4,6 +4,13 @@
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/change.h"
 
+struct change *api_change_new(struct http_req *r, const struct faults *twice)
+{
+	struct change *c = change_new(r->arg, r);
+	change_warn(c, twice);
+	return c;
+}
+
 void api_deployed(struct change *c, const struct err *e)
 {
 	struct http_req *r = c->req;
@@ -42,10 +49,8 @@ void api_change(struct change *c, bool force, void (*done)(struct change *c, con
 		change_free(c);
 		api_locked(r, &deployments);
 	} else {
-		if (r) {
+		if (r)
 			api_warn_of_missing(c);
-			api_warn_of_twice(c);
-		}
 		change_start(c, done);
 	}
 }

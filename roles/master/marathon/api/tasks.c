@@ -256,7 +256,7 @@ void api_tasks_delete(struct http_req *r)
 {
 	struct marathon *ma = api_begin_action(r);
 	yyjson_mut_doc *doc = NULL;
-	yyjson_mut_val *body = ma ? api_body(r, &doc) : NULL, *ids = yyjson_mut_obj_get(body, "ids"), *element;
+	yyjson_mut_val *body = ma ? api_body(r, &doc, NULL) : NULL, *ids = yyjson_mut_obj_get(body, "ids"), *element;
 	struct victims v = { 0 };
 	struct map named = { 0 };        /* a task that is named twice counts once */
 	struct err e = { 0 };
