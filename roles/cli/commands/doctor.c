@@ -34,6 +34,7 @@ struct visit {
 	struct list patients;
 	char masters[MASTERS_MAX][64];
 	size_t master_count;
+	const char *no_agents;           /* why the agents cannot be listed; NULL: they can */
 	int64_t began_us;                /* monotonic */
 	struct buf json;
 	struct jw w;
@@ -109,9 +110,14 @@ static int add_nodes(struct visit *v, struct err *e)
 	}
 	if (rc == 0)
 		rc = client_get(c, "/mesos/slaves", &a, e);
-	if (rc != 0)
+	if (rc == 0) {
+		machines_add_absent(c, &a);
+	} else if (rc == E_IO && c->argc == 0 && c->url_count > 1) {     /* masters need no leader */
+		v->no_agents = arena_strdup(&v->arena, e->text);
+		*e = (struct err){ 0 };
+	} else {
 		return rc;
-	machines_add_absent(c, &a);
+	}
 	v->began_us = time_now_us();
 	if (!one.agent_id)
 		add_masters(v, one.ip);
@@ -211,6 +217,9 @@ static void report_all(struct visit *v)
 	const struct patient *first = NULL;
 	v->w = jw_start(&v->json);
 	jw_arr(&v->w, NULL);
+	if (v->no_agents)
+		report(v, &(struct patient){ .name = "cluster" }, "agents", "problem",
+		       "they cannot be listed, and are not checked", v->no_agents);
 	list_each_safe(&v->patients, it) {
 		const struct patient *p = list_entry(it, struct patient, link);
 		first = first ? first : p;
