@@ -174,6 +174,19 @@ test_case 'bundles of a former leader are listed, downloaded and deleted' '
 	expect 200 POST $B/delete/bundle-older.zip "{}"
 	[ "$(dcos diagnostics list -q)" = "$id" ]
 '
+test_case 'each master is asked once, by whatever address the cluster is known' '
+	asked_once() {
+		dcos log search "ready role=master" --json >"$WORK/body"
+		json "(map(.node) | unique | length == 3) and (map(.time + .message) | length == (unique | length))"
+		dcos node doctor --json >"$WORK/body" || true
+		json "map(select(.check == \"masters\" and .verdict != \"skipped\").node) | length == 3"
+	}
+	DCOS_URL=http://192.168.65.91 asked_once
+	export DCOS_DIR=$WORK/by-name
+	dcos cluster setup http://192.168.65.91:80
+	asked_once
+	expect 404 GET /system/v1/master/192.168.65.111/logs/v2/component
+'
 test_case 'no master answers in place of one whose log role is down' '
 	# Its supervisor would start a killed role again, so a rule refuses the connections.
 	in_m1() { nsenter --net="$WORK/state/m1/netns" "$@"; }

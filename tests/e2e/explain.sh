@@ -115,12 +115,15 @@ test_case 'decisions of the allocator are made again from a file, and again afte
 	not dcos-node replay "$WORK/world.before"
 	jq ".quotas = [{role: \"a/b\", limits: {cpus: {value: 1}}}]" "$WORK/allocation" >"$WORK/changed"
 	dcos-node replay "$WORK/changed" 2>&1 | grep "only top-level roles can have a quota"
+	jq ".weights = [{name: \"a\", weight: 2}]" "$WORK/allocation" >"$WORK/changed"
+	dcos-node replay "$WORK/changed" 2>&1 | grep "lacks its .role"
 	jq ".min_allocatable = \"cpus=1\"" "$WORK/allocation" >"$WORK/changed"
 	dcos-node replay "$WORK/changed" 2>&1 | grep "is not a list of amounts"
 '
 test_case 'an app in a group by its last name; what nobody knows is said so' '
 	add "{\"id\": \"/deep/below\", \"cmd\": \"sleep 1000\", \"instances\": 0}"
 	says below "app /deep/below: "
+	dcos explain below --since 1h | grep "begins and changes /deep/below"
 	says /deep/ "group /deep: all instances run in 1 of 1 app"
 	dcos explain / | grep -E "^/big +0/1 +.* cpus needed"
 	dcos explain --since 1h --until 2h 2>&1 | grep -e "--since 1h is later than --until 2h"

@@ -55,23 +55,21 @@ static void add(struct buf *out, const char *name, const char *value)
 }
 
 /*
- * Starts one request. what: such as "search/components". url: another master's URL, or "". about:
- * see event_is_about; NULL for everything. Streams add no credentials to full URLs, so the header
- * is passed as `accept`.
+ * Starts one request. above: the node's path. what: such as "search/components". about: see
+ * event_is_about; NULL for everything.
  */
-static void ask(struct cluster_log_search *s, const char *node, const char *url, const char *above, const char *what, const char *about)
+static void ask(struct cluster_log_search *s, const char *node, const char *above, const char *what, const char *about)
 {
 	struct node_result *p = xcalloc(1, sizeof(*p));
 	AUTO_BUF struct buf path = BUF_INIT;
-	buf_printf(&path, "%s%s/logs/v2/%s%s", url, above, what, buf_cstr(&s->query));
+	buf_printf(&path, "%s/logs/v2/%s%s", above, what, buf_cstr(&s->query));
 	add(&path, "name", about);
 	p->answer = (struct buf)BUF_INIT;
 	p->node = xstrdup(node);
 	bool master = strcmp(above, MASTER_API) == 0;
-	p->probe = xasprintf("%s%s/checks/v1/clock", url, master ? "/system" : above);
+	p->probe = xasprintf("%s/checks/v1/clock", master ? "/system" : above);
 	p->stream = (struct client_stream){
 		.path = buf_take(&path), .probe = p->probe, .piece = on_piece, .arg = p,
-		.accept = url[0] ? s->cli->authorization : NULL,
 	};
 	ARRAY_GROW_ONE(s->parts, s->count);
 	s->parts[s->count++] = p;
@@ -131,18 +129,17 @@ static int make_query(struct cluster_log_search *s, struct err *e)
 	return rc;
 }
 
-/* Several masters are asked by their URLs, because a request for a path fails over to another. */
 static void ask_masters(struct cluster_log_search *s, const char *what, const char *about)
 {
-	const struct cli *c = s->cli;
-	if (c->url_count == 1) {
-		ask(s, "master", "", MASTER_API, what, about);
+	char masters[MASTERS_MAX][64];
+	size_t count = machines_masters(s->cli, masters);
+	if (count <= 1) {
+		ask(s, "master", MASTER_API, what, about);
 		return;
 	}
-	for (size_t k = 0; k < c->url_count; k++) {
-		struct url u;
-		AUTO_FREE char *host = str_dup(url_parse(c->urls[k], &u) ? u.host : STR("master"));
-		ask(s, host, c->urls[k], MASTER_API, what, about);
+	for (size_t i = 0; i < count; i++) {
+		AUTO_FREE char *above = client_path("/system/v1/master", masters[i], "");
+		ask(s, masters[i], above, what, about);
 	}
 }
 
@@ -159,7 +156,7 @@ static bool report_lost(yyjson_val *agent)
 static void ask_agent(struct cluster_log_search *s, yyjson_val *agent, const char *what, const char *about)
 {
 	AUTO_FREE char *above = client_path("/system/v1/agent", json_str(agent, "id", ""), "");
-	ask(s, json_str(agent, "hostname", ""), "", above, what, about);
+	ask(s, json_str(agent, "hostname", ""), above, what, about);
 }
 
 /* Lists the agents as "slaves". Tenants get only those that ran their tasks. */
