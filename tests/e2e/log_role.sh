@@ -66,6 +66,17 @@ test_case 'a log is followed line by line, from the last ones on' '
 	[ "$(messages | wc -l)" = 30000 ]
 	kill $follower
 '
+test_case 'a follower is woken even when the kernel has dropped the event of its file' '
+	followers=()
+	for file in one two quiet; do
+		: >"$WORK/node/$file.log"
+		follow $file >"$WORK/$file.events" & followers+=($!)
+	done
+	python3 tests/lib/inotify_flood.py "$role" "$WORK"/node/{one,two,quiet}.log
+	eventually 5 grep -q heard "$WORK/quiet.events"
+	kill "${followers[@]}"
+	rm "$WORK"/node/{one,two,quiet}.log
+'
 test_case 'a follower keeps up with rotations while it reads' '
 	cat >"$WORK/busy.py" <<-END
 		import os, urllib.request

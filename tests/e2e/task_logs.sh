@@ -46,21 +46,11 @@ test_case 'a reader is woken even when the kernel has dropped the event of its f
 	eventually 15 running flood 1
 	dir=$(path_of flood)
 	agent=$(dcos-node status --json --state-dir "$WORK/state" | jq -er ".processes[] | select(.role == \"agent\").pid")
-	watched() { grep -qs "^inotify .* ino:$(printf %x "$(stat -c %i "$dir/$1")") " "/proc/$agent"/fdinfo/*; }
 	for file in one two quiet; do
 		touch "$dir/$file"
 		curl -sS -m 30 -o "$WORK/$file" "$(read_url "$dir/$file&offset=0&follow=60")" &
-		eventually 5 watched $file
 	done
-	kill -STOP "$agent"
-	python3 - "$dir" <<-END                  # two files in turn: equal events in a row count as one
-		import os, sys
-		files = [os.open(sys.argv[1] + name, os.O_WRONLY) for name in ("/one", "/two")]
-		for n in range(int(open("/proc/sys/fs/inotify/max_queued_events").read()) + 1):
-		    os.write(files[n % 2], b"x")
-	END
-	echo heard >"$dir/quiet"
-	kill -CONT "$agent"
+	python3 tests/lib/inotify_flood.py "$agent" "$dir"/{one,two,quiet}
 	wait
 	jq -e ".data == \"heard\\n\"" "$WORK/quiet"
 	dcos marathon app remove --force flood
