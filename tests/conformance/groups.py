@@ -78,6 +78,24 @@ def fate(c):
     f.update("a2", "TASK_KILLED")
 
 
+@test("C12", "a further group needs no offer of what its executor already holds, which is how the SDK launches each task of a pod")
+def further(c):
+    f = c.framework("c12s")
+    ports = lambda offer: [r for r in offer["resources"] if r["name"] == "ports"]
+    f.offer_used = offer = f.offer(lambda offer: has_cpus(offer) and ports(offer))
+    last = ports(offer)[0]["ranges"]["range"][-1]["end"]
+    executor = default("c12s")
+    executor["resources"].append({"name": "ports", "type": "RANGES", "ranges": {"range": [{"begin": last, "end": last}]}})
+    group = lambda name: {"type": "LAUNCH_GROUP", "launch_group": {"executor": executor, "task_group": {"tasks": [task(offer, name)]}}}
+    f.accept(offer, group("first"), group("beside"))
+    f.update("first", "TASK_RUNNING")
+    f.update("beside", "TASK_RUNNING")
+    f.call("KILL", task_id=value("first"))
+    f.update("first", "TASK_KILLED")
+    launch(f, executor, ("later", "exec sleep 1000", {}), fits=lambda o: value("c12s") in o.get("executor_ids", []) and has_cpus(o))
+    f.update("later", "TASK_RUNNING")
+
+
 @test("C12", "a task that cannot start, or that a check ends, ends its group")
 def unhealthy(c):
     f = c.framework("c12c")

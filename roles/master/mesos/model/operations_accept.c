@@ -155,8 +155,9 @@ static void launch_all(struct model *m, struct accepting *x, const mesos_v1_Offe
 static int group_fits(const struct accepting *x, const mesos_v1_Offer_Operation_LaunchGroup *g, struct err *e)
 {
 	struct resource_set sum = { 0 }, one = { 0 };
-	int rc = resource_set_from_v1(&sum, g->executor->resources, g->executor->resources_count,
-				      e);
+	const mesos_v1_ExecutorInfo *ex = g->executor;
+	bool runs = executors_live(x->agent, x->framework, ex->executor_id->value, NULL);
+	int rc = runs ? 0 : resource_set_from_v1(&sum, ex->resources, ex->resources_count, e);
 	for (size_t i = 0; i < g->task_group->tasks_count && rc == 0; i++) {
 		rc = resource_set_from_v1(&one, g->task_group->tasks[i].resources,
 					  g->task_group->tasks[i].resources_count, e);
