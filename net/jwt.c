@@ -2,6 +2,7 @@
 /* JSON Web Tokens on Mbed TLS: RSA PKCS #1 v1.5 signatures with SHA-256. */
 #include "net/jwt.h"
 
+#include <mbedtls/pem.h>
 #include <mbedtls/pk.h>
 #include <mbedtls/rsa.h>
 
@@ -90,6 +91,41 @@ int jwt_key_of_numbers(struct str n, struct str exponent, struct jwt_key **out, 
 	return key_check(k, rc, out, e);
 }
 
+static void put_length(uint8_t *at, size_t len)
+{
+	at[0] = (uint8_t)(len >> 8);
+	at[1] = (uint8_t)len;
+}
+
+/* Mbed TLS writes only PKCS #1, at the end of a buffer. PKCS #8 is that after a header. */
+int jwt_key_write_private(const struct jwt_key *k, char **out_pem, struct err *e)
+{
+	static const uint8_t header[] = {
+		0x30, 0x82, 0, 0,                /* SEQUENCE and its length */
+		0x02, 0x01, 0x00,                /* version 0 */
+		0x30, 0x0d, 0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01,
+		0x05, 0x00,                      /* rsaEncryption, without parameters */
+		0x04, 0x82, 0, 0,                /* OCTET STRING and its length */
+	};
+	uint8_t der[BITS_MAX];                   /* a key takes less than a byte for each bit */
+	int rc = mbedtls_pk_write_key_der(&k->pk, der + sizeof(header), sizeof(der) - sizeof(header));
+	AUTO_FREE char *pem = xcalloc(1, PEM_BYTES);
+	if (rc > 0) {
+		size_t len = sizeof(header) + (size_t)rc, written;
+		uint8_t *start = memcpy(der + sizeof(der) - len, header, sizeof(header));
+		put_length(start + 2, len - 4);
+		put_length(start + sizeof(header) - 2, (size_t)rc);
+		rc = mbedtls_pem_write_buffer("-----BEGIN PRIVATE KEY-----\n",
+					      "-----END PRIVATE KEY-----\n", start, len,
+					      (uint8_t *)pem, PEM_BYTES, &written);
+	}
+	explicit_bzero(der, sizeof(der));
+	if (rc != 0)
+		return failed(e, E_IO, rc, "write an RSA key");
+	*out_pem = MOVE(pem);
+	return 0;
+}
+
 int jwt_key_new(char **out_private_pem, char **out_public_pem, struct err *e)
 {
 	return jwt_key_new_sized(JWT_KEY_BITS, out_private_pem, out_public_pem, e);
@@ -97,22 +133,19 @@ int jwt_key_new(char **out_private_pem, char **out_public_pem, struct err *e)
 
 int jwt_key_new_sized(unsigned bits, char **out_private_pem, char **out_public_pem, struct err *e)
 {
-	AUTO_FREE char *private = xcalloc(1, PEM_BYTES);
 	AUTO_FREE char *public = xcalloc(1, PEM_BYTES);
 	struct jwt_key *k = key_empty();
 	int rc = mbedtls_pk_setup(&k->pk, mbedtls_pk_info_from_type(MBEDTLS_PK_RSA));
 	if (rc == 0)
 		rc = mbedtls_rsa_gen_key(mbedtls_pk_rsa(k->pk), random_bytes, NULL, bits, 65537);
 	if (rc == 0)
-		rc = mbedtls_pk_write_key_pem(&k->pk, (uint8_t *)private, PEM_BYTES);
-	if (rc == 0)
 		rc = mbedtls_pk_write_pubkey_pem(&k->pk, (uint8_t *)public, PEM_BYTES);
+	rc = rc == 0 ? jwt_key_write_private(k, out_private_pem, e)
+		     : failed(e, E_IO, rc, "generate an RSA key");
 	jwt_key_free(k);
-	if (rc != 0)
-		return failed(e, E_IO, rc, "generate an RSA key");
-	*out_private_pem = MOVE(private);
-	*out_public_pem = MOVE(public);
-	return 0;
+	if (rc == 0)
+		*out_public_pem = MOVE(public);
+	return rc;
 }
 
 /* Export the modulus and the public exponent. */

@@ -18,6 +18,8 @@ struct jwt_key;
  */
 int jwt_key_new(char **out_private_pem, char **out_public_pem, struct err *e);
 int jwt_key_new_sized(unsigned bits, char **out_private_pem, char **out_public_pem, struct err *e);
+/* As PEM of PKCS #8, the only form that Java reads; the caller frees it. */
+int jwt_key_write_private(const struct jwt_key *k, char **out_pem, struct err *e);
 /* E_INVALID: not an RSA key of 2048 to 8192 bits. */
 int jwt_key_read_private(const char *pem, struct jwt_key **out, struct err *e);
 int jwt_key_read_public(const char *pem, struct jwt_key **out, struct err *e);

@@ -165,7 +165,10 @@ test_case 'a service account logs in with its key' '
 	robot 400 "{\"uid\": \"robot\"}" "$(date +%s)000"
 	answers 200 /acs/api/v1/auth/login -d "{\"uid\": \"admin\", \"password\": \"$(cat "$WORK/password")\", \"exp\": 0}"
 	jq -e ".token | split(\".\")[1] | @base64d | fromjson | .exp > now" "$WORK/body"
-	dcos security secrets create-sa-secret --strict "$WORK/private.pem" robot robot/login
+	openssl pkcs8 -topk8 -nocrypt -in "$WORK/private.pem" | cmp - "$WORK/private.pem"      # the SDK reads only PKCS #8
+	openssl rsa -traditional -in "$WORK/private.pem" -out "$WORK/pkcs1.pem"
+	dcos security secrets create-sa-secret --strict "$WORK/pkcs1.pem" robot robot/login
+	dcos security secrets get robot/login | jq -j .private_key | cmp - "$WORK/private.pem"
 	dcos security secrets get robot/login | jq -e ".uid == \"robot\" and .scheme == \"RS256\" and (.login_endpoint | startswith(\"https:\"))"
 '
 

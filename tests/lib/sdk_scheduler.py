@@ -59,6 +59,7 @@ def log_in():
     encode = lambda b: base64.urlsafe_b64encode(b).rstrip(b"=")
     claims = {"uid": account["uid"], "exp": int(time.time()) + 120}
     signed = encode(b'{"alg":"RS256","typ":"JWT"}') + b"." + encode(json.dumps(claims).encode())
+    assert account["private_key"].startswith("-----BEGIN PRIVATE KEY-----"), "the SDK reads only PKCS #8"
     with open("key", "w") as f:
         f.write(account["private_key"])
     token = signed + b"." + encode(run("openssl", "dgst", "-sha256", "-sign", "key", text=signed))

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "net/jwt.h"
 #include "roles/cli/cli.h"
 #include "roles/terminal/term.h"
 
@@ -114,6 +115,18 @@ static int cmd_list(struct cli *c, struct err *e)
 	return 0;
 }
 
+/* The SDK reads only PKCS #8, so a key in PKCS #1 is converted. Any other text stays as it is. */
+static void write_account_key(struct jw *w, struct buf *text)
+{
+	struct jwt_key *key = NULL;
+	struct err ignored = { 0 };
+	AUTO_FREE char *pem = NULL;
+	if (jwt_key_read_private(buf_cstr(text), &key, &ignored) == 0)
+		(void)jwt_key_write_private(key, &pem, &ignored);
+	jwt_key_free(key);
+	jw_strn(w, "private_key", pem ? str_of(pem) : buf_view(text));
+}
+
 /* Creates the login secret that DC/OS SDK services use: an account's key and the login URL. */
 static int cmd_create_account(struct cli *c, struct err *e)
 {
@@ -128,7 +141,7 @@ static int cmd_create_account(struct cli *c, struct err *e)
 	jw_obj(&w, NULL);
 	jw_str(&w, "scheme", "RS256");
 	jw_str(&w, "uid", c->args[1]);
-	jw_strn(&w, "private_key", buf_view(&key));
+	write_account_key(&w, &key);
 	jw_str(&w, "login_endpoint", c->flags.strict ? "https://leader.mesos/acs/api/v1/auth/login" : "http://leader.mesos/acs/api/v1/auth/login");
 	jw_end(&w);
 	w = jw_start(&body);
