@@ -74,6 +74,8 @@ test_case 'what Cosmos refuses, it refuses with its types' '
 test_case 'dcos package shows the same as tables and JSON' '
 	dcos package search | head -1 | grep -x "NAME  *VERSION  *SELECTED  *FRAMEWORK  *DESCRIPTION"
 	dcos package search balancer | grep "^marathon-lb  *1.14"
+	dcos package search "balancer  haproxy" | grep "^marathon-lb "
+	not dcos package search "balancer kafka"
 	dcos package search --json | jq -e "[.packages[].name] | index(\"marathon-lb\")"
 	not dcos package search kafka 2>"$WORK/err"
 	says "No packages found." "$WORK/err"
@@ -134,7 +136,9 @@ test_case 'a database gets a generated password that only its app may use' '
 	dcos package install --yes postgresql               # a backup has the old password
 	[ "$(dcos security secrets get postgresql/password)" = "$password" ]
 	dcos package uninstall --yes --wait postgresql
-	not dcos package install --yes --app-id=/Shop postgresql
+	not dcos package install --yes --app-id=/Shop postgresql 2>"$WORK/err"
+	says "id: may only have lower-case letters" "$WORK/err"
+	not grep secrets "$WORK/err"
 	not dcos security secrets get Shop/password
 '
 
@@ -516,6 +520,10 @@ test_case 'a second one is refused, one of another id is another' '
 	says "Multiple apps named [marathon-lb] are installed: [/marathon-lb, /second]. Name one with --app-id" "$WORK/err"
 	not dcos package update marathon-lb 2>"$WORK/err"
 	says "is installed 2 times: [/marathon-lb, /second]. Name one with --app-id" "$WORK/err"
+	for command in uninstall update; do
+		not dcos package "$command" /second 2>"$WORK/err"
+		says "and its app as --app-id=/second" "$WORK/err"
+	done
 	dcos package uninstall --yes --app-id=second marathon-lb
 '
 

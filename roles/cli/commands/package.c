@@ -422,6 +422,15 @@ static int name_apps(struct cli *c, const char *app_id, struct buf *out_ids, siz
 	return rc;
 }
 
+/* Fails if a name that no installed package has looks like the ID of an app. */
+static int check_package_name(const char *name, struct err *e)
+{
+	if (!strchr(name, '/'))
+		return 0;
+	return err_set(e, E_NOTFOUND, "Package [%s] is not installed. Give the package's name, and "
+		       "its app as --app-id=%s", name, name);
+}
+
 static bool has_command(const char *package)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -501,6 +510,8 @@ static int cmd_uninstall(struct cli *c, struct err *e)
 		return uninstall_command(c->args[0], e);
 	AUTO_BUF struct buf ids = BUF_INIT, all_ids = BUF_INIT;
 	int rc = name_apps(c, c->flags.app_id, &ids, &apps, e);
+	if (rc == 0 && apps == 0)
+		rc = check_package_name(c->args[0], e);
 	if (rc == 0 && command)
 		rc = name_apps(c, NULL, &all_ids, &all_apps, e);
 	if (rc == 0 && command && all_apps == 0)
@@ -559,6 +570,8 @@ static int find_app(struct cli *c, char **out, struct err *e)
 	jw_end(&w);
 	int rc = cosmos_call(c, "list", 1, &body, &a, e);
 	yyjson_val *apps = rc == 0 ? json_at(answer_json(&a), "packages") : NULL;
+	if (rc == 0 && yyjson_arr_size(apps) == 0)
+		rc = check_package_name(c->args[0], e);
 	if (rc == 0 && yyjson_arr_size(apps) == 0 && c->flags.app_id)
 		rc = err_set(e, E_NOTFOUND, "Package [%s] with id [%s] is not installed", c->args[0], c->flags.app_id);
 	else if (rc == 0 && yyjson_arr_size(apps) == 0)

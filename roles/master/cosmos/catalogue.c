@@ -183,7 +183,7 @@ static bool text_matches(const char *text, const char *query)
 	return strchr(query, '*') ? pattern_matches(query, text) : strcasestr(text, query) != NULL;
 }
 
-bool package_matches(const struct package *p, const char *query)
+static bool has_match(const struct package *p, const char *query)
 {
 	yyjson_val *tag;
 	size_t i, n;
@@ -193,6 +193,17 @@ bool package_matches(const struct package *p, const char *query)
 		if (yyjson_is_str(tag) && text_matches(yyjson_get_str(tag), query))
 			return true;
 	return false;
+}
+
+/* Extension: the words of a query without '*' may be anywhere in the package, in any order. */
+bool package_matches(const struct package *p, const char *query)
+{
+	AUTO_FREE char *words = xstrdup(query);
+	const char *between = strchr(query, '*') ? "" : " ";
+	for (char *rest = words; rest;)
+		if (!has_match(p, strsep(&rest, between)))
+			return false;
+	return true;
 }
 
 void catalogue_versions(const struct catalogue *c, const char *name, struct jw *w, const char *key, bool numbers)

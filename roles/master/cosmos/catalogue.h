@@ -49,8 +49,8 @@ const struct package *catalogue_find(const struct catalogue *c, const char *name
 const struct package *catalogue_newer(const struct catalogue *c, yyjson_val *definition,
 				      const char *source);
 /*
- * Whether p's name, description or a tag matches as in Cosmos: the query is a case-insensitive
- * substring or, if it contains '*', a pattern for the whole text.
+ * Whether p's name, description or tags match: each word of the query is a case-insensitive
+ * substring. A query that contains '*' is a pattern for one whole text, as in Cosmos.
  */
 bool package_matches(const struct package *p, const char *query);
 /* Writes {"1.14.2":"44",…}: versions with their releases, which some responses give as numbers. */

@@ -80,14 +80,18 @@ static bool secret_exists(const struct cosmos *c, const char *name)
 
 static const char *without_slash(const char *path) { return path + (path[0] == '/'); }
 
-/* APP/password. NULL: the app has no valid id, which the schema check or Marathon reports. */
-static const char *own_secret(struct arena *a, const struct render_wish *wish)
+/* The app's absolute id, which may be invalid, or NULL. */
+static const char *app_path(struct arena *a, const struct render_wish *wish)
 {
 	const char *id = wish->app_id ? wish->app_id : value_of(a, wish, "service", "name");
-	const char *path = id ? path_resolve(a, "/", id) : NULL;
-	if (!path || path_fault(path))
-		return NULL;
-	return arena_printf(a, "%s/password", without_slash(path));
+	return id ? path_resolve(a, "/", id) : NULL;
+}
+
+/* APP/password. NULL: the app has no id, which the schema check or Marathon reports. */
+static const char *own_secret(struct arena *a, const struct render_wish *wish)
+{
+	const char *path = app_path(a, wish);
+	return path ? arena_printf(a, "%s/password", without_slash(path)) : NULL;
 }
 
 /*
@@ -132,7 +136,7 @@ struct password password_of(struct http_req *r, const struct render_wish *wish)
 	struct marked_option o = find_option(wish->package);
 	const char *secret = o.schema ? value_of(a, wish, o.section, o.name) : NULL;
 	const char *own = secret ? own_secret(a, wish) : NULL;
-	if (!own)
+	if (!own || path_fault(app_path(a, wish)))       /* Marathon refuses the app */
 		return p;
 
 	const char *advice = arena_printf(a, "For a generated password that only this app can read, "
