@@ -57,7 +57,7 @@ static int read_word(const char *json, struct buf *out)
 	return 0;
 }
 
-static bool is_yaml(const char *source)
+bool is_yaml(const char *source)
 {
 	return source && (str_ends(str_of(source), STR(".yaml")) || str_ends(str_of(source), STR(".yml")));
 }

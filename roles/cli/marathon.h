@@ -25,6 +25,7 @@ void definition_fini(struct definition *d);
 int definition_read(struct cli *c, const char *source, const char *what, struct definition *out, struct err *e);
 /* Like definition_read for apps, but also accepts a list of definitions. */
 int definitions_read(struct cli *c, const char *source, struct definition *out, struct err *e);
+bool is_yaml(const char *source);       /* judges by the name, which may be NULL */
 
 /* Converts name=value pairs to a JSON object. Values that are not JSON become strings. E_USAGE. */
 int object_of_pairs(char *const *pairs, int count, struct buf *out, struct err *e);

@@ -166,6 +166,8 @@ test_case 'apps of a file, of stdin, of no JSON' '
 	fails "line 2 column 1" dcos marathon app add "$WORK/bad.json"
 	printf "id: /x\ncmd: sleep 1\n" >"$WORK/app.yaml"
 	fails "is YAML, but definitions must be JSON" dcos marathon app add "$WORK/app.yaml"
+	mkdir "$WORK/yaml" && cp "$WORK/app.yaml" "$WORK/yaml"
+	fails "definitions must be JSON" dcos apply -f "$WORK/yaml"
 	dcos marathon app add "{\"id\": \"/word\", \"cmd\": \"sleep 1\", \"instances\": 0}" | grep "Created deployment"
 	dcos marathon app remove --force word
 	fails "No such file" dcos marathon app add "$WORK/absent.json"
@@ -251,6 +253,9 @@ test_case 'an app that waits says why' '
 	fails "'"'/nosuch'"' is not waiting" dcos marathon debug summary nosuch
 	deployment=$(dcos marathon deployment list -q huge)
 	dcos marathon deployment watch --max-count 1 "$deployment" | grep -q "Deployment update time"
+	dcos marathon deployment watch --max-count 1 huge | grep "$deployment"
+	dcos marathon deployment watch nosuch 2>"$WORK/stderr"
+	grep "no active deployment" "$WORK/stderr"
 	dcos marathon deployment stop "$deployment"
 	dcos marathon app remove huge
 	eventually 10 settled

@@ -253,6 +253,14 @@ test_case 'the output of each run can be read after it has ended' '
 	$(grep -o "dcos task log [^ ]* [^ ]* stderr" "$WORK/hint") | grep -x "err bad"
 '
 
+test_case 'a failed item fails the last run, even if another item ends later' '
+	add mixed "\"cmd\":\"test \$JOB_ITEM = good && sleep 0.5\""
+	not dcos job run mixed --wait --item good --item bad
+	dcos job list | grep "^mixed .* Failed"
+	dcos job run mixed --wait --item good
+	dcos job list | grep "^mixed .* Success"
+'
+
 test_case 'jobs, runs and history outlive the master' '
 	add keeps "\"cmd\":\"sleep 3; test -d /proc\""
 	run keeps

@@ -125,7 +125,12 @@ test_case 'a pruned app keeps its volumes as long as its deployment may be rolle
 	eventually 30 waits ".waitingForReason == \"Observation\""
 	dcos marathon deployment stop set/web
 	eventually 30 no_volume
-	dcos marathon group remove --wait set
+	apply "$store"
+	eventually 30 idle
+	echo "{\"apps\": []}" | dcos marathon group update --wait set 2>&1 | grep "/set/store is removed with the data"
+	apply "$store"
+	eventually 30 idle
+	dcos marathon group remove --wait set 2>&1 | grep "/set/store is removed with the data"
 '
 
 test_case 'settings of a trial that cannot work get a warning' '

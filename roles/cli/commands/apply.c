@@ -109,6 +109,8 @@ static int add_directory(struct cli *c, struct definitions *d, const char *dir, 
 			rc = add_directory(c, d, path, depth + 1, e);
 		else if (rc == 0 && str_ends(str_of(path), STR(".json")))
 			rc = add_source(c, d, path, e);
+		else if (rc == 0 && is_yaml(path))
+			(void)fprintf(stderr, "Warning: skipped '%s': definitions must be JSON\n", path);
 		free(list[i]);
 	}
 	free(list);

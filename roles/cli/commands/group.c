@@ -109,7 +109,12 @@ static int change(struct cli *c, enum http_method method, const char *body, stru
 	if (!*c->args[0])       /* usually an unset shell variable; it would mean all apps */
 		return err_set(e, E_USAGE, "the group ID is empty; write / if you mean all apps");
 	int rc = client_call(c, method, path, body, NULL, &a, e);
-	return rc != 0 ? rc : method == DELETE ? wait_deployment(c, &a, e) : tell_deployment(c, &a, e);
+	if (rc != 0)
+		return rc;
+	if (method != DELETE)
+		return tell_deployment(c, &a, e);
+	print_ignored_fields(answer_json(&a));
+	return wait_deployment(c, &a, e);
 }
 
 static int cmd_remove(struct cli *c, struct err *e) { return change(c, DELETE, NULL, e); }
@@ -154,7 +159,7 @@ const struct command group_commands[] = {
 	{ "marathon group", "", 0, 0, NULL, NULL, "Manage groups of apps" },
 	{ "marathon group add",     "[<file|url>]",               0,  1,   add_flags,   cmd_add,    "Create a group from a file, a URL or stdin" },
 	{ "marathon group list",    "",                           0,  0,   list_flags,  cmd_list,   "List groups and their number of apps" },
-	{ "marathon group remove",  "<group-id>",                 1,  1,   change_flags,cmd_remove, "Destroy a group with its apps" },
+	{ "marathon group remove",  "<group-id>",                 1,  1,   change_flags,cmd_remove, "Destroy a group with its apps and volumes" },
 	{ "marathon group scale",   "<group-id> <factor>",        2,  2,   change_flags,cmd_scale,  "Scale all apps of a group by a factor" },
 	{ "marathon group show",    "<group-id>",                 1,  1,   show_flags,  cmd_show,   "Show a group as JSON" },
 	{ "marathon group update",  "<group-id> [<name=value>...]", 1, 256, change_flags,cmd_update, "Change a group: name=value pairs, or JSON on stdin" },

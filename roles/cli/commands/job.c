@@ -89,7 +89,8 @@ static const char *last_run_of(yyjson_val *job)
 	const char *good = json_str(job, "historySummary.lastSuccessAt", ""), *bad = json_str(job, "historySummary.lastFailureAt", "");
 	if (!*good && !*bad)
 		return "N/A";
-	return strcmp(good, bad) > 0 ? "Success" : "Failed";
+	bool item_failed = json_bool(job, "historySummary.itemFailed", false);
+	return strcmp(good, bad) > 0 && !item_failed ? "Success" : "Failed";
 }
 
 /* Prints a hint for each job with a waiting run, as `app list` does for apps. */

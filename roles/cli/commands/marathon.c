@@ -210,7 +210,7 @@ static int cmd_deployment_stop(struct cli *c, struct err *e)
 }
 
 /* Prints the deployment once. Sets *out_over if it is no longer listed. */
-static int watch_once(struct cli *c, bool *out_over, struct err *e)
+static int watch_once(struct cli *c, const char *id, bool *out_over, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	char when[64];
@@ -218,7 +218,7 @@ static int watch_once(struct cli *c, bool *out_over, struct err *e)
 	int rc = client_get(c, MARATHON DEPLOYMENTS, &a, e);
 	if (rc != 0)
 		return rc;
-	yyjson_val *d = cli_deployment_find(answer_json(&a), c->args[0]);
+	yyjson_val *d = cli_deployment_find(answer_json(&a), id);
 	*out_over = !d;
 	if (!d)
 		return 0;
@@ -232,12 +232,19 @@ static int watch_once(struct cli *c, bool *out_over, struct err *e)
 /* Shows a progress line on a terminal; otherwise prints the deployment's JSON at each poll. */
 static int cmd_deployment_watch(struct cli *c, struct err *e)
 {
+	AUTO_FREE char *found = NULL;
 	bool over = false;
+	int rc = find_deployment(c, &found, e);
+	if (rc == E_NOTFOUND)           /* not an error: it may just have ended */
+		(void)fprintf(stderr, "%s\n", e->text);
+	else if (rc != 0)
+		return rc;
+	const char *id = found ? found : c->args[0];
 	if (isatty(STDOUT_FILENO) && !c->flags.json && c->flags.max_count == 0)
-		return cli_deployment_wait(c, c->args[0], e);
+		return cli_deployment_wait(c, id, e);
 	client_catch_interrupt(c);
 	for (int64_t n = 0; !c->interrupted && (c->flags.max_count == 0 || n < c->flags.max_count); n++) {
-		int rc = watch_once(c, &over, e);
+		rc = watch_once(c, id, &over, e);
 		if (c->interrupted)
 			return 0;
 		if (rc != 0 || over)
@@ -407,7 +414,7 @@ const struct command marathon_commands[] = {
 	{ "marathon deployment list",     "[<app-id>]",    0,  1,   deployment_flags, cmd_deployment_list,     "List active deployments" },
 	{ "marathon deployment rollback", "<deployment-id>", 1,  1,   NULL,             cmd_deployment_rollback, "Roll back a deployment, given its ID or an app ID" },
 	{ "marathon deployment stop",     "<deployment-id>", 1,  1,   NULL,             cmd_deployment_stop,     "Stop a deployment, given its ID or an app ID; no rollback" },
-	{ "marathon deployment watch",    "<deployment-id>", 1,  1,   watch_flags,      cmd_deployment_watch,    "Show a deployment until it ends" },
+	{ "marathon deployment watch",    "<deployment-id>", 1,  1,   watch_flags,      cmd_deployment_watch,    "Follow a deployment, given its ID or an app ID" },
 	{ "marathon leader delete",       "",              0,  0,   NULL,             cmd_leader_delete,       "Make the leading master step down" },
 	{ "marathon leader show",         "",              0,  0,   json_flags,       cmd_leader,              "Show the leading master" },
 	{ "marathon ping",                "",              0,  0,   ping_flags,       cmd_ping,                "Check that Marathon responds" },

@@ -140,7 +140,7 @@ const struct command pod_commands[] = {
 	{ "marathon pod add",    "[<file|url>]",                0,  1,   add_flags,    cmd_add,    "Create a pod from a file, a URL or stdin" },
 	{ "marathon pod kill",   "<pod-id> <instance-id>...",   1,  256, NULL,         cmd_kill,   "Kill instances of a pod; they are replaced" },
 	{ "marathon pod list",   "",                            0,  0,   list_flags,   cmd_list,   "List pods and their containers" },
-	{ "marathon pod remove", "<pod-id>",                    1,  1,   change_flags, cmd_remove, "Destroy a pod" },
+	{ "marathon pod remove", "<pod-id>",                    1,  1,   change_flags, cmd_remove, "Destroy a pod and its volumes" },
 	{ "marathon pod show",   "<pod-id>",                    1,  1,   NULL,         cmd_show,   "Show a pod and its instances as JSON" },
 	{ "marathon pod update", "<pod-id>",                    1,  1,   change_flags, cmd_update, "Replace a pod's definition with the one on stdin" },
 	CMD_END,

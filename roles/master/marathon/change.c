@@ -249,8 +249,6 @@ static bool is_newer(const struct spec *s, const char *old)
 	return old && strcmp(s->last_config_change_at, old) > 0;
 }
 
-static bool may_roll_back(const struct spec *s) { return s->rolls_back || s->deadline_us > 0; }
-
 const char *change_replaced_version(const struct app *app)
 {
 	const struct deployment *d = app->deployment;
@@ -272,7 +270,7 @@ static const char *version_to_restore(const struct change *c, const struct chang
 	const struct app *app = app_find(c->ma, row->id);
 	if (!app || !app->spec)
 		return NULL;
-	bool on_trial = row->after && may_roll_back(app->spec);
+	bool on_trial = row->after && spec_may_roll_back(app->spec);
 	const char *proven = on_trial ? change_replaced_version(app) : NULL;
 	return is_newer(row->after, proven) ? proven : app->spec->version;
 }
@@ -316,7 +314,7 @@ static bool outlives(const struct deployment *d, const struct change *c)
 		if (!app || app->deployment != d)
 			continue;
 		locked++;
-		if (app->spec && may_roll_back(app->spec))
+		if (app->spec && spec_may_roll_back(app->spec))
 			on_trial |= is_newer(app->spec, d->originals[i].version);
 	}
 	for (size_t i = 0; on_trial && i < c->count; i++) {

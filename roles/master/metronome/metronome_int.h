@@ -120,6 +120,8 @@ metronome_Run run_record(struct arena *a, const struct run *r);
 void run_free(struct run *r);
 /* Records in the history that a due run did not start. */
 void run_missed(struct job *j, int64_t due_us, const char *reason);
+/* Whether the last successful and the last failed run were items of the same request. */
+bool job_item_failed(struct job *j);
 
 /* ---- store.c ---- */
 
@@ -170,7 +172,7 @@ struct spec *definition_spec(const struct job_definition *d, const char *run_id,
 /* ---- out.c ---- */
 enum embed { EMBED_RUNS = 1, EMBED_SCHEDULES = 2, EMBED_HISTORY = 4, EMBED_SUMMARY = 8, EMBED_MISSED = 16 };
 void out_time(struct jw *w, const char *key, int64_t unix_us);             /* "2016-07-11T10:27:07.282+0000"; 0: null */
-void out_job(struct jw *w, const char *key, const struct job *j, unsigned embed);
+void out_job(struct jw *w, const char *key, struct job *j, unsigned embed);
 void out_schedule(struct jw *w, const char *key, const struct job *j, const struct schedule *s);
 void out_run(struct jw *w, const char *key, const struct run *r);
 void out_stopped_run(struct jw *w, const struct run *r);     /* as in Metronome: FAILED, ended now */

@@ -78,12 +78,14 @@ void out_stopped_run(struct jw *w, const struct run *r)
 	write_run(w, NULL, r, "FAILED", loop_unix_us(r->job->me->loop));
 }
 
-static void out_summary(struct jw *w, const struct job *j)
+static void out_summary(struct jw *w, struct job *j)
 {
 	jw_int(w, "successCount", j->success);
 	jw_int(w, "failureCount", j->failure);
 	out_time(w, "lastSuccessAt", j->last_success_us);
 	out_time(w, "lastFailureAt", j->last_failure_us);
+	if (job_item_failed(j))
+		jw_bool(w, "itemFailed", true);
 }
 
 static void out_past(struct jw *w, const struct job *j, const char *key, metronome_Outcome outcome)
@@ -114,7 +116,7 @@ static void out_past(struct jw *w, const struct job *j, const char *key, metrono
 	jw_end(w);
 }
 
-static void out_embedded(struct jw *w, const struct job *j, unsigned embed)
+static void out_embedded(struct jw *w, struct job *j, unsigned embed)
 {
 	out_schedules(w, j);      /* Metronome accepts ?embed=schedules, but no longer needs it */
 	if (embed & EMBED_RUNS) {
@@ -139,7 +141,7 @@ static void out_embedded(struct jw *w, const struct job *j, unsigned embed)
 		out_past(w, j, "missedRuns", metronome_Outcome_MISSED);
 }
 
-void out_job(struct jw *w, const char *key, const struct job *j, unsigned embed)
+void out_job(struct jw *w, const char *key, struct job *j, unsigned embed)
 {
 	AUTO_JSON yyjson_doc *doc = NULL;
 	AUTO_BUF struct buf text = BUF_INIT;

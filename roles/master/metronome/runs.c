@@ -263,6 +263,12 @@ static int64_t last_batch_us(struct job *j, metronome_Outcome outcome)
 	return j->batch_us[outcome];
 }
 
+bool job_item_failed(struct job *j)
+{
+	return j->success > 0 && j->failure > 0 &&
+	       last_batch_us(j, metronome_Outcome_SUCCESS) == last_batch_us(j, metronome_Outcome_FAILURE);
+}
+
 /* Whether the job's last run, and all other runs of its batch, succeeded after since_us. */
 static bool succeeded_since(struct job *j, int64_t since_us)
 {
@@ -272,7 +278,7 @@ static bool succeeded_since(struct job *j, int64_t since_us)
 	list_each(&j->runs, it)
 		if (list_entry(it, struct run, link)->created_us == batch_us)
 			return false;
-	return j->failure == 0 || last_batch_us(j, metronome_Outcome_FAILURE) != batch_us;
+	return !job_item_failed(j);
 }
 
 static bool follows(const struct job *j, const struct job *parent)

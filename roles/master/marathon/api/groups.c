@@ -664,8 +664,21 @@ static const char *group_meant(struct http_req *r, yyjson_mut_val *body)
 	return NULL;
 }
 
+static void warn_of_lost_volumes(struct change *c)
+{
+	struct faults f = { .arena = &c->req->arena };
+	for (size_t i = 0; i < c->count; i++) {
+		const struct app *app = app_find(c->ma, c->rows[i].id);
+		if (!c->rows[i].after && app && app->spec && app->spec->volume_count > 0)
+			fault_warn(&f, "%s is removed with the data in its persistent volumes", app->id);
+	}
+	change_warn(c, &f);
+}
+
 static void put_done(struct change *c)
 {
+	if (!http_query_bool(c->req, "prune", false))     /* `dcos apply` has listed them already */
+		warn_of_lost_volumes(c);
 	api_change(c, http_query_bool(c->req, "force", false), api_deployed);
 }
 
@@ -769,5 +782,6 @@ void api_group_delete(struct http_req *r)
 		else
 			change_remove_group(c, path_resolve(&r->arena, "/", in[i].id));
 	}
+	warn_of_lost_volumes(c);
 	api_change(c, http_query_bool(r, "force", false), api_deployed);
 }

@@ -265,7 +265,7 @@ export function start() {
 /* ---- what the rows mean ---- */
 
 /* Whether a job's last run failed, by its history */
-export const lastFailed = h => (h.lastFailureAt || '') > (h.lastSuccessAt || '');
+export const lastFailed = h => h.itemFailed || (h.lastFailureAt || '') > (h.lastSuccessAt || '');
 
 /* Instances on their way; all other reasons to wait need somebody or something else. */
 const onTheWay = new Set(['EarlierStep', 'Launch', 'Offer', 'Running', 'Health', 'Readiness', 'Visibility', 'Replacement', 'Termination']);
