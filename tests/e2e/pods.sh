@@ -23,7 +23,7 @@ cat >"$WORK/pair.json" <<'END'
 	"id": "/shop/pair",
 	"containers": [
 		{
-			"name": "writer", "resources": { "cpus": 0.1, "mem": 32 },
+			"name": "writer", "resources": { "cpus": 0.1, "mem": 32 }, "user": "nobody",
 			"exec": { "command": { "shell": "echo hello >ours/word; readlink /proc/self/ns/net; exec sleep 100000" } },
 			"volumeMounts": [{ "name": "shared", "mountPath": "ours" }]
 		},
@@ -129,6 +129,7 @@ test_case 'its containers know themselves, their pod and its endpoints' '
 		MARATHON_APP_ID=/web MARATHON_APP_LABEL_TEAM=blue MARATHON_APP_LABEL_PART=front MARATHON_CONTAINER_RESOURCE_MEM=32.0; do
 		says server "^$word$"
 	done
+	not says server "^PORT="
 	says client "^WORD=outer$"
 	says client "^EP_HOST_HTTP=$port$"
 	[ "$(dcos task exec client printenv MARATHON_CONTAINER_ID)" = client ]

@@ -179,7 +179,8 @@ test_case 'a disk that no agent has is waited for, and said so' '
 	eventually 20 eval "dcos explain disks | grep \"no disk of the type, size and path that a volume requires on 2 of 2 agents\""
 	expect 200 DELETE $apps/disks
 	expect 422 POST $apps "$(on_own_disks "{maxSize: 90}" "{}")" && grep -q "Only mount volumes can have maxSize" "$WORK/body"
-	expect 201 POST $apps "$(on_own_disks "{}" "{size: 5000}")"
+	expect 201 POST $apps "$(on_own_disks "{type: \"root\", profileName: \"fast\"}" "{size: 5000}")"
+	json ".warnings[0] | contains(\"profileName has no effect\")"
 	eventually 20 eval "dcos explain disks | grep \"with volumes that are smaller or of type root it fits\""
 	dcos marathon app remove --force disks
 '

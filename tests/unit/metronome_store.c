@@ -359,6 +359,15 @@ TEST(metronome_task, carries_the_grace_period_and_the_options_of_docker)
 	EQ_STR(t.container->docker->parameters[0].key, "hostname");
 }
 
+TEST(metronome_task, has_no_port_on_a_network_of_its_own)
+{
+	struct job_definition *d = definition("a", PLAIN ",\"networks\":[{\"mode\":\"container/bridge\"}]", "");
+	struct spec *s = definition_spec(d, "20260101000000abcde", NULL, 0, NULL);
+	definition_free(d);
+	TRUE(s && s->network == NETWORK_BRIDGE && s->port_count == 0);
+	spec_free(s);
+}
+
 TEST(metronome_task, carries_artifacts_volumes_and_secret_files)
 {
 	mesos_v1_TaskInfo t = task_of(PLAIN ",\"ucr\":{\"image\":{\"id\":\"x\",\"forcePull\":true}},"

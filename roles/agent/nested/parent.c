@@ -127,5 +127,7 @@ int nested_volume(struct container *c, const mesos_v1_Volume *v, dcos_ContainerM
 		return nested_persistent(c, volume, rest, out, e);
 	out->within = of_parent ? parent->sandbox : c->sandbox;
 	out->source = path->path;
+	/* Root creates a pod's shared volumes, but the pod's user must be able to write there. */
+	out->has_give = out->give = of_parent && cstr_starts(path->path, "volumes/");
 	return 0;
 }

@@ -503,8 +503,12 @@ static yyjson_mut_val *app_container(yyjson_mut_doc *doc, yyjson_mut_val *run)
 	yyjson_mut_val *docker = get(run, "docker"), *ucr = get(run, "ucr"), *volumes = get(run, "volumes");
 	yyjson_mut_val *c = yyjson_mut_obj(doc), *image = yyjson_mut_obj(doc);
 	bool privileged = yyjson_mut_get_bool(get(ucr, "privileged"));
-	if (!docker && !ucr && yyjson_mut_arr_size(volumes) == 0)
+	const char *mode = text(yyjson_mut_arr_get_first(get(run, "networks")), "mode");
+	bool own_network = mode && strcmp(mode, "host") != 0;
+	if (!docker && !ucr && !own_network && yyjson_mut_arr_size(volumes) == 0)
 		return NULL;
+	if (own_network)                 /* an app gets one port by default; a job has none */
+		(void)yyjson_mut_obj_add_arr(doc, c, "portMappings");
 	yyjson_mut_obj_add_str(doc, c, "type", docker || privileged ? "DOCKER" : "MESOS");
 	if (ucr) {
 		put(doc, image, "image", get(get(ucr, "image"), "id"));

@@ -594,10 +594,18 @@ static const char *volume_constraint_fault(struct arena *a, yyjson_mut_val *c)
 	return like_check(value, &e) == 0 ? NULL : arena_printf(a, "Invalid regular expression: %s", e.text);
 }
 
+void app_check_profile(yyjson_mut_val *persistent, struct faults *f)
+{
+	if (get(persistent, "profileName") && is(persistent, "type", "root"))
+		fault_warn(f, "profileName has no effect on a volume of type root: set "
+			   "\"type\": \"mount\" to use a disk with that profile");
+}
+
 static void check_disk(yyjson_mut_val *p, const char *path, struct faults *f)
 {
 	yyjson_mut_val *row;
 	size_t i, n;
+	app_check_profile(p, f);
 	if (is(p, "type", "root") && length(get(p, "constraints")) > 0)
 		fault_add(f, arena_printf(f->arena, "%s/constraints", path), "Constraints on root volumes are not supported");
 	yyjson_mut_arr_foreach(get(p, "constraints"), i, n, row) {

@@ -244,6 +244,7 @@ static void check_volumes(const struct pod_reader *p)
 			fault_add(p->f, path, "volume must be referenced by at least one container");
 		if (get(row, "secret") && !get(get(p->pod, "secrets"), text(row, "secret")))
 			fault_add(p->f, path, "volume.secret must refer to an existing secret");
+		app_check_profile(get(row, "persistent"), p->f);
 	}
 	map_fini(&volumes);
 	map_fini(&mounted);

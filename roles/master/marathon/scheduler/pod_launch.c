@@ -148,6 +148,21 @@ static mesos_v1_Environment *environment(const struct builder *b, const struct s
 	return env;
 }
 
+/*
+ * Removes the PORT that task_build has set if it is only the agent's side of a mapping. Marathon
+ * sets no PORT in pods, and many images listen on it: nothing would reach them there.
+ */
+static void drop_mapped_port(const struct builder *b, yyjson_val *container, size_t port,
+			     mesos_v1_Environment *env)
+{
+	if (json_at(container, "environment.PORT") || json_at(b->pod, "environment.PORT") ||
+	    task_port_inside(b->spec, b->in, port) == task_port_outside(b->spec, b->in, port))
+		return;
+	for (size_t i = 0; i < env->variables_count; i++)
+		if (strcmp(env->variables[i].name, "PORT") == 0)
+			env->variables[i] = env->variables[--env->variables_count];
+}
+
 /* ---- volumes ---- */
 
 static yyjson_val *volume_named(const struct builder *b, const char *name)
@@ -247,6 +262,7 @@ static int build_member(const struct builder *b, size_t at, size_t first_port, m
 	out->name = arena_strdup(b->arena, m->name);
 	out->container->network_infos_count = 0;          /* it joins its executor's network */
 	out->command->environment = environment(b, m, out->command->environment);
+	drop_mapped_port(b, definition, first_port, out->command->environment);
 	bool whole = !yyjson_obj_get(definition, "image") || json_bool(definition, "exec.overrideEntrypoint", false);
 	if (out->command->arguments_count > 0 && whole)
 		out->command->value = out->command->arguments[0];
