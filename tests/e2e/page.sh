@@ -67,6 +67,7 @@ test_case 'the stream tells all rows, then what changes, on any master' '
 	listen "$(follower)" stream
 	eventually 10 told stream "event: end"
 	told stream "\"kind\":\"nodes\""
+	for name in m1 m2 m3; do eventually 10 told stream "\"name\":\"$name\""; done
 	told stream "\"role\":\"agent\",\"state\":\"active\""
 	echo "{\"id\": \"/web\", \"cmd\": \"echo so it begins; sleep 1000\", \"cpus\": 0.01, \"mem\": 32, \"instances\": 2}" >"$WORK/web.json"
 	dcos marathon app add "$WORK/web.json"

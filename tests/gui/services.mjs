@@ -44,7 +44,7 @@ journey('the dashboard shows the last hour, day and week', async page => {
 	});
 	await show(page, 'dashboard');
 	const spans = page.getByRole('group', { name: 'Show the last' });
-	for (const [name, label] of [['Day', /^CPU: 20 % now/], ['Week', /^CPU: 30 % now.* since .*\p{L}/u], ['Hour', /^CPU: 10 % now.* since \d+:\d+$/]]) {
+	for (const [name, label] of [['Day', /^CPU used: 20 % now/], ['Week', /^CPU used: 30 % now.* since .*\p{L}/u], ['Hour', /^CPU used: 10 % now.* since \d+:\d+$/]]) {
 		await spans.getByRole('button', { name }).click();
 		await page.getByRole('img', { name: label }).waitFor();
 		assert.deepEqual(await spans.getByRole('button', { pressed: true }).allTextContents(), [name]);
@@ -547,6 +547,47 @@ journey('the links of the workshop open their views; addresses can be copied', a
 	assert.match(await page.locator('.brand .master').textContent(), /^\s*\d+(\.\d+){3}/);
 	await page.getByRole('table').getByRole('button', { name: /^Copy \d/ }).first().click();
 	await page.getByText(/^Copied \d/).waitFor();
+});
+
+journey('a link to something that does not exist says so', async page => {
+	for (const [at, text] of [['zookeeper/%2Fnone', 'The node /none does not exist.'], ['jobs/detail/none', 'The job none does not exist.'],
+		['images/none', "repository 'none' has no tags"]]) {
+		await show(page, at);
+		await page.getByText(text, { exact: true }).waitFor();
+	}
+});
+
+journey('a service that is still starting shows no failed check; Ctrl-K finds its timeline', async page => {
+	const healthChecks = [{ protocol: 'MESOS_HTTP', delaySeconds: 0, intervalSeconds: 1, gracePeriodSeconds: 300 }];
+	const url = base + '/service/marathon/v2/apps', find = async (words, name) => {
+		await page.keyboard.press('Control+k');
+		await page.getByRole('combobox', { name: 'A page' }).fill(words);
+		await page.getByRole('option', { name }).click();
+	};
+	const start = Date.now();
+	await page.clock.setFixedTime(start);
+	await page.request.post(url, { data: { id: '/slow', cmd: 'sleep 1000', cpus: 0.01, mem: 32, healthChecks } });
+	await wait('a check has failed', () => dcos('marathon', 'deployment', 'list', '--json').includes('Connection refused'));
+	await show(page, 'services/detail/%2Fslow');
+	await page.getByText('has to become healthy').waitFor();
+	await page.getByText('checking', { exact: true }).waitFor();
+	assert.doesNotMatch(await page.locator('main').innerText(), /refused/);
+	await page.clock.setFixedTime(start + 600000);
+	await page.reload();
+	await page.locator('.problem', { hasText: 'Connection refused' }).waitFor();
+	await find('timeline slow', 'Explain /slow');
+	await page.locator('.timeline').getByText(/^instance [0-9a-f]{8} runs$/).waitFor();
+	await find('dark', 'Switch between light and dark');
+	await page.locator('html[data-theme=dark]').waitFor();
+	await find('service accounts', 'Service accounts');
+	await page.locator('.tabs [aria-current]', { hasText: 'Service accounts' }).waitFor();
+	await page.request.delete(url + '/slow?force=true');
+});
+
+journey('the form warns of an instance that fits on no node', async page => {
+	await show(page, 'services/create');
+	await page.getByLabel('CPUs per instance').fill('900');
+	await page.getByText('No node has 900 CPUs; the largest has').waitFor();
 });
 
 journey('the virtual networks of each agent are shown as ready', async page => {

@@ -15,6 +15,8 @@ static void put_master(struct master *m, dcos_ViewMaster *v)
 	for (size_t i = 0; i < count; i++) {
 		if (strcmp(all[i].host, v->ip) != 0)
 			continue;
+		if (all[i].name[0])
+			v->node = all[i].name;
 		if (all[i].trouble[0])
 			v->trouble = all[i].trouble;
 		if (all[i].connected && !all[i].self)

@@ -342,7 +342,7 @@ static struct present_node *present_of(struct arena *a, int table, struct str va
 	dcos_ViewMaster m;
 	dcos_ViewAgent g;
 	if (table == dcos_ViewTable_VIEW_MASTER)
-		return pb_read(a, dcos_ViewMaster_fields, value, &m, NULL) == 0 ? present_new(m.ip, m.node) : NULL;
+		return pb_read(a, dcos_ViewMaster_fields, value, &m, NULL) == 0 ? present_new(m.ip, NULL) : NULL;
 	return pb_read(a, dcos_ViewAgent_fields, value, &g, NULL) == 0 ? present_new(g.ip, g.node) : NULL;
 }
 
@@ -367,7 +367,7 @@ static void on_settled(struct view_rows *r)
 
 /*
  * Whether the peer's certificate belongs to the node with this address. Any master's certificate is
- * accepted, because not all master rows have a name.
+ * accepted, because not all master rows have a name. No other certificate owns a master's row.
  */
 static bool owns_address(const struct overlay *o, const struct rpc_peer *p, const char *ip)
 {

@@ -36,7 +36,8 @@ async function failure(answer) {
 	try { body = JSON.parse(text); } catch { /* plain text */ }
 	if (fieldsOf(body).length > 0 && /^(Object is not valid|Invalid JSON)$/.test(body.message)) body.message = 'The cluster rejected the request:';
 	const detail = typeof body?.details === 'string' ? ': ' + body.details : '';
-	const message = body?.message ? textOf(body.message) + detail : body?.description ? body.description : text && text.length < 1000 && !text.startsWith('<') ? text : `The request failed with HTTP status ${answer.status}`;
+	const said = body?.message || body?.errors?.[0]?.message;      /* the registry sends a list */
+	const message = said ? textOf(said) + detail : body?.description ? body.description : text && text.length < 1000 && !text.startsWith('<') ? text : `The request failed with HTTP status ${answer.status}`;
 	return new ApiError(answer.status, message, fieldsOf(body), body);
 }
 

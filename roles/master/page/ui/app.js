@@ -3,17 +3,9 @@
 import { html, render, useState, useEffect, useRef, useErrorBoundary, store, when } from './lib.js';
 import { cluster, useLive, start, connect } from './live.js';
 import { useRoute, link } from './router.js';
-import { Icon, Copy, Toasts, Problem } from './parts.js';
+import { Icon, Copy, Toasts, Problem, switchTheme } from './parts.js';
 import { views } from './views.js';
 import { Account } from './access.js';
-
-const root = document.documentElement, dark = matchMedia('(prefers-color-scheme: dark)');
-function switchTheme() {
-	const isDark = (root.dataset.theme || (dark.matches ? 'dark' : 'light')) === 'dark';
-	root.dataset.theme = isDark ? 'light' : 'dark';
-	try { localStorage.theme = root.dataset.theme; } catch { /* for this time only */ }
-	dispatchEvent(new Event('theme'));
-}
 
 const states = { live: ['good', 'live'], connecting: ['busy', 'connecting'], reconnecting: ['wait', 'reconnecting'], 'logged out': ['wait', 'logged out'] };
 

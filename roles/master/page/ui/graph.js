@@ -110,5 +110,5 @@ export function ClusterGraphs({ nodes }) {
 	const graph = (title, points, what) => html`<${Graph} title=${title} points=${points} step=${h.step} limit=${1} share text=${percent} marked=${allocated(what)} />`;
 	const some = h?.asked < nodes.length && html`<span class="quiet">at ${h.asked} of ${nodes.length} agents</span>`;
 	return h?.asked !== 0 && html`<section><div class="between"><h2>Cluster usage ${some}</h2><${SpanSwitch} span=${span} set=${set} /></div>
-		<div class="graphs">${h ? [graph('CPU', h.cpus, 'cpus'), graph('Memory', h.memory, 'mem')] : [1, 2].map(() => html`<div class="graph card pad quiet">Loading…</div>`)}</div></section>`;
+		<div class="graphs">${h ? [graph('CPU used', h.cpus, 'cpus'), graph('Memory used', h.memory, 'mem')] : [1, 2].map(() => html`<div class="graph card pad quiet">Loading…</div>`)}</div></section>`;
 }

@@ -4,7 +4,7 @@ import { html, useState, useMemo, useRef, useEffect } from './lib.js';
 import { rows, cluster, appState, nodeState, taskState, nodeName } from './live.js';
 import { get, cosmos } from './api.js';
 import { go } from './router.js';
-import { PageDialog, open, copyText, toast } from './parts.js';
+import { PageDialog, open, copyText, toast, switchTheme } from './parts.js';
 import { views } from './views.js';
 import { appActions, groupActions, taskActions, rollBack, mayNotRollBack } from './actions.js';
 import { mayNotCreate, mayNotDo, secretNames } from './access.js';
@@ -15,8 +15,16 @@ const again = () => dispatchEvent(new Event('changed'));        /* for the page 
 
 /* What else people call an action. */
 const synonyms = { Scale: 'instances', Edit: 'change configure', Duplicate: 'copy clone', Restart: 'redeploy', Suspend: 'stop', Resume: 'start', Remove: 'delete destroy', Delete: 'remove', Logs: 'output stdout stderr', Terminal: 'shell console exec ssh',
-	Kill: 'stop', Drain: 'maintenance', Run: 'start create new deploy launch', New: 'create add' };
+	Kill: 'stop', Drain: 'maintenance', Run: 'start create new deploy launch', New: 'create add', Explain: 'why timeline events', Versions: 'history diff', Switch: 'theme' };
 const verbsOf = actions => actions.map(x => `${x.name} ${synonyms[x.name.split(/[ …]/)[0]] || ''}`).join(' ').toLowerCase();
+
+const serviceTabs = { Logs: 'log', Explain: 'explain', Configuration: 'configuration', Versions: 'versions' };
+const serviceActions = a => [...appActions(a),
+	...Object.entries(serviceTabs).map(([name, tab]) => ({ name, run: to('services', 'detail', a.id, tab) }))];
+
+/* Pages below a view: [title, view, part] */
+const subpages = [['Repositories', 'catalog', 'repositories'], ['DNS names', 'networking', 'names'],
+	['Virtual networks', 'networking', 'networks'], ['User groups', 'users', 'groups'], ['Service accounts', 'users', 'services']];
 
 /* "Scale…", "Run now", "Remove group…", each with what it is done to. */
 function phrase(name, of) {
@@ -65,10 +73,11 @@ function everything(words) {
 		if (words.length > 0 && actions) for (const row of found) for (const x of actions(row)) action(x, name(row));
 	};
 
-	for (const v of views.filter(x => !x.needs?.())) object('page', v.title, to(v.path), 5);
+	const allowed = views.filter(v => !v.needs?.());
+	for (const v of allowed) object('page', v.title, to(v.path), 5);
 	action({ name: 'Run a service', why: mayNotCreate('service'), run: to('services', 'create') }, '', 4);
 	const apps = [...rows.apps.values()];
-	all('service', apps, { text: a => a.id, actions: appActions, add: a => object('service', a.id, to('services', 'detail', a.id), 3, appState(a)[1]) });
+	all('service', apps, { text: a => a.id, actions: serviceActions, add: a => object('service', a.id, to('services', 'detail', a.id), 3, appState(a)[1]) });
 	all('node', [...rows.nodes.values()].filter(n => n.cpus), { text: n => `${nodeName(n)} ${n.ip}`, name: nodeName, actions: nodeActions && (n => [...nodeActions(n), { name: 'Copy the address of', run: () => copyText(n.ip) }]),
 		add: n => object(n.role, nodeName(n), to('nodes', n.id.slice(6)), 2, `${n.ip}, ${nodeState(n)[1]}`) });
 	if (words.length === 0) return out;
@@ -76,7 +85,9 @@ function everything(words) {
 	action({ name: 'New job', why: mayNotCreate('job'), run: to('jobs', 'create') });
 	if (newSecret) action(newSecret(again));
 	if (handOn) action({ name: 'Transfer leadership', why: mayNotDo('transfer leadership'), run: handOn });
-	object('page', 'Repositories', to('catalog', 'repositories'), 1);
+	action({ name: 'Switch between light and dark', run: switchTheme });
+	for (const [title, view, part] of subpages)
+		if (allowed.some(v => v.path === view)) object('page', title, to(view, part), 1);
 	const groups = new Set(apps.flatMap(a => a.id.split('/').slice(1, -1).map((_, i, parts) => '/' + parts.slice(0, i + 1).join('/'))));
 	all('group', [...groups], { text: id => id, actions: groupActions, add: id => object('group', id, to('services', 'overview', id), 2) });
 	all('master', [...rows.nodes.values()].filter(n => !n.cpus), { text: n => `${nodeName(n)} ${n.ip}`, name: nodeName, actions: n => [{ name: 'Copy the address of', run: () => copyText(n.ip) }],

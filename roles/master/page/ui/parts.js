@@ -35,6 +35,14 @@ const icons = {
 };
 export const Icon = ({ name }) => html`<svg class="icon" viewBox="0 0 20 20" aria-hidden="true"><path d=${icons[name]} /></svg>`;
 
+export function switchTheme() {
+	const { dataset } = document.documentElement;
+	const isDark = dataset.theme ? dataset.theme === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches;
+	dataset.theme = isDark ? 'light' : 'dark';
+	try { localStorage.theme = dataset.theme; } catch { /* for this time only */ }
+	dispatchEvent(new Event('theme'));
+}
+
 /* A dot with the word for it: colour alone says nothing. */
 export const State = ({ of: [kind, word] }) => html`<span class="state ${kind}"><span class="dot ${kind}"></span>${word}</span>`;
 

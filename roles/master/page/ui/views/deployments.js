@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Running deployments, each with what it waits for. */
 import { html } from '../lib.js';
-import { useLive, cluster, needsHelp } from '../live.js';
+import { useLive, rows, cluster, needsHelp, checksFail } from '../live.js';
 import { link } from '../router.js';
 import { Page, Act, Empty, Words } from '../parts.js';
 import { rollBack, mayNotRollBack } from '../actions.js';
 
 const actionWords = x => x.action.replace(/Application|Pod/, '').toLowerCase();
+/* Why a check fails is only told once the instances have had time to start. */
+function waitWords({ app, waitingFor }) {
+	const a = rows.apps.get(app);
+	return a && checksFail(a) ? waitingFor : waitingFor.replace(/(to become healthy): .*/, '$1');
+}
+
 const SERVICES_NAMED = 8;
 /* only: show the actions of that service alone; brief: what it waits for is said elsewhere */
 export const Deployment = ({ d, only, brief }) => html`
@@ -15,11 +21,11 @@ export const Deployment = ({ d, only, brief }) => html`
 				: html`<b>${d.affectedApps.slice(0, SERVICES_NAMED).map((id, i) => html`${i > 0 && ', '}<a href=${link('services', 'detail', id)}>${id}</a>`)}${d.affectedApps.length > SERVICES_NAMED && ` and ${d.affectedApps.length - SERVICES_NAMED} more`}</b>`} <span class="quiet">step ${d.currentStep} of ${d.totalSteps}</span></span>
 			<${Act} why=${mayNotRollBack(d)} run=${() => rollBack(d)}>Roll back…<//></div>
 		<div class="steps" aria-hidden="true">${d.steps.slice(0, 60).map((_, i) => html`<i class=${i + 1 < d.currentStep ? 'good' : i + 1 === d.currentStep ? 'busy' : ''}></i>`)}</div>
-		${!brief && d.currentActions.filter(x => only ? x.app === only : x.waitingFor).slice(0, 20).map(x => html`<div class=${needsHelp(x.waitingForReason) ? 'wait-text' : 'quiet'}>${actionWords(x)}${!only && ' ' + x.app}${x.waitingFor ? html`: <${Words} text=${only ? x.waitingFor.replace(/; with .*/, '') : x.waitingFor} />` : ': done'}</div>`)}
+		${!brief && d.currentActions.filter(x => only ? x.app === only : x.waitingFor).slice(0, 20).map(x => html`<div class=${needsHelp(x.waitingForReason) ? 'wait-text' : 'quiet'}>${actionWords(x)}${!only && ' ' + x.app}${x.waitingFor ? html`: <${Words} text=${only ? waitWords(x).replace(/; with .*/, '') : waitWords(x)} />` : ': done'}</div>`)}
 	</div>`;
 
 export default function Deployments() {
-	useLive('deployments', 'state');
+	useLive('deployments', 'apps', 'state');
 	return html`
 		<${Page} title="Deployments">
 			${cluster.deployments.map(d => html`<${Deployment} key=${d.id} d=${d} />`)}

@@ -3,7 +3,7 @@
  * Create or change a service, by a form or as JSON. Both show one definition, so what the form does not know stays. The browser keeps
  * what was typed until it has been sent.
  */
-import { html, useState, useEffect, useLayoutEffect, useRef, count, store } from '../lib.js';
+import { html, useState, useEffect, useLayoutEffect, useRef, count, store, cpus, memory } from '../lib.js';
 import { call, get, marathon, appPath, podPath, cosmos } from '../api.js';
 import { rows } from '../live.js';
 import { link, go } from '../router.js';
@@ -333,6 +333,16 @@ async function tryOut(spec, known) {
 	}
 }
 
+/* Resources of an instance that no agent could offer, even an empty one */
+function tooLarge(spec) {
+	const agents = [...rows.nodes.values()].filter(n => n.cpus);
+	const parts = Array.isArray(spec.containers) ? spec.containers.map(c => c?.resources) : [spec];
+	return Object.entries({ cpus, mem: memory }).flatMap(([what, text]) => {
+		const needed = parts.reduce((sum, p) => sum + (p?.[what] || 0), 0), most = Math.max(...agents.map(n => n[what][1]));
+		return agents.length > 0 && needed > most ? [`No node has ${text(needed)}; the largest has ${text(most)}. New instances will wait.`] : [];
+	});
+}
+
 function useWarnings(spec, known) {
 	const [list, set] = useState([]), text = JSON.stringify(spec);
 	useEffect(() => {
@@ -340,7 +350,7 @@ function useWarnings(spec, known) {
 		const timer = setTimeout(async () => {
 			const warnings = spec.id?.length > 1 && !isGroup(spec) ? await tryOut(spec, known) : [];
 			const taken = await takenPorts(spec).catch(() => []);
-			if (current) set([...taken, ...warnings.map(w => w.replace(`${spec.id}: `, '').replace('was ignored', 'is ignored'))]);
+			if (current) set([...taken, ...tooLarge(spec), ...warnings.map(w => w.replace(`${spec.id}: `, '').replace('was ignored', 'is ignored'))]);
 		}, 400);
 		return () => { current = false; clearTimeout(timer); };
 	}, [text]);

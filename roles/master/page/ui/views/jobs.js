@@ -83,6 +83,8 @@ function Job({ id }) {
 		{ name: 'Log', cell: r => r.tasks.map(t => t.id || t).map(task => html`<a href=${link('tasks', task, 'log')} aria-label="Log of ${task}">Log</a> `) },
 		{ name: 'Stop', kind: 'tool', hidden: true, cell: r => r.active && html`<${Menu} label="Actions for ${r.id}" items=${() => [{ name: 'Stop', danger: true, why: mayNot('update', 'job', id), run: () => jobs('POST', `/${part(id)}/runs/${part(r.id)}/actions/stop`).then(state.again, e => toast(e.message, 'bad')) }]} />` },
 	], [id]);
+	if (state.error?.status === 404)
+		return html`<${Page} title=${id} path=${[['Jobs', '#/jobs']]}><p>The job ${id} does not exist.</p><//>`;
 	return html`<${Loaded} from=${state}>${j => {
 		const h = j.history, past = [...h.successfulFinishedRuns.map(r => ({ ...r, state: ['good', 'succeeded'] })), ...h.failedFinishedRuns.map(r => ({ ...r, state: ['bad', 'failed'] }))].sort((a, b) => byText(b.createdAt, a.createdAt));
 		const word = r => r.status === 'ACTIVE' ? 'active' : 'starting';

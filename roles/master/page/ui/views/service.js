@@ -53,6 +53,10 @@ function Endpoints({ spec }) {
 }
 
 const ruleNames = { cpus: 'CPUs', mem: 'memory, MiB', disk: 'disk, MiB' };
+/* Instances are named as in their table. */
+const withShortIds = text => text.replace(/\S+\.(?:instance-|marathon-)?[0-9a-f-]{36}[\w.-]*/g,
+	task => 'instance ' + instanceOf(task).join(' ').trim());
+
 function Explain({ id }) {
 	const state = useLoad(() => get('/dcos/v1/explain?id=' + encodeURIComponent(id)), [id, useCalm(changes.apps)]);
 	return html`<${Loaded} from=${state}>${why => html`
@@ -64,7 +68,7 @@ function Explain({ id }) {
 				<b>${ruleNames[r.rule] || r.rule}</b><span class="mono">${r.needs}</span><span class="quiet">${r.refused === 0 ? 'met by all nodes' : `not met by ${r.refused} of ${count(r.agents, 'node')}`}${r.rule === 'role' && r.refused > 0 && ': their resources are reserved for another role'}${r.best && `, at most ${r.best} free`}</span></li>`)}</ul>`}
 		</div></section>
 		<section><h2>Timeline</h2><ol class="card pad timeline">${[...(why.timeline || [])].reverse().map(e => html`
-			<li><time class="quiet" datetime=${e.time} title=${ago(Date.parse(e.time)) + ' ago'}>${when(e.time)}</time><span>${e.event}</span></li>`)}</ol></section>`}<//>`;
+			<li><time class="quiet" datetime=${e.time} title=${ago(Date.parse(e.time)) + ' ago'}>${when(e.time)}</time><span title=${e.event}>${withShortIds(e.event)}</span></li>`)}</ol></section>`}<//>`;
 }
 
 /* ---- versions ---- */
@@ -113,7 +117,7 @@ function Configuration({ spec, id }) {
 		<pre class="card pad code" tabindex="0" aria-label="Definition">${coloured(text)}</pre>`;
 }
 
-const howMany = a => a.tasksRunning > a.instances ? `${count(a.tasksRunning, 'instance')}, ${a.tasksRunning - a.instances} of them being replaced` : `${answering(a)} of ${count(a.instances, 'instance')}`;
+const howMany = a => a.tasksRunning > a.instances ? `${count(a.tasksRunning, 'instance')}, ${a.tasksRunning - a.instances} of them to be stopped` : `${answering(a)} of ${count(a.instances, 'instance')}`;
 
 export default function Service({ id, tab = 'tasks', item }) {
 	const { apps } = useLive('apps', 'deployments', 'state'), a = apps.get(id);

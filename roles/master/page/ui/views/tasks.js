@@ -18,11 +18,15 @@ export const address = (t, usesPort) => !t.ip ? '' : t.ip + (t.ports?.length && 
 const nodeOf = t => agentOf(t) ? nodeName(agentOf(t)) : '';
 
 export const addressColumn = usesPort => ({ name: 'Address', width: '21%', kind: 'mono', cell: t => address(t, usesPort) && html`${address(t, usesPort)} <${Copy} text=${address(t, usesPort)} />` });
+
+/* A check that fails while a task starts or drains is no fault. */
+const needsReason = t => t.message && taskState(t)[0] !== 'good' && !['checking', 'draining'].includes(taskState(t)[1]);
+
 export const taskColumns = [
 	{ name: 'Task', kind: 'first', width: '31%', by: bySort,
 		cell: t => html`<a href=${link('tasks', t.id)} title=${t.task}>${namesOf(t)[0]}</a> <span class="quiet">${namesOf(t)[1]}</span>` },
 	{ name: 'Status', width: '25%', wide: t => !address(t) && !!t.message, by: (a, b) => byText(taskState(a)[1], taskState(b)[1]),
-		cell: t => html`<${State} of=${taskState(t)} />${t.message && taskState(t)[0] !== 'good' && html`<span class="why" title=${t.message}>${messageOf(t)}</span>`}` },
+		cell: t => html`<${State} of=${taskState(t)} />${needsReason(t) && html`<span class="why" title=${t.message}>${messageOf(t)}</span>`}` },
 	addressColumn(false),
 	{ name: 'Node', width: '10%', by: (a, b) => byText(nodeOf(a), nodeOf(b)), cell: t => agentOf(t) ? html`<a href=${link('nodes', t.agent)}>${nodeOf(t)}</a>` : nodeOf(t) },
 	{ name: 'Since', width: '8%', kind: 'num rare', by: (a, b) => b.since - a.since, cell: t => html`<${Since} at=${t.since} />` },

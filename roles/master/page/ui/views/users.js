@@ -128,7 +128,7 @@ function One({ kind, id }) {
 		<//>`;
 }
 
-const modes = { disabled: 'Anyone who can reach the cluster has full access.', permissive: 'This page and its API require a login. The Mesos and Marathon ports stay open.',
+const modes = { disabled: 'Anyone who can reach the cluster has full access. To turn on login, choose a mode: strict protects every port.', permissive: 'This page and its API require a login. The Mesos and Marathon ports stay open.',
 	strict: 'Every port requires a login, and every action requires a permission.' };
 
 /* The page moves to HTTPS as soon as the cluster sends it there. */

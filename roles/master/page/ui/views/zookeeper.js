@@ -22,6 +22,8 @@ function Twig({ n, chosen }) {
 function Data({ at }) {
 	const data = useLoad(() => explorer('node-data', at), [at]);
 	return html`<${Loaded} from=${data}>${d => {
+		if (!d.stat.includes('dataLength'))                /* then it is the error */
+			return html`<p class="problem" role="alert">${d.stat.includes('* not found *') ? `The node ${at} does not exist.` : d.stat}</p>`;
 		const stat = Object.fromEntries(d.stat.split(', ').map(pair => pair.split(': ')));
 		return html`<div class="card pad">
 			<div class="between"><h2 class="mono">${at}</h2><${Copy} text=${at} what="the path" /></div>
