@@ -28,6 +28,8 @@ journey('plan maintenance of a node, drain it, take it back', async page => {
 	await page.getByLabel('Seconds').fill('1');
 	await press(page, 'Drain');
 	await page.locator('.pagehead').getByText('drained').waitFor();
+	const { slaves } = await (await page.request.get(base + '/mesos/slaves')).json();
+	assert.equal(slaves.find(a => a.drain_info).drain_info.config.max_grace_period.nanoseconds, 1e9);
 	await press(page, 'Reactivate');
 	await page.locator('.pagehead').getByText('active', { exact: true }).waitFor();
 });

@@ -32,7 +32,7 @@ function Drain({ n, close }) {
 	return html`
 		<${Ask} title="Drain ${nodeName(n)}?" yes="Drain" close=${close} fields
 				text="Its tasks will stop and restart on other nodes. The node accepts no new tasks until you reactivate it."
-				run=${async () => { await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { nanoseconds: Number(grace) * 1e9 }, mark_gone: gone }); toast(`${nodeName(n)} is being drained`); }}>
+				run=${async () => { await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { seconds: Number(grace) }, mark_gone: gone }); toast(`${nodeName(n)} is being drained`); }}>
 			<div class="field"><label for="grace">Maximum grace period (seconds)</label><input id="grace" type="number" min="0" required autofocus value=${grace} onInput=${e => setGrace(e.target.value)} />
 				<small>Caps the time that a task gets to shut down (its taskKillGracePeriodSeconds, 3 by default).</small></div>
 			<label class="check"><input type="checkbox" checked=${gone} onChange=${e => setGone(e.target.checked)} />Remove the node permanently after draining</label>
