@@ -557,7 +557,7 @@ journey('a link to something that does not exist says so', async page => {
 	}
 });
 
-journey('a service that is still starting shows no failed check; Ctrl-K finds its timeline', async page => {
+journey('a service that is still starting shows no failed check; its pages are accessible and in Ctrl-K', async page => {
 	const healthChecks = [{ protocol: 'MESOS_HTTP', delaySeconds: 0, intervalSeconds: 1, gracePeriodSeconds: 300 }];
 	const url = base + '/service/marathon/v2/apps', find = async (words, name) => {
 		await page.keyboard.press('Control+k');
@@ -577,6 +577,15 @@ journey('a service that is still starting shows no failed check; Ctrl-K finds it
 	await page.locator('.problem', { hasText: 'Connection refused' }).waitFor();
 	await find('timeline slow', 'Explain /slow');
 	await page.locator('.timeline').getByText(/^instance [0-9a-f]{8} runs$/).waitFor();
+	for (const tab of ['explain', 'configuration', 'versions', 'tasks']) {
+		await show(page, 'services/detail/%2Fslow/' + tab);
+		await accessible(page, tab);
+	}
+	const links = await page.getByRole('table', { name: 'Instances' }).getByRole('link').evaluateAll(all => all.map(a => a.hash.slice(2)));
+	for (const at of [...links, links[0] + '/details', links[0] + '/files']) {      /* the task, its node, its log */
+		await show(page, at);
+		await accessible(page, at);
+	}
 	await find('dark', 'Switch between light and dark');
 	await page.locator('html[data-theme=dark]').waitFor();
 	await find('service accounts', 'Service accounts');
