@@ -294,14 +294,16 @@ static void set_facts(const struct container *c, dcos_ContainerSpec *s)
 	s->has_tells_killing = s->has_holds = s->has_forgets = s->forgets = true;
 }
 
-/* Builds the command line and the environment. */
-static int build_command(struct container *c, const struct image *image, dcos_ContainerSpec *s, struct err *e)
+/* Builds the command line and the environment. hostname NULL: the container has none of its own. */
+static int build_command(struct container *c, const struct image *image, const char *hostname,
+			 dcos_ContainerSpec *s, struct err *e)
 {
 	struct agent *a = c->agent;
 	bool on_host = !image && access("/bin/bash", X_OK) == 0;
 	struct command_input in = {
 		.task = container_info(c), .image = image, .defaults = &a->executor_env, .framework_id = c->framework_id,
-		.framework_user = c->framework->user, .agent_id = a->info.id->value, .ip = a->node.ip, .hostname = a->node.hostname,
+		.framework_user = c->framework->user, .agent_id = a->info.id->value, .ip = a->node.ip,
+		.hostname = hostname ? hostname : a->node.hostname,
 		.port = a->config.port, .container_id = c->id, .sandbox_in = s->sandbox_in, .self = a->self, .home = getenv("HOME"),
 		.bash = on_host ? "/bin/bash" : NULL, .recovery_us = a->config.recovery_timeout_us,
 		.back_us = a->config.reregistration_timeout_us / 2, .shutdown_us = command_shutdown_us(c->info->executor, a->config.shutdown_grace_us),
@@ -352,8 +354,10 @@ static int build_spec(struct container *c, struct err *e)
 	if (rc != 0)
 		return rc;
 	c->spec = s;
-	rc = build_command(c, image, s, e);
-	network_spec(c, s);
+	char *hostname = runtime_hostname(arena, &run);
+	hostname = hostname ? hostname : network_hostname(c);
+	rc = build_command(c, image, hostname, s, e);
+	network_spec(c, hostname, s);
 	if (rc == 0)
 		rc = gpus_give(c, image != NULL, &run, e);
 	if (rc == 0)

@@ -374,13 +374,23 @@ static void add_volumes(struct agent *a, struct arena *arena, const struct docke
 	s->mounts_count += run->volumes_count;
 }
 
+char *runtime_hostname(struct arena *arena, const struct docker_run *run)
+{
+	char machine[256] = "";
+	if (!(run->host_namespaces & CLONE_NEWUTS))
+		return run->hostname;
+	(void)gethostname(machine, sizeof(machine) - 1);
+	return arena_strdup(arena, machine);
+}
+
 static void set_surroundings(struct agent *a, struct arena *arena, const struct docker_run *run, dcos_ContainerSpec *s)
 {
+	char *hostname = runtime_hostname(arena, run);
 	set_env(arena, &run->env, s);
 	add_volumes(a, arena, run, s);
 	s->user = run->user ? run->user : s->user;
 	s->workdir = run->workdir ? run->workdir : s->workdir;
-	s->hostname = run->hostname ? run->hostname : s->hostname;
+	s->hostname = hostname ? hostname : s->hostname;
 	s->has_read_only = true;
 	s->read_only = run->read_only;
 	s->tmpfs = arena_join(arena, s->tmpfs, s->tmpfs_count, run->tmpfs, run->tmpfs_count, sizeof(*s->tmpfs));

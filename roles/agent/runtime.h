@@ -16,6 +16,8 @@ struct headroom runtime_headroom(const mesos_v1_TaskInfo *t);
  * Parses a task's Docker parameters. If they change the image, *image becomes a copy in the arena.
  */
 int runtime_read(struct arena *arena, const mesos_v1_ContainerInfo *c, const struct image **image, struct docker_run *out, struct err *e);
+/* Returns the host name that the parameters ask for: the machine's with uts=host. NULL: none. */
+char *runtime_hostname(struct arena *arena, const struct docker_run *run);
 /*
  * Completes *s, which already holds the task's own settings. Allocates in the arena. image NULL:
  * the host's root. Error messages are meant for the framework.

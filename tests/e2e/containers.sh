@@ -126,6 +126,26 @@ test_case 'killed: SIGTERM first, then SIGKILL after the grace, and nothing stay
 	dcos task log --completed --lines=10 polite stdout | grep terminated
 '
 
+# named NAME NETWORK PARAMETERS: run an app that prints what it is called.
+named() {
+	app "$1" "$(jq -n --arg network "$2" --argjson parameters "$3" '{
+		cmd: "echo $HOSTNAME $(hostname) $(hostname -i); cat /etc/hosts; exec sleep 100000",
+		container: {docker: {image: "example/saved:1", network: $network, parameters: $parameters}}}')"
+	eventually 30 says "$1" localhost
+	out "$1"
+	dcos marathon app remove --force "$1"
+}
+test_case 'a host name resolves and is in HOSTNAME; uts=host does not rename the machine' '
+	machine=$(hostname)
+	named plain BRIDGE [] | grep -E "^([0-9a-f-]{36}) \1 172\.31\."
+	named queue BRIDGE "[{\"key\": \"hostname\", \"value\": \"mq.lan\"}]" >"$WORK/names"
+	grep "^mq.lan mq.lan 172\.31\." "$WORK/names"
+	grep "^172\.31\..* mq.lan mq$" "$WORK/names"
+	named sharing BRIDGE "[{\"key\": \"uts\", \"value\": \"host\"}]" | grep "^$machine $machine "
+	named renaming HOST "[{\"key\": \"uts\", \"value\": \"host\"}, {\"key\": \"hostname\", \"value\": \"mq\"}]"
+	[ "$(hostname)" = "$machine" ]
+'
+
 test_case 'a task that ends is started again, and says how it ended' '
 	jq -n "{id: \"/failing\", cpus: 0.1, mem: 32, cmd: \"sleep 0.1; exit 7\"}" | dcos marathon app add
 	told() { expect 200 GET "/service/marathon/v2/apps/failing?embed=apps.lastTaskFailure" && json ".app.lastTaskFailure.message | test(\"exited with status 7\")"; }

@@ -239,7 +239,8 @@ static int set_up_root(const dcos_ContainerSpec *s, const struct cgroup_host *h,
 		rc = mounts_root(s, *users_fd, &root_fd, e);
 	if (rc == 0)
 		rc = container_network(s, *users_fd, e);
-	if (rc == 0 && s->hostname && sethostname(s->hostname, strlen(s->hostname)) != 0)
+	bool own_name = s->hostname && !(s->host_namespaces & CLONE_NEWUTS);
+	if (rc == 0 && own_name && sethostname(s->hostname, strlen(s->hostname)) != 0)
 		rc = err_sys(e, "set host name '%s'", s->hostname);
 	if (rc == 0 && root_fd >= 0 && unshare(CLONE_NEWCGROUP) != 0)
 		rc = err_sys(e, "create the container's cgroup namespace");

@@ -197,7 +197,7 @@ static int mark_failed(int fd, const char *name, const char *as, struct err *e)
 	if (fstatfs(fd, &fs) != 0 || fs.f_type != OVERLAYFS_SUPER_MAGIC)
 		return rc;
 	return err_set(e, rc, "the image store is on overlayfs, which cannot hold layers that "
-		       "delete files. Put `up --state-dir` or `agent --store-dir` on a disk");
+		       "delete files. Put --store-dir (for `up`: --state-dir) on a disk");
 }
 
 /* Marks a directory as opaque, which hides its contents in lower layers. */

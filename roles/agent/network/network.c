@@ -136,10 +136,22 @@ const char *network_namespace(const struct container *c)
 	return n ? n->netns : NULL;
 }
 
-/* Build /etc/hosts. As in Mesos' network/cni isolator, all addresses map to the hostname. */
+char *network_hostname(const struct container *c)
+{
+	const struct network *n = network_of(c);
+	if (!n)
+		return NULL;
+	const mesos_v1_ContainerInfo *info = n->container->info->container;
+	return info && info->hostname && info->hostname[0] ? info->hostname : n->container->id;
+}
+
+/* Build /etc/hosts. All addresses map to the hostname and, as in Docker, to its first label. */
 static char *hosts_text(struct arena *a, const struct network *n, const char *hostname)
 {
 	char *text = arena_strdup(a, "127.0.0.1 localhost\n");
+	int label = (int)strcspn(hostname, ".");
+	if (hostname[label])
+		hostname = arena_printf(a, "%s %.*s", hostname, label, hostname);
 	for (size_t i = 0; i < n->record.attachments_count; i++) {
 		const mesos_v1_NetworkInfo *info = n->record.attachments[i].info;
 		for (size_t k = 0; info && k < info->ip_addresses_count; k++)
@@ -160,9 +172,8 @@ static void set_environment(struct container *c, dcos_ContainerSpec *s)
 	s->env = env;
 }
 
-void network_spec(struct container *c, dcos_ContainerSpec *s)
+void network_spec(struct container *c, char *hostname, dcos_ContainerSpec *s)
 {
-	const mesos_v1_ContainerInfo *info = c->info->container;
 	const struct network *n = network_of(c);
 	if (s->cgroup)
 		s->others_netns = arena_printf(&c->spec_arena, "%s/" NETWORK_NAMESPACES, c->agent->config.run_dir);
@@ -171,9 +182,9 @@ void network_spec(struct container *c, dcos_ContainerSpec *s)
 	assert(!c->network || c->network->state == NETWORK_JOINED);
 	if (c->network) {                /* otherwise it joins its parent's namespaces */
 		s->netns = n->netns;
-		s->hostname = info && info->hostname && info->hostname[0] ? info->hostname : c->id;
+		s->hostname = hostname;
 	}
-	s->hosts = hosts_text(&c->spec_arena, n, s->hostname ? s->hostname : n->container->id);
+	s->hosts = hosts_text(&c->spec_arena, n, s->hostname ? s->hostname : hostname);
 	s->resolv_conf = n->record.resolv_conf;
 	set_environment(c, s);
 }

@@ -21,8 +21,10 @@ bool network_wanted(struct arena *a, const mesos_v1_ContainerInfo *c, mesos_v1_N
  * done(c, e) once, unless the container has ended by then.
  */
 bool network_attach(struct container *c, void (*done)(struct container *c, const struct err *e));
+/* Return the default host name in the container's network, or NULL in the host's. Borrowed. */
+char *network_hostname(const struct container *c);
 /* Add the network settings to a spec whose command and environment are already set. */
-void network_spec(struct container *c, dcos_ContainerSpec *s);
+void network_spec(struct container *c, char *hostname, dcos_ContainerSpec *s);
 /* Return the container's own address, or the host's. Borrowed. */
 const char *network_ip(const struct container *c);
 /* Return the path of its network namespace, or NULL for the host's. Borrowed. */
