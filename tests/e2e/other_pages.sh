@@ -132,3 +132,28 @@ test_case 'their changes work with two slashes in the path and a body that is no
 	expect 200 DELETE $M/groups/%2Fteam
 	expect 200 DELETE "$M/apps//shop/web?force=true"
 '
+
+test_case 'dcos-ui edits a job, and reads from the error that it has to stop its runs' '
+	J=/service/metronome/v1/jobs/job
+	schedule="\"id\": \"night\", \"cron\": \"0 3 * * *\""
+	expect 200 PUT "$J?_ts=1" "{\"id\": \"job\",
+		\"run\": {\"cmd\": \"sleep 1000\", \"cpus\": 0.1, \"mem\": 32, \"disk\": 0, \"gpus\": 0}}"
+	expect 201 POST $J/schedules "{$schedule}"
+	expect 200 PUT $J/schedules/night "{$schedule, \"nextRunAt\": \"$(value .nextRunAt)\"}"
+	expect 201 POST "$J/runs?embed=activeRuns" "{}"
+	expect 409 DELETE "$J?stopCurrentJobRuns=false"
+	json ".message | contains(\"stopCurrentJobRuns=true\")"
+	expect 200 DELETE "$J?stopCurrentJobRuns=true"
+'
+
+test_case 'dcos-ui drains a node and reads its state from the summary' '
+	drained() {
+		get /mesos/master/state-summary . && json "any(.slaves[]; .deactivated and
+			.drain_info.state == \"DRAINED\" and .drain_info.config.max_grace_period.nanoseconds == 45e9)"
+	}
+	get /mesos/master/state-summary .
+	agent=$(value ".slaves[] | select(.attributes.public_ip) | .id")
+	expect 200 POST /mesos/api/v1 "{\"type\": \"DRAIN_AGENT\", \"drain_agent\":
+		{\"agent_id\": {\"value\": \"$agent\"}, \"max_grace_period\": {\"seconds\": 45}}}"
+	eventually 10 drained
+'

@@ -34,6 +34,27 @@ journey('plan maintenance of a node, drain it, take it back', async page => {
 	await page.locator('.pagehead').getByText('active', { exact: true }).waitFor();
 });
 
+journey('a check follows its port, and a terminal gets clicks', async page => {
+	const apps = base + '/service/marathon/v2/apps', check = { tcp: { portIndex: 1 } };
+	const app = async () => (await (await page.request.get(apps + '/ports')).json()).app;
+	await page.request.post(apps, { data: { id: '/ports', instances: 0, cpus: 0.1, mem: 64,
+		cmd: 'exec sleep 1000', portDefinitions: [{}, {}, {}], check } });
+	await show(page, 'services/edit/%2Fports');
+	await page.getByLabel('Instances', { exact: true }).fill('1');
+	await press(page, 'Remove port 1');
+	await press(page, 'Save changes');
+	await wait('it runs', async () => (await app()).tasksRunning === 1);
+	const { tasks: [task], check: saved } = await app();
+	assert.equal(saved.tcp.portIndex, 0);
+	await show(page, `tasks/${task.id}/terminal`);
+	await page.getByText('connected', { exact: true }).waitFor();
+	await page.keyboard.type("stty raw; printf '\\033[?1000h%s' on.$((6 * 7)); head -c 3 | od -c\n");
+	await page.locator('.xterm-rows').getByText('on.42').waitFor();
+	await page.locator('.xterm-screen').click();
+	await page.locator('.xterm-rows').getByText(/033\s+\[\s+M/).waitFor();
+	await page.request.delete(apps + '/ports?force=true');
+});
+
 journey('by keyboard alone: run a service, scale it, read its log, remove it', async page => {
 	const keys = page.keyboard, go = async words => {
 		await keys.press('Control+k');

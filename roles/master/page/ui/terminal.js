@@ -128,8 +128,9 @@ class Session {
 	confirm(number) { this.queue = this.queue.filter(io => io.dcos_number > number); this.flush(); }
 	rewind() { this.sent = 0; this.owed = CONFIRM_BYTES; }
 	put(io) { this.queue.push({ ...io, dcos_number: ++this.last }); this.flush(); }
-	type(text) {
-		for (let bytes = encoder.encode(text), at = 0; at < bytes.length; at += PIECE_BYTES)
+	type(text) { this.input(encoder.encode(text)); }
+	input(bytes) {
+		for (let at = 0; at < bytes.length; at += PIECE_BYTES)
 			this.put({ type: 'DATA', data: { type: 'STDIN', data: base64(bytes.subarray(at, at + PIECE_BYTES)) } });
 	}
 	resize(size) { this.put({ type: 'CONTROL', control: { type: 'TTY_INFO', tty_info: { window_size: size } } }); }
@@ -194,6 +195,8 @@ export function Terminal({ t }) {
 		setState(['busy', 'connecting']);
 		session.run(size()).catch(e => { if (!session.closed) setState(['bad', explained(e.message)]); session.close(); });
 		term.onData(text => session.type(text));
+		/* Mouse reports are bytes, not text. */
+		term.onBinary(report => session.input(Uint8Array.from(report, c => c.charCodeAt(0))));
 		typeWithoutKeys(term.textarea, text => session.type(text));
 		term.onResize(() => session.resize(size()));
 		term.focus();

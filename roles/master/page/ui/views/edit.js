@@ -54,12 +54,20 @@ function rename(spec, id) {
 /* The index of the port that a health check uses; undefined: it uses none of the app's ports. */
 const checkedPort = c => c.protocol === 'COMMAND' || c.port ? undefined : c.portIndex ?? 0;
 
+/* An app's general "check" after its port i is removed. */
+function checkWithout(check, i) {
+	const kind = check?.http ? 'http' : 'tcp', index = check?.[kind]?.portIndex;
+	if (index === i) return undefined;
+	return index > i ? put(check, [kind, 'portIndex'], index - 1) : check;
+}
+
 /* The app without its port i and the checks of it. Labels and checks name ports by their index. */
 function withoutPort(spec, i) {
 	const path = portsPath(spec), next = put(spec, path, without(getIn(spec, path), i));
 	const follow = c => c.portIndex > i ? { ...c, portIndex: c.portIndex - 1 } : c;
 	const left = spec.healthChecks?.filter(c => checkedPort(c) !== i).map(follow);
-	return spliceLabels(put(next, ['healthChecks'], left), i, 1);
+	const checked = put(put(next, ['healthChecks'], left), ['check'], checkWithout(spec.check, i));
+	return spliceLabels(checked, i, 1);
 }
 
 /* Marathon gives a port named "default" to an app without any. */
