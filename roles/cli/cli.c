@@ -255,6 +255,20 @@ static bool is_group(const struct command *row)
 	return false;
 }
 
+/* Prints the usage of a row that got too few or too many arguments. */
+static void explain_arguments(const struct cli *c, const struct command *row, char **words, int used)
+{
+	bool surplus = c->argc > row->args_max;
+	if (surplus && is_group(row)) {
+		(void)unknown(words, used, c->args[0]);
+		return;
+	}
+	(void)help_for(stderr, words, used);
+	if (surplus)
+		(void)fprintf(stderr, "\nUnexpected argument '%s'; put quotes around a text with spaces.\n",
+			      c->args[row->args_max]);
+}
+
 /* Parses the flags and runs the row, which is named by the first `used` words. */
 static int run(struct cli *c, const struct command *row, char **words, int used, int count)
 {
@@ -267,18 +281,17 @@ static int run(struct cli *c, const struct command *row, char **words, int used,
 	c->args = words + used + argi;
 	c->argc = count - used - argi;
 	if (rc == 0 && (c->argc < row->args_min || c->argc > row->args_max)) {
-		if (c->argc > row->args_max && is_group(row))
-			(void)unknown(words, used, c->args[0]);
-		else
-			(void)help_for(stderr, words, used);
+		explain_arguments(c, row, words, used);
 		rc = E_USAGE;
 		e.text[0] = '\0';
 	}
 	c->command = row->words;
 	if (rc == 0)
 		rc = row->fn(c, &e);
-	if (rc != 0 && e.text[0])
+	if (rc != 0 && e.text[0]) {
+		(void)fflush(stdout);                    /* in a shared pipe, the error comes last */
 		(void)fprintf(stderr, "%s\n", e.text);
+	}
 	flag_free(tables, &c->flags);
 	return rc == 0 ? c->exit_code : 1;
 }

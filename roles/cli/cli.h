@@ -187,6 +187,7 @@ yyjson_val *answer_json(const struct answer *a);       /* NULL if not JSON; the 
  * is an error with the server's message (E_NOTFOUND for 404), unless it is in `allow`
  * (0-terminated; may be NULL).
  */
+#define ANY_STATUS (-1)          /* in `allow`: the caller judges the status */
 int client_call(struct cli *c, enum http_method method, const char *path, const char *body, const int *allow, struct answer *out,
 		struct err *e);
 /* Returns above + "/" + id (percent-encoded, without a leading '/') + rest. Caller frees. */

@@ -13,7 +13,7 @@
 #include "roles/cli/masters.h"
 
 #define HINT_AFTER_US (3 * SEC)
-#define READ_TIMEOUT_US (15 * SEC)       /* with several masters: fail over early */
+#define READ_TIMEOUT_US (15 * SEC)       /* see timeout_of */
 
 void answer_fini(struct answer *a)
 {
@@ -192,9 +192,16 @@ static void call_on_done(struct http_call *call, const struct http_answer *a, co
 static bool allowed(int status, const int *allow)
 {
 	for (; allow && *allow; allow++)
-		if (*allow == status)
+		if (*allow == status || *allow == ANY_STATUS)
 			return true;
 	return status < 400;
+}
+
+/* Reads give up early if another master may answer, or if they ask a node for its metrics. */
+static int64_t timeout_of(const struct cli *c, enum http_method method, const char *path)
+{
+	bool brief = method == GET && (client_masters_for(c, path) > 1 || strstr(path, "/metrics/v0/"));
+	return c->timeout_us ? c->timeout_us : brief ? READ_TIMEOUT_US : CALL_TIMEOUT_US;
 }
 
 /* Makes one attempt at one master. Fails only if interrupted or no cluster is attached. */
@@ -209,7 +216,7 @@ static int call_once(struct call_state *s, enum http_method method, const char *
 	bool others = client_masters_for(c, path) > 1;
 	struct http_call_spec spec = {
 		.method = method, .url = head.url, .headers = head.lines, .body = c->body_len > 0 ? str_n(body, c->body_len) : str_of(body ? body : ""),
-		.timeout_us = c->timeout_us ? c->timeout_us : others && method == GET ? READ_TIMEOUT_US : CALL_TIMEOUT_US,
+		.timeout_us = timeout_of(c, method, path),
 		.connect_timeout_us = others ? CONNECT_TIMEOUT_US : 0,
 	};
 	struct http_call *call = http_call_start(c->loop, &spec, &events, s);

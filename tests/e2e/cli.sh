@@ -38,6 +38,7 @@ test_case 'help lists commands; unknown ones fail' '
 	fails "Error: unknown command nosuch" dcos help marathon nosuch
 	fails "Error: unknown command nosuch; \`dcos help task\` lists them" dcos task nosuch sise ls
 	fails "Usage: dcos marathon app list" dcos marathon app list superfluous
+	fails "Unexpected argument '\''refused'\''; put quotes" dcos log search connection refused
 	fails "unknown flag --folow, did you mean --follow" dcos task log --folow
 	fails "expected bash, zsh or fish" dcos completion ksh
 '

@@ -115,13 +115,17 @@ test_case 'the telemetry report is shown, and sent where somebody says' '
 		class Receiver(http.server.BaseHTTPRequestHandler):
 		    def do_POST(self):
 		        open(sys.argv[1], "wb").write(self.rfile.read(int(self.headers["Content-Length"])))
-		        self.send_response(204)
+		        self.send_response(int(self.path[1:]))
 		        self.end_headers()
-		http.server.HTTPServer(("127.0.0.1", 8099), Receiver).handle_request()
+		http.server.HTTPServer(("127.0.0.1", 8099), Receiver).serve_forever()
 	END
 	python3 "$WORK/receiver.py" "$WORK/sent" & receiver=$!
-	eventually 20 dcos signal send http://127.0.0.1:8099/report
-	wait $receiver
+	eventually 20 dcos signal send http://127.0.0.1:8099/204
+	for status in 301 401 500; do
+		not dcos signal send http://127.0.0.1:8099/$status 2>"$WORK/refusal"
+		grep "8099/$status did not accept the report: HTTP $status" "$WORK/refusal"
+	done
+	kill $receiver
 	jq -e ".mesos.event == \"mesos_track\"" <"$WORK/sent"
 	not dcos signal send nowhere
 '
@@ -349,11 +353,18 @@ test_case 'a node that hangs is named within seconds, and the others are heard' 
 	grep " master .*registered" "$WORK/found"
 '
 test_case 'a lost node is named, and nobody waits for it' '
+	jq -n "{id: \"/spread\", cmd: \"sleep 999\", instances: 2, cpus: 0.01, mem: 32, role: \"slave_public\",
+		acceptedResourceRoles: [\"*\", \"slave_public\"], constraints: [[\"hostname\", \"UNIQUE\"]]}" |
+		dcos marathon app add --wait --steady 0s --timeout 60s
 	dcos-node down --state-dir "$WORK/state" --node a1
 	lost() { expect 200 GET /mesos/slaves && json "any(.slaves[]; .lost)"; }
 	eventually 60 lost
 	dcos log search registered 2>&1 | grep -x "Skipping the logs of 192.168.65.111: the node does not answer"
 	not dcos node doctor >"$WORK/body"
 	grep "^192.168.65.111  *PROBLEM  node  *the node does not answer" "$WORK/body"
+	skipped() { { dcos metrics plot /spread 2>&1 || true; } | grep "^Skipping spread.*: its node does not answer"; }
+	eventually 20 skipped
+	not dcos metrics plot /busy 2>"$WORK/body"
+	grep "^The node of busy.* does not answer" "$WORK/body"
 '
 stop_cluster

@@ -139,17 +139,33 @@ static char *path_of_task(const struct task_ref *t)
 	return client_path("/system/v1/agent", t->agent_id, history);
 }
 
-/* Finds the running tasks that match `word`, or else the completed ones. */
+static bool is_lost(const struct task_ref *t) { return !t->agent || json_bool(t->agent, "lost", false); }
+static bool is_running(const struct task_ref *t) { return !t->completed && !is_lost(t); }
+
+/* If any task is running, drops the others, and names those that are unreachable. */
+static void prefer_running(struct tasks *t)
+{
+	size_t running = 0, kept = 0;
+	for (size_t i = 0; i < t->count; i++)
+		running += is_running(&t->rows[i]);
+	if (running == 0)
+		return;
+	for (size_t i = 0; i < t->count; i++)
+		if (is_running(&t->rows[i]))
+			t->rows[kept++] = t->rows[i];
+		else if (!t->rows[i].completed)
+			(void)fprintf(stderr, "Skipping %s: its node does not answer\n", t->rows[i].id);
+	t->count = kept;
+}
+
+/* Finds the running tasks that match `word`, or else the completed and unreachable ones. */
 static int find_tasks(struct cli *c, const char *word, struct tasks *t, struct err *e)
 {
-	int rc = cli_tasks_load(c, word, t, e);
-	if (rc == 0 && t->count == 0) {
-		cli_tasks_fini(t);
-		c->flags.all = true;
-		rc = cli_tasks_require(c, word, t, e);
-	}
+	c->flags.all = true;
+	int rc = cli_tasks_require(c, word, t, e);
 	if (rc != 0)
 		return rc;
+	prefer_running(t);
 	free(cli_tasks_narrow(t, word));
 	if (t->count > (c->flags.json ? 1 : TASKS_MAX))
 		return err_set(e, E_CONFLICT,
@@ -189,6 +205,19 @@ static int plot(struct cli *c, const char *path, struct bars *b, struct err *e)
 	return rc;
 }
 
+/* Asks even a lost agent's node: its log role may still answer. */
+static int plot_task(struct cli *c, const struct task_ref *t, struct bars *b, struct err *e)
+{
+	AUTO_FREE char *path = path_of_task(t);
+	struct err why = { 0 };
+	int rc = plot(c, path, b, &why);
+	if (rc != 0 && is_lost(t))
+		return err_set(e, E_IO, "The node of %s does not answer; `dcos explain %s` shows what "
+			       "happened", t->id, t->id);
+	*e = why;
+	return rc;
+}
+
 /* Fails only if none of the tasks can be plotted. */
 static int plot_tasks(struct cli *c, const char *word, struct bars *b, struct err *e)
 {
@@ -199,11 +228,10 @@ static int plot_tasks(struct cli *c, const char *word, struct bars *b, struct er
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; i < t.count; i++) {
-		AUTO_FREE char *path = path_of_task(&t.rows[i]);
 		if (t.count > 1)
 			printf("%s===> %s <===\n", i > 0 ? "\n" : "", t.rows[i].id);
 		why = (struct err){ 0 };
-		if (plot(c, path, b, &why) != 0 && ++failed < t.count)
+		if (plot_task(c, &t.rows[i], b, &why) != 0 && ++failed < t.count)
 			puts(why.text);
 	}
 	if (failed == t.count)

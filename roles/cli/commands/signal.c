@@ -132,6 +132,7 @@ static int cmd_show(struct cli *c, struct err *e)
 
 static int cmd_send(struct cli *c, struct err *e)
 {
+	static const int any[] = { ANY_STATUS, 0 };
 	AUTO_BUF struct buf out = BUF_INIT;
 	AUTO_ANSWER struct answer a = { 0 };
 	struct url url;
@@ -139,10 +140,14 @@ static int cmd_send(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE, "'%s' is not a URL such as https://example.com/report", c->args[0]);
 	int rc = make_report(c, &out, e);
 	if (rc == 0)
-		rc = client_call(c, POST, c->args[0], buf_cstr(&out), NULL, &a, e);
-	if (rc == 0)
-		printf("Sent %zu bytes to %s\n", out.len, c->args[0]);
-	return rc;
+		rc = client_call(c, POST, c->args[0], buf_cstr(&out), any, &a, e);
+	if (rc != 0)
+		return rc;
+	if (a.status >= 300 && a.status != 303)          /* 303 follows a POST that took effect */
+		return err_set(e, E_IO, "%s did not accept the report: HTTP %d: %.300s", c->args[0], a.status,
+			       a.status < 400 ? "use the URL to which it redirects" : a.body);
+	printf("Sent %zu bytes to %s\n", out.len, c->args[0]);
+	return 0;
 }
 
 const struct command signal_commands[] = {

@@ -225,7 +225,8 @@ static int cmd_trace(struct cli *c, struct err *e)
 			: err_set(e, E_NOTFOUND,
 				  "no edge load balancer logged a traced request%s; start it with "
 				  "--trace-headers and --access-log -, or set the package option "
-				  "marathon-lb.trace-requests", when);
+				  "marathon-lb.trace-requests. TCP ports are not traced: give the app "
+				  "the label HAPROXY_0_MODE=http", when);
 	else if (rc == 0 && id)
 		print_hops(&t);
 	else if (rc == 0)
