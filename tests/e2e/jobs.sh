@@ -200,6 +200,20 @@ test_case 'a run that takes longer than timeoutSeconds is killed and fails' '
 	grep "failed: it ran for longer than timeoutSeconds" "$WORK/out"
 '
 
+test_case 'a run says in one line that it lacked memory or the path of a volume' '
+	fails_with() {      # ID RUN-MEMBERS REASON
+		add "$1" "$2"
+		not dcos job run --wait "$1" >"$WORK/out"
+		tail -1 "$WORK/out" | grep -F "$3"
+		dcos job history --failures "$1" | tail -1 | grep -F "$3"
+		dcos job remove "$1"
+	}
+	volume() { echo "\"cmd\":\"true\",\"volumes\":[{\"hostPath\":\"$1\",\"containerPath\":\"$2\",\"mode\":\"RO\"}]"; }
+	fails_with no-source "$(volume "$WORK/absent" in)" "of a volume does not exist"
+	fails_with no-target "$(volume "$WORK" "$WORK/absent")" "use a relative path"
+	fails_with greedy "\"cmd\":\"head -c 500m /dev/zero | tail\"" "Memory limit exceeded"
+'
+
 test_case 'dcos job prints for scripts what the CLI of DC/OS prints' '
 	add scripted "\"cmd\":\"sleep \$FOR\""
 	id=$(dcos job run scripted --env FOR=1000 --json | jq -r .id)

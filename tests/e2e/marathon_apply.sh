@@ -140,6 +140,18 @@ test_case 'a change of a group alone is shown and applied' '
 	team ", \"dependencies\": [\"/shop\"]" | grep -qF "~ dependencies: [] -> [\"/shop\"]"
 	expect 200 GET $M/v2/groups/team && json ".dependencies == [\"/shop\"]"
 	[ "$(team ", \"dependencies\": [\"/shop\"]")" = "Nothing to change" ]
+	eventually 30 idle
+	expect 200 PUT "$M/v2/groups/team?partialUpdate=true&dryRun=true" "{\"apps\": []}" && json ".groupChanges == []"
+	team "" | grep -F "~ dependencies: [\"/shop\"] -> []"
+	expect 200 GET $M/v2/groups/team && json ".dependencies == []"
+'
+
+test_case 'a group that two files name has the dependencies that one of them gives' '
+	both="[{\"id\": \"/twice\", \"groups\": [], \"dependencies\": [\"/shop\"]}, {\"id\": \"/twice\", \"groups\": []}]"
+	dcos apply -f - <<<"$both"
+	expect 200 GET $M/v2/groups/twice && json ".dependencies == [\"/shop\"]"
+	[ "$(dcos apply -f - <<<"$both")" = "Nothing to change" ]
+	dcos marathon group remove --force twice
 '
 
 test_case 'scaling a group gives no second instance to an app that may have only one' '

@@ -232,6 +232,9 @@ static int open_source(const dcos_ContainerMount *m, int *out_fd, struct err *e)
 		return *out_fd < 0 ? err_sys(e, "open '%s'", root) : 0;
 	}
 	AUTO_FD int top = open(m->within ? m->within : m->source, O_PATH | O_CLOEXEC);
+	if (top < 0 && errno == ENOENT && !m->within)
+		return err_set(e, E_NOTFOUND, "the host path '%s' of a volume does not exist; create it first",
+			       m->source);
 	if (top < 0 || fstat(top, &st) != 0)
 		return err_sys(e, "mount '%s' on '%s'", m->within ? m->within : m->source, m->target);
 	if (!m->within) {
@@ -270,6 +273,9 @@ static int bind_secret(const dcos_ContainerMount *m, int root_fd, struct err *e)
 static int bind_volume(const dcos_ContainerMount *m, int root_fd, int users_fd, struct err *e)
 {
 	AUTO_FD int fd = -1;
+	if (root_fd < 0 && access(m->target, F_OK) != 0 && errno == ENOENT)
+		return err_set(e, E_NOTFOUND, "without an image, the containerPath '%s' must exist on the agent; "
+			       "create it there, or use a relative path", m->target);
 	if (m->secret)
 		return bind_secret(m, root_fd, e);
 	int rc = open_source(m, &fd, e);

@@ -190,12 +190,20 @@ static void tell_waiting(struct cli *c, const char *id)
 		(void)fprintf(stderr, "Run '%s': %s\n", id, why);
 }
 
+/* Returns the first line of a run's reason (heap). Memory statistics may follow it. */
+static char *short_reason(yyjson_val *run)
+{
+	struct str text = str_of(json_str(run, "reason", ""));
+	return str_dup(str_cut(&text, '\n'));
+}
+
 /* Prints a run's outcome. `failed` is its history entry, or NULL if it succeeded or was lost. */
 static void tell_end(const char *id, const char *item, bool good, yyjson_val *failed)
 {
-	const char *reason = json_str(failed, "reason", NULL), *task = yyjson_get_str(yyjson_arr_get_last(json_at(failed, "tasks")));
+	AUTO_FREE char *reason = short_reason(failed);
+	const char *task = yyjson_get_str(yyjson_arr_get_last(json_at(failed, "tasks")));
 	AUTO_FREE char *of_item = item ? xasprintf(" (%s)", item) : xstrdup("");
-	printf("Run '%s'%s %s%s%s\n", id, of_item, good ? "succeeded" : "failed", reason ? ": " : "", reason ? reason : "");
+	printf("Run '%s'%s %s%s%s\n", id, of_item, good ? "succeeded" : "failed", *reason ? ": " : "", reason);
 	if (task)
 		(void)fprintf(stderr, "`dcos task log --completed %s stderr` shows its output.\n", task);
 }
@@ -336,7 +344,8 @@ static void add_past(struct table *t, yyjson_val *runs, const char *outcome)
 	size_t i, n;
 	yyjson_arr_foreach(runs, i, n, run) {
 		const char *began = json_str(run, "createdAt", json_str(run, "dueAt", NULL));
-		table_add(t, (const char *[]){ json_str(run, "id", ""), outcome, began, json_str(run, "finishedAt", NULL), json_str(run, "reason", "") });
+		AUTO_FREE char *reason = short_reason(run);
+		table_add(t, (const char *[]){ json_str(run, "id", ""), outcome, began, json_str(run, "finishedAt", NULL), reason });
 	}
 }
 

@@ -399,6 +399,7 @@ static void put_itself(struct group_put *p, yyjson_mut_val *body, const char *gr
 	bool before = top && group_enforces(p->ma, group), now = wish ? yyjson_mut_is_true(wish) : before;
 	const char *fault = strcmp(group, "/") == 0 ? NULL : path_fault(group);
 	rec_Group row = { .id = (char *)group, .enforce_role = now };
+	bool is_new = !group_find(p->ma, group) && !change_find_group(p->change, group);
 	if (!read_dependencies(p, body, group, &row))
 		return;
 	if (fault)
@@ -411,7 +412,7 @@ static void put_itself(struct group_put *p, yyjson_mut_val *body, const char *gr
 		refuse(p, "/enforceRole", "enforceRole cannot be modified in a request that adds, removes or modifies services; please make these "
 		       "changes in separate requests.");
 	else if (strcmp(group, "/") != 0 && !is_below_app(p, body, &row) &&
-		 (!group_find(p->ma, group) || now != before || member(body, "dependencies")))
+		 (is_new || now != before || member(body, "dependencies")))
 		change_put_group(p->change, &row);
 	if (top)
 		p->enforces = now;
@@ -556,11 +557,28 @@ static void resolve_from_app(struct group_put *p, const struct element *el)
 	}
 }
 
+/*
+ * A partial update replaces the apps that it lists, and likewise the dependencies of the groups
+ * that it lists. Runs after the whole request is read, because a group may be listed twice.
+ */
+static void reset_dependencies(struct group_put *p, const char *above)
+{
+	map_each(&p->ma->groups, entry) {
+		const struct group *g = entry->value;
+		if (g->dependency_count == 0 || cstr_eq(g->id, above) || change_find_group(p->change, g->id))
+			continue;
+		if (map_find_c(&p->named, arena_printf(&p->req->arena, "%s/", g->id)))
+			change_put_group(p->change, &(rec_Group){ .id = g->id, .enforce_role = g->enforce_role });
+	}
+}
+
 static void put_tree(struct group_put *p, yyjson_mut_val *body, const char *group)
 {
 	put_group(p, body, group, 0);
 	for (size_t i = 0; !p->answered && i < p->slices.count; i++)
 		resolve_from_app(p, &p->elements[i]);
+	if (!p->answered && p->merges)
+		reset_dependencies(p, group);
 	if (p->answered || p->req->method != PUT || p->merges)
 		return;
 	map_each(&p->named, entry)
