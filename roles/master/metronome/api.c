@@ -150,7 +150,7 @@ struct job_edit {
 
 static void edit_gone(struct http_req *r) { ((struct job_edit *)r->user)->req = NULL; }
 
-static void edit_answer(const struct job_edit *ed, const struct job *j)
+static void edit_answer(const struct job_edit *ed, struct job *j)
 {
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
@@ -300,7 +300,7 @@ static void jobs_list(struct http_req *r)
 		return;
 	jw_arr(&w, NULL);
 	map_each(&me->jobs, entry) {
-		const struct job *j = entry->value;
+		struct job *j = entry->value;
 		if (!may_see_job(me, r, j))
 			continue;
 		/* DC/OS clients treat a job with any list of runs, even empty, as running. */
@@ -312,7 +312,7 @@ static void jobs_list(struct http_req *r)
 
 static void job_get(struct http_req *r)
 {
-	const struct job *j = job_asked(r);
+	struct job *j = job_asked(r);
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	unsigned embed;
