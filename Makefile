@@ -60,8 +60,10 @@ SMALL = $(addprefix roles/,cli/% doctor/% install/% terminal/% agent/container_c
 	agent/api/% agent/fetch/% agent/image/% agent/nested/% agent/network/% registry/% \
 	master/backup/% master/cosmos/% master/exhibitor/% master/iam/% master/metronome/% \
 	master/overlay/% master/quorum/% master/secrets/% master/marathon/definition/% \
-	$(addprefix log/,bundles.c checks_api.c events.c health.c journal.c other_masters.c rotation.c \
-	shortage.c systemd_journal.c targets.c units.c))
+	master/master.c lb/tunnel% \
+	$(addprefix node/,custom_checks.c identity.c identity_join.c pkgpanda.c presence.c process.c) \
+	$(addprefix log/,bundles.c checks_api.c events.c health.c journal.c log.c machine.c node_facts.c \
+	other_masters.c rotation.c shortage.c systemd_journal.c targets.c task_logs.c units.c usage.c))
 SMALL_musl = -Os
 MBEDTLS_CONFIG = -DMBEDTLS_USER_CONFIG_FILE="net/tls/mbedtls_config.h"
 DEFS = -D_GNU_SOURCE -DPB_FIELD_32BIT -DPB_ENABLE_MALLOC -DPB_SYSTEM_HEADER='"net/protobuf/pb_alloc.h"'
