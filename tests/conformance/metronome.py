@@ -240,6 +240,40 @@ def graph(name):
     assert history(f"{name}-c")["successCount"] == 1
 
 
+@test("DependencyActor", "a new or failed job waits for the next success of each dependency")
+def rounds(name):
+    def add(one, *parents, **run):
+        create(f"{name}-{one}", run={"cmd": "exit 0"} | run, dependencies=[{"id": f"{name[1:]}-{p}"} for p in parents])
+
+    def succeed(one, last=None):
+        before = history(f"{name}-{last or one}")["successCount"]
+        expect(201, "POST", f"/v1/jobs{name}-{one}/runs")
+        eventually(lambda: history(f"{name}-{last or one}")["successCount"] > before)
+
+    def ran(count):
+        now = expect(200, "GET", f"/v1/jobs{name}-c?embed=activeRuns,history").json
+        return now["activeRuns"] == [] and now["history"]["failureCount"] == count
+
+    add("root")
+    add("a", "root")
+    add("b")
+    succeed("b")
+    add("c", "a", "b", cmd="exit 1")
+    for count in (0, 1):
+        succeed("root", "a")
+        assert ran(count)
+        succeed("b")
+        eventually(lambda: ran(count + 1))      # pylint: disable=cell-var-from-loop
+    succeed("a")                                # by hand, so the earlier success of B counts
+    eventually(lambda: ran(3))
+    expect(200, "PUT", f"/v1/jobs{name}-b", job(name + "-b"))
+    expect(201, "POST", f"/v1/jobs{name}-b/runs")
+    succeed("a")                                # but not while B runs again
+    assert ran(3)
+    for one in "cb":
+        expect(200, "DELETE", f"/v1/jobs{name}-{one}?stopCurrentJobRuns=true")
+
+
 @test("JobSpec", "networks: one for Docker, several for UCR, all of one kind")
 def networks(name):
     def asked(*modes, **run):

@@ -19,6 +19,8 @@ test_case 'If-Match keeps a change from undoing one that came between' '
 	[ -n "$mine" ] && [ -n "$group" ]
 	if_match "$mine" 200 PUT $M/v2/apps/tags/web "{\"labels\": {\"by\": \"me\"}}"
 	eventually 20 idle
+	CURL_FLAGS="-D $WORK/unchanged" expect 200 PUT $M/v2/apps/tags/web "{\"labels\": {\"by\": \"me\"}}"
+	grep -iF "ETag: $(tag $M/v2/apps/tags/web)" "$WORK/unchanged"
 	if_match "$mine" 412 PUT $M/v2/apps/tags/web "{\"labels\": {\"by\": \"you\"}}"
 	json ".message | test(\"changed since you read it\")"
 	if_match "$mine" 412 DELETE $M/v2/apps/tags/web

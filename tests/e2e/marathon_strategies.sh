@@ -51,6 +51,25 @@ test_case 'a canary that fails its checks is taken back, and who waits is told' 
 	kill $stream
 '
 
+pod() {                                      # HEALTH-COMMAND; `side` is the last to end
+	jq -nc --arg check "$1" 'def box($name; $cmd): {name: $name, resources: {cpus: 0.01, mem: 16}, exec: {command: {shell: $cmd}}};
+		def check($delay): {healthCheck: {exec: {command: {shell: $check}}, delaySeconds: $delay, gracePeriodSeconds: 0,
+			intervalSeconds: 11, timeoutSeconds: 10, maxConsecutiveFailures: 1}};
+		{id: "/pair", scheduling: {upgrade: {kind: "canary"}}, networks: [{name: "dcos6"}, {name: "dcos"}],
+		 containers: [box("side"; "trap \"\" TERM; exec sleep 100000") + {lifecycle: {killGracePeriodSeconds: 0.5}},
+			box("main"; "exec sleep 100000") + check(0), box("once"; "true") + check(1000)]}'
+}
+test_case 'a pod is taken back if one of its containers fails its check; a finished one needs no check' '
+	expect 201 POST $M/v2/pods "$(pod true)"
+	eventually 30 idle
+	expect 200 GET $M/v2/pods/pair::status
+	json "[.instances[0].networks[] | [.name, (.addresses | length)]] == [[\"dcos6\", 2], [\"dcos\", 1]]"
+	pod false | not dcos marathon pod update --wait --timeout 30s pair 2>"$WORK/err"
+	grep "rolled back: new instance pair[.].* its health check failed" "$WORK/err"
+	dcos marathon pod remove --force pair
+	eventually 30 idle
+'
+
 test_case 'a change forced on a canary is rolled back to the version before that canary' '
 	for forced in env.V=v4 instances=3; do
 		touch "$WORK/v3"

@@ -104,6 +104,9 @@ bool health_take(struct instance *i, const struct member *m, const mesos_v1_Task
 		free(i->message);
 		i->message = s->message ? xstrndup(s->message, strnlen(s->message, LIMIT_CHECK_CAUSE_BYTES)) : NULL;
 	}
+	/* A container that has done its work is not checked any more; its pod must not wait for that. */
+	if (m && m->check_count > 0 && s->state == mesos_v1_TaskState_TASK_FINISHED)
+		return take_verdict(i, m->first_check, true);
 	if (s->state != mesos_v1_TaskState_TASK_RUNNING)
 		return false;
 	changed |= take_health(i, m, s);

@@ -216,6 +216,17 @@ static void on_stranger(struct marathon *ma, const mesos_v1_TaskStatus *s)
 	store_and_ack(ma, &(rec_Instances){ .removed = ids, .removed_count = 1 }, s);
 }
 
+/* Returns a member whose health check has failed, or NULL. A pod's container has at most one. */
+static const struct member *sick_member(const struct instance *i)
+{
+	for (const struct member *m = i->members; m < i->members + i->member_count; m++) {
+		const mesos_v1_CheckResult *c = m->check_count > 0 ? &i->checks[m->first_check] : NULL;
+		if (c && c->has_healthy && !c->healthy)
+			return m;
+	}
+	return NULL;
+}
+
 /* Applies a pod member's update to the whole instance. */
 static void on_member(struct instance *i, struct member *m, const mesos_v1_TaskStatus *s)
 {
@@ -226,6 +237,13 @@ static void on_member(struct instance *i, struct member *m, const mesos_v1_TaskS
 	bool stays = i->state == mesos_v1_TaskState_TASK_KILLING && !task_ended(decisive->state);
 	all.state = stays ? i->state : decisive->state;
 	all.message = decisive->message;
+	/* The last update may be that of a healthy member, which was killed with the sick one. */
+	const struct member *sick = all.state == mesos_v1_TaskState_TASK_KILLED ? sick_member(i) : NULL;
+	if (sick) {
+		all.has_healthy = true;
+		all.healthy = false;
+		all.message = sick->message;
+	}
 	if (task_ended(all.state))
 		on_ended(i, &all);
 	else

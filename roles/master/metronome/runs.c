@@ -269,50 +269,71 @@ bool job_item_failed(struct job *j)
 	       last_batch_us(j, metronome_Outcome_SUCCESS) == last_batch_us(j, metronome_Outcome_FAILURE);
 }
 
-/* Whether the job's last run, and all other runs of its batch, succeeded after since_us. */
+/*
+ * Whether the job's last run, and all other runs of its batch, succeeded after since_us, and no
+ * run has begun since.
+ */
 static bool succeeded_since(struct job *j, int64_t since_us)
 {
 	if (j->last_success_us <= MAX(j->last_failure_us, since_us))
 		return false;
 	int64_t batch_us = last_batch_us(j, metronome_Outcome_SUCCESS);
-	list_each(&j->runs, it)
-		if (list_entry(it, struct run, link)->created_us == batch_us)
+	list_each(&j->runs, it) {
+		int64_t created_us = list_entry(it, struct run, link)->created_us;
+		if (created_us == batch_us || created_us > j->last_success_us)
 			return false;
+	}
 	return !job_item_failed(j);
 }
 
-static bool follows(const struct job *j, const struct job *parent)
+/*
+ * Returns when the job's last run ended, or else when it was stored. If older successes of its
+ * dependencies counted, it would start after the first of them, and do so in every later round.
+ */
+static int64_t round_began_us(const struct job *j)
+{
+	int64_t ended_us = MAX(j->last_success_us, j->last_failure_us);
+	return ended_us > 0 ? ended_us : j->last_due_us;
+}
+
+/* by_hand: a user started the parent's run, perhaps to repeat only the part that was wrong. */
+static bool follows(const struct job *j, const struct job *parent, bool by_hand)
 {
 	const struct job_definition *d = j->definition;
+	int64_t since_us = by_hand ? j->last_success_us : round_began_us(j);
 	bool depends = false;
 	for (size_t i = 0; i < d->dependency_count; i++)
 		depends |= strcmp(d->dependencies[i], parent->definition->id) == 0;
 	for (size_t i = 0; depends && i < d->dependency_count; i++) {
 		struct job *before = job_find(j->me, d->dependencies[i]);
-		if (!before || !succeeded_since(before, j->last_success_us))
+		if (!before || !succeeded_since(before, since_us))
 			return false;
 	}
 	return depends;
 }
 
 /* A run of j succeeded: start the jobs that depend on it, if all their dependencies have. */
-static void start_dependents(const struct job *j)
+static void start_dependents(const struct job *j, bool by_hand)
 {
 	map_each(&j->me->jobs, entry) {
 		struct job *other = entry->value;
-		if (!follows(other, j))
+		if (!follows(other, j, by_hand))
 			continue;
-		if (other->run_count == 0)
-			(void)run_start(other, NULL, 0, NULL);
-		else
+		if (other->run_count > 0) {
 			run_missed(other, loop_unix_us(j->me->loop),
 				   "its dependencies succeeded, but the previous run had not ended");
+			continue;
+		}
+		struct run *r = run_start(other, NULL, 0, NULL);
+		if (r)
+			r->triggered = true;
 	}
 }
 
 static void run_end(struct run *r, metronome_Outcome outcome, const char *reason)
 {
 	struct job *j = r->job;
+	bool by_hand = r->due_us == 0 && !r->triggered;
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	metronome_Past past = {
 		.id = arena_strdup(&a, r->id), .has_created_us = true, .created_us = r->created_us, .reason = arena_strdup(&a, reason),
@@ -328,7 +349,7 @@ static void run_end(struct run *r, metronome_Outcome outcome, const char *reason
 	to_history(j, outcome, &past);
 	job_call_want_offers(j->me);
 	if (outcome == metronome_Outcome_SUCCESS)
-		start_dependents(j);
+		start_dependents(j, by_hand);
 }
 
 void run_missed(struct job *j, int64_t due_us, const char *reason)

@@ -271,6 +271,7 @@ static void reply_unchanged(const struct change *c, const struct spec *s)
 	jw_str(&w, "deploymentId", id);
 	api_warnings(&w, c);
 	jw_end(&w);
+	api_set_tag(r, s->version);
 	http_set_header(r, "Marathon-Deployment-Id", "%s", id);
 	http_reply_json(r, 200, &out);
 }

@@ -133,19 +133,22 @@ static void containers(struct jw *w, const struct instance *i, const struct spec
 	jw_end(w);
 }
 
-/* The addresses are in the same order as the networks. */
+/* The addresses are in the same order as the networks. A network may add an IPv6 address. */
 static void networks(struct jw *w, const struct instance *i, yyjson_val *pod)
 {
 	yyjson_val *list = yyjson_obj_get(pod, "networks");
-	size_t count = i->ip_count > 0 ? i->ip_count : 1;
+	size_t count = i->ip_count > 0 ? i->ip_count : 1, network = 0;
 	jw_arr(w, "networks");
 	for (size_t k = 0; k < count && i->started_us; k++) {
-		const char *name = json_str(yyjson_arr_get(list, k), "name", NULL);
+		const char *name = json_str(yyjson_arr_get(list, network++), "name", NULL);
 		jw_obj(w, NULL);
 		if (name)
 			jw_str(w, "name", name);
 		jw_arr(w, "addresses");
 		jw_str(w, NULL, i->ip_count > 0 ? i->ips[k] : i->agent_ip);
+		bool spare = k + 1 < count && count - k - 1 + network > yyjson_arr_size(list);
+		if (spare && strchr(i->ips[k + 1], ':'))
+			jw_str(w, NULL, i->ips[++k]);
 		jw_end(w);
 		jw_end(w);
 	}
