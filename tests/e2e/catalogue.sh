@@ -11,16 +11,14 @@ export BEGAN=${BEGAN:-$(date +%s)}
 
 export MESOS_DOCKER_STORE_DIR=$WORK/store DCOS_OWN_REGISTRY=192.168.65.90:5000 OWN=registry.component.thisdcos.directory:5000
 test_case 'a cluster whose agents ask its own registry for images of Docker Hub, started with a strict umask' '
-	mkdir "$WORK/archives"
-	(umask 077 && start_cluster --agents 1 --public-agents 0 --role-flag agent.registry-mirror=http://192.168.65.90:5000 \
-		--role-flag agent.image-dir="$WORK/archives")
+	(umask 077 && start_cluster --agents 1 --public-agents 0 --role-flag agent.registry-mirror=http://192.168.65.90:5000)
 '
 e2e_cluster=1
 trap 'kill "$(cat "$WORK/www.pid" 2>/dev/null)" 2>/dev/null; e2e_end' EXIT
 
-test_case 'MinIO comes from quay.io, unless an option names another image' '
+test_case 'MinIO comes from an archive, unless an option names another image' '
 	image_of() { dcos package describe --app --render "$@" minio | jq -r .container.docker.image; }
-	image_of | grep "^quay.io/minio/minio:"
+	image_of | grep "^bitnamilegacy/minio:"
 	[ "$(image_of --options="{\"minio\": {\"image\": \"own/minio:1\"}}")" = own/minio:1 ]
 '
 
@@ -57,6 +55,7 @@ write_data() {
 read_data() {
 	case $1 in
 	redis) in_task redis "redis-cli get k" | grep kept &&
+		in_task redis "ps -o user,comm" | grep -x 'redis  *redis-server' &&
 		in_task redis "env -u REDISCLI_AUTH redis-cli get k 2>&1; true" | grep NOAUTH ;;
 	mysql) sql "select * from t where @@log_bin = 0" | grep kept && not in_task mysql "mysql -h 127.0.0.1 -u root -e 'select 1'" ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) psql -h 127.0.0.1 -U postgres -c \"select * from t\"" | grep kept ;;
@@ -159,12 +158,9 @@ for package in $packages; do
 		built=
 		for version in $versions; do
 			image=$(dcos package describe --app --render --package-version="$version" "$package" | jq -r .container.docker.image)
-			case $image in quay.io/*) ;; */*) image=$OWN/$image ;; *) image=$OWN/library/$image ;; esac
+			case $image in */*) image=$OWN/$image ;; *) image=$OWN/library/$image ;; esac
 			if [ "$built" ]; then dcos-node image tag "$built" "$image"; else package_image "$package" "$image"; built=$image; fi
-			case $image in
-			"$OWN"/*) dcos-node image push "$image" ;;
-			*) dcos-node image save -o "$WORK/archives/$package-$version.tar" "$image" ;;
-			esac
+			dcos-node image push "$image"
 		done
 		rm -rf "$WORK/images/$package" "$WORK/store"
 		choose_password "$package"

@@ -51,6 +51,11 @@ entry_point() {                              # NAME: what the original image's d
 		exec "$@"
 	END
 	;;
+	redis) cat <<-'END'
+		chown -R redis .
+		exec su redis -c 'exec "$0" "$@"' -- "$@"
+	END
+	;;
 	minio) echo 'exec minio "$@"' ;;
 	gitea) cat <<-'END'                  # as the image of Gitea: variables become the sections of its file
 		mkdir -p /data/gitea/conf /data/git/repositories
@@ -87,8 +92,8 @@ package_image() {                            # NAME REFERENCE
 			ln -s /opt/program/bin/prometheus "$tree/bin/prometheus"
 			mkdir "$tree/prometheus" && chown nobody:nogroup "$tree/prometheus"
 		fi
-		printf 'root:x:0:0:root:/root:/bin/sh\npostgres:x:999:999::/:/bin/sh\nmysql:x:998:998::/:/bin/sh\ngit:x:1000:1000::/data/git:/bin/sh\nmosquitto:x:1883:1883::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n' >"$tree/etc/passwd"
-		printf 'root:x:0:\npostgres:x:999:\nmysql:x:998:\ngit:x:1000:\nmosquitto:x:1883:\nnogroup:x:65534:\n' >"$tree/etc/group"
+		printf 'root:x:0:0:root:/root:/bin/sh\npostgres:x:999:999::/:/bin/sh\nmysql:x:998:998::/:/bin/sh\nredis:x:997:997::/:/bin/sh\ngit:x:1000:1000::/data/git:/bin/sh\nmosquitto:x:1883:1883::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n' >"$tree/etc/passwd"
+		printf 'root:x:0:\npostgres:x:999:\nmysql:x:998:\nredis:x:997:\ngit:x:1000:\nmosquitto:x:1883:\nnogroup:x:65534:\n' >"$tree/etc/group"
 		{ echo '#!/bin/sh'; entry_point "$1"; } >"$tree/bin/docker-entrypoint.sh"
 		chmod +x "$tree/bin/docker-entrypoint.sh"
 		if [ "$1" = nginx ]; then
@@ -100,6 +105,8 @@ package_image() {                            # NAME REFERENCE
 	fi
 	case $1 in
 	prometheus) owner=(--user nobody) ;;
+	minio) owner=(--user 1001 -e HOME=/) ;;
+	redis) owner=(--workdir /data) ;;
 	gitea) owner=(-e GITEA_CUSTOM=/data/gitea -e GITEA_WORK_DIR=/data/gitea) ;;
 	esac
 	case $1 in
