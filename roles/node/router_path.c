@@ -13,25 +13,38 @@ struct str router_path_skip(struct str path, int segments)
 	return str_from(path, at);
 }
 
-/*
- * Whether target has dot segments. Authorization used the normalized r->path, so such a request
- * must be forwarded with that path instead of the raw target.
- */
-static bool leads_upwards(struct str target)
+/* Removes `c`, or its percent-encoded form `code`, from the start of *path if it is there. */
+static bool take(struct str *path, char c, struct str code)
 {
-	while (target.p && target.len > 0) {
-		struct str part = str_cut(&target, '/');
-		ssize_t query = str_find(part, '?');
-		size_t dots = 0;
-		part = query >= 0 ? str_head(part, (size_t)query) : part;
-		while (part.len > 0 && (part.p[0] == '.' || str_ieq(str_head(part, MIN(part.len, (size_t)3)), STR("%2e")))) {
-			part = str_from(part, part.p[0] == '.' ? 1 : 3);
-			dots++;
+	size_t len = path->len > 0 && path->p[0] == c ? 1 : code.len;
+	if (len > 1 && !str_ieq(str_head(*path, MIN(path->len, len)), code))
+		return false;
+	*path = str_from(*path, len);
+	return true;
+}
+
+/*
+ * Whether the segments of the raw target may differ from those of the normalized r->path, which
+ * routing and authorization used: it is a whole URL, has dot segments, or has an encoded slash
+ * among the first `segments`. Such a request must be forwarded with r->path.
+ */
+static bool is_ambiguous(struct str target, int segments)
+{
+	struct str path = str_cut(&target, '?');
+	size_t rest_len = router_path_skip(path, segments).len;
+	if (!str_starts(path, STR("/")))
+		return true;
+	while (path.len > 0) {
+		bool stripped_code = path.p[0] == '%' && path.len > rest_len, dots = false;
+		if (!take(&path, '/', STR("%2f"))) {
+			path = str_from(path, 1);
+			continue;
 		}
-		if (part.len == 0 && dots > 0)
+		while (take(&path, '.', STR("%2e")))
+			dots = true;
+		struct str next = path;
+		if (stripped_code || (dots && (next.len == 0 || take(&next, '/', STR("%2f")))))
 			return true;
-		if (query >= 0)
-			return false;
 	}
 	return false;
 }
@@ -40,7 +53,7 @@ const char *router_path_rest(struct http_req *r, int segments)
 {
 	struct str rest = router_path_skip(r->target, segments);
 	AUTO_BUF struct buf path = BUF_INIT;
-	if (leads_upwards(r->target)) {
+	if (is_ambiguous(r->target, segments)) {
 		url_encode_path(&path, router_path_skip(r->path, segments));
 		return arena_printf(&r->arena, "%s%s%s" STR_FMT, path.len > 0 ? "" : "/", buf_cstr(&path), r->query.len > 0 ? "?" : "", STR_ARG(r->query));
 	}

@@ -8,7 +8,8 @@
 struct str router_path_skip(struct str path, int segments);
 /*
  * Return the request's target after `segments` segments, with its query and original
- * percent-encoding, for the upstream. It starts with '/' and is in the request's arena.
+ * percent-encoding, for the upstream. It starts with '/' and is in the request's arena. A target
+ * whose segments are ambiguous is normalized first.
  */
 const char *router_path_rest(struct http_req *r, int segments);
 /*

@@ -49,6 +49,8 @@ own_apps() {
 	agent=$(dcos task --json | jq -r ".[0].slave_id")
 	framework=$(dcos task --json | jq -r ".[0].framework_id")
 	file() { echo "/agent/$agent/files/$1?path=/frameworks/$framework/executors/$2/runs/latest/stdout"; }
+	range() { echo "/system/v1/agent/$agent/logs/v1/range/framework/$framework/executor/$1/container/$(container "$1")"; }
+	container() { dcos task --json "$1" | jq -r ".[0].statuses[-1].container_status.container_id.value"; }
 	for user in owner viewer; do
 		[ "$(as $user dcos task --json | jq -r ".[].id")" = "$shop" ]
 		as $user dcos task log "$shop" | grep -x "hello from shop/web"
@@ -59,11 +61,13 @@ own_apps() {
 		answers 403 $user "$(file read "$shop2")&offset=0"
 		answers 403 $user "$(file read "$shop2")&path=/frameworks/$framework/executors/$shop/runs/latest/stdout"
 		answers 404 $user "$(file read "$shop/../$shop2")"
+		answers 200 $user "$(range "$shop")"
+		answers 403 $user "$(range "$shop2")"
 		answers 403 $user "/agent/$agent/files/debug"
 		answers 403 $user "/agent/$agent/state"
 		answers 403 $user "/agent/$agent/state" -H "Connection: keep-alive, DCOS-Limited"
 		answers 403 $user "/agent/$agent/state" -H "Connection: Authorization" -H "Connection: dcos-limited"
-		answers 404 $user "/agent/$agent%2fstate"
+		answers 403 $user "/agent/$agent%2fstate"
 		answers 403 $user "/system/v1/agent/$agent/logs/v2/component"
 		answers 403 $user "/mesos/master/slaves"
 		answers 200 $user /mesos/master/state
@@ -103,6 +107,30 @@ own_apps() {
 test_case 'in permissive mode users of a group see its tasks alone' '
 	own_apps
 	answers 200 classic "$(file read "$shop2")&offset=0"                 # who may use the whole agent may, as in DC/OS
+'
+
+test_case 'the permission for metrics opens no logs, and that for logs no metrics' '
+	agent=/system/v1/agent/$(dcos task --json | jq -r ".[0].slave_id")
+	org users grant guest dcos:adminrouter:ops:system-metrics full
+	eventually 20 answers 200 guest /system/v1/metrics/v0/node
+	for node in /system/v1 /system/v1/leader/mesos "$agent"; do
+		answers 404 guest "$node/metrics/v2/search/tasks"
+		answers 404 guest "$node/metrics/system/health/v1/diagnostics"
+	done
+	answers 404 guest /system%2Fv1%2Fmetrics%2Fv0/a/b/v2/component
+	answers 200 guest /system%2fv1/metrics/v0/node
+	answers 200 guest /system/v1/logs/..%2Fmetrics/v0/node
+	answers 200 guest / --request-target "$front/system/v1/metrics/v0/node"
+	org users revoke guest dcos:adminrouter:ops:system-metrics full
+	org users grant guest dcos:adminrouter:ops:system-logs full
+	eventually 20 answers 200 guest /system/v1/master/192.168.65.90/logs/v2/component
+	for node in /system/v1 /system/v1/master/192.168.65.90 "$agent"; do
+		answers 404 guest "$node/logs/v0/node"
+		answers 404 guest "$node/logs//v0/node"
+		answers 404 guest "$node/logs/system/health/v1"
+	done
+	answers 403 guest /system/v1/master/192.168.65.90/checks/v1/clock
+	org users revoke guest dcos:adminrouter:ops:system-logs full
 '
 
 test_case 'in strict mode, too' '

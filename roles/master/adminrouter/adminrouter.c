@@ -217,11 +217,27 @@ static void to_agent(struct http_req *r)
 	http_proxy(r, &spec);
 }
 
+/*
+ * Whether the path stays in the API that its first `segments` name. The log role serves logs,
+ * metrics (/v0) and health (/system) on one port, and checks no permissions in permissive mode.
+ */
+static bool stays_in_api(struct str path, int segments)
+{
+	struct str api = str_head(path, path.len - router_path_skip(path, segments).len);
+	struct str next = str_head(path, path.len - router_path_skip(path, segments + 1).len);
+	return str_ends(api, STR("/metrics")) == str_ends(next, STR("/v0")) &&
+	       !str_ends(next, STR("/system"));
+}
+
 /* Proxy to a service of a node, removing `segments` leading path segments. */
 static void to_node(struct http_req *r, const char *ip, uint16_t port, int segments)
 {
 	struct sock_addr to;
 	struct err e = { 0 };
+	if (port == LOG_PORT && segments > 0 && !stays_in_api(r->path, segments)) {
+		http_reply_message(r, 404, "No such route: GET " STR_FMT, STR_ARG(r->path));
+		return;
+	}
 	if (sock_addr_parse(&to, ip, port, &e) != 0) {
 		http_reply_err(r, &e);
 		return;

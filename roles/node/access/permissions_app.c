@@ -92,9 +92,12 @@ struct str permission_executor_of_path(struct str path)
 /* Routes that name the task in a path parameter ignore ?path=. */
 char *permission_app(struct http_req *r)
 {
-	struct str id = r->params[0];
+	struct str id = r->params[0], below = id;
+	(void)str_cut(&below, '/');
 	if (!id.p)
 		id = permission_executor_of_path(http_query(r, "path"));
+	else if (str_eq(str_cut(&below, '/'), STR("executor")))      /* version 1 of dcos-log */
+		id = str_cut(&below, '/');
 	else if (memchr(id.p, '/', id.len))
 		id = permission_executor_of_path(str_of(arena_printf(&r->arena, "/frameworks/" STR_FMT, STR_ARG(id))));
 	return id.p ? permission_app_of_task(&r->arena, id) : NULL;
