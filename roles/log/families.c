@@ -10,10 +10,10 @@ struct family {
 	struct buf values;               /* lines */
 };
 
-/* Writes "cpu.total" as "cpu_total". Prepends '_' unless the name starts with a letter. */
+/* Writes "cpu.total" as "cpu_total". Prepends '_' to a name that is empty or starts with a digit. */
 static void clean_name(struct buf *out, const char *name)
 {
-	if (!isalpha((unsigned char)name[0]))
+	if (!name[0] || isdigit((unsigned char)name[0]))
 		buf_putc(out, '_');
 	for (const char *p = name; *p; p++)
 		buf_putc(out, isalnum((unsigned char)*p) ? *p : '_');

@@ -265,8 +265,8 @@ static void write_value(struct jw *w, const char *key, const char *suffix, doubl
 		while (tags.p) {
 			struct str v = str_cut(&tags, ','), tag = str_cut(&v, ':');
 			AUTO_FREE char *tag_name = str_dup(tag);
-			if (tag.len > 0)
-				jw_strn(w, tag_name, v.p ? v : STR(""));
+			if (tag.len > 0)         /* Prometheus ignores labels without a value */
+				jw_strn(w, tag_name, v.p ? v : STR("true"));
 		}
 		jw_end(w);
 	}

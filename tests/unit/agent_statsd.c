@@ -70,9 +70,9 @@ TEST(agent_statsd, a_set_counts_different_values)
 
 TEST(agent_statsd, tags_tell_metrics_of_one_name_apart)
 {
-	AUTO_FREE char *text = AFTER("hits:1|c|#code:200,path:/", "hits:1|c|#code:500");
+	AUTO_FREE char *text = AFTER("hits:1|c|#code:200,path:/", "hits:1|c|#code:500,canary");
 	HAS(text, "\"tags\":{\"code\":\"200\",\"path\":\"/\"}");
-	HAS(text, "\"tags\":{\"code\":\"500\"}");
+	HAS(text, "\"tags\":{\"canary\":\"true\",\"code\":\"500\"}");
 }
 
 TEST(agent_statsd, the_order_of_tags_does_not_matter)

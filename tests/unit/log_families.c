@@ -32,7 +32,8 @@ TEST(log_families, names_that_become_the_same_are_written_once)
 	families_label(&labels, "", "a-b", "2");
 	families_label(&labels, "", "say", "3");
 	families_label(&labels, "", "__name__", "4");
-	EQ_STR(buf_cstr(&labels), "{say=\"\\\",a_b=\\\"\",a_b=\"1\"");
+	families_label(&labels, "", "_k", "5");
+	EQ_STR(buf_cstr(&labels), "{say=\"\\\",a_b=\\\"\",a_b=\"1\",_k=\"5\"");
 	TRUE(families_first(&seen, "my.gauge", "{a=\"1\"}"));
 	TRUE(families_first(&seen, "my-gauge", "{a=\"2\"}"));
 	FALSE(families_first(&seen, "my-gauge", "{a=\"1\"}"));
