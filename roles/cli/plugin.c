@@ -347,10 +347,12 @@ static void export_settings(const struct cli_settings *s, const char *command)
 /* Passes the certificate verification settings to the plugin. */
 static void export_trust(const char *url, const char *verify)
 {
-	if (cstr_starts(url, "http://") || !verify || strcmp(verify, "false") == 0)
+	if (cstr_starts(url, "http://") || !verify || strcmp(verify, "false") == 0) {
 		(void)setenv("DCOS_TLS_INSECURE", "1", 1);
-	else if (strcmp(verify, "true") != 0)
+		(void)setenv("DCOS_SSL_VERIFY", "false", 0);     /* the SDK's commands read only this */
+	} else if (strcmp(verify, "true") != 0) {
 		(void)setenv("DCOS_TLS_CA_PATH", verify, 1);
+	}
 }
 
 static void export_cluster(struct cli *c, const char *command)

@@ -423,10 +423,11 @@ test_case 'the dcos of DC/OS gets its commands from the cluster' '
 test_case 'commands are added from a zip archive' '
 	mkdir -p "$WORK/zip/programs"
 	printf "[[commands]]\n  name = \"hello\"\n  path = \"programs/hello\"\n  description = \"Greets\"\n" >"$WORK/zip/plugin.toml"
-	printf "#!/bin/sh\necho hello \$2\n" >"$WORK/zip/programs/hello"
+	printf "#!/bin/sh\necho hello \$2\necho verify \$DCOS_SSL_VERIFY\n" >"$WORK/zip/programs/hello"
 	python3 -m zipfile -c "$WORK/greeter.zip" "$WORK/zip/plugin.toml" "$WORK/zip/programs"
 	dcos plugin add "$WORK/greeter.zip" | grep -x "New commands available: hello"
 	dcos hello world | grep -x "hello world"
+	dcos hello world | grep -x "verify false"
 	dcos help | grep "^ *hello  *Greets"
 	dcos __complete hel | grep "^hello"
 	not dcos plugin add "$WORK/greeter.zip" 2>"$WORK/err"
