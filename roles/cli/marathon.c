@@ -178,6 +178,15 @@ void print_ignored_fields(yyjson_val *answer)
 		(void)fprintf(stderr, "Warning: %s\n", yyjson_is_str(warning) ? yyjson_get_str(warning) : "");
 }
 
+void print_edge_warnings(struct cli *c, const char *app_id, const char *sent)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = marathon_path("/v2/apps", app_id, "");
+	struct err unread;               /* ignored: the change itself has succeeded */
+	if (strstr(sent, "\"HAPROXY_") && client_get(c, path, &a, &unread) == 0)
+		print_ignored_fields(json_at(answer_json(&a), "app"));
+}
+
 static const char *deployment_of(const struct answer *a)
 {
 	yyjson_val *root = answer_json(a);

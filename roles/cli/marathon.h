@@ -41,6 +41,8 @@ int app_get(struct cli *c, struct answer *a, struct err *e);
 int tell_deployment(struct cli *c, const struct answer *a, struct err *e);
 int wait_deployment(struct cli *c, const struct answer *a, struct err *e);      /* the same without output, for removals */
 void print_ignored_fields(yyjson_val *answer);        /* prints its `warnings` to stderr */
+/* If the request body `sent` has labels of the edge, prints which of the app's it will not honour. */
+void print_edge_warnings(struct cli *c, const char *app_id, const char *sent);
 /* Prints "Killed tasks: ['a', 'b']", or "Started deployment: …" for a deployment. */
 void print_killed(const struct answer *a);
 

@@ -365,7 +365,7 @@ static const struct option options[] = {
 	NO_EFFECT("domainname", "only hostname is supported"),
 	{ "entrypoint",          read_text,       AT(entrypoint),     0,         0,             NULL },
 	{ "env",                 read_env,        AT(env),            0,         0,             NULL },
-	REFUSED("env-file",     CLIENT),
+	REFUSED("env-file",     "use the app's env or secrets"),
 	IGNORED("expose"),
 	REFUSED("gpus",         RESOURCES),
 	{ "group-add",           read_texts,      AT(groups),         0,         0,             NULL },

@@ -20,7 +20,7 @@ test_case 'an app that asks for too much: by rule, and the smallest change' '
 '
 test_case 'a constraint that nobody can keep is named' '
 	add "{\"id\": \"/far\", \"cmd\": \"sleep 1000\", \"cpus\": 0.1, \"mem\": 32, \"constraints\": [[\"rack\", \"IS\", \"r9\"], [\"hostname\", \"UNIQUE\"]]}"
-	eventually 10 says far "without the constraint rack:IS"
+	eventually 10 says far "without the constraint rack:IS:r9"
 '
 test_case 'a fixed port that agents do not give to tasks is named' '
 	add "{\"id\": \"/fixed\", \"cmd\": \"sleep 1000\", \"cpus\": 0.1, \"mem\": 32, \"requirePorts\": true, \"portDefinitions\": [{\"port\": 5051}]}"

@@ -158,12 +158,16 @@ test_case 'a new app that never becomes healthy is gone when it is rolled back' 
 test_case 'of two apps that want one virtual host the newer one says that it does not get it' '
 	exposed() { echo "{\"id\": \"/$1\", \"cmd\": \"sleep 1000\", \"instances\": 0, \"labels\": {\"HAPROXY_GROUP\": \"external\", \"HAPROXY_0_VHOST\": \"shop.example\"}}"; }
 	expect 201 POST $M/v2/apps "$(exposed older)"
-	expect 201 POST $M/v2/apps "$(exposed newer)"
+	exposed newer | dcos marathon app add 2>"$WORK/warnings"
+	grep "^Warning: .*shop.example.*/older" "$WORK/warnings"
 	is newer ".warnings | length == 1 and (.[0] | test(\"shop.example.*/older\"))"
 	is older "has(\"warnings\") | not"
 	eventually 10 idle
 	expect 200 DELETE $M/v2/apps/older
 	is newer "has(\"warnings\") | not"
+	dcos marathon app update newer labels.HAPROXY_0_AUTH=nohash 2>"$WORK/warnings"
+	grep "^Warning: .*HAPROXY_0_AUTH must be" "$WORK/warnings"
+	eventually 10 idle
 	expect 200 DELETE $M/v2/apps/newer
 	eventually 10 idle
 '

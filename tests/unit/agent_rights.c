@@ -457,6 +457,7 @@ TEST(docker_run, values_are_read_as_docker_reads_them)
 TEST(docker_run, what_has_no_meaning_is_refused_by_name)
 {
 	static const struct { const char *key, *value, *says; } rows[] = {
+		{ "env-file", "/etc/environment", "use the app's env" },
 		{ "volumes-from", "x", "'volumes-from' is not supported" }, { "nonsense", "", "'nonsense' is not known" },
 		{ "ulimit", "nofile=20:10", "'ulimit' expects" }, { "ulimit", "x=1", "'ulimit'" }, { "ulimit", "nofile", "'ulimit'" },
 		{ "tmpfs", "run", "volume 'run'" }, { "tmpfs", "/a:suid", "'suid' is unknown" }, { "tmpfs", "/../a", "'..'" },

@@ -43,6 +43,7 @@ static int cmd_add(struct cli *c, struct err *e)
 		return err_set(e, E_CONFLICT, "Application '/%s' already exists; change it with "
 			       "`dcos marathon app update` or `dcos apply`", id + (id[0] == '/'));
 	}
+	print_edge_warnings(c, json_str(answer, "id", ""), d.text);
 	return tell_deployment(c, &a, e);
 }
 

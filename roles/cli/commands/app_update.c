@@ -182,6 +182,7 @@ static int send_body(struct cli *c, struct app_edit *u, struct err *e)
 			      "old one entirely. Use env.NAME=value or labels.NAME=value to change "
 			      "one member and keep the others\n",
 			      buf_cstr(&u->removed));
+	print_edge_warnings(c, c->args[0], body);
 	return tell_deployment(c, &a, e);
 }
 

@@ -211,6 +211,8 @@ static void other_constraints(struct buf *out, const struct survey *s)
 			best = i;
 	const struct constraint *c = &spec->constraints[best];
 	buf_printf(out, "%swithout the constraint %s:%s", out->len > 0 ? ", " : "", c->field, constraint_op_name(c->op));
+	if (c->value && *c->value)
+		buf_printf(out, ":%s", c->value);
 	if (s->short_of[REJECT_CONSTRAINT] == s->agents && !(s->known >> best & 1))
 		buf_printf(out, ", whose attribute no agent has,");
 }
