@@ -51,6 +51,19 @@ test_case 'a canary that fails its checks is taken back, and who waits is told' 
 	kill $stream
 '
 
+test_case 'a canary that took the place of the only old instance is still watched' '
+	touch "$WORK/next"
+	how="{\"kind\": \"canary\", \"observeSeconds\": 1000, \"minimumHealthCapacity\": 0, \"maximumOverCapacity\": 0}"
+	expect 201 POST $M/v2/apps "$(app /lone v1 "$how" "{instances: 1}")"
+	eventually 30 idle
+	dcos marathon app update lone env.V=next
+	eventually 30 waits ".waitingForReason == \"Observation\""
+	rm "$WORK/next"
+	eventually 30 idle
+	is lone ".env.V == \"v1\" and .tasksHealthy == 1"
+	dcos marathon app remove --wait lone
+'
+
 pod() {                                      # HEALTH-COMMAND; `side` is the last to end
 	jq -nc --arg check "$1" 'def box($name; $cmd): {name: $name, resources: {cpus: 0.01, mem: 16}, exec: {command: {shell: $cmd}}};
 		def check($delay): {healthCheck: {exec: {command: {shell: $check}}, delaySeconds: $delay, gracePeriodSeconds: 0,

@@ -104,6 +104,7 @@ static void step_app(struct app *app)
 	struct reconcile_in in = {
 		.spec = app->spec, .instances = app->instances, .count = app->instance_count, .unix_us = unix_us,
 		.hold = app->spec && on_hold(app),      /* a removed app stops at once; only its volumes wait */
+		.observes = app->spec && app->spec->upgrade != UPGRADE_ROLLING && change_replaced_version(app),
 		.lost_grace_us = app->ma->master->config.replace_lost_us,
 	};
 	struct reconcile_out out = { .kill = victims, .expunge = victims + room };

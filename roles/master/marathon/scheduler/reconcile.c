@@ -56,6 +56,7 @@ struct census {
 	int64_t dying;
 	int64_t stranded;               /* dying ones that a deployment does not wait for */
 	int64_t proven;                 /* fresh ones that were visible for observe_us */
+	int64_t must_prove;             /* how many have to be, even if no old one is left */
 };
 
 static void wake_at(struct reconcile_out *out, int64_t when)
@@ -259,6 +260,9 @@ static struct census take_census(const struct reconcile_in *in, struct reconcile
 		if (has_trial && !is_old(in, i))
 			c.proven += is_proven(in, i, old_us, out);
 	}
+	/* Without spare room, the last old instance may have had to stop before the trial. */
+	if (has_trial && in->observes && reconcile_ceiling(in->spec) <= in->spec->instances)
+		c.must_prove = MIN(in->spec->canaries, in->spec->instances);
 	return c;
 }
 
@@ -291,7 +295,8 @@ static void say_what_it_waits_for(const struct reconcile_in *in, const struct ce
 		wait_for(out, WAIT_HEALTH, c->fresh.running - c->fresh.healthy, wanted);
 		wait_for(out, WAIT_READY, c->fresh.healthy - c->fresh.ready, wanted);
 		wait_for(out, WAIT_VISIBLE, c->fresh.ready - c->fresh.visible, wanted);
-		wait_for(out, WAIT_TRIAL, MIN(on_trial(in->spec, c), c->fresh.visible) - c->proven, on_trial(in->spec, c));
+		int64_t trial = MAX(on_trial(in->spec, c), c->must_prove);
+		wait_for(out, WAIT_TRIAL, MIN(trial, c->fresh.visible) - c->proven, trial);
 		wait_for(out, WAIT_OLD, c->old.all, all);
 	}
 	wait_for(out, WAIT_END, c->dying + (int64_t)out->kill_count, all);
@@ -341,7 +346,7 @@ void reconcile(const struct reconcile_in *in, struct reconcile_out *out)
 	int64_t trial = on_trial(s, &c), wanted = trial > 0 ? trial : s ? s->instances : 0;
 	if (s)
 		out->launch = MAX(MIN(wanted - c.fresh.all, reconcile_ceiling(s) - c.fresh.all - c.old.all - c.dying), (int64_t)0);
-	out->done = c.old.all == 0 && c.dying == c.stranded && out->kill_count == 0 &&
+	out->done = c.old.all == 0 && c.dying == c.stranded && out->kill_count == 0 && c.proven >= c.must_prove &&
 		    (s ? c.fresh.all == s->instances && c.fresh.visible == s->instances : c.fresh.all == 0);
 	if (!out->done)
 		say_what_it_waits_for(in, &c, out);

@@ -84,6 +84,7 @@ struct reconcile_in {
 	struct instance *const *instances;     /* all of the app's instances */
 	size_t count;
 	bool hold;                             /* its deployment step has not started; change nothing */
+	bool observes;                         /* a canary or blue/green update is being deployed */
 	int64_t unix_us;
 	int64_t lost_grace_us;                 /* minimum wait before replacing an instance on a lost machine, which may return */
 };
