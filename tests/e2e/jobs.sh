@@ -251,7 +251,8 @@ test_case 'dcos job does it all from a shell' '
 	grep " failed: Command exited with status 1$" "$WORK/out"
 	dcos job remove broken
 	echo "{\"id\":\"daily\",\"cron\":\"0 7 * * *\",\"enabled\":false}" | dcos job schedule update report
-	dcos job schedule show report | grep -E "^daily +0 7 \* \* \* +false +20"
+	dcos job schedule show report | grep -E "^daily +0 7 \* \* \* +false +N/A "
+	dcos job list | grep -E "^report +Unscheduled "
 	dcos job schedule remove report daily
 	dcos job list --quiet | grep -x report
 	dcos job remove report

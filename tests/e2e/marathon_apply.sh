@@ -88,9 +88,12 @@ test_case 'an app that only changes hands is not restarted' '
 	[ "$(task_ids other)" = "$before" ]
 '
 
-test_case 'each -f counts' '
+test_case 'each -f and each argument counts' '
 	app /first >"$WORK/first.json" && app /second >"$WORK/second.json"
 	[ "$(dcos apply -f "$WORK/first.json" --file "$WORK/second.json" --dry-run | xargs)" = "+ /first + /second" ]
+	for flag in "" -f; do
+		[ "$(dcos apply $flag "$WORK/first.json" "$WORK/second.json" --dry-run | xargs)" = "+ /first + /second" ]
+	done
 	not dcos apply -f "$set" -f "$WORK/empty" --name shop --prune --yes
 '
 

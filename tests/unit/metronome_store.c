@@ -225,6 +225,18 @@ TEST(metronome_store, a_lost_task_that_returns_beside_its_retry_is_killed)
 	close_metronome();
 }
 
+TEST(metronome_store, explain_says_that_the_agent_of_a_run_does_not_answer)
+{
+	open_metronome();
+	launch(start(add("a", PLAIN, "")), "a.1");
+	update("a.1", mesos_v1_TaskState_TASK_UNREACHABLE);
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct jw w = jw_start(&text);
+	TRUE(metronome_explain(me, "a", &arena, &w));
+	HAS(buf_cstr(&text), "does not answer");
+	close_metronome();
+}
+
 TEST(metronome_store, a_task_without_a_run_is_killed)
 {
 	open_metronome();
@@ -331,6 +343,41 @@ TEST(metronome_store, every_time_that_comes_due_during_a_slow_edit_runs_or_is_re
 	slow_disk_pass(m.node.loop, SEC, true);
 	EQ_INT(j->run_count, 2);
 	EQ_INT(j->missed, 4);
+	close_metronome();
+}
+
+/* The job has an active run, and comes due once while there is no leader. */
+static struct job *outage_with_forbid(void)
+{
+	struct job *j = open_virtual_with_job("{\"id\":\"s\",\"cron\":\"*/5 * * * *\",\"catchUp\":true,"
+					      "\"concurrencyPolicy\":\"FORBID\"}");
+	slow_disk_pass(m.node.loop, j->due[0].at_us - loop_unix_us(me->loop) + SEC, true);
+	launch(first_run("a"), "a.1");
+	update("a.1", mesos_v1_TaskState_TASK_RUNNING);
+	slow_disk_pass(m.node.loop, SEC, true);
+	metronome_lead(me, false);
+	slow_disk_pass(m.node.loop, 5 * MINUTE, true);
+	metronome_lead(me, true);
+	slow_disk_pass(m.node.loop, 5 * SEC, true);
+	return job_find(me, "a");
+}
+
+TEST(metronome_store, forbid_catches_up_if_the_previous_run_ended_during_the_outage)
+{
+	struct job *j = outage_with_forbid();
+	update("a.1", mesos_v1_TaskState_TASK_FINISHED);
+	slow_disk_pass(m.node.loop, 2 * SEC, true);
+	EQ_INT(j->run_count, 1);
+	EQ_INT(j->missed, 0);
+	close_metronome();
+}
+
+TEST(metronome_store, forbid_does_not_catch_up_beside_a_run_that_outlived_the_outage)
+{
+	struct job *j = outage_with_forbid();
+	slow_disk_pass(m.node.loop, MINUTE, true);
+	EQ_INT(j->run_count, 1);
+	EQ_INT(j->missed, 1);
 	close_metronome();
 }
 

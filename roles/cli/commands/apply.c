@@ -248,14 +248,25 @@ static int add_sources(struct cli *c, struct definitions *d, const char *given, 
 	return rc;
 }
 
+/* Returns the values of -f and the arguments, one per line (heap), or NULL if there are none. */
+static char *given_sources(const struct cli *c)
+{
+	char *all = c->flags.definitions ? xstrdup(c->flags.definitions) : NULL;
+	for (size_t i = 0; i < (size_t)c->argc; i++) {
+		AUTO_FREE char *before = all;
+		all = before ? xasprintf("%s\n%s", before, c->args[i]) : xstrdup(c->args[i]);
+	}
+	return all;
+}
+
 static int cmd_apply(struct cli *c, struct err *e)
 {
 	struct definitions d = { .lists = { BUF_INIT, BUF_INIT, BUF_INIT } };
-	const char *given = c->flags.definitions ? c->flags.definitions : c->argc == 1 ? c->args[0] : NULL;
-	if (!given || (c->flags.definitions && c->argc > 0))
+	AUTO_FREE char *given = given_sources(c);
+	if (!given)
 		return err_set(e, E_USAGE,
 			       "nothing to apply: use dcos apply -f DIRECTORY (or a file, a URL, "
-			       "or - for stdin); repeat -f for more than one");
+			       "or - for stdin)");
 	AUTO_FREE char *name = set_name(c, given);
 	if (c->flags.prune && !c->flags.name)
 		return err_set(e, E_USAGE, "--prune removes the apps of a named set, and directory names are "
@@ -294,6 +305,7 @@ static const struct flag apply_flags[] = {
 };
 const struct command apply_commands[] = {
 	/* words  args            min max  flags        fn         help */
-	{ "apply", "[<directory|file|url>]", 0, 1, apply_flags, cmd_apply, "Deploy apps, pods and groups from files in one deployment" },
+	{ "apply", "[<directory|file|url>...]", 0, 10000, apply_flags, cmd_apply,
+	  "Deploy apps, pods and groups from files in one deployment" },
 	CMD_END,
 };

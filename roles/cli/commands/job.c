@@ -78,9 +78,14 @@ static int cmd_show(struct cli *c, struct err *e)
 
 static const char *status_of(yyjson_val *job)
 {
+	yyjson_val *schedules = json_at(job, "schedules"), *s;
+	size_t i, n;
 	if (yyjson_arr_size(json_at(job, "activeRuns")) > 0)
 		return "Running";
-	return yyjson_arr_size(json_at(job, "schedules")) > 0 ? "Scheduled" : "Unscheduled";
+	yyjson_arr_foreach(schedules, i, n, s)
+		if (json_bool(s, "enabled", true))
+			return "Scheduled";
+	return "Unscheduled";
 }
 
 /* Returns the last run's outcome. The timestamps compare as strings. */
@@ -479,10 +484,12 @@ static int cmd_schedule_show(struct cli *c, struct err *e)
 	}
 	struct table *t = table_new("<ID|<CRON|<ENABLED|<NEXT RUN|<CONCURRENCY POLICY");
 	yyjson_arr_foreach(answer_json(&a), i, n, s) {
+		bool enabled = json_bool(s, "enabled", true);
 		if (c->flags.quiet)
 			printf("%s\n", json_str(s, "id", ""));
-		table_add(t, (const char *[]){ json_str(s, "id", ""), json_str(s, "cron", ""), json_bool(s, "enabled", true) ? "true" : "false",
-					       json_str(s, "nextRunAt", NULL), json_str(s, "concurrencyPolicy", "") });
+		table_add(t, (const char *[]){ json_str(s, "id", ""), json_str(s, "cron", ""), enabled ? "true" : "false",
+					       enabled ? json_str(s, "nextRunAt", NULL) : NULL,
+					       json_str(s, "concurrencyPolicy", "") });
 	}
 	if (!c->flags.quiet)
 		table_print(t);

@@ -27,13 +27,15 @@ static const char *next_due(struct arena *a, const struct job *j)
 	return first ? arena_printf(a, "; schedule %s is due next at %s", first->id, iso) : "";
 }
 
-/* Describes the oldest run that pauses between two tasks. */
+/* Describes the oldest run that pauses between two tasks, or whose agent is unreachable. */
 static const char *pausing(struct arena *a, const struct job *j, int64_t unix_us)
 {
 	list_each(&j->runs, it) {
 		const struct run *r = list_entry(it, struct run, link);
 		struct run_facts f = run_facts(r);
 		struct run_decision next = run_decide(&f, unix_us);
+		if (next.act != RUN_LAUNCH && f.count > 0 && attempt_is_silent(&f.attempts[f.count - 1]))
+			return arena_printf(a, "; the agent of run %s does not answer", r->id);
 		if (next.act == RUN_WAIT && f.count > 0 && task_state_terminal(f.attempts[f.count - 1].state))
 			return arena_printf(a, "; run %s pauses for another %lld s, because its task failed", r->id,
 					    (long long)((next.wake_us - unix_us) / SEC + 1));

@@ -8,6 +8,7 @@
 #include "roles/master/metronome/metronome_int.h"
 
 #define CHANGE_WAIT_US (50 * MSEC)
+#define REPORT_WAIT_US (30 * SEC)     /* for agents to tell a new leader which tasks have ended */
 #define SLEEP_MAX_US (10 * MINUTE)    /* the wall clock may be set meanwhile */
 
 /* ---- timers ---- */
@@ -31,20 +32,28 @@ static void start_due(struct job *j, const struct schedule *s, int64_t at_us)
 }
 
 /*
- * Handles due times that passed with no leader, while this master was paused, or in a clock jump.
+ * Reports due times that passed with no leader, while this master was paused, or in a clock jump.
+ * Returns the one to catch up instead, or 0.
  */
-static void look_back(struct job *j, const struct schedule *s, int64_t since_us)
+static int64_t report_overdue(struct job *j, const struct schedule *s, int64_t since_us)
 {
 	struct overdue list[OVERDUE_MAX];
 	size_t n = since_us > 0 ? schedule_overdue(s, since_us, loop_unix_us(j->me->loop), list) : 0;
 	for (size_t i = 0; i < n; i++) {
-		j->last_due_us = MAX(j->last_due_us, list[i].due_us);
 		if (list[i].run_late)
-			start_due(j, s, list[i].due_us);
-		else
-			run_missed(j, list[i].due_us, list[i].more ? "no master was working when it was due, nor at later times"
-								   : "no master was working when it was due");
+			return list[i].due_us;
+		j->last_due_us = MAX(j->last_due_us, list[i].due_us);
+		run_missed(j, list[i].due_us, list[i].more ? "no master was working when it was due, nor at later times"
+							   : "no master was working when it was due");
 	}
+	return 0;
+}
+
+static void look_back(struct job *j, const struct schedule *s, int64_t since_us)
+{
+	int64_t late_us = report_overdue(j, s, since_us);
+	if (late_us > 0)
+		start_due(j, s, late_us);
 }
 
 static void on_due(struct loop_timer *t)
@@ -56,10 +65,13 @@ static void on_due(struct loop_timer *t)
 	/* starting a run stores the job's row and would undo the change; job_put handles it */
 	} else if (d->job->changing) {
 		loop_timer_start(l, t, CHANGE_WAIT_US, on_due);
+	} else if (d->job->run_count > 0 && loop_now_us(l) < d->wait_until_us) {
+		loop_timer_start(l, t, SEC, on_due);
 	} else if (!loop_has_time(l)) {           /* thousands may be due in the same minute */
 		loop_timer_start(l, t, 0, on_due);
 	} else {
 		const struct schedule *s = &d->job->definition->schedules[d->schedule];
+		d->wait_until_us = 0;
 		start_due(d->job, s, d->at_us);
 		look_back(d->job, s, d->at_us);
 		d->at_us = job_next_us(d->job, s);
@@ -81,15 +93,27 @@ static void schedules_stop(struct job *j)
 	free(MOVE(j->due));
 }
 
+/* A loaded run may have ended while there was no leader, so FORBID cannot judge by it at once. */
+static void due_resume(struct due *d, const struct schedule *s, int64_t since_us)
+{
+	int64_t late_us = report_overdue(d->job, s, since_us);
+	if (late_us > 0 && s->forbid && d->job->run_count > 0) {
+		d->at_us = late_us;
+		d->wait_until_us = loop_now_us(d->job->me->loop) + REPORT_WAIT_US;
+	} else if (late_us > 0) {
+		start_due(d->job, s, late_us);
+	}
+}
+
 static void schedules_start(struct job *j, bool loaded)
 {
 	const struct job_definition *d = j->definition;
 	int64_t since_us = j->last_due_us;        /* the same for all its schedules */
 	j->due = xcalloc(d->schedule_count + 1, sizeof(*j->due));
 	for (size_t i = 0; i < d->schedule_count; i++) {
-		if (loaded && d->schedules[i].enabled)
-			look_back(j, &d->schedules[i], since_us);
 		j->due[i] = (struct due){ .job = j, .schedule = i, .at_us = d->schedules[i].enabled ? job_next_us(j, &d->schedules[i]) : 0 };
+		if (loaded && d->schedules[i].enabled)
+			due_resume(&j->due[i], &d->schedules[i], since_us);
 		due_arm(&j->due[i]);
 	}
 }

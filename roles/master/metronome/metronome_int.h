@@ -65,6 +65,7 @@ struct due {
 	struct job *job;
 	size_t schedule;                   /* index in the definition */
 	int64_t at_us;                     /* wall clock; 0: never */
+	int64_t wait_until_us;             /* loop time; until then it waits for the job's runs to end */
 	struct loop_timer timer;
 };
 
