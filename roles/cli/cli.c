@@ -18,6 +18,8 @@
 #include "roles/terminal/term.h"
 #include "roles/roles.h"
 
+const struct flag cli_json_flags[] = { FLAG_JSON, FLAG_END };
+
 static const struct command *const groups[] = {
 	app_commands, apply_commands, auth_commands, cluster_commands, completion_commands, config_commands, debug_commands, download_commands,
 	diagnostics_commands, doctor_commands,
@@ -358,6 +360,14 @@ static bool tells_itself(const struct command *row, const char *word)
 	return true;
 }
 
+/* Older scripts write `node diagnostics --list` and `--status` for these commands. */
+static void drop_old_dashes(char **words, int count)
+{
+	if (count > 2 && cstr_eq(words[0], "node") && cstr_eq(words[1], "diagnostics") &&
+	    (cstr_eq(words[2], "--list") || cstr_eq(words[2], "--status")))
+		words[2] += 2;
+}
+
 static int dispatch(struct cli *c, int count, char **words)
 {
 	struct err e = { 0 };
@@ -375,6 +385,7 @@ static int dispatch(struct cli *c, int count, char **words)
 		return help_for(stdout, words, 0);
 	if (strcmp(words[0], "help") == 0)
 		return help_command(c, words + 1, count - 1);
+	drop_old_dashes(words, count);
 	const struct command *row = cli_find(words, count, &used);
 	if (!row && plugin_exec(c, words, count, &e) == E_NOTFOUND)
 		return unknown(words, 0, words[0]);

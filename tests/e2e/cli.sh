@@ -113,7 +113,7 @@ test_case 'exec takes the task of the app with that name, though other ids conta
 '
 test_case 'an archive for a bug report: state and logs, but no passwords' '
 	echo "{\"id\": \"/secretive\", \"cmd\": \"sleep 1000\", \"instances\": 0, \"env\": {\"PASSWORD\": \"hunter2\"}}" | dcos marathon app add
-	archive=$(dcos node diagnostics create --location="$WORK")
+	archive=$WORK/$(cd "$WORK" && dcos node diagnostics create)
 	mkdir -p "$WORK/unpacked"
 	tar -xzf "$archive" -C "$WORK/unpacked" --strip-components=1
 	[ ! -s "$WORK/unpacked/errors.txt" ]
@@ -121,7 +121,7 @@ test_case 'an archive for a bug report: state and logs, but no passwords' '
 	not grep -r hunter2 "$WORK/unpacked"
 	grep "INFO  master: ready" "$WORK/unpacked/logs/leading-master/master.log"
 	grep "INFO  agent: ready" "$WORK/unpacked/logs/192.168.65.111/agent.log"
-	fails "unknown node '"'nosuch'"'" dcos node diagnostics create nosuch --location="$WORK"
+	fails "no node '"'nosuch'"'" dcos node diagnostics create nosuch
 	dcos marathon app remove secretive
 '
 test_case 'logs of components' '

@@ -47,6 +47,7 @@ test_case 'the masters make an archive of all nodes, without them' '
 	find all -type f | sort
 	(cd all && ls -d ./*_master ./*_agent && [ "$(ls | grep -vc summaryErrors)" = 2 ])
 	grep -q "INFO  master: ready" all/*_master/dcos-mesos-master.service
+	jq -e ".master.info.hostname == \"192.168.65.90\"" all/*_master/5050-registrar_1__registry.json
 	jq -e ".frameworks | length > 0" all/*_master/5050-master_state.json
 	jq -e "any(.apps[]; .id == \"/keeper\")" all/*_master/8080-v2_apps.json
 	jq -e ".units | length > 0" all/*_agent/dcos-diagnostics-health.json
@@ -72,6 +73,18 @@ test_case 'the same by version 1 of the API' '
 	expect 200 POST "$B/delete/$name"
 	expect 404 POST "$B/delete/$name"
 '
+test_case 'the older commands, as scripts use them' '
+	cd "$WORK"
+	name=$(dcos node diagnostics create all | grep -oE "bundle-.*")
+	ended() { dcos node diagnostics --status | grep -x "  is_running: False"; }
+	eventually 40 ended
+	dcos node diagnostics --status --json | jq -e ".[].last_bundle_dir | endswith(\"/$name\")"
+	dcos node diagnostics --list | grep "^${name%.zip} "
+	dcos node diagnostics download "$name" --location=./named.zip
+	dcos node diagnostics download "$name" --location="$WORK"
+	cmp named.zip "$name"
+	dcos node diagnostics delete "$name"
+'
 test_case 'a request can leave out the masters' '
 	expect 400 PUT /system/health/v1/diagnostics/none "{\"masters\": false, \"agents\": false}"
 	expect 200 PUT /system/health/v1/diagnostics/agents "{\"masters\": false}"
@@ -80,7 +93,7 @@ test_case 'a request can leave out the masters' '
 '
 test_case 'an archive for a bug report in this directory, without them too' '
 	cd "$WORK"
-	tar xzf "$(dcos node diagnostics create masters agents)"
+	tar xzf "$(dcos node diagnostics create)"
 	ls dcos-diagnostics-*/logs/{leading-master/master,192.168.65.111/agent}.log
 	grep -rq SHOWN-1 dcos-diagnostics-*/
 	not grep -r PLANTED dcos-diagnostics-*/
@@ -94,6 +107,7 @@ test_case 'in a strict cluster bundles and scrapes are complete' '
 	dcos diagnostics download -o strict.zip
 	python3 -m zipfile -e strict.zip strict
 	jq -e "any(.apps[]; .id == \"/keeper\")" strict/*_master/8080-v2_apps.json
+	jq -e ".master.info.hostname == \"192.168.65.90\"" strict/*_master/5050-registrar_1__registry.json
 	jq -e ".frameworks | length > 0" strict/*_master/5050-master_state.json
 	jq -e ".units | length > 0" strict/*_agent/dcos-diagnostics-health.json
 	not grep -r PLANTED strict

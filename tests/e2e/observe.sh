@@ -91,6 +91,7 @@ test_case 'metrics that tasks send as statsd show with their labels, also thousa
 	json ".datapoints[0].value > 0 and .datapoints[0].tags.kind == \"small\" and .dimensions.labels.team == \"blue\""
 	expect 204 GET "/system/v1/agent/$slave/metrics/v0/containers/$id/app/none"
 	dcos task metrics details counting | grep -E "^jobs +[0-9.]+ +kind: small$"
+	dcos task metrics details counting --json | jq -e ".cpus_limit > 0 and any(.datapoints[]; .name == \"jobs\")"
 	python3 "$WORK/burst.py" "$ip" "$(cat "$WORK"/state/*/statsd/"$id")"
 	all() { [ "$(scrape "^table_[0-9]+_reads" | wc -l)" = 5000 ]; }
 	eventually 20 all

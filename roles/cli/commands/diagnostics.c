@@ -3,12 +3,14 @@
  * `dcos diagnostics`: bundles for bug reports, which the leading master collects from all nodes and
  * stores.
  *
- * `dcos node diagnostics create`: builds one archive locally, with API responses and the latest log
- * lines of all components, without secrets (net/redact.h). Since it is meant for clusters in
- * trouble, it continues after errors and lists them in errors.txt.
+ * `dcos node diagnostics`: the older commands for the same bundles. Without nodes, `create` builds
+ * one archive locally, with API responses and the latest log lines of all components, without
+ * secrets (net/redact.h). Since it is meant for clusters in trouble, it continues after errors and
+ * lists them in errors.txt.
  */
 #include <errno.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <zlib.h>
 
@@ -137,45 +139,13 @@ static void add_agents(struct diagnostics_bundle *b)
 	}
 }
 
-/* word: all, masters, agents or a node */
-static int add_named(struct diagnostics_bundle *b, const char *word, struct err *e)
-{
-	static const char leader[] = "/system/v1/leader/mesos/logs/v2/component";
-	AUTO_MACHINE struct machine m = { .ip = NULL };
-	bool all = strcmp(word, "all") == 0, masters = strcmp(word, "masters") == 0;
-	bool agents = strcmp(word, "agents") == 0;
-	if (all || masters)
-		add_logs(b, "leading-master", leader);
-	if (all || agents)
-		add_agents(b);
-	if (all || masters || agents)
-		return 0;
-	int rc = machine_find(b->cli, word, &m, e);
-	if (rc == 0)
-		rc = machine_check_routed(&m, e);
-	AUTO_FREE char *path = m.agent_id ? xasprintf("/system/v1/agent/%s/logs/v2/component", m.agent_id)
-					  : xstrdup(leader);
-	if (rc == 0)
-		add_logs(b, m.ip, path);
-	return rc;
-}
-
-static int add_nodes(struct diagnostics_bundle *b, struct err *e)
-{
-	const struct cli *c = b->cli;
-	int rc = c->argc == 0 ? add_named(b, "all", e) : 0;
-	for (int i = 0; i < c->argc && rc == 0; i++)
-		rc = add_named(b, c->args[i], e);
-	return rc;
-}
-
-int cli_diagnostics(struct cli *c, struct err *e)
+static int create_here(struct cli *c, struct err *e)
 {
 	char top[64];
 	struct tm tm;
 	const time_t now = time(NULL);
 	(void)strftime(top, sizeof(top), "dcos-diagnostics-%Y%m%dT%H%M%SZ", gmtime_r(&now, &tm));
-	AUTO_FREE char *path = xasprintf("%s/%s.tar.gz", c->flags.target_dir ? c->flags.target_dir : ".", top);
+	AUTO_FREE char *path = xasprintf("%s.tar.gz", top);
 	struct diagnostics_bundle b = { .cli = c, .top = top, .unix_s = now, .errors = BUF_INIT, .file = gzopen(path, "wbe") };
 	if (!b.file)
 		return err_sys(e, "create '%s'", path);
@@ -185,15 +155,17 @@ int cli_diagnostics(struct cli *c, struct err *e)
 	/* If nothing could be read, a further request tells the user why. */
 	AUTO_ANSWER struct answer a = { 0 };
 	int rc = answers ? 0 : client_get(c, documents[0].path, &a, e);
-	if (rc == 0)
-		rc = add_nodes(&b, e);
+	if (rc == 0) {
+		add_logs(&b, "leading-master", "/system/v1/leader/mesos/logs/v2/component");
+		add_agents(&b);
+	}
 	put_file(&b, "errors.txt", buf_view(&b.errors));
 	if (rc == 0)
 		rc = close_file(&b, path, e);
 	else
 		(void)gzclose(b.file);
 	if (rc == 0)
-		printf("%s\n", path + (strncmp(path, "./", 2) == 0 ? 2 : 0));
+		puts(path);
 	if (rc == 0 && b.errors.len > 0)
 		(void)fprintf(stderr, "Some data could not be read; see errors.txt in the archive.\n");
 	if (rc != 0)
@@ -315,6 +287,18 @@ static int cmd_wait(struct cli *c, struct err *e)
 	return rc == 0 ? wait_for(c, id, e) : rc;
 }
 
+/* --location names a directory, or else the file itself. Caller frees. */
+static char *download_path(const struct cli_flags *f, const char *id)
+{
+	struct stat st;
+	if (f->output)
+		return xstrdup(f->output);
+	if (!f->target_dir)
+		return xasprintf("%s.zip", id);
+	bool is_dir = stat(f->target_dir, &st) == 0 && S_ISDIR(st.st_mode);
+	return is_dir ? xasprintf("%s/%s.zip", f->target_dir, id) : xstrdup(f->target_dir);
+}
+
 static int cmd_download(struct cli *c, struct err *e)
 {
 	AUTO_FREE char *id = NULL;
@@ -324,8 +308,7 @@ static int cmd_download(struct cli *c, struct err *e)
 		rc = wait_for(c, id, e);
 	if (rc != 0)
 		return rc;
-	AUTO_FREE char *path = bundle_path(id, "/file"), *to = c->flags.output ? xstrdup(c->flags.output)
-		: xasprintf("%s%s%s.zip", c->flags.target_dir ? c->flags.target_dir : "", c->flags.target_dir ? "/" : "", id);
+	AUTO_FREE char *path = bundle_path(id, "/file"), *to = download_path(&c->flags, id);
 	rc = client_download(c, path, to, e);
 	if (rc == 0)
 		puts(to);
@@ -345,6 +328,66 @@ static int cmd_delete(struct cli *c, struct err *e)
 	return rc;
 }
 
+/* ---- the older commands ---- */
+
+#define JOB "/system/health/v1/report/diagnostics"
+
+int cli_diagnostics(struct cli *c, struct err *e)
+{
+	if (c->argc == 0)
+		return create_here(c, e);
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_BUF struct buf body = BUF_INIT;
+	struct jw w = jw_start(&body);
+	jw_obj(&w, NULL);
+	jw_arr(&w, "nodes");
+	for (int i = 0; i < c->argc; i++)
+		jw_str(&w, NULL, c->args[i]);
+	jw_end(&w);
+	jw_end(&w);
+	int rc = client_call(c, POST, JOB "/create", buf_cstr(&body), NULL, &a, e);
+	if (rc == 0)
+		printf("%s, available bundle: %s\n", json_str(answer_json(&a), "status", ""),
+		       json_str(answer_json(&a), "extra.bundle_name", ""));
+	return rc;
+}
+
+/* Scripts wait while they see "is_running: True". */
+static void print_job(yyjson_val *job)
+{
+	yyjson_val *key, *v;
+	size_t i, n;
+	yyjson_obj_foreach(job, i, n, key, v) {
+		AUTO_BUF struct buf text = BUF_INIT;
+		if (yyjson_is_bool(v))
+			buf_puts(&text, yyjson_is_true(v) ? "True" : "False");
+		else if (yyjson_is_str(v))
+			buf_puts(&text, yyjson_get_str(v));
+		else
+			json_write(&text, v, false);
+		printf("  %s: %s\n", yyjson_get_str(key), buf_cstr(&text));
+	}
+}
+
+static int cmd_status(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *master, *job;
+	size_t i, n;
+	int rc = client_get(c, JOB "/status/all", &a, e);
+	if (rc != 0)
+		return rc;
+	if (c->flags.json) {
+		print_json(answer_json(&a));
+		return 0;
+	}
+	yyjson_obj_foreach(answer_json(&a), i, n, master, job) {
+		puts(yyjson_get_str(master));
+		print_job(job);
+	}
+	return 0;
+}
+
 static const struct flag create_flags[] = {
 	{ "masters", FLAG_BOOL, FLAG_AT(only_masters), "false", 0, 0, NULL, "include only masters" },
 	{ "agents", FLAG_BOOL, FLAG_AT(only_agents), "false", 0, 0, NULL, "include only agents" },
@@ -354,7 +397,7 @@ static const struct flag list_flags[] = { FLAG_JSON, FLAG_QUIET, FLAG_END };
 static const struct flag download_flags[] = {
 	{ "output", FLAG_STRING, FLAG_AT(output), NULL, 0, 0, NULL, "file to write (default: ID.zip)" },
 	{ "o", FLAG_STRING, FLAG_AT(output), NULL, 0, 0, NULL, NULL },
-	{ "location", FLAG_STRING, FLAG_AT(target_dir), NULL, 0, 0, NULL, "directory to write to" },
+	{ "location", FLAG_STRING, FLAG_AT(target_dir), NULL, 0, 0, NULL, "directory or file to write to" },
 	FLAG_END,
 };
 const struct command diagnostics_commands[] = {
@@ -366,6 +409,7 @@ const struct command diagnostics_commands[] = {
 	{ "diagnostics download",    "[<id>]",   0,  1,  download_flags, cmd_download, "Download a bundle, by default the newest" },
 	{ "diagnostics delete",      "<id>",     1,  1,  NULL,           cmd_delete,   "Delete a bundle" },
 	{ "node diagnostics list",   "",         0,  0,  list_flags,     cmd_list,     "The same as diagnostics list" },
+	{ "node diagnostics status", "",         0,  0,  cli_json_flags, cmd_status,   "Show the progress of each master's latest bundle" },
 	{ "node diagnostics download", "<id>",   1,  1,  download_flags, cmd_download, "The same as diagnostics download" },
 	{ "node diagnostics delete", "<id>",     1,  1,  NULL,           cmd_delete,   "The same as diagnostics delete" },
 	CMD_END,

@@ -57,6 +57,25 @@ static void add_datapoints(struct cli *c, const char *path, struct table *t)
 	}
 }
 
+/* Prints the statistics with one more member: the datapoints at the path `more`. */
+static void print_details_json(struct cli *c, yyjson_val *statistics, const char *more)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_BUF struct buf text = BUF_INIT;
+	AUTO_JSON yyjson_doc *both = NULL;
+	(void)client_get(c, more, &a, &(struct err){ 0 });
+	yyjson_val *points = json_at(answer_json(&a), "datapoints");
+	if (points && yyjson_obj_size(statistics) > 0) {
+		json_write(&text, statistics, false);
+		text.len--;                      /* reopens the object */
+		buf_puts(&text, ",\"datapoints\":");
+		json_write(&text, points, false);
+		buf_putc(&text, '}');
+		(void)json_parse(buf_cstr(&text), text.len, &both, NULL);
+	}
+	print_json(both ? yyjson_doc_get_root(both) : statistics);
+}
+
 /*
  * Prints statistics under their dcos-metrics names ("cpus_user_time_secs" becomes
  * cpus.user_time_secs), and the datapoints at the path `more`.
@@ -130,7 +149,7 @@ static int task_details(struct cli *c, struct err *e)
 	AUTO_FREE char *app = NULL;
 	int rc = container_find(c, &a, &s, &app, e);
 	if (rc == 0 && c->flags.json)
-		print_json(s);
+		print_details_json(c, s, app);
 	else if (rc == 0)
 		print_details(c, s, app);
 	return rc;
@@ -211,7 +230,7 @@ static int node_details(struct cli *c, struct err *e)
 	int rc = machine(c, &m, &a, e);
 	AUTO_FREE char *more = datapoints_path(&m);
 	if (rc == 0 && c->flags.json)
-		print_json(answer_json(&a));
+		print_details_json(c, answer_json(&a), more);
 	else if (rc == 0)
 		print_details(c, answer_json(&a), more);
 	return rc;
@@ -237,14 +256,13 @@ static int node_summary(struct cli *c, struct err *e)
 	return 0;
 }
 
-static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
 const struct command metrics_commands[] = {
-	/* words                  args          min max  flags       fn            help */
-	{ "node metrics",         "",           0,  0,   NULL,       NULL,         "Show the resource usage of a node" },
-	{ "node metrics details", "<node>",     1,  1,   json_flags, node_details, "Show all metrics" },
-	{ "node metrics summary", "<node>",     1,  1,   json_flags, node_summary, "Show load, memory and the fullest disk" },
-	{ "task metrics",         "",           0,  0,   NULL,       NULL,         "Show the resource usage of a task" },
-	{ "task metrics details", "<task>",     1,  1,   json_flags, task_details, "Show all metrics" },
-	{ "task metrics summary", "<task>",     1,  1,   json_flags, task_summary, "Show CPU time, memory and disk" },
+	/* words                  args          min max  flags           fn            help */
+	{ "node metrics",         "",           0,  0,   NULL,           NULL,         "Show the resource usage of a node" },
+	{ "node metrics details", "<node>",     1,  1,   cli_json_flags, node_details, "Show all metrics" },
+	{ "node metrics summary", "<node>",     1,  1,   cli_json_flags, node_summary, "Show load, memory and the fullest disk" },
+	{ "task metrics",         "",           0,  0,   NULL,           NULL,         "Show the resource usage of a task" },
+	{ "task metrics details", "<task>",     1,  1,   cli_json_flags, task_details, "Show all metrics" },
+	{ "task metrics summary", "<task>",     1,  1,   cli_json_flags, task_summary, "Show CPU time, memory and disk" },
 	CMD_END,
 };

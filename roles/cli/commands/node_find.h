@@ -31,5 +31,5 @@ int machine_find(struct cli *c, const char *word, struct machine *out, struct er
 /* Fails for a lost agent and a master that does not lead: Admin Router has no path to them. */
 int machine_check_routed(const struct machine *m, struct err *e);
 
-/* diagnostics.c: writes an archive of logs and state. */
+/* diagnostics.c: starts a bundle of the named nodes, or writes an archive of logs and state. */
 int cli_diagnostics(struct cli *c, struct err *e);

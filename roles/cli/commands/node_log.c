@@ -295,15 +295,11 @@ static const struct flag log_flags[] = {
 	FLAG_END,
 };
 static const struct flag component_flags[] = { FLAG_LEADER, FLAG_MESOS_ID, FLAG_JSON, FLAG_END };
-static const struct flag diagnostics_flags[] = {
-	{ "location", FLAG_STRING, FLAG_AT(target_dir), NULL, 0, 0, NULL, "directory for the archive (default: the current one)" },
-	FLAG_END,
-};
 const struct command node_log_commands[] = {
 	/* words                  args            min max flags            fn              help */
 	{ "node diagnostics",     "",             0,  0,  NULL,            NULL,           "Collect logs and state for a bug report" },
-	{ "node diagnostics create", "[<node>]...", 0, 100, diagnostics_flags, cli_diagnostics,
-	  "Write an archive for all nodes, or for masters, agents or named nodes" },
+	{ "node diagnostics create", "[<node>]...", 0, 100, NULL, cli_diagnostics,
+	  "Start a bundle of all, masters, agents or named nodes; without any, write one here" },
 	{ "node list-components", "[<node>]", 0,  1,  component_flags, cmd_components, "List the components that write logs on a node" },
 	{ "node log",             "[<node>]", 0,  1,  log_flags,       cli_node_log,   "Show the log of a node's component" },
 	CMD_END,
