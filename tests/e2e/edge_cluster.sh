@@ -59,6 +59,7 @@ test_case 'where a request spent its time, by the id that the client was told' '
 	traced "\"GET /endpoint0.traced HTTP/1.1\" came from 192.168.65.1:"
 	dcos log trace | grep -F "$id"
 	dcos log trace "00-${id^^}-0123456789abcdef-01" | tail -1 | grep "the request ended after"
+	dcos log trace "$(sed -n "s/^traceresponse://p" "$WORK/head")" | grep "the request ended after"
 	not dcos log trace 00000000000000000000000000000001
 '
 

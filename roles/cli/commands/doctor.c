@@ -103,11 +103,6 @@ static int add_nodes(struct visit *v, struct err *e)
 	size_t i, n;
 	v->master_count = machines_masters(c, v->masters);
 	int rc = c->argc > 0 ? machine_find(c, c->args[0], &one, e) : 0;
-	if (rc == E_NOTFOUND && is_master(v, c->args[0])) {      /* one that does not lead */
-		one.ip = xstrdup(c->args[0]);
-		*e = (struct err){ 0 };
-		rc = 0;
-	}
 	if (rc == 0)
 		rc = client_get(c, "/mesos/slaves", &a, e);
 	if (rc == 0) {

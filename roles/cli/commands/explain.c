@@ -187,7 +187,7 @@ static int explain_events(struct cli *c, struct err *e)
 static int cmd_explain(struct cli *c, struct err *e)
 {
 	struct err of_node = { 0 };
-	if (c->flags.since)
+	if (c->flags.since || c->flags.until)
 		return explain_events(c, e);
 	if (c->argc == 0)
 		return err_set(e, E_USAGE, "name an app, a task, a framework or a job; `dcos explain --since 1h` shows what happened in the cluster");

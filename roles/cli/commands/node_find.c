@@ -90,6 +90,16 @@ size_t machines_masters(struct cli *c, char out[MASTERS_MAX][64])
 	return masters_hosts(answer_json(&a), out);
 }
 
+static bool is_master(struct cli *c, const char *host)
+{
+	char masters[MASTERS_MAX][64];
+	size_t count = machines_masters(c, masters);
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(masters[i], host) == 0)
+			return true;
+	return false;
+}
+
 /* Finds the agent with this ID, host name or address. */
 static bool find_agent(yyjson_val *state, const char *word, struct closest *near, struct machine *out)
 {
@@ -128,7 +138,7 @@ int machine_find(struct cli *c, const char *word, struct machine *out, struct er
 		found = find_agent(answer_json(&a), wanted, &near, out);
 	}
 	node = local_find(local, "ip", found ? out->ip : wanted);
-	if (!found && !node && strcmp(wanted, leader) != 0)
+	if (!found && !node && strcmp(wanted, leader) != 0 && !is_master(c, wanted))
 		return near.word ? err_set(e, E_NOTFOUND, "unknown node '%s', did you mean %s?", word, near.word)
 				 : err_set(e, E_NOTFOUND, "unknown node '%s'; `dcos node` lists the nodes", word);
 	if (!found)

@@ -129,17 +129,19 @@ static int make_query(struct cluster_log_search *s, struct err *e)
 	return rc;
 }
 
-static void ask_masters(struct cluster_log_search *s, const char *what, const char *about)
+/* The master with the address `whole`, if any, is asked for everything. */
+static void ask_masters(struct cluster_log_search *s, const char *what, const char *about,
+			const char *whole)
 {
 	char masters[MASTERS_MAX][64];
 	size_t count = machines_masters(s->cli, masters);
 	if (count <= 1) {
-		ask(s, "master", MASTER_API, what, about);
+		ask(s, "master", MASTER_API, what, whole ? NULL : about);
 		return;
 	}
 	for (size_t i = 0; i < count; i++) {
 		AUTO_FREE char *above = client_path("/system/v1/master", masters[i], "");
-		ask(s, masters[i], above, what, about);
+		ask(s, masters[i], above, what, cstr_eq(masters[i], whole) ? NULL : about);
 	}
 }
 
@@ -204,7 +206,7 @@ static int ask_all(struct cluster_log_search *s, struct err *e)
 	s->streams = client_streams_new(c);
 	bool components = f->component || (!f->task && !s->own && !tenant);
 	if (components)
-		ask_masters(s, "search/components", NULL);
+		ask_masters(s, "search/components", NULL, NULL);
 	yyjson_arr_foreach(json_at(answer_json(&a), "slaves"), i, n, agent) {
 		if (report_lost(agent))
 			continue;
@@ -443,7 +445,7 @@ static int ask_events(struct cluster_log_search *s, struct err *e)
 	s->streams = client_streams_new(c);
 	if (subject && !tenant && machine_find(c, subject, &m, &(struct err){ 0 }) == 0)
 		names = m.agent_id ? xasprintf("%s,%s", m.ip, m.agent_id) : xstrdup(m.ip);
-	ask_masters(s, "events", names ? names : subject);
+	ask_masters(s, "events", names ? names : subject, m.agent_id ? NULL : m.ip);
 	yyjson_arr_foreach(json_at(answer_json(&a), "slaves"), i, n, agent) {
 		bool wanted = !names || cstr_eq(json_str(agent, "id", ""), m.agent_id);
 		if (wanted && !report_lost(agent))

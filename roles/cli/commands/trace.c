@@ -200,9 +200,9 @@ static void trace_fini(struct trace *t)
 /* Returns the ID in lower case. Of a whole traceparent, only the ID stays the same on every hop. */
 static char *id_of(const char *given)
 {
-	struct str id = str_of(given);
-	if (id.len == TRACEPARENT_LEN && cstr_starts(given, "00-"))
-		id = str_n(given + strlen("00-"), TRACE_ID_LEN);
+	struct str line = str_of(given), id = str_trim(str_cut(&line, '\r'));    /* cut from a header */
+	if (id.len == TRACEPARENT_LEN && str_starts(id, STR("00-")))
+		id = str_n(id.p + strlen("00-"), TRACE_ID_LEN);
 	char *lower = str_dup(id);
 	for (char *at = lower; *at; at++)
 		*at = (char)tolower((unsigned char)*at);
