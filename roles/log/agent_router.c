@@ -31,8 +31,14 @@ static void to_tables_below(struct http_req *r)
 	to_tables(r);
 }
 
-static void to_logs(struct http_req *r) { http_redirect(r, 301, "/system/v1/logs/"); }
-static void to_metrics(struct http_req *r) { http_redirect(r, 301, "/system/v1/metrics/"); }
+/* The row also matches its path with the slash, where the tables have nothing. */
+static void add_slash(struct http_req *r)
+{
+	if (str_ends(r->path, STR("/")))
+		to_tables(r);
+	else
+		http_redirect(r, 301, arena_printf(&r->arena, "%s/", r->route->path));
+}
 
 static void get_traffic(struct http_req *r)
 {
@@ -42,9 +48,9 @@ static void get_traffic(struct http_req *r)
 
 const struct route agent_router_routes[] = {
 	/* method     path                               handler          permission body               help */
-	{ GET,        "/system/v1/logs",                 to_logs,         "public",  0,                 "To /system/v1/logs/" },
+	{ GET,        "/system/v1/logs",                 add_slash,       "public",  0,                 "To /system/v1/logs/" },
 	{ GET,        "/system/v1/logs/{*rest}",         to_tables_below, "public",  0,                 "Logs of this node" },
-	{ GET,        "/system/v1/metrics",              to_metrics,      "public",  0,                 "To /system/v1/metrics/" },
+	{ GET,        "/system/v1/metrics",              add_slash,       "public",  0,                 "To /system/v1/metrics/" },
 	{ GET,        "/system/v1/metrics/{*rest}",      to_tables_below, "public",  0,                 "Metrics of this machine and its containers" },
 	{ GET,        "/system/health/v1",               to_tables,       "public",  0,                 "Health of this node's components" },
 	{ GET,        "/system/health/v1/{*rest}",       to_tables,       "public",  0,                 "Health of all nodes" },

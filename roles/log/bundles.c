@@ -461,7 +461,7 @@ static void post_create(struct http_req *r)
 		rc = making_start(m, &e);
 	if (rc != 0) {
 		making_free(m);
-		reply_v1(r, err_http(rc), e.text, NULL);
+		reply_v1(r, rc == E_BUSY ? 409 : err_http(rc), e.text, NULL);
 		return;
 	}
 	reply_v1(r, 200, "Job has been successfully started", arena_printf(&r->arena, "%s.zip", id));

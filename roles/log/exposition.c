@@ -50,22 +50,39 @@ static void write_tags(struct str labels, struct jw *w)
 	jw_end(w);
 }
 
-/* line: NAME[{LABELS}] VALUE [TIME] */
+/* Cuts the next word off *rest. It ends at a space, a tab or an opening brace. */
+static struct str cut_word(struct str *rest)
+{
+	struct str all = str_trim(*rest);
+	size_t len = 0;
+	while (len < all.len && all.p[len] != ' ' && all.p[len] != '\t' && all.p[len] != '{')
+		len++;
+	*rest = str_trim(str_from(all, len));
+	return str_head(all, len);
+}
+
+/* Cuts "{LABELS}" off *rest and returns LABELS. Leaves no rest if the closing brace is missing. */
+static struct str cut_labels(struct str *rest)
+{
+	struct str all = str_from(*rest, 1);
+	size_t len = 0;
+	for (bool quoted = false; len < all.len && (quoted || all.p[len] != '}'); len++) {
+		quoted ^= all.p[len] == '"';
+		len += all.p[len] == '\\' && len + 1 < all.len;
+	}
+	*rest = str_from(all, MIN(len + 1, all.len));
+	return str_head(all, len);
+}
+
+/* line: NAME[{LABELS}] VALUE [TIME] [# EXEMPLAR] */
 static void write_sample(struct str line, const struct declared_type *d, struct jw *w)
 {
-	ssize_t open = str_find(line, '{'), close = str_rfind(line, '}');
-	struct str rest = line, name = str_cut(&rest, open >= 0 ? '{' : ' '), labels = STR("");
+	struct str name = cut_word(&line);
+	struct str labels = str_starts(line, STR("{")) ? cut_labels(&line) : STR("");
 	double value;
-	if (!rest.p || close < open)
+	if (!str_f64(cut_word(&line), &value) || !isfinite(value))
 		return;
-	if (open >= 0) {
-		labels = str_head(rest, (size_t)(close - open - 1));
-		rest = str_from(line, (size_t)close + 1);
-	}
-	rest = str_trim(rest);
-	if (!str_f64(str_cut(&rest, ' '), &value) || !isfinite(value))
-		return;
-	AUTO_FREE char *called = telegraf_name(str_trim(name), d);
+	AUTO_FREE char *called = telegraf_name(name, d);
 	jw_obj(w, NULL);
 	jw_str(w, "name", called);
 	jw_num(w, "value", value);
@@ -78,11 +95,14 @@ void exposition_write(struct str text, struct jw *w)
 	struct declared_type d = { STR(""), STR("") };
 	while (text.len > 0) {
 		struct str line = str_trim(str_cut(&text, '\n'));
-		if (str_starts(line, STR("# TYPE "))) {
-			d.type = str_from(line, strlen("# TYPE "));
-			d.name = str_cut(&d.type, ' ');
-		} else if (line.len > 0 && line.p[0] != '#') {
+		if (!str_starts(line, STR("#"))) {
 			write_sample(line, &d, w);
+			continue;
+		}
+		line = str_from(line, 1);
+		if (str_eq_c(cut_word(&line), "TYPE")) {
+			d.name = cut_word(&line);
+			d.type = line;
 		}
 	}
 }

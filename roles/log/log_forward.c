@@ -22,6 +22,7 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/log/log_format.h"
@@ -29,8 +30,9 @@
 #include "roles/node/log_marks.h"
 
 #define PERIOD_US (2 * SEC)
-#define RETRY_US (5 * SEC)               /* unless the collector sends Retry-After */
-#define RETRY_SEC_MAX 300
+#define BACKOFF_US_MIN (2 * SEC)
+#define BACKOFF_US_MAX (30 * SEC)        /* short, because logs are rotated in the meantime */
+#define RETRY_SEC_MAX 300                /* of a collector's Retry-After */
 #define PAUSE_US (500 * MSEC)            /* between two batches, while a rotation waits */
 #define TIMEOUT_SEC 10
 #define BATCH_BYTES (512 * KIB)          /* read per batch */
@@ -67,6 +69,7 @@ struct log_forward {
 	struct http_call *call;
 	bool reading, failing, unsaved, stopped;
 	bool awaited;                    /* a rotation waits for the end of this batch */
+	int64_t backoff_us;              /* doubles with each failure in a row */
 	int64_t refused;                 /* lines, since the last fully accepted batch */
 
 	/* owned by the worker */
@@ -430,8 +433,19 @@ static void on_taken(struct log_forward *f)
 	rest(f, !f->more ? PERIOD_US : f->awaited ? PAUSE_US : 0);
 }
 
-static void on_failed(struct log_forward *f, const struct err *e, int64_t retry_us)
+/* Returns the next pause. Up to a quarter is random, so that the nodes do not retry together. */
+static int64_t back_off(struct log_forward *f)
 {
+	uint32_t chance;
+	rnd_bytes(&chance, sizeof(chance));
+	f->backoff_us = f->failing ? MIN(2 * f->backoff_us, BACKOFF_US_MAX) : BACKOFF_US_MIN;
+	return f->backoff_us - chance % (f->backoff_us / 4);
+}
+
+/* asked_us: the pause that the collector asks for, or 0 */
+static void on_failed(struct log_forward *f, const struct err *e, int64_t asked_us)
+{
+	int64_t own_us = back_off(f), retry_us = asked_us > 0 ? asked_us : own_us;
 	if (!f->failing)
 		LOG(WARN, "logs wait until they can be forwarded", "to=%s reason=\"%s\" retry_secs=%d",
 		    f->url, e->text, (int)(retry_us / SEC));
@@ -445,7 +459,7 @@ static int64_t retry_after(const struct http_answer *a)
 {
 	uint64_t seconds;
 	if (!str_u64(http_header_get(&a->headers, "Retry-After"), &seconds))
-		return RETRY_US;
+		return 0;
 	return MAX((int64_t)MIN(seconds, (uint64_t)RETRY_SEC_MAX), (int64_t)1) * SEC;
 }
 
@@ -500,7 +514,7 @@ static void on_probed(struct http_call *call, const struct http_answer *a, const
 		return;
 	}
 	(void)err_set(&refused, E_IO, "the collector answered HTTP 400; does it take OTLP as JSON?");
-	on_failed(f, &refused, RETRY_US);
+	on_failed(f, &refused, 0);
 }
 
 static void on_sent(struct http_call *call, const struct http_answer *a, const struct err *e)
@@ -518,7 +532,7 @@ static void on_sent(struct http_call *call, const struct http_answer *a, const s
 		return;
 	}
 	if (e->code != 0) {
-		on_failed(f, e, RETRY_US);
+		on_failed(f, e, 0);
 	} else if (a->status >= 300) {                   /* a redirect delivers nothing */
 		(void)err_set(&refused, E_IO, "the collector answered HTTP %d", a->status);
 		on_failed(f, &refused, retry_after(a));
@@ -560,7 +574,7 @@ static void on_read(struct work *work)
 		LOG(WARN, "cannot save the forwarding positions", "reason=\"%s\"", e.text);
 	f->fresh = f->begun = false;
 	if (f->err.code != 0)
-		on_failed(f, &f->err, RETRY_US);
+		on_failed(f, &f->err, 0);
 	else if (f->lines > 0 && !f->syslog_host)
 		post(f, buf_view(&f->batch), on_sent);
 	else

@@ -397,7 +397,7 @@ struct time_window { int64_t from_sec, until_sec, step_sec, now_sec; };
 
 /*
  * Parses ?since= ?until= ?points=. The step is rounded up to a multiple of 10 s, or of 1 or 5
- * minutes for longer steps.
+ * minutes for longer steps. Old samples are 5 minutes apart: a shorter step would show gaps.
  */
 static bool read_window(struct http_req *r, struct time_window *out)
 {
@@ -407,7 +407,8 @@ static bool read_window(struct http_req *r, struct time_window *out)
 	    (wanted.len > 0 && (!str_i64(wanted, &points) || points < 1 || points > POINTS_MAX)) || from >= until)
 		return false;
 	int64_t least = MAX((until - from) / SEC / points, (int64_t)SERIES_FINE_SEC);
-	int64_t unit = least <= 60 ? SERIES_FINE_SEC : least <= 600 ? 60 : SERIES_COARSE_SEC;
+	bool old = from < now_us - (SERIES_FINE_ROWS * SERIES_FINE_SEC + SERIES_COARSE_SEC) * SEC;
+	int64_t unit = old || least > 600 ? SERIES_COARSE_SEC : least > 60 ? 60 : SERIES_FINE_SEC;
 	*out = (struct time_window){ MAX(from, 0) / SEC, until / SEC, (least + unit - 1) / unit * unit, now_us / SEC };
 	return true;
 }

@@ -101,6 +101,7 @@ test_case 'paths of DC/OS lead to the leading master and to agents' '
 	grep "agent .nosuch. unknown" "$WORK/body"
 	[ "$(location /system/v1/logs)" = "301 /system/v1/logs/" ]
 	[ "$(location /system/v1/metrics)" = "301 /system/v1/metrics/" ]
+	expect 404 GET /system/v1/logs/
 '
 
 test_case 'an agent has an Admin Router of its own, with the paths of masters' '
@@ -108,6 +109,8 @@ test_case 'an agent has an Admin Router of its own, with the paths of masters' '
 	id=${agent%%[[:space:]]*} at=http://${agent##*[[:space:]]}:61001
 	expect 200 GET "$at/system/v1/logs/v2/component"
 	json "index(\"agent\")"
+	expect 301 GET "$at/system/v1/logs"
+	expect 404 GET "$at/system/v1/logs/"
 	expect 200 GET "$at/system/v1/metrics/v0/node"
 	expect 200 GET "$at/system/health/v1"
 	json ".units | length > 0"

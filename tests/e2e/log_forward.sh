@@ -32,7 +32,7 @@ test_case 'nothing is missing after an outage, a restart and a rotation' '
 	touch "$got.down"
 	start_log http://127.0.0.1:4318/v1/logs
 	seq -f "second %.0f 2026-01-31T12:00:00Z INFO a line that is long enough for a rotation" 20000 >>"$component"
-	eventually 20 grep "logs wait until they can be forwarded.*HTTP 503" "$WORK/log.out"
+	eventually 20 grep "logs wait until they can be forwarded.*HTTP 503.* retry_secs=[12]$" "$WORK/log.out"
 	stop_log
 	start_log http://127.0.0.1:4318/v1/logs --rotate-bytes=64KB
 	eventually 20 test -s "$component.1"

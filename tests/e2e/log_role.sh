@@ -30,6 +30,14 @@ test_case 'a search of tasks does not come back empty because the agent is down'
 	expect 503 GET "http://127.0.0.1:1050/v2/search/tasks?text=x" && json ".message | test(\"start the agent\")"
 '
 
+test_case 'the step of the history is no shorter than the distance of its samples' '
+	at=http://127.0.0.1:1050/v0/history/node
+	expect 200 GET "$at?since=47h&until=46h"
+	json ".step == 10"
+	expect 200 GET "$at?since=73h&until=72h"
+	json ".step == 300"
+'
+
 test_case 'disks are measured on a machine with a long table of mounts' '
 	disks() { curl -sS http://127.0.0.1:61091/metrics | grep -o "^disk_total{.*}" || true; }
 	before=$(disks) deep=/run/many$(printf "/%0240d" $(seq 14))

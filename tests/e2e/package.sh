@@ -103,6 +103,8 @@ test_case 'each app of a package has an address of its own' '
 	dcos package describe --app --render --app-id=/team/gitea gitea |
 		jq -e ".env.GITEA__server__ROOT_URL == \"http://teamgitea.marathon.l4lb.thisdcos.directory:3000/\""
 	dcos package install --yes --app-id=/team/redis redis >"$WORK/out"
+	dcos signal show | jq -e "any(.cosmos.properties.package_list[]; .appId == \"/team/redis\" and
+		(.packageInformation.packageDefinition | .name == \"redis\" and .version != \"\"))"
 	says "reach it at teamredis.marathon.l4lb.thisdcos.directory:6379" "$WORK/out"
 	says "dcos task exec /team/redis sh -c" "$WORK/out"
 	not dcos marathon app update /team/redis instances=2 2>"$WORK/err"

@@ -96,6 +96,7 @@ test_case 'numbers of a quota' '
 	expect 200 GET "$api/metrics/snapshot"
 	json ".[\"allocator/mesos/quota/roles/team/resources/cpus/limit\"] == 1 and .[\"allocator/mesos/allocation_run_ms/count\"] > 0 and
 		.[\"registrar/state_store_ms/p99\"] > 0 and .[\"system/cpus_total\"] > 0 and .[\"master/operations/total\"] == 0"
+	[ -z "$(grep -o "\"[^\"]*\":" "$WORK/body" | sort | uniq -d)" ]
 	dcos quota delete team
 '
 test_case 'far agents are for frameworks that know of regions, and only those on the list' '

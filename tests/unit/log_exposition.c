@@ -30,3 +30,15 @@ TEST(log_exposition, other_lines_are_skipped)
 	reads_as("a NaN\nb +Inf\nc\n}{ 1\nd{ 1\n<html>\n# TYPE x\ne{}", "[]");
 	reads_as("a{x=\"\\} 1\nb{x} 1", "\"b.value\"");
 }
+
+TEST(log_exposition, spaces_and_tabs_separate_words)
+{
+	reads_as("#\tTYPE  a\tgauge\na\t2.5\t1700000000", "\"a.gauge\",\"value\":2.5,");
+	reads_as("a {x=\"1\"}\t2.5", "\"a.value\",\"value\":2.5,\"tags\":{\"x\":\"1\"}");
+}
+
+TEST(log_exposition, exemplars_are_not_samples)
+{
+	reads_as("a{le=\"1\"} 2.5 # {id=\"x\"} 0.3", "\"value\":2.5,\"tags\":{\"le\":\"1\"}}");
+	reads_as("a 2.5 # {id=\"x\"} 0.3", "\"a.value\",\"value\":2.5,\"tags\":{}");
+}

@@ -56,17 +56,39 @@ static void add_health(struct signal_report *r, yyjson_val *health)
 	end_event(r);
 }
 
-static void add_names(struct signal_report *r, const char *key, yyjson_val *rows, const char *name_at)
+static void add_frameworks(struct signal_report *r, yyjson_val *frameworks)
 {
 	yyjson_val *row;
 	size_t i, n;
-	jw_arr(&r->w, key);
-	yyjson_arr_foreach(rows, i, n, row) {
+	jw_arr(&r->w, "frameworks");
+	yyjson_arr_foreach(frameworks, i, n, row) {
 		jw_obj(&r->w, NULL);
-		jw_str(&r->w, "name", json_str(row, name_at, ""));
+		jw_str(&r->w, "name", json_str(row, "name", ""));
 		jw_end(&r->w);
 	}
 	jw_end(&r->w);
+}
+
+static void add_packages(struct signal_report *r, yyjson_val *packages)
+{
+	yyjson_val *row;
+	size_t i, n;
+	begin_event(r, "cosmos", "package_list");
+	jw_arr(&r->w, "package_list");
+	yyjson_arr_foreach(packages, i, n, row) {
+		yyjson_val *definition = json_at(row, "packageInformation.packageDefinition");
+		jw_obj(&r->w, NULL);
+		jw_str(&r->w, "appId", json_str(row, "appId", ""));
+		jw_obj(&r->w, "packageInformation");
+		jw_obj(&r->w, "packageDefinition");
+		jw_str(&r->w, "name", json_str(definition, "name", ""));
+		jw_str(&r->w, "version", json_str(definition, "version", ""));
+		jw_end(&r->w);
+		jw_end(&r->w);
+		jw_end(&r->w);
+	}
+	jw_end(&r->w);
+	end_event(r);
 }
 
 static void add_mesos(struct signal_report *r, yyjson_val *frameworks, yyjson_val *metrics)
@@ -78,7 +100,7 @@ static void add_mesos(struct signal_report *r, yyjson_val *frameworks, yyjson_va
 		{ "agents_connected", "master/slaves_connected" }, { "agents_active", "master/slaves_active" },
 	};
 	begin_event(r, "mesos", "mesos_track");
-	add_names(r, "frameworks", json_at(frameworks, "frameworks"), "name");
+	add_frameworks(r, json_at(frameworks, "frameworks"));
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		jw_num(&r->w, rows[i].name, yyjson_get_num(yyjson_obj_get(metrics, rows[i].metric)));
 	end_event(r);
@@ -111,9 +133,7 @@ static int make_report(struct cli *c, struct buf *out, struct err *e)
 			    json_str(answer_json(&version), "dcos-variant", "") };
 	jw_obj(&r.w, NULL);
 	add_health(&r, answer_json(&health));
-	begin_event(&r, "cosmos", "package_list");
-	add_names(&r, "package_list", json_at(answer_json(&packages), "packages"), "packageInformation.packageDefinition.name");
-	end_event(&r);
+	add_packages(&r, json_at(answer_json(&packages), "packages"));
 	add_mesos(&r, answer_json(&frameworks), answer_json(&metrics));
 	jw_end(&r.w);
 	return 0;

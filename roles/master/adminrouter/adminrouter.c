@@ -143,6 +143,10 @@ static void to_metronome(struct http_req *r)
 /* /mesos -> /mesos/, query kept; the Location is relative, as Admin Router's are. */
 static void add_slash(struct http_req *r)
 {
+	if (str_ends(r->path, STR("/"))) {       /* rows also match with a slash too many */
+		http_reply_message(r, 404, "No such route: GET " STR_FMT, STR_ARG(r->path));
+		return;
+	}
 	const char *to = r->query.len > 0 ? arena_printf(&r->arena, STR_FMT "/?" STR_FMT, STR_ARG(r->path), STR_ARG(r->query))
 					  : arena_printf(&r->arena, STR_FMT "/", STR_ARG(r->path));
 	http_redirect(r, str_eq(r->path, STR("/marathon")) ? 307 : 301, to);

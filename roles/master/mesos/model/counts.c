@@ -246,9 +246,12 @@ static void tell_operations(struct teller *t, const struct model *m)
 		}
 	}
 	tell_operations_of(t, "", all);
-	for (int type = mesos_v1_Offer_Operation_Type_RESERVE; type < (int)ARRAY_LEN(by); type++)
-		if (type != mesos_v1_Offer_Operation_Type_LAUNCH_GROUP)
-			tell_operations_of(t, mesos_v1_Offer_Operation_Type_name((mesos_v1_Offer_Operation_Type)type), by[type]);
+	for (int type = mesos_v1_Offer_Operation_Type_RESERVE; type < (int)ARRAY_LEN(by); type++) {
+		const char *name = mesos_v1_Offer_Operation_Type_name((mesos_v1_Offer_Operation_Type)type);
+		bool unused = cstr_eq(name, "unknown");          /* the numbers have gaps */
+		if (!unused && type != mesos_v1_Offer_Operation_Type_LAUNCH_GROUP)
+			tell_operations_of(t, name, by[type]);
+	}
 }
 
 /* ---- roles ---- */
