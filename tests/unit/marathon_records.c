@@ -8,6 +8,7 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
+#include "roles/master/marathon/rollback.h"
 #include "roles/master/marathon/step.h"
 #include "tests/lib/test.h"
 
@@ -229,6 +230,28 @@ TEST(marathon_records, new_leader_loads_apps_instances_failures_and_locks)
 	EQ_INT(x->deployment->step_count, 2);
 	TRUE(!gone->spec);                /* its instance is to be ended */
 	EQ_INT(gone->instance_count, 1);
+	close_marathon();
+}
+
+/* The app may have been done in time: a new leader cannot tell until the agents are back. */
+TEST(marathon_records, a_new_leader_counts_the_deadline_anew)
+{
+	rec_AppVersion original = { .id = "/x", .version = (char *)version(1) };
+	rec_DeploymentAction restart = { .app = "/x", .has_kind = true, .kind = ACTION_RESTART };
+	rec_Deployment d = { .id = "d1", .version = (char *)version(2), .actions = &restart, .actions_count = 1,
+			     .originals = &original, .originals_count = 1 };
+	rec_App row = app("/x", 2);
+	row.json = "{\"id\":\"/x\",\"instances\":1,\"upgradeStrategy\":{\"deadlineSeconds\":1000}}";
+	open_marathon();
+	propose(rec_Op_OP_APPS, rec_AppsChange_fields, &(rec_AppsChange){ .put = &row, .put_count = 1, .started = &d });
+	EQ_INT(records_load(ma, NULL), 0);
+	struct app *x = app_find(ma, "/x");
+	m.elected_unix_us = loop_unix_us(ma->loop);
+	rollback_check_deadline(x);
+	TRUE(!x->deployment->blame);
+	m.elected_unix_us -= 1000 * SEC;
+	rollback_check_deadline(x);
+	EQ_STR(x->deployment->blame, "/x was not deployed within 1000 s");
 	close_marathon();
 }
 

@@ -295,6 +295,47 @@ TEST(metronome_store, a_new_leader_continues_runs_in_every_state)
 	close_metronome();
 }
 
+/* `needs`: the elements of its dependencies. */
+static void add_dependent(const char *id, const char *needs)
+{
+	struct job_definition *d;
+	char *json = arena_printf(&arena, "{\"id\":\"%s\",\"run\":{" PLAIN "},\"dependencies\":[%s]}", id, needs);
+	EQ_INT(definition_new(json, &d, NULL), 0);
+	store_row(id, json);
+	(void)job_put(me, d, loop_unix_us(me->loop));
+}
+
+static void end_first_run(const char *id, mesos_v1_TaskState state)
+{
+	settle();
+	launch(first_run(id), id);
+	update(id, state);
+	settle();
+}
+
+TEST(metronome_store, a_dependent_job_waits_for_the_whole_round_also_under_a_new_leader)
+{
+	open_metronome();
+	(void)add("a", PLAIN, "");
+	(void)add("other", PLAIN, "");
+	add_dependent("b", "{\"id\":\"a\"}");
+	add_dependent("last", "{\"id\":\"b\"},{\"id\":\"other\"}");
+	(void)start(job_find(me, "other"));
+	end_first_run("other", mesos_v1_TaskState_TASK_FINISHED);
+	(void)start(job_find(me, "last"));
+	end_first_run("last", mesos_v1_TaskState_TASK_FAILED);
+	(void)start(job_find(me, "a"));
+	end_first_run("a", mesos_v1_TaskState_TASK_FINISHED);
+	new_leader();
+	end_first_run("b", mesos_v1_TaskState_TASK_FINISHED);
+	EQ_INT(job_find(me, "last")->run_count, 0);
+	(void)start(job_find(me, "b"));              /* by hand: the older success of `other` counts */
+	new_leader();
+	end_first_run("b", mesos_v1_TaskState_TASK_FINISHED);
+	EQ_INT(job_find(me, "last")->run_count, 1);
+	close_metronome();
+}
+
 TEST(metronome_store, an_unreadable_job_does_not_stop_the_others)
 {
 	open_metronome();

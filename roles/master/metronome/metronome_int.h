@@ -95,7 +95,7 @@ struct run {
 	int64_t created_us, due_us;        /* due_us 0: started on request */
 	int64_t starting_deadline_us;
 	bool stopped;
-	bool triggered;                    /* its dependencies started it; not stored */
+	bool triggered;                    /* its dependencies started it */
 	char *fault;                       /* why it cannot be launched at all, or NULL */
 	bool stored;                       /* it may launch only once stored */
 	int64_t kill_sent_us;              /* loop time */

@@ -36,6 +36,7 @@ metronome_Run run_record(struct arena *a, const struct run *r)
 		.id = r->id, .job_id = r->job->definition->id, .json = r->definition->json, .env = r->env, .has_created_us = true,
 		.created_us = r->created_us, .has_due_us = r->due_us != 0, .due_us = r->due_us, .has_stopped = r->stopped, .stopped = r->stopped,
 		.has_starting_deadline_us = r->starting_deadline_us != 0, .starting_deadline_us = r->starting_deadline_us,
+		.has_triggered = r->triggered, .triggered = r->triggered,
 		.tasks = arena_array(a, metronome_Task, r->attempt_count + 1),
 	};
 	for (size_t i = 0; i < r->attempt_count; i++) {
@@ -183,7 +184,8 @@ static void store_new(struct run *r)
 	c->arg = names;
 }
 
-struct run *run_start(struct job *j, const struct schedule *s, int64_t due_us, const char *env)
+static struct run *run_begin(struct job *j, const struct schedule *s, int64_t due_us, const char *env,
+			     bool triggered)
 {
 	struct metronome *me = j->me;
 	char id[32];
@@ -195,10 +197,16 @@ struct run *run_start(struct job *j, const struct schedule *s, int64_t due_us, c
 		return NULL;
 	r->created_us = loop_unix_us(me->loop);
 	r->due_us = due_us;
+	r->triggered = triggered;
 	r->starting_deadline_us = s ? s->starting_deadline_us : 0;
 	store_new(r);
 	LOG(INFO, "run of a job begins", "job=%s run=%s scheduled=%s", j->definition->id, id, due_us ? "yes" : "no");
 	return r;
+}
+
+struct run *run_start(struct job *j, const struct schedule *s, int64_t due_us, const char *env)
+{
+	return run_begin(j, s, due_us, env, false);
 }
 
 struct run *run_load(struct job *j, const metronome_Run *row)
@@ -210,6 +218,7 @@ struct run *run_load(struct job *j, const metronome_Run *row)
 	r->due_us = row->due_us;
 	r->starting_deadline_us = row->starting_deadline_us;
 	r->stopped = row->stopped;
+	r->triggered = row->triggered;
 	r->stored = true;
 	for (size_t i = 0; i < row->tasks_count; i++) {
 		const metronome_Task *t = &row->tasks[i];
@@ -319,14 +328,11 @@ static void start_dependents(const struct job *j, bool by_hand)
 		struct job *other = entry->value;
 		if (!follows(other, j, by_hand))
 			continue;
-		if (other->run_count > 0) {
+		if (other->run_count == 0)
+			(void)run_begin(other, NULL, 0, NULL, true);
+		else
 			run_missed(other, loop_unix_us(j->me->loop),
 				   "its dependencies succeeded, but the previous run had not ended");
-			continue;
-		}
-		struct run *r = run_start(other, NULL, 0, NULL);
-		if (r)
-			r->triggered = true;
 	}
 }
 

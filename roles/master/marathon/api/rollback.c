@@ -131,7 +131,11 @@ void rollback_blame(struct app *app, const struct instance *i, const char *why)
 		blame(app, xasprintf("new instance %s failed: %s", i->task_id, why && *why ? why : "it ended"));
 }
 
-int64_t rollback_deadline_us(const struct app *app) { return app->deployment->unix_us + app->spec->deadline_us; }
+/* A new leader repeats all steps and trials, so it counts the time anew. */
+int64_t rollback_deadline_us(const struct app *app)
+{
+	return MAX(app->deployment->unix_us, app->ma->master->elected_unix_us) + app->spec->deadline_us;
+}
 
 void rollback_check_deadline(struct app *app)
 {
