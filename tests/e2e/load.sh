@@ -81,6 +81,18 @@ test_case 'instances that take several rounds of offers all start; a duplicate k
 	eventually 20 deployed
 '
 
+test_case 'a small app does not wait for all rounds of the large ones before it' '
+	apps 3 ".cmd = \"exec sleep 1000\" | .cpus = 0.01 | .mem = 32 | .instances = 1 |
+		if \$i < 2 then .instances = 4 | .labels.BIG = \"x\" * 400000 else . end" |
+		jq -c "{apps: .}" >"$WORK/request"
+	expect 200 PUT $M/groups/turns "@$WORK/request"
+	eventually 30 deployed
+	expect 200 GET $M/tasks
+	json "[.tasks[] | select(.appId | test(\"turns\"))] | max_by(.stagedAt, .appId).appId != \"/turns/a2\""
+	expect 200 DELETE $M/groups/turns
+	eventually 20 deployed
+'
+
 test_case 'a group of many groups loses only what a request leaves out' '
 	tree() { apps 1000 "{id: \"g\(\$i)\", apps: [., .id = \"b\"] | .[:(if \$i == $1 then 1 else 2 end)]}" | jq -c "{groups: .}"; }
 	for without in -1 10; do

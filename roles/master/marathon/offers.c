@@ -17,6 +17,7 @@
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
+#include "roles/master/marathon/roles.h"
 #include "roles/master/marathon/scheduler/pod_launch.h"
 #include "roles/master/marathon/scheduler/spread.h"
 #include "roles/master/marathon/scheduler/task.h"
@@ -24,7 +25,8 @@
 #define REFUSE_SECONDS 300.0          /* --decline_offer_duration of DC/OS */
 #define INSTANCES_PER_OFFER 100       /* --max_instances_per_offer of DC/OS */
 #define ROUND_COST (4 * MIB)          /* about 0.1 s; further instances wait for the next offers */
-#define PAUSE_SECONDS 0.01            /* until those, so that other clients are served */
+#define PAUSE_US (100 * MSEC)         /* until those are revived, so that other clients are served */
+#define PAUSE_MAX_SECONDS 1.0         /* they return by themselves after this */
 
 /* An instance to launch: an app's task or a pod's task group. */
 struct start {
@@ -52,6 +54,7 @@ struct launch {
 	struct launch_offer *offers;
 	size_t offer_count;
 	size_t cost;                  /* see ROUND_COST */
+	struct loop_timer pause;      /* after a full round */
 };
 
 static void decline(struct marathon *ma, const mesos_v1_OfferID *ids, size_t count, double seconds)
@@ -277,6 +280,17 @@ static struct spot spot_of(struct launch *l, struct launch_offer *lo)
 	return out;
 }
 
+/* Moves apps to the end of the queue, so that the next round begins with the others. */
+static void requeue(struct marathon *ma, const struct seeker *seekers, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (!seekers[i].app)
+			continue;
+		list_remove(&seekers[i].app->queued);
+		list_push(&ma->queue, &seekers[i].app->queued);
+	}
+}
+
 /* Places instances round-robin, one per app, until nothing fits or the round is full. */
 static void use_offers(struct launch *l)
 {
@@ -295,12 +309,14 @@ static void use_offers(struct launch *l)
 		if (app_wants_offers(app))
 			seekers[at++] = (struct seeker){ app, spread_new(&l->arena, all, app->spec, placed) };
 	}
-	for (size_t left = at; left > 0; ) {
+	for (size_t left = at; left > 0 && l->cost < ROUND_COST; ) {
 		left = 0;
 		for (size_t i = 0; i < at && l->cost < ROUND_COST; i++) {
 			if (!seekers[i].app || !app_wants_offers(seekers[i].app) || !place_one(l, spots, &seekers[i]))
 				seekers[i].app = NULL;
 			left += seekers[i].app != NULL;
+			if (l->cost >= ROUND_COST)
+				requeue(ma, seekers, i + 1);
 		}
 	}
 	spots_fini(all);
@@ -311,6 +327,7 @@ static void use_offers(struct launch *l)
 static void launch_free(struct launch *l)
 {
 	list_remove(&l->link);
+	loop_timer_stop(&l->pause);
 	arena_fini(&l->arena);
 	free(l);
 }
@@ -362,7 +379,7 @@ static int accept_offer(struct launch *l, struct launch_offer *lo)
 	count += add_launches(l, lo, &ops[count]);
 	if (unreserve.resources_count > 0)
 		ops[count++] = (mesos_v1_Offer_Operation){ .has_type = true, .type = mesos_v1_Offer_Operation_Type_UNRESERVE, .unreserve = &unreserve };
-	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = l->cost < ROUND_COST ? 0 : PAUSE_SECONDS };
+	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = l->cost < ROUND_COST ? 0 : PAUSE_MAX_SECONDS };
 	mesos_v1_scheduler_Call_Accept a = {
 		.offer_ids = lo->offer->id, .offer_ids_count = 1, .operations = ops, .operations_count = (pb_size_t)count, .filters = &filters,
 	};
@@ -371,6 +388,16 @@ static int accept_offer(struct launch *l, struct launch_offer *lo)
 	for (size_t k = 0; k < lo->start_count; k++)
 		LOG(INFO, "task launched", "task=%s agent=%s host=%s", lo->starts[k].instance_id, lo->offer->agent_id->value, lo->offer->hostname);
 	return call_master(l->ma, &call);
+}
+
+/* Revives, because the allocator lengthens repeated refusals and the rounds would slow down. */
+static void on_paused(struct loop_timer *t)
+{
+	struct launch *l = container_of(t, struct launch, pause);
+	list_each(&l->ma->queue, it)
+		roles_ask(list_entry(it, struct app, queued));
+	step_soon(l->ma);
+	launch_free(l);
 }
 
 /* If storing failed, kills the tasks in case their launch went through. */
@@ -388,7 +415,10 @@ static void on_stored(struct propose *p, struct str reply, const struct err *e)
 		}
 		take_back(l, &l->offers[i]);
 	}
-	launch_free(l);
+	if (l->cost < ROUND_COST)
+		launch_free(l);
+	else
+		loop_timer_start(l->ma->loop, &l->pause, PAUSE_US, on_paused);
 }
 
 static void store_launch(struct launch *l)
@@ -449,7 +479,7 @@ void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count
 	}
 	l->offer_count = used;
 	if (unused_count > 0)
-		decline(ma, unused, unused_count, l->cost < ROUND_COST ? REFUSE_SECONDS : PAUSE_SECONDS);
+		decline(ma, unused, unused_count, l->cost < ROUND_COST ? REFUSE_SECONDS : PAUSE_MAX_SECONDS);
 	if (l->offer_count > 0)
 		store_launch(l);
 	else

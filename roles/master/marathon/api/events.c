@@ -168,6 +168,8 @@ static bool send_batch(struct marathon *ma, int64_t seen, int64_t until_us)
 	list_each_safe(&ma->subscribers, it) {
 		struct event_subscriber *s = list_entry(it, struct event_subscriber, link);
 		if (in_time && s->seen < b.last) {
+			list_remove(it);        /* the next slice begins with the others */
+			list_push(&ma->subscribers, it);
 			batch_send(&b, s);
 			in_time = time_now_us() < until_us;
 		}
