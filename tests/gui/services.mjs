@@ -539,6 +539,24 @@ journey('a package form shows a group of options that has no type', async page =
 	assert.equal(await field(page, 'Memory').inputValue(), '64');
 });
 
+journey('a package form edits YAML as text and sends it in base64', async page => {
+	const encoded = text => Buffer.from(text).toString('base64');
+	await page.route('**/package/describe', async route => {
+		const response = await route.fetch(), json = await response.json();
+		json.package.config.properties.nginx.properties.rules = {
+			type: 'string', default: encoded('a: 1\n'),
+			media: { binaryEncoding: 'base64', type: 'application/x-yaml' },
+		};
+		await route.fulfill({ response, json });
+	});
+	await show(page, 'catalog/nginx');
+	assert.equal(await field(page, 'Rules').inputValue(), 'a: 1\n');
+	await field(page, 'Rules').fill('a: 2\nb: 5 €\n');
+	const asked = page.waitForRequest('**/package/render');
+	await page.getByText('Preview the service definition').click();
+	assert.equal((await asked).postDataJSON().options.nginx.rules, encoded('a: 2\nb: 5 €\n'));
+});
+
 journey('the links of the workshop open their views; addresses can be copied', async page => {
 	for (const [from, title] of [['frameworks', 'Frameworks'], ['slaves', 'Nodes']]) {
 		await page.goto(`${base}/mesos/#/${from}`);

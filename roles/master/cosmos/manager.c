@@ -13,8 +13,9 @@ struct passing {                         /* in the request's arena */
 
 const char *manager_of(const struct ask *q, yyjson_val *definition)
 {
-	const char *named = json_str(q->body, "managerId", "");
-	return named[0] ? named : json_str(definition, "manager.packageName", NULL);
+	const char *own = json_str(definition, "manager.packageName", "");
+	const char *manager = json_str(q->body, "managerId", own);
+	return manager[0] ? manager : NULL;      /* as in Cosmos, an empty managerId skips it */
 }
 
 static void fail(struct http_req *r, const char *manager, const struct marathon_answer *a)

@@ -77,6 +77,17 @@ const isSecretName = name => /secret([-_ ]?name)?$/i.test(name), isHidden = (nam
 /* Text of several lines, such as certificates. */
 const isLong = (name, schema, value) => /(^|[-_ ])(certs?|certificates?|pem)$/i.test(name) || /^text\/|pem|x509/.test(schema.media?.type || '') || String(value ?? '').includes('\n');
 
+/* Configuration files are stored in base64. As on DC/OS' page, people edit their text. */
+const isEncoded = ({ media }) =>
+	media?.type === 'application/x-yaml' && media.binaryEncoding === 'base64';
+const encode = text =>
+	btoa(Array.from(new TextEncoder().encode(text), b => String.fromCharCode(b)).join(''));
+function decode(value) {
+	try {
+		return new TextDecoder().decode(Uint8Array.from(atob(value), c => c.charCodeAt(0)));
+	} catch { return value; }
+}
+
 function Option({ title, path, schema, options, set, required, errors, installed: had }) {
 	const [long] = useState(() => schema.type === 'string' && isLong(path.at(-1), schema, getIn(options, path) ?? schema.default));
 	const [shown, keep] = useTyped(getIn(options, path), getIn(options, path) ?? schema.default), id = 'option-' + path.join('-'), name = title || words(path.at(-1)), type = typeOf(schema), pointer = '/' + path.join('/'), value = had && pointer === '/service/name' ? had : getIn(options, path) ?? schema.default;
@@ -91,12 +102,16 @@ function Option({ title, path, schema, options, set, required, errors, installed
 	const numeric = type === 'number' || type === 'integer', must = required && schema.default === undefined;
 	/* An empty text overrides a default; an emptied number leaves it to the default. */
 	const typed = text => { keep(text); set(now => numeric || schema.default === undefined ? put(now, path, numeric ? number(text) : text) : putText(now, path, text)); };
+	const encoded = isEncoded(schema);
 	const ofSecret = type === 'string' && isSecretName(path.at(-1));
 	const generated = schema.generatedSecret && /\/password$/.test(value);      /* the cluster creates APP/password */
 	return html`<div class="field"><label for=${id}>${name}${must && html` <span class="quiet">required</span>`}</label>
+		${encoded && html`<small>Enter plain text: the page encodes it in base64.</small>`}
 		${schema.enum ? html`<select ...${common} required=${must} value=${value ?? ''} onChange=${e => set(now => putText(now, path, schema.enum.find(v => String(v) === e.target.value)))}>
 			${schema.default === undefined && html`<option value="">Not set</option>`}${schema.enum.map(v => html`<option value=${String(v)}>${String(v)}</option>`)}</select>`
-			: long ? html`<textarea ...${common} class="mono" rows="5" spellcheck=${false} autocomplete="off" required=${must} value=${value ?? ''} onInput=${e => typed(e.target.value)}></textarea>`
+			: long || encoded ? html`<textarea ...${common} class="mono" rows="5" spellcheck=${false}
+				autocomplete="off" required=${must} value=${encoded ? decode(value ?? '') : value ?? ''}
+				onInput=${e => typed(encoded ? encode(e.target.value) : e.target.value)}></textarea>`
 			: numeric || type === 'string' || !type ? html`<input ...${common} type=${numeric ? 'number' : isHidden(path.at(-1), schema) ? 'password' : 'text'} list=${ofSecret ? id + '-names' : null} autocomplete="off"
 				step=${type === 'integer' ? '1' : 'any'} min=${schema.minimum} max=${schema.maximum} required=${must} placeholder=${numeric ? schema.default : null} value=${numeric ? shown : value ?? ''} onInput=${e => typed(e.target.value)} />`
 			: html`<${JsonInput} ...${common} value=${value} onInput=${change} />`}
