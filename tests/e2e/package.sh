@@ -375,7 +375,7 @@ test_case 'a healthy scheduler is asked to uninstall its service, whatever its f
 	dcos marathon app remove --force lost
 '
 
-test_case 'a package with a manager is left to that' '
+test_case 'a package with a manager is left to that, unless managerId is empty' '
 	cosmos 400 install "{\"packageName\": \"managed\"}"
 	json ".type == \"CustomPackageManagerNotFound\" and .data.managerId == \"boss\""
 	jq -n --arg top "$PWD" "{id: \"boss\", cpus: 0.1, mem: 32, cmd: \"exec python3 \\(\$top)/tests/lib/package_manager.py \$PORT0\", portDefinitions: [{port: 0}],
@@ -387,6 +387,9 @@ test_case 'a package with a manager is left to that' '
 	cosmos 400 install "{\"packageName\": \"managed\", \"options\": {\"refuse\": true}}"
 	json ".type == \"CustomPackageManagerError\" and .data.statusCode == 422 and .data.responseContent == \"no\""
 	dcos marathon app remove --force boss
+	cosmos 200 install "{\"packageName\": \"managed\", \"appId\": \"direct\", \"managerId\": \"\"}" 2
+	cosmos 200 service/describe "{\"appId\": \"direct\", \"managerId\": \"\"}"
+	cosmos 200 uninstall "{\"packageName\": \"managed\", \"managerId\": \"\"}"
 '
 
 test_case 'the command that a package brings is installed, run and removed' '
