@@ -20,6 +20,13 @@ test_case 'each master is explained with its own warnings, also from another mac
 	[ -z "$(crashes 192.168.65.92)" ]
 	dcos node doctor 192.168.65.92 --json | jq -e "map(.node) | unique == [\"192.168.65.92\"]"
 	not dcos explain 192.168.65.93
+	for ip in 192.168.65.9{0,1}; do
+		dcos node log $ip --component dns --lines 1000 | grep "started again after a crash"
+	done
+	not eval "dcos node log 192.168.65.92 --component dns --lines 1000 | grep \"started again\""
+	plotted() { dcos metrics plot $1 | grep "^Memory: "; }
+	for ip in 192.168.65.9{0,1,2}; do eventually 30 plotted $ip; done
+	expect 404 GET /system/v1/master/192.168.65.91/metrics/v2/component
 '
 test_case '--until alone selects events' '
 	dcos explain marathon --until 0s | grep "framework marathon subscribed"

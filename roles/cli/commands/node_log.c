@@ -21,29 +21,17 @@ static int node_path_of(struct cli *c, char **out, const char **out_component, s
 	const char *id = c->argc > 0 ? c->args[0] : c->flags.mesos_id;
 	if (c->flags.leader == (id != NULL))
 		return err_set(e, E_USAGE, "either '--leader' or '--mesos-id' must be provided; `dcos node` lists the ids");
-	bool leads = c->flags.leader || cstr_eq(id, "leader");
-	if (leads) {
-		*out_component = "master";
-		*out = xstrdup("/system/v1/leader/mesos/logs/v2/component");
-		return 0;
-	}
 	AUTO_MACHINE struct machine m = { .ip = NULL };
-	AUTO_BUF struct buf path = BUF_INIT;
-	int rc = machine_find(c, id, &m, e);
+	bool leads = c->flags.leader || cstr_eq(id, "leader");
+	int rc = leads ? 0 : machine_find(c, id, &m, e);
+	if (rc == 0 && m.agent_id)
+		rc = machine_check_routed(&m, e);
 	if (rc != 0)
 		return rc;
-	if (!m.agent_id)
-		return err_set(e, E_INVALID,
-			       "'%s' is a master; use --leader to see the logs of the leading "
-			       "master",
-			       id);
-	if (machine_check_routed(&m, e) != 0)
-		return e->code;
-	buf_puts(&path, "/system/v1/agent/");
-	url_encode(&path, str_of(m.agent_id));
-	buf_puts(&path, "/logs/v2/component");
-	*out_component = "agent";
-	*out = buf_take(&path);
+	*out_component = m.agent_id ? "agent" : "master";
+	*out = m.agent_id   ? client_path("/system/v1/agent", m.agent_id, "/logs/v2/component")
+	       : m.follower ? client_path("/system/v1/master", m.ip, "/logs/v2/component")
+			    : xstrdup("/system/v1/leader/mesos/logs/v2/component");
 	return 0;
 }
 

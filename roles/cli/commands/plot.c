@@ -127,6 +127,8 @@ static void print_plots(yyjson_val *history, struct bars *b)
 
 static char *path_of_machine(const struct machine *m)
 {
+	if (m->follower)
+		return client_path("/system/v1/master", m->ip, "/metrics/v0/history/node");
 	return m->agent_id ? client_path("/system/v1/agent", m->agent_id, "/metrics/v0/history/node")
 			   : xstrdup("/system/v1/leader/mesos/metrics/v0/history/node");
 }
@@ -251,7 +253,7 @@ static int cmd_plot(struct cli *c, struct err *e)
 	if (machine_find(c, word, &m, &(struct err){ 0 }) != 0)
 		return plot_tasks(c, word, &b, e);
 	AUTO_FREE char *path = path_of_machine(&m);
-	rc = machine_check_routed(&m, e);
+	rc = m.follower ? 0 : machine_check_routed(&m, e);
 	return rc != 0 ? rc : plot(c, path, &b, e);
 }
 

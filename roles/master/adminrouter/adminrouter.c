@@ -577,6 +577,7 @@ const struct route adminrouter_routes[] = {
 	{ GET,        "/system/v1/leader/mesos/metrics/{*rest}", to_leader_log, "dcos:adminrouter:ops:system-metrics", 0,                    "Metrics of the leading master's machine" },
 	{ GET,        "/system/v1/leader/marathon/metrics/{*rest}", to_leader_log, "dcos:adminrouter:ops:system-metrics", 0,                    "The same" },
 	{ GET,        "/system/v1/master/{ip}/logs/{*rest}", to_master_log, "dcos:adminrouter:ops:system-logs or apps", 0,              "Logs of one master's components" },
+	{ GET,        "/system/v1/master/{ip}/metrics/{*rest}", to_master_log, "dcos:adminrouter:ops:system-metrics", 0, "Metrics of one master's machine" },
 	{ GET,        "/system/v1/master/{ip}/checks/v1/{*rest}", to_master_checks, "dcos:adminrouter:ops:system-health", 0,          "Checks of one master's node" },
 	{ GET,        "/system/v1/agent/{id}/logs/{*rest}", to_agent_log, "dcos:adminrouter:ops:system-logs or apps",    0,                   "Logs of an agent's components" },
 	{ GET,        "/system/v1/metrics/{*rest}",        to_log,       "dcos:adminrouter:ops:system-metrics", 0,                    "Metrics of this master's machine" },
