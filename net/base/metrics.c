@@ -69,6 +69,8 @@ static void text_line(void *arg, const struct metric_value *v)
 	struct text *t = arg;
 	struct buf *out = t->out;
 	const char *family = v->family ? v->family : v->name;
+	if (!v->help)                      /* a second name of a value, which only snapshots have */
+		return;
 	if (strcmp(t->family, family) != 0) {
 		(void)str_put(t->family, sizeof(t->family), str_of(family));
 		buf_puts(out, "# HELP ");

@@ -67,6 +67,13 @@ static const char *family_of(const char *path, struct arena *a, struct buf *labe
 	return cstr_starts(path, "marathon.") ? path : arena_printf(a, "mesos_%s", path);
 }
 
+/* A snapshot repeats a framework's calls, events and task states in capitals. */
+static bool is_repeated(struct str path)
+{
+	return str_starts(path, STR("master/frameworks/")) && path.p[path.len - 1] >= 'A' &&
+	       path.p[path.len - 1] <= 'Z';
+}
+
 void mesos_series_add(struct families *fs, yyjson_val *snapshot, const char *host,
 		      const char *type)
 {
@@ -75,7 +82,7 @@ void mesos_series_add(struct families *fs, yyjson_val *snapshot, const char *hos
 	yyjson_obj_foreach(snapshot, i, n, key, v) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		AUTO_BUF struct buf labels = BUF_INIT;
-		if (!yyjson_is_num(v))
+		if (!yyjson_is_num(v) || is_repeated(str_of(yyjson_get_str(key))))
 			continue;
 		families_label(&labels, "", "dcos_component_name", elected ? "Mesos Master" : "Mesos Agent");
 		families_label(&labels, "", "host", host);

@@ -69,7 +69,9 @@ test_case 'no path leads out of a sandbox' '
 	ln -s .. "$dir/up"
 	expect 200 GET "http://$AGENT:5051/files/read?path=$dir/stderr&offset=0"
 	expect 200 GET "http://$AGENT:5051/files/browse?path=$dir"
-	for bad in "$dir/link" "$dir/../../../../../../../etc/passwd" "$dir/up/up" /etc/passwd "${dir%/*}/latest/../../x" /slaves; do
+	usual=/var/lib/mesos/slave/slaves/${dir##*/slaves/}
+	expect 200 GET "http://$AGENT:5051/files/read?path=$usual/stderr&offset=0"
+	for bad in "$dir/link" "$usual/link" "$dir/../../../../../../../etc/passwd" "$dir/up/up" /etc/passwd "${dir%/*}/latest/../../x" /slaves; do
 		expect 404 GET "http://$AGENT:5051/files/read?path=$bad&offset=0"
 	done
 	expect 400 GET "http://$AGENT:5051/files/read?path=$dir/stderr&offset=-2"

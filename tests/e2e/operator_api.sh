@@ -160,6 +160,10 @@ test_case 'numbers come in three forms, the log is louder for a while' '
 	[ "$(grep "^# TYPE" "$WORK/metrics" | sort | uniq -d)" = "" ]
 	expect 200 GET "$api/metrics/snapshot"
 	json "to_entries | any(.key | test(\"^master/frameworks/marathon/.*/calls/ACCEPT$\"))"
+	for name in calls/accept events/offers tasks/active/task_running tasks/terminal/task_gone; do
+		json "keys | any(test(\"^master/frameworks/marathon/.*/$name$\"))"
+	done
+	[ "$(grep "^dcos_master_framework_" "$WORK/metrics" | sort | uniq -d)" = "" ]
 	[ "$(curl -sS "$api/logging/toggle")" = 0 ]
 	expect 400 GET "$api/logging/toggle?level=1"
 	expect 200 GET "$api/logging/toggle?level=1&duration=1mins"

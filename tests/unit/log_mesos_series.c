@@ -36,10 +36,12 @@ TEST(log_mesos_series, frameworks_become_labels)
 {
 	TRUE(serves(LEADS("master/frameworks/a%2Fb%20c/7/calls"),
 		    "mesos_master_frameworks_calls_total" FRAMEWORK "} 2.0"));
-	TRUE(serves(LEADS("master/frameworks/a%2Fb%20c/7/calls/KILL"),
-		    "mesos_master_frameworks_calls" FRAMEWORK ",call_type=\"KILL\"} 2.0"));
-	TRUE(serves(LEADS("master/frameworks/a%2Fb%20c/7/tasks/active/TASK_RUNNING"),
-		    "mesos_master_frameworks_tasks_active" FRAMEWORK ",task_state=\"TASK_RUNNING\"} 2.0"));
+	TRUE(serves(LEADS("master/frameworks/a%2Fb%20c/7/calls/kill"),
+		    "mesos_master_frameworks_calls" FRAMEWORK ",call_type=\"kill\"} 2.0"));
+	TRUE(serves(LEADS("master/frameworks/a%2Fb%20c/7/tasks/active/task_running"),
+		    "mesos_master_frameworks_tasks_active" FRAMEWORK ",task_state=\"task_running\"} 2.0"));
+	TRUE(!serves(LEADS("master/frameworks/a%2Fb%20c/7/calls/KILL"),
+		     "mesos_master_frameworks_calls" FRAMEWORK ",call_type=\"KILL\"} 2.0"));
 }
 
 TEST(log_mesos_series, roles_become_labels_also_nested_ones)

@@ -3,6 +3,7 @@
  * Opens the paths of /files: the agent's log, or a sandbox in one of these forms, followed by a
  * path inside it:
  *   <work dir>/slaves/AGENT/frameworks/…
+ *   /var/lib/mesos/slave/slaves/AGENT/frameworks/…   (scripts for DC/OS assume this work dir)
  *   /slaves/AGENT/frameworks/…
  *   /frameworks/FRAMEWORK/executors/EXECUTOR/runs/RUN
  * The task controls the sandbox's contents, so the inner path is confined to it (openat2).
@@ -22,16 +23,21 @@ static int open_beneath(int dir_fd, const char *path, uint64_t flags)
 	return (int)syscall(SYS_openat2, dir_fd, path, &how, sizeof(how));
 }
 
+static struct str without_work_dir(struct str path, struct str work)
+{
+	bool below = str_starts(path, work) && str_starts(str_from(path, work.len), STR("/slaves/"));
+	return below ? str_from(path, work.len) : path;
+}
+
 /*
  * Translate `path` to a path below <work dir>/slaves; .p is NULL if it has none of the known forms.
  */
 static struct str below_slaves(const struct agent *a, struct arena *arena, struct str path)
 {
-	struct str work = str_of(a->config.work_dir);
 	while (path.len > 1 && path.p[path.len - 1] == '/')
 		path.len--;
-	if (str_starts(path, work) && str_starts(str_from(path, work.len), STR("/slaves/")))
-		path = str_from(path, work.len);
+	path = without_work_dir(path, str_of(a->config.work_dir));
+	path = without_work_dir(path, STR("/var/lib/mesos/slave"));
 	if (str_starts(path, STR("/slaves/")))
 		return str_from(path, strlen("/slaves/"));
 	if (str_starts(path, STR("/frameworks/")) && a->info.id)

@@ -72,7 +72,7 @@ static void begin_framework(struct teller *t, const struct framework *f)
 	metric_label(&t->labels, "id", str_of(f->id));
 }
 
-/* A family with a value for each enum member that occurred, plus their total if `sum` is set. */
+/* A family with a value per enum member that occurred or task state, plus their total if `sum` is set. */
 struct by_kind {
 	const char *family, *label, *path, *sum, *help;
 	enum metric_type type;
@@ -92,6 +92,29 @@ static const struct by_kind kinds[] = {
 	{ "master/framework_tasks_ended",  "state", "tasks/terminal", NULL,     "ended tasks of the framework, by state", METRIC_COUNTER, COUNTS(ended), state_name },
 };
 
+/* Mesos writes the member in lower case. Clients of earlier releases read it in capitals. */
+static void tell_member(struct teller *t, const struct framework *f, const struct by_kind *k,
+			const char *member, uint32_t n)
+{
+	begin_framework(t, f);
+	buf_printf(&t->name, "%s/", k->path);
+	put_lower(&t->name, member);
+	metric_label(&t->labels, k->label, str_of(member));
+	tell(t, k->type, k->family, k->help, n);
+	if (n == 0)
+		return;
+	begin_framework(t, f);
+	buf_printf(&t->name, "%s/%s", k->path, member);
+	tell(t, k->type, k->family, NULL, n);
+}
+
+/* An alert on the increase of a counter misses the first failure unless the counter starts at 0. */
+static bool is_told_at_zero(const struct by_kind *k, int kind)
+{
+	return k->name == state_name &&
+	       task_state_terminal((mesos_v1_TaskState)kind) == (k->type == METRIC_COUNTER);
+}
+
 static void tell_kind(struct teller *t, const struct framework *f, const struct by_kind *k)
 {
 	uint64_t sum = 0;
@@ -99,12 +122,8 @@ static void tell_kind(struct teller *t, const struct framework *f, const struct 
 		uint32_t n;
 		memcpy(&n, (const char *)&f->counts + k->offset + i * sizeof(n), sizeof(n));
 		sum += n;
-		if (n == 0)
-			continue;
-		begin_framework(t, f);
-		buf_printf(&t->name, "%s/%s", k->path, k->name((int)i));
-		metric_label(&t->labels, k->label, str_of(k->name((int)i)));
-		tell(t, k->type, k->family, k->help, n);
+		if (n > 0 || is_told_at_zero(k, (int)i))
+			tell_member(t, f, k, k->name((int)i), n);
 	}
 	if (!k->sum)
 		return;
