@@ -12,6 +12,7 @@
 
 #include "gen/version.h"
 #include "net/base/log.h"
+#include "net/http/parts.h"
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/lb/edge/edge.h"
@@ -362,24 +363,45 @@ static const struct records *names(struct lb *lb)
 static void get_hosts(struct http_req *r) { records_reply_hosts(r, names(r->arg), RECORDS_DCOS_NET); }
 static void get_services(struct http_req *r) { records_reply_services(r, names(r->arg), RECORDS_DCOS_NET); }
 
+/* The records may change between the parts, so the listing keeps a copy of their names. */
+struct listing {
+	const struct records *records;
+	char **names;
+	size_t count, next;
+	struct jw w;
+};
+
+static bool list_next_name(void *arg, struct buf *out)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct listing *l = arg;
+	l->w.out = out;
+	if (l->next == 0)
+		jw_arr(&l->w, NULL);
+	if (l->next == l->count) {
+		jw_end(&l->w);
+		return false;
+	}
+	const struct record_set *set = map_find_c(&l->records->names, l->names[l->next++]);
+	for (uint32_t i = 0; set && i < set->count; i++) {
+		jw_obj(&l->w, NULL);
+		jw_str(&l->w, "name", arena_printf(&a, "%s.", set->name));
+		jw_str(&l->w, "host", record_text(&a, set->records[i]));
+		jw_str(&l->w, "rtype", record_type_name(set->records[i]));
+		jw_end(&l->w);
+	}
+	return true;
+}
+
 static void get_records(struct http_req *r)
 {
-	const struct records *rec = names(r->arg);
-	AUTO_BUF struct buf out = BUF_INIT;
-	struct jw w = jw_start(&out);
-	jw_arr(&w, NULL);
-	map_each(&rec->names, entry) {
-		const struct record_set *set = entry->value;
-		for (uint32_t i = 0; i < set->count; i++) {
-			jw_obj(&w, NULL);
-			jw_str(&w, "name", arena_printf(&r->arena, "%s.", set->name));
-			jw_str(&w, "host", record_text(&r->arena, set->records[i]));
-			jw_str(&w, "rtype", record_type_name(set->records[i]));
-			jw_end(&w);
-		}
-	}
-	jw_end(&w);
-	http_reply_json(r, 200, &out);
+	struct listing *l = arena_new(&r->arena, struct listing);
+	l->records = names(r->arg);
+	l->w = jw_start(NULL);
+	l->names = arena_array(&r->arena, char *, map_count(&l->records->names) + 1);
+	map_each(&l->records->names, entry)
+		l->names[l->count++] = arena_str(&r->arena, str_n(entry->key, entry->key_len));
+	http_reply_parts(r, "application/json", list_next_name, l);
 }
 
 /* ---- HTTP: nodes ---- */

@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 
+#include "net/http/parts.h"
 #include "roles/lb/edge/edge_int.h"
 
 struct sample { const struct edge *e; const struct edge_svc *svc; const struct edge_server *server; struct edge_counts c; };
@@ -185,55 +186,18 @@ static void put_part(struct buf *out, struct edge *e, size_t part)
 	each_sample(e, several[i].of, put_states, &(struct metrics_writer){ out, 0, several[i].of, several[i].states });
 }
 
-/* ---- 10,000 apps make 60 MB, so other clients are served between the parts ---- */
+struct scrape { struct edge *edge; size_t part; };
 
-#define CONTENT_TYPE "text/plain; version=0.0.4"
-
-struct scrape {
-	struct http_req *req;
-	struct loop_timer more;
-	size_t next;                 /* part */
-};
-
-static void put_parts(struct scrape *s, struct buf *out)
+static bool put_next_part(void *arg, struct buf *out)
 {
-	while (s->next < PARTS && out->len < MIB)
-		put_part(out, s->req->arg, s->next++);
-}
-
-static void on_gone(struct http_req *r) { loop_timer_stop(&((struct scrape *)r->user)->more); }
-
-static void on_more(struct loop_timer *t)
-{
-	struct scrape *s = container_of(t, struct scrape, more);
-	AUTO_BUF struct buf out = BUF_INIT;
-	put_parts(s, &out);
-	bool has_room = http_stream_write(s->req, out.data, out.len);
-	if (s->next == PARTS)
-		http_stream_end(s->req);
-	else if (has_room)
-		loop_timer_start(s->req->loop, &s->more, 1, on_more);
-}
-
-static void on_drained(struct http_req *r)
-{
-	loop_timer_start(r->loop, &((struct scrape *)r->user)->more, 1, on_more);
+	struct scrape *s = arg;
+	put_part(out, s->edge, s->part++);
+	return s->part < PARTS;
 }
 
 void edge_metrics_get(struct http_req *r)
 {
 	struct scrape *s = arena_new(&r->arena, struct scrape);
-	AUTO_BUF struct buf out = BUF_INIT;
-	s->req = r;
-	put_parts(s, &out);
-	if (s->next == PARTS) {
-		http_reply(r, 200, CONTENT_TYPE, buf_view(&out));
-		return;
-	}
-	r->user = s;
-	r->gone = on_gone;
-	r->drained = on_drained;
-	http_stream_start(r, 200, CONTENT_TYPE, -1);
-	if (http_stream_write(r, out.data, out.len))
-		on_drained(r);
+	s->edge = r->arg;
+	http_reply_parts(r, "text/plain; version=0.0.4", put_next_part, s);
 }
