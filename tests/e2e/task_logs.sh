@@ -92,7 +92,7 @@ test_case 'the path of an app or a group selects its tasks' '
 
 test_case 'characters stay whole where one read ends and the next begins' '
 	printf "€€€€€€€€€€\n%.0s" $(seq 20000) >"$(path_of talk)/euros"
-	[ "$(dcos task log --lines -15000 talk euros | grep . | uniq -c | tr -s " ")" = " 15000 €€€€€€€€€€" ]
+	[ "$(dcos task log --lines -15000 talk euros | uniq -c | tr -s " ")" = " 15000 €€€€€€€€€€" ]
 '
 
 # Lines 1 to N as the task writes them, in pieces of odd sizes.

@@ -141,14 +141,15 @@ static void print_tails(struct sources *all)
 {
 	for (size_t i = 0; i < all->count; i++) {
 		struct source *s = all->rows[i];
-		if (s->held.len == 0) {
+		bool empty = s->held.len == 0;
+		if (empty) {
 			source_header(all, s);
 			(void)fflush(stdout);
 			(void)fputs("No logs for this task\n", stderr);
 		} else {
 			source_print(all, s, true);
 		}
-		if (!all->line_ended || s->held.len == 0)
+		if (!all->line_ended || empty)
 			puts("");
 		all->line_ended = true;
 		buf_reset(&s->held);
