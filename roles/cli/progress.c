@@ -173,6 +173,7 @@ struct awaited {
 struct wait {
 	struct progress progress;
 	bool over;
+	char query[48];                  /* "?version=…" once the deployment was seen */
 	int64_t step;
 	struct awaited apps[APPS_MAX];
 	size_t app_count;
@@ -252,6 +253,7 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 	w->over = !d;
 	if (!d)
 		return 0;
+	(void)snprintf(w->query, sizeof(w->query), "?version=%s", json_str(d, "version", ""));
 	cli_deployment_text(d, &text);
 	progress_say(&w->progress, buf_cstr(&text));
 	return judge_actions(w, d, e);
@@ -340,13 +342,13 @@ static int judge_apps(struct cli *c, struct wait *w, struct err *e)
 }
 
 /* E_CONFLICT if the deployment was rolled back or cancelled. Older masters do not report this. */
-static int tell_rollback(struct cli *c, const char *id, struct err *e)
+static int tell_rollback(struct cli *c, const char *id, const char *query, struct err *e)
 {
-	static const int allow[] = { 404, 405, 0 };
+	static const int allow[] = { 403, 404, 405, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = marathon_path("/v2/deployments", id, "");
+	AUTO_FREE char *path = marathon_path("/v2/deployments", id, query);
 	if (client_call(c, GET, path, NULL, allow, &a, e) != 0)
-		return 0;
+		return err_wrap(e, "cannot tell whether the deployment succeeded");
 	if (json_bool(answer_json(&a), "cancelled", false))
 		return err_set(e, E_CONFLICT, "the deployment did not finish: it was stopped, "
 			       "rolled back, or replaced by a forced change");
@@ -383,7 +385,7 @@ int cli_deployment_wait(struct cli *c, const char *id, struct err *e)
 	}
 	progress_clear(&w.progress);
 	if (rc == 0 && !c->interrupted)
-		rc = tell_rollback(c, id, e);
+		rc = tell_rollback(c, id, w.query, e);
 	if (rc == 0 && !c->interrupted)
 		rc = judge_apps(c, &w, e);
 	if (c->interrupted && !w.over)

@@ -271,6 +271,22 @@ test_case 'a stopped deployment replaces no more instances, and who waits for it
 	[ "$(task_ids halt | comm -12 - "$WORK/old")" = "" ]
 '
 
+test_case 'who waits learns of a rollback also from the next leader' '
+	touch "$WORK/v7"
+	how="{\"kind\": \"canary\", \"observeSeconds\": 1000}"
+	dcos marathon app update --wait halt env.V=v7 upgradeStrategy="$how" 2>"$WORK/err" &
+	waiter=$!
+	eventually 30 grep -q "^step " "$WORK/err"
+	kill -STOP $waiter
+	rm "$WORK/v7"
+	eventually 30 idle
+	dcos-node status --state-dir "$WORK/state" | awk "\$2 == \"master\" { print \$4 }" | xargs kill -9
+	eventually 30 is halt ".env.V == \"v2\" and .tasksRunning == 2"
+	kill -CONT $waiter
+	not wait $waiter
+	grep "the deployment did not finish" "$WORK/err"
+'
+
 test_case 'dependencies order a deployment through an app that does not change' '
 	chain() { jq -cn "{apps: [[\"db\", [], $1], [\"api\", [\"db\"], 1], [\"web\", [\"api\"], $1]] |
 		map({id: .[0], dependencies: .[1], instances: .[2], cmd: \"true\", cpus: 1000})}"; }

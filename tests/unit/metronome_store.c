@@ -121,20 +121,33 @@ static void update(const char *task_id, mesos_v1_TaskState state)
 	job_session_update(me, &(mesos_v1_TaskStatus){ .task_id = &(mesos_v1_TaskID){ (char *)task_id }, .state = state });
 }
 
-/* Whether Metronome answers the update with KILL. Without a session, it logs each call. */
-static bool is_killed_after(const char *task_id, mesos_v1_TaskState state)
+static const char *calls_path(void) { return arena_printf(&arena, "%s/calls", test_dir()); }
+
+/* Without a session, Metronome logs each call. Returns the descriptor of the log's copy. */
+static int record_calls(void)
 {
-	const char *path = arena_printf(&arena, "%s/calls", test_dir());
-	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	AUTO_FREE char *calls = NULL;
+	int fd = open(calls_path(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	log_set_level(LOG_WARN);
 	log_copy_to(fd);
 	me->registered = true;
-	update(task_id, state);
+	return fd;
+}
+
+/* Ends the recording. */
+static bool has_called(const char *type)
+{
+	AUTO_FREE char *calls = NULL;
 	me->registered = false;
 	log_copy_to(-1);
-	EQ_INT(file_read(path, &calls, NULL), 0);
-	return strstr(calls, "type=KILL") != NULL;
+	EQ_INT(file_read(calls_path(), &calls, NULL), 0);
+	return strstr(calls, type) != NULL;
+}
+
+static bool is_killed_after(const char *task_id, mesos_v1_TaskState state)
+{
+	AUTO_FD int fd = record_calls();
+	update(task_id, state);
+	return has_called("type=KILL");
 }
 
 /* ---- schedules ---- */
@@ -336,6 +349,31 @@ TEST(metronome_store, a_dependent_job_waits_for_the_whole_round_also_under_a_new
 	close_metronome();
 }
 
+/* A leader may be lost after any of its commands. */
+TEST(metronome_store, a_dependent_job_starts_once_if_the_end_of_its_parent_is_not_stored)
+{
+	open_metronome();
+	struct run *r = start(add("a", PLAIN, ""));
+	add_dependent("b", "{\"id\":\"a\"}");
+	struct attempt *t = run_add_attempt(r, "a.1", "S0", loop_unix_us(me->loop));
+	t->state = mesos_v1_TaskState_TASK_FINISHED;
+	t->ended_us = loop_unix_us(me->loop);
+	metronome_Run row = run_record(&arena, r);
+	row.id = arena_strdup(&arena, row.id);
+	row.json = arena_strdup(&arena, row.json);
+	row.tasks[0].id = "a.1";
+	row.tasks[0].agent_id = "S0";
+	run_step(r);
+	/* The last command is the end, for which nothing waits, and not the run of b. */
+	TRUE(!list_entry(me->changes.prev, struct job_change, link)->done);
+	store((metronome_Change){ .runs = &row, .runs_count = 1 });      /* as if it was lost */
+	new_leader();
+	EQ_INT(job_find(me, "a")->run_count, 0);
+	EQ_INT(job_find(me, "b")->run_count, 1);
+	EQ_INT(job_find(me, "b")->missed, 0);
+	close_metronome();
+}
+
 TEST(metronome_store, an_unreadable_job_does_not_stop_the_others)
 {
 	open_metronome();
@@ -384,6 +422,36 @@ TEST(metronome_store, every_time_that_comes_due_during_a_slow_edit_runs_or_is_re
 	slow_disk_pass(m.node.loop, SEC, true);
 	EQ_INT(j->run_count, 2);
 	EQ_INT(j->missed, 4);
+	close_metronome();
+}
+
+static bool reconciles_soon(void)
+{
+	AUTO_FD int fd = record_calls();
+	slow_disk_pass(m.node.loop, 15 * SEC, true);
+	return has_called("type=RECONCILE");
+}
+
+TEST(metronome_store, a_new_leader_asks_about_a_stored_launch_until_it_gets_an_answer)
+{
+	struct job *j = open_virtual_with_job("");
+	metronome_Job job = { .id = "a", .json = j->definition->json };
+	metronome_Task task = {
+		.id = "a.1", .has_state = true, .state = mesos_v1_TaskState_TASK_STAGING,
+	};
+	metronome_Run run = {
+		.id = "r", .job_id = "a", .json = job.json, .tasks = &task, .tasks_count = 1,
+	};
+	metronome_Change both = { .jobs = &job, .jobs_count = 1, .runs = &run, .runs_count = 1 };
+	(void)job_store_change(me, &both, NULL, NULL);
+	slow_disk_pass(m.node.loop, SEC, true);
+	metronome_lead(me, false);
+	metronome_lead(me, true);
+	TRUE(reconciles_soon());
+	TRUE(reconciles_soon());
+	update("a.1", mesos_v1_TaskState_TASK_STAGING);
+	(void)reconciles_soon();                     /* one round for all tasks */
+	FALSE(reconciles_soon());
 	close_metronome();
 }
 

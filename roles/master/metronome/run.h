@@ -19,6 +19,7 @@ struct attempt {
 	char *task_id, *agent_id, *message;       /* owned; message: why it ended, or NULL */
 	mesos_v1_TaskState state;
 	int64_t since_us, started_us, ended_us;   /* wall clock; 0: not started, not ended */
+	bool unconfirmed;                         /* an earlier leader may not have sent its launch */
 };
 
 bool attempt_is_silent(const struct attempt *a);

@@ -227,16 +227,16 @@ struct run *run_load(struct job *j, const metronome_Run *row)
 		a->state = (mesos_v1_TaskState)t->state;
 		a->started_us = t->started_us;
 		a->ended_us = t->ended_us;
+		a->unconfirmed = a->state == mesos_v1_TaskState_TASK_STAGING;
 		if (attempt_is_silent(a))          /* the record has no such timestamp */
 			a->since_us = loop_unix_us(j->me->loop);
 	}
 	return r;
 }
 
-static void to_history(struct job *j, metronome_Outcome outcome, metronome_Past *past)
+static void count_outcome(struct job *j, metronome_Outcome outcome, metronome_Past *past)
 {
 	int64_t now = loop_unix_us(j->me->loop);
-	metronome_Ended ended = { .job_id = j->definition->id, .has_outcome = true, .outcome = outcome, .past = past };
 	past->has_finished_us = true;
 	past->finished_us = now;
 	if (outcome != metronome_Outcome_MISSED)
@@ -250,6 +250,13 @@ static void to_history(struct job *j, metronome_Outcome outcome, metronome_Past 
 	} else {
 		j->missed++;
 	}
+}
+
+static void store_outcome(struct job *j, metronome_Outcome outcome, metronome_Past *past)
+{
+	metronome_Ended ended = {
+		.job_id = j->definition->id, .has_outcome = true, .outcome = outcome, .past = past,
+	};
 	/* For a missed run, store the due time so that the next leader does not report it again. */
 	metronome_Job job = job_record(j);
 	(void)job_store_change(j->me, &(metronome_Change){ .ended = &ended, .ended_count = 1, .jobs = &job,
@@ -321,8 +328,21 @@ static bool follows(const struct job *j, const struct job *parent, bool by_hand)
 	return depends;
 }
 
-/* A run of j succeeded: start the jobs that depend on it, if all their dependencies have. */
-static void start_dependents(const struct job *j, bool by_hand)
+static bool triggered_since(const struct job *j, int64_t since_us)
+{
+	list_each(&j->runs, it) {
+		const struct run *r = list_entry(it, struct run, link);
+		if (r->triggered && r->created_us >= since_us)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A task of j succeeded at ended_us: start the jobs that depend on j, if all their dependencies
+ * have. The previous leader may have started some of them already.
+ */
+static void start_dependents(const struct job *j, bool by_hand, int64_t ended_us)
 {
 	map_each(&j->me->jobs, entry) {
 		struct job *other = entry->value;
@@ -330,7 +350,7 @@ static void start_dependents(const struct job *j, bool by_hand)
 			continue;
 		if (other->run_count == 0)
 			(void)run_begin(other, NULL, 0, NULL, true);
-		else
+		else if (!triggered_since(other, ended_us))
 			run_missed(other, loop_unix_us(j->me->loop),
 				   "its dependencies succeeded, but the previous run had not ended");
 	}
@@ -340,6 +360,7 @@ static void run_end(struct run *r, metronome_Outcome outcome, const char *reason
 {
 	struct job *j = r->job;
 	bool by_hand = r->due_us == 0 && !r->triggered;
+	int64_t ended_us = r->attempt_count > 0 ? r->attempts[r->attempt_count - 1].ended_us : 0;
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	metronome_Past past = {
 		.id = arena_strdup(&a, r->id), .has_created_us = true, .created_us = r->created_us, .reason = arena_strdup(&a, reason),
@@ -352,10 +373,12 @@ static void run_end(struct run *r, metronome_Outcome outcome, const char *reason
 	LOG(INFO, "run of a job ended", "job=%s run=%s outcome=%s reason=\"%s\"", j->definition->id, r->id,
 	    outcome == metronome_Outcome_SUCCESS ? "success" : "failure", reason ? reason : "");
 	run_free(r);
-	to_history(j, outcome, &past);
-	job_call_want_offers(j->me);
+	count_outcome(j, outcome, &past);
 	if (outcome == metronome_Outcome_SUCCESS)
-		start_dependents(j, by_hand);
+		start_dependents(j, by_hand, ended_us);
+	/* Stored last: until then, a new leader ends the run again and starts the dependents. */
+	store_outcome(j, outcome, &past);
+	job_call_want_offers(j->me);
 }
 
 void run_missed(struct job *j, int64_t due_us, const char *reason)
@@ -363,7 +386,11 @@ void run_missed(struct job *j, int64_t due_us, const char *reason)
 	char id[32];
 	new_id(j->me, id);
 	LOG(INFO, "run of a job did not take place", "job=%s reason=\"%s\"", j->definition->id, reason);
-	to_history(j, metronome_Outcome_MISSED, &(metronome_Past){ .id = id, .has_created_us = true, .created_us = due_us, .reason = (char *)reason });
+	metronome_Past past = {
+		.id = id, .has_created_us = true, .created_us = due_us, .reason = (char *)reason,
+	};
+	count_outcome(j, metronome_Outcome_MISSED, &past);
+	store_outcome(j, metronome_Outcome_MISSED, &past);
 }
 
 /* Fails the run and appends the last task's message, such as "exit status 3", to the reason. */

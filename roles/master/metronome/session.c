@@ -11,6 +11,7 @@
 
 #define RETRY_US SEC
 #define RECONCILE_US (600 * SEC)
+#define CONFIRM_US (5 * SEC)
 #define FAILOVER_S 604800.0
 
 /* ---- updates ---- */
@@ -64,6 +65,7 @@ static void take_status(struct run *r, struct attempt *a, const mesos_v1_TaskSta
 		a->since_us = now;
 	}
 	a->state = s->state;
+	a->unconfirmed = false;
 	if (s->state == mesos_v1_TaskState_TASK_RUNNING && a->started_us == 0)
 		a->started_us = now;
 	if (task_state_terminal(s->state)) {
@@ -97,14 +99,15 @@ void job_session_update(struct metronome *me, const mesos_v1_TaskStatus *s)
 
 /* ---- the session ---- */
 
-static void reconcile(struct metronome *me)
+/* Asks for the state of all tasks, or of the unconfirmed ones. Returns whether there are any. */
+static bool reconcile(struct metronome *me, bool all)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	mesos_v1_scheduler_Call_Reconcile body = { .tasks = arena_array(&a, mesos_v1_scheduler_Call_Reconcile_Task, map_count(&me->tasks) + 1) };
 	mesos_v1_scheduler_Call call = { .has_type = true, .type = mesos_v1_scheduler_Call_Type_RECONCILE, .reconcile = &body };
 	map_each(&me->tasks, entry) {
 		const struct attempt *t = run_attempt(entry->value, entry->key);
-		if (task_state_terminal(t->state))
+		if (task_state_terminal(t->state) || !(all || t->unconfirmed))
 			continue;
 		mesos_v1_scheduler_Call_Reconcile_Task *row = &body.tasks[body.tasks_count++];
 		row->task_id = arena_new(&a, mesos_v1_TaskID);
@@ -112,18 +115,23 @@ static void reconcile(struct metronome *me)
 		row->agent_id = arena_new(&a, mesos_v1_AgentID);
 		row->agent_id->value = t->agent_id;
 	}
-	if (body.tasks_count > 0)
+	bool any = body.tasks_count > 0;
+	if (any)
 		(void)job_call(me, &call);
 	body.tasks_count = 0;
-	(void)job_call(me, &call);             /* implicit: finds tasks unknown to us */
+	if (all)
+		(void)job_call(me, &call);     /* implicit: finds tasks unknown to us */
+	return any;
 }
 
+/* The master says nothing about a task it does not know until that task's agent is back. */
 static void on_reconcile(struct loop_timer *t)
 {
 	struct metronome *me = container_of(t, struct metronome, reconcile);
-	if (me->registered)
-		reconcile(me);
-	loop_timer_start_lazy(me->loop, t, RECONCILE_US, on_reconcile);
+	bool waits = !me->registered || reconcile(me, false);
+	if (!waits)
+		(void)reconcile(me, true);
+	loop_timer_start_lazy(me->loop, t, waits ? CONFIRM_US : RECONCILE_US, on_reconcile);
 }
 
 static void on_registered(struct metronome *me)
@@ -131,8 +139,7 @@ static void on_registered(struct metronome *me)
 	me->registered = true;
 	me->suppressed = false;
 	LOG(INFO, "metronome subscribed", "framework=%s jobs=%zu tasks=%zu", me->framework_id, map_count(&me->jobs), map_count(&me->tasks));
-	reconcile(me);
-	loop_timer_start_lazy(me->loop, &me->reconcile, RECONCILE_US, on_reconcile);
+	(void)reconcile(me, true);
 	job_call_want_offers(me);
 }
 
@@ -220,6 +227,8 @@ void job_session_start(struct metronome *me)
 	loop_timer_stop(&me->retry);
 	if (me->sched)
 		return;
+	if (!loop_timer_active(&me->reconcile))
+		loop_timer_start_lazy(me->loop, &me->reconcile, CONFIRM_US, on_reconcile);
 	me->sched = mesos_subscribe(me->master->mesos, framework(me, &a), true, sink, &e);
 	if (me->sched)
 		return;
