@@ -20,9 +20,11 @@ function defaults(schema) {
 }
 
 // To mustache.java, which the original uses, 0 is true; to mustache.js it is not, but "0" is. A list inserted as a value is JSON.
-const asJava = v => typeof v === 'number' ? String(v).replace('e+', 'e')
-	: Array.isArray(v) ? Object.assign(v.map(asJava), { toString: () => JSON.stringify(v), isEmpty: v.length === 0 })
-	: v && typeof v === 'object' ? Object.fromEntries(Object.entries(v).map(([k, x]) => [k, asJava(x)])) : v;
+// Cosmos inserts the strings of a list with their quotes.
+const quoted = v => ({ toString: () => JSON.stringify(v) });
+const asJava = (v, inList) => typeof v === 'number' ? String(v).replace('e+', 'e')
+	: Array.isArray(v) ? Object.assign(v.map(x => typeof x === 'string' ? inList(x) : asJava(x, inList)), { toString: () => JSON.stringify(v), isEmpty: v.length === 0 })
+	: v && typeof v === 'object' ? Object.fromEntries(Object.entries(v).map(([k, x]) => [k, asJava(x, inList)])) : v;
 const escape = v => typeof v === 'string' ? JSON.stringify(v).slice(1, -1) : String(v);
 
 const isObject = v => v && typeof v === 'object' && !Array.isArray(v);
@@ -31,8 +33,12 @@ const merge = (a, b) => isObject(a) && isObject(b) ? Object.fromEntries([...new 
 function expected(p) {
 	const context = merge(defaults(p.config), { resource: p.resource ?? {} });          // some packages have options of that name
 	const template = Buffer.from(p.marathon.v2AppMustacheTemplate, 'base64').toString().replace(/\{\{\{([^{}]*)\}\}\}|\{\{&([^{}]*)\}\}/g, '{{$1$2}}');
-	const text = Mustache.render(template, asJava(context), {}, { escape });
-	return JSON.parse(text);
+	const render = inList => JSON.parse(Mustache.render(template, asJava(context, inList), {}, { escape }));
+	try {
+		return render(quoted);
+	} catch {
+		return render(String);               // Cosmos fails if such a string is inside another; we omit the quotes
+	}
 }
 
 async function ask(path, body, type) {
@@ -79,6 +85,7 @@ for (const p of packages.sort((a, b) => b.releaseVersion - a.releaseVersion)) {
 	const made = await ask('/service/marathon/v2/apps', { ...json.marathonJson, id: `${json.marathonJson.id}/${p.name}-${p.releaseVersion}`, instances: 0 });
 	if (made.status === 201) {
 		count.accepted++;
+		await fetch(`${url}/service/marathon/v2/apps${made.json.id}?force=true`, { method: 'DELETE' });    // frees the names of its volumes
 	} else {
 		count.refused++;
 		note(`${made.json?.message ?? made.status} ${JSON.stringify(made.json?.details ?? '')}`, p);

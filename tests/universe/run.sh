@@ -20,6 +20,6 @@ test_case 'Universe is added as a repository' '
 '
 E2E_TAIL=400
 test_case 'every template becomes the app that mustache.js makes of it' '
-	node tests/universe/compare.mjs "$MUSTACHE/mustache.js" "$WORK/universe.json" "$(dcos config show core.dcos_url)" | tee "$WORK/compared"
+	node tests/universe/compare.mjs "$MUSTACHE/mustache.js" "$WORK/universe.json" "$(dcos config show core.dcos_url)" >"$WORK/compared"
 '
 tail -n 400 "$WORK/compared"
