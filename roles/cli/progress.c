@@ -173,7 +173,6 @@ struct awaited {
 struct wait {
 	struct progress progress;
 	bool over;
-	char query[48];                  /* "?version=…" once the deployment was seen */
 	int64_t step;
 	struct awaited apps[APPS_MAX];
 	size_t app_count;
@@ -253,7 +252,6 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 	w->over = !d;
 	if (!d)
 		return 0;
-	(void)snprintf(w->query, sizeof(w->query), "?version=%s", json_str(d, "version", ""));
 	cli_deployment_text(d, &text);
 	progress_say(&w->progress, buf_cstr(&text));
 	return judge_actions(w, d, e);
@@ -342,11 +340,11 @@ static int judge_apps(struct cli *c, struct wait *w, struct err *e)
 }
 
 /* E_CONFLICT if the deployment was rolled back or cancelled. Older masters do not report this. */
-static int tell_rollback(struct cli *c, const char *id, const char *query, struct err *e)
+static int tell_rollback(struct cli *c, const char *id, struct err *e)
 {
 	static const int allow[] = { 403, 404, 405, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = marathon_path("/v2/deployments", id, query);
+	AUTO_FREE char *path = marathon_path("/v2/deployments", id, "");
 	if (client_call(c, GET, path, NULL, allow, &a, e) != 0)
 		return err_wrap(e, "cannot tell whether the deployment succeeded");
 	if (json_bool(answer_json(&a), "cancelled", false))
@@ -385,7 +383,7 @@ int cli_deployment_wait(struct cli *c, const char *id, struct err *e)
 	}
 	progress_clear(&w.progress);
 	if (rc == 0 && !c->interrupted)
-		rc = tell_rollback(c, id, w.query, e);
+		rc = tell_rollback(c, id, e);
 	if (rc == 0 && !c->interrupted)
 		rc = judge_apps(c, &w, e);
 	if (c->interrupted && !w.over)

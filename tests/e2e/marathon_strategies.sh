@@ -271,7 +271,17 @@ test_case 'a stopped deployment replaces no more instances, and who waits for it
 	[ "$(task_ids halt | comm -12 - "$WORK/old")" = "" ]
 '
 
-test_case 'who waits learns of a rollback also from the next leader' '
+test_case 'who waits learns of a rollback, a stop or a forced change also from the next leader' '
+	declare -A waiters
+	for id in stopped forced; do
+		app /$id v1 "{}" "{cpus: 1000}" >"$WORK/$id.json"
+		dcos marathon app add --wait "$WORK/$id.json" 2>"$WORK/$id.err" &
+		waiters[$id]=$!
+		eventually 30 grep -q "^step " "$WORK/$id.err"
+		kill -STOP $!
+	done
+	dcos marathon deployment stop stopped
+	dcos marathon app update --force --wait forced instances=0
 	touch "$WORK/v7"
 	how="{\"kind\": \"canary\", \"observeSeconds\": 1000}"
 	dcos marathon app update --wait halt env.V=v7 upgradeStrategy="$how" 2>"$WORK/err" &
@@ -285,6 +295,12 @@ test_case 'who waits learns of a rollback also from the next leader' '
 	kill -CONT $waiter
 	not wait $waiter
 	grep "the deployment did not finish" "$WORK/err"
+	for id in stopped forced; do
+		kill -CONT "${waiters[$id]}"
+		not wait "${waiters[$id]}"
+		grep "the deployment did not finish" "$WORK/$id.err"
+		dcos marathon app remove --wait $id
+	done
 '
 
 test_case 'dependencies order a deployment through an app that does not change' '

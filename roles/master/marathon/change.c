@@ -379,7 +379,8 @@ static int encode(const struct change *c, struct buf *out, struct err *e)
 	if (c->deployment)
 		apps.started = deployment_record(&a, c->deployment);
 	/* Older masters would ignore the field, and their state would differ from ours. */
-	if (apps.removed_count + c->group_count > 0 && store_has_level(c->ma->store, 3))
+	size_t cancelled = *c->version ? c->ended_count : 0;      /* a regular end has no version */
+	if (apps.removed_count + c->group_count + cancelled > 0 && store_has_level(c->ma->store, 3))
 		apps.removed_at = (char *)c->version;
 	apps.ended = c->ended;
 	apps.ended_count = (pb_size_t)c->ended_count;
@@ -439,7 +440,7 @@ static void end_deployments(struct change *c)
 		name_apps(d, &apps);
 		LOG(INFO, d->step < d->step_count ? "deployment cancelled" : "deployment done", "id=%s of=\"%s\"", d->id, buf_cstr(&apps));
 		if (d->step < d->step_count)
-			cancel_remember(c->ma, d);
+			cancel_remember(c->ma, str_of(d->id));
 		if (d->step < d->step_count && !c->deployment)
 			cancel_halt(c->ma, d);
 		deployment_drop(c->ma, d);
@@ -644,6 +645,8 @@ void change_cancel_deployment(struct marathon *ma, struct deployment *d, struct 
 {
 	struct change *c = change_new(ma, r);
 	change_end(c, d);
+	if (d->step < d->step_count)
+		set_version(c);
 	c->done = done;
 	submit(c);
 }

@@ -4,7 +4,8 @@
  * id, NUL, version; task id; deployment id. The last VERSIONS_MAX versions of an app are kept. A
  * removed app's versions are kept until its deployment ends, so that it can be rolled back. For
  * the rollback of groups they are also copied to removed_table, whose keys sort by time of removal.
- * Likewise, replaced_table keeps what each change of a group's record has replaced.
+ * Likewise, replaced_table keeps what each change of a group's record has replaced, and
+ * cancelled_table the ids of deployments that did not finish.
  */
 #include "roles/master/marathon/records.h"
 
@@ -12,6 +13,7 @@
 #include "net/base/log.h"
 #include "net/http/gzip.h"
 #include "net/limits.h"
+#include "roles/master/marathon/cancel.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/reservations.h"
@@ -28,9 +30,10 @@ static const struct kv_table group_table = { .name = "marathon_groups", .version
 static const struct kv_table deployment_table = { .name = "marathon_deployments", .version = 1 };
 static const struct kv_table removed_table = { .name = "marathon_removed_apps", .version = 1 };
 static const struct kv_table replaced_table = { .name = "marathon_replaced_groups", .version = 1 };
+static const struct kv_table cancelled_table = { .name = "marathon_cancelled", .version = 1 };
 const struct kv_table *const marathon_tables[] = {
 	&meta_table, &app_table, &version_table, &instance_table, &failure_table, &deployment_table,
-	&reservation_table, &group_table, &removed_table, &replaced_table, NULL,
+	&reservation_table, &group_table, &removed_table, &replaced_table, &cancelled_table, NULL,
 };
 
 static int put_row(struct kv_txn *txn, const struct kv_table *t, struct str key, const pb_msgdesc_t *desc, const void *row, struct err *e)
@@ -144,6 +147,16 @@ static int keep_removed(struct kv_txn *txn, struct arena *a, const rec_AppsChang
 	for (size_t i = 0; rc == 0 && i < c->removed_count; i++)
 		rc = keep_versions(txn, c->removed[i], c->removed_at, &number, e);
 	return rc == 0 ? prune_oldest(txn, a, &removed_table, e) : rc;
+}
+
+static int keep_cancelled(struct kv_txn *txn, struct arena *a, const rec_AppsChange *c,
+			  struct err *e)
+{
+	int rc = 0;
+	for (size_t i = 0; rc == 0 && i < c->ended_count; i++)
+		rc = kv_put(txn, &cancelled_table, removal_key(a, c->removed_at, i),
+			    str_of(c->ended[i]), e);
+	return rc == 0 ? prune_oldest(txn, a, &cancelled_table, e) : rc;
 }
 
 /*
@@ -307,6 +320,8 @@ static int end_deployment(struct kv_txn *txn, struct arena *a, const char *id, s
 static int change_apps(struct kv_txn *txn, struct arena *a, const rec_AppsChange *c, struct err *e)
 {
 	int rc = c->removed_at ? keep_removed(txn, a, c, e) : 0;
+	if (rc == 0 && c->removed_at)
+		rc = keep_cancelled(txn, a, c, e);
 	for (size_t i = 0; rc == 0 && i < c->put_count; i++)
 		rc = put_app(txn, a, &c->put[i], e);
 	for (size_t i = 0; rc == 0 && i < c->removed_count; i++)
@@ -475,7 +490,9 @@ static bool load_instance(void *arg, struct str key, struct str value)
 	(void)key;
 	if (!load_row(l, rec_Instance_fields, value, &r))
 		return false;
-	app_touch(instance_new(app_get_or_new(l->ma, r.app_id), &r)->app);
+	struct instance *i = instance_new(app_get_or_new(l->ma, r.app_id), &r);
+	i->unconfirmed = i->state == mesos_v1_TaskState_TASK_STAGING;
+	app_touch(i->app);
 	return true;
 }
 
@@ -525,6 +542,14 @@ static bool load_deployment(void *arg, struct str key, struct str value)
 	return true;
 }
 
+static bool load_cancelled(void *arg, struct str key, struct str value)
+{
+	struct records_load *l = arg;
+	(void)key;
+	cancel_remember(l->ma, value);
+	return true;
+}
+
 static bool load_meta(void *arg, struct str key, struct str value)
 {
 	struct records_load *l = arg;
@@ -542,7 +567,7 @@ int records_load(struct marathon *ma, struct err *e)
 	static const struct { const struct kv_table *table; bool (*fn)(void *arg, struct str key, struct str value); } steps[] = {
 		{ &meta_table, load_meta }, { &app_table, load_app }, { &instance_table, load_instance },
 		{ &failure_table, load_failure }, { &deployment_table, load_deployment }, { &reservation_table, load_reservation },
-		{ &group_table, load_group },
+		{ &group_table, load_group }, { &cancelled_table, load_cancelled },
 	};
 	struct records_load l = { .ma = ma, .arena = ARENA_INIT };
 	AUTO_TXN struct kv_txn *txn = NULL;

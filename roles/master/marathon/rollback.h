@@ -17,8 +17,6 @@ bool rollback_step(struct marathon *ma, struct deployment *d);
 /* Adds to the change what restores the deployment's apps, except those changed since. */
 int rollback_add(struct change *c, const struct deployment *d, struct err *e);
 const char *rollback_reason(const struct marathon *ma, const char *deployment);     /* NULL: not rolled back recently */
-/* Whether a configuration deployed as `version` has since given way to an older one. */
-bool rollback_undid(struct marathon *ma, const char *version);
 /* whether it undoes a failed deployment */
 bool rollback_is_way_back(const struct marathon *ma, const char *deployment);
 void rollbacks_clear(struct marathon *ma);

@@ -26,6 +26,7 @@
 #define RETRY_US SEC
 #define RECONCILE_FIRST_US (15 * SEC)        /* --reconciliation_initial_delay */
 #define RECONCILE_US (600 * SEC)             /* --reconciliation_interval */
+#define CONFIRM_US (5 * SEC)
 
 /* ---- acknowledgements ---- */
 
@@ -268,6 +269,7 @@ static void on_update(struct marathon *ma, const mesos_v1_TaskStatus *s)
 		on_stranger(ma, s);
 		return;
 	}
+	i->unconfirmed = false;
 	event_status(ma, i, s);
 	if (m)
 		on_member(i, m, s);
@@ -288,7 +290,8 @@ static void ask_about(struct arena *a, mesos_v1_scheduler_Call_Reconcile *r, con
 	t->agent_id->value = i->agent_id;
 }
 
-static void reconcile_tasks(struct marathon *ma)
+/* Asks for the state of all tasks, or of the unconfirmed ones. Returns whether there are any. */
+static bool reconcile_tasks(struct marathon *ma, bool all)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	size_t count = 0;
@@ -298,24 +301,35 @@ static void reconcile_tasks(struct marathon *ma)
 	mesos_v1_scheduler_Call call = { .has_type = true, .type = mesos_v1_scheduler_Call_Type_RECONCILE, .reconcile = &r };
 	map_each(&ma->instances, entry) {
 		const struct instance *i = entry->value;
+		if (!all && !i->unconfirmed)
+			continue;
 		if (i->member_count == 0)
 			ask_about(&a, &r, i, i->task_id);
 		for (size_t k = 0; k < i->member_count; k++)
 			if (!task_ended(i->members[k].state))
 				ask_about(&a, &r, i, i->members[k].task_id);
 	}
-	if (r.tasks_count > 0)
+	bool any = r.tasks_count > 0;
+	if (any)
 		(void)call_master(ma, &call);     /* logged; retried in the next round */
 	r.tasks_count = 0;
-	(void)call_master(ma, &call);     /* implicit: finds tasks unknown to us */
+	if (all)
+		(void)call_master(ma, &call);     /* implicit: finds tasks unknown to us */
+	return any;
 }
 
+/*
+ * The master says nothing about a task it does not know until that task's agent is back, and it
+ * does not know a pending launch yet. In both cases the round for all tasks waits.
+ */
 static void on_reconcile(struct loop_timer *t)
 {
 	struct marathon *ma = container_of(t, struct marathon, reconcile);
-	/* the master does not know a pending launch yet */
-	if (ma->registered && list_empty(&ma->launches))
-		reconcile_tasks(ma);
+	if (!ma->registered || reconcile_tasks(ma, false) || !list_empty(&ma->launches)) {
+		loop_timer_start_lazy(ma->loop, t, CONFIRM_US, on_reconcile);
+		return;
+	}
+	(void)reconcile_tasks(ma, true);
 	map_each(&ma->apps, entry)
 		app_touch(entry->value);     /* safety net: reconcile every app */
 	loop_timer_start_lazy(ma->loop, t, RECONCILE_US, on_reconcile);
@@ -329,7 +343,7 @@ static void on_registered(struct marathon *ma, bool again)
 	LOG(INFO, "marathon subscribed", "framework=%s apps=%zu instances=%zu", ma->framework_id, map_count(&ma->apps), map_count(&ma->instances));
 	event_scheduler(ma, again ? "scheduler_reregistered_event" : "scheduler_registered_event");
 	if (list_empty(&ma->launches))
-		reconcile_tasks(ma);
+		(void)reconcile_tasks(ma, true);
 	loop_timer_start(ma->loop, &ma->reconcile, RECONCILE_FIRST_US, on_reconcile);
 	map_each(&ma->apps, entry)
 		app_touch(entry->value);

@@ -30,10 +30,7 @@ static void deployments_list(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
-/*
- * GET /v2/deployments/{id}, our extension. Tells a waiting client if it did not finish. A new
- * leader does not know the id, but finds a rollback by the deployment's ?version=.
- */
+/* GET /v2/deployments/{id}, our extension. Tells a waiting client if it did not finish. */
 static void deployment_get(struct http_req *r)
 {
 	struct marathon *ma = api_begin(r);
@@ -43,10 +40,7 @@ static void deployment_get(struct http_req *r)
 	const struct deployment *d = deployment_find(ma, id);
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	struct str version = http_query(r, "version");
 	bool cancelled = !d && !reason && cancel_is_recent(ma, id);
-	if (!d && !reason && !cancelled && version.len > 0)
-		cancelled = rollback_undid(ma, arena_str(&r->arena, version));
 	if (!d && !reason && !cancelled) {
 		api_message(r, 404, arena_printf(&r->arena, "DeploymentPlan %s does not exist", id));
 		return;

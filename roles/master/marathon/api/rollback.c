@@ -203,23 +203,6 @@ const char *rollback_reason(const struct marathon *ma, const char *deployment)
 	return NULL;
 }
 
-bool rollback_undid(struct marathon *ma, const char *version)
-{
-	bool undone = false;
-	map_each(&ma->apps, entry) {
-		const struct spec *now = ((const struct app *)entry->value)->spec;
-		struct spec *then = NULL;
-		struct err e = { 0 };
-		if (undone || !now || strcmp(now->version, version) <= 0 ||
-		    strcmp(now->last_config_change_at, version) >= 0 ||
-		    records_version(ma, now->id, version, &then, &e) != 0)
-			continue;
-		undone = strcmp(then->last_config_change_at, version) == 0;
-		spec_free(then);
-	}
-	return undone;
-}
-
 const char *rollback_cause(const struct app *app)
 {
 	for (size_t i = 0; i < ROLLED_BACK_KEPT; i++) {

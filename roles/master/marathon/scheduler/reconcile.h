@@ -56,6 +56,7 @@ struct instance {
 	struct member *members;        /* a pod's tasks, as the pod itself has none; in `arena` */
 	size_t member_count;
 	rec_InstanceMember *member_records;
+	bool unconfirmed;              /* an earlier leader may not have sent its launch */
 	bool killing;                  /* a kill was requested */
 	int64_t kill_sent_us;          /* loop time; 0: not sent by this master yet */
 };
