@@ -9,7 +9,10 @@
  */
 #include "store/raft_int.h"
 
-/* The tables of feature level 1, besides fsm_tables. All others are dropped. */
+/*
+ * The tables of the previous release (feature level 2), besides fsm_tables. All others are dropped,
+ * so each release must add its predecessor's new tables here.
+ */
 static const struct kv_table former_tables[] = {
 	{ .name = "masters", .version = 1 },
 	{ .name = "master_tokens", .version = 1 },
@@ -19,12 +22,26 @@ static const struct kv_table former_tables[] = {
 	{ .name = "mesos.frameworks", .version = 1 },
 	{ .name = "mesos.intents", .version = 1 },
 	{ .name = "mesos.counters", .version = 1 },
+	{ .name = "mesos.agents.life", .version = 1 },
+	{ .name = "mesos.maintenance", .version = 1 },
+	{ .name = "mesos.past.frameworks", .version = 1 },
+	{ .name = "mesos.past.tasks", .version = 1 },
+	{ .name = "mesos.quotas", .version = 1 },
+	{ .name = "mesos.weights", .version = 1 },
 	{ .name = "marathon", .version = 1 },
 	{ .name = "marathon_apps", .version = 1 },
 	{ .name = "marathon_app_versions", .version = 1 },
 	{ .name = "marathon_instances", .version = 1 },
 	{ .name = "marathon_failures", .version = 1 },
 	{ .name = "marathon_deployments", .version = 1 },
+	{ .name = "marathon_groups", .version = 1 },
+	{ .name = "marathon_homes", .version = 1 },
+	{ .name = "zookeeper.nodes", .version = 1 },
+	{ .name = "zookeeper.data", .version = 1 },
+	{ .name = "zookeeper.ephemerals", .version = 1 },
+	{ .name = "zookeeper.timed", .version = 1 },
+	{ .name = "zookeeper.sessions", .version = 1 },
+	{ .name = "zookeeper.quotas", .version = 1 },
 };
 #define OWN_TABLES_MAX 8
 

@@ -5,6 +5,7 @@
 . tests/lib/e2e.sh
 
 MARATHON=http://127.0.0.1:8080
+export JOBS=http://127.0.0.1:8000/service/metronome/v1/jobs
 STATE=$WORK/old/state
 unpack() { rm -rf "$WORK/old" && mkdir "$WORK/old" && tar -C "$WORK/old" -xJf tests/data/state-format-1.tar.xz; }
 start_master() {
@@ -52,18 +53,20 @@ weights() { expect 200 GET http://127.0.0.1:5050/weights && json "$1"; }
 test_case 'it goes back to what the version before reads: what only this one knows is gone' '
 	start_master
 	weights "length == 1"
+	eventually 10 expect 201 POST $JOBS "{\"id\": \"report\", \"run\": {\"cmd\": \"true\"}}"
 	stop_master TERM
 	dcos-node downgrade --state-dir "$STATE"
 	[ "$(cat "$STATE/master/format")" = "dcos-node state 2" ]
 	[ -e "$STATE/master/clean" ]
 	grep -q mesos.frameworks "$STATE/master/checkpoint"
-	not grep -q mesos.weights "$STATE/master/checkpoint"
+	not grep -q metronome.jobs "$STATE/master/checkpoint"
 '
 
 test_case 'and up again, with everything else' '
 	start_master
 	has_apps "[\"/a\", \"/group/b\", \"/new\"]"
-	weights "length == 0"
+	weights "length == 1"
+	eventually 10 expect 404 GET $JOBS/report
 	stop_master TERM
 '
 
