@@ -162,7 +162,7 @@ test_case 'a registry that wants a client certificate gets one with its own key'
 '
 
 test_case 'what cannot be had is said in one sentence' '
-	for try in "127.0.0.1:5000/example/none:1|manifest unknown" "127.0.0.1:5009/example/none:1|refused"; do
+	for try in "127.0.0.1:5000/example/none:1|manifest unknown" "127.0.0.1:5099/example/none:1|refused"; do
 		not dcos-node image pull --store-dir "$WORK/none" "${try%|*}" 2>"$WORK/said"
 		cat "$WORK/said"
 		[ "$(wc -l <"$WORK/said")" = 1 ]
