@@ -38,6 +38,7 @@ enum container_phase { CONTAINER_PREPARING, CONTAINER_STARTING, CONTAINER_LAUNCH
 
 /* Callbacks to a container's owner. They may be NULL unless noted otherwise. */
 struct container_events {
+	bool of_executor;               /* the owner is a struct executor */
 	/* Sets the limits and the identity used in the environment. Never NULL. */
 	void (*describe)(const struct container *c, dcos_ContainerSpec *s, struct command_input *in);
 	/* Called once the sandbox exists, to create its symlinks and aliases. */

@@ -35,8 +35,6 @@ struct executor *executor_find(const struct agent *a, const char *framework_id, 
 	return map_find_c(&a->executors, key);
 }
 
-struct executor *executor_of(const struct container *c) { return c->events == &events ? c->owner : NULL; }
-
 static struct executor *executor_new(struct container *c)
 {
 	struct executor *x = xcalloc(1, sizeof(*x));
@@ -399,6 +397,7 @@ static void on_removed(struct container *c)
 }
 
 static const struct container_events events = {
+	.of_executor = true,
 	.describe = on_describe, .name_sandbox = sandbox_link_latest, .status = on_status, .save = on_save,
 	.never_began = on_never_began, .removed = on_removed,
 };

@@ -66,7 +66,12 @@ static inline void executor_move(struct executor *x, enum executor_state next)
 /* launches a task that has an executor */
 void executor_launch(struct agent *a, const dcos_TaskLaunch *msg);
 struct executor *executor_find(const struct agent *a, const char *framework_id, const char *executor_id);
-struct executor *executor_of(const struct container *c);     /* NULL: not an executor's container */
+/* NULL: not an executor's container */
+static inline struct executor *executor_of(const struct container *c)
+{
+	return c->events && c->events->of_executor ? c->owner : NULL;
+}
+
 void executor_limits(const struct executor *x, int64_t *cpus_milli, int64_t *mem_bytes);
 /* the stream must be set */
 void executor_subscribe(struct executor *x, const mesos_v1_executor_Call_Subscribe *call);

@@ -18,8 +18,6 @@
 #include "roles/terminal/term.h"
 #include "roles/roles.h"
 
-const struct flag cli_json_flags[] = { FLAG_JSON, FLAG_END };
-
 static const struct command *const groups[] = {
 	app_commands, apply_commands, auth_commands, cluster_commands, completion_commands, config_commands, debug_commands, download_commands,
 	diagnostics_commands, doctor_commands,

@@ -91,7 +91,6 @@ bool command_hidden(const struct command *row);
 #define FLAG_AT(field) offsetof(struct cli_flags, field)
 #define FLAG_JSON  { "json", FLAG_BOOL, FLAG_AT(json), "false", 0, 0, NULL, "print JSON" }, \
 		   { "j", FLAG_BOOL, FLAG_AT(json), "false", 0, 0, NULL, NULL }
-extern const struct flag cli_json_flags[];   /* for commands with no other flag */
 #define FLAG_QUIET { "quiet", FLAG_BOOL, FLAG_AT(quiet), "false", 0, 0, NULL, "print only the IDs" }, \
 		   { "q", FLAG_BOOL, FLAG_AT(quiet), "false", 0, 0, NULL, NULL }
 #define FLAG_FOLLOW { "follow", FLAG_BOOL, FLAG_AT(follow), "false", 0, 0, NULL, "keep printing new lines until Ctrl-C" }

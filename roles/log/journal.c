@@ -194,13 +194,6 @@ static void unwatch(struct journal_reading *g, size_t i)
 		(void)inotify_rm_watch(g->journal->fd, wd);
 }
 
-void journal_ask_fini(struct log_ask *ask)
-{
-	if (ask->gzip)
-		(void)deflateEnd(ask->gzip);
-	free(MOVE(ask->gzip));
-}
-
 static void reading_free(struct journal_reading *g)
 {
 	struct journal *j = g->journal;
@@ -216,22 +209,6 @@ static void reading_free(struct journal_reading *g)
 
 static void on_gone(struct http_req *r) { reading_free(r->user); }
 
-void journal_set_headers(struct http_req *r, const struct log_ask *ask, int64_t forth, int64_t back)
-{
-	http_set_header(r, "X-Journal-Skip-Next", "%lld", (long long)forth);
-	http_set_header(r, "X-Journal-Skip-Prev", "%lld", (long long)MAX(back, (int64_t)0));
-	http_set_header(r, "Cache-Control", "no-cache");
-	http_set_header(r, "Access-Control-Allow-Origin", "*");
-	if (ask->follows)
-		http_set_header(r, "X-Accel-Buffering", "no");
-}
-
-void journal_begin(struct http_req *r, const struct log_ask *ask)
-{
-	static const char *const types[] = { [LOG_AS_TEXT] = "text/plain", [LOG_AS_JSON] = "application/json", [LOG_AS_EVENTS] = "text/event-stream" };
-	http_stream_start(r, 200, ask->gzip ? "application/octet-stream" : types[ask->form], -1);
-}
-
 static void start_answer(struct journal_reading *g)
 {
 	if (g->started)
@@ -239,35 +216,6 @@ static void start_answer(struct journal_reading *g)
 	g->started = true;
 	journal_set_headers(g->r, &g->ask, g->passed_forth, g->passed_back);
 	journal_begin(g->r, &g->ask);
-}
-
-/* Compresses and sends `text`. Returns false if the send buffer is full. */
-static bool send_packed(struct http_req *r, z_stream *gzip, struct str text, int flush)
-{
-	unsigned char piece[4096];
-	bool room = true;
-	gzip->next_in = (unsigned char *)(uintptr_t)text.p;
-	gzip->avail_in = (unsigned)text.len;
-	do {
-		gzip->next_out = piece;
-		gzip->avail_out = sizeof(piece);
-		(void)deflate(gzip, flush);
-		if (gzip->avail_out < sizeof(piece))
-			room = http_stream_write(r, piece, sizeof(piece) - gzip->avail_out);
-	} while (gzip->avail_out == 0);
-	return room;
-}
-
-bool journal_send(struct http_req *r, const struct log_ask *ask, struct str entries)
-{
-	return ask->gzip ? send_packed(r, ask->gzip, entries, Z_NO_FLUSH)
-			 : http_stream_write(r, entries.p, entries.len);
-}
-
-void journal_flush(struct http_req *r, const struct log_ask *ask)
-{
-	if (ask->gzip)
-		(void)send_packed(r, ask->gzip, STR(""), Z_FINISH);
 }
 
 static bool send_entry(struct journal_reading *g, const struct log_line *l)

@@ -48,6 +48,9 @@ void journal_lines(struct http_req *r, const char *component, int64_t lines);
 void journal_follow_file(struct http_req *r, const char *path, int64_t offset);
 /* GET /v2/component of dcos-log; unit: NULL for all. */
 void journal_of_unit(struct http_req *r, const char *unit);
+extern const struct route journal_routes[];              /* arg: struct logs */
+
+/* ---- journal_reply.c ---- */
 void journal_ask_fini(struct log_ask *ask);
 /* Sets the headers of a reply. forth, back: the entries that were skipped. */
 void journal_set_headers(struct http_req *r, const struct log_ask *ask, int64_t forth, int64_t back);
@@ -58,7 +61,6 @@ void journal_set_headers(struct http_req *r, const struct log_ask *ask, int64_t 
 void journal_begin(struct http_req *r, const struct log_ask *ask);
 bool journal_send(struct http_req *r, const struct log_ask *ask, struct str entries);
 void journal_flush(struct http_req *r, const struct log_ask *ask);
-extern const struct route journal_routes[];              /* arg: struct logs */
 
 /* ---- systemd_journal.c ---- */
 /* Serves units other than ours from systemd's journal, through journalctl. Takes over ask->gzip. */

@@ -393,6 +393,7 @@ static const struct flag create_flags[] = {
 	{ "agents", FLAG_BOOL, FLAG_AT(only_agents), "false", 0, 0, NULL, "include only agents" },
 	FLAG_END,
 };
+static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
 static const struct flag list_flags[] = { FLAG_JSON, FLAG_QUIET, FLAG_END };
 static const struct flag download_flags[] = {
 	{ "output", FLAG_STRING, FLAG_AT(output), NULL, 0, 0, NULL, "file to write (default: ID.zip)" },
@@ -409,7 +410,7 @@ const struct command diagnostics_commands[] = {
 	{ "diagnostics download",    "[<id>]",   0,  1,  download_flags, cmd_download, "Download a bundle, by default the newest" },
 	{ "diagnostics delete",      "<id>",     1,  1,  NULL,           cmd_delete,   "Delete a bundle" },
 	{ "node diagnostics list",   "",         0,  0,  list_flags,     cmd_list,     "The same as diagnostics list" },
-	{ "node diagnostics status", "",         0,  0,  cli_json_flags, cmd_status,   "Show the progress of each master's latest bundle" },
+	{ "node diagnostics status", "",         0,  0,  json_flags,     cmd_status,   "Show the progress of each master's latest bundle" },
 	{ "node diagnostics download", "<id>",   1,  1,  download_flags, cmd_download, "The same as diagnostics download" },
 	{ "node diagnostics delete", "<id>",     1,  1,  NULL,           cmd_delete,   "The same as diagnostics delete" },
 	CMD_END,

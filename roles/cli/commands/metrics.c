@@ -256,13 +256,15 @@ static int node_summary(struct cli *c, struct err *e)
 	return 0;
 }
 
+static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
+
 const struct command metrics_commands[] = {
 	/* words                  args          min max  flags           fn            help */
 	{ "node metrics",         "",           0,  0,   NULL,           NULL,         "Show the resource usage of a node" },
-	{ "node metrics details", "<node>",     1,  1,   cli_json_flags, node_details, "Show all metrics" },
-	{ "node metrics summary", "<node>",     1,  1,   cli_json_flags, node_summary, "Show load, memory and the fullest disk" },
+	{ "node metrics details", "<node>",     1,  1,   json_flags, node_details, "Show all metrics" },
+	{ "node metrics summary", "<node>",     1,  1,   json_flags, node_summary, "Show load, memory and the fullest disk" },
 	{ "task metrics",         "",           0,  0,   NULL,           NULL,         "Show the resource usage of a task" },
-	{ "task metrics details", "<task>",     1,  1,   cli_json_flags, task_details, "Show all metrics" },
-	{ "task metrics summary", "<task>",     1,  1,   cli_json_flags, task_summary, "Show CPU time, memory and disk" },
+	{ "task metrics details", "<task>",     1,  1,   json_flags, task_details, "Show all metrics" },
+	{ "task metrics summary", "<task>",     1,  1,   json_flags, task_summary, "Show CPU time, memory and disk" },
 	CMD_END,
 };

@@ -7,12 +7,6 @@
 
 #include "roles/master/marathon/records.h"
 
-void cancel_remember(struct marathon *ma, struct str deployment_id)
-{
-	char *id = ma->cancelled[ma->cancelled_count++ % ARRAY_LEN(ma->cancelled)];
-	(void)str_put(id, sizeof(ma->cancelled[0]), deployment_id);
-}
-
 bool cancel_is_recent(const struct marathon *ma, const char *deployment_id)
 {
 	for (size_t i = 0; i < MIN(ma->cancelled_count, ARRAY_LEN(ma->cancelled)); i++)
