@@ -6,7 +6,7 @@ needs_static=1
 . tests/lib/package_images.sh
 packages=${ONLY:-redis postgresql nginx prometheus minio gitea mosquitto mysql}
 export BEGAN=${BEGAN:-$(date +%s)}
-[ -n "${E2E_INSIDE:-}" ] || programs_fetch $packages
+[ -n "${E2E_INSIDE:-}" ] || programs_fetch ${packages/minio/minio mc}
 . tests/lib/e2e.sh
 
 export MESOS_DOCKER_STORE_DIR=$WORK/store DCOS_OWN_REGISTRY=192.168.65.90:5000 OWN=registry.component.thisdcos.directory:5000
@@ -25,11 +25,11 @@ test_case 'MinIO comes from an archive, unless an option names another image' '
 in_task() { dcos task exec "$1" sh -c "$2"; }
 password() { dcos security secrets get "$1/password"; }
 sql() { dcos task exec mysql env MYSQL_PWD="$(password mysql)" mysql -h 127.0.0.1 -u root app -e "$1"; }
+minio_address() { dcos marathon app show minio | jq -r '.tasks[0] | "\(.host):\(.ports[0])"'; }
+mc() { MC_HOST_store="http://admin:$(password minio)@$(minio_address)" "$PROGRAMS/mc/bin/mc" --config-dir "$WORK/mc" "$@"; }
 s3() {                                       # PATH [CURL_ARGUMENT...]
-	local address
-	address=$(dcos marathon app show minio | jq -r '.tasks[0] | "\(.host):\(.ports[0])"')
 	curl -sSf -m 10 --aws-sigv4 aws:amz:us-east-1:s3 -u "admin:$(password minio)" \
-		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:2}" "http://$address/$1"
+		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:2}" "http://$(minio_address)/$1"
 }
 prometheus_api() { in_task prometheus "wget -qO- 'http://admin:$(password prometheus)@127.0.0.1:9090/api/v1/$1'"; }
 # Passwords with characters that are special in SQL and in Mosquitto's password file.
@@ -79,6 +79,7 @@ copy_data() {
 	redis) manual redis ">" && grep -a kept "$WORK/redis.rdb" ;;
 	postgresql) in_task postgresql "PGPASSWORD=$(password postgresql) pg_dumpall -h 127.0.0.1 -U postgres" >"$WORK/postgresql.sql" && grep -x kept "$WORK/postgresql.sql" ;;
 	mysql) manual mysql ">" && grep kept "$WORK/mysql.sql" ;;
+	minio) mc mirror store/bucket "$WORK/bucket" && grep kept "$WORK/bucket/object" ;;
 	gitea) manual gitea ">" && tar -tf "$WORK/gitea.tar" | grep data/backup.db ;;
 	mosquitto) manual mosquitto ">" && grep -a kept "$WORK/mosquitto.db" ;;
 	prometheus) manual prometheus ">" && tar -tf "$WORK/prometheus.tar" | grep wal/ ;;
@@ -104,6 +105,11 @@ restore_data() {
 	mysql)
 		sql "drop table t"
 		manual mysql "<"
+		;;
+	minio)
+		s3 bucket/object -X DELETE
+		not s3 bucket/object
+		mc mirror "$WORK/bucket" store/bucket
 		;;
 	gitea)
 		in_task gitea "su git -c 'gitea admin user create --username later --password secret-gitea --email b@example.com'"

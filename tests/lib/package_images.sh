@@ -18,6 +18,7 @@ programs_fetch() {
 	command -v micromamba >/dev/null || { echo "skip $(basename "$0" .sh): no micromamba, which fetches the programs of the images"; exit 0; }
 	for name in "$@"; do
 		case $name in redis) package=redis-server ;; postgresql) package=postgresql ;; minio) package=minio-server ;;
+		mc) package=minio-client ;;
 			mysql) package="mysql-server mysql-client" ;; gitea) package="gitea sqlite" ;; *) package=$name ;; esac
 		[ ! -e "$PROGRAMS/$name/.ready" ] || continue
 		# shellcheck disable=SC2086
