@@ -131,7 +131,7 @@ void rollback_blame(struct app *app, const struct instance *i, const char *why)
 		blame(app, xasprintf("new instance %s failed: %s", i->task_id, why && *why ? why : "it ended"));
 }
 
-/* A new leader repeats all steps and trials, so it counts the time anew. */
+/* A new leader observes the new instances again, so the deadline restarts at its election. */
 int64_t rollback_deadline_us(const struct app *app)
 {
 	return MAX(app->deployment->unix_us, app->ma->master->elected_unix_us) + app->spec->deadline_us;
