@@ -176,7 +176,7 @@ raft_CFLAGS  = -Iinclude
 raft_HEADERS = include/raft.h
 zstd_FROM    = libzstd
 zstd_SRC     = lib/common/*.c lib/compress/*.c lib/decompress/*.c
-zstd_CFLAGS  = -DZSTD_DISABLE_ASM
+zstd_CFLAGS  = -DZSTD_DISABLE_ASM -DHUF_FORCE_DECOMPRESS_X1 -DZSTD_FORCE_DECOMPRESS_SEQUENCES_SHORT     # one decoder of each kind
 zstd_HEADERS = lib/zstd.h lib/zstd_errors.h lib/zdict.h
 yaml_FROM    = libyaml
 yaml_SRC     = src/*.c
@@ -189,6 +189,7 @@ cmocka_HEADERS = include/cmocka.h
 
 # ---- Libraries whose own configure is needed ----
 archive_FROM = libarchive
+archive_CFLAGS = -Os
 archive_CONFIGURE = --disable-bsdtar --disable-bsdcpio --disable-bsdcat --disable-bsdunzip --disable-acl --without-bz2lib \
 	--without-libb2 --without-iconv --without-lz4 --without-lzma --without-lzo2 --without-cng --without-openssl --without-xml2 \
 	--without-expat --without-nettle --without-mbedtls
@@ -197,6 +198,7 @@ archive_ARCHIVE = .libs/libarchive.a
 archive_HEADERS = libarchive/archive.h libarchive/archive_entry.h
 archive_NEEDS = z zstd
 seccomp_FROM = libseccomp
+seccomp_CFLAGS = -Os
 seccomp_MAKE = -C src libseccomp.la
 seccomp_ARCHIVE = src/.libs/libseccomp.a
 seccomp_HEADERS = include/seccomp.h include/seccomp-syscalls.h
