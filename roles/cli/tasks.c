@@ -3,6 +3,7 @@
 #include "roles/cli/tasks.h"
 
 #include <fnmatch.h>
+#include <stdio.h>
 
 void cli_tasks_fini(struct tasks *t)
 {
@@ -75,6 +76,13 @@ static void load_agents(struct tasks *t)
 		(void)map_put_c(&t->agents, json_str(agent, "id", ""), agent);
 }
 
+/* Whether the filter matches the task's ID, or is its NAME in the task list. */
+static bool is_selected(yyjson_val *task, const char *filter)
+{
+	return (filter && strcmp(json_str(task, "name", ""), filter) == 0) ||
+	       cli_task_matches(filter, json_str(task, "id", ""));
+}
+
 static void add_list(struct tasks *t, yyjson_val *framework, const char *name, bool wanted, const char *filter)
 {
 	bool completed = strcmp(name, "completed_tasks") == 0;
@@ -86,9 +94,7 @@ static void add_list(struct tasks *t, yyjson_val *framework, const char *name, b
 	yyjson_arr_iter_init(list, &it);
 	while ((task = yyjson_arr_iter_next(&it))) {
 		const char *id = json_str(task, "id", ""), *agent_id = json_str(task, "slave_id", "");
-		/* the NAME column of the task list */
-		bool named = filter && strcmp(json_str(task, "name", ""), filter) == 0;
-		if (!named && !cli_task_matches(filter, id))
+		if (!is_selected(task, filter))
 			continue;
 		if (!wanted) {
 			t->completed_matches += completed;
@@ -161,10 +167,24 @@ int cli_tasks_load(struct cli *c, const char *filter, struct tasks *t, struct er
 	return 0;
 }
 
+static void report_unreachable(const struct tasks *t, const char *filter)
+{
+	yyjson_val *framework, *task;
+	size_t i, n, j, m, count = 0;
+	yyjson_arr_foreach(json_at(answer_json(&t->state), "frameworks"), i, n, framework)
+		yyjson_arr_foreach(json_at(framework, "unreachable_tasks"), j, m, task)
+			count += is_selected(task, filter);
+	if (count > 0)
+		(void)fprintf(stderr, "Skipping %zu unreachable task%s; see `dcos task --all`\n",
+			      count, count == 1 ? "" : "s");
+}
+
 int cli_tasks_require(struct cli *c, const char *filter, struct tasks *t, struct err *e)
 {
 	int rc = cli_tasks_load(c, filter, t, e);
 	size_t n = t->completed_matches;
+	if (rc == 0 && !c->flags.all && !c->flags.completed)
+		report_unreachable(t, filter);
 	if (rc != 0 || t->count > 0)
 		return rc;
 	if (n == 0 || !filter)

@@ -42,6 +42,7 @@ test_case 'the masters make an archive of all nodes, without them' '
 	dcos diagnostics wait "$id"
 	dcos diagnostics list | grep -E "^$id +Done "
 	[ "$(dcos diagnostics download)" = "$id.zip" ]
+	[ "$(dcos diagnostics download --output "$WORK")" = "$WORK/$id.zip" ]
 	mkdir all
 	(cd all && python3 -m zipfile -e "../$id.zip" .)
 	find all -type f | sort
@@ -163,10 +164,13 @@ test_case 'an unreachable agent is reported until it is decommissioned' '
 	dcos diagnostics create --masters
 	dcos diagnostics wait >"$WORK/lacks" 2>&1
 	not grep -E "5050-|8080-" "$WORK/lacks"
+	echo "{\"id\": \"/stranded\", \"cpus\": 0.1, \"cmd\": \"sleep 999\"}" | dcos marathon app add --wait
 	dcos-node down --state-dir "$WORK/state" --node a1
 	omitted() { dcos node --json | jq -e "length == 0"; }
 	eventually 30 omitted
 	eventually 10 reported_lost
+	not dcos task log stranded 2>"$WORK/said"
+	grep "^Skipping 1 unreachable task;" "$WORK/said"
 	dcos node decommission --yes 192.168.65.111
 	forgotten() { dcos node list >"$WORK/nodes" && not grep LOST "$WORK/nodes"; }
 	eventually 10 forgotten
@@ -200,6 +204,13 @@ test_case 'each master is asked once, by whatever address the cluster is known' 
 	dcos cluster setup http://192.168.65.91:80
 	asked_once
 	expect 404 GET /system/v1/master/192.168.65.111/logs/v2/component
+'
+test_case 'the metrics of every master are shown' '
+	for master in 192.168.65.{90,91,92}; do
+		dcos node metrics summary --json $master |
+			jq -e ".cpus_total >= 1 and .mem_total_bytes > .mem_free_bytes and .avg_load_15min >= 0"
+		dcos node metrics details $master | grep "^filesystem.capacity.total "
+	done
 '
 test_case 'no master answers in place of one whose log role is down' '
 	# Its supervisor would start a killed role again, so a rule refuses the connections.

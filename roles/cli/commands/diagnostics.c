@@ -287,16 +287,15 @@ static int cmd_wait(struct cli *c, struct err *e)
 	return rc == 0 ? wait_for(c, id, e) : rc;
 }
 
-/* --location names a directory, or else the file itself. Caller frees. */
+/* --output or --location names a directory, or else the file itself. Caller frees. */
 static char *download_path(const struct cli_flags *f, const char *id)
 {
 	struct stat st;
-	if (f->output)
-		return xstrdup(f->output);
-	if (!f->target_dir)
+	const char *to = f->output ? f->output : f->target_dir;
+	if (!to)
 		return xasprintf("%s.zip", id);
-	bool is_dir = stat(f->target_dir, &st) == 0 && S_ISDIR(st.st_mode);
-	return is_dir ? xasprintf("%s/%s.zip", f->target_dir, id) : xstrdup(f->target_dir);
+	bool is_dir = stat(to, &st) == 0 && S_ISDIR(st.st_mode);
+	return is_dir ? xasprintf("%s/%s.zip", to, id) : xstrdup(to);
 }
 
 static int cmd_download(struct cli *c, struct err *e)
@@ -396,7 +395,7 @@ static const struct flag create_flags[] = {
 static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
 static const struct flag list_flags[] = { FLAG_JSON, FLAG_QUIET, FLAG_END };
 static const struct flag download_flags[] = {
-	{ "output", FLAG_STRING, FLAG_AT(output), NULL, 0, 0, NULL, "file to write (default: ID.zip)" },
+	{ "output", FLAG_STRING, FLAG_AT(output), NULL, 0, 0, NULL, "file or directory to write to (default: ID.zip)" },
 	{ "o", FLAG_STRING, FLAG_AT(output), NULL, 0, 0, NULL, NULL },
 	{ "location", FLAG_STRING, FLAG_AT(target_dir), NULL, 0, 0, NULL, "directory or file to write to" },
 	FLAG_END,

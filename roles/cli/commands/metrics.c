@@ -177,6 +177,41 @@ static int task_summary(struct cli *c, struct err *e)
 
 /* ---- nodes ---- */
 
+static char *datapoints_path(const struct machine *m)
+{
+	if (m->follower)
+		return client_path("/system/v1/master", m->ip, "/metrics/v0/node");
+	return m->agent_id ? xasprintf("/system/v1/agent/%s/metrics/v0/node", m->agent_id)
+			   : xstrdup("/system/v1/leader/mesos/metrics/v0/node");
+}
+
+/* Admin Router reaches only the leader's stats.json, so this makes one from the datapoints. */
+static int follower_statistics(struct cli *c, const struct machine *m, struct answer *out, struct err *e)
+{
+	static const struct { const char *datapoint, *statistic; } rows[] = {
+		{ "load.1min", "avg_load_1min" },   { "load.5min", "avg_load_5min" },
+		{ "load.15min", "avg_load_15min" }, { "cpu.cores", "cpus_total" },
+		{ "memory.free", "mem_free_bytes" }, { "memory.total", "mem_total_bytes" },
+	};
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = datapoints_path(m);
+	AUTO_BUF struct buf text = BUF_INIT;
+	yyjson_val *point;
+	size_t i, n;
+	int rc = client_get(c, path, &a, e);
+	if (rc != 0)
+		return rc;
+	buf_puts(&text, "{");
+	yyjson_arr_foreach(json_at(answer_json(&a), "datapoints"), i, n, point)
+		for (size_t r = 0; r < ARRAY_LEN(rows); r++)
+			if (strcmp(json_str(point, "name", ""), rows[r].datapoint) == 0)
+				buf_printf(&text, "%s\"%s\":%.15g", text.len > 1 ? "," : "",
+					   rows[r].statistic, json_num(point, "value", 0));
+	buf_puts(&text, "}");
+	out->doc = yyjson_read(buf_view(&text).p, text.len, 0);
+	return 0;
+}
+
 static int machine(struct cli *c, struct machine *m, struct answer *a, struct err *e)
 {
 	int rc = machine_find(c, c->args[0], m, e);
@@ -184,14 +219,10 @@ static int machine(struct cli *c, struct machine *m, struct answer *a, struct er
 		rc = machine_check_routed(m, e);
 	if (rc != 0)
 		return rc;
+	if (m->follower)
+		return follower_statistics(c, m, a, e);
 	AUTO_FREE char *path = m->agent_id ? xasprintf("/slave/%s/system/stats.json", m->agent_id) : xstrdup("/mesos/system/stats.json");
 	return client_get(c, path, a, e);
-}
-
-static char *datapoints_path(const struct machine *m)
-{
-	return m->agent_id ? xasprintf("/system/v1/agent/%s/metrics/v0/node", m->agent_id)
-			   : xstrdup("/system/v1/leader/mesos/metrics/v0/node");
 }
 
 /* Returns the usage of the node's fullest disk (heap), or NULL if unknown. */

@@ -156,8 +156,5 @@ int machine_check_routed(const struct machine *m, struct err *e)
 	if (m->lost)
 		return err_set(e, E_IO, "%s does not answer; `dcos explain %s` shows what happened "
 			       "to it", m->ip, m->ip);
-	if (!m->follower)
-		return 0;
-	return err_set(e, E_INVALID, "%s is neither an agent nor the leading master; name an agent "
-		       "or `leader`, or ask http://%s/system/v1/ directly", m->ip, m->ip);
+	return 0;
 }

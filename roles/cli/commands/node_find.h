@@ -28,7 +28,7 @@ void machines_add_absent(struct cli *c, struct answer *a);
 size_t machines_masters(struct cli *c, char out[MASTERS_MAX][64]);
 /* E_NOTFOUND suggests the closest name. */
 int machine_find(struct cli *c, const char *word, struct machine *out, struct err *e);
-/* Fails for a lost agent, and for a master that does not lead: /mesos reaches only the leader. */
+/* Fails for a lost agent. */
 int machine_check_routed(const struct machine *m, struct err *e);
 
 /* diagnostics.c: starts a bundle of the named nodes, or writes an archive of logs and state. */

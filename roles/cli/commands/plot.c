@@ -253,7 +253,7 @@ static int cmd_plot(struct cli *c, struct err *e)
 	if (machine_find(c, word, &m, &(struct err){ 0 }) != 0)
 		return plot_tasks(c, word, &b, e);
 	AUTO_FREE char *path = path_of_machine(&m);
-	rc = m.follower ? 0 : machine_check_routed(&m, e);
+	rc = machine_check_routed(&m, e);
 	return rc != 0 ? rc : plot(c, path, &b, e);
 }
 
