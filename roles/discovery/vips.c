@@ -48,6 +48,14 @@ bool vip_ip6_is_named(const struct in6_addr *ip)
 	return memcmp(ip, first, 12 + VIP_NAMED_PREFIX / 8) == 0;
 }
 
+bool vip_front_to_ip6(struct vip_front *f)
+{
+	vip_ip6(vip_front_ip4(f), f->ip.s6_addr);
+	return vip_ip6_is_named(&f->ip);
+}
+
+bool vip_backend_has_ip6(const struct vip_backend *b) { return !IN6_IS_ADDR_UNSPECIFIED(&b->ip6); }
+
 static bool may_be_vip(const struct in6_addr *ip)
 {
 	return !IN6_IS_ADDR_UNSPECIFIED(ip) && !IN6_IS_ADDR_LOOPBACK(ip) && !IN6_IS_ADDR_MULTICAST(ip) &&
@@ -288,6 +296,16 @@ static void read_options(const dcos_ViewPort *p, struct vip_member *m)
 	}
 }
 
+/* Read the task's first IPv6 address. A host port is not reached by it. */
+static void read_ip6(const dcos_ViewName *t, const dcos_ViewPort *p, struct vip_member *m)
+{
+	struct in6_addr ip6;
+	for (size_t i = 0; i < t->container_ips_count && !m->six; i++)
+		m->six = inet_pton(AF_INET6, t->container_ips[i], &ip6) == 1;
+	if (m->six && p->inside)
+		m->at.ip6 = ip6;
+}
+
 static void add_member(struct vip_reading *r, const struct vip_label *l, bool udp)
 {
 	struct in_addr in;
@@ -302,8 +320,7 @@ static void add_member(struct vip_reading *r, const struct vip_label *l, bool ud
 		m->at = (struct vip_backend){ .ip4 = ntohl(in.s_addr), .port = (uint16_t)l->of->number };
 	}
 	read_options(l->of, m);
-	for (size_t i = 0; i < r->task->container_ips_count; i++)
-		m->six |= strchr(r->task->container_ips[i], ':') != NULL;
+	read_ip6(r->task, l->of, m);
 	if (r->task->agent_ip && inet_pton(AF_INET, r->task->agent_ip, &in) == 1)
 		m->at.node4 = ntohl(in.s_addr);
 	join(r->v, m);
@@ -399,6 +416,8 @@ struct vip_backend *vip_slots(const struct vip *v, size_t *out_count)
 		for (size_t i = 0; i < v->backend_count && n < room; i++)
 			if (equal || v->backends[i].weight > round)
 				slots[n++] = v->backends[i];
+	for (size_t i = 0; i < n && v->without_ip6; i++)
+		slots[i].ip6 = in6addr_any;
 	*out_count = n;
 	return slots;
 }

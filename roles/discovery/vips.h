@@ -20,6 +20,7 @@ struct vip_backend {
 	uint16_t port;
 	uint16_t weight;               /* share of new connections; 0: used only if all are 0 */
 	uint32_t node4;                /* its agent's address; 0: unknown */
+	struct in6_addr ip6;           /* another address of the same port; all zeros: none */
 };
 
 /* How the backend for a new connection is chosen. */
@@ -55,6 +56,7 @@ struct vip {
 	enum vip_locality locality;
 	bool six;                      /* its name has an IPv6 address too (vip_ip6) */
 	size_t draining_count;         /* draining backends, not in `backends` */
+	bool without_ip6;              /* for vip_slots: this node cannot reach backends by IPv6 */
 	/* Private: */
 	struct vip_name *named;        /* holds a reference */
 	struct vip_member **members;   /* borrowed from the rows */
@@ -76,6 +78,9 @@ struct vip_front vip_front(const struct vip *v);
 uint32_t vip_front_ip4(const struct vip_front *f);
 /* Whether the address is in the range that vip_ip6 derives from the addresses of names. */
 bool vip_ip6_is_named(const struct in6_addr *ip);
+/* Turn the IPv4 front of a name into its IPv6 front. Returns false for any other front. */
+bool vip_front_to_ip6(struct vip_front *f);
+bool vip_backend_has_ip6(const struct vip_backend *b);
 
 void vips_init(struct vips *v);
 void vips_fini(struct vips *v);

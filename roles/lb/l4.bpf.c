@@ -4,7 +4,7 @@
  * destination is rewritten to a backend before any packet is sent. getpeername and recvmsg report
  * the VIP. This covers IPv4, including IPv4-mapped addresses on IPv6 sockets (::ffff:a.b.c.d),
  * which Java uses. An IPv6 VIP, given by a label or derived as fd01:c::a.b.c.d from an IPv4 one,
- * leads to the mapped IPv4 addresses of its backends.
+ * leads to the IPv6 addresses of its backends, or to the mapped addresses of those that have none.
  *
  * After a failed connection, all processes on the node skip that backend as long as the VIP has
  * another. The failure is reported to lb, which probes the backend and re-enables it when it
@@ -18,6 +18,7 @@
 
 #include "roles/lb/l4_maps.h"
 
+#define AF_INET6 10
 #define ECONNREFUSED 111
 #define PASS 1
 #define REFUSE 0
@@ -135,9 +136,16 @@ static __always_inline struct l4_addr *pick_least(struct l4_service *service, __
 	return open_at(b) < open_at(a) ? b : a;
 }
 
-static __always_inline struct l4_vip mapped(struct l4_addr a, __u16 proto)
+static __always_inline struct l4_addr mapped(__u32 ip4, __u16 port)
 {
-	return (struct l4_vip){ .ip = { 0, 0, MAPPED_END, a.ip }, .port = a.port, .proto = proto };
+	return (struct l4_addr){ .ip = { 0, 0, MAPPED_END, ip4 }, .port = port };
+}
+
+static __always_inline bool is_mapped(const struct l4_addr *a) { return a->ip[0] == 0 && a->ip[1] == 0 && a->ip[2] == MAPPED_END; }
+
+static __always_inline struct l4_vip vip_at(struct l4_addr a, __u16 proto)
+{
+	return (struct l4_vip){ .ip = { a.ip[0], a.ip[1], a.ip[2], a.ip[3] }, .port = a.port, .proto = proto };
 }
 
 static __always_inline struct l4_service *service_of(struct l4_vip *vip)
@@ -145,7 +153,7 @@ static __always_inline struct l4_service *service_of(struct l4_vip *vip)
 	struct l4_service *service = bpf_map_lookup_elem(&services, vip);
 	if (service || vip->ip[0] != VIP6_BEGIN || vip->ip[1] != 0 || vip->ip[2] != 0)
 		return service;
-	struct l4_vip four = mapped((struct l4_addr){ .ip = vip->ip[3], .port = vip->port }, vip->proto);
+	struct l4_vip four = vip_at(mapped(vip->ip[3], vip->port), vip->proto);
 	return bpf_map_lookup_elem(&services, &four);
 }
 
@@ -172,13 +180,13 @@ static __always_inline struct l4_peer *peer_of(__u64 cookie)
 	return bpf_map_lookup_elem(&peers, &at);
 }
 
-static __always_inline bool equal(struct l4_addr a, struct l4_addr b) { return a.ip == b.ip && a.port == b.port; }
-
 /* Return the VIP through which the socket connected to this backend, or NULL. */
 static __always_inline struct l4_vip *peer_vip(__u64 cookie, struct l4_addr backend)
 {
 	struct l4_peer *peer = peer_of(cookie);
-	return peer && peer->cookie == (__u32)cookie && equal(peer->backend, backend) ? &peer->vip : NULL;
+	if (!peer || peer->cookie != (__u32)cookie)
+		return NULL;
+	return peer->backend_ip == backend.ip[3] && peer->backend_port == backend.port ? &peer->vip : NULL;
 }
 
 /* Likewise for a socket that may have sent without connecting. */
@@ -200,15 +208,29 @@ static __always_inline int connect_to(struct bpf_sock_addr *ctx, struct l4_vip *
 	__u64 cookie = bpf_get_socket_cookie(ctx);
 	struct l4_peer *peer = peer_of(cookie);
 	if (peer)
-		*peer = (struct l4_peer){ .cookie = cookie, .vip = *vip, .backend = *to };
+		*peer = (struct l4_peer){ .cookie = cookie, .vip = *vip, .backend_ip = to->ip[3], .backend_port = to->port };
 	return verdict;
+}
+
+/* A socket's datagrams to a VIP all go to the same backend while the backend set is unchanged. */
+static __always_inline int send_to(struct bpf_sock_addr *ctx, struct l4_vip *vip, struct l4_sender *sender)
+{
+	sender->cookie = bpf_get_socket_cookie(ctx);
+	return choose(ctx, vip, (sender->cookie * 0x9e3779b97f4a7c15ull) >> 32, &sender->backend);
+}
+
+static __always_inline void remember(struct l4_sender *sender, struct l4_vip *vip)
+{
+	struct l4_vip *known = bpf_map_lookup_elem(&senders, sender);
+	if (!known || known->ip[3] != vip->ip[3] || known->port != vip->port)
+		bpf_map_update_elem(&senders, sender, vip, BPF_ANY);
 }
 
 /* ---- IPv4 sockets ---- */
 
 static __always_inline struct l4_addr addr4(struct bpf_sock_addr *ctx)
 {
-	return (struct l4_addr){ .ip = ctx->user_ip4, .port = (__u16)ctx->user_port };
+	return mapped(ctx->user_ip4, (__u16)ctx->user_port);
 }
 
 static __always_inline void set_addr4(struct bpf_sock_addr *ctx, __u32 ip, __u16 port)
@@ -220,27 +242,24 @@ static __always_inline void set_addr4(struct bpf_sock_addr *ctx, __u32 ip, __u16
 SEC("cgroup/connect4")
 int vip_connect4(struct bpf_sock_addr *ctx)
 {
-	struct l4_vip vip = mapped(addr4(ctx), proto_of(ctx));
+	struct l4_vip vip = vip_at(addr4(ctx), proto_of(ctx));
 	struct l4_addr to = { 0 };
 	int verdict = connect_to(ctx, &vip, &to);
 	if (to.port != 0)
-		set_addr4(ctx, to.ip, to.port);
+		set_addr4(ctx, to.ip[3], to.port);
 	return verdict;
 }
 
-/* A socket's datagrams to a VIP all go to the same backend while the backend set is unchanged. */
 SEC("cgroup/sendmsg4")
 int vip_sendmsg4(struct bpf_sock_addr *ctx)
 {
-	struct l4_vip vip = mapped(addr4(ctx), IPPROTO_UDP);
-	struct l4_sender sender = { .cookie = bpf_get_socket_cookie(ctx) };
-	int verdict = choose(ctx, &vip, (sender.cookie * 0x9e3779b97f4a7c15ull) >> 32, &sender.backend);
+	struct l4_vip vip = vip_at(addr4(ctx), IPPROTO_UDP);
+	struct l4_sender sender = { 0 };
+	int verdict = send_to(ctx, &vip, &sender);
 	if (sender.backend.port == 0)
 		return verdict;
-	struct l4_vip *known = bpf_map_lookup_elem(&senders, &sender);
-	if (!known || known->ip[3] != vip.ip[3] || known->port != vip.port)
-		bpf_map_update_elem(&senders, &sender, &vip, BPF_ANY);
-	set_addr4(ctx, sender.backend.ip, sender.backend.port);
+	remember(&sender, &vip);
+	set_addr4(ctx, sender.backend.ip[3], sender.backend.port);
 	return verdict;
 }
 
@@ -264,55 +283,62 @@ int vip_getpeername4(struct bpf_sock_addr *ctx)
 
 /* ---- IPv6 sockets: mapped IPv4 or IPv6 VIPs; sends to mapped addresses use sendmsg4 ---- */
 
-static __always_inline bool is_mapped(struct bpf_sock_addr *ctx)
-{
-	return ctx->user_ip6[0] == 0 && ctx->user_ip6[1] == 0 && ctx->user_ip6[2] == MAPPED_END;
-}
-
 static __always_inline struct l4_addr addr6(struct bpf_sock_addr *ctx)
 {
-	return (struct l4_addr){ .ip = ctx->user_ip6[3], .port = (__u16)ctx->user_port };
+	return (struct l4_addr){
+		.ip = { ctx->user_ip6[0], ctx->user_ip6[1], ctx->user_ip6[2], ctx->user_ip6[3] }, .port = (__u16)ctx->user_port,
+	};
 }
 
-static __always_inline void set_addr6(struct bpf_sock_addr *ctx, const struct l4_vip *a)
+static __always_inline void set_addr6(struct bpf_sock_addr *ctx, const __u32 ip[4], __u16 port)
 {
-	ctx->user_ip6[0] = a->ip[0];
-	ctx->user_ip6[1] = a->ip[1];
-	ctx->user_ip6[2] = a->ip[2];
-	ctx->user_ip6[3] = a->ip[3];
-	ctx->user_port = a->port;
+	ctx->user_ip6[0] = ip[0];
+	ctx->user_ip6[1] = ip[1];
+	ctx->user_ip6[2] = ip[2];
+	ctx->user_ip6[3] = ip[3];
+	ctx->user_port = port;
 }
 
 SEC("cgroup/connect6")
 int vip_connect6(struct bpf_sock_addr *ctx)
 {
-	struct l4_vip vip = {
-		.ip = { ctx->user_ip6[0], ctx->user_ip6[1], ctx->user_ip6[2], ctx->user_ip6[3] },
-		.port = (__u16)ctx->user_port, .proto = proto_of(ctx),
-	};
+	struct l4_vip vip = vip_at(addr6(ctx), proto_of(ctx));
 	struct l4_addr to = { 0 };
 	int verdict = connect_to(ctx, &vip, &to);
-	struct l4_vip backend = mapped(to, vip.proto);
 	if (to.port != 0)
-		set_addr6(ctx, &backend);
+		set_addr6(ctx, to.ip, to.port);
+	return verdict;
+}
+
+/* The kernel does not let this hook choose a mapped address. */
+SEC("cgroup/sendmsg6")
+int vip_sendmsg6(struct bpf_sock_addr *ctx)
+{
+	struct l4_vip vip = vip_at(addr6(ctx), IPPROTO_UDP);
+	struct l4_sender sender = { 0 };
+	int verdict = send_to(ctx, &vip, &sender);
+	if (sender.backend.port == 0 || is_mapped(&sender.backend))
+		return verdict;
+	remember(&sender, &vip);
+	set_addr6(ctx, sender.backend.ip, sender.backend.port);
 	return verdict;
 }
 
 SEC("cgroup/recvmsg6")
 int vip_recvmsg6(struct bpf_sock_addr *ctx)
 {
-	struct l4_vip *vip = is_mapped(ctx) ? sender_vip(bpf_get_socket_cookie(ctx), addr6(ctx)) : NULL;
+	struct l4_vip *vip = sender_vip(bpf_get_socket_cookie(ctx), addr6(ctx));
 	if (vip)
-		set_addr6(ctx, vip);
+		set_addr6(ctx, vip->ip, vip->port);
 	return PASS;
 }
 
 SEC("cgroup/getpeername6")
 int vip_getpeername6(struct bpf_sock_addr *ctx)
 {
-	struct l4_vip *vip = is_mapped(ctx) ? peer_vip(bpf_get_socket_cookie(ctx), addr6(ctx)) : NULL;
+	struct l4_vip *vip = peer_vip(bpf_get_socket_cookie(ctx), addr6(ctx));
 	if (vip)
-		set_addr6(ctx, vip);
+		set_addr6(ctx, vip->ip, vip->port);
 	return PASS;
 }
 
@@ -345,12 +371,23 @@ static __always_inline void count(struct l4_addr *backend, __u64 connections, __
 		__sync_fetch_and_add(&c->open, open);
 }
 
+/* Volatile, because the verifier refuses loads from `ctx` that the compiler has merged. */
+static __always_inline struct l4_addr remote_of(const volatile struct bpf_sock_ops *ctx)
+{
+	struct l4_addr a = mapped(ctx->remote_ip4, (__u16)(ctx->remote_port >> 16));
+	if (ctx->family != AF_INET6)
+		return a;
+	return (struct l4_addr){
+		.ip = { ctx->remote_ip6[0], ctx->remote_ip6[1], ctx->remote_ip6[2], ctx->remote_ip6[3] }, .port = a.port,
+	};
+}
+
 /* Track the TCP state of sockets that connect to a VIP, until they close. */
 SEC("sockops")
 int vip_sockops(struct bpf_sock_ops *ctx)
 {
 	__u32 op = ctx->op;
-	struct l4_addr backend = { .ip = ctx->remote_ip4, .port = (__u16)(ctx->remote_port >> 16) };
+	struct l4_addr backend = remote_of(ctx);
 	if (op == BPF_SOCK_OPS_TCP_CONNECT_CB) {
 		if (peer_vip(bpf_get_socket_cookie(ctx), backend))
 			bpf_sock_ops_cb_flags_set(ctx, BPF_SOCK_OPS_STATE_CB_FLAG);

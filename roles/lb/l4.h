@@ -9,6 +9,7 @@
 #include "net/loop/loop.h"
 #include "roles/discovery/vips.h"
 #include "roles/lb/l4_maps.h"
+#include "roles/lb/l4_reach.h"
 
 struct l4;
 
@@ -16,6 +17,7 @@ struct l4_config {
 	const char *cgroup_dir;   /* absolute path of the cgroup2 directory whose programs may use VIPs */
 	bool own_network;         /* only programs in this process' network namespace */
 	const char *pin_dir;      /* on a bpffs; pinned links keep working after lb exits */
+	const struct l4_reach *reach;   /* borrowed until close; NULL: no network is isolated */
 };
 
 struct l4_type {

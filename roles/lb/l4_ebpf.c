@@ -19,6 +19,7 @@
 #include "net/base/log.h"
 #include "net/base/map.h"
 #include "roles/lb/l4.h"
+#include "roles/lb/l4_addr.h"
 #include "roles/lb/l4_failing.h"
 #include "roles/lb/l4_maps.h"
 #include "roles/node/node.h"
@@ -32,7 +33,7 @@
 
 #define SET_GRACE_US (100 * MSEC)      /* a running program may still read the old set */
 
-#define HOOKS 8
+#define HOOKS 9
 
 /* The map contents for one VIP. */
 struct installed_vip {
@@ -93,6 +94,7 @@ static const struct {
 	{ "recvmsg4",     BPF_CGROUP_UDP4_RECVMSG,      offsetof(struct l4_bpf, progs.vip_recvmsg4) },
 	{ "getpeername4", BPF_CGROUP_INET4_GETPEERNAME, offsetof(struct l4_bpf, progs.vip_getpeername4) },
 	{ "connect6",     BPF_CGROUP_INET6_CONNECT,     offsetof(struct l4_bpf, progs.vip_connect6) },
+	{ "sendmsg6",     BPF_CGROUP_UDP6_SENDMSG,      offsetof(struct l4_bpf, progs.vip_sendmsg6) },
 	{ "recvmsg6",     BPF_CGROUP_UDP6_RECVMSG,      offsetof(struct l4_bpf, progs.vip_recvmsg6) },
 	{ "getpeername6", BPF_CGROUP_INET6_GETPEERNAME, offsetof(struct l4_bpf, progs.vip_getpeername6) },
 	{ "sockops",      BPF_CGROUP_SOCK_OPS,          offsetof(struct l4_bpf, progs.vip_sockops) },
@@ -220,12 +222,12 @@ static void retire_set(struct l4 *l4, struct l4_service s)
 		loop_timer_start(l4->loop, &l4->old_timer, SET_GRACE_US, on_old_timer);
 }
 
-static struct l4_addr *backends_of(const struct vip *v, size_t *out_count)
+static struct l4_addr *backends_of(const struct vip *v, bool six, size_t *out_count)
 {
 	AUTO_FREE struct vip_backend *slots = vip_slots(v, out_count);
 	struct l4_addr *list = xcalloc(*out_count, sizeof(*list));
 	for (size_t i = 0; i < *out_count; i++)
-		list[i] = (struct l4_addr){ .ip = htonl(slots[i].ip4), .port = htons(slots[i].port) };
+		list[i] = l4_addr_of(&slots[i], six);
 	return list;
 }
 
@@ -277,10 +279,9 @@ static struct l4_vip key_of(const struct vip_front *f)
 	return key;
 }
 
-static int ebpf_set(struct l4 *l4, const struct vip *v, struct err *e)
+static int set_front(struct l4 *l4, const struct vip_front *front, const struct vip *v, struct err *e)
 {
-	const struct vip_front front = vip_front(v);
-	struct l4_vip key = key_of(&front);
+	struct l4_vip key = key_of(front);
 	struct str key_bytes = str_n((const char *)&key, sizeof(key));
 	struct installed_vip *s = map_find(&l4->services, key_bytes);
 	if (!s) {
@@ -289,7 +290,7 @@ static int ebpf_set(struct l4 *l4, const struct vip *v, struct err *e)
 		(void)map_put(&l4->services, key_bytes, s);
 	}
 	size_t count;
-	struct l4_addr *list = backends_of(v, &count);
+	struct l4_addr *list = backends_of(v, !IN6_IS_ADDR_V4MAPPED(&front->ip), &count);
 	if (unchanged(s, list, count, v->choice)) {
 		free(list);
 		return 0;
@@ -303,7 +304,7 @@ static void installed_free(struct installed_vip *s)
 	free(s);
 }
 
-static void ebpf_remove(struct l4 *l4, const struct vip_front *front)
+static void remove_front(struct l4 *l4, const struct vip_front *front)
 {
 	struct l4_vip key = key_of(front);
 	struct installed_vip *s = map_remove(&l4->services, str_n((const char *)&key, sizeof(key)));
@@ -312,6 +313,27 @@ static void ebpf_remove(struct l4 *l4, const struct vip_front *front)
 	map_delete_elem(l4->skel->maps.services.map_fd, &s->key);
 	retire_set(l4, s->service);
 	installed_free(s);
+}
+
+/* Without an entry of its own, a name's IPv6 address leads where its IPv4 address does. */
+static int ebpf_set(struct l4 *l4, const struct vip *v, struct err *e)
+{
+	struct vip_front front = vip_front(v);
+	int rc = set_front(l4, &front, v, e);
+	if (rc != 0 || !vip_front_to_ip6(&front))
+		return rc;
+	if (v->six)
+		return set_front(l4, &front, v, e);
+	remove_front(l4, &front);
+	return 0;
+}
+
+static void ebpf_remove(struct l4 *l4, const struct vip_front *front)
+{
+	struct vip_front six = *front;
+	remove_front(l4, front);
+	if (vip_front_to_ip6(&six))
+		remove_front(l4, &six);
 }
 
 static bool is_backend(void *arg, struct l4_addr a)
@@ -401,16 +423,25 @@ static int ebpf_open(struct loop *l, const struct l4_config *c, struct l4 **out,
 	return 0;
 }
 
-static bool ebpf_counts(const struct l4 *l4, const struct vip_backend *b, struct l4_counts *out)
+static void add_counts(const struct l4 *l4, struct l4_addr key, struct l4_counts *sum)
 {
-	struct l4_addr key = { .ip = htonl(b->ip4), .port = htons(b->port) };
+	struct l4_counts c = { 0 };
 	union bpf_attr attr = { 0 };
 	attr.map_fd = (uint32_t)l4->skel->maps.counts.map_fd;
 	attr.key = (uintptr_t)&key;
-	attr.value = (uintptr_t)out;
-	if (bpf_call(BPF_MAP_LOOKUP_ELEM, &attr) != 0)
-		*out = (struct l4_counts){ 0 };
-	out->open = MAX(out->open, 0);           /* connections from before this lb also close */
+	attr.value = (uintptr_t)&c;
+	(void)bpf_call(BPF_MAP_LOOKUP_ELEM, &attr);      /* a missing key counts as zero */
+	sum->connections += c.connections;
+	sum->failures += c.failures;
+	sum->open += MAX(c.open, 0);                     /* connections from before this lb also close */
+}
+
+static bool ebpf_counts(const struct l4 *l4, const struct vip_backend *b, struct l4_counts *out)
+{
+	*out = (struct l4_counts){ 0 };
+	add_counts(l4, l4_addr_of(b, false), out);
+	if (vip_backend_has_ip6(b))
+		add_counts(l4, l4_addr_of(b, true), out);
 	return true;
 }
 

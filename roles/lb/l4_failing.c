@@ -11,10 +11,8 @@
  */
 #include "roles/lb/l4_failing.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <linux/bpf.h>
-#include <netinet/in.h>
 #include <stdatomic.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -25,6 +23,7 @@
 #include "net/base/map.h"
 #include "net/base/time.h"
 #include "net/stream.h"
+#include "roles/lb/l4_addr.h"
 
 #define TRY_US SEC                       /* connect timeout of a probe */
 #define PAUSE_MIN_US (20 * MSEC)         /* first delay; doubles after each failure */
@@ -69,8 +68,7 @@ static void tell_programs(struct l4_failing *f, const struct l4_addr *a, int64_t
 
 static const char *text_of(const struct l4_addr *a, char out[SOCK_ADDR_TEXT])
 {
-	struct sock_addr s = { .len = sizeof(s.in) };
-	s.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = a->port, .sin_addr.s_addr = a->ip };
+	const struct sock_addr s = l4_addr_sock(a);
 	sock_addr_text(&s, out);
 	return out;
 }
@@ -120,8 +118,7 @@ static const struct stream_events trial_events = { .opened = on_opened, .closed 
 static void on_timer(struct loop_timer *t)
 {
 	struct failed *b = container_of(t, struct failed, timer);
-	struct sock_addr to = { .len = sizeof(to.in) };
-	to.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = b->addr.port, .sin_addr.s_addr = b->addr.ip };
+	const struct sock_addr to = l4_addr_sock(&b->addr);
 	b->trial = stream_connect(b->owner->loop, &to, NULL, NULL, TRY_US, &trial_events, b);
 }
 

@@ -41,7 +41,7 @@ struct l4_slot {
 };
 
 struct l4_addr {
-	__u32 ip;
+	__u32 ip[4];              /* IPv4 as ::ffff:a.b.c.d */
 	__u16 port;
 	__u16 pad;
 };
@@ -60,11 +60,14 @@ struct l4_counts {
 struct l4_peer {
 	__u32 cookie;             /* the low half of the socket's */
 	struct l4_vip vip;
-	struct l4_addr backend;
+	__u32 backend_ip;         /* its last word; with the port it shows whether the socket has reconnected */
+	__u16 backend_port;
+	__u16 pad;
 };
 
 /* The key that maps a backend back to its VIP for recvfrom on an unconnected socket. */
 struct l4_sender {
 	__u64 cookie;             /* of the socket */
 	struct l4_addr backend;
+	__u32 pad;
 };

@@ -19,6 +19,7 @@
 #include "net/linux/netlink.h"
 #include "net/stream.h"
 #include "roles/lb/l4.h"
+#include "roles/lb/l4_addr.h"
 #include "roles/lb/l4_proxy_pool.h"
 #include "roles/lb/l4_proxy_udp.h"
 
@@ -50,10 +51,12 @@ struct pass {
 	struct list link;
 	struct l4 *l4;
 	struct stream *client, *backend; /* owned; NULL: that side is closed */
+	struct sock_addr from;          /* the client */
 	struct vip_front vip;           /* to find the front for a retry */
 	struct proxy_backend *to;       /* holds a reference */
 	size_t slot;                    /* of `to` in the front's pool */
 	int tries;
+	bool other_family;              /* `to` is being tried by the IP version that the client did not use */
 	bool connected;                 /* the client is not read until then */
 };
 
@@ -63,6 +66,7 @@ struct l4 {
 	struct map backends;            /* struct l4_addr bytes -> struct proxy_backend */
 	struct list passes;
 	size_t pass_count, flow_count;
+	const struct l4_reach *reach;
 };
 
 static struct str key_of(const struct vip_front *at) { return str_n((const char *)at, sizeof(*at)); }
@@ -140,20 +144,29 @@ static void pass_on_opened(struct stream *s)
 	stream_pause(p->client, false);
 }
 
+static void dial(struct pass *p);
 static void connect_backend(struct pass *p, const struct proxy_pool *pool, size_t slot);
 
-/* Handle a failed attempt. A connection gets one per backend, within the limits. */
+/*
+ * Handle a failed attempt. A connection gets one per backend, within the limits. A backend with two
+ * addresses is tried at both, because the client is connected and will not try the other itself.
+ */
 static void pass_try_another(struct pass *p)
 {
 	const struct front *f = front_find(p->l4, &p->vip);
 	size_t count = f ? f->pool.count : 0;
+	stream_free(MOVE(p->backend));
+	if (!p->other_family && memcmp(&p->to->addr, &p->to->addr6, sizeof(p->to->addr)) != 0) {
+		p->other_family = true;
+		dial(p);
+		return;
+	}
 	p->to->counts.failures++;
 	if (count == 0 || ++p->tries >= (int)MIN(MAX(count, (size_t)TRIES_MIN), (size_t)TRIES_MAX)) {
 		pass_free(p);
 		return;
 	}
 	size_t slot = proxy_pool_after(&f->pool, p->slot, p->to);
-	stream_free(MOVE(p->backend));
 	pass_leave_backend(p);
 	connect_backend(p, &f->pool, slot);
 }
@@ -195,17 +208,26 @@ static void keep_alive(const struct stream *s)
 	(void)setsockopt(stream_fd(s), IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
 }
 
-static void connect_backend(struct pass *p, const struct proxy_pool *pool, size_t slot)
+static void dial(struct pass *p)
 {
-	struct proxy_backend *b = pool->slots[slot];
-	struct sock_addr to = { .len = sizeof(to.in) };
-	to.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = b->addr.port, .sin_addr.s_addr = b->addr.ip };
-	b->refs++;
-	b->connecting++;
-	p->to = b;
-	p->slot = slot;
+	bool six = IN6_IS_ADDR_V4MAPPED(&p->vip.ip) ? p->other_family : !p->other_family;
+	const struct sock_addr to = l4_addr_sock(six ? &p->to->addr6 : &p->to->addr);
 	p->backend = stream_connect(p->l4->loop, &to, NULL, NULL, CONNECT_TIMEOUT_US, &pass_events, p);
 	keep_alive(p->backend);
+}
+
+/* Frees the pass if the backend is in a network that the client may not reach. */
+static void connect_backend(struct pass *p, const struct proxy_pool *pool, size_t slot)
+{
+	p->to = pool->slots[slot];
+	p->to->refs++;
+	p->to->connecting++;
+	p->slot = slot;
+	p->other_family = false;
+	if (l4_reach_allows(p->l4->reach, &p->from, ntohl(p->to->addr.ip[3])))
+		dial(p);
+	else
+		pass_free(p);
 }
 
 static void front_on_retry(struct loop_timer *t) { loop_fd_set(container_of(t, struct front, retry)->watch, LOOP_READ); }
@@ -228,7 +250,7 @@ static void front_on_accept(struct loop_fd *watch, int events)
 		return;
 	}
 	struct pass *p = xcalloc(1, sizeof(*p));
-	*p = (struct pass){ .l4 = l4, .vip = f->at };
+	*p = (struct pass){ .l4 = l4, .from = from, .vip = f->at };
 	list_push(&l4->passes, &p->link);
 	l4->pass_count++;
 	p->client = stream_accepted(l4->loop, fd, NULL, &pass_events, p);
@@ -250,14 +272,9 @@ static void front_unlisten(struct front *f)
 
 static struct sock_addr address_of(const struct vip_front *at)
 {
-	struct sock_addr a = { .len = sizeof(a.in6) };
-	if (!IN6_IS_ADDR_V4MAPPED(&at->ip)) {
-		a.in6 = (struct sockaddr_in6){ .sin6_family = AF_INET6, .sin6_port = htons(at->port), .sin6_addr = at->ip };
-		return a;
-	}
-	a.len = sizeof(a.in);
-	a.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons(at->port), .sin_addr.s_addr = htonl(vip_front_ip4(at)) };
-	return a;
+	struct l4_addr a = { .port = htons(at->port) };
+	memcpy(a.ip, &at->ip, sizeof(a.ip));
+	return l4_addr_sock(&a);
 }
 
 static int front_listen(struct front *f, struct err *e)
@@ -268,7 +285,7 @@ static int front_listen(struct front *f, struct err *e)
 	if (rc != 0)
 		return rc;
 	if (f->at.udp) {
-		f->relay = udp_relay_new(f->l4->loop, MOVE_FD(fd), &f->l4->flow_count);
+		f->relay = udp_relay_new(f->l4->loop, MOVE_FD(fd), &f->l4->flow_count, f->l4->reach);
 		return 0;
 	}
 	f->fd = MOVE_FD(fd);
@@ -349,10 +366,11 @@ static void front_remove(struct l4 *l4, struct vip_front at)
 /* Give the name at this IPv4 address its IPv6 address too. v NULL removes that. */
 static void set_name6(struct l4 *l4, struct vip_front at, const struct vip *v)
 {
-	vip_ip6(vip_front_ip4(&at), at.ip.s6_addr);
+	if (!vip_front_to_ip6(&at))
+		return;
 	if (v)
 		front_set6(front_for(l4, &at), v);
-	else if (vip_ip6_is_named(&at.ip))
+	else
 		front_remove(l4, at);
 }
 
@@ -398,7 +416,6 @@ static int drop_old_addresses(struct err *e)
 
 static int proxy_open(struct loop *l, const struct l4_config *c, struct l4 **out, struct err *e)
 {
-	(void)c;
 	if (geteuid() != 0)
 		return err_set(e, E_UNSUPPORTED, "virtual IPs need root");
 	int rc = drop_old_addresses(e);
@@ -406,6 +423,7 @@ static int proxy_open(struct loop *l, const struct l4_config *c, struct l4 **out
 		return rc;
 	struct l4 *l4 = xcalloc(1, sizeof(*l4));
 	l4->loop = l;
+	l4->reach = c->reach;
 	list_init(&l4->passes);
 	*out = l4;
 	return 0;

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/lb/l4_proxy_pool.h"
 
-#include <arpa/inet.h>
-
-static struct l4_addr addr_of(const struct vip_backend *b)
-{
-	return (struct l4_addr){ .ip = htonl(b->ip4), .port = htons(b->port) };
-}
+#include "roles/lb/l4_addr.h"
 
 static struct str key_of(const struct l4_addr *a) { return str_n((const char *)a, sizeof(*a)); }
 
 struct proxy_backend *proxy_backend_find(const struct map *all, const struct vip_backend *b)
 {
-	const struct l4_addr addr = addr_of(b);
+	const struct l4_addr addr = l4_addr_of(b, false);
 	return map_find(all, key_of(&addr));
 }
 
@@ -21,9 +16,10 @@ static struct proxy_backend *backend_take(struct map *all, const struct vip_back
 	struct proxy_backend *b = proxy_backend_find(all, from);
 	if (!b) {
 		b = xmalloc(sizeof(*b));
-		*b = (struct proxy_backend){ .all = all, .addr = addr_of(from) };
+		*b = (struct proxy_backend){ .all = all, .addr = l4_addr_of(from, false) };
 		(void)map_put(all, key_of(&b->addr), b);
 	}
+	b->addr6 = l4_addr_of(from, true);
 	b->refs++;
 	return b;
 }

@@ -15,7 +15,8 @@
 struct proxy_backend {
 	struct map *all;                /* the map that lists it */
 	size_t refs;
-	struct l4_addr addr;
+	struct l4_addr addr;            /* IPv4; the key */
+	struct l4_addr addr6;           /* IPv6; the same as `addr` if it has none */
 	struct l4_counts counts;
 	int64_t connecting;             /* attempts in progress */
 };

@@ -8,6 +8,7 @@
 #include "net/base/map.h"
 #include "net/limits.h"
 #include "net/sock.h"
+#include "roles/lb/l4_addr.h"
 #include "roles/lb/l4_proxy_pool.h"
 
 #define FLOW_IDLE_US (60 * SEC)
@@ -36,6 +37,7 @@ struct udp_relay {
 	struct map by_client;            /* socket address bytes -> struct udp_flow */
 	struct list flows;
 	size_t *flow_count;
+	const struct l4_reach *reach;
 	struct loop_timer idle;
 	uint8_t datagram[DATAGRAM_MAX];
 };
@@ -90,11 +92,11 @@ static void flow_ready(struct loop_fd *watch, int events)
 	}
 }
 
-static int connect_to(const struct vip_backend *b)
+static int connect_to(struct l4_addr backend)
 {
-	struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons(b->port), .sin_addr.s_addr = htonl(b->ip4) };
-	AUTO_FD int fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	return fd >= 0 && connect(fd, (const struct sockaddr *)&to, sizeof(to)) == 0 ? MOVE_FD(fd) : -1;
+	const struct sock_addr to = l4_addr_sock(&backend);
+	AUTO_FD int fd = socket(to.sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	return fd >= 0 && connect(fd, &to.sa, to.len) == 0 ? MOVE_FD(fd) : -1;
 }
 
 /* Create a flow, evicting the least recently used one at the limit. Returns NULL on failure. */
@@ -106,7 +108,9 @@ static struct udp_flow *flow_new(struct udp_relay *r, const struct sock_addr *cl
 		return NULL;
 	size_t draw = r->choice == VIP_CLIENT ? proxy_client_hash(client) : r->next++;
 	struct vip_backend backend = r->backends[draw % r->backend_count];
-	int fd = connect_to(&backend);
+	if (!l4_reach_allows(r->reach, client, backend.ip4))
+		return NULL;
+	int fd = connect_to(l4_addr_of(&backend, client->sa.sa_family == AF_INET6));
 	if (fd < 0)
 		return NULL;
 	struct udp_flow *f = xcalloc(1, sizeof(*f));
@@ -142,12 +146,13 @@ static void relay_ready(struct loop_fd *watch, int events)
 
 /* ---- the relay ---- */
 
-struct udp_relay *udp_relay_new(struct loop *l, int fd, size_t *flow_count)
+struct udp_relay *udp_relay_new(struct loop *l, int fd, size_t *flow_count, const struct l4_reach *reach)
 {
 	struct udp_relay *r = xcalloc(1, sizeof(*r));
 	r->loop = l;
 	r->fd = fd;
 	r->flow_count = flow_count;
+	r->reach = reach;
 	list_init(&r->flows);
 	r->watch = loop_fd_new(l, fd, LOOP_READ, relay_ready, r);
 	return r;

@@ -70,9 +70,11 @@ struct lb {
 	struct lb_config config;
 	struct vips vips;
 	struct zones zones;
+	struct l4_reach reach;
 	struct view_rows rows;
 	bool known;                     /* the view contains a master */
 	bool behind;                    /* some virtual IPs are outdated; set all again */
+	bool has_ip6;                   /* the overlay carries IPv6 from this node */
 	struct records_view names;      /* started by the first request for names */
 	const struct l4_type *plane;    /* NULL: none */
 	struct l4 *l4;
@@ -111,6 +113,7 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 	if (value.p && !there)
 		LOG(WARN, "skipped a row of the view", "task=" STR_FMT " reason=%s", STR_ARG(key), e.text);
 	vips_put(&lb->vips, key, there ? &t : NULL);
+	l4_reach_put(&lb->reach, key, there && cstr_eq(t.agent_ip, lb->node.ip) ? &t : NULL);
 	edge_feed_row(lb->edges, key, value, there ? &t : NULL);
 }
 
@@ -164,6 +167,7 @@ static void on_vip_set(void *arg, const struct vip *v)
 	struct err e = { 0 };
 	AUTO_FREE struct vip_backend *own = v->locality != VIP_ANYWHERE ? xcalloc(v->backend_count, sizeof(*own)) : NULL;
 	struct vip here = nearest(a->lb, v, own);
+	here.without_ip6 = !a->lb->has_ip6;
 	if (a->lb->plane->set(a->lb->l4, &here, &e) == 0)
 		return;
 	a->lb->behind = true;
@@ -175,7 +179,8 @@ static void apply_vips(struct lb *lb)
 {
 	static const struct vip_events ev = { .left = on_vip_left, .set = on_vip_set };
 	struct lb_update a = { .lb = lb };
-	bool again = lb->behind;
+	bool again = lb->behind || lb->has_ip6 != tunnel_has_ip6(lb->tunnel);
+	lb->has_ip6 = tunnel_has_ip6(lb->tunnel);
 	lb->behind = false;
 	vips_settle(&lb->vips, &ev, &a);
 	if (again) {
@@ -195,8 +200,10 @@ static void on_settled(struct view_rows *r)
 	if (!lb->known)
 		return;
 	edge_feed_end(lb->edges, r->seen);
-	if (lb->tunnel)
+	if (lb->tunnel) {
 		tunnel_settle(lb->tunnel);
+		lb->reach.network_count = tunnel_isolated(lb->tunnel, &lb->reach.networks);
+	}
 	if (lb->plane) {
 		apply_vips(lb);
 	} else {
@@ -282,13 +289,15 @@ static void get_vips(struct http_req *r)
 static void put_backend(struct http_req *r, struct jw *w, const struct vip *v, const struct vip_backend *b)
 {
 	struct lb *lb = r->arg;
-	char ip[INET_ADDRSTRLEN];
+	char ip[INET6_ADDRSTRLEN];
 	struct l4_counts c;
 	jw_obj(w, NULL);
 	jw_str(w, "vip", v->name ? v->name : address_text(&r->arena, v));
 	jw_int(w, "vip_port", v->port);
 	jw_str(w, "protocol", v->udp ? "udp" : "tcp");
 	jw_str(w, "ip", ip_text(b->ip4, ip));
+	if (vip_backend_has_ip6(b))
+		jw_str(w, "ip6", inet_ntop(AF_INET6, &b->ip6, ip, sizeof(ip)));
 	jw_int(w, "port", b->port);
 	jw_int(w, "weight", b->weight);
 	if (!v->udp && lb->plane && lb->plane->counts(lb->l4, b, &c)) {
@@ -501,7 +510,9 @@ static char *cgroup_dir(const char *path)
 static int open_plane(struct lb *lb, struct err *e)
 {
 	AUTO_FREE char *dir = cgroup_dir(lb->config.vip_cgroup);
-	struct l4_config c = { .cgroup_dir = dir, .pin_dir = lb->config.pin_dir, .own_network = lb->config.vip_own_network };
+	struct l4_config c = {
+		.cgroup_dir = dir, .pin_dir = lb->config.pin_dir, .own_network = lb->config.vip_own_network, .reach = &lb->reach,
+	};
 	const char *want = lb->config.data_plane;
 	for (size_t i = 0; i < ARRAY_LEN(planes); i++) {
 		if (want && strcasecmp(want, planes[i]->name) != 0)
@@ -561,6 +572,7 @@ static void stop(struct lb *lb)
 	if (lb->plane)
 		lb->plane->close(lb->l4);
 	vips_fini(&lb->vips);
+	l4_reach_fini(&lb->reach);
 	zones_fini(&lb->zones);
 }
 

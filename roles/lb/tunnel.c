@@ -92,6 +92,14 @@ void tunnel_free(struct tunnel *t)
 	free(t);
 }
 
+bool tunnel_has_ip6(const struct tunnel *t) { return t && t->number >= 0 && t->six; }
+
+size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **out)
+{
+	*out = t->networks;
+	return t->isolated && t->network_count > 1 ? t->network_count : 0;
+}
+
 /* ---- the agent's CNI configuration ---- */
 
 static const char *ip_text(uint32_t ip4, char out[INET_ADDRSTRLEN]) { return inet_ntop(AF_INET, &(struct in_addr){ htonl(ip4) }, out, INET_ADDRSTRLEN); }
@@ -456,6 +464,7 @@ static int open_encrypted(struct tunnel *t, struct err *e)
 {
 	const struct tunnel_wg_config c = wg_config(t);
 	int rc = tunnel_wg_open(&t->wg, t->node, &c, e);
+	t->six = rc == 0 && t->wg.six;
 	if (rc == 0)
 		LOG(INFO, "the overlay is encrypted by WireGuard", "interface=%s mtu=%u", OVERLAY_WG_DEVICE, t->mtu);
 	else if (!t->failed)

@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include "roles/discovery/overlay.h"
 #include "roles/node/node.h"
 
 struct tunnel;
@@ -14,3 +15,6 @@ struct tunnel *tunnel_new(struct node *n);
 void tunnel_free(struct tunnel *t);                                    /* NULL ok */
 void tunnel_row(struct tunnel *t, struct str key, struct str value);   /* a VIEW_OVERLAY row; value.p NULL: removed */
 void tunnel_settle(struct tunnel *t);                                  /* call after a batch of rows */
+bool tunnel_has_ip6(const struct tunnel *t);                           /* this node reaches containers by IPv6; NULL ok */
+/* Get the networks that must be kept apart, and return their number. They last as long as t. */
+size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **out);

@@ -44,16 +44,16 @@ static int load_key(struct node *n, struct wg_key *out, struct err *e)
 /* ---- interfaces and routes ---- */
 
 /* Best effort: without IPv6 on the interface the node has no IPv6 in the overlay. */
-static void route_ip6(const struct tunnel_wg_config *c, const char *device)
+static bool route_ip6(const struct tunnel_wg_config *c, const char *device)
 {
 	uint8_t ip6[16];
 	struct err e;
 	if (!overlay_has6(c->networks, c->network_count))
-		return;
+		return false;
 	overlay_tunnel_ip6(c->number, ip6);
 	(void)nl_addr6_add(device, ip6, OVERLAY6_TUNNEL_PREFIX, &e);
 	overlay_ip6(0, 0, ip6);
-	(void)nl_route6_add(ip6, OVERLAY6_PREFIX, NULL, device, &e);
+	return nl_route6_add(ip6, OVERLAY6_PREFIX, NULL, device, &e) == 0;
 }
 
 /*
@@ -70,7 +70,7 @@ static int set_address(uint32_t ip4, const char *device, struct err *e)
 }
 
 /* Route all overlay networks to the device. The local bridges have longer prefixes and win. */
-static int route_all(const struct tunnel_wg_config *c, const char *device, struct err *e)
+static int route_all(const struct tunnel_wg_config *c, const char *device, bool *out_six, struct err *e)
 {
 	int rc = nl_link_mtu(device, c->mtu, e);
 	if (rc == 0)
@@ -79,8 +79,7 @@ static int route_all(const struct tunnel_wg_config *c, const char *device, struc
 		rc = set_address(overlay_tunnel_ip(c->number), device, e);
 	for (size_t i = 0; i < c->network_count && rc == 0; i++)
 		rc = nl_route_add(c->networks[i].ip4, c->networks[i].prefix, 0, device, e);
-	if (rc == 0)
-		route_ip6(c, device);
+	*out_six = rc == 0 && route_ip6(c, device);
 	return rc;
 }
 
@@ -91,8 +90,9 @@ static int route_all(const struct tunnel_wg_config *c, const char *device, struc
 static void block(const struct tunnel_wg_config *c)
 {
 	struct err e;
+	bool six;
 	if (nl_bridge_add(OVERLAY_BLOCK_DEVICE, &e) == 0)
-		(void)route_all(c, OVERLAY_BLOCK_DEVICE, &e);
+		(void)route_all(c, OVERLAY_BLOCK_DEVICE, &six, &e);
 	(void)nl_link_del(OVERLAY_DEVICE, &e);
 	(void)nl_link_del(OVERLAY_WG_DEVICE, &e);
 }
@@ -118,7 +118,7 @@ int tunnel_wg_open(struct tunnel_wg *w, struct node *n, const struct tunnel_wg_c
 	if (rc == 0)
 		rc = load_key(n, &secret, e);
 	if (rc == 0)
-		rc = route_all(c, OVERLAY_WG_DEVICE, e);
+		rc = route_all(c, OVERLAY_WG_DEVICE, &w->six, e);
 	if (rc == 0)
 		rc = nl_link_del(OVERLAY_DEVICE, e);         /* frees the UDP port */
 	if (rc == 0)

@@ -13,6 +13,7 @@
 struct tunnel_wg {
 	struct wg_device device;
 	struct wg_key public_key;
+	bool six;                            /* it carries IPv6 */
 };
 
 struct tunnel_wg_config {

@@ -82,7 +82,8 @@ test_case 'containers in dcos6 have IPv6 addresses too, by which they, names and
 	in_node m1 curl -sS -g -m 3 "http://[$two]:8000/" | grep "^fd01:a::"
 	eventually 20 eval "dig +short six2.marathon.containerip.dcos.thisdcos.directory AAAA | grep -qx $two"
 	dig +short six.marathon.l4lb.thisdcos.directory AAAA | grep "^fd01:c::b"
-	in_app six1 curl -6 -sS -m 3 http://six.marathon.l4lb.thisdcos.directory/ | grep "^9\."
+	in_app six1 curl -6 -sS -m 3 http://six.marathon.l4lb.thisdcos.directory/ | grep -x "$one"
+	in_app six1 curl -4 -sS -m 3 http://six.marathon.l4lb.thisdcos.directory/ | grep "^9\."
 	curl -6 -sS -m 3 http://six.marathon.l4lb.thisdcos.directory/
 '
 

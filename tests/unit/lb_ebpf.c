@@ -437,6 +437,72 @@ TEST(lb_ebpf, the_ipv6_address_of_a_vip_leads_to_its_backends_too)
 	world_close(&w);
 }
 
+static int server6(int type, uint16_t *port)
+{
+	struct sock_addr a;
+	int fd;
+	EQ_INT(sock_addr_parse(&a, "::1", 0, NULL), 0);
+	EQ_INT(sock_listen(&a, type, &fd, NULL), 0);
+	EQ_INT(sock_local_addr(fd, &a, NULL), 0);
+	*port = sock_addr_port(&a);
+	return fd;
+}
+
+static int socket_of_only_ip6(int type)
+{
+	const int on = 1;
+	int fd = socket(AF_INET6, type | SOCK_CLOEXEC, 0);
+	TRUE(setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) == 0);
+	return fd;
+}
+
+TEST(lb_ebpf, an_ipv6_vip_leads_to_backends_that_listen_only_on_ipv6)
+{
+	struct world w = { 0 };
+	if (!world_open(&w))
+		return;
+	struct vip_backend b[2] = { { .ip4 = INADDR_LOOPBACK, .ip6 = in6addr_loopback }, { .ip4 = INADDR_LOOPBACK, .ip6 = in6addr_loopback } };
+	struct vip vip = { .ip4 = VIP, .six = true, .port = 80, .backends = b, .backend_count = 2 };
+	struct sockaddr_in6 to = { .sin6_family = AF_INET6, .sin6_port = htons(80) }, peer;
+	socklen_t len = sizeof(peer);
+	struct l4_counts counts;
+	int failed = 0;
+	char byte;
+	AUTO_FD int listener = server6(SOCK_STREAM, &b[0].port);
+	(void)close(server6(SOCK_STREAM, &b[1].port));
+	vip_ip6(VIP, to.sin6_addr.s6_addr);
+	l4_start(&w);
+	EQ_INT(l4_ebpf.set(w.l4, &vip, NULL), 0);
+	EQ_INT(l4_ebpf.settle(w.l4, NULL), 0);
+	for (int i = 0; i < 40; i++) {
+		AUTO_FD int fd = socket_of_only_ip6(SOCK_STREAM);
+		if (connect(fd, (struct sockaddr *)&to, sizeof(to)) != 0) {
+			failed++;
+			continue;
+		}
+		TRUE(getpeername(fd, (struct sockaddr *)&peer, &len) == 0);
+		EQ_MEM(&peer, &to, sizeof(to));
+	}
+	EQ_INT(failed, 1);                       /* the closed one is then passed over */
+	TRUE(l4_ebpf.counts(w.l4, &b[0], &counts));
+	EQ_INT(counts.connections, 39);
+
+	AUTO_FD int backend = server6(SOCK_DGRAM, &b[0].port);
+	AUTO_FD int sender = socket_of_only_ip6(SOCK_DGRAM);
+	vip.udp = true;
+	vip.backend_count = 1;
+	EQ_INT(l4_ebpf.set(w.l4, &vip, NULL), 0);
+	EQ_INT(sendto(sender, "x", 1, 0, (struct sockaddr *)&to, sizeof(to)), 1);
+	UNTIL(w.loop, recvfrom(backend, &byte, 1, 0, (struct sockaddr *)&peer, &len) == 1);
+	EQ_INT(sendto(backend, "y", 1, 0, (struct sockaddr *)&peer, len), 1);
+	EQ_INT(recvfrom(sender, &byte, 1, 0, (struct sockaddr *)&peer, &len), 1);
+	EQ_MEM(&peer, &to, sizeof(to));
+	apply(&w, true, NULL);
+	EQ_INT(sendto(sender, "x", 1, 0, (struct sockaddr *)&to, sizeof(to)), -1);
+	l4_ebpf.close(w.l4);
+	world_close(&w);
+}
+
 TEST(lb_ebpf, datagrams_of_one_socket_stay_with_one_backend)
 {
 	struct world w = { 0 };

@@ -22,12 +22,13 @@ struct world {
 	struct in6_addr literal;     /* the VIP's address instead of VIP, unless all zeros */
 	bool six;
 	enum vip_choice choice;
+	struct l4_reach reach;
 };
 
 static bool world_open(struct world *w)
 {
 	struct err e = { 0 };
-	struct l4_config c = { 0 };
+	struct l4_config c = { .reach = &w->reach };
 	if (geteuid() != 0) {
 		printf("left out, needs root\n");
 		return false;
@@ -385,7 +386,7 @@ TEST(lb_proxy, of_too_many_datagram_clients_the_longest_silent_one_is_forgotten)
 	int fd, backend = server_of(SOCK_DGRAM, &b.port), clients[2];
 	EQ_INT(sock_listen(&vip, SOCK_DGRAM, &fd, NULL), 0);
 	EQ_INT(sock_local_addr(fd, &vip, NULL), 0);
-	struct udp_relay *r = udp_relay_new(w.loop, fd, &flows);
+	struct udp_relay *r = udp_relay_new(w.loop, fd, &flows, NULL);
 	udp_relay_set(r, &b, 1, VIP_RANDOM);
 	for (int i = 0; i < 2; i++) {
 		char text[16];
@@ -448,6 +449,73 @@ TEST(lb_proxy, ipv6_addresses_of_names_and_of_labels_lead_to_the_backends)
 	EQ_INT(inet_pton(AF_INET6, "2001:db8::7", &w.literal), 1);
 	reach_by_ip6(&w, "2001:db8::7");
 	world_close(&w);
+}
+
+TEST(lb_proxy, a_backend_that_listens_on_one_of_its_addresses_is_reached_by_both_of_the_vip)
+{
+	static const char *const hosts[] = { "127.0.0.1", "::1" };
+	struct world w = { 0 };
+	if (!world_open(&w))
+		return;
+	struct vip_backend b = { .ip4 = INADDR_LOOPBACK, .ip6 = in6addr_loopback };
+	struct vip vip = { .ip4 = VIP, .six = true, .port = 80, .backends = &b, .backend_count = 1 };
+	struct sock_addr a;
+	char text[16];
+	for (size_t i = 0; i < ARRAY_LEN(hosts); i++) {
+		AUTO_FD int listener = -1;
+		AUTO_FD int six = -1;
+		int no;
+		b.port = (uint16_t)(8000 + i);
+		EQ_INT(sock_addr_parse(&a, hosts[i], b.port, NULL), 0);
+		EQ_INT(sock_listen(&a, SOCK_STREAM, &listener, NULL), 0);
+		EQ_INT(l4_proxy.set(w.l4, &vip, NULL), 0);
+		UNTIL(w.loop, six >= 0 || (six = dial6("fd01:c::b35:98b", SOCK_STREAM)) >= 0);
+		AUTO_FD int four = dial(&no);
+		(void)close(serve(&w, listener));
+		(void)close(serve(&w, listener));
+	}
+	AUTO_FD int backend = -1;
+	EQ_INT(sock_listen(&a, SOCK_DGRAM, &backend, NULL), 0);
+	vip.udp = true;
+	EQ_INT(l4_proxy.set(w.l4, &vip, NULL), 0);
+	AUTO_FD int sender = dial6("fd01:c::b35:98b", SOCK_DGRAM);
+	EQ_INT(send(sender, "ping", 4, 0), 4);
+	udp_echo(&w, backend);
+	EQ_INT(receive(&w, sender, text, sizeof(text)), 4);
+	world_close(&w);
+}
+
+TEST(lb_proxy, a_client_reaches_only_backends_of_its_own_networks)
+{
+	/* A client on this machine has the address of the VIP. */
+	static const struct overlay_network networks[] = { { "clients", 0x0b000000, 8 }, { "backends", 0x7f000000, 8 } };
+	struct world w = { .reach = { networks, ARRAY_LEN(networks) } };
+	if (!world_open(&w))
+		return;
+	char *ips[] = { "11.53.9.139", "127.0.0.9" }, text[16];
+	uint16_t tcp_port, udp_port;
+	struct sock_addr a;
+	int no;
+	AUTO_FD int listener = server(&tcp_port);
+	AUTO_FD int backend = server_of(SOCK_DGRAM, &udp_port);
+	AUTO_FD int sender = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	apply_proto(&w, false, (uint16_t[]){ tcp_port, 0 });
+	apply_proto(&w, true, (uint16_t[]){ udp_port, 0 });
+	EQ_INT(sock_addr_parse(&a, ips[0], 80, NULL), 0);
+	EQ_INT(sendto(sender, "no", 2, 0, &a.sa, a.len), 2);
+	AUTO_FD int refused = dial(&no);
+	EQ_INT(receive(&w, refused, text, sizeof(text)), -1);
+	l4_reach_put(&w.reach, STR("t"), &(dcos_ViewName){ .container_ips = ips, .container_ips_count = 2 });
+	EQ_INT(sendto(sender, "yes", 3, 0, &a.sa, a.len), 3);
+	EQ_INT(receive(&w, backend, text, sizeof(text)), 3);
+	AUTO_FD int allowed = dial(&no);
+	(void)close(serve(&w, listener));
+	EQ_INT(sock_addr_parse(&a, "fd01:b::2:0:b00:282", 80, NULL), 0);
+	TRUE(l4_reach_allows(&w.reach, &a, VIP) && !l4_reach_allows(&w.reach, &a, INADDR_LOOPBACK));
+	EQ_INT(sock_addr_parse(&a, "192.0.2.1", 80, NULL), 0);
+	TRUE(l4_reach_allows(&w.reach, &a, INADDR_LOOPBACK));
+	world_close(&w);
+	l4_reach_fini(&w.reach);
 }
 
 TEST(lb_proxy, a_node_without_ipv6_serves_the_ipv4_address)

@@ -175,6 +175,29 @@ TEST(vips, a_port_that_is_the_containers_alone_is_reached_at_its_address)
 	vips_fini(&v);
 }
 
+TEST(vips, a_backend_has_the_ipv6_address_of_its_container_unless_it_uses_a_host_port)
+{
+	struct vips v;
+	dcos_ViewPort port;
+	char *labels[1], *ips[] = { "9.0.1.130", "fd01:b::7" };
+	dcos_ViewName t = task_on("10.0.0.1", "/sise:80", &port, labels);
+	t.container_ips = ips;
+	t.container_ips_count = 2;
+	vips_init(&v);
+	for (int inside = 0; inside < 2; inside++) {
+		port.has_inside = port.inside = inside;
+		vips_put(&v, STR("t"), &t);
+		vips_settle(&v, &quiet, NULL);
+		EQ_INT(first(&v)->backends[0].ip6.s6_addr[15], inside ? 7 : 0);
+	}
+	struct vip here = *first(&v);
+	size_t count;
+	here.without_ip6 = true;
+	AUTO_FREE struct vip_backend *slots = vip_slots(&here, &count);
+	TRUE(count == 1 && !vip_backend_has_ip6(&slots[0]));
+	vips_fini(&v);
+}
+
 TEST(vips, labels_of_the_port_say_how_backends_are_chosen)
 {
 	struct vips v;
