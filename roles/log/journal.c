@@ -284,7 +284,7 @@ static void start_back(struct journal_reading *g)
 	g->state = READ_BACK;
 	if (ask->cursor.len > 0)
 		g->passed_back = -(ask->back > 0);       /* the entry it starts at does not count */
-	else if (ask->back > 0 || (ask->reverse && ask->forth == 0))
+	else if (ask->back > 0 || ask->only_new || (ask->reverse && ask->forth == 0))
 		log_reader_to_end(&g->lines);
 }
 
@@ -452,10 +452,11 @@ static void add_components(struct journal_reading *g, const char *role)
 static void add_filter(struct journal_reading *g, const char *name, struct str value)
 {
 	struct log_ask *ask = &g->ask;
+	bool as_role = g->plain && strcmp(name, "UNIT") == 0;    /* see fields_of */
 	if (strcmp(name, "_SYSTEMD_UNIT") == 0 || strcmp(name, "UNIT") == 0) {
 		const char *role = role_of_unit(arena_str(&g->r->arena, value));
-		g->foreign |= !role;
-		value = role ? str_of(unit_of_role(role)) : value;
+		g->foreign |= !role && (!as_role || str_find(value, '.') >= 0);
+		value = role ? str_of(as_role ? role : unit_of_role(role)) : value;
 	}
 	ask->filters[ask->filter_count++] = (struct log_field){ name, value };
 }
@@ -626,6 +627,18 @@ static void task_stream(struct http_req *r) { task_v1(r, true); }
 static void get_task_range(struct http_req *r) { logs_refresh_agent(r, task_range); }
 static void get_task_stream(struct http_req *r) { logs_refresh_agent(r, task_stream); }
 
+/* Finds the IDs that read_task_path takes in "slaves/A/frameworks/F/executors/E/runs/C/…". */
+static void ids_of(struct arena *a, const struct log_source *f, const char **executor,
+		   const char **container)
+{
+	struct str rest = str_of(f->path), parts[8];
+	for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+		parts[i] = str_cut(&rest, '/');
+	*executor = arena_str(a, parts[5]);
+	*container = str_eq_c(parts[7], f->container)
+		? f->container : arena_printf(a, STR_FMT ".%s", STR_ARG(parts[7]), f->container);
+}
+
 /* Lists the values that a field has in this node's task logs. */
 static void get_field(struct http_req *r)
 {
@@ -647,7 +660,9 @@ static void get_field(struct http_req *r)
 	jw_arr(&w, NULL);
 	for (size_t i = 0; i < files.count; i++) {
 		const struct log_source *f = &files.rows[i];
-		const char *const values[] = { f->framework, lg->agent_id, f->task, f->container, strcmp(f->file, "stderr") == 0 ? "STDERR" : "STDOUT" };
+		const char *executor, *container;
+		ids_of(&r->arena, f, &executor, &container);
+		const char *const values[] = { f->framework, lg->agent_id, executor, container, strcmp(f->file, "stderr") == 0 ? "STDERR" : "STDOUT" };
 		struct str value = str_of(values[field]);
 		if (value.p && !map_put(&seen, value, &files))
 			jw_strn(&w, NULL, value);
@@ -685,6 +700,7 @@ static const char *read_v2(struct journal_reading *g)
 	g->ask.cursor = cursor;
 	g->ask.back = skip < 0 ? -(uint64_t)skip : 0;
 	g->ask.forth = skip > 0 ? (uint64_t)skip : 0;
+	g->ask.only_new = skip == 0 && str_starts(text, STR("-"));
 	return NULL;
 }
 
@@ -725,6 +741,7 @@ void journal_lines(struct http_req *r, const char *component, int64_t lines)
 	if (g->ask.cursor.len == 0)
 		g->ask.cursor = http_query(r, "cursor");
 	g->ask.back = g->ask.cursor.len > 0 ? 0 : (uint64_t)lines;
+	g->ask.only_new = lines == 0;
 	place_and_start(g);
 }
 

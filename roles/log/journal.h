@@ -23,6 +23,7 @@ struct log_ask {
 	 * or with the next one if that is the cursor's.
 	 */
 	uint64_t back, forth;
+	bool only_new;                   /* ?skip=-0: without a cursor, start after the last entry */
 	uint64_t limit;                  /* entries to send */
 	struct log_field filters[16];    /* names in upper case; all in the request's arena */
 	size_t filter_count;

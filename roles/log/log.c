@@ -76,7 +76,7 @@ static int64_t lines_asked(struct http_req *r)
 {
 	struct str skip = http_query(r, "skip");
 	int64_t n;
-	if (!skip.p || !str_i64(skip, &n) || n >= 0)
+	if (!str_starts(skip, STR("-")) || !str_i64(skip, &n))
 		return LINES_DEFAULT;
 	return -MAX(n, -(int64_t)LINES_MAX);
 }

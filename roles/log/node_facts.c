@@ -23,6 +23,8 @@
 
 /* Without arguments: shells expand secrets into them, and no pattern recognizes those. */
 #define PS "ps axww -o user,pid,ppid,pcpu,pmem,vsz,rss,stat,start,time,comm"
+/* The confined service may read the journal, but lacks the capability that dmesg usually needs. */
+#define KERNEL_LOG "journalctl -kq -n 20000"
 
 enum kind { FACT_LOG, FACT_FILE, FACT_PROGRAM, FACT_DOCUMENT };
 static const char *const kinds[] = { "units", "files", "cmds", "documents" };
@@ -40,6 +42,7 @@ static const struct fact { enum kind kind; const char *name, *source; bool on_ma
 	{ FACT_PROGRAM,  "ip_addr.output",                 "ip addr",                        true,  true },
 	{ FACT_PROGRAM,  "ip_route.output",                "ip route",                       true,  true },
 	{ FACT_PROGRAM,  "iptables-save.output",           "iptables-save",                  true,  true },
+	{ FACT_PROGRAM,  "journalctl_-k.output",           KERNEL_LOG,                       true,  true },
 	{ FACT_PROGRAM,  "ps_aux_ww.output",               PS,                               true,  true },
 	{ FACT_PROGRAM,  "sysctl_-a.output",               "sysctl -a",                      true,  true },
 	{ FACT_PROGRAM,  "systemctl_list-units_dcos*.output", "systemctl list-units dcos*",  true,  true },

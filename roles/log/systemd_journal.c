@@ -286,10 +286,12 @@ static void build_args(struct args *a, const struct journal_printer *p)
 	add(a, "--no-pager");
 	if (p->run == RUN_BACK || (p->run == RUN_SEND && ask->reverse))
 		add(a, "--reverse");
-	if (p->run == RUN_SEND && ask->follows) {
+	if (p->run == RUN_SEND && ask->follows)
 		add(a, "--follow");
+	if (ask->only_new && p->at.len == 0)
+		add(a, "--lines=0");
+	else if (p->run == RUN_SEND && ask->follows)
 		add(a, "--lines=all");
-	}
 	/* --after-cursor would drop an entry if that of the cursor is gone. */
 	if (p->at.len > 0)
 		add(a, arena_printf(a->arena, "--cursor=" STR_FMT, STR_ARG(buf_view(&p->at))));

@@ -24,6 +24,10 @@ test_case 'the last lines of one' '
 	[ "$(last "agent?skip=-9223372036854775808" | wc -l)" = 5000 ]
 	[ "$(last "dns?skip=-90000" | head -1)" = "a rather long line of a log: 10001" ]
 	[ "$(last "lb")" = "" ]
+	[ "$(last "agent?skip=-0")$(last "dcos-mesos-slave.service?skip=-0")" = "" ]
+	for unit in agent dcos-mesos-slave.service; do
+		[ "$(last "agent?skip=-1&filter=UNIT:$unit")" = 5000 ]
+	done
 '
 
 test_case 'a search of tasks does not come back empty because the agent is down' '
@@ -292,6 +296,8 @@ test_case 'other units come from the journal of systemd, and skips work as in th
 	grep -x -e "--output=json --all --quiet --no-pager --cursor=s=1;i=2 _SYSTEMD_UNIT=docker.service + UNIT=docker.service" "$WORK/journalctl.args"
 	[ "$(head -1 "$WORK/body" | cut -c20-)" = ": engine starts" ]
 	grep -a ": bye" "$WORK/body"
+	expect 200 GET "$V2/component/docker.service?skip=-0"
+	grep -e --lines=0 "$WORK/journalctl.args"
 	get -H "Accept: application/json" "$V1/range/?filter=_SYSTEMD_UNIT:ssh.service&limit=1" >"$WORK/body"
 	json ".fields == {MESSAGE: \"engine starts\", _PID: \"12\"} and .cursor == \"s=1;i=1\" and .monotonic_timestamp == 7"
 	(exec curl -sSN -m 60 -H "Accept: text/event-stream" "$V2/component/docker.service") >"$WORK/events" & follower=$!

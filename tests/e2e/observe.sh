@@ -327,7 +327,7 @@ test_case 'what machines and containers used is kept, and drawn' '
 
 cat >"$WORK/pod.json" <<'END'
 {"id": "/pair", "containers": [{"name": "inner", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell":
- "exec bash -c 'while :; do echo \"depth:3|g\" >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT; sleep 0.2; done'"}}}]}
+ "echo started; exec bash -c 'while :; do echo \"depth:3|g\" >/dev/udp/$STATSD_UDP_HOST/$STATSD_UDP_PORT; sleep 0.2; done'"}}}]}
 END
 test_case 'a task of a pod has its own metrics and the statistics of the pod' '
 	dcos marathon pod add "$WORK/pod.json"
@@ -336,6 +336,10 @@ test_case 'a task of a pod has its own metrics and the statistics of the pod' '
 	grep "^mem.limit_bytes" "$WORK/body"
 	at=$(curl -sS -o /dev/null -w "%{redirect_url}" http://192.168.65.90/system/v1/logs/v2/task/inner)
 	curl -sSf "${at%/containers/*}/tasks/$(dcos task inner --json | jq -r ".[0].id")/stdout"
+	v1=${at%/v2/*}/v1
+	field() { curl -sSf "$v1/fields/$1" | jq -r ".[]" | grep -E "$2"; }
+	ids="$(field FRAMEWORK_ID 0000$)/executor/$(field EXECUTOR_ID ^pair)"
+	curl -sSf "$v1/range/framework/$ids/container/$(field CONTAINER_ID "\.")" | grep started
 	dcos marathon pod remove --force /pair
 '
 
@@ -367,5 +371,25 @@ test_case 'a lost node is named, and nobody waits for it' '
 	eventually 20 skipped
 	not dcos metrics plot /busy 2>"$WORK/body"
 	grep "^The node of busy.* does not answer" "$WORK/body"
+'
+cat >"$WORK/journalctl" <<'END'
+#!/bin/sh
+case $* in *=docker.service*) echo '{"__CURSOR":"1","MESSAGE":"engine starts"}' ;; esac
+END
+test_case 'a unit of systemd is found without its ending' '
+	install "$WORK/journalctl" "$WORK/bin"
+	dcos node log --leader --component docker | grep ": engine starts"
+	not dcos node log --leader --component nosuch
+'
+test_case 'an agent on the machine of a master does not double its lines' '
+	nsenter --net="$WORK/state/m1/netns" dcos-node agent --state-dir "$WORK/both" --node both \
+		--ip 192.168.65.90 --masters 192.168.65.90 --no-isolate --work-dir "$WORK/both/work" \
+		--join-token-file "$WORK/state/m1/identity/token" >"$WORK/both.log" 2>&1 &
+	trap "kill $!" EXIT
+	listed() { expect 200 GET /mesos/slaves && json "any(.slaves[]; .hostname == \"192.168.65.90\")"; }
+	eventually 20 listed
+	[ "$(dcos log search "master: leading" --component master | wc -l)" = 1 ]
+	[ "$(dcos explain --since 1h | grep -c "framework marathon subscribed")" = 1 ]
+	[ "$(dcos explain 192.168.65.90 | grep -c "framework marathon subscribed")" = 1 ]
 '
 stop_cluster

@@ -233,6 +233,28 @@ static int cmd_components(struct cli *c, struct err *e)
 	return 0;
 }
 
+static int show_component(struct cli *c, struct log_printer *p, const char *path, int64_t lines,
+			  struct err *e)
+{
+	AUTO_BUF struct buf url = BUF_INIT;
+	buf_printf(&url, "%s/", path);
+	url_encode(&url, str_of(p->component));
+	buf_printf(&url, "?skip=-%lld", (long long)lines);
+	for (struct str rest = str_of(c->flags.log_filters); rest.p && rest.len > 0;) {
+		buf_puts(&url, "&filter=");
+		url_encode(&url, str_cut(&rest, '\n'));
+	}
+	return c->flags.follow ? follow_component(c, p, buf_cstr(&url), e)
+			       : print_component(c, p, buf_cstr(&url), e);
+}
+
+static bool has_entries(struct cli *c, const char *path, const char *unit)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *url = client_path(path, unit, "?skip=-1");
+	return client_get(c, url, &a, &(struct err){ 0 }) == 0 && a.len > 0;
+}
+
 int cli_node_log(struct cli *c, struct err *e)
 {
 	AUTO_FREE char *path = NULL;
@@ -251,16 +273,14 @@ int cli_node_log(struct cli *c, struct err *e)
 	if (rc != 0)
 		return rc;
 	AUTO_FREE char *component = component_name(c->flags.component ? c->flags.component : usual);
-	AUTO_BUF struct buf url = BUF_INIT;
-	buf_printf(&url, "%s/", path);
-	url_encode(&url, str_of(component));
-	buf_printf(&url, "?skip=-%lld", (long long)lines);
-	for (struct str rest = str_of(c->flags.log_filters); rest.p && rest.len > 0;) {
-		buf_puts(&url, "&filter=");
-		url_encode(&url, str_cut(&rest, '\n'));
-	}
+	AUTO_FREE char *unit = xasprintf("%s.service", component);
 	p.component = component;
-	rc = c->flags.follow ? follow_component(c, &p, buf_cstr(&url), e) : print_component(c, &p, buf_cstr(&url), e);
+	rc = show_component(c, &p, path, lines, e);
+	if (rc == E_NOTFOUND && has_entries(c, path, unit)) {    /* DC/OS' CLI takes "docker" */
+		*e = (struct err){ 0 };
+		p.component = unit;
+		rc = show_component(c, &p, path, lines, e);
+	}
 	return rc == E_NOTFOUND ? err_wrap(e, "logs of '%s'", component) : rc;
 }
 

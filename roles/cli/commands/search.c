@@ -35,6 +35,8 @@ struct cluster_log_search {
 	int64_t lines;
 	bool future;                     /* --since is later than now */
 	int64_t searched;                /* files, on all nodes */
+	char masters[MASTERS_MAX][64];
+	size_t master_count;
 	const struct line_search *own;   /* the caller's callback; NULL: print the lines */
 };
 
@@ -133,16 +135,30 @@ static int make_query(struct cluster_log_search *s, struct err *e)
 static void ask_masters(struct cluster_log_search *s, const char *what, const char *about,
 			const char *whole)
 {
-	char masters[MASTERS_MAX][64];
-	size_t count = machines_masters(s->cli, masters);
-	if (count <= 1) {
+	if (s->master_count <= 1) {
 		ask(s, "master", MASTER_API, what, whole ? NULL : about);
 		return;
 	}
-	for (size_t i = 0; i < count; i++) {
-		AUTO_FREE char *above = client_path("/system/v1/master", masters[i], "");
-		ask(s, masters[i], above, what, cstr_eq(masters[i], whole) ? NULL : about);
+	for (size_t i = 0; i < s->master_count; i++) {
+		AUTO_FREE char *above = client_path("/system/v1/master", s->masters[i], "");
+		ask(s, s->masters[i], above, what, cstr_eq(s->masters[i], whole) ? NULL : about);
 	}
+}
+
+static bool is_master(const struct cluster_log_search *s, struct str ip)
+{
+	for (size_t i = 0; i < s->master_count; i++)
+		if (str_eq_c(ip, s->masters[i]))
+			return true;
+	return false;
+}
+
+/* Such an agent shares the master's log role, whose lines must not appear twice. */
+static bool runs_on_master(const struct cluster_log_search *s, yyjson_val *agent)
+{
+	struct str pid = str_of(json_str(agent, "pid", ""));     /* slave(1)@IP:PORT */
+	struct str address = str_from(pid, (size_t)(str_rfind(pid, '@') + 1));
+	return is_master(s, str_cut(&address, ':'));
 }
 
 /* Reports an agent that the master considers lost. Returns true if it should be skipped. */
@@ -205,12 +221,14 @@ static int ask_all(struct cluster_log_search *s, struct err *e)
 		return rc;
 	s->streams = client_streams_new(c);
 	bool components = f->component || (!f->task && !s->own && !tenant);
-	if (components)
+	if (components) {
+		s->master_count = machines_masters(c, s->masters);
 		ask_masters(s, "search/components", NULL, NULL);
+	}
 	yyjson_arr_foreach(json_at(answer_json(&a), "slaves"), i, n, agent) {
 		if (report_lost(agent))
 			continue;
-		if (components)
+		if (components && !runs_on_master(s, agent))
 			ask_agent(s, agent, "search/components", NULL);
 		if (!f->component)
 			ask_agent(s, agent, "search/tasks", NULL);
@@ -445,10 +463,12 @@ static int ask_events(struct cluster_log_search *s, struct err *e)
 	s->streams = client_streams_new(c);
 	if (subject && !tenant && machine_find(c, subject, &m, &(struct err){ 0 }) == 0)
 		names = m.agent_id ? xasprintf("%s,%s", m.ip, m.agent_id) : xstrdup(m.ip);
-	ask_masters(s, "events", names ? names : subject, m.agent_id ? NULL : m.ip);
+	s->master_count = machines_masters(c, s->masters);
+	bool on_master = !m.agent_id || is_master(s, str_of(m.ip));
+	ask_masters(s, "events", names ? names : subject, on_master ? m.ip : NULL);
 	yyjson_arr_foreach(json_at(answer_json(&a), "slaves"), i, n, agent) {
 		bool wanted = !names || cstr_eq(json_str(agent, "id", ""), m.agent_id);
-		if (wanted && !report_lost(agent))
+		if (wanted && !runs_on_master(s, agent) && !report_lost(agent))
 			ask_agent(s, agent, "events", names ? NULL : subject);
 	}
 	machine_fini(&m);
