@@ -84,9 +84,14 @@ struct forwarder *forwarder_new(struct loop *l, int64_t timeout_us)
 	return f;
 }
 
-/* Normalise a zone name: "Corp.Example." gives "corp.example". Returns "" if it is too long. */
+/*
+ * Normalise a zone name: "Corp.Example.", ".corp.example" and "*.corp.example" give "corp.example".
+ * Returns "" if it is too long.
+ */
 static char *zone_name(struct str text)
 {
+	if (text.len > 2 && (str_starts(text, STR("*.")) || str_starts(text, STR("."))))
+		(void)str_cut(&text, '.');
 	struct str name = str_ends(text, STR(".")) ? str_head(text, text.len - 1) : text;
 	char *out = str_dup(name.len <= DNS_NAME_MAX ? name : STR(""));
 	for (char *c = out; *c; c++)

@@ -335,7 +335,7 @@ static void find_upstream(struct settings *s)
 {
 	AUTO_BUF struct buf list = BUF_INIT, behind_stub = BUF_INIT;
 	bool ours = resolv_conf_is_ours(RESOLV_CONF);
-	if (s->upstream)
+	if (!resolv_conf_is_needed(s->upstream))
 		return;
 	read_name_servers(ours ? RESOLV_CONF RESOLV_CONF_BEFORE : RESOLV_CONF, &list);
 	if (list.len == 0)
@@ -454,6 +454,13 @@ static void add_list(struct buf *out, const char *name, const char *lines)
 	}
 }
 
+static void add_upstreams(struct buf *out, const struct settings *s)
+{
+	add_list(out, "upstream", s->upstream);
+	if (resolv_conf_is_needed(s->upstream))
+		add_list(out, "upstream", s->resolvers);
+}
+
 static void add_role_flags(struct buf *out, const char *role, const char *lines)
 {
 	for (struct str rest = str_of(lines ? lines : ""); rest.p && rest.len > 0;) {
@@ -477,7 +484,7 @@ void settings_role_text(const struct settings *s, enum machine_kind k, const str
 	if (s->masters && (is_master || k != MACHINE_MASTER))    /* other roles of a master use its identity */
 		add_line(out, "join-token-file", TOKEN_FILE);
 	if (strcmp(row->role, "dns") == 0)
-		add_list(out, "upstream", s->upstream ? s->upstream : s->resolvers);
+		add_upstreams(out, s);
 	if (strcmp(row->role, "agent") == 0 && access(DOCKER_CONFIG, F_OK) == 0)
 		add_line(out, "docker-config", DOCKER_CONFIG);
 	if (is_master || strcmp(row->role, "agent") == 0)

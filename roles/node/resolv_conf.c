@@ -30,6 +30,14 @@ void resolv_conf_text(struct str before, const char *servers, const char *search
 	}
 }
 
+bool resolv_conf_is_needed(const char *upstreams)
+{
+	for (struct str rest = str_of(upstreams); rest.p && rest.len > 0;)
+		if (str_find(str_cut(&rest, '\n'), '=') < 0)
+			return false;
+	return true;
+}
+
 bool resolv_conf_is_ours(const char *path)
 {
 	AUTO_FREE char *text = NULL;

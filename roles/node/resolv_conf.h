@@ -17,6 +17,8 @@
  * `search` replace those of `before`; NULL keeps them. Pure.
  */
 void resolv_conf_text(struct str before, const char *servers, const char *search, struct buf *out);
+/* Whether the machine's name servers are needed: no line of `upstreams` (may be NULL) is without a ZONE=. */
+bool resolv_conf_is_needed(const char *upstreams);
 /* Whether we wrote the file. */
 bool resolv_conf_is_ours(const char *path);
 int resolv_conf_take(const char *path, const char *servers, const char *search, struct err *e);

@@ -86,6 +86,8 @@ test_case 'resolv.conf is pointed at the cluster where asked, and given back' '
 	cp /etc/resolv.conf "$WORK/before"
 	start_cluster --agents 0 --public-agents 0 --resolv-conf
 	grep -q "^nameserver 192.168.65.1$" /etc/resolv.conf
+	grep -qx "search example.org" /etc/resolv.conf
+	not grep -q 127.0.0.1 /etc/resolv.conf
 	eventually 5 dig +short +tries=1 leader.mesos
 	stop_cluster
 	cmp /etc/resolv.conf "$WORK/before"

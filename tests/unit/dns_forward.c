@@ -649,6 +649,12 @@ TEST(dns_forward, an_upstream_of_a_zone_is_asked_for_its_names_and_no_others)
 	asked_for(l, f, "CORP.example", &corp, &all);
 	asked_for(l, f, "xcorp.example", &all, &corp);
 	asked_for(l, f, "example", &all, &corp);
+	(void)snprintf(text, sizeof(text), "*.star.example=%s", corp.text);
+	EQ_INT(forwarder_add(f, text, NULL), 0);
+	asked_for(l, f, "db.star.example", &corp, &all);
+	(void)snprintf(text, sizeof(text), ".dot.example=%s", corp.text);
+	EQ_INT(forwarder_add(f, text, NULL), 0);
+	asked_for(l, f, "db.dot.example", &corp, &all);
 	EQ_INT(forwarder_add(f, "=127.0.0.1", &e), E_INVALID);
 	EQ_INT(forwarder_add(f, "corp=nowhere", &e), E_INVALID);
 	forwarder_free(f);

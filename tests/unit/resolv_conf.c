@@ -126,3 +126,10 @@ TEST(resolv_conf, a_link_whose_file_does_not_exist_yet_comes_back)
 	EQ_INT(resolv_conf_give_back(file, &e), 0);
 	EQ_INT(readlink(file, to, sizeof(to) - 1), 4);
 }
+
+TEST(resolv_conf, upstreams_of_zones_leave_other_names_to_the_machine)
+{
+	TRUE(resolv_conf_is_needed(NULL));
+	TRUE(resolv_conf_is_needed("corp=192.0.2.1\nlab=tls://192.0.2.2#lab"));
+	TRUE(!resolv_conf_is_needed("corp=192.0.2.1\n192.0.2.2"));
+}

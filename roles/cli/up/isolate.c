@@ -20,6 +20,7 @@
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "net/linux/netlink.h"
+#include "net/resolv.h"
 #include "roles/cli/up/up.h"
 #include "roles/cli/up/uplink.h"
 #include "roles/node/node.h"
@@ -492,17 +493,28 @@ static int copy_file(const char *from, const char *to, struct err *e)
 	return 0;
 }
 
-/* Rewrites the file in place: in a container it is a mount point and cannot be replaced. */
+/*
+ * Rewrites the file in place: in a container it is a mount point and cannot be replaced. Search
+ * domains and options stay, so that the machine's short names still resolve.
+ */
 int resolv_conf_point(const struct plan *p, struct err *e)
 {
 	AUTO_FREE char *saved = xasprintf("%s/resolv.conf.before", p->config->state_dir);
+	AUTO_FREE char *before = NULL;
+	AUTO_BUF struct buf text = BUF_INIT;
 	int rc = access(saved, F_OK) == 0 ? 0 : copy_file(RESOLV_CONF, saved, e);
+	if (rc == 0)
+		rc = file_read(saved, &before, e);
 	if (rc != 0)
 		return rc;
-	AUTO_FREE char *text = xasprintf("# dcos-node up --resolv-conf; `dcos-node down` brings the old file back\n"
-					 "options timeout:1 attempts:3\nnameserver %s\n", p->nodes[0].ip);
+	buf_puts(&text, "# dcos-node up --resolv-conf; `dcos-node down` brings the old file back\n");
+	struct str rest = str_of(before);
+	for (struct resolv_entry one; resolv_next(&rest, &one); )
+		if (one.kind != RESOLV_SERVER && one.kind != RESOLV_COMMENT)
+			buf_printf(&text, STR_FMT "\n", STR_ARG(one.line));
+	buf_printf(&text, "options timeout:1 attempts:3\nnameserver %s\n", p->nodes[0].ip);
 	AUTO_FD int fd = open(RESOLV_CONF, O_WRONLY | O_TRUNC | O_CLOEXEC);
-	if (fd < 0 || file_write_all(fd, str_of(text)) != 0)
+	if (fd < 0 || file_write_all(fd, buf_view(&text)) != 0)
 		return err_sys(e, "write '%s'", RESOLV_CONF);
 	return 0;
 }

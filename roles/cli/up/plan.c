@@ -317,7 +317,10 @@ void plan_upstreams(struct str resolv_conf, struct buf *out)
 {
 	char text[SOCK_ADDR_TEXT];
 	struct sock_addr server;
-	for (size_t count = 0; count < UPSTREAMS_MAX && resolv_next_server(&resolv_conf, &server); ) {
+	size_t count = 0;
+	for (struct str rest = buf_view(out); rest.p && rest.len > 0; count++)
+		(void)str_cut(&rest, '\n');
+	while (count < UPSTREAMS_MAX && resolv_next_server(&resolv_conf, &server)) {
 		sock_addr_text(&server, text);
 		if (!cstr_starts(text, "198.51.100."))
 			buf_printf(out, "%s%s", count++ > 0 ? "\n" : "", text);

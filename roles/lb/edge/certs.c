@@ -128,7 +128,7 @@ static int add_certs(struct edge *e, const char *pem, const char *from, struct e
 		explicit_bzero(pair, len);
 		pem += len;
 	} while (rc == 0 && strstr(pem, KEY));
-	return rc == 0 ? 0 : err_wrap(err, "certificate of %s", from);
+	return rc == 0 ? 0 : err_wrap(err, "certificate of %s (expected PEM: each certificate, its chain, then its unencrypted key)", from);
 }
 
 /* Add a certificate from an environment variable, where newlines may be written as "\n". */

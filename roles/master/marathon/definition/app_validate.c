@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "net/base/map.h"
+#include "roles/discovery/vips.h"
 #include "roles/mesos/docker_run.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/like.h"
@@ -78,6 +79,38 @@ static void check_vip_labels(yyjson_mut_val *app, struct faults *f)
 			fault_warn(f, "label %s has no effect on an app: it belongs to a port, among the labels of %s", name.p,
 				   mappings ? "its portMappings" : "its portDefinitions");
 	}
+}
+
+/* Returns what a port's label that begins with VIP must hold, or NULL if it holds that. */
+static const char *vip_label_needs(struct str key, struct str value)
+{
+	ssize_t colon = str_rfind(value, ':');
+	uint64_t n;
+	if (str_ieq(key, STR("VIP_WEIGHT")))
+		return str_u64(value, &n) && n <= VIP_WEIGHT_MAX ? NULL : "a whole number from 0 to 100";
+	if (str_ieq(key, STR("VIP_BALANCE"))) {
+		bool known = str_ieq(value, STR("random")) || str_ieq(value, STR("source")) || str_ieq(value, STR("leastconn"));
+		return known ? NULL : "random, source or leastconn";
+	}
+	if (str_ieq(key, STR("VIP_LOCALITY")))
+		return str_ieq(value, STR("zone")) || str_ieq(value, STR("node")) ? NULL : "zone or node";
+	if (colon > 0 && str_u64(str_from(value, (size_t)colon + 1), &n) && n > 0 && n <= UINT16_MAX)
+		return NULL;
+	return "a name or address with a port, such as /web:80; the options are VIP_WEIGHT, VIP_BALANCE and VIP_LOCALITY";
+}
+
+static void check_vip_values(yyjson_mut_val *app, struct faults *f)
+{
+	yyjson_mut_val *mappings = get(get(app, "container"), "portMappings"), *port, *key, *value;
+	size_t i, n, k, m;
+	yyjson_mut_arr_foreach(mappings ? mappings : get(app, "portDefinitions"), i, n, port)
+		yyjson_mut_obj_foreach(get(port, "labels"), k, m, key, value) {
+			struct str name = str_of(yyjson_mut_get_str(key)), given = str_of(yyjson_mut_get_str(value));
+			bool of_vip = given.len > 0 && name.len > 4 && str_ieq(str_head(name, 4), STR("VIP_"));
+			const char *needs = of_vip ? vip_label_needs(name, given) : NULL;
+			if (needs)
+				fault_warn(f, "label %s of port %zu has no effect: '%s' is not %s", name.p, i, given.p, needs);
+		}
 }
 
 static void check_labels(yyjson_mut_val *app, struct faults *f)
@@ -553,6 +586,7 @@ void app_validate(yyjson_mut_val *app, const struct app_roles *roles, struct fau
 	check_env(app, f);
 	app_check_secrets(app, f);
 	check_vip_labels(app, f);
+	check_vip_values(app, f);
 	check_unreachable(app, f);
 	check_upgrade(app, f);
 	warn_of_separate_data(app, f);
