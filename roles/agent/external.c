@@ -74,20 +74,24 @@ static struct external *find_volume(const struct agent *a, const mesos_v1_Volume
 	return find(a, key);
 }
 
-static bool names(const struct container *c, const struct external *x)
+/* Returns the container's definition of the volume, or NULL if it does not use it. */
+static const mesos_v1_Volume_Source_DockerVolume *use_of(const struct container *c,
+							 const struct external *x)
 {
 	const mesos_v1_ContainerInfo *info = c->info->container;
-	for (size_t i = 0; info && i < info->volumes_count; i++)
-		if (external_of(&info->volumes[i]) && find_volume(c->agent, external_of(&info->volumes[i])) == x)
-			return true;
-	return false;
+	for (size_t i = 0; info && i < info->volumes_count; i++) {
+		const mesos_v1_Volume_Source_DockerVolume *v = external_of(&info->volumes[i]);
+		if (v && find_volume(c->agent, v) == x)
+			return v;
+	}
+	return NULL;
 }
 
 static bool is_used(const struct external *x)
 {
 	map_each(&x->agent->by_container, row) {
 		const struct container *c = row->value;
-		if (c->phase != CONTAINER_ENDED && names(c, x))
+		if (c->phase != CONTAINER_ENDED && use_of(c, x))
 			return true;
 	}
 	return false;
@@ -99,7 +103,7 @@ static struct container *next_waiting(const struct external *x)
 {
 	map_each(&x->agent->by_container, row) {
 		struct container *c = row->value;
-		if (waits(c) && names(c, x))
+		if (waits(c) && use_of(c, x))
 			return c;
 	}
 	return NULL;
@@ -123,6 +127,24 @@ static void external_free(struct external *x)
 }
 
 /* ---- the plugin ---- */
+
+/* Consumes Marathon's `exclusive` option and keeps the others for the plugin. */
+static void read_options(struct external *x, const mesos_v1_Parameters *p)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	x->exclusive = false;
+	jw_obj(&w, NULL);
+	for (size_t i = 0; p && i < p->parameter_count; i++) {
+		if (strcmp(p->parameter[i].key, EXTERNAL_EXCLUSIVE) == 0)
+			x->exclusive = strcmp(p->parameter[i].value, "true") == 0;
+		else
+			jw_str(&w, p->parameter[i].key, p->parameter[i].value);
+	}
+	jw_end(&w);
+	free(x->options);
+	x->options = xstrdup(buf_cstr(&out));
+}
 
 static void write_request(const struct external *x, const char *action, struct buf *out)
 {
@@ -281,9 +303,11 @@ static void unmount_nfs(struct external *x)
 
 /* ---- the step function ---- */
 
+/* Uses the options of the container that waits: its app may have changed since the last mount. */
 static void start_mount(struct external *x)
 {
 	struct err e = { 0 };
+	read_options(x, use_of(next_waiting(x), x)->driver_options);
 	loop_timer_stop(&x->retry);
 	x->state = EXTERNAL_MOUNTING;
 	if (write_claim(x, &e) != 0 || (is_nfs(x) ? mount_nfs(x, &e) : run_plugin(x, "mount", on_mounted, &e)) != 0)
@@ -379,22 +403,6 @@ void external_step(struct agent *a)
 }
 
 /* ---- interface for containers ---- */
-
-/* Consumes Marathon's `exclusive` option and keeps the others for the plugin. */
-static void read_options(struct external *x, const mesos_v1_Parameters *p)
-{
-	AUTO_BUF struct buf out = BUF_INIT;
-	struct jw w = jw_start(&out);
-	jw_obj(&w, NULL);
-	for (size_t i = 0; p && i < p->parameter_count; i++) {
-		if (strcmp(p->parameter[i].key, EXTERNAL_EXCLUSIVE) == 0)
-			x->exclusive = strcmp(p->parameter[i].value, "true") == 0;
-		else
-			jw_str(&w, p->parameter[i].key, p->parameter[i].value);
-	}
-	jw_end(&w);
-	x->options = xstrdup(buf_cstr(&out));
-}
 
 static struct external *external_new(struct agent *a, char *key, const char *driver, const char *name)
 {

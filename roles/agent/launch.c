@@ -247,6 +247,8 @@ static void set_limits(const struct container *c, dcos_ContainerSpec *s)
 static void raise_limits(const mesos_v1_TaskInfo *t, dcos_ContainerSpec *s)
 {
 	struct headroom extra = runtime_headroom(t);
+	for (size_t i = 0; i < t->limits_count; i++)
+		s->cfs |= cstr_eq(t->limits[i].key, "cpus") && s->cpus_milli > 0;
 	if (extra.cpus_milli > 0) {
 		s->cfs = extra.cpus_milli < HEADROOM_CPUS_MILLI_MAX;
 		s->has_cpus_cap_milli = s->cfs;

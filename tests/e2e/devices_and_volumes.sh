@@ -19,6 +19,7 @@ request=\$(cat)
 member() { command jq -r ".\$1" <<<"\$request"; }
 disk=$WORK/disks/\$(member name) owner=$WORK/disks/\$(member name).owner
 echo "\$(member action) \$(member name) \$(member node) \$(member exclusive) \$(member options.size)" >>$WORK/disks/log
+[ "\$(member options.pool)" != typo ] || { echo "no such pool" >&2; exit 1; }
 case \$(member action) in
 mount)
 	[ "\$(member name)" != broken ] || { echo "the disk is broken" >&2; exit 1; }
@@ -47,6 +48,7 @@ mount -t overlay -o "lowerdir=$WORK/sbin:/usr/sbin" overlay /usr/sbin
 M=/service/marathon/v2
 test_case 'a cluster whose agents have two GPUs each' '
 	start_cluster --agents 2 --public-agents 0 --image-dir "$WORK/images" --role-flag master.replace-lost-after=6secs \
+		--role-flag agent.cgroups-enable-cfs=false \
 		--role-flag "agent.volume-plugins-dir=$WORK/plugins" --role-flag "agent.nvidia-gpu-devices=$WORK/dev/nvidia0,$WORK/dev/nvidia1"
 	expect 200 GET /mesos/slaves && json "[.slaves[].resources.gpus] == [2, 2]"
 '
@@ -198,4 +200,23 @@ test_case 'a driver that fails says why' '
 	eventually 20 eval "dcos explain bad | grep \"mount volume .broken. of driver .disk.: the disk is broken\""
 	eventually 20 grep "^unmount broken" "$WORK/disks/log"
 	expect 200 DELETE "$M/apps/bad?force=true"
+'
+test_case 'corrected options reach the driver, although it cannot unmount with the wrong ones' '
+	pooled() {
+		disk_app /pooled two | jq --arg pool "$1" --arg host "$host" ".constraints = [[\"hostname\", \"IS\", \$host]] |
+			.container.volumes[0].external.options[\"dvdi/pool\"] = \$pool"
+	}
+	expect 200 GET /mesos/slaves
+	host=$(jq -r "[.slaves[] | select(.active)][0].hostname" "$WORK/body")
+	expect 201 POST $M/apps "$(pooled typo)"
+	eventually 20 grep "^unmount two" "$WORK/disks/log"
+	expect 200 PUT "$M/apps/pooled?force=true" "$(pooled fast)"
+	eventually 20 running pooled 1
+	expect 200 DELETE "$M/apps/pooled?force=true"
+'
+test_case 'a CPU limit that equals the request is a quota, even on agents without CFS' '
+	expect 201 POST $M/apps "$(disk_app /capped x | jq "del(.container) | .cpus = 0.137 | .resourceLimits.cpus = 0.137")"
+	capped() { grep -rqsE "^23700( |$)" /sys/fs/cgroup --include=cpu.max --include=cpu.cfs_quota_us; }      # with 0.1 of the executor
+	eventually 20 capped
+	expect 200 DELETE "$M/apps/capped?force=true"
 '

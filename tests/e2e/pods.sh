@@ -21,6 +21,7 @@ fetches() { curl -sS -m 3 "$1" | grep -q "${2:-served}"; }
 cat >"$WORK/pair.json" <<'END'
 {
 	"id": "/shop/pair",
+	"labels": { "team": "shop" },
 	"containers": [
 		{
 			"name": "writer", "resources": { "cpus": 0.1, "mem": 32 }, "user": "nobody",
@@ -59,6 +60,10 @@ test_case 'dcos lists pods with their containers, and tasks as what they are' '
 	dcos task | tr -s " " | grep -x "reader 192.168.65.11[12] root R $(instances shop/pair).reader"
 	[ "$(dcos marathon app list | wc -l)" = 1 ]
 '
+test_case 'its executor has its labels' '
+	expect 200 GET /mesos/state
+	json "[.frameworks[].executors[].labels] == [[{key: \"team\", value: \"shop\"}]]"
+'
 test_case 'an instance that is killed gets a successor' '
 	old=$(instances shop/pair)
 	dcos marathon pod kill shop/pair "$old"
@@ -84,7 +89,8 @@ test_case 'what cannot be done says so' '
 	fails "Pod '"'/nosuch'"' does not exist" dcos marathon pod show nosuch
 	fails "Pod '"'/nosuch'"' does not exist" dcos marathon pod update nosuch <"$WORK/pair.json"
 	fails "Pod '"'/nosuch'"' does not exist" dcos marathon pod remove nosuch
-	fails "App '"'/shop/pair'"' does not exist" dcos marathon app show shop/pair
+	fails "App '"'/shop/pair'"' does not exist; it is a pod" dcos marathon app show shop/pair
+	fails "it is a pod" dcos marathon app remove shop/pair
 '
 
 cat >"$WORK/web.json" <<'END'

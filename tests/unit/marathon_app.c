@@ -232,6 +232,10 @@ TEST(marathon_app, uris_become_fetch_and_only_archives_are_extracted)
 	HAS(normalise("{\"id\":\"x\",\"cmd\":\"a\",\"uris\":[\"http://h/f.tgz\",\"file:///etc/g\"]}", NULL),
 	    "\"fetch\":[{\"cache\":false,\"executable\":false,\"extract\":true,\"uri\":\"http://h/f.tgz\"},"
 	    "{\"cache\":false,\"executable\":false,\"extract\":false,\"uri\":\"file:///etc/g\"}]");
+	HAS(normalise("{\"id\":\"x\",\"cmd\":\"a\",\"uris\":[\"http://h/f.zip?sig=1\"]}", NULL),
+	    "\"extract\":true");
+	HAS(normalise("{\"id\":\"x\",\"cmd\":\"a\",\"uris\":[\"http://h/f.sh?sig=1\"]}", NULL),
+	    "\"extract\":false");
 	HAS(normalise("{\"id\":\"x\",\"cmd\":\"a\",\"uris\":[\"/f\"],\"fetch\":[{\"uri\":\"/g\"}]}", NULL), "may not be set in conjunction with fetch");
 	HAS(normalise("{\"id\":\"x\",\"cmd\":\"a\",\"fetch\":[{\"uri\":\"http://h/a b\"}]}", NULL), "URI has invalid syntax.");
 }

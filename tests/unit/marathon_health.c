@@ -190,6 +190,19 @@ TEST(marathon_health, update_without_results_leaves_what_was_known)
 	EQ_INT(health_of(i), HEALTH_GOOD);
 }
 
+TEST(marathon_health, readiness_without_status_codes_waits_for_200)
+{
+	struct instance *i = running(app("{\"readinessChecks\":[{\"name\":\"r\","
+					 "\"httpStatusCodesForReady\":[]}]}"));
+	mesos_v1_CheckStatusInfo_Http http = { .has_status_code = true, .status_code = 503 };
+	mesos_v1_CheckStatusInfo check = { .http = &http };
+	mesos_v1_TaskStatus s = status(NULL, 0);
+	s.check_status = &check;
+	FALSE(health_take(i, NULL, &s));
+	http.status_code = 200;
+	TRUE(health_take(i, NULL, &s));
+}
+
 TEST(marathon_health, readiness_is_reached_once)
 {
 	struct instance *i = running(app("{\"readinessChecks\":[{\"name\":\"r\",\"httpStatusCodesForReady\":[200,204]}]}"));

@@ -61,6 +61,8 @@ static bool take_health(struct instance *i, const struct member *m, const mesos_
 
 static bool passes(const struct spec *s, int64_t status)
 {
+	if (s->readiness_code_count == 0)      /* an empty list means the default */
+		return status == 200;
 	for (size_t k = 0; k < s->readiness_code_count; k++)
 		if (s->readiness_codes[k] == status)
 			return true;

@@ -53,7 +53,10 @@ struct str api_dialect(struct http_req *r)
 
 void api_app_missing(struct http_req *r, const char *id)
 {
-	api_message(r, 404, arena_printf(&r->arena, "App '%s' does not exist", id));
+	const struct app *app = app_find(r->arg, id);
+	bool pod = app && app->spec && spec_is_pod(app->spec);
+	const char *hint = pod ? "; it is a pod, so use `dcos marathon pod` (/v2/pods)" : "";
+	api_message(r, 404, arena_printf(&r->arena, "App '%s' does not exist%s", id, hint));
 }
 
 void api_locked(struct http_req *r, const struct buf *deployments)

@@ -273,11 +273,15 @@ static yyjson_mut_val *copy(yyjson_mut_doc *doc, yyjson_mut_val *v) { return yyj
 
 static size_t length(yyjson_mut_val *list) { return list ? yyjson_mut_arr_size(list) : 0; }
 
+/* Marathon looks at the URI's path, without the query. */
 static bool is_archive(const char *uri)
 {
-	static const char *const endings[] = { ".tgz", ".tar.gz", ".tbz2", ".tar.bz2", ".txz", ".tar.xz", ".zip", ".tar", ".gz" };
+	static const char *const endings[] = {
+		".tgz", ".tar.gz", ".tbz2", ".tar.bz2", ".txz", ".tar.xz", ".zip", ".tar", ".gz",
+	};
+	struct str whole = str_of(uri), path = str_n(uri, strcspn(uri, "?#"));
 	for (size_t i = 0; i < ARRAY_LEN(endings); i++)
-		if (str_ends(str_of(uri), str_of(endings[i])))
+		if (str_ends(whole, str_of(endings[i])) || str_ends(path, str_of(endings[i])))
 			return true;
 	return false;
 }

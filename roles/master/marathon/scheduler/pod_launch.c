@@ -227,6 +227,7 @@ static mesos_v1_ExecutorInfo *executor(const struct builder *b, const char *fram
 	x->executor_id->value = b->in->task_id;
 	x->framework_id = arena_new(b->arena, mesos_v1_FrameworkID);
 	x->framework_id->value = arena_strdup(b->arena, framework_id);
+	x->labels = task_labels(b->arena, yyjson_obj_get(b->pod, "labels"), 0);
 	hand_out(b, "cpus", llround(json_num(own, "cpus", 0) * 1000), &share);
 	hand_out(b, "mem", llround(json_num(own, "mem", 0) * 1000), &share);
 	hand_out(b, "disk", llround(json_num(own, "disk", 0) * 1000), &share);
