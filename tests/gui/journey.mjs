@@ -6,7 +6,8 @@
  *   await finish();
  *
  * Each gets a page of its own and ends as `ok` or `not ok` with a picture in $WORK. An exception in the page, an error on its console or
- * a breach of its policy fails it too. SLOW=6 slows the browser down six times, as on a busy machine: to find steps that don't wait.
+ * a breach of its policy fails it too. A third argument has Playwright's options for the browser's context; the journey starts at its
+ * baseURL, if it has one. SLOW=6 slows the browser down six times, as on a busy machine: to find steps that don't wait.
  */
 import { createRequire } from 'node:module';
 import { execFileSync } from 'node:child_process';
@@ -29,7 +30,7 @@ export const wait = async (what, test, seconds = 40) => {
 	throw new Error('still not so: ' + what);
 };
 
-export const pages = ['dashboard', 'services', 'services/create', 'services/create?example=yes', 'jobs', 'jobs/create', 'deployments', 'tasks', 'nodes', 'nodes?as=map', 'catalog', 'catalog/marathon-lb', 'catalog/repositories', 'images', 'secrets', 'networking', 'networking/names', 'networking/networks', 'masters', 'metrics', 'frameworks', 'components', 'zookeeper/%2Fmesos', 'users'];
+export const pages = ['dashboard', 'services', 'services/create', 'services/create?example=yes', 'jobs', 'jobs/create', 'deployments', 'tasks', 'nodes', 'nodes?as=map', 'catalog', 'catalog/marathon-lb', 'catalog/repositories', 'images', 'secrets', 'networking', 'networking/names', 'networking/networks', 'masters', 'metrics', 'frameworks', 'components', 'components/dcos-marathon.service', 'zookeeper/%2Fmesos', 'users'];
 export async function show(page, at) {
 	await page.goto(`${base}/#/${at}`);
 	await page.waitForFunction(() => document.querySelector('main')?.dataset.at === location.hash);     /* until then the last page stays */
@@ -71,7 +72,7 @@ async function travel(browser, { title, run, options }) {
 	page.on('requestfailed', r => lost.push(`${r.url()}: ${r.failure()?.errorText}`));
 	const start = Date.now();
 	try {
-		await page.goto(base + '/');
+		await page.goto(options.baseURL || base + '/', { waitUntil: options.baseURL ? 'commit' : 'load' });
 		await run(page, context);
 		if (complaints.length > 0) throw new Error('the page complains:\n' + complaints.join('\n'));
 		console.log(`ok ${name}: ${title}`, process.env.TIMES ? `${Date.now() - start} ms` : '');

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
 import fs from 'node:fs';
 import { journey, finish, accessible, narrow, pages, show, tabTo, wait, dcos, node, base } from './journey.mjs';
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).first().click();
+const publicKey = () => generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey.export({ type: 'spki', format: 'pem' });
 
 for (const [scheme, width] of [['dark', 1280], ['dark', 320], ['light', 390], ['light', 3840]])
 	journey(`every page is accessible and fits: ${scheme}, ${width} pixels wide`, async page => {
@@ -143,6 +146,73 @@ journey('by Ctrl-K to any page, object and action', async page => {
 	await page.keyboard.press('Enter');
 	await page.locator('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
 	await wait('it is gone', () => !dcos('marathon', 'app', 'list').includes('/deep'));
+});
+
+async function choose(page, words, name) {
+	await page.keyboard.press('Control+k');
+	await page.getByRole('combobox', { name: 'A page' }).fill(words);
+	await page.getByRole('dialog').getByRole('option', { name }).first().click();
+}
+
+journey('Ctrl-K finds frameworks and accounts, and creates and deletes them', async page => {
+	await show(page, 'users');
+	await choose(page, 'metronome', /^metronome\s*framework/);
+	await page.waitForURL(/#\/tasks\?find=/);
+	await choose(page, 'new user', /^New user\s*action/);
+	await page.getByLabel('Name').fill('quinn');
+	await page.getByLabel('Password').fill('secret-quinn');
+	await press(page, 'Create');
+	await page.getByText('Created quinn').waitFor();
+	await choose(page, 'superusers', /^superusers\s*user group/);
+	await page.getByRole('heading', { name: 'superusers' }).waitFor();
+	await page.request.put(base + '/acs/api/v1/users/robot', { data: { description: '', public_key: publicKey() } });
+	await choose(page, 'robot', /^robot\s*service account/);
+	await page.getByRole('heading', { name: 'robot' }).waitFor();
+	for (const name of ['user quinn', 'service account robot']) {
+		await choose(page, 'delete ' + name, 'Delete ' + name);
+		await press(page, 'Delete');
+		await page.getByText('Deleted ' + name.split(' ').at(-1)).waitFor();
+	}
+});
+
+journey('a component leads to its log on each of its nodes', async page => {
+	await show(page, 'components');
+	await page.getByRole('link', { name: 'Marathon', exact: true }).click();
+	await page.getByRole('log').getByText('master:').first().waitFor();
+	await page.request.post(base + '/service/marathon/v2/apps', { data: { id: '/logged', cmd: 'sleep 1000', cpus: 0.01, mem: 32 } });
+	await page.getByRole('log').getByText('task=logged').first().waitFor();
+	await page.request.delete(base + '/service/marathon/v2/apps/logged?force=true');
+	await choose(page, 'dc/os net', /^DC\/OS Net/);
+	await page.getByRole('heading', { name: 'DC/OS Net' }).waitFor();
+	await page.getByRole('combobox', { name: 'Log on' }).selectOption(await page.getByRole('option', { name: /^a1,/ }).getAttribute('value'));
+	await page.reload();
+	await page.getByRole('log').getByText('node=a1').first().waitFor();
+	await show(page, 'components/nothing');
+	await page.getByText('This component does not exist.').waitFor();
+});
+
+journey('a pushed image is listed, runs and is removed', async page => {
+	const tree = process.env.WORK + '/image', image = new URL(base).hostname + ':5000/shop/greeter:1';
+	const run = (...args) => execFileSync('dcos-node', ['image', ...args], { stdio: 'pipe', env: { ...process.env, MESOS_DOCKER_STORE_DIR: tree + '-store' } });
+	fs.mkdirSync(tree, { recursive: true });
+	fs.copyFileSync('/bin/busybox', tree + '/busybox');
+	await show(page, 'images');
+	run('build', '-t', image, '--cmd', JSON.stringify(['/busybox', 'sh', '-c', 'echo from the image; /busybox sleep 1000']), tree);
+	run('push', image);
+	await page.getByRole('link', { name: 'shop/greeter' }).click();
+	await page.getByRole('link', { name: 'Run shop/greeter:1' }).click();
+	await page.getByLabel('Name', { exact: true }).fill('/greeter');
+	await press(page, 'Run service');
+	await page.getByRole('link', { name: /^Log of/ }).click();
+	await page.getByRole('log').getByText('from the image').waitFor();
+	dcos('marathon', 'app', 'remove', '--force', '/greeter');
+	await choose(page, 'shop/greeter', /^shop\/greeter\s*image/);
+	await press(page, 'Actions for 1');
+	await page.getByRole('menuitem', { name: 'Remove…' }).click();
+	await press(page, 'Remove');
+	await page.getByText('The tag is removed').waitFor();
+	await page.getByRole('heading', { name: 'Images', exact: true }).waitFor();
+	assert.equal((await page.request.get(base + '/dcos/v1/registry/shop/greeter/manifests/1')).status(), 404);
 });
 
 journey('an interrupted connection loses nothing that was typed', async (page, context) => {
@@ -684,6 +754,8 @@ journey('a user with the right to read some secrets and jobs sees them, and no m
 	await page.getByRole('link', { name: 'hers.backup' }).waitFor();
 	await page.evaluate(() => { location.hash = '#/components'; });
 	await page.getByRole('heading', { name: 'No permission' }).waitFor();
+	await choose(page, 'log out', 'Log out');
+	await page.getByRole('dialog').getByRole('button', { name: 'Log in' }).waitFor();
 	dcos('security', 'disable');
 }, { ignoreHTTPSErrors: true });
 

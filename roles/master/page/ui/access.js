@@ -221,10 +221,14 @@ const OpenWarning = () => html`<div class="account"><i class="dot wait"></i>
 	<a href="#/users" title="Anyone who reaches this cluster can do everything. Turn on login.">
 		Login is off</a></div>`;
 
+const newPassword = () => open(close => html`<${OwnPassword} uid=${me.uid} close=${close} />`);
+export const accountActions = () => me.mode === 'disabled' ? [] : !me.uid ? [{ name: 'Log in', run: logIn }]
+	: [{ name: 'Log out', run: logOut }, { name: 'Change my password', run: newPassword }];
+
 /* The user's name, or a warning that the cluster is open, at the foot of the navigation. */
 export function Account() {
 	useEffect(() => { learn(); }, []);
 	if (me.mode === 'disabled') return me.open && html`<${OpenWarning} />`;
-	return me.uid ? html`<div class="account"><${Icon} name="users" /><span><button class="plain" title="New password for ${me.uid}" onClick=${() => open(close => html`<${OwnPassword} uid=${me.uid} close=${close} />`)}>${me.uid}</button></span><button class="plain" onClick=${logOut}>Log out</button></div>`
+	return me.uid ? html`<div class="account"><${Icon} name="users" /><span><button class="plain" title="New password for ${me.uid}" onClick=${newPassword}>${me.uid}</button></span><button class="plain" onClick=${logOut}>Log out</button></div>`
 		: html`<div class="account"><button onClick=${logIn}>Log in</button></div>`;
 }

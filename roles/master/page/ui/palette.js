@@ -7,7 +7,7 @@ import { go } from './router.js';
 import { PageDialog, open, copyText, toast, switchTheme } from './parts.js';
 import { views } from './views.js';
 import { appActions, groupActions, taskActions, rollBack, mayNotRollBack } from './actions.js';
-import { mayNotCreate, mayNotDo, secretNames } from './access.js';
+import { mayNotCreate, mayNotDo, secretNames, accountActions } from './access.js';
 
 const SHOWN = 40, OF_A_KIND = 200;
 const to = (...parts) => () => go(...parts);
@@ -15,7 +15,7 @@ const again = () => dispatchEvent(new Event('changed'));        /* for the page 
 
 /* What else people call an action. */
 const synonyms = { Scale: 'instances', Edit: 'change configure', Duplicate: 'copy clone', Restart: 'redeploy', Suspend: 'stop', Resume: 'start', Remove: 'delete destroy', Delete: 'remove', Logs: 'output stdout stderr', Terminal: 'shell console exec ssh',
-	Kill: 'stop', Drain: 'maintenance', Run: 'start create new deploy launch', New: 'create add', Explain: 'why timeline events', Versions: 'history diff', Switch: 'theme' };
+	Kill: 'stop', Drain: 'maintenance', Run: 'start create new deploy launch', New: 'create add', Explain: 'why timeline events', Versions: 'history diff', Switch: 'theme', Log: 'sign logout login' };
 const verbsOf = actions => actions.map(x => `${x.name} ${synonyms[x.name.split(/[ …]/)[0]] || ''}`).join(' ').toLowerCase();
 
 const serviceTabs = { Logs: 'log', Explain: 'explain', Configuration: 'configuration', Versions: 'versions' };
@@ -52,19 +52,25 @@ function near(list, words, text, verbs) {
 	return out;
 }
 
+const accounts = kind => async () => mayNotDo('manage users') ? []
+	: (await (await import('./views/users.js')).accountsOf(kind)).map(x => x.uid || x.gid);
+const accountKinds = { users: 'user', groups: 'user group', services: 'service account' };
+
 /* What the live rows don't have: [kind, where its list comes from], with the modules that know what can be done with them. */
 const lists = {
 	jobs: async () => get('/service/metronome/v1/jobs?embed=schedules'),
 	secrets: secretNames,
 	packages: async () => (await cosmos('package/search')).packages,
 	images: async () => (await get('/dcos/v1/registry/_catalog?n=1000')).repositories,
-	users: async () => mayNotDo('manage users') ? [] : (await get('/acs/api/v1/users')).array.map(u => u.uid),
-	modules: async () => Object.assign({}, ...await Promise.all([import('./views/nodes.js'), import('./views/jobs.js'), import('./views/secrets.js'), import('./views/masters.js')])),
+	users: accounts('users'), groups: accounts('groups'), services: accounts('services'),
+	components: async () => mayNotDo('see components') ? [] : (await get('/system/health/v1/units')).units,
+	frameworks: async () => mayNotDo('see nodes') ? [] : (await get('/mesos/master/state-summary')).frameworks,
+	modules: async () => Object.assign({}, ...await Promise.all([import('./views/nodes.js'), import('./views/jobs.js'), import('./views/secrets.js'), import('./views/masters.js'), import('./views/users.js')])),
 };
-const more = { jobs: [], secrets: [], packages: [], images: [], users: [], modules: {} };
+const more = Object.fromEntries(Object.keys(lists).map(kind => [kind, []]));
 
 function everything(words) {
-	const out = [], { nodeActions, jobActions, secretActions, newSecret, showSecret, handOn } = more.modules;
+	const out = [], { nodeActions, jobActions, secretActions, newSecret, showSecret, handOn, newAccount, userActions } = more.modules;
 	const object = (kind, name, run, first, note) => out.push({ kind, name, run, first, note });
 	const action = (x, of = '', first = 1) => out.push({ kind: 'action', name: phrase(x.name, of), run: x.why ? () => toast(x.why, 'wait') : x.run, why: x.why, first: x.why ? first - 5 : first, also: synonyms[x.name.split(/[ …]/)[0]] });
 	const all = (kind, list, { text, actions, add, name = text }) => {
@@ -84,6 +90,11 @@ function everything(words) {
 
 	action({ name: 'New job', why: mayNotCreate('job'), run: to('jobs', 'create') });
 	if (newSecret) action(newSecret(again));
+	if (newAccount) {
+		action(newAccount(false, again));
+		action({ ...newAccount(true, again), name: 'New user group' });
+	}
+	for (const x of accountActions()) action(x);
 	if (handOn) action({ name: 'Transfer leadership', why: mayNotDo('transfer leadership'), run: handOn });
 	action({ name: 'Switch between light and dark', run: switchTheme });
 	for (const [title, view, part] of subpages)
@@ -96,7 +107,12 @@ function everything(words) {
 	all('secret', more.secrets, { text: name => name, actions: secretActions && (name => secretActions(name, again)), add: name => object('secret', name, () => showSecret(name), 1) });
 	all('package', more.packages, { text: p => p.name, actions: p => [{ name: 'Install', run: to('catalog', p.name) }], add: p => object('package', p.name, to('catalog', p.name), 0) });
 	all('image', more.images, { text: name => name, add: name => object('image', name, to('images', name), 1) });
-	all('user', more.users, { text: uid => uid, add: uid => object('user', uid, to('users', 'user', uid), 1) });
+	for (const [kind, word] of Object.entries(accountKinds))
+		all(word, more[kind], { text: id => id, name: id => `${word} ${id}`,
+			actions: id => userActions?.(kind, id, again).map(x => ({ ...x, name: x.name.replace('password', 'password for') })) || [],
+			add: id => object(word, id, to('users', kind === 'groups' ? 'group' : 'user', id), 1) });
+	all('component', more.components, { text: u => u.name, add: u => object('component', u.name, to('components', u.id), 0, 'log') });
+	all('framework', more.frameworks, { text: f => f.name, add: f => object('framework', f.name, to('tasks', { find: f.id }), 0) });
 	all('deployment', cluster.deployments, { text: d => d.affectedApps.join(' '), actions: d => [{ name: 'Roll back the deployment of', why: mayNotRollBack(d), run: () => rollBack(d) }], add: () => {} });
 	all('task', [...rows.tasks.values()].filter(t => !t.ended), { text: t => t.task || t.id, actions: taskActions, add: t => object('task', t.task || t.id, to('tasks', t.id), 0, taskState(t)[1]) });
 	return out;

@@ -3,7 +3,7 @@
 import { html, useEffect, useState, bytes, byText } from '../lib.js';
 import { get, send } from '../api.js';
 import { cluster } from '../live.js';
-import { link } from '../router.js';
+import { link, go } from '../router.js';
 import { Page, Loaded, useLoad, Copy, Menu, open, Ask, toast } from '../parts.js';
 import { mayNot } from '../access.js';
 import { Table } from '../table.js';
@@ -23,8 +23,9 @@ async function read(name, tag) {
 function Tags({ name }) {
 	const tags = useLoad(async () => Promise.all(((await get(`${registry}${repo(name)}/tags/list`)).tags || []).map(tag => read(name, tag))), [name]);
 	const reference = tag => `${REGISTRY}/${name}:${tag}`;
+	const removed = () => tags.value.length > 1 ? tags.again() : go('images');       /* an image ends with its last tag */
 	const remove = t => open(close => html`<${Ask} close=${close} danger title="Remove ${name}:${t.id}?" yes="Remove" text="Services that use this image cannot start on nodes that do not have it yet."
-		run=${async () => { await send('DELETE', `${registry}${repo(name)}/manifests/${t.id}`); toast('The tag is removed'); tags.again(); }} />`);
+		run=${async () => { await send('DELETE', `${registry}${repo(name)}/manifests/${t.id}`); toast('The tag is removed'); removed(); }} />`);
 	const columns = [
 		{ name: 'Tag', kind: 'first', width: '30%', by: (a, b) => byText(a.id, b.id), cell: t => html`<b>${t.id}</b> <${Copy} text=${reference(t.id)} what="the reference of ${t.id}" />` },
 		{ name: 'Size', kind: 'num', width: '16%', cell: t => t.size !== null ? bytes(t.size) : t.platforms }, { name: 'Digest', kind: 'mono', cell: t => t.digest },

@@ -103,12 +103,17 @@ const columns = [
 	{ name: 'Actions', kind: 'tool', hidden: true, cell: n => html`<${Menu} label="Actions for ${nodeName(n)}" items=${() => nodeActions(n)} />` },
 ];
 
+const legend = [['good', 'active'], ['busy', 'draining'], ['wait', 'drained or deactivated'], ['bad', 'not responding']];
+
 /* A tile for each: as full as the node's fullest resource is. */
 const Map = ({ nodes }) => html`
+	<p class="legend">${legend.map(state => html`<${State} of=${state} />`)}
+		<span class="quiet">A tile is as full as the node's CPUs or memory are allocated, whichever is fuller.</span></p>
 	<ul class="map ${nodes.length < 80 ? 'few' : ''}" aria-label="Map of nodes">${nodes.map(n => {
 		const full = Math.max(share(n.cpus), share(n.mem)), [kind, word] = nodeState(n);
 		return html`<li key=${n.id}><a href=${link('nodes', agentId(n))} class=${kind} title="${nodeName(n)}, ${n.ip}: ${word}, ${Math.round(100 * full)} % allocated, ${count(n.tasks, 'task')}">
-			<i style=${{ height: 100 * full + '%' }}></i><span>${nodeName(n)}</span><span class="sr">${word}, ${Math.round(100 * full)} % allocated</span></a></li>`;
+			<i style=${{ height: 100 * full + '%' }}></i><span>${nodeName(n)}</span>${kind !== 'good' && html`<small aria-hidden="true">${word}</small>`}
+			<span class="sr">${word}, ${Math.round(100 * full)} % allocated</span></a></li>`;
 	})}</ul>`;
 
 function Overview({ query }) {

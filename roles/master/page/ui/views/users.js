@@ -31,18 +31,33 @@ function Form({ close, done, group, user }) {
 		<//>`;
 }
 
+const form = props => open(close => html`<${Form} ...${props} close=${close} />`);
+
+export const newAccount = (group, done) => ({ name: group ? 'New group…' : 'New user…',
+	why: mayNotDo('manage users'), run: () => form({ group, done }) });
+
+/* kind: users, groups or services */
+export function userActions(kind, id, done) {
+	const remove = () => ask({ title: `Delete ${id}?`, yes: 'Delete', danger: true, text: 'Its permissions will also be deleted.', run: async () => {
+		await call('DELETE', acs(`${kind === 'groups' ? kind : 'users'}/${part(id)}`));
+		toast(`Deleted ${id}`);
+		done();
+	} });
+	return [...kind === 'users' ? [{ name: 'New password…', run: () => form({ user: id, done }) }] : [],
+		{ name: 'Delete…', danger: true, run: remove }];
+}
+
+export const accountsOf = async kind => (await get(acs(kind === 'services' ? 'users?type=service' : kind))).array;
+
 function List({ kind }) {
 	const group = kind === 'groups', idOf = x => group ? x.gid : x.uid, service = kind === 'services';
-	const list = useLoad(async () => (await get(acs(group ? 'groups' : 'users' + (service ? '?type=service' : '')))).array, [kind]);
-	const remove = x => ask({ title: `Delete ${idOf(x)}?`, yes: 'Delete', danger: true, text: 'Its permissions will also be deleted.', run: async () => { await call('DELETE', acs(`${group ? 'groups' : 'users'}/${part(idOf(x))}`)); toast(`Deleted ${idOf(x)}`); list.again(); } });
-	const form = user => open(close => html`<${Form} group=${group} user=${user} close=${close} done=${list.again} />`);
+	const list = useLoad(() => accountsOf(group || service ? kind : 'users'), [kind]), create = newAccount(group, list.again);
 	const columns = [
 		{ name: group ? 'Group' : service ? 'Service account' : 'User', kind: 'first', width: '35%', by: (a, b) => byText(idOf(a), idOf(b)), cell: x => html`<a href=${link('users', group ? 'group' : 'user', idOf(x))}>${idOf(x)}</a>` },
 		{ name: 'Description', cell: x => x.description },
-		{ name: 'Actions', kind: 'tool', hidden: true, cell: x => html`<${Menu} label="Actions for ${idOf(x)}" items=${() => [...(kind === 'users' ? [{ name: 'New password…', run: () => form(idOf(x)) }] : []), { name: 'Delete…', danger: true, run: () => remove(x) }]} />` },
+		{ name: 'Actions', kind: 'tool', hidden: true, cell: x => html`<${Menu} label="Actions for ${idOf(x)}" items=${() => userActions(kind, idOf(x), list.again)} />` },
 	];
-	return html`${!service && html`<p><${Act} primary why=${mayNotDo('manage users')}
-		run=${() => form()}>${group ? 'New group…' : 'New user…'}<//></p>`}
+	return html`${!service && html`<p><${Act} primary why=${create.why} run=${create.run}>${create.name}<//></p>`}
 		<${Loaded} from=${list}>${all => html`<${Table} label=${kind} id=${idOf} columns=${columns} rows=${all} empty=${{ icon: 'users', title: `No ${service ? 'service accounts' : kind} yet` }} none=${{ users: 'Users log in with a name and a password. They have their own permissions and those of their groups.',
 			groups: 'All users in a group share its permissions.', services: html`Programs log in with a service account. Create one with <code>dcos security org service-accounts create</code>` }[kind]} />`}<//>`;
 }
