@@ -71,8 +71,13 @@ figure "web page: CPU of the master with $readers open pages" "$(cost_of_readers
 emulated_start $agents
 eventually 300 emulated_back 0 >/dev/null
 run_apps || exit 1
-figure "web page: browser memory with $many" "$(measure memory)" MiB - - '<= 150'
-figure "web page: longest frame while the tasks of $many scroll" "$(measure scroll)" ms - - -
+read -r heap private resident < <(measure memory)
+figure "web page: JavaScript heap with $many" "$heap" MiB - - -
+figure "web page: browser memory with $many (private memory of the renderer)" "${private:--}" MiB - - '<= 150'
+figure "web page: resident size of that renderer, with Chromium's shared code" "${resident:--}" MiB - - -
+read -r wheel dragged < <(measure scroll)
+figure "web page: a frame while the tasks of $many scroll, 95th percentile" "$wheel" ms - - '<= 34'
+figure "web page: longest frame while that list is dragged to its end" "${dragged:--}" ms - - '<= 100'
 figure "web page: a change on the screen, with $many" "$(measure change)" ms - - -
 emulated_end
 kill "$(cat "$WORK/m1.pid")"

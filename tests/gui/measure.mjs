@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Figures of the web page in Chromium, for tests/bench/page.sh: measure.mjs URL WHAT prints one number.
+ * Figures of the web page in Chromium, for tests/bench/page.sh: measure.mjs URL WHAT prints one line of numbers.
  *
  *   paint   milliseconds until something is seen, median of 7 loads with a warm cache
  *   change  milliseconds from Marathon's answer to a scaling until the page shows it, median of 15
- *   memory  MiB of JavaScript heap with the list of all tasks open
- *   scroll  longest frame in milliseconds while the list of all tasks scrolls from its top to its end
+ *   memory  MiB with the list of all tasks open: JavaScript heap; private memory of the renderer, which is what the browser's task manager
+ *           shows for a tab; resident size of the renderer, which includes the code that all of Chromium's processes share
+ *   scroll  milliseconds of a frame in that list: 95th percentile while it scrolls as by a wheel; longest while it is dragged to its end
  */
+import fs from 'node:fs';
 import { launch, base, show } from './journey.mjs';
 
 const median = list => list.sort((a, b) => a - b)[Math.floor(list.length / 2)];
@@ -17,6 +19,8 @@ async function paint(page) {
 		await page.goto(i % 2 ? base + '/' : base + '/?again');
 		await page.waitForFunction(() => performance.getEntriesByName('first-contentful-paint').length > 0);
 		all.push(await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime));
+		await page.locator('main h1').waitFor();                  /* or the next load competes with this one */
+		await page.evaluate(() => new Promise(requestIdleCallback));
 	}
 	return median(all.slice(1));
 }
@@ -38,31 +42,40 @@ async function change(page) {
 	return median(all);
 }
 
+/* Of the largest renderer: Chromium keeps a spare one. */
+async function renderer() {
+	const { processInfo } = await (await browser.newBrowserCDPSession()).send('SystemInfo.getProcessInfo');
+	return processInfo.filter(p => p.type === 'renderer').map(p => {
+		const status = fs.readFileSync(`/proc/${p.id}/status`, 'utf8'), mib = field => new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(status)[1] / 1024;
+		return [mib('RssAnon') + mib('VmSwap'), mib('VmRSS')];
+	}).sort((a, b) => b[0] - a[0])[0];
+}
+
 async function memory(page) {
 	await show(page, 'tasks');
 	await page.getByRole('table').waitFor({ timeout: 120000 });
 	const devtools = await page.context().newCDPSession(page);
 	await devtools.send('HeapProfiler.collectGarbage');
-	return (await devtools.send('Runtime.getHeapUsage')).usedSize / 1048576;
+	return [(await devtools.send('Runtime.getHeapUsage')).usedSize / 1048576, ...await renderer()];
 }
 
 async function scroll(page) {
 	await show(page, 'tasks');
 	await page.getByRole('table').waitFor({ timeout: 120000 });
 	return page.evaluate(async () => {
-		const step = document.documentElement.scrollHeight / 200;
-		let longest = 0, last = await new Promise(requestAnimationFrame);
-		for (let i = 0; i < 200; i++) {
-			scrollBy(0, step);
-			const now = await new Promise(requestAnimationFrame);
-			longest = Math.max(longest, now - last);
-			last = now;
-		}
-		return longest;
+		const frames = async step => {
+			const all = [];
+			for (let last = await new Promise(requestAnimationFrame); all.length < 200; last += all.at(-1)) {
+				scrollBy(0, step);
+				all.push(await new Promise(requestAnimationFrame) - last);
+			}
+			return all.sort((a, b) => a - b);
+		};
+		return [(await frames(100))[189], (await frames(document.documentElement.scrollHeight / 200)).at(-1)];
 	});
 }
 
 const browser = await launch(), page = await (await browser.newContext({ viewport: { width: 1280, height: 850 } })).newPage();
 page.setDefaultTimeout(120000);
-console.log((await { paint, change, memory, scroll }[process.argv[3]](page)).toFixed(1));
+console.log([await { paint, change, memory, scroll }[process.argv[3]](page)].flat().map(n => n.toFixed(1)).join(' '));
 await browser.close();
