@@ -46,6 +46,8 @@ struct attached {
 	bool hinted;
 	uint64_t received;               /* number of the last record shown */
 	size_t unconfirmed_bytes;
+	bool counted;                    /* a task's terminal: `count` is known */
+	uint64_t count;                  /* of its bytes, after the last record */
 
 	/* input */
 	struct http_call *in;            /* NULL: none; flush opens one */
@@ -110,8 +112,7 @@ static struct http_call *start(struct attached *a, const char *const more[2],
 		end(a);
 		return NULL;
 	}
-	if (a->spec->launch)
-		lines[n++] = a->key_line;
+	lines[n++] = a->spec->launch ? a->key_line : RESUME_RECENT_HEADER ": true";
 	for (size_t i = 1; i < ARRAY_LEN(head.lines) && head.lines[i]; i++)      /* skip the default Content-Type */
 		lines[n++] = head.lines[i];
 	spec->method = POST;
@@ -376,11 +377,25 @@ static void tell_window(struct attached *a)
 /* ---- output ---- */
 
 /* A reader may leave early, as head(1) does. A full disk must not look like success. */
-static void put(struct attached *a, const mesos_v1_agent_ProcessIO_Data *d)
+static void put(struct attached *a, const mesos_v1_agent_ProcessIO_Data *d, size_t from)
 {
 	int fd = d->type == mesos_v1_agent_ProcessIO_Data_Type_STDERR ? STDERR_FILENO : STDOUT_FILENO;
-	if (file_write_all(fd, pb_bytes_view(d->data)) != 0 && fd == STDOUT_FILENO && errno != EPIPE)
+	if (file_write_all(fd, str_from(pb_bytes_view(d->data), from)) != 0 && fd == STDOUT_FILENO && errno != EPIPE)
 		(void)err_sys(&a->err, "write the command's output");
+}
+
+/* Returns how many bytes of a terminal's record were shown already, or precede the attaching. */
+static size_t old_bytes(struct attached *a, const mesos_v1_agent_ProcessIO *io)
+{
+	size_t len = pb_bytes_view(io->data->data).len;
+	uint64_t news = a->counted ? io->dcos_number - a->count : 0;
+	a->counted = true;
+	a->count = io->dcos_number;
+	if (news <= len)
+		return len - (size_t)news;
+	(void)fprintf(stderr, "\r\n%llu bytes of output are missing here; see `dcos task log`\r\n",
+		      (unsigned long long)(news - len));
+	return 0;
 }
 
 static void show(struct attached *a, struct str record)
@@ -395,7 +410,7 @@ static void show(struct attached *a, struct str record)
 	a->received++;
 	a->unconfirmed_bytes += record.len + RESUME_RECORD_BYTES;
 	if (io.data)
-		put(a, io.data);
+		put(a, io.data, !a->spec->launch && io.has_dcos_number ? old_bytes(a, &io) : 0);
 	if (io.has_dcos_wait_status) {
 		a->result.wait_status = io.dcos_wait_status;
 		leave(a);

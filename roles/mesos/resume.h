@@ -16,6 +16,11 @@
  * - The last record of the output has the wait status. The client then leaves.
  *
  * The session ends when its client leaves, or stays away for the agent's --session-timeout.
+ *
+ * A task's terminal has any number of readers and waits for none. Its supervisor counts the bytes of
+ * the output and keeps the last RESUME_RECENT_BYTES. A client that sends RESUME_RECENT_HEADER with
+ * ATTACH_CONTAINER_OUTPUT gets these as its first record, and the count after each record in
+ * dcos_number. It shows only the bytes beyond its previous count.
  */
 #pragma once
 
@@ -23,6 +28,8 @@
 #include "net/base/str.h"
 
 #define RESUME_HEADER "Dcos-Session"
+#define RESUME_RECENT_HEADER "Dcos-Recent-Output"
+#define RESUME_RECENT_BYTES ((size_t)(1 * MIB))
 #define RESUME_WINDOW_BYTES ((size_t)(4 * MIB))
 #define RESUME_RECORD_BYTES 128          /* counts for each record, besides its length */
 /* A client confirms output at the latest after this much. */

@@ -18,6 +18,8 @@ struct attached_client {
 	struct http_req *r;
 	bool json;
 	bool owner;                      /* of a resumable session */
+	bool counts;                     /* it has asked for a terminal's recent output */
+	bool behind;                     /* that has not arrived yet */
 	void (*left)(struct container *c);       /* set only for the session's launcher */
 	struct loop_timer beat;
 };
@@ -64,6 +66,14 @@ static bool is_read(const struct container *c)
 	return false;
 }
 
+static bool is_any_behind(const struct attach *a)
+{
+	list_each(&a->readers, it)
+		if (list_entry(it, struct attached_client, link)->behind)
+			return true;
+	return false;
+}
+
 static void tell_supervisor(struct container *c)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
@@ -73,6 +83,8 @@ static void tell_supervisor(struct container *c)
 	/* Other sessions are attached from the start. */
 	if (c->peer && (!c->session || container_resumable(c)))
 		rpc_send(c->peer, dcos_Method_EXECUTOR_ATTACH, buf_view(&out));
+	if (c->peer && is_any_behind(c->attach))
+		rpc_send(c->peer, dcos_Method_EXECUTOR_INPUT, STR(""));
 }
 
 void attach_again(struct container *c)
@@ -110,7 +122,7 @@ static bool say_output(struct attached_client *x, const dcos_ContainerOutput *ms
 	return say(x, &(mesos_v1_agent_ProcessIO){
 		.has_type = msg->data != NULL, .type = mesos_v1_agent_ProcessIO_Type_DATA,
 		.data = msg->data ? &data : NULL,
-		.has_dcos_number = x->owner && msg->has_number, .dcos_number = msg->number,
+		.has_dcos_number = (x->owner || x->counts) && msg->has_number, .dcos_number = msg->number,
 		.has_dcos_received = msg->has_received, .dcos_received = msg->received,
 		.has_dcos_wait_status = msg->has_wait_status, .dcos_wait_status = msg->wait_status,
 	});
@@ -128,9 +140,10 @@ static void on_beat(struct loop_timer *t)
 
 /*
  * Sends output to all readers. Returns false if the session's launcher must catch up. The server
- * disconnects other readers that lag.
+ * disconnects other readers that lag. The recent output goes only to those that wait for it, and
+ * includes all that they skip meanwhile. Older supervisors neither count nor keep output.
  */
-static bool tell_all(struct attach *a, struct str payload)
+static bool tell_all(struct attach *a, struct str payload, bool is_recent)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	dcos_ContainerOutput msg;
@@ -142,7 +155,10 @@ static bool tell_all(struct attach *a, struct str payload)
 	a->relayed = MAX(a->relayed, msg.number);
 	list_each_safe(&a->readers, it) {
 		struct attached_client *x = list_entry(it, struct attached_client, link);
-		if (x->owner || is_news)
+		bool due = is_recent || (x->behind && msg.has_number) ? is_recent && x->behind
+								      : x->owner || is_news;
+		x->behind &= !is_recent;
+		if (due)
 			ready &= say_output(x, &msg) || !x->left;
 	}
 	return ready;
@@ -153,7 +169,7 @@ void attach_take_output(struct container *c, struct rpc_req *req, struct str pay
 	struct attach *a = attach_of(c);
 	size_t i = a->held[0] ? 1 : 0;           /* one call per stream, so at most two */
 	if (!req) {
-		(void)tell_all(a, payload);
+		(void)tell_all(a, payload, !c->session);
 		return;
 	}
 	if (a->held[i]) {
@@ -164,7 +180,7 @@ void attach_take_output(struct container *c, struct rpc_req *req, struct str pay
 	}
 	if (a->awaited)
 		buf_str(&a->early[i], payload);
-	if (a->awaited || !tell_all(a, payload))
+	if (a->awaited || !tell_all(a, payload, false))
 		a->held[i] = req;
 	else
 		rpc_reply(req, STR(""));
@@ -231,6 +247,7 @@ void attach_reader(struct http_req *r, struct container *c, const struct attach_
 	assert(!c->terminal);
 	struct attached_client *x = xcalloc(1, sizeof(*x));
 	*x = (struct attached_client){ .container = c, .r = r, .json = form->json, .owner = owner };
+	x->counts = x->behind = !c->session && http_req_header(r, RESUME_RECENT_HEADER).p;
 	if (owner) {
 		http_set_header(r, RESUME_HEADER, "resumable");
 		r->backlog_max = 4 * RESUME_WINDOW_BYTES;    /* a window twice, in base64 */
@@ -243,13 +260,13 @@ void attach_reader(struct http_req *r, struct container *c, const struct attach_
 	r->drained = on_drained;
 	start_stream(r, form);
 	loop_timer_start_lazy(r->loop, &x->beat, HEARTBEAT_US, on_beat);
-	if (first || owner)
+	if (first || owner || x->behind)
 		tell_supervisor(c);
 	if (!x->left)
 		return;
 	a->awaited = false;
 	for (size_t i = 0; i < ARRAY_LEN(a->early); i++) {
-		(void)tell_all(a, buf_view(&a->early[i]));
+		(void)tell_all(a, buf_view(&a->early[i]), false);
 		buf_fini(&a->early[i]);
 	}
 	let_go_on(a);

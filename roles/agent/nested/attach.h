@@ -37,7 +37,7 @@ bool attach_choose_form(struct http_req *r, struct attach_form *out);        /* 
  * session, whose speed limits the session's; called when it disconnects. NULL for other clients.
  */
 void attach_reader(struct http_req *r, struct container *c, const struct attach_form *form, void (*left)(struct container *c));
-/* req is NULL for a resumable session. */
+/* req is NULL for a resumable session, and for the recent output of a task's terminal. */
 void attach_take_output(struct container *c, struct rpc_req *req, struct str payload);
 void attach_again(struct container *c);          /* tells a reconnected supervisor about the readers */
 void attach_set_input(struct container *c, struct attach_input *input, void (*end)(struct attach_input *input));

@@ -13,6 +13,7 @@
 void switchboard_init(struct switchboard *b, struct loop *l, void (*moved)(void *arg), void *arg)
 {
 	*b = (struct switchboard){ .loop = l, .moved = moved, .arg = arg, .in_fd = -1, .in = { .max = 2 * LIMIT_ATTACHED_INPUT_BYTES } };
+	b->recent = (struct buf)BUF_INIT;
 	for (size_t i = 0; i < ARRAY_LEN(b->out); i++)
 		b->out[i].owner = b;
 	list_init(&b->unconfirmed.records);
@@ -104,6 +105,26 @@ bool switchboard_finish(struct switchboard *b, int wait_status)
 
 /* ---- output ---- */
 
+static void keep_recent(struct switchboard *b, struct str piece)
+{
+	if (b->recent.len > RESUME_RECENT_BYTES + RESUME_RECENT_BYTES / 2)
+		buf_drop(&b->recent, b->recent.len - RESUME_RECENT_BYTES);
+	buf_str(&b->recent, piece);
+	b->out_bytes += piece.len;
+}
+
+static void send_recent(struct switchboard *b)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct err e = { 0 };
+	dcos_ContainerOutput msg = { .data = pb_bytes_put(&a, buf_view(&b->recent)),
+				     .has_number = true, .number = b->out_bytes };
+	b->keeps_recent = true;
+	(void)pb_write(dcos_ContainerOutput_fields, &msg, &bytes, &e);   /* bounded: cannot fail */
+	send_output(b, buf_view(&bytes));
+}
+
 static void on_taken(struct rpc_call *c, struct str reply UNUSED, const struct err *failure)
 {
 	struct outward *o = container_of(c, struct outward, call);
@@ -120,6 +141,8 @@ bool switchboard_tee(void *arg, bool is_stderr, struct str piece)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct err e = { 0 };
+	if (b->keeps_recent)
+		keep_recent(b, piece);
 	if (!b->resume_us && (!b->attached || !b->agent))
 		return true;
 	dcos_ContainerOutput msg = { .has_stderr = true, .stderr = is_stderr, .data = pb_bytes_put(&a, piece) };
@@ -127,7 +150,9 @@ bool switchboard_tee(void *arg, bool is_stderr, struct str piece)
 		send_numbered(b, &msg);
 		return b->hurried || !resume_full(&b->unconfirmed);
 	}
-	(void)pb_write(dcos_ContainerOutput_fields, &msg, &bytes, &e);       /* a bool and bytes: cannot fail */
+	msg.has_number = b->keeps_recent;
+	msg.number = b->out_bytes;
+	(void)pb_write(dcos_ContainerOutput_fields, &msg, &bytes, &e);   /* bounded: cannot fail */
 	rpc_call_start(b->agent, &b->out[is_stderr].call, dcos_Method_EXECUTOR_OUTPUT, buf_view(&bytes), 0, on_taken);
 	return false;
 }
@@ -256,8 +281,10 @@ void switchboard_input(struct switchboard *b, struct rpc_req *req, struct str pa
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	dcos_ContainerInput msg;
 	struct err e = { 0 };
-	if (!req)
+	if (!req) {
+		send_recent(b);
 		return;
+	}
 	if (b->in_req)
 		(void)err_set(&e, E_BUSY, "another client is writing to its standard input");
 	if (e.code != 0 || pb_read(&a, dcos_ContainerInput_fields, payload, &msg, &e) != 0) {

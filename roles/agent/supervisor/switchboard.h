@@ -33,6 +33,11 @@ struct switchboard {
 	struct rpc_req *in_req;          /* answered once its input is written */
 	unsigned short rows, columns;    /* terminal size; 0: never set */
 
+	/* a task's terminal, once a client has asked for its recent output */
+	bool keeps_recent;
+	struct buf recent;
+	uint64_t out_bytes;
+
 	/* a resumable session */
 	int64_t resume_us;               /* how long it waits for its client; 0: not resumable */
 	struct loop_timer absent;
@@ -49,6 +54,7 @@ void switchboard_attach(struct switchboard *b, bool attached);
 log_pump_tee switchboard_tee;                    /* arg: the switchboard */
 /* Takes ownership of our end of the program's terminal or standard input. */
 void switchboard_connect(struct switchboard *b, int fd, bool is_terminal);
+/* req NULL: asks for the recent output instead, which is sent as a one-way message. */
 void switchboard_input(struct switchboard *b, struct rpc_req *req, struct str payload);
 /* Handles the loss of the agent, and with it of all attached clients. */
 void switchboard_agent_lost(struct switchboard *b);
