@@ -18,6 +18,7 @@
 
 #include "net/base/log.h"
 #include "net/base/map.h"
+#include "net/linux/memlock.h"
 #include "roles/lb/l4.h"
 #include "roles/lb/l4_addr.h"
 #include "roles/lb/l4_failing.h"
@@ -389,6 +390,7 @@ static uint64_t network_cookie(void)
 
 static int load(struct l4 *l4, bool own_network, struct err *e)
 {
+	(void)memlock_lift();                    /* for good: virtual IPs add maps later */
 	l4->skel = l4_bpf__open();
 	if (!l4->skel)
 		return err_sys(e, "allocate memory for the VIP programs");
