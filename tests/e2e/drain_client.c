@@ -5,13 +5,14 @@
  *   drain_client IP PORT RATE FILE
  *
  * Until SIGTERM. Each connection that failed is a line of FILE: its time, how far it got (connect, request, answer, late) and why.
- * Then it prints "CONNECTIONS FAILED AT-CONNECT WORST-MS" and ends with 0 when all answered. It takes no turn with others: when
+ * Then it prints "CONNECTIONS FAILED AT-CONNECT WORST-MS" and ends with 0 when all answered 200. It takes no turn with others: when
  * answers are slow, connections go on beginning.
  */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define CLIENTS_MAX 2048
+#define CLIENTS_MAX 2048                  /* further ones begin later, as after this process had to wait for a CPU */
 #define LATE_US 20000000LL                /* an answer that is lost never comes; one on a busy machine may take seconds */
 
 struct client {
@@ -78,8 +79,7 @@ static void begin(const struct sockaddr_in *to)
 {
 	struct client c = { .start_us = now_us() };
 	begun++;
-	errno = ENOBUFS;                  /* more wait already than this client follows: the machine is too slow for the rate */
-	int fd = count <= CLIENTS_MAX ? socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0) : -1;
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0 || (connect(fd, (const struct sockaddr *)to, sizeof(*to)) != 0 && errno != EINPROGRESS)) {
 		fail(&c, "connect", errno);
 		if (fd >= 0)
@@ -109,11 +109,14 @@ static void read_answer(nfds_t i)
 {
 	char bytes[4096];
 	ssize_t n = recv(fds[i].fd, bytes, sizeof(bytes), 0);
-	if (n > 0) {
+	bool refused = clients[i].got == 0 && n >= 12 && memcmp(bytes + 8, " 200", 4) != 0;
+	if (n > 0 && !refused) {
 		clients[i].got += (size_t)n;
 		return;
 	}
-	if (n < 0)
+	if (refused)
+		fail(&clients[i], "answer", EBADMSG);
+	else if (n < 0)
 		fail(&clients[i], clients[i].got > 0 ? "answer" : "request", errno);
 	else if (clients[i].got == 0)
 		fail(&clients[i], "request", ECONNRESET);
@@ -145,7 +148,7 @@ int main(int argc, char **argv)
 	if (rate == 1)
 		every.it_interval = (struct timespec){ .tv_sec = 1 };
 	(void)timerfd_settime(fds[0].fd, 0, &every, NULL);
-	while (!ended || count > 1) {
+	for (uint64_t due = 0; !ended || count > 1 || due > 0;) {
 		uint64_t ticks = 0;
 		if (poll(fds, count, 100) < 0)
 			continue;
@@ -155,8 +158,9 @@ int main(int argc, char **argv)
 			else if (fds[i].revents != 0)
 				read_answer(i);
 		if (read(fds[0].fd, &ticks, sizeof(ticks)) == sizeof(ticks) && !ended)
-			for (; ticks > 0; ticks--)
-				begin(&to);
+			due += ticks;
+		for (; due > 0 && count <= CLIENTS_MAX; due--)
+			begin(&to);
 		give_up_late();
 	}
 	(void)printf("%lu %lu %lu %lld\n", begun, failed, at_connect, (long long)(worst_us / 1000));

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A service is asked through its virtual IP and the edge while every role on every machine is upgraded and taken back, twice: no request
-# fails. REQUESTS=1000000 goes on until that many have been answered.
+# fails. REQUESTS=1000000 RATE=1000 goes on upgrading until that many have been made.
 # long: four machines are upgraded four times
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
@@ -34,7 +34,7 @@ by_vip() { login a1 curl -sS -m 3 "http://sise.marathon.l4lb.thisdcos.directory/
 test_case 'a service on two agents, exposed by the edge of a public one' '
 	dcos-node install --config "$WORK/site.yaml" --deploy
 	dcos package install --yes marathon-lb
-	jq ".instances = 2" tests/data/example-service-external.json >"$WORK/app.json"
+	jq ".instances = 2 | .cpus = 0.5" tests/data/example-service-external.json >"$WORK/app.json"
 	dcos marathon app add --wait "$WORK/app.json"
 	eventually 60 exposed
 	eventually 20 by_vip
@@ -45,17 +45,31 @@ login a1 "$clients/drain_client" "$vip" 80 "$RATE" /run/vip.failed >"$WORK/vip.c
 on m1 "$clients/keepalive_client" 10.9.0.4 10010 "$RATE" 20 /endpoint0 /run/edge.failed >"$WORK/edge.count" 9>&- &
 begun=$SECONDS
 
+all_run() {                                  # FILE: is the executable of every service
+	local m pids pid
+	for m in m1 a1 a2 p1; do
+		pids=$(on $m dcos-node services --json | jq -e ".[].pid")
+		for pid in $pids; do on $m cmp "/proc/$pid/exe" "$1"; done
+	done
+}
+# The client of the edge waits for its answers and may fall behind, so the edge counts for it.
+made() {
+	curl -sS http://10.9.0.4:9090/metrics | awk -v n=$((RATE * (SECONDS - begun - 2))) \
+		'/^haproxy_backend_http_requests_total/ { n += $2 } END { printf "%d\n", n }'
+}
+
 test_case 'all machines are upgraded and taken back, twice' '
 	task=$(dcos task list --json | jq -r ".[].id" | sort)
-	for turn in 1 2; do
-		cp "$E2E_BIN" "$WORK/next" && printf %${turn}s "" >>"$WORK/next"
+	turn=0
+	while [ $((turn += 1)) -le 2 ] || [ "$(made)" -lt "$REQUESTS" ]; do
+		cp "$E2E_BIN" "$WORK/next" && printf %$((turn % 2 + 1))s "" >>"$WORK/next"
 		dcos-node upgrade "$WORK/next" --all --config-yaml "$WORK/site.yaml"
+		all_run "$WORK/next"
 		dcos-node upgrade --all --revert --config-yaml "$WORK/site.yaml"
+		all_run "$E2E_BIN"
 	done
 	[ "$task" = "$(dcos task list --json | jq -r ".[].id" | sort)" ]
 '
-# The client of the edge waits for its answers and may fall behind, so count only the other one.
-while [ $((RATE * (SECONDS - begun))) -lt "$REQUESTS" ]; do sleep 1; done
 
 client_end() {                               # MACHINE PROGRAM FILE: nothing failed; shows what did
 	on "$1" pkill -TERM -x "$2"
