@@ -3,7 +3,10 @@
  * `dcos-node services`: lists, starts, stops and restarts this machine's services, under systemd or
  * our supervisor.
  */
+#include <signal.h>
 #include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
 
 #include "net/json.h"
 #include "roles/install/install.h"
@@ -103,6 +106,21 @@ static int cmd_restart(const char *unit, struct err *e)
 	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
 }
 
+/* The last step of an upgrade, which reads the reason of a failure from standard output. */
+static int cmd_update(const char *unit, struct err *e)
+{
+	(void)prctl(PR_SET_PDEATHSIG, SIGTERM);  /* the upgrade holds the lock */
+	(void)umask(022);
+	int rc = check_all_meant("update", unit, e);
+	if (rc == 0)
+		rc = services_update(e);
+	if (rc != 0 && !isatty(STDOUT_FILENO)) {
+		puts(e->text);
+		exit(err_exit(rc));
+	}
+	return rc;
+}
+
 static int cmd_run(const char *unit, struct err *e)
 {
 	(void)unit;
@@ -119,6 +137,7 @@ static const struct verb {
 	{ "start",   cmd_start,   "start all services and wait until they are ready" },
 	{ "stop",    cmd_stop,    "stop all services; tasks keep running" },
 	{ "restart", cmd_restart, "[SERVICE]: restart one service, or all" },
+	{ "update",  cmd_update,  "write this version's units, then restart the services one by one" },
 	{ "run",     cmd_run,     "supervise the services in the foreground, without init system" },
 };
 

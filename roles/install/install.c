@@ -50,6 +50,38 @@ static void remove_shell_links(void)
 	}
 }
 
+#define EXPORT_PATH "export PATH=\"$PATH:" BIN_DIR "\"\n"
+
+/* Write the files by which scripts for DC/OS find its programs. */
+static int write_environment(struct err *e)
+{
+	static const struct { const char *path; int mode; const char *text; } files[] = {
+		{ OPT_DIR "/environment",        0644, "PATH=" BIN_DIR ":/usr/bin:/bin:/sbin\n" },
+		{ OPT_DIR "/environment.export", 0644, EXPORT_PATH },
+		{ BIN_DIR "/add_dcos_path.sh",   0644, EXPORT_PATH },
+		{ BIN_DIR "/dcos-shell",         0755,
+		  "#!/bin/sh\n" EXPORT_PATH "[ $# -gt 0 ] || set -- \"${SHELL:-sh}\"\nexec \"$@\"\n" },
+	};
+	int rc = 0;
+	for (size_t i = 0; i < ARRAY_LEN(files) && rc == 0; i++)
+		rc = file_write_text(files[i].path, files[i].mode, files[i].text, e);
+	if (rc == 0 && access("/etc/profile.d", F_OK) == 0)
+		rc = file_write_text("/etc/profile.d/dcos.sh", 0644, EXPORT_PATH, e);
+	return rc;
+}
+
+/* Make the log of Mesos available where DC/OS has it, unless a file is there. */
+static int link_log(enum machine_kind k, struct err *e)
+{
+	bool master = k == MACHINE_MASTER;
+	const char *dir = master ? STATE_DIR "/mesos/log" : "/var/log/mesos";
+	AUTO_FREE char *path = xasprintf("%s/mesos-%s.log", dir, master ? "master" : "agent");
+	int rc = node_mkdirs(dir, 0755, e);
+	if (rc == 0)
+		(void)symlink(master ? STATE_DIR "/master.log" : STATE_DIR "/agent.log", path);
+	return rc;
+}
+
 /* Make `dcos` and `dcos-node` available in every shell. */
 static int write_links(struct err *e)
 {
@@ -63,9 +95,7 @@ static int write_links(struct err *e)
 	}
 	for (size_t i = 0; i < ARRAY_LEN(shell_links) && rc == 0; i++)
 		(void)symlink(shell_links[i].to, shell_links[i].path);       /* never replaces an existing program */
-	if (rc == 0 && access("/etc/profile.d", F_OK) == 0)
-		rc = file_write_text("/etc/profile.d/dcos.sh", 0644, "export PATH=\"$PATH:" BIN_DIR "\"\n", e);
-	return rc;
+	return rc == 0 ? write_environment(e) : rc;
 }
 
 static int write_marker(enum machine_kind k, struct err *e)
@@ -168,6 +198,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = node_mkdirs(WORK_DIR, 0755, e);
 	if (rc == 0)
 		rc = recover_state(s, e);
+	if (rc == 0)
+		rc = link_log(k, e);
 	if (rc == 0)
 		rc = close_plan(s, k, e);
 	if (rc == 0)                             /* any earlier, a reboot would start an open cluster */

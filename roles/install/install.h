@@ -55,6 +55,8 @@ struct service {
 	const char *description;
 };
 extern const struct service services[];                  /* ends with .unit = NULL */
+/* The first line of a unit. Every version recognizes the units of the others by it. */
+#define UNIT_MARK "# Written by dcos-node; change it with `systemctl edit`.\n"
 void service_unit_text(const struct service *s, struct buf *out);
 void service_target_text(struct buf *out);               /* dcos.target */
 
@@ -92,6 +94,13 @@ bool package_reverted(const char *id);
  */
 int version_switch(const char *id, struct err *e);
 
+/* ---- update.c ---- */
+/*
+ * Write the units of this version and restart its services one by one. Other versions run it as
+ * `services update` once they have activated this one: only it knows its services.
+ */
+int services_update(struct err *e);
+
 /* ---- certificate.c ---- */
 /*
  * Renew this machine's certificate if it has expired or expires within a month. A master signs its
@@ -102,7 +111,10 @@ int certificate_renew(enum machine_kind k, const char *address, bool *out_renewe
 
 /* ---- machine.c: this machine's services, under systemd or else our supervisor ---- */
 bool machine_installed(enum machine_kind *out);
-/* Write the systemd units and, on machines without systemd, an init script. */
+/*
+ * Write the systemd units and, on machines without systemd, an init script. Units that only another
+ * version has are stopped and removed.
+ */
 int machine_write_services(enum machine_kind k, struct err *e);
 int machine_remove_services(struct err *e);
 int services_start(struct err *e);                        /* does not wait until they are ready */

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -51,11 +52,51 @@ static int write_unit(const struct service *s, struct err *e)
 	AUTO_FREE char *link = xasprintf(WANTS_DIR "/%s.service", s->unit);
 	AUTO_FREE char *before = NULL;
 	service_unit_text(s, &text);
-	if (systemd_runs() && file_read(path, &before, NULL) == 0 &&
-	    strcmp(before, buf_cstr(&text)) != 0)
+	bool same = file_read(path, &before, NULL) == 0 && strcmp(before, buf_cstr(&text)) == 0;
+	if (before && !same && systemd_runs())
 		services_mark_outdated(true);    /* a unit takes effect when its service starts */
-	int rc = file_write(path, 0644, buf_view(&text), e);
+	int rc = same ? 0 : file_write(path, 0644, buf_view(&text), e);
 	return rc == 0 ? link_replace(path, link, e) : rc;
+}
+
+static int remove_file(const char *path, struct err *e)
+{
+	return unlink(path) == 0 || errno == ENOENT ? 0 : err_sys(e, "remove '%s'", path);
+}
+
+static bool is_wanted(struct str unit, unsigned kinds)
+{
+	for (const struct service *s = services; s->unit; s++)
+		if ((s->kinds & kinds) && str_eq_c(unit, s->unit))
+			return true;
+	return false;
+}
+
+static int remove_unless_wanted(const char *path, unsigned kinds, struct err *e)
+{
+	const char *name = strrchr(path, '/') + 1;
+	const char *const stop[] = { "systemctl", "stop", name, NULL };
+	AUTO_FREE char *link = xasprintf(WANTS_DIR "/%s", name);
+	AUTO_FREE char *text = NULL;
+	if (is_wanted(str_n(name, strcspn(name, ".")), kinds) ||
+	    file_read(path, &text, NULL) != 0 || !cstr_starts(text, UNIT_MARK))
+		return 0;
+	if (systemd_runs())
+		(void)program_run(stop, STR(""), NULL, NULL);    /* it may never have been loaded */
+	int rc = remove_file(link, e);
+	return rc == 0 ? remove_file(path, e) : rc;
+}
+
+/* Remove the units of any version, except this version's for these kinds of machine. */
+static int remove_other_units(unsigned kinds, struct err *e)
+{
+	glob_t found = { 0 };
+	int rc = 0;
+	if (glob(UNIT_DIR "/dcos-*.service", 0, NULL, &found) == 0)
+		for (size_t i = 0; i < found.gl_pathc && rc == 0; i++)
+			rc = remove_unless_wanted(found.gl_pathv[i], kinds, e);
+	globfree(&found);
+	return rc;
 }
 
 static int write_target(struct err *e)
@@ -88,6 +129,8 @@ static int write_init_script(struct err *e)
 int machine_write_services(enum machine_kind k, struct err *e)
 {
 	int rc = node_mkdirs(WANTS_DIR, 0755, e);
+	if (rc == 0)
+		rc = remove_other_units(k, e);
 	for (const struct service *s = services; s->unit && rc == 0; s++)
 		if (s->kinds & k)
 			rc = write_unit(s, e);
@@ -98,11 +141,6 @@ int machine_write_services(enum machine_kind k, struct err *e)
 	return systemd_runs() ? systemctl("daemon-reload", NULL, e) : write_init_script(e);
 }
 
-static int remove_file(const char *path, struct err *e)
-{
-	return unlink(path) == 0 || errno == ENOENT ? 0 : err_sys(e, "remove '%s'", path);
-}
-
 int machine_remove_services(struct err *e)
 {
 	int rc = file_remove_tree(WANTS_DIR, e);
@@ -110,6 +148,8 @@ int machine_remove_services(struct err *e)
 		AUTO_FREE char *path = xasprintf(UNIT_DIR "/%s.service", s->unit);
 		rc = remove_file(path, e);
 	}
+	if (rc == 0)
+		rc = remove_other_units(0, e);
 	if (rc == 0)
 		rc = remove_file(AT_BOOT_LINK, e);
 	if (rc == 0)

@@ -298,7 +298,7 @@ static const char *last_line(struct arena *a, const struct buf *b)
 		const char *text = arena_str(a, line);
 		if (strstr(text, ": FAIL ("))
 			return text;
-		if (line.len > 0)
+		if (line.len > 0 && !cstr_starts(text, "Warning: Permanently added"))
 			last = line;
 	}
 	return arena_str(a, last);

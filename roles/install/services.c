@@ -55,7 +55,7 @@ const char *machine_kind_marker(enum machine_kind k)
 void service_unit_text(const struct service *s, struct buf *out)
 {
 	buf_printf(out,
-		"[Unit]\nDescription=DC/OS: %s\nWants=network-online.target\nAfter=network-online.target\nPartOf=dcos.target\n"
+		UNIT_MARK "[Unit]\nDescription=DC/OS: %s\nWants=network-online.target\nAfter=network-online.target\nPartOf=dcos.target\n"
 		"StartLimitIntervalSec=0\n", s->description);
 	/* Boot does not wait for disks with `nofail`; a master would use the empty mount point. */
 	buf_printf(out, "RequiresMountsFor=" OPT_DIR " " STATE_DIR "%s\n\n",

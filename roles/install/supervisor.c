@@ -2,7 +2,7 @@
 /*
  * Routes: GET /services, POST /stop, POST /services/{unit}/restart. An upgrade restarts the
  * services one by one from the new /opt/mesosphere/bin/dcos-node, while the supervisor itself keeps
- * its old version until the next boot.
+ * its old version until the next boot, or until a version has other services.
  */
 #include "roles/install/install.h"
 #include "roles/install/supervisor.h"
@@ -290,4 +290,18 @@ int supervisor_ask(enum http_method method, const char *path, char **out_body, s
 		*out_body = MOVE(k.body);
 	free(k.body);
 	return rc;
+}
+
+bool supervisor_fits(enum machine_kind k)
+{
+	AUTO_FREE char *body = NULL;
+	size_t count = 0;
+	if (supervisor_ask(GET, "/services", &body, NULL) != 0)
+		return false;
+	AUTO_JSON yyjson_doc *doc = yyjson_read(body, strlen(body), 0);
+	yyjson_val *rows = yyjson_doc_get_root(doc);
+	for (const struct service *s = services; s->unit; s++)
+		if ((s->kinds & k) && !cstr_eq(json_str(yyjson_arr_get(rows, count++), "unit", ""), s->unit))
+			return false;
+	return count == yyjson_arr_size(rows);
 }

@@ -16,3 +16,5 @@ int supervisor_run(struct err *e);
 int supervisor_ask(enum http_method method, const char *path, char **out_body, struct err *e);
 /* Whether a role accepts a connection on this port but stays silent for 10 seconds. */
 bool role_hangs(const char *ip, uint16_t port);
+/* Whether a supervisor runs with exactly the services that this version has for the machine. */
+bool supervisor_fits(enum machine_kind k);

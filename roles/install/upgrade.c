@@ -2,9 +2,8 @@
 /*
  * `dcos-node upgrade`: switches this machine, or all machines of a cluster, to another version.
  *
- * Services restart one by one, each once the previous one is ready. Tasks, names, virtual IPs
- * and connections are not affected. If the services do not become ready, the version is rolled
- * back. A cluster upgrade stops at the first machine that fails; repeating the command resumes it.
+ * The new version restarts the services (update.c). If they do not become ready, it is rolled back.
+ * A cluster upgrade stops at the first machine that fails; repeating the command resumes it.
  */
 #include "roles/install/install.h"
 
@@ -16,7 +15,6 @@
 #include "net/base/flag.h"
 #include "net/base/time.h"
 #include "roles/install/deploy.h"
-#include "roles/install/name_ports.h"
 #include "roles/install/remote.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
@@ -24,43 +22,26 @@
 
 /* ---- this machine ---- */
 
-/* Return the process of a service, or 0. */
-static pid_t pid_of(const struct service *s)
+/* Have the active version put its services in place. It prints why it has failed. */
+static int update_services(struct err *e)
 {
-	struct service_state states[SERVICES_MAX];
-	struct err ignored = { 0 };
-	size_t count = 0;
-	if (services_states(states, &count, &ignored) != 0)
-		return 0;
-	for (size_t i = 0; i < count; i++)
-		if (states[i].service == s)
-			return (pid_t)states[i].pid;
-	return 0;
+	const char *const argv[] = { (EXECUTABLE), "services", "update", NULL };
+	AUTO_BUF struct buf said = BUF_INIT;
+	int status = program_run(argv, STR(""), &said, e);
+	if (status < 0 || (status == 0 && !services_outdated()))
+		return MIN(status, 0);
+	if (said.len == 0)
+		return err_set(e, E_IO, "`dcos-node services update` failed (%d)", status);
+	return err_set(e, E_IO, STR_FMT, STR_ARG(str_trim(buf_view(&said))));
 }
 
-static int restart_one(const struct service *s, struct err *e)
+static int activate(const char *id, struct err *e)
 {
-	struct name_ports ports = { .count = 0 };
-	if (strcmp(s->role, "dns") == 0)
-		name_ports_hold(&ports, pid_of(s));
-	int rc = service_restart(s, e);
-	if (rc == 0)
-		rc = services_wait_ready(services_patience(), e);
-	name_ports_release(&ports);
-	return rc;
-}
-
-static int restart_one_by_one(struct err *e)
-{
-	enum machine_kind k;
-	int rc = 0;
-	if (!machine_installed(&k))
-		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
+	bool before = services_outdated();
 	services_mark_outdated(true);
-	for (const struct service *s = services; s->unit && rc == 0; s++)
-		if (s->kinds & k)
-			rc = restart_one(s, e);
-	services_mark_outdated(rc != 0);
+	int rc = package_activate(id, e);
+	if (rc != 0)
+		services_mark_outdated(before);
 	return rc;
 }
 
@@ -68,7 +49,7 @@ static int restart_one_by_one(struct err *e)
 static int finish_switch(const char *id, struct err *e)
 {
 	bool outdated = services_outdated();
-	if (outdated && restart_one_by_one(e) != 0)
+	if (outdated && update_services(e) != 0)
 		return err_wrap(e, "%s is active, but its services did not restart", id);
 	printf("%s is active%s.\n", id, outdated ? ", and all services now run it" : " already");
 	return 0;
@@ -83,18 +64,18 @@ static int switch_to(const char *id, struct err *e)
 	if (strcmp(before, id) == 0)
 		return finish_switch(id, e);
 	bool reverts = package_reverted(id);
-	int rc = package_activate(id, e);
+	int rc = activate(id, e);
 	if (rc != 0)
 		return rc;
-	if (restart_one_by_one(&why) == 0) {
+	if (update_services(&why) == 0) {
 		printf("%s is active; `dcos-node pkgpanda rollback` returns to %s.\n", id, before);
 		return 0;
 	}
-	rc = package_activate(before, e);
+	rc = activate(before, e);
 	if (rc == 0 && !reverts)
 		rc = package_mark_reverted(before, e);
 	if (rc == 0)
-		rc = restart_one_by_one(e);
+		rc = update_services(e);
 	if (rc != 0)
 		return err_wrap(e,
 				"%s did not become ready (%s), and the rollback to %s also failed",

@@ -50,9 +50,16 @@ test_case 'one command founds a cluster, one more adds an agent to it' '
 	on a1 su nobody -s /bin/sh -c "dcos-node --version && cd /var/lib/mesos/slave"
 	on m1 dcos-node services | grep "dcos-mesos-master .* ready"
 	on a1 dcos-node services | grep "dcos-mesos-slave .* ready"
+	if (ulimit -l unlimited) 2>/dev/null; then           # older kernels count eBPF maps as locked memory
+		on a1 grep "^Max locked memory  *unlimited" "/proc/$(on a1 pgrep -f "^dcos-node lb")/limits"
+	fi
 	expect 200 GET http://10.9.0.1:5050/slaves
 	json ".slaves[0] | .hostname == \"10.9.0.2\" and .attributes.rack == 7"
 	on m1 ls /etc/systemd/system/dcos.target.wants | grep -x dcos-mesos-master.service
+	on m1 grep "ready role=master" /var/lib/dcos/mesos/log/mesos-master.log
+	on a1 grep "ready role=agent" /var/log/mesos/mesos-agent.log
+	on a1 env PATH=/bin /opt/mesosphere/bin/dcos-shell dcos-node --version
+	on a1 env PATH=/bin sh -c ". /opt/mesosphere/environment.export && dcos-node --version"
 '
 
 test_case 'programs of the machine find the names of the cluster, as long as its name server answers' '
@@ -268,17 +275,42 @@ test_case 'followed logs, terminals and commands go on through upgrades' '
 	numbers() { tr -d "\r" <"$WORK/$1"; }
 	passes() { [ "$(numbers "$1" | tail -n 1)" -gt "$2" ]; }
 	for file in log terminal exec; do eventually 20 passes $file 0; done
+	on a1 dcos-node services stop
+	task_log() { on a1 sh -c "cat /var/lib/mesos/slave/slaves/*/frameworks/*/executors/clock*/runs/latest/stdout" >"$WORK/written"; }
+	written() { task_log && passes written "$1"; }
+	eventually 20 written "$(numbers terminal | tail -n 1)"
+	on a1 dcos-node services start
 	for m in a1 m1; do
 		on $m dcos-node upgrade "$WORK/next"
 		on $m dcos-node pkgpanda rollback
 		for file in log terminal exec; do eventually 20 passes $file "$(numbers $file | tail -n 1)"; done
 	done
-	for file in log exec; do numbers $file | awk "NR > 1 && \$1 != last + 1 { print last, \$1; exit 1 } { last = \$1 }"; done
+	for file in log terminal exec; do numbers $file | awk "NR > 1 && \$1 != last + 1 { print last, \$1; exit 1 } { last = \$1 }"; done
 	restarts() { [ "$(grep -c "ready role=master" "$WORK/master")" -ge 2 ]; }
 	eventually 20 restarts
 	[ -z "$(grep "ready role=master" "$WORK/master" | uniq -d)" ]
 	dcos marathon app remove clock
 	kill $(jobs -p) || true
+'
+
+test_case 'a version brings its own units and services, and takes them away again' '
+	units() { on a1 sh -c "cd /etc/systemd/system && grep -r . dcos* && ls dcos.target.wants" | sort; }
+	on a1 sh -c "echo [Unit] >/etc/systemd/system/dcos-mine.service"
+	before=$(units) task=$(on a1 pgrep -fx "sleep 4711")
+	LC_ALL=C sed "s/WatchdogSec=60/WatchdogSec=61/; s/dcos-registry/dcos-pictures/g" "$E2E_BIN" >"$WORK/other"
+	chmod +x "$WORK/other"
+	on a1 rm /opt/mesosphere/etc/registry.conf           # as if the role were new
+	on a1 dcos-node upgrade "$WORK/other"
+	units >"$WORK/units"
+	grep -x "dcos-log.service:WatchdogSec=61" "$WORK/units"
+	grep -x dcos-pictures.service "$WORK/units"
+	not grep dcos-registry "$WORK/units"
+	on a1 dcos-node services | grep "dcos-pictures .* ready"
+	on a1 dcos-node upgrade --revert
+	[ "$before" = "$(units)" ]
+	on a1 dcos-node services | grep "dcos-registry .* ready"
+	[ "$task" = "$(on a1 pgrep -fx "sleep 4711")" ]
+	on a1 rm /etc/systemd/system/dcos-mine.service
 '
 
 test_case 'an interrupted upgrade or installation is finished by repeating it' '
@@ -308,6 +340,11 @@ test_case 'a version that does not start is taken back by itself' '
 	[ "$before" = "$(on a1 dcos-node pkgpanda list | grep active)" ]
 	on a1 dcos-node services status
 	on a1 dcos-node upgrade --revert | grep "has already been rolled back to"
+	[ "$before" = "$(on a1 dcos-node pkgpanda list | grep active)" ]
+	sed "s|^exit 1|case \$1 in services) exec $E2E_BIN \"\$@\" ;; esac; &|" "$WORK/bad" >"$WORK/no-roles"
+	chmod +x "$WORK/no-roles"
+	not on a1 env DCOS_READY_SECONDS=2 dcos-node upgrade "$WORK/no-roles" 2>"$WORK/err"
+	grep "rolled back; .* not ready after" "$WORK/err"
 	[ "$before" = "$(on a1 dcos-node pkgpanda list | grep active)" ]
 	not on a1 dcos-node upgrade /etc/hostname 2>"$WORK/err"
 	grep "/etc/hostname" "$WORK/err"
@@ -345,6 +382,33 @@ test_case 'uninstall --purge names persistent volumes and leaves the machine as 
 	on a1 dcos-node uninstall --purge </dev/null | grep -A 1 "volumes that were deleted" | grep "$volume"
 	on m1 dcos-node uninstall --purge
 	for m in m1 a1; do machine_world $m | diff "$WORK/$m.before" -; done
+'
+
+machine a2 10.9.0.3
+machine_world a2 >"$WORK/a2.before"
+test_case 'over SSH: three machines are installed, upgraded, given a broken version, rolled back and uninstalled' '
+	cd "$WORK"
+	cat >three.yaml <<-END
+		master_list: [10.9.0.1]
+		agent_list: [10.9.0.2, 10.9.0.3]
+		oauth_enabled: false
+		resolvers: [10.9.0.254]
+		ssh_user: root
+		ssh_key_path: $WORK/ssh/key
+		extra_ssh_options: -oUserKnownHostsFile=/dev/null
+	END
+	dcos-node install --config three.yaml --deploy
+	first=$(on m1 dcos-node pkgpanda active)
+	dcos-node upgrade next --all --config three.yaml | grep "^3 machines are upgraded"
+	dcos-node upgrade --revert --all --config three.yaml | grep "^3 machines are back at $first"
+	not dcos-node upgrade bad --all --config three.yaml >out
+	grep "10.9.0.1 .*FAILED: no output" out
+	LC_ALL=C sed s/upstream/upstreax/g "$E2E_BIN" >bad       # its dns refuses the settings
+	not dcos-node upgrade bad --all --config three.yaml >out
+	grep "10.9.0.1 .*FAILED: .*dcos-mesos-dns: " out
+	for m in m1 a1 a2; do [ "$(on $m dcos-node pkgpanda active)" = "$first" ]; done
+	dcos-node install --config three.yaml --uninstall --purge --yes
+	for m in m1 a1 a2; do machine_world $m | diff "$WORK/$m.before" -; done
 '
 
 test_case 'over SSH: passwords stay private, systemd-resolved is bypassed, --purge works later too' '

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Replaces the services of another version by those of this one. They restart one by one, each once
+ * the previous one is ready. Tasks, names, virtual IPs and connections are not affected.
+ */
+#include "roles/install/install.h"
+
+#include "roles/install/name_ports.h"
+#include "roles/install/supervisor.h"
+#include "roles/node/notify.h"
+
+/* Return the process of a service, or 0. */
+static pid_t pid_of(const struct service *s)
+{
+	struct service_state states[SERVICES_MAX];
+	struct err ignored = { 0 };
+	size_t count = 0;
+	if (services_states(states, &count, &ignored) != 0)
+		return 0;
+	for (size_t i = 0; i < count; i++)
+		if (states[i].service == s)
+			return (pid_t)states[i].pid;
+	return 0;
+}
+
+static int restart_one(const struct service *s, struct err *e)
+{
+	struct name_ports ports = { .count = 0 };
+	if (strcmp(s->role, "dns") == 0)
+		name_ports_hold(&ports, pid_of(s));
+	int rc = service_restart(s, e);
+	if (rc == 0)
+		rc = services_wait_ready(services_patience(), e);
+	name_ports_release(&ports);
+	return rc;
+}
+
+static bool lacks_config(enum machine_kind k)
+{
+	for (const struct service *s = services; s->unit; s++) {
+		AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", s->role);
+		if ((s->kinds & k) && access(path, F_OK) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* A role that is new in this version gets its config file from the saved settings. */
+static int write_configs(struct err *e)
+{
+	const char *const argv[] = { (EXECUTABLE), "install", "--start=false", NULL };
+	AUTO_BUF struct buf said = BUF_INIT;
+	int status = program_run(argv, STR(""), &said, e);
+	return status <= 0 ? status : err_set(e, E_IO, "`dcos-node install` failed (%d)", status);
+}
+
+/* Start services that are new. A supervisor cannot learn of them, so it is replaced. */
+static int start_new(enum machine_kind k, struct err *e)
+{
+	int rc = systemd_runs() || supervisor_fits(k) ? 0 : services_stop(e);
+	return rc == 0 ? services_start(e) : rc;
+}
+
+int services_update(struct err *e)
+{
+	enum machine_kind k;
+	if (!machine_installed(&k))
+		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
+	services_mark_outdated(true);
+	int rc = lacks_config(k) ? write_configs(e) : machine_write_services(k, e);
+	if (rc == 0)
+		rc = start_new(k, e);
+	for (const struct service *s = services; s->unit && rc == 0; s++)
+		if (s->kinds & k)
+			rc = restart_one(s, e);
+	services_mark_outdated(rc != 0);
+	return rc;
+}
