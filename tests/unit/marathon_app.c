@@ -200,6 +200,20 @@ TEST(marathon_app, an_external_volume_names_its_driver_and_has_one_user)
 	HAS(normalise(EXTERNAL("\"name\":\"nas:/x\",\"provider\":\"nfs\"") ",\"instances\":2}", NULL), "\"instances\":2");
 }
 
+#define PORT_LABELS(labels) "{\"id\":\"x\",\"cmd\":\"a\",\"portDefinitions\":[{\"labels\":{" labels "}}]}"
+
+TEST(marathon_app, invalid_values_of_a_ports_vip_labels_are_told)
+{
+	(void)normalise(PORT_LABELS("\"VIP_0\":\"/x\""), NULL);
+	HAS(warning, "label VIP_0 of port 0 has no effect: '/x' is not a name or address with a port");
+	(void)normalise(PORT_LABELS("\"VIP_WEIGHT\":\"200\""), NULL);
+	HAS(warning, "'200' is not a whole number from 0 to 100");
+	(void)normalise(PORT_LABELS("\"VIP_BALANCE\":\"roundrobin\""), NULL);
+	HAS(warning, "is not random, source or leastconn");
+	(void)normalise(PORT_LABELS("\"VIP_0\":\"fd01:c::2:80\",\"VIP_WEIGHT\":\"0\",\"VIP_LOCALITY\":\"zone\""), NULL);
+	EQ_STR(warning, "");
+}
+
 TEST(marathon_app, labels_for_virtual_ips_that_change_nothing_are_told)
 {
 	(void)normalise("{\"id\":\"x\",\"cmd\":\"a\",\"labels\":{\"VIP_0\":\"/x:80\"}}", NULL);
