@@ -38,10 +38,12 @@ struct h2_exchange {
 
 	/* incoming */
 	const char *method, *path, *authority;
+	const char *length;              /* a response's Content-Length */
 	int status;
 	struct buf fields, cookies;      /* the head being received */
 	size_t held_bytes;               /* body bytes not yet returned to the sender's window */
 	bool began, chunked, has_length, came;
+	bool may_trail;                  /* the head suggests that trailers follow */
 
 	/* outgoing */
 	struct http_parser parser;
@@ -192,14 +194,15 @@ static void give_answer(struct h2_exchange *s, bool last)
 	bool interim = s->status < 200, bodyless = interim || s->is_head || s->status == 204 || s->status == 304;
 	int n = snprintf(line, sizeof(line), "HTTP/1.1 %d %s\r\n", s->status, http_status_text(s->status));
 	give(s, str_n(line, (size_t)MIN(n, (int)sizeof(line) - 1)));
-	s->chunked = !bodyless && !last && !s->has_length;
+	/* HTTP/1.1 has trailers only in a chunked body, which has no length. */
+	s->chunked = !bodyless && !last && (!s->length || s->may_trail);
 	if (s->chunked)
 		(void)buf_puts(&s->fields, "Transfer-Encoding: chunked\r\n");
-	else if (!bodyless && !s->has_length)
-		(void)buf_puts(&s->fields, "Content-Length: 0\r\n");
+	else if (s->length || !bodyless)
+		(void)buf_printf(&s->fields, "Content-Length: %s\r\n", s->length ? s->length : "0");
 	end_head(s);
 	s->began = !interim;                     /* another head follows an interim one */
-	s->has_length = s->has_length && s->began;
+	s->length = NULL;
 }
 
 static void give_trailers(struct h2_exchange *s)
@@ -283,11 +286,14 @@ static int on_field(nghttp2_session *session, const nghttp2_frame *f, const uint
 		s->authority = arena_str(&s->arena, value);
 	else if (str_eq(name, STR(":status")) && str_u64(value, &status))
 		s->status = (int)status;
+	else if (!s->h->server && str_eq(name, STR("content-length")))
+		s->length = arena_str(&s->arena, value);
 	else if (str_eq(name, STR("cookie")))
 		(void)buf_printf(&s->cookies, "%s" STR_FMT, s->cookies.len > 0 ? "; " : "", STR_ARG(value));
 	else if (name.len > 0 && name.p[0] != ':' && !str_eq(name, STR("te")) && !str_eq(name, STR("host")))
 		(void)buf_printf(&s->fields, STR_FMT ": " STR_FMT "\r\n", STR_ARG(name), STR_ARG(value));
 	s->has_length |= str_eq(name, STR("content-length"));
+	s->may_trail |= str_eq(name, STR("trailer")) || (str_eq(name, STR("content-type")) && str_starts(value, STR("application/grpc")));
 	return buf_ok(&s->fields) && buf_ok(&s->cookies) && !arena_full(&s->arena) ? 0 : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 }
 

@@ -69,6 +69,16 @@ test_case 'gRPC with servers that speak HTTP/2: every kind of call, errors, larg
 	get "http://127.0.0.1:9090/haproxy?stats;csv" | grep "^g_10009,127_0_0_1_31009,.*,UP,"
 '
 
+test_case 'trailers of a server of HTTP/2 pass, even if its answer has a length' '
+	python3 tests/data/h2-trailers.py 31021 content-type application/grpc+proto &
+	python3 tests/data/h2-trailers.py 31022 trailer grpc-status &
+	feed "{\"rows\": [$(row t t 31021 10021 "$(label BACKEND_PROTO h2)"), $(row u u 31022 10022 "$(label BACKEND_PROTO h2)")]}"
+	for port in 10021 10022; do
+		eventually 20 eval "get -f http://127.0.0.1:$port/ | grep -x ok"
+		nghttp -v "http://127.0.0.1:$port/" | sed "s/\x1b\[[0-9;]*m//g" | grep "grpc-status: 7"
+	done
+'
+
 test_case 'a server of HTTP/2 that is gone: 503, and again when it is back' '
 	feed "{\"rows\": [$(row x x 31010 10010 "$(label BACKEND_PROTO h2)")]}"
 	[ "$(h2 -o /dev/null -w "%{http_code}" http://127.0.0.1:10010/)" = 503 ]
