@@ -14,6 +14,7 @@
 #include "net/base/file.h"
 #include "net/base/str.h"
 #include "net/http/gzip.h"
+#include "roles/node/access/callers.h"
 #include "roles/roles.h"
 #include "roles/terminal/manual.h"
 
@@ -190,6 +191,7 @@ static int install_links_main(int argc, char **argv)
 int main(int argc, char **argv)
 {
 	malloc_keep_pages(true);
+	rpc_authorize_by(callers_authorize);
 	const char *slash = strrchr(argv[0], '/');
 	const struct role *r = role_find(slash ? slash + 1 : argv[0]);
 	if (r)

@@ -32,6 +32,7 @@ struct rpc_peer {
 	struct list reqs;                /* the peer's pending calls */
 	size_t call_count, req_count;
 	uint64_t next_id;
+	uint64_t permitted;              /* one bit for each row of the methods that was authorized */
 	struct loop_timer beat;
 	struct loop_defer ready;         /* calls `opened` for an accepted plain connection */
 	int64_t heard_us;
@@ -40,7 +41,6 @@ struct rpc_peer {
 	bool opened;
 	bool said;                       /* something was sent since the last beat */
 	bool trusted;                    /* verified certificate, or a socket only we can reach */
-	bool master;                     /* the certificate is a master's */
 	bool broken;                     /* peer_fail is running */
 	bool closing;                    /* rpc_peer_close was called; freed when not busy */
 };
@@ -288,31 +288,33 @@ static const struct rpc_method *peer_method(const struct rpc_peer *p, uint32_t n
 	return NULL;
 }
 
-static int peer_may_call(const struct rpc_peer *p, const struct rpc_method *m, uint32_t number, struct err *e)
+static rpc_authorize_fn *authorize;
+
+void rpc_authorize_by(rpc_authorize_fn *fn) { authorize = fn; }
+
+static int peer_authorize(struct rpc_peer *p, const struct rpc_method *m, struct err *e)
+{
+	size_t row = (size_t)(m - p->handlers->methods);
+	uint64_t bit = row < 64 ? UINT64_C(1) << row : 0;
+	if (p->permitted & bit)
+		return 0;
+	int rc = authorize ? authorize(p, m, e) : err_set(e, E_DENIED, "this process serves no RPC methods");
+	if (rc == 0)
+		p->permitted |= bit;
+	return rc;
+}
+
+static int peer_may_call(struct rpc_peer *p, const struct rpc_method *m, uint32_t number, struct err *e)
 {
 	if (!m)
 		return err_set(e, E_UNSUPPORTED,
 			       "unknown RPC method %u; do both nodes run the same version?", number);
-	if (!p->trusted && !m->anonymous)
-		return err_set(e, E_UNAUTHORIZED, "RPC method %s needs a certificate of this cluster; join it first", m->name);
-	if (!p->master && m->masters_only)
-		return err_set(e, E_DENIED,
-			       "only masters may call %s; run the command as root on a master", m->name);
-	if (p->req_count >= LIMIT_RPC_CALLS)
+	int rc = peer_authorize(p, m, e);
+	if (rc == 0 && p->req_count >= LIMIT_RPC_CALLS)
 		return err_set(e, E_BUSY,
 			       "RPC method %s: %d calls are already pending on this connection",
 			       m->name, LIMIT_RPC_CALLS);
-	return 0;
-}
-
-/* In the form of the audit lines for HTTP requests. */
-static void peer_audit_denial(const struct rpc_peer *p, const struct rpc_method *m)
-{
-	char name[128], from[SOCK_ADDR_TEXT];
-	sock_addr_host(&p->addr, from);
-	LOG(INFO, "audit", "result=deny uid=\"%s\" action=\"%s\" authorizer=rpc srcip=%s reason=\"%s\"",
-	    p->trusted && rpc_peer_name(p, name, sizeof(name)) ? name : "anonymous", m->name, from,
-	    m->masters_only ? "only for masters" : "only for nodes");
+	return rc;
 }
 
 static void peer_on_call(struct rpc_peer *p, const struct rpc_frame *f)
@@ -320,8 +322,6 @@ static void peer_on_call(struct rpc_peer *p, const struct rpc_frame *f)
 	struct err e;
 	const struct rpc_method *m = peer_method(p, f->method);
 	if (peer_may_call(p, m, f->method, &e) != 0) {
-		if (m && e.code != E_BUSY)
-			peer_audit_denial(p, m);
 		if (f->kind == RPC_CALL)
 			peer_write_error(p, f->id, f->method, &e);
 		if (e.code == E_UNAUTHORIZED && p->handlers->refused)
@@ -419,10 +419,8 @@ static bool peer_is_trusted(const struct rpc_peer *p)
 
 static void peer_opened(struct rpc_peer *p)
 {
-	char name[256];
 	p->opened = true;
 	p->trusted = peer_is_trusted(p);
-	p->master = rpc_peer_name(p, name, sizeof name) && cstr_starts(name, "master/");
 	p->heard_us = loop_now_us(p->loop);
 	loop_timer_start_lazy(p->loop, &p->beat, BEAT_US, peer_on_beat);
 	p->busy++;
@@ -557,6 +555,8 @@ void rpc_peer_probe_often(const struct rpc_peer *p)
 int64_t rpc_peer_silence_us(const struct rpc_peer *p) { return p->stream ? sock_silence_us(stream_fd(p->stream)) : INT64_MAX; }
 
 bool rpc_peer_full(const struct rpc_peer *p) { return p->stream && stream_full(p->stream); }
+
+bool rpc_peer_is_trusted(const struct rpc_peer *p) { return p->trusted; }
 
 bool rpc_peer_name(const struct rpc_peer *p, char *out, size_t size)
 {

@@ -23,14 +23,15 @@ struct rpc_method {
 	 * connection has closed.
 	 */
 	void (*fn)(struct rpc_peer *p, struct rpc_req *req, struct str payload);
-	bool anonymous;    /* allowed without a client certificate (joining) */
-	bool masters_only;
+	const char *permission;      /* as in a route: the name of a resource and an action */
 };
 
-/* The permitted callers. Each row of a method served over the network ends with one of these. */
-#define RPC_ANYONE .anonymous = true
-#define RPC_NODES .anonymous = false         /* with a certificate of this cluster */
-#define RPC_MASTERS .masters_only = true     /* with one whose name begins with "master/" */
+/*
+ * Set the function that decides on the calls to this process; it returns 0 or the error for the
+ * caller. A permitted method is not decided again on that connection. Without one, all calls fail.
+ */
+typedef int rpc_authorize_fn(const struct rpc_peer *p, const struct rpc_method *m, struct err *e);
+void rpc_authorize_by(rpc_authorize_fn *fn);
 
 struct rpc_handlers {
 	const struct rpc_method *methods;
@@ -69,6 +70,7 @@ void rpc_peer_break(struct rpc_peer *p, const struct err *why);   /* as if the o
 void *rpc_peer_arg(const struct rpc_peer *p);      /* listen's/connect's arg */
 void *rpc_peer_user(const struct rpc_peer *p);     /* per-connection pointer of the owner */
 void rpc_peer_set_user(struct rpc_peer *p, void *user);
+bool rpc_peer_is_trusted(const struct rpc_peer *p);    /* has a verified certificate, or uses a Unix socket */
 bool rpc_peer_name(const struct rpc_peer *p, char *out, size_t size);   /* certificate's common name */
 /* SHA-256 of the public key in the peer's verified certificate, in hex: identifies it at any address. */
 #define RPC_FINGERPRINT 65

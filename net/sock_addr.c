@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parses and formats socket addresses. */
+#include "net/base/format.h"
 #include "net/sock.h"
 
 #include <arpa/inet.h>
@@ -75,8 +76,9 @@ void sock_addr_host(const struct sock_addr *a, char out[SOCK_ADDR_TEXT])
 	out[0] = '\0';
 	if (a->len == 0)
 		return;
+	const uint8_t *ip4 = (const uint8_t *)&a->in.sin_addr;
 	if (a->sa.sa_family == AF_INET)
-		(void)inet_ntop(AF_INET, &a->in.sin_addr, out, SOCK_ADDR_TEXT);
+		(void)format_text(out, SOCK_ADDR_TEXT, "%u.%u.%u.%u", ip4[0], ip4[1], ip4[2], ip4[3]);
 	else if (a->sa.sa_family == AF_INET6)
 		(void)inet_ntop(AF_INET6, &a->in6.sin6_addr, out, SOCK_ADDR_TEXT);
 	else if (a->sa.sa_family == AF_UNIX && a->len > offsetof(struct sockaddr_un, sun_path))
@@ -90,7 +92,7 @@ void sock_addr_text(const struct sock_addr *a, char out[SOCK_ADDR_TEXT])
 	if (a->len == 0 || a->sa.sa_family == AF_UNIX)
 		(void)snprintf(out, SOCK_ADDR_TEXT, "%s", host[0] ? host : "unix socket");
 	else
-		(void)snprintf(out, SOCK_ADDR_TEXT, a->sa.sa_family == AF_INET6 ? "[%.64s]:%u" : "%.64s:%u", host, sock_addr_port(a));
+		(void)format_text(out, SOCK_ADDR_TEXT, a->sa.sa_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host, sock_addr_port(a));
 }
 
 uint16_t sock_addr_port(const struct sock_addr *a)

@@ -87,8 +87,8 @@ static void on_local_closed(struct rpc_peer *p, const struct err *e)
 }
 
 static const struct rpc_method local_methods[] = {
-	{ .number = dcos_Method_VIEW_ATTACH,  .name = "view-attach",  .fn = on_attach,  .anonymous = true },
-	{ .number = dcos_Method_VIEW_APPLIED, .name = "view-applied", .fn = on_applied, .anonymous = true },
+	{ dcos_Method_VIEW_ATTACH,  "view-attach",  on_attach,   "rpc:view-read" },
+	{ dcos_Method_VIEW_APPLIED, "view-applied", on_applied,  "rpc:view-read" },
 };
 static const struct rpc_handlers local_handlers = {
 	.methods = local_methods, .count = ARRAY_LEN(local_methods), .closed = on_local_closed,
@@ -148,7 +148,7 @@ static void on_writer_closed(struct rpc_peer *p, const struct err *e)
 }
 
 static const struct rpc_method writer_methods[] = {
-	{ .number = dcos_Method_VIEW_ASK, .name = "view-ask", .fn = on_ask, .anonymous = true },
+	{ dcos_Method_VIEW_ASK, "view-ask", on_ask,      "rpc:view-write" },
 };
 static const struct rpc_handlers writer_handlers = {
 	.methods = writer_methods, .count = ARRAY_LEN(writer_methods), .opened = on_writer_opened, .closed = on_writer_closed,

@@ -2,7 +2,8 @@
 #include "net/base/arena.h"
 
 #include <stdarg.h>
-#include <stdio.h>
+
+#include "net/base/format.h"
 
 #define ARENA_ALIGN 16
 #define ARENA_BLOCK_FIRST 1024
@@ -162,14 +163,18 @@ char *arena_strdup(struct arena *a, const char *s) { return s ? arena_str(a, str
 
 char *arena_printf(struct arena *a, const char *fmt, ...)
 {
+	char small[256];
 	va_list ap, again;
 	va_start(ap, fmt);
 	va_copy(again, ap);
-	int n = vsnprintf(NULL, 0, fmt, ap);
+	int n = format_list(small, sizeof(small), fmt, ap);
 	va_end(ap);
 	assert(n >= 0);
 	char *p = arena_alloc(a, (size_t)n + 1);
-	(void)vsnprintf(p, (size_t)n + 1, fmt, again);
+	if ((size_t)n < sizeof(small))
+		memcpy(p, small, (size_t)n + 1);
+	else
+		(void)format_list(p, (size_t)n + 1, fmt, again);
 	va_end(again);
 	return p;
 }

@@ -5,6 +5,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "net/base/format.h"
+
 #define BUF_FIRST 512                    /* most messages take one block */
 
 void buf_init(struct buf *b, size_t max) { *b = (struct buf){ .max = max }; }
@@ -64,11 +66,11 @@ bool buf_printf(struct buf *b, const char *fmt, ...)
 	size_t spare = b->failed ? 0 : b->cap - b->len;
 	va_start(ap, fmt);
 	va_copy(again, ap);
-	int n = vsnprintf(spare > 0 ? (char *)b->data + b->len : NULL, spare, fmt, ap);    /* usually it fits */
+	int n = format_list(spare > 0 ? (char *)b->data + b->len : NULL, spare, fmt, ap);    /* usually it fits */
 	va_end(ap);
 	uint8_t *at = n < 0 ? NULL : buf_room(b, (size_t)n + 1);
 	if (at && (size_t)n >= spare)
-		(void)vsnprintf((char *)at, (size_t)n + 1, fmt, again);
+		(void)format_list((char *)at, (size_t)n + 1, fmt, again);
 	if (at)
 		b->len += (size_t)n;
 	va_end(again);

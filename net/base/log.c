@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/log.h"
 
+#include <limits.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <strings.h>
 #include <sys/xattr.h>
 
+#include "net/base/str.h"
 #include "net/base/time.h"
+
+#define LINE_BYTES 2048
 
 /*
  * Lost lines are also counted in this attribute of the log file, which needs no free block. If this
@@ -74,8 +78,8 @@ static void recall_lost(struct log_sink *s)
 	s->torn = true;                  /* it may be */
 }
 
-/* Writes a line, after a warning about the lines that were lost before it. */
-static void put_line(struct log_sink *s, const char *when, const char *line, size_t len)
+/* Writes `count` lines, after a warning about the lines that were lost before them. */
+static void put_lines(struct log_sink *s, const char *when, struct str lines, unsigned count)
 {
 	char notice[160];
 	if (!atomic_exchange(&s->recalled, true))
@@ -86,30 +90,62 @@ static void put_line(struct log_sink *s, const char *when, const char *line, siz
 			       "%s%s WARN  %.32s: log lines could not be written lines=%u\n",
 			       s->torn ? "\n" : "", when, name_now, lost);
 		if (!put(s, notice, strlen(notice))) {
-			count_lost(s, lost + 1);
+			count_lost(s, lost + count);
 			return;
 		}
 		(void)fremovexattr(s->fd, LOST_ATTRIBUTE);
 	}
-	if (!put(s, line, len))
-		count_lost(s, 1);
+	if (!put(s, lines.p, lines.len))
+		count_lost(s, count);
+}
+
+static void put_everywhere(const char *when, struct str lines, unsigned count)
+{
+	for (size_t i = 0; i < ARRAY_LEN(sinks); i++)
+		if (sinks[i].fd >= 0)
+			put_lines(&sinks[i], when, lines, count);
+}
+
+/* Writes what a line begins with, and returns its length. */
+static size_t write_head(char line[LINE_BYTES], enum log_level level, const char *what, char when[32])
+{
+	time_iso(time_unix_us(), when);
+	return (size_t)snprintf(line, LINE_BYTES, "%s %-5s %s: %s ", when, level_names[level], name_now, what);
 }
 
 void log_write(enum log_level level, const char *what, const char *fmt, ...)
 {
-	char line[2048], when[32];
+	char line[LINE_BYTES], when[32];
 	va_list ap;
-	time_iso(time_unix_us(), when);
-	int n = snprintf(line, sizeof(line), "%s %-5s %s: %s ", when, level_names[level], name_now, what);
+	size_t n = write_head(line, level, what, when);
 	va_start(ap, fmt);
-	int m = fmt ? vsnprintf(line + n, sizeof(line) - (size_t)n - 1, fmt, ap) : 0;
+	int m = fmt ? vsnprintf(line + n, sizeof(line) - n - 1, fmt, ap) : 0;
 	va_end(ap);
-	size_t len = MIN((size_t)n + (size_t)(m < 0 ? 0 : m), sizeof(line) - 2);
+	size_t len = MIN(n + (size_t)(m < 0 ? 0 : m), sizeof(line) - 2);
 	for (size_t i = 0; i < len; i++)
 		if (line[i] == '\n' || line[i] == '\r')
 			line[i] = ' ';     /* keep one line per event */
 	line[len] = '\n';
-	for (size_t i = 0; i < ARRAY_LEN(sinks); i++)
-		if (sinks[i].fd >= 0)
-			put_line(&sinks[i], when, line, len + 1);
+	put_everywhere(when, str_n(line, len + 1), 1);
+}
+
+void log_write_many(const char *what, const char *lines, size_t len)
+{
+	char head[LINE_BYTES], text[PIPE_BUF], when[32];     /* a pipe takes this much in one piece */
+	size_t head_len = write_head(head, LOG_INFO, what, when), used = 0;
+	unsigned count = 0;
+	for (struct str rest = str_n(lines, len); rest.len > 0; count++) {
+		struct str line = str_cut(&rest, '\n');
+		line.len = MIN(line.len, LINE_BYTES - 2 - head_len);
+		if (used + head_len + line.len + 1 > sizeof(text)) {
+			put_everywhere(when, str_n(text, used), count);
+			used = count = 0;
+		}
+		memcpy(text + used, head, head_len);
+		memcpy(text + used + head_len, line.p, line.len);
+		used += head_len + line.len;
+		text[used++] = '\n';
+	}
+	if (count > 0)
+		put_everywhere(when, str_n(text, used), count);
 }

@@ -15,6 +15,8 @@ bool log_level_parse(const char *text, enum log_level *out);     /* "error" "war
 void log_set_name(const char *name);                             /* role name put in each line; borrowed */
 void log_copy_to(int fd);                                        /* also write each line to fd; -1: disable */
 void log_write(enum log_level level, const char *what, const char *fmt, ...) PRINTF(3, 4);
+/* Log each line of `lines`, which all end in a newline, at the level INFO and with few writes. */
+void log_write_many(const char *what, const char *lines, size_t len);
 
 #define LOG(level, what, ...) \
 	do { \

@@ -52,6 +52,7 @@ struct http_call {
 	struct stream *stream;              /* owned */
 	bool pooled;                        /* the stream came from the pool */
 	bool eof, paused, interim;          /* interim: reading a 1xx response */
+	bool probed;                        /* TCP keepalive is on */
 	struct http_parser parser;
 	struct http_answer answer;
 	struct buf body;
@@ -190,6 +191,17 @@ void http_call_end(struct http_call *c)
 
 /* ---- Reading ---- */
 
+/*
+ * A stream has no timeout, so this is the only way to notice an unreachable server. A response that
+ * arrives in one piece does without these system calls.
+ */
+static void call_probe(struct http_call *c)
+{
+	if (c->stream && c->streaming && !c->probed)
+		sock_keepalive(stream_fd(c->stream));
+	c->probed = true;
+}
+
 static void call_head(struct http_call *c)
 {
 	struct http_head head;
@@ -206,8 +218,8 @@ static void call_head(struct http_call *c)
 	c->state = CALL_BODY;
 	if (c->streaming) {
 		loop_timer_stop(&c->timer);
-		if (c->stream)
-			sock_keepalive(stream_fd(c->stream));    /* the only way to notice an unreachable server */
+		if (status == 101)
+			call_probe(c);
 		if (c->ev.head)
 			c->ev.head(c, &c->answer);
 	}
@@ -286,8 +298,10 @@ static void call_read(struct http_call *c)
 {
 	if (c->state == CALL_ANSWER || c->state == CALL_BODY)
 		call_read_events(c);
-	if (c->stream && c->state == CALL_BODY)
+	if (c->stream && c->state == CALL_BODY) {
+		call_probe(c);
 		stream_pause(c->stream, c->paused);
+	}
 }
 
 struct stream *http_call_take_stream(struct http_call *c)

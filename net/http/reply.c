@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "net/base/format.h"
 #include "net/base/log.h"
 #include "net/http/http_int.h"
 #include "net/http/util.h"
@@ -25,7 +26,7 @@ void http_set_header(struct http_req *r, const char *name, const char *fmt, ...)
 	va_list ap, again;
 	va_start(ap, fmt);
 	va_copy(again, ap);
-	int n = vsnprintf(small, sizeof(small), fmt, ap);
+	int n = format_list(small, sizeof(small), fmt, ap);
 	va_end(ap);
 	assert(n >= 0);
 	if ((size_t)n >= sizeof(small)) {

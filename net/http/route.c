@@ -50,6 +50,15 @@ static bool match_path(struct str pattern, struct str path, struct str *params, 
 	       match_param(str_from(pattern, literal.len), str_from(path, literal.len), params, params_left);
 }
 
+/* Whether the path has the pattern's text before its first placeholder. Rules out most rows cheaply. */
+static bool begins_alike(const char *pattern, struct str path)
+{
+	for (size_t i = 0; pattern[i] != '\0' && pattern[i] != '{'; i++)
+		if (i == path.len || path.p[i] != pattern[i])
+			return false;
+	return true;
+}
+
 static const char *allow_list(struct arena *a, unsigned methods)
 {
 	const char *list = "";
@@ -143,6 +152,8 @@ static const struct route *find_path(const struct http_routes *rs, struct http_r
 {
 	for (size_t t = 0; t < rs->count; t++) {
 		for (const struct route *row = rs->rows[t].table; row->path && (!below || serves_below(rs->rows[t].table)); row++) {
+			if (!begins_alike(row->path, path))
+				continue;
 			struct str params[ARRAY_LEN(r->params)] = { 0 };
 			if (!match_path(str_of(row->path), path, params, ARRAY_LEN(params)))
 				continue;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include <mbedtls/md.h>
 #include <mbedtls/oid.h>
 #include <mbedtls/pem.h>
 #include <mbedtls/pk.h>
@@ -162,6 +163,33 @@ static int read_request(mbedtls_x509_csr *out, const char *request)
 	}
 	mbedtls_pem_free(&pem);
 	return rc;
+}
+
+static void write_sum(mbedtls_md_type_t type, const uint8_t *der, size_t len, char *out)
+{
+	const mbedtls_md_info_t *md = mbedtls_md_info_from_type(type);
+	uint8_t sum[MBEDTLS_MD_MAX_SIZE];
+	(void)mbedtls_md(md, der, len, sum);         /* software only: cannot fail */
+	for (size_t i = 0; i < mbedtls_md_get_size(md); i++)
+		(void)snprintf(out + 2 * i, 3, "%02X", sum[i]);
+}
+
+int issue_sums(const char *pem, struct issue_sums *out, struct err *e)
+{
+	const char *kind = strstr(pem, "CERTIFICATE REQUEST-----") ? " REQUEST" : "";
+	AUTO_FREE char *first = xasprintf("-----BEGIN CERTIFICATE%s-----", kind);
+	AUTO_FREE char *last = xasprintf("-----END CERTIFICATE%s-----", kind);
+	mbedtls_pem_context text;
+	size_t len;
+	mbedtls_pem_init(&text);
+	int rc = mbedtls_pem_read_buffer(&text, first, last, (const uint8_t *)pem, NULL, 0, &len);
+	if (rc == 0) {
+		const uint8_t *der = mbedtls_pem_get_buffer(&text, &len);
+		write_sum(MBEDTLS_MD_MD5, der, len, out->md5);
+		write_sum(MBEDTLS_MD_SHA1, der, len, out->sha1);
+	}
+	mbedtls_pem_free(&text);
+	return rc == 0 ? 0 : err_set(e, E_MALFORMED, "this is neither a certificate nor a request in PEM");
 }
 
 int issue_hosts(struct arena *a, const char *request, const char **out, struct err *e)

@@ -26,6 +26,11 @@ int issue_request(const struct issue_subject *s, const struct issue_key *k, cons
 int issue_sign(const char *ca_cert, const char *ca_key, const char *request, const char *hosts, int days, char **out_cert, struct err *e);
 /* Names and addresses that a request asks for, comma-separated, in the arena; "" for none. E_MALFORMED. */
 int issue_hosts(struct arena *a, const char *request, const char **out, struct err *e);
+/* Digests of a certificate or request in its DER form, in upper-case hex. E_MALFORMED. */
+struct issue_sums {
+	char md5[33], sha1[41];
+};
+int issue_sums(const char *pem, struct issue_sums *out, struct err *e);
 /* The contents of a certificate, in the arena. */
 struct issue_facts {
 	struct issue_subject subject, issuer;

@@ -432,17 +432,17 @@ static void on_agent_shutdown(struct rpc_peer *p, struct rpc_req *req UNUSED, st
 }
 
 static const struct rpc_method methods[] = {
-	{ dcos_Method_AGENT_PING,         "agent-ping",         on_ping,                    RPC_MASTERS },
-	{ dcos_Method_TASK_LAUNCH,        "task-launch",        on_launch,                  RPC_MASTERS },
-	{ dcos_Method_TASK_KILL,          "task-kill",          on_kill,                    RPC_MASTERS },
-	{ dcos_Method_TASK_UPDATE_ACK,    "task-update-ack",    on_ack,                     RPC_MASTERS },
-	{ dcos_Method_FRAMEWORK_SHUTDOWN, "framework-shutdown", on_framework_shutdown,      RPC_MASTERS },
-	{ dcos_Method_OPERATION_APPLY,    "operation-apply",    operations_on_apply,        RPC_MASTERS },
-	{ dcos_Method_OPERATION_ACK,      "operation-ack",      operations_on_ack,          RPC_MASTERS },
-	{ dcos_Method_FRAMEWORK_MESSAGE,  "framework-message",  on_framework_message,       RPC_MASTERS },
-	{ dcos_Method_EXECUTOR_END,       "executor-end",       on_executor_end,            RPC_MASTERS },
-	{ dcos_Method_AGENT_SHUTDOWN,     "agent-shutdown",     on_agent_shutdown,          RPC_MASTERS },
-	{ dcos_Method_SERVICE_CONNECTION, "service-connection", peer_on_service_connection, RPC_MASTERS },
+	{ dcos_Method_AGENT_PING,         "agent-ping",         on_ping,                    "rpc:agent" },
+	{ dcos_Method_TASK_LAUNCH,        "task-launch",        on_launch,                  "rpc:agent" },
+	{ dcos_Method_TASK_KILL,          "task-kill",          on_kill,                    "rpc:agent" },
+	{ dcos_Method_TASK_UPDATE_ACK,    "task-update-ack",    on_ack,                     "rpc:agent" },
+	{ dcos_Method_FRAMEWORK_SHUTDOWN, "framework-shutdown", on_framework_shutdown,      "rpc:agent" },
+	{ dcos_Method_OPERATION_APPLY,    "operation-apply",    operations_on_apply,        "rpc:agent" },
+	{ dcos_Method_OPERATION_ACK,      "operation-ack",      operations_on_ack,          "rpc:agent" },
+	{ dcos_Method_FRAMEWORK_MESSAGE,  "framework-message",  on_framework_message,       "rpc:agent" },
+	{ dcos_Method_EXECUTOR_END,       "executor-end",       on_executor_end,            "rpc:agent" },
+	{ dcos_Method_AGENT_SHUTDOWN,     "agent-shutdown",     on_agent_shutdown,          "rpc:agent" },
+	{ dcos_Method_SERVICE_CONNECTION, "service-connection", peer_on_service_connection, "rpc:agent" },
 };
 
 static void follow(struct agent *a)

@@ -7,7 +7,9 @@
  */
 #include "net/base/log.h"
 #include "roles/log/log_int.h"
+#include "roles/node/access/access.h"
 #include "roles/node/dcos_version.h"
+#include "roles/node/pkgpanda.h"
 #include "roles/node/traffic.h"
 
 struct agent_router {
@@ -58,6 +60,10 @@ const struct route agent_router_routes[] = {
 	{ GET | POST, "/system/checks/v1/{*rest}",       to_tables,       "public",  HTTP_BODY_STREAM,  "Checks of this node: GET lists them, POST runs them" },
 	{ GET,        "/dcos-metadata/dcos-version.json", dcos_version_get, "public", 0,                "Version of this node" },
 	{ GET,        "/nginx/metrics",                  get_traffic,     "public",  0,                 "Request metrics of this router, for Prometheus" },
+	{ GET,        "/pkgpanda/repository/",           pkgpanda_list,   "login",   0,                 "Ids of the installed components" },
+	{ GET,        "/pkgpanda/repository/{id}",       pkgpanda_get,    "login",   0,                 "Name and version of one" },
+	{ GET,        "/pkgpanda/active/",               pkgpanda_list_active, "login", 0,              "Ids of the active components" },
+	{ GET,        "/pkgpanda/active/{id}",           pkgpanda_get_active, "login", 0,               "Name and version of one" },
 	ROUTE_END,
 };
 
@@ -82,6 +88,7 @@ struct agent_router *agent_router_new(struct logs *lg, uint16_t port)
 	ar->logs = lg;
 	ar->traffic = traffic_new(lg->node.loop);
 	http_routes_add(&ar->routes, agent_router_routes, ar);
+	access_guard(&ar->routes, access_door_of(&lg->routes));
 	ar->local_api = listen_local(lg, lg->config.http_port, &lg->routes);
 	ar->local_scrape = listen_local(lg, lg->config.metrics_port, &lg->scrape_routes);
 	if (port == 0)

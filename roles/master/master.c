@@ -142,12 +142,12 @@ static void on_renew(struct rpc_peer *p, struct rpc_req *req, struct str payload
 }
 
 static const struct rpc_method master_methods[] = {
-	{ dcos_Method_VIEW_SUBSCRIBE,    "view-subscribe",    on_view_subscribe, RPC_NODES },
-	{ dcos_Method_VIEW_APPLIED,      "view-applied",      on_view_applied,   RPC_NODES },
-	{ dcos_Method_WHO_LEADS,         "who-leads",         on_who_leads,      RPC_NODES },
-	{ dcos_Method_BACKUP,            "backup",            backups_serve,     RPC_MASTERS },
-	{ dcos_Method_OVERLAY_KEY,       "overlay-key",       overlay_serve_key, RPC_NODES },
-	{ dcos_Method_CERTIFICATE_RENEW, "certificate-renew", on_renew,          RPC_NODES },
+	{ dcos_Method_VIEW_SUBSCRIBE,    "view-subscribe",    on_view_subscribe, "rpc:view-read" },
+	{ dcos_Method_VIEW_APPLIED,      "view-applied",      on_view_applied,   "rpc:view-read" },
+	{ dcos_Method_WHO_LEADS,         "who-leads",         on_who_leads,      "rpc:view-read" },
+	{ dcos_Method_BACKUP,            "backup",            backups_serve,     "rpc:state-read" },
+	{ dcos_Method_OVERLAY_KEY,       "overlay-key",       overlay_serve_key, "rpc:report" },
+	{ dcos_Method_CERTIFICATE_RENEW, "certificate-renew", on_renew,          "rpc:renew" },
 };
 
 static void on_rpc_opened(struct rpc_peer *p)

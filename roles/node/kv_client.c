@@ -185,7 +185,7 @@ struct kv_client *kv_client_new(const struct kv_client_config *config)
 	c->at = config->first % config->count;
 	if (c->config.attempt_us == 0)
 		c->config.attempt_us = ATTEMPT_US;
-	c->methods[0] = (struct rpc_method){ dcos_Method_KV_EVENTS, "kv-events", on_events, RPC_MASTERS };
+	c->methods[0] = (struct rpc_method){ dcos_Method_KV_EVENTS, "kv-events", on_events, "rpc:view-write" };
 	c->handlers = (struct rpc_handlers){ .methods = c->methods, .count = 1, .opened = on_open, .closed = on_closed };
 	buf_init(&c->payload, LIMIT_RPC_FRAME_BYTES);
 	return c;

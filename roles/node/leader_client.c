@@ -325,8 +325,8 @@ static struct leader_client *leader_new(struct node *n, const struct rpc_method 
 		l->ev = *ev;
 	for (size_t i = 0; i < count; i++)
 		l->methods[i] = methods[i];
-	l->methods[count] = (struct rpc_method){ dcos_Method_VIEW_DELTA, "view-delta", on_delta, RPC_MASTERS };
-	l->methods[count + 1] = (struct rpc_method){ dcos_Method_VIEW_ASK, "view-ask", on_view_ask, RPC_MASTERS };
+	l->methods[count] = (struct rpc_method){ dcos_Method_VIEW_DELTA, "view-delta", on_delta, "rpc:view-write" };
+	l->methods[count + 1] = (struct rpc_method){ dcos_Method_VIEW_ASK, "view-ask", on_view_ask, "rpc:view-write" };
 	l->handlers = (struct rpc_handlers){ .methods = l->methods, .count = count + 2, .opened = on_open, .closed = on_close };
 	loop_timer_start(n->loop, &l->retry, 0, on_retry);
 	return l;

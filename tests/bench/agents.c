@@ -15,6 +15,7 @@
 #include "net/base/time.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
+#include "roles/node/access/callers.h"
 #include "roles/node/leader_client.h"
 #include "roles/mesos/task_digest.h"
 
@@ -322,10 +323,10 @@ static void on_closed(struct rpc_peer *p, const struct err *e UNUSED)
 }
 
 static const struct rpc_method methods[] = {
-	{ .number = dcos_Method_AGENT_PING,      .name = "agent-ping",      .fn = on_ping, RPC_MASTERS },
-	{ .number = dcos_Method_TASK_LAUNCH,     .name = "task-launch",     .fn = on_launch, RPC_MASTERS },
-	{ .number = dcos_Method_TASK_KILL,       .name = "task-kill",       .fn = on_kill, RPC_MASTERS },
-	{ .number = dcos_Method_TASK_UPDATE_ACK, .name = "task-update-ack", .fn = on_ack, RPC_MASTERS },
+	{ .number = dcos_Method_AGENT_PING,      .name = "agent-ping",      .fn = on_ping, .permission = "rpc:agent" },
+	{ .number = dcos_Method_TASK_LAUNCH,     .name = "task-launch",     .fn = on_launch, .permission = "rpc:agent" },
+	{ .number = dcos_Method_TASK_KILL,       .name = "task-kill",       .fn = on_kill, .permission = "rpc:agent" },
+	{ .number = dcos_Method_TASK_UPDATE_ACK, .name = "task-update-ack", .fn = on_ack, .permission = "rpc:agent" },
 };
 static const struct rpc_handlers handlers = { .methods = methods, .count = ARRAY_LEN(methods), .opened = on_open, .closed = on_closed };
 
@@ -366,6 +367,7 @@ int main(int argc, char **argv)
 		*c = '\n';
 	struct node_config config = { .state_dir = argv[1], .masters = masters, .join_token_file = argv[2] };
 	node_raise_descriptor_limit();
+	rpc_authorize_by(callers_authorize);
 	all.node = (struct node){ .role = "agents", .config = &config, .loop = loop_new(), .name = "emulated" };
 	list_init(&all.waiting);
 	rnd_seed_os(&all.rnd);

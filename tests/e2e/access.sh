@@ -34,6 +34,7 @@ test_case 'an open cluster is closed while it runs, and the command that closes 
 	[ -s "$WORK/password" ]
 	[ "$(dcos security status)" = permissive ]
 	answers 401 /service/marathon/v2/apps
+	answers 401 /metadata
 	answers 401 /acs/api/v1
 	grep -i "^WWW-Authenticate: acsjwt" "$WORK/head"
 	dcos marathon app list
@@ -78,6 +79,7 @@ test_case 'a user may do what is granted, below its resource and not beside it' 
 	as "$bob" 403 /mesos/flags
 	as "$bob" 403 /acs/api/v1/users
 	as "$bob" 200 /acs/api/v1/users/bob
+	grep "^Cache-Control: no-cache, no-store" "$WORK/head"
 	dcos security why bob GET /service/marathon/v2/apps//dev/web | tee "$WORK/why"
 	grep -x allowed "$WORK/why" && grep "services:/dev/web read: granted to the group .dev. on .*services:/dev$" "$WORK/why"
 	dcos security why bob GET /mesos/flags | tee "$WORK/why"
@@ -88,6 +90,7 @@ test_case 'a user may do what is granted, below its resource and not beside it' 
 	grep -x denied "$WORK/why"
 	grep "dcos:adminrouter:service:kafka full: nothing" "$WORK/why"
 	grep "audit result=deny uid=\"bob\" action=\"GET\" object=\"/flags\"" "$WORK/state/m1/master.log"
+	grep "Z INFO  master: audit result=allow uid=\"bob\" .*/dev/web\" permission=read authorizer=marathon srcip=192" "$WORK/state/m1/master.log"
 	org groups revoke dev dcos:service:marathon:marathon:services:/dev full
 	eventually 1 as "$bob" 403 /service/marathon/v2/apps//dev/web
 	org users delete bob
@@ -106,6 +109,28 @@ test_case 'the resources of components are granted without creating them; keys d
 		as "$kim" 403 $at/kv/v1/keys/dcos/secrets/default/kept -X DELETE
 		as "$kim" 403 $at/kv/v1/call -d "{\"change\": {\"ops\": [{\"key\": \"a\", \"text\": \"\"}, {\"key\": \"dcos/quotas/a\", \"text\": \"{}\"}]}}"
 	done
+	dcos security why kim PUT /kv/v1/keys/dcos2/color | grep -x allowed
+	dcos security why kim GET /kv/v1/keys/dcos/quotas/a | grep -x allowed
+	dcos security why kim DELETE /kv/v1/keys/dcos/quotas/a | tee "$WORK/why"
+	grep -x denied "$WORK/why"
+	grep "dcos:superuser full: nothing" "$WORK/why"
+
+	# Neither a program without a login nor an agent changes what the masters keep there.
+	kv() { dcos-node kv "$2" --state-dir "$WORK/state/$1" --masters 192.168.65.90 "${@:3}"; }
+	for prefix in $(grep -rhoP "#define \w+ +\"\Kdcos/\w+/" roles | sort -u) dcos/mine/; do
+		case $prefix in
+		dcos/registry/ | dcos/mine/)
+			answers 201 "$front:5050/kv/v1/keys/${prefix}x" -X PUT -d x
+			kv a1 delete "${prefix}x" ;;
+		*)
+			answers 401 "$front:5050/kv/v1/keys/${prefix}x" -X PUT -d x
+			answers 401 $front:5050/kv/v1/call -d "{\"change\": {\"ops\": [{\"key\": \"${prefix}x\", \"text\": \"\"}]}}"
+			kv a1 put "${prefix}x" x 2>&1 | grep "only masters may change"
+			kv m1 put --if-absent "${prefix}x" x
+			kv m1 delete "${prefix}x" ;;
+		esac
+	done
+	kv a1 delete dcos/secrets/default/kept 2>&1 | grep "only masters may change"
 	as "$admin" 204 /acs/api/v1/acls/dcos:superuser/users/kim/full -X PUT
 	eventually 2 as "$kim" 200 /kv/v1/keys/dcos/secrets/default/kept -X DELETE
 	org users delete kim
@@ -282,6 +307,15 @@ test_case 'services get certificates of an authority of their own, which makes n
 	listed 200 "{\"authority_key_id\": \"00:11\"}"
 	jq -e ".result == []" "$WORK/body"
 	listed 400 "{\"serial\": \"x\"}"
+	has_sum() {                          # FIELD NAME PROGRAM
+		sum=$(jq -r ".result.$1" "$WORK/body" | grep -v -e ----- | base64 -d | $3 | cut -d" " -f1)
+		[ "$(jq -r ".result.sums.$1[\"$2\"]" "$WORK/body")" = "${sum^^}" ]
+	}
+	as "$admin" 200 /ca/api/v2/newkey -d "{\"CN\": \"web\"}"
+	has_sum certificate_request md5 md5sum
+	has_sum certificate_request sha-1 sha1sum
+	as "$admin" 200 /ca/api/v2/newcert -d "{\"CN\": \"web\"}"
+	has_sum certificate sha-1 sha1sum
 '
 
 test_case 'the limits of a password count characters, not bytes' '
@@ -365,6 +399,11 @@ test_case 'in strict mode every port wants a login, and the nodes still work tog
 	answers 200 $front:5000/v2/ -u "admin:$admin"
 	answers 401 $front:5000/v2/ -u "admin:$(cat "$WORK/password")"
 	answers 401 $front:5000/v2/ -H "Authorization: token=node.1.x.y"
+	agent=http://192.168.65.111:61001
+	for path in /pkgpanda/active/ /system/health/v1; do
+		answers 401 $agent$path
+		as "$admin" 200 $agent$path
+	done
 	as "$admin" 200 "/system/health/v1/nodes?cache=0"
 	jq -e "[.nodes[].health] == [0, 0]" "$WORK/body"
 '
@@ -404,6 +443,12 @@ test_case 'in strict mode ZooKeeper wants a token' '
 		assert ask(admin, "create", "/hers", b"x", own, raw.PERSISTENT) == "ok"
 		assert ask(admin, "getData", "/hers", False) == "ok"
 	END
+'
+
+test_case 'a closed cluster starts again' '
+	dcos-node down --state-dir "$WORK/state"
+	start_cluster --agents 1 --public-agents 0
+	answers 401 /metadata
 '
 
 test_case 'an opened cluster wants no login' '

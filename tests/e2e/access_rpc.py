@@ -2,9 +2,7 @@
 """access_rpc.py HOST PORT AGENT-IDENTITY MASTER-IDENTITY: calls every RPC method of a master without
 a certificate, with an agent's and with a master's, and compares the refusals with CALLERS.
 
-A method of proto/cluster.proto that CALLERS lacks fails, and so does a row of the source that does
-not declare its callers."""
-import glob
+A method of proto/cluster.proto that CALLERS lacks fails."""
 import re
 import socket
 import ssl
@@ -56,11 +54,6 @@ def refusal(identity, method):
                 break
     return None
 
-
-for file in glob.glob("roles/**/*.c", recursive=True):
-    for row in re.findall(r'\{ (?:\.number = )?dcos_Method_\w+, +(?:\.name = )?"[^}]*\}', open(file).read()):
-        local = "/supervisor" in file  # served on a Unix socket in the agent's state directory
-        assert local or re.search(r"RPC_(ANYONE|NODES|MASTERS) \}", row), f"{file}: {row} declares no callers"
 
 callers = {name: who for who, names in CALLERS.items() for name in names.split()}
 methods = re.search(r"^enum Method \{(.*?)^\}", open("proto/cluster.proto").read(), re.S | re.M)[1]

@@ -113,6 +113,8 @@ test_case 'an agent has an Admin Router of its own, with the paths of masters' '
 	expect 404 GET "$at/system/v1/logs/"
 	expect 200 GET "$at/system/v1/metrics/v0/node"
 	expect 200 GET "$at/system/health/v1"
+	expect 200 GET "$at/pkgpanda/active/"
+	json "any(startswith(\"mesos--\"))"
 	json ".units | length > 0"
 	expect 200 GET "/system/v1/agent/$id/dcos-metadata/dcos-version.json"
 	json ".version"

@@ -77,7 +77,7 @@ static const char *const open_paths[] = {
 	"/dcos-metadata/dcos-version.json", "/dcos-metadata/ui-config.json", "/dcos-node",
 	"/dcos/v1/security", "/edge/v1/applied", "/edge/v1/stream", "/exhibitor",
 	"/exhibitor/exhibitor/v1/cluster/status", "/health", "/help", "/login", "/marathon",
-	"/mesos", "/mesos/", "/mesos_dns", "/metadata", "/net", "/nginx/metrics", "/nginx/status",
+	"/mesos", "/mesos/", "/mesos_dns", "/net", "/nginx/metrics", "/nginx/status",
 	"/ping", "/pkgpanda/repository", "/redirect", "/secrets/v1/ping",
 	"/secrets/v1/ping/backends/{store}", "/service/marathon", "/service/metronome",
 	"/system/v1/logs", "/system/v1/metrics", "/ui/", "/v0/ping", "/version",
@@ -240,6 +240,21 @@ TEST(access_routes, each_is_for_those_it_is_granted_to)
 	access_free(door.access);
 }
 
+TEST(access_routes, a_token_that_was_seen_before_still_needs_its_signature)
+{
+	struct access_door door = { .access = make_access(iam_Mode_STRICT), .name = "test" };
+	struct http_routes rs = { .count = 0 };
+	access_guard(&rs, &door);
+	EQ_INT(refusal(&rs, &cosmos_routes[0], tokens[ADMINISTRATOR]), 0);
+	char *changed = arena_strdup(&arena, tokens[ADMINISTRATOR]), *signature = strrchr(changed, '.') + 1;
+	signature[9] = signature[9] == 'A' ? 'B' : 'A';
+	EQ_INT(refusal(&rs, &cosmos_routes[0], changed), 401);
+	signature[0] = '\0';
+	EQ_INT(refusal(&rs, &cosmos_routes[0], changed), 401);
+	EQ_INT(refusal(&rs, &cosmos_routes[0], tokens[ADMINISTRATOR]), 0);
+	access_free(door.access);
+}
+
 static bool is_in_tables(const char *name)
 {
 	for (size_t t = 0; t < ARRAY_LEN(tables); t++)
@@ -260,6 +275,29 @@ TEST(access_routes, no_table_of_the_source_is_left_out)
 			FAIL("%s is neither in tables[] nor in other_tables[]", line);
 	}
 	EQ_INT(pclose(found), 0);
+}
+
+static bool is_held_by_a_caller(const struct permission *p)
+{
+	return policy_allows(policy_of_callers(), CALLER_MASTER, p->rid, p->action, NULL) ||
+	       policy_allows(policy_of_callers(), CALLER_LOCAL, p->rid, p->action, NULL);
+}
+
+/* tests/e2e/access_rpc.py calls each method as each kind of caller. */
+TEST(access_routes, each_rpc_method_of_the_source_names_a_resource_and_an_action)
+{
+	FILE *found = popen("grep -rhoP '\\{ *(\\.number = )?dcos_Method_\\w+, +(\\.name = )?\"[^}]*' roles store", "r");
+	char line[256], name[64];
+	size_t rows = 0;
+	TRUE(found != NULL);
+	for (; fgets(line, sizeof(line), found); rows++) {
+		bool named = sscanf(strrchr(line, ','), "%*[^\"]\"%63[^\"]", name) == 1;
+		const struct permission *p = named ? permission_find(name) : NULL;
+		if (!p || p->by != BY_RPC || !p->rid || p->action == 0 || !is_held_by_a_caller(p))
+			FAIL("this row does not end with a permission for RPC: %s", line);
+	}
+	EQ_INT(pclose(found), 0);
+	TRUE(rows > 60);
 }
 
 /* Programs inside the cluster that know nothing of logins go on working; the front door is closed to them. */

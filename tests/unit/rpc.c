@@ -94,7 +94,7 @@ TEST(rpc_frame, an_error_comes_back_with_code_and_sentence_and_is_never_code_0)
 
 /* ---- Connections ---- */
 
-enum { ECHO = 1, FAILS, LATER, NOTE, JOIN, CLOSES, CALLS_BACK, RULE };
+enum { ECHO = 1, FAILS, LATER, NOTE, JOIN, CLOSES, CALLS_BACK, RULE, BARE, OF_HTTP };
 
 static struct loop *the_loop;
 static struct rpc_peer *left, *right;   /* right answers; left calls */
@@ -157,14 +157,16 @@ static void m_calls_back(struct rpc_peer *p, struct rpc_req *req, struct str pay
 }
 
 static const struct rpc_method methods[] = {
-	{ ECHO,       "ECHO",       m_echo,       RPC_NODES },
-	{ FAILS,      "FAILS",      m_fails,      RPC_NODES },
-	{ LATER,      "LATER",      m_later,      RPC_NODES },
-	{ NOTE,       "NOTE",       m_note,       RPC_NODES },
-	{ JOIN,       "JOIN",       m_echo,       RPC_ANYONE },
-	{ RULE,       "RULE",       m_echo,       RPC_MASTERS },
-	{ CLOSES,     "CLOSES",     m_closes,     RPC_NODES },
-	{ CALLS_BACK, "CALLS_BACK", m_calls_back, RPC_NODES },
+	{ ECHO,       "ECHO",       m_echo,       "rpc:view-read" },
+	{ FAILS,      "FAILS",      m_fails,      "rpc:view-read" },
+	{ LATER,      "LATER",      m_later,      "rpc:view-read" },
+	{ NOTE,       "NOTE",       m_note,       "rpc:view-read" },
+	{ JOIN,       "JOIN",       m_echo,       "rpc:join" },
+	{ RULE,       "RULE",       m_echo,       "rpc:agent" },
+	{ BARE,       "BARE",       m_echo,       NULL },
+	{ OF_HTTP,    "OF_HTTP",    m_echo,       "public" },
+	{ CLOSES,     "CLOSES",     m_closes,     "rpc:view-read" },
+	{ CALLS_BACK, "CALLS_BACK", m_calls_back, "rpc:view-read" },
 };
 
 static char closed_text[512];
@@ -664,12 +666,12 @@ TEST(rpc, without_a_certificate_only_anonymous_methods_are_served)
 
 TEST(rpc, a_method_serves_only_the_callers_that_its_row_declares)
 {
-	static const uint32_t asked[] = { JOIN, ECHO, RULE };
+	static const uint32_t asked[] = { JOIN, ECHO, RULE, BARE, OF_HTTP };
 	static const struct { const char *name; int codes[ARRAY_LEN(asked)]; } callers[] = {
-		{ NULL,          { 0, E_UNAUTHORIZED, E_UNAUTHORIZED } },
-		{ "node/a1",     { 0, 0,              E_DENIED } },
-		{ "node/master", { 0, 0,              E_DENIED } },
-		{ "master/m2",   { 0, 0,              0 } },
+		{ NULL,          { 0, E_UNAUTHORIZED, E_UNAUTHORIZED, E_DENIED, E_DENIED } },
+		{ "node/a1",     { 0, 0,              E_DENIED,       E_DENIED, E_DENIED } },
+		{ "node/master", { 0, 0,              E_DENIED,       E_DENIED, E_DENIED } },
+		{ "master/m2",   { 0, 0,              0,              E_DENIED, E_DENIED } },
 	};
 	for (size_t c = 0; c < ARRAY_LEN(callers); c++) {
 		begin_tls(callers[c].name);

@@ -354,8 +354,8 @@ static void on_closed(struct rpc_peer *p, const struct err *e)
 	to_follower = NULL;
 }
 
-static const struct rpc_method server_methods[] = { { dcos_Method_VIEW_SUBSCRIBE, "subscribe", on_subscribe, RPC_ANYONE } };
-static const struct rpc_method follower_methods[] = { { dcos_Method_VIEW_DELTA, "delta", on_delta, RPC_ANYONE } };
+static const struct rpc_method server_methods[] = { { dcos_Method_VIEW_SUBSCRIBE, "subscribe", on_subscribe, "rpc:view-read" } };
+static const struct rpc_method follower_methods[] = { { dcos_Method_VIEW_DELTA, "delta", on_delta, "rpc:view-write" } };
 static const struct rpc_handlers server_handlers = { .methods = server_methods, .count = 1, .closed = on_closed };
 static const struct rpc_handlers follower_handlers = { .methods = follower_methods, .count = 1, .closed = on_closed };
 

@@ -66,10 +66,10 @@ static void on_closed(struct rpc_peer *p, const struct err *e)
 }
 
 static const struct rpc_method server_methods[] = {
-	{ dcos_Method_VIEW_SUBSCRIBE, "subscribe", on_subscribe, RPC_ANYONE }, { dcos_Method_VIEW_APPLIED, "applied", on_applied, RPC_ANYONE },
+	{ dcos_Method_VIEW_SUBSCRIBE, "subscribe", on_subscribe, "rpc:view-read" }, { dcos_Method_VIEW_APPLIED, "applied", on_applied, "rpc:view-read" },
 };
 static const struct rpc_method node_methods[] = {
-	{ dcos_Method_VIEW_DELTA, "delta", on_delta, RPC_ANYONE }, { dcos_Method_VIEW_ASK, "ask", on_ask, RPC_ANYONE },
+	{ dcos_Method_VIEW_DELTA, "delta", on_delta, "rpc:view-write" }, { dcos_Method_VIEW_ASK, "ask", on_ask, "rpc:view-write" },
 };
 static const struct rpc_handlers server_handlers = { .methods = server_methods, .count = 2, .closed = on_closed };
 static const struct rpc_handlers node_handlers = { .methods = node_methods, .count = 2 };

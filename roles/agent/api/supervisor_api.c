@@ -133,9 +133,9 @@ static void on_closed(struct rpc_peer *p, const struct err *e UNUSED)
 }
 
 static const struct rpc_method methods[] = {
-	{ .number = dcos_Method_EXECUTOR_OUTPUT,   .name = "executor-output",   .fn = on_output,   .anonymous = true },
-	{ .number = dcos_Method_EXECUTOR_REGISTER, .name = "executor-register", .fn = on_register, .anonymous = true },
-	{ .number = dcos_Method_EXECUTOR_UPDATE,   .name = "executor-update",   .fn = on_update,   .anonymous = true },
+	{ dcos_Method_EXECUTOR_OUTPUT,   "executor-output",   on_output,   "rpc:container" },
+	{ dcos_Method_EXECUTOR_REGISTER, "executor-register", on_register, "rpc:container" },
+	{ dcos_Method_EXECUTOR_UPDATE,   "executor-update",   on_update,   "rpc:container" },
 };
 static const struct rpc_handlers handlers = { .methods = methods, .count = ARRAY_LEN(methods), .closed = on_closed };
 

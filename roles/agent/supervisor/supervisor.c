@@ -821,14 +821,14 @@ static void on_place(struct rpc_peer *p, struct rpc_req *req, struct str payload
 }
 
 static const struct rpc_method methods[] = {
-	{ .number = dcos_Method_EXECUTOR_ATTACH,     .name = "attach",   .fn = on_attach },
-	{ .number = dcos_Method_EXECUTOR_INPUT,      .name = "input",    .fn = on_input },
-	{ .number = dcos_Method_EXECUTOR_PLACE,      .name = "place",    .fn = on_place },
-	{ .number = dcos_Method_EXECUTOR_SIGNAL,     .name = "signal",   .fn = on_signal },
-	{ .number = dcos_Method_EXECUTOR_LAUNCH,     .name = "launch",   .fn = on_launch },
-	{ .number = dcos_Method_EXECUTOR_KILL,       .name = "kill",     .fn = on_kill },
-	{ .number = dcos_Method_EXECUTOR_UPDATE_ACK, .name = "ack",      .fn = on_ack },
-	{ .number = dcos_Method_EXECUTOR_SHUTDOWN,   .name = "shutdown", .fn = on_shutdown },
+	{ dcos_Method_EXECUTOR_ATTACH,     "attach",   on_attach,   "rpc:container" },
+	{ dcos_Method_EXECUTOR_INPUT,      "input",    on_input,    "rpc:container" },
+	{ dcos_Method_EXECUTOR_PLACE,      "place",    on_place,    "rpc:container" },
+	{ dcos_Method_EXECUTOR_SIGNAL,     "signal",   on_signal,   "rpc:container" },
+	{ dcos_Method_EXECUTOR_LAUNCH,     "launch",   on_launch,   "rpc:container" },
+	{ dcos_Method_EXECUTOR_KILL,       "kill",     on_kill,     "rpc:container" },
+	{ dcos_Method_EXECUTOR_UPDATE_ACK, "ack",      on_ack,      "rpc:container" },
+	{ dcos_Method_EXECUTOR_SHUTDOWN,   "shutdown", on_shutdown, "rpc:container" },
 };
 
 static void on_retry(struct loop_timer *t) { connect_agent(container_of(t, struct supervisor, retry)); }

@@ -81,6 +81,7 @@ struct up {
 	struct masters_ask *quorum;
 	struct masters masters; /* their latest answers */
 	struct http_call *id_call;
+	bool closed;                     /* the cluster wants a login for /metadata */
 	int64_t started_us, ready_us;
 	int lock_fd;
 	int tell_fd;            /* --detach: the waiting parent; else -1 */
@@ -288,8 +289,10 @@ static void on_id(struct http_call *c, const struct http_answer *a, const struct
 	struct up *u = http_call_arg(c);
 	u->id_call = NULL;
 	AUTO_JSON yyjson_doc *doc = failure->code == 0 && a->status == 200 ? yyjson_read(a->body.p, a->body.len, 0) : NULL;
-	const char *id = json_str(doc ? yyjson_doc_get_root(doc) : NULL, "CLUSTER_ID", "");
+	const char *id = json_str(doc ? yyjson_doc_get_root(doc) : NULL,
+				  u->closed ? "clusterConfiguration.id" : "CLUSTER_ID", "");
 	if (!id[0]) {
+		u->closed |= failure->code == 0 && a->status == 401;
 		retry(u);
 		return;
 	}
@@ -318,7 +321,8 @@ static const char *url_of(const struct up *u, const char *ip)
 static void ask_id(struct up *u, const char *leader)
 {
 	static const struct http_call_events ev = { .done = on_id };
-	AUTO_FREE char *url = xasprintf("%s/metadata", url_of(u, leader));
+	AUTO_FREE char *url = xasprintf("%s/%s", url_of(u, leader),
+					u->closed ? "dcos-metadata/ui-config.json" : "metadata");
 	struct http_call_spec spec = { .method = GET, .url = url, .timeout_us = ASK_US };
 	u->id_call = http_call_start(u->loop, &spec, &ev, u);
 }

@@ -18,6 +18,7 @@
 #include "roles/master/adminrouter/services.h"
 #include "roles/master/exhibitor/exhibitor.h"
 #include "roles/master/iam/iam.h"
+#include "roles/master/kv/keyval.h"
 #include "roles/master/quorum/leadership.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/marathon/marathon.h"
@@ -487,19 +488,27 @@ static void write_step(struct jw *w, struct http_req *asked, const char *route, 
 	jw_end(w);
 }
 
+/* Report a handler's own check of the action `full`. */
+static bool explain_full(struct adminrouter *ar, struct http_req *asked, const char *uid, const char *route,
+			 const char *rid, struct jw *w)
+{
+	const struct access *access = iam_door(ar->master->iam, IAM_ADMINROUTER)->access;
+	struct reason why;
+	if (access_mode(access) == iam_Mode_DISABLED)
+		return true;
+	bool allowed = policy_allows(access_policy(access), uid, rid, MAY_FULL, &why);
+	write_step(w, asked, route, arena_printf(&asked->arena, "%s full", rid), allowed, &why);
+	return allowed;
+}
+
 /* Report the check of to_service. A service that does not run is taken to have a name of one segment. */
 static bool explain_service(struct adminrouter *ar, struct http_req *asked, const char *uid, struct jw *w)
 {
-	const struct access *access = iam_door(ar->master->iam, IAM_ADMINROUTER)->access;
 	struct routed_service to;
-	struct reason why;
-	if (access_mode(access) == iam_Mode_DISABLED || !router_service_name(&asked->arena, asked->params[0], 1))
+	if (!router_service_name(&asked->arena, asked->params[0], 1))
 		return true;
 	int found = find_service(ar, asked, &to), count = MAX(found, 1);
-	const char *rid = service_rid(asked, count);
-	bool allowed = policy_allows(access_policy(access), uid, rid, MAY_FULL, &why);
-	write_step(w, asked, service_root(asked, count), arena_printf(&asked->arena, "%s full", rid), allowed, &why);
-	return allowed;
+	return explain_full(ar, asked, uid, service_root(asked, count), service_rid(asked, count), w);
 }
 
 /* Report the permission check of each route table that the request would pass through. */
@@ -537,6 +546,9 @@ static void get_why(struct http_req *r)
 		write_step(&w, &asked, row->path, rid ? rid : row->permission, allowed, &why);
 		if (allowed && row->fn == to_service)
 			allowed = explain_service(ar, &asked, arena_str(&asked.arena, uid), &w);
+		if (allowed && keyval_needs_superuser(row, &asked))
+			allowed = explain_full(ar, &asked, arena_str(&asked.arena, uid), "/kv/v1/keys/dcos/",
+					       SUPERUSER_RID, &w);
 		table = tables_below(ar, row, &port, &param);
 		if (table)
 			asked.path = str_of(arena_printf(&asked.arena, "/" STR_FMT, STR_ARG(asked.params[param])));
@@ -616,6 +628,6 @@ const struct route adminrouter_routes[] = {
 	{ GET,        "/pkgpanda/active/",                 pkgpanda_list_active, "login",                       0,                    "Ids of the active components" },
 	{ PUT,        "/pkgpanda/active/",                 pkgpanda_activate, "dcos:superuser",                 PKGPANDA_BODY_MAX,    "Activate the version in this list of ids; tasks keep running" },
 	{ GET,        "/pkgpanda/active/{id}",             pkgpanda_get_active, "login",                        0,                    "Name and version of an active component" },
-	{ GET,        "/metadata",                         metadata,     "public",                              0,                    "Address and cluster id" },
+	{ GET,        "/metadata",                         metadata,     "login",                               0,                    "Address and cluster id" },
 	ROUTE_END,
 };

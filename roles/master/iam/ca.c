@@ -71,6 +71,19 @@ static void issue_free(struct issue *i)
 	free(i);
 }
 
+/* pem NULL: writes nothing. */
+static void write_sums(struct jw *w, const char *name, const char *pem)
+{
+	struct issue_sums sums;
+	struct err e = { 0 };
+	if (!pem || issue_sums(pem, &sums, &e) != 0)
+		return;
+	jw_obj(w, name);
+	jw_str(w, "md5", sums.md5);
+	jw_str(w, "sha-1", sums.sha1);
+	jw_end(w);
+}
+
 static void finish(struct issue *i)
 {
 	struct http_req *r = i->req;
@@ -92,6 +105,10 @@ static void finish(struct issue *i)
 	if (i->new_key) {
 		jw_str(&w, "private_key", i->new_key);
 		jw_str(&w, "certificate_request", i->new_request);
+		jw_obj(&w, "sums");
+		write_sums(&w, "certificate_request", i->new_request);
+		write_sums(&w, "certificate", i->cert);
+		jw_end(&w);
 	}
 	if (i->cert)
 		jw_str(&w, "certificate", i->cert);

@@ -116,7 +116,7 @@ static void serve_change(struct rpc_peer *p, struct rpc_req *req, struct str pay
 }
 
 const struct rpc_method iam_rpc_methods[] = {
-	{ dcos_Method_IAM_CHANGE, "iam-change", serve_change, RPC_MASTERS },
+	{ dcos_Method_IAM_CHANGE, "iam-change", serve_change, "rpc:state-write" },
 };
 const size_t iam_rpc_method_count = ARRAY_LEN(iam_rpc_methods);
 

@@ -327,7 +327,8 @@ static void reply_token(struct http_req *r, const iam_User *u, const char *token
 	base64_write(&info_text, buf_view(&info));
 	set_cookie(r, AUTH_COOKIE, token, seconds, true);
 	set_cookie(r, INFO_COOKIE, buf_cstr(&info_text), seconds, false);
-	http_set_header(r, "Cache-Control", "no-store");
+	if (target)                      /* otherwise iam_reply_json says it */
+		http_set_header(r, "Cache-Control", "no-store");
 	if (target && target[0] == '/') {
 		http_redirect(r, 303, target);
 		return;

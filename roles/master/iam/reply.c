@@ -9,6 +9,9 @@
 void iam_reply_json(struct http_req *r, int status, struct buf *json)
 {
 	http_set_header(r, "X-Content-Type-Options", "nosniff");
+	http_set_header(r, "Cache-Control", "no-cache, no-store, must-revalidate");
+	http_set_header(r, "Pragma", "no-cache");
+	http_set_header(r, "Expires", "0");
 	http_reply_json(r, status, json);
 }
 

@@ -22,7 +22,6 @@
 #include "roles/master/mesos/mesos.h"
 #include "roles/node/access/access.h"
 
-#define CLUSTER_KEYS "dcos/"             /* secrets, quotas, images and package repositories */
 #define JSON_TYPE "application/json"
 #define PROTOBUF_TYPE "application/x-protobuf"
 #define EVENTS_TYPE "text/event-stream"
@@ -78,23 +77,15 @@ static void refuse(struct call *c, const struct err *e)
 	call_cancel(c);
 }
 
-static bool changes_cluster_keys(const keyval_Change *change)
-{
-	for (size_t i = 0; change && i < change->ops_count; i++) {
-		const keyval_Op *op = &change->ops[i];
-		if (op->kind != keyval_OpKind_CHECK && op->key && cstr_starts(op->key, CLUSTER_KEYS))
-			return true;
-	}
-	return false;
-}
-
 /* Start a call. The permission for keys must not bypass those for what the cluster stores in them. */
 static void start_if_permitted(struct call *c)
 {
 	struct http_req *r = c->user;
 	const struct keyval *kv = r->arg;
 	const struct access_door *door = kv->router_door;
-	if (!r->uid || !changes_cluster_keys(c->in.change) || access_sees(door, r, SUPERUSER_RID, MAY_FULL)) {
+	/* Clients without a login, as in permissive mode, can push images anyway. */
+	bool guarded = request_changes(&c->in, r->uid ? request_is_cluster_key : request_is_guarded_key);
+	if (!guarded || access_sees(door, r, SUPERUSER_RID, MAY_FULL)) {
 		call_start(c);
 		return;
 	}
@@ -381,6 +372,12 @@ const struct route keyval_routes[] = {
 	{ POST,    "/kv/v1/call",        post_call,  KV_PERMISSION, CALL_BODY_MAX,                             "Several keys in one atomic change (keyval.Call)" },
 	ROUTE_END,
 };
+
+bool keyval_needs_superuser(const struct route *row, struct http_req *r)
+{
+	return (row->fn == put_key || row->fn == delete_key) &&
+	       request_is_cluster_key(arena_str(&r->arena, r->params[0]));
+}
 
 /* In an open cluster Admin Router serves the same keys to everybody, so there is nothing to guard. */
 static const struct route *guard_mesos_port(void *arg, struct http_req *r)

@@ -16,6 +16,8 @@
 #include "roles/master/kv/keyval_int.h"
 #include "roles/master/kv/request.h"
 #include "roles/master/quorum/leadership.h"
+#include "roles/node/access/access.h"
+#include "roles/node/access/callers.h"
 
 #define CALL_TIMEOUT_US (10 * SEC)
 #define CALLS_SPARE 256                  /* size of the free list */
@@ -214,6 +216,16 @@ static void rpc_done(struct call *c, const keyval_Answer *a, const struct err *f
 		rpc_reply(req, buf_view(&out));
 }
 
+static int authorize_keys(const struct rpc_peer *p, const struct call *c, struct err *e)
+{
+	static const struct rpc_method guarded = { .name = "kv-call", .permission = "rpc:state-write" };
+	if (!access_is_closed(c->kv->router_door) || !request_changes(&c->in, request_is_guarded_key) ||
+	    callers_authorize(p, &guarded, e) == 0)
+		return 0;
+	return err_set(e, E_DENIED, "only masters may change the keys of " GUARDED_KEYS
+		       "; run the command as root on a master");
+}
+
 static void on_call(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct master *m = rpc_peer_arg(p);
@@ -223,15 +235,15 @@ static void on_call(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 	struct call *c = call_new(m->keyval);
 	c->user = req;
 	c->done = rpc_done;
-	if (pb_read(&c->arena, keyval_Call_fields, payload, &c->in, &e) != 0)
+	if (pb_read(&c->arena, keyval_Call_fields, payload, &c->in, &e) != 0 || authorize_keys(p, c, &e) != 0)
 		fail(c, &e);
 	else
 		call_start(c);
 }
 
 const struct rpc_method keyval_rpc_methods[] = {
-	{ dcos_Method_KV_CALL,  "kv-call",  on_call,   RPC_NODES },
-	{ dcos_Method_KV_WATCH, "kv-watch", watch_rpc, RPC_NODES },
+	{ dcos_Method_KV_CALL,  "kv-call",  on_call,   "rpc:keys-write" },
+	{ dcos_Method_KV_WATCH, "kv-watch", watch_rpc, "rpc:keys-read" },
 };
 const size_t keyval_rpc_method_count = ARRAY_LEN(keyval_rpc_methods);
 

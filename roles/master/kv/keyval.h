@@ -21,6 +21,8 @@ void keyval_peer_gone(struct keyval *kv, struct rpc_peer *p);    /* ends the pee
 extern const struct rpc_method keyval_rpc_methods[];
 extern const size_t keyval_rpc_method_count;
 extern const struct route keyval_routes[];           /* arg: struct keyval */
+/* Whether the request changes a key that only administrators may change. row: of any table. */
+bool keyval_needs_superuser(const struct route *row, struct http_req *r);
 /* Adds keyval_routes for Mesos' port. In a closed cluster the --authenticate-http-… flags apply. */
 void keyval_mesos_routes_add(struct http_routes *rs, struct keyval *kv);
 /* Sets the doors of Admin Router and Mesos' port. Call it before the routes are served. */

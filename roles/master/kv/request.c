@@ -63,6 +63,27 @@ int request_preconditions(struct str if_match, struct str if_none_match, keyval_
 	return 0;
 }
 
+bool request_is_cluster_key(const char *key) { return cstr_starts(key, CLUSTER_KEYS); }
+
+bool request_is_guarded_key(const char *key)
+{
+	static const char *const prefixes[] = { "dcos/certificates/", "dcos/cosmos/", "dcos/quotas/", "dcos/secrets/" };
+	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
+		if (cstr_starts(key, prefixes[i]))
+			return true;
+	return false;
+}
+
+bool request_changes(const keyval_Call *c, bool (*is)(const char *key))
+{
+	for (size_t i = 0; c->change && i < c->change->ops_count; i++) {
+		const keyval_Op *op = &c->change->ops[i];
+		if (op->kind != keyval_OpKind_CHECK && op->key && is(op->key))
+			return true;
+	}
+	return false;
+}
+
 int request_body(struct arena *a, struct str body, bool protobuf, keyval_Call *out, struct err *e)
 {
 	int rc = protobuf ? pb_read(a, keyval_Call_fields, body, out, e)

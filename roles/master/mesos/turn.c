@@ -444,14 +444,14 @@ static void on_framework_message(struct rpc_peer *p, struct rpc_req *req, struct
 }
 
 const struct rpc_method mesos_rpc_methods[] = {
-	{ dcos_Method_AGENT_REGISTER,    "agent-register",    on_register,          RPC_NODES },
-	{ dcos_Method_TASK_UPDATE,       "task-update",       on_task_update,       RPC_NODES },
-	{ dcos_Method_AGENT_RESOURCES,   "agent-resources",   on_resources,         RPC_NODES },
-	{ dcos_Method_FRAMEWORK_MESSAGE, "framework-message", on_framework_message, RPC_NODES },
-	{ dcos_Method_TASK_OPEN,         "task-open",         on_task_open,         RPC_NODES },
-	{ dcos_Method_OPERATION_UPDATE,  "operation-update",  on_operation,         RPC_NODES },
-	{ dcos_Method_EXECUTOR_EXITED,   "executor-exited",   on_executor_exited,   RPC_NODES },
-	{ dcos_Method_AGENT_LEAVE,       "agent-leave",       on_agent_leave,       RPC_NODES },
+	{ dcos_Method_AGENT_REGISTER,    "agent-register",    on_register,          "rpc:report" },
+	{ dcos_Method_TASK_UPDATE,       "task-update",       on_task_update,       "rpc:report" },
+	{ dcos_Method_AGENT_RESOURCES,   "agent-resources",   on_resources,         "rpc:report" },
+	{ dcos_Method_FRAMEWORK_MESSAGE, "framework-message", on_framework_message, "rpc:report" },
+	{ dcos_Method_TASK_OPEN,         "task-open",         on_task_open,         "rpc:report" },
+	{ dcos_Method_OPERATION_UPDATE,  "operation-update",  on_operation,         "rpc:report" },
+	{ dcos_Method_EXECUTOR_EXITED,   "executor-exited",   on_executor_exited,   "rpc:report" },
+	{ dcos_Method_AGENT_LEAVE,       "agent-leave",       on_agent_leave,       "rpc:report" },
 };
 const size_t mesos_rpc_method_count = ARRAY_LEN(mesos_rpc_methods);
 

@@ -311,18 +311,18 @@ void api_fini(struct quorum *q)
 }
 
 const struct rpc_method quorum_rpc_methods[] = {
-	{ dcos_Method_JOIN,            "join",            join_serve,         RPC_ANYONE },
-	{ dcos_Method_MASTER_HELLO,    "master-hello",    links_serve_hello,  RPC_MASTERS },
-	{ dcos_Method_MASTER_FRAME,    "master-frame",    links_serve_frame,  RPC_MASTERS },
-	{ dcos_Method_MASTER_SECRETS,  "master-secrets",  join_serve_secrets, RPC_MASTERS },
-	{ dcos_Method_MASTER_SUM_AT,   "master-sum-at",   sums_serve_at,      RPC_MASTERS },
-	{ dcos_Method_MASTER_SUMS,     "master-sums",     sums_serve_report,  RPC_MASTERS },
-	{ dcos_Method_MASTER_DIFFERS,  "master-differs",  sums_serve_differs, RPC_MASTERS },
-	{ dcos_Method_MASTER_TROUBLE,  "master-trouble",  trouble_serve,      RPC_MASTERS },
-	{ dcos_Method_MASTER_EXCLUDED, "master-excluded", excluded_serve,     RPC_MASTERS },
-	{ dcos_Method_MASTER_MEMBERS,  "master-members",  serve_members,      RPC_MASTERS },
-	{ dcos_Method_MASTER_REMOVE,   "master-remove",   serve_remove,       RPC_MASTERS },
-	{ dcos_Method_MASTER_TRANSFER, "master-transfer", serve_transfer,     RPC_MASTERS },
-	{ dcos_Method_MASTER_TOKEN,    "master-token",    serve_token,        RPC_MASTERS },
+	{ dcos_Method_JOIN,            "join",            join_serve,         "rpc:join" },
+	{ dcos_Method_MASTER_HELLO,    "master-hello",    links_serve_hello,  "rpc:quorum-write" },
+	{ dcos_Method_MASTER_FRAME,    "master-frame",    links_serve_frame,  "rpc:state-write" },
+	{ dcos_Method_MASTER_SECRETS,  "master-secrets",  join_serve_secrets, "rpc:state-read" },
+	{ dcos_Method_MASTER_SUM_AT,   "master-sum-at",   sums_serve_at,      "rpc:state-read" },
+	{ dcos_Method_MASTER_SUMS,     "master-sums",     sums_serve_report,  "rpc:state-write" },
+	{ dcos_Method_MASTER_DIFFERS,  "master-differs",  sums_serve_differs, "rpc:state-write" },
+	{ dcos_Method_MASTER_TROUBLE,  "master-trouble",  trouble_serve,      "rpc:quorum-write" },
+	{ dcos_Method_MASTER_EXCLUDED, "master-excluded", excluded_serve,     "rpc:quorum-write" },
+	{ dcos_Method_MASTER_MEMBERS,  "master-members",  serve_members,      "rpc:quorum-read" },
+	{ dcos_Method_MASTER_REMOVE,   "master-remove",   serve_remove,       "rpc:quorum-write" },
+	{ dcos_Method_MASTER_TRANSFER, "master-transfer", serve_transfer,     "rpc:quorum-write" },
+	{ dcos_Method_MASTER_TOKEN,    "master-token",    serve_token,        "rpc:quorum-write" },
 };
 const size_t quorum_rpc_method_count = ARRAY_LEN(quorum_rpc_methods);

@@ -494,12 +494,12 @@ bool links_full(void *ctx, uint64_t member, const char *address)
 /* ---- lifecycle ---- */
 
 static const struct rpc_method link_methods[] = {
-	{ dcos_Method_MASTER_FRAME,   "master-frame",   links_serve_frame,  RPC_MASTERS },
-	{ dcos_Method_MASTER_SUM_AT,  "master-sum-at",  sums_serve_at,      RPC_MASTERS },
-	{ dcos_Method_MASTER_SUMS,    "master-sums",    sums_serve_report,  RPC_MASTERS },
-	{ dcos_Method_MASTER_DIFFERS, "master-differs", sums_serve_differs, RPC_MASTERS },
-	{ dcos_Method_MASTER_TROUBLE, "master-trouble", trouble_serve,      RPC_MASTERS },
-	{ dcos_Method_MASTER_EXCLUDED, "master-excluded", excluded_serve,   RPC_MASTERS },
+	{ dcos_Method_MASTER_FRAME,   "master-frame",   links_serve_frame,  "rpc:state-write" },
+	{ dcos_Method_MASTER_SUM_AT,  "master-sum-at",  sums_serve_at,      "rpc:state-read" },
+	{ dcos_Method_MASTER_SUMS,    "master-sums",    sums_serve_report,  "rpc:state-write" },
+	{ dcos_Method_MASTER_DIFFERS, "master-differs", sums_serve_differs, "rpc:state-write" },
+	{ dcos_Method_MASTER_TROUBLE, "master-trouble", trouble_serve,      "rpc:quorum-write" },
+	{ dcos_Method_MASTER_EXCLUDED, "master-excluded", excluded_serve,   "rpc:quorum-write" },
 };
 
 void links_init(struct quorum *q)

@@ -113,6 +113,6 @@ static void serve_ask(struct rpc_peer *p, struct rpc_req *req, struct str payloa
 }
 
 const struct rpc_method secret_rpc_methods[] = {
-	{ dcos_Method_SECRETS_ASK, "secrets-ask", serve_ask, RPC_NODES },
+	{ dcos_Method_SECRETS_ASK, "secrets-ask", serve_ask, "rpc:secrets" },
 };
 const size_t secret_rpc_method_count = ARRAY_LEN(secret_rpc_methods);

@@ -83,8 +83,8 @@ static void on_change(struct rpc_peer *p, struct rpc_req *req, struct str payloa
 static void on_pulse(struct rpc_peer *p, struct rpc_req *req, struct str payload) { serve(p, req, payload, zk_serve_pulse); }
 
 const struct rpc_method zookeeper_rpc_methods[] = {
-	{ dcos_Method_ZOOKEEPER_CHANGE, "zookeeper-change", on_change, RPC_MASTERS },
-	{ dcos_Method_ZOOKEEPER_PULSE,  "zookeeper-pulse",  on_pulse,  RPC_MASTERS },
-	{ dcos_Method_SERVICE_CONNECTION, "service-connection", on_inquiry, RPC_MASTERS },
+	{ dcos_Method_ZOOKEEPER_CHANGE, "zookeeper-change", on_change, "rpc:state-write" },
+	{ dcos_Method_ZOOKEEPER_PULSE,  "zookeeper-pulse",  on_pulse,  "rpc:state-write" },
+	{ dcos_Method_SERVICE_CONNECTION, "service-connection", on_inquiry, "rpc:state-read" },
 };
 const size_t zookeeper_rpc_method_count = ARRAY_LEN(zookeeper_rpc_methods);

@@ -19,6 +19,7 @@
 #include "net/json.h"
 #include "net/tls/scram.h"
 #include "proto/cluster.pb.h"
+#include "roles/node/access/audit.h"
 #include "roles/node/node_token.h"
 #include "store/disk.h"
 
@@ -31,6 +32,7 @@ struct access {
 	struct policy *policy;       /* owned; NULL: not received yet */
 	bool was_closed;             /* according to the file */
 	struct node_tokens nodes;
+	struct audit_log audit;
 	const struct acls *acls;     /* borrowed; NULL: none */
 
 	/* Only in processes other than masters. */
@@ -49,6 +51,7 @@ struct access *access_new(struct node *n)
 	struct err e = { 0 };
 	AUTO_BUF struct buf text = BUF_INIT;
 	a->node = n;
+	audit_init(&a->audit);
 	AUTO_FREE char *path = mode_path(a);
 	a->was_closed = disk_read_file(&disk_real, path, MODE_FILE_BYTES, &text, &e) == 0 && str_starts(buf_view(&text), STR("closed"));
 	return a;
@@ -60,6 +63,7 @@ void access_free(struct access *a)
 		return;
 	policy_free(a->policy);
 	node_tokens_fini(&a->nodes);
+	audit_fini(&a->audit);
 	free(a);
 }
 
@@ -355,20 +359,10 @@ static const char *node_name(struct access *a, struct str token, int64_t unix_us
 
 /* ---- deciding ---- */
 
-/*
- * Write an audit line. DC/OS' documentation greps for "audit", the uid and "deny". User text is
- * quoted and escaped.
- */
-static void audit(const struct http_req *r, const char *door, const char *uid, const char *rid, enum may action, bool allowed, const char *why)
+static void audit(const struct http_req *r, const struct access_door *door, const char *uid, const char *rid,
+		  enum may may, bool allowed, const char *why)
 {
-	AUTO_BUF struct buf object = BUF_INIT, resource = BUF_INIT;
-	char from[SOCK_ADDR_TEXT];
-	sock_addr_host(&r->peer, from);
-	buf_json_str(&object, r->path);
-	buf_json_cstr(&resource, rid);
-	LOG(INFO, "audit", "result=%s uid=\"%s\" action=\"%s\" object=%s rid=%s permission=%s authorizer=%s srcip=%s reason=\"%s\"",
-	    allowed ? "allow" : "deny", uid ? uid : "anonymous", http_method_name(r->head ? HEAD : r->method), buf_cstr(&object), buf_cstr(&resource),
-	    may_name(action), door, from, why);
+	audit_request(&door->access->audit, r, &(struct audit_line){ allowed, uid, rid, may, door->name, why });
 }
 
 static bool is_strict(const struct access_door *door) { return access_mode(door->access) == iam_Mode_STRICT; }
@@ -530,7 +524,7 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 	else if (!uid && token.p)
 		(void)policy_identify(a->policy, token, loop_unix_us(r->loop), &uid, &e);
 	if (by_cookie && uid && access_is_forged(r)) {
-		audit(r, door->name, uid, row->permission, 0, false, "the request comes from another site");
+		audit(r, door, uid, row->permission, 0, false, "the request comes from another site");
 		return &forbidden_row;
 	}
 	r->uid = uid ? arena_strdup(&r->arena, uid) : NULL;
@@ -555,7 +549,7 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 		d.why = (struct reason){ apps_only, NULL, NULL };
 	}
 	if (d.rid)
-		audit(r, door->name, other ? other : uid, d.rid, d.may, d.allowed, e.code != 0 && !d.allowed ? e.text : d.why.text);
+		audit(r, door, other ? other : uid, d.rid, d.may, d.allowed, e.code != 0 && !d.allowed ? e.text : d.why.text);
 	if (d.allowed)
 		return instead;
 	if (!uid) {
@@ -594,7 +588,7 @@ bool access_sees_some(const struct access_door *door, const struct http_req *r, 
 static bool conclude(const struct access_door *door, struct http_req *r, const struct decision *d,
 		     const char *reason)
 {
-	audit(r, door->name, r->uid, d->rid, d->may, d->allowed, d->why.text);
+	audit(r, door, r->uid, d->rid, d->may, d->allowed, d->why.text);
 	if (!d->allowed && r->uid) {
 		reply_forbidden(r, &(struct missing){ d->rid, r->uid, d->may, reason });
 	} else if (!d->allowed) {

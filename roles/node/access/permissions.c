@@ -29,6 +29,7 @@ enum may may_of(struct str name)
 #define AGENT "dcos:mesos:agent:"
 #define MARATHON "dcos:service:marathon:marathon:"
 #define METRONOME "dcos:service:metronome:metronome:"
+#define INTERNAL PERMISSION_INTERNAL
 static const struct permission permissions[] = {
 	/* name                          resource                         action          asked by        self */
 	{ "public",                      NULL,                            0,              BY_ADMINROUTER, false },
@@ -149,6 +150,21 @@ static const struct permission permissions[] = {
 	/* Images of one name: a grant on dcos:registry:/shop covers shop/web. */
 	{ "image:read",                  "dcos:registry:{0}",             MAY_READ,    BY_MESOS,       false },
 	{ "image:write",                 "dcos:registry:{0}",             MAY_UPDATE,  BY_MESOS,       false },
+	/* RPC methods; policy.c says which callers hold these. */
+	{ "rpc:join",                    INTERNAL "certificate",           MAY_CREATE,  BY_RPC,         false },
+	{ "rpc:renew",                   INTERNAL "certificate",           MAY_UPDATE,  BY_RPC,         false },
+	{ "rpc:view-read",               INTERNAL "view",                  MAY_READ,    BY_RPC,         false },
+	{ "rpc:view-write",              INTERNAL "view",                  MAY_UPDATE,  BY_RPC,         false },
+	{ "rpc:keys-read",               INTERNAL "keys",                  MAY_READ,    BY_RPC,         false },
+	{ "rpc:keys-write",              INTERNAL "keys",                  MAY_UPDATE,  BY_RPC,         false },
+	{ "rpc:report",                  INTERNAL "report",                MAY_CREATE,  BY_RPC,         false },
+	{ "rpc:secrets",                 INTERNAL "secrets",               MAY_READ,    BY_RPC,         false },
+	{ "rpc:agent",                   INTERNAL "agent",                 MAY_UPDATE,  BY_RPC,         false },
+	{ "rpc:state-read",              INTERNAL "state",                 MAY_READ,    BY_RPC,         false },
+	{ "rpc:state-write",             INTERNAL "state",                 MAY_UPDATE,  BY_RPC,         false },
+	{ "rpc:quorum-read",             INTERNAL "quorum",                MAY_READ,    BY_RPC,         false },
+	{ "rpc:quorum-write",            INTERNAL "quorum",                MAY_UPDATE,  BY_RPC,         false },
+	{ "rpc:container",               INTERNAL "container",             MAY_UPDATE,  BY_RPC,         false },
 };
 
 const struct permission *permission_at(size_t i)
@@ -158,9 +174,17 @@ const struct permission *permission_at(size_t i)
 
 const struct permission *permission_find(const char *name)
 {
+	/* Names are constants, so the address of one suggests the row that was found for it before. */
+	static const struct permission *_Atomic found[251];
+	size_t slot = (uintptr_t)name % ARRAY_LEN(found);
+	const struct permission *p = found[slot];
+	if (name && p && (p->name == name || strcmp(p->name, name) == 0))
+		return p;
 	for (size_t i = 0; name && i < ARRAY_LEN(permissions); i++)
-		if (strcmp(permissions[i].name, name) == 0)
+		if (strcmp(permissions[i].name, name) == 0) {
+			found[slot] = &permissions[i];
 			return &permissions[i];
+		}
 	return NULL;
 }
 

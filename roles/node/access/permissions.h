@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Maps the permission names in route tables to resources and actions of DC/OS' access control. An
- * unknown name fails tests/unit/access_routes.c and is denied to everybody.
+ * Maps the permission names in tables of routes and RPC methods to resources and actions of DC/OS'
+ * access control. An unknown name fails tests/unit/access_routes.c and is denied to everybody.
  */
 #pragma once
 
@@ -14,8 +14,12 @@ const char *may_name(enum may a);
 /* Returns 0 for an unknown name. */
 enum may may_of(struct str name);
 
-/* The component that enforces a permission. Mesos' permissions apply only in strict mode. */
-enum guardian { BY_ADMINROUTER, BY_MARATHON, BY_MESOS };
+/*
+ * The component that enforces a permission. Mesos' permissions apply only in strict mode. Those of
+ * RPC apply in every mode, and users cannot hold them.
+ */
+enum guardian { BY_ADMINROUTER, BY_MARATHON, BY_MESOS, BY_RPC };
+#define PERMISSION_INTERNAL "dcos:internal:"
 
 struct permission {
 	const char *name;            /* "marathon:read" */

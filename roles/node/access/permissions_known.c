@@ -65,7 +65,8 @@ bool permission_is_known(struct arena *a, const char *rid, const char **out_simi
 {
 	struct search s = { .arena = a, .rid = str_of(rid) };
 	for (size_t i = 0; permission_at(i); i++)
-		compare(&s, permission_at(i)->rid);
+		if (permission_at(i)->by != BY_RPC)
+			compare(&s, permission_at(i)->rid);
 	for (size_t i = 0; i < ACTION_COUNT; i++)
 		compare(&s, mesos_actions[i].rid);
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)

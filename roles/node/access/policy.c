@@ -8,6 +8,7 @@
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
 #include "net/jwt.h"
+#include "net/tls/scram.h"
 #include "net/tls/tls.h"
 
 #define TOKENS_MAX 4096                  /* the cache is cleared when full */
@@ -28,13 +29,15 @@ struct policy_resource {
 struct token {
 	const char *uid;
 	int64_t until_us;            /* 0: never expires */
+	size_t len;
+	char text[];
 };
 
 struct policy {
 	struct arena arena;
 	iam_Policy msg;
 	struct map users, resources, keys, revoked;      /* by uid, by rid, by kid (struct jwt_key), by digest */
-	struct map tokens;           /* verified ones, by digest: struct token on the heap */
+	struct map tokens;           /* verified ones, by header and claims: struct token on the heap */
 	size_t holders;              /* see policy_hold */
 };
 
@@ -202,15 +205,60 @@ void policy_free(struct policy *p)
 
 iam_Mode policy_mode(const struct policy *p) { return p ? p->msg.mode : iam_Mode_DISABLED; }
 
+/* ---- the policy for RPC ---- */
+
+static const struct caller_grant {
+	const char *caller, *resource;       /* below PERMISSION_INTERNAL */
+	unsigned actions;
+} caller_grants[] = {
+	{ CALLER_STRANGER, "certificate", MAY_CREATE },      /* the handler asks for the join token */
+	{ CALLER_LOCAL,    "certificate", MAY_CREATE },
+	{ CALLER_LOCAL,    "container",   MAY_FULL },
+	{ CALLER_LOCAL,    "view",        MAY_FULL },
+	{ CALLER_NODE,     "certificate", MAY_FULL },
+	{ CALLER_NODE,     "keys",        MAY_FULL },
+	{ CALLER_NODE,     "report",      MAY_CREATE },
+	{ CALLER_NODE,     "secrets",     MAY_READ },        /* the handler gives those of its own tasks */
+	{ CALLER_NODE,     "view",        MAY_READ },
+	{ CALLER_MASTER,   "agent",       MAY_FULL },
+	{ CALLER_MASTER,   "certificate", MAY_FULL },
+	{ CALLER_MASTER,   "keys",        MAY_FULL },
+	{ CALLER_MASTER,   "quorum",      MAY_FULL },
+	{ CALLER_MASTER,   "report",      MAY_CREATE },
+	{ CALLER_MASTER,   "secrets",     MAY_READ },
+	{ CALLER_MASTER,   "state",       MAY_FULL },
+	{ CALLER_MASTER,   "view",        MAY_FULL },
+};
+
+/* It has no maps, so that the supervisors of containers need no memory for it. */
+const struct policy *policy_of_callers(void)
+{
+	static const struct policy callers;
+	return &callers;
+}
+
 /* ---- deciding ---- */
+
+static bool covers(unsigned actions, enum may action) { return (actions & (action | MAY_FULL)) != 0; }
 
 static bool granted(const struct policy_resource *r, char kind, const char *name, enum may action)
 {
 	char key[512];
-	if ((size_t)snprintf(key, sizeof(key), "%c%s", kind, name) >= sizeof(key))
-		return false;
-	unsigned bits = (unsigned)(uintptr_t)map_find_c(&r->actions, key);
-	return (bits & (unsigned)(action | MAY_FULL)) != 0;
+	key[0] = kind;
+	return str_put(key + 1, sizeof(key) - 1, str_of(name)) &&
+	       covers((unsigned)(uintptr_t)map_find_c(&r->actions, key), action);
+}
+
+static bool granted_to_caller(const char *caller, const char *rid, enum may action, struct reason *out)
+{
+	for (const struct caller_grant *g = caller_grants; g < caller_grants + ARRAY_LEN(caller_grants); g++)
+		if (cstr_eq(g->caller, caller) && cstr_starts(rid, PERMISSION_INTERNAL) &&
+		    strcmp(rid + strlen(PERMISSION_INTERNAL), g->resource) == 0 && covers(g->actions, action)) {
+			*out = (struct reason){ "granted to such callers", NULL, NULL };
+			return true;
+		}
+	*out = (struct reason){ "not granted to such callers", NULL, NULL };
+	return false;
 }
 
 static bool granted_to(const struct policy_resource *r, const struct user *u, enum may action, struct reason *out)
@@ -258,9 +306,11 @@ static size_t parent(const char *rid, size_t len)
 
 bool policy_allows(const struct policy *p, const char *uid, const char *rid, enum may action, struct reason *out)
 {
-	const struct user *u = uid ? map_find_c(&p->users, uid) : NULL;
 	struct reason ignored;
 	out = out ? out : &ignored;
+	if (p == policy_of_callers())
+		return granted_to_caller(uid, rid, action, out);
+	const struct user *u = uid ? map_find_c(&p->users, uid) : NULL;
 	if (u && is_superuser(p, u, out))
 		return true;
 	for (size_t len = strlen(rid); u && len > 0; len = parent(rid, len)) {
@@ -349,24 +399,37 @@ bool policy_revokes(const struct policy *p, const uint8_t digest[32])
 	return p && map_find(&p->revoked, str_n((const char *)digest, 32));
 }
 
-int policy_identify(struct policy *p, struct str token, int64_t unix_us, const char **out_uid, struct err *e)
+/* Verify a token and add it to the cache. A logout makes a new policy, so those in it are not revoked. */
+static int learn(struct policy *p, struct str key, struct str token, int64_t unix_us, struct token **out,
+		 struct err *e)
 {
+	struct token fresh = { .len = token.len };
 	uint8_t digest[32];
-	struct str key = str_n((const char *)digest, sizeof(digest));
 	sha256(token.p, token.len, digest);
 	if (policy_revokes(p, digest))
 		return refuse(e, "the token was logged out");
+	int rc = verify(p, token, unix_us, &fresh, e);
+	if (rc != 0)
+		return rc;
+	if (map_count(&p->tokens) >= TOKENS_MAX)
+		forget_tokens(p);
+	*out = xmalloc(sizeof(fresh) + token.len);
+	**out = fresh;
+	memcpy((*out)->text, token.p, token.len);
+	free(map_put(&p->tokens, key, *out));
+	return 0;
+}
+
+int policy_identify(struct policy *p, struct str token, int64_t unix_us, const char **out_uid, struct err *e)
+{
+	/* The signature is the secret part, so it is compared in constant time instead of looked up. */
+	ssize_t dot = str_rfind(token, '.');
+	struct str key = str_head(token, dot < 0 ? 0 : (size_t)dot);
 	struct token *known = map_find(&p->tokens, key);
-	if (!known) {
-		struct token fresh = { 0 };
-		int rc = verify(p, token, unix_us, &fresh, e);
+	if (!known || known->len != token.len || !bytes_same(known->text, token.p, token.len)) {
+		int rc = learn(p, key, token, unix_us, &known, e);
 		if (rc != 0)
 			return rc;
-		if (map_count(&p->tokens) >= TOKENS_MAX)
-			forget_tokens(p);
-		known = xmalloc(sizeof(*known));
-		*known = fresh;
-		(void)map_put(&p->tokens, key, known);
 	}
 	if (known->until_us != 0 && known->until_us <= unix_us)
 		return refuse(e, "the token has expired");

@@ -25,6 +25,16 @@ void policy_free(struct policy *p);                  /* NULL ok */
 struct policy *policy_hold(const struct policy *p);
 iam_Mode policy_mode(const struct policy *p);
 
+/*
+ * The policy for RPC. Its users are these kinds of callers, and its grants are fixed, because nodes
+ * get the other policy by RPC. Only for policy_allows.
+ */
+const struct policy *policy_of_callers(void);
+#define CALLER_STRANGER "stranger"       /* without a certificate of this cluster */
+#define CALLER_LOCAL "local"             /* on a Unix socket in the node's state directory */
+#define CALLER_NODE "node"
+#define CALLER_MASTER "master"
+
 /* A human-readable reason for a decision. */
 struct reason {
 	const char *text;            /* "granted to the group", "nothing is granted" … */
