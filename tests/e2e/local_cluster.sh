@@ -84,7 +84,8 @@ test_case 'up and down leave nothing, twice' '
 test_case 'resolv.conf is pointed at the cluster where asked, and given back' '
 	printf "nameserver 127.0.0.1\nsearch example.org\n" >/etc/resolv.conf
 	cp /etc/resolv.conf "$WORK/before"
-	start_cluster --agents 0 --public-agents 0 --resolv-conf
+	start_cluster --agents 0 --public-agents 0 --resolv-conf --upstream corp.example=127.0.0.1:5302
+	grep -qx "upstream = 127.0.0.1:53" "$WORK/state/up.conf"        # for all other names
 	grep -q "^nameserver 192.168.65.1$" /etc/resolv.conf
 	grep -qx "search example.org" /etc/resolv.conf
 	not grep -q 127.0.0.1 /etc/resolv.conf

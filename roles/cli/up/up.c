@@ -26,6 +26,7 @@
 #include "roles/cli/config.h"
 #include "roles/cli/masters.h"
 #include "roles/node/node.h"
+#include "roles/node/resolv_conf.h"
 #include "roles/roles.h"
 #include "roles/terminal/usage.h"
 
@@ -428,18 +429,22 @@ static int fill_masters(struct up_config *c, struct err *e)
 	return 0;
 }
 
-/* Defaults --upstream to the machine's name servers. */
+/* Adds the machine's name servers to --upstream, unless it has a server for all names. */
 static void default_upstream(struct up_config *c)
 {
 	AUTO_FREE char *saved = xasprintf("%s/resolv.conf.before", c->state_dir);
 	AUTO_BUF struct buf text = BUF_INIT;
 	AUTO_BUF struct buf upstreams = BUF_INIT;
 	struct err e;
-	if (c->upstream || cli_read_file(access(saved, F_OK) == 0 ? saved : "/etc/resolv.conf", &text, &e) != 0)
+	if (!resolv_conf_is_needed(c->upstream) || cli_read_file(access(saved, F_OK) == 0 ? saved : RESOLV_CONF, &text, &e) != 0)
 		return;
+	if (c->upstream)
+		buf_puts(&upstreams, c->upstream);
 	plan_upstreams(buf_view(&text), &upstreams);
-	if (upstreams.len > 0)
-		c->upstream = buf_take(&upstreams);
+	if (upstreams.len == 0)
+		return;
+	free(c->upstream);
+	c->upstream = buf_take(&upstreams);
 }
 
 char *up_state_dir(void)
