@@ -6,6 +6,7 @@
 #include <ctype.h>
 
 #include "net/base/parse.h"
+#include "net/limits.h"
 #include "net/tls/sha512_crypt.h"
 #include "roles/discovery/edge_labels.h"
 
@@ -149,6 +150,15 @@ static size_t count_of(struct str list, char sep)
 	return n;
 }
 
+static bool has_host(const struct edge_service *s, struct str host)
+{
+	for (size_t i = 0; i < s->host_count; i++)
+		if (str_ieq(host, str_of(s->hosts[i])))
+			return true;
+	return false;
+}
+
+/* Lists often have a host with and without a port, which is one host here. */
 static bool take_vhost(struct arena *a, struct edge_service *s, struct str v)
 {
 	bool all = true;
@@ -160,6 +170,8 @@ static bool take_vhost(struct arena *a, struct edge_service *s, struct str v)
 			all = false;
 			continue;
 		}
+		if (s->host_count <= LIMIT_EDGE_PORT_ROUTES && has_host(s, host))
+			continue;
 		char *name = arena_str(a, host);
 		for (char *c = name; *c; c++)
 			*c = (char)tolower((unsigned char)*c);
@@ -248,7 +260,7 @@ static bool url_ok(struct str v)
 static bool take_prefix(struct arena *a, struct str v, const char **out)
 {
 	struct str path = v;
-	if (!url_ok(v))
+	if (!url_ok(v) || str_find(v, '\\') >= 0)      /* a regular expression */
 		return false;
 	while (path.len > 0 && path.p[path.len - 1] == '/')
 		path.len--;
@@ -257,7 +269,12 @@ static bool take_prefix(struct arena *a, struct str v, const char **out)
 }
 
 static bool take_strip(struct arena *a, struct edge_service *s, struct str v) { return take_prefix(a, v, &s->rules.strip); }
-static bool take_below(struct arena *a, struct edge_service *s, struct str v) { return take_prefix(a, v, &s->rules.below); }
+
+/* In Marathon-LB's template, \3 stands for the path of the redirect. We always append that. */
+static bool take_below(struct arena *a, struct edge_service *s, struct str v)
+{
+	return take_prefix(a, str_ends(v, STR("\\3")) ? str_head(v, v.len - 2) : v, &s->rules.below);
+}
 
 static bool take_root(struct arena *a, struct edge_service *s, struct str v)
 {

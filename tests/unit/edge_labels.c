@@ -62,6 +62,29 @@ TEST(edge_labels, a_virtual_host_is_lower_case_without_scheme_port_and_path)
 	edge_table_fini(&table);
 }
 
+TEST(edge_labels, a_host_may_be_listed_with_and_without_a_port)
+{
+	begin("*");
+	APP("/a", 1, 10000, L("0_VHOST", "one,two,One:9000"));
+	edge_table_finish(&table);
+	EQ_STR(routed("one", "/"), "a_10000");
+	EQ_STR(warned("/a"), "");
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, regular_expressions_do_not_become_part_of_a_prefix)
+{
+	begin("*");
+	APP("/a", 1, 10000, L("0_HTTP_BACKEND_REVPROXY_PATH", "/app\\3"));
+	APP("/b", 1, 10001, L("0_HTTP_BACKEND_REVPROXY_PATH", "/app\\1/x"));
+	edge_table_finish(&table);
+	EQ_STR(service("a_10000")->rules.below, "/app");
+	EQ_STR(warned("/a"), "");
+	TRUE(!service("b_10001")->rules.below);
+	HAS(warned("/b"), "REVPROXY_PATH has an invalid value");
+	edge_table_fini(&table);
+}
+
 TEST(edge_labels, groups_say_whom_an_edge_serves)
 {
 	static const struct { const char *edge, *app, *port; bool served; } rows[] = {
