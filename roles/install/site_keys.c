@@ -41,6 +41,13 @@ static const struct { const char *key, *instead; } advice[] = {
 	{ "weights",                  "send them to /mesos/weights later" },
 };
 
+/* Fields of dcos_overlay_network that cannot be chosen, with the beginning of their value here. */
+static const struct { const char *field, *ours, *instead; } fixed[] = {
+	{ "prefix",      "24",       "each node gets a /24, so make every subnet large enough" },
+	{ "subnet6",     "fd01:b::", "only dcos6 has IPv6 addresses, in fd01:b::/64" },
+	{ "vtep_subnet", "44.128.",  "the tunnel between nodes uses 44.128.0.0/16" },
+};
+
 const char *site_text_of(struct site *s, yyjson_val *v, const char *fallback)
 {
 	AUTO_BUF struct buf b = BUF_INIT;
@@ -77,9 +84,33 @@ static bool is_known(const char *key)
 	return known;
 }
 
-static void add_advice(struct site *s)
+/* Whether the field of dcos_overlay_network, or of an overlay in it, differs from ours. */
+static bool overlay_differs(struct site *s, const char *field, const char *ours)
+{
+	yyjson_val *network = site_structure(s, "dcos_overlay_network"), *row;
+	yyjson_val *list = json_at(network, "overlays");
+	bool differs = !cstr_starts(site_text_of(s, json_at(network, field), ours), ours);
+	size_t i, max;
+	yyjson_arr_foreach(list, i, max, row)
+		differs |= !cstr_starts(site_text_of(s, json_at(row, field), ours), ours);
+	return differs;
+}
+
+static void add_fixed_fields(struct site *s, struct buf *unused, struct buf *out)
+{
+	for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
+		if (!overlay_differs(s, fixed[i].field, fixed[i].ours))
+			continue;
+		buf_printf(unused, "%s%s in dcos_overlay_network", unused->len > 0 ? ", " : "",
+			   fixed[i].field);
+		buf_printf(out, "  instead of %s: %s\n", fixed[i].field, fixed[i].instead);
+	}
+}
+
+static void add_advice(struct site *s, struct buf *unused)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
+	add_fixed_fields(s, unused, &out);
 	for (size_t i = 0; i < ARRAY_LEN(advice); i++)
 		if (site_text(s, advice[i].key, "")[0])
 			buf_printf(&out, "  instead of %s: %s\n", advice[i].key, advice[i].instead);
@@ -110,6 +141,7 @@ static void check_names(struct site *s, struct site_problems *p)
 						  "is not a known key; did you mean '%s'?", near));
 		buf_printf(&unused, "%s%s", unused.len > 0 ? ", " : "", name);
 	}
+	add_advice(s, &unused);
 	s->unused = unused.len > 0 ? arena_strdup(&s->arena, buf_cstr(&unused)) : NULL;
 }
 
@@ -272,5 +304,4 @@ void site_read_keys(struct site *s, struct site_problems *p)
 	if (s->files[SITE_CHECKS] && !yyjson_is_obj(site_structure(s, "custom_checks")))
 		site_problem(p, "custom_checks", "has to hold node_checks or cluster_checks");
 	check_names(s, p);
-	add_advice(s);
 }

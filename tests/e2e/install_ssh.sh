@@ -74,6 +74,11 @@ test_case 'files of other installations are read as DC/OS read them, and ignored
 	dcos-node install --config theirs.yaml --validate-config >out
 	grep "ignored: ui_banner, dcos_overlay_network_default_name, mesos_agent_work_dir$" out
 	grep "instead of mesos_agent_work_dir: mount the disk at /var/lib/mesos" out
+	echo "dcos_overlay_network: {vtep_subnet: 44.128.0.0/20, overlays: [{name: dcos, subnet: 172.20.0.0/23, prefix: 27}]}" |
+		cat theirs.yaml - >small.yaml
+	dcos-node install --config small.yaml --validate-config >out
+	grep "ignored: .*mesos_agent_work_dir, prefix in dcos_overlay_network$" out
+	grep "instead of prefix: each node gets a /24" out
 	printf "ip_detect_contents: |\n  %s\n" "\"#!/bin/sh\\r\\necho 1\\r\\n\"" >>theirs.yaml
 	dcos-node install --config theirs.yaml --genconf
 	[ "$(genconf/serve/ip-detect)" = 1 ]
