@@ -9,6 +9,7 @@
 #include <arpa/inet.h>
 #include <signal.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "net/base/log.h"
 #include "roles/lb/edge/args.h"
@@ -220,6 +221,16 @@ static void say_ignored(const char *flag)
 	LOG(WARN, "ignoring a flag of Marathon-LB", "flag=%s", flag);
 }
 
+/* Marathon-LB takes templates and HAProxy's options from its environment. Values may be secret. */
+static void say_ignored_variables(const struct edge *e)
+{
+	for (char **at = environ; *at; at++)
+		if (cstr_starts(*at, "HAPROXY_") && !cstr_starts(*at, "HAPROXY_SSL_CERT") &&
+		    !cstr_starts(*at, "HAPROXY_ACME_SECRET="))
+			EDGE_LOG(e, WARN, "ignoring a variable of Marathon-LB", "variable=%.*s",
+				 (int)strcspn(*at, "="), *at);
+}
+
 static int run(struct edge_role *r, char **argv)
 {
 	struct err e = { 0 };
@@ -239,6 +250,7 @@ static int run(struct edge_role *r, char **argv)
 	loop_signal(r->node.loop, SIGINT, on_stop_signal, r);
 	if (start(r, &e) != 0 || edge_workers_start(&r->workers, r->node.loop, &r->edge.shared, argv, &e) != 0)
 		return node_die("lb --edge", &e);
+	say_ignored_variables(&r->edge);
 	EDGE_LOG(&r->edge, INFO, "serving", "groups=%s http=%u https=%u stats=%u workers=%u", r->edge.groups,
 		 r->edge.http_port, r->edge.tls ? r->edge.https_port : 0, r->edge.stats_port, r->edge.shared.workers);
 	loop_run(r->node.loop);
