@@ -154,8 +154,10 @@ await through('dcos-ui', 'dcos', '/', 80, {
 		await see(page, ofWeb + '/endpoints', 'web.marathon.l4lb.thisdcos.directory:80');
 		await see(page, `${ofWeb}/tasks/${web.id}/details`, 'Marathon Task Configuration', agent.id);
 		await see(page, `${ofWeb}/tasks/${web.id}/files`, 'stdout', '-rw-r--r--');
-		await see(page, `${ofWeb}/tasks/${web.id}/logs`, 'HELLO');
-		await see(page, '/services/detail/%2Fpod/tasks', 'pod.instance-');
+		await see(page, `${ofWeb}/tasks/${web.id}/logs`);
+		await click(page, 'Output (stdout)');
+		await visible(page, 'HELLO').waitFor();
+		await see(page, '/services/detail/%2Fpod/tasks', '1 Instance', '64 MiB');
 		await see(page, '/services/detail/%2Fstore/volumes', 'Attached');
 		await see(page, '/services/detail/%2Fcrash/debug', 'Command exited with status 3');
 		await see(page, '/services/detail/%2Fhuge/debug', 'Recent Resource Offers', agent.hostname);

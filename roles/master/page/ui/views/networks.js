@@ -60,7 +60,7 @@ function Overlays({ find }) {
 			return { id: a.ip + o.info.name, node: n ? nodeName(n) : a.ip, to: n?.cpus && link('nodes', n.id.slice(6)), network: o.info.name, subnet: o.subnet || o.subnet6, state: o.state || {}, tunnel: o.backend?.vxlan?.vtep_ip };
 		})).filter(r => fits(find, [r.node, r.network, r.subnet]));
 		return html`
-			<p>${network.overlays.map(o => html`<b>${o.name}</b> <span class="mono">${o.subnet || o.subnet6}</span> `)}<span class="quiet">Containers in a virtual network reach each other across all nodes. Choose one under Network when you run a container image or a pod.</span></p>
+			<p>${network.overlays.map(o => html`<b>${o.name}</b> <span class="mono">${o.subnet || o.subnet6}</span> `)}<br /><span class="quiet">Containers in a virtual network reach each other across all nodes. Choose one under Network when you run a container image or a pod.</span></p>
 			<${Table} label="Networks" columns=${overlayColumns} rows=${rows.sort((a, b) => byText(a.node, b.node))} none=${find ? 'No node matches the filter.' : 'No node has joined a virtual network yet.'} />`;
 	}}<//>`;
 }

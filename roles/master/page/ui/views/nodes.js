@@ -108,7 +108,7 @@ const legend = [['good', 'active'], ['busy', 'draining'], ['wait', 'drained or d
 /* A tile for each: as full as the node's fullest resource is. */
 const Map = ({ nodes }) => html`
 	<p class="legend">${legend.map(state => html`<${State} of=${state} />`)}
-		<span class="quiet">A tile is as full as the node's CPUs or memory are allocated, whichever is fuller.</span></p>
+		<span class="quiet">A tile fills with the allocated share of CPUs or memory, whichever is higher.</span></p>
 	<ul class="map ${nodes.length < 80 ? 'few' : ''}" aria-label="Map of nodes">${nodes.map(n => {
 		const full = Math.max(share(n.cpus), share(n.mem)), [kind, word] = nodeState(n);
 		return html`<li key=${n.id}><a href=${link('nodes', agentId(n))} class=${kind} title="${nodeName(n)}, ${n.ip}: ${word}, ${Math.round(100 * full)} % allocated, ${count(n.tasks, 'task')}">
