@@ -178,9 +178,11 @@ static void on_ask(struct view_applier *a, uint64_t round)
 	loop_timer_start(r->loop, &r->again, 1, on_again);
 }
 
+bool view_rows_deliver_some(struct view_rows *r) { return step(r) && behind(r, view_version(r->view)); }
+
 void view_rows_catch_up(struct view_rows *r)
 {
-	while (step(r) && behind(r, view_version(r->view)))
+	while (view_rows_deliver_some(r))
 		;
 }
 

@@ -49,6 +49,8 @@ struct view_rows {
  * most one per process), or is NULL if nothing waits for it.
  */
 void view_rows_start(struct view_rows *r, const char *role);
+/* Deliver one slice of the pending changes now. Returns true if more follow. */
+bool view_rows_deliver_some(struct view_rows *r);
 /* Deliver all pending changes now, however long it takes. */
 void view_rows_catch_up(struct view_rows *r);
 void view_rows_stop(struct view_rows *r);      /* harmless when not started */

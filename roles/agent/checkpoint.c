@@ -158,10 +158,14 @@ uint64_t checkpoint_write(struct checkpoint *c, const struct kv_table *t, const 
 	return op->seq;
 }
 
-uint64_t checkpoint_write_task(struct checkpoint *c, const char *key, const rec_CheckpointTask *row, void (*done)(void *arg, uint64_t seq), void *arg)
+uint64_t checkpoint_write_task(struct checkpoint *c, const char *key, const rec_CheckpointTask *row,
+			       struct str task, void (*done)(void *arg, uint64_t seq), void *arg)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
+	assert(!row->task != !task.p);
+	if (task.p)
+		pb_put_encoded(&out, rec_CheckpointTask_task_tag, task);
 	if (pb_write(rec_CheckpointTask_fields, row, &out, &e) == 0)
 		return checkpoint_write(c, &checkpoint_task_table, key, &out, done, arg);
 	LOG(ERROR, "cannot encode a task's checkpoint", "row=%s reason=%s", key, e.text);

@@ -24,8 +24,12 @@ void checkpoint_close(struct checkpoint *c);
  */
 uint64_t checkpoint_write(struct checkpoint *c, const struct kv_table *t, const char *key, struct buf *value,
 			  void (*done)(void *arg, uint64_t seq), void *arg);
-/* Writes the row of a task or container. Logs and returns 0 if it cannot be encoded. */
-uint64_t checkpoint_write_task(struct checkpoint *c, const char *key, const rec_CheckpointTask *row, void (*done)(void *arg, uint64_t seq), void *arg);
+/*
+ * Writes the row of a task or container. `task` is the encoded row->task if the row lacks it. Logs
+ * and returns 0 if the row cannot be encoded.
+ */
+uint64_t checkpoint_write_task(struct checkpoint *c, const char *key, const rec_CheckpointTask *row,
+			       struct str task, void (*done)(void *arg, uint64_t seq), void *arg);
 /* Iterates over a table. Only for use at startup. */
 int checkpoint_each(struct checkpoint *c, const struct kv_table *t, bool (*fn)(void *arg, struct str key, struct str value), void *arg,
 		    struct err *e);

@@ -56,6 +56,7 @@ struct container *container_new(struct agent *a, const mesos_v1_FrameworkInfo *f
 	*c = (struct container){
 		.agent = a, .events = events, .owner = owner, .arena = ARENA_INIT, .spec_arena = ARENA_INIT, .framework = framework, .info = info,
 		.created_unix_us = loop_unix_us(a->node.loop), .state = mesos_v1_TaskState_TASK_STAGING, .latest = BUF_INIT, .wait_status = -1,
+		.encoded_info = BUF_INIT,
 	};
 	if (container_copy_info(&c->arena, &c->spec_arena, &c->framework, &c->info, &c->whole, e) != 0) {
 		arena_fini(&c->spec_arena);
@@ -121,6 +122,7 @@ void container_free(struct container *c)
 	wait_answer_all(c);
 	(void)map_remove_c(&c->agent->by_container, c->id);
 	buf_fini(&c->latest);
+	buf_fini(&c->encoded_info);
 	arena_fini(&c->spec_arena);
 	arena_fini(&c->arena);
 	free(c);
@@ -171,22 +173,25 @@ uint64_t container_save(struct container *c)
 	}
 	rec_CheckpointTask row = {
 		.framework_id = c->framework_id, .framework = (mesos_v1_FrameworkInfo *)c->framework,
-		.task = (mesos_v1_TaskInfo *)c->info, .container_id = c->id, .sandbox = c->sandbox,
+		.container_id = c->id, .sandbox = c->sandbox,
 		.has_executor_pid = true, .executor_pid = (int32_t)c->supervisor_pid,
 		.has_executor_start_ticks = true, .executor_start_ticks = c->supervisor_ticks,
 		.has_task_pid = true, .task_pid = c->program_pid, .has_kill_requested = true, .kill_requested = c->kill_wanted,
 		.has_unix_us = true, .unix_us = c->created_unix_us, .has_terminal = true, .terminal = c->terminal,
 	};
-	int rc = 0;
-	if (c->latest.len > 0) {
+	int rc = c->encoded_info.len > 0 ? 0 : pb_write(mesos_v1_TaskInfo_fields, c->info, &c->encoded_info, &e);
+	if (rc == 0 && c->latest.len > 0) {
 		row.latest = arena_new(&a, mesos_v1_TaskStatus);
 		rc = pb_read(&a, mesos_v1_TaskStatus_fields, buf_view(&c->latest), row.latest, &e);
 	}
 	if (rc == 0 && c->events->save)
 		rc = c->events->save(c, &a, &row, &e);
-	if (rc != 0)
+	if (rc != 0) {
 		LOG(ERROR, "cannot encode a container's checkpoint", "container=%s reason=%s", c->id, e.text);
-	uint64_t seq = rc == 0 ? checkpoint_write_task(c->agent->checkpoint, c->id, &row, on_saved, c) : 0;
+		return 0;
+	}
+	uint64_t seq = checkpoint_write_task(c->agent->checkpoint, c->id, &row, buf_view(&c->encoded_info),
+					     on_saved, c);
 	if (seq == 0)
 		return 0;
 	assert(seq > c->on_disk);

@@ -77,6 +77,7 @@ struct container {
 	const mesos_v1_FrameworkInfo *framework;
 	const mesos_v1_TaskInfo *info;   /* what it runs, as a task, without secret values */
 	const mesos_v1_TaskInfo *whole;  /* with secret values until the supervisor has them, or NULL; see container_info */
+	struct buf encoded_info;         /* info never changes, and every checkpoint contains it */
 	char *id, *framework_id, *task_id, *executor_id, *sandbox;
 	int64_t created_unix_us;
 	enum container_phase phase;

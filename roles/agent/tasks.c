@@ -252,7 +252,7 @@ uint64_t task_save(struct task *t)
 		LOG(ERROR, "cannot encode a task's checkpoint", "row=%s reason=%s", key, e.text);
 		return 0;
 	}
-	uint64_t seq = checkpoint_write_task(t->agent->checkpoint, key, &row, on_saved, t);
+	uint64_t seq = checkpoint_write_task(t->agent->checkpoint, key, &row, str_n(NULL, 0), on_saved, t);
 	if (seq > 0)
 		mark_written(t, seq);
 	return seq;

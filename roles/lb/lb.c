@@ -360,17 +360,45 @@ static void get_version(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
-/* Return the DNS records. Only the HTTP API needs them, so they are built on first use. */
-static const struct records *names(struct lb *lb)
+struct retry { struct loop_timer timer; struct http_req *req; };
+
+static void on_retry(struct loop_timer *t)
 {
-	if (!lb->names.rows.loop)
-		records_view_start(&lb->names, &lb->node, NULL, NULL);
-	view_rows_catch_up(&lb->names.rows);
-	return &lb->names.records;
+	struct http_req *r = container_of(t, struct retry, timer)->req;
+	r->route->fn(r);
 }
 
-static void get_hosts(struct http_req *r) { records_reply_hosts(r, names(r->arg), RECORDS_DCOS_NET); }
-static void get_services(struct http_req *r) { records_reply_services(r, names(r->arg), RECORDS_DCOS_NET); }
+/*
+ * Return the DNS records. Only the HTTP API needs them, so they are built on first use. Returns
+ * NULL while they are not up to date; the request's handler then runs again later.
+ */
+static const struct records *names(struct http_req *r)
+{
+	struct lb *lb = r->arg;
+	if (!lb->names.rows.loop)
+		records_view_start(&lb->names, &lb->node, NULL, NULL);
+	if (!view_rows_deliver_some(&lb->names.rows))
+		return &lb->names.records;
+	struct retry *later = r->user ? r->user : arena_new(&r->arena, struct retry);
+	later->req = r;
+	r->user = later;
+	loop_timer_start(r->loop, &later->timer, MSEC, on_retry);
+	return NULL;
+}
+
+static void get_hosts(struct http_req *r)
+{
+	const struct records *all = names(r);
+	if (all)
+		records_reply_hosts(r, all, RECORDS_DCOS_NET);
+}
+
+static void get_services(struct http_req *r)
+{
+	const struct records *all = names(r);
+	if (all)
+		records_reply_services(r, all, RECORDS_DCOS_NET);
+}
 
 /* The records may change between the parts, so the listing keeps a copy of their names. */
 struct listing {
@@ -404,8 +432,11 @@ static bool list_next_name(void *arg, struct buf *out)
 
 static void get_records(struct http_req *r)
 {
+	const struct records *all = names(r);
+	if (!all)
+		return;
 	struct listing *l = arena_new(&r->arena, struct listing);
-	l->records = names(r->arg);
+	l->records = all;
 	l->w = jw_start(NULL);
 	l->names = arena_array(&r->arena, char *, map_count(&l->records->names) + 1);
 	map_each(&l->records->names, entry)

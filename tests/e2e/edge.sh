@@ -42,6 +42,17 @@ test_case 'a greater BACKEND_WEIGHT is looked at first' '
 	feed "{\"gone\": [\"f/h\", \"f/p\"]}"
 '
 
+test_case 'groups that arrive while a large table is built are applied in their order' '
+	many() { jq -cn "{rows: [range(3000) as \$i | $(row mN mN "$1" 0 "$(label VHOST mN.example)") | tojson | gsub(\"mN\"; \"m\(\$i)\") | fromjson]}"; }
+	many 31001 >"$WORK/first.json" && many 31002 >"$WORK/second.json"
+	get -d @"$WORK/first.json" $LB/feed --next -d @"$WORK/second.json" $LB/feed --next -d "{\"gone\": [\"f/m7\"]}" $LB/feed
+	feed {}
+	[ "$(get -H "Host: m2999.example" http://127.0.0.1/)" = 31002 ]
+	[ "$(get -o /dev/null -w "%{http_code}" -H "Host: m7.example" http://127.0.0.1/)" = 503 ]
+	feed "$(jq -c "{gone: [.rows[].key]}" "$WORK/first.json")"
+	[ "$(get -o /dev/null -w "%{http_code}" -H "Host: m0.example" http://127.0.0.1/)" = 503 ]
+'
+
 test_case 'heads are sent on as Marathon-LB does it' '
 	get -A x -H "Connection: x-secret" -H "X-Secret: 1" -H "X-Forwarded-Port: 1" -H "Keep-Alive: 5" http://127.0.0.1:10002/head >"$WORK/head"
 	grep -xF "X-Forwarded-For: 127.0.0.1$(printf "\r")" "$WORK/head"

@@ -120,6 +120,20 @@ test_case 'a request that is read in several turns is one change, or none' '
 	expect 200 GET "$M/v2/apps?id=/many/" && json "[.apps[] | select(.mem == 64)] | length == 900"
 '
 
+test_case 'bodies of megabytes wait for their turn, and each gets its own answer' '
+	url=${DCOS_URL:-$(dcos config show core.dcos_url)}$M/v2/groups
+	padded() { head -c 3000000 /dev/zero | tr "\0" " "; echo "$1"; }
+	app="{\"apps\": [{\"id\": \"a\", \"cmd\": \"x\", \"cmd\": \"true\", \"instances\": 0}]}" n=0 pids=
+	for body in "$app" "{" 7 "$app"; do
+		n=$((n + 1))
+		padded "$body" | curl -sS -X PUT -H "Content-Type: application/json" --data-binary @- "$url/padded$n" >"$WORK/padded$n" &
+		pids+=" $!"
+	done
+	wait $pids
+	for n in 1 4; do jq -e ".deploymentId and (.warnings[0] | test(\"cmd is given twice\"))" "$WORK/padded$n"; done
+	grep "Invalid JSON" "$WORK/padded2" && grep "an object or an array" "$WORK/padded3"
+'
+
 test_case 'of two large requests with the same If-Match, one is refused' '
 	url=${DCOS_URL:-$(dcos config show core.dcos_url)}$M/v2/groups/many
 	tag=$(curl -fsS -o /dev/null -w "%header{etag}" "$url")

@@ -6,7 +6,8 @@
  *   CONNECT --answer 200--> FOLLOW       any failure, or silence for half a minute --> wait with back-off --> CONNECT, the next URL
  *
  * Each group of changes is applied atomically. It is acknowledged to lb once the requests to
- * draining servers have ended, or shortly before lb's deadline for it.
+ * draining servers have ended, or shortly before lb's deadline for it. A worker thread builds a
+ * large table; the groups that arrive meanwhile go into the next one together.
  */
 #include "net/base/array.h"
 #include "net/base/log.h"
@@ -21,11 +22,12 @@
 #define SILENCE_US (30 * SEC)
 #define DRAIN_US (800 * MSEC)
 #define POST_TIMEOUT_US (5 * SEC)
+#define ROWS_AT_ONCE 200        /* the most rows whose table is built on the loop: about 2 ms */
 
 /* A change to one row, held until its group is complete. */
 struct staged {
 	struct list link;
-	char *key;
+	char *key;                       /* NULL: all rows are removed */
 	struct str value;                /* on the heap; p NULL: removed */
 };
 
@@ -36,6 +38,17 @@ struct applied {
 	int64_t until_us;
 };
 
+/* A table in the making. It owns all that it reads, because the edge may stop meanwhile. */
+struct build {
+	struct work work;
+	struct edge_sub *sub;
+	struct map rows;
+	char *groups;
+	uint16_t reserved[4];
+	struct edge_table table;
+	struct view_version version;
+};
+
 struct edge_sub {
 	struct edge *edge;
 	char **urls;
@@ -43,8 +56,12 @@ struct edge_sub {
 	struct http_call *stream, *post;
 	struct sse_reader reader;
 	struct map rows;                 /* key -> struct str * on the heap: an encoded ViewName */
-	struct list staged, applied;
-	bool snapshot;                   /* the staged rows replace all others */
+	struct build *build;             /* has the rows while it runs; NULL: none runs */
+	struct list staged;              /* changes of the group that is arriving */
+	struct list complete;            /* changes of whole groups that wait for the next build */
+	struct view_version newest;      /* of the last whole group */
+	bool outdated;                   /* a group has arrived since the last build began */
+	struct list applied;
 	bool connected, complained;
 	uint64_t subscriber;
 	int64_t backoff_us;
@@ -75,11 +92,10 @@ static void staged_free(struct staged *g)
 	free(g);
 }
 
-static void staged_clear(struct edge_sub *s)
+static void staged_clear(struct list *changes)
 {
-	for (struct list *it; (it = list_pop(&s->staged)); )
+	for (struct list *it; (it = list_pop(changes)); )
 		staged_free(list_entry(it, struct staged, link));
-	s->snapshot = false;
 }
 
 static void row_free(struct str *row)
@@ -89,17 +105,17 @@ static void row_free(struct str *row)
 	free(row);
 }
 
-static void rows_clear(struct edge_sub *s)
+static void rows_clear(struct map *rows)
 {
-	map_each(&s->rows, entry)
+	map_each(rows, entry)
 		row_free(entry->value);
-	map_clear(&s->rows);
+	map_fini(rows);
 }
 
 static void stage(struct edge_sub *s, const char *key, struct str value)
 {
 	struct staged *g = xcalloc(1, sizeof(*g));
-	*g = (struct staged){ .key = xstrdup(key), .value = value };
+	*g = (struct staged){ .key = key ? xstrdup(key) : NULL, .value = value };
 	list_push(&s->staged, &g->link);
 }
 
@@ -122,14 +138,16 @@ static int stage_row(struct edge_sub *s, yyjson_val *in, struct err *e)
 	return 0;
 }
 
-static void take_staged(struct edge_sub *s)
+static void take_complete(struct edge_sub *s)
 {
 	bool left_out = false;
-	if (s->snapshot)
-		rows_clear(s);
-	list_each(&s->staged, it) {
+	list_each(&s->complete, it) {
 		struct staged *g = list_entry(it, struct staged, link);
 		struct str *row = NULL;
+		if (!g->key) {
+			rows_clear(&s->rows);
+			continue;
+		}
 		left_out |= map_count(&s->rows) >= LIMIT_EDGE_ROWS && g->value.p;
 		if (g->value.p && (map_count(&s->rows) < LIMIT_EDGE_ROWS || map_find_c(&s->rows, g->key))) {
 			row = xmalloc(sizeof(*row));
@@ -140,7 +158,7 @@ static void take_staged(struct edge_sub *s)
 	}
 	if (left_out)
 		EDGE_LOG(s->edge, WARN, "more tasks than an edge takes, some are not served", "max=%d", LIMIT_EDGE_ROWS);
-	staged_clear(s);
+	staged_clear(&s->complete);
 }
 
 static void say_warnings(const struct edge *e, const struct edge_table *t)
@@ -155,26 +173,42 @@ static void say_warnings(const struct edge *e, const struct edge_table *t)
 	}
 }
 
-static void make_table(struct edge_sub *s)
+static struct build *build_new(struct edge_sub *s)
 {
-	struct edge *e = s->edge;
-	const uint16_t reserved[] = { e->stats_port, e->http_port, e->https_port, e->app_id_port };
-	struct edge_options o = {
-		.groups = e->groups, .strict = e->strict,
-		.reserved = reserved, .reserved_count = e->http_https ? ARRAY_LEN(reserved) : 1,
+	const struct edge *e = s->edge;
+	struct build *b = xcalloc(1, sizeof(*b));
+	*b = (struct build){
+		.sub = s, .rows = s->rows, .groups = xstrdup(e->groups), .version = s->newest,
+		.reserved = { e->stats_port, e->http_port, e->https_port, e->app_id_port },
 	};
-	struct edge_table t;
-	edge_table_init(&t, &o);
-	map_each(&s->rows, entry) {
-		AUTO_ARENA struct arena a = ARENA_INIT;
+	s->rows = (struct map){ 0 };
+	edge_table_init(&b->table, &(struct edge_options){
+		.groups = b->groups, .strict = e->strict,
+		.reserved = b->reserved, .reserved_count = e->http_https ? ARRAY_LEN(b->reserved) : 1,
+	});
+	return b;
+}
+
+static void build_run(struct work *w)
+{
+	struct build *b = container_of(w, struct build, work);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	map_each(&b->rows, entry) {
 		const struct str *row = entry->value;
 		dcos_ViewName task;
+		arena_reset(&a);
 		if (pb_read(&a, dcos_ViewName_fields, *row, &task, NULL) == 0)   /* we encoded it ourselves */
-			edge_table_task(&t, str_n(entry->key, entry->key_len), &task);
+			edge_table_task(&b->table, str_n(entry->key, entry->key_len), &task);
 	}
-	edge_table_finish(&t);
-	say_warnings(e, &t);
-	edge_services_apply(e, &t);
+	edge_table_finish(&b->table);
+}
+
+static void build_drop(struct build *b)
+{
+	rows_clear(&b->rows);
+	edge_table_fini(&b->table);
+	free(b->groups);
+	free(b);
 }
 
 /* ---- acknowledgements ---- */
@@ -228,17 +262,61 @@ static void on_step(struct loop_defer *d) { sub_step(container_of(d, struct edge
 /* Called when a draining server has no running request left. */
 static void on_drained(struct edge *e) { loop_defer(e->loop, &e->sub->step, on_step); }
 
-static void group_end(struct edge_sub *s, yyjson_val *in)
+/* ---- groups ---- */
+
+/* Serves the finished table, and frees b. */
+static void put_in_force(struct edge_sub *s, struct build *b)
 {
 	struct applied *g = xcalloc(1, sizeof(*g));
-	take_staged(s);
+	s->rows = b->rows;
 	s->edge->has_table = true;
-	make_table(s);
+	say_warnings(s->edge, &b->table);
+	edge_services_apply(s->edge, &b->table);
 	note_heard(s->edge);
-	*g = (struct applied){ .version = { (uint64_t)json_int(in, "term", 0), (uint64_t)json_int(in, "seq", 0) },
-			       .until_us = loop_now_us(s->edge->loop) + DRAIN_US };
+	*g = (struct applied){ .version = b->version, .until_us = loop_now_us(s->edge->loop) + DRAIN_US };
 	list_push(&s->applied, &g->link);
 	loop_defer(s->edge->loop, &s->step, on_step);
+	free(b->groups);
+	free(b);
+}
+
+static void build_next(struct edge_sub *s);
+
+static void on_built(struct work *w)
+{
+	struct build *b = container_of(w, struct build, work);
+	struct edge_sub *s = b->sub;
+	if (w->cancelled) {
+		build_drop(b);
+		return;
+	}
+	put_in_force(s, MOVE(s->build));
+	build_next(s);
+}
+
+static void build_next(struct edge_sub *s)
+{
+	if (s->build || !s->outdated)
+		return;
+	s->outdated = false;
+	take_complete(s);
+	struct build *b = build_new(s);
+	if (map_count(&b->rows) > ROWS_AT_ONCE) {
+		s->build = b;
+		work_submit(s->edge->loop, &b->work, build_run, on_built);
+		return;
+	}
+	build_run(&b->work);
+	put_in_force(s, b);
+}
+
+static void group_end(struct edge_sub *s, yyjson_val *in)
+{
+	for (struct list *it; (it = list_pop(&s->staged)); )
+		list_push(&s->complete, it);
+	s->newest = (struct view_version){ (uint64_t)json_int(in, "term", 0), (uint64_t)json_int(in, "seq", 0) };
+	s->outdated = true;
+	build_next(s);
 }
 
 /* ---- the stream ---- */
@@ -253,7 +331,7 @@ static void sub_again(struct edge_sub *s, const char *why)
 	http_call_cancel(MOVE(s->stream));
 	http_call_cancel(MOVE(s->post));
 	loop_timer_stop(&s->silence);
-	staged_clear(s);
+	staged_clear(&s->staged);
 	for (struct list *it; (it = list_pop(&s->applied)); )
 		free(list_entry(it, struct applied, link));
 	s->at = (s->at + 1) % s->url_count;
@@ -270,8 +348,8 @@ static int take_event(struct edge_sub *s, struct str data, struct err *e)
 	int rc = json_parse(data.p, data.len, &doc, e);
 	yyjson_val *in = yyjson_doc_get_root(doc);
 	if (rc == 0 && json_bool(in, "snapshot", false)) {
-		staged_clear(s);
-		s->snapshot = true;
+		staged_clear(&s->staged);
+		stage(s, NULL, (struct str){ NULL, 0 });
 		s->subscriber = (uint64_t)json_int(in, "subscriber", 0);
 	}
 	yyjson_val *rows = yyjson_obj_get(in, "rows"), *gone = yyjson_obj_get(in, "gone");
@@ -364,6 +442,7 @@ void edge_sub_start(struct edge *e, const char *urls)
 	*s = (struct edge_sub){ .edge = e, .backoff_us = BACKOFF_MIN_US };
 	sse_reader_init(&s->reader);
 	list_init(&s->staged);
+	list_init(&s->complete);
 	list_init(&s->applied);
 	for (struct str rest = str_of(urls); rest.p; ) {
 		struct str url = str_trim(str_cut(&rest, '\n'));
@@ -391,11 +470,13 @@ void edge_sub_free(struct edge_sub *s)
 	loop_timer_stop(&s->silence);
 	loop_timer_stop(&s->drain);
 	loop_defer_cancel(&s->step);
-	staged_clear(s);
+	staged_clear(&s->staged);
 	for (struct list *it; (it = list_pop(&s->applied)); )
 		free(list_entry(it, struct applied, link));
-	rows_clear(s);
-	map_fini(&s->rows);
+	staged_clear(&s->complete);
+	if (s->build && work_cancel(&s->build->work))
+		build_drop(s->build);
+	rows_clear(&s->rows);
 	sse_reader_fini(&s->reader);
 	for (size_t i = 0; i < s->url_count; i++)
 		free(s->urls[i]);

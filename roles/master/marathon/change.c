@@ -19,6 +19,7 @@
 #include "roles/master/marathon/model.h"
 
 #define PACKED_FROM (1 * MIB)
+#define APPS_AT_ONCE 1000       /* a change of more takes its first step in a later turn */
 
 struct change *change_new(struct marathon *ma, struct http_req *r)
 {
@@ -500,6 +501,7 @@ static void make_in_model(struct change *c)
 static void finish(struct change *c, const struct err *e)
 {
 	struct marathon *ma = c->ma;
+	bool large = c->count > APPS_AT_ONCE;
 	list_remove(&c->link);
 	if (c->req)
 		c->req->gone = NULL;
@@ -511,7 +513,10 @@ static void finish(struct change *c, const struct err *e)
 	if (c->done)
 		c->done(c, e);
 	change_free(c);
-	step_soon(ma);
+	if (large)
+		step_next_turn(ma);
+	else
+		step_soon(ma);
 	requests_unpark(ma);
 }
 

@@ -64,6 +64,7 @@ struct marathon *marathon_new(struct master *m)
 	list_init(&ma->launches);
 	list_init(&ma->acks);
 	list_init(&ma->parked);
+	list_init(&ma->bodies);
 	list_init(&ma->subscribers);
 	uuid1_init(&ma->uuid, loop_rnd(ma->loop));
 	ma->take_step = step_take;

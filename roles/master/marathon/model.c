@@ -22,6 +22,13 @@ int64_t version_now_us(struct marathon *ma)
 }
 
 void step_soon(struct marathon *ma) { loop_defer(ma->loop, &ma->step, ma->take_step); }
+static void on_later(struct loop_timer *t) { step_soon(container_of(t, struct marathon, step_later)); }
+
+void step_next_turn(struct marathon *ma)
+{
+	loop_defer_cancel(&ma->step);
+	loop_timer_start(ma->loop, &ma->step_later, 1, on_later);
+}
 
 void live_app_changed(const struct app *app)
 {

@@ -152,6 +152,7 @@ struct marathon {
 	struct warnings *warnings;              /* warnings.c; NULL: must be rebuilt */
 	struct uuid1 uuid;
 	struct loop_defer step;
+	struct list bodies;                  /* large request bodies; a worker parses the first */
 	void (*take_step)(struct loop_defer *d);
 	struct loop_timer step_later;           /* the next step of a large deployment */
 	struct loop_timer end_retry;            /* deployments whose end could not be stored */
@@ -180,6 +181,7 @@ struct marathon {
 void model_clear(struct marathon *ma);
 
 void step_soon(struct marathon *ma);                         /* runs step.c at the end of this loop iteration */
+void step_next_turn(struct marathon *ma);                    /* instead, after other clients were served */
 void live_app_changed(const struct app *app);                /* may precede the change: the page reads it later */
 void live_deployments_changed(struct marathon *ma);
 struct app *app_find(struct marathon *ma, const char *id);

@@ -279,15 +279,48 @@ bool records_removed_pruned(struct marathon *ma, const char *version)
 
 /* ---- commands ---- */
 
-static int put_app(struct kv_txn *txn, struct arena *a, const rec_App *app, struct err *e)
+/* Like pb_read, but leaves the large field `skipped` encoded. *out_last gets its last value. */
+static int read_without(struct arena *a, const pb_msgdesc_t *desc, struct str bytes, uint32_t skipped,
+			void *out, struct str *out_last, struct err *e)
 {
-	AUTO_BUF struct buf row = BUF_INIT;
-	int rc = pb_write(rec_App_fields, app, &row, e);
+	AUTO_BUF struct buf others = { .max = bytes.len + 1 };
+	struct str value;
+	uint32_t tag;
+	for (struct str rest = bytes; rest.len > 0;) {
+		struct str field = rest;
+		if (!pb_next_field(&rest, &tag, &value))
+			return err_set(e, E_MALFORMED, "a change of apps cannot be decoded");
+		if (tag == skipped)
+			*out_last = value;
+		else
+			(void)buf_append(&others, field.p, field.len - rest.len);
+	}
+	return pb_read(a, desc, buf_view(&others), out, e);
+}
+
+static int put_app(struct kv_txn *txn, struct arena *a, struct str row, struct err *e)
+{
+	rec_App app;
+	int rc = pb_read(a, rec_App_fields, row, &app, e);
 	if (rc == 0)
-		rc = kv_put(txn, &app_table, str_of(app->id), buf_view(&row), e);
+		rc = kv_put(txn, &app_table, str_of(app.id), row, e);
 	if (rc == 0)
-		rc = kv_put(txn, &version_table, version_key(a, app->id, app->version), buf_view(&row), e);
-	return rc == 0 ? prune_versions(txn, a, app->id, VERSIONS_MAX, e) : rc;
+		rc = kv_put(txn, &version_table, version_key(a, app.id, app.version), row, e);
+	return rc == 0 ? prune_versions(txn, a, app.id, VERSIONS_MAX, e) : rc;
+}
+
+/* Stores the apps of an encoded rec.AppsChange, with the memory for one of them. */
+static int put_apps(struct kv_txn *txn, struct str change, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct str row;
+	uint32_t tag;
+	int rc = 0;
+	while (rc == 0 && pb_next_field(&change, &tag, &row)) {
+		arena_reset(&a);
+		rc = tag == rec_AppsChange_put_tag ? put_app(txn, &a, row, e) : 0;
+	}
+	return rc;
 }
 
 /* Deletes the versions and the last failure of an app that no longer exists. */
@@ -317,13 +350,17 @@ static int end_deployment(struct kv_txn *txn, struct arena *a, const char *id, s
 	return rc;
 }
 
-static int change_apps(struct kv_txn *txn, struct arena *a, const rec_AppsChange *c, struct err *e)
+/* Applies an encoded change. *c gets it, except its new apps. */
+static int change_apps(struct kv_txn *txn, struct arena *a, struct str bytes, rec_AppsChange *c, struct err *e)
 {
-	int rc = c->removed_at ? keep_removed(txn, a, c, e) : 0;
+	struct str last;
+	int rc = read_without(a, rec_AppsChange_fields, bytes, rec_AppsChange_put_tag, c, &last, e);
+	if (rc == 0 && c->removed_at)
+		rc = keep_removed(txn, a, c, e);
 	if (rc == 0 && c->removed_at)
 		rc = keep_cancelled(txn, a, c, e);
-	for (size_t i = 0; rc == 0 && i < c->put_count; i++)
-		rc = put_app(txn, a, &c->put[i], e);
+	if (rc == 0)
+		rc = put_apps(txn, bytes, e);
 	for (size_t i = 0; rc == 0 && i < c->removed_count; i++)
 		rc = kv_del(txn, &app_table, str_of(c->removed[i]), e);
 	for (size_t i = 0; rc == 0 && i < c->ended_count; i++)
@@ -336,18 +373,20 @@ static int change_apps(struct kv_txn *txn, struct arena *a, const rec_AppsChange
 static int apply_apps(struct kv_txn *txn, struct str payload, const struct op_ctx *ctx, struct buf *reply, struct err *e)
 {
 	rec_AppsChange c;
-	int rc = pb_read(ctx->arena, rec_AppsChange_fields, payload, &c, e);
 	(void)reply;
-	return rc == 0 ? change_apps(txn, ctx->arena, &c, e) : rc;
+	return change_apps(txn, ctx->arena, payload, &c, e);
 }
 
 static int apply_groups(struct kv_txn *txn, struct str payload, const struct op_ctx *ctx, struct buf *reply, struct err *e)
 {
 	rec_Groups c;
-	int rc = pb_read(ctx->arena, rec_Groups_fields, payload, &c, e);
+	struct str apps = { NULL, 0 };
+	int rc = read_without(ctx->arena, rec_Groups_fields, payload, rec_Groups_apps_tag, &c, &apps, e);
 	(void)reply;
-	if (rc == 0 && c.apps)
-		rc = change_apps(txn, ctx->arena, c.apps, e);
+	if (rc == 0 && apps.p) {
+		c.apps = arena_new(ctx->arena, rec_AppsChange);
+		rc = change_apps(txn, ctx->arena, apps, c.apps, e);
+	}
 	if (rc == 0 && c.apps && c.apps->removed_at)
 		rc = keep_replaced(txn, ctx->arena, &c, e);
 	for (size_t i = 0; rc == 0 && i < c.put_count; i++)

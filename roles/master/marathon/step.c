@@ -208,8 +208,6 @@ static bool step_deployment(struct marathon *ma, struct deployment *d)
 
 /* ---- entry point ---- */
 
-static void on_later(struct loop_timer *t) { step_soon(container_of(t, struct marathon, step_later)); }
-
 void step_take(struct loop_defer *d)
 {
 	struct marathon *ma = container_of(d, struct marathon, step);
@@ -227,8 +225,7 @@ void step_take(struct loop_defer *d)
 		yield |= step_deployment(ma, one) && pauses;
 	}
 	if (yield) {
-		loop_defer_cancel(&ma->step);
-		loop_timer_start(ma->loop, &ma->step_later, 1, on_later);
+		step_next_turn(ma);
 	} else if (!list_empty(&ma->dirty)) {
 		step_soon(ma);
 	} else {

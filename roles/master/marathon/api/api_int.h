@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internal interface of the request handlers. api.c has the route table, submit.c starts changes,
- * and request.c parses requests and sends errors.
+ * body.c parses requests, and request.c sends errors.
  */
 #pragma once
 
@@ -19,6 +19,7 @@ void api_message(struct http_req *r, int status, const char *text);       /* rep
  * error and returns NULL.
  */
 struct marathon *api_begin(struct http_req *r);
+bool api_leads(struct http_req *r);       /* the same check for a request that has waited */
 /* Like api_begin, for an action that cannot be previewed. Refuses ?dryRun=true. */
 struct marathon *api_begin_action(struct http_req *r);
 bool api_is_dry_run(struct http_req *r);
@@ -27,17 +28,25 @@ struct str api_dialect(struct http_req *r);
 void api_app_missing(struct http_req *r, const char *id);
 void api_locked(struct http_req *r, const struct buf *deployments);
 char *api_app_id(struct http_req *r, struct str rest);      /* absolute, in the request's arena */
+/* A new change for the request, with the warnings of api_body. */
+struct change *api_change_new(struct http_req *r, const struct faults *twice);
+void api_faults(struct http_req *r, const struct faults *f);
+/* Whether the client may fail on members that Marathon does not have. */
+bool api_strict(struct http_req *r);
+
+/* ---- body.c ---- */
 /*
  * Parses the body into *out_doc, which must not outlive the request; free it with
  * yyjson_mut_doc_free. Returns NULL after replying with an error. `twice`, if given, gets a warning
  * for each duplicate key.
  */
 yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc, struct faults *twice);
-/* A new change for the request, with those warnings. */
-struct change *api_change_new(struct http_req *r, const struct faults *twice);
-void api_faults(struct http_req *r, const struct faults *f);
-/* Whether the client may fail on members that Marathon does not have. */
-bool api_strict(struct http_req *r);
+struct api_parsed { yyjson_mut_doc *doc; yyjson_mut_val *root; struct faults *twice; };
+/*
+ * Does api_begin and api_body without holding up other clients. Then it either replies with an
+ * error or calls `then`, which must free body->doc.
+ */
+void api_large_body(struct http_req *r, void (*then)(struct http_req *r, const struct api_parsed *body));
 
 /* ---- submit.c ---- */
 /* Starts the change unless it must wait, conflicts, or is a dry run. Takes ownership of c. */

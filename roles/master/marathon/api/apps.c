@@ -413,14 +413,10 @@ static void several_done(struct change *c)
 
 static void put_several_at_once(struct http_req *r);
 
-static void put_several(struct http_req *r, bool at_once)
+static void put_several(struct http_req *r, const struct api_parsed *in, bool at_once)
 {
-	struct marathon *ma = api_begin(r);
-	yyjson_mut_doc *doc = NULL;
-	struct faults twice = { .arena = &r->arena };
-	yyjson_mut_val *body = ma ? api_body(r, &doc, &twice) : NULL;
-	if (!body)
-		return;
+	yyjson_mut_doc *doc = in->doc;
+	yyjson_mut_val *body = in->root;
 	if (!yyjson_mut_is_arr(body)) {
 		struct err e;
 		(void)err_set(&e, E_MALFORMED, "expected an array of apps; PUT a single app to /v2/apps/{id}");
@@ -434,7 +430,7 @@ static void put_several(struct http_req *r, bool at_once)
 	}
 	struct several *all = arena_new(&r->arena, struct several);
 	all->slices = (struct slices){
-		.change = api_change_new(r, &twice), .group = "/", .count = yyjson_mut_arr_size(body),
+		.change = api_change_new(r, in->twice), .group = "/", .count = yyjson_mut_arr_size(body),
 		.at_once = at_once, .read = read_element, .done = several_done,
 		.again = put_several_at_once,
 	};
@@ -443,8 +439,10 @@ static void put_several(struct http_req *r, bool at_once)
 	api_read_in_slices(&all->slices);
 }
 
-static void put_several_at_once(struct http_req *r) { put_several(r, true); }
-void api_apps_put(struct http_req *r) { put_several(r, false); }
+static void read_at_once(struct http_req *r, const struct api_parsed *in) { put_several(r, in, true); }
+static void read_in_slices(struct http_req *r, const struct api_parsed *in) { put_several(r, in, false); }
+static void put_several_at_once(struct http_req *r) { api_large_body(r, read_at_once); }
+void api_apps_put(struct http_req *r) { api_large_body(r, read_in_slices); }
 
 void api_app_restart(struct http_req *r)
 {

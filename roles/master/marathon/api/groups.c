@@ -702,21 +702,18 @@ static void put_done(struct change *c)
 
 static void put_at_once(struct http_req *r);
 
-static void put(struct http_req *r, bool at_once)
+static void put(struct http_req *r, const struct api_parsed *in, bool at_once)
 {
-	struct marathon *ma = api_begin(r);
-	yyjson_mut_doc *doc = NULL;
-	struct faults twice = { .arena = &r->arena };
-	yyjson_mut_val *body = ma ? api_body(r, &doc, &twice) : NULL;
-	if (!body)
-		return;
+	struct marathon *ma = r->arg;
+	yyjson_mut_doc *doc = in->doc;
+	yyjson_mut_val *body = in->root;
 	const char *group = group_meant(r, body);
 	if (!group || api_refuse_count(r, count_definitions(body)) || refuse_existing(r, group) ||
 	    !api_matches(r, group_exists(ma, group) ? api_group_tag(r, group) : NULL)) {
 		yyjson_mut_doc_free(doc);
 		return;
 	}
-	struct change *c = api_change_new(r, &twice);
+	struct change *c = api_change_new(r, in->twice);
 	struct group_put *p = arena_new(&r->arena, struct group_put);
 	*p = (struct group_put){
 		.slices = { .change = c, .group = group, .at_once = at_once, .read = read_element,
@@ -737,8 +734,10 @@ static void put(struct http_req *r, bool at_once)
 		api_read_in_slices(&p->slices);
 }
 
-static void put_at_once(struct http_req *r) { put(r, true); }
-void api_group_put(struct http_req *r) { put(r, false); }
+static void read_at_once(struct http_req *r, const struct api_parsed *in) { put(r, in, true); }
+static void read_in_slices(struct http_req *r, const struct api_parsed *in) { put(r, in, false); }
+static void put_at_once(struct http_req *r) { api_large_body(r, read_at_once); }
+void api_group_put(struct http_req *r) { api_large_body(r, read_in_slices); }
 
 static void reply_patched(struct change *c, const struct err *e)
 {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Shared by all handlers: leader headers, body parsing and error replies. */
-#include "net/json_request.h"
+/* Shared by all handlers: leader headers and error replies. */
 #include "roles/master/marathon/api/api_int.h"
 
 const char *api_address(const struct marathon *ma, struct arena *a)
@@ -8,16 +7,23 @@ const char *api_address(const struct marathon *ma, struct arena *a)
 	return arena_printf(a, "%s:%u", ma->master->node.ip, ma->master->config.marathon_port);
 }
 
+bool api_leads(struct http_req *r)
+{
+	const struct marathon *ma = r->arg;
+	struct err e;
+	if (ma->leads && ma->loaded)
+		return true;
+	(void)err_set(&e, E_NOTLEADER, "Could not determine the current leader");
+	http_set_header(r, "Retry-After", "1");
+	http_reply_err(r, &e);
+	return false;
+}
+
 struct marathon *api_begin(struct http_req *r)
 {
 	struct marathon *ma = r->arg;
-	struct err e;
-	if (!ma->leads || !ma->loaded) {
-		(void)err_set(&e, E_NOTLEADER, "Could not determine the current leader");
-		http_set_header(r, "Retry-After", "1");
-		http_reply_err(r, &e);
+	if (!api_leads(r))
 		return NULL;
-	}
 	http_set_header(r, "X-Marathon-Leader", "http://%s", api_address(ma, &r->arena));
 	http_set_header(r, "Cache-Control", "no-cache, no-store, must-revalidate");
 	http_set_header(r, "Pragma", "no-cache");
@@ -72,46 +78,6 @@ void api_locked(struct http_req *r, const struct buf *deployments)
 }
 
 char *api_app_id(struct http_req *r, struct str rest) { return path_resolve(&r->arena, "/", arena_str(&r->arena, rest)); }
-
-static void reply_bad_json(struct http_req *r, const char *message, const char *details)
-{
-	struct buf out = BUF_INIT;
-	struct jw w = jw_start(&out);
-	jw_obj(&w, NULL);
-	jw_str(&w, "message", message);
-	jw_str(&w, "details", details);
-	jw_end(&w);
-	http_reply_json(r, 400, &out);
-}
-
-static void warn_of_twice(void *faults, const char *key, const char *parent)
-{
-	fault_warn(faults, "%s is given twice%s%s; the last one counts", key, parent ? " in " : "",
-		   parent ? parent : "");
-}
-
-yyjson_mut_val *api_body(struct http_req *r, yyjson_mut_doc **out_doc, struct faults *twice)
-{
-	AUTO_JSON yyjson_doc *doc = NULL;
-	struct err e = { 0 };
-	int rc = json_parse_request(r->body, &doc, &e);
-	if (rc == E_TOOBIG)
-		http_reply_err(r, &e);
-	else if (rc != 0)
-		reply_bad_json(r, "Invalid JSON", e.text);
-	if (rc != 0)
-		return NULL;
-	yyjson_val *root = yyjson_doc_get_root(doc);
-	if (!yyjson_is_obj(root) && !yyjson_is_arr(root)) {
-		reply_bad_json(r, "Please specify data in JSON format", "an object or an array is expected");
-		return NULL;
-	}
-	yyjson_mut_doc *m = yyjson_mut_doc_new(NULL);
-	yyjson_mut_val *body = yyjson_val_mut_copy(m, root);
-	json_keep_last(body, twice ? warn_of_twice : NULL, twice);
-	*out_doc = m;
-	return body;
-}
 
 /*
  * Our replies have extra members: waitingFor, failing, warnings, managedBy. marathon-python maps
