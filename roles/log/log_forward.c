@@ -640,6 +640,8 @@ static int read_syslog_url(struct log_forward *f, struct str rest, struct err *e
 			       "?framing=octets, not '?" STR_FMT "'", STR_ARG(rest));
 	if (sock_split_hostport(address, 514, host, &f->syslog_port, e) != 0)
 		return e->code;
+	if (!host[0] || strchr(host, '/') || f->syslog_port == 0)
+		return err_set(e, E_USAGE, "--forward: expected syslog://HOST:PORT, not '%s'", f->url);
 	f->syslog_host = xstrdup(host);
 	f->framing = rest.p ? SYSLOG_OCTETS : SYSLOG_NEWLINE;
 	return 0;

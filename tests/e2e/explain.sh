@@ -128,6 +128,11 @@ test_case 'an app in a group by its last name; what nobody knows is said so' '
 	dcos explain / | grep -E "^/big +0/1 +.* cpus needed"
 	dcos explain --since 1h --until 2h 2>&1 | grep -e "--since 1h is later than --until 2h"
 	dcos explain --since 2999-01-01 2>&1 | grep "is in the future"
+	not dcos explain typo --since 1h 2>"$WORK/typo"
+	grep "has no events in that time and is not a known app" "$WORK/typo"
+	for known in below /deep/below "$(dcos node list --json | jq -r ".[0].hostname")"; do
+		dcos explain "$known" --since 3h --until 2h
+	done
 	not dcos explain nothing
 	dcos explain nothing 2>&1 | grep "is not a known app, task, framework or job"
 '

@@ -138,6 +138,10 @@ test_case 'logs are rotated while the forwarder has a backlog' '
 test_case 'an address that is none is refused' '
 	not dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward nowhere
 	not dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward "syslog://h?udp"
+	for url in syslog:// syslog://:514 syslog:///dev/log syslog://127.0.0.1:0; do
+		timeout 10 dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward $url 2>&1 |
+			grep "expected syslog://HOST:PORT"
+	done
 '
 kill "$collector"
 wait "$collector" || :               # it ends by the signal

@@ -104,6 +104,7 @@ test_case 'the use of the cluster is kept for graphs' '
 	json "last | (.slaves | length == 2) and .cluster == \"dcos\" and (.frameworks | length > 0)"
 	expect 200 GET /dcos-history-service/history/last && json ".slaves[0].resources.cpus > 0"
 	expect 200 GET /dcos-history-service/history/hour && json "length == 1"
+	expect 200 GET /dcos-history-service/
 '
 
 test_case 'the telemetry report is shown, and sent where somebody says' '

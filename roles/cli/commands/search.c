@@ -34,6 +34,7 @@ struct cluster_log_search {
 	struct buf query;                /* "?text=…" */
 	int64_t lines;
 	bool future;                     /* --since is later than now */
+	const char *subject;             /* whose events are wanted, unless it is a node; or NULL */
 	int64_t searched;                /* files, on all nodes */
 	char masters[MASTERS_MAX][64];
 	size_t master_count;
@@ -389,6 +390,21 @@ static void report_nothing(const struct cluster_log_search *s)
 		(void)fputs("Nothing was found.\n", stderr);
 }
 
+/* Explains why a name has no events. Fails if the cluster does not know the name either. */
+static int report_no_events(const struct cluster_log_search *s, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_BUF struct buf path = BUF_INIT;
+	buf_puts(&path, "/dcos/v1/explain?id=");
+	url_encode(&path, str_of(s->subject));
+	if (client_get(s->cli, buf_cstr(&path), &a, &(struct err){ 0 }) == E_NOTFOUND)
+		return err_set(e, E_NOTFOUND, "'%s' has no events in that time and is not a known app, "
+			       "task, framework, job or node; check the name, or give an earlier --since",
+			       s->subject);
+	report_nothing(s);
+	return 0;
+}
+
 static int print_found(struct cluster_log_search *s, struct err *e)
 {
 	struct json_list list = JSON_LIST_INIT;
@@ -411,6 +427,8 @@ static int print_found(struct cluster_log_search *s, struct err *e)
 		json_list_print(&list);
 	buf_fini(&list.out);
 	(void)fflush(stdout);
+	if (count == 0 && s->subject && !s->future)
+		return report_no_events(s, e);
 	if (count == 0 && !s->own)
 		report_nothing(s);
 	if ((more || from > 0) && s->own && count > 0)
@@ -463,6 +481,8 @@ static int ask_events(struct cluster_log_search *s, struct err *e)
 	s->streams = client_streams_new(c);
 	if (subject && !tenant && machine_find(c, subject, &m, &(struct err){ 0 }) == 0)
 		names = m.agent_id ? xasprintf("%s,%s", m.ip, m.agent_id) : xstrdup(m.ip);
+	if (subject && !names && !tenant && !strchr(subject, ','))
+		s->subject = subject;
 	s->master_count = machines_masters(c, s->masters);
 	bool on_master = !m.agent_id || is_master(s, str_of(m.ip));
 	ask_masters(s, "events", names ? names : subject, on_master ? m.ip : NULL);

@@ -303,8 +303,18 @@ static void get_copy(struct http_req *r)
 
 static void get_ping(struct http_req *r) { http_reply(r, 200, "text/plain", STR("pong")); }
 
+static void get_index(struct http_req *r)
+{
+	http_reply(r, 200, "text/plain",
+		   STR("history/last    the newest sample of the cluster's state\n"
+		       "history/minute  the samples of the last minute\n"
+		       "history/hour    the samples of the last hour\n"
+		       "ping            answers with pong\n"));
+}
+
 const struct route history_routes[] = {
 	/* method path                        handler     permission                     body help */
+	{ GET, PATH "/",                      get_index,  "dcos:adminrouter:ops:mesos",  0,   "Lists the paths of the history service" },
 	{ GET, PATH "/ping",                  get_ping,   "public",                      0,   "pong" },
 	{ GET, PATH "/history/last",          get_last,   "dcos:adminrouter:ops:mesos",  0,   "The newest sample of /state-summary" },
 	{ GET, PATH "/history/minute",        get_minute, "dcos:adminrouter:ops:mesos",  0,   "Samples of the last minute, one every two seconds" },
