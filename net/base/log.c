@@ -8,6 +8,7 @@
 #include <strings.h>
 #include <sys/xattr.h>
 
+#include "net/base/log_lock.h"
 #include "net/base/str.h"
 #include "net/base/time.h"
 
@@ -23,6 +24,7 @@ struct log_sink {
 	int fd;                          /* -1: none */
 	atomic_uint lost;                /* lines that could not be written, as on a full disk */
 	atomic_bool torn;                /* the last write ended within a line */
+	atomic_bool stuck;               /* see log_lock_write */
 	atomic_bool recalled;            /* LOST_ATTRIBUTE was read */
 };
 
@@ -57,7 +59,7 @@ bool log_level_parse(const char *text, enum log_level *out)
 /* Uses one write, so that the lines of several processes do not mix. */
 static bool put(struct log_sink *s, const char *line, size_t len)
 {
-	ssize_t n = write(s->fd, line, len);
+	ssize_t n = log_lock_write(s->fd, line, len, &s->stuck);
 	if (n > 0)
 		s->torn = line[n - 1] != '\n';
 	return n == (ssize_t)len;

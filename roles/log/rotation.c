@@ -17,6 +17,7 @@
 #include "net/base/array.h"
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "net/base/log_lock.h"
 #include "net/limits.h"
 #include "roles/log/journal.h"
 #include "roles/log/log_forward.h"
@@ -83,6 +84,17 @@ static int shift(struct log_rotation *r)
 	return 0;
 }
 
+/* Writers wait meanwhile, or a line could arrive between the two steps. */
+static int copy_and_truncate(struct log_rotation *r)
+{
+	AUTO_FD int lock = open(r->path, O_WRONLY | O_CLOEXEC);
+	if (lock < 0 || !log_lock_all(lock))
+		LOG(WARN, "cannot lock a log to rotate it; lines may be lost", "file=%s", r->path);
+	if (copy_rest(r) != 0)
+		return r->err.code;
+	return ftruncate(r->in, 0) == 0 ? 0 : err_sys(&r->err, "truncate '%s'", r->path);
+}
+
 /*
  * Truncates nothing until the copy is on disk and the forwarder knows of it, so a full disk or a
  * power failure loses no lines. Lines written in the meantime are copied last.
@@ -92,10 +104,8 @@ static int replace(struct log_rotation *r)
 	if (log_forward_copied(r->lg->forward, r->path, r->next, &r->err) != 0 || shift(r) != 0)
 		return r->err.code;
 	(void)file_sync_parent(r->path);         /* not every file system can */
-	if (copy_rest(r) != 0)
+	if (copy_and_truncate(r) != 0)
 		return r->err.code;
-	if (ftruncate(r->in, 0) != 0)
-		return err_sys(&r->err, "truncate '%s'", r->path);
 	journal_rotated(r->lg->journal, strrchr(r->path, '/') + 1);
 	return 0;
 }
