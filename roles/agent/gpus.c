@@ -12,9 +12,11 @@
 #include "net/base/log.h"
 #include "net/http/http.h"
 #include "roles/agent/executors.h"
+#include "roles/agent/host/job.h"
 
 #define GPUS_MAX 64
 #define DRIVER_FILES_MAX 256
+#define UVM_DEVICE "/dev/nvidia-uvm"
 #define DRIVER_IN_IMAGE "/usr/local/nvidia"
 
 /* ---- detection ---- */
@@ -68,6 +70,24 @@ static int read_owners(struct agent *a, struct err *e)
 	return a->gpus.count > 0 ? node_mkdirs(dir, 0700, e) : 0;
 }
 
+static void on_uvm_loaded(void *arg UNUSED, struct str out UNUSED, const struct err *e)
+{
+	if (e->code != 0)
+		LOG(WARN, "cannot create " UVM_DEVICE ", which CUDA needs", "error=\"%s\"", e->text);
+}
+
+/* CUDA loads this kernel module on first use, but cannot do so from a container. */
+static void load_uvm(struct agent *a)
+{
+	static char *const argv[] = { "nvidia-modprobe", "-u", "-c", "0", NULL };
+	AUTO_FREE char *path = file_program(argv[0]);
+	struct job_spec spec = { .path = path, .argv = argv, .timeout_us = MINUTE, .what = argv[0],
+				 .done = on_uvm_loaded };
+	struct err e = { 0 };
+	if (path && access(UVM_DEVICE, F_OK) != 0 && !job_start(a->node.loop, &spec, &e))
+		on_uvm_loaded(NULL, STR(""), &e);
+}
+
 int gpus_detect(struct agent *a, struct err *e)
 {
 	size_t offered = gpus_in(a->info.resources, a->info.resources_count);
@@ -77,6 +97,8 @@ int gpus_detect(struct agent *a, struct err *e)
 		return err_set(e, E_USAGE,
 			       "--resources offers %zu gpus, but --nvidia-gpu-devices lists %zu",
 			       offered, a->gpus.count);
+	if (offered > 0)
+		load_uvm(a);
 	if (a->config.gpu_devices)
 		return read_owners(a, e);
 	a->gpus.rows = arena_array(&a->arena, char *, offered + 1);
@@ -247,7 +269,7 @@ static void add_variable(struct arena *a, struct docker_run *run, const char *te
 static void add_devices(struct arena *a, struct docker_run *run, const struct image_strings *gpus)
 {
 	static const char *const of_all[] = {
-		"/dev/nvidiactl", "/dev/nvidia-uvm", "/dev/nvidia-uvm-tools", "/dev/nvidia-modeset", "/dev/kfd",
+		"/dev/nvidiactl", UVM_DEVICE, "/dev/nvidia-uvm-tools", "/dev/nvidia-modeset", "/dev/kfd",
 	};
 	size_t room = run->devices_count + gpus->count + ARRAY_LEN(of_all);
 	dcos_ContainerDevice *all = arena_array(a, dcos_ContainerDevice, room);

@@ -22,7 +22,8 @@ echo "\$(member action) \$(member name) \$(member node) \$(member exclusive) \$(
 [ "\$(member options.pool)" != typo ] || { echo "no such pool" >&2; exit 1; }
 case \$(member action) in
 mount)
-	[ "\$(member name)" != broken ] || { echo "the disk is broken" >&2; exit 1; }
+	[ "\$(member name)" != fuse ] || { sleep 100000 & echo \$! >$WORK/daemon.pid; }
+	[ "\$(member name)" != broken ] || { printf "attaching: " >&2; sleep 0.2; echo "the disk is broken" >&2; exit 1; }
 	[ ! -e "\$owner" ] || [ "\$(cat "\$owner")" = "\$(member node)" ] || [ "\$(member exclusive)" = true ] || { echo "in use" >&2; exit 1; }
 	[ ! -e "\$disk.away" ] || mv -T "\$disk.away" "\$disk"
 	mkdir -p "\$disk" && member node >"\$owner" && echo "{\"mountpoint\": \"\$disk\"}" ;;
@@ -42,7 +43,9 @@ cat >"$WORK/sbin/mount.nfs" <<END
 echo "\$*" >>$WORK/nfs.log
 exec mount --bind $WORK/export "\$2"
 END
-chmod +x "$WORK/sbin/mount.nfs"
+printf '#!/bin/sh\necho "$*" >>%s\n' "$WORK/modprobe.log" >"$WORK/sbin/nvidia-modprobe"
+chmod +x "$WORK"/sbin/*
+PATH=/usr/sbin:$PATH
 mount -t overlay -o "lowerdir=$WORK/sbin:/usr/sbin" overlay /usr/sbin
 
 M=/service/marathon/v2
@@ -51,6 +54,7 @@ test_case 'a cluster whose agents have two GPUs each' '
 		--role-flag agent.cgroups-enable-cfs=false \
 		--role-flag "agent.volume-plugins-dir=$WORK/plugins" --role-flag "agent.nvidia-gpu-devices=$WORK/dev/nvidia0,$WORK/dev/nvidia1"
 	expect 200 GET /mesos/slaves && json "[.slaves[].resources.gpus] == [2, 2]"
+	[ -e /dev/nvidia-uvm ] || eventually 10 grep -x -e "-u -c 0" "$WORK/modprobe.log"
 '
 e2e_cluster=1
 
@@ -195,9 +199,15 @@ test_case 'a directory of an NFS server is there for every instance' '
 	released() { ! grep "nas.example" /proc/self/mountinfo && [ -z "$(find "$WORK/state" -path "*/external/*" -name "nfs*")" ]; }
 	eventually 20 released
 '
+test_case 'a driver may leave a daemon behind' '
+	expect 201 POST $M/apps "$(disk_app /fuse fuse)"
+	eventually 20 running fuse 1
+	kill "$(cat "$WORK/daemon.pid")"
+	expect 200 DELETE "$M/apps/fuse?force=true"
+'
 test_case 'a driver that fails says why' '
 	expect 201 POST $M/apps "$(disk_app /bad broken)"
-	eventually 20 eval "dcos explain bad | grep \"mount volume .broken. of driver .disk.: the disk is broken\""
+	eventually 20 eval "dcos explain bad | grep \"mount volume .broken. of driver .disk.: attaching: the disk is broken\""
 	eventually 20 grep "^unmount broken" "$WORK/disks/log"
 	expect 200 DELETE "$M/apps/bad?force=true"
 '

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The agent's child jobs, see job.h. A job is done once it has exited and both pipes are at EOF. */
+/*
+ * The agent's child jobs, see job.h. A job is done when its process exits. The pipes may stay open
+ * after that: a plugin can leave a daemon behind, which inherits them.
+ */
 #include "roles/agent/host/job.h"
 
 #include <errno.h>
@@ -10,8 +13,9 @@
 
 #include "net/base/file.h"
 
-#define ERROR_BYTES_MAX 4096
 #define PIECE_BYTES 4096
+#define ERROR_BYTES_MAX PIECE_BYTES
+#define PIPE_PIECES_MAX 256              /* more than a pipe holds, and a daemon may go on writing */
 
 struct host_job {
 	struct job_spec spec;            /* without argv and input */
@@ -20,8 +24,7 @@ struct host_job {
 	struct loop_fd *out_watch, *err_watch;
 	int out_fd, err_fd;
 	struct buf out, err;
-	bool exited, late;
-	int status;
+	bool late;
 };
 
 static void job_free(struct host_job *j)
@@ -39,27 +42,33 @@ static void job_free(struct host_job *j)
 	free(j);
 }
 
+/* Also kills the programs that it has started: a script may hang in one of them. */
+static void kill_all(const struct host_job *j)
+{
+	if (j->child.pid <= 0)
+		return;
+	(void)kill(j->child.pid, SIGKILL);
+	(void)kill(-j->child.pid, SIGKILL);
+}
+
 void job_cancel(struct host_job *j)
 {
 	if (!j)
 		return;
-	if (j->child.pid > 0)
-		(void)kill(j->child.pid, SIGKILL);
+	kill_all(j);
 	job_free(j);
 }
 
-static void job_step(struct host_job *j)
+static void finish(struct host_job *j, int status)
 {
 	struct err e = { 0 };
-	if (!j->exited || j->out_watch || j->err_watch)
-		return;
 	while (j->err.len > 0 && j->err.data[j->err.len - 1] == '\n')
 		j->err.len--;
 	if (j->late)
 		(void)err_set(&e, E_TIMEOUT, "%s took longer than %lld minutes", j->spec.what, (long long)(j->spec.timeout_us / MINUTE));
-	else if (j->status != 0 && j->err.len == 0)
-		(void)err_set(&e, E_IO, "the process for %s died (wait status %d)", j->spec.what, j->status);
-	else if (j->status != 0)
+	else if (status != 0 && j->err.len == 0)
+		(void)err_set(&e, E_IO, "the process for %s died (wait status %d)", j->spec.what, status);
+	else if (status != 0)
 		(void)err_set(&e, E_NOTFOUND, STR_FMT, STR_ARG(str_trim(buf_view(&j->err))));
 	loop_timer_stop(&j->timeout);
 	j->spec.done(j->spec.arg, buf_view(&j->out), &e);
@@ -70,44 +79,41 @@ static void on_timeout(struct loop_timer *timer)
 {
 	struct host_job *j = container_of(timer, struct host_job, timeout);
 	j->late = true;
-	if (j->child.pid > 0)
-		(void)kill(j->child.pid, SIGKILL);
+	kill_all(j);
 }
+
+/* Reads one piece and keeps what fits. Returns false if there was none; stops watching at EOF. */
+static bool take(int fd, struct buf *into, struct loop_fd **watch)
+{
+	char piece[PIECE_BYTES];
+	ssize_t n = *watch ? read(fd, piece, sizeof(piece)) : 0;
+	if (n > 0)
+		(void)buf_append(into, piece, MIN((size_t)n, into->max - into->len));
+	else if (n == 0 || errno != EAGAIN)
+		loop_fd_free(MOVE(*watch));
+	return n > 0;
+}
+
+static bool take_out(struct host_job *j)
+{
+	bool some = take(j->out_fd, &j->out, &j->out_watch);
+	if (some && j->spec.printed)
+		j->spec.printed(j->spec.arg, &j->out);
+	return some;
+}
+
+static bool take_err(struct host_job *j) { return take(j->err_fd, &j->err, &j->err_watch); }
+
+static void on_out(struct loop_fd *w, int events UNUSED) { (void)take_out(loop_fd_arg(w)); }
+static void on_err(struct loop_fd *w, int events UNUSED) { (void)take_err(loop_fd_arg(w)); }
 
 static void on_exit_of_child(struct child *c, int status)
 {
 	struct host_job *j = container_of(c, struct host_job, child);
-	assert(!j->exited);
-	j->exited = true;
-	j->status = status;
-	job_step(j);
-}
-
-/* Reads the available bytes. Stops watching at EOF or when the buffer is full. */
-static void take(int fd, struct buf *into, struct loop_fd **watch)
-{
-	uint8_t *room = buf_room(into, PIECE_BYTES);
-	ssize_t n = room ? read(fd, room, PIECE_BYTES) : 0;
-	if (n > 0)
-		buf_grew(into, (size_t)n);
-	else if (n == 0 || errno != EAGAIN)
-		loop_fd_free(MOVE(*watch));
-}
-
-static void on_out(struct loop_fd *w, int events UNUSED)
-{
-	struct host_job *j = loop_fd_arg(w);
-	take(j->out_fd, &j->out, &j->out_watch);
-	if (j->spec.printed)
-		j->spec.printed(j->spec.arg, &j->out);
-	job_step(j);
-}
-
-static void on_err(struct loop_fd *w, int events UNUSED)
-{
-	struct host_job *j = loop_fd_arg(w);
-	take(j->err_fd, &j->err, &j->err_watch);
-	job_step(j);
+	for (int i = 0; i < PIPE_PIECES_MAX && take_out(j); i++)
+		continue;
+	(void)take_err(j);                       /* one piece fills the buffer */
+	finish(j, status);
 }
 
 /* Returns a rewound memfd with the input, or -1 if the input is empty or on error (sets e). */
@@ -144,6 +150,7 @@ static int start(struct loop *l, struct host_job *j, const struct job_spec *s, s
 	spec.stdout_fd = out_end;
 	spec.stderr_fd = err_end;
 	spec.pdeathsig = SIGKILL;
+	spec.new_session = true;                 /* for kill_all */
 	return child_start(l, &j->child, &spec, on_exit_of_child, e);
 }
 
