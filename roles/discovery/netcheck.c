@@ -9,6 +9,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ifaddrs.h>
 #include <linux/bpf.h>
 #include <net/if.h>
 #include <poll.h>
@@ -31,6 +32,7 @@
 
 #define RESOLVED_STUB "127.0.0.53"
 #define ANSWER_MS 1000
+#define LB_PORT 62080
 
 /* ---- virtual IPs ---- */
 
@@ -241,13 +243,51 @@ void ports_taken(const uint16_t *ports, size_t count, struct buf *out)
 			buf_printf(out, "%s%u", out->len > 0 ? ", " : "", ports[i]);
 }
 
+/* Whether our name server replies at `ip`. It resolves ready.spartan without a cluster. */
+static bool answers(const char *ip)
+{
+	uint8_t query[DNS_UDP_MIN], answer[DNS_UDP_MAX], address[16];
+	struct sock_addr to;
+	struct err e;
+	if (sock_addr_parse(&to, ip, 53, &e) != 0)
+		return false;
+	size_t len = dns_query_write(query, sizeof(query), 1, "ready.spartan", DNS_A);
+	AUTO_FD int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0 || connect(fd, &to.sa, to.len) != 0 || send(fd, query, len, MSG_NOSIGNAL) < 0)
+		return false;
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+	ssize_t got = poll(&p, 1, ANSWER_MS) == 1 ? recv(fd, answer, sizeof(answer), 0) : -1;
+	return got > DNS_HEADER && dns_address(answer, (size_t)got, DNS_A, address);
+}
+
+/* Whether `dns` and `lb` serve at an address of this machine, as they do for a local cluster. */
+static bool cluster_serves_here(void)
+{
+	struct ifaddrs *all = NULL;
+	bool serves = false;
+	(void)getifaddrs(&all);             /* on failure the list is empty */
+	for (const struct ifaddrs *i = all; i && !serves; i = i->ifa_next) {
+		char ip[INET_ADDRSTRLEN];
+		if (!i->ifa_addr || i->ifa_addr->sa_family != AF_INET)
+			continue;
+		const struct in_addr *a = &((const struct sockaddr_in *)(const void *)i->ifa_addr)->sin_addr;
+		serves = !port_is_free(ntohl(a->s_addr), LB_PORT) && answers(inet_ntop(AF_INET, a, ip, sizeof(ip)));
+	}
+	freeifaddrs(all);
+	return serves;
+}
+
 static void check_ports(const struct node *n, struct finding *f)
 {
-	static const uint16_t ports[] = { 80, 443, 1050, 2181, 5000, 5050, 5051, 5060, 8080, 8123, 8181, 9090, 61053, 62080 };
+	static const uint16_t ports[] = { 80, 443, 1050, 2181, 5000, 5050, 5051, 5060, 8080, 8123, 8181, 9090, 61053, LB_PORT };
 	AUTO_BUF struct buf taken = BUF_INIT;
 	char note[128];
 	if (check_serves(n, "agent", note) || check_serves(n, "master", note) || check_serves(n, "lb", note)) {
 		found(f, CHECK_OK, "", "in use by this node's roles");
+		return;
+	}
+	if (cluster_serves_here()) {
+		found(f, CHECK_OK, "", "in use by a cluster on this machine; --state-dir DIR checks it");
 		return;
 	}
 	/* `dns` listens on single addresses, so it runs beside systemd-resolved on 127.0.0.53. */
@@ -295,23 +335,6 @@ static void check_resolv_conf(const struct node *n UNUSED, struct finding *f)
 	else
 		found(f, CHECK_FAIL, "add a line 'nameserver ADDRESS' to it",
 		      RESOLV_CONF " lists no name server: images cannot be pulled");
-}
-
-/* Whether our name server replies at `ip`. It resolves ready.spartan without a cluster. */
-static bool answers(const char *ip)
-{
-	uint8_t query[DNS_UDP_MIN], answer[DNS_UDP_MAX], address[16];
-	struct sock_addr to;
-	struct err e;
-	if (sock_addr_parse(&to, ip, 53, &e) != 0)
-		return false;
-	size_t len = dns_query_write(query, sizeof(query), 1, "ready.spartan", DNS_A);
-	AUTO_FD int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0 || connect(fd, &to.sa, to.len) != 0 || send(fd, query, len, MSG_NOSIGNAL) < 0)
-		return false;
-	struct pollfd p = { .fd = fd, .events = POLLIN };
-	ssize_t got = poll(&p, 1, ANSWER_MS) == 1 ? recv(fd, answer, sizeof(answer), 0) : -1;
-	return got > DNS_HEADER && dns_address(answer, (size_t)got, DNS_A, address);
 }
 
 /* Query the first master of `dcos-node up`, whose address is not one of this host's. */

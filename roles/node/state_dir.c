@@ -15,9 +15,9 @@ static bool holds_node(const char *dir)
 void state_dir_find(char **dir)
 {
 	const char *up = getenv("DCOS_UP_STATE_DIR");
-	if (!cstr_eq(*dir, DEFAULT_DIR) || holds_node(*dir))
+	if (holds_node(*dir))
 		return;
-	char *local = xasprintf("%s/m1", up ? up : DEFAULT_DIR "/up");
+	char *local = xasprintf("%s/m1", !cstr_eq(*dir, DEFAULT_DIR) ? *dir : up ? up : DEFAULT_DIR "/up");
 	if (holds_node(local)) {
 		free(*dir);
 		*dir = local;

@@ -3,7 +3,7 @@
 #pragma once
 
 /*
- * If *dir is the default and holds no node, but `dcos-node up` has a cluster here, replace it with
- * that of the first master. *dir is a heap-allocated flag value.
+ * If *dir holds no node but a cluster of `dcos-node up`, or is the default while there is such a
+ * cluster, replace it with that of the first master. *dir is a heap-allocated flag value.
  */
 void state_dir_find(char **dir);

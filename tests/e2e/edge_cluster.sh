@@ -21,7 +21,8 @@ certificate() {                              # NAME...: new ones with their keys
 	local name
 	for name; do
 		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$WORK/$name.key" -out "$WORK/$name.crt" -days 2 -subj "/CN=$name" 2>/dev/null
-		cat "$WORK/$name.crt" "$WORK/$name.key"
+		# A key may come before or after its certificate.
+		if [ "$name" = "$1" ]; then cat "$WORK/$name".{key,crt}; else cat "$WORK/$name".{crt,key}; fi
 	done >"$WORK/pem"
 }
 by_tls() { curl -sS -m 3 --cacert "$WORK/$1.crt" --resolve "$1:443:$PUBLIC" "https://$1/endpoint0"; }
@@ -40,6 +41,11 @@ test_case 'the edge runs on the public agent and exposes the app' '
 	curl -sS "http://$PUBLIC:9090/metrics" | grep -x "haproxy_process_nbproc $(($(nproc) > 1 ? 2 : 1))"
 '
 e2e_cluster=1
+
+test_case 'netcheck knows the ports of a local cluster, with and without its directory' '
+	dcos-node netcheck --state-dir "$WORK/state" | grep "ok  *ports  *in use by this node.s roles"
+	dcos-node netcheck --state-dir "$WORK/nowhere" | grep "ok  *ports  *in use by a cluster on this machine"
+'
 
 test_case 'its certificates come from a secret, whose new value is used without a restart' '
 	by_tls sise.example.com | grep "all is well"

@@ -19,6 +19,7 @@
 #define PEM_BYTES_MAX (1024 * 1024)
 #define LOOK_US (2 * SEC)
 #define KEY "PRIVATE KEY-----"           /* ends the first and the last line of a key */
+#define CERT "-----BEGIN CERTIFICATE"
 
 static const char *const protocols[] = { "h2", "http/1.1", NULL };
 
@@ -100,18 +101,41 @@ static uint64_t mark_of(const char *paths)
 
 /* ---- virtual hosts ---- */
 
+/* Return the end of the first key in a PEM text, or NULL. */
+static const char *key_end(const char *pem)
+{
+	const char *first_line = strstr(pem, KEY), *last_line = first_line ? strstr(first_line + 1, KEY) : NULL;
+	return last_line ? last_line + strlen(KEY) : NULL;
+}
+
+/* Whether the text begins with the certificate of the key that ends at `end`. */
+static bool is_pair(const char *pem, const char *end)
+{
+	AUTO_FREE char *pair = str_dup(str_n(pem, (size_t)(end - pem)));
+	struct tls_ctx *tls = NULL;
+	struct err e;
+	int rc = tls_ctx_new(&(struct tls_config){ .server = true, .cert_pem = pair, .key_pem = pair }, &tls, &e);
+	tls_ctx_free(tls);
+	explicit_bzero(pair, (size_t)(end - pem));
+	return rc == 0;
+}
+
 /*
- * Return the length of the first certificate chain and its key. A PEM text may hold several, with
- * the keys either all before or all after their chains.
+ * Return the length of the first certificate chain and its key. A PEM text may hold several, each
+ * with its key before or after the chain. A chain after its key ends at the next key, or at an
+ * earlier certificate that belongs to the next key.
  */
 static size_t pair_length(const char *pem)
 {
-	const char *first = strstr(pem, "-----BEGIN "), *begin = strstr(pem, KEY), *end = begin ? strstr(begin + 1, KEY) : NULL;
-	const char *next = end ? strstr(end + 1, KEY) : NULL;
-	if (!first || !next)
+	const char *end = key_end(pem), *next = end ? strstr(end, KEY) : NULL, *own = strstr(pem, CERT);
+	if (!own || !next)
 		return strlen(pem);
-	if (cstr_starts(first, "-----BEGIN CERTIFICATE"))
-		return (size_t)(end - pem) + strlen(KEY);
+	if (own < end)
+		return (size_t)(end - pem);
+	const char *next_end = key_end(end);
+	for (const char *c = strstr(own + 1, CERT); next_end && c && c < next; c = strstr(c + 1, CERT))
+		if (is_pair(c, next_end))
+			return (size_t)(c - pem);
 	while (next > end && *next != '\n')
 		next--;
 	return (size_t)(next - pem);
