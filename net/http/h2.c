@@ -51,6 +51,7 @@ struct h2_exchange {
 	size_t body_done;                /* sent already */
 	struct http_headers trailers;
 	bool head_sent, waits, whole, is_head, keep_alive;
+	bool ended;                      /* the other end has shut down, so the pair cannot be reused */
 	struct loop_timer unwanted;      /* resets a request that continues after its response */
 };
 
@@ -116,7 +117,8 @@ static struct buf emptied(struct buf *b)
 static void exchange_rest(struct h2_exchange *s)
 {
 	struct h2 *h = s->h;
-	if (!h->server || !s->keep_alive || !s->came || !s->whole || !s->end || stream_backlog(s->end) > 0 || h->idle_count == IDLE_MAX) {
+	bool reusable = h->server && s->keep_alive && s->came && s->whole && s->end && !s->ended;
+	if (!reusable || stream_backlog(s->end) > 0 || h->idle_count == IDLE_MAX) {
 		exchange_free(s);
 		return;
 	}
@@ -324,12 +326,14 @@ static int on_data(nghttp2_session *session, uint8_t flags UNUSED, int32_t id, c
 	return 0;
 }
 
-/* If a message is incomplete, this breaks the in-memory pair. */
-static int on_stream_close(nghttp2_session *session, int32_t id, uint32_t code UNUSED, void *arg UNUSED)
+/* If a message is incomplete, this breaks the in-memory pair. A refused request gets an EOF. */
+static int on_stream_close(nghttp2_session *session, int32_t id, uint32_t code, void *arg UNUSED)
 {
 	struct h2_exchange *s = nghttp2_session_get_stream_user_data(session, id);
-	if (s)
-		exchange_rest(s);
+	if (!s)
+		return 0;
+	s->came |= !s->h->server && !s->began && code == NGHTTP2_REFUSED_STREAM;
+	exchange_rest(s);
 	return 0;
 }
 
@@ -635,6 +639,7 @@ static void end_on_eof(struct stream *end)
 		exchange_free(s);
 		return;
 	}
+	s->ended = true;
 	if (!s->whole && h->session) {
 		take(s, true);
 		go_on(h);

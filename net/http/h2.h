@@ -38,7 +38,8 @@ struct h2 *h2_server(struct stream *client, int64_t idle_us, const struct h2_eve
 struct h2 *h2_client(struct loop *l, const struct sock_addr *a, int64_t connect_us, const struct h2_events *ev, void *arg);
 /*
  * Open a stream for one request, like stream_connect: opened() runs when the server accepts
- * requests, closed() on failure.
+ * requests, closed() on failure. An EOF without a response means that the server has not processed
+ * the request, so any method may be repeated (RFC 9113, 8.7).
  */
 struct stream *h2_request(struct h2 *h, const struct stream_events *ev, void *arg);
 /* Whether another request can be sent to the server now. */

@@ -12,7 +12,9 @@
 #include "roles/dns/cache.h"
 #include "roles/dns/tls_upstream.h"
 
-#define RACE 2
+#define RACE 2                           /* upstreams asked at once */
+#define RACE_WIDE 4                      /* ... once those have been silent for WIDEN_AFTER_US */
+#define WIDEN_AFTER_US SEC
 #define TRUNCATED 0x02                   /* TC, in the third byte of a message */
 #define FORGIVEN_US (60 * SEC)
 #define CACHE_BYTES ((size_t)(4 * MIB))
@@ -52,14 +54,16 @@ struct upstream_query {
 
 /*
  * One query.  RACING --answer, no upstream left, or timeout--> over (freed, then done)
- * Owned by the forwarder's list until then.
+ * Owned by the forwarder's list until then. If the client gets a stale or error answer earlier, the
+ * race goes on for the cache (RFC 8767, section 5).
  */
 struct forward {
 	struct list link;
 	struct forwarder *f;
-	struct loop_timer timer;
-	int64_t deadline_us;             /* of the timer */
-	struct upstream_query attempts[RACE];
+	struct loop_timer timer, widen;
+	struct loop_timer patience;      /* runs if there is a stale or error answer to fall back on */
+	struct upstream_query attempts[RACE_WIDE];
+	size_t width;                    /* attempts that may run */
 	uint32_t asked;                  /* bit per upstream: already tried, or excluded */
 	bool tcp;
 	uint8_t *query;
@@ -69,7 +73,7 @@ struct forward {
 	size_t question_len;             /* 0: unparsable, forwarded unchanged */
 	size_t answer_max;
 	struct buf error;                /* the first error reply, as a fallback */
-	void (*done)(void *arg, const uint8_t *answer, size_t len);
+	void (*done)(void *arg, const uint8_t *answer, size_t len);      /* NULL: it has run */
 	void *arg;
 };
 static_assert(FORWARD_UPSTREAMS_MAX <= 32, "a bit per upstream");
@@ -146,9 +150,11 @@ static void attempt_close(struct upstream_query *a)
 
 static void forward_free(struct forward *w)
 {
-	for (size_t i = 0; i < RACE; i++)
+	for (size_t i = 0; i < RACE_WIDE; i++)
 		attempt_close(&w->attempts[i]);
 	loop_timer_stop(&w->timer);
+	loop_timer_stop(&w->widen);
+	loop_timer_stop(&w->patience);
 	list_remove(&w->link);
 	w->f->running_count--;
 	free(w->query);
@@ -173,11 +179,12 @@ void forwarder_free(struct forwarder *f)
 	free(f);
 }
 
-/* Free the query and call `done`. `answer` is f->answer, or NULL to use a stale or error answer. */
-static void forward_finish(struct forward *w, uint8_t *answer, size_t len)
+/*
+ * Adapt `answer`, which is f->answer, to the client. For NULL, use a stale or error answer. Returns
+ * the length in f->answer, or 0 if there is none.
+ */
+static size_t client_answer(struct forward *w, uint8_t *answer, size_t len)
 {
-	void (*done)(void *, const uint8_t *, size_t) = w->done;
-	void *arg = w->arg;
 	struct forwarder *f = w->f;
 	if (!answer) {
 		int64_t now_us = loop_now_us(f->loop);
@@ -196,8 +203,36 @@ static void forward_finish(struct forward *w, uint8_t *answer, size_t len)
 		memcpy(answer, w->id, sizeof(w->id));
 	if (answer && len >= DNS_HEADER + w->question_len)
 		memcpy(answer + DNS_HEADER, w->question, w->question_len);
+	return len;
+}
+
+/* Free the query and call `done`, unless that has run. `answer` is as for client_answer. */
+static void forward_finish(struct forward *w, uint8_t *answer, size_t len)
+{
+	void (*done)(void *, const uint8_t *, size_t) = w->done;
+	void *arg = w->arg;
+	const struct forwarder *f = w->f;
+	len = done ? client_answer(w, answer, len) : 0;
 	forward_free(w);
-	done(arg, answer, len);
+	if (done)
+		done(arg, len > 0 ? f->answer : NULL, len);
+}
+
+static void forward_on_patience(struct loop_timer *t)
+{
+	struct forward *w = container_of(t, struct forward, patience);
+	void (*done)(void *, const uint8_t *, size_t) = w->done;
+	size_t len = client_answer(w, NULL, 0);
+	if (len == 0)
+		return;                  /* the cache has dropped the stale answer */
+	w->done = NULL;
+	done(w->arg, w->f->answer, len);
+}
+
+static void forward_limit_patience(struct forward *w)
+{
+	if (w->done && !loop_timer_active(&w->patience))
+		loop_timer_start(w->f->loop, &w->patience, STALE_AFTER_US, forward_on_patience);
 }
 
 static void upstream_blame(struct forwarder *f, struct dns_upstream *u)
@@ -206,19 +241,18 @@ static void upstream_blame(struct forwarder *f, struct dns_upstream *u)
 	u->failed_us = loop_now_us(f->loop);
 }
 
+static void blame_silent(struct forward *w)
+{
+	for (size_t i = 0; i < w->width; i++)
+		if (w->attempts[i].upstream)
+			upstream_blame(w->f, w->attempts[i].upstream);
+}
+
 static void forward_on_timeout(struct loop_timer *t)
 {
 	struct forward *w = container_of(t, struct forward, timer);
-	for (size_t i = 0; i < RACE; i++)
-		if (w->attempts[i].upstream)
-			upstream_blame(w->f, w->attempts[i].upstream);
+	blame_silent(w);
 	forward_finish(w, NULL, 0);
-}
-
-static void forward_wait(struct forward *w, int64_t delay_us)
-{
-	w->deadline_us = loop_now_us(w->f->loop) + delay_us;
-	loop_timer_start(w->f->loop, &w->timer, delay_us, forward_on_timeout);
 }
 
 static bool forward_race(struct forward *w);
@@ -239,8 +273,8 @@ static void attempt_failed(struct upstream_query *a)
 }
 
 /*
- * Keep the error as a fallback and shorten the timeout. A broken upstream is often the fastest, so
- * its error must not win the race.
+ * Keep the error as a fallback and shorten the client's wait. A broken upstream is often the fastest,
+ * so its error must not win the race.
  */
 static void attempt_got_error(struct upstream_query *a, size_t len, int rcode)
 {
@@ -248,8 +282,7 @@ static void attempt_got_error(struct upstream_query *a, size_t len, int rcode)
 	struct forwarder *f = w->f;
 	if (w->error.len == 0)
 		(void)buf_str(&w->error, str_n((const char *)f->answer, len));
-	if (w->deadline_us - loop_now_us(f->loop) > STALE_AFTER_US)
-		forward_wait(w, STALE_AFTER_US);
+	forward_limit_patience(w);
 	if (rcode == DNS_REFUSED)            /* SERVFAIL may be the zone's fault */
 		upstream_blame(f, a->upstream);
 	attempt_replace(a);
@@ -429,11 +462,20 @@ static void attempt_start(struct upstream_query *a)
 static bool forward_race(struct forward *w)
 {
 	bool racing = false;
-	for (size_t i = 0; i < RACE; i++) {
+	for (size_t i = 0; i < w->width; i++) {
 		attempt_start(&w->attempts[i]);
 		racing |= w->attempts[i].upstream != NULL;
 	}
 	return racing;
+}
+
+/* Ask further upstreams too. The silent ones may still answer. */
+static void forward_on_widen(struct loop_timer *t)
+{
+	struct forward *w = container_of(t, struct forward, widen);
+	blame_silent(w);
+	w->width = RACE_WIDE;
+	(void)forward_race(w);
 }
 
 static bool in_zone(struct str name, const char *zone)
@@ -497,12 +539,17 @@ struct forward *forward_start(struct forwarder *f, const uint8_t *query, size_t 
 	rnd_bytes(w->query, sizeof(w->id));      /* a random ID hinders spoofing */
 	keep_question(w);
 	bool stale = dns_cache_get(f->cache, query, len, true, loop_now_us(f->loop), f->answer, w->answer_max) > 0;
-	for (size_t i = 0; i < RACE; i++)
+	w->width = RACE;
+	for (size_t i = 0; i < RACE_WIDE; i++)
 		w->attempts[i] = (struct upstream_query){ .owner = w, .fd = -1 };
 	list_push(&f->running, &w->link);
 	bool overload = ++f->running_count > LIMIT_DNS_FORWARDS;
 	bool racing = !overload && forward_race(w);
 	f->next = f->count > 0 ? (f->next + 1) % f->count : 0;
-	forward_wait(w, !racing ? 0 : stale ? MIN(f->timeout_us, STALE_AFTER_US) : f->timeout_us);
+	loop_timer_start(f->loop, &w->timer, racing ? f->timeout_us : 0, forward_on_timeout);
+	if (f->count > RACE)
+		loop_timer_start(f->loop, &w->widen, WIDEN_AFTER_US, forward_on_widen);
+	if (stale)
+		forward_limit_patience(w);
 	return w;
 }

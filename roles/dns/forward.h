@@ -2,10 +2,10 @@
 /*
  * Forwards queries for names outside our zones to upstream resolvers, two at a time, and takes the
  * first answer that is not an error. Upstreams that failed in the last minute are tried last; one
- * that refuses is replaced by the next at once. UDP queries are forwarded over UDP and truncated
- * answers (TC) are passed back: the client then retries over TCP, and so do we. Answers are cached
- * (cache.h). A stale one is served when all upstreams return errors or none has replied within 1.8
- * s.
+ * that refuses is replaced by the next at once, and after a second of silence two more are asked.
+ * UDP queries are forwarded over UDP and truncated answers (TC) are passed back: the client then
+ * retries over TCP, and so do we. Answers are cached (cache.h). A stale one is served when all
+ * upstreams return errors or none has replied within 1.8 s; a later reply still refreshes it.
  *
  * An upstream given as "ZONE=IP" is used exclusively for names in that zone.
  * "tls://IP[:PORT][#NAME]" uses DNS over TLS (tls_upstream.h).
@@ -42,7 +42,7 @@ size_t forward_known(struct forwarder *f, const uint8_t *query, size_t len, uint
  * query   a complete message of at least DNS_HEADER bytes; copied
  * done    gets the answer with the query's ID, valid during the call. It gets NULL on timeout,
  *         when all upstreams have failed, or when more than LIMIT_DNS_FORWARDS queries are
- *         pending. The struct forward is already freed by then.
+ *         pending. The struct forward must not be used from then on.
  */
 struct forward;
 struct forward *forward_start(struct forwarder *f, const uint8_t *query, size_t len, bool tcp,

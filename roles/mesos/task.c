@@ -51,21 +51,23 @@ bool task_has_own_network(const mesos_v1_ContainerInfo *c)
 	return false;
 }
 
-struct port_pair { uint32_t host, container; };
+struct port_pair { uint32_t host, container; const char *protocol; };
 
 /* Get the container's n-th port mapping. */
 static bool mapping_at(const mesos_v1_ContainerInfo *c, size_t n, struct port_pair *out)
 {
 	size_t docker = c && c->docker ? c->docker->port_mappings_count : 0;
 	if (n < docker) {
-		*out = (struct port_pair){ c->docker->port_mappings[n].host_port, c->docker->port_mappings[n].container_port };
+		const mesos_v1_ContainerInfo_DockerInfo_PortMapping *m = &c->docker->port_mappings[n];
+		*out = (struct port_pair){ m->host_port, m->container_port, m->protocol };
 		return true;
 	}
 	n -= docker;
 	for (size_t i = 0; c && i < c->network_infos_count; i++) {
 		const mesos_v1_NetworkInfo *info = &c->network_infos[i];
 		if (n < info->port_mappings_count) {
-			*out = (struct port_pair){ info->port_mappings[n].host_port, info->port_mappings[n].container_port };
+			const mesos_v1_NetworkInfo_PortMapping *m = &info->port_mappings[n];
+			*out = (struct port_pair){ m->host_port, m->container_port, m->protocol };
 			return true;
 		}
 		n -= info->port_mappings_count;
@@ -80,21 +82,36 @@ static const mesos_v1_ContainerInfo *container_with_network(const mesos_v1_TaskI
 	return task->container && (!around || task_has_own_network(task->container)) ? task->container : around;
 }
 
+static bool has_container_scope(const dcos_ViewPort *p)
+{
+	for (size_t i = 0; i < p->labels_count; i++)
+		if (cstr_eq(p->labels[i].key, "network-scope"))
+			return cstr_eq(p->labels[i].value, "container");
+	return false;
+}
+
+/* Whether one is "tcp" and the other "udp". A list of both, or none, fits either. */
+static bool protocols_differ(struct str a, struct str b) { return a.len == 3 && b.len == 3 && !str_ieq(a, b); }
+
 /*
- * A discovery port may be a host port or a container port. If it is mapped, store the host port as
- * its number.
+ * A discovery port may be a host port or a container port. The host port is tried first, unless the
+ * label "network-scope" rules it out. If it is mapped, store the host port as its number.
  */
 static void set_container_port(const mesos_v1_TaskInfo *task, dcos_ViewPort *p)
 {
 	const mesos_v1_ContainerInfo *c = container_with_network(task);
 	struct port_pair m;
 	uint32_t host = 0, inside = 0;
+	const bool of_container = has_container_scope(p);
 	for (size_t i = 0; mapping_at(c, i, &m); i++) {
-		if (m.host == p->number || (m.container == p->number && inside == 0)) {
+		bool by_host = !of_container && m.host == p->number;
+		if (of_container && protocols_differ(str_of(m.protocol), str_of(p->protocol)))
+			continue;
+		if (by_host || (m.container == p->number && inside == 0)) {
 			host = m.host;
 			inside = m.container;
 		}
-		if (m.host == p->number)
+		if (by_host)
 			break;
 	}
 	p->has_container_port = inside != 0;

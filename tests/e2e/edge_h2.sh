@@ -61,6 +61,11 @@ test_case 'a request with too many fields is refused; the connection goes on' '
 	[ "$(get $tls -o "$WORK/one" -w "%{http_code}" -H @"$WORK/fields" https://h2.example/ --next $tls -sS -w "+%{http_code}+%{num_connects}" -o "$WORK/two" https://h2.example/)" = 431+200+0 ]
 '
 
+test_case 'after an answer that came before the end of its request, the connection serves the next one' '
+	feed "{\"rows\": [$(row e e 31023 10023 "$(label MODE http)")]}"
+	python3 tests/data/h2-early.py 10023 31023
+'
+
 test_case 'gRPC with servers that speak HTTP/2: every kind of call, errors, large messages' '
 	feed "{\"rows\": [$(row g g 31009 10009 "$(label BACKEND_PROTO h2)$(label VHOST grpc.example)")]}"
 	timeout 60 /usr/bin/python3 tests/data/grpc-peer.py client 127.0.0.1:31009
@@ -77,6 +82,14 @@ test_case 'trailers of a server of HTTP/2 pass, even if its answer has a length'
 		eventually 20 eval "get -f http://127.0.0.1:$port/ | grep -x ok"
 		nghttp -v "http://127.0.0.1:$port/" | sed "s/\x1b\[[0-9;]*m//g" | grep "grpc-status: 7"
 	done
+'
+
+test_case 'requests that a GOAWAY of their server leaves out are sent again, also a POST' '
+	python3 tests/data/h2-goaway.py 31024 &
+	feed "{\"rows\": [$(row r r 31024 10024 "$(label BACKEND_PROTO h2)")]}"
+	eventually 20 get -f http://127.0.0.1:10024/
+	echo body >"$WORK/short"
+	h2load -n 1000 -c 2 -m 10 -d "$WORK/short" http://127.0.0.1:10024/ | grep "^status codes: 1000 2xx"
 '
 
 test_case 'a server of HTTP/2 that is gone: 503, and again when it is back' '

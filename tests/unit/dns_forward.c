@@ -301,6 +301,50 @@ TEST(dns_forward, upstreams_that_failed_lately_are_asked_last)
 	loop_free(l);
 }
 
+static void upstream_answer_address(struct upstream *u, const uint8_t *question, size_t len, const struct sock_addr *to, uint32_t ttl)
+{
+	uint8_t msg[DNS_UDP_MIN];
+	struct dns_query q;
+	struct dns_writer w;
+	EQ_INT(dns_query_parse(question, len, &q, NULL), 0);
+	dns_answer_begin(&w, msg, sizeof(msg), &q);
+	TRUE(dns_put_a(&w, DNS_ANSWER, q.name.text, ttl, ttl));      /* the address tells the answers apart */
+	len = dns_answer_end(&w, &q, false, true, DNS_NOERROR);
+	EQ_INT(sendto(u->udp, msg, len, 0, &to->sa, to->len), len);
+}
+
+TEST(dns_forward, silence_brings_a_third_upstream_then_a_stale_answer_and_the_refresh_goes_on)
+{
+	struct loop *l = loop_new();
+	struct forwarder *f = forwarder_new(l, 60 * SEC);
+	struct upstream u[3];
+	struct asked a = { 0 };
+	uint8_t q[300], seen[DNS_UDP_MAX], known[DNS_UDP_MAX];
+	struct sock_addr from;
+	size_t n = question(q, "example.com"), len;
+	for (int i = 0; i < 3; i++) {
+		upstream_open(&u[i]);
+		EQ_INT(forwarder_add(f, u[i].text, NULL), 0);
+	}
+	(void)forward_start(f, q, n, false, on_done, &a);        /* asks 0 and 1 */
+	EQ_INT(upstream_question(l, &u[0], seen, &from), n);
+	upstream_answer_address(&u[0], seen, n, &from, 1);
+	UNTIL(l, a.calls == 1);
+	(void)forward_start(f, q, n, false, on_done, &a);        /* asks 1 and 2 */
+	FALSE(upstream_asked(&u[0]));
+	EQ_INT(upstream_question(l, &u[0], seen, &from), n);
+	UNTIL(l, a.calls == 2);
+	TRUE(a.answered);
+	EQ_INT(a.answer[a.len - 1], 1);
+	upstream_answer_address(&u[0], seen, n, &from, 99);
+	UNTIL(l, (len = forward_known(f, q, n, known, sizeof(known))) > 0 && known[len - 1] == 99);
+	EQ_INT(a.calls, 2);
+	forwarder_free(f);
+	for (int i = 0; i < 3; i++)
+		upstream_close(&u[i]);
+	loop_free(l);
+}
+
 TEST(dns_forward, without_upstreams_and_over_the_limit_there_is_no_answer_in_the_next_turn)
 {
 	struct loop *l = loop_new();

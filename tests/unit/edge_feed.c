@@ -95,6 +95,27 @@ TEST(edge_feed, an_edge_is_told_nothing_before_the_first_pass_and_then_everythin
 	end();
 }
 
+TEST(edge_feed, a_snapshot_may_be_larger_than_the_backlog_of_other_streams)
+{
+	AUTO_FREE char *value = xasprintf("%0100000d", 0);
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	mesos_v1_Label label = { .key = (char *)"HAPROXY_GROUP", .value = value };
+	dcos_ViewName task = { .task_id = (char *)"a", .labels = &label, .labels_count = 1 };
+	char key[16];
+	EQ_INT(pb_write(dcos_ViewName_fields, &task, &bytes, NULL), 0);
+	begin();
+	struct peer *p = subscriber();
+	for (int i = 0; i < 2 * LIMIT_SSE_BACKLOG_BYTES / 100000; i++) {
+		(void)snprintf(key, sizeof(key), "f/%d", i);
+		edge_feed_row(feed, str_of(key), buf_view(&bytes), &task);
+	}
+	edge_feed_end(feed, (struct view_version){ 1, 1 });
+	UNTIL(l, p->ended || strstr(peer_got(p) + p->got.len - 20, "\"seq\":1}"));
+	FALSE(p->ended);
+	peer_free(p);
+	end();
+}
+
 TEST(edge_feed, a_change_counts_when_all_edges_have_applied_it)
 {
 	begin();

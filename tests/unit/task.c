@@ -127,14 +127,33 @@ TEST(task, a_port_that_is_checked_by_http_says_so)
 }
 
 /* network: of the container; discovery: its port, as the framework calls it */
-static dcos_ViewPort port_of(struct arena *a, const char *network, int discovery)
+static dcos_ViewPort port_with(struct arena *a, const char *network, int discovery, const char *fields)
 {
 	const char *json = arena_printf(a, "{" COMMON ",\"container\":{\"type\":\"MESOS\",\"network_infos\":[%s]},\"discovery\":{\"visibility\":\"FRAMEWORK\","
-					"\"ports\":{\"ports\":[{\"number\":%d}]}}}", network, discovery);
+					"\"ports\":{\"ports\":[{\"number\":%d%s}]}}}", network, discovery, fields);
 	mesos_v1_TaskInfo t = task(a, json);
 	dcos_ViewName n;
 	task_view_name(a, &t, "f", "192.0.2.9", NULL, false, &n);
 	return n.ports[0];
+}
+
+static dcos_ViewPort port_of(struct arena *a, const char *network, int discovery) { return port_with(a, network, discovery, ""); }
+
+TEST(task, the_label_network_scope_says_whose_port_a_number_is)
+{
+	static const char mapped[] = "{\"name\":\"n\",\"port_mappings\":[{\"host_port\":8080,\"container_port\":80,\"protocol\":\"tcp\"}]}";
+	static const struct { const char *scope, *protocol; int given, number; bool inside; } rows[] = {
+		{ "container", "tcp", 8080, 8080, true }, { "container", "tcp", 80, 8080, false }, { "container", "udp", 80, 80, true },
+		{ "host", "tcp", 8080, 8080, false },
+	};
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const char *fields = arena_printf(&a, ",\"protocol\":\"%s\",\"labels\":{\"labels\":[{\"key\":\"network-scope\",\"value\":\"%s\"}]}",
+						  rows[i].protocol, rows[i].scope);
+		dcos_ViewPort p = port_with(&a, mapped, rows[i].given, fields);
+		EQ_INT(p.number, rows[i].number);
+		EQ_INT(p.inside, rows[i].inside);
+	}
 }
 
 TEST(task, a_port_of_a_container_is_the_hosts_where_one_leads_there)

@@ -362,14 +362,17 @@ static void conn_password(struct edge_conn *c, enum edge_password p)
 void edge_conn_try_another(struct edge_conn *c)
 {
 	bool stale = c->back->used;                      /* it probably closed while idle */
-	bool unsent = c->state == CONN_CONNECT;
+	bool refused = c->svc->http2 && c->back->eof;    /* usually by a GOAWAY; see h2_request */
+	bool unsent = c->state == CONN_CONNECT || refused;
 	struct edge_server *s = c->server;
 	if (!c->repeatable || (!unsent && !c->idempotent)) {
 		c->svc->counts->answer_errors++;
 		edge_conn_give_up(c, false);
 		return;
 	}
-	if (stale) {
+	if (refused) {
+		c->tried_count--;
+	} else if (stale) {
 		edge_back_drop_idle(s);
 		c->tried_count--;
 	} else {

@@ -307,6 +307,7 @@ static void get_stream(struct http_req *r)
 	*s = (struct feed_subscriber){ .feed = f, .req = r, .id = ++f->last_id };
 	r->user = s;
 	r->gone = subscriber_on_gone;
+	r->backlog_max = LIMIT_SCHED_BACKLOG_BYTES;      /* a snapshot is written all at once */
 	list_push(&f->subscribers, &s->link);
 	http_set_header(r, "Cache-Control", "no-cache");
 	http_stream_start(r, 200, "text/event-stream", -1);
