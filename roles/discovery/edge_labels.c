@@ -250,7 +250,13 @@ static void warn_of_label(struct edge_table *t, const struct edge_app *app, cons
 	if (str_eq_c(l->name, "GROUP") || str_eq_c(l->name, "APP_ID") || str_starts(l->name, STR("DEPLOYMENT_")))
 		return;
 	bool known = label_index(l->name, &index, &name) && edge_label_find(name);
-	if (!known && name.p && edge_label_is_template(name))
+	bool template = !known && name.p && edge_label_is_template(name);
+	if (template && edge_template_timeouts(&(struct edge_rules){ 0 }, l->value))
+		warn(t, app,
+		     "label " PREFIX STR_FMT " is an HAProxy template; this edge applies only its "
+		     "`timeout server` and `timeout tunnel`",
+		     STR_ARG(l->name));
+	else if (template)
 		warn(t, app,
 		     "label " PREFIX STR_FMT
 		     " is an HAProxy template, which this edge does not support; look for an "
@@ -305,7 +311,11 @@ static bool apply_labels(struct edge_table *t, const struct edge_app *app, struc
 		const struct raw_label *l = &app->labels[i];
 		uint64_t index;
 		struct str name;
-		const struct edge_label *row = label_index(l->name, &index, &name) && index == s->index ? edge_label_find(name) : NULL;
+		if (!label_index(l->name, &index, &name) || index != s->index)
+			continue;
+		if (edge_label_is_template(name))
+			(void)edge_template_timeouts(&s->rules, l->value);
+		const struct edge_label *row = edge_label_find(name);
 		if (!row || !row->take || row->take(&t->arena, s, l->value))
 			continue;
 		open = open && !row->closes;

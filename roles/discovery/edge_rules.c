@@ -11,6 +11,7 @@
 #include "roles/discovery/edge_labels.h"
 
 #define NETS_MAX 256
+#define TIMEOUT_MAX_US (365 * DAY)
 
 struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from)
 {
@@ -386,6 +387,40 @@ bool edge_label_is_template(struct str name)
 
 /* ---- raw HAProxy configuration ---- */
 
+/* Cut off the next line. Environment variables end their lines with a backslash and an 'n'. */
+static struct str next_line(struct str *rest)
+{
+	const struct str all = *rest;
+	for (size_t i = 0; i < all.len; i++) {
+		const bool escaped = str_starts(str_from(all, i), STR("\\n"));
+		if (all.p[i] != '\n' && !escaped)
+			continue;
+		*rest = str_from(all, i + 1 + escaped);
+		return str_trim(str_head(all, i));
+	}
+	*rest = (struct str){ NULL, 0 };
+	return str_trim(all);
+}
+
+/* Cut off the next word. A backslash ends it too, because some lines end with an escaped CR. */
+static struct str next_word(struct str *line)
+{
+	struct str rest = str_trim(*line);
+	size_t n = 0;
+	while (n < rest.len && !isspace((unsigned char)rest.p[n]) && rest.p[n] != '\\')
+		n++;
+	*line = str_from(rest, n);
+	return str_head(rest, n);
+}
+
+/* Whether the arguments of `bind` name one address, such as 127.0.0.1:9090. */
+static bool binds_one_address(struct str arguments)
+{
+	struct str address = next_word(&arguments);
+	bool named = str_starts(address, STR("localhost")) || str_starts(address, STR("::1:"));
+	return named || (address.len > 0 && address.p[0] >= '1' && address.p[0] <= '9');
+}
+
 static bool asks_password(struct str line)
 {
 	return memmem(line.p, line.len, "http_auth", strlen("http_auth")) != NULL;
@@ -398,7 +433,10 @@ static bool line_restricts(const struct edge_rules *r, struct str line, bool bin
 	bool rule = str_starts(line, STR("http-request")) || str_starts(line, STR("tcp-request")) ||
 		    str_starts(line, STR("block"));
 	if (bind || str_starts(line, STR("bind")))
-		return has_word(line, "verify") && has_word(line, "required");
+		return (has_word(line, "verify") && has_word(line, "required")) ||
+		       (!bind && !r->bind_ip4 && binds_one_address(str_from(line, strlen("bind"))));
+	if (str_starts(line, STR("stats")))
+		return has_word(line, "auth") || has_word(line, "deny");
 	if (str_starts(line, STR("acl")) || str_starts(line, STR("use_backend")))
 		return (has_word(line, "src") && !has_word(line, "{network_allowed}")) ||
 		       (asks_password(line) && !r->realm);
@@ -411,13 +449,60 @@ static bool line_restricts(const struct edge_rules *r, struct str line, bool bin
 	return rule && has_word(line, "auth") && !r->realm;
 }
 
+static bool text_restricts(const struct edge_rules *r, struct str text, bool bind)
+{
+	for (struct str rest = text; rest.p; )
+		if (line_restricts(r, next_line(&rest), bind))
+			return true;
+	return false;
+}
+
 bool edge_template_restricts(const struct edge_rules *r, struct str name, struct str value)
 {
 	bool bind = str_eq_c(name, "BIND_OPTIONS");
-	if (!bind && !edge_label_is_template(name))
-		return false;
-	for (struct str rest = value; rest.p; )
-		if (line_restricts(r, str_trim(str_cut(&rest, '\n')), bind))
-			return true;
-	return false;
+	return (bind || edge_label_is_template(name)) && text_restricts(r, value, bind);
+}
+
+/* Templates named after AUTH apply only to ports with that label, which we enforce. */
+bool edge_global_template_restricts(struct str name, struct str value)
+{
+	bool for_auth = str_ends(name, STR("_AUTH")) || str_ends(name, STR("_AUTH_AND_PATH"));
+	return text_restricts(&(struct edge_rules){ .realm = for_auth ? "" : NULL }, value, false);
+}
+
+/* Parse one of HAProxy's times, such as "30m". Returns 0 if it is invalid. */
+static int64_t time_us(struct str text)
+{
+	static const struct { char name[3]; int64_t us; } units[] = {
+		{ "", MSEC }, { "us", 1 }, { "ms", MSEC }, { "s", SEC }, { "m", MINUTE },
+		{ "h", HOUR }, { "d", DAY },
+	};
+	uint64_t n;
+	for (size_t i = 0; i < ARRAY_LEN(units); i++) {
+		const struct str unit = str_of(units[i].name);
+		if (!str_ends(text, unit) || !str_u64(str_head(text, text.len - unit.len), &n))
+			continue;
+		/* 0 means no timeout */
+		bool longest = n == 0 || n > (uint64_t)(TIMEOUT_MAX_US / units[i].us);
+		return longest ? TIMEOUT_MAX_US : (int64_t)n * units[i].us;
+	}
+	return 0;
+}
+
+bool edge_template_timeouts(struct edge_rules *r, struct str value)
+{
+	bool any = false;
+	for (struct str rest = value; rest.p; ) {
+		struct str line = next_line(&rest);
+		if (!str_eq_c(next_word(&line), "timeout"))
+			continue;
+		const struct str which = next_word(&line);
+		const int64_t us = time_us(next_word(&line));
+		const bool server = str_eq_c(which, "server");
+		if (us == 0 || (!server && !str_eq_c(which, "tunnel")))
+			continue;
+		*(server ? &r->server_us : &r->tunnel_us) = MAX(us, (int64_t)MSEC);
+		any = true;
+	}
+	return any;
 }

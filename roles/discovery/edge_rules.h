@@ -29,6 +29,7 @@ struct edge_rules {
 	bool send_proxy;                         /* BACKEND_SEND_PROXY: send a PROXY header */
 	uint32_t canary;                         /* CANARY: percentage taken from an older app's virtual host; 0: none */
 	uint32_t rate;                           /* RATE_LIMIT: requests per second and address; 0: unlimited */
+	int64_t server_us, tunnel_us;            /* `timeout server` and `timeout tunnel`; 0: the edge's own */
 };
 
 /* Copy the rules, with their strings, into the arena. */
@@ -50,5 +51,9 @@ const struct edge_label *edge_label_find(struct str name);
 bool edge_label_is_template(struct str name);
 /* Whether the label holds raw HAProxy configuration that keeps out clients whom `r` admits. */
 bool edge_template_restricts(const struct edge_rules *r, struct str name, struct str value);
+/* Whether a template for the whole edge, such as HAPROXY_HEAD, keeps out clients. */
+bool edge_global_template_restricts(struct str name, struct str value);
+/* Apply the template's `timeout server` and `timeout tunnel`. Returns whether it has a valid one. */
+bool edge_template_timeouts(struct edge_rules *r, struct str value);
 /* Whether the value is "true", "t", "yes" or "y", ignoring case. */
 bool edge_label_true(struct str value);

@@ -36,15 +36,35 @@ static int read_name(struct str name, struct overlay_network *out, struct err *e
 	return 0;
 }
 
+/* Cut the second prefix off "9.0.0.0/8/26". */
+static int read_node_prefix(struct str *text, struct overlay_network *out, struct err *e)
+{
+	const ssize_t last = str_rfind(*text, '/');
+	uint64_t n;
+	out->node_prefix = OVERLAY_NODE_PREFIX;
+	if (last == str_find(*text, '/'))
+		return 0;
+	const struct str number = str_from(*text, (size_t)last + 1);
+	if (!str_u64(number, &n) || n < OVERLAY_NODE_PREFIX_MIN || n > OVERLAY_NODE_PREFIX_MAX)
+		return err_set(e, E_USAGE,
+			       "network '%s' requires a prefix of %d to %d for each node, "
+			       "not '" STR_FMT "'",
+			       out->name, OVERLAY_NODE_PREFIX_MIN, OVERLAY_NODE_PREFIX_MAX,
+			       STR_ARG(number));
+	out->node_prefix = (int)n;
+	text->len = (size_t)last;
+	return 0;
+}
+
 static int read_addresses(struct str text, struct overlay_network *out, struct err *e)
 {
 	uint32_t ip4;
 	int prefix;
-	if (!parse_ip4_range(text, &ip4, &prefix) || prefix > OVERLAY_NODE_PREFIX)
+	if (!parse_ip4_range(text, &ip4, &prefix) || prefix > out->node_prefix)
 		return err_set(e, E_USAGE,
 			       "network '%s' requires a subnet such as 9.0.0.0/8 (a prefix of up "
 			       "to %d), not '" STR_FMT "'",
-			       out->name, OVERLAY_NODE_PREFIX, STR_ARG(text));
+			       out->name, out->node_prefix, STR_ARG(text));
 	out->prefix = prefix;
 	out->ip4 = ip4 & mask_of(out->prefix);
 	return 0;
@@ -81,6 +101,8 @@ int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_M
 				       OVERLAY_NETWORKS_MAX);
 		rc = read_name(name, n, e);
 		if (rc == 0)
+			rc = read_node_prefix(&addresses, n, e);
+		if (rc == 0)
 			rc = read_addresses(str_trim(addresses), n, e);
 		if (rc == 0)
 			rc = check_free(n, out, *out_count, e);
@@ -93,7 +115,7 @@ uint32_t overlay_room(const struct overlay_network *networks, size_t count)
 {
 	uint32_t room = OVERLAY_NODES_MAX;
 	for (size_t i = 0; i < count; i++)
-		room = MIN(room, 1u << (OVERLAY_NODE_PREFIX - networks[i].prefix));
+		room = MIN(room, 1u << (networks[i].node_prefix - networks[i].prefix));
 	return room;
 }
 
@@ -112,7 +134,7 @@ bool overlay_is_device(const char *name)
 uint32_t overlay_subnet(const struct overlay_network *n, uint32_t number)
 {
 	assert(number < overlay_room(n, 1));
-	return n->ip4 + (number << (32 - OVERLAY_NODE_PREFIX));
+	return n->ip4 + (number << (32 - n->node_prefix));
 }
 
 uint32_t overlay_tunnel_ip(uint32_t number)
@@ -146,7 +168,7 @@ bool overlay_has6(const struct overlay_network *networks, size_t count)
 
 uint32_t overlay_subnet_of6(const struct overlay_network *first, uint32_t number)
 {
-	return overlay_subnet(first, number) + (1u << (31 - OVERLAY_NODE_PREFIX));
+	return overlay_subnet(first, number) + (1u << (31 - first->node_prefix));
 }
 
 void overlay_ip6(uint32_t number, uint32_t ip4, uint8_t out[16])

@@ -22,7 +22,9 @@
 #define OVERLAY_DEFAULT "dcos=9.0.0.0/8"
 #define OVERLAY_NETWORKS_MAX 8
 #define OVERLAY_NAME_MAX 13                /* the bridge name m-NAME is limited to 15 characters */
-#define OVERLAY_NODE_PREFIX 24             /* a node's subnet; containers use the lower half */
+#define OVERLAY_NODE_PREFIX 24             /* default for a node's subnet */
+#define OVERLAY_NODE_PREFIX_MIN 16
+#define OVERLAY_NODE_PREFIX_MAX 28         /* leaves addresses for five containers */
 #define OVERLAY_TUNNEL_PREFIX 16           /* of 44.128.0.0 */
 #define OVERLAY_NODES_MAX 65534
 #define OVERLAY_DEVICE "vtep1024"          /* name, port and VNI are those of DC/OS */
@@ -45,11 +47,12 @@ struct overlay_network {
 	char name[OVERLAY_NAME_MAX + 1];
 	uint32_t ip4;                      /* host byte order */
 	int prefix;
+	int node_prefix;                   /* a node's subnet; containers use the lower half */
 };
 
 /*
- * Parse a list such as "dcos=9.0.0.0/8,other=10.64.0.0/16", which may be empty. Rejects overlapping
- * networks and reserved names.
+ * Parse a list such as "dcos=9.0.0.0/8,other=10.64.0.0/16/26", which may be empty. A second prefix
+ * is that of each node's subnet. Rejects overlapping networks and reserved names.
  */
 int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_MAX], size_t *out_count, struct err *e);
 /* Return the number of nodes that fit into the smallest network. */
@@ -72,7 +75,7 @@ void overlay_tunnel_mac(uint32_t number, uint8_t out[6]);
  * Whether the built-in "dcos6" exists: there is a network, and none is configured with that name.
  */
 bool overlay_has6(const struct overlay_network *networks, size_t count);
-/* Return the node's IPv4 subnet in "dcos6". Its prefix length is OVERLAY_NODE_PREFIX + 1. */
+/* Return the node's IPv4 subnet in "dcos6". Its prefix length is first->node_prefix + 1. */
 uint32_t overlay_subnet_of6(const struct overlay_network *first, uint32_t number);
 /* Derive a container's IPv6 address from its IPv4 address. ip4 0 gives the node's subnet. */
 void overlay_ip6(uint32_t number, uint32_t ip4, uint8_t out[16]);

@@ -18,7 +18,7 @@ void overlay_write_info(struct jw *w, struct arena *a, const char *key, const st
 	jw_obj(w, key);
 	jw_str(w, "name", n->name);
 	jw_str(w, "subnet", overlay_net_text(a, n->ip4, n->prefix));
-	jw_int(w, "prefix", OVERLAY_NODE_PREFIX);
+	jw_int(w, "prefix", n->node_prefix);
 	jw_end(w);
 }
 
@@ -71,10 +71,10 @@ static void put_network(struct jw *w, struct arena *a, const struct overlay_netw
 	uint32_t subnet = overlay_subnet(n, node->row.number);
 	jw_obj(w, NULL);
 	overlay_write_info(w, a, "info", n);
-	jw_str(w, "subnet", overlay_net_text(a, subnet, OVERLAY_NODE_PREFIX));
+	jw_str(w, "subnet", overlay_net_text(a, subnet, n->node_prefix));
 	jw_obj(w, "mesos_bridge");
 	jw_str(w, "name", arena_printf(a, "m-%s", n->name));
-	jw_str(w, "ip", overlay_net_text(a, subnet, OVERLAY_NODE_PREFIX + 1));
+	jw_str(w, "ip", overlay_net_text(a, subnet, n->node_prefix + 1));
 	jw_end(w);
 	put_tunnel(w, a, node->row.number, false);
 	put_state(w, node, false);
@@ -91,7 +91,7 @@ static void put_network6(struct jw *w, struct arena *a, const struct overlay_net
 	jw_str(w, "subnet6", net6_text(a, subnet, OVERLAY6_NODE_PREFIX));
 	jw_obj(w, "mesos_bridge");
 	jw_str(w, "name", "m-" OVERLAY6_NAME);
-	jw_str(w, "ip", overlay_net_text(a, overlay_subnet_of6(&networks[0], number), OVERLAY_NODE_PREFIX + 1));
+	jw_str(w, "ip", overlay_net_text(a, overlay_subnet_of6(&networks[0], number), networks[0].node_prefix + 1));
 	jw_str(w, "ip6", net6_text(a, subnet, OVERLAY6_NODE_PREFIX));
 	jw_end(w);
 	put_tunnel(w, a, number, true);

@@ -6,6 +6,7 @@
 #include "roles/install/site_int.h"
 
 #include "net/base/closest.h"
+#include "roles/discovery/overlay.h"
 #include "roles/install/settings.h"
 
 static const char *const used[] = {
@@ -43,7 +44,6 @@ static const struct { const char *key, *instead; } advice[] = {
 
 /* Fields of dcos_overlay_network that cannot be chosen, with the beginning of their value here. */
 static const struct { const char *field, *ours, *instead; } fixed[] = {
-	{ "prefix",      "24",       "each node gets a /24, so make every subnet large enough" },
 	{ "subnet6",     "fd01:b::", "only dcos6 has IPv6 addresses, in fd01:b::/64" },
 	{ "vtep_subnet", "44.128.",  "the tunnel between nodes uses 44.128.0.0/16" },
 };
@@ -151,15 +151,22 @@ static void add_overlays(struct site *s, struct site_problems *p, struct buf *ou
 {
 	yyjson_val *list = json_at(site_structure(s, "dcos_overlay_network"), "overlays"), *row;
 	AUTO_BUF struct buf all = BUF_INIT;
-	size_t i, max;
+	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
+	struct err e;
+	size_t i, max, count;
 	yyjson_arr_foreach(list, i, max, row) {
 		const char *name = json_str(row, "name", NULL), *subnet = json_str(row, "subnet", NULL);
+		const char *prefix = site_text_of(s, json_at(row, "prefix"), NULL);
 		if (name && subnet)
-			buf_printf(&all, "%s%s=%s", all.len > 0 ? "," : "", name, subnet);
+			buf_printf(&all, "%s%s=%s%s%s", all.len > 0 ? "," : "", name, subnet,
+				   prefix ? "/" : "", prefix ? prefix : "");
 		else if (!name)
 			site_problem(p, "dcos_overlay_network", "every overlay has to have a name");
 	}
-	if (all.len > 0)
+	if (overlay_read(buf_cstr(&all), networks, &count, &e) != 0)
+		site_problem(p, "dcos_overlay_network",
+			     arena_printf(&s->arena, "is invalid: %s", e.text));
+	else if (all.len > 0)
 		buf_printf(out, "master.overlay-networks=%s\n", buf_cstr(&all));
 }
 

@@ -130,7 +130,7 @@ static void write_config(const struct tunnel *t, const char *name, uint32_t subn
 	for (size_t i = 0; i < t->network_count; i++)
 		buf_printf(out, "\"%s/%d\",", ip_text(t->networks[i].ip4, ip), t->networks[i].prefix);
 	buf_printf(out, "\"%s/%d\"],\"hairpinMode\":true,\"mtu\":%d,", ip_text(overlay_tunnel_ip(0) - 1, ip), OVERLAY_TUNNEL_PREFIX, (int)t->mtu);
-	buf_printf(out, "\"ipam\":{\"type\":\"host-local\",\"subnet\":\"%s/%d\",", ip_text(subnet, ip), OVERLAY_NODE_PREFIX + 1);
+	buf_printf(out, "\"ipam\":{\"type\":\"host-local\",\"subnet\":\"%s/%d\",", ip_text(subnet, ip), own->node_prefix + 1);
 	/* A container in several networks has one default route, and must reach each network by that network's interface. */
 	buf_printf(out, "\"routes\":[{\"dst\":\"%s/%d\"},{\"dst\":\"0.0.0.0/0\"}]}},"
 		   "{\"type\":\"portmap\",\"capabilities\":{\"portMappings\":true}}]}\n",
@@ -215,7 +215,8 @@ static int set_route(const struct tunnel *t, const struct tunnel_peer *p, uint32
 	int rc = 0;
 	for (size_t i = 0; i < t->network_count && rc == 0; i++) {
 		uint32_t subnet = overlay_subnet(&t->networks[i], p->number);
-		rc = p->gone ? nl_route_del(subnet, OVERLAY_NODE_PREFIX, dev, e) : nl_route_add(subnet, OVERLAY_NODE_PREFIX, gateway, dev, e);
+		int prefix = t->networks[i].node_prefix;
+		rc = p->gone ? nl_route_del(subnet, prefix, dev, e) : nl_route_add(subnet, prefix, gateway, dev, e);
 	}
 	return rc;
 }

@@ -162,7 +162,7 @@ struct wg_peer tunnel_wg_peer(const struct tunnel_wg_config *c, uint32_t number,
 	};
 	allow4(&p, overlay_tunnel_ip(number), 32);
 	for (size_t i = 0; i < c->network_count; i++)
-		allow4(&p, overlay_subnet(&c->networks[i], number), OVERLAY_NODE_PREFIX);
+		allow4(&p, overlay_subnet(&c->networks[i], number), c->networks[i].node_prefix);
 	overlay_tunnel_ip6(number, allow(&p, AF_INET6, 128));
 	overlay_ip6(number, 0, allow(&p, AF_INET6, OVERLAY6_NODE_PREFIX));
 	return p;

@@ -83,6 +83,19 @@ test_case 'bodies of every kind, both ways' '
 	for i in 1 2 3 4 5 6; do [ "$(get http://127.0.0.1:10001/drop-odd)" = 31002 ]; done
 '
 
+test_case 'a template gives an app its own timeout; one that restricts the whole edge stops it' '
+	feed "{\"rows\": [$(row hasty hasty 31003 10961 "$(label MODE http)$(label BACKEND_HEAD "timeout server 100ms")")]}"
+	[ "$(get -m 1.9 -o /dev/null -w "%{http_code}" http://127.0.0.1:10961/silent)" = 504 ]
+	feed "{\"gone\": [\"f/hasty\"]}"
+	not env HAPROXY_HEAD="listen stats\\n stats auth a:hidden" timeout 10 dcos-node lb --edge --lb-url $LB 2>"$WORK/refused"
+	grep "variable HAPROXY_HEAD restricts access" "$WORK/refused"
+	not grep hidden "$WORK/refused"
+	mkdir -p "$WORK/sandbox/templates"
+	echo "  tcp-request connection reject" >"$WORK/sandbox/templates/HAPROXY_HTTP_FRONTEND_HEAD"
+	not env -C "$WORK/sandbox" timeout 10 dcos-node lb --edge --lb-url $LB 2>"$WORK/refused"
+	grep "file templates/HAPROXY_HTTP_FRONTEND_HEAD restricts access" "$WORK/refused"
+'
+
 test_case 'interim answers, reasons and trailers are sent on; odd answers are taken as HAProxy takes them' '
 	get -i --http1.1 http://127.0.0.1:10002/hints | tr -d "\r" >"$WORK/hints"
 	printf "HTTP/1.1 103 Early Hints\nLink: </style.css>\n\nHTTP/1.1 200 Quite Fine\nContent-Length: 3\n\nok\n" | diff "$WORK/hints" -
@@ -417,7 +430,7 @@ test_case 'TLS by the certificate of the name; redirect to https; Marathon-LB sp
 		--ssl-certs "$WORK/tls.example.pem" --group-https-by-vhost --bind-addr :: 2>"$WORK/tls.log" &
 	eventually 20 up 10007
 	grep "ignoring a flag .*--group-https-by-vhost" "$WORK/tls.log"
-	eventually 20 grep "ignoring a variable .*variable=HAPROXY_HEAD$" "$WORK/tls.log"
+	eventually 20 grep "ignoring a setting .*variable=HAPROXY_HEAD$" "$WORK/tls.log"
 	not grep "variable=HAPROXY_SSL_CERT" "$WORK/tls.log"
 	feed "{\"rows\": [$(row z z 31003 10007 "$(label VHOST tls.example)$(label REDIRECT_TO_HTTPS true)$(label USE_HSTS yes)" ",\"app_version\":\"2\"")]}"
 	[ "$(get --cacert "$WORK/tls.example.crt" --resolve tls.example:443:127.0.0.1 https://tls.example/)" = 31003 ]

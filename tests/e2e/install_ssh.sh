@@ -77,8 +77,10 @@ test_case 'files of other installations are read as DC/OS read them, and ignored
 	echo "dcos_overlay_network: {vtep_subnet: 44.128.0.0/20, overlays: [{name: dcos, subnet: 172.20.0.0/23, prefix: 27}]}" |
 		cat theirs.yaml - >small.yaml
 	dcos-node install --config small.yaml --validate-config >out
-	grep "ignored: .*mesos_agent_work_dir, prefix in dcos_overlay_network$" out
-	grep "instead of prefix: each node gets a /24" out
+	not grep "in dcos_overlay_network" out
+	sed -i "s/prefix: 27/prefix: 30/" small.yaml
+	not dcos-node install --config small.yaml --validate-config >out 2>&1
+	grep "prefix of 16 to 28 for each node" out
 	printf "ip_detect_contents: |\n  %s\n" "\"#!/bin/sh\\r\\necho 1\\r\\n\"" >>theirs.yaml
 	dcos-node install --config theirs.yaml --genconf
 	[ "$(genconf/serve/ip-detect)" = 1 ]

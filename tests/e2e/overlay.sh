@@ -30,7 +30,7 @@ Both(("::", 8000), Server).serve_forever()
 END
 
 test_case 'two containers on two agents see each other with their own addresses' '
-	start_cluster --resolv-conf --agents 2 --public-agents 0 --role-flag master.overlay-networks=dcos=9.0.0.0/8,lab=10.64.0.0/16
+	start_cluster --resolv-conf --agents 2 --public-agents 0 --role-flag master.overlay-networks=dcos=9.0.0.0/8,lab=10.64.0.0/16/27
 	app one dcos 192.168.65.111 "{\"portMappings\": []}"
 	app two dcos 192.168.65.112 "{\"container\": {\"type\": \"MESOS\", \"portMappings\": [{\"containerPort\": 8000, \"labels\": {\"VIP_0\": \"/two:80\"}}]}}"
 	one=$(ip_of one) two=$(ip_of two)

@@ -549,6 +549,8 @@ TEST(edge_labels, haproxy_configuration_that_restricts_access_closes_the_port)
 		{ L("0_BACKEND_SERVER_OPTIONS", "  server {serverName} ssl verify required\n"), false },
 		{ L("0_BACKEND_STICKY_OPTIONS", "  stick on src\n  # http-request deny\n"), false },
 		{ L("0_BACKEND_HTTP_OPTIONS", "  http-response set-header X-Frame-Options deny"), false },
+		{ L("0_FRONTEND_HEAD", "frontend x\n  bind 127.0.0.1:{servicePort}\n"), true },
+		{ L("0_FRONTEND_HEAD", "frontend x\n  bind {bindAddr}:{servicePort}\n"), false },
 		{ L("1_BACKEND_HTTP_OPTIONS", "  http-request deny\n"), false },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -558,6 +560,42 @@ TEST(edge_labels, haproxy_configuration_that_restricts_access_closes_the_port)
 		EQ_INT(table.service_count, !rows[i].closes);
 		edge_table_fini(&table);
 	}
+}
+
+TEST(edge_labels, timeouts_in_templates_apply)
+{
+	static const struct { const char *text; int64_t server_us, tunnel_us; } rows[] = {
+		{ "backend {backend}\n  timeout server 5m\n  timeout client 1s\n", 5 * MINUTE, 0 },
+		{ "timeout\tserver  1500\r\n timeout tunnel 2h # long", 1500 * MSEC, 2 * HOUR },
+		{ "mode {mode}\\r\\n timeout server 300s\\r\\n", 300 * SEC, 0 },
+		{ "timeout server 20ms\ntimeout tunnel 0", 20 * MSEC, 365 * DAY },
+		{ "timeout server 99999999999999999d", 365 * DAY, 0 },
+		{ "# timeout server 1s\ntimeout server-fin 1s\ntimeout server x\ntimeout", 0, 0 },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		begin("*");
+		APP("/a", 1, 10000, L("0_BACKEND_HEAD", rows[i].text));
+		edge_table_finish(&table);
+		EQ_INT(table.services->rules.server_us, rows[i].server_us);
+		EQ_INT(table.services->rules.tunnel_us, rows[i].tunnel_us);
+		HAS(warned("/a"), rows[i].server_us > 0 ? "applies only" : "does not support");
+		edge_table_fini(&table);
+	}
+}
+
+TEST(edge_labels, templates_of_the_whole_edge_may_restrict_access)
+{
+	static const struct { const char *name, *text; bool restricts; } rows[] = {
+		{ "HAPROXY_HEAD", "global\\n  stats socket /s\\n  bind 0.0.0.0:9090\\n", false },
+		{ "HAPROXY_HEAD", "listen stats\\n  stats auth a:b\\n", true },
+		{ "HAPROXY_HTTP_FRONTEND_APPID_HEAD", "frontend x\n  bind 127.0.0.1:9091\n", true },
+		{ "HAPROXY_HTTP_BACKEND_ACL_ALLOW_DENY", "  http-request deny if blocked\n", true },
+		{ "HAPROXY_HTTP_FRONTEND_ACL", "  acl a http_auth(staff)\n", true },
+		{ "HAPROXY_HTTP_FRONTEND_ACL_WITH_AUTH", "  acl a http_auth(user_x)\n", false },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		EQ_INT(edge_global_template_restricts(str_of(rows[i].name), str_of(rows[i].text)),
+		       rows[i].restricts);
 }
 
 TEST(edge_labels, an_invalid_path_does_not_take_the_whole_host)

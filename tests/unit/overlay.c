@@ -35,6 +35,8 @@ TEST(overlay, what_cannot_work_is_refused_with_its_reason)
 		{ "dcos", "requires a subnet such as 9.0.0.0/8" }, { "dcos=9.0.0.0", "requires a subnet" }, { "dcos=9.0.0.0/25", "requires a subnet" },
 		{ "dcos=fd00::/8", "requires a subnet" }, { "=9.0.0.0/8", "1 to 13 characters" }, { "fourteen-chars=9.0.0.0/8", "1 to 13 characters" },
 		{ "a b=9.0.0.0/8", "letters, digits" }, { "host=9.0.0.0/8", "reserved network name" }, { "x=11.4.0.0/16", "virtual IPs" },
+		{ "a=9.0.0.0/8/29", "16 to 28" }, { "a=9.0.0.0/8/", "16 to 28" },
+		{ "a=9.0.0.0/22/20", "up to 20" },
 		{ "x=44.0.0.0/8", "44.128.0.0/16" }, { "a=9.0.0.0/8,b=9.9.0.0/16", "'b' and 'a'" }, { "a=9.0.0.0/8,a=10.0.0.0/8", "same name" },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -57,6 +59,10 @@ TEST(overlay, addresses_follow_from_the_number_as_in_dcos)
 	EQ_MEM(mac, ((uint8_t[]){ 0x70, 0xb3, 0xd5, 0x80, 0x00, 0x02 }), 6);
 	EQ_INT(overlay_room(networks, 1), OVERLAY_NODES_MAX);
 	EQ_INT(overlay_room(networks, 2), 16);
+	EQ_INT(overlay_read("dcos=172.20.0.0/23/27", networks, &count, &e), 0);
+	EQ_INT(overlay_room(networks, 1), 16);
+	EQ_INT(overlay_subnet(&networks[0], 9), 0xac140120);
+	EQ_INT(overlay_subnet_of6(&networks[0], 9), 0xac140130);
 }
 
 static void has_ip6(const uint8_t ip6[16], const char *text)

@@ -281,6 +281,12 @@ static void request_head(struct edge_conn *c)
 	c->repeatable = true;
 }
 
+static void conn_await_server(struct edge_conn *c)
+{
+	const int64_t own_us = c->svc->rules.server_us;
+	conn_timer(c, own_us > 0 ? own_us : c->edge->times.server_us);
+}
+
 static void conn_send(struct edge_conn *c)
 {
 	c->state = CONN_ANSWER;
@@ -293,7 +299,7 @@ static void conn_send(struct edge_conn *c)
 	}
 	stream_write(c->back->stream, c->request.data, c->request.len);
 	c->asked_bytes += c->request.len;
-	conn_timer(c, c->edge->times.server_us);
+	conn_await_server(c);
 }
 
 void edge_conn_give_up(struct edge_conn *c, bool late)
@@ -785,7 +791,7 @@ static void conn_late(struct edge_conn *c)
 		break;
 	case CONN_ANSWER:
 		if (moved)
-			conn_timer(c, c->edge->times.server_us);
+			conn_await_server(c);
 		else if (body_wanted(c))
 			conn_refuse(c, 408, "The body of the request did not arrive in time");
 		else
@@ -793,7 +799,7 @@ static void conn_late(struct edge_conn *c)
 		break;
 	case CONN_BODY:
 		if (moved)
-			conn_timer(c, c->edge->times.server_us);
+			conn_await_server(c);
 		else
 			edge_conn_gone(c);
 		break;

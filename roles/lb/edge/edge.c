@@ -14,6 +14,7 @@
 #include "net/base/log.h"
 #include "roles/lb/edge/args.h"
 #include "roles/lb/edge/edge_int.h"
+#include "roles/lb/edge/templates.h"
 #include "roles/lb/edge/workers.h"
 #include "roles/node/node.h"
 
@@ -221,16 +222,6 @@ static void say_ignored(const char *flag)
 	LOG(WARN, "ignoring a flag of Marathon-LB", "flag=%s", flag);
 }
 
-/* Marathon-LB takes templates and HAProxy's options from its environment. Values may be secret. */
-static void say_ignored_variables(const struct edge *e)
-{
-	for (char **at = environ; *at; at++)
-		if (cstr_starts(*at, "HAPROXY_") && !cstr_starts(*at, "HAPROXY_SSL_CERT") &&
-		    !cstr_starts(*at, "HAPROXY_ACME_SECRET="))
-			EDGE_LOG(e, WARN, "ignoring a variable of Marathon-LB", "variable=%.*s",
-				 (int)strcspn(*at, "="), *at);
-}
-
 static int run(struct edge_role *r, char **argv)
 {
 	struct err e = { 0 };
@@ -243,6 +234,8 @@ static int run(struct edge_role *r, char **argv)
 	}
 	log_set_level(level);
 	log_set_name("edge");
+	if (edge_templates_check(false, &e) != 0)
+		return node_die("lb --edge", &e);
 	node_raise_descriptor_limit();
 	r->node.loop = loop_new();
 	r->workers.ended = on_worker_ended;
@@ -250,7 +243,8 @@ static int run(struct edge_role *r, char **argv)
 	loop_signal(r->node.loop, SIGINT, on_stop_signal, r);
 	if (start(r, &e) != 0 || edge_workers_start(&r->workers, r->node.loop, &r->edge.shared, argv, &e) != 0)
 		return node_die("lb --edge", &e);
-	say_ignored_variables(&r->edge);
+	if (r->edge.shared.worker == 0)
+		(void)edge_templates_check(true, &e);
 	EDGE_LOG(&r->edge, INFO, "serving", "groups=%s http=%u https=%u stats=%u workers=%u", r->edge.groups,
 		 r->edge.http_port, r->edge.tls ? r->edge.https_port : 0, r->edge.stats_port, r->edge.shared.workers);
 	loop_run(r->node.loop);

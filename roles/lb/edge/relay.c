@@ -171,6 +171,11 @@ static bool relay_connect(struct edge_relay *r)
 	return true;
 }
 
+static int64_t relay_timeout_us(const struct edge_relay *r)
+{
+	return r->svc->rules.tunnel_us > 0 ? r->svc->rules.tunnel_us : r->edge->times.tunnel_us;
+}
+
 static void relay_on_timer(struct loop_timer *t)
 {
 	struct edge_relay *r = container_of(t, struct edge_relay, timer);
@@ -179,7 +184,7 @@ static void relay_on_timer(struct loop_timer *t)
 		return;
 	}
 	r->moved_seen_bytes = r->moved_bytes;
-	loop_timer_start_lazy(r->edge->loop, &r->timer, r->edge->times.tunnel_us, relay_on_timer);
+	loop_timer_start_lazy(r->edge->loop, &r->timer, relay_timeout_us(r), relay_on_timer);
 }
 
 static struct edge_relay *relay_new(struct edge *e, struct edge_svc *svc)
@@ -189,7 +194,7 @@ static struct edge_relay *relay_new(struct edge *e, struct edge_svc *svc)
 	edge_svc_ref(svc);
 	list_push(&e->relays, &r->link);
 	e->counts->connections++;
-	loop_timer_start_lazy(e->loop, &r->timer, e->times.tunnel_us, relay_on_timer);
+	loop_timer_start_lazy(e->loop, &r->timer, relay_timeout_us(r), relay_on_timer);
 	return r;
 }
 

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Marathon-LB's templates for the whole edge: variables HAPROXY_*, and such files in ./templates. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "net/base/err.h"
+
+/* Fail if a template restricts access. With `say`, log the names of the others. */
+int edge_templates_check(bool say, struct err *e);
