@@ -358,11 +358,12 @@ static bool tells_itself(const struct command *row, const char *word)
 	return true;
 }
 
-/* Older scripts write `node diagnostics --list` and `--status` for these commands. */
+/* Older scripts write `node diagnostics --list`, `--status` and `--cancel` for these commands. */
 static void drop_old_dashes(char **words, int count)
 {
 	if (count > 2 && cstr_eq(words[0], "node") && cstr_eq(words[1], "diagnostics") &&
-	    (cstr_eq(words[2], "--list") || cstr_eq(words[2], "--status")))
+	    (cstr_eq(words[2], "--list") || cstr_eq(words[2], "--status") ||
+	     cstr_eq(words[2], "--cancel")))
 		words[2] += 2;
 }
 

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/xattr.h>
 #include <time.h>
 
 #include "net/base/array.h"
@@ -32,6 +33,7 @@
 #define FACT_BYTES_MAX (96 * MIB)
 #define ID_BYTES 80
 #define KEPT 10                          /* archives kept; older ones are deleted */
+#define STARTED_AT "user.dcos.started"   /* attribute of an archive; its mtime is the end */
 
 enum status { STARTED, DONE, CANCELED, FAILED };
 static const char *const status_names[] = { "InProgress", "Done", "Canceled", "Failed" };
@@ -81,7 +83,7 @@ static bool id_ok(struct str id)
 	return id.len > 0 && id.len < ID_BYTES - 8;
 }
 
-struct archive { char id[ID_BYTES]; int64_t size, unix_us; };
+struct archive { char id[ID_BYTES]; int64_t size, started_us, unix_us; };
 struct archives { struct archive rows[KEPT + 1]; size_t count; };
 
 static int newest_first(const void *a, const void *b)
@@ -106,6 +108,9 @@ static void list_archives(const struct bundles *b, struct archives *out)
 			continue;
 		a->size = st.st_size;
 		a->unix_us = st.st_mtim.tv_sec * SEC + st.st_mtim.tv_nsec / 1000;
+		AUTO_FREE char *path = path_of(b, a->id, ".zip");
+		if (lgetxattr(path, STARTED_AT, &a->started_us, sizeof(int64_t)) != sizeof(int64_t))
+			a->started_us = a->unix_us;      /* not every file system has attributes */
 		out->count++;
 	}
 	if (d)
@@ -348,6 +353,7 @@ static int making_start(struct making *m, struct err *e)
 	m->fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (m->fd < 0)
 		return err_sys(e, "create '%s'", part);
+	(void)fsetxattr(m->fd, STARTED_AT, &m->started_us, sizeof(m->started_us), 0);
 	zip_init(&m->zip, m->fd);
 	making_free(b->now);
 	b->now = m;
@@ -615,7 +621,7 @@ static void write_archive(struct jw *w, const struct archive *a)
 	jw_str(w, "id", a->id);
 	jw_str(w, "type", "Cluster");
 	jw_str(w, "status", status_names[DONE]);
-	jw_time(w, "started_at", a->unix_us);
+	jw_time(w, "started_at", a->started_us);
 	jw_time(w, "stopped_at", a->unix_us);
 	jw_int(w, "size", a->size);
 	jw_end(w);

@@ -80,7 +80,12 @@ test_case 'the older commands, as scripts use them' '
 	ended() { dcos node diagnostics --status | grep -x "  is_running: False"; }
 	eventually 40 ended
 	dcos node diagnostics --status --json | jq -e ".[].last_bundle_dir | endswith(\"/$name\")"
-	dcos node diagnostics --list | grep "^${name%.zip} "
+	dcos node diagnostics --list | grep -E "^$name [0-9.]+MiB$"
+	dcos node diagnostics --list --json | jq -e ".[][0].file_name | endswith(\"/$name\")"
+	started=$(dcos node diagnostics --status --json | jq ".[].job_started")
+	dcos diagnostics list --json | jq -e ".[0].started_at == $started"
+	not dcos node diagnostics --cancel 2>refused
+	grep "Job is not running" refused
 	dcos node diagnostics download "$name" --location=./named.zip
 	dcos node diagnostics download "$name" --location="$WORK"
 	cmp named.zip "$name"

@@ -387,6 +387,50 @@ static int cmd_status(struct cli *c, struct err *e)
 	return 0;
 }
 
+static void print_files(const struct cli *c, yyjson_val *files)
+{
+	yyjson_val *file;
+	size_t i, n;
+	yyjson_arr_foreach(files, i, n, file) {
+		const char *path = json_str(file, "file_name", ""), *slash = strrchr(path, '/');
+		const char *name = slash ? slash + 1 : path;
+		if (c->flags.quiet)
+			puts(name);
+		else
+			printf("%s %.1fMiB\n", name, json_num(file, "file_size", 0) / MIB);
+	}
+}
+
+static int cmd_files(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *master, *files;
+	size_t i, n;
+	int rc = client_get(c, JOB "/list/all", &a, e);
+	if (rc != 0)
+		return rc;
+	if (c->flags.json) {
+		print_json(answer_json(&a));
+		return 0;
+	}
+	if (!c->flags.quiet)
+		puts("Available diagnostic bundles:");
+	yyjson_obj_foreach(answer_json(&a), i, n, master, files)
+		print_files(c, files);
+	return 0;
+}
+
+static int cmd_cancel(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	int rc = client_call(c, POST, JOB "/cancel", NULL, NULL, &a, e);
+	if (rc == 0 && c->flags.json)
+		print_json(answer_json(&a));
+	else if (rc == 0)
+		puts(json_str(answer_json(&a), "status", ""));
+	return rc;
+}
+
 static const struct flag create_flags[] = {
 	{ "masters", FLAG_BOOL, FLAG_AT(only_masters), "false", 0, 0, NULL, "include only masters" },
 	{ "agents", FLAG_BOOL, FLAG_AT(only_agents), "false", 0, 0, NULL, "include only agents" },
@@ -408,7 +452,8 @@ const struct command diagnostics_commands[] = {
 	{ "diagnostics wait",        "[<id>]",   0,  1,  NULL,           cmd_wait,     "Wait until a bundle is ready, by default the newest" },
 	{ "diagnostics download",    "[<id>]",   0,  1,  download_flags, cmd_download, "Download a bundle, by default the newest" },
 	{ "diagnostics delete",      "<id>",     1,  1,  NULL,           cmd_delete,   "Delete a bundle" },
-	{ "node diagnostics list",   "",         0,  0,  list_flags,     cmd_list,     "The same as diagnostics list" },
+	{ "node diagnostics list",   "",         0,  0,  list_flags,     cmd_files,    "List the files of finished bundles" },
+	{ "node diagnostics cancel", "",         0,  0,  json_flags,     cmd_cancel,   "Cancel the bundle in progress" },
 	{ "node diagnostics status", "",         0,  0,  json_flags,     cmd_status,   "Show the progress of each master's latest bundle" },
 	{ "node diagnostics download", "<id>",   1,  1,  download_flags, cmd_download, "The same as diagnostics download" },
 	{ "node diagnostics delete", "<id>",     1,  1,  NULL,           cmd_delete,   "The same as diagnostics delete" },
