@@ -97,14 +97,14 @@ static int copy_and_truncate(struct log_rotation *r)
 
 /*
  * Truncates nothing until the copy is on disk and the forwarder knows of it, so a full disk or a
- * power failure loses no lines. Lines written in the meantime are copied last.
+ * power failure loses none of its lines. Lines written in the meantime are copied last, unsynced.
  */
 static int replace(struct log_rotation *r)
 {
 	if (log_forward_copied(r->lg->forward, r->path, r->next, &r->err) != 0 || shift(r) != 0)
 		return r->err.code;
 	(void)file_sync_parent(r->path);         /* not every file system can */
-	if (copy_and_truncate(r) != 0)
+	if (copy_rest(r) != 0 || copy_and_truncate(r) != 0)      /* little is left for the lock */
 		return r->err.code;
 	journal_rotated(r->lg->journal, strrchr(r->path, '/') + 1);
 	return 0;

@@ -91,6 +91,8 @@ test_case 'a user may do what is granted, below its resource and not beside it' 
 	grep "dcos:adminrouter:service:kafka full: nothing" "$WORK/why"
 	grep "audit result=deny uid=\"bob\" action=\"GET\" object=\"/flags\"" "$WORK/state/m1/master.log"
 	grep "Z INFO  master: audit result=allow uid=\"bob\" .*/dev/web\" permission=read authorizer=marathon srcip=192" "$WORK/state/m1/master.log"
+	as "$bob" 403 "/acs/api/v1/users/long$(printf %03000d 0)"
+	eventually 5 grep "audit result=deny uid=.bob.*/users/long0*\"\.\.\. rid=.* srcip=192.* reason=" "$WORK/state/m1/master.log"
 	org groups revoke dev dcos:service:marathon:marathon:services:/dev full
 	eventually 1 as "$bob" 403 /service/marathon/v2/apps//dev/web
 	org users delete bob
@@ -443,6 +445,25 @@ test_case 'in strict mode ZooKeeper wants a token' '
 		assert ask(admin, "create", "/hers", b"x", own, raw.PERSISTENT) == "ok"
 		assert ask(admin, "getData", "/hers", False) == "ok"
 	END
+'
+
+# A second log role rotates the master's log each second, through a link.
+test_case 'the audit lines of a busy master survive rotations, each once' '
+	mkdir "$WORK/busy"
+	ln "$WORK/state/m1/master.log" "$WORK/busy/master.log"
+	token=$(login admin "$(cat "$WORK/password")")
+	dcos-node log --state-dir "$WORK/busy" --ip 127.0.0.1 --node n \
+		--rotate-bytes=64KB --rotate-files=100 --rotate-every=1secs >"$WORK/busy.out" 2>&1 & role=$!
+	trap "kill $role; wait $role" EXIT
+	sent=0 deadline=$((SECONDS + 60))
+	until [ -e "$WORK/busy/master.log.4" ]; do
+		[ $SECONDS -lt $deadline ]
+		curl -sS -m 30 -H "Authorization: token=$token" "$front/acs/api/v1/users/busy-[$((sent + 1))-$((sent + 2000))]" >/dev/null
+		sent=$((sent + 2000))
+	done
+	numbers() { cat "$WORK"/busy/master.log* | sed -n "s|.* audit .*/users/busy-\([0-9]*\).* reason=.*|\1|p" | sort -n; }
+	whole() { cmp <(numbers) <(seq $sent); }
+	eventually 10 whole
 '
 
 test_case 'a closed cluster starts again' '

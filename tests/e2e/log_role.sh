@@ -184,6 +184,21 @@ test_case 'requests are answered while a rotation waits for the disk' '
 	wait $role
 '
 
+test_case 'a writer that keeps its lock does not stop a rotation, which warns' '
+	seq 20000 >"$WORK/node/held.log"
+	python3 -c "import fcntl, sys, time; f = open(sys.argv[1], \"a\"); fcntl.lockf(f, fcntl.LOCK_EX, 1, 1); print(flush=True); time.sleep(60)" \
+		"$WORK/node/held.log" >"$WORK/locked" & holder=$!
+	eventually 10 test -s "$WORK/locked"
+	dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --rotate-bytes=64KB --rotate-every=1secs >"$WORK/log.out" 2>&1 &
+	role=$!
+	eventually 10 test ! -s "$WORK/node/held.log"
+	grep "WARN .*cannot lock a log.*held.log" "$WORK/log.out"
+	cmp "$WORK/node/held.log.1" <(seq 20000)
+	kill $holder $role
+	wait $role
+	rm "$WORK"/node/held.log*
+'
+
 test_case 'old logs go by their number and their age' '
 	touch -d "40 days ago" "$WORK/node/dns.log.2"
 	for n in 3 4 5; do echo $n >"$WORK/node/dns.log.$n"; done

@@ -5,6 +5,7 @@
 #include "net/base/log.h"
 
 #define HELD_BYTES ((size_t)(16 * KIB))      /* more is logged at once */
+#define TEXT_BYTES 700                       /* two of them leave room in a line of the log */
 
 static void flush(struct audit_log *log)
 {
@@ -24,6 +25,20 @@ void audit_fini(struct audit_log *log)
 	buf_fini(&log->lines);
 }
 
+/* Cuts a long text, which would push the later fields, such as srcip, off the line. */
+static void put_text(struct buf *b, struct str text)
+{
+	size_t start = b->len, whole = text.len;
+	buf_json_str(b, text);
+	while (b->len - start > TEXT_BYTES) {
+		b->len = start;
+		text.len = MIN(text.len * 3 / 4, (size_t)TEXT_BYTES);
+		buf_json_str(b, text);
+	}
+	if (text.len < whole)
+		buf_str(b, STR("..."));
+}
+
 /* Each request passes here, and buf_printf would take longer than the decision. */
 void audit_request(struct audit_log *log, const struct http_req *r, const struct audit_line *line)
 {
@@ -37,9 +52,12 @@ void audit_request(struct audit_log *log, const struct http_req *r, const struct
 	buf_str(b, STR(" action="));
 	buf_json_cstr(b, http_method_name(r->head ? HEAD : r->method));
 	buf_str(b, STR(" object="));
-	buf_json_str(b, r->path);
+	put_text(b, r->path);
 	buf_str(b, STR(" rid="));
-	buf_json_cstr(b, line->rid);
+	if (line->rid)
+		put_text(b, str_of(line->rid));
+	else
+		buf_puts(b, "null");
 	buf_str(b, STR(" permission="));
 	buf_puts(b, may_name(line->may));
 	buf_str(b, STR(" authorizer="));
