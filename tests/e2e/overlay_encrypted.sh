@@ -132,3 +132,11 @@ test_case 'a master without the flag keeps the encryption; "off" ends it' '
 	not has a1 $device
 	eventually 20 in_node m1 curl -sSf -m 3 "http://$(ip_of one):8000/secret"
 '
+
+test_case 'the machine around a local cluster gets routes to a network that is added later' '
+	routed() { ip route | grep "^$1.* via 192.168.65.111 "; }
+	eventually 20 routed "9\."
+	echo "overlay-networks = dcos=9.0.0.0/8,lab=10.64.0.0/16" >"$WORK/master.conf"
+	kill -9 "$(pid_of m1 master)"
+	eventually 30 routed "10\.64\."
+'

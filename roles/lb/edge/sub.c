@@ -63,6 +63,7 @@ struct edge_sub {
 	bool outdated;                   /* a group has arrived since the last build began */
 	struct list applied;
 	bool connected, complained;
+	size_t idle_redirects;           /* services whose REDIRECT_TO_HTTPS lacked a certificate in the last table */
 	uint64_t subscriber;
 	int64_t backoff_us;
 	struct loop_timer retry, silence, drain;
@@ -173,6 +174,24 @@ static void say_warnings(const struct edge *e, const struct edge_table *t)
 	}
 }
 
+/* Warn when more services than before ask for a redirect to HTTPS that this edge cannot give. */
+static void say_idle_redirects(struct edge_sub *s, const struct edge_table *t)
+{
+	const struct edge *e = s->edge;
+	const char *app = NULL;
+	size_t count = 0;
+	for (const struct edge_service *one = t->services; one && e->http_https && !e->tls && !e->acme; one = one->next) {
+		if (one->redirect_to_https && one->host_count > 0) {
+			app = one->app;
+			count++;
+		}
+	}
+	if (count > s->idle_redirects)
+		EDGE_LOG(e, WARN, "REDIRECT_TO_HTTPS has no effect until the edge has a certificate; see `dcos-node help networks`",
+			 "app=%s other_ports=%zu", app, count - 1);
+	s->idle_redirects = count;
+}
+
 static struct build *build_new(struct edge_sub *s)
 {
 	const struct edge *e = s->edge;
@@ -271,6 +290,7 @@ static void put_in_force(struct edge_sub *s, struct build *b)
 	s->rows = b->rows;
 	s->edge->has_table = true;
 	say_warnings(s->edge, &b->table);
+	say_idle_redirects(s, &b->table);
 	edge_services_apply(s->edge, &b->table);
 	note_heard(s->edge);
 	*g = (struct applied){ .version = b->version, .until_us = loop_now_us(s->edge->loop) + DRAIN_US };
