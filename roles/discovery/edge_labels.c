@@ -782,8 +782,15 @@ static const struct edge_route *first_fit(const struct edge_route *r, struct str
 	return r;
 }
 
-const struct edge_route *edge_table_route(const struct edge_table *t, struct str host, struct str path)
+static const struct edge_route *route_as_written(const struct edge_table *t, struct str host, struct str path)
 {
 	const struct edge_route *r = first_fit(map_find(&t->by_host, host), host, path);
 	return r ? r : first_fit(map_find(&t->by_host, STR("*")), host, path);
+}
+
+/* "shop.example." is the absolute form of "shop.example", unless a label names it with the dot. */
+const struct edge_route *edge_table_route(const struct edge_table *t, struct str host, struct str path)
+{
+	const struct edge_route *r = route_as_written(t, host, path);
+	return r || !str_ends(host, STR(".")) ? r : route_as_written(t, str_head(host, host.len - 1), path);
 }

@@ -347,6 +347,7 @@ static void set_networks(struct tunnel *t, const char *text)
 	free(t->networks_text);
 	t->networks_text = xstrdup(text);
 	t->ready = false;
+	all_peers_due(t);
 	if (overlay_read(text, t->networks, &t->network_count, &e) != 0) {
 		LOG(WARN, "cannot parse the overlay networks; is this node older than its master?", "error=\"%s\"", e.text);
 		t->network_count = 0;

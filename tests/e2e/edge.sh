@@ -201,6 +201,8 @@ test_case 'who may use a port: addresses, passwords, rates' '
 	[ "$(code http://127.0.0.1:10025/) $(code -u anna:secret http://127.0.0.1:10025/)" = "401 200" ]
 	not get http://127.0.0.1:10026/
 	[ "$(code -H "Host: secure.example" http://127.0.0.1/)" = 200 ]            # no certificate yet: nothing answers on port 443
+	[ "$(grep -c "REDIRECT_TO_HTTPS has no effect.*app=/secure " "$WORK/edge.log")" = 1 ]
+	[ "$(code -H "Host: secure.example." http://127.0.0.1/) $(code -H "Host: s.example.:80" http://127.0.0.1/)" = "200 401" ]
 	get http://127.0.0.1:9090/_haproxy_getconfig | grep "no redirect to https: this edge has no certificate"
 	grep "app=/closed reason=port 0 is not exposed: label HAPROXY_0_AUTH needs mode http" "$WORK/edge.log"
 	get http://127.0.0.1:9090/_haproxy_getconfig | grep "src 10.0.0.0/8 fd00::/8 127.0.0.2/32$"
