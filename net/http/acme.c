@@ -22,6 +22,7 @@
 #define WHOLE_US (10 * MINUTE)
 #define NONCES_MAX 5                         /* attempts per request after badNonce */
 #define HOSTS_MAX 64
+#define COMMON_NAME_MAX 64                   /* RFC 5280, appendix A */
 
 enum acme_step { DIRECTORY, NONCE, ACCOUNT, ORDER, AUTHORIZATION, CHALLENGE, FINALIZE, ORDERED, CERTIFICATE };
 
@@ -216,6 +217,8 @@ static void post_finalize(struct acme *a)
 	struct err e = { 0 };
 	const char *first = arena_str(&a->arena, str_trim(str_head(str_of(a->config.hosts), strcspn(a->config.hosts, ","))));
 	struct issue_subject subject = { .cn = first };
+	if (strlen(first) > COMMON_NAME_MAX)
+		subject = (struct issue_subject){ .o = "dcos-node" };        /* the alternative names suffice */
 	struct issue_key key = { "ecdsa", 256 };
 	if (issue_request(&subject, &key, a->config.hosts, &a->cert_key, &a->request, &e) != 0)
 		finish(a, NULL, &e);
@@ -338,10 +341,18 @@ static void take_ordered(struct acme *a, yyjson_val *body, const struct http_ans
 		fail(a, E_DENIED, "the order failed", str_of(json_str(body, "error.detail", status)));
 }
 
+/* An unusable chain must not replace a certificate that still works. */
 static void take_certificate(struct acme *a, const struct http_answer *answer)
 {
-	struct err fine = { 0 };
-	finish(a, arena_str(&a->arena, answer->body), &fine);
+	const char *chain = arena_str(&a->arena, answer->body);
+	struct tls_ctx *tls = NULL;
+	struct err e = { 0 };
+	int rc = tls_ctx_new(&(struct tls_config){ .server = true, .cert_pem = chain, .key_pem = a->cert_key }, &tls, &e);
+	tls_ctx_free(tls);
+	if (rc == 0)
+		finish(a, chain, &e);
+	else
+		fail(a, E_BADGATEWAY, "the authority's certificate cannot be used", str_of(e.text));
 }
 
 /* {"type", "detail"} of RFC 7807. */

@@ -64,8 +64,11 @@ struct h2 {
 	void *arg;
 	struct list exchanges, idle;
 	size_t count, idle_count;
-	int64_t idle_us, idle_since_us;
+	int64_t idle_us, idle_since_us, stall_us;
 	struct loop_timer timer;
+	struct loop_timer stall;         /* of a server: runs while it has exchanges */
+	bool moved;                      /* a head or body data has passed since `stall` was started */
+	size_t backlog_seen;             /* of `net` at that time */
 	struct loop_end end;             /* after h2_leave: frees h with the loop at the latest */
 	struct loop_defer defer;
 	bool ending;                     /* no new requests */
@@ -249,6 +252,8 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *f, void *arg 
 	return 0;
 }
 
+static void watch_stall(struct h2 *h);
+
 static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *f, void *arg)
 {
 	struct h2 *h = arg;
@@ -267,6 +272,8 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *f, vo
 	}
 	s->id = f->hd.stream_id;
 	loop_timer_stop(&h->timer);
+	if (!loop_timer_active(&h->stall))
+		watch_stall(h);
 	(void)nghttp2_session_set_stream_user_data(session, s->id, s);
 	return 0;
 }
@@ -313,6 +320,7 @@ static int on_data(nghttp2_session *session, uint8_t flags UNUSED, int32_t id, c
 	(void)nghttp2_session_consume_connection(session, len);
 	if (!s || !s->end)
 		return 0;
+	s->h->moved = true;
 	if (s->chunked) {
 		int n = snprintf(size, sizeof(size), "%zx\r\n", len);
 		give(s, str_n(size, (size_t)n));
@@ -538,6 +546,31 @@ static void on_timer(struct loop_timer *t)
 	go_on(h);
 }
 
+/* Whether the client must act next. Otherwise the other end of the pair must, and it has timeouts. */
+static bool awaits_client(const struct h2_exchange *s) { return !s->end || s->whole || s->body.len > 0; }
+
+/* End the connection if the client has kept every response waiting, by its window or by not reading. */
+static void on_stall(struct loop_timer *t)
+{
+	struct h2 *h = container_of(t, struct h2, stall);
+	bool stalled = !h->moved && stream_backlog(h->net) >= h->backlog_seen;
+	if (h->count == 0 || h->over)
+		return;
+	list_each(&h->exchanges, it)
+		stalled = stalled && awaits_client(list_entry(it, struct h2_exchange, link));
+	if (stalled)
+		on_timer(&h->timer);
+	else
+		watch_stall(h);
+}
+
+static void watch_stall(struct h2 *h)
+{
+	h->moved = false;
+	h->backlog_seen = stream_backlog(h->net);
+	loop_timer_start_lazy(h->loop, &h->stall, h->stall_us, on_stall);
+}
+
 static void on_unwanted(struct loop_timer *t)
 {
 	struct h2_exchange *s = container_of(t, struct h2_exchange, unwanted);
@@ -552,9 +585,10 @@ static void on_unwanted(struct loop_timer *t)
  */
 static int on_sent(nghttp2_session *session, const nghttp2_frame *f, void *arg)
 {
-	const struct h2 *h = arg;
+	struct h2 *h = arg;
 	struct h2_exchange *s = nghttp2_session_get_stream_user_data(session, f->hd.stream_id);
 	bool message = f->hd.type == NGHTTP2_HEADERS || f->hd.type == NGHTTP2_DATA;
+	h->moved |= message;
 	if (h->server && s && message && (f->hd.flags & NGHTTP2_FLAG_END_STREAM) && !s->came)
 		loop_timer_start(h->loop, &s->unwanted, UNWANTED_US, on_unwanted);
 	return 0;
@@ -692,11 +726,12 @@ static struct h2 *h2_new(struct loop *l, bool server, const struct h2_events *ev
 	return h;
 }
 
-struct h2 *h2_server(struct stream *client, int64_t idle_us, const struct h2_events *ev, void *arg)
+struct h2 *h2_server(struct stream *client, int64_t idle_us, int64_t stall_us, const struct h2_events *ev, void *arg)
 {
 	struct h2 *h = h2_new(stream_loop(client), true, ev, arg);
 	h->net = client;
 	h->idle_us = idle_us;
+	h->stall_us = MAX(stall_us, idle_us);
 	h->idle_since_us = loop_now_us(h->loop);
 	session_begin(h);
 	loop_timer_start_lazy(h->loop, &h->timer, idle_us, on_timer);
@@ -775,6 +810,7 @@ void h2_free(struct h2 *h)
 	list_each_safe(&h->idle, it)
 		exchange_free(list_entry(it, struct h2_exchange, link));
 	loop_timer_stop(&h->timer);
+	loop_timer_stop(&h->stall);
 	loop_end_remove(&h->end);
 	loop_defer_cancel(&h->defer);
 	nghttp2_session_del(h->session);

@@ -31,9 +31,10 @@ struct h2_events {
 bool h2_begins(struct str in, bool *more);
 /*
  * Serve HTTP/2 on an open connection, taking ownership of it and its buffered input. It is closed
- * after idle_us without requests.
+ * after idle_us without requests, or when the client takes no pending response for stall_us (at
+ * least idle_us).
  */
-struct h2 *h2_server(struct stream *client, int64_t idle_us, const struct h2_events *ev, void *arg);
+struct h2 *h2_server(struct stream *client, int64_t idle_us, int64_t stall_us, const struct h2_events *ev, void *arg);
 /* Connect to a server that is known to speak HTTP/2, in clear text. */
 struct h2 *h2_client(struct loop *l, const struct sock_addr *a, int64_t connect_us, const struct h2_events *ev, void *arg);
 /*

@@ -5,6 +5,7 @@
  */
 #include "net/http/h2.h"
 #include "net/http/http_int.h"
+#include "net/limits.h"
 
 const char *const h2_or_http1[] = { "h2", "http/1.1", NULL };
 
@@ -46,7 +47,7 @@ void http_h2_begin(struct http_server *server, struct list *sessions, struct str
 	s->peer = *peer;
 	s->tls = stream_tls(client) != NULL;
 	list_push(sessions, &s->link);
-	s->h2 = h2_server(client, idle_us, &events, s);
+	s->h2 = h2_server(client, idle_us, LIMIT_HTTP_STALL_US, &events, s);
 }
 
 void http_h2_leave_all(struct list *sessions)

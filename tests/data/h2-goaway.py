@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""h2-goaway.py PORT: an HTTP/2 server that takes 100 requests per connection, as nginx takes 1,000."""
+"""h2-goaway.py PORT [none]: an HTTP/2 server that takes 100 requests per connection, as nginx takes
+1,000, or none at all."""
 import socketserver
 import sys
 
 DATA, HEADERS, SETTINGS, GOAWAY = 0, 1, 4, 7
 END_STREAM, END_HEADERS = 1, 4
-LAST = (199).to_bytes(4, "big")
+LAST = (0 if sys.argv[2:] else 199).to_bytes(4, "big")
 STATUS_200 = b"\x88"                         # HPACK
 
 
@@ -20,7 +21,7 @@ class Server(socketserver.StreamRequestHandler):
         while head := self.rfile.read(9):
             self.rfile.read(int.from_bytes(head[:3], "big"))
             kind, flags, stream = head[3], head[4], head[5:]
-            if kind == HEADERS and stream == LAST:
+            if kind == HEADERS and stream >= LAST:
                 self.wfile.write(frame(GOAWAY, 0, bytes(4), LAST + bytes(4)))
             if kind in (DATA, HEADERS) and flags & END_STREAM and stream <= LAST:
                 self.wfile.write(frame(HEADERS, END_HEADERS | END_STREAM, stream, STATUS_200))

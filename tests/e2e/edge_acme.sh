@@ -38,6 +38,13 @@ test_case 'a virtual host has a certificate soon after its app; names that nobod
 	ls "$WORK/acme" | paste -sd" " | grep -x "secret shop.example.pem"
 '
 
+test_case 'a name that is too long for a common name gets a certificate too' '
+	long=$(printf "%060d" 0 | tr 0 x).shop.example
+	feed "{\"rows\": [$(row l l 31001 10003 "$(label VHOST "$long")")]}"
+	eventually 30 grep "a new certificate host=$long" "$WORK/edge.log"
+	curl -sSf -m 5 --cacert "$WORK/root.pem" --resolve "$long:443:127.0.0.1" "https://$long/"
+'
+
 test_case 'the access log has a line for each request, as HAProxy writes them' '
 	curl -sSf -H "Host: shop.example" http://127.0.0.1/head -o "$WORK/head" -D "$WORK/answer"
 	grep -E "^traceparent: 00-[0-9a-f]{32}-[0-9a-f]{16}-01" "$WORK/head"

@@ -92,6 +92,41 @@ test_case 'requests that a GOAWAY of their server leaves out are sent again, als
 	h2load -n 1000 -c 2 -m 10 -d "$WORK/short" http://127.0.0.1:10024/ | grep "^status codes: 1000 2xx"
 '
 
+test_case 'a server that refuses every request is given up, also for a sticky client' '
+	python3 tests/data/h2-goaway.py 31025 none &
+	feed "{\"rows\": [$(row s s 31025 10025 "$(label BACKEND_PROTO h2)$(label STICKY true)")]}"
+	eventually 20 eval "ss -ltn | grep -q :31025"
+	cookie=mesosphere_server_id=$(printf 127_0_0_1_31025 | sha1sum | head -c 10)
+	[ "$(get -b "$cookie" -o /dev/null -w "%{http_code}" http://127.0.0.1:10025/)" = 502 ]
+'
+
+test_case 'a PROXY line names the address that the client connected to' '
+	feed "{\"rows\": [$(row p p 31026 10026 "$(label MODE http)$(label BACKEND_SEND_PROXY true)")]}"
+	timeout 20 python3 -c "
+import socket
+print(socket.create_server((\"127.0.0.1\", 31026)).accept()[0].makefile().readline().strip())" >"$WORK/line" & listener=$!
+	eventually 20 eval "ss -ltn | grep -q :31026"
+	h2 -o /dev/null http://127.0.0.7:10026/
+	wait $listener
+	grep -E "^PROXY TCP4 127.0.0.1 127.0.0.7 [0-9]+ 10026$" "$WORK/line"
+'
+
+test_case 'odd characters in the name of a service are escaped in the statistics' '
+	feed "{\"rows\": [$(row o "o,\\\"d" 31001 10027 "")]}"
+	get http://127.0.0.1:9090/metrics | grep -Fx "haproxy_backend_up{backend=\"o,\\\"d_10027\",proxy=\"o,\\\"d_10027\"} 1"
+	get "http://127.0.0.1:9090/haproxy?stats;csv" | grep "^\"o,\"\"d_10027\",BACKEND,"
+'
+
+test_case 'a client that withholds its window loses the connection; a slow one does not' '
+	dcos-node lb --edge --lb-url $LB --group brief --workers 1 --stats-port 9097 --dont-bind-http-https \
+		--keep-alive 1secs --server-timeout 2secs 2>"$WORK/brief.log" &
+	brief=$!
+	trap "kill $brief; wait $brief" EXIT
+	feed "{\"rows\": [$(row w w 31001 10012 "$(label GROUP brief)$(label MODE http)")]}"
+	eventually 20 up 10012
+	python3 tests/data/h2-stall.py 10012
+'
+
 test_case 'a server of HTTP/2 that is gone: 503, and again when it is back' '
 	feed "{\"rows\": [$(row x x 31010 10010 "$(label BACKEND_PROTO h2)")]}"
 	[ "$(h2 -o /dev/null -w "%{http_code}" http://127.0.0.1:10010/)" = 503 ]

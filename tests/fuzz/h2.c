@@ -91,7 +91,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		return 0;
 	struct loop *l = loop_new_virtual(&v, 1);
 	struct stream *net, *client = stream_pair(l, false, &client_events, NULL, &net);
-	struct h2 *h = h2_server(net, MINUTE, &events, &gone);
+	struct h2 *h = h2_server(net, MINUTE, MINUTE, &events, &gone);
 	size_t step = 1 + (data[0] & 127);
 	if (data[0] & 128)
 		stream_write(client, begin, sizeof(begin) - 1);

@@ -128,7 +128,7 @@ static void put_time(struct buf *out, int64_t unix_us)
 			 (int)(unix_us % SEC / MSEC));
 }
 
-/* Write client data with control characters, quotes and non-ASCII bytes escaped as #XX. */
+/* Write text with control characters, quotes and non-ASCII bytes escaped as #XX. */
 static void put_quoted(struct buf *out, struct str s)
 {
 	for (size_t i = 0; i < s.len; i++) {
@@ -168,8 +168,12 @@ void edge_log_request(struct edge_log *l, const struct edge_conn *c)
 	const char *service = c->svc ? c->svc->name : front_name(c->front);
 	(void)buf_printf(out, "%s:%u ", c->peer, c->from.port);
 	put_time(out, loop_unix_us(l->loop) - (now - v->begun_us));
-	(void)buf_printf(out, " %s%s %s/%s %lld/0/%lld/%lld/%lld %d %llu - - %s %zu/%zu/%u/%u/%zu 0/0 ", front_name(c->front), c->front->tls ? "~" : "",
-			 service, v->server[0] ? v->server : "<NOSRV>", (long long)ms(v->begun_us, v->head_us), (long long)ms(v->head_us, v->asked_us),
+	(void)buf_putc(out, ' ');
+	put_quoted(out, str_of(front_name(c->front)));
+	(void)buf_puts(out, c->front->tls ? "~ " : " ");
+	put_quoted(out, str_of(service));
+	(void)buf_printf(out, "/%s %lld/0/%lld/%lld/%lld %d %llu - - %s %zu/%zu/%u/%u/%zu 0/0 ",
+			 v->server[0] ? v->server : "<NOSRV>", (long long)ms(v->begun_us, v->head_us), (long long)ms(v->head_us, v->asked_us),
 			 (long long)ms(v->asked_us, v->answer_us), (long long)ms(v->begun_us, now), v->status != 0 ? v->status : -1,
 			 (unsigned long long)(c->given_bytes - v->given_before), ending(v), connections,
 			 connections, c->svc ? c->svc->slot->current : 0, c->server ? c->server->slot->current : 0,

@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 
+#include "net/base/metrics.h"
 #include "net/http/parts.h"
 #include "roles/lb/edge/edge_int.h"
 
@@ -91,14 +92,17 @@ static double metric_value(size_t row, const struct sample *s)
 
 static void put_name(struct buf *out, const char *name, enum metric_of of, const struct sample *s)
 {
-	const char *proxy = s->svc ? s->svc->name : VHOST_FRONT;
+	struct str proxy = str_of(s->svc ? s->svc->name : VHOST_FRONT);
+	AUTO_BUF struct buf labels = BUF_INIT;
 	(void)buf_puts(out, name);
 	if (of == OF_EDGE)
 		return;
-	(void)buf_printf(out, "{%s=\"%s\",", of == OF_FRONT ? "frontend" : "backend", proxy);
+	metric_label(&labels, of == OF_FRONT ? "frontend" : "backend", proxy);
 	if (of == OF_SERVER)
-		(void)buf_printf(out, "server=\"%s\",", s->server->name);
-	(void)buf_printf(out, "proxy=\"%s\"", proxy);
+		metric_label(&labels, "server", str_of(s->server->name));
+	metric_label(&labels, "proxy", proxy);
+	(void)buf_putc(out, '{');
+	(void)buf_str(out, buf_view(&labels));
 }
 
 /* Call fn for each series of a metric of that kind. */

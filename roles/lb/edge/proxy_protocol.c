@@ -125,7 +125,8 @@ static void on_readable(struct loop_fd *w, int events UNUSED)
 		wait_for_more(g->fd, (size_t)n);
 		return;
 	}
-	if (taken > 0 && recv(g->fd, bytes, (size_t)taken, MSG_DONTWAIT) == taken) {
+	bool tls_gone = g->front->tls && g->front->fd < 0;       /* a closed front does not follow new certificates */
+	if (taken > 0 && !tls_gone && recv(g->fd, bytes, (size_t)taken, MSG_DONTWAIT) == taken) {
 		struct edge_front *f = g->front;
 		wait_for_more(g->fd, 0);
 		loop_fd_free(MOVE(g->watch));            /* before the new owner watches the fd */
