@@ -126,7 +126,7 @@ static void ignored(const char *flag UNUSED) { ignored_count++; }
 TEST(edge_args, marathon_lbs_command_line_is_taken)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	char *argv[] = { "lb", "sse", "-m", "http://a:8080", "http://b:8080", "--group", "external", "-H", "--dont-bind-http-https",
+	char *argv[] = { "lb", "sse", "-m", "http://a:8080", "http://b:8080", "--group", "event", "-H", "--dont-bind-http-https",
 			 "--max-backoff=3", "--reload-interval", "5", "--command", "true",
 			 "--dcos-auth-credentials", "{}", "--log-level", "WARNING", NULL };
 	int argc;
@@ -134,7 +134,7 @@ TEST(edge_args, marathon_lbs_command_line_is_taken)
 	char **own = edge_args_own(&a, ARRAY_LEN(argv) - 1, argv, &argc, ignored);
 	EQ_INT(argc, 6);
 	EQ_STR(own[1], "--group");
-	EQ_STR(own[2], "external");
+	EQ_STR(own[2], "event");
 	EQ_STR(own[3], "--no-bind-http-https");
 	EQ_STR(own[5], "warn");
 	TRUE(!own[6]);

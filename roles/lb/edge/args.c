@@ -80,7 +80,8 @@ char **edge_args_own(struct arena *a, int argc, char **argv, int *out_argc, void
 	char **out = arena_array(a, char *, argc + 1);
 	int n = 0;
 	for (int i = 0; i < argc; i++) {
-		const struct args_row *row = i > 0 ? row_of(argv[i]) : NULL;
+		/* a group may have the name of a mode, such as "event" */
+		const struct args_row *row = i > 0 && !cstr_eq(argv[i - 1], "--group") ? row_of(argv[i]) : NULL;
 		if (!row) {
 			bool level = i > 0 && cstr_eq(argv[i - 1], "--log-level");
 			out[n++] = level ? own_level(argv[i]) : argv[i];

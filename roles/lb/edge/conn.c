@@ -320,7 +320,7 @@ static void conn_try(struct edge_conn *c)
 	struct edge_server *s = NULL;
 	int64_t now = loop_now_us(c->edge->loop);
 	struct str cookie = c->svc->sticky && c->tried_count == 0 ? edge_cookie(&c->head.headers) : (struct str){ NULL, 0 };
-	if (cookie.p)
+	if (cookie.p && c->attempts < EDGE_TRIES)
 		s = edge_pick_sticky(c->svc, cookie);
 	if (!s && c->attempts < EDGE_TRIES) {
 		s = edge_pick_for(c->svc, edge_client_id(&c->from), c->tried, c->tried_count, now);
