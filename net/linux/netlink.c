@@ -144,7 +144,8 @@ int nl_veth_add(const char *name, const char *peer, int peer_netns_fd, const cha
 	return nl_do(&r, 0, what, e);
 }
 
-static int nl_vxlan(const char *name, uint32_t id, uint16_t port, uint32_t own_ip4, struct err *e)
+/* The request includes the MAC address: udev may replace a random one, even after it was changed. */
+static int nl_vxlan(const char *name, uint32_t id, uint16_t port, uint32_t own_ip4, const uint8_t mac[6], struct err *e)
 {
 	NL_MSG(r, REQUEST_BYTES);
 	char what[TEXT_BYTES];
@@ -159,17 +160,20 @@ static int nl_vxlan(const char *name, uint32_t id, uint16_t port, uint32_t own_i
 	(void)nl_put(&r, IFLA_VXLAN_LEARNING, &(uint8_t){ 0 }, 1);
 	nl_nest_end(&r, data);
 	nl_nest_end(&r, info);
+	(void)nl_put(&r, IFLA_ADDRESS, mac, 6);
 	(void)snprintf(what, sizeof what, "create VXLAN interface '%s'", name);
 	return nl_do(&r, EEXIST, what, e);
 }
 
-/* Always sets the local address, because an existing interface may have an outdated one. */
-int nl_vxlan_add(const char *name, uint32_t id, uint16_t port, uint32_t own_ip4, struct err *e)
+/* Always sets both addresses, because an existing interface may have outdated ones. */
+int nl_vxlan_add(const char *name, uint32_t id, uint16_t port, uint32_t own_ip4, const uint8_t mac[6], struct err *e)
 {
 	NL_MSG(r, REQUEST_BYTES);
 	char what[TEXT_BYTES];
 	struct nlattr *info, *data;
-	int rc = nl_vxlan(name, id, port, own_ip4, e);
+	int rc = nl_vxlan(name, id, port, own_ip4, mac, e);
+	if (rc == 0)
+		rc = nl_link_mac(name, mac, e);
 	if (rc != 0)
 		return rc;
 	data = nl_kind_begin(&r, 0, name, "vxlan", &info);

@@ -18,7 +18,7 @@ int nl_wireguard_add(const char *name, struct err *e);                          
  * Create a VXLAN interface without a default remote; nl_tunnel_peer adds the peers. Succeeds if the
  * interface exists.
  */
-int nl_vxlan_add(const char *name, uint32_t id, uint16_t port, uint32_t own_ip4, struct err *e);
+int nl_vxlan_add(const char *name, uint32_t id, uint16_t port, uint32_t own_ip4, const uint8_t mac[6], struct err *e);
 /*
  * Map inside_ip4 to `mac`, and tunnel packets for `mac` to the host at ip4. Adding replaces an
  * existing entry; deleting a missing entry succeeds.

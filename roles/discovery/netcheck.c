@@ -162,7 +162,9 @@ static void check_firewall(const struct node *n UNUSED, struct finding *f)
 static int try_tunnel(void)
 {
 	struct err e;
-	return nl_vxlan_add("try0", OVERLAY_VNI, OVERLAY_PORT, 0x7f000001, &e) == 0 ? 0 : EOPNOTSUPP;
+	uint8_t mac[6];
+	overlay_tunnel_mac(0, mac);
+	return nl_vxlan_add("try0", OVERLAY_VNI, OVERLAY_PORT, 0x7f000001, mac, &e) == 0 ? 0 : EOPNOTSUPP;
 }
 
 static int try_wireguard(void)

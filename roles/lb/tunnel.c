@@ -184,9 +184,7 @@ static int make_end(struct tunnel *t, struct err *e)
 		return err_set(e, E_UNSUPPORTED, "this node's address '%s' is not an IPv4 address", t->node->ip);
 	int rc = tunnel_wg_delete(e);
 	if (rc == 0)
-		rc = nl_vxlan_add(OVERLAY_DEVICE, OVERLAY_VNI, OVERLAY_PORT, ntohl(own.s_addr), e);
-	if (rc == 0)
-		rc = nl_link_mac(OVERLAY_DEVICE, mac, e);
+		rc = nl_vxlan_add(OVERLAY_DEVICE, OVERLAY_VNI, OVERLAY_PORT, ntohl(own.s_addr), mac, e);
 	if (rc == 0)
 		rc = nl_link_mtu(OVERLAY_DEVICE, t->mtu, e);
 	if (rc == 0)
