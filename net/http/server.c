@@ -15,6 +15,7 @@
 #include "net/http/both.h"
 #include "net/http/gzip.h"
 #include "net/http/http_int.h"
+#include "net/http/inherit.h"
 #include "net/http/util.h"
 
 #define ACCEPTS_PER_TURN 64
@@ -851,13 +852,8 @@ const char *http_server_date(struct http_server *s)
 	return s->date;
 }
 
-int http_listen(struct loop *l, const struct sock_addr *a, struct tls_ctx *tls, const struct http_routes *routes,
-		struct http_server **out, struct err *e)
+struct http_server *http_server_on(struct loop *l, int fd, struct tls_ctx *tls, const struct http_routes *routes)
 {
-	int fd;
-	int rc = sock_listen(a, SOCK_STREAM, &fd, e);
-	if (rc != 0)
-		return rc;
 	struct http_server *s = xcalloc(1, sizeof(*s));
 	*s = (struct http_server){
 		.loop = l, .tls = tls, .routes = routes, .fd = fd,
@@ -870,8 +866,25 @@ int http_listen(struct loop *l, const struct sock_addr *a, struct tls_ctx *tls, 
 	list_init(&s->arrivals);
 	list_init(&s->h2_sessions);
 	s->watch = loop_fd_new(l, fd, LOOP_READ, server_on_ready, s);
-	*out = s;
-	return 0;
+	return s;
+}
+
+int http_listen(struct loop *l, const struct sock_addr *a, struct tls_ctx *tls, const struct http_routes *routes,
+		struct http_server **out, struct err *e)
+{
+	int fd;
+	int rc = sock_listen(a, SOCK_STREAM, &fd, e);
+	if (rc == 0)
+		*out = http_server_on(l, fd, tls, routes);
+	return rc;
+}
+
+int http_server_fd(const struct http_server *s) { return s->fd; }
+
+void http_server_stop_accepting(struct http_server *s)
+{
+	loop_timer_stop(&s->accept_retry);
+	loop_fd_set(s->watch, 0);
 }
 
 void http_server_set_tls(struct http_server *s, struct tls_ctx *tls) { s->tls = tls; }

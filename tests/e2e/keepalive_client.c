@@ -149,6 +149,8 @@ static void take(nfds_t i)
 	if (total > 0 && (size_t)total == c->len) {
 		c->asked_us = 0;
 		c->len = 0;
+		if (strcasestr(c->answer, "\r\nConnection: close\r\n"))
+			drop(i);
 		return;
 	}
 	c->answer[strcspn(c->answer, "\r\n")] = '\0';

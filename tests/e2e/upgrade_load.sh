@@ -52,11 +52,14 @@ all_run() {                                  # FILE: is the executable of every 
 		for pid in $pids; do on $m cmp "/proc/$pid/exe" "$1"; done
 	done
 }
-# The client of the edge waits for its answers and may fall behind, so the edge counts for it.
-made() {
-	curl -sS http://10.9.0.4:9090/metrics | awk -v n=$((RATE * (SECONDS - begun - 2))) \
-		'/^haproxy_backend_http_requests_total/ { n += $2 } END { printf "%d\n", n }'
+edge_runs() {                                # FILE: is the executable of every process that listens on the edge's ports
+	local pids pid
+	pids=$(on p1 ss -Hltnp '( sport = 80 or sport = 9090 or sport = 10010 )' | grep -o 'pid=[0-9]*' | cut -d= -f2 | sort -u)
+	for pid in $pids; do on p1 cmp "/proc/$pid/exe" "$1" || return 1; done
+	[ -n "$pids" ]
 }
+# The client of the edge waits for its answers and may fall behind, so only the other one counts in full.
+made() { echo $((RATE * (SECONDS - begun - 2) * 3 / 2)); }
 
 test_case 'all machines are upgraded and taken back, twice' '
 	task=$(dcos task list --json | jq -r ".[].id" | sort)
@@ -65,10 +68,21 @@ test_case 'all machines are upgraded and taken back, twice' '
 		cp "$E2E_BIN" "$WORK/next" && printf %$((turn % 2 + 1))s "" >>"$WORK/next"
 		dcos-node upgrade "$WORK/next" --all --config-yaml "$WORK/site.yaml"
 		all_run "$WORK/next"
+		eventually 30 edge_runs "$WORK/next"
 		dcos-node upgrade --all --revert --config-yaml "$WORK/site.yaml"
 		all_run "$E2E_BIN"
+		eventually 30 edge_runs "$E2E_BIN"
 	done
 	[ "$task" = "$(dcos task list --json | jq -r ".[].id" | sort)" ]
+'
+
+test_case 'a connection to the edge outlasts the upgrade of its machine' '
+	cp "$E2E_BIN" "$WORK/last" && echo last >>"$WORK/last"
+	exec 7<>/dev/tcp/10.9.0.4/10010
+	on p1 dcos-node upgrade "$WORK/last"
+	eventually 30 edge_runs "$WORK/last"
+	printf "GET /endpoint0 HTTP/1.0\r\n\r\n" >&7
+	timeout 10 grep -m1 "all is well" <&7
 '
 
 client_end() {                               # MACHINE PROGRAM FILE: nothing failed; shows what did

@@ -28,6 +28,7 @@
 #include "roles/agent/container/mountfd.h"
 #include "roles/agent/container/tree.h"
 #include "roles/agent/container/users.h"
+#include "roles/node/versions.h"
 
 /* Mounts over a host path in our own mount namespace. */
 static int put_over(const char *path, struct mountfd *t, struct err *e)
@@ -434,6 +435,15 @@ static int place_program(const dcos_ContainerSpec *s, int root_fd, struct err *e
 	return copy_program(root_fd, s->program, e);
 }
 
+/* Shows the installed versions, read-only, to the edge, which follows the active one. */
+static int place_versions(const dcos_ContainerSpec *s, int root_fd, struct err *e)
+{
+	if (!cstr_eq(s->program, "/usr/bin/marathon-lb") || !s->self || !cstr_starts(s->self, PACKAGES_DIR "/"))
+		return 0;
+	int rc = bind_path(root_fd, -1, PACKAGES_DIR, PACKAGES_DIR, true, e);
+	return rc != 0 ? rc : bind_path(root_fd, -1, ACTIVE_DIR, ACTIVE_DIR, true, e);
+}
+
 /* Creates the working directory if it is missing, as Docker does. */
 static int make_workdir(const dcos_ContainerSpec *s, int root_fd, struct err *e)
 {
@@ -452,6 +462,8 @@ int mounts_image(const dcos_ContainerSpec *spec, const struct cgroup_host *h, in
 		rc = write_etc(spec, root_fd, e);
 	if (rc == 0 && spec->program)
 		rc = place_program(spec, root_fd, e);
+	if (rc == 0 && spec->program)
+		rc = place_versions(spec, root_fd, e);
 	for (size_t i = 0; i < spec->tmpfs_count && rc == 0; i++)
 		rc = mount_tmpfs(&spec->tmpfs[i], spec->rights ? spec->rights->users : 0, root_fd, e);
 	if (rc == 0 && spec->sandbox)

@@ -59,7 +59,7 @@ static void answer_begin(struct edge_conn *c, const struct http_head *head)
 {
 	struct buf *out = &c->edge->scratch;
 	int64_t length = http_parser_body_length(&c->back->parser);
-	if (c->end_soon || c->edge->stopping)
+	if (c->end_soon || c->edge->stopping || c->edge->retired)
 		c->keep_alive = false;
 	c->framing = framing_of(c, length);
 	c->state = CONN_BODY;

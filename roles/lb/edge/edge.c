@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "net/base/log.h"
+#include "net/http/inherit.h"
 #include "roles/lb/edge/args.h"
 #include "roles/lb/edge/edge_int.h"
 #include "roles/lb/edge/templates.h"
@@ -21,10 +22,12 @@
 #define STOP_US (10 * SEC)           /* grace period for running requests after SIGTERM */
 #define STOP_WORKERS_US SEC          /* extra time for workers, which are signalled later */
 #define STOP_LOOK_US (20 * MSEC)
+#define READY_LOOK_US (20 * MSEC)
+#define RETIRED_LOOK_US SEC
 
 struct edge_config {
 	struct node_config common;       /* first; only log_level is used */
-	char *groups, *lb_urls, *bind_addr, *ssl_certs;
+	char *groups, *lb_urls, *bind_addr, *ssl_certs, *executable;
 	uint16_t http_port, https_port, app_id_port, stats_port;
 	char *access_log, *acme_directory, *acme_contact, *acme_ca, *acme_dir;
 	bool acme, bind_http_https, strict, accept_proxy, trace;
@@ -60,6 +63,7 @@ static const struct flag edge_flags[] = {
 	{ "tunnel-timeout",   FLAG_DURATION, AT(tunnel_us),       "1hrs",      MSEC,  30 * DAY,   NULL,               "inactivity timeout of WebSocket and TCP connections" },
 	{ "access-log",       FLAG_STRING,   AT(access_log),      NULL,        0,     0,          NULL,               FLAG_UNDER("Other") "access log file in HAProxy's format; -: standard output" },
 	{ "trace-headers",    FLAG_BOOL,     AT(trace),           "false",     0,     0,          NULL,               "add a W3C traceparent to requests without one" },
+	{ "executable",       FLAG_STRING,   AT(executable),      NULL,        0,     0,          NULL,               "switch to this file when it changes (default: the installed version)" },
 	{ "log-level",        FLAG_STRING,   AT(common.log_level), "info",      0,     0,          NULL,               "error, warn, info or debug" },
 	FLAG_END,
 };
@@ -70,8 +74,10 @@ struct edge_role {
 	struct edge_config config;
 	struct edge edge;
 	struct edge_workers workers;
+	struct edge_upgrade upgrade;     /* used by the first process */
+	struct edge_lines lines;
 	char *cert_paths;
-	struct loop_timer stop;
+	struct loop_timer stop, turn;    /* turn: waits to be ready, or for the end of retirement */
 	int64_t stop_at_us;
 };
 
@@ -109,11 +115,20 @@ static int load_certs(struct edge_role *r, struct err *err)
 	return edge_certs_load(e, err);
 }
 
-static int share(struct edge *e, const struct edge_config *c, struct err *err)
+/* Join the other workers. A new generation has as many as the old one. */
+static int share(struct edge_role *r, struct err *err)
 {
-	int rc = edge_workers_share(&e->shared, (unsigned)c->workers, err);
+	const struct edge_config *c = &r->config;
+	struct edge *e = &r->edge;
+	bool first = !edge_lines_read(&r->lines);
+	int rc = edge_workers_share(&e->shared, first ? (unsigned)c->workers : r->lines.count, err);
+	r->upgrade.workers = e->shared.workers;
+	if (rc == 0 && first)
+		rc = edge_upgrade_start(&r->upgrade, &r->lines, err);
 	if (rc != 0)
 		return rc;
+	e->handover.own = r->lines.fds[0][0];
+	e->handover.predecessor = r->lines.fds[0][1];
 	e->slot = edge_slot_take(&e->shared, "edge");
 	e->counts = &e->slot->counts[e->shared.worker];
 	uint64_t each = (uint64_t)c->max_connections / e->shared.workers;
@@ -139,7 +154,7 @@ static int start(struct edge_role *r, struct err *err)
 	list_init(&e->greetings);
 	list_init(&e->h2_fronts);
 	buf_init(&e->scratch, 3 * LIMIT_HTTP_HEAD_BYTES);
-	int rc = share(e, c, err);
+	int rc = share(r, err);
 	if (rc == 0)
 		rc = sock_addr_parse(&e->listen, c->bind_addr, 0, err);
 	if (rc == 0 && e->listen.sa.sa_family == AF_UNIX)
@@ -155,7 +170,7 @@ static int start(struct edge_role *r, struct err *err)
 	edge_services_apply(e, &empty);
 	AUTO_FREE char *urls = lb_urls(c);
 	edge_sub_start(e, urls);
-	return e->shared.worker == 0 ? edge_stats_listen(e, err) : 0;
+	return e->shared.worker == 0 && e->handover.predecessor < 0 ? edge_stats_listen(e, err) : 0;
 }
 
 static void stop_look(struct loop_timer *t)
@@ -172,9 +187,12 @@ static void stop_look(struct loop_timer *t)
 static void stop_soon(struct edge_role *r)
 {
 	struct edge *e = &r->edge;
+	if (!r->upgrade.stopping)
+		edge_upgrade_stop(&r->upgrade);
 	if (e->stopping)
 		return;
 	e->stopping = true;
+	loop_timer_stop(&r->turn);
 	r->stop_at_us = loop_now_us(e->loop) + STOP_US;
 	edge_workers_stop(&r->workers);
 	list_each_safe(&e->fronts, it)
@@ -193,12 +211,90 @@ static void on_stop_signal(struct loop *l UNUSED, int signo, void *arg)
 	stop_soon(r);
 }
 
-static void on_worker_ended(struct edge_workers *w) { stop_soon(container_of(w, struct edge_role, workers)); }
+static void on_worker_ended(struct edge_workers *w)
+{
+	struct edge_role *r = container_of(w, struct edge_role, workers);
+	if (edge_handover_over(&r->edge.handover))
+		w->failed = false;
+	else
+		stop_soon(r);
+}
+
+static void on_successor_ended(struct edge_upgrade *u) { stop_soon(container_of(u, struct edge_role, upgrade)); }
+
+/* ---- replacing a generation ---- */
+
+/* In a new generation: take the statistics' port and report, once every worker has its ports. */
+static void ready_look(struct loop_timer *t)
+{
+	struct edge_role *r = container_of(t, struct edge_role, turn);
+	struct err err = { 0 };
+	if (edge_sub_state(r->edge.sub).age_us < 0) {
+		loop_timer_start(r->node.loop, t, READY_LOOK_US, ready_look);
+	} else if (edge_stats_listen(&r->edge, &err) == 0) {
+		edge_handover_ready(&r->edge.handover);
+	} else {
+		(void)node_die("lb --edge", &err);
+		stop_soon(r);
+	}
+}
+
+static int listener_on(struct edge_handover *h, uint16_t port)
+{
+	struct edge *e = container_of(h, struct edge, handover);
+	list_each(&e->fronts, it)
+		if (list_entry(it, struct edge_front, link)->port == port)
+			return list_entry(it, struct edge_front, link)->fd;
+	return port == e->stats_port && e->stats && !e->retired ? http_server_fd(e->stats) : -1;
+}
+
+static void retired_look(struct loop_timer *t)
+{
+	struct edge_role *r = container_of(t, struct edge_role, turn);
+	struct edge *e = &r->edge;
+	http_server_free(MOVE(e->stats));
+	list_each(&e->fronts, it)
+		edge_h2_end_soon(list_entry(it, struct edge_front, link));
+	if (e->counts->connections > 0 || r->workers.running > 0) {
+		loop_timer_start(e->loop, t, RETIRED_LOOK_US, retired_look);
+		return;
+	}
+	e->stopping = true;
+	loop_stop(e->loop);
+}
+
+static void on_retire(struct edge_handover *h)
+{
+	struct edge_role *r = container_of(h, struct edge_role, edge.handover);
+	struct edge *e = &r->edge;
+	if (e->stopping)
+		return;
+	e->retired = true;
+	list_each(&e->fronts, it)
+		edge_front_unlisten(list_entry(it, struct edge_front, link));
+	if (e->stats)
+		http_server_stop_accepting(e->stats);
+	edge_acme_free(MOVE(e->acme));
+	loop_timer_start(e->loop, &r->turn, RETIRED_LOOK_US, retired_look);
+}
+
+static void take_turns(struct edge_role *r)
+{
+	struct edge *e = &r->edge;
+	e->handover.listener = listener_on;
+	e->handover.retire = on_retire;
+	edge_handover_start(&e->handover, e->loop);
+	if (e->shared.worker == 0 && e->handover.predecessor >= 0)
+		ready_look(&r->turn);
+}
+
+/* ---- the process ---- */
 
 static void finish(struct edge_role *r)
 {
 	struct edge *e = &r->edge;
 	loop_timer_stop(&r->stop);
+	edge_handover_fini(&e->handover);
 	edge_proxy_close_all(e);
 	edge_relay_close_all(e);
 	edge_h2_cut_all(e);
@@ -239,17 +335,24 @@ static int run(struct edge_role *r, char **argv)
 	node_raise_descriptor_limit();
 	r->node.loop = loop_new();
 	r->workers.ended = on_worker_ended;
+	r->upgrade = (struct edge_upgrade){
+		.loop = r->node.loop, .argv = argv, .ended = on_successor_ended,
+		.path = r->config.executable ? r->config.executable : edge_upgrade_default_path(),
+	};
+	list_init(&r->upgrade.generations);
 	loop_signal(r->node.loop, SIGTERM, on_stop_signal, r);
 	loop_signal(r->node.loop, SIGINT, on_stop_signal, r);
-	if (start(r, &e) != 0 || edge_workers_start(&r->workers, r->node.loop, &r->edge.shared, argv, &e) != 0)
+	if (start(r, &e) != 0 || edge_workers_start(&r->workers, r->node.loop, &r->edge.shared, argv, &r->lines, &e) != 0)
 		return node_die("lb --edge", &e);
+	take_turns(r);
 	if (r->edge.shared.worker == 0)
 		(void)edge_templates_check(true, &e);
 	EDGE_LOG(&r->edge, INFO, "serving", "groups=%s http=%u https=%u stats=%u workers=%u", r->edge.groups,
 		 r->edge.http_port, r->edge.tls ? r->edge.https_port : 0, r->edge.stats_port, r->edge.shared.workers);
 	loop_run(r->node.loop);
 	finish(r);
-	return r->workers.failed;
+	edge_upgrade_wait(&r->upgrade);
+	return r->workers.failed || r->upgrade.failed;
 }
 
 int edge_main(int argc, char **argv)
@@ -268,7 +371,7 @@ int edge_main(int argc, char **argv)
 				      "unexpected argument '%s'; `dcos-node lb --edge --help` "
 				      "lists the flags",
 				      own[argi]);
-		code = e.code ? node_die("lb --edge", &e) : run(r, argv);
+		code = e.code ? node_die("lb --edge", &e) : run(r, edge_workers_argv(&a, argv));
 		node_fini(&r->node);
 	}
 	flag_free(flag_tables, &r->config);

@@ -15,6 +15,7 @@
  *   guard.c    rates and passwords                         certs.c    certificates
  *   canary.c   a share of requests for a newer app         workers.c  the processes; each has a struct edge
  *   shared.c   counters and state shared by all workers
+ *   upgrade.c  starts workers of a new executable          handover.c passes listening sockets to them
  *   proxy_protocol.c  the client's address from an upstream proxy
  */
 #pragma once
@@ -25,6 +26,7 @@
 #include "net/stream.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/edge_labels.h"
+#include "roles/lb/edge/handover.h"
 #include "roles/lb/edge/head.h"
 #include "roles/lb/edge/shared.h"
 #include "store/view.h"
@@ -139,6 +141,8 @@ struct edge {
 	struct loop_timer retry;        /* retries failed listens */
 	struct loop_timer accept_retry; /* runs while accept_paused */
 	bool accept_paused, stopping;
+	struct edge_handover handover;
+	bool retired;                   /* replaced: it only finishes its connections */
 	bool has_table;                 /* a table has arrived from lb */
 	struct buf scratch;             /* a head being written */
 	struct edge_slot *slot;         /* held; totals of the whole edge */
@@ -191,6 +195,8 @@ void edge_svc_judge(struct edge_svc *s, int status);
 /* ---- front.c ---- */
 struct edge_front *edge_front_new(struct edge *e, enum edge_front_kind kind, uint16_t port, struct tls_ctx *tls);
 int edge_front_listen(struct edge_front *f, struct err *e);
+/* Stop accepting, but leave idle connections open: closing one could lose a request on its way. */
+void edge_front_unlisten(struct edge_front *f);
 /* Stop listening. Existing connections close after their current request. */
 void edge_front_close(struct edge_front *f);
 

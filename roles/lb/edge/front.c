@@ -18,7 +18,7 @@ struct edge_front *edge_front_new(struct edge *e, enum edge_front_kind kind, uin
 	return f;
 }
 
-static void front_unlisten(struct edge_front *f)
+void edge_front_unlisten(struct edge_front *f)
 {
 	const struct edge_shared *shared = &f->edge->shared;
 	loop_fd_free(MOVE(f->watch));
@@ -31,7 +31,7 @@ static void front_unlisten(struct edge_front *f)
 
 void edge_front_close(struct edge_front *f)
 {
-	front_unlisten(f);
+	edge_front_unlisten(f);
 	list_remove(&f->link);
 	edge_conn_end_soon(f);
 	edge_h2_end_soon(f);
@@ -119,7 +119,8 @@ static int listen_together(struct edge_front *f, const struct sock_addr *a, stru
 	sock_addr_text(a, text);
 	edge_shared_lock(shared, EDGE_LOCK_PORTS);
 	f->claim = edge_slot_take(shared, "port %u", f->port);
-	f->fd = f->claim->holders > 1 || is_free(a) ? bound_socket(a, true) : -1;
+	if (f->fd < 0 && (f->claim->holders > 1 || is_free(a)))
+		f->fd = bound_socket(a, true);
 	if (f->fd < 0 || listen(f->fd, BACKLOG) != 0) {
 		rc = errno == EADDRINUSE ? err_set(e, E_BUSY, "listen on %s: the address is in use by another process", text)
 					 : err_sys(e, "listen on %s", text);
@@ -127,7 +128,7 @@ static int listen_together(struct edge_front *f, const struct sock_addr *a, stru
 	}
 	edge_shared_unlock(shared, EDGE_LOCK_PORTS);
 	if (rc != 0)
-		front_unlisten(f);
+		edge_front_unlisten(f);
 	return rc;
 }
 
@@ -137,7 +138,14 @@ int edge_front_listen(struct edge_front *f, struct err *e)
 	a.in.sin_port = htons(f->port);
 	if (f->ip4 != 0)
 		a = (struct sock_addr){ .in = { .sin_family = AF_INET, .sin_port = htons(f->port), .sin_addr.s_addr = htonl(f->ip4) }, .len = sizeof(a.in) };
-	int rc = f->edge->shared.workers > 1 ? listen_together(f, &a, e) : sock_listen(&a, SOCK_STREAM, &f->fd, e);
+	if (f->edge->retired)
+		return 0;
+	int rc = 0;
+	f->fd = edge_handover_take(&f->edge->handover, &a);
+	if (f->edge->shared.workers > 1)
+		rc = listen_together(f, &a, e);
+	else if (f->fd < 0)
+		rc = sock_listen(&a, SOCK_STREAM, &f->fd, e);
 	if (rc != 0)
 		return rc;
 	f->watch = loop_fd_new(f->edge->loop, f->fd, f->edge->accept_paused ? 0 : LOOP_READ, front_on_accept, f);

@@ -170,7 +170,7 @@ static void want_front(struct edge *e, enum edge_front_kind kind, uint16_t port,
 	struct edge_front *f = front_find(e, port);
 	uint32_t ip4 = svc ? svc->rules.bind_ip4 : 0;
 	/* a worker without a table would reply 503 */
-	if (e->stopping || (e->shared.worker > 0 && !e->has_table))
+	if (e->stopping || (!e->has_table && (e->shared.worker > 0 || e->handover.predecessor >= 0)))
 		return;
 	if (f && (f->tls != tls || f->ip4 != ip4)) {
 		edge_front_close(f);

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "net/http/inherit.h"
 #include "roles/lb/edge/edge_int.h"
 
 /* zdd.py reads MAINT as "draining". */
@@ -286,5 +287,9 @@ int edge_stats_listen(struct edge *e, struct err *err)
 	struct sock_addr a = e->listen;
 	a.in.sin_port = htons(e->stats_port);
 	http_routes_add(&e->stats_routes, stats_routes, e);
-	return http_listen(e->loop, &a, NULL, &e->stats_routes, &e->stats, err);
+	int fd = edge_handover_take(&e->handover, &a);
+	if (fd < 0)
+		return http_listen(e->loop, &a, NULL, &e->stats_routes, &e->stats, err);
+	e->stats = http_server_on(e->loop, fd, NULL, &e->stats_routes);
+	return 0;
 }

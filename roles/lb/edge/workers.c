@@ -59,29 +59,32 @@ static void on_exit_of(struct child *c, int status)
 	w->ended(w);
 }
 
+char **edge_workers_argv(struct arena *a, char **argv)
+{
+	size_t argc = 0;
+	while (argv[argc])
+		argc++;
+	char **own = memcpy(arena_array(a, char *, argc + 1), argv, argc * sizeof(*argv));
+	own[0] = arena_strdup(a, "dcos-lb");         /* selects the role, however this process was called */
+	return own;
+}
+
 int edge_workers_start(struct edge_workers *w, struct loop *l, const struct edge_shared *s, char **argv,
-		       struct err *e)
+		       struct edge_lines *lines, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct child_spec spec = CHILD_SPEC_INIT;
-	size_t argc = 0;
 	int rc = 0;
-	while (argv[argc])
-		argc++;
-	char **own = memcpy(arena_array(&a, char *, argc + 1), argv, argc * sizeof(*argv));
-	own[0] = arena_strdup(&a, "dcos-lb");        /* selects the role, however this process was called */
-	spec.argv = own;
-	spec.stdout_fd = STDOUT_FILENO;
-	spec.stderr_fd = STDERR_FILENO;
+	spec.argv = argv;
 	spec.keep_fds = &s->fd;
 	spec.keep_fd_count = 1;
-	spec.pdeathsig = SIGKILL;
 	for (unsigned i = 1; s->worker == 0 && i < s->workers && rc == 0; i++) {
 		w->others[i].all = w;
 		(void)setenv(WORKER_ENV, arena_printf(&a, "%u %u %d", i, s->workers, s->fd), 1);
-		rc = child_start(l, &w->others[i].child, &spec, on_exit_of, e);
+		rc = edge_lines_start(l, &w->others[i].child, &spec, &lines->fds[i], 1, on_exit_of, e);
 		w->running += rc == 0;
 	}
+	(void)unsetenv(WORKER_ENV);
 	return rc == 0 ? 0 : err_wrap(e, "start the edge's workers");
 }
 

@@ -10,8 +10,9 @@
  */
 #pragma once
 
+#include "net/base/arena.h"
 #include "net/loop/loop.h"
-#include "roles/lb/edge/shared.h"
+#include "roles/lb/edge/upgrade.h"
 
 struct edge_workers {
 	struct edge_worker {
@@ -34,8 +35,10 @@ unsigned edge_workers_for(const char *cpus, unsigned cores);
  * the task's CPUs determine the number of workers.
  */
 int edge_workers_share(struct edge_shared *s, unsigned wanted, struct err *e);
-/* Start the other workers; does nothing unless this is the first. `argv` is that of edge_main. */
+/* Return the command line of a worker, given that of edge_main. */
+char **edge_workers_argv(struct arena *a, char **argv);
+/* Start the other workers; does nothing unless this is the first. They take their `lines`. */
 int edge_workers_start(struct edge_workers *w, struct loop *l, const struct edge_shared *s, char **argv,
-		       struct err *e);
+		       struct edge_lines *lines, struct err *e);
 void edge_workers_stop(struct edge_workers *w);      /* SIGTERM to the others */
 void edge_workers_fini(struct edge_workers *w);      /* those still running die with this process */
