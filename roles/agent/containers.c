@@ -439,7 +439,8 @@ void container_kill_for_disk(struct container *c, int64_t bytes, int64_t limit_b
 
 bool container_gone(struct container *c)
 {
-	return c->phase == CONTAINER_ENDED && network_over(c, container_step);
+	return c->phase == CONTAINER_ENDED && network_over(c, container_step) &&
+	       external_released(c, container_step_later);
 }
 
 /* ---- the step function ---- */
@@ -483,9 +484,9 @@ void container_step(struct container *c)
 	check(c);
 	step_launch(c);
 	step_acks(c);
-	bool gone = container_gone(c);
-	if (gone)
+	if (c->phase == CONTAINER_ENDED)
 		external_step(c->agent);
+	bool gone = container_gone(c);
 	bool done = !c->events->step || c->events->step(c);
 	if (c->removing || !gone || !done)
 		return;

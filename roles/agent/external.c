@@ -35,6 +35,7 @@ struct external {
 	enum external_state state;
 	struct host_job *job;                 /* the running plugin */
 	struct loop_timer retry;
+	void (*wake)(struct container *c);       /* for ended containers that wait for the unmount */
 };
 
 /* ---- names and files ---- */
@@ -107,6 +108,15 @@ static struct container *next_waiting(const struct external *x)
 			return c;
 	}
 	return NULL;
+}
+
+static void wake_ended(const struct external *x)
+{
+	map_each(&x->agent->by_container, row) {
+		struct container *c = row->value;
+		if (x->wake && c->phase == CONTAINER_ENDED && use_of(c, x))
+			x->wake(c);
+	}
 }
 
 static void external_free(struct external *x)
@@ -224,6 +234,7 @@ static void on_mounted(void *arg, struct str out, const struct err *failed)
 		LOG(WARN, "mount point of a volume not recorded", "name=%s error=\"%s\"", x->name, e.text);
 	for (struct container *c; !at && (c = next_waiting(x)); )
 		(*MOVE(c->volumes_ready))(c, &e);
+	wake_ended(x);
 	external_step(a);
 }
 
@@ -232,6 +243,7 @@ static void on_unmounted(void *arg, struct str out UNUSED, const struct err *e)
 	struct external *x = arg;
 	assert(x->state == EXTERNAL_UNMOUNTING && x->mountpoint);
 	x->job = NULL;
+	wake_ended(x);
 	if (e->code != 0) {
 		LOG(WARN, "external volume not unmounted, trying again", "driver=%s name=%s error=\"%s\"", x->driver, x->name, e->text);
 		doubt(x);
@@ -438,6 +450,20 @@ bool external_mount(struct container *c, void (*ready)(struct container *c, cons
 	c->volumes_ready = ready;
 	external_step(c->agent);
 	return false;
+}
+
+bool external_released(const struct container *c, void (*wake)(struct container *c))
+{
+	bool released = true;
+	list_each(&c->agent->external, it) {
+		struct external *x = list_entry(it, struct external, link);
+		bool settled = x->state == EXTERNAL_ABSENT || loop_timer_active(&x->retry);
+		if (x->exclusive && !settled && use_of(c, x) && !is_used(x)) {
+			x->wake = wake;
+			released = false;
+		}
+	}
+	return released;
 }
 
 const char *external_path(const struct container *c, const mesos_v1_Volume *v)

@@ -35,5 +35,10 @@ void external_recover(struct agent *a);
  * a mount fails (e->code != 0).
  */
 bool external_mount(struct container *c, void (*ready)(struct container *c, const struct err *e));
+/*
+ * Whether the ended container's exclusive volumes are unmounted, or the attempt has failed. Until
+ * then no other agent may take them over. If not, wake(c) runs later; it must defer its work.
+ */
+bool external_released(const struct container *c, void (*wake)(struct container *c));
 /* Returns the volume's mount point (borrowed), or NULL if `v` is not a mounted external volume. */
 const char *external_path(const struct container *c, const mesos_v1_Volume *v);

@@ -326,8 +326,11 @@ static int add_mounts(struct container *c, dcos_ContainerSpec *s, struct err *e)
 	size_t count = info ? info->volumes_count : 0;
 	s->mounts = arena_array(&c->spec_arena, dcos_ContainerMount, count + c->info->resources_count + 1u);
 	int rc = volumes_mount(c, s, e);
-	for (size_t i = 0; i < count && rc == 0; i++)
-		rc = add_mount(c, &info->volumes[i], i + 1, s, e);
+	/* External volumes come first, because a relative host path may lead into one. */
+	for (int external = 1; external >= 0; external--)
+		for (size_t i = 0; i < count && rc == 0; i++)
+			if ((external_path(c, &info->volumes[i]) != NULL) == external)
+				rc = add_mount(c, &info->volumes[i], i + 1, s, e);
 	return rc;
 }
 

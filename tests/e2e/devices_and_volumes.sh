@@ -28,6 +28,7 @@ mount)
 	[ ! -e "\$disk.away" ] || mv -T "\$disk.away" "\$disk"
 	mkdir -p "\$disk" && member node >"\$owner" && echo "{\"mountpoint\": \"\$disk\"}" ;;
 unmount)
+	[ "\$(member name)" != slow ] || { sleep 2; echo "released slow" >>$WORK/disks/log; }
 	[ ! -e "\$disk.stuck" ] || { mv "\$disk" "\$disk.away"; mkdir "\$disk"; rm "\$disk.stuck"; echo "unmounted, but not detached" >&2; exit 1; }
 	[ "\$(cat "\$owner" 2>/dev/null)" != "\$(member node)" ] || rm "\$owner" ;;
 esac
@@ -198,6 +199,27 @@ test_case 'a directory of an NFS server is there for every instance' '
 	expect 200 DELETE "$M/apps/nas?force=true"
 	released() { ! grep "nas.example" /proc/self/mountinfo && [ -z "$(find "$WORK/state" -path "*/external/*" -name "nfs*")" ]; }
 	eventually 20 released
+'
+test_case 'a volume moves to another agent only after its task has ended and it is unmounted' '
+	expect 200 GET /mesos/slaves
+	read -r here there < <(jq -r "[.slaves[].hostname] | join(\" \")" "$WORK/body")
+	slow() { disk_app "$1" slow | jq --arg host "$2" ".constraints = [[\"hostname\", \"IS\", \$host]] | .taskKillGracePeriodSeconds = 100 |
+		.cmd = \"trap : TERM; touch data/up; until test -e data/stop; do sleep 0.1; done\""; }
+	expect 201 POST $M/apps "$(slow /first "$here")"
+	eventually 20 test -e "$WORK/disks/slow/up"
+	expect 200 DELETE "$M/apps/first?force=true"
+	expect 201 POST $M/apps "$(slow /second "$there" | jq ".cmd = \"exec sleep 100000\"")"
+	eventually 20 eval "dcos explain second | grep \"releases its external volume\""
+	touch "$WORK/disks/slow/stop"
+	eventually 20 running second 1
+	[ "$(awk "\$2 == \"slow\" { print \$1 }" "$WORK/disks/log" | xargs)" = "mount unmount released mount" ]
+	expect 200 DELETE "$M/apps/second?force=true"
+'
+test_case 'a relative host path leads into an external volume that is listed after it' '
+	expect 201 POST $M/apps "$(disk_app /alias alias | jq ".cmd = \"touch other/kept; exec sleep 100000\" |
+		.container.volumes |= [{containerPath: \"other\", hostPath: \"data\", mode: \"RW\"}] + .")"
+	eventually 20 test -e "$WORK/disks/alias/kept"
+	expect 200 DELETE "$M/apps/alias?force=true"
 '
 test_case 'a driver may leave a daemon behind' '
 	expect 201 POST $M/apps "$(disk_app /fuse fuse)"

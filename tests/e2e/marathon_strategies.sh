@@ -49,6 +49,9 @@ test_case 'a canary that fails its checks is taken back, and who waits is told' 
 	eventually 20 told
 	grep "^event: deployment_step_failure" "$WORK/events"
 	kill $stream
+	dcos marathon app update --wait canary instances=3 2>"$WORK/err"
+	not grep "health check: " "$WORK/err"
+	dcos marathon app update --wait canary instances=2
 '
 
 test_case 'a canary that took the place of the only old instance is still watched' '

@@ -26,7 +26,7 @@ static bool is_current(const struct app *app)
 {
 	const struct failure *f = &app->failure;
 	const struct spec *s = app->spec;
-	if (!f->message || !*f->message || is_from_outside(f->message) || !s)
+	if (!f->message || !*f->message || is_from_outside(f->message) || f->outdated || !s)
 		return false;
 	if (!f->version)
 		return f->unix_us >= s->unix_us;

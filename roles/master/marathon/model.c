@@ -94,6 +94,7 @@ void app_set_spec(struct app *app, struct spec *s)
 	if (config) {
 		app->delay_us = app->delay_until_us = 0;
 		app->stats = (struct launch_stats){ 0 };
+		app->failure.outdated |= app->spec != NULL;
 	}
 	if (s)
 		role_use(app->ma, s->role);

@@ -38,6 +38,7 @@ struct failure {                    /* owned strings; task_id NULL: none */
 	int state;
 	int64_t unix_us;
 	unsigned times;                     /* consecutive failures seen by this master */
+	bool outdated;                      /* this master saw its configuration replaced */
 };
 
 /* Offer statistics since the app began to wait. */

@@ -140,6 +140,7 @@ static void on_ended(struct instance *i, const mesos_v1_TaskStatus *s)
 		c.failures = &f;
 		c.failures_count = 1;
 		app_set_failure(app, &f);
+		app->failure.outdated = !instance_current(i, app->spec);
 	}
 	/*
 	 * Replace an instance at once if it was ever healthy; otherwise back off. Failures of an

@@ -10,6 +10,7 @@
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/failing.h"
+#include "roles/master/marathon/holders.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
@@ -18,6 +19,7 @@
 #include "roles/master/marathon/rollback.h"
 
 #define KILL_RETRY_US (30 * SEC)      /* --kill_retry_timeout */
+#define VOLUME_LOOK_US SEC            /* while another app holds an external volume */
 #define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */
 #define STEPS_AT_ONCE 100             /* if it has more steps, they are cheap: see events_say.c */
 
@@ -113,6 +115,11 @@ static void step_app(struct app *app)
 	look_who_is_visible(app);
 	reconcile(&in, &out);
 	loop_timer_stop(&app->wake);
+	if (out.launch > 0 && app_volume_is_held(app)) {
+		out.launch = 0;
+		out.waits = WAIT_VOLUME;
+		wake_at(app, unix_us + VOLUME_LOOK_US);
+	}
 	if (out.wake_us)
 		wake_at(app, out.wake_us);
 	if (app->spec && app->spec->deadline_us > 0 && app->deployment && !out.done && rollback_deadline_us(app) > unix_us)

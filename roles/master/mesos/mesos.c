@@ -251,11 +251,22 @@ int mesos_read_rates(struct mesos *ms, struct err *e)
 
 /* ---- queries ---- */
 
-bool mesos_task_visible(struct mesos *ms, const char *framework_id, const char *task_id)
+static const struct task *task_named(struct mesos *ms, const char *framework_id, const char *task_id)
 {
 	const struct framework *f = ms->model ? frameworks_find(ms->model, framework_id) : NULL;
-	const struct task *t = f ? tasks_find(f, task_id) : NULL;
+	return f ? tasks_find(f, task_id) : NULL;
+}
+
+bool mesos_task_visible(struct mesos *ms, const char *framework_id, const char *task_id)
+{
+	const struct task *t = task_named(ms, framework_id, task_id);
 	return t && t->visible;
+}
+
+struct str mesos_task_info(struct mesos *ms, const char *framework_id, const char *task_id)
+{
+	const struct task *t = task_named(ms, framework_id, task_id);
+	return t ? blob_view(&t->info) : STR("");
 }
 
 void mesos_each_agent(struct mesos *ms, bool (*fn)(void *arg, const mesos_v1_AgentInfo *info, const struct resources *total,

@@ -98,6 +98,8 @@ int mesos_read_rates(struct mesos *ms, struct err *e);
  * failed check or a kill.
  */
 bool mesos_task_visible(struct mesos *ms, const char *framework_id, const char *task_id);
+/* Returns the task's encoded mesos.v1.TaskInfo (borrowed); empty if the task is unknown. */
+struct str mesos_task_info(struct mesos *ms, const char *framework_id, const char *task_id);
 
 /* Calls fn with each active agent's total and unallocated resources, to explain shortages. */
 void mesos_each_agent(struct mesos *ms, bool (*fn)(void *arg, const mesos_v1_AgentInfo *info, const struct resources *total,

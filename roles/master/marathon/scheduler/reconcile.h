@@ -69,6 +69,7 @@ struct instance {
 	/* name         reason         words */ \
 	X(WAIT_NOTHING, "",            "") \
 	X(WAIT_TURN,    "EarlierStep", "wait for an earlier step of the deployment") \
+	X(WAIT_VOLUME,  "Volume",      "wait until another app's task releases its external volume") \
 	X(WAIT_LAUNCH,  "Launch",      "be launched") \
 	X(WAIT_RUNNING, "Running",     "become running") \
 	X(WAIT_HEALTH,  "Health",      "become healthy") \
