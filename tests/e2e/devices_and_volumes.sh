@@ -16,7 +16,8 @@ mount -t overlay -o "lowerdir=$WORK/lib64:/usr/lib64" overlay /usr/lib64
 cat >"$WORK/plugins/disk" <<END
 #!/bin/bash
 request=\$(cat)
-member() { command jq -r ".\$1" <<<"\$request"; }
+values=\$(command jq -r 'paths(type != "object") as \$p | "\\(\$p | join(".")) \\(getpath(\$p))"' <<<"\$request")     # jq is slow to start
+member() { while read -r key value; do [ "\$key" != "\$1" ] || echo "\$value"; done <<<"\$values"; }
 disk=$WORK/disks/\$(member name) owner=$WORK/disks/\$(member name).owner
 echo "\$(member action) \$(member name) \$(member node) \$(member exclusive) \$(member options.size)" >>$WORK/disks/log
 [ "\$(member options.pool)" != typo ] || { echo "no such pool" >&2; exit 1; }
