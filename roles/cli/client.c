@@ -74,6 +74,8 @@ static void add_message(struct buf *out, const char *message, yyjson_val *answer
 	}
 }
 
+bool client_is_failure(int status) { return status >= 400 || status == 307 || status == 308; }
+
 int client_explain(int status, const char *body, struct err *e)
 {
 	AUTO_JSON yyjson_doc *doc = yyjson_read(body, strlen(body), 0);
@@ -194,7 +196,7 @@ static bool allowed(int status, const int *allow)
 	for (; allow && *allow; allow++)
 		if (*allow == status || *allow == ANY_STATUS)
 			return true;
-	return status < 400;
+	return !client_is_failure(status);
 }
 
 /* Reads give up early if another master may answer, or if they ask a node for its metrics. */

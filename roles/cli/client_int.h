@@ -20,4 +20,6 @@ int client_head_fill(struct cli *c, const char *path, const char *accept, size_t
 size_t client_masters_for(const struct cli *c, const char *path);
 /* Set e for an HTTP error and for a connection failure. Both return e's code. */
 int client_explain(int status, const char *body, struct err *e);
+/* Includes the redirects that ask to repeat a request, such as over HTTPS: it was not carried out. */
+bool client_is_failure(int status);
 int client_unreachable(const struct cli *c, const char *path, const struct err *why, struct err *e);

@@ -64,7 +64,7 @@ static void stream_on_head(struct http_call *call, const struct http_answer *a)
 {
 	struct stream_state *s = http_call_arg(call);
 	s->status = a->status;
-	if (a->status >= 400)
+	if (client_is_failure(a->status))
 		return;
 	s->began = true;
 	s->tries = (struct tries){ .at = s->tries.at };
@@ -73,7 +73,7 @@ static void stream_on_head(struct http_call *call, const struct http_answer *a)
 static void stream_on_body(struct http_call *call, struct str piece)
 {
 	struct stream_state *s = http_call_arg(call);
-	if (s->status >= 400)
+	if (client_is_failure(s->status))
 		buf_str(&s->error_body, piece);
 	else if (!s->all->cli->interrupted)
 		s->stream->piece(s->stream, piece);
@@ -110,11 +110,11 @@ static void stream_on_done(struct http_call *call, const struct http_answer *a, 
 	struct stream_state *s = http_call_arg(call);
 	bool broken = failure->code != 0;
 	s->call = NULL;
-	if ((broken || s->status >= 400) && stream_again(s, broken, a->sent))
+	if ((broken || client_is_failure(s->status)) && stream_again(s, broken, a->sent))
 		return;
 	if (broken)
 		(void)client_unreachable(s->all->cli, s->stream->path, failure, &s->stream->err);
-	else if (s->status >= 400)
+	else if (client_is_failure(s->status))
 		(void)client_explain(s->status, buf_cstr(&s->error_body), &s->stream->err);
 	stream_end(s);
 }

@@ -50,6 +50,7 @@ static const struct flag master_flags[] = {
 	{ "metronome-port",           FLAG_PORT,     AT(metronome_port),          "9000",   1,   65535, "DCOS_METRONOME_PORT",             "Metronome API: scheduled jobs" },
 	{ "adminrouter-port",         FLAG_PORT,     AT(adminrouter_port),        "80",     1,   65535, "DCOS_ADMINROUTER_PORT",           "Admin Router: web page and all APIs" },
 	{ "adminrouter-tls-port",     FLAG_PORT,     AT(adminrouter_tls_port),    "443",    0,   65535, "DCOS_ADMINROUTER_TLS_PORT",       "Admin Router over TLS; 0 disables it" },
+	{ "https-only",               FLAG_BOOL,     AT(https_only),              "false",  0,   0,     "DCOS_HTTPS_ONLY",                 "in a closed cluster, redirect programs to that port too" },
 	{ "tls-cert",                 FLAG_STRING,   AT(tls_cert),                NULL,     0,   0,     "DCOS_TLS_CERT",                   "certificate chain file for that port; reloaded every hour" },
 	{ "tls-key",                  FLAG_STRING,   AT(tls_key),                 NULL,     0,   0,     "DCOS_TLS_KEY",                    "private key file of that certificate" },
 	{ "acme-names",               FLAG_STRING,   AT(acme_names),              NULL,     0,   0,     "DCOS_ACME_NAMES",                 "get a certificate for these comma-separated names" },
@@ -332,6 +333,8 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 				      { m->config.acme_names, m->config.acme_directory, m->config.acme_contact, m->config.acme_ca } };
 	if (rc == 0 && !m->config.only)
 		rc = https_listen(m, &ls->adminrouter_routes, &https, &ls->https, e);
+	if (rc == 0 && m->config.https_only && !ls->https)
+		rc = err_set(e, E_USAGE, "--https-only needs a free --adminrouter-tls-port");
 	adminrouter_watch(m->adminrouter, ls->adminrouter);
 	if (ls->https) {
 		adminrouter_watch(m->adminrouter, https_server(ls->https));

@@ -43,6 +43,7 @@ struct master_config {
 	uint16_t mesos_port, metronome_port, marathon_port, adminrouter_port, adminrouter_tls_port, rpc_port, exhibitor_port;
 	char *exhibitor_password;
 	char *tls_cert, *tls_key;
+	bool https_only;
 	char *acme_names, *acme_directory, *acme_contact, *acme_ca;
 	int64_t agent_ping_timeout_us;
 	int64_t max_agent_ping_timeouts;

@@ -55,6 +55,24 @@ test_case 'services stand below /service/ by their labels and by their names' '
 	grep -x "404 Not Found: service not found." "$WORK/body"
 '
 
+test_case 'a framework stands below /service/ by its name and its id, with the path of its webui_url' '
+	python3 -m http.server --bind 192.168.65.1 --directory "$WORK" 8998 2>"$WORK/asked" &
+	site=$!
+	curl -sSN -m 60 -H "Content-Type: application/json" http://192.168.65.90:5050/api/v1/scheduler -d "{\"type\": \"SUBSCRIBE\",
+		\"subscribe\": {\"framework_info\": {\"user\": \"root\", \"name\": \"team/spark\",
+		\"webui_url\": \"http://192.168.65.1:8998/site/\"}}}" >/dev/null &
+	scheduler=$!
+	trap "kill $site $scheduler || true" EXIT
+	eventually 20 expect 200 GET "/service/team/spark/inner/page?x=1"
+	grep -F "GET /site/inner/page?x=1 " "$WORK/asked"
+	[ "$(location /service/team/spark)" = "301 /service/team/spark/" ]
+	expect 200 GET /mesos/frameworks
+	expect 200 GET "/service/$(jq -r ".frameworks[] | select(.name == \"team/spark\").id" "$WORK/body")/inner/page"
+	[ "$(cat "$WORK/body")" = hello ]
+	kill $scheduler
+	eventually 20 expect 404 GET /service/team/spark/inner/page
+'
+
 test_case 'a WebSocket reaches a service, by HTTP and by TLS' '
 	cat >"$WORK/echo.py" <<-END
 		import os, socket

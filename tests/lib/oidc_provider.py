@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 # An OpenID Connect provider for tests: oidc_provider.py HOST PORT KEY. One client, "dcos" with the secret "s3cret"; whoever comes is eve@example.com.
-# GET /token?aud=… gives an ID token at once.
+# GET /token?aud=… gives an ID token at once. GET /like?… changes later ones, and how the client authenticates.
 import base64, json, subprocess, sys, time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, urlencode, urlsplit
 
 host, port, key = sys.argv[1], int(sys.argv[2]), sys.argv[3]
 issuer = f"http://{host}:{port}"
+like = {}       # claims, where None leaves one out; "auth": the one method for client secrets
 
 
 def b64(data):
@@ -21,7 +22,8 @@ def modulus():
 
 def id_token(**claims):
 	now = int(time.time())
-	claims = {"iss": issuer, "aud": "dcos", "sub": "1", "iat": now, "exp": now + 60, "email": "eve@example.com", "email_verified": True, **claims}
+	claims = {"iss": issuer, "aud": "dcos", "sub": "1", "iat": now, "exp": now + 60, "email": "eve@example.com", "email_verified": True, **like, **claims}
+	claims = {k: v for k, v in claims.items() if v is not None}
 	part = b64(json.dumps({"alg": "RS256", "kid": "k"}).encode()) + "." + b64(json.dumps(claims).encode())
 	return part + "." + b64(subprocess.run(["openssl", "dgst", "-sha256", "-sign", key], input=part.encode(), capture_output=True, check=True).stdout)
 
@@ -43,7 +45,12 @@ class Handler(BaseHTTPRequestHandler):
 		url = urlsplit(self.path)
 		query = {k: v[0] for k, v in parse_qs(url.query).items()}
 		if url.path == "/.well-known/openid-configuration":
-			self.reply({"issuer": issuer, "authorization_endpoint": issuer + "/authorize", "token_endpoint": issuer + "/exchange", "jwks_uri": issuer + "/keys"})
+			self.reply({"issuer": issuer, "authorization_endpoint": issuer + "/authorize", "token_endpoint": issuer + "/exchange", "jwks_uri": issuer + "/keys",
+				    "token_endpoint_auth_methods_supported": [like.get("auth", "client_secret_post")]})
+		elif url.path == "/like":
+			like.clear()
+			like.update({k: v if k == "auth" else json.loads(v) for k, v in query.items()})
+			self.reply(like)
 		elif url.path == "/keys":
 			self.reply({"keys": [{"kty": "RSA", "kid": "k", "n": modulus(), "e": "AQAB"}]})
 		elif url.path == "/authorize":
@@ -56,7 +63,9 @@ class Handler(BaseHTTPRequestHandler):
 
 	def do_POST(self):
 		form = {k: v[0] for k, v in parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode()).items()}
-		good = form.get("client_secret") == "s3cret" and form.get("client_id") == "dcos" and form.get("grant_type") == "authorization_code"
+		secrets = (form.get("client_secret"), self.headers["Authorization"])
+		wanted = (None, "Basic " + base64.b64encode(b"dcos:s3cret").decode()) if "auth" in like else ("s3cret", None)
+		good = secrets == wanted and form.get("client_id") == "dcos" and form.get("grant_type") == "authorization_code"
 		self.reply({"id_token": id_token(nonce=form["code"])} if good else {"error": "invalid_client"}, 200 if good else 401)
 
 

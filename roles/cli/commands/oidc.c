@@ -62,13 +62,18 @@ static int cmd_show(struct cli *c, struct err *e)
 
 static const struct flag add_flags[] = {
 	{ "issuer", FLAG_STRING, FLAG_AT(issuer), NULL, 0, 0, NULL, "URL of the provider" },
+	{ "i", FLAG_STRING, FLAG_AT(issuer), NULL, 0, 0, NULL, NULL },
 	{ "base-url", FLAG_STRING, FLAG_AT(base_url), NULL, 0, 0, NULL, "this cluster's URL for browsers (default: the one dcos uses)" },
+	{ "b", FLAG_STRING, FLAG_AT(base_url), NULL, 0, 0, NULL, NULL },
 	{ "client-id", FLAG_STRING, FLAG_AT(client_id), NULL, 0, 0, NULL, "this cluster's client ID at the provider" },
 	{ "client-secret", FLAG_STRING, FLAG_AT(client_secret), NULL, 0, 0, NULL, "client secret; visible to other local users, so prefer the prompt" },
+	{ "c", FLAG_STRING, FLAG_AT(client_secret), NULL, 0, 0, NULL, NULL },
 	{ "ca-certs", FLAG_STRING, FLAG_AT(ca_certs), NULL, 0, 0, NULL, "CA file to verify the provider (default: the system's CAs)" },
 	{ "description", FLAG_STRING, FLAG_AT(description), NULL, 0, 0, NULL, "description shown to users" },
+	{ "d", FLAG_STRING, FLAG_AT(description), NULL, 0, 0, NULL, NULL },
 	FLAG_END,
 };
+static const struct flag show_flags[] = { FLAG_JSON, FLAG_END };
 #define OIDC "security cluster oidc"
 const struct command oidc_commands[] = {
 	/* words           args            min max flags      fn          help */
@@ -76,6 +81,6 @@ const struct command oidc_commands[] = {
 	{ OIDC " add",     "<provider>",   1,  1,  add_flags, cmd_add,    "Add or change a provider" },
 	{ OIDC " modify",  "<provider>",   1,  1,  add_flags, cmd_add,    "The same as add" },
 	{ OIDC " delete",  "<provider>",   1,  1,  NULL,      cmd_delete, "Delete a provider" },
-	{ OIDC " show",    "[<provider>]", 0,  1,  NULL,      cmd_show,   "Show all providers, or one without its secret" },
+	{ OIDC " show",    "[<provider>]", 0,  1,  show_flags, cmd_show,  "Show all providers, or one without its secret" },
 	CMD_END,
 };

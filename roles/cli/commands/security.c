@@ -353,6 +353,10 @@ static int cmd_members(struct cli *c, struct err *e)
 	int rc = client_get(c, path, &a, e);
 	if (rc != 0)
 		return rc;
+	if (c->flags.json) {
+		print_json(answer_json(&a));
+		return 0;
+	}
 	yyjson_arr_foreach(yyjson_obj_get(answer_json(&a), "array"), i, n, row)
 		printf("%s\n", json_str(row, "user.uid", ""));
 	return 0;
@@ -698,7 +702,7 @@ const struct command security_commands[] = {
 	{ ORG "groups delete",              "<group>",                 1,  1,   NULL,            cmd_group_delete,      "Delete a group" },
 	{ ORG "groups show",                "[<group>...]",            0,  99,  json_flags,      cmd_groups,            "Show all groups, or the named ones" },
 	{ ORG "groups permissions",         "<group>",                 1,  1,   json_flags,      cmd_group_permissions, "Show a group's permissions" },
-	{ ORG "groups members",             "<group>",                 1,  1,   NULL,            cmd_members,           "List a group's members" },
+	{ ORG "groups members",             "<group>",                 1,  1,   json_flags,      cmd_members,           "List a group's members" },
 	{ ORG "groups add-user",            "<group> <user>",          2,  2,   NULL,            cmd_add_user,          "Add a user to a group" },
 	{ ORG "groups add_user",            "<group> <user>",          2,  2,   NULL,            cmd_add_user,          "The same as add-user" },
 	{ ORG "groups del-user",            "<group> <user>",          2,  2,   NULL,            cmd_del_user,          "Remove a user from a group" },

@@ -82,7 +82,7 @@ struct up {
 	struct masters_ask *quorum;
 	struct masters masters; /* their latest answers */
 	struct http_call *id_call;
-	bool closed;                     /* the cluster wants a login for /metadata */
+	bool closed;                     /* the cluster wants a login or HTTPS for /metadata */
 	int64_t started_us, ready_us;
 	int lock_fd;
 	int tell_fd;            /* --detach: the waiting parent; else -1 */
@@ -293,7 +293,7 @@ static void on_id(struct http_call *c, const struct http_answer *a, const struct
 	const char *id = json_str(doc ? yyjson_doc_get_root(doc) : NULL,
 				  u->closed ? "clusterConfiguration.id" : "CLUSTER_ID", "");
 	if (!id[0]) {
-		u->closed |= failure->code == 0 && a->status == 401;
+		u->closed |= failure->code == 0 && (a->status == 401 || a->status == 307);
 		retry(u);
 		return;
 	}

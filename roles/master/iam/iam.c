@@ -9,9 +9,28 @@
 #include "proto/cluster.pb.h"
 #include "proto/records.pb.h"
 #include "roles/master/quorum/leadership.h"
+#include "roles/master/quorum/quorum.h"
 
 struct access *iam_access(const struct iam *iam) { return iam->access; }
-void iam_has_tls(struct iam *iam, uint16_t port) { iam->doors[IAM_ADMINROUTER].tls_port = port; }
+
+/* Masters forward requests to each other, and call their own Admin Router, over HTTP. */
+static bool is_not_a_master(const struct access_door *door, const char *address)
+{
+	const struct master *m = container_of(access_node(door->access), struct master, node);
+	struct quorum_master rows[STORE_MEMBERS_MAX];
+	size_t count = quorum_masters(m->quorum, rows);
+	for (size_t i = 0; i < count; i++)
+		if (cstr_eq(address, rows[i].host))
+			return false;
+	return !cstr_eq(address, m->node.ip) && !cstr_starts(address, "127.");
+}
+
+void iam_has_tls(struct iam *iam, uint16_t port)
+{
+	iam->doors[IAM_ADMINROUTER].tls_port = port;
+	iam->doors[IAM_ADMINROUTER].needs_tls = iam->master->config.https_only ? is_not_a_master : NULL;
+}
+
 void iam_know_principals(struct iam *iam, const char *(*principal)(void *arg, struct http_req *r), void *arg)
 {
 	if (!iam)

@@ -35,6 +35,7 @@ struct oidc_flow {
 	void (*next)(struct oidc_flow *f, yyjson_val *answer);
 	const char *token, *code, *target, *nonce;      /* token: ID token; nonce: expected in it, or NULL */
 	const char *keys_url;
+	const char *authorization;           /* header line for the token endpoint, or NULL */
 	bool browser;                        /* ends with cookies and a page */
 };
 
@@ -88,7 +89,8 @@ static void on_done(struct http_call *c, const struct http_answer *a, const stru
 static void ask(struct oidc_flow *f, const char *url, const char *form, void (*next)(struct oidc_flow *f, yyjson_val *answer))
 {
 	static const struct http_call_events events = { .done = on_done };
-	static const char *const headers[] = { "Accept: application/json", "Content-Type: application/x-www-form-urlencoded", NULL };
+	const char *const headers[] = { "Accept: application/json", "Content-Type: application/x-www-form-urlencoded",
+					form ? f->authorization : NULL, NULL };
 	struct http_call_spec spec = { .method = form ? POST : GET, .url = url, .headers = headers, .body = str_of(form ? form : ""), .tls = f->tls,
 				       .timeout_us = ASK_TIMEOUT_US, .body_max = ANSWER_BYTES_MAX };
 	f->next = next;
@@ -132,16 +134,27 @@ static struct oidc_flow *flow_new(struct http_req *r, const iam_Provider *p)
 
 /* ---- the ID token (Core 1.0, 3.1.3.7) ---- */
 
-static bool is_for(yyjson_val *audience, const char *client_id)
+/* list: an array of strings, or one string. */
+static bool lists(yyjson_val *list, const char *wanted)
 {
 	yyjson_val *one;
 	size_t i, n;
-	if (yyjson_is_str(audience))
-		return cstr_eq(yyjson_get_str(audience), client_id);
-	yyjson_arr_foreach(audience, i, n, one)
-		if (cstr_eq(yyjson_get_str(one), client_id))
+	if (yyjson_is_str(list))
+		return cstr_eq(yyjson_get_str(list), wanted);
+	yyjson_arr_foreach(list, i, n, one)
+		if (cstr_eq(yyjson_get_str(one), wanted))
 			return true;
 	return false;
+}
+
+/*
+ * The claim is optional (Core 1.0, 5.1): Microsoft Entra ID and Okta leave it out, and Amazon Cognito
+ * may send a string. A token that we did not fetch ourselves needs it, as in DC/OS.
+ */
+static bool vouches_for_address(const struct oidc_flow *f, yyjson_val *claims)
+{
+	yyjson_val *verified = yyjson_obj_get(claims, "email_verified");
+	return verified ? yyjson_is_true(verified) || yyjson_equals_str(verified, "true") : f->code != NULL;
 }
 
 /* Return what is wrong with the claims, or NULL. */
@@ -149,13 +162,15 @@ static const char *fault_of(const struct oidc_flow *f, yyjson_val *claims, int64
 {
 	if (!cstr_eq(json_str(claims, "iss", NULL), f->provider.issuer))
 		return "the ID token is from another issuer";
-	if (!is_for(yyjson_obj_get(claims, "aud"), f->provider.client_id))
+	if (!lists(yyjson_obj_get(claims, "aud"), f->provider.client_id))
 		return "the ID token is for another client";
 	if (json_int(claims, "exp", 0) <= unix_us / SEC || !yyjson_is_num(yyjson_obj_get(claims, "iat")) || !json_str(claims, "sub", NULL))
 		return "the ID token has expired, or lacks iat or sub";
 	if (f->nonce && !cstr_eq(json_str(claims, "nonce", NULL), f->nonce))
 		return "the ID token is for another login";
-	if (!json_str(claims, "email", NULL) || !json_bool(claims, "email_verified", false))
+	if (!json_str(claims, "email", NULL))
+		return "the ID token has no e-mail address";
+	if (!vouches_for_address(f, claims))
 		return "the provider has not verified the e-mail address";
 	return NULL;
 }
@@ -396,6 +411,18 @@ static void on_tokens(struct oidc_flow *f, yyjson_val *answer)
 		iam_reply_fault(flow_end(f), 502, "ERR_PROVIDER", "The provider gave no ID token");
 }
 
+/* RFC 6749, 2.3.1: both parts are form-encoded first. */
+static const char *basic_header(struct arena *a, const char *client_id, struct str secret)
+{
+	AUTO_BUF struct buf pair = BUF_INIT, header = BUF_INIT;
+	url_encode(&pair, str_of(client_id));
+	buf_putc(&pair, ':');
+	url_encode(&pair, secret);
+	buf_puts(&header, "Authorization: Basic ");
+	base64_write(&header, buf_view(&pair));
+	return arena_str(a, buf_view(&header));
+}
+
 static void on_config_for_code(struct oidc_flow *f, yyjson_val *config)
 {
 	struct iam *iam = f->req->arg;
@@ -413,8 +440,12 @@ static void on_config_for_code(struct oidc_flow *f, yyjson_val *config)
 	}
 	const char *const fields[] = { "code", f->code, "redirect_uri", callback_url(&f->provider, &f->req->arena), "client_id", f->provider.client_id,
 				       "client_secret", buf_cstr(&secret) };
+	/* Every provider takes the header, and not every one takes the secret in the form. */
+	bool in_form = lists(yyjson_obj_get(config, "token_endpoint_auth_methods_supported"), "client_secret_post");
+	if (!in_form)
+		f->authorization = basic_header(&f->req->arena, f->provider.client_id, buf_view(&secret));
 	buf_puts(&form, "grant_type=authorization_code");
-	for (size_t i = 0; i < ARRAY_LEN(fields); i += 2) {
+	for (size_t i = 0; i < ARRAY_LEN(fields) - (in_form ? 0 : 2); i += 2) {
 		buf_printf(&form, "&%s=", fields[i]);
 		url_encode(&form, str_of(fields[i + 1]));
 	}

@@ -189,6 +189,7 @@ struct zk_client {
 	char address[SOCK_ADDR_TEXT];    /* with the port */
 	char server[SOCK_ADDR_TEXT];     /* the address that it connected to */
 	struct zk_service service;
+	unsigned audited;                /* one bit for each kind of operation that was logged as permitted */
 	struct list calls;               /* struct zk_call, in arrival order */
 	struct zk_call *next;            /* the oldest one not yet started */
 	size_t call_count, call_bytes, changing;

@@ -20,6 +20,7 @@
 #include "net/tls/scram.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/access/audit.h"
+#include "roles/node/access/callers.h"
 #include "roles/node/node_token.h"
 #include "store/disk.h"
 
@@ -90,6 +91,7 @@ int access_load(struct access *a, struct str encoded, struct err *e)
 	policy_free(a->policy);
 	a->policy = fresh;
 	remember(a, policy_mode(fresh) != iam_Mode_DISABLED);
+	callers_audit_permitted(a->was_closed);
 	return 0;
 }
 
@@ -311,12 +313,27 @@ static void to_tls(struct http_req *r)
 		host = str_head(host, (size_t)colon);
 	const char *port = door->tls_port == 443 ? "" : arena_printf(&r->arena, ":%u", door->tls_port);
 	http_set_header(r, "Cache-Control", "no-store");
-	http_redirect(r, 307, arena_printf(&r->arena, "https://" STR_FMT "%s" STR_FMT, STR_ARG(host), port, STR_ARG(r->target)));
+	http_set_header(r, "Location", "https://" STR_FMT "%s" STR_FMT, STR_ARG(host), port, STR_ARG(r->target));
+	http_reply_message(r, 307, "This cluster requires HTTPS: run `dcos cluster setup https://" STR_FMT "%s`",
+			   STR_ARG(host), port);
 }
 
-static bool is_open_browser(const struct access_door *door, const struct http_req *r)
+/*
+ * A load balancer or another master may have ended the client's TLS; a redirect would then never end.
+ * Programs can always read what is public, such as the CA's certificate and ACME's challenges.
+ */
+static bool belongs_on_tls(const struct access_door *door, const struct route *row, const struct http_req *r)
 {
-	return door->tls_port != 0 && !r->tls && r->method == GET && http_req_header(r, "Host").len > 0 && wants_page(r);
+	char from[SOCK_ADDR_TEXT];
+	if (door->tls_port == 0 || r->tls || http_req_header(r, "Host").len == 0 ||
+	    str_ieq(http_req_header(r, "X-Forwarded-Proto"), STR("https")))
+		return false;
+	if (r->method == GET && wants_page(r))
+		return true;
+	if (!door->needs_tls || (r->method == GET && cstr_eq(row->permission, "public")))
+		return false;
+	sock_addr_host(&r->peer, from);
+	return door->needs_tls(door, from);
 }
 
 /* The bodies of refused requests are discarded. */
@@ -509,7 +526,7 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 	if (access_mode(a) == iam_Mode_DISABLED)
 		return NULL;
 	r->user = NULL;
-	if (is_open_browser(door, r)) {
+	if (belongs_on_tls(door, row, r)) {
 		r->arg = arg;
 		return &to_tls_row;
 	}

@@ -59,6 +59,8 @@ struct access_door {
 	const char *(*principal)(void *principal_arg, struct http_req *r);
 	void *principal_arg;
 	uint16_t tls_port;           /* browsers are redirected here to protect passwords; 0: none */
+	/* Optional. Whether the client at this address is redirected even if it is no browser. */
+	bool (*needs_tls)(const struct access_door *door, const char *address);
 	const char *challenge;       /* WWW-Authenticate of a 401; NULL: DC/OS' own */
 	/*
 	 * Optional. Returns a route that shows only the client's own apps instead of the denied

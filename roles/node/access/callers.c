@@ -4,6 +4,10 @@
 #include "net/base/log.h"
 #include "roles/node/access/policy.h"
 
+static bool audits_permitted;
+
+void callers_audit_permitted(bool on) { audits_permitted = on; }
+
 /* name: of the certificate; NULL: there is none. */
 static const char *caller_of(const struct rpc_peer *p, const char *name)
 {
@@ -17,7 +21,7 @@ static const char *caller_of(const struct rpc_peer *p, const char *name)
 static void audit(const struct rpc_peer *p, const char *name, const char *method,
 		  const struct permission *needed, bool allowed, const char *why)
 {
-	enum log_level level = allowed ? LOG_DEBUG : LOG_INFO;
+	enum log_level level = !allowed || (audits_permitted && name) ? LOG_INFO : LOG_DEBUG;
 	char from[SOCK_ADDR_TEXT];
 	struct sock_addr addr;
 	if (level > log_get_level())
