@@ -229,9 +229,9 @@ test_case 'people log in by a provider of OpenID Connect, in a browser and by it
 	eventually 10 curl -sSf $issuer/keys
 	admin=$(login admin "$(cat "$WORK/password")")
 	json_put=(-X PUT -H "Content-Type: application/json")
-	dcos security cluster oidc add test --issuer $issuer --base-url $front --client-id dcos --client-secret s3cret |
+	dcos security cluster oidc add test -i $issuer -b $front --client-id dcos -c s3cret |
 		grep "$front/acs/api/v1/auth/oidc/callback"
-	dcos security cluster oidc show | jq -e ".test == \"test\""
+	dcos security cluster oidc show -j | jq -e ".test == \"test\""
 	as "$admin" 200 /acs/api/v1/auth/oidc/providers/test
 	not grep s3cret "$WORK/body"
 	by_token() { answers "$1" /acs/api/v1/auth/login -H "Content-Type: application/json" -d "{\"token\": \"$(curl -sS "$issuer/token?$2")\"}"; }
@@ -252,6 +252,14 @@ test_case 'people log in by a provider of OpenID Connect, in a browser and by it
 	grep dcos-acs-auth-cookie "$WORK/jar"
 	answers 200 "$start&target=//evil.example/" -L -c "$WORK/jar" -b "$WORK/jar"
 	answers 401 "$start" -L
+	in_browser() {                       # STATUS KIND OF PROVIDER
+		curl -sSf "$issuer/like?$2"
+		answers "$1" "$start&target=/metadata" -L -c "$WORK/jar" -b "$WORK/jar"
+	}
+	in_browser 401 email_verified=false
+	in_browser 200 email_verified=null                  # no such claim
+	by_token 401 ""
+	in_browser 200 auth=client_secret_basic
 
 	# Commands send their user to start_flow_url, which ends with a page that shows the token.
 	answers 200 /acs/api/v1/auth/providers
@@ -279,6 +287,7 @@ test_case 'Admin Router has TLS: browsers are sent there, and the dcos command v
 	answers 200 https://leader.mesos/login $tls --resolve leader.mesos:443:192.168.65.90
 	answers 307 "/login?redirect=/x" -H "Accept: text/html,*/*"
 	grep "^Location: https://192.168.65.90/login?redirect=/x" "$WORK/head"
+	answers 200 /login -H "Accept: text/html,*/*" -H "X-Forwarded-Proto: https"
 	wanted=$(openssl x509 -in "$WORK/ca.pem" -noout -fingerprint -sha256 | cut -d= -f2)
 	export DCOS_DIR=$WORK/other
 	not dcos cluster setup https://192.168.65.90 --username admin --password-file "$WORK/password" </dev/null
@@ -445,6 +454,9 @@ test_case 'in strict mode ZooKeeper wants a token' '
 		assert ask(admin, "create", "/hers", b"x", own, raw.PERSISTENT) == "ok"
 		assert ask(admin, "getData", "/hers", False) == "ok"
 	END
+	for action in getChildren create; do
+		grep "audit result=allow uid=\"admin\" action=\"$action\" rid=dcos:zookeeper " "$WORK/state/m1/master.log"
+	done
 '
 
 # A second log role rotates the master's log each second, through a link.
@@ -466,10 +478,20 @@ test_case 'the audit lines of a busy master survive rotations, each once' '
 	eventually 10 whole
 '
 
-test_case 'a closed cluster starts again' '
+test_case 'a closed cluster starts again; with --https-only, programs are redirected too' '
 	dcos-node down --state-dir "$WORK/state"
-	start_cluster --agents 1 --public-agents 0
-	answers 401 /metadata
+	start_cluster --agents 1 --public-agents 0 --role-flag master.https-only=true
+	eventually 10 grep "INFO .*audit result=allow .*action=\"agent-register\" .*authorizer=rpc" "$WORK/state/m1/master.log"
+	answers 401 https://192.168.65.90/metadata --cacert "$WORK/ca.pem"
+	answers 307 /metadata
+	answers 307 /acs/api/v1/auth/login -d {}
+	grep "^Location: https://192.168.65.90/acs/api/v1/auth/login" "$WORK/head"
+	answers 200 /ca/dcos-ca.crt
+	answers 200 /.well-known/acme-challenge/x
+	not dcos security disable 2>"$WORK/refused"
+	grep "dcos cluster setup https://192.168.65.90" "$WORK/refused"
+	dcos cluster setup https://192.168.65.90 --username admin --password-file "$WORK/password" --yes
+	dcos marathon app list
 '
 
 test_case 'an opened cluster wants no login' '
