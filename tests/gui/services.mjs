@@ -343,6 +343,31 @@ journey('schedules get a time zone, and pausing keeps changes by others', async 
 	assert.deepEqual((await now()).map(s => s.cron), ['0 3 29 2 *', '0 5 29 2 *']);
 });
 
+journey('what a pod would lose is said; a service named like a group is ticked alone', async page => {
+	dcos('security', 'secrets', 'create', '--value', 'x', 'depot/key');
+	await post(page, 'marathon/v2/pods', { id: '/depot/pod', scaling: { kind: 'fixed', instances: 0 },
+		secrets: { key: { source: 'depot/key' } }, volumes: [{ name: 'v', persistent: { size: 10 } }],
+		containers: [{ name: 'a', resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: 'true' } },
+			environment: { KEY: { secret: 'key' } }, volumeMounts: [{ name: 'v', mountPath: 'v' }] }] });
+	await show(page, 'secrets');
+	await choose(page, 'Actions for depot/key', 'Delete');
+	await page.getByText('/depot/pod will not be able to start').waitFor();
+	await press(page, 'Delete');
+	await page.getByText('Deleted depot/key').waitFor();
+	await show(page, 'services');
+	await choose(page, 'Actions for /depot', 'Remove group');
+	await page.getByText('will also be deleted: /depot/pod v').waitFor();
+	await press(page, 'Cancel');
+	await post(page, 'marathon/v2/apps', { id: '/depot', cmd: 'true', instances: 0 });
+	await field(page, 'Select /depot').nth(1).check();
+	await page.getByText('1 selected').waitFor();
+	await field(page, 'Select /depot').first().check();
+	await press(page, 'Remove…');
+	await page.getByText('will also be deleted: /depot/pod v').waitFor();
+	await press(page, 'Remove');
+	await page.getByText('2 services removed').waitFor();
+});
+
 journey('secrets: bad names, files, and jobs that use one', async page => {
 	const file = process.env.WORK + '/secret';
 	for (const [name, data] of [['pem', 'some text'], ['der', Buffer.from([255, 0])]]) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What can be done with services: the same in lists, on their pages and in the command palette. */
 import { html, useLayoutEffect, useState, count, memory } from './lib.js';
-import { call, marathon, appPath, podPath, groupPath } from './api.js';
+import { call, marathon, appPath, podPath, groupPath, definitionsIn } from './api.js';
 import { open, Ask, toast, useLoad, isOwnLock } from './parts.js';
 import { rows, runOf } from './live.js';
 import { go } from './router.js';
@@ -81,11 +81,10 @@ async function restart(id, force, pull) {
 
 /* Persistent volumes of an app or a pod */
 export const persistent = spec => (spec.container?.volumes || spec.volumes || []).filter(v => v.persistent);
-const allIn = group => [...(group.apps || []), ...(group.pods || []), ...(group.groups || []).flatMap(allIn)];
 
 /* Which data is deleted with a service, with all services of a group, or with `several` (ids) of it: that of persistent volumes. */
 export function Lost({ id, group, several, uninstalls }) {
-	const { value = [], error } = useLoad(async () => group ? allIn(await marathon('GET', groupPath(id))).filter(spec => !several || several.includes(spec.id)) : [(await definition(id)).spec], [id]);
+	const { value = [], error } = useLoad(async () => group ? (await definitionsIn(id)).filter(spec => !several || several.includes(spec.id)) : [(await definition(id)).spec], [id]);
 	const lost = value.flatMap(spec => persistent(spec).map(v => {
 		const n = instancesOf(spec);
 		return `${group ? spec.id + ' ' : ''}${v.containerPath || v.name} (${memory(v.persistent.size)}${n > 1 ? ` for each of ${n} instances` : ''})`;

@@ -74,6 +74,11 @@ export const podPath = (id, rest = '') => 'pods/' + segments(id) + rest;
 export const groupPath = id => 'groups/' + segments(id);
 export const secretPath = name => '/secrets/v1/secret/default/' + segments(name);
 
+/* The definitions of all apps and pods in a group. A group lists the status of each pod. */
+const allIn = ({ apps = [], pods = [], groups = [] }) =>
+	[...apps, ...pods.map(status => status.spec), ...groups.flatMap(allIn)];
+export const definitionsIn = async id => allIn(await marathon('GET', groupPath(id)));
+
 /* What a package repository's API wants to hear. */
 export function cosmos(what, body = {}, version = 1) {
 	const media = kind => `application/vnd.dcos.${what.replace(/^cosmos\//, '').replaceAll('/', '.')}-${kind}+json;charset=utf-8;version=v`;

@@ -82,6 +82,8 @@ function Offline() {
 	const [, look] = useState(0);
 	useLive('state');
 	useEffect(() => { const timer = setTimeout(() => look(n => n + 1), PATIENCE_MS); return () => clearTimeout(timer); }, [cluster.state]);
+	if (cluster.state === 'logged out')
+		return html`<p class="offline" role="status">This page needs a login to show current data.</p>`;
 	return cluster.state === 'reconnecting' && Date.now() - cluster.lostAt >= PATIENCE_MS && html`<p class="offline" role="status">No connection to the cluster since ${when(cluster.heardAt)}. The data shown may be out of date.</p>`;
 }
 

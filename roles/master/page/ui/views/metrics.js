@@ -37,7 +37,9 @@ export default function Metrics({ query }) {
 		<${Page} title="Metrics" actions=${html`<${Filter} label="Filter tasks" value=${typed} onInput=${text => amend({ find: text })} />`}>
 			<${ClusterGraphs} nodes=${agents} />
 			<section><h2>Usage by task ${asked.length < agents.length && html`<span class="quiet">at ${asked.length} of ${agents.length} agents</span>`}</h2>
-				${!used ? html`<p class="quiet">Loading…</p>` : cluster.loaded && html`<${Table} label="Usage by task" columns=${columns} rows=${rows} sorted=${{ name: 'CPU', down: true }} none=${find ? 'No task matches the filter.' : mayNotDo('see nodes') || 'No task has been measured yet. New ones appear within a minute.'} />`}</section>
+				${!used ? html`<p class="quiet">Loading…</p>` : cluster.loaded && html`<${Table} label="Usage by task" columns=${columns} rows=${rows} sorted=${{ name: 'CPU', down: true }} none=${find ? 'No task matches the filter.' : mayNotDo('see nodes') || 'No task has been measured yet. New ones appear within a minute.'} />`}
+				${rows.length > 0 && html`<p class="quiet">Limits include the task's executor, by default
+					${' '}0.1 CPUs and 32 MiB. The containers of a pod each show the whole pod.</p>`}</section>
 			<section><h2>For monitoring systems</h2><div class="card pad">
 				<div class="reach"><span class="quiet">Prometheus</span><span class="mono">http://NODE:61091/metrics</span> <span>each node and its containers</span></div>
 				<div class="reach"><span class="quiet">Mesos</span><span class="mono">${scrape}</span> <${Copy} text=${scrape} /></div></div></section>

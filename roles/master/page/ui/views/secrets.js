@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Secrets: their names are listed; a value is fetched only when somebody asks to see it. */
 import { html, useState, byText, bytes } from '../lib.js';
-import { get, call, send, marathon, secretPath } from '../api.js';
+import { get, call, send, definitionsIn, secretPath } from '../api.js';
 import { Page, Loaded, useLoad, Menu, Act, Copy, open, Ask, PageDialog, toast } from '../parts.js';
 import { mayNot, mayNotCreate, secretNames } from '../access.js';
 import { Table } from '../table.js';
@@ -60,14 +60,13 @@ function Show({ name, close }) {
 }
 
 /* The ids of the services and jobs that use a secret, as far as the user may see them. */
-const allIn = g => [...(g.apps || []), ...(g.pods || []), ...(g.groups || []).flatMap(allIn)];
 async function usersOf(name) {
 	const uses = secrets => Object.values(secrets || {})
 		.some(x => x.source?.replace(/^\//, '') === name);
-	const [root, jobs] = await Promise.all([marathon('GET', 'groups'),
+	const [services, jobs] = await Promise.all([definitionsIn('/'),
 		get('/service/metronome/v1/jobs')
 			.catch(e => { if (e.status !== 403) throw e; return []; })]);
-	return [...allIn(root).filter(s => uses(s.secrets)),
+	return [...services.filter(s => uses(s.secrets)),
 		...jobs.filter(j => uses(j.run.secrets))].map(s => s.id);
 }
 

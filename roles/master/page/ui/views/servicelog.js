@@ -87,9 +87,10 @@ export default function ServiceLog({ id }) {
 			const past = await add(ended), errors = await add(read), silent = errors.length;
 			if (over) return;
 			const heard = read.length - silent;
+			const unit = tasks.some(t => instanceOf(t.task)[1]) ? 'container' : 'instance';
 			const refused = [...past, ...errors].find(e => e.status === 403);
 			if (refused) setState(['wait', refused.message]);
-			else setState([heard > 0 ? 'good' : tasks.length === 0 ? 'idle' : 'bad', heard < tasks.length ? `following ${heard} of ${count(tasks.length, 'instance')}${read.length < INSTANCES || silent > 0 ? ': the others are not responding' : ''}` : heard > 0 ? `following ${count(heard, 'instance')}` : 'no instance is running']);
+			else setState([heard > 0 ? 'good' : tasks.length === 0 ? 'idle' : 'bad', heard < tasks.length ? `following ${heard} of ${count(tasks.length, unit)}${read.length < INSTANCES || silent > 0 ? ': the others are not responding' : ''}` : heard > 0 ? `following ${count(heard, unit)}` : 'no instance is running']);
 			draw(n => n + 1);
 			timer = setTimeout(look, PAUSE_MS);
 		};

@@ -73,6 +73,7 @@ const columns = [
 	{ name: 'Actions', kind: 'tool', hidden: true, cell: a => html`<${Menu} label="Actions for ${a.id}" items=${() => a.group ? groupActions(a.id) : appActions(a)} />` },
 ];
 
+const rowId = a => a.group ? a.id + '/' : a.id;       /* a service may have the name of a group */
 const choose = { nameOf: a => a.id, actions: manyActions };
 
 function Overview({ group, query }) {
@@ -88,7 +89,7 @@ function Overview({ group, query }) {
 			${rows.length === 0 && !find && group === '/' ? cluster.loaded && html`
 				<${Empty} icon="services" title="No services yet">${mayNotSee('service') || html`<p>A service is a command or a container image that the cluster keeps running.</p>
 					<p><${Act} primary why=${mayNotCreate('service')} to="#/services/create">Run a service<//> <${Act} why=${mayNotCreate('service')} to="#/services/create?example=yes">Try an example<//></p>`}<//>`
-				: html`<${Table} label="Services" columns=${columns} rows=${rows} choose=${choose} none=${find ? 'No service matches the filter.' : 'This group is empty.'} sorted=${{ name: 'Name' }} />`}
+				: html`<${Table} label="Services" id=${rowId} columns=${columns} rows=${rows} choose=${choose} none=${find ? 'No service matches the filter.' : 'This group is empty.'} sorted=${{ name: 'Name' }} />`}
 		<//>`;
 }
 
