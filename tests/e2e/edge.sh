@@ -87,8 +87,8 @@ test_case 'a template gives an app its own timeout; one that restricts the whole
 	feed "{\"rows\": [$(row hasty hasty 31003 10961 "$(label MODE http)$(label BACKEND_HEAD "timeout server 100ms")")]}"
 	[ "$(get -m 1.9 -o /dev/null -w "%{http_code}" http://127.0.0.1:10961/silent)" = 504 ]
 	feed "{\"gone\": [\"f/hasty\"]}"
-	not env HAPROXY_HEAD="listen stats\\n stats auth a:hidden" timeout 10 dcos-node lb --edge --lb-url $LB 2>"$WORK/refused"
-	grep "variable HAPROXY_HEAD restricts access" "$WORK/refused"
+	not env HAPROXY_HTTP_FRONTEND_HEAD="frontend x\\n http-request deny if hidden" timeout 10 dcos-node lb --edge --lb-url $LB 2>"$WORK/refused"
+	grep "variable HAPROXY_HTTP_FRONTEND_HEAD restricts access" "$WORK/refused"
 	not grep hidden "$WORK/refused"
 	mkdir -p "$WORK/sandbox/templates"
 	echo "  tcp-request connection reject" >"$WORK/sandbox/templates/HAPROXY_HTTP_FRONTEND_HEAD"

@@ -11,7 +11,15 @@
 
 static int check(const char *kind, struct str name, struct str value, bool say, struct err *e)
 {
-	if (edge_global_template_restricts(name, value))
+	bool restricts = edge_global_template_restricts(name, value);
+	/* This template guards only the statistics, which is no reason to take all apps down. */
+	if (restricts && str_ends(name, STR("HAPROXY_HEAD"))) {
+		if (say)
+			LOG(WARN, "the statistics port stays open although a template restricts it",
+			    "%s=" STR_FMT " next=%s", kind, STR_ARG(name), "close it with a firewall");
+		return 0;
+	}
+	if (restricts)
 		return err_set(e, E_USAGE,
 			       "the %s " STR_FMT " restricts access with HAProxy configuration, "
 			       "which this edge cannot apply; remove it, and use a firewall or the "
