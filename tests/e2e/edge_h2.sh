@@ -100,9 +100,21 @@ test_case 'a server that refuses every request is given up, also for a sticky cl
 	[ "$(get -b "$cookie" -o /dev/null -w "%{http_code}" http://127.0.0.1:10025/)" = 502 ]
 '
 
+test_case 'a PROXY line names the address that the client connected to' '
+	feed "{\"rows\": [$(row p p 31026 10026 "$(label MODE http)$(label BACKEND_SEND_PROXY true)")]}"
+	timeout 20 python3 -c "
+import socket
+print(socket.create_server((\"127.0.0.1\", 31026)).accept()[0].makefile().readline().strip())" >"$WORK/line" & listener=$!
+	eventually 20 eval "ss -ltn | grep -q :31026"
+	h2 -o /dev/null http://127.0.0.7:10026/
+	wait $listener
+	grep -E "^PROXY TCP4 127.0.0.1 127.0.0.7 [0-9]+ 10026$" "$WORK/line"
+'
+
 test_case 'odd characters in the name of a service are escaped in the statistics' '
 	feed "{\"rows\": [$(row o "o,\\\"d" 31001 10027 "")]}"
 	get http://127.0.0.1:9090/metrics | grep -Fx "haproxy_backend_up{backend=\"o,\\\"d_10027\",proxy=\"o,\\\"d_10027\"} 1"
+	get "http://127.0.0.1:9090/haproxy?stats;csv" | grep "^\"o,\"\"d_10027\",BACKEND,"
 '
 
 test_case 'a client that withholds its window loses the connection; a slow one does not' '

@@ -36,6 +36,7 @@ struct edge;
 struct edge_client {
 	struct in6_addr ip;             /* IPv4 addresses are mapped */
 	uint16_t port;
+	struct in6_addr to;             /* the edge's address that it connected to, likewise */
 };
 
 /* A backend in use. */

@@ -42,10 +42,15 @@ void edge_front_close(struct edge_front *f)
 
 static void front_take(struct edge_front *f, int fd, const struct edge_client *peer)
 {
+	struct edge_client client = *peer;
+	struct sock_addr own;
+	struct err e;
+	if (sock_local_addr(fd, &own, &e) == 0)
+		client.to = edge_client_of(&own).ip;
 	if (f->kind == FRONT_SERVICE && !f->svc->http)
-		edge_relay_accept(f, fd, peer);
+		edge_relay_accept(f, fd, &client);
 	else
-		edge_conn_new(f, fd, peer);
+		edge_conn_new(f, fd, &client);
 }
 
 /* Close idle connections of the protocol that has the longest idle one. Returns false if all are busy. */

@@ -158,16 +158,12 @@ void edge_proxy_close_all(struct edge *e)
 
 size_t edge_proxy_line(char out[EDGE_PROXY_LINE_MAX], const struct edge_client *from, const struct edge_front *f)
 {
-	char client[INET6_ADDRSTRLEN], own[INET6_ADDRSTRLEN] = "::";
-	const struct sock_addr *listen = &f->edge->listen;
-	const bool four = edge_client_ip4(from) != 0;
-	edge_client_text(from, client);
-	if (four) {
-		const struct edge_client at = edge_client_new(f->ip4 != 0 ? f->ip4 : sock_addr_ip4(listen), 0);
-		edge_client_text(&at, own);
-	} else if (listen->sa.sa_family == AF_INET6) {
-		(void)inet_ntop(AF_INET6, &listen->in6.sin6_addr, own, sizeof(own));
-	}
+	char client[INET6_ADDRSTRLEN], own[INET6_ADDRSTRLEN];
+	/* A line has one family: next to an IPv6 address, an IPv4 address stays mapped. */
+	const bool four = IN6_IS_ADDR_V4MAPPED(&from->ip) && IN6_IS_ADDR_V4MAPPED(&from->to);
+	const size_t skip = four ? 12 : 0;
+	(void)inet_ntop(four ? AF_INET : AF_INET6, from->ip.s6_addr + skip, client, sizeof(client));
+	(void)inet_ntop(four ? AF_INET : AF_INET6, from->to.s6_addr + skip, own, sizeof(own));
 	int n = snprintf(out, EDGE_PROXY_LINE_MAX, "PROXY TCP%d %s %s %u %u\r\n", four ? 4 : 6, client, own, from->port, f->port);
 	return (size_t)MIN(n, EDGE_PROXY_LINE_MAX - 1);
 }

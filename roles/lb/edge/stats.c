@@ -35,10 +35,24 @@ struct csv_row {
 	X("hrsp_3xx", c.answers[3]) X("hrsp_4xx", c.answers[4]) X("hrsp_5xx", c.answers[5]) X("hrsp_other", c.answers[0]) \
 	X("hanafail", -1) X("req_rate", -1) X("req_rate_max", -1) X("req_tot", c.requests) X("cli_abrt", -1) X("srv_abrt", -1)
 
+/* Write a cell, quoted if it needs to be (RFC 4180). */
+static void csv_text(struct buf *out, const char *s)
+{
+	const char *quote = strpbrk(s, ",\"\r\n") ? "\"" : "";
+	(void)buf_puts(out, quote);
+	for (; *s; s++) {
+		if (*s == '"')
+			(void)buf_putc(out, '"');
+		(void)buf_putc(out, *s);
+	}
+	(void)buf_puts(out, quote);
+}
+
 static void csv_put(const struct edge *e, struct buf *out, const struct csv_row *r)
 {
 	const struct edge_counts c = edge_slot_sum(&e->shared, r->slot);
-	(void)buf_printf(out, "%s,%s,", r->px, r->sv);
+	csv_text(out, r->px);
+	(void)buf_printf(out, ",%s,", r->sv);
 #define CELL(name, value) \
 	if ((int64_t)(value) == -2) \
 		(void)buf_printf(out, "%s,", r->status); \
