@@ -427,12 +427,13 @@ test_case 'TLS by the certificate of the name; redirect to https; Marathon-LB sp
 		openssl req -x509 -newkey rsa:2048 -nodes -keyout "$WORK/$name.key" -out "$WORK/$name.crt" -days 2 -subj "/CN=$name" 2>/dev/null
 		cat "$WORK/$name.crt" "$WORK/$name.key" >"$WORK/$name.pem"
 	done
-	HAPROXY_SSL_CERT=$(awk "{ printf \"%s\\\\n\", \$0 }" "$WORK/default.example.pem") HAPROXY_HEAD=global \
+	HAPROXY_SSL_CERT=$(awk "{ printf \"%s\\\\n\", \$0 }" "$WORK/default.example.pem") HAPROXY_HEAD="stats auth a:b" HAPROXY_GLOBAL_DEFAULT_OPTIONS=redispatch \
 		dcos-node marathon-lb sse -m http://leader.example:8080 --health-check --haproxy-map --group external --lb-url '$LB' \
 		--ssl-certs "$WORK/tls.example.pem" --group-https-by-vhost --bind-addr :: 2>"$WORK/tls.log" &
 	eventually 20 up 10007
 	grep "ignoring a flag .*--group-https-by-vhost" "$WORK/tls.log"
-	eventually 20 grep "ignoring a setting .*variable=HAPROXY_HEAD$" "$WORK/tls.log"
+	eventually 20 grep "ignoring a setting .*variable=HAPROXY_GLOBAL_DEFAULT_OPTIONS$" "$WORK/tls.log"
+	grep "the statistics port stays open .*variable=HAPROXY_HEAD " "$WORK/tls.log"
 	not grep "variable=HAPROXY_SSL_CERT" "$WORK/tls.log"
 	feed "{\"rows\": [$(row z z 31003 10007 "$(label VHOST tls.example)$(label REDIRECT_TO_HTTPS true)$(label USE_HSTS yes)" ",\"app_version\":\"2\"")]}"
 	[ "$(get --cacert "$WORK/tls.example.crt" --resolve tls.example:443:127.0.0.1 https://tls.example/)" = 31003 ]
