@@ -31,6 +31,7 @@ struct external {
 	char *key, *driver, *name;       /* key: "DRIVER,NAME", escaped */
 	char *options;                   /* a JSON object */
 	bool exclusive;
+	bool taken;                      /* a container has had this mount for itself */
 	char *mountpoint;                /* NULL: certainly not mounted */
 	enum external_state state;
 	struct host_job *job;                 /* the running plugin */
@@ -88,11 +89,40 @@ static const mesos_v1_Volume_Source_DockerVolume *use_of(const struct container 
 	return NULL;
 }
 
+static bool is_exclusive(const mesos_v1_Volume_Source_DockerVolume *v)
+{
+	const mesos_v1_Parameters *p = v ? v->driver_options : NULL;
+	for (size_t i = 0; p && i < p->parameter_count; i++)
+		if (strcmp(p->parameter[i].key, EXTERNAL_EXCLUSIVE) == 0)
+			return strcmp(p->parameter[i].value, "true") == 0;
+	return false;
+}
+
+/*
+ * A task that Marathon gave up while this machine was lost may still run when the next one arrives.
+ * Its mount is no use to the next one either: another machine may have had the volume meanwhile.
+ */
+static bool needs_next_mount(const struct container *c, const struct external *x)
+{
+	return x->taken && c->phase == CONTAINER_PREPARING && is_exclusive(use_of(c, x));
+}
+
 static bool is_used(const struct external *x)
 {
 	map_each(&x->agent->by_container, row) {
 		const struct container *c = row->value;
-		if (c->phase != CONTAINER_ENDED && use_of(c, x))
+		if (c->phase != CONTAINER_ENDED && use_of(c, x) && !needs_next_mount(c, x))
+			return true;
+	}
+	return false;
+}
+
+/* Whether a container that was started, and has not ended, wants the volume for itself. */
+static bool is_held(const struct external *x)
+{
+	map_each(&x->agent->by_container, row) {
+		const struct container *c = row->value;
+		if (c->phase != CONTAINER_PREPARING && c->phase != CONTAINER_ENDED && is_exclusive(use_of(c, x)))
 			return true;
 	}
 	return false;
@@ -139,18 +169,16 @@ static void external_free(struct external *x)
 /* ---- the plugin ---- */
 
 /* Consumes Marathon's `exclusive` option and keeps the others for the plugin. */
-static void read_options(struct external *x, const mesos_v1_Parameters *p)
+static void read_options(struct external *x, const mesos_v1_Volume_Source_DockerVolume *v)
 {
+	const mesos_v1_Parameters *p = v->driver_options;
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	x->exclusive = false;
+	x->exclusive = is_exclusive(v);
 	jw_obj(&w, NULL);
-	for (size_t i = 0; p && i < p->parameter_count; i++) {
-		if (strcmp(p->parameter[i].key, EXTERNAL_EXCLUSIVE) == 0)
-			x->exclusive = strcmp(p->parameter[i].value, "true") == 0;
-		else
+	for (size_t i = 0; p && i < p->parameter_count; i++)
+		if (strcmp(p->parameter[i].key, EXTERNAL_EXCLUSIVE) != 0)
 			jw_str(&w, p->parameter[i].key, p->parameter[i].value);
-	}
 	jw_end(&w);
 	free(x->options);
 	x->options = xstrdup(buf_cstr(&out));
@@ -319,7 +347,8 @@ static void unmount_nfs(struct external *x)
 static void start_mount(struct external *x)
 {
 	struct err e = { 0 };
-	read_options(x, use_of(next_waiting(x), x)->driver_options);
+	read_options(x, use_of(next_waiting(x), x));
+	x->taken = false;
 	loop_timer_stop(&x->retry);
 	x->state = EXTERNAL_MOUNTING;
 	if (write_claim(x, &e) != 0 || (is_nfs(x) ? mount_nfs(x, &e) : run_plugin(x, "mount", on_mounted, &e)) != 0)
@@ -354,8 +383,10 @@ static bool step_one(struct external *x)
 	case EXTERNAL_UNMOUNTING:
 		return false;
 	case EXTERNAL_MOUNTED:
-		if (is_used(x))
+		if (is_used(x)) {
+			x->taken = is_held(x);   /* a container that shares it may outlast the holder */
 			return false;
+		}
 		start_unmount(x);
 		return true;
 	case EXTERNAL_DOUBTFUL:
@@ -378,12 +409,18 @@ static bool step_one(struct external *x)
 	return false;
 }
 
-static bool all_mounted(const struct container *c)
+/* If all the container's volumes are ready for it, marks the exclusive ones and returns true. */
+static bool take_all(const struct container *c)
 {
 	const mesos_v1_ContainerInfo *info = c->info->container;
-	for (size_t i = 0; info && i < info->volumes_count; i++)
-		if (external_of(&info->volumes[i]) && !external_path(c, &info->volumes[i]))
+	for (size_t i = 0; info && i < info->volumes_count; i++) {
+		const mesos_v1_Volume_Source_DockerVolume *v = external_of(&info->volumes[i]);
+		if (v && (!external_path(c, &info->volumes[i]) || needs_next_mount(c, find_volume(c->agent, v))))
 			return false;
+	}
+	for (size_t i = 0; info && i < info->volumes_count; i++)
+		if (is_exclusive(external_of(&info->volumes[i])))
+			find_volume(c->agent, external_of(&info->volumes[i]))->taken = true;
 	return true;
 }
 
@@ -391,7 +428,7 @@ static struct container *next_ready(const struct agent *a)
 {
 	map_each(&a->by_container, row) {
 		struct container *c = row->value;
-		if (waits(c) && all_mounted(c))
+		if (waits(c) && take_all(c))
 			return c;
 	}
 	return NULL;
@@ -442,9 +479,9 @@ bool external_mount(struct container *c, void (*ready)(struct container *c, cons
 			ready(c, &e);
 			return false;
 		}
-		read_options(external_new(c->agent, key, v->driver ? v->driver : "", v->name), v->driver_options);
+		read_options(external_new(c->agent, key, v->driver ? v->driver : "", v->name), v);
 	}
-	if (all_mounted(c))
+	if (take_all(c))
 		return true;
 	assert(c->phase == CONTAINER_PREPARING && !c->volumes_ready);
 	c->volumes_ready = ready;
@@ -488,7 +525,7 @@ static void recover_claim(struct agent *a, const char *path, const char *key)
 	AUTO_BUF struct buf options = BUF_INIT;
 	json_write(&options, json_at(claim, "options"), false);
 	x->options = xstrdup(buf_cstr(&options));
-	x->exclusive = json_bool(claim, "exclusive", false);
+	x->taken = x->exclusive = json_bool(claim, "exclusive", false);
 	x->mountpoint = json_at(claim, "mountpoint") ? xstrdup(json_str(claim, "mountpoint", "")) : path_of(x, ".mnt");
 	x->state = EXTERNAL_MOUNTED;
 }

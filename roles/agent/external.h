@@ -10,7 +10,8 @@
  *     '-------------------------- UNMOUNTING <-------------------'
  *
  * After a failed mount or unmount the volume is DOUBTFUL: an unmount follows, and a container that
- * comes first waits for another mount.
+ * comes first waits for another mount. So does a container that wants a volume for itself, if the
+ * present mount was made for another one.
  *
  * The driver `nfs` is built in; its volumes are named SERVER:/PATH. Any other driver is a program
  * of that name in --volume-plugins-dir. It reads one JSON object from stdin, such as

@@ -182,15 +182,40 @@ test_case 'an agent that starts again releases it when its task ends' '
 	expect 200 PUT "$M/apps/db?force=true" "{\"instances\": 1, \"constraints\": []}"
 	eventually 20 running db 1
 '
+node_of() {                                  # ADDRESS
+	dcos-node status --state-dir "$WORK/state" --json |
+		jq -r ".processes[] | select(.ip == \"$1\" and .role == \"agent\").node"
+}
 test_case 'when its machine is lost, it moves with its task' '
 	host=$(cat "$WORK/disks/one.owner")
-	node=$(dcos-node status --state-dir "$WORK/state" --json | jq -r ".processes[] | select(.ip == \"$host\" and .role == \"agent\").node")
+	node=$(node_of "$host")
 	ip link set "dcos0-$node" down
 	moved() { [ "$(cat "$WORK/disks/one.owner")" != "$host" ] && [ "$(tail -1 "$WORK/disks/one/hosts")" = "$(cat "$WORK/disks/one.owner")" ]; }
 	eventually 40 moved
 	ip link set "dcos0-$node" up
 	expect 200 DELETE "$M/apps/db?force=true"
 	eventually 20 test ! -e "$WORK/disks/one.owner"
+'
+test_case 'on a machine that returns, the next task waits for the old one and gets a new mount' '
+	expect 200 GET /mesos/slaves
+	host=$(jq -r "[.slaves[] | select(.active)][0].hostname" "$WORK/body")
+	cmd="trap : TERM; echo begin >>data/log; until test -e data/stop; do sleep 0.1; done; rm data/stop; echo end >>data/log"
+	expect 201 POST $M/apps "$(disk_app /pinned pinned | jq --arg host "$host" --arg cmd "$cmd" ".cmd = \$cmd |
+		.constraints = [[\"hostname\", \"IS\", \$host]] | .taskKillGracePeriodSeconds = 100 |
+		.unreachableStrategy = {inactiveAfterSeconds: 1, expungeAfterSeconds: 600}")"
+	eventually 20 running pinned 1
+	ip link set "dcos0-$(node_of "$host")" down
+	tasks() { expect 200 GET $M/apps/pinned && json ".app.tasks | length == $1"; }
+	eventually 40 tasks 0
+	ip link set "dcos0-$(node_of "$host")" up
+	eventually 40 tasks 1
+	sleep 1                                  # time for the second task to start too early
+	touch "$WORK/disks/pinned/stop"
+	in_turn() { [ "$(xargs <"$WORK/disks/pinned/log")" = "begin end begin" ]; }
+	eventually 20 in_turn
+	[ "$(awk "\$2 == \"pinned\" { print \$1 }" "$WORK/disks/log" | xargs)" = "mount unmount mount" ]
+	expect 200 DELETE "$M/apps/pinned?force=true"
+	touch "$WORK/disks/pinned/stop"
 '
 test_case 'a directory of an NFS server is there for every instance' '
 	expect 201 POST $M/apps "$(disk_app /nas x | jq ".instances = 2 | .container.volumes[0].external = {provider: \"nfs\", name: \"nas.example:/export\", options: {\"nfs/vers\": \"4.2\"}}")"

@@ -229,6 +229,20 @@ TEST(marathon_reconcile, unreachable_is_kept_as_long_as_its_strategy_says)
 	EQ_INT(w->out.expunge_count, 0);
 }
 
+TEST(marathon_reconcile, an_instance_whose_external_volume_moves_on_is_forgotten)
+{
+	struct spec s = wanted(1, 0, 0);
+	AUTO_FREE struct world *w = world("u");
+	s.claim_count = 1;
+	s.inactive_after_us = 10 * SEC;
+	s.expunge_after_us = HOUR;
+	ask(w, &s, 5 * SEC);
+	EQ_INT(w->out.expunge_count, 0);
+	ask(w, &s, 10 * SEC);
+	EQ_INT(w->out.launch, 1);
+	EQ_INT(w->out.expunge_count, 1);
+}
+
 TEST(marathon_reconcile, a_deployment_does_not_wait_for_a_kill_on_a_lost_machine)
 {
 	struct spec s = wanted(2, 1, 1);

@@ -79,13 +79,17 @@ static bool given_up(const struct reconcile_in *in, const struct instance *i)
 	return !in->spec || (!in->spec->unreachable_kept && in->unix_us >= i->since_us + patience_us(in, i, in->spec->inactive_after_us));
 }
 
-/* Expunges an instance that has been unreachable for long enough, or sets a time to check again. */
+/*
+ * Expunges an instance that has been unreachable for long enough, or sets a time to check again.
+ * A successor takes over exclusive external volumes, so an instance with those must not come back.
+ */
 static void expunge_or_wait(const struct reconcile_in *in, struct instance *i, struct reconcile_out *out)
 {
 	const struct spec *s = in->spec;
 	if (i->state != mesos_v1_TaskState_TASK_UNREACHABLE || (s && s->unreachable_kept))
 		return;
-	if (!s || in->unix_us >= i->since_us + patience_us(in, i, s->expunge_after_us))
+	if (!s || (s->claim_count > 0 && given_up(in, i)) ||
+	    in->unix_us >= i->since_us + patience_us(in, i, s->expunge_after_us))
 		out->expunge[out->expunge_count++] = i;
 	else
 		wake_at(out, i->since_us + patience_us(in, i, given_up(in, i) ? s->expunge_after_us : s->inactive_after_us));
