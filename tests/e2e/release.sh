@@ -3,7 +3,8 @@
 # `make release`: the files are signed, the same each time, and do what they are for on a machine with nothing else on it.
 # long: makes a release twice
 needs_static=1
-if [ -z "${E2E_INSIDE:-}" ] && ! { MAKEFLAGS='' make -s release && cp build/release/SHA256SUMS build/release.sums && MAKEFLAGS='' make -s release; } >build/release.out 2>&1; then
+if [ -z "${E2E_INSIDE:-}" ] && ! { MAKEFLAGS='' make -s release && cp build/release/SHA256SUMS build/release.sums &&
+	MAKEFLAGS='' make -s release KEY="$PWD/build/release.key"; } >build/release.out 2>&1; then
 	tail build/release.out
 	echo 'not ok release: make release fails'
 	exit 1
