@@ -115,7 +115,7 @@ static int cmd_update(const char *unit, struct err *e)
 	if (rc == 0)
 		rc = services_update(e);
 	if (rc != 0 && !isatty(STDOUT_FILENO)) {
-		puts(e->text);
+		(void)fputs(e->text, stdout);
 		exit(err_exit(rc));
 	}
 	return rc;

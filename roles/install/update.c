@@ -35,6 +35,24 @@ static int restart_one(const struct service *s, struct err *e)
 	return rc;
 }
 
+/*
+ * Services that are not ready go first, without waiting: the other version may never become ready,
+ * and each later step waits for all services.
+ */
+static int restart_in_turn(struct err *e)
+{
+	struct service_state states[SERVICES_MAX];
+	size_t count = 0;
+	int rc = services_states(states, &count, e);
+	for (size_t i = 0; i < count && rc == 0; i++)
+		if (!states[i].ready)
+			rc = service_restart(states[i].service, e);
+	for (size_t i = 0; i < count && rc == 0; i++)
+		if (states[i].ready)
+			rc = restart_one(states[i].service, e);
+	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
+}
+
 static bool lacks_config(enum machine_kind k)
 {
 	for (const struct service *s = services; s->unit; s++) {
@@ -70,9 +88,8 @@ int services_update(struct err *e)
 	int rc = lacks_config(k) ? write_configs(e) : machine_write_services(k, e);
 	if (rc == 0)
 		rc = start_new(k, e);
-	for (const struct service *s = services; s->unit && rc == 0; s++)
-		if (s->kinds & k)
-			rc = restart_one(s, e);
+	if (rc == 0)
+		rc = restart_in_turn(e);
 	services_mark_outdated(rc != 0);
 	return rc;
 }

@@ -346,6 +346,11 @@ test_case 'a version that does not start is taken back by itself' '
 	not on a1 env DCOS_READY_SECONDS=2 dcos-node upgrade "$WORK/no-roles" 2>"$WORK/err"
 	grep "rolled back; .* not ready after" "$WORK/err"
 	[ "$before" = "$(on a1 dcos-node pkgpanda list | grep active)" ]
+	sed "s|^exit 1|case \$1 in registry) exec sleep 600 ;; esac; exec $E2E_BIN \"\$@\"|" "$WORK/bad" >"$WORK/stuck"
+	chmod +x "$WORK/stuck"
+	not on a1 env DCOS_READY_SECONDS=2 dcos-node upgrade "$WORK/stuck" 2>"$WORK/err"
+	grep "was rolled back" "$WORK/err"
+	on a1 dcos-node services status
 	not on a1 dcos-node upgrade /etc/hostname 2>"$WORK/err"
 	grep "/etc/hostname" "$WORK/err"
 '
