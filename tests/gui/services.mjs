@@ -171,6 +171,25 @@ journey('the form keeps line breaks, further health checks and changes by others
 	await page.getByText('A service cannot be renamed').waitFor();
 });
 
+journey('the form takes pasted nulls, old ports and jobs of dcos-ui; a wrong type loses nothing', async page => {
+	const toForm = () => page.getByRole('tab', { name: 'Form' }).click();
+	await paste(page, 'services/create', { id: '/aged', cmd: 'true', constraints: 'hostname:UNIQUE' });
+	await toForm();
+	await page.getByText('The form cannot show this definition').waitFor();
+	await page.getByRole('tab', { name: 'JSON' }).click();
+	const text = page.getByLabel('Definition as JSON');
+	assert.match(await text.inputValue(), /hostname:UNIQUE/);
+	await text.fill(JSON.stringify({ id: '/aged', cmd: 'true', instances: 0, ports: [10101], container: { type: 'MESOS', docker: null } }));
+	await toForm();
+	await press(page, 'Add a port', 'Run service');
+	await wait('it is created', () => dcos('marathon', 'app', 'list').includes('/aged'));
+	assert.deepEqual(app('aged').portDefinitions.map(p => p.port === 10101), [true, false]);
+	const job = { id: 'wrapped', run: { cmd: 'true', cpus: 0.01, mem: 32, disk: 0 } };
+	await paste(page, 'jobs/create', { job, schedule: { id: 'yearly', cron: '0 1 1 1 *', enabled: false } });
+	await press(page, 'Create');
+	await wait('it has its schedule', async () => (await api(page, 'service/metronome/v1/jobs/wrapped/schedules'))[0]?.id === 'yearly');
+});
+
 journey('a pasted group leaves existing services alone', async page => {
 	const idle = id => ({ id, cmd: 'true', instances: 0 });
 	await post(page, 'marathon/v2/apps', idle('/a/b/old'));

@@ -52,7 +52,7 @@ export function Code({ value, onInput, label, wrong }) {
 				<pre ref=${behind} aria-hidden="true">${colours}</pre>
 				<textarea aria-label=${label} aria-invalid=${wrong ? 'true' : null} aria-describedby="editor-keys" spellcheck=${false} autocapitalize="off" value=${value}
 					onInput=${e => onInput(e.target.value)} onKeyDown=${keys}
-					onScroll=${e => { behind.current.scrollTop = e.target.scrollTop; behind.current.scrollLeft = e.target.scrollLeft; }}></textarea>
+					onScroll=${e => behind.current?.scrollTo(e.target.scrollLeft, e.target.scrollTop)}></textarea>
 			</div>
 			<div class="between"><small id="editor-keys" class="quiet">Tab indents. To leave the editor, press Escape, then Tab.</small>
 				<label class="upload">Open a file…<input class="sr" type="file" accept=".json,application/json" onChange=${load} /></label></div>

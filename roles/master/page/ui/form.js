@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parts of forms that edit a JSON document: values by their path, errors of the API at the field they speak of. */
-import { html, useEffect, useLayoutEffect, useRef, useState } from './lib.js';
+import { html, useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from './lib.js';
 import { Icon } from './parts.js';
 
 export const getIn = (o, path) => path.reduce((x, key) => x?.[key], o);
@@ -107,6 +107,13 @@ export function PairName({ label, value, required, wrong, onInput }) {
 	return html`<label><span>${label}</span><input ref=${input} class="mono"
 		required=${required} value=${value} aria-invalid=${wrong ? 'true' : null}
 		onInput=${e => onInput(e.target.value)} /></label>`;
+}
+
+/* Pasted JSON can have any shape. If its form fails, the editor and what was typed stay. */
+export function Guarded({ children }) {
+	const [failed] = useErrorBoundary();
+	return failed ? html`<p class="hint">The form cannot show this definition, because a field
+		${' '}has an unexpected type. Use the JSON tab.</p>` : children;
 }
 
 /* Of new health checks: Marathon's defaults would make each deployment wait a minute. */

@@ -6,7 +6,7 @@ import { link, go } from '../router.js';
 import { Page, Loaded, useLoad, Problem, toast, useChange } from '../parts.js';
 import { mayNot, mayNotCreate } from '../access.js';
 import { Code, parse } from '../code.js';
-import { Field, RemoveLine, commandHint, fieldsOf, getIn, put, without } from '../form.js';
+import { Field, Guarded, RemoveLine, commandHint, fieldsOf, getIn, put, without } from '../form.js';
 import { rebase, useDraft, Restored } from '../draft.js';
 import { Environment } from './environment.js';
 import { Placement } from './placement.js';
@@ -22,6 +22,13 @@ function definitionOf({ history, historySummary, activeRuns, ...job }) {
 	return { ...job, schedules: job.schedules.map(s => put(s, ['nextRunAt'], undefined)) };
 }
 const read = async id => definitionOf(await get(`${API}/v1/jobs/${part(id)}?embed=schedules`));
+
+/* The JSON editor of dcos-ui 1.13 has { job, schedule }. */
+function unwrapped(pasted) {
+	const { job, schedule, ...other } = pasted;
+	if (!job?.run || Object.keys(other).length > 0) return pasted;
+	return schedule ? { ...job, schedules: [schedule].flat() } : job;
+}
 
 /* A schedule of the form that was left empty. Other incomplete ones get the cluster's error. */
 const isBlank = ({ id, cron = '', timezone, enabled, concurrencyPolicy, startingDeadlineSeconds,
@@ -129,7 +136,7 @@ function Editor({ opened, known }) {
 	const typed = text => {
 		const { value } = parse(text);
 		setSource(text);
-		if (value) set(value); else draft.setText(text);
+		if (value) set(unwrapped(value)); else draft.setText(text);
 	};
 	const tab = (label, on) => html`<button type="button" role="tab" aria-selected=${json === on}
 		disabled=${json !== on && (!!broken || Array.isArray(spec))}
@@ -144,8 +151,8 @@ function Editor({ opened, known }) {
 				<${Restored} discard=${() => { setSource(null); draft.discard(); }} />`}
 			${json ? html`<${Code} label="Definition as JSON" onInput=${typed} wrong=${!!broken}
 					value=${source ?? JSON.stringify(spec, null, 2)} />`
-				: html`<${Form} spec=${spec} set=${set} known=${known}
-					errors=${change.error?.fields || []} />`}
+				: html`<${Guarded}><${Form} spec=${spec} set=${set} known=${known}
+					errors=${change.error?.fields || []} /><//>`}
 			<div class="buttons sticky">
 				<div class="said bad-text" role="status">${broken}</div>
 				<button type="button"
