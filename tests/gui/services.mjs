@@ -240,10 +240,11 @@ journey('a job form that was only opened does not undo later changes', async pag
 });
 
 journey('the log of a crashing service shows its last output', async page => {
-	await post(page, 'marathon/v2/apps', { id: '/crash', cmd: 'echo last words; exit 1', cpus: 0.01, mem: 32, backoffSeconds: 300 });
+	await post(page, 'marathon/v2/apps', { id: '/crash', cmd: 'printf "\\033[38;5;31mlast\\033(B words\\n"; exit 1', cpus: 0.01, mem: 32, backoffSeconds: 300 });
 	await wait('it has failed', () => app('crash').lastTaskFailure);
 	await show(page, 'services/detail/%2Fcrash/log');
 	await page.getByRole('log').getByText('last words').first().waitFor();
+	assert.equal(await page.getByRole('log').locator('.red').count(), 0);      /* colour 31 of 256 is blue */
 	dcos('marathon', 'app', 'remove', '--force', 'crash');
 });
 

@@ -18,7 +18,9 @@ const LINE = 18;                           /* pixels, as in style.css */
 /* ---- text with the colours of terminals ---- */
 
 const palette = ['', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', ''];
-const ansi = /\x1b\[([\d;:?]*)([A-Za-z])|\x1b\][^\x07]*\x07/g;
+const ansi = /\x1b\[([\d;:?]*)([A-Za-z])|\x1b\][^\x07]*\x07|\x1b\(B/g;
+/* Colours beyond the 16 are not shown, and their numbers are no codes of their own. */
+const extended = /\b([345]8);(?:5;\d+|2;\d+;\d+;\d+)/g;
 const bare = line => line.includes('\x1b') ? line.replace(ansi, '') : line;
 
 export function coloured(written) {
@@ -30,8 +32,8 @@ export function coloured(written) {
 		if (m.index > at) out.push(html`<span class=${style}>${line.slice(at, m.index)}</span>`);
 		at = m.index + m[0].length;
 		if (m[2] !== 'm') continue;
-		for (const code of (m[1] || '0').split(';').map(Number)) {
-			if (code === 0 || code === 39) style = '';
+		for (const code of (m[1] || '0').replace(extended, '$1').split(';').map(Number)) {
+			if (code === 0 || code === 38 || code === 39) style = '';
 			else if (code === 1) style += ' bold';
 			else if ((code >= 30 && code <= 37) || (code >= 90 && code <= 97)) style = palette[code % 10];
 		}

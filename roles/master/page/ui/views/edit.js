@@ -13,7 +13,7 @@ import { portsOf, publicPort, usesPort, exposed, balanced } from '../endpoints.j
 import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Code, parse } from '../code.js';
 import { Diff, asText } from '../diff.js';
-import { Field, NumberInput, Wrong, RemoveLine, commandHint, fieldsOf, getIn, put, number, norm, without, CHECK_TIMING } from '../form.js';
+import { Field, Guarded, NumberInput, Wrong, RemoveLine, commandHint, fieldsOf, getIn, put, number, norm, without, CHECK_TIMING } from '../form.js';
 import { rebase, Restored } from '../draft.js';
 import { Environment } from './environment.js';
 import { Exposure, spliceLabels } from './exposure.js';
@@ -33,7 +33,7 @@ const example = { id: '/hello', container: { type: 'MESOS', docker: { image: 'mh
 
 /* ---- ports ---- */
 
-const bridged = s => s.networks?.some(n => n.mode !== 'host') || /bridge|user/i.test(s.container?.docker?.network || '');
+const bridged = s => s.networks?.some?.(n => n.mode !== 'host') || /bridge|user/i.test(s.container?.docker?.network || '');
 const portsPath = s => !bridged(s) ? ['portDefinitions'] : s.container?.docker?.portMappings ? ['container', 'docker', 'portMappings'] : ['container', 'portMappings'];
 const vipKey = p => Object.keys(p.labels || {}).find(k => /^VIP_/.test(k));
 /* With its groups: two services may have one short name. */
@@ -163,7 +163,7 @@ function withPath(list, i, text) {
 	if (!text.startsWith('/')) return others.map(x => x === v ? { ...v, containerPath: text } : x);
 	let name = mount ? v.containerPath : 'data';
 	for (let n = 2; !mount && list.some(x => x !== v && x.containerPath === name); n++) name = 'data' + n;
-	return [...others.map(x => x === v ? { ...v, containerPath: name } : x), { containerPath: text, hostPath: name, mode: 'RW' }];
+	return [...others.map(x => x === v ? { ...v, containerPath: name } : x), { containerPath: text, hostPath: name, mode: mount?.mode ?? 'RW' }];
 }
 
 function Volumes({ spec, set, errors, had }) {
@@ -203,6 +203,8 @@ const kindOf = spec => spec.containers ? 'pod' : spec.container?.docker !== unde
 function asKind(spec, kind) {
 	const now = kindOf(spec);
 	if (kind === now) return spec;
+	const { portMappings: older, ...docker } = spec.container?.docker || {};
+	if (older) return asKind({ ...spec, container: { ...spec.container, docker, portMappings: older } }, kind);
 	if (kind === 'pod') return podOf(spec);
 	if (now === 'pod') return asKind(appOfPod(spec), kind);
 	if (kind === 'command') {
@@ -377,12 +379,21 @@ function draftOf(name, now) {
 	return { ...kept, spec: rebase(kept.base, kept.spec, now), text: null };
 }
 
-/* Numbers that were written as text in the JSON: the form shows both alike. */
+/* The form takes numbers that were written as text for numbers, and null for a missing field. */
 const numeric = /^(cpus|mem|disk|gpus|instances|size|port|\w+Port|portIndex|\w+Seconds|maxConsecutiveFailures)$/, free = /^(env|environment|labels)$/;
 function withNumbers(value, key = '') {
 	if (typeof value === 'string') return numeric.test(key) && value.trim() !== '' && Number.isFinite(Number(value)) ? Number(value) : value;
 	if (!value || typeof value !== 'object' || free.test(key)) return value;
-	return Array.isArray(value) ? value.map(x => withNumbers(x)) : Object.fromEntries(Object.entries(value).map(([k, v]) => [k, withNumbers(v, k)]));
+	if (Array.isArray(value)) return value.map(x => withNumbers(x));
+	const given = Object.entries(value).filter(([, v]) => v !== null);
+	return Object.fromEntries(given.map(([k, v]) => [k, withNumbers(v, k)]));
+}
+
+/* Older definitions have "ports", which Marathon refuses beside the form's "portDefinitions". */
+function withPortDefinitions(spec) {
+	const { ports, ...rest } = spec;
+	if (!Array.isArray(ports) || spec.portDefinitions || spec.ipAddress || bridged(spec)) return spec;
+	return { ...rest, portDefinitions: ports.map(port => ({ port, protocol: 'tcp' })) };
 }
 
 /* "Add a port" goes on in the new line, whose first field is selected: the next key is in its place. */
@@ -442,7 +453,7 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 		setBase({ first: opened, version });
 		filled(opened);
 	};
-	const tab = (name, on) => html`<button type="button" role="tab" aria-selected=${json === on} disabled=${!on && (!formable || !!parsed.error)} onClick=${() => { setJson(on); if (!on && text !== null) filled(withNumbers(spec)); }}>${name}</button>`;
+	const tab = (name, on) => html`<button type="button" role="tab" aria-selected=${json === on} disabled=${!on && (!formable || !!parsed.error)} onClick=${() => { setJson(on); if (!on && text !== null) filled(withPortDefinitions(withNumbers(spec))); }}>${name}</button>`;
 	return html`
 		<form ref=${form} class="edit" onSubmit=${change.submit} onClick=${toNewLine}>
 			<div class="switch" role="tablist" aria-label="Editor">${tab('Form', false)}${tab('JSON', true)}</div>
@@ -451,7 +462,7 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 			${restored && html`<${Restored} discard=${discard} />`}
 			<div class=${known ? 'beside' : ''}>
 				<div>${json || !formable ? html`<${Code} label="Definition as JSON" value=${text ?? asText(spec)} onInput=${typed} wrong=${!!parsed.error} />`
-					: html`<${Form} spec=${spec} set=${filled} errors=${errors} known=${known} had=${known && first} />`}</div>
+					: html`<${Guarded}><${Form} spec=${spec} set=${filled} errors=${errors} known=${known} had=${known && first} /><//>`}</div>
 				${known && !parsed.error && html`<section><h2>Changes</h2><p>${effect(first, spec)}</p>${asText(first) !== asText(spec) && html`<${Diff} before=${asText(first)} after=${asText(spec)} />`}</section>`}
 			</div>
 			<${Waiting} change=${change} />
