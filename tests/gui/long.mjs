@@ -422,6 +422,59 @@ journey('several services are scaled and removed at once', async page => {
 	await wait('they are gone', () => !dcos('marathon', 'app', 'list').includes('/many'), 60);
 });
 
+const marathon = (page, method, path, data) =>
+	page.request.fetch(`${base}/service/marathon/v2/${path}`, { method, data });
+const idle = id => ({ id, cmd: 'true', instances: 0 });
+
+journey('a service that is deselected in a selected group is not removed', async page => {
+	const ids = ['/pick/old', '/pick/in/old', '/pick/in/keep', '/pick/out/keep'];
+	await marathon(page, 'PUT', 'apps', ids.map(idle));
+	await show(page, 'services/overview/%2Fpick');
+	const box = id => page.getByLabel('Select ' + id, { exact: true });
+	await box('/pick/in/keep').waitFor();
+	await page.getByLabel('Select all').check();
+	await box('/pick/in/keep').uncheck();
+	await box('/pick/out').uncheck();
+	await page.getByRole('group', { name: 'Selected' }).getByText('Remove…').click();
+	await press(page, 'Remove');
+	await page.locator('dialog').waitFor({ state: 'detached' });
+	const { apps } = await (await marathon(page, 'GET', 'apps?id=/pick/')).json();
+	assert.deepEqual(apps.map(a => a.id), ['/pick/in/keep', '/pick/out/keep']);
+	await box('/pick/out').check();
+	assert.ok(await box('/pick/out/keep').isChecked());
+	await marathon(page, 'DELETE', 'groups/pick?force=true');
+});
+
+journey('apply --prune leaves the copy of an applied service alone', async page => {
+	const folder = process.env.WORK + '/applied';
+	const apply = () => dcos('apply', '-f', folder, '--name', 'applied', '--prune', '--yes');
+	fs.mkdirSync(folder);
+	fs.writeFileSync(folder + '/app.json', JSON.stringify(idle('/applied/one')));
+	apply();
+	await show(page, 'services/create?like=%2Fapplied%2Fone');
+	await press(page, 'Run service');
+	await page.getByRole('heading', { name: 'one-copy' }).waitFor();
+	apply();
+	assert.match(dcos('marathon', 'app', 'list'), /one-copy/);
+	await marathon(page, 'DELETE', 'groups/applied?force=true');
+});
+
+journey("a pod's image keeps its options while its name is retyped", async page => {
+	const image = { kind: 'DOCKER', id: 'old', forcePull: true }, resources = { cpus: 0.1, mem: 32 };
+	const exec = { command: { shell: 'true' } };
+	await marathon(page, 'POST', 'pods', { id: '/retyped', scaling: { instances: 0 },
+		containers: ['one', 'two'].map(name => ({ name, image, resources, exec })) });
+	await show(page, 'services/edit/%2Fretyped');
+	const names = page.getByLabel('Image', { exact: true });
+	for (const i of [0, 1]) await names.nth(i).fill('');
+	await names.first().fill('new');
+	await press(page, 'Save changes');
+	await page.getByText('/retyped is being updated').waitFor();
+	const { containers } = await (await marathon(page, 'GET', 'pods/retyped')).json();
+	assert.deepEqual(containers.map(c => c.image), [{ ...image, id: 'new' }, undefined]);
+	await marathon(page, 'DELETE', 'pods/retyped?force=true');
+});
+
 journey('a job whose schedule is refused can be corrected', async page => {
 	await show(page, 'jobs/create');
 	await page.getByLabel('Name', { exact: true }).fill('nightly');

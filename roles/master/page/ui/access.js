@@ -209,6 +209,7 @@ function OwnPassword({ uid, close }) {
 			/* Without `call`, for which 401 means that one has to log in. */
 			const known = await fetch('/acs/api/v1/auth/login', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ uid, password: old }) });
 			if (known.status === 401) throw new Error('The current password is wrong.');
+			if (!known.ok) throw new Error('The current password cannot be checked now. Try again in a minute.');
 			await call('PATCH', '/acs/api/v1/users/' + encodeURIComponent(uid), { password });
 			await call('POST', '/acs/api/v1/auth/login', { uid, password });          /* the old login has ended */
 			toast('Password changed'); }}>

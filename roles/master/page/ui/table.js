@@ -37,11 +37,27 @@ const Row = ({ r, columns, at, tick, ticked }) => useMemo(() => html`
 	<tr aria-rowindex=${at} class=${r.ended ? 'ended' : ''}>${tick && html`<td class="tick"><input type="checkbox" aria-label="Select ${tick.nameOf(r)}" checked=${ticked} onChange=${() => tick.toggle(r)} /></td>`}
 		${columns.map((c, i) => !columns[i - 1]?.wide?.(r) && html`<td class=${c.kind} data-name=${c.name} colspan=${c.wide?.(r) ? 2 : null}>${c.cell(r)}</td>`)}</tr>`, [r, columns, at, tick, ticked]);
 
-/* Ids of ticked rows, and those of them that are still listed. */
+const withInner = r => [r, ...(r.inside || []).flatMap(withInner)];
+
+/*
+ * The ticked rows among those listed, and their ids. A row stands for all rows inside it: they are
+ * ticked with it, and it loses its tick when one of them does.
+ */
 function useTicks(choose, rows, id) {
-	const [ids, set] = useState(new Set());
-	const tick = useMemo(() => choose && { nameOf: choose.nameOf, toggle: r => set(old => { const next = new Set(old); if (!next.delete(id(r))) next.add(id(r)); return next; }) }, [!choose]);
-	return { ids, set, tick, chosen: useMemo(() => ids.size > 0 ? rows.filter(r => ids.has(id(r))) : [], [ids, rows]) };
+	const [marked, set] = useState(new Set()), toggle = useRef();
+	const chosen = useMemo(() => marked.size === 0 ? []
+		: [...new Set(rows.filter(r => marked.has(id(r))).flatMap(withInner))], [marked, rows]);
+	const ids = useMemo(() => new Set(chosen.map(id)), [chosen]);
+	toggle.current = r => {
+		const next = new Set([...marked, ...ids, id(r)]);
+		if (ids.has(id(r))) {
+			const around = chosen.filter(x => withInner(x).some(inner => id(inner) === id(r)));
+			for (const x of [...around, ...withInner(r)]) next.delete(id(x));
+		}
+		set(next);
+	};
+	const tick = useMemo(() => choose && { nameOf: choose.nameOf, toggle: r => toggle.current(r) }, [!choose]);
+	return { ids, set, tick, chosen };
 }
 
 const Chosen = ({ rows, choose, done }) => html`

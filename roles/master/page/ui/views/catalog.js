@@ -103,6 +103,7 @@ function Option({ title, path, schema, options, set, required, errors, installed
 	/* An empty text overrides a default; an emptied number leaves it to the default. */
 	const typed = text => { keep(text); set(now => numeric || schema.default === undefined ? put(now, path, numeric ? number(text) : text) : putText(now, path, text)); };
 	const encoded = isEncoded(schema);
+	const hidden = isHidden(path.at(-1), schema);      /* with autocomplete="off", browsers fill in the user's login */
 	const ofSecret = type === 'string' && isSecretName(path.at(-1));
 	const generated = schema.generatedSecret && /\/password$/.test(value);      /* the cluster creates APP/password */
 	return html`<div class="field"><label for=${id}>${name}${must && html` <span class="quiet">required</span>`}</label>
@@ -112,7 +113,7 @@ function Option({ title, path, schema, options, set, required, errors, installed
 			: long || encoded ? html`<textarea ...${common} class="mono" rows="5" spellcheck=${false}
 				autocomplete="off" required=${must} value=${encoded ? decode(value ?? '') : value ?? ''}
 				onInput=${e => typed(encoded ? encode(e.target.value) : e.target.value)}></textarea>`
-			: numeric || type === 'string' || !type ? html`<input ...${common} type=${numeric ? 'number' : isHidden(path.at(-1), schema) ? 'password' : 'text'} list=${ofSecret ? id + '-names' : null} autocomplete="off"
+			: numeric || type === 'string' || !type ? html`<input ...${common} type=${numeric ? 'number' : hidden ? 'password' : 'text'} list=${ofSecret ? id + '-names' : null} autocomplete=${hidden ? 'new-password' : 'off'}
 				step=${type === 'integer' ? '1' : 'any'} min=${schema.minimum} max=${schema.maximum} required=${must} placeholder=${numeric ? schema.default : null} value=${numeric ? shown : value ?? ''} onInput=${e => typed(e.target.value)} />`
 			: html`<${JsonInput} ...${common} value=${value} onInput=${change} />`}
 		${ofSecret && html`<${SecretNames} id=${id + '-names'} wanted=${generated ? [] : [value]} needed=${id} />`}

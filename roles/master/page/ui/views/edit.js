@@ -301,8 +301,10 @@ async function update(spec, { id, pod, version, had }, force) {
 	return call('PUT', '/service/marathon/v2/' + (pod ? podPath(id) + '?' : appPath(id) + '?partialUpdate=false&') + 'force=' + !!force, spec, { 'If-Match': `"${version}"` });
 }
 
-/* A pod's container without a command runs that of its image. */
-const withoutBlanks = spec => !spec.containers ? spec : { ...spec, containers: spec.containers.map(c => c.exec?.command?.shell === '' ? { ...c, exec: undefined } : c) };
+/* A pod's container without a command runs that of its image. An image's options go with its name. */
+const filledParts = c => ({ ...c, ...(c.exec?.command?.shell === '' && { exec: undefined }),
+	...(c.image?.id === '' && { image: undefined }) });
+const withoutBlanks = spec => !spec.containers ? spec : { ...spec, containers: spec.containers.map(filledParts) };
 
 /* A copy of `had` that gets a persistent volume needs other strategies: let Marathon choose them. */
 function withFittingStrategies(spec, had) {
@@ -476,11 +478,14 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 		</form>`;
 }
 
-/* Another service like one that there is. Ports that Marathon or somebody gave to that one are its own. */
+/*
+ * Another service like an existing one, but without its ports. It has no "managedBy" either:
+ * `dcos apply --prune` would find no file for it, and remove it.
+ */
 async function copyOf(id) {
 	const { spec } = await definition(id), next = JSON.parse(asText(spec)), free = p => ({ ...p, ...(p.port && { port: 0 }), ...(p.servicePort && { servicePort: 0 }) });
 	for (const path of [['portDefinitions'], ['container', 'portMappings']]) if (getIn(next, path)) getIn(next, path).forEach((p, i, all) => { all[i] = free(p); });
-	return rename(next, id + '-copy');
+	return rename(put(next, ['managedBy'], undefined), id + '-copy');
 }
 
 /* cpus, mem: what a waiting service was advised to have */

@@ -79,14 +79,17 @@ function Endpoints({ c, i, spec, set, errors }) {
 }
 
 function Container({ c, i, spec, set, errors }) {
-	const at = ['containers', i], { text, num } = fieldsOf(spec, set, errors);
+	const at = ['containers', i], { text, num } = fieldsOf(spec, set, errors), hasImage = !!c.image?.id;
+	/* An image with options stays while its name is retyped. */
+	const setImage = id => set(put(spec, [...at, 'image'],
+		id || c.image?.forcePull || c.image?.pullConfig ? { ...c.image, kind: 'DOCKER', id } : undefined));
 	return html`
 		<fieldset><legend>Container ${c.name}</legend>
 			<div class="pair">
 				<${Field} label="Container name" ...${text([...at, 'name'], { required: true })} />
-				<${Field} label="Image" ...${text([...at, 'image', 'id'], { placeholder: 'Optional', onInput: v => set(put(spec, [...at, 'image'], v ? { ...c.image, kind: 'DOCKER', id: v } : undefined)) })} />
+				<${Field} label="Image" ...${text([...at, 'image', 'id'], { placeholder: 'Optional', onInput: setImage })} />
 			</div>
-			<${Field} label="Command" ...${text([...at, 'exec', 'command', 'shell'], { lines: true, required: !c.image && !c.exec?.command?.argv, placeholder: c.image ? 'Default: the command of the image' : '', hint: commandHint(c.exec?.command?.argv) })} />
+			<${Field} label="Command" ...${text([...at, 'exec', 'command', 'shell'], { lines: true, required: !hasImage && !c.exec?.command?.argv, placeholder: hasImage ? 'Default: the command of the image' : '', hint: commandHint(c.exec?.command?.argv) })} />
 			<div class="pair"><${Field} label="CPUs" ...${num([...at, 'resources', 'cpus'], { required: true })} /><${Field} label="Memory (MiB)" ...${num([...at, 'resources', 'mem'], { required: true })} /></div>
 			<${Endpoints} c=${c} i=${i} spec=${spec} set=${set} errors=${errors} />
 			<${PodHealth} i=${i} spec=${spec} set=${set} errors=${errors} />
