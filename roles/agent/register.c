@@ -46,14 +46,9 @@ void register_save_agent(struct agent *a)
 
 static void fill_task(struct arena *arena, struct task *t, dcos_AgentTask *out)
 {
-	struct err e = { 0 };
 	*out = (dcos_AgentTask){ .task = (mesos_v1_TaskInfo *)t->info, .framework_id = t->framework_id,
 				 .container_id = t->container_id, .sandbox = t->sandbox };
-	if (t->latest.len == 0)
-		return;
-	out->status = arena_new(arena, mesos_v1_TaskStatus);
-	if (pb_read(arena, mesos_v1_TaskStatus_fields, buf_view(&t->latest), out->status, &e) != 0)
-		out->status = NULL;
+	out->status = task_status_for_master(arena, t);
 }
 
 /* Adds each task's framework to the message, without duplicates. */

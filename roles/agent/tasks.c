@@ -8,6 +8,7 @@
 #include "net/tls/seal.h"
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/command.h"
+#include "roles/agent/external.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/nested/parent.h"
 #include "roles/agent/sandbox.h"
@@ -581,6 +582,27 @@ void task_kill(struct task *t, const int64_t *grace_us)
 
 /* ---- sending updates to the master ---- */
 
+/* Whether the task has ended, but its scheduler must not yet give its volumes to another task. */
+static bool end_is_withheld(const struct task *t)
+{
+	if (!t->terminal || !t->container || list_empty(&t->updates))
+		return false;
+	const struct status_update *end = list_entry(t->updates.prev, struct status_update, link);
+	return !end->acknowledged && !external_released(t->container, container_step_later);
+}
+
+mesos_v1_TaskStatus *task_status_for_master(struct arena *arena, const struct task *t)
+{
+	struct err e = { 0 };
+	if (end_is_withheld(t)) {
+		pb_size_t count;
+		mesos_v1_TaskStatus *rows = task_statuses(arena, &t->history, &t->latest, &count);
+		return count > 1 ? &rows[count - 2] : NULL;
+	}
+	mesos_v1_TaskStatus *s = arena_new(arena, mesos_v1_TaskStatus);
+	return t->latest.len > 0 && copy_status(arena, &t->latest, s, &e) == 0 ? s : NULL;
+}
+
 static void on_resend(struct loop_timer *timer)
 {
 	struct task *t = container_of(timer, struct task, resend);
@@ -600,8 +622,9 @@ static void send_head(struct task *t, struct status_update *u)
 	mesos_v1_TaskStatus status;
 	struct rpc_peer *master = leader_peer(t->agent->leader);
 	assert(master && t->agent->registered);
+	mesos_v1_TaskState latest = end_is_withheld(t) ? u->state : t->state;
 	dcos_TaskUpdate msg = { .framework_id = t->framework_id, .status = &status, .has_latest_state = true,
-				.latest_state = (int32_t)t->state, .container_id = t->container_id, .sandbox = t->sandbox };
+				.latest_state = (int32_t)latest, .container_id = t->container_id, .sandbox = t->sandbox };
 	if (copy_status(&a, &u->status, &status, &e) != 0 || pb_write(dcos_TaskUpdate_fields, &msg, &out, &e) != 0) {
 		LOG(ERROR, "update cannot be sent", "task=%s reason=%s", t->task_id, e.text);
 		return;

@@ -131,6 +131,11 @@ void task_refuse_unauthorized(struct task *t);
 int task_take_update(struct task *t, const mesos_v1_TaskStatus *s, struct err *e);
 void task_acknowledged(struct task *t, const uint8_t *uuid, size_t len);     /* by its scheduler */
 void task_kill(struct task *t, const int64_t *grace_us);
+/*
+ * Returns the newest status, or NULL if there is none. While an ended task's exclusive volumes are
+ * being unmounted, returns the status before its end.
+ */
+mesos_v1_TaskStatus *task_status_for_master(struct arena *arena, const struct task *t);
 void tasks_resend_all(struct agent *a);  /* call after (re)registering */
 /*
  * Returns a task's statuses in the arena, oldest first, without `data`. Of consecutive statuses

@@ -30,6 +30,7 @@ mount)
 	mkdir -p "\$disk" && member node >"\$owner" && echo "{\"mountpoint\": \"\$disk\"}" ;;
 unmount)
 	[ "\$(member name)" != slow ] || { sleep 2; echo "released slow" >>$WORK/disks/log; }
+	while [ -e "\$disk.busy" ]; do sleep 0.1; done
 	[ ! -e "\$disk.stuck" ] || { mv "\$disk" "\$disk.away"; mkdir "\$disk"; rm "\$disk.stuck"; echo "unmounted, but not detached" >&2; exit 1; }
 	[ "\$(cat "\$owner" 2>/dev/null)" != "\$(member node)" ] || rm "\$owner" ;;
 esac
@@ -240,6 +241,22 @@ test_case 'a volume moves to another agent only after its task has ended and it 
 	eventually 20 running second 1
 	[ "$(awk "\$2 == \"slow\" { print \$1 }" "$WORK/disks/log" | xargs)" = "mount unmount released mount" ]
 	expect 200 DELETE "$M/apps/second?force=true"
+'
+test_case 'an agent that registers again during the unmount does not report the end early' '
+	expect 201 POST $M/apps "$(disk_app /waiting waiting)"
+	eventually 20 running waiting 1
+	touch "$WORK/disks/waiting.busy"
+	expect 200 DELETE "$M/apps/waiting?force=true"
+	eventually 20 grep "^unmount waiting" "$WORK/disks/log"
+	expect 200 GET /mesos/slaves
+	since=$(jq "[.slaves[] | .reregistered_time // 0] | max" "$WORK/body")
+	agents | xargs kill -9
+	again() { expect 200 GET /mesos/slaves && json "all(.slaves[]; .active and .reregistered_time > $since)"; }
+	eventually 20 again
+	state() { expect 200 GET /mesos/tasks && json ".tasks[] | select(.name == \"waiting\").state | test(\"$1\")"; }
+	state "RUNNING|KILLING"
+	rm "$WORK/disks/waiting.busy"
+	eventually 20 state KILLED
 '
 test_case 'a relative host path leads into an external volume that is listed after it' '
 	expect 201 POST $M/apps "$(disk_app /alias alias | jq ".cmd = \"touch other/kept; exec sleep 100000\" |
