@@ -16,6 +16,7 @@
 #include "net/base/array.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/vips.h"
+#include "roles/mesos/view_labels.h"
 
 #define LABEL_MAX 63
 #define ZK_NAMES 5
@@ -547,14 +548,20 @@ static void put_ip(struct records *r, struct record_row *row, struct record_set 
 		row_put(r, row, &(struct record_id){ .set = set, .type = DNS_A, .ip4 = ip4_of(ip) });
 }
 
+static bool maps_ports(const dcos_ViewName *t)
+{
+	for (size_t i = 0; i < t->ports_count; i++)
+		if (t->ports[i].has_container_port && t->ports[i].number != 0)
+			return true;
+	return t->labels_count > 0 && cstr_eq(t->labels[t->labels_count - 1].key, VIEW_LABEL_MAPPED);
+}
+
 /* Add the task's dcos-net names: agentip, containerip and autoip. */
 static void put_internal(struct records *r, struct record_row *row, const struct task_names *n)
 {
 	struct record_set *container = set_named(r, "%s.%s.containerip.dcos.thisdcos.directory", n->label, n->framework);
 	struct record_set *either = set_named(r, "%s.%s.autoip.dcos.thisdcos.directory", n->label, n->framework);
-	bool mapped = n->t->container_ips_count == 0;
-	for (size_t i = 0; i < n->t->ports_count; i++)
-		mapped |= n->t->ports[i].has_container_port && n->t->ports[i].number != 0;
+	bool mapped = n->t->container_ips_count == 0 || maps_ports(n->t);
 	for (size_t i = 0; i < n->t->container_ips_count; i++) {
 		put_ip(r, row, container, n->t->container_ips[i]);
 		if (!mapped)

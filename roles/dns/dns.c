@@ -111,6 +111,7 @@ static int start_mesos_dns(struct dns *d, struct err *e)
 static int start(struct dns *d, struct err *e)
 {
 	const char *listen = d->config.listen ? d->config.listen : default_listen;
+	rnd_seed_os(&d->order);
 	d->forwarder = forwarder_new(d->node.loop, FORWARD_TIMEOUT_US);
 	int rc = node_open_view(&d->node, e);
 	if (rc == 0 && !d->config.listen)

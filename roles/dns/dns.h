@@ -2,6 +2,7 @@
 /* Declarations shared by the files of the dns role. */
 #pragma once
 
+#include "net/base/rnd.h"
 #include "net/http/http.h"
 #include "roles/node/node.h"
 #include "roles/discovery/records_view.h"
@@ -49,7 +50,7 @@ struct dns {
 	struct http_routes routes;
 	struct http_server *http;
 	struct dns_client clients[DNS_CLIENTS];
-	uint32_t rotate;
+	struct rnd order;                /* of records; a counter would fall in step with A and AAAA pairs */
 	bool ready;
 	uint8_t in[DNS_UDP_BATCH][DNS_UDP_MAX];  /* UDP queries, each then replaced by its answer */
 	uint8_t out[DNS_TCP_MAX];        /* the answer being written */

@@ -38,8 +38,8 @@ static enum verdict answer_here(struct dns *d, const uint8_t *msg, size_t len, b
 	else if (q.type == DNS_AXFR || q.type == DNS_IXFR)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_REFUSED);
 	else if (records_ours(q.name.text))
-		*out_len = records_answer(&d->names.records, &q, d->rotate++, only_ours ? UINT32_MAX : RECORDS_TTL_OUTWARD, d->out,
-					  tcp ? sizeof(d->out) : q.udp_size);
+		*out_len = records_answer(&d->names.records, &q, (uint32_t)rnd_below(&d->order, INT32_MAX),
+					  only_ours ? UINT32_MAX : RECORDS_TTL_OUTWARD, d->out, tcp ? sizeof(d->out) : q.udp_size);
 	else if (only_ours)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_REFUSED);
 	else if ((*out_len = forward_known(d->forwarder, msg, len, d->out, tcp ? sizeof(d->out) : q.udp_size)) == 0)

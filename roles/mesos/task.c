@@ -5,6 +5,8 @@
  */
 #include "roles/mesos/task.h"
 
+#include "roles/mesos/view_labels.h"
+
 /* Mesos' task states, and whether each is terminal. Source: TaskState in mesos.proto. */
 #define STATES(X) \
 	X(TASK_STAGING,          false) \
@@ -256,6 +258,22 @@ static void set_container_ips(struct arena *a, const mesos_v1_ContainerStatus *c
 				out->container_ips[out->container_ips_count++] = c->network_infos[n].ip_addresses[i].ip_address;
 }
 
+/* Add VIEW_LABEL_MAPPED, so that all containers of a pod give its name the same address. */
+static void mark_mapped(struct arena *a, const mesos_v1_TaskInfo *task, dcos_ViewName *out)
+{
+	struct port_pair m;
+	if (!mapping_at(container_with_network(task), 0, &m) || m.host == 0)
+		return;
+	for (size_t i = 0; i < out->ports_count; i++)
+		if (out->ports[i].has_container_port)
+			return;
+	mesos_v1_Label *labels = arena_array(a, mesos_v1_Label, out->labels_count + 1);
+	if (out->labels_count > 0)
+		memcpy(labels, out->labels, out->labels_count * sizeof(*labels));
+	labels[out->labels_count++] = (mesos_v1_Label){ .key = VIEW_LABEL_MAPPED, .value = "true" };
+	out->labels = labels;
+}
+
 static char *env_of(const mesos_v1_TaskInfo *task, const char *name)
 {
 	const mesos_v1_CommandInfo *c = task->command || !task->executor ? task->command : task->executor->command;
@@ -335,6 +353,7 @@ void task_view_name(struct arena *a, const mesos_v1_TaskInfo *task, const char *
 		out->labels = task->labels->labels;
 		out->labels_count = task->labels->labels_count;
 	}
+	mark_mapped(a, task, out);
 	set_app(a, task, out);
 	out->has_state = true;
 	out->state = mesos_v1_TaskState_TASK_STAGING;

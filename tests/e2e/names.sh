@@ -82,6 +82,11 @@ test_case 'a task: its agent, its port, its virtual IP' '
 	ask _sise._tcp.marathon.mesos SRV | grep -A2 "ADDITIONAL SECTION" | grep "$host"
 '
 
+test_case 'a client that repeats the same queries gets different addresses first' '
+	for _ in $(seq 30); do echo slave.mesos A slave.mesos AAAA slave.mesos AAAA; done >"$WORK/queries"
+	[ "$(ask +short $(cat "$WORK/queries") | sed -n "1~3p" | sort -u | wc -l)" -gt 1 ]
+'
+
 test_case 'names that do not exist' '
 	status_is nobody.marathon.mesos A NXDOMAIN
 	status_is nobody.marathon.mesos A NXDOMAIN +tcp

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Task states, and the row of a task for names and VIPs. */
+#include "roles/discovery/records.h"
 #include "roles/mesos/task.h"
 
 #include "net/protobuf/pb_json.h"
@@ -138,6 +139,30 @@ static dcos_ViewPort port_with(struct arena *a, const char *network, int discove
 }
 
 static dcos_ViewPort port_of(struct arena *a, const char *network, int discovery) { return port_with(a, network, discovery, ""); }
+
+TEST(task, a_container_without_ports_has_the_autoip_of_its_pod)
+{
+	static const struct { const char *mappings; uint32_t ip4; } rows[] = {
+		{ "{\"host_port\":31005,\"container_port\":80}", 0xc0000209 }, { "", 0x09000102 },
+	};
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const char *json = arena_printf(&a, "{" COMMON ",\"discovery\":{\"visibility\":\"FRAMEWORK\",\"name\":\"pod\"},"
+						"\"executor\":{\"executor_id\":{\"value\":\"e\"},\"container\":{\"type\":\"MESOS\","
+						"\"network_infos\":[{\"name\":\"n\",\"port_mappings\":[%s]}]}}}", rows[i].mappings);
+		mesos_v1_TaskInfo t = task(&a, json);
+		dcos_ViewName n;
+		struct records r;
+		task_view_name(&a, &t, "f", "192.0.2.9", NULL, false, &n);
+		n.state = mesos_v1_TaskState_TASK_RUNNING;
+		n.container_ips = (char *[]){ "9.0.1.2" };
+		n.container_ips_count = 1;
+		records_init(&r, 0, 1);
+		records_put_task(&r, STR("t"), &n);
+		EQ_INT(records_address(records_find(&r, "pod.f.autoip.dcos.thisdcos.directory")), rows[i].ip4);
+		records_fini(&r);
+	}
+}
 
 TEST(task, the_label_network_scope_says_whose_port_a_number_is)
 {
