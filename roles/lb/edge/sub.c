@@ -39,7 +39,7 @@ struct applied {
 };
 
 /* A table in the making. It owns all that it reads, because the edge may stop meanwhile. */
-struct build {
+struct table_build {
 	struct work work;
 	struct edge_sub *sub;
 	struct map rows;
@@ -56,7 +56,7 @@ struct edge_sub {
 	struct http_call *stream, *post;
 	struct sse_reader reader;
 	struct map rows;                 /* key -> struct str * on the heap: an encoded ViewName */
-	struct build *build;             /* has the rows while it runs; NULL: none runs */
+	struct table_build *build;       /* has the rows while it runs; NULL: none runs */
 	struct list staged;              /* changes of the group that is arriving */
 	struct list complete;            /* changes of whole groups that wait for the next build */
 	struct view_version newest;      /* of the last whole group */
@@ -192,11 +192,11 @@ static void say_idle_redirects(struct edge_sub *s, const struct edge_table *t)
 	s->idle_redirects = count;
 }
 
-static struct build *build_new(struct edge_sub *s)
+static struct table_build *build_new(struct edge_sub *s)
 {
 	const struct edge *e = s->edge;
-	struct build *b = xcalloc(1, sizeof(*b));
-	*b = (struct build){
+	struct table_build *b = xcalloc(1, sizeof(*b));
+	*b = (struct table_build){
 		.sub = s, .rows = s->rows, .groups = xstrdup(e->groups), .version = s->newest,
 		.reserved = { e->stats_port, e->http_port, e->https_port, e->app_id_port },
 	};
@@ -210,7 +210,7 @@ static struct build *build_new(struct edge_sub *s)
 
 static void build_run(struct work *w)
 {
-	struct build *b = container_of(w, struct build, work);
+	struct table_build *b = container_of(w, struct table_build, work);
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	map_each(&b->rows, entry) {
 		const struct str *row = entry->value;
@@ -222,7 +222,7 @@ static void build_run(struct work *w)
 	edge_table_finish(&b->table);
 }
 
-static void build_drop(struct build *b)
+static void build_drop(struct table_build *b)
 {
 	rows_clear(&b->rows);
 	edge_table_fini(&b->table);
@@ -284,7 +284,7 @@ static void on_drained(struct edge *e) { loop_defer(e->loop, &e->sub->step, on_s
 /* ---- groups ---- */
 
 /* Serves the finished table, and frees b. */
-static void put_in_force(struct edge_sub *s, struct build *b)
+static void put_in_force(struct edge_sub *s, struct table_build *b)
 {
 	struct applied *g = xcalloc(1, sizeof(*g));
 	s->rows = b->rows;
@@ -304,7 +304,7 @@ static void build_next(struct edge_sub *s);
 
 static void on_built(struct work *w)
 {
-	struct build *b = container_of(w, struct build, work);
+	struct table_build *b = container_of(w, struct table_build, work);
 	struct edge_sub *s = b->sub;
 	if (w->cancelled) {
 		build_drop(b);
@@ -320,7 +320,7 @@ static void build_next(struct edge_sub *s)
 		return;
 	s->outdated = false;
 	take_complete(s);
-	struct build *b = build_new(s);
+	struct table_build *b = build_new(s);
 	if (map_count(&b->rows) > ROWS_AT_ONCE) {
 		s->build = b;
 		work_submit(s->edge->loop, &b->work, build_run, on_built);
