@@ -445,6 +445,27 @@ journey('a service that is deselected in a selected group is not removed', async
 	await marathon(page, 'DELETE', 'groups/pick?force=true');
 });
 
+journey('a service that is deselected under a filter is not removed', async page => {
+	await marathon(page, 'PUT', 'apps', ['/sift/in/old', '/sift/in/keep', '/sift/old'].map(idle));
+	await show(page, 'services/overview/%2Fsift');
+	const box = id => page.getByLabel('Select ' + id, { exact: true });
+	await box('/sift/in/keep').waitFor();
+	await page.getByLabel('Select all').check();
+	await page.getByLabel('Filter services').fill('keep');
+	await box('/sift/old').waitFor({ state: 'detached' });
+	await box('/sift/in/keep').uncheck();
+	await page.getByLabel('Filter services').fill('');
+	await page.getByLabel('Services in /sift/in').click();
+	await box('/sift/in/keep').waitFor({ state: 'detached' });
+	assert.ok(await box('/sift/in').evaluate(input => input.indeterminate));
+	await page.getByRole('group', { name: 'Selected' }).getByText('Remove…').click();
+	await press(page, 'Remove');
+	await page.locator('dialog').waitFor({ state: 'detached' });
+	const { apps } = await (await marathon(page, 'GET', 'apps?id=/sift/')).json();
+	assert.deepEqual(apps.map(a => a.id), ['/sift/in/keep']);
+	await marathon(page, 'DELETE', 'groups/sift?force=true');
+});
+
 journey('apply --prune leaves the copy of an applied service alone', async page => {
 	const folder = process.env.WORK + '/applied';
 	const apply = () => dcos('apply', '-f', folder, '--name', 'applied', '--prune', '--yes');

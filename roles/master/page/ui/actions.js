@@ -163,9 +163,8 @@ function ScaleAll({ list, close }) {
 		<//>`;
 }
 
-/* chosen: rows of the list of services; a group stands for all services in it. */
-export function manyActions(chosen) {
-	const list = [...new Set(chosen.flatMap(r => r.group ? [...rows.apps.values()].filter(a => a.id.startsWith(r.id + '/')) : rows.apps.get(r.id) || []))];
+export function manyActions(ids) {
+	const list = ids.flatMap(id => rows.apps.get(id) || []);
 	const active = list.filter(a => a.instances > 0), suspended = list.filter(a => a.instances === 0);
 	const why = (verb, of) => of.length === 0 ? 'The services are suspended' : of.map(a => mayNot(verb, 'service', a.id)).find(Boolean);
 	const action = (name, of, verb, run, said, more) => ({ name: name + '…', why: why(verb, of), run: () => {

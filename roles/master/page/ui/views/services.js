@@ -13,7 +13,7 @@ const UNFOLDED_MAX = 30;                   /* services; with more, groups start 
 function groupRow(id, name, members) {
 	const sum = of => members.reduce((n, a) => n + of(a), 0), states = {};
 	for (const [kind] of members.map(appState)) states[kind] = (states[kind] || 0) + 1;
-	return { id, name, group: true, apps: members.length, states, instances: sum(a => a.instances), tasksRunning: sum(a => a.tasksRunning),
+	return { id, name, ids: members.map(a => a.id), group: true, apps: members.length, states, instances: sum(a => a.instances), tasksRunning: sum(a => a.tasksRunning),
 		tasksUnhealthy: sum(a => a.tasksUnhealthy), cpus: sum(a => a.cpus * a.instances), mem: sum(a => a.mem * a.instances) };
 }
 
@@ -74,7 +74,7 @@ const columns = [
 ];
 
 const rowId = a => a.group ? a.id + '/' : a.id;       /* a service may have the name of a group */
-const choose = { nameOf: a => a.id, actions: manyActions };
+const choose = { nameOf: a => a.id, members: a => a.group ? a.ids : [a.id], actions: manyActions };
 
 function Overview({ group, query }) {
 	const { apps } = useLive('apps', 'state');
