@@ -83,6 +83,14 @@ test_case 'bodies of every kind, both ways' '
 	for i in 1 2 3 4 5 6; do [ "$(get http://127.0.0.1:10001/drop-odd)" = 31002 ]; done
 '
 
+test_case 'a slow client gets the end of an answer that closes its connection' '
+	unsent=/proc/sys/net/ipv4/tcp_notsent_lowat        # the end must wait in the edge, not in the kernel
+	before=$(cat $unsent)
+	trap "echo $before >$unsent" EXIT
+	echo 4096 >$unsent
+	[ "$(python3 tests/data/edge-slow-reader.py 10002)" = 8388608 ]
+'
+
 test_case 'a template gives an app its own timeout; one that restricts the whole edge stops it' '
 	feed "{\"rows\": [$(row hasty hasty 31003 10961 "$(label MODE http)$(label BACKEND_HEAD "timeout server 100ms")")]}"
 	[ "$(get -m 1.9 -o /dev/null -w "%{http_code}" http://127.0.0.1:10961/silent)" = 504 ]

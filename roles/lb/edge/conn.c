@@ -123,6 +123,7 @@ static void conn_linger(struct edge_conn *c)
 	request_reset(c);
 	c->state = CONN_LINGER;
 	c->discarded_bytes = 0;
+	c->progress_seen = UINT64_MAX;                   /* the first check counts as progress */
 	stream_pause(c->client, false);
 	stream_shutdown(c->client);
 	loop_timer_start(c->edge->loop, &c->timer, LIMIT_HTTP_LINGER_US, conn_on_timer);
@@ -804,7 +805,10 @@ static void conn_late(struct edge_conn *c)
 			edge_conn_gone(c);
 		break;
 	case CONN_LINGER:
-		edge_conn_gone(c);
+		if (moved && stream_backlog(c->client) > 0)      /* a slow client still gets the whole response */
+			conn_timer(c, MAX(c->edge->times.idle_us, c->edge->times.server_us));
+		else
+			edge_conn_gone(c);
 		break;
 	}
 }
