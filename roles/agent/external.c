@@ -326,7 +326,8 @@ static int mount_nfs(struct external *x, struct err *e)
 		if (strcmp(name, "size") != 0)      /* Marathon's option, not a mount option */
 			buf_printf(&options, "%s%s%s,", name, value && *value ? "=" : "", value ? value : "");
 	}
-	buf_puts(&options, "nosuid,nodev");              /* last, so that the app cannot override them */
+	/* Last, so that the app cannot override them. With bg, mount may succeed before it has mounted. */
+	buf_puts(&options, "fg,nosuid,nodev");
 	char *argv[] = { "mount", "-t", "nfs", "-o", (char *)buf_cstr(&options), "--", x->name, target, NULL };
 	if (x->name[0] == '/' || !strstr(x->name, ":/"))
 		return err_set(e, E_INVALID, "the name of an NFS volume must be SERVER:/PATH, not '%s'", x->name);

@@ -44,6 +44,8 @@ mkdir -p "$WORK/sbin" "$WORK/export"
 cat >"$WORK/sbin/mount.nfs" <<END
 #!/bin/sh
 echo "\$*" >>$WORK/nfs.log
+# The server misses the first try. If the last of bg and fg is bg, mount.nfs then returns at once.
+[ "\$(echo "\$*" | grep -ow '[bf]g' | tail -1)" != bg ] || exit 0
 exec mount --bind $WORK/export "\$2"
 END
 printf '#!/bin/sh\necho "$*" >>%s\n' "$WORK/modprobe.log" >"$WORK/sbin/nvidia-modprobe"
@@ -219,7 +221,7 @@ test_case 'on a machine that returns, the next task waits for the old one and ge
 	touch "$WORK/disks/pinned/stop"
 '
 test_case 'a directory of an NFS server is there for every instance' '
-	expect 201 POST $M/apps "$(disk_app /nas x | jq ".instances = 2 | .container.volumes[0].external = {provider: \"nfs\", name: \"nas.example:/export\", options: {\"nfs/vers\": \"4.2\"}}")"
+	expect 201 POST $M/apps "$(disk_app /nas x | jq ".instances = 2 | .container.volumes[0].external = {provider: \"nfs\", name: \"nas.example:/export\", options: {\"nfs/vers\": \"4.2\", \"nfs/bg\": \"\"}}")"
 	both() { [ "$(wc -l <"$WORK/export/hosts")" = 2 ] && running nas 2; }
 	eventually 20 both
 	grep "^nas.example:/export .*vers=4.2" "$WORK/nfs.log"
