@@ -4,6 +4,7 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "net/limits.h"
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/metronome/metronome_int.h"
@@ -148,6 +149,30 @@ static bool is_killed_after(const char *task_id, mesos_v1_TaskState state)
 	AUTO_FD int fd = record_calls();
 	update(task_id, state);
 	return has_called("type=KILL");
+}
+
+/* ---- history ---- */
+
+TEST(metronome_store, a_run_that_outlasts_a_whole_history_is_kept)
+{
+	enum { RUNS = LIMIT_JOB_HISTORY + 2, LONG_RUN = RUNS - 2 };
+	metronome_Ended *ended = arena_array(&arena, metronome_Ended, RUNS);
+	metronome_Past *past = arena_array(&arena, metronome_Past, RUNS), *kept;
+	struct err e = { 0 };
+	size_t count;
+	open_metronome();
+	(void)add("a", PLAIN, "");
+	for (int i = 0; i < RUNS; i++) {
+		past[i] = (metronome_Past){ .id = arena_printf(&arena, "%d", i == LONG_RUN ? 2025 : 2026 + i),
+					    .has_finished_us = true, .finished_us = i * SEC };
+		ended[i] = (metronome_Ended){ .job_id = "a", .has_outcome = true,
+					      .outcome = metronome_Outcome_SUCCESS, .past = &past[i] };
+	}
+	store((metronome_Change){ .ended = ended, .ended_count = RUNS });
+	EQ_INT(job_store_history(me, &arena, "a", metronome_Outcome_SUCCESS, RUNS, &kept, &count, &e), 0);
+	EQ_INT(count, LIMIT_JOB_HISTORY);
+	EQ_STR(kept[1].id, "2025");
+	close_metronome();
 }
 
 /* ---- schedules ---- */

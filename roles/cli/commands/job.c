@@ -208,7 +208,8 @@ static void tell_end(const char *id, const char *item, bool good, yyjson_val *fa
 	AUTO_FREE char *reason = short_reason(failed);
 	const char *task = yyjson_get_str(yyjson_arr_get_last(json_at(failed, "tasks")));
 	AUTO_FREE char *of_item = item ? xasprintf(" (%s)", item) : xstrdup("");
-	printf("Run '%s'%s %s%s%s\n", id, of_item, good ? "succeeded" : "failed", *reason ? ": " : "", reason);
+	const char *outcome = good ? "succeeded" : failed ? "failed" : "is not in the history; its outcome is unknown";
+	printf("Run '%s'%s %s%s%s\n", id, of_item, outcome, *reason ? ": " : "", reason);
 	if (task)
 		(void)fprintf(stderr, "`dcos task log --completed %s stderr` shows its output.\n", task);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Metronome's tables and its single command in the replicated store. Keys are the job id,
- * "job/run", and "job/outcome/run", which sorts a job's history by time. Job and run ids contain no
- * slash.
+ * "job/run", and "job/outcome/end-TIME/run", which sorts a job's history by when the runs ended. Job
+ * and run ids contain no slash.
  */
 #include "net/base/log.h"
 #include "net/limits.h"
@@ -116,7 +116,9 @@ static int end_run(struct kv_txn *txn, struct arena *a, const metronome_Ended *e
 	if (rc != 0)
 		return rc;
 	const char *prefix = arena_printf(a, "%s/%zu/", ended->job_id, outcome);
-	rc = put_row(txn, &history_table, str_of(arena_printf(a, "%s%s", prefix, ended->past->id)), metronome_Past_fields, ended->past, e);
+	const char *key = arena_printf(a, "%send-%016lld/%s", prefix, (long long)ended->past->finished_us,
+				       ended->past->id);
+	rc = put_row(txn, &history_table, str_of(key), metronome_Past_fields, ended->past, e);
 	count(&c, ended->outcome, ended->past->finished_us);
 	if (rc == 0 && c.kept[outcome] > LIMIT_JOB_HISTORY) {
 		rc = first_row(txn, a, &history_table, prefix, &oldest, e);
