@@ -480,6 +480,56 @@ journey('apply --prune leaves the copy of an applied service alone', async page 
 	await marathon(page, 'DELETE', 'groups/applied?force=true');
 });
 
+journey('a copy warns of shared addresses and belongs to no package', async page => {
+	await marathon(page, 'POST', 'apps', { ...idle('/twin/one'),
+		labels: { HAPROXY_0_VHOST: 'twin.example', DCOS_PACKAGE_NAME: 'twin' },
+		portDefinitions: [{ port: 0, labels: { VIP_0: '/custom:80' } }] });
+	await show(page, 'services/create?like=%2Ftwin%2Fone');
+	await page.getByText(/also uses .*twin.example/).waitFor();
+	await page.getByText(/also uses .*custom:80/).waitFor();
+	await page.getByLabel('Internal address').fill('/other:80');
+	await page.getByText('/twin/one also uses twin.example, so').waitFor();
+	await press(page, 'Run service');
+	await page.getByRole('heading', { name: 'one-copy' }).waitFor();
+	const { app } = await (await marathon(page, 'GET', 'apps/twin/one-copy')).json();
+	assert.deepEqual(app.labels, { HAPROXY_0_VHOST: 'twin.example' });
+	await marathon(page, 'DELETE', 'groups/twin?force=true');
+});
+
+journey('a form that waits for a deployment takes no text until the wait is stopped', async page => {
+	const stuck = id => ({ id, cmd: 'true', disk: 1e8 }), command = page.locator('#-cmd');
+	await marathon(page, 'PUT', 'apps', ['/held/one', '/held/two'].map(stuck));
+	await show(page, 'services/edit/%2Fheld%2Fone');
+	await command.fill('date');
+	await press(page, 'Save changes');
+	await page.getByText('Another deployment').waitFor();
+	await command.focus();
+	await page.keyboard.type('x');
+	assert.equal(await command.inputValue(), 'date');
+	await accessible(page, 'a waiting form');
+	await press(page, 'Stop waiting');
+	await page.getByText('Another deployment').waitFor({ state: 'detached' });
+	await command.fill('date -u');
+	await press(page, 'Save changes');
+	await press(page, 'Override it and apply now');
+	await page.getByText('/held/one is being updated').waitFor();
+	assert.equal((await (await marathon(page, 'GET', 'apps/held/one')).json()).app.cmd, 'date -u');
+	await marathon(page, 'DELETE', 'groups/held?force=true');
+});
+
+journey('the draft of a package has no password', async page => {
+	const text = { type: 'string' }, login = { properties: { owner: text, password: text } };
+	await page.route('**/package/describe', route => route.fulfill({
+		json: { package: { name: 'redis', version: '1', config: { properties: { login } } } } }));
+	await show(page, 'catalog/redis');
+	await page.getByLabel('Password').fill('hunter2');
+	await page.getByLabel('Owner').fill('ann');
+	await page.reload();
+	await page.getByText('Passwords that you typed were not kept').waitFor();
+	assert.equal(await page.getByLabel('Owner').inputValue(), 'ann');
+	assert.doesNotMatch(await page.evaluate(() => JSON.stringify(sessionStorage)), /hunter2/);
+});
+
 journey("a pod's image keeps its options while its name is retyped", async page => {
 	const image = { kind: 'DOCKER', id: 'old', forcePull: true }, resources = { cpus: 0.1, mem: 32 };
 	const exec = { command: { shell: 'true' } };

@@ -42,13 +42,14 @@ export function rebase(before, typed, now) {
 }
 
 /*
- * The state of a form that edits `opened`. Returns
+ * The state of a form that edits `opened`. storable(document) omits what the browser must not
+ * keep. Returns
  *   base      the document that the edits refer to: rebase from it when saving
  *   value     the edited document; set(value or function) replaces it
  *   text      JSON that does not parse yet, else null; setText(text) keeps it
  *   restored  edits came from a draft; discard() drops them
  */
-export function useDraft(name, opened) {
+export function useDraft(name, opened, storable = all => all) {
 	const untouched = { base: opened, value: opened, text: null, restored: false };
 	const [state, change] = useState(() => {
 		const { base, typed, text = null } = store.get(name) || {};
@@ -59,8 +60,9 @@ export function useDraft(name, opened) {
 	});
 	const { base, value, text } = state;
 	useLayoutEffect(() => {
-		if (text === null && same(base, value)) store.drop(name);
-		else store.set(name, { base, typed: value, text });
+		const draft = { base: storable(base), typed: storable(value), text };
+		if (text === null && same(draft.base, draft.typed)) store.drop(name);
+		else store.set(name, draft);
 	}, [state]);
 	const set = next => change(old =>
 		({ ...old, text: null, value: typeof next === 'function' ? next(old.value) : next }));
@@ -68,6 +70,6 @@ export function useDraft(name, opened) {
 		discard: () => change(untouched) };
 }
 
-export const Restored = ({ discard }) => html`
-	<p class="hint">Your unsaved changes were restored.${' '}
+export const Restored = ({ discard, note }) => html`
+	<p class="hint">Your unsaved changes were restored. ${note}${' '}
 		<button type="button" class="plain" onClick=${discard}>Discard them</button></p>`;

@@ -182,12 +182,14 @@ export function useChange(run, done) {
 	return { ...state, submit, stop };
 }
 
+/* Each attempt sends what was submitted, so a form makes its fields inert while it waits. */
 export const Waiting = ({ change }) => change.waiting && html`<${Locked} change=${change} />`;
 function Locked({ change }) {
 	const box = useRef();
 	useEffect(() => box.current.scrollIntoView({ block: 'nearest' }), []);
 	return html`<div ref=${box} class="hint" role="status">Another deployment that includes this service is in progress. Keep this page open, and your change will be applied after it. <a href="#/deployments" target="_blank">View deployments</a>
-		<button type="button" class="danger" onClick=${e => change.submit(e, true)}>Override it and apply now</button></div>`;
+		<button type="button" class="danger" onClick=${e => change.submit(e, true)}>Override it and apply now</button>
+		${' '}<button type="button" onClick=${change.stop}>Stop waiting</button></div>`;
 }
 
 /* A question with one way to say yes. run() may fail: its error is shown, and the dialog stays. */
@@ -197,7 +199,7 @@ export function Ask({ title, text, yes, danger, run, close, children, fields }) 
 		<${PageDialog} title=${title} onClose=${close}>
 			<form onSubmit=${change.submit}>
 				${text && html`<p>${text}</p>`}
-				${children}
+				<div inert=${change.waiting}>${children}</div>
 				${change.error && html`<${Problem} error=${change.error} />`}
 				<${Waiting} change=${change} />
 				<div class="buttons">

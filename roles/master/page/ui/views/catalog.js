@@ -74,6 +74,11 @@ function JsonInput({ value, onInput, ...rest }) {
 /* "password_secret" is the name of a secret, which nobody has to hide; "password" is one. */
 const isSecretName = name => /secret([-_ ]?name)?$/i.test(name), isHidden = (name, schema) => schema.media?.type === 'password' || /password$|passphrase$/i.test(name);
 
+/* The paths of all password options in a schema. */
+const passwordsIn = (schema, path = []) => Object.entries(schema?.properties || {})
+	.flatMap(([key, s]) => s.properties ? passwordsIn(s, [...path, key])
+		: (typeOf(s) ?? 'string') === 'string' && isHidden(key, s) ? [[...path, key]] : []);
+
 /* Text of several lines, such as certificates. */
 const isLong = (name, schema, value) => /(^|[-_ ])(certs?|certificates?|pem)$/i.test(name) || /^text\/|pem|x509/.test(schema.media?.type || '') || String(value ?? '').includes('\n');
 
@@ -143,7 +148,9 @@ function Preview({ p, appId, options }) {
 
 /* A form made from the schema of p; run(options, base) does what the button says. given: options to begin with; appId: of an installed one. */
 function OptionsForm({ p, given = {}, appId, button, doing, run }) {
-	const draft = `draft:package:${p.name} ${appId || ''}`, { base, value: options, set, restored, discard } = useDraft(draft, given);
+	const draft = `draft:package:${p.name} ${appId || ''}`, passwords = passwordsIn(p.config);
+	const storable = all => passwords.reduce((rest, path) => put(rest, path, undefined), all);
+	const { base, value: options, set, restored, discard } = useDraft(draft, given, storable);
 	const why = appId ? mayNot('update', 'service', appId) : mayNotCreate('service');
 	const [error, setError] = useState(null), [busy, setBusy] = useState(false), properties = Object.entries(p.config?.properties || {});
 	/* Marathon's errors name the id, which packages take from this option. */
@@ -159,7 +166,8 @@ function OptionsForm({ p, given = {}, appId, button, doing, run }) {
 	return html`
 		<form class="edit" onSubmit=${submit}>
 			${why && html`<p class="hint">${why}</p>`}
-			${restored && html`<${Restored} discard=${discard} />`}
+			${restored && html`<${Restored} discard=${discard}
+				note=${passwords.length > 0 && 'Passwords that you typed were not kept: enter them again.'} />`}
 			${properties.map(([key, s]) => html`<${Option} key=${key + restored} title=${key === p.name && 'Options'} path=${[key]} schema=${s} options=${options} set=${set} errors=${errors} installed=${appId} required=${p.config.required?.includes(key)} />`)}
 			${p.marathon && html`<${Preview} p=${p} appId=${appId} options=${options} />`}
 			${error && html`<${Problem} error=${error} />`}

@@ -355,6 +355,18 @@ function tooLarge(spec) {
 	});
 }
 
+/* The host names and internal addresses in a definition, which can have any shape. */
+const ADDRESS = /"(?:HAPROXY_\d+_VHOST|VIP_\w+|DCOS_SERVICE_NAME)":"([^"]+)"/g;
+const addressesOf = spec => [...JSON.stringify(spec).matchAll(ADDRESS)].flatMap(m => m[1].split(','));
+
+/* The warning for a copy that would get requests meant for its original. */
+function sharedWith(original, spec) {
+	const taken = addressesOf(original);
+	const shared = [...new Set(addressesOf(spec))].filter(name => taken.includes(name));
+	return shared.length === 0 ? [] : [`${original.id} also uses ${shared.join(', ')}, `
+		+ 'so the copy may get its requests. Change this unless you want that.'];
+}
+
 function useWarnings(spec, known) {
 	const [list, set] = useState([]), text = JSON.stringify(spec);
 	useEffect(() => {
@@ -416,7 +428,7 @@ function notAtFields(error) {
 	return { message: rest.length > 0 || !error.fields?.length ? error.message : 'The definition is not valid. Correct the marked fields.', fields: rest };
 }
 
-function Editor({ first: opened, known, pod, old, version, draft }) {
+function Editor({ first: opened, known, pod, old, version, draft, original }) {
 	const [kept] = useState(() => draftOf(draft, opened)), [base, setBase] = useState(kept?.stale ?? { first: opened, version }), { first } = base;
 	const [restored, setRestored] = useState(!!kept && !old && (asText(kept.spec) !== asText(first) || (kept.text !== null && !!parse(kept.text).error)));
 	const [spec, setSpec] = useState(kept?.spec || first), [text, setText] = useState(kept?.text ?? null), [json, setJson] = useState(!!kept?.json);
@@ -446,7 +458,8 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 		toast(known ? `${known} is being updated` : `${id || 'The service'} is starting`);
 		go('services', ...(id ? ['detail', id] : []));
 	});
-	const { error: refused, busy } = change, errors = unchanged(refused?.fields || [], sent.current, spec), error = refused?.fields?.length > 0 && errors.length === 0 ? null : refused, warnings = useWarnings(spec, known);
+	const { error: refused, busy } = change, errors = unchanged(refused?.fields || [], sent.current, spec), error = refused?.fields?.length > 0 && errors.length === 0 ? null : refused;
+	const warnings = [...(original ? sharedWith(original, spec) : []), ...useWarnings(spec, known)];
 	useEffect(() => { if (refused) (form.current.querySelector('[aria-invalid=true]') || form.current.querySelector('.problem'))?.focus(); }, [refused]);
 	const why = known ? mayNot('update', 'service', known) : mayNotCreate('service');
 	const discard = () => {
@@ -461,8 +474,10 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 			<div class="switch" role="tablist" aria-label="Editor">${tab('Form', false)}${tab('JSON', true)}</div>
 			${error && html`<${Problem} error=${json ? error : notAtFields(error)} />`}
 			${why && html`<p class="hint">${why}</p>`}
+			${original?.labels?.DCOS_PACKAGE_NAME && html`<p class="hint">The copy is a plain service:
+				${' '}the catalogue will not list, update or uninstall it.</p>`}
 			${restored && html`<${Restored} discard=${discard} />`}
-			<div class=${known ? 'beside' : ''}>
+			<div class=${known ? 'beside' : ''} inert=${change.waiting}>
 				<div>${json || !formable ? html`<${Code} label="Definition as JSON" value=${text ?? asText(spec)} onInput=${typed} wrong=${!!parsed.error} />`
 					: html`<${Guarded}><${Form} spec=${spec} set=${filled} errors=${errors} known=${known} had=${known && first} /><//>`}</div>
 				${known && !parsed.error && html`<section><h2>Changes</h2><p>${effect(first, spec)}</p>${asText(first) !== asText(spec) && html`<${Diff} before=${asText(first)} after=${asText(spec)} />`}</section>`}
@@ -480,18 +495,21 @@ function Editor({ first: opened, known, pod, old, version, draft }) {
 
 /*
  * Another service like an existing one, but without its ports. It has no "managedBy" either:
- * `dcos apply --prune` would find no file for it, and remove it.
+ * `dcos apply --prune` would find no file for it, and remove it. Nor has it a package's labels,
+ * whose options and framework are those of the original.
  */
-async function copyOf(id) {
-	const { spec } = await definition(id), next = JSON.parse(asText(spec)), free = p => ({ ...p, ...(p.port && { port: 0 }), ...(p.servicePort && { servicePort: 0 }) });
+function copyOf(spec) {
+	const next = JSON.parse(asText(spec)), free = p => ({ ...p, ...(p.port && { port: 0 }), ...(p.servicePort && { servicePort: 0 }) });
 	for (const path of [['portDefinitions'], ['container', 'portMappings']]) if (getIn(next, path)) getIn(next, path).forEach((p, i, all) => { all[i] = free(p); });
-	return rename(put(next, ['managedBy'], undefined), id + '-copy');
+	for (const name in next.labels) if (name.startsWith('DCOS_PACKAGE_')) delete next.labels[name];
+	return rename(put(next, ['managedBy'], undefined), spec.id + '-copy');
 }
 
 /* cpus, mem: what a waiting service was advised to have */
 export default function Edit({ id, version, group, image, tried, like, cpus, mem }) {
 	const state = useLoad(async () => {
-		if (!id) return { first: like ? await copyOf(like) : tried ? example : fresh(group, image) };
+		if (like) return definition(like).then(({ spec }) => ({ first: copyOf(spec), original: spec }));
+		if (!id) return { first: tried ? example : fresh(group, image) };
 		const { pod, spec } = await definition(id), now = JSON.parse(asText(spec)), newest = spec.version;
 		const old = version && JSON.parse(asText(await marathon('GET', pod ? podPath(id, '::versions/' + version) : appPath(id, '/versions/' + version))));
 		const advised = !pod && (cpus || mem) && { ...now, ...(cpus && { cpus: Number(cpus) }), ...(mem && { mem: Number(mem) }) };
@@ -500,9 +518,9 @@ export default function Edit({ id, version, group, image, tried, like, cpus, mem
 	const draft = 'draft:' + (id || 'new' + (image || '') + (tried ? ' example' : '') + (like ? ' like ' + like : '')) + (version || '') + (cpus || '') + (mem || '');
 	return html`
 		<${Page} title=${id ? `Edit ${id}` : 'Run a service'} path=${[['Services', '#/services'], ...(id ? [[id.slice(1), link('services', 'detail', id)]] : [])]}>
-			<${Loaded} from=${state}>${({ pod, first, old, newest }) => {
+			<${Loaded} from=${state}>${({ pod, first, old, newest, original }) => {
 				if (old && !store.get(draft)) store.set(draft, { spec: { ...old, ...(pod ? { scaling: first.scaling } : { instances: first.instances }) }, text: null, json: false });
-				return html`<${Editor} first=${first} known=${id} pod=${pod} old=${old} version=${newest} draft=${draft} />`;
+				return html`<${Editor} first=${first} known=${id} pod=${pod} old=${old} version=${newest} draft=${draft} original=${original} />`;
 			}}<//>
 		<//>`;
 }
