@@ -472,13 +472,18 @@ static void sent_to_end(struct h2_exchange *s)
 	s->whole = true;
 }
 
-/* Parse the HTTP/1.1 written to the pair, while the body buffer has room. */
+static bool body_full(const struct h2_exchange *s) { return s->body.len - s->body_done > LIMIT_STREAM_HIGH_BYTES; }
+
+/*
+ * Parse the HTTP/1.1 written to the pair, while the body buffer has room. After the last byte, go on
+ * even without room: the parser reports the end in a step of its own, and no further input would cause it.
+ */
 static void take(struct h2_exchange *s, bool eof)
 {
 	struct buf *in = stream_in(s->end);
 	enum http_parsed ev = PARSED_HEAD;
 	size_t at = 0, taken;
-	while (!s->whole && ev != PARSED_MORE && ev != PARSED_BROKEN && s->body.len - s->body_done <= LIMIT_STREAM_HIGH_BYTES) {
+	while (!s->whole && ev != PARSED_MORE && ev != PARSED_BROKEN && (!body_full(s) || at == in->len)) {
 		ev = http_parser_step(&s->parser, at < in->len ? in->data + at : NULL, in->len - at, &taken);
 		at += taken;
 		if (ev == PARSED_MORE && eof)
@@ -495,7 +500,7 @@ static void take(struct h2_exchange *s, bool eof)
 		break_off(s);
 		return;
 	}
-	stream_pause(s->end, !s->whole && s->body.len - s->body_done > LIMIT_STREAM_HIGH_BYTES);
+	stream_pause(s->end, !s->whole && body_full(s));
 	if (s->waits && (s->body.len > 0 || s->whole)) {
 		s->waits = false;
 		(void)nghttp2_session_resume_data(s->h->session, s->id);

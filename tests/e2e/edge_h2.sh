@@ -50,6 +50,10 @@ test_case 'bodies of every kind, both ways; what breaks off is told' '
 	nghttp -v http://127.0.0.1:10001/chunked | sed "s/\x1b\[[0-9;]*m//g" | grep "x-sum: 12"
 '
 
+test_case 'an answer ends even if its last piece fills the buffer for a client with a small window' '
+	for i in $(seq 12); do timeout 10 nghttp -n -w 14 -W 14 http://127.0.0.1:10001/big; done
+'
+
 test_case 'many requests at a time; all are answered' '
 	h2load -n 20000 -c 20 -m 50 http://127.0.0.1:10001/ >"$WORK/load"
 	grep "^requests: 20000 total, .* 20000 succeeded, 0 failed, 0 errored" "$WORK/load"

@@ -95,12 +95,6 @@ void edge_conn_gone(struct edge_conn *c)
 	edge_conn_unlink(c);
 }
 
-static void conn_close_flushed(struct edge_conn *c)
-{
-	stream_close_after_flush(MOVE(c->client));
-	edge_conn_unlink(c);
-}
-
 /* Return a counter that advances whenever either side sends or accepts a byte. */
 static uint64_t progress(const struct edge_conn *c)
 {
@@ -127,6 +121,17 @@ static void conn_linger(struct edge_conn *c)
 	stream_pause(c->client, false);
 	stream_shutdown(c->client);
 	loop_timer_start(c->edge->loop, &c->timer, LIMIT_HTTP_LINGER_US, conn_on_timer);
+}
+
+/* Close in order. Unsent output needs the lingering state, which gives a slow client more time than the stream does. */
+static void conn_close_flushed(struct edge_conn *c)
+{
+	if (stream_backlog(c->client) == 0) {
+		stream_close_after_flush(MOVE(c->client));
+		edge_conn_unlink(c);
+	} else if (c->state != CONN_LINGER) {
+		conn_linger(c);
+	}
 }
 
 void edge_conn_give(struct edge_conn *c, struct str bytes)
