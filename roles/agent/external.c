@@ -32,6 +32,7 @@ struct external {
 	char *options;                   /* a JSON object */
 	bool exclusive;
 	bool taken;                      /* a container has had this mount for itself */
+	bool stale;                      /* recovered without a running user: a reboot may have unmounted it */
 	char *mountpoint;                /* NULL: certainly not mounted */
 	enum external_state state;
 	struct host_job *job;                 /* the running plugin */
@@ -104,7 +105,7 @@ static bool is_exclusive(const mesos_v1_Volume_Source_DockerVolume *v)
  */
 static bool needs_next_mount(const struct container *c, const struct external *x)
 {
-	return x->taken && c->phase == CONTAINER_PREPARING && is_exclusive(use_of(c, x));
+	return c->phase == CONTAINER_PREPARING && (x->stale || (x->taken && is_exclusive(use_of(c, x))));
 }
 
 static bool is_used(const struct external *x)
@@ -349,7 +350,7 @@ static void start_mount(struct external *x)
 {
 	struct err e = { 0 };
 	read_options(x, use_of(next_waiting(x), x));
-	x->taken = false;
+	x->taken = x->stale = false;
 	loop_timer_stop(&x->retry);
 	x->state = EXTERNAL_MOUNTING;
 	if (write_claim(x, &e) != 0 || (is_nfs(x) ? mount_nfs(x, &e) : run_plugin(x, "mount", on_mounted, &e)) != 0)
@@ -496,7 +497,7 @@ bool external_released(const struct container *c, void (*wake)(struct container 
 	list_each(&c->agent->external, it) {
 		struct external *x = list_entry(it, struct external, link);
 		bool settled = x->state == EXTERNAL_ABSENT || loop_timer_active(&x->retry);
-		if (x->exclusive && !settled && use_of(c, x) && !is_used(x)) {
+		if (x->exclusive && !settled && use_of(c, x) && (c->phase != CONTAINER_ENDED || !is_used(x))) {
 			x->wake = wake;
 			released = false;
 		}
@@ -511,6 +512,16 @@ const char *external_path(const struct container *c, const mesos_v1_Volume *v)
 }
 
 /* ---- recovery ---- */
+
+static bool has_running_user(const struct external *x)
+{
+	map_each(&x->agent->by_container, row) {
+		const struct container *c = row->value;
+		if (c->phase == CONTAINER_LAUNCHED && use_of(c, x))
+			return true;
+	}
+	return false;
+}
 
 static void recover_claim(struct agent *a, const char *path, const char *key)
 {
@@ -529,6 +540,7 @@ static void recover_claim(struct agent *a, const char *path, const char *key)
 	x->taken = x->exclusive = json_bool(claim, "exclusive", false);
 	x->mountpoint = json_at(claim, "mountpoint") ? xstrdup(json_str(claim, "mountpoint", "")) : path_of(x, ".mnt");
 	x->state = EXTERNAL_MOUNTED;
+	x->stale = !has_running_user(x);
 }
 
 void external_recover(struct agent *a)

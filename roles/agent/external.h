@@ -11,7 +11,8 @@
  *
  * After a failed mount or unmount the volume is DOUBTFUL: an unmount follows, and a container that
  * comes first waits for another mount. So does a container that wants a volume for itself, if the
- * present mount was made for another one.
+ * present mount was made for another one, and any container if the agent has restarted and found
+ * no running user of the mount.
  *
  * The driver `nfs` is built in; its volumes are named SERVER:/PATH. Any other driver is a program
  * of that name in --volume-plugins-dir. It reads one JSON object from stdin, such as
@@ -29,7 +30,7 @@
 
 /* Unmounts unused volumes and mounts requested ones. Cheap if there are no external volumes. */
 void external_step(struct agent *a);
-/* Restores the volumes mounted before a restart. Call after the containers are restored. */
+/* Restores the volumes mounted before a restart. Call once the dead containers are known. */
 void external_recover(struct agent *a);
 /*
  * Returns true if the container's volumes are mounted. Otherwise ready(c, e) runs once they are or

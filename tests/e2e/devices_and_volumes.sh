@@ -260,6 +260,33 @@ test_case 'an agent that registers again during the unmount does not report the 
 	rm "$WORK/disks/waiting.busy"
 	eventually 20 state KILLED
 '
+test_case 'after a reboot, a task that shares a volume with a dead container waits for a new mount' '
+	expect 200 GET /mesos/slaves
+	host=$(jq -r "[.slaves[] | select(.active)][0].hostname" "$WORK/body")
+	sharer() { disk_app "/$1" common | jq --arg host "$host" --arg cmd "touch data/$1; exec sleep 100000" ".cmd = \$cmd |
+		.constraints = [[\"hostname\", \"IS\", \$host]] | .container.volumes[0].external.shared = true"; }
+	expect 201 POST $M/apps "$(sharer early)"
+	eventually 20 test -e "$WORK/disks/common/early"
+	eventually 20 running early 1
+	expect 200 GET /mesos/tasks
+	read -r id supervisor < <(jq -r ".tasks[] | select(.name == \"early\").statuses[-1].container_status |
+		\"\(.container_id.value) \(.executor_pid)\"" "$WORK/body")
+	group=$(find /sys/fs/cgroup -type d -name "$id" -print -quit 2>/dev/null || true)
+	mount --bind "$group" "$group"           # the agent cannot remove a mount point
+	agents | xargs kill -STOP
+	kill -9 "$supervisor"
+	mv "$WORK/disks/common" "$WORK/disks/common.away" && mkdir "$WORK/disks/common"
+	agents | xargs kill -9
+	expect 201 POST $M/apps "$(sharer late)"
+	arrived() { find "$WORK/state" -type d -path "*/executors/late.*" -print -quit | grep .; }
+	eventually 20 arrived
+	sleep 1                                  # time for it to start too early
+	umount "$group"
+	eventually 20 test -e "$WORK/disks/common/late"
+	[ ! -e "$WORK/disks/common.away" ]
+	expect 200 DELETE "$M/apps/early?force=true"
+	expect 200 DELETE "$M/apps/late?force=true"
+'
 test_case 'a relative host path leads into an external volume that is listed after it' '
 	expect 201 POST $M/apps "$(disk_app /alias alias | jq ".cmd = \"touch other/kept; exec sleep 100000\" |
 		.container.volumes |= [{containerPath: \"other\", hostPath: \"data\", mode: \"RW\"}] + .")"
