@@ -317,7 +317,7 @@ run: all $(D)/.packages-run                  ## build, then start a local cluste
 test: all $(B)/musl/unit $(E2E_DEPS) $(B)/musl/sim $(D)/.packages-test $(E2E_NPM) ## every test; the last line is `N passed, N failed`
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(E2E)
 test-long: all $(E2E_DEPS) $(B)/musl/sim $(D)/.packages-test $(E2E_NPM) ## the tests that take long: storms, many kills, more simulated clusters
-	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-2000) tests/run $(B)/musl/sim $(E2E_LONG)
+	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-2000) E2E_SECONDS=$${E2E_SECONDS:-1200} tests/run $(B)/musl/sim $(E2E_LONG)
 test-fast: $(B)/musl/unit $(B)/musl/sim      ## unit tests, golden bytes, short simulations: under a minute
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1-50) tests/run $(B)/musl/unit $(B)/musl/sim
 test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable in namespaces of its own (E2E=tests/e2e/x.sh for one)
