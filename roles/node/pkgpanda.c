@@ -191,8 +191,8 @@ static int run(struct loop *l, const char *const words[3], int fd, struct http_r
 }
 
 /*
- * Changing versions runs an arbitrary program as root, so it is refused in a cluster without
- * logins.
+ * Changing versions runs an arbitrary program as root, so it needs a login even where the mode asks
+ * for none.
  */
 static bool may_change(struct http_req *r)
 {
@@ -200,8 +200,8 @@ static bool may_change(struct http_req *r)
 	versions_read(&r->arena, &v);
 	if (!r->uid)
 		refuse(r, 403,
-		       "This cluster has no logins, so versions cannot be changed over HTTP. Use "
-		       "`dcos-node pkgpanda` on the machine.");
+		       "Only an administrator who is logged in can change versions over HTTP. In a cluster "
+		       "without logins, use `dcos-node pkgpanda` on the machine.");
 	else if (v.count == 0)
 		refuse(r, 409, "This machine was not set up by `dcos-node install`, so it has no versions to change.");
 	return r->uid && v.count > 0;

@@ -54,6 +54,35 @@ test_case 'the API takes and gives what DC/OS'"'"' does' '
 	expect 404 GET $path
 '
 
+test_case 'a secret is renewed and revoked; a sealed store gives nothing to anybody' '
+	v1=/secrets/v1
+	secrets create -v x leased
+	expect 204 PUT $v1/renew/default/leased "{\"duration\": \"60\"}"
+	expect 204 PUT $v1/revoke/default/leased
+	expect 404 GET $v1/secret/default/leased
+	expect 404 PUT $v1/renew/default/leased "{\"duration\": \"60\"}"
+	for path in init store; do
+		expect 409 PUT $v1/$path/default {}
+		expect 404 PUT $v1/$path/other {}
+	done
+	expect 403 DELETE $v1/store/default
+	for path in init seal-status ping/backends; do expect 404 GET $v1/$path/other; done
+
+	expect 200 PUT $v1/seal/default && json .sealed
+	expect 200 GET $v1/store/default && json .sealed
+	expect 503 GET $v1/ping/backends/all
+	fails "store is sealed" secrets get dev/word
+	fails "store is sealed" secrets create -v x late
+	dcos marathon app add <<<"{\"id\": \"/dev/waits\", \"cmd\": \"exec sleep 1000\", \"cpus\": 0.1, \"mem\": 32,
+		\"secrets\": {\"s0\": {\"source\": \"dev/word\"}}, \"env\": {\"WORD\": {\"secret\": \"s0\"}}}"
+	eventually 20 failure dev/waits "store is sealed"
+	dcos marathon app remove --force dev/waits
+	expect 200 PUT $v1/unseal/default "{\"key\": \"any\"}" && json ".sealed == false"
+	expect 200 PUT $v1/auto-unseal/default {}
+	expect 200 GET $v1/ping/backends/all
+	[ "$(secrets get dev/word)" = "open sesame" ]
+'
+
 test_case 'an app has its secrets as variables and files, whose files follow a change, and variables from the next task on' '
 	cat >"$WORK/app.json" <<-END
 		{"id": "/dev/app", "cmd": "echo \$WORD and \$(cat in/file); exec sleep 1000", "cpus": 0.1, "mem": 32, "labels": {"DCOS_SPACE": "/prod"},

@@ -92,7 +92,7 @@ static void ask(struct oidc_flow *f, const char *url, const char *form, void (*n
 	const char *const headers[] = { "Accept: application/json", "Content-Type: application/x-www-form-urlencoded",
 					form ? f->authorization : NULL, NULL };
 	struct http_call_spec spec = { .method = form ? POST : GET, .url = url, .headers = headers, .body = str_of(form ? form : ""), .tls = f->tls,
-				       .timeout_us = ASK_TIMEOUT_US, .body_max = ANSWER_BYTES_MAX };
+				       .timeout_us = ASK_TIMEOUT_US, .body_max = ANSWER_BYTES_MAX, .proxy = http_proxy_for(url) };
 	f->next = next;
 	f->call = http_call_start(f->req->loop, &spec, &events, f);
 }

@@ -13,6 +13,7 @@
 #include "roles/master/kv/call.h"
 #include "roles/master/secrets/secrets_int.h"
 
+#define V1 "/secrets/v1"
 #define BYTES_TYPE "application/octet-stream"
 #define BODY_MAX (2 * LIMIT_KV_VALUE_BYTES)      /* JSON escaping doubles each newline */
 
@@ -22,17 +23,45 @@ static struct call *start(struct http_req *r, void (*done)(struct call *c, const
 	return call_new_for(v->master->keyval, r, done);
 }
 
-/* Checks the store's name and key. Returns false after sending an error. */
+static bool is_sealed(const struct secret_store *v)
+{
+	AUTO_TXN struct kv_txn *state = NULL;
+	struct err e = { 0 };
+	return v->trouble.code != 0 || (store_read(v->master->store, &state, &e) == 0 && secret_store_is_sealed(state));
+}
+
+/* Returns false after sending an error. */
+static bool store_exists(struct http_req *r)
+{
+	if (str_eq(r->params[0], STR("default")))
+		return true;
+	http_reply_message(r, 404, "unknown secret store; the only one is 'default'");
+	return false;
+}
+
+/* Whether secrets can be used. Returns false after sending an error. */
 static bool store_ok(struct http_req *r)
 {
 	struct secret_store *v = r->arg;
-	if (!str_eq(r->params[0], STR("default")))
-		http_reply_message(r, 404, "unknown secret store; the only one is 'default'");
-	else if (v->trouble.code != 0)
+	if (!store_exists(r))
+		return false;
+	if (v->trouble.code != 0)
 		http_reply_err(r, &v->trouble);
+	else if (is_sealed(v))
+		http_reply_message(r, 503, SEALED_TEXT);
 	else
 		return true;
 	return false;
+}
+
+/* Returns the only operation of a call that changes a key. */
+static keyval_Op *change(struct call *c, keyval_OpKind kind, char *key)
+{
+	keyval_Op *op = arena_new(&c->arena, keyval_Op);
+	*op = (keyval_Op){ .has_kind = true, .kind = kind, .key = key };
+	c->in.change = arena_new(&c->arena, keyval_Change);
+	*c->in.change = (keyval_Change){ .ops = op, .ops_count = 1 };
+	return op;
 }
 
 static void reply_missing(struct http_req *r) { http_reply_message(r, 404, "secret '" STR_FMT "' does not exist", STR_ARG(r->params[1])); }
@@ -128,14 +157,9 @@ static void put_at(struct http_req *r, const rec_Secret *s, uint64_t revision, v
 	struct secret_store *v = r->arg;
 	struct err why = { 0 };
 	struct call *c = start(r, done);
-	keyval_Op *op = arena_new(&c->arena, keyval_Op);
-	c->in.change = arena_new(&c->arena, keyval_Change);
-	c->in.change->ops = op;
-	c->in.change->ops_count = 1;
-	op->has_kind = op->has_if_revision = true;
-	op->kind = keyval_OpKind_PUT;
+	keyval_Op *op = change(c, keyval_OpKind_PUT, secret_key(&c->arena, r->params[1]));
+	op->has_if_revision = true;
 	op->if_revision = revision;
-	op->key = secret_key(&c->arena, r->params[1]);
 	if (secret_seal(v->key, op->key, s, &c->arena, &op->value, &why) == 0) {
 		call_start(c);
 		return;
@@ -222,39 +246,78 @@ static void delete(struct http_req *r)
 	if (!store_ok(r))
 		return;
 	struct call *c = start(r, removed);
-	c->in.change = arena_new(&c->arena, keyval_Change);
-	c->in.change->ops = arena_new(&c->arena, keyval_Op);
-	c->in.change->ops_count = 1;
-	c->in.change->ops->has_kind = true;
-	c->in.change->ops->kind = keyval_OpKind_DELETE;
-	c->in.change->ops->key = secret_key(&c->arena, r->params[1]);
+	(void)change(c, keyval_OpKind_DELETE, secret_key(&c->arena, r->params[1]));
 	call_start(c);
+}
+
+static void renewed(struct call *c, const keyval_Answer *a, const struct err *e)
+{
+	rec_Secret s;
+	if (open_answer(call_request(c), a, e, &s))
+		http_reply(call_request(c), 204, NULL, STR(""));
+}
+
+/* Secrets do not expire, so one that exists lasts as long as was asked. */
+static void renew(struct http_req *r)
+{
+	if (store_ok(r))
+		get_secret(r, renewed);
 }
 
 /* ---- the store ---- */
 
-/*
- * DC/OS Enterprise clients check the seal status first. The encryption key is derived from the
- * cluster's CA, which each master has on disk, so the store is unsealed whenever a master runs.
- */
-static void get_seal_status(struct http_req *r)
+static void reply_seal_status(struct http_req *r, bool sealed)
 {
-	struct secret_store *v = r->arg;
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	jw_obj(&w, NULL);
-	jw_bool(&w, "sealed", v->trouble.code != 0);
+	jw_bool(&w, "sealed", sealed);
 	jw_int(&w, "threshold", 1);
 	jw_int(&w, "shares", 1);
-	jw_int(&w, "progress", v->trouble.code == 0);
+	jw_int(&w, "progress", 0);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
 }
+
+static void get_seal_status(struct http_req *r)
+{
+	if (store_exists(r))
+		reply_seal_status(r, is_sealed(r->arg));
+}
+
+static void seal_changed(struct call *c, const keyval_Answer *a UNUSED, const struct err *e)
+{
+	struct http_req *r = call_request(c);
+	const struct secret_store *v = r->arg;
+	if (e->code != 0)
+		http_reply_err(r, e);
+	else
+		reply_seal_status(r, v->trouble.code != 0 || str_starts(r->path, STR(V1 "/seal/")));
+}
+
+/*
+ * The encryption key is derived from the cluster's CA, which each master has on disk. So the seal is
+ * only a lock, and an administrator's login takes the place of the unseal key.
+ */
+static void set_seal(struct http_req *r, keyval_OpKind kind)
+{
+	if (!store_exists(r))
+		return;
+	struct call *c = start(r, seal_changed);
+	keyval_Op *op = change(c, kind, SECRET_SEAL);
+	op->value = kind == keyval_OpKind_PUT ? pb_bytes_put(&c->arena, STR("true")) : NULL;
+	call_start(c);
+}
+
+static void put_seal(struct http_req *r) { set_seal(r, keyval_OpKind_PUT); }
+static void put_unseal(struct http_req *r) { set_seal(r, keyval_OpKind_DELETE); }
 
 static void get_initialized(struct http_req *r)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
+	if (!store_exists(r))
+		return;
 	jw_obj(&w, NULL);
 	jw_bool(&w, "initialized", true);
 	jw_end(&w);
@@ -268,7 +331,7 @@ static void write_store(const struct secret_store *v, struct jw *w)
 	jw_str(w, "description", "The cluster's replicated state");
 	jw_str(w, "driver", "dcos-node");
 	jw_bool(w, "initialized", true);
-	jw_bool(w, "sealed", v->trouble.code != 0);
+	jw_bool(w, "sealed", is_sealed(v));
 	jw_end(w);
 }
 
@@ -288,7 +351,7 @@ static void get_store(struct http_req *r)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	if (!store_ok(r))
+	if (!store_exists(r))
 		return;
 	write_store(r->arg, &w);
 	http_reply_json(r, 200, &out);
@@ -296,18 +359,22 @@ static void get_store(struct http_req *r)
 
 static void get_ping(struct http_req *r) { http_reply(r, 200, "text/plain", STR("pong")); }
 
-/* Secrets have no leases, so renewing and revoking do nothing. */
-static void put_lease(struct http_req *r) { http_reply(r, 204, NULL, STR("")); }
-
-static void put_seal(struct http_req *r)
+static void get_store_ping(struct http_req *r)
 {
-	http_reply_message(r, 501,
-			   "The secret store cannot be sealed or unsealed by hand: its key is "
-			   "derived from the cluster's certificate authority");
+	if (str_eq(r->params[0], STR("all")))
+		r->params[0] = STR("default");
+	if (store_ok(r))
+		get_ping(r);
+}
+
+static void change_store(struct http_req *r)
+{
+	if (store_exists(r))
+		http_reply_message(r, r->method == PUT ? 409 : 403, "the secret store 'default' is built in: "
+				   "it is already initialized, and cannot be replaced or deleted");
 }
 
 #define PATH "/secrets/v1/secret/{store}/{*path}"
-#define V1 "/secrets/v1"
 const struct route secret_store_routes[] = {
 	/* method  path  handler  permission      body max  help */
 	{ GET,     PATH, get,     "dcos:secrets", 0,        "Read a secret; ?list=true lists the names below a path" },
@@ -315,13 +382,17 @@ const struct route secret_store_routes[] = {
 	{ PATCH,   PATH, update,  "dcos:secrets", BODY_MAX, "Change a secret" },
 	{ DELETE,  PATH, delete,  "dcos:secrets", 0,        "Delete a secret" },
 	{ GET,     V1 "/seal-status/{store}",    get_seal_status, "login",          0,        "Whether secrets can be read now" },
-	{ PUT,     V1 "/{word}/{store}",         put_seal,        "dcos:superuser", BODY_MAX, "seal, unseal, auto-unseal, init: not supported" },
-	{ PUT,     V1 "/renew/{store}/{*path}",  put_lease,       "dcos:secrets",   BODY_MAX, "No effect: secrets do not expire" },
-	{ PUT,     V1 "/revoke/{store}/{*path}", put_lease,       "dcos:secrets",   BODY_MAX, "The same" },
+	{ PUT,     V1 "/seal/{store}",           put_seal,        "dcos:superuser", BODY_MAX, "Refuse all use of secrets until the store is unsealed" },
+	{ PUT,     V1 "/unseal/{store}",         put_unseal,      "dcos:superuser", BODY_MAX, "Allow it again; needs no key" },
+	{ PUT,     V1 "/auto-unseal/{store}",    put_unseal,      "dcos:superuser", BODY_MAX, "The same" },
+	{ PUT,     V1 "/renew/{store}/{*path}",  renew,           "secrets:renew",  BODY_MAX, "204 if the secret exists: secrets do not expire" },
+	{ PUT,     V1 "/revoke/{store}/{*path}", delete,          "secrets:revoke", BODY_MAX, "Delete a secret" },
 	{ GET,     V1 "/init/{store}",           get_initialized, "login",          0,        "Whether the store is set up" },
+	{ PUT,     V1 "/init/{store}",           change_store,    "dcos:superuser", BODY_MAX, "409: it always is" },
 	{ GET,     V1 "/store",                  get_stores,      "login",          0,        "List the stores (only 'default')" },
 	{ GET,     V1 "/store/{store}",          get_store,       "login",          0,        "A store" },
+	{ PUT | DELETE, V1 "/store/{store}",     change_store,    "dcos:superuser", BODY_MAX, "Refused: the store is built in" },
 	{ GET,     V1 "/ping",                   get_ping,        "public",         0,        "pong" },
-	{ GET,     V1 "/ping/backends/{store}",  get_ping,        "public",         0,        "The same" },
+	{ GET,     V1 "/ping/backends/{store}",  get_store_ping,  "public",         0,        "pong; 503 if the store is sealed" },
 	ROUTE_END,
 };

@@ -29,6 +29,14 @@ void secret_store_free(struct secret_store *v)
 	free(v);
 }
 
+bool secret_store_is_sealed(struct kv_txn *state)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	keyval_Item item;
+	struct err e = { 0 };
+	return table_get(state, &a, SECRET_SEAL, &item, &e) == 0;
+}
+
 struct lookup {
 	struct secret_store *secret_store;
 	struct kv_txn *txn;
@@ -75,6 +83,8 @@ static int look_up(struct lookup *l, mesos_v1_Secret *s, struct err *e)
 	char *key = secret_key(l->arena, str_of(s->reference->name));
 	if (cstr_starts(s->reference->name, SECRET_IDENTITY))
 		return prove(l, s, e);
+	if (secret_store_is_sealed(l->txn))
+		return err_set(e, E_DENIED, SEALED_TEXT);
 	if (s->reference->key && !cstr_eq(s->reference->key, "bcrypt"))
 		return err_set(e, E_UNSUPPORTED,
 			       "secret '%s' has no keys: remove the key from the reference",

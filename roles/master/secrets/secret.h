@@ -11,6 +11,7 @@
 #include "proto/records.pb.h"
 
 #define SECRET_KEYS "dcos/secrets/default/"
+#define SECRET_SEAL "dcos/secrets/sealed"        /* exists while the store is sealed */
 
 /* Returns the store key of a path. A leading '/' is ignored, as in DC/OS. */
 char *secret_key(struct arena *a, struct str path);

@@ -66,6 +66,8 @@ static const struct permission permissions[] = {
 	{ AR "service:marathon",         AR "service:marathon",           MAY_FULL,    BY_ADMINROUTER, false },
 	{ AR "service:metronome",        AR "service:metronome",          MAY_FULL,    BY_ADMINROUTER, false },
 	{ "dcos:secrets",                "dcos:secrets:default:{1}",      0,              BY_ADMINROUTER, false },
+	{ "secrets:renew",               "dcos:secrets:default:{1}",      MAY_UPDATE,  BY_ADMINROUTER, false },
+	{ "secrets:revoke",              "dcos:secrets:default:{1}",      MAY_DELETE,  BY_ADMINROUTER, false },
 	{ "dcos:superuser",              "dcos:superuser",                MAY_FULL,    BY_ADMINROUTER, false },
 	{ "marathon:leader",             MARATHON "admin:leader",         MAY_READ,    BY_MARATHON,    false },
 	{ "marathon:abdicate",           MARATHON "admin:leader",         MAY_UPDATE,  BY_MARATHON,    false },
