@@ -93,6 +93,12 @@ bool package_reverted(const char *id);
  * E_BUSY if another process is switching versions.
  */
 int version_switch(const char *id, struct err *e);
+int version_roll_back(struct err *e);                     /* switch to the previous version */
+
+/* ---- edges.c ---- */
+#define EDGE_WARNING "warning: the edge"
+/* Wait until the edges serve with the active version. Prints a line with EDGE_WARNING if one does not. */
+void edges_wait(void);
 
 /* ---- update.c ---- */
 /*

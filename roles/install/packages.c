@@ -91,6 +91,9 @@ int package_add(const char *given, char out_id[PACKAGE_ID_MAX], struct err *e)
 	AUTO_FREE char *file = realpath(given, NULL);          /* do not search PATH for a bare name */
 	if (!file)
 		return err_sys(e, "read '%s'", given);
+	if (access(file, X_OK) != 0)
+		return err_set(e, E_INVALID, "'%s' cannot be executed; run `chmod +x` on it, or move it off "
+			       "a file system with noexec", given);
 	int rc = version_of(file, version, sizeof(version), e);
 	if (rc == 0)
 		rc = package_digest(file, digest, e);

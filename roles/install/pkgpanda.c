@@ -68,14 +68,9 @@ static int activate(const char *id, const char *url, struct err *e)
 
 static int rollback(const char *given, const char *url, struct err *e)
 {
-	char now[PACKAGE_ID_MAX], before[PACKAGE_ID_MAX];
 	(void)given;
-	if (!package_previous(before))
-		return err_set(e, E_NOTFOUND, "no other version has been active on this machine");
-	/* a second rollback undoes the first */
-	bool forward = package_active(now) && package_reverted(now);
-	int rc = forward ? 0 : package_mark_reverted(before, e);
-	return rc == 0 ? activate(before, url, e) : rc;
+	(void)url;
+	return version_roll_back(e);
 }
 
 static int remove_one(const char *id, const char *url, struct err *e)

@@ -16,6 +16,7 @@
 #include "roles/node/removed.h"
 
 #define LOOK_US (100 * MSEC)
+#define SEE_LOG "; its log is " STATE_DIR "/"
 
 static void state_of_unit(struct service_state *st, struct str lines)
 {
@@ -82,6 +83,7 @@ static void add_remedy(struct service_state *st)
 		{ "this machine is a copy of ", "`dcos-node uninstall --purge` here, then install it as a new agent", true },
 		{ "the join token is not this cluster's", "on a master, `dcos-node install token agent` prints one", true },
 		{ "the join token was used by another master already", "on a master, `dcos-node install token master` prints another one", true },
+		{ "a master named ", "if it is gone for good, run `dcos-node master remove NAME` on a master and repeat; else give this one another name with --node", true },
 		{ "in use by another process", "`ss -ltnp` shows which", false },
 	};
 	struct log_reason *why = &st->why;
@@ -111,7 +113,7 @@ static void find_reason(struct service_state *st)
 			       st->service->role, is_master(st) ? "another" : "a");
 		st->hopeless = true;
 	} else if (!log_reason_read(STATE_DIR, st->service->role, why)) {
-		(void)snprintf(why->text, sizeof(why->text), "%s; its log is " STATE_DIR "/%s.log", st->state, st->service->role);
+		(void)snprintf(why->text, sizeof(why->text), "%s" SEE_LOG "%s.log", st->state, st->service->role);
 	} else {
 		add_remedy(st);
 	}
@@ -231,12 +233,12 @@ static int look(struct startup_wait *w, struct err *e)
 	return rc;
 }
 
-/* List the unready services, grouped by reason. */
-static void describe(const struct startup_wait *w, struct buf *out)
+/* List the unready services with or without a known cause, grouped by reason. */
+static void describe(const struct startup_wait *w, bool with_cause, struct buf *out)
 {
 	bool told[SERVICES_MAX] = { false };
 	for (size_t i = 0; i < w->count; i++) {
-		if (w->states[i].ready || told[i])
+		if (w->states[i].ready || told[i] || with_cause == !!strstr(w->states[i].why.text, SEE_LOG))
 			continue;
 		buf_printf(out, "\n  %s", w->states[i].service->unit);
 		for (size_t k = i + 1; k < w->count; k++) {
@@ -259,7 +261,8 @@ int services_wait_ready(int64_t timeout_us, struct err *e)
 			return rc;
 		int64_t waited = time_now_us() - begin;
 		AUTO_BUF struct buf text = BUF_INIT;
-		describe(&w, &text);
+		describe(&w, false, &text);
+		describe(&w, true, &text);       /* last: an installation over SSH shows only the last line */
 		if (waited >= timeout_us || (w.hopeless && waited >= SETTLE_US))
 			return err_set(e, E_TIMEOUT, "not ready after %lld s:%s", (long long)(waited / SEC), buf_cstr(&text));
 		if (!told && waited >= HINT_AFTER_US) {

@@ -51,6 +51,7 @@ static int finish_switch(const char *id, struct err *e)
 	bool outdated = services_outdated();
 	if (outdated && update_services(e) != 0)
 		return err_wrap(e, "%s is active, but its services did not restart", id);
+	edges_wait();
 	printf("%s is active%s.\n", id, outdated ? ", and all services now run it" : " already");
 	return 0;
 }
@@ -68,6 +69,7 @@ static int switch_to(const char *id, struct err *e)
 	if (rc != 0)
 		return rc;
 	if (update_services(&why) == 0) {
+		edges_wait();
 		printf("%s is active; `dcos-node pkgpanda rollback` returns to %s.\n", id, before);
 		return 0;
 	}
@@ -92,13 +94,24 @@ int version_switch(const char *id, struct err *e)
 	return switch_to(id, e);
 }
 
-static int revert_here(void)
+int version_roll_back(struct err *e)
+{
+	char now[PACKAGE_ID_MAX], before[PACKAGE_ID_MAX];
+	if (!package_previous(before))
+		return err_set(e, E_NOTFOUND, "no other version has been active on this machine");
+	/* a second rollback undoes the first */
+	bool forward = package_active(now) && package_reverted(now);
+	int rc = forward ? 0 : package_mark_reverted(before, e);
+	return rc == 0 ? version_switch(before, e) : rc;
+}
+
+static int revert_here(struct err *e)
 {
 	char id[PACKAGE_ID_MAX];
 	if (!package_active(id) || !package_reverted(id))
-		return pkgpanda_main(2, (char *[]){ (char *)"dcos-node", (char *)"rollback", NULL });
+		return version_roll_back(e);
 	if (services_outdated())
-		return pkgpanda_main(3, (char *[]){ (char *)"dcos-node", (char *)"activate", id, NULL });
+		return version_switch(id, e);
 	printf("This machine has already been rolled back to %s.\n", id);
 	return 0;
 }
@@ -120,6 +133,9 @@ static void say_ended(struct remote_watch *w, const struct remote_job *j)
 	(void)w;
 	printf("  %-15s  %-14s  %s\n", j->host->ip, machine_kind_name(j->host->kind),
 	       j->status == 0 ? "done" : arena_printf(&a, "FAILED: %s", remote_reason(&a, j)));
+	const char *warning = strstr(arena_str(&a, buf_view(&j->output)), EDGE_WARNING);
+	if (warning)
+		printf("    %.*s\n", (int)strcspn(warning, "\r\n"), warning);
 	(void)fflush(stdout);
 }
 
@@ -248,7 +264,7 @@ int upgrade_main(int argc, char **argv)
 #define AT(field) offsetof(struct upgrade_config, field)
 	static const struct flag flags[] = {
 		{ "all",         FLAG_BOOL,   AT(all),    "false",               0, 0, NULL, "upgrade all machines of config.yaml over SSH" },
-		{ "config-yaml", FLAG_STRING, AT(site),   "genconf/config.yaml", 0, 0, NULL, "machine list for --all; alias: --config" },
+		{ "config-yaml", FLAG_STRING, AT(site),   CONFIG_DEFAULT,        0, 0, NULL, "machine list for --all; alias: --config" },
 		{ "revert",      FLAG_BOOL,   AT(revert), "false",               0, 0, NULL, "return to the previous version" },
 		FLAG_END,
 	};
@@ -270,12 +286,14 @@ int upgrade_main(int argc, char **argv)
 		rc = err_set(&e, E_USAGE, "unexpected argument '%s': give one FILE, or --revert "
 			     "without one", argv[argc - 1]);
 	const char *file = rc == 0 && argi < argc - 1 ? argv[1 + argi] : "/proc/self/exe";
+	if (rc == 0 && !c.all && strcmp(c.site, CONFIG_DEFAULT) != 0)
+		(void)fprintf(stderr, "Without --all, only this machine changes, not those of %s.\n", c.site);
 	if (rc == 0 && c.all)
 		rc = upgrade_all(file, c.site, c.revert, &e);
 	else if (rc == 0 && geteuid() != 0)
 		rc = err_set(&e, E_DENIED, "upgrading needs root; use sudo");
 	else if (rc == 0 && c.revert)
-		rc = revert_here() == 0 ? 0 : err_set(&e, E_IO, "nothing was changed");
+		rc = revert_here(&e);
 	else if (rc == 0)
 		rc = upgrade_here(file, &e);
 	flag_free(tables, &c);

@@ -68,10 +68,10 @@ test_case 'all machines are upgraded and taken back, twice' '
 		cp "$E2E_BIN" "$WORK/next" && printf %$((turn % 2 + 1))s "" >>"$WORK/next"
 		dcos-node upgrade "$WORK/next" --all --config-yaml "$WORK/site.yaml"
 		all_run "$WORK/next"
-		eventually 30 edge_runs "$WORK/next"
+		edge_runs "$WORK/next"
 		dcos-node upgrade --all --revert --config-yaml "$WORK/site.yaml"
 		all_run "$E2E_BIN"
-		eventually 30 edge_runs "$E2E_BIN"
+		edge_runs "$E2E_BIN"
 	done
 	[ "$task" = "$(dcos task list --json | jq -r ".[].id" | sort)" ]
 '
@@ -80,7 +80,7 @@ test_case 'a connection to the edge outlasts the upgrade of its machine' '
 	cp "$E2E_BIN" "$WORK/last" && echo last >>"$WORK/last"
 	exec 7<>/dev/tcp/10.9.0.4/10010
 	on p1 dcos-node upgrade "$WORK/last"
-	eventually 30 edge_runs "$WORK/last"
+	edge_runs "$WORK/last"
 	printf "GET /endpoint0 HTTP/1.0\r\n\r\n" >&7
 	timeout 10 grep -m1 "all is well" <&7
 '
