@@ -22,6 +22,7 @@
 
 #define PEM_BYTES ((size_t)(32 * KIB))
 #define SUBJECT_BYTES 1024
+#define SUBJECT_PARTS 32
 #define SKEW_US DAY                      /* other machines' clocks may be behind ours */
 
 /* ---- keys ---- */
@@ -54,11 +55,12 @@ static int make_key(const struct issue_key *k, mbedtls_pk_context *key, struct e
 /* ---- names ---- */
 
 /*
- * Format a subject such as "CN=web,O=Example", hex-escaping all but letters and digits (RFC 4514).
+ * Format a subject such as "O=Example,CN=web", hex-escaping all but letters and digits (RFC 4514).
+ * The order is that of DC/OS' CA: servers such as Kafka use the whole subject as a user's name.
  */
 static int write_subject(const struct issue_subject *s, char out[SUBJECT_BYTES], struct err *e)
 {
-	const char *const parts[] = { "CN", s->cn, "OU", s->ou, "O", s->o, "L", s->l, "ST", s->st, "C", s->c };
+	const char *const parts[] = { "C", s->c, "ST", s->st, "L", s->l, "O", s->o, "OU", s->ou, "CN", s->cn };
 	AUTO_BUF struct buf text = { .max = SUBJECT_BYTES - 1 };
 	for (size_t i = 0; i < ARRAY_LEN(parts); i += 2) {
 		if (!parts[i + 1] || !parts[i + 1][0])
@@ -219,8 +221,21 @@ struct issuing {
 	mbedtls_x509_csr request;
 	mbedtls_x509write_cert w;
 	struct alt_names hosts;
-	char subject[SUBJECT_BYTES], issuer[SUBJECT_BYTES], from[16], to[16];
+	mbedtls_x509_name subject[SUBJECT_PARTS];    /* points into `request` */
+	char issuer[SUBJECT_BYTES], from[16], to[16];
 };
+
+/* Take the request's subject part by part: as text, it would lose repeated parts such as OU and DC. */
+static bool take_subject(struct issuing *s)
+{
+	mbedtls_x509_name **list = &s->w.MBEDTLS_PRIVATE(subject);      /* the last part comes first */
+	const mbedtls_x509_name *part = &s->request.subject;
+	for (size_t i = 0; part && part->oid.p && i < SUBJECT_PARTS; i++, part = part->next) {
+		s->subject[i] = (mbedtls_x509_name){ .oid = part->oid, .val = part->val, .next = *list };
+		*list = &s->subject[i];
+	}
+	return !part;
+}
 
 static int fill(struct issuing *s, int days)
 {
@@ -240,8 +255,6 @@ static int fill(struct issuing *s, int days)
 	int rc = mbedtls_x509write_crt_set_serial_raw(&s->w, serial, sizeof(serial));
 	if (rc == 0)
 		rc = mbedtls_x509write_crt_set_validity(&s->w, s->from, s->to);
-	if (rc == 0)
-		rc = mbedtls_x509write_crt_set_subject_name(&s->w, s->subject);
 	if (rc == 0)
 		rc = mbedtls_x509write_crt_set_issuer_name(&s->w, s->issuer);
 	if (rc == 0)
@@ -264,8 +277,7 @@ static int sign(struct issuing *s, const char *ca_cert, const char *ca_key, cons
 	if (rc != 0)
 		return tls_err(e, E_CORRUPT, rc, "read the authority");
 	rc = read_request(&s->request, request);
-	if (rc == 0 && (mbedtls_x509_dn_gets(s->subject, sizeof(s->subject), &s->request.subject) <= 0 ||
-			mbedtls_x509_dn_gets(s->issuer, sizeof(s->issuer), &s->ca.subject) <= 0))
+	if (rc == 0 && (!take_subject(s) || mbedtls_x509_dn_gets(s->issuer, sizeof(s->issuer), &s->ca.subject) <= 0))
 		rc = MBEDTLS_ERR_X509_INVALID_NAME;
 	if (rc != 0)
 		return tls_err(e, E_MALFORMED, rc, "read a certificate request");
@@ -289,6 +301,7 @@ int issue_sign(const char *ca_cert, const char *ca_key, const char *request, con
 	int code = alt_names_read(&s->hosts, names, e);
 	if (code == 0)
 		code = sign(s, ca_cert, ca_key, request, days, out_cert, e);
+	s->w.MBEDTLS_PRIVATE(subject) = NULL;        /* borrowed */
 	mbedtls_x509write_crt_free(&s->w);
 	mbedtls_x509_csr_free(&s->request);
 	mbedtls_pk_free(&s->ca_key);

@@ -9,9 +9,11 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "net/base/file.h"
 #include "roles/agent/container/paths.h"
 #include "roles/agent/container/who.h"
 #include "roles/agent/containers.h"
+#include "roles/node/access/access.h"
 
 #define TREE_DEPTH_MAX 512
 
@@ -54,6 +56,25 @@ static void give_to_user(struct container *c, int dir_fd, int file_fd)
 	(void)!fchown(file_fd, who.uid, who.gid);
 }
 
+/* Writes the cluster's CA and the one for services where tasks of DC/OS Enterprise look for them. */
+static int write_authorities(struct container *c, int sandbox_fd, struct err *e)
+{
+	const struct node *n = &c->agent->node;
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct str services;
+	struct err ignored = { 0 };
+	if (view_begin(n->view, &txn, &ignored) != 0 ||
+	    view_get(txn, dcos_ViewTable_VIEW_ACCESS, STR("authority"), &services, &ignored) != 0)
+		services = STR("");          /* older masters publish none */
+	(void)mkdirat(sandbox_fd, ".ssl", 0755);
+	AUTO_FD int dir = openat(sandbox_fd, ".ssl", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	AUTO_FD int fd = dir < 0 ? -1 : openat(dir, "ca-bundle.crt", O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
+	if (fd < 0 || file_write_all(fd, str_of(n->identity.ca_pem)) != 0 || file_write_all(fd, services) != 0)
+		return err_sys(e, "write .ssl/ca-bundle.crt in '%s'", c->sandbox);
+	give_to_user(c, dir, fd);
+	return 0;
+}
+
 int sandbox_make(struct container *c, struct err *e)
 {
 	static const char *const logs[] = { "stdout", "stderr" };
@@ -71,6 +92,8 @@ int sandbox_make(struct container *c, struct err *e)
 			return err_sys(e, "create '%s' in '%s'", logs[i], c->sandbox);
 		give_to_user(c, dir, fd);
 	}
+	if (access_is_closed(c->agent->door) && write_authorities(c, dir, e) != 0)
+		return e->code;
 	return c->events->name_sandbox ? c->events->name_sandbox(c, e) : 0;
 }
 

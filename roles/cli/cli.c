@@ -351,6 +351,8 @@ static bool tells_itself(const struct command *row, const char *word)
 		printf("%s\n", row->help);
 	else if (strcmp(word, "--config-schema") == 0)
 		print_schema(row->words);
+	else if (strcmp(word, "--version") == 0 && strcmp(row->words, "security") == 0)
+		puts("1.13.0");              /* scripts parse this number of DC/OS' enterprise CLI */
 	else if (strcmp(word, "--version") == 0)
 		printf("dcos-%s version %s\n", row->words, DCOS_NODE_VERSION);
 	else

@@ -48,6 +48,8 @@ static const struct flag master_flags[] = {
 	{ "port",                     FLAG_PORT,     AT(mesos_port),              "5050",   1,   65535, "MESOS_PORT",                      FLAG_UNDER("Ports") "Mesos API" },
 	{ "marathon-port",            FLAG_PORT,     AT(marathon_port),           "8080",   1,   65535, "DCOS_MARATHON_PORT",              "Marathon API" },
 	{ "metronome-port",           FLAG_PORT,     AT(metronome_port),          "9000",   1,   65535, "DCOS_METRONOME_PORT",             "Metronome API: scheduled jobs" },
+	{ "marathon-tls-port",        FLAG_PORT,     AT(marathon_tls_port),       "8443",   0,   65535, "DCOS_MARATHON_TLS_PORT",          "Marathon's second port in strict mode; 0: none" },
+	{ "metronome-tls-port",       FLAG_PORT,     AT(metronome_tls_port),      "9443",   0,   65535, "DCOS_METRONOME_TLS_PORT",         "the same for Metronome" },
 	{ "adminrouter-port",         FLAG_PORT,     AT(adminrouter_port),        "80",     1,   65535, "DCOS_ADMINROUTER_PORT",           "Admin Router: web page and all APIs" },
 	{ "adminrouter-tls-port",     FLAG_PORT,     AT(adminrouter_tls_port),    "443",    0,   65535, "DCOS_ADMINROUTER_TLS_PORT",       "Admin Router over TLS; 0 disables it" },
 	{ "https-only",               FLAG_BOOL,     AT(https_only),              "false",  0,   0,     "DCOS_HTTPS_ONLY",                 "in a closed cluster, redirect programs to that port too" },
@@ -342,6 +344,8 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 		https_also(ls->https, ls->mesos);
 		https_also(ls->https, ls->marathon);
 		https_also(ls->https, ls->metronome);
+		https_when_strict(ls->https, m->config.marathon_tls_port, &ls->marathon_routes);
+		https_when_strict(ls->https, m->config.metronome_tls_port, &ls->metronome_routes);
 	}
 	if (rc == 0 && m->config.exhibitor_port != 0)
 		rc = listen_http(m, m->config.exhibitor_port, &ls->exhibitor_routes, &ls->exhibitor, e);

@@ -41,6 +41,7 @@ struct zookeeper_config {
 struct master_config {
 	struct node_config common;     /* first */
 	uint16_t mesos_port, metronome_port, marathon_port, adminrouter_port, adminrouter_tls_port, rpc_port, exhibitor_port;
+	uint16_t marathon_tls_port, metronome_tls_port;
 	char *exhibitor_password;
 	char *tls_cert, *tls_key;
 	bool https_only;

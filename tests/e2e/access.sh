@@ -174,7 +174,9 @@ test_case 'root of a master goes on when its login has ended' '
 '
 
 test_case 'a service account logs in with its key' '
+	seq 2000 >"$WORK/private.pem"
 	org service-accounts keypair "$WORK/private.pem" "$WORK/public.pem"
+	[ "$(stat -c %a "$WORK/private.pem")" = 600 ]
 	org service-accounts create -p "$WORK/public.pem" -d "a program" robot
 	service_token() {                    # CLAIMS
 		python3 - "$WORK/private.pem" "$1" <<-END
@@ -197,6 +199,18 @@ test_case 'a service account logs in with its key' '
 	dcos security secrets create-sa-secret --strict "$WORK/pkcs1.pem" robot robot/login
 	dcos security secrets get robot/login | jq -j .private_key | cmp - "$WORK/private.pem"
 	dcos security secrets get robot/login | jq -e ".uid == \"robot\" and .scheme == \"RS256\" and (.login_endpoint | startswith(\"https:\"))"
+'
+
+test_case 'scripts for DC/OS Enterprise find accounts by id, and may grant to Marathon' '
+	dcos security --version | grep -x "1\.[0-9]*\.[0-9]*"
+	org service-accounts show --json | jq -e "keys == [\"robot\"] and .robot.is_service"
+	org users show -j | jq -e ".admin.is_service == false"
+	org groups show superusers -j | jq -e "keys == [\"superusers\"]"
+	not org users show nobody
+	admin=$(login admin "$(cat "$WORK/password")")
+	as "$admin" 204 /acs/api/v1/acls/dcos:mesos:master:task:user:root/users/dcos_marathon/create -X PUT
+	as "$admin" 400 /acs/api/v1/acls/dcos:mesos:master:task:user:root/users/nobody/create -X PUT
+	org users grant robot dcos:service:marathon:marathon:services:zoo read 2>&1 | grep "did you mean .*:/zoo?"
 '
 
 test_case 'a page of another site cannot use the cookie of somebody who is logged in' '
@@ -306,7 +320,7 @@ test_case 'services get certificates of an authority of their own, which makes n
 	not openssl verify -CAfile "$WORK/ca.pem" "$WORK/web.pem"
 	dcos security cluster ca newcert --cn web --key-algo rsa --key-size 2048 --json | jq -r .private_key | openssl rsa -noout -check
 	dcos security cluster ca newcert --cn shop --host shop.example --name-c DE --name-o Shop -p server >"$WORK/shop.pem"
-	openssl x509 -in "$WORK/shop.pem" -noout -subject | grep "C *= *DE.*O *= *Shop\|O *= *Shop.*C *= *DE"
+	openssl x509 -in "$WORK/shop.pem" -noout -subject | grep "C *= *DE.*O *= *Shop.*CN *= *shop"
 	admin=$(login admin "$(cat "$WORK/password")")
 	listed() { as "$admin" "$1" /ca/api/v2/certificates -H "Content-Type: application/json" -d "$2"; }
 	listed 200 {}
@@ -327,6 +341,20 @@ test_case 'services get certificates of an authority of their own, which makes n
 	has_sum certificate_request sha-1 sha1sum
 	as "$admin" 200 /ca/api/v2/newcert -d "{\"CN\": \"web\"}"
 	has_sum certificate sha-1 sha1sum
+'
+
+test_case 'a certificate has the whole subject of its request' '
+	subject=/DC=com/DC=example/OU=a/OU=b/businessCategory=c/CN=web
+	openssl req -new -key "$WORK/private.pem" -subj $subject -out "$WORK/request.pem"
+	dcos security cluster ca sign --csr "$WORK/request.pem" | openssl x509 -noout -subject -nameopt compat | grep -x "subject=$subject"
+'
+
+test_case 'a task has both authorities in its sandbox' '
+	echo "{\"id\": \"trusting\", \"cpus\": 0.01, \"mem\": 32, \"user\": \"nobody\",
+	       \"cmd\": \"touch .ssl/own && cat .ssl/ca-bundle.crt; exec sleep 1000\"}" | dcos marathon app add --wait
+	has_both() { dcos task log --lines 100 trusting | diff - <(cat "$WORK/ca.pem" "$WORK/services.pem"); }
+	eventually 10 has_both
+	dcos marathon app remove trusting
 '
 
 test_case 'the limits of a password count characters, not bytes' '
@@ -390,11 +418,18 @@ test_case 'the dcos of DC/OS sets the cluster up, logs in and runs its commands'
 test_case 'permissive mode keeps programs inside working, strict mode does not' '
 	answers 200 $front:8080/v2/apps
 	answers 200 $front:5050/state
+	not answers 200 $front:8443/ping
 	dcos security enable strict
 	eventually 2 answers 401 $front:8080/v2/apps
 	answers 401 $front:5050/state
 	answers 200 $front:5050/health
-	as "$(login admin "$(cat "$WORK/password")")" 200 $front:5050/state
+	admin=$(login admin "$(cat "$WORK/password")")
+	as "$admin" 200 $front:5050/state
+	for place in 8443/v2/apps 9443/v1/jobs; do
+		secure=("https://marathon.mesos:$place" --cacert "$WORK/ca.pem" --connect-to ::192.168.65.90:)
+		answers 401 "${secure[@]}"
+		as "$admin" 200 "${secure[@]}"
+	done
 	dcos marathon app list
 '
 

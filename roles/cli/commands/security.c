@@ -5,6 +5,7 @@
  */
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "net/base/file.h"
 #include "net/base/rnd.h"
@@ -234,49 +235,74 @@ static int cmd_user_delete(struct cli *c, struct err *e)
 	return tell(c, DELETE, path, NULL, NULL, e);
 }
 
-/* Prints one JSON document per argument. */
-static int show_named(struct cli *c, const char *above, const char *rest, struct err *e)
-{
-	for (int i = 0; i < c->argc; i++) {
-		AUTO_ANSWER struct answer a = { 0 };
-		AUTO_FREE char *path = path_of(above, c->args[i], rest);
-		if (client_get(c, path, &a, e) != 0)
-			return e->code;
-		print_json(answer_json(&a));
-	}
-	return 0;
-}
-
-/* Prints the named entries as JSON, or a table of all IDs and descriptions. */
-static int show(struct cli *c, const char *above, const char *query, const char *id, const char *rest, struct err *e)
+/* Adds the entry at `path` to w, or each entry if it is a list. The keys are the members `id`. */
+static int add_entries(struct cli *c, const char *path, const char *id, struct jw *w, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = xasprintf(ACS "/%s%s", above, query);
-	yyjson_val *row, *list;
+	if (client_get(c, path, &a, e) != 0)
+		return e->code;
+	yyjson_val *list = yyjson_obj_get(answer_json(&a), "array"), *row;
 	size_t i, n;
-	if (c->argc > 0)
-		return show_named(c, above, rest, e);
-	int rc = client_get(c, path, &a, e);
-	if (rc != 0)
-		return rc;
-	if (c->flags.json) {
-		print_json(answer_json(&a));
-		return 0;
+	if (!list)
+		jw_raw(w, json_str(answer_json(&a), id, ""), str_n(a.body, a.len));
+	yyjson_arr_foreach(list, i, n, row) {
+		AUTO_BUF struct buf text = BUF_INIT;
+		json_write(&text, row, false);
+		jw_raw(w, json_str(row, id, ""), buf_view(&text));
 	}
-	struct table *t = table_new("<ID|<DESCRIPTION");
-	list = yyjson_obj_get(answer_json(&a), "array");
-	yyjson_arr_foreach(list, i, n, row)
-		table_add(t, (const char *[]){ json_str(row, id, ""), json_str(row, "description", "") });
-	table_print(t);
-	table_free(t);
 	return 0;
 }
 
-static int cmd_users(struct cli *c, struct err *e) { return show(c, "users", "", "uid", "", e); }
-static int cmd_accounts(struct cli *c, struct err *e) { return show(c, "users", "?type=service", "uid", "", e); }
-static int cmd_user_permissions(struct cli *c, struct err *e) { return show(c, "users", "", "uid", "/permissions", e); }
-static int cmd_groups(struct cli *c, struct err *e) { return show(c, "groups", "", "gid", "", e); }
-static int cmd_group_permissions(struct cli *c, struct err *e) { return show(c, "groups", "", "gid", "/permissions", e); }
+static void print_descriptions(yyjson_val *entries)
+{
+	struct table *t = table_new("<ID|<DESCRIPTION");
+	yyjson_val *id, *row;
+	size_t i, n;
+	yyjson_obj_foreach(entries, i, n, id, row)
+		table_add(t, (const char *[]){ yyjson_get_str(id), json_str(row, "description", "") });
+	table_print(t);
+	table_free(t);
+}
+
+/* Prints the named entries, or all, as a JSON object by ID. Without --json, all are a table. */
+static int show(struct cli *c, const char *above, const char *query, const char *id, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	yyjson_val *entries;
+	jw_obj(&w, NULL);
+	for (int i = 0; i < MAX(c->argc, 1); i++) {
+		AUTO_FREE char *path = c->argc > 0 ? path_of(above, c->args[i], "")
+						   : xasprintf(ACS "/%s%s", above, query);
+		if (add_entries(c, path, id, &w, e) != 0)
+			return e->code;
+	}
+	jw_end(&w);
+	if (json_parse_in(&a, buf_view(&out), &entries, e) != 0)
+		return e->code;
+	if (c->flags.json || c->argc > 0)
+		print_json(entries);
+	else
+		print_descriptions(entries);
+	return 0;
+}
+
+static int show_permissions(struct cli *c, const char *above, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = path_of(above, c->args[0], "/permissions");
+	int rc = client_get(c, path, &a, e);
+	if (rc == 0)
+		print_json(answer_json(&a));
+	return rc;
+}
+
+static int cmd_users(struct cli *c, struct err *e) { return show(c, "users", "", "uid", e); }
+static int cmd_accounts(struct cli *c, struct err *e) { return show(c, "users", "?type=service", "uid", e); }
+static int cmd_user_permissions(struct cli *c, struct err *e) { return show_permissions(c, "users", e); }
+static int cmd_groups(struct cli *c, struct err *e) { return show(c, "groups", "", "gid", e); }
+static int cmd_group_permissions(struct cli *c, struct err *e) { return show_permissions(c, "groups", e); }
 
 static int cmd_account_create(struct cli *c, struct err *e)
 {
@@ -297,12 +323,17 @@ static int cmd_account_create(struct cli *c, struct err *e)
 	return tell(c, PUT, path, body, NULL, e);
 }
 
-/* Creates the file, refusing to overwrite a key that may be in use. */
+/* Replaces an existing file: scripts use the same two files for the keys of all their accounts. */
 static int write_key(const char *path, const char *pem, struct err *e)
 {
-	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0 || file_write_all(fd, str_of(pem)) != 0)
+	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	struct stat st;
+	if (fd < 0 || fstat(fd, &st) != 0 ||
+	    (S_ISREG(st.st_mode) && (fchmod(fd, 0600) != 0 || ftruncate(fd, 0) != 0)) ||
+	    file_write_all(fd, str_of(pem)) != 0)
 		return err_sys(e, "write '%s'", path);
+	if (st.st_size > 0)
+		(void)fprintf(stderr, "Replaced %s\n", path);
 	return 0;
 }
 
@@ -418,7 +449,12 @@ static void warn_if_unknown(const char *rid)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *similar;
-	if (!permission_is_known(&a, rid, &similar))
+	bool known = permission_is_known(&a, rid, &similar);
+	if (cstr_starts(rid, PERMISSION_APPS ":") && rid[strlen(PERMISSION_APPS ":")] != '/') {
+		similar = arena_printf(&a, PERMISSION_APPS ":/%s", rid + strlen(PERMISSION_APPS ":"));
+		known = false;
+	}
+	if (!known)
 		(void)fprintf(stderr, "Warning: no part of the cluster uses the resource %s; %s\n", rid,
 			      similar ? arena_printf(&a, "did you mean %s?", similar)
 				      : "`dcos-node help security` lists the resources");
@@ -714,7 +750,7 @@ const struct command security_commands[] = {
 	{ ORG "quotas delete",              "</group>",                1,  1,   NULL,            cmd_quota_delete,      "Remove a group's limits" },
 	{ ORG "quotas show",                "",                        0,  0,   json_flags,      cmd_quotas,            "Show all quotas" },
 	{ ORG "service-accounts",           "",                        0,  0,   NULL,            NULL,                  "Manage accounts for programs, which log in with a key" },
-	{ ORG "service-accounts keypair",   "<private-key> <public-key>", 2, 2, keypair_flags,   cmd_keypair,           "Create a key pair as two files" },
+	{ ORG "service-accounts keypair",   "<private-key> <public-key>", 2, 2, keypair_flags,   cmd_keypair,           "Create a key pair; it replaces the two files" },
 	{ ORG "service-accounts create",    "<account>",               1,  1,   account_flags,   cmd_account_create,    "Create a service account" },
 	{ ORG "service-accounts delete",    "<account>",               1,  1,   NULL,            cmd_user_delete,       "Delete a service account" },
 	{ ORG "service-accounts show",      "[<account>...]",          0,  99,  json_flags,      cmd_accounts,          "Show all service accounts, or the named ones" },

@@ -5,10 +5,17 @@
 #include "net/base/log.h"
 #include "net/http/both.h"
 #include "net/tls/alpn_proof.h"
+#include "roles/master/iam/iam.h"
 #include "roles/node/server_cert.h"
 
 #define RENEW_US (SERVER_CERT_DAYS / 3 * DAY)
 #define LOOK_US HOUR                     /* also the interval for reloading certificate files */
+
+struct strict_port {
+	uint16_t port;                       /* 0: none, or tried already */
+	const struct http_routes *routes;    /* borrowed */
+	struct http_server *server;          /* owned; NULL: not open */
+};
 
 struct https {
 	struct master *master;               /* borrowed */
@@ -16,6 +23,8 @@ struct https {
 	struct http_server *server;
 	struct http_server *others[8];       /* https_also */
 	size_t other_count;
+	struct strict_port strict[2];        /* https_when_strict */
+	size_t strict_count;
 	struct tls_ctx *tls;
 	struct public_cert *public;          /* owned; NULL: ACME is off */
 	struct loop_timer timer;
@@ -26,7 +35,8 @@ struct https {
 static int make_tls(const struct https *h, struct tls_ctx **out, struct err *e)
 {
 	struct node *n = &h->master->node;
-	AUTO_FREE char *names = xasprintf("%s,%s,master.mesos,leader.mesos,localhost,127.0.0.1", n->ip, n->hostname);
+	AUTO_FREE char *names = xasprintf("%s,%s,master.mesos,leader.mesos,marathon.mesos,localhost,127.0.0.1",
+					  n->ip, n->hostname);
 	int rc = h->config.cert_file ? server_cert_read(h->config.cert_file, h->config.key_file, out, e) : server_cert_new(n, names, out, e);
 	struct err why = { 0 };
 	if (rc == 0 && public_cert_add(h->public, *out, &why) != 0)
@@ -68,6 +78,11 @@ static void on_timer(struct loop_timer *t)
 		renew(h);
 }
 
+static int address_of(const struct master *m, uint16_t port, struct sock_addr *out, struct err *e)
+{
+	return sock_addr_parse(out, m->node.config->ip ? m->node.ip : "0.0.0.0", port, e);
+}
+
 int https_listen(struct master *m, const struct http_routes *routes, const struct https_config *c, struct https **out, struct err *e)
 {
 	struct sock_addr a;
@@ -83,7 +98,7 @@ int https_listen(struct master *m, const struct http_routes *routes, const struc
 		h->public = public_cert_new(m, &c->public, renew, prove, h);
 	int rc = make_tls(h, &h->tls, e);
 	if (rc == 0)
-		rc = sock_addr_parse(&a, m->node.config->ip ? m->node.ip : "0.0.0.0", c->port, e);
+		rc = address_of(m, c->port, &a, e);
 	if (rc != 0) {
 		https_free(h);
 		return rc;
@@ -105,6 +120,32 @@ void https_also(struct https *h, struct http_server *s)
 	http_server_take_tls(s, h->tls);
 }
 
+static void open_strict_ports(void *arg)
+{
+	struct https *h = arg;
+	for (size_t i = 0; i < h->strict_count && iam_is_strict(h->master->iam); i++) {
+		struct strict_port *p = &h->strict[i];
+		struct sock_addr a;
+		struct err e = { 0 };
+		if (p->port == 0)
+			continue;
+		if (address_of(h->master, p->port, &a, &e) == 0 &&
+		    http_listen(h->master->node.loop, &a, NULL, p->routes, &p->server, &e) == 0)
+			https_also(h, p->server);
+		else
+			LOG(WARN, "no HTTPS", "port=%u reason=%s", p->port, e.text);
+		p->port = 0;
+	}
+}
+
+void https_when_strict(struct https *h, uint16_t port, const struct http_routes *routes)
+{
+	assert(h->strict_count < ARRAY_LEN(h->strict));
+	h->strict[h->strict_count++] = (struct strict_port){ .port = port, .routes = routes };
+	iam_on_policy(h->master->iam, open_strict_ports, h);
+	open_strict_ports(h);
+}
+
 struct http_server *https_server(struct https *h) { return h->server; }
 
 void https_free(struct https *h)
@@ -112,6 +153,9 @@ void https_free(struct https *h)
 	if (!h)
 		return;
 	loop_timer_stop(&h->timer);
+	iam_on_policy(h->master->iam, NULL, NULL);
+	for (size_t i = 0; i < h->strict_count; i++)
+		http_server_free(h->strict[i].server);
 	public_cert_free(h->public);
 	http_server_free(h->server);
 	tls_ctx_free(h->tls);

@@ -22,5 +22,10 @@ struct https_config {
 int https_listen(struct master *m, const struct http_routes *routes, const struct https_config *c, struct https **out, struct err *e);
 /* Accept TLS on another port too, with the same certificate. s is borrowed and must outlive h. */
 void https_also(struct https *h, struct http_server *s);
+/*
+ * Open another such port once the cluster is strict. Until then it stays free for the apps of an
+ * agent on this machine. Port 0: none. `routes` is borrowed.
+ */
+void https_when_strict(struct https *h, uint16_t port, const struct http_routes *routes);
 struct http_server *https_server(struct https *h);   /* borrowed */
 void https_free(struct https *h);                    /* NULL ok */

@@ -395,6 +395,13 @@ static void delete_resource(struct http_req *r)
 
 static bool of_group(const struct http_req *r) { return strstr(r->route->path, "/groups/") != NULL; }
 
+/* Marathon and Metronome have no accounts and need no grants for Mesos, unlike in DC/OS. */
+static void done_builtin(struct http_req *r, void *arg, const struct err *e)
+{
+	bool no_account = e->code == E_NOTFOUND && cstr_starts(e->text, "ERR_UNKNOWN_USER_ID");
+	iam_done_changed(r, arg, no_account ? &(struct err){ 0 } : e);
+}
+
 /* DC/OS comes with the resources of its components, so its clients grant them without creating them. */
 static void change_grant(struct http_req *r, iam_Kind kind, unsigned actions)
 {
@@ -407,7 +414,9 @@ static void change_grant(struct http_req *r, iam_Kind kind, unsigned actions)
 		c.uid = PART(r, 1);
 	if (kind == iam_Kind_GRANT && permission_is_known(&r->arena, c.rid, &similar))
 		c.description = (char *)"Built in";
-	iam_change(r, &c, NULL, iam_done_changed);
+	bool builtin = kind == iam_Kind_GRANT && cstr_starts(c.rid, "dcos:mesos:") &&
+		       (cstr_eq(c.uid, "dcos_marathon") || cstr_eq(c.uid, "dcos_metronome"));
+	iam_change(r, &c, NULL, builtin ? done_builtin : iam_done_changed);
 }
 
 /* Parse the path's action. If it is unknown, reply and return 0. */

@@ -31,6 +31,12 @@ void iam_has_tls(struct iam *iam, uint16_t port)
 	iam->doors[IAM_ADMINROUTER].needs_tls = iam->master->config.https_only ? is_not_a_master : NULL;
 }
 
+void iam_on_policy(struct iam *iam, void (*fn)(void *arg), void *arg)
+{
+	iam->on_policy = fn;
+	iam->on_policy_arg = arg;
+}
+
 void iam_know_principals(struct iam *iam, const char *(*principal)(void *arg, struct http_req *r), void *arg)
 {
 	if (!iam)
@@ -55,6 +61,27 @@ static void publish(struct iam *iam, struct str policy)
 	view_put(iam->master->node.view, dcos_ViewTable_VIEW_ACCESS, STR("policy"), policy);
 }
 
+static void make_authority(struct loop_timer *t)
+{
+	struct iam *iam = container_of(t, struct iam, authority);
+	struct err e = { 0 };
+	struct str cert;
+	if (iam->master->leads && workload_proof(iam, "authority", NULL, "", "", &cert, &e) != 0)
+		LOG(WARN, "cannot create the authority for services", "reason=%s", e.text);
+}
+
+/* In a closed cluster, agents put the CA for services into sandboxes. */
+static void publish_authority(struct iam *iam, struct kv_txn *txn, struct arena *a)
+{
+	struct node *n = &iam->master->node;
+	struct err ignored = { 0 };
+	iam_Authority row;
+	if (iam_get(txn, &iam_authority, IAM_AUTHORITY, iam_Authority_fields, a, &row, &ignored) == 0)
+		view_put(n->view, dcos_ViewTable_VIEW_ACCESS, STR("authority"), str_of(row.cert));
+	else if (access_mode(iam->access) != iam_Mode_DISABLED)
+		loop_timer_start(n->loop, &iam->authority, 0, make_authority);
+}
+
 static int refresh(struct iam *iam, struct err *e)
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
@@ -73,8 +100,12 @@ static int refresh(struct iam *iam, struct err *e)
 		return rc;
 	iam->loaded = true;
 	iam->seen = s.changes;
-	if (iam->master->leads)
+	if (iam->master->leads) {
 		publish(iam, buf_view(&policy));
+		publish_authority(iam, txn, &a);
+	}
+	if (iam->on_policy)
+		iam->on_policy(iam->on_policy_arg);
 	keys_check(iam->keys);
 	nodes_check(iam->nodes);
 	return 0;
@@ -135,6 +166,7 @@ void iam_free(struct iam *iam)
 {
 	if (!iam)
 		return;
+	loop_timer_stop(&iam->authority);
 	logins_free(iam->logins);
 	keys_free(iam->keys);
 	workloads_free(iam->workloads);

@@ -25,6 +25,8 @@ bool iam_is_strict(const struct iam *iam);
 enum iam_port { IAM_ADMINROUTER, IAM_MESOS, IAM_MARATHON, IAM_METRONOME, IAM_EXHIBITOR, IAM_PORTS };
 /* Set Admin Router's TLS port. Browsers are redirected to it once logins are required. */
 void iam_has_tls(struct iam *iam, uint16_t port);
+/* Set the one function that is called after each change of the policy or the mode. fn NULL: none. */
+void iam_on_policy(struct iam *iam, void (*fn)(void *arg), void *arg);
 /* Accept Mesos' own credentials too where Mesos permissions are checked. */
 void iam_know_principals(struct iam *iam, const char *(*principal)(void *arg, struct http_req *r), void *arg);
 /* Set the filtered routes for users of single apps on Mesos' port; see struct access_door. */

@@ -39,6 +39,9 @@ struct iam {
 	struct workloads *workloads;     /* owned */
 	struct node_guard *nodes;             /* owned */
 	char *login_policy;              /* Content-Security-Policy of the login page */
+	struct loop_timer authority;     /* creates the CA for services */
+	void (*on_policy)(void *arg);    /* may be NULL */
+	void *on_policy_arg;
 };
 
 /* ---- changes (change.c) ---- */

@@ -203,7 +203,7 @@ static void info_get(struct http_req *r)
 	jw_end(&w);
 	jw_obj(&w, "http_config");
 	jw_int(&w, "http_port", ma->master->config.marathon_port);
-	jw_int(&w, "https_port", 8443);
+	jw_int(&w, "https_port", ma->master->config.marathon_tls_port);
 	jw_end(&w);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
