@@ -11,7 +11,6 @@
  */
 #include "roles/install/deploy.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <termios.h>
@@ -20,6 +19,7 @@
 #include "net/base/flag.h"
 #include "net/base/time.h"
 #include "net/tls/sha512_crypt.h"
+#include "roles/install/genconf.h"
 #include "roles/install/progress.h"
 #include "roles/install/web/web.h"
 #include "roles/node/node.h"
@@ -116,22 +116,10 @@ static const char *kind_word(enum machine_kind k)
 	return k == MACHINE_MASTER ? "master" : k == MACHINE_AGENT ? "agent" : "agent --public";
 }
 
-/* Return the flags that are the same on all machines. */
-static const char *site_flags(struct arena *a, const struct site *s)
-{
-	AUTO_BUF struct buf b = BUF_INIT;
-	buf_printf(&b, "--cluster %s --security %s", shell_word(a, s->cluster), shell_word(a, s->security));
-	for (struct str rest = s->upstream; rest.p && rest.len > 0;)
-		buf_printf(&b, " --upstream %s", shell_word(a, arena_str(a, str_cut(&rest, '\n'))));
-	for (struct str rest = s->role_flags; rest.p && rest.len > 0;)
-		buf_printf(&b, " --role-flag %s", shell_word(a, arena_str(a, str_cut(&rest, '\n'))));
-	return arena_strdup(a, buf_cstr(&b));
-}
-
 static const char *common_flags(struct arena *a, const struct site *s, const struct site_host *h)
 {
 	const char *ip = s->files[SITE_IP_DETECT] ? "" : arena_printf(a, " --ip %s", h->ip);
-	return arena_printf(a, "%s %s%s", kind_word(h->kind), site_flags(a, s), ip);
+	return arena_printf(a, "%s %s%s", kind_word(h->kind), remote_site_flags(a, s, true), ip);
 }
 
 /* A master that has already joined also gets the addresses, which may have changed. */
@@ -404,99 +392,30 @@ static int deploy(const struct deploy_config *c, const struct site *s, struct er
 
 /* ---- local steps ---- */
 
-/* without_masters: a load balancer replaces master_list for the steps that were asked for. */
-static int validate(const struct site_problems *p, bool without_masters, const char *path,
-		    struct err *e)
+static bool uses_ssh(const struct deploy_config *c)
+{
+	bool files = c->genconf || c->upgrade_script;
+	bool asked = c->preflight || c->deploy || c->postflight || c->uninstall;
+	return !c->validate && (asked || !files);
+}
+
+/* Without SSH, a load balancer can replace master_list, and --genconf needs no key. */
+static bool matters(const struct deploy_config *c, const struct site *s, const char *key)
+{
+	return uses_ssh(c) || !((s->balancer && strcmp(key, "master_list") == 0) ||
+				(!c->validate && strcmp(key, "ssh_key_path") == 0));
+}
+
+static int validate(const struct deploy_config *c, const struct site *s,
+		    const struct site_problems *p, struct err *e)
 {
 	int rc = 0;
 	for (size_t i = 0; i < p->count; i++) {
-		if (without_masters && strcmp(p->rows[i].key, "master_list") == 0)
+		if (!matters(c, s, p->rows[i].key))
 			continue;
 		printf("%s: %s\n", p->rows[i].key, p->rows[i].message);
-		rc = err_set(e, E_INVALID, "%s cannot be used; correct the keys above", path);
+		rc = err_set(e, E_INVALID, "%s cannot be used; correct the keys above", c->config);
 	}
-	return rc;
-}
-
-#define SERVE "genconf/serve/"
-
-/* Write a file that dcos_install.sh needs. If text is NULL, remove any old copy. */
-static int serve_file(const char *name, int mode, const char *text, struct err *e)
-{
-	AUTO_FREE char *path = xasprintf(SERVE "%s", name);
-	if (text)
-		return file_write_text(path, mode, text, e);
-	return unlink(path) == 0 || errno == ENOENT ? 0 : err_sys(e, "remove '%s'", path);
-}
-
-/*
- * Follows the lines masters=A,B,C and first=yes|no. Accepts the flags of DC/OS' script, which
- * needed no token. Behind a load balancer, --first has to say which master is the first.
- */
-static const char install_script[] =
-	"here=$(dirname \"$0\")\n"
-	"fail() { echo \"dcos_install.sh: $*\" >&2; exit 1; }\n"
-	"[ -e \"$here/dcos-node\" ] || fail 'dcos-node is missing: copy all of genconf/serve/'\n"
-	"only=\n"
-	"for word; do\n"
-	"\tshift\n"
-	"\tcase $word in\n"
-	"\t-d | --disable-preflight | --no-block-dcos-setup) ;;\n"
-	"\t-p | --preflight-only) only=--preflight ;;\n"
-	"\t--first) first=yes ;;\n"
-	"\t*) set -- \"$@\" \"$word\" ;;\n"
-	"\tesac\n"
-	"done\n"
-	"kind=${1:?master, slave or slave_public}\n"
-	"shift\n"
-	"case \" $* \" in\n"
-	"*' --join'*) set -- --masters \"$masters\" \"$@\" ;;\n"
-	"*)\n"
-	"\t[ \"$kind$first$only\" != masterno ] || [ -e " STATE_DIR "/identity/cert.pem ] ||\n"
-	"\t\tfail 'give --first on one master, and --join FILE on the others'\n"
-	"\tfor ip in $(echo \"$masters\" | cut -s -d, -f2- | tr , ' '); do\n"
-	"\t\t[ -z \"$only\" ] && [ ! -e " STATE_DIR "/identity/cert.pem ] || break\n"
-	"\t\t! grep -A1 -wF \"$ip\" /proc/net/fib_trie | grep -q 'host LOCAL' ||\n"
-	"\t\t\tfail \"only ${masters%%,*} founds the cluster; give --join FILE with the\" \\\n"
-	"\t\t\t\t\"token that 'dcos-node install token master' prints there\"\n"
-	"\tdone\n"
-	"\t[ ! -e \"$here/superuser\" ] || set -- --superuser \"$here/superuser\" \"$@\" ;;\n"
-	"esac\n";
-
-static int genconf(const struct site *s, bool upgrade, struct err *e)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_BUF struct buf b = BUF_INIT;
-	buf_puts(&b, "#!/bin/sh\n# dcos_install.sh master|slave|slave_public [--join FILE]: run it as "
-		     "root beside dcos-node.\n# The first master needs no token. It prints those of the "
-		     "others: dcos-node install token master|agent.\nset -eu\nmasters=");
-	for (size_t i = 0; i < s->master_count; i++)
-		buf_printf(&b, "%s%s", i > 0 ? "," : "", s->hosts[i].ip);
-	if (s->balancer)
-		buf_puts(&b, shell_word(&a, s->balancer));
-	buf_printf(&b, "\nfirst=%s\n%s", s->balancer ? "no" : "yes", install_script);
-	for (size_t i = 0; i < SITE_FILES; i++)
-		if (s->files[i])
-			buf_printf(&b, "set -- --%s \"$here/%s\" \"$@\"\n", site_file_names[i],
-				   site_file_names[i]);
-	buf_printf(&b, "exec \"$here/dcos-node\" install \"$kind\" $only %s \"$@\"\n",
-		   site_flags(&a, s));
-	int rc = node_mkdirs(SERVE, 0755, e);
-	if (rc == 0)
-		rc = file_copy("/proc/self/exe", SERVE "dcos-node", 0755, e);
-	if (rc == 0)
-		rc = serve_file("superuser", 0600, s->superuser, e);
-	for (size_t i = 0; i < SITE_FILES && rc == 0; i++)
-		rc = serve_file(site_file_names[i], i <= SITE_FAULT_DOMAIN_DETECT ? 0755 : 0600,
-				s->files[i], e);
-	if (rc == 0)
-		rc = serve_file("dcos_install.sh", 0755, buf_cstr(&b), e);
-	if (rc == 0)
-		rc = serve_file("dcos_node_upgrade.sh", 0755, "#!/bin/sh\n# Run the version beside this file in place of the one that is installed.\n"
-				"exec \"$(dirname \"$0\")/dcos-node\" upgrade\n", e);
-	if (rc == 0)
-		printf("genconf/serve/ is complete: copy the folder to each machine and run %s there%s.\n",
-		       upgrade ? "dcos_node_upgrade.sh" : "dcos_install.sh", upgrade ? ", on one master at a time" : "");
 	return rc;
 }
 
@@ -565,13 +484,6 @@ static bool confirmed(const struct deploy_config *c)
 	printf("This ends all tasks and removes DC/OS%s from all machines. Are you ABSOLUTELY sure? [yes/no] ", c->purge ? " and all data" : "");
 	(void)fflush(stdout);
 	return fgets(line, sizeof(line), stdin) && strcmp(line, "yes\n") == 0;
-}
-
-static bool uses_ssh(const struct deploy_config *c)
-{
-	bool files = c->genconf || c->upgrade_script;
-	bool asked = c->preflight || c->deploy || c->postflight || c->uninstall;
-	return !c->validate && (asked || !files);
 }
 
 /* An earlier uninstall may have left data but no executable, so --purge brings one. */
@@ -646,7 +558,7 @@ static int run(const struct deploy_config *c, int argc, char **argv, struct err 
 	}
 	int rc = site_read(&s, c->config, &problems, e);
 	if (rc == 0)
-		rc = validate(&problems, s.balancer && !uses_ssh(c), c->config, e);
+		rc = validate(c, &s, &problems, e);
 	if (rc == 0 && s.note && !c->uninstall)
 		printf("%s: %s\n", c->config, s.note);
 	if (rc == 0 && s.twice)

@@ -61,6 +61,8 @@ static int write_environment(struct err *e)
 		{ BIN_DIR "/add_dcos_path.sh",   0644, EXPORT_PATH },
 		{ BIN_DIR "/dcos-shell",         0755,
 		  "#!/bin/sh\n" EXPORT_PATH "[ $# -gt 0 ] || set -- \"${SHELL:-sh}\"\nexec \"$@\"\n" },
+		{ BIN_DIR "/3dt",                0755,
+		  "#!/bin/sh\nexec " EXECUTABLE " services status\n" },
 	};
 	int rc = 0;
 	for (size_t i = 0; i < ARRAY_LEN(files) && rc == 0; i++)
@@ -174,7 +176,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 	if (again && k == MACHINE_MASTER && s->security_changed)
 		return err_set(e, E_USAGE,
 			       "--security applies only to a new cluster; to change this one, run "
-			       "`dcos security enable strict` (or `permissive`)");
+			       "`dcos security enable strict` (or `permissive`) and leave the setting "
+			       "as it was");
 	int rc = recover_check(s, k, again, e);
 	if (rc == 0)
 		rc = settings_complete(s, k, e);

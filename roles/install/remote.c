@@ -61,6 +61,24 @@ const char *remote_as_root(struct arena *a, const char *script)
 	return arena_printf(a, "if [ \"$(id -u)\" = 0 ]; then exec sh -c %s; else exec sudo -n sh -c %s; fi", word, word);
 }
 
+static void add_flags(struct buf *out, struct arena *a, const char *flag, struct str lines)
+{
+	while (lines.p && lines.len > 0)
+		buf_printf(out, " --%s %s", flag, shell_word(a, arena_str(a, str_cut(&lines, '\n'))));
+}
+
+const char *remote_site_flags(struct arena *a, const struct site *s, bool founding)
+{
+	AUTO_BUF struct buf b = BUF_INIT;
+	if (founding || json_at(yyjson_doc_get_root(s->config), "cluster_name"))
+		buf_printf(&b, "--cluster %s", shell_word(a, s->cluster));
+	if (founding)
+		buf_printf(&b, " --security %s", shell_word(a, s->security));
+	add_flags(&b, a, "upstream", s->upstream);
+	add_flags(&b, a, "role-flag", s->role_flags);
+	return arena_strdup(a, buf_cstr(&b));
+}
+
 /*
  * Stdin carries one line per site file, a line with the token, and then the executable. This keeps
  * them off the command line, where other users could read them.

@@ -38,6 +38,8 @@ const char *shell_word(struct arena *a, const char *text);
 #define REMOTE_TMP_DIR "/opt/dcos_install_tmp"
 #define REMOTE_LOGIN_LINE "Log in as"      /* prefix of the line with the administrator's password */
 const char *remote_as_root(struct arena *a, const char *script);
+/* Flags of `install` for all machines. Unless `founding`, an unnamed cluster keeps its name. */
+const char *remote_site_flags(struct arena *a, const struct site *s, bool founding);
 /*
  * Build a command that unpacks the executable of remote_input into a temporary directory and runs
  * it as root with `words` as arguments and the token on stdin. The files of `s` (may be NULL) are

@@ -25,14 +25,19 @@
 /* Tasks survive agent restarts, and the agent manages their cgroups. */
 #define STARTS_TASKS "KillMode=process\nDelegate=yes\nOOMScoreAdjust=-500\n"
 
-#define MASTER_ENV PROXY_ENV " " STATE_DIR "/marathon/environment"
-#define AGENT_ENV PROXY_ENV " " STATE_DIR "/mesos-slave-common " STATE_DIR "/mesos-resources"
+/* The files in which operators of DC/OS set variables. A later file overrides an earlier one. */
+#define MASTER_ENV PROXY_ENV " " CONF_DIR "/mesos-master " CONF_DIR "/marathon " \
+	STATE_DIR "/marathon/environment"
+#define AGENT_FILES(unit) PROXY_ENV " " CONF_DIR "/mesos-slave-common " CONF_DIR "/" unit " " \
+	STATE_DIR "/mesos-slave-common " STATE_DIR "/mesos-resources"
+#define AGENT_ENV AGENT_FILES("mesos-slave")
+#define PUBLIC_ENV AGENT_FILES("mesos-slave-public")
 
 const struct service services[] = {
 	/* unit                      role        flags                 kinds                 env_files      limits          description */
 	{ "dcos-mesos-master",       "master",   "",                   MACHINE_MASTER,       MASTER_ENV,    MASTER,         "Mesos Master, Marathon, ZooKeeper, Admin Router" },
 	{ "dcos-mesos-slave",        "agent",    "",                   MACHINE_AGENT,        AGENT_ENV,     STARTS_TASKS,   "Mesos Agent" },
-	{ "dcos-mesos-slave-public", "agent",    "public = true\n",    MACHINE_PUBLIC_AGENT, AGENT_ENV,     STARTS_TASKS,   "Mesos Agent Public" },
+	{ "dcos-mesos-slave-public", "agent",    "public = true\n",    MACHINE_PUBLIC_AGENT, PUBLIC_ENV,    STARTS_TASKS,   "Mesos Agent Public" },
 	{ "dcos-mesos-dns",          "dns",      "mesos-dns = true\n", MACHINE_MASTER,       "",            NETWORK,        "Mesos DNS and DNS forwarder" },
 	{ "dcos-spartan",            "dns",      "",                   AGENTS,               "",            NETWORK,        "DNS forwarder" },
 	{ "dcos-gen-resolvconf",     "gen-resolvconf", "",             EVERY,                "",            WRITES_ETC,     "Name servers of this machine" },
@@ -63,11 +68,12 @@ void service_unit_text(const struct service *s, struct buf *out)
 	/* No start timeout: a role is ready only once it has reached a master. */
 	buf_printf(out,
 		"[Service]\nType=notify\nExecStart=" EXECUTABLE " %s --config=" CONF_DIR "/%s.conf\n"
-		"Environment=DCOS_LOG_FILE=" STATE_DIR "/%s.log\nEnvironmentFile=-" STATE_DIR "/%s.env\n", s->role, s->role, s->role, s->role);
+		"Environment=DCOS_LOG_FILE=" STATE_DIR "/%s.log\n", s->role, s->role, s->role);
 	for (struct str rest = str_of(s->env_files); rest.p && rest.len > 0;) {
 		struct str file = str_cut(&rest, ' ');
 		buf_printf(out, "EnvironmentFile=-" STR_FMT "\n", STR_ARG(file));
 	}
+	buf_printf(out, "EnvironmentFile=-" STATE_DIR "/%s.env\n", s->role);
 	buf_printf(out,
 		"Restart=always\nRestartSec=1\nTimeoutStartSec=infinity\nWatchdogSec=60\nLimitNOFILE=1048576\nTasksMax=infinity\n%s\n"
 		"[Install]\nWantedBy=dcos.target\n", s->limits);

@@ -22,6 +22,7 @@
 
 #define SETTINGS_FILE CONF_DIR "/install.conf"
 #define DOCKER_CONFIG CONF_DIR "/docker_credentials"
+#define DOCKER_CONFIG_OWN "/etc/mesosphere/docker_credentials"    /* written by the operator */
 #define RESOLVED_STUB "127.0.0.53"
 #define RESOLVED_CONF "/run/systemd/resolve/resolv.conf"
 #define NO_PROXY      ".mesos,.thisdcos.directory,.dcos.directory,.zk,127.0.0.1,localhost"
@@ -470,6 +471,13 @@ static void add_role_flags(struct buf *out, const char *role, const char *lines)
 	}
 }
 
+static const char *find_docker_config(void)
+{
+	if (access(DOCKER_CONFIG, F_OK) == 0)
+		return DOCKER_CONFIG;
+	return access(DOCKER_CONFIG_OWN, F_OK) == 0 ? DOCKER_CONFIG_OWN : NULL;
+}
+
 void settings_role_text(const struct settings *s, enum machine_kind k, const struct service *row, struct buf *out)
 {
 	bool is_master = strcmp(row->role, "master") == 0;
@@ -485,8 +493,8 @@ void settings_role_text(const struct settings *s, enum machine_kind k, const str
 		add_line(out, "join-token-file", TOKEN_FILE);
 	if (strcmp(row->role, "dns") == 0)
 		add_upstreams(out, s);
-	if (strcmp(row->role, "agent") == 0 && access(DOCKER_CONFIG, F_OK) == 0)
-		add_line(out, "docker-config", DOCKER_CONFIG);
+	if (strcmp(row->role, "agent") == 0)
+		add_line(out, "docker-config", find_docker_config());
 	if (is_master || strcmp(row->role, "agent") == 0)
 		add_line(out, "domain", s->domain);
 	buf_puts(out, row->flags);
@@ -674,6 +682,13 @@ static int write_public_ip(const char *ip, struct err *e)
 	return ip ? file_write_text(path, 0644, ip, e) : file_remove_tree(path, e);
 }
 
+/* Scripts for DC/OS ask detect_ip for the address, so it exists on every machine. */
+static int write_detect_ip(const struct settings *s, struct err *e)
+{
+	AUTO_FREE char *script = xasprintf("#!/bin/sh\necho %s\n", s->address);
+	return s->ip_detect ? 0 : file_write_text(DETECT_IP, 0755, script, e);
+}
+
 static int write_settings(const struct settings *s, bool *changed, struct err *e)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
@@ -696,6 +711,8 @@ int settings_write(const struct settings *s, enum machine_kind k, bool *out_chan
 		rc = take_files(s, k, out_changed, e);
 	if (rc == 0)
 		rc = write_public_ip(s->public_ip, e);
+	if (rc == 0)
+		rc = write_detect_ip(s, e);
 	for (const struct service *row = services; row->unit && rc == 0; row++) {
 		AUTO_BUF struct buf text = BUF_INIT;
 		AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", row->role);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Parses config.yaml by the rules of DC/OS' installer. Unneeded keys, such as bootstrap_url, are
+ * Parses config.yaml by the rules of DC/OS' installer. Unneeded keys, such as log_directory, are
  * accepted.
  */
 #include "roles/install/site_int.h"
@@ -282,6 +282,7 @@ int site_parse(struct site *s, const char *path, struct str text, struct site_pr
 	if (rc != 0)
 		return err_wrap(e, "%s", path);
 	s->cluster = site_text(s, "cluster_name", "dcos");
+	s->bootstrap_url = site_text(s, "bootstrap_url", "");
 	s->user = site_text(s, "ssh_user", NULL);
 	s->ssh_options = site_text(s, "extra_ssh_options", "");
 	s->parallelism = get_int(s, out_problems, "ssh_parallelism", 20, 1, 100);

@@ -25,6 +25,7 @@ struct site {
 	struct arena arena;
 	yyjson_doc *config;            /* all keys, including unused ones */
 	const char *cluster, *user, *key, *ssh_options, *security;
+	const char *bootstrap_url;     /* where machines find genconf/serve/, or "" */
 	const char *superuser;         /* administrator's "NAME:HASH"; NULL: admin, generated password */
 	const char *files[SITE_FILES]; /* contents; "" removes the file, NULL keeps it */
 	struct str upstream;           /* lines */

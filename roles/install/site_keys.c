@@ -170,11 +170,31 @@ static void add_overlays(struct site *s, struct site_problems *p, struct buf *ou
 		buf_printf(out, "master.overlay-networks=%s\n", buf_cstr(&all));
 }
 
+/* DC/OS 1.10 has the form [[ZONE, [[IP, PORT], …]], …]. Returns whether `rows` fits it. */
+static bool add_listed_zones(struct site *s, yyjson_val *rows, struct buf *out)
+{
+	yyjson_val *row, *server;
+	size_t i, max, k, count;
+	bool ok = true;
+	yyjson_arr_foreach(rows, i, max, row) {
+		yyjson_val *zone = yyjson_arr_get(row, 0), *servers = yyjson_arr_get(row, 1);
+		ok = ok && yyjson_is_str(zone) && yyjson_is_arr(servers);
+		yyjson_arr_foreach(servers, k, count, server) {
+			ok = ok && yyjson_arr_size(server) == 2;
+			buf_printf(out, "dns.upstream=%s=%s:%s\n", site_text_of(s, zone, ""),
+				   site_text_of(s, yyjson_arr_get(server, 0), ""),
+				   site_text_of(s, yyjson_arr_get(server, 1), ""));
+		}
+	}
+	return ok;
+}
+
 static void add_zones(struct site *s, struct site_problems *p, struct buf *out)
 {
 	yyjson_val *zones = site_structure(s, "dns_forward_zones"), *zone, *servers, *server;
 	size_t i, max, k, count;
-	bool ok = !site_text(s, "dns_forward_zones", NULL) || yyjson_is_obj(zones);
+	bool ok = !site_text(s, "dns_forward_zones", NULL) || yyjson_is_obj(zones) ||
+		  (yyjson_is_arr(zones) && add_listed_zones(s, zones, out));
 	yyjson_obj_foreach(zones, i, max, zone, servers) {
 		ok = ok && yyjson_is_arr(servers);
 		yyjson_arr_foreach(servers, k, count, server)

@@ -14,6 +14,7 @@
 
 #include "net/base/log.h"
 #include "net/json.h"
+#include "roles/install/env_file.h"
 #include "roles/node/node.h"
 #include "roles/node/presence.h"
 #include "roles/node/process.h"
@@ -88,16 +89,8 @@ static size_t add_env_file(struct arena *a, const char *path, char **env, size_t
 	if (file_read(path, &text, NULL) != 0)
 		return count;
 	struct str rest = str_of(text);
-	while (rest.p && rest.len > 0 && count < max) {
-		struct str value = str_trim(str_cut(&rest, '\n'));
-		if (value.len == 0 || value.p[0] == '#' || value.p[0] == ';' || str_find(value, '=') <= 0)
-			continue;
-		struct str name = str_cut(&value, '=');
-		bool quoted = value.len >= 2 && (value.p[0] == '"' || value.p[0] == '\'') && value.p[value.len - 1] == value.p[0];
-		if (quoted)
-			value = str_n(value.p + 1, value.len - 2);
-		env[count++] = arena_printf(a, STR_FMT "=" STR_FMT, STR_ARG(name), STR_ARG(value));
-	}
+	while (count < max && (env[count] = env_file_next(a, &rest)))
+		count++;
 	return count;
 }
 
@@ -106,9 +99,10 @@ static size_t add_env_file(struct arena *a, const char *path, char **env, size_t
 static char **service_env(struct arena *a, const struct service *s)
 {
 	char **env = arena_array(a, char *, ENV_MAX + 1);
-	size_t count = add_env_file(a, arena_printf(a, STATE_DIR "/%s.env", s->role), env, 0, ENV_MAX);
+	size_t count = 0;
 	for (struct str rest = str_of(s->env_files); rest.p && rest.len > 0;)
 		count = add_env_file(a, arena_str(a, str_cut(&rest, ' ')), env, count, ENV_MAX);
+	(void)add_env_file(a, arena_printf(a, STATE_DIR "/%s.env", s->role), env, count, ENV_MAX);
 	return env;
 }
 

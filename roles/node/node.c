@@ -171,11 +171,33 @@ static int parse_flags(const struct flag *const *tables, struct node_config *c, 
 	return rc;
 }
 
-/* Masters and agents are often started with a command line that was written for Mesos. */
+/* Masters and agents are often started with flags and variables that were written for Mesos. */
+static bool replaces_mesos(const char *role) { return cstr_eq(role, "master") || cstr_eq(role, "agent"); }
+
+static bool reads_variable(const struct flag *const *tables, struct str name)
+{
+	for (; *tables; tables++)
+		for (const struct flag *f = *tables; f->name; f++)
+			if (f->env && str_eq_c(name, f->env))
+				return true;
+	return false;
+}
+
+static void warn_of_variables(const struct flag *const *tables)
+{
+	for (char **row = environ; *row; row++) {
+		struct str name = str_n(*row, strcspn(*row, "="));
+		bool theirs = cstr_starts(*row, "MESOS_") || cstr_starts(*row, "MARATHON_");
+		if (theirs && !reads_variable(tables, name))
+			LOG(WARN, "ignored; see `dcos-node help flags`", "variable=" STR_FMT,
+			    STR_ARG(name));
+	}
+}
+
 static void point_to_mesos_flags(const char *role, struct err *e)
 {
 	const struct err was = *e;
-	if (cstr_starts(was.text, "unknown flag") && (cstr_eq(role, "master") || cstr_eq(role, "agent")))
+	if (cstr_starts(was.text, "unknown flag") && replaces_mesos(role))
 		(void)err_set(e, was.code, "%s (for flags of Mesos, see `dcos-node help flags`)", was.text);
 }
 
@@ -203,6 +225,8 @@ bool node_init(struct node *n, const char *role, const struct flag *const *table
 		*exit_code = node_die(role, &e);
 		return false;
 	}
+	if (replaces_mesos(role))
+		warn_of_variables(tables);
 	node_raise_descriptor_limit();
 	(void)signal(SIGPIPE, SIG_IGN);
 	n->loop = loop_new();

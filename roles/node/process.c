@@ -92,16 +92,29 @@ static size_t count(char *const *list)
 	return n;
 }
 
-/* Build the child's environment: ours without role settings, plus `more` and the ready pipe. */
+static bool is_set_in(char *const *list, const char *variable)
+{
+	for (size_t n = strcspn(variable, "=") + 1; list && *list; list++)
+		if (strncmp(*list, variable, n) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * Build the child's environment: ours without role settings, plus `more` and the ready pipe. Of
+ * several values for a name, the last one counts.
+ */
 static char **environment(struct arena *a, char *const *more, int ready_fd)
 {
 	size_t own = count(environ), given = count(more), k = 0;
 	char **env = arena_array(a, char *, own + given + 2);
 	for (size_t i = 0; i < own; i++)
-		if (!cstr_starts(environ[i], "DCOS_") && !cstr_starts(environ[i], "MESOS_"))
+		if (!cstr_starts(environ[i], "DCOS_") && !cstr_starts(environ[i], "MESOS_") &&
+		    !is_set_in(more, environ[i]))
 			env[k++] = environ[i];
 	for (size_t i = 0; i < given; i++)
-		env[k++] = more[i];
+		if (!is_set_in(more + i + 1, more[i]))
+			env[k++] = more[i];
 	env[k++] = arena_printf(a, "DCOS_READY_FD=%d", ready_fd);
 	return env;
 }

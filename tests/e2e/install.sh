@@ -58,6 +58,8 @@ test_case 'one command founds a cluster, one more adds an agent to it' '
 	on m1 ls /etc/systemd/system/dcos.target.wants | grep -x dcos-mesos-master.service
 	on m1 grep "ready role=master" /var/lib/dcos/mesos/log/mesos-master.log
 	on a1 grep "ready role=agent" /var/log/mesos/mesos-agent.log
+	[ "$(on a1 detect_ip)" = 10.9.0.2 ]
+	on a1 3dt --diag
 	on a1 env PATH=/bin /opt/mesosphere/bin/dcos-shell dcos-node --version
 	on a1 env PATH=/bin sh -c ". /opt/mesosphere/environment.export && dcos-node --version"
 '
@@ -225,10 +227,13 @@ test_case 'a network card without a connection is named' '
 '
 
 test_case 'settings of the operator have priority' '
-	on a1 sh -c "echo MESOS_ATTRIBUTES=\\\"rack:9\\\" >/var/lib/dcos/mesos-slave-common"
+	printf "MESOS_ATTRIBUTES=rack:8\nMESOS_ATTRIBUTES = \"rack:9\"\n" | on a1 tee /var/lib/dcos/mesos-slave-common
+	printf "MESOS_ATTRIBUTES=rack:6\nMESOS_NOVELTY=sesame\n" | on a1 tee /opt/mesosphere/etc/mesos-slave-common
 	on a1 dcos-node services restart dcos-mesos-slave
 	rack_9() { expect 200 GET http://10.9.0.1:5050/slaves && json ".slaves[0].attributes.rack == 9"; }
 	eventually 10 rack_9
+	on a1 grep "WARN .*ignored.* variable=MESOS_NOVELTY$" /var/lib/dcos/agent.log
+	on a1 grep ^EnvironmentFile /etc/systemd/system/dcos-mesos-slave.service | tail -n 1 | grep agent.env
 '
 
 test_case 'tasks go on while the services are restarted, and end with them at the end' '

@@ -271,6 +271,39 @@ test_case 'without SSH, the files of --genconf install a machine with the same s
 	on m1 dcos node | grep 10.9.0.4
 '
 
+test_case 'scripts that are downloaded alone get their files; the one for upgrades applies changed settings' '
+	url=http://10.9.0.254:8000
+	{ grep -v -e ^bootstrap_url -e ^cluster_name -e ^ssh_key_path boss.yaml; cat; } >served.yaml <<-END
+		bootstrap_url: $url
+		ssh_key_path: absent
+		ip_detect_filename: own-address
+	END
+	dcos-node install --config served.yaml --genconf
+	(cd genconf/serve && exec python3 -m http.server -b 10.9.0.254 8000) >/dev/null 2>&1 9>&- &
+	trap "kill $!" EXIT
+	eventually 10 on p1 curl -fsSo /tmp/dcos_install.sh $url/dcos_install.sh
+	on p1 sh -c "mkdir /etc/mesosphere; echo {} >/etc/mesosphere/docker_credentials"
+	on m1 dcos-node install token agent | on p1 bash /tmp/dcos_install.sh slave_public --join -
+	on m1 dcos node | grep 10.9.0.5
+	on p1 cmp /opt/mesosphere/bin/detect_ip "$PWD/own-address"
+	on p1 grep -x "docker-config = /etc/mesosphere/docker_credentials" /opt/mesosphere/etc/agent.conf
+	printf "dns_search: shop.example\ndns_forward_zones: [[corp.example, [[10.9.0.254, 5300]]]]\n" >>served.yaml
+	script=$(dcos-node install --config served.yaml --generate-node-upgrade-script 1.13.0 | sed -n "s/^Node upgrade script URL: //p")
+	for m in m1 p1; do
+		on $m sh -c "cd /tmp && curl -fsS $script | bash -s -- --skip-checks"
+		eventually 10 on $m grep -x "search shop.example" /etc/resolv.conf
+		on $m grep -x "upstream=corp.example=10.9.0.254:5300" /opt/mesosphere/etc/dns.conf
+	done
+	echo >>genconf/serve/dcos-node
+	not on p1 bash /tmp/dcos_install.sh slave_public 2>err
+	grep "$url has another version" err
+	rm genconf/serve/dcos-node
+	not on p1 bash /tmp/dcos_install.sh slave_public 2>err
+	grep "cannot get $url/dcos-node" err
+	[ "$(on p1 ls /opt)" = mesosphere ]
+	on p1 dcos-node uninstall --purge
+'
+
 test_case 'an agent that was uninstalled can become a master' '
 	on a1 dcos-node uninstall
 	on m1 dcos-node install token master | on a1 "$E2E_BIN" install master --masters 10.9.0.1 --join -

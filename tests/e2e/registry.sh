@@ -142,6 +142,9 @@ test_case 'over TLS with an authority of its own, through a proxy' '
 	not dcos-node image pull --store-dir "$WORK/tls" $image 2>"$WORK/said"
 	cat "$WORK/said"
 	grep -i certificate "$WORK/said"
+	install -D "$WORK/ca.pem" /var/lib/dcos/pki/tls/certs/1a2b3c4d.0
+	env -u SSL_CERT_FILE dcos-node image pull --store-dir "$WORK/tls-own" $image
+	rm -r /var/lib/dcos/pki
 	mkdir -p /etc/docker/certs.d/registry.example:5006
 	cp "$WORK/ca.pem" /etc/docker/certs.d/registry.example:5006/ca.crt
 	dcos-node image pull --store-dir "$WORK/tls" $image
