@@ -14,8 +14,11 @@
 
 #include <errno.h>
 #include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/ioctl.h>
 
 #include "net/limits.h"
+#include "net/stream_end.h"
 #include "net/tls/conn.h"
 
 enum stream_state { STREAM_CONNECT, STREAM_HANDSHAKE, STREAM_OPEN, STREAM_BROKEN };
@@ -25,7 +28,8 @@ enum { DUE_OPENED = 1, DUE_DATA = 2, DUE_EOF = 4, DUE_DRAINED = 8, DUE_CLOSED = 
 #define READS_A_TURN 8                   /* then yield to other connections */
 #define BULK_A_TURN ((size_t)(64 * KIB)) /* bytes per iteration of a bulk stream */
 #define HANDSHAKE_US (10 * SEC)
-#define LINGER_US (5 * SEC)              /* an orphan is closed after this long without progress */
+#define LINGER_US (5 * SEC)              /* an orphan waits this long for the peer to close */
+#define RESET_LOOK_US (20 * MSEC)        /* no event tells that the kernel has delivered everything */
 
 struct stream {
 	struct loop *loop;               /* borrowed */
@@ -49,17 +53,23 @@ struct stream {
 	bool read_last;                  /* a read failed, but earlier bytes are still undelivered */
 	bool shutting, shut;             /* our side: shutdown requested; shutdown done */
 	bool orphan;                     /* stream_close_after_flush: we free ourselves */
+	bool guarded;                    /* closing the socket resets the connection */
 	bool blocked;                    /* the send buffer is full */
 	bool io_swapped;                 /* a TLS read needs to write, or vice versa */
 	struct buf in, out;
 	size_t out_done;                 /* bytes of `out` already written */
-	size_t backlog_seen;             /* an orphan's backlog when its timer was started */
+	uint64_t sent_bytes;             /* given to the kernel */
+	uint64_t taken_bytes;            /* of those, what the peer had at the last look */
+	int64_t taken_us, patience_us;   /* when it last took any */
+	struct list link;                /* in `orphans` */
 	struct loop_defer notify;
 	struct loop_hook flush;
 	struct loop_end end;             /* an orphan is freed with the loop at the latest */
-	struct loop_timer timer;         /* connect and handshake; later the linger */
+	struct loop_timer timer;         /* connect and handshake; later the peer's progress */
 	struct err *err;                 /* owned; why it broke */
 };
+
+static _Thread_local struct list orphans;
 
 static void stream_on_notify(struct loop_defer *d);
 static void stream_on_flush(struct loop_hook *h);
@@ -119,6 +129,71 @@ static void stream_break_sys(struct stream *s, const char *what)
 static void stream_end(struct stream *s)
 {
 	stream_break(s, &(struct err){ .code = 0, .text = "connection ended" });
+}
+
+/* ---- Slow and stalled peers ---- */
+
+static void stream_set_guard(struct stream *s, bool on)
+{
+	const struct linger at_once = { .l_onoff = on };
+	if (s->guarded != on && s->fd >= 0)
+		(void)setsockopt(s->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+	s->guarded = on;
+}
+
+/*
+ * Bytes that the peer has not acknowledged. The backlog alone would hide a slow peer's progress: the
+ * kernel holds megabytes and asks for more only when a third of them is gone.
+ */
+static size_t kernel_backlog(const struct stream *s)
+{
+	struct pollfd over = { .fd = s->fd };
+	int bytes = 0;
+	if (s->fd < 0 || ioctl(s->fd, TIOCOUTQ, &bytes) != 0 || bytes <= 0)
+		return 0;
+	return poll(&over, 1, 0) == 1 ? 0 : (size_t)bytes;       /* the count outlives a reset */
+}
+
+static bool ends_by_reset(const struct stream *s) { return s->orphan && !s->shutting; }
+
+static void stream_on_look(struct loop_timer *t);
+
+static void stream_look_later(struct stream *s, int64_t quiet_us)
+{
+	int64_t delay_us = MIN(s->patience_us / 4, LINGER_US);
+	if (ends_by_reset(s))
+		delay_us = MIN(delay_us, MAX(quiet_us / 2, RESET_LOOK_US));
+	loop_timer_start_lazy(s->loop, &s->timer, delay_us, stream_on_look);
+}
+
+static void stream_on_look(struct loop_timer *t)
+{
+	struct stream *s = container_of(t, struct stream, timer);
+	size_t in_kernel = kernel_backlog(s);
+	bool waits = in_kernel + stream_backlog(s) > 0;
+	struct err e;
+	if (s->sent_bytes - in_kernel != s->taken_bytes)
+		s->taken_us = loop_now_us(s->loop);
+	s->taken_bytes = s->sent_bytes - in_kernel;
+	int64_t quiet_us = loop_now_us(s->loop) - s->taken_us;
+	if (waits && quiet_us >= s->patience_us) {
+		(void)err_set(&e, E_TIMEOUT, "the peer has stopped reading");
+		stream_break(s, &e);
+	} else if (!waits && s->orphan && (ends_by_reset(s) || quiet_us >= LINGER_US)) {
+		stream_free(s);
+	} else if (waits || s->orphan) {
+		stream_look_later(s, quiet_us);
+	}
+}
+
+/* Follow the peer's progress until it has taken all output. */
+static void stream_follow(struct stream *s)
+{
+	if (s->patience_us == 0 || s->in_memory || s->state == STREAM_BROKEN || loop_timer_active(&s->timer))
+		return;
+	s->taken_bytes = s->sent_bytes - kernel_backlog(s);
+	s->taken_us = loop_now_us(s->loop);
+	stream_look_later(s, 0);
 }
 
 /* ---- Moving bytes ---- */
@@ -215,6 +290,17 @@ static void stream_read(struct stream *s)
 		loop_spare_give(s->loop, &s->in);
 }
 
+/* A write has failed. What the peer sent before it went away is still in the socket. */
+static void stream_read_rest(struct stream *s)
+{
+	size_t len;
+	do {
+		len = s->in.len;
+		stream_read(s);
+	} while (s->in.len > len);
+	s->read_last = (s->due & DUE_DATA) != 0;
+}
+
 /* Finish a shutdown after the flush: send FIN, preceded by close_notify with TLS. */
 static void stream_finish(struct stream *s)
 {
@@ -224,6 +310,7 @@ static void stream_finish(struct stream *s)
 	}
 	/* fails only on a dead connection, which the next read reports */
 	(void)shutdown(s->fd, SHUT_WR);
+	stream_set_guard(s, false);
 	s->shut = true;
 	if (s->read_eof)
 		stream_end(s);
@@ -241,11 +328,14 @@ static void stream_flush(struct stream *s)
 			break;
 		}
 		s->out_done += len;
+		s->sent_bytes += len;
 		left -= len;
 		s->blocked = left == 0 && s->out_done < s->out.len;
 	}
-	if (s->state == STREAM_BROKEN)
+	if (s->state == STREAM_BROKEN) {
+		stream_read_rest(s);
 		return;
+	}
 	if (s->out_done == s->out.len) {
 		loop_spare_give(s->loop, &s->out);
 		s->out_done = 0;
@@ -259,6 +349,8 @@ static void stream_flush(struct stream *s)
 	}
 	if (s->shutting && !s->shut && s->out.len == 0)
 		stream_finish(s);
+	if (s->blocked)
+		stream_follow(s);
 }
 
 static void stream_on_flush(struct loop_hook *h)
@@ -331,15 +423,6 @@ static void stream_on_timeout(struct loop_timer *t)
 {
 	struct stream *s = container_of(t, struct stream, timer);
 	struct err e;
-	if (s->orphan && stream_backlog(s) < s->backlog_seen) {       /* the peer is still making progress */
-		s->backlog_seen = stream_backlog(s);
-		loop_timer_start(s->loop, &s->timer, LINGER_US, stream_on_timeout);
-		return;
-	}
-	if (s->orphan) {
-		stream_free(s);
-		return;
-	}
 	if (s->state == STREAM_CONNECT)
 		(void)err_set(&e, E_TIMEOUT, "connect to %s: no answer in time", s->target);
 	else
@@ -581,7 +664,10 @@ void stream_free(struct stream *s)
 	if (!s || s->freed)
 		return;
 	s->freed = true;
+	if (s->patience_us > 0 && stream_backlog(s) > 0)
+		stream_set_guard(s, true);
 	pair_leave(s);
+	list_remove(&s->link);
 	loop_timer_stop(&s->timer);
 	loop_defer_cancel(&s->notify);
 	loop_hook_remove(&s->flush);
@@ -600,6 +686,8 @@ void stream_set(struct stream *s, const struct stream_events *ev, void *arg)
 	s->arg = arg;
 	if (s->in.len)
 		stream_due(s, DUE_DATA);
+	if (s->read_eof)
+		stream_due(s, DUE_EOF);
 }
 
 void stream_kick(struct stream *s)
@@ -664,26 +752,77 @@ static const struct stream_events orphan_events = {
 
 static void stream_on_loop_end(struct loop_end *end) { stream_free(container_of(end, struct stream, end)); }
 
-void stream_close_after_flush(struct stream *s)
+static void stream_let_go(struct stream *s)
 {
-	if (s->in_memory)
-		pair_shutdown(s);
 	if (s->in_memory || s->state == STREAM_BROKEN) {
 		stream_free(s);
 		return;
 	}
 	s->orphan = true;
+	if (!orphans.next)
+		list_init(&orphans);
+	list_push(&orphans, &s->link);
 	loop_end_add(s->loop, &s->end, stream_on_loop_end);
 	s->ev = &orphan_events;
 	s->arg = NULL;
 	buf_reset(&s->in);
 	s->due &= DUE_EOF;
-	s->backlog_seen = stream_backlog(s);
-	loop_timer_start(s->loop, &s->timer, LINGER_US, stream_on_timeout);
-	stream_shutdown(s);
+	if (s->patience_us == 0)
+		s->patience_us = LINGER_US;
+	loop_timer_stop(&s->timer);
+	stream_follow(s);
 	stream_pause(s, false);
 	if (s->due)
 		stream_due(s, s->due);
+}
+
+void stream_close_after_flush(struct stream *s)
+{
+	stream_shutdown(s);
+	stream_let_go(s);
+}
+
+void stream_break_off(struct stream *s)
+{
+	if (!s)
+		return;
+	if (s->state != STREAM_OPEN || (s->guarded && stream_undelivered(s) == 0))
+		stream_free(s);
+	else if (s->guarded)
+		stream_let_go(s);
+	else
+		stream_close_after_flush(s);
+}
+
+void stream_guard_end(struct stream *s) { stream_set_guard(s, true); }
+
+void stream_set_patience(struct stream *s, int64_t patience_us)
+{
+	s->patience_us = patience_us;
+	if (s->other)
+		s->other->patience_us = patience_us;
+	if (patience_us == 0 && s->state == STREAM_OPEN)
+		loop_timer_stop(&s->timer);
+}
+
+int64_t stream_patience_us(const struct stream *s) { return s->patience_us; }
+
+size_t stream_undelivered(struct stream *s)
+{
+	size_t bytes = stream_backlog(s) + kernel_backlog(s);
+	if (bytes > 0)
+		stream_follow(s);
+	return bytes;
+}
+
+bool stream_orphans_busy(void)
+{
+	if (list_empty(&orphans))
+		return false;
+	list_each(&orphans, it)
+		if (stream_undelivered(list_entry(it, struct stream, link)) > 0)
+			return true;
+	return false;
 }
 
 void *stream_arg(const struct stream *s) { return s->arg; }

@@ -51,6 +51,7 @@ struct http_call {
 	struct sock_lookup lookup;
 	struct stream *stream;              /* owned */
 	bool pooled;                        /* the stream came from the pool */
+	bool broken;                        /* the rest of the input is delivered despite a pause */
 	bool eof, paused, interim;          /* interim: reading a 1xx response */
 	bool probed;                        /* TCP keepalive is on */
 	struct http_parser parser;
@@ -271,7 +272,7 @@ static void call_read_events(struct http_call *c)
 {
 	size_t at = 0, taken;
 	enum http_parsed ev = PARSED_HEAD;
-	while (c->stream && c->state != CALL_DONE && !c->paused && ev != PARSED_MORE && ev != PARSED_BROKEN) {
+	while (c->stream && c->state != CALL_DONE && (!c->paused || c->broken) && ev != PARSED_MORE && ev != PARSED_BROKEN) {
 		struct buf *in = stream_in(c->stream);
 		ev = http_parser_step(&c->parser, at < in->len ? in->data + at : NULL, in->len - at, &taken);
 		at += taken;
@@ -396,12 +397,14 @@ static void call_on_eof(struct stream *s)
 static void call_on_closed(struct stream *s, const struct err *e)
 {
 	struct http_call *c = stream_arg(s);
-	(void)s;
 	call_enter(c);
+	c->broken = true;
+	if (c->state == CALL_BODY)
+		call_read_events(c);
 	if (c->state == CALL_ANSWER && died_unused(c)) {
 		stream_free(MOVE(c->stream));
 		call_connect(c);
-	} else {
+	} else if (c->state != CALL_DONE) {
 		call_fail(c, e->code ? e->code : E_CLOSED, e->code ? e->text : NO_ANSWER);
 	}
 	call_leave(c);

@@ -18,13 +18,13 @@
 #include "net/http/http.h"
 #include "net/http/parser.h"
 #include "net/limits.h"
+#include "net/stream_end.h"
 
 #define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 #define WINDOW_BYTES (128 * 1024)        /* flow-control window: unconsumed body bytes per stream */
 #define CONNECTION_WINDOW_BYTES (1024 * 1024)
 #define IDLE_MAX 16                      /* exchanges kept between requests */
 #define KEPT_BYTES 4096                  /* buffer size that an idle exchange may keep */
-#define GOODBYE_US (5 * SEC)             /* for a client to read the remaining frames, including GOAWAY */
 #define UNWANTED_US SEC                  /* for a client to stop sending a request already answered */
 #define OWN_FIELDS 5                     /* fields that we add: pseudo-headers and te */
 
@@ -52,6 +52,8 @@ struct h2_exchange {
 	struct http_headers trailers;
 	bool head_sent, waits, whole, is_head, keep_alive;
 	bool ended;                      /* the other end has shut down, so the pair cannot be reused */
+	bool broken;                     /* the message is incomplete: a reset follows the rest of `body` */
+	int64_t moved_us;                /* when the client last took or sent a part */
 	struct loop_timer unwanted;      /* resets a request that continues after its response */
 };
 
@@ -67,12 +69,9 @@ struct h2 {
 	int64_t idle_us, idle_since_us, stall_us;
 	struct loop_timer timer;
 	struct loop_timer stall;         /* of a server: runs while it has exchanges */
-	bool moved;                      /* a head or body data has passed since `stall` was started */
-	size_t backlog_seen;             /* of `net` at that time */
 	struct loop_end end;             /* after h2_leave: frees h with the loop at the latest */
 	struct loop_defer defer;
 	bool ending;                     /* no new requests */
-	bool over;                       /* the session is being terminated */
 };
 
 /* ---- exchanges ---- */
@@ -271,6 +270,7 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *f, vo
 			stream_free(client);
 	}
 	s->id = f->hd.stream_id;
+	s->moved_us = loop_now_us(h->loop);
 	loop_timer_stop(&h->timer);
 	if (!loop_timer_active(&h->stall))
 		watch_stall(h);
@@ -320,7 +320,7 @@ static int on_data(nghttp2_session *session, uint8_t flags UNUSED, int32_t id, c
 	(void)nghttp2_session_consume_connection(session, len);
 	if (!s || !s->end)
 		return 0;
-	s->h->moved = true;
+	s->moved_us = loop_now_us(s->h->loop);
 	if (s->chunked) {
 		int n = snprintf(size, sizeof(size), "%zx\r\n", len);
 		give(s, str_n(size, (size_t)n));
@@ -380,6 +380,8 @@ static nghttp2_ssize read_body(nghttp2_session *session, int32_t id, uint8_t *ou
 {
 	struct h2_exchange *s = source->ptr;
 	size_t n = MIN(size, s->body.len - s->body_done);
+	if (n == 0 && s->broken)
+		return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 	if (n == 0 && !s->whole) {
 		s->waits = true;
 		return NGHTTP2_ERR_DEFERRED;
@@ -415,6 +417,9 @@ static void send_answer(struct h2_exchange *s, const struct http_head *head, str
 	rows[0] = nv_of(STR(":status"), str_of(arena_printf(a, "%d", status)));
 	size_t count = put_fields(a, &head->headers, rows, 1);
 	s->keep_alive = http_parser_keep_alive(&s->parser);
+	s->h->stall_us = MAX(s->h->stall_us, stream_patience_us(s->end));
+	stream_set_patience(s->h->net, s->h->stall_us);
+	s->moved_us = loop_now_us(s->h->loop);
 	if (interim)
 		(void)nghttp2_submit_headers(session, NGHTTP2_FLAG_NONE, s->id, NULL, rows, count, NULL);
 	else
@@ -453,12 +458,21 @@ static void send_head(struct h2_exchange *s)
 		send_request(s, &head, &a, rows);
 }
 
+static void reset(struct h2_exchange *s)
+{
+	(void)nghttp2_submit_rst_stream(s->h->session, NGHTTP2_FLAG_NONE, s->id, s->h->server ? NGHTTP2_INTERNAL_ERROR : NGHTTP2_CANCEL);
+}
+
+/* The outgoing message is incomplete. A client still gets the part that exists. May free s. */
 static void break_off(struct h2_exchange *s)
 {
-	if (s->id > 0)
-		(void)nghttp2_submit_rst_stream(s->h->session, NGHTTP2_FLAG_NONE, s->id, s->h->server ? NGHTTP2_INTERNAL_ERROR : NGHTTP2_CANCEL);
-	else
+	s->broken = true;
+	if (s->id <= 0)
 		exchange_free(s);
+	else if (s->h->server && s->body.len > 0)
+		(void)nghttp2_session_resume_data(s->h->session, s->id);
+	else
+		reset(s);
 }
 
 /* An outgoing message has ended. After an interim response, prepare to parse the next one. */
@@ -472,7 +486,7 @@ static void sent_to_end(struct h2_exchange *s)
 	s->whole = true;
 }
 
-static bool body_full(const struct h2_exchange *s) { return s->body.len - s->body_done > LIMIT_STREAM_HIGH_BYTES; }
+static bool body_full(const struct h2_exchange *s) { return !s->ended && s->body.len - s->body_done > LIMIT_STREAM_HIGH_BYTES; }
 
 /*
  * Parse the HTTP/1.1 written to the pair, while the body buffer has room. After the last byte, go on
@@ -483,6 +497,10 @@ static void take(struct h2_exchange *s, bool eof)
 	struct buf *in = stream_in(s->end);
 	enum http_parsed ev = PARSED_HEAD;
 	size_t at = 0, taken;
+	if (s->body_done >= s->body.len / 2) {           /* with a small window it never gets empty */
+		buf_drop(&s->body, s->body_done);
+		s->body_done = 0;
+	}
 	while (!s->whole && ev != PARSED_MORE && ev != PARSED_BROKEN && (!body_full(s) || at == in->len)) {
 		ev = http_parser_step(&s->parser, at < in->len ? in->data + at : NULL, in->len - at, &taken);
 		at += taken;
@@ -538,43 +556,56 @@ static void go_on(struct h2 *h)
 	}
 }
 
+/* Send a GOAWAY after all queued frames, and leave their delivery to the stream. */
+static void say_goodbye(struct h2 *h)
+{
+	const uint8_t *bytes;
+	(void)nghttp2_session_terminate_session(h->session, NGHTTP2_NO_ERROR);
+	for (nghttp2_ssize n; (n = nghttp2_session_mem_send2(h->session, &bytes)) > 0; )
+		stream_write(h->net, bytes, (size_t)n);
+	stream_close_after_flush(MOVE(h->net));
+}
+
 static void on_timer(struct loop_timer *t)
 {
 	struct h2 *h = container_of(t, struct h2, timer);
-	if (h->over) {
-		h2_gone(h);                      /* the client did not read the last frames in time */
-		return;
-	}
-	h->over = true;
-	(void)nghttp2_session_terminate_session(h->session, NGHTTP2_NO_ERROR);
-	loop_timer_start(h->loop, t, GOODBYE_US, on_timer);
-	go_on(h);
+	say_goodbye(h);
+	h2_gone(h);
 }
 
 /* Whether the client must act next. Otherwise the other end of the pair must, and it has timeouts. */
 static bool awaits_client(const struct h2_exchange *s) { return !s->end || s->whole || s->body.len > 0; }
 
-/* End the connection if the client has kept every response waiting, by its window or by not reading. */
+/*
+ * Reset the responses that the client keeps waiting by their window, and end the connection if that
+ * is all of them. While output is on its way to the client, `net` judges its progress.
+ */
 static void on_stall(struct loop_timer *t)
 {
 	struct h2 *h = container_of(t, struct h2, stall);
-	bool stalled = !h->moved && stream_backlog(h->net) >= h->backlog_seen;
-	if (h->count == 0 || h->over)
+	int64_t now_us = loop_now_us(h->loop);
+	size_t stalled = 0;
+	if (h->count == 0)
 		return;
-	list_each(&h->exchanges, it)
-		stalled = stalled && awaits_client(list_entry(it, struct h2_exchange, link));
-	if (stalled)
+	bool delivering = stream_undelivered(h->net) > 0;
+	list_each(&h->exchanges, it) {
+		struct h2_exchange *s = list_entry(it, struct h2_exchange, link);
+		if (delivering || !awaits_client(s))
+			s->moved_us = now_us;
+		if (now_us - s->moved_us < h->stall_us)
+			continue;
+		reset(s);
+		stalled++;
+	}
+	if (stalled == h->count) {
 		on_timer(&h->timer);
-	else
-		watch_stall(h);
+		return;
+	}
+	watch_stall(h);
+	go_on(h);
 }
 
-static void watch_stall(struct h2 *h)
-{
-	h->moved = false;
-	h->backlog_seen = stream_backlog(h->net);
-	loop_timer_start_lazy(h->loop, &h->stall, h->stall_us, on_stall);
-}
+static void watch_stall(struct h2 *h) { loop_timer_start_lazy(h->loop, &h->stall, h->stall_us / 4, on_stall); }
 
 static void on_unwanted(struct loop_timer *t)
 {
@@ -593,7 +624,8 @@ static int on_sent(nghttp2_session *session, const nghttp2_frame *f, void *arg)
 	struct h2 *h = arg;
 	struct h2_exchange *s = nghttp2_session_get_stream_user_data(session, f->hd.stream_id);
 	bool message = f->hd.type == NGHTTP2_HEADERS || f->hd.type == NGHTTP2_DATA;
-	h->moved |= message;
+	if (s && message)
+		s->moved_us = loop_now_us(h->loop);
 	if (h->server && s && message && (f->hd.flags & NGHTTP2_FLAG_END_STREAM) && !s->came)
 		loop_timer_start(h->loop, &s->unwanted, UNWANTED_US, on_unwanted);
 	return 0;
@@ -639,6 +671,7 @@ static void net_on_data(struct stream *net)
 }
 
 static void net_on_drained(struct stream *net) { go_on(stream_arg(net)); }
+static void net_on_eof(struct stream *net) { on_timer(&((struct h2 *)stream_arg(net))->timer); }
 static void net_on_closed(struct stream *net, const struct err *e UNUSED) { h2_gone(stream_arg(net)); }
 
 static void net_on_opened(struct stream *net)
@@ -651,7 +684,7 @@ static void net_on_opened(struct stream *net)
 }
 
 static const struct stream_events net_events = {
-	.opened = net_on_opened, .data = net_on_data, .drained = net_on_drained, .closed = net_on_closed,
+	.opened = net_on_opened, .data = net_on_data, .drained = net_on_drained, .eof = net_on_eof, .closed = net_on_closed,
 };
 
 /* ---- callbacks of the in-memory pair ---- */
@@ -699,12 +732,12 @@ static void end_on_closed(struct stream *end UNUSED, const struct err *e UNUSED)
 {
 	struct h2_exchange *s = stream_arg(end);
 	struct h2 *h = s->h;
+	s->ended = true;
+	if (h->server && s->id > 0 && !s->broken)
+		take(s, false);
 	stream_free(MOVE(s->end));
-	if (s->id <= 0) {
-		exchange_free(s);
-	} else if (!s->whole || !h->server) {
+	if (s->id <= 0 || !s->whole || !h->server)
 		break_off(s);
-	}
 	go_on(h);
 }
 
@@ -738,6 +771,7 @@ struct h2 *h2_server(struct stream *client, int64_t idle_us, int64_t stall_us, c
 	h->idle_us = idle_us;
 	h->stall_us = MAX(stall_us, idle_us);
 	h->idle_since_us = loop_now_us(h->loop);
+	stream_set_patience(client, h->stall_us);
 	session_begin(h);
 	loop_timer_start_lazy(h->loop, &h->timer, idle_us, on_timer);
 	stream_set(client, &net_events, h);
@@ -795,13 +829,9 @@ void h2_leave(struct h2 *h)
 
 bool h2_free_if_idle(struct h2 *h, int64_t since_us)
 {
-	const uint8_t *bytes;
 	if (h->count > 0 || h->idle_since_us > since_us || stream_backlog(h->net) > 0)
 		return false;
-	(void)nghttp2_session_terminate_session(h->session, NGHTTP2_NO_ERROR);
-	for (nghttp2_ssize n; (n = nghttp2_session_mem_send2(h->session, &bytes)) > 0; )
-		stream_write(h->net, bytes, (size_t)n);
-	stream_close_after_flush(MOVE(h->net));
+	say_goodbye(h);
 	h2_free(h);
 	return true;
 }

@@ -31,8 +31,9 @@ struct h2_events {
 bool h2_begins(struct str in, bool *more);
 /*
  * Serve HTTP/2 on an open connection, taking ownership of it and its buffered input. It is closed
- * after idle_us without requests, or when the client takes no pending response for stall_us (at
- * least idle_us).
+ * after idle_us without requests. A response that the client does not take is cut off after stall_us,
+ * idle_us or the stream_set_patience of any request so far, whichever is longest. A client that
+ * shuts down its side has left: it could no longer open a window.
  */
 struct h2 *h2_server(struct stream *client, int64_t idle_us, int64_t stall_us, const struct h2_events *ev, void *arg);
 /* Connect to a server that is known to speak HTTP/2, in clear text. */

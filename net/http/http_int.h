@@ -65,7 +65,7 @@ struct http_conn {
 	int status;                     /* of the response; 0: none yet */
 	uint64_t taken_before_bytes, given_before_bytes;        /* their values before this request */
 	int64_t begun_us;
-	uint64_t taken_seen_bytes, flushed_seen_bytes;  /* at the timer's last check */
+	uint64_t taken_seen_bytes;      /* at the timer's last check */
 	bool eof;                       /* the client will send no more */
 	bool doomed;                    /* broken or too slow: closed at the end of the loop iteration */
 	int depth;                      /* running callbacks; freed only at 0 */
@@ -106,8 +106,8 @@ void http_req_dispatch(struct http_req *r, size_t body_max, void (*fn)(struct ht
  * the next.
  */
 void http_conn_answered(struct http_conn *c);
-/* Close the connection at once. The handler must not use the request afterwards. */
-void http_conn_abort(struct http_conn *c);
+/* Close the connection, at once unless `flush`. The handler must not use the request afterwards. */
+void http_conn_abort(struct http_conn *c, bool flush);
 /* Close the connection after this loop iteration's callbacks, and call the request's `gone`. */
 void http_conn_doom(struct http_conn *c);
 /* Give the stream to the caller; the request is freed. */

@@ -4,7 +4,9 @@
  * streamed in both directions with back-pressure. After a 101, the two connections become a tunnel
  * (WebSocket). Headers: RFC 9110 7.6.1 (hop-by-hop), and X-Forwarded-* as nginx sets them.
  */
+#include "net/http/http_int.h"
 #include "net/http/util.h"
+#include "net/stream_end.h"
 
 /* Upstream responses can take long: Marathon's event stream, `?wait` queries, big reports. */
 #define PROXY_HEAD_TIMEOUT_US (10 * MINUTE)
@@ -28,13 +30,12 @@ struct http_tunnel {
 
 static size_t tunnel_index(const struct http_tunnel *t, const struct stream *s) { return s == t->ends[1]; }
 
-static void tunnel_free(struct http_tunnel *t, bool flush)
+/* A peer may pause as long as it likes, until the other one is gone. */
+static void tunnel_free(struct http_tunnel *t, bool orderly)
 {
 	for (size_t i = 0; i < 2; i++) {
-		if (flush)
-			stream_close_after_flush(t->ends[i]);
-		else
-			stream_free(t->ends[i]);
+		stream_set_patience(t->ends[i], LIMIT_HTTP_STALL_US);
+		(orderly ? stream_close_after_flush : stream_break_off)(t->ends[i]);
 	}
 	free(t);
 }
@@ -76,11 +77,8 @@ static void tunnel_on_eof(struct stream *s)
 static void tunnel_on_closed(struct stream *s, const struct err *e)
 {
 	struct http_tunnel *t = stream_arg(s);
-	size_t broken = tunnel_index(t, s);
-	(void)e;   /* the other end is simply closed */
-	stream_free(t->ends[broken]);
-	stream_close_after_flush(t->ends[1 - broken]);
-	free(t);
+	tunnel_pump(t, tunnel_index(t, s));
+	tunnel_free(t, e->code == 0);
 }
 
 static const struct stream_events tunnel_events = {
@@ -92,8 +90,10 @@ static void tunnel_start(struct stream *client, struct stream *server)
 	struct http_tunnel *t = xcalloc(1, sizeof(*t));
 	t->ends[0] = client;
 	t->ends[1] = server;
-	for (size_t i = 0; i < 2; i++)
+	for (size_t i = 0; i < 2; i++) {
 		stream_set(t->ends[i], &tunnel_events, t);
+		stream_guard_end(t->ends[i]);
+	}
 	for (size_t i = 0; i < 2; i++)
 		tunnel_pump(t, i);      /* bytes that arrived with the heads */
 }
@@ -314,7 +314,7 @@ static void proxy_on_done(struct http_call *c, const struct http_answer *a, cons
 	if (e->code == 0) {
 		http_stream_end(r);
 	} else if (p->answered) {
-		http_stream_abort(r);
+		http_conn_abort(r->conn, true);
 	} else if (p->failed) {
 		r->gone = NULL;
 		r->drained = NULL;

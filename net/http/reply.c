@@ -12,6 +12,7 @@
 #include "net/http/http_int.h"
 #include "net/http/util.h"
 #include "net/json.h"
+#include "net/stream_end.h"
 
 static void give(struct http_conn *c, struct str bytes)
 {
@@ -179,6 +180,8 @@ void http_stream_start(struct http_req *r, int status, const char *content_type,
 	c->started = true;
 	if (c->stream)
 		give_head(c, status, content_type, content_length);
+	if (c->stream && content_length < 0 && !c->chunked && !c->no_body)
+		stream_guard_end(c->stream);
 }
 
 void http_stream_bulk(struct http_req *r)
@@ -219,7 +222,7 @@ void http_stream_end(struct http_req *r)
 	struct http_conn *c = r->conn;
 	assert(c->started);
 	if (c->stream && c->left > 0) {
-		http_conn_abort(c);   /* the body is short: only closing tells the client */
+		http_conn_abort(c, true);   /* the body is short: only closing tells the client */
 		return;
 	}
 	if (c->stream && c->chunked && !c->no_body)
@@ -227,7 +230,7 @@ void http_stream_end(struct http_req *r)
 	http_conn_answered(c);
 }
 
-void http_stream_abort(struct http_req *r) { http_conn_abort(r->conn); }
+void http_stream_abort(struct http_req *r) { http_conn_abort(r->conn, false); }
 
 struct stream *http_switch_protocols(struct http_req *r)
 {

@@ -17,6 +17,7 @@
 #include "net/http/http_int.h"
 #include "net/http/inherit.h"
 #include "net/http/util.h"
+#include "net/stream_end.h"
 
 #define ACCEPTS_PER_TURN 64
 #define ACCEPT_RETRY_US (100 * MSEC)
@@ -168,12 +169,14 @@ void http_conn_doom(struct http_conn *c)
 	loop_defer(c->loop, &c->defer, conn_on_defer);
 }
 
-void http_conn_abort(struct http_conn *c)
+void http_conn_abort(struct http_conn *c, bool flush)
 {
 	conn_enter(c);
 	req_end(c);
-	if (c->stream)
-		conn_cut(c);
+	if (c->stream) {
+		(flush ? stream_break_off : stream_free)(MOVE(c->stream));
+		conn_unlink(c);
+	}
 	conn_leave(c);
 }
 
@@ -185,6 +188,7 @@ struct stream *http_conn_detach(struct http_conn *c)
 	req_end(c);
 	if (s) {
 		buf_drop(stream_in(s), c->read);
+		stream_set_patience(s, 0);
 		conn_unlink(c);
 	}
 	conn_leave(c);
@@ -196,7 +200,6 @@ static void conn_linger(struct http_conn *c)
 {
 	c->input = INPUT_LINGER;
 	c->discarded_bytes = 0;
-	c->flushed_seen_bytes = UINT64_MAX;   /* the first check always counts as progress */
 	stream_pause(c->stream, false);
 	stream_shutdown(c->stream);
 	loop_timer_start(c->loop, &c->timer, c->server->patience.linger_us, conn_on_timer);
@@ -536,7 +539,7 @@ static void read_linger(struct http_conn *c)
 	c->read += len;
 	if (c->eof)
 		conn_close_flushed(c);                /* the response may not have been sent yet */
-	else if (c->discarded_bytes > LIMIT_HTTP_LINGER_BYTES)
+	else if (c->discarded_bytes > LIMIT_HTTP_LINGER_BYTES && stream_undelivered(c->stream) == 0)
 		conn_cut(c);
 }
 
@@ -629,8 +632,11 @@ static void conn_on_eof(struct stream *s)
 	struct http_conn *c = stream_arg(s);
 	conn_enter(c);
 	c->eof = true;
-	/* The client may still wait for the answer, but handlers with `gone` treat it as closed, as nginx does. */
-	if (c->with_handler && (c->started || c->req->gone))
+	/*
+	 * The client may still wait for the answer. But if that may take forever, it counts as gone, as
+	 * with nginx.
+	 */
+	if (c->with_handler && (c->started ? c->left <= 0 : c->req->gone != NULL))
 		conn_lost(c);
 	else
 		conn_step(c);
@@ -650,16 +656,12 @@ static const struct stream_events conn_events = {
 	.data = conn_on_data, .drained = conn_on_drained, .eof = conn_on_eof, .closed = conn_on_closed,
 };
 
-/* Whether we are waiting for the client and it has made no progress since the last check. */
-static bool conn_stalled(struct http_conn *c)
+/* Whether we wait for a body of which nothing has arrived since the last check. */
+static bool body_stalled(struct http_conn *c)
 {
-	size_t backlog = stream_backlog(c->stream);
-	uint64_t flushed = c->given_bytes - MIN((uint64_t)backlog, c->given_bytes);
-	bool in_stuck = body_wanted(c) && c->taken_bytes == c->taken_seen_bytes;
-	bool out_stuck = backlog > 0 && flushed == c->flushed_seen_bytes;
+	bool stalled = body_wanted(c) && c->taken_bytes == c->taken_seen_bytes;
 	c->taken_seen_bytes = c->taken_bytes;
-	c->flushed_seen_bytes = flushed;
-	return in_stuck || out_stuck;
+	return stalled;
 }
 
 static void conn_late(struct http_conn *c)
@@ -670,8 +672,7 @@ static void conn_late(struct http_conn *c)
 		return;
 	}
 	bool at_work = c->input == INPUT_BODY || c->input == INPUT_DONE;
-	bool waits = at_work || stream_backlog(c->stream) > 0;
-	if (waits && !conn_stalled(c))
+	if ((at_work && !body_stalled(c)) || stream_undelivered(c->stream) > 0)
 		loop_timer_start_lazy(c->loop, &c->timer, c->server->patience.stall_us, conn_on_timer);
 	else if (c->input == INPUT_BODY && c->sink == BODY_COLLECT)
 		conn_refuse(c, 408, "The request body did not arrive in time");
@@ -706,6 +707,7 @@ static void conn_new(struct http_server *s, int fd, const struct sock_addr *peer
 	int on = 1;
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));   /* fails on a Unix socket */
 	c->stream = stream_accepted(s->loop, fd, tls, &conn_events, c);
+	stream_set_patience(c->stream, s->patience.stall_us);
 	next_request(c);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The HTTP server seen from its socket: raw bytes in, raw bytes out. */
+#include <poll.h>
 #include <stdio.h>
 
 #include "net/http/http_int.h"
@@ -598,6 +599,19 @@ TEST(http_server, a_client_that_closed_its_side_gets_all_of_a_large_answer)
 	peer_read(w->peer, true);
 	UNTIL(w->l, w->peer->ended);
 	TRUE(w->peer->got.len > BIG);
+	stop(w);
+}
+
+TEST(http_server, a_client_that_reads_nothing_is_reset)
+{
+	struct world *w = start();
+	patience(w, MINUTE, MINUTE, 100 * MSEC);
+	again(w);
+	struct pollfd reset = { .fd = w->peer->fd };
+	peer_read(w->peer, false);
+	peer_send(w->peer, "GET /big HTTP/1.0\r\n\r\n");
+	UNTIL(w->l, poll(&reset, 1, 0) == 1);
+	TRUE(reset.revents & POLLERR);
 	stop(w);
 }
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "net/http/util.h"
+#include "net/stream_end.h"
 #include "roles/lb/edge/conn_int.h"
 
 static void answer_upgrade(struct edge_conn *c, const struct http_head *head)
@@ -62,6 +63,8 @@ static void answer_begin(struct edge_conn *c, const struct http_head *head)
 	if (c->end_soon || c->edge->stopping || c->edge->retired)
 		c->keep_alive = false;
 	c->framing = framing_of(c, length);
+	if (c->framing == EDGE_UNTIL_CLOSE)
+		stream_guard_end(c->client);
 	c->state = CONN_BODY;
 	edge_conn_drop_request(c);
 	edge_server_worked(c->server);
@@ -181,7 +184,7 @@ void edge_answer_read(struct edge_conn *c)
 	struct edge_back *b = c->back;
 	size_t at = 0, taken;
 	enum http_parsed ev = PARSED_HEAD;
-	while (c->client && c->back == b && ev != PARSED_MORE && ev != PARSED_BROKEN && !stream_full(c->client)) {
+	while (c->client && c->back == b && ev != PARSED_MORE && ev != PARSED_BROKEN && (b->broken || !stream_full(c->client))) {
 		struct buf *in = stream_in(b->stream);
 		ev = http_parser_step(&b->parser, at < in->len ? in->data + at : NULL, in->len - at, &taken);
 		at += taken;

@@ -18,6 +18,7 @@
 #include "net/http/h2.h"
 #include "net/http/util.h"
 #include "net/limits.h"
+#include "net/stream_end.h"
 #include "roles/lb/edge/conn_int.h"
 
 #define KEPT_BYTES 1024             /* buffer kept between requests; fits a typical one */
@@ -91,8 +92,22 @@ void edge_conn_unlink(struct edge_conn *c)
 
 void edge_conn_gone(struct edge_conn *c)
 {
+	stream_break_off(MOVE(c->client));
+	edge_conn_unlink(c);
+}
+
+/* Close at once, which frees the descriptor. */
+static void conn_cut(struct edge_conn *c)
+{
 	stream_free(MOVE(c->client));
 	edge_conn_unlink(c);
+}
+
+/* An app's `timeout server` can give its clients more time to read, but never less. */
+static void conn_set_patience(struct edge_conn *c, int64_t own_us)
+{
+	const int64_t common_us = MAX(c->edge->times.idle_us, c->edge->times.server_us);
+	stream_set_patience(c->client, MAX(own_us, common_us));
 }
 
 /* Return a counter that advances whenever either side sends or accepts a byte. */
@@ -117,13 +132,12 @@ static void conn_linger(struct edge_conn *c)
 	request_reset(c);
 	c->state = CONN_LINGER;
 	c->discarded_bytes = 0;
-	c->progress_seen = UINT64_MAX;                   /* the first check counts as progress */
 	stream_pause(c->client, false);
 	stream_shutdown(c->client);
 	loop_timer_start(c->edge->loop, &c->timer, LIMIT_HTTP_LINGER_US, conn_on_timer);
 }
 
-/* Close in order. Unsent output needs the lingering state, which gives a slow client more time than the stream does. */
+/* Close in order. With unsent output the connection lingers, so it still counts against the limit. */
 static void conn_close_flushed(struct edge_conn *c)
 {
 	if (stream_backlog(c->client) == 0) {
@@ -305,6 +319,9 @@ static void conn_send(struct edge_conn *c)
 	}
 	stream_write(c->back->stream, c->request.data, c->request.len);
 	c->asked_bytes += c->request.len;
+	c->unasked_seen = 0;
+	c->moved_us = c->visit.asked_us;
+	conn_set_patience(c, c->svc->rules.server_us);
 	conn_await_server(c);
 }
 
@@ -659,8 +676,8 @@ static void read_linger(struct edge_conn *c)
 	buf_drop(in, in->len);
 	if (c->eof)
 		conn_close_flushed(c);                   /* the response may not be sent yet */
-	else if (c->discarded_bytes > LIMIT_HTTP_LINGER_BYTES)
-		edge_conn_gone(c);
+	else if (c->discarded_bytes > LIMIT_HTTP_LINGER_BYTES && stream_undelivered(c->client) == 0)
+		conn_cut(c);
 }
 
 static bool step_once(struct edge_conn *c)
@@ -720,6 +737,7 @@ static void back_on_drained(struct edge_conn *c)
 static void back_on_closed(struct edge_conn *c)
 {
 	conn_enter(c);
+	c->back->broken = true;
 	if (c->back->open)
 		edge_answer_read(c);                          /* process what arrived before the close */
 	if (c->client && c->back && c->state == CONN_BODY) {
@@ -780,14 +798,29 @@ static const struct stream_events conn_events = {
 	.data = conn_on_data, .drained = conn_on_drained, .eof = conn_on_eof, .closed = conn_on_closed,
 };
 
+/*
+ * Whether a request may go on. The server's timeout counts only while the server must act next. A
+ * client that must read is judged by its stream; one that must write has at least --server-timeout.
+ */
+static bool request_alive(struct edge_conn *c)
+{
+	int64_t now_us = loop_now_us(c->edge->loop);
+	size_t unasked = stream_undelivered(c->back->stream);
+	if (progress(c) != c->progress_seen || unasked != c->unasked_seen || stream_undelivered(c->client) > 0)
+		c->moved_us = now_us;
+	c->unasked_seen = unasked;
+	return c->moved_us == now_us || (body_wanted(c) && now_us - c->moved_us < c->edge->times.server_us);
+}
+
 static void conn_late(struct edge_conn *c)
 {
-	bool moved = progress(c) != c->progress_seen;
 	switch (c->state) {
 	case CONN_HEAD:
 		if (!http_parser_idle(&c->parser)) {
 			c->http10 = c->is_head = c->body_done = false;
 			conn_refuse(c, 408, "The head of the request did not arrive in time");
+		} else if (stream_undelivered(c->client) > 0) {
+			conn_timer(c, c->edge->times.idle_us);
 		} else {
 			conn_close_flushed(c);
 		}
@@ -796,7 +829,7 @@ static void conn_late(struct edge_conn *c)
 	case CONN_CONNECT:
 		break;
 	case CONN_ANSWER:
-		if (moved)
+		if (request_alive(c))
 			conn_await_server(c);
 		else if (body_wanted(c))
 			conn_refuse(c, 408, "The body of the request did not arrive in time");
@@ -804,16 +837,16 @@ static void conn_late(struct edge_conn *c)
 			edge_conn_give_up(c, true);
 		break;
 	case CONN_BODY:
-		if (moved)
+		if (request_alive(c))
 			conn_await_server(c);
 		else
 			edge_conn_gone(c);
 		break;
 	case CONN_LINGER:
-		if (moved && stream_backlog(c->client) > 0)      /* a slow client still gets the whole response */
-			conn_timer(c, MAX(c->edge->times.idle_us, c->edge->times.server_us));
+		if (stream_undelivered(c->client) > 0)
+			conn_timer(c, LIMIT_HTTP_LINGER_US);
 		else
-			edge_conn_gone(c);
+			conn_cut(c);
 		break;
 	}
 }
@@ -846,7 +879,7 @@ void edge_conn_cut_all(struct edge *e)
 	list_each_safe(&e->conns, it) {
 		struct edge_conn *c = list_entry(it, struct edge_conn, link);
 		conn_enter(c);
-		edge_conn_gone(c);
+		conn_cut(c);
 		conn_leave(c);
 	}
 }
@@ -875,6 +908,7 @@ void edge_conn_new(struct edge_front *f, int fd, const struct edge_client *peer)
 	struct edge_conn *c = conn_new(f);
 	conn_set_peer(c, peer);
 	c->client = stream_accepted(f->edge->loop, fd, f->tls, &conn_events, c);
+	conn_set_patience(c, 0);
 	conn_timer(c, f->edge->times.idle_us);
 }
 
@@ -910,7 +944,7 @@ bool edge_conn_make_room(struct edge *e)
 		if (!conn_idle(c))
 			continue;
 		conn_enter(c);
-		edge_conn_gone(c);
+		conn_cut(c);
 		conn_leave(c);
 	}
 	return e->counts->connections < count;

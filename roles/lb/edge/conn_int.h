@@ -35,7 +35,9 @@ struct edge_conn {
 	struct loop_timer timer;
 	int64_t idle_since_us;           /* when it began, or its last request ended */
 	uint64_t given_bytes, asked_bytes, taken_bytes;   /* to the client, to servers, from both */
-	uint64_t progress_seen;
+	uint64_t progress_seen;          /* at the timer's last check */
+	size_t unasked_seen;             /* likewise, the bytes on their way to the server */
+	int64_t moved_us;                /* when a check last saw progress */
 	size_t discarded_bytes;          /* while lingering */
 
 	/* the current request */
@@ -86,7 +88,7 @@ void edge_conn_drop_request(struct edge_conn *c);
 void edge_conn_try_another(struct edge_conn *c);
 /* Reply with 502 or 503 when no server is left to try, or with 504 if `late`. */
 void edge_conn_give_up(struct edge_conn *c, bool late);
-/* Close the client connection immediately. */
+/* Give up the client connection. It still gets what has been written, but no clean end of a response. */
 void edge_conn_gone(struct edge_conn *c);
 /* Remove the connection from the edge. Its stream must already be freed or handed over. */
 void edge_conn_unlink(struct edge_conn *c);

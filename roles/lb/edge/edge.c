@@ -13,6 +13,7 @@
 
 #include "net/base/log.h"
 #include "net/http/inherit.h"
+#include "net/stream_end.h"
 #include "roles/lb/edge/args.h"
 #include "roles/lb/edge/edge_int.h"
 #include "roles/lb/edge/templates.h"
@@ -173,11 +174,13 @@ static int start(struct edge_role *r, struct err *err)
 	return e->shared.worker == 0 && e->handover.predecessor < 0 ? edge_stats_listen(e, err) : 0;
 }
 
+static bool is_busy(const struct edge *e) { return e->counts->connections > 0 || stream_orphans_busy(); }
+
 static void stop_look(struct loop_timer *t)
 {
 	struct edge_role *r = container_of(t, struct edge_role, stop);
 	int64_t late_us = loop_now_us(r->node.loop) - r->stop_at_us;
-	bool done = r->edge.counts->connections == 0 || late_us >= 0;
+	bool done = !is_busy(&r->edge) || late_us >= 0;
 	if (done && (r->workers.running == 0 || late_us >= STOP_WORKERS_US))
 		loop_stop(r->node.loop);
 	else
@@ -255,7 +258,7 @@ static void retired_look(struct loop_timer *t)
 	http_server_free(MOVE(e->stats));
 	list_each(&e->fronts, it)
 		edge_h2_end_soon(list_entry(it, struct edge_front, link));
-	if (e->counts->connections > 0 || r->workers.running > 0) {
+	if (is_busy(e) || r->workers.running > 0) {
 		loop_timer_start(e->loop, t, RETIRED_LOOK_US, retired_look);
 		return;
 	}

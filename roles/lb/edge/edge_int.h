@@ -238,6 +238,7 @@ struct edge_back {
 	bool used;                      /* has carried a request before */
 	bool open;
 	bool eof;
+	bool broken;                    /* the rest of its input is forwarded even to a slow client */
 };
 /*
  * Return an idle or new connection to the server, with events for `c`. `fresh` excludes connections

@@ -6,12 +6,10 @@
  *   CONNECT --a server accepts--> PASS --both ends have ended--> gone
  *
  * An EOF is forwarded after the pending bytes, and the other direction stays open. An error on one
- * side resets the other, as it would on a direct connection.
+ * side resets the other after the bytes that came before it, as on a direct connection.
  */
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-
 #include "net/limits.h"
+#include "net/stream_end.h"
 #include "roles/lb/edge/conn_int.h"
 
 #define TRIES 4
@@ -31,20 +29,23 @@ struct edge_relay {
 	struct loop_timer timer;
 };
 
-/* Close with a reset, so that the peer sees a failure and not an EOF. */
-static void end_reset(struct stream *s)
+static int64_t relay_timeout_us(const struct edge_relay *r)
 {
-	const struct linger at_once = { .l_onoff = 1, .l_linger = 0 };
-	if (s && stream_fd(s) >= 0)
-		(void)setsockopt(stream_fd(s), SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
-	stream_free(s);
+	return r->svc->rules.tunnel_us > 0 ? r->svc->rules.tunnel_us : r->edge->times.tunnel_us;
+}
+
+static void relay_set_end(struct edge_relay *r, size_t i, struct stream *s)
+{
+	r->ends[i] = s;
+	stream_guard_end(s);
+	stream_set_patience(s, relay_timeout_us(r));
 }
 
 static void relay_free(struct edge_relay *r)
 {
 	struct edge *e = r->edge;
-	end_reset(MOVE(r->ends[0]));
-	end_reset(MOVE(r->ends[1]));
+	stream_break_off(MOVE(r->ends[0]));
+	stream_break_off(MOVE(r->ends[1]));
 	loop_timer_stop(&r->timer);
 	list_remove(&r->link);
 	if (r->server)
@@ -102,14 +103,12 @@ static void relay_on_eof(struct stream *s)
 
 static bool relay_connect(struct edge_relay *r);
 
-/* Handle a fully closed side: forward its remaining bytes and shut down the other side. */
+/* Handle a fully closed side: shut down the other side. */
 static void relay_side_over(struct edge_relay *r, size_t over)
 {
 	struct stream *to = r->ends[1 - over];
-	if (to) {
-		relay_move(r, over);
+	if (to)
 		stream_shutdown(to);
-	}
 	stream_free(MOVE(r->ends[over]));
 	if (!to)
 		relay_free(r);
@@ -119,6 +118,8 @@ static void relay_on_closed(struct stream *s, const struct err *e)
 {
 	struct edge_relay *r = stream_arg(s);
 	size_t which = index_of(r, s);
+	if (r->connected && r->ends[1 - which])
+		relay_move(r, which);
 	if (r->connected && e->code == 0) {
 		relay_side_over(r, which);
 		return;
@@ -167,19 +168,16 @@ static bool relay_connect(struct edge_relay *r)
 	r->tried[r->tries++] = s;
 	r->server = s;
 	edge_server_begin(s, false);
-	r->ends[1] = stream_connect(r->edge->loop, &s->addr, NULL, NULL, r->edge->times.connect_us, &relay_events, r);
+	relay_set_end(r, 1, stream_connect(r->edge->loop, &s->addr, NULL, NULL, r->edge->times.connect_us, &relay_events, r));
 	return true;
 }
 
-static int64_t relay_timeout_us(const struct edge_relay *r)
-{
-	return r->svc->rules.tunnel_us > 0 ? r->svc->rules.tunnel_us : r->edge->times.tunnel_us;
-}
+static bool is_delivering(struct stream *end) { return end && stream_undelivered(end) > 0; }
 
 static void relay_on_timer(struct loop_timer *t)
 {
 	struct edge_relay *r = container_of(t, struct edge_relay, timer);
-	if (r->moved_bytes == r->moved_seen_bytes) {
+	if (r->moved_bytes == r->moved_seen_bytes && !is_delivering(r->ends[0]) && !is_delivering(r->ends[1])) {
 		relay_free(r);
 		return;
 	}
@@ -209,7 +207,7 @@ void edge_relay_accept(struct edge_front *f, int fd, const struct edge_client *p
 	r->front = f;
 	f->refs++;
 	r->from = *peer;
-	r->ends[0] = stream_accepted(f->edge->loop, fd, f->tls, &relay_events, r);
+	relay_set_end(r, 0, stream_accepted(f->edge->loop, fd, f->tls, &relay_events, r));
 	stream_pause(r->ends[0], true);
 	if (relay_connect(r))
 		return;
@@ -222,8 +220,8 @@ void edge_relay_tunnel(struct edge *e, struct edge_server *s, struct stream *cli
 	struct edge_relay *r = relay_new(e, s->svc);
 	r->server = s;
 	r->connected = true;
-	r->ends[0] = client;
-	r->ends[1] = server;
+	relay_set_end(r, 0, client);
+	relay_set_end(r, 1, server);
 	edge_server_tunnel(s);
 	for (size_t i = 0; i < 2; i++)
 		stream_set(r->ends[i], &relay_events, r);
