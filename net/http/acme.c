@@ -11,6 +11,8 @@
  */
 #include "net/http/acme.h"
 
+#include <time.h>
+
 #include "net/json.h"
 #include "net/tls/alpn_proof.h"
 #include "net/tls/issue.h"
@@ -18,7 +20,8 @@
 
 #define ANSWER_BYTES MIB
 #define POLL_US (2 * SEC)
-#define POLL_MAX_US MINUTE                   /* cap on Retry-After */
+#define POLL_MAX_US MINUTE                   /* cap on Retry-After while an order is processed */
+#define WAIT_MAX_US (7 * DAY)                /* and after a refusal: Let's Encrypt's longest limit */
 #define WHOLE_US (10 * MINUTE)
 #define NONCES_MAX 5                         /* attempts per request after badNonce */
 #define HOSTS_MAX 64
@@ -33,6 +36,7 @@ struct acme {
 	struct http_call *call;
 	struct loop_timer timer;
 	int64_t until_us;
+	int64_t wait_us;                     /* see acme_wait_us */
 	enum acme_step step;
 	int refused_nonces;
 	const char *nonce, *account;         /* account: its URL */
@@ -143,12 +147,25 @@ static void post(struct acme *a, enum acme_step step, const char *url, const cha
 
 static void on_timer(struct loop_timer *t) { post_again(container_of(t, struct acme, timer)); }
 
+/* Read Retry-After, which has seconds or a date (RFC 9110, 10.2.3). Returns 0 without one. */
+static int64_t retry_after_us(struct acme *a, const struct http_answer *answer)
+{
+	struct str text = http_header_get(&answer->headers, "Retry-After");
+	struct tm tm = { 0 };
+	uint64_t seconds;
+	if (str_u64(text, &seconds))
+		return seconds < WAIT_MAX_US / SEC ? MAX((int64_t)seconds, 1) * SEC : WAIT_MAX_US;
+	if (!text.p || !strptime(arena_str(&a->arena, text), "%a, %d %b %Y %H:%M:%S GMT", &tm))
+		return 0;
+	int64_t left_us = timegm(&tm) * SEC - loop_unix_us(a->config.loop);
+	return MIN(MAX(left_us, SEC), WAIT_MAX_US);
+}
+
+int64_t acme_wait_us(const struct acme *a) { return a->wait_us; }
+
 static void look_again(struct acme *a, enum acme_step step, const char *url, const struct http_answer *answer)
 {
-	uint64_t seconds;
-	int64_t pause_us = POLL_US;
-	if (str_u64(http_header_get(&answer->headers, "Retry-After"), &seconds))
-		pause_us = seconds < POLL_MAX_US / SEC ? MAX((int64_t)seconds, 1) * SEC : POLL_MAX_US;
+	int64_t asked_us = retry_after_us(a, answer), pause_us = asked_us > 0 ? MIN(asked_us, POLL_MAX_US) : POLL_US;
 	if (loop_now_us(a->config.loop) + pause_us > a->until_us) {
 		fail(a, E_TIMEOUT, "the authority takes too long", str_n(NULL, 0));
 		return;
@@ -373,6 +390,7 @@ static void take(struct acme *a, const struct http_answer *answer)
 	bool plain = a->step == CERTIFICATE || a->step == NONCE || answer->body.len == 0;
 	int rc = plain && answer->status < 300 ? 0 : json_parse_in(&a->arena, answer->body, &body, &e);
 	if (answer->status >= 300) {
+		a->wait_us = retry_after_us(a, answer);
 		take_problem(a, body, answer->status);
 		return;
 	}

@@ -34,6 +34,8 @@ struct acme_config {
 /* Request a certificate; the config is copied. Errors are reported through done. */
 struct acme *acme_start(const struct acme_config *c);
 void acme_cancel(struct acme *a);            /* NULL ok; done is not called */
+/* During done: how long the CA's refusal asked us to wait (Retry-After), or 0. */
+int64_t acme_wait_us(const struct acme *a);
 
 /* Append the response to an http-01 challenge. E_INVALID: malformed token. */
 int acme_answer(const uint8_t secret[32], struct str token, struct buf *out, struct err *e);

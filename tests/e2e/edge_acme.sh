@@ -76,4 +76,15 @@ test_case 'after a restart the certificate is there again, without the authority
 	kill $edge_pid
 	wait $edge_pid
 '
+
+test_case 'an authority that refuses is left alone for as long as it asks' '
+	python3 tests/data/acme-busy.py 14001 "$WORK/pebble.pem" "$WORK/pebble.key" &
+	eventually 20 eval "ss -ltn | grep -q :14001"
+	edge --acme-directory https://127.0.0.1:14001/dir
+	feed "{\"rows\": [$(row c c 31001 10004 "$(label VHOST one.example,two.example)")]}"
+	eventually 30 grep "again_s=7200 " "$WORK/edge.log"
+	eventually 30 grep "again_s=604800 " "$WORK/edge.log"
+	kill $edge_pid
+	wait $edge_pid
+'
 kill $names $lb $app

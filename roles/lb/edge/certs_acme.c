@@ -30,6 +30,8 @@ struct edge_acme {
 	struct acme *running;
 	char host[256];                      /* the host of the running order */
 	struct map failed;                   /* host -> struct acme_failure */
+	struct map valid;                    /* hosts whose file needs no renewal, so it is not read again */
+	int64_t valid_until_us;              /* when `valid` is forgotten */
 	struct loop_timer timer;
 };
 
@@ -56,18 +58,26 @@ static bool is_due(const struct edge_acme *a, const char *host, int64_t unix_us)
 }
 
 /* Return the next host that needs a certificate and has not failed recently, or NULL. */
-static const char *next_host(const struct edge_acme *a)
+static const char *next_host(struct edge_acme *a)
 {
 	const struct edge *e = a->edge;
+	int64_t now_us = loop_now_us(e->loop);
+	if (now_us >= a->valid_until_us) {
+		map_fini(&a->valid);
+		a->valid_until_us = now_us + LOOK_US;
+	}
 	for (const struct edge_route *r = e->table.routes; r; r = r->next) {
 		const struct acme_failure *f = map_find_c(&a->failed, r->host);
-		if (can_be_certified(r->host) && (!f || f->until_us <= loop_now_us(e->loop)) && is_due(a, r->host, loop_unix_us(e->loop)))
+		if (!can_be_certified(r->host) || (f && f->until_us > now_us) || map_find_c(&a->valid, r->host))
+			continue;
+		if (is_due(a, r->host, loop_unix_us(e->loop)))
 			return r->host;
+		(void)map_put_c(&a->valid, r->host, a);
 	}
 	return NULL;
 }
 
-static void note_failure(struct edge_acme *a, const struct err *e)
+static void note_failure(struct edge_acme *a, int64_t wait_us, const struct err *e)
 {
 	struct acme_failure *f = map_find_c(&a->failed, a->host);
 	if (!f) {
@@ -75,8 +85,9 @@ static void note_failure(struct edge_acme *a, const struct err *e)
 		f->pause_us = RETRY_US;
 		(void)map_put_c(&a->failed, a->host, f);
 	}
-	LOG(WARN, "no certificate for a virtual host", "host=%s again_s=%lld reason=\"%s\"", a->host, (long long)(f->pause_us / SEC), e->text);
-	f->until_us = loop_now_us(a->edge->loop) + f->pause_us;
+	wait_us = MAX(wait_us, f->pause_us);
+	LOG(WARN, "no certificate for a virtual host", "host=%s again_s=%lld reason=\"%s\"", a->host, (long long)(wait_us / SEC), e->text);
+	f->until_us = loop_now_us(a->edge->loop) + wait_us;
 	f->pause_us = MIN(f->pause_us * 4, (int64_t)DAY);
 }
 
@@ -84,7 +95,7 @@ static void on_done(void *arg, const char *cert_pem, const char *key_pem, const 
 {
 	struct edge_acme *a = arg;
 	struct err e = *failed;
-	a->running = NULL;
+	int64_t wait_us = acme_wait_us(MOVE(a->running));
 	if (e.code == 0) {
 		AUTO_FREE char *path = file_of(a, a->host);
 		AUTO_FREE char *text = xasprintf("%s\n%s", cert_pem, key_pem);
@@ -96,7 +107,7 @@ static void on_done(void *arg, const char *cert_pem, const char *key_pem, const 
 		LOG(INFO, "a new certificate", "host=%s", a->host);
 		free(map_remove_c(&a->failed, a->host));
 	} else {
-		note_failure(a, &e);
+		note_failure(a, wait_us, &e);
 	}
 	loop_timer_start(a->edge->loop, &a->timer, BETWEEN_US, on_timer);
 }
@@ -177,6 +188,7 @@ void edge_acme_free(struct edge_acme *a)
 	map_each(&a->failed, entry)
 		free(entry->value);
 	map_fini(&a->failed);
+	map_fini(&a->valid);
 	explicit_bzero(a->secret, sizeof(a->secret));
 	free(a);
 }

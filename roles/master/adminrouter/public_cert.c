@@ -46,6 +46,8 @@ static void on_done(void *arg, const char *cert_pem, const char *key_pem, const 
 {
 	struct public_cert *p = arg;
 	struct err failed = *e;
+	if (p->acme)
+		p->retry_us = MAX(p->retry_us, acme_wait_us(p->acme));
 	p->acme = NULL;
 	if (failed.code == 0) {
 		AUTO_FREE char *mark = mark_of(p);
