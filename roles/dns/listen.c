@@ -28,7 +28,7 @@ static enum verdict answer_here(struct dns *d, const uint8_t *msg, size_t len, b
 	if (dns_is_response(msg, len))
 		return VERDICT_SILENCE;      /* answering a reply could cause a loop */
 	if (!d->ready)
-		view_rows_catch_up(&d->names.rows);     /* or early queries get NXDOMAIN */
+		view_rows_catch_up(&d->names.rows);     /* or early queries fail */
 	if (dns_query_parse(msg, len, &q, NULL) != 0)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_FORMERR);
 	else if (q.opcode != 0 || q.question_count != 1)
@@ -37,6 +37,8 @@ static enum verdict answer_here(struct dns *d, const uint8_t *msg, size_t len, b
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_BADVERS);
 	else if (q.type == DNS_AXFR || q.type == DNS_IXFR)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_REFUSED);
+	else if (!d->ready && records_ours(q.name.text) && !records_resolve(&d->names.records, q.name.text))
+		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_SERVFAIL);     /* clients would cache NXDOMAIN */
 	else if (records_ours(q.name.text))
 		*out_len = records_answer(&d->names.records, &q, (uint32_t)rnd_below(&d->order, INT32_MAX),
 					  only_ours ? UINT32_MAX : RECORDS_TTL_OUTWARD, d->out, tcp ? sizeof(d->out) : q.udp_size);
@@ -249,7 +251,7 @@ static bool tcp_transfer(struct tcp_asker *t, const uint8_t *msg, size_t len)
 {
 	struct dns *d = t->listener->dns;
 	struct dns_query q;
-	if (!t->may_copy || dns_is_response(msg, len) || dns_query_parse(msg, len, &q, NULL) != 0 || (q.type != DNS_AXFR && q.type != DNS_IXFR))
+	if (!d->ready || !t->may_copy || dns_is_response(msg, len) || dns_query_parse(msg, len, &q, NULL) != 0 || (q.type != DNS_AXFR && q.type != DNS_IXFR))
 		return false;
 	return records_transfer(&d->names.records, &q, d->out, sizeof(d->out), send_part, t);
 }

@@ -186,6 +186,7 @@ test_case 'gen-resolvconf uses the name server only while it answers, also over 
 	echo "nameserver 192.0.2.53" >"$WORK/resolv.conf"
 	own=(--state-dir "$WORK/own" --ip 127.0.0.1 --port 5302)
 	dcos-node dns "${own[@]}" --listen 127.0.0.1 --rate-limit 1 2>/dev/null & server=$!
+	eventually 20 eval "dig +tcp -p 5302 @127.0.0.1 leader.mesos | grep \"status: SERVFAIL\""       # it has no view yet
 	python3 -c "if True:
 		import socket, time
 		s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
