@@ -88,14 +88,68 @@ static int check_free(const struct overlay_network *n, const struct overlay_netw
 	return 0;
 }
 
+static bool bit_of(const uint8_t ip6[16], int at) { return ip6[at / 8] & (0x80 >> at % 8); }
+
+bool overlay_overlaps6(const struct overlay_network6 *n, const uint8_t ip6[16], int prefix)
+{
+	for (int i = 0; i < MIN(n->prefix, prefix); i++)
+		if (bit_of(n->ip6, i) != bit_of(ip6, i))
+			return false;
+	return true;
+}
+
+/* Parse "fd02::/64" or "fd02::/64/80". */
+static int read_addresses6(struct str text, struct overlay_network6 *out, struct err *e)
+{
+	static const uint8_t tunnel[16] = { 0xfd, 0x01, 0, 0x0a }, vips[16] = { 0xfd, 0x01, 0, 0x0c };
+	char ip[INET6_ADDRSTRLEN];
+	struct str rest = text;
+	uint64_t prefix = 0, node_prefix;
+	bool ok = str_put(ip, sizeof(ip), str_cut(&rest, '/')) && inet_pton(AF_INET6, ip, out->ip6) == 1 &&
+		  rest.p && str_u64(str_cut(&rest, '/'), &prefix);
+	node_prefix = MIN(prefix + 16, (uint64_t)OVERLAY6_NODE_PREFIX_MAX);
+	ok = ok && (!rest.p || str_u64(rest, &node_prefix)) && (out->ip6[0] >> 5 == 1 || out->ip6[0] >> 1 == 0x7e);
+	if (!ok || prefix < 8 || prefix > node_prefix || node_prefix > OVERLAY6_NODE_PREFIX_MAX)
+		return err_set(e, E_USAGE,
+			       "network '%s' requires a subnet such as fd02::/64/80 (unique local or "
+			       "global, a prefix of up to %d for each node), not '" STR_FMT "'",
+			       out->name, OVERLAY6_NODE_PREFIX_MAX, STR_ARG(text));
+	out->prefix = (int)prefix;
+	out->node_prefix = (int)node_prefix;
+	for (int i = out->prefix; i < 128; i++)
+		out->ip6[i / 8] &= (uint8_t)~(0x80 >> i % 8);
+	if (overlay_overlaps6(out, tunnel, OVERLAY6_TUNNEL_PREFIX) || overlay_overlaps6(out, vips, 64))
+		return err_set(e, E_USAGE, "the addresses of network '%s' overlap with %s", out->name,
+			       "fd01:a::/64 or fd01:c::/64, which are reserved for the tunnel and virtual IPs");
+	return 0;
+}
+
+static int read_network6(struct str name, struct str addresses, struct overlay_network6 *out, struct err *e)
+{
+	struct overlay_network named;
+	int rc = read_name(name, &named, e);
+	if (rc != 0)
+		return rc;
+	memcpy(out->name, named.name, sizeof(out->name));
+	return read_addresses6(addresses, out, e);
+}
+
 int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_MAX], size_t *out_count, struct err *e)
 {
 	struct str rest = str_trim(str_of(text));
+	bool has6 = false;
 	int rc = 0;
 	*out_count = 0;
+	out[0].six = (struct overlay_network6){ OVERLAY6_NAME, { 0xfd, 0x01, 0, 0x0b }, 64, 80 };     /* as in DC/OS */
 	while (rc == 0 && rest.p && rest.len > 0) {
 		struct str addresses = str_trim(str_cut(&rest, ',')), name = str_trim(str_cut(&addresses, '='));
 		struct overlay_network *n = &out[*out_count];
+		if (addresses.p && str_find(addresses, ':') >= 0) {
+			rc = has6 ? err_set(e, E_USAGE, "only one overlay network can have IPv6 addresses")
+				  : read_network6(name, str_trim(addresses), &out[0].six, e);
+			has6 = true;
+			continue;
+		}
 		if (*out_count == OVERLAY_NETWORKS_MAX)
 			return err_set(e, E_USAGE, "there can be at most %d overlay networks",
 				       OVERLAY_NETWORKS_MAX);
@@ -108,6 +162,9 @@ int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_M
 			rc = check_free(n, out, *out_count, e);
 		*out_count += rc == 0;
 	}
+	if (rc == 0 && has6 && !overlay_has6(out, *out_count))
+		return err_set(e, E_USAGE, "network '%s' requires an IPv4 network with another name, such as " OVERLAY_DEFAULT,
+			       out[0].six.name);
 	return rc;
 }
 
@@ -116,6 +173,8 @@ uint32_t overlay_room(const struct overlay_network *networks, size_t count)
 	uint32_t room = OVERLAY_NODES_MAX;
 	for (size_t i = 0; i < count; i++)
 		room = MIN(room, 1u << (networks[i].node_prefix - networks[i].prefix));
+	if (count > 0 && networks->six.node_prefix - networks->six.prefix < 16)
+		room = MIN(room, 1u << (networks->six.node_prefix - networks->six.prefix));
 	return room;
 }
 
@@ -133,7 +192,7 @@ bool overlay_is_device(const char *name)
 
 uint32_t overlay_subnet(const struct overlay_network *n, uint32_t number)
 {
-	assert(number < overlay_room(n, 1));
+	assert(number < 1u << (n->node_prefix - n->prefix));
 	return n->ip4 + (number << (32 - n->node_prefix));
 }
 
@@ -161,7 +220,7 @@ static void put_u32(uint8_t *out, uint32_t v)
 bool overlay_has6(const struct overlay_network *networks, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (strcmp(networks[i].name, OVERLAY6_NAME) == 0)
+		if (strcmp(networks[i].name, networks->six.name) == 0)
 			return false;
 	return count > 0;
 }
@@ -171,12 +230,12 @@ uint32_t overlay_subnet_of6(const struct overlay_network *first, uint32_t number
 	return overlay_subnet(first, number) + (1u << (31 - first->node_prefix));
 }
 
-void overlay_ip6(uint32_t number, uint32_t ip4, uint8_t out[16])
+void overlay_ip6(const struct overlay_network *first, uint32_t number, uint32_t ip4, uint8_t out[16])
 {
 	assert(number < OVERLAY_NODES_MAX);
-	memset(out, 0, 16);
-	put_u32(out, 0xfd01000b);
-	put_u32(out + 8, number << 16);
+	memcpy(out, first->six.ip6, 16);
+	for (int at = first->six.node_prefix - 1; number != 0 && at >= first->six.prefix; at--, number >>= 1)
+		out[at / 8] |= (uint8_t)((number & 1) << (7 - at % 8));
 	put_u32(out + 12, ip4);
 }
 

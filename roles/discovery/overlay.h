@@ -12,6 +12,8 @@
  *
  *   network "dcos6", fd01:b::/64    node 2 has fd01:b:0:0:2::/80 and 9.0.2.128/25; its container 9.0.2.130 has fd01:b::2:0:900:282
  *
+ * Its name, addresses and node prefix can be configured.
+ *
  * Pure.
  */
 #pragma once
@@ -37,22 +39,28 @@
 #define OVERLAY_MTU 1420                   /* upper limit, as in DC/OS */
 
 #define OVERLAY6_NAME "dcos6"
-#define OVERLAY6_NETWORK "fd01:b::/64"
-#define OVERLAY6_PREFIX 64
-#define OVERLAY6_NODE_PREFIX 80            /* as in DC/OS */
+#define OVERLAY6_NODE_PREFIX_MAX 96        /* leaves room for the IPv4 address */
 #define OVERLAY6_TUNNEL_PREFIX 64          /* of fd01:a:: */
 #define OVERLAY6_MTU_MIN 1280              /* the minimum for IPv6 (RFC 8200) */
+
+struct overlay_network6 {
+	char name[OVERLAY_NAME_MAX + 1];
+	uint8_t ip6[16];
+	int prefix, node_prefix;
+};
 
 struct overlay_network {
 	char name[OVERLAY_NAME_MAX + 1];
 	uint32_t ip4;                      /* host byte order */
 	int prefix;
 	int node_prefix;                   /* a node's subnet; containers use the lower half */
+	struct overlay_network6 six;       /* only in the first network */
 };
 
 /*
  * Parse a list such as "dcos=9.0.0.0/8,other=10.64.0.0/16/26", which may be empty. A second prefix
- * is that of each node's subnet. Rejects overlapping networks and reserved names.
+ * is that of each node's subnet. One entry may have IPv6 addresses, "dcos6=fd02::/64/80"; it becomes
+ * out[0].six. Rejects overlapping networks and reserved names.
  */
 int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_MAX], size_t *out_count, struct err *e);
 /* Return the number of nodes that fit into the smallest network. */
@@ -72,11 +80,12 @@ uint32_t overlay_tunnel_ip(uint32_t number);
 void overlay_tunnel_mac(uint32_t number, uint8_t out[6]);
 
 /*
- * Whether the built-in "dcos6" exists: there is a network, and none is configured with that name.
+ * Whether the IPv6 network exists: there is an IPv4 network, and none has the same name.
  */
 bool overlay_has6(const struct overlay_network *networks, size_t count);
 /* Return the node's IPv4 subnet in "dcos6". Its prefix length is first->node_prefix + 1. */
 uint32_t overlay_subnet_of6(const struct overlay_network *first, uint32_t number);
 /* Derive a container's IPv6 address from its IPv4 address. ip4 0 gives the node's subnet. */
-void overlay_ip6(uint32_t number, uint32_t ip4, uint8_t out[16]);
+void overlay_ip6(const struct overlay_network *first, uint32_t number, uint32_t ip4, uint8_t out[16]);
+bool overlay_overlaps6(const struct overlay_network6 *n, const uint8_t ip6[16], int prefix);
 void overlay_tunnel_ip6(uint32_t number, uint8_t out[16]);

@@ -22,21 +22,22 @@ void overlay_write_info(struct jw *w, struct arena *a, const char *key, const st
 	jw_end(w);
 }
 
-void overlay_write_info6(struct jw *w, const char *key, const struct overlay_network *networks, size_t count)
-{
-	if (!overlay_has6(networks, count))
-		return;
-	jw_obj(w, key);
-	jw_str(w, "name", OVERLAY6_NAME);
-	jw_str(w, "subnet6", OVERLAY6_NETWORK);
-	jw_int(w, "prefix6", OVERLAY6_NODE_PREFIX);
-	jw_end(w);
-}
-
 static const char *net6_text(struct arena *a, const uint8_t ip6[16], int prefix)
 {
 	char ip[INET6_ADDRSTRLEN];
 	return arena_printf(a, "%s/%d", inet_ntop(AF_INET6, ip6, ip, sizeof(ip)), prefix);
+}
+
+void overlay_write_info6(struct jw *w, const char *key, const struct overlay_network *networks, size_t count)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (!overlay_has6(networks, count))
+		return;
+	jw_obj(w, key);
+	jw_str(w, "name", networks->six.name);
+	jw_str(w, "subnet6", net6_text(&a, networks->six.ip6, networks->six.prefix));
+	jw_int(w, "prefix6", networks->six.node_prefix);
+	jw_end(w);
 }
 
 static void put_state(struct jw *w, const struct overlay_node *node, bool six)
@@ -85,14 +86,14 @@ static void put_network6(struct jw *w, struct arena *a, const struct overlay_net
 {
 	uint32_t number = node->row.number;
 	uint8_t subnet[16];
-	overlay_ip6(number, 0, subnet);
+	overlay_ip6(networks, number, 0, subnet);
 	jw_obj(w, NULL);
 	overlay_write_info6(w, "info", networks, count);
-	jw_str(w, "subnet6", net6_text(a, subnet, OVERLAY6_NODE_PREFIX));
+	jw_str(w, "subnet6", net6_text(a, subnet, networks->six.node_prefix));
 	jw_obj(w, "mesos_bridge");
-	jw_str(w, "name", "m-" OVERLAY6_NAME);
+	jw_str(w, "name", arena_printf(a, "m-%s", networks->six.name));
 	jw_str(w, "ip", overlay_net_text(a, overlay_subnet_of6(&networks[0], number), networks[0].node_prefix + 1));
-	jw_str(w, "ip6", net6_text(a, subnet, OVERLAY6_NODE_PREFIX));
+	jw_str(w, "ip6", net6_text(a, subnet, networks->six.node_prefix));
 	jw_end(w);
 	put_tunnel(w, a, number, true);
 	put_state(w, node, true);

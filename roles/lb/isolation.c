@@ -51,7 +51,7 @@ int isolation_set(const struct overlay_network *networks, size_t count, struct e
 		for (size_t i = 0; i < count; i++)
 			chain(&t, networks[i].name, networks, count, i);
 		if (overlay_has6(networks, count))
-			chain(&t, OVERLAY6_NAME, networks, count, 0);
+			chain(&t, networks->six.name, networks, count, 0);
 	}
 	return nft_commit(&t, "keep the overlay networks apart", e);
 }

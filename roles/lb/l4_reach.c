@@ -55,11 +55,9 @@ static bool is_also_in(const struct l4_reach *r, uint32_t ip4, int network)
 }
 
 /* An address of dcos6, which is part of the first network, ends with the container's IPv4 address. */
-static bool is_of_dcos6(const struct sock_addr *a)
+static bool is_of_dcos6(const struct l4_reach *r, const struct sock_addr *a)
 {
-	uint8_t first[16];
-	overlay_ip6(0, 0, first);
-	return a->sa.sa_family == AF_INET6 && memcmp(&a->in6.sin6_addr, first, OVERLAY6_PREFIX / 8) == 0;
+	return a->sa.sa_family == AF_INET6 && overlay_overlaps6(&r->networks->six, a->in6.sin6_addr.s6_addr, 128);
 }
 
 bool l4_reach_allows(const struct l4_reach *r, const struct sock_addr *client, uint32_t backend_ip4)
@@ -67,7 +65,7 @@ bool l4_reach_allows(const struct l4_reach *r, const struct sock_addr *client, u
 	int to = r ? network_of(r, backend_ip4) : NO_NETWORK;
 	if (to == NO_NETWORK)
 		return true;
-	bool six = is_of_dcos6(client);
+	bool six = is_of_dcos6(r, client);
 	uint32_t ip4 = six ? ntohl(client->in6.sin6_addr.s6_addr32[3]) : sock_addr_ip4(client);
 	int from = six ? 0 : network_of(r, ip4);
 	return from == NO_NETWORK || from == to || is_also_in(r, ip4, to);

@@ -104,12 +104,10 @@ size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **ou
 
 static const char *ip_text(uint32_t ip4, char out[INET_ADDRSTRLEN]) { return inet_ntop(AF_INET, &(struct in_addr){ htonl(ip4) }, out, INET_ADDRSTRLEN); }
 
-static char *subnet6_text(uint32_t number)
+static char *net6_text(const uint8_t ip6[16], int prefix)
 {
 	char text[INET6_ADDRSTRLEN];
-	uint8_t ip6[16];
-	overlay_ip6(number, 0, ip6);
-	return xasprintf("%s/%d", inet_ntop(AF_INET6, ip6, text, sizeof(text)), OVERLAY6_NODE_PREFIX);
+	return xasprintf("%s/%d", inet_ntop(AF_INET6, ip6, text, sizeof(text)), prefix);
 }
 
 /*
@@ -124,8 +122,10 @@ static void write_config(const struct tunnel *t, const char *name, uint32_t subn
 	while ((uint64_t)(subnet ^ own->ip4) >> (32 - own->prefix) != 0)
 		own++;
 	buf_printf(out, "{\"cniVersion\":\"1.0.0\",\"name\":\"%s\",\"plugins\":[{\"type\":\"bridge\",\"bridge\":\"m-%s\",\"isGateway\":true,", name, name);
-	if (subnet6)
-		buf_printf(out, "\"subnet6\":\"%s\",", subnet6);
+	if (subnet6) {
+		AUTO_FREE char *network6 = net6_text(own->six.ip6, own->six.prefix);
+		buf_printf(out, "\"subnet6\":\"%s\",\"network6\":\"%s\",", subnet6, network6);
+	}
 	buf_puts(out, "\"ipMasq\":true,\"ipMasqExcept\":[");
 	for (size_t i = 0; i < t->network_count; i++)
 		buf_printf(out, "\"%s/%d\",", ip_text(t->networks[i].ip4, ip), t->networks[i].prefix);
@@ -154,8 +154,10 @@ static int tell_agent(const struct tunnel *t, struct err *e)
 		rc = write_network(t, dir, t->networks[i].name, overlay_subnet(&t->networks[i], number), NULL, e);
 	if (rc != 0 || !overlay_has6(t->networks, t->network_count))
 		return rc;
-	AUTO_FREE char *subnet6 = subnet6_text(number);
-	return write_network(t, dir, OVERLAY6_NAME, overlay_subnet_of6(&t->networks[0], number), subnet6, e);
+	uint8_t ip6[16];
+	overlay_ip6(t->networks, number, 0, ip6);
+	AUTO_FREE char *subnet6 = net6_text(ip6, t->networks->six.node_prefix);
+	return write_network(t, dir, t->networks->six.name, overlay_subnet_of6(&t->networks[0], number), subnet6, e);
 }
 
 /* Return the containers' MTU: that of the node's interface less the tunnel's headers. */
@@ -219,15 +221,16 @@ static int set_route(const struct tunnel *t, const struct tunnel_peer *p, uint32
 	return rc;
 }
 
-static int set_peer6(const struct tunnel_peer *p, const uint8_t mac[6], struct err *e)
+static int set_peer6(const struct tunnel *t, const struct tunnel_peer *p, const uint8_t mac[6], struct err *e)
 {
 	uint8_t subnet[16], inside[16];
-	overlay_ip6(p->number, 0, subnet);
+	const int prefix = t->networks->six.node_prefix;
+	overlay_ip6(t->networks, p->number, 0, subnet);
 	overlay_tunnel_ip6(p->number, inside);
-	int rc = p->gone ? nl_route6_del(subnet, OVERLAY6_NODE_PREFIX, OVERLAY_DEVICE, e) : nl_tunnel_peer6(OVERLAY_DEVICE, true, inside, mac, e);
+	int rc = p->gone ? nl_route6_del(subnet, prefix, OVERLAY_DEVICE, e) : nl_tunnel_peer6(OVERLAY_DEVICE, true, inside, mac, e);
 	if (rc != 0)
 		return rc;
-	return p->gone ? nl_tunnel_peer6(OVERLAY_DEVICE, false, inside, mac, e) : nl_route6_add(subnet, OVERLAY6_NODE_PREFIX, inside, OVERLAY_DEVICE, e);
+	return p->gone ? nl_tunnel_peer6(OVERLAY_DEVICE, false, inside, mac, e) : nl_route6_add(subnet, prefix, inside, OVERLAY_DEVICE, e);
 }
 
 static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
@@ -241,7 +244,7 @@ static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct 
 	if (rc == 0)
 		rc = set_route(t, p, inside, OVERLAY_DEVICE, e);
 	if (rc == 0 && t->six)
-		rc = set_peer6(p, mac, e);
+		rc = set_peer6(t, p, mac, e);
 	return rc == 0 && p->gone ? nl_tunnel_peer(OVERLAY_DEVICE, false, inside, mac, p->ip4, e) : rc;
 }
 

@@ -52,8 +52,7 @@ static bool route_ip6(const struct tunnel_wg_config *c, const char *device)
 		return false;
 	overlay_tunnel_ip6(c->number, ip6);
 	(void)nl_addr6_add(device, ip6, OVERLAY6_TUNNEL_PREFIX, &e);
-	overlay_ip6(0, 0, ip6);
-	return nl_route6_add(ip6, OVERLAY6_PREFIX, NULL, device, &e) == 0;
+	return nl_route6_add(c->networks->six.ip6, c->networks->six.prefix, NULL, device, &e) == 0;
 }
 
 /*
@@ -164,7 +163,7 @@ struct wg_peer tunnel_wg_peer(const struct tunnel_wg_config *c, uint32_t number,
 	for (size_t i = 0; i < c->network_count; i++)
 		allow4(&p, overlay_subnet(&c->networks[i], number), c->networks[i].node_prefix);
 	overlay_tunnel_ip6(number, allow(&p, AF_INET6, 128));
-	overlay_ip6(number, 0, allow(&p, AF_INET6, OVERLAY6_NODE_PREFIX));
+	overlay_ip6(c->networks, number, 0, allow(&p, AF_INET6, (uint8_t)c->networks->six.node_prefix));
 	return p;
 }
 

@@ -30,7 +30,7 @@ Both(("::", 8000), Server).serve_forever()
 END
 
 test_case 'two containers on two agents see each other with their own addresses' '
-	start_cluster --resolv-conf --agents 2 --public-agents 0 --role-flag master.overlay-networks=dcos=9.0.0.0/8,lab=10.64.0.0/16/27
+	start_cluster --resolv-conf --agents 2 --public-agents 0 --role-flag master.overlay-networks=dcos=9.0.0.0/8,lab=10.64.0.0/16/27,dcos6=fd42:b::/56/72
 	app one dcos 192.168.65.111 "{\"portMappings\": []}"
 	app two dcos 192.168.65.112 "{\"container\": {\"type\": \"MESOS\", \"portMappings\": [{\"containerPort\": 8000, \"labels\": {\"VIP_0\": \"/two:80\"}}]}}"
 	one=$(ip_of one) two=$(ip_of two)
@@ -76,7 +76,7 @@ test_case 'containers in dcos6 have IPv6 addresses too, by which they, names and
 	app six2 dcos6 192.168.65.112 "{\"container\": {\"type\": \"MESOS\", \"portMappings\": [{\"containerPort\": 8000, \"labels\": {\"VIP_0\": \"/six:80\"}}]}}"
 	ip6_of() { curl -sS -m 5 "$(dcos config show core.dcos_url)/service/marathon/v2/apps/$1/tasks" | jq -er ".tasks[0].ipAddresses[] | select(.protocol == \"IPv6\").ipAddress"; }
 	one=$(ip6_of six1) two=$(ip6_of six2)
-	grep -q "^fd01:b::" <<<"$two"
+	grep -q "^fd42:b:" <<<"$two"
 	eventually 20 client_seen six1 "[$two]:8000" "$one"
 	eventually 20 client_seen six1 "$(ip_of one):8000" "$(ip_of six1)"
 	in_node m1 curl -sS -g -m 3 "http://[$two]:8000/" | grep "^fd01:a::"

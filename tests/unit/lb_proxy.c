@@ -488,7 +488,9 @@ TEST(lb_proxy, a_backend_that_listens_on_one_of_its_addresses_is_reached_by_both
 TEST(lb_proxy, a_client_reaches_only_backends_of_its_own_networks)
 {
 	/* A client on this machine has the address of the VIP. */
-	static const struct overlay_network networks[] = { { "clients", 0x0b000000, 8, 24 }, { "backends", 0x7f000000, 8, 24 } };
+	static const struct overlay_network networks[] = {
+		{ "clients", 0x0b000000, 8, 24, { "dcos6", { 0xfd, 0x01, 0, 0x0b }, 64, 80 } }, { "backends", 0x7f000000, 8, 24, { .prefix = 0 } },
+	};
 	struct world w = { .reach = { networks, ARRAY_LEN(networks) } };
 	if (!world_open(&w))
 		return;

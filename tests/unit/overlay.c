@@ -33,10 +33,11 @@ TEST(overlay, what_cannot_work_is_refused_with_its_reason)
 {
 	static const struct { const char *text, *says; } rows[] = {
 		{ "dcos", "requires a subnet such as 9.0.0.0/8" }, { "dcos=9.0.0.0", "requires a subnet" }, { "dcos=9.0.0.0/25", "requires a subnet" },
-		{ "dcos=fd00::/8", "requires a subnet" }, { "=9.0.0.0/8", "1 to 13 characters" }, { "fourteen-chars=9.0.0.0/8", "1 to 13 characters" },
+		{ "dcos=fd02::/64", "requires an IPv4 network" }, { "=9.0.0.0/8", "1 to 13 characters" }, { "fourteen-chars=9.0.0.0/8", "1 to 13 characters" },
 		{ "a b=9.0.0.0/8", "letters, digits" }, { "host=9.0.0.0/8", "reserved network name" }, { "x=11.4.0.0/16", "virtual IPs" },
 		{ "a=9.0.0.0/8/29", "16 to 28" }, { "a=9.0.0.0/8/", "16 to 28" },
-		{ "a=9.0.0.0/22/20", "up to 20" },
+		{ "a=9.0.0.0/22/20", "up to 20" }, { "a=fd02::/64/97", "up to 96" }, { "a=fe80::/64", "unique local" }, { "a=fd02::", "such as" },
+		{ "a=fd00::/8", "reserved for the tunnel" }, { "a=fd02::/64,b=fd03::/64", "only one" }, { "a=9.0.0.0/8,a=fd02::/64", "another name" },
 		{ "x=44.0.0.0/8", "44.128.0.0/16" }, { "a=9.0.0.0/8,b=9.9.0.0/16", "'b' and 'a'" }, { "a=9.0.0.0/8,a=10.0.0.0/8", "same name" },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -78,14 +79,19 @@ TEST(overlay, containers_of_dcos6_have_an_address_that_follows_from_the_other)
 	EQ_INT(overlay_read(OVERLAY_DEFAULT, networks, &count, &e), 0);
 	TRUE(overlay_has6(networks, count));
 	EQ_INT(overlay_subnet_of6(&networks[0], 2), 0x09000280);
-	overlay_ip6(2, 0, ip6);
+	overlay_ip6(networks, 2, 0, ip6);
 	has_ip6(ip6, "fd01:b:0:0:2::");
-	overlay_ip6(2, 0x09000282, ip6);
+	overlay_ip6(networks, 2, 0x09000282, ip6);
 	has_ip6(ip6, "fd01:b::2:0:900:282");
 	overlay_tunnel_ip6(2, ip6);
 	has_ip6(ip6, "fd01:a::2c80:3");
 	EQ_INT(overlay_read("a=9.0.0.0/8,dcos6=10.0.0.0/8", networks, &count, &e), 0);
 	TRUE(!overlay_has6(networks, count) && !overlay_has6(networks, 0));
+	EQ_INT(overlay_read("six=fd02:1::7/60/70,a=9.0.0.0/8", networks, &count, &e), 0);
+	EQ_STR(networks[0].six.name, "six");
+	EQ_INT(overlay_room(networks, count), 1024);
+	overlay_ip6(networks, 0x3c1, 0x09000282, ip6);
+	has_ip6(ip6, "fd02:1:0:f:400:0:900:282");
 }
 
 TEST(overlay, packets_of_containers_leave_room_for_the_tunnel)

@@ -19,7 +19,9 @@ static struct str attributes(const struct nl_msg *m)
 
 TEST(wireguard, a_peer_may_use_the_addresses_of_its_node_and_no_others)
 {
-	const struct overlay_network networks[] = { { "dcos", 0x09000000, 8, 24 }, { "lab", 0x0a400000, 16, 24 } };
+	const struct overlay_network networks[] = {
+		{ "dcos", 0x09000000, 8, 24, { "dcos6", { 0xfd, 0x01, 0, 0x0b }, 64, 80 } }, { "lab", 0x0a400000, 16, 24, { .prefix = 0 } },
+	};
 	const struct tunnel_wg_config c = { .networks = networks, .network_count = 2 };
 	const struct wg_peer p = tunnel_wg_peer(&c, 2, 0xc0a80107, &key);
 	AUTO_BUF struct buf text = BUF_INIT;

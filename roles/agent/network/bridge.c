@@ -4,7 +4,8 @@
  * on the host.
  *
  * With our extension `subnet6`, a container also gets the IPv6 address in that subnet that ends in
- * its IPv4 address, so IPv6 needs no separate allocation. Other networks are reached over IPv4.
+ * its IPv4 address, so IPv6 needs no separate allocation. It also reaches `network6`, the subnets of
+ * other nodes. Other networks are reached over IPv4.
  *
  * The name of the host end is derived from the container ID, so it can be found without a previous
  * result. MAC addresses are derived from IPv4 addresses, so neighbour tables stay valid when an
@@ -23,7 +24,7 @@
 #include "roles/agent/network/rules.h"
 
 #define NEAR_MAX 16
-#define PREFIX6 80
+#define PREFIX6_MAX 96
 #define CONF6 "/proc/sys/net/ipv6/conf"
 
 struct bridge {
@@ -39,6 +40,8 @@ struct bridge {
 	int prefix;
 	bool six;
 	uint8_t net6[16];                /* `subnet6` */
+	uint8_t whole6[16];              /* `network6` */
+	int prefix6, whole_prefix6;      /* 0: absent */
 };
 
 /* The IPv6 range that containers can reach: fd01::/28, with the overlays and their tunnel. */
@@ -83,7 +86,7 @@ static int add_ip6(const struct bridge *b, const char *interface, uint32_t ip4, 
 {
 	uint8_t ip6[16];
 	ip6_of(b, ip4, ip6);
-	int rc = nl_addr6_add(interface, ip6, PREFIX6, e);
+	int rc = nl_addr6_add(interface, ip6, b->prefix6, e);
 	return rc == 0 ? 0 : err_wrap(e, "this network requires IPv6 on the host");
 }
 
@@ -187,6 +190,8 @@ static int settle6(const struct bridge *b, struct err *e)
 	uint8_t gateway[16];
 	ip6_of(b, b->gateway4, gateway);
 	int rc = add_ip6(b, b->call->interface, b->ip4, e);
+	if (rc == 0 && b->gateway && b->whole_prefix6 > 0 && b->whole_prefix6 < b->prefix6)
+		rc = nl_route6_add(b->whole6, b->whole_prefix6, gateway, b->call->interface, e);
 	return rc == 0 && b->gateway ? nl_route6_add(near6, NEAR6_PREFIX, gateway, b->call->interface, e) : rc;
 }
 
@@ -240,15 +245,20 @@ static int read_near(struct bridge *b, yyjson_val *list, struct err *e)
 	return 0;
 }
 
-static int read_subnet6(struct bridge *b, const char *text, struct err *e)
+static int read_net6(yyjson_val *request, const char *field, uint8_t out[16], int *out_prefix, struct err *e)
 {
 	char ip[INET6_ADDRSTRLEN];
+	const char *text = json_str(request, field, NULL);
+	uint64_t prefix;
+	if (!text)
+		return 0;
 	struct str rest = str_of(text);
-	if (!str_put(ip, sizeof(ip), str_cut(&rest, '/')) || inet_pton(AF_INET6, ip, b->net6) != 1 || !str_eq(rest, STR("80")))
+	if (!str_put(ip, sizeof(ip), str_cut(&rest, '/')) || inet_pton(AF_INET6, ip, out) != 1 || !str_u64(rest, &prefix) ||
+	    prefix == 0 || prefix > PREFIX6_MAX)
 		return err_set(e, E_INVALID,
-			       "'subnet6' must be a network such as \"fd01:b::/80\", not '%s'",
-			       text);
-	b->six = true;
+			       "'%s' must be a network such as \"fd01:b::/80\", not '%s'",
+			       field, text);
+	*out_prefix = (int)prefix;
 	return 0;
 }
 
@@ -264,10 +274,12 @@ static int read_config(struct bridge *b, yyjson_val *request, struct err *e)
 	b->mtu = (uint32_t)mtu;
 	if (mtu < 0 || mtu > 65535)
 		return err_set(e, E_INVALID, "'mtu' is %lld", (long long)mtu);
-	const char *subnet6 = json_str(request, "subnet6", NULL);
 	int rc = read_near(b, yyjson_obj_get(request, "ipMasqExcept"), e);
-	if (rc == 0 && subnet6)
-		rc = read_subnet6(b, subnet6, e);
+	if (rc == 0)
+		rc = read_net6(request, "subnet6", b->net6, &b->prefix6, e);
+	if (rc == 0)
+		rc = read_net6(request, "network6", b->whole6, &b->whole_prefix6, e);
+	b->six = b->prefix6 > 0;
 	return rc == 0 ? cni_refuse(request, "bridge", unknown, e) : rc;
 }
 
@@ -302,7 +314,7 @@ static void tell_ip6(struct arena *a, const struct bridge *b, struct cni_result 
 	ip6_of(b, b->ip4, ip6);
 	ip6_of(b, b->gateway4, gateway6);
 	ips[0] = r->ips[0];
-	ips[1] = (struct cni_ip){ arena_printf(a, "%s/%d", inet_ntop(AF_INET6, ip6, ip, sizeof(ip)), PREFIX6),
+	ips[1] = (struct cni_ip){ arena_printf(a, "%s/%d", inet_ntop(AF_INET6, ip6, ip, sizeof(ip)), b->prefix6),
 				  arena_strdup(a, inet_ntop(AF_INET6, gateway6, gateway, sizeof(gateway))), 2 };
 	r->ips = ips;
 	r->ip_count = 2;
