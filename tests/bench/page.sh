@@ -15,7 +15,7 @@ quorum_flags=(--agent-reregister-rate 1000000)
 apps=${PAGE_APPS:-10000} instances=${PAGE_INSTANCES:-10} readers=${PAGE_READERS:-100} agents=100 url=http://127.0.9.1
 marathon=$url/service/marathon/v2 many="$apps services with $((apps * instances)) tasks"
 
-measure() { node tests/gui/measure.mjs "$url" "$1" || echo -; }
+measure() { node tests/gui/measure.mjs "$url" "$@" || echo -; }
 led() { [ -n "$(quorum_leader)" ]; }
 deployed() { curl -fsS "$marathon/deployments" | jq -e 'length == 0'; }
 cpu_ticks() { awk '{ print $14 + $15 }' "/proc/$(cat "$WORK/m1.pid")/stat"; }
@@ -65,7 +65,11 @@ master_start m1
 eventually 20 test -s "$WORK/m1/identity/cert.pem" && eventually 20 led >&2 || exit 1
 figure 'web page: first view, compressed' "$(first_view | kib)" KiB - - '<= 60'
 figure 'web page: all of it, compressed' "$(stat -c %s build/gen/page.bundle | kib)" KiB - - '<= 500'
-figure 'web page: first paint' "$(measure paint)" ms - - '<= 100'
+read -r first paint complete < <(measure paint)
+read -r trivial_first trivial _ < <(measure paint /service/marathon/ping)
+figure 'web page: first paint, empty cache, median of 9 loads' "${paint:--}" ms 'a page of one word' "${trivial:--}" '<= 100'
+figure 'web page: first paint, the first of them, in a new browser' "$first" ms 'a page of one word' "$trivial_first" -
+figure 'web page: the dashboard on the screen, median of those loads' "${complete:--}" ms - - -
 figure 'web page: a change of the cluster on the screen' "$(measure change)" ms - - '<= 150'
 figure "web page: CPU of the master with $readers open pages" "$(cost_of_readers)" % - - '<= 3'
 emulated_start $agents

@@ -53,7 +53,7 @@ add_module() {                               # NAME
 	done
 }
 test_case 'what is loaded first is at most 60 KB, everything 500 KB' '
-	first=$(size /)
+	first=$(($(size /) + $(size /assets/x/style.css)))
 	modules=""
 	add_module app.js
 	add_module views/dashboard.js

@@ -36,6 +36,19 @@ test_case 'a read that follows waits for data, and not a moment longer' '
 	json ".data == \"rs\" and .offset == 2 and .next == 4"
 	expect 200 GET "$(read_url "$dir/stdout&offset=100&follow=30")"      # it had become shorter
 	json ".data == \"first\\n\" and .offset == 0"
+	printf "a\342\202" >"$dir/split"                                     # two thirds of a character
+	expect 200 GET "$(read_url "$dir/split&offset=0&follow=0")"
+	json ".data == \"a\" and .next == 1"
+	expect 200 GET "$(read_url "$dir/split&offset=1&follow=30")" & reader=$!
+	sleep 0.3
+	printf "\254\342" >>"$dir/split"
+	wait $reader
+	json ".data == \"€\" and .next == 4"
+	file=$(jq -r .file "$WORK/body")
+	mv "$dir/split" "$dir/split.1"                                       # now the last one stays unfinished
+	touch "$dir/split"
+	expect 200 GET "$(read_url "$dir/split&offset=4&follow=30&file=$file")"
+	json ".next == 5"
 	expect 400 GET "$(read_url "$dir/stdout&offset=0&follow=soon")"
 	expect 404 GET "$(read_url "$dir/nothing&offset=0&follow=30")"
 	dcos marathon app remove slow

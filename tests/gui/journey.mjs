@@ -73,6 +73,7 @@ async function travel(browser, { title, run, options }) {
 	const start = Date.now();
 	try {
 		await page.goto(options.baseURL || base + '/', { waitUntil: options.baseURL ? 'commit' : 'load' });
+		if (!options.baseURL) await page.locator('#main').waitFor();       /* the modules come after the load event */
 		await run(page, context);
 		if (complaints.length > 0) throw new Error('the page complains:\n' + complaints.join('\n'));
 		console.log(`ok ${name}: ${title}`, process.env.TIMES ? `${Date.now() - start} ms` : '');

@@ -206,6 +206,8 @@ journey('a pushed image is listed, runs and is removed', async page => {
 	await page.getByRole('link', { name: /^Log of/ }).click();
 	await page.getByRole('log').getByText('from the image').waitFor();
 	dcos('marathon', 'app', 'remove', '--force', '/greeter');
+	await choose(page, 'run greeter:1', 'Run shop/greeter:1');
+	await page.waitForURL(/create\?image=.*greeter%3A1$/);
 	await choose(page, 'shop/greeter', /^shop\/greeter\s*image/);
 	await press(page, 'Actions for 1');
 	await page.getByRole('menuitem', { name: 'Remove…' }).click();
@@ -482,7 +484,8 @@ journey('apply --prune leaves the copy of an applied service alone', async page 
 
 journey('a copy warns of shared addresses and belongs to no package', async page => {
 	await marathon(page, 'POST', 'apps', { ...idle('/twin/one'),
-		labels: { HAPROXY_0_VHOST: 'twin.example', DCOS_PACKAGE_NAME: 'twin' },
+		labels: { HAPROXY_0_VHOST: 'twin.example', DCOS_PACKAGE_NAME: 'twin', DCOS_PACKAGE_FRAMEWORK_NAME: 'twin',
+			DCOS_MIGRATION_API_VERSION: 'v1', DCOS_MIGRATION_API_PATH: '/v1/plan' },
 		portDefinitions: [{ port: 0, labels: { VIP_0: '/custom:80' } }] });
 	await show(page, 'services/create?like=%2Ftwin%2Fone');
 	await page.getByText(/also uses .*twin.example/).waitFor();
@@ -515,6 +518,99 @@ journey('a form that waits for a deployment takes no text until the wait is stop
 	await page.getByText('/held/one is being updated').waitFor();
 	assert.equal((await (await marathon(page, 'GET', 'apps/held/one')).json()).app.cmd, 'date -u');
 	await marathon(page, 'DELETE', 'groups/held?force=true');
+});
+
+journey('Ctrl-K finds ZooKeeper nodes, by name and by path', async page => {
+	const deep = '/Pal/ette' + '/d'.repeat(40) + '/Leaf', znode = base + '/exhibitor/exhibitor/v1/explorer/znode';
+	await page.request.put(znode + deep, { data: '68 69' });
+	await choose(page, 'ette', /^\/Pal\/ette\s*ZooKeeper node/);
+	await page.getByRole('heading', { name: '/Pal/ette' }).waitFor();
+	await choose(page, deep.slice(0, -2), /Leaf\s*ZooKeeper node/);
+	await page.getByLabel('Data').getByText('hi').waitFor();
+	await page.locator('.branch [aria-current]', { hasText: 'Leaf' }).waitFor();
+	await page.request.delete(znode + '/Pal');
+});
+
+journey('Ctrl-K has the actions of repositories, packages, runs, accounts and nodes, and network names', async page => {
+	const dialog = async (words, name, title) => {
+		await choose(page, words, name);
+		await page.getByRole('dialog', { name: title }).waitFor();
+		await press(page, 'Cancel');
+	};
+	await page.route('**/package/list', route => route.fulfill({ json: { packages: [{ appId: '/cache', packageInformation: { name: 'redis' } }] } }));
+	await page.route('**/repository/list', route => route.fulfill({ json: { repositories: [{ name: 'Ours', uri: '' }] } }));
+	await page.route('**/net/v1/vips', route => route.fulfill({ json: [{ vip: 'shop.marathon.l4lb.thisdcos.directory:80', backend: [] }] }));
+	await dialog('add repo', 'Add a repository', 'Add a repository');
+	await dialog('remove ours', 'Remove repository Ours', 'Remove the repository Ours?');
+	await dialog('uninstall', 'Uninstall /cache', 'Uninstall /cache?');
+	await dialog('grant superusers', 'Grant a permission to user group superusers', 'Grant a permission');
+	await dialog('add superusers', 'Add a user to user group superusers', 'Add a user to superusers');
+	await dialog('strict', 'Use strict mode', 'Use strict mode?');
+	await choose(page, 'maintenance a1', 'Schedule maintenance a1');
+	await press(page, 'Schedule');
+	await page.getByText('Maintenance is scheduled').waitFor();
+	await choose(page, 'cancel a1', 'Cancel maintenance a1');
+	await page.getByText('Maintenance cancelled').waitFor();
+	await choose(page, 'shop', /^shop.marathon.*virtual address/);
+	await page.waitForURL(/networking\/addresses\?find=shop/);
+	await choose(page, 'dns', /DNS name$/);
+	await page.waitForURL(/networking\/names\?find=/);
+	const jobs = base + '/service/metronome/v1/jobs';
+	await page.request.post(jobs, { data: { id: 'endless', run: { cmd: 'sleep 1000', cpus: 0.01, mem: 32, disk: 0 } } });
+	await page.request.post(jobs + '/endless/runs');
+	await choose(page, 'stop endless', /^Stop run .* of endless/);
+	await page.getByText('Stopping a run of endless').waitFor();
+	await page.request.delete(jobs + '/endless?stopCurrentJobRuns=true');
+});
+
+journey('Ctrl-K finds one service among hundreds with similar names', async page => {
+	await marathon(page, 'PUT', 'apps', Array.from({ length: 300 }, (_, i) => idle(`/crowd/n${i}`)));
+	await choose(page, 'crowd n299', /^\/crowd\/n299/);
+	await page.getByRole('heading', { name: 'n299' }).waitFor();
+	await marathon(page, 'DELETE', 'groups/crowd?force=true');
+});
+
+journey('a group is scaled, suspended and removed, but not a service of its name', async page => {
+	const counts = async () => (await (await marathon(page, 'GET', 'apps?id=/pair')).json()).apps
+		.map(a => `${a.id} ${a.instances}`).sort().join();
+	const act = async name => {
+		await page.getByRole('button', { name: 'Actions for /pair', exact: true }).first().click();
+		await page.getByRole('menuitem', { name }).click();
+	};
+	for (const id of ['/pair/a', '/pair/b', '/pair']) await marathon(page, 'POST', 'apps', { ...idle(id), disk: 1e8 });
+	await show(page, 'services?find=pair');
+	await page.getByRole('link', { name: 'pair', exact: true }).waitFor();
+	await show(page, 'services');
+	await act('Scale group…');
+	await page.getByLabel('Instances of each').fill('2');
+	await press(page, 'Scale');
+	await wait('both are scaled', async () => await counts() === '/pair 0,/pair/a 2,/pair/b 2');
+	await page.getByRole('row', { name: '0 / 4' }).waitFor();
+	await choose(page, 'suspend pair', 'Suspend group /pair');
+	await press(page, 'Suspend');
+	await page.getByText('2 services suspended').waitFor();
+	await act('Remove group…');
+	await press(page, 'Remove');
+	await wait('the service stays', async () => await counts() === '/pair 0');
+	await marathon(page, 'DELETE', 'apps/pair?force=true');
+});
+
+journey('scaling a pod keeps a change that came between', async page => {
+	const pod = { id: '/raced', scaling: { kind: 'fixed', instances: 0 },
+		containers: [{ name: 'a', resources: { cpus: 0.01, mem: 32 }, exec: { command: { shell: 'sleep 1000' } } }] };
+	let raced = false;
+	await marathon(page, 'POST', 'pods', pod);
+	await page.route('**/v2/pods/raced*', async route => {
+		if (route.request().method() === 'PUT' && !raced) raced = await marathon(page, 'PUT', 'pods/raced?force=true', { ...pod, labels: { by: 'ann' } });
+		await route.continue();
+	});
+	await show(page, 'services/detail/%2Fraced');
+	await press(page, 'Resume…');
+	await press(page, 'Resume');
+	await page.getByText('Scaling /raced').waitFor();
+	const { labels, scaling } = await (await marathon(page, 'GET', 'pods/raced')).json();
+	assert.deepEqual([labels, scaling.instances], [{ by: 'ann' }, 1]);
+	await marathon(page, 'DELETE', 'pods/raced?force=true');
 });
 
 journey('the draft of a package has no password', async page => {
@@ -878,8 +974,19 @@ journey('a user with the right to read some secrets and jobs sees them, and no m
 	await page.getByRole('link', { name: 'hers.backup' }).waitFor();
 	await page.evaluate(() => { location.hash = '#/components'; });
 	await page.getByRole('heading', { name: 'No permission' }).waitFor();
+	const tabs = [page, await page.context().newPage(), await page.context().newPage()];
+	for (const tab of tabs) {
+		await show(tab, 'jobs/create');
+		await tab.locator('#-run-cmd').fill('hunter2');
+	}
+	await tabs[2].goto('about:blank');                     /* it does not hear of the logout */
 	await choose(page, 'log out', 'Log out');
 	await page.getByRole('dialog').getByRole('button', { name: 'Log in' }).waitFor();
+	await tabs[2].goBack();
+	for (const tab of tabs) {
+		await tab.getByRole('dialog').getByRole('button', { name: 'Log in' }).waitFor();
+		assert.doesNotMatch(await tab.evaluate(() => JSON.stringify(sessionStorage)), /hunter2/);
+	}
 	dcos('security', 'disable');
 }, { ignoreHTTPSErrors: true });
 

@@ -2,27 +2,38 @@
 /*
  * Figures of the web page in Chromium, for tests/bench/page.sh: measure.mjs URL WHAT prints one line of numbers.
  *
- *   paint   milliseconds until something is seen, median of 7 loads with a warm cache
+ *   paint   milliseconds until something is seen, in a new tab with an empty cache: the browser's first load; median of 9 loads, that one
+ *           included; the same median until the largest element is seen. A further argument is the path to load.
  *   change  milliseconds from Marathon's answer to a scaling until the page shows it, median of 15
  *   memory  MiB with the list of all tasks open: JavaScript heap; private memory of the renderer, which is what the browser's task manager
  *           shows for a tab; resident size of the renderer, which includes the code that all of Chromium's processes share
  *   scroll  milliseconds of a frame in that list: 95th percentile while it scrolls as by a wheel; longest while it is dragged to its end
  */
 import fs from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { launch, base, show } from './journey.mjs';
 
 const median = list => list.sort((a, b) => a - b)[Math.floor(list.length / 2)];
 
+/* Nothing else runs during a load: the tab has settled before, and Playwright injects its scripts afterwards. */
+async function paintTimes(context) {
+	const tab = await context.newPage();
+	await (await context.newCDPSession(tab)).send('Network.clearBrowserCache');
+	await sleep(1000);
+	await tab.goto(base + (process.argv[4] ?? '/'), { waitUntil: 'commit' });
+	await sleep(1500);
+	await tab.locator('main h1, body > pre').waitFor();
+	const times = await tab.evaluate(() => new Promise(done => new PerformanceObserver(largest =>
+		done([performance.getEntriesByName('first-contentful-paint')[0].startTime, largest.getEntries().at(-1).startTime]))
+		.observe({ type: 'largest-contentful-paint', buffered: true })));
+	await tab.close();
+	return times;
+}
+
 async function paint(page) {
 	const all = [];
-	for (let i = 0; i < 8; i++) {
-		await page.goto(i % 2 ? base + '/' : base + '/?again');
-		await page.waitForFunction(() => performance.getEntriesByName('first-contentful-paint').length > 0);
-		all.push(await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime));
-		await page.locator('main h1').waitFor();                  /* or the next load competes with this one */
-		await page.evaluate(() => new Promise(requestIdleCallback));
-	}
-	return median(all.slice(1));
+	while (all.length < 9) all.push(await paintTimes(page.context()));
+	return [all[0][0], median(all.map(times => times[0])), median(all.map(times => times[1]))];
 }
 
 async function change(page) {

@@ -668,6 +668,50 @@ journey('the virtual networks of each agent are shown as ready', async page => {
 		await page.getByRole('row').filter({ has: page.getByRole('link', { name: 'a1' }), hasText: subnet }).getByText('ready').waitFor();
 });
 
+const slowForms = [
+	['service', 'services/create', '#-cmd', '**/v2/apps', page => page.locator('#-id').fill('/late')],
+	['JSON', 'services/create', '.editor textarea', '**/v2/apps', page => page.getByRole('tab', { name: 'JSON' }).click()],
+	['job', 'jobs/create', '#-run-cmd', '**/scheduled-jobs', page => page.locator('#-id').fill('late')],
+	['package', 'catalog/marathon-lb', '.edit input[type=text] >> nth=0', '**/package/install', () => {}],
+	['dialog', 'secrets', '#secret', '**/secret/default/*', async page => { await press(page, 'New secret…'); await page.locator('#value').fill('x'); }],
+];
+for (const [kind, at, selector, request, prepare] of slowForms)
+	journey(`a slow save takes no text that it would drop: ${kind}`, async page => {
+		const field = page.locator(selector), text = kind === 'JSON' ? '{"id": "/late"}' : 'late', held = [];
+		const save = () => field.evaluate(e => e.form.requestSubmit());
+		await page.route(request, route => route.request().method() === 'GET' ? route.continue() : held.push(route));
+		await page.route('**/package/list', route => route.fulfill({ json: { packages: [] } }));
+		await show(page, at);
+		await prepare(page);
+		await field.fill(text);
+		await save();
+		await page.keyboard.type('x');
+		await page.getByText('The cluster has not answered yet').waitFor();
+		await page.keyboard.type('y');
+		assert.equal(await field.inputValue(), text);
+		await accessible(page, 'a slow form');
+		await held[0].fulfill({ status: 500, body: 'Out of order' });
+		await page.getByText('Out of order').waitFor();
+		await page.keyboard.type(' ');                     /* the focus is back */
+		assert.equal(await field.inputValue(), text + ' ');
+		await save();
+		await press(page, 'Stop waiting');
+		await field.fill(text + '  ');
+		await Promise.all([page.waitForResponse(request), held[1].fulfill({ json: { id: 'late' } })]);
+		await page.evaluate(() => new Promise(requestIdleCallback));
+		assert.equal(await field.inputValue(), text + '  ');
+	});
+
+journey('the first paint needs only the HTML', async page => {
+	await page.addInitScript(() => { window.setTimeout = () => 0; });       /* or a busy machine would not wait for the paint */
+	await page.reload();
+	await page.locator('#main').waitFor();
+	assert.deepEqual(await page.evaluate(() => {
+		const [paint] = performance.getEntriesByName('first-contentful-paint');
+		return performance.getEntriesByType('resource').filter(r => r.startTime < paint.startTime).map(r => r.name);
+	}), []);
+});
+
 journey('every page is accessible', async page => {
 	for (const at of pages) {
 		await show(page, at);

@@ -293,15 +293,27 @@ void files_get_follow(struct http_req *r)
 
 /* ---- read, waiting for data ---- */
 
-/* Drops a UTF-8 character of which `data` holds only the start, because JSON cannot carry that. */
-static struct str whole_characters(struct str data)
+/* The number of bytes at the end of `data` that only start a UTF-8 character. JSON cannot carry them. */
+static size_t unfinished(struct str data)
 {
-	for (size_t back = 1; back <= 3 && back < data.len; back++) {
-		struct str last = str_from(data, data.len - back);
-		if (((uint8_t)last.p[0] & 0xc0) == 0xc0)
-			return str_utf8_len(last) > 0 ? data : str_head(data, data.len - back);
+	for (size_t back = 1; back <= MIN(data.len, (size_t)3); back++) {
+		uint8_t c = (uint8_t)data.p[data.len - back];
+		if ((c & 0xc0) != 0x80)
+			return back < (c >= 0xf0 ? 4U : c >= 0xe0 ? 3U : c >= 0xc0 ? 2U : 1U) ? back : 0;
 	}
-	return data;
+	return 0;
+}
+
+/* The file's size without a last character that its writer may still complete. */
+static int64_t settled_size(struct file_follower *o, const struct stat *st)
+{
+	char tail[3];
+	int64_t want = MIN((int64_t)st->st_size, (int64_t)sizeof(tail));
+	bool got = pread(o->fd, tail, (size_t)want, st->st_size - want) == want;
+	size_t held = got ? unfinished(str_n(tail, (size_t)want)) : 0;
+	struct stat current;
+	AUTO_FD int fd = held > 0 ? open_number(o, 0, &current) : -1;
+	return fd >= 0 && same_file(st, &current) ? st->st_size - (int64_t)held : st->st_size;
 }
 
 static void answer_read(struct file_follower *o)
@@ -311,14 +323,14 @@ static void answer_read(struct file_follower *o)
 	struct jw w = jw_start(&out);
 	struct stat st = { 0 };
 	(void)fstat(o->fd, &st);     /* an open file: cannot fail */
-	int64_t left = MAX(st.st_size - o->offset, (int64_t)0);
+	int64_t left = MAX(settled_size(o, &st) - o->offset, (int64_t)0);
 	int64_t most = MIN(o->length, (int64_t)LIMIT_FILES_READ_BYTES);
 	int64_t want = MIN(left, most);
 	char *data = arena_alloc(&r->arena, (size_t)want + 1);
 	ssize_t got = want > 0 ? pread(o->fd, data, (size_t)want, o->offset) : 0;
 	struct str text = str_n(data, (size_t)MAX(got, (ssize_t)0));
-	if (want < left)
-		text = whole_characters(text);
+	if (want < left && unfinished(text) < text.len)
+		text.len -= unfinished(text);
 	jw_obj(&w, NULL);
 	jw_strn(&w, "data", text);
 	jw_int(&w, "offset", o->offset);
@@ -339,7 +351,7 @@ static bool has_data(struct file_follower *o)
 			return false;
 		if (st.st_size < o->offset)
 			o->offset = 0;
-		if (st.st_size > o->offset)
+		if (settled_size(o, &st) > o->offset)
 			return true;
 	} while (turn_over(o));
 	return false;
@@ -396,7 +408,7 @@ void files_get_read_follow(struct http_req *r)
 	struct file_follower *o = reader_new(r, path, fd);
 	o->changed = read_step;
 	o->length = length < 0 ? LIMIT_FILES_READ_BYTES : length;
-	o->offset = offset < 0 ? st.st_size : offset;
+	o->offset = offset < 0 ? settled_size(o, &st) : offset;
 	if (offset >= 0 && told.p)
 		find_told(o, told);
 	if (offset < 0 || o->length == 0 || has_data(o)) {

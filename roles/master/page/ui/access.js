@@ -7,13 +7,28 @@ import { html, useState, useEffect, store } from './lib.js';
 import { get, call, send, secretPath } from './api.js';
 import { open, Ask, Dialog, Problem, toast, Icon, useLoad } from './parts.js';
 
-const me = { mode: 'disabled', uid: null, last: null, grants: new Map(), known: false,
+const me = { mode: 'disabled', uid: null, grants: new Map(), known: false,
 	open: false };                           /* the cluster has said that it needs no login */
 
 function cookie() {
 	const text = /(?:^|; )dcos-acs-info-cookie=([^;]*)/.exec(document.cookie)?.[1];
 	try { return JSON.parse(atob(decodeURIComponent(text).replace(/^"|"$/g, ''))).uid; } catch { return null; }
 }
+
+/*
+ * Drafts can hold passwords, so they end at a logout in any tab, even while this one was closed,
+ * and when another user logs in. Returns whether they did.
+ */
+function dropForeignDrafts() {
+	const owner = store.get('owner'), now = { uid: cookie() ?? owner?.uid };
+	try { now.logout = localStorage.logout; } catch { /* no storage */ }
+	const foreign = owner && (owner.logout !== now.logout || (owner.uid && owner.uid !== now.uid));
+	if (foreign) store.dropAll('draft:');
+	store.set('owner', now);
+	return foreign;
+}
+dropForeignDrafts();
+addEventListener('storage', e => { if (e.key === 'logout') location.reload(); });
 
 /* As plain_rid of roles/node/access/policy.c: "jobs:db.backup" is "jobs:/db/backup", "/dev/*" is "/dev". */
 const plainRid = rid => rid
@@ -27,7 +42,6 @@ export async function learn() {
 		me.open = me.mode === 'disabled';
 	} catch (e) { if (e.status === 404) me.mode = 'disabled'; }
 	me.uid = cookie();
-	me.last = me.uid || me.last;
 	const grants = new Map();
 	if (me.mode !== 'disabled' && me.uid) {
 		try {
@@ -159,7 +173,7 @@ function Login({ close }) {
 		setBusy(true);
 		try {
 			await call('POST', '/acs/api/v1/auth/login', { uid: uid.trim(), password });
-			if (me.last && me.last !== uid.trim()) { store.dropAll('draft:'); location.reload(); return; }     /* what another one typed is not for him */
+			if (dropForeignDrafts()) { location.reload(); return; }
 			close(true);
 			await learn();
 			dispatchEvent(new Event('signed-in'));
@@ -198,6 +212,7 @@ function logIn() {
 async function logOut() {
 	store.dropAll('draft:');
 	await call('GET', '/acs/api/v1/auth/logout').catch(e => toast(e.message, 'bad'));
+	try { localStorage.logout = Date.now(); } catch { /* no storage */ }
 	location.reload();
 }
 addEventListener('signed-out', () => { learn(); logIn(); });

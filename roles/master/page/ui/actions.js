@@ -4,7 +4,7 @@ import { html, useLayoutEffect, useState, count, memory } from './lib.js';
 import { call, marathon, appPath, podPath, groupPath, definitionsIn } from './api.js';
 import { open, Ask, toast, useLoad, isOwnLock } from './parts.js';
 import { rows, runOf } from './live.js';
-import { go } from './router.js';
+import { go, route } from './router.js';
 import { mayNot, mayNotCreate, mayNotOnNodes, mayNotOpenTerminal } from './access.js';
 
 const forced = force => force ? '?force=true' : '';
@@ -19,14 +19,24 @@ export async function definition(id) {
 	}
 }
 
+/* Send changed(spec) in place of a definition. If someone else was faster, change the new one. */
+async function replace({ pod, spec }, force, changed) {
+	const path = '/service/marathon/v2/' + (pod ? podPath : appPath)(spec.id) + forced(force);
+	try { await call('PUT', path, changed(spec), { 'If-Match': `"${spec.version}"` }); } catch (e) {
+		const now = e.status === 412 && await definition(spec.id);
+		if (!now || now.spec.version === spec.version) throw e;
+		await replace(now, force, changed);
+	}
+}
+
 export async function scale(id, instances, force) {
 	try {
 		await marathon('PUT', appPath(id) + forced(force), { instances });
 	} catch (e) {
 		if (e.body?.deployments || e.status === 0) throw e;             /* locked; else it may be a pod */
-		const { pod, spec } = await definition(id);
-		if (!pod) throw e;
-		await marathon('PUT', podPath(id) + forced(force), { ...spec, scaling: { ...spec.scaling, instances } });
+		const now = await definition(id);
+		if (!now.pod) throw e;
+		await replace(now, force, spec => ({ ...spec, scaling: { ...spec.scaling, instances } }));
 	}
 }
 
@@ -73,9 +83,9 @@ async function remove(id, force) {
 
 /* pull: let its instances pull their image each time from now on */
 async function restart(id, force, pull) {
-	const { pod, spec } = await definition(id), { container } = spec;
-	if (pod) await marathon('PUT', podPath(id) + forced(force), { ...spec, environment: { ...spec.environment, RESTARTED_AT: new Date().toISOString() } });
-	else if (pull) await marathon('PUT', appPath(id) + forced(force), { container: { ...container, docker: { ...container.docker, forcePullImage: true } } });
+	const now = await definition(id);
+	if (now.pod) await replace(now, force, spec => ({ ...spec, environment: { ...spec.environment, RESTARTED_AT: new Date().toISOString() } }));
+	else if (pull) await replace(now, force, ({ container }) => ({ container: { ...container, docker: { ...container.docker, forcePullImage: true } } }));
 	else await marathon('POST', appPath(id, '/restart') + forced(force), {});
 }
 
@@ -120,7 +130,7 @@ const ask = props => open(close => html`<${Ask} ...${props} close=${close} />`);
 
 /* a: a row of live.js */
 export function appActions(a) {
-	const { id } = a, left = () => { if (location.hash.includes(encodeURIComponent(id))) go('services'); };
+	const { id } = a, left = () => { const [, what, shown] = route().parts; if (shown === id && what !== 'overview') go('services'); };
 	const no = mayNot('update', 'service', id);
 	return [
 		{ name: a.instances > 0 ? 'Scale…' : 'Resume…', why: no, run: () => open(close => html`<${Scale} id=${id} close=${close} />`) },
@@ -180,11 +190,14 @@ export function manyActions(ids) {
 	];
 }
 
-export const groupActions = id => [
-	{ name: 'Remove group…', danger: true, why: mayNot('delete', 'service', id), run: () => ask({ title: `Remove the group ${id}?`, yes: 'Remove all', danger: true,
-		text: `${count([...rows.apps.keys()].filter(a => a.startsWith(id + '/')).length, 'service')} will be removed with it.`, children: html`<${Lost} id=${id} group />`,
-		run: async force => { await marathon('DELETE', groupPath(id) + forced(force)); toast(`Removed ${id}`); } }) },
-];
+/* ids: all services in it. Marathon knows no group that has the name of a service: its members are removed one by one. */
+export function groupActions(id, ids) {
+	const whole = { why: mayNot('delete', 'service', id), run: () => ask({ title: `Remove the group ${id}?`, yes: 'Remove all', danger: true,
+		text: `${count(ids.length, 'service')} will be removed with it.`, children: html`<${Lost} id=${id} group />`,
+		run: async force => { await marathon('DELETE', groupPath(id) + forced(force)); toast(`Removed ${id}`); } }) };
+	return manyActions(ids).map(x => ({ ...x, name: x.name.replace('…', ' group…'),
+		...(x.name === 'Remove…' && { danger: true, ...(!rows.apps.has(id) && whole) }) }));
+}
 
 export const mayNotRollBack = deployment => deployment.affectedApps.map(id => mayNot('update', 'service', id)).find(Boolean);
 export function rollBack(deployment) {

@@ -148,7 +148,8 @@ export const isOwnLock = error => error.body?.deployments?.length > 0
 /*
  * Services that are changed together refuse further changes until that deployment has ended: try again until then.
  * The same when somebody has to log in first.
- *   { waiting, error, busy, submit(event, force), stop() }; run(force) may fail; done() follows success
+ *   { waiting, error, busy, submit(event, force), stop() }; run(force) may fail; done(result) follows success
+ * Only what was submitted is saved, so a form must make its fields inert while it is busy.
  */
 const loggedIn = () => new Promise(done => {
 	const end = e => { removeEventListener('signed-in', end); removeEventListener('not-signed-in', end); done(e.type === 'signed-in'); };
@@ -160,14 +161,19 @@ export function useChange(run, done) {
 	const [state, set] = useState({ waiting: false, error: null, busy: false }), round = useRef(0);
 	const stop = () => { round.current++; set({ waiting: false, error: null, busy: false }); };
 	useEffect(() => stop, []);
+	const focused = useRef();                  /* an inert field loses the focus: give it back */
+	useLayoutEffect(() => {
+		if (state.busy) focused.current = document.activeElement;
+		else if (document.activeElement === document.body) focused.current?.focus({ preventScroll: true });
+	}, [state.busy]);
 	const submit = async (e, force) => {
 		const mine = ++round.current;
 		e?.preventDefault();
 		set(old => ({ ...old, error: null, busy: true }));
 		while (mine === round.current)
 			try {
-				await run(force);
-				if (mine === round.current) { set({ waiting: false, error: null, busy: false }); done(); }
+				const result = await run(force);
+				if (mine === round.current) { set({ waiting: false, error: null, busy: false }); done(result); }
 				return;
 			} catch (error) {
 				if (mine !== round.current) return;
@@ -182,8 +188,19 @@ export function useChange(run, done) {
 	return { ...state, submit, stop };
 }
 
-/* Each attempt sends what was submitted, so a form makes its fields inert while it waits. */
-export const Waiting = ({ change }) => change.waiting && html`<${Locked} change=${change} />`;
+/* Why the form is locked, with a way out. */
+export const Waiting = ({ change }) => change.busy && html`<${change.waiting ? Locked : Slow} change=${change} />`;
+
+const SLOW_MS = 2000;
+function Slow({ change }) {
+	const box = useRef(), [shown, show] = useState(false);
+	useEffect(() => { const timer = setTimeout(show, SLOW_MS, true); return () => clearTimeout(timer); }, []);
+	useEffect(() => box.current?.scrollIntoView({ block: 'nearest' }), [shown]);
+	return shown && html`<div ref=${box} class="hint" role="status">The cluster has not answered yet.
+		${' '}If you stop waiting, it may still apply the change.
+		<button type="button" onClick=${change.stop}>Stop waiting</button></div>`;
+}
+
 function Locked({ change }) {
 	const box = useRef();
 	useEffect(() => box.current.scrollIntoView({ block: 'nearest' }), []);
@@ -199,7 +216,7 @@ export function Ask({ title, text, yes, danger, run, close, children, fields }) 
 		<${PageDialog} title=${title} onClose=${close}>
 			<form onSubmit=${change.submit}>
 				${text && html`<p>${text}</p>`}
-				<div inert=${change.waiting}>${children}</div>
+				<div inert=${change.busy}>${children}</div>
 				${change.error && html`<${Problem} error=${change.error} />`}
 				<${Waiting} change=${change} />
 				<div class="buttons">

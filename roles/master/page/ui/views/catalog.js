@@ -4,7 +4,7 @@ import { html, useState, useMemo, byText, count, store } from '../lib.js';
 import { cosmos } from '../api.js';
 import { rows, useLive, appState } from '../live.js';
 import { link, go, amend } from '../router.js';
-import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, PageDialog, toast, fits, open, Ask, Act, State } from '../parts.js';
+import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, PageDialog, toast, fits, open, Ask, Act, State, useChange, Waiting } from '../parts.js';
 import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Table } from '../table.js';
 import { Lost } from '../actions.js';
@@ -13,7 +13,7 @@ import { errorsAt, getIn, put, number, useTyped } from '../form.js';
 import { rebase, useDraft, Restored } from '../draft.js';
 import { asText } from '../diff.js';
 
-const nameOf = p => p.packageInformation?.packageDefinition?.name || p.packageInformation?.name;
+export const packageNameOf = p => p.packageInformation?.packageDefinition?.name || p.packageInformation?.name;
 
 /* The page only loads images of the cluster, which fetches those of other servers. */
 function iconUrl(images) {
@@ -35,7 +35,7 @@ function stateOf(appId) {
 
 function Packages({ query }) {
 	const typed = query.get('find') || '', find = typed.trim().toLowerCase();
-	const state = useLoad(async () => { const [all, have] = await Promise.all([cosmos('package/search'), cosmos('package/list')]); return { all: all.packages, have: new Map(have.packages.map(p => [nameOf(p), p.appId])) }; });
+	const state = useLoad(async () => { const [all, have] = await Promise.all([cosmos('package/search'), cosmos('package/list')]); return { all: all.packages, have: new Map(have.packages.map(p => [packageNameOf(p), p.appId])) }; });
 	useLive('apps');
 	return html`
 		<${Page} title="Catalogue" actions=${html`<${Filter} label="Filter packages" value=${typed} onInput=${text => amend({ find: text })} /><a class="button" href="#/catalog/repositories">Repositories</a>`}>
@@ -146,43 +146,38 @@ function Preview({ p, appId, options }) {
 	return html`<details onToggle=${show}><summary>Preview the service definition</summary>${state?.error ? html`<${Problem} error=${state.error} />` : state && html`<pre class="card pad code" tabindex="0" aria-label="Definition">${state.text}</pre>`}</details>`;
 }
 
-/* A form made from the schema of p; run(options, base) does what the button says. given: options to begin with; appId: of an installed one. */
-function OptionsForm({ p, given = {}, appId, button, doing, run }) {
+/* A form made from the schema of p; run(options, base) does what the button says, then done(result). given: options to begin with; appId: of an installed one. */
+function OptionsForm({ p, given = {}, appId, button, doing, run, done }) {
 	const draft = `draft:package:${p.name} ${appId || ''}`, passwords = passwordsIn(p.config);
 	const storable = all => passwords.reduce((rest, path) => put(rest, path, undefined), all);
 	const { base, value: options, set, restored, discard } = useDraft(draft, given, storable);
 	const why = appId ? mayNot('update', 'service', appId) : mayNotCreate('service');
-	const [error, setError] = useState(null), [busy, setBusy] = useState(false), properties = Object.entries(p.config?.properties || {});
+	const change = useChange(() => run(options, base), result => { store.drop(draft); done(result); });
+	const { error, busy } = change, properties = Object.entries(p.config?.properties || {});
 	/* Marathon's errors name the id, which packages take from this option. */
 	const errors = (error?.fields || [])
 		.map(f => f.path === '/id' ? { ...f, path: '/service/name' } : f);
-	const submit = async e => {
-		e.preventDefault();
-		setBusy(true);
-		setError(null);
-		try { await run(options, base); store.drop(draft); } catch (failure) { setError(failure); }
-		setBusy(false);
-	};
 	return html`
-		<form class="edit" onSubmit=${submit}>
+		<form class="edit" onSubmit=${change.submit}>
 			${why && html`<p class="hint">${why}</p>`}
 			${restored && html`<${Restored} discard=${discard}
 				note=${passwords.length > 0 && 'Passwords that you typed were not kept: enter them again.'} />`}
-			${properties.map(([key, s]) => html`<${Option} key=${key + restored} title=${key === p.name && 'Options'} path=${[key]} schema=${s} options=${options} set=${set} errors=${errors} installed=${appId} required=${p.config.required?.includes(key)} />`)}
+			<div inert=${busy}>${properties.map(([key, s]) => html`<${Option} key=${key + restored} title=${key === p.name && 'Options'} path=${[key]} schema=${s} options=${options} set=${set} errors=${errors} installed=${appId} required=${p.config.required?.includes(key)} />`)}</div>
 			${p.marathon && html`<${Preview} p=${p} appId=${appId} options=${options} />`}
 			${error && html`<${Problem} error=${error} />`}
+			<${Waiting} change=${change} />
 			<div class="buttons sticky"><button class="primary" disabled=${busy || !!why}>${busy ? doing : button}</button></div>
 		</form>`;
 }
 
 function Install({ p, again, first }) {
-	const install = async options => {
-		const done = await cosmos('package/install', { packageName: p.name, packageVersion: p.version, options }, 2);
+	const install = options => cosmos('package/install', { packageName: p.name, packageVersion: p.version, options }, 2);
+	const tell = done => {
 		installed(p, done.appId?.replace(/^\/*/, '/') || '/' + p.name,
 			[done.postInstallNotes || p.postInstallNotes, ...done.warnings || []].filter(Boolean).join('\n'));
 		again();
 	};
-	return html`<${OptionsForm} p=${p} run=${install} button=${first ? 'Install' : 'Install another instance'} doing="Installing…" />`;
+	return html`<${OptionsForm} p=${p} run=${install} done=${tell} button=${first ? 'Install' : 'Install another instance'} doing="Installing…" />`;
 }
 
 /* Other options, or another version, for an installed package. */
@@ -196,7 +191,9 @@ function Change({ name, appId, version }) {
 		const newest = await cosmos('cosmos/service/describe', { appId });
 		const options = rebase(base, typed, newest.userProvidedOptions || {});
 		const packageVersion = version ? p.version : newest.package.version;
-		const { warnings = [] } = await cosmos('cosmos/service/update', { appId, packageVersion, options, replace: true });
+		return cosmos('cosmos/service/update', { appId, packageVersion, options, replace: true });
+	};
+	const tell = ({ warnings = [] }) => {
 		toast([`${appId} is being updated`, ...warnings].join('. '));
 		go('services', 'detail', appId);
 	};
@@ -204,11 +201,23 @@ function Change({ name, appId, version }) {
 		<${Page} title="Change ${appId}" path=${[['Catalogue', '#/catalog'], [name, link('catalog', name)]]} actions=${state.value?.versions.length > 1 && html`<label class="check">Version
 			<select value=${state.value.wanted.version} onChange=${e => amend({ version: e.target.value })}>${state.value.versions.map(v => html`<option>${v}</option>`)}</select></label>`}>
 			<p class="hint">The service is regenerated from these options. Direct edits to the service are kept unless an option overrides them.</p>
-			<${Loaded} from=${state}>${({ now, wanted }) => html`<${OptionsForm} key=${wanted.version} p=${wanted} appId=${appId} given=${now.userProvidedOptions || {}} run=${update(wanted)} button="Update" doing="Updating…" />`}<//>
+			<${Loaded} from=${state}>${({ now, wanted }) => html`<${OptionsForm} key=${wanted.version} p=${wanted} appId=${appId} given=${now.userProvidedOptions || {}} run=${update(wanted)} done=${tell} button="Update" doing="Updating…" />`}<//>
 		<//>`;
 }
 
 const versionsOf = async name => Object.entries((await cosmos('package/list-versions', { packageName: name, includePackageVersions: true })).results || {}).map(([v]) => v).sort((a, b) => byText(b, a));
+
+export function uninstall(name, appId, again) {
+	const run = async () => {
+		const { results = [] } = await cosmos('package/uninstall', { packageName: name, appId }), notes = results.map(r => r.postUninstallNotes).filter(Boolean).join('\n');
+		toast(`${appId} is being uninstalled`);
+		again();
+		if (notes) open(shut => html`<${PageDialog} title="${appId} is being uninstalled" onClose=${shut}><${Notes} text=${notes} /><div class="buttons"><button class="primary" autofocus onClick=${shut}>Close</button></div><//>`);
+	};
+	return { name: 'Uninstall…', why: mayNot('delete', 'service', appId), run: () => open(close => html`
+		<${Ask} close=${close} danger title="Uninstall ${appId}?" yes="Uninstall" run=${run}
+			text="Its instances stop, and its service is removed."><${Lost} id=${appId} uninstalls /><//>`) };
+}
 
 function Package({ name, query }) {
 	useLive('apps');
@@ -217,19 +226,12 @@ function Package({ name, query }) {
 		const [{ package: p }, { packages }, versions] = await Promise.all([cosmos('package/describe', { packageName: name, packageVersion: version }, 3), cosmos('package/list', { packageName: name }), versionsOf(name).catch(() => [])]);
 		return { p, have: packages, versions };
 	}, [name, version]);
-	const remove = appId => open(close => html`<${Ask} close=${close} danger title="Uninstall ${appId}?" yes="Uninstall" text="Its instances stop, and its service is removed."
-		run=${async () => {
-			const { results = [] } = await cosmos('package/uninstall', { packageName: name, appId }), notes = results.map(r => r.postUninstallNotes).filter(Boolean).join('\n');
-			toast(`${appId} is being uninstalled`);
-			state.again();
-			if (notes) open(shut => html`<${PageDialog} title="${appId} is being uninstalled" onClose=${shut}><${Notes} text=${notes} /><div class="buttons"><button class="primary" autofocus onClick=${shut}>Close</button></div><//>`);
-		}}><${Lost} id=${appId} uninstalls /><//>`);
 	return html`
 		<${Page} title=${name} path=${[['Catalogue', '#/catalog']]} actions=${state.value?.versions.length > 1 && html`<label class="check">Version
 			<select value=${state.value.p.version} onChange=${e => amend({ version: e.target.value })}>${state.value.versions.map(v => html`<option>${v}</option>`)}</select></label>`}>
 			<${Loaded} from=${state}>${({ p, have }) => html`
 				<div class="pkghead"><${PackageIcon} name=${p.name} images=${p.resource?.images} /><p>${p.description}</p></div>
-				${have.map(i => html`<div key=${i.appId} class="card pad between"><span><${State} of=${stateOf(i.appId)} /> as <a href=${link('services', 'detail', i.appId)}>${i.appId}</a>, version ${i.packageInformation?.packageDefinition?.version}</span><span><a class="button" href=${link('catalog', name, { change: i.appId })}>Change…</a> <${Act} danger why=${mayNot('delete', 'service', i.appId)} run=${() => remove(i.appId)}>Uninstall…<//></span></div>`)}
+				${have.map(i => html`<div key=${i.appId} class="card pad between"><span><${State} of=${stateOf(i.appId)} /> as <a href=${link('services', 'detail', i.appId)}>${i.appId}</a>, version ${i.packageInformation?.packageDefinition?.version}</span><span><a class="button" href=${link('catalog', name, { change: i.appId })}>Change…</a> <${Act} danger ...${uninstall(name, i.appId, state.again)}>Uninstall…<//></span></div>`)}
 				<section><${Facts} facts=${[['Version', p.version], ['Maintainer', p.maintainer], ['Tags', (p.tags || []).join(', ')], ['Licence', (p.licenses || []).map((l, i) => html`${i > 0 && ', '}<a href=${l.url} target="_blank" rel="noreferrer">${l.name}</a>`)],
 					['Website', p.website && html`<a href=${p.website} target="_blank" rel="noreferrer">${p.website}</a>`], ['Source', p.scm && html`<a href=${p.scm} target="_blank" rel="noreferrer">${p.scm}</a>`]]} /></section>
 				<${Notes} text=${p.preInstallNotes} />
@@ -249,17 +251,22 @@ function AddRepository({ close, again }) {
 	<//>`;
 }
 
+export const repositories = async () => (await cosmos('package/repository/list')).repositories;
+export const addRepository = again => ({ name: 'Add a repository…', why: mayNotDo('change repositories'),
+	run: () => open(close => html`<${AddRepository} close=${close} again=${again} />`) });
+export const removeRepository = (r, again) => ({ name: 'Remove…', why: mayNotDo('change repositories'),
+	run: () => open(close => html`<${Ask} close=${close} danger title="Remove the repository ${r.name}?" yes="Remove" text="Its packages will disappear from the catalogue. Installed services keep running."
+		run=${async () => { await cosmos('package/repository/delete', { name: r.name }); toast(`${r.name} is removed`); again(); }} />`) });
+
 function Repositories() {
-	const state = useLoad(async () => (await cosmos('package/repository/list')).repositories);
-	const remove = r => open(close => html`<${Ask} close=${close} danger title="Remove the repository ${r.name}?" yes="Remove" text="Its packages will disappear from the catalogue. Installed services keep running."
-		run=${async () => { await cosmos('package/repository/delete', { name: r.name }); toast(`${r.name} is removed`); state.again(); }} />`);
+	const state = useLoad(repositories);
 	const columns = useMemo(() => [
 		{ name: 'Repository', kind: 'first', width: '30%', cell: r => html`<b>${r.name}</b>` },
 		{ name: 'Address', kind: 'mono', cell: r => html`${r.uri} <${Copy} text=${r.uri} />` },
-		{ name: 'Remove', width: '9.5rem', hidden: true, cell: r => html`<${Act} danger why=${mayNotDo('change repositories')} label="Remove ${r.name}" run=${() => remove(r)}>Remove…<//>` },
+		{ name: 'Remove', width: '9.5rem', hidden: true, cell: r => html`<${Act} danger label="Remove ${r.name}" ...${removeRepository(r, state.again)}>Remove…<//>` },
 	], []);
 	return html`
-		<${Page} title="Repositories" path=${[['Catalogue', '#/catalog']]} actions=${html`<${Act} primary why=${mayNotDo('change repositories')} run=${() => open(close => html`<${AddRepository} close=${close} again=${state.again} />`)}>Add a repository…<//>`}>
+		<${Page} title="Repositories" path=${[['Catalogue', '#/catalog']]} actions=${html`<${Act} primary ...${addRepository(state.again)}>Add a repository…<//>`}>
 			<${Loaded} from=${state}>${all => html`<p class="quiet">${count(all.length, 'repository', 'repositories')}. If several have the same package, the first one is used.</p>
 				<${Table} label="Repositories" columns=${columns} rows=${all} id=${r => r.name} none="No repository: the catalogue is empty." />`}<//>
 		<//>`;

@@ -433,7 +433,7 @@ function Editor({ first: opened, known, pod, old, version, draft, original }) {
 	const [restored, setRestored] = useState(!!kept && !old && (asText(kept.spec) !== asText(first) || (kept.text !== null && !!parse(kept.text).error)));
 	const [spec, setSpec] = useState(kept?.spec || first), [text, setText] = useState(kept?.text ?? null), [json, setJson] = useState(!!kept?.json);
 	const same = known && asText(spec) === asText(first);
-	const form = useRef(), made = useRef(null), parsed = text === null ? { value: spec } : parse(text);
+	const form = useRef(), parsed = text === null ? { value: spec } : parse(text);
 	/* Who only looks leaves nothing behind. A layout effect runs even if the user leaves the page at once. */
 	useLayoutEffect(() => parsed.error || asText(spec) !== asText(first) ? store.set(draft, { spec, text, json, base: first, version: base.version }) : store.drop(draft), [spec, text, json, first]);
 	/* GET /v2/apps/ID wraps the definition in "app". */
@@ -444,7 +444,7 @@ function Editor({ first: opened, known, pod, old, version, draft, original }) {
 	const change = useChange(async force => {
 		if (parsed.error) throw new Error(parsed.error);
 		sent.current = spec;
-		if (!known) { made.current = await submit(withFittingStrategies(withoutBlanks(spec), first), force); return; }
+		if (!known) return submit(withFittingStrategies(withoutBlanks(spec), first), force);
 		try { return await update(withoutBlanks(spec), { id: known, pod, version: base.version, had: first }, force); } catch (e) {
 			if (e.status !== 412) throw e;
 			const { spec: newest } = await definition(known), now = JSON.parse(asText(newest));
@@ -452,9 +452,9 @@ function Editor({ first: opened, known, pod, old, version, draft, original }) {
 			filled(rebase(first, spec, now));
 			throw new Error(`Someone else changed ${known} while you were editing. The form now has both sets of changes. Review them and save again.`);
 		}
-	}, () => {
+	}, made => {
 		store.drop(draft);
-		const id = known || (formable && made.current?.id);
+		const id = known || (formable && made?.id);
 		toast(known ? `${known} is being updated` : `${id || 'The service'} is starting`);
 		go('services', ...(id ? ['detail', id] : []));
 	});
@@ -477,7 +477,7 @@ function Editor({ first: opened, known, pod, old, version, draft, original }) {
 			${original?.labels?.DCOS_PACKAGE_NAME && html`<p class="hint">The copy is a plain service:
 				${' '}the catalogue will not list, update or uninstall it.</p>`}
 			${restored && html`<${Restored} discard=${discard} />`}
-			<div class=${known ? 'beside' : ''} inert=${change.waiting}>
+			<div class=${known ? 'beside' : ''} inert=${busy}>
 				<div>${json || !formable ? html`<${Code} label="Definition as JSON" value=${text ?? asText(spec)} onInput=${typed} wrong=${!!parsed.error} />`
 					: html`<${Guarded}><${Form} spec=${spec} set=${filled} errors=${errors} known=${known} had=${known && first} /><//>`}</div>
 				${known && !parsed.error && html`<section><h2>Changes</h2><p>${effect(first, spec)}</p>${asText(first) !== asText(spec) && html`<${Diff} before=${asText(first)} after=${asText(spec)} />`}</section>`}
@@ -496,12 +496,12 @@ function Editor({ first: opened, known, pod, old, version, draft, original }) {
 /*
  * Another service like an existing one, but without its ports. It has no "managedBy" either:
  * `dcos apply --prune` would find no file for it, and remove it. Nor has it a package's labels,
- * whose options and framework are those of the original.
+ * whose options and framework are those of the original; the migration labels need that framework.
  */
 function copyOf(spec) {
 	const next = JSON.parse(asText(spec)), free = p => ({ ...p, ...(p.port && { port: 0 }), ...(p.servicePort && { servicePort: 0 }) });
 	for (const path of [['portDefinitions'], ['container', 'portMappings']]) if (getIn(next, path)) getIn(next, path).forEach((p, i, all) => { all[i] = free(p); });
-	for (const name in next.labels) if (name.startsWith('DCOS_PACKAGE_')) delete next.labels[name];
+	for (const name in next.labels) if (/^DCOS_(PACKAGE|MIGRATION_API)_/.test(name)) delete next.labels[name];
 	return rename(put(next, ['managedBy'], undefined), spec.id + '-copy');
 }
 

@@ -5,7 +5,7 @@ import { get, send } from '../api.js';
 import { cluster } from '../live.js';
 import { link, go } from '../router.js';
 import { Page, Loaded, useLoad, Copy, Menu, open, Ask, toast } from '../parts.js';
-import { mayNot } from '../access.js';
+import { mayNot, mayNotCreate } from '../access.js';
 import { Table } from '../table.js';
 
 const registry = '/dcos/v1/registry/', manifest = 'application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json, application/vnd.oci.image.index.v1+json, application/vnd.docker.distribution.manifest.list.v2+json';
@@ -20,17 +20,24 @@ async function read(name, tag) {
 	return { id: tag, digest: answer.headers.get('Docker-Content-Digest') || '', size: m.layers ? m.layers.reduce((n, l) => n + l.size, 0) : null, platforms: m.manifests?.map(x => x.platform?.architecture).filter(Boolean).join(', ') };
 }
 
+export const tagsOf = async name => (await get(`${registry}${repo(name)}/tags/list`)).tags || [];
+
+export const tagActions = (name, tag, removed) => [
+	{ name: 'Run…', why: mayNotCreate('service'), run: () => go('services', 'create', { image: `${REGISTRY}/${name}:${tag}` }) },
+	{ name: 'Remove…', danger: true, why: mayNot('update', 'image', name), run: () => open(close => html`
+		<${Ask} close=${close} danger title="Remove ${name}:${tag}?" yes="Remove" text="Services that use this image cannot start on nodes that do not have it yet."
+			run=${async () => { await send('DELETE', `${registry}${repo(name)}/manifests/${tag}`); toast('The tag is removed'); removed(); }} />`) },
+];
+
 function Tags({ name }) {
-	const tags = useLoad(async () => Promise.all(((await get(`${registry}${repo(name)}/tags/list`)).tags || []).map(tag => read(name, tag))), [name]);
+	const tags = useLoad(async () => Promise.all((await tagsOf(name)).map(tag => read(name, tag))), [name]);
 	const reference = tag => `${REGISTRY}/${name}:${tag}`;
 	const removed = () => tags.value.length > 1 ? tags.again() : go('images');       /* an image ends with its last tag */
-	const remove = t => open(close => html`<${Ask} close=${close} danger title="Remove ${name}:${t.id}?" yes="Remove" text="Services that use this image cannot start on nodes that do not have it yet."
-		run=${async () => { await send('DELETE', `${registry}${repo(name)}/manifests/${t.id}`); toast('The tag is removed'); removed(); }} />`);
 	const columns = [
 		{ name: 'Tag', kind: 'first', width: '30%', by: (a, b) => byText(a.id, b.id), cell: t => html`<b>${t.id}</b> <${Copy} text=${reference(t.id)} what="the reference of ${t.id}" />` },
 		{ name: 'Size', kind: 'num', width: '16%', cell: t => t.size !== null ? bytes(t.size) : t.platforms }, { name: 'Digest', kind: 'mono', cell: t => t.digest },
 		{ name: 'Service', width: '8rem', cell: t => html`<a href=${link('services', 'create', { image: reference(t.id) })} aria-label="Run ${name}:${t.id}">Run</a>` },
-		{ name: 'Actions', kind: 'tool', hidden: true, cell: t => html`<${Menu} label="Actions for ${t.id}" items=${() => [{ name: 'Remove…', danger: true, why: mayNot('update', 'image', name), run: () => remove(t) }]} />` },
+		{ name: 'Actions', kind: 'tool', hidden: true, cell: t => html`<${Menu} label="Actions for ${t.id}" items=${() => tagActions(name, t.id, removed)} />` },
 	];
 	return html`<${Loaded} from=${tags}>${all => html`<${Table} label="Tags" columns=${columns} rows=${all} none="This image has no tags." />`}<//>`;
 }

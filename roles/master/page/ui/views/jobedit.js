@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Create or change a job with its schedules, by a form or as JSON. One request saves both. */
-import { html, useRef, useState, store } from '../lib.js';
+import { html, useState, store } from '../lib.js';
 import { call, get } from '../api.js';
 import { link, go } from '../router.js';
-import { Page, Loaded, useLoad, Problem, toast, useChange } from '../parts.js';
+import { Page, Loaded, useLoad, Problem, toast, useChange, Waiting } from '../parts.js';
 import { mayNot, mayNotCreate } from '../access.js';
 import { Code, parse } from '../code.js';
 import { Field, Guarded, RemoveLine, commandHint, fieldsOf, getIn, put, without } from '../form.js';
@@ -123,15 +123,14 @@ function Form({ spec, set, errors, known }) {
 }
 
 function Editor({ opened, known }) {
-	const name = 'draft:jobs:' + (known || ''), draft = useDraft(name, opened), saved = useRef();
+	const name = 'draft:jobs:' + (known || ''), draft = useDraft(name, opened);
 	const { value: spec, set } = draft, broken = draft.text !== null && parse(draft.text).error;
 	const [json, setJson] = useState(!!broken), [source, setSource] = useState(draft.text);
 	const why = known ? mayNot('update', 'job', known) : mayNotCreate('job');
-	const send = async () => { saved.current = await save(known, draft.base, spec); };
-	const change = useChange(send, () => {
+	const change = useChange(() => save(known, draft.base, spec), id => {
 		store.drop(name);
-		toast(`${known ? 'Saved' : 'Created'} ${saved.current}`);
-		go('jobs', 'detail', saved.current);
+		toast(`${known ? 'Saved' : 'Created'} ${id}`);
+		go('jobs', 'detail', id);
 	});
 	const typed = text => {
 		const { value } = parse(text);
@@ -149,16 +148,18 @@ function Editor({ opened, known }) {
 			${change.error && html`<${Problem} error=${change.error} />`}
 			${draft.restored && html`
 				<${Restored} discard=${() => { setSource(null); draft.discard(); }} />`}
-			${json ? html`<${Code} label="Definition as JSON" onInput=${typed} wrong=${!!broken}
+			<div inert=${change.busy}>${json
+				? html`<${Code} label="Definition as JSON" onInput=${typed} wrong=${!!broken}
 					value=${source ?? JSON.stringify(spec, null, 2)} />`
 				: html`<${Guarded}><${Form} spec=${spec} set=${set} known=${known}
-					errors=${change.error?.fields || []} /><//>`}
+					errors=${change.error?.fields || []} /><//>`}</div>
+			<${Waiting} change=${change} />
 			<div class="buttons sticky">
 				<div class="said bad-text" role="status">${broken}</div>
 				<button type="button"
 					onClick=${() => { store.drop(name); go('jobs'); }}>Cancel</button>
 				<button class="primary" disabled=${change.busy || !!broken || !!why}>
-					${known ? 'Save changes' : 'Create'}</button></div>
+					${change.busy ? 'Saving…' : known ? 'Save changes' : 'Create'}</button></div>
 		</form>`;
 }
 

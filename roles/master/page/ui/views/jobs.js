@@ -46,6 +46,10 @@ export const jobActions = (j, again, no = mayNot('update', 'job', j.id)) => [
 		run: async () => { await jobs('DELETE', `/${part(j.id)}?stopCurrentJobRuns=true`); toast(`Removed ${j.id}`); go('jobs'); again(); } }) },
 ];
 
+export const stopRun = (job, id, again) => ({ name: 'Stop', danger: true, why: mayNot('update', 'job', job),
+	run: () => jobs('POST', `/${part(job)}/runs/${part(id)}/actions/stop`)
+		.then(() => { toast(`Stopping a run of ${job}`); again(); }, e => toast(e.message, 'bad')) });
+
 /* Loaded again while tasks come and go: runs are tasks. */
 function useJobs(load, keys) {
 	useLive('tasks');
@@ -81,7 +85,7 @@ function Job({ id }) {
 		{ name: 'Started', width: '14%', cell: r => html`<${Time} at=${r.createdAt} />` },
 		{ name: 'Duration', width: '10%', kind: 'rare', cell: r => r.finishedAt && took(Date.parse(r.finishedAt) - Date.parse(r.createdAt)) },
 		{ name: 'Log', cell: r => r.tasks.map(t => t.id || t).map(task => html`<a href=${link('tasks', task, 'log')} aria-label="Log of ${task}">Log</a> `) },
-		{ name: 'Stop', kind: 'tool', hidden: true, cell: r => r.active && html`<${Menu} label="Actions for ${r.id}" items=${() => [{ name: 'Stop', danger: true, why: mayNot('update', 'job', id), run: () => jobs('POST', `/${part(id)}/runs/${part(r.id)}/actions/stop`).then(state.again, e => toast(e.message, 'bad')) }]} />` },
+		{ name: 'Stop', kind: 'tool', hidden: true, cell: r => r.active && html`<${Menu} label="Actions for ${r.id}" items=${() => [stopRun(id, r.id, state.again)]} />` },
 	], [id]);
 	if (state.error?.status === 404)
 		return html`<${Page} title=${id} path=${[['Jobs', '#/jobs']]}><p>The job ${id} does not exist.</p><//>`;

@@ -40,9 +40,9 @@ function Drain({ n, close }) {
 		<//>`;
 }
 
-const schedule = () => get('/mesos/maintenance/schedule');
+export const schedule = () => get('/mesos/maintenance/schedule');
 const isMachine = (m, n) => m.ip ? m.ip === n.ip : m.hostname === n.name || m.hostname === n.ip;
-const windowOf = (plan, n) => plan.windows?.find(w => w.machine_ids.some(m => isMachine(m, n)));
+export const windowOf = (plan, n) => plan.windows?.find(w => w.machine_ids.some(m => isMachine(m, n)));
 
 /* The window of one machine; others stay as they are. */
 async function plan(n, unavailability) {
@@ -52,6 +52,9 @@ async function plan(n, unavailability) {
 	if (unavailability) windows.push({ machine_ids: [{ hostname: host, ip: n.ip }], unavailability });
 	await call('POST', '/mesos/maintenance/schedule', { windows });
 }
+
+export const cancelMaintenance = (n, again) => ({ name: 'Cancel maintenance', why: mayNotOnNodes('schedule maintenance'),
+	run: () => plan(n, null).then(() => { toast('Maintenance cancelled'); again(); }, e => toast(e.message, 'bad')) });
 
 function Maintenance({ n, close }) {
 	const soon = new Date(Date.now() + 3600000 - new Date().getTimezoneOffset() * 60000).toISOString().slice(0, 16);
@@ -150,7 +153,7 @@ function Node({ id }) {
 			${nodeState(n)[0] === 'bad' && html`<p class="problem">${n.since ? `It has not answered since ${when(n.since)}, and its tasks were given to other nodes; those with persistent volumes wait for it.` : html`This node is not responding. Unless it returns, its tasks are started on other nodes<${In} at=${Math.min(...here.map(t => apps.get(t.app)?.replacedAt).filter(Boolean))} />; those with persistent volumes wait for it.`}
 				${' '}Check that the machine is up and that dcos-node runs there: it joins again by itself. If it will never return, remove it permanently.</p>`}
 			${span && html`<p class="hint">Maintenance from ${when(span.unavailability.start.nanoseconds / 1e6)}${span.unavailability.duration && `, for ${amount(span.unavailability.duration.nanoseconds / 3600e9)} hours`}
-				<${Act} why=${mayNotOnNodes('schedule maintenance')} run=${() => plan(n, null).then(() => { toast('Maintenance cancelled'); planned.again(); }, e => toast(e.message, 'bad'))}>Cancel maintenance<//></p>`}
+				<${Act} ...${cancelMaintenance(n, planned.again)}>Cancel maintenance<//></p>`}
 			<section><div class="card pad"><${Facts} facts=${[['CPUs allocated', html`<${Use} pair=${n.cpus} text=${amount} what="CPUs" />`], ['Memory allocated', html`<${Use} pair=${n.mem} text=${memory} what="memory" />`],
 				['Disk allocated', html`<${Use} pair=${n.disk} text=${memory} what="disk" />`], ['ID', html`<span class="mono">${id}</span>`]]} /></div></section>
 			${used && html`<section><h2>Usage in the last hour</h2><${Graphs} of=${used} /></section>`}

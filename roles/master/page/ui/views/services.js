@@ -70,7 +70,7 @@ const columns = [
 		<${Bar} whole=${Math.max(a.instances, a.tasksRunning)} parts=${[[a.tasksRunning - a.tasksUnhealthy, 'good'], [a.tasksUnhealthy, 'bad']]} />` },
 	{ name: 'CPU', kind: 'num rare', width: '9%', by: (a, b) => total(a, 'cpus') - total(b, 'cpus'), cell: a => amount(total(a, 'cpus')) },
 	{ name: 'Memory', kind: 'num rare', width: '11%', by: (a, b) => total(a, 'mem') - total(b, 'mem'), cell: a => memory(total(a, 'mem')) },
-	{ name: 'Actions', kind: 'tool', hidden: true, cell: a => html`<${Menu} label="Actions for ${a.id}" items=${() => a.group ? groupActions(a.id) : appActions(a)} />` },
+	{ name: 'Actions', kind: 'tool', hidden: true, cell: a => html`<${Menu} label="Actions for ${a.id}" items=${() => a.group ? groupActions(a.id, a.ids) : appActions(a)} />` },
 ];
 
 const rowId = a => a.group ? a.id + '/' : a.id;       /* a service may have the name of a group */

@@ -119,6 +119,14 @@ function Member({ id, group, close, done }) {
 		<div class="field"><label for="other">${group ? 'User' : 'Group'}</label><input id="other" required autofocus list="others" value=${other} onInput=${e => set(e.target.value.trim())} /><datalist id="others">${(all.value || []).map(x => html`<option value=${x}></option>`)}</datalist></div><//>`;
 }
 
+/* kind: user or group */
+export const rightsActions = (kind, id, done) => [
+	{ name: kind === 'group' ? 'Add a user…' : 'Add to a group…',
+		run: () => open(close => html`<${Member} id=${id} group=${kind === 'group'} close=${close} done=${done} />`) },
+	{ name: 'Grant a permission…', primary: true,
+		run: () => open(close => html`<${Grant} path="${kind}s/${part(id)}" close=${close} done=${done} />`) },
+];
+
 function One({ kind, id }) {
 	const group = kind === 'group', base = `${kind}s/${part(id)}`;
 	const state = useLoad(async () => {
@@ -134,8 +142,8 @@ function One({ kind, id }) {
 		{ name: 'Revoke', kind: 'tool', hidden: true, cell: g => g.own && html`<button class="round" aria-label="Revoke ${g.rid}" onClick=${() => revoke(g)}><${Icon} name="close" /></button>` },
 	];
 	return html`
-		<${Page} title=${id} path=${[['Users', link('users', group ? 'groups' : 'users')]]} actions=${html`<button onClick=${() => open(close => html`<${Member} id=${id} group=${group} close=${close} done=${state.again} />`)}>${group ? 'Add a user…' : 'Add to a group…'}</button>
-			<button class="primary" onClick=${() => open(close => html`<${Grant} path=${base} close=${close} done=${state.again} />`)}>Grant a permission…</button>`}>
+		<${Page} title=${id} path=${[['Users', link('users', group ? 'groups' : 'users')]]}
+			actions=${rightsActions(kind, id, state.again).map(x => html`<${Act} ...${x}>${x.name}<//>`)}>
 			<${Loaded} from=${state}>${({ grants, others }) => html`
 				<section><h2>${group ? count(others.length, 'user') : count(others.length, 'group')}</h2><div class="card pad">${others.length === 0 ? html`<span class="quiet">None</span>` : others.map(o => html`
 					<span class="chip"><a href=${link('users', group ? 'user' : 'group', o)}>${o}</a><button class="copy" aria-label="Remove ${o}" onClick=${() => leave(o)}><${Icon} name="close" /></button></span>`)}</div></section>
@@ -178,13 +186,17 @@ function Close({ to, first, close, done }) {
 		<//>`;
 }
 
+export const security = async () => ({ mode: (await get('/dcos/v1/security')).mode,
+	first: (await get(acs('groups/superusers/users'))).array.length === 0 });
+export const modeActions = ({ mode, first }, done) => Object.keys(modes).filter(to => to !== mode).map(to => ({
+	name: wish(to) + '…', why: mayNotDo('administer the cluster'),
+	run: () => open(close => html`<${Close} to=${to} first=${first && to !== 'disabled'} close=${close} done=${done} />`) }));
+
 function Mode({ changed }) {
-	const state = useLoad(async () => ({ mode: (await get('/dcos/v1/security')).mode, first: (await get(acs('groups/superusers/users'))).array.length === 0 }));
-	const done = () => { state.again(); changed(); };
-	const set = to => open(close => html`<${Close} to=${to} first=${state.value.first && to !== 'disabled'} close=${close} done=${done} />`);
+	const state = useLoad(security), done = () => { state.again(); changed(); };
 	const mode = state.value?.mode;
 	return mode && html`<div class="card pad between"><div><${State} of=${mode === 'disabled' ? ['wait', 'Login is off'] : ['good', `Login is on: ${mode} mode`]} /><div class="quiet">${modes[mode]}</div></div>
-		<span class="actions">${Object.keys(modes).filter(m => m !== mode).map(m => html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => set(m)}>${wish(m)}…<//>`)}</span></div>`;
+		<span class="actions">${modeActions(state.value, done).map(x => html`<${Act} ...${x}>${x.name}<//>`)}</span></div>`;
 }
 
 export default function Users({ parts: [, kind = 'users', id] }) {

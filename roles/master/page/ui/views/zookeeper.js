@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tree of ZooKeeper's nodes, a level at a time. */
-import { html, useState, bytes, when } from '../lib.js';
+import { html, useEffect, useState, bytes, when } from '../lib.js';
 import { get } from '../api.js';
 import { link } from '../router.js';
 import { Page, Facts, Loaded, useLoad, Copy } from '../parts.js';
 
 const explorer = (what, key) => get(`/exhibitor/exhibitor/v1/explorer/${what}?key=${encodeURIComponent(key)}`);
 
+export const childrenOf = key => explorer('node', key);
+
 function Branch({ at, chosen }) {
-	const children = useLoad(() => explorer('node', at), [at]);
+	const children = useLoad(() => childrenOf(at), [at]);
 	return html`<${Loaded} from=${children}>${list => html`<ul class="branch">${list.length === 0 && html`<li class="quiet">No child nodes</li>`}${list.map(n => html`<${Twig} key=${n.key} n=${n} chosen=${chosen} />`)}</ul>`}<//>`;
 }
 function Twig({ n, chosen }) {
 	const [shown, show] = useState(chosen.startsWith(n.key + '/'));
+	useEffect(() => { if (chosen.startsWith(n.key + '/')) show(true); }, [chosen]);
 	return html`<li>
 		${n.isLazy ? html`<button class="round" aria-expanded=${shown} aria-label="Children of ${n.key}" onClick=${() => show(!shown)}>${shown ? '−' : '+'}</button>` : html`<span class="leaf"></span>`}
 		<a href=${link('zookeeper', n.key)} aria-current=${chosen === n.key ? 'true' : null}>${n.title}</a>
