@@ -119,7 +119,7 @@ function jobs({ object, action, all, known }, m) {
 	const list = known('jobs', () => get('/service/metronome/v1/jobs?embed=schedules&embed=activeRuns'));
 	action({ name: 'New job', why: mayNotCreate('job'), run: to('jobs', 'create') });
 	all('job', list, { text: j => j.id, actions: j => m.jobActions(j, again), add: j => object('job', j.id, to('jobs', 'detail', j.id), 2) });
-	all('run', list.flatMap(j => j.activeRuns), { text: r => `run ${r.id} of ${r.jobId}`, actions: r => [m.stopRun(r.jobId, r.id, again)] });
+	all('run', list.flatMap(j => j.activeRuns ?? []), { text: r => `run ${r.id} of ${r.jobId}`, actions: r => [m.stopRun(r.jobId, r.id, again)] });
 }
 
 function secrets({ object, action, all, known }, m) {
