@@ -42,12 +42,6 @@ static const struct { const char *key, *instead; } advice[] = {
 	{ "weights",                  "send them to /mesos/weights later" },
 };
 
-/* Fields of dcos_overlay_network that cannot be chosen, with the beginning of their value here. */
-static const struct { const char *field, *ours, *instead; } fixed[] = {
-	{ "subnet6",     "fd01:b::", "only dcos6 has IPv6 addresses, in fd01:b::/64" },
-	{ "vtep_subnet", "44.128.",  "the tunnel between nodes uses 44.128.0.0/16" },
-};
-
 const char *site_text_of(struct site *s, yyjson_val *v, const char *fallback)
 {
 	AUTO_BUF struct buf b = BUF_INIT;
@@ -84,27 +78,60 @@ static bool is_known(const char *key)
 	return known;
 }
 
-/* Whether the field of dcos_overlay_network, or of an overlay in it, differs from ours. */
-static bool overlay_differs(struct site *s, const char *field, const char *ours)
+/* Append the overlay's entry of --overlay-networks, if it has the field `subnet`. */
+static void put_overlay(struct site *s, yyjson_val *row, const char *subnet, const char *prefix,
+			struct buf *out)
 {
-	yyjson_val *network = site_structure(s, "dcos_overlay_network"), *row;
-	yyjson_val *list = json_at(network, "overlays");
-	bool differs = !cstr_starts(site_text_of(s, json_at(network, field), ours), ours);
-	size_t i, max;
+	const char *name = json_str(row, "name", NULL), *range = json_str(row, subnet, NULL);
+	const char *each = site_text_of(s, json_at(row, prefix), NULL);
+	if (name && range)
+		buf_printf(out, "%s%s=%s%s%s", out->len > 0 ? "," : "", name, range,
+			   each ? "/" : "", each ? each : "");
+}
+
+/* Write the value of --overlay-networks. Returns false if a subnet6 cannot be used. */
+static bool put_overlays(struct site *s, struct buf *out)
+{
+	yyjson_val *list = json_at(site_structure(s, "dcos_overlay_network"), "overlays"), *row;
+	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
+	struct err e;
+	bool all = true;
+	size_t i, max, count;
 	yyjson_arr_foreach(list, i, max, row)
-		differs |= !cstr_starts(site_text_of(s, json_at(row, field), ours), ours);
-	return differs;
+		put_overlay(s, row, "subnet", "prefix", out);
+	yyjson_arr_foreach(list, i, max, row) {
+		size_t len = out->len;
+		if (!json_str(row, "subnet6", NULL))
+			continue;
+		if (len == 0)
+			buf_puts(out, OVERLAY_DEFAULT);
+		put_overlay(s, row, "subnet6", "prefix6", out);
+		bool usable = overlay_read(buf_cstr(out), networks, &count, &e) == 0;
+		/* The default is left out, because older nodes reject the entry. */
+		if (!usable || str_ends(buf_view(out), STR(",dcos6=fd01:b::/64/80")))
+			out->len = len;
+		all &= usable;
+	}
+	return all;
+}
+
+static void add_fixed_field(const char *field, const char *instead, struct buf *unused,
+			    struct buf *out)
+{
+	buf_printf(unused, "%s%s in dcos_overlay_network", unused->len > 0 ? ", " : "", field);
+	buf_printf(out, "  instead of %s: %s\n", field, instead);
 }
 
 static void add_fixed_fields(struct site *s, struct buf *unused, struct buf *out)
 {
-	for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
-		if (!overlay_differs(s, fixed[i].field, fixed[i].ours))
-			continue;
-		buf_printf(unused, "%s%s in dcos_overlay_network", unused->len > 0 ? ", " : "",
-			   fixed[i].field);
-		buf_printf(out, "  instead of %s: %s\n", fixed[i].field, fixed[i].instead);
-	}
+	yyjson_val *tunnel = json_at(site_structure(s, "dcos_overlay_network"), "vtep_subnet");
+	AUTO_BUF struct buf overlays = BUF_INIT;
+	if (!put_overlays(s, &overlays))
+		add_fixed_field("subnet6", "one overlay without a subnet can have it, with a "
+				"prefix6 of up to 96", unused, out);
+	if (!cstr_starts(site_text_of(s, tunnel, "44.128."), "44.128."))
+		add_fixed_field("vtep_subnet", "the tunnel between nodes uses 44.128.0.0/16",
+				unused, out);
 }
 
 static void add_advice(struct site *s, struct buf *unused)
@@ -154,15 +181,10 @@ static void add_overlays(struct site *s, struct site_problems *p, struct buf *ou
 	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
 	struct err e;
 	size_t i, max, count;
-	yyjson_arr_foreach(list, i, max, row) {
-		const char *name = json_str(row, "name", NULL), *subnet = json_str(row, "subnet", NULL);
-		const char *prefix = site_text_of(s, json_at(row, "prefix"), NULL);
-		if (name && subnet)
-			buf_printf(&all, "%s%s=%s%s%s", all.len > 0 ? "," : "", name, subnet,
-				   prefix ? "/" : "", prefix ? prefix : "");
-		else if (!name)
+	yyjson_arr_foreach(list, i, max, row)
+		if (!json_str(row, "name", NULL))
 			site_problem(p, "dcos_overlay_network", "every overlay has to have a name");
-	}
+	(void)put_overlays(s, &all);
 	if (overlay_read(buf_cstr(&all), networks, &count, &e) != 0)
 		site_problem(p, "dcos_overlay_network",
 			     arena_printf(&s->arena, "is invalid: %s", e.text));

@@ -74,7 +74,8 @@ test_case 'files of other installations are read as DC/OS read them, and ignored
 	dcos-node install --config theirs.yaml --validate-config >out
 	grep "ignored: ui_banner, dcos_overlay_network_default_name, mesos_agent_work_dir$" out
 	grep "instead of mesos_agent_work_dir: mount the disk at /var/lib/mesos" out
-	echo "dcos_overlay_network: {vtep_subnet: 44.128.0.0/20, overlays: [{name: dcos, subnet: 172.20.0.0/23, prefix: 27}]}" |
+	echo "dcos_overlay_network: {vtep_subnet: 44.128.0.0/20, overlays: [{name: dcos, subnet: 172.20.0.0/23, prefix: 27},
+		{name: six, subnet6: \"fd02::/64\", prefix6: 80}]}" | tr -d "\n\t" |
 		cat theirs.yaml - >small.yaml
 	dcos-node install --config small.yaml --validate-config >out
 	not grep "in dcos_overlay_network" out
