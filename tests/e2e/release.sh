@@ -3,8 +3,7 @@
 # `make release`: the files are signed, the same each time, and do what they are for on a machine with nothing else on it.
 # long: makes a release twice
 needs_static=1
-if [ -z "${E2E_INSIDE:-}" ] && ! { MAKEFLAGS='' make -s release && cp build/release/SHA256SUMS build/release.sums &&
-	MAKEFLAGS='' make -s release KEY="$PWD/build/release.key"; } >build/release.out 2>&1; then
+if [ -z "${E2E_INSIDE:-}" ] && ! MAKEFLAGS='' make -s release >build/release.out 2>&1; then
 	tail build/release.out
 	echo 'not ok release: make release fails'
 	exit 1
@@ -14,10 +13,35 @@ release=$E2E_TOP/build/release
 cp -r "$release" "$WORK/release"
 cd "$WORK/release" || exit 1
 
-test_case 'the same source gives the same files, and their checksums are right' '
-	diff "$E2E_TOP/build/release.sums" SHA256SUMS
+test_case 'the checksums are right, and the executable holds neither the directory nor the day of its build' '
 	sha256sum -c SHA256SUMS
+	not grep -aF "$E2E_TOP/" dcos-node
+	not grep -aoE "(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) [ 123][0-9] 2[0-9]{3}" dcos-node
 '
+
+# A whole build takes minutes. This one starts from a copy of ours and makes again: each kind of
+# generated file, every 50th object, those that are optimized at link time, one library, and all packing.
+mkdir -p /run/again/{up,work,tree}
+mount -t overlay -o "lowerdir=$E2E_TOP,upperdir=/run/again/up,workdir=/run/again/work" overlay /run/again/tree
+test_case 'later, in another directory and with other surroundings, the same source gives the same files' '
+	cd /run/again/tree
+	hostname elsewhere
+	umask 077
+	export MAKEFLAGS= TZ=Pacific/Chatham LC_ALL=C.UTF-8 USER=other CCACHE_DISABLE=1
+	rm -r build/gen/*.* build/gen/roles build/gen/proto/{mesos,records}.pb.*
+	make -s generated build/gen/{embedded,zones,ssl_tls12_client}.c >/dev/null
+	find build/gen -type f ! -name "*.d" | while read -r file; do
+		cmp "$file" "$E2E_TOP/$file"
+		touch -r "$E2E_TOP/$file" "$file"    # or everything would be compiled
+	done
+	sample=$(find net store roles -name "*.c" ! -name "*.bpf.c" | sort | sed -n "1~50s,\(.*\)c$,build/musl/obj/\1o,p")
+	rm $sample build/musl/obj/nanopb/*.o build/deps/musl/lib/libyaml.a build/musl/dcos-node dist/dcos-node
+	make -s release >"$WORK/again.out"
+	ls $sample >/dev/null
+	diff build/release/SHA256SUMS "$release/SHA256SUMS"
+	cmp build/release/dcos-node.sig "$release/dcos-node.sig"
+'
+umount /run/again/tree
 
 test_case 'dcos-node verify takes what the key has signed, and nothing else' '
 	for file in dcos-node dcos_generate_config.sh *.deb SHA256SUMS; do ./dcos-node verify "$file" --key release.pub; done
