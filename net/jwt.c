@@ -44,10 +44,10 @@ static struct jwt_key *key_empty(void)
 	return k;
 }
 
-static int key_check(struct jwt_key *k, int rc, struct jwt_key **out, struct err *e)
+static int key_check(struct jwt_key *k, int rc, const char *kind, struct jwt_key **out, struct err *e)
 {
 	if (rc != 0)
-		rc = failed(e, E_INVALID, rc, "read an RSA key");
+		rc = err_set(e, E_INVALID, "the key must be a %s RSA key in PEM, without a passphrase", kind);
 	else if (mbedtls_pk_get_type(&k->pk) != MBEDTLS_PK_RSA || mbedtls_pk_get_bitlen(&k->pk) < JWT_KEY_BITS || mbedtls_pk_get_bitlen(&k->pk) > BITS_MAX)
 		rc = err_set(e, E_INVALID, "the key must be an RSA key of %d to %d bits", JWT_KEY_BITS, BITS_MAX);
 	if (rc != 0)
@@ -61,14 +61,14 @@ int jwt_key_read_private(const char *pem, struct jwt_key **out, struct err *e)
 {
 	struct jwt_key *k = key_empty();
 	int rc = mbedtls_pk_parse_key(&k->pk, (const uint8_t *)pem, strlen(pem) + 1, NULL, 0, random_bytes, NULL);
-	return key_check(k, rc, out, e);
+	return key_check(k, rc, "private", out, e);
 }
 
 int jwt_key_read_public(const char *pem, struct jwt_key **out, struct err *e)
 {
 	struct jwt_key *k = key_empty();
 	int rc = mbedtls_pk_parse_public_key(&k->pk, (const uint8_t *)pem, strlen(pem) + 1);
-	return key_check(k, rc, out, e);
+	return key_check(k, rc, "public", out, e);
 }
 
 int jwt_key_of_numbers(struct str n, struct str exponent, struct jwt_key **out, struct err *e)
@@ -88,7 +88,7 @@ int jwt_key_of_numbers(struct str n, struct str exponent, struct jwt_key **out, 
 		rc = mbedtls_rsa_complete(mbedtls_pk_rsa(k->pk));
 	if (rc == 0)
 		rc = mbedtls_rsa_check_pubkey(mbedtls_pk_rsa(k->pk));
-	return key_check(k, rc, out, e);
+	return key_check(k, rc, "public", out, e);
 }
 
 static void put_length(uint8_t *at, size_t len)

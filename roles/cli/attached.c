@@ -470,6 +470,8 @@ static bool explain_end(struct attached *a, const struct err *failure, struct er
 	}
 	if (failure->code != 0)
 		*why = *failure;
+	else if (a->status == 401 || (a->status == 403 && text[0] == '{'))
+		(void)client_explain(a->status, text, why);
 	else
 		(void)err_set(why, a->status == 404 ? E_NOTFOUND : E_IO, "%s", text);
 	bool passes = failure->code != 0 || a->status == 200 || (a->status == 404 && !ended) ||

@@ -159,6 +159,9 @@ int client_unreachable(const struct cli *c, const char *path, const struct err *
 {
 	if (path[0] != '/' && c->url_count > 0)          /* one master, or another server */
 		return err_set(e, why->code, "%s", why->text);
+	if (strstr(why->text, "certificate is not accepted"))
+		return err_set(e, why->code, "%s; run `dcos cluster setup` with a name in the certificate, and "
+			       "with --ca-certs FILE if its authority is private", why->text);
 	if (why->code == E_TIMEOUT && cstr_starts(path, "/system/v1/agent/"))
 		return err_set(e, why->code, "%s; `dcos node doctor` checks the agent", why->text);
 	if (c->url_count > 1)

@@ -244,12 +244,23 @@ const char *config_verify_of_environment(void)
 	return !verify && getenv("DCOS_CLI_EXECUTABLE_PATH") ? "true" : verify;
 }
 
-int config_trust(struct cli *c, const char *verify, struct err *e)
+/*
+ * Sets up verification from a KEY_VERIFY value; NULL disables it. The system's CAs know only the
+ * cluster's public name, so the cluster's own CA is added for the masters' addresses.
+ */
+static int load_trust(struct cli *c, const char *verify, const char *toml, struct err *e)
 {
 	AUTO_BUF struct buf ca = BUF_INIT;
+	AUTO_FREE char *own = NULL;
 	if (!verify || strcmp(verify, "false") == 0)
 		return 0;
-	int rc = read_authorities(strcmp(verify, "true") == 0 ? NULL : verify, &ca, e);
+	bool system = strcmp(verify, "true") == 0;
+	int rc = read_authorities(system ? NULL : verify, &ca, e);
+	if (system && toml) {
+		AUTO_FREE char *path = xasprintf("%.*s" CA_FILE, (int)(strrchr(toml, '/') + 1 - toml), toml);
+		if (file_read(path, &own, NULL) == 0)
+			buf_printf(&ca, "\n%s", own);
+	}
 	if (rc == 0)
 		rc = http_client_trust(c->loop, buf_cstr(&ca), e);
 	return rc != 0 ? err_wrap(e, KEY_VERIFY) : 0;
@@ -355,7 +366,7 @@ static int load_cluster(struct cli *c, struct err *e)
 	if (path && c->url_count > 0)
 		load_masters(c, path);
 	load_login(c, &s, path);
-	rc = config_trust(c, env_url ? config_verify_of_environment() : settings_get(&s, KEY_VERIFY, NULL), e);
+	rc = load_trust(c, env_url ? config_verify_of_environment() : settings_get(&s, KEY_VERIFY, NULL), path, e);
 	if (rc != 0)
 		return rc;
 	if (timeout)

@@ -46,8 +46,6 @@ bool config_log_in_locally(struct cli *c);
  * one as a plugin passes. That is DCOS_TLS_INSECURE, DCOS_TLS_CA_PATH, or neither for the system's CAs.
  */
 const char *config_verify_of_environment(void);
-/* Sets up certificate verification from a KEY_VERIFY value; NULL disables it. */
-int config_trust(struct cli *c, const char *verify, struct err *e);
 /* Directs requests to the masters of the cluster configured in `dir`. */
 void cli_use_cluster(struct cli *c, const char *dir, const char *url);
 int config_attach(const char *cluster_id, struct err *e);

@@ -18,3 +18,10 @@ int server_cert_new(struct node *n, const char *alt_names, struct tls_ctx **out,
 int server_cert_of_node(struct node *n, struct tls_ctx **out, struct err *e);
 /* Create a context from the operator's certificate and key files. */
 int server_cert_read(const char *cert_file, const char *key_file, struct tls_ctx **out, struct err *e);
+/*
+ * Create a context that has both: the operator's certificate for its names, and a new one for
+ * `alt_names`. A client that connects to an address sends no name. It gets the operator's
+ * certificate only if that has an address.
+ */
+int server_cert_both(struct node *n, const char *alt_names, const char *cert_file, const char *key_file,
+		     struct tls_ctx **out, struct err *e);

@@ -242,6 +242,30 @@ test_case 'images are of a group by their names' '
 	mkdir "$WORK/box"
 	dcos-node image build -t 192.168.65.90:5000/box --cmd "[\"/start\"]" "$WORK/box"
 	dcos-node image push 192.168.65.90:5000/box                   # as who has logged in with dcos
+	cp -r "$HOME/.dcos" "$WORK/root.dcos"
+	sed -i /dcos_acs_token/d "$WORK"/root.dcos/clusters/*/dcos.toml
+	DCOS_DIR=$WORK/root.dcos dcos-node image push 192.168.65.90:5000/box          # root of a master
+'
+
+test_case 'a service account sets the cluster up with its key, and pushes by any name of the registry' '
+	org service-accounts keypair "$WORK/ci.key" "$WORK/ci.pub"
+	not org service-accounts create -p "$WORK/ci.key" ci 2>"$WORK/said"
+	grep "must be a public RSA key" "$WORK/said"
+	not dcos security secrets create-sa-secret "$WORK/ci.pub" ci shop/ci
+	org service-accounts create -p "$WORK/ci.pub" ci
+	org users grant ci /shop full
+	export DCOS_DIR=$WORK/ci.dcos
+	dcos cluster setup https://192.168.65.90 --yes --username ci --private-key "$WORK/ci.key"
+	echo "nameserver 192.168.65.1" >"$WORK/resolv.conf"
+	push() {
+		dcos-node image tag 192.168.65.90:5000/box "$1"
+		unshare -m sh -c "mount --bind $WORK/resolv.conf /etc/resolv.conf && dcos-node image push $1"
+	}
+	eventually 10 push master.mesos:5000/shop/box
+	push registry.component.thisdcos.directory:5000/shop/box
+	not push master.mesos:5000/shop2/box
+	not dcos security secrets list / 2>"$WORK/said"
+	grep "Missing permission: dcos:secrets:list:default:/ read" "$WORK/said"
 '
 
 test_case 'a group has a quota: definitions that would exceed it are refused, and what there is can shrink' '
@@ -301,6 +325,8 @@ test_case 'a refusal names the permission that is missing, and how it is granted
 	not as viewer dcos marathon app remove /shop/web 2>"$WORK/said"
 	cat "$WORK/said"
 	grep "Missing permission: dcos:service:marathon:marathon:services:/shop/web delete" "$WORK/said"
+	not as viewer dcos task exec shop_web true 2>"$WORK/exec"
+	grep "^You are not authorized" "$WORK/exec"
 	sed -n "s/.*An administrator can grant it: //p" "$WORK/said" >"$WORK/command"
 	bash -ex "$WORK/command"
 	answers 403 viewer "/service/marathon/v2/apps//shop2/web"

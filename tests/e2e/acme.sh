@@ -36,3 +36,41 @@ test_case 'the proof is given for tokens alone' '
 	[ "$(curl -sS -o "$WORK/body" -w "%{http_code}" "http://192.168.65.90/.well-known/acme-challenge/a.b%0a")" = 422 ]
 '
 kill $pebble $names
+
+echo "192.168.65.90 dcos.example" >"$WORK/hosts"
+outside() {                                  # CA COMMAND…: on a machine that knows the name and trusts this authority
+	DCOS_DIR=$WORK/outside unshare -m sh -c 'mount --bind "$WORK/hosts" /etc/hosts &&
+		mount --bind "$0" /etc/ssl/certs/ca-certificates.crt && exec "$@"' "$@" </dev/null
+}
+by_address() { outside "$1" dcos config set core.dcos_url https://192.168.65.90 && outside "$1" dcos marathon about; }
+
+test_case 'dcos sets up a cluster that has a public certificate, and verifies its masters by address too' '
+	not outside "$WORK/pebble.pem" dcos cluster setup --yes https://dcos.example 2>"$WORK/said"
+	grep -e --ca-certs "$WORK/said"
+	outside "$WORK/root.pem" dcos cluster setup https://dcos.example
+	outside "$WORK/root.pem" dcos marathon about
+	by_address "$WORK/root.pem"
+	outside "$WORK/pebble.pem" dcos cluster setup --ca-certs "$WORK/root.pem" https://dcos.example
+	by_address "$WORK/pebble.pem"
+	outside "$WORK/pebble.pem" dcos cluster setup --insecure https://dcos.example
+	not outside "$WORK/pebble.pem" dcos config show core.ssl_verify
+'
+
+test_case 'a given certificate serves its names, and that of the cluster the others' '
+	restart_with() {                     # NAMES
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 9 -subj /CN=own \
+			-addext "subjectAltName=$1" -keyout "$WORK/own.key" -out "$WORK/own.pem"
+		dcos-node down --state-dir "$WORK/state"
+		start_cluster --agents 0 --public-agents 0 --role-flag master.tls-cert="$WORK/own.pem" \
+			--role-flag master.tls-key="$WORK/own.key"
+	}
+	verifies() { curl -sSf --cacert "$WORK/$1" --connect-to ::192.168.65.90: "https://$2/dcos-metadata/dcos-version.json"; }
+	restart_with DNS:own.example
+	verifies own.pem own.example
+	verifies ca.pem 192.168.65.90
+	verifies ca.pem master.mesos
+	restart_with DNS:leader.mesos,IP:192.168.65.90
+	verifies own.pem 192.168.65.90
+	verifies own.pem leader.mesos
+	verifies ca.pem master.mesos
+'

@@ -6,9 +6,12 @@
 #include <stdio.h>
 
 #include "net/base/file.h"
+#include "net/sock.h"
 #include "roles/agent/image/build.h"
 #include "roles/agent/image/cmd.h"
 #include "roles/agent/image/push.h"
+#include "roles/node/access/access.h"
+#include "roles/node/own_registry.h"
 
 static void show_progress(int64_t bytes, int64_t total)
 {
@@ -27,37 +30,66 @@ static void clear_progress(void)
 #define OWN_PORT ":5000"
 #define CLUSTER_CA "dcos_ca.crt"         /* saved by `dcos cluster setup https://…` */
 
-/* Returns the directory of the first file matching `pattern` that contains "://HOST", or NULL. */
-static char *dir_naming(struct arena *a, const char *pattern, struct str host)
+/* Whether the file contains "://HOST". */
+static bool file_names(struct arena *a, const char *dir, const char *file, const char *host)
 {
-	glob_t files = { 0 };
-	char *dir = NULL;
-	bool found = false;
-	(void)glob(pattern, 0, NULL, &files);
-	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
-		AUTO_FREE char *text = NULL, *url = xasprintf("://" STR_FMT, STR_ARG(host));
-		struct err ignored;
-		const char *at = file_read(files.gl_pathv[i], &text, &ignored) == 0 ? text : "";
-		for (; !found && (at = strstr(at, url)); at += strlen(url))
-			found = !isalnum((unsigned char)at[strlen(url)]) && at[strlen(url)] != '-' && at[strlen(url)] != '.';
-		if (found)
-			dir = arena_printf(a, "%.*s", (int)(strrchr(files.gl_pathv[i], '/') - files.gl_pathv[i]), files.gl_pathv[i]);
+	AUTO_FREE char *text = NULL;
+	const char *url = arena_printf(a, "://%s", host);
+	const char *at = file_read(arena_printf(a, "%s%s", dir, file), &text, NULL) == 0 ? text : "";
+	while ((at = strstr(at, url))) {
+		at += strlen(url);
+		if (!isalnum((unsigned char)*at) && *at != '-' && *at != '.')
+			return true;
 	}
-	globfree(&files);
-	return dir;
+	return false;
 }
 
-/* Returns the Authorization header with the token saved by `dcos auth login`, or NULL. */
+/* Returns the directory of a cluster that has a URL with `host`, or NULL. Prefers the attached one. */
+static const char *cluster_at(struct arena *a, const glob_t *dirs, const char *host)
+{
+	const char *found = NULL;
+	for (size_t i = 0; i < dirs->gl_pathc; i++) {
+		const char *dir = dirs->gl_pathv[i];
+		if ((file_names(a, dir, "masters", host) || file_names(a, dir, "dcos.toml", host)) &&
+		    (!found || access(arena_printf(a, "%sattached", dir), F_OK) == 0))
+			found = arena_strdup(a, dir);
+	}
+	return found;
+}
+
+/* Returns the Authorization header with the token of `dcos auth login`, else root's, or NULL. */
 static char *login_in(struct arena *a, const char *dir)
 {
 	static const char key[] = "dcos_acs_token = \"";
-	AUTO_FREE char *text = NULL, *path = xasprintf("%s/dcos.toml", dir);
-	struct err ignored;
-	const char *at = file_read(path, &text, &ignored) == 0 ? strstr(text, key) : NULL;
-	if (!at)
-		return NULL;
-	at += strlen(key);
-	return arena_printf(a, "Authorization: token=%.*s", (int)strcspn(at, "\"\n"), at);
+	AUTO_FREE char *text = NULL, *local = NULL;
+	struct str id = str_head(str_of(dir), strlen(dir) - 1);
+	const char *at = file_read(arena_printf(a, "%sdcos.toml", dir), &text, NULL) == 0 ? strstr(text, key) : NULL;
+	id = str_from(id, (size_t)str_rfind(id, '/'));
+	if (at)
+		at += strlen(key);
+	else if (file_read(arena_printf(a, LOCAL_TOKENS STR_FMT, STR_ARG(id)), &local, NULL) == 0)
+		at = local;
+	return at ? arena_printf(a, "Authorization: token=%.*s", (int)strcspn(at, "\"\n"), at) : NULL;
+}
+
+/*
+ * Returns the directory of the cluster whose master is `*host`, or NULL. The registry's certificate
+ * has no names, so a master's name is replaced by its address.
+ */
+static const char *find_cluster(struct arena *a, const glob_t *dirs, bool is_own, const char **host)
+{
+	const char *named = cluster_at(a, dirs, *host), *addressed = NULL;
+	/* On a node, the registry's own name resolves to 127.0.0.1, which tells no cluster. */
+	const char *asked = is_own && !str_ends(str_of(*host), STR(".mesos")) ? "leader.mesos" : *host;
+	char address[SOCK_ADDR_TEXT];
+	struct sock_addr found;
+	if (dirs->gl_pathc > 0 && (named || is_own) && sock_lookup_wait(asked, 0, &found, &(struct err){ 0 }) == 0) {
+		sock_addr_host(&found, address);
+		addressed = cluster_at(a, dirs, address);
+	}
+	if (addressed)
+		*host = arena_strdup(a, address);
+	return addressed ? addressed : named;
 }
 
 /* If the image's registry is a known cluster's master, sets its address, login and CA. */
@@ -66,18 +98,21 @@ static void use_known_registry(struct arena *a, const char *ref, dcos_ImageJob *
 	const char *dir = getenv("DCOS_DIR");
 	AUTO_FREE char *home = file_home();
 	struct str path = str_of(ref), registry = str_cut(&path, '/');
-	if (!path.p || !str_ends(registry, STR(OWN_PORT)) || (!dir && !home))
+	bool is_own = registry_is_own(arena_str(a, registry)), has_port = str_ends(registry, STR(OWN_PORT));
+	glob_t dirs = { 0 };
+	if (!path.p || (!has_port && !is_own) || (!dir && !home))
 		return;
-	struct str host = str_head(registry, registry.len - strlen(OWN_PORT));
-	AUTO_FREE char *clusters = dir ? xasprintf("%s/clusters/*/", dir) : xasprintf("%s/.dcos/clusters/*/", home);
-	AUTO_FREE char *masters = xasprintf("%smasters", clusters), *settings = xasprintf("%sdcos.toml", clusters);
-	const char *cluster = dir_naming(a, masters, host);
-	cluster = cluster ? cluster : dir_naming(a, settings, host);
+	char *name = arena_str(a, str_head(registry, registry.len - (has_port ? strlen(OWN_PORT) : 0)));
+	const char *host = name;
+	(void)glob(arena_printf(a, "%s%s/clusters/*/", dir ? dir : home, dir ? "" : "/.dcos"), 0, NULL, &dirs);
+	const char *cluster = find_cluster(a, &dirs, is_own, &host);
+	globfree(&dirs);
 	if (!cluster)
 		return;
-	job->own_registry = arena_str(a, registry);
+	job->own_registry = arena_printf(a, "%s" OWN_PORT, host);
+	job->masters = name;
 	job->own_login = login_in(a, cluster);
-	char *ca = arena_printf(a, "%s/" CLUSTER_CA, cluster);
+	char *ca = arena_printf(a, "%s" CLUSTER_CA, cluster);
 	if (!job->own_ca && access(ca, R_OK) == 0)
 		job->own_ca = ca;
 }

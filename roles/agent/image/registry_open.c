@@ -203,7 +203,9 @@ static int add(struct arena *a, const dcos_ImageJob *job, const struct registry_
 	}
 	r->host = arena_str(a, str_cut(&host, '/'));
 	r->insecure = r->insecure || registry_listed(job->insecure, r->host);
-	const char *bundle = job->ca_bundle;
+	const char *bundle = job->ca_bundle, *named = r->host;
+	if (find_login(a, logins->task, logins->agent, r, e) != 0)
+		return e->code;
 	if (registry_leads_to_own(r->host, job->own_registry, job->masters)) {
 		r->insecure = r->plain = !job->own_ca;
 		bundle = job->own_ca;
@@ -211,7 +213,8 @@ static int add(struct arena *a, const dcos_ImageJob *job, const struct registry_
 		r->host = job->own_registry && job->own_registry[0] ? job->own_registry : strchr(r->host, ':') ? r->host
 											    : arena_printf(a, "%s:5000", r->host);
 	}
-	int rc = find_login(a, logins->task, logins->agent, r, e);
+	bool known = r->login.basic || r->login.identity_token;
+	int rc = known || strcmp(named, r->host) == 0 ? 0 : find_login(a, logins->task, logins->agent, r, e);
 	return rc != 0 || r->insecure ? rc : open_tls(job, bundle, r, e);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `dcos cluster`: the user's known clusters, and which one is attached. */
-#include <fcntl.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "net/base/address.h"
 #include "net/base/file.h"
@@ -9,6 +9,7 @@
 #include "net/tls/tls.h"
 #include "roles/cli/cli.h"
 #include "roles/cli/config.h"
+#include "roles/node/authorities.h"
 
 #define ASK_US (3 * SEC)          /* short timeout for clusters that are down */
 #define CLUSTERS_MAX 256
@@ -176,52 +177,84 @@ static int fingerprint(const char *pem, char out[96], struct err *e)
 	return rc;
 }
 
+#define CA_PATH "/ca/dcos-ca.crt"
+
+/* What verifies the cluster from now on. */
+struct cluster_trust {
+	struct buf pem;           /* for CA_FILE */
+	bool system;              /* the system's CAs too */
+};
+
 /*
- * Gets the CA certificate that verifies the cluster from now on: from --ca-certs, or from the
- * cluster once the user confirms its fingerprint. *out is heap, or NULL with --insecure.
+ * Trusts `others` if they verify the cluster, and adds the cluster's own CA to t. That signs the
+ * certificates for the masters' addresses and the registry.
  */
-static int learn_authority(struct cli *c, char **out, struct err *e)
+static int trust_through(struct cli *c, const char *others, struct cluster_trust *t, struct err *e)
 {
+	static const int allow[] = { ANY_STATUS, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_BUF struct buf given = BUF_INIT;
 	char print[96];
-	*out = NULL;
-	if (c->flags.insecure)
-		return 0;
-	int rc = c->flags.ca_certs ? cli_read_file(c->flags.ca_certs, &given, e) : client_get(c, "/ca/dcos-ca.crt", &a, e);
-	const char *pem = c->flags.ca_certs ? buf_cstr(&given) : a.body;
-	if (rc == 0)
-		rc = fingerprint(pem, print, e);
-	if (rc != 0)
-		return err_wrap(e, "cannot get the cluster's CA certificate (--insecure skips verification)");
-	if (!c->flags.ca_certs) {
-		printf("SHA256 fingerprint of the cluster's certificate authority:\n%s\n", print);
-		rc = cli_confirm(c, "Is that right?", e);
-		if (rc <= 0)
-			return rc < 0 ? rc : err_set(e, E_DENIED, "the cluster was not set up");
-	}
-	rc = http_client_trust(c->loop, pem, e);
-	*out = rc == 0 ? xstrdup(pem) : NULL;
-	return rc;
+	if (http_client_trust(c->loop, others, e) != 0 || client_call(c, GET, CA_PATH, NULL, allow, &a, e) != 0)
+		return e->code;
+	if (a.status == 200 && fingerprint(a.body, print, &(struct err){ 0 }) == 0 && !strstr(buf_cstr(&t->pem), a.body))
+		buf_printf(&t->pem, "\n%s", a.body);
+	return 0;
 }
 
-/* Saves the CA certificate next to the cluster's settings and records its path there. */
-static int keep_authority(const char *pem, struct err *e)
+/* Trusts the CA that the cluster has sent, once the user confirms its fingerprint. */
+static int trust_confirmed(struct cli *c, const char *pem, struct cluster_trust *t, struct err *e)
+{
+	char print[96];
+	if (fingerprint(pem, print, e) != 0)
+		return err_wrap(e, "the cluster's CA certificate");
+	printf("SHA256 fingerprint of the cluster's certificate authority:\n%s\n", print);
+	(void)fflush(stdout);
+	int rc = cli_confirm(c, "Is that right?", e);
+	if (rc <= 0)
+		return rc < 0 ? rc : err_set(e, E_DENIED, "the cluster was not set up");
+	buf_puts(&t->pem, pem);
+	return http_client_trust(c->loop, pem, e);
+}
+
+/* Finds the CA of the cluster's certificate: in --ca-certs, among the system's, or in the cluster. */
+static int learn_trust(struct cli *c, struct cluster_trust *t, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_BUF struct buf system = BUF_INIT;
+	struct err unknown = { 0 }, missing = { 0 };
+	if (c->flags.ca_certs)
+		return cli_read_file(c->flags.ca_certs, &t->pem, e) != 0 ? e->code : trust_through(c, buf_cstr(&t->pem), t, e);
+	int rc = client_get(c, CA_PATH, &a, &missing);           /* not verified */
+	t->system = a.status != 0 && read_authorities(NULL, &system, &unknown) == 0 &&
+		    trust_through(c, buf_cstr(&system), t, &unknown) == 0;
+	if (t->system)
+		return 0;
+	if (rc != 0)
+		return err_set(e, rc, "cannot get the cluster's CA certificate (--insecure skips verification): %s", missing.text);
+	return trust_confirmed(c, a.body, t, e);
+}
+
+/* Saves the CA certificates next to the cluster's settings, and records there what verifies it. */
+static int keep_trust(const struct cluster_trust *t, struct err *e)
 {
 	AUTO_SETTINGS struct cli_settings s = { 0 };
 	AUTO_FREE char *toml = NULL;
-	int rc = pem ? config_path(&toml, e) : 0;
-	if (rc != 0 || !pem)
-		return rc;
+	if (config_path(&toml, e) != 0 || settings_load(&s, toml, e) != 0)
+		return e->code;
 	AUTO_FREE char *path = xasprintf("%.*s" CA_FILE, (int)(strrchr(toml, '/') + 1 - toml), toml);
-	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0 || file_write_all(fd, str_of(pem)) != 0)
-		return err_sys(e, "write '%s'", path);
-	rc = settings_load(&s, toml, e);
-	if (rc == 0)
-		rc = settings_put(&s, KEY_VERIFY, str_of(path), true, e);
+	int rc = 0;
+	if (t->pem.len > 0)
+		rc = file_write(path, 0600, buf_view(&t->pem), e);
+	else
+		(void)unlink(path);
+	if (!t->system && t->pem.len == 0)
+		(void)settings_remove(&s, KEY_VERIFY);
+	else if (rc == 0)
+		rc = settings_put(&s, KEY_VERIFY, str_of(t->system ? "true" : path), true, e);
 	return rc == 0 ? settings_save(&s, toml, e) : rc;
 }
+
+static void trust_fini(struct cluster_trust *t) { buf_fini(&t->pem); }
 
 /* Requests the cluster's ID and name from the same endpoints as DC/OS' `dcos cluster setup`. */
 static int cmd_setup(struct cli *c, struct err *e)
@@ -238,8 +271,8 @@ static int cmd_setup(struct cli *c, struct err *e)
 	cli_use_url(c, url);
 	if (!url_parse(url, &u))
 		return err_set(e, E_INVALID, "'%s' is not a cluster's URL, such as http://192.168.65.90", arg);
-	AUTO_FREE char *authority = NULL;
-	int rc = u.tls ? learn_authority(c, &authority, e) : 0;
+	__attribute__((cleanup(trust_fini))) struct cluster_trust trust = { .pem = BUF_INIT };
+	int rc = u.tls && !c->flags.insecure ? learn_trust(c, &trust, e) : 0;
 	if (rc == 0)
 		rc = login_where_asked(c, &login, e);
 	if (rc == 0)
@@ -266,8 +299,8 @@ static int cmd_setup(struct cli *c, struct err *e)
 	if (client_learn_masters(c, e) != 0)
 		LOG(INFO, "cannot get the list of masters", "reason=%s", e->text);    /* keep the given URL only */
 	rc = config_register(id, name, (const char *const *)c->urls, c->url_count, e);
-	if (rc == 0)
-		rc = keep_authority(authority, e);
+	if (rc == 0 && u.tls)
+		rc = keep_trust(&trust, e);
 	return rc == 0 ? login_remember(&login, e) : rc;
 }
 
@@ -288,6 +321,7 @@ static const struct flag setup_flags[] = {
 	{ "ca-certs", FLAG_STRING, FLAG_AT(ca_certs), NULL, 0, 0, NULL, "file with the cluster's certificate authority" },
 	FLAG_YES,
 	FLAGS_LOGIN,
+	{ "private-key", FLAG_STRING, FLAG_AT(file), NULL, 0, 0, NULL, "file with the private key of a service account" },
 	FLAG_PROVIDER,
 	FLAG_END,
 };

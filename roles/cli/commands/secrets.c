@@ -137,6 +137,8 @@ static int cmd_create_account(struct cli *c, struct err *e)
 	int rc = cli_read_file(c->args[0], &key, e);
 	if (rc != 0)
 		return rc;
+	if (strstr(buf_cstr(&key), "PUBLIC KEY-----") && !strstr(buf_cstr(&key), "PRIVATE KEY-----"))
+		return err_set(e, E_INVALID, "'%s' is a public key; the secret needs the private one", c->args[0]);
 	struct jw w = jw_start(&value);
 	jw_obj(&w, NULL);
 	jw_str(&w, "scheme", "RS256");

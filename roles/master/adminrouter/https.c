@@ -37,7 +37,8 @@ static int make_tls(const struct https *h, struct tls_ctx **out, struct err *e)
 	struct node *n = &h->master->node;
 	AUTO_FREE char *names = xasprintf("%s,%s,master.mesos,leader.mesos,marathon.mesos,localhost,127.0.0.1",
 					  n->ip, n->hostname);
-	int rc = h->config.cert_file ? server_cert_read(h->config.cert_file, h->config.key_file, out, e) : server_cert_new(n, names, out, e);
+	int rc = h->config.cert_file ? server_cert_both(n, names, h->config.cert_file, h->config.key_file, out, e)
+				     : server_cert_new(n, names, out, e);
 	struct err why = { 0 };
 	if (rc == 0 && public_cert_add(h->public, *out, &why) != 0)
 		LOG(WARN, "cannot use the certificate from ACME", "reason=\"%s\"", why.text);

@@ -431,6 +431,8 @@ static struct decision decide_by_grants(const struct access_door *door, const st
 	const char *other = d.allowed ? NULL : permission_alternative(p, r);
 	if (other)
 		d.allowed = policy_allows(policy, uid, other, MAY_READ, &d.why);
+	if (other && !d.allowed && cstr_starts(other, "dcos:secrets:list:"))
+		d.rid = other;                   /* the refusal must not suggest a grant of the values */
 	if (d.allowed || !of)
 		return d;
 	d.rid = arena_printf(&r->arena, "%s:%s", of->rid, app);
@@ -499,6 +501,8 @@ bool access_explain(const struct access_door *door, const char *uid, const struc
 	struct decision d = decide(door, p, uid, uid != NULL, r);
 	if (!d.allowed && (pass_limited(p, uid, r, &d) || (door->apps_only && door->apps_only(row, r))))
 		d = (struct decision){ .allowed = true, .rid = d.rid, .may = d.may, .why = { apps_only, NULL, NULL } };
+	if (d.allowed && p && !p->rid && p->by == BY_MARATHON)
+		d.why.text = "needs a login; Marathon then checks the permissions for each app";
 	*out_rid = d.rid ? arena_printf(&r->arena, "%s %s", d.rid, may_name(d.may)) : NULL;
 	*out_why = d.why;
 	return d.allowed;
