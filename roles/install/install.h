@@ -36,6 +36,11 @@ const char *machine_kind_marker(enum machine_kind k);     /* DC/OS' word for it:
 int file_copy(const char *from, const char *to, int mode, struct err *e);
 int link_replace(const char *target, const char *path, struct err *e);      /* atomic */
 
+/* ---- shell_files.c ---- */
+int shell_files_write(struct err *e);
+int shell_files_link_log(enum machine_kind k, struct err *e);
+void shell_files_remove_links(void);                      /* those in /usr/local/bin */
+
 /* ---- program.c ---- */
 /*
  * Run a program and wait for it. argv[0] is looked up in PATH. Its stdin is `input` (inherited if

@@ -324,13 +324,14 @@ static const char *last_line(struct arena *a, const struct buf *b)
 
 const char *remote_reason(struct arena *a, const struct remote_job *j)
 {
-	static const struct { const char *said, *remedy; } known[] = {
+	static const struct { const char *said, *remedy; } of_ssh[] = {
 		{ "Permission denied (",          "check ssh_user and ssh_key_path, or load the key into ssh-agent: `ssh-add`" },
 		{ "Host key verification failed", "its host key has changed; if that is expected, remove the old one with `ssh-keygen -R`" },
 		{ "REMOTE HOST IDENTIFICATION",   "its host key has changed; if that is expected, remove the old one with `ssh-keygen -R`" },
 		{ "Connection refused",           "no sshd listens there: check the address and ssh_port" },
 		{ "timed out",                    "it does not answer: check the address and any firewalls" },
 		{ "No route to host",             "it does not answer: check the address and any firewalls" },
+	}, others[] = {
 		{ "a password is required",       "allow ssh_user to use sudo without a password" },
 		{ "must have a tty",              "remove `requiretty` for ssh_user from its /etc/sudoers" },
 		{ "sudo: not found",              "install sudo there, or log in as root: ssh_user: root" },
@@ -338,8 +339,12 @@ const char *remote_reason(struct arena *a, const struct remote_job *j)
 	};
 	const char *line = last_line(a, &j->output), *all = arena_str(a, buf_view(&j->output));
 
-	for (size_t i = 0; i < ARRAY_LEN(known); i++)
-		if (strstr(all, known[i].said))
-			return arena_printf(a, "%s; %s", line, known[i].remedy);
+	/* A service that cannot reach a master uses the same words as ssh. */
+	for (size_t i = 0; i < ARRAY_LEN(of_ssh) && (j->status == 255 || j->status < 0); i++)
+		if (strstr(all, of_ssh[i].said))
+			return arena_printf(a, "%s; %s", line, of_ssh[i].remedy);
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
+		if (strstr(all, others[i].said))
+			return arena_printf(a, "%s; %s", line, others[i].remedy);
 	return line;
 }

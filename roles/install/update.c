@@ -87,6 +87,10 @@ int services_update(struct err *e)
 	services_mark_outdated(true);
 	int rc = lacks_config(k) ? write_configs(e) : machine_write_services(k, e);
 	if (rc == 0)
+		rc = shell_files_write(e);
+	if (rc == 0)
+		rc = shell_files_link_log(k, e);
+	if (rc == 0)
 		rc = start_new(k, e);
 	if (rc == 0)
 		rc = restart_in_turn(e);

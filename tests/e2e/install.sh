@@ -251,8 +251,16 @@ test_case 'another version takes over while tasks go on and names resolve, and c
 	task=$(on a1 pgrep -fx "sleep 4711")
 	cp "$E2E_BIN" "$WORK/next" && echo >>"$WORK/next"
 	on a1 "$E2E_TOP/tests/lib/lookups.py" leader.mesos /run/lookups &
+	lookups=$!
 	eventually 10 on a1 test -e /run/lookups
+	on a1 rm /opt/mesosphere/bin/dcos-shell /var/log/mesos/mesos-agent.log       # as if they were new
+	on a1 sh -c "echo \$\$ >/run/edge; exec dcos-node lb --edge --lb-url http://10.9.0.2:62080" 2>"$WORK/edge.log" 9>&- &
+	edge() { on a1 ss -Hltnp "sport = 9090" | grep -o "pid=[0-9]*" | cut -d= -f2 | grep .; }
+	eventually 20 edge
 	on a1 sh -c "cd $WORK && dcos-node upgrade next"
+	on a1 cmp "/proc/$(edge)/exe" "$WORK/next"
+	on a1 sh -c "kill \$(cat /run/edge) && rm /run/edge"
+	on a1 test -x /opt/mesosphere/bin/dcos-shell -a -s /var/log/mesos/mesos-agent.log
 	on a1 dcos-node pkgpanda list | tee "$WORK/list"
 	[ "$(wc -l <"$WORK/list")" = 2 ] && not grep -x "$first  (active)" "$WORK/list"
 	[ "$(on a1 sh -c "sha256sum /proc/\$(pgrep -f \"dcos-node agent\" | head -1)/exe" | cut -c1-12)" = "$(sha256sum "$WORK/next" | cut -c1-12)" ]
@@ -263,7 +271,7 @@ test_case 'another version takes over while tasks go on and names resolve, and c
 		[ "$(on a1 dcos-node pkgpanda active)" = "$id" ]
 	done
 	on a1 rm /run/lookups
-	wait $!
+	wait $lookups
 	not on a1 dcos-node pkgpanda swap dcos-node--9 2>"$WORK/err"
 	grep "$first" "$WORK/err"
 	[ "$task" = "$(on a1 pgrep -fx "sleep 4711")" ]
@@ -346,6 +354,9 @@ test_case 'a version that does not start is taken back by itself' '
 	on a1 dcos-node services status
 	on a1 dcos-node upgrade --revert | grep "has already been rolled back to"
 	[ "$before" = "$(on a1 dcos-node pkgpanda list | grep active)" ]
+	on a1 rm /opt/mesosphere/active/.reverted            # as if the broken version had run before
+	not on a1 dcos-node upgrade --revert 2>"$WORK/err"
+	tail -n 1 "$WORK/err" | grep "9.9.9-.* did not become ready and was rolled back"
 	sed "s|^exit 1|case \$1 in services) exec $E2E_BIN \"\$@\" ;; esac; &|" "$WORK/bad" >"$WORK/no-roles"
 	chmod +x "$WORK/no-roles"
 	not on a1 env DCOS_READY_SECONDS=2 dcos-node upgrade "$WORK/no-roles" 2>"$WORK/err"
@@ -434,6 +445,10 @@ test_case 'over SSH: passwords stay private, systemd-resolved is bypassed, --pur
 		extra_ssh_options: -tt -oUserKnownHostsFile=/dev/null -F $WORK/ssh/lingers
 		role_flags: [master.exhibitor-admin-password=sesame]
 	END
+	printf "#!/bin/sh\necho Connection refused\n" >refused
+	echo "ip_detect_filename: refused" | cat config.yaml - >refused.yaml
+	not dcos-node install --config refused.yaml --preflight >out
+	grep "FAILED: .*Connection refused" out | not grep sshd
 	on m1 sh -ec "mkdir -p /run/systemd/resolve /var/lib/mesos
 		mount -t tmpfs disk /var/lib/mesos; touch /var/lib/mesos/data
 		echo nameserver 10.9.0.254 >/run/systemd/resolve/resolv.conf
@@ -449,5 +464,15 @@ test_case 'over SSH: passwords stay private, systemd-resolved is bypassed, --pur
 	on m1 test -e /var/lib/dcos/identity/ca.key
 	for _ in 1 2; do dcos-node install --config config.yaml --uninstall --purge --yes; done
 	on m1 test ! -e /var/lib/dcos -a ! -e /var/lib/mesos/data
+'
+
+test_case 'a master that had a wrong token joins when the command is repeated with a right one' '
+	on a1 "$E2E_BIN" install master --security disabled
+	on a1 dcos-node install token master >"$WORK/token"
+	join() { on a2 env "$@" "$E2E_BIN" install master --masters 10.9.0.2 --join -; }
+	sed "s/....$/0000/" "$WORK/token" | not join DCOS_READY_SECONDS=0
+	eventually 20 on a2 grep "cannot join the cluster yet" /var/lib/dcos/master.log
+	join <"$WORK/token"
+	on a1 dcos-node master members | grep "^a2 .*10.9.0.3"
 '
 machines_end

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the links and scripts by which shells, and scripts for DC/OS, find its programs and logs. */
+#include "roles/install/install.h"
+
+#include "roles/node/node.h"
+
+/* Links in a directory that open shells and sudo already have in PATH. */
+static const struct { const char *path, *to; } shell_links[] = {
+	{ "/usr/local/bin/dcos-node", EXECUTABLE },
+	{ "/usr/local/bin/dcos", BIN_DIR "/dcos" },
+};
+
+void shell_files_remove_links(void)
+{
+	for (size_t i = 0; i < ARRAY_LEN(shell_links); i++) {
+		char to[256];
+		ssize_t n = readlink(shell_links[i].path, to, sizeof(to) - 1);
+		if (n > 0 && str_eq_c(str_n(to, (size_t)n), shell_links[i].to))
+			(void)unlink(shell_links[i].path);
+	}
+}
+
+#define EXPORT_PATH "export PATH=\"$PATH:" BIN_DIR "\"\n"
+
+/* Write the files by which scripts for DC/OS find its programs. */
+static int write_environment(struct err *e)
+{
+	static const struct { const char *path; int mode; const char *text; } files[] = {
+		{ OPT_DIR "/environment",        0644, "PATH=" BIN_DIR ":/usr/bin:/bin:/sbin\n" },
+		{ OPT_DIR "/environment.export", 0644, EXPORT_PATH },
+		{ BIN_DIR "/add_dcos_path.sh",   0644, EXPORT_PATH },
+		{ BIN_DIR "/dcos-shell",         0755,
+		  "#!/bin/sh\n" EXPORT_PATH "[ $# -gt 0 ] || set -- \"${SHELL:-sh}\"\nexec \"$@\"\n" },
+		{ BIN_DIR "/3dt",                0755,
+		  "#!/bin/sh\nexec " EXECUTABLE " services status\n" },
+	};
+	int rc = 0;
+	for (size_t i = 0; i < ARRAY_LEN(files) && rc == 0; i++)
+		rc = file_write_text(files[i].path, files[i].mode, files[i].text, e);
+	if (rc == 0 && access("/etc/profile.d", F_OK) == 0)
+		rc = file_write_text("/etc/profile.d/dcos.sh", 0644, EXPORT_PATH, e);
+	return rc;
+}
+
+/* Make the log of Mesos available where DC/OS has it, unless a file is there. */
+int shell_files_link_log(enum machine_kind k, struct err *e)
+{
+	bool master = k == MACHINE_MASTER;
+	const char *dir = master ? STATE_DIR "/mesos/log" : "/var/log/mesos";
+	AUTO_FREE char *path = xasprintf("%s/mesos-%s.log", dir, master ? "master" : "agent");
+	int rc = node_mkdirs(dir, 0755, e);
+	if (rc == 0)
+		(void)symlink(master ? STATE_DIR "/master.log" : STATE_DIR "/agent.log", path);
+	return rc;
+}
+
+/* Make `dcos` and `dcos-node` available in every shell. */
+int shell_files_write(struct err *e)
+{
+	static const char *const names[] = { "dcos", "mesos-master", "mesos-agent", "mesos-dns" };
+	int rc = node_mkdirs(BIN_DIR, 0755, e);
+	if (rc == 0)
+		rc = link_replace("../active/dcos-node/bin/dcos-node", EXECUTABLE, e);
+	for (size_t i = 0; i < ARRAY_LEN(names) && rc == 0; i++) {
+		AUTO_FREE char *path = xasprintf(BIN_DIR "/%s", names[i]);
+		rc = link_replace("dcos-node", path, e);
+	}
+	for (size_t i = 0; i < ARRAY_LEN(shell_links) && rc == 0; i++)
+		(void)symlink(shell_links[i].to, shell_links[i].path);       /* never replaces an existing program */
+	return rc == 0 ? write_environment(e) : rc;
+}
