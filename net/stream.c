@@ -53,6 +53,8 @@ struct stream {
 	bool read_last;                  /* a read failed, but earlier bytes are still undelivered */
 	bool shutting, shut;             /* our side: shutdown requested; shutdown done */
 	bool orphan;                     /* stream_close_after_flush: we free ourselves */
+	bool unframed;                   /* see stream_guard_end */
+	bool broken_off;                 /* an orphan that resets the connection after its output */
 	bool guarded;                    /* closing the socket resets the connection */
 	bool blocked;                    /* the send buffer is full */
 	bool io_swapped;                 /* a TLS read needs to write, or vice versa */
@@ -154,14 +156,12 @@ static size_t kernel_backlog(const struct stream *s)
 	return poll(&over, 1, 0) == 1 ? 0 : (size_t)bytes;       /* the count outlives a reset */
 }
 
-static bool ends_by_reset(const struct stream *s) { return s->orphan && !s->shutting; }
-
 static void stream_on_look(struct loop_timer *t);
 
 static void stream_look_later(struct stream *s, int64_t quiet_us)
 {
 	int64_t delay_us = MIN(s->patience_us / 4, LINGER_US);
-	if (ends_by_reset(s))
+	if (s->broken_off)
 		delay_us = MIN(delay_us, MAX(quiet_us / 2, RESET_LOOK_US));
 	loop_timer_start_lazy(s->loop, &s->timer, delay_us, stream_on_look);
 }
@@ -179,7 +179,8 @@ static void stream_on_look(struct loop_timer *t)
 	if (waits && quiet_us >= s->patience_us) {
 		(void)err_set(&e, E_TIMEOUT, "the peer has stopped reading");
 		stream_break(s, &e);
-	} else if (!waits && s->orphan && (ends_by_reset(s) || quiet_us >= LINGER_US)) {
+	} else if (!waits && s->orphan && (s->broken_off || quiet_us >= LINGER_US)) {
+		stream_set_guard(s, s->broken_off);
 		stream_free(s);
 	} else if (waits || s->orphan) {
 		stream_look_later(s, quiet_us);
@@ -786,15 +787,24 @@ void stream_break_off(struct stream *s)
 {
 	if (!s)
 		return;
-	if (s->state != STREAM_OPEN || (s->guarded && stream_undelivered(s) == 0))
+	if (s->state != STREAM_OPEN) {
 		stream_free(s);
-	else if (s->guarded)
-		stream_let_go(s);
-	else
+	} else if (!s->unframed) {
 		stream_close_after_flush(s);
+	} else if (stream_undelivered(s) > 0 || s->shutting != s->shut) {
+		s->broken_off = true;
+		stream_let_go(s);
+	} else {
+		stream_set_guard(s, true);
+		stream_free(s);
+	}
 }
 
-void stream_guard_end(struct stream *s) { stream_set_guard(s, true); }
+void stream_guard_end(struct stream *s)
+{
+	s->unframed = true;
+	stream_set_guard(s, true);
+}
 
 void stream_set_patience(struct stream *s, int64_t patience_us)
 {

@@ -21,7 +21,10 @@ int64_t stream_patience_us(const struct stream *s);
 size_t stream_undelivered(struct stream *s);
 /* For output that has no framing: until stream_shutdown has flushed it, any close is a reset. */
 void stream_guard_end(struct stream *s);
-/* Like stream_close_after_flush, for incomplete output: a guarded stream ends with a reset. NULL ok. */
+/*
+ * Like stream_close_after_flush, for a failure. A guarded stream ends with a reset, even after
+ * stream_shutdown: a peer that still writes must learn that nobody reads. NULL ok.
+ */
 void stream_break_off(struct stream *s);
 /* Whether an exit of this process could lose output of streams that their owners have let go. */
 bool stream_orphans_busy(void);

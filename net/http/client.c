@@ -123,8 +123,9 @@ static void call_fail(struct http_call *c, int code, const char *what)
 static void call_complete(struct http_call *c)
 {
 	bool tunnel = c->via.host[0] && c->url.tls;
-	bool reusable = http_parser_keep_alive(&c->parser) && !tunnel && !c->eof && stream_in(c->stream)->len == 0 &&
-			(!c->body_streaming || c->body_ended) && stream_backlog(c->stream) == 0;
+	bool reusable = http_parser_keep_alive(&c->parser) && !tunnel && !c->eof && !c->broken &&
+			stream_in(c->stream)->len == 0 && stream_backlog(c->stream) == 0 &&
+			(!c->body_streaming || c->body_ended);
 	if (reusable)
 		http_pool_put(c->loop, &c->key, MOVE(c->stream));
 	call_finish(c);
@@ -142,7 +143,7 @@ static void call_send(struct http_call *c)
 {
 	c->state = CALL_ANSWER;
 	c->answer.sent = true;
-	c->eof = false;
+	c->eof = c->broken = false;
 	http_parser_init(&c->parser, true, c->method == HEAD);
 	stream_write(c->stream, c->request.data, c->request.len);
 	stream_write(c->stream, c->waiting.data, c->waiting.len);

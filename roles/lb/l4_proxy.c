@@ -5,7 +5,8 @@
  * without backends, so connections to that are refused.
  *
  * TCP half-close is preserved: an EOF is forwarded after the pending bytes, and the other direction
- * stays open. An error on one side resets the other, as it would without a proxy.
+ * stays open. An error on one side resets the other after the bytes that came before it, as it
+ * would without a proxy.
  */
 #include <errno.h>
 #include <ifaddrs.h>
@@ -17,7 +18,7 @@
 #include "net/base/log.h"
 #include "net/limits.h"
 #include "net/linux/netlink.h"
-#include "net/stream.h"
+#include "net/stream_end.h"
 #include "roles/lb/l4.h"
 #include "roles/lb/l4_addr.h"
 #include "roles/lb/l4_proxy_pool.h"
@@ -75,13 +76,12 @@ static struct front *front_find(struct l4 *l4, const struct vip_front *at) { ret
 
 /* ---- bytes ---- */
 
-/* Close with a reset, so that the peer sees a failure and not an EOF. */
-static void stream_reset(struct stream *s)
+/* A peer may pause as long as it likes, until the other one is gone. */
+static void side_break_off(struct stream *s)
 {
-	const struct linger at_once = { .l_onoff = 1, .l_linger = 0 };
-	if (s && stream_fd(s) >= 0)
-		(void)setsockopt(stream_fd(s), SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
-	stream_free(s);
+	if (s)
+		stream_set_patience(s, LIMIT_HTTP_STALL_US);
+	stream_break_off(s);
 }
 
 static void pass_leave_backend(struct pass *p)
@@ -96,8 +96,8 @@ static void pass_leave_backend(struct pass *p)
 static void pass_free(struct pass *p)
 {
 	pass_leave_backend(p);
-	stream_reset(p->client);
-	stream_reset(p->backend);
+	side_break_off(p->client);
+	side_break_off(p->backend);
 	list_remove(&p->link);
 	p->l4->pass_count--;
 	free(p);
@@ -171,7 +171,7 @@ static void pass_try_another(struct pass *p)
 	connect_backend(p, &f->pool, slot);
 }
 
-/* Handle a fully closed side: forward its remaining bytes and shut down the other side. */
+/* Handle a fully closed side: shut down the other side. */
 static void pass_side_over(struct pass *p, struct stream *s)
 {
 	struct stream *to = other(p, s);
@@ -180,7 +180,6 @@ static void pass_side_over(struct pass *p, struct stream *s)
 		pass_free(p);
 		return;
 	}
-	move_bytes(s, to);
 	stream_shutdown(to);
 	stream_free(s == p->client ? MOVE(p->client) : MOVE(p->backend));
 }
@@ -188,6 +187,8 @@ static void pass_side_over(struct pass *p, struct stream *s)
 static void pass_on_closed(struct stream *s, const struct err *e)
 {
 	struct pass *p = stream_arg(s);
+	if (p->connected && other(p, s))
+		move_bytes(s, other(p, s));
 	if (p->connected && e->code == 0)
 		pass_side_over(p, s);
 	else if (s == p->backend && !p->connected)
@@ -200,9 +201,11 @@ static const struct stream_events pass_events = {
 	.opened = pass_on_opened, .data = pass_on_data, .drained = pass_on_drained, .eof = pass_on_eof, .closed = pass_on_closed,
 };
 
-static void keep_alive(const struct stream *s)
+/* Notice a peer that vanishes, and let the peer notice if this process does. */
+static void side_guard(struct stream *s)
 {
 	const int on = 1, idle_s = KEEPALIVE_S;
+	stream_guard_end(s);
 	/* neither call can fail on TCP */
 	(void)setsockopt(stream_fd(s), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
 	(void)setsockopt(stream_fd(s), IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
@@ -213,7 +216,7 @@ static void dial(struct pass *p)
 	bool six = IN6_IS_ADDR_V4MAPPED(&p->vip.ip) ? p->other_family : !p->other_family;
 	const struct sock_addr to = l4_addr_sock(six ? &p->to->addr6 : &p->to->addr);
 	p->backend = stream_connect(p->l4->loop, &to, NULL, NULL, CONNECT_TIMEOUT_US, &pass_events, p);
-	keep_alive(p->backend);
+	side_guard(p->backend);
 }
 
 /* Frees the pass if the backend is in a network that the client may not reach. */
@@ -255,7 +258,7 @@ static void front_on_accept(struct loop_fd *watch, int events)
 	l4->pass_count++;
 	p->client = stream_accepted(l4->loop, fd, NULL, &pass_events, p);
 	stream_pause(p->client, true);
-	keep_alive(p->client);
+	side_guard(p->client);
 	connect_backend(p, &f->pool, proxy_pool_pick(&f->pool, &from, loop_rnd(l4->loop)));
 }
 

@@ -7,6 +7,7 @@ Ports: 10040 HTTP, 10041 TLS, 10042 TCP; 10050 to 10052 likewise for an edge tha
 """
 import collections
 import concurrent.futures
+import contextlib
 import fcntl
 import os
 import socket
@@ -179,8 +180,8 @@ class Http2(Tcp):
 
 ALL = (Http10, Http11, Http2, Tls, WebSocket, Tcp)
 NOT_2 = tuple(p for p in ALL if p is not Http2)
-Row = collections.namedtuple("Row", "name protocols size clean slow_s upload ending half_close stalls retires window",
-                             defaults=(0, 0, "close", False, False, False, 1 << 30))
+Row = collections.namedtuple("Row", "name protocols size clean slow_s upload ending half_close stalls retires window writes_on",
+                             defaults=(0, 0, "close", False, False, False, 1 << 30, False))
 ROWS = [
     Row("slow reader", ALL, LARGE, True, slow_s=7),
     Row("slow writer", ALL, SMALL, True, upload=3),
@@ -189,6 +190,7 @@ ROWS = [
     Row("half close", [Http2], ENDLESS, False, half_close=True),
     Row("server ends", ALL, SMALL, True, slow_s=7),
     Row("server resets", ALL, SMALL, False, slow_s=3, ending="reset"),
+    Row("writer to a server that is gone", [WebSocket, Tcp], SMALL, True, writes_on=True),
     Row("edge retires", NOT_2, SMALL, True, slow_s=3, retires=True),
     Row("edge retires", [Http2], SMALL, True, slow_s=7, retires=True),     # the edge's last connection
     Row("small window", [Http2], 40_000_000, True, window=16384),
@@ -220,6 +222,11 @@ def run(row, protocol, name):
     except (ConnectionError, ssl.SSLError):
         clean = False
     assert clean == row.clean and row.size in (got, ENDLESS), f"{got} bytes, then a {'clean end' if clean else 'cut'}"
+    if row.writes_on:
+        with contextlib.suppress(ConnectionError):
+            for _ in range(1000):            # more than all buffers on the way hold
+                client.write(BLOCK, False)
+            raise AssertionError("the edge discards what the server can no longer get")
 
 
 threading.Thread(target=listen, args=[socket.create_server(("127.0.0.1", 31040), backlog=100)], daemon=True).start()

@@ -527,6 +527,32 @@ TEST(http_client, understands_other_servers)
 	stop(w);
 }
 
+TEST(http_client, does_not_keep_a_connection_that_broke_during_a_pause)
+{
+	static const char head[] = "HTTP/1.1 200 OK\r\nContent-Length: 16342\r\n\r\n";
+	static char answer[16 * KIB];        /* fills one read, so the next one follows at once */
+	const struct linger at_once = { .l_onoff = 1 };
+	struct world *w = start();
+	struct outcome o = { .body = BUF_INIT, .pause_at = 1 };
+	struct raw r = raw_listen();
+	AUTO_FREE char *url = xasprintf("http://127.0.0.1:%u/", r.port);
+	for (int i = 0; i < 2; i++) {
+		call_spec(w, &o, "", (struct http_call_spec){ .url = url, .streaming = true });
+		UNTIL(w->l, (r.fd = accept(r.listener, NULL, NULL)) >= 0);
+		UNTIL(w->l, recv(r.fd, answer, sizeof(answer), MSG_DONTWAIT) > 0);
+		memcpy(answer, head, sizeof(head));
+		EQ_INT(send(r.fd, answer, sizeof(answer), 0), sizeof(answer));
+		TRUE(setsockopt(r.fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once)) == 0);
+		(void)close(r.fd);
+		UNTIL(w->l, o.done);
+		EQ_INT(o.code, 0);
+		o.done = 0;
+	}
+	(void)close(r.listener);
+	reset(&o);
+	stop(w);
+}
+
 TEST(http_client, speaks_https)
 {
 	struct world *w = start();

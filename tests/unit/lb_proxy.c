@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <sched.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "net/limits.h"
@@ -209,6 +210,43 @@ TEST(lb_proxy, a_broken_side_breaks_the_other)
 	world_close(&w);
 }
 
+static struct l4_counts counts_of(struct world *w, uint16_t port)
+{
+	struct l4_counts c;
+	TRUE(l4_proxy.counts(w->l4, &(struct vip_backend){ .ip4 = INADDR_LOOPBACK, .port = port }, &c));
+	return c;
+}
+
+TEST(lb_proxy, a_reset_follows_the_bytes_that_came_before_it)
+{
+	struct world w = { 0 };
+	if (!world_open(&w))
+		return;
+	static uint8_t chunk[16384];
+	const size_t total = 16 * sizeof(chunk);     /* more than a client that does not read takes */
+	const struct linger at_once = { .l_onoff = 1 };
+	uint16_t port;
+	int no, unsent;
+	AUTO_FD int listener = server(&port);
+	apply(&w, (uint16_t[]){ port, 0 });
+	AUTO_FD int client = dial(&no);
+	int backend = serve(&w, listener);
+	for (size_t sent = 0; sent < total; sent += sizeof(chunk)) {
+		EQ_INT(send(backend, chunk, sizeof(chunk), 0), sizeof(chunk));
+		UNTIL(w.loop, ioctl(backend, TIOCOUTQ, &unsent) == 0 && unsent == 0);
+	}
+	TRUE(setsockopt(backend, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once)) == 0);
+	(void)close(backend);
+	UNTIL(w.loop, counts_of(&w, port).open == 0);
+	size_t got = 0;
+	ssize_t n;
+	while ((n = receive(&w, client, chunk, sizeof(chunk))) > 0)
+		got += (size_t)n;
+	EQ_INT(n, -1);
+	EQ_INT(got, total);
+	world_close(&w);
+}
+
 TEST(lb_proxy, connections_outlive_the_vip_they_came_by)
 {
 	struct world w = { 0 };
@@ -227,13 +265,6 @@ TEST(lb_proxy, connections_outlive_the_vip_they_came_by)
 	(void)close(client);
 	(void)close(listener);
 	world_close(&w);
-}
-
-static struct l4_counts counts_of(struct world *w, uint16_t port)
-{
-	struct l4_counts c;
-	TRUE(l4_proxy.counts(w->l4, &(struct vip_backend){ .ip4 = INADDR_LOOPBACK, .port = port }, &c));
-	return c;
 }
 
 TEST(lb_proxy, connections_and_failures_are_counted_across_changes_of_the_table)

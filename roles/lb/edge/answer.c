@@ -151,8 +151,8 @@ static void answer_end(struct edge_conn *c)
 		c->interim = false;
 		return;
 	}
-	bool keep = http_parser_keep_alive(&b->parser) && !b->eof && stream_in(b->stream)->len == 0 && c->body_done &&
-		    stream_backlog(b->stream) == 0 && !logs_in_connection(c);
+	bool keep = http_parser_keep_alive(&b->parser) && !b->eof && !b->broken && c->body_done &&
+		    stream_in(b->stream)->len == 0 && stream_backlog(b->stream) == 0 && !logs_in_connection(c);
 	if (c->framing == EDGE_CHUNKED) {
 		struct buf *out = &c->edge->scratch;
 		struct http_headers trailers = http_parser_trailers(&b->parser, &c->arena);
