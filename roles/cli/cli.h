@@ -54,6 +54,8 @@ struct cli {
 	char *service_url;       /* marathon.url or job.url, if the command follows one; or NULL */
 	bool urls_old;           /* the list of masters needs a refresh */
 	char *authorization;     /* header line, sent only to this cluster; or NULL */
+	bool verify_chosen;      /* the user has said how to verify certificates */
+	char *authority;         /* the cluster's CA, if this command has learned it; or NULL */
 	int64_t timeout_us;      /* of one request; 0: three minutes */
 	const char *content_type, *accept;   /* header lines; NULL: plain JSON */
 	size_t body_len;         /* of a binary body; 0: NUL-terminated */
@@ -177,6 +179,11 @@ struct answer {
 	yyjson_doc *doc;         /* NULL if the body is not JSON */
 	char *deployment;        /* header Marathon-Deployment-Id, or NULL */
 };
+/*
+ * If the cluster redirects to HTTPS, use that from now on and in the saved settings. Returns 1 if so,
+ * 0 if there is no redirect, or an error. client_call does this by itself.
+ */
+int client_use_tls(struct cli *c, struct err *e);
 void answer_fini(struct answer *a);
 #define AUTO_ANSWER __attribute__((cleanup(answer_fini)))
 yyjson_val *answer_json(const struct answer *a);       /* NULL if not JSON; the json_ helpers accept that */

@@ -12,6 +12,7 @@
 #include "roles/cli/failover.h"
 #include "roles/cli/masters.h"
 
+#define PROBE_TIMEOUT_US (5 * SEC)
 #define HINT_AFTER_US (3 * SEC)
 #define READ_TIMEOUT_US (15 * SEC)       /* see timeout_of */
 
@@ -174,6 +175,7 @@ struct call_state {
 	struct answer *out;
 	struct err err;
 	bool sent;                   /* the server may have received it */
+	unsigned tls_port;           /* of a redirect to HTTPS; 0: none */
 	bool done;
 };
 
@@ -187,6 +189,9 @@ static void call_on_done(struct http_call *call, const struct http_answer *a, co
 		s->err = *failure;
 		return;
 	}
+	AUTO_FREE char *location = a->status == 307 ? str_dup(http_header_get(&a->headers, "Location")) : NULL;
+	struct url to;
+	s->tls_port = location && url_parse(location, &to) && to.tls ? to.port : 0;
 	struct str deployment = http_header_get(&a->headers, "Marathon-Deployment-Id");
 	*s->out = (struct answer){
 		.status = a->status, .body = str_dup(a->body), .len = a->body.len, .deployment = deployment.p ? str_dup(deployment) : NULL,
@@ -257,6 +262,76 @@ static void settle_on(struct cli *c, size_t at)
 		refresh_masters(c);
 }
 
+/* ---- moving to HTTPS ---- */
+
+/* Makes one GET request to the first master, without the token and the caller's own headers. */
+static int ask_first(const struct cli *c, const char *path, struct answer *out, unsigned *out_tls_port, struct err *e)
+{
+	struct cli bare = { .loop = c->loop, .urls = { c->urls[0] }, .url_count = 1, .timeout_us = PROBE_TIMEOUT_US };
+	struct call_state s = { .cli = &bare, .out = out };
+	answer_fini(out);
+	int rc = call_once(&s, GET, path, NULL, 0, e);
+	if (out_tls_port)
+		*out_tls_port = s.tls_port;
+	return rc == 0 && s.err.code != 0 ? err_set(e, s.err.code, "%s", s.err.text) : rc;
+}
+
+/* The CA comes over HTTP, which the user trusted so far with the token. */
+static int learn_authority(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	char print[FINGERPRINT_TEXT];
+	int rc = ask_first(c, CA_PATH, &a, NULL, e);
+	if (rc == 0)
+		rc = config_fingerprint(a.body, print, e);
+	if (rc == 0)
+		rc = http_client_trust(c->loop, a.body, e);
+	if (rc != 0)
+		return rc;
+	(void)fprintf(stderr, "The cluster requires HTTPS. SHA256 fingerprint of its certificate authority:\n%s\n", print);
+	c->authority = MOVE(a.body);
+	return 0;
+}
+
+/* Asks Admin Router itself, because a service behind it could redirect anywhere. */
+static unsigned tls_port_of(const struct cli *c)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	unsigned port = 0;
+	if (cstr_starts(c->urls[0], "http://"))
+		(void)ask_first(c, "/metadata", &a, &port, &(struct err){ 0 });
+	return port;
+}
+
+bool client_follow_to_tls(struct cli *c)
+{
+	unsigned port = tls_port_of(c);
+	if (port != 0)
+		cli_use_tls_port(c, port);
+	return port != 0;
+}
+
+int client_use_tls(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	unsigned port = tls_port_of(c);
+	if (port == 0)
+		return 0;
+	int rc = c->verify_chosen ? 0 : learn_authority(c, e);
+	cli_use_tls_port(c, port);
+	if (rc == 0)
+		rc = ask_first(c, CA_PATH, &a, NULL, e);
+	if (rc != 0)
+		return err_wrap(e, "the cluster requires HTTPS; run `dcos cluster setup %s`", c->urls[0]);
+	AUTO_FREE char *toml = c->dir ? xasprintf("%s/dcos.toml", c->dir) : NULL;
+	struct err unsaved = { 0 };              /* the next command tries again */
+	if (toml && config_save_tls(c, toml, &unsaved) == 0)
+		(void)config_save_masters(c->dir, (const char *const *)c->urls, c->url_count, &unsaved);
+	return 1;
+}
+
+/* ---- retrying ---- */
+
 /* A master that reported no leader, which is more informative than a connection error. */
 struct leaderless {
 	const char *url;             /* NULL: none so far */
@@ -273,6 +348,15 @@ static void note_leaderless(struct leaderless *l, const struct cli *c, size_t at
 		return;
 	(void)fprintf(stderr, "The cluster has no leading master at the moment; waiting up to 30 seconds …\n");
 	l->told = true;
+}
+
+/* Switches to HTTPS or to root's local login. Returns 1 if the request is worth repeating. */
+static int adapt(struct cli *c, const struct call_state *s, size_t at, const int *allow, struct err *e)
+{
+	if (s->tls_port == 0 || cstr_starts(c->urls[at], "https://"))
+		return s->out->status == 401 && !allowed(401, allow) && config_log_in_locally(c);
+	cli_prefer_url(c, at);
+	return client_use_tls(c, e);
 }
 
 int client_call(struct cli *c, enum http_method method, const char *path, const char *body, const int *allow, struct answer *out,
@@ -300,9 +384,10 @@ int client_call(struct cli *c, enum http_method method, const char *path, const 
 		if (wait_us > 0)
 			client_pause(c, wait_us);
 	}
-	if (s.err.code == 0 && out->status == 401 && path[0] == '/' && !allowed(401, allow) && config_log_in_locally(c)) {
+	int again = s.err.code == 0 && path[0] == '/' ? adapt(c, &s, t.at, allow, e) : 0;
+	if (again != 0) {
 		answer_fini(out);
-		return client_call(c, method, path, body, allow, out, e);
+		return again < 0 ? again : client_call(c, method, path, body, allow, out, e);
 	}
 	if (s.err.code != 0 && none.url)
 		return err_set(e, E_IO,

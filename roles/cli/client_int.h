@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Shared by client.c and streams.c: request headers and error messages. */
+/* For the files that make their own requests: headers, error messages and redirects. */
 #pragma once
 
 #include "roles/cli/cli.h"
 
 #define CALL_TIMEOUT_US (180 * SEC)
+#define CA_PATH "/ca/dcos-ca.crt"
 #define CONNECT_TIMEOUT_US SEC           /* with several masters: fail over early */
 
 /* A request's URL and headers. Credentials are sent only to the attached cluster. */
@@ -20,6 +21,8 @@ int client_head_fill(struct cli *c, const char *path, const char *accept, size_t
 size_t client_masters_for(const struct cli *c, const char *path);
 /* Set e for an HTTP error and for a connection failure. Both return e's code. */
 int client_explain(int status, const char *body, struct err *e);
+/* If Admin Router redirects to HTTPS, change the URLs to that and return true. Nothing is verified yet. */
+bool client_follow_to_tls(struct cli *c);
 /* Includes the redirects that ask to repeat a request, such as over HTTPS: it was not carried out. */
 bool client_is_failure(int status);
 int client_unreachable(const struct cli *c, const char *path, const struct err *why, struct err *e);

@@ -11,6 +11,7 @@
 #include "net/base/base64.h"
 #include "net/base/file.h"
 #include "net/base/time.h"
+#include "net/tls/tls.h"
 #include "roles/cli/cli.h"
 #include "roles/node/access/access.h"
 #include "roles/node/authorities.h"
@@ -252,6 +253,7 @@ static int load_trust(struct cli *c, const char *verify, const char *toml, struc
 {
 	AUTO_BUF struct buf ca = BUF_INIT;
 	AUTO_FREE char *own = NULL;
+	c->verify_chosen = verify != NULL;
 	if (!verify || strcmp(verify, "false") == 0)
 		return 0;
 	bool system = strcmp(verify, "true") == 0;
@@ -264,6 +266,61 @@ static int load_trust(struct cli *c, const char *verify, const char *toml, struc
 	if (rc == 0)
 		rc = http_client_trust(c->loop, buf_cstr(&ca), e);
 	return rc != 0 ? err_wrap(e, KEY_VERIFY) : 0;
+}
+
+/* ---- HTTPS ---- */
+
+int config_fingerprint(const char *pem, char out[FINGERPRINT_TEXT], struct err *e)
+{
+	uint8_t digest[32];
+	int rc = pki_cert_sha256(pem, digest, e);
+	for (size_t i = 0; rc == 0 && i < sizeof(digest); i++)
+		(void)snprintf(out + 3 * i, 4, "%02X%s", digest[i], i + 1 < sizeof(digest) ? ":" : "");
+	return rc;
+}
+
+int config_save_tls(const struct cli *c, const char *toml, struct err *e)
+{
+	AUTO_SETTINGS struct cli_settings s = { 0 };
+	AUTO_FREE char *path = xasprintf("%.*s" CA_FILE, (int)(strrchr(toml, '/') + 1 - toml), toml);
+	int rc = settings_load(&s, toml, e);
+	if (rc == 0 && c->authority)
+		rc = file_write_text(path, 0600, c->authority, e);
+	if (rc == 0 && c->authority)
+		rc = settings_put(&s, KEY_VERIFY, str_of(path), true, e);
+	if (rc == 0 && c->own_url)
+		rc = settings_put(&s, KEY_URL, str_of(c->own_url), true, e);
+	return rc == 0 ? settings_save(&s, toml, e) : rc;
+}
+
+static void use_tls_port(char **url, unsigned port)
+{
+	struct url u;
+	if (!*url || !url_parse(*url, &u))
+		return;
+	char *secure = port == 443 ? xasprintf("https://" STR_FMT, STR_ARG(u.host))
+				   : xasprintf("https://" STR_FMT ":%u", STR_ARG(u.host), port);
+	free(*url);
+	*url = secure;
+}
+
+void cli_use_tls_port(struct cli *c, unsigned port)
+{
+	for (size_t i = 0; i < c->url_count; i++)
+		use_tls_port(&c->urls[i], port);
+	use_tls_port(&c->own_url, port);
+}
+
+bool config_has_tls(const char *cluster_id, const char *url)
+{
+	AUTO_SETTINGS struct cli_settings s = { 0 };
+	AUTO_FREE char *clusters = NULL;
+	struct err e = { 0 };
+	if (clusters_dir(&clusters, &e) != 0)
+		return false;
+	AUTO_FREE char *toml = xasprintf("%s/%s/dcos.toml", clusters, cluster_id);
+	AUTO_FREE char *secure = xasprintf("https%s", url + strlen("http"));
+	return settings_load(&s, toml, &e) == 0 && cstr_eq(settings_get(&s, KEY_URL, ""), secure);
 }
 
 /* ---- on an installed master, root needs no cluster setup ---- */
@@ -425,6 +482,7 @@ void cli_fini(struct cli *c)
 	free(c->own_url);
 	free(c->service_url);
 	free(c->authorization);
+	free(c->authority);
 }
 
 /* ---- changes ---- */

@@ -46,6 +46,15 @@ bool config_log_in_locally(struct cli *c);
  * one as a plugin passes. That is DCOS_TLS_INSECURE, DCOS_TLS_CA_PATH, or neither for the system's CAs.
  */
 const char *config_verify_of_environment(void);
+/* Formats the certificate's SHA-256 as "AB:CD:…", like browsers and openssl. */
+#define FINGERPRINT_TEXT 96
+int config_fingerprint(const char *pem, char out[FINGERPRINT_TEXT], struct err *e);
+/* Saves c->authority and c->own_url, if they are set, in a cluster's settings. */
+int config_save_tls(const struct cli *c, const char *toml, struct err *e);
+/* Changes all URLs to HTTPS on that port. */
+void cli_use_tls_port(struct cli *c, unsigned port);
+/* Whether the cluster is saved with the HTTPS form of this HTTP URL. */
+bool config_has_tls(const char *cluster_id, const char *url);
 /* Directs requests to the masters of the cluster configured in `dir`. */
 void cli_use_cluster(struct cli *c, const char *dir, const char *url);
 int config_attach(const char *cluster_id, struct err *e);

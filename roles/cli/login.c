@@ -101,6 +101,10 @@ static int by_scram(struct cli *c, const char *url, const char *uid, const char 
 	int rc = send_message(&l, url, NULL, scram_client_first(a, uid, &client), e);
 	if (rc != 0)
 		return rc;
+	/* Do not fall back to sending the password over plain HTTP. */
+	rc = l.status == 307 ? client_use_tls(c, e) : 0;
+	if (rc != 0)
+		return rc < 0 ? rc : by_scram(c, c->urls[0], uid, password, a, out_token, e);
 	struct str sid = parameter(l.challenge, STR("sid"));
 	if (l.status == 429)
 		return err_set(e, E_BUSY, "Too many failed logins from this address; try again later");

@@ -52,7 +52,7 @@ static const struct flag master_flags[] = {
 	{ "metronome-tls-port",       FLAG_PORT,     AT(metronome_tls_port),      "9443",   0,   65535, "DCOS_METRONOME_TLS_PORT",         "the same for Metronome" },
 	{ "adminrouter-port",         FLAG_PORT,     AT(adminrouter_port),        "80",     1,   65535, "DCOS_ADMINROUTER_PORT",           "Admin Router: web page and all APIs" },
 	{ "adminrouter-tls-port",     FLAG_PORT,     AT(adminrouter_tls_port),    "443",    0,   65535, "DCOS_ADMINROUTER_TLS_PORT",       "Admin Router over TLS; 0 disables it" },
-	{ "https-only",               FLAG_BOOL,     AT(https_only),              "false",  0,   0,     "DCOS_HTTPS_ONLY",                 "in a closed cluster, redirect programs to that port too" },
+	{ "https-only",               FLAG_BOOL,     AT(https_only),              "false",  0,   0,     "DCOS_HTTPS_ONLY",                 "redirect programs to that port in permissive mode too" },
 	{ "tls-cert",                 FLAG_STRING,   AT(tls_cert),                NULL,     0,   0,     "DCOS_TLS_CERT",                   "certificate chain file for that port; reloaded every hour" },
 	{ "tls-key",                  FLAG_STRING,   AT(tls_key),                 NULL,     0,   0,     "DCOS_TLS_KEY",                    "private key file of that certificate" },
 	{ "acme-names",               FLAG_STRING,   AT(acme_names),              NULL,     0,   0,     "DCOS_ACME_NAMES",                 "get a certificate for these comma-separated names" },

@@ -32,6 +32,8 @@ const struct flag node_flags[] = {
 	{ "join-token-file", FLAG_STRING, AT(join_token_file), NULL,             0, 0, "DCOS_JOIN_TOKEN_FILE", "file with a join token; needed only at the first start" },
 	{ "cgroup",          FLAG_STRING, AT(cgroup),          "/dcos",          0, 0, "DCOS_CGROUP",      "parent cgroup of everything on this node" },
 	{ "log-level",       FLAG_STRING, AT(log_level),       "info",           0, 0, "DCOS_LOG_LEVEL",   "error, warn, info or debug" },
+	{ "audit",           FLAG_STRING, AT(audit),           "users",          0, 0, "DCOS_AUDIT",       "access decisions to log: refusals, users or all" },
+	{ "plain-http",      FLAG_LIST,   AT(plain_http),      NULL,             0, 0, "DCOS_PLAIN_HTTP",  "addresses that need no HTTPS in strict mode (repeat)" },
 	FLAG_END,
 };
 
@@ -120,6 +122,22 @@ int node_find_names(struct node *n, struct err *e)
 	return 0;
 }
 
+static int read_access_flags(struct node *n, struct err *e)
+{
+	static const char *const levels[] = { [AUDIT_USERS] = "users", [AUDIT_REFUSALS] = "refusals", [AUDIT_ALL] = "all" };
+	struct ip_range range;
+	for (struct str rest = str_of(n->config->plain_http); rest.p && rest.len > 0;) {
+		struct str one = str_cut(&rest, '\n');
+		if (!parse_ip_range(one, &range))
+			return err_set(e, E_USAGE, "--plain-http: expected an address or a range such as "
+				       "10.0.0.0/8, not '" STR_FMT "'", STR_ARG(one));
+	}
+	for (n->audit = 0; n->audit < ARRAY_LEN(levels); n->audit++)
+		if (cstr_eq(n->config->audit, levels[n->audit]))
+			return 0;
+	return err_set(e, E_USAGE, "--audit: expected refusals, users or all, not '%s'", n->config->audit);
+}
+
 static int set_up(struct node *n, struct err *e)
 {
 	enum log_level level;
@@ -130,7 +148,9 @@ static int set_up(struct node *n, struct err *e)
 	log_set_level(level);
 	log_set_name(n->role);
 	copy_log();
-	int rc = node_find_names(n, e);
+	int rc = read_access_flags(n, e);
+	if (rc == 0)
+		rc = node_find_names(n, e);
 	if (rc == 0)
 		rc = node_mkdirs(n->config->state_dir, 0755, e);
 	return rc;

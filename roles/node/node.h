@@ -29,8 +29,13 @@ struct node_config {
 	char *join_token_file;     /* needed only at the first start */
 	char *cgroup;              /* our root in every cgroup hierarchy, e.g. "/dcos/<cluster>/<node>"; NULL: "/dcos" */
 	char *log_level;
+	char *audit;
+	char *plain_http;          /* FLAG_LIST: address ranges */
 };
 extern const struct flag node_flags[];
+
+/* Which decisions of access control are logged. Refusals and logins always are. */
+enum audit_level { AUDIT_USERS, AUDIT_REFUSALS, AUDIT_ALL };
 
 struct view_follower;
 struct master_names;
@@ -58,6 +63,7 @@ struct node {
 	struct notify notify;            /* to systemd */
 	int presence_fd;                 /* presence.c; 0: none */
 	struct loop_timer heartbeat;     /* presence.c */
+	enum audit_level audit;
 	uint32_t ip4;                /* own address, host byte order */
 	char ip[64];
 	char hostname[256];

@@ -143,6 +143,7 @@ static void take_tls(struct registry_node *d)
 		return;
 	for (size_t i = 0; i < d->http_count; i++)
 		http_server_take_tls(d->http[i], d->tls);
+	access_use_tls(d->door->access, d->config.port);
 }
 
 /* Rereads the nodes at a limited rate: the view changes with every task, the nodes rarely do. */

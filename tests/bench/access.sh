@@ -5,6 +5,7 @@
 . tests/lib/bench.sh
 [ -n "${E2E_INSIDE:-}" ] || peer edge wrk haproxy nginx nginx-common libopentracing-c-wrapper0 libopentracing1 libluajit-5.1-2 libluajit-5.1-common liblua5.3-0 libsystemd0 libpcre2-8-0 || exit
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 P=$PEERS/edge ROUNDS=${ROUNDS:-5} SECONDS_EACH=${SECONDS_EACH:-3} front=192.168.65.90
 run() { LD_LIBRARY_PATH=$P/usr/lib/x86_64-linux-gnu:$P/lib/x86_64-linux-gnu "$@"; }

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Access control as people and programs meet it: a cluster is closed while it runs, who may do what, and how one gets in and out.
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 front=http://192.168.65.90
 login() {                                    # UID PASSWORD: a token
@@ -35,6 +36,7 @@ test_case 'an open cluster is closed while it runs, and the command that closes 
 	[ "$(dcos security status)" = permissive ]
 	answers 401 /service/marathon/v2/apps
 	answers 401 /metadata
+	grep "audit result=deny uid=.anonymous. action=.GET. object=./metadata. rid=.login." "$WORK/state/m1/master.log"
 	answers 401 /acs/api/v1
 	grep -i "^WWW-Authenticate: acsjwt" "$WORK/head"
 	dcos marathon app list
@@ -48,6 +50,9 @@ test_case 'one logs in by password, and out for good' '
 	grep "enter your name" "$WORK/body"
 	token=$(login admin "$(cat "$WORK/password")")
 	as "$token" 200 /mesos/state
+	as "$token" 200 /metadata
+	grep "audit result=allow uid=.admin. action=.GET. object=./metadata. .* srcip=192.168.65.1 srcport=[1-9]" "$WORK/state/m1/master.log"
+	not grep "audit .* rid=.public" "$WORK/state/m1/master.log"
 	answers 200 /mesos/state -H "Authorization: Bearer $token"
 	answers 200 /mesos/state -H "Cookie: dcos-acs-auth-cookie=$token"
 	answers 401 /mesos/state -H "Cookie: dcos-acs-auth-cookie=$token" -H "Authorization: token=x"
@@ -454,6 +459,24 @@ test_case 'in strict mode every port wants a login, and the nodes still work tog
 	jq -e "[.nodes[].health] == [0, 0]" "$WORK/body"
 '
 
+test_case 'in strict mode plain HTTP is for the nodes and for --plain-http' '
+	admin=$(login admin "$(cat "$WORK/password")")
+	ip addr add 192.168.65.2/32 dev "$(ip -j route get 192.168.65.90 | jq -r ".[0].dev")"
+	outside=(--interface 192.168.65.2)
+	for place in / /mesos/state :5050/state :8080/v2/apps :9000/v1/jobs :5000/v2/; do
+		as "$admin" 307 $front$place "${outside[@]}"
+		grep "^Location: https://192.168.65.90$place" "$WORK/head"
+		as "$admin" 200 https://192.168.65.90$place "${outside[@]}" --cacert "$WORK/ca.pem"
+	done
+	for place in /ca/dcos-ca.crt :5050/health :8080/ping; do answers 200 $front$place "${outside[@]}"; done
+	dcos marathon app add --wait <<<"{\"id\": \"/insider\", \"cmd\": \"exec sleep 1000\", \"cpus\": 0.1, \"mem\": 32}"
+	for place in /metadata :8080/v2/apps :5000/v2/; do
+		[ "$(dcos task exec insider curl -sS -o /dev/null -w "%{http_code}" $front$place)" = 401 ]
+	done
+	not dcos-node master --plain-http nowhere 2>"$WORK/refused"
+	grep -e "--plain-http: expected an address" "$WORK/refused"
+'
+
 test_case 'in strict mode images are pushed with a token, and agents run them' '
 	python3 tests/lib/mkimage.py oci "$WORK/small" example/small:1 3
 	push() { skopeo --insecure-policy copy --dest-tls-verify=false "$@" "oci:$WORK/small:example/small:1" docker://192.168.65.90:5000/example/small:1; }
@@ -490,7 +513,7 @@ test_case 'in strict mode ZooKeeper wants a token' '
 		assert ask(admin, "getData", "/hers", False) == "ok"
 	END
 	for action in getChildren create; do
-		grep "audit result=allow uid=\"admin\" action=\"$action\" rid=dcos:zookeeper " "$WORK/state/m1/master.log"
+		grep "audit result=allow uid=\"admin\" action=\"$action\" object=\"/.* rid=\"dcos:zookeeper\" " "$WORK/state/m1/master.log"
 	done
 '
 
@@ -513,9 +536,11 @@ test_case 'the audit lines of a busy master survive rotations, each once' '
 	eventually 10 whole
 '
 
-test_case 'a closed cluster starts again; with --https-only, programs are redirected too' '
+test_case 'a closed cluster starts again, and dcos follows it to HTTPS' '
 	dcos-node down --state-dir "$WORK/state"
-	start_cluster --agents 1 --public-agents 0 --role-flag master.https-only=true
+	unset DCOS_PLAIN_HTTP
+	http_proxy=http://192.168.65.1:8999 no_proxy=192.168.65.90 \
+		start_cluster --agents 1 --public-agents 0 --role-flag master.https-only=true --role-flag master.audit=all
 	eventually 10 grep "INFO .*audit result=allow .*action=\"agent-register\" .*authorizer=rpc" "$WORK/state/m1/master.log"
 	answers 401 https://192.168.65.90/metadata --cacert "$WORK/ca.pem"
 	answers 307 /metadata
@@ -523,10 +548,48 @@ test_case 'a closed cluster starts again; with --https-only, programs are redire
 	grep "^Location: https://192.168.65.90/acs/api/v1/auth/login" "$WORK/head"
 	answers 200 /ca/dcos-ca.crt
 	answers 200 /.well-known/acme-challenge/x
-	not dcos security disable 2>"$WORK/refused"
-	grep "dcos cluster setup https://192.168.65.90" "$WORK/refused"
-	dcos cluster setup https://192.168.65.90 --username admin --password-file "$WORK/password" --yes
 	dcos marathon app list
+	[ "$(dcos config show core.dcos_url)" = https://192.168.65.90 ]
+	cmp "$(dcos config show core.ssl_verify)" "$WORK/ca.pem"
+	eventually 30 dcos task exec insider true
+	dcos task log insider
+	dcos marathon app remove --force insider
+
+	export DCOS_DIR=$WORK/moved
+	dcos cluster setup $front --username admin --password-file "$WORK/password" --yes | grep fingerprint
+	[ "$(dcos config show core.dcos_url)" = https://192.168.65.90 ]
+	dcos config set core.dcos_url $front
+	dcos auth login --username admin --password-file "$WORK/password"
+	not grep "action=password-login" <(tail -5 "$WORK/state/m1/master.log")
+'
+
+test_case 'with --audit=all, public paths and each operation of ZooKeeper have a line' '
+	grep "audit result=allow uid=.anonymous. action=.GET. object=./ca/dcos-ca.crt. rid=.public" "$WORK/state/m1/master.log"
+	PYTHONPATH=tests/zookeeper python3 - <<-END
+		import raw
+		c = raw.Connection("192.168.65.90")
+		c.connect()
+		for i in range(3):
+		    c.ask("exists", "/mesos/audited", False)
+		    c.next()
+	END
+	[ "$(grep -c "audit result=allow .*action=.exists. object=./mesos/audited" "$WORK/state/m1/master.log")" = 3 ]
+'
+
+test_case 'with --https-only, programs are redirected in permissive mode too' '
+	dcos security enable permissive
+	answers 200 $front:8080/v2/apps
+	answers 307 /metadata
+'
+
+# Only the proxy, which is the provider itself, knows the name of this one.
+test_case 'the master reaches a provider of OpenID Connect through its proxy' '
+	python3 tests/lib/oidc_provider.py 192.168.65.1 8999 "$WORK/private.pem" http://login.invalid &
+	trap "kill $!" EXIT
+	eventually 10 curl -sSf http://192.168.65.1:8999/keys
+	dcos security cluster oidc add far -i http://login.invalid -b $front --client-id dcos -c s3cret
+	curl -sS --cacert "$WORK/ca.pem" -D - "https://192.168.65.90/acs/api/v1/auth/login?oidc-provider=far" |
+		grep -i "^Location: http://login.invalid/authorize"
 '
 
 test_case 'an opened cluster wants no login' '

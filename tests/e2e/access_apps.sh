@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Users of one group of apps have logs, files, metrics and a terminal of its tasks, and nothing of others', by the command and by the API.
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 front=http://192.168.65.90
 org() { dcos security org "$@"; }

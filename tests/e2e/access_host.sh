@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A tenant's apps, pods and jobs reach the agent and other tenants only with a permission below dcos:host.
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 front=http://192.168.65.90
 org() { dcos security org "$@"; }

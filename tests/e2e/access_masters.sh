@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Access control with several masters: changes by any of them, decisions that follow on all nodes within a second, tokens that outlive the leader.
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 masters="192.168.65.90 192.168.65.91 192.168.65.92"
 status() { curl -sS -m 10 -o "$WORK/body" -w "%{http_code}" "$@"; }

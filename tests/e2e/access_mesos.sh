@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Mesos' --acls, and DC/OS' permissions for single roles, users, principals, endpoints and jobs.
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 front=http://192.168.65.90
 org() { dcos security org "$@"; }
@@ -116,7 +117,7 @@ test_case 'commands of the documentation of DC/OS work word for word' '
 	dcos security cluster secret-store seal-status -j default | jq -e ".sealed == false"
 	not dcos security cluster secret-store status other
 	says() { not dcos security "${@:2}" 2>said && grep "$1" said; }
-	says "has no unseal key" cluster secret-store unseal default KEY
+	dcos security cluster secret-store unseal default KEY | grep -x "sealed: false"
 	says "logs in with a key" org service-accounts create -s phrase robot2
 	says "oidc add" cluster saml add --description x one
 	org service-accounts create -p - robot2 <public.pem

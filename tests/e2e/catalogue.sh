@@ -8,6 +8,7 @@ packages=${ONLY:-redis postgresql nginx prometheus minio gitea mosquitto mysql}
 export BEGAN=${BEGAN:-$(date +%s)}
 [ -n "${E2E_INSIDE:-}" ] || programs_fetch ${packages/minio/minio mc}
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 export MESOS_DOCKER_STORE_DIR=$WORK/store DCOS_OWN_REGISTRY=192.168.65.90:5000 OWN=registry.component.thisdcos.directory:5000
 test_case 'a cluster whose agents ask its own registry for images of Docker Hub, started with a strict umask' '

@@ -4,6 +4,7 @@
 # Archives for bug reports: made by the masters of what all nodes say, and without secrets.
 needs_static=1
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 start_cluster --agents 1 --public-agents 0 >"$WORK/up.log" || { cat "$WORK/up.log"; exit 1; }
 export B=/system/health/v1/report/diagnostics

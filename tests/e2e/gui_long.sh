@@ -7,6 +7,7 @@ if [ -z "${E2E_INSIDE:-}" ] && ! MAKEFLAGS='' make -s build/npm/node_modules/pla
 	exit 0
 fi
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 test_case 'a cluster' 'start_cluster --masters 3 --agents 1 --public-agents 1'
 e2e_cluster=1

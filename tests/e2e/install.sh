@@ -203,7 +203,6 @@ test_case 'the API of Pkgpanda fetches a version from another machine, runs it, 
 	eventually 20 from_master && json ".error | contains(\"is not version\")"
 	fetched() { expect 204 POST "$api/repository/$next" "{\"repository_url\": \"http://10.9.0.254:8000\"}"; }
 	eventually 20 fetched
-	kill $server
 	expect 404 GET "$api/active/$next"
 	expect 409 PUT "$api/active/" "[\"dcos-node--9\"]" && json ".missing_packages == [\"dcos-node--9\"]"
 	expect 409 DELETE "$api/repository/$first" && json ".error | contains(\"is active\")"
@@ -215,6 +214,14 @@ test_case 'the API of Pkgpanda fetches a version from another machine, runs it, 
 	expect 200 GET "$api/active/$first"
 	expect 204 DELETE "$api/repository/$next"
 	expect 404 GET "$api/repository/$next"
+	agent=http://10.9.0.2:61001/pkgpanda
+	expect 204 POST "$agent/repository/$next" "{\"repository_url\": \"http://10.9.0.254:8000\"}"
+	kill $server
+	CURL_FLAGS= expect 403 PUT "$agent/active/" "[\"$next\"]"
+	expect 204 PUT "$agent/active/" "[\"$next\"]"
+	eventually 60 on a1 grep "^$next is active" /var/lib/dcos/pkgpanda.log
+	on a1 dcos-node pkgpanda rollback
+	eventually 20 expect 204 DELETE "$agent/repository/$next"
 	on m1 dcos security disable
 	expect 403 DELETE "$api/repository/$first"
 '

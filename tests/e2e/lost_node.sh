@@ -4,6 +4,7 @@
 # virtual IPs, and its tasks run elsewhere, never twice.
 needs_static=1
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 e2e_cluster=1
 
 on_agents() { [ "$(dcos task --json sise | jq -r '.[] | select(.state == "TASK_RUNNING").slave_id' | sort -u | wc -l)" = "$1" ]; }

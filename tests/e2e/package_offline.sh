@@ -3,6 +3,7 @@
 # Packages leave one cluster as a file, with images, fetched files, icons and commands, and are installed from it in another one that
 # has nothing else. Packages of one's own need no server either.
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 test_case 'a cluster with a package that needs an image and files' '
 	start_cluster --agents 0 --public-agents 0

@@ -3,6 +3,7 @@
 # The life of a service of the DC/OS SDK in a closed cluster: tests/lib/sdk_scheduler.py makes the calls that a real one makes.
 # long: a scheduler starts four times
 . tests/lib/e2e.sh
+export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 trap 'kill "$(cat "$WORK/www.pid")" 2>/dev/null; e2e_end' EXIT
 
 org() { dcos security org "$@"; }

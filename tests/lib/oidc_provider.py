@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-# An OpenID Connect provider for tests: oidc_provider.py HOST PORT KEY. One client, "dcos" with the secret "s3cret"; whoever comes is eve@example.com.
+# An OpenID Connect provider for tests: oidc_provider.py HOST PORT KEY [ISSUER]. One client, "dcos" with the secret "s3cret"; whoever comes is eve@example.com.
 # GET /token?aud=… gives an ID token at once. GET /like?… changes later ones, and how the client authenticates.
 import base64, json, subprocess, sys, time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, urlencode, urlsplit
 
 host, port, key = sys.argv[1], int(sys.argv[2]), sys.argv[3]
-issuer = f"http://{host}:{port}"
+issuer = sys.argv[4] if len(sys.argv) > 4 else f"http://{host}:{port}"
 like = {}       # claims, where None leaves one out; "auth": the one method for client secrets
 
 

@@ -7,7 +7,7 @@
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/tls/tls.h"
-#include "roles/cli/cli.h"
+#include "roles/cli/client_int.h"
 #include "roles/cli/config.h"
 #include "roles/node/authorities.h"
 
@@ -167,18 +167,6 @@ static int cmd_rename(struct cli *c, struct err *e)
 
 /* ---- setup ---- */
 
-/* Formats the certificate's SHA-256 as "AB:CD:…", like browsers and openssl. */
-static int fingerprint(const char *pem, char out[96], struct err *e)
-{
-	uint8_t digest[32];
-	int rc = pki_cert_sha256(pem, digest, e);
-	for (size_t i = 0; rc == 0 && i < sizeof(digest); i++)
-		(void)snprintf(out + 3 * i, 4, "%02X%s", digest[i], i + 1 < sizeof(digest) ? ":" : "");
-	return rc;
-}
-
-#define CA_PATH "/ca/dcos-ca.crt"
-
 /* What verifies the cluster from now on. */
 struct cluster_trust {
 	struct buf pem;           /* for CA_FILE */
@@ -193,10 +181,10 @@ static int trust_through(struct cli *c, const char *others, struct cluster_trust
 {
 	static const int allow[] = { ANY_STATUS, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
-	char print[96];
+	char print[FINGERPRINT_TEXT];
 	if (http_client_trust(c->loop, others, e) != 0 || client_call(c, GET, CA_PATH, NULL, allow, &a, e) != 0)
 		return e->code;
-	if (a.status == 200 && fingerprint(a.body, print, &(struct err){ 0 }) == 0 && !strstr(buf_cstr(&t->pem), a.body))
+	if (a.status == 200 && config_fingerprint(a.body, print, &(struct err){ 0 }) == 0 && !strstr(buf_cstr(&t->pem), a.body))
 		buf_printf(&t->pem, "\n%s", a.body);
 	return 0;
 }
@@ -204,8 +192,8 @@ static int trust_through(struct cli *c, const char *others, struct cluster_trust
 /* Trusts the CA that the cluster has sent, once the user confirms its fingerprint. */
 static int trust_confirmed(struct cli *c, const char *pem, struct cluster_trust *t, struct err *e)
 {
-	char print[96];
-	if (fingerprint(pem, print, e) != 0)
+	char print[FINGERPRINT_TEXT];
+	if (config_fingerprint(pem, print, e) != 0)
 		return err_wrap(e, "the cluster's CA certificate");
 	printf("SHA256 fingerprint of the cluster's certificate authority:\n%s\n", print);
 	(void)fflush(stdout);
@@ -272,7 +260,8 @@ static int cmd_setup(struct cli *c, struct err *e)
 	if (!url_parse(url, &u))
 		return err_set(e, E_INVALID, "'%s' is not a cluster's URL, such as http://192.168.65.90", arg);
 	__attribute__((cleanup(trust_fini))) struct cluster_trust trust = { .pem = BUF_INIT };
-	int rc = u.tls && !c->flags.insecure ? learn_trust(c, &trust, e) : 0;
+	bool tls = u.tls || client_follow_to_tls(c);
+	int rc = tls && !c->flags.insecure ? learn_trust(c, &trust, e) : 0;
 	if (rc == 0)
 		rc = login_where_asked(c, &login, e);
 	if (rc == 0)
@@ -299,7 +288,7 @@ static int cmd_setup(struct cli *c, struct err *e)
 	if (client_learn_masters(c, e) != 0)
 		LOG(INFO, "cannot get the list of masters", "reason=%s", e->text);    /* keep the given URL only */
 	rc = config_register(id, name, (const char *const *)c->urls, c->url_count, e);
-	if (rc == 0 && u.tls)
+	if (rc == 0 && tls)
 		rc = keep_trust(&trust, e);
 	return rc == 0 ? login_remember(&login, e) : rc;
 }

@@ -875,11 +875,10 @@ static int cmd_load(struct cli *c, struct err *e)
 {
 	const char *cluster;
 	struct url url;
-	int rc = cli_url(c, &cluster, e);
-	if (rc != 0 || !url_parse(cluster, &url))
-		return rc != 0 ? rc
-			       : err_set(e, E_INVALID,
-					 "the cluster's address '%s' is not a valid URL", cluster);
+	if (cli_url(c, &cluster, e) != 0 || client_use_tls(c, e) < 0)
+		return e->code;
+	if (!url_parse(c->urls[0], &url))
+		return err_set(e, E_INVALID, "the cluster's address '%s' is not a valid URL", c->urls[0]);
 	AUTO_FREE char *registry = xasprintf(STR_FMT ":5000", STR_ARG(url.host));
 	return package_load(c, c->args[0], registry, e);
 }

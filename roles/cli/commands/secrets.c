@@ -182,11 +182,11 @@ static int show_store(struct cli *c, const char *above, struct err *e)
 static int cmd_store(struct cli *c, struct err *e) { return show_store(c, "/secrets/v1/store", e); }
 static int cmd_seal_status(struct cli *c, struct err *e) { return show_store(c, "/secrets/v1/seal-status", e); }
 
-static int cmd_unseal(struct cli *c UNUSED, struct err *e)
+static int cmd_unseal(struct cli *c, struct err *e)
 {
-	return err_set(e, E_UNSUPPORTED,
-		       "the secret store has no unseal key: each master opens it with a key that is "
-		       "derived from the cluster's certificate authority");
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = client_path("/secrets/v1/unseal", c->argc > 0 ? c->args[0] : "default", "");
+	return client_call(c, PUT, path, "{}", NULL, &a, e) != 0 ? e->code : cmd_seal_status(c, e);
 }
 
 #define FLAG_STORE { "store-id", FLAG_STRING, FLAG_AT(store_id), "default", 0, 0, NULL, "secret store; only 'default' exists" }, \
@@ -222,6 +222,6 @@ const struct command secrets_commands[] = {
 	{ STORE " seal-status",      "[<store>]",        0,  1,  json_flags,  cmd_seal_status, "Show whether secrets can be read" },
 	{ STORE " show",             "[<store>]",        0,  1,  json_flags,  cmd_store,  "Describe the store; only 'default' exists" },
 	{ STORE " status",           "[<store>]",        0,  1,  json_flags,  cmd_store,  "The same as show" },
-	{ STORE " unseal",           "<store> <key>",    0,  2,  json_flags,  cmd_unseal, "Not supported: masters unseal the store by themselves" },
+	{ STORE " unseal",           "[<store>] [<key>]", 0,  2,  json_flags,  cmd_unseal, "Open a sealed store; needs no key" },
 	CMD_END,
 };

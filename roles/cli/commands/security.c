@@ -140,6 +140,9 @@ static int cmd_enable(struct cli *c, struct err *e)
 					   "`dcos security enable strict` closes them, too.");
 	puts("Root on a master's machine needs no login.");
 	print_page(c);
+	(void)fflush(stdout);
+	if (client_use_tls(c, &(struct err){ 0 }) > 0)       /* on failure, the next command says why */
+		printf("Clients outside the cluster need HTTPS; dcos now uses %s.\n", c->urls[0]);
 	if (password && !c->flags.password && !c->flags.password_file)
 		printf("Log in as '%s' with the password %s\nIt is not shown again; `dcos security org users update %s` sets another one.\n", uid,
 		       password, uid);

@@ -281,7 +281,9 @@ static void attach_dcos(struct up *u, const char *id)
 	(void)cluster_each(forget_former, &now, &e);
 	for (size_t i = 0; i < u->plan.master_count; i++)
 		urls[i] = u->plan.masters[i].url;
-	if (config_register(id, u->config.cluster, urls, u->plan.master_count, &e) != 0)
+	int rc = config_has_tls(id, urls[0]) ? config_attach(id, &e)
+					     : config_register(id, u->config.cluster, urls, u->plan.master_count, &e);
+	if (rc != 0)
 		LOG(WARN, "dcos is not attached to this cluster", "reason=%s", e.text);
 }
 

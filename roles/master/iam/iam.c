@@ -14,21 +14,27 @@
 struct access *iam_access(const struct iam *iam) { return iam->access; }
 
 /* Masters forward requests to each other, and call their own Admin Router, over HTTP. */
-static bool is_not_a_master(const struct access_door *door, const char *address)
+static bool is_master(const struct access_door *door, const char *address)
 {
 	const struct master *m = container_of(access_node(door->access), struct master, node);
 	struct quorum_master rows[STORE_MEMBERS_MAX];
 	size_t count = quorum_masters(m->quorum, rows);
 	for (size_t i = 0; i < count; i++)
 		if (cstr_eq(address, rows[i].host))
-			return false;
-	return !cstr_eq(address, m->node.ip) && !cstr_starts(address, "127.");
+			return true;
+	return false;
 }
 
 void iam_has_tls(struct iam *iam, uint16_t port)
 {
-	iam->doors[IAM_ADMINROUTER].tls_port = port;
-	iam->doors[IAM_ADMINROUTER].needs_tls = iam->master->config.https_only ? is_not_a_master : NULL;
+	const struct master_config *c = &iam->master->config;
+	const uint16_t ports[IAM_PORTS] = { [IAM_ADMINROUTER] = port, [IAM_MESOS] = c->mesos_port,
+					    [IAM_MARATHON] = c->marathon_port, [IAM_METRONOME] = c->metronome_port };
+	for (enum iam_port p = 0; p < IAM_PORTS; p++) {
+		iam->doors[p].tls_port = ports[p];
+		iam->doors[p].is_master = is_master;
+	}
+	iam->doors[IAM_ADMINROUTER].https_only = c->https_only;
 }
 
 void iam_on_policy(struct iam *iam, void (*fn)(void *arg), void *arg)

@@ -4,7 +4,6 @@
  * strict cluster a client must authenticate with a token or a node's certificate. A user who logged
  * in with a token is "dcos:USER" in ACLs. services.c has the exceptions.
  */
-#include "net/base/log.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/zookeeper/zookeeper_int.h"
 
@@ -26,42 +25,48 @@ bool zk_client_login(struct zk_client *c, struct str auth)
 }
 
 /*
- * Log a permitted operation and return true. A client may send thousands in a second, so only its
- * first read and its first change have the level INFO.
+ * Log a decision and return it. A client may send thousands of operations in a second, so those
+ * after its first read and its first change are routine.
  */
-static bool permit(struct zk_client *c, const struct zk_op *op, const char *uid, const char *why)
+static bool audit(struct zk_client *c, const struct zk_op *op, struct str body, struct audit_line *line)
 {
-	AUTO_BUF struct buf name = BUF_INIT;
-	enum may may = op->kind == ZK_OP_CHANGE ? MAY_UPDATE : MAY_READ;
-	enum log_level level = c->audited & may ? LOG_DEBUG : LOG_INFO;
-	if (op->kind == ZK_OP_OTHER || level > log_get_level())
+	struct jute j = jute_of(body);
+	if (line->allowed && op->kind == ZK_OP_OTHER)
 		return true;
-	c->audited |= may;
-	buf_json_cstr(&name, uid);
-	log_write(level, "audit",
-		  "result=allow uid=%s action=\"%s\" rid=dcos:zookeeper permission=%s authorizer=zookeeper "
-		  "client=%s reason=\"%s\"", buf_cstr(&name), op->name, may_name(may), c->address, why);
-	return true;
+	line->rid = "dcos:zookeeper";
+	line->may = op->kind == ZK_OP_CHANGE ? MAY_UPDATE : MAY_READ;
+	line->authorizer = "zookeeper";
+	line->action = op->name;
+	line->object = op->fields[0] == 'P' ? jute_buffer(&j) : STR("");
+	line->from = c->address;
+	access_audit(iam_access(iam_of(c->zk)), line, c->audited & line->may);
+	c->audited |= line->allowed ? line->may : 0;
+	return line->allowed;
+}
+
+static bool permit(struct zk_client *c, const struct zk_op *op, struct str body, const char *uid, const char *why)
+{
+	return audit(c, op, body, &(struct audit_line){ .allowed = true, .uid = uid, .reason = why });
 }
 
 bool zk_client_may(struct zk_client *c, const struct zk_op *op, struct str body)
 {
-	const char *uid = NULL;
+	struct audit_line line = { .uid = NULL };
 	if (!zk_wants_login(c->zk) || op->type == ZK_CLOSE_SESSION)
 		return true;
 	for (size_t i = 0; i < c->ids.count; i++) {
 		if (str_eq(c->ids.rows[i].scheme, STR("super")))
-			return permit(c, op, "super", "ZooKeeper's superuser");
+			return permit(c, op, body, "super", "ZooKeeper's superuser");
 		if (str_eq(c->ids.rows[i].scheme, STR("x509")))
-			return permit(c, op, c->ids.rows[i].id.p, "has a certificate");
+			return permit(c, op, body, c->ids.rows[i].id.p, "has a certificate");
 		if (str_eq(c->ids.rows[i].scheme, STR("dcos")))
-			uid = c->ids.rows[i].id.p;
+			line.uid = c->ids.rows[i].id.p;
 	}
-	if (!uid && zk_service_may(c, op, body))
-		return permit(c, op, "anonymous", "needs no login");
+	if (!line.uid && zk_service_may(c, op, body))
+		return permit(c, op, body, NULL, "needs no login");
 	if (c->service.state == ZK_SERVICE_ASKING)
 		return false;                    /* not final, so the audit log gets no line yet */
 	const char *permission = op->kind == ZK_OP_CHANGE ? "zookeeper:write" : "zookeeper:read";
-	return access_allows(iam_access(iam_of(c->zk)), uid, permission, c->address) &&
-	       permit(c, op, uid, "granted");
+	(void)access_allows(iam_access(iam_of(c->zk)), permission, &line);
+	return audit(c, op, body, &line);
 }

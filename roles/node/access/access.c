@@ -6,6 +6,7 @@
  *   Admin Router          open       login required, checked       login required, checked
  *   other ports           open       checked if a token is sent    login required, checked
  *   … Mesos' permissions  open       open                          checked
+ *   redirected to HTTPS   nobody     browsers at Admin Router      clients outside the cluster
  *
  * The mode is saved on disk, so that a node that starts while no master is reachable does not treat
  * a closed cluster as open.
@@ -19,8 +20,8 @@
 #include "net/json.h"
 #include "net/tls/scram.h"
 #include "proto/cluster.pb.h"
-#include "roles/node/access/audit.h"
 #include "roles/node/access/callers.h"
+#include "roles/node/access/insiders.h"
 #include "roles/node/node_token.h"
 #include "store/disk.h"
 
@@ -34,6 +35,7 @@ struct access {
 	bool was_closed;             /* according to the file */
 	struct node_tokens nodes;
 	struct audit_log audit;
+	struct insiders insiders;
 	const struct acls *acls;     /* borrowed; NULL: none */
 
 	/* Only in processes other than masters. */
@@ -65,6 +67,7 @@ void access_free(struct access *a)
 	policy_free(a->policy);
 	node_tokens_fini(&a->nodes);
 	audit_fini(&a->audit);
+	insiders_fini(&a->insiders);
 	free(a);
 }
 
@@ -91,7 +94,7 @@ int access_load(struct access *a, struct str encoded, struct err *e)
 	policy_free(a->policy);
 	a->policy = fresh;
 	remember(a, policy_mode(fresh) != iam_Mode_DISABLED);
-	callers_audit_permitted(a->was_closed);
+	callers_audit_permitted(a->was_closed && a->node->audit != AUDIT_REFUSALS);
 	return 0;
 }
 
@@ -303,37 +306,51 @@ static void not_ready(struct http_req *r)
 	http_reply_message(r, 503, "This node has not received the access policy yet; try again in a moment");
 }
 
-/* Redirect to the same URL over TLS. */
+/* Redirect to the same URL over TLS. Only Admin Router has a separate port for it. */
 static void to_tls(struct http_req *r)
 {
 	const struct access_door *door = r->arg;
 	struct str host = http_req_header(r, "Host");
 	ssize_t colon = str_rfind(host, ':');
-	if (colon > 0 && str_find(str_from(host, (size_t)colon), ']') < 0)
+	if (door->front && colon > 0 && str_find(str_from(host, (size_t)colon), ']') < 0)
 		host = str_head(host, (size_t)colon);
-	const char *port = door->tls_port == 443 ? "" : arena_printf(&r->arena, ":%u", door->tls_port);
+	const char *port = !door->front || door->tls_port == 443 ? "" : arena_printf(&r->arena, ":%u", door->tls_port);
+	const char *origin = arena_printf(&r->arena, "https://" STR_FMT "%s", STR_ARG(host), port);
 	http_set_header(r, "Cache-Control", "no-store");
-	http_set_header(r, "Location", "https://" STR_FMT "%s" STR_FMT, STR_ARG(host), port, STR_ARG(r->target));
-	http_reply_message(r, 307, "This cluster requires HTTPS: run `dcos cluster setup https://" STR_FMT "%s`",
-			   STR_ARG(host), port);
+	http_set_header(r, "Location", "%s" STR_FMT, origin, STR_ARG(r->target));
+	if (door->front)
+		http_reply_message(r, 307, "This cluster requires HTTPS: run `dcos cluster setup %s`", origin);
+	else
+		http_reply_message(r, 307, "This cluster requires HTTPS: use %s", origin);
 }
 
+static bool is_strict(const struct access_door *door) { return access_mode(door->access) == iam_Mode_STRICT; }
+
 /*
- * A load balancer or another master may have ended the client's TLS; a redirect would then never end.
  * Programs can always read what is public, such as the CA's certificate and ACME's challenges.
+ * Mesos' drivers cannot follow redirects, and CRAM-MD5 does not send their secrets.
  */
-static bool belongs_on_tls(const struct access_door *door, const struct route *row, const struct http_req *r)
+static bool works_without_tls(const struct permission *p, const struct http_req *r)
+{
+	if (p && cstr_eq(p->name, "public"))
+		return r->method == GET && !str_eq(r->path, STR("/"));
+	return p && cstr_eq(p->name, "mesos:driver");
+}
+
+/* A load balancer or another master may have ended the client's TLS; a redirect would then never end. */
+static bool belongs_on_tls(const struct access_door *door, const struct permission *p, const struct http_req *r)
 {
 	char from[SOCK_ADDR_TEXT];
 	if (door->tls_port == 0 || r->tls || http_req_header(r, "Host").len == 0 ||
 	    str_ieq(http_req_header(r, "X-Forwarded-Proto"), STR("https")))
 		return false;
-	if (r->method == GET && wants_page(r))
+	if (door->front && r->method == GET && wants_page(r))
 		return true;
-	if (!door->needs_tls || (r->method == GET && cstr_eq(row->permission, "public")))
+	if (!(door->https_only || is_strict(door)) || works_without_tls(p, r))
 		return false;
 	sock_addr_host(&r->peer, from);
-	return door->needs_tls(door, from);
+	return !insiders_have(&door->access->insiders, door->access->node, from) &&
+	       !(door->is_master && door->is_master(door, from));
 }
 
 /* The bodies of refused requests are discarded. */
@@ -376,13 +393,31 @@ static const char *node_name(struct access *a, struct str token, int64_t unix_us
 
 /* ---- deciding ---- */
 
-static void audit(const struct http_req *r, const struct access_door *door, const char *uid, const char *rid,
-		  enum may may, bool allowed, const char *why)
+struct decision {
+	bool allowed;
+	const char *rid;             /* NULL: no resource was checked */
+	enum may may;
+	struct reason why;
+};
+
+static bool is_audited(const struct access *a, bool allowed, bool routine)
 {
-	audit_request(&door->access->audit, r, &(struct audit_line){ allowed, uid, rid, may, door->name, why });
+	return !allowed || a->node->audit == AUDIT_ALL || (a->node->audit == AUDIT_USERS && !routine);
 }
 
-static bool is_strict(const struct access_door *door) { return access_mode(door->access) == iam_Mode_STRICT; }
+/* routine: the request comes from the cluster itself, or needs no login. */
+static void audit(const struct http_req *r, const struct access_door *door, const char *uid,
+		  const struct decision *d, bool routine)
+{
+	char from[SOCK_ADDR_TEXT];
+	if (!is_audited(door->access, d->allowed, routine))
+		return;
+	sock_addr_text(&r->peer, from);
+	struct audit_line line = { d->allowed, uid, d->rid, d->may, door->name, d->why.text,
+				   http_method_name(r->head ? HEAD : r->method), r->path, from };
+	audit_write(&door->access->audit, r->loop, &line);
+}
+
 /* See ACCESS_LIMITED. */
 static bool is_limited(const struct http_req *r) { return http_req_header(r, ACCESS_LIMITED).p; }
 
@@ -393,13 +428,6 @@ static bool needs_login(const struct access_door *door, const struct permission 
 }
 
 static const char apps_only[] = "limited to the user's apps";
-
-struct decision {
-	bool allowed;
-	const char *rid;             /* NULL: no resource was checked */
-	enum may may;
-	struct reason why;
-};
 
 static bool shows_credentials(const struct access_door *door, const struct permission *p, const char *uid,
 			      struct http_req *r)
@@ -456,7 +484,7 @@ static struct decision decide(const struct access_door *door, const struct permi
 		 */
 		d.allowed = p->self ? uid || !needs_login(door, p) || shows_credentials(door, p, uid, r)
 				    : !limited || p->by != BY_MESOS;
-		d.why.text = p->self ? "needs a login" : "open to everybody";
+		d.why.text = !p->self ? "open to everybody" : uid ? "logged in" : "needs a login";
 	} else if (!strict && (p->by == BY_MESOS || (!needs_login(door, p) && !shows_token))) {
 		d.allowed = true;
 		d.why.text = "not enforced in permissive mode";
@@ -530,7 +558,7 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 	if (access_mode(a) == iam_Mode_DISABLED)
 		return NULL;
 	r->user = NULL;
-	if (belongs_on_tls(door, row, r)) {
+	if (belongs_on_tls(door, p, r)) {
 		r->arg = arg;
 		return &to_tls_row;
 	}
@@ -538,14 +566,16 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 		http_set_header(r, "Strict-Transport-Security", "max-age=31536000");
 	struct str token = access_token(r, &by_cookie);
 	const char *uid = r->uid, *other = NULL;
-	if (is_own_token(door, r, token))
+	bool own = is_own_token(door, r, token);
+	if (own)
 		uid = LOCAL_ROOT;
 	else if (token.p && str_starts(token, STR(NODE_TOKEN)))
 		other = node_name(a, token, loop_unix_us(r->loop));
 	else if (!uid && token.p)
 		(void)policy_identify(a->policy, token, loop_unix_us(r->loop), &uid, &e);
 	if (by_cookie && uid && access_is_forged(r)) {
-		audit(r, door, uid, row->permission, 0, false, "the request comes from another site");
+		struct decision forged = { .rid = row->permission, .why.text = "the request comes from another site" };
+		audit(r, door, uid, &forged, false);
 		return &forbidden_row;
 	}
 	r->uid = uid ? arena_strdup(&r->arena, uid) : NULL;
@@ -569,8 +599,10 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 		d.allowed = true;
 		d.why = (struct reason){ apps_only, NULL, NULL };
 	}
-	if (d.rid)
-		audit(r, door, other ? other : uid, d.rid, d.may, d.allowed, e.code != 0 && !d.allowed ? e.text : d.why.text);
+	struct decision logged = d;
+	logged.rid = d.rid ? d.rid : row->permission;
+	logged.why.text = e.code != 0 && !d.allowed ? e.text : d.why.text;
+	audit(r, door, other ? other : uid, &logged, own || other || !(d.rid || (uid && p && p->self)));
 	if (d.allowed)
 		return instead;
 	if (!uid) {
@@ -609,7 +641,7 @@ bool access_sees_some(const struct access_door *door, const struct http_req *r, 
 static bool conclude(const struct access_door *door, struct http_req *r, const struct decision *d,
 		     const char *reason)
 {
-	audit(r, door, r->uid, d->rid, d->may, d->allowed, d->why.text);
+	audit(r, door, r->uid, d, false);
 	if (!d->allowed && r->uid) {
 		reply_forbidden(r, &(struct missing){ d->rid, r->uid, d->may, reason });
 	} else if (!d->allowed) {
@@ -665,17 +697,20 @@ const char *access_identify(struct access *a, struct arena *arena, struct str to
 	return a->policy && policy_identify(a->policy, token, loop_unix_us(a->node->loop), &uid, &e) == 0 ? arena_strdup(arena, uid) : NULL;
 }
 
-bool access_allows(struct access *a, const char *uid, const char *permission, const char *client)
+bool access_allows(struct access *a, const char *permission, struct audit_line *line)
 {
 	const struct permission *p = permission_find(permission);
-	struct reason why = { "the permission is unknown", NULL, NULL };
-	if (!a->policy)
-		return !a->was_closed;
-	if (access_mode(a) != iam_Mode_STRICT || (p && policy_allows(a->policy, uid, p->rid, p->action, &why)))
-		return true;
-	LOG(INFO, "audit", "result=deny uid=\"%s\" rid=%s permission=%s client=%s reason=\"%s\"", uid ? uid : "anonymous", p ? p->rid : permission,
-	    p ? may_name(p->action) : "none", client, why.text);
-	return false;
+	struct reason why;
+	assert(p && p->rid);
+	line->allowed = policy_allows(a->policy, line->uid, p->rid, p->action, &why);
+	line->reason = why.text;
+	return line->allowed;
+}
+
+void access_audit(struct access *a, const struct audit_line *line, bool routine)
+{
+	if (is_audited(a, line->allowed, routine))
+		audit_write(&a->audit, a->node->loop, line);
 }
 
 void access_guard(struct http_routes *rs, const struct access_door *door)
@@ -694,6 +729,8 @@ struct node *access_node(const struct access *a) { return a->node; }
 /* ---- Mesos' actions ---- */
 
 void access_use_acls(struct access *a, const struct acls *acls) { a->acls = acls; }
+
+void access_use_tls(struct access *a, uint16_t port) { a->door.tls_port = port; }
 
 void access_use_principals(struct access *a, const char *(*principal)(void *arg, struct http_req *r),
 			   void *arg)
@@ -788,7 +825,7 @@ int access_approve(const struct subject *who, enum mesos_action action, const ch
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *list = mesos_actions[action].list;
 	struct decision d = decide_action(who, action, object, &a);
-	if (d.rid || !d.allowed)
+	if (!d.allowed || (d.rid && is_audited(who->door->access, true, false)))
 		audit_action(who, list, object, &d);
 	if (d.allowed)
 		return 0;

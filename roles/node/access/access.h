@@ -8,6 +8,7 @@
 
 #include "net/http/http.h"
 #include "roles/node/access/acls.h"
+#include "roles/node/access/audit.h"
 #include "roles/node/access/policy.h"
 #include "roles/node/node.h"
 
@@ -58,9 +59,10 @@ struct access_door {
 	 */
 	const char *(*principal)(void *principal_arg, struct http_req *r);
 	void *principal_arg;
-	uint16_t tls_port;           /* browsers are redirected here to protect passwords; 0: none */
-	/* Optional. Whether the client at this address is redirected even if it is no browser. */
-	bool (*needs_tls)(const struct access_door *door, const char *address);
+	uint16_t tls_port;           /* plain HTTP is redirected here; 0: there is no TLS */
+	bool https_only;             /* redirects in permissive mode as in strict mode */
+	/* Optional. Whether the address is that of a master, even one that the view lacks. */
+	bool (*is_master)(const struct access_door *door, const char *address);
 	const char *challenge;       /* WWW-Authenticate of a 401; NULL: DC/OS' own */
 	/*
 	 * Optional. Returns a route that shows only the client's own apps instead of the denied
@@ -115,10 +117,12 @@ const char *access_mode_name(iam_Mode mode);
 bool access_mode_of(struct str name, iam_Mode *out);
 /*
  * For protocols other than HTTP. access_identify returns the token's uid in the arena, or NULL.
- * access_allows checks a permission in the current mode (uid NULL: anonymous) and logs denials.
+ * access_allows decides on line->uid in strict mode, and sets the line's result and reason.
+ * access_audit logs a line unless --audit leaves it out; only --audit=all wants routine ones.
  */
 const char *access_identify(struct access *a, struct arena *arena, struct str token);
-bool access_allows(struct access *a, const char *uid, const char *permission, const char *client);
+bool access_allows(struct access *a, const char *permission, struct audit_line *line);
+void access_audit(struct access *a, const struct audit_line *line, bool routine);
 /* Whether this is a cross-site browser request that modifies something (CSRF). */
 bool access_is_forged(const struct http_req *r);
 /* Return a cookie's value; .p is NULL if it is absent. */
@@ -147,6 +151,8 @@ struct subject {
 
 /* The ACLs are borrowed; NULL: none. */
 void access_use_acls(struct access *a, const struct acls *acls);
+/* Set `tls_port` in the door of access_attach. */
+void access_use_tls(struct access *a, uint16_t port);
 /* Set `principal` and `principal_arg` in the door of access_attach. */
 void access_use_principals(struct access *a, const char *(*principal)(void *arg, struct http_req *r),
 			   void *arg);

@@ -40,19 +40,19 @@ static void put_text(struct buf *b, struct str text)
 }
 
 /* Each request passes here, and buf_printf would take longer than the decision. */
-void audit_request(struct audit_log *log, const struct http_req *r, const struct audit_line *line)
+void audit_write(struct audit_log *log, struct loop *l, const struct audit_line *line)
 {
 	struct buf *b = &log->lines;
-	char from[SOCK_ADDR_TEXT];
+	struct str from = str_of(line->from);
+	ssize_t colon = str_rfind(from, ':');
 	if (log_get_level() < LOG_INFO)
 		return;
-	sock_addr_host(&r->peer, from);
 	buf_str(b, line->allowed ? STR("result=allow uid=") : STR("result=deny uid="));
 	buf_json_cstr(b, line->uid ? line->uid : "anonymous");
 	buf_str(b, STR(" action="));
-	buf_json_cstr(b, http_method_name(r->head ? HEAD : r->method));
+	buf_json_cstr(b, line->action);
 	buf_str(b, STR(" object="));
-	put_text(b, r->path);
+	put_text(b, line->object);
 	buf_str(b, STR(" rid="));
 	if (line->rid)
 		put_text(b, str_of(line->rid));
@@ -63,12 +63,14 @@ void audit_request(struct audit_log *log, const struct http_req *r, const struct
 	buf_str(b, STR(" authorizer="));
 	buf_puts(b, line->authorizer);
 	buf_str(b, STR(" srcip="));
-	buf_puts(b, from);
+	buf_str(b, colon < 0 ? from : str_head(from, (size_t)colon));
+	buf_str(b, STR(" srcport="));
+	buf_str(b, colon < 0 ? STR("0") : str_from(from, (size_t)colon + 1));
 	buf_str(b, STR(" reason="));
 	buf_json_cstr(b, line->reason);
 	buf_putc(b, '\n');
 	if (b->len > HELD_BYTES)
 		flush(log);
 	else
-		loop_defer(r->loop, &log->flush, on_flush);
+		loop_defer(l, &log->flush, on_flush);
 }

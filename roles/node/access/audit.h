@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The audit lines of HTTP requests. Those of one turn of the loop are logged together, before the
- * turn's responses are sent.
+ * The audit lines of HTTP and ZooKeeper requests. Those of one turn of the loop are logged together,
+ * before the turn's responses are sent.
  */
 #pragma once
 
@@ -18,8 +18,11 @@ struct audit_line {
 	const char *rid;
 	enum may may;
 	const char *authorizer, *reason;
+	const char *action;          /* "GET", "setData" */
+	struct str object;           /* a path */
+	const char *from;            /* "ADDRESS:PORT" */
 };
 
 void audit_init(struct audit_log *log);
 void audit_fini(struct audit_log *log);      /* logs what is left */
-void audit_request(struct audit_log *log, const struct http_req *r, const struct audit_line *line);
+void audit_write(struct audit_log *log, struct loop *l, const struct audit_line *line);
