@@ -235,7 +235,9 @@ json() {                                     # FILTER
 }
 
 start_cluster() {                            # [FLAG...]
-	dcos-node up --detach --state-dir "$WORK/state" "$@"
+	local plain=()                       # `up` does not pass DCOS_ variables to its roles
+	[ -z "${DCOS_PLAIN_HTTP:-}" ] || plain=(--role-flag={master,registry}.plain-http="$DCOS_PLAIN_HTTP")
+	dcos-node up --detach --state-dir "$WORK/state" "${plain[@]}" "$@"
 }
 
 stop_cluster() {
