@@ -633,6 +633,7 @@ struct stream *stream_pair(struct loop *l, bool waits, const struct stream_event
 {
 	struct stream *s = stream_new(l, ev, arg), *other = stream_new(l, NULL, NULL);
 	s->in_memory = other->in_memory = true;
+	s->in.max = other->in.max = s->out.max;          /* each `in` is the other end's `out` */
 	s->other = other;
 	other->other = s;
 	s->state = waits ? STREAM_CONNECT : STREAM_OPEN;

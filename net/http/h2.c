@@ -85,7 +85,7 @@ static struct h2_exchange *exchange_new(struct h2 *h)
 	arena_init(&s->arena, 4 * LIMIT_HTTP_HEAD_BYTES);
 	buf_init(&s->fields, 2 * LIMIT_HTTP_HEAD_BYTES);
 	buf_init(&s->cookies, 2 * LIMIT_HTTP_HEAD_BYTES);
-	buf_init(&s->body, LIMIT_STREAM_IN_BYTES);
+	buf_init(&s->body, BUF_MAX_DEFAULT);
 	list_push(&h->exchanges, &s->link);
 	h->count++;
 	return s;
@@ -508,8 +508,8 @@ static void take(struct h2_exchange *s, bool eof)
 			ev = http_parser_eof(&s->parser);
 		if (ev == PARSED_HEAD)
 			send_head(s);
-		else if (ev == PARSED_BODY)
-			(void)buf_str(&s->body, s->parser.piece);
+		else if (ev == PARSED_BODY && !buf_str(&s->body, s->parser.piece))
+			ev = PARSED_BROKEN;
 		else if (ev == PARSED_END)
 			sent_to_end(s);
 	}

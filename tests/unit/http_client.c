@@ -2,6 +2,7 @@
 /* The HTTP client against our own server and against raw sockets, and the proxy between a raw client and our server. */
 #include <stdio.h>
 
+#include "net/http/h2.h"
 #include "net/http/http.h"
 #include "net/tls/tls.h"
 #include "tests/lib/net.h"
@@ -458,6 +459,41 @@ TEST(http_client, never_calls_back_after_cancel)
 	EQ_INT(o.done, 0);
 	EQ_INT(o.body.len, 1);
 	reset(&o);
+	stop(w);
+}
+
+static void h2_on_closed(void *arg UNUSED) { FAIL("the connection has ended"); }
+static void ask_closed(struct stream *s UNUSED, const struct err *e) { FAIL("%s", e->text); }
+static void ask_eof(struct stream *s UNUSED) { }
+
+static void ask_hold(struct stream *s)
+{
+	const struct str head = STR("GET /hold HTTP/1.1\r\nHost: x\r\n\r\n");
+	stream_write(s, head.p, head.len);
+}
+
+static void ask_data(struct stream *s)
+{
+	*(size_t *)stream_arg(s) += stream_in(s)->len;
+	buf_reset(stream_in(s));
+}
+
+TEST(http_client, http2_carries_an_answer_as_large_as_http1_does)
+{
+	static const struct h2_events h2_events = { .closed = h2_on_closed };
+	static const struct stream_events ask_events = { .opened = ask_hold, .data = ask_data, .eof = ask_eof, .closed = ask_closed };
+	const size_t total = LIMIT_STREAM_IN_BYTES + MIB;
+	AUTO_FREE char *body = xcalloc(1, total);
+	struct world *w = start();
+	size_t got = 0;
+	struct h2 *h = h2_client(w->l, &w->addr, MINUTE, &h2_events, NULL);
+	struct stream *s = h2_request(h, &ask_events, &got);
+	UNTIL(w->l, w->held);
+	http_reply(MOVE(w->held), 200, "text/plain", str_n(body, total));
+	for (size_t step = MIB; step <= total; step += MIB)
+		UNTIL(w->l, got > step);
+	stream_free(s);
+	h2_free(h);
 	stop(w);
 }
 
