@@ -10,4 +10,14 @@ for (const start of ['/#/nodes', '/login?redirect=' + encodeURIComponent('/#/nod
 		assert.equal(page.url(), base + '/#/nodes');
 	}, { ignoreHTTPSErrors: true });
 
+journey('a login that has ended is asked for again, and not shown as a missing permission', async (page, context) => {
+	await page.getByRole('link', { name: 'Log in with Our company' }).click();
+	await page.getByRole('button', { name: 'eve@example.com' }).waitFor();
+	await context.clearCookies();
+	await page.evaluate(() => { location.hash = '#/secrets'; });
+	await page.getByRole('dialog', { name: 'Log in' }).waitFor();
+	await page.locator('.account button', { hasText: 'Log in' }).waitFor();
+	assert.equal(await page.locator('[title*="may not"]').count(), 0);
+}, { ignoreHTTPSErrors: true });
+
 await finish();

@@ -559,6 +559,7 @@ journey('Ctrl-K has the actions of repositories, packages, runs, accounts and no
 	await page.request.post(jobs, { data: { id: 'endless', run: { cmd: 'sleep 1000', cpus: 0.01, mem: 32, disk: 0 } } });
 	await page.request.post(jobs + '/endless/runs');
 	await choose(page, 'stop endless', /^Stop run .* of endless/);
+	await press(page, 'Stop');
 	await page.getByText('Stopping a run of endless').waitFor();
 	await page.request.delete(jobs + '/endless?stopCurrentJobRuns=true');
 });

@@ -702,6 +702,48 @@ for (const [kind, at, selector, request, prepare] of slowForms)
 		assert.equal(await field.inputValue(), text + '  ');
 	});
 
+journey('a save that ends after its form was left reports its result', async page => {
+	const held = [], answers = [[{ status: 500, body: 'Out of order' }, 'did not complete. Out of order'], [{ json: { id: 'late' } }, 'was applied']];
+	await page.route('**/scheduled-jobs', route => held.push(route));
+	for (const [answer, said] of answers) {
+		await show(page, 'jobs/create');
+		await page.locator('#-id').fill('late');
+		await page.locator('#-run-cmd').fill('true');
+		await press(page, 'Create');
+		await wait('it is sent', () => held.length > 0);
+		await show(page, 'nodes');
+		await held.pop().fulfill(answer);
+		await page.getByText(said).waitFor();
+	}
+});
+
+journey('cancelling an action on several services spares the rest', async page => {
+	const api = base + '/service/marathon/v2/', held = [];
+	await page.request.put(api + 'apps', { data: ['/spared/a', '/spared/b'].map(id => ({ id, cmd: 'true', instances: 0 })) });
+	await page.route('**/v2/apps/spared/*', route => held.push(route));
+	await show(page, 'services');
+	await page.getByRole('row', { name: /spared.*2 services/ }).waitFor();
+	await choose(page, 'Actions for /spared', 'Scale group…');
+	await press(page, 'Scale');
+	await wait('the first is sent', () => held.length > 0);
+	await press(page, 'Cancel');
+	await held[0].fulfill({ json: {} });
+	await page.getByText(/Not changed: \/spared\/[ab]$/).waitFor();
+	assert.equal(held.length, 1);
+	await page.request.delete(api + 'groups/spared?force=true');
+});
+
+journey('Ctrl-K puts the typed verb first, and asks before it stops a run', async page => {
+	await page.route('**/v1/jobs?*', route => route.fulfill({ json: [{ id: 'backup', historySummary: {}, activeRuns: [{ id: '1', jobId: 'backup' }] }] }));
+	await page.keyboard.press('Control+k');
+	for (const [words, name] of [['run backup', 'Run backup now'], ['stop backup', 'Stop run 1 of backup']]) {
+		await page.getByRole('combobox', { name: 'A page' }).fill(words);
+		await page.getByRole('option', { name, selected: true }).waitFor();
+	}
+	await page.keyboard.press('Enter');
+	await page.getByRole('dialog', { name: 'Stop this run of backup?' }).waitFor();
+});
+
 journey('the first paint needs only the HTML', async page => {
 	await page.addInitScript(() => { window.setTimeout = () => 0; });       /* or a busy machine would not wait for the paint */
 	await page.reload();

@@ -76,7 +76,7 @@ const granted = (action, rid) =>
 
 /* false: it is allowed. Else a sentence that says why not, and what to ask an administrator for. */
 function denied(action, rid, what) {
-	if (me.mode === 'disabled' || !me.known || (me.mode === 'permissive' && rid.startsWith('dcos:mesos:'))) return false;
+	if (me.mode === 'disabled' || !me.uid || !me.known || (me.mode === 'permissive' && rid.startsWith('dcos:mesos:'))) return false;
 	if (granted(action, rid)) return false;
 	return `${me.uid} may not ${what}. This requires the permission ${rid} ${action}.`;
 }

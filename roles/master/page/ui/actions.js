@@ -151,11 +151,13 @@ export function appActions(a) {
 /*
  * run(id, force) for each, in turn. When one has to wait, those before it are not done again.
  * Overriding one service's own deployment must not override those of the next services.
+ * "Cancel" and "Stop waiting" spare those that have not had their turn.
  */
 function each(list, run) {
 	const left = new Set(list);
-	return async force => {
+	return async (force, wanted) => {
 		for (const a of left) {
+			if (!wanted()) throw new Error(`Not changed: ${names([...left])}`);
 			await run(a.id, force)
 				.catch(e => isOwnLock(e) ? run(a.id, true) : Promise.reject(e));
 			left.delete(a);
@@ -168,7 +170,7 @@ function ScaleAll({ list, close }) {
 	const [to, set] = useState(String(list[0].instances || 1));
 	return html`
 		<${Ask} title="Scale ${count(list.length, 'service')}" text=${names(list)} yes="Scale" close=${close} fields
-				run=${async force => { await each(list, (id, f) => scale(id, Number(to), f))(force); toast(`Scaling ${count(list.length, 'service')} to ${count(Number(to), 'instance')} each`); }}>
+				run=${async (...how) => { await each(list, (id, f) => scale(id, Number(to), f))(...how); toast(`Scaling ${count(list.length, 'service')} to ${count(Number(to), 'instance')} each`); }}>
 			<div class="field"><label for="instances">Instances of each</label><input id="instances" type="number" min="0" step="1" required value=${to} autofocus onFocus=${e => e.target.select()} onInput=${e => set(e.target.value)} /></div>
 		<//>`;
 }
@@ -179,7 +181,7 @@ export function manyActions(ids) {
 	const why = (verb, of) => of.length === 0 ? 'The services are suspended' : of.map(a => mayNot(verb, 'service', a.id)).find(Boolean);
 	const action = (name, of, verb, run, said, more) => ({ name: name + '…', why: why(verb, of), run: () => {
 		const all = each(of, run);
-		ask({ title: `${name} ${count(of.length, 'service')}?`, yes: name, text: names(of), run: async force => { await all(force); toast(`${count(of.length, 'service')} ${said}`); }, ...more });
+		ask({ title: `${name} ${count(of.length, 'service')}?`, yes: name, text: names(of), run: async (...how) => { await all(...how); toast(`${count(of.length, 'service')} ${said}`); }, ...more });
 	} });
 	return [
 		{ name: 'Scale…', why: why('update', list), run: () => open(close => html`<${ScaleAll} list=${list} close=${close} />`) },

@@ -48,6 +48,10 @@ function score(text, words) {
 	return sum;
 }
 
+/* "run backup" asks for "Run backup now", not for "Stop run 1 of backup". */
+const verbPoints = ({ kind, name }, words) =>
+	kind === 'action' && words.length > 1 && name.toLowerCase().startsWith(words[0] + ' ') ? 3 : 0;
+
 /* Rows worth a closer look: those with the most words in their text; any, if all words name actions. */
 function near(list, words, text, verbs) {
 	const any = words.every(w => verbs.includes(w)), out = [];
@@ -224,7 +228,7 @@ function Palette({ close }) {
 			let key = one.kind + one.name;
 			while (keys.has(key)) key += '+';
 			keys.add(key);
-			out.push({ ...one, key, points: points + one.first });
+			out.push({ ...one, key, points: points + one.first + verbPoints(one, words) });
 		}
 		return out.sort((a, b) => b.points - a.points).slice(0, SHOWN);
 	}, [typed, loaded]);

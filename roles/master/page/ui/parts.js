@@ -148,7 +148,8 @@ export const isOwnLock = error => error.body?.deployments?.length > 0
 /*
  * Services that are changed together refuse further changes until that deployment has ended: try again until then.
  * The same when somebody has to log in first.
- *   { waiting, error, busy, submit(event, force), stop() }; run(force) may fail; done(result) follows success
+ *   { waiting, error, busy, submit(event, force), stop() }; run(force, wanted) may fail; done(result) follows success
+ * Once the user stops waiting or leaves, wanted() is false. A failure then becomes a message, and late() follows success.
  * Only what was submitted is saved, so a form must make its fields inert while it is busy.
  */
 const loggedIn = () => new Promise(done => {
@@ -157,9 +158,11 @@ const loggedIn = () => new Promise(done => {
 	addEventListener('not-signed-in', end);
 });
 
-export function useChange(run, done) {
-	const [state, set] = useState({ waiting: false, error: null, busy: false }), round = useRef(0);
-	const stop = () => { round.current++; set({ waiting: false, error: null, busy: false }); };
+const inOneLine = error => [error.message, ...(error.fields ?? []).map(f => `${f.path} ${f.text}`)].join(' ');
+
+export function useChange(run, done, late = () => toast('Your change was applied')) {
+	const [state, set] = useState({ waiting: false, error: null, busy: false }), round = useRef({});
+	const stop = () => { round.current.stopped = true; set({ waiting: false, error: null, busy: false }); };
 	useEffect(() => stop, []);
 	const focused = useRef();                  /* an inert field loses the focus: give it back */
 	useLayoutEffect(() => {
@@ -167,16 +170,17 @@ export function useChange(run, done) {
 		else if (document.activeElement === document.body) focused.current?.focus({ preventScroll: true });
 	}, [state.busy]);
 	const submit = async (e, force) => {
-		const mine = ++round.current;
+		const mine = round.current = {}, wanted = () => mine === round.current && !mine.stopped;
 		e?.preventDefault();
 		set(old => ({ ...old, error: null, busy: true }));
-		while (mine === round.current)
+		while (wanted())
 			try {
-				const result = await run(force);
-				if (mine === round.current) { set({ waiting: false, error: null, busy: false }); done(result); }
+				const result = await run(force, wanted);
+				if (wanted()) { stop(); done(result); } else if (mine === round.current) late();
 				return;
 			} catch (error) {
 				if (mine !== round.current) return;
+				if (mine.stopped) { toast(`Your change did not complete. ${inOneLine(error)}`, 'bad'); return; }
 				if (error.status === 401 && await loggedIn()) continue;
 				const locked = error.status === 409 && error.body?.deployments?.length > 0;
 				if (locked && !force && isOwnLock(error)) { force = true; continue; }
@@ -211,7 +215,7 @@ function Locked({ change }) {
 
 /* A question with one way to say yes. run() may fail: its error is shown, and the dialog stays. */
 export function Ask({ title, text, yes, danger, run, close, children, fields }) {
-	const change = useChange(run, close);
+	const change = useChange(run, close, () => { /* run() reports its success */ });
 	return html`
 		<${PageDialog} title=${title} onClose=${close}>
 			<form onSubmit=${change.submit}>

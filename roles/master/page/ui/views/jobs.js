@@ -46,9 +46,9 @@ export const jobActions = (j, again, no = mayNot('update', 'job', j.id)) => [
 		run: async () => { await jobs('DELETE', `/${part(j.id)}?stopCurrentJobRuns=true`); toast(`Removed ${j.id}`); go('jobs'); again(); } }) },
 ];
 
-export const stopRun = (job, id, again) => ({ name: 'Stop', danger: true, why: mayNot('update', 'job', job),
-	run: () => jobs('POST', `/${part(job)}/runs/${part(id)}/actions/stop`)
-		.then(() => { toast(`Stopping a run of ${job}`); again(); }, e => toast(e.message, 'bad')) });
+export const stopRun = (job, id, again) => ({ name: 'Stop…', danger: true, why: mayNot('update', 'job', job),
+	run: () => ask({ title: `Stop this run of ${job}?`, yes: 'Stop', danger: true, text: `Run ${id} will end without finishing its work.`,
+		run: async () => { await jobs('POST', `/${part(job)}/runs/${part(id)}/actions/stop`); toast(`Stopping a run of ${job}`); again(); } }) });
 
 /* Loaded again while tasks come and go: runs are tasks. */
 function useJobs(load, keys) {
