@@ -4,7 +4,7 @@
 # --genconf. With DCOS_INSTALLER_DAEMONIZE=true the web installer goes on in the background, and writes to genconf/installer.log.
 # In a release, `dcos-node` itself follows below the last line; in a checkout it stands beside this file.
 set -eu
-[ $# -gt 0 ] || set -- --genconf
+case $* in '' | -v | --verbose) set -- --genconf ;; esac
 program=$(dirname "$0")/dcos-node
 last=$(grep -anm1 '^#EOF#$' "$0" | cut -d: -f1)
 if [ "$(tail -n +$((last + 1)) "$0" | head -c 4 | tail -c 3)" = ELF ]; then
@@ -12,6 +12,11 @@ if [ "$(tail -n +$((last + 1)) "$0" | head -c 4 | tail -c 3)" = ELF ]; then
 	trap 'rm -f "$program"' EXIT
 	tail -n +$((last + 1)) "$0" >"$program"
 	chmod 755 "$program"
+	if [ ! -x "$program" ]; then         # /tmp is mounted with noexec
+		moved=$(mktemp "$PWD/.dcos-node.XXXXXX")
+		mv "$program" "$moved"
+		program=$moved
+	fi
 fi
 if [ "${DCOS_INSTALLER_DAEMONIZE:-}" != true ]; then
 	"$program" install "$@"

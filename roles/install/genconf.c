@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Each script uses the files beside it. People who come from DC/OS download only the script, so a
- * script that is alone gets the files from bootstrap_url.
+ * script that is alone, or beside another version, gets the files from bootstrap_url.
  */
 #include "roles/install/genconf.h"
 
@@ -19,8 +19,9 @@ static const char fetch_script[] =
 	"here=$(dirname \"$0\")\n"
 	"fail() { echo \"${0##*/}: $*\" >&2; exit 1; }\n"
 	"need() { :; }\n"
-	"if [ ! -e \"$here/dcos-node\" ]; then\n"
-	"\t[ -n \"$url\" ] || fail 'dcos-node is missing: copy all of " SERVE "'\n"
+	"fits() { [ -f \"$here/dcos-node\" ] && sha256sum <\"$here/dcos-node\" | grep -q $digest; }\n"
+	"if ! fits; then\n"
+	"\t[ -n \"$url\" ] || fail 'dcos-node is missing or another version: copy all of " SERVE "'\n"
 	"\there=$(mktemp -d /opt/dcos_install.XXXXXX) || fail 'run it as root'\n"
 	"\ttrap 'rm -r \"$here\"' EXIT\n"
 	"\tneed() {\n"
@@ -28,8 +29,7 @@ static const char fetch_script[] =
 	"\t\t\t'let the server read it, or copy all of " SERVE "'\n"
 	"\t}\n"
 	"\tneed dcos-node\n"
-	"\tsha256sum <\"$here/dcos-node\" | grep -q $digest ||\n"
-	"\t\tfail \"$url has another version: get this script again\"\n"
+	"\tfits || fail \"$url has another version: get this script again\"\n"
 	"\tchmod 755 \"$here/dcos-node\"\n"
 	"fi\n";
 

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "net/base/time.h"
+#include "net/sock.h"
 #include "roles/install/deploy.h"
 #include "roles/install/preflight.h"
 #include "roles/install/settings.h"
@@ -29,6 +30,7 @@ static const char install_help[] =
 	"       dcos-node install                                     reapply the settings\n"
 	"       dcos-node install --web                               many machines, from a web page\n\n";
 
+#define UP_DIR STATE_DIR "/up"     /* default of `dcos-node up` */
 #define HEARS_US (3 * SEC)
 #define LEAVE_US (75 * SEC)        /* an agent gives up on its tasks after a minute */
 
@@ -137,6 +139,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = recover_state(s, e);
 	if (rc == 0)                             /* a restore needs an empty state directory */
 		rc = shell_files_link_log(k, e);
+	if (rc == 0)
+		rc = settings_write_public_ip(s, e);
 	if (rc == 0)
 		rc = close_plan(s, k, e);
 	if (rc == 0)                             /* any earlier, a reboot would start an open cluster */
@@ -309,6 +313,8 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 		return preflight(k, s) == 0 ? 0 : err_set(e, E_CONFLICT, "this machine is not ready; see the lines with FAIL");
 	if (geteuid() != 0)
 		return err_set(e, E_DENIED, "installing needs root; use sudo");
+	if (machine_has_original())
+		return err_set(e, E_CONFLICT, "DC/OS itself is installed in " OPT_DIR "; uninstall it first");
 	rc = install_here(s, k, e);
 	if (rc == 0)
 		print_done(s, k, (double)(time_now_us() - begin) / 1e6);
@@ -419,8 +425,30 @@ static void end_agent(void)
 	}
 }
 
+/* List where links lead. --purge does not follow them: the disk may hold other things too. */
+static void list_linked_data(struct buf *out)
+{
+	static const char *const dirs[] = { STATE_DIR, "/var/lib/mesos", WORK_DIR };
+	for (size_t i = 0; i < ARRAY_LEN(dirs); i++) {
+		AUTO_FREE char *real = realpath(dirs[i], NULL);
+		struct stat st;
+		if (real && lstat(dirs[i], &st) == 0 && S_ISLNK(st.st_mode))
+			buf_printf(out, " %s", real);
+	}
+}
+
+static int check_up_is_down(struct err *e)
+{
+	AUTO_FD int fd = -1;
+	struct sock_addr up;
+	if (sock_addr_parse(&up, UP_DIR "/control", 0, NULL) == 0 && sock_connect(&up, &fd, NULL) == 0)
+		return err_set(e, E_BUSY, "--purge would delete the running cluster in " UP_DIR
+			       "; stop it with `dcos-node down`");
+	return 0;
+}
+
 /* The directory may be the mount point of a disk, which stays behind empty. */
-static int remove_data(const char *dir, struct err *e)
+static int remove_dir(const char *dir, struct err *e)
 {
 	AUTO_FREE char *pattern = xasprintf("%s/*", dir);
 	glob_t left = { 0 };
@@ -434,7 +462,8 @@ static int remove_data(const char *dir, struct err *e)
 
 static int remove_all(bool purge, struct err *e)
 {
-	static const char *const installed[] = { OPT_DIR, "/etc/mesosphere", RUN_DIR, "/etc/profile.d/dcos.sh" };
+	/* OPT_DIR goes last: while it exists, the command can be repeated. */
+	static const char *const installed[] = { ROLES_DIR, RUN_DIR, "/etc/profile.d/dcos.sh", OPT_DIR };
 	static const char *const data[] = { "/var/lib/mesos", "/var/log/mesos", STATE_DIR };
 	int rc = services_stop(e);
 	if (rc == 0)
@@ -444,10 +473,11 @@ static int remove_all(bool purge, struct err *e)
 	if (rc == 0)
 		shell_files_remove_links();
 	for (size_t i = 0; i < ARRAY_LEN(installed) && rc == 0; i++)
-		rc = file_remove_tree(installed[i], e);
+		rc = remove_dir(installed[i], e);
+	(void)rmdir("/etc/mesosphere");          /* stays if the operator has files there */
 	/* STATE_DIR goes last: while it exists, a failed --purge can be repeated. */
 	for (size_t i = 0; i < ARRAY_LEN(data) && rc == 0 && purge; i++)
-		rc = remove_data(data[i], e);
+		rc = remove_dir(data[i], e);
 	return rc;
 }
 
@@ -463,20 +493,29 @@ struct uninstall_config { bool purge, force, yes; };
 
 static int uninstall(const struct uninstall_config *c, struct err *e)
 {
-	AUTO_BUF struct buf volumes = BUF_INIT;
+	AUTO_BUF struct buf volumes = BUF_INIT, linked = BUF_INIT;
 	enum machine_kind k;
 	bool installed = machine_installed(&k);
 	if (!installed && access(OPT_DIR, F_OK) != 0 && !(c->purge && access(STATE_DIR, F_OK) == 0))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine");
+	if (c->purge && check_up_is_down(e) != 0)
+		return e->code;
 	if (c->purge)
 		list_volumes(&volumes);
+	if (c->purge && access(UP_DIR, F_OK) == 0)
+		buf_puts(&volumes, "  " UP_DIR " (the cluster of `dcos-node up`)\n");
 	if (volumes.len > 0 && !c->yes && isatty(STDIN_FILENO) && !confirmed(&volumes))
 		return err_set(e, E_USAGE, "nothing was removed; without --purge, data stays");
 	int rc = installed && k == MACHINE_MASTER && !c->force ? leave_cluster(e) : 0;
 	if (installed && k != MACHINE_MASTER && !c->force)
 		end_agent();
+	if (c->purge)
+		list_linked_data(&linked);
 	if (rc == 0)
 		rc = remove_all(c->purge, e);
+	if (rc == 0 && linked.len > 0)
+		return err_set(e, E_CONFLICT, "DC/OS has been removed, but not the data behind symbolic "
+			       "links; delete it yourself in%s", buf_cstr(&linked));
 	if (rc == 0 && volumes.len > 0)
 		printf("Persistent volumes that were deleted:\n%s", buf_cstr(&volumes));
 	return rc;

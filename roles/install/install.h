@@ -38,6 +38,7 @@ int link_replace(const char *target, const char *path, struct err *e);      /* a
 
 /* ---- shell_files.c ---- */
 int shell_files_write(struct err *e);
+bool shell_files_is_default(const char *path);            /* not replaced by the operator's script */
 int shell_files_link_log(enum machine_kind k, struct err *e);
 void shell_files_remove_links(void);                      /* those in /usr/local/bin */
 
@@ -122,6 +123,7 @@ int certificate_renew(enum machine_kind k, const char *address, bool *out_renewe
 
 /* ---- machine.c: this machine's services, under systemd or else our supervisor ---- */
 bool machine_installed(enum machine_kind *out);
+bool machine_has_original(void);                          /* DC/OS itself is installed */
 /*
  * Write the systemd units and, on machines without systemd, an init script. Units that only another
  * version has are stopped and removed.

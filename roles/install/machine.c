@@ -43,6 +43,11 @@ bool machine_installed(enum machine_kind *out)
 	return false;
 }
 
+bool machine_has_original(void)
+{
+	return access(BIN_DIR "/pkgpanda", F_OK) == 0 && access(ACTIVE_DIR "/dcos-node", F_OK) != 0;
+}
+
 /* ---- at boot ---- */
 
 static int write_unit(const struct service *s, struct err *e)

@@ -105,7 +105,7 @@ int preflight(enum machine_kind k, const struct settings *s)
 	if (domain)
 		failed += check_fault_domain(domain);
 	warn_of_networks();
-	failed += report("for an installation of DC/OS itself", access(OPT_DIR "/bin/pkgpanda", F_OK) != 0, "uninstall it first");
+	failed += report("for an installation of DC/OS itself", !machine_has_original(), "uninstall it first");
 	if (!machine_installed(&installed))      /* otherwise our own services hold the ports */
 		failed += check_ports(k);
 	return failed;

@@ -16,6 +16,8 @@ const char *script_choose(const char *given, const char *installed)
 {
 	const char *script = given ? given : installed;
 	struct stat st;
+	if (shell_files_is_default(script))
+		return NULL;
 	if (stat(script, &st) != 0)
 		return given;                    /* running it reports the error */
 	return st.st_size > 0 ? script : NULL;

@@ -11,7 +11,7 @@
 #define DETECT_IP_PUBLIC    BIN_DIR "/detect_ip_public"
 #define DETECT_FAULT_DOMAIN BIN_DIR "/detect_fault_domain"
 
-/* Choose the script to run: `given`, else `installed`. NULL if that file is missing or empty. */
+/* Choose the script to run: `given`, else `installed`. NULL if it is missing, empty or ours. */
 const char *script_choose(const char *given, const char *installed);
 /* Run a script and return what it prints, with its exit status. E_INVALID if it does not start. */
 int script_run(const char *name, const char *script, struct buf *out, struct err *e);

@@ -89,7 +89,7 @@ static char *merge_role_flags(const char *before, const char *given)
 	}
 	while (new.p && new.len > 0) {
 		struct str line = str_cut(&new, '\n');
-		if (!str_ends(line, STR("=")))
+		if (key_of(line).len + 1 != line.len)    /* a value may end with "=" */
 			buf_printf(&out, "%s" STR_FMT, out.len > 0 ? "\n" : "", STR_ARG(line));
 	}
 	return out.len > 0 ? buf_take(&out) : NULL;
@@ -143,8 +143,12 @@ int settings_read(struct settings *s, int argc, char **argv, int *argi, struct e
 {
 	for (int i = 0; i < argc; i++)
 		s->ip_is_new = s->ip_is_new || strcmp(argv[i], "--ip") == 0 || cstr_starts(argv[i], "--ip=");
-	if (access(SETTINGS_FILE, R_OK) != 0)
-		return flag_parse(tables, s, argc, argv, true, argi, e);
+	if (access(SETTINGS_FILE, R_OK) != 0) {
+		int rc = flag_parse(tables, s, argc, argv, true, argi, e);
+		AUTO_FREE char *given = s->role_flags;
+		s->role_flags = merge_role_flags(NULL, given);
+		return rc;
+	}
 	char **all = xcalloc((size_t)argc + 2, sizeof(*all));
 	all[0] = (char *)"--config=" SETTINGS_FILE;
 	memcpy(all + 1, argv, (size_t)argc * sizeof(*all));
@@ -644,6 +648,8 @@ static int take_file(const struct settings *s, const char *given, const char *pa
 	AUTO_BUF struct buf b = BUF_INIT;
 	if (!given && access(path, F_OK) != 0)
 		return 0;
+	if (shell_files_is_default(path) && !script_choose(given, path))
+		return 0;
 	int rc = file_read(given ? given : path, &text, e);
 	if (rc != 0)
 		return rc;
@@ -673,13 +679,10 @@ static int take_files(const struct settings *s, enum machine_kind k, bool *chang
 	return rc;
 }
 
-static int write_public_ip(const char *ip, struct err *e)
+int settings_write_public_ip(const struct settings *s, struct err *e)
 {
 	static const char path[] = STATE_DIR "/" PUBLIC_IP_FILE;
-	int rc = node_mkdirs(STATE_DIR, 0755, e);
-	if (rc != 0)
-		return rc;
-	return ip ? file_write_text(path, 0644, ip, e) : file_remove_tree(path, e);
+	return s->public_ip ? file_write_text(path, 0644, s->public_ip, e) : file_remove_tree(path, e);
 }
 
 /* Scripts for DC/OS ask detect_ip for the address, so it exists on every machine. */
@@ -709,8 +712,6 @@ int settings_write(const struct settings *s, enum machine_kind k, bool *out_chan
 	int rc = node_mkdirs(CONF_DIR, 0755, e);
 	if (rc == 0)
 		rc = take_files(s, k, out_changed, e);
-	if (rc == 0)
-		rc = write_public_ip(s->public_ip, e);
 	if (rc == 0)
 		rc = write_detect_ip(s, e);
 	for (const struct service *row = services; row->unit && rc == 0; row++) {

@@ -64,6 +64,9 @@ bool settings_address_trouble(const char *role, char *out, size_t size);
 int settings_check(const struct settings *s, enum machine_kind k, struct err *e);
 /* Write install.conf and one config file per role. *out_changed: they differ from before. */
 int settings_write(const struct settings *s, enum machine_kind k, bool *out_changed, struct err *e);
+/* Record what ip-detect-public printed in the state directory. */
+int settings_write_public_ip(const struct settings *s, struct err *e);
+
 /* ---- recover.c ---- */
 
 /* Check that --recover or --restore applies here. again: already installed. E_USAGE. */

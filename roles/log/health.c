@@ -8,6 +8,7 @@
  */
 #include "gen/version.h"
 #include "net/base/array.h"
+#include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
@@ -17,6 +18,7 @@
 
 #define FRESH_US (60 * SEC)
 #define NODE_TIMEOUT_US (3 * SEC)
+#define ID_EVERY_US (2 * SEC)
 #define ASKED_AT_ONCE 64
 #define PATH "/system/health/v1"
 
@@ -45,6 +47,7 @@ struct health_service {
 	size_t count, next, open;      /* next node to poll; calls in progress */
 	int64_t asked_us;              /* loop time; 0: never */
 	int64_t asked_unix_us;
+	struct loop_timer id_timer;
 };
 
 static void report_fini(struct node_report *n)
@@ -659,11 +662,23 @@ const struct route health_routes[] = {
 	ROUTE_END,
 };
 
+/* Write the file cluster-id, which scripts for DC/OS read, once the view has the id. */
+static void on_id_timer(struct loop_timer *t)
+{
+	const struct logs *lg = container_of(t, struct health_service, id_timer)->lg;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *path = node_path(&lg->node, "cluster-id");
+	const char *id = health_cluster_id(lg, &a);
+	if (!id[0] || file_write_text(path, 0644, arena_printf(&a, "%s\n", id), NULL) != 0)
+		loop_timer_start_lazy(lg->node.loop, t, ID_EVERY_US, on_id_timer);
+}
+
 struct health_service *health_new(struct logs *lg)
 {
 	struct health_service *h = xcalloc(1, sizeof(*h));
 	h->lg = lg;
 	list_init(&h->waiting);
+	loop_timer_start(lg->node.loop, &h->id_timer, 0, on_id_timer);
 	return h;
 }
 
@@ -671,6 +686,7 @@ void health_free(struct health_service *h)
 {
 	if (!h)
 		return;
+	loop_timer_stop(&h->id_timer);
 	forget(h);
 	list_each_safe(&h->waiting, it) {
 		struct health_waiter *wt = list_entry(it, struct health_waiter, link);

@@ -272,6 +272,19 @@ test_case 'without SSH, the files of --genconf install a machine with the same s
 	on m1 dcos node | grep 10.9.0.4
 '
 
+test_case 'scripts for DC/OS find its programs and files' '
+	on a1 dcos-diagnostics check node-poststart
+	[ "$(on a1 pkgpanda active)" = "$(on a1 dcos-node pkgpanda active)" ]
+	[ "$(on a1 detect_ip_public)" = 10.9.0.4 ]
+	on a1 test ! -e /var/lib/dcos/public-ip
+	expect 200 GET http://10.9.0.1/dcos-metadata/dcos-version.json
+	[ "$(on a1 jq -c . /opt/mesosphere/etc/dcos-version.json)" = "$(jq -c . "$WORK/body")" ]
+	expect 200 POST http://10.9.0.1/acs/api/v1/auth/login "{\"uid\": \"boss\", \"password\": \"secret\"}"
+	CURL_FLAGS="-H Authorization:token=$(jq -r .token "$WORK/body")"
+	expect 200 GET http://10.9.0.1/metadata
+	for m in m1 a1; do eventually 20 on $m grep -x "$(jq -r .CLUSTER_ID "$WORK/body")" /var/lib/dcos/cluster-id; done
+'
+
 test_case 'scripts that are downloaded alone get their files; the one for upgrades applies changed settings' '
 	url=http://10.9.0.254:8000
 	{ grep -v -e ^bootstrap_url -e ^cluster_name -e ^ssh_key_path boss.yaml; cat; } >served.yaml <<-END
@@ -290,6 +303,7 @@ test_case 'scripts that are downloaded alone get their files; the one for upgrad
 	on p1 grep -x "docker-config = /etc/mesosphere/docker_credentials" /opt/mesosphere/etc/agent.conf
 	printf "dns_search: shop.example\ndns_forward_zones: [[corp.example, [[10.9.0.254, 5300]]]]\n" >>served.yaml
 	script=$(dcos-node install --config served.yaml --generate-node-upgrade-script 1.13.0 | sed -n "s/^Node upgrade script URL: //p")
+	on p1 cp /bin/false /tmp/dcos-node           # left by an earlier download
 	for m in m1 p1; do
 		on $m sh -c "cd /tmp && curl -fsS $script | bash -s -- --skip-checks"
 		eventually 10 on $m grep -x "search shop.example" /etc/resolv.conf
@@ -302,7 +316,28 @@ test_case 'scripts that are downloaded alone get their files; the one for upgrad
 	not on p1 bash /tmp/dcos_install.sh slave_public 2>err
 	grep "cannot get $url/dcos-node" err
 	[ "$(on p1 ls /opt)" = mesosphere ]
-	on p1 dcos-node uninstall --purge
+	on p1 pkgpanda uninstall --purge
+	[ "$(on p1 ls /etc/mesosphere)" = docker_credentials ]
+'
+
+test_case 'install leaves DC/OS itself alone; uninstall copes with disks, links and a cluster of up' '
+	on p1 sh -ec "mkdir /opt/mesosphere; mount -t tmpfs -o mode=755 disk /opt/mesosphere
+		mkdir /opt/mesosphere/bin; touch /opt/mesosphere/bin/pkgpanda"
+	not on p1 "$E2E_BIN" install master 2>err
+	grep "DC/OS itself is installed" err
+	on p1 sh -ec "rm /opt/mesosphere/bin/pkgpanda; mkdir -p /var/tmp/disk/slave /var/lib/dcos/up; ln -s /var/tmp/disk /var/lib/mesos"
+	on p1 "$E2E_BIN" install master --start=false --role-flag master.exhibitor-admin-password=c2VzYW0= --role-flag log.rotate-files=
+	on p1 dcos-node install --start=false
+	on p1 grep -x exhibitor-admin-password=c2VzYW0= /opt/mesosphere/etc/master.conf
+	on p1 "$E2E_BIN" install master --preflight
+	on p1 python3 -c "import socket; s = socket.create_server(\"/var/lib/dcos/up/control\", family=socket.AF_UNIX); s.accept()" &
+	eventually 10 on p1 grep -q "00010000 .*/up/control" /proc/net/unix
+	not on p1 dcos-node uninstall --purge 2>err
+	grep "would delete the running cluster in /var/lib/dcos/up" err
+	wait $!
+	not on p1 dcos-node uninstall --purge --yes 2>err
+	grep "not the data behind symbolic links; delete it yourself in /var/tmp/disk$" err
+	[ -z "$(on p1 ls /opt/mesosphere)" ]
 '
 
 test_case 'an agent that was uninstalled can become a master' '

@@ -78,6 +78,9 @@ test_case 'dcos_generate_config.sh is the whole installer in one file' '
 	not bash dcos_generate_config.sh 2>said
 	grep "genconf/config.yaml" said
 	mkdir genconf && echo "master_list: [10.0.0.1]" >genconf/config.yaml
+	mkdir noexec
+	TMPDIR=$PWD/noexec unshare --mount sh -c "mount -t tmpfs -o noexec tmpfs noexec && bash dcos_generate_config.sh -v"
+	not ls .dcos-node.*
 	bash dcos_generate_config.sh
 	cmp genconf/serve/dcos-node ../dcos-node
 	DCOS_INSTALLER_DAEMONIZE=true bash dcos_generate_config.sh --web 9>&- >said
