@@ -67,6 +67,7 @@ struct h2 {
 	struct list exchanges, idle;
 	size_t count, idle_count;
 	int64_t idle_us, idle_since_us, stall_us;
+	int64_t window_used_us;          /* when the connection's window last let a DATA frame out */
 	struct loop_timer timer;
 	struct loop_timer stall;         /* of a server: runs while it has exchanges */
 	struct loop_end end;             /* after h2_leave: frees h with the loop at the latest */
@@ -578,7 +579,8 @@ static bool awaits_client(const struct h2_exchange *s) { return !s->end || s->wh
 
 /*
  * Reset the responses that the client keeps waiting by their window, and end the connection if that
- * is all of them. While output is on its way to the client, `net` judges its progress.
+ * is all of them. While output is on its way to the client, `net` judges its progress. A response
+ * whose own window is open waits for its turn, so it is alive as long as any other one moves.
  */
 static void on_stall(struct loop_timer *t)
 {
@@ -592,6 +594,8 @@ static void on_stall(struct loop_timer *t)
 		struct h2_exchange *s = list_entry(it, struct h2_exchange, link);
 		if (delivering || !awaits_client(s))
 			s->moved_us = now_us;
+		else if (nghttp2_session_get_stream_remote_window_size(h->session, s->id) > 0)
+			s->moved_us = MAX(s->moved_us, h->window_used_us);
 		if (now_us - s->moved_us < h->stall_us)
 			continue;
 		reset(s);
@@ -626,6 +630,8 @@ static int on_sent(nghttp2_session *session, const nghttp2_frame *f, void *arg)
 	bool message = f->hd.type == NGHTTP2_HEADERS || f->hd.type == NGHTTP2_DATA;
 	if (s && message)
 		s->moved_us = loop_now_us(h->loop);
+	if (f->hd.type == NGHTTP2_DATA)
+		h->window_used_us = loop_now_us(h->loop);
 	if (h->server && s && message && (f->hd.flags & NGHTTP2_FLAG_END_STREAM) && !s->came)
 		loop_timer_start(h->loop, &s->unwanted, UNWANTED_US, on_unwanted);
 	return 0;
