@@ -34,6 +34,7 @@ struct dns_listener {
 	struct list udp_askers;          /* forwarded queries; at most LIMIT_DNS_FORWARDS plus one batch */
 	struct list tcp_askers;
 	size_t tcp_count;
+	int64_t tcp_idle_us;             /* also how long a client may read nothing */
 	bool only_ours;                  /* Mesos-DNS' port: other names are refused */
 };
 

@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 
 #include "net/dns_wire.h"
+#include "net/stream_end.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
 #include "roles/node/versions.h"
@@ -218,7 +219,15 @@ static void tcp_free(struct tcp_asker *t)
 	free(t);
 }
 
-static void tcp_on_idle(struct loop_timer *timer) { tcp_free(container_of(timer, struct tcp_asker, idle)); }
+/* A connection with answers outstanding is not idle (RFC 7766, 3). Its stream cuts a stalled reader. */
+static void tcp_on_idle(struct loop_timer *timer)
+{
+	struct tcp_asker *t = container_of(timer, struct tcp_asker, idle);
+	if (t->forward || stream_undelivered(t->stream) > 0)
+		loop_timer_start_lazy(stream_loop(t->stream), timer, t->listener->tcp_idle_us, tcp_on_idle);
+	else
+		tcp_free(t);
+}
 
 static void tcp_reply(struct tcp_asker *t, const uint8_t *msg, size_t len)
 {
@@ -308,7 +317,7 @@ static void tcp_step(struct tcp_asker *t)
 static void tcp_data(struct stream *s)
 {
 	struct tcp_asker *t = stream_arg(s);
-	loop_timer_start_lazy(stream_loop(s), &t->idle, LIMIT_DNS_TCP_IDLE_US, tcp_on_idle);
+	loop_timer_start_lazy(stream_loop(s), &t->idle, t->listener->tcp_idle_us, tcp_on_idle);
 	tcp_step(t);
 }
 
@@ -365,9 +374,10 @@ static void tcp_ready(struct loop_fd *watch, int events)
 	t->listener = l;
 	t->may_copy = may_copy(l->dns, &from);
 	t->stream = stream_accepted(loop, fd, NULL, &ev, t);
+	stream_set_patience(t->stream, l->tcp_idle_us);
 	list_push(&l->tcp_askers, &t->link);
 	l->tcp_count++;
-	loop_timer_start_lazy(loop, &t->idle, LIMIT_DNS_TCP_IDLE_US, tcp_on_idle);
+	loop_timer_start_lazy(loop, &t->idle, l->tcp_idle_us, tcp_on_idle);
 }
 
 /* ---- listening ---- */
@@ -405,6 +415,7 @@ int dns_listen(struct dns *d, const char *ip, uint16_t port, bool only_ours, str
 		return rc;
 	struct dns_listener *l = &d->listeners[d->listener_count++];
 	*l = (struct dns_listener){ .dns = d, .udp_fd = MOVE_FD(udp_fd), .tcp_fd = MOVE_FD(tcp_fd), .only_ours = only_ours };
+	l->tcp_idle_us = LIMIT_DNS_TCP_IDLE_US;
 	list_init(&l->udp_askers);
 	list_init(&l->tcp_askers);
 	l->udp_watch = loop_fd_new(d->node.loop, l->udp_fd, LOOP_READ, udp_ready, l);

@@ -651,6 +651,49 @@ TEST(dns_listen, who_takes_no_answers_is_not_read_from_without_end)
 	server_free(s);
 }
 
+/* Ask many questions, with a receive buffer that holds few of the answers. */
+static struct peer *ask_many(struct server *s, int count)
+{
+	const int room = 4096;
+	struct peer *p = peer_new(s->loop, s->port);
+	AUTO_BUF struct buf all = BUF_INIT;
+	uint8_t q[302] = { 0 };
+	q[1] = (uint8_t)question(q + 2, "_leader._tcp.mesos");
+	TRUE(setsockopt(p->fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room)) == 0);
+	peer_read(p, false);
+	for (int i = 0; i < count; i++)
+		(void)buf_append(&all, q, q[1] + 2u);
+	peer_send_n(p, all.data, all.len);
+	return p;
+}
+
+TEST(dns_listen, a_reader_that_stalls_is_cut_off)
+{
+	struct server *s = server_new(FORWARD_TIMEOUT_US, false);
+	s->dns.listeners[0].tcp_idle_us = 100 * MSEC;
+	struct peer *p = ask_many(s, 1000);
+	UNTIL(s->loop, s->dns.listeners[0].tcp_count == 1);
+	UNTIL(s->loop, s->dns.listeners[0].tcp_count == 0);
+	peer_free(p);
+	server_free(s);
+}
+
+TEST(dns_listen, a_connection_is_idle_only_after_its_last_answer)
+{
+	struct server *s = server_new(MINUTE, false);
+	s->dns.listeners[0].tcp_idle_us = 100 * MSEC;
+	struct peer *p = peer_new(s->loop, s->port);
+	tcp_send(p, "example.com");
+	for (int64_t end_us = time_now_us() + 300 * MSEC; time_now_us() < end_us;)
+		net_turn(s->loop);
+	FALSE(p->ended);
+	upstream_serve_tcp(s);
+	UNTIL(s->loop, p->ended);
+	EQ_INT(tcp_rcode(p, 0), DNS_NOERROR);
+	peer_free(p);
+	server_free(s);
+}
+
 TEST(dns_listen, a_message_shorter_than_a_header_ends_the_connection)
 {
 	struct server *s = server_new(FORWARD_TIMEOUT_US, false);
