@@ -151,3 +151,17 @@ int overlay_write_own(struct jw *w, struct arena *a, struct view *view, const ch
 		overlay_write_node(w, a, networks, count, &(struct overlay_node){ ip, own, own_pending(&all, &own) });
 	return rc;
 }
+
+const char *overlay_part_of(struct arena *a, struct view *view, const char *name)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
+	struct err e = { 0 };
+	size_t count = 0;
+	dcos_ViewOverlay all;
+	if (view_begin(view, &txn, &e) != 0 || read_row(a, txn, STR(OVERLAY_NETWORKS_KEY), &all, &e) != 0 ||
+	    overlay_read(all.networks ? all.networks : "", networks, &count, &e) != 0)
+		return name;
+	bool six = overlay_has6(networks, count) && strcmp(name, networks->six.name) == 0;
+	return six ? arena_strdup(a, networks->name) : name;
+}

@@ -22,3 +22,5 @@ struct overlay_node {
 void overlay_write_node(struct jw *w, struct arena *a, const struct overlay_network *networks, size_t count, const struct overlay_node *node);
 /* Write this node, which has that address. E_NOTFOUND: it has no subnet yet. */
 int overlay_write_own(struct jw *w, struct arena *a, struct view *view, const char *ip, struct err *e);
+/* Return the network that `name` is part of: the first one for the IPv6 network, otherwise `name`. */
+const char *overlay_part_of(struct arena *a, struct view *view, const char *name);

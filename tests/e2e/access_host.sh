@@ -24,7 +24,7 @@ export apps=marathon/v2/apps jobs=metronome/v1/jobs
 export mount='{container: {type: "MESOS", volumes: [{hostPath: "/etc", containerPath: "etc", mode: "RO"}]}}'
 
 test_case 'a plain app of a tenant runs as nobody, without privileges and without the files of other tasks' '
-	start_cluster --agents 1 --public-agents 0
+	start_cluster --agents 1 --public-agents 0 --role-flag master.overlay-networks=dcos=9.0.0.0/8,dcos6=10.64.0.0/16,six=fd42::/64
 	dcos security enable strict >/dev/null
 	org users create --password secret-bob bob
 	for rid in /shop dcos:adminrouter:service:metronome dcos:service:metronome:metronome:jobs:shop; do org users grant bob $rid full; done
@@ -137,6 +137,8 @@ test_case 'images of the cluster'"'"'s registry and networks other than dcos nee
 	refused "grant bob dcos:host:network:lab full" POST $apps "$(app /shop/i "$(image i) + $(network lab)")"
 	refused dcos:host:network:lab POST marathon/v2/pods "$(pod /shop/q null "$(network lab)")"
 	sends 201 POST $apps "$(app /shop/near "$(image i) + $(network dcos)")"
+	sends 201 POST $apps "$(app /shop/six "$(image i) + $(network six)")"
+	refused dcos:host:network:dcos6 POST $apps "$(app /shop/i "$(image i) + $(network dcos6)")"
 	org users grant bob dcos:host:network:lab full
 	org users grant bob dcos:registry:/shop2 read
 	eventually 10 sends 201 POST $apps "$(app /shop/i "$(image $other) + $(network lab)")"

@@ -3,6 +3,7 @@
 
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
+#include "roles/discovery/overlay_api.h"
 #include "roles/node/access/host_needs.h"
 #include "roles/node/own_registry.h"
 
@@ -73,9 +74,10 @@ static const char *name_of(const mesos_v1_Image *image)
 static bool permits_network(const struct access_door *door, struct http_req *r, const char *name,
 			    const char *id)
 {
-	static const char *const for_all[] = { "", "dcos", "dcos6", "mesos-bridge" };
+	static const char *const for_all[] = { "", "dcos", "mesos-bridge" };
+	name = overlay_part_of(&r->arena, access_node(door->access)->view, name ? name : "");
 	for (size_t i = 0; i < ARRAY_LEN(for_all); i++)
-		if (!name || strcmp(name, for_all[i]) == 0)
+		if (strcmp(name, for_all[i]) == 0)
 			return true;
 	bool plain = name[strspn(name, NAME_LETTERS)] == '\0';
 	const char *rid = arena_printf(&r->arena, PERMISSION_HOST ":network%s%s", plain ? ":" : "",
