@@ -5,6 +5,7 @@
  * (WebSocket). Headers: RFC 9110 7.6.1 (hop-by-hop), and X-Forwarded-* as nginx sets them.
  */
 #include "net/http/http_int.h"
+#include "net/http/patient.h"
 #include "net/http/util.h"
 #include "net/stream_end.h"
 
@@ -283,6 +284,8 @@ static void proxy_on_head(struct http_call *c, const struct http_answer *a)
 	}
 	p->answered = true;
 	pass_headers(p, a);
+	if (http_header_get(&a->headers, HTTP_PATIENT).p)
+		http_stream_be_patient(p->r);
 	http_stream_start(p->r, a->status, NULL, content_length(a));
 }
 

@@ -10,6 +10,7 @@
 #include "net/base/format.h"
 #include "net/base/log.h"
 #include "net/http/http_int.h"
+#include "net/http/patient.h"
 #include "net/http/util.h"
 #include "net/json.h"
 #include "net/stream_end.h"
@@ -188,6 +189,12 @@ void http_stream_bulk(struct http_req *r)
 {
 	if (r->conn->stream)
 		stream_bulk(r->conn->stream, true);
+}
+
+void http_stream_be_patient(struct http_req *r)
+{
+	if (r->conn->stream)
+		stream_set_patience(r->conn->stream, DAY);
 }
 
 size_t http_stream_backlog(const struct http_req *r) { return r->conn->stream ? stream_backlog(r->conn->stream) : 0; }

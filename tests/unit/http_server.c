@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "net/http/http_int.h"
+#include "net/http/patient.h"
 #include "tests/lib/net.h"
 
 struct world {
@@ -46,6 +47,19 @@ static void stream(struct http_req *r)
 	r->drained = on_drained;
 	http_stream_start(r, 200, "text/plain", -1);
 	http_stream_write(r, "one", 3);
+}
+
+static void patient(struct http_req *r)
+{
+	http_set_header(r, HTTP_PATIENT, "true");
+	http_stream_be_patient(r);
+	stream(r);
+}
+
+static void relay(struct http_req *r)
+{
+	struct sock_addr self = net_local(http_server_port(world_of(r)->server));
+	http_proxy(r, &(struct proxy_spec){ .to = &self, .path_and_query = "/patient" });
 }
 
 static void stream_known(struct http_req *r)
@@ -117,6 +131,8 @@ static const struct route table[] = {
 	{ GET,  "/hold",        hold,            NULL, 0,                "" },
 	{ GET,  "/careless",    hold_carelessly, NULL, 0,                "" },
 	{ GET,  "/stream",      stream,          NULL, 0,                "" },
+	{ GET,  "/patient",     patient,         NULL, 0,                "" },
+	{ GET,  "/relay",       relay,           NULL, 0,                "" },
 	{ GET,  "/known",       stream_known,    NULL, 0,                "" },
 	{ GET,  "/big",         big,             NULL, 0,                "" },
 	{ GET,  "/events",      events,          NULL, 0,                "" },
@@ -653,6 +669,29 @@ TEST(http_server, cuts_off_a_client_that_takes_nothing)
 	while (http_stream_write(w->held, piece, 64 * KIB))
 		net_turn(w->l);
 	UNTIL(w->l, w->gone == 1);
+	stop(w);
+}
+
+TEST(http_server, a_reader_that_may_pause_gets_everything_also_through_a_proxy)
+{
+	struct world *w = start();
+	AUTO_FREE char *piece = long_text("", 'p', 64 * KIB, "");
+	size_t sent = 0;
+	patience(w, MINUTE, MINUTE, 100 * MSEC);
+	again(w);
+	peer_read(w->peer, false);
+	peer_send(w->peer, "GET /relay HTTP/1.0\r\n\r\n");
+	UNTIL(w->l, w->held);
+	for (int64_t end_us = time_now_us() + 500 * MSEC; time_now_us() < end_us; net_turn(w->l)) {
+		EQ_INT(w->gone, 0);
+		for (; http_stream_backlog(w->held) < 1 * MIB; sent += 64 * KIB)
+			(void)http_stream_write(w->held, piece, 64 * KIB);
+	}
+	EQ_INT(w->gone, 0);
+	http_stream_end(w->held);
+	peer_read(w->peer, true);
+	UNTIL(w->l, w->peer->ended);
+	TRUE(w->peer->got.len > sent);
 	stop(w);
 }
 

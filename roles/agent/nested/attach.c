@@ -5,6 +5,7 @@
  */
 #include "roles/agent/nested/attach.h"
 
+#include "net/http/patient.h"
 #include "net/tls/scram.h"
 #include "roles/mesos/resume.h"
 #include "roles/mesos/v1_call.h"
@@ -253,6 +254,10 @@ void attach_reader(struct http_req *r, struct container *c, const struct attach_
 		r->backlog_max = 4 * RESUME_WINDOW_BYTES;    /* a window twice, in base64 */
 	} else {
 		x->left = left;
+	}
+	if (owner || left) {                     /* the command waits for this reader, and ends without it */
+		http_set_header(r, HTTP_PATIENT, "true");
+		http_stream_be_patient(r);
 	}
 	list_push(&a->readers, &x->link);
 	r->user = x;
