@@ -88,6 +88,12 @@ static int cmd_stop(const char *unit, struct err *e)
 	return rc == 0 ? services_stop(e) : rc;
 }
 
+static bool has_name(const struct service *s, const char *name)
+{
+	AUTO_FREE char *file = xasprintf("%s.service", s->unit);
+	return cstr_eq(name, s->unit) || cstr_eq(name, s->role) || cstr_eq(name, file);
+}
+
 static int cmd_restart(const char *unit, struct err *e)
 {
 	enum machine_kind k;
@@ -96,7 +102,7 @@ static int cmd_restart(const char *unit, struct err *e)
 	if (!machine_installed(&k))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
 	for (const struct service *s = services; s->unit && rc == 0; s++) {
-		if (!(s->kinds & k) || (unit && strcmp(unit, s->unit) != 0 && strcmp(unit, s->role) != 0))
+		if (!(s->kinds & k) || (unit && !has_name(s, unit)))
 			continue;
 		found = true;
 		rc = service_restart(s, e);

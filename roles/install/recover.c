@@ -42,7 +42,10 @@ static int restore(const struct settings *s, struct err *e)
 		argv[n++] = arena_printf(&a, "--passphrase-file=%s", s->passphrase_file);
 	if (s->no_keys)
 		argv[n++] = "--no-keys";
-	int status = program_run(argv, INHERIT, NULL, e);
+	AUTO_BUF struct buf said = BUF_INIT;      /* discard its advice: we start the master */
+	int status = program_run(argv, INHERIT, &said, e);
+	if (status == 0)
+		printf("Restored the cluster from '%s'.\n", s->restore);
 	return status <= 0 ? status : err_set(e, E_IO, "the backup was not restored, see above; no service was started");
 }
 

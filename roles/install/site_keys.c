@@ -35,6 +35,7 @@ static const char *const needless[] = {
 static const struct { const char *key, *instead; } advice[] = {
 	{ "ca_certificate_path",      "role_flags can set master.tls-cert and master.tls-key" },
 	{ "exhibitor_admin_password", "role_flags can set master.exhibitor-admin-password" },
+	{ "ip_detect",                "genconf/ip-detect can print the address of that interface" },
 	{ "mesos_agent_work_dir",     "mount the disk at /var/lib/mesos" },
 	{ "mesos_master_work_dir",    "mount the disk at " STATE_DIR },
 	{ "oauth_issuer_url",         "run `dcos security cluster oidc add` later" },
@@ -147,7 +148,7 @@ static void add_advice(struct site *s, struct buf *unused)
 /* DC/OS has keys that resemble ours, such as dcos_overlay_network_default_name. */
 static bool is_other_key(const char *name, const char *near)
 {
-	return cstr_starts(name, "ip6_detect_") ||
+	return cstr_starts(name, "ip6_detect_") || cstr_eq(name, "ip_detect") ||
 	       (cstr_starts(name, near) && strchr(name + strlen(near), '_'));
 }
 

@@ -20,6 +20,7 @@
 #include "net/rpc.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/join_token.h"
+#include "roles/node/known_masters.h"
 
 #define JOIN_RETRY_MIN_US (5 * MSEC)       /* short, for nodes that start together */
 #define JOIN_RETRY_MAX_US SEC
@@ -117,11 +118,21 @@ static void on_secrets(struct rpc_call *c, struct str payload, const struct err 
 		join_end(j);
 }
 
+/* People who know Mesos give the port of its API or of ZooKeeper. */
+static void connection_failed(struct join *j, const struct err *why)
+{
+	struct err e = *why;
+	unsigned port = sock_addr_port(&j->target);
+	if (port == 5050 || port == 2181)
+		(void)err_set(&e, why->code, "%s; leave the port %u out of --masters", why->text, port);
+	join_later(j, &e);
+}
+
 static void join_on_close(struct rpc_peer *p, const struct err *e)
 {
 	struct join *j = rpc_peer_arg(p);
 	j->peer = NULL;
-	join_later(j, e);
+	connection_failed(j, e);
 }
 
 static void secrets_on_open(struct rpc_peer *p)
@@ -237,7 +248,7 @@ static void join_on_open(struct rpc_peer *p)
 	else
 		(void)join_request(j, &out, &e);
 	if (e.code != 0)
-		join_later(j, &e);
+		connection_failed(j, &e);
 	else
 		rpc_call_start(p, &j->call, dcos_Method_JOIN, buf_view(&out), JOIN_TIMEOUT_US, join_on_reply);
 }
@@ -256,11 +267,27 @@ static int read_token(struct join *j, struct err *e)
 	return rc == 0 ? 0 : err_wrap(e, "join token file '%s'", c->join_token_file);
 }
 
+/*
+ * Try the masters of the flags in turn, then the saved ones: a node that needs a new certificate
+ * may have outlived the master through which it first joined.
+ */
+static int next_target(struct join *j, struct err *e)
+{
+	struct sock_addr saved[KNOWN_MASTERS_MAX];
+	size_t given = node_master_count(j->node);
+	size_t count = j->kind == JOIN_NODE ? known_masters_file(j->node, saved) : 0;
+	size_t turn = j->next_master++ % (given + count);
+	if (turn < given)
+		return node_master_addr(j->node, turn, &j->target, e);
+	j->target = saved[turn - given];
+	return 0;
+}
+
 static int join_connect(struct join *j, struct err *e)
 {
 	int rc = read_token(j, e);
 	if (rc == 0 && !j->redirected)
-		rc = node_master_addr(j->node, j->next_master++, &j->target, e);
+		rc = next_target(j, e);
 	if (rc != 0)
 		return rc;
 	struct tls_config tc = { .tls13_only = true, .verify = TLS_VERIFY_REQUIRED, .pin_ca_sha256 = j->token.ca_sha256 };

@@ -127,7 +127,11 @@ expire() {                                   # MACHINE NAME: its certificate end
 test_case 'certificates have expired: install again there' '
 	expire a1 "node\/a1"
 	expire m2 "master\/m2"
-	for m in a1 m2; do on $m dcos-node install | grep "Renewed the certificate of this machine"; done
+	on m2 dcos-node install | grep "Renewed the certificate of this machine"
+	on a1 dcos-node install --masters 10.9.0.254 >"$WORK/out"    # as if its first master was gone
+	grep "Renewed the certificate of this machine" "$WORK/out"
+	on a1 dcos-node install --masters $ip
+	on a1 dcos-node services restart dcos-mesos-slave.service
 	eventually 60 voters 3
 	eventually 60 running
 '
@@ -246,7 +250,9 @@ test_case 'everything is lost but for a backup: restored on bare machines, the a
 	start_machines 3
 	on m1 sh -c "cat >/root/backup" <"$WORK/backup"
 	echo "correct horse" | on m1 sh -c "cat >/root/pass"
-	on m1 "$E2E_BIN" install master --restore /root/backup --passphrase-file /root/pass --cluster shop --security disabled
+	on m1 "$E2E_BIN" install master --restore /root/backup --passphrase-file /root/pass --cluster shop --security disabled >"$WORK/out"
+	grep "Restored the cluster" "$WORK/out"
+	not grep "starts it" "$WORK/out"
 	deploy
 	eventually 60 voters 3
 	ip=10.9.0.31

@@ -56,7 +56,7 @@ test_case 'a second one waits as a learner, with the third both are promoted: ne
 	wait $lb
 	voters 1
 	join_file "$WORK/t3"
-	start m3 --join "$WORK/t3" 10.9.0.1
+	start m3 --join "$WORK/t3" 10.9.0.2          # through one that does not lead
 	eventually 15 voters 3
 	eventually 5 caught_up
 	members | jq -e ".warnings == []"

@@ -205,7 +205,8 @@ async function start(action, again = false) {
 
 /* What went wrong: the checks that failed, or all that was said. */
 function reasons(host) {
-	const lines = host.commands.flatMap(c => [...c.stdout, ...c.stderr]).filter(l => l.trim());
+	const repeated = (c, line) => c.stderr.some(remedy => remedy.startsWith(line.trim() + '; '));
+	const lines = host.commands.flatMap(c => [...c.stdout.filter(l => !repeated(c, l)), ...c.stderr]).filter(l => l.trim());
 	const failed = lines.filter(l => l.includes('FAIL'));
 	return (failed.length > 0 ? failed : lines.slice(-8)).join('\n');
 }

@@ -444,7 +444,7 @@ static int cmd_recover(struct master_session *s, int argc, char **argv, struct e
 	if (rc == 0 && unlink(excluded) != 0 && errno != ENOENT)
 		rc = err_sys(e, "remove '%s'", excluded);
 	if (rc == 0)
-		printf("Done: start this master; it leads alone from entry %llu on. Then add "
+		printf("Done: once this master runs, it leads alone from entry %llu on. Then add "
 		       "masters with `dcos-node master token`.\n",
 		       (unsigned long long)after->last_index);
 	free(before);

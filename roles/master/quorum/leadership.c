@@ -16,7 +16,7 @@
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/node/leader_client.h"
-#include "roles/master/quorum/quorum.h"
+#include "roles/master/quorum/quorum_int.h"
 
 #define CONNECT_TIMEOUT_US SEC               /* short: an unreachable leader is soon replaced */
 #define RESEND_US (20 * MSEC)                /* between retries of an HTTP request */
@@ -319,6 +319,7 @@ static void on_up(void *arg, struct rpc_peer *p)
 	struct leadership *l = arg;
 	(void)p;
 	tell(l);
+	quorum_step(l->master->quorum);      /* a new master has only now learned whom to dial */
 	node_ready(&l->master->node);
 }
 
