@@ -15,11 +15,11 @@
  */
 struct cli_flags {
 	bool json, quiet, all, completed, follow, force, inactive, scale, wipe, attached, long_form, wait, leader, list_components;
-	bool yes, app, cli, config, render, package_versions, unavailable, insecure, decommission;
+	bool yes, app, cli, config, render, package_versions, unavailable, insecure, decommission, no_plugin;
 	bool interactive, tty, interactive_tty, no_stdin;
 	int64_t max_count, interval_us, wait_us, steady_us;
 	char *lines, *app_version, *host, *mesos_id, *component, *output, *app_id, *package_version, *options, *name, *agent_id;
-	char *target_dir, *grace, *user, *username, *password, *password_file;
+	char *target_dir, *grace, *user, *username, *password, *password_file, *password_env;
 	char *value, *file, *text_file, *store_id, *description, *public_key, *ca_certs, *cn, *key_algo;
 	char *country, *state, *locality, *organization, *unit, *profile;    /* of a certificate */
 	char *provider, *issuer, *base_url, *client_id, *client_secret;      /* of an identity provider */
@@ -110,6 +110,7 @@ bool command_hidden(const struct command *row);
 #define FLAGS_LOGIN \
 	{ "username", FLAG_STRING, FLAG_AT(username), NULL, 0, 0, NULL, "user name; prompted for if omitted" }, \
 	{ "password", FLAG_STRING, FLAG_AT(password), NULL, 0, 0, NULL, "password; visible to other local users, so prefer the prompt" }, \
+	{ "password-env", FLAG_STRING, FLAG_AT(password_env), NULL, 0, 0, NULL, "environment variable that holds the password" }, \
 	{ "password-file", FLAG_STRING, FLAG_AT(password_file), NULL, 0, 0, NULL, "file whose first line is the password" }
 #define FLAG_PROVIDER \
 	{ "provider", FLAG_STRING, FLAG_AT(provider), NULL, 0, 0, NULL, "login provider; `dcos auth list-providers` shows them" }
@@ -141,7 +142,7 @@ struct login {
 };
 /* Logs in and uses the token for later requests. The caller frees it. E_UNAUTHORIZED. */
 int login_by_password(struct cli *c, const char *uid, const char *password, char **out_token, struct err *e);
-/* Gets the password from --password, --password-file, DCOS_PASSWORD or a prompt. Caller frees. */
+/* Gets the password from one of the --password flags, DCOS_PASSWORD or a prompt. Caller frees. */
 int login_secret(const struct cli *c, char **out, struct err *e);
 void login_fini(struct login *l);
 #define AUTO_LOGIN __attribute__((cleanup(login_fini)))

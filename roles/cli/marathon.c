@@ -91,7 +91,7 @@ static const char *other_form(yyjson_val *d)
 	if (yyjson_is_obj(yyjson_obj_get(d, "run")))
 		return "this is a job definition: use `dcos job add`";
 	if (yyjson_obj_get(d, "apiVersion") && yyjson_obj_get(d, "kind"))
-		return "this is a Kubernetes object; `dcos help apps` shows how to define an app";
+		return "this is a Kubernetes object; `dcos-node help apps` shows how to define an app";
 	if (yyjson_is_str(yyjson_obj_get(d, "image")))
 		return "an app's image belongs in `container`: {\"container\": {\"docker\": "
 		       "{\"image\": \"nginx\"}}}";

@@ -296,7 +296,7 @@ static int judge_app(struct cli *c, const char *id, bool *out_young, struct err 
 	return err_set(e, E_CONFLICT,
 		       "app '%s' was started, but its program ended right away: `dcos task log "
 		       "--completed %s` shows its output. Run programs that exit as jobs: see "
-		       "`dcos help jobs`",
+		       "`dcos-node help jobs`",
 		       id, id + (id[0] == '/'));
 }
 

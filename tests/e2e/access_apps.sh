@@ -269,6 +269,32 @@ test_case 'a service account sets the cluster up with its key, and pushes by any
 	grep "Missing permission: dcos:secrets:list:default:/ read" "$WORK/said"
 '
 
+test_case 'the commands tell users, service accounts and unknown names apart' '
+	org users create --password secret-carol carol
+	org groups create crew
+	org groups add-user crew ci
+	org groups add-user crew carol
+	[ "$(org groups members crew | xargs)" = "carol ci" ]
+	org groups members crew --json | jq -e "[.array[].user.uid] == [\"carol\", \"ci\"]"
+	not org service-accounts delete carol 2>"$WORK/said"
+	grep "not a service account" "$WORK/said"
+	org service-accounts delete ci
+	[ "$(org groups members crew)" = carol ]
+	not dcos security why ci GET /metadata 2>"$WORK/said"
+	grep "there is no user" "$WORK/said"
+'
+
+test_case 'a group of apps may end with a slash, and a variable may hold the password' '
+	org users grant carol /shop/ read
+	org users revoke carol /shop read
+	org users permissions carol | jq -e "all(.direct[]; .rid | contains(\"shop\") | not)"
+	export DCOS_DIR=$WORK/carol.dcos
+	WORD=secret-carol dcos cluster setup https://192.168.65.90 --yes --no-plugin --username carol --password-env WORD
+	not dcos auth login --username carol --password-env WORD 2>"$WORK/said"
+	grep "WORD is not set" "$WORK/said"
+	WORD=secret-carol dcos auth login --username carol --password-env WORD
+'
+
 test_case 'a group has a quota: definitions that would exceed it are refused, and what there is can shrink' '
 	dcos security org quotas set /shop --cpu 0.25 --instances 10
 	dcos security org quotas show --json | jq -e ". == [{group: \"/shop\", cpus: 0.25, instances: 10}]"

@@ -46,7 +46,8 @@ static int get_principal(const struct cli *c, char **out, struct err *e)
 
 int login_secret(const struct cli *c, char **out, struct err *e)
 {
-	const char *known = c->flags.password ? c->flags.password : getenv("DCOS_PASSWORD");
+	const char *variable = c->flags.password_env ? c->flags.password_env : "DCOS_PASSWORD";
+	const char *known = c->flags.password ? c->flags.password : getenv(variable);
 	AUTO_BUF struct buf text = BUF_INIT;
 	if (c->flags.password_file) {
 		int rc = disk_read_file(&disk_real, c->flags.password_file, 4 * KIB, &text, e);
@@ -56,6 +57,8 @@ int login_secret(const struct cli *c, char **out, struct err *e)
 		(*out)[strcspn(*out, "\r\n")] = '\0';
 		return 0;
 	}
+	if (!known && c->flags.password_env)
+		return err_set(e, E_USAGE, "--password-env: the variable %s is not set; export it", variable);
 	if (!known)
 		return term_ask("Password", true, out, e);
 	*out = xstrdup(known);

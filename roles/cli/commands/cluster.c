@@ -307,6 +307,7 @@ static const struct flag setup_flags[] = {
 	{ "name", FLAG_STRING, FLAG_AT(name), NULL, 0, 0, NULL, "local name for the cluster (default: its own name)" },
 	{ "insecure", FLAG_BOOL, FLAG_AT(insecure), "false", 0, 0, NULL, "do not verify the certificate" },
 	{ "no-check", FLAG_BOOL, FLAG_AT(insecure), "false", 0, 0, NULL, NULL },
+	{ "no-plugin", FLAG_BOOL, FLAG_AT(no_plugin), "false", 0, 0, NULL, "no effect: setup installs no plugins" },
 	{ "ca-certs", FLAG_STRING, FLAG_AT(ca_certs), NULL, 0, 0, NULL, "file with the cluster's certificate authority" },
 	FLAG_YES,
 	FLAGS_LOGIN,

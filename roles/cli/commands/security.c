@@ -110,7 +110,7 @@ static void print_page(const struct cli *c)
 	if (!url_parse(c->urls[0], &u) || u.tls || u.port != 80)
 		return;
 	printf("Log in with a browser at https://" STR_FMT "/. To make the browser trust the cluster's certificate,\n"
-	       "import http://" STR_FMT "/ca/dcos-ca.crt, or use a certificate of a public authority (`dcos help security`).\n",
+	       "import http://" STR_FMT "/ca/dcos-ca.crt, or use a certificate of a public authority (`dcos-node help security`).\n",
 	       STR_ARG(u.host), STR_ARG(u.host));
 }
 
@@ -178,7 +178,10 @@ static int cmd_why(struct cli *c, struct err *e)
 		buf_printf(&path, "%c%s=", i == 0 ? '?' : '&', names[i]);
 		url_encode(&path, str_of(c->args[i]));
 	}
-	int rc = client_get(c, buf_cstr(&path), &a, e);
+	AUTO_FREE char *user = path_of("users", c->args[0], "");
+	int rc = tell(c, GET, user, NULL, NULL, e);          /* fails for an unknown user */
+	if (rc == 0)
+		rc = client_get(c, buf_cstr(&path), &a, e);
 	yyjson_val *v = answer_json(&a), *step;
 	size_t i, n;
 	if (rc != 0)
@@ -326,6 +329,17 @@ static int cmd_account_create(struct cli *c, struct err *e)
 	return tell(c, PUT, path, body, NULL, e);
 }
 
+static int cmd_account_delete(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = path_of("users", c->args[0], "");
+	if (client_get(c, path, &a, e) != 0)
+		return e->code;
+	if (!json_bool(answer_json(&a), "is_service", false))
+		return err_set(e, E_CONFLICT, "'%s' is a user, not a service account; use `dcos security org users delete`", c->args[0]);
+	return tell(c, DELETE, path, NULL, NULL, e);
+}
+
 /* Replaces an existing file: scripts use the same two files for the keys of all their accounts. */
 static int write_key(const char *path, const char *pem, struct err *e)
 {
@@ -378,22 +392,41 @@ static int change_member(struct cli *c, enum http_method method, struct err *e)
 static int cmd_add_user(struct cli *c, struct err *e) { return change_member(c, PUT, e); }
 static int cmd_del_user(struct cli *c, struct err *e) { return change_member(c, DELETE, e); }
 
-static int cmd_members(struct cli *c, struct err *e)
+/* Writes the group's users or service accounts to w. Without --json, also prints their IDs. */
+static int add_members(struct cli *c, const char *list, struct jw *w, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = path_of("groups", c->args[0], "/users");
+	AUTO_FREE char *path = path_of("groups", c->args[0], list);
 	yyjson_val *row;
 	size_t i, n;
-	int rc = client_get(c, path, &a, e);
-	if (rc != 0)
-		return rc;
-	if (c->flags.json) {
-		print_json(answer_json(&a));
-		return 0;
+	if (client_get(c, path, &a, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(yyjson_obj_get(answer_json(&a), "array"), i, n, row) {
+		AUTO_BUF struct buf text = BUF_INIT;
+		json_write(&text, row, false);
+		jw_raw(w, NULL, buf_view(&text));
+		if (!c->flags.json)
+			printf("%s\n", json_str(row, "user.uid", ""));
 	}
-	yyjson_arr_foreach(yyjson_obj_get(answer_json(&a), "array"), i, n, row)
-		printf("%s\n", json_str(row, "user.uid", ""));
 	return 0;
+}
+
+static int cmd_members(struct cli *c, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	yyjson_val *members;
+	jw_obj(&w, NULL);
+	jw_arr(&w, "array");
+	if (add_members(c, "/users", &w, e) != 0 || add_members(c, "/users?type=service", &w, e) != 0)
+		return e->code;
+	jw_end(&w);
+	jw_end(&w);
+	int rc = json_parse_in(&a, buf_view(&out), &members, e);
+	if (rc == 0 && c->flags.json)
+		print_json(members);
+	return rc;
 }
 
 /* ---- permissions ---- */
@@ -437,11 +470,13 @@ static int change_apps(struct cli *c, const struct grant_change *g, const char *
 		{ "dcos:adminrouter:service:marathon", NULL, false },
 		{ "dcos:adminrouter:package", NULL, false },
 	};
-	int rc = 0;
+	int rc = 0, len = (int)strlen(group);
+	while (len > 1 && group[len - 1] == '/')             /* "/shop/" and "/shop" are one grant */
+		len--;
 	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(rows); i++) {
 		if ((rows[i].only && strcmp(rows[i].only, action) != 0) || (!rows[i].with_group && g->method == DELETE))
 			continue;
-		AUTO_FREE char *rid = xasprintf("%s%s", rows[i].rid, rows[i].with_group ? group : "");
+		AUTO_FREE char *rid = xasprintf("%s%.*s", rows[i].rid, rows[i].with_group ? len : 0, group);
 		rc = change_grant(c, g, rid, rows[i].with_group ? action : "full", g->method == DELETE && i > 0 ? absent : NULL, e);
 	}
 	return rc;
@@ -755,7 +790,7 @@ const struct command security_commands[] = {
 	{ ORG "service-accounts",           "",                        0,  0,   NULL,            NULL,                  "Manage accounts for programs, which log in with a key" },
 	{ ORG "service-accounts keypair",   "<private-key> <public-key>", 2, 2, keypair_flags,   cmd_keypair,           "Create a key pair; it replaces the two files" },
 	{ ORG "service-accounts create",    "<account>",               1,  1,   account_flags,   cmd_account_create,    "Create a service account" },
-	{ ORG "service-accounts delete",    "<account>",               1,  1,   NULL,            cmd_user_delete,       "Delete a service account" },
+	{ ORG "service-accounts delete",    "<account>",               1,  1,   NULL,            cmd_account_delete,    "Delete a service account" },
 	{ ORG "service-accounts show",      "[<account>...]",          0,  99,  json_flags,      cmd_accounts,          "Show all service accounts, or the named ones" },
 	CMD_END,
 };
