@@ -152,14 +152,14 @@ static void load_masters(struct cli *c, const char *toml)
 	struct str rest = str_n(text, n > 0 ? (size_t)n : 0);
 	while (rest.p && rest.len > 0)
 		add_url(c, str_trim(str_cut(&rest, '\n')));
-	if (n > 0 && has_url(c, own)) {
-		c->dir = MOVE(dir);
-		c->own_url = MOVE(own);
+	c->dir = MOVE(dir);
+	c->own_url = MOVE(own);
+	if (n > 0 && has_url(c, c->own_url)) {
 		c->urls_old = time_unix_us() - st.st_mtim.tv_sec * SEC > (c->url_count < 3 ? FEW_AGE_US : MASTERS_AGE_US);
 		return;
 	}
 	forget_urls(c);
-	add_url(c, str_of(own));
+	add_url(c, str_of(c->own_url));
 }
 
 int config_save_masters(const char *dir, const char *const *urls, size_t count, struct err *e)

@@ -100,7 +100,7 @@ test_case 'commands of the documentation of DC/OS work word for word' '
 	org service-accounts create -p public.pem -d "a program" robot
 	org groups add_user superusers robot
 	org users grant dcos_marathon dcos:mesos:master:task:user:root create
-	[ "$(org users show svc one | jq -r .uid | xargs)" = "svc one" ]
+	[ "$(org users show svc one | jq -r ".[].uid" | xargs)" = "svc one" ]
 	DCOS_DIR=$WORK/one dcos auth login --username=robot --private-key=private.pem
 	DCOS_DIR=$WORK/one dcos security org groups del_user superusers robot
 	not env DCOS_DIR="$WORK/one" dcos auth login --username=svc --private-key=private.pem
@@ -121,4 +121,29 @@ test_case 'commands of the documentation of DC/OS work word for word' '
 	says "logs in with a key" org service-accounts create -s phrase robot2
 	says "oidc add" cluster saml add --description x one
 	org service-accounts create -p - robot2 <public.pem
+'
+
+test_case 'outside the cluster, dcos keeps the HTTPS address also without a list of masters' '
+	dev=$(ip -j route get 192.168.65.90 | jq -r ".[0].dev")
+	ip addr add 192.168.65.2/32 dev "$dev"
+	ip route add 192.168.65.90 dev "$dev" src 192.168.65.2
+	rm "${DCOS_DIR:-$HOME/.dcos}"/clusters/*/masters
+	add() { dcos security cluster oidc add "$1" -i "http://$1.invalid" --client-id dcos -c s3cret; }
+	add first | grep ": https://192.168.65.90/acs/api/v1/auth/oidc/callback"
+	[ "$(dcos config show core.dcos_url)" = https://192.168.65.90 ]
+	touch -d "1 day ago" "${DCOS_DIR:-$HOME/.dcos}"/clusters/*/masters       # the next command renews it
+	add second | grep ": https://192.168.65.90/acs/api/v1/auth/oidc/callback"
+'
+
+test_case 'images and followed logs move to HTTPS too, also where dcos verifies no certificates' '
+	export DCOS_DIR=$WORK/unverified
+	dcos cluster setup --insecure --username admin --password secret-admin "$front"
+	mkdir "$WORK/box"
+	dcos-node image build -t 192.168.65.90:5000/box --cmd "[\"/start\"]" "$WORK/box"
+	dcos-node image push 192.168.65.90:5000/box
+	dcos-node image pull 192.168.65.90:5000/box
+	sed -i s/https:/http:/ "$DCOS_DIR"/clusters/*/dcos.toml
+	dcos node log --leader --follow >"$WORK/followed" &
+	trap "kill $!" EXIT
+	eventually 30 grep audit "$WORK/followed"
 '

@@ -62,6 +62,8 @@ char *registry_url(const struct registry *r, const char *path);
 /* Whether url is on the registry itself. Redirect targets elsewhere get no credentials. */
 bool registry_is_at(const struct registry *r, const char *url);
 bool registry_is_redirect(int status);
+/* If the registry redirects `from` to its HTTPS form, as a strict cluster's does, use that from now on. */
+bool registry_follow_to_tls(struct registry *r, const char *from, const char *to);
 /*
  * Wraps `why` with the registry's name and a hint on TLS problems. e may be why. Returns the code.
  */

@@ -117,6 +117,7 @@ static void follow(struct registry_get *g)
 			  : "it redirects to an invalid URL or from https to http");
 		return;
 	}
+	(void)registry_follow_to_tls(g->registry, g->url, next);
 	g->url = next;
 	ask(g);
 }

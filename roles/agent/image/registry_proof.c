@@ -19,6 +19,16 @@ bool registry_is_at(const struct registry *r, const char *url)
 
 bool registry_is_redirect(int status) { return status == 301 || status == 302 || status == 303 || status == 307 || status == 308; }
 
+bool registry_follow_to_tls(struct registry *r, const char *from, const char *to)
+{
+	if (!to || !cstr_starts(from, "http:") || !cstr_starts(to, "https:") ||
+	    strcmp(from + strlen("http"), to + strlen("https")) != 0)
+		return false;
+	if (registry_is_at(r, from))
+		r->plain = false;
+	return registry_is_at(r, to);
+}
+
 int registry_refusal(const struct registry *r, int status, struct str body, struct err *e)
 {
 	yyjson_val *root = NULL;

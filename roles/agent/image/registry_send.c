@@ -84,10 +84,14 @@ static void on_done(struct http_call *c, const struct http_answer *a, const stru
 	s->range = range.p ? arena_str(r->arena, range) : NULL;
 	s->answer = str_of(arena_str(r->arena, a->body));
 	registry_proof_read(&s->proof, r, &a->headers);
-	if (a->status == 401 && registry_is_at(r, s->url))
+	if (a->status == 307 && registry_follow_to_tls(r, s->url, s->location)) {
+		s->url = s->location;
+		ask(s);
+	} else if (a->status == 401 && registry_is_at(r, s->url)) {
 		registry_proof_start(&s->proof, r, "pull,push", on_proof);
-	else
+	} else {
 		finish(s);
+	}
 }
 
 static void ask(struct registry_send *s)

@@ -154,6 +154,10 @@ static char *resume_component(struct client_stream *stream)
 
 static int follow_component(struct cli *c, struct log_printer *p, const char *path, struct err *e)
 {
+	const char *url;
+	/* This may be the first request, and streams follow no redirects. */
+	if (cli_url(c, &url, e) != 0 || client_use_tls(c, e) < 0)
+		return e->code;
 	struct client_stream stream = {
 		.path = xstrdup(path), .accept = "Accept: text/event-stream", .piece = on_piece,
 		.resume = resume_component, .arg = p,

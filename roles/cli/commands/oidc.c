@@ -9,23 +9,33 @@
 
 static char *path_of(const struct cli *c) { return client_path(PROVIDERS, c->args[0], ""); }
 
+/* Copies the URL to which the provider sends browsers back. Each request may replace c->urls. */
+static int find_base_url(struct cli *c, char **out, struct err *e)
+{
+	const char *url;
+	if (cli_url(c, &url, e) != 0 || client_use_tls(c, e) < 0)
+		return e->code;
+	*out = xstrdup(c->flags.base_url ? c->flags.base_url : c->own_url ? c->own_url : c->urls[0]);
+	return 0;
+}
+
 static int cmd_add(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_BUF struct buf body = BUF_INIT, ca = BUF_INIT;
 	AUTO_FREE char *path = path_of(c);
 	AUTO_FREE char *secret = NULL;
+	AUTO_FREE char *own = NULL;
 	struct jw w = jw_start(&body);
 	if (!c->flags.issuer || !c->flags.client_id)
 		return err_set(e, E_USAGE, "--issuer and --client-id are required; get them from the provider");
 	int rc = c->flags.client_secret ? 0 : term_ask("Client secret", true, &secret, e);
 	if (rc == 0 && c->flags.ca_certs)
 		rc = cli_read_file(c->flags.ca_certs, &ca, e);
+	if (rc == 0)
+		rc = find_base_url(c, &own, e);
 	if (rc != 0)
 		return rc;
-	const char *own = c->flags.base_url;
-	if (!own && cli_url(c, &own, e) != 0)
-		return e->code;
 	jw_obj(&w, NULL);
 	jw_str(&w, "description", c->flags.description ? c->flags.description : c->args[0]);
 	jw_str(&w, "issuer", c->flags.issuer);
