@@ -700,6 +700,7 @@ for (const [kind, at, selector, request, prepare] of slowForms)
 		await Promise.all([page.waitForResponse(request), held[1].fulfill({ json: { id: 'late' } })]);
 		await page.evaluate(() => new Promise(requestIdleCallback));
 		assert.equal(await field.inputValue(), text + '  ');
+		if (kind !== 'dialog') assert.match(await page.evaluate(() => Object.keys(sessionStorage).join()), /draft:/);
 	});
 
 journey('a save that ends after its form was left reports its result', async page => {
@@ -714,7 +715,46 @@ journey('a save that ends after its form was left reports its result', async pag
 		await show(page, 'nodes');
 		await held.pop().fulfill(answer);
 		await page.getByText(said).waitFor();
+		assert.equal(await page.evaluate(() => 'draft:jobs:' in sessionStorage), answer.status === 500);
 	}
+});
+
+journey('a page whose style does not load says so, and recovers', async page => {
+	await page.route('**/style.css', route => route.abort());
+	await page.reload();
+	await page.getByText('Could not load the files of this page').waitFor();
+	await page.unroute('**/style.css');
+	await page.locator('#main').waitFor();
+});
+
+journey('Ctrl-K puts a whole name first, and removing a job leaves the page alone', async page => {
+	const api = base + '/service/marathon/v2/', box = page.getByRole('combobox', { name: 'A page' });
+	await page.request.put(api + 'apps', { data: [{ id: '/mall/x', cmd: 'true', instances: 0 }] });
+	await page.request.post(base + '/service/metronome/v1/jobs', { data: { id: 'sweep', run: { cmd: 'true', cpus: 0.01, mem: 32, disk: 0 } } });
+	await show(page, 'services');
+	await page.getByRole('link', { name: 'mall', exact: true }).waitFor();
+	await page.keyboard.press('Control+k');
+	for (const [words, name] of [['scale mall', 'Scale group /mall'], ['scale mall x', 'Scale /mall/x'], ['remove sweep', 'Remove sweep']]) {
+		await box.fill(words);
+		await page.getByRole('option', { name, selected: true }).waitFor();
+	}
+	await page.keyboard.press('Enter');
+	await press(page, 'Remove');
+	await page.getByText('Removed sweep').waitFor();
+	assert.match(page.url(), /#\/services$/);
+	await page.request.delete(api + 'groups/mall?force=true');
+});
+
+journey('resuming a group restores the instances, also after several edits', async page => {
+	const api = base + '/service/marathon/v2/', put = data => page.request.put(api + 'apps/rested/a?force=true', { data });
+	await put({ cmd: 'true', instances: 3, disk: 1e8 });
+	for (const edit of '1234') await put({ instances: 0, labels: { edit } });
+	await show(page, 'services');
+	await choose(page, 'Actions for /rested', 'Resume group…');
+	await press(page, 'Resume');
+	await page.getByText('1 service resumed').waitFor();
+	assert.equal(app('/rested/a').instances, 3);
+	await page.request.delete(api + 'groups/rested?force=true');
 });
 
 journey('cancelling an action on several services spares the rest', async page => {

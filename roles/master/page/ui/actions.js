@@ -52,7 +52,7 @@ export const instancesOf = spec => spec.instances ?? spec.scaling?.instances ?? 
 async function beforeSuspended(id) {
 	let pod = false;
 	const all = await versionsOf(id, pod).catch(() => versionsOf(id, pod = true));
-	for (const version of all.slice(1, 4)) {
+	for (const version of all.slice(1)) {
 		const instances = instancesOf(await marathon('GET', versionPath(id, pod, version)));
 		if (instances > 0) return instances;
 	}

@@ -9,7 +9,12 @@ function loadRest() {
 	const rest = document.getElementById('rest').content, style = rest.firstElementChild;
 	if (!style) return;
 	/* A browser gives up what it loads when an address of its machine changes, as while a cluster starts there: load the page again. */
-	const onerror = () => setTimeout(() => location.reload(), 500);
+	const onerror = () => {
+		const repeated = performance.getEntriesByType('navigation')[0]?.type === 'reload';
+		document.querySelector('main p').textContent =
+			'Could not load the files of this page from /assets/. Trying again… If this goes on, check your connection and proxy.';
+		setTimeout(() => location.reload(), repeated ? 5000 : 500);
+	};
 	const app = Object.assign(document.createElement('script'), { type: 'module', src: rest.lastElementChild.getAttribute('href'), onerror });
 	Object.assign(style, { onload: () => document.head.append(app), onerror });
 	document.head.append(rest);

@@ -52,6 +52,9 @@ function score(text, words) {
 const verbPoints = ({ kind, name }, words) =>
 	kind === 'action' && words.length > 1 && name.toLowerCase().startsWith(words[0] + ' ') ? 3 : 0;
 
+/* "restart shop" asks for the group /shop, not for /shop/db. */
+const wholePoints = ({ name }, words) => `${name.toLowerCase()} `.includes(words.at(-1) + ' ') ? 1.5 : 0;
+
 /* Rows worth a closer look: those with the most words in their text; any, if all words name actions. */
 function near(list, words, text, verbs) {
 	const any = words.every(w => verbs.includes(w)), out = [];
@@ -228,7 +231,7 @@ function Palette({ close }) {
 			let key = one.kind + one.name;
 			while (keys.has(key)) key += '+';
 			keys.add(key);
-			out.push({ ...one, key, points: points + one.first + verbPoints(one, words) });
+			out.push({ ...one, key, points: points + one.first + verbPoints(one, words) + wholePoints(one, words) });
 		}
 		return out.sort((a, b) => b.points - a.points).slice(0, SHOWN);
 	}, [typed, loaded]);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Small components that views are made of. Text only ever becomes text: nothing here takes HTML. */
-import { html, render, useState, useEffect, useLayoutEffect, useRef, useCallback, ago, when } from './lib.js';
+import { html, render, useState, useEffect, useLayoutEffect, useRef, useCallback, ago, when, store } from './lib.js';
 import { cluster } from './live.js';
 
 const icons = {
@@ -149,7 +149,8 @@ export const isOwnLock = error => error.body?.deployments?.length > 0
  * Services that are changed together refuse further changes until that deployment has ended: try again until then.
  * The same when somebody has to log in first.
  *   { waiting, error, busy, submit(event, force), stop() }; run(force, wanted) may fail; done(result) follows success
- * Once the user stops waiting or leaves, wanted() is false. A failure then becomes a message, and late() follows success.
+ * Once the user stops waiting or leaves, wanted() is false. A failure then becomes a message, and so does success unless `quiet`.
+ * draft: the name of the form's draft. Success drops it, unless the user has typed more since.
  * Only what was submitted is saved, so a form must make its fields inert while it is busy.
  */
 const loggedIn = () => new Promise(done => {
@@ -160,7 +161,7 @@ const loggedIn = () => new Promise(done => {
 
 const inOneLine = error => [error.message, ...(error.fields ?? []).map(f => `${f.path} ${f.text}`)].join(' ');
 
-export function useChange(run, done, late = () => toast('Your change was applied')) {
+export function useChange(run, done, { draft, quiet }) {
 	const [state, set] = useState({ waiting: false, error: null, busy: false }), round = useRef({});
 	const stop = () => { round.current.stopped = true; set({ waiting: false, error: null, busy: false }); };
 	useEffect(() => stop, []);
@@ -171,12 +172,14 @@ export function useChange(run, done, late = () => toast('Your change was applied
 	}, [state.busy]);
 	const submit = async (e, force) => {
 		const mine = round.current = {}, wanted = () => mine === round.current && !mine.stopped;
+		const typed = () => JSON.stringify(store.get(draft)), sent = typed();
 		e?.preventDefault();
 		set(old => ({ ...old, error: null, busy: true }));
 		while (wanted())
 			try {
 				const result = await run(force, wanted);
-				if (wanted()) { stop(); done(result); } else if (mine === round.current) late();
+				if (wanted() || typed() === sent) store.drop(draft);
+				if (wanted()) { stop(); done(result); } else if (mine === round.current && !quiet) toast('Your change was applied');
 				return;
 			} catch (error) {
 				if (mine !== round.current) return;
@@ -215,7 +218,7 @@ function Locked({ change }) {
 
 /* A question with one way to say yes. run() may fail: its error is shown, and the dialog stays. */
 export function Ask({ title, text, yes, danger, run, close, children, fields }) {
-	const change = useChange(run, close, () => { /* run() reports its success */ });
+	const change = useChange(run, close, { quiet: true });       /* run() reports its success */
 	return html`
 		<${PageDialog} title=${title} onClose=${close}>
 			<form onSubmit=${change.submit}>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Packages: search, install and change with a form made from the package's option schema, uninstall; and the repositories they come from. */
-import { html, useState, useMemo, byText, count, store } from '../lib.js';
+import { html, useState, useMemo, byText, count } from '../lib.js';
 import { cosmos } from '../api.js';
 import { rows, useLive, appState } from '../live.js';
 import { link, go, amend } from '../router.js';
@@ -152,7 +152,7 @@ function OptionsForm({ p, given = {}, appId, button, doing, run, done }) {
 	const storable = all => passwords.reduce((rest, path) => put(rest, path, undefined), all);
 	const { base, value: options, set, restored, discard } = useDraft(draft, given, storable);
 	const why = appId ? mayNot('update', 'service', appId) : mayNotCreate('service');
-	const change = useChange(() => run(options, base), result => { store.drop(draft); done(result); });
+	const change = useChange(() => run(options, base), done, { draft });
 	const { error, busy } = change, properties = Object.entries(p.config?.properties || {});
 	/* Marathon's errors name the id, which packages take from this option. */
 	const errors = (error?.fields || [])

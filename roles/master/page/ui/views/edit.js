@@ -453,11 +453,10 @@ function Editor({ first: opened, known, pod, old, version, draft, original }) {
 			throw new Error(`Someone else changed ${known} while you were editing. The form now has both sets of changes. Review them and save again.`);
 		}
 	}, made => {
-		store.drop(draft);
 		const id = known || (formable && made?.id);
 		toast(known ? `${known} is being updated` : `${id || 'The service'} is starting`);
 		go('services', ...(id ? ['detail', id] : []));
-	});
+	}, { draft });
 	const { error: refused, busy } = change, errors = unchanged(refused?.fields || [], sent.current, spec), error = refused?.fields?.length > 0 && errors.length === 0 ? null : refused;
 	const warnings = [...(original ? sharedWith(original, spec) : []), ...useWarnings(spec, known)];
 	useEffect(() => { if (refused) (form.current.querySelector('[aria-invalid=true]') || form.current.querySelector('.problem'))?.focus(); }, [refused]);

@@ -128,10 +128,9 @@ function Editor({ opened, known }) {
 	const [json, setJson] = useState(!!broken), [source, setSource] = useState(draft.text);
 	const why = known ? mayNot('update', 'job', known) : mayNotCreate('job');
 	const change = useChange(() => save(known, draft.base, spec), id => {
-		store.drop(name);
 		toast(`${known ? 'Saved' : 'Created'} ${id}`);
 		go('jobs', 'detail', id);
-	});
+	}, { draft: name });
 	const typed = text => {
 		const { value } = parse(text);
 		setSource(text);

@@ -3,7 +3,7 @@
 import { html, useMemo, byText, count, when, cpus, memory, ago } from '../lib.js';
 import { call } from '../api.js';
 import { useLive, changes, lastFailed } from '../live.js';
-import { link, go, amend } from '../router.js';
+import { link, go, amend, route } from '../router.js';
 import { Page, Loaded, useLoad, useCalm, Filter, Facts, Menu, Act, State, Later, open, Ask, toast, fits } from '../parts.js';
 import { mayNot, mayNotCreate } from '../access.js';
 import { Table } from '../table.js';
@@ -43,7 +43,7 @@ export const jobActions = (j, again, no = mayNot('update', 'job', j.id)) => [
 	{ name: 'Run now', why: no, run: () => run(j, again) }, { name: 'Edit…', why: no, run: () => go('jobs', 'edit', j.id) },
 	...(j.schedules?.length > 0 ? [pauseAction(j, again, no)] : []),
 	{ name: 'Remove…', danger: true, why: mayNot('delete', 'job', j.id), run: () => ask({ title: `Remove ${j.id}?`, yes: 'Remove', danger: true, text: 'This stops its runs and deletes its schedules and history.',
-		run: async () => { await jobs('DELETE', `/${part(j.id)}?stopCurrentJobRuns=true`); toast(`Removed ${j.id}`); go('jobs'); again(); } }) },
+		run: async () => { await jobs('DELETE', `/${part(j.id)}?stopCurrentJobRuns=true`); toast(`Removed ${j.id}`); if (route().parts[0] === 'jobs' && route().parts[2] === j.id) go('jobs'); again(); } }) },
 ];
 
 export const stopRun = (job, id, again) => ({ name: 'Stop…', danger: true, why: mayNot('update', 'job', job),

@@ -115,7 +115,7 @@ function Grant({ path, close, done }) {
 
 function Member({ id, group, close, done }) {
 	const [other, set] = useState(''), all = useLoad(async () => (await get(acs(group ? 'users' : 'groups'))).array.map(x => x.uid || x.gid));
-	return html`<${Ask} title=${group ? `Add a user to ${id}` : `Add ${id} to a group`} yes="Add" close=${close} fields run=${async () => { await call('PUT', acs(`groups/${part(group ? id : other)}/users/${part(group ? other : id)}`)); done(); }}>
+	return html`<${Ask} title=${group ? `Add a user to ${id}` : `Add ${id} to a group`} yes="Add" close=${close} fields run=${async () => { await call('PUT', acs(`groups/${part(group ? id : other)}/users/${part(group ? other : id)}`)); toast('The user is added to the group'); done(); }}>
 		<div class="field"><label for="other">${group ? 'User' : 'Group'}</label><input id="other" required autofocus list="others" value=${other} onInput=${e => set(e.target.value.trim())} /><datalist id="others">${(all.value || []).map(x => html`<option value=${x}></option>`)}</datalist></div><//>`;
 }
 
@@ -134,7 +134,7 @@ function One({ kind, id }) {
 		return { grants: [...(grants.direct || grants.array || []).map(g => ({ ...g, own: true })), ...(grants.groups || [])].map((g, i) => ({ ...g, id: i })), others: others.array.map(o => (o.user || o.group || o)).map(o => o.uid || o.gid) };
 	}, [id]);
 	const revoke = g => ask({ title: 'Revoke this permission?', yes: 'Revoke', danger: true, text: `${id}: ${g.actions.map(a => a.name).join(', ')} of ${g.rid}`,
-		run: async () => { for (const a of g.actions) await call('DELETE', acs(`acls/${resource(g.rid)}/${base}/${a.name}`)); state.again(); } });
+		run: async () => { for (const a of g.actions) await call('DELETE', acs(`acls/${resource(g.rid)}/${base}/${a.name}`)); toast('The permission is revoked'); state.again(); } });
 	const leave = other => call('DELETE', acs(`groups/${part(group ? id : other)}/users/${part(group ? other : id)}`)).then(state.again, e => toast(e.message, 'bad'));
 	const columns = [
 		{ name: 'Resource', kind: 'first mono', width: '55%', by: (a, b) => byText(a.rid, b.rid), cell: g => g.rid }, { name: 'Actions', width: '22%', cell: g => g.actions.map(a => a.name).join(', ') },
