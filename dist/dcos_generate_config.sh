@@ -5,6 +5,7 @@
 # In a release, `dcos-node` itself follows below the last line; in a checkout it stands beside this file.
 set -eu
 case $* in '' | -v | --verbose) set -- --genconf ;; esac
+case " $* " in *' --web '*) [ -z "${PORT:-}" ] || set -- --port "$PORT" "$@" ;; esac
 program=$(dirname "$0")/dcos-node
 last=$(grep -anm1 '^#EOF#$' "$0" | cut -d: -f1)
 if [ "$(tail -n +$((last + 1)) "$0" | head -c 4 | tail -c 3)" = ELF ]; then

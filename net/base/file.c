@@ -76,20 +76,32 @@ int file_read(const char *path, char **out, struct err *e)
 	return 0;
 }
 
-/*
- * Fail if something is mounted below `path`: it may be a volume. mountinfo escapes spaces as
- * "\040".
- */
+/* Write "DIRECTORY/" as mountinfo has it: without links, and with "\040" for a space. */
+static bool mount_prefix(const char *path, struct buf *out)
+{
+	struct stat st;
+	if (lstat(path, &st) != 0 || !S_ISDIR(st.st_mode))
+		return false;
+	AUTO_FREE char *real = realpath(path, NULL);
+	for (const char *c = real ? real : path; *c; c++)
+		buf_printf(out, strchr(" \t\n\\", *c) ? "\\%03o" : "%c", *c);
+	buf_putc(out, '/');
+	return true;
+}
+
+/* Fail if something is mounted below `path`: it may be a volume. */
 static int check_no_mount(const char *path, struct err *e)
 {
+	AUTO_BUF struct buf prefix = BUF_INIT;
 	AUTO_FREE char *text = NULL;
+	if (!mount_prefix(path, &prefix))
+		return 0;
 	int rc = file_read("/proc/self/mountinfo", &text, e);
 	for (struct str rest = str_of(text); rc == 0 && rest.p && rest.len > 0;) {
 		struct str line = str_cut(&rest, '\n'), at = { NULL, 0 };
 		for (int field = 0; field < 5; field++)
 			at = str_cut(&line, ' ');
-		size_t len = strlen(path);
-		if (at.len > len && str_starts(at, str_of(path)) && at.p[len] == '/')
+		if (str_starts(at, buf_view(&prefix)))
 			return err_set(e, E_BUSY, "something is mounted on '" STR_FMT "'; unmount it before '%s' is removed", STR_ARG(at), path);
 	}
 	return rc;

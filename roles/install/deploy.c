@@ -71,6 +71,9 @@ bool deploy_is_meant(int argc, char **argv)
 		for (size_t w = 0; w < ARRAY_LEN(words); w++)
 			if (cstr_starts(argv[i], "--") && cstr_starts(argv[i] + 2, words[w]))
 				return true;
+	if (argc > 2 && (strcmp(argv[1], "-v") == 0 || strcmp(argv[1], "--verbose") == 0 ||
+			 strcmp(argv[1], "--offline") == 0))
+		return true;
 	/*
 	 * --preflight checks only this machine if it follows master or agent, or if it is alone and
 	 * there is no config.yaml.

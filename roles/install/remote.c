@@ -205,7 +205,7 @@ static void ssh_words(struct arena *a, const struct site *s, const struct remote
 	out[n++] = arena_printf(a, "-p%lld", (long long)j->host->port);
 	if (s->key)
 		out[n++] = arena_printf(a, "-i%s", s->key);
-	if (s->user)
+	if (s->user && s->user[0])               /* a bare -l would take the address for the user */
 		out[n++] = arena_printf(a, "-l%s", s->user);
 	out[n++] = j->host->ip;
 	out[n++] = "--";

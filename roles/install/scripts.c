@@ -87,3 +87,9 @@ int script_fault_domain(const char *script, char **out_json, struct err *e)
 	*out_json = buf_take(&line);
 	return 0;
 }
+
+int script_write_detect_ip(const char *ip, struct err *e)
+{
+	AUTO_FREE char *script = xasprintf("#!/bin/sh\necho %s\n", ip);
+	return file_write_text(DETECT_IP, 0755, script, e);
+}

@@ -19,3 +19,5 @@ int script_run(const char *name, const char *script, struct buf *out, struct err
 char *script_public_ip(const char *script);
 /* Get the region and zone as one line of JSON. E_INVALID if the script prints something else. */
 int script_fault_domain(const char *script, char **out_json, struct err *e);
+/* Scripts for DC/OS ask detect_ip for the address, so it exists on every machine. */
+int script_write_detect_ip(const char *ip, struct err *e);

@@ -685,13 +685,6 @@ int settings_write_public_ip(const struct settings *s, struct err *e)
 	return s->public_ip ? file_write_text(path, 0644, s->public_ip, e) : file_remove_tree(path, e);
 }
 
-/* Scripts for DC/OS ask detect_ip for the address, so it exists on every machine. */
-static int write_detect_ip(const struct settings *s, struct err *e)
-{
-	AUTO_FREE char *script = xasprintf("#!/bin/sh\necho %s\n", s->address);
-	return s->ip_detect ? 0 : file_write_text(DETECT_IP, 0755, script, e);
-}
-
 static int write_settings(const struct settings *s, bool *changed, struct err *e)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
@@ -712,8 +705,8 @@ int settings_write(const struct settings *s, enum machine_kind k, bool *out_chan
 	int rc = node_mkdirs(CONF_DIR, 0755, e);
 	if (rc == 0)
 		rc = take_files(s, k, out_changed, e);
-	if (rc == 0)
-		rc = write_detect_ip(s, e);
+	if (rc == 0 && !s->ip_detect)
+		rc = script_write_detect_ip(s->address, e);
 	for (const struct service *row = services; row->unit && rc == 0; row++) {
 		AUTO_BUF struct buf text = BUF_INIT;
 		AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", row->role);

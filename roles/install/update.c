@@ -6,6 +6,8 @@
 #include "roles/install/install.h"
 
 #include "roles/install/name_ports.h"
+#include "roles/install/scripts.h"
+#include "roles/install/settings.h"
 #include "roles/install/supervisor.h"
 #include "roles/node/notify.h"
 
@@ -72,6 +74,16 @@ static int write_configs(struct err *e)
 	return status <= 0 ? status : err_set(e, E_IO, "`dcos-node install` failed (%d)", status);
 }
 
+/* Older versions wrote detect_ip only if the operator gave a script. */
+static int add_detect_ip(enum machine_kind k, struct err *e)
+{
+	char ip[INET_ADDRSTRLEN];
+	const char *role = k == MACHINE_MASTER ? "master" : "agent";
+	if (access(DETECT_IP, F_OK) == 0 || !settings_role_address(role, ip))
+		return 0;
+	return script_write_detect_ip(ip, e);
+}
+
 /* Start services that are new. A supervisor cannot learn of them, so it is replaced. */
 static int start_new(enum machine_kind k, struct err *e)
 {
@@ -90,6 +102,8 @@ int services_update(struct err *e)
 		rc = shell_files_write(e);
 	if (rc == 0)
 		rc = shell_files_link_log(k, e);
+	if (rc == 0)
+		rc = add_detect_ip(k, e);
 	if (rc == 0)
 		rc = start_new(k, e);
 	if (rc == 0)

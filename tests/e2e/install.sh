@@ -301,7 +301,9 @@ test_case 'followed logs, terminals and commands go on through upgrades' '
 	eventually 20 written "$(numbers terminal | tail -n 1)"
 	on a1 dcos-node services start
 	for m in a1 m1; do
+		on $m mv /opt/mesosphere/bin/detect_ip /tmp          # as if an older version had installed it
 		on $m dcos-node upgrade "$WORK/next"
+		on $m cmp /opt/mesosphere/bin/detect_ip /tmp/detect_ip
 		on $m dcos-node pkgpanda rollback
 		for file in log terminal exec; do eventually 20 passes $file "$(numbers $file | tail -n 1)"; done
 	done

@@ -98,10 +98,10 @@ test_case 'passwords are hashed as DC/OS does it' '
 test_case 'a machine that fails its checks is named with the remedy' '
 	on a1 python3 -c "import socket, time; s = socket.create_server((\"\", 5051)); time.sleep(60)" &
 	eventually 5 on a1 bash -c "exec 3<>/dev/tcp/127.0.0.1/5051"
-	not dcos-node install --preflight >out
+	not dcos-node install -v --preflight >out
 	on a1 pkill -x python3
 	grep "10.9.0.4 .*FAILED: Checking that the ports are free: FAIL (in use: 5051; .ss -ltnp. shows by which program)" out
-	sed "s/10.9.0.5/10.9.0.99/" genconf/config.yaml >gone.yaml
+	(sed "s/10.9.0.5/10.9.0.99/" genconf/config.yaml && echo "ssh_user: \"\"") >gone.yaml
 	not dcos-node install --config gone.yaml --preflight >out
 	grep "10.9.0.99 .*FAILED: .*check the address" out
 	sed "s/10.9.0.3/10.9.0.99/" genconf/config.yaml >gone.yaml

@@ -39,6 +39,13 @@ test_case 'it serves the API of DC/OS on this machine' '
 	expect 405 DELETE $api/configure
 '
 
+test_case 'PORT chooses the port' '
+	mkdir "$WORK/other"
+	(cd "$WORK/other" && PORT=9001 DCOS_INSTALLER_DAEMONIZE=true bash "$E2E_TOP/dist/dcos_generate_config.sh" --web) 9>&- >"$WORK/said"
+	expect 200 GET http://127.0.0.1:9001/api/v1/version
+	kill "$(sed -n "s/.*kill \([0-9]*\).*/\1/p" "$WORK/said")"
+'
+
 test_case 'other machines need the code, which works once; pages of other sites get nothing' '
 	expect 403 GET http://10.9.0.254:9000/api/v1/configure
 	expect 403 GET http://10.9.0.254:9000/?code=0123456789abcdef0123456789abcdef

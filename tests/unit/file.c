@@ -5,9 +5,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -115,6 +117,29 @@ TEST(file, a_tree_is_removed_beside_somebody_who_removes_parts_of_it)
 	EQ_INT(waitpid(other, NULL, 0), other);
 	EQ_INT(names_in_dir(), 0);
 	EQ_INT(file_remove_tree(top, &e), 0);
+}
+
+TEST(file, a_tree_with_a_mount_stays_whatever_it_is_called)
+{
+	AUTO_FREE char *disk = in_dir("a disk"), *link = in_dir("link");
+	AUTO_FREE char *tree = in_dir("a disk/tree"), *linked = in_dir("link/tree");
+	AUTO_FREE char *volume = in_dir("a disk/tree/volume"), *data = in_dir("a disk/tree/volume/data");
+	struct err e = { 0 };
+	if (unshare(CLONE_NEWNS) != 0) {
+		printf("left out, needs root\n");
+		return;
+	}
+	EQ_INT(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), 0);
+	TRUE(mkdir(disk, 0700) == 0 && mkdir(tree, 0700) == 0 && mkdir(volume, 0700) == 0);
+	EQ_INT(symlink(disk, link), 0);
+	EQ_INT(mount("tmpfs", volume, "tmpfs", 0, NULL), 0);
+	EQ_INT(file_write_text(data, 0600, "kept", &e), 0);
+	EQ_INT(file_remove_tree(tree, &e), E_BUSY);
+	EQ_INT(file_remove_tree(linked, &e), E_BUSY);
+	EQ_INT(file_remove_tree(link, &e), 0);
+	EQ_INT(access(data, F_OK), 0);
+	EQ_INT(umount(volume), 0);
+	EQ_INT(file_remove_tree(tree, &e), 0);
 }
 
 TEST(file, a_replaced_file_has_the_new_text_and_what_was_beside_it_is_gone)
