@@ -82,7 +82,15 @@ static int parse(const char *text, size_t len, const yyjson_alc *memory, yyjson_
 	return 0;
 }
 
-int json_parse(const char *text, size_t len, yyjson_doc **out, struct err *e) { return parse(text, len, NULL, out, e); }
+static void *heap_malloc(void *ctx UNUSED, size_t size) { return xmalloc(size); }
+static void *heap_realloc(void *ctx UNUSED, void *p, size_t old_size UNUSED, size_t size) { return xrealloc(p, size); }
+static void heap_free(void *ctx UNUSED, void *p) { free(p); }
+
+int json_parse(const char *text, size_t len, yyjson_doc **out, struct err *e)
+{
+	static const yyjson_alc heap = { .malloc = heap_malloc, .realloc = heap_realloc, .free = heap_free };
+	return parse(text, len, &heap, out, e);
+}
 
 /* ---- in an arena ---- */
 

@@ -52,6 +52,7 @@
 #define LIMIT_FRAMEWORK_ROLES      1000                /* of one framework; Marathon has one for each group with a quota */
 #define LIMIT_QUOTA_ROLES          1000                /* in one change of quotas or weights */
 #define LIMIT_QUOTA_AMOUNTS        64                  /* resource names in a role's quota: four standard ones plus custom ones */
+#define LIMIT_QUOTA_CHANGE_AMOUNTS 20000               /* in one change: 1,000 roles with ten guarantees and ten limits */
 #define LIMIT_OPERATIONS           256                 /* unacknowledged operations per agent; the oldest are dropped */
 #define LIMIT_RESOURCE_RANGES      16384               /* ranges of one resource: 65,536 ports, every fourth one */
 #define LIMIT_RESOURCE_ITEMS       4096                /* items of one set */

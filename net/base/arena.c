@@ -9,6 +9,8 @@
 #define ARENA_BLOCK_FIRST 1024
 #define ARENA_BLOCK_SMALL 4096            /* malloc unmaps larger blocks on every free … */
 #define ARENA_BLOCK_MAX (60 * 1024)       /* … so those all have this size, and a busy thread caches them */
+#define ARENA_LARGE (2 * 1024 * 1024)     /* an arena that has used this much … */
+#define ARENA_BLOCK_HUGE (8 * 1024 * 1024) /* … goes on with blocks that xmalloc gives huge pages */
 
 struct arena_block {
 	struct arena_block *next;
@@ -85,7 +87,7 @@ static struct arena_block *block_new(struct arena *a, size_t at_least)
 {
 	size_t size = MAX(a->head ? a->head->size * 2 : (size_t)ARENA_BLOCK_FIRST, at_least);
 	if (size > ARENA_BLOCK_SMALL)
-		size = MAX((size_t)ARENA_BLOCK_MAX, at_least);
+		size = MAX((size_t)(a->used < ARENA_LARGE ? ARENA_BLOCK_MAX : ARENA_BLOCK_HUGE), at_least);
 	struct arena_block *b = size == ARENA_BLOCK_MAX && spares.count > 0 ? spare_take() : xmalloc(sizeof(*b) + size);
 	*b = (struct arena_block){ .next = a->head, .size = size };
 	a->head = b;

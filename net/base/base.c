@@ -4,6 +4,10 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/mman.h>
+
+#define PAGE_BYTES 4096
+#define LARGE_BYTES (4 * 1024 * 1024)      /* holds at least one aligned huge page */
 
 static void *or_die(void *p)
 {
@@ -14,9 +18,21 @@ static void *or_die(void *p)
 	abort();
 }
 
-void *xmalloc(size_t size) { return or_die(malloc(size ? size : 1)); }
+/*
+ * malloc maps each large block anew, and faulting it in page by page costs several times as much as
+ * filling it. The advice covers the whole mapping, since realloc cannot move a split one.
+ */
+static void *with_huge_pages(void *p, size_t size)
+{
+	size_t before = (uintptr_t)p % PAGE_BYTES;
+	if (size >= LARGE_BYTES)
+		(void)madvise((char *)p - before, before + size, MADV_HUGEPAGE);
+	return p;
+}
+
+void *xmalloc(size_t size) { return with_huge_pages(or_die(malloc(size ? size : 1)), size); }
 void *xcalloc(size_t count, size_t size) { return or_die(calloc(count ? count : 1, size ? size : 1)); }
-void *xrealloc(void *p, size_t size) { return or_die(realloc(p, size ? size : 1)); }
+void *xrealloc(void *p, size_t size) { return with_huge_pages(or_die(realloc(p, size ? size : 1)), size); }
 char *xstrdup(const char *s) { return or_die(strdup(s)); }
 char *xstrndup(const char *s, size_t len) { return or_die(strndup(s, len)); }
 

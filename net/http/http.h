@@ -63,8 +63,10 @@ struct http_req {
 /*
  * A handler that keeps r must either set `gone` or always reply; a reply to a disconnected client
  * is dropped. A client that has closed only its sending side counts as gone if `gone` is set or the
- * response is being streamed.
+ * response is being streamed. A handler that has waited without `gone` must not set it once the
+ * client has left.
  */
+bool http_client_left(const struct http_req *r);
 
 /* Decoded query parameter (first one), in the request's arena; p = NULL if absent, len 0 if empty. */
 struct str http_query(struct http_req *r, const char *name);

@@ -197,6 +197,8 @@ void http_stream_be_patient(struct http_req *r)
 		stream_set_patience(r->conn->stream, DAY);
 }
 
+bool http_client_left(const struct http_req *r) { return !r->conn->stream; }
+
 size_t http_stream_backlog(const struct http_req *r) { return r->conn->stream ? stream_backlog(r->conn->stream) : 0; }
 
 bool http_stream_write(struct http_req *r, const void *data, size_t len)

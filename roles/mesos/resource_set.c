@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "net/base/array.h"
+#include "net/base/map.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 
@@ -30,7 +31,7 @@ static bool kind_equal(const struct kind *a, const struct kind *b)
 {
 	if (a == b || !a || !b)
 		return a == b;
-	return a->key_len == b->key_len && memcmp(a->bytes, b->bytes, a->key_len) == 0;
+	return a->hash == b->hash && a->key_len == b->key_len && memcmp(a->bytes, b->bytes, a->key_len) == 0;
 }
 
 /* ---- entries ---- */
@@ -54,7 +55,7 @@ static struct resource_entry *entry_find(const struct resource_set *p, const cha
 					 const struct kind *kind)
 {
 	for (size_t i = 0; i < p->count; i++)
-		if (strcmp(p->v[i].role, role) == 0 && kind_equal(p->v[i].kind, kind))
+		if (kind_equal(p->v[i].kind, kind) && strcmp(p->v[i].role, role) == 0)
 			return &p->v[i];
 	return NULL;
 }
@@ -285,6 +286,7 @@ static int kind_new(const mesos_v1_Resource *full, struct arena *a, struct kind 
 		return rc;
 	struct kind *k = xcalloc(1, sizeof(*k) + bytes.len);
 	*k = (struct kind){
+		.hash = map_hash(bytes.data, key_len),
 		.dynamic = full->reservations_count > 0 &&
 			   full->reservations[full->reservations_count - 1].type == mesos_v1_Resource_ReservationInfo_Type_DYNAMIC,
 		.refined = full->reservations_count > 1, .revocable = full->revocable != NULL, .shared = full->shared != NULL,

@@ -15,6 +15,7 @@
  */
 struct kind {
 	uint32_t refs;
+	uint32_t hash;           /* of the first key_len bytes */
 	bool dynamic;            /* the last reservation can be undone */
 	bool revocable;
 	bool shared;             /* several tasks may hold it at a time */

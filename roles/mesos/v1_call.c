@@ -6,54 +6,100 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 
+#define AT_ONCE_BYTES (1024 * 1024)     /* about 5 ms */
+
 bool v1_media_is(struct str header, const char *type)
 {
 	struct str rest = header;
 	return str_ieq(str_trim(str_cut(&rest, ';')), str_of(type));
 }
 
-static bool read_json(struct http_req *r, struct v1_message type, void *out)
+/* One body on its way to a message. */
+struct v1_reading {
+	struct work work;
+	struct list link;               /* in *queue */
+	struct list *queue;
+	struct http_req *req;
+	struct v1_message type;
+	void *out;
+	v1_call_fn *then;
+	int status;                     /* of the refusal; 0: none */
+	const char *refusal;            /* the reply begins with this, and goes on with `err` */
+	struct err err;
+};
+
+static void refuse(struct v1_reading *x, int status, const char *text)
 {
-	AUTO_JSON yyjson_doc *doc = NULL;
-	struct err e = { 0 };
-	if (json_parse_request(r->body, &doc, &e) != 0)
-		http_reply_text(r, 400, "Failed to parse body into JSON: %s", e.text);
-	else if (pb_json_read(&r->arena, type.json, yyjson_doc_get_root(doc), out, &e) != 0)
-		http_reply_text(r, 400, "Failed to convert JSON into Call protobuf: %s", e.text);
-	else
-		return true;
-	return false;
+	x->status = status;
+	x->refusal = text;
 }
 
-static bool read_body(struct http_req *r, struct v1_message type, void *out)
+static void decode_json(struct v1_reading *x)
 {
+	AUTO_JSON yyjson_doc *doc = NULL;
+	if (json_parse_request(x->req->body, &doc, &x->err) != 0)
+		refuse(x, 400, "Failed to parse body into JSON: ");
+	else if (pb_json_read(&x->req->arena, x->type.json, yyjson_doc_get_root(doc), x->out, &x->err) != 0)
+		refuse(x, 400, "Failed to convert JSON into Call protobuf: ");
+}
+
+/* May run on a worker: a request without `gone` stays untouched until it is answered. */
+static void decode(struct work *w)
+{
+	struct v1_reading *x = container_of(w, struct v1_reading, work);
+	struct http_req *r = x->req;
 	struct str media = http_req_header(r, "Content-Type");
-	struct err e = { 0 };
-	if (!media.p) {
-		http_reply_text(r, 400, "Expecting 'Content-Type' to be present");
-		return false;
-	}
-	if (v1_media_is(media, V1_JSON))
-		return read_json(r, type, out);
-	if (!v1_media_is(media, V1_PROTOBUF)) {
-		http_reply_text(r, 415, "Expecting 'Content-Type' of " V1_JSON " or " V1_PROTOBUF);
-		return false;
-	}
-	if (pb_read(&r->arena, type.fields, r->body, out, &e) != 0) {
-		http_reply_text(r, 400, "Failed to parse body into Call protobuf: %s", e.text);
-		return false;
-	}
-	return true;
+	size_t max = r->arena.max;
+	r->arena.max = r->arena.used + LIMIT_CALL_DECODED_BYTES;
+	if (!media.p)
+		refuse(x, 400, "Expecting 'Content-Type' to be present");
+	else if (v1_media_is(media, V1_JSON))
+		decode_json(x);
+	else if (!v1_media_is(media, V1_PROTOBUF))
+		refuse(x, 415, "Expecting 'Content-Type' of " V1_JSON " or " V1_PROTOBUF);
+	else if (pb_read(&r->arena, x->type.fields, r->body, x->out, &x->err) != 0)
+		refuse(x, 400, "Failed to parse body into Call protobuf: ");
+	r->arena.max = max;
+}
+
+static bool decoded_or_reply(const struct v1_reading *x)
+{
+	if (x->status == 0)
+		return true;
+	http_reply_text(x->req, x->status, "%s%s", x->refusal, x->err.text);
+	return false;
 }
 
 bool v1_read(struct http_req *r, struct v1_message type, void *out)
 {
-	size_t max = r->arena.max;
-	r->arena.max = r->arena.used + LIMIT_CALL_DECODED_BYTES;
-	bool ok = read_body(r, type, out);
-	if (ok)                          /* else the reply has ended the request */
-		r->arena.max = max;
-	return ok;
+	struct v1_reading x = { .req = r, .type = type, .out = out };
+	decode(&x.work);
+	return decoded_or_reply(&x);
+}
+
+static void on_decoded(struct work *w)
+{
+	struct v1_reading *x = container_of(w, struct v1_reading, work);
+	list_remove(&x->link);
+	if (!list_empty(x->queue))
+		work_submit(x->req->loop, &list_entry(x->queue->next, struct v1_reading, link)->work, decode, on_decoded);
+	if (decoded_or_reply(x))
+		x->then(x->req, x->out);
+}
+
+void v1_read_large(struct http_req *r, struct v1_message type, void *out, struct list *queue, v1_call_fn *then)
+{
+	if (r->body.len <= AT_ONCE_BYTES) {
+		if (v1_read(r, type, out))
+			then(r, out);
+		return;
+	}
+	assert(!r->gone);
+	struct v1_reading *x = arena_new(&r->arena, struct v1_reading);
+	*x = (struct v1_reading){ .queue = queue, .req = r, .type = type, .out = out, .then = then };
+	list_push(queue, &x->link);
+	if (queue->next == &x->link)
+		work_submit(r->loop, &x->work, decode, on_decoded);
 }
 
 bool v1_accept(struct http_req *r, bool *out_json)

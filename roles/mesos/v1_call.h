@@ -36,6 +36,13 @@ bool v1_media_is(struct str header, const char *type);
 bool v1_read(struct http_req *r, struct v1_message type, void *out);
 
 /*
+ * Like v1_read, but a worker decodes a large body; `then` gets the message. *out must be in the
+ * request's arena. The bodies of one queue take turns, so that they leave a worker for the disk.
+ */
+typedef void v1_call_fn(struct http_req *r, void *call);
+void v1_read_large(struct http_req *r, struct v1_message type, void *out, struct list *queue, v1_call_fn *then);
+
+/*
  * Choose the response format: JSON unless only protobuf is accepted. If neither is, reply 406 and
  * return false.
  */

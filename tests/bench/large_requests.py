@@ -232,7 +232,9 @@ def quotas_of_1000_roles():
         limits = names(amounts, {"value": 1})
         operator(status, "UPDATE_QUOTA", force=True, quota_configs=[{"role": f"q{i}", "limits": limits} for i in range(roles)])
     update(400, 1, 12000)
-    update(200, 1000, 64)
+    update(400, 1000, 64)
+    update(200, 312, 64)
+    update(200, 1000, 20)
     send(200, "GET", MESOS + "/roles")
     update(200, 1000, 0)
 

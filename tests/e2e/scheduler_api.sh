@@ -133,6 +133,31 @@ test_case 'a new master finds agent, framework and task again' '
 	eventually 5 event ".update.status.reason == \"REASON_RECONCILIATION\" and .update.status.state == \"TASK_RUNNING\""
 '
 
+test_case 'large calls are answered like small ones, several at a time, and a client may leave meanwhile' '
+	jq -cn --arg id "$(framework)" "{framework_id: {value: \$id}, type: \"DECLINE\", decline: {offer_ids: [{value: range(100000) | tostring}]}}" >"$WORK/large"
+	head -c -5 "$WORK/large" >"$WORK/broken"
+	for file in large broken large; do
+		curl -sS -m 60 -o "$WORK/$file.answer" -w "%{http_code}\n" -H "Mesos-Stream-Id: $(stream_id)" --json "@$WORK/$file" "$api/api/v1/scheduler" &
+		calls+=($!)
+	done >"$WORK/statuses"
+	wait "${calls[@]}"
+	[ "$(sort "$WORK/statuses" | xargs)" = "202 202 400" ]
+	grep "Failed to parse body into JSON" "$WORK/broken.answer"
+	python3 - "${api#http://}" <<-END
+		import http.client, json, socket, struct, sys, time
+		info = {"user": "root", "name": "left", "labels": {"labels": [{"key": str(i)} for i in range(100000)]}}
+		for pause in 0.001, 0.003, 0.01:
+		    c = http.client.HTTPConnection(sys.argv[1])
+		    c.request("POST", "/api/v1/scheduler", json.dumps({"type": "SUBSCRIBE", "subscribe": {"framework_info": info}}), {"Content-Type": "application/json"})
+		    time.sleep(pause)
+		    c.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+		    c.close()
+	END
+	CURL_FLAGS="-H Mesos-Stream-Id:$(stream_id)" expect 202 POST "$api/api/v1/scheduler" "@$WORK/large"
+	left() { curl -sS "$api/frameworks" | jq -e "all(.frameworks[]; .name != \"left\")"; }
+	eventually 5 left
+'
+
 test_case 'KILL ends the task' '
 	call 202 "{\"type\": \"KILL\", \"kill\": {\"task_id\": {\"value\": \"curl-1\"}}}"
 	eventually 15 update TASK_KILLED

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Quotas and weights: what is refused and how, what a change does to offers, what outlives a leader. */
+#include "net/limits.h"
 #include "roles/master/mesos/model/agents.h"
 #include "roles/master/mesos/model/quota.h"
 #include "tests/lib/mesos_world.h"
@@ -81,6 +82,27 @@ TEST(mesos_quota, more_guarantees_than_there_is_need_force)
 	EQ_STR(quota_find(&w.m, "eng")->limit.others->name, "bananas");
 	set(&w, config(&w, "eng", NULL, NULL), false);
 	FALSE(quota_find(&w.m, "eng"));
+	world_fini(&w);
+}
+
+TEST(mesos_quota, one_change_has_a_limited_number_of_amounts)
+{
+	struct world w;
+	struct err e = { 0 };
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	enum { EACH = LIMIT_QUOTA_CHANGE_AMOUNTS / LIMIT_QUOTA_ROLES };
+	mesos_v1_quota_QuotaConfig_LimitsEntry limits[EACH + 1];
+	mesos_v1_quota_QuotaConfig *configs = arena_array(&a, mesos_v1_quota_QuotaConfig, LIMIT_QUOTA_ROLES);
+	mesos_v1_Value_Scalar one = { 1 };
+	world_init(&w);
+	for (int i = 0; i <= EACH; i++)
+		limits[i] = (mesos_v1_quota_QuotaConfig_LimitsEntry){ .key = arena_printf(&a, "k%d", i), .value = &one };
+	for (int i = 0; i < LIMIT_QUOTA_ROLES; i++)
+		configs[i] = (mesos_v1_quota_QuotaConfig){ .role = arena_printf(&a, "r%d", i), .limits = limits, .limits_count = EACH };
+	EQ_INT(quota_update(&w.m, configs, LIMIT_QUOTA_ROLES, true, NULL, &e), 0);
+	configs[0].limits_count++;
+	EQ_INT(quota_update(&w.m, configs, LIMIT_QUOTA_ROLES, true, NULL, &e), E_INVALID);
+	HAS(e.text, "guarantees and limits in one change of quotas");
 	world_fini(&w);
 }
 

@@ -167,6 +167,10 @@ static void subscribe(struct mesos *ms, struct http_req *r, const mesos_v1_sched
 {
 	struct err e = { 0 };
 	bool json;
+	if (http_client_left(r)) {       /* while a worker decoded the call */
+		http_reply(r, 400, NULL, STR(""));
+		return;
+	}
 	if (check_principal(ms, r, call->framework_info, &e) != 0) {
 		http_reply_text(r, 400, "Failed to validate scheduler::Call: %s", e.text);
 		return;
@@ -291,19 +295,27 @@ static void other_call(struct mesos *ms, struct http_req *r, const mesos_v1_sche
 
 /* ---- the handler ---- */
 
+static void on_call(struct http_req *r, void *message)
+{
+	struct mesos *ms = r->arg;
+	mesos_v1_scheduler_Call *call = message;
+	struct err e = { 0 };
+	if (!mesos_leads_or_redirect(ms, r))
+		return;
+	if (validate_call(call, &e) != 0)
+		http_reply_text(r, 400, "Failed to validate scheduler::Call: %s", e.text);
+	else if (call->type == mesos_v1_scheduler_Call_Type_SUBSCRIBE)
+		subscribe(ms, r, call->subscribe);
+	else if (call->type == mesos_v1_scheduler_Call_Type_UNKNOWN)
+		http_reply_text(r, 501, "Unknown call type");
+	else
+		other_call(ms, r, call);
+}
+
 void sched_api_call(struct http_req *r)
 {
 	struct mesos *ms = r->arg;
-	mesos_v1_scheduler_Call call;
-	struct err e = { 0 };
-	if (!mesos_leads_or_redirect(ms, r) || !v1_read(r, V1_MESSAGE(mesos_v1_scheduler_Call), &call))
-		return;
-	if (validate_call(&call, &e) != 0)
-		http_reply_text(r, 400, "Failed to validate scheduler::Call: %s", e.text);
-	else if (call.type == mesos_v1_scheduler_Call_Type_SUBSCRIBE)
-		subscribe(ms, r, call.subscribe);
-	else if (call.type == mesos_v1_scheduler_Call_Type_UNKNOWN)
-		http_reply_text(r, 501, "Unknown call type");
-	else
-		other_call(ms, r, &call);
+	if (mesos_leads_or_redirect(ms, r))
+		v1_read_large(r, V1_MESSAGE(mesos_v1_scheduler_Call), arena_new(&r->arena, mesos_v1_scheduler_Call),
+			      &ms->large_calls, on_call);
 }

@@ -331,10 +331,23 @@ static int check_capacity(struct model *m, struct arena *arena, const mesos_v1_q
 		       "(use 'force' flag to bypass this check)", amounts_text(arena, &need), amounts_text(arena, &have));
 }
 
+static int check_size(const mesos_v1_quota_QuotaConfig *configs, size_t count, struct err *e)
+{
+	size_t amounts = 0;
+	if (count > LIMIT_QUOTA_ROLES)
+		return err_set(e, E_INVALID, "more than %d roles in one change of quotas", LIMIT_QUOTA_ROLES);
+	for (size_t i = 0; i < count; i++)
+		amounts += (size_t)configs[i].guarantees_count + configs[i].limits_count;
+	if (amounts > LIMIT_QUOTA_CHANGE_AMOUNTS)
+		return err_set(e, E_INVALID, "more than %d guarantees and limits in one change of quotas; split it",
+			       LIMIT_QUOTA_CHANGE_AMOUNTS);
+	return 0;
+}
+
 static int check(struct model *m, const mesos_v1_quota_QuotaConfig *configs, size_t count, bool force, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	int rc = count <= LIMIT_QUOTA_ROLES ? 0 : err_set(e, E_INVALID, "more than %d roles in one change of quotas", LIMIT_QUOTA_ROLES);
+	int rc = check_size(configs, count, e);
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = check_config(&arena, &configs[i], e);
 	for (size_t i = 0; rc == 0 && !force && i < count; i++)
