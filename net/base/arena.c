@@ -18,35 +18,58 @@ struct arena_block {
 	_Alignas(ARENA_ALIGN) uint8_t data[];
 };
 
-static _Thread_local struct {
-	struct arena_block *head;
-	size_t count, max;
-} spares;
+/*
+ * Cached blocks, by size. Small ones are cached too: a batch of requests frees whole groups of them,
+ * which malloc would unmap.
+ */
+static const size_t spare_sizes[] = { ARENA_BLOCK_MAX, ARENA_BLOCK_FIRST, ARENA_BLOCK_SMALL / 2, ARENA_BLOCK_SMALL };
+#ifdef __GLIBC__
+#define SPARE_SIZES 1                     /* so the sanitizers see when a small one is used after its end */
+#else
+#define SPARE_SIZES ARRAY_LEN(spare_sizes)
+#endif
 
-static struct arena_block *spare_take(void)
+static _Thread_local struct arena_spares {
+	struct arena_block *head;
+	size_t count;
+} spares[SPARE_SIZES];
+static _Thread_local size_t spares_max;
+
+/* NULL: blocks of this size are not cached. */
+static struct arena_spares *spares_of(size_t size)
 {
-	struct arena_block *b = spares.head;
-	spares.head = b->next;
-	spares.count--;
+	for (size_t i = 0; i < SPARE_SIZES; i++)
+		if (spare_sizes[i] == size)
+			return &spares[i];
+	return NULL;
+}
+
+static struct arena_block *spare_take(struct arena_spares *s)
+{
+	struct arena_block *b = s->head;
+	s->head = b->next;
+	s->count--;
 	return b;
 }
 
 void arena_keep_spares(size_t max)
 {
-	spares.max = max;
-	while (spares.count > max)
-		free(spare_take());
+	spares_max = max;
+	for (size_t i = 0; i < SPARE_SIZES; i++)
+		while (spares[i].count > max)
+			free(spare_take(&spares[i]));
 }
 
 static void block_free(struct arena_block *b)
 {
-	if (b->size != ARENA_BLOCK_MAX || spares.count >= spares.max) {
+	struct arena_spares *s = spares_of(b->size);
+	if (!s || s->count >= spares_max) {
 		free(b);
 		return;
 	}
-	b->next = spares.head;
-	spares.head = b;
-	spares.count++;
+	b->next = s->head;
+	s->head = b;
+	s->count++;
 }
 
 void arena_init(struct arena *a, size_t max) { *a = (struct arena){ .max = max }; }
@@ -88,7 +111,8 @@ static struct arena_block *block_new(struct arena *a, size_t at_least)
 	size_t size = MAX(a->head ? a->head->size * 2 : (size_t)ARENA_BLOCK_FIRST, at_least);
 	if (size > ARENA_BLOCK_SMALL)
 		size = MAX((size_t)(a->used < ARENA_LARGE ? ARENA_BLOCK_MAX : ARENA_BLOCK_HUGE), at_least);
-	struct arena_block *b = size == ARENA_BLOCK_MAX && spares.count > 0 ? spare_take() : xmalloc(sizeof(*b) + size);
+	struct arena_spares *s = spares_of(size);
+	struct arena_block *b = s && s->count > 0 ? spare_take(s) : xmalloc(sizeof(*b) + size);
 	*b = (struct arena_block){ .next = a->head, .size = size };
 	a->head = b;
 	return b;

@@ -432,6 +432,11 @@ def tasks_with_10000_variables():
 
 
 @kind
+def tasks_with_certificates():
+    start(app(instances=200, env={"PEM": {"secret": "c"}}, secrets={"c": {"source": "identity:certificate"}}))
+
+
+@kind
 def edge_with_10000_hosts_and_8000_connections():
     def feed(**change):
         seq = json.loads(send(200, "POST", FEEDER + "/feed", change))["seq"]

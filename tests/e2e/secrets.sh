@@ -169,6 +169,23 @@ test_case 'a task takes as many and as large ones as fit its launch' '
 	dcos marathon app remove dev/large5 --force
 '
 
+test_case 'many tasks with certificates start in turns, and a kill does not pass its launch' '
+	PYTHONPATH=tests/lib python3 -B - <<-END
+		import mesos
+		f = mesos.Framework(mesos.Master("192.168.65.90:5050"), "many")
+		offer = f.offer()
+		pem = {"name": "PEM", "type": "SECRET", "secret": {"type": "REFERENCE", "reference": {"name": "identity:certificate"}}}
+		command = {"value": "exec sleep 4713", "environment": {"variables": [pem]}}
+		f.launch(offer, *[mesos.task(offer, f"t{i}", mem=16) | {"command": command} for i in range(25)])
+		f.call("KILL", task_id=mesos.value("t24"))
+		f.update("t24", "TASK_KILLED")
+		for i in range(24):
+		    f.update(f"t{i}", "TASK_RUNNING")
+		f.end()
+	END
+	eventually 10 not pgrep -f "^sleep 4713"
+'
+
 test_case 'nobody else sees them: no API, disk, log or backup' '
 	secrets update -v "a value that is nowhere" dev/word
 	dcos marathon app restart dev/app --force

@@ -201,6 +201,7 @@ struct mesos *mesos_new(struct master *m)
 	list_init(&ms->dead_conns);
 	list_init(&ms->dead_scheds);
 	list_init(&ms->proposals);
+	list_init(&ms->held);
 	list_init(&ms->large_calls);
 	list_init(&ms->awaits);
 	list_init(&ms->followers);

@@ -31,6 +31,8 @@ struct mesos {
 	struct list conns, scheds;          /* live struct agent_conn and struct sched */
 	struct list dead_conns, dead_scheds;/* freed after a flush: acts may refer to them */
 	struct list proposals;
+	struct list held;                   /* turn.c: messages to agents that wait for held_timer */
+	struct loop_timer held_timer;
 	struct list large_calls;            /* sched_api.c: the queue of v1_read_large */
 	struct list awaits;                 /* struct await, owned: see ACT_VIEW_AWAIT */
 	struct master_metrics metrics;      /* as of the last refresh */

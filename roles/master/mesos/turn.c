@@ -17,6 +17,7 @@
 #define IN_EFFECT_MAX_US (900 * MSEC)      /* longest wait for nodes to confirm a view change */
 #define PROPOSE_TIMEOUT_US (20 * SEC)      /* Mesos' registry_store_timeout */
 #define OPERATOR_TIMEOUT_US HOUR           /* see timeout_of */
+#define SECRET_LAUNCHES_PER_TURN 8         /* a task's certificate takes 5 ms */
 
 struct agent_conn {
 	struct conn conn;                  /* first */
@@ -24,7 +25,17 @@ struct agent_conn {
 	struct rpc_peer *peer;             /* NULL: closed */
 	struct rpc_call ping;
 	bool pinging;
+	size_t held;                       /* its messages in mesos.held */
 	struct list link;
+};
+
+struct held_message {
+	struct list link;                  /* in mesos.held */
+	struct agent_conn *to;
+	uint32_t method;
+	bool names_secrets;
+	size_t len;
+	char payload[];
 };
 
 struct proposal {
@@ -66,6 +77,59 @@ static void set_timer(struct mesos *ms)
 }
 
 static void on_timer(struct loop_timer *t) { (void)mesos_enter(container_of(t, struct mesos, timer)); }
+
+/* ---- messages to agents: launches with secrets go a few in each turn, and no later message passes them ---- */
+
+static void held_free(struct held_message *h)
+{
+	h->to->held--;
+	list_remove(&h->link);
+	free(h);
+}
+
+static void on_held(struct loop_timer *t)
+{
+	struct mesos *ms = container_of(t, struct mesos, held_timer);
+	for (int launches = 0; !list_empty(&ms->held) && launches < SECRET_LAUNCHES_PER_TURN; ) {
+		struct held_message *h = list_entry(ms->held.next, struct held_message, link);
+		if (h->names_secrets)
+			secret_store_launch(ms->master->secret_store, h->to->peer, str_n(h->payload, h->len));
+		else
+			rpc_send(h->to->peer, h->method, str_n(h->payload, h->len));
+		launches += h->names_secrets;
+		held_free(h);
+	}
+	if (!list_empty(&ms->held))
+		loop_timer_start(ms->loop, t, 1, on_held);       /* in the next turn */
+}
+
+static void do_send(struct mesos *ms, struct agent_conn *ac, const struct act *act)
+{
+	if (!act->names_secrets && ac->held == 0) {
+		rpc_send(ac->peer, (uint32_t)act->number, act->payload);
+		return;
+	}
+	struct held_message *h = xmalloc(sizeof(*h) + act->payload.len);
+	*h = (struct held_message){ .to = ac, .method = (uint32_t)act->number, .names_secrets = act->names_secrets, .len = act->payload.len };
+	if (h->len > 0)
+		memcpy(h->payload, act->payload.p, h->len);
+	if (list_empty(&ms->held))
+		loop_timer_start(ms->loop, &ms->held_timer, 0, on_held);
+	list_push(&ms->held, &h->link);
+	ac->held++;
+}
+
+/* They are lost like those in the socket of a broken connection. */
+static void held_drop(struct mesos *ms, const struct agent_conn *ac)
+{
+	list_each_safe(&ms->held, it) {
+		struct held_message *h = list_entry(it, struct held_message, link);
+		if (ac->held == 0)
+			return;
+		if (h->to == ac)
+			held_free(h);
+	}
+}
 
 /* ---- executing acts ---- */
 
@@ -210,6 +274,7 @@ static void conn_end(struct mesos *ms, struct agent_conn *ac)
 	if (ac->pinging)
 		rpc_call_cancel(&ac->ping);
 	ac->pinging = false;
+	held_drop(ms, ac);
 	rpc_peer_set_user(ac->peer, NULL);
 	ac->peer = NULL;
 	list_remove(&ac->link);
@@ -246,10 +311,8 @@ static void carry_out(struct mesos *ms, const struct act *act)
 		do_close(ms, act->to, act->payload);
 		return;
 	case ACT_SEND:
-		if (ac->peer && act->names_secrets)
-			secret_store_launch(ms->master->secret_store, ac->peer, act->payload);
-		else if (ac->peer)
-			rpc_send(ac->peer, (uint32_t)act->number, act->payload);
+		if (ac->peer)
+			do_send(ms, ac, act);
 		return;
 	case ACT_PING:
 		do_ping(ms, ac);
@@ -555,6 +618,9 @@ void turn_stop(struct mesos *ms)
 
 void turn_free(struct mesos *ms)
 {
+	list_each_safe(&ms->held, it)
+		held_free(list_entry(it, struct held_message, link));
+	loop_timer_stop(&ms->held_timer);
 	list_each_safe(&ms->conns, it)
 		free(list_entry(it, struct agent_conn, link));
 	loop_defer_cancel(&ms->flush);
