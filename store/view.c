@@ -225,6 +225,13 @@ struct view_version view_version(struct view *v)
 	return (struct view_version){ m.term, m.seq };
 }
 
+struct view_version view_version_in(struct kv_txn *txn)
+{
+	struct view_meta m = { 0 };
+	(void)view_meta_read(txn, &m, NULL);
+	return (struct view_version){ m.term, m.seq };
+}
+
 int view_begin(struct view *v, struct kv_txn **out, struct err *e)
 {
 	return kv_begin(v->kv, false, out, e);
@@ -421,7 +428,12 @@ static struct view_staged *stage(struct view *v, int table, struct str key, size
 
 void view_put(struct view *v, int table, struct str key, struct str value)
 {
-	assert(value.len <= LIMIT_VIEW_ENTRY_BYTES);
+	if (value.len > LIMIT_VIEW_ENTRY_BYTES) {
+		LOG(ERROR, "a row is too large for the view and is left out", "table=%s key=" STR_FMT " bytes=%zu limit=%d",
+		    view_tables[table]->name, STR_ARG(key), value.len, LIMIT_VIEW_ENTRY_BYTES);
+		view_del(v, table, key);
+		return;
+	}
 	struct view_staged *s = stage(v, table, key, value.len);
 	if (value.len > 0)
 		memcpy(s->value, value.p, value.len);

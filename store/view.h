@@ -28,6 +28,7 @@ void view_close(struct view *v);                      /* NULL ok; staged changes
 
 /* ---- reading ---- */
 struct view_version view_version(struct view *v);
+struct view_version view_version_in(struct kv_txn *txn);      /* that of a snapshot; zero on error */
 /* A snapshot; end with kv_abort. */
 int view_begin(struct view *v, struct kv_txn **out, struct err *e);
 int view_get(struct kv_txn *txn, int table, struct str key, struct str *out, struct err *e);
@@ -63,7 +64,8 @@ void view_on_lock(struct view *v, void (*fn)(void *arg), void *arg);
  * not put again. Followers keep rows that this view lacks until the term's first view_sweep.
  */
 void view_new_term(struct view *v, uint64_t term);
-void view_put(struct view *v, int table, struct str key, struct str value);   /* staged; an equal value is not a change */
+/* Staged; an equal value is not a change. One over LIMIT_VIEW_ENTRY_BYTES removes the row, with an error in the log. */
+void view_put(struct view *v, int table, struct str key, struct str value);
 void view_del(struct view *v, int table, struct str key);
 void view_keep(struct view *v, int table, struct str key);     /* like putting the existing row again, if any */
 void view_sweep(struct view *v, int table);           /* remove what was not put in this term */

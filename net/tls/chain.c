@@ -22,3 +22,11 @@ int chain_check(const char *cert, const char *authority, struct err *e)
 	mbedtls_x509_crt_free(&ca);
 	return rc;
 }
+
+void chain_keep_first(char *pem)
+{
+	static const char last_line[] = "-----END CERTIFICATE-----";
+	char *end = pem ? strstr(pem, last_line) : NULL;
+	if (end && end[strlen(last_line)] != '\0')
+		memcpy(end + strlen(last_line), "\n", sizeof("\n"));
+}

@@ -16,6 +16,7 @@
 #include "net/base/str.h"
 #include "net/base/time.h"
 #include "net/tls/alt_names.h"
+#include "net/tls/chain.h"
 #include "net/tls/tls_int.h"
 
 #define PEM_BYTES ((size_t)(16 * KIB))
@@ -128,6 +129,14 @@ static int pki_finish(mbedtls_x509write_cert *w, char **out_pem)
 	return rc;
 }
 
+static int pki_finish_authority(mbedtls_x509write_cert *w, char **out_pem)
+{
+	int rc = mbedtls_x509write_crt_set_basic_constraints(w, 1, 0);
+	if (rc == 0)
+		rc = mbedtls_x509write_crt_set_key_usage(w, MBEDTLS_X509_KU_KEY_CERT_SIGN | MBEDTLS_X509_KU_CRL_SIGN);
+	return rc == 0 ? pki_finish(w, out_pem) : rc;
+}
+
 int pki_ca_new(const char *name, char **out_cert_pem, char **out_key_pem, struct err *e)
 {
 	AUTO_FREE char *key_pem = NULL;
@@ -146,11 +155,7 @@ int pki_ca_new(const char *name, char **out_cert_pem, char **out_key_pem, struct
 	if (code == 0) {
 		int rc = pki_begin(&w, subject, subject, &key, &key, time_unix_us() - SKEW_US, CA_DAYS);
 		if (rc == 0)
-			rc = mbedtls_x509write_crt_set_basic_constraints(&w, 1, 0);
-		if (rc == 0)
-			rc = mbedtls_x509write_crt_set_key_usage(&w, MBEDTLS_X509_KU_KEY_CERT_SIGN | MBEDTLS_X509_KU_CRL_SIGN);
-		if (rc == 0)
-			rc = pki_finish(&w, out_cert_pem);
+			rc = pki_finish_authority(&w, out_cert_pem);
 		if (rc != 0)
 			code = tls_err(e, E_IO, rc, "make the CA certificate");
 	}
@@ -159,6 +164,27 @@ int pki_ca_new(const char *name, char **out_cert_pem, char **out_key_pem, struct
 	mbedtls_x509write_crt_free(&w);
 	mbedtls_pk_free(&key);
 	return code;
+}
+
+int pki_cross_sign(const char *root, const char *root_key, const char *authority, int days, char **out, struct err *e)
+{
+	char issuer[1024], subject[1024];
+	mbedtls_x509_crt both;
+	mbedtls_pk_context key;
+	mbedtls_x509write_cert w;
+	mbedtls_x509_crt_init(&both);
+	mbedtls_pk_init(&key);
+	mbedtls_x509write_crt_init(&w);
+	bool made = tls_certs_parse(&both, authority) == 0 && tls_certs_parse(&both, root) == 0 && both.next &&
+		    pki_key_parse(&key, root_key, e) == 0 &&
+		    mbedtls_x509_dn_gets(subject, sizeof subject, &both.subject) > 0 &&
+		    mbedtls_x509_dn_gets(issuer, sizeof issuer, &both.next->subject) > 0 &&
+		    pki_begin(&w, subject, issuer, &both.pk, &key, time_unix_us() - SKEW_US, days) == 0 &&
+		    pki_finish_authority(&w, out) == 0;
+	mbedtls_x509write_crt_free(&w);
+	mbedtls_pk_free(&key);
+	mbedtls_x509_crt_free(&both);
+	return made ? 0 : err_set(e, E_CORRUPT, "cannot certify an authority with the cluster's CA: a certificate or the key is damaged");
 }
 
 int pki_csr_new(const char *key_pem, const char *common_name, char **out_csr_pem, struct err *e)

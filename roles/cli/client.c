@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "net/tls/chain.h"
 #include "roles/cli/client_int.h"
 #include "roles/cli/config.h"
 #include "roles/cli/failover.h"
@@ -282,6 +283,7 @@ static int learn_authority(struct cli *c, struct err *e)
 	AUTO_ANSWER struct answer a = { 0 };
 	char print[FINGERPRINT_TEXT];
 	int rc = ask_first(c, CA_PATH, &a, NULL, e);
+	chain_keep_first(a.body);
 	if (rc == 0)
 		rc = config_fingerprint(a.body, print, e);
 	if (rc == 0)

@@ -312,6 +312,7 @@ test_case 'Admin Router has TLS: browsers are sent there, and the dcos command v
 	not dcos cluster setup https://192.168.65.90 --username admin --password-file "$WORK/password" </dev/null
 	dcos cluster setup https://192.168.65.90 --username admin --password-file "$WORK/password" --yes | grep "$wanted"
 	dcos marathon app list
+	openssl x509 -in "$WORK/ca.pem" | cmp - "$(dcos config show core.ssl_verify)"
 	openssl req -x509 -newkey rsa:2048 -nodes -keyout "$WORK/fake.key" -out "$WORK/fake.pem" -days 1 -subj /CN=fake 2>"$WORK/openssl"
 	cp "$WORK/fake.pem" "$(dcos config show core.ssl_verify)"
 	not dcos marathon app list
@@ -322,7 +323,13 @@ test_case 'services get certificates of an authority of their own, which makes n
 	dcos security cluster ca cacert >"$WORK/services.pem"
 	dcos security cluster ca newcert --cn web --host web.example,10.0.0.1 >"$WORK/web.pem"
 	openssl verify -CAfile "$WORK/services.pem" -verify_hostname web.example "$WORK/web.pem"
-	not openssl verify -CAfile "$WORK/ca.pem" "$WORK/web.pem"
+	openssl verify -CAfile "$WORK/ca.pem" -untrusted "$WORK/web.pem" "$WORK/web.pem"
+	openssl x509 -in "$WORK/ca.pem" >"$WORK/root.pem"
+	not openssl verify -CAfile "$WORK/root.pem" -untrusted "$WORK/web.pem" "$WORK/web.pem"
+	if [ -x "$(command -v keytool)" ]; then
+		keytool -importcert -noprompt -file "$WORK/ca.pem" -keystore "$WORK/trust.jks" -storepass changeit
+		java tests/lib/Trusts.java "$WORK/trust.jks" "$WORK/web.pem"
+	fi
 	dcos security cluster ca newcert --cn web --key-algo rsa --key-size 2048 --json | jq -r .private_key | openssl rsa -noout -check
 	dcos security cluster ca newcert --cn shop --host shop.example --name-c DE --name-o Shop -p server >"$WORK/shop.pem"
 	openssl x509 -in "$WORK/shop.pem" -noout -subject | grep "C *= *DE.*O *= *Shop.*CN *= *shop"
@@ -357,7 +364,7 @@ test_case 'a certificate has the whole subject of its request' '
 test_case 'a task has both authorities in its sandbox' '
 	echo "{\"id\": \"trusting\", \"cpus\": 0.01, \"mem\": 32, \"user\": \"nobody\",
 	       \"cmd\": \"touch .ssl/own && cat .ssl/ca-bundle.crt; exec sleep 1000\"}" | dcos marathon app add --wait
-	has_both() { dcos task log --lines 100 trusting | diff - <(cat "$WORK/ca.pem" "$WORK/services.pem"); }
+	has_both() { dcos task log --lines 100 trusting | diff - "$WORK/ca.pem"; }
 	eventually 10 has_both
 	dcos marathon app remove trusting
 '
@@ -550,7 +557,7 @@ test_case 'a closed cluster starts again, and dcos follows it to HTTPS' '
 	answers 200 /.well-known/acme-challenge/x
 	dcos marathon app list
 	[ "$(dcos config show core.dcos_url)" = https://192.168.65.90 ]
-	cmp "$(dcos config show core.ssl_verify)" "$WORK/ca.pem"
+	cmp "$(dcos config show core.ssl_verify)" "$WORK/root.pem"
 	eventually 30 dcos task exec insider true
 	dcos task log insider
 	dcos marathon app remove --force insider

@@ -4,6 +4,7 @@
 #include "roles/agent/agent.h"
 #include "roles/log/log_int.h"
 #include "roles/node/access/access.h"
+#include "tests/lib/policies.h"
 #include "tests/lib/test.h"
 
 #define UUID "0f8fad5b-d9cb-469f-a165-70867728950e"
@@ -81,14 +82,12 @@ static struct access *make_access(iam_Mode mode)
 	};
 	iam_Policy p = { .has_mode = true, .mode = mode, .users = users, .users_count = ARRAY_LEN(users), .resources = resources,
 			 .resources_count = ARRAY_LEN(resources) };
-	AUTO_BUF struct buf bytes = BUF_INIT;
-	struct err e = { 0 };
 	node.config = &config;
 	config.state_dir = (char *)test_dir();
 	node.loop = node.loop ? node.loop : loop_new();
 	struct access *a = access_new(&node);
-	if (pb_write(iam_Policy_fields, &p, &bytes, &e) != 0 || access_load(a, buf_view(&bytes), &e) != 0)
-		FAIL("%s", e.text);
+	stage_policy(access_facts(a), &p);
+	access_commit(a);
 	return a;
 }
 

@@ -31,6 +31,7 @@
 #include "roles/master/secrets/secrets.h"
 #include "roles/node/access/access.h"
 #include "roles/registry/registry.h"
+#include "tests/lib/policies.h"
 #include "tests/lib/test.h"
 
 enum who { NOBODY, WRONG_GROUP, RIGHT_GROUP, EXPIRED, REVOKED, ADMINISTRATOR, WHOS };
@@ -146,7 +147,6 @@ static struct access *make_access(iam_Mode mode)
 	iam_Grant other = { .gid = (char *)"g0", .has_actions = true, .actions = MAY_FULL };
 	AUTO_FREE char *private = NULL;
 	AUTO_FREE char *public = NULL;
-	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct jwt_key *key;
 	struct err e = { 0 };
 	uint8_t digest[32];
@@ -171,8 +171,8 @@ static struct access *make_access(iam_Mode mode)
 	iam_Policy p = { .has_mode = true, .mode = mode, .users = users, .users_count = 3, .groups = groups, .groups_count = 3, .resources = rows,
 			 .resources_count = (pb_size_t)count, .keys = &public_key, .keys_count = 1, .revoked = &revoked, .revoked_count = 1 };
 	struct access *a = access_new(&node);
-	if (pb_write(iam_Policy_fields, &p, &bytes, &e) != 0 || access_load(a, buf_view(&bytes), &e) != 0)
-		FAIL("%s", e.text);
+	stage_policy(access_facts(a), &p);
+	access_commit(a);
 	jwt_key_free(key);
 	return a;
 }

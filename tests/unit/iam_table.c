@@ -2,13 +2,15 @@
 /* Commands of the IAM on a real store: what they refuse, and that nothing outlives who it was granted to. */
 #include "net/protobuf/pb_util.h"
 #include "proto/records.pb.h"
-#include "roles/master/iam/table.h"
+#include "roles/master/iam/policy_source.h"
 #include "roles/node/access/policy.h"
 #include "tests/lib/test.h"
 
 static struct loop *loop;
 static struct store *store;
 static struct err answer;
+static struct policy_source source;
+static struct policy *policy;
 
 static void on_role(void *arg UNUSED, bool leads)
 {
@@ -21,6 +23,7 @@ static void open_store(void)
 	struct store_config c = { .dir = test_dir(), .member_id = 1, .address = "ab12" };
 	struct err e;
 	loop = loop_new();
+	policy = policy_new();
 	if (store_open(loop, &c, &store, &e) != 0)
 		FAIL("%s", e.text);
 	iam_table_register(store);
@@ -32,6 +35,8 @@ static void open_store(void)
 
 static void close_store(void)
 {
+	policy_source_fini(&source);
+	policy_free(policy);
 	store_close(store);
 	loop_free(loop);
 }
@@ -62,17 +67,64 @@ static void make_user(const char *uid)
 	EQ_INT(CHANGE(USER_CREATE, .user = &u), 0);
 }
 
+/* Returns the number of facts that changed. */
+static size_t catch_up(void)
+{
+	struct err e = { 0 };
+	bool changed;
+	if (policy_source_read(&source, store, policy_facts(policy), &changed, &e) != 0)
+		FAIL("%s", e.text);
+	size_t count = map_count(&policy_facts(policy)->staged);
+	policy = policy_commit(policy);
+	return count;
+}
+
 static bool allows(const char *uid, const char *rid)
 {
-	AUTO_TXN struct kv_txn *txn = NULL;
+	(void)catch_up();
+	return policy_allows(policy, uid, rid, MAY_READ, NULL);
+}
+
+static void log_out(const char *uid, int n)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	iam_Revoked row = { .digest = pb_bytes_put(&a, str_of(arena_printf(&a, "%32d", n))), .has_until_us = true,
+			    .until_us = INT64_MAX, .uid = TEXT(uid) };
 	AUTO_BUF struct buf bytes = BUF_INIT;
-	struct policy *p;
-	struct err e = { 0 };
-	if (store_read(store, &txn, &e) != 0 || iam_write_policy(txn, 0, &bytes, &e) != 0 || policy_new(buf_view(&bytes), &p, &e) != 0)
-		FAIL("%s", e.text);
-	bool allowed = policy_allows(p, uid, rid, MAY_READ, NULL);
-	policy_free(p);
-	return allowed;
+	iam_Change c = { .has_kind = true, .kind = iam_Kind_TOKEN_REVOKE, .revoked = &row };
+	EQ_INT(pb_write(iam_Change_fields, &c, &bytes, NULL), 0);
+	store_propose_forget(store, rec_Op_OP_IAM, buf_view(&bytes));
+}
+
+TEST(iam_table, logouts_of_one_user_are_bounded_by_ending_all_sessions)
+{
+	open_store();
+	make_user("bob");
+	log_out("ann", -1);
+	for (int n = 0; n < USER_LOGOUTS_MAX; n++)
+		log_out("bob", n);
+	make_user("ann");
+	EQ_INT(catch_up(), 1 + 2 + 1 + USER_LOGOUTS_MAX);
+	uint64_t before = facts_find(policy_facts(policy), STR("Ubob"))->hash;
+	log_out("bob", USER_LOGOUTS_MAX);
+	make_user("eve");
+	(void)catch_up();
+	EQ_INT(policy_facts(policy)->count, 1 + 3 + 1);      /* the mode, the users, ann's logout */
+	TRUE(facts_find(policy_facts(policy), STR("Ubob"))->hash != before);
+	close_store();
+}
+
+TEST(iam_table, at_the_limit_nothing_is_added_but_all_else_works)
+{
+	struct kv_txn *txn;
+	open_store();
+	EQ_INT(store_read(store, &txn, &answer), 0);
+	EQ_INT(iam_check_room(txn, IAM_ENTRIES_MAX, iam_Kind_GRANT, &answer), 0);
+	EQ_INT(iam_check_room(txn, IAM_ENTRIES_MAX + 1, iam_Kind_TOKEN_REVOKE, &answer), 0);
+	EQ_INT(iam_check_room(txn, IAM_ENTRIES_MAX + 1, iam_Kind_GRANT, &answer), E_CONFLICT);
+	HAS(answer.text, "ERR_TOO_MANY_ENTRIES");
+	kv_abort(txn);
+	close_store();
 }
 
 TEST(iam_table, what_was_granted_to_a_name_is_not_inherited_by_the_next_of_that_name)

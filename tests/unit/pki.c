@@ -7,6 +7,7 @@
 #include <psa/crypto.h>
 
 #include "net/base/rnd.h"
+#include "net/tls/chain.h"
 #include "net/tls/tls.h"
 #include "tests/lib/test.h"
 
@@ -195,4 +196,26 @@ TEST(pki, the_key_exchange_on_curve25519_is_that_of_rfc_7748)
 	x25519_shared(bob, alice_public, PSA_SUCCESS, "4a5d9d5ba4ce2de1728e3bf480350f25e07e21c947d19e3376f09b3c1e161742");
 	x25519_shared(bob, small_order, PSA_ERROR_INVALID_ARGUMENT, NULL);
 	(void)psa_destroy_key(bob);
+}
+
+TEST(pki, a_chain_through_a_cross_signed_authority_makes_no_node)
+{
+	AUTO_FREE char *root = NULL;
+	AUTO_FREE char *root_key = NULL;
+	AUTO_FREE char *other = NULL;
+	AUTO_FREE char *other_key = NULL;
+	AUTO_FREE char *request = NULL;
+	AUTO_FREE char *cert = NULL;
+	AUTO_FREE char *cross = NULL;
+	EQ_INT(pki_ca_new("root", &root, &root_key, &e), 0);
+	EQ_INT(pki_ca_new("services", &other, &other_key, &e), 0);
+	EQ_INT(pki_csr_new(other_key, "master/m1", &request, &e), 0);
+	EQ_INT(pki_sign(other, other_key, request, "master/m1", NULL, 1, &cert, &e), 0);
+	EQ_INT(pki_cross_sign(root, root_key, other, 1, &cross, &e), 0);
+	AUTO_FREE char *chain = xasprintf("%s%s%s", cert, cross, root);
+	EQ_INT(chain_check(cross, root, &e), 0);
+	EQ_INT(chain_check(chain, other, &e), 0);
+	EQ_INT(chain_check(chain, root, &e), E_INVALID);
+	chain_keep_first(chain);
+	TRUE(cstr_eq(chain, cert));
 }

@@ -6,6 +6,7 @@
 #include "net/base/address.h"
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "net/tls/chain.h"
 #include "net/tls/tls.h"
 #include "roles/cli/client_int.h"
 #include "roles/cli/config.h"
@@ -184,6 +185,7 @@ static int trust_through(struct cli *c, const char *others, struct cluster_trust
 	char print[FINGERPRINT_TEXT];
 	if (http_client_trust(c->loop, others, e) != 0 || client_call(c, GET, CA_PATH, NULL, allow, &a, e) != 0)
 		return e->code;
+	chain_keep_first(a.body);
 	if (a.status == 200 && config_fingerprint(a.body, print, &(struct err){ 0 }) == 0 && !strstr(buf_cstr(&t->pem), a.body))
 		buf_printf(&t->pem, "\n%s", a.body);
 	return 0;
@@ -219,6 +221,7 @@ static int learn_trust(struct cli *c, struct cluster_trust *t, struct err *e)
 		return 0;
 	if (rc != 0)
 		return err_set(e, rc, "cannot get the cluster's CA certificate (--insecure skips verification): %s", missing.text);
+	chain_keep_first(a.body);            /* a service's certificate must not pass as a master's */
 	return trust_confirmed(c, a.body, t, e);
 }
 

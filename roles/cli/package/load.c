@@ -16,6 +16,7 @@
 #include "net/base/base64.h"
 #include "net/base/file.h"
 #include "net/base/parse.h"
+#include "net/tls/chain.h"
 #include "net/tls/tls.h"
 #include "roles/cli/config.h"
 #include "roles/cli/package/bundle.h"
@@ -168,7 +169,10 @@ static int use_tls(struct bundle_load *l, struct err *e)
 	AUTO_ANSWER struct answer ca = { 0 };
 	AUTO_FREE char *path = scratch_path(&l->scratch, "ca.crt");
 	struct cli *c = l->cli;
-	if (client_get(c, "/ca/dcos-ca.crt", &ca, e) != 0 || file_write_text(path, 0600, ca.body, e) != 0)
+	if (client_get(c, "/ca/dcos-ca.crt", &ca, e) != 0)
+		return e->code;
+	chain_keep_first(ca.body);           /* a service's certificate must not pass as the registry's */
+	if (file_write_text(path, 0600, ca.body, e) != 0)
 		return e->code;
 	l->scheme = "https";
 	name_by_address(l);

@@ -411,13 +411,6 @@ static void metadata(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
-/* Serve the CA certificate for `dcos cluster setup` and other clients. */
-static void get_ca(struct http_req *r)
-{
-	struct adminrouter *ar = r->arg;
-	http_reply(r, 200, "application/x-x509-ca-cert", str_of(ar->master->node.identity.ca_pem));
-}
-
 static void get_challenge(struct http_req *r)
 {
 	struct adminrouter *ar = r->arg;
@@ -616,7 +609,6 @@ const struct route adminrouter_routes[] = {
 	{ ANY_METHOD, "/exhibitor/{*rest}",                to_exhibitor, "dcos:adminrouter:ops:exhibitor",      HTTP_BODY_STREAM,     "Exhibitor" },
 	{ GET,        "/.well-known/acme-challenge/{token}", get_challenge, "public",                           0,                    "ACME HTTP-01 challenge" },
 	{ GET | HEAD, "/dcos-node",                        executable_serve, "public",                          0,                    "This executable, for joining machines" },
-	{ GET,        "/ca/dcos-ca.crt",                   get_ca,       "public",                              0,                    "The cluster's CA certificate" },
 	{ GET,        "/dcos/v1/security/why",             get_why,      "dcos:adminrouter:acs",                0,                    "Explain whether ?uid= may send ?method= to ?path=" },
 	{ GET,        "/dcos-metadata/dcos-version.json",  dcos_version_get, "public",                              0,                    "Version of the cluster" },
 	{ GET,        "/pkgpanda/active.buildinfo.full.json", pkgpanda_buildinfo, "login",                     0,                    "Components and their versions" },

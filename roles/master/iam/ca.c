@@ -2,7 +2,8 @@
 /*
  * Issues certificates for services through DC/OS Enterprise's CA API, which is cfssl's. All calls
  * are POSTs answered with {"success", "result", "errors", "messages"}. This CA is created on first
- * use and is separate from the CA for nodes.
+ * use and is separate from the CA for nodes. /ca/dcos-ca.crt has both. For clients that read only
+ * its first certificate, each issued one is followed by this CA's, signed by the other.
  */
 #include "net/base/time.h"
 #include "net/protobuf/pb_util.h"
@@ -13,6 +14,7 @@
 #include "roles/master/iam/iam_int.h"
 #include "roles/master/iam/issued.h"
 #include "roles/master/kv/call.h"
+#include "roles/node/identity_files.h"
 
 #define BODY_MAX ((size_t)(64 * KIB))
 #define CERT_DAYS 365
@@ -23,11 +25,12 @@ struct issue {
 	struct http_req *req;            /* NULL: the client left */
 	struct arena arena;
 	char *ca_cert, *ca_key;          /* in `arena` */
+	char *root, *root_key;           /* the CA for nodes; in `arena`, and owned */
 	struct issue_subject subject;
 	struct issue_key key;
 	const char *hosts, *request;     /* request NULL: generate a key and CSR */
 	bool wants_cert;
-	char *new_key, *new_request, *cert;      /* owned */
+	char *new_key, *new_request, *cert, *cross;      /* owned */
 	struct err err;
 };
 
@@ -64,6 +67,10 @@ static void issue_free(struct issue *i)
 {
 	if (i->new_key)
 		explicit_bzero(i->new_key, strlen(i->new_key));
+	if (i->root_key)
+		explicit_bzero(i->root_key, strlen(i->root_key));
+	free(i->root_key);
+	free(i->cross);
 	free(i->new_key);
 	free(i->new_request);
 	free(i->cert);
@@ -111,7 +118,7 @@ static void finish(struct issue *i)
 		jw_end(&w);
 	}
 	if (i->cert)
-		jw_str(&w, "certificate", i->cert);
+		jw_str(&w, "certificate", arena_printf(&i->arena, "%s%s", i->cert, i->cross));
 	jw_end(&w);
 	end_envelope(r, 200, &w, &out, &i->err);
 	issue_free(i);
@@ -150,6 +157,8 @@ static void run(struct work *work)
 	const char *request = i->request ? i->request : i->new_request;
 	if (rc == 0 && i->wants_cert && !i->hosts)
 		rc = issue_hosts(&i->arena, request, &i->hosts, &i->err);
+	if (rc == 0 && i->wants_cert)
+		rc = pki_cross_sign(i->root, i->root_key, i->ca_cert, CERT_DAYS + 1, &i->cross, &i->err);
 	if (rc == 0 && i->wants_cert)
 		(void)issue_sign(i->ca_cert, i->ca_key, request, i->hosts, CERT_DAYS, &i->cert, &i->err);
 }
@@ -238,31 +247,37 @@ static void authority_made(struct http_req *r, void *arg, const struct err *e)
 		wait->next(r);
 }
 
+/* Create the CA, and call `after` as iam_change does. */
+static void create_authority(struct http_req *r, void *arg, void (*after)(struct http_req *r, void *arg, const struct err *e))
+{
+	struct err e = { 0 };
+	AUTO_FREE char *cert = NULL;
+	AUTO_FREE char *key = NULL;
+	AUTO_BUF struct buf sealed = BUF_INIT;
+	if (ca_make_authority(r->arg, &cert, &key, &sealed, &e) != 0) {
+		after(r, arg, &e);
+		return;
+	}
+	iam_Authority row = { .cert = cert, .sealed = pb_bytes_put(&r->arena, buf_view(&sealed)) };
+	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_AUTHORITY_SET, .authority = &row }, arg, after);
+}
+
 /*
  * Get the CA. Returns false if r got an error reply, or if the CA is being created, after which
  * next(r) is called.
  */
 static bool have_authority(struct http_req *r, struct arena *a, char **out_cert, char **out_key, void (*next)(struct http_req *r))
 {
-	struct iam *iam = r->arg;
 	struct err e = { 0 };
-	AUTO_FREE char *cert = NULL;
-	AUTO_FREE char *key = NULL;
-	AUTO_BUF struct buf sealed = BUF_INIT;
-	int rc = ca_read_authority(iam, a, out_cert, out_key, &e);
-	if (rc == 0)
-		return true;
-	if (rc == E_NOTFOUND)
-		rc = ca_make_authority(iam, &cert, &key, &sealed, &e);
-	if (rc != 0) {
+	int rc = ca_read_authority(r->arg, a, out_cert, out_key, &e);
+	if (rc == E_NOTFOUND) {
+		struct ca_waiter *wait = arena_new(&r->arena, struct ca_waiter);
+		wait->next = next;
+		create_authority(r, wait, authority_made);
+	} else if (rc != 0) {
 		reply_failure(r, &e);
-		return false;
 	}
-	iam_Authority row = { .cert = cert, .sealed = pb_bytes_put(&r->arena, buf_view(&sealed)) };
-	struct ca_waiter *wait = arena_new(&r->arena, struct ca_waiter);
-	wait->next = next;
-	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_AUTHORITY_SET, .authority = &row }, wait, authority_made);
-	return false;
+	return rc == 0;
 }
 
 /* ---- the calls ---- */
@@ -298,11 +313,16 @@ static void sign(struct http_req *r, bool of_request, void (*again)(struct http_
 		reply_failure(r, &e);
 		return;
 	}
+	struct node *n = &((struct iam *)r->arg)->master->node;
 	i->wants_cert = true;
-	if (have_authority(r, &i->arena, &i->ca_cert, &i->ca_key, again))
+	i->root = arena_strdup(&i->arena, n->identity.ca_pem);
+	if (identity_read(n, "ca.key", &i->root_key, &e) != 0) {
+		reply_failure(r, &e);
+	} else if (have_authority(r, &i->arena, &i->ca_cert, &i->ca_key, again)) {
 		start(r, i);
-	else
-		issue_free(i);
+		return;
+	}
+	issue_free(i);
 }
 
 static void post_sign(struct http_req *r) { sign(r, true, post_sign); }
@@ -328,7 +348,7 @@ static void post_info(struct http_req *r)
 	end_envelope(r, 200, &w, &out, &fine);
 }
 
-/* Return a certificate's chain, which SDK services request. There are no intermediates. */
+/* Return a certificate's chain, which SDK services request. */
 static void post_bundle(struct http_req *r)
 {
 	yyjson_val *body = read_call(r);
@@ -384,6 +404,27 @@ static void get_authority(struct http_req *r)
 		http_reply(r, 200, "application/x-x509-ca-cert", str_of(cert));
 }
 
+/* The CA for nodes comes first. It is served even if the other cannot be created, as without a leader. */
+static void reply_both(struct http_req *r, void *arg UNUSED, const struct err *failure UNUSED)
+{
+	struct iam *iam = r->arg;
+	struct err ignored = { 0 };
+	char *cert, *key;
+	bool has = ca_read_authority(iam, &r->arena, &cert, &key, &ignored) == 0;
+	http_reply(r, 200, "application/x-x509-ca-cert",
+		   str_of(arena_printf(&r->arena, "%s%s", iam->master->node.identity.ca_pem, has ? cert : "")));
+}
+
+static void get_both(struct http_req *r)
+{
+	struct err e = { 0 };
+	char *cert, *key;
+	if (ca_read_authority(r->arg, &r->arena, &cert, &key, &e) == E_NOTFOUND)
+		create_authority(r, NULL, reply_both);
+	else
+		reply_both(r, NULL, &e);
+}
+
 /* Serve the CAs for nodes and for services as a Java keystore. */
 static void get_keystore(struct http_req *r)
 {
@@ -402,6 +443,7 @@ static void get_keystore(struct http_req *r)
 #define V2 "/ca/api/v2"
 const struct route iam_ca_routes[] = {
 	/* method  path             handler        permission                     body max  help */
+	{ GET,     "/ca/dcos-ca.crt", get_both,    "public",                      0,        "Certificates of the cluster's CA and of the CA for services" },
 	{ GET,     "/ca/services.crt", get_authority, "public",                   0,        "Certificate of the CA for services" },
 	{ GET,     "/ca/cacerts.jks", get_keystore, "public",                     0,        "Both CAs as a Java keystore; password changeit" },
 	{ POST,    V2 "/info",      post_info,     "login",                       BODY_MAX, "The CA for services and its certificate usages" },

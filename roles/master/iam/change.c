@@ -66,6 +66,13 @@ void iam_freshen(struct http_req *r, void *arg, void (*done)(struct http_req *r,
 	store_freshen(ask->iam->master->store, CHANGE_TIMEOUT_US, &ask->fresh, on_fresh);
 }
 
+static int check_room(struct iam *iam, const iam_Change *c, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	int rc = store_read(iam->master->store, &txn, e);
+	return rc == 0 ? iam_check_room(txn, access_facts(iam->access)->count, c->kind, e) : rc;
+}
+
 void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)(struct http_req *r, void *arg, const struct err *e))
 {
 	AUTO_BUF struct buf payload = BUF_INIT;
@@ -73,7 +80,7 @@ void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)
 	struct master *m = ask->iam->master;
 	struct err e = { 0 };
 	struct rpc_peer *leader = leadership_peer(m->lead);
-	if (pb_write(iam_Change_fields, c, &payload, &e) != 0) {
+	if (check_room(ask->iam, c, &e) != 0 || pb_write(iam_Change_fields, c, &payload, &e) != 0) {
 		finish(ask, &e);
 	} else if (store_leads(m->store)) {
 		store_propose(m->store, rec_Op_OP_IAM, buf_view(&payload), CHANGE_TIMEOUT_US, &ask->propose, on_proposed);

@@ -10,6 +10,7 @@
 #include "proto/records.pb.h"
 #include "roles/master/quorum/leadership.h"
 #include "roles/master/quorum/quorum.h"
+#include "roles/node/access/facts_view.h"
 
 struct access *iam_access(const struct iam *iam) { return iam->access; }
 
@@ -62,11 +63,6 @@ const struct access_door *iam_door(const struct iam *iam, enum iam_port port) { 
 
 /* ---- the access policy ---- */
 
-static void publish(struct iam *iam, struct str policy)
-{
-	view_put(iam->master->node.view, dcos_ViewTable_VIEW_ACCESS, STR("policy"), policy);
-}
-
 static void make_authority(struct loop_timer *t)
 {
 	struct iam *iam = container_of(t, struct iam, authority);
@@ -77,12 +73,15 @@ static void make_authority(struct loop_timer *t)
 }
 
 /* In a closed cluster, agents put the CA for services into sandboxes. */
-static void publish_authority(struct iam *iam, struct kv_txn *txn, struct arena *a)
+static void publish_authority(struct iam *iam)
 {
+	AUTO_TXN struct kv_txn *txn = NULL;
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct node *n = &iam->master->node;
 	struct err ignored = { 0 };
 	iam_Authority row;
-	if (iam_get(txn, &iam_authority, IAM_AUTHORITY, iam_Authority_fields, a, &row, &ignored) == 0)
+	if (store_read(iam->master->store, &txn, &ignored) == 0 &&
+	    iam_get(txn, &iam_authority, IAM_AUTHORITY, iam_Authority_fields, &a, &row, &ignored) == 0)
 		view_put(n->view, dcos_ViewTable_VIEW_ACCESS, STR("authority"), str_of(row.cert));
 	else if (access_mode(iam->access) != iam_Mode_DISABLED)
 		loop_timer_start(n->loop, &iam->authority, 0, make_authority);
@@ -90,26 +89,19 @@ static void publish_authority(struct iam *iam, struct kv_txn *txn, struct arena 
 
 static int refresh(struct iam *iam, struct err *e)
 {
-	AUTO_TXN struct kv_txn *txn = NULL;
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_BUF struct buf policy = BUF_INIT;
-	iam_Settings s;
-	int rc = store_read(iam->master->store, &txn, e);
-	if (rc == 0)
-		rc = iam_get_settings(txn, &a, &s, e);
-	if (rc != 0 || (iam->loaded && s.changes == iam->seen))
+	struct master *m = iam->master;
+	bool changed;
+	int rc = policy_source_read(&iam->source, m->store, access_facts(iam->access), &changed, e);
+	if (rc != 0 || (!changed && iam->published == m->leads))
 		return rc;
-	rc = iam_write_policy(txn, loop_unix_us(iam->master->node.loop), &policy, e);
-	if (rc == 0)
-		rc = access_load(iam->access, buf_view(&policy), e);
-	if (rc != 0)
-		return rc;
-	iam->loaded = true;
-	iam->seen = s.changes;
-	if (iam->master->leads) {
-		publish(iam, buf_view(&policy));
-		publish_authority(iam, txn, &a);
-	}
+	if (m->leads)
+		facts_publish_staged(access_facts(iam->access), m->node.view);
+	access_commit(iam->access);
+	if (m->leads)
+		publish_authority(iam);
+	if (m->leads && !iam->published)
+		facts_publish_all(access_facts(iam->access), m->node.view);
+	iam->published = m->leads;
 	if (iam->on_policy)
 		iam->on_policy(iam->on_policy_arg);
 	keys_check(iam->keys);
@@ -132,7 +124,7 @@ void iam_start(struct iam *iam)
 
 void iam_lead(struct iam *iam, bool leads)
 {
-	iam->loaded = iam->loaded && !leads;     /* a new leader must publish the policy */
+	iam->published = false;
 	if (!leads)
 		return;
 	on_applied(iam, 0);
@@ -180,6 +172,7 @@ void iam_free(struct iam *iam)
 	scrams_free(iam->scrams);
 	free(iam->login_policy);
 	iam_changes_cancel(iam);
+	policy_source_fini(&iam->source);
 	access_free(iam->access);
 	explicit_bzero(iam->key, sizeof(iam->key));
 	free(iam);

@@ -11,6 +11,7 @@
 #include "net/tls/seal.h"
 #include "proto/iam.pb.h"
 #include "roles/master/iam/iam.h"
+#include "roles/master/iam/policy_source.h"
 #include "roles/master/iam/table.h"
 
 #define IAM_PREFIX "/acs/api/v1"
@@ -29,8 +30,8 @@ struct iam {
 	struct access_door doors[IAM_PORTS];
 	uint8_t key[SEAL_KEY_BYTES];     /* encrypts private keys; same on all masters */
 	struct err trouble;              /* why `key` is unavailable; code 0: it is valid */
-	uint64_t seen;                   /* settings.changes of the loaded policy */
-	bool loaded;                     /* a policy has been loaded */
+	struct policy_source source;
+	bool published;                  /* the view has the whole policy from this master's term */
 	struct list asks;                /* struct iam_ask */
 	struct list foreign;             /* struct foreign: changes forwarded by other masters */
 	struct logins *logins;           /* owned */

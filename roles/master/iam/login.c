@@ -587,7 +587,7 @@ void logout_get(struct http_req *r)
 	}
 	sha256(token.p, token.len, digest);
 	iam_Revoked row = { .digest = pb_bytes_put(&r->arena, str_n((const char *)digest, sizeof(digest))), .has_until_us = true,
-			    .until_us = token_until_us(r, token) };
+			    .until_us = token_until_us(r, token), .uid = (char *)r->uid };
 	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_TOKEN_REVOKE, .revoked = &row }, NULL, logged_out);
 }
 

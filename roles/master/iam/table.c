@@ -7,13 +7,13 @@
 #include "proto/records.pb.h"
 #include "roles/node/access/policy.h"
 
-const struct kv_table iam_users = { "iam.users", 1, false };
-const struct kv_table iam_groups = { "iam.groups", 1, false };
-const struct kv_table iam_resources = { "iam.resources", 1, false };
-const struct kv_table iam_keys = { "iam.keys", 1, false };
+const struct kv_table iam_users = { "iam.users", 1, true };
+const struct kv_table iam_groups = { "iam.groups", 1, true };
+const struct kv_table iam_resources = { "iam.resources", 1, true };
+const struct kv_table iam_keys = { "iam.keys", 1, true };
 const struct kv_table iam_providers = { "iam.providers", 1, false };
 const struct kv_table iam_authority = { "iam.authority", 1, false };
-const struct kv_table iam_revoked = { "iam.revoked", 1, false };
+const struct kv_table iam_revoked = { "iam.revoked", 1, true };
 const struct kv_table iam_settings = { "iam.settings", 1, false };
 const struct kv_table *const iam_tables[] = { &iam_users, &iam_groups, &iam_resources, &iam_keys, &iam_providers, &iam_authority, &iam_revoked,
 						&iam_settings, NULL };
@@ -71,44 +71,18 @@ int iam_list(struct kv_txn *txn, const struct kv_table *t, const pb_msgdesc_t *d
 	return rc != 0 ? rc : l.rc;
 }
 
-int iam_write_policy(struct kv_txn *txn, int64_t unix_us, struct buf *out, struct err *e)
+int iam_check_room(struct kv_txn *txn, size_t facts, iam_Kind kind, struct err *e)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	iam_Policy p = iam_Policy_init_zero;
-	iam_Settings settings;
-	size_t users = 0, groups = 0, resources = 0, keys = 0, revoked = 0, live = 0;
-	int rc = iam_get_settings(txn, &a, &settings, e);
-	if (rc == 0)
-		rc = IAM_LIST(txn, &iam_users, iam_User, &a, &p.users, &users, e);
-	if (rc == 0)
-		rc = IAM_LIST(txn, &iam_groups, iam_Group, &a, &p.groups, &groups, e);
-	if (rc == 0)
-		rc = IAM_LIST(txn, &iam_resources, iam_Resource, &a, &p.resources, &resources, e);
-	if (rc == 0)
-		rc = IAM_LIST(txn, &iam_keys, iam_Key, &a, &p.keys, &keys, e);
-	if (rc == 0)
-		rc = IAM_LIST(txn, &iam_revoked, iam_Revoked, &a, &p.revoked, &revoked, e);
-	if (rc != 0)
-		return rc;
-	p.has_mode = true;
-	p.mode = settings.mode;
-	for (size_t i = 0; i < users; i++)
-		p.users[i] = (iam_User){ .uid = p.users[i].uid, .has_since_us = true, .since_us = p.users[i].since_us };
-	for (size_t i = 0; i < groups; i++)
-		p.groups[i].description = NULL;
-	for (size_t i = 0; i < resources; i++)
-		p.resources[i].description = NULL;
-	for (size_t i = 0; i < keys; i++)
-		p.keys[i].sealed = NULL;
-	for (size_t i = 0; i < revoked; i++)
-		if (p.revoked[i].until_us > unix_us)
-			p.revoked[live++] = p.revoked[i];
-	p.users_count = (pb_size_t)users;
-	p.groups_count = (pb_size_t)groups;
-	p.resources_count = (pb_size_t)resources;
-	p.keys_count = (pb_size_t)keys;
-	p.revoked_count = (pb_size_t)live;
-	return pb_write(iam_Policy_fields, &p, out, e);
+	bool adds = kind == iam_Kind_USER_CREATE || kind == iam_Kind_GROUP_CREATE || kind == iam_Kind_MEMBER_ADD ||
+		    kind == iam_Kind_RESOURCE_CREATE || kind == iam_Kind_GRANT;
+	size_t entries = facts + kv_count(txn, &iam_groups) + kv_count(txn, &iam_resources);
+	size_t others = kv_count(txn, &iam_keys) + kv_count(txn, &iam_revoked) + 1;      /* and the mode */
+	if (!adds || entries < IAM_ENTRIES_MAX + others)
+		return 0;
+	return err_set(e, E_CONFLICT,
+		       "ERR_TOO_MANY_ENTRIES: the cluster has %d users, groups, memberships, resources and "
+		       "grants, which is the limit; delete some, or grant to groups instead of users",
+		       IAM_ENTRIES_MAX);
 }
 
 /* ---- names ---- */
@@ -444,17 +418,36 @@ static int revoke_grants(struct apply *a)
 static int key_add(struct apply *a) { return put(a, &iam_keys, a->in->key->kid, iam_Key_fields, a->in->key); }
 static int key_remove(struct apply *a) { return kv_del(a->txn, &iam_keys, str_of(a->in->key->kid), a->e); }
 
-/* Store a revocation, and delete those of expired tokens. */
+/* Invalidate all tokens of a user, as a new password does. Their revocations are then needless. */
+static int end_sessions(struct apply *a, iam_User *u, const iam_Revoked *rows, size_t count)
+{
+	u->since_us = MAX(a->ctx->unix_us, u->since_us + 1);
+	int rc = put(a, &iam_users, u->uid, iam_User_fields, u);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		if (same(rows[i].uid, u->uid))
+			rc = kv_del(a->txn, &iam_revoked, pb_bytes_view(rows[i].digest), a->e);
+	return rc;
+}
+
+/* Store a revocation, or end all of the user's sessions if there are too many. Delete expired ones. */
 static int token_revoke(struct apply *a)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	const iam_Revoked *in = a->in->revoked;
 	iam_Revoked *rows;
-	size_t count;
+	iam_User u;
+	size_t count, own = 0;
 	int rc = IAM_LIST(a->txn, &iam_revoked, iam_Revoked, a->arena, &rows, &count, a->e);
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		if (rows[i].until_us < a->ctx->unix_us)
 			rc = kv_del(a->txn, &iam_revoked, pb_bytes_view(rows[i].digest), a->e);
+		else
+			own += same(rows[i].uid, in->uid);
+	bool full = own >= USER_LOGOUTS_MAX || kv_count(a->txn, &iam_revoked) >= LOGOUTS_MAX;
+	if (rc == 0 && full && in->uid && !same(in->uid, LOCAL_ROOT)) {
+		rc = get_user(a, in->uid, &u);
+		return rc == 0 ? end_sessions(a, &u, rows, count) : rc;
+	}
 	if (rc == 0)
 		rc = pb_write(iam_Revoked_fields, in, &out, a->e);
 	return rc == 0 ? kv_put(a->txn, &iam_revoked, pb_bytes_view(in->digest), buf_view(&out), a->e) : rc;

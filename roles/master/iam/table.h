@@ -11,6 +11,9 @@
 
 #define UID_BYTES_MAX 96                 /* as in DC/OS */
 #define RID_BYTES_MAX 400                /* LMDB keys are limited to 511 bytes */
+#define IAM_ENTRIES_MAX 300000           /* see iam_check_room; every role has them in memory */
+#define USER_LOGOUTS_MAX 1000            /* unexpired; one more ends all sessions of the user */
+#define LOGOUTS_MAX 20000                /* the same for all users together */
 
 extern const struct kv_table iam_users, iam_groups, iam_resources, iam_keys, iam_providers, iam_authority, iam_revoked, iam_settings;
 
@@ -32,5 +35,8 @@ int iam_list(struct kv_txn *txn, const struct kv_table *t, const pb_msgdesc_t *d
 	     struct err *e);
 #define IAM_LIST(txn, table, M, a, out, count, e) iam_list(txn, table, M##_fields, sizeof(M), a, (void **)(out), count, e)
 
-/* Encode the iam.Policy that nodes use for access decisions. */
-int iam_write_policy(struct kv_txn *txn, int64_t unix_us, struct buf *out, struct err *e);
+/*
+ * Refuse a change that adds to IAM_ENTRIES_MAX users, groups, memberships, resources and grants.
+ * `facts` is their number in the policy. E_CONFLICT.
+ */
+int iam_check_room(struct kv_txn *txn, size_t facts, iam_Kind kind, struct err *e);

@@ -19,8 +19,8 @@
 #include "net/http/util.h"
 #include "net/json.h"
 #include "net/tls/scram.h"
-#include "proto/cluster.pb.h"
 #include "roles/node/access/callers.h"
+#include "roles/node/access/facts_view.h"
 #include "roles/node/access/insiders.h"
 #include "roles/node/node_token.h"
 #include "store/disk.h"
@@ -31,7 +31,8 @@
 
 struct access {
 	struct node *node;           /* borrowed */
-	struct policy *policy;       /* owned; NULL: not received yet */
+	struct policy *draft;        /* owned; changes are staged in it */
+	struct policy *policy;       /* the same; NULL: not received yet */
 	bool was_closed;             /* according to the file */
 	struct node_tokens nodes;
 	struct audit_log audit;
@@ -54,6 +55,7 @@ struct access *access_new(struct node *n)
 	struct err e = { 0 };
 	AUTO_BUF struct buf text = BUF_INIT;
 	a->node = n;
+	a->draft = policy_new();
 	audit_init(&a->audit);
 	AUTO_FREE char *path = mode_path(a);
 	a->was_closed = disk_read_file(&disk_real, path, MODE_FILE_BYTES, &text, &e) == 0 && str_starts(buf_view(&text), STR("closed"));
@@ -64,7 +66,7 @@ void access_free(struct access *a)
 {
 	if (!a)
 		return;
-	policy_free(a->policy);
+	policy_free(a->draft);
 	node_tokens_fini(&a->nodes);
 	audit_fini(&a->audit);
 	insiders_fini(&a->insiders);
@@ -83,19 +85,16 @@ static void remember(struct access *a, bool closed)
 	a->was_closed = closed;
 }
 
-int access_load(struct access *a, struct str encoded, struct err *e)
+struct fact_set *access_facts(struct access *a) { return policy_facts(a->draft); }
+
+void access_commit(struct access *a)
 {
-	struct policy *fresh;
-	int rc = policy_new(encoded, &fresh, e);
-	if (rc != 0)
-		return rc;
-	if (policy_mode(fresh) != access_mode(a))
-		LOG(INFO, "security mode", "mode=%s", access_mode_name(policy_mode(fresh)));
-	policy_free(a->policy);
-	a->policy = fresh;
-	remember(a, policy_mode(fresh) != iam_Mode_DISABLED);
+	iam_Mode before = access_mode(a);
+	a->policy = a->draft = policy_commit(a->draft);
+	if (access_mode(a) != before)
+		LOG(INFO, "security mode", "mode=%s", access_mode_name(access_mode(a)));
+	remember(a, access_mode(a) != iam_Mode_DISABLED);
 	callers_audit_permitted(a->was_closed && a->node->audit != AUDIT_REFUSALS);
-	return 0;
 }
 
 iam_Mode access_mode(const struct access *a) { return policy_mode(a->policy); }
@@ -865,30 +864,15 @@ const char *access_own_header(struct node *n, struct arena *a)
 
 /* ---- receiving the policy from the view ---- */
 
-static void on_change(void *arg, int table, struct str key UNUSED, struct str value UNUSED)
-{
-	bool *changed = arg;
-	*changed = *changed || table == dcos_ViewTable_VIEW_ACCESS;
-}
-
+/* Older masters publish no policy. */
 static void on_view(struct view_watch *w)
 {
 	struct access *a = container_of(w, struct access, watch);
-	AUTO_TXN struct kv_txn *txn = NULL;
-	struct err e = { 0 };
-	struct str policy;
-	bool changed = false;
-	int rc = view_begin(a->node->view, &txn, &e);
-	if (rc != 0)
-		return;
-	if (view_changes(txn, a->seen, on_change, &changed, &a->seen, &e) != 0) {
-		a->seen = view_version(a->node->view);
-		changed = true;
-	}
-	if (!changed || view_get(txn, dcos_ViewTable_VIEW_ACCESS, STR("policy"), &policy, &e) != 0)
-		return;                      /* older masters publish no policy */
-	if (access_load(a, policy, &e) != 0)
-		LOG(ERROR, "cannot read this node's access policy; keeping the previous one", "reason=%s", e.text);
+	struct fact_set *facts = access_facts(a);
+	if (facts_follow(facts, a->node->view, &a->seen) && map_count(&facts->staged) > 0)
+		access_commit(a);
+	else if (!a->policy && map_count(&facts->staged) > 0)
+		remember(a, true);           /* admit nobody while a first, large policy arrives */
 }
 
 static const struct access_door *attach(struct node *n, struct http_routes *rs, const char *name, const char *challenge)

@@ -42,8 +42,9 @@ const char *access_own_header(struct node *n, struct arena *a);
 struct access;
 struct access *access_new(struct node *n);
 void access_free(struct access *a);                  /* NULL ok */
-/* Replace the policy with an encoded iam.Policy. On error the old one stays. */
-int access_load(struct access *a, struct str encoded, struct err *e);
+/* Stage changes of the policy in these facts; access_commit puts them into effect together. */
+struct fact_set *access_facts(struct access *a);
+void access_commit(struct access *a);
 iam_Mode access_mode(const struct access *a);
 struct node *access_node(const struct access *a);
 const struct policy *access_policy(const struct access *a);    /* NULL: not received yet */

@@ -1,6 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * See policy.h. Grant subjects are "u" + uid or "g" + gid, so a user and a group may share a name.
+ * See policy.h. The facts, whose keys are sorted so that each question is one search:
+ *
+ *   key                            value
+ *   G SUBJECT RESOURCE CHECKSUM    actions u8, the resource as it was written
+ *   K kid                          public key, PEM
+ *   M uid gid                      1
+ *   R digest                       1
+ *   S                              mode u8
+ *   U uid                          since_us i64
+ *
+ * A subject is "u" + uid or "g" + gid, so a user and a group may share a name. RESOURCE is
+ * normalized; the checksum keeps its spellings apart.
  */
 #include "roles/node/access/policy.h"
 
@@ -10,21 +21,9 @@
 #include "net/jwt.h"
 #include "net/tls/scram.h"
 #include "net/tls/tls.h"
+#include "store/kv.h"
 
 #define TOKENS_MAX 4096                  /* the cache is cleared when full */
-
-struct user {
-	const char *uid;             /* in the arena */
-	const char **gids;
-	size_t gid_count;
-	int64_t since_us;
-};
-
-/* The grants on one resource. */
-struct policy_resource {
-	const char *rid;
-	struct map actions;          /* subject -> action bits, stored in the pointer */
-};
 
 struct token {
 	const char *uid;
@@ -34,59 +33,43 @@ struct token {
 };
 
 struct policy {
-	struct arena arena;
-	iam_Policy msg;
-	struct map users, resources, keys, revoked;      /* by uid, by rid, by kid (struct jwt_key), by digest */
+	struct fact_set facts;
+	iam_Mode mode;
 	struct map tokens;           /* verified ones, by header and claims: struct token on the heap */
 	size_t holders;              /* see policy_hold */
 };
 
+/* ---- keys of facts ---- */
+
+struct fact_key {
+	size_t len;
+	char text[FACT_KEY_BYTES + 1];
+};
+
+/* A key that is too long is cut to one byte more than any fact has, so it matches none. */
+static struct str key_add(struct fact_key *k, struct str more)
+{
+	size_t len = MIN(more.len, sizeof(k->text) - k->len);
+	if (len > 0)
+		memcpy(k->text + k->len, more.p, len);
+	k->len += len;
+	return str_n(k->text, k->len);
+}
+
+static struct str key_start(struct fact_key *k, const char *kind, struct str name)
+{
+	k->len = 0;
+	(void)key_add(k, str_of(kind));
+	return key_add(k, name);
+}
+
+static const struct fact_row *find(const struct policy *p, const char *kind, struct str name)
+{
+	struct fact_key k;
+	return facts_find(&p->facts, key_start(&k, kind, name));
+}
+
 /* ---- building ---- */
-
-static char *subject(struct arena *a, const char *uid, const char *gid) { return arena_printf(a, "%c%s", uid ? 'u' : 'g', uid ? uid : gid); }
-
-static void add_users(struct policy *p)
-{
-	for (size_t i = 0; i < p->msg.users_count; i++) {
-		const iam_User *u = &p->msg.users[i];
-		struct user *user = arena_new(&p->arena, struct user);
-		if (!u->uid)
-			continue;
-		user->uid = u->uid;
-		user->since_us = u->since_us;
-		(void)map_put_c(&p->users, u->uid, user);
-	}
-}
-
-/* Fill in each user's groups in two passes: count, then store. */
-static void add_groups(struct policy *p)
-{
-	for (int pass = 0; pass < 2; pass++) {
-		for (size_t i = 0; i < p->msg.groups_count; i++) {
-			const iam_Group *g = &p->msg.groups[i];
-			for (size_t m = 0; m < g->members_count; m++) {
-				struct user *user = map_find_c(&p->users, g->members[m]);
-				if (!user)
-					continue;
-				if (pass == 1 && !user->gids) {
-					user->gids = arena_array(&p->arena, const char *, user->gid_count);
-					user->gid_count = 0;
-				}
-				if (pass == 1)
-					user->gids[user->gid_count] = g->gid;
-				user->gid_count++;
-			}
-		}
-	}
-}
-
-static void add_root(struct policy *p)
-{
-	static const char *superusers[] = { SUPERUSERS };
-	struct user *root = arena_new(&p->arena, struct user);
-	*root = (struct user){ .uid = LOCAL_ROOT, .gids = superusers, .gid_count = 1 };
-	(void)map_put_c(&p->users, LOCAL_ROOT, root);
-}
 
 /*
  * Normalize a resource id. DC/OS' documentation writes "…:/dev" with a trailing slash, or slash and
@@ -109,67 +92,59 @@ static struct str plain_rid(struct arena *a, const char *rid)
 	return s;
 }
 
-static void add_grants(struct policy *p, struct policy_resource *res, const iam_Resource *r)
+static void list_fact(struct buf *out, const char *kind, struct str name, struct str value)
 {
+	struct fact_key k;
+	facts_list_add(out, key_start(&k, kind, name), value);
+}
+
+static void list_members(struct buf *out, const iam_Group *g)
+{
+	struct fact_key k;
+	for (size_t i = 0; i < g->members_count; i++) {
+		(void)key_start(&k, "M", str_of(g->members[i]));
+		(void)key_add(&k, STR(" "));
+		facts_list_add(out, key_add(&k, str_of(g->gid)), STR("1"));
+	}
+}
+
+static void list_grants(struct buf *out, const iam_Resource *r)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct fact_key k;
+	size_t len = strlen(r->rid);
+	struct str plain = plain_rid(&a, r->rid);
+	struct str end = str_of(arena_printf(&a, " " STR_FMT " %08x", STR_ARG(plain), crc32c(0, r->rid, len)));
+	char *value = arena_printf(&a, "?%s", r->rid);
 	for (size_t i = 0; i < r->grants_count; i++) {
 		const iam_Grant *g = &r->grants[i];
-		if (!g->uid && !g->gid)
-			continue;
-		const char *key = subject(&p->arena, g->uid, g->gid);
-		uintptr_t before = (uintptr_t)map_find_c(&res->actions, key);
-		(void)map_put_c(&res->actions, key, (void *)(before | (uintptr_t)g->actions));
+		value[0] = (char)g->actions;
+		(void)key_start(&k, g->uid ? "Gu" : "Gg", str_of(g->uid ? g->uid : g->gid));
+		facts_list_add(out, key_add(&k, end), str_n(value, 1 + len));
 	}
 }
 
-static void add_resources(struct policy *p)
+void policy_list_facts(const iam_Policy *part, struct buf *out)
 {
-	for (size_t i = 0; i < p->msg.resources_count; i++) {
-		const iam_Resource *r = &p->msg.resources[i];
-		struct str rid = plain_rid(&p->arena, r->rid ? r->rid : "");
-		struct policy_resource *res = map_find(&p->resources, rid);
-		if (!r->rid)
-			continue;
-		if (!res) {
-			res = arena_new(&p->arena, struct policy_resource);
-			res->rid = r->rid;
-			(void)map_put(&p->resources, rid, res);
-		}
-		add_grants(p, res, r);
+	char mode = (char)part->mode;
+	if (part->has_mode)
+		facts_list_add(out, STR("S"), str_n(&mode, 1));
+	for (size_t i = 0; i < part->users_count; i++) {
+		const iam_User *u = &part->users[i];
+		list_fact(out, "U", str_of(u->uid), str_n((const char *)&u->since_us, sizeof(u->since_us)));
 	}
+	for (size_t i = 0; i < part->groups_count; i++)
+		list_members(out, &part->groups[i]);
+	for (size_t i = 0; i < part->resources_count; i++)
+		list_grants(out, &part->resources[i]);
+	for (size_t i = 0; i < part->keys_count; i++)
+		list_fact(out, "K", str_of(part->keys[i].kid), str_of(part->keys[i].public_key));
+	for (size_t i = 0; i < part->revoked_count; i++)
+		list_fact(out, "R", pb_bytes_view(part->revoked[i].digest), STR("1"));
 }
 
-static int add_keys(struct policy *p, struct err *e)
-{
-	for (size_t i = 0; i < p->msg.keys_count; i++) {
-		struct jwt_key *key;
-		int rc = jwt_key_read_public(p->msg.keys[i].public_key ? p->msg.keys[i].public_key : "", &key, e);
-		if (rc != 0)
-			return rc;
-		jwt_key_free(map_put_c(&p->keys, p->msg.keys[i].kid ? p->msg.keys[i].kid : "", key));
-	}
-	for (size_t i = 0; i < p->msg.revoked_count; i++)
-		(void)map_put(&p->revoked, pb_bytes_view(p->msg.revoked[i].digest), &p->msg.revoked[i]);
-	return 0;
-}
-
-int policy_new(struct str encoded, struct policy **out, struct err *e)
-{
-	struct policy *p = xcalloc(1, sizeof(*p));
-	arena_init(&p->arena, ARENA_MAX_DEFAULT);
-	int rc = pb_read(&p->arena, iam_Policy_fields, encoded, &p->msg, e);
-	if (rc == 0) {
-		add_users(p);
-		add_groups(p);
-		add_root(p);
-		add_resources(p);
-		rc = add_keys(p, e);
-	}
-	if (rc != 0)
-		policy_free(p);
-	else
-		*out = p;
-	return rc;
-}
+struct policy *policy_new(void) { return xcalloc(1, sizeof(struct policy)); }
+struct fact_set *policy_facts(struct policy *p) { return &p->facts; }
 
 static void forget_tokens(struct policy *p)
 {
@@ -189,21 +164,28 @@ void policy_free(struct policy *p)
 {
 	if (!p || p->holders-- > 0)
 		return;
-	map_each(&p->resources, it)
-		map_fini(&((struct policy_resource *)it->value)->actions);
-	map_each(&p->keys, it)
-		jwt_key_free(it->value);
 	forget_tokens(p);
 	map_fini(&p->tokens);
-	map_fini(&p->users);
-	map_fini(&p->resources);
-	map_fini(&p->keys);
-	map_fini(&p->revoked);
-	arena_fini(&p->arena);
+	facts_fini(&p->facts);
 	free(p);
 }
 
-iam_Mode policy_mode(const struct policy *p) { return p ? p->msg.mode : iam_Mode_DISABLED; }
+struct policy *policy_commit(struct policy *p)
+{
+	if (p->holders > 0) {
+		struct policy *copy = policy_new();
+		facts_stage_copy(&copy->facts, &p->facts);
+		p->holders--;
+		p = copy;
+	}
+	forget_tokens(p);
+	facts_commit(&p->facts);
+	const struct fact_row *mode = facts_find(&p->facts, STR("S"));
+	p->mode = mode ? (iam_Mode)MIN((uint8_t)mode->value.p[0], (uint8_t)iam_Mode_STRICT) : iam_Mode_DISABLED;
+	return p;
+}
+
+iam_Mode policy_mode(const struct policy *p) { return p ? p->mode : iam_Mode_DISABLED; }
 
 /* ---- the policy for RPC ---- */
 
@@ -230,7 +212,7 @@ static const struct caller_grant {
 	{ CALLER_MASTER,   "view",        MAY_FULL },
 };
 
-/* It has no maps, so that the supervisors of containers need no memory for it. */
+/* It has no facts, so that the supervisors of containers need no memory for it. */
 const struct policy *policy_of_callers(void)
 {
 	static const struct policy callers;
@@ -240,14 +222,6 @@ const struct policy *policy_of_callers(void)
 /* ---- deciding ---- */
 
 static bool covers(unsigned actions, enum may action) { return (actions & (action | MAY_FULL)) != 0; }
-
-static bool granted(const struct policy_resource *r, char kind, const char *name, enum may action)
-{
-	char key[512];
-	key[0] = kind;
-	return str_put(key + 1, sizeof(key) - 1, str_of(name)) &&
-	       covers((unsigned)(uintptr_t)map_find_c(&r->actions, key), action);
-}
 
 static bool granted_to_caller(const char *caller, const char *rid, enum may action, struct reason *out)
 {
@@ -261,28 +235,61 @@ static bool granted_to_caller(const char *caller, const char *rid, enum may acti
 	return false;
 }
 
-static bool granted_to(const struct policy_resource *r, const struct user *u, enum may action, struct reason *out)
+/* A question for grants. With `next` ' ' it is about rid itself, with ':' or '/' about what is below. */
+struct grant_query {
+	const char *uid;
+	struct str rid;
+	char next;
+	enum may action;
+};
+
+/* The resource of a grant that answers the question for this subject, or NULL. */
+static const char *granted(const struct policy *p, const char *kind, const char *name, const struct grant_query *q)
 {
-	*out = (struct reason){ "granted to the user", r->rid, NULL };
-	if (granted(r, 'u', u->uid, action))
-		return true;
-	for (size_t i = 0; i < u->gid_count; i++) {
-		*out = (struct reason){ "granted to the group", r->rid, u->gids[i] };
-		if (granted(r, 'g', u->gids[i], action))
-			return true;
-	}
-	return false;
+	struct fact_key k;
+	const struct fact_row *grant;
+	(void)key_start(&k, kind, str_of(name));
+	(void)key_add(&k, STR(" "));
+	(void)key_add(&k, q->rid);
+	struct str prefix = key_add(&k, str_n(&q->next, 1));
+	for (size_t i = facts_seek(&p->facts, prefix); (grant = facts_at(&p->facts, i, prefix)); i++)
+		if (covers((uint8_t)grant->value.p[0], q->action))
+			return grant->value.p + 1;
+	return NULL;
 }
 
-static bool is_superuser(const struct policy *p, const struct user *u, struct reason *out)
+/* The start of the keys of a user's memberships. */
+static struct str groups_of(struct fact_key *k, const char *uid)
 {
-	const struct policy_resource *r = map_find_c(&p->resources, SUPERUSER_RID);
-	for (size_t i = 0; i < u->gid_count; i++) {
-		*out = (struct reason){ "superuser", SUPERUSER_RID, u->gids[i] };
-		if (strcmp(u->gids[i], SUPERUSERS) == 0)
-			return true;
+	(void)key_start(k, "M", str_of(uid));
+	return key_add(k, STR(" "));
+}
+
+static bool granted_to(const struct policy *p, const struct grant_query *q, struct reason *out)
+{
+	struct fact_key k;
+	const struct fact_row *member;
+	struct str prefix = groups_of(&k, q->uid);
+	*out = (struct reason){ "granted to the user", granted(p, "Gu", q->uid, q), NULL };
+	for (size_t i = facts_seek(&p->facts, prefix); !out->rid && (member = facts_at(&p->facts, i, prefix)); i++) {
+		const char *gid = member->key.p + prefix.len;
+		*out = (struct reason){ "granted to the group", granted(p, "Gg", gid, q), gid };
 	}
-	return r && granted_to(r, u, MAY_ALL, out);
+	return out->rid != NULL;
+}
+
+static bool is_user(const struct policy *p, const char *uid)
+{
+	return uid && (strcmp(uid, LOCAL_ROOT) == 0 || find(p, "U", str_of(uid)));
+}
+
+static bool is_superuser(const struct policy *p, const char *uid, struct reason *out)
+{
+	struct fact_key k;
+	(void)groups_of(&k, uid);
+	*out = (struct reason){ "superuser", SUPERUSER_RID, SUPERUSERS };
+	return strcmp(uid, LOCAL_ROOT) == 0 || facts_find(&p->facts, key_add(&k, STR(SUPERUSERS))) ||
+	       granted_to(p, &(struct grant_query){ uid, STR(SUPERUSER_RID), ' ', MAY_ALL }, out);
 }
 
 /*
@@ -310,31 +317,22 @@ bool policy_allows(const struct policy *p, const char *uid, const char *rid, enu
 	out = out ? out : &ignored;
 	if (p == policy_of_callers())
 		return granted_to_caller(uid, rid, action, out);
-	const struct user *u = uid ? map_find_c(&p->users, uid) : NULL;
-	if (u && is_superuser(p, u, out))
+	bool known = is_user(p, uid);
+	if (known && is_superuser(p, uid, out))
 		return true;
-	for (size_t len = strlen(rid); u && len > 0; len = parent(rid, len)) {
-		const struct policy_resource *r = map_find(&p->resources, str_n(rid, len));
-		if (r && granted_to(r, u, action, out))
+	for (size_t len = strlen(rid); known && len > 0; len = parent(rid, len))
+		if (granted_to(p, &(struct grant_query){ uid, str_n(rid, len), ' ', action }, out))
 			return true;
-	}
-	*out = (struct reason){ u ? "nothing that covers it is granted" : uid ? "there is no such user" : "nobody is logged in", NULL, NULL };
+	*out = (struct reason){ known ? "nothing that covers it is granted" : uid ? "there is no such user" : "nobody is logged in", NULL, NULL };
 	return false;
 }
 
 bool policy_allows_some(const struct policy *p, const char *uid, const char *rid, enum may action)
 {
-	const struct user *u = uid ? map_find_c(&p->users, uid) : NULL;
 	struct reason ignored;
-	size_t len = strlen(rid);
-	if (!u || policy_allows(p, uid, rid, action, NULL))
-		return u;
-	map_each(&p->resources, it) {
-		const struct policy_resource *r = it->value;
-		if (strncmp(r->rid, rid, len) == 0 && (r->rid[len] == ':' || r->rid[len] == '/') && granted_to(r, u, action, &ignored))
-			return true;
-	}
-	return false;
+	return is_user(p, uid) && (policy_allows(p, uid, rid, action, NULL) ||
+				   granted_to(p, &(struct grant_query){ uid, str_of(rid), ':', action }, &ignored) ||
+				   granted_to(p, &(struct grant_query){ uid, str_of(rid), '/', action }, &ignored));
 }
 
 bool policy_allows_app(const struct policy *p, struct arena *a, const char *uid,
@@ -351,10 +349,14 @@ bool policy_allows_app(const struct policy *p, struct arena *a, const char *uid,
 
 static int refuse(struct err *e, const char *why) { return err_set(e, E_UNAUTHORIZED, "%s", why); }
 
-static const struct jwt_key *key_of(const struct policy *p, const struct jwt *t)
+static bool is_signed(const struct policy *p, const struct jwt *t)
 {
-	const struct jwt_key *key = t->kid.p ? map_find(&p->keys, t->kid) : NULL;
-	return key && jwt_verify(key, t) ? key : NULL;
+	const struct fact_row *pem = t->kid.p ? find(p, "K", t->kid) : NULL;
+	struct jwt_key *key = NULL;
+	struct err ignored = { 0 };
+	bool valid = pem && jwt_key_read_public(pem->value.p, &key, &ignored) == 0 && jwt_verify(key, t);
+	jwt_key_free(key);
+	return valid;
 }
 
 /* Read a time claim: 0 if it is absent, false if it is not a valid number. */
@@ -378,28 +380,31 @@ static int verify(struct policy *p, struct str token, int64_t unix_us, struct to
 	int rc = jwt_read(&a, token, &t, e);
 	if (rc != 0)
 		return rc;
-	if (!key_of(p, &t))
+	if (!is_signed(p, &t))
 		return refuse(e, "the token is not signed by this cluster");
 	if (json_parse_in(&a, t.claims, &claims, &ignored) != 0 || !read_time(claims, "exp", &out->until_us))
 		return refuse(e, "the token's claims cannot be read");
 	const char *uid = json_str(claims, "uid", NULL);
-	const struct user *u = uid ? map_find_c(&p->users, uid) : NULL;
-	if (!u)
+	if (!is_user(p, uid))
 		return refuse(e, "the token's user does not exist");
+	const struct fact_row *user = find(p, "U", str_of(uid));
+	int64_t since_us = 0;
+	if (user)
+		memcpy(&since_us, user->value.p, MIN(user->value.len, sizeof(since_us)));
 	if (out->until_us != 0 && out->until_us <= unix_us)
 		return refuse(e, "the token has expired");
-	if (json_int(claims, CLAIM_SINCE, 0) != u->since_us)
-		return refuse(e, "the token is from before the user's last change of password");
-	out->uid = u->uid;
+	if (json_int(claims, CLAIM_SINCE, 0) != since_us)
+		return refuse(e, "the token is from before the user's last change of password, or was logged out");
+	out->uid = user ? user->key.p + 1 : LOCAL_ROOT;
 	return 0;
 }
 
 bool policy_revokes(const struct policy *p, const uint8_t digest[32])
 {
-	return p && map_find(&p->revoked, str_n((const char *)digest, 32));
+	return p && find(p, "R", str_n((const char *)digest, 32));
 }
 
-/* Verify a token and add it to the cache. A logout makes a new policy, so those in it are not revoked. */
+/* Verify a token and add it to the cache. Every change empties it, so those in it are not revoked. */
 static int learn(struct policy *p, struct str key, struct str token, int64_t unix_us, struct token **out,
 		 struct err *e)
 {
@@ -443,7 +448,7 @@ const char *policy_reads_metrics(const struct policy *p, struct arena *a, struct
 	struct err ignored = { 0 };
 	yyjson_val *claims;
 	int64_t until_us;
-	if (jwt_read(a, token, &t, &ignored) != 0 || !key_of(p, &t) || json_parse_in(a, t.claims, &claims, &ignored) != 0 ||
+	if (jwt_read(a, token, &t, &ignored) != 0 || !is_signed(p, &t) || json_parse_in(a, t.claims, &claims, &ignored) != 0 ||
 	    !read_time(claims, "exp", &until_us) || until_us <= unix_us || !cstr_eq(json_str(claims, "scope", NULL), SCOPE_METRICS))
 		return NULL;
 	return json_str(claims, "sub", NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Makes access decisions from an in-memory iam.Policy. Anything not granted is denied. Pure.
+ * Makes access decisions from facts in memory. Anything not granted is denied. Pure.
  *
  * A grant also covers everything below its resource: "…:services:/dev" covers "…:services:/dev/web"
  * but not "…:services:/dev2", and "…:role" covers "…:role:web". A trailing slash, with or without a
@@ -10,6 +10,7 @@
 #pragma once
 
 #include "proto/iam.pb.h"
+#include "roles/node/access/facts.h"
 #include "roles/node/access/permissions.h"
 
 #define SUPERUSER_RID "dcos:superuser"
@@ -18,10 +19,15 @@
 #define CLAIM_SINCE "ver"                /* token claim with the user's since_us; a new password invalidates old tokens */
 
 struct policy;
-/* Copies what it needs. E_MALFORMED. */
-int policy_new(struct str encoded, struct policy **out, struct err *e);
+struct policy *policy_new(void);                     /* empty */
+/* Add the facts that these rows stand for to a list (facts.h). They contain no secrets. */
+void policy_list_facts(const iam_Policy *part, struct buf *out);
+/* Where changes are staged. They count from policy_commit on. */
+struct fact_set *policy_facts(struct policy *p);
+/* Returns the policy to use instead of p: p itself, or a copy if p is held. */
+struct policy *policy_commit(struct policy *p);
 void policy_free(struct policy *p);                  /* NULL ok */
-/* Keep p until one more policy_free. Meanwhile other threads may call the policy_allows functions. */
+/* Keep p unchanged until one more policy_free. Meanwhile other threads may call the policy_allows functions. */
 struct policy *policy_hold(const struct policy *p);
 iam_Mode policy_mode(const struct policy *p);
 

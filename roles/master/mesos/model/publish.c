@@ -6,6 +6,7 @@
  */
 #include <arpa/inet.h>
 
+#include "net/limits.h"
 #include "roles/master/mesos/model/agents.h"
 #include "roles/master/mesos/model/check.h"
 #include "roles/master/mesos/model/maintenance.h"
@@ -13,6 +14,7 @@
 #include "roles/master/mesos/model/tasks.h"
 
 #define LOADED_AT_ONCE 200             /* loaded tasks written per turn; takes milliseconds */
+#define TASK_ROW_BYTES (LIMIT_VIEW_ENTRY_BYTES - 16 * KIB)     /* statuses beyond it are left out; the rest is for ids */
 
 /* ---- acts ---- */
 
@@ -261,7 +263,8 @@ static struct str encode_task(struct model *m, const struct task *t, struct aren
 	part_write(out, dcos_ViewTask_fields, &(dcos_ViewTask){
 		.framework_id = t->framework->id, .has_state = true, .state = (int32_t)t->state });
 	for (size_t i = 0; i < t->status_count; i++)
-		pb_put_encoded(out, dcos_ViewTask_statuses_tag, blob_view(&t->statuses[i]));
+		if (out->len + blob_view(&t->statuses[i]).len <= TASK_ROW_BYTES)
+			pb_put_encoded(out, dcos_ViewTask_statuses_tag, blob_view(&t->statuses[i]));
 	part_write(out, dcos_ViewTask_fields, &(dcos_ViewTask){
 		.container_id = t->container_id, .sandbox = t->sandbox, .has_completed = t->completed, .completed = t->completed,
 		.has_status_update_us = true, .status_update_us = t->updated_us });
