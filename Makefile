@@ -66,7 +66,7 @@ SMALL = $(addprefix roles/,cli/% doctor/% install/% terminal/% agent/container_c
 	other_masters.c rotation.c shortage.c systemd_journal.c targets.c task_logs.c units.c usage.c))
 SMALL_musl = -Os
 MBEDTLS_CONFIG = -DMBEDTLS_USER_CONFIG_FILE="net/tls/mbedtls_config.h"
-DEFS = -D_GNU_SOURCE -DPB_FIELD_32BIT -DPB_ENABLE_MALLOC -DPB_SYSTEM_HEADER='"net/protobuf/pb_alloc.h"'
+DEFS = -D_GNU_SOURCE -DPB_FIELD_32BIT -DPB_ENABLE_MALLOC -DPB_SYSTEM_HEADER='"net/protobuf/pb_alloc.h"' '$(MBEDTLS_CONFIG)'
 NO_TABLES = -fno-asynchronous-unwind-tables  # 0.4 MB that only C++ reads; debuggers find the same in the file that is not stripped
 FLAGS = -std=gnu11 -O2 -g -ffunction-sections -fdata-sections $(NO_TABLES) -fno-omit-frame-pointer -fstack-protector-strong $(DEFS)
 MUSL = -idirafter $(D)/musl/kernel           # musl-gcc hides the kernel's headers

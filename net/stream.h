@@ -57,7 +57,7 @@ void stream_kick(struct stream *s);            /* flush at the end of the turn *
 bool stream_full(const struct stream *s);
 size_t stream_backlog(const struct stream *s);
 void stream_shutdown(struct stream *s);        /* no more writes: flush, then FIN / close_notify */
-void stream_close_after_flush(struct stream *s); /* flush what waits (5 s at most), then close; owner must not touch s afterwards; no callbacks */
+void stream_close_after_flush(struct stream *s); /* flush what waits (as stream_end.h says), then close; owner must not touch s afterwards; no callbacks */
 void stream_pause(struct stream *s, bool paused);    /* pause or resume reading */
 void stream_bulk(struct stream *s, bool bulk);       /* low priority: write only a little per loop iteration */
 void stream_rest(struct stream *s);                  /* the stream is idle: release memory */
