@@ -327,9 +327,10 @@ test-vm: all $(E2E_DEPS) $(D)/.packages-test $(D)/.packages-vm ## tests in virtu
 	$(Q)$(if $(filter command line,$(origin E2E)),,tests/vm/systemd)
 sim: $(B)/musl/sim                           ## simulated clusters, SEEDS=from-to; SIM=store, zookeeper or mesos: only those; V=1: saying all they do
 	$(Q)$(if $(V),SIM_VERBOSE=1) $< $(SIM) $(SEEDS)
-soak: all $(B)/musl/unit $(B)/musl/sim       ## random tests TEST_SCALE (100) times as long, simulated clusters SEEDS (1-10000), an agent killed for 5 minutes
+soak: all $(B)/musl/unit $(B)/musl/sim $(D)/.packages-test ## random tests TEST_SCALE (100) times as long, simulated clusters SEEDS (1-10000), an agent killed for 5 minutes, a busy cluster for SOAK_SECONDS (7200)
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1-10000) TEST_SCALE=$(or $(TEST_SCALE),100) tests/run $(B)/musl/unit $(B)/musl/sim
 	$(Q)KILL_SECONDS=$(or $(KILL_SECONDS),300) E2E_SECONDS=900 tests/run tests/e2e/agent_kills.sh
+	$(Q)E2E_SECONDS=$$(($${SOAK_SECONDS:-7200} + 600)) tests/run tests/soak/cluster.sh
 san: $(B)/san/unit $(B)/san/dcos-node $(E2E_DEPS) $(D)/.packages-test ## the same tests under AddressSanitizer and UBSan (glibc)
 	$(Q)ASAN_OPTIONS=allow_user_segv_handler=0 DCOS_NODE=$(abspath $(B)/san/dcos-node) tests/run $(B)/san/unit $(E2E)
 mutants:                                     ## plant bugs one at a time (MUTANTS="NAME..." for some), see that the tests find them
