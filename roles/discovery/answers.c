@@ -251,6 +251,7 @@ size_t records_answer(const struct records *r, const struct dns_query *q, uint32
 /* ---- the whole zone ---- */
 
 #define SOA_BYTES 128          /* upper bound for an SOA record */
+#define LABEL_MAX 63
 
 struct zone_transfer {
 	struct dns_answer a;
@@ -269,6 +270,15 @@ static void send_message(struct zone_transfer *t)
 	dns_answer_begin(&t->a.w, t->out, t->max, t->q);
 }
 
+/* With its "_", a label of an SRV name may be too long for DNS. Only the HTTP API has such a name. */
+static bool labels_fit(const char *name)
+{
+	for (struct str rest = str_of(name); rest.p; )
+		if (str_cut(&rest, '.').len > LABEL_MAX)
+			return false;
+	return true;
+}
+
 bool records_transfer(const struct records *r, const struct dns_query *q, uint8_t *out, size_t max,
 		      void (*send)(void *arg, const uint8_t *msg, size_t len), void *arg)
 {
@@ -280,7 +290,9 @@ bool records_transfer(const struct records *r, const struct dns_query *q, uint8_
 	put_ns(&t.a, DNS_ANSWER);
 	map_each(&r->names, entry) {
 		const struct record_set *set = entry->value;
-		for (uint32_t i = 0; i < set->count && zone_of(set->name) == t.a.z; i++) {
+		if (zone_of(set->name) != t.a.z || !labels_fit(set->name))
+			continue;
+		for (uint32_t i = 0; i < set->count; i++) {
 			if (put_record(&t.a, DNS_ANSWER, set->name, set->records[i]))
 				continue;
 			send_message(&t);

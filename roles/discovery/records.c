@@ -521,6 +521,13 @@ static void put_ports(struct records *r, struct record_row *row, const struct ta
 	}
 }
 
+/* The length of `name` that leaves room for `more` characters in its last label. */
+static int length_before(const char *name, size_t more)
+{
+	const char *dot = strrchr(name, '.'), *last = dot ? dot + 1 : name;
+	return (int)((size_t)(last - name) + MIN(strlen(last), LABEL_MAX - more));
+}
+
 /*
  * Add the task to the zone mesos. DC/OS' IPSources list "host" first, so it gets its agent's
  * address.
@@ -530,8 +537,9 @@ static void put_mesos(struct records *r, struct record_row *row, const struct ta
 	char hash[6], suffix[32];
 	mesos_hash(n->t->task_id, hash);
 	agent_suffix(n->t->agent_id, suffix);
-	struct record_set *host = set_named(r, "%s-%s-%s.%s.slave.mesos", n->label, hash, suffix, n->framework);
-	struct record_set *target = set_named(r, "%s-%s-%s.%s.mesos", n->label, hash, suffix, n->framework);
+	const int kept = length_before(n->label, strlen("--") + strlen(hash) + strlen(suffix));
+	struct record_set *host = set_named(r, "%.*s-%s-%s.%s.slave.mesos", kept, n->label, hash, suffix, n->framework);
+	struct record_set *target = set_named(r, "%.*s-%s-%s.%s.mesos", kept, n->label, hash, suffix, n->framework);
 	put_a(r, row, set_named(r, "%s.%s.mesos", n->label, n->framework), n->agent_ip4);
 	put_a(r, row, set_named(r, "%s.%s.slave.mesos", n->label, n->framework), n->agent_ip4);
 	put_ports(r, row, n, host, target);

@@ -12,7 +12,7 @@ static const char *ip_text(struct arena *a, uint32_t ip4)
 	return ip4 == 0 ? "" : record_text(a, &rec);
 }
 
-/* The name in the path, lower case, without the trailing dot. */
+/* The name in the path, lower case, without the trailing dot and without wildcards (".*"). */
 static const char *asked_name(struct http_req *r)
 {
 	struct str s = r->params[0];
@@ -21,6 +21,8 @@ static const char *asked_name(struct http_req *r)
 	char *name = arena_str(&r->arena, s);
 	for (char *c = name; *c; c++)
 		*c = *c >= 'A' && *c <= 'Z' ? (char)(*c - 'A' + 'a') : *c;
+	for (char *wild = name; (wild = strstr(wild, ".*")); )
+		memmove(wild, wild + 2, strlen(wild + 2) + 1);
 	return name;
 }
 

@@ -22,6 +22,16 @@
 
 enum verdict { VERDICT_ANSWER, VERDICT_FORWARD, VERDICT_SILENCE };
 
+/* Whether the name is below dcos.directory, but not below this cluster's KEY.dcos.directory. */
+static bool of_other_cluster(const struct records *r, const char *name)
+{
+	const struct str zone = STR(".dcos.directory"), all = str_of(name);
+	if (!r->cluster_key[0] || !str_ends(all, zone))
+		return false;
+	const struct str head = str_head(all, all.len - zone.len);
+	return !str_eq_c(str_from(head, (size_t)(str_rfind(head, '.') + 1)), r->cluster_key);
+}
+
 /* Try to answer without an upstream. The answer or error reply is in d->out[0 … *out_len). */
 static enum verdict answer_here(struct dns *d, const uint8_t *msg, size_t len, bool tcp, bool only_ours, size_t *out_len)
 {
@@ -40,7 +50,7 @@ static enum verdict answer_here(struct dns *d, const uint8_t *msg, size_t len, b
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_REFUSED);
 	else if (!d->ready && records_ours(q.name.text) && !records_resolve(&d->names.records, q.name.text))
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_SERVFAIL);     /* clients would cache NXDOMAIN */
-	else if (records_ours(q.name.text))
+	else if (records_ours(q.name.text) && !of_other_cluster(&d->names.records, q.name.text))
 		*out_len = records_answer(&d->names.records, &q, (uint32_t)rnd_below(&d->order, INT32_MAX),
 					  only_ours ? UINT32_MAX : RECORDS_TTL_OUTWARD, d->out, tcp ? sizeof(d->out) : q.udp_size);
 	else if (only_ours)

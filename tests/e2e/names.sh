@@ -139,6 +139,7 @@ test_case 'Mesos-DNS over HTTP' '
 	expect 200 GET /mesos_dns/v1/version && json ".Service == \"Mesos-DNS\""
 	expect 200 GET /mesos_dns/v1/config && json ".Domain == \"mesos\" and .Port == 61053"
 	expect 200 GET /mesos_dns/v1/hosts/leader.mesos && json ". == [{host: \"leader.mesos.\", ip: \"192.168.65.90\"}]"
+	expect 200 GET "/mesos_dns/v1/hosts/leader.*.mesos" && json ". == [{host: \"leader.mesos.\", ip: \"192.168.65.90\"}]"
 	expect 200 GET /mesos_dns/v1/hosts/nobody.mesos && json ". == [{host: \"\", ip: \"\"}]"
 	expect 200 GET /mesos_dns/v1/services/_sise._tcp.marathon.mesos
 	json ".[0].service == \"_sise._tcp.marathon.mesos.\" and .[0].ip == \"$(task host)\" and .[0].port == \"$(task ports[0])\""

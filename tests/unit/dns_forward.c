@@ -651,6 +651,22 @@ TEST(dns_listen, who_takes_no_answers_is_not_read_from_without_end)
 	server_free(s);
 }
 
+TEST(dns_listen, names_of_another_cluster_are_forwarded)
+{
+	struct server *s = server_new(FORWARD_TIMEOUT_US, false);
+	uint8_t q[300], msg[DNS_UDP_MAX];
+	struct sock_addr from;
+	(void)str_put(s->dns.names.records.cluster_key, sizeof(s->dns.names.records.cluster_key), STR("k3y"));
+	int fd = client_udp(s, q, question(q, "leader.dcos.k3y.dcos.directory"));
+	UNTIL(s->loop, recv(fd, msg, sizeof(msg), 0) > 0);
+	EQ_INT(msg[7], 1);
+	size_t n = question(q, "leader.dcos.xk3y.dcos.directory");
+	EQ_INT(send(fd, q, n, 0), n);
+	EQ_INT(upstream_question(s->loop, &s->upstream, msg, &from), n);
+	(void)close(fd);
+	server_free(s);
+}
+
 /* Ask many questions, with a receive buffer that holds few of the answers. */
 static struct peer *ask_many(struct server *s, int count)
 {

@@ -314,6 +314,35 @@ TEST(records, the_zone_is_copied_as_a_whole_in_as_many_messages_as_it_takes)
 	records_fini(&r);
 }
 
+TEST(records, a_long_task_name_has_srv_records_and_does_not_break_the_transfer)
+{
+	dcos_ViewPort port = { .has_number = true, .number = 31000, .protocol = "tcp" };
+	char name[71] = "", service[100];
+	uint8_t question[300], out[4096];
+	struct dns_query q;
+	for (size_t len = 1; len < sizeof(name); len++) {
+		dcos_ViewName row = {
+			.task_id = "t", .name = name, .framework = "marathon", .agent_ip = "10.0.1.1", .agent_id = "m-S12",
+			.has_state = true, .state = mesos_v1_TaskState_TASK_RUNNING, .ports = &port, .ports_count = 1,
+			.has_has_discovery = true, .has_discovery = true,
+		};
+		struct records r;
+		name[len - 1] = len == 4 ? '.' : 'w';
+		records_init(&r, OWN_IP4, 1);
+		records_put_task(&r, STR("t"), &row);
+		EQ_INT(dns_query_parse(question, dns_query_write(question, sizeof(question), 1, "mesos", DNS_AXFR), &q, NULL), 0);
+		TRUE(records_transfer(&r, &q, out, sizeof(out), on_message, &(struct copy){ 0 }));
+		if (len > 4 && len < 63) {
+			(void)snprintf(service, sizeof(service), "_www-%s._tcp.marathon.mesos", name + 4);
+			EQ_INT(dns_query_parse(question, dns_query_write(question, sizeof(question), 1, service, DNS_SRV), &q, NULL), 0);
+			(void)records_answer(&r, &q, 0, UINT32_MAX, out, sizeof(out));
+			EQ_INT(out[7], 1);           /* the answer */
+			EQ_INT(out[11], 1);          /* the address of its target */
+		}
+		records_fini(&r);
+	}
+}
+
 static void put_web(struct records *r, const char *key, const char *ip, bool lost)
 {
 	dcos_ViewName row = {
