@@ -20,6 +20,7 @@
 
 #include "net/base/log.h"
 #include "net/limits.h"
+#include "proto/cluster.pb.h"
 #include "store/disk.h"
 
 #define VIEW_FORMAT 2
@@ -550,6 +551,16 @@ static int sweep_table(struct kv_txn *txn, struct view_meta *m, int table, struc
 	return rc;
 }
 
+/*
+ * The policy and the overlay are complete as soon as a master leads. A view that began empty, as
+ * after a reboot, still lacks the names of tasks then: they return with their agents.
+ */
+static bool settles(const struct view *v, const struct view_meta *m)
+{
+	unsigned at_once = 1u << dcos_ViewTable_VIEW_ACCESS | 1u << dcos_ViewTable_VIEW_OVERLAY;
+	return v->staged_settled && (m->settled != 0 || (v->sweeps & ~at_once) != 0);
+}
+
 static int flush_txn(struct kv_txn *txn, void *arg, struct err *e)
 {
 	struct view *v = arg;
@@ -569,7 +580,7 @@ static int flush_txn(struct kv_txn *txn, void *arg, struct err *e)
 	for (int table = 1; rc == 0 && table < VIEW_TABLES; table++)
 		if (v->sweeps & 1u << table)
 			rc = sweep_table(txn, &m, table, e);
-	if (v->staged_settled)
+	if (settles(v, &m))
 		m.settled = m.mark;
 	if (v->staged_up) {
 		m.up_id = v->staged_up->id;

@@ -10,9 +10,9 @@
  *
  * A snapshot is sent in pieces over many loop iterations, each from the rows of that moment. TAIL
  * then sends the changes since its start, which makes it consistent. snapshot_end is held back
- * until the view is settled (view_sweep in its term), because it makes the follower delete rows. A
- * subscriber with a full connection is skipped; it later resumes from the change log, so nothing is
- * queued here.
+ * until the view is settled (view_sweep in its term), because it makes the follower delete rows, but
+ * for at most HOLD_US. A subscriber with a full connection is skipped; it later resumes from the
+ * change log, so nothing is queued here.
  *
  * A version is valid only in the view that issued it: a subscriber that comes from another master
  * gets a snapshot.
@@ -31,6 +31,7 @@
 #define PIECE_ROWS 256                   /* rows or changes in one message */
 #define PIECE_BYTES ((size_t)(64 * KIB)) /* a message is sent once it reaches this size */
 #define PUMP_US (20 * MSEC)              /* poll interval for a full connection */
+#define HOLD_US (10 * SEC)               /* agents are back by then; stale rows delay a new access policy */
 #define SKIP_MAX 16384                   /* after skipping this many changes, send the version anyway */
 
 enum subscriber_state { SUB_SNAPSHOT, SUB_TAIL, SUB_LIVE };
@@ -46,6 +47,7 @@ struct view_subscriber {
 	enum subscriber_state state;
 	struct view_version at, told;    /* told: version in the last message */
 	bool begun;                      /* snapshot_begin has been sent */
+	struct loop_timer hold;          /* runs while snapshot_end is held back */
 	int table;                       /* SNAPSHOT: the table to resume in */
 	struct buf key;                  /* resume after this key; empty: from the start */
 };
@@ -125,6 +127,8 @@ static void restart(struct view_subscriber *sub)
 	buf_reset(&sub->key);
 }
 
+static void on_held(struct loop_timer *t) { view_sync_pump(container_of(t, struct view_subscriber, hold)->view); }
+
 static int fill_snapshot(struct view_piece *p, struct kv_txn *txn, const struct view_meta *m, struct err *e)
 {
 	struct view_subscriber *sub = p->sub;
@@ -132,6 +136,8 @@ static int fill_snapshot(struct view_piece *p, struct kv_txn *txn, const struct 
 	if (!sub->begun) {
 		sub->begun = p->delta.has_snapshot_begin = p->delta.snapshot_begin = true;
 		sub->at = (struct view_version){ m->term, m->seq };
+		if (m->settled != m->mark)
+			loop_timer_start(sub->view->loop, &sub->hold, HOLD_US, on_held);
 	}
 	while (rc == 0 && !p->full && sub->table < VIEW_TABLES) {
 		if (wanted(sub, sub->table))
@@ -158,8 +164,10 @@ static int fill_changes(struct view_piece *p, struct kv_txn *txn, const struct v
 {
 	struct view_subscriber *sub = p->sub;
 	int rc = view_changes_until(txn, sub->at, add_change, p, &sub->at, e);
-	if (rc != 0 || sub->state == SUB_LIVE || sub->at.seq != m->seq || m->settled != m->mark)
+	bool held = m->settled != m->mark && loop_timer_active(&sub->hold);
+	if (rc != 0 || sub->state == SUB_LIVE || sub->at.seq != m->seq || held)
 		return rc;
+	loop_timer_stop(&sub->hold);
 	sub->state = SUB_LIVE;
 	p->delta.has_snapshot_end = p->delta.snapshot_end = true;
 	return 0;
@@ -238,6 +246,7 @@ static void subscriber_free(struct view_subscriber *sub)
 {
 	struct view *v = sub->view;
 	list_remove(&sub->link);
+	loop_timer_stop(&sub->hold);
 	(void)map_remove(&v->by_peer, peer_key(&sub->peer));
 	view_child_lost(v, &sub->child);
 	buf_fini(&sub->key);

@@ -414,6 +414,8 @@ TEST(view, a_follower_deletes_nothing_before_a_new_leader_has_recovered)
 	follower = writing("follower");
 	view_new_term(served, 3);
 	view_put(served, AGENT, STR("S1"), STR("one"));
+	view_sweep(served, dcos_ViewTable_VIEW_ACCESS);
+	view_sweep(served, dcos_ViewTable_VIEW_OVERLAY);
 	view_put(follower, AGENT, STR("S9"), STR("still runs"));
 	flush(served);
 	flush(follower);
