@@ -186,6 +186,22 @@ test_case 'many tasks with certificates start in turns, and a kill does not pass
 	eventually 10 not pgrep -f "^sleep 4713"
 '
 
+test_case 'a scheduler cannot put other names into the certificate of a task' '
+	PYTHONPATH=tests/lib python3 -B - <<-END
+		import mesos
+		f = mesos.Framework(mesos.Master("192.168.65.90:5050"), "names")
+		offer = f.offer()
+		pem = {"name": "PEM", "type": "SECRET", "secret": {"type": "REFERENCE", "reference": {"name": "identity:certificate"}}}
+		command = {"value": "true", "environment": {"variables": [pem]}}
+		spaces = ["/dev/x,master.mesos,y", "/*", "/dev/../prod"]
+		labels = [{"labels": [{"key": "DCOS_SPACE", "value": space}]} for space in spaces]
+		f.launch(offer, *[mesos.task(offer, f"t{i}", labels=labels[i]) | {"command": command} for i in range(3)])
+		for i in range(3):
+		    assert "cannot have an identity" in f.update(f"t{i}", "TASK_FAILED")["message"]
+		f.end()
+	END
+'
+
 test_case 'nobody else sees them: no API, disk, log or backup' '
 	secrets update -v "a value that is nowhere" dev/word
 	dcos marathon app restart dev/app --force

@@ -204,6 +204,9 @@ static int make_metrics(struct workloads *ws, struct arena *a UNUSED, const char
 	return e->code = 0;
 }
 
+/* A scheduler chooses the id. In a certificate a comma would add any name, and a star or "/.." stand for others. */
+static bool names_only_itself(const char *app) { return !strpbrk(app, ",*") && !strstr(app, "/."); }
+
 int workload_proof(struct iam *iam, const char *name, const char *framework, const char *task, const char *app, struct str *out, struct err *e)
 {
 	static const struct {
@@ -217,6 +220,9 @@ int workload_proof(struct iam *iam, const char *name, const char *framework, con
 	const char *key = arena_printf(&a, "%s %s", name, task);
 	if (cstr_eq(name, SCOPE_METRICS) && !marathon_is_framework(iam->master->marathon, framework))
 		return err_set(e, E_DENIED, "only apps and pods can have 'identity:metrics'");
+	if (!names_only_itself(app))
+		return err_set(e, E_INVALID, "'%s' cannot have an identity: remove ',', '*' and leading dots from the "
+			       "label DCOS_SPACE or the framework's name", app);
 	sweep(ws, now_us);
 	struct proof *p = map_find_c(&ws->proofs, key);
 	for (size_t i = 0; i < ARRAY_LEN(kinds) && !is_fresh(p, now_us); i++) {
