@@ -719,6 +719,99 @@ journey('a save that ends after its form was left reports its result', async pag
 	}
 });
 
+/* The cluster gets the first change that is sent to `request`; the page gets no answer until the result is called. */
+async function withhold(page, request) {
+	let release;
+	await page.route(request, async route => {
+		if (release || route.request().method() === 'GET') return route.continue();
+		const response = await route.fetch();
+		release = () => route.fulfill({ response });
+	});
+	return async () => { await wait('it is applied', () => release); await release(); };
+}
+
+journey('a field that is set back undoes a late save: job', async page => {
+	const api = base + '/service/metronome/v1/jobs', run = { cmd: 'true', cpus: 0.01, mem: 32, disk: 0 };
+	await page.request.post(api, { data: { id: 'undone', run } });
+	const answer = await withhold(page, '**/scheduled-jobs/undone');
+	await show(page, 'jobs/edit/undone');
+	await page.locator('#-run-cmd').fill('false');
+	await press(page, 'Save changes', 'Stop waiting');
+	await page.locator('#-run-cmd').fill('true');
+	await page.request.put(api + '/undone', { data: { id: 'undone', run: { ...run, cmd: 'false', mem: 64 } } });
+	await press(page, 'Save changes');
+	await answer();
+	await page.getByText('Saved undone').waitFor();
+	const { cmd, mem } = (await (await page.request.get(api + '/undone')).json()).run;
+	assert.deepEqual([cmd, mem], ['true', 64]);
+	await page.request.delete(api + '/undone');
+});
+
+journey('a field that is set back undoes a late save: service', async page => {
+	const api = base + '/service/marathon/v2/apps/undone';
+	await page.request.put(api, { data: { cmd: 'true', instances: 0 } });
+	const answer = await withhold(page, '**/v2/apps/undone?*');
+	await show(page, 'services/edit/%2Fundone');
+	await page.locator('#-cmd').fill('false');
+	await press(page, 'Save changes', 'Stop waiting');
+	await answer();
+	await page.locator('#-cmd').fill('true');
+	await press(page, 'Save changes');
+	await page.getByText('Your earlier save').waitFor();
+	await press(page, 'Save changes');
+	await page.getByText('/undone is being updated').waitFor();
+	assert.equal(app('/undone').cmd, 'true');
+	await page.request.delete(api + '?force=true');
+});
+
+journey('a second save does not overtake a late save', async page => {
+	const api = base + '/service/metronome/v1/jobs', held = [];
+	await page.request.post(api, { data: { id: 'twice', run: { cmd: 'true', cpus: 0.01, mem: 32, disk: 0 } } });
+	await page.route('**/scheduled-jobs/twice', route => held.push(route), { times: 1 });
+	await show(page, 'jobs/edit/twice');
+	await page.locator('#-run-cmd').fill('first');
+	await press(page, 'Save changes', 'Stop waiting');
+	await page.locator('#-run-cmd').fill('second');
+	await press(page, 'Save changes');
+	await page.getByText(/has not answered yet|Saved twice/).waitFor();
+	await held[0].fulfill({ response: await held[0].fetch() });
+	await page.getByText('Saved twice').waitFor();
+	assert.equal((await (await page.request.get(api + '/twice')).json()).run.cmd, 'second');
+	await page.request.delete(api + '/twice');
+});
+
+journey('a conflict of a late save keeps what was typed since', async page => {
+	const api = base + '/service/marathon/v2/apps/crossed', held = [];
+	await page.request.put(api, { data: { cmd: 'true', instances: 0 } });
+	await page.route('**/v2/apps/crossed?partial*', route => held.push(route));
+	await show(page, 'services/edit/%2Fcrossed');
+	await page.locator('#-cmd').fill('first');
+	await press(page, 'Save changes', 'Stop waiting');
+	await page.locator('#-cmd').fill('second');
+	await held[0].fulfill({ status: 412 });
+	await page.getByText('did not complete').waitFor();
+	assert.equal(await page.locator('#-cmd').inputValue(), 'second');
+	await page.request.delete(api + '?force=true');
+});
+
+journey('a group action that waits changes each service once, and Cancel names the rest', async page => {
+	const api = base + '/service/marathon/v2/', sent = [];
+	await page.request.put(api + 'apps', { data: ['a', 'b', 'c'].map(id => ({ id: '/queued/' + id, cmd: 'true', instances: 0 })) });
+	await page.route('**/v2/apps/queued/*', route => {
+		sent.push(route.request().url());
+		return route.fulfill(sent.at(-1) === sent[0] ? { json: {} } : { status: 409, json: { deployments: [{ id: 'other' }] } });
+	});
+	await show(page, 'services');
+	await page.getByRole('row', { name: /queued.*3 services/ }).waitFor();
+	await choose(page, 'Actions for /queued', 'Scale group…');
+	await press(page, 'Scale');
+	await wait('it tries again', () => sent.length > 3);
+	await press(page, 'Cancel');
+	await page.getByText(/Not changed: \/queued\/., \/queued\/.$/).waitFor();
+	assert.equal(sent.lastIndexOf(sent[0]), 0);
+	await page.request.delete(api + 'groups/queued?force=true');
+});
+
 journey('a page whose style does not load says so, and recovers', async page => {
 	await page.route('**/style.css', route => route.abort());
 	await page.reload();

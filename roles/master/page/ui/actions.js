@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What can be done with services: the same in lists, on their pages and in the command palette. */
-import { html, useLayoutEffect, useState, count, memory } from './lib.js';
-import { call, marathon, appPath, podPath, groupPath, definitionsIn } from './api.js';
+import { html, useLayoutEffect, useMemo, useState, count, memory } from './lib.js';
+import { call, marathon, appPath, podPath, groupPath, definitionsIn, mayBeApplied } from './api.js';
 import { open, Ask, toast, useLoad, isOwnLock } from './parts.js';
 import { rows, runOf } from './live.js';
 import { go, route } from './router.js';
@@ -151,15 +151,19 @@ export function appActions(a) {
 /*
  * run(id, force) for each, in turn. When one has to wait, those before it are not done again.
  * Overriding one service's own deployment must not override those of the next services.
- * "Cancel" and "Stop waiting" spare those that have not had their turn.
+ * "Cancel" and "Stop waiting" spare those that have not had their turn. An error's note names them.
  */
 function each(list, run) {
 	const left = new Set(list);
 	return async (force, wanted) => {
 		for (const a of left) {
 			if (!wanted()) throw new Error(`Not changed: ${names([...left])}`);
-			await run(a.id, force)
-				.catch(e => isOwnLock(e) ? run(a.id, true) : Promise.reject(e));
+			try {
+				await run(a.id, force).catch(e => isOwnLock(e) && wanted() ? run(a.id, true) : Promise.reject(e));
+			} catch (e) {
+				const rest = [...left].slice(mayBeApplied(e) ? 1 : 0);
+				throw Object.assign(e, { note: rest.length > 0 ? `Not changed: ${names(rest)}` : '' });
+			}
 			left.delete(a);
 		}
 	};
@@ -168,9 +172,10 @@ const names = list => list.slice(0, 8).map(a => a.id).join(', ') + (list.length 
 
 function ScaleAll({ list, close }) {
 	const [to, set] = useState(String(list[0].instances || 1));
+	const all = useMemo(() => each(list, (id, force) => scale(id, Number(to), force)), [to]);
 	return html`
 		<${Ask} title="Scale ${count(list.length, 'service')}" text=${names(list)} yes="Scale" close=${close} fields
-				run=${async (...how) => { await each(list, (id, f) => scale(id, Number(to), f))(...how); toast(`Scaling ${count(list.length, 'service')} to ${count(Number(to), 'instance')} each`); }}>
+				run=${async (...how) => { await all(...how); toast(`Scaling ${count(list.length, 'service')} to ${count(Number(to), 'instance')} each`); }}>
 			<div class="field"><label for="instances">Instances of each</label><input id="instances" type="number" min="0" step="1" required value=${to} autofocus onFocus=${e => e.target.select()} onInput=${e => set(e.target.value)} /></div>
 		<//>`;
 }

@@ -9,6 +9,9 @@ export class ApiError extends Error {
 	}
 }
 
+/* A request that got no answer, or that of a proxy, may have had its effect all the same. */
+export const mayBeApplied = error => error.status === 0 || error.status >= 500;
+
 /* Marathon's names for errors that are the same everywhere. */
 const words = { 'error.path.missing': 'is missing', 'error.expected.int': 'must be a whole number', 'error.expected.jsnumber': 'must be a number', 'error.expected.jsstring': 'must be text',
 	'error.expected.jsboolean': 'must be true or false', 'error.expected.jsarray': 'must be a list', 'error.expected.jsobject': 'must be an object', 'error.unknown.enum.literal': 'is not an allowed value' };

@@ -41,6 +41,10 @@ export function rebase(before, typed, now) {
 	return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
 }
 
+/* The same from several documents: a field that was set back after a save is an edit too. */
+export const rebaseAll = (befores, typed, now) =>
+	befores.reduce((next, before) => rebase(before, typed, next), now);
+
 /*
  * The state of a form that edits `opened`. storable(document) omits what the browser must not
  * keep. Returns

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Small components that views are made of. Text only ever becomes text: nothing here takes HTML. */
 import { html, render, useState, useEffect, useLayoutEffect, useRef, useCallback, ago, when, store } from './lib.js';
+import { mayBeApplied } from './api.js';
 import { cluster } from './live.js';
 
 const icons = {
@@ -148,9 +149,10 @@ export const isOwnLock = error => error.body?.deployments?.length > 0
 /*
  * Services that are changed together refuse further changes until that deployment has ended: try again until then.
  * The same when somebody has to log in first.
- *   { waiting, error, busy, submit(event, force), stop() }; run(force, wanted) may fail; done(result) follows success
+ *   { waiting, error, busy, unsure, submit(event, force), stop() }; run(force, wanted) may fail; done(result) follows success
  * Once the user stops waiting or leaves, wanted() is false. A failure then becomes a message, and so does success unless `quiet`.
  * draft: the name of the form's draft. Success drops it, unless the user has typed more since.
+ * value: what the form shows. unsure: its values at the saves that the cluster has not refused, so may have applied.
  * Only what was submitted is saved, so a form must make its fields inert while it is busy.
  */
 const loggedIn = () => new Promise(done => {
@@ -159,10 +161,15 @@ const loggedIn = () => new Promise(done => {
 	addEventListener('not-signed-in', end);
 });
 
-const inOneLine = error => [error.message, ...(error.fields ?? []).map(f => `${f.path} ${f.text}`)].join(' ');
+const inOneLine = error => [error.message, ...(error.fields ?? []).map(f => `${f.path} ${f.text}`), error.note ?? ''].join(' ').trim();
+const pause = ms => new Promise(done => setTimeout(done, ms));
 
-export function useChange(run, done, { draft, quiet }) {
+/* A save waits this long for the answer to the one before, which would overwrite it by coming later. */
+const OVERTAKE_MS = 30000;
+
+export function useChange(run, done, { draft, quiet, value }) {
 	const [state, set] = useState({ waiting: false, error: null, busy: false }), round = useRef({});
+	const [unsure] = useState([]), last = useRef();
 	const stop = () => { round.current.stopped = true; set({ waiting: false, error: null, busy: false }); };
 	useEffect(() => stop, []);
 	const focused = useRef();                  /* an inert field loses the focus: give it back */
@@ -170,29 +177,41 @@ export function useChange(run, done, { draft, quiet }) {
 		if (state.busy) focused.current = document.activeElement;
 		else if (document.activeElement === document.body) focused.current?.focus({ preventScroll: true });
 	}, [state.busy]);
+	const attempt = async (force, wanted) => {
+		unsure.push(value);
+		try { return await run(force, wanted); } catch (error) {
+			if (!mayBeApplied(error) && unsure.includes(value)) unsure.splice(unsure.lastIndexOf(value), 1);
+			throw error;
+		}
+	};
 	const submit = async (e, force) => {
 		const mine = round.current = {}, wanted = () => mine === round.current && !mine.stopped;
 		const typed = () => JSON.stringify(store.get(draft)), sent = typed();
+		let note = '';
 		e?.preventDefault();
 		set(old => ({ ...old, error: null, busy: true }));
+		if (last.current) await Promise.race([last.current.catch(() => {}), pause(OVERTAKE_MS)]);
 		while (wanted())
 			try {
-				const result = await run(force, wanted);
+				const result = await (last.current = attempt(force, wanted));
 				if (wanted() || typed() === sent) store.drop(draft);
-				if (wanted()) { stop(); done(result); } else if (mine === round.current && !quiet) toast('Your change was applied');
+				if (wanted()) { stop(); done(result); } else if (!quiet) toast(`Your ${mine === round.current ? '' : 'earlier '}change was applied`);
 				return;
 			} catch (error) {
 				if (mine !== round.current) return;
+				const locked = error.status === 409 && error.body?.deployments?.length > 0;
+				note = error.note ?? '';
+				if (mine.stopped && locked) break;
 				if (mine.stopped) { toast(`Your change did not complete. ${inOneLine(error)}`, 'bad'); return; }
 				if (error.status === 401 && await loggedIn()) continue;
-				const locked = error.status === 409 && error.body?.deployments?.length > 0;
 				if (locked && !force && isOwnLock(error)) { force = true; continue; }
 				set({ waiting: locked, error: locked ? null : error, busy: locked });
 				if (!locked) return;
-				await new Promise(next => setTimeout(next, 700));
+				await pause(700);
 			}
+		if (mine === round.current) toast(`Your change did not complete. ${note || 'You stopped waiting for it.'}`, 'wait');
 	};
-	return { ...state, submit, stop };
+	return { ...state, unsure, submit, stop };
 }
 
 /* Why the form is locked, with a way out. */
@@ -240,6 +259,7 @@ export function Problem({ error }) {
 	return html`
 		<div ref=${box} class="problem" role="alert">${error.message}
 			${error.fields?.length > 0 && html`<ul>${error.fields.map(f => html`<li>${f.path && f.path !== '/' && html`<code>${f.path}</code> `}${f.text}</li>`)}</ul>`}
+			${error.note && html`<p>${error.note}</p>`}
 		</div>`;
 }
 

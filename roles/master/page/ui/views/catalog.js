@@ -10,7 +10,7 @@ import { Table } from '../table.js';
 import { Lost } from '../actions.js';
 import { SecretNames } from './environment.js';
 import { errorsAt, getIn, put, number, useTyped } from '../form.js';
-import { rebase, useDraft, Restored } from '../draft.js';
+import { rebaseAll, useDraft, Restored } from '../draft.js';
 import { asText } from '../diff.js';
 
 export const packageNameOf = p => p.packageInformation?.packageDefinition?.name || p.packageInformation?.name;
@@ -146,13 +146,13 @@ function Preview({ p, appId, options }) {
 	return html`<details onToggle=${show}><summary>Preview the service definition</summary>${state?.error ? html`<${Problem} error=${state.error} />` : state && html`<pre class="card pad code" tabindex="0" aria-label="Definition">${state.text}</pre>`}</details>`;
 }
 
-/* A form made from the schema of p; run(options, base) does what the button says, then done(result). given: options to begin with; appId: of an installed one. */
+/* A form made from the schema of p; run(options, bases) does what the button says, then done(result). given: options to begin with; appId: of an installed one. */
 function OptionsForm({ p, given = {}, appId, button, doing, run, done }) {
 	const draft = `draft:package:${p.name} ${appId || ''}`, passwords = passwordsIn(p.config);
 	const storable = all => passwords.reduce((rest, path) => put(rest, path, undefined), all);
 	const { base, value: options, set, restored, discard } = useDraft(draft, given, storable);
 	const why = appId ? mayNot('update', 'service', appId) : mayNotCreate('service');
-	const change = useChange(() => run(options, base), done, { draft });
+	const change = useChange(() => run(options, [base, ...change.unsure]), done, { draft, value: options });
 	const { error, busy } = change, properties = Object.entries(p.config?.properties || {});
 	/* Marathon's errors name the id, which packages take from this option. */
 	const errors = (error?.fields || [])
@@ -187,9 +187,9 @@ function Change({ name, appId, version }) {
 		const wanted = version && version !== now.package.version ? (await cosmos('package/describe', { packageName: name, packageVersion: version }, 3)).package : now.package;
 		return { now, wanted, versions: [...new Set([now.package.version, ...await versionsOf(name).catch(() => [])])].sort((a, b) => byText(b, a)) };
 	}, [name, appId, version]);
-	const update = p => async (typed, base) => {
+	const update = p => async (typed, bases) => {
 		const newest = await cosmos('cosmos/service/describe', { appId });
-		const options = rebase(base, typed, newest.userProvidedOptions || {});
+		const options = rebaseAll(bases, typed, newest.userProvidedOptions || {});
 		const packageVersion = version ? p.version : newest.package.version;
 		return cosmos('cosmos/service/update', { appId, packageVersion, options, replace: true });
 	};

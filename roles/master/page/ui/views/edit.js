@@ -14,7 +14,7 @@ import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Code, parse } from '../code.js';
 import { Diff, asText } from '../diff.js';
 import { Field, Guarded, NumberInput, Wrong, RemoveLine, commandHint, fieldsOf, getIn, put, number, norm, without, CHECK_TIMING } from '../form.js';
-import { rebase, Restored } from '../draft.js';
+import { rebase, rebaseAll, Restored } from '../draft.js';
 import { Environment } from './environment.js';
 import { Exposure, spliceLabels } from './exposure.js';
 import { Labels } from './labels.js';
@@ -432,7 +432,6 @@ function Editor({ first: opened, known, pod, old, version, draft, original }) {
 	const [kept] = useState(() => draftOf(draft, opened)), [base, setBase] = useState(kept?.stale ?? { first: opened, version }), { first } = base;
 	const [restored, setRestored] = useState(!!kept && !old && (asText(kept.spec) !== asText(first) || (kept.text !== null && !!parse(kept.text).error)));
 	const [spec, setSpec] = useState(kept?.spec || first), [text, setText] = useState(kept?.text ?? null), [json, setJson] = useState(!!kept?.json);
-	const same = known && asText(spec) === asText(first);
 	const form = useRef(), parsed = text === null ? { value: spec } : parse(text);
 	/* Who only looks leaves nothing behind. A layout effect runs even if the user leaves the page at once. */
 	useLayoutEffect(() => parsed.error || asText(spec) !== asText(first) ? store.set(draft, { spec, text, json, base: first, version: base.version }) : store.drop(draft), [spec, text, json, first]);
@@ -441,22 +440,25 @@ function Editor({ first: opened, known, pod, old, version, draft, original }) {
 	const filled = next => { setSpec(next); setText(null); };
 	const formable = !Array.isArray(spec) && !isGroup(spec);
 	const sent = useRef(null);
-	const change = useChange(async force => {
+	const change = useChange(async (force, wanted) => {
 		if (parsed.error) throw new Error(parsed.error);
 		sent.current = spec;
 		if (!known) return submit(withFittingStrategies(withoutBlanks(spec), first), force);
 		try { return await update(withoutBlanks(spec), { id: known, pod, version: base.version, had: first }, force); } catch (e) {
 			if (e.status !== 412) throw e;
 			const { spec: newest } = await definition(known), now = JSON.parse(asText(newest));
+			if (!wanted()) throw new Error(`${known} was changed meanwhile. Save again.`);       /* the user may have typed more */
 			setBase({ first: now, version: newest.version });
-			filled(rebase(first, spec, now));
-			throw new Error(`Someone else changed ${known} while you were editing. The form now has both sets of changes. Review them and save again.`);
+			const earlier = change.unsure.splice(0, change.unsure.length - 1);       /* the last is this save */
+			filled(rebaseAll([first, ...earlier], spec, now));
+			throw new Error(`${earlier.length > 0 ? 'Your earlier save or someone' : 'Someone'} else changed ${known} while you were editing. The form now has both sets of changes. Review them and save again.`);
 		}
 	}, made => {
 		const id = known || (formable && made?.id);
 		toast(known ? `${known} is being updated` : `${id || 'The service'} is starting`);
 		go('services', ...(id ? ['detail', id] : []));
-	}, { draft });
+	}, { draft, value: spec });
+	const same = known && change.unsure.length === 0 && asText(spec) === asText(first);
 	const { error: refused, busy } = change, errors = unchanged(refused?.fields || [], sent.current, spec), error = refused?.fields?.length > 0 && errors.length === 0 ? null : refused;
 	const warnings = [...(original ? sharedWith(original, spec) : []), ...useWarnings(spec, known)];
 	useEffect(() => { if (refused) (form.current.querySelector('[aria-invalid=true]') || form.current.querySelector('.problem'))?.focus(); }, [refused]);

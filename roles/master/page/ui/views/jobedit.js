@@ -7,7 +7,7 @@ import { Page, Loaded, useLoad, Problem, toast, useChange, Waiting } from '../pa
 import { mayNot, mayNotCreate } from '../access.js';
 import { Code, parse } from '../code.js';
 import { Field, Guarded, RemoveLine, commandHint, fieldsOf, getIn, put, without } from '../form.js';
-import { rebase, useDraft, Restored } from '../draft.js';
+import { rebaseAll, useDraft, Restored } from '../draft.js';
 import { Environment } from './environment.js';
 import { Placement } from './placement.js';
 
@@ -34,14 +34,15 @@ function unwrapped(pasted) {
 const isBlank = ({ id, cron = '', timezone, enabled, concurrencyPolicy, startingDeadlineSeconds,
 	...other }) => !String(cron).trim() && Object.keys(other).length === 0;
 
-/* known: the id of the job that is edited; base: its definition when the edits began. */
-async function save(known, base, typed) {
+/* known: the id of the job that is edited; base: its definition when the edits began; sent: see `unsure` of useChange(). */
+async function save(known, base, sent, typed) {
 	if (Array.isArray(typed)) throw new Error('Enter one job, not a list.');
 	let job = definitionOf(typed);
 	if (known && (job.id ?? known) !== known)
 		throw new Error(`A job cannot be renamed. Set "id" to "${known}", or create a new job.`);
 	/* A pasted definition without "schedules" leaves them alone, as in Metronome's API. */
-	if (known) job = rebase(base, { schedules: base.schedules, ...job }, await read(known));
+	const whole = one => ({ schedules: base.schedules, ...definitionOf(one) });
+	if (known) job = rebaseAll([base, ...sent.map(whole)], whole(job), await read(known));
 	if (Array.isArray(job.schedules)) job.schedules = job.schedules.filter(s => !isBlank(s));
 	/* The options of an image go with its name. */
 	if (job.run?.docker && !job.run.docker.image) job = put(job, ['run', 'docker'], undefined);
@@ -127,10 +128,10 @@ function Editor({ opened, known }) {
 	const { value: spec, set } = draft, broken = draft.text !== null && parse(draft.text).error;
 	const [json, setJson] = useState(!!broken), [source, setSource] = useState(draft.text);
 	const why = known ? mayNot('update', 'job', known) : mayNotCreate('job');
-	const change = useChange(() => save(known, draft.base, spec), id => {
+	const change = useChange(() => save(known, draft.base, change.unsure, spec), id => {
 		toast(`${known ? 'Saved' : 'Created'} ${id}`);
 		go('jobs', 'detail', id);
-	}, { draft: name });
+	}, { draft: name, value: spec });
 	const typed = text => {
 		const { value } = parse(text);
 		setSource(text);
