@@ -10,7 +10,7 @@ all_away_from() { [ "$(hosts | wc -l)" = 3 ] && [ "$(hosts | grep -cx "$1")" = 0
 master_pid() { dcos-node status --json --state-dir "$WORK/state" | jq -r '.processes[] | select(.role == "master") | .pid'; }
 
 test_case 'an app on two agents' '
-	start_cluster --agents 2 --public-agents 0
+	start_cluster --agents 2 --public-agents 0 --role-flag master.zookeeper-tls-port=2281
 	echo "{\"id\": \"/web\", \"cmd\": \"exec sleep 100000\", \"cpus\": 0.01, \"mem\": 32, \"instances\": 3}" | dcos marathon app add
 	eventually 20 all_away_from nowhere
 	hosts | head -n 1 >"$WORK/host"
@@ -95,6 +95,24 @@ test_case 'an agent that is given up never comes back' '
 	dcos node decommission --yes "$id"
 	[ "$(master_pid)" = "$pid" ]
 	echo "a$((${host##*.} - 110))" >"$WORK/removed"
+'
+
+zookeeper_answers() {                        # NODE: a client with its certificate gets a session
+	python3 - "$WORK/state/$1/identity" <<-END
+		import socket, ssl, struct, sys
+		tls = ssl.create_default_context(cafile=sys.argv[1] + "/ca.pem")
+		tls.load_cert_chain(sys.argv[1] + "/cert.pem", sys.argv[1] + "/key.pem")
+		peer = tls.wrap_socket(socket.create_connection(("192.168.65.90", 2281), 60), server_hostname="192.168.65.90")
+		peer.sendall(struct.pack(">iiqiqi16x", 44, 0, 0, 4000, 0, 16))
+		sys.exit(not peer.recv(4096))
+	END
+}
+
+test_case 'its certificate is no login for ZooKeeper' '
+	removed=$(cat "$WORK/removed")
+	eventually 10 zookeeper_answers "a$((3 - ${removed#a}))"
+	not zookeeper_answers "$removed"
+	eventually 10 grep "ZooKeeper client refused.*was removed" "$WORK/state/m1/master.log"
 '
 
 test_case 'its machine stays out with its old certificate, also without the agent id, and comes back with a token' '

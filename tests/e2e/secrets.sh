@@ -202,6 +202,21 @@ test_case 'a scheduler cannot put other names into the certificate of a task' '
 	END
 '
 
+test_case 'a task that reuses an id gets the identity of its own app' '
+	PYTHONPATH=tests/lib python3 -B - <<-END
+		import mesos
+		f = mesos.Framework(mesos.Master("192.168.65.90:5050"), "reuse")
+		pem = {"name": "PEM", "type": "SECRET", "secret": {"type": "REFERENCE", "reference": {"name": "identity:certificate"}}}
+		for app in "one", "two":
+		    offer = f.offer()
+		    command = {"value": f"printenv PEM | openssl x509 -noout -subject | grep /{app}", "environment": {"variables": [pem]}}
+		    labels = {"labels": [{"key": "DCOS_SPACE", "value": "/" + app}]}
+		    f.launch(offer, mesos.task(offer, "same", labels=labels) | {"command": command})
+		    f.update("same", "TASK_FINISHED")
+		f.end()
+	END
+'
+
 test_case 'nobody else sees them: no API, disk, log or backup' '
 	secrets update -v "a value that is nowhere" dev/word
 	dcos marathon app restart dev/app --force

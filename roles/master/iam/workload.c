@@ -23,7 +23,7 @@ struct proof {
 
 struct workloads {
 	struct iam *iam;                 /* borrowed */
-	struct map proofs;               /* "NAME FRAMEWORK/TASK" -> struct proof, owned */
+	struct map proofs;               /* "NAME FRAMEWORK/TASK APP" -> struct proof, owned */
 	int64_t swept_us, second_us;
 	int made;                        /* proofs created since second_us */
 	char *ca_cert, *ca_key;          /* proposed but maybe not applied yet; owned; may be NULL */
@@ -217,7 +217,7 @@ int workload_proof(struct iam *iam, const char *name, const char *framework, con
 	struct workloads *ws = iam->workloads;
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	int64_t now_us = loop_unix_us(iam->master->node.loop);
-	const char *key = arena_printf(&a, "%s %s", name, task);
+	const char *key = arena_printf(&a, "%s %s %s", name, task, app);      /* a scheduler may reuse a task's id */
 	if (cstr_eq(name, SCOPE_METRICS) && !marathon_is_framework(iam->master->marathon, framework))
 		return err_set(e, E_DENIED, "only apps and pods can have 'identity:metrics'");
 	if (!names_only_itself(app))

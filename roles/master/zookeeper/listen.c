@@ -7,6 +7,7 @@
 #include "net/limits.h"
 #include "net/stream.h"
 #include "net/tls/tls.h"
+#include "roles/master/iam/iam.h"
 #include "roles/master/zookeeper/zookeeper_int.h"
 
 #define ACCEPTS_A_TURN 64
@@ -33,10 +34,21 @@ static void wire_pause(void *s, bool paused) { stream_pause(s, paused); }
 static void wire_close(void *s) { stream_close_after_flush(s); }
 static const struct zk_wire wire = { wire_out, wire_kick, wire_backlog, wire_pause, wire_close };
 
+/* The CA has signed the certificate of a removed node too. The node may be removed while it is connected. */
+static bool is_revoked(struct stream *s, const struct iam *iam)
+{
+	uint8_t key[32];
+	return iam && stream_tls(s) && tls_peer_key_sha256(stream_tls(s), key) &&
+	       policy_revokes(access_policy(iam_access(iam)), key);
+}
+
 static void on_data(struct stream *s)
 {
+	struct zk_client *c = stream_arg(s);
 	struct buf *in = stream_in(s);
-	buf_drop(in, zk_client_data(stream_arg(s), buf_view(in)));
+	if (c->state != ZK_ENDING && is_revoked(s, c->zk->master->iam))
+		zk_client_refuse(c, "its certificate belongs to a node that was removed from the cluster");
+	buf_drop(in, zk_client_data(c, buf_view(in)));
 }
 
 static void on_drained(struct stream *s) { zk_client_drained(stream_arg(s)); }
