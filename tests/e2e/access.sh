@@ -345,7 +345,7 @@ test_case 'services get certificates of an authority of their own, which makes n
 	jq -e ".result == []" "$WORK/body"
 	listed 400 "{\"serial\": \"x\"}"
 	has_sum() {                          # FIELD NAME PROGRAM
-		sum=$(jq -r ".result.$1" "$WORK/body" | grep -v -e ----- | base64 -d | $3 | cut -d" " -f1)
+		sum=$(jq -r ".result.$1" "$WORK/body" | sed "/-----END/q" | grep -v -e ----- | base64 -d | $3 | cut -d" " -f1)
 		[ "$(jq -r ".result.sums.$1[\"$2\"]" "$WORK/body")" = "${sum^^}" ]
 	}
 	as "$admin" 200 /ca/api/v2/newkey -d "{\"CN\": \"web\"}"
@@ -572,10 +572,12 @@ test_case 'a closed cluster starts again, and dcos follows it to HTTPS' '
 
 test_case 'with --audit=all, public paths and each operation of ZooKeeper have a line' '
 	grep "audit result=allow uid=.anonymous. action=.GET. object=./ca/dcos-ca.crt. rid=.public" "$WORK/state/m1/master.log"
-	PYTHONPATH=tests/zookeeper python3 - <<-END
-		import raw
+	PYTHONPATH=tests/zookeeper TOKEN=$(DCOS_DIR=$WORK/moved dcos config show core.dcos_acs_token) python3 - <<-END
+		import os, raw
 		c = raw.Connection("192.168.65.90")
 		c.connect()
+		c.ask("auth", 0, "digest", ("admin:" + os.environ["TOKEN"]).encode())
+		c.next()
 		for i in range(3):
 		    c.ask("exists", "/mesos/audited", False)
 		    c.next()
