@@ -764,6 +764,39 @@ journey('a field that is set back undoes a late save: service', async page => {
 	await page.request.delete(api + '?force=true');
 });
 
+journey('saving again after a lost answer adds no list item twice', async page => {
+	const api = base + '/service/metronome/v1/jobs', run = { cmd: 'true', cpus: 0.01, mem: 32, disk: 0 };
+	await page.request.post(api, { data: { id: 'lost', run } });
+	await page.route('**/scheduled-jobs/lost', route => route.fetch().then(() => route.abort()), { times: 1 });
+	await show(page, 'jobs/edit/lost');
+	await page.getByRole('tab', { name: 'JSON' }).click();
+	const type = (...uris) => page.getByLabel('Definition as JSON').fill(JSON.stringify({ id: 'lost',
+		run: { ...run, artifacts: uris.map(uri => ({ uri })), volumes: [{ mode: 'RO', hostPath: '/tmp', containerPath: '/t' }] } }));
+	await type('file:///kept', 'file:///typo');
+	await press(page, 'Save changes');
+	await page.getByText('cannot be reached').waitFor();
+	await type('file:///kept', 'file:///right');
+	await press(page, 'Save changes');
+	await page.getByText('Saved lost').waitFor();
+	const { artifacts, volumes } = (await (await page.request.get(api + '/lost')).json()).run;
+	assert.deepEqual([artifacts.map(a => a.uri), volumes.length], [['file:///kept', 'file:///right'], 1]);
+	await page.request.delete(api + '/lost');
+});
+
+journey('the palette does not say "No results" while a list is late', async page => {
+	const held = [];
+	await page.route('**/v1/jobs?embed=schedules&embed=activeRuns', route => held.push(route));
+	await page.keyboard.press('Control+k');
+	await page.getByRole('combobox').fill('tardy');
+	await page.getByText('Searching…').waitFor();
+	await page.keyboard.press('Enter');
+	await wait('jobs are requested', () => held.length > 0);
+	await held[0].fulfill({ json: [{ id: 'tardy' }] });
+	await page.getByRole('option', { name: 'Run tardy now' }).waitFor();
+	await page.getByRole('combobox').fill('tardiest');
+	await page.getByText('No results.').waitFor();
+});
+
 journey('a second save does not overtake a late save', async page => {
 	const api = base + '/service/metronome/v1/jobs', held = [];
 	await page.request.post(api, { data: { id: 'twice', run: { cmd: 'true', cpus: 0.01, mem: 32, disk: 0 } } });

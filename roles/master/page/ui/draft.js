@@ -6,6 +6,23 @@ const same = (a, b) => JSON.stringify(a) === JSON.stringify(b);
 const isObject = x => typeof x === 'object' && x !== null && !Array.isArray(x);
 const hasRecords = x => Array.isArray(x) && x.every(item => typeof item === 'object');
 
+/* Whether `stored` is `sent` as the cluster returns it: with defaults, its fields in any order. */
+function covers(stored, sent) {
+	if (Array.isArray(sent)) return stored?.length === sent.length && sent.every((x, i) => covers(stored[i], x));
+	if (!isObject(sent)) return sent === undefined || sent === stored;
+	return isObject(stored) && Object.keys(sent).every(key => covers(stored[key], sent[key]));
+}
+
+/* Give the items that an earlier save has stored the keys they were sent with, or they would count twice. */
+function recognised(now, known) {
+	const missing = new Map([...known].filter(([key]) => !now.has(key)));
+	return new Map([...now].map(([key, item]) => {
+		const [was = key] = known.has(key) ? [] : [...missing].find(([, sent]) => covers(item, sent)) ?? [];
+		missing.delete(was);
+		return [was, item];
+	}));
+}
+
 /* Match the items of three lists by their names; else by their places; else by their values. */
 function rebaseList(...lists) {
 	const nameOf = item => item?.name ?? item?.id;
@@ -21,7 +38,8 @@ function rebaseList(...lists) {
 		});
 		return items;
 	};
-	const [before, typed, now] = lists.map(keyed);
+	const [before, typed, stored] = lists.map(keyed);
+	const now = recognised(stored, new Map([...typed, ...before]));
 	return [...new Set([...typed.keys(), ...now.keys()])]
 		.filter(key => typed.has(key) || !before.has(key))
 		.map(key => rebase(before.get(key), typed.get(key), now.get(key)))

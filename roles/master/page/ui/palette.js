@@ -68,15 +68,17 @@ function near(list, words, text, verbs) {
 /*
  * What the live rows don't have. Returns known(key, load): the result of load(), or that of the
  * last search (at first []) until it is there. Each is loaded once per search, and only if needed.
+ * `pending` has the keys that are being loaded.
  */
 const cache = new Map();
-function loader(loaded) {
+function loader(pending, loaded) {
 	const asked = new Set();
 	return (key, load) => {
 		if (!asked.has(key)) {
 			asked.add(key);
+			pending.add(key);
 			Promise.resolve().then(load).catch(() => [])       /* without permission, or now */
-				.then(value => { cache.set(key, value); loaded(); });
+				.then(value => { cache.set(key, value); pending.delete(key); loaded(); });
 		}
 		return cache.get(key) ?? [];
 	};
@@ -222,7 +224,7 @@ function everything(typed, words, known) {
 
 function Palette({ close }) {
 	const [typed, type] = useState(''), [picked, pick] = useState(null), [loaded, load] = useState(0), list = useRef();
-	const [known] = useState(() => loader(() => load(n => n + 1)));
+	const [pending] = useState(() => new Set()), [known] = useState(() => loader(pending, () => load(n => n + 1)));
 	const found = useMemo(() => {
 		const words = typed.toLowerCase().split(/\s+/).filter(Boolean), out = [], keys = new Set();
 		for (const one of everything(typed, words, known)) {
@@ -242,7 +244,7 @@ function Palette({ close }) {
 	const keys = e => {
 		const move = { ArrowDown: 1, ArrowUp: -1 }[e.key];
 		if (move) { e.preventDefault(); set((at + move + found.length) % Math.max(1, found.length)); }
-		if (e.key === 'Enter') { e.preventDefault(); run(found[at]); }
+		if (e.key === 'Enter') { e.preventDefault(); if (found[at] || pending.size === 0) run(found[at]); }
 	};
 	return html`
 		<${PageDialog} title="Search" onClose=${close}>
@@ -251,7 +253,7 @@ function Palette({ close }) {
 			<ul id="found" class="found" role="listbox" aria-label="Results" ref=${list}>${found.map((one, i) => html`
 				<li id=${'found-' + i} role="option" aria-selected=${i === at ? 'true' : 'false'} class=${one.why ? 'quiet' : ''} title=${one.why} onMouseMove=${() => set(i)} onClick=${() => run(one)}>
 					<span>${one.name}</span><span class="quiet">${one.why ? 'unavailable' : one.note ? one.note + ' · ' + one.kind : one.kind}</span></li>`)}</ul>
-			${found.length === 0 && html`<p class="quiet" role="status">No results.</p>`}
+			${found.length === 0 && html`<p class="quiet" role="status">${pending.size > 0 ? 'Searching…' : 'No results.'}</p>`}
 		<//>`;
 }
 
