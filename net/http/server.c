@@ -16,11 +16,13 @@
 #include "net/http/gzip.h"
 #include "net/http/http_int.h"
 #include "net/http/inherit.h"
+#include "net/http/recheck.h"
 #include "net/http/util.h"
 #include "net/stream_end.h"
 
 #define ACCEPTS_PER_TURN 64
 #define ACCEPT_RETRY_US (100 * MSEC)
+#define RECHECK_US (800 * MSEC)
 #define ROOM_CONNECTIONS 1000          /* idle connections closed at once at the limit */
 #define ARRIVALS_MAX 4096              /* connections waiting for the first byte, which tells TLS from plain */
 /* first byte of a handshake (RFC 8446, 5.1); no method starts with it */
@@ -71,6 +73,9 @@ struct held_req {
 	struct buf body;                   /* the bytes of req.body */
 	struct loop_defer defer;           /* frees it after the current callbacks */
 	struct loop_end end;               /* frees it if the loop ends first */
+	struct loop_timer recheck;         /* see http_recheck */
+	http_recheck_fn *holds;
+	const void *holds_arg;
 };
 
 static void held_free(struct held_req *h)
@@ -94,6 +99,7 @@ static void req_end(struct http_conn *c)
 		return;
 	struct held_req *h = container_of(MOVE(c->req), struct held_req, req);
 	h->req.conn = NULL;
+	loop_timer_stop(&h->recheck);
 	h->body = c->body;
 	c->body = (struct buf)BUF_INIT;
 	loop_defer(c->loop, &h->defer, held_on_defer);
@@ -103,6 +109,26 @@ static void req_end(struct http_conn *c)
 	c->piece = NULL;
 	c->end = NULL;
 	c->started = c->chunked = c->no_body = c->has_content_type = c->with_handler = c->body_paused = false;
+}
+
+static void held_on_recheck(struct loop_timer *t)
+{
+	struct held_req *h = container_of(t, struct held_req, recheck);
+	struct http_conn *c = h->req.conn;
+	if (c->stream && c->started && c->left < 0 && !h->holds(&h->req, h->holds_arg))
+		http_conn_doom(c);
+	else if (c->stream)
+		loop_timer_start_lazy(c->loop, t, RECHECK_US, held_on_recheck);
+}
+
+void http_recheck(struct http_req *r, http_recheck_fn *holds, const void *arg)
+{
+	if (!r->conn || r->conn->req != r)
+		return;
+	struct held_req *h = container_of(r, struct held_req, req);
+	h->holds = holds;
+	h->holds_arg = arg;
+	loop_timer_start_lazy(r->loop, &h->recheck, RECHECK_US, held_on_recheck);
 }
 
 static void conn_enter(struct http_conn *c) { c->depth++; }

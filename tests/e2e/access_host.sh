@@ -175,3 +175,19 @@ test_case 'an event stream of Mesos ends when its grant is revoked' '
 	eventually 20 test -e "$WORK/ended"
 	not grep -q "\"late\"" "$WORK/events"
 '
+
+test_case 'streams end with their grant, and with their login' '
+	as_bob() { curl -fsSN -m 60 -H "Authorization: token=$(cat "$WORK/token")" -H "Accept: text/event-stream" "$@"; }
+	follow() {                           # NAME PATH
+		{ as_bob -D "$WORK/$1.head" "$front$2" >/dev/null || true; touch "$WORK/$1.ended"; } &
+		eventually 10 grep -q " 200" "$WORK/$1.head"
+	}
+	org users grant bob dcos:adminrouter:ops:kv full
+	follow keys /kv/v1/watch
+	follow events /service/marathon/v2/events
+	org users revoke bob dcos:adminrouter:ops:kv full
+	eventually 10 test -e "$WORK/keys.ended"
+	test ! -e "$WORK/events.ended"
+	as_bob "$front/acs/api/v1/auth/logout"
+	eventually 10 test -e "$WORK/events.ended"
+'

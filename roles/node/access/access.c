@@ -16,6 +16,7 @@
 #include "net/base/base64.h"
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "net/http/recheck.h"
 #include "net/http/util.h"
 #include "net/json.h"
 #include "net/tls/scram.h"
@@ -542,6 +543,43 @@ static const char *metrics_reader(const struct access *a, const struct permissio
 	       policy_reads_metrics(a->policy, &r->arena, token, loop_unix_us(r->loop)) : NULL;
 }
 
+/* What a request was admitted with. It is in the request's arena. */
+struct admission {
+	struct access *access;
+	struct str token;
+	int64_t unix_us;
+	const char *rid;             /* NULL: it does not depend on a single grant */
+	enum may may;
+};
+
+/* The token is checked as of the request's start, so that a stream outlasts its expiry. */
+static bool is_still_admitted(const struct http_req *r UNUSED, const void *arg)
+{
+	const struct admission *ad = arg;
+	struct policy *policy = ad->access->policy;
+	struct err e = { 0 };
+	const char *uid;
+	if (access_mode(ad->access) == iam_Mode_DISABLED)
+		return true;
+	return policy_identify(policy, ad->token, ad->unix_us, &uid, &e) == 0 &&
+	       (!ad->rid || policy_allows(policy, uid, ad->rid, ad->may, NULL));
+}
+
+/*
+ * End r's stream, if it becomes one, with its login or grant. Schedulers keep theirs: without a
+ * failover timeout they would lose their tasks.
+ */
+static void recheck_later(struct access *a, struct http_req *r, struct str token, const struct decision *d)
+{
+	if (str_ends(r->path, STR("/api/v1/scheduler")))
+		return;
+	bool by_grant = d->rid && d->why.rid &&
+			(cstr_eq(d->why.rid, SUPERUSER_RID) || cstr_starts(d->rid, d->why.rid));
+	struct admission *ad = arena_new(&r->arena, struct admission);
+	*ad = (struct admission){ a, token, loop_unix_us(r->loop), by_grant ? d->rid : NULL, d->may };
+	http_recheck(r, is_still_admitted, ad);
+}
+
 static const struct route *authorize(void *arg, const struct route *row, struct http_req *r)
 {
 	const struct access_door *door = arg;
@@ -565,13 +603,13 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 		http_set_header(r, "Strict-Transport-Security", "max-age=31536000");
 	struct str token = access_token(r, &by_cookie);
 	const char *uid = r->uid, *other = NULL;
-	bool own = is_own_token(door, r, token);
+	bool own = is_own_token(door, r, token), by_token = false;
 	if (own)
 		uid = LOCAL_ROOT;
 	else if (token.p && str_starts(token, STR(NODE_TOKEN)))
 		other = node_name(a, token, loop_unix_us(r->loop));
 	else if (!uid && token.p)
-		(void)policy_identify(a->policy, token, loop_unix_us(r->loop), &uid, &e);
+		by_token = policy_identify(a->policy, token, loop_unix_us(r->loop), &uid, &e) == 0;
 	if (by_cookie && uid && access_is_forged(r)) {
 		struct decision forged = { .rid = row->permission, .why.text = "the request comes from another site" };
 		audit(r, door, uid, &forged, false);
@@ -602,6 +640,8 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 	logged.rid = d.rid ? d.rid : row->permission;
 	logged.why.text = e.code != 0 && !d.allowed ? e.text : d.why.text;
 	audit(r, door, other ? other : uid, &logged, own || other || !(d.rid || (uid && p && p->self)));
+	if (d.allowed && by_token)
+		recheck_later(a, r, token, &d);
 	if (d.allowed)
 		return instead;
 	if (!uid) {
