@@ -7,7 +7,6 @@ needs_static=1
 
 seconds=${SOAK_SECONDS:-7200}
 MASTER=192.168.65.90 PUBLIC=192.168.65.60
-REGISTRY=registry.component.thisdcos.directory:5000
 export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=tests/lib MESOS_DOCKER_STORE_DIR=$WORK/store
 
 call() {                                     # METHOD PATH [BODY]: a request of the administrator
