@@ -106,11 +106,19 @@ static bool round_up(size_t size, size_t *out)
 	return true;
 }
 
+/* The size of blocks once they have stopped doubling. */
+static size_t usual_block_size(const struct arena *a)
+{
+	if (a->lasting && a->used < ARENA_BLOCK_MAX)
+		return ARENA_BLOCK_SMALL;
+	return a->used < ARENA_LARGE ? ARENA_BLOCK_MAX : ARENA_BLOCK_HUGE;
+}
+
 static struct arena_block *block_new(struct arena *a, size_t at_least)
 {
 	size_t size = MAX(a->head ? a->head->size * 2 : (size_t)ARENA_BLOCK_FIRST, at_least);
 	if (size > ARENA_BLOCK_SMALL)
-		size = MAX((size_t)(a->used < ARENA_LARGE ? ARENA_BLOCK_MAX : ARENA_BLOCK_HUGE), at_least);
+		size = MAX(usual_block_size(a), at_least);
 	struct arena_spares *s = spares_of(size);
 	struct arena_block *b = s && s->count > 0 ? spare_take(s) : xmalloc(sizeof(*b) + size);
 	*b = (struct arena_block){ .next = a->head, .size = size };

@@ -10,11 +10,17 @@ struct arena {
 	struct arena_block *head;  /* newest block; owned */
 	size_t used;               /* bytes handed out */
 	size_t max;                /* soft limit: past it arena_try fails, but arena_alloc does not */
+	bool lasting;              /* see ARENA_INIT_LASTING */
 };
 
 #define ARENA_MAX_DEFAULT ((size_t)(512 * MIB))
 #define AUTO_ARENA __attribute__((cleanup(arena_fini)))
 #define ARENA_INIT { .max = ARENA_MAX_DEFAULT }
+/*
+ * For objects that are many and outlive their request, such as tasks. Their arenas grow in small
+ * blocks: a cached large one is resident as a whole, however little of it is used.
+ */
+#define ARENA_INIT_LASTING { .max = ARENA_MAX_DEFAULT, .lasting = true }
 
 void arena_init(struct arena *a, size_t max);
 void arena_fini(struct arena *a);

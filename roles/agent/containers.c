@@ -55,9 +55,9 @@ struct container *container_new(struct agent *a, const mesos_v1_FrameworkInfo *f
 	assert(events->describe && events->status && events->removed);
 	struct container *c = xcalloc(1, sizeof(*c));
 	*c = (struct container){
-		.agent = a, .events = events, .owner = owner, .arena = ARENA_INIT, .spec_arena = ARENA_INIT, .framework = framework, .info = info,
-		.created_unix_us = loop_unix_us(a->node.loop), .state = mesos_v1_TaskState_TASK_STAGING, .latest = BUF_INIT, .wait_status = -1,
-		.encoded_info = BUF_INIT,
+		.agent = a, .events = events, .owner = owner, .arena = ARENA_INIT_LASTING, .spec_arena = ARENA_INIT, .framework = framework,
+		.info = info, .created_unix_us = loop_unix_us(a->node.loop), .state = mesos_v1_TaskState_TASK_STAGING, .latest = BUF_INIT,
+		.wait_status = -1, .encoded_info = BUF_INIT,
 	};
 	if (container_copy_info(&c->arena, &c->spec_arena, &c->framework, &c->info, &c->whole, e) != 0) {
 		arena_fini(&c->spec_arena);

@@ -51,7 +51,7 @@ static bool has_container(const mesos_v1_TaskInfo *info) { return !info || !info
 static struct task *task_alloc(struct agent *a)
 {
 	struct task *t = xcalloc(1, sizeof(*t));
-	*t = (struct task){ .agent = a, .arena = ARENA_INIT, .secrets = ARENA_INIT, .created_unix_us = loop_unix_us(a->node.loop),
+	*t = (struct task){ .agent = a, .arena = ARENA_INIT_LASTING, .secrets = ARENA_INIT, .created_unix_us = loop_unix_us(a->node.loop),
 			    .state = mesos_v1_TaskState_TASK_STAGING, .resend_us = RESEND_MIN_US, .latest = BUF_INIT, .history = BUF_INIT };
 	list_init(&t->updates);
 	return t;

@@ -138,7 +138,8 @@ sample() {                                   # a line for each process: second, 
 exposed() { curl -fsS -m 3 "http://$PUBLIC:10010/endpoint0"; }
 
 test_case 'three masters and three agents with a login, an edge and a service' '
-	start_cluster --masters 3 --resolv-conf --role-flag agent.gc-delay=2mins --role-flag registry.tidy-every=2mins
+	start_cluster --masters 3 --resolv-conf --role-flag agent.gc-delay=2mins --role-flag registry.tidy-every=2mins \
+		--role-flag registry.keep=5mins
 	dcos security enable permissive
 	curl -fsS -o "$WORK/ca.pem" "http://$MASTER/ca/dcos-ca.crt"
 	dcos package install --yes marathon-lb

@@ -126,6 +126,21 @@ TEST(arena, memory_of_one_that_ended_serves_the_next_while_it_is_kept)
 	arena_keep_spares(0);
 }
 
+TEST(arena, a_lasting_one_leaves_the_kept_large_block_to_others)
+{
+	struct arena request = ARENA_INIT, task = ARENA_INIT_LASTING;
+	arena_keep_spares(1);
+	uintptr_t large = (uintptr_t)arena_alloc(&request, 20000);
+	arena_fini(&request);
+	for (int i = 0; i < 100; i++)
+		TRUE((uintptr_t)arena_alloc(&task, 200) != large);
+	TRUE((uintptr_t)arena_alloc(&task, 20000) != large);
+	TRUE((uintptr_t)arena_alloc(&request, 20000) == large);
+	arena_fini(&request);
+	arena_fini(&task);
+	arena_keep_spares(0);
+}
+
 TEST(map, entries_may_be_removed_while_walking)
 {
 	struct map m = { 0 };

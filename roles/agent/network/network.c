@@ -60,7 +60,7 @@ static struct network *network_new(struct container *c)
 {
 	assert(!c->network);
 	struct network *n = c->network = xcalloc(1, sizeof(*n));
-	*n = (struct network){ .container = c, .arena = ARENA_INIT };
+	*n = (struct network){ .container = c, .arena = ARENA_INIT_LASTING };
 	n->netns = arena_printf(&n->arena, "%s/" NETWORK_NAMESPACES "/%s", c->agent->config.run_dir, c->id);
 	return n;
 }

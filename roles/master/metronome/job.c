@@ -444,7 +444,7 @@ int definition_new(const char *json, struct job_definition **out, struct err *e)
 {
 	struct job_definition *d = xcalloc(1, sizeof(*d));
 	AUTO_JSON yyjson_doc *doc = NULL;
-	arena_init(&d->arena, ARENA_MAX_DEFAULT);
+	d->arena = (struct arena)ARENA_INIT_LASTING;
 	d->json = arena_strdup(&d->arena, json);
 	int rc = json_parse(json, strlen(json), &doc, e);
 	if (rc == 0)

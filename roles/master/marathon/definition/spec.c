@@ -320,7 +320,7 @@ static int new_spec(const rec_App *r, bool is_member, struct spec **out, struct 
 	if (json_parse(r->json, strlen(r->json), &doc, e) != 0 || !yyjson_is_obj(yyjson_doc_get_root(doc)))
 		return err_set(e, E_CORRUPT, "cannot parse the stored definition of app '%s'", r->id);
 	struct spec *s = xcalloc(1, sizeof(*s));
-	arena_init(&s->arena, ARENA_MAX_DEFAULT);
+	s->arena = (struct arena)ARENA_INIT_LASTING;
 	s->id = arena_strdup(&s->arena, r->id);
 	s->version = arena_strdup(&s->arena, r->version);
 	s->last_scaling_at = arena_strdup(&s->arena, r->last_scaling_at);

@@ -76,7 +76,7 @@ struct agent *agent_new(struct model *m, const char *id, enum agent_state state)
 
 void agent_set_facts(struct model *m, struct agent *a, const struct agent_facts *f)
 {
-	struct arena arena = ARENA_INIT, old = a->arena;
+	struct arena arena = ARENA_INIT_LASTING, old = a->arena;
 	struct err e = { 0 };
 	mesos_v1_AgentInfo *info = PB_DUP(&arena, mesos_v1_AgentInfo, f->info, &e);
 	assert(info);

@@ -58,7 +58,7 @@ static void set_roles(struct framework *f, struct arena *arena)
 /* Replaces the FrameworkInfo, except user and checkpoint, and rescinds offers of dropped roles. */
 static void set_info(struct model *m, struct framework *f, const mesos_v1_FrameworkInfo *from)
 {
-	struct arena arena = ARENA_INIT, old = f->arena;
+	struct arena arena = ARENA_INIT_LASTING, old = f->arena;
 	struct err e = { 0 };
 	mesos_v1_FrameworkInfo *info = PB_DUP(&arena, mesos_v1_FrameworkInfo, from, &e);
 	assert(info);
