@@ -119,6 +119,8 @@ static struct arena_block *block_new(struct arena *a, size_t at_least)
 	size_t size = MAX(a->head ? a->head->size * 2 : (size_t)ARENA_BLOCK_FIRST, at_least);
 	if (size > ARENA_BLOCK_SMALL)
 		size = MAX(usual_block_size(a), at_least);
+	else if (size > ARENA_BLOCK_SMALL / 2)
+		size = ARENA_BLOCK_SMALL;
 	struct arena_spares *s = spares_of(size);
 	struct arena_block *b = s && s->count > 0 ? spare_take(s) : xmalloc(sizeof(*b) + size);
 	*b = (struct arena_block){ .next = a->head, .size = size };

@@ -34,10 +34,10 @@ struct http_call {
 	struct loop *loop;                  /* borrowed */
 	struct http_call_events ev;
 	void *arg;
-	struct arena arena;                 /* response headers */
+	struct arena arena;                 /* this struct, url_text and the response's headers */
 	enum http_call_state state;
 
-	char *url_text;                     /* owned; url points into it */
+	char *url_text;                     /* url points into it */
 	struct url url;
 	enum http_method method;
 	struct buf request;                 /* head and body, kept for a retry */
@@ -87,12 +87,11 @@ static void call_leave(struct http_call *c)
 	if (--c->depth > 0 || c->state != CALL_DONE)
 		return;
 	http_parser_fini(&c->parser);
-	arena_fini(&c->arena);
 	buf_fini(&c->request);
 	buf_fini(&c->waiting);
 	buf_fini(&c->body);
-	free(c->url_text);
-	free(c);
+	struct arena arena = c->arena;
+	arena_fini(&arena);
 }
 
 void http_call_cancel(struct http_call *c)
@@ -538,7 +537,8 @@ static int call_prepare(struct http_call *c, const struct http_call_spec *spec, 
 struct http_call *http_call_start(struct loop *l, const struct http_call_spec *spec,
 				  const struct http_call_events *ev, void *arg)
 {
-	struct http_call *c = xcalloc(1, sizeof(*c));
+	struct arena arena = ARENA_INIT;    /* its blocks are cached, while malloc would map memory for a batch of calls */
+	struct http_call *c = arena_new(&arena, struct http_call);
 	struct err e = { 0 };
 	char host[sizeof(c->lookup.host)];
 	c->loop = l;
@@ -550,8 +550,8 @@ struct http_call *http_call_start(struct loop *l, const struct http_call_spec *s
 	c->streaming = spec->streaming;
 	c->relays = spec->streaming && !spec->tls;
 	c->body_streaming = spec->body_streaming;
-	c->url_text = xstrdup(spec->url);
-	arena_init(&c->arena, ARENA_MAX_DEFAULT);
+	c->arena = arena;
+	c->url_text = arena_strdup(&c->arena, spec->url);
 	buf_init(&c->request, BUF_MAX_DEFAULT);
 	buf_init(&c->waiting, BUF_MAX_DEFAULT);
 	buf_init(&c->body, spec->body_max ? spec->body_max : LIMIT_HTTP_BODY_BYTES);

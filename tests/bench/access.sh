@@ -35,20 +35,21 @@ cat >"$WORK/nginx.conf" <<-END
 	  uwsgi_temp_path $WORK/t; scgi_temp_path $WORK/t;
 	  upstream marathon { server $front:8080; keepalive 64; keepalive_requests 1000000000; }
 	  upstream agent { server $(curl -sS "http://$front/mesos/slaves" | jq -r ".slaves[0].hostname"):5051; keepalive 64; keepalive_requests 1000000000; }
-	  server { listen 127.0.0.1:8082; listen 127.0.0.1:8443 ssl; ssl_certificate $WORK/cert; ssl_certificate_key $WORK/key;
+	  server { listen $front:8082; listen $front:8443 ssl; ssl_certificate $WORK/cert; ssl_certificate_key $WORK/key;
 	    proxy_http_version 1.1; proxy_set_header Connection "";
 	    location /service/marathon/ { proxy_pass http://marathon/; } location /agent/$agent/ { proxy_pass http://agent/; } } }
 END
-run "$P/usr/sbin/nginx" -p "$WORK" -e "$WORK/nginx.err" -c "$WORK/nginx.conf" >"$WORK/nginx.log" 2>&1 &
-eventually 20 curl -sfo "$WORK/body" "http://127.0.0.1:8082/agent/$agent/version" || exit
+# On the master's node, so that the packets of both take the same way.
+run nsenter --net --target "$master" "$P/usr/sbin/nginx" -p "$WORK" -e "$WORK/nginx.err" -c "$WORK/nginx.conf" >"$WORK/nginx.log" 2>&1 &
+eventually 20 curl -sfo "$WORK/body" "http://$front:8082/agent/$agent/version" || exit
 nginx=$(pgrep -P "$(cat "$WORK/nginx.pid")")
 for _ in $(seq "$ROUNDS"); do
 	round plain "$master" "http://$front/service/marathon/v2/info"
-	round nginx-plain "$nginx" http://127.0.0.1:8082/service/marathon/v2/info
+	round nginx-plain "$nginx" "http://$front:8082/service/marathon/v2/info"
 	round tls "$master" "https://$front/service/marathon/v2/info"
-	round nginx-tls "$nginx" https://127.0.0.1:8443/service/marathon/v2/info
+	round nginx-tls "$nginx" "https://$front:8443/service/marathon/v2/info"
 	round agent "$master" "http://$front/agent/$agent/version"
-	round nginx-agent "$nginx" "http://127.0.0.1:8082/agent/$agent/version"
+	round nginx-agent "$nginx" "http://$front:8082/agent/$agent/version"
 done
 kill "$(cat "$WORK/nginx.pid")"
 figure 'Admin Router: requests to Marathon' "$(of plain 1)" 1/s nginx "$(of nginx-plain 1)" '>= 1 x'
