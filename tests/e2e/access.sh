@@ -318,7 +318,8 @@ test_case 'people log in by a provider of OpenID Connect, in a browser and by it
 	# The URL of a callback is not enough: the code of this provider is the nonce.
 	callback=$(curl -sS -w "%{redirect_url}" "$(curl -sS -o /dev/null -c "$WORK/jar" -w "%{redirect_url}" "$front$start")")
 	answers 401 "$callback" -b "dcos-oidc-state=$(sed "s/.*code=//; s/&.*//" <<<"$callback")"
-	answers 303 "$callback" -b "$WORK/jar"
+	answers 401 "$callback&iss=https%3A%2F%2Fother.example" -b "$WORK/jar"
+	answers 303 "$callback&iss=$(jq -rn --arg issuer "$issuer" "\$issuer | @uri")" -b "$WORK/jar"
 	in_browser() {                       # STATUS KIND OF PROVIDER
 		curl -sSf "$issuer/like?$2"
 		answers "$1" "$start&target=/metadata" -L -c "$WORK/jar" -b "$WORK/jar"

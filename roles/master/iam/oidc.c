@@ -619,6 +619,13 @@ void oidc_callback(struct http_req *r)
 		iam_reply_err(r, &e);
 		return;
 	}
+	/* RFC 9207: the code of one provider must not go to another. */
+	struct str sender = http_query(r, "iss");
+	if (sender.p && !str_eq_c(sender, p.issuer)) {
+		iam_reply_fault(r, 401, "ERR_INVALID_CREDENTIALS",
+				"This login began at provider '%s', but another one answered; begin again", p.id);
+		return;
+	}
 	struct oidc_flow *f = flow_new(r, &p);
 	f->browser = true;
 	f->nonce = nonce;
