@@ -105,7 +105,7 @@ test_case 'trailers of a server of HTTP/2 pass, even if its answer has a length'
 '
 
 test_case 'requests that a GOAWAY of their server leaves out are sent again, also a POST' '
-	python3 tests/data/h2-goaway.py 31024 & end_later
+	python3 tests/data/h2-server.py 31024 hundred & end_later
 	feed "{\"rows\": [$(row r r 31024 10024 "$(label BACKEND_PROTO h2)")]}"
 	eventually 20 get -f http://127.0.0.1:10024/
 	echo body >"$WORK/short"
@@ -113,7 +113,7 @@ test_case 'requests that a GOAWAY of their server leaves out are sent again, als
 '
 
 test_case 'a burst beyond the streams that a server allows loses no request, and the full connection ends afterwards' '
-	python3 tests/data/h2-narrow.py 31030 >"$WORK/narrow" & end_later
+	python3 tests/data/h2-server.py 31030 narrow >"$WORK/narrow" & end_later
 	feed "{\"rows\": [$(row n n 31030 10030 "$(label BACKEND_PROTO h2)$(label BACKEND_HEAD "timeout server 5m")")]}"
 	eventually 20 get -f -X LIST http://127.0.0.1:10030/
 	h2load -n 300 -c 1 -m 10 -d "$WORK/short" http://127.0.0.1:10030/ | grep "^status codes: 300 2xx"
@@ -136,7 +136,7 @@ test_case 'an answer whose END_STREAM comes after its last byte is not reset' '
 '
 
 test_case 'a server that refuses every request is given up, also for a sticky client' '
-	python3 tests/data/h2-goaway.py 31025 none & end_later
+	python3 tests/data/h2-server.py 31025 none & end_later
 	feed "{\"rows\": [$(row s s 31025 10025 "$(label BACKEND_PROTO h2)$(label STICKY true)")]}"
 	eventually 20 eval "ss -ltn | grep -q :31025"
 	cookie=mesosphere_server_id=$(printf 127_0_0_1_31025 | sha1sum | head -c 10)
