@@ -30,7 +30,7 @@ PACKAGES_test += busybox-static chromium curl jq python3 iproute2 bind9-dnsutils
 	docker-registry skopeo nftables iptables tcpdump containernetworking-plugins python3-pyftpdlib docker.io runc crun \
 	$(if $(shell command -v sudo),,sudo) \
 	$(if $(shell command -v npm),,nodejs npm)    # some nodejs packages have npm in them and conflict with Debian's
-# Clients of others from npm, for tests/e2e/frameworks.sh and zookeeper.sh.
+# Clients of others from npm, for tests/e2e/mesos/frameworks.sh and zookeeper.sh.
 mesos-framework_NPM = 0.5.3
 node-zookeeper-client_NPM = 1.1.3
 PACKAGES_vm += qemu-system-x86 debootstrap wireguard-tools
@@ -50,29 +50,11 @@ say = $(if $(V),:,echo "$(1) $(2)")
 PREFIX = /usr/local
 PATH := $(PATH):/usr/sbin:/sbin
 export PATH
-include $(sort $(wildcard dist/*.mk))        # rules of one area each; they may add to EMBEDDED and PACKAGES_*
+include $(sort $(wildcard dist/make/*.mk))        # rules of one area each; they may add to EMBEDDED and PACKAGES_*
 
 # ---- Flags, by flavour: musl is what ships, lint refuses warnings, san and fuzz find bugs ----
 WARN = -Wall -Wextra -Wshadow -Wvla
 WARN_STRICT = -Wconversion                   # in net/ and store/
-# Folders whose code runs seldom are optimized for size, which saves an eighth of them. A changed list needs `make clean`.
-SMALL = net/tls/issue.c net/linux/firewall.c net/linux/netlink.c net/linux/wireguard.c \
-	$(addprefix roles/,cli/% doctor/% install/% terminal/% agent/container_cli/% agent/host/% \
-	agent/api/% agent/fetch/% agent/image/% agent/nested/% agent/network/% registry/% \
-	master/backup/% master/cosmos/% master/exhibitor/% master/iam/% master/metronome/% \
-	master/overlay/% master/quorum/% master/secrets/% master/marathon/definition/% \
-	master/master.c lb/tunnel% lb/edge/certs% discovery/netcheck.c adminrouter/% \
-	dns/dns.c dns/gen_resolvconf.c discovery/overlay% discovery/vip_leftovers.c lb/isolation.c node/resolv_conf.c \
-	lb/l4_ebpf.c lb/l4_replies.c lb/l4_sweep.c lb/l4_divert.c \
-	$(addprefix master/marathon/api/,claims.c clash.c dry_run.c explain.c group_quota.c group_versions.c \
-	rebalance.c rollback.c room.c shared_names.c) \
-	$(addprefix master/mesos/,model/replay.c api/libprocess_auth.c api/operator_roles.c \
-	api/apps_state.c api/maintenance_api.c api/operator_changes.c api/operator_files.c api/flags.c) \
-	master/zookeeper/edit.c \
-	$(addprefix node/,custom_checks.c identity.c identity_join.c pkgpanda.c presence.c process.c) \
-	$(addprefix log/,bundles.c checks_api.c events.c health.c journal.c log.c machine.c node_facts.c \
-	other_masters.c rotation.c shortage.c systemd_journal.c targets.c task_logs.c units.c usage.c))
-SMALL_musl = -Os
 MBEDTLS_CONFIG = -DMBEDTLS_USER_CONFIG_FILE="net/tls/mbedtls_config.h"
 DEFS = -D_GNU_SOURCE -DPB_FIELD_32BIT -DPB_ENABLE_MALLOC -DPB_SYSTEM_HEADER='"net/protobuf/pb_alloc.h"' '$(MBEDTLS_CONFIG)'
 NO_TABLES = -fno-asynchronous-unwind-tables  # 0.4 MB that only C++ reads; debuggers find the same in the file that is not stripped
@@ -106,14 +88,14 @@ SRC   = main.c $(sort $(shell find net store roles -name '*.c'))
 CSRC  = $(filter-out %.bpf.c,$(SRC))
 PROTO = $(sort $(wildcard proto/*.proto))
 BPF   = $(wildcard roles/*/*.bpf.c)
-TESTS = $(filter-out %_main.c,$(wildcard tests/lib/*.c)) $(filter-out %_main.c,$(wildcard tests/unit/*.c tests/conformance/*.c tests/sim/*.c))
+TESTS = $(filter-out %_main.c,$(wildcard tests/lib/*.c)) $(filter-out %_main.c,$(sort $(shell find tests/unit -name '*.c')) $(wildcard tests/conformance/*.c tests/sim/*.c))
 FUZZ  = $(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/*.c))
 BENCH = $(patsubst tests/bench/%.c,%,$(wildcard tests/bench/*.c))
-E2E_PROGRAMS = $(patsubst tests/e2e/%.c,%,$(wildcard tests/e2e/*.c))
-SCRIPTS = $(wildcard tests/*.sh tests/*/*.sh tests/lint/files tests/lint/includes tests/lint/tags tests/run tests/vm/run tests/vm/init tests/vm/systemd tests/vm/commands tests/bench/run .ci/run) \
-	dist/build-library dist/embed dist/fetch-sources dist/install-packages dist/licenses dist/release dist/dcos_generate_config.sh
-E2E_LONG = $(shell grep -l '^. long:' tests/e2e/*.sh)     # those say why; make test-long runs them
-E2E   = $(filter-out $(E2E_LONG),$(wildcard tests/e2e/*.sh))
+E2E_PROGRAMS = $(patsubst tests/programs/%.c,%,$(wildcard tests/programs/*.c))
+SCRIPTS = $(wildcard tests/*.sh tests/*/*.sh tests/e2e/*/*.sh tests/lint/files tests/lint/includes tests/lint/tags tests/run tests/vm/run tests/vm/init tests/vm/systemd tests/vm/commands tests/bench/run .ci/run) \
+	dist/scripts/build-library dist/scripts/embed dist/scripts/fetch-sources dist/scripts/install-packages dist/scripts/licenses dist/scripts/release dist/dcos_generate_config.sh
+E2E_LONG = $(shell grep -l '^. long:' tests/e2e/*/*.sh)     # those say why; make test-long runs them
+E2E   = $(filter-out $(E2E_LONG),$(wildcard tests/e2e/*/*.sh))
 VM_E2E = isolation standalone containers exec overlay_encrypted
 GEN_H = $(PROTO:%.proto=$(B)/gen/%.pb.h) $(PROTO:%.proto=$(B)/gen/%.pb.c) $(BPF:%.bpf.c=$(B)/gen/%.skel.h) $(B)/gen/version.h
 GEN_C += $(PROTO:%.proto=gen/%.pb.c) gen/embedded.c nanopb/pb_common.c nanopb/pb_encode.c nanopb/pb_decode.c
@@ -133,14 +115,14 @@ stale = $(if $(filter-out $(file <$(1)),$(2)),FORCE)
 FORCE:
 define packages
 $(D)/.packages-$(1): $(call stale,$(D)/.packages-$(1),$(PACKAGES_$(1)))
-	$$(Q)mkdir -p $$(@D) && dist/install-packages $$(PACKAGES_$(1)) && echo '$$(PACKAGES_$(1))' > $$@
+	$$(Q)mkdir -p $$(@D) && dist/scripts/install-packages $$(PACKAGES_$(1)) && echo '$$(PACKAGES_$(1))' > $$@
 endef
 $(foreach set,build run test vm check release,$(eval $(call packages,$(set))))
 
 PINS = $(foreach s,$(SOURCES),$(s)=$($(s)_VERSION))
 $(D)/tar/.fetched: $(call stale,$(D)/tar/.fetched,$(PINS)) | $(D)/.packages-build
 	@$(call say,FETCH,sources)
-	$(Q)mkdir -p $(@D) && dist/fetch-sources $(abspath $(@D)) $(SUITE) $(PINS) && echo '$(PINS)' > $@
+	$(Q)mkdir -p $(@D) && dist/scripts/fetch-sources $(abspath $(@D)) $(SUITE) $(PINS) && echo '$(PINS)' > $@
 
 define source
 $(call src,$(1))/.unpacked: | $(D)/tar/.fetched
@@ -220,7 +202,7 @@ define library
 $(D)/$(1)/lib/lib$(2).a: $(call src,$(or $($(2)_FROM),$(2)))/.unpacked $($(2)_NEEDS:%=$(D)/$(1)/lib/lib%.a) \
 		| $(if $(filter san,$(1)),$(D)/.packages-check,$(D)/musl/kernel)
 	@$$(call say,LIB,$(1)/$(2))
-	$$(Q)CC='$(CC_$(1))' CFLAGS='$(LIBFLAGS_$(1)) $($(2)_CFLAGS)' HEADERS='$($(2)_HEADERS)' dist/build-library \
+	$$(Q)CC='$(CC_$(1))' CFLAGS='$(LIBFLAGS_$(1)) $($(2)_CFLAGS)' HEADERS='$($(2)_HEADERS)' dist/scripts/build-library \
 		$(if $($(2)_SRC),compile,configure) $$(abspath $$(<D) $(D)/$(1)) $(2) \
 		$(if $($(2)_SRC),'$($(2)_SRC)',$($(2)_ARCHIVE) '$($(2)_MAKE)' $($(2)_CONFIGURE))
 endef
@@ -260,18 +242,18 @@ LICENSES += musl=/usr/share/doc/musl-dev/copyright libbpf=/usr/share/doc/libbpf-
 	llhttp=$(call src,nghttp2)/third-party/llhttp/LICENSE-MIT raft=$(call src,raft)/LICENSE zstd=$(call src,libzstd)/LICENSE \
 	libarchive=$(call src,libarchive)/COPYING libseccomp=$(call src,libseccomp)/LICENSE libyaml=$(call src,libyaml)/License
 EMBEDDED += licenses=$(B)/gen/licenses.gz
-$(B)/gen/licenses.gz: dist/licenses $(foreach s,$(filter-out cmocka,$(SOURCES)),$(call src,$(s))/.unpacked)
+$(B)/gen/licenses.gz: dist/scripts/licenses $(foreach s,$(filter-out cmocka,$(SOURCES)),$(call src,$(s))/.unpacked)
 	@$(call say,GEN,$@)
-	$(Q)mkdir -p $(@D) && dist/licenses $(LICENSES) | gzip -9n > $@
+	$(Q)mkdir -p $(@D) && dist/scripts/licenses $(LICENSES) | gzip -9n > $@
 
 EMBEDDED += catalogue_json=$(B)/gen/catalogue.json.gz exhibitor_html=roles/master/exhibitor/exhibitor.html
 CATALOGUE = roles/master/cosmos/catalogue
-$(B)/gen/catalogue.json.gz: dist/catalogue $(wildcard $(CATALOGUE)/*/*/*)
+$(B)/gen/catalogue.json.gz: dist/scripts/catalogue $(wildcard $(CATALOGUE)/*/*/*) | $(D)/.packages-build
 	@$(call say,GEN,$@)
-	$(Q)mkdir -p $(@D) && dist/catalogue $(CATALOGUE) > $@
-$(B)/gen/embedded.c: dist/embed $(foreach f,$(EMBEDDED),$(lastword $(subst =, ,$(f))))
+	$(Q)mkdir -p $(@D) && dist/scripts/catalogue $(CATALOGUE) > $@
+$(B)/gen/embedded.c: dist/scripts/embed $(foreach f,$(EMBEDDED),$(lastword $(subst =, ,$(f))))
 	@$(call say,GEN,$@)
-	$(Q)mkdir -p $(@D) && dist/embed $(EMBEDDED) > $@
+	$(Q)mkdir -p $(@D) && dist/scripts/embed $(EMBEDDED) > $@
 
 # ---- Our code. Objects are written aside and moved, so that builds side by side never see half of one. ----
 # $(call flavour,NAME): one rule per kind of source, objects under build/NAME/obj
@@ -280,7 +262,7 @@ $(B)/$(1)/.flags: $$(if $$(filter-out $$(file <$(B)/$(1)/.flags),$$(CC_$(1)) $$(
 	$$(Q)mkdir -p $$(@D) && echo "$$(subst ",\",$$(CC_$(1)) $$(FLAGS_$(1)) $$(WARN))" > $$@
 $(B)/$(1)/obj/%.o: %.c $(B)/$(1)/.flags | $$(GEN_H) $$(call theirs,$(1)) $(D)/$(DEPS_$(1))/lib/libcmocka.a
 	@$$(call say,CC,$$<)
-	$$(compile) $$< $$(if $$(filter $$(SMALL),$$<),$$(SMALL_$(1))) $$(WARN) $$(if $$(filter net/% store/%,$$<),$$(WARN_STRICT)) $$(aside)
+	$$(compile) $$< $$(WARN) $$(if $$(filter net/% store/%,$$<),$$(WARN_STRICT)) $$(aside)
 $(B)/$(1)/obj/gen/%.o: $(B)/gen/%.c $(B)/$(1)/.flags | $$(GEN_H)
 	@$$(call say,CC,$$<)
 	$$(compile) $$< -w $$(aside)
@@ -313,7 +295,7 @@ E2E_NPM = $(addprefix $(B)/npm/node_modules/,mesos-framework node-zookeeper-clie
 $(B)/npm/node_modules/%: | $(D)/.packages-test           # also asked for by its test: needs the registry, once
 	@$(call say,FETCH,$*)
 	$(Q)mkdir -p $(B)/npm && flock $(B)/npm npm install --silent --no-fund --no-audit --ignore-scripts --prefix $(B)/npm $*@$($*_NPM)
-$(foreach n,$(E2E_PROGRAMS),$(eval $(call program,musl,e2e/$(n),$(call parts,musl) $(call objects,musl,tests/e2e/$(n).c))))
+$(foreach n,$(E2E_PROGRAMS),$(eval $(call program,musl,e2e/$(n),$(call parts,musl) $(call objects,musl,tests/programs/$(n).c))))
 $(eval $(call program,musl,linear,$(call parts,musl) $(call objects,musl,tests/lib/linear.c tests/lib/linear_main.c)))
 $(eval $(call program,musl,steps,$(call ours,musl) $(call objects,musl,tests/lib/steps_main.c)))
 $(B)/musl/steps: LDFLAGS_musl += $(shell sed -n "s/^STEP(\(.*\));$$/-Wl,--wrap=\1/p" tests/lib/steps_main.c)
@@ -332,16 +314,16 @@ test-long: all $(E2E_DEPS) $(B)/musl/sim $(D)/.packages-test $(E2E_NPM) ## the t
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-2000) E2E_SECONDS=$${E2E_SECONDS:-1200} tests/run $(B)/musl/sim $(E2E_LONG)
 test-fast: $(B)/musl/unit $(B)/musl/sim      ## unit tests, golden bytes, short simulations: under a minute
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1-50) tests/run $(B)/musl/unit $(B)/musl/sim
-test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable in namespaces of its own (E2E=tests/e2e/x.sh for one)
+test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable in namespaces of its own (E2E=tests/e2e/apps/cli.sh for one)
 	$(Q)tests/run $(E2E)
 test-vm: all $(E2E_DEPS) $(D)/.packages-test $(D)/.packages-vm ## tests in virtual machines: containers with cgroup v2 alone (E2E=… for others), services of systemd
-	$(Q)tests/vm/run $(if $(filter command line,$(origin E2E)),$(E2E),$(VM_E2E:%=tests/e2e/%.sh))
+	$(Q)tests/vm/run $(if $(filter command line,$(origin E2E)),$(E2E),$(wildcard $(VM_E2E:%=tests/e2e/*/%.sh)))
 	$(Q)$(if $(filter command line,$(origin E2E)),,tests/vm/systemd)
 sim: $(B)/musl/sim                           ## simulated clusters, SEEDS=from-to; SIM=store, zookeeper or mesos: only those; V=1: saying all they do
 	$(Q)$(if $(V),SIM_VERBOSE=1) $< $(SIM) $(SEEDS)
 soak: all $(B)/musl/unit $(B)/musl/sim $(D)/.packages-test ## random tests TEST_SCALE (100) times as long, simulated clusters SEEDS (1-10000), an agent killed for 5 minutes, a busy cluster for SOAK_SECONDS (7200)
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1-10000) TEST_SCALE=$(or $(TEST_SCALE),100) tests/run $(B)/musl/unit $(B)/musl/sim
-	$(Q)KILL_SECONDS=$(or $(KILL_SECONDS),300) E2E_SECONDS=900 tests/run tests/e2e/agent_kills.sh
+	$(Q)KILL_SECONDS=$(or $(KILL_SECONDS),300) E2E_SECONDS=900 tests/run tests/e2e/mesos/agent_kills.sh
 	$(Q)E2E_SECONDS=$$(($${SOAK_SECONDS:-7200} + 600)) tests/run tests/soak/cluster.sh
 san: $(B)/san/unit $(B)/san/dcos-node $(E2E_DEPS) $(D)/.packages-test ## the same tests under AddressSanitizer and UBSan (glibc)
 	$(Q)ASAN_OPTIONS=allow_user_segv_handler=0 DCOS_NODE=$(abspath $(B)/san/dcos-node) tests/run $(B)/san/unit $(E2E)
@@ -366,7 +348,7 @@ lint-tree: $(D)/.packages-check
 	$(Q)status=0; tests/lint/includes || status=1; tests/lint/folders || status=1; tests/lint/files || status=1; \
 		tests/lint/tags || status=1; \
 		shellcheck -S warning -x $(SCRIPTS) || status=1; exit $$status
-lint-compile: $(call objects,lint,$(CSRC) $(TESTS) tests/lib/clock_main.c tests/lib/linear_main.c tests/lib/steps_main.c tests/sim/seeds_main.c $(E2E_PROGRAMS:%=tests/e2e/%.c) $(FUZZ:%=tests/fuzz/%.c) $(BENCH:%=tests/bench/%.c))
+lint-compile: $(call objects,lint,$(CSRC) $(TESTS) tests/lib/clock_main.c tests/lib/linear_main.c tests/lib/steps_main.c tests/sim/seeds_main.c $(E2E_PROGRAMS:%=tests/programs/%.c) $(FUZZ:%=tests/fuzz/%.c) $(BENCH:%=tests/bench/%.c))
 lint-tidy: $(patsubst %.c,$(B)/lint/tidy/%.ok,$(CSRC) $(TESTS))
 $(B)/lint/tidy/%.ok: $(B)/lint/obj/%.o .clang-tidy | $(D)/.packages-check
 	@$(call say,TIDY,$*.c)
@@ -389,7 +371,7 @@ clean:                                       ## remove what was built, but keep 
 	$(Q)rm -rf $(filter-out $(D),$(wildcard $(B)/*)) dist/dcos-node
 help:                                        ## this list
 	$(Q)awk -F':.*## ' '/^##@/ { printf "%s\n", substr($$0, 5) } \
-		/^[a-z0-9%-]+:.*## / { n = $$1; sub(/%/, "NAME", n); printf "  make %-13s %s\n", n, $$2 }' Makefile dist/*.mk
+		/^[a-z0-9%-]+:.*## / { n = $$1; sub(/%/, "NAME", n); printf "  make %-13s %s\n", n, $$2 }' Makefile dist/make/*.mk
 
 .PHONY: all generated run test test-long test-fast test-e2e test-vm test-released sim soak san bench lint lint-tree lint-compile lint-tidy install clean help FORCE
 .DEFAULT_GOAL = all

@@ -18,7 +18,7 @@
 #include "roles/roles.h"
 #include "roles/terminal/manual.h"
 
-/* Made by dist/licenses and compressed. */
+/* Made by dist/scripts/licenses and compressed. */
 extern const unsigned char licenses[];
 extern const size_t licenses_len;
 

@@ -58,7 +58,7 @@ uint16_t rpc_server_port(const struct rpc_server *s);
 
 /*
  * Connect once; closed() is called on failure. The caller reconnects with backoff
- * (roles/node/leader_client.c).
+ * (roles/node/masters/leader_client.c).
  */
 struct rpc_peer *rpc_connect(struct loop *l, const struct sock_addr *a, struct tls_ctx *tls, const struct rpc_handlers *h, void *arg);
 /* Wrap an existing connected descriptor (socketpair, accepted unix socket); fd is taken. */

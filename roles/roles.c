@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/roles.h"
 
+#include "roles/edge/args.h"
+#include "roles/edge/edge.h"
+
+static int lb_or_edge_main(int argc, char **argv)
+{
+	return edge_args_wanted(argc, argv) ? edge_main(argc, argv) : lb_main(argc, argv);
+}
+
 const struct role roles[] = {
 	/* name            argv[0]                                       main                help */
 	{ "up",            { NULL },                                     up_main,            "start a whole cluster on this machine", false },
@@ -19,7 +27,7 @@ const struct role roles[] = {
 	{ "agent",         { "dcos-agent", "mesos-agent", "mesos-slave" }, agent_main,       "run tasks in containers on this machine", false },
 	{ "dns",           { "dcos-dns", "mesos-dns", "spartan" },       dns_main,           "resolve names of tasks and nodes, forward other queries", false },
 	{ "gen-resolvconf", { NULL },                                    gen_resolvconf_main, "keep our DNS server in /etc/resolv.conf while it answers (a service of `install`)", true },
-	{ "lb",            { "dcos-lb", "minuteman", "marathon-lb" },    lb_main,            "balance virtual IPs over healthy tasks", false },
+	{ "lb",            { "dcos-lb", "minuteman", "marathon-lb" },    lb_or_edge_main,    "balance virtual IPs over healthy tasks", false },
 	{ "adminrouter",   { "dcos-adminrouter" },                       adminrouter_main,   "run Admin Router alone, in front of another cluster", false },
 	{ "log",           { "dcos-log" },                               log_main,           "serve and rotate the logs of this node's components", false },
 	{ "registry",      { "dcos-registry" },                          registry_main,      "run the cluster's image registry", false },

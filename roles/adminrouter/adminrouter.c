@@ -16,8 +16,8 @@
 #include "roles/adminrouter/router_int.h"
 #include "roles/node/access/access.h"
 #include "roles/node/router_path.h"
-#include "roles/node/server_cert.h"
-#include "roles/node/traffic.h"
+#include "roles/node/identity/server_cert.h"
+#include "roles/node/metrics/traffic.h"
 #include "roles/roles.h"
 
 #define FORWARDED "DCOS-Forwarded"           /* marks requests forwarded between masters */

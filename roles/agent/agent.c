@@ -16,14 +16,14 @@
 #include "roles/agent/api/http_auth.h"
 #include "roles/agent/api/supervisor_api.h"
 #include "roles/agent/checkpoint.h"
-#include "roles/agent/command.h"
+#include "roles/runtime/command.h"
 #include "roles/agent/executors.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/gpus.h"
 #include "roles/agent/host/detect.h"
 #include "roles/agent/fetch/fetch.h"
 #include "roles/agent/nested/attach.h"
-#include "roles/agent/image/gc.h"
+#include "roles/agent/image_gc.h"
 #include "roles/agent/statsd.h"
 #include "roles/agent/usage.h"
 #include "roles/node/access/access.h"
@@ -81,6 +81,19 @@ static int prepare_cgroups(struct agent *a, struct err *e)
 	if (rc == 0 && a->config.favor_moves && cgroup_favor_moves(&a->cgroups, &slow) != 0)
 		LOG(INFO, "cannot enable favordynmods; containers start about 10 ms slower", "reason=%s", slow.text);
 	return rc != 0 ? rc : cgroup_create(&a->cgroups, executors, e);
+}
+
+static void prepare_runtime(struct agent *a)
+{
+	a->runtime = (struct runtime_host){
+		.self = a->self,
+		.work_dir = a->config.work_dir,
+		.seccomp_dir = a->config.seccomp_dir,
+		.seccomp_profile = a->config.seccomp_profile,
+		.container_users = a->config.container_users,
+		.cgroup_v2 = a->cgroups.v2[0] != '\0',
+		.users_fd = -1,
+	};
 }
 
 static int prepare(struct agent *a, struct err *e)
@@ -169,7 +182,6 @@ int agent_main(int argc, char **argv)
 {
 	static const struct flag *const tables[] = { node_flags, agent_flags, NULL };
 	struct agent *a = xcalloc(1, sizeof(*a));
-	a->users_fd = -1;
 	struct err e = { 0 };
 	int code = 0;
 	arena_init(&a->arena, ARENA_MAX_DEFAULT);
@@ -186,13 +198,14 @@ int agent_main(int argc, char **argv)
 	measure_start(a);
 	if (prepare(a, &e) != 0)
 		return node_die("agent", &e);
+	prepare_runtime(a);
 	identity_start(&a->node, on_identity);
 	code = node_run(&a->node);
 	statsd_stop(MOVE(a->statsd));
 	image_gc_stop(a->image_gc);
 	leader_stop(a->leader);
 	node_fini(&a->node);
-	seccomp_cache_fini(&a->seccomp);
+	runtime_host_fini(&a->runtime);
 	acls_free(a->acls);
 	agent_auth_free(a);
 	checkpoint_close(a->checkpoint);

@@ -9,11 +9,11 @@
 #include "proto/cluster.pb.h"
 #include "proto/container.pb.h"
 #include "proto/records.pb.h"
-#include "roles/agent/container/cgroup.h"
-#include "roles/agent/image/image.h"
+#include "roles/runtime/container/cgroup.h"
+#include "roles/runtime/image/image.h"
 #include "roles/agent/metrics.h"
-#include "roles/agent/container/seccomp.h"
-#include "roles/node/leader_client.h"
+#include "roles/runtime/runtime.h"
+#include "roles/node/masters/leader_client.h"
 #include "roles/node/log_toggle.h"
 #include "roles/node/node.h"
 #include "roles/mesos/task.h"
@@ -70,8 +70,7 @@ struct agent {
 	char **gpu_owners;               /* last container id per GPU; NULL: none */
 	struct image_strings executor_env;   /* "NAME=value" for every task */
 	struct cgroup_host cgroups;
-	struct seccomp_cache seccomp;
-	int users_fd;                    /* user namespace for probing mounts; -1 until needed */
+	struct runtime_host runtime;
 	struct checkpoint *checkpoint;
 	struct acls *acls;               /* owned; NULL: none */
 	struct credentials *credentials; /* owned; NULL: none */

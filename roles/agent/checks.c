@@ -4,7 +4,7 @@
 
 #include "net/base/str.h"
 #include "net/limits.h"
-#include "roles/agent/command.h"
+#include "roles/runtime/command.h"
 #include "roles/mesos/second_check.h"
 
 #define LOOPBACK "127.0.0.1"

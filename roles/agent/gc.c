@@ -17,7 +17,7 @@
 
 #include "net/base/log.h"
 #include "roles/agent/agent.h"
-#include "roles/agent/sandbox.h"
+#include "roles/runtime/host/dir_tree.h"
 
 #define RESERVE_FILES 64                 /* inodes for sockets, locks, a sandbox */
 #define RESERVE_FILE_BYTES (256 * 1024)  /* 16 MB in total for the checkpoint and the view until GC frees space */
@@ -53,7 +53,7 @@ static void remove_on_worker(struct work *w)
 	struct gc *g = container_of(w, struct gc, work);
 	assert(g->removing);
 	g->err = (struct err){ 0 };
-	(void)sandbox_remove_tree(g->removing->path, &g->err);
+	(void)dir_tree_remove(g->removing->path, &g->err);
 }
 
 /* Removes a deleted sandbox's empty parent directories, up to the agent's directory. */

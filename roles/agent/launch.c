@@ -16,23 +16,23 @@
 #include "net/limits.h"
 #include "proto/jobs.pb.h"
 #include "roles/agent/checks.h"
-#include "roles/agent/command.h"
-#include "roles/agent/container/paths.h"
+#include "roles/runtime/command.h"
+#include "roles/runtime/container/paths.h"
 #include "roles/agent/external.h"
 #include "roles/agent/fetch/fetch.h"
 #include "roles/agent/gpus.h"
 #include "roles/agent/host/job.h"
 #include "roles/agent/log_rules.h"
 #include "roles/agent/nested/parent.h"
-#include "roles/agent/network/network.h"
+#include "roles/agent/network.h"
 #include "roles/agent/operations.h"
-#include "roles/agent/runtime.h"
+#include "roles/agent/tenancy.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/statsd.h"
 #include "roles/mesos/resources.h"
 #include "roles/mesos/secrets.h"
 #include "roles/node/known_masters.h"
-#include "roles/node/node_token.h"
+#include "roles/node/identity/node_token.h"
 
 #define IMAGE_PROGRESS_US (2 * SEC)
 
@@ -365,8 +365,9 @@ static int build_spec(struct container *c, struct err *e)
 	network_spec(c, hostname, s);
 	if (rc == 0)
 		rc = gpus_give(c, image != NULL, &run, e);
+	struct runtime_tenancy tenancy = tenancy_of(a, arena, c->info, image != NULL);
 	if (rc == 0)
-		rc = runtime_build(a, arena, c->info, image, &run, s, e);
+		rc = runtime_build(&a->runtime, arena, c->info, image, &run, &tenancy, s, e);
 	if (rc == 0 && info && info->type == mesos_v1_ContainerInfo_Type_DOCKER)
 		rc = volumes_make_missing(s, e);
 	if (rc == 0)

@@ -7,7 +7,7 @@
  */
 #include "net/base/log.h"
 #include "net/linux/sock_diag.h"
-#include "roles/agent/network/network.h"
+#include "roles/agent/network.h"
 #include "roles/agent/tasks.h"
 #include "roles/mesos/task.h"
 

@@ -9,8 +9,8 @@
 #include "net/linux/netlink.h"
 #include "net/linux/sock_diag.h"
 #include "roles/agent/executors.h"
-#include "roles/agent/network/network.h"
-#include "roles/agent/network/rules.h"
+#include "roles/agent/network.h"
+#include "roles/runtime/network/rules.h"
 #include "roles/mesos/sdk.h"
 #include "roles/node/access/permissions.h"
 

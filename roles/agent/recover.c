@@ -14,12 +14,12 @@
 #include "net/base/time.h"
 #include "roles/agent/api/supervisor_api.h"
 #include "roles/agent/checkpoint.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/executors.h"
 #include "roles/agent/external.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/nested/nested.h"
-#include "roles/agent/network/network.h"
+#include "roles/agent/network.h"
 #include "roles/agent/operations.h"
 
 /* ---- the agent itself ---- */

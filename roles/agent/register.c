@@ -15,8 +15,8 @@
 #include "roles/agent/peer.h"
 #include "roles/agent/secret_files.h"
 #include "roles/mesos/task_digest.h"
-#include "roles/node/public_ip.h"
-#include "roles/node/removed.h"
+#include "roles/node/machine/public_ip.h"
+#include "roles/node/identity/removed.h"
 
 #define REGISTER_TIMEOUT_US (30 * SEC)
 #define COME_IN_MAX_US (5 * MINUTE)    /* cap on the delay that a master may request */

@@ -3,7 +3,7 @@
 
 #include "net/http/recheck.h"
 #include "roles/agent/api/files.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/containers.h"
 #include "roles/agent/nested/read.h"
 #include "roles/agent/tasks.h"

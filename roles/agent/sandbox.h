@@ -25,6 +25,3 @@ int sandbox_make(struct container *c, struct err *e);
 int sandbox_make_dir(const struct container *c, const char *path, struct err *e);
 /* points runs/latest at the sandbox */
 int sandbox_link_latest(const struct container *c, struct err *e);
-/* Removes a directory tree without following symlinks or crossing mounts. */
-int sandbox_remove_tree(const char *path, struct err *e);
-int64_t sandbox_tree_bytes(const char *path);    /* disk usage; blocking call */

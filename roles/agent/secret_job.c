@@ -17,7 +17,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
-#include "roles/agent/host/read.h"
+#include "roles/runtime/host/read.h"
 #include "roles/agent/sandbox.h"
 #include "roles/roles.h"
 

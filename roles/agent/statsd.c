@@ -10,7 +10,7 @@
 #include "net/base/log.h"
 #include "net/json.h"
 #include "roles/agent/containers.h"
-#include "roles/node/statsd_socket.h"
+#include "roles/node/metrics/statsd_socket.h"
 
 #define TIDY_US MINUTE                   /* for listeners of ended containers that are not removed yet */
 #define LABEL_BYTES_MAX 128              /* longer values are documents, such as configurations */

@@ -7,7 +7,7 @@
 #include "net/limits.h"
 #include "net/tls/seal.h"
 #include "roles/agent/checkpoint.h"
-#include "roles/agent/command.h"
+#include "roles/runtime/command.h"
 #include "roles/agent/external.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/nested/parent.h"

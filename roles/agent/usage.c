@@ -8,7 +8,7 @@
  */
 #include "net/base/log.h"
 #include "roles/agent/executors.h"
-#include "roles/agent/sandbox.h"
+#include "roles/runtime/host/dir_tree.h"
 #include "roles/agent/usage.h"
 
 struct disk_usage {
@@ -58,7 +58,7 @@ static void enforce(struct container *c)
 static void on_worker(struct work *w)
 {
 	struct disk_usage *u = container_of(w, struct disk_usage, work);
-	u->bytes = sandbox_tree_bytes(u->path);
+	u->bytes = dir_tree_bytes(u->path);
 }
 
 static void on_measured(struct work *w)

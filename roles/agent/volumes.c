@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "roles/agent/command.h"
+#include "roles/runtime/command.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/sandbox.h"
 

@@ -14,7 +14,7 @@
 #include "net/tls/tls.h"
 #include "roles/cli/cli.h"
 #include "roles/node/access/access.h"
-#include "roles/node/authorities.h"
+#include "roles/node/machine/authorities.h"
 #include "store/disk.h"
 
 #define TIMEOUT_SECONDS_MAX 86400

@@ -17,7 +17,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_json.h"
 #include "net/protobuf/pb_util.h"
-#include "roles/node/kv_client.h"
+#include "roles/node/masters/kv_client.h"
 #include "roles/terminal/keyval_show.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/state_dir.h"

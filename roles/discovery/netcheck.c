@@ -28,7 +28,7 @@
 #include "net/sock.h"
 #include "roles/discovery/overlay.h"
 #include "roles/node/known_masters.h"
-#include "roles/node/resolv_conf.h"
+#include "roles/node/machine/resolv_conf.h"
 
 #define RESOLVED_STUB "127.0.0.53"
 #define ANSWER_MS 1000

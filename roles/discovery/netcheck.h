@@ -6,7 +6,7 @@
 #pragma once
 
 #include "net/base/buf.h"
-#include "roles/node/check.h"
+#include "roles/node/machine/check.h"
 
 extern const struct check netchecks[];           /* terminated by .what = NULL */
 

@@ -12,9 +12,9 @@
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
 #include "roles/node/access/access.h"
-#include "roles/node/authorities.h"
-#include "roles/node/leader_client.h"
-#include "roles/node/public_ip.h"
+#include "roles/node/machine/authorities.h"
+#include "roles/node/masters/leader_client.h"
+#include "roles/node/machine/public_ip.h"
 #include "roles/roles.h"
 
 #define AT(field) offsetof(struct dns_config, field)

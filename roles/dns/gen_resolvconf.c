@@ -15,8 +15,8 @@
 #include "net/dns_wire.h"
 #include "net/sock.h"
 #include "roles/node/node.h"
-#include "roles/node/resolv_conf.h"
-#include "roles/node/versions.h"
+#include "roles/node/machine/resolv_conf.h"
+#include "roles/node/machine/versions.h"
 #include "roles/roles.h"
 
 #define ASK_EVERY (2 * SEC)

@@ -13,7 +13,7 @@
 #include "net/stream_end.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
-#include "roles/node/versions.h"
+#include "roles/node/machine/versions.h"
 
 #define BATCHES_PER_TURN 4
 #define ACCEPT_RETRY_US (100 * MSEC)

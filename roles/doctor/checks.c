@@ -23,8 +23,8 @@
 #include "net/tls/issue.h"
 #include "roles/node/log_reason.h"
 #include "roles/node/presence.h"
-#include "roles/node/program_output.h"
-#include "roles/node/versions.h"
+#include "roles/node/machine/program_output.h"
+#include "roles/node/machine/versions.h"
 
 #define MEMORY_BYTES_MIN (512 * MIB)
 #define MEMORY_LEFT_MIN (64 * MIB)

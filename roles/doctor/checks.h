@@ -2,7 +2,7 @@
 /* The tables of checks that `doctor` runs. */
 #pragma once
 
-#include "roles/node/check.h"
+#include "roles/node/machine/check.h"
 
 extern const struct check machine_checks[];      /* each table ends with .what = NULL */
 extern const struct check node_checks[];

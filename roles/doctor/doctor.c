@@ -9,7 +9,7 @@
 #include "net/json.h"
 #include "roles/discovery/netcheck.h"
 #include "roles/doctor/checks.h"
-#include "roles/node/custom_checks.h"
+#include "roles/node/machine/custom_checks.h"
 #include "roles/node/state_dir.h"
 #include "roles/roles.h"
 #include "roles/terminal/term.h"

@@ -9,7 +9,7 @@
 #include "net/linux/nft.h"
 #include "roles/discovery/overlay.h"
 #include "roles/discovery/vip_leftovers.h"
-#include "roles/node/resolv_conf.h"
+#include "roles/node/machine/resolv_conf.h"
 
 #define PIN_DIR "/sys/fs/bpf/dcos"
 

@@ -23,7 +23,7 @@
 #include "roles/install/progress.h"
 #include "roles/install/web/web.h"
 #include "roles/node/node.h"
-#include "roles/node/removed.h"
+#include "roles/node/identity/removed.h"
 
 #define PASSWORD_ROUNDS 656000       /* as DC/OS */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Waits for this machine's edges to switch to the active version. An edge is no service: it watches
- * the executable itself (roles/lb/edge/upgrade.h), and its old processes stay until their connections
+ * the executable itself (roles/edge/upgrade.h), and its old processes stay until their connections
  * end. It has switched once none of them listens.
  */
 #include "roles/install/install.h"

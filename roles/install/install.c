@@ -19,7 +19,7 @@
 #include "roles/install/settings.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/node.h"
-#include "roles/node/resolv_conf.h"
+#include "roles/node/machine/resolv_conf.h"
 #include "roles/roles.h"
 
 

@@ -2,7 +2,7 @@
 /*
  * Installs this executable on a machine, in the directory layout of DC/OS:
  *
- *   /opt/mesosphere/packages/dcos-node--VERSION-DIGEST/bin/dcos-node    installed versions (packages.c, roles/node/versions.h)
+ *   /opt/mesosphere/packages/dcos-node--VERSION-DIGEST/bin/dcos-node    installed versions (packages.c, roles/node/machine/versions.h)
  *   /opt/mesosphere/active/dcos-node                                   symlink to the active version
  *   /opt/mesosphere/bin/                                               dcos, dcos-node, detect_ip …
  *   /opt/mesosphere/etc/ROLE.conf                                      settings, written by `install`
@@ -16,7 +16,7 @@
 #include "net/base/err.h"
 #include "net/base/file.h"
 #include "roles/node/log_reason.h"
-#include "roles/node/versions.h"
+#include "roles/node/machine/versions.h"
 
 #define PROXY_ENV    CONF_DIR "/proxy.env"
 #define ROLES_DIR    "/etc/mesosphere/roles"

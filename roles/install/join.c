@@ -8,7 +8,7 @@
 #include "net/rpc.h"
 #include "net/tls/tls.h"
 #include "roles/install/settings.h"
-#include "roles/node/join_token.h"
+#include "roles/node/identity/join_token.h"
 #include "roles/node/node.h"
 
 #define ANSWER_US (2 * SEC)

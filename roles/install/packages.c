@@ -14,7 +14,7 @@
 #include "gen/version.h"
 #include "net/http/http.h"
 #include "net/tls/tls.h"
-#include "roles/node/authorities.h"
+#include "roles/node/machine/authorities.h"
 #include "roles/node/node.h"
 
 #define ID_DIGITS 24

@@ -7,7 +7,7 @@
 #include "net/base/time.h"
 #include "net/json.h"
 #include "roles/node/node.h"
-#include "roles/node/program_output.h"
+#include "roles/node/machine/program_output.h"
 
 #define PUBLIC_IP_US (10 * SEC)      /* most scripts ask a server, which may be out of reach */
 #define QUOTED_MAX   200

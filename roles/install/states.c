@@ -13,7 +13,7 @@
 #include "roles/install/supervisor.h"
 #include "roles/node/node.h"
 #include "roles/node/presence.h"
-#include "roles/node/removed.h"
+#include "roles/node/identity/removed.h"
 
 #define LOOK_US (100 * MSEC)
 #define SEE_LOG "; its log is " STATE_DIR "/"

@@ -15,14 +15,12 @@
 #include "net/http/parts.h"
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
-#include "roles/lb/edge/edge.h"
-#include "roles/lb/edge/args.h"
-#include "roles/lb/edge/feed.h"
+#include "roles/lb/edge_feed.h"
 #include "roles/lb/l4.h"
 #include "roles/lb/node_ports.h"
 #include "roles/lb/tunnel.h"
 #include "roles/node/access/access.h"
-#include "roles/node/leader_client.h"
+#include "roles/node/masters/leader_client.h"
 #include "roles/discovery/records_api.h"
 #include "roles/discovery/records_view.h"
 #include "roles/discovery/zones.h"
@@ -649,8 +647,6 @@ static void stop(struct lb *lb)
 
 int lb_main(int argc, char **argv)
 {
-	if (edge_args_wanted(argc, argv))
-		return edge_main(argc, argv);
 	struct lb *lb = xcalloc(1, sizeof(*lb));
 	struct err e = { 0 };
 	int code;

@@ -3,7 +3,7 @@
 
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
-#include "roles/node/identity_files.h"
+#include "roles/node/identity/identity_files.h"
 
 #define PAUSE_MIN_US (250 * MSEC)
 #define PAUSE_MAX_US (8 * SEC)

@@ -5,7 +5,7 @@
 
 #include "net/base/base64.h"
 #include "net/linux/netlink.h"
-#include "roles/node/identity_files.h"
+#include "roles/node/identity/identity_files.h"
 
 #define KEY_FILE "wireguard.key"             /* in the node's identity directory */
 

@@ -9,8 +9,8 @@
 #include "roles/log/log_int.h"
 #include "roles/node/access/access.h"
 #include "roles/node/dcos_version.h"
-#include "roles/node/pkgpanda.h"
-#include "roles/node/traffic.h"
+#include "roles/node/machine/pkgpanda.h"
+#include "roles/node/metrics/traffic.h"
 
 struct agent_router {
 	struct logs *logs;           /* borrowed */

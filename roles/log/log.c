@@ -9,11 +9,11 @@
 #include "net/http/http.h"
 #include "net/json.h"
 #include "net/limits.h"
-#include "roles/log/journal.h"
-#include "roles/log/log_forward.h"
+#include "roles/log/logs/journal.h"
+#include "roles/log/logs/log_forward.h"
 #include "roles/log/log_int.h"
 #include "roles/node/access/access.h"
-#include "roles/node/custom_checks.h"
+#include "roles/node/machine/custom_checks.h"
 #include "roles/roles.h"
 
 #define AT(field) offsetof(struct log_config, field)

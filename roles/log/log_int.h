@@ -30,9 +30,9 @@
 
 #include "net/http/http.h"
 #include "net/json.h"
-#include "roles/log/families.h"
-#include "roles/log/machine.h"
-#include "roles/log/procstat.h"
+#include "roles/log/metrics/families.h"
+#include "roles/log/metrics/machine.h"
+#include "roles/log/metrics/procstat.h"
 #include "roles/node/node.h"
 
 struct log_config {

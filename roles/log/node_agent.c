@@ -4,7 +4,7 @@
 
 #include "roles/log/log_int.h"
 #include "roles/node/access/access.h"
-#include "roles/node/check.h"
+#include "roles/node/machine/check.h"
 
 #define TIMEOUT_US (5 * SEC)
 

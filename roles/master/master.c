@@ -36,7 +36,7 @@
 #include "roles/master/zookeeper/zoo_cfg.h"
 #include "roles/master/zookeeper/zookeeper.h"
 #include "roles/node/access/callers.h"
-#include "roles/node/renewal.h"
+#include "roles/node/identity/renewal.h"
 #include "roles/roles.h"
 #include "store/disk.h"
 

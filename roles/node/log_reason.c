@@ -13,7 +13,7 @@
 
 #define TAIL_BYTES (64 * 1024)
 #define HEAD_BYTES 40             /* covers a line's time and level */
-#define OUTAGE "logs wait until they can be forwarded"     /* see roles/log/log_forward.c */
+#define OUTAGE "logs wait until they can be forwarded"     /* see roles/log/logs/log_forward.c */
 #define OUTAGE_OVER "logs are forwarded again"
 
 static bool has_level(struct str line, const char *level)

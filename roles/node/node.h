@@ -58,7 +58,7 @@ struct node {
 	struct metrics metrics;
 	struct identity identity;
 	struct view *view;
-	struct view_follower *follower;  /* roles/node/leader_client.c; NULL: none */
+	struct view_follower *follower;  /* roles/node/masters/leader_client.c; NULL: none */
 	struct master_names *names;      /* resolver for --masters; NULL if unneeded or in a command */
 	struct notify notify;            /* to systemd */
 	int presence_fd;                 /* presence.c; 0: none */
@@ -121,7 +121,7 @@ int node_master_addr(const struct node *n, size_t index, struct sock_addr *out, 
 /* Print "dcos-node ROLE: sentence" on stderr; returns err_exit(e->code). */
 int node_die(const char *role, const struct err *e);
 
-/* ---- identity (roles/node/identity.c; identity_join.c) ---- */
+/* ---- identity (roles/node/identity/identity.c; identity_join.c) ---- */
 struct join_token;
 typedef struct _dcos_JoinRequest dcos_JoinRequest;
 

@@ -10,7 +10,7 @@
 #include "net/base/log.h"
 #include "net/limits.h"
 #include "net/tls/tls.h"
-#include "roles/node/node_token.h"
+#include "roles/node/identity/node_token.h"
 #include "roles/registry/registry.h"
 
 #define CONNECT_US (2 * SEC)

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "roles/node/node_token.h"
+#include "roles/node/identity/node_token.h"
 #include "roles/registry/registry.h"
 
 #define PIECE_BYTES (128 * 1024)

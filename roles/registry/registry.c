@@ -18,7 +18,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/access/access.h"
-#include "roles/node/server_cert.h"
+#include "roles/node/identity/server_cert.h"
 #include "roles/registry/registry.h"
 #include "roles/roles.h"
 

@@ -19,7 +19,7 @@
 #include "net/base/list.h"
 #include "net/http/http.h"
 #include "proto/keyval.pb.h"
-#include "roles/node/kv_client.h"
+#include "roles/node/masters/kv_client.h"
 #include "roles/node/node.h"
 #include "roles/registry/names.h"
 #include "roles/registry/places.h"

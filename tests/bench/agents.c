@@ -17,7 +17,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/access/callers.h"
-#include "roles/node/leader_client.h"
+#include "roles/node/masters/leader_client.h"
 #include "roles/mesos/task_digest.h"
 
 #define HANDSHAKES_MAX 256         /* at a time: the others wait here, not in the master's queue of connections */

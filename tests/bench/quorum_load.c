@@ -15,7 +15,7 @@
 #include "net/base/time.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
-#include "roles/node/kv_client.h"
+#include "roles/node/masters/kv_client.h"
 
 #define MASTERS_MAX 7
 #define IN_FLIGHT_MAX 4096

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# mesos_rights.py CASE: what grants and --acls let schedulers and operators do. For tests/e2e/access_mesos.sh.
+# mesos_rights.py CASE: what grants and --acls let schedulers and operators do. For tests/e2e/access/access_mesos.sh.
 import base64, json, subprocess, sys, urllib.parse
 
 sys.dont_write_bytecode = True

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# ZooKeeper connections end with their logins. For tests/e2e/access.sh: a strict cluster, the
+# ZooKeeper connections end with their logins. For tests/e2e/access/access.sh: a strict cluster, the
 # administrator's token in $TOKEN, and the service account "robot" with its key in $WORK/private.pem.
 import base64, json, os, subprocess, sys, time
 

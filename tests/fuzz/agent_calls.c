@@ -7,7 +7,7 @@
 #include "net/protobuf/pb_util.h"
 #include "net/http/recordio.h"
 #include "roles/agent/executors.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/nested/read.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What CNI plugins print and what administrators write: results, configurations, ranges of addresses. */
-#include "roles/agent/network/config.h"
-#include "roles/agent/network/pool.h"
-#include "roles/agent/network/result.h"
+#include "roles/runtime/network/config.h"
+#include "roles/runtime/network/pool.h"
+#include "roles/runtime/network/result.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
  * it, and says nothing of hops, whatever stood in it. The first byte chooses request or answer and what is known of the connection.
  */
 #include "net/http/parser.h"
-#include "roles/lb/edge/head.h"
+#include "roles/edge/head.h"
 
 /* The text is one head, and its body has that length. */
 static void check(const struct buf *out, bool answer, bool no_body, int64_t length)

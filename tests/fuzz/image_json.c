@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as the documents of an image archive: refused or understood; what is understood stays inside the archive. */
 #include "net/json.h"
-#include "roles/agent/image/build.h"
-#include "roles/agent/image/image.h"
+#include "roles/runtime/image/build.h"
+#include "roles/runtime/image/image.h"
 
 /* An image may stand on any other: what is made of it is a config again. */
 static void build_on(struct arena *a, struct str text)

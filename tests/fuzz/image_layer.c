@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "roles/agent/image/unpack.h"
+#include "roles/runtime/image/unpack.h"
 
 #define NOBODY 65534
 static char top[] = "/dev/shm/fuzz-layer-XXXXXX";

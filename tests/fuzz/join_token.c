@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A token file, whatever stands in it: refused with a sentence, or a token that reads the same again. */
-#include "roles/node/join_token.h"
+#include "roles/node/identity/join_token.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

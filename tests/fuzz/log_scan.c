@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A query in a line of its own, then a log: text, field and level are looked for, and each line that is found is one of the log. */
-#include "roles/log/scan.h"
+#include "roles/log/logs/scan.h"
 
 struct all { struct str text; size_t before; struct log_query *q; };
 

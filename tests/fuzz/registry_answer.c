@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a registry and its users' files say before an image: WWW-Authenticate, config.json, names. Nothing of it may break a header. */
-#include "roles/agent/image/image.h"
-#include "roles/agent/image/registry.h"
+#include "roles/runtime/image/image.h"
+#include "roles/runtime/image/registry.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

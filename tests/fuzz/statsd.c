@@ -2,7 +2,7 @@
 /* Datagrams that a task sends, split at NULs: what they add up to is valid JSON within its bounds. */
 #include "net/json.h"
 #include "net/limits.h"
-#include "roles/node/statsd_metrics.h"
+#include "roles/node/metrics/statsd_metrics.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

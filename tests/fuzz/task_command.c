@@ -3,7 +3,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/agent/checks.h"
-#include "roles/agent/command.h"
+#include "roles/runtime/command.h"
 #include "roles/agent/log_rules.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

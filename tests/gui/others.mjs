@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Journeys through dcos-ui 6.2, the Mesos UI and Marathon UI 1.3, served as `dcos-node help web` says: see tests/e2e/gui_others.sh. */
+/* Journeys through dcos-ui 6.2, the Mesos UI and Marathon UI 1.3, served as `dcos-node help web` says: see tests/e2e/gui/gui_others.sh. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import fs from 'node:fs';

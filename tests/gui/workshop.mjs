@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The workshop (tests/e2e/workshop.sh) on the web page: once with the mouse, once with the keyboard alone. */
+/* The workshop (tests/e2e/apps/workshop.sh) on the web page: once with the mouse, once with the keyboard alone. */
 import { execFileSync } from 'node:child_process';
 import { journey, finish, show, tabTo, wait, dcos, node, base } from './journey.mjs';
 

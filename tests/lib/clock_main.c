@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The executable as it is, but its time of day is off by as many seconds as /run/clock-offset says, from one moment to the next. The machine's own
- * clock stays as it is. While /run/clock-hurry exists, hourly timers fire after a second. See tests/e2e/clock.sh.
+ * clock stays as it is. While /run/clock-hurry exists, hourly timers fire after a second. See tests/e2e/masters/clock.sh.
  */
 #include <fcntl.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh disable=SC2012
-# Run by busybox in a container: what it can see of its surroundings and do there, one fact a line, for tests/e2e/peers_containers.sh.
+# Run by busybox in a container: what it can see of its surroundings and do there, one fact a line, for tests/e2e/containers/peers_containers.sh.
 grep -E '^(Uid|Gid|Groups|Cap...|NoNewPrivs|Seccomp|Cpus_allowed_list):' /proc/self/status
 env | sort | sed 's/^/env /'
 echo "umask $(umask), in $(pwd), host $(hostname), score $(cat /proc/self/oom_score_adj)"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 #
-# For tests/e2e/*.sh, whose first line of code is `. tests/lib/e2e.sh`. The file then runs a second time in a small machine
+# For tests/e2e/*/*.sh, whose first line of code is `. tests/lib/e2e.sh`. The file then runs a second time in a small machine
 # of its own: namespaces for processes, network (only lo, no uplink), mounts, hostname and cgroups, its own /etc, /run,
 # bpffs and $HOME, a directory $WORK (build/e2e/NAME) kept afterwards, and `dcos`, `dcos-node` on PATH.
 # Nothing of it can collide with another test or stay behind; what the program itself leaves is found and counted as a failure.

@@ -3,7 +3,7 @@
  * The executable as it is, but each function named here says that it is about to run (the linker leads calls from other files to us).
  * When /run/die-at holds "ROLE FUNCTION PID", the first process of that role to come there kills process PID, or itself when that is 0, and the
  * file goes: so a test ends an agent, an executor, a container's first process or a helper between any two steps of any of them. See
- * tests/e2e/agent_steps.sh.
+ * tests/e2e/mesos/agent_steps.sh.
  */
 #include <fcntl.h>
 #include <signal.h>

@@ -5,7 +5,7 @@
 . tests/lib/e2e.sh
 
 test_case 'a cluster and a server of Universe' '
-	dist/catalogue "$UNIVERSE"/repo/packages/? | gunzip >"$WORK/universe.json"
+	dist/scripts/catalogue "$UNIVERSE"/repo/packages/? | gunzip >"$WORK/universe.json"
 	start_cluster --agents 0 --public-agents 0
 '
 e2e_cluster=1

@@ -16,7 +16,7 @@
 #include "net/http/libprocess.h"
 #include "proto/mesos_v0.pb.h"
 #include "roles/agent/executors.h"
-#include "roles/agent/network/network.h"
+#include "roles/agent/network.h"
 #include "roles/agent/peer.h"
 #include "roles/mesos/task_status.h"
 #include "roles/node/access/access.h"

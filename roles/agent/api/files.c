@@ -5,7 +5,7 @@
  * growing files.
  */
 #include "roles/agent/api/files.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/nested/nested.h"
 #include "roles/agent/rights.h"
 #include "roles/agent/tasks.h"

@@ -6,12 +6,12 @@
 #include <sys/stat.h>
 
 #include "net/base/file.h"
-#include "roles/agent/container/pressure.h"
+#include "roles/runtime/container/pressure.h"
 #include "roles/agent/executors.h"
 #include "roles/agent/rights.h"
 #include "roles/mesos/task.h"
 #include "roles/node/access/access.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/usage.h"
 #include "roles/mesos/resources.h"
 #include "roles/mesos/v1_shapes.h"

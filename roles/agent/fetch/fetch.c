@@ -19,8 +19,8 @@
 #include "roles/agent/containers.h"
 #include "roles/agent/fetch/plan.h"
 #include "roles/agent/host/job.h"
-#include "roles/agent/sandbox.h"
-#include "roles/node/node_token.h"
+#include "roles/runtime/host/dir_tree.h"
+#include "roles/node/identity/node_token.h"
 
 #define OUTPUT_BYTES_MAX (64 * 1024)
 #define PROGRESS_US (5 * SEC)
@@ -139,7 +139,7 @@ int fetch_prepare(struct agent *a, struct err *e)
 	list_init(&c->files);
 	list_init(&c->fetches);
 	c->dir = xasprintf("%s/fetch", a->config.work_dir);
-	int rc = sandbox_remove_tree(c->dir, e);
+	int rc = dir_tree_remove(c->dir, e);
 	return rc != 0 ? rc : node_mkdirs(c->dir, 0700, e);
 }
 

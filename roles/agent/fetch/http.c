@@ -11,7 +11,7 @@
 #include "net/http/via.h"
 #include "net/limits.h"
 #include "roles/agent/fetch/plan.h"
-#include "roles/agent/image/registry.h"
+#include "roles/runtime/image/registry.h"
 
 #define PROGRESS_US SEC
 

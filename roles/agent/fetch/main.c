@@ -26,9 +26,9 @@
 #include "roles/agent/fetch/hadoop.h"
 #include "roles/agent/fetch/http.h"
 #include "roles/agent/fetch/plan.h"
-#include "roles/agent/host/host_user.h"
-#include "roles/agent/host/read.h"
-#include "roles/agent/image/unpack.h"
+#include "roles/runtime/supervisor/host_user.h"
+#include "roles/runtime/host/read.h"
+#include "roles/runtime/image/unpack.h"
 #include "roles/roles.h"
 
 #define BLOCK_BYTES (64 * 1024)

@@ -13,7 +13,7 @@
 #include "net/base/time.h"
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/containers.h"
-#include "roles/agent/network/attach.h"
+#include "roles/runtime/network/attach.h"
 #include "roles/roles.h"
 
 #define CGROUP_TIMEOUT_US (30 * SEC)

@@ -4,7 +4,7 @@
 
 #include "net/base/log.h"
 #include "roles/agent/agent.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 
 #define LOOK_MIN_US (2 * MSEC)
 #define LOOK_MAX_US (500 * MSEC)

@@ -9,7 +9,7 @@
 #include "net/http/recordio.h"
 #include "roles/agent/rights.h"
 #include "roles/agent/nested/attach.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/nested/read.h"
 #include "roles/mesos/v1_call.h"
 

@@ -6,7 +6,7 @@
  */
 #include <signal.h>
 
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/nested/nested.h"
 #include "roles/agent/nested/read.h"
 #include "roles/agent/nested/wait.h"

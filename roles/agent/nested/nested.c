@@ -4,8 +4,8 @@
 
 #include "net/base/log.h"
 #include "net/limits.h"
-#include "roles/agent/command.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/command.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/nested/exec.h"
 #include "roles/agent/nested/parent.h"

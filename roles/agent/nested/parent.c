@@ -2,7 +2,7 @@
 /* Relates nested containers to their parents, see parent.h. */
 #include "roles/agent/nested/parent.h"
 
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 #include "roles/agent/operations.h"
 
 struct container *nested_parent(const struct container *c)

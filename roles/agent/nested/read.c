@@ -7,7 +7,7 @@
 
 #include "net/protobuf/pb_json.h"
 #include "net/protobuf/pb_util.h"
-#include "roles/agent/container/ids.h"
+#include "roles/runtime/container/ids.h"
 
 /* ---- calls ---- */
 

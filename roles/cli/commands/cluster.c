@@ -10,7 +10,7 @@
 #include "net/tls/tls.h"
 #include "roles/cli/client_int.h"
 #include "roles/cli/config.h"
-#include "roles/node/authorities.h"
+#include "roles/node/machine/authorities.h"
 
 #define ASK_US (3 * SEC)          /* short timeout for clusters that are down */
 #define CLUSTERS_MAX 256

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `dcos node doctor`: reports problems on the nodes and how to fix them. All nodes are queried in
- * parallel; each runs `dcos-node doctor --confined` (roles/log/checks_api.c). This command adds
+ * parallel; each runs `dcos-node doctor --confined` (roles/log/health/checks_api.c). This command adds
  * what a node cannot detect itself: that it does not answer, or that its clock differs from the
  * master's.
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `dcos metrics plot`: bar charts of a node's or task's usage history (roles/log/usage.c). */
+/* `dcos metrics plot`: bar charts of a node's or task's usage history (roles/log/metrics/usage.c). */
 #include <math.h>
 #include <stdio.h>
 #include <time.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `dcos log search`: searches all logs of the cluster and merges the lines by time. The nodes
- * search their own logs in parallel (roles/log/search.c).
- * `dcos explain --since`: does the same for events in component logs (roles/log/events.c).
+ * search their own logs in parallel (roles/log/logs/search.c).
+ * `dcos explain --since`: does the same for events in component logs (roles/log/logs/events.c).
  */
 #include <stdio.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `dcos log trace`: shows where a request spent its time. Edge load balancers log each request with
- * its trace ID (roles/lb/edge/log.c) and forward the ID. Lines of any task that logs it are
+ * its trace ID (roles/edge/log.c) and forward the ID. Lines of any task that logs it are
  * included, also behind virtual IPs.
  */
 #include <ctype.h>

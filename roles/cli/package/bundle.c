@@ -75,7 +75,7 @@ static char *own_image(struct arena *a, const char *reference)
 	return name;
 }
 
-/* Whether the image is built into every agent: see roles/agent/image/builtin.c. */
+/* Whether the image is built into every agent: see roles/runtime/image/builtin.c. */
 static bool is_built_in(const char *image)
 {
 	return cstr_eq(image, "mhausenblas/simpleservice:0.3.0") || cstr_eq(image, "mesosphere/marathon-lb:v1.14.2");

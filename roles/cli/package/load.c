@@ -21,7 +21,7 @@
 #include "roles/cli/config.h"
 #include "roles/cli/package/bundle.h"
 #include "roles/cli/package/cosmos.h"
-#include "roles/node/authorities.h"
+#include "roles/node/machine/authorities.h"
 
 #define TIMEOUT_US HOUR                  /* of one file */
 #define CHECKED_MAX 200                  /* most packages whose templates are checked */

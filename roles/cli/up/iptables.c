@@ -6,7 +6,7 @@
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/linux/firewall.h"
-#include "roles/node/forward_chain.h"
+#include "roles/node/machine/forward_chain.h"
 
 enum rule { BETWEEN_NODES, FROM_NODES, REPLIES_TO_NODES, RULES };
 

@@ -7,7 +7,7 @@
 
 #include "net/base/file.h"
 #include "roles/cli/up/up.h"
-#include "roles/node/resolv_conf.h"
+#include "roles/node/machine/resolv_conf.h"
 
 static void add_servers(const struct plan *p, const char *path, struct buf *out)
 {

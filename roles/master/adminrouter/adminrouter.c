@@ -26,10 +26,10 @@
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/node/dcos_version.h"
-#include "roles/node/pkgpanda.h"
-#include "roles/node/public_ip.h"
+#include "roles/node/machine/pkgpanda.h"
+#include "roles/node/machine/public_ip.h"
 #include "roles/node/router_path.h"
-#include "roles/node/traffic.h"
+#include "roles/node/metrics/traffic.h"
 
 #define MESOS_DNS_PORT 8123
 #define NET_PORT 62080

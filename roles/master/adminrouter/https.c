@@ -6,7 +6,7 @@
 #include "net/http/both.h"
 #include "net/tls/alpn_proof.h"
 #include "roles/master/iam/iam.h"
-#include "roles/node/server_cert.h"
+#include "roles/node/identity/server_cert.h"
 
 #define RENEW_US (SERVER_CERT_DAYS / 3 * DAY)
 #define LOOK_US HOUR                     /* also the interval for reloading certificate files */

@@ -5,8 +5,8 @@
 #include "net/base/log.h"
 #include "net/http/acme.h"
 #include "net/tls/issue.h"
-#include "roles/node/authorities.h"
-#include "roles/node/identity_files.h"
+#include "roles/node/machine/authorities.h"
+#include "roles/node/identity/identity_files.h"
 
 #define FILE_NAME "acme.pem"             /* the chain, then its key */
 #define FIRST_US (2 * SEC)               /* by then this master is listening */

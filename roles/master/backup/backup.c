@@ -21,7 +21,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/backup.pb.h"
-#include "roles/node/identity_files.h"
+#include "roles/node/identity/identity_files.h"
 #include "store/dump.h"
 
 #define BACKUP_IDLE_US (2 * MINUTE)

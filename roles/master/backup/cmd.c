@@ -14,7 +14,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
-#include "roles/node/identity_files.h"
+#include "roles/node/identity/identity_files.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/state_dir.h"
 #include "roles/roles.h"

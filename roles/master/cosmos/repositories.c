@@ -13,8 +13,8 @@
 #include "roles/master/kv/call.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/master.h"
-#include "roles/node/authorities.h"
-#include "roles/node/node_token.h"
+#include "roles/node/machine/authorities.h"
+#include "roles/node/identity/node_token.h"
 
 #define LIST_KEY "dcos/cosmos/repositories"
 #define KEEP_US MINUTE

@@ -8,7 +8,7 @@
 #include "net/http/redirect.h"
 #include "roles/master/cosmos/cosmos_int.h"
 #include "roles/master/cosmos/download.h"
-#include "roles/node/node_token.h"
+#include "roles/node/identity/node_token.h"
 
 #define REDIRECTS_MAX 5
 #define TIMEOUT_US (60 * SEC)

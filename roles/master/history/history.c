@@ -4,7 +4,7 @@
 #include "net/base/log.h"
 #include "roles/master/mesos/api/documents.h"
 #include "roles/master/quorum/leadership.h"
-#include "roles/node/node_token.h"
+#include "roles/node/identity/node_token.h"
 
 #define SAMPLE_US (2 * SEC)
 #define RENDER_SHARE 10                    /* samples take at most this fraction of the time */

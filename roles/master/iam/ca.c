@@ -15,7 +15,7 @@
 #include "roles/master/iam/iam_int.h"
 #include "roles/master/iam/issued.h"
 #include "roles/master/kv/call.h"
-#include "roles/node/identity_files.h"
+#include "roles/node/identity/identity_files.h"
 
 #define BODY_MAX ((size_t)(64 * KIB))
 #define CERT_DAYS 365

@@ -22,7 +22,7 @@
 #include "net/protobuf/pb_util.h"
 #include "net/tls/tls.h"
 #include "roles/master/iam/iam_int.h"
-#include "roles/node/authorities.h"
+#include "roles/node/machine/authorities.h"
 
 #define STATE_COOKIE "dcos-oidc-state"
 #define STATE_LIFE_US (10 * MINUTE)

@@ -3,7 +3,7 @@
 #include "net/base/log.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/quorum/quorum.h"
-#include "roles/node/public_ip.h"
+#include "roles/node/machine/public_ip.h"
 
 static void put_master(struct master *m, dcos_ViewMaster *v)
 {

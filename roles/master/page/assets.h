@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The web UI's files: a bundle made by dist/page-bundle and embedded in the executable. They are
+ * The web UI's files: a bundle made by dist/scripts/page-bundle and embedded in the executable. They are
  * stored and sent gzipped, and decompressed for clients that do not accept gzip.
  */
 #pragma once

@@ -12,7 +12,7 @@
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/node/known_masters.h"
-#include "roles/node/removed.h"
+#include "roles/node/identity/removed.h"
 #include "roles/node/state_dir.h"
 #include "store/disk.h"
 

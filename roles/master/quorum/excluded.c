@@ -25,7 +25,7 @@
 #include "net/base/log.h"
 #include "roles/master/quorum/quorum_int.h"
 #include "roles/node/known_masters.h"
-#include "roles/node/removed.h"
+#include "roles/node/identity/removed.h"
 #include "store/disk.h"
 
 #define ELECTION_MAX_US (20 * SEC)       /* leaderless for longer: the majority was lost */

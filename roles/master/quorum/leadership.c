@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tracks the leader: this master if its store says so, otherwise the one that
- * roles/node/leader_client.c is connected to. WHO_LEADS calls with `wait` and some HTTP requests
+ * roles/node/masters/leader_client.c is connected to. WHO_LEADS calls with `wait` and some HTTP requests
  * are held until the leader changes, and are answered in the same loop iteration. The reply gives
  * agents a delay so that they do not all connect at once.
  *
@@ -15,7 +15,7 @@
 
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
-#include "roles/node/leader_client.h"
+#include "roles/node/masters/leader_client.h"
 #include "roles/master/quorum/quorum_int.h"
 
 #define CONNECT_TIMEOUT_US SEC               /* short: an unreachable leader is soon replaced */

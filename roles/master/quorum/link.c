@@ -18,7 +18,7 @@
 #include "gen/version.h"
 #include "net/base/log.h"
 #include "roles/node/known_masters.h"
-#include "roles/node/public_ip.h"
+#include "roles/node/machine/public_ip.h"
 #include "roles/master/quorum/leadership.h"
 
 #define HELLO_TIMEOUT_US (3 * SEC)

@@ -10,7 +10,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "proto/records.pb.h"
-#include "roles/node/join_token.h"
+#include "roles/node/identity/join_token.h"
 #include "roles/master/quorum/quorum.h"
 
 #define MASTER_VERSION_BYTES 64

@@ -22,7 +22,7 @@
 #include "roles/node/access/callers.h"
 #include "roles/node/access/facts_view.h"
 #include "roles/node/access/insiders.h"
-#include "roles/node/node_token.h"
+#include "roles/node/identity/node_token.h"
 
 #define OWN_TOKEN_BYTES 65
 

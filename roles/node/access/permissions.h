@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Maps the permission names in tables of routes and RPC methods to resources and actions of DC/OS'
- * access control. An unknown name fails tests/unit/access_routes.c and is denied to everybody.
+ * access control. An unknown name fails tests/unit/roles/node/access_routes.c and is denied to everybody.
  */
 #pragma once
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Explains why a framework is not offered an agent, by applying the rules of a run (run.c) in order
- * for one framework and role. tests/unit/allocator_random.c checks that both agree.
+ * for one framework and role. tests/unit/roles/master/mesos/allocator_random.c checks that both agree.
  */
 #include "roles/master/mesos/allocator/allocator_int.h"
 #include "roles/master/mesos/allocator/role_name.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What was used over time: a line below its limit, read by pointing at it. Histories come from each node (roles/log/usage.c). */
+/* What was used over time: a line below its limit, read by pointing at it. Histories come from each node (roles/log/metrics/usage.c). */
 import { html, useState, useEffect, useRef, amount, memory } from './lib.js';
 import { get } from './api.js';
 

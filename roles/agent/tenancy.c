@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/tenancy.h"
+
+#include "roles/agent/operations.h"
+#include "roles/node/access/access.h"
+
+/* Symlinks are resolved now, since they may be in a directory that is hidden first. */
+static void hide(struct arena *arena, const char *dir, struct runtime_tenancy *t)
+{
+	AUTO_FREE char *real = dir ? realpath(dir, NULL) : NULL;
+	if (real)
+		t->hidden[t->hidden_count++].path = arena_strdup(arena, real);
+}
+
+/* Other tenants' volumes, images and logs may also be outside the work directory. */
+static void hide_node(const struct agent *a, struct arena *arena, struct runtime_tenancy *t)
+{
+	const char *state = a->config.common.state_dir;
+	/* The nodes of `up` share one machine, and have their directories side by side. */
+	bool local = access(arena_printf(arena, "%s/../up.conf", state), F_OK) == 0;
+	t->hidden = arena_array(arena, dcos_ContainerTmpfs, a->info.resources_count + 2u);
+	for (size_t i = 0; i < a->info.resources_count; i++) {
+		AUTO_FREE char *volumes = volumes_of_disk(a, &a->info.resources[i]);
+		hide(arena, volumes, t);
+	}
+	hide(arena, a->config.store_dir, t);
+	hide(arena, local ? arena_printf(arena, "%s/..", state) : state, t);
+}
+
+struct runtime_tenancy tenancy_of(const struct agent *a, struct arena *arena,
+				  const mesos_v1_TaskInfo *task, bool has_image)
+{
+	struct runtime_tenancy t = { 0 };
+	t.confined = access_is_closed(a->door) &&
+		     permission_app_of_task(arena, str_of(task->task_id->value));
+	t.separated = t.confined && access_mode(a->door->access) != iam_Mode_PERMISSIVE;
+	if (t.confined && !has_image)
+		hide_node(a, arena, &t);
+	return t;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Client addresses, IPv4 or IPv6. Pure. */
+#include <arpa/inet.h>
+
+#include "roles/edge/edge_int.h"
+
+struct edge_client edge_client_new(uint32_t ip4, uint16_t port)
+{
+	const uint32_t mapped[4] = { 0, 0, htonl(0xffff), htonl(ip4) };
+	struct edge_client c = { .port = port };
+	memcpy(&c.ip, mapped, sizeof(mapped));
+	return c;
+}
+
+struct edge_client edge_client_of(const struct sock_addr *peer)
+{
+	if (peer->sa.sa_family == AF_INET6)
+		return (struct edge_client){ .ip = peer->in6.sin6_addr, .port = ntohs(peer->in6.sin6_port) };
+	return edge_client_new(sock_addr_ip4(peer), sock_addr_port(peer));
+}
+
+uint32_t edge_client_ip4(const struct edge_client *c)
+{
+	uint32_t ip4;
+	memcpy(&ip4, &c->ip.s6_addr[12], sizeof(ip4));
+	return IN6_IS_ADDR_V4MAPPED(&c->ip) ? ntohl(ip4) : 0;
+}
+
+uint32_t edge_client_id(const struct edge_client *c)
+{
+	return IN6_IS_ADDR_V4MAPPED(&c->ip) ? edge_client_ip4(c) : map_hash(&c->ip, 8);
+}
+
+void edge_client_text(const struct edge_client *c, char out[INET6_ADDRSTRLEN])
+{
+	bool mapped = IN6_IS_ADDR_V4MAPPED(&c->ip);
+	(void)inet_ntop(mapped ? AF_INET : AF_INET6, mapped ? &c->ip.s6_addr[12] : (const void *)&c->ip, out, INET6_ADDRSTRLEN);
+}
+
+bool edge_client_allowed(const struct edge_client *c, const struct edge_rules *r)
+{
+	return edge_rules_allow(r, &c->ip);
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A client's HTTP connection, shared by conn.c (requests, server choice) and answer.c (responses).
+ */
+#pragma once
+
+#include "roles/edge/edge_int.h"
+
+#define EDGE_TRIES 5           /* most servers tried per request */
+#define EDGE_LOOKS 16          /* checks for progress per timeout: one that finds any restarts it */
+
+enum conn_state { CONN_HEAD, CONN_CHECK, CONN_CONNECT, CONN_ANSWER, CONN_BODY, CONN_LINGER };
+
+/* A request's data for the access log. Times are loop_now_us; 0: that stage was not reached. */
+struct edge_visit {
+	int64_t begun_us, head_us, asked_us, answer_us;
+	uint64_t given_before;           /* bytes sent for earlier requests */
+	int status;                      /* 0: none yet */
+	char server[64];
+	char trace[56];                  /* received or generated traceparent; "": none */
+};
+
+struct edge_conn {
+	struct list link;                /* in edge.conns */
+	struct edge *edge;
+	struct edge_front *front;        /* holds a reference */
+	struct stream *client;           /* owned; NULL: closed, or moved to a tunnel */
+	struct http_parser parser;
+	enum conn_state state;
+	bool eof;                        /* the client sends no more */
+	bool end_soon;                   /* no request after this one */
+	bool h2;                         /* the client speaks HTTP/2 */
+	int depth;                       /* running callbacks; freed only at 0 */
+	char peer[INET6_ADDRSTRLEN];
+	struct edge_client from;         /* `peer` in binary form */
+	struct loop_timer timer;
+	int64_t idle_since_us;           /* when it began, or its last request ended */
+	uint64_t given_bytes, asked_bytes, taken_bytes;   /* to the client, to servers, from both */
+	uint64_t progress_seen;          /* at the timer's last check */
+	size_t unasked_seen;             /* likewise, the bytes on their way to the server */
+	int64_t moved_us;                /* when a check last saw progress */
+	size_t discarded_bytes;          /* while lingering */
+
+	/* the current request */
+	struct edge_visit visit;
+	struct arena arena;
+	struct http_head head;
+	struct str method, host, target, upgrade;
+	struct str authority;            /* host and port as the client wrote them; the target overrides Host */
+	char host_text[256];
+	int64_t body_length;             /* -1: chunked */
+	bool body_done;                  /* the body has been read completely */
+	bool http10, keep_alive, is_head, idempotent, continued, sticky_new;
+	struct edge_svc *svc;            /* holds a reference; NULL: none */
+	const char *realm;               /* of the password that is needed; in `arena` */
+	struct edge_check *check;        /* pending password check; NULL: none */
+	struct edge_server *server;      /* begun */
+	struct edge_server *tried[EDGE_TRIES];   /* hold no reference: compared only */
+	size_t tried_count, attempts;
+	struct edge_back *back;          /* owned */
+	struct buf request;              /* head and body so far, as sent */
+	bool repeatable;                 /* `request` is complete, so it can be retried */
+	bool interim;                    /* a 1xx answer is being read */
+	bool answered;                   /* the answer is complete, but the server still takes the request's body */
+	enum edge_framing framing;       /* of the answer */
+	int status;
+};
+
+/* ---- guard.c ---- */
+enum edge_password { EDGE_FITS, EDGE_WRONG, EDGE_BUSY, EDGE_LATER };
+/* Whether the client is within the service's rate limit. */
+bool edge_guard_rate(struct edge_svc *s, uint32_t client_id, int64_t now_us);
+typedef void edge_checked_fn(struct edge_conn *c, enum edge_password p);
+/* Check the request's password against `r`. After EDGE_LATER, `checked` is called with the result. */
+enum edge_password edge_guard_password(struct edge_conn *c, const struct edge_rules *r, edge_checked_fn *checked);
+void edge_guard_leave(struct edge_conn *c);      /* cancel a pending check */
+
+/* ---- log.c ---- */
+void edge_log_request(struct edge_log *l, const struct edge_conn *c);
+
+/* ---- conn.c ---- */
+void edge_conn_give(struct edge_conn *c, struct str bytes);          /* write to the client */
+/* Finish a complete response: continue with the next request, or close. */
+void edge_conn_answered(struct edge_conn *c);
+/* Count a response with that status. */
+void edge_conn_count(struct edge_conn *c, int status);
+/* Release the server connection. `keep`: it can be reused for another request. */
+void edge_conn_release(struct edge_conn *c, bool keep);
+/* Discard the buffered request; it can no longer be retried. */
+void edge_conn_drop_request(struct edge_conn *c);
+/* Retry on another server, if allowed, after one failed before it responded. */
+void edge_conn_try_another(struct edge_conn *c);
+/* Reply with 502 or 503 when no server is left to try, or with 504 if `late`. */
+void edge_conn_give_up(struct edge_conn *c, bool late);
+/* Give up the client connection. It still gets what has been written, but no clean end of a response. */
+void edge_conn_gone(struct edge_conn *c);
+/* Remove the connection from the edge. Its stream must already be freed or handed over. */
+void edge_conn_unlink(struct edge_conn *c);
+
+/* ---- answer.c ---- */
+/* Forward what the server has sent, as far as the client's write buffer allows. */
+void edge_answer_read(struct edge_conn *c);
+/* Finish a request whose answer came before its body had reached the server. */
+void edge_answer_late_end(struct edge_conn *c);

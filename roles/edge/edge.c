@@ -1,0 +1,410 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The edge: proxies HTTP by virtual host and service port, and TCP by service port, for apps with
+ * Marathon-LB labels. It subscribes to its node's lb and needs no credentials. On SIGTERM it stops
+ * accepting connections, finishes running requests and exits.
+ */
+#include "roles/edge/edge.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "net/base/file.h"
+#include "net/base/log.h"
+#include "net/http/inherit.h"
+#include "net/stream_end.h"
+#include "roles/edge/args.h"
+#include "roles/edge/edge_int.h"
+#include "roles/edge/templates.h"
+#include "roles/edge/workers.h"
+#include "roles/node/node.h"
+#include "roles/node/machine/versions.h"
+
+#define STOP_US (10 * SEC)           /* grace period for running requests after SIGTERM */
+#define STOP_WORKERS_US SEC          /* extra time for workers, which are signalled later */
+#define STOP_LOOK_US (20 * MSEC)
+#define READY_LOOK_US (20 * MSEC)
+#define RETIRED_LOOK_US SEC
+
+struct edge_config {
+	struct node_config common;       /* first; only log_level is used */
+	char *groups, *lb_urls, *bind_addr, *ssl_certs, *executable;
+	uint16_t http_port, https_port, app_id_port, stats_port;
+	char *access_log, *acme_directory, *acme_contact, *acme_ca, *acme_dir;
+	bool acme, bind_http_https, strict, accept_proxy, trace;
+	int64_t workers, max_connections;
+	int64_t connect_us, head_us, idle_us, server_us, tunnel_us;
+};
+
+#define AT(field) offsetof(struct edge_config, field)
+static const struct flag edge_flags[] = {
+	/* name               type           field                default      min    max         env                 help */
+	{ "group",            FLAG_LIST,     AT(groups),          "external",  0,     0,          NULL,               FLAG_UNDER("Apps") "HAPROXY_GROUP of the apps to serve (repeat); *: all" },
+	{ "lb-url",           FLAG_LIST,     AT(lb_urls),         NULL,        0,     0,          "DCOS_LB_URL",      "URL of this node's lb (repeat); detected by default" },
+	{ "bind-addr",        FLAG_STRING,   AT(bind_addr),       "0.0.0.0",   0,     0,          NULL,               FLAG_UNDER("Ports") "address to listen on (:: for IPv4 and IPv6)" },
+	{ "http-port",        FLAG_PORT,     AT(http_port),       "80",        1,     65535,      NULL,               "virtual hosts" },
+	{ "https-port",       FLAG_PORT,     AT(https_port),      "443",       1,     65535,      NULL,               "virtual hosts over TLS, if there is a certificate" },
+	{ "app-id-port",      FLAG_PORT,     AT(app_id_port),     "9091",      1,     65535,      NULL,               "apps selected by the X-Marathon-App-Id header" },
+	{ "stats-port",       FLAG_PORT,     AT(stats_port),      "9090",      1,     65535,      NULL,               "statistics and health" },
+	{ "bind-http-https",  FLAG_BOOL,     AT(bind_http_https), "true",      0,     0,          NULL,               "serve virtual hosts" },
+	{ "strict-mode",      FLAG_BOOL,     AT(strict),          "false",     0,     0,          NULL,               "serve only ports with the label HAPROXY_n_ENABLED" },
+	{ "ssl-certs",        FLAG_STRING,   AT(ssl_certs),       NULL,        0,     0,          NULL,               "comma-separated PEM files or directories" },
+	{ "accept-proxy",     FLAG_BOOL,     AT(accept_proxy),    "false",     0,     0,          NULL,               "expect the PROXY protocol on the virtual host ports" },
+	{ "acme",             FLAG_BOOL,     AT(acme),            "false",     0,     0,          NULL,               FLAG_UNDER("Certificates by ACME") "get and renew certificates for all virtual hosts" },
+	{ "acme-directory",   FLAG_STRING,   AT(acme_directory),  "https://acme-v02.api.letsencrypt.org/directory", 0, 0, NULL, "the authority" },
+	{ "acme-contact",     FLAG_STRING,   AT(acme_contact),    NULL,        0,     0,          NULL,               "contact email address for the authority" },
+	{ "acme-ca",          FLAG_STRING,   AT(acme_ca),         NULL,        0,     0,          NULL,               "CA file to verify the authority (default: system)" },
+	{ "acme-dir",         FLAG_STRING,   AT(acme_dir),        "acme",      0,     0,          NULL,               "directory for certificates; use a volume to keep them" },
+	{ "workers",          FLAG_INT,      AT(workers),         "0",         0,     EDGE_WORKERS_MAX, "DCOS_EDGE_WORKERS", FLAG_UNDER("Capacity") "worker processes; 0: one for each CPU of the task" },
+	{ "max-connections",  FLAG_INT,      AT(max_connections), "9000",      1,     INT32_MAX,  NULL,               "total client connections; at most 9000 per worker" },
+	{ "connect-timeout",  FLAG_DURATION, AT(connect_us),      "3secs",     MSEC,  HOUR,       NULL,               FLAG_UNDER("Timeouts") "timeout for connecting to a server" },
+	{ "request-timeout",  FLAG_DURATION, AT(head_us),         "15secs",    MSEC,  HOUR,       NULL,               "timeout for reading a request's head" },
+	{ "keep-alive",       FLAG_DURATION, AT(idle_us),         "75secs",    MSEC,  DAY,        NULL,               "idle timeout of client connections" },
+	{ "server-timeout",   FLAG_DURATION, AT(server_us),       "30secs",    MSEC,  DAY,        NULL,               "inactivity timeout during a request" },
+	{ "tunnel-timeout",   FLAG_DURATION, AT(tunnel_us),       "1hrs",      MSEC,  30 * DAY,   NULL,               "inactivity timeout of WebSocket and TCP connections" },
+	{ "access-log",       FLAG_STRING,   AT(access_log),      NULL,        0,     0,          NULL,               FLAG_UNDER("Other") "access log file in HAProxy's format; -: standard output" },
+	{ "trace-headers",    FLAG_BOOL,     AT(trace),           "false",     0,     0,          NULL,               "add a W3C traceparent to requests without one" },
+	{ "executable",       FLAG_STRING,   AT(executable),      NULL,        0,     0,          NULL,               "switch to this file when it changes (default: the installed version)" },
+	{ "log-level",        FLAG_STRING,   AT(common.log_level), "info",      0,     0,          NULL,               "error, warn, info or debug" },
+	FLAG_END,
+};
+static const struct flag *const flag_tables[] = { edge_flags, NULL };
+
+struct edge_role {
+	struct node node;
+	struct edge_config config;
+	struct edge edge;
+	struct edge_workers workers;
+	struct edge_upgrade upgrade;     /* used by the first process */
+	struct edge_lines lines;
+	char *cert_paths;
+	struct loop_timer stop, turn;    /* turn: waits to be ready, or for the end of retirement */
+	int64_t stop_at_us;
+	bool sets_source;                /* see edge_options */
+};
+
+/* ---- start and stop ---- */
+
+static char *lb_urls(const struct edge_config *c)
+{
+	const char *host = getenv("HOST");         /* set by Marathon to the agent's address */
+	const char *given = c->lb_urls ? c->lb_urls : "http://127.0.0.1:62080";
+	char installed[INET_ADDRSTRLEN];
+	struct url u;
+	/* A task may belong to a cluster of `up` beside the installed node. */
+	if (!c->lb_urls && !getenv("MESOS_TASK_ID") && installed_address("lb", installed))
+		host = installed;
+	AUTO_FREE char *by_host = host && *host ? xasprintf("http://%s:62080", host) : NULL;
+	bool usable = by_host && url_parse(by_host, &u) && !strstr(given, by_host);
+	return xasprintf("%s%s%s", given, usable ? "\n" : "", usable ? by_host : "");
+}
+
+static char *by_commas(const char *lines)
+{
+	char *out = xstrdup(lines);
+	for (char *c = out; *c; c++)
+		if (*c == '\n')
+			*c = ',';
+	return out;
+}
+
+/* Load the certificates. ACME's directory is simply added to the list of paths. */
+static int load_certs(struct edge_role *r, struct err *err)
+{
+	const struct edge_config *c = &r->config;
+	struct edge *e = &r->edge;
+	const struct edge_acme_config acme = { c->acme_directory, c->acme_contact, c->acme_ca, c->acme_dir };
+	r->cert_paths = xasprintf("%s,%s", c->ssl_certs ? c->ssl_certs : "", c->acme ? c->acme_dir : "");
+	e->cert_paths = r->cert_paths;
+	if (c->acme && !(e->acme = edge_acme_new(e, &acme, err)))
+		return err->code;
+	return edge_certs_load(e, err);
+}
+
+/* Join the other workers. A new generation has as many as the old one. */
+static int share(struct edge_role *r, struct err *err)
+{
+	const struct edge_config *c = &r->config;
+	struct edge *e = &r->edge;
+	bool first = !edge_lines_read(&r->lines);
+	int rc = edge_workers_share(&e->shared, first ? (unsigned)c->workers : r->lines.count, err);
+	r->upgrade.workers = e->shared.workers;
+	if (rc == 0 && first)
+		rc = edge_upgrade_start(&r->upgrade, &r->lines, err);
+	if (rc != 0)
+		return rc;
+	e->handover.own = r->lines.fds[0][0];
+	e->handover.predecessor = r->lines.fds[0][1];
+	e->slot = edge_slot_take(&e->shared, "edge");
+	e->counts = &e->slot->counts[e->shared.worker];
+	uint64_t each = (uint64_t)c->max_connections / e->shared.workers;
+	e->max_connections = MAX(MIN(each, (uint64_t)LIMIT_EDGE_CONNECTIONS), (uint64_t)1);
+	return 0;
+}
+
+static int start(struct edge_role *r, struct err *err)
+{
+	const struct edge_config *c = &r->config;
+	struct edge *e = &r->edge;
+	struct edge_options none = { .groups = "" };
+	struct edge_table empty;
+	*e = (struct edge){
+		.loop = r->node.loop, .groups = by_commas(c->groups), .strict = c->strict, .http_https = c->bind_http_https, .app_ids = c->bind_http_https,
+		.http_port = c->http_port, .https_port = c->https_port, .app_id_port = c->app_id_port, .stats_port = c->stats_port,
+		.accept_proxy = c->accept_proxy, .trace = c->trace, .tls_changed = edge_services_tls_changed,
+		.sets_source = r->sets_source,
+		.times = { .connect_us = c->connect_us, .head_us = c->head_us, .idle_us = c->idle_us, .server_us = c->server_us, .tunnel_us = c->tunnel_us },
+	};
+	list_init(&e->fronts);
+	list_init(&e->conns);
+	list_init(&e->relays);
+	list_init(&e->greetings);
+	list_init(&e->h2_fronts);
+	buf_init(&e->scratch, 3 * LIMIT_HTTP_HEAD_BYTES);
+	int rc = share(r, err);
+	if (rc == 0)
+		rc = sock_addr_parse(&e->listen, c->bind_addr, 0, err);
+	if (rc == 0 && e->listen.sa.sa_family == AF_UNIX)
+		rc = err_set(err, E_USAGE, "--bind-addr must be an IP address, not '%s'", c->bind_addr);
+	if (rc == 0 && c->access_log && !(e->log = edge_log_new(e, c->access_log, err)))
+		rc = err->code;
+	if (rc == 0)
+		rc = load_certs(r, err);
+	if (rc != 0)
+		return rc;
+	edge_table_init(&empty, &none);
+	edge_table_finish(&empty);
+	edge_services_apply(e, &empty);
+	AUTO_FREE char *urls = lb_urls(c);
+	edge_sub_start(e, urls);
+	return e->shared.worker == 0 && e->handover.predecessor < 0 ? edge_stats_listen(e, err) : 0;
+}
+
+static bool is_busy(const struct edge *e) { return e->counts->connections > 0 || stream_orphans_busy(); }
+
+static void stop_look(struct loop_timer *t)
+{
+	struct edge_role *r = container_of(t, struct edge_role, stop);
+	int64_t late_us = loop_now_us(r->node.loop) - r->stop_at_us;
+	bool done = !is_busy(&r->edge) || late_us >= 0;
+	if (done && (r->workers.running == 0 || late_us >= STOP_WORKERS_US))
+		loop_stop(r->node.loop);
+	else
+		loop_timer_start(r->node.loop, &r->stop, STOP_LOOK_US, stop_look);
+}
+
+static void stop_soon(struct edge_role *r)
+{
+	struct edge *e = &r->edge;
+	if (!r->upgrade.stopping)
+		edge_upgrade_stop(&r->upgrade);
+	if (e->stopping)
+		return;
+	e->stopping = true;
+	loop_timer_stop(&r->turn);
+	r->stop_at_us = loop_now_us(e->loop) + STOP_US;
+	edge_workers_stop(&r->workers);
+	list_each_safe(&e->fronts, it)
+		edge_front_close(list_entry(it, struct edge_front, link));
+	edge_relay_close_all(e);
+	stop_look(&r->stop);
+}
+
+static void on_stop_signal(struct loop *l UNUSED, int signo, void *arg)
+{
+	struct edge_role *r = arg;
+	const struct edge *e = &r->edge;
+	if (!e->stopping)
+		EDGE_LOG(e, INFO, "stopping", "role=edge signal=%d connections=%llu", signo,
+			 (unsigned long long)edge_slot_sum(&e->shared, e->slot).connections);
+	stop_soon(r);
+}
+
+static void on_worker_ended(struct edge_workers *w)
+{
+	struct edge_role *r = container_of(w, struct edge_role, workers);
+	if (edge_handover_over(&r->edge.handover))
+		w->failed = false;
+	else
+		stop_soon(r);
+}
+
+static void on_successor_ended(struct edge_upgrade *u) { stop_soon(container_of(u, struct edge_role, upgrade)); }
+
+/* ---- replacing a generation ---- */
+
+/* In a new generation: take the statistics' port and report, once every worker has its ports. */
+static void ready_look(struct loop_timer *t)
+{
+	struct edge_role *r = container_of(t, struct edge_role, turn);
+	struct err err = { 0 };
+	if (edge_sub_state(r->edge.sub).age_us < 0) {
+		loop_timer_start(r->node.loop, t, READY_LOOK_US, ready_look);
+	} else if (edge_stats_listen(&r->edge, &err) == 0) {
+		edge_handover_ready(&r->edge.handover);
+	} else {
+		(void)node_die("lb --edge", &err);
+		stop_soon(r);
+	}
+}
+
+static int listener_on(struct edge_handover *h, uint16_t port)
+{
+	struct edge *e = container_of(h, struct edge, handover);
+	list_each(&e->fronts, it)
+		if (list_entry(it, struct edge_front, link)->port == port)
+			return list_entry(it, struct edge_front, link)->fd;
+	return port == e->stats_port && e->stats && !e->retired ? http_server_fd(e->stats) : -1;
+}
+
+static void retired_look(struct loop_timer *t)
+{
+	struct edge_role *r = container_of(t, struct edge_role, turn);
+	struct edge *e = &r->edge;
+	http_server_free(MOVE(e->stats));
+	list_each(&e->fronts, it)
+		edge_h2_end_soon(list_entry(it, struct edge_front, link));
+	if (is_busy(e) || r->workers.running > 0) {
+		loop_timer_start(e->loop, t, RETIRED_LOOK_US, retired_look);
+		return;
+	}
+	e->stopping = true;
+	loop_stop(e->loop);
+}
+
+static void on_retire(struct edge_handover *h)
+{
+	struct edge_role *r = container_of(h, struct edge_role, edge.handover);
+	struct edge *e = &r->edge;
+	if (e->stopping)
+		return;
+	e->retired = true;
+	list_each(&e->fronts, it)
+		edge_front_unlisten(list_entry(it, struct edge_front, link));
+	if (e->stats)
+		http_server_stop_accepting(e->stats);
+	edge_acme_free(MOVE(e->acme));
+	loop_timer_start(e->loop, &r->turn, RETIRED_LOOK_US, retired_look);
+}
+
+static void take_turns(struct edge_role *r)
+{
+	struct edge *e = &r->edge;
+	e->handover.listener = listener_on;
+	e->handover.retire = on_retire;
+	edge_handover_start(&e->handover, e->loop);
+	if (e->shared.worker == 0 && e->handover.predecessor >= 0)
+		ready_look(&r->turn);
+}
+
+/* ---- the process ---- */
+
+static void finish(struct edge_role *r)
+{
+	struct edge *e = &r->edge;
+	loop_timer_stop(&r->stop);
+	edge_handover_fini(&e->handover);
+	edge_proxy_close_all(e);
+	edge_relay_close_all(e);
+	edge_h2_cut_all(e);
+	edge_conn_cut_all(e);
+	edge_services_close(e);
+	edge_sub_free(MOVE(e->sub));
+	http_server_free(e->stats);
+	edge_acme_free(MOVE(e->acme));
+	edge_certs_free(e);
+	edge_log_free(e->log);
+	free(r->cert_paths);
+	buf_fini(&e->scratch);
+	free(e->groups);
+	edge_workers_fini(&r->workers);
+	edge_slot_drop(&e->shared, e->slot);
+	edge_shared_close(&e->shared);
+}
+
+static void say_ignored(const char *flag)
+{
+	LOG(WARN, "ignoring a flag of Marathon-LB", "flag=%s", flag);
+}
+
+/*
+ * A connection that the edge closes first blocks its local port for a minute, which would allow
+ * only 470 a second to each server. Marathon-LB's package changes the same setting.
+ */
+static void reuse_ports(void)
+{
+	static const char path[] = "/proc/sys/net/ipv4/tcp_tw_reuse";
+	AUTO_FREE char *value = NULL;
+	struct err e;
+	AUTO_FD int fd = open(path, O_WRONLY | O_CLOEXEC);
+	if (write(fd, "1", 1) != 1 && file_read(path, &value, &e) == 0 && value[0] != '1')
+		LOG(WARN, "many short connections to one server can use up the local ports", "next=\"%s\"",
+		    "sysctl -w net.ipv4.tcp_tw_reuse=1");
+}
+
+static int run(struct edge_role *r, char **argv)
+{
+	struct err e = { 0 };
+	enum log_level level;
+	if (!log_level_parse(r->config.common.log_level, &level)) {
+		(void)err_set(&e, E_USAGE,
+			      "--log-level must be error, warn, info or debug, not '%s'",
+			      r->config.common.log_level);
+		return node_die("lb --edge", &e);
+	}
+	log_set_level(level);
+	log_set_name("edge");
+	if (edge_templates_check(false, &r->sets_source, &e) != 0)
+		return node_die("lb --edge", &e);
+	node_raise_descriptor_limit();
+	r->node.loop = loop_new();
+	r->workers.ended = on_worker_ended;
+	r->upgrade = (struct edge_upgrade){
+		.loop = r->node.loop, .argv = argv, .ended = on_successor_ended,
+		.path = r->config.executable ? r->config.executable : edge_upgrade_default_path(),
+	};
+	list_init(&r->upgrade.generations);
+	loop_signal(r->node.loop, SIGTERM, on_stop_signal, r);
+	loop_signal(r->node.loop, SIGINT, on_stop_signal, r);
+	if (start(r, &e) != 0 || edge_workers_start(&r->workers, r->node.loop, &r->edge.shared, argv, &r->lines, &e) != 0)
+		return node_die("lb --edge", &e);
+	take_turns(r);
+	if (r->edge.shared.worker == 0) {
+		(void)edge_templates_check(true, &r->sets_source, &e);
+		reuse_ports();
+	}
+	EDGE_LOG(&r->edge, INFO, "serving", "groups=%s http=%u https=%u stats=%u workers=%u", r->edge.groups,
+		 r->edge.http_port, r->edge.tls ? r->edge.https_port : 0, r->edge.stats_port, r->edge.shared.workers);
+	loop_run(r->node.loop);
+	finish(r);
+	edge_upgrade_wait(&r->upgrade);
+	return r->workers.failed || r->upgrade.failed;
+}
+
+int edge_main(int argc, char **argv)
+{
+	struct edge_role *r = xcalloc(1, sizeof(*r));
+	struct arena a = ARENA_INIT;
+	struct err e = { 0 };
+	int code, argi, own_argc;
+	char **own = edge_args_own(&a, argc, argv, &own_argc, say_ignored);
+	if (node_command_init(&r->node, "lb --edge", flag_tables, &r->config, own_argc, own, "",
+			      "Exposes apps by their Marathon-LB labels: virtual hosts, service "
+			      "ports, statistics.",
+			      &argi, &code)) {
+		if (argi < own_argc)
+			(void)err_set(&e, E_USAGE,
+				      "unexpected argument '%s'; `dcos-node lb --edge --help` "
+				      "lists the flags",
+				      own[argi]);
+		code = e.code ? node_die("lb --edge", &e) : run(r, edge_workers_argv(&a, argv));
+		node_fini(&r->node);
+	}
+	flag_free(flag_tables, &r->config);
+	arena_fini(&a);
+	free(r);
+	return code;
+}

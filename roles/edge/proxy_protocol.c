@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * PROXY protocol, versions 1 and 2 (haproxy.org, proxy-protocol.txt): an upstream balancer sends
+ * the client's address before TLS or any other data. We peek at the socket and consume only the
+ * header.
+ */
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <sys/socket.h>
+
+#include "roles/edge/edge_int.h"
+
+#define PATIENCE_US (3 * SEC)
+#define HEAD_MAX 536                     /* for version 2, including its extensions */
+#define V2_FIXED 16
+
+/* An accepted connection that is waiting for its PROXY header. */
+struct greeting {
+	struct list link;                /* in edge.greetings */
+	struct edge_front *front;        /* holds a reference */
+	edge_take_fn *take;
+	int fd;
+	ssize_t seen;                    /* bytes of an incomplete header so far */
+	struct loop_fd *watch;
+	struct loop_timer timer;
+};
+
+/* ---- reading ---- */
+
+static bool parse_end(struct str family, struct str address, struct str port_text, struct edge_client *out)
+{
+	char ip[INET6_ADDRSTRLEN];
+	uint64_t port;
+	struct sock_addr a;
+	if (!str_put(ip, sizeof(ip), address) || !str_u64(port_text, &port) || port > UINT16_MAX ||
+	    sock_addr_parse(&a, ip, (uint16_t)port, NULL) != 0)
+		return false;
+	*out = edge_client_of(&a);
+	return a.sa.sa_family == (str_eq(family, STR("TCP4")) ? AF_INET : str_eq(family, STR("TCP6")) ? AF_INET6 : AF_UNSPEC);
+}
+
+static int parse_v1(const uint8_t *bytes, size_t len, struct edge_client *from)
+{
+	struct str all = str_n((const char *)bytes, MIN(len, (size_t)EDGE_PROXY_LINE_MAX)), rest;
+	ssize_t end = str_find(all, '\n');
+	struct edge_client to;
+	if (end < 0)
+		return len < EDGE_PROXY_LINE_MAX ? 0 : -1;
+	if (end == 0 || all.p[end - 1] != '\r')
+		return -1;
+	rest = str_head(all, (size_t)end - 1);
+	(void)str_cut(&rest, ' ');
+	struct str family = str_cut(&rest, ' '), client = str_cut(&rest, ' ');
+	struct str server = str_cut(&rest, ' '), client_port = str_cut(&rest, ' ');
+	if (str_eq(family, STR("UNKNOWN")))
+		return (int)end + 1;                     /* keep the socket's peer address */
+	if (!parse_end(family, client, client_port, from) || !parse_end(family, server, rest, &to))
+		return -1;
+	from->to = to.ip;
+	from->to_port = to.port;
+	return (int)end + 1;
+}
+
+static uint16_t port_at(const uint8_t *p) { return (uint16_t)(p[0] << 8 | p[1]); }
+
+static int parse_v2(const uint8_t *bytes, size_t len, struct edge_client *from)
+{
+	if (len < V2_FIXED)
+		return 0;
+	size_t more = (size_t)bytes[14] << 8 | bytes[15];
+	if (bytes[12] >> 4 != 2 || V2_FIXED + more > HEAD_MAX)
+		return -1;
+	if (len < V2_FIXED + more)
+		return 0;
+	if (bytes[12] == 0x21 && bytes[13] == 0x11 && more >= 12) {      /* PROXY, TCP over IPv4 */
+		uint32_t ip4;
+		memcpy(&ip4, bytes + V2_FIXED, 4);
+		*from = edge_client_new(ntohl(ip4), port_at(bytes + V2_FIXED + 8));
+		from->to = from->ip;
+		memcpy(&from->to.s6_addr[12], bytes + V2_FIXED + 4, 4);
+		from->to_port = port_at(bytes + V2_FIXED + 10);
+	} else if (bytes[12] == 0x21 && bytes[13] == 0x21 && more >= 36) {     /* over IPv6 */
+		memcpy(&from->ip, bytes + V2_FIXED, 16);
+		from->port = port_at(bytes + V2_FIXED + 32);
+		memcpy(&from->to, bytes + V2_FIXED + 16, 16);
+		from->to_port = port_at(bytes + V2_FIXED + 34);
+	}
+	return (int)(V2_FIXED + more);
+}
+
+int edge_proxy_parse(const uint8_t *bytes, size_t len, struct edge_client *from)
+{
+	static const uint8_t v1[] = "PROXY ", v2[] = "\r\n\r\n\0\r\nQUIT\n";
+	if (memcmp(bytes, v1, MIN(len, sizeof(v1) - 1)) == 0)
+		return parse_v1(bytes, len, from);
+	if (memcmp(bytes, v2, MIN(len, sizeof(v2) - 1)) == 0)
+		return parse_v2(bytes, len, from);
+	return -1;
+}
+
+/* ---- accepting ---- */
+
+/* Free the greeting, and close its fd unless that was handed over. */
+static void greeting_free(struct greeting *g)
+{
+	struct edge *e = g->front->edge;
+	if (g->fd >= 0)
+		(void)close(g->fd);
+	loop_fd_free(g->watch);
+	loop_timer_stop(&g->timer);
+	list_remove(&g->link);
+	edge_front_unref(g->front);
+	free(g);
+	e->counts->connections--;
+	edge_accept_again(e);
+}
+
+/* Report the socket as readable only when it holds more than `than` bytes. */
+static void wait_for_more(int fd, size_t than)
+{
+	const int bytes = (int)than + 1;
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof(bytes));
+}
+
+static void on_readable(struct loop_fd *w, int events UNUSED)
+{
+	struct greeting *g = loop_fd_arg(w);
+	uint8_t bytes[HEAD_MAX];
+	struct sock_addr peer;
+	struct edge_client client;
+	struct err e;
+	ssize_t n = recv(g->fd, bytes, sizeof(bytes), MSG_PEEK | MSG_DONTWAIT);
+	bool there = n > 0 && sock_peer_addr(g->fd, &peer, &e) == 0;
+	if (there)
+		client = edge_client_of(&peer);
+	int taken = there ? edge_proxy_parse(bytes, (size_t)n, &client) : -1;
+	if (taken == 0 && n > g->seen) {         /* readable without new bytes: the client closed */
+		g->seen = n;
+		wait_for_more(g->fd, (size_t)n);
+		return;
+	}
+	bool tls_gone = g->front->tls && g->front->fd < 0;       /* a closed front does not follow new certificates */
+	if (taken > 0 && !tls_gone && recv(g->fd, bytes, (size_t)taken, MSG_DONTWAIT) == taken) {
+		struct edge_front *f = g->front;
+		wait_for_more(g->fd, 0);
+		loop_fd_free(MOVE(g->watch));            /* before the new owner watches the fd */
+		g->take(f, MOVE_FD(g->fd), &client);
+	}
+	greeting_free(g);
+}
+
+static void on_late(struct loop_timer *t) { greeting_free(container_of(t, struct greeting, timer)); }
+
+void edge_proxy_accept(struct edge_front *f, int fd, edge_take_fn *take)
+{
+	struct greeting *g = xcalloc(1, sizeof(*g));
+	*g = (struct greeting){ .front = f, .take = take, .fd = fd };
+	f->refs++;
+	f->edge->counts->connections++;
+	list_push(&f->edge->greetings, &g->link);
+	g->watch = loop_fd_new(f->edge->loop, fd, LOOP_READ, on_readable, g);
+	loop_timer_start_lazy(f->edge->loop, &g->timer, PATIENCE_US, on_late);
+}
+
+void edge_proxy_close_all(struct edge *e)
+{
+	list_each_safe(&e->greetings, it)
+		greeting_free(list_entry(it, struct greeting, link));
+}
+
+/* ---- writing ---- */
+
+size_t edge_proxy_line(char out[EDGE_PROXY_LINE_MAX], const struct edge_client *from)
+{
+	char client[INET6_ADDRSTRLEN], own[INET6_ADDRSTRLEN];
+	/* A line has one family: next to an IPv6 address, an IPv4 address stays mapped. */
+	const bool four = IN6_IS_ADDR_V4MAPPED(&from->ip) && IN6_IS_ADDR_V4MAPPED(&from->to);
+	const size_t skip = four ? 12 : 0;
+	(void)inet_ntop(four ? AF_INET : AF_INET6, from->ip.s6_addr + skip, client, sizeof(client));
+	(void)inet_ntop(four ? AF_INET : AF_INET6, from->to.s6_addr + skip, own, sizeof(own));
+	int n = snprintf(out, EDGE_PROXY_LINE_MAX, "PROXY TCP%d %s %s %u %u\r\n", four ? 4 : 6, client, own, from->port, from->to_port);
+	return (size_t)MIN(n, EDGE_PROXY_LINE_MAX - 1);
+}

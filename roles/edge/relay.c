@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Relays bytes between a client and a server, for services in mode tcp and for upgraded connections
+ * (WebSocket).
+ *
+ *   CONNECT --a server accepts--> PASS --both ends have ended--> gone
+ *
+ * An EOF is forwarded after the pending bytes, and the other direction stays open. An error on one
+ * side resets the other after the bytes that came before it, as on a direct connection.
+ */
+#include "net/limits.h"
+#include "net/stream_end.h"
+#include "roles/edge/conn_int.h"
+
+#define TRIES 4
+
+struct edge_relay {
+	struct list link;                /* in edge.relays */
+	struct edge *edge;
+	struct edge_svc *svc;            /* holds a reference */
+	struct edge_server *server;      /* begun; NULL: none yet */
+	struct edge_front *front;        /* holds a reference; NULL for a tunnel */
+	struct edge_client from;         /* the client; valid if there is a front */
+	struct edge_server *tried[TRIES];/* hold no reference: compared only */
+	size_t tries;
+	struct stream *ends[2];          /* client, server; owned; NULL: closed */
+	bool connected;
+	uint64_t moved_bytes, moved_seen_bytes;
+	int64_t moved_us;                /* when a check last saw progress */
+	struct loop_timer timer;
+};
+
+static int64_t relay_timeout_us(const struct edge_relay *r)
+{
+	return r->svc->rules.tunnel_us > 0 ? r->svc->rules.tunnel_us : r->edge->times.tunnel_us;
+}
+
+static void relay_set_end(struct edge_relay *r, size_t i, struct stream *s)
+{
+	r->ends[i] = s;
+	stream_guard_end(s);
+	stream_set_patience(s, relay_timeout_us(r));
+}
+
+static void relay_free(struct edge_relay *r)
+{
+	struct edge *e = r->edge;
+	stream_break_off(MOVE(r->ends[0]));
+	stream_break_off(MOVE(r->ends[1]));
+	loop_timer_stop(&r->timer);
+	list_remove(&r->link);
+	if (r->server)
+		edge_server_end(MOVE(r->server), false);
+	edge_svc_unref(r->svc);
+	if (r->front)
+		edge_front_unref(r->front);
+	free(r);
+	e->counts->connections--;
+	edge_accept_again(e);
+}
+
+static size_t index_of(const struct edge_relay *r, const struct stream *s) { return s == r->ends[1]; }
+
+static void relay_move(struct edge_relay *r, size_t from)
+{
+	struct stream *to = r->ends[1 - from];
+	struct buf *in = stream_in(r->ends[from]);
+	uint64_t *bytes = from == 0 ? &r->svc->counts->bytes_in : &r->svc->counts->bytes_out;
+	*bytes += in->len;
+	r->moved_bytes += in->len;
+	stream_write(to, in->data, in->len);
+	buf_drop(in, in->len);
+}
+
+static void relay_on_data(struct stream *s)
+{
+	struct edge_relay *r = stream_arg(s);
+	size_t from = index_of(r, s);
+	if (!r->connected)
+		return;                  /* early data waits in the buffer */
+	assert(r->ends[1 - from]);
+	relay_move(r, from);
+	stream_pause(s, stream_full(r->ends[1 - from]));
+}
+
+static void relay_on_drained(struct stream *s)
+{
+	struct edge_relay *r = stream_arg(s);
+	struct stream *from = r->ends[1 - index_of(r, s)];
+	r->moved_bytes++;
+	if (from)
+		stream_pause(from, false);
+}
+
+static void relay_on_eof(struct stream *s)
+{
+	struct edge_relay *r = stream_arg(s);
+	struct stream *to = r->ends[1 - index_of(r, s)];
+	if (to && r->connected)
+		stream_shutdown(to);
+	else
+		relay_free(r);
+}
+
+static bool relay_connect(struct edge_relay *r);
+
+/* Handle a fully closed side: shut down the other side. */
+static void relay_side_over(struct edge_relay *r, size_t over)
+{
+	struct stream *to = r->ends[1 - over];
+	if (to)
+		stream_shutdown(to);
+	stream_free(MOVE(r->ends[over]));
+	if (!to)
+		relay_free(r);
+}
+
+static void relay_on_closed(struct stream *s, const struct err *e)
+{
+	struct edge_relay *r = stream_arg(s);
+	size_t which = index_of(r, s);
+	if (r->connected && r->ends[1 - which])
+		relay_move(r, which);
+	if (r->connected && e->code == 0) {
+		relay_side_over(r, which);
+		return;
+	}
+	if (which == 1 && !r->connected) {
+		struct edge_server *failed = MOVE(r->server);
+		stream_free(MOVE(r->ends[1]));
+		failed->counts->connect_errors++;
+		r->svc->counts->connect_errors++;
+		edge_server_failed(failed, loop_now_us(r->edge->loop));
+		edge_server_end(failed, false);
+		if (relay_connect(r)) {
+			r->svc->counts->redispatches++;
+			return;
+		}
+	}
+	relay_free(r);
+}
+
+static void relay_on_opened(struct stream *s)
+{
+	struct edge_relay *r = stream_arg(s);
+	if (s != r->ends[1])
+		return;                  /* the client's TLS handshake finished */
+	r->connected = true;
+	edge_server_worked(r->server);
+	if (r->svc->rules.send_proxy) {
+		char line[EDGE_PROXY_LINE_MAX];
+		stream_write(s, line, edge_proxy_line(line, &r->from));
+	}
+	stream_pause(r->ends[0], false);
+}
+
+static const struct stream_events relay_events = {
+	.opened = relay_on_opened, .data = relay_on_data, .drained = relay_on_drained, .eof = relay_on_eof, .closed = relay_on_closed,
+};
+
+/* Connect to the next server. Returns false if none is left to try. */
+static bool relay_connect(struct edge_relay *r)
+{
+	if (r->tries == TRIES)
+		return false;
+	struct edge_server *s = edge_pick_for(r->svc, edge_client_id(&r->from), r->tried, r->tries, loop_now_us(r->edge->loop));
+	if (!s)
+		return false;
+	r->tried[r->tries++] = s;
+	r->server = s;
+	edge_server_begin(s, false, loop_now_us(r->edge->loop));
+	relay_set_end(r, 1, stream_connect(r->edge->loop, &s->addr, NULL, NULL, r->edge->times.connect_us, &relay_events, r));
+	return true;
+}
+
+static bool is_delivering(struct stream *end) { return end && stream_undelivered(end) > 0; }
+
+static void relay_on_timer(struct loop_timer *t)
+{
+	struct edge_relay *r = container_of(t, struct edge_relay, timer);
+	int64_t now_us = loop_now_us(r->edge->loop);
+	if (r->moved_bytes != r->moved_seen_bytes || is_delivering(r->ends[0]) || is_delivering(r->ends[1]))
+		r->moved_us = now_us;
+	if (now_us - r->moved_us >= relay_timeout_us(r)) {
+		relay_free(r);
+		return;
+	}
+	r->moved_seen_bytes = r->moved_bytes;
+	loop_timer_start_lazy(r->edge->loop, &r->timer, relay_timeout_us(r) / EDGE_LOOKS, relay_on_timer);
+}
+
+static struct edge_relay *relay_new(struct edge *e, struct edge_svc *svc)
+{
+	struct edge_relay *r = xcalloc(1, sizeof(*r));
+	*r = (struct edge_relay){ .edge = e, .svc = svc, .moved_us = loop_now_us(e->loop) };
+	edge_svc_ref(svc);
+	list_push(&e->relays, &r->link);
+	e->counts->connections++;
+	loop_timer_start_lazy(e->loop, &r->timer, relay_timeout_us(r) / EDGE_LOOKS, relay_on_timer);
+	return r;
+}
+
+void edge_relay_accept(struct edge_front *f, int fd, const struct edge_client *peer)
+{
+	if (!edge_client_allowed(peer, &f->svc->rules) || !edge_guard_rate(f->svc, edge_client_id(peer), loop_now_us(f->edge->loop))) {
+		f->svc->counts->refused++;
+		(void)close(fd);
+		return;
+	}
+	struct edge_relay *r = relay_new(f->edge, f->svc);
+	r->front = f;
+	f->refs++;
+	r->from = *peer;
+	relay_set_end(r, 0, stream_accepted(f->edge->loop, fd, f->tls, &relay_events, r));
+	stream_pause(r->ends[0], true);
+	if (relay_connect(r))
+		return;
+	f->svc->counts->refused++;
+	relay_free(r);
+}
+
+void edge_relay_tunnel(struct edge *e, struct edge_server *s, struct stream *client, struct stream *server)
+{
+	struct edge_relay *r = relay_new(e, s->svc);
+	r->server = s;
+	r->connected = true;
+	relay_set_end(r, 0, client);
+	relay_set_end(r, 1, server);
+	edge_server_tunnel(s);
+	for (size_t i = 0; i < 2; i++)
+		stream_set(r->ends[i], &relay_events, r);
+	for (size_t i = 0; i < 2; i++) {
+		relay_move(r, i);        /* data that arrived with the HTTP heads */
+		stream_pause(r->ends[i], stream_full(r->ends[1 - i]));
+	}
+}
+
+void edge_relay_close_all(struct edge *e)
+{
+	list_each_safe(&e->relays, it)
+		relay_free(list_entry(it, struct edge_relay, link));
+}

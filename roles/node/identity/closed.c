@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/node/identity/closed.h"
+
+#include "net/base/file.h"
+
+bool closed_recall(struct node *n)
+{
+	AUTO_FREE char *path = node_path(n, ACCESS_MODE_FILE);
+	AUTO_FREE char *text = NULL;
+	return file_read(path, &text, NULL) == 0 && cstr_starts(text, "closed");
+}
+
+/* All roles of the node may call this at once; file_write_text gives each its own temporary file. */
+int closed_remember(struct node *n, bool closed, struct err *e)
+{
+	AUTO_FREE char *path = node_path(n, ACCESS_MODE_FILE);
+	return file_write_text(path, 0600, closed ? "closed\n" : "open\n", e);
+}

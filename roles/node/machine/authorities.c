@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/node/machine/authorities.h"
+
+#include <glob.h>
+#include <unistd.h>
+
+#include "store/disk.h"
+
+#define AUTHORITIES_BYTES_MAX ((size_t)(4 * MIB))
+
+/* CA bundle paths of common distributions. */
+static const char *const places[] = {
+	"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem",
+};
+
+/* Operators of DC/OS put their own authorities here, named by OpenSSL's hash. */
+static void add_own(struct buf *out)
+{
+	glob_t found = { 0 };
+	struct err ignored = { 0 };
+	if (glob("/var/lib/dcos/pki/tls/certs/*.[0-9]", 0, NULL, &found) == 0)
+		for (size_t i = 0; i < found.gl_pathc; i++)
+			if (disk_read_file(&disk_real, found.gl_pathv[i], AUTHORITIES_BYTES_MAX, out,
+					   &ignored) == 0)
+				buf_putc(out, '\n');
+	globfree(&found);
+}
+
+int read_authorities(const char *bundle, struct buf *out, struct err *e)
+{
+	const char *path = bundle ? bundle : places[0];
+	for (size_t i = 0; !bundle && i < ARRAY_LEN(places) && access(path, R_OK) != 0; i++)
+		path = places[i];
+	if (!bundle)
+		add_own(out);
+	return disk_read_file(&disk_real, path, AUTHORITIES_BYTES_MAX, out, e);
+}

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/node/machine/versions.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "net/base/file.h"
+
+#define PREFIX "dcos-node--"
+
+bool version_id_ok(struct str id)
+{
+	if (!str_starts(id, STR(PREFIX)) || id.len == strlen(PREFIX) || id.len >= PACKAGE_ID_MAX)
+		return false;
+	for (size_t i = 0; i < id.len; i++)
+		if (str_find(STR("0123456789abcdefghijklmnopqrstuvwxyz.-+~"), id.p[i]) < 0)
+			return false;
+	return true;
+}
+
+bool version_link_read(const char *link, char out_id[PACKAGE_ID_MAX])
+{
+	char to[4096];
+	ssize_t n = readlink(link, to, sizeof(to) - 1);
+	if (n <= 0)
+		return false;
+	struct str path = str_n(to, (size_t)n);
+	return str_put(out_id, PACKAGE_ID_MAX, str_from(path, (size_t)(str_rfind(path, '/') + 1)));
+}
+
+/* A directory without its executable is left over from an interrupted installation. */
+static int is_version(const struct dirent *row)
+{
+	AUTO_FREE char *file = xasprintf(PACKAGES_DIR "/%s/bin/dcos-node", row->d_name);
+	return version_id_ok(str_of(row->d_name)) && access(file, F_OK) == 0;
+}
+
+void versions_read(struct arena *a, struct versions *out)
+{
+	char active[PACKAGE_ID_MAX];
+	struct dirent **rows;
+	int count = scandir(PACKAGES_DIR, &rows, is_version, alphasort);
+	*out = (struct versions){ .count = count > 0 ? (size_t)count : 0 };
+	if (version_link_read(ACTIVE_DIR "/dcos-node", active))
+		out->active = arena_strdup(a, active);
+	out->ids = arena_array(a, const char *, out->count + 1);
+	for (int i = 0; i < count; i++) {
+		out->ids[i] = arena_strdup(a, rows[i]->d_name);
+		free(rows[i]);
+	}
+	if (count >= 0)
+		free(rows);
+}
+
+bool versions_have(const struct versions *v, struct str id)
+{
+	for (size_t i = 0; i < v->count; i++)
+		if (str_eq_c(id, v->ids[i]))
+			return true;
+	return false;
+}
+
+bool versions_switching(void)
+{
+	AUTO_FD int fd = open(PACKAGES_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+}
+
+bool installed_address(const char *role, char out[INSTALLED_ADDRESS_MAX])
+{
+	AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", role);
+	AUTO_FREE char *text = NULL;
+	if (file_read(path, &text, NULL) != 0)
+		return false;
+	for (struct str rest = str_of(text); rest.p && rest.len > 0;) {
+		struct str value = str_cut(&rest, '\n'), name = str_trim(str_cut(&value, '='));
+		if (str_eq_c(name, "ip"))
+			return str_put(out, INSTALLED_ADDRESS_MAX, str_trim(value));
+	}
+	return false;
+}

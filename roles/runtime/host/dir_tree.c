@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/runtime/host/dir_tree.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define TREE_DEPTH_MAX 512
+
+/* Empties the directory fd (takes ownership) without crossing into other file systems. */
+static int empty_dir(int fd, dev_t dev, int depth, struct err *e)
+{
+	DIR *d = fdopendir(fd);
+	struct dirent *de;
+	int rc = 0;
+	if (!d) {
+		(void)close(fd);
+		return err_sys(e, "read a directory");
+	}
+	while (rc == 0 && (de = readdir(d))) {
+		struct stat st;
+		if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0)
+			continue;
+		if (fstatat(dirfd(d), de->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+			continue;
+		if (S_ISDIR(st.st_mode)) {
+			int sub = openat(dirfd(d), de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+			if (sub < 0 || st.st_dev != dev || depth >= TREE_DEPTH_MAX) {
+				rc = err_set(e, E_BUSY,
+					     "directory '%s' is a mount point or is nested too "
+					     "deeply",
+					     de->d_name);
+				if (sub >= 0)
+					(void)close(sub);
+			} else {
+				rc = empty_dir(sub, dev, depth + 1, e);
+			}
+		}
+		if (rc == 0 && unlinkat(dirfd(d), de->d_name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0) != 0 && errno != ENOENT)
+			rc = err_sys(e, "remove '%s'", de->d_name);
+	}
+	(void)closedir(d);
+	return rc;
+}
+
+static int64_t dir_bytes(int fd, dev_t dev, int depth)
+{
+	DIR *d = fdopendir(fd);
+	struct dirent *de;
+	int64_t sum = 0;
+	if (!d)
+		(void)close(fd);
+	while (d && (de = readdir(d))) {
+		struct stat st;
+		if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0 ||
+		    fstatat(dirfd(d), de->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+			continue;
+		if (S_ISDIR(st.st_mode) && st.st_dev != dev)       /* a mount; overlay files may report a lower layer's device */
+			continue;
+		sum += (int64_t)st.st_blocks * 512 / (S_ISDIR(st.st_mode) ? 1 : (int64_t)MAX(st.st_nlink, (nlink_t)1));
+		if (!S_ISDIR(st.st_mode) || depth >= TREE_DEPTH_MAX)
+			continue;
+		int sub = openat(dirfd(d), de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+		sum += sub >= 0 ? dir_bytes(sub, dev, depth + 1) : 0;
+	}
+	if (d)
+		(void)closedir(d);
+	return sum;
+}
+
+int64_t dir_tree_bytes(const char *path)
+{
+	struct stat st;
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0 || fstat(fd, &st) != 0) {
+		if (fd >= 0)
+			(void)close(fd);
+		return 0;
+	}
+	return (int64_t)st.st_blocks * 512 + dir_bytes(fd, st.st_dev, 0);
+}
+
+int dir_tree_remove(const char *path, struct err *e)
+{
+	struct stat st;
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0)
+		return errno == ENOENT ? 0 : err_sys(e, "open '%s'", path);
+	if (fstat(fd, &st) != 0) {
+		(void)close(fd);
+		return err_sys(e, "stat '%s'", path);
+	}
+	int rc = empty_dir(fd, st.st_dev, 0, e);
+	if (rc == 0 && rmdir(path) != 0 && errno != ENOENT)
+		rc = err_sys(e, "remove '%s'", path);
+	return rc;
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * `dcos-node agent-image`: prepares one image, with a dcos.ImageJob on stdin. Tries the store, then
+ * the image directories, then the registry. Prints "BYTES TOTAL" lines during a pull and finally
+ * the image as JSON on stdout, or an error on stderr.
+ */
+#include <locale.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+
+#include "net/limits.h"
+#include "net/protobuf/pb_util.h"
+#include "roles/runtime/host/dir_tree.h"
+#include "roles/node/node.h"
+#include "roles/runtime/image/pull.h"
+#include "roles/runtime/host/read.h"
+#include "roles/roles.h"
+
+#define JOB_BYTES_MAX (4 * MIB)
+
+static int pull_image(struct arena *a, const dcos_ImageJob *job, pull_progress *progress, struct image *out,
+		      char **out_source, struct err *e)
+{
+	AUTO_FREE char *store = realpath(job->store, NULL);        /* unpacking watches `dir` from another directory */
+	if (!store)
+		return err_sys(e, "open '%s'", job->store);
+	const char *dir = arena_printf(a, "%s/pull.%d", store, (int)getpid());
+	struct pull *pull = NULL;
+	struct err ignored = { 0 };
+	int rc = node_mkdirs(dir, 0700, e);
+	if (rc == 0)
+		rc = pull_start(job, dir, progress, &pull, e);
+	struct image_place from = { .store = job->store, .keep = job->keep, .dir = dir, .ours = true, .pull = pull };
+	if (rc == 0)
+		rc = image_take(a, &from, job->image, out, out_source, e);
+	pull_end(pull);
+	(void)dir_tree_remove(dir, &ignored);
+	return rc;
+}
+
+int image_prepare(struct arena *a, const dcos_ImageJob *job, pull_progress *progress, struct image *out, struct err *e)
+{
+	char *source;
+	struct image_place to = { .store = job->store, .keep = job->keep };
+	AUTO_FD int store = image_store_enter(job->store, false, true, e);
+	AUTO_FD int lock = store >= 0 ? image_store_lock(job->store, job->image, e) : -1;
+	if (lock < 0)
+		return e->code;
+	if (!job->refresh && image_store_recall(a, job->store, job->image, out))
+		return 0;
+	image_store_sweep(job->store);
+	int rc = image_find(a, job->dirs ? job->dirs : "", &to, job->image, out, &source, e);
+	if (rc == E_NOTFOUND && job->pull) {
+		struct err nowhere = *e;
+		*e = (struct err){ 0 };
+		rc = pull_image(a, job, progress, out, &source, e);
+		if (rc != 0 && job->dirs && job->dirs[0])
+			(void)err_wrap(e, "%s, and it cannot be pulled", nowhere.text);
+		else if (rc != 0)
+			(void)err_wrap(e, "image '%s' cannot be pulled", job->image);
+	}
+	if (rc == 0)
+		image_store_memorise(job->store, job->image, source, out);
+	return rc;
+}
+
+static void print_progress(int64_t bytes, int64_t total)
+{
+	printf("%lld %lld\n", (long long)bytes, (long long)total);
+	(void)fflush(stdout);
+}
+
+static void print_removed(const char *ref) { printf("%s\n", ref); }
+
+/* `dcos-node agent-prune`: reads a dcos.ImagePruneJob from stdin and prints the removed names. */
+int agent_prune_main(int argc UNUSED, char **argv UNUSED)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	dcos_ImagePruneJob job;
+	struct err e = { 0 };
+	int rc = read_fd(STDIN_FILENO, "the job", JOB_BYTES_MAX, &bytes, &e);
+	if (rc == 0)
+		rc = pb_read(&a, dcos_ImagePruneJob_fields, buf_view(&bytes), &job, &e);
+	if (rc == 0 && !job.store)
+		rc = err_set(&e, E_USAGE,
+			     "internal command of the agent: expected a job on standard input; use "
+			     "`dcos-node image prune`");
+	struct image_prune what = { .store = job.store, .keep = job.keep, .all = job.all, .headroom = job.headroom, .removed = print_removed };
+	if (rc == 0)
+		rc = image_store_prune(&what, &e);
+	if (rc != 0)
+		(void)fprintf(stderr, "%s\n", e.text);
+	return rc == 0 ? 0 : err_exit(rc);
+}
+
+int agent_image_main(int argc UNUSED, char **argv UNUSED)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf bytes = BUF_INIT, out = BUF_INIT;
+	dcos_ImageJob job;
+	struct image image;
+	struct err e = { 0 };
+	(void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+	(void)signal(SIGPIPE, SIG_IGN);
+	(void)setlocale(LC_CTYPE, "C.UTF-8");        /* for file names in archives */
+	int rc = read_fd(STDIN_FILENO, "the job", JOB_BYTES_MAX, &bytes, &e);
+	if (rc == 0)
+		rc = pb_read(&a, dcos_ImageJob_fields, buf_view(&bytes), &job, &e);
+	if (rc == 0 && (!job.store || !job.image))
+		rc = err_set(&e, E_USAGE,
+			     "internal command of the agent: expected a job on standard input; use "
+			     "`dcos-node image`");
+	if (rc == 0)
+		rc = image_prepare(&a, &job, print_progress, &image, &e);
+	if (rc != 0) {
+		(void)fprintf(stderr, "%s\n", e.text);
+		return err_exit(rc);
+	}
+	image_write(&out, &image);
+	return fwrite(out.data, 1, out.len, stdout) == out.len && fflush(stdout) == 0 ? 0 : 1;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Lists the registries to try for an image and loads their certificates and credentials before
+ * privileges are dropped.
+ */
+#pragma once
+
+#include "proto/jobs.pb.h"
+#include "roles/runtime/image/registry.h"
+
+struct registry_list {
+	struct registry *rows;           /* in the order to try; their loop is not set */
+	size_t count;
+};
+/*
+ * Lists the mirrors (for Docker Hub images), then the image's registry. E_INVALID, E_UNSUPPORTED.
+ */
+int registry_open(struct arena *a, const dcos_ImageJob *job, struct registry_list *out, struct err *e);
+/* Permanently drops root, so that responses from registries are parsed without privileges. */
+#define REGISTRY_NOBODY 65534
+int registry_be_nobody(struct err *e);

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads and deletes entries of the kernel's connection tracking table with ctnetlink. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/nfnetlink_conntrack.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include "net/base/buf.h"
+#include "roles/runtime/network/rules.h"
+
+#define FLOWS_MAX 10000                  /* most entries deleted per call */
+#define TUPLE_MAX 256
+#define TYPE(message) ((uint16_t)(NFNL_SUBSYS_CTNETLINK << 8 | (message)))
+
+struct flow_search {
+	const struct rules_port *ports;
+	size_t port_count, count;
+	struct buf tuples;               /* consecutive CTA_TUPLE_ORIG attributes */
+};
+
+static void begin(struct nl_msg *m, uint16_t type, uint16_t flags)
+{
+	struct nfgenmsg *g = nl_begin(m, type, flags, sizeof(*g));
+	*g = (struct nfgenmsg){ .nfgen_family = AF_INET, .version = NFNETLINK_V0 };
+}
+
+static bool wanted(const struct flow_search *s, struct str protocol, struct str port)
+{
+	uint16_t number;
+	if (protocol.len != 1 || protocol.p[0] != IPPROTO_UDP || port.len != sizeof(number))
+		return false;
+	memcpy(&number, port.p, sizeof(number));
+	for (size_t i = 0; i < s->port_count; i++)
+		if (s->ports[i].protocol == IPPROTO_UDP && htons(s->ports[i].host) == number)
+			return true;
+	return false;
+}
+
+static void on_flow(void *arg, const struct nlmsghdr *h)
+{
+	struct flow_search *s = arg;
+	const size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
+	struct str tuple = h->nlmsg_len > head ? nl_find((const char *)h + head, h->nlmsg_len - head, CTA_TUPLE_ORIG) : str_n(NULL, 0);
+	struct str protocol = nl_within(tuple, CTA_TUPLE_PROTO);
+	if (tuple.len > TUPLE_MAX || s->count == FLOWS_MAX ||
+	    !wanted(s, nl_within(protocol, CTA_PROTO_NUM), nl_within(protocol, CTA_PROTO_DST_PORT)))
+		return;
+	struct nlattr a = { .nla_len = (uint16_t)(NLA_HDRLEN + tuple.len), .nla_type = CTA_TUPLE_ORIG | NLA_F_NESTED };
+	(void)buf_append(&s->tuples, &a, sizeof(a));
+	(void)buf_str(&s->tuples, tuple);
+	while (s->tuples.len % NLA_ALIGNTO != 0)
+		(void)buf_putc(&s->tuples, '\0');
+	s->count++;
+}
+
+void rules_forget_flows(const struct rules_port *ports, size_t count)
+{
+	struct flow_search s = { .ports = ports, .port_count = count, .tuples = BUF_INIT };
+	struct str tuple;
+	uint16_t type;
+	bool udp = false;
+	for (size_t i = 0; i < count; i++)
+		udp |= ports[i].protocol == IPPROTO_UDP;
+	if (!udp)
+		return;
+	NL_MSG(ask, 64);
+	begin(&ask, TYPE(IPCTNL_MSG_CT_GET), NLM_F_DUMP);
+	(void)nl_dump(NETLINK_NETFILTER, &ask, on_flow, &s);
+	struct str rest = buf_view(&s.tuples);
+	while (nl_next(&rest, &type, &tuple)) {
+		NL_MSG(m, 64 + TUPLE_MAX);
+		begin(&m, TYPE(IPCTNL_MSG_CT_DELETE), NLM_F_ACK);
+		(void)nl_put(&m, CTA_TUPLE_ORIG | NLA_F_NESTED, tuple.p, tuple.len);
+		(void)nl_ask(NETLINK_NETFILTER, &m);          /* the flow may have expired already */
+	}
+	buf_fini(&s.tuples);
+}
+
+/* ---- the origin of a connection ---- */
+
+struct flow_ends {
+	struct sockaddr_in *from, *to;
+	bool read;
+};
+
+static bool copy_value(void *out, size_t size, struct str nest, uint16_t type)
+{
+	struct str value = nl_within(nest, type);
+	if (value.len == size)
+		memcpy(out, value.p, size);
+	return value.len == size;
+}
+
+static void on_origin(void *arg, const struct nlmsghdr *h)
+{
+	struct flow_ends *f = arg;
+	const size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
+	if (h->nlmsg_len <= head)
+		return;
+	struct str tuple = nl_find((const char *)h + head, h->nlmsg_len - head, CTA_TUPLE_ORIG);
+	struct str ip = nl_within(tuple, CTA_TUPLE_IP), ports = nl_within(tuple, CTA_TUPLE_PROTO);
+	f->read = copy_value(&f->from->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_SRC) &&
+		  copy_value(&f->to->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_DST) &&
+		  copy_value(&f->from->sin_port, sizeof(in_port_t), ports, CTA_PROTO_SRC_PORT) &&
+		  copy_value(&f->to->sin_port, sizeof(in_port_t), ports, CTA_PROTO_DST_PORT);
+}
+
+static void put_reply_tuple(struct nl_msg *m, const struct flow_ends *f)
+{
+	const uint8_t tcp = IPPROTO_TCP;
+	struct nlattr *tuple = nl_nest(m, CTA_TUPLE_REPLY), *part = nl_nest(m, CTA_TUPLE_IP);
+	nl_put_u32(m, CTA_IP_V4_SRC, f->to->sin_addr.s_addr);
+	nl_put_u32(m, CTA_IP_V4_DST, f->from->sin_addr.s_addr);
+	nl_nest_end(m, part);
+	part = nl_nest(m, CTA_TUPLE_PROTO);
+	(void)nl_put(m, CTA_PROTO_NUM, &tcp, sizeof(tcp));
+	(void)nl_put(m, CTA_PROTO_SRC_PORT, &f->to->sin_port, sizeof(in_port_t));
+	(void)nl_put(m, CTA_PROTO_DST_PORT, &f->from->sin_port, sizeof(in_port_t));
+	nl_nest_end(m, part);
+	nl_nest_end(m, tuple);
+}
+
+int rules_flow_origin(struct sock_addr *client, struct sock_addr *server, struct err *e)
+{
+	assert(client->sa.sa_family == AF_INET && server->sa.sa_family == AF_INET);
+	struct flow_ends f = { .from = &client->in, .to = &server->in };
+	NL_MSG(m, 64 + TUPLE_MAX);
+	begin(&m, TYPE(IPCTNL_MSG_CT_GET), NLM_F_ACK);
+	put_reply_tuple(&m, &f);
+	int rc = nl_dump(NETLINK_NETFILTER, &m, on_origin, &f);
+	if (rc == -ENOENT || (rc == 0 && f.read))        /* without an entry there is no NAT */
+		return 0;
+	errno = rc == 0 ? EPROTO : -rc;
+	return err_sys(e, "look up a connection in the conntrack table");
+}

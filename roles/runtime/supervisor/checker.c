@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Schedules a task's checks, see checker.h. probe.c runs a check and health.c interprets the
+ * result. Mesos' general check has no rules: its result is reported whenever it changes.
+ */
+#include "roles/runtime/supervisor/checker.h"
+
+#include "net/base/log.h"
+#include "net/protobuf/pb_util.h"
+#include "roles/runtime/supervisor/health.h"
+#include "roles/runtime/supervisor/probe.h"
+#include "roles/mesos/second_check.h"
+
+struct running_check {
+	struct checker *owner;
+	const dcos_ContainerCheck *what;
+	struct health health;
+	struct probe_result seen;        /* last result of a general check */
+	struct probe *probe;             /* the running probe, or NULL */
+	struct loop_timer timer;
+};
+
+struct checker {
+	struct loop *loop;
+	struct arena arena;              /* the checks */
+	const struct container_place *place;
+	struct checker_events ev;
+	void *arg;
+	bool running;
+	size_t count;
+	struct running_check *rows;              /* in the arena */
+};
+
+static void on_due(struct loop_timer *t);
+
+/* ---- results ---- */
+
+static void tell(struct checker *c, mesos_v1_TaskStatus_Reason reason, const char *message)
+{
+	c->ev.tell(c->arg, &reason, message);
+}
+
+static void take_health(struct running_check *k, const struct probe_result *r)
+{
+	struct checker *c = k->owner;
+	struct health *h = &k->health;
+	const char *failure = r->ok ? NULL : r->why;
+	enum health_news news = health_result(h, failure, loop_now_us(c->loop), loop_unix_us(c->loop));
+	AUTO_FREE char *message = failure ? xasprintf("Health check failed: %s", failure) : NULL;
+	if (news == HEALTH_FORGIVEN)
+		c->ev.tell(c->arg, NULL, message);
+	else if (news != HEALTH_SAME)
+		tell(c, mesos_v1_TaskStatus_Reason_REASON_TASK_HEALTH_CHECK_STATUS_UPDATED, message);
+	if (news != HEALTH_KILL)
+		return;
+	AUTO_FREE char *why = xasprintf("Task was killed since its health check failed %u times in a row: %s", h->failures, failure);
+	c->ev.kill(c->arg, why);
+}
+
+static void take_general(struct running_check *k, const struct probe_result *r)
+{
+	struct checker *c = k->owner;
+	bool changed = r->answered != k->seen.answered || r->code != k->seen.code || r->ok != k->seen.ok;
+	k->seen = *r;
+	k->health.phase = HEALTH_WAITING;
+	k->health.due_us = loop_now_us(c->loop) + k->what->interval_us;
+	if (changed)
+		tell(c, mesos_v1_TaskStatus_Reason_REASON_TASK_CHECK_STATUS_UPDATED, NULL);
+}
+
+static void wait_for(struct running_check *k)
+{
+	struct checker *c = k->owner;
+	if (c->running && k->health.phase == HEALTH_WAITING)
+		loop_timer_start(c->loop, &k->timer, k->health.due_us - loop_now_us(c->loop), on_due);
+}
+
+static void on_seen(void *arg, const struct probe_result *r)
+{
+	struct running_check *k = arg;
+	assert(k->probe && k->owner->running);
+	k->probe = NULL;
+	LOG(DEBUG, "check", "type=%d ok=%d why=%s", (int)k->what->type, r->ok, r->why);
+	if (k->what->general)
+		take_general(k, r);
+	else
+		take_health(k, r);
+	wait_for(k);
+}
+
+static void on_due(struct loop_timer *t)
+{
+	struct running_check *k = container_of(t, struct running_check, timer);
+	assert(!k->probe && k->owner->running);
+	health_begin(&k->health);
+	k->probe = probe_start(k->owner->loop, k->what, k->owner->place, on_seen, k);
+}
+
+/* ---- lifecycle ---- */
+
+struct checker *checker_new(struct loop *l, const dcos_ContainerSpec *spec, const struct container_place *place,
+			    const struct checker_events *ev, void *arg)
+{
+	struct err e = { 0 };
+	if (spec->checks_count == 0)
+		return NULL;
+	struct checker *c = xcalloc(1, sizeof(*c));
+	*c = (struct checker){ .loop = l, .arena = ARENA_INIT, .place = place, .ev = *ev, .arg = arg };
+	c->rows = arena_array(&c->arena, struct running_check, spec->checks_count);
+	for (size_t i = 0; i < spec->checks_count; i++) {
+		struct running_check *k = &c->rows[c->count];
+		k->owner = c;
+		k->what = PB_DUP(&c->arena, dcos_ContainerCheck, &spec->checks[i], &e);
+		if (!k->what)        /* just decoded: cannot happen */
+			LOG(ERROR, "check cannot be used", "reason=%s", e.text);
+		else
+			c->count++;
+	}
+	return c;
+}
+
+void checker_start(struct checker *c)
+{
+	if (!c)
+		return;
+	c->running = true;
+	for (size_t i = 0; i < c->count; i++) {
+		struct running_check *k = &c->rows[i];
+		struct health_rules rules = { .delay_us = k->what->delay_us, .interval_us = k->what->interval_us,
+					      .grace_us = k->what->grace_us, .failures_max = k->what->failures_max };
+		health_start(&k->health, &rules, loop_now_us(c->loop));
+		wait_for(k);
+	}
+}
+
+void checker_stop(struct checker *c)
+{
+	if (!c)
+		return;
+	c->running = false;
+	for (size_t i = 0; i < c->count; i++) {
+		loop_timer_stop(&c->rows[i].timer);
+		probe_cancel(MOVE(c->rows[i].probe));
+	}
+}
+
+/* ---- reports ---- */
+
+static void fill_result(const struct health *h, struct arena *a, mesos_v1_CheckResult *out)
+{
+	*out = (mesos_v1_CheckResult){
+		.has_healthy = h->known, .healthy = h->healthy, .has_consecutive_failures = true, .consecutive_failures = h->failures,
+		.has_first_success_us = h->first_success_us != 0, .first_success_us = h->first_success_us,
+		.has_last_success_us = h->last_success_us != 0, .last_success_us = h->last_success_us,
+		.has_last_failure_us = h->last_failure_us != 0, .last_failure_us = h->last_failure_us,
+		.cause = h->cause[0] ? arena_strdup(a, h->cause) : NULL,
+	};
+}
+
+static void fill_general(const struct running_check *k, struct arena *a, mesos_v1_TaskStatus *s)
+{
+	const struct probe_result *r = &k->seen;
+	mesos_v1_CheckStatusInfo *i = arena_new(a, mesos_v1_CheckStatusInfo);
+	i->has_type = true;
+	i->type = (mesos_v1_CheckInfo_Type)k->what->type;
+	switch (i->type) {
+	case mesos_v1_CheckInfo_Type_COMMAND:
+		i->command = arena_new(a, mesos_v1_CheckStatusInfo_Command);
+		*i->command = (mesos_v1_CheckStatusInfo_Command){ .has_exit_code = r->answered, .exit_code = r->code };
+		break;
+	case mesos_v1_CheckInfo_Type_HTTP:
+		i->http = arena_new(a, mesos_v1_CheckStatusInfo_Http);
+		*i->http = (mesos_v1_CheckStatusInfo_Http){ .has_status_code = r->answered, .status_code = (uint32_t)r->code };
+		break;
+	default:
+		i->tcp = arena_new(a, mesos_v1_CheckStatusInfo_Tcp);
+		*i->tcp = (mesos_v1_CheckStatusInfo_Tcp){ .has_succeeded = r->answered, .succeeded = r->ok };
+		break;
+	}
+	if (!s->check_status) {
+		s->check_status = i;
+		return;
+	}
+	s->labels = arena_new(a, mesos_v1_Labels);
+	s->labels->labels = arena_new(a, mesos_v1_Label);
+	second_check_put(a, s->labels, &mesos_v1_CheckStatusInfo_json, i);
+}
+
+/* The task is unhealthy if any check is, and healthy once all checks are. */
+void checker_fill(const struct checker *c, struct arena *a, mesos_v1_TaskStatus *s)
+{
+	size_t known = 0, healthy = 0;
+	if (!c)
+		return;
+	s->dcos_check_results = arena_array(a, mesos_v1_CheckResult, c->count);
+	for (size_t i = 0; i < c->count; i++) {
+		const struct running_check *k = &c->rows[i];
+		if (k->what->general) {
+			fill_general(k, a, s);
+			continue;
+		}
+		known += k->health.known;
+		healthy += k->health.known && k->health.healthy;
+		fill_result(&k->health, a, &s->dcos_check_results[s->dcos_check_results_count++]);
+	}
+	s->has_healthy = healthy < known || (known > 0 && known == s->dcos_check_results_count);
+	s->healthy = s->has_healthy && healthy == known;
+}

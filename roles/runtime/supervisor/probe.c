@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One probe of a task, see probe.h.
+ *
+ *   TRY --connection refused, another address--> TRY          TRY --answer, exit, failure, timeout--> done
+ *
+ * A redirect counts as success and is not followed. Only the last line of a command's output is
+ * kept, as the cause of a failure. A command that outlives its probe is killed with its session.
+ */
+#include "roles/runtime/supervisor/probe.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/wait.h>
+
+#include "net/base/str.h"
+#include "net/http/http.h"
+#include "net/linux/netlink.h"
+
+#define OUTPUT_BYTES 4096
+
+struct probe {
+	struct loop *loop;
+	const dcos_ContainerCheck *what;
+	const struct container_place *place;
+	void (*done)(void *arg, const struct probe_result *r);
+	void *arg;
+	struct probe_result result;
+	struct loop_timer timeout;
+	struct loop_defer failed;        /* reports a failure to start */
+	size_t ip;                       /* index of the current address */
+	/* HTTP */
+	struct http_call *call;
+	/* TCP */
+	int fd;
+	struct loop_fd *watch;
+	/* COMMAND; fd is the read end of its output pipe */
+	struct child child;
+	bool exited;
+	int wait_status;
+	char last[PROBE_WHY_BYTES / 2];  /* its last line */
+	size_t last_len;
+	bool line_ended;
+};
+
+static void try_address(struct probe *p);
+
+/* ---- completion ---- */
+
+static void probe_free(struct probe *p)
+{
+	if (p->child.pid > 0)
+		(void)kill(-p->child.pid, SIGKILL);
+	child_forget(&p->child);
+	http_call_cancel(p->call);
+	loop_timer_stop(&p->timeout);
+	loop_defer_cancel(&p->failed);
+	loop_fd_free(p->watch);
+	if (p->fd >= 0)
+		(void)close(p->fd);
+	free(p);
+}
+
+void probe_cancel(struct probe *p)
+{
+	if (p)
+		probe_free(p);
+}
+
+static void finish(struct probe *p)
+{
+	struct probe_result r = p->result;
+	void (*done)(void *arg, const struct probe_result *r) = p->done;
+	void *arg = p->arg;
+	probe_free(p);
+	done(arg, &r);
+}
+
+/* Finishes the probe. The message is used only if it failed. */
+static void PRINTF(2, 3) finish_saying(struct probe *p, const char *fmt, ...)
+{
+	va_list ap;
+	va_start(ap, fmt);
+	if (!p->result.ok)
+		(void)vsnprintf(p->result.why, sizeof(p->result.why), fmt, ap);
+	va_end(ap);
+	finish(p);
+}
+
+static void on_timeout(struct loop_timer *t)
+{
+	struct probe *p = container_of(t, struct probe, timeout);
+	finish_saying(p, "no answer within %.3g s", (double)p->what->timeout_us / (double)SEC);
+}
+
+static void on_failed(struct loop_defer *d) { finish(container_of(d, struct probe, failed)); }
+
+/* Reports a failure to start asynchronously, so that done never runs inside probe_start. */
+static void fail_later(struct probe *p, const char *why)
+{
+	(void)str_put(p->result.why, sizeof(p->result.why), str_of(why));
+	loop_defer(p->loop, &p->failed, on_failed);
+}
+
+static const char *ip_of(const struct probe *p) { return p->what->ips[p->ip]; }
+
+/* Tries the next address after a refused connection. Returns false if there is none. */
+static bool next_address(struct probe *p)
+{
+	if (p->ip + 1 >= p->what->ips_count)
+		return false;
+	p->ip++;
+	try_address(p);
+	return true;
+}
+
+/* ---- HTTP ---- */
+
+static void on_http_body(struct http_call *c UNUSED, struct str piece UNUSED) {}
+
+static void on_http_done(struct http_call *c, const struct http_answer *a, const struct err *e)
+{
+	struct probe *p = http_call_arg(c);
+	p->call = NULL;
+	if (e->code != 0 && !a->sent && next_address(p))
+		return;
+	if (e->code != 0) {
+		finish_saying(p, "%s", e->text);
+		return;
+	}
+	p->result.answered = true;
+	p->result.code = a->status;
+	p->result.ok = a->status >= 200 && a->status < 400;
+	finish_saying(p, "GET %s answered %d %s", p->what->url, a->status, http_status_text(a->status));
+}
+
+static void try_http(struct probe *p, const struct sock_addr *to)
+{
+	static const char *const headers[] = { "Connection: close", NULL };
+	static const struct http_call_events events = { .body = on_http_body, .done = on_http_done };
+	struct http_call_spec spec = { .method = GET, .url = p->what->url, .addr = to, .headers = headers, .streaming = true,
+				       .timeout_us = DAY, .connect_timeout_us = DAY };    /* our own timer fires first */
+	p->call = http_call_start(p->loop, &spec, &events, p);
+}
+
+/* ---- TCP ---- */
+
+static void on_connected(struct loop_fd *w, int events UNUSED)
+{
+	struct probe *p = loop_fd_arg(w);
+	int error = 0;
+	socklen_t len = sizeof(error);
+	if (getsockopt(p->fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
+		error = errno;
+	loop_fd_free(MOVE(p->watch));
+	(void)close(MOVE_FD(p->fd));
+	if (error == ECONNREFUSED && next_address(p))
+		return;
+	p->result.answered = true;
+	p->result.ok = error == 0;
+	finish_saying(p, "connect to %s:%u: %s", ip_of(p), p->what->port, strerror(error));
+}
+
+static void try_tcp(struct probe *p, const struct sock_addr *to)
+{
+	struct err e = { 0 };
+	if (sock_connect(to, &p->fd, &e) != 0) {
+		fail_later(p, e.text);
+		return;
+	}
+	p->watch = loop_fd_new(p->loop, p->fd, LOOP_WRITE, on_connected, p);
+}
+
+/* Whether the address is no longer local: the machine's may have changed since the task started. */
+static bool is_gone(const char *ip)
+{
+	struct sock_addr own;
+	struct err e;
+	if (sock_addr_parse(&own, ip, 0, &e) != 0)
+		return false;
+	AUTO_FD int fd = socket(own.sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	return fd >= 0 && bind(fd, &own.sa, own.len) != 0 && errno == EADDRNOTAVAIL;
+}
+
+/*
+ * Connects from the container's network namespace. A socket stays in the namespace where it was
+ * created, so we can leave it right away.
+ */
+static void try_address(struct probe *p)
+{
+	char network[64];
+	struct sock_addr to;
+	struct err e = { 0 };
+	int home = -1, rc = 0;
+	(void)snprintf(network, sizeof(network), "/proc/%d/ns/net", (int)p->place->pid);
+	if (p->place->cgroup)
+		rc = netns_enter(network, &home, &e);
+	while (rc == 0 && p->ip + 1 < p->what->ips_count && is_gone(ip_of(p)))
+		p->ip++;
+	if (rc == 0)
+		rc = sock_addr_parse(&to, ip_of(p), (uint16_t)p->what->port, &e);
+	if (rc != 0)
+		fail_later(p, e.text);
+	else if (p->what->type == mesos_v1_HealthCheck_Type_HTTP)
+		try_http(p, &to);
+	else
+		try_tcp(p, &to);
+	if (home >= 0)
+		netns_leave(home);
+}
+
+/* ---- COMMAND ---- */
+
+static void command_step(struct probe *p)
+{
+	if (!p->exited || p->watch)
+		return;
+	p->result.answered = p->wait_status != -1 && WIFEXITED(p->wait_status);
+	p->result.code = p->result.answered ? WEXITSTATUS(p->wait_status) : 0;
+	p->result.ok = p->result.answered && p->result.code == 0;
+	if (p->result.answered)
+		finish_saying(p, "command exited with status %d%s%.*s", p->result.code, p->last_len > 0 ? ": " : "",
+			      (int)p->last_len, p->last);
+	else
+		finish_saying(p, "command was killed by a signal");
+}
+
+/* Keeps the start of the last non-empty line. */
+static void keep_line(struct probe *p, struct str text)
+{
+	for (size_t i = 0; i < text.len; i++) {
+		if (text.p[i] == '\n') {
+			p->line_ended = true;
+			continue;
+		}
+		if (p->line_ended)
+			p->last_len = 0;
+		p->line_ended = false;
+		if (p->last_len < sizeof(p->last))
+			p->last[p->last_len++] = text.p[i];
+	}
+}
+
+/* Reads the available output. Stops watching at EOF or once the command has exited. */
+static void read_output(struct probe *p)
+{
+	char text[OUTPUT_BYTES];
+	ssize_t n;
+	while ((n = read(p->fd, text, sizeof(text))) > 0)
+		keep_line(p, str_n(text, (size_t)n));
+	if (n == 0 || errno != EAGAIN || p->exited)
+		loop_fd_free(MOVE(p->watch));
+}
+
+static void on_output(struct loop_fd *w, int events UNUSED)
+{
+	struct probe *p = loop_fd_arg(w);
+	read_output(p);
+	command_step(p);
+}
+
+static void on_exit_of_command(struct child *c, int wait_status)
+{
+	struct probe *p = container_of(c, struct probe, child);
+	p->exited = true;
+	p->wait_status = wait_status;
+	if (p->watch)
+		read_output(p);
+	command_step(p);
+}
+
+static void try_command(struct probe *p)
+{
+	struct err e = { 0 };
+	pid_t pid = 0;
+	int rc = container_exec(p->place, p->what, &pid, &p->fd, &e);
+	if (rc == 0)
+		rc = child_adopt(p->loop, &p->child, pid, on_exit_of_command, &e);
+	if (rc != 0) {
+		fail_later(p, e.text);
+		return;
+	}
+	p->watch = loop_fd_new(p->loop, p->fd, LOOP_READ, on_output, p);
+}
+
+struct probe *probe_start(struct loop *l, const dcos_ContainerCheck *what, const struct container_place *place,
+			  void (*done)(void *arg, const struct probe_result *r), void *arg)
+{
+	struct probe *p = xcalloc(1, sizeof(*p));
+	*p = (struct probe){ .loop = l, .what = what, .place = place, .done = done, .arg = arg, .fd = -1 };
+	if (what->timeout_us > 0)
+		loop_timer_start(l, &p->timeout, what->timeout_us, on_timeout);
+	if (what->type == mesos_v1_HealthCheck_Type_COMMAND)
+		try_command(p);
+	else
+		try_address(p);
+	return p;
+}

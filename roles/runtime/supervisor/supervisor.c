@@ -1,0 +1,976 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The supervisor of one container: a small process outside it, named `dcos-node executor` because
+ * it plays the role of Mesos' command executor. The agent starts it in its own session. It
+ * registers over the agent's unix socket and receives the spec. From then on it works without the
+ * agent: it waits for the program, carries out kills, and keeps status updates until an agent has
+ * them on disk.
+ *
+ *   IDLE --launch--> STARTING --runs--> RUNNING --kill--> TERM --grace over--> KILL
+ *     |                  |   |             |  |             |                  ^ |
+ *     |                  |   '-- late -----|--'-- no memory-|------------------' |
+ *     '-- nothing to run-|-----------------|----------------|-----------------> '|
+ *                        '--failed, exited-+--- exited -----+--------------------'
+ *                                          v
+ *                                     EMPTYING --nothing left--> DONE --acknowledged--> process ends
+ *
+ * It uses little memory: no TLS, database or archive code, and the launch message is freed once the
+ * program runs.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+#include "net/base/flag.h"
+#include "net/base/log.h"
+#include "net/base/time.h"
+#include "net/protobuf/pb_util.h"
+#include "net/rpc.h"
+#include "proto/cluster.pb.h"
+#include "proto/container.pb.h"
+#include "roles/runtime/container/cgroup.h"
+#include "roles/runtime/supervisor/checker.h"
+#include "roles/runtime/container/container.h"
+#include "roles/runtime/supervisor/covers.h"
+#include "roles/runtime/supervisor/host_user.h"
+#include "roles/runtime/container/limits.h"
+#include "roles/runtime/supervisor/log_pump.h"
+#include "roles/runtime/supervisor/outcome.h"
+#include "roles/runtime/supervisor/switchboard.h"
+#include "roles/runtime/supervisor/updates.h"
+#include "roles/roles.h"
+#include "roles/mesos/task.h"
+
+#define RETRY_MIN_US (20 * MSEC)
+#define RETRY_MAX_US (2 * SEC)
+#define UPDATE_RETRY_US (10 * SEC)
+#define START_DEADLINE_US (60 * SEC)         /* mounting an image takes milliseconds */
+#define LOOK_MIN_US (2 * MSEC)
+#define MOVE_DELAY_US (100 * MSEC)
+#define LOOK_MAX_US (500 * MSEC)
+#define EMPTY_DEADLINE_US (60 * SEC)         /* Mesos' cgroups_destroy_timeout */
+#define PROC_STATUS_MAX 4096
+#define SIGNALLED 128                        /* our init exits with 128 + the signal that killed the program */
+
+enum supervisor_state { EX_IDLE, EX_STARTING, EX_RUNNING, EX_TERM, EX_KILL, EX_EMPTYING, EX_DONE };
+
+struct supervisor_config {
+	char *socket, *container_id, *cgroup, *own_cgroup, *log_level;
+	int64_t launch_timeout_us, recovery_timeout_us;
+	int64_t join, host_namespaces;
+	bool session;
+};
+
+#define AT(field) offsetof(struct supervisor_config, field)
+static const struct flag executor_flags[] = {
+	/* name              type           field                     default  min max           env   help */
+	{ "socket",          FLAG_STRING,   AT(socket),               NULL,    0, 0,             NULL, "the agent's socket for executors" },
+	{ "container-id",    FLAG_STRING,   AT(container_id),         NULL,    0, 0,             NULL, "id of the container to supervise" },
+	{ "cgroup",          FLAG_STRING,   AT(cgroup),               NULL,    0, 0,             NULL, "the container's cgroup (default: no isolation)" },
+	{ "own-cgroup",      FLAG_STRING,   AT(own_cgroup),           NULL,    0, 0,             NULL, "cgroup of the executor itself" },
+	{ "join",            FLAG_INT,      AT(join),                 "0",     0, INT32_MAX,     NULL, "PID of the first process of the parent container" },
+	{ "session",         FLAG_BOOL,     AT(session),              "false", 0, 0,             NULL, "with --join: run as a session in the parent" },
+	{ "host-namespaces", FLAG_INT,      AT(host_namespaces),      "0",     0, INT32_MAX,     NULL, "namespaces shared with the host, as CLONE_ bits" },
+	{ "launch-timeout",  FLAG_DURATION, AT(launch_timeout_us),    "1mins", SEC, DAY,         NULL, "exit if no launch arrives within this time" },
+	{ "recovery-timeout", FLAG_DURATION, AT(recovery_timeout_us), "24hrs", SEC, 52 * WEEK,   NULL, "kill the task after this long without an agent" },
+	{ "log-level",       FLAG_STRING,   AT(log_level),            "info",  0, 0,             NULL, "error, warn, info or debug" },
+	FLAG_END,
+};
+static const struct flag *const executor_tables[] = { executor_flags, NULL };
+
+struct supervisor {
+	struct supervisor_config config;
+	struct loop *loop;
+	struct cgroup_host cgroups;
+	enum supervisor_state state;
+
+	/* the container */
+	char *task_id, *framework_id;
+	const char *cgroup;                          /* NULL: no isolation */
+	struct container_seed seed;
+	struct log_pump *output;
+	struct switchboard board;
+	struct container_join join;
+	struct buf spec;                             /* the settings that sessions inherit, see EXECUTOR_PLACE */
+	struct container_place place;                /* for command checks */
+	struct arena rights_arena;                   /* holds place.rights */
+	struct checker *checker;                     /* NULL: the task has no checks */
+	struct covers *covers;                       /* NULL: it has an image or no isolation */
+	char *unhealthy;                             /* why a check killed it */
+	int64_t grace_us, cpus_milli, mem_bytes, mem_max_bytes, max_run_us;
+	int64_t cpu_shares;                          /* 0: derive from cpus_milli */
+	int64_t cpus_cap_milli;                      /* 0: cpus_milli */
+	int stop_signal;
+	bool below;                                  /* the program is a child of the container's first process */
+	int64_t disk_bytes, disk_limit_bytes;          /* set if killed for exceeding its disk quota */
+	bool cfs, yields, tells_killing, shares_limits, terminal;
+	struct child program;
+	pid_t pid;                                   /* 0: not started, or exited */
+	struct loop_fd *report_watch, *oom_watch;
+	int oom_fd;
+	struct buf report;                           /* why it could not start */
+
+	/* facts recorded by callbacks and acted on by step */
+	bool runs, exited, out_of_memory, out_of_time, kill_wanted, overdue, told_to_end;
+	int wait_status, fatal;                      /* fatal: a signal that we replaced by SIGKILL because PID 1 ignores it */
+	struct outcome final;                        /* set at the exit, reported once the container is empty */
+	struct loop_timer deadline, look, end_of_time;
+	int64_t look_us, term_since_us;
+
+	/* the agent */
+	struct rpc_peer *agent;
+	bool registered;
+	struct rpc_call call;
+	struct loop_timer retry, resend;
+	int64_t retry_us, alone_since_us;
+	struct updates updates;
+};
+
+static void step(struct supervisor *x);
+static void connect_agent(struct supervisor *x);
+static void want_kill(struct supervisor *x, const int64_t *grace_us);
+
+static void set_state(struct supervisor *x, enum supervisor_state next)
+{
+	static const char *const names[] = { "idle", "starting", "running", "term", "kill", "emptying", "done" };
+	LOG(DEBUG, "executor", "container=%s from=%s to=%s", x->config.container_id, names[x->state], names[next]);
+	assert(next > x->state);         /* states only move forward */
+	x->state = next;
+}
+
+/* ---- updates: kept until the agent has them on disk ---- */
+
+static void send_update(struct supervisor *x, const struct update *u)
+{
+	if (x->registered)
+		rpc_send(x->agent, dcos_Method_EXECUTOR_UPDATE, buf_view(&u->bytes));
+}
+
+static void on_resend(struct loop_timer *t)
+{
+	struct supervisor *x = container_of(t, struct supervisor, resend);
+	for (size_t i = 0; i < x->updates.count; i++)
+		send_update(x, &x->updates.rows[i]);
+	if (x->updates.count > 0)
+		loop_timer_start_lazy(x->loop, &x->resend, UPDATE_RETRY_US, on_resend);
+}
+
+/* Describes the usage at which the task was killed. */
+static mesos_v1_TaskResourceLimitation *limitation_of(struct arena *a, char *name, int64_t bytes)
+{
+	mesos_v1_TaskResourceLimitation *out = arena_new(a, mesos_v1_TaskResourceLimitation);
+	mesos_v1_Resource *r = arena_new(a, mesos_v1_Resource);
+	r->name = name;
+	r->type = mesos_v1_Value_Type_SCALAR;
+	r->role = "*";
+	r->scalar = arena_new(a, mesos_v1_Value_Scalar);
+	r->scalar->value = (double)bytes / (double)MIB;
+	out->resources = r;
+	out->resources_count = 1;
+	return out;
+}
+
+static void report(struct supervisor *x, const struct outcome *o, const char *message, bool of_checks)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct { pb_size_t size; uint8_t bytes[16]; } uuid = { .size = 16 };
+	mesos_v1_TaskID task_id = { .value = x->task_id };
+	mesos_v1_TaskStatus status = {
+		.task_id = &task_id, .state = o->state, .message = (char *)message,
+		.has_timestamp = true, .timestamp = (double)loop_unix_us(x->loop) / 1e6,
+		.has_source = true, .source = mesos_v1_TaskStatus_Source_SOURCE_EXECUTOR,
+		.has_reason = o->has_reason, .reason = o->reason, .uuid = (pb_bytes_array_t *)&uuid,
+	};
+	dcos_TaskUpdate msg = { .framework_id = x->framework_id, .status = &status, .has_latest_state = true,
+				.latest_state = (int32_t)o->state, .container_id = x->config.container_id,
+				.has_wait_status = x->exited, .wait_status = x->wait_status };
+	struct err e = { 0 };
+	struct update *u = updates_add(&x->updates, of_checks);
+	memcpy(uuid.bytes, u->uuid, sizeof(u->uuid));
+	checker_fill(x->checker, &a, &status);
+	if (o->has_reason && o->reason == mesos_v1_TaskStatus_Reason_REASON_CONTAINER_LIMITATION_MEMORY)
+		status.limitation = limitation_of(&a, "mem", x->mem_max_bytes);
+	if (o->has_reason && o->reason == mesos_v1_TaskStatus_Reason_REASON_CONTAINER_LIMITATION_DISK)
+		status.limitation = limitation_of(&a, "disk", x->disk_bytes);
+	if (task_state_terminal(o->state)) {
+		status.has_healthy = x->unhealthy != NULL;
+		status.healthy = false;
+	}
+	if (pb_write(dcos_TaskUpdate_fields, &msg, &u->bytes, &e) != 0)
+		LOG(ERROR, "update cannot be written", "container=%s reason=%s", x->config.container_id, e.text);
+	send_update(x, u);
+	loop_timer_start_lazy(x->loop, &x->resend, UPDATE_RETRY_US, on_resend);
+}
+
+static void report_state(struct supervisor *x, struct outcome *o)
+{
+	const char *message = buf_cstr(&o->message);
+	LOG(INFO, "task state", "task=%s state=%s", x->task_id, task_state_name(o->state));
+	report(x, o, message[0] ? message : NULL, false);
+}
+
+static void on_ack(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_TaskUpdateAck ack;
+	struct err e = { 0 };
+	if (pb_read(&a, dcos_TaskUpdateAck_fields, payload, &ack, &e) != 0 || !ack.uuid || ack.uuid->size != 16)
+		return;
+	updates_acknowledge(&x->updates, ack.uuid->bytes);
+	step(x);
+}
+
+/* ---- checks ---- */
+
+static void on_checks_tell(void *arg, const mesos_v1_TaskStatus_Reason *reason, const char *message)
+{
+	struct outcome o = { .state = mesos_v1_TaskState_TASK_RUNNING, .has_reason = reason != NULL };
+	if (reason)
+		o.reason = *reason;
+	report(arg, &o, message, true);
+}
+
+static void on_checks_kill(void *arg, const char *message)
+{
+	struct supervisor *x = arg;
+	LOG(WARN, "task is unhealthy", "task=%s reason=%s", x->task_id, message);
+	x->unhealthy = xstrdup(message);
+	x->kill_wanted = true;
+	step(x);
+}
+
+static const struct checker_events checker_events = { on_checks_tell, on_checks_kill };
+
+/* ---- the program ---- */
+
+static void on_exit_of_program(struct child *c, int wait_status)
+{
+	struct supervisor *x = container_of(c, struct supervisor, program);
+	assert(!x->exited);
+	x->exited = true;
+	x->wait_status = wait_status;
+	step(x);
+}
+
+/* Takes over the program's stdin or terminal. A terminal also carries its output. */
+static void take_stdio(struct supervisor *x, int fd)
+{
+	int again = x->terminal && x->output ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+	if (again >= 0)
+		log_pump_terminal(x->output, again);
+	switchboard_connect(&x->board, fd, x->terminal);
+}
+
+/* Reads the report socket: text if a step failed, EOF after the exec or the child's exit. */
+static void on_report(struct loop_fd *w, int events UNUSED)
+{
+	struct supervisor *x = loop_fd_arg(w);
+	char text[sizeof(((struct err *)NULL)->text)];
+	int fd;
+	ssize_t n = container_report(x->seed.report_fd, text, sizeof(text), &fd);
+	if (fd >= 0) {
+		take_stdio(x, fd);
+		return;
+	}
+	if (n > 0) {
+		buf_append(&x->report, text, (size_t)n);
+		return;
+	}
+	loop_fd_free(MOVE(x->report_watch));
+	(void)close(MOVE_FD(x->seed.report_fd));
+	x->runs = x->report.len == 0;
+	if (x->runs)
+		buf_fini(&x->report);
+	step(x);
+}
+
+static void on_oom(struct loop_fd *w, int events UNUSED)
+{
+	struct supervisor *x = loop_fd_arg(w);
+	uint8_t drop[512];
+	(void)!read(x->oom_fd, drop, sizeof(drop));    /* only drains the descriptor */
+	if (cgroup_oom_kills(&x->cgroups, x->cgroup) == 0)
+		return;
+	x->out_of_memory = true;
+	step(x);
+}
+
+static void on_deadline(struct loop_timer *t)
+{
+	struct supervisor *x = container_of(t, struct supervisor, deadline);
+	x->overdue = true;
+	step(x);
+}
+
+static void on_board_moved(void *arg)
+{
+	struct supervisor *x = arg;
+	if (x->board.deserted)
+		want_kill(x, NULL);              /* a session has no grace period */
+	else
+		step(x);
+}
+
+static void on_look(struct loop_timer *t) { step(container_of(t, struct supervisor, look)); }
+
+/* Schedules the next poll, with exponential backoff. */
+static void look_again(struct supervisor *x)
+{
+	loop_timer_start(x->loop, &x->look, x->look_us, on_look);
+	x->look_us = MIN(x->look_us * 2, LOOK_MAX_US);
+}
+
+/* Keeps the spec for sessions, minus its file system, output and program settings. */
+static void keep_place(struct supervisor *x, const dcos_ContainerSpec *s)
+{
+	struct err e = { 0 };
+	dcos_ContainerSpec kept = *s;
+	kept.layers_count = kept.argv_count = kept.mounts_count = kept.checks_count = kept.nameservers_count = 0;
+	kept.writable = kept.program = kept.hostname = NULL;
+	kept.log_stdout = kept.log_stderr = NULL;
+	kept.tty = NULL;
+	kept.has_holds = kept.has_takes_input = kept.has_max_run_us = false;
+	if (pb_write(dcos_ContainerSpec_fields, &kept, &x->spec, &e) != 0)
+		LOG(ERROR, "cannot keep the spec; sessions will fail", "container=%s reason=%s", x->config.container_id, e.text);
+}
+
+static void keep_of_spec(struct supervisor *x, const dcos_ContainerSpec *s)
+{
+	keep_place(x, s);
+	x->task_id = xstrdup(s->task_id ? s->task_id : "");
+	x->framework_id = xstrdup(s->framework_id ? s->framework_id : "");
+	x->grace_us = s->grace_us;
+	x->cpus_milli = s->cpus_milli;
+	x->cpus_cap_milli = s->cpus_cap_milli;
+	x->mem_bytes = s->mem_bytes;
+	x->cfs = s->cfs;
+	x->yields = s->yields;
+	x->max_run_us = s->has_max_run_us ? s->max_run_us : -1;
+	x->tells_killing = s->tells_killing;
+	x->shares_limits = s->shares_limits;
+	x->terminal = s->tty != NULL;
+	switchboard_configure(&x->board, s);
+	x->stop_signal = s->has_stop_signal ? s->stop_signal : SIGTERM;
+	x->below = s->init;
+	x->cpu_shares = s->limits ? s->limits->cpu_shares : 0;
+	x->checker = checker_new(x->loop, s, &x->place, &checker_events, x);
+	if (x->checker)
+		x->place = (struct container_place){
+			.cgroups = &x->cgroups, .cgroup = x->cgroup, .pid = x->pid,
+			.user = s->user ? xstrdup(s->user) : NULL, .workdir = xstrdup(s->workdir),
+		};
+}
+
+static void watch_memory(struct supervisor *x)
+{
+	assert(!x->oom_watch);
+	x->oom_fd = x->cgroup ? cgroup_watch_oom(&x->cgroups, x->cgroup) : -1;
+	if (x->oom_fd >= 0)
+		x->oom_watch = loop_fd_new(x->loop, x->oom_fd, LOOP_READ, on_oom, x);
+}
+
+/* Forks the container's first process before the spec arrives, see container_seed. */
+static int prepare(struct supervisor *x, struct err *e)
+{
+	int rc = 0;
+	x->cgroup = x->config.cgroup;
+	if (x->cgroup)
+		rc = cgroup_detect("/proc/self/mountinfo", &x->cgroups, e);
+	if (rc == 0 && x->cgroup)
+		rc = cgroup_create(&x->cgroups, x->cgroup, e);
+	x->join.session = x->config.session;
+	x->join.host = (unsigned)x->config.host_namespaces;
+	if (rc == 0 && x->cgroup && x->config.join)
+		rc = container_join_open(&x->cgroups, x->cgroup, (pid_t)x->config.join, &x->join, e);
+	if (rc == 0)
+		rc = container_seed(&x->cgroups, x->cgroup, &x->join, &x->seed, e);
+	if (x->join.pid_fd >= 0)
+		(void)close(MOVE_FD(x->join.pid_fd));
+	if (rc == 0)
+		rc = child_adopt(x->loop, &x->program, x->seed.pid, on_exit_of_program, e);
+	if (rc != 0)
+		return rc;
+	x->pid = x->seed.pid;
+	x->report_watch = loop_fd_new(x->loop, x->seed.report_fd, LOOP_READ, on_report, x);
+	return 0;
+}
+
+static int start(struct supervisor *x, const dcos_ContainerSpec *s, struct err *e)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	if (x->report.len > 0)
+		return err_set(e, E_IO, "%s", buf_cstr(&x->report));
+	if (s->rights && !(x->place.rights = PB_DUP(&x->rights_arena, dcos_ContainerRights, s->rights, e)))
+		return e->code;
+	int rc = x->cgroup && !s->shares_limits ? cgroup_limit_memory(&x->cgroups, x->cgroup, s->mem_bytes, e) : 0;
+	if (rc == 0 && x->cgroup && !s->shares_limits && s->has_mem_soft_bytes)
+		rc = cgroup_limit_memory_softly(&x->cgroups, x->cgroup, s->mem_soft_bytes, e);
+	if (x->cgroup && s->shares_limits && !s->session) {
+		AUTO_FREE char *around = container_around(x->cgroup);
+		cgroup_copy_limits(&x->cgroups, x->cgroup, around);
+	}
+	if (rc == 0 && x->cgroup && !s->session)         /* a session inherits the container's limits */
+		rc = limits_set(&x->cgroups, x->cgroup, x->pid, s, e);
+	if (rc == 0)
+		rc = log_pump_start(x->loop, s, x->seed.output_fds, switchboard_tee, &x->board, &x->output, e);
+	x->board.output = x->output;
+	if (rc == 0)
+		rc = pb_write(dcos_ContainerSpec_fields, s, &bytes, e);
+	if (rc == 0 && x->cgroup && !x->config.session && s->layers_count == 0)
+		x->covers = covers_new(x->loop, x->pid, s);
+	if (rc == 0)
+		rc = container_run(&x->seed, buf_view(&bytes), e);
+	if (rc == 0)
+		watch_memory(x);
+	return rc;
+}
+
+static void on_launch(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ExecutorLaunch msg;
+	struct err e = { 0 };
+	if (x->state != EX_IDLE)
+		return;        /* duplicate from a restarted agent */
+	if (pb_read(&a, dcos_ExecutorLaunch_fields, payload, &msg, &e) != 0 || !msg.spec) {
+		LOG(ERROR, "launch message cannot be read", "container=%s reason=%s", x->config.container_id, e.text);
+		return;
+	}
+	loop_timer_stop(&x->deadline);
+	host_user_resolve(&a, msg.spec);
+	keep_of_spec(x, msg.spec);
+	set_state(x, EX_STARTING);
+	loop_timer_start(x->loop, &x->deadline, START_DEADLINE_US, on_deadline);
+	if (start(x, msg.spec, &e) != 0) {
+		if (x->report.len == 0)
+			buf_puts(&x->report, e.text);
+		if (x->seed.spec_fd >= 0)
+			(void)close(MOVE_FD(x->seed.spec_fd));     /* the waiting process exits */
+		x->exited = x->exited || x->pid == 0;
+	}
+	step(x);
+}
+
+/* ---- termination ---- */
+
+/* Signals every process of the container, as Mesos' command executor does. */
+static void signal_tree(struct supervisor *x, int signo)
+{
+	AUTO_FREE pid_t *pids = NULL;
+	size_t n = x->cgroup ? cgroup_pids(&x->cgroups, x->cgroup, &pids) : 0;
+	for (size_t i = 0; i < n; i++)
+		(void)kill(pids[i], signo);        /* it may have exited already */
+	if (!x->cgroup && x->pid > 0)
+		(void)kill(-x->pid, signo);
+}
+
+/*
+ * Whether the program ignores signo only because it is PID 1 of its namespace and has no handler.
+ * If that is so for SIGTERM and no other process could be cleaning up, there is no need to wait out
+ * the grace period. Our own init needs no such help: it exits with the program's status.
+ */
+static bool deaf_to(const struct supervisor *x, int signo)
+{
+	char path[64], text[PROC_STATUS_MAX];
+	if (!x->cgroup || x->pid <= 0 || x->config.session || x->below)
+		return false;
+	(void)snprintf(path, sizeof(path), "/proc/%d/status", (int)x->pid);
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t n = fd >= 0 ? read(fd, text, sizeof(text)) : -1;
+	return n > 0 && outcome_dies_of(str_n(text, (size_t)n), signo);
+}
+
+static bool deaf_to_term(const struct supervisor *x)
+{
+	AUTO_FREE pid_t *pids = NULL;
+	return x->cgroup && cgroup_pids(&x->cgroups, x->cgroup, &pids) <= 1 && deaf_to(x, SIGTERM);
+}
+
+static void kill_all(struct supervisor *x)
+{
+	if (x->cgroup)
+		cgroup_kill(&x->cgroups, x->cgroup);
+	if (x->pid > 0)
+		(void)kill(x->cgroup ? x->pid : -x->pid, SIGKILL);     /* it may not have joined its group yet */
+}
+
+static void begin_term(struct supervisor *x)
+{
+	struct outcome killing = { .state = mesos_v1_TaskState_TASK_KILLING, .message = BUF_INIT };
+	assert(x->pid > 0 && !x->exited);
+	set_state(x, EX_TERM);
+	checker_stop(x->checker);
+	x->term_since_us = loop_now_us(x->loop);
+	if (x->tells_killing && !x->out_of_time && x->disk_bytes == 0)
+		report_state(x, &killing);
+	x->overdue = false;
+	x->look_us = LOOK_MIN_US;
+	loop_timer_start(x->loop, &x->deadline, x->grace_us, on_deadline);
+	if (x->grace_us > 0)                         /* otherwise SIGKILL follows at once and is the cause */
+		signal_tree(x, x->stop_signal);
+}
+
+static void begin_kill(struct supervisor *x)
+{
+	set_state(x, EX_KILL);
+	checker_stop(x->checker);
+	x->look_us = LOOK_MIN_US;
+	loop_timer_stop(&x->deadline);
+	kill_all(x);
+}
+
+/* Determines the outcome. Must run before the cgroup is removed. */
+static void judge(struct supervisor *x)
+{
+	if (x->fatal && WIFSIGNALED(x->wait_status))
+		x->wait_status = x->fatal;
+	if (x->below && WIFEXITED(x->wait_status) && WEXITSTATUS(x->wait_status) > SIGNALLED && WEXITSTATUS(x->wait_status) < SIGNALLED + NSIG)
+		x->wait_status = WEXITSTATUS(x->wait_status) - SIGNALLED;      /* the program's own wait status */
+	struct outcome_facts f = {
+		.start_error = x->report.len > 0 ? buf_cstr(&x->report) : NULL,
+		.kill_wanted = x->kill_wanted, .out_of_time = x->out_of_time, .unhealthy = x->unhealthy,
+		.wait_status = x->wait_status, .mem_bytes = x->mem_bytes, .disk_bytes = x->disk_bytes, .disk_limit_bytes = x->disk_limit_bytes,
+	};
+	AUTO_BUF struct buf stat = BUF_INIT;
+	struct cgroup_usage u = { 0 };
+	if (x->cgroup && !f.start_error && (x->out_of_memory || cgroup_oom_kills(&x->cgroups, x->cgroup) > 0)) {
+		AUTO_FREE char *limited = x->shares_limits ? container_around(x->cgroup) : xstrdup(x->cgroup);
+		cgroup_read_usage(&x->cgroups, limited, &u);
+		f.mem_bytes = MAX(f.mem_bytes, u.mem_limit_bytes);       /* raised for later tasks, see executors.c */
+		cgroup_memory_stat(&x->cgroups, x->cgroup, &stat);
+		f.out_of_memory = true;
+		f.mem_max_bytes = x->mem_max_bytes = u.mem_max_bytes;
+		f.memory_stat = buf_cstr(&stat);
+	}
+	outcome_of(&f, &x->final);
+}
+
+static void begin_emptying(struct supervisor *x)
+{
+	assert(x->exited);
+	judge(x);
+	loop_timer_stop(&x->end_of_time);
+	set_state(x, EX_EMPTYING);
+	checker_stop(x->checker);
+	covers_free(MOVE(x->covers));
+	switchboard_end_input(&x->board);
+	if (!x->cgroup && x->pid > 0)
+		(void)kill(-x->pid, SIGKILL);          /* leftover processes in its process group */
+	x->pid = 0;
+	x->overdue = false;
+	x->look_us = LOOK_MIN_US;
+	loop_timer_start(x->loop, &x->deadline, EMPTY_DEADLINE_US, on_deadline);
+}
+
+/*
+ * Whether nothing is left of the container. An unkillable process, e.g. one blocked on a dead disk,
+ * delays the task's end indefinitely; an empty group that cannot be removed only until the
+ * deadline.
+ */
+static bool emptied(struct supervisor *x)
+{
+	struct err e = { 0 };
+	if (!x->cgroup)
+		return true;
+	int rc = cgroup_remove(&x->cgroups, x->cgroup, &e);
+	if (rc != E_BUSY || cgroup_empty(&x->cgroups, x->cgroup))
+		return rc == 0 || x->overdue;
+	cgroup_kill(&x->cgroups, x->cgroup);
+	if (x->overdue) {
+		LOG(ERROR, "processes of the container do not die", "container=%s cgroup=%s", x->config.container_id, x->cgroup);
+		x->overdue = false;
+		loop_timer_start(x->loop, &x->deadline, EMPTY_DEADLINE_US, on_deadline);
+	}
+	return false;
+}
+
+static void quit(struct supervisor *x, const char *why)
+{
+	LOG(INFO, "executor ends", "container=%s because=%s", x->config.container_id, why);
+	loop_stop(x->loop);
+}
+
+static void on_end_of_time(struct loop_timer *t)
+{
+	struct supervisor *x = container_of(t, struct supervisor, end_of_time);
+	int64_t no_grace = 0;
+	assert(x->state >= EX_RUNNING && x->state < EX_EMPTYING);
+	LOG(WARN, "task exceeds its maximum completion time", "task=%s", x->task_id);
+	x->out_of_time = !x->kill_wanted;
+	want_kill(x, &no_grace);
+}
+
+/*
+ * Leaves the agent's cgroup, whose processes may all be killed when the agent stops. This is slow
+ * and not urgent, so it runs after the start has been reported.
+ */
+static void on_move(struct loop_timer *t)
+{
+	struct supervisor *x = container_of(t, struct supervisor, look);
+	struct err e = { 0 };
+	if (x->config.own_cgroup && cgroup_join(&x->cgroups, x->config.own_cgroup, &e) != 0)
+		LOG(WARN, "executor stays in its agent's cgroup", "container=%s reason=%s", x->config.container_id, e.text);
+	malloc_keep_pages(false);
+}
+
+static void on_running(struct supervisor *x)
+{
+	struct err e = { 0 };
+	struct outcome running = { .state = mesos_v1_TaskState_TASK_RUNNING, .message = BUF_INIT };
+	assert(x->runs && x->report.len == 0);
+	loop_timer_stop(&x->deadline);
+	int64_t cap_milli = x->cpus_cap_milli ? x->cpus_cap_milli : x->cpus_milli;
+	int rc = x->cgroup && !x->shares_limits ? cgroup_limit_cpu(&x->cgroups, x->cgroup, cap_milli, x->cfs, x->yields, &e) : 0;
+	if (rc == 0 && x->cgroup && !x->shares_limits && cap_milli != x->cpus_milli)
+		rc = limits_cpu_shares(&x->cgroups, x->cgroup, cgroup_cpu_shares(x->cpus_milli, x->yields), &e);
+	if (rc == 0 && x->cgroup && x->cpu_shares > 0)
+		rc = limits_cpu_shares(&x->cgroups, x->cgroup, x->cpu_shares, &e);
+	if (rc != 0)
+		LOG(WARN, "task runs without its CPU limit", "container=%s reason=%s", x->config.container_id, e.text);
+	report_state(x, &running);
+	set_state(x, EX_RUNNING);
+	loop_timer_start(x->loop, &x->look, MOVE_DELAY_US, on_move);
+	if (x->max_run_us >= 0)
+		loop_timer_start(x->loop, &x->end_of_time, x->max_run_us, on_end_of_time);
+	checker_start(x->checker);
+	covers_start(x->covers);
+}
+
+/* Asserts the invariants that hold between events. */
+static void check(const struct supervisor *x)
+{
+	assert(x->state == EX_IDLE || x->state == EX_KILL || x->state == EX_EMPTYING || x->task_id);
+	assert((x->state != EX_RUNNING && x->state != EX_TERM) || (x->runs && x->pid > 0));
+	assert(x->state < EX_EMPTYING || (x->exited && x->pid == 0));
+	assert(x->state != EX_DONE || !x->output);
+	assert(!x->registered || x->agent);
+	assert(x->kill_wanted || (!x->out_of_time && !x->unhealthy));
+	assert(x->updates.count <= UPDATES_MAX);
+}
+
+static void step(struct supervisor *x)
+{
+	check(x);
+	for (;;) switch (x->state) {
+	case EX_IDLE:
+		if (!x->kill_wanted && !x->overdue)
+			return;
+		begin_kill(x);
+		continue;
+	case EX_STARTING:
+		if (x->runs) {                         /* report RUNNING even if it has exited already */
+			on_running(x);
+			continue;
+		}
+		if (x->exited && !x->report_watch) {
+			begin_emptying(x);
+			continue;
+		}
+		if (x->overdue)
+			buf_puts(&x->report, "setting up the container's file system timed out");
+		if (x->overdue || x->kill_wanted) {
+			begin_kill(x);
+			continue;
+		}
+		return;
+	case EX_RUNNING:
+		if (x->exited)
+			begin_emptying(x);
+		else if (x->out_of_memory)
+			begin_kill(x);
+		else if (x->kill_wanted)
+			begin_term(x);
+		else
+			return;
+		continue;
+	case EX_TERM:
+		if (x->exited) {
+			begin_emptying(x);
+			continue;
+		}
+		if (x->overdue || deaf_to_term(x)) {
+			begin_kill(x);
+			continue;
+		}
+		look_again(x);
+		return;
+	case EX_KILL:
+		if (!x->exited)
+			return;
+		begin_emptying(x);
+		continue;
+	case EX_EMPTYING:
+		if (!emptied(x) || !log_pump_drained(x->output) ||
+		    (x->runs && !switchboard_finish(&x->board, x->wait_status))) {
+			look_again(x);
+			return;
+		}
+		loop_timer_stop(&x->deadline);
+		loop_timer_stop(&x->look);
+		if (!x->task_id) {
+			quit(x, "no launch arrived");
+			return;
+		}
+		log_pump_finish(MOVE(x->output));      /* flush all output before reporting the end */
+		x->board.output = NULL;
+		set_state(x, EX_DONE);
+		report_state(x, &x->final);
+		continue;
+	case EX_DONE:
+		if (x->updates.count == 0 || x->told_to_end)
+			quit(x, x->told_to_end ? "it received a request to exit" : "all updates are acknowledged");
+		return;
+	}
+}
+
+/* ---- calls from the agent ---- */
+
+static void want_kill(struct supervisor *x, const int64_t *grace_us)
+{
+	if (grace_us && (!x->kill_wanted || *grace_us < x->grace_us)) {
+		x->grace_us = *grace_us;
+		if (x->state == EX_TERM)         /* a second kill can only shorten the grace period */
+			loop_timer_start(x->loop, &x->deadline, MAX(x->term_since_us + x->grace_us - loop_now_us(x->loop), (int64_t)0),
+					 on_deadline);
+	}
+	x->kill_wanted = true;
+	switchboard_hurry(&x->board);
+	step(x);
+}
+
+/* SIGTERM (from agent-cleanup): kills the task at once and exits without waiting for acks. */
+static void on_sigterm(struct loop *l UNUSED, int signo UNUSED, void *arg)
+{
+	struct supervisor *x = arg;
+	int64_t no_grace = 0;
+	x->told_to_end = true;
+	want_kill(x, &no_grace);
+}
+
+static void on_kill(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_TaskKill msg;
+	struct err e = { 0 };
+	if (pb_read(&a, dcos_TaskKill_fields, payload, &msg, &e) != 0)
+		return;
+	if (!x->kill_wanted) {
+		x->disk_bytes = msg.disk_bytes;
+		x->disk_limit_bytes = msg.disk_limit_bytes;
+	}
+	want_kill(x, msg.has_grace_us ? &msg.grace_us : NULL);
+}
+
+static void on_shutdown(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload UNUSED)
+{
+	want_kill(rpc_peer_arg(p), NULL);
+}
+
+static void on_input(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	switchboard_input(&x->board, req, payload);
+}
+
+static void on_attach(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ContainerAttach msg;
+	struct err e = { 0 };
+	if (pb_read(&a, dcos_ContainerAttach_fields, payload, &msg, &e) == 0)
+		switchboard_attach(&x->board, msg.attached);
+}
+
+/* Returns the program's PID: the first child of our init, or else the first process itself. */
+static pid_t program_of(const struct supervisor *x)
+{
+	char path[64], text[PROC_STATUS_MAX];
+	(void)snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)x->pid, (int)x->pid);
+	AUTO_FD int fd = x->below ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	ssize_t n = fd >= 0 ? read(fd, text, sizeof(text) - 1) : -1;
+	text[MAX(n, (ssize_t)0)] = '\0';
+	long pid = strtol(text, NULL, 10);
+	return pid > 0 ? (pid_t)pid : x->pid;
+}
+
+/*
+ * Signals only the program. A fatal signal that it would ignore as PID 1 is replaced by SIGKILL but
+ * reported as the cause.
+ */
+static void on_signal(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ContainerSignal msg;
+	struct err e = { 0 };
+	if (pb_read(&a, dcos_ContainerSignal_fields, payload, &msg, &e) != 0 || msg.signal <= 0 || msg.signal >= NSIG || x->pid <= 0)
+		return;
+	pid_t pid = program_of(x);
+	bool deaf = msg.signal != SIGKILL && deaf_to(x, msg.signal);
+	if (deaf)
+		x->fatal = msg.signal;
+	(void)kill(pid, deaf ? SIGKILL : msg.signal);        /* it may have exited already */
+}
+
+static void on_place(struct rpc_peer *p, struct rpc_req *req, struct str payload UNUSED)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	if (req)
+		rpc_reply(req, buf_view(&x->spec));
+}
+
+static const struct rpc_method methods[] = {
+	{ dcos_Method_EXECUTOR_ATTACH,     "attach",   on_attach,   "rpc:container" },
+	{ dcos_Method_EXECUTOR_INPUT,      "input",    on_input,    "rpc:container" },
+	{ dcos_Method_EXECUTOR_PLACE,      "place",    on_place,    "rpc:container" },
+	{ dcos_Method_EXECUTOR_SIGNAL,     "signal",   on_signal,   "rpc:container" },
+	{ dcos_Method_EXECUTOR_LAUNCH,     "launch",   on_launch,   "rpc:container" },
+	{ dcos_Method_EXECUTOR_KILL,       "kill",     on_kill,     "rpc:container" },
+	{ dcos_Method_EXECUTOR_UPDATE_ACK, "ack",      on_ack,      "rpc:container" },
+	{ dcos_Method_EXECUTOR_SHUTDOWN,   "shutdown", on_shutdown, "rpc:container" },
+};
+
+static void on_retry(struct loop_timer *t) { connect_agent(container_of(t, struct supervisor, retry)); }
+
+/* Reconnects with backoff. After the recovery timeout kills the task, since no one else could. */
+static void lost_agent(struct supervisor *x)
+{
+	int64_t now = loop_now_us(x->loop), no_grace = 0;
+	rpc_call_cancel(&x->call);
+	switchboard_agent_lost(&x->board);
+	rpc_peer_close(MOVE(x->agent));
+	x->registered = false;
+	if (x->config.session && !x->board.resume_us) {      /* its client is gone too */
+		x->told_to_end = true;
+		want_kill(x, &no_grace);
+		return;
+	}
+	if (x->alone_since_us == 0)
+		x->alone_since_us = now;
+	if (now - x->alone_since_us > x->config.recovery_timeout_us) {
+		if (x->state == EX_DONE || x->state == EX_IDLE) {
+			quit(x, "the recovery timeout expired");
+			return;
+		}
+		want_kill(x, NULL);
+	}
+	loop_timer_start_lazy(x->loop, &x->retry, x->retry_us, on_retry);
+	x->retry_us = MIN(x->retry_us * 2, RETRY_MAX_US);
+}
+
+static void on_registered(struct rpc_call *c, struct str reply, const struct err *failure)
+{
+	struct supervisor *x = container_of(c, struct supervisor, call);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ExecutorRegistered msg;
+	struct err e = *failure;
+	if (e.code != 0 || pb_read(&a, dcos_ExecutorRegistered_fields, reply, &msg, &e) != 0) {
+		lost_agent(x);
+		return;
+	}
+	x->registered = true;
+	x->board.agent = x->agent;
+	x->alone_since_us = 0;
+	x->retry_us = RETRY_MIN_US;
+	if (msg.known) {
+		on_resend(&x->resend);
+		return;
+	}
+	LOG(WARN, "the agent does not know this executor", "container=%s", x->config.container_id);
+	x->told_to_end = true;                       /* it will not acknowledge the last update */
+	if (x->state == EX_DONE)
+		quit(x, "the agent does not know it");
+	else
+		want_kill(x, NULL);
+}
+
+static void on_open(struct rpc_peer *p)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct err e = { 0 };
+	dcos_ExecutorRegister msg = { .container_id = x->config.container_id, .has_pid = true, .pid = (int32_t)getpid(),
+				      .has_first_pid = x->pid > 0, .first_pid = (int32_t)x->pid,
+				      .has_task_pid = true, .task_pid = x->state == EX_IDLE ? 0 : x->pid > 0 ? (int32_t)x->pid : -1 };
+	(void)pb_write(dcos_ExecutorRegister_fields, &msg, &out, &e);     /* three small fields: cannot fail */
+	/* no timeout: a dead agent closes the connection */
+	rpc_call_start(p, &x->call, dcos_Method_EXECUTOR_REGISTER, buf_view(&out), 0, on_registered);
+}
+
+static void on_closed(struct rpc_peer *p, const struct err *e UNUSED)
+{
+	struct supervisor *x = rpc_peer_arg(p);
+	x->agent = NULL;
+	lost_agent(x);
+}
+
+static const struct rpc_handlers handlers = {
+	.methods = methods, .count = ARRAY_LEN(methods), .opened = on_open, .closed = on_closed,
+};
+
+static void connect_agent(struct supervisor *x)
+{
+	struct sock_addr to;
+	struct err e = { 0 };
+	if (sock_addr_parse(&to, x->config.socket, 0, &e) != 0) {
+		LOG(ERROR, "invalid agent socket path", "reason=%s", e.text);
+		quit(x, "it cannot reach its agent");
+		return;
+	}
+	x->agent = rpc_connect(x->loop, &to, NULL, &handlers, x);
+}
+
+/* ---- main ---- */
+
+static int parse_config(struct supervisor_config *c, int argc, char **argv)
+{
+	struct err e = { 0 };
+	enum log_level level;
+	int argi;
+	if (flag_parse(executor_tables, c, argc - 1, argv + 1, false, &argi, &e) == 0 && (!c->socket || !c->container_id))
+		(void)err_set(&e, E_USAGE,
+			      "--socket and --container-id are required; this is an internal "
+			      "command of the agent");
+	if (e.code == 0 && !log_level_parse(c->log_level, &level))
+		(void)err_set(&e, E_USAGE,
+			      "--log-level: expected error, warn, info or debug, got '%s'",
+			      c->log_level);
+	if (e.code != 0) {
+		(void)fprintf(stderr, "dcos-node executor: %s\n", e.text);
+		return err_exit(e.code);
+	}
+	log_set_level(level);
+	log_set_name("executor");
+	return 0;
+}
+
+int executor_main(int argc, char **argv)
+{
+	struct supervisor x = { .seed = { .spec_fd = -1, .report_fd = -1, .output_fds = { -1, -1 } }, .oom_fd = -1, .retry_us = RETRY_MIN_US, .wait_status = -1,
+			      .rights_arena = ARENA_INIT, .report = BUF_INIT, .final = { .message = BUF_INIT }, .spec = BUF_INIT, .join = { .pid_fd = -1 } };
+	struct err e = { 0 };
+	int rc = parse_config(&x.config, argc, argv);
+	if (rc != 0)
+		return rc;
+	(void)signal(SIGPIPE, SIG_IGN);
+	x.loop = loop_new();
+	switchboard_init(&x.board, x.loop, on_board_moved, &x);
+	loop_signal(x.loop, SIGTERM, on_sigterm, &x);
+	loop_timer_start(x.loop, &x.deadline, x.config.launch_timeout_us, on_deadline);
+	if (prepare(&x, &e) != 0) {
+		buf_puts(&x.report, e.text);         /* reported once the launch arrives */
+		x.exited = x.pid == 0;
+	}
+	connect_agent(&x);
+	loop_run(x.loop);
+	kill_all(&x);                                /* the waiting process, if it was never launched */
+	rpc_peer_close(x.agent);
+	return 0;
+}
