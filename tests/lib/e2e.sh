@@ -6,6 +6,7 @@
 # bpffs and $HOME, a directory $WORK (build/e2e/NAME) kept afterwards, and `dcos`, `dcos-node` on PATH.
 # Nothing of it can collide with another test or stay behind; what the program itself leaves is found and counted as a failure.
 #
+#   run_tests                        run each function test_* of the file, in order, with the product's defaults; ONLY=REGEX selects some
 #   test_case NAME SCRIPT            run SCRIPT (bash, stops at the first failing command), print `ok NAME` or `not ok NAME` and its output
 #   static_case NAME SCRIPT          the same, but skipped if the executable is not static
 #   eventually SECONDS COMMAND...    try COMMAND until it succeeds; fails with its last output
@@ -141,6 +142,7 @@ e2e_world() {
 e2e_world >"$WORK/world.before"
 
 e2e_end() {
+	local status=$?
 	[ -z "$e2e_cluster" ] || stop_cluster >"$WORK/down.log" 2>&1 || e2e_report "the cluster ends" "$WORK/down.log"
 	if ! eventually 10 e2e_clean >/dev/null; then
 		diff "$WORK/world.before" "$WORK/world.after" >"$WORK/leaks"
@@ -151,8 +153,7 @@ e2e_end() {
 	for report in "$WORK"/sanitizer.*; do
 		[ ! -e "$report" ] || e2e_report "the sanitizers have nothing to say" "$report"
 	done
-	[ "$e2e_failed" = 0 ]
-	exit
+	exit $((e2e_failed > 0 || status != 0))
 }
 trap e2e_end EXIT
 
@@ -176,6 +177,17 @@ test_case() {                                # NAME SCRIPT
 		e2e_report "$1" "$log"
 	fi
 }
+
+run_tests() {
+	local function words
+	unset DCOS_STEADY
+	for function in $(sed -n 's/^\(test_[A-Za-z0-9_]*\)() {$/\1/p' "$0"); do
+		words=${function#test_}
+		[[ ! $function =~ ${ONLY:-.} ]] || test_case "${words//_/ }" "set -o pipefail -E; trap e2e_where ERR; $function"
+	done
+}
+
+e2e_where() { echo "${BASH_SOURCE[1]}:${BASH_LINENO[0]}: failed: $BASH_COMMAND" >&2; }
 
 static_case() {                              # NAME SCRIPT
 	if is_static; then test_case "$@"; else echo "skip $name: $1: needs a static executable"; fi
