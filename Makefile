@@ -117,7 +117,7 @@ define packages
 $(D)/.packages-$(1): $(call stale,$(D)/.packages-$(1),$(PACKAGES_$(1)))
 	$$(Q)mkdir -p $$(@D) && dist/scripts/install-packages $$(PACKAGES_$(1)) && echo '$$(PACKAGES_$(1))' > $$@
 endef
-$(foreach set,build run test vm check release,$(eval $(call packages,$(set))))
+$(foreach set,build run test servers vm check release,$(eval $(call packages,$(set))))
 
 PINS = $(foreach s,$(SOURCES),$(s)=$($(s)_VERSION))
 $(D)/tar/.fetched: $(call stale,$(D)/tar/.fetched,$(PINS)) | $(D)/.packages-build

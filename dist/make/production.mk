@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# The acceptance test (tests/production): servers with systemd, and stand-ins for two images of Docker Hub.
+PACKAGES_servers = mmdebstrap e2fsprogs dnsmasq-base
+SERVER_ROOT = $(D)/servers/root
+SERVER_IMAGES = $(D)/servers/python/index.json $(D)/servers/postgres/index.json
+
+$(SERVER_ROOT): | $(D)/.packages-servers
+	@$(call say,ROOT,$@)
+	$(Q)dist/scripts/debian-root $@ trixie systemd-sysv dbus iproute2 procps ca-certificates curl jq ufw nftables firewalld docker.io docker-cli
+
+python_IMAGE = python3
+postgres_IMAGE = postgresql
+$(D)/servers/%/index.json: | $(D)/.packages-test
+	@$(call say,IMAGE,$*)
+	$(Q)ADD=$(wildcard tests/production/$*) CONFIG=$(wildcard tests/production/$*.json) dist/scripts/debian-image $(@D).tar $*:1 $($*_IMAGE)
+	$(Q)skopeo copy --quiet --dest-compress-level 1 docker-archive:$(@D).tar oci:$(@D):1 && rm $(@D).tar
+
+test-long: $(SERVER_ROOT)
+
+##@ Test
+test-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## a year of a small team's cluster; STEP=NAME: one step; SEED=N: in random order
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run tests/production/year.sh
+.PHONY: test-production

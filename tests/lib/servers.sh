@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+#
+# Rented servers, after `. tests/lib/e2e.sh`: Debian 13 under its own systemd, with a disk of its own, and ufw, which allows only SSH.
+# Docker and firewalld are installed but disabled. Server sN has the public address 203.0.113.1N (eth0) and the private one 10.9.0.1N (eth1).
+# The test itself is "the internet": 203.0.113.1, their gateway and name server. Nothing has an uplink.
+#
+#   servers_start, servers_end
+#   server NAME            switch it on and wait until it has booted; a new one has the executable as /usr/local/bin/dcos-node
+#   on NAME COMMAND...     run a command as its root, in /root
+#   put NAME FILE...       copy files or directories to its /root
+#   server_reboot NAME     `systemctl reboot`, and wait; a server that reboots by itself comes back too
+#   server_cut NAME        cut its power; the disk stays
+export SERVER_ROOT=$E2E_TOP/build/deps/servers/root SERVERS=$WORK/servers INTERNET=203.0.113.1
+
+public_ip() { echo "203.0.113.1${1#s}"; }
+private_ip() { echo "10.9.0.1${1#s}"; }
+server_cgroups() { findmnt -rn -t cgroup,cgroup2 -o TARGET | sed "s,\$,/server-$1,"; }
+
+servers_start() {
+	[ -d "$SERVER_ROOT" ] || { echo "$SERVER_ROOT is missing: run make build/deps/servers/root"; return 1; }
+	mkdir -p "$SERVERS"
+	ip link add public address 02:00:00:00:00:01 up type bridge
+	ip link add private up type bridge
+	ip addr add "$INTERNET/24" dev public
+}
+
+# Keeps each server's logs in $WORK/logs.
+servers_end() {
+	local image host
+	for image in "$SERVERS"/*.disk; do
+		[ -e "$image" ] || continue
+		host=$(basename "$image" .disk)
+		mkdir -p "$WORK/logs/$host"
+		on "$host" journalctl --no-pager -o short-precise >"$WORK/logs/$host/journal" 2>&1 || true
+		server_cut "$host"
+		cp "$SERVERS/$host"/var/lib/dcos/*.log "$WORK/logs/$host" 2>/dev/null || true
+		umount "$SERVERS/$host"
+		rm "$image"
+	done
+	ip link del public
+	ip link del private
+}
+
+server_make_disk() { # NAME
+	local disk=$SERVERS/$1 etc=$SERVERS/$1/upper/etc
+	mkdir "$disk"
+	truncate -s 20G "$disk.disk"
+	mke2fs -q -t ext4 -m 0 -E lazy_itable_init,lazy_journal_init "$disk.disk"
+	mount -o loop,noinit_itable "$disk.disk" "$disk"
+	mkdir -p "$disk"/{work,root} "$etc/systemd/network"
+	cp -a "$SERVER_ROOT/var" "$disk/var"
+	install -D "${SERVER_BIN:-$E2E_BIN}" "$disk/upper/usr/local/bin/dcos-node"
+	echo "$1" >"$etc/hostname"
+	tr -d - </proc/sys/kernel/random/uuid >"$etc/machine-id"
+	printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$1" >"$etc/hosts"
+	echo "nameserver $INTERNET" >"$etc/resolv.conf"
+	local form='[Match]\nName=%s\n[Network]\nLinkLocalAddressing=no\nAddress=%s/24\n%s\n'
+	# shellcheck disable=SC2059
+	{
+		printf "$form" eth0 "$(public_ip "$1")" "Gateway=$INTERNET" >"$etc/systemd/network/eth0.network"
+		printf "$form" eth1 "$(private_ip "$1")" '' >"$etc/systemd/network/eth1.network"
+	}
+}
+
+server_remove_cgroups() { # NAME
+	local group
+	for group in $(server_cgroups "$1"); do
+		[ ! -d "$group" ] || find "$group" -depth -type d -exec rmdir {} + || return 1
+	done
+}
+
+# Runs the machine until it is switched off. After reboot(2), the first process of a pid namespace ends by SIGHUP.
+server_run() { # NAME
+	local group status=129
+	set +e
+	trap - ERR
+	while [ $status = 129 ]; do
+		(
+			for group in $(server_cgroups "$1"); do
+				mkdir "$group"
+				[ ! -e "$group/cpuset.effective_cpus" ] || cp "$group"/../cpuset.{cpus,mems} "$group"
+				echo 0 >"$group/cgroup.procs"
+			done
+			exec 8</proc/self/ns/net
+			exec unshare --net --mount --pid --fork --kill-child --cgroup --uts --ipc bash "$E2E_TOP/tests/lib/server_boot.sh" "$1"
+		)
+		status=$?
+		rm -f "$SERVERS/$1.init"
+		ip link del "$1-public"
+		ip link del "$1-private"
+		eventually 10 server_remove_cgroups "$1"
+	done
+	rm "$SERVERS/$1.on"
+}
+
+server_has_booted() { [[ $(on "$1" systemctl is-system-running --wait) =~ running|degraded ]]; }
+
+server() { # NAME
+	local new=
+	[ -d "$SERVERS/$1" ] || new=1
+	[ -z "$new" ] || server_make_disk "$1"
+	touch "$SERVERS/$1.on"
+	server_run "$1" >>"$WORK/$1.console" 2>&1 </dev/null &
+	disown
+	eventually 20 server_has_booted "$1"
+	[ -z "$new" ] || on "$1" sh -c 'ufw allow ssh && ufw --force enable' >/dev/null
+}
+
+on() ( # NAME COMMAND...
+	read -r init <"$SERVERS/$1.init" || exit
+	# While the machine is being laid out, its root is still the test's.
+	[ "$(<"/proc/$init/comm")" = systemd ] || exit
+	for group in $(server_cgroups "$1"); do
+		[ ! -e "$group/cgroup.controllers" ] || group=$group/init.scope
+		echo 0 >"$group/cgroup.procs" || exit
+	done
+	exec nsenter --all --target "$init" env -i -C /root HOME=/root LANG=C.UTF-8 \
+		setpriv --bounding-set -sys_time,-sys_module,-sys_rawio,-syslog sh -lc 'exec "$@"' - "${@:2}"
+)
+
+put() { cp -r "${@:2}" "/proc/$(<"$SERVERS/$1.init")/root/root/"; }
+
+server_reboot() { # NAME
+	local init
+	read -r init <"$SERVERS/$1.init"
+	on "$1" systemctl reboot || true # the shutdown may end the command itself
+	eventually 30 test ! -e "/proc/$init"
+	eventually 20 server_has_booted "$1"
+}
+
+server_cut() { # NAME
+	[ -e "$SERVERS/$1.on" ] || return 0
+	eventually 10 test -s "$SERVERS/$1.init"
+	# A machine without power does not close its connections.
+	ip link set "$1-public" nomaster
+	ip link set "$1-private" nomaster
+	kill -KILL "$(<"$SERVERS/$1.init")"
+	eventually 20 test ! -e "$SERVERS/$1.on"
+}
