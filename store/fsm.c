@@ -116,9 +116,16 @@ static int meta_init(struct kv_txn *txn, struct str payload, const struct op_ctx
 	return fsm_put_cluster_id(txn, m.cluster_id, e);
 }
 
-const struct op_row fsm_ops[1] = {
+static int add_feature(struct kv_txn *txn, struct str payload, const struct op_ctx *ctx, struct buf *reply, struct err *e)
+{
+	(void)ctx, (void)reply;
+	return fsm_put_feature(txn, payload, e);
+}
+
+const struct op_row fsm_ops[2] = {
 	/* number            name         level  apply */
 	{ rec_Op_OP_META_INIT, "META_INIT", 1,     meta_init },
+	{ rec_Op_OP_FEATURE,   "FEATURE",   4,     add_feature },
 };
 
 /* ---- applying ---- */

@@ -8,6 +8,7 @@ const struct kv_table fsm_meta_table = { "meta", 1, false };
 #define META_APPLIED STR("applied")
 #define META_CONFIG STR("config")
 #define META_CLUSTER_ID STR("cluster_id")
+#define META_FEATURES STR("features")
 
 struct fsm_applied {
 	uint64_t index, term;
@@ -57,7 +58,25 @@ int fsm_read_meta(struct kv_txn *txn, struct fsm_meta *out, struct err *e)
 		rc = get_meta(txn, META_CLUSTER_ID, &v, e);
 	if (rc == 0)
 		(void)str_put(out->cluster_id, sizeof(out->cluster_id), v);     /* meta_init has checked its length */
+	if (rc == 0)
+		rc = fsm_get_features(txn, &v, e);
+	out->features_bytes = rc == 0 ? v.len : 0;
 	return rc;
+}
+
+int fsm_get_features(struct kv_txn *txn, struct str *out, struct err *e)
+{
+	return get_meta(txn, META_FEATURES, out, e);
+}
+
+int fsm_put_feature(struct kv_txn *txn, struct str line, struct err *e)
+{
+	struct str list;
+	int rc = fsm_get_features(txn, &list, e);
+	if (rc != 0 || features_have(list, line))
+		return rc;
+	AUTO_FREE char *longer = xasprintf(STR_FMT STR_FMT "\n", STR_ARG(list), STR_ARG(line));
+	return kv_put(txn, &fsm_meta_table, META_FEATURES, str_of(longer), e);
 }
 
 int fsm_put_format(struct kv_txn *txn, uint32_t format, struct err *e)

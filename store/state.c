@@ -13,7 +13,6 @@
 #include "proto/records.pb.h"
 
 #define STATE_RESERVE_BYTES ((uint64_t)(2 * LIMIT_OP_BYTES))   /* the largest command, in the log and in LMDB */
-#define STATE_FEATURE_LEVEL 3            /* of this build */
 #define CHECKPOINT_BYTES ((uint64_t)(64 * MIB))
 #define TRAILING 8192                    /* entries kept before a checkpoint */
 #define ELECTION_MS 1000
@@ -67,14 +66,8 @@ static int check_command(struct store *s, uint32_t op, size_t payload_bytes, str
 	return s->full.code != 0 ? err_set(e, s->full.code, "%s", s->full.text) : check_room(s, e);
 }
 
-static struct log_command *propose(struct store *s, const struct envelope *v)
+static struct log_command *enqueue(struct store *s, const struct envelope *v)
 {
-	struct err e = { 0 };
-	if (check_command(s, v->op, v->payload.len, &e) != 0) {
-		struct log_command *refused = command_new(&s->commands, STR(""), ENTRY_COMMAND);
-		state_refuse(s, refused, &e);
-		return refused;
-	}
 	struct log_command *c = command_with_room(&s->commands, ENVELOPE_BYTES + v->payload.len, ENTRY_COMMAND);
 	envelope_write(v, c->data);
 	if (v->payload.len > 0)
@@ -82,6 +75,39 @@ static struct log_command *propose(struct store *s, const struct envelope *v)
 	list_push(&s->queue, &c->link);
 	state_come_again(s);
 	return c;
+}
+
+int store_use_feature(struct store *s, uint32_t level, const char *name, struct err *e)
+{
+	AUTO_FREE char *line = xasprintf("%u %s", level, name);
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct str list;
+	if (level > s->feature_level)
+		return err_set(e, E_UNSUPPORTED, "a master runs an older version, which lacks %s; upgrade all masters first", name);
+	int rc = store_read(s, &txn, e);
+	if (rc == 0)
+		rc = fsm_get_features(txn, &list, e);
+	if (rc != 0 || features_have(list, str_of(line)))
+		return rc;
+	struct envelope v = { .op = rec_Op_OP_FEATURE, .unix_us = loop_unix_us(s->loop), .payload = str_of(line) };
+	rc = check_command(s, v.op, v.payload.len, e);
+	if (rc == 0)
+		enqueue(s, &v)->forget = true;
+	return rc;
+}
+
+static struct log_command *propose(struct store *s, const struct envelope *v)
+{
+	const struct op_row *row = find_row(s, v->op);
+	struct err e = { 0 };
+	int rc = check_command(s, v->op, v->payload.len, &e);
+	if (rc == 0 && row->feature_level > FEATURE_LEVEL_UNLISTED)
+		rc = store_use_feature(s, row->feature_level, row->name, &e);
+	if (rc == 0)
+		return enqueue(s, v);
+	struct log_command *refused = command_new(&s->commands, STR(""), ENTRY_COMMAND);
+	state_refuse(s, refused, &e);
+	return refused;
 }
 
 void store_propose(struct store *s, uint32_t op, struct str payload, int64_t timeout_us, struct propose *p,
@@ -270,6 +296,19 @@ static void name_cluster(struct store *s)
 	store_propose(s, rec_Op_OP_META_INIT, buf_view(&b), NAME_TIMEOUT_US, &s->init, cluster_named);
 }
 
+/* `dcos-node upgrade` reads the copy, also while the master is down. */
+static void copy_features(struct store *s)
+{
+	AUTO_FREE char *path = xasprintf("%s/" FEATURES_FILE, s->dir);
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct str list;
+	struct err e = { 0 };
+	s->features_copied = s->fsm.meta.features_bytes;
+	if (store_read(s, &txn, &e) != 0 || fsm_get_features(txn, &list, &e) != 0 ||
+	    disk_write_file(s->disk, s->dir, path, list.p, list.len, &e) != 0)
+		LOG(WARN, "list of features not written, the next start tries again", "error=\"%s\"", e.text);
+}
+
 static void state_turn(struct loop_hook *h)
 {
 	struct store *s = container_of(h, struct store, hook);
@@ -277,6 +316,8 @@ static void state_turn(struct loop_hook *h)
 	if (elected && !s->fsm.meta.cluster_id[0] && !s->init_proposed)
 		name_cluster(s);
 	s->leads = elected && s->fsm.meta.cluster_id[0];
+	if (s->features_copied != s->fsm.meta.features_bytes && !raft_io_installing(s))
+		copy_features(s);
 	state_tell_role(s);
 	raft_io_turn(s);
 	snap_turn(s);
@@ -324,7 +365,7 @@ int store_open(struct loop *l, const struct store_config *c, struct store **out,
 	s->trailing = c->trailing ? c->trailing : TRAILING;
 	s->election_ms = c->election_ms ? c->election_ms : ELECTION_MS;
 	s->heartbeat_ms = c->heartbeat_ms ? c->heartbeat_ms : HEARTBEAT_MS;
-	s->feature_level = STATE_FEATURE_LEVEL;
+	s->feature_level = FEATURE_LEVEL;
 	s->window.first = 1;
 	s->segment_bytes = c->segment_bytes;
 	s->checkpoint_bytes = c->checkpoint_bytes ? c->checkpoint_bytes : CHECKPOINT_BYTES;

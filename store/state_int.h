@@ -10,6 +10,7 @@
 #pragma once
 
 #include "store/disk.h"
+#include "store/features.h"
 #include "store/raft_log.h"
 #include "store/state.h"
 #include "store/window.h"
@@ -38,6 +39,7 @@ struct fsm_meta {
 	uint64_t config_index;
 	struct buf config;               /* the members as of config_index, in the library's encoding */
 	char cluster_id[64];
+	size_t features_bytes;           /* length of the list of features, which only grows */
 };
 
 struct fsm {
@@ -73,7 +75,7 @@ int fsm_reload(struct fsm *f, struct err *e);
  */
 int fsm_apply(struct fsm *f, struct arena *a, struct fsm_item *items, size_t count, struct err *e);
 extern const struct kv_table *const fsm_tables[];    /* NULL-terminated */
-extern const struct op_row fsm_ops[1];       /* the store's own commands */
+extern const struct op_row fsm_ops[2];       /* the store's own commands */
 
 /* ---- fsm_meta.c ---- */
 
@@ -83,6 +85,8 @@ int fsm_read_meta(struct kv_txn *txn, struct fsm_meta *out, struct err *e);
 int fsm_put_format(struct kv_txn *txn, uint32_t format, struct err *e);
 int fsm_put_applied(struct kv_txn *txn, uint64_t index, uint64_t term, struct err *e);
 int fsm_put_cluster_id(struct kv_txn *txn, const char *id, struct err *e);      /* no-op if already set */
+int fsm_get_features(struct kv_txn *txn, struct str *out, struct err *e);
+int fsm_put_feature(struct kv_txn *txn, struct str line, struct err *e);         /* no-op if listed */
 /* Store the entry's configuration as the current one. */
 int fsm_put_config(struct kv_txn *txn, const struct log_entry *entry, struct err *e);
 
@@ -195,6 +199,7 @@ struct store {
 	unsigned trailing;
 	unsigned election_ms, heartbeat_ms;
 	uint32_t feature_level;              /* the lowest of all members */
+	size_t features_copied;              /* bytes of the list of features in FEATURES_FILE */
 
 	const struct kv_table **tables;      /* NULL-terminated; owns the array, not the elements */
 	size_t table_count;

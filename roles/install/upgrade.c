@@ -18,7 +18,7 @@
 #include "roles/install/remote.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
-
+#include "store/features.h"
 
 /* ---- this machine ---- */
 
@@ -56,6 +56,40 @@ static int finish_switch(const char *id, struct err *e)
 	return 0;
 }
 
+/* Older releases refuse the flag. */
+static uint32_t feature_level_of(const char *id)
+{
+	AUTO_FREE char *file = xasprintf(PACKAGES_DIR "/%s/bin/dcos-node", id);
+	const char *const argv[] = { "sh", "-c", "exec \"$0\" upgrade --feature-level 2>/dev/null", file, NULL };
+	AUTO_BUF struct buf said = BUF_INIT;
+	struct err ignored;
+	if (access(file, X_OK) != 0)
+		return FEATURE_LEVEL;            /* activating it reports what is wrong */
+	if (program_run(argv, STR(""), &said, &ignored) != 0)
+		return FEATURE_LEVEL_UNLISTED;
+	return (uint32_t)strtoul(buf_cstr(&said), NULL, 10);
+}
+
+static int features_lacking(uint32_t level, struct buf *out, struct err *e)
+{
+	buf_reset(out);
+	int rc = features_above(STATE_DIR, level, out, e);
+	return rc == 0 ? features_above(STATE_DIR "/master", level, out, e) : rc;
+}
+
+/* Refuse a version that would misread what this machine or its cluster has stored. */
+static int check_features(const char *id, struct err *e)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	int rc = features_lacking(FEATURE_LEVEL_UNLISTED, &names, e);
+	if (rc == 0 && names.len > 0)
+		rc = features_lacking(feature_level_of(id), &names, e);
+	if (rc != 0 || names.len == 0)
+		return rc;
+	return err_set(e, E_CONFLICT, "%s lacks features that have been used here: %s. Nothing was changed; to return "
+		       "to it, install it anew with a backup from before the upgrade", id, buf_cstr(&names));
+}
+
 static int switch_to(const char *id, struct err *e)
 {
 	char before[PACKAGE_ID_MAX];
@@ -65,7 +99,9 @@ static int switch_to(const char *id, struct err *e)
 	if (strcmp(before, id) == 0)
 		return finish_switch(id, e);
 	bool reverts = package_reverted(id);
-	int rc = activate(id, e);
+	int rc = check_features(id, e);
+	if (rc == 0)
+		rc = activate(id, e);
 	if (rc != 0)
 		return rc;
 	if (update_services(&why) == 0) {
@@ -280,7 +316,7 @@ static int upgrade_all(const char *file, const char *config, bool revert, struct
 
 struct upgrade_config {
 	char *site;
-	bool all, revert;
+	bool all, revert, level;
 };
 
 static bool wants_help(int argc, char **argv)
@@ -295,6 +331,7 @@ int upgrade_main(int argc, char **argv)
 		{ "all",         FLAG_BOOL,   AT(all),    "false",               0, 0, NULL, "upgrade all machines of config.yaml over SSH" },
 		{ "config-yaml", FLAG_STRING, AT(site),   CONFIG_DEFAULT,        0, 0, NULL, "machine list for --all; alias: --config" },
 		{ "revert",      FLAG_BOOL,   AT(revert), "false",               0, 0, NULL, "return to the previous version" },
+		{ "feature-level", FLAG_BOOL, AT(level),  "false",               0, 0, NULL, "only print the feature level of this executable" },
 		FLAG_END,
 	};
 	static const struct flag *const tables[] = { flags, NULL };
@@ -317,13 +354,15 @@ int upgrade_main(int argc, char **argv)
 	const char *file = rc == 0 && argi < argc - 1 ? argv[1 + argi] : "/proc/self/exe";
 	if (rc == 0 && !c.all && strcmp(c.site, CONFIG_DEFAULT) != 0)
 		(void)fprintf(stderr, "Without --all, only this machine changes, not those of %s.\n", c.site);
-	if (rc == 0 && c.all)
+	if (rc == 0 && c.level)
+		printf("%d\n", FEATURE_LEVEL);
+	else if (rc == 0 && c.all)
 		rc = upgrade_all(file, c.site, c.revert, &e);
 	else if (rc == 0 && geteuid() != 0)
 		rc = err_set(&e, E_DENIED, "upgrading needs root; use sudo");
 	else if (rc == 0)
 		rc = machine_lock(&e);
-	if (rc == 0 && !c.all)
+	if (rc == 0 && !c.all && !c.level)
 		rc = c.revert ? revert_here(&e) : upgrade_here(file, &e);
 	flag_free(tables, &c);
 	return rc == 0 ? 0 : node_die("upgrade", &e);

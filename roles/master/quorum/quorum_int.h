@@ -12,9 +12,9 @@
 #include "proto/records.pb.h"
 #include "roles/node/identity/join_token.h"
 #include "roles/master/quorum/quorum.h"
+#include "store/features.h"
 
 #define MASTER_VERSION_BYTES 64
-#define FEATURE_LEVEL 3
 
 /* ---- book.c: admitted masters ---- */
 

@@ -8,14 +8,14 @@
 
 #include "net/base/rnd.h"
 #include "net/base/time.h"
-#include "store/state.h"
+#include "store/features.h"
 #include "tests/lib/test.h"
 #include "tests/sim/disk.h"
 
 /* A table of counters, and commands: add to one; add and then refuse; put a whole row. */
 static const struct kv_table counters = { .name = "counters", .version = 1 };
 static const struct kv_table *const tables[] = { &counters, NULL };
-enum { OP_ADD = 1000, OP_REFUSE, OP_PUT };
+enum { OP_ADD = 1000, OP_REFUSE, OP_PUT, OP_NEW };
 
 static int add(struct kv_txn *txn, struct str key, uint64_t *out, struct err *e)
 {
@@ -59,6 +59,7 @@ static const struct op_row ops[] = {
 	{ OP_ADD, "ADD", 1, apply_add },
 	{ OP_REFUSE, "REFUSE", 1, apply_refuse },
 	{ OP_PUT, "PUT", 1, apply_put },
+	{ OP_NEW, "new counters", FEATURE_LEVEL, apply_add },
 };
 
 static struct loop *loop;
@@ -514,5 +515,25 @@ TEST(state, changes_do_not_wait_for_other_work)
 	struct answer a = ask(s, OP_ADD, STR("x"));
 	EQ_INT(write(other_gate[1], "xx", 2), 2);
 	EQ_INT(a.err.code, 0);
+	store_close(s);
+}
+
+TEST(state, a_new_feature_waits_for_old_members_and_is_then_listed_once)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	struct store *s = opened();
+	struct err e;
+	store_feature_level(s, FEATURE_LEVEL - 1);
+	EQ_INT(store_use_feature(s, FEATURE_LEVEL, "too early", &e), E_UNSUPPORTED);
+	EQ_INT(ask(s, OP_NEW, STR("x")).err.code, E_UNSUPPORTED);
+	store_feature_level(s, FEATURE_LEVEL);
+	EQ_INT(store_use_feature(s, FEATURE_LEVEL, "a new field", &e), 0);
+	EQ_INT(store_use_feature(s, FEATURE_LEVEL, "a new field", &e), 0);
+	EQ_STR(ask(s, OP_NEW, STR("x")).reply, "1");
+	EQ_STR(ask(s, OP_ADD, STR("x")).reply, "2");
+	EQ_INT(features_above(test_dir(), FEATURE_LEVEL, &names, &e), 0);
+	EQ_INT(names.len, 0);
+	EQ_INT(features_above(test_dir(), FEATURE_LEVEL - 1, &names, &e), 0);
+	EQ_STR(buf_cstr(&names), "a new field, new counters");
 	store_close(s);
 }

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Records which features are in use that an older release would misread, so that nothing returns to
+ * that release. Each release has a feature level. A list of features has one line "LEVEL NAME" each;
+ * the name is shown to operators, as in "scheduled backups".
+ *
+ * The cluster's list is replicated, and each member copies it to FEATURES_FILE in its store's
+ * directory. Features of one machine are listed in a file of that name in its state directory.
+ */
+#pragma once
+
+#include "store/state.h"
+
+#define FEATURE_LEVEL          4 /* of this build */
+#define FEATURE_LEVEL_UNLISTED 3 /* releases up to this level keep no list */
+#define FEATURES_FILE          "features"
+
+/*
+ * Leader only: call before proposing a change that releases below `level` would misread. The record
+ * precedes that change in the log. Commands whose op_row has such a level are recorded under their
+ * name without this call. E_UNSUPPORTED: a master still runs an older release.
+ */
+int store_use_feature(struct store *s, uint32_t level, const char *name, struct err *e);
+
+/* Add a feature to the list in `dir`. Blocks for a sync the first time. */
+int features_note(const char *dir, uint32_t level, const char *name, struct err *e);
+/* Append to `out`, with commas, the names in the list of `dir` that a release of `level` lacks. */
+int features_above(const char *dir, uint32_t level, struct buf *out, struct err *e);
+bool features_have(struct str list, struct str line); /* `line` has no newline */
