@@ -112,6 +112,7 @@
 #define LIMIT_LOG_FILES            100                 /* rotated files of one stream of a task */
 #define LIMIT_FILES_BROWSE         10000               /* entries of one directory listed by /files/browse */
 #define LIMIT_TASK_ARGS            4096                /* words of a task's command line */
+#define LIMIT_JOB_RUNS             10000               /* active runs of one job: each waiting one takes 2 KB of the leader */
 #define LIMIT_TASK_CHECKS          32                  /* health checks of one task, and its general one */
 #define LIMIT_CHECK_INTERVAL_US    (100LL * 1000)      /* minimum interval, so that an interval of 0 is not a busy loop */
 #define LIMIT_TASK_ENV_BYTES       (1024 * 1024)       /* environment of a task; execve takes about as much */
