@@ -20,6 +20,8 @@ static int get_meta(struct kv_txn *txn, struct str key, struct str *out, struct 
 	int rc = kv_get(txn, &fsm_meta_table, key, out, e);
 	if (rc != E_NOTFOUND)
 		return rc;
+	if (e)
+		e->code = 0;
 	*out = STR("");
 	return 0;
 }
