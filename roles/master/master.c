@@ -32,6 +32,7 @@
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/secrets/secrets.h"
 #include "roles/master/quorum/quorum.h"
+#include "roles/master/status/status.h"
 #include "roles/master/zookeeper/tree.h"
 #include "roles/master/zookeeper/zoo_cfg.h"
 #include "roles/master/zookeeper/zookeeper.h"
@@ -225,6 +226,7 @@ static void on_prepared(void *arg)
 		metronome_lead(m->metronome, true);
 		history_lead(m->history, true);
 		page_lead(m->page, true);
+		status_lead(m->status, true);
 		zookeeper_publish(m->zookeeper, true);
 	}
 	keyval_lead(m->keyval, true);
@@ -248,6 +250,7 @@ static void on_role(void *arg, bool leads)
 		LOG(INFO, "no longer leading", "master=%s ip=%s term=%llu", m->id, m->node.ip, (unsigned long long)store_term(m->store));
 	m->leads = false;
 	zookeeper_publish(m->zookeeper, false);
+	status_lead(m->status, false);
 	history_lead(m->history, false);
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
@@ -327,6 +330,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	http_routes_add(&ls->adminrouter_routes, history_routes, m->history);
 	http_routes_add(&ls->adminrouter_routes, page_routes, m->page);
 	http_routes_add(&ls->adminrouter_routes, explain_routes, m);
+	status_routes_add(&ls->adminrouter_routes, m->status);
 	exhibitor_routes_add(&ls->exhibitor_routes, m->exhibitor);
 	mesos_serve_drivers(m->mesos, &ls->mesos_routes);
 	adminrouter_front(m->adminrouter, &ls->adminrouter_routes);
@@ -420,6 +424,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->exhibitor = exhibitor_new(m);
 	m->cosmos = cosmos_new(m);
 	m->page = page_new(m);
+	m->status = status_new(m);
 	m->adminrouter = adminrouter_new(m);
 	m->backups = backups_new(m);
 	store_on_role(m->store, on_role, m);
@@ -542,6 +547,7 @@ static void stop(struct master *m, struct listeners *ls)
 	leadership_free(m->lead);
 	backups_free(m->backups);
 	adminrouter_free(m->adminrouter);
+	status_free(m->status);
 	page_free(m->page);
 	cosmos_free(m->cosmos);
 	exhibitor_free(m->exhibitor);

@@ -26,6 +26,7 @@ struct zookeeper;
 struct exhibitor;
 struct iam;
 struct overlay;
+struct cluster_status;
 
 /* Settings of the ZooKeeper server (zookeeper/). The comments give the names in zoo.cfg. */
 struct zookeeper_config {
@@ -90,6 +91,7 @@ struct master {
 	struct exhibitor *exhibitor;
 	struct iam *iam;
 	struct overlay *overlay;
+	struct cluster_status *status;
 	char id[37];                   /* uuid of this process; prefix of agent and framework ids */
 	bool leads;
 	int64_t elected_unix_us;

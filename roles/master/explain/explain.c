@@ -3,19 +3,12 @@
 
 #include "net/json.h"
 #include "roles/master/iam/iam.h"
-#include "roles/master/quorum/leadership.h"
+#include "roles/master/quorum/at_leader.h"
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/metronome/metronome.h"
 
-#define FORWARDED "DCOS-Forwarded"       /* header on requests between masters */
 #define MESOS "dcos:adminrouter:ops:mesos"
-
-static void nobody_leads(struct http_req *r)
-{
-	http_set_header(r, "Retry-After", "1");
-	http_reply_text(r, 503, "no master leads now; try again in a moment");
-}
 
 /* Whether the client may see `id` as an app or as one of an app's tasks. */
 static bool sees_app(const struct master *m, struct http_req *r, const char *id, const char *app)
@@ -73,21 +66,11 @@ static void answer(struct master *m, struct http_req *r, const char *id)
 static void get_explain(struct http_req *r)
 {
 	struct master *m = r->arg;
-	static const char *const headers[] = { FORWARDED ": true", NULL };
 	struct str id = http_query(r, "id");
-	struct leader_info f;
-	if (!id.p || id.len == 0) {
+	if (!id.p || id.len == 0)
 		http_reply_text(r, 400, "missing ?id=: specify an app, task, framework or job");
-	} else if (!leadership_current(m->lead, &f)) {
-		leadership_wait(m->lead, r, get_explain, nobody_leads);
-	} else if (f.self) {
+	else if (at_leader(m, r, get_explain))
 		answer(m, r, arena_str(&r->arena, id));
-	} else if (str_eq(http_req_header(r, FORWARDED), STR("true"))) {
-		nobody_leads(r);             /* each master believes that the other leads */
-	} else {
-		struct leader_service to = { LEADER_ADMINROUTER, arena_str(&r->arena, r->target), headers, get_explain, nobody_leads };
-		leadership_proxy(m->lead, r, &to);
-	}
 }
 
 const struct route explain_routes[] = {

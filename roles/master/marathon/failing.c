@@ -127,6 +127,11 @@ static void say_end(struct buf *out, const char *message)
 		buf_printf(out, " (%s)", strsignal(signal_in(text)));
 }
 
+bool failure_is_memory(const struct failure *f)
+{
+	return cstr_starts(f->message, "Memory limit exceeded");
+}
+
 void failure_say(struct buf *out, const struct app *app)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -135,7 +140,7 @@ void failure_say(struct buf *out, const struct app *app)
 	if (cause) {
 		buf_puts(out, "health check: ");
 		check_cause_say(out, cause, app->spec);
-	} else if (!cstr_starts(line, "Memory limit exceeded")) {
+	} else if (!failure_is_memory(&app->failure)) {
 		say_end(out, line);
 	} else if (spec_is_pod(app->spec)) {
 		buf_puts(out, "a container needs more memory than it may have");

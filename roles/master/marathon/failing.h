@@ -10,6 +10,7 @@
 bool app_fails(const struct app *app);
 /* wall clock: when it stops counting as failing, barring new failures */
 int64_t app_fails_until_us(const struct app *app);
+bool failure_is_memory(const struct failure *f);             /* the task exceeded its limit */
 void failure_say(struct buf *out, const struct app *app);    /* e.g. "health check: GET /up answered 404 Not Found" */
 /* Writes why a health check failed, without the host: "GET /up answered 404". */
 void check_cause_say(struct buf *out, const char *cause, const struct spec *spec);

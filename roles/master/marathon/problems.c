@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/marathon/problems.h"
+
+#include "roles/master/marathon/failing.h"
+#include "roles/master/marathon/waiting.h"
+#include "roles/master/mesos/problems.h"
+
+/* An explanation may test every agent, so further apps get only their counts. */
+#define EXPLAINED_MAX 100
+
+static int64_t count_ready(const struct app *app)
+{
+	int64_t ready = 0;
+	for (size_t k = 0; k < app->instance_count; k++)
+		ready += instance_ready(app->instances[k]);
+	return ready;
+}
+
+/* The time since the deployment began or an instance became ready. Intended waits do not count. */
+static int64_t stalled_us(const struct app *app, int64_t unix_us)
+{
+	if (!app->deployment || app->done || app->waits == WAIT_TURN || app->waits == WAIT_TRIAL)
+		return 0;
+	int64_t progress_us = app->deployment->unix_us + app->spec->observe_us;
+	for (size_t k = 0; k < app->instance_count; k++)
+		progress_us = MAX(progress_us, app->instances[k]->visible_us);
+	return unix_us - progress_us;
+}
+
+static struct app_condition condition_of(const struct app *app, int64_t unix_us)
+{
+	bool fails = app_fails(app) && (app->failure.times > 1 || app->deployment);
+	return (struct app_condition){
+		.wanted = app->spec->instances,
+		.ready = count_ready(app),
+		.fails = fails,
+		.out_of_memory = fails && failure_is_memory(&app->failure),
+		.unplaced = waits_for_offer(app) && app_wants_offers(app),
+		.deploying = app->deployment != NULL,
+		.stalled_us = stalled_us(app, unix_us),
+	};
+}
+
+/* Fills `out` with app id -> the silent or drained node that has one of its volumes. */
+static void find_absent_volumes(const struct marathon *ma, struct map *out)
+{
+	map_each(&ma->reservations, entry)
+	{
+		const struct reservation *rv = entry->value;
+		const char *host = mesos_absent_host(ma->master->mesos, rv->agent_id);
+		if (host && !rv->given_up)
+			(void)map_put_c(out, rv->app_id, (void *)host);
+	}
+}
+
+static const char *node_to_blame(const struct app *app, const struct map *absent_volumes)
+{
+	const char *host = map_find_c(absent_volumes, app->id);
+	for (size_t k = 0; !host && k < app->instance_count; k++)
+		host = mesos_absent_host(app->ma->master->mesos, app->instances[k]->agent_id);
+	return host;
+}
+
+/* The sentence that /v2/apps has for it, or NULL. */
+static const char *explanation(struct arena *a, const struct app *app)
+{
+	AUTO_BUF struct buf json = BUF_INIT;
+	struct jw w = jw_start(&json);
+	yyjson_val *fields;
+	jw_obj(&w, NULL);
+	out_waiting(&w, app);
+	jw_end(&w);
+	if (json_parse_in(a, buf_view(&json), &fields, NULL) != 0)
+		return NULL;
+	return json_str(fields, "failing", json_str(fields, "waitingFor", NULL));
+}
+
+void marathon_find_problems(struct master *m, struct problem_list *l)
+{
+	struct map absent_volumes = {0};
+	size_t found = 0;
+	find_absent_volumes(m->marathon, &absent_volumes);
+	map_each(&m->marathon->apps, entry)
+	{
+		const struct app *app = entry->value;
+		if (!app->spec)
+			continue;
+		struct app_condition c = condition_of(app, l->unix_us);
+		enum problem_code code = problem_of_app(&c);
+		if (code == PROBLEM_NONE)
+			continue;
+		const char *why = found++ < EXPLAINED_MAX ? explanation(&l->arena, app) : NULL;
+		struct problem *p = problems_add(
+			l, code, app->id, "%s%s%lld of %lld instances ready", why ? why : "",
+			why ? "; " : "", (long long)c.ready, (long long)c.wanted);
+		p->node = arena_strdup(&l->arena, node_to_blame(app, &absent_volumes));
+	}
+	map_fini(&absent_volumes);
+}
+
+static int64_t count_wanted(const struct app *app)
+{
+	return app->spec->instances;
+}
+
+void marathon_each_series(void *master, metric_fn *fn, void *fn_arg)
+{
+	static const struct {
+		const char *name, *help;
+		int64_t (*value)(const struct app *app);
+	} series[] = {
+		{"app/instances_wanted", "instances that the definition asks for", count_wanted},
+		{"app/instances_ready", "instances that run and pass their checks", count_ready},
+	};
+	const struct master *m = master;
+	AUTO_BUF struct buf labels = BUF_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(series); i++) {
+		struct metric_value v = {.name = series[i].name, .help = series[i].help};
+		map_each(&m->marathon->apps, entry)
+		{
+			const struct app *app = entry->value;
+			if (!app->spec)
+				continue;
+			buf_reset(&labels);
+			metric_label(&labels, "app", str_of(app->id));
+			v.labels = buf_cstr(&labels);
+			v.value = (double)series[i].value(app);
+			fn(fn_arg, &v);
+		}
+	}
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/mesos/problems.h"
+
+#include "roles/master/mesos/mesos_int.h"
+
+static bool is_silent(const struct agent *a)
+{
+	return a->sm.state != AGENT_ACTIVE || a->suspect;
+}
+
+static void add_silent(struct problem_list *l, const struct agent *a)
+{
+	const char *host = a->info->hostname;
+	struct problem *p;
+	if (a->lost_us != 0 || a->sm.state == AGENT_UNREACHABLE)
+		p = problems_add(l, PROBLEM_NODE_LOST, host, "the node does not answer");
+	else
+		p = problems_add(l, PROBLEM_NODE_DISCONNECTED, host,
+				 "its agent is not connected to the masters");
+	p->node = p->object;
+	if (a->sm.state == AGENT_UNREACHABLE && a->unreachable_us != 0)
+		p->since_us = a->unreachable_us;
+}
+
+static void add_drained(struct problem_list *l, const struct agent *a)
+{
+	struct problem *p = problems_add(l, PROBLEM_NODE_DRAINED, a->info->hostname,
+					 "the node is %s and accepts no new tasks",
+					 a->life.drain_us != 0 ? "drained" : "deactivated");
+	if (a->life.drain_us != 0)
+		p->since_us = a->life.drain_us;
+	problems_excuse_node(l, a->info->hostname);
+	problems_excuse_node(l, a->ip); /* a master on that machine is known by its address */
+}
+
+void mesos_find_problems(struct master *m, struct problem_list *l)
+{
+	if (!m->mesos->model)
+		return;
+	list_each(&m->mesos->model->agent_list, it)
+	{
+		const struct agent *a = list_entry(it, struct agent, link);
+		if (a->going || a->leaving)
+			continue;
+		if (is_silent(a))
+			add_silent(l, a);
+		if (a->life.deactivated)
+			add_drained(l, a);
+	}
+}
+
+const char *mesos_absent_host(const struct mesos *ms, const char *agent_id)
+{
+	const struct agent *a = ms->model ? agents_find(ms->model, agent_id) : NULL;
+	return a && (is_silent(a) || a->life.deactivated) ? a->info->hostname : NULL;
+}

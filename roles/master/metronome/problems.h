@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the problems of scheduled jobs. */
+#pragma once
+
+#include "roles/master/master.h"
+#include "roles/master/problems/problems.h"
+
+void metronome_find_problems(struct master *m, struct problem_list *l);
+/* Reports the series that each of them has. */
+void metronome_each_series(void *master, metric_fn *fn, void *fn_arg);

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/problems/problems.h"
+
+#include <stdarg.h>
+
+#include "net/base/format.h"
+
+#define CAUSE_BYTES 600
+
+void problems_init(struct problem_list *l, int64_t unix_us)
+{
+	*l = (struct problem_list){.arena = ARENA_INIT, .unix_us = unix_us, .by_key.borrows = true};
+}
+
+void problems_fini(struct problem_list *l)
+{
+	map_fini(&l->by_key);
+	map_fini(&l->maintenance);
+	arena_fini(&l->arena);
+}
+
+static char *remedy_for(struct arena *a, const char *pattern, const char *object)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	for (const char *hole; (hole = strstr(pattern, "{}")); pattern = hole + 2)
+		buf_printf(&out, "%.*s%s", (int)(hole - pattern), pattern, object);
+	buf_puts(&out, pattern);
+	return arena_str(a, buf_view(&out));
+}
+
+/* Causes quote what tasks wrote, and end up in terminals and headers. */
+static char *one_line(struct arena *a, const char *text)
+{
+	char *line = arena_strdup(a, text);
+	for (char *c = line; *c; c++)
+		if ((unsigned char)*c < ' ' || *c == 0x7f)
+			*c = ' ';
+	return line;
+}
+
+struct problem *problems_add(struct problem_list *l, enum problem_code code, const char *object,
+			     const char *cause, ...)
+{
+	assert(code < PROBLEM_NONE);
+	char text[CAUSE_BYTES];
+	va_list ap;
+	va_start(ap, cause);
+	(void)format_list(text, sizeof(text), cause, ap); /* a long cause is cut */
+	va_end(ap);
+
+	struct arena *a = &l->arena;
+	struct problem *p = arena_new(a, struct problem);
+	p->rule = &problem_rules[code];
+	p->object = one_line(a, object);
+	p->key = arena_printf(a, "%s %s %s", problem_kind_name(p->rule->kind), p->rule->topic,
+			      p->object);
+	p->cause = one_line(a, text);
+	p->remedy = remedy_for(a, p->rule->remedy, p->object);
+	p->since_us = p->rule_since_us = l->unix_us;
+	(void)map_put_c(&l->by_key, p->key, p);
+	return p;
+}
+
+void problems_excuse_node(struct problem_list *l, const char *node)
+{
+	(void)map_put_c(&l->maintenance, node, (void *)problem_rules); /* any value but NULL */
+}
+
+static void inherit(struct problem *p, const struct problem *before)
+{
+	p->since_us = MIN(p->since_us, before->since_us);
+	p->listed_us = before->listed_us;
+	p->planned_us = before->planned_us;
+	if (p->rule == before->rule)
+		p->rule_since_us = MIN(p->rule_since_us, before->rule_since_us);
+}
+
+/* What a lost node takes with it is listed together with that node. */
+static int64_t patience_us(const struct problem *p)
+{
+	if (p->node && p->rule->kind == ABOUT_APP)
+		return problem_rules[PROBLEM_NODE_LOST].patience_us;
+	return p->rule->patience_us;
+}
+
+/* Machines come before apps, as they may be the cause. */
+static int worst_first(const void *left, const void *right)
+{
+	const struct problem *a = *(struct problem *const *)left;
+	const struct problem *b = *(struct problem *const *)right;
+	if (a->rule->severity != b->rule->severity)
+		return (int)b->rule->severity - (int)a->rule->severity;
+	if (a->rule->kind != b->rule->kind)
+		return (int)a->rule->kind - (int)b->rule->kind;
+	return strcmp(a->key, b->key);
+}
+
+void problems_settle(struct problem_list *l, const struct problem_list *previous)
+{
+	l->listed = arena_array(&l->arena, struct problem *, map_count(&l->by_key) + 1);
+	map_each(&l->by_key, entry)
+	{
+		struct problem *p = entry->value;
+		const struct problem *before = map_find_c(&previous->by_key, p->key);
+		if (before)
+			inherit(p, before);
+		if (p->node && map_find_c(&l->maintenance, p->node))
+			p->planned_us = l->unix_us;
+		if (p->listed_us == 0 && l->unix_us - p->rule_since_us >= patience_us(p))
+			p->listed_us = l->unix_us;
+		if (p->listed_us != 0)
+			l->listed[l->count++] = p;
+	}
+	qsort(l->listed, l->count, sizeof(struct problem *), worst_first);
+}
+
+void problems_write_one(struct jw *w, const struct problem_list *l, const struct problem *p)
+{
+	jw_obj(w, NULL);
+	jw_str(w, "code", p->rule->code);
+	jw_str(w, "severity", severity_name(p->rule->severity));
+	jw_str(w, "kind", problem_kind_name(p->rule->kind));
+	jw_str(w, "object", p->object);
+	jw_time(w, "since", p->since_us);
+	jw_str(w, "cause", p->cause);
+	jw_str(w, "remedy", p->remedy);
+	if (p->node)
+		jw_str(w, "node", p->node);
+	jw_bool(w, "planned", p->planned_us == l->unix_us);
+	jw_end(w);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The list of problems. The leader builds a new one every few seconds: each subsystem adds what is
+ * wrong at that moment, and problems_settle compares that with the previous list to see how long it
+ * has lasted. Nothing is ever removed; a problem ends when nobody adds it. Pure.
+ */
+#pragma once
+
+#include "net/base/map.h"
+#include "net/json.h"
+#include "roles/master/problems/rules.h"
+
+/* Strings are in the list's arena. Times are of the wall clock. */
+struct problem {
+	const struct problem_rule *rule;
+	const char *key; /* kind, topic and object: the same while the problem lasts */
+	const char *object, *cause, *remedy;
+	const char *node; /* the machine whose absence is the cause, or NULL */
+	int64_t since_us; /* now, unless the finder knows better */
+
+	/* Set by problems_settle: */
+	int64_t rule_since_us;
+	int64_t listed_us;  /* 0: the rule's patience has not run out */
+	int64_t planned_us; /* when its node was last seen in maintenance; 0: never */
+};
+
+struct problem_list {
+	struct arena arena;
+	int64_t unix_us;
+	struct map by_key;       /* all that were added */
+	struct map maintenance;  /* names and addresses of drained nodes */
+	struct problem **listed; /* the worst first */
+	size_t count;
+};
+
+void problems_init(struct problem_list *l, int64_t unix_us);
+void problems_fini(struct problem_list *l);
+
+/* Copies the object and the cause. The caller may then set remedy, node and since_us. */
+struct problem *problems_add(struct problem_list *l, enum problem_code code, const char *object,
+			     const char *cause, ...) PRINTF(4, 5);
+/* Makes the problems that this node causes count as planned work. */
+void problems_excuse_node(struct problem_list *l, const char *node);
+/* Call once, after the last problems_add. */
+void problems_settle(struct problem_list *l, const struct problem_list *previous);
+
+void problems_write_one(struct jw *w, const struct problem_list *l, const struct problem *p);

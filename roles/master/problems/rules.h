@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Everything that can be wrong with a cluster, one row each.
+ *
+ * code      what programs see; it never changes
+ * kind      of the object, which decides who may see the problem
+ * topic     an object has one problem per topic, which may change its code while it lasts
+ * patience  how long the condition must hold before it is listed
+ * remedy    {} stands for the object
+ */
+#pragma once
+
+#include "net/base/base.h"
+
+/* Apps and jobs show to those who may read them, all other kinds to operators. */
+enum problem_kind { ABOUT_CLUSTER, ABOUT_MASTER, ABOUT_NODE, ABOUT_APP, ABOUT_JOB };
+/* A notice is listed, but sends no alert and fails no command. */
+enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_COUNT };
+
+/* clang-format off */
+#define PROBLEM_RULES(X) \
+	/* name              code                  kind     topic       severity  patience  remedy */ \
+	X(APP_DOWN,          "app-down",           APP,     "running",  CRITICAL, 5 * SEC,  "run `dcos explain {}`") \
+	X(APP_OUT_OF_MEMORY, "app-out-of-memory",  APP,     "running",  WARNING,  0,        "raise its limit: `dcos marathon app update {} mem=MIB`") \
+	X(APP_CRASHING,      "app-crashing",       APP,     "running",  WARNING,  0,        "run `dcos explain {}`") \
+	X(APP_UNPLACED,      "app-unplaced",       APP,     "running",  WARNING,  5 * SEC,  "`dcos explain {}` shows what each node lacks") \
+	X(APP_DEGRADED,      "app-degraded",       APP,     "running",  WARNING,  30 * SEC, "run `dcos explain {}`") \
+	X(DEPLOYMENT_STUCK,  "deployment-stuck",   APP,     "running",  WARNING,  0,        "run `dcos explain {}`; `dcos marathon deployment rollback` undoes the change") \
+	X(JOB_FAILED,        "job-failed",         JOB,     "outcome",  WARNING,  0,        "see `dcos job history --failures {}`, then `dcos job run {}`") \
+	X(JOB_MISSED,        "job-missed",         JOB,     "outcome",  WARNING,  0,        "`dcos job run {}` runs it now") \
+	X(NODE_LOST,         "node-lost",          NODE,    "answers",  CRITICAL, 5 * SEC,  "check that the machine is up; if it is gone for good, run `dcos node decommission {}`") \
+	X(NODE_DISCONNECTED, "node-disconnected",  NODE,    "answers",  WARNING,  30 * SEC, "run `dcos-node doctor` on it") \
+	X(NODE_DRAINED,      "node-drained",       NODE,    "drained",  NOTICE,   0,        "when the work on it is done, run `dcos node reactivate {}`") \
+	X(MASTER_DOWN,       "master-down",        MASTER,  "answers",  WARNING,  5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
+	X(MAJORITY_AT_RISK,  "majority-at-risk",   MASTER,  "answers",  CRITICAL, 5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
+	X(MASTER_READ_ONLY,  "master-read-only",   MASTER,  "store",    CRITICAL, 0,        "free space on its disk: `dcos-node help recovery-disk`")
+
+#define PROBLEM_ENUM(name, ...) PROBLEM_##name,
+enum problem_code { PROBLEM_RULES(PROBLEM_ENUM) PROBLEM_NONE };
+/* clang-format on */
+
+struct problem_rule {
+	const char *code;
+	enum problem_kind kind;
+	const char *topic;
+	enum severity severity;
+	int64_t patience_us;
+	const char *remedy;
+};
+extern const struct problem_rule problem_rules[PROBLEM_NONE];
+
+const char *problem_kind_name(enum problem_kind kind);
+const char *severity_name(enum severity severity);
+
+struct app_condition {
+	int64_t wanted, ready; /* instances, of any version */
+	bool fails;            /* its instances end soon after they start */
+	bool out_of_memory;    /* that is why */
+	bool unplaced;         /* an instance waits for a node */
+	bool deploying;
+	int64_t stalled_us; /* how long that deployment has made no progress */
+};
+
+/* The problem that describes the app best, or PROBLEM_NONE. */
+enum problem_code problem_of_app(const struct app_condition *app);

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/quorum/at_leader.h"
+
+#include "roles/master/quorum/leadership.h"
+
+#define FORWARDED "DCOS-Forwarded" /* header on requests between masters */
+
+static void nobody_leads(struct http_req *r)
+{
+	http_set_header(r, "Retry-After", "1");
+	http_reply_text(r, 503, "no master leads now; try again in a moment");
+}
+
+bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http_req *r))
+{
+	static const char *const headers[] = {FORWARDED ": true", NULL};
+	struct leader_info leader;
+	if (!leadership_current(m->lead, &leader)) {
+		leadership_wait(m->lead, r, handler, nobody_leads);
+	} else if (leader.self) {
+		return true;
+	} else if (str_eq(http_req_header(r, FORWARDED), STR("true"))) {
+		nobody_leads(r); /* each master believes that the other leads */
+	} else {
+		struct leader_service to = {LEADER_ADMINROUTER, arena_str(&r->arena, r->target),
+					    headers, handler, nobody_leads};
+		leadership_proxy(m->lead, r, &to);
+	}
+	return false;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/status/finders.h"
+
+#include "roles/master/marathon/problems.h"
+#include "roles/master/mesos/problems.h"
+#include "roles/master/metronome/problems.h"
+#include "roles/master/quorum/problems.h"
+
+/* Each runs on the leader every few seconds. It must be quick and change nothing. */
+static void (*const finders[])(struct master *m, struct problem_list *l) = {
+	quorum_find_problems,
+	mesos_find_problems,
+	marathon_find_problems,
+	metronome_find_problems,
+};
+
+void finders_run(struct master *m, struct problem_list *l)
+{
+	for (size_t i = 0; i < ARRAY_LEN(finders); i++)
+		finders[i](m, l);
+}

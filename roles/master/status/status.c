@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/status/status.h"
+
+#include "roles/master/iam/iam.h"
+#include "roles/master/marathon/marathon.h"
+#include "roles/master/marathon/problems.h"
+#include "roles/master/metronome/metronome.h"
+#include "roles/master/metronome/problems.h"
+#include "roles/master/quorum/at_leader.h"
+#include "roles/master/status/finders.h"
+
+#define LOOK_US  (2 * SEC)
+#define FRESH_US (200 * MSEC) /* a request gets a list that is no older */
+
+struct cluster_status {
+	struct master *master;        /* borrowed */
+	struct problem_list problems; /* empty unless this master leads */
+	int64_t looked_us;
+	struct loop_timer timer;
+};
+
+static void look(struct cluster_status *s)
+{
+	struct loop *loop = s->master->node.loop;
+	struct problem_list previous = s->problems;
+	problems_init(&s->problems, loop_unix_us(loop));
+	finders_run(s->master, &s->problems);
+	problems_settle(&s->problems, &previous);
+	problems_fini(&previous);
+	s->looked_us = loop_now_us(loop);
+}
+
+static void status_on_time(struct loop_timer *t)
+{
+	struct cluster_status *s = container_of(t, struct cluster_status, timer);
+	look(s);
+	loop_timer_start_lazy(s->master->node.loop, t, LOOK_US, status_on_time);
+}
+
+/* ---- metrics ---- */
+
+/* These name no object, so they can be among the master's own metrics. */
+static void each_total(void *arg, metric_fn *fn, void *fn_arg)
+{
+	const struct cluster_status *s = arg;
+	size_t totals[SEVERITY_COUNT] = {0};
+	for (size_t i = 0; i < s->problems.count; i++)
+		totals[s->problems.listed[i]->rule->severity]++;
+	for (enum severity k = 0; k < SEVERITY_COUNT; k++) {
+		AUTO_FREE char *name = xasprintf("problems/%s", severity_name(k));
+		AUTO_FREE char *labels = xasprintf("severity=\"%s\"", severity_name(k));
+		fn(fn_arg, &(struct metric_value){METRIC_GAUGE, name, "problems of the cluster",
+						  (double)totals[k], "problems", labels});
+	}
+}
+
+static void each_problem(void *arg, metric_fn *fn, void *fn_arg)
+{
+	const struct cluster_status *s = arg;
+	for (size_t i = 0; i < s->problems.count; i++) {
+		const struct problem *p = s->problems.listed[i];
+		AUTO_BUF struct buf labels = BUF_INIT;
+		metric_label(&labels, "code", str_of(p->rule->code));
+		metric_label(&labels, "object", str_of(p->object));
+		metric_label(&labels, "severity", str_of(severity_name(p->rule->severity)));
+		fn(fn_arg,
+		   &(struct metric_value){METRIC_GAUGE, "problem", "1 while the problem lasts", 1,
+					  NULL, buf_cstr(&labels)});
+	}
+}
+
+/* ---- HTTP ---- */
+
+static bool may_see(struct master *m, struct http_req *r, const struct problem *p)
+{
+	const struct access_door *door = iam_door(m->iam, IAM_ADMINROUTER);
+	if (p->rule->kind == ABOUT_APP)
+		return marathon_shows(m->marathon, r, p->object);
+	if (p->rule->kind == ABOUT_JOB)
+		return metronome_shows(m->metronome, r, p->object);
+	return access_sees(door, r, "dcos:adminrouter:ops:mesos", MAY_FULL) ||
+	       access_sees(door, r, "dcos:adminrouter:ops:system-health", MAY_FULL);
+}
+
+static void get_problems(struct http_req *r)
+{
+	struct cluster_status *s = r->arg;
+	if (!at_leader(s->master, r, get_problems))
+		return;
+	if (loop_now_us(r->loop) - s->looked_us > FRESH_US)
+		look(s);
+
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	jw_obj(&w, NULL);
+	jw_arr(&w, "problems");
+	for (size_t i = 0; i < s->problems.count; i++)
+		if (may_see(s->master, r, s->problems.listed[i]))
+			problems_write_one(&w, &s->problems, s->problems.listed[i]);
+	jw_end(&w);
+	jw_end(&w);
+	http_reply_json(r, 200, &out);
+}
+
+static void get_metrics(struct http_req *r)
+{
+	struct cluster_status *s = r->arg;
+	if (!at_leader(s->master, r, get_metrics))
+		return;
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct metrics all = {0};
+	metrics_add(&all, (struct metric_set){.more = each_problem, .arg = s});
+	metrics_add(&all, (struct metric_set){.more = marathon_each_series, .arg = s->master});
+	metrics_add(&all, (struct metric_set){.more = metronome_each_series, .arg = s->master});
+	metrics_prometheus(&all, &out);
+	http_reply(r, 200, "text/plain; version=0.0.4", buf_view(&out));
+}
+
+/* clang-format off */
+const struct route status_routes[] = {
+	/* method  path                 handler       permission                             body  help */
+	{ GET,     "/dcos/v1/problems", get_problems, "login",                               0,    "What is wrong now, as far as the user may see it" },
+	{ GET,     "/dcos/v1/metrics",  get_metrics,  "dcos:adminrouter:ops:system-metrics", 0,    "Prometheus series for each problem, app and job" },
+	ROUTE_END,
+};
+/* clang-format on */
+
+void status_routes_add(struct http_routes *rs, struct cluster_status *s)
+{
+	http_routes_add(rs, status_routes, s);
+}
+
+/* ---- life cycle ---- */
+
+struct cluster_status *status_new(struct master *m)
+{
+	struct cluster_status *s = xcalloc(1, sizeof(*s));
+	s->master = m;
+	problems_init(&s->problems, 0);
+	metrics_add(&m->node.metrics, (struct metric_set){.more = each_total, .arg = s});
+	return s;
+}
+
+void status_lead(struct cluster_status *s, bool leads)
+{
+	problems_fini(&s->problems);
+	problems_init(&s->problems, 0);
+	loop_timer_stop(&s->timer);
+	if (leads)
+		loop_timer_start_lazy(s->master->node.loop, &s->timer, LOOK_US, status_on_time);
+}
+
+void status_free(struct cluster_status *s)
+{
+	if (!s)
+		return;
+	status_lead(s, false);
+	free(s);
+}
