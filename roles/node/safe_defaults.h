@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells a role without the replicated state which defaults its cluster has (store/cluster_id.h). */
+#pragma once
+
+#include "roles/node/node.h"
+
+/*
+ * Whether the stricter defaults apply. Reads the view, or the saved id while that is empty or not
+ * open. False on a node that has never heard from a master.
+ */
+bool safe_defaults_apply(struct node *n);
