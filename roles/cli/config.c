@@ -15,6 +15,7 @@
 #include "roles/cli/cli.h"
 #include "roles/node/access/access.h"
 #include "roles/node/machine/authorities.h"
+#include "roles/node/machine/versions.h"
 #include "store/disk.h"
 
 #define TIMEOUT_SECONDS_MAX 86400
@@ -328,20 +329,15 @@ bool config_has_tls(const char *cluster_id, const char *url)
 
 /* ---- on an installed master, root needs no cluster setup ---- */
 
-#define MASTER_CONF "/opt/mesosphere/etc/master.conf"
-
-static char *installed_address(void)
+/* Admin Router's own port, which answers also while a server's edge does not. */
+static char *installed_router(void)
 {
-	AUTO_FREE char *text = NULL;
-	struct str rest = { NULL, 0 };
-	if (file_read(MASTER_CONF, &text, NULL) == 0)
-		rest = str_of(text);
-	while (rest.p && rest.len > 0) {
-		struct str line = str_cut(&rest, '\n');
-		if (str_starts(line, STR("ip = ")))
-			return str_dup(str_from(line, 5));
-	}
-	return NULL;
+	char ip[INSTALLED_ADDRESS_MAX], port[8];
+	if (!installed_address("master", ip))
+		return NULL;
+	if (!installed_setting("master", "adminrouter-port", port, sizeof(port)))
+		return xstrdup(ip);
+	return xasprintf("%s:%s", ip, port);
 }
 
 /* Returns root's token if exactly one cluster has a master here, else NULL. */
@@ -366,7 +362,7 @@ static char *only_local_token(void)
 
 static bool load_installed(struct cli *c)
 {
-	AUTO_FREE char *address = installed_address();
+	AUTO_FREE char *address = installed_router();
 	AUTO_FREE char *token = only_local_token();
 	if (!address || getenv("DCOS_CLUSTER"))
 		return false;

@@ -155,6 +155,8 @@ static void catch_up(struct loop_timer *t)
 void iam_start(struct iam *iam)
 {
 	iam->may_lag = access_is_closed(&iam->doors[IAM_ADMINROUTER]);
+	/* `install` closes a new cluster before it has an administrator, which a stored mode needs. */
+	iam->source.first_mode = iam->may_lag ? iam_Mode_STRICT : iam_Mode_DISABLED;
 	if (iam->may_lag)
 		catch_up(&iam->catch_up_again);
 	store_on_applied(iam->master->store, on_applied, iam);

@@ -37,7 +37,7 @@ void policy_source_fini(struct policy_source *s)
 	map_each(&s->lists, it)
 		free(it->value);
 	map_fini(&s->lists);
-	*s = (struct policy_source){ 0 };
+	*s = (struct policy_source){ .first_mode = s->first_mode };
 }
 
 static void replace_list(struct source_reading *r, struct str name, const iam_Policy *part)
@@ -108,7 +108,8 @@ int policy_source_read(struct policy_source *s, struct store *store, struct fact
 	if (*out_changed) {
 		if (!follows || store_feed(txn, s->index, on_change, &r, &reached, e) != 0 || r.rc != 0)
 			rc = read_all(&r, txn);
-		replace_list(&r, STR("mode"), &(iam_Policy){ .has_mode = true, .mode = settings.mode });
+		iam_Mode mode = settings.has_mode ? settings.mode : s->first_mode;
+		replace_list(&r, STR("mode"), &(iam_Policy){ .has_mode = true, .mode = mode });
 	}
 	s->loaded = rc == 0;
 	s->index = store_applied(store);

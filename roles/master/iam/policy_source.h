@@ -8,6 +8,7 @@
 /* All zero at first. */
 struct policy_source {
 	struct map lists;            /* table's number and row's key -> struct str: the row's facts */
+	iam_Mode first_mode;         /* counts until a mode is stored; set by the owner */
 	bool loaded;
 	uint64_t index, replaced;    /* store_applied and store_replaced at the last call */
 	uint64_t changes;            /* of the settings then */

@@ -187,7 +187,8 @@ static int take_reply(struct join *j, struct str payload, struct err *e)
 		return redirect(j, reply.leader, e);
 	if (!reply.cert_pem || !reply.ca_pem)
 		return err_set(e, E_MALFORMED, "the master's reply has no certificate");
-	if (reply.closed && closed_remember(j->node, true, e) != 0)      /* before any port opens */
+	/* Before any port opens. `install` assumes a closed cluster. */
+	if (reply.closed != closed_recall(j->node) && closed_remember(j->node, reply.closed, e) != 0)
 		return e->code;
 	free(j->cert_pem);
 	free(j->ca_pem);

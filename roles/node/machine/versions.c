@@ -68,16 +68,22 @@ bool versions_switching(void)
 	return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
 }
 
-bool installed_address(const char *role, char out[INSTALLED_ADDRESS_MAX])
+bool installed_setting(const char *role, const char *name, char *out, size_t size)
 {
 	AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", role);
 	AUTO_FREE char *text = NULL;
+	bool found = false;
 	if (file_read(path, &text, NULL) != 0)
 		return false;
 	for (struct str rest = str_of(text); rest.p && rest.len > 0;) {
-		struct str value = str_cut(&rest, '\n'), name = str_trim(str_cut(&value, '='));
-		if (str_eq_c(name, "ip"))
-			return str_put(out, INSTALLED_ADDRESS_MAX, str_trim(value));
+		struct str value = str_cut(&rest, '\n');
+		if (str_eq_c(str_trim(str_cut(&value, '=')), name))
+			found = str_put(out, size, str_trim(value));
 	}
-	return false;
+	return found;
+}
+
+bool installed_address(const char *role, char out[INSTALLED_ADDRESS_MAX])
+{
+	return installed_setting(role, "ip", out, INSTALLED_ADDRESS_MAX);
 }

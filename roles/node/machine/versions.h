@@ -34,5 +34,7 @@ bool version_id_ok(struct str id);
 bool version_link_read(const char *link, char out_id[PACKAGE_ID_MAX]);
 /* Whether an upgrade is restarting the services. It holds a lock on PACKAGES_DIR meanwhile. */
 bool versions_switching(void);
+/* Get the last value that `install` has given this flag of the role. */
+bool installed_setting(const char *role, const char *name, char *out, size_t size);
 /* Get the address that `install` has given this role. */
 bool installed_address(const char *role, char out[INSTALLED_ADDRESS_MAX]);
