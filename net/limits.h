@@ -42,6 +42,12 @@
 #define LIMIT_SNAPSHOT_BYTES       (1ULL << 40)        /* a snapshot of the replicated state */
 #define LIMIT_CLIENTS              65536               /* clients whose last result is kept for retries */
 #define LIMIT_SEAL_ROUNDS          10000000            /* key derivation, a few seconds; a file could otherwise demand any number */
+#define LIMIT_VOLUME_NAME_BYTES    200                 /* a named volume's name, which becomes a file name */
+#define LIMIT_VOLUME_PIECE_BYTES   (512 * 1024)        /* of a volume's files in one RPC frame */
+#define LIMIT_VOLUME_ENTRY_BYTES   (4 * 1024 * 1024)   /* one file's path and attributes, or one block */
+#define LIMIT_VOLUME_DEPTH         512                 /* nested directories in a volume: each takes a descriptor */
+#define LIMIT_VOLUME_COPIERS       64                  /* copier processes of one agent */
+#define LIMIT_VOLUME_JOBS          32                  /* moves, restores and backups at a time */
 #define LIMIT_BACKUP_HEAD_BYTES    (64 * 1024)         /* a backup's header */
 #define LIMIT_BACKUP_KEYS_BYTES    (1024 * 1024)       /* keys sealed in a backup */
 #define LIMIT_BACKUP_PIECE_BYTES   (1024 * 1024)       /* of a backup in one RPC frame */
