@@ -59,6 +59,7 @@ struct log_run {
 	struct raft_log *log;            /* borrowed */
 	struct list jobs;                /* several appends, or one other job */
 	uint64_t cut;                    /* remove entries up to this index; 0: none */
+	int64_t since_us;                /* loop time of its start; 0: it reads or installs */
 	int rc;
 	struct err err, cut_err;
 	pthread_mutex_t lock;            /* guards finished */

@@ -223,6 +223,8 @@ void jobs_go(struct raft_io *io)
 		bool first = list_empty(&run->jobs);
 		if (!first && (job->kind != JOB_APPEND || bytes + job->bytes > RUN_BYTES))
 			break;
+		if (job->kind != JOB_READ && job->kind != JOB_INSTALL)
+			run->since_us = loop_now_us(io->store->loop);
 		bytes += job->bytes;
 		link = list_pop(&io->jobs);
 		list_push(&run->jobs, link);
@@ -230,6 +232,12 @@ void jobs_go(struct raft_io *io)
 			break;
 	}
 	run_submit(io);
+}
+
+int64_t store_write_us(const struct store *s)
+{
+	const struct log_run *run = s->started ? s->raft->run : NULL;
+	return run && run->since_us != 0 ? loop_now_us(s->loop) - run->since_us : 0;
 }
 
 static struct log_job *read_in(const struct list *jobs, uint64_t member, uint64_t term, bool newest)

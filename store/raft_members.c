@@ -343,7 +343,7 @@ void store_member_remove(struct store *s, uint64_t id, int64_t timeout_us, struc
 static int begin_transfer(struct store *s, uint64_t id, struct err *e)
 {
 	struct raft_io *io = s->raft;
-	if (!s->started || s->stopped.code != 0 || !raft_io_leads(s))
+	if (!s->started || s->stopped.code != 0 || !raft_io_is_leader(io))
 		return err_set(e, E_NOTLEADER, "this master does not lead");
 	if (io->transfer)
 		return err_set(e, E_BUSY, "a leadership transfer is already in progress");

@@ -105,6 +105,7 @@ uint64_t store_leader(const struct store *s);        /* the leader as far as we 
  * (until a restart).
  */
 const struct err *store_trouble(struct store *s);
+int64_t store_write_us(const struct store *s);       /* how long the log has waited for its disk; 0: idle */
 /*
  * Call fn on the loop when leadership is gained or lost, and soon after this call if the node
  * already leads.

@@ -80,7 +80,7 @@ static void fill_member(struct quorum *q, const struct store_member *m, uint64_t
 		.ip = is ? arena_strdup(a, is->ip) : NULL, .version = is ? arena_strdup(a, is->version) : NULL,
 		.has_rpc_port = is != NULL, .rpc_port = is ? is->rpc_port : 0, .has_voter = true, .voter = m->voter,
 		.has_leads = true, .leads = m->leads, .has_self = true, .self = m->self,
-		.has_connected = true, .connected = m->self || l,
+		.has_connected = true, .connected = m->self || l, .trouble = m->self ? q->trouble : l ? l->trouble : NULL,
 		.has_lag = store_leads(q->m->store), .lag = last > m->matched ? (int64_t)(last - m->matched) : 0,
 		.has_heard_us = m->heard_us != 0, .heard_us = now - m->heard_us,
 	};

@@ -30,3 +30,11 @@ size_t quorum_masters(struct quorum *q, struct quorum_master out[STORE_MEMBERS_M
 	qsort(out, count, sizeof(*out), by_host);
 	return count;
 }
+
+struct rpc_peer *quorum_peer(struct quorum *q, const char *ip)
+{
+	list_each(&q->links.links, it)
+		if (cstr_eq(list_entry(it, struct link, link)->is.ip, ip))
+			return list_entry(it, struct link, link)->peer;
+	return NULL;
+}

@@ -71,3 +71,9 @@ struct quorum_master {
 };
 /* List the known members, sorted by address. Returns their number. */
 size_t quorum_masters(struct quorum *q, struct quorum_master out[STORE_MEMBERS_MAX]);
+/* The connection to the master at this address, borrowed for this turn, or NULL. */
+struct rpc_peer *quorum_peer(struct quorum *q, const char *ip);
+
+/* ---- trouble.c ---- */
+/* If this master leads, start a transfer to the most up-to-date healthy voter, if there is one. */
+void quorum_hand_over(struct quorum *q, const char *reason);

@@ -199,6 +199,7 @@ struct quorum {
 	bool changing;
 	struct loop_timer retry;     /* retries a failed change */
 	struct loop_timer look;      /* trouble.c */
+	struct propose hand_over;
 	char trouble[TROUBLE_BYTES]; /* of this master, as link.trouble */
 	struct loop_defer again;
 	void (*step)(struct loop_defer *again);      /* callback of `again`, in quorum.c */

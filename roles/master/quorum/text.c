@@ -87,6 +87,8 @@ void text_warnings(const dcos_MasterMembers *all, struct buf *out)
 			 "machine dcos-node install --recover)\n");
 	for (size_t i = 0; led && i < all->members_count; i++) {
 		const dcos_MasterMember *m = &all->members[i];
+		if (m->trouble && m->trouble[0])
+			buf_printf(out, "%s cannot write: %s\n", text_or(m->name, "a master"), m->trouble);
 		if (m->voter && !m->connected)
 			buf_printf(out, "%s is down; if it does not come back: dcos-node master remove %s, then join another one with the "
 				   "token of dcos-node master token\n", text_or(m->name, "a voter"), text_or(m->name, "ID"));

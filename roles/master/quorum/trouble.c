@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A master whose store cannot write (disk full, or a failed sync) notifies the other masters every
- * second, so that each can report it in `status`, `dcos node list` and the web page.
+ * A master whose store cannot write (disk full or stalled, or a failed sync) notifies the other masters
+ * every second, so that each can report it in `status`, `dcos node list` and the web page. If it leads,
+ * it hands over to a master that can write.
  */
 #include "roles/master/quorum/quorum_int.h"
 
@@ -9,6 +10,8 @@
 
 #define TELL_US SEC
 #define HOLDS_US (5 * SEC)               /* a report expires unless repeated within this time */
+#define STALLED_US (10 * SEC)            /* for one write of the log */
+#define HAND_OVER_US (5 * SEC)
 
 static bool set(char *out, size_t size, struct str text)
 {
@@ -28,6 +31,32 @@ static void tell(struct quorum *q)
 		rpc_send(list_entry(it, struct link, link)->peer, dcos_Method_MASTER_TROUBLE, buf_view(&out));
 }
 
+static void on_handed_over(struct propose *p, struct str reply, const struct err *e)
+{
+	(void)reply;
+	if (e->code != 0)
+		quorum_complain(container_of(p, struct quorum, hand_over), "leadership not handed over", "", e->text);
+}
+
+void quorum_hand_over(struct quorum *q, const char *reason)
+{
+	struct store *s = q->m->store;
+	struct store_member all[STORE_MEMBERS_MAX];
+	const struct store_member *best = NULL;
+	if (q->hand_over.command || store_leader(s) != store_member_id(s))
+		return;
+	size_t count = store_members(s, all);
+	for (size_t i = 0; i < count; i++) {
+		const struct link *l = links_find_id(q, all[i].id);
+		if (all[i].voter && l && !l->trouble[0] && (!best || all[i].matched > best->matched))
+			best = &all[i];
+	}
+	if (!best)
+		return;
+	quorum_complain(q, "handing over leadership", links_find_id(q, best->id)->is.name, reason);
+	store_transfer(s, best->id, HAND_OVER_US, &q->hand_over, on_handed_over);
+}
+
 static void on_look(struct loop_timer *t)
 {
 	struct quorum *q = container_of(t, struct quorum, look);
@@ -37,6 +66,10 @@ static void on_look(struct loop_timer *t)
 	excluded_look(q);
 	if (why)
 		(void)str_put(text, sizeof(text), str_head(str_of(why->text), sizeof(text) - 1));
+	else if (store_write_us(q->m->store) > STALLED_US)
+		(void)str_put(text, sizeof(text), STR("its disk does not finish a write; check the disk"));
+	if (text[0])
+		quorum_hand_over(q, text);
 	bool changed = set(q->trouble, sizeof(q->trouble), str_of(text));
 	if (changed || q->trouble[0])
 		tell(q);
@@ -65,4 +98,9 @@ void trouble_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 }
 
 void trouble_start(struct quorum *q) { loop_timer_start_lazy(q->m->node.loop, &q->look, TELL_US, on_look); }
-void trouble_stop(struct quorum *q) { loop_timer_stop(&q->look); }
+
+void trouble_stop(struct quorum *q)
+{
+	loop_timer_stop(&q->look);
+	propose_cancel(&q->hand_over);
+}
