@@ -5,6 +5,7 @@
 #include "net/base/str.h"
 #include "net/limits.h"
 #include "roles/runtime/command.h"
+#include "roles/mesos/reach_checks.h"
 #include "roles/mesos/second_check.h"
 
 #define LOOPBACK "127.0.0.1"
@@ -150,6 +151,18 @@ static_assert((int)mesos_v1_CheckInfo_Type_COMMAND == (int)mesos_v1_HealthCheck_
 static_assert((int)mesos_v1_CheckInfo_Type_HTTP == (int)mesos_v1_HealthCheck_Type_HTTP, "HTTP");
 static_assert((int)mesos_v1_CheckInfo_Type_TCP == (int)mesos_v1_HealthCheck_Type_TCP, "TCP");
 
+/* Leaves the checks that Marathon has marked only their first address, which is the task's. */
+static void drop_loopback(const mesos_v1_Labels *labels, dcos_ContainerSpec *s)
+{
+	uint64_t marked = 0;
+	for (size_t i = 0; labels && i < labels->labels_count; i++)
+		if (cstr_eq(labels->labels[i].key, REACH_CHECKS_LABEL))
+			(void)str_u64(str_of(labels->labels[i].value), &marked);
+	for (size_t i = 0; i < s->checks_count; i++, marked >>= 1)
+		if (marked & 1 && s->checks[i].ips_count > 1)
+			s->checks[i].ips_count = 1;
+}
+
 int checks_build(struct arena *a, const mesos_v1_TaskInfo *task, const char *ip, dcos_ContainerSpec *out, struct err *e)
 {
 	size_t count = (task->health_check != NULL) + (size_t)task->dcos_health_checks_count + (task->check != NULL);
@@ -164,6 +177,8 @@ int checks_build(struct arena *a, const mesos_v1_TaskInfo *task, const char *ip,
 		rc = add_health(a, task->health_check, ip, out, e);
 	for (size_t i = 0; i < task->dcos_health_checks_count && rc == 0; i++)
 		rc = add_health(a, &task->dcos_health_checks[i], ip, out, e);
+	if (task->discovery)
+		drop_loopback(task->discovery->labels, out);
 	if (task->check && rc == 0)
 		rc = add_general(a, task->check, ip, out, e);
 	if (has_second && rc == 0)

@@ -63,7 +63,10 @@ static void take_general(struct running_check *k, const struct probe_result *r)
 	bool changed = r->answered != k->seen.answered || r->code != k->seen.code || r->ok != k->seen.ok;
 	k->seen = *r;
 	k->health.phase = HEALTH_WAITING;
-	k->health.due_us = loop_now_us(c->loop) + k->what->interval_us;
+	int64_t now_us = loop_now_us(c->loop);
+	/* Readiness checks use HTTP and hold up deployments, so they too run often at first. */
+	k->health.known |= r->ok || k->what->type != mesos_v1_HealthCheck_Type_HTTP;
+	k->health.due_us = now_us + (k->health.known ? k->what->interval_us : health_early_pause_us(&k->health, now_us));
 	if (changed)
 		tell(c, mesos_v1_TaskStatus_Reason_REASON_TASK_CHECK_STATUS_UPDATED, NULL);
 }

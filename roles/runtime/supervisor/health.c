@@ -4,6 +4,14 @@
 
 #include "net/base/str.h"
 
+#define EARLY_PAUSE_US (250 * MSEC)
+#define EARLY_SHARE 32           /* a slow starter is noticed this fraction of its age late */
+
+int64_t health_early_pause_us(const struct health *h, int64_t now_us)
+{
+	return MIN(MAX((now_us - h->since_us) / EARLY_SHARE, EARLY_PAUSE_US), h->rules.interval_us);
+}
+
 void health_start(struct health *h, const struct health_rules *rules, int64_t now_us)
 {
 	*h = (struct health){ .rules = *rules, .since_us = now_us, .due_us = now_us + rules->delay_us };
@@ -45,7 +53,7 @@ enum health_news health_result(struct health *h, const char *failure, int64_t no
 	assert(h->phase == HEALTH_LOOKING);
 	enum health_news news = failure ? failed(h, failure, now_us, unix_us) : succeeded(h, unix_us);
 	h->phase = news == HEALTH_KILL ? HEALTH_OVER : HEALTH_WAITING;
-	h->due_us = now_us + h->rules.interval_us;
+	h->due_us = now_us + (h->known ? h->rules.interval_us : health_early_pause_us(h, now_us));
 	assert(!h->healthy || (h->known && h->failures == 0));
 	assert(!h->known || h->healthy || h->failures > 0);
 	return news;

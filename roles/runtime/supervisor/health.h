@@ -44,3 +44,5 @@ void health_start(struct health *h, const struct health_rules *rules, int64_t no
 void health_begin(struct health *h);
 /* Records a probe's result. failure: its cause, or NULL on success. unix_us: wall clock. */
 enum health_news health_result(struct health *h, const char *failure, int64_t now_us, int64_t unix_us);
+/* The pause between probes while the task starts and failures do not count. */
+int64_t health_early_pause_us(const struct health *h, int64_t now_us);

@@ -94,6 +94,7 @@ static struct spec *make_spec(struct change *c, const char *id, const char *json
 	rec_App r = {
 		.id = (char *)id, .version = now, .json = (char *)json, .has_unix_us = true, .unix_us = now_us,
 		.has_first_us = true, .first_us = before ? before->first_us : now_us,
+		.checks_reach = before && before->checks_reach,
 		.last_scaling_at = now, .last_config_change_at = before && !new_config ? (char *)before->last_config_change_at : now,
 	};
 	return spec_new(&r, &out, e) == 0 ? out : NULL;
@@ -116,6 +117,8 @@ struct spec *api_next_version(struct change *c, yyjson_mut_doc *doc, yyjson_mut_
 	struct spec *s = !new_config && yyjson_mut_equals(app, old) ? same_version(before, &e) : make_spec(c, id, json, before, new_config, &e);
 	if (!s)
 		http_reply_err(c->req, &e);
+	else if (new_config)
+		s->checks_reach = true;          /* scaling, restarts and rollbacks keep what was stored */
 	return s;
 }
 

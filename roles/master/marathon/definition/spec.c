@@ -330,6 +330,8 @@ static int new_spec(const rec_App *r, bool is_member, struct spec **out, struct 
 	s->json_len = strlen(s->json);
 	s->unix_us = r->unix_us;
 	s->first_us = r->has_first_us ? r->first_us : r->unix_us;
+	s->checks_reach = r->checks_reach;
+	s->replaced = !r->has_replaced_good ? VERSION_UNKNOWN : r->replaced_good ? VERSION_GOOD : VERSION_FAILED;
 	read_definition(s, yyjson_doc_get_root(doc));
 	s->known_len = known_len(s);
 	if (!is_member && read_members(s, yyjson_obj_get(yyjson_doc_get_root(doc), "members"), e) != 0) {
@@ -356,7 +358,8 @@ rec_App spec_record(const struct spec *s)
 {
 	return (rec_App){
 		.id = (char *)s->id, .version = (char *)s->version, .json = (char *)s->json, .has_unix_us = true, .unix_us = s->unix_us,
-		.has_first_us = true, .first_us = s->first_us,
+		.has_first_us = true, .first_us = s->first_us, .has_checks_reach = s->checks_reach, .checks_reach = s->checks_reach,
+		.has_replaced_good = s->replaced != VERSION_UNKNOWN, .replaced_good = s->replaced == VERSION_GOOD,
 		.last_scaling_at = (char *)s->last_scaling_at, .last_config_change_at = (char *)s->last_config_change_at,
 	};
 }

@@ -31,6 +31,8 @@ struct constraint {
 enum upgrade_kind { UPGRADE_ROLLING, UPGRADE_CANARY, UPGRADE_BLUE_GREEN };
 #define OBSERVE_SECONDS 60      /* the default for CANARY and BLUE_GREEN */
 
+enum version_verdict { VERSION_UNKNOWN, VERSION_GOOD, VERSION_FAILED };
+
 enum network_mode { NETWORK_HOST, NETWORK_BRIDGE, NETWORK_CONTAINER };
 
 /* A port of an app whose containers have a network of their own. */
@@ -108,6 +110,8 @@ struct spec {
 	 * bit per health check (first 64) of a Marathon type: failures show during the grace period
 	 */
 	uint64_t early_checks;
+	bool checks_reach;                      /* those never probe loopback; false in older definitions */
+	enum version_verdict replaced;          /* of the version before this one */
 	const char *executor;                   /* the app's own executor; NULL: the agent's */
 	const char *readiness_name;             /* NULL: no readiness check */
 	bool readiness_kept;                    /* preserveLastResponse */

@@ -375,7 +375,7 @@ static mesos_v1_DiscoveryInfo *discovery(struct arena *a, const struct spec *s, 
 	mesos_v1_DiscoveryInfo *d = arena_new(a, mesos_v1_DiscoveryInfo);
 	d->visibility = mesos_v1_DiscoveryInfo_Visibility_FRAMEWORK;
 	d->name = (char *)name;
-	d->labels = task_labels(a, NULL, 2);        /* task_checks may add the second */
+	d->labels = task_labels(a, NULL, 3);        /* task_checks may add two */
 	task_add_label(a, d->labels, TASK_LABEL_APP_SINCE, arena_printf(a, "%lld", (long long)s->first_us));
 	d->ports = task_discovery_ports(a, s, in, app);
 	return d;

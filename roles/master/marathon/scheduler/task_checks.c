@@ -2,13 +2,14 @@
 /*
  * Builds the checks that the executor runs: healthChecks of every protocol, `check`, and the
  * readiness check. Marathon first probes its own check types (HTTP, HTTPS, TCP) after the interval
- * or 5 s, whichever is shorter; the executor does the same here.
+ * or 5 s, whichever is shorter; here they begin at once if the grace period forgives that.
  */
 #include <strings.h>
 
 #include "net/json.h"
 #include "roles/master/marathon/scheduler/task_checks.h"
 #include "roles/master/marathon/scheduler/task_ports.h"
+#include "roles/mesos/reach_checks.h"
 #include "roles/mesos/second_check.h"
 
 #define FIRST_PROBE_SECONDS 5.0
@@ -82,10 +83,11 @@ static void set_health_check(struct arena *a, mesos_v1_HealthCheck *h, const str
 	int64_t failures = json_int(check, "maxConsecutiveFailures", 3);
 	h->has_type = h->has_delay_seconds = h->has_interval_seconds = h->has_timeout_seconds = true;
 	h->has_consecutive_failures = h->has_grace_period_seconds = true;
-	h->delay_seconds = json_num(check, "delaySeconds", by_mesos ? MESOS_DELAY_SECONDS : MIN(interval, FIRST_PROBE_SECONDS));
 	h->interval_seconds = interval;
 	h->timeout_seconds = json_num(check, "timeoutSeconds", 20);
 	h->grace_period_seconds = json_num(check, "gracePeriodSeconds", 300);
+	double first = MIN(interval, FIRST_PROBE_SECONDS);
+	h->delay_seconds = json_num(check, "delaySeconds", by_mesos ? MESOS_DELAY_SECONDS : h->grace_period_seconds >= first ? 0 : first);
 	/* 0 means never in Marathon but immediately in Mesos, so map it to the maximum. */
 	h->consecutive_failures = failures > 0 && failures < UINT32_MAX ? (uint32_t)failures : UINT32_MAX;
 	if (strcmp(protocol, "COMMAND") == 0) {
@@ -182,6 +184,10 @@ void task_checks(struct arena *a, const struct spec *s, yyjson_val *app, const s
 	const struct about x = { s, in };
 	yyjson_val *ready = yyjson_arr_get_first(yyjson_obj_get(app, "readinessChecks")), *plain = yyjson_obj_get(app, "check");
 	set_health_checks(a, yyjson_obj_get(app, "healthChecks"), &x, out);
+	if (s->checks_reach && s->early_checks != 0)
+		out->discovery->labels->labels[out->discovery->labels->labels_count++] = (mesos_v1_Label){
+			.key = REACH_CHECKS_LABEL, .value = arena_printf(a, "%llu", (unsigned long long)s->early_checks),
+		};
 	if (ready)
 		out->check = readiness(a, ready, task_port_rows(s, app), &x);
 	else if (plain)

@@ -227,3 +227,14 @@ TEST(agent_health, results_that_nobody_takes_shrink_to_the_newest)
 	EQ_INT(u.count, UPDATES_MAX - 1);
 	EQ_INT(memcmp(u.rows[UPDATES_MAX - 4].uuid, newest, 16), 0);
 }
+
+TEST(agent_health, probes_come_often_only_while_failures_are_forgiven)
+{
+	struct health h = begun(&usual);
+	(void)seen(&h, 101, "refused");
+	EQ_INT(h.due_us, 101250 * MSEC);
+	(void)seen(&h, 116, "refused");
+	EQ_INT(h.due_us, 116500 * MSEC);
+	(void)seen(&h, 121, "refused");
+	EQ_INT(h.due_us, 131 * SEC);
+}
