@@ -11,6 +11,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/records.pb.h"
+#include "store/cluster_id.h"
 
 #define STATE_RESERVE_BYTES ((uint64_t)(2 * LIMIT_OP_BYTES))   /* the largest command, in the log and in LMDB */
 #define CHECKPOINT_BYTES ((uint64_t)(64 * MIB))
@@ -286,7 +287,7 @@ static void name_cluster(struct store *s)
 	AUTO_BUF struct buf b = BUF_INIT;
 	char id[37];
 	struct err e = { 0 };
-	rnd_uuid4(id);
+	cluster_id_make(id);
 	rec_MetaInit m = rec_MetaInit_init_zero;
 	m.cluster_id = id;
 	m.has_unix_us = true;
