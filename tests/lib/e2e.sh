@@ -25,8 +25,8 @@ is_static() { ! readelf -lW "$E2E_BIN" | grep -qw INTERP; }
 # ---- First time: outside. Make a cgroup per hierarchy, run ourselves in namespaces, look what is left. ----
 if [ -z "${E2E_INSIDE:-}" ]; then
 	if [ "$(id -u)" != 0 ]; then
-		echo "not ok $name: end-to-end tests make namespaces and cgroups and need root"
-		exit 1
+		echo "skip $name: end-to-end tests make namespaces and cgroups and need root"
+		exit 0
 	fi
 	export E2E_TOP=$PWD E2E_BIN=${DCOS_NODE:-$PWD/dist/dcos-node} WORK=$PWD/build/e2e/$name
 	[ -x "$E2E_BIN" ] || { echo "not ok $name: $E2E_BIN is not built: run make"; exit 1; }

@@ -98,9 +98,11 @@ test_case 'a user may do what is granted, below its resource and not beside it' 
 	as "$bob" 200 /acs/api/v1/users/bob
 	grep "^Cache-Control: no-cache, no-store" "$WORK/head"
 	dcos security why bob GET /service/marathon/v2/apps//dev/web | tee "$WORK/why"
-	grep -x allowed "$WORK/why" && grep "services:/dev/web read: granted to the group .dev. on .*services:/dev$" "$WORK/why"
+	grep -x allowed "$WORK/why"
+	grep "services:/dev/web read: granted to the group .dev. on .*services:/dev$" "$WORK/why"
 	dcos security why bob GET /mesos/flags | tee "$WORK/why"
-	grep -x denied "$WORK/why" && grep "dcos:mesos:master:flags read: nothing that covers it is granted" "$WORK/why"
+	grep -x denied "$WORK/why"
+	grep "dcos:mesos:master:flags read: nothing that covers it is granted" "$WORK/why"
 	dcos security why bob GET /cache/master/flags | grep -x denied
 	dcos security why bob GET /service
 	dcos security why bob GET /service/kafka/v1/plans | tee "$WORK/why"

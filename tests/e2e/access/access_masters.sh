@@ -14,7 +14,7 @@ login() {                                    # MASTER UID PASSWORD
 	curl -sS -m 30 -H "Content-Type: application/json" -d "{\"uid\": \"$2\", \"password\": \"$3\"}" "http://$1/acs/api/v1/auth/login" | jq -er .token
 }
 
-test_case 'a user made at one master logs in at each, and what is granted counts everywhere within a second' '
+test_case 'a user made at one master logs in at each, and what is granted counts everywhere' '
 	start_cluster --masters 3 --agents 1 --public-agents 0
 	echo first-admin >"$WORK/password"
 	dcos security enable strict --password-file "$WORK/password"

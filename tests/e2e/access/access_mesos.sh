@@ -102,7 +102,8 @@ test_case 'a group of jobs is granted by its name' '
 	answers 403 /service/metronome/v1/jobs/dev2.other
 	answers 200 /service/metronome/v1/jobs
 	jq -e "map(.id) == [\"dev.backup\"]" "$WORK/body"
-	job dev2.large | jq ".run.cpus = 1000" | dcos job add && dcos job run dev2.large
+	job dev2.large | jq ".run.cpus = 1000" | dcos job add
+	dcos job run dev2.large
 	queued() { dcos job queue | grep dev2.large; }
 	eventually 10 queued
 	answers 403 /service/metronome/v1/jobs/dev2.large/runs

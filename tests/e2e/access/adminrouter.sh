@@ -40,7 +40,8 @@ test_case 'agents answer by their id, unknown ones do not' '
 '
 
 test_case 'services stand below /service/ by their labels and by their names' '
-	mkdir -p "$WORK/site/inner" && echo hello >"$WORK/site/inner/page"
+	mkdir -p "$WORK/site/inner"
+	echo hello >"$WORK/site/inner/page"
 	app() {                              # ID LABELS
 		dcos marathon app add <<<"{\"id\": \"$1\", \"cmd\": \"cd $WORK/site && exec python3 -m http.server \$PORT0\", \"cpus\": 0.1, \"mem\": 64,
 			\"portDefinitions\": [{\"port\": 0}], \"labels\": $2}"

@@ -46,8 +46,10 @@ test_case 'the API takes and gives what DC/OS'"'"' does' '
 	expect 201 PUT $path "{\"value\": \"v1\", \"author\": \"bob\", \"labels\": [\"x\"]}"
 	expect 409 PUT $path "{\"value\": \"v2\"}"
 	expect 204 PATCH $path "{\"value\": \"v2\", \"description\": \"d\", \"author\": null, \"labels\": null}"
-	expect 200 GET $path && json ". == {value: \"v2\", author: \"bob\", labels: [\"x\"], description: \"d\"}"
-	expect 200 GET "/secrets/v1/secret/default/dev?list=true" && json ".array == [\"api\", \"word\"]"
+	expect 200 GET $path
+	json ". == {value: \"v2\", author: \"bob\", labels: [\"x\"], description: \"d\"}"
+	expect 200 GET "/secrets/v1/secret/default/dev?list=true"
+	json ".array == [\"api\", \"word\"]"
 	expect 400 PUT /secrets/v1/secret/default/dev/bad "{\"value\": 1}"
 	expect 422 PUT /secrets/v1/secret/default/a//b "{\"value\": \"x\"}"
 	expect 204 DELETE $path
@@ -68,8 +70,10 @@ test_case 'a secret is renewed and revoked; a sealed store gives nothing to anyb
 	expect 403 DELETE $v1/store/default
 	for path in init seal-status ping/backends; do expect 404 GET $v1/$path/other; done
 
-	expect 200 PUT $v1/seal/default && json .sealed
-	expect 200 GET $v1/store/default && json .sealed
+	expect 200 PUT $v1/seal/default
+	json .sealed
+	expect 200 GET $v1/store/default
+	json .sealed
 	expect 503 GET $v1/ping/backends/all
 	fails "store is sealed" secrets get dev/word
 	fails "store is sealed" secrets create -v x late
@@ -77,7 +81,8 @@ test_case 'a secret is renewed and revoked; a sealed store gives nothing to anyb
 		\"secrets\": {\"s0\": {\"source\": \"dev/word\"}}, \"env\": {\"WORD\": {\"secret\": \"s0\"}}}"
 	eventually 20 failure dev/waits "store is sealed"
 	dcos marathon app remove --force dev/waits
-	expect 200 PUT $v1/unseal/default "{\"key\": \"any\"}" && json ".sealed == false"
+	expect 200 PUT $v1/unseal/default "{\"key\": \"any\"}"
+	json ".sealed == false"
 	expect 200 PUT $v1/auto-unseal/default {}
 	expect 200 GET $v1/ping/backends/all
 	[ "$(secrets get dev/word)" = "open sesame" ]

@@ -168,7 +168,8 @@ test_case 'apps of a file, of stdin, of no JSON' '
 	fails "line 2 column 1" dcos marathon app add "$WORK/bad.json"
 	printf "id: /x\ncmd: sleep 1\n" >"$WORK/app.yaml"
 	fails "is YAML, but definitions must be JSON" dcos marathon app add "$WORK/app.yaml"
-	mkdir "$WORK/yaml" && cp "$WORK/app.yaml" "$WORK/yaml"
+	mkdir "$WORK/yaml"
+	cp "$WORK/app.yaml" "$WORK/yaml"
 	fails "definitions must be JSON" dcos apply -f "$WORK/yaml"
 	dcos marathon app add "{\"id\": \"/word\", \"cmd\": \"sleep 1\", \"instances\": 0}" | grep "Created deployment"
 	dcos marathon app remove --force word

@@ -87,7 +87,8 @@ test_case 'an app whose volume is on a drained agent says where, and how it come
 	dcos marathon app remove --force slow
 	dcos explain db | grep -E "^volume +an agent that has it .* 2 +3$" || { dcos explain db; false; }
 	not says db "smallest change"
-	expect 200 GET /service/marathon/v2/queue && json ".queue[] | select(.app.id == \"/db\") | .waitingForReason == \"NoCorrespondingReservationFound\""
+	expect 200 GET /service/marathon/v2/queue
+	json ".queue[] | select(.app.id == \"/db\") | .waitingForReason == \"NoCorrespondingReservationFound\""
 	dcos node reactivate "$host"
 	eventually 30 says db "1 of 1 instance runs"
 '

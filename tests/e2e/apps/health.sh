@@ -130,7 +130,8 @@ test_case 'Marathon replaces an instance that fell ill' '
 test_case 'readiness is seen over HTTPS too' '
 	jq -n "{id: \"/secure\", cpus: 0.02, mem: 32, cmd: \"exec python3 $WORK/https.py \$PORT0\", portDefinitions: [{name: \"api\"}],
 		readinessChecks: [{protocol: \"HTTPS\", portName: \"api\", intervalSeconds: 2, timeoutSeconds: 1}]}" | dcos marathon app add --wait
-	expect 200 GET "/marathon/v2/apps/secure?embed=app.readiness" && json ".app.readinessCheckResults[0].ready"
+	expect 200 GET "/marathon/v2/apps/secure?embed=app.readiness"
+	json ".app.readinessCheckResults[0].ready"
 	dcos marathon app remove secure
 '
 

@@ -30,7 +30,7 @@ test_case 'four instances stand on all three agents, and explain says why' '
 '
 
 # The first agent that has an instance; its cable is pulled.
-test_case 'a lost machine shows within 5 seconds, and its addresses go' '
+test_case 'a lost machine shows, and its addresses go' '
 	dcos task --json sise | jq -r ".[0].statuses[-1].container_status.network_infos[0].ip_addresses[0].ip_address" >"$WORK/lost.ip"
 	dcos-node status --state-dir "$WORK/state" --json |
 		jq -r ".processes[] | select(.ip == \"$(cat "$WORK/lost.ip")\" and .role == \"agent\").node" >"$WORK/lost"
@@ -125,7 +125,7 @@ test_case 'a master with a full disk shows in status, the list of nodes and expl
 	eventually 20 fine
 '
 
-test_case 'a change of permissions counts on all nodes within a second' '
+test_case 'a change of permissions counts on all nodes' '
 	dcos security enable strict >/dev/null
 	dcos security org users create --password secret-bob bob
 	python3 tests/data/permissions.py 192.168.65.90 192.168.65.111 192.168.65.112 192.168.65.113

@@ -39,7 +39,7 @@ test_case 'a changed configuration replaces all tasks, never fewer than upgradeS
 	task_ids web | sort >"$WORK/old"
 	expect 200 PUT $M/v2/apps/web "{\"env\": {\"A\": \"1\"}, \"upgradeStrategy\": {\"minimumHealthCapacity\": 1, \"maximumOverCapacity\": 0}}"
 	never_fewer() { show web && json ".app.tasksRunning >= 3" && idle; }
-	until never_fewer >/dev/null; do show web && json ".app.tasksRunning >= 3"; done
+	until never_fewer >/dev/null; do show web; json ".app.tasksRunning >= 3"; done
 	task_ids web | sort >"$WORK/new"
 	[ "$(comm -12 "$WORK/old" "$WORK/new")" = "" ] && [ "$(wc -l <"$WORK/new")" = 3 ]
 '
@@ -161,11 +161,13 @@ test_case 'a group is one deployment in the order of dependencies' '
 	expect 422 PUT $M/v2/groups/prod "{\"apps\": [$(app db), $(app db)]}"
 	json ".details[0].errors[0] == \"app '"'/prod/db'"' is named twice\""
 	for other in /team ../team; do                               # an id that is not in the group of the path
-		expect 422 PUT $M/v2/groups/prod "{\"id\": \"$other\", \"apps\": []}" && json ".details[0].path == \"/id\""
+		expect 422 PUT $M/v2/groups/prod "{\"id\": \"$other\", \"apps\": []}"
+		json ".details[0].path == \"/id\""
 	done
 	expect 200 PUT $M/v2/groups/prod "{\"id\": \"sub\", \"apps\": [$(app one)]}"
 	eventually 20 running prod/sub/one 1
-	running prod/api 1 && running prod/db 1
+	running prod/api 1
+	running prod/db 1
 	eventually 20 idle
 	expect 200 DELETE $M/v2/groups/prod
 	eventually 10 idle
@@ -178,21 +180,30 @@ test_case 'a group is one deployment in the order of dependencies' '
 
 test_case 'apps of a group whose role is enforced run in it; others may' '
 	expect 201 POST $M/v2/groups "{\"id\": \"/team\"}"
-	expect 201 POST $M/v2/apps "$(app /team/old)" && json ".role == \"slave_public\""
-	expect 422 PATCH $M/v2/groups/team/x "{\"enforceRole\": true}" && json ".details[0].errors[0] == \"Path needs to be top-level\""
+	expect 201 POST $M/v2/apps "$(app /team/old)"
+	json ".role == \"slave_public\""
+	expect 422 PATCH $M/v2/groups/team/x "{\"enforceRole\": true}"
+	json ".details[0].errors[0] == \"Path needs to be top-level\""
 	expect 200 PATCH $M/v2/groups/team "{\"enforceRole\": true}"
-	expect 200 GET $M/v2/groups/team && json ".enforceRole == true and (.apps | length) == 1"
+	expect 200 GET $M/v2/groups/team
+	json ".enforceRole == true and (.apps | length) == 1"
 	expect 422 PUT $M/v2/groups/team "{\"enforceRole\": false, \"apps\": []}"
 	expect 200 PUT $M/v2/groups/team "{\"enforceRole\": null, \"apps\": null}"
-	expect 201 POST $M/v2/apps "$(app /team/a/new)" && json ".role == \"team\""
-	expect 422 POST $M/v2/apps "$(app /team/b ", \"role\": \"slave_public\"")" && json ".details[0] == {path: \"/role\", errors: [\"got slave_public, expected one of: [team]\"]}"
-	eventually 10 running team/old 1 && json ".app.tasks[0].role == \"slave_public\""
-	eventually 10 running team/a/new 1 && json ".app.tasks[0].role == \"team\""
+	expect 201 POST $M/v2/apps "$(app /team/a/new)"
+	json ".role == \"team\""
+	expect 422 POST $M/v2/apps "$(app /team/b ", \"role\": \"slave_public\"")"
+	json ".details[0] == {path: \"/role\", errors: [\"got slave_public, expected one of: [team]\"]}"
+	eventually 10 running team/old 1
+	json ".app.tasks[0].role == \"slave_public\""
+	eventually 10 running team/a/new 1
+	json ".app.tasks[0].role == \"team\""
 	eventually 10 idle
 	expect 200 PATCH $M/v2/apps/team/old "{\"role\": \"team\"}"
 	eventually 10 idle
-	running team/old 1 && json ".app.tasks[0].role == \"team\""
-	expect 200 GET /mesos/frameworks && json ".frameworks[] | select(.name == \"marathon\") | .roles | sort == [\"slave_public\", \"team\"]"
+	running team/old 1
+	json ".app.tasks[0].role == \"team\""
+	expect 200 GET /mesos/frameworks
+	json ".frameworks[] | select(.name == \"marathon\") | .roles | sort == [\"slave_public\", \"team\"]"
 	expect 200 DELETE $M/v2/groups/team
 	eventually 10 idle
 	expect 200 GET /mesos/frameworks && json ".frameworks[] | select(.name == \"marathon\") | .roles == [\"slave_public\"]"
@@ -246,8 +257,10 @@ test_case 'a group has versions, and goes back to one' '
 	expect 409 PUT "$M/v2/groups/past?force=true" "{\"version\": \"$first\"}"
 	json ".message | contains(\"no longer kept\")"
 	expect 200 DELETE "$M/v2/groups/past?force=true"
-	dcos marathon group add --id hollow && dcos marathon group remove hollow
-	dcos marathon ping --once && dcos marathon plugin list --json | jq -e ".plugins == []"
+	dcos marathon group add --id hollow
+	dcos marathon group remove hollow
+	dcos marathon ping --once
+	dcos marathon plugin list --json | jq -e ".plugins == []"
 	eventually 10 idle
 '
 

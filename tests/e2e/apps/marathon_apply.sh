@@ -24,10 +24,13 @@ test_case 'a directory becomes apps, in one deployment and in the order of depen
 	diff "$WORK/out" <(printf "+ /shop/db\n+ /shop/web\n+ /shop/pair\n")
 	expect 404 GET $M/v2/apps/shop/web
 	dcos apply -f "$set" --wait
-	running shop/web 1 && json ".app.managedBy == \"shop\""
+	running shop/web 1
+	json ".app.managedBy == \"shop\""
 	running shop/db 1
-	expect 200 GET $M/v2/pods/shop/pair && json ".managedBy == \"shop\""
-	running other 1 && json ".app | has(\"managedBy\") | not"
+	expect 200 GET $M/v2/pods/shop/pair
+	json ".managedBy == \"shop\""
+	running other 1
+	json ".app | has(\"managedBy\") | not"
 	[ "$(dcos apply -f "$set")" = "Nothing to change" ]
 '
 
@@ -56,7 +59,8 @@ test_case 'only what a file changed is changed' '
 		    ~ instances: 1 -> 2
 	END
 	dcos apply -f "$set" --wait
-	running shop/web 2 && json ".app.env == {A: \"2\", B: \"3\"}"
+	running shop/web 2
+	json ".app.env == {A: \"2\", B: \"3\"}"
 	[ "$(task_ids shop/db)" = "$before" ]
 '
 
@@ -89,7 +93,8 @@ test_case 'an app that only changes hands is not restarted' '
 '
 
 test_case 'each -f and each argument counts' '
-	app /first >"$WORK/first.json" && app /second >"$WORK/second.json"
+	app /first >"$WORK/first.json"
+	app /second >"$WORK/second.json"
 	[ "$(dcos apply -f "$WORK/first.json" --file "$WORK/second.json" --dry-run | xargs)" = "+ /first + /second" ]
 	for flag in "" -f; do
 		[ "$(dcos apply $flag "$WORK/first.json" "$WORK/second.json" --dry-run | xargs)" = "+ /first + /second" ]
@@ -99,7 +104,8 @@ test_case 'each -f and each argument counts' '
 
 test_case 'mistakes are told with the file or the app, and nothing is changed' '
 	echo "{\"cmd\": \"true\"}" >"$set/bad.json"
-	not dcos apply -f "$set" 2>"$WORK/err" && grep -q "bad.json. has a definition without .id." "$WORK/err"
+	not dcos apply -f "$set" 2>"$WORK/err"
+	grep -q "bad.json. has a definition without .id." "$WORK/err"
 	app /shop/api ", \"dependencies\": [\"/shop/web\"]" >"$set/bad.json"
 	app /shop/db ", \"dependencies\": [\"/shop/api\"]" >"$set/data/db.json"
 	not dcos apply -f "$set" 2>"$WORK/err"
@@ -116,7 +122,8 @@ test_case 'a request that is read in several turns is one change, or none' '
 	expect 200 PUT $M/v2/groups/many "@$WORK/many.json"
 	many ".apps | map(.mem = 64)"
 	expect 200 PUT "$M/v2/apps?force=true" "@$WORK/many.json"
-	expect 200 GET $M/v2/groups/many/versions && json "length == 2"
+	expect 200 GET $M/v2/groups/many/versions
+	json "length == 2"
 	expect 200 GET "$M/v2/apps?id=/many/" && json "[.apps[] | select(.mem == 64)] | length == 900"
 '
 
@@ -155,10 +162,12 @@ test_case 'a change of a group alone is shown and applied' '
 	[ "$(team "" | grep -v "^Created")" = "+ /team" ]
 	eventually 30 idle
 	team ", \"dependencies\": [\"/shop\"]" | grep -qF "~ dependencies: [] -> [\"/shop\"]"
-	expect 200 GET $M/v2/groups/team && json ".dependencies == [\"/shop\"]"
+	expect 200 GET $M/v2/groups/team
+	json ".dependencies == [\"/shop\"]"
 	[ "$(team ", \"dependencies\": [\"/shop\"]")" = "Nothing to change" ]
 	eventually 30 idle
-	expect 200 PUT "$M/v2/groups/team?partialUpdate=true&dryRun=true" "{\"apps\": []}" && json ".groupChanges == []"
+	expect 200 PUT "$M/v2/groups/team?partialUpdate=true&dryRun=true" "{\"apps\": []}"
+	json ".groupChanges == []"
 	team "" | grep -F "~ dependencies: [\"/shop\"] -> []"
 	expect 200 GET $M/v2/groups/team && json ".dependencies == []"
 '
@@ -166,7 +175,8 @@ test_case 'a change of a group alone is shown and applied' '
 test_case 'a group that two files name has the dependencies that one of them gives' '
 	both="[{\"id\": \"/twice\", \"groups\": [], \"dependencies\": [\"/shop\"]}, {\"id\": \"/twice\", \"groups\": []}]"
 	dcos apply -f - <<<"$both"
-	expect 200 GET $M/v2/groups/twice && json ".dependencies == [\"/shop\"]"
+	expect 200 GET $M/v2/groups/twice
+	json ".dependencies == [\"/shop\"]"
 	[ "$(dcos apply -f - <<<"$both")" = "Nothing to change" ]
 	dcos marathon group remove --force twice
 '
@@ -188,8 +198,10 @@ test_case 'a complete replacement ignores its version, and a list names each app
 '
 
 test_case 'a final slash does not turn tasks or versions into the id of an app' '
-	expect 200 GET $M/v2/apps/other/tasks/ && json ".tasks"
-	expect 200 GET $M/v2/apps/other/versions/ && json ".versions"
+	expect 200 GET $M/v2/apps/other/tasks/
+	json ".tasks"
+	expect 200 GET $M/v2/apps/other/versions/
+	json ".versions"
 	expect 200 DELETE "$M/v2/apps/other/tasks/?host=none"
 '
 
@@ -223,7 +235,8 @@ test_case 'a group that is sent back as it was read keeps its apps and pods' '
 	pod="{\"id\": \"/deep/pod\", \"scaling\": {\"instances\": 0}, \"containers\": [{\"name\": \"c\", \"exec\": {\"command\": {\"shell\": \"true\"}}}]}"
 	expect 201 POST $M/v2/pods "$pod"
 	for query in "" "?embed=group.apps" "?embed=group.groups" "?embed=group.pods"; do
-		expect 200 GET "$M/v2/groups/deep$query" && cp "$WORK/body" "$WORK/group.json"
+		expect 200 GET "$M/v2/groups/deep$query"
+		cp "$WORK/body" "$WORK/group.json"
 		expect 200 PUT "$M/v2/groups/deep?force=true" "@$WORK/group.json"
 		expect 200 GET $M/v2/pods/deep/pod
 		expect 200 GET $M/v2/apps/deep/b/c
@@ -262,7 +275,8 @@ test_case 'the lists that dcos prints can be applied' '
 test_case 'no request with dryRun changes anything' '
 	state() { for what in apps pods; do expect 200 GET "$M/v2/$what" && jq -c "[(.apps? // .)[] | .id, .version]" "$WORK/body"; done; }
 	would() { expect 200 "$2" "$M/v2/$3?dryRun=true" "${4-}" && json "[.changes[].change] | unique == [$1]"; }
-	expect 200 GET $M/v2/pods/deep/pod && pod=$(cat "$WORK/body")
+	expect 200 GET $M/v2/pods/deep/pod
+	pod=$(cat "$WORK/body")
 	before=$(state)
 	would \"create\" POST apps "$(app /dry)"
 	would \"update\" PUT apps/other "{\"mem\": 33}"
@@ -274,7 +288,8 @@ test_case 'no request with dryRun changes anything' '
 	would \"remove\" DELETE pods/deep/pod
 	would \"remove\" DELETE groups
 	for path in apps/other/tasks apps/other/tasks/x.y pods/deep/pod::instances/x deployments/x queue/other/delay leader; do
-		expect 400 DELETE "$M/v2/$path?dryRun=true" && json ".message | contains(\"dryRun\")"
+		expect 400 DELETE "$M/v2/$path?dryRun=true"
+		json ".message | contains(\"dryRun\")"
 	done
 	expect 400 POST "$M/v2/tasks/delete?dryRun=true" "{\"ids\": []}"
 	expect 400 PATCH "$M/v2/groups/deep?dryRun=true" "{\"enforceRole\": true}"
@@ -297,9 +312,12 @@ test_case 'scaling a group leaves its pods alone and says so' '
 '
 
 test_case 'the apps of a group as a list, and groups that are named apps' '
-	expect 200 GET $M/v2/groups/deep/apps && json "[.apps[].id] == [\"/deep/b/c\"]"
-	expect 200 GET "$M/v2/groups/deep/apps?dialect=1.9" && json "map(.id) == [\"/deep/b/c\"]"
-	expect 200 GET $M/v2/groups/apps && json "any(.id == \"/other\")"
+	expect 200 GET $M/v2/groups/deep/apps
+	json "[.apps[].id] == [\"/deep/b/c\"]"
+	expect 200 GET "$M/v2/groups/deep/apps?dialect=1.9"
+	json "map(.id) == [\"/deep/b/c\"]"
+	expect 200 GET $M/v2/groups/apps
+	json "any(.id == \"/other\")"
 	for id in /apps /deep/apps; do
 		not dcos marathon group show "$id"
 		dcos marathon group add --id "$id"

@@ -16,7 +16,8 @@ test_case 'If-Match keeps a change from undoing one that came between' '
 	expect 201 POST $M/v2/apps "$(app /tags/web)"
 	eventually 20 idle
 	mine=$(tag $M/v2/apps/tags/web) group=$(tag $M/v2/groups/tags) all=$(tag $M/v2/groups)
-	[ -n "$mine" ] && [ -n "$group" ]
+	[ -n "$mine" ]
+	[ -n "$group" ]
 	if_match "$mine" 200 PUT $M/v2/apps/tags/web "{\"labels\": {\"by\": \"me\"}}"
 	eventually 20 idle
 	CURL_FLAGS="-D $WORK/unchanged" expect 200 PUT $M/v2/apps/tags/web "{\"labels\": {\"by\": \"me\"}}"
@@ -41,7 +42,8 @@ test_case 'If-Match keeps a change from undoing one that came between' '
 	CURL_FLAGS="-H If-None-Match:*" expect 200 PUT $M/v2/apps "[$(app /tags/new)]"
 	if_match "$(tag $M/v2/apps)" 200 PATCH "$M/v2/apps?force=true" "[{\"id\": \"/tags/new\", \"mem\": 17}]"
 	eventually 20 idle
-	expect 200 GET $M/v2/apps/tags/web && json ".app.labels.by == \"me\""
+	expect 200 GET $M/v2/apps/tags/web
+	json ".app.labels.by == \"me\""
 	if_match "\"x\",W/$(tag $M/v2/groups/tags)" 200 PUT $M/v2/groups/tags "{\"apps\": []}"
 	eventually 20 idle
 	if_match "*" 412 PUT $M/v2/apps/tags/web "$(app /tags/web)"
@@ -78,7 +80,8 @@ test_case 'when all service ports are taken, the next app is refused' '
 '
 test_case 'a group is scaled by a factor; a client of pods may ask for their head' '
 	expect 200 PUT $M/v2/groups/find "{\"scaleBy\": 1.5}"
-	expect 200 GET $M/v2/groups/find && json "[.apps[].instances] == [2, 2]"
+	expect 200 GET $M/v2/groups/find
+	json "[.apps[].instances] == [2, 2]"
 	expect 422 PUT $M/v2/groups/find "{\"scaleBy\": 2, \"apps\": []}"
 	[ "$(curl -sS -I -o /dev/null -w "%{http_code}" "$(dcos config show core.dcos_url)$M/v2/pods")" = 200 ]
 	eventually 20 idle
@@ -106,7 +109,8 @@ test_case 'marathon-python gets only the members that Marathon has' '
 	plain deployments "any(.affectedApps == [\"/plain/big\"]) and ([.. | $extra] | map(select(.)) == [])"
 	plain queue ".queue[0].count == 2 and (.queue[0] | has(\"role\") | not) and ([.. | $extra] | map(select(.)) == [])"
 	CURL_FLAGS="-H Accept:application/json" waits
-	CURL_FLAGS="-H Accept:application/json" expect 200 GET $M/v2/queue && json ".queue[0].role"
+	CURL_FLAGS="-H Accept:application/json" expect 200 GET $M/v2/queue
+	json ".queue[0].role"
 	plain "apps/plain/big?embed=waiting" ".app | .managedBy == \"set\" and has(\"waitingFor\")"
 	curl -sSN -H "Accept: text/event-stream" -A python-requests/2 "$(dcos config show core.dcos_url)$M/v2/events" >"$WORK/python" &
 	stream=$!
@@ -119,13 +123,19 @@ test_case 'marathon-python gets only the members that Marathon has' '
 
 test_case 'what is sent to the wrong place, or lacks something, is explained' '
 	plain() { json ".explanation | any(test(\"$1\"))"; }
-	expect 422 POST $M/v2/apps "{\"id\": \"/g\", \"apps\": [$(app one)]}" && plain "dcos marathon group add"
-	expect 422 POST $M/v2/apps "{\"id\": \"/p\", \"containers\": []}" && plain "dcos marathon pod add"
-	expect 422 PUT $M/v2/apps "[{\"cmd\": \"true\"}]" && json ".explanation == [\"(0): App Update must have app id set\"]"
-	expect 422 POST $M/v2/apps "$(app /v ", \"container\": {\"type\": \"MESOS\", \"volumes\": [{\"containerPath\": \"x\"}]}")" && plain "one of hostPath"
-	expect 422 PUT $M/v2/groups/g "{\"apps\": [$(app /elsewhere)]}" && plain "./elsewhere. is not in the group ./g."
+	expect 422 POST $M/v2/apps "{\"id\": \"/g\", \"apps\": [$(app one)]}"
+	plain "dcos marathon group add"
+	expect 422 POST $M/v2/apps "{\"id\": \"/p\", \"containers\": []}"
+	plain "dcos marathon pod add"
+	expect 422 PUT $M/v2/apps "[{\"cmd\": \"true\"}]"
+	json ".explanation == [\"(0): App Update must have app id set\"]"
+	expect 422 POST $M/v2/apps "$(app /v ", \"container\": {\"type\": \"MESOS\", \"volumes\": [{\"containerPath\": \"x\"}]}")"
+	plain "one of hostPath"
+	expect 422 PUT $M/v2/groups/g "{\"apps\": [$(app /elsewhere)]}"
+	plain "./elsewhere. is not in the group ./g."
 	expect 422 POST $M/v2/apps "$(app /web/a ", \"secrets\": {\"pw\": {\"source\": \"other/pw\"}}, \"env\": {\"PW\": {\"secret\": \"pw\"}}")"
-	json ".details[0].path == \"/secrets/pw/source\"" && plain "is limited to services in ./other."
+	json ".details[0].path == \"/secrets/pw/source\""
+	plain "is limited to services in ./other."
 	expect 201 POST $M/v2/apps "$(app /late ", \"dependencies\": [\"/nobody\"]")"
 	json ".warnings == [\"/late: depends on /nobody, which does not exist\"]"
 	expect 200 DELETE $M/v2/apps/late
@@ -206,8 +216,10 @@ test_case 'clients of Marathon 1.4 get every member, and the old networks' '
 		json ".changes == []"
 	done
 	expect 200 DELETE "$M/v2/apps/own?force=true"
-	expect 200 GET "$M/v2/apps?dialect=1.4" && json ".apps[0] | has(\"storeUrls\")"
-	expect 200 GET $M/v2/apps/old && json ".app | has(\"networks\") and (has(\"uris\") | not)"
+	expect 200 GET "$M/v2/apps?dialect=1.4"
+	json ".apps[0] | has(\"storeUrls\")"
+	expect 200 GET $M/v2/apps/old
+	json ".app | has(\"networks\") and (has(\"uris\") | not)"
 	expect 200 DELETE $M/v2/apps/old
 '
 

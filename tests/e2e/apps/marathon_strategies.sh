@@ -113,7 +113,8 @@ test_case 'a change forced on one app leaves the others of its deployment on tri
 	is trio/b ".deployments == [{id: \"$id\"}]"
 	rm "$WORK/v5"
 	eventually 30 idle
-	expect 200 GET $M/v2/groups/trio && json "[.apps[].env.V] == [\"v2\", \"v1\", \"v1\"]"
+	expect 200 GET $M/v2/groups/trio
+	json "[.apps[].env.V] == [\"v2\", \"v1\", \"v1\"]"
 	task_ids trio/c | cmp - "$WORK/old"
 	expect 200 PUT $M/v2/groups/trio "$(trio v5)"
 	expect 200 DELETE "$M/v2/groups/trio?force=true"
@@ -206,7 +207,8 @@ test_case 'a deployment that takes longer than its deadline is taken back' '
 	id=$(jq -r .deploymentId <"$WORK/body")
 	eventually 30 idle
 	is green ".cpus == 0.01 and .tasksRunning == 2"
-	expect 200 GET $M/v2/deployments/$id && json ".rolledBack == \"/green was not deployed within 3 s\""
+	expect 200 GET $M/v2/deployments/$id
+	json ".rolledBack == \"/green was not deployed within 3 s\""
 	expect 404 GET $M/v2/deployments/nosuch
 '
 
@@ -222,7 +224,8 @@ test_case 'a deployment that goes back by itself is not taken back by who wants 
 	expect 200 GET $M/v2/deployments
 	back=$(jq -r ".[0].id" <"$WORK/body")
 	[ "$back" != "$bad" ]
-	expect 200 DELETE $M/v2/deployments/$back && json ".deploymentId == \"$back\""
+	expect 200 DELETE $M/v2/deployments/$back
+	json ".deploymentId == \"$back\""
 	touch "$WORK/v1"
 	eventually 30 idle
 	is back ".env.V == \"v1\" and .tasksRunning == 2"
@@ -269,7 +272,8 @@ test_case 'a stopped deployment replaces no more instances, and who waits for it
 	grep -q "the deployment did not finish" "$WORK/err"
 	only_old() { task_ids halt | cmp -s - "$WORK/old"; }
 	eventually 30 only_old
-	expect 200 GET "$M/v2/apps/halt?embed=app.taskStats" && json ".app.taskStats.withOutdatedConfig.stats.counts.running == 2"
+	expect 200 GET "$M/v2/apps/halt?embed=app.taskStats"
+	json ".app.taskStats.withOutdatedConfig.stats.counts.running == 2"
 	dcos marathon app update --wait halt "upgradeStrategy={}"
 	[ "$(task_ids halt | comm -12 - "$WORK/old")" = "" ]
 '
@@ -311,8 +315,10 @@ test_case 'dependencies order a deployment through an app that does not change' 
 		map({id: .[0], dependencies: .[1], instances: .[2], cmd: \"true\", cpus: 1000})}"; }
 	expect 200 PUT $M/v2/groups/chain "$(chain 1)"
 	order="[.steps[].actions | map(.app)] == [[\"/chain/db\"], [\"/chain/web\"]]"
-	expect 200 PUT "$M/v2/groups/chain?dryRun=true" "$(chain 2)" && json "$order"
+	expect 200 PUT "$M/v2/groups/chain?dryRun=true" "$(chain 2)"
+	json "$order"
 	expect 200 PUT "$M/v2/groups/chain?force=true" "$(chain 2)"
-	expect 200 GET $M/v2/deployments && json ".[0] | $order"
+	expect 200 GET $M/v2/deployments
+	json ".[0] | $order"
 	expect 200 DELETE "$M/v2/groups/chain?force=true"
 '

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: needs the `dcos` of github.com/dcos/dcos-cli in $ORIGINAL_CLI
+# needs: the `dcos` of github.com/dcos/dcos-cli in $ORIGINAL_CLI
 # DC/OS' own command sets up a closed cluster, logs in and works. It asks about an unknown authority only if it was built with Go 1.19
 # or older. $ORIGINAL_CORE_CLI may name the executable of dcos-core-cli, which then replaces the cluster's plugin in the last case.
 if [ ! -x "${ORIGINAL_CLI:-}" ]; then

@@ -38,9 +38,12 @@ test_case 'a pod is made, read and listed' '
 	json ".[0] | .affectedPods == [\"/duo\"] and .affectedApps == [] and .steps[0].actions[0] == {action: \"StartPod\", pod: \"/duo\"}"
 	touch "$WORK/www/up"                  # healthy only now, so that its deployment was still there to be looked at
 	eventually 20 pod duo ".status == \"STABLE\" and .instances[0].status == \"STABLE\""
-	expect 200 GET $M/v2/pods && json "length == 1 and .[0].id == \"/duo\""
-	expect 200 GET $M/v2/pods/duo && json ".containers[0].name == \"web\" and .scaling == {kind: \"fixed\", instances: 1}"
-	expect 200 GET $M/v2/pods/::status && json ".[0].instances | length == 1"
+	expect 200 GET $M/v2/pods
+	json "length == 1 and .[0].id == \"/duo\""
+	expect 200 GET $M/v2/pods/duo
+	json ".containers[0].name == \"web\" and .scaling == {kind: \"fixed\", instances: 1}"
+	expect 200 GET $M/v2/pods/::status
+	json ".[0].instances | length == 1"
 	agent=$(jq -r ".[0].instances[0].agentId" <"$WORK/body")
 	expect 200 POST "/agent/$agent/api/v1" "{\"type\": \"GET_CONTAINERS\", \"get_containers\": {\"show_nested\": true}}"
 	json "[.get_containers.containers[] | select(.container_id.parent)] | length == 2"
@@ -53,12 +56,21 @@ test_case 'ids are of one kind; what is wrong is refused' '
 	expect 409 POST $M/v2/pods @"$WORK/duo.json"
 	expect 409 POST $M/v2/apps "{\"id\": \"/duo\", \"cmd\": \"sleep 1\"}"
 	expect 409 PUT $M/v2/apps/duo "{\"cmd\": \"sleep 1\"}"
-	expect 404 GET $M/v2/apps/duo && expect 404 GET $M/v2/apps/duo/tasks && expect 404 DELETE $M/v2/apps/duo && expect 404 DELETE $M/v2/apps/duo/tasks
-	expect 409 POST $M/v2/groups "{\"id\": \"/duo\", \"apps\": []}" && json ".message == \"A pod with the path /duo already exists.\""
-	expect 422 POST $M/v2/tasks/delete "{\"ids\": [\"$(instances duo).web\"]}" && json ".message | test(\"::instances\")"
-	expect 400 PUT $M/v2/pods/other @"$WORK/duo.json" && json ".message | test(\"does not match definition\")"
-	expect 422 POST $M/v2/pods "{\"id\": \"/x\", \"containers\": []}" && json ".details[0].path == \"/containers\""
-	expect 404 GET $M/v2/pods/nosuch && expect 404 GET $M/v2/pods/nosuch::status && expect 404 DELETE $M/v2/pods/nosuch
+	expect 404 GET $M/v2/apps/duo
+	expect 404 GET $M/v2/apps/duo/tasks
+	expect 404 DELETE $M/v2/apps/duo
+	expect 404 DELETE $M/v2/apps/duo/tasks
+	expect 409 POST $M/v2/groups "{\"id\": \"/duo\", \"apps\": []}"
+	json ".message == \"A pod with the path /duo already exists.\""
+	expect 422 POST $M/v2/tasks/delete "{\"ids\": [\"$(instances duo).web\"]}"
+	json ".message | test(\"::instances\")"
+	expect 400 PUT $M/v2/pods/other @"$WORK/duo.json"
+	json ".message | test(\"does not match definition\")"
+	expect 422 POST $M/v2/pods "{\"id\": \"/x\", \"containers\": []}"
+	json ".details[0].path == \"/containers\""
+	expect 404 GET $M/v2/pods/nosuch
+	expect 404 GET $M/v2/pods/nosuch::status
+	expect 404 DELETE $M/v2/pods/nosuch
 	expect 404 DELETE "$M/v2/pods/duo::instances/duo.instance-00000000-0000-11f1-0000-000000000000"
 '
 test_case 'an upgrade never has fewer healthy instances, and the old version stays known' '
@@ -73,13 +85,15 @@ test_case 'an upgrade never has fewer healthy instances, and the old version sta
 	instances duo >"$WORK/new"
 	[ -z "$(comm -12 "$WORK/old" "$WORK/new")" ]
 	eventually 5 heard pod_updated_event
-	expect 200 GET $M/v2/pods/duo::versions && json "length == 3"
+	expect 200 GET $M/v2/pods/duo::versions
+	json "length == 3"
 	version=$(jq -r ".[-1]" <"$WORK/body")
 	expect 200 GET "$M/v2/pods/duo::versions/$version" && json ".version == \"$version\" and .scaling.instances == 1 and .environment == {}"
 '
 test_case 'one instance is killed and replaced' '
 	one=$(instances duo | head -1)
-	expect 200 DELETE "$M/v2/pods/duo::instances/$one" && json ".instanceId.idString == \"$one\""
+	expect 200 DELETE "$M/v2/pods/duo::instances/$one"
+	json ".instanceId.idString == \"$one\""
 	replaced() { [ -z "$(instances duo | grep -x "$one")" ] && pod duo ".status == \"STABLE\" and (.instances | length == 2)"; }
 	eventually 20 replaced
 '

@@ -26,7 +26,8 @@ started() { volumes | sed 's,$,/starts,' | xargs cat | wc -l | grep -qx "$1" && 
 test_case 'each instance finds what those before it wrote' '
 	expect 201 POST $apps "$(app)"
 	eventually 15 started 1
-	expect 200 GET $apps/keep && json ".app.tasks[0].localVolumes[0].containerPath == \"data\""
+	expect 200 GET $apps/keep
+	json ".app.tasks[0].localVolumes[0].containerPath == \"data\""
 	expect 200 DELETE $apps/keep/tasks
 	eventually 15 started 2
 	expect 200 PUT "$apps/keep" "{\"env\": {\"NEW\": \"1\"}}"
@@ -41,7 +42,8 @@ test_case 'files of volumes are shown like others of the sandbox' '
 '
 
 test_case 'volumes stay, and do not shrink' '
-	expect 422 PUT $apps/keep "$(app "{\"container\": {\"type\": \"MESOS\", \"volumes\": []}}")" && grep -q "Persistent volumes can not be changed" "$WORK/body"
+	expect 422 PUT $apps/keep "$(app "{\"container\": {\"type\": \"MESOS\", \"volumes\": []}}")"
+	grep -q "Persistent volumes can not be changed" "$WORK/body"
 	expect 422 PUT $apps/keep "$(app "$(volume_of 15)")" && grep -q "Persistent volumes can not be changed" "$WORK/body"
 '
 
@@ -49,7 +51,8 @@ test_case 'by force its role changes for new instances; this one keeps its own, 
 	expect 201 POST $apps "$(app "{\"id\": \"/team/keep\"}")"
 	roles() { expect 200 GET $apps/team/keep && json ".app.tasks | map(select(.state == \"TASK_RUNNING\")) | map(.role) | sort == $1"; }
 	eventually 15 roles "[\"slave_public\"]"
-	expect 422 PUT $apps/team/keep "{\"role\": \"team\"}" && grep -q "retry your request with ?force=true" "$WORK/body"
+	expect 422 PUT $apps/team/keep "{\"role\": \"team\"}"
+	grep -q "retry your request with ?force=true" "$WORK/body"
 	expect 200 PUT "$apps/team/keep?force=true" "{\"role\": \"team\", \"instances\": 2}"
 	eventually 15 roles "[\"slave_public\", \"team\"]"
 	[ "$(find "$WORK/state" -path "*/volumes/roles/*/team_keep#data#*" -prune | sed "s,.*/roles/\([^/]*\)/.*,\1," | sort | xargs)" = "slave_public team" ]
@@ -79,12 +82,17 @@ test_case 'with more cpus, memory and disk it starts again where its files are; 
 	expect 200 DELETE $apps/keep
 	eventually 20 eval "[ -z \"\$(volumes)\" ]"
 	expect 201 POST $apps "$(app)"
-	eventually 20 started 1 && eventually 20 reserved "0.1, 32, 16"
+	eventually 20 started 1
+	eventually 20 reserved "0.1, 32, 16"
 	expect 200 PUT $apps/keep "$(app "$(volume_of 40)" | jq -c ".cpus = 0.3 | .mem = 96 | .disk = 5 | .portDefinitions = [{port: 0}, {port: 0}]")"
-	eventually 20 started 2 && eventually 20 reserved "0.3, 96, 45"
+	eventually 20 started 2
+	eventually 20 reserved "0.3, 96, 45"
 	expect 200 PUT $apps/keep "{\"cpus\": 0.2, \"mem\": 48}"
-	eventually 20 started 3 && eventually 20 reserved "0.2, 48, 45"
-	expect 422 PUT $apps/keep "{\"mem\": 10000000}" && json ".details[0].path == \"/mem\"" && grep "/keep has its volume on .* more are needed" "$WORK/body"
+	eventually 20 started 3
+	eventually 20 reserved "0.2, 48, 45"
+	expect 422 PUT $apps/keep "{\"mem\": 10000000}"
+	json ".details[0].path == \"/mem\""
+	grep "/keep has its volume on .* more are needed" "$WORK/body"
 	started 3
 '
 
@@ -178,7 +186,8 @@ test_case 'a disk that no agent has is waited for, and said so' '
 	expect 201 POST $apps "$(on_own_disks "{}" "{maxSize: 90}")"
 	eventually 20 eval "dcos explain disks | grep \"no disk of the type, size and path that a volume requires on 2 of 2 agents\""
 	expect 200 DELETE $apps/disks
-	expect 422 POST $apps "$(on_own_disks "{maxSize: 90}" "{}")" && grep -q "Only mount volumes can have maxSize" "$WORK/body"
+	expect 422 POST $apps "$(on_own_disks "{maxSize: 90}" "{}")"
+	grep -q "Only mount volumes can have maxSize" "$WORK/body"
 	expect 201 POST $apps "$(on_own_disks "{type: \"root\", profileName: \"fast\"}" "{size: 5000}")"
 	json ".warnings[0] | contains(\"profileName has no effect\")"
 	eventually 20 eval "dcos explain disks | grep \"with volumes that are smaller or of type root it fits\""

@@ -27,7 +27,9 @@ test_case 'an image of a docker save archive: layers, whiteouts, env, working di
 	eventually 30 says saved "^cmd of the image$"
 	app inside "{$(image DOCKER example/saved:1), \"cmd\": \"cat /layer; ls /removed; echo \$FROM_IMAGE; pwd; id -u; exec sleep 100000\"}"
 	eventually 30 says inside "^0$"
-	says inside "^upper$" && says inside "^yes$" && says inside "^/data$"
+	says inside "^upper$"
+	says inside "^yes$"
+	says inside "^/data$"
 	not says inside hidden
 	dcos task log --lines=100 inside stderr | grep "/removed: No such file"
 '

@@ -58,7 +58,8 @@ test_case 'a cluster whose agents have two GPUs each' '
 	start_cluster --agents 2 --public-agents 0 --image-dir "$WORK/images" --role-flag master.replace-lost-after=6secs \
 		--role-flag agent.cgroups-enable-cfs=false \
 		--role-flag "agent.volume-plugins-dir=$WORK/plugins" --role-flag "agent.nvidia-gpu-devices=$WORK/dev/nvidia0,$WORK/dev/nvidia1"
-	expect 200 GET /mesos/slaves && json "[.slaves[].resources.gpus] == [2, 2]"
+	expect 200 GET /mesos/slaves
+	json "[.slaves[].resources.gpus] == [2, 2]"
 	[ -e /dev/nvidia-uvm ] || eventually 10 grep -x -e "-u -c 0" "$WORK/modprobe.log"
 '
 e2e_cluster=1
@@ -164,7 +165,8 @@ test_case 'an external volume is mounted for its task, and released with it' '
 	expect 201 POST $M/apps "$(disk_app /db one)"
 	eventually 20 test -s "$WORK/disks/one/hosts"
 	grep -E "^mount one [0-9.]+ true 7$" "$WORK/disks/log"
-	expect 422 POST $M/apps "$(disk_app /other one)" && grep "conflicts with volume(s) of same name in app(s): /db" "$WORK/body"
+	expect 422 POST $M/apps "$(disk_app /other one)"
+	grep "conflicts with volume(s) of same name in app(s): /db" "$WORK/body"
 	expect 200 DELETE $M/apps/db/tasks
 	twice() { [ "$(wc -l <"$WORK/disks/one/hosts")" = 2 ] && running db 1; }
 	eventually 20 twice
@@ -275,7 +277,8 @@ test_case 'after a reboot, a task that shares a volume with a dead container wai
 	mount --bind "$group" "$group"           # the agent cannot remove a mount point
 	agents | xargs kill -STOP
 	kill -9 "$supervisor"
-	mv "$WORK/disks/common" "$WORK/disks/common.away" && mkdir "$WORK/disks/common"
+	mv "$WORK/disks/common" "$WORK/disks/common.away"
+	mkdir "$WORK/disks/common"
 	agents | xargs kill -9
 	expect 201 POST $M/apps "$(sharer late)"
 	arrived() { find "$WORK/state" -type d -path "*/executors/late.*" -print -quit | grep .; }

@@ -12,7 +12,8 @@ test_case 'a container of Docker reaches an app by its name and by its virtual I
 	dcos marathon app add tests/data/example-service.json
 	dockerd --host "$DOCKER_HOST" --data-root "$WORK/docker" --exec-root /run/dockerd --pidfile "$WORK/docker.pid" >"$WORK/docker.log" 2>&1 &
 	eventually 30 docker version >/dev/null
-	mkdir "$WORK/root" "$WORK/root/usr" && ln -s usr/bin usr/lib usr/lib64 "$WORK/root"
+	mkdir "$WORK/root" "$WORK/root/usr"
+	ln -s usr/bin usr/lib usr/lib64 "$WORK/root"
 	tar -c -C "$WORK/root" . | docker import - machine
 	answers() { in_docker curl -sS -m 3 http://sise.marathon.l4lb.thisdcos.directory/endpoint0 | grep "all is well"; }
 	eventually 20 answers

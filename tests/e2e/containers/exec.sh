@@ -23,7 +23,9 @@ test_case 'a command runs where the task does: image, environment, directory, pr
 	app image "{\"cmd\": \"exec sleep 54321\", \"env\": {\"MINE\": \"yes\"}, \"container\": {\"type\": \"DOCKER\", \"docker\": {\"image\": \"example/saved:1\"}}}"
 	app host "{\"cmd\": \"exec sleep 65432\"}"
 	dcos task exec image sh -c "cat /layer; echo \$MINE \$FROM_IMAGE \$(pwd) \$(id -u); ps" | tee "$WORK/seen"
-	grep -qx upper "$WORK/seen" && grep -qx "yes yes /data 0" "$WORK/seen" && grep -q "1 .*sleep 54321" "$WORK/seen"
+	grep -qx upper "$WORK/seen"
+	grep -qx "yes yes /data 0" "$WORK/seen"
+	grep -q "1 .*sleep 54321" "$WORK/seen"
 	dcos task exec --user 65534 image id -u | grep -qx 65534
 	dcos task exec host sh -c "grep -c . /proc/self/status; ls stdout"
 	dcos task exec image grep Cap /proc/self/status >"$WORK/own" && dcos task exec image grep Cap /proc/1/status | cmp - "$WORK/own"
@@ -31,7 +33,8 @@ test_case 'a command runs where the task does: image, environment, directory, pr
 
 test_case 'output and errors stay apart, the exit status is that of the command' '
 	dcos task exec host sh -c "echo out; echo err >&2" >"$WORK/out" 2>"$WORK/err"
-	[ "$(cat "$WORK/out")" = out ] && [ "$(cat "$WORK/err")" = err ]
+	[ "$(cat "$WORK/out")" = out ]
+	[ "$(cat "$WORK/err")" = err ]
 	status_is 7 dcos task exec host sh -c "exit 7"
 	not dcos task exec host echo backup 2>"$WORK/err" >/dev/full
 	grep "No space left" "$WORK/err"
@@ -64,7 +67,7 @@ test_case 'a terminal: its size from the start and when it changes, Ctrl-C, the 
 	dcos task exec -t host true </dev/null 2>&1 | grep -q "Must be running in a tty"
 '
 
-test_case 'an interrupted command ends at once' '
+test_case 'an interrupted command ends' '
 	dcos task exec host sh -c "sleep 4446 & sleep 4447" >/dev/null &
 	eventually 30 pgrep -fx "sleep 4447"
 	kill $!

@@ -42,7 +42,8 @@ test_case 'an image is built of a directory, bit for bit the same each time' '
 			-l who=me --expose 80 -u 1000 "$WORK/$dir" | tee "$WORK/$dir.said"
 	done
 	[ "$(grep Digest "$WORK/one.said")" = "$(grep Digest "$WORK/two.said")" ]
-	SOURCE_DATE_EPOCH=1000000000 image build -t test/dated:1 "$WORK/one" | not grep -F "$(grep Digest "$WORK/one.said")"
+	SOURCE_DATE_EPOCH=1000000000 image build -t test/dated:1 "$WORK/one" >"$WORK/shown"
+	not grep -F "$(grep Digest "$WORK/one.said")" "$WORK/shown"
 '
 
 test_case 'what was built is what skopeo reads, as OCI and as docker archive' '

@@ -28,12 +28,17 @@ export -f c run has refuses
 
 test_case 'as Docker has it: capabilities, filter, masked and read-only paths, devices, cgroups' '
 	run -m 64m --cpus 0.5 --pids-limit 50 "id; cat /proc/self/status /proc/self/mountinfo; $limits; busybox stat -c %t:%T /proc/keys"
-	has "^uid=0" && has "^Groups:.0 $"
-	has "^CapEff:.00000000a80425fb$" && has "^CapBnd:.00000000a80425fb$"
-	has "^CapInh:.0+$" && has "^CapAmb:.0+$"                             # CVE-2022-27650
+	has "^uid=0"
+	has "^Groups:.0 $"
+	has "^CapEff:.00000000a80425fb$"
+	has "^CapBnd:.00000000a80425fb$"
+	has "^CapInh:.0+$"
+	has "^CapAmb:.0+$"                             # CVE-2022-27650
 	has "^Seccomp:.2$"
 	for path in keys timer_list sys bus irq sysrq-trigger; do [ ! -e /proc/$path ] || has " /proc/$path ro,"; done
-	has " /sys ro," && has " /sys/firmware ro," && has "^1:3$"
+	has " /sys ro,"
+	has " /sys/firmware ro,"
+	has "^1:3$"
 	has "^67108864$" && has "^50000( 100000)?$" && has "^50$"
 '
 
@@ -42,7 +47,12 @@ test_case 'parameters of docker run' '
 		--add-host db:10.1.2.3 --dns 1.2.3.4 --dns-search lan --dns-option ndots:3 --shm-size 1m --sysctl kernel.msgmax=12345 --security-opt no-new-privileges \
 		--tmpfs /run/x:size=1m,mode=0750 --cpuset-cpus 0 --env A=b --workdir /new/dir \
 		"cat /proc/self/status; ulimit -n; ulimit -Hn; cat /proc/self/oom_score_adj /etc/hosts /etc/resolv.conf /proc/sys/kernel/msgmax; hostname; pwd; cat /proc/mounts; echo A=\$A HOME=\$HOME"
-	has "^CapBnd:.0000000000000020$" && has "^CapEff:.0+$" && has "^Uid:.1234" && has "^Gid:.7" && has "^Groups:.7 8 9 $" && has "^NoNewPrivs:.1$"
+	has "^CapBnd:.0000000000000020$"
+	has "^CapEff:.0+$"
+	has "^Uid:.1234"
+	has "^Gid:.7"
+	has "^Groups:.7 8 9 $"
+	has "^NoNewPrivs:.1$"
 	for line in 77 88 123 "10.1.2.3 db" "nameserver 1.2.3.4" "search lan" "options ndots:3" 12345 here /new/dir "A=b HOME=/data"; do has "^$line$"; done
 	has "^Cpus_allowed_list:.0$" && has " /run/x tmpfs .*size=1024k,mode=750" && has " /dev/shm tmpfs .*size=1024k"
 '
@@ -72,20 +82,30 @@ test_case 'with --init orphans are reaped, and the program ends it' '
 
 test_case 'devices: only those that are given' '
 	run "busybox mknod /tmp/d b ${disk/:/ } && busybox head -c 1 /tmp/d >/dev/null; echo x >/dev/null && echo null"
-	has "/tmp/d: Operation not permitted" && has "^null$"
+	has "/tmp/d: Operation not permitted"
+	has "^null$"
 	run --device "$WORK/disk:/dev/other:r" "exec 3</dev/other && echo open; echo x >/dev/other"
-	has "^open$" && has "/dev/other: Operation not permitted"
+	has "^open$"
+	has "/dev/other: Operation not permitted"
 	echo "without the controller of cgroup v1, by eBPF:"
 	unshare -m bash -c "umount /sys/fs/cgroup/devices 2>/dev/null; run \"busybox mknod /tmp/d b ${disk/:/ } && busybox head -c 1 /tmp/d >/dev/null; echo x >/dev/null && echo null\""
-	has "/tmp/d: Operation not permitted" && has "^null$"
+	has "/tmp/d: Operation not permitted"
+	has "^null$"
 	unshare -m bash -c "umount /sys/fs/cgroup/devices 2>/dev/null; run --device $WORK/disk:/dev/other:r \"exec 3</dev/other && echo open; echo x >/dev/other\""
 	has "^open$" && has "/dev/other: Operation not permitted"
 '
 
 test_case 'users of its own: root inside, nobody outside, and files keep their owners' '
-	mkdir "$WORK/owned" && echo mine >"$WORK/owned/file" && chown 1000:1000 "$WORK/owned/file" && chmod 600 "$WORK/owned/file"
+	mkdir "$WORK/owned"
+	echo mine >"$WORK/owned/file"
+	chown 1000:1000 "$WORK/owned/file"
+	chmod 600 "$WORK/owned/file"
 	run --userns private --volume "$WORK/owned:/vol" "cat /proc/self/uid_map; stat -c %u /vol/file /layer; busybox touch /vol/new; busybox chown 70000 /vol/new; cat /vol/file; exec 3>/proc/sys/kernel/core_pattern"
-	has "^ +0 +[0-9]{10} +65536$" && has "^1000$" && has "^0$" && has "^mine$" && has "core_pattern: (Read-only|Permission denied)"
+	has "^ +0 +[0-9]{10} +65536$"
+	has "^1000$"
+	has "^0$"
+	has "^mine$"
+	has "core_pattern: (Read-only|Permission denied)"
 	[ "$(stat -c %u "$WORK/owned/new")" = 70000 ]
 	c run -d --name inside --userns private example/saved:1 sleep 1000
 	[ "$(stat -c %u "/proc/$(c inspect inside | jq .[0].State.Pid)")" -gt 1000000000 ]
@@ -107,7 +127,8 @@ static_case 'CVE-2019-5736: no container writes to our executable' '
 	eventually 30 eval "c exec prey busybox pidof exe"
 	c exec prey sh -c "pid=\$(busybox pidof exe); busybox chmod 777 /proc/\$pid/exe; exec 3</proc/\$pid/exe; kill -9 \$pid; echo x >>/proc/self/fd/3" >"$WORK/out" 2>&1 || true
 	cat "$WORK/out"
-	has "chmod: .*Read-only file system" && has "fd/3: (Read-only file system|Text file busy)"         # busy while one of ours runs at all
+	has "chmod: .*Read-only file system"
+	has "fd/3: (Read-only file system|Text file busy)"         # busy while one of ours runs at all
 	c rm -f prey
 	"$WORK/bin/exposed" container run --rm --init example/saved:1 sh -c "echo x >>/proc/1/exe" >"$WORK/out" 2>&1 || true
 	has "Permission denied|Read-only|busy"
@@ -130,7 +151,8 @@ test_case 'CVE-2024-21626: nothing of ours is open, nor a way out of a working d
 
 test_case 'CVE-2021-30465: mounts do not follow symlinks of a volume out of the container' '
 	ln -s ../../../../../../../.. "$WORK/dir/out"
-	mkdir "$WORK/other" && echo found >"$WORK/other/here"
+	mkdir "$WORK/other"
+	echo found >"$WORK/other/here"
 	run --volume "$WORK/dir:/vol" --volume "$WORK/other:/vol/out/tmp/escaped" "cat /tmp/escaped/here"
 	has "^found$"
 	[ ! -e /tmp/escaped ]
@@ -143,10 +165,15 @@ test_case 'CVE-2019-19921, 2023-27561, 2025-31133, 2025-52565, 2025-52881: /proc
 	c run --rm example/proc:1 true >"$WORK/out" 2>&1 || echo "exit $?" >>"$WORK/out"
 	refuses "/proc.* cannot be used"
 	c run --rm --sysctl kernel.msgmax=4321 example/dev:1 sh -c "stat -c %t:%T /dev/null /proc/keys; cat /proc/sys/kernel/msgmax; cat /etc/hosts; echo x >/proc/sys/kernel/core_pattern" >"$WORK/out" 2>&1 || true
-	has "^1:3$" && has "^4321$" && has localhost && has "core_pattern: Read-only"
+	has "^1:3$"
+	has "^4321$"
+	has localhost
+	has "core_pattern: Read-only"
 	script -qec "dcos-node container run --rm -it example/dev:1 sh -c \"echo x >/dev/console; cat /proc/mounts\"" /dev/null </dev/null >"$WORK/out" 2>&1 || true
-	has "^proc /proc proc" && not has " /dev/console (proc|sysfs)"
-	mkdir "$WORK/fake" && echo x >"$WORK/fake/exec"
+	has "^proc /proc proc"
+	not has " /dev/console (proc|sysfs)"
+	mkdir "$WORK/fake"
+	echo x >"$WORK/fake/exec"
 	for path in /proc /proc/sys/kernel /proc/self/attr; do
 		run --volume "$WORK/fake:$path" true; refuses "cannot mount on .$path"
 		run --tmpfs "$path" true; refuses "cannot mount on .$path"
@@ -162,9 +189,14 @@ test_case 'a user that is a number is no name, and never root by chance; CVE-202
 		refuses "${user#*:}"
 	done
 	c exec --user 1234 users cat /proc/self/status >"$WORK/out"
-	has "^Uid:.1234" && has "^CapInh:.0+$" && has "^CapAmb:.0+$" && has "^CapEff:.0+$"
+	has "^Uid:.1234"
+	has "^CapInh:.0+$"
+	has "^CapAmb:.0+$"
+	has "^CapEff:.0+$"
 	c exec users cat /proc/self/status >"$WORK/out"
-	has "^Uid:.0" && has "^CapInh:.0+$" && has "^CapEff:.00000000a80425fb$"
+	has "^Uid:.0"
+	has "^CapInh:.0+$"
+	has "^CapEff:.00000000a80425fb$"
 	c rm -f users
 '
 
@@ -173,7 +205,10 @@ test_case 'where there is no overlayfs layers are copied; older kernels set attr
 		\"args\": [{\"index\": 3, \"value\": 0, \"op\": \"SCMP_CMP_EQ\"}]}]}" >"$WORK/no-overlay"
 	echo "{\"defaultAction\": \"SCMP_ACT_ALLOW\", \"syscalls\": [{\"names\": [\"mount_setattr\"], \"action\": \"SCMP_ACT_ERRNO\", \"errnoRet\": 38}]}" >"$WORK/no-setattr"
 	build/musl/e2e/deny "$WORK/no-overlay" bash -c "run \"cat /layer; ls /removed; cat /proc/mounts; stat -c %a:%U:%h /tmp /bin/busybox\""
-	has "^upper$" && has "/removed: No such" && has "^1777:" && not has "^overlay"
+	has "^upper$"
+	has "/removed: No such"
+	has "^1777:"
+	not has "^overlay"
 	build/musl/e2e/deny "$WORK/no-setattr" bash -c "run --read-only --volume $WORK/dir:/vol:ro \"echo x >/a; echo x >/vol/b; cat /proc/mounts\""
 	has "/a: Read-only" && has "/vol/b: Read-only" && has "^proc /proc/sys proc ro,"
 '

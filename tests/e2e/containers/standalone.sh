@@ -14,13 +14,15 @@ export -f c run status
 
 test_case 'output, exit code, environment, user and directory are as `docker run` has them' '
 	run "echo out; echo err >&2" >"$WORK/out" 2>"$WORK/err"
-	[ "$(cat "$WORK/out")" = out ] && [ "$(cat "$WORK/err")" = err ]
+	[ "$(cat "$WORK/out")" = out ]
+	[ "$(cat "$WORK/err")" = err ]
 	code=0; run "exit 7" || code=$?; [ $code = 7 ]
 	code=0; run "kill -9 \$\$; sleep 9" || code=$?; [ $code = 0 ] || [ $code = 137 ]
 	code=0; c run --rm example/saved:1 /no/such 2>"$WORK/err" || code=$?; [ $code = 127 ]
 	grep -q "/no/such.*No such file" "$WORK/err"
 	FROM_HERE=1 run -e A=b -eFROM_HERE -u 65534 -w /tmp "echo \$A \$FROM_HERE \$FROM_IMAGE \$(id -u) \$PWD" | grep -qx "b 1 yes 65534 /tmp"
-	run "env" | not grep MESOS
+	run "env" >"$WORK/shown"
+	not grep MESOS "$WORK/shown"
 	c run --rm --entrypoint echo example/saved:1 a "b c" | grep -qx "a b c"
 '
 
@@ -58,11 +60,13 @@ test_case 'create, cp, start, wait, restart, and what templates and filters say'
 	[ "$(cat "$WORK/waited")" = 137 ]
 	[ "$(c logs made)" = text ]
 	[ "$(c ps -a --filter label=team=a --filter exited=4 --format "{{.Names}}:{{.State}}")" = made:exited ]
-	c cp made:/seed/f "$WORK/back" && cmp "$WORK/f" "$WORK/back"
+	c cp made:/seed/f "$WORK/back"
+	cmp "$WORK/f" "$WORK/back"
 	not c cp "$WORK/f" made:/../../escaped/f
 	c rm made
 	c run -d --name again --restart on-failure:2 example/saved:1 sh -c "exit 1" >/dev/null
-	[ "$(c wait again)" = 1 ] && [ "$(c inspect -f "{{.RestartCount}}" again)" = 2 ]
+	[ "$(c wait again)" = 1 ]
+	[ "$(c inspect -f "{{.RestartCount}}" again)" = 2 ]
 	c rm again
 	c run --rm example/saved:1 sh -c "while echo y; do :; done" | head -1
 	eventually 30 eval "[ -z \"\$(ls "$WORK/containers")\" ]"
@@ -89,7 +93,8 @@ test_case 'one that is left running: ps, logs, inspect, stop, start, rm' '
 	c stop web
 	wait $!
 	printf "bye\none\ntwo\n" | diff - <(sort "$WORK/followed")       # two pipes: any order
-	c ps | not grep web
+	c ps >"$WORK/shown"
+	not grep web "$WORK/shown"
 	c ps -a | grep -q "Exited (3)"
 	c start web
 	[ "$(status web)" = running ]

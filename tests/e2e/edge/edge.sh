@@ -45,7 +45,8 @@ test_case 'a greater BACKEND_WEIGHT is looked at first' '
 
 test_case 'groups that arrive while a large table is built are applied in their order' '
 	many() { jq -cn "{rows: [range(3000) as \$i | $(row mN mN "$1" 0 "$(label VHOST mN.example)") | tojson | gsub(\"mN\"; \"m\(\$i)\") | fromjson]}"; }
-	many 31001 >"$WORK/first.json" && many 31002 >"$WORK/second.json"
+	many 31001 >"$WORK/first.json"
+	many 31002 >"$WORK/second.json"
 	get -d @"$WORK/first.json" $LB/feed --next -d @"$WORK/second.json" $LB/feed --next -d "{\"gone\": [\"f/m7\"]}" $LB/feed
 	feed {}
 	[ "$(get -H "Host: m2999.example" http://127.0.0.1/)" = 31002 ]
@@ -151,7 +152,8 @@ test_case 'sticky cookies' '
 	first=$(get -c "$WORK/jar" http://127.0.0.1:10001/)
 	for i in 1 2 3 4; do [ "$(get -b "$WORK/jar" http://127.0.0.1:10001/)" = "$first" ]; done
 	not grep -q mesosphere <(get -b "$WORK/jar" -i -b x=y http://127.0.0.1:10001/head)
-	get -b "$WORK/jar" http://127.0.0.1:10001/head | not grep mesosphere
+	get -b "$WORK/jar" http://127.0.0.1:10001/head >"$WORK/shown"
+	not grep mesosphere "$WORK/shown"
 	get -i http://127.0.0.1:10001/ | grep -i "^set-cookie: mesosphere_server_id=[0-9a-f]\{10\}; path=/"
 	printf "POST /ws HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nContent-Length: 4\r\n\r\nbody" >"$WORK/upgrade"
 	timeout 10 bash -c "exec 3<>/dev/tcp/127.0.0.1/10001; cat $WORK/upgrade >&3; sed /^.$/q <&3" >"$WORK/upgraded"
@@ -243,9 +245,12 @@ test_case 'a password covers all apps on its host and path; a canary admits nobo
 	at() { get -o "$WORK/answer" -w "%{http_code} " -H "Host: $1.example" "http://127.0.0.1$2" "${@:3}"; }
 	echo "$(at door /api)$(at door /)$(at fence /)$(at door /api -u anna:wrong)" | grep -x "401 401 403 401 "
 	get -i -H "Host: door.example" http://127.0.0.1/api | grep -i "^www-authenticate: Basic realm=\"Door\""
-	at door /api -u anna:secret && grep -x 31002 "$WORK/answer"
-	at door / -u anna:secret && grep -x 31003 "$WORK/answer"
-	at fence / --interface 127.0.0.2 && grep -x 31003 "$WORK/answer"
+	at door /api -u anna:secret
+	grep -x 31002 "$WORK/answer"
+	at door / -u anna:secret
+	grep -x 31003 "$WORK/answer"
+	at fence / --interface 127.0.0.2
+	grep -x 31003 "$WORK/answer"
 	[ "$(at open /api)$(at door :10027/api)" = "200 200 " ]
 	feed "{\"gone\": [\"f/d1\", \"f/d4\"]}"          # the protected apps crash
 	echo "$(at door /)$(at fence /)" | grep -x "503 503 "
@@ -372,7 +377,8 @@ test_case 'redirects by any virtual host; the root with a query; HSTS behind ano
 	two http://127.0.0.1/m/moved | grep -x "Location: /m/new"
 	two "http://127.0.0.1/?from=mail" | grep -x "Location: /m/"
 	two -H "X-Forwarded-Proto: https" http://127.0.0.1/m/ | grep "^Strict-Transport-Security"
-	two http://127.0.0.1/m/ | not grep "^Strict-Transport-Security"
+	two http://127.0.0.1/m/ >"$WORK/shown"
+	not grep "^Strict-Transport-Security" "$WORK/shown"
 '
 
 test_case 'an edge without virtual hosts leaves their ports to apps' '

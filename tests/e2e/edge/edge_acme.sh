@@ -50,7 +50,8 @@ test_case 'the access log has a line for each request, as HAProxy writes them' '
 	grep -E "^traceparent: 00-[0-9a-f]{32}-[0-9a-f]{16}-01" "$WORK/head"
 	eventually 20 grep -E "^127.0.0.1:[0-9]+ \[[0-9]+/[A-Z][a-z]+/[0-9:.]+\] marathon_http_in a_10001/127_0_0_1_31001 [0-9]+/0/[0-9]+/[0-9]+/[0-9]+ 200 [0-9]+ - - ---- [0-9/]+ 0/0 \{00-[0-9a-f-]*-01\} \"GET /head HTTP/1.1\"$" "$WORK/access.log"
 	trace=$(sed -n "s/^traceresponse: \([0-9a-f-]*\).*/\1/p" "$WORK/answer")
-	grep -F "{$trace}" "$WORK/access.log" && grep -F "$trace" "$WORK/head"
+	grep -F "{$trace}" "$WORK/access.log"
+	grep -F "$trace" "$WORK/head"
 	mv "$WORK/access.log" "$WORK/access.old"
 	again() { curl -sSf -o "$WORK/head" -H "Host: shop.example" http://127.0.0.1/later && grep -q /later "$WORK/access.log"; }
 	eventually 20 again

@@ -53,7 +53,8 @@ test_case 'bodies of every kind, both ways; what breaks off is told' '
 	[ "$(h2 -o /dev/null -w "%{http_code}" http://127.0.0.1:10001/silent)" = 504 ]
 	[ "$(h2 -o /dev/null -w "%{http_code}" -H "Host: nobody" http://127.0.0.1/)" = 503 ]
 	nghttp -v http://127.0.0.1:10001/hints | sed "s/\x1b\[[0-9;]*m//g" >"$WORK/hints"
-	grep ":status: 103" "$WORK/hints" && grep ":status: 200" "$WORK/hints"
+	grep ":status: 103" "$WORK/hints"
+	grep ":status: 200" "$WORK/hints"
 	nghttp -v http://127.0.0.1:10001/chunked | sed "s/\x1b\[[0-9;]*m//g" | grep "x-sum: 12"
 '
 

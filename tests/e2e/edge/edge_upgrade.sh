@@ -53,7 +53,8 @@ for workers in 1 3; do
 		wait $fresh $kept || true
 		not grep . "$WORK/fresh.failed" "$WORK/kept.failed"
 		if [ $workers = 1 ]; then
-			kill $edge && wait $edge
+			kill $edge
+			wait $edge
 		else
 			kill -KILL "$(listeners | tail -1)"      # the edge ends, so that it is restarted
 			not wait $edge

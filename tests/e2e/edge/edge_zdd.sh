@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: needs a clone of github.com/mesosphere/marathon-lb in $MARATHON_LB, and fetches Python modules from Debian
+# needs: a clone of github.com/mesosphere/marathon-lb in $MARATHON_LB, and fetches Python modules from Debian
 # Marathon-LB's own zdd.py deploys blue and green behind the edge, splits, completes and undoes; no request is lost.
 needs_static=1
 . tests/lib/bench.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: a browser goes through three large pages
+# needs: dcos-ui, the Mesos UI or Marathon UI in $OTHER_PAGES
 # The genuine dcos-ui, Mesos UI and Marathon UI in Chromium, against this cluster: tests/gui/others.mjs. Neither npm nor Debian has
 # them. OTHER_PAGES names a directory that has them ready to serve, each with its index.html: dcos/, mesos/ and marathon/. A page
 # that is not there is skipped. other_pages.sh replays their requests without them.

@@ -12,7 +12,9 @@ for m in m1 a1; do machine_world $m >"$WORK/$m.before"; done
 test_case 'what runs on a test machine cannot write to the host' '
 	for dir in / /usr /home /var/cache "$E2E_TOP" "$WORK"; do not on m1 touch "$dir/from-a-machine"; done
 	on m1 touch /tmp/from-a-machine /var/tmp/from-a-machine /var/log/from-a-machine
-	[ ! -e /tmp/from-a-machine ] && [ ! -e /var/tmp/from-a-machine ] && [ ! -e /var/log/from-a-machine ]
+	[ ! -e /tmp/from-a-machine ]
+	[ ! -e /var/tmp/from-a-machine ]
+	[ ! -e /var/log/from-a-machine ]
 	on m1 rm /tmp/from-a-machine /var/tmp/from-a-machine /var/log/from-a-machine
 '
 
@@ -37,7 +39,8 @@ test_case 'one command founds a cluster, one more adds an agent to it' '
 	on m1 dcos security disable
 	printf "#!/bin/sh\r\necho 203.0.113.1\r\n" >"$WORK/public"
 	on m1 dcos-node install --ip-detect-public "$WORK/public" --superuser /dev/null | grep -e "--superuser is ignored"
-	expect 200 GET http://10.9.0.1/metadata && json ".PUBLIC_IPV4 == \"203.0.113.1\""
+	expect 200 GET http://10.9.0.1/metadata
+	json ".PUBLIC_IPV4 == \"203.0.113.1\""
 	on m1 dcos-node install token agent >"$WORK/token"
 	on m1 script -qec "dcos-node install token agent" /dev/null | grep -o "curl -fsSO .*+x dcos-node" >"$WORK/fetch"
 	on m1 script -qec "dcos-node install token agent --public" /dev/null | grep -e "install agent --public --masters"
@@ -235,7 +238,9 @@ test_case 'an agent that was removed says so, and joins as a new one when it get
 test_case 'the API of Pkgpanda fetches a version from another machine, runs it, goes back and removes it' '
 	api=http://10.9.0.1/pkgpanda
 	other=$WORK/repository/dcos-node
-	mkdir -p "$WORK/repository" && cp "$E2E_BIN" "$other" && echo >>"$other"
+	mkdir -p "$WORK/repository"
+	cp "$E2E_BIN" "$other"
+	echo >>"$other"
 	first=$(on m1 dcos-node pkgpanda active)
 	next=dcos-node--$("$other" --version | cut -d" " -f2)-$(sha256sum "$other" | cut -c1-24)
 	(cd "$WORK/repository" && exec python3 -m http.server 8000) >/dev/null 2>&1 &
@@ -243,12 +248,15 @@ test_case 'the API of Pkgpanda fetches a version from another machine, runs it, 
 	expect 401 DELETE "$api/repository/$first"
 	CURL_FLAGS="-H Authorization:token=$(cat "$WORK/boss.token")"
 	from_master() { expect 500 POST "$api/repository/$next" "{\"repository_url\": \"http://10.9.0.1\"}"; }
-	eventually 20 from_master && json ".error | contains(\"is not version\")"
+	eventually 20 from_master
+	json ".error | contains(\"is not version\")"
 	fetched() { expect 204 POST "$api/repository/$next" "{\"repository_url\": \"http://10.9.0.254:8000\"}"; }
 	eventually 20 fetched
 	expect 404 GET "$api/active/$next"
-	expect 409 PUT "$api/active/" "[\"dcos-node--9\"]" && json ".missing_packages == [\"dcos-node--9\"]"
-	expect 409 DELETE "$api/repository/$first" && json ".error | contains(\"is active\")"
+	expect 409 PUT "$api/active/" "[\"dcos-node--9\"]"
+	json ".missing_packages == [\"dcos-node--9\"]"
+	expect 409 DELETE "$api/repository/$first"
+	json ".error | contains(\"is active\")"
 	expect 200 GET "$api/active/"
 	expect 204 PUT "$api/active/" "$(jq -c --arg id "$next" "map(select(startswith(\"dcos-node--\") | not)) + [\$id]" "$WORK/body")"
 	done_with() { on m1 grep "^$1 is active" /var/lib/dcos/pkgpanda.log && expect 200 GET "$api/active/$1"; }
@@ -299,7 +307,8 @@ test_case 'tasks go on while the services are restarted, and end with them at th
 test_case 'another version takes over while tasks go on and names resolve, and can be taken back' '
 	first=$(on a1 dcos-node pkgpanda list | sed -n "s/  (active)//p")
 	task=$(on a1 pgrep -fx "sleep 4711")
-	cp "$E2E_BIN" "$WORK/next" && echo >>"$WORK/next"
+	cp "$E2E_BIN" "$WORK/next"
+	echo >>"$WORK/next"
 	on a1 "$E2E_TOP/tests/lib/lookups.py" leader.mesos /run/lookups &
 	lookups=$!
 	eventually 10 on a1 test -e /run/lookups
@@ -313,7 +322,8 @@ test_case 'another version takes over while tasks go on and names resolve, and c
 	on a1 sh -c "kill \$(cat /run/edge) && rm /run/edge"
 	on a1 test -x /opt/mesosphere/bin/dcos-shell -a -s /var/log/mesos/mesos-agent.log
 	on a1 dcos-node pkgpanda list | tee "$WORK/list"
-	[ "$(wc -l <"$WORK/list")" = 2 ] && not grep -x "$first  (active)" "$WORK/list"
+	[ "$(wc -l <"$WORK/list")" = 2 ]
+	not grep -x "$first  (active)" "$WORK/list"
 	[ "$(on a1 sh -c "sha256sum /proc/\$(pgrep -f \"dcos-node agent\" | head -1)/exe" | cut -c1-12)" = "$(sha256sum "$WORK/next" | cut -c1-12)" ]
 	on a1 dcos-node pkgpanda rollback
 	on a1 dcos-node pkgpanda list | grep -x "$first  (active)"
@@ -503,7 +513,8 @@ test_case 'over SSH: passwords stay private, systemd-resolved is bypassed, --pur
 	printf "#!/bin/sh\necho Connection refused\n" >refused
 	echo "ip_detect_filename: refused" | cat config.yaml - >refused.yaml
 	not dcos-node install --config refused.yaml --preflight >out
-	grep "FAILED: .*Connection refused" out | not grep sshd
+	grep "FAILED: .*Connection refused" out >"$WORK/shown"
+	not grep sshd "$WORK/shown"
 	on m1 sh -ec "mkdir -p /run/systemd/resolve /var/lib/mesos
 		mount -t tmpfs disk /var/lib/mesos; touch /var/lib/mesos/data
 		echo nameserver 10.9.0.254 >/run/systemd/resolve/resolv.conf

@@ -145,12 +145,15 @@ test_case 'doing it again changes nothing, and brings back a machine that was lo
 '
 
 test_case 'a key with a passphrase works through ssh-agent, and machines are reached by a jump host' '
-	mkdir -p locked && cp genconf/ssh_key locked/key && ssh-keygen -q -p -N secret -a 1 -f locked/key
+	mkdir -p locked
+	cp genconf/ssh_key locked/key
+	ssh-keygen -q -p -N secret -a 1 -f locked/key
 	printf "UserKnownHostsFile %s\nHost 10.9.0.*\n ProxyJump jump\nHost jump\n HostName 10.9.0.5\n" "$WORK/ssh/known_hosts" >locked/config
 	sed "s|^extra_ssh_options.*|extra_ssh_options: -F $PWD/locked/config\nssh_key_path: locked/key|" genconf/config.yaml >locked.yaml
 	not dcos-node install --config locked.yaml --postflight >out
 	grep "10.9.0.1 .*FAILED: .*ssh-add" out
-	printf "#!/bin/sh\necho secret\n" >locked/ask && chmod +x locked/ask
+	printf "#!/bin/sh\necho secret\n" >locked/ask
+	chmod +x locked/ask
 	SSH_ASKPASS=$PWD/locked/ask SSH_ASKPASS_REQUIRE=force ssh-agent -a "/proc/$BASHPID/cwd/locked/agent" \
 		sh -c "ssh-add locked/key && dcos-node install --config locked.yaml --postflight"
 	grep "Accepted publickey for root from 10.9.0.5" "$WORK/machine-m2.log"
@@ -228,11 +231,13 @@ test_case 'proxy, logins of registries, zones and gc_delay reach the roles' '
 	[ "$before" = "$(on a1 pgrep -of "^dcos-node agent")" ]
 	sed -i "s/^use_proxy.*/use_proxy: false/" keys.yaml
 	dcos-node install --config keys.yaml --deploy
-	environment | not grep proxy
+	environment >"$WORK/shown"
+	not grep proxy "$WORK/shown"
 '
 
 test_case 'all machines are upgraded, masters one by one, and taken back' '
-	cp "$E2E_BIN" next && echo >>next
+	cp "$E2E_BIN" next
+	echo >>next
 	before=$(on m1 dcos-node pkgpanda active)
 	packages=/opt/mesosphere/packages
 	not dcos-node upgrade next --all --config none.yaml 2>err
@@ -365,7 +370,8 @@ test_case 'an agent that was uninstalled can become a master' '
 	on m1 dcos-node master members | grep 10.9.0.4
 	expect 200 POST http://10.9.0.1/acs/api/v1/auth/login "{\"uid\": \"boss\", \"password\": \"secret\"}"
 	CURL_FLAGS="-H Authorization:token=$(jq -r .token "$WORK/body")"
-	expect 200 GET http://10.9.0.4:5050/flags && json ".flags.cluster == \"Kaffee & Kuchen\""
+	expect 200 GET http://10.9.0.4:5050/flags
+	json ".flags.cluster == \"Kaffee & Kuchen\""
 	for m in a1 m1; do on $m dcos-node uninstall --purge --force; done
 '
 

@@ -25,16 +25,23 @@ test_case 'it serves the API of DC/OS on this machine' '
 	eventually 20 serves
 	json "keys == [\"version\"]"
 	expect 302 GET $api
-	expect 200 GET $api/configure/type && json ".type == \"advanced\" and (.message | length > 0)"
-	expect 400 GET $api/configure/status && json ".master_list | startswith(\"Must set\")"
-	expect 400 GET $api/success && json ".master_count == 0"
-	expect 200 GET $api/action/deploy && json ". == {}"
-	expect 400 POST $api/action/preflight "" && json ".errors | contains(\"master_list\")"
-	expect 400 POST $api/configure "{\"ssh_port\": \"many\"}" && json "keys == [\"ssh_port\"]"
+	expect 200 GET $api/configure/type
+	json ".type == \"advanced\" and (.message | length > 0)"
+	expect 400 GET $api/configure/status
+	json ".master_list | startswith(\"Must set\")"
+	expect 400 GET $api/success
+	json ".master_count == 0"
+	expect 200 GET $api/action/deploy
+	json ". == {}"
+	expect 400 POST $api/action/preflight ""
+	json ".errors | contains(\"master_list\")"
+	expect 400 POST $api/configure "{\"ssh_port\": \"many\"}"
+	json "keys == [\"ssh_port\"]"
 	expect 400 POST $api/configure "{\"ssh_key\": \"secret\", \"ssh_port\": \"many\"}"
 	json "(.ssh_key | startswith(\"is not a private key\")) and has(\"ssh_port\")"
 	ssh-keygen -q -t ed25519 -N passphrase -f "$WORK/closed"
-	expect 400 POST $api/configure "$(jq -n --rawfile key "$WORK/closed" "{ssh_key: \$key}")" && json ".ssh_key | startswith(\"has a passphrase\")"
+	expect 400 POST $api/configure "$(jq -n --rawfile key "$WORK/closed" "{ssh_key: \$key}")"
+	json ".ssh_key | startswith(\"has a passphrase\")"
 	expect 400 POST $api/configure "no JSON"
 	expect 405 DELETE $api/configure
 '
@@ -82,10 +89,12 @@ test_case 'the machines are installed from the page, which ends with the way int
 		"$(text "All machines are installed")" shot:"$WORK/deploy.png" "$(press "Run Post-Flight")" "$(text "All services are ready")" \
 		"$(press Continue)" "$(text "DC/OS is installed")" "$(text "with the password")" scheme:dark shot:"$WORK/success.png" \
 		"wait:document.querySelector(\"a.primary\").href === \"http://10.9.0.1/\""
-	expect 200 GET $api/success && json ". == {success: \"http://10.9.0.1\", master_count: 1, agent_count: 1}"
+	expect 200 GET $api/success
+	json ". == {success: \"http://10.9.0.1\", master_count: 1, agent_count: 1}"
 	expect 200 GET $api/action/deploy
 	json ".total_hosts == 2 and .hosts[\"10.9.0.2:22\"].host_status == \"success\" and .hosts[\"10.9.0.2:22\"].tags.dcos_install_param == \"slave\""
-	expect 200 POST $api/action/deploy "" && json ".status == \"deploy was already executed, skipping\""
+	expect 200 POST $api/action/deploy ""
+	json ".status == \"deploy was already executed, skipping\""
 	on a1 dcos-node services status
 '
 
@@ -94,10 +103,12 @@ test_case 'a step that is repeated has none of the results before' '
 	on a1 dcos-node services stop
 	expect 200 POST $api/action/postflight ""
 	eventually 60 ended
-	expect 200 GET $api/action/postflight && json ".hosts[\"10.9.0.2:22\"].host_status == \"failed\""
+	expect 200 GET $api/action/postflight
+	json ".hosts[\"10.9.0.2:22\"].host_status == \"failed\""
 	on a1 setsid dcos-node services start
 	expect 200 POST $api/action/postflight ""
-	expect 200 GET $api/action/postflight && json "(.hosts | length) == 2 and all(.hosts[]; .host_status != \"failed\")"
+	expect 200 GET $api/action/postflight
+	json "(.hosts | length) == 2 and all(.hosts[]; .host_status != \"failed\")"
 	eventually 60 ended
 '
 
@@ -109,7 +120,8 @@ test_case 'a step that is started before another one has ended follows it' '
 '
 
 test_case 'the log has all steps, without the password' '
-	curl -sSfL $api/logs -o "$WORK/body" && json "map(.chain_name) == [\"preflight\", \"deploy\", \"postflight\"]"
+	curl -sSfL $api/logs -o "$WORK/body"
+	json "map(.chain_name) == [\"preflight\", \"deploy\", \"postflight\"]"
 	password=$(sed -n "s/^Log in as .admin. with the password //p" "$WORK/web.out" | head -1)
 	[ -n "$password" ] && not grep -rqF "$password" "$WORK/body" "$WORK/site"
 '
@@ -119,7 +131,8 @@ test_case 'a result ends when an earlier step is repeated or the configuration c
 	has() { expect 200 GET "$api/action/$1" && json "has(\"hosts\")"; }
 	eventually 60 ended
 	has postflight
-	expect 200 POST $api/action/deploy "" && json ".status == \"deploy started\""
+	expect 200 POST $api/action/deploy ""
+	json ".status == \"deploy started\""
 	not has postflight
 	expect 200 POST $api/configure "{\"ssh_port\": 22}"
 	has preflight

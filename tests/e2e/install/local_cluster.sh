@@ -15,7 +15,8 @@ test_case 'alone it prints one screen that names every role' '
 static_case 'it holds nothing of the folder, time, host or user of its build' '
 	not grep -aoF -e "$E2E_TOP/" "$E2E_BIN"
 	not grep -aoE "(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) [ 123][0-9] 2[0-9]{3}" "$E2E_BIN"
-	readelf -SW "$E2E_BIN" | not grep -e debug -e build-id           # both depend on the folder
+	readelf -SW "$E2E_BIN" >"$WORK/shown"
+	not grep -e debug -e build-id "$WORK/shown"           # both depend on the folder
 	generate() { MAKEFLAGS= make -s B="$WORK/$1" "$WORK/$1/gen/version.h"; }
 	generate here
 	hostname=$(hostname)
@@ -31,7 +32,8 @@ test_case 'each role has a help of its flags, in busybox way too' '
 	for role in up status down master agent dns lb log; do dcos-node $role --help | grep -q -- --state-dir; done
 	"$WORK/links/dcos-node" --version
 	"$WORK/links/dcos-master" --help | grep -q -- --port
-	mkdir "$WORK/installed" && cp "$(command -v dcos-node)" "$WORK/installed/dcos-node"
+	mkdir "$WORK/installed"
+	cp "$(command -v dcos-node)" "$WORK/installed/dcos-node"
 	"$WORK/installed/dcos-node" install-links "$WORK/installed"
 	[ ! -L "$WORK/installed/dcos-node" ]                           # it needs no link to itself
 	"$WORK/links/mesos-slave" --help | grep -q -- --attributes

@@ -49,7 +49,8 @@ test_case 'every page is shown in 100 columns, and by man' '
 	for page in dist/docs/*.md; do
 		topic=$(basename "$page" .md)
 		dcos-node help "$topic" | grep -qx "$(sed -n "1s/^# //p" "$page")"
-		dcos-node help "$topic" | not env LC_ALL=C.UTF-8 grep -E "^.{101}"
+		dcos-node help "$topic" >"$WORK/shown"
+		not env LC_ALL=C.UTF-8 grep -E "^.{101}" "$WORK/shown"
 		dcos-node help --man "$topic" | grep -q "^.SH NAME"
 	done
 	dcos-node help agent | grep -q -- --port

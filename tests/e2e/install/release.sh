@@ -44,7 +44,9 @@ umount /run/again/tree
 
 test_case 'dcos-node verify takes what the key has signed, and nothing else' '
 	for file in dcos-node dcos_generate_config.sh *.deb SHA256SUMS; do ./dcos-node verify "$file" --key release.pub; done
-	cp dcos-node other && cp dcos-node.sig other.sig && echo >>other
+	cp dcos-node other
+	cp dcos-node.sig other.sig
+	echo >>other
 	not ./dcos-node verify other --key release.pub 2>said
 	grep "does not match its signature" said
 	openssl genrsa 2048 2>/dev/null | openssl rsa -pubout -out other.pub
@@ -62,21 +64,27 @@ test_case 'dcos-node sbom names each library with its version and licence' '
 '
 
 test_case 'the package installs and is removed without a trace, with no other package there' '
-	mkdir -p root/var/lib/dpkg/{info,updates,triggers} && touch root/var/lib/dpkg/status
+	mkdir -p root/var/lib/dpkg/{info,updates,triggers}
+	touch root/var/lib/dpkg/status
 	dpkg --root="$PWD/root" --install ./*.deb
 	chroot root /usr/bin/dcos --version
-	[ "$(readlink root/usr/bin/dcos)" = dcos-node ] && [ -s root/usr/share/man/man1/dcos.1.gz ]
+	[ "$(readlink root/usr/bin/dcos)" = dcos-node ]
+	[ -s root/usr/share/man/man1/dcos.1.gz ]
 	(cd root && md5sum -c var/lib/dpkg/info/dcos-node.md5sums >/dev/null)
 	dpkg --root="$PWD/root" --purge dcos-node
 	[ -z "$(cd root && find . -type f ! -path "./var/*")" ]
 '
 
 test_case 'dcos_generate_config.sh is the whole installer in one file' '
-	mkdir elsewhere && cp dcos_generate_config.sh elsewhere/ && cd elsewhere
-	bash dcos_generate_config.sh --version >"$WORK/body" && json ".version != \"\""
+	mkdir elsewhere
+	cp dcos_generate_config.sh elsewhere/
+	cd elsewhere
+	bash dcos_generate_config.sh --version >"$WORK/body"
+	json ".version != \"\""
 	not bash dcos_generate_config.sh 2>said
 	grep "genconf/config.yaml" said
-	mkdir genconf && echo "master_list: [10.0.0.1]" >genconf/config.yaml
+	mkdir genconf
+	echo "master_list: [10.0.0.1]" >genconf/config.yaml
 	mkdir noexec
 	TMPDIR=$PWD/noexec unshare --mount sh -c "mount -t tmpfs -o noexec tmpfs noexec && bash dcos_generate_config.sh -v"
 	not ls .dcos-node.*

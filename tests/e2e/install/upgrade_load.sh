@@ -65,7 +65,8 @@ test_case 'all machines are upgraded and taken back, twice' '
 	task=$(dcos task list --json | jq -r ".[].id" | sort)
 	turn=0
 	while [ $((turn += 1)) -le 2 ] || [ "$(made)" -lt "$REQUESTS" ]; do
-		cp "$E2E_BIN" "$WORK/next" && printf %$((turn % 2 + 1))s "" >>"$WORK/next"
+		cp "$E2E_BIN" "$WORK/next"
+		printf %$((turn % 2 + 1))s "" >>"$WORK/next"
 		dcos-node upgrade "$WORK/next" --all --config-yaml "$WORK/site.yaml"
 		all_run "$WORK/next"
 		edge_runs "$WORK/next"
@@ -77,7 +78,8 @@ test_case 'all machines are upgraded and taken back, twice' '
 '
 
 test_case 'a connection to the edge outlasts the upgrade of its machine' '
-	cp "$E2E_BIN" "$WORK/last" && echo last >>"$WORK/last"
+	cp "$E2E_BIN" "$WORK/last"
+	echo last >>"$WORK/last"
 	exec 7<>/dev/tcp/10.9.0.4/10010
 	on p1 dcos-node upgrade "$WORK/last"
 	edge_runs "$WORK/last"

@@ -20,7 +20,8 @@ test_case 'a job is answered with all its defaults, and its id is taken' '
 	json ".message == \"Job with this id already exists\""
 	expect 200 GET $J
 	json "length == 1 and .[0].schedules == []"
-	expect 200 GET "$J?embed=activeRuns&embed=schedules" && json ".[0] | .schedules == [] and (has(\"activeRuns\") | not)"
+	expect 200 GET "$J?embed=activeRuns&embed=schedules"
+	json ".[0] | .schedules == [] and (has(\"activeRuns\") | not)"
 	expect 400 POST $J "{" && json "(.message | startswith(\"Invalid Json: \")) and .requestPath == \"/v1/jobs\""
 '
 
@@ -66,18 +67,27 @@ test_case 'the older API, and what is asked for in vain' '
 	expect 201 POST /service/metronome/v0/scheduled-jobs "{\"id\":\"old\",\"run\":{$tiny,\"cmd\":\"true\",\"placement\":{\"constraints\":[{\"attribute\":\"hostname\",\"operator\":\"EQ\",\"value\":\"x\"}]}},
 		\"schedules\":[{\"id\":\"s1\",\"cron\":\"0 1 * * *\",\"concurrencyPolicy\":\"FORBID\"}]}"
 	json ".run.placement.constraints[0].operator == \"IS\""
-	expect 200 GET $J/old/schedules && json ".[0].concurrencyPolicy == \"FORBID\""
+	expect 200 GET $J/old/schedules
+	json ".[0].concurrencyPolicy == \"FORBID\""
 	expect 200 PUT /service/metronome/v0/scheduled-jobs/old "{\"id\":\"old\",\"run\":{$tiny,\"cmd\":\"false\"},\"schedules\":[]}"
-	expect 200 GET $J/old/schedules && json ". == []"
-	expect 200 GET /service/metronome/v1/queue && json ". == []"
-	expect 400 GET "$J/old?embed=everything" && json ".message | startswith(\"Unknown embed options\")"
+	expect 200 GET $J/old/schedules
+	json ". == []"
+	expect 200 GET /service/metronome/v1/queue
+	json ". == []"
+	expect 400 GET "$J/old?embed=everything"
+	json ".message | startswith(\"Unknown embed options\")"
 	expect 404 POST $J/old "{}"
-	expect 404 GET $J/nobody && json ".message == \"Job not found\" and .id == \"nobody\""
-	expect 404 GET $J/old/runs/none && json ".message == \"Job Run not found\" and .jobSpec == \"old\" and .id == \"none\""
+	expect 404 GET $J/nobody
+	json ".message == \"Job not found\" and .id == \"nobody\""
+	expect 404 GET $J/old/runs/none
+	json ".message == \"Job Run not found\" and .jobSpec == \"old\" and .id == \"none\""
 	add child "\"cmd\":\"true\"" "\"dependencies\":[{\"id\":\"old\"}]"
-	expect 409 DELETE $J/old && json ".message | contains(\"children=[child]\")"
-	expect 422 PUT $J/old "{\"id\":\"old\",\"run\":{$tiny,\"cmd\":\"true\"},\"dependencies\":[{\"id\":\"child\"}]}" && json "tostring | contains(\"cycle\")"
-	expect 422 POST $J "{\"id\":\"gpu\",\"run\":{$tiny,\"gpus\":1,\"docker\":{\"image\":\"x\"}}}" && json ".details[0].path == \"/run/gpus\""
+	expect 409 DELETE $J/old
+	json ".message | contains(\"children=[child]\")"
+	expect 422 PUT $J/old "{\"id\":\"old\",\"run\":{$tiny,\"cmd\":\"true\"},\"dependencies\":[{\"id\":\"child\"}]}"
+	json "tostring | contains(\"cycle\")"
+	expect 422 POST $J "{\"id\":\"gpu\",\"run\":{$tiny,\"gpus\":1,\"docker\":{\"image\":\"x\"}}}"
+	json ".details[0].path == \"/run/gpus\""
 	expect 400 DELETE "$J/child?dryRun=true"
 	expect 200 DELETE $J/child && expect 200 DELETE $J/old
 '
@@ -168,9 +178,11 @@ test_case 'one request runs a job for each item of a list' '
 	add each "\"cmd\":\"test \$JOB_ITEM = \$(cut -c1-3 /proc/sys/kernel/ostype | tr LIN lin) || test \$JOB_ITEM_INDEX = 0\""
 	run each "{\"items\":[\"a\",\"lin\"]}"
 	eventually 15 history each ".history.successCount == 2"
-	expect 422 POST $J/each/runs "{\"items\":[1,2]}" && json ".message | contains(\"items[0]\")"
+	expect 422 POST $J/each/runs "{\"items\":[1,2]}"
+	json ".message | contains(\"items[0]\")"
 	expect 422 POST $J/each/runs "{\"items\":\"a\"}"
-	expect 422 POST $J/each/runs "{\"item\":[\"a\"]}" && json ".message | test(\"mean .items.\")"
+	expect 422 POST $J/each/runs "{\"item\":[\"a\"]}"
+	json ".message | test(\"mean .items.\")"
 	expect 422 POST $J/each/runs "{\"environment\":{\"A\":\"1\"}}"
 	expect 400 POST $J/each/runs "{\"items\":[\"a\",]}"
 	for ignored in each "\"each\"" "{\"id\":\"each\",\"run\":{}}"; do run each "$ignored"; done
@@ -220,7 +232,8 @@ test_case 'dcos job prints for scripts what the CLI of DC/OS prints' '
 	[ "$(dcos job show runs scripted --quiet)" = "$id" ]
 	[ "$(dcos job show runs scripted --run-id "$id" --quiet)" = "$id" ]
 	not dcos job show runs scripted --run-id ended
-	not dcos job remove scripted 2>"$WORK/said" && grep -e --stop-current-job-runs "$WORK/said"
+	not dcos job remove scripted 2>"$WORK/said"
+	grep -e --stop-current-job-runs "$WORK/said"
 	dcos job kill scripted "$id"
 	eventually 15 history scripted ".history.failureCount == 1"
 	dcos job run scripted --env FOR=0 --wait

@@ -67,7 +67,9 @@ test_case 'what cannot be asked or written is said in one sentence, and leaves n
 	mount -t tmpfs -o size=4k tmpfs "$WORK/full-disk"
 	refused dcos-node backup --no-keys --state-dir "$WORK/m1" "$WORK/full-disk/file"
 	said "No space left on device"
-	[ ! -e "$WORK/file" ] && [ ! -e "$WORK/file.partial" ] && [ -z "$(ls "$WORK/full-disk")" ]
+	[ ! -e "$WORK/file" ]
+	[ ! -e "$WORK/file.partial" ]
+	[ -z "$(ls "$WORK/full-disk")" ]
 	umount "$WORK/full-disk"
 '
 
@@ -164,7 +166,8 @@ test_case 'restored without keys, users log in, and secrets can be set again' '
 	expect 200 POST $ROUTER/ca/api/v2/newcert "{\"CN\": \"a\"}"
 	secret 204 DELETE
 	secret 201 PUT "{\"value\": \"another\"}"
-	secret 200 GET && json ".value == \"another\""
+	secret 200 GET
+	json ".value == \"another\""
 	end master TERM
 '
 

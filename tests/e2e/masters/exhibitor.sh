@@ -36,7 +36,7 @@ test_case "srvr says which master leads, and each that it serves" '
 	[ "$(four_letters "$quorum_prefix.$(quorum_leader | tr -d m)" srvr | awk -F": " "/^Mode/ { print \$2 }")" = leader ]
 	grep -Eqx "Zookeeper version: 3\.8\.[0-9]+-.*" "$WORK/srvr"
 	grep -Eqx "Latency min/avg/max: [0-9]+/[0-9]+\.[0-9]+/[0-9]+" "$WORK/srvr"
-	for n in 1 2 3; do [ "$(four_letters 127.0.9.$n ruok)" = imok ] && [ "$(four_letters 127.0.9.$n isro)" = rw ]; done
+	for n in 1 2 3; do [ "$(four_letters 127.0.9.$n ruok)" = imok ]; [ "$(four_letters 127.0.9.$n isro)" = rw ]; done
 '
 
 test_case "mntr is read as a monitoring script reads it" '
@@ -287,7 +287,8 @@ test_case "who follows the leader by ZooKeeper has the next one within a second,
 	master_signal $leader KILL
 	eventually 10 eval "[ \$(wc -l <\"$WORK/detected\") = 6 ]"
 	not grep none "$WORK/detected"
-	tail -n3 "$WORK/detected" | not grep "$ip"
+	tail -n3 "$WORK/detected" >"$WORK/shown"
+	not grep "$ip" "$WORK/shown"
 	tail -n3 "$WORK/detected" | awk -v killed="$killed" "{ print \$1 - killed } \$1 - killed > 1 { late = 1 } END { exit late }"
 	eventually 5 eval "four_letters ${quorum_prefix}.$(quorum_leader | tr -d m) dump | grep -c json.info_ | grep -qx 2"
 	master_start $leader

@@ -36,17 +36,28 @@ test_case 'a task is added, updated and counted' '
 '
 
 test_case 'every question has an answer of its shape' '
-	ask "{\"type\": \"GET_HEALTH\"}" && json ". == {type: \"GET_HEALTH\", get_health: {healthy: true}}"
-	ask "{\"type\": \"GET_VERSION\"}" && json ".get_version.version_info.version | length > 0"
-	ask "{\"type\": \"GET_FLAGS\"}" && json ".get_flags.flags | any(.name == \"quorum\" and .value == \"1\")"
-	ask "{\"type\": \"GET_METRICS\", \"get_metrics\": {}}" && json ".get_metrics.metrics | any(.name == \"master/elected\" and .value == 1)"
-	ask "{\"type\": \"GET_MASTER\"}" && json ".get_master.master_info.port == 5050 and .get_master.elected_time > 1e9"
-	ask "{\"type\": \"GET_STATE\"}" && json ".get_state | (.get_tasks.tasks | length == 1) and (.get_agents.agents | length == 1)"
-	ask "{\"type\": \"GET_AGENTS\"}" && json ".get_agents.agents[0] | .active and .agent_info.id.value != null and .deactivated == false"
-	ask "{\"type\": \"GET_FRAMEWORKS\"}" && json ".get_frameworks.frameworks[0] | .active and .connected and .framework_info.name == \"marathon\""
-	ask "{\"type\": \"GET_EXECUTORS\"}" && json ".get_executors != null"
-	ask "{\"type\": \"LIST_FILES\", \"list_files\": {\"path\": \"/master/log\"}}" && json ".list_files.file_infos[0].size > 0"
-	ask "{\"type\": \"READ_FILE\", \"read_file\": {\"path\": \"/master/log\", \"offset\": 0, \"length\": 10}}" && json ".read_file.data | length == 16"
+	ask "{\"type\": \"GET_HEALTH\"}"
+	json ". == {type: \"GET_HEALTH\", get_health: {healthy: true}}"
+	ask "{\"type\": \"GET_VERSION\"}"
+	json ".get_version.version_info.version | length > 0"
+	ask "{\"type\": \"GET_FLAGS\"}"
+	json ".get_flags.flags | any(.name == \"quorum\" and .value == \"1\")"
+	ask "{\"type\": \"GET_METRICS\", \"get_metrics\": {}}"
+	json ".get_metrics.metrics | any(.name == \"master/elected\" and .value == 1)"
+	ask "{\"type\": \"GET_MASTER\"}"
+	json ".get_master.master_info.port == 5050 and .get_master.elected_time > 1e9"
+	ask "{\"type\": \"GET_STATE\"}"
+	json ".get_state | (.get_tasks.tasks | length == 1) and (.get_agents.agents | length == 1)"
+	ask "{\"type\": \"GET_AGENTS\"}"
+	json ".get_agents.agents[0] | .active and .agent_info.id.value != null and .deactivated == false"
+	ask "{\"type\": \"GET_FRAMEWORKS\"}"
+	json ".get_frameworks.frameworks[0] | .active and .connected and .framework_info.name == \"marathon\""
+	ask "{\"type\": \"GET_EXECUTORS\"}"
+	json ".get_executors != null"
+	ask "{\"type\": \"LIST_FILES\", \"list_files\": {\"path\": \"/master/log\"}}"
+	json ".list_files.file_infos[0].size > 0"
+	ask "{\"type\": \"READ_FILE\", \"read_file\": {\"path\": \"/master/log\", \"offset\": 0, \"length\": 10}}"
+	json ".read_file.data | length == 16"
 	expect 404 POST "$api/api/v1" "{\"type\": \"READ_FILE\", \"read_file\": {\"path\": \"/etc/passwd\", \"offset\": 0}}"
 '
 
@@ -125,13 +136,16 @@ test_case 'resources are reserved and given back, by either way' '
 
 test_case 'roles get weights and quotas, by either way' '
 	ask "{\"type\": \"UPDATE_WEIGHTS\", \"update_weights\": {\"weight_infos\": [{\"role\": \"ops\", \"weight\": 2.5}]}}"
-	ask "{\"type\": \"GET_WEIGHTS\"}" && json ".get_weights.weight_infos == [{weight: 2.5, role: \"ops\"}]"
+	ask "{\"type\": \"GET_WEIGHTS\"}"
+	json ".get_weights.weight_infos == [{weight: 2.5, role: \"ops\"}]"
 	expect 400 PUT "$api/weights" "[{\"role\": \"ops\", \"weight\": 0}]"
 	ask "{\"type\": \"UPDATE_QUOTA\", \"update_quota\": {\"quota_configs\": [{\"role\": \"ops\", \"limits\": {\"cpus\": {\"value\": 1}}}]}}"
-	ask "{\"type\": \"GET_QUOTA\"}" && json ".get_quota.status.configs[0] | .role == \"ops\" and .limits.cpus.value == 1"
+	ask "{\"type\": \"GET_QUOTA\"}"
+	json ".get_quota.status.configs[0] | .role == \"ops\" and .limits.cpus.value == 1"
 	expect 200 GET "$api/roles"
 	json ".roles[] | select(.name == \"ops\") | .weight == 2.5 and .quota.limit == {cpus: 1}"
-	ask "{\"type\": \"GET_ROLES\"}" && json ".get_roles.roles | any(.name == \"ops\" and .weight == 2.5)"
+	ask "{\"type\": \"GET_ROLES\"}"
+	json ".get_roles.roles | any(.name == \"ops\" and .weight == 2.5)"
 	expect 200 DELETE "$api/quota/ops"
 	expect 400 DELETE "$api/quota/ops"
 	expect 200 POST "$api/quota" "{\"role\": \"ops\", \"guarantee\": [{\"name\": \"cpus\", \"type\": \"SCALAR\", \"scalar\": {\"value\": 0.1}}]}"
@@ -147,7 +161,8 @@ test_case 'an agent is deactivated and comes back' '
 	call 200 REACTIVATE reactivate "$id"
 	eventually 5 is false
 	call 400 DRAIN drain nobody
-	ask "{\"type\": \"GET_MAINTENANCE_SCHEDULE\"}" && json ".get_maintenance_schedule.schedule != null"
+	ask "{\"type\": \"GET_MAINTENANCE_SCHEDULE\"}"
+	json ".get_maintenance_schedule.schedule != null"
 	ask "{\"type\": \"GET_OPERATIONS\"}" && json ".get_operations != null"
 '
 
@@ -168,7 +183,8 @@ test_case 'numbers come in three forms, the log is louder for a while' '
 	expect 400 GET "$api/logging/toggle?level=1"
 	expect 200 GET "$api/logging/toggle?level=1&duration=1mins"
 	[ "$(curl -sS "$api/logging/toggle")" = 1 ]
-	ask "{\"type\": \"GET_LOGGING_LEVEL\"}" && json ".get_logging_level.level == 1"
+	ask "{\"type\": \"GET_LOGGING_LEVEL\"}"
+	json ".get_logging_level.level == 1"
 	curl -sS "$api/files/read?path=/master/log&offset=0&length=10" | jq -e ".offset == 0 and (.data | length == 10)"
 '
 

@@ -138,11 +138,16 @@ test_case 'a master answers programs outside the cluster, and as Mesos-DNS' '
 '
 
 test_case 'Mesos-DNS over HTTP' '
-	expect 200 GET /mesos_dns/v1/version && json ".Service == \"Mesos-DNS\""
-	expect 200 GET /mesos_dns/v1/config && json ".Domain == \"mesos\" and .Port == 61053"
-	expect 200 GET /mesos_dns/v1/hosts/leader.mesos && json ". == [{host: \"leader.mesos.\", ip: \"192.168.65.90\"}]"
-	expect 200 GET "/mesos_dns/v1/hosts/leader.*.mesos" && json ". == [{host: \"leader.mesos.\", ip: \"192.168.65.90\"}]"
-	expect 200 GET /mesos_dns/v1/hosts/nobody.mesos && json ". == [{host: \"\", ip: \"\"}]"
+	expect 200 GET /mesos_dns/v1/version
+	json ".Service == \"Mesos-DNS\""
+	expect 200 GET /mesos_dns/v1/config
+	json ".Domain == \"mesos\" and .Port == 61053"
+	expect 200 GET /mesos_dns/v1/hosts/leader.mesos
+	json ". == [{host: \"leader.mesos.\", ip: \"192.168.65.90\"}]"
+	expect 200 GET "/mesos_dns/v1/hosts/leader.*.mesos"
+	json ". == [{host: \"leader.mesos.\", ip: \"192.168.65.90\"}]"
+	expect 200 GET /mesos_dns/v1/hosts/nobody.mesos
+	json ". == [{host: \"\", ip: \"\"}]"
 	expect 200 GET /mesos_dns/v1/services/_sise._tcp.marathon.mesos
 	json ".[0].service == \"_sise._tcp.marathon.mesos.\" and .[0].ip == \"$(task host)\" and .[0].port == \"$(task ports[0])\""
 	expect 200 GET /mesos_dns/v1/services/_nobody._tcp.marathon.mesos
@@ -167,13 +172,19 @@ test_case 'other name servers copy the zone when they may' '
 '
 
 test_case 'dcos-net over HTTP' '
-	expect 200 GET /net/v1/version && json ".DataPlane == \"eBPF\" or .DataPlane == \"proxy\""
-	expect 200 GET /net/v1/hosts/leader.mesos && json ".[0].ip == \"192.168.65.90\""
-	expect 200 GET /net/v1/services/_leader._tcp.mesos && json ".[0].port == 5050"
-	expect 200 GET /net/v1/records && json "any(.name == \"sise.marathon.l4lb.thisdcos.directory.\" and .host == \"11.53.9.139\")"
-	expect 200 GET /net/v1/nodes && json "map(.private_ip) | sort == [\"192.168.65.111\", \"192.168.65.112\", \"192.168.65.60\", \"192.168.65.90\"]"
+	expect 200 GET /net/v1/version
+	json ".DataPlane == \"eBPF\" or .DataPlane == \"proxy\""
+	expect 200 GET /net/v1/hosts/leader.mesos
+	json ".[0].ip == \"192.168.65.90\""
+	expect 200 GET /net/v1/services/_leader._tcp.mesos
+	json ".[0].port == 5050"
+	expect 200 GET /net/v1/records
+	json "any(.name == \"sise.marathon.l4lb.thisdcos.directory.\" and .host == \"11.53.9.139\")"
+	expect 200 GET /net/v1/nodes
+	json "map(.private_ip) | sort == [\"192.168.65.111\", \"192.168.65.112\", \"192.168.65.60\", \"192.168.65.90\"]"
 	json "map(.public_ips) | sort == [[], [], [\"203.0.113.1\"], [\"203.0.113.2\"]]"
-	expect 200 GET /net/v1/hosts/leader.mesos.thisdcos.directory && json ".[0].ip == \"192.168.65.90\""
+	expect 200 GET /net/v1/hosts/leader.mesos.thisdcos.directory
+	json ".[0].ip == \"192.168.65.90\""
 	expect 200 GET /net/v1/metrics/l4lb
 	expect 200 GET /net/v1/vips && json ".[0].vip == \"sise.marathon.l4lb.thisdcos.directory:80\""
 '

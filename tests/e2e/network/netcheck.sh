@@ -60,7 +60,9 @@ test_case 'a port that somebody else has, small packets, a file without name ser
 	eventually 20 says ports "warning: in use: 53, 5050" --ip 127.0.0.53
 	says ports "warning: in use: 5050" --ip 127.0.0.1
 	kill $server $stub
-	ip link add thin type bridge && ip link set thin mtu 1400 up && ip addr add 10.9.8.7/24 dev thin
+	ip link add thin type bridge
+	ip link set thin mtu 1400 up
+	ip addr add 10.9.8.7/24 dev thin
 	says "packet size" "(10.9.8.7) has an MTU of 1400 bytes; overlay networks get 1350" --ip 10.9.8.7
 	ip link set thin mtu 600
 	says "packet size" "warning: " --ip 10.9.8.7

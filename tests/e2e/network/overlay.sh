@@ -34,7 +34,8 @@ test_case 'two containers on two agents see each other with their own addresses'
 	app one dcos 192.168.65.111 "{\"portMappings\": []}"
 	app two dcos 192.168.65.112 "{\"container\": {\"type\": \"MESOS\", \"portMappings\": [{\"containerPort\": 8000, \"labels\": {\"VIP_0\": \"/two:80\"}}]}}"
 	one=$(ip_of one) two=$(ip_of two)
-	[ "${one%.*}" != "${two%.*}" ] && [ "${one%%.*} ${two%%.*}" = "9 9" ]
+	[ "${one%.*}" != "${two%.*}" ]
+	[ "${one%%.*} ${two%%.*}" = "9 9" ]
 	eventually 20 client_seen one "$two:8000" "$one"
 	eventually 20 client_seen two "$one:8000" "$two"
 '
@@ -59,9 +60,12 @@ test_case 'large answers fit through the tunnel; what leaves for elsewhere has t
 '
 
 test_case 'containers and nodes reach the networks that the machine reaches, but not the other way' '
-	ip netns add far && ip link add far0 type veth peer name eth0 netns far
-	ip addr add 203.0.113.1/24 dev far0 && ip link set far0 up
-	ip -n far addr add 203.0.113.2/24 dev eth0 && ip -n far link set eth0 up
+	ip netns add far
+	ip link add far0 type veth peer name eth0 netns far
+	ip addr add 203.0.113.1/24 dev far0
+	ip link set far0 up
+	ip -n far addr add 203.0.113.2/24 dev eth0
+	ip -n far link set eth0 up
 	ip netns exec far /usr/bin/python3 "$WORK/server.py" &
 	server=$!
 	eventually 20 client_seen one 203.0.113.2:8000 203.0.113.1
@@ -71,7 +75,8 @@ test_case 'containers and nodes reach the networks that the machine reaches, but
 	nft delete chain ip dcos-up-dcos0 enter
 	ip netns exec far curl -sSf -m 10 http://192.168.65.90:5050/health
 	kill $server
-	ip link del far0 && ip netns del far
+	ip link del far0
+	ip netns del far
 	umount /run/netns && rmdir /run/netns
 '
 

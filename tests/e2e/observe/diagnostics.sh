@@ -65,12 +65,15 @@ test_case 'the masters make an archive of all nodes, without them' '
 test_case 'the same by version 1 of the API' '
 	expect 404 POST $B/create "{\"nodes\": [\"10.9.8.7\"]}"
 	expect 400 POST $B/create "{}"
-	expect 200 POST $B/create "{\"nodes\": [\"masters\"]}" && json ".extra.bundle_name | startswith(\"bundle-\")"
+	expect 200 POST $B/create "{\"nodes\": [\"masters\"]}"
+	json ".extra.bundle_name | startswith(\"bundle-\")"
 	name=$(jq -r .extra.bundle_name <"$WORK/body")
 	done_() { expect 200 GET $B/status/all && json ".[] | .is_running == false and .job_progress_percentage == 100"; }
 	eventually 40 done_
-	expect 200 GET $B/list/all && json ".[] | .[0].file_name | endswith(\"/$name\")"
-	expect 200 GET "$B/serve/$name" && [ "$(head -c2 "$WORK/body")" = PK ]
+	expect 200 GET $B/list/all
+	json ".[] | .[0].file_name | endswith(\"/$name\")"
+	expect 200 GET "$B/serve/$name"
+	[ "$(head -c2 "$WORK/body")" = PK ]
 	expect 400 GET "$B/serve/a.b"
 	expect 200 POST "$B/delete/$name"
 	expect 404 POST "$B/delete/$name"
@@ -193,8 +196,10 @@ test_case 'bundles of a former leader are listed, downloaded and deleted' '
 	cmp "$kept" "$(dcos diagnostics download)"
 	dcos diagnostics delete newer
 	not dcos diagnostics download newer
-	expect 200 GET $B/list/all && json "length == 3 and (flatten | length == 2)"
-	expect 200 GET $B/serve/bundle-older.zip && cmp "$kept" body
+	expect 200 GET $B/list/all
+	json "length == 3 and (flatten | length == 2)"
+	expect 200 GET $B/serve/bundle-older.zip
+	cmp "$kept" body
 	expect 200 POST $B/delete/bundle-older.zip "{}"
 	[ "$(dcos diagnostics list -q)" = "$id" ]
 '

@@ -171,7 +171,8 @@ test_case 'a log over the size is set aside, once, and goes on' '
 test_case 'requests are answered while a rotation waits for the disk' '
 	mkfifo "$WORK/node/slow.log.new"
 	seq 20000 >"$WORK/node/slow.log"
-	mkdir "$WORK/node/diagnostics" && touch "$WORK/node/diagnostics/crashed.part"
+	mkdir "$WORK/node/diagnostics"
+	touch "$WORK/node/diagnostics/crashed.part"
 	dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --rotate-bytes=64KB --rotate-every=1secs >"$WORK/log.out" 2>&1 &
 	role=$!
 	answers() { [ "$(last "slow?skip=-1")" = 20000 ]; }

@@ -13,13 +13,18 @@ test_case 'every node reports its components under their historical names' '
 	json "[.nodes[].role] | sort == [\"agent\", \"agent_public\", \"master\"]"
 	expect 200 GET $H/units
 	json "[.units[].id] | contains([\"dcos-mesos-master.service\", \"dcos-marathon.service\", \"dcos-mesos-slave.service\", \"dcos-net.service\"])"
-	for unit in dcos-mesos-slave dcos-mesos-slave-public; do expect 200 GET $H/units/$unit.service/nodes && json ".nodes | length == 1"; done
+	for unit in dcos-mesos-slave dcos-mesos-slave-public; do expect 200 GET $H/units/$unit.service/nodes; json ".nodes | length == 1"; done
 	agent=$(jq -r ".nodes[0].host_ip" <"$WORK/body")
-	expect 200 GET $H && json ".node_role == \"master\" and .mesos_id != \"\""
-	expect 200 GET "$H/nodes/$agent/units" && json "[.units[] | keys == [\"description\", \"health\", \"id\", \"name\"]] | all"
-	expect 200 GET "$H/nodes/$agent/units/dcos-net.service" && json "keys == [\"description\", \"health\", \"help\", \"id\", \"name\", \"output\"]"
-	expect 200 GET "$H/units/dcos-net.service/nodes/$agent" && json "keys == [\"health\", \"help\", \"host_ip\", \"output\", \"role\"]"
-	expect 200 GET $H/report && json "(.Nodes[\"$agent\"] | .MesosID != \"\" and .Output[\"dcos-net.service\"] == \"\" and (.Units | length) > 5) and
+	expect 200 GET $H
+	json ".node_role == \"master\" and .mesos_id != \"\""
+	expect 200 GET "$H/nodes/$agent/units"
+	json "[.units[] | keys == [\"description\", \"health\", \"id\", \"name\"]] | all"
+	expect 200 GET "$H/nodes/$agent/units/dcos-net.service"
+	json "keys == [\"description\", \"health\", \"help\", \"id\", \"name\", \"output\"]"
+	expect 200 GET "$H/units/dcos-net.service/nodes/$agent"
+	json "keys == [\"health\", \"help\", \"host_ip\", \"output\", \"role\"]"
+	expect 200 GET $H/report
+	json "(.Nodes[\"$agent\"] | .MesosID != \"\" and .Output[\"dcos-net.service\"] == \"\" and (.Units | length) > 5) and
 		([.Units[].Nodes[].Output | type == \"object\"] | all) and ([.Nodes[] | select(.Leader)] | length) == 1"
 	expect 404 GET $H/units/nothing.service
 	expect 404 GET $H/nodes/10.9.8.7
@@ -27,8 +32,10 @@ test_case 'every node reports its components under their historical names' '
 
 test_case 'a component that died is unhealthy, on its node and in the cluster' '
 	serving=$WORK/state/a1/serving
-	mv "$serving/registry" "$WORK/held" && touch "$serving/registry"           # as a process leaves it that was killed
-	expect 200 GET "$H/units/dcos-registry.service?cache=0" && json ".health == 1"
+	mv "$serving/registry" "$WORK/held"
+	touch "$serving/registry"           # as a process leaves it that was killed
+	expect 200 GET "$H/units/dcos-registry.service?cache=0"
+	json ".health == 1"
 	agent=$(expect 200 GET $H/units/dcos-registry.service/nodes && jq -r ".nodes[] | select(.health == 1) | .host_ip" <"$WORK/body")
 	expect 200 GET "$H/units/dcos-registry.service/nodes/$agent"
 	json ".output | contains(\"ended, and was not started again\")"
@@ -43,7 +50,8 @@ test_case 'machines and containers are measured, for people and for Prometheus' 
 		\"networks\":[{\"mode\":\"container/bridge\"}]}" | dcos marathon app add
 	eventually 15 eval "dcos task --json | jq -e \".[0].state == \\\"TASK_RUNNING\\\"\""
 	slave=$(dcos task --json | jq -r ".[0].slave_id")
-	expect 200 GET "/system/v1/agent/$slave/metrics/v0/containers" && json "length == 1"
+	expect 200 GET "/system/v1/agent/$slave/metrics/v0/containers"
+	json "length == 1"
 	id=$(jq -r ".[0]" <"$WORK/body")
 	whole() { expect 200 GET "/system/v1/agent/$slave/metrics/v0/containers/$id" && json "[.datapoints[].name] | contains([\"cpus.limit\",
 		\"mem.total_bytes\", \"mem.file_bytes\", \"cpus.nr_throttled\", \"disk.used_bytes\", \"net.rx.bytes\", \"net.tx.dropped\"])"; }
@@ -110,8 +118,10 @@ test_case 'a statsd listener is closed with its container' '
 test_case 'the use of the cluster is kept for graphs' '
 	eventually 10 eval "expect 200 GET /dcos-history-service/history/minute && json \"length >= 2\""
 	json "last | (.slaves | length == 2) and .cluster == \"dcos\" and (.frameworks | length > 0)"
-	expect 200 GET /dcos-history-service/history/last && json ".slaves[0].resources.cpus > 0"
-	expect 200 GET /dcos-history-service/history/hour && json "length == 1"
+	expect 200 GET /dcos-history-service/history/last
+	json ".slaves[0].resources.cpus > 0"
+	expect 200 GET /dcos-history-service/history/hour
+	json "length == 1"
 	expect 200 GET /dcos-history-service/
 '
 
@@ -145,7 +155,8 @@ test_case 'doctor says what is wrong with a node, and what to do' '
 	dcos-node doctor --state-dir "$WORK/state/m1" >"$WORK/body" || true
 	grep "ok  *name server  *this node.s name server answers" "$WORK/body"
 	grep "ok  *masters  *1, with a leader" "$WORK/body"
-	mkdir -p "$WORK/ill/serving" && touch "$WORK/ill/serving/agent"
+	mkdir -p "$WORK/ill/serving"
+	touch "$WORK/ill/serving/agent"
 	echo "2026-01-01T00:00:00.000Z ERROR agent: disk full file=/x" >"$WORK/ill/agent.log"
 	echo "2026-01-01T00:00:01.000Z WARN  agent: slow" >>"$WORK/ill/agent.log"
 	not dcos-node doctor --state-dir "$WORK/ill" >"$WORK/body"
@@ -191,8 +202,10 @@ sed "s|CHECKS|$WORK/checks|" >"$WORK/checks.json" <<'END'
  "check_env": {"PATH": "CHECKS:/usr/bin:/bin", "GREETING": "hel"}}
 END
 test_case 'operators add checks of their own' '
-	expect 200 GET /system/checks/v1/node/ && json "keys == [\"components\"]"
-	expect 200 POST /system/checks/v1/node/ && json ".status == 0 and .checks.components.status == 0"
+	expect 200 GET /system/checks/v1/node/
+	json "keys == [\"components\"]"
+	expect 200 POST /system/checks/v1/node/
+	json ".status == 0 and .checks.components.status == 0"
 	GREETING=no OURS=lo DCOS_CHECK_CONFIG=$WORK/checks.json dcos-node log --state-dir "$WORK/state/m1" --ip 127.0.0.1 --http-port 1051 --metrics-port 61092 >"$WORK/log.out" 2>&1 & role=$!
 	C=http://127.0.0.1:1051/system/checks/v1
 	eventually 20 expect 200 GET $C/node
@@ -200,12 +213,16 @@ test_case 'operators add checks of their own' '
 	expect 200 POST $C/node
 	json ".status == 3 and .checks.fine == {output: \"hello\\n\", status: 0} and .checks.full.status == 2 and .checks.slow.status == 3"
 	json ".checks.crash == {output: \"command sh was ended by signal 9\", status: 3}"
-	expect 200 POST $C/node "{\"check\": [\"fine\"]}" && json ".status == 0 and (.checks | keys == [\"fine\"])"
-	expect 404 POST $C/node "{\"check\": [\"fine\", \"none\"]}" && grep -Fx "missing checks: [none]" "$WORK/body"
-	expect 200 POST $C/node "check=signals&check=fine" && json ".status == 0 and (.checks | length == 2)"
+	expect 200 POST $C/node "{\"check\": [\"fine\"]}"
+	json ".status == 0 and (.checks | keys == [\"fine\"])"
+	expect 404 POST $C/node "{\"check\": [\"fine\", \"none\"]}"
+	grep -Fx "missing checks: [none]" "$WORK/body"
+	expect 200 POST $C/node "check=signals&check=fine"
+	json ".status == 0 and (.checks | length == 2)"
 	[ "$(curl -sSZ --parallel-immediate $C/doctor $C/doctor | jq -r type | paste -sd" ")" = "array array" ]
 	expect 404 GET $C/other
-	expect 200 POST $C/cluster && json ". == {status: 0, checks: {}}"
+	expect 200 POST $C/cluster
+	json ". == {status: 0, checks: {}}"
 	kill $role
 	wait $role
 	not dcos-node doctor --state-dir "$WORK/state/a1" --checks "$WORK/checks.json" >"$WORK/body"
@@ -309,12 +326,17 @@ test_case 'a large file is served completely, or the request is refused' '
 test_case 'entries by version 1 of dcos-log, of components and containers' '
 	at=$(dcos task five --completed --json | jq -r ".[0] | \"/system/v1/agent/\\(.slave_id)/logs/v1\"")
 	container=$(dcos task five --completed --json | jq -r ".[0] | \"framework/\\(.framework_id)/executor/\\(if .executor_id == \"\" then .id else .executor_id end)/container/\\(.statuses[0].container_status.container_id.value)\"")
-	expect 200 GET "$at/range/$container?filter=STREAM:STDERR" && grep -E "^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:]{8}: err$" "$WORK/body"
-	expect 200 GET "$at/range/$container" && [ "$(wc -l <"$WORK/body")" = 2 ]
+	expect 200 GET "$at/range/$container?filter=STREAM:STDERR"
+	grep -E "^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:]{8}: err$" "$WORK/body"
+	expect 200 GET "$at/range/$container"
+	[ "$(wc -l <"$WORK/body")" = 2 ]
 	expect 404 GET "$at/range/framework/..%2f..%2f/executor/x/container/y"
-	expect 200 GET "$at/fields/STREAM" && json "sort == [\"STDERR\", \"STDOUT\"]"
-	expect 200 GET "$at/range/?skip_prev=10&limit=10" && [ "$(grep -cE "^[0-9-]{10} [0-9:]{8}: " "$WORK/body")" = 10 ]
-	expect 200 GET "/system/v1/leader/mesos/logs/v2/component/dcos-marathon.service?skip=-2" && [ "$(wc -l <"$WORK/body")" = 2 ]
+	expect 200 GET "$at/fields/STREAM"
+	json "sort == [\"STDERR\", \"STDOUT\"]"
+	expect 200 GET "$at/range/?skip_prev=10&limit=10"
+	[ "$(grep -cE "^[0-9-]{10} [0-9:]{8}: " "$WORK/body")" = 10 ]
+	expect 200 GET "/system/v1/leader/mesos/logs/v2/component/dcos-marathon.service?skip=-2"
+	[ "$(wc -l <"$WORK/body")" = 2 ]
 	dcos node log --leader --component=dcos-net --lines=1 | grep " lb: "
 	dcos node log --leader --component=dcos-marathon --filter=PRIORITY:6 --lines=1 -o json | jq -e ".fields.PRIORITY == \"6\" and .realtime_timestamp > 0"
 '
@@ -325,7 +347,8 @@ test_case 'what machines and containers used is kept, and drawn' '
 	json ".step == 10 and .memory > 0 and (.columns | length) == (.samples[0] | length) and .samples[0][3] > 0"
 	eventually 40 eval "expect 200 GET $history/containers/$(dcos task --json | jq -r ".[0].id") && json \".samples | length > 0\""
 	json ".memory == 67108864 and .samples[0][2] > 0"
-	expect 200 GET "$history/node?since=1week&points=7" && json ".step == 86400 and (.samples | length <= 2)"
+	expect 200 GET "$history/node?since=1week&points=7"
+	json ".step == 86400 and (.samples | length <= 2)"
 	expect 400 GET "$history/node?since=whenever"
 	expect 404 GET "$history/containers/..%2fmachine"
 	dcos metrics plot /busy --since 1y | grep "^Memory: "

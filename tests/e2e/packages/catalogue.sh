@@ -5,7 +5,6 @@
 needs_static=1
 . tests/lib/package_images.sh
 packages=${ONLY:-redis postgresql nginx prometheus minio gitea mosquitto mysql}
-export BEGAN=${BEGAN:-$(date +%s)}
 [ -n "${E2E_INSIDE:-}" ] || programs_fetch ${packages/minio/minio mc}
 . tests/lib/e2e.sh
 export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
@@ -156,10 +155,6 @@ healthy() { dcos marathon app show "$1" | jq -e '.tasksHealthy == 1 and (.deploy
 gone() { ! dcos marathon app show "$1" 2>/dev/null; }
 
 for package in $packages; do
-	if [ $(($(date +%s) - BEGAN)) -gt 300 ]; then      # a test file has ten minutes
-		echo "skip $name: $package, as this machine is slow today; ONLY=$package runs it"
-		continue
-	fi
 	test_case "$package is installed, upgraded, killed, drained, copied and removed" '
 		versions=$(dcos package describe --package-versions "$package" | jq -r "reverse | .[]")
 		built=
