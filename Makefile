@@ -5,42 +5,27 @@
 
 VERSION = 0.1.0
 
-# ---- Libraries: Debian source packages of this suite, pinned to an upstream version ----
-SUITE = trixie
-libev_VERSION      = 4.33
-lmdb_VERSION       = 0.9.31
-mbedtls_VERSION    = 3.6.6
-nanopb_VERSION     = 0.4.9.1
-yyjson_VERSION     = 0.10.0+ds
-zlib_VERSION       = 1.3.dfsg+really1.3.1
-nghttp2_VERSION    = 1.64.0
-raft_VERSION       = 0.22.1
-libzstd_VERSION    = 1.5.7+dfsg
-libarchive_VERSION = 3.7.4
-libseccomp_VERSION = 2.6.0
-libyaml_VERSION    = 0.2.5
-cmocka_VERSION     = 1.1.7
-SOURCES = libev lmdb mbedtls nanopb yyjson zlib nghttp2 raft libzstd libarchive libseccomp libyaml cmocka
-
 # Debian packages: to build, to test, to analyse (make lint, san, fuzz-*).
-PACKAGES_build += gcc libc6-dev musl-tools clang bpftool libbpf-dev linux-libc-dev protobuf-compiler python3-protobuf \
-	gperf bzip2 xz-utils
+PACKAGES_build += gcc libc6-dev clang bpftool libbpf-dev linux-libc-dev protobuf-compiler python3-protobuf \
+	python3 gperf patch bzip2 xz-utils autoconf automake libtool libltdl-dev pkgconf
 PACKAGES_test += busybox-static chromium curl jq python3 iproute2 bind9-dnsutils procps util-linux openssl zsh fish \
 	default-jre-headless libzookeeper-java libslf4j-java zookeeper-bin python3-kazoo \
 	docker-registry skopeo nftables iptables tcpdump containernetworking-plugins python3-pyftpdlib docker.io runc crun \
+	nghttp2-client python3-grpcio \
 	$(if $(shell command -v sudo),,sudo) \
 	$(if $(shell command -v npm),,nodejs npm)    # some nodejs packages have npm in them and conflict with Debian's
 # Clients of others from npm, for tests/e2e/mesos/frameworks.sh and zookeeper.sh.
 mesos-framework_NPM = 0.5.3
 node-zookeeper-client_NPM = 1.1.3
 PACKAGES_vm += qemu-system-x86 debootstrap wireguard-tools
-PACKAGES_check += clang-tidy shellcheck libclang-rt-14-dev
+PACKAGES_check += clang-tidy clang-format shellcheck mypy
+PACKAGES_san += libclang-rt-dev
 
 # ---- Where things are ----
 B = build
 D = $(B)/deps
 O = $(B)/musl/obj
-src = $(D)/src/$(1)-$($(1)_VERSION)
+src = $(D)/src/$(1)
 
 MAKEFLAGS += --no-builtin-rules --jobs=$(shell nproc)
 .SUFFIXES:
@@ -52,34 +37,33 @@ PATH := $(PATH):/usr/sbin:/sbin
 export PATH
 include $(sort $(wildcard dist/make/*.mk))        # rules of one area each; they may add to EMBEDDED and PACKAGES_*
 
-# ---- Flags, by flavour: musl is what ships, lint refuses warnings, san and fuzz find bugs ----
+# ---- Flags, by flavour: musl is what ships, san and fuzz find bugs ----
 WARN = -Wall -Wextra -Wshadow -Wvla
 WARN_STRICT = -Wconversion                   # in net/ and store/
 MBEDTLS_CONFIG = -DMBEDTLS_USER_CONFIG_FILE="net/tls/mbedtls_config.h"
 DEFS = -D_GNU_SOURCE -DPB_FIELD_32BIT -DPB_ENABLE_MALLOC -DPB_SYSTEM_HEADER='"net/protobuf/pb_alloc.h"' '$(MBEDTLS_CONFIG)'
 NO_TABLES = -fno-asynchronous-unwind-tables  # 0.4 MB that only C++ reads; debuggers find the same in the file that is not stripped
 NO_PADDING = -falign-jumps=1                 # 57 kB of no-ops before the targets of jumps
-FLAGS = -std=gnu11 -O2 -g -ffunction-sections -fdata-sections $(NO_TABLES) -fno-omit-frame-pointer -fstack-protector-strong $(DEFS)
-MUSL = -idirafter $(D)/musl/kernel           # musl-gcc hides the kernel's headers
-CC_musl = musl-gcc
-CC_lint = musl-gcc
+HARDEN = -fPIE -fstack-protector-strong -fstack-clash-protection
+FLAGS = -std=gnu11 -O2 -g -pipe -ffunction-sections -fdata-sections $(NO_TABLES) -fno-omit-frame-pointer $(HARDEN) $(DEFS)
+# $(call musl,DEPS,TOP): compile and link against the musl that we build, not the machine's libc
+musl = -nostdinc -isystem $(2)/dist/fortify -isystem $(1)/musl/libc/include -idirafter $(1)/musl/system/compiler \
+	-idirafter $(1)/musl/system -B $(1)/musl/libc/lib -static-pie
+GCC ?= gcc
+CC_musl = $(GCC)
 CC_san  = clang
 CC_fuzz = clang
 SANITIZE = -fsanitize=address,undefined -fno-sanitize-recover=undefined
-FLAGS_musl = $(FLAGS) $(MUSL) $(NO_PADDING)
-FLAGS_lint = $(FLAGS) $(MUSL) -Werror
+FLAGS_musl = $(FLAGS) $(call musl,$(D),.) $(NO_PADDING)
 FLAGS_san  = $(FLAGS) -O1 $(SANITIZE)
 FLAGS_fuzz = $(FLAGS) -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
 LDFLAGS = -Wl,--gc-sections,--wrap=mbedtls_psa_ecp_export_public_key,--wrap=mbedtls_psa_key_agreement_ecdh    # net/tls/x25519.c
 LDFLAGS += -Wl,--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt    # net/tls/gcm.c
 LDFLAGS += -Wl,--wrap=mbedtls_x509_crt_parse_der,--wrap=mbedtls_x509_crt_verify,--wrap=mbedtls_x509_crt_verify_restartable    # net/tls/constraints.c
-LDFLAGS_musl = -static $(LDFLAGS)
+LDFLAGS_musl = $(call musl,$(D),.) -Wl,-z,relro,-z,now,-z,noexecstack,-z,pack-relative-relocs,--build-id=none $(LDFLAGS)
 LDFLAGS_san  = $(SANITIZE) $(LDFLAGS)
 LDFLAGS_fuzz = $(SANITIZE) -fsanitize=fuzzer $(LDFLAGS)
-LIBFLAGS_musl = -O2 -g -ffunction-sections -fdata-sections $(NO_TABLES) -idirafter $(abspath $(D))/musl/kernel -w
-LIBFLAGS_san  = -O1 -g -fsanitize=address -fno-omit-frame-pointer -w   # undefined behaviour is looked for in our own code only
 DEPS_musl = musl
-DEPS_lint = musl
 DEPS_san  = san
 DEPS_fuzz = san
 
@@ -93,7 +77,7 @@ FUZZ  = $(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/*.c))
 BENCH = $(patsubst tests/bench/%.c,%,$(wildcard tests/bench/*.c))
 E2E_PROGRAMS = $(patsubst tests/programs/%.c,%,$(wildcard tests/programs/*.c))
 SCRIPTS = $(wildcard tests/*.sh tests/*/*.sh tests/e2e/*/*.sh tests/lint/files tests/lint/includes tests/lint/tags tests/run tests/vm/run tests/vm/init tests/vm/systemd tests/vm/commands tests/bench/run .ci/run) \
-	dist/scripts/build-library dist/scripts/embed dist/scripts/fetch-sources dist/scripts/install-packages dist/scripts/licenses dist/scripts/release dist/dcos_generate_config.sh
+	$(shell grep -ls '^..*/bin/sh$$' dist/scripts/*) dist/dcos_generate_config.sh
 E2E_LONG = $(shell grep -l '^. long:' tests/e2e/*/*.sh)     # those say why; make test-long runs them
 E2E   = $(filter-out $(E2E_LONG),$(wildcard tests/e2e/*/*.sh))
 VM_E2E = isolation standalone containers exec overlay_encrypted
@@ -110,107 +94,14 @@ dist/dcos-node: $(B)/musl/dcos-node
 
 generated: $(GEN_H)                          # naming them here keeps make from taking them for throw-away files
 
-# ---- Packages and tarballs. A stamp holds the list it was made for, so that a longer list runs the rule again. ----
+# ---- Packages. A stamp holds the list it was made for, so that a longer list runs the rule again. ----
 stale = $(if $(filter-out $(file <$(1)),$(2)),FORCE)
 FORCE:
 define packages
 $(D)/.packages-$(1): $(call stale,$(D)/.packages-$(1),$(PACKAGES_$(1)))
-	$$(Q)mkdir -p $$(@D) && dist/scripts/install-packages $$(PACKAGES_$(1)) && echo '$$(PACKAGES_$(1))' > $$@
+	$$(Q)mkdir -p $$(@D) && dist/scripts/install-packages $$(PACKAGES_$(1)) $(if $(filter build,$(1)),&& dist/scripts/check-tools) && echo '$$(PACKAGES_$(1))' > $$@
 endef
-$(foreach set,build run test servers vm check release,$(eval $(call packages,$(set))))
-
-PINS = $(foreach s,$(SOURCES),$(s)=$($(s)_VERSION))
-$(D)/tar/.fetched: $(call stale,$(D)/tar/.fetched,$(PINS)) | $(D)/.packages-build
-	@$(call say,FETCH,sources)
-	$(Q)mkdir -p $(@D) && dist/scripts/fetch-sources $(abspath $(@D)) $(SUITE) $(PINS) && echo '$(PINS)' > $@
-
-define source
-$(call src,$(1))/.unpacked: | $(D)/tar/.fetched
-	@$$(call say,UNPACK,$(1))
-	$$(Q)rm -rf $$(@D) && mkdir -p $$(@D) && tar -xf $(D)/tar/$(1)_$($(1)_VERSION).orig.tar.* --strip-components=1 -C $$(@D)
-	$$(Q)touch $$@
-endef
-$(foreach s,$(SOURCES),$(eval $(call source,$(s))))
-$(call src,raft)/include/raft.h: $(call src,raft)/.unpacked
-	$(Q)sed 's/@enable_v0@/no/' $@.in > $@
-$(D)/musl/lib/libraft.a $(D)/san/lib/libraft.a: $(call src,raft)/include/raft.h
-
-# ---- Libraries we compile file by file: FROM which source package (where its name differs), which files, with which flags,
-# which HEADERS others see; all relative to their sources ----
-ev_FROM      = libev
-ev_SRC       = ev.c
-ev_CFLAGS    = -DEV_STANDALONE=1 -DEV_USE_EPOLL=1 -DEV_USE_POLL=0 -DEV_USE_SELECT=0 -DEV_USE_IOURING=0 -DEV_USE_INOTIFY=0 \
-	-DEV_USE_EVENTFD=1 -DEV_USE_SIGNALFD=1 -DEV_USE_TIMERFD=0 -DEV_USE_MONOTONIC=1 -DEV_USE_CLOCK_SYSCALL=0 \
-	-DEV_USE_NANOSLEEP=1 -DEV_USE_FLOOR=0
-ev_HEADERS   = ev.h
-lmdb_SRC     = libraries/liblmdb/mdb.c libraries/liblmdb/midl.c
-lmdb_HEADERS = libraries/liblmdb/lmdb.h
-mbedtls_SRC  = library/*.c
-mbedtls_CFLAGS  = -Iinclude -Ilibrary -I$(CURDIR) $(MBEDTLS_CONFIG)
-mbedtls_HEADERS = include/mbedtls include/psa
-x25519_FROM  = mbedtls
-x25519_SRC   = 3rdparty/everest/library/Hacl_Curve25519_joined.c
-x25519_CFLAGS  = -Iinclude -Ilibrary -I3rdparty/everest/include/everest -I3rdparty/everest/include/everest/kremlib -DMBEDTLS_ECDH_VARIANT_EVEREST_ENABLED -O3
-yyjson_SRC   = src/yyjson.c
-yyjson_CFLAGS = -DYYJSON_DISABLE_NON_STANDARD      # no comments, trailing commas, Infinity
-yyjson_HEADERS = src/yyjson.h
-z_FROM       = zlib
-z_SRC        = *.c
-z_CFLAGS     = -DHAVE_UNISTD_H -D_LARGEFILE64_SOURCE=1
-z_HEADERS    = zlib.h zconf.h
-llhttp_FROM  = nghttp2
-llhttp_SRC   = third-party/llhttp/src/*.c
-llhttp_CFLAGS  = -Ithird-party/llhttp/include
-llhttp_HEADERS = third-party/llhttp/include/llhttp.h
-raft_SRC     = $(patsubst %,src/%.c,byte client compress configuration convert election entry err heap membership message \
-	progress random raft recv recv_append_entries recv_append_entries_result recv_request_vote recv_request_vote_result \
-	recv_install_snapshot recv_timeout_now restore replication state syscall timeout tracing trail)
-raft_CFLAGS  = -Iinclude
-raft_HEADERS = include/raft.h
-zstd_FROM    = libzstd
-zstd_SRC     = lib/common/*.c lib/compress/*.c lib/decompress/*.c
-zstd_CFLAGS  = -DZSTD_DISABLE_ASM -DHUF_FORCE_DECOMPRESS_X1 -DZSTD_FORCE_DECOMPRESS_SEQUENCES_SHORT     # one decoder of each kind
-zstd_HEADERS = lib/zstd.h lib/zstd_errors.h lib/zdict.h
-yaml_FROM    = libyaml
-yaml_SRC     = src/*.c
-yaml_CFLAGS  = -Os -Iinclude -DYAML_VERSION_MAJOR=0 -DYAML_VERSION_MINOR=2 -DYAML_VERSION_PATCH=5 -DYAML_VERSION_STRING="0.2.5"
-yaml_HEADERS = include/yaml.h
-cmocka_SRC   = src/cmocka.c
-cmocka_CFLAGS  = -Iinclude -D_GNU_SOURCE -DHAVE_MALLOC_H -DHAVE_INTTYPES_H -DHAVE_SIGNAL_H -DHAVE_STRINGS_H -DHAVE_CLOCK_REALTIME \
-	-DHAVE_GCC_THREAD_LOCAL_STORAGE -DHAVE_SIGLONGJMP -DHAVE_STRSIGNAL -DHAVE_STRUCT_TIMESPEC
-cmocka_HEADERS = include/cmocka.h
-
-# ---- Libraries whose own configure is needed ----
-archive_FROM = libarchive
-archive_CFLAGS = -Os
-archive_CONFIGURE = --disable-bsdtar --disable-bsdcpio --disable-bsdcat --disable-bsdunzip --disable-acl --without-bz2lib \
-	--without-libb2 --without-iconv --without-lz4 --without-lzma --without-lzo2 --without-cng --without-openssl --without-xml2 \
-	--without-expat --without-nettle --without-mbedtls
-archive_MAKE = libarchive.la
-archive_ARCHIVE = .libs/libarchive.a
-archive_HEADERS = libarchive/archive.h libarchive/archive_entry.h
-archive_NEEDS = z zstd
-seccomp_FROM = libseccomp
-seccomp_CFLAGS = -Os
-seccomp_MAKE = -C src libseccomp.la
-seccomp_ARCHIVE = src/.libs/libseccomp.a
-seccomp_HEADERS = include/seccomp.h include/seccomp-syscalls.h
-LIBS = archive seccomp ev lmdb mbedtls x25519 yyjson llhttp nghttp2 raft yaml zstd z
-
-# $(call library,flavour,name): its objects, archive and headers under build/deps/FLAVOUR
-define library
-$(D)/$(1)/lib/lib$(2).a: $(call src,$(or $($(2)_FROM),$(2)))/.unpacked $($(2)_NEEDS:%=$(D)/$(1)/lib/lib%.a) \
-		| $(if $(filter san,$(1)),$(D)/.packages-check,$(D)/musl/kernel)
-	@$$(call say,LIB,$(1)/$(2))
-	$$(Q)CC='$(CC_$(1))' CFLAGS='$(LIBFLAGS_$(1)) $($(2)_CFLAGS)' HEADERS='$($(2)_HEADERS)' dist/scripts/build-library \
-		$(if $($(2)_SRC),compile,configure) $$(abspath $$(<D) $(D)/$(1)) $(2) \
-		$(if $($(2)_SRC),'$($(2)_SRC)',$($(2)_ARCHIVE) '$($(2)_MAKE)' $($(2)_CONFIGURE))
-endef
-$(foreach f,musl san,$(foreach l,$(LIBS) cmocka,$(eval $(call library,$(f),$(l)))))
-$(D)/musl/lib/libmbedtls.a $(D)/san/lib/libmbedtls.a: net/tls/mbedtls_config.h
-
-$(D)/musl/kernel: | $(D)/.packages-build
-	$(Q)mkdir -p $@ && ln -sfn -t $@ /usr/include/linux /usr/include/asm-generic /usr/include/bpf /usr/include/x86_64-linux-gnu/asm
+$(foreach set,build run test servers vm check san release,$(eval $(call packages,$(set))))
 
 # ---- Generated sources ----
 NANOPB = $(call src,nanopb)
@@ -236,16 +127,6 @@ COMMITTED_LINE = \#define DCOS_NODE_COMMITTED $(COMMITTED)        /* seconds sin
 $(B)/gen/version.h: $(if $(findstring $(VERSION_LINE),$(file <$(B)/gen/version.h)),,FORCE)
 	$(Q)mkdir -p $(@D) && printf '%s\n' '$(VERSION_LINE)' '$(COMMITTED_LINE)' > $@
 
-LICENSES += musl=/usr/share/doc/musl-dev/copyright libbpf=/usr/share/doc/libbpf-dev/copyright \
-	libev=$(call src,libev)/LICENSE LMDB=$(call src,lmdb)/libraries/liblmdb/LICENSE "Mbed TLS=$(call src,mbedtls)/LICENSE" \
-	nanopb=$(call src,nanopb)/LICENSE.txt yyjson=$(call src,yyjson)/LICENSE zlib=$(call src,zlib)/LICENSE \
-	llhttp=$(call src,nghttp2)/third-party/llhttp/LICENSE-MIT raft=$(call src,raft)/LICENSE zstd=$(call src,libzstd)/LICENSE \
-	libarchive=$(call src,libarchive)/COPYING libseccomp=$(call src,libseccomp)/LICENSE libyaml=$(call src,libyaml)/License
-EMBEDDED += licenses=$(B)/gen/licenses.gz
-$(B)/gen/licenses.gz: dist/scripts/licenses $(foreach s,$(filter-out cmocka,$(SOURCES)),$(call src,$(s))/.unpacked)
-	@$(call say,GEN,$@)
-	$(Q)mkdir -p $(@D) && dist/scripts/licenses $(LICENSES) | gzip -9n > $@
-
 EMBEDDED += catalogue_json=$(B)/gen/catalogue.json.gz exhibitor_html=roles/master/exhibitor/exhibitor.html
 CATALOGUE = roles/master/cosmos/catalogue
 $(B)/gen/catalogue.json.gz: dist/scripts/catalogue $(wildcard $(CATALOGUE)/*/*/*) | $(D)/.packages-build
@@ -263,18 +144,18 @@ $(B)/$(1)/.flags: $$(if $$(filter-out $$(file <$(B)/$(1)/.flags),$$(CC_$(1)) $$(
 $(B)/$(1)/obj/%.o: %.c $(B)/$(1)/.flags | $$(GEN_H) $$(call theirs,$(1)) $(D)/$(DEPS_$(1))/lib/libcmocka.a
 	@$$(call say,CC,$$<)
 	$$(compile) $$< $$(WARN) $$(if $$(filter net/% store/%,$$<),$$(WARN_STRICT)) $$(aside)
-$(B)/$(1)/obj/gen/%.o: $(B)/gen/%.c $(B)/$(1)/.flags | $$(GEN_H)
+$(B)/$(1)/obj/gen/%.o: $(B)/gen/%.c $(B)/$(1)/.flags | $$(GEN_H) $(LIBC_musl)
 	@$$(call say,CC,$$<)
 	$$(compile) $$< -w $$(aside)
-$(B)/$(1)/obj/nanopb/%.o: $(NANOPB)/.unpacked $(B)/$(1)/.flags
+$(B)/$(1)/obj/nanopb/%.o: $(NANOPB)/.unpacked $(B)/$(1)/.flags | $(LIBC_musl)
 	@$$(call say,CC,nanopb/$$*.c)
 	$$(compile) $(NANOPB)/$$*.c -w $$(NANOPB_FLAGS_$(1)) $$(aside)
 $(B)/$(1)/obj/%.o: flavour = $(1)
 INCLUDES_$(1) = -I. -I$(B) -I$(B)/gen -I$(NANOPB) -isystem $(D)/$(DEPS_$(1))/include
 endef
 compile = $(Q)mkdir -p $(@D) && $(CC_$(flavour)) $(FLAGS_$(flavour)) $(INCLUDES_$(flavour)) -MMD -MP -MT $@ -MF $(@:.o=.d) -c
-aside = -o $@.$$$$ && mv $@.$$$$ $@
-$(foreach f,musl lint san fuzz,$(eval $(call flavour,$(f))))
+aside = -o $@.$$$$ 2>$(@:.o=.warnings); status=$$?; cat $(@:.o=.warnings) >&2; [ $$status = 0 ] && mv $@.$$$$ $@
+$(foreach f,musl san fuzz,$(eval $(call flavour,$(f))))
 
 link = $(Q)mkdir -p $(@D) && $(CC_$(1)) $(LDFLAGS_$(1)) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group \
 	-lpthread -lm -o $@.$$$$ && mv $@.$$$$ $@
@@ -348,14 +229,18 @@ lint-tree: $(D)/.packages-check
 	$(Q)status=0; tests/lint/includes || status=1; tests/lint/folders || status=1; tests/lint/files || status=1; \
 		tests/lint/tags || status=1; \
 		shellcheck -S warning -x $(SCRIPTS) || status=1; exit $$status
-lint-compile: $(call objects,lint,$(CSRC) $(TESTS) tests/lib/clock_main.c tests/lib/linear_main.c tests/lib/steps_main.c tests/sim/seeds_main.c $(E2E_PROGRAMS:%=tests/programs/%.c) $(FUZZ:%=tests/fuzz/%.c) $(BENCH:%=tests/bench/%.c))
-lint-tidy: $(patsubst %.c,$(B)/lint/tidy/%.ok,$(CSRC) $(TESTS))
-$(B)/lint/tidy/%.ok: $(B)/lint/obj/%.o .clang-tidy | $(D)/.packages-check
+LINTED = $(CSRC) $(sort $(shell find tests -name '*.c' -not -path 'tests/data/*'))
+lint-compile: $(call objects,musl,$(LINTED))
+	@$(call say,LINT,warnings and circles)
+	$(Q)! cat $(^:.o=.warnings) | grep .
+	$(Q)tests/lint/circles $(O)
+lint-tidy: $(patsubst %.c,$(B)/tidy/%.ok,$(CSRC) $(TESTS))
+$(B)/tidy/%.ok: $(O)/%.o .clang-tidy | $(D)/.packages-check
 	@$(call say,TIDY,$*.c)
-	$(Q)mkdir -p $(@D) && clang-tidy --quiet --warnings-as-errors='*' $(if $(DEEP),,--checks=-clang-analyzer-*) $*.c -- $(FLAGS) $(INCLUDES_lint) $(TIDY_LIBC) \
+	$(Q)mkdir -p $(@D) && clang-tidy --quiet --warnings-as-errors='*' $(if $(DEEP),,--checks=-clang-analyzer-*) $*.c -- $(FLAGS) $(INCLUDES_musl) $(TIDY_LIBC) \
 		$(if $(filter net/base/err.c,$*.c),,-include tests/lint/analyzer.h) 2>$(@:.ok=.err) || { cat $(@:.ok=.err) >&2; exit 1; }
 	$(Q)touch $@
-TIDY_LIBC = --target=x86_64-linux-musl -nostdlibinc -isystem /usr/include/x86_64-linux-musl $(MUSL)
+TIDY_LIBC = --target=x86_64-linux-musl -nostdlibinc -isystem $(D)/musl/libc/include -idirafter $(D)/musl/system
 
 ##@ Other
 SHARE = $(DESTDIR)$(PREFIX)/share
@@ -375,4 +260,4 @@ help:                                        ## this list
 
 .PHONY: all generated run test test-long test-fast test-e2e test-vm test-released sim soak san bench lint lint-tree lint-compile lint-tidy install clean help FORCE
 .DEFAULT_GOAL = all
--include $(shell find $(B) -type f -name '*.d' -not -path '$(B)/peers/*' -not -path '$(B)/mutants/*' -not -path '$(D)/*' -not -path '$(B)/e2e/*' -not -path '$(B)/vm/*' 2>/dev/null)
+-include $(shell find $(addprefix $(B)/,gen musl san fuzz) -type f -name '*.d' 2>/dev/null)

@@ -14,11 +14,12 @@
 #include "net/base/file.h"
 #include "net/base/str.h"
 #include "net/http/gzip.h"
+#include "net/linux/relro.h"
 #include "roles/node/access/callers.h"
 #include "roles/roles.h"
 #include "roles/terminal/manual.h"
 
-/* Made by dist/scripts/licenses and compressed. */
+/* Made by dist/scripts/libraries and compressed. */
 extern const unsigned char licenses[];
 extern const size_t licenses_len;
 
@@ -104,7 +105,7 @@ static int unknown_main(const char *word, bool topic)
 	AUTO_BUF struct buf pages = BUF_INIT;
 	struct str all = manual_read(&pages), rest = all;
 	struct manual_page page;
-	char topics[32][32];
+	char topics[96][32];
 	for (const struct role *r = roles; r->name; r++)
 		if (!r->hidden)
 			closest_try(&c, r->name);
@@ -190,6 +191,7 @@ static int install_links_main(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
+	relro_protect();
 	malloc_keep_pages(true);
 	rpc_authorize_by(callers_authorize);
 	const char *slash = strrchr(argv[0], '/');

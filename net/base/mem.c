@@ -4,6 +4,7 @@
  * backwards. They took a quarter of a busy master's time. Blocks of up to 16 bytes are moved as two
  * possibly overlapping words, larger ones with vectors.
  */
+#define FORTIFY_OFF                      /* it would define these functions too */
 #include <stdint.h>
 #include <string.h>
 

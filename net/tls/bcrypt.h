@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Password hashes as in htpasswd -B: "$2b$COST$SALTHASH". Neither Mbed TLS nor Debian's musl has
- * them. Spec: Provos and Mazieres, A Future-Adaptable Password Scheme.
- */
+/* Password hashes as in htpasswd -B: "$2b$COST$SALTHASH". */
 #pragma once
 
 #include "net/base/str.h"

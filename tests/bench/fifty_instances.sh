@@ -12,7 +12,7 @@ docker_up() {
 	dockerd --data-root /run/peer/data --exec-root /run/peer/exec -H unix:///run/docker.sock -p /run/peer/pid \
 		--storage-driver vfs --iptables=false --ip-masq=false >"$WORK/dockerd.log" 2>&1 &
 	eventually 20 docker info >"$WORK/error" || return 1
-	echo 'int main(void) { for (;;) pause(); }' | musl-gcc -static -w -include unistd.h -x c - -o /run/peer/image/sleeper &&
+	echo 'int main(void) { for (;;) pause(); }' | gcc -B build/deps/musl/libc/lib -static -w -include unistd.h -x c - -o /run/peer/image/sleeper &&
 		tar -C /run/peer/image -c . | docker import -c 'CMD ["/sleeper"]' - sleeper &&
 		docker swarm init --advertise-addr 10.9.9.1
 }

@@ -3,7 +3,6 @@
 #include "net/http/http.h"
 #include "net/http/redirect.h"
 #include "net/limits.h"
-#include "roles/agent/fetch/ftp.h"
 #include "roles/agent/fetch/plan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -26,11 +25,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	} else {
 		assert(e.text[0]);
 	}
-	struct ftp_url ftp;
-	if (cstr_starts(uri, "ftp://") && ftp_url_parse(&a, uri, &ftp))
-		assert(ftp.path[0] && !strpbrk(ftp.path, "\r\n") && ftp.port != 0);
-	(void)ftp_data_port(227, first);
-	(void)ftp_data_port(229, first);
 	char *next = other ? redirect_resolve(&a, uri, str_of(other)) : NULL;
 	struct url url;
 	if (next)

@@ -22,9 +22,8 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/jobs.pb.h"
-#include "roles/agent/fetch/ftp.h"
+#include "roles/agent/fetch/download.h"
 #include "roles/agent/fetch/hadoop.h"
-#include "roles/agent/fetch/http.h"
 #include "roles/agent/fetch/plan.h"
 #include "roles/runtime/supervisor/host_user.h"
 #include "roles/runtime/host/read.h"
@@ -40,7 +39,6 @@ struct fetcher {
 	int *cache;                      /* one descriptor per item, or -1 */
 	size_t item;
 	struct buf authorities;          /* PEM; len 0: none */
-	struct tls_ctx *tls;             /* NULL: no CA certificates, so no https */
 };
 
 /* ---- setup before switching users ---- */
@@ -65,11 +63,8 @@ static int open_places(struct fetcher *f, struct err *e)
 static void load_authorities(struct fetcher *f)
 {
 	struct err e = { 0 };
-	struct tls_config config = { .verify = TLS_VERIFY_REQUIRED };
 	if (read_authorities(f->job->ca_bundle, &f->authorities, &e) != 0)
-		return;
-	config.ca_pem = buf_cstr(&f->authorities);
-	(void)tls_ctx_new(&config, &f->tls, &e);     /* on failure, https fetches report an error */
+		buf_fini(&f->authorities);           /* https fetches report an error */
 }
 
 static int become(const struct fetcher *f, const char *user, struct err *e)
@@ -169,11 +164,12 @@ static int open_output(const struct fetcher *f, const char *name, mode_t mode, s
 /* Fetches an item into fd, with the method that its scheme requires. */
 static int get(struct fetcher *f, const dcos_FetchItem *item, int fd, struct err *e)
 {
-	const struct fetch_access access = { .tls = f->tls, .own_registry = f->job->own_registry, .own_login = f->job->own_login };
-	if (cstr_starts(item->uri, "http://") || cstr_starts(item->uri, "https://"))
-		return fetch_http(item->uri, &access, fd, on_progress, f, e);
-	if (cstr_starts(item->uri, "ftp://") || cstr_starts(item->uri, "ftps://"))
-		return fetch_ftp(item->uri, f->tls ? buf_cstr(&f->authorities) : NULL, fd, on_progress, f, e);
+	const struct download_spec spec = {
+		.url = item->uri, .fd = fd, .ca_pem = f->authorities.len > 0 ? buf_cstr(&f->authorities) : NULL,
+		.own_registry = f->job->own_registry, .own_login = f->job->own_login, .progress = on_progress, .arg = f,
+	};
+	if (download_knows(item->uri))
+		return download_run(&spec, e);
 	if (item->uri[0] != '/')
 		return fetch_hadoop(item->uri, f->job->hadoop_home, f->job->sandbox, fd, on_said, f, e);
 	AUTO_FD int from = open(item->uri, O_RDONLY | O_NOCTTY | O_CLOEXEC);

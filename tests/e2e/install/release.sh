@@ -28,7 +28,7 @@ test_case 'later, in another directory and with other surroundings, the same sou
 	umask 077
 	export MAKEFLAGS= TZ=Pacific/Chatham LC_ALL=C.UTF-8 USER=other CCACHE_DISABLE=1
 	rm -r build/gen/*.* build/gen/roles build/gen/proto/{mesos,records}.pb.*
-	make -s generated build/gen/{embedded,zones,ssl_tls12_client}.c >/dev/null
+	make -s generated build/gen/{embedded,zones}.c >/dev/null
 	find build/gen -type f ! -name "*.d" | while read -r file; do
 		cmp "$file" "$E2E_TOP/$file"
 		touch -r "$E2E_TOP/$file" "$file"    # or everything would be compiled

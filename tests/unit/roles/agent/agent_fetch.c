@@ -3,7 +3,7 @@
 #include "net/http/redirect.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_json.h"
-#include "roles/agent/fetch/ftp.h"
+#include "roles/agent/fetch/download.h"
 #include "roles/agent/fetch/plan.h"
 #include "tests/lib/test.h"
 
@@ -72,36 +72,10 @@ TEST(agent_fetch, messages_show_no_login_and_no_long_uri)
 	TRUE(strlen(fetch_shown(&a, arena_printf(&a, "http://h/a?%01000d", 1))) < 150);
 }
 
-TEST(agent_fetch, ftp_urls_say_who_and_where)
+TEST(agent_fetch, an_ftp_login_cannot_carry_commands)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct ftp_url u;
-	TRUE(ftp_url_parse(&a, "ftp://h/d/a%20b", &u));
-	EQ_STR(u.host, "h");
-	EQ_STR(u.path, "d/a b");
-	EQ_STR(u.user, "anonymous");
-	EQ_INT(u.port, 21);
-	TRUE(ftp_url_parse(&a, "ftps://me:p%40ss:w@h:2121/a", &u));
-	EQ_STR(u.user, "me");
-	EQ_STR(u.password, "p@ss:w");
-	EQ_INT(u.port, 2121);
-	TRUE(u.tls);
-	TRUE(ftp_url_parse(&a, "ftps://h/a", &u));
-	EQ_INT(u.port, 990);
-	FALSE(ftp_url_parse(&a, "ftp://h/", &u));
-	FALSE(ftp_url_parse(&a, "ftp://h", &u));
-	FALSE(ftp_url_parse(&a, "ftp://u%0aDELE@h/a", &u));
-	FALSE(ftp_url_parse(&a, "ftp://h/a%00b", &u));
-}
-
-TEST(agent_fetch, ftp_servers_name_a_port)
-{
-	EQ_INT(ftp_data_port(229, STR("Entering Extended Passive Mode (|||6446|)")), 6446);
-	EQ_INT(ftp_data_port(227, STR("Entering Passive Mode (192,0,2,1,25,46).")), 25 * 256 + 46);
-	EQ_INT(ftp_data_port(229, STR("(|||66000|)")), 0);
-	EQ_INT(ftp_data_port(227, STR("(1,2,3,4,5)")), 0);
-	EQ_INT(ftp_data_port(227, STR("(1,2,3,4,256,1)")), 0);
-	EQ_INT(ftp_data_port(200, STR("(|||6446|)")), 0);
+	struct err e = { 0 };
+	EQ_INT(download_run(&(struct download_spec){ .url = "ftp://u%0ADELE@127.0.0.1:1/a" }, &e), E_INVALID);
 }
 
 TEST(agent_fetch, the_cache_is_by_user_and_source)

@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# The libraries of dist/libraries.lock: fetched, patched and compiled below build/deps. SOURCES=DIR names a directory that has
+# their files, DEBIAN_MIRROR=URL a mirror for machines without apt.
+LOCK = dist/libraries.lock
+libraries = dist/scripts/libraries $(LOCK) $(D)
+LOCKED := $(shell awk -F'[][]' '/^\[/ { name = $$2 } /^source/ { print name }' $(LOCK))
+UNPACKED = $(LOCKED:%=$(D)/src/%/.unpacked)
+
+# A library's own lines of the lock, so that a change rebuilds only that library.
+$(LOCKED:%=$(D)/lock/%): $(D)/lock/%: $(LOCK)
+	$(Q)mkdir -p $(@D) && sed -n '/^\[$*]/,/^$$/p' $< > $@.new && { cmp -s $@.new $@ || cp $@.new $@; }
+$(UNPACKED): $(D)/src/%/.unpacked: $(D)/lock/% | $(D)/.packages-build
+	@$(call say,FETCH,$*)
+	$(Q)$(libraries) unpack $*
+$(foreach l,$(LOCKED),$(eval $(call src,$(l))/.unpacked: $(wildcard dist/patches/$(l)/*.patch)))
+
+EMBEDDED += licenses=$(B)/gen/licenses.gz sbom_json=$(B)/gen/sbom.json
+$(B)/gen/licenses.gz: $(LOCK) $(UNPACKED)
+	@$(call say,GEN,$@)
+	$(Q)mkdir -p $(@D) && $(libraries) licenses > $(@:.gz=) && gzip -9nf $(@:.gz=)
+$(B)/gen/sbom.json: $(LOCK) $(UNPACKED) Makefile
+	@$(call say,GEN,$@)
+	$(Q)mkdir -p $(@D) && $(libraries) sbom $(VERSION) > $@
+
+# ---- Libraries we compile file by file: FROM which source package (where its name differs), which files, with which flags,
+# which HEADERS others see; all relative to their sources ----
+ev_FROM      = libev
+ev_SRC       = ev.c
+ev_CFLAGS    = -DEV_STANDALONE=1 -DEV_USE_EPOLL=1 -DEV_USE_POLL=0 -DEV_USE_SELECT=0 -DEV_USE_IOURING=0 -DEV_USE_INOTIFY=0 \
+	-DEV_USE_EVENTFD=1 -DEV_USE_SIGNALFD=1 -DEV_USE_TIMERFD=0 -DEV_USE_MONOTONIC=1 -DEV_USE_CLOCK_SYSCALL=0 \
+	-DEV_USE_NANOSLEEP=1 -DEV_USE_FLOOR=0
+ev_HEADERS   = ev.h
+lmdb_SRC     = libraries/liblmdb/mdb.c libraries/liblmdb/midl.c
+lmdb_HEADERS = libraries/liblmdb/lmdb.h
+mbedtls_SRC  = library/*.c
+mbedtls_CFLAGS  = -Iinclude -Ilibrary -I$(CURDIR) $(MBEDTLS_CONFIG)
+mbedtls_HEADERS = include/mbedtls include/psa
+x25519_FROM  = mbedtls
+x25519_SRC   = 3rdparty/everest/library/Hacl_Curve25519_joined.c
+x25519_CFLAGS  = -Iinclude -Ilibrary -I3rdparty/everest/include/everest -I3rdparty/everest/include/everest/kremlib -DMBEDTLS_ECDH_VARIANT_EVEREST_ENABLED -O3
+yyjson_SRC   = src/yyjson.c
+yyjson_CFLAGS = -DYYJSON_DISABLE_NON_STANDARD      # no comments, trailing commas, Infinity
+yyjson_HEADERS = src/yyjson.h
+z_FROM       = zlib
+z_SRC        = *.c
+z_CFLAGS     = -DHAVE_UNISTD_H -D_LARGEFILE64_SOURCE=1
+z_HEADERS    = zlib.h zconf.h
+llhttp_FROM  = nghttp2
+llhttp_SRC   = third-party/llhttp/src/*.c
+llhttp_CFLAGS  = -Ithird-party/llhttp/include
+llhttp_HEADERS = third-party/llhttp/include/llhttp.h
+nghttp2_SRC     = lib/*.c
+nghttp2_CFLAGS  = -Ilib/includes -DNGHTTP2_STATICLIB -DHAVE_ARPA_INET_H -DHAVE_NETINET_IN_H -DHAVE_CLOCK_GETTIME -DHAVE_DECL_CLOCK_MONOTONIC=1
+nghttp2_HEADERS = lib/includes/nghttp2
+raft_SRC     = $(patsubst %,src/%.c,byte client compress configuration convert election entry err heap membership message \
+	progress random raft recv recv_append_entries recv_append_entries_result recv_request_vote recv_request_vote_result \
+	recv_install_snapshot recv_timeout_now restore replication state syscall timeout tracing trail)
+raft_CFLAGS  = -Iinclude
+raft_HEADERS = include/raft.h
+zstd_FROM    = libzstd
+zstd_SRC     = lib/common/*.c lib/compress/*.c lib/decompress/*.c
+zstd_CFLAGS  = -DZSTD_DISABLE_ASM -DHUF_FORCE_DECOMPRESS_X1 -DZSTD_FORCE_DECOMPRESS_SEQUENCES_SHORT     # one decoder of each kind
+zstd_HEADERS = lib/zstd.h lib/zstd_errors.h lib/zdict.h
+yaml_FROM    = libyaml
+yaml_SRC     = src/*.c
+yaml_CFLAGS  = -Iinclude -DYAML_VERSION_MAJOR=0 -DYAML_VERSION_MINOR=2 -DYAML_VERSION_PATCH=5 -DYAML_VERSION_STRING="0.2.5"
+yaml_HEADERS = include/yaml.h
+cmocka_SRC   = src/cmocka.c
+cmocka_CFLAGS  = -Iinclude -D_GNU_SOURCE -DHAVE_MALLOC_H -DHAVE_INTTYPES_H -DHAVE_SIGNAL_H -DHAVE_STRINGS_H -DHAVE_CLOCK_REALTIME \
+	-DHAVE_GCC_THREAD_LOCAL_STORAGE -DHAVE_SIGLONGJMP -DHAVE_STRSIGNAL -DHAVE_STRUCT_TIMESPEC
+cmocka_HEADERS = include/cmocka.h
+
+# ---- Libraries whose own configure is needed ----
+archive_FROM = libarchive
+archive_CONFIGURE = --disable-bsdtar --disable-bsdcpio --disable-bsdcat --disable-bsdunzip --disable-acl --without-bz2lib \
+	--without-libb2 --without-iconv --without-lz4 --without-lzma --without-lzo2 --without-cng --without-openssl --without-xml2 \
+	--without-expat --without-nettle --without-mbedtls
+archive_MAKE = libarchive.la
+archive_ARCHIVE = .libs/libarchive.a
+archive_HEADERS = libarchive/archive.h libarchive/archive_entry.h
+archive_NEEDS = z zstd
+seccomp_FROM = libseccomp
+seccomp_MAKE = -C src libseccomp.la
+seccomp_ARCHIVE = src/.libs/libseccomp.a
+seccomp_HEADERS = include/seccomp.h include/seccomp-syscalls.h
+crypt_FROM = libxcrypt
+crypt_CONFIGURE = --enable-hashes=bcrypt,sha512crypt --disable-obsolete-api --disable-werror
+crypt_MAKE = all
+crypt_ARCHIVE = .libs/libcrypt.a
+crypt_HEADERS = crypt.h
+curl_CFLAGS = -imacros $(abspath $(D))/mbedtls_options.h
+curl_CONFIGURE = --with-mbedtls $(addprefix --without-,libpsl libidn2 brotli zstd zlib nghttp2 librtmp libgsasl ca-bundle ca-path) \
+	$(addprefix --disable-,dict file gopher imap ipfs ldap ldaps mqtt pop3 rtsp smb telnet tftp websockets alt-svc aws cookies docs doh \
+	form-api hsts kerberos-auth negotiate-auth netrc ntlm threaded-resolver unix-sockets)
+curl_MAKE = -C lib libcurl.la
+curl_ARCHIVE = lib/.libs/libcurl.a
+curl_HEADERS = include/curl
+curl_NEEDS = mbedtls mbedx509 mbedcrypto
+LIBS = curl crypt archive seccomp ev lmdb mbedtls x25519 yyjson llhttp nghttp2 raft yaml zstd z
+
+# ---- musl, and the headers of the kernel and the compiler without those of the machine's libc ----
+LIBC_musl = $(D)/musl/libc/lib/libc.a
+LIBC_san = | $(D)/.packages-san
+$(LIBC_musl): $(call src,musl)/.unpacked
+	@$(call say,LIB,musl/libc)
+	$(Q)mkdir -p $(D)/musl/system && ln -sfnT "$$($(GCC) -print-file-name=include)" $(D)/musl/system/compiler
+	$(Q)ln -sfn -t $(D)/musl/system /usr/include/linux /usr/include/asm-generic /usr/include/bpf \
+		"$$(ls -d /usr/include/asm /usr/include/x86_64-linux-gnu/asm 2>/dev/null | tail -n 1)"
+	$(Q)CC='$(GCC)' CFLAGS='$(HARDEN)' HEADERS= dist/scripts/build-library configure $(abspath $(<D) $(D)/musl/libc) c \
+		lib/libc.a 'install AR=ar RANLIB=ranlib' --prefix=$(abspath $(D)/musl/libc) --disable-wrapper
+
+LIBCC_musl = $(GCC) $(call musl,$(abspath $(D)),$(CURDIR))
+LIBCC_san = clang
+LIBFLAGS_musl = -O2 -pipe -ffunction-sections -fdata-sections $(NO_TABLES) $(HARDEN) -w
+LIBFLAGS_san = -O1 -g -fsanitize=address -fno-omit-frame-pointer -w   # undefined behaviour is looked for in our own code only
+# $(call library,flavour,name): its objects, archive and headers under build/deps/FLAVOUR
+define library
+$(D)/$(1)/lib/lib$(2).a: $(call src,$(or $($(2)_FROM),$(2)))/.unpacked $($(2)_NEEDS:%=$(D)/$(1)/lib/lib%.a) $(LIBC_$(1))
+	@$$(call say,LIB,$(1)/$(2))
+	$$(Q)CC='$$(LIBCC_$(1))' CFLAGS='$$(LIBFLAGS_$(1)) $$($(2)_CFLAGS)' HEADERS='$($(2)_HEADERS)' dist/scripts/build-library \
+		$(if $($(2)_SRC),compile,configure) $$(abspath $$(<D) $(D)/$(1)) $(2) \
+		$(if $($(2)_SRC),'$($(2)_SRC)',$($(2)_ARCHIVE) '$($(2)_MAKE)' $($(2)_CONFIGURE))
+endef
+$(foreach f,musl san,$(foreach l,$(LIBS) cmocka,$(eval $(call library,$(f),$(l)))))
+archives = $(foreach f,musl san,$(1:%=$(D)/$(f)/lib/lib%.a))
+
+# ---- What single libraries need besides ----
+$(call archives,raft): $(call src,raft)/include/raft.h
+$(call src,raft)/include/raft.h: $(call src,raft)/.unpacked
+	$(Q)sed 's/@enable_v0@/no/' $@.in > $@
+$(call archives,nghttp2): $(call src,nghttp2)/lib/includes/nghttp2/nghttp2ver.h
+$(call src,nghttp2)/lib/includes/nghttp2/nghttp2ver.h: $(call src,nghttp2)/.unpacked
+	$(Q)sed -e 's/@PACKAGE_VERSION@/1.64/' -e 's/@PACKAGE_VERSION_NUM@/0x014000/' $@.in > $@
+
+# Mbed TLS' options change the layout of its structs. Its headers are system headers, so -MMD does not list what they include.
+$(call archives,mbedtls): net/tls/mbedtls_config.h
+TLS_USERS = $(wildcard net/tls/*.c tests/unit/net/tls/*.c) net/jwt.c
+$(foreach f,musl san fuzz,$(TLS_USERS:%.c=$(B)/$(f)/obj/%.o)): net/tls/mbedtls_config.h $(call src,mbedtls)/.unpacked
+# curl's configure loses quotes in flags, and expects Mbed TLS as three archives.
+$(call archives,curl): | $(D)/mbedtls_options.h
+$(D)/mbedtls_options.h:
+	$(Q)mkdir -p $(@D) && echo '#define MBEDTLS_USER_CONFIG_FILE "$(CURDIR)/net/tls/mbedtls_config.h"' > $@
+$(call archives,mbedx509 mbedcrypto):
+	$(Q)mkdir -p $(@D) && echo '!<arch>' > $@
+
+##@ Check
+outdated: | $(D)/.packages-build             ## list the libraries that have newer versions or fixes
+	$(Q)$(libraries) outdated
+.PHONY: outdated

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "net/linux/relro.h"
+
+#include <link.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+static int protect_object(struct dl_phdr_info *object, size_t size, void *arg)
+{
+	(void)size, (void)arg;
+	uintptr_t page_mask = ~((uintptr_t)getpagesize() - 1);
+	for (size_t i = 0; i < object->dlpi_phnum; i++) {
+		const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
+		uintptr_t at = object->dlpi_addr + segment->p_vaddr;
+		uintptr_t start = at & page_mask, end = (at + segment->p_memsz) & page_mask;
+		/* A container's seccomp profile may refuse it; the program works all the same. */
+		if (segment->p_type == PT_GNU_RELRO)
+			(void)mprotect((void *)start, end - start, PROT_READ);
+	}
+	return 1; /* stop: the first object is the executable */
+}
+
+void relro_protect(void)
+{
+	(void)dl_iterate_phdr(protect_object, NULL);
+}
