@@ -8,9 +8,10 @@ VERSION = 0.1.0
 # Debian packages: to build, to test, to analyse (make lint, san, fuzz-*).
 PACKAGES_build += gcc libc6-dev clang bpftool libbpf-dev linux-libc-dev protobuf-compiler python3-protobuf \
 	python3 gperf patch bzip2 xz-utils autoconf automake libtool libltdl-dev pkgconf
-PACKAGES_test += busybox-static chromium curl jq python3 iproute2 bind9-dnsutils procps util-linux openssl zsh fish \
+PACKAGES_quick += busybox-static curl jq iproute2 bind9-dnsutils procps util-linux openssl nftables ca-certificates
+PACKAGES_test += $(PACKAGES_quick) chromium zsh fish \
 	default-jre-headless libzookeeper-java libslf4j-java zookeeper-bin python3-kazoo \
-	docker-registry skopeo nftables iptables tcpdump containernetworking-plugins python3-pyftpdlib docker.io runc crun \
+	docker-registry skopeo iptables tcpdump containernetworking-plugins python3-pyftpdlib docker.io runc crun \
 	nghttp2-client python3-grpcio \
 	$(if $(shell command -v sudo),,sudo) \
 	$(if $(shell command -v npm),,nodejs npm)    # some nodejs packages have npm in them and conflict with Debian's
@@ -18,7 +19,7 @@ PACKAGES_test += busybox-static chromium curl jq python3 iproute2 bind9-dnsutils
 mesos-framework_NPM = 0.5.3
 node-zookeeper-client_NPM = 1.1.3
 PACKAGES_vm += qemu-system-x86 debootstrap wireguard-tools
-PACKAGES_check += clang-tidy clang-format shellcheck mypy
+PACKAGES_check += clang-tidy clang-format shellcheck shfmt mypy
 PACKAGES_san += libclang-rt-dev
 
 # ---- Where things are ----
@@ -35,7 +36,8 @@ say = $(if $(V),:,echo "$(1) $(2)")
 PREFIX = /usr/local
 PATH := $(PATH):/usr/sbin:/sbin
 export PATH
-include $(sort $(wildcard dist/make/*.mk))        # rules of one area each; they may add to EMBEDDED and PACKAGES_*
+LATE = dist/make/lint.mk dist/make/test.mk   # they use the lists of sources below
+include $(filter-out $(LATE),$(sort $(wildcard dist/make/*.mk))) # rules of one area each; they may add to EMBEDDED and PACKAGES_*
 
 # ---- Flags, by flavour: musl is what ships, san and fuzz find bugs ----
 WARN = -Wall -Wextra -Wshadow -Wvla
@@ -76,11 +78,6 @@ TESTS = $(filter-out %_main.c,$(wildcard tests/lib/*.c)) $(filter-out %_main.c,$
 FUZZ  = $(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/*.c))
 BENCH = $(patsubst tests/bench/%.c,%,$(wildcard tests/bench/*.c))
 E2E_PROGRAMS = $(patsubst tests/programs/%.c,%,$(wildcard tests/programs/*.c))
-SCRIPTS = $(wildcard tests/*.sh tests/*/*.sh tests/e2e/*/*.sh tests/lint/files tests/lint/includes tests/lint/tags tests/run tests/vm/run tests/vm/init tests/vm/systemd tests/vm/commands tests/bench/run .ci/run) \
-	$(shell grep -ls '^..*/bin/sh$$' dist/scripts/*) dist/dcos_generate_config.sh
-E2E_LONG = $(shell grep -l '^. long:' tests/e2e/*/*.sh)     # those say why; make test-long runs them
-E2E   = $(filter-out $(E2E_LONG),$(wildcard tests/e2e/*/*.sh))
-VM_E2E = isolation standalone containers exec overlay_encrypted
 GEN_H = $(PROTO:%.proto=$(B)/gen/%.pb.h) $(PROTO:%.proto=$(B)/gen/%.pb.c) $(BPF:%.bpf.c=$(B)/gen/%.skel.h) $(B)/gen/version.h
 GEN_C += $(PROTO:%.proto=gen/%.pb.c) gen/embedded.c nanopb/pb_common.c nanopb/pb_encode.c nanopb/pb_decode.c
 ours   = $(patsubst %.c,$(B)/$(1)/obj/%.o,$(CSRC) $(GEN_C))
@@ -101,7 +98,7 @@ define packages
 $(D)/.packages-$(1): $(call stale,$(D)/.packages-$(1),$(PACKAGES_$(1)))
 	$$(Q)mkdir -p $$(@D) && dist/scripts/install-packages $$(PACKAGES_$(1)) $(if $(filter build,$(1)),&& dist/scripts/check-tools) && echo '$$(PACKAGES_$(1))' > $$@
 endef
-$(foreach set,build run test servers vm check san release,$(eval $(call packages,$(set))))
+$(foreach set,build run quick test servers vm check san release,$(eval $(call packages,$(set))))
 
 # ---- Generated sources ----
 NANOPB = $(call src,nanopb)
@@ -175,7 +172,7 @@ E2E_DEPS = $(E2E_PROGRAMS:%=$(B)/musl/e2e/%) $(B)/musl/linear $(B)/musl/bench/qu
 E2E_NPM = $(addprefix $(B)/npm/node_modules/,mesos-framework node-zookeeper-client playwright-core axe-core)
 $(B)/npm/node_modules/%: | $(D)/.packages-test           # also asked for by its test: needs the registry, once
 	@$(call say,FETCH,$*)
-	$(Q)mkdir -p $(B)/npm && flock $(B)/npm npm install --silent --no-fund --no-audit --ignore-scripts --prefix $(B)/npm $*@$($*_NPM)
+	$(Q)mkdir -p $(B)/npm && flock $(B)/npm npm install --loglevel error --no-fund --no-audit --ignore-scripts --prefix $(B)/npm $*@$($*_NPM)
 $(foreach n,$(E2E_PROGRAMS),$(eval $(call program,musl,e2e/$(n),$(call parts,musl) $(call objects,musl,tests/programs/$(n).c))))
 $(eval $(call program,musl,linear,$(call parts,musl) $(call objects,musl,tests/lib/linear.c tests/lib/linear_main.c)))
 $(eval $(call program,musl,steps,$(call ours,musl) $(call objects,musl,tests/lib/steps_main.c)))
@@ -188,59 +185,7 @@ $(foreach n,$(BENCH),$(eval $(call program,musl,bench/$(n),$(call parts,musl) $(
 run: all $(D)/.packages-run                  ## build, then start a local cluster and run the workshop on it
 	$(Q)tests/demo.sh
 
-##@ Test
-test: all $(B)/musl/unit $(E2E_DEPS) $(B)/musl/sim $(D)/.packages-test $(E2E_NPM) ## every test; the last line is `N passed, N failed`
-	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(E2E)
-test-long: all $(E2E_DEPS) $(B)/musl/sim $(D)/.packages-test $(E2E_NPM) ## the tests that take long: storms, many kills, more simulated clusters
-	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-2000) E2E_SECONDS=$${E2E_SECONDS:-1200} tests/run $(B)/musl/sim $(E2E_LONG)
-test-fast: $(B)/musl/unit $(B)/musl/sim      ## unit tests, golden bytes, short simulations: under a minute
-	$(Q)SIM_SEEDS=$(or $(SEEDS),1-50) tests/run $(B)/musl/unit $(B)/musl/sim
-test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable in namespaces of its own (E2E=tests/e2e/apps/cli.sh for one)
-	$(Q)tests/run $(E2E)
-test-vm: all $(E2E_DEPS) $(D)/.packages-test $(D)/.packages-vm ## tests in virtual machines: containers with cgroup v2 alone (E2E=… for others), services of systemd
-	$(Q)tests/vm/run $(if $(filter command line,$(origin E2E)),$(E2E),$(wildcard $(VM_E2E:%=tests/e2e/*/%.sh)))
-	$(Q)$(if $(filter command line,$(origin E2E)),,tests/vm/systemd)
-sim: $(B)/musl/sim                           ## simulated clusters, SEEDS=from-to; SIM=store, zookeeper or mesos: only those; V=1: saying all they do
-	$(Q)$(if $(V),SIM_VERBOSE=1) $< $(SIM) $(SEEDS)
-soak: all $(B)/musl/unit $(B)/musl/sim $(D)/.packages-test ## random tests TEST_SCALE (100) times as long, simulated clusters SEEDS (1-10000), an agent killed for 5 minutes, a busy cluster for SOAK_SECONDS (7200)
-	$(Q)SIM_SEEDS=$(or $(SEEDS),1-10000) TEST_SCALE=$(or $(TEST_SCALE),100) tests/run $(B)/musl/unit $(B)/musl/sim
-	$(Q)KILL_SECONDS=$(or $(KILL_SECONDS),300) E2E_SECONDS=900 tests/run tests/e2e/mesos/agent_kills.sh
-	$(Q)E2E_SECONDS=$$(($${SOAK_SECONDS:-7200} + 600)) tests/run tests/soak/cluster.sh
-san: $(B)/san/unit $(B)/san/dcos-node $(E2E_DEPS) $(D)/.packages-test ## the same tests under AddressSanitizer and UBSan (glibc)
-	$(Q)ASAN_OPTIONS=allow_user_segv_handler=0 DCOS_NODE=$(abspath $(B)/san/dcos-node) tests/run $(B)/san/unit $(E2E)
-mutants:                                     ## plant bugs one at a time (MUTANTS="NAME..." for some), see that the tests find them
-	$(Q)tests/mutants/run tests/mutants/store.list $(B)/mutants $(D) $(MUTANTS)
-	$(Q)tests/mutants/run tests/mutants/zookeeper.list $(B)/mutants $(D) $(MUTANTS)
-	$(Q)tests/mutants/run tests/mutants/mesos.list $(B)/mutants $(D) $(MUTANTS)
-fuzz-%: $(B)/fuzz/%                          ## run tests/fuzz/NAME.c for FUZZ_SECONDS (60)
-	$(Q)mkdir -p $(B)/corpus/$*
-	$(Q)$< -max_total_time=$(or $(FUZZ_SECONDS),60) -timeout=5 -rss_limit_mb=2048 -print_final_stats=1 \
-		-artifact_prefix=$(B)/fuzz/$*- $(B)/corpus/$* $(wildcard tests/fuzz/corpus/$*)
-BENCH_DEPS = $(BENCH:%=$(B)/musl/bench/%) $(addprefix $(B)/musl/e2e/,drain_server drain_client keepalive_client)
-bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; also in build/bench.json
-	$(Q)tests/bench/run
-bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
-	$(Q)tests/bench/run $*
-
-##@ Check
-lint: lint-tree lint-compile lint-tidy       ## no warning of gcc and clang-tidy (DEEP=1: its analyzer too), includes point down, files are in shape
-lint-tree: $(D)/.packages-check
-	@$(call say,LINT,tree)
-	$(Q)status=0; tests/lint/includes || status=1; tests/lint/folders || status=1; tests/lint/files || status=1; \
-		tests/lint/tags || status=1; \
-		shellcheck -S warning -x $(SCRIPTS) || status=1; exit $$status
-LINTED = $(CSRC) $(sort $(shell find tests -name '*.c' -not -path 'tests/data/*'))
-lint-compile: $(call objects,musl,$(LINTED))
-	@$(call say,LINT,warnings and circles)
-	$(Q)! cat $(^:.o=.warnings) | grep .
-	$(Q)tests/lint/circles $(O)
-lint-tidy: $(patsubst %.c,$(B)/tidy/%.ok,$(CSRC) $(TESTS))
-$(B)/tidy/%.ok: $(O)/%.o .clang-tidy | $(D)/.packages-check
-	@$(call say,TIDY,$*.c)
-	$(Q)mkdir -p $(@D) && clang-tidy --quiet --warnings-as-errors='*' $(if $(DEEP),,--checks=-clang-analyzer-*) $*.c -- $(FLAGS) $(INCLUDES_musl) $(TIDY_LIBC) \
-		$(if $(filter net/base/err.c,$*.c),,-include tests/lint/analyzer.h) 2>$(@:.ok=.err) || { cat $(@:.ok=.err) >&2; exit 1; }
-	$(Q)touch $@
-TIDY_LIBC = --target=x86_64-linux-musl -nostdlibinc -isystem $(D)/musl/libc/include -idirafter $(D)/musl/system
+include $(LATE)
 
 ##@ Other
 SHARE = $(DESTDIR)$(PREFIX)/share
@@ -255,9 +200,11 @@ install: all                                 ## put the executable, a symlink pe
 clean:                                       ## remove what was built, but keep the libraries (build/deps)
 	$(Q)rm -rf $(filter-out $(D),$(wildcard $(B)/*)) dist/dcos-node
 help:                                        ## this list
-	$(Q)awk -F':.*## ' '/^##@/ { printf "%s\n", substr($$0, 5) } \
-		/^[a-z0-9%-]+:.*## / { n = $$1; sub(/%/, "NAME", n); printf "  make %-13s %s\n", n, $$2 }' Makefile dist/make/*.mk
+	$(Q)awk -F':.*## ' 'FNR == 1 { part = "Other" } /^##@/ { part = substr($$0, 5) } \
+		/^[A-Za-z0-9%-]+:.*## / { sub(/%/, "NAME", $$1); rows[part] = rows[part] sprintf("  make %-17s %s\n", $$1, $$2) } \
+		END { split("Build Test Check Other", parts, " "); for (i = 1; i in parts; i++) printf "%s\n%s", parts[i], rows[parts[i]] }' \
+		Makefile $(LATE) $(filter-out $(LATE),$(wildcard dist/make/*.mk))
 
-.PHONY: all generated run test test-long test-fast test-e2e test-vm test-released sim soak san bench lint lint-tree lint-compile lint-tidy install clean help FORCE
+.PHONY: all generated run install clean help FORCE
 .DEFAULT_GOAL = all
 -include $(shell find $(addprefix $(B)/,gen musl san fuzz) -type f -name '*.d' 2>/dev/null)

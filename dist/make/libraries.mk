@@ -109,6 +109,7 @@ $(LIBC_musl): $(call src,musl)/.unpacked
 		"$$(ls -d /usr/include/asm /usr/include/x86_64-linux-gnu/asm 2>/dev/null | tail -n 1)"
 	$(Q)CC='$(GCC)' CFLAGS='$(HARDEN)' HEADERS= dist/scripts/build-library configure $(abspath $(<D) $(D)/musl/libc) c \
 		lib/libc.a 'install AR=ar RANLIB=ranlib' --prefix=$(abspath $(D)/musl/libc) --disable-wrapper
+	$(Q)rm $(D)/musl/libc/include/crypt.h        # it would hide libxcrypt's
 
 LIBCC_musl = $(GCC) $(call musl,$(abspath $(D)),$(CURDIR))
 LIBCC_san = clang

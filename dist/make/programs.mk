@@ -5,4 +5,4 @@ PROGRAMS = postgresql mariadb-server redis-server nginx-light default-jre-headle
 $(D)/programs/image.tar: dist/scripts/debian-image dist/make/programs.mk | $(D)/.packages-test
 	@$(call say,IMAGE,$@)
 	$(Q)dist/scripts/debian-image $@ programs:1 $(PROGRAMS)
-test-long: $(D)/programs/image.tar
+test-long test-containers: $(D)/programs/image.tar

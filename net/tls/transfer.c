@@ -15,7 +15,7 @@ static CURLcode transfer_on_tls(CURL *curl UNUSED, void *config, void *authoriti
 
 void transfer_init(struct transfer *t, const char *ca_pem)
 {
-	*t = (struct transfer){.curl = curl_easy_init()};
+	*t = (struct transfer){ .curl = curl_easy_init() };
 	assert(t->curl);
 	curl_easy_setopt(t->curl, CURLOPT_ERRORBUFFER, t->reason);
 	curl_easy_setopt(t->curl, CURLOPT_USERAGENT, "dcos-node");

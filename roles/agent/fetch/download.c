@@ -3,6 +3,7 @@
 #include "roles/agent/fetch/download.h"
 
 #include "net/base/file.h"
+#include "net/base/time.h"
 #include "net/http/redirect.h"
 #include "net/http/via.h"
 #include "net/limits.h"
@@ -89,7 +90,7 @@ static bool same_server(const char *one, const char *other)
 static void name_detours(struct fetch_download *d, const char *proxy)
 {
 	struct http_via via;
-	struct err ignored = {0};
+	struct err ignored = { 0 };
 	if (proxy && http_via_parse(d->arena, proxy, &via, &ignored) == 0)
 		(void)err_wrap(&d->err, "through the proxy %s:%u", via.host, via.port);
 	if (d->url != d->first)
@@ -126,13 +127,14 @@ static const char *judge(struct fetch_download *d, const struct err *failure)
 static const char *request(struct fetch_download *d)
 {
 	CURL *curl = d->transfer.curl;
-	struct err failure = {0};
+	struct err failure = { 0 };
 	bool own = leads_to_own(d), logs_in = d->url == d->first || same_server(d->first, d->url);
 	const char *proxy = own ? NULL : http_proxy_for(d->url);
 	struct curl_slist address = {
-		.data = own ? arena_printf(d->arena, "::%s", d->spec->own_registry) : NULL};
-	struct curl_slist header = {.data = own && gets_login(d->url) ? (char *)d->spec->own_login
-								      : NULL};
+		.data = own ? arena_printf(d->arena, "::%s", d->spec->own_registry) : NULL
+	};
+	struct curl_slist header = { .data = own && gets_login(d->url) ? (char *)d->spec->own_login
+								       : NULL };
 	if (!d->spec->ca_pem && (cstr_starts(d->url, "https:") || cstr_starts(d->url, "ftps:"))) {
 		(void)err_set(&d->err, E_UNSUPPORTED,
 			      "no CA certificates were found to verify '%s'; specify them with the "
@@ -183,11 +185,7 @@ static void prepare(struct fetch_download *d)
 int download_run(const struct download_spec *spec, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct fetch_download d = {.spec = spec, .arena = &arena, .told_us = time_now_us()};
-	/* In a login, libcurl would pass them on as further commands. */
-	if (is_ftp(spec->url) && (strcasestr(spec->url, "%0a") || strcasestr(spec->url, "%0d") ||
-				  strpbrk(spec->url, "\r\n")))
-		return err_set(e, E_INVALID, "the URL contains a line break; remove it");
+	struct fetch_download d = { .spec = spec, .arena = &arena, .told_us = time_now_us() };
 	prepare(&d);
 	for (int n = 0; d.url && n <= LIMIT_FETCH_REDIRECTS; n++)
 		d.url = request(&d);

@@ -7,7 +7,6 @@
 #include "net/http/http.h"
 #include "net/limits.h"
 #include "net/tls/tls.h"
-#include "roles/agent/fetch/ftp.h"
 
 #define SHOWN_BYTES_MAX 140
 
@@ -79,6 +78,17 @@ static bool has_scheme(struct str uri)
 	return n > 0 && isalpha((unsigned char)uri.p[0]) && str_starts(str_from(uri, n), STR("://"));
 }
 
+/* A line break would become a further command to the server. */
+static bool names_ftp_file(struct arena *a, const char *uri)
+{
+	struct str login, plain;
+	struct url url;
+	const char *rest = strstr(fetch_split_login(a, uri, &login), "://");
+	return url_parse(arena_printf(a, "http%s", rest), &url) && url.path_query.len > 1 &&
+	       url_decode(a, str_of(uri), false, &plain) &&
+	       strcspn(arena_str(a, plain), "\r\n") == plain.len;
+}
+
 /*
  * Turns "file:///a", "file://localhost/a" and "/a" into a path. Other URIs stay unchanged; unknown
  * schemes are left to Hadoop's client.
@@ -106,9 +116,8 @@ static int find_source(struct arena *a, const char *uri, char **out, struct err 
 		return valid ? 0 : err_set(e, E_INVALID, "'%s' is not a valid URL", shown);
 	}
 	if (str_starts(rest, STR("ftp://")) || str_starts(rest, STR("ftps://"))) {
-		struct ftp_url ftp;
 		*out = arena_strdup(a, uri);
-		return ftp_url_parse(a, uri, &ftp) ? 0 : err_set(e, E_INVALID, "'%s' is not a valid URL of a file", shown);
+		return names_ftp_file(a, uri) ? 0 : err_set(e, E_INVALID, "'%s' is not a valid URL of a file", shown);
 	}
 	if (has_scheme(rest)) {
 		*out = arena_strdup(a, uri);

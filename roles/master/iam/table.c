@@ -479,7 +479,7 @@ static int proof_spend(struct apply *a)
 	const iam_Revoked *in = a->in->revoked;
 	uint64_t now = __builtin_bswap64((uint64_t)a->ctx->unix_us);
 	uint64_t until = __builtin_bswap64((uint64_t)in->until_us);
-	char bytes[sizeof(until) + 32];
+	char bytes[sizeof(until) + 32] = { 0 };
 	struct str key = str_n(bytes, sizeof(bytes)), value;
 	memcpy(bytes, &until, sizeof(until));
 	memcpy(bytes + sizeof(until), in->digest->bytes, 32);

@@ -27,7 +27,8 @@ static int empty_dir(int fd, dev_t dev, int depth, struct err *e)
 		if (fstatat(dirfd(d), de->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 			continue;
 		if (S_ISDIR(st.st_mode)) {
-			int sub = openat(dirfd(d), de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+			int sub = openat(dirfd(d), de->d_name,
+					 O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 			if (sub < 0 || st.st_dev != dev || depth >= TREE_DEPTH_MAX) {
 				rc = err_set(e, E_BUSY,
 					     "directory '%s' is a mount point or is nested too "
@@ -39,7 +40,9 @@ static int empty_dir(int fd, dev_t dev, int depth, struct err *e)
 				rc = empty_dir(sub, dev, depth + 1, e);
 			}
 		}
-		if (rc == 0 && unlinkat(dirfd(d), de->d_name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0) != 0 && errno != ENOENT)
+		if (rc == 0 &&
+		    unlinkat(dirfd(d), de->d_name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0) != 0 &&
+		    errno != ENOENT)
 			rc = err_sys(e, "remove '%s'", de->d_name);
 	}
 	(void)closedir(d);
@@ -58,12 +61,15 @@ static int64_t dir_bytes(int fd, dev_t dev, int depth)
 		if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0 ||
 		    fstatat(dirfd(d), de->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 			continue;
-		if (S_ISDIR(st.st_mode) && st.st_dev != dev)       /* a mount; overlay files may report a lower layer's device */
+		if (S_ISDIR(st.st_mode) &&
+		    st.st_dev != dev) /* a mount; overlay files may report a lower layer's device */
 			continue;
-		sum += (int64_t)st.st_blocks * 512 / (S_ISDIR(st.st_mode) ? 1 : (int64_t)MAX(st.st_nlink, (nlink_t)1));
+		sum += (int64_t)st.st_blocks * 512 /
+		       (S_ISDIR(st.st_mode) ? 1 : (int64_t)MAX(st.st_nlink, (nlink_t)1));
 		if (!S_ISDIR(st.st_mode) || depth >= TREE_DEPTH_MAX)
 			continue;
-		int sub = openat(dirfd(d), de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+		int sub = openat(dirfd(d), de->d_name,
+				 O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 		sum += sub >= 0 ? dir_bytes(sub, dev, depth + 1) : 0;
 	}
 	if (d)

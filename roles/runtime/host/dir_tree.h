@@ -6,4 +6,4 @@
 
 /* Removes a directory tree without following symlinks or crossing mounts. */
 int dir_tree_remove(const char *path, struct err *e);
-int64_t dir_tree_bytes(const char *path);    /* disk usage; blocking call */
+int64_t dir_tree_bytes(const char *path); /* disk usage; blocking call */

@@ -63,6 +63,8 @@ from pyftpdlib.handlers import FTPHandler, TLS_DTPHandler, TLS_FTPHandler
 from pyftpdlib.ioloop import IOLoop
 from pyftpdlib.servers import FTPServer
 class Resumed(TLS_DTPHandler):
+    def readable(self):                      # pyftpdlib hangs up on a handshake that begins before RETR, as that of curl does
+        return self._ssl_accepting or super().readable()
     def handle_ssl_established(self):
         if not _lib.SSL_session_reused(self.socket._ssl):
             self.cmd_channel.respond("522 SSL connection failed: session reuse required")

@@ -3,7 +3,6 @@
 #include "net/http/redirect.h"
 #include "net/limits.h"
 #include "net/protobuf/pb_json.h"
-#include "roles/agent/fetch/download.h"
 #include "roles/agent/fetch/plan.h"
 #include "tests/lib/test.h"
 
@@ -72,10 +71,16 @@ TEST(agent_fetch, messages_show_no_login_and_no_long_uri)
 	TRUE(strlen(fetch_shown(&a, arena_printf(&a, "http://h/a?%01000d", 1))) < 150);
 }
 
-TEST(agent_fetch, an_ftp_login_cannot_carry_commands)
+TEST(agent_fetch, an_ftp_url_names_a_file_and_carries_no_commands)
 {
-	struct err e = { 0 };
-	EQ_INT(download_run(&(struct download_spec){ .url = "ftp://u%0ADELE@127.0.0.1:1/a" }, &e), E_INVALID);
+	static const char *const wrong[] = { "ftp://h/", "ftp://h", "ftp://u%0aDELE@h/a", "ftp://h/a%00b" };
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(wrong); i++) {
+		struct err e = { 0 };
+		dcos_FetchJob job;
+		const char *uri = arena_printf(&a, "{\"value\": \"%s\", \"output_file\": \"f\"}", wrong[i]);
+		EQ_INT(plan(&a, uri, &job, &e), E_INVALID);
+	}
 }
 
 TEST(agent_fetch, the_cache_is_by_user_and_source)

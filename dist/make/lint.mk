@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# The checks of the source; their scripts are in tests/lint.
+SCRIPTS = $(wildcard tests/*.sh tests/*/*.sh tests/e2e/*/*.sh tests/lint/files tests/lint/includes tests/lint/tags tests/run tests/vm/run tests/vm/init tests/vm/systemd tests/vm/commands tests/bench/run .ci/run) \
+	$(shell grep -ls '^..*/bin/sh$$' dist/scripts/*) dist/dcos_generate_config.sh
+
+$(D)/lint/node_modules: | $(D)/.packages-build
+	@$(call say,FETCH,linters)
+	$(Q)mkdir -p $(@D) && npm install --loglevel error --no-fund --no-audit --ignore-scripts --prefix $(@D) \
+		prettier@3.10.3 eslint@9.9.1 globals@17.15.1 typescript@5.9.3
+$(D)/lint/conda:                             # Debian 12 has no ruff
+	$(Q)command -v ruff >/dev/null || micromamba create -qy -p $(abspath $@) -c conda-forge ruff=0.16.9
+
+##@ Check
+lint: lint-tree lint-new lint-compile lint-tidy       ## no warning of gcc and clang-tidy (DEEP=1: its analyzer too), includes point down, files are in shape
+lint-tree: $(D)/.packages-check
+	@$(call say,LINT,tree)
+	$(Q)status=0; tests/lint/includes || status=1; tests/lint/folders || status=1; tests/lint/files || status=1; \
+		tests/lint/tags || status=1; tests/lint/checks || status=1; \
+		shellcheck -S warning -x $(SCRIPTS) || status=1; exit $$status
+LINTED = $(CSRC) $(sort $(shell find tests -name '*.c' -not -path 'tests/data/*'))
+lint-compile: $(call objects,musl,$(LINTED))
+	@$(call say,LINT,warnings and circles)
+	$(Q)! cat $(^:.o=.warnings) | grep .
+	$(Q)tests/lint/circles $(O)
+lint-tidy: $(patsubst %.c,$(B)/tidy/%.ok,$(CSRC) $(TESTS))
+$(B)/tidy/%.ok: $(O)/%.o .clang-tidy | $(D)/.packages-check
+	@$(call say,TIDY,$*.c)
+	$(Q)mkdir -p $(@D) && clang-tidy --quiet --warnings-as-errors='*' $(if $(DEEP),,--checks=-clang-analyzer-*) $*.c -- $(FLAGS) $(INCLUDES_musl) $(TIDY_LIBC) \
+		$(if $(filter net/base/err.c,$*.c),,-include tests/lint/analyzer.h) 2>$(@:.ok=.err) || { cat $(@:.ok=.err) >&2; exit 1; }
+	$(Q)touch $@
+TIDY_LIBC = --target=x86_64-linux-musl -nostdlibinc -isystem $(D)/musl/libc/include -idirafter $(D)/musl/system
+lint-new: $(D)/.packages-check | $(D)/lint/node_modules $(D)/lint/conda ## format, lint and types of new files; FIX=1 formats them
+	@$(call say,LINT,new files)
+	$(Q)tests/lint/new $(if $(FIX),--fix)
+.PHONY: lint lint-tree lint-new lint-compile lint-tidy

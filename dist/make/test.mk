@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Which tests run when. A folder of tests/e2e is a subject; `make test` runs one journey of each.
+SUBJECTS = $(notdir $(wildcard tests/e2e/*))
+JOURNEYS = $(patsubst %,tests/e2e/%.sh,access/access_masters apps/first_light containers/containers edge/edge_cluster gui/page \
+	install/local_cluster jobs/jobs masters/kv mesos/scheduler_api network/vips observe/task_logs packages/package)
+E2E_OTHERS := $(shell grep -l '^. needs:' tests/e2e/*/*.sh)      # programs that no package has
+E2E = $(filter-out $(E2E_OTHERS),$(wildcard tests/e2e/*/*.sh))
+E2E_ALL_DEPS = all $(E2E_DEPS) $(D)/.packages-test $(E2E_NPM)
+VM_E2E = isolation standalone containers exec overlay_encrypted
+ROOT := $(filter 0,$(shell id -u))
+
+##@ Test
+test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-quick) ## unit tests, the simulator and, as root, one journey per subject
+	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
+test-long: $(E2E_ALL_DEPS) $(B)/musl/sim     ## all other end-to-end tests, and more simulated clusters
+	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-2000) E2E_SECONDS=$${E2E_SECONDS:-1200} tests/run $(B)/musl/sim $(filter-out $(JOURNEYS),$(E2E))
+test-SUBJECT:                                ## a folder of tests/e2e, such as test-edge
+$(SUBJECTS:%=test-%): test-%: $(E2E_ALL_DEPS) $(SERVER_ROOT)
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1200} tests/run $(filter tests/e2e/$*/%,$(E2E))
+test-others: $(E2E_ALL_DEPS)                 ## with DC/OS' own programs, which you provide; each file says how
+	$(Q)tests/run $(E2E_OTHERS)
+test-fast: $(B)/musl/unit $(B)/musl/sim      ## unit tests, golden bytes, short simulations: under a minute
+	$(Q)SIM_SEEDS=$(or $(SEEDS),1-50) tests/run $(B)/musl/unit $(B)/musl/sim
+test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable in namespaces of its own (E2E=tests/e2e/apps/cli.sh for one)
+	$(Q)tests/run $(E2E)
+test-vm: all $(E2E_DEPS) $(D)/.packages-test $(D)/.packages-vm ## tests in virtual machines: containers with cgroup v2 alone (E2E=… for others), services of systemd
+	$(Q)tests/vm/run $(if $(filter command line,$(origin E2E)),$(E2E),$(wildcard $(VM_E2E:%=tests/e2e/*/%.sh)))
+	$(Q)$(if $(filter command line,$(origin E2E)),,tests/vm/systemd)
+sim: $(B)/musl/sim                           ## simulated clusters, SEEDS=from-to; SIM=store, zookeeper or mesos: only those; V=1: saying all they do
+	$(Q)$(if $(V),SIM_VERBOSE=1) $< $(SIM) $(SEEDS)
+soak: all $(B)/musl/unit $(B)/musl/sim $(D)/.packages-test ## random tests TEST_SCALE (100) times as long, simulated clusters SEEDS (1-10000), an agent killed for 5 minutes, a busy cluster for SOAK_SECONDS (7200)
+	$(Q)SIM_SEEDS=$(or $(SEEDS),1-10000) TEST_SCALE=$(or $(TEST_SCALE),100) tests/run $(B)/musl/unit $(B)/musl/sim
+	$(Q)KILL_SECONDS=$(or $(KILL_SECONDS),300) E2E_SECONDS=900 tests/run tests/e2e/mesos/agent_kills.sh
+	$(Q)E2E_SECONDS=$$(($${SOAK_SECONDS:-7200} + 600)) tests/run tests/soak/cluster.sh
+san: $(B)/san/unit $(B)/san/dcos-node $(E2E_DEPS) $(D)/.packages-test ## the same tests under AddressSanitizer and UBSan (glibc)
+	$(Q)ASAN_OPTIONS=allow_user_segv_handler=0 DCOS_NODE=$(abspath $(B)/san/dcos-node) tests/run $(B)/san/unit $(E2E)
+mutants:                                     ## plant bugs one at a time (MUTANTS="NAME..." for some), see that the tests find them
+	$(Q)tests/mutants/run tests/mutants/store.list $(B)/mutants $(D) $(MUTANTS)
+	$(Q)tests/mutants/run tests/mutants/zookeeper.list $(B)/mutants $(D) $(MUTANTS)
+	$(Q)tests/mutants/run tests/mutants/mesos.list $(B)/mutants $(D) $(MUTANTS)
+fuzz-%: $(B)/fuzz/%                          ## run tests/fuzz/NAME.c for FUZZ_SECONDS (60)
+	$(Q)mkdir -p $(B)/corpus/$*
+	$(Q)$< -max_total_time=$(or $(FUZZ_SECONDS),60) -timeout=5 -rss_limit_mb=2048 -print_final_stats=1 \
+		-artifact_prefix=$(B)/fuzz/$*- $(B)/corpus/$* $(wildcard tests/fuzz/corpus/$*)
+BENCH_DEPS = $(BENCH:%=$(B)/musl/bench/%) $(addprefix $(B)/musl/e2e/,drain_server drain_client keepalive_client)
+bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; also in build/bench.json
+	$(Q)tests/bench/run
+bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
+	$(Q)tests/bench/run $*
+.PHONY: test test-long $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants bench
