@@ -21,7 +21,7 @@
 #include "proto/keyval.pb.h"
 #include "roles/node/masters/kv_client.h"
 #include "roles/node/node.h"
-#include "roles/registry/names.h"
+#include "roles/runtime/image/names.h"
 #include "roles/registry/places.h"
 
 struct registry_config {

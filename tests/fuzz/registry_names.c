@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What clients of the cluster's own registry write: names that become keys and files, manifests. */
 #include "net/limits.h"
-#include "roles/registry/names.h"
+#include "roles/runtime/image/names.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -4,7 +4,7 @@
 
 #include "net/base/rnd.h"
 #include "net/limits.h"
-#include "roles/registry/names.h"
+#include "roles/runtime/image/names.h"
 #include "roles/registry/places.h"
 #include "tests/lib/test.h"
 

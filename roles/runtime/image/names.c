@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* See names.h. */
-#include "roles/registry/names.h"
+#include "roles/runtime/image/names.h"
 
 #include "net/json.h"
 #include "net/limits.h"
