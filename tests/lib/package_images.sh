@@ -59,7 +59,7 @@ entry_point() {                              # NAME: what the original image's d
 	;;
 	minio) echo 'exec minio "$@"' ;;
 	gitea) cat <<-'END'                  # as the image of Gitea: variables become the sections of its file
-		mkdir -p /data/gitea/conf /data/git/repositories
+		mkdir -p /data/gitea/conf /data/git
 		[ -s /data/gitea/conf/app.ini ] || { printf 'GITEA__%s\n' database__DB_TYPE=sqlite3 database__PATH=/data/gitea/gitea.db \
 			lfs__PATH=/data/git/lfs \
 			server__APP_DATA_PATH=/data/gitea repository__ROOT=/data/git/repositories log__ROOT_PATH=/data/gitea/log; env; } | sed -n 's/^GITEA__\([^=]*\)__\([^=]*\)=\(.*\)/\1 \2 \3/p' | sort | while read -r section key value; do

@@ -164,6 +164,20 @@ static yyjson_val *marathon_lb(struct catalogue *c, const char *options, const c
 	return app_of(c, catalogue_find(c, "marathon-lb", NULL), options, app_id);
 }
 
+TEST(cosmos_catalogue, an_option_replaces_the_image_of_each_newest_package)
+{
+	struct catalogue c = built_in();
+	for (const struct package *p = c.rows; p < c.rows + c.count; p++) {
+		const char *own = json_str(p->definition, "resource.assets.container.docker.image", NULL);
+		if (!own || p != catalogue_find(&c, p->name, NULL))
+			continue;
+		const char *options = arena_printf(&c.arena, "{\"%s\":{\"image\":\"own/x:1\"}}", p->name);
+		EQ_STR(json_str(app_of(&c, p, "{}", NULL), "container.docker.image", ""), own);
+		EQ_STR(json_str(app_of(&c, p, options, NULL), "container.docker.image", ""), "own/x:1");
+	}
+	catalogue_fini(&c);
+}
+
 TEST(cosmos_catalogue, labels_without_quotes_become_text)
 {
 	struct catalogue c = load(TWO);
