@@ -65,11 +65,6 @@ bool registry_digest(struct http_req *r, struct str text, char out[NAMES_DIGEST]
 bool registry_repo(struct http_req *r);                 /* validates params[0]; false: error sent */
 
 /* ---- meta.c ---- */
-#define META_TAGS      "dcos/registry/tags/"         /* REPO/TAG -> digest */
-#define META_MANIFESTS "dcos/registry/manifests/"    /* REPO/DIGEST -> media type, newline, manifest */
-#define META_REPOS     "dcos/registry/repositories/" /* REPO -> nothing */
-#define META_REFERRERS "dcos/registry/referrers/"    /* REPO/SUBJECT/DIGEST -> descriptor */
-
 struct meta_ask {
 	struct meta *meta;
 	struct list link;                /* while queued or in flight */

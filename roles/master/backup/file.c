@@ -2,11 +2,12 @@
 /*
  * A backup file. Numbers are little-endian.
  *
- *   "dcosback" | layout u32 | head bytes u32 | head | dump | sealed bytes u32 | sealed part | SHA-256 of all the above
+ *   "dcosback" | layout u32 | head bytes u32 | head | dump | blobs | sealed bytes u32 | sealed part | SHA-256 of all the above
  *
  * head is backup.Head and says how long the dump is (store/dump.c). The sealed part (net/tls/seal.c) holds backup.Keys and is bound
  * to the head, so that keys cannot be moved to another backup; it is empty when the head says that there are no keys. A file is
- * trusted only if its SHA-256 matches and its length is the sum of its parts.
+ * trusted only if its SHA-256 matches and its length is the sum of its parts. Only layout 2 has blobs (blobs.h); a file without
+ * them is written as layout 1, which older releases read.
  */
 #include "roles/master/backup/file.h"
 
@@ -22,7 +23,7 @@
 #include "net/tls/tls.h"
 #include "store/disk.h"
 
-#define BACKUP_LAYOUT 1
+#define BACKUP_LAYOUT 2
 #define BACKUP_MAGIC "dcosback"
 #define BACKUP_CHUNK ((size_t)(256 * KIB))
 
@@ -37,6 +38,8 @@ static_assert(sizeof(struct backup_head) == 16, "head of a backup");
 static int put(struct backup_writer *w, const void *data, size_t len, struct err *e)
 {
 	digest_add(w->digest, data, len);
+	if (w->sink)
+		return w->sink(w->sink_arg, str_n(data, len), e);
 	return file_write_all(w->fd, str_n(data, len)) != 0 ? err_sys(e, "write '%s'", w->tmp) : 0;
 }
 
@@ -50,15 +53,20 @@ int backup_writer_open(struct backup_writer *w, const char *path, struct err *e)
 	return 0;
 }
 
+void backup_writer_open_sink(struct backup_writer *w, backup_sink *sink, void *arg)
+{
+	*w = (struct backup_writer){ .fd = -1, .digest = digest_new(), .head = BUF_INIT, .sink = sink, .sink_arg = arg };
+}
+
 int backup_writer_head(struct backup_writer *w, const backup_Head *head, struct err *e)
 {
-	struct backup_head h = { .layout = BACKUP_LAYOUT };
+	struct backup_head h = { .layout = head->blob_bytes > 0 ? BACKUP_LAYOUT : 1 };
 	memcpy(h.magic, BACKUP_MAGIC, sizeof(h.magic));
 	int rc = pb_write(backup_Head_fields, head, &w->head, e);
 	if (rc == 0 && w->head.len > LIMIT_BACKUP_HEAD_BYTES)
 		rc = err_set(e, E_TOOBIG, "the master's backup header is too long");
 	h.head_bytes = (uint32_t)w->head.len;
-	w->dump_bytes = head->dump_bytes;
+	w->dump_bytes = head->dump_bytes + head->blob_bytes;
 	if (rc == 0)
 		rc = put(w, &h, sizeof(h), e);
 	return rc == 0 ? put(w, w->head.data, w->head.len, e) : rc;
@@ -106,6 +114,8 @@ int backup_writer_end(struct backup_writer *w, const backup_Keys *keys, struct s
 	digest_end(MOVE(w->digest), sum);
 	w->digest = digest_new();
 	rc = put(w, sum, sizeof(sum), e);
+	if (w->sink)
+		return rc;
 	if (rc == 0 && fsync(w->fd) != 0)
 		rc = err_sys(e, "sync '%s'", w->tmp);
 	if (rc == 0 && rename(w->tmp, w->path) != 0)
@@ -186,18 +196,20 @@ static int read_head(struct backup_file *f, struct err *e)
 	return 0;
 }
 
-/* Read the sealed part. Only the dump, a length and this part may lie between head and checksum. */
+/* Read the sealed part. Only dump, blobs, a length and this part may lie between head and checksum. */
 static int read_sealed(struct backup_file *f, off_t size, struct err *e)
 {
 	uint64_t rest = (uint64_t)(size - f->dump_at), ends = sizeof(uint32_t) + 32;
 	uint32_t bytes;
-	if (size < f->dump_at || rest < ends || f->head.dump_bytes > rest - ends)
+	if (size < f->dump_at || rest < ends || f->head.dump_bytes > rest - ends ||
+	    f->head.blob_bytes > rest - ends - f->head.dump_bytes)
 		return damaged(f, "it is shorter than it says", e);
-	off_t at = f->dump_at + (off_t)f->head.dump_bytes;
+	uint64_t body_bytes = f->head.dump_bytes + f->head.blob_bytes;
+	off_t at = f->dump_at + (off_t)body_bytes;
 	int rc = read_at(f, &bytes, sizeof(bytes), at, e);
 	if (rc != 0)
 		return rc;
-	if (bytes > LIMIT_BACKUP_KEYS_BYTES || bytes != rest - ends - f->head.dump_bytes || (bytes > 0) != f->head.keys)
+	if (bytes > LIMIT_BACKUP_KEYS_BYTES || bytes != rest - ends - body_bytes || (bytes > 0) != f->head.keys)
 		return damaged(f, "the lengths of its parts do not match", e);
 	uint8_t *room = buf_room(&f->sealed, bytes + 1);
 	rc = read_at(f, room, bytes, at + (off_t)sizeof(bytes), e);

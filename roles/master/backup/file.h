@@ -13,13 +13,17 @@
 
 /* ---- writing: to a temporary file, which backup_writer_end syncs and renames ---- */
 struct digest;
+typedef int backup_sink(void *arg, struct str bytes, struct err *e);
 struct backup_writer {
 	int fd;                  /* -1: not open */
 	char *path, *tmp;        /* owned */
 	struct digest *digest;   /* owned */
 	struct buf head;         /* encoded head; the seal is bound to it */
-	uint64_t dump_bytes;     /* bytes still expected */
+	uint64_t dump_bytes;     /* bytes still expected, including those of blobs */
+	backup_sink *sink;       /* gets the bytes in place of a file; may be NULL */
+	void *sink_arg;
 };
+void backup_writer_open_sink(struct backup_writer *w, backup_sink *sink, void *arg);
 int backup_writer_open(struct backup_writer *w, const char *path, struct err *e);
 int backup_writer_head(struct backup_writer *w, const backup_Head *head, struct err *e);
 int backup_writer_add(struct backup_writer *w, struct str piece, struct err *e);      /* E_MALFORMED beyond dump_bytes */

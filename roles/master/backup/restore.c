@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "net/base/file.h"
+#include "roles/master/backup/blobs.h"
 #include "roles/master/backup/cmd.h"
 #include "roles/master/iam/table.h"
 #include "roles/master/quorum/quorum.h"
@@ -101,6 +102,9 @@ static int build(struct node *n, struct backup_file *f, const backup_Keys *keys,
 		return rc;
 	identity_founded(n);             /* the state exists; do not create a cluster */
 	rc = store_restore(dir, &from, n->identity.fingerprint, keys ? NULL : sealed, &head, e);
+	AUTO_FREE char *blobs = node_path(n, "registry/blobs");
+	if (rc == 0)
+		rc = backup_blobs_extract(f, blobs, e);
 	AUTO_FREE char *lost = node_path(n, QUORUM_RECOVERED_FILE);
 	return rc == 0 ? disk_write_file(&disk_real, n->config->state_dir, lost, QUORUM_RECOVERED_ALL "\n", sizeof(QUORUM_RECOVERED_ALL), e) : rc;
 }
@@ -128,6 +132,8 @@ static int restore_into(struct node *n, struct backup_file *f, const backup_Keys
 		rc = move_out(n, partial, QUORUM_RECOVERED_FILE, e);
 	if (rc == 0)
 		rc = move_out(n, partial, "identity", e);
+	if (rc == 0)
+		rc = move_out(n, partial, "registry", e);
 	if (rc == 0)
 		rc = move_out(n, partial, "master", e);
 	if (rc == 0 && disk_real.sync_dir(NULL, state_dir) != 0)

@@ -130,6 +130,7 @@ static void show_json(const struct backup_file *f, uint64_t rows, const char *wh
 	(void)buf_json_cstr(&b, h->master);
 	(void)buf_puts(&b, ",\"version\":");
 	(void)buf_json_cstr(&b, h->version);
+	(void)buf_printf(&b, ",\"image_bytes\":%llu", (unsigned long long)h->blob_bytes);
 	(void)buf_printf(&b, ",\"time\":\"%s\",\"format\":%u,\"index\":%llu,\"term\":%llu,\"rows\":%llu,\"bytes\":%llu,\"keys\":%s}\n", when,
 			 h->state_format, (unsigned long long)h->index, (unsigned long long)h->term, (unsigned long long)rows,
 			 (unsigned long long)h->dump_bytes, h->keys ? "true" : "false");
@@ -149,4 +150,5 @@ void backup_show(const struct backup_file *f, uint64_t rows, bool json)
 	       h->cluster ? h->cluster : "", h->cluster_id ? h->cluster_id : "", when, h->master ? h->master : "", h->version ? h->version : "",
 	       h->state_format, (unsigned long long)h->index, (unsigned long long)rows, (unsigned long long)h->dump_bytes,
 	       h->keys ? "sealed with a passphrase" : "none: after a restore, " WITHOUT_KEYS);
+	printf("images    %llu bytes\n", (unsigned long long)h->blob_bytes);
 }

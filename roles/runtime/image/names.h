@@ -8,6 +8,12 @@
 
 #define NAMES_DIGEST 65                  /* 64 hex digits and a NUL */
 
+/* The keys under which the masters store the cluster's images. */
+#define META_TAGS      "dcos/registry/tags/"         /* REPO/TAG -> digest */
+#define META_MANIFESTS "dcos/registry/manifests/"    /* REPO/DIGEST -> media type, newline, manifest */
+#define META_REPOS     "dcos/registry/repositories/" /* REPO -> nothing */
+#define META_REFERRERS "dcos/registry/referrers/"    /* REPO/SUBJECT/DIGEST -> descriptor */
+
 bool names_repo(struct str s);
 bool names_tag(struct str s);
 /* "sha256:<64 hex digits>" */

@@ -250,6 +250,10 @@ static void leader_delete(struct http_req *r)
 	struct marathon *ma = api_begin_action(r);
 	if (!ma)
 		return;
+	if (http_query(r, "backup").p || http_query(r, "restore").p) {
+		api_message(r, 422, "Marathon has no backups of its own; use `dcos backup` or `dcos-node backup`");
+		return;
+	}
 	struct abdication *a = xcalloc(1, sizeof(*a));
 	a->req = r;
 	r->user = a;

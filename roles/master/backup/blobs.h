@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The part of a backup file that holds the registry's blobs: the layers of images and the files of
+ * loaded packages. Their names and manifests are in the state.
+ *
+ *   for each blob: its digest as 64 hex digits | its size, u64 | its bytes
+ */
+#pragma once
+
+#include "net/base/map.h"
+#include "roles/master/backup/client.h"
+#include "roles/master/backup/file.h"
+
+struct backup_blobs {
+	struct master_client *client; /* borrowed */
+	uint16_t port;                /* of the registry on that master */
+	struct arena arena;
+	struct map by_digest; /* struct backup_blob */
+	uint64_t bytes;       /* of this part of the file */
+	struct err lacking;   /* names an image whose blobs cannot be read; code 0: none */
+};
+
+/* Finds all blobs that manifests refer to. Those that no node delivers are left out. */
+int backup_blobs_find(struct backup_blobs *b, struct err *e);
+int backup_blobs_write(struct backup_blobs *b, struct backup_writer *w, struct err *e);
+void backup_blobs_fini(struct backup_blobs *b);
+/* Writes each blob of a verified file into `dir`, under its digest. */
+int backup_blobs_extract(const struct backup_file *f, const char *dir, struct err *e);
