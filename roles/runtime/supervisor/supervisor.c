@@ -463,6 +463,8 @@ static void signal_tree(struct supervisor *x, int signo)
 {
 	AUTO_FREE pid_t *pids = NULL;
 	size_t n = x->cgroup ? cgroup_pids(&x->cgroups, x->cgroup, &pids) : 0;
+	if (x->below && x->pid > 0)
+		(void)kill(x->pid, signo);         /* our init must know before the program ends */
 	for (size_t i = 0; i < n; i++)
 		(void)kill(pids[i], signo);        /* it may have exited already */
 	if (!x->cgroup && x->pid > 0)
@@ -489,6 +491,12 @@ static bool deaf_to_term(const struct supervisor *x)
 {
 	AUTO_FREE pid_t *pids = NULL;
 	return x->cgroup && cgroup_pids(&x->cgroups, x->cgroup, &pids) <= 1 && deaf_to(x, SIGTERM);
+}
+
+/* Without a namespace, no init of ours waits for the processes that outlive their shell. */
+static bool others_clean_up(const struct supervisor *x)
+{
+	return !x->cgroup && kill(-x->pid, 0) == 0;
 }
 
 static void kill_all(struct supervisor *x)
@@ -689,7 +697,7 @@ static void step(struct supervisor *x)
 			return;
 		continue;
 	case EX_TERM:
-		if (x->exited) {
+		if (x->exited && !others_clean_up(x)) {
 			begin_emptying(x);
 			continue;
 		}
@@ -743,13 +751,13 @@ static void want_kill(struct supervisor *x, const int64_t *grace_us)
 	step(x);
 }
 
-/* SIGTERM (from agent-cleanup): kills the task at once and exits without waiting for acks. */
-static void on_sigterm(struct loop *l UNUSED, int signo UNUSED, void *arg)
+/* SIGTERM, as from init: stops the task and exits without waiting for acks. SIGURG: at once. */
+static void on_sigterm(struct loop *l UNUSED, int signo, void *arg)
 {
 	struct supervisor *x = arg;
 	int64_t no_grace = 0;
 	x->told_to_end = true;
-	want_kill(x, &no_grace);
+	want_kill(x, signo == SIGURG ? &no_grace : NULL);
 }
 
 static void on_kill(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload)
@@ -963,6 +971,7 @@ int executor_main(int argc, char **argv)
 	x.loop = loop_new();
 	switchboard_init(&x.board, x.loop, on_board_moved, &x);
 	loop_signal(x.loop, SIGTERM, on_sigterm, &x);
+	loop_signal(x.loop, SIGURG, on_sigterm, &x);
 	loop_timer_start(x.loop, &x.deadline, x.config.launch_timeout_us, on_deadline);
 	if (prepare(&x, &e) != 0) {
 		buf_puts(&x.report, e.text);         /* reported once the launch arrives */
