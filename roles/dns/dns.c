@@ -9,12 +9,14 @@
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/linux/netlink.h"
+#include "roles/dns/audience.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
 #include "roles/node/access/access.h"
 #include "roles/node/machine/authorities.h"
 #include "roles/node/masters/leader_client.h"
 #include "roles/node/machine/public_ip.h"
+#include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
 
 #define AT(field) offsetof(struct dns_config, field)
@@ -24,6 +26,7 @@ static const struct flag dns_flags[] = {
 	{ "listen",         FLAG_LIST,  AT(listen),         NULL,   0,   0,     "DCOS_DNS_LISTEN",       "address to listen on (repeat); default 198.51.100.1, .2 and .3" },
 	{ "upstream",       FLAG_LIST,  AT(upstream),       NULL,   0,   0,     "DCOS_DNS_UPSTREAM",     "name server for other names: [ZONE=][tls://]IP[:PORT][#NAME] (repeat)" },
 	{ "transfer-to",    FLAG_LIST,  AT(transfer_to),    NULL,   ADDRESS_IP, 0, "DCOS_DNS_TRANSFER_TO", "name server that may copy the zone mesos by AXFR (repeat)" },
+	{ "clients",        FLAG_LIST,  AT(clients),        NULL,   0,   0,     "DCOS_DNS_CLIENTS",      "range besides the nodes that may resolve all names at a master (repeat)" },
 	{ "rate-limit",     FLAG_INT,   AT(rate_limit),     "0",    0,   1000000, "DCOS_DNS_RATE_LIMIT", "UDP queries per second and client; 0: no limit" },
 	{ "mesos-dns",      FLAG_BOOL,  AT(mesos_dns),      "false", 0,  0,     NULL,                    "also serve Mesos-DNS' ports, as masters do" },
 	{ "mesos-dns-port", FLAG_PORT,  AT(mesos_dns_port), "61053", 1,  65535, "DCOS_MESOS_DNS_PORT",   "port of Mesos-DNS, UDP and TCP" },
@@ -51,6 +54,7 @@ static void on_names(struct records_view *v)
 	if (d->ready || d->names.records.leader_ip4 == 0)
 		return;
 	add_own_names(d);
+	d->answers_everybody = !d->config.clients && !safe_defaults_apply(&d->node);
 	d->ready = true;
 	node_ready(&d->node);
 }
@@ -98,11 +102,14 @@ static int trust_system(struct dns *d, struct err *e)
 static int start_mesos_dns(struct dns *d, struct err *e)
 {
 	struct sock_addr a;
+	size_t first = d->listener_count;
 	int rc = d->config.listen ? 0 : dns_listen(d, d->node.ip, d->config.port, false, e);
 	if (rc == 0)
 		rc = dns_listen(d, d->node.ip, d->config.mesos_dns_port, true, e);
 	if (rc == 0)
 		rc = sock_addr_parse(&a, d->node.ip, d->config.http_port, e);
+	for (size_t i = first; i < d->listener_count; i++)
+		d->listeners[i].outward = true;
 	http_routes_add(&d->routes, mesos_dns_routes, d);
 	access_attach(&d->node, &d->routes, "mesos-dns");
 	return rc == 0 ? http_listen(d->node.loop, &a, NULL, &d->routes, &d->http, e) : rc;
@@ -113,7 +120,9 @@ static int start(struct dns *d, struct err *e)
 	const char *listen = d->config.listen ? d->config.listen : default_listen;
 	rnd_seed_os(&d->order);
 	d->forwarder = forwarder_new(d->node.loop, FORWARD_TIMEOUT_US);
-	int rc = node_open_view(&d->node, e);
+	int rc = audience_check_flag(d->config.clients, e);
+	if (rc == 0)
+		rc = node_open_view(&d->node, e);
 	if (rc == 0 && !d->config.listen)
 		rc = add_spartan_addresses(e);
 	if (rc == 0)
@@ -137,6 +146,7 @@ static void stop(struct dns *d)
 	view_follower_stop(&d->node);
 	http_server_free(d->http);
 	dns_listeners_close(d);
+	insiders_fini(&d->insiders);
 	forwarder_free(d->forwarder);
 	tls_ctx_free(d->tls);
 	records_view_stop(&d->names);
@@ -151,6 +161,8 @@ static int check_upstreams(struct dns *d)
 	forwarder_free(d->forwarder);
 	if (rc != 0)
 		(void)err_wrap(&e, "--upstream");
+	else
+		rc = audience_check_flag(d->config.clients, &e);
 	return rc == 0 ? 0 : node_die("dns", &e);
 }
 

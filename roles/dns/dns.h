@@ -4,6 +4,7 @@
 
 #include "net/base/rnd.h"
 #include "net/http/http.h"
+#include "roles/node/access/insiders.h"
 #include "roles/node/node.h"
 #include "roles/discovery/records_view.h"
 
@@ -13,7 +14,7 @@ struct dns;
 struct dns_config {
 	struct node_config common;       /* first */
 	uint16_t port, mesos_dns_port, http_port;
-	char *listen, *upstream, *transfer_to;     /* FLAG_LIST */
+	char *listen, *upstream, *transfer_to, *clients;     /* FLAG_LIST */
 	int64_t rate_limit;              /* UDP queries per second and address; 0: unlimited */
 	bool mesos_dns;
 };
@@ -35,6 +36,7 @@ struct dns_listener {
 	struct list tcp_askers;
 	size_t tcp_count;
 	int64_t tcp_idle_us;             /* also how long a client may read nothing */
+	bool outward;                    /* at the node's address: see audience.h */
 	bool only_ours;                  /* Mesos-DNS' port: other names are refused */
 };
 
@@ -52,7 +54,8 @@ struct dns {
 	struct http_server *http;
 	struct dns_client clients[DNS_CLIENTS];
 	struct rnd order;                /* of records; a counter would fall in step with A and AAAA pairs */
-	bool ready;
+	struct insiders insiders;
+	bool ready, answers_everybody;
 	uint8_t in[DNS_UDP_BATCH][DNS_UDP_MAX];  /* UDP queries, each then replaced by its answer */
 	uint8_t out[DNS_TCP_MAX];        /* the answer being written */
 };

@@ -28,12 +28,14 @@ struct resolvconf_config {
 	struct node_config common;      /* first */
 	char *file, *servers, *search;
 	uint16_t port;
+	bool manage;
 };
 
 #define AT(field) offsetof(struct resolvconf_config, field)
 static const struct flag own_flags[] = {
 	/* name      type         field         default       min max    env              help */
 	{ "file",    FLAG_STRING, AT(file),     RESOLV_CONF,  0,  0,     NULL,            FLAG_UNDER("Names") "path of the resolv.conf to manage" },
+	{ "manage",  FLAG_BOOL,   AT(manage),   "true",       0,  0,     NULL,            "false leaves that file alone" },
 	{ "server",  FLAG_LIST,   AT(servers),  NULL,         0,  0,     NULL,            "address of the name server (repeat); default 198.51.100.1, .2 and .3" },
 	{ "search",  FLAG_STRING, AT(search),   NULL,         0,  0,     NULL,            "domains to try for short names, separated by blanks" },
 	{ "port",    FLAG_PORT,   AT(port),     "53",         1,  65535, "DCOS_DNS_PORT", "its port" },
@@ -91,7 +93,7 @@ static void decide(struct resolvconf *rc)
 	struct err e = { 0 };
 	bool ours = resolv_conf_is_ours(rc->config.file);
 	rc->silences = rc->answered ? 0 : rc->silences + 1;
-	if (rc->answered && !ours) {
+	if (rc->answered && !ours && rc->config.manage) {
 		if (resolv_conf_take(rc->config.file, servers_of(rc), rc->config.search, &e) == 0)
 			LOG(INFO, "resolv.conf now uses this node's name server", "file=%s", rc->config.file);
 	} else if (ours && rc->silences >= SILENCES_MAX) {

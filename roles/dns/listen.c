@@ -11,6 +11,7 @@
 
 #include "net/dns_wire.h"
 #include "net/stream_end.h"
+#include "roles/dns/audience.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
 #include "roles/node/machine/versions.h"
@@ -33,8 +34,10 @@ static bool of_other_cluster(const struct records *r, const char *name)
 }
 
 /* Try to answer without an upstream. The answer or error reply is in d->out[0 … *out_len). */
-static enum verdict answer_here(struct dns *d, const uint8_t *msg, size_t len, bool tcp, bool only_ours, size_t *out_len)
+static enum verdict answer_here(const struct dns_listener *l, enum audience may, const uint8_t *msg, size_t len,
+				bool tcp, size_t *out_len)
 {
+	struct dns *d = l->dns;
 	struct dns_query q;
 	if (dns_is_response(msg, len))
 		return VERDICT_SILENCE;      /* answering a reply could cause a loop */
@@ -46,14 +49,14 @@ static enum verdict answer_here(struct dns *d, const uint8_t *msg, size_t len, b
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_NOTIMP);
 	else if (q.edns_version > 0)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_BADVERS);
-	else if (q.type == DNS_AXFR || q.type == DNS_IXFR)
+	else if (q.type == DNS_AXFR || q.type == DNS_IXFR || may == AUDIENCE_NOTHING)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_REFUSED);
 	else if (!d->ready && records_ours(q.name.text) && !records_resolve(&d->names.records, q.name.text))
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_SERVFAIL);     /* clients would cache NXDOMAIN */
 	else if (records_ours(q.name.text) && !of_other_cluster(&d->names.records, q.name.text))
 		*out_len = records_answer(&d->names.records, &q, (uint32_t)rnd_below(&d->order, INT32_MAX),
-					  only_ours ? UINT32_MAX : RECORDS_TTL_OUTWARD, d->out, tcp ? sizeof(d->out) : q.udp_size);
-	else if (only_ours)
+					  l->only_ours ? UINT32_MAX : RECORDS_TTL_OUTWARD, d->out, tcp ? sizeof(d->out) : q.udp_size);
+	else if (l->only_ours || may != AUDIENCE_ALL_NAMES)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_REFUSED);
 	else if ((*out_len = forward_known(d->forwarder, msg, len, d->out, tcp ? sizeof(d->out) : q.udp_size)) == 0)
 		return VERDICT_FORWARD;
@@ -167,7 +170,7 @@ static bool udp_serve(struct dns_listener *l, struct iovec *io, const struct soc
 	size_t len = 0;
 	if (io->iov_len < DNS_HEADER)
 		return false;
-	enum verdict v = within_rate(d, from) ? answer_here(d, io->iov_base, io->iov_len, false, l->only_ours, &len)
+	enum verdict v = within_rate(d, from) ? answer_here(l, audience_of(l, from), io->iov_base, io->iov_len, false, &len)
 					      : answer_truncated(d, io->iov_base, io->iov_len, &len);
 	if (v == VERDICT_FORWARD)
 		udp_forward(l, io->iov_base, io->iov_len, from);
@@ -231,6 +234,7 @@ struct tcp_asker {
 	struct forward *forward;     /* NULL: none */
 	bool ended;                  /* the client has closed its side */
 	bool may_copy;               /* zone transfers are allowed */
+	enum audience audience;
 	struct loop_timer idle;
 	struct list link;
 };
@@ -325,7 +329,7 @@ static void tcp_step(struct tcp_asker *t)
 			tcp_free(t);
 			return;
 		}
-		enum verdict v = tcp_transfer(t, msg, n) ? VERDICT_SILENCE : answer_here(d, msg, n, true, t->listener->only_ours, &len);
+		enum verdict v = tcp_transfer(t, msg, n) ? VERDICT_SILENCE : answer_here(t->listener, t->audience, msg, n, true, &len);
 		if (v == VERDICT_FORWARD) {
 			t->forward = forward_start(d->forwarder, msg, n, true, tcp_forwarded, t);
 			continue;
@@ -400,6 +404,7 @@ static void tcp_ready(struct loop_fd *watch, int events)
 	}
 	struct tcp_asker *t = xcalloc(1, sizeof(*t));
 	t->listener = l;
+	t->audience = audience_of(l, &from);
 	t->may_copy = may_copy(l->dns, &from);
 	t->stream = stream_accepted(loop, fd, NULL, &ev, t);
 	stream_set_patience(t->stream, l->tcp_idle_us);
