@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "net/base/map.h"
 #include "net/linux/nl_msg.h"
 
 #define DROPS 0                          /* NF_DROP */
@@ -18,6 +19,7 @@ struct chain_search {
 	uint32_t hook;
 	char *out;
 	bool found;
+	uint64_t shape;                  /* see firewall_shape */
 };
 
 static uint32_t be32_of(struct str s)
@@ -36,6 +38,8 @@ static void on_chain(void *arg, const struct nlmsghdr *h)
 	size_t len = h->nlmsg_len - NLMSG_LENGTH(sizeof(*g));
 	struct str hook = nl_find(attributes, len, NFTA_CHAIN_HOOK), policy = nl_find(attributes, len, NFTA_CHAIN_POLICY);
 	struct str table = nl_find(attributes, len, NFTA_CHAIN_TABLE), name = nl_find(attributes, len, NFTA_CHAIN_NAME);
+	if (table.p && name.p && str_starts(table, STR("filter")))
+		s->shape += map_hash(name.p, name.len) + be32_of(policy);
 	if (s->found || (g->nfgen_family != NFPROTO_IPV4 && g->nfgen_family != NFPROTO_INET) || !hook.p || !policy.p || !table.p || !name.p)
 		return;
 	/* firewalld's policy accepts, but the last rule of these chains rejects. */
@@ -73,6 +77,7 @@ static bool legacy_drops(struct chain_search *s)
 	AUTO_FD int fd = legacy_used() ? socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW) : -1;
 	if (fd < 0 || getsockopt(fd, IPPROTO_IP, IPT_SO_GET_INFO, &info, &len) != 0)
 		return false;
+	s->shape += info.size;
 	len = (socklen_t)(sizeof(struct ipt_get_entries) + info.size);
 	AUTO_FREE struct ipt_get_entries *all = xcalloc(1, len);
 	*all = (struct ipt_get_entries){ .name = "filter", .size = info.size };
@@ -85,6 +90,14 @@ static bool legacy_drops(struct chain_search *s)
 		return false;
 	(void)snprintf(s->out, 64, "chain %s of iptables", s->hook == FIREWALL_INPUT ? "INPUT" : "FORWARD");
 	return true;
+}
+
+uint64_t firewall_shape(void)
+{
+	char chain[64];
+	struct chain_search s = { .hook = FIREWALL_FORWARD, .out = chain };
+	(void)nft_drops(&s);
+	return legacy_drops(&s) ? ~s.shape : s.shape;
 }
 
 bool firewall_drops(enum firewall_hook hook, char out[64])

@@ -14,3 +14,5 @@ enum firewall_hook { FIREWALL_INPUT = 1, FIREWALL_FORWARD = 2 };      /* NF_INET
  * table filter". Also false if the kernel cannot be queried.
  */
 bool firewall_drops(enum firewall_hook hook, char out[64]);
+/* A number that changes with the chains and policies of iptables' filter, as when Docker starts. */
+uint64_t firewall_shape(void);

@@ -16,22 +16,33 @@
 
 /* ---- messages ---- */
 
-static void begin(struct nl_msg *m, uint16_t type, uint16_t flags, uint16_t resource)
+static struct nfgenmsg *begin(struct nl_msg *m, uint16_t type, uint16_t flags, uint16_t resource)
 {
 	struct nfgenmsg *g = nl_begin(m, type, flags, sizeof(*g));
 	*g = (struct nfgenmsg){ .nfgen_family = AF_INET, .version = NFNETLINK_V0, .res_id = htons(resource) };
+	return g;
+}
+
+static void begin_part(struct nft *t, uint16_t type, uint16_t flags, uint16_t resource)
+{
+	begin(&t->m, type, flags, resource)->nfgen_family = t->family;
 }
 
 void nft_table(struct nft *t)
 {
-	begin(&t->m, TYPE(NFT_MSG_NEWTABLE), NLM_F_CREATE, 0);
+	begin_part(t, TYPE(NFT_MSG_NEWTABLE), NLM_F_CREATE, 0);
 	nl_put_text(&t->m, NFTA_TABLE_NAME, t->table);
 }
 
 void nft_begin(struct nft *t, const char *table, uint32_t generation)
 {
-	*t = (struct nft){ .m = { .bytes = xmalloc(TRANSACTION_BYTES), .max = TRANSACTION_BYTES }, .table = table };
-	begin(&t->m, NFNL_MSG_BATCH_BEGIN, 0, NFNL_SUBSYS_NFTABLES);
+	nft_begin_family(t, AF_INET, table, generation);
+}
+
+void nft_begin_family(struct nft *t, uint8_t family, const char *table, uint32_t generation)
+{
+	*t = (struct nft){ .m = { .bytes = xmalloc(TRANSACTION_BYTES), .max = TRANSACTION_BYTES }, .table = table, .family = family };
+	begin_part(t, NFNL_MSG_BATCH_BEGIN, 0, NFNL_SUBSYS_NFTABLES);
 	if (generation != 0)
 		nl_put_be32(&t->m, NFNL_BATCH_GENID, generation);
 	nft_table(t);
@@ -40,7 +51,7 @@ void nft_begin(struct nft *t, const char *table, uint32_t generation)
 int nft_commit(struct nft *t, const char *what, struct err *e)
 {
 	t->m.head->nlmsg_flags |= NLM_F_ACK;         /* on the last message before the end marker */
-	begin(&t->m, NFNL_MSG_BATCH_END, 0, NFNL_SUBSYS_NFTABLES);
+	begin_part(t, NFNL_MSG_BATCH_END, 0, NFNL_SUBSYS_NFTABLES);
 	int rc = nl_ask(NETLINK_NETFILTER, &t->m);
 	free(MOVE(t->m.bytes));
 	if (rc == 0)
@@ -53,7 +64,7 @@ int nft_commit(struct nft *t, const char *what, struct err *e)
 
 void nft_table_del(struct nft *t)
 {
-	begin(&t->m, TYPE(NFT_MSG_DELTABLE), 0, 0);          /* nft_begin ensured that it exists */
+	begin_part(t, TYPE(NFT_MSG_DELTABLE), 0, 0);          /* nft_begin ensured that it exists */
 	nl_put_text(&t->m, NFTA_TABLE_NAME, t->table);
 }
 
@@ -122,7 +133,7 @@ int nft_generation(uint32_t *out, struct err *e)
 
 void nft_chain(struct nft *t, const char *name, const char *type, enum nft_hook hook, int32_t priority)
 {
-	begin(&t->m, TYPE(NFT_MSG_NEWCHAIN), NLM_F_CREATE, 0);
+	begin_part(t, TYPE(NFT_MSG_NEWCHAIN), NLM_F_CREATE, 0);
 	nl_put_text(&t->m, NFTA_CHAIN_TABLE, t->table);
 	nl_put_text(&t->m, NFTA_CHAIN_NAME, name);
 	struct nlattr *at = nl_nest(&t->m, NFTA_CHAIN_HOOK);
@@ -130,14 +141,14 @@ void nft_chain(struct nft *t, const char *name, const char *type, enum nft_hook 
 	nl_put_be32(&t->m, NFTA_HOOK_PRIORITY, (uint32_t)priority);
 	nl_nest_end(&t->m, at);
 	nl_put_text(&t->m, NFTA_CHAIN_TYPE, type);
-	begin(&t->m, TYPE(NFT_MSG_DELRULE), 0, 0);           /* flush the chain */
+	begin_part(t, TYPE(NFT_MSG_DELRULE), 0, 0);           /* flush the chain */
 	nl_put_text(&t->m, NFTA_RULE_TABLE, t->table);
 	nl_put_text(&t->m, NFTA_RULE_CHAIN, name);
 }
 
 void nft_map(struct nft *t, const struct nft_map *map)
 {
-	begin(&t->m, TYPE(NFT_MSG_NEWSET), NLM_F_CREATE, 0);
+	begin_part(t, TYPE(NFT_MSG_NEWSET), NLM_F_CREATE, 0);
 	nl_put_text(&t->m, NFTA_SET_TABLE, t->table);
 	nl_put_text(&t->m, NFTA_SET_NAME, map->name);
 	nl_put_be32(&t->m, NFTA_SET_FLAGS, NFT_SET_MAP);
@@ -159,7 +170,7 @@ static void element(struct nft *t, uint16_t message, uint16_t flags, const struc
 		    const char *comment)
 {
 	struct { uint8_t type, len; char text[254]; } note = { .type = COMMENT };
-	begin(&t->m, TYPE(message), flags, 0);
+	begin_part(t, TYPE(message), flags, 0);
 	nl_put_text(&t->m, NFTA_SET_ELEM_LIST_TABLE, t->table);
 	nl_put_text(&t->m, NFTA_SET_ELEM_LIST_SET, map->name);
 	struct nlattr *list = nl_nest(&t->m, NFTA_SET_ELEM_LIST_ELEMENTS), *row = nl_nest(&t->m, NFTA_LIST_ELEM);
@@ -232,7 +243,7 @@ int nft_elements(const char *table, const struct nft_map *map,
 
 void nft_rule(struct nft *t, const char *chain)
 {
-	begin(&t->m, TYPE(NFT_MSG_NEWRULE), NLM_F_CREATE | NLM_F_APPEND, 0);
+	begin_part(t, TYPE(NFT_MSG_NEWRULE), NLM_F_CREATE | NLM_F_APPEND, 0);
 	nl_put_text(&t->m, NFTA_RULE_TABLE, t->table);
 	nl_put_text(&t->m, NFTA_RULE_CHAIN, chain);
 	t->expressions = nl_nest(&t->m, NFTA_RULE_EXPRESSIONS);

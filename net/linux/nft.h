@@ -18,6 +18,7 @@ enum nft_hook { NFT_HOOK_PREROUTING = 0, NFT_HOOK_INPUT = 1, NFT_HOOK_FORWARD = 
 struct nft {
 	struct nl_msg m;             /* its buffer is on the heap */
 	const char *table;           /* borrowed; the table that all calls apply to */
+	uint8_t family;
 	struct nlattr *expressions;  /* of the rule being built */
 };
 
@@ -26,6 +27,8 @@ int nft_generation(uint32_t *out, struct err *e);
 
 /* Begin a transaction and create the table. Generation 0 skips the generation check. */
 void nft_begin(struct nft *t, const char *table, uint32_t generation);
+/* With AF_INET6, only for rules that name no addresses. */
+void nft_begin_family(struct nft *t, uint8_t family, const char *table, uint32_t generation);
 /* Send and free the transaction. E_CONFLICT: the generation has changed. */
 int nft_commit(struct nft *t, const char *what, struct err *e);
 void nft_table_del(struct nft *t);                               /* with its contents; it may be missing */

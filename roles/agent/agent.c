@@ -21,6 +21,9 @@
 #include "roles/agent/gc.h"
 #include "roles/agent/gpus.h"
 #include "roles/agent/host/detect.h"
+#include "roles/agent/host/disk_guard.h"
+#include "roles/agent/host/protect.h"
+#include "roles/agent/host/withheld.h"
 #include "roles/agent/fetch/fetch.h"
 #include "roles/agent/nested/attach.h"
 #include "roles/agent/image_gc.h"
@@ -28,6 +31,7 @@
 #include "roles/agent/usage.h"
 #include "roles/node/access/access.h"
 #include "roles/roles.h"
+#include "roles/runtime/network/forwarding.h"
 
 /* ---- start ---- */
 
@@ -53,6 +57,8 @@ static int check_config(struct agent *a, struct err *e)
 		default_string(&c->dns, "%s\n198.51.100.2\n198.51.100.3", "198.51.100.1");
 	if (c->executor_env && command_defaults(&a->arena, c->executor_env, &a->executor_env, e) != 0)
 		return e->code;
+	if (forwarding_check_ranges(c->host_ports_from, e) != 0)
+		return err_wrap(e, "--host-ports-from");
 	if (c->isolate && geteuid() != 0)
 		return err_set(e, E_DENIED, "task isolation requires root; run as root or pass --no-isolate");
 	if (c->common.cgroup[0] != '/' || strstr(c->common.cgroup, "..") || strcmp(c->common.cgroup, "/") == 0)
@@ -123,6 +129,8 @@ static int prepare(struct agent *a, struct err *e)
 	if (rc == 0)
 		rc = checkpoint_open(a->node.loop, checkpoint, &a->checkpoint, e);
 	if (rc == 0)
+		rc = withheld_apply(a, e);
+	if (rc == 0)
 		rc = node_open_view(&a->node, e);
 	if (rc == 0)
 		(void)view_try_lock(a->node.view);   /* share our master connection with this node's dns and lb */
@@ -165,6 +173,7 @@ static void on_identity(struct node *n)
 	struct err e = { 0 };
 	a->gc = gc_start(a);
 	usage_start(a);
+	disk_guard_start(a);
 	a->image_gc = image_gc_start(a);
 	int rc = supervisors_listen(a, &e);
 	if (rc == 0)
@@ -199,6 +208,7 @@ int agent_main(int argc, char **argv)
 	if (prepare(a, &e) != 0)
 		return node_die("agent", &e);
 	prepare_runtime(a);
+	protect_host(a);
 	identity_start(&a->node, on_identity);
 	code = node_run(&a->node);
 	statsd_stop(MOVE(a->statsd));

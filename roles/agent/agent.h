@@ -25,7 +25,8 @@ struct agent_config {
 	char *work_dir, *run_dir, *image_dir, *store_dir;
 	char *attributes, *domain, *resources, *oversubscribed, *default_role, *executor_env;
 	char *dns;                       /* FLAG_LIST of nameservers for containers */
-	bool public, isolate, cfs, favor_moves;
+	char *withheld_ports, *host_ports_from;
+	bool public, isolate, cfs, favor_moves, limit_swap, protect_host;
 	int64_t registration_timeout_us, reregistration_timeout_us, recovery_timeout_us, shutdown_grace_us;
 	int64_t session_timeout_us;
 	int64_t gc_delay_us, disk_watch_us, gc_sandboxes;
@@ -87,7 +88,10 @@ struct agent {
 	struct rpc_call register_call, leave_call;
 	struct loop_timer register_retry, ping_silence, ending;
 	int64_t ending_us;               /* deadline for the last tasks after AGENT_SHUTDOWN or SIGUSR1 */
-	bool leaving;                    /* SIGUSR1 received: refuse new launches */
+	uint64_t firewall_shape;         /* at the last look of network.c */
+	bool forwarded, guards_forwarding;
+	bool leaving;                    /* SIGUSR1 or SIGUSR2 received: refuse new launches */
+	bool returns;                    /* SIGUSR2: its machine goes down, and it stays a member */
 	int64_t ping_timeout_us;
 	bool by_list;                    /* register with the full task list (on request, or if we have no id) */
 	bool registered;                 /* with the connected master */

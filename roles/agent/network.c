@@ -12,10 +12,12 @@
 
 #include "net/base/log.h"
 #include "net/limits.h"
+#include "net/linux/firewall.h"
 #include "roles/runtime/container/ids.h"
 #include "roles/agent/host/job.h"
 #include "roles/agent/nested/parent.h"
 #include "roles/runtime/network/attach.h"
+#include "roles/runtime/network/forwarding.h"
 #include "roles/runtime/network/rules.h"
 
 #define JOB_US (LIMIT_CNI_NETWORKS * LIMIT_CNI_PLUGIN_US)
@@ -35,11 +37,21 @@ struct network {
 	void (*gone)(struct container *c);
 };
 
+static void guard_forwarding(struct agent *a)
+{
+	struct err e = { 0 };
+	if (!a->guards_forwarding && forwarding_guard(a->config.run_dir, a->config.host_ports_from, &e) != 0)
+		LOG(WARN, "this machine may route between its networks", "reason=%s", e.text);
+	a->guards_forwarding = true;
+}
+
 static int start(struct agent *a, dcos_NetworkJob *job, struct job_spec *spec, struct host_job **out, struct err *e)
 {
 	static char *const argv[] = { "dcos-node", "agent-network", NULL };
 	AUTO_BUF struct buf input = BUF_INIT;
 	AUTO_FREE char *cluster_dir = node_path(&a->node, "networks");
+	if (job->action != dcos_NetworkAction_NETWORK_DETACH)
+		guard_forwarding(a);
 	job->dir = a->config.run_dir;
 	job->config_dir = a->config.network_config_dir;
 	job->plugins_dir = a->config.network_plugins_dir;
@@ -87,6 +99,7 @@ static void on_attached(void *arg, struct str out, const struct err *failed)
 	if (e.code == 0)
 		(void)pb_read(&n->arena, dcos_ContainerNetwork_fields, out, &n->record, &e);
 	n->state = NETWORK_JOINED;       /* even after a failure, so it is cleaned up */
+	n->container->agent->forwarded |= forwarding_is_on();
 	if (n->container->agent->rules_tables == 0)
 		on_rules_look(&n->container->agent->rules_look);
 	if (n->container->phase == CONTAINER_PREPARING)
@@ -291,6 +304,7 @@ static void on_recovered(void *arg, struct str out UNUSED, const struct err *e)
 	struct recovery *r = arg;
 	if (e->code != 0)
 		LOG(WARN, r->what, "reason=%s", e->text);
+	r->agent->forwarded |= forwarding_is_on();
 	if (r->agent->rules_tables == 0)
 		on_rules_look(&r->agent->rules_look);
 	free(r);
@@ -341,13 +355,24 @@ void network_recover(struct agent *a)
 	check_networks(a, true);
 }
 
-/* A firewall that reloads may flush all tables. */
+/*
+ * A firewall that reloads may flush all tables, Docker may start and drop what is forwarded, and a
+ * reload of sysctl files may end forwarding.
+ */
 static void on_rules_look(struct loop_timer *t)
 {
 	struct agent *a = container_of(t, struct agent, rules_look);
-	const bool lost = rules_were_lost(&a->rules_newest, &a->rules_tables);
+	const uint64_t shape = firewall_shape();
+	const bool forwards = forwarding_is_on();
+	bool lost = a->rules_tables > 0 && (shape != a->firewall_shape || (a->forwarded && !forwards));
+	lost |= rules_were_lost(&a->rules_newest, &a->rules_tables);
+	a->firewall_shape = shape;
+	a->forwarded = forwards;
 	if (lost || a->rules_tables > 0)
 		loop_timer_start_lazy(a->node.loop, t, RULES_LOOK_US, on_rules_look);
-	if (lost)
-		check_networks(a, false);
+	if (!lost)
+		return;
+	a->guards_forwarding = false;
+	guard_forwarding(a);
+	check_networks(a, false);
 }

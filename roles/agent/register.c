@@ -17,6 +17,8 @@
 #include "roles/mesos/task_digest.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/node/identity/removed.h"
+#include "roles/node/presence.h"
+#include "roles/runtime/command.h"
 
 #define REGISTER_TIMEOUT_US (30 * SEC)
 #define COME_IN_MAX_US (5 * MINUTE)    /* cap on the delay that a master may request */
@@ -28,6 +30,7 @@
 
 static void register_now(struct agent *a);
 static void follow(struct agent *a);
+static void announce_leaving(struct agent *a);
 
 /* ---- checkpoint row ---- */
 
@@ -207,6 +210,8 @@ static void on_registered(struct rpc_call *c, struct str reply, const struct err
 	executors_tell_exits(a);
 	tasks_resend_all(a);
 	operations_resend(a);
+	if (a->leaving)
+		announce_leaving(a);
 }
 
 static void register_now(struct agent *a)
@@ -371,6 +376,9 @@ static void tell_leave(struct agent *a, bool left, void (*done)(struct rpc_call 
 		done(&a->leave_call, STR(""), &e);
 }
 
+/* The master stops offering this agent until it registers again. */
+static void announce_leaving(struct agent *a) { tell_leave(a, false, on_leaving); }
+
 /* Counts executors and live tasks. With `all`, also counts ended but unacknowledged tasks. */
 static size_t count_left(const struct agent *a, bool all)
 {
@@ -387,8 +395,12 @@ static size_t count_left(const struct agent *a, bool all)
 static void on_ending(struct loop_timer *t)
 {
 	struct agent *a = container_of(t, struct agent, ending);
+	if (a->returns && count_left(a, false) == 0)     /* the masters may be going down too */
+		a->ending_us = MIN(a->ending_us, loop_now_us(a->node.loop) + LEAVE_TIMEOUT_US);
 	if (count_left(a, a->leaving && a->registered) > 0 && loop_now_us(a->node.loop) < a->ending_us)
 		loop_timer_start(a->node.loop, &a->ending, ENDING_LOOK_US, on_ending);
+	else if (a->returns)
+		presence_end(&a->node);          /* the shutdown waits for that; an exit would cause a restart */
 	else if (a->leaving)
 		tell_leave(a, true, on_left);
 	else
@@ -397,20 +409,30 @@ static void on_ending(struct loop_timer *t)
 
 static void begin_ending(struct agent *a)
 {
+	int64_t grace_us = 0;
+	list_each(&a->tasks, it)
+		grace_us = MAX(grace_us, command_grace_us(list_entry(it, struct task, link)->info));
 	end_tasks(a, NULL);
-	a->ending_us = loop_now_us(a->node.loop) + ENDING_MAX_US;
+	a->ending_us = loop_now_us(a->node.loop) + (a->returns ? grace_us : 0) + ENDING_MAX_US;
 	loop_timer_start(a->node.loop, &a->ending, ENDING_LOOK_US, on_ending);
 }
 
-/* SIGUSR1, as in Mesos: leaves the cluster and kills all tasks, so that they restart elsewhere. */
-static void on_leave_signal(struct loop *l UNUSED, int signo UNUSED, void *arg)
+/*
+ * SIGUSR1, as in Mesos: leaves the cluster and kills all tasks, so that they restart elsewhere.
+ * SIGUSR2, at shutdown: the same, but it keeps its place, reservations and volumes.
+ */
+static void on_leave_signal(struct loop *l UNUSED, int signo, void *arg)
 {
 	struct agent *a = arg;
 	if (a->leaving)
 		return;
-	LOG(WARN, "leaving the cluster, killing all tasks", "tasks=%zu", map_count(&a->by_key));
+	a->returns = signo == SIGUSR2;
+	if (a->returns)
+		LOG(INFO, "the machine goes down, stopping all tasks", "tasks=%zu", map_count(&a->by_key));
+	else
+		LOG(WARN, "leaving the cluster, killing all tasks", "tasks=%zu", map_count(&a->by_key));
 	a->leaving = true;
-	tell_leave(a, false, on_leaving);
+	announce_leaving(a);
 	begin_ending(a);
 }
 
@@ -454,6 +476,7 @@ static void follow(struct agent *a)
 void register_start(struct agent *a)
 {
 	loop_signal(a->node.loop, SIGUSR1, on_leave_signal, a);
+	loop_signal(a->node.loop, SIGUSR2, on_leave_signal, a);
 	a->ping_timeout_us = SILENCE_DEFAULT_US;
 	follow(a);
 }

@@ -3,6 +3,8 @@
 
 #include "roles/agent/operations.h"
 #include "roles/node/access/access.h"
+#include "roles/node/machine/versions.h"
+#include "roles/node/safe_defaults.h"
 
 /* Symlinks are resolved now, since they may be in a directory that is hidden first. */
 static void hide(struct arena *arena, const char *dir, struct runtime_tenancy *t)
@@ -18,12 +20,16 @@ static void hide_node(const struct agent *a, struct arena *arena, struct runtime
 	const char *state = a->config.common.state_dir;
 	/* The nodes of `up` share one machine, and have their directories side by side. */
 	bool local = access(arena_printf(arena, "%s/../up.conf", state), F_OK) == 0;
-	t->hidden = arena_array(arena, dcos_ContainerTmpfs, a->info.resources_count + 2u);
+	t->hidden = arena_array(arena, dcos_ContainerTmpfs, a->info.resources_count + 4u);
 	for (size_t i = 0; i < a->info.resources_count; i++) {
 		AUTO_FREE char *volumes = volumes_of_disk(a, &a->info.resources[i]);
 		hide(arena, volumes, t);
 	}
 	hide(arena, a->config.store_dir, t);
+	if (t->beside_master) {
+		hide(arena, RUN_DIR, t);
+		hide(arena, EDGE_DIR, t);
+	}
 	hide(arena, local ? arena_printf(arena, "%s/..", state) : state, t);
 }
 
@@ -34,7 +40,10 @@ struct runtime_tenancy tenancy_of(const struct agent *a, struct arena *arena,
 	t.confined = access_is_closed(a->door) &&
 		     permission_app_of_task(arena, str_of(task->task_id->value));
 	t.separated = t.confined && access_mode(a->door->access) != iam_Mode_PERMISSIVE;
-	if (t.confined && !has_image)
+	/* Only administrators may name root for a task on the host's files; they get all of it. */
+	t.beside_master = a->config.protect_host && !(task->command && cstr_eq(task->command->user, "root"));
+	t.no_swap = a->config.limit_swap || safe_defaults_apply(&a->node);
+	if ((t.confined || t.beside_master) && !has_image)
 		hide_node(a, arena, &t);
 	return t;
 }

@@ -28,9 +28,13 @@
 #include "net/sock.h"
 #include "roles/discovery/overlay.h"
 #include "roles/node/known_masters.h"
+#include "roles/node/machine/private_ip.h"
 #include "roles/node/machine/resolv_conf.h"
+#include "roles/node/machine/versions.h"
+#include "roles/node/safe_defaults.h"
 
 #define RESOLVED_STUB "127.0.0.53"
+#define UPSTREAM_MS 2000
 #define ANSWER_MS 1000
 #define LB_PORT 62080
 
@@ -133,6 +137,9 @@ static void check_forwarding(const struct node *n UNUSED, struct finding *f)
 	check_read("/proc/sys/net/ipv4/ip_forward", text, sizeof(text));
 	if (text[0] == '1')
 		found(f, CHECK_OK, "", "containers reach other machines");
+	else if (!nft_table_is_missing("dcos") && geteuid() == 0)
+		found(f, CHECK_FAIL, "sysctl -w net.ipv4.ip_forward=1; a running agent does that within seconds",
+		      "packets are not forwarded: mapped ports of containers are dead");
 	else
 		found(f, CHECK_WARN,
 		      "agents enable it when a container needs it; to enable it now: sysctl -w "
@@ -144,8 +151,10 @@ static void check_firewall(const struct node *n UNUSED, struct finding *f)
 {
 	char input[64], forward[64];
 	bool in = firewall_drops(FIREWALL_INPUT, input), through = firewall_drops(FIREWALL_FORWARD, forward);
-	if (in && through)
-		found(f, CHECK_WARN, "accept the cluster's ports (`dcos-node help networks`), and packets of the interfaces m-+, ucr-br0 and dcos0",
+	if ((in || through) && access(FIREWALL_UNDO, F_OK) == 0)
+		found(f, CHECK_OK, "", "`dcos-node install` has opened it for the cluster; after a change of firewall, repeat that");
+	else if (in && through)
+		found(f, CHECK_WARN, "`dcos-node install --firewall` opens ufw or firewalld; in others accept the nodes, and the interfaces m-+, ucr-br0 and dcos0 (`dcos-node help firewall`)",
 		      "%s and %s drop what no rule accepts", input, forward);
 	else if (in)
 		found(f, CHECK_WARN, "accept the cluster's ports, and UDP 64000 between nodes; `dcos-node help networks` lists them",
@@ -228,7 +237,7 @@ static void check_mtu(const struct node *n, struct finding *f)
 /* ---- ports ---- */
 
 /* ip4 is the address to try; 0 means all addresses. */
-static bool port_is_free(uint32_t ip4, uint16_t port)
+bool port_is_free(uint32_t ip4, uint16_t port)
 {
 	struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons(port) };
 	int on = 1;
@@ -247,21 +256,29 @@ void ports_taken(const uint16_t *ports, size_t count, struct buf *out)
 			buf_printf(out, "%s%u", out->len > 0 ? ", " : "", ports[i]);
 }
 
-/* Whether our name server replies at `ip`. It resolves ready.spartan without a cluster. */
-static bool answers(const char *ip)
+/* Ask the name server at `ip` for an address. Returns the length of its reply, or 0. */
+static size_t ask(const char *ip, const char *name, int wait_ms, uint8_t out[DNS_UDP_MAX])
 {
-	uint8_t query[DNS_UDP_MIN], answer[DNS_UDP_MAX], address[16];
+	uint8_t query[DNS_UDP_MIN];
 	struct sock_addr to;
 	struct err e;
 	if (sock_addr_parse(&to, ip, 53, &e) != 0)
-		return false;
-	size_t len = dns_query_write(query, sizeof(query), 1, "ready.spartan", DNS_A);
+		return 0;
+	size_t len = dns_query_write(query, sizeof(query), 1, name, DNS_A);
 	AUTO_FD int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0 || connect(fd, &to.sa, to.len) != 0 || send(fd, query, len, MSG_NOSIGNAL) < 0)
-		return false;
+		return 0;
 	struct pollfd p = { .fd = fd, .events = POLLIN };
-	ssize_t got = poll(&p, 1, ANSWER_MS) == 1 ? recv(fd, answer, sizeof(answer), 0) : -1;
-	return got > DNS_HEADER && dns_address(answer, (size_t)got, DNS_A, address);
+	ssize_t got = poll(&p, 1, wait_ms) == 1 ? recv(fd, out, DNS_UDP_MAX, 0) : -1;
+	return got >= DNS_HEADER ? (size_t)got : 0;
+}
+
+/* Whether our name server replies at `ip`. It resolves ready.spartan without a cluster. */
+static bool answers(const char *ip)
+{
+	uint8_t answer[DNS_UDP_MAX], address[16];
+	size_t len = ask(ip, "ready.spartan", ANSWER_MS, answer);
+	return len > 0 && dns_address(answer, len, DNS_A, address);
 }
 
 /* Whether `dns` and `lb` serve at an address of this machine, as they do for a local cluster. */
@@ -380,6 +397,25 @@ static void check_name_server(const struct node *n, struct finding *f)
 		found(f, CHECK_OK, "", "this node's name server answers");
 }
 
+/* The name is new each time, so that no cache answers; "no such name" proves an upstream. */
+static void check_outside_names(const struct node *n, struct finding *f)
+{
+	AUTO_FREE char *name = xasprintf("doctor-%d.example", (int)getpid());
+	uint8_t answer[DNS_UDP_MAX];
+	char note[128], setting[256];
+	if (!check_serves(n, "dns", note) || !installed_setting("dns", "upstream", setting, sizeof(setting)))
+		found(f, CHECK_SKIP, "", "no installed role `dns` forwards queries here");
+	else if (ask("198.51.100.1", name, UPSTREAM_MS, answer) == 0 || (answer[3] & 0x0f) == DNS_SERVFAIL)
+		found(f, CHECK_WARN, "`dcos-node install` takes this machine's present name servers, and --upstream others",
+		      "the upstream name servers, such as %s, do not answer: outside names do not resolve", setting);
+	else if (check_serves(n, "master", note) && !private_ip_is(n->ip4) && !safe_defaults_apply(n) &&
+		 !installed_setting("dns", "clients", setting, sizeof(setting)))
+		found(f, CHECK_WARN, "dcos-node install --role-flag dns.clients=127.0.0.1 limits it to the nodes",
+		      "%s resolves all names for anybody: an open resolver", n->ip);
+	else
+		found(f, CHECK_OK, "", "the upstream name servers answer");
+}
+
 const struct check netchecks[] = {
 	/* group        what            fn */
 	{ "Networks",   "virtual IPs",  check_vips },
@@ -393,5 +429,6 @@ const struct check netchecks[] = {
 	{ "Networks",   "ports",        check_ports },
 	{ "Networks",   "names",        check_resolv_conf },
 	{ "Networks",   "name server",  check_name_server },
+	{ "Networks",   "outside names", check_outside_names },
 	{ .what = NULL },
 };

@@ -12,3 +12,5 @@ extern const struct check netchecks[];           /* terminated by .what = NULL *
 
 /* Append those of the TCP ports that are in use to `out`, such as "80, 5050". */
 void ports_taken(const uint16_t *ports, size_t count, struct buf *out);
+/* Whether a TCP port can be bound at this address (host byte order; 0: all). */
+bool port_is_free(uint32_t ip4, uint16_t port);

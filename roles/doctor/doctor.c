@@ -11,6 +11,7 @@
 #include "roles/doctor/checks.h"
 #include "roles/node/machine/custom_checks.h"
 #include "roles/node/state_dir.h"
+#include "roles/node/machine/versions.h"
 #include "roles/roles.h"
 #include "roles/terminal/term.h"
 
@@ -133,6 +134,14 @@ static int run_customs(const struct node *n, const struct doctor_config *c, stru
 }
 
 /* Runs the checks and returns the number of problems. */
+/* With several interfaces, the cluster may not use that of the default route. */
+static void take_installed_address(struct node_config *c)
+{
+	char ip[INSTALLED_ADDRESS_MAX];
+	if (!c->ip && cstr_eq(c->state_dir, "/var/lib/dcos") && installed_address("dns", ip))
+		c->ip = xstrdup(ip);
+}
+
 static int run(const struct node *n, const struct doctor_config *c)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
@@ -188,6 +197,7 @@ static int start(const char *role, const char *intro, bool networks, int argc, c
 		} else {
 			c.netcheck |= networks;
 			state_dir_find(&c.common.state_dir);
+			take_installed_address(n.config);
 			(void)node_find_names(&n, &unknown);             /* the checks report a failure */
 			code = run(&n, &c) > 0 ? 1 : 0;
 		}

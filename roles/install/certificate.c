@@ -55,5 +55,5 @@ int certificate_renew(enum machine_kind k, const char *address, bool *out_renewe
 		return rc;
 	printf("Renewed the certificate of this machine.\n");
 	*out_renewed = true;
-	return k == MACHINE_MASTER ? sign_own(name, address, e) : join_again(e);
+	return has_master(k) ? sign_own(name, address, e) : join_again(e);
 }

@@ -31,7 +31,7 @@ static char *cgroup_flag(void)
 int machine_end_tasks(struct err *e)
 {
 	AUTO_FREE char *cgroup = cgroup_flag();
-	const char *const argv[] = { "/proc/self/exe", "agent-cleanup", ("--state-dir=" STATE_DIR), cgroup, NULL };
+	const char *const argv[] = { "/proc/self/exe", "agent-cleanup", ("--state-dir=" STATE_DIR), cgroup, "--bridges", NULL };
 	int status = program_run(argv, STR(""), NULL, e);
 	return status <= 0 ? status : err_set(e, E_IO, "cannot stop some tasks; see above");
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A new cluster is open until it has an administrator. The file CLOSING records, across
+ * A new cluster admits only root until it has an administrator. CLOSING records, across
  * interruptions, that the administrator has yet to be created. Line 1 is the password hash and line
  * 2 the name; an empty file means `admin` with a generated password, which is printed.
  *
@@ -24,11 +24,11 @@
 #define CLOSING STATE_DIR "/close-cluster"
 
 /* NAME:HASH, as in /etc/shadow. */
-static int read_superuser(const char *file, struct buf *out, struct err *e)
+int close_read_superuser(struct settings *s, struct err *e)
 {
 	AUTO_FREE char *text = NULL;
 	struct str setting;
-	int rc = file_read_given(file, &text, e);
+	int rc = file_read_given(s->superuser, &text, e);
 	if (rc != 0)
 		return err_wrap(e, "--superuser");
 	struct str rest = str_of(text), hash = str_trim(str_cut(&rest, '\n')), name = str_cut(&hash, ':');
@@ -36,22 +36,30 @@ static int read_superuser(const char *file, struct buf *out, struct err *e)
 		return err_set(e, E_INVALID,
 			       "--superuser: expected a line NAME:HASH, with a hash from "
 			       "`dcos-node install --hash-password`");
-	buf_printf(out, STR_FMT "\n" STR_FMT "\n", STR_ARG(hash), STR_ARG(name));
+	s->administrator = xasprintf(STR_FMT "\n" STR_FMT "\n", STR_ARG(hash), STR_ARG(name));
 	return 0;
+}
+
+static int mark_closed(bool closed, struct err *e)
+{
+	struct node_config config = { .state_dir = (char *)STATE_DIR };
+	struct node n = { .config = &config };
+	return closed_remember(&n, closed, e);
 }
 
 int close_plan(const struct settings *s, enum machine_kind k, struct err *e)
 {
-	AUTO_BUF struct buf text = BUF_INIT;
-	bool founds = k == MACHINE_MASTER && !s->masters && access(STATE_DIR "/identity/cert.pem", F_OK) != 0;
+	bool is_new = access(STATE_DIR "/identity/cert.pem", F_OK) != 0;
+	bool founds = has_master(k) && !s->masters && is_new;
 	bool unfinished = s->superuser && access(CLOSING, F_OK) == 0;
 	bool closes = (founds || unfinished) && strcmp(s->security, "disabled") != 0;
-	if (!closes && s->superuser && k == MACHINE_MASTER)
+	if (!closes && s->superuser && has_master(k))
 		printf("--superuser is ignored: it applies only to a new cluster with logins.\n");
-	if (!closes)
-		return 0;
-	int rc = s->superuser ? read_superuser(s->superuser, &text, e) : 0;
-	return rc == 0 ? file_write(CLOSING, 0600, buf_view(&text), e) : rc;
+	/* A node that joins learns from the masters if their cluster is open. */
+	int rc = is_new ? mark_closed(closes || !founds, e) : 0;
+	if (rc != 0 || !closes)
+		return rc;
+	return file_write_text(CLOSING, 0600, s->administrator ? s->administrator : "", e);
 }
 
 static bool has_files(const char *dir)
@@ -71,7 +79,7 @@ static bool has_files(const char *dir)
  */
 static void wait_for_root_token(void)
 {
-	for (int64_t end = time_now_us() + 10 * SEC; time_now_us() < end && !has_files(LOCAL_TOKENS);)
+	for (int64_t end = time_now_us() + services_patience(); time_now_us() < end && !has_files(LOCAL_TOKENS);)
 		(void)usleep(20000);
 }
 
@@ -111,6 +119,8 @@ int close_cluster(const struct settings *s, struct err *e)
 {
 	const char *argv[] = { (BIN_DIR "/dcos"), "security", "enable", s->security, "--reset", NULL, NULL, NULL };
 	AUTO_FREE char *text = NULL;
+	if (close_is_in_effect())
+		wait_for_root_token();
 	if (file_read(CLOSING, &text, NULL) != 0)
 		return 0;
 	struct str rest = str_of(text), hash = str_cut(&rest, '\n');

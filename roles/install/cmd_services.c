@@ -88,6 +88,19 @@ static int cmd_stop(const char *unit, struct err *e)
 	return rc == 0 ? services_stop(e) : rc;
 }
 
+static int cmd_shutdown(const char *unit, struct err *e)
+{
+	int rc = check_all_meant("shutdown", unit, e);
+	if (rc == 0)
+		rc = shutdown_tasks(e);
+	return rc == 0 ? services_stop(e) : rc;
+}
+
+static int cmd_before_stop(const char *unit UNUSED, struct err *e)
+{
+	return shutdown_has_begun() ? shutdown_tasks(e) : 0;
+}
+
 static bool has_name(const struct service *s, const char *name)
 {
 	AUTO_FREE char *file = xasprintf("%s.service", s->unit);
@@ -102,7 +115,7 @@ static int cmd_restart(const char *unit, struct err *e)
 	if (!machine_installed(&k))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
 	for (const struct service *s = services; s->unit && rc == 0; s++) {
-		if (!(s->kinds & k) || (unit && !has_name(s, unit)))
+		if (!service_runs_on(s, k) || (unit && !has_name(s, unit)))
 			continue;
 		found = true;
 		rc = service_restart(s, e);
@@ -142,6 +155,8 @@ static const struct verb {
 	{ "status",  cmd_list,    "same as list; exits with 0 if all services are ready" },
 	{ "start",   cmd_start,   "start all services and wait until they are ready" },
 	{ "stop",    cmd_stop,    "stop all services; tasks keep running" },
+	{ "shutdown", cmd_shutdown, "stop the tasks with their grace periods, then the services" },
+	{ "before-stop", cmd_before_stop, "for systemd: stop the tasks if the machine is going down" },
 	{ "restart", cmd_restart, "[SERVICE]: restart one service, or all" },
 	{ "update",  cmd_update,  "write this version's units, then restart the services one by one" },
 	{ "run",     cmd_run,     "supervise the services in the foreground, without init system" },
@@ -151,7 +166,7 @@ static int help(void)
 {
 	printf("Usage: dcos-node services [VERB] [SERVICE]\n\nManage the services of a machine that `dcos-node install` has set up.\n\n");
 	for (size_t i = 0; i < ARRAY_LEN(verbs); i++)
-		printf("  %-10s %s\n", verbs[i].name, verbs[i].help);
+		printf("  %-12s %s\n", verbs[i].name, verbs[i].help);
 	return 0;
 }
 

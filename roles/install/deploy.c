@@ -118,7 +118,7 @@ static const char *fetch_version(struct arena *a, const struct site *s, const st
 /* Without --no-public, a public agent would keep its setting and report success. */
 static const char *kind_word(enum machine_kind k)
 {
-	return k == MACHINE_MASTER ? "master" : k == MACHINE_AGENT ? "agent --no-public" : "agent --public";
+	return has_master(k) ? machine_kind_word(k) : k == MACHINE_AGENT ? "agent --no-public" : "agent --public";
 }
 
 static const char *common_flags(struct arena *a, const struct site *s, const struct site_host *h)
@@ -375,7 +375,7 @@ static int install_others(const struct site *s, const struct found *f, struct re
 		const struct site_host *h = &s->hosts[i];
 		if (i == f->first || f->joined[i])
 			continue;
-		struct str token = h->kind == MACHINE_MASTER ? str_cut(&tokens, '\n') : agent_token;
+		struct str token = has_master(h->kind) ? str_cut(&tokens, '\n') : agent_token;
 		const char *flags = join_flags(&a, s, h, false);
 		if (f->namesake[i])
 			flags = arena_printf(&a, "%s --node master-%s", flags, h->ip);

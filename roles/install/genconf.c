@@ -48,12 +48,13 @@ static const char install_script[] =
 	"\t*) set -- \"$@\" \"$word\" ;;\n"
 	"\tesac\n"
 	"done\n"
-	"kind=${1:?master, slave or slave_public}\n"
+	"kind=${1:?master, slave or slave_public; or server}\n"
+	"[ \"$kind\" = server ] && part=master || part=$kind\n"
 	"shift\n"
 	"case \" $* \" in\n"
 	"*' --join'*) set -- --masters \"$masters\" \"$@\" ;;\n"
 	"*)\n"
-	"\t[ \"$kind$first$only\" != masterno ] || [ -e " STATE_DIR "/identity/cert.pem ] ||\n"
+	"\t[ \"$part$first$only\" != masterno ] || [ -e " STATE_DIR "/identity/cert.pem ] ||\n"
 	"\t\tfail 'give --first on one master, and --join FILE on the others'\n"
 	"\tfor ip in $(echo \"$masters\" | cut -s -d, -f2- | tr , ' '); do\n"
 	"\t\t[ -z \"$only\" ] && [ ! -e " STATE_DIR "/identity/cert.pem ] || break\n"
@@ -61,7 +62,7 @@ static const char install_script[] =
 	"\t\t\tfail \"only ${masters%%,*} founds the cluster; give --join FILE with the\" \\\n"
 	"\t\t\t\t\"token that 'dcos-node install token master' prints there\"\n"
 	"\tdone\n"
-	"\t[ \"$kind$superuser\" != masteryes ] || need superuser\n"
+	"\t[ \"$part$superuser\" != masteryes ] || need superuser\n"
 	"\t[ ! -e \"$here/superuser\" ] || set -- --superuser \"$here/superuser\" \"$@\" ;;\n"
 	"esac\n";
 
@@ -102,7 +103,7 @@ static void add_file_flags(struct buf *b, const struct site *s)
 
 static void install_text(struct buf *b, struct arena *a, const struct site *s, const char *fetch)
 {
-	buf_printf(b, "#!/bin/sh\n# dcos_install.sh master|slave|slave_public [--join FILE]\n"
+	buf_printf(b, "#!/bin/sh\n# dcos_install.sh server|master|slave|slave_public [--join FILE]\n"
 		      "# The first master needs no token. It prints those of the others: "
 		      "dcos-node install token master|agent.\n%smasters=", fetch);
 	for (size_t i = 0; i < s->master_count; i++)

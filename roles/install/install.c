@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `dcos-node install master|agent`, `install token` and `uninstall`. Every step is idempotent, and
- * services restart only if something changed.
+ * `dcos-node install server|master|agent`, `install token` and `uninstall`. Every step is idempotent,
+ * and services restart only if something changed.
  */
 #include "roles/install/install.h"
 
@@ -15,19 +15,26 @@
 #include "net/base/time.h"
 #include "net/sock.h"
 #include "roles/install/deploy.h"
+#include "roles/install/host_firewall.h"
+#include "roles/install/networks.h"
+#include "roles/install/ports.h"
 #include "roles/install/preflight.h"
 #include "roles/install/settings.h"
+#include "roles/node/identity/removed.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/node.h"
 #include "roles/node/machine/resolv_conf.h"
 #include "roles/roles.h"
+#include "store/features.h"
 
 
 static const char install_help[] =
-	"Usage: dcos-node install master                              create a cluster on this machine\n"
+	"Usage: dcos-node install server [--acme-contact EMAIL]       new cluster: master, agent and edge\n"
+	"       dcos-node install server --masters HOST --join FILE   add a server\n"
+	"       dcos-node install master                              new cluster: only a master\n"
 	"       dcos-node install master --masters HOST --join FILE   add a master\n"
 	"       dcos-node install agent  --masters HOST --join FILE   add an agent (--public: public)\n"
-	"       dcos-node install token [master|agent]                on a master: print a join token\n"
+	"       dcos-node install token [server|master|agent]         on a master: print a join token\n"
 	"       dcos-node install                                     reapply the settings\n"
 	"       dcos-node install --web                               many machines, from a web page\n\n";
 
@@ -40,9 +47,13 @@ static const char install_help[] =
 
 static int write_marker(enum machine_kind k, struct err *e)
 {
-	AUTO_FREE char *path = xasprintf(ROLES_DIR "/%s", machine_kind_marker(k));
 	int rc = node_mkdirs(ROLES_DIR, 0755, e);
-	return rc == 0 ? file_write_text(path, 0644, "", e) : rc;
+	for (unsigned part = MACHINE_MASTER; part <= MACHINE_EDGE && rc == 0; part <<= 1) {
+		AUTO_FREE char *path = xasprintf(ROLES_DIR "/%s", machine_kind_marker((enum machine_kind)part));
+		if (k & part)
+			rc = file_write_text(path, 0644, "", e);
+	}
+	return rc;
 }
 
 static int add_executable(bool *out_changed, struct err *e)
@@ -58,7 +69,7 @@ static int restart_all(enum machine_kind k, struct err *e)
 {
 	int rc = 0;
 	for (const struct service *s = services; s->unit && rc == 0; s++)
-		if (s->kinds & k)
+		if (service_runs_on(s, k) && !service_is_edge(s))
 			rc = service_restart(s, e);
 	services_mark_outdated(rc != 0);
 	return rc;
@@ -67,15 +78,26 @@ static int restart_all(enum machine_kind k, struct err *e)
 /* Discard the identity and state of a removed machine that has a new token. */
 static int forget_removed(enum machine_kind k, struct err *e)
 {
-	printf("The cluster had removed this machine; it joins as a new %s.\n", k == MACHINE_MASTER ? "master" : "agent");
+	printf("The cluster had removed this machine; it joins as a new %s.\n", machine_kind_word(k));
 	int rc = services_stop(e);
-	if (rc == 0 && k != MACHINE_MASTER)
+	if (rc == 0 && has_agent(k))
 		rc = machine_end_tasks(e);
 	if (rc == 0)
 		rc = file_remove_tree(STATE_DIR "/checkpoint", e);
 	if (rc == 0)
 		rc = file_remove_tree(STATE_DIR "/identity", e);
 	return rc == 0 ? machine_forget_removed(e) : rc;
+}
+
+/* Let a master whose agent was decommissioned register a new one. */
+static int renew_agent(struct err *e)
+{
+	int rc = services_stop(e);
+	if (rc == 0)
+		rc = machine_end_tasks(e);
+	if (rc == 0)
+		rc = file_remove_tree(STATE_DIR "/checkpoint", e);
+	return rc == 0 ? file_remove_tree(STATE_DIR "/" REMOVED_FILE, e) : rc;
 }
 
 /*
@@ -85,7 +107,7 @@ static int forget_removed(enum machine_kind k, struct err *e)
 static int wait_ready(const struct settings *s, enum machine_kind k, bool again, struct err *e)
 {
 	int rc = services_wait_ready(services_patience(), e);
-	int64_t end = time_now_us() + (again && s->join && k == MACHINE_MASTER ? HEARS_US : 0);
+	int64_t end = time_now_us() + (again && s->join && has_master(k) ? HEARS_US : 0);
 	while (rc == 0 && !machine_removed() && time_now_us() < end)
 		(void)usleep(50000);
 	if (rc == E_TIMEOUT && (s->masters_are_new || s->join) && !machine_removed())
@@ -104,7 +126,7 @@ static int wait_ready(const struct settings *s, enum machine_kind k, bool again,
  */
 static int forget_agent(const struct settings *s, enum machine_kind k, struct err *e)
 {
-	if (k != MACHINE_MASTER || access(STATE_DIR "/identity/ca.key", F_OK) == 0)
+	if (!has_master(k) || access(STATE_DIR "/identity/ca.key", F_OK) == 0)
 		return 0;
 	if (!s->join && access(STATE_DIR "/identity/cert.pem", F_OK) == 0)
 		return err_set(e, E_CONFLICT, "this machine has the data of an agent; give --masters and "
@@ -122,20 +144,60 @@ static int check_masters(const struct settings *s, struct err *e)
 	return why.code;
 }
 
+/* Everything that can be known before the machine is changed. before: its kind so far, or 0. */
+static int check_input(struct settings *s, enum machine_kind before, enum machine_kind k, struct err *e)
+{
+	int rc = has_master(before) ? close_check_mode(s, e) : 0;
+	if (rc == 0)
+		rc = recover_check(s, k, before != 0, e);
+	if (rc == 0)
+		rc = settings_complete(s, k, e);
+	if (rc == 0 && s->superuser && has_master(k) && !s->masters)
+		rc = close_read_superuser(s, e);
+	if (rc == 0)
+		rc = check_masters(s, e);
+	/* With a key, this machine may be the one that has spent the token. */
+	if (rc == 0 && s->start && s->token && access(STATE_DIR "/identity/key.pem", F_OK) != 0)
+		rc = join_check_token(s, k, e);
+	if (rc == 0)
+		rc = settings_check(s, k, e);
+	if (rc == 0 && s->start && ports_check_free(s, before, k, e) != 0)
+		return err_wrap(e, "%s needs its ports", machine_kind_name(k));
+	return rc;
+}
+
+/* Earlier releases would not run these machines, or not read their settings. */
+static int note_features(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	if (has_master(k) && has_agent(k))
+		return features_note(STATE_DIR, 4, "a master that runs tasks", e);
+	if (s->given_public_ip || s->cluster_network || s->registry_mirrors || s->acme_contact ||
+	    s->acme_directory || s->page_names || s->guards_host_ports)
+		return features_note(STATE_DIR, 4, "new settings of `dcos-node install`", e);
+	return 0;
+}
+
+static int start_here(struct settings *s, enum machine_kind before, enum machine_kind k, struct err *e)
+{
+	/* New parts need the ports that the old ones give up, and our supervisor cannot learn of them. */
+	int rc = before != 0 && before != k ? services_stop(e) : 0;
+	if (rc == 0)
+		rc = services_start(e);
+	if (rc == 0 && services_outdated())
+		rc = restart_all(k, e);
+	if (rc == 0)
+		rc = wait_ready(s, k, before != 0, e);
+	return rc == 0 && has_master(k) ? close_cluster(s, e) : rc;
+}
+
 static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 {
 	bool new_settings = false, new_executable = false, new_certificate = false;
 	enum machine_kind before;
 	bool again = machine_installed(&before);
-	int rc = again && k == MACHINE_MASTER ? close_check_mode(s, e) : 0;
-	if (rc == 0)
-		rc = recover_check(s, k, again, e);
-	if (rc == 0)
-		rc = settings_complete(s, k, e);
-	if (rc == 0)
-		rc = check_masters(s, e);
-	if (rc == 0)
-		rc = settings_check(s, k, e);
+	bool firewall = before != k || s->firewall_is_named || host_firewall_is_managed();
+	s->guards_host_ports = firewall && (k & MACHINE_AGENT) && host_firewall_passes_host_ports();
+	int rc = check_input(s, before, k, e);
 	if (rc == 0 && !again)
 		rc = forget_agent(s, k, e);
 	if (rc == 0)
@@ -148,7 +210,7 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = certificate_renew(k, s->address, &new_certificate, e);
 	bool outdated = again && (new_settings || new_executable || new_certificate || services_outdated());
 	services_mark_outdated(outdated);
-	if (rc == 0 && k != MACHINE_MASTER)
+	if (rc == 0 && has_agent(k))
 		rc = node_mkdirs(WORK_DIR, 0755, e);
 	if (rc == 0)
 		rc = recover_state(s, e);
@@ -159,21 +221,18 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 	if (rc == 0)
 		rc = settings_write_public_ip(s, e);
 	if (rc == 0)
+		rc = note_features(s, k, e);
+	if (rc == 0)
 		rc = close_plan(s, k, e);
+	if (rc == 0 && firewall)
+		rc = host_firewall_open(s, k, e);
 	if (rc == 0)                             /* any earlier, a reboot would start an open cluster */
 		rc = machine_write_services(k, e);
 	if (rc == 0)
 		rc = write_marker(k, e);
 	if (rc == 0 && s->join && machine_removed())
 		rc = forget_removed(k, e);
-	if (rc != 0 || !s->start)
-		return rc;
-	rc = services_start(e);
-	if (rc == 0 && (outdated || services_outdated()))
-		rc = restart_all(k, e);
-	if (rc == 0)
-		rc = wait_ready(s, k, again, e);
-	return rc == 0 ? close_cluster(s, e) : rc;
+	return rc == 0 && s->start ? start_here(s, before, k, e) : rc;
 }
 
 /* ---- token ---- */
@@ -191,6 +250,22 @@ static int read_token(const char *word, char **out, struct err *e)
 		return status < 0 ? status : err_set(e, E_IO, "cannot get a master token from the cluster");
 	*out = xstrdup(buf_cstr(&said));
 	return 0;
+}
+
+/* The settings that all machines of a cluster should share. */
+static void print_shared_flags(const struct settings *s, const char *word)
+{
+	const struct { const char *name, *values; } flags[] = {
+		{ "cluster-network", s->cluster_network },
+		{ "registry-mirror", s->registry_mirrors },
+		{ "domain",          cstr_eq(word, "agent") ? NULL : s->page_names },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
+		for (struct str rest = str_of(flags[i].values); rest.p && rest.len > 0;) {
+			struct str value = str_cut(&rest, '\n');
+			printf(" --%s '" STR_FMT "'", flags[i].name, STR_ARG(value));
+		}
+	printf("\n\n");
 }
 
 /* Print the full join command on a terminal, otherwise only the token. */
@@ -213,9 +288,13 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 	printf("As root on the next machine%s:\n\n"
 	       "  curl -fsSO http://%s/dcos-node && echo '%s  dcos-node' | sha256sum -c && chmod "
 	       "+x dcos-node\n"
-	       "  echo " STR_FMT " |\n    ./dcos-node install %s%s --masters %s --join -\n\n",
-	       strcmp(word, "master") == 0 ? " (valid for one machine, for one day)" : "",
+	       "  echo " STR_FMT " |\n    ./dcos-node install %s%s --masters %s --join -",
+	       strcmp(word, "agent") != 0 ? " (valid for one machine, for one day)" : "",
 	       s->address, digest, STR_ARG(token), word, s->is_public ? " --public" : "", s->address);
+	print_shared_flags(s, word);
+	if (host_firewall_is_managed() && !networks_is_private(s->address))
+		printf("Without a private network, each firewall must know all machines. First run on each:\n"
+		       "  dcos-node install --cluster-network ADDRESS,ADDRESS,…\n");
 	return 0;
 }
 
@@ -239,22 +318,29 @@ static void print_name_servers(const struct settings *s)
 	printf("   (--upstream sets others)\n");
 }
 
-static void print_done(const struct settings *s, enum machine_kind k, double seconds)
+static void print_page(const struct settings *s, enum machine_kind k)
 {
 	bool closed = close_is_in_effect();
-	if (k == MACHINE_MASTER && s->masters)   /* only the other masters know the cluster name */
-		printf("%s is one of the cluster's masters after %.1f s.\n", s->address, seconds);
-	else if (k == MACHINE_MASTER)
-		printf("%s is a master of cluster '%s' after %.1f s.\n", s->address, s->cluster, seconds);
+	const char *host = s->page_names ? s->page_names : has_edge(k) && s->public_ip ? s->public_ip : s->address;
+	printf("  page           %s://%.*s/\n", closed ? "https" : "http", (int)strcspn(host, ","), host);
+	if (closed && !s->page_names)
+		printf("                 Browsers warn because the cluster signed its own certificate:\n"
+		       "                 --domain NAME gets a public one; see `dcos-node help security`\n");
+	if (has_edge(k))
+		printf("  without edge   https://%s:%d/\n", s->address, SERVER_ROUTER_TLS_PORT);
+	printf("  more machines  dcos-node install token %s\n", has_edge(k) ? "server   (or: agent)" : "agent   (or: master)");
+}
+
+static void print_done(const struct settings *s, enum machine_kind k, double seconds)
+{
+	if (has_master(k) && s->masters)         /* only the other masters know the cluster name */
+		printf("%s is one of the cluster's %ss after %.1f s.\n", s->address, machine_kind_word(k), seconds);
+	else if (has_master(k))
+		printf("%s is %s of cluster '%s' after %.1f s.\n", s->address, machine_kind_name(k), s->cluster, seconds);
 	else
 		printf("%s is %s after %.1f s.\n", s->address, machine_kind_name(k), seconds);
-	if (k == MACHINE_MASTER)
-		printf("  page           %s://%s/\n", closed ? "https" : "http", s->address);
-	if (k == MACHINE_MASTER && closed)
-		printf("                 Browsers warn because the cluster signed its own certificate:\n"
-		       "                 see `dcos-node help security`\n");
-	if (k == MACHINE_MASTER)
-		printf("  more machines  dcos-node install token agent   (or: master)\n");
+	if (has_master(k))
+		print_page(s, k);
 	print_name_servers(s);
 	printf("  status         dcos-node services\n  remove         dcos-node uninstall\n");
 	print_path();
@@ -280,8 +366,6 @@ static int other_kind(enum machine_kind now, struct err *e)
 	AUTO_BUF struct buf volumes = BUF_INIT;
 	const char *is = machine_kind_name(now);
 	list_volumes(&volumes);
-	if (now == MACHINE_MASTER)
-		return err_set(e, E_CONFLICT, "this machine is %s already; run `dcos-node uninstall` first", is);
 	if (volumes.len > 0)
 		return err_set(e, E_CONFLICT,
 			       "this machine is %s already, with persistent volumes that only %s "
@@ -307,10 +391,14 @@ static int kind_of(const struct settings *s, const char *word, enum machine_kind
 			       "`dcos-node install master` or `dcos-node install agent`");
 	else if (!word && !again)
 		return err_set(e, E_USAGE,
-			       "missing kind of machine: run `dcos-node install master` or "
-			       "`dcos-node install agent`; see --help");
+			       "missing kind of machine: run `dcos-node install server`, `dcos-node "
+			       "install master` or `dcos-node install agent`; see --help");
 	else if (!word)
 		*out = before == MACHINE_AGENT && s->is_public ? MACHINE_PUBLIC_AGENT : before;
+	else if (strcmp(word, "server") == 0 && s->is_public)
+		return err_set(e, E_USAGE, "a server has an edge of its own; leave --public out");
+	else if (strcmp(word, "server") == 0)
+		*out = MACHINE_SERVER;
 	else if (strcmp(word, "master") == 0)
 		*out = MACHINE_MASTER;
 	else if (strcmp(word, "agent") == 0 || strcmp(word, "slave") == 0)
@@ -318,10 +406,27 @@ static int kind_of(const struct settings *s, const char *word, enum machine_kind
 	else if (strcmp(word, "slave_public") == 0)
 		*out = MACHINE_PUBLIC_AGENT;
 	else
-		return err_set(e, E_USAGE, "unknown kind of machine '%s' (expected master or agent)", word);
-	if (again && *out != before)
+		return err_set(e, E_USAGE, "unknown kind of machine '%s' (expected server, master or agent)", word);
+	if (has_master(before))                  /* a master gains parts, and keeps those it has */
+		*out |= before;
+	if (has_master(before) ? (*out & MACHINE_AGENTS) == MACHINE_AGENTS : again && *out != before)
 		return other_kind(before, e);
 	return 0;
+}
+
+/* The command printed for agents works on a master too, which has joined already. */
+static int ignore_join(struct settings *s, struct err *e)
+{
+	struct settings saved = { 0 };
+	char *none[] = { NULL };
+	int argi;
+	int rc = settings_read(&saved, 0, none, &argi, e);
+	free(MOVE(s->join));
+	free(s->masters);
+	s->masters = MOVE(saved.masters);
+	s->masters_are_new = false;
+	settings_free(&saved);
+	return rc;
 }
 
 static int run(struct settings *s, int argc, char **argv, struct err *e)
@@ -331,8 +436,8 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 	enum machine_kind k = MACHINE_AGENT;
 	if (cstr_eq(word, "token")) {
 		const char *kind = argc > 1 ? argv[1] : "agent";
-		if (strcmp(kind, "agent") != 0 && strcmp(kind, "master") != 0)
-			return err_set(e, E_USAGE, "tokens are for a master or an agent, not for '%s'", kind);
+		if (strcmp(kind, "agent") != 0 && strcmp(kind, "master") != 0 && strcmp(kind, "server") != 0)
+			return err_set(e, E_USAGE, "tokens are for a server, a master or an agent, not for '%s'", kind);
 		if (geteuid() != 0)
 			return err_set(e, E_DENIED, "only root may read the token; use sudo");
 		return print_token(s, kind, e);
@@ -348,7 +453,13 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 		return err_set(e, E_DENIED, "installing needs root; use sudo");
 	if (machine_has_original())
 		return err_set(e, E_CONFLICT, HAS_ORIGINAL);
-	rc = install_here(s, k, e);
+	bool adds_agent = has_master(k) && word && !cstr_eq(word, "master") && !cstr_eq(word, "server");
+	if (adds_agent)
+		rc = ignore_join(s, e);
+	if (rc == 0 && adds_agent && machine_agent_removed() && !machine_removed())
+		rc = renew_agent(e);
+	if (rc == 0)
+		rc = install_here(s, k, e);
 	if (rc == 0)
 		print_done(s, k, (double)(time_now_us() - begin) / 1e6);
 	return rc;
@@ -426,25 +537,33 @@ int install_main(int argc, char **argv)
  * Leave the quorum. A master that just disappears remains a down voter and may cost the others
  * their majority.
  */
-static int leave_cluster(struct err *e)
+static int leave_cluster(bool *out_left, struct err *e)
 {
 	const char *const argv[] = { (EXECUTABLE), "master", "leave", "--yes", NULL };
 	struct node_config config = { .state_dir = (char *)STATE_DIR };
 	struct node n = { .config = &config };
 	struct sock_addr all[KNOWN_MASTERS_MAX];
-	if (known_masters_file(&n, all) < 2 && !machine_removed())
+	*out_left = known_masters_file(&n, all) >= 2 || machine_removed();
+	if (!*out_left)
 		return 0;
 	AUTO_BUF struct buf said = BUF_INIT;      /* discard its advice: we do the next steps */
 	int status = machine_removed() ? 0 : program_run(argv, STR(""), &said, e);
 	if (status == 0)
 		printf("This machine is no longer a master of the cluster.\n");
-	if (status == 0)                          /* its copy of the cluster state is obsolete */
-		return file_remove_tree(STATE_DIR "/master", e) == 0 ? file_remove_tree(STATE_DIR "/identity", e) : e->code;
-	return status < 0 ? status
+	return status <= 0 ? status
 			  : err_set(e, E_CONFLICT,
 				    "this master cannot leave the quorum, see above; start the "
 				    "masters that are down, or use --force (without a majority the "
 				    "rest of the cluster stops)");
+}
+
+/* Its copy of the cluster's state is obsolete. The keys were needed until its agent had left too. */
+static int forget_master(struct err *e)
+{
+	int rc = services_stop(e);
+	if (rc == 0)
+		rc = file_remove_tree(STATE_DIR "/master", e);
+	return rc == 0 ? file_remove_tree(STATE_DIR "/identity", e) : rc;
 }
 
 /*
@@ -507,15 +626,17 @@ static int remove_dir(const char *dir, struct err *e)
 static int remove_all(bool purge, struct err *e)
 {
 	/* OPT_DIR goes last: while it exists, the command can be repeated. */
-	static const char *const installed[] = { ROLES_DIR, RUN_DIR, "/etc/profile.d/dcos.sh", OPT_DIR };
+	static const char *const installed[] = { ROLES_DIR, RUN_DIR, EDGE_DIR, "/etc/profile.d/dcos.sh", OPT_DIR };
 	static const char *const data[] = { "/var/lib/mesos", "/var/log/mesos", STATE_DIR };
 	int rc = services_stop(e);
 	if (rc == 0)
 		rc = machine_clean(e);
 	if (rc == 0)
 		rc = machine_remove_services(e);
-	if (rc == 0)
+	if (rc == 0) {
+		host_firewall_close();
 		shell_files_remove_links();
+	}
 	for (size_t i = 0; i < ARRAY_LEN(installed) && rc == 0; i++)
 		rc = remove_dir(installed[i], e);
 	(void)rmdir("/etc/mesosphere");          /* stays if the operator has files there */
@@ -552,9 +673,12 @@ static int uninstall(const struct uninstall_config *c, struct err *e)
 		buf_puts(&volumes, "  " UP_DIR " (the cluster of `dcos-node up`)\n");
 	if (volumes.len > 0 && !c->yes && isatty(STDIN_FILENO) && !confirmed(&volumes))
 		return err_set(e, E_USAGE, "nothing was removed; without --purge, data stays");
-	int rc = installed && k == MACHINE_MASTER && !c->force ? leave_cluster(e) : 0;
-	if (installed && k != MACHINE_MASTER && !c->force)
+	bool left = false;
+	int rc = has_master(k) && !c->force ? leave_cluster(&left, e) : 0;
+	if (rc == 0 && has_agent(k) && !c->force)
 		end_agent();
+	if (rc == 0 && left)
+		rc = forget_master(e);
 	if (c->purge)
 		list_linked_data(&linked);
 	if (rc == 0)

@@ -7,7 +7,7 @@
  *   /opt/mesosphere/bin/                                               dcos, dcos-node, detect_ip …
  *   /opt/mesosphere/etc/ROLE.conf                                      settings, written by `install`
  *   /var/lib/dcos/ROLE.env                                             operator's settings, kept by upgrades
- *   /etc/mesosphere/roles/{master,slave,slave_public}                  the kind of this machine
+ *   /etc/mesosphere/roles/{master,slave,slave_public,edge}             the parts of this machine
  *   /etc/systemd/system/dcos-*.service, dcos.target.wants/             one unit per role (services.c, machine.c)
  */
 #pragma once
@@ -24,11 +24,19 @@
 #define TOKEN_FILE   STATE_DIR "/join-token"
 #define WORK_DIR     "/var/lib/mesos/slave"
 #define UNIT_DIR     "/etc/systemd/system"
-#define RUN_DIR      "/run/dcos"
 #define NO_CLUSTERS_DIR RUN_DIR "/no-clusters"    /* as DCOS_DIR: `dcos` uses the local cluster */
 
-/* The function of a machine in the cluster. */
-enum machine_kind { MACHINE_MASTER = 1, MACHINE_AGENT = 2, MACHINE_PUBLIC_AGENT = 4 };
+/* The function of a machine in the cluster: a set of parts. Only a master combines with others. */
+enum machine_kind {
+	MACHINE_MASTER = 1, MACHINE_AGENT = 2, MACHINE_PUBLIC_AGENT = 4, MACHINE_EDGE = 8,
+	MACHINE_SERVER = MACHINE_MASTER | MACHINE_AGENT | MACHINE_EDGE,
+};
+#define MACHINE_AGENTS (MACHINE_AGENT | MACHINE_PUBLIC_AGENT)
+#define MACHINE_EVERY  (MACHINE_MASTER | MACHINE_AGENTS)
+static inline bool has_master(enum machine_kind k) { return k & MACHINE_MASTER; }
+static inline bool has_agent(enum machine_kind k) { return k & MACHINE_AGENTS; }
+static inline bool has_edge(enum machine_kind k) { return k & MACHINE_EDGE; }
+const char *machine_kind_word(enum machine_kind k);       /* of `install`: "server" "master" "agent" */
 const char *machine_kind_name(enum machine_kind k);       /* "a master" "an agent" "a public agent" */
 const char *machine_kind_marker(enum machine_kind k);     /* DC/OS' word for it: "master" "slave" "slave_public" */
 
@@ -60,6 +68,8 @@ void shell_files_remove_links(void);                      /* those in /usr/local
  * the exit status (128 + N for signal N), or a negative code if it could not be started.
  */
 int program_run(const char *const argv[], struct str input, struct buf *out, struct err *e);
+/* Split a command without quotes at its spaces. */
+const char **program_words(struct arena *a, const char *line);
 
 /* ---- services.c: which processes a machine runs; pure ---- */
 struct service {
@@ -72,6 +82,11 @@ struct service {
 	const char *description;
 };
 extern const struct service services[];                  /* ends with .unit = NULL */
+bool service_runs_on(const struct service *s, enum machine_kind k);
+/* The edge is no role of a node: it has no identity, and replaces its processes by itself. */
+static inline bool service_is_edge(const struct service *s) { return s->kinds == MACHINE_EDGE; }
+/* The arguments after the executable, space-separated. The caller frees them. */
+char *service_arguments(const struct service *s);
 /* The first line of a unit. Every version recognizes the units of the others by it. */
 #define UNIT_MARK "# Written by dcos-node; change it with `systemctl edit`.\n"
 void service_unit_text(const struct service *s, struct buf *out);
@@ -154,9 +169,15 @@ int machine_end_tasks(struct err *e);
 /* Stop all tasks and remove the DNS addresses and virtual IPs. Stop the services first. */
 int machine_clean(struct err *e);
 
+/* ---- shutdown.c ---- */
+/* Stop this machine's tasks with their grace periods, and wait. Its agent stays in the cluster. */
+int shutdown_tasks(struct err *e);
+bool shutdown_has_begun(void);                            /* systemd is taking the machine down */
+
 /* ---- states.c ---- */
 /* Whether the cluster has removed this machine. It can rejoin only as a new node. */
 bool machine_removed(void);
+bool machine_agent_removed(void);                         /* a master beside it may still be a member */
 int machine_forget_removed(struct err *e);
 
 struct service_state {
@@ -171,7 +192,7 @@ struct service_state {
 	bool hopeless;           /* needs an operator */
 	int64_t pid, restarts;
 };
-#define SERVICES_MAX 8
+#define SERVICES_MAX 10
 int services_states(struct service_state out[SERVICES_MAX], size_t *out_count, struct err *e);
 /* Set `why` for masters and agents that do not respond. Takes 10 seconds if one hangs. */
 void services_find_hanging(struct service_state *states, size_t count);

@@ -5,8 +5,10 @@
  */
 #include <stdio.h>
 
+#include "net/protobuf/pb_util.h"
 #include "net/rpc.h"
 #include "net/tls/tls.h"
+#include "proto/cluster.pb.h"
 #include "roles/install/settings.h"
 #include "roles/node/identity/join_token.h"
 #include "roles/node/node.h"
@@ -18,20 +20,42 @@ struct master_greeting {
 	struct loop *loop;
 	struct rpc_peer *peer;
 	struct loop_timer limit;
+	struct str request;              /* a JOIN to send, or empty */
+	struct rpc_call call;
+	struct sock_addr *master;        /* a follower replaces it by the leader */
 	struct err *err;
 };
 
+static void on_reply(struct rpc_call *c, struct str payload, const struct err *failure)
+{
+	struct master_greeting *g = container_of(c, struct master_greeting, call);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_JoinReply reply;
+	*g->err = *failure;
+	if (failure->code == 0 && pb_read(&a, dcos_JoinReply_fields, payload, &reply, g->err) == 0 &&
+	    reply.leader && reply.leader->ip &&
+	    sock_addr_parse(g->master, reply.leader->ip, (uint16_t)reply.leader->rpc_port, g->err) == 0)
+		(void)err_set(g->err, E_NOTLEADER, "another master leads");
+	loop_stop(g->loop);
+}
+
+/* The cluster's CA also signs agents, which must not see the token. */
 static void on_opened(struct rpc_peer *p)
 {
-	const struct master_greeting *g = rpc_peer_arg(p);
-	loop_stop(g->loop);
+	struct master_greeting *g = rpc_peer_arg(p);
+	char name[128];
+	if (g->request.len > 0 && rpc_peer_name(p, name, sizeof(name)) && cstr_starts(name, "master/"))
+		rpc_call_start(p, &g->call, dcos_Method_JOIN, g->request, ANSWER_US, on_reply);
+	else
+		loop_stop(g->loop);
 }
 
 static void on_closed(struct rpc_peer *p, const struct err *e)
 {
 	struct master_greeting *g = rpc_peer_arg(p);
 	g->peer = NULL;
-	*g->err = *e;
+	if (g->err->code == 0)
+		*g->err = *e;
 	loop_stop(g->loop);
 }
 
@@ -43,18 +67,19 @@ static void on_limit(struct loop_timer *t)
 }
 
 /* Sets *e unless a node of the cluster with this CA answers. */
-static void greet(const struct sock_addr *master, const uint8_t ca_sha256[32], struct err *e)
+static void greet(struct sock_addr *master, const uint8_t ca_sha256[32], struct str request, struct err *e)
 {
 	static const struct rpc_handlers handlers = { .opened = on_opened, .closed = on_closed };
 	struct tls_config config = { .tls13_only = true, .verify = TLS_VERIFY_REQUIRED, .pin_ca_sha256 = ca_sha256 };
 	struct tls_ctx *tls;
 	if (tls_ctx_new(&config, &tls, e) != 0)
 		return;
-	struct master_greeting g = { .loop = loop_new(), .err = e };
+	struct master_greeting g = { .loop = loop_new(), .request = request, .master = master, .err = e };
 	g.peer = rpc_connect(g.loop, master, tls, &handlers, &g);
 	loop_timer_start(g.loop, &g.limit, ANSWER_US, on_limit);
 	loop_run(g.loop);
 	loop_timer_stop(&g.limit);
+	rpc_call_cancel(&g.call);
 	rpc_peer_close(g.peer);
 	loop_free(g.loop);
 	tls_ctx_free(tls);
@@ -89,7 +114,7 @@ int join_check(const struct settings *s, struct err *e)
 		if (!s->token && str_eq_c(name, s->address))     /* this master, which may have moved */
 			continue;
 		if (node_master_addr(&n, i, &master, &why) == 0)
-			greet(&master, cluster.ca_sha256, &why);
+			greet(&master, cluster.ca_sha256, STR(""), &why);
 		bool other = strstr(why.text, FOREIGN);
 		found |= why.code == 0;
 		silent |= why.code != 0;
@@ -107,4 +132,28 @@ int join_check(const struct settings *s, struct err *e)
 	return err_set(e, E_TIMEOUT, "no master of --masters answers, and the services keep trying; "
 		       "start the masters, open their TCP port %d, or repeat with other --masters",
 		       RPC_PORT_MASTER);
+}
+
+/* A JOIN without a certificate request only checks the token. */
+int join_check_token(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	AUTO_BUF struct buf request = BUF_INIT;
+	struct node_config config = { .masters = s->masters };
+	struct node n = { .config = &config };
+	struct join_token token;
+	dcos_JoinRequest in = { .token = token.text, .has_master = true, .master = has_master(k) };
+	if (!find_cluster(s, &token) || pb_write(dcos_JoinRequest_fields, &in, &request, NULL) != 0)
+		return 0;
+	for (size_t i = 0; i < node_master_count(&n); i++) {
+		struct sock_addr master;
+		struct err why = { 0 };
+		if (node_master_addr(&n, i, &master, &why) == 0)
+			greet(&master, token.ca_sha256, buf_view(&request), &why);
+		if (why.code == E_NOTLEADER)
+			greet(&master, token.ca_sha256, buf_view(&request), &why);
+		if (why.code == E_DENIED)
+			return err_set(e, E_DENIED, "--join: %.*s; on a master, `dcos-node install token %s` prints one",
+				       (int)strcspn(why.text, ";"), why.text, machine_kind_word(k));
+	}
+	return 0;
 }

@@ -17,10 +17,14 @@
 #define TARGET       UNIT_DIR "/dcos.target"
 #define AT_BOOT_LINK UNIT_DIR "/multi-user.target.wants/dcos.target"
 #define INIT_SCRIPT  "/etc/init.d/dcos-node"
+#define TMPFILES     "/etc/tmpfiles.d/dcos-node.conf"
 #define OUTDATED     RUN_DIR "/outdated"
 #define LOOK_US      (100 * MSEC)
 
-static const char *const start_links[] = { "/etc/rc2.d/S99dcos-node", "/etc/rc3.d/S99dcos-node", "/etc/rc5.d/S99dcos-node" };
+static const char *const start_links[] = {
+	"/etc/rc2.d/S99dcos-node", "/etc/rc3.d/S99dcos-node", "/etc/rc5.d/S99dcos-node",
+	"/etc/rc0.d/K01dcos-node", "/etc/rc6.d/K01dcos-node",
+};
 
 static int systemctl(const char *verb, const char *unit, struct err *e)
 {
@@ -33,14 +37,14 @@ static int systemctl(const char *verb, const char *unit, struct err *e)
 
 bool machine_installed(enum machine_kind *out)
 {
-	for (unsigned k = MACHINE_MASTER; k <= MACHINE_PUBLIC_AGENT; k <<= 1) {
+	unsigned parts = 0;
+	for (unsigned k = MACHINE_MASTER; k <= MACHINE_EDGE; k <<= 1) {
 		AUTO_FREE char *marker = xasprintf(ROLES_DIR "/%s", machine_kind_marker((enum machine_kind)k));
-		if (access(marker, F_OK) != 0)
-			continue;
-		*out = (enum machine_kind)k;
-		return true;
+		if (access(marker, F_OK) == 0)
+			parts |= k;
 	}
-	return false;
+	*out = (enum machine_kind)parts;
+	return parts != 0;
 }
 
 bool machine_has_original(void)
@@ -72,7 +76,7 @@ static int remove_file(const char *path, struct err *e)
 static bool is_wanted(struct str unit, unsigned kinds)
 {
 	for (const struct service *s = services; s->unit; s++)
-		if ((s->kinds & kinds) && str_eq_c(unit, s->unit))
+		if (service_runs_on(s, kinds) && str_eq_c(unit, s->unit))
 			return true;
 	return false;
 }
@@ -120,7 +124,8 @@ static int write_init_script(struct err *e)
 	static const char text[] =
 		"#!/bin/sh\n### BEGIN INIT INFO\n# Provides:          dcos-node\n# Required-Start:    $network $remote_fs\n"
 		"# Required-Stop:     $network $remote_fs\n# Default-Start:     2 3 4 5\n# Default-Stop:      0 1 6\n"
-		"# Short-Description: DC/OS\n### END INIT INFO\nexec " EXECUTABLE " services \"$1\"\n";
+		"# Short-Description: DC/OS\n### END INIT INFO\n"
+		"case $1$RUNLEVEL in stop[06]) set -- shutdown ;; esac\nexec " EXECUTABLE " services \"$1\"\n";
 	if (access("/etc/init.d", F_OK) != 0)
 		return 0;
 	int rc = file_write_text(INIT_SCRIPT, 0755, text, e);
@@ -131,16 +136,27 @@ static int write_init_script(struct err *e)
 	return rc;
 }
 
+/* The master's unit may write to this directory, but not create it. */
+static int provide_edge_dir(struct err *e)
+{
+	int rc = node_mkdirs(EDGE_DIR, 0755, e);
+	if (rc == 0)
+		rc = node_mkdirs("/etc/tmpfiles.d", 0755, e);
+	return rc == 0 ? file_write_text(TMPFILES, 0644, "d " EDGE_DIR "\n", e) : rc;
+}
+
 int machine_write_services(enum machine_kind k, struct err *e)
 {
 	int rc = node_mkdirs(WANTS_DIR, 0755, e);
 	if (rc == 0)
 		rc = remove_other_units(k, e);
 	for (const struct service *s = services; s->unit && rc == 0; s++)
-		if (s->kinds & k)
+		if (service_runs_on(s, k))
 			rc = write_unit(s, e);
 	if (rc == 0)
 		rc = write_target(e);
+	if (rc == 0 && has_edge(k) && systemd_runs())
+		rc = provide_edge_dir(e);
 	if (rc != 0)
 		return rc;
 	return systemd_runs() ? systemctl("daemon-reload", NULL, e) : write_init_script(e);
@@ -159,6 +175,8 @@ int machine_remove_services(struct err *e)
 		rc = remove_file(AT_BOOT_LINK, e);
 	if (rc == 0)
 		rc = remove_file(TARGET, e);
+	if (rc == 0)
+		rc = remove_file(TMPFILES, e);
 	for (size_t i = 0; i < ARRAY_LEN(start_links) && rc == 0; i++)
 		rc = remove_file(start_links[i], e);
 	if (rc == 0)

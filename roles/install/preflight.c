@@ -11,13 +11,11 @@
 #include <sys/syscall.h>
 
 #include "roles/discovery/netcheck.h"
+#include "roles/install/ports.h"
 #include "roles/install/scripts.h"
 
 #define DISK_BYTES_MIN (200 * MIB)
 #define VERSIONS_BYTES_MIN (20 * MIB)      /* the active version and the next */
-
-static const uint16_t master_ports[] = { 80, 1050, 2181, 5000, 5050, 5060, 8080, 8123, 8181, 61053, 62080 };
-static const uint16_t agent_ports[] = { 1050, 5000, 5051, 62080 };
 
 static bool report(const char *what, bool ok, const char *why)
 {
@@ -25,14 +23,11 @@ static bool report(const char *what, bool ok, const char *why)
 	return !ok;
 }
 
-static bool check_ports(enum machine_kind k)
+static bool check_ports(enum machine_kind k, const struct settings *s)
 {
-	const uint16_t *ports = k == MACHINE_MASTER ? master_ports : agent_ports;
-	size_t count = k == MACHINE_MASTER ? ARRAY_LEN(master_ports) : ARRAY_LEN(agent_ports);
-	AUTO_BUF struct buf taken = BUF_INIT;
-	ports_taken(ports, count, &taken);
-	AUTO_FREE char *why = xasprintf("in use: %s; `ss -ltnp` shows by which program", buf_cstr(&taken));
-	return report("that the ports are free", taken.len == 0, why);
+	struct err e = { 0 };
+	bool ok = ports_check_free(s, 0, k, &e) == 0;
+	return report("that the ports are free", ok, e.text);
 }
 
 static bool check_kernel(void)
@@ -107,6 +102,6 @@ int preflight(enum machine_kind k, const struct settings *s)
 	warn_of_networks();
 	failed += report("for an installation of DC/OS itself", !machine_has_original(), "uninstall it first");
 	if (!machine_installed(&installed))      /* otherwise our own services hold the ports */
-		failed += check_ports(k);
+		failed += check_ports(k, s);
 	return failed;
 }

@@ -79,3 +79,12 @@ int program_run(const char *const argv[], struct str input, struct buf *out, str
 		return err_wrap(e, "%s", argv[0]);
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
+
+const char **program_words(struct arena *a, const char *line)
+{
+	const char **argv = arena_array(a, const char *, strlen(line) + 2);
+	size_t count = 0;
+	for (struct str rest = str_of(line); rest.p && rest.len > 0;)
+		argv[count++] = arena_str(a, str_cut(&rest, ' '));
+	return argv;
+}

@@ -68,6 +68,7 @@ static void write_host(struct jw *w, const struct site_progress *p, size_t i)
 {
 	static const struct { enum machine_kind kind; const char *role; } roles_of[] = {
 		{ MACHINE_MASTER, "master" }, { MACHINE_AGENT, "agent" }, { MACHINE_PUBLIC_AGENT, "public_agent" },
+		{ MACHINE_SERVER, "server" },
 	};
 	const struct site_host *host = &p->site->hosts[i];
 	const struct progress_host *h = &p->hosts[i];

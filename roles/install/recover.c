@@ -79,13 +79,13 @@ static int check_lost(struct err *e)
 
 int recover_check(const struct settings *s, enum machine_kind k, bool again, struct err *e)
 {
-	if (s->recover && (k != MACHINE_MASTER || !again))
+	if (s->recover && (!has_master(k) || !again))
 		return err_set(e, E_USAGE, "--recover works only on the surviving master of a cluster");
 	if (s->recover)
 		return check_lost(e);
 	if (!s->restore && (s->passphrase_file || s->no_keys))
 		return err_set(e, E_USAGE, "--restore FILE is missing");
-	if (s->restore && (k != MACHINE_MASTER || again || s->join))
+	if (s->restore && (!has_master(k) || again || s->join))
 		return err_set(e, E_USAGE,
 			       "--restore needs a machine without an installation, and no --join: `dcos-node "
 			       "install master --restore FILE`");

@@ -72,7 +72,7 @@ const char *remote_site_flags(struct arena *a, const struct site *s, bool foundi
 	AUTO_BUF struct buf b = BUF_INIT;
 	if (founding || json_at(yyjson_doc_get_root(s->config), "cluster_name"))
 		buf_printf(&b, "--cluster %s", shell_word(a, s->cluster));
-	if (founding)
+	if (founding && !s->security_is_default)
 		buf_printf(&b, " --security %s", shell_word(a, s->security));
 	add_flags(&b, a, "upstream", s->upstream);
 	add_flags(&b, a, "role-flag", s->role_flags);

@@ -7,11 +7,14 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "net/base/parse.h"
 #include "net/linux/netlink.h"
 #include "net/resolv.h"
 #include "net/sock.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/overlay.h"
+#include "roles/install/networks.h"
+#include "roles/install/ports.h"
 #include "roles/install/scripts.h"
 #include "roles/node/machine/custom_checks.h"
 #include "roles/node/identity/join_token.h"
@@ -25,7 +28,9 @@
 #define SETTINGS_FILE CONF_DIR "/install.conf"
 #define DOCKER_CONFIG CONF_DIR "/docker_credentials"
 #define DOCKER_CONFIG_OWN "/etc/mesosphere/docker_credentials"    /* written by the operator */
+#define ACME_CA       CONF_DIR "/acme-ca.pem"
 #define NO_PROXY      ".mesos,.thisdcos.directory,.dcos.directory,.zk,127.0.0.1,localhost"
+#define ANYWHERE      0xc0000201    /* 192.0.2.1 is unassigned, so it selects the default route */
 
 #define AT(field) offsetof(struct settings, field)
 const struct flag settings_flags[] = {
@@ -35,12 +40,19 @@ const struct flag settings_flags[] = {
 	{ "public",     FLAG_BOOL,   AT(is_public),  "false", 0, 0,   NULL, "install a public agent, for tasks reachable from outside" },
 	{ "ip",         FLAG_STRING, AT(ip),         NULL,    0, 0,   NULL, "address of this machine (default: from the route to the masters)" },
 	{ "ip-detect",  FLAG_STRING, AT(ip_detect),  NULL,    0, 0,   NULL, "script that prints this machine's address" },
+	{ "public-ip",  FLAG_STRING, AT(given_public_ip), NULL, 0, 0, NULL, "its public address, if that is on no interface" },
 	{ "node",       FLAG_STRING, AT(node),       NULL,    0, 0,   NULL, "name of this machine in the cluster (default: host name)" },
 	{ "cluster",    FLAG_STRING, AT(cluster),    "dcos",  0, 0,   NULL, FLAG_UNDER("The cluster") "name of the cluster" },
-	{ "security",   FLAG_STRING, AT(security),   "permissive", 0, 0, NULL, "mode of a new cluster: permissive, strict or disabled" },
+	{ "security",   FLAG_STRING, AT(security),   "strict", 0, 0,  NULL, "mode of a new cluster: strict, permissive or disabled" },
 	{ "superuser",  FLAG_STRING, AT(superuser),  NULL,    0, 0,   NULL, "file with NAME:HASH (default: admin, with a printed password)" },
 	{ "upstream",   FLAG_LIST,   AT(upstream),   NULL,    0, 0,   NULL, "upstream name server; repeatable (default: from /etc/resolv.conf)" },
+	{ "cluster-network", FLAG_LIST, AT(cluster_network), NULL, 0, 0, NULL, "nodes' addresses, for the firewall (default: private network)" },
+	{ "registry-mirror", FLAG_LIST, AT(registry_mirrors), NULL, 0, 0, NULL, "URL of a registry to ask before Docker Hub; repeatable" },
 	{ "role-flag",  FLAG_LIST,   AT(role_flags), NULL,    0, 0,   NULL, "ROLE.FLAG=VALUE for one role, such as agent.attributes=rack:1" },
+	{ "acme-contact", FLAG_STRING, AT(acme_contact), NULL, 0, 0,  NULL, FLAG_UNDER("HTTPS") "your email address; switches on certificates for host names" },
+	{ "acme-directory", FLAG_STRING, AT(acme_directory), NULL, 0, 0, NULL, "URL of the ACME authority (default: Let's Encrypt)" },
+	{ "acme-ca",    FLAG_STRING, AT(acme_ca),    NULL,    0, 0,   NULL, "CA file to verify that URL (default: the system's)" },
+	{ "domain",     FLAG_STRING, AT(page_names), NULL,    0, 0,   NULL, "host name of the cluster's own page and API" },
 	FLAG_END,
 };
 static const struct flag file_flags[] = {    /* only in the settings file */
@@ -50,6 +62,7 @@ static const struct flag file_flags[] = {    /* only in the settings file */
 };
 const struct flag settings_once_flags[] = {    /* not saved */
 	{ "start",      FLAG_BOOL,   AT(start),      "true",  0, 0,   NULL, FLAG_UNDER("This run only") "start the services and wait until they are ready" },
+	{ "firewall",   FLAG_BOOL,   AT(firewall),   "true",  0, 0,   NULL, "add rules to ufw or firewalld; --no-firewall prints them" },
 	{ "preflight",  FLAG_BOOL,   AT(preflight),  "false", 0, 0,   NULL, "only check whether this machine can be installed" },
 	{ "recover",    FLAG_BOOL,   AT(recover),    "false", 0, 0,   NULL, "continue with this master alone after losing the majority" },
 	{ "yes",        FLAG_BOOL,   AT(yes),        "false", 0, 0,   NULL, "do not ask for confirmation" },
@@ -99,7 +112,8 @@ bool settings_have_password(const char *lines)
 {
 	for (struct str rest = str_of(lines); rest.p && rest.len > 0;) {
 		struct str value = str_cut(&rest, '\n'), name = str_trim(str_cut(&value, '='));
-		if (str_ends(name, STR("password")) || (value.p && str_find(value, '@') >= 0))
+		if (str_ends(name, STR("password")) ||
+		    (value.p && str_find(value, '@') >= 0 && !str_ends(name, STR("acme-contact"))))
 			return true;
 	}
 	return false;
@@ -144,6 +158,9 @@ int settings_read(struct settings *s, int argc, char **argv, int *argi, struct e
 	for (int i = 0; i < argc; i++) {
 		s->ip_is_new |= strcmp(argv[i], "--ip") == 0 || cstr_starts(argv[i], "--ip=");
 		s->masters_are_new |= cstr_starts(argv[i], "--masters");
+		s->page_names_are_new |= cstr_starts(argv[i], "--domain");
+		s->firewall_is_named |= cstr_starts(argv[i], "--firewall") || cstr_eq(argv[i], "--no-firewall") ||
+					cstr_starts(argv[i], "--cluster-network");
 	}
 	if (access(SETTINGS_FILE, R_OK) != 0) {
 		int rc = flag_parse(tables, s, argc, argv, true, argi, e);
@@ -165,6 +182,7 @@ void settings_free(struct settings *s)
 {
 	free(MOVE(s->address));
 	free(MOVE(s->token));
+	free(MOVE(s->administrator));
 	free(MOVE(s->public_ip));
 	free(MOVE(s->domain));
 	flag_free(tables, s);
@@ -224,13 +242,6 @@ static bool first_address(char out[INET_ADDRSTRLEN])
 	return found;
 }
 
-static bool is_here(struct in_addr ip4)
-{
-	struct sockaddr_in own = { .sin_family = AF_INET, .sin_addr = ip4 };
-	AUTO_FD int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	return fd >= 0 && bind(fd, (struct sockaddr *)&own, sizeof(own)) == 0;
-}
-
 int settings_detect_ip(const char *script, char **out_ip, struct err *e)
 {
 	AUTO_BUF struct buf said = BUF_INIT;
@@ -240,7 +251,7 @@ int settings_detect_ip(const char *script, char **out_ip, struct err *e)
 		return status;
 	struct str text = buf_view(&said), line = str_trim(str_cut(&text, '\n'));
 	AUTO_FREE char *ip = str_dup(line);
-	if (status != 0 || inet_pton(AF_INET, ip, &in) != 1 || !is_here(in))
+	if (status != 0 || inet_pton(AF_INET, ip, &in) != 1 || !networks_is_local(in))
 		return err_set(e, E_INVALID, "the ip-detect script has to print an IPv4 address of "
 			       "this machine, but printed '%s' and ended with status %d; correct it, or "
 			       "leave it out", ip, status);
@@ -271,7 +282,7 @@ bool settings_address_trouble(const char *role, char *out, size_t size)
 	struct in_addr in;
 	if (!installed_address(role, ip) || inet_pton(AF_INET, ip, &in) != 1)
 		return false;
-	if (!is_here(in))
+	if (!networks_is_local(in))
 		(void)snprintf(out, size,
 			       "the cluster knows this machine as %s, which is no longer one of "
 			       "its addresses; run `dcos-node install` to register the new one",
@@ -301,9 +312,9 @@ int settings_find_address(struct settings *s, struct err *e)
 	}
 	if (s->ip && inet_pton(AF_INET, s->ip, &in) != 1)
 		return err_set(e, E_USAGE, "--ip: invalid IPv4 address '%s'", s->ip);
-	if (s->ip && !is_here(in) && s->ip_is_new)
+	if (s->ip && !networks_is_local(in) && s->ip_is_new)
 		return err_set(e, E_USAGE, "--ip: %s is not an address of this machine; see `ip addr`", s->ip);
-	if (s->ip && !is_here(in)) {
+	if (s->ip && !networks_is_local(in)) {
 		printf("%s is no longer an address of this machine.\n", s->ip);
 		free(MOVE(s->ip));
 	}
@@ -311,11 +322,34 @@ int settings_find_address(struct settings *s, struct err *e)
 		s->address = xstrdup(s->ip);
 		return 0;
 	}
-	/* 192.0.2.1 is unassigned (RFC 5737), so it selects the default route. */
-	if (!source_towards_masters(s, found) && !source_towards(0xc0000201, found) && !first_address(found))
+	if (!source_towards_masters(s, found) && !source_towards(ANYWHERE, found) && !first_address(found))
 		return err_set(e, E_NOTFOUND, "this machine has no IPv4 address that others can reach; give one with --ip");
 	s->address = xstrdup(found);
 	return 0;
+}
+
+/* The first server keeps the cluster's traffic off the internet if it can. The others follow it. */
+static void prefer_private_address(struct settings *s)
+{
+	char found[INET_ADDRSTRLEN];
+	if (s->ip || s->ip_detect || s->masters || networks_is_private(s->address) || !networks_private_address(found))
+		return;
+	free(s->address);
+	s->address = xstrdup(found);
+	s->ip = xstrdup(found);
+}
+
+char *settings_nodes(const struct settings *s)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	AUTO_FREE char *around = networks_around(s->address);
+	const char *list = s->cluster_network ? s->cluster_network : around ? around : s->masters;
+	uint32_t ip4;
+	int prefix;
+	for (struct str rest = str_of(list), one; parse_item(&rest, &one);)
+		if (parse_ip4_range(one, &ip4, &prefix))
+			buf_printf(&out, "%s" STR_FMT, out.len > 0 ? "," : "", STR_ARG(one));
+	return xstrdup(buf_cstr(&out));
 }
 
 static void read_name_servers(const char *file, struct buf *out)
@@ -397,12 +431,12 @@ static int take_token(struct settings *s, enum machine_kind k, struct err *e)
 	int rc = file_read_given(s->join, &text, e);
 	if (rc != 0)
 		return err_wrap(e, "--join");
-	if (join_token_read(str_of(text), k == MACHINE_MASTER ? JOIN_MASTER : JOIN_NODE, &token, &why) != 0)
+	if (join_token_read(str_of(text), has_master(k) ? JOIN_MASTER : JOIN_NODE, &token, &why) != 0)
 		return err_set(e, why.code, "--join: %s; on a master, `dcos-node install token %s` prints one", why.text,
-			       k == MACHINE_MASTER ? "master" : "agent");
+			       machine_kind_word(k));
 	rc = check_cluster(&token, e);
 	s->token = xasprintf("%s\n", token.text);
-	return rc == 0 && k != MACHINE_MASTER ? check_secret(&token, e) : rc;
+	return rc == 0 && !has_master(k) ? check_secret(&token, e) : rc;
 }
 
 static bool has_joined(void) { return access(STATE_DIR "/identity/cert.pem", F_OK) == 0 || access(TOKEN_FILE, F_OK) == 0; }
@@ -411,10 +445,10 @@ static int check(const struct settings *s, enum machine_kind k, struct err *e)
 {
 	if ((s->masters || s->masters_are_new) && !s->join && !has_joined())
 		return err_set(e, E_USAGE, "--join is missing: on a master, `dcos-node install token %s` prints what to enter here",
-			       k == MACHINE_MASTER ? "master" : "agent");
+			       machine_kind_word(k));
 	if (s->join && !s->masters)
 		return err_set(e, E_USAGE, "--masters is missing: the address of a master of the cluster to join");
-	if (k != MACHINE_MASTER && !s->masters)
+	if (!has_master(k) && !s->masters)
 		return err_set(e, E_USAGE, "an agent joins a cluster: give --masters and --join, as `dcos-node install token agent` prints them on a master");
 	if (s->node && !identity_name_ok(s->node))
 		return err_set(e, E_USAGE,
@@ -426,6 +460,70 @@ static int check(const struct settings *s, enum machine_kind k, struct err *e)
 			       "disabled)",
 			       s->security);
 	return 0;
+}
+
+static int check_addresses(const struct settings *s, struct err *e)
+{
+	struct in_addr in;
+	uint32_t ip4;
+	int prefix;
+	if (s->given_public_ip && inet_pton(AF_INET, s->given_public_ip, &in) != 1)
+		return err_set(e, E_USAGE, "--public-ip: invalid IPv4 address '%s'", s->given_public_ip);
+	for (struct str rest = str_of(s->cluster_network), one; parse_item(&rest, &one);)
+		if (!parse_ip4_range(one, &ip4, &prefix))
+			return err_set(e, E_USAGE, "--cluster-network: expected addresses or ranges such as "
+				       "10.0.0.0/16, not '" STR_FMT "'", STR_ARG(one));
+	return 0;
+}
+
+bool settings_is_email(const char *text)
+{
+	const char *at = strchr(text, '@');
+	return at && at > text && strchr(at, '.') && !strpbrk(text, " ,<\n");
+}
+
+static int check_https(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	AUTO_FREE char *ca = NULL;
+	uint8_t digest[32];
+	struct url u;
+	if (!has_master(k) && (s->acme_contact || s->acme_directory || s->acme_ca || s->page_names))
+		return err_set(e, E_USAGE, "an agent orders no certificates; give --domain and --acme-… to a server or master");
+	if (s->acme_contact && !settings_is_email(s->acme_contact))
+		return err_set(e, E_USAGE, "--acme-contact: expected one email address, not '%s'", s->acme_contact);
+	if (s->acme_directory && !url_parse(s->acme_directory, &u))
+		return err_set(e, E_USAGE, "--acme-directory: expected a URL, not '%s'", s->acme_directory);
+	if (s->acme_ca && (file_read(s->acme_ca, &ca, e) != 0 || (ca[0] && pki_cert_sha256(ca, digest, e) != 0)))
+		return err_wrap(e, "--acme-ca needs a file with PEM certificates");
+	/* A further server gets its record only once it works. */
+	for (struct str rest = str_of(s->page_names), one; s->page_names_are_new && !s->masters && parse_item(&rest, &one);) {
+		AUTO_FREE char *name = str_dup(one);
+		if (networks_check_name(name, s->public_ip, e) != 0)
+			return err_wrap(e, "--domain");
+	}
+	return 0;
+}
+
+/* An empty value removes a saved setting. */
+static void drop_empty(struct settings *s)
+{
+	char **values[] = { &s->given_public_ip, &s->cluster_network, &s->registry_mirrors,
+			    &s->acme_contact, &s->acme_directory, &s->page_names };
+	for (size_t i = 0; i < ARRAY_LEN(values); i++)
+		if (cstr_eq(*values[i], ""))
+			free(MOVE(*values[i]));
+}
+
+/* A server's page answers at its public address too, so its certificate needs that. */
+static void find_public_address(struct settings *s, enum machine_kind k)
+{
+	char found[INET_ADDRSTRLEN];
+	if (s->given_public_ip) {
+		free(s->public_ip);
+		s->public_ip = xstrdup(s->given_public_ip);
+	} else if (!s->public_ip && has_edge(k) && source_towards(ANYWHERE, found)) {
+		s->public_ip = xstrdup(found);
+	}
 }
 
 static int run_scripts(struct settings *s, struct err *e)
@@ -444,17 +542,23 @@ int settings_complete(struct settings *s, enum machine_kind k, struct err *e)
 	s->masters = given ? known_masters_lines(given) : NULL;
 	if (s->masters && !s->masters[0])        /* an unset variable of a script */
 		free(MOVE(s->masters));
+	drop_empty(s);
 	int rc = check(s, k, e);
+	if (rc == 0)
+		rc = check_addresses(s, e);
 	if (rc == 0)
 		rc = take_role_flags(s, e);
 	if (rc == 0)
 		rc = take_token(s, k, e);
 	if (rc == 0)
 		rc = settings_find_address(s, e);
+	if (rc == 0 && has_edge(k) && !has_joined())
+		prefer_private_address(s);
 	if (rc == 0)
 		rc = run_scripts(s, e);
+	find_public_address(s, k);
 	find_upstream(s);
-	return rc;
+	return rc == 0 ? check_https(s, k, e) : rc;
 }
 
 /* ---- files ---- */
@@ -496,23 +600,64 @@ static const char *find_docker_config(void)
 	return access(DOCKER_CONFIG_OWN, F_OK) == 0 ? DOCKER_CONFIG_OWN : NULL;
 }
 
+static void add_master_lines(struct buf *out, const struct settings *s, enum machine_kind k)
+{
+	add_line(out, "acme-contact", s->acme_contact);
+	add_line(out, "acme-directory", s->acme_directory);
+	add_line(out, "acme-ca", access(ACME_CA, F_OK) == 0 ? ACME_CA : NULL);
+	add_line(out, "acme-names", s->page_names);
+	if (has_edge(k))
+		buf_printf(out, "edge-dir = " EDGE_DIR "\nadminrouter-port = %d\nadminrouter-tls-port = %d\n",
+			   SERVER_ROUTER_PORT, SERVER_ROUTER_TLS_PORT);
+}
+
+static void add_agent_lines(struct buf *out, const struct settings *s, enum machine_kind k)
+{
+	AUTO_FREE char *nodes = settings_nodes(s);
+	if (s->guards_host_ports)
+		add_line(out, "host-ports-from", nodes[0] ? nodes : s->address);
+	add_line(out, "docker-config", find_docker_config());
+	add_list(out, "registry-mirror", s->registry_mirrors);
+	if (!has_master(k))
+		return;
+	buf_puts(out, "protect-host = true\ndisk-watch-interval = 5secs\nwithheld-ports = ");
+	ports_to_withhold(s, k, out);
+	buf_putc(out, '\n');
+}
+
+/* The edge takes none of the flags that the roles share. */
+static void add_edge_lines(struct buf *out, const struct settings *s)
+{
+	AUTO_FREE char *lb_port = settings_role_flag(s->role_flags, "lb.http-port");
+	buf_printf(out, "lb-url = http://%s:%s\ninternal-addr = 127.0.0.1\n", s->address, lb_port ? lb_port : "62080");
+	if (access("/proc/net/if_inet6", F_OK) == 0)
+		buf_puts(out, "bind-addr = ::\n");
+	add_role_flags(out, "edge", s->role_flags);
+}
+
 void settings_role_text(const struct settings *s, enum machine_kind k, const struct service *row, struct buf *out)
 {
 	bool is_master = strcmp(row->role, "master") == 0;
+	if (service_is_edge(row)) {
+		add_edge_lines(out, s);
+		return;
+	}
 	buf_printf(out, "# Written by `dcos-node install`. Settings of your own belong into " STATE_DIR "/%s.env: NAME=VALUE, with the names that\n"
 			"# `dcos-node %s --help` shows in brackets. They have priority and are kept.\n", row->role, row->role);
 	add_line(out, "ip", s->address);
 	add_line(out, "node", s->node);
 	add_line(out, "cluster", s->cluster);
 	add_list(out, "masters", s->masters);
-	if (k == MACHINE_MASTER && !is_master)
+	if (has_master(k) && !is_master)
 		add_line(out, "masters", s->address);
-	if (s->masters && (is_master || k != MACHINE_MASTER))    /* other roles of a master use its identity */
+	if (s->masters && (is_master || !has_master(k)))    /* other roles of a master use its identity */
 		add_line(out, "join-token-file", TOKEN_FILE);
 	if (strcmp(row->role, "dns") == 0)
 		add_upstreams(out, s);
 	if (strcmp(row->role, "agent") == 0)
-		add_line(out, "docker-config", find_docker_config());
+		add_agent_lines(out, s, k);
+	if (is_master)
+		add_master_lines(out, s, k);
 	if (is_master || strcmp(row->role, "agent") == 0)
 		add_line(out, "domain", s->domain);
 	buf_puts(out, row->flags);
@@ -532,14 +677,13 @@ static int check_role_names(const char *role_flags, struct err *e)
 			return err_set(e, E_USAGE,
 				       "--role-flag " STR_FMT
 				       ": expected ROLE.FLAG=VALUE, where ROLE is master, agent, "
-				       "dns, lb, log or registry",
+				       "edge, dns, lb, log or registry",
 				       STR_ARG(line));
 	}
 	return 0;
 }
 
-/* Return the value of a flag such as "master.tls-cert", or NULL. The caller frees it. */
-static char *role_flag_value(const char *role_flags, const char *name)
+char *settings_role_flag(const char *role_flags, const char *name)
 {
 	for (struct str rest = str_of(role_flags ? role_flags : ""); rest.p && rest.len > 0;) {
 		struct str value = str_cut(&rest, '\n'), key = str_cut(&value, '=');
@@ -566,11 +710,11 @@ static bool service_finds(const char *file)
 static int check_files(const char *role_flags, struct err *e)
 {
 	static const char *const names[] = { "master.tls-cert", "master.tls-key", "master.acme-ca", "master.credentials", "master.whitelist" };
-	AUTO_FREE char *cert = role_flag_value(role_flags, names[0]);
-	AUTO_FREE char *key = role_flag_value(role_flags, names[1]);
+	AUTO_FREE char *cert = settings_role_flag(role_flags, names[0]);
+	AUTO_FREE char *key = settings_role_flag(role_flags, names[1]);
 	struct tls_ctx *tls = NULL;
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-		AUTO_FREE char *file = role_flag_value(role_flags, names[i]);
+		AUTO_FREE char *file = settings_role_flag(role_flags, names[i]);
 		if (file && access(file, R_OK) != 0)
 			return err_sys(e, "--role-flag %s: read '%s'", names[i], file);
 		if (file && !service_finds(file))
@@ -591,9 +735,10 @@ static int check_service(const struct settings *s, enum machine_kind k, const st
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	AUTO_BUF struct buf said = BUF_INIT;
-	AUTO_FREE char *file = xasprintf("--config=" CONF_DIR "/.%s.check", row->role);
-	const char *const argv[] = { "/proc/self/exe", row->role, file, NULL };
-	const char *path = strchr(file, '=') + 1;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *path = arena_printf(&a, "/run/dcos-install.%s.check", row->role);
+	const char *role = service_is_edge(row) ? "lb --edge" : row->role;
+	const char **argv = program_words(&a, arena_printf(&a, "/proc/self/exe %s --config=%s", role, path));
 	settings_role_text(s, k, row, &text);
 	int rc = file_write(path, 0600, buf_view(&text), e);
 	if (rc != 0)
@@ -610,10 +755,8 @@ int settings_check(const struct settings *s, enum machine_kind k, struct err *e)
 	int rc = check_role_names(s->role_flags, e);
 	if (rc == 0)
 		rc = check_files(s->role_flags, e);
-	if (rc == 0)
-		rc = node_mkdirs(CONF_DIR, 0755, e);
 	for (const struct service *row = services; row->unit && rc == 0; row++)
-		if (row->kinds & k)
+		if (service_runs_on(row, k))
 			rc = check_service(s, k, row, e);
 	return rc;
 }
@@ -685,7 +828,8 @@ static int take_files(const struct settings *s, enum machine_kind k, bool *chang
 {
 	const struct { const char *given, *path; int mode; } files[] = {
 		{ s->proxy_env,                                  PROXY_ENV,           0600 },
-		{ k == MACHINE_MASTER ? NULL : s->docker_config, DOCKER_CONFIG,       0600 },
+		{ has_agent(k) ? s->docker_config : NULL,        DOCKER_CONFIG,       0600 },
+		{ s->acme_ca,                                    ACME_CA,             0644 },
 		{ s->checks,                                     CUSTOM_CHECKS_FILE,  0644 },
 		{ s->ip_detect_public,                           DETECT_IP_PUBLIC,    0755 },
 		{ s->fault_domain_detect,                        DETECT_FAULT_DOMAIN, 0755 },
@@ -707,8 +851,8 @@ static int write_settings(const struct settings *s, bool *changed, struct err *e
 	AUTO_BUF struct buf out = BUF_INIT;
 	for (const struct flag *f = settings_flags; f->name; f++) {
 		AUTO_BUF struct buf value = BUF_INIT;
-		if (strcmp(f->name, "join") == 0 || strcmp(f->name, "superuser") == 0)      /* their files have been consumed */
-			continue;
+		if (cstr_eq(f->name, "join") || cstr_eq(f->name, "superuser") || cstr_eq(f->name, "acme-ca"))
+			continue;                /* their files have been consumed */
 		flag_value_text(f, s, &value);
 		add_list(&out, f->name, buf_cstr(&value));
 	}
@@ -718,6 +862,7 @@ static int write_settings(const struct settings *s, bool *changed, struct err *e
 
 int settings_write(const struct settings *s, enum machine_kind k, bool *out_changed, struct err *e)
 {
+	bool needs_no_restart;           /* the edge follows its file, and no service reads install.conf */
 	*out_changed = false;
 	int rc = node_mkdirs(CONF_DIR, 0755, e);
 	if (rc == 0)
@@ -731,10 +876,10 @@ int settings_write(const struct settings *s, enum machine_kind k, bool *out_chan
 	for (const struct service *row = services; row->unit && rc == 0; row++) {
 		AUTO_BUF struct buf text = BUF_INIT;
 		AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", row->role);
-		if (!(row->kinds & k))
+		if (!service_runs_on(row, k))
 			continue;
 		settings_role_text(s, k, row, &text);
-		rc = write_conf(path, &text, buf_cstr(&text), out_changed, e);
+		rc = write_conf(path, &text, buf_cstr(&text), service_is_edge(row) ? &needs_no_restart : out_changed, e);
 	}
-	return rc == 0 ? write_settings(s, out_changed, e) : rc;
+	return rc == 0 ? write_settings(s, &needs_no_restart, e) : rc;
 }

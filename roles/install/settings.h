@@ -30,8 +30,17 @@ struct settings {
 	char *public_ip, *domain;           /* their results, set by settings_complete; or NULL */
 	char *proxy_env, *docker_config, *checks;        /* files to copy */
 	char *superuser;       /* file with the administrator's NAME:HASH; "-": stdin */
+	char *administrator;   /* its hash and name, a line each */
 	char *security;        /* mode of a new cluster: "permissive" … */
 	bool security_changed; /* since an earlier installation */
+	char *cluster_network; /* FLAG_LIST; see settings_nodes */
+	char *given_public_ip;
+	char *page_names;      /* --domain */
+	bool page_names_are_new;
+	char *acme_contact, *acme_directory, *acme_ca;
+	char *registry_mirrors;             /* FLAG_LIST */
+	bool firewall, firewall_is_named;   /* the latter: by a flag of this command line */
+	bool guards_host_ports;             /* the agent has to, because the firewall does not */
 	bool is_public;
 	bool start;
 	bool preflight;
@@ -46,6 +55,11 @@ int settings_read(struct settings *s, int argc, char **argv, int *argi, struct e
 void settings_free(struct settings *s);
 /* Whether lines of NAME=VALUE hold a password, by a name or as part of a URL. */
 bool settings_have_password(const char *lines);
+bool settings_is_email(const char *text);
+/* Return the value of a flag such as "master.tls-cert", or NULL. The caller frees it. */
+char *settings_role_flag(const char *role_flags, const char *name);
+/* Return the addresses of the cluster's nodes, comma-separated; "" if unknown. The caller frees them. */
+char *settings_nodes(const struct settings *s);
 /* Run the scripts, find address and resolvers, normalize lists, and read the token. E_USAGE. */
 int settings_complete(struct settings *s, enum machine_kind k, struct err *e);
 /* Fill in only `address`. E_NOTFOUND. */
@@ -74,6 +88,8 @@ int settings_write_public_ip(const struct settings *s, struct err *e);
  * does: E_CONFLICT if one belongs to another cluster, else E_TIMEOUT.
  */
 int join_check(const struct settings *s, struct err *e);
+/* Ask the masters whether they would accept the token, without spending it. E_DENIED. */
+int join_check_token(const struct settings *s, enum machine_kind k, struct err *e);
 
 /* ---- recover.c ---- */
 
@@ -84,11 +100,10 @@ int recover_state(struct settings *s, struct err *e);
 
 /* ---- close.c ---- */
 
-/*
- * Before the services start, record that a new cluster needs an administrator. E_INVALID for a bad
- * --superuser.
- */
+/* Before the services start, close a new node, and record that a new cluster needs an administrator. */
 int close_plan(const struct settings *s, enum machine_kind k, struct err *e);
+/* Check the file of --superuser and keep its contents. E_INVALID. */
+int close_read_superuser(struct settings *s, struct err *e);
 /* Accept a changed --security only if the running cluster has that mode already. E_USAGE. */
 int close_check_mode(const struct settings *s, struct err *e);
 /* Whether the cluster requires logins, as far as this machine knows. */

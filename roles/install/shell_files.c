@@ -78,15 +78,20 @@ bool shell_files_is_default(const char *path)
 }
 
 /* Make the log of Mesos available where DC/OS has it, unless a file is there. */
-int shell_files_link_log(enum machine_kind k, struct err *e)
+static int link_log(bool master, struct err *e)
 {
-	bool master = k == MACHINE_MASTER;
 	const char *dir = master ? STATE_DIR "/mesos/log" : "/var/log/mesos";
 	AUTO_FREE char *path = xasprintf("%s/mesos-%s.log", dir, master ? "master" : "agent");
 	int rc = node_mkdirs(dir, 0755, e);
 	if (rc == 0)
 		(void)symlink(master ? STATE_DIR "/master.log" : STATE_DIR "/agent.log", path);
 	return rc;
+}
+
+int shell_files_link_log(enum machine_kind k, struct err *e)
+{
+	int rc = has_master(k) ? link_log(true, e) : 0;
+	return rc == 0 && has_agent(k) ? link_log(false, e) : rc;
 }
 
 /* Make `dcos` and `dcos-node` available in every shell. */

@@ -12,6 +12,7 @@
 #include "net/base/map.h"
 #include "net/tls/sha512_crypt.h"
 #include "net/yaml.h"
+#include "roles/install/settings.h"
 
 const char *const site_file_names[SITE_FILES] = {
 	"ip-detect", "ip-detect-public", "fault-domain-detect",
@@ -43,7 +44,7 @@ static void add_host(struct site *s, struct site_problems *p, const char *key, c
 	}
 	for (size_t i = 0; i < s->count; i++)
 		if (strcmp(s->hosts[i].ip, h.ip) == 0) {
-			site_problem(p, key, arena_printf(&s->arena, "%s is given twice; a machine is a master or an agent, not both", h.ip));
+			site_problem(p, key, arena_printf(&s->arena, "%s is given twice; for a master that runs tasks, name it only in server_list", h.ip));
 			return;
 		}
 	if (s->count == SITE_HOSTS_MAX)
@@ -83,6 +84,8 @@ static void read_hosts(struct site *s, struct site_problems *p)
 	int64_t port = get_int(s, p, "ssh_port", 22, 1, 65535);
 	size_t before = p->count;
 	s->hosts = arena_array(&s->arena, struct site_host, SITE_HOSTS_MAX);
+	add_hosts(s, p, "server_list", MACHINE_SERVER, port);
+	s->server_count = s->count;
 	add_hosts(s, p, "master_list", MACHINE_MASTER, port);
 	s->master_count = s->count;
 	bool balanced = cstr_starts(site_text(s, "master_discovery", ""), "master_http_load");
@@ -91,7 +94,7 @@ static void read_hosts(struct site *s, struct site_problems *p)
 	else if (s->master_count == 0 && p->count == before)
 		site_problem(p, "master_list", "Must set master_list, no way to calculate value.");
 	else if (s->master_count > 0 && (s->master_count % 2 == 0 || s->master_count > 7))
-		site_problem(p, "master_list", arena_printf(&s->arena, "has %zu masters; a majority decides, so there should be 1, 3, 5 or 7",
+		site_problem(p, s->server_count > 0 ? "server_list" : "master_list", arena_printf(&s->arena, "has %zu masters; a majority decides, so there should be 1, 3, 5 or 7",
 							   s->master_count));
 	add_hosts(s, p, "agent_list", MACHINE_AGENT, port);
 	add_hosts(s, p, "public_agent_list", MACHINE_PUBLIC_AGENT, port);
@@ -215,7 +218,8 @@ static void read_security(struct site *s, struct site_problems *p)
 	const char *name = site_text(s, "superuser_username", NULL), *hash = site_text(s, "superuser_password_hash", NULL);
 	bool login = strcmp(site_text(s, "oauth_enabled", "true"), "false") != 0 || name;
 	struct str setting;
-	s->security = site_text(s, "security", login ? "permissive" : "disabled");
+	s->security = site_text(s, "security", login ? "strict" : "disabled");
+	s->security_is_default = login && !site_text(s, "security", NULL);
 	if (strcmp(site_text(s, "oauth_enabled", "true"), "false") == 0 && strcmp(s->security, "disabled") != 0)
 		s->note = arena_printf(&s->arena,
 				       "the cluster requires a login because %s is set; "
@@ -282,6 +286,9 @@ int site_parse(struct site *s, const char *path, struct str text, struct site_pr
 	s->ssh_options = site_text(s, "extra_ssh_options", "");
 	s->parallelism = get_int(s, out_problems, "ssh_parallelism", 20, 1, 100);
 	s->timeout_us = get_int(s, out_problems, "process_timeout", 120, 1, 100000) * SEC;
+	const char *contact = site_text(s, "acme_contact", NULL);
+	if (contact && !settings_is_email(contact))
+		site_problem(out_problems, "acme_contact", "has to be one email address");
 	read_hosts(s, out_problems);
 	read_resolvers(s, out_problems);
 	read_scripts(s, path, out_problems);

@@ -37,7 +37,8 @@ struct site {
 	const char *balancer;          /* load balancer in place of master_list, or NULL */
 	int64_t parallelism, timeout_us;
 	struct site_host *hosts;       /* masters first */
-	size_t count, master_count;
+	size_t count, master_count, server_count;    /* servers count as masters too */
+	bool security_is_default;      /* then an existing cluster keeps its mode */
 };
 
 /* An invalid key and its message, which is printed or shown beside the web installer's field. */

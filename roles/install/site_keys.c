@@ -10,6 +10,7 @@
 #include "roles/install/settings.h"
 
 static const char *const used[] = {
+	"acme_contact", "server_list",
 	"agent_list", "cluster_docker_credentials", "cluster_docker_credentials_enabled",
 	"cluster_docker_registry_url", "cluster_name", "custom_checks", "dcos_overlay_encryption",
 	"dcos_overlay_network", "dns_forward_zones", "dns_search", "exhibitor_address",
@@ -285,6 +286,7 @@ static void split_role_flags(struct site *s, struct str rest)
 static void read_role_flags(struct site *s, struct site_problems *p)
 {
 	static const struct { const char *key, *flag; } plain[] = {
+		{ "acme_contact",                    "master.acme-contact" },
 		{ "cluster_docker_registry_url",     "agent.registry-mirror" },
 		{ "gc_delay",                        "agent.gc-delay" },
 		{ "marathon_new_group_enforce_role", "master.new-group-enforce-role" },

@@ -62,9 +62,12 @@ static void state_of_row(struct service_state *st, yyjson_val *rows)
 
 /* ---- causes ---- */
 
+bool machine_agent_removed(void) { return access(STATE_DIR "/" REMOVED_FILE, F_OK) == 0; }
+
 bool machine_removed(void)
 {
-	return access(STATE_DIR "/" REMOVED_FILE, F_OK) == 0 || access(STATE_DIR "/" MASTER_EXCLUDED_FILE, F_OK) == 0;
+	return access(STATE_DIR "/" MASTER_EXCLUDED_FILE, F_OK) == 0 ||
+	       (machine_agent_removed() && access(STATE_DIR "/identity/ca.key", F_OK) != 0);
 }
 
 int machine_forget_removed(struct err *e)
@@ -113,6 +116,11 @@ static void find_reason(struct service_state *st)
 			       "command that `dcos-node install token %s` prints on %s master",
 			       st->service->role, is_master(st) ? "another" : "a");
 		st->hopeless = true;
+	} else if (is_agent(st) && machine_agent_removed()) {
+		(void)snprintf(why->text, sizeof(why->text),
+			       "this machine's agent was decommissioned; `dcos-node uninstall` also retires "
+			       "its master, and `dcos-node install agent` starts a new agent");
+		st->hopeless = true;
 	} else if (!log_reason_read(STATE_DIR, st->service->role, why)) {
 		(void)snprintf(why->text, sizeof(why->text), "%s" SEE_LOG "%s.log", st->state, st->service->role);
 	} else {
@@ -147,6 +155,12 @@ static void check_address(struct service_state *st)
 
 /* ---- all services ---- */
 
+static void ask_edge(struct service_state *st)
+{
+	st->ready = edge_is_healthy();
+	(void)str_put(st->state, sizeof(st->state), str_of(!st->ready ? "starting" : systemd_runs() ? "active" : "ready"));
+}
+
 static int find_state(struct service_state *st, yyjson_doc *doc, struct err *e)
 {
 	int rc = 0;
@@ -154,6 +168,8 @@ static int find_state(struct service_state *st, yyjson_doc *doc, struct err *e)
 		state_of_row(st, yyjson_doc_get_root(doc));
 	else
 		rc = ask_systemd(st, e);
+	if (service_is_edge(st->service) && st->pid > 0)
+		ask_edge(st);
 	if (is_master(st) && is_removed(st))     /* it was ready until it learned of its removal */
 		st->ready = false;
 	if (rc == 0 && st->ready)
@@ -177,7 +193,7 @@ int services_states(struct service_state out[SERVICES_MAX], size_t *out_count, s
 		return e->code;
 	AUTO_JSON yyjson_doc *doc = body ? yyjson_read(body, strlen(body), 0) : NULL;
 	for (const struct service *s = services; s->unit && rc == 0; s++) {
-		if (!(s->kinds & kind))
+		if (!service_runs_on(s, kind))
 			continue;
 		struct service_state *st = &out[(*out_count)++];
 		*st = (struct service_state){ .service = s, .state = "stopped" };

@@ -109,11 +109,9 @@ static char **service_env(struct arena *a, const struct service *s)
 static void add_service(struct service_supervisor *s, const struct service *row)
 {
 	struct process *p = &s->processes[s->count];
-	const char **argv = arena_array(&s->arena, const char *, 4);
+	AUTO_FREE char *arguments = service_arguments(row);
+	const char **argv = program_words(&s->arena, arena_printf(&s->arena, "dcos-node %s", arguments));
 	assert(s->count < SERVICES_MAX);
-	argv[0] = "dcos-node";
-	argv[1] = row->role;
-	argv[2] = arena_printf(&s->arena, "--config=" CONF_DIR "/%s.conf", row->role);
 	*p = (struct process){
 		.loop = s->loop, .changed = on_changed, .arg = s,
 		.spec = { .path = EXECUTABLE, .node = "this machine", .name = row->role, .argv = (char *const *)argv, .dir = STATE_DIR,
@@ -202,7 +200,7 @@ int supervisor_run(struct err *e)
 	loop_signal(s.loop, SIGTERM, on_signal, &s);
 	loop_signal(s.loop, SIGINT, on_signal, &s);
 	for (const struct service *row = services; row->unit; row++)
-		if (row->kinds & kind)
+		if (service_runs_on(row, kind))
 			add_service(&s, row);
 	for (size_t i = 0; i < s.count; i++)
 		process_start(&s.processes[i]);
@@ -261,6 +259,20 @@ bool role_hangs(const char *ip, uint16_t port)
 	return k.err.code == E_TIMEOUT;
 }
 
+bool edge_is_healthy(void)
+{
+	char ip[SOCK_ADDR_TEXT] = "127.0.0.1", port[8] = "9090";
+	struct sock_addr at;
+	struct control_call k = { 0 };
+	(void)installed_setting("edge", "internal-addr", ip, sizeof(ip));
+	(void)installed_setting("edge", "stats-port", port, sizeof(port));
+	if (sock_addr_parse(&at, ip, (uint16_t)strtoul(port, NULL, 10), NULL) != 0)
+		return false;
+	ask(&k, &at, GET, "/_haproxy_health_check", HANGS_US);
+	free(k.body);
+	return k.status == 200;
+}
+
 int supervisor_ask(enum http_method method, const char *path, char **out_body, struct err *e)
 {
 	struct sock_addr at;
@@ -295,7 +307,7 @@ bool supervisor_fits(enum machine_kind k)
 	AUTO_JSON yyjson_doc *doc = yyjson_read(body, strlen(body), 0);
 	yyjson_val *rows = yyjson_doc_get_root(doc);
 	for (const struct service *s = services; s->unit; s++)
-		if ((s->kinds & k) && !cstr_eq(json_str(yyjson_arr_get(rows, count++), "unit", ""), s->unit))
+		if (service_runs_on(s, k) && !cstr_eq(json_str(yyjson_arr_get(rows, count++), "unit", ""), s->unit))
 			return false;
 	return count == yyjson_arr_size(rows);
 }

@@ -18,3 +18,5 @@ int supervisor_ask(enum http_method method, const char *path, char **out_body, s
 bool role_hangs(const char *ip, uint16_t port);
 /* Whether a supervisor runs with exactly the services that this version has for the machine. */
 bool supervisor_fits(enum machine_kind k);
+/* Whether a server's edge has its routes. It reports to no supervisor. */
+bool edge_is_healthy(void);

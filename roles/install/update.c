@@ -50,7 +50,7 @@ static int restart_in_turn(struct err *e)
 		if (!states[i].ready)
 			rc = service_restart(states[i].service, e);
 	for (size_t i = 0; i < count && rc == 0; i++)
-		if (states[i].ready)
+		if (states[i].ready && !service_is_edge(states[i].service))
 			rc = restart_one(states[i].service, e);
 	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
 }
@@ -59,7 +59,7 @@ static bool lacks_config(enum machine_kind k)
 {
 	for (const struct service *s = services; s->unit; s++) {
 		AUTO_FREE char *path = xasprintf(CONF_DIR "/%s.conf", s->role);
-		if ((s->kinds & k) && access(path, F_OK) != 0)
+		if (service_runs_on(s, k) && access(path, F_OK) != 0)
 			return true;
 	}
 	return false;
@@ -80,7 +80,7 @@ static int write_configs(struct err *e)
 static int add_detect_ip(enum machine_kind k, struct err *e)
 {
 	char ip[INET_ADDRSTRLEN];
-	const char *role = k == MACHINE_MASTER ? "master" : "agent";
+	const char *role = has_master(k) ? "master" : "agent";
 	if (access(DETECT_IP, F_OK) == 0 || !installed_address(role, ip))
 		return 0;
 	return script_write_detect_ip(ip, e);

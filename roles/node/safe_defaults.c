@@ -24,7 +24,7 @@ static void read_saved_id(const struct node *n, char out[CLUSTER_ID_BYTES])
 		(void)str_put(out, CLUSTER_ID_BYTES, str_trim(str_of(text)));
 }
 
-bool safe_defaults_apply(struct node *n)
+bool safe_defaults_apply(const struct node *n)
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
 	char id[CLUSTER_ID_BYTES] = "";

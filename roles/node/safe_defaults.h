@@ -8,4 +8,4 @@
  * Whether the stricter defaults apply. Reads the view, or the saved id while that is empty or not
  * open. False on a node that has never heard from a master.
  */
-bool safe_defaults_apply(struct node *n);
+bool safe_defaults_apply(const struct node *n);

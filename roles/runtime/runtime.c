@@ -496,13 +496,17 @@ static void set_end(const mesos_v1_TaskInfo *task, const struct image *image, co
 /*
  * In a closed cluster, the apps and jobs of all tenants share one user if they have no image
  * (host_needs.h). Such a task cannot gain privileges, open devices, or see other sandboxes and
- * volumes.
+ * volumes. Beside a master the same holds for other users, and root gets a container's capabilities.
  */
 static void confine(const struct runtime_host *host, struct arena *arena,
 		    const struct runtime_tenancy *tenancy, dcos_ContainerSpec *s)
 {
-	if (!tenancy->confined || !cstr_eq(s->user, HOST_SAFE_USER))
+	if (!tenancy->beside_master && (!tenancy->confined || !cstr_eq(s->user, HOST_SAFE_USER)))
 		return;
+	if (tenancy->beside_master && !s->rights->has_bounding) {
+		s->rights->has_bounding = true;
+		s->rights->bounding = CAPABILITIES_DOCKER;
+	}
 	s->rights->has_no_new_privileges = s->rights->no_new_privileges = true;
 	s->limits->all_devices = false;
 	s->hidden_dir = arena_strdup(arena, host->work_dir);
@@ -569,6 +573,8 @@ int runtime_build(struct runtime_host *host, struct arena *arena, const mesos_v1
 		rc = set_filter(host, arena, l->seccomp, run, limited, r, e);
 	if (rc == 0)
 		rc = set_limits(arena, run, s, e);
+	if (rc == 0 && tenancy->no_swap && !s->limits->has_swap_bytes)
+		s->limits->has_no_swap = s->limits->no_swap = true;
 	if (rc == 0 && !image)
 		confine(host, arena, tenancy, s);
 	set_shm(l, s);

@@ -22,6 +22,8 @@ void runtime_host_fini(struct runtime_host *host);
 struct runtime_tenancy {
 	bool confined;                   /* an app or a job, in a cluster that requires a login */
 	bool separated;                  /* and the cluster separates tenants */
+	bool beside_master;              /* it must not see `hidden`, whatever its user */
+	bool no_swap;                    /* unless it asks for some */
 	dcos_ContainerTmpfs *hidden;     /* directories of the node, for tasks without an image */
 	pb_size_t hidden_count;
 };

@@ -267,7 +267,7 @@ int web_config_success(const char *path, struct buf *out, bool *out_complete, st
 		return rc;
 	}
 	const char *address = json_str(yyjson_doc_get_root(s.config), "public_ip_address", "");
-	bool complete = s.master_count > 0 && s.count > s.master_count;
+	bool complete = s.master_count > 0 && s.count + s.server_count > s.master_count;
 	if (!address[0] && s.master_count > 0)
 		address = s.hosts[0].ip;
 	AUTO_FREE char *url = xasprintf("http://%s", address);
@@ -275,7 +275,7 @@ int web_config_success(const char *path, struct buf *out, bool *out_complete, st
 	jw_obj(&w, NULL);
 	jw_str(&w, "success", complete ? url : "");
 	jw_int(&w, "master_count", complete ? (int64_t)s.master_count : 0);
-	jw_int(&w, "agent_count", complete ? (int64_t)(s.count - s.master_count) : 0);
+	jw_int(&w, "agent_count", complete ? (int64_t)(s.count + s.server_count - s.master_count) : 0);
 	jw_end(&w);
 	site_fini(&s);
 	*out_complete = complete;

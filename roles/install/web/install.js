@@ -42,7 +42,7 @@ function begin() {
 		el('section', { class: 'card' },
 			el('h2', {}, 'What you need'),
 			el('ul', {},
-				el('li', {}, 'machines with Linux 5.3 or newer that reach each other: one, three or five masters, and any number of agents'),
+				el('li', {}, 'machines with Linux 5.3 or newer that reach each other: one, three or five servers or masters, and any number of agents'),
 				el('li', {}, 'a user who may log in to all of them over SSH: root, or one who can use sudo without a password'),
 				el('li', {}, 'the private key of this user, or an ssh-agent that the installer was started with')),
 			el('div', { class: 'buttons' }, button('Begin Installation', setup, 'primary'))));
@@ -118,7 +118,13 @@ function scriptValues(script, config) {
 
 function loginValues(login, config) {
 	const overridden = login !== hasLogin(config) && (config.security || config.superuser_username);
-	return { oauth_enabled: login, ...overridden && { security: login ? 'permissive' : 'disabled' } };
+	return { oauth_enabled: login, ...overridden && { security: login ? 'strict' : 'disabled' } };
+}
+
+/* config.yaml stays valid for DC/OS' own installer while these fields are empty. */
+function serverValues(f, config) {
+	const given = { server_list: words(f.server_list.value), acme_contact: f.acme_contact.value.trim() };
+	return Object.fromEntries(Object.entries(given).filter(([key, value]) => value.length > 0 || key in config));
 }
 
 function values(form, config) {
@@ -127,7 +133,7 @@ function values(form, config) {
 		master_list: words(f.master_list.value), agent_list: words(f.agent_list.value), public_agent_list: words(f.public_agent_list.value),
 		public_ip_address: f.public_ip_address.value.trim(), ssh_user: f.ssh_user.value.trim(), ssh_port: Number(f.ssh_port.value) || f.ssh_port.value,
 		ssh_key: f.ssh_key.value, resolvers: words(f.resolvers.value), telemetry_enabled: f.telemetry_enabled.checked,
-		...scriptValues(f.ip_detect_script.value, config), ...loginValues(f.oauth_enabled.checked, config),
+		...serverValues(f, config), ...scriptValues(f.ip_detect_script.value, config), ...loginValues(f.oauth_enabled.checked, config),
 	};
 }
 
@@ -170,7 +176,8 @@ async function setup() {
 	const form = el('form', { novalidate: true, onsubmit: save },
 		type.message ? el('p', { class: 'card' }, type.message) : null,
 		el('section', { class: 'card' }, el('h2', {}, 'Machines'), el('div', { class: 'fields' },
-			field('master_list', 'Master addresses', 'One, three or five, separated by commas or lines.', area(list(config.master_list))),
+			field('server_list', 'Server addresses', 'One, three or five, separated by commas or lines. Each is master, agent and edge at once; a small site needs nothing else.', area(list(config.server_list))),
+			field('master_list', 'Master addresses', 'Instead of servers, for large clusters: one, three or five that run no apps.', area(list(config.master_list))),
 			field('agent_list', 'Private agent addresses', 'They run your apps.', area(list(config.agent_list))),
 			field('public_agent_list', 'Public agent addresses', 'They run what is to be reached from outside, such as load balancers.', area(list(config.public_agent_list))),
 			field('public_ip_address', 'Public IP of a master', 'Where you log in afterwards, if it differs from the first master’s address.', input(config.public_ip_address ?? '')))),
@@ -180,6 +187,7 @@ async function setup() {
 			keyField(config))),
 		el('section', { class: 'card' }, el('h2', {}, 'Cluster'), el('div', { class: 'fields' },
 			field('resolvers', 'Upstream DNS servers', 'For names outside the cluster. None: those of each machine.', input(list(config.resolvers))),
+			field('acme_contact', 'Email address for HTTPS', 'With it, servers get certificates from Let’s Encrypt for the host names of your apps.', input(config.acme_contact ?? '')),
 			addressFields(config),
 			check('oauth_enabled', 'Authentication', 'Users log in. The password of the administrator is shown after the installation.', hasLogin(config)),
 			check('telemetry_enabled', 'Telemetry', 'This version has none to send. The choice is kept in config.yaml.', isOn(config.telemetry_enabled)))),
@@ -195,7 +203,7 @@ const texts = {
 	deploy: { title: 'Deploy', busy: 'Installing the machines …', good: 'All machines are installed.', next: ['Run Post-Flight', () => start('postflight')], again: 'Retry' },
 	postflight: { title: 'Post-Flight', busy: 'Checking the services …', good: 'All services are ready.', next: ['Continue', success], again: 'Look again' },
 };
-const kinds = { master: 'master', agent: 'agent', public_agent: 'public agent' };
+const kinds = { server: 'server', master: 'master', agent: 'agent', public_agent: 'public agent' };
 const states = { unstarted: 'waiting', running: 'working …', success: 'done', failed: 'failed', terminated: 'not begun' };
 
 async function start(action, again = false) {

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "net/base/log.h"
+#include "roles/node/identity/identity_files.h"
 
 #define JOIN_TIMEOUT_US (4 * SEC)
 #define JOINS_MAX 16
@@ -169,6 +170,26 @@ static void serve_master(struct quorum *q, struct rpc_req *req, struct rpc_peer 
 	identity_refuse_join(req, p, in, &e);
 }
 
+static int check_master_token(struct quorum *q, const char *text, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct join_token token;
+	int rc = join_token_read(str_of(text), JOIN_MASTER, &token, e);
+	if (rc == 0)
+		rc = store_read(q->m->store, &txn, e);
+	return rc == 0 ? book_check_token(txn, token.digest, "", loop_unix_us(q->m->node.loop), e) : rc;
+}
+
+/* `install` asks without a certificate request, before it changes its machine. */
+static void check_only(struct quorum *q, struct rpc_req *req, struct rpc_peer *p, const dcos_JoinRequest *in)
+{
+	struct err e = { 0 };
+	if ((in->master ? check_master_token(q, in->token, &e) : identity_check_token(&q->m->node, in->token, &e)) != 0)
+		identity_refuse_join(req, p, in, &e);
+	else
+		rpc_reply(req, STR(""));
+}
+
 void join_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct quorum *q = quorum_of(p);
@@ -179,6 +200,8 @@ void join_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 		return;
 	if (pb_read(&a, dcos_JoinRequest_fields, payload, &in, &e) != 0)
 		identity_refuse_join(req, p, &in, &e);
+	else if (in.token && !in.csr_pem && !in.node && (!in.master || store_leads(q->m->store)))
+		check_only(q, req, p, &in);
 	else if (!in.master)
 		identity_serve_join(&q->m->node, p, req, &in);
 	else if (store_leads(q->m->store))

@@ -320,22 +320,22 @@ int identity_sign(struct node *n, struct rpc_peer *p, const char *prefix, const 
 	return pki_sign(n->identity.ca_pem, ca_key, in->csr_pem, name, ip[0] ? ip : NULL, IDENTITY_DAYS, out_cert, e);
 }
 
-static int sign_node(struct node *n, struct rpc_peer *p, const dcos_JoinRequest *in, char **out_cert, struct err *e)
+int identity_check_token(struct node *n, const char *given, struct err *e)
 {
 	AUTO_FREE char *token = NULL;
 	int rc = identity_token(n, &token, e);
 	if (rc != 0)
 		return rc;
-	if (!in->token || !secret_eq(in->token, token))
+	if (!given || !secret_eq(given, token))
 		return err_set(e, E_DENIED, "the join token is not this cluster's");
-	return identity_sign(n, p, "node/", in, out_cert, e);
+	return 0;
 }
 
 void identity_serve_join(struct node *n, struct rpc_peer *p, struct rpc_req *req, const dcos_JoinRequest *in)
 {
 	AUTO_FREE char *cert = NULL;
 	struct err e = { 0 };
-	if (sign_node(n, p, in, &cert, &e) != 0)
+	if (identity_check_token(n, in->token, &e) != 0 || identity_sign(n, p, "node/", in, &cert, &e) != 0)
 		identity_refuse_join(req, p, in, &e);
 	else
 		identity_accept_join(n, req, p, in, cert);

@@ -14,3 +14,5 @@ int identity_write(struct node *n, const char *name, const char *text, int mode,
 int identity_file_read(const char *path, char **out, struct err *e);
 /* Load the files into n->identity. prefix is "master/" or "node/". */
 int identity_load(struct node *n, const char *prefix, struct err *e);
+/* On a master: compare a token with the cluster's token for nodes. E_DENIED. */
+int identity_check_token(struct node *n, const char *given, struct err *e);

@@ -16,6 +16,9 @@
 #define CONF_DIR     OPT_DIR "/etc"
 #define BIN_DIR      OPT_DIR "/bin"
 #define EXECUTABLE   BIN_DIR "/dcos-node"
+#define RUN_DIR      "/run/dcos"
+#define EDGE_DIR     "/run/dcos-edge"    /* where a server's master and edge meet */
+#define FIREWALL_UNDO CONF_DIR "/firewall.undo"    /* commands that remove the rules of `install` */
 
 #define PACKAGE_ID_MAX 96
 #define INSTALLED_ADDRESS_MAX 16         /* IPv4 */

@@ -237,6 +237,8 @@ int limits_set(const struct cgroup_host *h, const char *path, pid_t first, const
 		return 0;
 	if (s->rights && s->rights->users && !s->netns && h->v2[0])
 		allow_low_ports(h, path);
+	if (l->no_swap)                          /* unlike v1's memsw, these let the memory limit grow later */
+		(void)write_number(h, path, CGROUP_MEMORY, "memory.swappiness", "memory.swap.max", 0, &(struct err){ 0 });
 	if (l->has_pids_max)
 		rc = write_number(h, path, CGROUP_PIDS, "pids.max", "pids.max", l->pids_max, e);
 	if (rc == 0 && l->has_swappiness)

@@ -440,5 +440,8 @@ int network_clear(const char *dir, struct err *e)
 		free(entries[i]);
 	}
 	free(entries);
-	return job.containers_count > 0 ? network_do(&job, NULL, e) : 0;
+	int rc = job.containers_count > 0 ? network_do(&job, NULL, e) : 0;
+	if (rc == 0)                             /* fails if no container ever had a network */
+		(void)umount2(arena_printf(&a, "%s/" NETWORK_NAMESPACES, dir), MNT_DETACH);
+	return rc;
 }

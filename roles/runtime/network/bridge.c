@@ -26,6 +26,7 @@
 
 #define NEAR_MAX 16
 #define PREFIX6_MAX 96
+#define FORWARD4 "/proc/sys/net/ipv4/ip_forward"
 #define CONF6 "/proc/sys/net/ipv6/conf"
 
 struct bridge {
@@ -163,7 +164,7 @@ static int make_gateway(const struct bridge *b, struct err *e)
 	AUTO_FREE char *localnet = xasprintf("/proc/sys/net/ipv4/conf/%s/route_localnet", b->name);
 	int rc = nl_addr_add(b->name, b->gateway4, b->prefix, e);
 	if (rc == 0)
-		rc = set_kernel("/proc/sys/net/ipv4/ip_forward", "1", e);
+		rc = set_kernel(FORWARD4, "1", e);
 	if (rc == 0 && b->six)
 		rc = add_ip6(b, b->name, b->gateway4, e);
 	if (rc == 0 && b->six)
@@ -383,6 +384,8 @@ static int check(struct arena *a, struct bridge *b, yyjson_val *request, struct 
 	int rc = netns_run(b->call->netns, look, b, e);
 	if (rc == 0)
 		rc = make_rules(b, e);           /* another program may have flushed them */
+	if (rc == 0 && b->gateway)
+		rc = set_kernel(FORWARD4, "1", e);
 	return rc == 0 ? b->call->delegate(a, b->call, json_str(request, "ipam.type", ""), text, &said, e) : rc;
 }
 

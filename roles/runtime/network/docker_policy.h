@@ -9,3 +9,4 @@
  * replies, by a mapped port or from the overlay. The rules are appended, so all others come first.
  */
 void docker_policy_admit(const char *bridge, bool six);
+void docker_policy_forget(const char *bridge);

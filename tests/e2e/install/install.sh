@@ -30,7 +30,7 @@ test_case 'a machine that is not ready is told why, and stays as it is' '
 '
 
 test_case 'one command founds a cluster, one more adds an agent to it' '
-	printf "boss:%s\r\n" "$(openssl passwd -6 secret)" | on m1 "$E2E_BIN" install master --cluster shop --superuser - | tee "$WORK/m1.out"
+	printf "boss:%s\r\n" "$(openssl passwd -6 secret)" | on m1 "$E2E_BIN" install master --cluster shop --security permissive --superuser - | tee "$WORK/m1.out"
 	grep -q "10.9.0.1 is a master of cluster .shop." "$WORK/m1.out"
 	expect 401 POST http://10.9.0.1/acs/api/v1/auth/login "{\"uid\": \"boss\", \"password\": \"guess\"}"
 	expect 200 POST http://10.9.0.1/acs/api/v1/auth/login "{\"uid\": \"boss\", \"password\": \"secret\"}"
@@ -51,7 +51,7 @@ test_case 'one command founds a cluster, one more adds an agent to it' '
 	sed "s/....$/0000/" "$WORK/token" >"$WORK/wrong"
 	not on a1 "$E2E_BIN" install agent --masters 10.9.0.1 --join - <"$WORK/wrong" 2>"$WORK/err"
 	grep "the join token is not this cluster.s; on a master, .dcos-node install token agent. prints one" "$WORK/err"
-	on a1 "$E2E_BIN" uninstall --purge
+	machine_world a1 | diff "$WORK/a1.before" -
 	not on a1 "$E2E_BIN" uninstall
 	on a1 sh -c "umask 077; exec \"\$@\"" - "$E2E_BIN" install agent --masters 10.9.0.1 --join - --role-flag agent.attributes=rack:7 <"$WORK/token"
 	on a1 su nobody -s /bin/sh -c "dcos-node --version && cd /var/lib/mesos/slave"
@@ -549,7 +549,7 @@ test_case 'a master that had a wrong token joins when the command is repeated wi
 	on a1 dcos-node install token master >"$WORK/token"
 	join() { on a2 env "$@" "$E2E_BIN" install master --masters 10.9.0.2 --join -; }
 	sed "s/....$/0000/" "$WORK/token" | not join DCOS_READY_SECONDS=0
-	eventually 20 on a2 grep "cannot join the cluster yet" /var/lib/dcos/master.log
+	machine_world a2 | diff "$WORK/a2.before" -
 	join <"$WORK/token"
 	on a1 dcos-node master members | grep "^a2 .*10.9.0.3"
 '

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/host/protect.h"
+
+#include <sys/sysinfo.h>
+
+#include "net/base/file.h"
+#include "net/base/log.h"
+
+#define SPARED_BYTES (512 * MIB)
+#define SPARED_PART  4 /* of the processes, and of a small machine's memory */
+
+static int64_t kernel_limit(const char *path)
+{
+	AUTO_FREE char *text = NULL;
+	int64_t n;
+	return file_read(path, &text, NULL) == 0 && str_i64(str_trim(str_of(text)), &n) ? n
+											: INT32_MAX;
+}
+
+static void limit(const struct agent *a, enum cgroup_ctl ctl, const char *v1_file,
+		  const char *v2_file, int64_t value)
+{
+	AUTO_FREE char *text = xasprintf("%lld", (long long)value);
+	struct err e = {0};
+	if (cgroup_write(&a->cgroups, a->config.common.cgroup, ctl, v1_file, v2_file, text, &e) !=
+	    0)
+		LOG(WARN, "a limit for all tasks is missing", "limit=%s reason=%s", v2_file,
+		    e.text);
+}
+
+void protect_host(const struct agent *a)
+{
+	struct sysinfo machine;
+	if (!a->config.protect_host || !a->config.isolate || sysinfo(&machine) != 0)
+		return;
+	int64_t bytes = (int64_t)machine.totalram * machine.mem_unit;
+	int64_t pids = MIN(kernel_limit("/proc/sys/kernel/pid_max"),
+			   kernel_limit("/proc/sys/kernel/threads-max"));
+	limit(a, CGROUP_MEMORY, "memory.limit_in_bytes", "memory.max",
+	      bytes - MIN(SPARED_BYTES, bytes / SPARED_PART));
+	limit(a, CGROUP_PIDS, "pids.max", "pids.max", pids - pids / SPARED_PART);
+	/* Half the default weight: on busy processors, the services get twice as much as all tasks. */
+	limit(a, CGROUP_CPU, "cpu.shares", "cpu.weight", a->cgroups.v1[CGROUP_CPU][0] ? 512 : 50);
+}

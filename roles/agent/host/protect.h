@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * --protect-host: bounds what all tasks together take of a machine that is also a master. Limits of
+ * single tasks do not, because they may be raised above the resources, or be absent. disk_guard.c
+ * guards the disk, and tenancy.c the keys.
+ */
+#pragma once
+
+#include "roles/agent/agent.h"
+
+/* Limits the parent cgroup of all containers. Logs the limits that the kernel lacks. */
+void protect_host(const struct agent *a);

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/install/host_firewall.h"
+
+#include <stdio.h>
+
+#include "net/base/map.h"
+#include "net/base/parse.h"
+#include "net/linux/firewall.h"
+#include "roles/discovery/overlay.h"
+
+static const char *const links[] = {"ucr-br0", "m-+", OVERLAY_DEVICE, OVERLAY_WG_DEVICE};
+
+enum opening { OPEN_PORT, OPEN_NODES, OPEN_LINK };
+
+/* The commands for one opening. Each is followed by its port, network or interface. */
+struct firewall_form {
+	enum opening opening;
+	const char *add, *remove;
+	const char *list, *listed; /* a command, and what precedes the subject in its output */
+};
+
+/* clang-format off */
+#define UFW(opening, route, rule) \
+	{ opening, "ufw " route rule, "ufw " route "delete " rule, "ufw show added", "ufw " route rule }
+static const struct firewall_form ufw[] = {
+	UFW(OPEN_PORT,  "",       "allow "),
+	UFW(OPEN_NODES, "",       "allow from "),
+	UFW(OPEN_NODES, "route ", "allow out on ucr-br0 from "),
+	UFW(OPEN_NODES, "route ", "allow out on m-+ from "),
+	UFW(OPEN_LINK,  "",       "allow in on "),
+	UFW(OPEN_LINK,  "route ", "allow in on "),
+	{ 0 },
+};
+/* Both configurations are changed, because a reload would drop the operator's runtime rules. */
+#define FIREWALLD(opening, where, what) \
+	{ opening, "firewall-cmd " where "--add-" what "=", "firewall-cmd " where "--remove-" what "=", \
+	  "firewall-cmd " where "--list-all", " " }
+static const struct firewall_form firewalld[] = {
+	FIREWALLD(OPEN_PORT,  "",                            "port"),
+	FIREWALLD(OPEN_PORT,  "--permanent ",                "port"),
+	FIREWALLD(OPEN_NODES, "--zone=trusted ",             "source"),
+	FIREWALLD(OPEN_NODES, "--permanent --zone=trusted ", "source"),
+	FIREWALLD(OPEN_LINK,  "--zone=trusted ",             "interface"),
+	FIREWALLD(OPEN_LINK,  "--permanent --zone=trusted ", "interface"),
+	{ 0 },
+};
+/* clang-format on */
+
+struct firewall_change {
+	struct arena *arena;
+	const struct firewall_form *forms;
+	bool only_print;
+	const char *before; /* FIREWALL_UNDO */
+	struct buf undo;    /* its next contents */
+	struct map lists;   /* command -> its output */
+	size_t added, failed;
+};
+
+static bool run(struct arena *a, const char *command, struct buf *out)
+{
+	AUTO_BUF struct buf ignored = BUF_INIT;
+	return program_run(program_words(a, command), STR(""), out ? out : &ignored, NULL) == 0;
+}
+
+static bool has_line(const char *text, const char *line)
+{
+	for (struct str rest = str_of(text); rest.p;)
+		if (str_eq_c(str_cut(&rest, '\n'), line))
+			return true;
+	return false;
+}
+
+static bool is_listed(struct firewall_change *c, const struct firewall_form *f, const char *subject)
+{
+	AUTO_BUF struct buf said = BUF_INIT;
+	char *list = map_find_c(&c->lists, f->list);
+	if (!list) {
+		(void)run(c->arena, f->list, &said); /* then adding fails too, and says so */
+		list = arena_strdup(c->arena, buf_cstr(&said));
+		(void)map_put_c(&c->lists, f->list, list);
+	}
+	const char *goes_on = c->forms == ufw ? " comment " : " ";
+	return strstr(list, arena_printf(c->arena, "%s%s\n", f->listed, subject)) ||
+	       strstr(list, arena_printf(c->arena, "%s%s%s", f->listed, subject, goes_on));
+}
+
+static void add_rule(struct firewall_change *c, const struct firewall_form *f, const char *subject)
+{
+	const char *add = arena_printf(c->arena, "%s%s", f->add, subject);
+	const char *undo = arena_printf(c->arena, "%s%s", f->remove, subject);
+	bool missing = !is_listed(c, f, subject);
+	if (missing || has_line(c->before, undo))
+		buf_printf(&c->undo, "%s\n", undo);
+	if (!missing)
+		return;
+	if (!c->only_print && run(c->arena, add, NULL))
+		c->added++;
+	else
+		printf("%s  %s\n",
+		       c->failed++ == 0 ? "The firewall still needs these commands:\n" : "", add);
+}
+
+static void open_all(struct firewall_change *c, enum opening opening, const char *subjects)
+{
+	for (struct str rest = str_of(subjects), one; parse_item(&rest, &one);)
+		for (const struct firewall_form *f = c->forms; f->add; f++)
+			if (f->opening == opening)
+				add_rule(c, f, arena_str(c->arena, one));
+}
+
+static void undo_except(struct arena *a, const char *commands, const char *kept)
+{
+	for (struct str rest = str_of(commands); rest.p && rest.len > 0;) {
+		const char *command = arena_str(a, str_cut(&rest, '\n'));
+		if (command[0] && !has_line(kept, command) && !run(a, command, NULL))
+			printf("A rule stays in the firewall; remove it with: %s\n", command);
+	}
+}
+
+/* ufw gets its rules even while it is off, so that switching it on later breaks nothing. */
+static const struct firewall_form *find_firewall(struct arena *a)
+{
+	AUTO_FREE char *ufw_path = file_program("ufw");
+	AUTO_FREE char *firewalld_path = file_program("firewall-cmd");
+	if (firewalld_path && run(a, "systemctl --quiet is-active firewalld", NULL))
+		return firewalld;
+	return ufw_path ? ufw : NULL;
+}
+
+static void advise_on_other(const char *ports, const char *nodes)
+{
+	char chain[64];
+	if (!firewall_drops(FIREWALL_INPUT, chain))
+		return;
+	printf("The firewall's %s drops packets. With iptables, the cluster needs:\n", chain);
+	if (ports[0])
+		printf("  iptables -I INPUT -p tcp -m multiport --dports 80,443 -j ACCEPT\n");
+	for (struct str rest = str_of(nodes), one; parse_item(&rest, &one);)
+		printf("  iptables -I INPUT -s " STR_FMT " -j ACCEPT\n", STR_ARG(one));
+	for (size_t i = 0; i < ARRAY_LEN(links); i++)
+		printf("  iptables -I INPUT -i %s -j ACCEPT\n", links[i]);
+	printf("`dcos-node help firewall` has the rules for forwarding, and for nft.\n");
+}
+
+bool host_firewall_is_managed(void)
+{
+	return access(FIREWALL_UNDO, F_OK) == 0;
+}
+
+bool host_firewall_passes_host_ports(void)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	return find_firewall(&a) == firewalld;
+}
+
+static int conclude(struct firewall_change *c, const char *ports, const char *nodes, struct err *e)
+{
+	if (c->only_print)
+		return 0;
+	if (c->added > 0)
+		printf("Opened %s for %s%s%scontainers.\n", c->forms == ufw ? "ufw" : "firewalld",
+		       ports[0] ? "ports 80 and 443, " : "", nodes, nodes[0] ? ", " : "");
+	undo_except(c->arena, c->before, buf_cstr(&c->undo));
+	return file_write(FIREWALL_UNDO, 0600, buf_view(&c->undo), e);
+}
+
+int host_firewall_open(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *before = NULL;
+	AUTO_FREE char *nodes = settings_nodes(s);
+	/* Admin Router without logins stays behind the firewall. */
+	bool serves = has_master(k) ? !cstr_eq(s->security, "disabled") : k == MACHINE_PUBLIC_AGENT;
+	const char *ports = serves ? "80/tcp,443/tcp" : "";
+	struct firewall_change c = {.arena = &a,
+				    .forms = find_firewall(&a),
+				    .only_print = !s->firewall,
+				    .undo = BUF_INIT};
+	if (!c.forms) {
+		advise_on_other(ports, nodes);
+		return 0;
+	}
+	c.before = file_read(FIREWALL_UNDO, &before, NULL) == 0 ? before : "";
+	open_all(&c, OPEN_PORT, ports);
+	open_all(&c, OPEN_NODES, nodes);
+	for (size_t i = 0; i < ARRAY_LEN(links); i++)
+		open_all(&c, OPEN_LINK, links[i]);
+	int rc = conclude(&c, ports, nodes, e);
+	buf_fini(&c.undo);
+	map_fini(&c.lists);
+	return rc;
+}
+
+void host_firewall_close(void)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *commands = NULL;
+	if (file_read(FIREWALL_UNDO, &commands, NULL) == 0)
+		undo_except(&a, commands, "");
+}

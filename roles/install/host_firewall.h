@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Opens ufw or firewalld for the cluster by their own commands, so that the rules survive reloads and
+ * reboots, and the operator sees them there. Rules that the operator already has are left alone.
+ */
+#pragma once
+
+#include "roles/install/settings.h"
+
+/* Whether an earlier installation has taken care of the firewall. */
+bool host_firewall_is_managed(void);
+/* Whether the firewall lets everybody reach mapped ports, as firewalld does. */
+bool host_firewall_passes_host_ports(void);
+/* Add the missing rules and remove ours that are no longer needed. With --no-firewall, print them. */
+int host_firewall_open(const struct settings *s, enum machine_kind k, struct err *e);
+/* Remove our rules. Prints the commands that fail. */
+void host_firewall_close(void);

@@ -1,0 +1,120 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A master that runs tasks, without systemd: closed from the start, safe from its tasks, and no harm to its host.
+# shellcheck disable=SC2016
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/machines.sh
+machines_start
+machine m1 10.9.0.1
+on m1 sh -c 'sysctl -qw net.ipv4.ip_forward=0; iptables -P FORWARD ACCEPT; mount -t tmpfs -o size=400m,mode=755 disk /var/lib'
+ip netns add neighbour
+ip -n neighbour link add out up type veth peer name eth1 netns "$(cat "$WORK/machines/m1.init")"
+ip -n neighbour addr add 203.0.113.7/24 dev out
+on m1 sh -c 'ip addr add 203.0.113.2/24 dev eth1; ip link set eth1 up; echo 203.0.113.9 elsewhere.test >>/etc/hosts'
+ip -n neighbour route add default via 203.0.113.2
+ip route add 203.0.113.0/24 via 10.9.0.1
+world() { machine_world m1 | grep -v -e linkdown -e ff00 -e xtables -e '^\s*$'; }
+world >"$WORK/before"
+
+install() { on m1 "$E2E_BIN" install --upstream 10.9.0.254 --registry-mirror http://10.9.0.254:5000 "$@"; }
+refused() { not install "$@" 2>&1; }
+neighbour() { ip netns exec neighbour "$@"; }
+add() { jq -n --arg id "$1" --arg cmd "$2" '{$id, $cmd, cpus: 0.1, mem: 32, taskKillGracePeriodSeconds: 60}'"${3:-}" | on m1 dcos marathon app add; }
+mapped() { curl -fsS -m 1 -o /dev/null http://10.9.0.1:12345/endpoint0; }
+offers() { on m1 dcos node list --json | jq -e "[.[0].resources.ports | scan(\"([0-9]+)-([0-9]+)\") | map(tonumber)] | any(.[0] <= $1 and $1 <= .[1])"; }
+
+test_bad_input_is_named_and_changes_nothing() {
+	refused server --acme-contact nobody | grep 'expected one email address'
+	refused server --domain elsewhere.test | grep 'points to 203.0.113.9.*--public-ip'
+	refused server --cluster-network 10.9.0.0/33 | grep 'expected addresses or ranges'
+	refused server --superuser /etc/hostname | grep NAME:HASH
+	refused master --role-flag master.port=22 | grep 'in use: 22; .*master.port=PORT'
+	world | diff "$WORK/before" -
+}
+
+test_a_master_is_closed_although_its_installation_did_not_end() {
+	install master --ip 10.9.0.1 --start=false --role-flag gen-resolvconf.manage=false
+	on m1 dcos-node services start
+	for url in 443/service/marathon/v2/apps 8080/v2/apps 5050/state 9000/v1/jobs 443/acs/api/v1/users; do
+		CURL_FLAGS=-k expect 401 GET "https://10.9.0.1:$url"
+	done
+	install | grep "Log in as 'admin'"
+	on m1 dcos security status | grep -x strict
+	not on m1 grep 198.51.100.1 /etc/resolv.conf
+}
+
+test_only_nodes_resolve_outside_names_and_strangers_none() {
+	dig +short @10.9.0.1 leader.mesos | grep -x 10.9.0.1
+	dig @10.9.0.1 outside.test | grep REFUSED
+	dig +tcp @10.9.0.1 outside.test | grep REFUSED
+	neighbour dig @10.9.0.1 leader.mesos | grep REFUSED
+	on m1 dig +time=20 @10.9.0.1 outside.test | grep SERVFAIL
+	on m1 dcos-node doctor >"$WORK/doctor" || true
+	grep 'outside names do not resolve' "$WORK/doctor"
+}
+
+test_an_agent_on_a_master_offers_no_port_of_a_component() {
+	on m1 dcos-node install token agent | install agent --masters 10.9.0.1 --join - | grep 'a master and agent'
+	offers 5001
+	for port in 5000 5060 8123 8443 9000; do not offers "$port"; done
+}
+
+test_a_task_sees_no_keys_and_gets_no_swap() {
+	add look 'find /var/lib/dcos /run/dcos -type f >/tmp/seen; touch /tmp/looked; sleep 600'
+	eventually 10 on m1 test -e /tmp/looked
+	on m1 test ! -s /tmp/seen
+	on m1 find /sys/fs/cgroup -path '*/dcos/*-*' '(' -name memory.swappiness -o -name memory.swap.max ')' -exec cat {} + | grep -x 0
+	on m1 find /sys/fs/cgroup -path '*/dcos/pids.max' -exec cat {} + | grep -x '[0-9]*'
+}
+
+test_the_task_that_fills_the_disk_is_killed() {
+	add fill 'mkdir /tmp/once && fallocate -l $(($(df -k --output=avail . | tail -n 1) - 20000))k big; sleep 600' '| .mem = 450'
+	failed() { on m1 dcos marathon app show fill | jq -e '.lastTaskFailure.message | contains("Disk usage")'; }
+	eventually 10 failed
+	on m1 dcos marathon app show look | jq -e '.lastTaskFailure == null'
+}
+
+test_containers_make_the_machine_no_router() {
+	on m1 dcos marathon app add --wait <<-END
+		{"id": "web", "cpus": 0.1, "mem": 32, "networks": [{"mode": "container/bridge"}], "healthChecks": [{"protocol": "TCP"}],
+		 "container": {"docker": {"image": "mhausenblas/simpleservice:0.3.0"}, "portMappings": [{"containerPort": 0, "hostPort": 12345}]}}
+	END
+	mapped
+	# A forwarded packet would be refused instead.
+	not neighbour curl -sS -m 1 http://10.9.0.254:1 2>&1 | grep -F '(28)'
+}
+
+test_mapped_ports_return_after_docker_starts_and_after_a_sysctl_reload() {
+	on m1 sh -c 'iptables -P FORWARD DROP; iptables -N DOCKER-USER; iptables -I FORWARD -j DOCKER-USER'
+	eventually 10 mapped
+	on m1 sysctl -qw net.ipv4.ip_forward=0
+	eventually 10 mapped
+	on m1 sh -c 'iptables -P FORWARD ACCEPT; iptables -D FORWARD -j DOCKER-USER; iptables -X DOCKER-USER'
+}
+
+test_a_shutdown_waits_for_programs_below_a_shell_with_or_without_the_agent() {
+	on m1 tee /tmp/store <<<'trap "sleep 1; touch /tmp/saved; exit" TERM; touch /tmp/up; while :; do sleep 0.2; done'
+	add store 'sh /tmp/store; true'
+	for before in status stop; do
+		eventually 20 on m1 rm /tmp/up
+		on m1 dcos-node services "$before"
+		on m1 env RUNLEVEL=6 /etc/init.d/dcos-node stop
+		on m1 rm /tmp/saved
+		on m1 dcos-node services start
+	done
+}
+
+test_purging_leaves_nothing_but_backups() {
+	eventually 20 mapped
+	on m1 dcos-node backup --passphrase-file /etc/hostname /var/lib/dcos/monday
+	on m1 dcos-node uninstall --purge | grep /var/lib/dcos/monday
+	on m1 sh -ec 'rm /var/lib/dcos/monday; rmdir /var/lib/dcos'
+	on m1 grep -x 0 /proc/sys/net/ipv4/ip_forward
+	world | diff "$WORK/before" -
+}
+
+run_tests
+ip netns del neighbour
+umount /run/netns
+machines_end
