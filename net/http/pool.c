@@ -115,7 +115,7 @@ void http_pool_put(struct loop *l, const struct http_pool_key *key, struct strea
 
 int http_client_trust(struct loop *l, const char *ca_pem, struct err *e)
 {
-	struct tls_config config = { .verify = TLS_VERIFY_REQUIRED, .ca_pem = ca_pem };
+	struct tls_config config = { .verify = ca_pem ? TLS_VERIFY_REQUIRED : TLS_VERIFY_NONE, .ca_pem = ca_pem };
 	struct tls_ctx *fresh;
 	int rc = tls_ctx_new(&config, &fresh, e);
 	if (rc != 0)

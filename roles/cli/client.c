@@ -136,7 +136,7 @@ int client_head_fill(struct cli *c, const char *path, const char *accept, size_t
 		h->lines[n++] = accept ? accept : c->accept;
 	if (path[0] != '/') {
 		h->url = xstrdup(path);
-		return 0;
+		return trust_prepare(c, h->url, e);
 	}
 	const char *base;
 	int rc = cli_url(c, &base, e);
@@ -148,11 +148,11 @@ int client_head_fill(struct cli *c, const char *path, const char *accept, size_t
 	path = moved ? path_in_cluster(c, moved) : path;
 	if (!path) {                             /* another server: it must not get our token */
 		h->url = MOVE(moved);
-		return 0;
+		return trust_prepare(c, h->url, e);
 	}
 	h->url = xasprintf("%s%s", c->urls[at], path);
 	h->lines[n++] = c->authorization;        /* last, because it may be NULL */
-	return 0;
+	return trust_prepare(c, h->url, e);
 }
 
 size_t client_masters_for(const struct cli *c, const char *path) { return path[0] == '/' ? c->url_count : 1; }
@@ -162,8 +162,7 @@ int client_unreachable(const struct cli *c, const char *path, const struct err *
 	if (path[0] != '/' && c->url_count > 0)          /* one master, or another server */
 		return err_set(e, why->code, "%s", why->text);
 	if (strstr(why->text, "certificate is not accepted"))
-		return err_set(e, why->code, "%s; run `dcos cluster setup` with a name in the certificate, and "
-			       "with --ca-certs FILE if its authority is private", why->text);
+		return err_set(e, why->code, "%s; " TRUST_ADVICE, why->text);
 	if (why->code == E_TIMEOUT && cstr_starts(path, "/system/v1/agent/"))
 		return err_set(e, why->code, "%s; `dcos node doctor` checks the agent", why->text);
 	if (c->url_count > 1)
@@ -268,7 +267,8 @@ static void settle_on(struct cli *c, size_t at)
 /* Makes one GET request to the first master, without the token and the caller's own headers. */
 static int ask_first(const struct cli *c, const char *path, struct answer *out, unsigned *out_tls_port, struct err *e)
 {
-	struct cli bare = { .loop = c->loop, .urls = { c->urls[0] }, .url_count = 1, .timeout_us = PROBE_TIMEOUT_US };
+	struct cli bare = { .loop = c->loop, .urls = { c->urls[0] }, .url_count = 1, .timeout_us = PROBE_TIMEOUT_US,
+			    .verify_chosen = c->verify_chosen };
 	struct call_state s = { .cli = &bare, .out = out };
 	answer_fini(out);
 	int rc = call_once(&s, GET, path, NULL, 0, e);
@@ -292,6 +292,7 @@ static int learn_authority(struct cli *c, struct err *e)
 		return rc;
 	(void)fprintf(stderr, "The cluster requires HTTPS. SHA256 fingerprint of its certificate authority:\n%s\n", print);
 	c->authority = MOVE(a.body);
+	c->verify_chosen = true;
 	return 0;
 }
 

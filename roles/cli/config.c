@@ -14,7 +14,6 @@
 #include "net/tls/tls.h"
 #include "roles/cli/cli.h"
 #include "roles/node/access/access.h"
-#include "roles/node/machine/authorities.h"
 #include "roles/node/machine/versions.h"
 #include "store/disk.h"
 
@@ -172,6 +171,64 @@ int config_save_masters(const char *dir, const char *const *urls, size_t count, 
 	return file_write(path, 0600, buf_view(&text), e);
 }
 
+/* ---- the cluster at DCOS_URL ---- */
+
+struct cluster_at {
+	struct url wanted;
+	char *toml;              /* NULL: no known cluster is there */
+	bool tls;                /* it is known by HTTPS */
+};
+
+static bool has_usual_port(const struct url *u) { return u->port == (u->tls ? 443 : 80); }
+
+static bool same_server(const struct url *a, const struct url *b)
+{
+	return str_ieq(a->host, b->host) && str_eq(a->path_query, b->path_query) &&
+	       (a->tls == b->tls ? a->port == b->port : has_usual_port(a) && has_usual_port(b));
+}
+
+/* Addresses are reused, so the attached cluster comes first. */
+static bool match_url(void *arg, struct cluster *cl)
+{
+	struct cluster_at *at = arg;
+	struct cli known = { 0 };
+	struct url u;
+	cli_use_cluster(&known, cl->dir, settings_get(&cl->settings, KEY_URL, ""));
+	for (size_t i = 0; i < known.url_count && (!at->toml || cl->attached); i++) {
+		if (!url_parse(known.urls[i], &u) || !same_server(&u, &at->wanted))
+			continue;
+		free(at->toml);
+		at->toml = xasprintf("%s/dcos.toml", cl->dir);
+		at->tls = u.tls;
+	}
+	cli_fini(&known);
+	return true;
+}
+
+/* Returns the path (heap) of the settings of the known cluster at this URL, or NULL. */
+static char *find_by_url(const char *url, bool *out_tls)
+{
+	struct cli given = { 0 };
+	struct cluster_at at = { .toml = NULL };
+	add_url(&given, str_of(url));
+	if (given.url_count > 0 && url_parse(given.urls[0], &at.wanted))
+		(void)cluster_each(match_url, &at, NULL);        /* without a home none is known */
+	cli_fini(&given);
+	*out_tls = at.tls;
+	return at.toml;
+}
+
+int config_path_in_use(char **out, struct err *e)
+{
+	const char *url = getenv("DCOS_URL");
+	bool tls;
+	if (!url)
+		return config_path(out, e);
+	*out = find_by_url(url, &tls);
+	return *out ? 0 : err_set(e, E_NOTFOUND, "DCOS_URL names a cluster that is not set up; run "
+				  "`dcos cluster setup %s`", url);
+}
+
 /* ---- credentials ---- */
 
 void cli_be(struct cli *c, const char *principal, const char *secret)
@@ -240,38 +297,6 @@ static void load_login(struct cli *c, struct cli_settings *s, const char *toml)
 		cli_be(c, principal ? principal : settings_get(s, KEY_PRINCIPAL, NULL), secret ? secret : settings_get(s, KEY_SECRET, NULL));
 }
 
-const char *config_verify_of_environment(void)
-{
-	const char *verify = getenv("DCOS_SSL_VERIFY");
-	if (verify || getenv("DCOS_TLS_INSECURE"))
-		return verify;
-	verify = getenv("DCOS_TLS_CA_PATH");
-	return !verify && getenv("DCOS_CLI_EXECUTABLE_PATH") ? "true" : verify;
-}
-
-/*
- * Sets up verification from a KEY_VERIFY value; NULL disables it. The system's CAs know only the
- * cluster's public name, so the cluster's own CA is added for the masters' addresses.
- */
-static int load_trust(struct cli *c, const char *verify, const char *toml, struct err *e)
-{
-	AUTO_BUF struct buf ca = BUF_INIT;
-	AUTO_FREE char *own = NULL;
-	c->verify_chosen = verify != NULL;
-	if (!verify || strcmp(verify, "false") == 0)
-		return 0;
-	bool system = strcmp(verify, "true") == 0;
-	int rc = read_authorities(system ? NULL : verify, &ca, e);
-	if (system && toml) {
-		AUTO_FREE char *path = xasprintf("%.*s" CA_FILE, (int)(strrchr(toml, '/') + 1 - toml), toml);
-		if (file_read(path, &own, NULL) == 0)
-			buf_printf(&ca, "\n%s", own);
-	}
-	if (rc == 0)
-		rc = http_client_trust(c->loop, buf_cstr(&ca), e);
-	return rc != 0 ? err_wrap(e, KEY_VERIFY) : 0;
-}
-
 /* ---- HTTPS ---- */
 
 int config_fingerprint(const char *pem, char out[FINGERPRINT_TEXT], struct err *e)
@@ -286,7 +311,7 @@ int config_fingerprint(const char *pem, char out[FINGERPRINT_TEXT], struct err *
 int config_save_tls(const struct cli *c, const char *toml, struct err *e)
 {
 	AUTO_SETTINGS struct cli_settings s = { 0 };
-	AUTO_FREE char *path = xasprintf("%.*s" CA_FILE, (int)(strrchr(toml, '/') + 1 - toml), toml);
+	AUTO_FREE char *path = trust_file(toml);
 	int rc = settings_load(&s, toml, e);
 	if (rc == 0 && c->authority)
 		rc = file_write_text(path, 0600, c->authority, e);
@@ -399,8 +424,9 @@ static int load_service(struct cli *c, struct cli_settings *s, struct err *e)
 static int load_cluster(struct cli *c, struct err *e)
 {
 	AUTO_SETTINGS struct cli_settings s = { 0 };
-	AUTO_FREE char *path = NULL;
 	const char *env_url = getenv("DCOS_URL"), *env_timeout = getenv("DCOS_TIMEOUT");
+	bool known_by_tls = false;
+	AUTO_FREE char *path = env_url ? find_by_url(env_url, &known_by_tls) : NULL;
 	int64_t seconds;
 	int rc = env_url ? 0 : config_path(&path, e);
 	if (rc == E_NOTFOUND && load_installed(c))
@@ -419,15 +445,16 @@ static int load_cluster(struct cli *c, struct err *e)
 		return err_set(e, E_INVALID, "the timeout must be 1 to %d seconds, not '%s'",
 			       TIMEOUT_SECONDS_MAX, timeout);
 	add_url(c, str_of(url));
-	if (path && c->url_count > 0)
+	if (c->url_count == 0)
+		return err_set(e, E_INVALID, "'%s' is not a valid cluster URL", url);
+	if (!env_url)
 		load_masters(c, path);
-	load_login(c, &s, path);
-	rc = load_trust(c, env_url ? config_verify_of_environment() : settings_get(&s, KEY_VERIFY, NULL), path, e);
-	if (rc != 0)
-		return rc;
+	else if (known_by_tls && cstr_starts(c->urls[0], "http://"))
+		cli_use_tls_port(c, 443);        /* its stored token must not travel in plain text */
+	load_login(c, &s, env_url ? NULL : path);
 	if (timeout)
 		c->timeout_us = seconds * SEC;
-	return c->url_count > 0 ? 0 : err_set(e, E_INVALID, "'%s' is not a valid cluster URL", url);
+	return trust_cluster(c, &s, path, e);
 }
 
 int cli_url(struct cli *c, const char **out, struct err *e)
@@ -517,7 +544,10 @@ int config_register(const char *cluster_id, const char *name, const char *const 
 		return rc;
 	AUTO_FREE char *dir = xasprintf("%s/%s", clusters, cluster_id);
 	AUTO_FREE char *toml = xasprintf("%s/dcos.toml", dir);
+	AUTO_FREE char *mark = xasprintf("%s/" VERIFIES_FILE, dir);
 	rc = node_mkdirs(dir, 0700, e);
+	if (rc == 0)
+		rc = file_write_text(mark, 0600, "", e);
 	if (rc == 0)
 		rc = settings_load(&s, toml, e);
 	if (rc == 0)
@@ -566,7 +596,7 @@ int config_rename(const char *cluster_id, const char *name, struct err *e)
 
 int cluster_remove(const char *cluster_id, struct err *e)
 {
-	static const char *const files[] = { "attached", "dcos.toml", "dcos_ca.crt", "masters" };
+	static const char *const files[] = { "attached", "dcos.toml", CA_FILE, VERIFIES_FILE, "masters" };
 	AUTO_FREE char *clusters = NULL;
 	int rc = clusters_dir(&clusters, e);
 	if (rc != 0)

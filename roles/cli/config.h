@@ -7,14 +7,13 @@
 
 #include "roles/cli/cli.h"
 #include "roles/cli/settings.h"
+#include "roles/cli/trust.h"
 
 #define INSTALLED_ROLES "/etc/mesosphere/roles"     /* exists on nodes set up by `dcos-node install` */
 
 #define KEY_TOKEN "core.dcos_acs_token"
 #define KEY_PRINCIPAL "core.mesos_principal"
 #define KEY_SECRET "core.mesos_secret"
-#define KEY_VERIFY "core.ssl_verify"     /* CA file; "true": system CAs; "false" or unset: no verification */
-#define CA_FILE "dcos_ca.crt"            /* in a cluster's directory */
 #define KEY_URL "core.dcos_url"
 #define KEY_NAME "cluster.name"
 #define KEY_MARATHON_URL "marathon.url"
@@ -41,11 +40,6 @@ bool config_log_out(struct cli_settings *s);
  * use.
  */
 bool config_log_in_locally(struct cli *c);
-/*
- * The KEY_VERIFY value for the cluster at DCOS_URL: DCOS_SSL_VERIFY, or what a `dcos` that runs this
- * one as a plugin passes. That is DCOS_TLS_INSECURE, DCOS_TLS_CA_PATH, or neither for the system's CAs.
- */
-const char *config_verify_of_environment(void);
 /* Formats the certificate's SHA-256 as "AB:CD:…", like browsers and openssl. */
 #define FINGERPRINT_TEXT 96
 int config_fingerprint(const char *pem, char out[FINGERPRINT_TEXT], struct err *e);
@@ -63,6 +57,11 @@ int config_attach(const char *cluster_id, struct err *e);
  * overrides the `attached` file. E_NOTFOUND, E_CONFLICT.
  */
 int config_path(char **out, struct err *e);
+/*
+ * The same for the cluster that requests go to. With DCOS_URL that is the one which has a master
+ * there, so that a stored login never reaches another server.
+ */
+int config_path_in_use(char **out, struct err *e);
 /* Calls fn for each cluster until it returns false. Unreadable settings appear empty. */
 int cluster_each(bool (*fn)(void *arg, struct cluster *cl), void *arg, struct err *e);
 /* E_CONFLICT: another cluster has the name. */

@@ -362,10 +362,12 @@ static void export_cluster(struct cli *c, const char *command)
 	AUTO_FREE char *toml = NULL;
 	struct err ignored = { 0 };
 	const char *url;
-	if (cli_url(c, &url, &ignored) != 0 || config_path(&toml, &ignored) != 0 || settings_load(&s, toml, &ignored) != 0)
+	if (cli_url(c, &url, &ignored) != 0)
+		return;
+	if (config_path_in_use(&toml, &ignored) == 0 && settings_load(&s, toml, &ignored) != 0)
 		return;
 	bool token = c->authorization && cstr_starts(c->authorization, header);
-	export_trust(url, getenv("DCOS_URL") ? config_verify_of_environment() : settings_get(&s, KEY_VERIFY, NULL));
+	export_trust(url, trust_setting(url, &s, toml));
 	export_settings(&s, command);
 	(void)setenv("DCOS_URL", url, 1);
 	(void)setenv("DCOS_ACS_TOKEN", token ? c->authorization + strlen(header) : "", 1);

@@ -77,7 +77,7 @@ static int remember_token(const char *token, struct err *e)
 {
 	AUTO_SETTINGS struct cli_settings s = { 0 };
 	AUTO_FREE char *path = NULL;
-	int rc = config_path(&path, e);
+	int rc = config_path_in_use(&path, e);
 	if (rc == 0)
 		rc = settings_load(&s, path, e);
 	if (rc == 0)
@@ -97,7 +97,7 @@ int login_remember(const struct login *l, struct err *e)
 		return err_set(e, E_INVALID,
 			       "names and passwords that contain quotes cannot be stored; set "
 			       "DCOS_USERNAME and DCOS_PASSWORD instead");
-	int rc = config_path(&path, e);
+	int rc = config_path_in_use(&path, e);
 	if (rc == 0)
 		rc = settings_load(&s, path, e);
 	if (rc == 0)
@@ -260,7 +260,7 @@ static int cmd_logout(struct cli *c, struct err *e)
 {
 	AUTO_SETTINGS struct cli_settings s = { 0 };
 	AUTO_FREE char *path = NULL;
-	int rc = config_path(&path, e);
+	int rc = config_path_in_use(&path, e);
 	if (rc == 0)
 		rc = settings_load(&s, path, e);
 	if (rc == 0 && settings_get(&s, KEY_TOKEN, NULL))

@@ -24,12 +24,13 @@ struct cluster_listing {
 	size_t shown;
 };
 
-/* Whether the cluster answers a version request. */
+/* Whether the cluster answers a version request, which carries no login. */
 static bool is_up(struct cli *c, struct cluster *cl, struct answer *out)
 {
 	struct err e = { 0 };
 	cli_use_cluster(c, cl->dir, settings_get(&cl->settings, KEY_URL, ""));
-	return client_get(c, "/dcos-metadata/dcos-version.json", out, &e) == 0;
+	return trust_apply(c, "false", NULL, NULL, &e) == 0 &&
+	       client_get(c, "/dcos-metadata/dcos-version.json", out, &e) == 0;
 }
 
 static bool list_one(void *arg, struct cluster *cl)
@@ -232,16 +233,15 @@ static int keep_trust(const struct cluster_trust *t, struct err *e)
 	AUTO_FREE char *toml = NULL;
 	if (config_path(&toml, e) != 0 || settings_load(&s, toml, e) != 0)
 		return e->code;
-	AUTO_FREE char *path = xasprintf("%.*s" CA_FILE, (int)(strrchr(toml, '/') + 1 - toml), toml);
+	AUTO_FREE char *path = trust_file(toml);
+	const char *setting = t->system ? "true" : t->pem.len > 0 ? path : "false";
 	int rc = 0;
 	if (t->pem.len > 0)
 		rc = file_write(path, 0600, buf_view(&t->pem), e);
 	else
 		(void)unlink(path);
-	if (!t->system && t->pem.len == 0)
-		(void)settings_remove(&s, KEY_VERIFY);
-	else if (rc == 0)
-		rc = settings_put(&s, KEY_VERIFY, str_of(t->system ? "true" : path), true, e);
+	if (rc == 0)
+		rc = settings_put(&s, KEY_VERIFY, str_of(setting), true, e);
 	return rc == 0 ? settings_save(&s, toml, e) : rc;
 }
 
@@ -264,7 +264,11 @@ static int cmd_setup(struct cli *c, struct err *e)
 		return err_set(e, E_INVALID, "'%s' is not a cluster's URL, such as http://192.168.65.90", arg);
 	__attribute__((cleanup(trust_fini))) struct cluster_trust trust = { .pem = BUF_INIT };
 	bool tls = u.tls || client_follow_to_tls(c);
-	int rc = tls && !c->flags.insecure ? learn_trust(c, &trust, e) : 0;
+	(void)unsetenv("DCOS_URL");              /* what follows is stored for the new cluster */
+	(void)unsetenv("DCOS_CLUSTER");
+	int rc = tls ? trust_apply(c, "false", NULL, NULL, e) : 0;       /* until its CA is known */
+	if (rc == 0 && tls && !c->flags.insecure)
+		rc = learn_trust(c, &trust, e);
 	if (rc == 0)
 		rc = login_where_asked(c, &login, e);
 	if (rc == 0)
@@ -309,7 +313,7 @@ static const struct flag remove_flags[] = {
 static const struct flag setup_flags[] = {
 	{ "name", FLAG_STRING, FLAG_AT(name), NULL, 0, 0, NULL, "local name for the cluster (default: its own name)" },
 	{ "insecure", FLAG_BOOL, FLAG_AT(insecure), "false", 0, 0, NULL, "do not verify the certificate" },
-	{ "no-check", FLAG_BOOL, FLAG_AT(insecure), "false", 0, 0, NULL, NULL },
+	{ "no-check", FLAG_BOOL, FLAG_AT(yes), "false", 0, 0, NULL, "trust the cluster's authority without asking" },
 	{ "no-plugin", FLAG_BOOL, FLAG_AT(no_plugin), "false", 0, 0, NULL, "no effect: setup installs no plugins" },
 	{ "ca-certs", FLAG_STRING, FLAG_AT(ca_certs), NULL, 0, 0, NULL, "file with the cluster's certificate authority" },
 	FLAG_YES,

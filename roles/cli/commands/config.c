@@ -106,7 +106,7 @@ static const struct { const char *key, *about; } known_keys[] = {
 	{ KEY_PRINCIPAL, "principal for Mesos authentication; set by `dcos auth login`" },
 	{ KEY_SECRET, "secret for Mesos authentication" },
 	{ KEY_URL, "URL of the cluster, such as http://192.168.65.90" },
-	{ KEY_VERIFY, "CA file that verifies the cluster; true: the system's CAs; false or unset: no check" },
+	{ KEY_VERIFY, "CA file that verifies the cluster; true or unset: the system's CAs; false: no check" },
 	{ "core.timeout", "timeout of one request, in seconds" },
 	{ KEY_JOB_URL, "Metronome for `dcos job`; default: the cluster's own" },
 	{ KEY_MARATHON_URL, "Marathon for `dcos marathon` and `dcos apply`; default: the cluster's own" },

@@ -144,7 +144,7 @@ static int cmd_enable(struct cli *c, struct err *e)
 	if (rc == 0)
 		rc = set_mode(c, mode, e);
 	AUTO_FREE char *settings = NULL;
-	if (rc == 0 && l.token && !getenv("DCOS_URL") && config_path(&settings, &(struct err){ 0 }) == 0)
+	if (rc == 0 && l.token && config_path_in_use(&settings, &(struct err){ 0 }) == 0)
 		rc = login_remember(&l, e);
 	if (rc != 0)
 		return rc;

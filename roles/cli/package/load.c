@@ -21,7 +21,6 @@
 #include "roles/cli/config.h"
 #include "roles/cli/package/bundle.h"
 #include "roles/cli/package/cosmos.h"
-#include "roles/node/machine/authorities.h"
 
 #define TIMEOUT_US HOUR                  /* of one file */
 #define CHECKED_MAX 200                  /* most packages whose templates are checked */
@@ -127,7 +126,7 @@ static void give_login(const struct cli *c, const char *registry)
 	(void)setenv("MESOS_DOCKER_CONFIG", config, 1);
 }
 
-/* A node's certificate has the node's address, but not the names of the cluster. */
+/* A node's certificate has the node's address, but not the cluster's public name. */
 static void name_by_address(struct bundle_load *l)
 {
 	struct ip_range ip;
@@ -146,18 +145,12 @@ static void name_by_address(struct bundle_load *l)
 static int trust_also(struct cli *c, const char *pem, struct err *e)
 {
 	AUTO_SETTINGS struct cli_settings s = { 0 };
-	AUTO_BUF struct buf all = BUF_INIT;
 	AUTO_FREE char *toml = NULL;
-	const char *verify = config_verify_of_environment();
-	struct err none = { 0 };
-	if (!getenv("DCOS_URL") && config_path(&toml, &none) == 0 && settings_load(&s, toml, &none) == 0)
-		verify = settings_get(&s, KEY_VERIFY, NULL);
-	if (!verify || strcmp(verify, "false") == 0)
+	if (c->authority)                    /* learned just now, and in effect */
 		return 0;
-	if (read_authorities(strcmp(verify, "true") == 0 ? NULL : verify, &all, e) != 0)
+	if (config_path_in_use(&toml, NULL) == 0 && settings_load(&s, toml, e) != 0)
 		return e->code;
-	buf_printf(&all, "\n%s", pem);
-	return http_client_trust(c->loop, buf_cstr(&all), e);
+	return trust_apply(c, trust_setting(c->urls[0], &s, toml), toml, pem, e);
 }
 
 /*

@@ -53,7 +53,7 @@ test_case 'dcos sets up a cluster that has a public certificate, and verifies it
 	outside "$WORK/pebble.pem" dcos cluster setup --ca-certs "$WORK/root.pem" https://dcos.example
 	by_address "$WORK/pebble.pem"
 	outside "$WORK/pebble.pem" dcos cluster setup --insecure https://dcos.example
-	not outside "$WORK/pebble.pem" dcos config show core.ssl_verify
+	[ "$(outside "$WORK/pebble.pem" dcos config show core.ssl_verify)" = false ]
 '
 
 test_case 'a given certificate serves its names, and that of the cluster the others' '
