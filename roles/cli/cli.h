@@ -23,6 +23,10 @@ struct cli_flags {
 	char *value, *file, *text_file, *store_id, *description, *public_key, *ca_certs, *cn, *key_algo;
 	char *country, *state, *locality, *organization, *unit, *profile;    /* of a certificate */
 	char *provider, *issuer, *base_url, *client_id, *client_secret;      /* of an identity provider */
+	char *user_claim, *groups_claim, *create_users, *scopes;
+	char *format, *group, *severity, *from, *to, *headers;                  /* of an alert receiver */
+	int64_t for_us;
+	bool wide;
 	bool strict;
 	int64_t key_size;
 	double cpu, mem, disk, gpu;  /* of a quota; negative: not given */

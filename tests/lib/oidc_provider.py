@@ -26,6 +26,8 @@ def modulus():
 def id_token(**claims):
 	now = int(time.time())
 	claims = {"iss": issuer, "aud": "dcos", "sub": "1", "iat": now, "exp": now + 60, "email": "eve@example.com", "email_verified": True, **like, **claims}
+	if claims["sub"] == "1" and claims["email"] not in (None, "eve@example.com"):
+		claims["sub"] = claims["email"]
 	claims = {k: v for k, v in claims.items() if v is not None}
 	part = b64(json.dumps({"alg": "RS256", "kid": "k"}).encode()) + "." + b64(json.dumps(claims).encode())
 	return part + "." + b64(subprocess.run(["openssl", "dgst", "-sha256", "-sign", key], input=part.encode(), capture_output=True, check=True).stdout)

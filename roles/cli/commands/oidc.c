@@ -19,6 +19,24 @@ static int find_base_url(struct cli *c, char **out, struct err *e)
 	return 0;
 }
 
+/* Writes the given flags about claims, and returns whether there are any. */
+static bool write_claims(const struct cli *c, struct jw *w)
+{
+	const struct { const char *name, *value; } fields[] = {
+		{ "user_claim", c->flags.user_claim },
+		{ "groups_claim", c->flags.groups_claim },
+		{ "create_users", c->flags.create_users },
+		{ "scopes", c->flags.scopes },
+	};
+	bool any = false;
+	for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+		if (fields[i].value)
+			jw_str(w, fields[i].name, fields[i].value);
+		any |= fields[i].value != NULL;
+	}
+	return any;
+}
+
 static int cmd_add(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -42,6 +60,7 @@ static int cmd_add(struct cli *c, struct err *e)
 	jw_str(&w, "base_url", own);
 	jw_str(&w, "client_id", c->flags.client_id);
 	jw_str(&w, "client_secret", c->flags.client_secret ? c->flags.client_secret : secret);
+	(void)write_claims(c, &w);
 	if (ca.len > 0)
 		jw_strn(&w, "ca_certs", buf_view(&ca));
 	jw_end(&w);
@@ -61,7 +80,8 @@ static int cmd_modify(struct cli *c, struct err *e)
 	AUTO_FREE char *path = path_of(c);
 	AUTO_FREE char *secret = NULL;
 	struct jw w = jw_start(&body);
-	bool others = c->flags.description || c->flags.issuer || c->flags.base_url || c->flags.ca_certs;
+	jw_obj(&w, NULL);
+	bool others = write_claims(c, &w) || c->flags.description || c->flags.issuer || c->flags.base_url || c->flags.ca_certs;
 	bool ask = !c->flags.client_secret && (c->flags.client_id || !others);
 	int rc = ask ? term_ask("Client secret", true, &secret, e) : 0;
 	if (rc == 0 && c->flags.ca_certs)
@@ -76,7 +96,6 @@ static int cmd_modify(struct cli *c, struct err *e)
 		{ "client_secret", ask ? secret : c->flags.client_secret },
 		{ "ca_certs", ca.len > 0 ? buf_cstr(&ca) : NULL },
 	};
-	jw_obj(&w, NULL);
 	for (size_t i = 0; i < ARRAY_LEN(fields); i++)
 		if (fields[i].value)
 			jw_str(&w, fields[i].name, fields[i].value);
@@ -89,6 +108,15 @@ static int cmd_delete(struct cli *c, struct err *e)
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_FREE char *path = path_of(c);
 	return client_call(c, DELETE, path, NULL, NULL, &a, e);
+}
+
+static int cmd_unbind(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer user = { 0 }, a = { 0 };
+	AUTO_FREE char *user_path = client_path("/acs/api/v1/users", c->args[0], "");
+	AUTO_FREE char *path = xasprintf("%s/subject", user_path);
+	int rc = client_get(c, user_path, &user, e);
+	return rc != 0 ? rc : client_call(c, DELETE, path, NULL, NULL, &a, e);
 }
 
 static int cmd_show(struct cli *c, struct err *e)
@@ -110,6 +138,10 @@ static const struct flag add_flags[] = {
 	{ "client-secret", FLAG_STRING, FLAG_AT(client_secret), NULL, 0, 0, NULL, "client secret; visible to other local users, so prefer the prompt" },
 	{ "c", FLAG_STRING, FLAG_AT(client_secret), NULL, 0, 0, NULL, NULL },
 	{ "ca-certs", FLAG_STRING, FLAG_AT(ca_certs), NULL, 0, 0, NULL, "CA file to verify the provider (default: the system's CAs)" },
+	{ "create-users", FLAG_STRING, FLAG_AT(create_users), NULL, 0, 0, NULL, "domains whose people get a user at their first login; *: all" },
+	{ "groups-claim", FLAG_STRING, FLAG_AT(groups_claim), NULL, 0, 0, NULL, "claim that sets the members of the groups NAME@PROVIDER" },
+	{ "user-claim", FLAG_STRING, FLAG_AT(user_claim), NULL, 0, 0, NULL, "claim with the user's name (default: email)" },
+	{ "scopes", FLAG_STRING, FLAG_AT(scopes), NULL, 0, 0, NULL, "further scopes to ask for, separated by spaces" },
 	{ "description", FLAG_STRING, FLAG_AT(description), NULL, 0, 0, NULL, "description shown to users" },
 	{ "d", FLAG_STRING, FLAG_AT(description), NULL, 0, 0, NULL, NULL },
 	FLAG_END,
@@ -123,5 +155,6 @@ const struct command oidc_commands[] = {
 	{ OIDC " modify",  "<provider>",   1,  1,  add_flags, cmd_modify, "Change the given settings of a provider and keep the others" },
 	{ OIDC " delete",  "<provider>",   1,  1,  NULL,      cmd_delete, "Delete a provider" },
 	{ OIDC " show",    "[<provider>]", 0,  1,  show_flags, cmd_show,  "Show all providers, or one without its secret" },
+	{ OIDC " unbind",  "<user>",       1,  1,  NULL,      cmd_unbind, "Let another account of the provider become this user" },
 	CMD_END,
 };

@@ -10,6 +10,7 @@
 #include "net/protobuf/pb_util.h"
 #include "net/tls/sha512_crypt.h"
 #include "roles/master/iam/iam_int.h"
+#include "roles/master/iam/person.h"
 
 #define BODY_MAX ((size_t)(64 * KIB))
 #define ACS "dcos:adminrouter:acs"
@@ -201,9 +202,18 @@ static void patch_user(struct http_req *r)
 		update_hashed(r, u);
 }
 
+/* A new user of that name must not belong to the same person. */
+static void on_user_deleted(struct http_req *r, void *arg UNUSED, const struct err *e)
+{
+	if (e->code != 0)
+		iam_reply_err(r, e);
+	else
+		person_unbind(r);
+}
+
 static void delete_user(struct http_req *r)
 {
-	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_USER_DELETE, .uid = param(r, 0) }, NULL, iam_done_changed);
+	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_USER_DELETE, .uid = param(r, 0) }, NULL, on_user_deleted);
 }
 
 void iam_write_user(struct jw *w, const char *key, const iam_User *u)
@@ -427,6 +437,7 @@ const struct route iam_routes[] = {
 	{ PUT,         P "/users/{uid}",             put_user,             ACS,              BODY_MAX, "Create a user with a password, or a service account with a public_key" },
 	{ PATCH,       P "/users/{uid}",             patch_user,           ACS " or self",   BODY_MAX, "Change description or password; a new password ends the user's logins" },
 	{ DELETE,      P "/users/{uid}",             delete_user,          ACS,              0,        "Delete a user and their grants" },
+	{ DELETE,      P "/users/{uid}/subject",     person_unbind,        ACS,              0,        "Forget which account of its provider the user is" },
 	{ GET,         "/login",                     get_login_page,       "public",         0,        "A page to log in; ?redirect=" },
 	{ GET,         P "/uiconfig",                get_ui_config,        "public",         0,        "Configuration that DC/OS' UI reads before a login" },
 	{ GET,         "/dcos-metadata/ui-config.json", get_ui_config,     "public",         0,        "The same" },

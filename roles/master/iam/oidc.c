@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Login by OpenID Connect (Core 1.0, authorization code flow; Discovery 1.0). Such a user's uid is
- * an e-mail address, and the user belongs to one provider.
+ * Login by OpenID Connect (Core 1.0, authorization code flow; Discovery 1.0). This file learns who
+ * has come; person.c finds that person's user.
  *
  *   GET …/auth/login?oidc-provider=ID&target=/x
  *       303 to the provider, with a signed state that a cookie binds to this browser
@@ -22,6 +22,7 @@
 #include "net/protobuf/pb_util.h"
 #include "net/tls/tls.h"
 #include "roles/master/iam/iam_int.h"
+#include "roles/master/iam/person.h"
 #include "roles/node/machine/authorities.h"
 
 #define STATE_COOKIE "dcos-oidc-state"
@@ -75,15 +76,13 @@ static void flow_refuse_claims(struct oidc_flow *f, yyjson_val *claims, const ch
 					 f->provider.id, why));
 }
 
-/* The provider has confirmed the address, so its owner may learn that it is not a user here. */
-static void flow_refuse_stranger(struct oidc_flow *f, const char *email, const char *why)
+static const char *user_claim(const iam_Provider *p) { return p->user_claim ? p->user_claim : "email"; }
+
+/* A name with dots is a URL at Auth0, and a path at Keycloak. */
+static yyjson_val *claim_of(yyjson_val *claims, const char *name)
 {
-	struct http_req *r = flow_end(f);
-	login_refuse_saying(r, email, "oidc-login", why,
-			    arena_printf(&r->arena,
-					 "'%s' is not a user of this provider here; an administrator "
-					 "can run `dcos security org users create --provider %s`",
-					 email, f->provider.id));
+	yyjson_val *value = yyjson_obj_get(claims, name);
+	return value || !name ? value : json_at(claims, name);
 }
 
 /* ---- requests to the provider ---- */
@@ -117,7 +116,7 @@ static void on_done(struct http_call *c, const struct http_answer *a, const stru
 	}
 	if (why.code == 0 && json_parse_in(&f->req->arena, str_of(arena_str(&f->req->arena, a->body)), &answer, &why) == 0)
 		f->next(f, answer);
-	else if (json_str(f->claims, "email", NULL))
+	else if (claim_of(f->claims, user_claim(&f->provider)))
 		f->next(f, NULL);                /* UserInfo is optional then, and AD FS refuses it */
 	else
 		iam_reply_fault(flow_end(f), 502, "ERR_PROVIDER",
@@ -201,9 +200,8 @@ static bool lists(yyjson_val *list, const char *wanted)
  * The claim is optional (Core 1.0, 5.1): Microsoft Entra ID and Okta leave it out, and Amazon Cognito
  * may send a string. A token that we did not fetch ourselves needs it, as in DC/OS.
  */
-static bool vouches_for_address(const struct oidc_flow *f, yyjson_val *claims)
+static bool vouches_for_address(const struct oidc_flow *f, yyjson_val *verified)
 {
-	yyjson_val *verified = yyjson_obj_get(claims, "email_verified");
 	return verified ? yyjson_is_true(verified) || yyjson_equals_str(verified, "true") : f->code != NULL;
 }
 
@@ -221,7 +219,7 @@ static const char *fault_of(const struct oidc_flow *f, yyjson_val *claims, int64
 		return "the ID token is from another issuer";
 	if (!is_for_client(claims, f->provider.client_id))
 		return "the ID token is for another client";
-	if (json_int(claims, "exp", 0) <= unix_us / SEC || !yyjson_is_num(yyjson_obj_get(claims, "iat")) || !json_str(claims, "sub", NULL))
+	if (json_int(claims, "exp", 0) <= unix_us / SEC || !yyjson_is_num(yyjson_obj_get(claims, "iat")) || !json_str(claims, "sub", "")[0])
 		return "the ID token has expired, or lacks iat or sub";
 	if (f->nonce && !cstr_eq(json_str(claims, "nonce", NULL), f->nonce))
 		return "the ID token is for another login";
@@ -244,64 +242,28 @@ static struct jwt_key *key_of(yyjson_val *keys, const struct jwt *t)
 	return NULL;
 }
 
-static void on_created(struct http_req *r, void *arg, const struct err *e)
+/* The claim from the ID token, or else from UserInfo. */
+static yyjson_val *either_claim(const struct oidc_flow *f, yyjson_val *info, const char *name)
 {
-	if (e->code != 0)
-		iam_reply_err(r, e);
+	yyjson_val *value = claim_of(f->claims, name);
+	return value ? value : claim_of(info, name);
+}
+
+/* info: the answer of UserInfo, or NULL. */
+static void log_in(struct oidc_flow *f, yyjson_val *info)
+{
+	const char *claim = user_claim(&f->provider);
+	struct person p = {
+		.provider = &f->provider,
+		.subject = json_str(f->claims, "sub", NULL),
+		.name = yyjson_get_str(either_claim(f, info, claim)),
+		.groups = either_claim(f, info, f->provider.groups_claim),
+		.target = f->browser ? f->target : NULL,
+	};
+	if (p.name && cstr_eq(claim, "email") && !vouches_for_address(f, either_claim(f, info, "email_verified")))
+		flow_refuse_claims(f, info ? info : f->claims, "the provider has not verified the e-mail address");
 	else
-		login_proved(r, arg, NULL);
-}
-
-/* Open DC/OS names a user's provider by its issuer, clients of DC/OS Enterprise by its id. */
-static bool is_user_of(const iam_User *u, const iam_Provider *p)
-{
-	return cstr_eq(u->provider_type, "oidc") &&
-	       (cstr_eq(u->provider_id, p->issuer) || cstr_eq(u->provider_id, p->id));
-}
-
-/*
- * Log in a user of this provider. As in DC/OS, the first login to an open cluster without users
- * creates the user.
- */
-static void log_in(struct oidc_flow *f, const char *email)
-{
-	struct http_req *r = f->req;
-	struct iam *iam = r->arg;
-	AUTO_TXN struct kv_txn *txn = NULL;
-	struct err e = { 0 };
-	iam_User u;
-	int rc = store_read(iam->master->store, &txn, &e);
-	bool first = rc == 0 && kv_count(txn, &iam_users) == 0 && access_mode(iam->access) == iam_Mode_DISABLED;
-	if (rc == 0)
-		rc = iam_get(txn, &iam_users, email, iam_User_fields, &r->arena, &u, &e);
-	if (rc == E_NOTFOUND && first) {
-		iam_User *made = arena_new(&r->arena, iam_User);
-		*made = (iam_User){ .uid = arena_strdup(&r->arena, email), .description = arena_strdup(&r->arena, email), .provider_type = (char *)"oidc",
-				    .provider_id = f->provider.issuer };
-		(void)flow_end(f);
-		iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_USER_CREATE, .user = made }, made->uid, on_created);
-	} else if (rc != 0) {
-		flow_refuse_stranger(f, email, "unknown user");
-	} else if (!is_user_of(&u, &f->provider)) {
-		flow_refuse_stranger(f, email, "the user belongs to another provider");
-	} else {
-		bool browser = f->browser;
-		const char *target = f->target;
-		(void)flow_end(f);
-		login_proved_to(r, u.uid, browser ? target : NULL);
-	}
-}
-
-/* claims: of the ID token or of UserInfo. */
-static void check_address(struct oidc_flow *f, yyjson_val *claims)
-{
-	const char *email = json_str(claims, "email", NULL);
-	if (!email)
-		flow_refuse_claims(f, claims, "the provider gave no e-mail address");
-	else if (!vouches_for_address(f, claims))
-		flow_refuse_claims(f, claims, "the provider has not verified the e-mail address");
-	else
-		log_in(f, email);
+		person_log_in(flow_end(f), &p);
 }
 
 /* The answer counts only if it is about the token's user (Core 1.0, 5.3.2) and address. */
@@ -310,18 +272,20 @@ static void on_userinfo(struct oidc_flow *f, yyjson_val *info)
 	const char *email = json_str(f->claims, "email", NULL);
 	bool same = cstr_eq(json_str(info, "sub", NULL), json_str(f->claims, "sub", "")) &&
 		    (!email || cstr_eq(json_str(info, "email", NULL), email));
-	check_address(f, same ? info : f->claims);
+	log_in(f, same ? info : NULL);
 }
 
 /*
- * In the code flow the address may be only in UserInfo (Core 1.0, 5.4). Okta puts it into the ID
- * token, but says only in UserInfo whether it is verified.
+ * In the code flow a claim may be only in UserInfo (Core 1.0, 5.4). Okta puts the address into the
+ * ID token, but says only in UserInfo whether it is verified.
  */
-static void find_address(struct oidc_flow *f)
+static void find_claims(struct oidc_flow *f)
 {
-	bool complete = json_str(f->claims, "email", NULL) && yyjson_obj_get(f->claims, "email_verified");
+	const iam_Provider *p = &f->provider;
+	bool complete = claim_of(f->claims, user_claim(p)) && claim_of(f->claims, "email_verified") &&
+			(!p->groups_claim || claim_of(f->claims, p->groups_claim));
 	if (complete || !f->userinfo_url || !f->access_token) {
-		check_address(f, f->claims);
+		log_in(f, NULL);
 		return;
 	}
 	f->authorization = arena_printf(&f->req->arena, "Authorization: Bearer %s", f->access_token);
@@ -350,7 +314,7 @@ static void on_keys(struct oidc_flow *f, yyjson_val *keys)
 	if (fault)
 		flow_refuse_claims(f, claims, fault);
 	else
-		find_address(f);
+		find_claims(f);
 }
 
 static void on_config_for_keys(struct oidc_flow *f, yyjson_val *config)
@@ -474,7 +438,10 @@ static void on_config_for_login(struct oidc_flow *f, yyjson_val *config)
 	hex_encode(random, sizeof(random), verifier);
 	const char *nonce = challenge_of(&r->arena, str_of(verifier));
 	const char *state = state_write(iam, &r->arena, f->provider.id, f->target, nonce, loop_unix_us(r->loop) + STATE_LIFE_US);
-	buf_printf(&to, "%s%cresponse_type=code&scope=openid%%20email&client_id=", url, strchr(url, '?') ? '&' : '?');
+	buf_printf(&to, "%s%cresponse_type=code&scope=openid%%20email", url, strchr(url, '?') ? '&' : '?');
+	if (f->provider.scopes)
+		url_encode(&to, str_of(arena_printf(&r->arena, " %s", f->provider.scopes)));
+	buf_puts(&to, "&client_id=");
 	url_encode(&to, str_of(f->provider.client_id));
 	buf_puts(&to, "&redirect_uri=");
 	url_encode(&to, str_of(callback_url(&f->provider, &r->arena)));
@@ -637,6 +604,26 @@ void oidc_callback(struct http_req *r)
 
 /* ---- managing providers ---- */
 
+/* Settings that DC/OS does not have. */
+static const struct { const char *name; size_t at; } extras[] = {
+	{ "user_claim",   offsetof(iam_Provider, user_claim) },
+	{ "groups_claim", offsetof(iam_Provider, groups_claim) },
+	{ "create_users", offsetof(iam_Provider, create_users) },
+	{ "scopes",       offsetof(iam_Provider, scopes) },
+};
+
+static char **extra_of(iam_Provider *p, size_t i) { return (char **)((char *)p + extras[i].at); }
+
+/* An empty member removes the setting. */
+static void read_extras(yyjson_val *body, iam_Provider *p)
+{
+	for (size_t i = 0; i < ARRAY_LEN(extras); i++) {
+		const char *text = json_str(body, extras[i].name, NULL);
+		if (text)
+			*extra_of(p, i) = text[0] ? (char *)text : NULL;
+	}
+}
+
 static int write_providers(struct http_req *r, struct kv_txn *txn, struct jw *w, struct err *e)
 {
 	iam_Provider *all;
@@ -665,6 +652,9 @@ static int write_provider(struct http_req *r, struct kv_txn *txn, struct jw *w, 
 	jw_bool(w, "verify_server_certificate", !p.unverified);
 	if (p.ca_certs)
 		jw_str(w, "ca_certs", p.ca_certs);
+	for (size_t i = 0; i < ARRAY_LEN(extras); i++)
+		if (*extra_of(&p, i))
+			jw_str(w, extras[i].name, *extra_of(&p, i));
 	jw_end(w);
 	return 0;
 }
@@ -701,6 +691,7 @@ void oidc_put(struct http_req *r)
 		.client_secret = pb_bytes_put(a, buf_view(&sealed)), .ca_certs = (char *)json_str(body, "ca_certs", NULL),
 		.has_unverified = true, .unverified = !json_bool(body, "verify_server_certificate", true),
 	};
+	read_extras(body, &p);
 	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_PROVIDER_PUT, .provider = &p }, NULL, iam_done_created);
 }
 
@@ -732,6 +723,7 @@ static void patch_fresh(struct http_req *r, void *arg, const struct err *failure
 	patch_text(body, "base_url", &p.base_url);
 	patch_text(body, "client_id", &p.client_id);
 	patch_text(body, "ca_certs", &p.ca_certs);
+	read_extras(body, &p);
 	p.has_unverified = true;
 	p.unverified = !json_bool(body, "verify_server_certificate", !p.unverified);
 	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_PROVIDER_PUT, .provider = &p }, NULL, iam_done_changed);

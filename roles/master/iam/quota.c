@@ -130,16 +130,10 @@ static void changed(struct call *c, const keyval_Answer *a, const struct err *e)
 		http_reply(r, 204, NULL, STR(""));
 }
 
-static void change(struct http_req *r, keyval_OpKind kind, pb_bytes_array_t *value)
+static void change(struct http_req *r, keyval_OpKind kind, struct str value)
 {
 	struct call *c = call_new_for(keyval_of(r), r, changed);
-	c->in.change = arena_new(&c->arena, keyval_Change);
-	c->in.change->ops = arena_new(&c->arena, keyval_Op);
-	c->in.change->ops_count = 1;
-	c->in.change->ops->has_kind = true;
-	c->in.change->ops->kind = kind;
-	c->in.change->ops->key = key_of(&c->arena, r->params[0]);
-	c->in.change->ops->value = value;
+	call_add_op(c, kind, key_of(&c->arena, r->params[0]), value);
 	call_start(c);
 }
 
@@ -154,7 +148,7 @@ void quota_put(struct http_req *r)
 	if (rc != 0)
 		iam_reply_err(r, &e);
 	else
-		change(r, keyval_OpKind_PUT, pb_bytes_put(&r->arena, r->body));
+		change(r, keyval_OpKind_PUT, r->body);
 }
 
-void quota_delete(struct http_req *r) { change(r, keyval_OpKind_DELETE, NULL); }
+void quota_delete(struct http_req *r) { change(r, keyval_OpKind_DELETE, str_of(NULL)); }

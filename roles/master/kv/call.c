@@ -186,6 +186,19 @@ static int check(struct call *c, struct err *e)
 	return request_check(&c->arena, &c->in, e);
 }
 
+keyval_Op *call_add_op(struct call *c, keyval_OpKind kind, const char *key, struct str value)
+{
+	if (!c->in.change)
+		c->in.change = arena_new(&c->arena, keyval_Change);
+	keyval_Change *change = c->in.change;
+	size_t size = change->ops_count * sizeof(keyval_Op);
+	change->ops = arena_resize(&c->arena, change->ops, size, size + sizeof(keyval_Op));
+	keyval_Op *op = &change->ops[change->ops_count++];
+	*op = (keyval_Op){ .has_kind = true, .kind = kind, .key = arena_strdup(&c->arena, key) };
+	op->value = value.p ? pb_bytes_put(&c->arena, value) : NULL;
+	return op;
+}
+
 void call_start(struct call *c)
 {
 	struct err e = { 0 };

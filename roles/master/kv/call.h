@@ -25,6 +25,11 @@ struct call {
 	void *user;                      /* the caller's */
 };
 struct call *call_new(struct keyval *kv);
+/*
+ * Makes the call a change, and adds an operation with copies of key and value (p NULL: none). The
+ * result is valid until the next one is added.
+ */
+keyval_Op *call_add_op(struct call *c, keyval_OpKind kind, const char *key, struct str value);
 /* Runs the call. done may be called before this returns. */
 void call_start(struct call *c);
 void call_cancel(struct call *c);        /* NULL ok; done is not called, but a proposed change may still apply */

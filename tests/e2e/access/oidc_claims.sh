@@ -69,7 +69,7 @@ test_case 'the header follows if the form is refused as by Glewlwyd' '
 test_case 'UserInfo gives the address that an ID token lacks, if it is about the same user' '
 	provide
 	in_browser 200 CLUSTER_ID email=null email_verified=null "$(userinfo 1 true)"
-	in_browser 401 "no e-mail address" email=null email_verified=null "$(userinfo 2 true)"
+	in_browser 401 "no e-mail address" "sub=\"3\"" email=null email_verified=null "$(userinfo 2 true)"
 	in_browser 502 "HTTP 401" email=null email_verified=null
 '
 
