@@ -27,6 +27,7 @@
 #include "roles/agent/network.h"
 #include "roles/agent/operations.h"
 #include "roles/agent/tenancy.h"
+#include "roles/agent/tenant_limits.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/statsd.h"
 #include "roles/mesos/resources.h"
@@ -372,6 +373,8 @@ static int build_spec(struct container *c, struct err *e)
 		rc = volumes_make_missing(s, e);
 	if (rc == 0)
 		rc = log_rules_build(arena, a->config.log_bytes, a->config.log_files, s, e);
+	if (rc == 0)
+		rc = tenant_limits_apply(c, s, e);
 	return rc != 0 ? rc : checks_build(arena, container_info(c), network_ip(c), s, e);
 }
 

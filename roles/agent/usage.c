@@ -5,10 +5,13 @@
  * measured only on demand.
  * With --enforce-container-disk-quota they are measured periodically, and a container that exceeds
  * its disk resources is killed. Source: Mesos' disk/du isolator.
+ * Tenants' tasks always are, together with what they wrote outside the sandbox (tenant_limits.h).
  */
 #include "net/base/log.h"
 #include "roles/agent/executors.h"
 #include "roles/runtime/host/dir_tree.h"
+#include "roles/agent/sandbox.h"
+#include "roles/agent/tenant_limits.h"
 #include "roles/agent/usage.h"
 
 struct disk_usage {
@@ -16,6 +19,7 @@ struct disk_usage {
 	struct loop_timer look;
 	struct work work;
 	char *container_id, *path;       /* sandbox being measured; container_id NULL: idle */
+	char *layer;                     /* its writable layer, if that counts too */
 	int64_t bytes;
 };
 
@@ -44,10 +48,19 @@ int64_t usage_disk_limit(const struct container *c)
 	return (int64_t)(mb * (double)MIB);
 }
 
-static void enforce(struct container *c)
+/* 0: none. */
+static int64_t enforced_limit(const struct container *c)
 {
 	int64_t limit = usage_disk_limit(c);
-	if (!c->agent->config.enforce_disk || limit <= 0 || c->disk_bytes <= limit)
+	if (c->agent->config.enforce_disk && limit > 0)
+		return limit;
+	return tenant_limits_hold(c) ? limit + TENANT_DISK_ALLOWANCE_BYTES : 0;
+}
+
+static void enforce(struct container *c)
+{
+	int64_t limit = enforced_limit(c);
+	if (limit <= 0 || c->disk_bytes <= limit)
 		return;
 	LOG(WARN, "task exceeds its disk quota", "task=%s bytes=%lld limit=%lld", c->task_id, (long long)c->disk_bytes, (long long)limit);
 	container_kill_for_disk(c, c->disk_bytes, limit);
@@ -58,7 +71,7 @@ static void enforce(struct container *c)
 static void on_worker(struct work *w)
 {
 	struct disk_usage *u = container_of(w, struct disk_usage, work);
-	u->bytes = dir_tree_bytes(u->path);
+	u->bytes = dir_tree_bytes(u->path) + (u->layer ? dir_tree_bytes(u->layer) : 0);
 }
 
 static void on_measured(struct work *w)
@@ -73,6 +86,7 @@ static void on_measured(struct work *w)
 	}
 	free(MOVE(u->container_id));
 	free(MOVE(u->path));
+	free(MOVE(u->layer));
 	next(u);
 }
 
@@ -85,6 +99,8 @@ static void next(struct disk_usage *u)
 		c->disk_wanted = false;
 		u->container_id = xstrdup(c->id);
 		u->path = xstrdup(c->sandbox);
+		AUTO_FREE char *writable = sandbox_writable(u->agent, c->id);
+		u->layer = tenant_limits_hold(c) ? xasprintf("%s/upper", writable) : NULL;
 		work_submit(u->agent->node.loop, &u->work, on_worker, on_measured);
 	}
 }
@@ -103,7 +119,7 @@ static void on_look(struct loop_timer *timer)
 {
 	struct disk_usage *u = container_of(timer, struct disk_usage, look);
 	map_each(&u->agent->by_container, row)
-		if (usage_disk_limit(row->value) > 0)
+		if (enforced_limit(row->value) > 0)
 			(void)usage_disk(row->value);
 	loop_timer_start(u->agent->node.loop, timer, u->agent->config.disk_usage_us, on_look);
 }
@@ -112,6 +128,5 @@ void usage_start(struct agent *a)
 {
 	a->usage = xcalloc(1, sizeof(*a->usage));
 	a->usage->agent = a;
-	if (a->config.enforce_disk)
-		on_look(&a->usage->look);
+	on_look(&a->usage->look);
 }

@@ -4,6 +4,7 @@
 #include "roles/master/iam/iam.h"
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/metronome/metronome_int.h"
+#include "roles/master/metronome/run_quota.h"
 #include "roles/master/timeline/timeline.h"
 #include "roles/mesos/task.h"
 
@@ -109,7 +110,10 @@ bool metronome_explain(struct metronome *me, const char *id, struct arena *a, st
 	jw_str(w, "kind", "job");
 	jw_str(w, "id", id);
 	write_summary(j, loop_unix_us(me->loop), a, w);
-	if (spec)
+	const char *full = spec ? run_quota_exceeded(me, a, spec) : NULL;
+	if (full)
+		jw_str(w, "waitingFor", arena_printf(a, "the quota of group %s has no room for it", full));
+	else if (spec)
 		marathon_explain_task(me->master->marathon, spec, me->framework_id, a, w);
 	else if (waiting)
 		jw_str(w, "waitingFor", e.text);

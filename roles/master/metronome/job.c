@@ -2,6 +2,7 @@
 #include "roles/master/metronome/job.h"
 
 #include <ctype.h>
+#include <math.h>
 
 #include "net/base/closest.h"
 #include "net/base/map.h"
@@ -426,6 +427,8 @@ static int read_members(struct job_definition *d, yyjson_val *job, struct err *e
 	d->dependencies = arena_array(&d->arena, char *, yyjson_arr_size(dependencies) + 1);
 	yyjson_arr_foreach(dependencies, i, n, row)
 		d->dependencies[d->dependency_count++] = arena_strdup(&d->arena, json_str(row, "id", ""));
+	d->cpus_milli = llround(MIN(json_num(job, "run.cpus", 0), 1e9) * 1000);
+	d->mem_milli = llround(MIN(json_num(job, "run.mem", 0), 1e9) * 1000);
 	d->timeout_us = json_int(job, "run.timeoutSeconds", 0) * SEC;
 	d->retry = cstr_eq(json_str(restart, "policy", ""), "ON_FAILURE");
 	int64_t seconds = json_int(restart, "activeDeadlineSeconds", -1);

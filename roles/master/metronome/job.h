@@ -25,6 +25,7 @@ struct job_definition {
 	char *json;                    /* canonical, with schedules */
 	struct schedule *schedules;
 	size_t schedule_count;
+	int64_t cpus_milli, mem_milli;          /* of one run */
 	char **dependencies;           /* jobs that have to succeed first */
 	size_t dependency_count;
 	int64_t timeout_us;            /* run.timeoutSeconds; 0: none */

@@ -8,6 +8,7 @@
 #include "roles/master/marathon/scheduler/match.h"
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/metronome/metronome_int.h"
+#include "roles/master/metronome/run_quota.h"
 
 #define REFUSE_SECONDS 120.0          /* a new run revives offers at once */
 #define TASKS_PER_OFFER 100
@@ -103,7 +104,8 @@ static void cut(struct launch_batch *b, struct run_size *least)
 			continue;
 		}
 		struct run_size needs = { r->spec->cpus_milli, r->spec->mem_milli };
-		if (!size_fits(needs, room) || match_offer(r->spec, NULL, at, &pool, loop_rnd(me->loop), &taken) != 0) {
+		if (!size_fits(needs, room) || run_quota_exceeded(me, &b->arena, r->spec) ||
+		    match_offer(r->spec, NULL, at, &pool, loop_rnd(me->loop), &taken) != 0) {
 			refused = (struct run_size){ MIN(refused.cpus, needs.cpus), MIN(refused.mem, needs.mem) };
 			it_next = list_entry(r->alike.prev, struct run, alike)->queued.next;
 		} else if (add_task(b, r, &taken, &e) != 0) {

@@ -22,11 +22,13 @@ void job_set_user(struct http_req *r, yyjson_mut_doc *doc, yyjson_mut_val *job,
 		  const struct job_definition *before)
 {
 	yyjson_mut_val *run = yyjson_mut_obj_get(job, "run");
-	if (host_use_is_free(door_of(r), r) || yyjson_mut_is_obj(yyjson_mut_obj_get(run, "docker")) ||
-	    yyjson_mut_is_obj(yyjson_mut_obj_get(run, "ucr")))
+	bool has_image = yyjson_mut_is_obj(yyjson_mut_obj_get(run, "docker")) ||
+			 yyjson_mut_is_obj(yyjson_mut_obj_get(run, "ucr"));
+	if (host_use_is_free(door_of(r), r))
 		return;
 	struct spec *old = spec_of(before);
-	if (host_use_sets_user(door_of(r), r, old))
+	host_use_set_limits(door_of(r), r, doc, job, old);
+	if (!has_image && host_use_sets_user(door_of(r), r, old))
 		host_use_set_user(doc, run);
 	spec_free(old);
 }

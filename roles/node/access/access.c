@@ -254,6 +254,13 @@ static bool is_plain(const char *text)
 	return text && text[strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:/._@-")] == '\0';
 }
 
+/* Such a grant would end the separation of tenants, so a refusal does not suggest it. */
+static bool is_sweeping(const struct missing *m)
+{
+	return cstr_eq(m->rid, "dcos:adminrouter:acs") || cstr_eq(m->rid, SUPERUSER_RID) ||
+	       (cstr_eq(m->rid, PERMISSION_APPS ":/") && m->may != MAY_READ);
+}
+
 static const char *forbidden_text(struct arena *a, const struct missing *m)
 {
 	const char *refusal = "You are not authorized to perform this operation";
@@ -263,6 +270,9 @@ static const char *forbidden_text(struct arena *a, const struct missing *m)
 		refusal = arena_printf(a, "%s: %s", refusal, m->reason);
 	if (!is_plain(m->rid) || !is_plain(m->uid))
 		return arena_printf(a, "%s; `dcos security why` tells what is missing.", refusal);
+	if (is_sweeping(m))
+		return arena_printf(a, "%s. Missing permission: %s %s. That is for administrators; ask one "
+				    "to do this.", refusal, m->rid, may_name(m->may));
 	return arena_printf(a, "%s. Missing permission: %s %s. An administrator can grant it: dcos security org users grant %s %s %s", refusal, m->rid,
 			    may_name(m->may), m->uid, m->rid, may_name(m->may));
 }

@@ -200,6 +200,25 @@ static bool is_scheduler(const struct facts *f)
 	return false;
 }
 
+/* ---- resources ---- */
+
+bool host_has_limits(const mesos_v1_Labels *labels)
+{
+	for (size_t i = 0; labels && i < labels->labels_count; i++)
+		if (cstr_eq(labels->labels[i].key, HOST_LIMITS_LABEL))
+			return true;
+	return false;
+}
+
+/* A limit for CPUs does no harm: the others get their shares first. */
+static bool lifts_memory_limit(const struct facts *f)
+{
+	for (size_t i = 0; i < f->task->limits_count; i++)
+		if (cstr_eq(f->task->limits[i].key, "mem"))
+			return host_has_limits(f->labels);
+	return false;
+}
+
 /* ---- the rule ---- */
 
 #define PRIVILEGED PERMISSION_HOST ":privileged"
@@ -248,6 +267,8 @@ static const struct feature {
 	  "differs from the app's id" },
 	{ is_scheduler,        ZOOKEEPER,  { "the label " SDK_SCHEDULER_LABEL },
 	  "lets the task store data in the masters' ZooKeeper" },
+	{ lifts_memory_limit,  PERMISSION_HOST_RESOURCES, { "resourceLimits.mem" },
+	  "lets the task use memory that no quota counts; raise mem instead" },
 };
 
 static void read_facts(struct arena *a, const mesos_v1_TaskInfo *task, struct facts *f)

@@ -14,6 +14,10 @@
 /* The only Linux user that a task without an image may use without a permission. */
 #define HOST_SAFE_USER "nobody"
 
+/* A task with this label has limits on processes, disk and logs (roles/agent/tenant_limits.h). */
+#define HOST_LIMITS_LABEL "DCOS_TENANT_LIMITS"
+#define PERMISSION_HOST_RESOURCES PERMISSION_HOST ":resources"
+
 /* The kind of definition, which decides how a refusal names the field. */
 enum host_form { HOST_APP, HOST_POD, HOST_JOB, HOST_FORMS };
 
@@ -25,6 +29,7 @@ struct host_need {
 
 /* A list in the arena; NULL: the task needs none. A task without a user runs as root. */
 struct host_need *host_needs(struct arena *a, const mesos_v1_TaskInfo *task, enum host_form form);
+bool host_has_limits(const mesos_v1_Labels *labels);         /* NULL ok */
 bool host_has_image(const mesos_v1_TaskInfo *task);
 /* The "NAME:PORT" that a label of a port, or of the whole task, asks for; NULL: it is no VIP. */
 const char *host_vip_of_label(const char *key, const char *value, bool of_port);

@@ -150,6 +150,13 @@ static void resolv_conf(const dcos_ContainerSpec *s, struct buf *out)
 	resolv_line("options", s->resolv_options, s->resolv_options_count, out);
 }
 
+/* As in Docker: df and Java read it. One that the image has stays. */
+static void link_mtab(int root_fd)
+{
+	AUTO_FD int etc_fd = paths_open(root_fd, "/etc", O_PATH | O_DIRECTORY);
+	(void)!symlinkat("/proc/mounts", etc_fd, "mtab");
+}
+
 static int write_etc(const dcos_ContainerSpec *s, int root_fd, struct err *e)
 {
 	AUTO_BUF struct buf resolv = BUF_INIT, hosts = BUF_INIT;
@@ -172,6 +179,7 @@ static int write_etc(const dcos_ContainerSpec *s, int root_fd, struct err *e)
 		rc = paths_make_file(root_fd, "/etc/hosts", buf_cstr(&hosts), hosts.len, e);
 	if (rc == 0)
 		rc = paths_make_file(root_fd, "/etc/hostname", name, strlen(name), e);
+	link_mtab(root_fd);
 	/* programs detect containers by this file */
 	return rc != 0 ? rc : paths_make_file(root_fd, "/.dockerenv", "", 0, e);
 }
@@ -530,6 +538,37 @@ static int put_empty_over(const char *dir, struct err *e)
 	return rc != 0 ? rc : put_over(dir, &empty, e);
 }
 
+/* Whether the definition puts a volume at or below this directory of the host. */
+static bool has_volume_in(const dcos_ContainerSpec *s, const char *dir)
+{
+	for (size_t i = 0; i < s->mounts_count; i++) {
+		const char *target = s->mounts[i].target;
+		if (!confined_target(s, &s->mounts[i]) && cstr_starts(target, dir) && strchr("/", target[strlen(dir)]))
+			return true;
+	}
+	return false;
+}
+
+/* Replaces the directories that all users may write to by ones in the writable layer. */
+static int own_temporary_dirs(const dcos_ContainerSpec *s, struct err *e)
+{
+	static const char *const dirs[] = { "/tmp", "/var/tmp", "/run/lock" };
+	AUTO_FD int writable_fd = open(s->writable, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int rc = writable_fd < 0 ? err_sys(e, "open '%s'", s->writable) : 0;
+	for (size_t i = 0; i < ARRAY_LEN(dirs) && rc == 0; i++) {
+		AUTO_FREE char *own = xasprintf("upper%s", dirs[i]);
+		AUTO_FD int fd = -1;
+		if (access(dirs[i], F_OK) != 0 || has_volume_in(s, dirs[i]))
+			continue;
+		rc = paths_make_dir(writable_fd, own, &fd, e);
+		if (rc == 0 && fchmodat(fd, ".", 01777, 0) != 0)
+			rc = err_sys(e, "make the container's '%s' writable", dirs[i]);
+		if (rc == 0)
+			rc = bind(-1, -1, fd, dirs[i], false, e);
+	}
+	return rc;
+}
+
 /* Empties hidden_dir and the paths of `tmpfs`, and puts the sandbox with its volumes back. */
 static int hide_dir(const dcos_ContainerSpec *s, struct err *e)
 {
@@ -538,6 +577,8 @@ static int hide_dir(const dcos_ContainerSpec *s, struct err *e)
 	AUTO_FD int place_fd = -1, target_fd = -1;
 	AUTO_FREE char *target = realpath(s->sandbox, NULL);
 	int rc = mountfd_copy(AT_FDCWD, s->sandbox, 0, -1, &sandbox, e);
+	if (rc == 0 && s->writable)
+		rc = own_temporary_dirs(s, e);
 	if (rc == 0)
 		rc = put_empty_over(s->hidden_dir, e);
 	for (size_t i = 0; i < s->tmpfs_count && rc == 0; i++)

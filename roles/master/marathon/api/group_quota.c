@@ -91,6 +91,13 @@ bool quota_refuses(const struct change *c)
 	return refused;
 }
 
+struct group_quota group_quota_left(const struct marathon *ma, const char *group, const struct group_quota *q)
+{
+	struct quota_usage used = usage_of(ma, group, &(struct map){ 0 });
+	return (struct group_quota){ q->cpus_milli - used.of[CPUS], q->mem_milli - used.of[MEM],
+				     q->instances - used.of[INSTANCES] };
+}
+
 void quotas_say(struct buf *out, struct marathon *ma, const char *app_id)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;

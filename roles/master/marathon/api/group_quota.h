@@ -2,6 +2,7 @@
 /* Marathon's enforcement of group quotas (roles/master/iam/quota.h). */
 #pragma once
 
+#include "roles/master/iam/quota.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/model.h"
 
@@ -15,3 +16,5 @@ bool quota_refuses(const struct change *c);
  * a quota.
  */
 void quotas_say(struct buf *out, struct marathon *ma, const char *app_id);
+/* What the group's apps leave of its quota q. May be negative. */
+struct group_quota group_quota_left(const struct marathon *ma, const char *group, const struct group_quota *q);

@@ -232,6 +232,8 @@ static bool permits_host_use(const struct access_door *door, const struct change
 		if (after && !runs_the_same(before ? before->spec : NULL, after) &&
 		    !host_use_permits(door, c->req, after, NULL))
 			return false;
+		if (after && !host_use_permits_ports(door, c->req, after, before ? before->spec : NULL))
+			return false;
 	}
 	return true;
 }

@@ -3,6 +3,7 @@
  * /v2/pods. Subresources follow the pod's id: /a/pod::status, /a/pod::versions/<version>,
  * /a/pod::instances/<id>.
  */
+#include "roles/master/iam/iam.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/out.h"
@@ -164,12 +165,14 @@ void api_pod_get(struct http_req *r)
 
 /* ---- changing ---- */
 
-/* Sets the default user for each container that has no image. */
-static void set_users(const struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *pod, const char *id)
+/* Sets a tenant's limits, and the default user for each container that has no image. */
+static void confine(const struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *pod, const char *id)
 {
 	const struct app *before = app_find(c->ma, id);
 	yyjson_mut_val *containers = yyjson_mut_obj_get(pod, "containers"), *one;
 	size_t i, n;
+	host_use_set_limits(iam_door(c->ma->master->iam, IAM_MARATHON), c->req, doc, pod,
+			    before ? before->spec : NULL);
 	if (yyjson_mut_is_str(yyjson_mut_obj_get(pod, "user")) ||
 	    !api_sets_user(c, before ? before->spec : NULL))
 		return;
@@ -202,7 +205,7 @@ struct spec *api_pod_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val 
 	const char *given = yyjson_mut_get_str(yyjson_mut_obj_get(in, "id"));
 	const char *path = path_resolve(&r->arena, g->id, given ? given : "");
 	struct app_roles roles = api_roles(r, g, path);
-	set_users(c, doc, in, path);
+	confine(c, doc, in, path);
 	check_copies(in, &f);
 	yyjson_mut_val *pod = f.count == 0 ? pod_read(doc, in, g->id, &roles, &f) : NULL;
 	change_warn(c, &f);

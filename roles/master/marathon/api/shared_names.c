@@ -12,16 +12,19 @@
 #include "roles/node/access/host_needs.h"
 
 #define VHOST "virtual host "
+#define PATH_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
 #define DNS_NAME "DNS name "
 
 struct names {
 	struct arena arena;
 	struct map set;
+	struct map paths;            /* virtual IPs that are written as /GROUP/NAME */
 };
 
 static void names_fini(struct names *n)
 {
 	map_fini(&n->set);
+	map_fini(&n->paths);
 	arena_fini(&n->arena);
 }
 
@@ -38,8 +41,13 @@ static void add_vips(struct names *n, yyjson_val *labels, bool of_port)
 		const char *colon = vip ? strrchr(vip, ':') : NULL;
 		if (colon)
 			dcos_name(&name, str_n(vip, (size_t)(colon - vip)));
-		if (name.len > 0)
-			add(n, arena_printf(&n->arena, "virtual IP %s", buf_cstr(&name)));
+		if (name.len == 0)
+			continue;
+		vip += strspn(vip, "/");
+		size_t len = strspn(vip, PATH_LETTERS);
+		if (memchr(vip, '/', len) && vip[strcspn(vip, "./")] == '/')   /* not the SDK's api.GROUP/NAME */
+			(void)map_put_c(&n->paths, arena_printf(&n->arena, "/%.*s", (int)len, vip), n);
+		add(n, arena_printf(&n->arena, "virtual IP %s", buf_cstr(&name)));
 	}
 }
 
@@ -186,6 +194,26 @@ static bool permits_beside(const struct access_door *door, struct http_req *r,
 	return permitted;
 }
 
+/* A new virtual IP in another top-level group needs the right to create an app of that name. */
+static bool permits_paths(const struct access_door *door, const struct change *c, const struct change_row *row)
+{
+	const struct app *app = app_find(c->ma, row->id);
+	struct names after = names_of(row->after, true), before = names_of(app ? app->spec : NULL, true);
+	const char *own = arena_printf(&after.arena, "/%.*s/", (int)strcspn(row->id + 1, "/"), row->id + 1);
+	bool permitted = true;
+	map_each(&after.paths, entry) {
+		if (!permitted || cstr_starts(entry->key, own) || map_find_c(&before.paths, entry->key))
+			continue;
+		const char *rid = arena_printf(&after.arena, PERMISSION_APPS ":%s", entry->key);
+		const char *reason = arena_printf(&after.arena, "%s asks for virtual IP %s, which is "
+						  "outside of %s", row->id, entry->key, own);
+		permitted = access_permits_because(door, c->req, rid, MAY_CREATE, reason);
+	}
+	names_fini(&after);
+	names_fini(&before);
+	return permitted;
+}
+
 bool shared_names_permit(const struct access_door *door, const struct change *c)
 {
 	struct map wanted = { 0 };
@@ -199,6 +227,8 @@ bool shared_names_permit(const struct access_door *door, const struct change *c)
 			break;
 		permitted = permits_beside(door, c->req, &wanted, app->spec, labels);
 	}
+	for (size_t i = 0; permitted && i < c->count; i++)
+		permitted = permits_paths(door, c, &c->rows[i]);
 	map_fini(&wanted);
 	return permitted;
 }

@@ -6,6 +6,7 @@
 #include "roles/master/marathon/definition/shared_use.h"
 #include "roles/master/marathon/scheduler/pod_launch.h"
 #include "roles/master/marathon/scheduler/task.h"
+#include "roles/node/safe_defaults.h"
 
 #define SAMPLE_UUID "00000000-0000-0000-0000-000000000000"
 
@@ -80,6 +81,76 @@ bool host_use_permits(const struct access_door *door, struct http_req *r, const 
 			return false;
 	}
 	return permits_shared(door, r, s, job ? job : s->id);
+}
+
+static bool accepts_public(const struct spec *s)
+{
+	for (size_t i = 0; s && i < s->role_count; i++)
+		if (cstr_eq(s->roles[i], "slave_public"))
+			return true;
+	return false;
+}
+
+/* The port of the agent that the app chooses for its i-th port; 0 or less: it takes any, or none. */
+static int64_t chosen_port(const struct spec *s, size_t i)
+{
+	if (s->mappings)
+		return s->mappings[i].host;
+	return s->require_ports ? s->ports[i] : 0;
+}
+
+static bool chooses_port(const struct spec *s, int64_t port)
+{
+	for (size_t i = 0; s && i < s->port_count; i++)
+		if (chosen_port(s, i) == port)
+			return true;
+	return false;
+}
+
+bool host_use_permits_ports(const struct access_door *door, struct http_req *r, const struct spec *s,
+			    const struct spec *before)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (accepts_public(s) && !accepts_public(before) &&
+	    !access_permits_because(door, r, PERMISSION_HOST ":public", MAY_FULL,
+				    arena_printf(&a, "in %s, acceptedResourceRoles puts tasks beside "
+						 "the edge; HAPROXY_ labels publish it without that", s->id)))
+		return false;
+	for (size_t i = 0; i < s->port_count; i++) {
+		long long port = chosen_port(s, i);
+		if (port <= 0 || chooses_port(before, port))
+			continue;
+		const char *rid = arena_printf(&a, PERMISSION_HOST ":port:%lld", port);
+		const char *reason = arena_printf(&a, "%s chooses host port %lld, and would get the "
+						  "requests for it; 0 takes any free one", s->id, port);
+		if (!access_permits_because(door, r, rid, MAY_FULL, reason))
+			return false;
+	}
+	return true;
+}
+
+static bool has_limits(const struct spec *s)
+{
+	AUTO_JSON yyjson_doc *doc = NULL;
+	return json_parse(s->json, s->json_len, &doc, NULL) != 0 ||
+	       json_at(yyjson_doc_get_root(doc), "labels." HOST_LIMITS_LABEL);
+}
+
+void host_use_set_limits(const struct access_door *door, const struct http_req *r, yyjson_mut_doc *doc,
+			 yyjson_mut_val *object, const struct spec *before)
+{
+	if (!object || !r || access_sees(door, r, PERMISSION_HOST_RESOURCES, MAY_FULL))
+		return;
+	if (before ? !has_limits(before) : !safe_defaults_apply(access_node(door->access)))
+		return;
+	yyjson_mut_val *labels = yyjson_mut_obj_get(object, "labels");
+	if (!labels || yyjson_mut_is_null(labels)) {
+		labels = yyjson_mut_obj(doc);
+		(void)yyjson_mut_obj_put(object, yyjson_mut_str(doc, "labels"), labels);
+	}
+	if (!yyjson_mut_is_str(yyjson_mut_obj_get(labels, HOST_LIMITS_LABEL)))
+		(void)yyjson_mut_obj_put(labels, yyjson_mut_str(doc, HOST_LIMITS_LABEL),
+					 yyjson_mut_str(doc, "true"));
 }
 
 bool host_use_sets_user(const struct access_door *door, const struct http_req *r,
