@@ -19,7 +19,7 @@
 #define FRAMEWORK_AWARE "aware"
 #define FRAMEWORK_OLD "old"
 
-enum outcome { STAYS, IS_LOST };            /* whether the machines that it happens to are to be lost: never when they are more than a third */
+enum outcome { STAYS, IS_LOST };            /* whether the machines that it happens to are to be lost: never when they are more than a third of many */
 struct way {
 	const char *name;
 	enum outcome expected;
@@ -355,7 +355,7 @@ static void begin(struct lost_sim *s)
 	turn(s);
 	s->begin_us = s->now_us + 3 * SEC + (int64_t)rnd_below(&s->rnd, 2 * SEC);
 	int struck = MAX(s->count * s->way->percent / 100, 1), first = (int)rnd_below(&s->rnd, (uint64_t)s->count);
-	if (s->way->percent > 0 && struck > MAX(s->count / 3, 1))
+	if (s->way->percent > 0 && struck > (s->count <= 5 ? s->count - 1 : s->count / 3))
 		s->expected = STAYS;
 	for (int i = 0; i < struck; i++) {
 		struct host *n = &s->nodes[(first + i) % s->count];

@@ -17,6 +17,7 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
+#include "roles/master/marathon/versions.h"
 
 #define PACKED_FROM (1 * MIB)
 #define APPS_AT_ONCE 1000       /* a change of more takes its first step in a later turn */
@@ -73,7 +74,14 @@ static void add_row(struct change *c, const char *id, struct spec *after)
 	service_ports_count(c->ma, after, 1);     /* reserve them now, so no other request gets them */
 }
 
-void change_put(struct change *c, struct spec *after) { add_row(c, after->id, after); }
+void change_put(struct change *c, struct spec *after)
+{
+	const struct app *app = app_find(c->ma, after->id);
+	if (app && app->spec && !cstr_eq(app->spec->version, after->version))
+		after->replaced = versions_verdict(app);
+	add_row(c, after->id, after);
+}
+
 void change_remove(struct change *c, const char *id) { add_row(c, id, NULL); }
 
 void change_kill(struct change *c, const char *task_id)
@@ -263,7 +271,7 @@ const char *change_replaced_version(const struct app *app)
 
 /*
  * Returns the version that a rollback of the row restores, or NULL for a new app. If the change
- * interrupts an update that could still be rolled back automatically, that update's version is
+ * interrupts an update that has failed or could still be rolled back automatically, its version is
  * unproven, so the rollback restores the version before it.
  */
 static const char *version_to_restore(const struct change *c, const struct change_row *row)
@@ -271,7 +279,7 @@ static const char *version_to_restore(const struct change *c, const struct chang
 	const struct app *app = app_find(c->ma, row->id);
 	if (!app || !app->spec)
 		return NULL;
-	bool on_trial = row->after && spec_may_roll_back(app->spec);
+	bool on_trial = row->after && (spec_may_roll_back(app->spec) || row->after->replaced == VERSION_FAILED);
 	const char *proven = on_trial ? change_replaced_version(app) : NULL;
 	return is_newer(row->after, proven) ? proven : app->spec->version;
 }

@@ -6,8 +6,12 @@
 #include "roles/master/marathon/failing.h"
 
 #include "roles/master/marathon/model.h"
+#include "roles/mesos/reach_checks.h"
 
 #define LAUNCH_FAILED "Failed to launch container: "
+#define VAIN_ROUNDS 8                /* 14 s with the default backoff, so that a database can start */
+#define VAIN_US (2 * MINUTE)         /* or fewer rounds that take this long */
+#define LOOPBACK_US (30 * SEC)       /* some programs listen there while they initialise */
 #define STAYS_US (10 * SEC)          /* the cause counts as fixed once a later instance is ready this long */
 
 /*
@@ -65,6 +69,40 @@ bool app_fails(const struct app *app)
 {
 	bool pauses = app->to_launch > 0 && app->delay_until_us > loop_now_us(app->ma->loop);
 	return is_current(app) && (pauses || app_fails_until_us(app) > loop_unix_us(app->ma->loop));
+}
+
+void app_note_vain(struct app *app, const struct instance *i)
+{
+	if (app->vain.count == 0 || i->staged_us > app->vain.last_us + app->delay_us + STAYS_US) {
+		app->vain.count = 0;
+		app->vain.since_us = i->started_us ? i->started_us : loop_unix_us(app->ma->loop);
+	}
+	app->vain.count++;
+	app->vain.last_us = loop_unix_us(app->ma->loop);
+}
+
+static bool listens_on_loopback(const struct instance *i)
+{
+	for (size_t k = 0; k < i->check_count; k++)
+		if (!i->checks[k].healthy && str_ends(str_of(i->checks[k].cause), STR(REACH_LOOPBACK_ONLY)))
+			return true;
+	return false;
+}
+
+bool app_is_stuck(const struct app *app)
+{
+	int64_t now = loop_unix_us(app->ma->loop);
+	if (!app->spec || (app->deployment && (app->deployment->blame || app->spec->deadline_us > 0)))
+		return false;            /* a rollback decides */
+	for (size_t k = 0; k < app->instance_count; k++) {
+		const struct instance *i = app->instances[k];
+		if (instance_current(i, app->spec) && listens_on_loopback(i) && now - i->started_us > LOOPBACK_US)
+			return true;
+	}
+	bool pauses = app->to_launch > 0 && app->delay_until_us > loop_now_us(app->ma->loop);
+	bool often = app->vain.count >= VAIN_ROUNDS * MAX(app->to_launch, (int64_t)1);
+	bool long_ = app->vain.count > 0 && app->vain.last_us + app->delay_us - app->vain.since_us > VAIN_US;
+	return (pauses || now - app->vain.last_us < SEC) && (often || long_);
 }
 
 void check_cause_say(struct buf *out, const char *cause, const struct spec *spec)

@@ -72,7 +72,7 @@ static bool passes(const struct spec *s, int64_t status)
 /* Returns true if the instance became ready. */
 static bool take_readiness(struct instance *i, const mesos_v1_CheckStatusInfo *c)
 {
-	const struct spec *s = i->app->spec;
+	const struct spec *old = i->app->fallback.spec, *s = old && instance_current(i, old) ? old : i->app->spec;
 	if (!c->http || !c->http->has_status_code)
 		return false;     /* no result yet */
 	i->readiness_status = c->http->status_code;

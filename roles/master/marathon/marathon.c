@@ -2,6 +2,7 @@
 /* Life cycle of the built-in Marathon: created once, active while this master leads. */
 #include "net/base/log.h"
 #include "roles/master/marathon/change.h"
+#include "roles/master/marathon/drain.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/model.h"
@@ -98,12 +99,14 @@ static void begin(struct marathon *ma)
 	LOG(INFO, "marathon loaded", "apps=%zu instances=%zu", map_count(&ma->apps), map_count(&ma->instances));
 	session_start(ma);
 	secret_restart_begin(ma);
+	drain_begin(ma);
 	step_soon(ma);
 }
 
 static void end(struct marathon *ma)
 {
 	step_cancel(ma);
+	drain_end(ma);
 	secret_restart_end(ma);
 	session_stop(ma);
 	offers_cancel(ma);

@@ -86,12 +86,21 @@ void service_ports_count(struct marathon *ma, const struct spec *s, int by)
 			ma->service_ports[s->ports[i] - SERVICE_PORT_MIN] = (uint16_t)(ma->service_ports[s->ports[i] - SERVICE_PORT_MIN] + by);
 }
 
+void app_drop_fallback(struct app *app)
+{
+	spec_free(app->fallback.spec);
+	app->fallback = (struct fallback){ 0 };
+}
+
 void app_set_spec(struct app *app, struct spec *s)
 {
 	bool config = !app->spec || !s || strcmp(app->spec->last_config_change_at, s->last_config_change_at) != 0;
 	service_ports_count(app->ma, app->spec, -1);
 	service_ports_count(app->ma, s, 1);
+	app_drop_fallback(app);
 	if (config) {
+		strikes_fini(&app->strikes);
+		app->vain.count = 0;
 		app->delay_us = app->delay_until_us = 0;
 		app->stats = (struct launch_stats){ 0 };
 		app->failure.outdated |= app->spec != NULL;
@@ -140,6 +149,9 @@ static void app_free(struct app *app)
 		role_leave(app->ma, app->spec->role);
 	spec_free(app->spec);
 	failure_clear(&app->failure);
+	strikes_fini(&app->strikes);
+	app_drop_fallback(app);
+	free(app->left_agent);
 	free(app->instances);
 	free(app->id);
 	free(app);

@@ -7,6 +7,7 @@
  *   api/          requests -> changes: api/api_int.h
  *   session.c     the scheduler's side of mesos.h: subscribe, updates
  *   step.c        once per loop iteration: runs reconcile.c on dirty apps; advances or undoes deployments (rollback.c)
+ *   drain.c       marks instances that must leave their agent; drain_plan.c looks for room
  *   change.c      one request's change of apps: conflicts, deployment, one replicated command, then the model
  *   offers.c      offers -> instances, replicated before they are launched
  *   api/events*.c, api/out*.c   events and replies; waiting.c, failing.c, survey.c: diagnostics
@@ -25,6 +26,7 @@
 #include "roles/master/marathon/scheduler/match.h"
 #include "roles/master/marathon/event_history.h"
 #include "roles/master/marathon/scheduler/plan.h"
+#include "roles/master/marathon/scheduler/strikes.h"
 #include "roles/master/marathon/survey.h"
 #include "roles/master/mesos/mesos.h"
 #include "roles/mesos/task.h"
@@ -48,6 +50,14 @@ struct launch_stats {
 	int64_t rejected[REJECT_COUNT];
 };
 
+/* The good version that a deployment replaces. It stands in while the new one is unproven. */
+struct fallback {
+	struct spec *spec;                      /* owned; NULL: none */
+	bool loaded;
+	int64_t to_launch;
+	int64_t pause_until_us;                 /* wall clock; after one that ended young */
+};
+
 struct app {
 	struct marathon *ma;                    /* borrowed */
 	char *id;
@@ -58,9 +68,10 @@ struct app {
 	uint32_t deployment_step;               /* the last one with an action for this app */
 	bool changing;                          /* a change of it is being stored */
 	struct list dirty;                      /* in ma->dirty: needs reconciling */
-	struct list queued;                     /* in ma->queue: to_launch > 0 */
+	struct list queued;                     /* in ma->queue: it or its fallback has to_launch > 0 */
 	int64_t to_launch;                      /* instances that wait for an offer */
 	int64_t delay_us, delay_until_us;       /* backoff; until is loop time, as it is not stored */
+	struct { int64_t count, since_us, last_us; } vain;       /* instances in a row that ended young; wall clock of the first launch */
 	bool delayed;                           /* it was backing off when last reconciled */
 	struct loop_timer wake;                 /* reconcile again then */
 	bool done;                              /* result of the last reconcile */
@@ -68,6 +79,9 @@ struct app {
 	int64_t waiting, waiting_of;
 	struct launch_stats stats;
 	struct failure failure;
+	struct strikes strikes;                 /* of the current configuration */
+	struct fallback fallback;
+	char *left_agent;                       /* the last one that a drain made it leave, or NULL */
 	bool finished;                          /* the last instance to end had no error */
 };
 
@@ -168,6 +182,10 @@ struct marathon {
 
 	struct marathon_metrics metrics;
 
+	/* drain.c */
+	struct loop_timer drain_look;
+	size_t leaving_agents;
+
 	/* survey.c */
 	int64_t surveyed_us, surveyed_agents;   /* a turn of the loop, and the agents tested in it */
 
@@ -198,6 +216,7 @@ void app_set_spec(struct app *app, struct spec *s);
 void app_touch(struct app *app);                             /* reconciles it in this loop iteration */
 void app_release(struct app *app);                           /* frees it if nothing refers to it */
 void app_delay(struct app *app);                             /* a launch failed: back off */
+void app_drop_fallback(struct app *app);
 void app_delay_reset(struct app *app);
 void app_set_failure(struct app *app, const rec_TaskFailure *f);
 struct instance *instance_new(struct app *app, const rec_Instance *r);     /* added to the model */

@@ -18,9 +18,11 @@
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/roles.h"
+#include "roles/master/marathon/scheduler/departure.h"
 #include "roles/master/marathon/scheduler/pod_launch.h"
 #include "roles/master/marathon/scheduler/spread.h"
 #include "roles/master/marathon/scheduler/task.h"
+#include "roles/master/mesos/maintenance.h"
 
 #define REFUSE_SECONDS 300.0          /* --decline_offer_duration of DC/OS */
 #define INSTANCES_PER_OFFER 100       /* --max_instances_per_offer of DC/OS */
@@ -40,6 +42,7 @@ struct launch_offer {
 	struct place at;
 	struct offer_pool pool;                     /* its remaining resources */
 	int64_t cpus_left, mem_left;          /* remaining across all roles, in thousandths */
+	bool in_window;                       /* its agent is due for maintenance */
 	struct start *starts;
 	size_t start_count, start_cap;
 	struct reservation_operations work;     /* operations that accompany the launch */
@@ -61,6 +64,8 @@ struct launch {
 /* An app that waits for offers, and the distribution of its instances. */
 struct seeker {
 	struct app *app;                      /* NULL: done with these offers */
+	const struct spec *spec;              /* the app's, or that of its fallback */
+	int64_t *to_launch;                   /* likewise */
 	struct spread *spread;
 	struct tally *placed;
 	struct reservation_ids own;
@@ -90,27 +95,27 @@ static bool is_offered_to(const mesos_v1_Offer *offer, const struct app *app)
 	return strcmp(role_of(offer), app->spec->role) == 0 || app->spec->volume_count > 0;
 }
 
-static struct instance *new_instance(struct app *app, const struct launch_offer *lo, const struct taken *taken, const char *reservation)
+static struct instance *new_instance(struct app *app, const struct spec *s, const struct launch_offer *lo, const struct taken *taken,
+				     const char *reservation)
 {
 	const mesos_v1_Offer *offer = lo->offer;
 	struct marathon *ma = app->ma;
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	char uuid[37];
 	int64_t now = loop_unix_us(ma->loop);
-	const struct spec *s = app->spec;
 	uuid1_next(&ma->uuid, now, uuid);
 	rec_Instance r = {
 		.task_id = arena_printf(&a, spec_is_pod(s) ? "%s.instance-%s" : ma->master->config.instance_task_ids ? "%s.instance-%s._app.1" : "%s.%s",
 					path_safe(&a, app->id), uuid),
 		.app_id = app->id, .app_version = (char *)s->version,
-		.config = (char *)app->spec->last_config_change_at, .home = (char *)reservation, .role = (char *)role_of(offer),
+		.config = (char *)s->last_config_change_at, .home = (char *)reservation, .role = (char *)role_of(offer),
 		.agent_id = offer->agent_id->value, .host = offer->hostname, .ports = taken->ports, .ports_count = (pb_size_t)taken->port_count,
 		.staged_us = now, .since_us = now, .state = (int32_t)mesos_v1_TaskState_TASK_STAGING, .secrets_index = store_applied(ma->store),
 		.agent_ip = offer->url && offer->url->address && offer->url->address->ip ? offer->url->address->ip : offer->hostname,
 		.attributes = (mesos_v1_Attribute *)lo->at.attributes, .attributes_count = (pb_size_t)lo->at.attribute_count,
-		.checks = arena_array(&a, mesos_v1_CheckResult, app->spec->health_check_count + 1),
-		.checks_count = (pb_size_t)app->spec->health_check_count,
-		.has_awaits_readiness = app->spec->readiness_name != NULL, .awaits_readiness = app->spec->readiness_name != NULL,
+		.checks = arena_array(&a, mesos_v1_CheckResult, s->health_check_count + 1),
+		.checks_count = (pb_size_t)s->health_check_count,
+		.has_awaits_readiness = s->readiness_name != NULL, .awaits_readiness = s->readiness_name != NULL,
 	};
 	r.members = arena_array(&a, rec_InstanceMember, s->member_count + 1);
 	for (size_t k = 0; k < s->member_count; k++)
@@ -213,13 +218,14 @@ static unsigned match_new_reservation(struct launch_offer *lo, const struct seek
 static bool cut_one(struct launch *l, struct launch_offer *lo, const struct seeker *k, struct instance **out)
 {
 	struct app *app = k->app;
-	const struct spec *s = app->spec;
+	const struct spec *s = k->spec;
 	struct taken taken;
 	bool make = false;
 	struct reservation *reservation = s->volume_count > 0 ? reservations_pick(app, k->own, lo->offer, &make) : NULL;
 	make &= strcmp(role_of(lo->offer), s->role) == 0;
 	lo->pool.reservation = reservation ? reservation->id : NULL;
 	unsigned why = s->volume_count > 0 && !reservation && !make ? 1u << REJECT_RESERVATION :
+		       lo->in_window && (make || !departure_is_bound(s)) ? 1u << REJECT_MAINTENANCE :
 		       lo->cpus_left < s->cpus_milli ? 1u << REJECT_CPUS : lo->mem_left < s->mem_milli ? 1u << REJECT_MEM :
 		       make ? match_new_reservation(lo, k, &taken) :
 		       match_offer(s, k->placed, lo->at, &lo->pool, loop_rnd(l->ma->loop), &taken);
@@ -230,10 +236,10 @@ static bool cut_one(struct launch *l, struct launch_offer *lo, const struct seek
 		reservation_use(l->ma, lo->offer, &lo->pool, reservation, &taken, &lo->work);
 	else if (make)
 		reservation = new_reservation(l, lo, app, &taken);
-	app->to_launch--;
+	--*k->to_launch;
 	lo->cpus_left -= s->cpus_milli;
 	lo->mem_left -= s->mem_milli;
-	*out = new_instance(app, lo, &taken, reservation ? reservation->id : NULL);
+	*out = new_instance(app, s, lo, &taken, reservation ? reservation->id : NULL);
 	if (!add_start(l, lo, s, *out, &taken))
 		*out = NULL;
 	else
@@ -267,9 +273,9 @@ static bool try_spot(struct launch *l, struct spot *spot, size_t at, const struc
 				? arena_strdup(&i->arena, "this agent holds its persistent volumes")
 				: spread_reason(&i->arena, k->spread, at);
 	spread_take(k->spread, at);
-	l->cost += instance_cost(k->app->spec, i);
-	spot->cpus_used += k->app->spec->cpus_milli;
-	spot->mem_used += k->app->spec->mem_milli;
+	l->cost += instance_cost(k->spec, i);
+	spot->cpus_used += k->spec->cpus_milli;
+	spot->mem_used += k->spec->mem_milli;
 	return true;
 }
 
@@ -299,12 +305,12 @@ static bool has_group_by(const struct spec *s)
 /* Gives the app one instance, or ends its part in this round. */
 static void serve(struct launch *l, struct spot *spots, struct seeker *k)
 {
-	bool wants = app_wants_offers(k->app);
+	bool wants = k->spec == k->app->spec ? app_wants_offers(k->app) : *k->to_launch > 0;
 	if (wants && place_one(l, spots, k)) {
 		k->served = true;
 		return;
 	}
-	l->regrouped |= wants && k->served && has_group_by(k->app->spec);
+	l->regrouped |= wants && k->served && has_group_by(k->spec);
 	k->app = NULL;
 }
 
@@ -312,7 +318,10 @@ static struct spot spot_of(struct launch *l, struct launch_offer *lo)
 {
 	struct marathon *ma = l->ma;
 	const mesos_v1_Offer *o = lo->offer;
-	struct spot out = { .agent_id = o->agent_id->value };
+	struct agent_standing agent;
+	(void)mesos_standing(ma->master->mesos, o->agent_id->value, &agent);
+	struct spot out = { .agent_id = o->agent_id->value, .avoided = agent.avoided };
+	lo->in_window = agent.in_window;
 	lo->pool = pool_of_offer(&l->arena, o);
 	lo->cpus_left = pool_sum(&lo->pool, "cpus");
 	lo->mem_left = pool_sum(&lo->pool, "mem");
@@ -332,6 +341,17 @@ static void requeue(struct marathon *ma, const struct seeker *seekers, size_t co
 	}
 }
 
+static struct seeker seeker_of(struct launch *l, const struct spots *all, struct app *app, const struct spec *s, int64_t *to_launch)
+{
+	struct placed placed = { app->instances, app->instance_count };
+	struct seeker k = {
+		.app = app, .spec = s, .to_launch = to_launch, .spread = spread_new(&l->arena, all, s, placed),
+		.placed = tally_new(s, placed), .own = reservations_free_ids(&l->arena, app),
+	};
+	spread_mind(k.spread, &app->strikes, loop_unix_us(l->ma->loop));
+	return k;
+}
+
 /* Places instances round-robin, one per app, until nothing fits or the round is full. */
 static void use_offers(struct launch *l)
 {
@@ -343,13 +363,13 @@ static void use_offers(struct launch *l)
 	struct spots *all = spots_new(&l->arena, spots, l->offer_count);
 	list_each(&ma->queue, it)
 		count++;
-	struct seeker *seekers = arena_array(&l->arena, struct seeker, count + 1);
+	struct seeker *seekers = arena_array(&l->arena, struct seeker, 2 * count + 1);
 	list_each(&ma->queue, it) {
 		struct app *app = list_entry(it, struct app, queued);
-		struct placed placed = { app->instances, app->instance_count };
+		if (app->fallback.to_launch > 0)
+			seekers[at++] = seeker_of(l, all, app, app->fallback.spec, &app->fallback.to_launch);
 		if (app_wants_offers(app))
-			seekers[at++] = (struct seeker){ app, spread_new(&l->arena, all, app->spec, placed),
-							 tally_new(app->spec, placed), reservations_free_ids(&l->arena, app), false };
+			seekers[at++] = seeker_of(l, all, app, app->spec, &app->to_launch);
 	}
 	for (size_t left = at; left > 0 && l->cost < ROUND_COST; ) {
 		left = 0;

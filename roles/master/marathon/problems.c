@@ -58,6 +58,8 @@ static const char *node_to_blame(const struct app *app, const struct map *absent
 	const char *host = map_find_c(absent_volumes, app->id);
 	for (size_t k = 0; !host && k < app->instance_count; k++)
 		host = mesos_absent_host(app->ma->master->mesos, app->instances[k]->agent_id);
+	if (!host && app->left_agent && !app_fails(app))
+		host = mesos_absent_host(app->ma->master->mesos, app->left_agent);
 	return host;
 }
 

@@ -182,7 +182,7 @@ static void look_what_is_wanted(struct marathon *ma)
 		((struct marathon_role *)entry->value)->wanted = false;
 	list_each(&ma->queue, it) {
 		const struct app *app = list_entry(it, struct app, queued);
-		if (app_wants_offers(app))
+		if (app_wants_offers(app) || app->fallback.to_launch > 0)
 			each_role(app, want);
 	}
 	map_each(&ma->reservations, entry) {

@@ -10,8 +10,10 @@
 
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/calls.h"
 #include "roles/master/marathon/events.h"
+#include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/health.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
@@ -27,6 +29,8 @@
 #define RECONCILE_FIRST_US (15 * SEC)        /* --reconciliation_initial_delay */
 #define RECONCILE_US (600 * SEC)             /* --reconciliation_interval */
 #define CONFIRM_US (5 * SEC)
+#define YOUNG_US MINUTE                      /* an instance that fails later had no trouble starting */
+#define RESTORE_PAUSE_US (3 * SEC)
 
 /* ---- acknowledgements ---- */
 
@@ -118,6 +122,24 @@ static bool ended_by_itself(mesos_v1_TaskState s)
 	return s == mesos_v1_TaskState_TASK_FAILED || s == mesos_v1_TaskState_TASK_ERROR || s == mesos_v1_TaskState_TASK_FINISHED;
 }
 
+/* An instance has ended unasked. A version is not blamed for what may be one agent's fault. */
+static void blame(struct instance *i, const mesos_v1_TaskStatus *s, bool sick)
+{
+	struct app *app = i->app;
+	int64_t now = loop_unix_us(app->ma->loop);
+	bool young = i->started_us == 0 || now - i->started_us < YOUNG_US || (sick && !health_ever_good(i));
+	bool current = app->spec && instance_current(i, app->spec);
+	bool strikes = young && current && (sick || s->state == mesos_v1_TaskState_TASK_FAILED);
+	if (strikes)
+		avoid_note_failure(app->ma->master, &app->strikes, app->id, i->agent_id, s);
+	if (young && current)
+		app_note_vain(app, i);
+	if (young && !current)
+		app->fallback.pause_until_us = now + RESTORE_PAUSE_US;
+	if (!strikes || !strikes_excuse(&app->strikes, i->staged_us))
+		rollback_blame(app, i, s->message);
+}
+
 static void on_ended(struct instance *i, const mesos_v1_TaskStatus *s)
 {
 	struct app *app = i->app;
@@ -134,9 +156,9 @@ static void on_ended(struct instance *i, const mesos_v1_TaskStatus *s)
 	if (sick)
 		event_health_kill(i, s->message ? s->message : "");
 	if (!i->killing && (sick || ended_by_itself(s->state)))
-		rollback_blame(app, i, s->message);
+		blame(i, s, sick);
 	app->finished = s->state == mesos_v1_TaskState_TASK_FINISHED && !sick;
-	if ((sick || is_failure(s->state)) && app->spec) {
+	if ((sick || is_failure(s->state)) && app->spec && !(i->leaving && i->killing)) {
 		c.failures = &f;
 		c.failures_count = 1;
 		app_set_failure(app, &f);
@@ -357,6 +379,7 @@ static void on_reconcile(struct loop_timer *t)
 static void on_registered(struct marathon *ma, bool again)
 {
 	ma->registered = true;
+	mesos_drain_policy(ma->master->mesos, ma->framework_id, DRAIN_LEAVES);
 	LOG(INFO, "marathon subscribed", "framework=%s apps=%zu instances=%zu", ma->framework_id, map_count(&ma->apps), map_count(&ma->instances));
 	event_scheduler(ma, again ? "scheduler_reregistered_event" : "scheduler_registered_event");
 	if (list_empty(&ma->launches))
@@ -458,6 +481,7 @@ void session_start(struct marathon *ma)
 	loop_timer_stop(&ma->retry);
 	if (ma->sched)
 		return;
+	mesos_drain_policy(ma->master->mesos, ma->framework_id, DRAIN_LEAVES);      /* agents may return first */
 	ma->sched = mesos_subscribe(ma->master->mesos, roles_framework(ma, &a), true, sink, &e);
 	if (ma->sched)
 		return;

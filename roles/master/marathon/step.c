@@ -7,6 +7,7 @@
 #include "roles/master/marathon/step.h"
 
 #include "net/base/log.h"
+#include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/failing.h"
@@ -17,6 +18,7 @@
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/roles.h"
 #include "roles/master/marathon/rollback.h"
+#include "roles/master/marathon/versions.h"
 
 #define KILL_RETRY_US (30 * SEC)      /* --kill_retry_timeout */
 #define VOLUME_LOOK_US SEC            /* while another app holds an external volume */
@@ -57,6 +59,28 @@ static void expunge(struct instance *i)
 	instance_remove(i);
 }
 
+/* Loads the fallback once it may be needed, and drops it with its deployment. */
+static void look_for_fallback(struct app *app)
+{
+	if (!app->deployment)
+		app_drop_fallback(app);
+	if (!app->deployment || !app->spec || app->fallback.loaded || (app->spec->upgrade == UPGRADE_ROLLING && !app_fails(app)))
+		return;
+	const char *version = change_replaced_version(app);
+	app->fallback = (struct fallback){ .loaded = true, .spec = version ? versions_fallback(app, version) : NULL };
+}
+
+static void note_restore(struct app *app, int64_t count, int64_t unix_us)
+{
+	if (count > 0 && unix_us < app->fallback.pause_until_us) {
+		wake_at(app, app->fallback.pause_until_us);
+		count = 0;
+	}
+	if (count > app->fallback.to_launch)
+		roles_ask(app);
+	app->fallback.to_launch = count;
+}
+
 static void note_demand(struct app *app, int64_t launch, int64_t unix_us)
 {
 	int64_t delay = app->delay_until_us - loop_now_us(app->ma->loop);
@@ -65,7 +89,7 @@ static void note_demand(struct app *app, int64_t launch, int64_t unix_us)
 		roles_ask(app);
 	app->delayed = delayed;
 	app->to_launch = launch;
-	if (launch == 0)
+	if (launch + app->fallback.to_launch == 0)
 		list_remove(&app->queued);
 	else if (!list_linked(&app->queued))
 		list_push(&app->ma->queue, &app->queued);
@@ -93,8 +117,11 @@ static void look_who_is_visible(struct app *app)
 		struct instance *i = app->instances[k];
 		bool before = i->visible;
 		i->visible = instance_ready(i) && (i->visible || is_visible(ma, i));
-		if (i->visible && !before)
-			i->visible_us = loop_unix_us(ma->loop);
+		if (!i->visible || before)
+			continue;
+		i->visible_us = loop_unix_us(ma->loop);
+		if (app->spec && instance_current(i, app->spec))
+			avoid_note_start(ma->master, &app->strikes, app->id, i->agent_id);
 	}
 }
 
@@ -103,11 +130,15 @@ static void step_app(struct app *app)
 	int64_t unix_us = loop_unix_us(app->ma->loop);
 	size_t room = app->instance_count + 1;
 	struct instance **victims = xcalloc(2 * room, sizeof(struct instance *));
+	/* When many machines are silent at once, they may well be running and writing. */
+	bool doubts_loss = app->spec && app->spec->claim_count > 0 && mesos_mass_loss(app->ma->master->mesos);
+	look_for_fallback(app);
 	struct reconcile_in in = {
 		.spec = app->spec, .instances = app->instances, .count = app->instance_count, .unix_us = unix_us,
 		.hold = app->spec && on_hold(app),      /* a removed app stops at once; only its volumes wait */
 		.observes = app->spec && app->spec->upgrade != UPGRADE_ROLLING && change_replaced_version(app),
-		.lost_grace_us = app->ma->master->config.replace_lost_us,
+		.fallback_count = app->fallback.spec ? app->fallback.spec->instances : 0, .fails = app_fails(app),
+		.lost_grace_us = doubts_loss ? WEEK : app->ma->master->config.replace_lost_us,
 	};
 	struct reconcile_out out = { .kill = victims, .expunge = victims + room };
 	if (!app->spec && !on_hold(app))
@@ -120,6 +151,8 @@ static void step_app(struct app *app)
 		out.waits = WAIT_VOLUME;
 		wake_at(app, unix_us + VOLUME_LOOK_US);
 	}
+	if (doubts_loss)
+		wake_at(app, unix_us + VOLUME_LOOK_US);
 	if (out.wake_us)
 		wake_at(app, out.wake_us);
 	if (app->spec && app->spec->deadline_us > 0 && app->deployment && !out.done && rollback_deadline_us(app) > unix_us)
@@ -137,6 +170,7 @@ static void step_app(struct app *app)
 		expunge(out.expunge[i]);
 	free(victims);
 	kill_again(app);
+	note_restore(app, out.restore, unix_us);
 	note_demand(app, out.launch, unix_us);
 	app_release(app);
 }

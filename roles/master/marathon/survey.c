@@ -4,6 +4,7 @@
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/survey.h"
+#include "roles/master/mesos/maintenance.h"
 
 #define AGENTS_A_TURN 100000      /* tests of an agent; 0.1 to 0.2 s */
 
@@ -157,6 +158,9 @@ static bool survey_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 	else if (s->bound)
 		why |= 1u << REJECT_RESERVATION;
 	if (info->id && mesos_agent_trouble(s->app->ma->master->mesos, info->id->value, &a, &host))
+		why |= 1u << REJECT_MAINTENANCE;
+	struct agent_standing agent;
+	if (!s->bound && info->id && mesos_standing(s->app->ma->master->mesos, info->id->value, &agent) && agent.in_window)
 		why |= 1u << REJECT_MAINTENANCE;
 	bool role = !(why & 1u << REJECT_ROLE), still = true;
 	s->agents++;

@@ -63,7 +63,7 @@ static void shortage(struct buf *out, const struct survey *s, enum reject r)
 	};
 	static const char *const clauses[REJECT_COUNT] = {
 		[REJECT_ROLE] = "resources of another role", [REJECT_CONSTRAINT] = "constraints not fulfilled", [REJECT_PORTS] = "too few free ports",
-		[REJECT_RESERVATION] = "none of its volumes", [REJECT_MAINTENANCE] = "drained or deactivated",
+		[REJECT_RESERVATION] = "none of its volumes", [REJECT_MAINTENANCE] = "in maintenance, drained or deactivated",
 		[REJECT_SCARCE] = "GPUs that are kept for apps with gpus",
 	};
 	for (size_t i = 0; i < ARRAY_LEN(scalars); i++) {
@@ -311,6 +311,8 @@ static void write_waiting(struct jw *w, const struct app *app, const char *reaso
 	}
 	if (!is_short && cause.len > 0)
 		jw_strn(w, "failing", buf_view(&cause));
+	if (app_is_stuck(app))
+		jw_bool(w, "stuck", true);
 }
 
 void out_waiting_by(struct jw *w, const struct app *app, const struct survey *agents)

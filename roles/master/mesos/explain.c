@@ -133,7 +133,7 @@ const char *mesos_agent_trouble(struct mesos *ms, const char *agent_id, struct a
 	if (!at)
 		return "has not come back to the cluster";
 	if (known_why(at) == WHY_DRAINING && at->life.drain == mesos_v1_DrainState_DRAINING)
-		return "is still being drained";         /* it cannot be reactivated yet */
+		return "is still being drained";
 	switch (known_why(at)) {
 	case WHY_AWAY:        return "does not answer";
 	case WHY_LEAVING:     return "is leaving the cluster";

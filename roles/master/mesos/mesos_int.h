@@ -22,6 +22,8 @@ struct mesos {
 	struct loop_timer read_more;
 	void (*ready)(void *arg);
 	void *ready_arg;
+	void (*drain_changed)(void *arg);   /* mesos_on_drain */
+	void *drain_arg;
 	struct loop_defer flush;
 	struct outbox spare;                /* the last turn's emptied outbox, for reuse */
 	struct loop_timer timer;

@@ -46,6 +46,8 @@ void mesos_find_problems(struct master *m, struct problem_list *l)
 			add_silent(l, a);
 		if (a->life.deactivated)
 			add_drained(l, a);
+		if (a->avoided.until_us > loop_now_us(m->node.loop))
+			problems_add(l, PROBLEM_NODE_AVOIDED, a->info->hostname, "new tasks avoid this node, because %s starts only on others: %s", a->avoided.witness, a->avoided.cause);
 	}
 }
 

@@ -350,6 +350,10 @@ static void carry_out(struct mesos *ms, const struct act *act)
 	case ACT_VISIBLE:
 		do_visible(act->to, act->payload);
 		return;
+	case ACT_DRAIN:
+		if (ms->drain_changed)
+			ms->drain_changed(ms->drain_arg);
+		return;
 	case ACT_OPERATOR:
 		ms->operator_event(ms, act->payload);
 		return;

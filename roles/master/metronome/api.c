@@ -693,6 +693,11 @@ static void run_create(struct http_req *r)
 		http_reply_message(r, 413, "a job runs for at most %d items at once; send them in parts", LIMIT_JOB_ITEMS);
 		return;
 	}
+	if (j->run_count + count > LIMIT_JOB_RUNS) {
+		http_reply_message(r, 429, "the job has %zu runs that have not ended, and the limit is %d; wait for them, "
+				   "or see `dcos explain %s`", j->run_count, LIMIT_JOB_RUNS, j->definition->id);
+		return;
+	}
 	if (fault) {
 		http_reply_message(r, 422, "%s", fault);
 		return;

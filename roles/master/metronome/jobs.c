@@ -5,6 +5,7 @@
  * leader are recorded as missed, or run late if `catchUp` is set.
  */
 #include "net/base/log.h"
+#include "net/limits.h"
 #include "roles/master/metronome/metronome_int.h"
 
 #define CHANGE_WAIT_US (50 * MSEC)
@@ -23,7 +24,10 @@ static void due_arm(struct due *d);
 static void start_due(struct job *j, const struct schedule *s, int64_t at_us)
 {
 	j->last_due_us = MAX(j->last_due_us, at_us);
-	if (s->forbid && j->run_count > 0)
+	runs_supersede(j);
+	if (j->run_count >= LIMIT_JOB_RUNS)
+		run_missed(j, at_us, "too many earlier runs had not ended");
+	else if (s->forbid && j->run_count > 0)
 		run_missed(j, at_us, "the previous run had not ended (concurrencyPolicy FORBID)");
 	else if (loop_unix_us(j->me->loop) - at_us >= s->starting_deadline_us)
 		run_missed(j, at_us, "no master was working when it was due");
@@ -199,6 +203,7 @@ void job_remove(struct job *j)
 	(void)map_remove_c(&j->me->dependents, j->definition->id);
 	map_fini(&j->runs_by_id);
 	definition_free(j->definition);
+	strikes_fini(&j->strikes);
 	free(j);
 }
 

@@ -15,6 +15,7 @@
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/metronome.pb.h"
+#include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/spec.h"
 #include "roles/master/mesos/mesos.h"
@@ -61,6 +62,7 @@ struct job {
 	int64_t last_due_us;               /* last handled due time; wall clock */
 	int64_t success, failure, missed, last_success_us, last_failure_us;
 	int64_t batch_us[2];               /* per outcome: creation time of the last run; 0: see history */
+	struct strikes strikes;
 	bool changing;                     /* a definition change is being stored */
 };
 struct due {
@@ -119,6 +121,8 @@ struct run_facts run_facts(const struct run *r);
 /* Carries out what run_decide says. May free the run. */
 void run_step(struct run *r);
 void run_stop(struct run *r);
+/* Fails the scheduled runs that have tried in vain to start a task. Call when the next one is due. */
+void runs_supersede(struct job *j);
 struct attempt *run_attempt(struct run *r, const char *task_id);
 struct attempt *run_add_attempt(struct run *r, const char *task_id, const char *agent_id, int64_t unix_us);
 void run_drop_attempt(struct run *r, struct attempt *a);       /* it never ran, so it is launched again */

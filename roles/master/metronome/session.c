@@ -57,6 +57,20 @@ static bool never_left(const struct attempt *a, const mesos_v1_TaskStatus *s)
 	       s->state != mesos_v1_TaskState_TASK_FAILED && s->state != mesos_v1_TaskState_TASK_FINISHED && task_state_terminal(s->state);
 }
 
+/* Records how the task fared. Returns whether it was the first to find its agent broken, and never ran. */
+static bool hit_broken_agent(struct job *j, const struct attempt *a, const mesos_v1_TaskStatus *s)
+{
+	if (a->started_us != 0 || task_state_terminal(a->state))
+		return false;
+	if (s->state == mesos_v1_TaskState_TASK_RUNNING)
+		avoid_note_start(j->me->master, &j->strikes, j->definition->id, a->agent_id);
+	if (s->state != mesos_v1_TaskState_TASK_FAILED)
+		return false;
+	avoid_note_failure(j->me->master, &j->strikes, j->definition->id, a->agent_id, s);
+	const struct strike *culprit = strikes_culprit(&j->strikes, loop_unix_us(j->me->loop));
+	return culprit && culprit->count == 1;
+}
+
 static void take_status(struct run *r, struct attempt *a, const mesos_v1_TaskStatus *s)
 {
 	int64_t now = loop_unix_us(r->job->me->loop);
@@ -71,7 +85,9 @@ static void take_status(struct run *r, struct attempt *a, const mesos_v1_TaskSta
 	if (task_state_terminal(s->state)) {
 		a->ended_us = now;
 		free(a->message);
-		a->message = s->message && *s->message ? xstrdup(s->message) : NULL;
+		bool drained = s->has_reason && s->reason == mesos_v1_TaskStatus_Reason_REASON_AGENT_DRAINING;
+		a->message = drained ? xstrdup("its node was drained before it had finished") :
+			     s->message && *s->message ? xstrdup(s->message) : NULL;
 	}
 }
 
@@ -89,7 +105,7 @@ void job_session_update(struct metronome *me, const mesos_v1_TaskStatus *s)
 	}
 	if (a != &r->attempts[r->attempt_count - 1] && !task_state_terminal(s->state))
 		job_call_kill(me, a->task_id, a->agent_id);     /* it was lost and has been replaced */
-	if (never_left(a, s))
+	if (never_left(a, s) || hit_broken_agent(r->job, a, s))
 		run_drop_attempt(r, a);
 	else
 		take_status(r, a, s);
@@ -137,6 +153,7 @@ static void on_reconcile(struct loop_timer *t)
 static void on_registered(struct metronome *me)
 {
 	me->registered = true;
+	mesos_drain_policy(me->master->mesos, me->framework_id, DRAIN_WAITS);
 	me->suppressed = false;
 	LOG(INFO, "metronome subscribed", "framework=%s jobs=%zu tasks=%zu", me->framework_id, map_count(&me->jobs), map_count(&me->tasks));
 	(void)reconcile(me, true);
@@ -229,6 +246,7 @@ void job_session_start(struct metronome *me)
 		return;
 	if (!loop_timer_active(&me->reconcile))
 		loop_timer_start_lazy(me->loop, &me->reconcile, CONFIRM_US, on_reconcile);
+	mesos_drain_policy(me->master->mesos, me->framework_id, DRAIN_WAITS);      /* agents may return first */
 	me->sched = mesos_subscribe(me->master->mesos, framework(me, &a), true, sink, &e);
 	if (me->sched)
 		return;

@@ -19,8 +19,11 @@
 #include "net/base/str.h"
 #include "net/http/http.h"
 #include "net/linux/netlink.h"
+#include "net/linux/sock_diag.h"
+#include "roles/mesos/reach_checks.h"
 
 #define OUTPUT_BYTES 4096
+#define LOOPBACK "127.0.0.1"
 
 struct probe {
 	struct loop *loop;
@@ -32,6 +35,7 @@ struct probe {
 	struct loop_timer timeout;
 	struct loop_defer failed;        /* reports a failure to start */
 	size_t ip;                       /* index of the current address */
+	bool moved;                      /* that address is gone, so only loopback is left */
 	/* HTTP */
 	struct http_call *call;
 	/* TCP */
@@ -105,11 +109,24 @@ static void fail_later(struct probe *p, const char *why)
 	loop_defer(p->loop, &p->failed, on_failed);
 }
 
-static const char *ip_of(const struct probe *p) { return p->what->ips[p->ip]; }
+static const char *ip_of(const struct probe *p) { return p->moved ? LOOPBACK : p->what->ips[p->ip]; }
 
-/* Tries the next address after a refused connection. Returns false if there is none. */
-static bool next_address(struct probe *p)
+static bool listens_on(const struct probe *p, const char *ip)
 {
+	AUTO_FREE char *network = p->place->cgroup ? xasprintf("/proc/%d/ns/net", (int)p->place->pid) : NULL;
+	struct sock_addr at;
+	struct err e;
+	uint32_t inode;
+	return sock_addr_parse(&at, ip, (uint16_t)p->what->port, &e) == 0 && sock_listener_inode(network, &at, &inode, &e) == 0 && inode != 0;
+}
+
+/* After a refused connection: tries the next address, or finishes with a better cause. False: neither. */
+static bool after_refusal(struct probe *p)
+{
+	if (p->what->ips_count == 1 && ip_of(p)[0] != '[' && listens_on(p, LOOPBACK) && !listens_on(p, ip_of(p))) {
+		finish_saying(p, "port %u " REACH_LOOPBACK_ONLY, p->what->port);
+		return true;
+	}
 	if (p->ip + 1 >= p->what->ips_count)
 		return false;
 	p->ip++;
@@ -125,7 +142,7 @@ static void on_http_done(struct http_call *c, const struct http_answer *a, const
 {
 	struct probe *p = http_call_arg(c);
 	p->call = NULL;
-	if (e->code != 0 && !a->sent && next_address(p))
+	if (e->code != 0 && !a->sent && after_refusal(p))
 		return;
 	if (e->code != 0) {
 		finish_saying(p, "%s", e->text);
@@ -157,7 +174,7 @@ static void on_connected(struct loop_fd *w, int events UNUSED)
 		error = errno;
 	loop_fd_free(MOVE(p->watch));
 	(void)close(MOVE_FD(p->fd));
-	if (error == ECONNREFUSED && next_address(p))
+	if (error == ECONNREFUSED && after_refusal(p))
 		return;
 	p->result.answered = true;
 	p->result.ok = error == 0;
@@ -198,8 +215,8 @@ static void try_address(struct probe *p)
 	(void)snprintf(network, sizeof(network), "/proc/%d/ns/net", (int)p->place->pid);
 	if (p->place->cgroup)
 		rc = netns_enter(network, &home, &e);
-	while (rc == 0 && p->ip + 1 < p->what->ips_count && is_gone(ip_of(p)))
-		p->ip++;
+	if (rc == 0 && ip_of(p)[0] != '[' && is_gone(ip_of(p)))
+		p->moved = true;
 	if (rc == 0)
 		rc = sock_addr_parse(&to, ip_of(p), (uint16_t)p->what->port, &e);
 	if (rc != 0)

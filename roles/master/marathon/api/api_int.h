@@ -72,6 +72,9 @@ bool api_if_none_match(struct http_req *r, const char *tag);
 bool api_refuse_circle(struct change *c);       /* on a dependency cycle: replies, frees c, returns true */
 void api_warn_of_missing(struct change *c);      /* missing dependencies are allowed, but often a mistake */
 
+/* ---- drain.c ---- */
+void api_drain(struct http_req *r);
+
 /* ---- dry_run.c ---- */
 void api_dry_run(struct change *c);     /* replies with what the change would do; takes c */
 bool api_refuse_claims(struct change *c);       /* api/claims.c; refuses conflicts over volumes */

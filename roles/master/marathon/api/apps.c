@@ -9,6 +9,7 @@
 #include "roles/master/marathon/definition/labels.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/records.h"
+#include "roles/master/marathon/versions.h"
 
 /* ---- reading ---- */
 
@@ -130,6 +131,16 @@ void api_app_get(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
+static void write_verdicts(struct jw *w, const struct judged_version *all, size_t count)
+{
+	jw_obj(w, "verdicts");
+	for (size_t i = 0; i < count; i++)
+		if (all[i].verdict != VERSION_UNKNOWN)
+			jw_str(w, all[i].version, all[i].verdict == VERSION_GOOD ? "good" : "failed");
+	jw_end(w);
+	jw_str(w, "lastGood", versions_last_good(all, count));
+}
+
 void api_app_versions(struct http_req *r)
 {
 	struct marathon *ma = api_begin(r);
@@ -137,19 +148,21 @@ void api_app_versions(struct http_req *r)
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	struct err e = { 0 };
-	char **versions;
+	struct judged_version *versions;
 	size_t count;
 	if (!app)
 		return;
-	if (records_versions(ma, &r->arena, app->id, &versions, &count, &e) != 0) {
+	if (versions_judge(app, &r->arena, &versions, &count, &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}
 	jw_obj(&w, NULL);
 	jw_arr(&w, "versions");
 	for (size_t i = 0; i < count; i++)
-		jw_str(&w, NULL, versions[i]);
+		jw_str(&w, NULL, versions[i].version);
 	jw_end(&w);
+	if (str_eq(http_query(r, "embed"), STR("verdicts")))
+		write_verdicts(&w, versions, count);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
 }

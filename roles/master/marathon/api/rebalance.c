@@ -9,6 +9,7 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/scheduler/spread.h"
+#include "roles/master/mesos/maintenance.h"
 
 #define MOVED "moved"                    /* an instance's `config` that matches no version */
 
@@ -24,6 +25,9 @@ struct agents {
 static bool add_agent(void *arg, const mesos_v1_AgentInfo *info, const struct resources *total, const struct resources *left)
 {
 	struct agents *all = arg;
+	struct agent_standing agent;
+	if (!mesos_standing(all->ma->master->mesos, info->id->value, &agent) || agent.deactivated || agent.in_window || agent.avoided)
+		return true;
 	if (all->count == all->cap) {
 		all->cap = MAX(2 * all->cap, (size_t)64);
 		all->spots = xrealloc(all->spots, all->cap * sizeof(*all->spots));
@@ -150,5 +154,7 @@ static void rebalance(struct http_req *r)
 
 const struct route marathon_rebalance_routes[] = {
 	{ POST, "/v2/rebalance", rebalance, "marathon:update", 0, "Move instances to better agents. ?id=" },
+	{ GET,  "/v2/drain",     api_drain, "marathon:read",   0, "What a drain does to the apps of an agent. ?agent=" },
+	{ POST, "/v2/drain",     api_drain, "marathon:update", 0, "Let a drain stop instances that cannot be replaced. ?agent=" },
 	ROUTE_END,
 };

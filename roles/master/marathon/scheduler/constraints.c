@@ -103,7 +103,7 @@ struct tally {
 /* Old instances do not count for constraints, unless their volumes keep their successors there. */
 static bool keeps_its_place(const struct instance *in, const struct spec *s)
 {
-	return in->reservation || instance_current(in, s);
+	return in->reservation || instance_stays(in, s);
 }
 
 static bool depends_on_instances(const struct constraint *c)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Scaling, rolling replacement and removal follow one stateless rule, modelled on Marathon's
+ * Scaling, updates, restarts, drains and removal follow one stateless rule, modelled on Marathon's
  * TaskReplaceActor and scale checks:
  *
- *     fresh   instances of the current configuration
+ *     fresh   instances of the current configuration that may stay on their agent
  *     old     all other instances
  *     dying   instances being killed; they take room until they have ended
  *
@@ -14,7 +14,8 @@
  *             surplus fresh instances, once no old one is left
  *
  * With a canary or blue/green strategy, ready old instances stay until enough fresh ones have been
- * visible for long enough. Only that many fresh ones are launched until then.
+ * visible for long enough. Only that many fresh ones are launched until then. Meanwhile, and while a
+ * new version fails, old instances that end or must leave are restored with the old version.
  *
  * An instance is ready when it is running, all its health checks are good and its readiness check
  * has passed once. One failed check therefore never kills a running old instance before a better
@@ -53,6 +54,7 @@ struct headcount { int64_t all, running, healthy, ready, visible; };
 
 struct census {
 	struct headcount fresh, old;        /* of the current configuration; of others */
+	struct headcount kept;          /* those old ones that may stay on their agent */
 	int64_t dying;
 	int64_t stranded;               /* dying ones that a deployment does not wait for */
 	int64_t proven;                 /* fresh ones that were visible for observe_us */
@@ -95,7 +97,10 @@ static void expunge_or_wait(const struct reconcile_in *in, struct instance *i, s
 		wake_at(out, i->since_us + patience_us(in, i, given_up(in, i) ? s->expunge_after_us : s->inactive_after_us));
 }
 
-static bool is_old(const struct reconcile_in *in, const struct instance *i) { return !in->spec || !instance_current(i, in->spec); }
+static bool is_old(const struct reconcile_in *in, const struct instance *i) { return !in->spec || !instance_stays(i, in->spec); }
+
+/* It serves nobody and must not hold up its drain. */
+static bool leaves_at_once(const struct instance *i) { return i->leaving && !i->killing && !instance_ready(i); }
 
 /* ---- kill order ---- */
 
@@ -139,14 +144,16 @@ static int by_group(const void *a, const void *b, void *spec)
 }
 
 /*
- * Orders unready instances first, then those of the largest groups to keep the rest balanced, then
- * by goes_before.
+ * Orders unready instances first, then leaving ones, then those of the largest groups to keep the
+ * rest balanced, then by goes_before.
  */
 static int by_rank(const void *a, const void *b, void *spec)
 {
 	const struct victim *x = a, *y = b;
 	if (instance_ready(x->instance) != instance_ready(y->instance))
 		return instance_ready(x->instance) ? 1 : -1;
+	if (x->instance->leaving != y->instance->leaving)
+		return x->instance->leaving ? -1 : 1;
 	if (x->rank != y->rank)
 		return x->rank > y->rank ? -1 : 1;
 	return goes_before(spec, x->instance, y->instance) ? -1 : 1;
@@ -178,8 +185,17 @@ static void rank(struct arena *a, const struct spec *s, struct victim *list, siz
 		list[k].rank = k + 1 < count && cstr_eq(list[k].group, list[k + 1].group) ? list[k + 1].rank + 1 : 0;
 }
 
-/* Kills the n most expendable old (or fresh) instances. */
-static void kill_some(const struct reconcile_in *in, struct reconcile_out *out, bool old, int64_t n)
+enum victims { AMONG_FRESH, AMONG_OLD, AMONG_LEAVING };
+
+static bool is_among(const struct reconcile_in *in, const struct instance *i, enum victims among)
+{
+	if (i->killing || given_up(in, i) || leaves_at_once(i))
+		return false;
+	return among == AMONG_LEAVING ? i->leaving : is_old(in, i) == (among == AMONG_OLD);
+}
+
+/* Kills the n most expendable instances. */
+static void kill_some(const struct reconcile_in *in, struct reconcile_out *out, enum victims among, int64_t n)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	size_t found = 0;
@@ -188,7 +204,7 @@ static void kill_some(const struct reconcile_in *in, struct reconcile_out *out, 
 	struct victim *list = xcalloc(in->count + 1, sizeof(*list));
 	for (size_t k = 0; k < in->count; k++) {
 		struct instance *i = in->instances[k];
-		if (!i->killing && is_old(in, i) == old && !given_up(in, i))
+		if (is_among(in, i, among))
 			list[found++].instance = i;
 	}
 	if ((int64_t)found > n) {
@@ -249,18 +265,22 @@ static struct census take_census(const struct reconcile_in *in, struct reconcile
 {
 	struct census c = { 0 };
 	bool has_trial = in->spec && in->spec->upgrade != UPGRADE_ROLLING;
-	int64_t old_us = has_trial ? last_old_us(in) : 0;
+	int64_t old_us = has_trial && !in->observes ? last_old_us(in) : 0;
 	for (size_t k = 0; k < in->count; k++) {
 		struct instance *i = in->instances[k];
 		expunge_or_wait(in, i, out);
 		if (given_up(in, i))
 			continue;
-		if (i->killing) {
+		if (leaves_at_once(i))
+			out->kill[out->kill_count++] = i;
+		if (i->killing || leaves_at_once(i)) {
 			c.dying++;
 			c.stranded += is_stranded(in->spec, i);
 			continue;
 		}
 		count_in(is_old(in, i) ? &c.old : &c.fresh, i);
+		if (is_old(in, i) && !i->leaving)
+			count_in(&c.kept, i);
 		if (has_trial && !is_old(in, i))
 			c.proven += is_proven(in, i, old_us, out);
 	}
@@ -271,11 +291,16 @@ static struct census take_census(const struct reconcile_in *in, struct reconcile
 }
 
 /* Returns how many fresh instances must prove themselves before old ones stop, or 0. */
-static int64_t on_trial(const struct spec *s, const struct census *c)
+static int64_t on_trial(const struct reconcile_in *in, const struct census *c)
 {
-	int64_t wanted = !s || s->upgrade == UPGRADE_ROLLING || c->old.ready == 0 ? 0 : s->upgrade == UPGRADE_CANARY ? s->canaries : s->instances;
-	wanted = s ? MIN(wanted, s->instances) : 0;
-	return c->proven < wanted ? wanted : 0;
+	const struct spec *s = in->spec;
+	if (!s || s->upgrade == UPGRADE_ROLLING)
+		return 0;
+	int64_t wanted = s->upgrade == UPGRADE_CANARY ? MIN(s->canaries, s->instances) : s->instances;
+	/* A drain by itself brings nothing new to try. */
+	bool old_serves = (in->observes ? c->old.ready : c->kept.ready) > 0;
+	bool old_returns = in->fallback_count > 0 && c->fresh.all <= wanted;
+	return (old_serves || old_returns) && c->proven < wanted ? wanted : 0;
 }
 
 /* ---- decisions ---- */
@@ -299,7 +324,7 @@ static void say_what_it_waits_for(const struct reconcile_in *in, const struct ce
 		wait_for(out, WAIT_HEALTH, c->fresh.running - c->fresh.healthy, wanted);
 		wait_for(out, WAIT_READY, c->fresh.healthy - c->fresh.ready, wanted);
 		wait_for(out, WAIT_VISIBLE, c->fresh.ready - c->fresh.visible, wanted);
-		int64_t trial = MAX(on_trial(in->spec, c), c->must_prove);
+		int64_t trial = MAX(on_trial(in, c), c->must_prove);
 		wait_for(out, WAIT_TRIAL, MIN(trial, c->fresh.visible) - c->proven, trial);
 		wait_for(out, WAIT_OLD, c->old.all, all);
 	}
@@ -325,11 +350,33 @@ static void replace_old(const struct reconcile_in *in, const struct census *c, s
 	int64_t room = MAX(reconcile_ceiling(s) - c->fresh.all - c->old.running - c->dying, (int64_t)0);
 	int64_t crowding = s->instances - c->fresh.all - room, useless = MAX(replaced, crowding);
 	useless = MAX(MIN(useless, unready), (int64_t)0);
-	int64_t trial = on_trial(s, c);
+	int64_t trial = on_trial(in, c);
+	int64_t moved = c->kept.visible >= s->instances ? c->old.all - c->kept.all : 0;      /* and restored elsewhere */
 	if (trial > 0)
-		spare = MIN(spare, MAX(trial_lacks_room(s, c, trial) - useless, (int64_t)0));
-	kill_some(in, out, true, idle + useless + MIN(spare, c->old.ready));
-	kill_some(in, out, false, MIN(c->fresh.all - s->instances, spare - c->old.ready));
+		spare = MIN(spare, MAX(trial_lacks_room(s, c, trial) - useless, moved));
+	kill_some(in, out, AMONG_OLD, idle + useless + MIN(spare, c->old.ready));
+	kill_some(in, out, AMONG_FRESH, MIN(c->fresh.all - s->instances, spare - c->old.ready));
+}
+
+/* Returns how many instances of the old version must run while the new one is unproven, or 0. */
+static int64_t old_wanted(const struct reconcile_in *in, const struct census *c)
+{
+	if (in->fallback_count == 0)
+		return 0;
+	const struct spec *s = in->spec;
+	int64_t trial = on_trial(in, c), before = MIN(in->fallback_count, s->instances);
+	if (trial > 0 && c->fresh.all <= trial)
+		return MIN(before, reconcile_ceiling(s) - trial);
+	return in->fails && c->fresh.visible == 0 ? MIN(in->fallback_count, reconcile_health_floor(s)) : 0;
+}
+
+/* Brings the old version back to `wanted` instances. Leaving ones stop as their replacements serve. */
+static void keep_old(const struct reconcile_in *in, const struct census *c, int64_t wanted, int64_t room, struct reconcile_out *out)
+{
+	int64_t leaving = c->old.all - c->kept.all;
+	int64_t least = MAX(wanted, reconcile_health_floor(in->spec) - c->fresh.visible);
+	out->restore = MIN(wanted - c->kept.all, room);
+	kill_some(in, out, AMONG_LEAVING, c->kept.visible + leaving - least);
 }
 
 void reconcile(const struct reconcile_in *in, struct reconcile_out *out)
@@ -341,16 +388,19 @@ void reconcile(const struct reconcile_in *in, struct reconcile_out *out)
 		wait_for(out, WAIT_TURN, s ? s->instances : c.fresh.all, s ? s->instances : c.fresh.all);
 		return;
 	}
+	int64_t room = s ? MAX(reconcile_ceiling(s) - c.fresh.all - c.old.all - c.dying, (int64_t)0) : 0;
+	int64_t old = old_wanted(in, &c), trial = on_trial(in, &c);
 	if (!s)
-		kill_some(in, out, true, c.old.all);
+		kill_some(in, out, AMONG_OLD, c.old.all);
+	else if (c.kept.visible < old && c.kept.all <= old && (room > 0 || c.fresh.all > 0))
+		keep_old(in, &c, old, room, out);
 	else if (c.old.all > 0)
 		replace_old(in, &c, out);
 	else
-		kill_some(in, out, false, c.fresh.all - s->instances);
-	int64_t trial = on_trial(s, &c), wanted = trial > 0 ? trial : s ? s->instances : 0;
-	if (s)
-		out->launch = MAX(MIN(wanted - c.fresh.all, reconcile_ceiling(s) - c.fresh.all - c.old.all - c.dying), (int64_t)0);
-	out->done = c.old.all == 0 && c.dying == c.stranded && out->kill_count == 0 && c.proven >= c.must_prove &&
+		kill_some(in, out, AMONG_FRESH, c.fresh.all - s->instances);
+	int64_t wanted = trial > 0 ? trial : s ? s->instances : 0;
+	out->launch = MAX(MIN(wanted - c.fresh.all, room - out->restore), (int64_t)0);
+	out->done = c.old.all == 0 && c.dying == c.stranded && out->kill_count == 0 && trial == 0 && c.proven >= c.must_prove &&
 		    (s ? c.fresh.all == s->instances && c.fresh.visible == s->instances : c.fresh.all == 0);
 	if (!out->done)
 		say_what_it_waits_for(in, &c, out);

@@ -57,6 +57,8 @@ struct instance {
 	size_t member_count;
 	rec_InstanceMember *member_records;
 	bool unconfirmed;              /* an earlier leader may not have sent its launch */
+	bool leaving;                  /* its agent is drained, so it counts as old (departure.h) */
+	bool forced;                   /* that drain may stop it without a replacement */
 	bool killing;                  /* a kill was requested */
 	int64_t kill_sent_us;          /* loop time; 0: not sent by this master yet */
 };
@@ -87,6 +89,8 @@ struct reconcile_in {
 	size_t count;
 	bool hold;                             /* its deployment step has not started; change nothing */
 	bool observes;                         /* a canary or blue/green update is being deployed */
+	int64_t fallback_count;                /* instances of the good version that is being replaced; 0: none */
+	bool fails;                            /* instances of the current version fail */
 	int64_t unix_us;
 	int64_t lost_grace_us;                 /* minimum wait before replacing an instance on a lost machine, which may return */
 };
@@ -97,6 +101,7 @@ struct reconcile_out {
 	struct instance **expunge;     /* unreachable for too long; sized like `kill` */
 	size_t expunge_count;
 	int64_t launch;                /* instances to launch, including those waiting for offers */
+	int64_t restore;               /* the same, of the version that is being replaced */
 	bool done;                     /* the actual state equals the desired state */
 	int64_t wake_us;               /* when to call again (wall clock); 0: only on a change */
 	enum wait waits;               /* WAIT_NOTHING: done */
@@ -116,6 +121,8 @@ static inline bool instance_current(const struct instance *i, const struct spec 
 {
 	return strcmp(i->config, s->last_config_change_at) == 0;
 }
+/* Whether it needs no replacement. */
+static inline bool instance_stays(const struct instance *i, const struct spec *s) { return instance_current(i, s) && !i->leaving; }
 static inline bool instance_running(const struct instance *i) { return i->state == mesos_v1_TaskState_TASK_RUNNING; }
 /* Whether every health check's last result was good. True if it has none. */
 static inline bool instance_healthy(const struct instance *i)

@@ -26,6 +26,7 @@ struct spread {
 	const uint32_t *of[LEVELS];     /* value number per spot */
 	int64_t *counts[LEVELS];        /* instances by value */
 	bool *refused;                  /* by spot */
+	struct distrust { bool shunned; uint8_t failures; } *distrust;      /* by spot */
 };
 
 int64_t spot_load(const struct spot *s)
@@ -85,7 +86,7 @@ static const char *group_field(const struct spec *s)
 
 static bool counts(const struct instance *i, const struct spec *s)
 {
-	return instance_current(i, s) && !i->killing && i->state != mesos_v1_TaskState_TASK_UNREACHABLE;
+	return instance_stays(i, s) && !i->killing && i->state != mesos_v1_TaskState_TASK_UNREACHABLE;
 }
 
 /* Instances at places without a spot are ignored. */
@@ -109,6 +110,7 @@ struct spread *spread_new(struct arena *a, const struct spots *spots, const stru
 	struct spread *sp = arena_new(a, struct spread);
 	const char *group = group_field(s);
 	*sp = (struct spread){ .spots = spots, .refused = arena_array(a, bool, spots->count + 1) };
+	sp->distrust = arena_array(a, struct distrust, spots->count + 1);
 	for (enum level level = BY_REGION; level < LEVELS; level++)
 		count_level(a, sp, level, &spots->values[level], NULL, s, placed);
 	if (group) {
@@ -118,6 +120,16 @@ struct spread *spread_new(struct arena *a, const struct spots *spots, const stru
 		map_fini(&v.numbers);
 	}
 	return sp;
+}
+
+void spread_mind(struct spread *sp, const struct strikes *s, int64_t now_us)
+{
+	for (size_t i = 0; s->count > 0 && i < sp->spots->count; i++) {
+		const char *agent_id = sp->spots->all[i].agent_id;
+		const struct strike *row = strikes_find(s, agent_id, now_us);
+		if (row)
+			sp->distrust[i] = (struct distrust){ strikes_shun(s, agent_id, now_us), (uint8_t)MIN(row->count, (unsigned)UINT8_MAX) };
+	}
 }
 
 void spread_refuse(struct spread *sp, size_t spot) { sp->refused[spot] = true; }
@@ -134,15 +146,20 @@ void spread_leave(struct spread *sp, size_t spot) { add(sp, spot, -1); }
 
 /* ---- choosing ---- */
 
-/* Negative if x has fewer instances. */
+/* The app's own experience weighs more than that of others. */
+static int shunned(const struct spread *sp, size_t spot) { return 2 * sp->distrust[spot].shunned + sp->spots->all[spot].avoided; }
+
+/* Negative if x is less shunned, has fewer instances, or has had fewer failures. */
 static int64_t compare(const struct spread *sp, size_t x, size_t y)
 {
+	if (shunned(sp, x) != shunned(sp, y))
+		return shunned(sp, x) - shunned(sp, y);
 	for (enum level level = 0; level < LEVELS; level++) {
 		int64_t order = sp->of[level] ? sp->counts[level][sp->of[level][x]] - sp->counts[level][sp->of[level][y]] : 0;
 		if (order != 0)
 			return order;
 	}
-	return 0;
+	return sp->distrust[x].failures - sp->distrust[y].failures;
 }
 
 /* Orders by instance counts, then by load, then by order of offer. */
@@ -191,12 +208,15 @@ char *spread_reason(struct arena *a, const struct spread *sp, size_t spot)
 	const struct spot *chosen = &sp->spots->all[spot];
 	const char *zone = value_at(a, chosen->at, "", BY_ZONE, NULL);
 	const char *where = *zone ? arena_printf(a, " in zone %s", zone) : "";
-	size_t open = 0, equal = 0;
+	size_t open = 0, equal = 0, passed = 0;
 	for (size_t i = 0; i < sp->spots->count; i++) {
 		open += !sp->refused[i];
+		passed += !sp->refused[i] && shunned(sp, i) > shunned(sp, spot);
 		equal += !sp->refused[i] && compare(sp, i, spot) == 0;
 	}
 	long long here = sp->counts[BY_AGENT][sp->of[BY_AGENT][spot]];
+	if (passed > 0)
+		return arena_printf(a, "of %zu agents it was the best%s, apart from %zu on which tasks have failed lately", open, where, passed);
 	if (open == 1)
 		return arena_printf(a, "the only agent offered that could take it%s", where);
 	if (equal == 1)

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "roles/master/marathon/scheduler/match.h"
+#include "roles/master/marathon/scheduler/strikes.h"
 
 /* A candidate agent and its usage. */
 struct spot {
@@ -17,6 +18,7 @@ struct spot {
 	const char *agent_id;
 	int64_t cpus, mem;              /* the agent's totals in thousandths; 0: unknown */
 	int64_t cpus_used, mem_used;    /* by tasks, including those just placed */
+	bool avoided;                   /* by all apps: it comes last */
 };
 /* Returns the higher of the agent's cpus and mem usage, from 0 to 1000. */
 int64_t spot_load(const struct spot *s);
@@ -28,6 +30,8 @@ void spots_fini(struct spots *s);
 /* An app's instance counts per region, zone and agent. In the arena. */
 struct spread;
 struct spread *spread_new(struct arena *a, const struct spots *spots, const struct spec *s, struct placed placed);
+/* Ranks agents lower on which the app has failed. Call it before the first choice. */
+void spread_mind(struct spread *sp, const struct strikes *s, int64_t now_us);
 /* Returns the best spot that was not refused, or -1. */
 ssize_t spread_next(const struct spread *sp);
 /* Lists all unrefused spots in the arena, best first. For when the best one does not fit. */

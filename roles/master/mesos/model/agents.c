@@ -141,6 +141,9 @@ void agents_free(struct model *m, struct agent *a)
 	executors_free(a);
 	deadline_clear(&m->deadlines, &a->due);
 	deadline_clear(&m->deadlines, &a->drained);
+	deadline_clear(&m->deadlines, &a->patience);
+	free(a->avoided.witness);
+	free(a->avoided.cause);
 	list_remove(&a->link);
 	list_remove(&a->removal_link);
 	list_remove(&a->inverse_look);

@@ -20,6 +20,7 @@ void agents_pong(struct model *m, struct agent *a, bool answered);
 /* ---- agents_lost.c ---- */
 void agents_look_start(struct model *m);                                          /* call after agents_load */
 void agents_answered(struct agent *a, int64_t when_us);                           /* its machine replied to ACT_ASK at when_us */
+bool agents_mass_loss(const struct model *m);                                     /* see mesos_mass_loss */
 
 /* ---- agents_life.c: operator commands ---- */
 /*
@@ -28,7 +29,7 @@ void agents_answered(struct agent *a, int64_t when_us);                         
  * E_NOTFOUND (404), E_BUSY (503, retry).
  */
 /*
- * Rescinds the agent's offers, and kills its tasks once they are removed from DNS and VIPs. The
+ * Rescinds the agent's offers, and ends its tasks by the drain_policy of their frameworks. The
  * agent is then DRAINED until agents_reactivate.
  */
 int agents_drain(struct model *m, struct agent *a, const mesos_v1_DrainConfig *config, struct pending *p, struct err *e);
@@ -49,7 +50,8 @@ void agents_drain_flush(struct model *m);
 static inline bool agents_offered(const struct agent *a) { return a->sm.state == AGENT_ACTIVE && !a->life.deactivated && !a->leaving; }
 /* adds what its tasks and idle executors use */
 void agents_used(const struct agent *a, struct resource_set *out);
+size_t agents_live_tasks(const struct model *m, const struct agent *a, enum drain_policy policy);
 int64_t agents_gone_us(const struct model *m, const char *id);                    /* wall time it was marked gone, or 0 */
 mesos_v1_DrainInfo *agents_drain_info(struct arena *arena, const struct agent *a);    /* NULL: not draining */
 /* Adjusts a task update for its framework while the agent drains. */
-void agents_drain_reason(const struct agent *a, const struct framework *f, dcos_TaskUpdate *u);
+void agents_drain_reason(const struct model *m, const struct agent *a, const struct framework *f, dcos_TaskUpdate *u);

@@ -8,8 +8,9 @@
  *      `--drain--> DRAINING --no task--> DRAINED
  *                     `--no task, mark_gone--> gone, permanently
  *
- * A draining agent's tasks are killed like any other: they leave DNS and VIPs first. Source: Mesos'
- * master (drain, deactivate, reactivate, mark gone), where agents stay DRAINING until all updates
+ * A draining agent's tasks are killed like any other: they leave DNS and VIPs first. The built-in
+ * frameworks get more time (enum drain_policy), and a drain that waits for them can be cancelled.
+ * Source: Mesos' master (drain, deactivate, reactivate, mark gone), where agents stay DRAINING until all updates
  * are acknowledged; ours wait a minute at most.
  */
 #include "roles/master/mesos/model/agents.h"
@@ -25,6 +26,7 @@
 #include "proto/iam.pb.h"
 
 #define DRAIN_UNHEARD_US MINUTE        /* longest wait for the last acknowledgements */
+#define DRAIN_JOBS_US (15 * MINUTE)    /* for jobs to finish, unless the drain has a max_grace_period */
 #define GONE_MAX 102400                /* gone IDs kept; Mesos' registry_max_agent_count */
 
 /* ---- the record ---- */
@@ -136,11 +138,20 @@ void agents_drain_flush(struct model *m)
 		look_whether_drained(m, list_entry(it, struct agent, drain_look));
 }
 
+static void on_patience_over(struct deadline *d, void *arg)
+{
+	struct agent *a = container_of(d, struct agent, patience);
+	if (a->life.drain == mesos_v1_DrainState_DRAINING)
+		tasks_drain(arg, a, DRAIN_WAITS);
+}
+
 void agent_life_resume(struct model *m, struct agent *a)
 {
 	if (a->life.drain != mesos_v1_DrainState_DRAINING)
 		return;
-	tasks_drain(m, a, a->life.grace_us);
+	int64_t until_us = a->life.drain_us + (a->life.grace_us >= 0 ? a->life.grace_us : DRAIN_JOBS_US);
+	deadline_set(&m->deadlines, &a->patience, m->now_us + MAX(until_us - m->unix_us, (int64_t)0), on_patience_over);
+	tasks_drain(m, a, DRAIN_KILLS);
 	look_whether_drained(m, a);
 }
 
@@ -151,6 +162,7 @@ static void take_effect(struct model *m, struct agent *a, const struct agent_lif
 	LOG(INFO, l->drain == mesos_v1_DrainState_DRAINING ? "agent drains" : l->drain == mesos_v1_DrainState_DRAINED ? "agent drained" :
 	    l->deactivated ? "agent deactivated" : "agent reactivated", "id=%s ip=%s", a->id, a->ip);
 	a->life = *l;
+	outbox_put(&m->out, (struct act){ .kind = ACT_DRAIN });
 	agent_activity(m, a);
 	if (a->sm.state == AGENT_ACTIVE)
 		agent_life_resume(m, a);
@@ -270,7 +282,8 @@ int agents_reactivate(struct model *m, const char *id, struct pending *p, struct
 	struct agent *a = agents_find(m, id);
 	if (!a || !a->wanted.deactivated)
 		return err_set(e, E_USAGE, "Agent is not deactivated");
-	if (a->wanted.drain == mesos_v1_DrainState_DRAINING)
+	if (a->wanted.drain == mesos_v1_DrainState_DRAINING &&
+	    agents_live_tasks(m, a, DRAIN_LEAVES) + agents_live_tasks(m, a, DRAIN_WAITS) == 0)
 		return err_set(e, E_USAGE, "Agent is still in the DRAINING state");
 	change(m, id, a, &(struct agent_life){ .grace_us = -1 }, 0, p);
 	return 0;

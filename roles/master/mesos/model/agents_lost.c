@@ -22,7 +22,8 @@
  *                                        Above 1,000 agents it restarts when all can be back
  *
  * No agent is declared lost while more than a third of them are silent at once: then this master is
- * cut off, or an operator must investigate. A single agent can always be declared lost.
+ * cut off, or an operator must investigate. A single agent can always be declared lost. So can all
+ * but one in a small cluster, where two machines are already more than a third.
  *
  * On a loss, PARTITION_AWARE frameworks, including the built-in Marathon, get TASK_UNREACHABLE.
  * Others are notified no earlier than in Mesos (--agent-ping-timeout, --max-agent-ping-timeouts).
@@ -45,6 +46,7 @@
 #define AT_ONCE_US (20 * SEC)          /* losses within this time count together */
 #define BACK_AT_ONCE 1000              /* agents that return to a new leader within SILENT_US */
 #define BACK_US (2 * MSEC)             /* for each further one */
+#define SMALL_CLUSTER 5                /* agents */
 #define TASKS_A_TURN 500               /* tasks reported lost per turn; takes milliseconds */
 
 static bool is_watched(const struct agent *a) { return a->sm.state != AGENT_UNREACHABLE; }
@@ -82,7 +84,7 @@ static size_t lose(struct model *m, struct agent *a)
 
 /* ---- deciding ---- */
 
-struct agent_census { size_t all, missing; };
+struct agent_census { size_t all, missing, answering; };
 
 /* Whether the agent counts as missing. Agents lost a while ago belong to an earlier incident. */
 static bool is_missing(const struct model *m, const struct agent *a)
@@ -98,8 +100,15 @@ static struct agent_census take_census(const struct model *m)
 		const struct agent *a = list_entry(it, struct agent, link);
 		c.all += is_watched(a);
 		c.missing += is_watched(a) && is_missing(m, a);
+		c.answering += is_watched(a) && a->lost_us == 0 && !is_missing(m, a);
 	}
 	return c;
+}
+
+bool agents_mass_loss(const struct model *m)
+{
+	struct agent_census c = take_census(m);
+	return c.all <= SMALL_CLUSTER && c.all - c.answering > 1;
 }
 
 static void ask(struct model *m, const struct agent *a)
@@ -134,7 +143,7 @@ static void on_look(struct deadline *d, void *arg)
 	size_t told = 0;
 	forgive_pause(m);
 	struct agent_census c = take_census(m);
-	bool too_many = c.missing > MAX(c.all / 3, (size_t)1);
+	bool too_many = c.all <= SMALL_CLUSTER ? c.missing > 1 && c.answering == 0 : c.missing > c.all / 3;
 	list_each(&m->agent_list, it) {
 		struct agent *a = list_entry(it, struct agent, link);
 		int64_t silent_us = m->now_us - a->answered_us;

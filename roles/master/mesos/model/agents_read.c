@@ -16,6 +16,16 @@ void agents_used(const struct agent *a, struct resource_set *out)
 	executors_used(a, out);
 }
 
+size_t agents_live_tasks(const struct model *m, const struct agent *a, enum drain_policy policy)
+{
+	size_t n = 0;
+	list_each(&a->tasks, it) {
+		const struct task *t = list_entry(it, struct task, agent_link);
+		n += !task_state_terminal(t->state) && framework_drain_policy(m, t->framework) == policy;
+	}
+	return n;
+}
+
 int64_t agents_gone_us(const struct model *m, const char *id)
 {
 	const struct gone *g = map_find_c(&m->gone, id);
@@ -39,7 +49,7 @@ mesos_v1_DrainInfo *agents_drain_info(struct arena *arena, const struct agent *a
 	return out;
 }
 
-void agents_drain_reason(const struct agent *a, const struct framework *f, dcos_TaskUpdate *u)
+void agents_drain_reason(const struct model *m, const struct agent *a, const struct framework *f, dcos_TaskUpdate *u)
 {
 	mesos_v1_TaskStatus *s = u->status;
 	if (a->life.drain != mesos_v1_DrainState_DRAINING ||
@@ -47,7 +57,9 @@ void agents_drain_reason(const struct agent *a, const struct framework *f, dcos_
 		return;
 	s->has_reason = true;
 	s->reason = mesos_v1_TaskStatus_Reason_REASON_AGENT_DRAINING;
-	if (a->life.mark_gone && framework_partition_aware(f)) {
+	/* A task that is still stopping may still write, so Marathon must not replace it yet. */
+	bool early = s->state == mesos_v1_TaskState_TASK_KILLING && framework_drain_policy(m, f) != DRAIN_KILLS;
+	if (a->life.mark_gone && framework_partition_aware(f) && !early) {
 		s->state = mesos_v1_TaskState_TASK_GONE_BY_OPERATOR;
 		u->has_latest_state = false;
 	}

@@ -68,6 +68,7 @@ void model_fini(struct model *m)
 	map_fini(&m->agents_at);
 	quota_fini(m);
 	map_fini(&m->whitelist);
+	map_fini(&m->drain_policies);
 	weights_fini(m);
 	map_fini(&m->frameworks);
 	map_fini(&m->offers);

@@ -27,7 +27,7 @@
 #include "roles/master/mesos/allocator/allocator.h"
 #include "roles/master/mesos/model/constraints.h"
 #include "roles/master/mesos/model/deadline.h"
-#include "roles/master/mesos/mesos.h"
+#include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/model/metrics.h"
 #include "roles/master/mesos/model/outbox.h"
 #include "roles/mesos/resource_set.h"
@@ -123,6 +123,8 @@ struct agent {
 	int64_t turn_us;                       /* its rate-limited re-registration time; 0: unassigned */
 	struct agent_life life, wanted;        /* as recorded; as last proposed */
 	struct deadline drained;               /* ends the wait for acknowledgements when draining */
+	struct deadline patience;              /* ends the time that a drain gives jobs */
+	struct { int64_t until_us; char *witness, *cause; } avoided;      /* mesos_avoid; owned */
 	struct list removal_link;              /* model.removals: queued to be marked unreachable */
 	const mesos_v1_Unavailability *unavailability;    /* in model.maintenance; NULL if not scheduled */
 	struct list inverse;                   /* struct inverse, owned: one per asked framework */
@@ -321,6 +323,7 @@ struct model {
 	struct list gone_list;                 /* the same, oldest first */
 	struct list removals;                  /* agent.removal_link */
 	struct list drain_looks;               /* agent.drain_look: may have finished draining */
+	struct map drain_policies;             /* framework id -> enum drain_policy */
 	struct deadline removal;
 	int64_t last_removal_us, missing_told_us;
 	struct deadline look;                  /* agents_lost.c */
@@ -355,6 +358,11 @@ struct model {
 	bool followed;                         /* the operator API's event stream has subscribers */
 	struct master_metrics metrics;
 };
+
+static inline enum drain_policy framework_drain_policy(const struct model *m, const struct framework *f)
+{
+	return (enum drain_policy)(uintptr_t)map_find_c(&m->drain_policies, f->id);
+}
 
 /* ---- model.c ---- */
 void model_init(struct model *m, const struct model_config *config);

@@ -31,6 +31,7 @@ enum act_kind {
 	ACT_VIEW_SWEEP,  /* number */
 	ACT_VIEW_AWAIT,  /* number: passed to tasks_in_effect once all nodes have applied the earlier view changes */
 	ACT_VISIBLE,     /* sched, payload: ID of a task that all nodes can now reach */
+	ACT_DRAIN,       /* a drain has begun or ended */
 	ACT_OPERATOR,    /* payload: mesos.v1.master.Event for operator API subscribers */
 };
 

@@ -55,8 +55,8 @@ void tasks_status_place(struct arena *arena, const struct task *t, mesos_v1_Task
 /* ---- tasks_kill.c ---- */
 void tasks_kill(struct model *m, struct framework *f, const mesos_v1_scheduler_Call_Kill *call);
 void tasks_send_kill(struct model *m, struct task *t);                            /* without draining */
-/* Kills the agent's tasks. Their own grace periods are capped at grace_max_us; -1: no cap. */
-void tasks_drain(struct model *m, struct agent *a, int64_t grace_max_us);
+/* Kills those tasks of a draining agent whose framework has this policy. */
+void tasks_drain(struct model *m, struct agent *a, enum drain_policy policy);
 void tasks_shutdown_executor(struct model *m, struct framework *f, const mesos_v1_scheduler_Call_Shutdown *call);
 /* Called when the view changes before this ACT_VIEW_AWAIT are in effect on all nodes. */
 void tasks_in_effect(struct model *m, int await);

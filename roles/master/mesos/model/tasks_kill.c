@@ -75,6 +75,19 @@ void tasks_in_effect(struct model *m, int await)
 	}
 }
 
+/* Returns the task's own grace period, capped by its agent's drain; -1 if there is no cap. */
+static int64_t drain_grace_us(const struct task *t)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	mesos_v1_TaskInfo info;
+	int64_t max_us = t->agent && t->agent->life.drain == mesos_v1_DrainState_DRAINING ? t->agent->life.grace_us : -1;
+	if (max_us < 0)
+		return -1;
+	blob_unpack(&t->info, &arena, mesos_v1_TaskInfo_fields, &info);
+	const mesos_v1_DurationInfo *own = info.kill_policy ? info.kill_policy->grace_period : NULL;
+	return MIN(own ? own->nanoseconds / 1000 : KILL_GRACE_US, max_us);
+}
+
 void tasks_kill(struct model *m, struct framework *f, const mesos_v1_scheduler_Call_Kill *call)
 {
 	struct task *t = tasks_find(f, call->task_id->value);
@@ -84,27 +97,15 @@ void tasks_kill(struct model *m, struct framework *f, const mesos_v1_scheduler_C
 	if (!t)
 		reconcile_one(m, f, call->task_id->value, agent_id);
 	else if (!agent_id || strcmp(agent_id, t->agent_id) == 0)
-		kill_one(m, t, grace ? MAX(grace->nanoseconds / 1000, (int64_t)0) : -1);
+		kill_one(m, t, grace ? MAX(grace->nanoseconds / 1000, (int64_t)0) : drain_grace_us(t));
 }
 
-/* Returns the task's own grace period, capped at max_us; -1 if there is no cap. */
-static int64_t grace_within(const struct task *t, int64_t max_us)
-{
-	AUTO_ARENA struct arena arena = ARENA_INIT;
-	mesos_v1_TaskInfo info;
-	if (max_us < 0)
-		return -1;
-	blob_unpack(&t->info, &arena, mesos_v1_TaskInfo_fields, &info);
-	const mesos_v1_DurationInfo *own = info.kill_policy ? info.kill_policy->grace_period : NULL;
-	return MIN(own ? own->nanoseconds / 1000 : KILL_GRACE_US, max_us);
-}
-
-void tasks_drain(struct model *m, struct agent *a, int64_t grace_max_us)
+void tasks_drain(struct model *m, struct agent *a, enum drain_policy policy)
 {
 	list_each_safe(&a->tasks, it) {
 		struct task *t = list_entry(it, struct task, agent_link);
-		if (!task_state_terminal(t->state))
-			kill_one(m, t, grace_within(t, grace_max_us));
+		if (!task_state_terminal(t->state) && framework_drain_policy(m, t->framework) == policy)
+			kill_one(m, t, drain_grace_us(t));
 	}
 }
 

@@ -203,7 +203,7 @@ void tasks_update(struct model *m, struct agent *a, struct str payload)
 		m->metrics.valid_status_updates++;
 		if (!u.status->agent_id)
 			u.status->agent_id = agents_id(&arena, a->id);
-		agents_drain_reason(a, f, &u);
+		agents_drain_reason(m, a, f, &u);
 		if (t)
 			update_task(m, t, &u);
 		tasks_tell_status(m, f, u.status);      /* if disconnected, the agent resends it */

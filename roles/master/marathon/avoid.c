@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/marathon/avoid.h"
+
+static void report_culprit(struct master *m, const struct strikes *s, const char *id)
+{
+	int64_t now = loop_unix_us(m->node.loop);
+	const struct strike *row = strikes_culprit(s, now);
+	if (row)
+		mesos_avoid(m->mesos, row->agent_id, id, row->launch_error,
+			    row->last_us + STRIKE_US - now);
+	for (size_t i = 0; !row && i < s->count; i++)
+		mesos_avoid_end(m->mesos, s->rows[i].agent_id, id);
+}
+
+static bool failed_to_launch(const mesos_v1_TaskStatus *s)
+{
+	return s->has_reason &&
+	       s->reason == mesos_v1_TaskStatus_Reason_REASON_CONTAINER_LAUNCH_FAILED;
+}
+
+void avoid_note_failure(struct master *m, struct strikes *s, const char *id, const char *agent_id,
+			const mesos_v1_TaskStatus *status)
+{
+	const char *message = status->message ? status->message : "";
+	strikes_fail(s, agent_id, failed_to_launch(status) ? message : NULL,
+		     loop_unix_us(m->node.loop));
+	report_culprit(m, s, id);
+}
+
+void avoid_note_start(struct master *m, struct strikes *s, const char *id, const char *agent_id)
+{
+	strikes_work(s, agent_id);
+	mesos_avoid_end(m->mesos, agent_id, id);
+	report_culprit(m, s, id);
+}

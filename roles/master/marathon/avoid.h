@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Records how the tasks of an app or job fare on each agent (scheduler/strikes.h), and tells the
+ * master about an agent that all should avoid. `id` is the app's or job's.
+ */
+#pragma once
+
+#include "roles/master/marathon/scheduler/strikes.h"
+#include "roles/master/mesos/maintenance.h"
+
+void avoid_note_failure(struct master *m, struct strikes *s, const char *id, const char *agent_id,
+			const mesos_v1_TaskStatus *status);
+void avoid_note_start(struct master *m, struct strikes *s, const char *id, const char *agent_id);

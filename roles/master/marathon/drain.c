@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Marks the instances that are due to leave; reconcile.c replaces and kills them. */
+#include "roles/master/marathon/drain.h"
+
+#include "roles/master/marathon/kill.h"
+#include "roles/master/marathon/model.h"
+#include "roles/master/marathon/roles.h"
+#include "roles/master/mesos/maintenance.h"
+
+#define LOOK_US      (500 * MSEC)
+#define IDLE_LOOK_US (5 * SEC) /* for maintenance windows */
+#define RETURN_US    (5 * SEC) /* until agents are back at a new leader, there seems to be no room */
+
+struct drain_round {
+	struct arena arena;
+	struct map plans; /* agent id -> struct drain_plan */
+};
+
+static void add_if_leaving(void *arg, const struct agent_standing *agent)
+{
+	struct drain_round *round = arg;
+	if (!agent->draining && !agent->in_window)
+		return;
+	struct drain_plan *p = arena_new(&round->arena, struct drain_plan);
+	p->agent_id = agent->id;
+	(void)map_put_c(&round->plans, agent->id, p);
+}
+
+static void mark(const struct drain_plan *p, const struct drain_row *row)
+{
+	struct app *app = row->app;
+	for (size_t k = 0; k < app->instance_count; k++) {
+		struct instance *i = app->instances[k];
+		if (i->killing || !cstr_eq(i->agent_id, p->agent_id))
+			continue;
+		if (i->forced && !departure_goes_first(&row->is))
+			kill_instance(i);
+		if (i->leaving)
+			continue;
+		i->leaving = true;
+		free(app->left_agent);
+		app->left_agent = xstrdup(p->agent_id);
+		app_touch(app);
+	}
+}
+
+/*
+ * Whether it is the turn of the instances without a replacement. A maintenance window never stops
+ * those: only the operator knows when the work really begins.
+ */
+static bool only_last_are_left(struct marathon *ma, const struct drain_plan *p,
+			       const struct agent_standing *agent)
+{
+	int64_t elected_us = ma->master->elected_unix_us;
+	if (!agent->draining || !agent->connected ||
+	    (agent->since_us < elected_us && loop_unix_us(ma->loop) < elected_us + RETURN_US))
+		return false;
+	for (size_t i = 0; i < p->count; i++)
+		if (departure_goes_first(&p->rows[i].is))
+			return false;
+	return mesos_agent_tasks(ma->master->mesos, agent->id, DRAIN_WAITS) == 0;
+}
+
+static void carry_out(struct marathon *ma, const struct drain_plan *p)
+{
+	struct agent_standing agent;
+	(void)mesos_standing(ma->master->mesos, p->agent_id, &agent);
+	bool last = only_last_are_left(ma, p, &agent);
+	for (size_t i = 0; i < p->count; i++)
+		if (departure_is_due(&p->rows[i].is, loop_unix_us(ma->loop) - agent.since_us, last))
+			mark(p, &p->rows[i]);
+}
+
+/* After a drain was cancelled or a window has closed. */
+static void unmark_staying(struct marathon *ma, const struct map *plans)
+{
+	map_each(&ma->instances, entry)
+	{
+		struct instance *i = entry->value;
+		if ((!i->leaving && !i->forced) || map_find_c(plans, i->agent_id))
+			continue;
+		i->leaving = i->forced = false;
+		app_touch(i->app);
+	}
+}
+
+/* Offers that were declined during a window are of use again. */
+static void ask_for_offers(struct marathon *ma)
+{
+	list_each(&ma->queue, it) roles_ask(list_entry(it, struct app, queued));
+	step_soon(ma);
+}
+
+static void on_look(struct loop_timer *t)
+{
+	struct marathon *ma = container_of(t, struct marathon, drain_look);
+	struct drain_round round = {.arena = ARENA_INIT};
+	mesos_each_standing(ma->master->mesos, add_if_leaving, &round);
+	size_t count = map_count(&round.plans);
+	if (ma->leaving_agents > 0)
+		unmark_staying(ma, &round.plans);
+	if (count < ma->leaving_agents)
+		ask_for_offers(ma);
+	ma->leaving_agents = count;
+
+	if (count > 0)
+		drain_plan_all(ma, &round.arena, &round.plans);
+	map_each(&round.plans, entry) carry_out(ma, entry->value);
+	map_fini(&round.plans);
+	arena_fini(&round.arena);
+	loop_timer_start_lazy(ma->loop, t, count > 0 ? LOOK_US : IDLE_LOOK_US, on_look);
+}
+
+static void on_drain_changed(void *arg)
+{
+	struct marathon *ma = arg;
+	loop_timer_start(ma->loop, &ma->drain_look, 0, on_look);
+}
+
+void drain_force(const struct drain_plan *p, const struct drain_row *row)
+{
+	for (size_t k = 0; k < row->app->instance_count; k++)
+		if (cstr_eq(row->app->instances[k]->agent_id, p->agent_id))
+			row->app->instances[k]->forced = true;
+}
+
+void drain_begin(struct marathon *ma)
+{
+	mesos_on_drain(ma->master->mesos, on_drain_changed, ma);
+	on_look(&ma->drain_look); /* before the first step takes replacements for surplus */
+}
+
+void drain_end(struct marathon *ma)
+{
+	mesos_on_drain(ma->master->mesos, NULL, NULL);
+	loop_timer_stop(&ma->drain_look);
+}

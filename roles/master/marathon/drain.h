@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Moves instances off agents that are being drained or are due for maintenance. The same plan that
+ * operators see beforehand is made again and again to carry it out, so nothing needs to be stored.
+ */
+#pragma once
+
+#include "roles/master/marathon/marathon.h"
+#include "roles/master/marathon/scheduler/departure.h"
+
+/* ---- drain_plan.c ---- */
+
+struct drain_row {
+	struct app *app;
+	struct departure is;
+};
+
+/* The apps on one agent, sorted by id. In an arena, and valid for this turn. */
+struct drain_plan {
+	const char *agent_id;
+	struct drain_row *rows;
+	size_t count, cap;
+};
+
+struct drain_plan drain_plan_of(struct marathon *ma, struct arena *a, const char *agent_id);
+/* Fills the plans of a map from agent id to struct drain_plan. They share the free room. */
+void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans);
+/* Writes the members `apps`, `jobs` and `otherTasks`. */
+void drain_plan_write(struct jw *w, struct marathon *ma, const struct drain_plan *p);
+/* Whether `count` instances of the app serve, or all that it wants now. */
+bool drain_app_serves(struct marathon *ma, const char *app_id, int64_t count);
+int64_t drain_serving(const struct app *app);
+
+/* ---- drain.c ---- */
+
+void drain_begin(struct marathon *ma);
+void drain_end(struct marathon *ma);
+/*
+ * Lets a drain stop the instances of this row although the app falls below its minimum. Holds until
+ * the drain or this leadership ends.
+ */
+void drain_force(const struct drain_plan *p, const struct drain_row *row);

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the apps on agents, and room for their replacements. */
+#include "net/base/array.h"
+#include "roles/master/marathon/drain.h"
+#include "roles/master/marathon/failing.h"
+#include "roles/master/marathon/waiting.h"
+#include "roles/master/mesos/maintenance.h"
+
+struct room_search {
+	struct arena *arena;
+	struct map promised; /* agent id -> struct resources: scalars that earlier rows will use */
+	const char *from;    /* the agent to leave */
+	struct drain_row *row;
+	struct tally *placed;
+	int64_t wanted;
+};
+
+static struct resources *promised_on(struct room_search *s, const char *agent_id)
+{
+	struct resources *r = map_find_c(&s->promised, agent_id);
+	if (!r) {
+		r = arena_new(s->arena, struct resources);
+		(void)map_put_c(&s->promised, agent_id, r);
+	}
+	return r;
+}
+
+static void add_scalars(struct resources *to, const struct resources *r, int sign)
+{
+	to->cpus_milli += sign * r->cpus_milli;
+	to->mem_milli += sign * r->mem_milli;
+	to->disk_milli += sign * r->disk_milli;
+	to->gpus_milli += sign * r->gpus_milli;
+}
+
+static bool search_agent(void *arg, const mesos_v1_AgentInfo *info, const struct resources *total,
+			 const struct resources *free_)
+{
+	static const struct resources nothing;
+	struct room_search *s = arg;
+	const struct app *app = s->row->app;
+	const struct spec *spec = app->spec;
+	struct agent_standing agent;
+	(void)total;
+	(void)mesos_standing(app->ma->master->mesos, info->id->value, &agent);
+	if (agent.deactivated || agent.in_window || cstr_eq(agent.id, s->from))
+		return true;
+
+	struct place at = place_of_agent(app, s->arena, info);
+	const struct instance imagined = {
+		.config = (char *)spec->last_config_change_at,
+		.host = info->hostname,
+		.attributes = (mesos_v1_Attribute *)at.attributes,
+		.attribute_count = at.attribute_count,
+	};
+	const struct resources one = {
+		.cpus_milli = spec->cpus_milli,
+		.mem_milli = spec->mem_milli,
+		.disk_milli = spec->disk_milli,
+		.gpus_milli = spec->gpus_milli,
+	};
+	struct resources left = *free_, *promised = promised_on(s, agent.id);
+	add_scalars(&left, promised, -1);
+	while (s->row->is.room < s->wanted && match_agent(spec, s->placed, at, info, &left) == 0) {
+		s->row->is.room++;
+		add_scalars(&left, &one, -1);
+		add_scalars(promised, &one, 1);
+		tally_count(s->placed, &imagined, 1);
+		if (match_missing_port(spec, &nothing) > 0)
+			break; /* fixed ports fit once */
+	}
+	return s->row->is.room < s->wanted;
+}
+
+/* One instance must fit into the quota, unless an old one may stop first. */
+static bool quota_allows(const struct app *app)
+{
+	const struct spec *s = app->spec;
+	struct resources left = mesos_quota_left(app->ma->master->mesos, s->role);
+	return reconcile_health_floor(s) < (int64_t)app->instance_count ||
+	       (s->cpus_milli <= left.cpus_milli && s->mem_milli <= left.mem_milli &&
+		s->disk_milli <= left.disk_milli);
+}
+
+static void fill_row(struct room_search *s, struct drain_row *row)
+{
+	const struct app *app = row->app;
+	row->is = (struct departure){
+		.spec = app->spec,
+		.fails = app->waits == WAIT_TURN || app_is_stuck(app) ||
+			 (app_fails(app) && app->failure.times > 2),
+	};
+	departure_count(&row->is, app->instances, app->instance_count, s->from);
+	s->row = row;
+	s->wanted = departure_needs(&row->is);
+	if (s->wanted == 0 || departure_is_bound(app->spec) || !quota_allows(app))
+		return;
+	s->placed = tally_new(app->spec, (struct placed){0});
+	for (size_t k = 0; k < app->instance_count; k++)
+		if (!cstr_eq(app->instances[k]->agent_id, s->from))
+			tally_count(s->placed, app->instances[k], 1);
+	mesos_each_agent(app->ma->master->mesos, search_agent, s);
+	tally_free(s->placed);
+}
+
+static void add_rows(struct arena *a, const struct map *plans, struct app *app)
+{
+	for (size_t k = 0; app->spec && k < app->instance_count; k++) {
+		const struct instance *i = app->instances[k];
+		struct drain_plan *p = i->killing ? NULL : map_find_c(plans, i->agent_id);
+		if (!p || (p->count > 0 && p->rows[p->count - 1].app == app))
+			continue;
+		ARRAY_GROW_IN(a, p->rows, p->count, p->cap, 8);
+		p->rows[p->count++] = (struct drain_row){.app = app};
+	}
+}
+
+void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans)
+{
+	struct room_search search = {.arena = a};
+	size_t count;
+	struct app *const *apps = apps_by_id(ma, &count);
+	for (size_t i = 0; i < count; i++)
+		add_rows(a, plans, apps[i]);
+	map_each(plans, entry)
+	{
+		struct drain_plan *p = entry->value;
+		search.from = p->agent_id;
+		for (size_t i = 0; i < p->count; i++)
+			fill_row(&search, &p->rows[i]);
+	}
+	map_fini(&search.promised);
+}
+
+struct drain_plan drain_plan_of(struct marathon *ma, struct arena *a, const char *agent_id)
+{
+	struct drain_plan p = {.agent_id = agent_id};
+	struct map one = {0};
+	(void)map_put_c(&one, agent_id, &p);
+	drain_plan_all(ma, a, &one);
+	map_fini(&one);
+	return p;
+}
+
+int64_t drain_serving(const struct app *app)
+{
+	int64_t n = 0;
+	for (size_t k = 0; k < app->instance_count; k++)
+		n += instance_ready(app->instances[k]) && app->instances[k]->visible;
+	return n;
+}
+
+bool drain_app_serves(struct marathon *ma, const char *app_id, int64_t count)
+{
+	const struct app *app = app_find(ma, app_id);
+	return !app || !app->spec || drain_serving(app) >= MIN(count, app->spec->instances);
+}
+
+static void write_row(struct jw *w, const struct drain_row *row)
+{
+#define FATE_ROW(name, code, words) {code, words},
+	static const struct {
+		const char *code, *words;
+	} fates[] = {FATE_TABLE(FATE_ROW)};
+	jw_obj(w, NULL);
+	jw_str(w, "id", row->app->id);
+	jw_int(w, "instances", row->is.spec->instances);
+	jw_int(w, "here", row->is.here);
+	jw_int(w, "remaining", departure_remaining(&row->is));
+	jw_str(w, "fate", fates[departure_fate(&row->is)].code);
+	jw_str(w, "message", fates[departure_fate(&row->is)].words);
+	jw_bool(w, "blocked", departure_is_blocked(&row->is));
+	jw_bool(w, "downtime", departure_has_downtime(&row->is));
+	out_waiting(w, row->app);
+	jw_end(w);
+}
+
+void drain_plan_write(struct jw *w, struct marathon *ma, const struct drain_plan *p)
+{
+	struct mesos *ms = ma->master->mesos;
+	jw_arr(w, "apps");
+	for (size_t i = 0; i < p->count; i++)
+		write_row(w, &p->rows[i]);
+	jw_end(w);
+	jw_int(w, "jobs", (int64_t)mesos_agent_tasks(ms, p->agent_id, DRAIN_WAITS));
+	jw_int(w, "otherTasks", (int64_t)mesos_agent_tasks(ms, p->agent_id, DRAIN_KILLS));
+}

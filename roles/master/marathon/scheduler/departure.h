@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Predicts what happens to an app whose instances must leave an agent, and decides when they are
+ * marked `leaving`. From then on reconcile.h treats them as in any update. Pure.
+ *
+ * Instances that can be replaced go first. The others, such as a database or the node's edge, serve
+ * until nothing else is left: the replacements may need them, and their downtime should be short.
+ */
+#pragma once
+
+#include "roles/master/marathon/scheduler/reconcile.h"
+
+#define DEPARTURE_NOTICE_US (10 * SEC) /* for balancers in front of an instance with fixed ports */
+
+/* clang-format off */
+#define FATE_TABLE(X) \
+	/* name           code        words */ \
+	X(FATE_MOVES,     "moves",    "moves to another node") \
+	X(FATE_RESTARTS,  "restarts", "stops first and starts on another node: it has an exclusive volume or a minimumHealthCapacity of 0") \
+	X(FATE_WAITS,     "waits",    "stops and waits for the node, which has its volume") \
+	X(FATE_NO_ROOM,   "no-room",  "cannot be replaced: no other node has room for it") \
+	X(FATE_FAILS,     "fails",    "cannot be replaced: its new instances fail or wait for a deployment")
+#define FATE_ENUM(name, ...) name,
+enum fate { FATE_TABLE(FATE_ENUM) };
+/* clang-format on */
+
+struct departure {
+	const struct spec *spec;
+	int64_t here, ready_here;           /* instances on the agent that are not being killed */
+	int64_t elsewhere, ready_elsewhere; /* those that stay on other agents */
+	int64_t room;                       /* for how many of departure_needs there is room */
+	bool fails;                         /* new instances cannot become ready now */
+};
+
+/* Whether the app's data keeps its instances on their agents. */
+bool departure_is_bound(const struct spec *s);
+void departure_count(struct departure *d, struct instance *const *all, size_t count,
+		     const char *agent_id);
+int64_t departure_needs(const struct departure *d); /* replacements that are still to be placed */
+
+enum fate departure_fate(const struct departure *d);
+int64_t departure_remaining(const struct departure *d); /* ready instances afterwards */
+/* Whether the upgradeStrategy forbids the stop, so that the drain cannot end unless forced. */
+bool departure_is_blocked(const struct departure *d);
+bool departure_has_downtime(const struct departure *d);
+/* Whether replacements can start or are starting. */
+bool departure_goes_first(const struct departure *d);
+/* drain_us: the age of the drain. last: nothing that goes first is left on the agent. */
+bool departure_is_due(const struct departure *d, int64_t drain_us, bool last);
