@@ -12,6 +12,7 @@
 #include "net/base/closest.h"
 #include "net/base/log.h"
 #include "roles/cli/commands/status.h"
+#include "roles/cli/commands/node.h"
 #include "roles/cli/config.h"
 #include "roles/cli/help.h"
 #include "roles/cli/plugin.h"
@@ -21,7 +22,7 @@
 
 static const struct command *const groups[] = {
 	app_commands, apply_commands, auth_commands, cluster_commands, completion_commands, config_commands, debug_commands, download_commands,
-	diagnostics_commands, doctor_commands,
+	diagnostics_commands, doctor_commands, drain_commands,
 	exec_commands, explain_commands, group_commands, job_commands, log_commands, marathon_commands, metrics_commands,
 	node_commands, node_log_commands, oidc_commands, package_commands, plot_commands, plugin_commands, pod_commands, quota_commands, search_commands,
 	secrets_commands, ssh_commands, security_commands, service_commands, signal_commands, task_commands, trace_commands,

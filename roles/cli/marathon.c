@@ -57,10 +57,13 @@ static int read_word(const char *json, struct buf *out)
 	return 0;
 }
 
-bool is_yaml(const char *source)
+bool has_extension(const char *source, const char *extension)
 {
-	return source && (str_ends(str_of(source), STR(".yaml")) || str_ends(str_of(source), STR(".yml")));
+	const char *dot = source ? strrchr(source, '.') : NULL;
+	return dot && str_ieq(str_of(dot), str_of(extension));
 }
+
+bool is_yaml(const char *source) { return has_extension(source, ".yaml") || has_extension(source, ".yml"); }
 
 /*
  * Unwraps "app" from a GET /v2/apps/ID response, "spec" from a pod's status, or the only schedule
@@ -199,15 +202,28 @@ int wait_deployment(struct cli *c, const struct answer *a, struct err *e)
 	return c->flags.wait && id ? cli_deployment_wait(c, id, e) : 0;
 }
 
-int tell_deployment(struct cli *c, const struct answer *a, struct err *e)
+int tell_outcome(struct cli *c, const struct answer *a, struct outcome *o, struct err *e)
 {
 	const char *id = deployment_of(a);
-	if (!id)
-		return 0;
-	print_ignored_fields(answer_json(a));
-	printf("Created deployment %s\n", id);
+	if (id) {
+		print_ignored_fields(answer_json(a));
+		printf("Created deployment %s\n", id);
+	}
 	(void)fflush(stdout);
-	return wait_deployment(c, a, e);
+	return c->flags.wait ? cli_outcome_wait(c, id, o, e) : 0;
+}
+
+int tell_deployment(struct cli *c, const struct answer *a, struct err *e)
+{
+	AUTO_OUTCOME struct outcome o = { 0 };
+	return tell_outcome(c, a, &o, e);
+}
+
+int tell_app_outcome(struct cli *c, const struct answer *a, const char *app_id, struct err *e)
+{
+	AUTO_OUTCOME struct outcome o = { 0 };
+	outcome_name(&o, app_id);
+	return tell_outcome(c, a, &o, e);
 }
 
 void print_killed(const struct answer *a)

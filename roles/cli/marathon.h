@@ -2,7 +2,7 @@
 /* Shared by the `dcos marathon` commands: paths, reading definitions, and reporting deployments. */
 #pragma once
 
-#include "roles/cli/cli.h"
+#include "roles/cli/outcome.h"
 
 #define MARATHON "/service/marathon"
 
@@ -25,6 +25,7 @@ void definition_fini(struct definition *d);
 int definition_read(struct cli *c, const char *source, const char *what, struct definition *out, struct err *e);
 /* Like definition_read for apps, but also accepts a list of definitions. */
 int definitions_read(struct cli *c, const char *source, struct definition *out, struct err *e);
+bool has_extension(const char *source, const char *extension);      /* in any case: ".json" */
 bool is_yaml(const char *source);       /* judges by the name, which may be NULL */
 
 /* Converts name=value pairs to a JSON object. Values that are not JSON become strings. E_USAGE. */
@@ -39,6 +40,9 @@ int app_get(struct cli *c, struct answer *a, struct err *e);
 
 /* Prints "Created deployment <id>" and, with --wait, waits for the deployment. */
 int tell_deployment(struct cli *c, const struct answer *a, struct err *e);
+/* Likewise, but --wait also needs these apps to run, even if the deployment does not change them. */
+int tell_outcome(struct cli *c, const struct answer *a, struct outcome *o, struct err *e);
+int tell_app_outcome(struct cli *c, const struct answer *a, const char *app_id, struct err *e);
 int wait_deployment(struct cli *c, const struct answer *a, struct err *e);      /* the same without output, for removals */
 void print_ignored_fields(yyjson_val *answer);        /* prints its `warnings` to stderr */
 /* If the request body `sent` has labels of the edge, prints which of the app's it will not honour. */

@@ -11,7 +11,6 @@
 #define COLUMNS_LEAST 20                 /* minimum terminal width */
 #define ROWS_MAX 4                       /* terminal rows for a long message */
 #define ACTIONS_SAID 5                   /* most actions shown in one message */
-#define ENDS_MAX 8                       /* immediate exits in a row: 14 s with the default backoff, so a database can start */
 #define WATCH_US (900 * MSEC)            /* minimum watch after a deployment with early exits */
 #define APPS_MAX 16                      /* most apps checked after the deployment */
 
@@ -165,15 +164,15 @@ yyjson_val *cli_deployment_find(yyjson_val *deployments, const char *id)
 struct awaited {
 	char *id;                        /* owned */
 	bool pod;
-	size_t ends;                     /* instances that exited at once */
-	double pause_s;                  /* backoff before the next launch; 0: none */
+	bool ended;                      /* an instance exited at once */
 };
 
 /* State of cli_deployment_wait. */
 struct wait {
 	struct progress progress;
+	struct outcome *outcome;
+	struct buf awaits;               /* the last message */
 	bool over;
-	int64_t step;
 	struct awaited apps[APPS_MAX];
 	size_t app_count;
 };
@@ -181,6 +180,7 @@ struct wait {
 static void wait_fini(struct wait *w)
 {
 	progress_fini(&w->progress);
+	buf_fini(&w->awaits);
 	for (size_t i = 0; i < w->app_count; i++)
 		free(w->apps[i].id);
 }
@@ -200,43 +200,18 @@ static struct awaited *awaited_of(struct wait *w, yyjson_val *action)
 	return &w->apps[w->app_count++];
 }
 
-/* Parses the backoff in seconds from "… is waiting for 12.1 s, since …"; 0 if there is none. */
-static double pause_of(yyjson_val *action)
-{
-	double seconds = 0.1;            /* if the text has another form */
-	if (strcmp(json_str(action, "waitingForReason", ""), "Backoff") != 0)
-		return 0;
-	const char *at = strstr(json_str(action, "waitingFor", ""), "waiting for ");
-	(void)(at && sscanf(at, "waiting for %lf s", &seconds));
-	return seconds;
-}
-
-/*
- * E_CONFLICT if an app's instances keep exiting at once. A short-lived instance may be missed
- * between polls, so exits are counted by the growth of the backoff.
- */
+/* E_CONFLICT if an app is stuck. */
 static int judge_actions(struct wait *w, yyjson_val *deployment, struct err *e)
 {
-	const char *deployment_id = json_str(deployment, "id", "");
 	yyjson_val *action;
 	size_t i, n;
-	int64_t step = json_int(deployment, "currentStep", 1);
 	yyjson_arr_foreach(json_at(deployment, "currentActions"), i, n, action) {
 		struct awaited *app = awaited_of(w, action);
-		double pause_s = pause_of(action);
-		if (!app)
-			continue;
-		app->ends = (step == w->step ? app->ends : 0) + (pause_s > app->pause_s);
-		app->pause_s = pause_s;
-		if (app->ends >= ENDS_MAX)
-			return err_set(e, E_CONFLICT,
-				       "%d instances of '%s' in a row ended right away. The "
-				       "deployment continues; `dcos explain %s` shows why they "
-				       "end, and `dcos marathon deployment rollback %s` undoes it",
-				       ENDS_MAX, app->id, app->id + (app->id[0] == '/'),
-				       deployment_id);
+		if (app)
+			app->ended |= cstr_eq(json_str(action, "waitingForReason", ""), "Backoff");
+		if (outcome_check_stuck(json_str(action, "app", json_str(action, "pod", "")), action, e) != 0)
+			return e->code;
 	}
-	w->step = step;
 	return 0;
 }
 
@@ -244,7 +219,6 @@ static int judge_actions(struct wait *w, yyjson_val *deployment, struct err *e)
 static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_BUF struct buf text = BUF_INIT;
 	int rc = client_get(c, MARATHON "/v2/deployments", &a, e);
 	if (rc != 0)
 		return rc;
@@ -252,8 +226,10 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 	w->over = !d;
 	if (!d)
 		return 0;
-	cli_deployment_text(d, &text);
-	progress_say(&w->progress, buf_cstr(&text));
+	outcome_add_deployment(w->outcome, d);
+	buf_reset(&w->awaits);
+	cli_deployment_text(d, &w->awaits);
+	progress_say(&w->progress, buf_cstr(&w->awaits));
 	return judge_actions(w, d, e);
 }
 
@@ -326,7 +302,7 @@ static int judge_apps(struct cli *c, struct wait *w, struct err *e)
 	bool young = true;
 	int rc = 0;
 	for (size_t i = 0; i < w->app_count; i++)
-		if (w->apps[i].ends > 0)
+		if (w->apps[i].ended)
 			watch_us = MAX(watch_us, WATCH_US);
 	for (; young && rc == 0 && !c->interrupted; watch_us -= LOOK_EVERY_US) {
 		young = false;
@@ -364,9 +340,29 @@ int cli_wait_result(struct cli *c, int rc)
 	return 0;
 }
 
-int cli_deployment_wait(struct cli *c, const char *id, struct err *e)
+/* Ends with the line that says what runs. */
+static int await_outcome(struct cli *c, struct wait *w, int64_t end_us, struct err *e)
 {
-	__attribute__((cleanup(wait_fini))) struct wait w = { 0 };
+	for (bool reached; !c->interrupted; client_pause(c, LOOK_EVERY_US)) {
+		buf_reset(&w->awaits);
+		int rc = outcome_look(c, w->outcome, &w->awaits, &reached, e);
+		if (rc != 0)
+			return rc;
+		if (reached) {
+			progress_clear(&w->progress);
+			(void)fprintf(stderr, "Done: %s.\n", buf_cstr(&w->awaits));
+			break;
+		}
+		if (loop_now_us(c->loop) >= end_us)
+			return err_set(e, E_TIMEOUT, "not ready in time: %s", buf_cstr(&w->awaits));
+		progress_say(&w->progress, buf_cstr(&w->awaits));
+	}
+	return 0;
+}
+
+int cli_outcome_wait(struct cli *c, const char *id, struct outcome *o, struct err *e)
+{
+	__attribute__((cleanup(wait_fini))) struct wait w = { .outcome = o, .awaits = BUF_INIT, .over = !id };
 	int64_t end_us = cli_wait_end_us(c);
 	int rc = 0;
 	progress_init(&w.progress);
@@ -375,21 +371,29 @@ int cli_deployment_wait(struct cli *c, const char *id, struct err *e)
 		rc = look(c, id, &w, e);
 		if (!w.over && rc == 0 && loop_now_us(c->loop) >= end_us)
 			rc = err_set(e, E_TIMEOUT,
-				     "the deployment did not finish in time and continues; follow "
+				     "the deployment did not finish in time and continues (%.280s); follow "
 				     "it with `dcos marathon deployment watch %s`",
-				     id);
+				     buf_cstr(&w.awaits), id);
 		if (!w.over && rc == 0)
 			client_pause(c, LOOK_EVERY_US);
 	}
 	progress_clear(&w.progress);
-	if (rc == 0 && !c->interrupted)
+	if (rc == 0 && !c->interrupted && id)
 		rc = tell_rollback(c, id, e);
 	if (rc == 0 && !c->interrupted)
 		rc = judge_apps(c, &w, e);
+	if (rc == 0)
+		rc = await_outcome(c, &w, end_us, e);
 	if (c->interrupted && !w.over)
 		(void)fprintf(stderr,
 			      "the deployment continues; follow it with `dcos marathon deployment "
 			      "watch %s`\n",
 			      id);
 	return cli_wait_result(c, rc);
+}
+
+int cli_deployment_wait(struct cli *c, const char *id, struct err *e)
+{
+	AUTO_OUTCOME struct outcome o = { 0 };
+	return cli_outcome_wait(c, id, &o, e);
 }

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "roles/cli/cli.h"
+#include "roles/cli/outcome.h"
 
 #define EXIT_INTERRUPTED 130        /* as a shell reports SIGINT */
 
@@ -34,3 +34,5 @@ int cli_wait_result(struct cli *c, int rc);
  * stops the wait, not the deployment, and sets c->interrupted.
  */
 int cli_deployment_wait(struct cli *c, const char *id, struct err *e);
+/* The same, and then waits for the apps that `o` names. id NULL: there is no deployment. */
+int cli_outcome_wait(struct cli *c, const char *id, struct outcome *o, struct err *e);

@@ -19,7 +19,7 @@ static int app_change(struct cli *c, enum http_method method, const char *rest, 
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_FREE char *path = marathon_path(APPS, c->args[0], rest);
 	int rc = client_call(c, method, path, body, NULL, &a, e);
-	return rc == 0 ? tell_deployment(c, &a, e) : rc;
+	return rc == 0 ? tell_app_outcome(c, &a, c->args[0], e) : rc;
 }
 
 static int cmd_add(struct cli *c, struct err *e)
@@ -44,7 +44,7 @@ static int cmd_add(struct cli *c, struct err *e)
 			       "`dcos marathon app update` or `dcos apply`", id + (id[0] == '/'));
 	}
 	print_edge_warnings(c, json_str(answer, "id", ""), d.text);
-	return tell_deployment(c, &a, e);
+	return tell_app_outcome(c, &a, json_str(answer, "id", ""), e);
 }
 
 static bool has_persistent_volume(yyjson_val *app)
@@ -149,7 +149,7 @@ static int newest_first(const void *a, const void *b) { return strcmp(*(char *co
 /* Loads the app's versions, newest first. The strings are borrowed from a's document. */
 static int load_versions(struct cli *c, struct answer *a, const char ***out, size_t *out_count, struct err *e)
 {
-	AUTO_FREE char *path = marathon_path(APPS, c->args[0], "/versions");
+	AUTO_FREE char *path = marathon_path(APPS, c->args[0], "/versions?embed=verdicts");
 	yyjson_arr_iter it;
 	yyjson_val *v;
 	size_t n = 0;
@@ -168,6 +168,36 @@ static int load_versions(struct cli *c, struct answer *a, const char ***out, siz
 	return 0;
 }
 
+static void print_verdicts(yyjson_val *verdicts, const char *const *versions, size_t count)
+{
+	struct table *t = table_new("<VERSION|<VERDICT");
+	for (size_t i = 0; i < count; i++)
+		table_add(t, (const char *[]){ versions[i], yyjson_get_str(yyjson_obj_get(verdicts, versions[i])) });
+	table_print(t);
+	table_free(t);
+}
+
+static int cmd_rollback(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE const char **versions = NULL;
+	size_t count;
+	int rc = load_versions(c, &a, &versions, &count, e);
+	if (rc != 0)
+		return rc;
+	const char *good = json_str(answer_json(&a), "lastGood", NULL);
+	if (!good)
+		return err_set(e, E_NOTFOUND, "no earlier version of '%s' is known to be good; choose one from `dcos marathon app "
+			       "version list %s` and run `dcos marathon app update --force %s version=VERSION`", c->args[0], c->args[0], c->args[0]);
+	if (cstr_eq(good, versions[0])) {
+		printf("'%s' has already returned to its last good version\n", c->args[0]);
+		return tell_app_outcome(c, &a, c->args[0], e);
+	}
+	AUTO_FREE char *body = xasprintf("{\"version\": \"%s\"}", good);
+	printf("Returning to the version of %s\n", good);
+	return app_change(c, PUT, "?force=true", body, e);
+}
+
 static int cmd_version_list(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -179,6 +209,10 @@ static int cmd_version_list(struct cli *c, struct err *e)
 		return rc;
 	if (c->flags.max_count > 0)
 		count = MIN(count, (size_t)c->flags.max_count);
+	if (c->flags.long_form) {
+		print_verdicts(json_at(answer_json(&a), "verdicts"), versions, count);
+		return 0;
+	}
 	buf_puts(&out, "[");
 	for (size_t i = 0; i < count; i++) {
 		buf_puts(&out, i > 0 ? ",\n  " : "\n  ");
@@ -390,6 +424,7 @@ static const struct flag show_flags[] = {
 };
 static const struct flag version_flags[] = {
 	{ "max-count", FLAG_INT, FLAG_AT(max_count), NULL, 1, 1000000, NULL, "list only the newest N versions" },
+	{ "long", FLAG_BOOL, FLAG_AT(long_form), "false", 0, 0, NULL, "print a table that marks them as good or failed" },
 	FLAG_END,
 };
 const struct command app_commands[] = {
@@ -403,6 +438,7 @@ const struct command app_commands[] = {
 	{ "marathon app rebalance",    "[<app-id>]",            0,  1,   rebalance_flags, cmd_rebalance,  "Move instances to agents that suit them better" },
 	{ "marathon app remove",       "<app-id>",              1,  1,   change_flags,  cmd_remove,       "Destroy an app and its tasks" },
 	{ "marathon app restart",      "<app-id>",              1,  1,   change_flags,  cmd_restart,      "Restart an app's tasks one after another" },
+	{ "marathon app rollback",     "<app-id>",              1,  1,   add_flags,     cmd_rollback,     "Return to the last version that worked" },
 	{ "marathon app show",         "<app-id>",              1,  1,   show_flags,    cmd_show,         "Show an app as JSON" },
 	{ "marathon app start",        "<app-id> [<instances>]", 1, 2,   change_flags,  cmd_start,        "Start a stopped app" },
 	{ "marathon app stop",         "<app-id>",              1,  1,   change_flags,  cmd_stop,         "Scale an app to 0 instances" },

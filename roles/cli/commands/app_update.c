@@ -183,7 +183,7 @@ static int send_body(struct cli *c, struct app_edit *u, struct err *e)
 			      "one member and keep the others\n",
 			      buf_cstr(&u->removed));
 	print_edge_warnings(c, c->args[0], body);
-	return tell_deployment(c, &a, e);
+	return tell_app_outcome(c, &a, c->args[0], e);
 }
 
 int cmd_app_update(struct cli *c, struct err *e)

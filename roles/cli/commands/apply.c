@@ -23,12 +23,14 @@ static const char *const kind_names[] = { "apps", "pods", "groups" };
 struct definitions {
 	struct buf lists[KIND_COUNT];
 	size_t count, files;
+	struct outcome outcome;
 };
 
 static void definitions_fini(struct definitions *d)
 {
 	for (size_t i = 0; i < KIND_COUNT; i++)
 		buf_fini(&d->lists[i]);
+	outcome_fini(&d->outcome);
 }
 
 static enum kind kind_of(yyjson_val *v)
@@ -46,6 +48,7 @@ static int add_definition(struct definitions *d, yyjson_val *v, const char *sour
 	if (d->lists[kind].len > 0)
 		buf_putc(&d->lists[kind], ',');
 	json_write(&d->lists[kind], v, false);
+	outcome_name_all(&d->outcome, "", v);
 	d->count++;
 	return 0;
 }
@@ -107,10 +110,10 @@ static int add_directory(struct cli *c, struct definitions *d, const char *dir, 
 			rc = err_sys(e, "follow the link '%s'", path);
 		else if (rc == 0 && is_directory(path))
 			rc = add_directory(c, d, path, depth + 1, e);
-		else if (rc == 0 && str_ends(str_of(path), STR(".json")))
+		else if (rc == 0 && has_extension(path, ".json"))
 			rc = add_source(c, d, path, e);
-		else if (rc == 0 && is_yaml(path))
-			(void)fprintf(stderr, "Warning: skipped '%s': definitions must be JSON\n", path);
+		else if (rc == 0 && (is_yaml(path) || strcasestr(list[i]->d_name, ".json")))
+			(void)fprintf(stderr, "Warning: skipped '%s': definitions must be JSON, in files that end in .json\n", path);
 		free(list[i]);
 	}
 	free(list);
@@ -183,7 +186,9 @@ static int send_definitions(struct cli *c, const struct definitions *d, const ch
 	return client_call(c, PUT, buf_cstr(&path), buf_cstr(&body), NULL, out, e);
 }
 
-/* Shows the changes. Returns 1 to proceed, 0 if there is nothing to do or the user declined. */
+#define UNCHANGED 2
+
+/* Shows the changes. Returns 1 to proceed, UNCHANGED, or 0 for a dry run or if the user declined. */
 static int preview(struct cli *c, const struct definitions *d, const char *name, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -206,7 +211,7 @@ static int preview(struct cli *c, const struct definitions *d, const char *name,
 	if (same)
 		puts("Nothing to change");
 	if (same || c->flags.dry_run)
-		return 0;
+		return c->flags.dry_run ? 0 : UNCHANGED;
 	AUTO_FREE char *question = xasprintf("Remove %zu app%s or pod%s that no file defines any more?", removed, removed == 1 ? "" : "s",
 					     removed == 1 ? "" : "s");
 	return removed > 0 ? cli_confirm(c, question, e) : 1;
@@ -220,14 +225,16 @@ static char *set_name(const struct cli *c, const char *source)
 	return c->flags.name ? xstrdup(c->flags.name) : last && *last ? xstrdup(last) : NULL;
 }
 
-static int apply(struct cli *c, const struct definitions *d, const char *name, struct err *e)
+static int apply(struct cli *c, struct definitions *d, const char *name, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	int rc = preview(c, d, name, e);
-	if (rc != 1)
+	if (rc == 0 && c->flags.wait && !c->flags.dry_run)
+		return err_set(e, E_CONFLICT, "nothing was applied");
+	if (rc <= 0)
 		return rc;
-	rc = send_definitions(c, d, name, false, &a, e);
-	return rc == 0 ? tell_deployment(c, &a, e) : rc;
+	rc = rc == UNCHANGED ? 0 : send_definitions(c, d, name, false, &a, e);
+	return rc == 0 ? tell_outcome(c, &a, &d->outcome, e) : rc;
 }
 
 /* `given` has one directory, file, URL or "-" per line. */

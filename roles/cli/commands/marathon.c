@@ -196,8 +196,9 @@ static int cmd_deployment_rollback(struct cli *c, struct err *e)
 	if (rc == 0 && answer_json(&a)) {
 		print_json(answer_json(&a));
 		print_ignored_fields(answer_json(&a));
+		(void)fflush(stdout);
 	}
-	return rc;
+	return rc == 0 ? wait_deployment(c, &a, e) : rc;
 }
 
 static int cmd_deployment_stop(struct cli *c, struct err *e)
@@ -382,6 +383,7 @@ static int cmd_task_kill(struct cli *c, struct err *e)
 
 static const struct flag deployment_flags[] = { FLAG_JSON, FLAG_QUIET, FLAG_END };
 static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
+static const struct flag rollback_flags[] = { FLAG_WAIT, FLAG_END };
 static const struct flag watch_flags[] = {
 	FLAG_JSON,
 	{ "max-count", FLAG_INT, FLAG_AT(max_count), NULL, 1, 1000000, NULL, "stop after this many updates" },
@@ -412,7 +414,7 @@ const struct command marathon_commands[] = {
 	{ "marathon about",               "",              0,  0,   NULL,             cmd_about,               "Show Marathon's version and settings" },
 	{ "marathon delay reset",         "<app-id>",      1,  1,   NULL,             cmd_delay_reset,         "Reset an app's launch delay and retry now" },
 	{ "marathon deployment list",     "[<app-id>]",    0,  1,   deployment_flags, cmd_deployment_list,     "List active deployments" },
-	{ "marathon deployment rollback", "<deployment-id>", 1,  1,   NULL,             cmd_deployment_rollback, "Roll back a deployment, given its ID or an app ID" },
+	{ "marathon deployment rollback", "<deployment-id>", 1,  1,   rollback_flags,   cmd_deployment_rollback, "Roll back a deployment, given its ID or an app ID" },
 	{ "marathon deployment stop",     "<deployment-id>", 1,  1,   NULL,             cmd_deployment_stop,     "Stop a deployment, given its ID or an app ID; no rollback" },
 	{ "marathon deployment watch",    "<deployment-id>", 1,  1,   watch_flags,      cmd_deployment_watch,    "Follow a deployment, given its ID or an app ID" },
 	{ "marathon leader delete",       "",              0,  0,   NULL,             cmd_leader_delete,       "Make the leading master step down" },

@@ -2,15 +2,12 @@
 /* dcos node: the machines of the cluster. */
 #include <stdio.h>
 
-#include "net/base/time.h"
 #include "net/json.h"
-#include "roles/cli/cli.h"
+#include "roles/cli/commands/node.h"
 #include "roles/cli/commands/node_find.h"
 #include "roles/cli/masters.h"
-#include "roles/cli/progress.h"
 
 #define STATUS_COLUMN 6
-#define LOOK_US (500 * MSEC)           /* polling interval of drain --wait */
 
 static bool is_public(yyjson_val *agent)
 {
@@ -203,8 +200,7 @@ static bool is_agent_id(const char *word)
 	return dash == 36 && s.len > 38 && s.p[37] == 'S' && str_u64(str_from(s, 38), &number);
 }
 
-/* Sends the call `type`. Its member `key` has the agent's ID and whatever `more` writes. */
-static int call_agent(struct cli *c, const char *type, const char *key, void (*more)(struct cli *c, struct jw *w), struct err *e)
+int cli_find_agent(struct cli *c, char **out_id, struct err *e)
 {
 	AUTO_MACHINE struct machine m = { .ip = NULL };
 	int rc = machine_find(c, c->args[0], &m, e);
@@ -218,6 +214,16 @@ static int call_agent(struct cli *c, const char *type, const char *key, void (*m
 		return err_set(e, E_INVALID,
 			       "'%s' is a master; this command needs an agent, see `dcos node`",
 			       c->args[0]);
+	*out_id = MOVE(m.agent_id);
+	return 0;
+}
+
+int cli_call_agent(struct cli *c, const char *type, const char *key, void (*more)(struct cli *c, struct jw *w), struct err *e)
+{
+	AUTO_FREE char *agent_id = NULL;
+	int rc = cli_find_agent(c, &agent_id, e);
+	if (rc != 0)
+		return rc;
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_BUF struct buf body = BUF_INIT;
 	struct jw w = jw_start(&body);
@@ -225,7 +231,7 @@ static int call_agent(struct cli *c, const char *type, const char *key, void (*m
 	jw_str(&w, "type", type);
 	jw_obj(&w, key);
 	jw_obj(&w, "agent_id");
-	jw_str(&w, "value", m.agent_id);
+	jw_str(&w, "value", agent_id);
 	jw_end(&w);
 	if (more)
 		more(c, &w);
@@ -234,67 +240,15 @@ static int call_agent(struct cli *c, const char *type, const char *key, void (*m
 	return client_call(c, POST, "/mesos/api/v1", buf_cstr(&body), NULL, &a, e);
 }
 
-static void add_drain(struct cli *c, struct jw *w)
-{
-	int64_t us;
-	jw_bool(w, "mark_gone", c->flags.decommission);
-	if (!c->flags.grace || !time_parse_duration(str_of(c->flags.grace), &us))
-		return;
-	jw_obj(w, "max_grace_period");
-	jw_int(w, "seconds", us / SEC);
-	jw_int(w, "nanos", us % SEC * 1000);
-	jw_end(w);
-}
-
-/* Returns 1 if the agent is drained or removed, 0 if not yet, or an error. */
-static int look_drained(struct cli *c, const char *agent_id, struct err *e)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	yyjson_arr_iter it;
-	yyjson_val *agent;
-	int rc = client_get(c, "/mesos/slaves", &a, e);
-	if (rc != 0)
-		return rc;
-	yyjson_arr_iter_init(json_at(answer_json(&a), "slaves"), &it);
-	while ((agent = yyjson_arr_iter_next(&it)))
-		if (strcmp(json_str(agent, "id", ""), agent_id) == 0)
-			return strcmp(json_str(agent, "drain_info.state", ""), "DRAINING") != 0 && !c->flags.decommission;
-	return 1;
-}
-
-static int cmd_drain(struct cli *c, struct err *e)
-{
-	int64_t us;
-	int rc = 0;
-	if (c->flags.grace && (!time_parse_duration(str_of(c->flags.grace), &us) || us < 0))
-		return err_set(e, E_USAGE,
-			       "invalid duration '%s' (expected one such as 30s or 5mins)",
-			       c->flags.grace);
-	AUTO_MACHINE struct machine m = { .ip = NULL };
-	if (machine_find(c, c->args[0], &m, e) != 0 || call_agent(c, "DRAIN_AGENT", "drain_agent", add_drain, e) != 0)
-		return e->code;
-	if (c->flags.wait)
-		client_catch_interrupt(c);
-	while (c->flags.wait && !c->interrupted && (rc = look_drained(c, m.agent_id, e)) == 0)
-		client_pause(c, LOOK_US);
-	return cli_wait_result(c, MIN(rc, 0));
-}
-
-static int cmd_deactivate(struct cli *c, struct err *e) { return call_agent(c, "DEACTIVATE_AGENT", "deactivate_agent", NULL, e); }
-static int cmd_reactivate(struct cli *c, struct err *e) { return call_agent(c, "REACTIVATE_AGENT", "reactivate_agent", NULL, e); }
+static int cmd_deactivate(struct cli *c, struct err *e) { return cli_call_agent(c, "DEACTIVATE_AGENT", "deactivate_agent", NULL, e); }
+static int cmd_reactivate(struct cli *c, struct err *e) { return cli_call_agent(c, "REACTIVATE_AGENT", "reactivate_agent", NULL, e); }
 
 static int cmd_decommission(struct cli *c, struct err *e)
 {
 	int yes = cli_confirm(c, "The agent's tasks will be lost, and it can never register again. Continue?", e);
-	return yes <= 0 ? yes : call_agent(c, "MARK_AGENT_GONE", "mark_agent_gone", NULL, e);
+	return yes <= 0 ? yes : cli_call_agent(c, "MARK_AGENT_GONE", "mark_agent_gone", NULL, e);
 }
 
-static const struct flag drain_flags[] = {
-	{ "decommission", FLAG_BOOL, FLAG_AT(decommission), "false", 0, 0, NULL, "remove the agent permanently afterwards" },
-	{ "max-grace-period", FLAG_STRING, FLAG_AT(grace), NULL, 0, 0, NULL, "maximum grace period for each task" },
-	{ "wait", FLAG_BOOL, FLAG_AT(wait), "false", 0, 0, NULL, "wait until all its tasks have ended" },
-	FLAG_END,
-};
 static const struct flag decommission_flags[] = { FLAG_YES, FLAG_END };
 static const struct flag list_flags[] = {
 	FLAG_JSON,
@@ -309,7 +263,6 @@ const struct command node_commands[] = {
 	{ "node deactivate", "<node>", 1, 1, NULL, cmd_deactivate, "Start no new tasks on an agent; running tasks continue" },
 	{ "node decommission", "<node>", 1, 1, decommission_flags, cmd_decommission, "Remove an agent and its tasks permanently" },
 	{ "node dns",  "<host>", 1,  1,   dns_flags,  cmd_dns,  "Resolve a cluster DNS name, such as leader.mesos" },
-	{ "node drain", "<node>", 1, 1, drain_flags, cmd_drain, "Move all tasks off an agent without downtime" },
 	{ "node list", "",       0,  0,   list_flags, cmd_list, "List the nodes of the cluster with their status" },
 	{ "node reactivate", "<node>", 1, 1, NULL, cmd_reactivate, "Allow tasks on an agent again after deactivate or drain" },
 	CMD_END,

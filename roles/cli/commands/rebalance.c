@@ -25,7 +25,7 @@ static int look(struct cli *c, yyjson_val *moved, bool *out_there, struct err *e
 	return rc;
 }
 
-/* Waits until the old instances end, which happens once their replacements are ready. */
+/* Waits until the old instances have ended and their replacements are ready. */
 static int wait_for(struct cli *c, yyjson_val *moved, struct err *e)
 {
 	int64_t end_us = cli_wait_end_us(c);
@@ -37,7 +37,14 @@ static int wait_for(struct cli *c, yyjson_val *moved, struct err *e)
 			return err_set(e, E_TIMEOUT, "not all instances have moved in time; the moves continue");
 		client_pause(c, LOOK_EVERY_US);
 	}
-	return cli_wait_result(c, rc);
+	if (rc != 0 || c->interrupted)
+		return cli_wait_result(c, rc);
+	AUTO_OUTCOME struct outcome apps = { 0 };
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(moved, i, n, row)
+		outcome_name(&apps, json_str(row, "appId", ""));
+	return cli_outcome_wait(c, NULL, &apps, e);
 }
 
 int cmd_rebalance(struct cli *c, struct err *e)

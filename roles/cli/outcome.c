@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/outcome.h"
+
+#include "roles/cli/marathon.h"
+
+#define NAMED_MAX 4 /* in the last line */
+
+void outcome_fini(struct outcome *o)
+{
+	map_fini(&o->named);
+	map_fini(&o->deployed);
+}
+
+/* The caller frees it. The root is "". */
+static char *resolve(const char *parent, const char *id)
+{
+	AUTO_BUF struct buf path = BUF_INIT;
+	buf_puts(&path, id[0] == '/' ? "" : parent);
+	for (struct str rest = str_of(id); rest.len > 0;) {
+		struct str part = str_cut(&rest, '/');
+		if (str_eq(part, STR("..")))
+			path.len = (size_t)MAX(str_rfind(buf_view(&path), '/'), (ssize_t)0);
+		else if (part.len > 0 && !str_eq(part, STR(".")))
+			buf_printf(&path, "/" STR_FMT, STR_ARG(part));
+	}
+	return xstrdup(buf_cstr(&path));
+}
+
+void outcome_name(struct outcome *o, const char *id)
+{
+	AUTO_FREE char *path = resolve("", id);
+	(void)map_put_c(&o->named, path, o);
+}
+
+void outcome_name_all(struct outcome *o, const char *parent, yyjson_val *definition)
+{
+	static const char *const lists[] = {"apps", "pods", "groups"};
+	AUTO_FREE char *path = resolve(parent, json_str(definition, "id", ""));
+	outcome_name(o, path); /* a group's id matches no app */
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
+		yyjson_val *member;
+		size_t i, n;
+		yyjson_arr_foreach(yyjson_obj_get(definition, lists[k]), i, n, member)
+			outcome_name_all(o, path, member);
+	}
+}
+
+void outcome_add_deployment(struct outcome *o, yyjson_val *deployment)
+{
+	static const char *const lists[] = {"affectedApps", "affectedPods"};
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
+		yyjson_val *id;
+		size_t i, n;
+		yyjson_arr_foreach(yyjson_obj_get(deployment, lists[k]), i, n,
+				   id) if (yyjson_is_str(id))(void)
+			map_put_c(&o->deployed, yyjson_get_str(id), o);
+	}
+}
+
+int outcome_check_stuck(const char *id, yyjson_val *told, struct err *e)
+{
+	if (!json_bool(told, "stuck", false))
+		return 0;
+	return err_set(
+		e, E_CONFLICT,
+		"'%s' does not come up: %.280s. See `dcos explain %s`; then roll it back, or "
+		"deploy a fix with --force",
+		id, json_str(told, "failing", json_str(told, "waitingFor", "")), id);
+}
+
+struct outcome_walk {
+	const struct outcome *of;
+	bool steady;
+	size_t found;
+	struct buf runs, awaits;
+};
+
+static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
+{
+	const char *id = json_str(app, "id", "");
+	bool deployed = map_find_c(&w->of->deployed, id);
+	if (!deployed && !map_find_c(&w->of->named, id))
+		return 0;
+	long long pod_instances = (long long)yyjson_arr_size(json_at(app, "instances"));
+	long long running = json_int(app, "tasksRunning", pod_instances);
+	const char *image = json_str(app, "container.docker.image", NULL);
+	if (w->found++ < NAMED_MAX)
+		buf_printf(&w->runs, "%s%s runs %lld instance%s%s%s", w->found > 1 ? ", " : "", id,
+			   running, running == 1 ? "" : "s", image ? " of " : "",
+			   image ? image : "");
+
+	const char *why =
+		json_str(app, "waitingFor", w->steady ? json_str(app, "failing", NULL) : NULL);
+	if (deployed || !why)
+		return 0;
+	if (w->awaits.len == 0)
+		buf_printf(&w->awaits, "%s: %s", id, why);
+	return outcome_check_stuck(id, app, e);
+}
+
+static int judge_list(struct cli *c, struct outcome_walk *w, const char *path, struct err *e)
+{
+	static const int allow[] = {403, 404, 0}; /* one may deploy without the right to read */
+	AUTO_ANSWER struct answer a = {0};
+	yyjson_val *app;
+	size_t i, n;
+	int rc = client_call(c, GET, path, NULL, allow, &a, e);
+	yyjson_val *root = answer_json(&a),
+		   *list = yyjson_is_arr(root) ? root : json_at(root, "apps");
+	yyjson_arr_foreach(list, i, n, app) if (rc == 0) rc = judge(w, app, e);
+	return rc;
+}
+
+/* Shortens *prefix to what all ids of the set begin with. */
+static void narrow(struct str *prefix, const struct map *ids)
+{
+	map_each(ids, entry)
+	{
+		if (!prefix->p)
+			*prefix = str_of(entry->key);
+		while (!str_starts(str_of(entry->key), *prefix))
+			prefix->len--;
+	}
+}
+
+int outcome_look(struct cli *c, const struct outcome *o, struct buf *out, bool *out_reached,
+		 struct err *e)
+{
+	AUTO_BUF struct buf path = BUF_INIT;
+	struct outcome_walk w = {o, c->flags.steady_us > 0, 0, BUF_INIT, BUF_INIT};
+	struct str prefix = {0};
+	narrow(&prefix, &o->named);
+	narrow(&prefix, &o->deployed);
+	buf_puts(&path, MARATHON "/v2/apps?embed=waiting&id=");
+	url_encode(&path, prefix);
+	int rc = prefix.p ? judge_list(c, &w, buf_cstr(&path), e) : 0;
+	if (rc == 0 && w.found < MAX(map_count(&o->named), map_count(&o->deployed)))
+		rc = judge_list(c, &w, MARATHON "/v2/pods/::status", e);
+
+	*out_reached = w.awaits.len == 0;
+	if (w.found > NAMED_MAX)
+		buf_printf(&w.runs, ", and %zu more run", w.found - NAMED_MAX);
+	if (w.found == 0)
+		buf_puts(&w.runs, "the deployment has finished");
+	buf_str(out, buf_view(*out_reached ? &w.runs : &w.awaits));
+	buf_fini(&w.runs);
+	buf_fini(&w.awaits);
+	return rc;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The end of every --wait for apps and pods. A command may name some that its own deployment does not
+ * touch, as when it is repeated after a failure; it succeeds only if those run too.
+ */
+#pragma once
+
+#include "net/base/map.h"
+#include "roles/cli/cli.h"
+
+struct outcome {
+	struct map named;    /* set of absolute ids: they must run */
+	struct map deployed; /* those of the deployment, which has been judged already */
+};
+
+void outcome_fini(struct outcome *o);
+#define AUTO_OUTCOME __attribute__((cleanup(outcome_fini)))
+void outcome_name(struct outcome *o, const char *id);
+/* Names an app or pod, or all those of a group. `parent` has no trailing slash. */
+void outcome_name_all(struct outcome *o, const char *parent, yyjson_val *definition);
+void outcome_add_deployment(struct outcome *o, yyjson_val *deployment);
+
+/* E_CONFLICT if the masters report that the app or pod, or this action on it, is stuck. */
+int outcome_check_stuck(const char *id, yyjson_val *told, struct err *e);
+/* Writes what runs now, or else what is still awaited. E_CONFLICT: waiting is of no use. */
+int outcome_look(struct cli *c, const struct outcome *o, struct buf *out, bool *out_reached,
+		 struct err *e);

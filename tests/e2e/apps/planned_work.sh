@@ -1,0 +1,161 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Drains and bad releases while a visitor asks the service all the time.
+. tests/lib/e2e.sh
+e2e_cluster=1
+
+app() { jq -n "{id: \"$1\", cpus: 0.1, mem: 64, cmd: \"exec sleep 100000\"} + ${2:-null}"; }
+hosts() { dcos marathon app show "$1" | jq -r '.tasks[].host'; }
+tasks() { dcos marathon app show "$1" | jq -r '.tasks[].id'; }
+has() { dcos marathon app show "$1" | jq -e "$2" >/dev/null; }
+ask() { curl -sSf -m 20 -o /dev/null http://10.77.0.1/; }
+nobody_noticed() { not grep . "$WORK/failures"; }
+say() { "$@" 2>&1 | tee "$WORK/said"; }
+said() { grep -- "$1" "$WORK/said"; }
+
+write_web() { # ADDRESS [FIRST-COMMAND]
+	mkdir -p "$WORK/site"
+	app /web "{cpus: 0.5, cmd: \"${2:-sleep 1}; exec /usr/bin/python3 -m http.server --bind $1 \$PORT0\",
+		portDefinitions: [{labels: {VIP_0: \"10.77.0.1:80\"}}], healthChecks: [{path: \"/\"}],
+		backoffSeconds: 0.2}" >"$WORK/site/web.JSON"
+}
+
+visit() {
+	until [ -e "$WORK/enough" ]; do
+		ask 2>>"$WORK/failures" || true
+		sleep 0.1
+	done
+}
+
+test_a_wait_ends_by_saying_what_runs() {
+	start_cluster --agents 2 --public-agents 0
+	write_web 0.0.0.0
+	say dcos apply --wait "$WORK/site"
+	said '^Done: /web runs 1 instance\.$'
+	eventually 5 ask
+	visit &
+}
+
+test_a_drain_starts_the_replacement_first() {
+	from=$(hosts web)
+	say dcos node drain --wait "$from"
+	said '/web  moves to another node'
+	said 'is drained; 1 app now runs on other nodes'
+	has web ".tasksHealthy == 1 and .tasks[0].host != \"$from\""
+	nobody_noticed
+	echo "$from" >"$WORK/drained"
+}
+
+test_a_drain_without_room_is_refused() {
+	task=$(tasks web)
+	not say dcos node drain "$(hosts web)"
+	said 'no other node has room for it. Nothing was stopped'
+	[ "$(tasks web)" = "$task" ]
+}
+
+test_such_a_drain_by_the_api_waits_and_can_be_cancelled() {
+	task=$(tasks web)
+	agent=$(dcos marathon app show web | jq '.tasks[0].slaveId')
+	expect 200 POST /mesos/api/v1 "{\"type\": \"DRAIN_AGENT\", \"drain_agent\": {\"agent_id\": {\"value\": $agent}}}"
+	eventually 5 has web '.waitingForReason == "AgentMaintenance"'
+	dcos node reactivate "$(hosts web)"
+	eventually 5 has web '.waitingFor == null'
+	[ "$(tasks web)" = "$task" ]
+	nobody_noticed
+}
+
+test_jobs_finish_before_what_cannot_move_is_stopped() {
+	from=$(hosts web)
+	app /db '{container: {type: "MESOS", volumes: [{containerPath: "data", mode: "RW", persistent: {size: 16}}]}}' |
+		dcos marathon app add --wait --steady 0
+	app /pinned "{constraints: [[\"hostname\", \"IS\", \"$from\"]]}" | dcos marathon app add --wait --steady 0
+	echo '{"id": "report", "run": {"cmd": "echo begun; until [ -e go ]; do sleep 0.1; done", "cpus": 0.1, "mem": 32}}' | dcos job add
+	dcos job run --wait report &
+	job=$!
+	eventually 10 sh -c 'dcos task log report | grep begun'
+	dcos node reactivate "$(cat "$WORK/drained")"
+
+	say dcos node drain --force --wait "$from" &
+	drain=$!
+	eventually 10 has web "[.tasks[].host] | index(\"$from\") == null"
+	has db '.tasksRunning == 1'
+	has pinned '.tasksRunning == 1'
+	dcos task exec report touch go || true # the job's end may cut this session off
+	wait $job
+	wait $drain
+	said '/db  .*waits for the node.*DOWNTIME'
+	said 'is drained; /db has 0 of 1 instances; /pinned has 0 of 1'
+	dcos node reactivate "$from"
+	eventually 10 has db '.tasksRunning == 1'
+	nobody_noticed
+}
+
+test_a_maintenance_window_moves_instances_beforehand() {
+	from=$(hosts web)
+	expect 200 POST /mesos/maintenance/schedule "{\"windows\": [{\"machine_ids\": [{\"hostname\": \"$from\"}],
+		\"unavailability\": {\"start\": {\"nanoseconds\": $(date -d '2 minutes' +%s%N)}}}]}"
+	eventually 15 has web "[.tasks[].host] | index(\"$from\") == null"
+	expect 200 POST /mesos/maintenance/schedule '{}'
+	nobody_noticed
+}
+
+test_a_crashing_version_fails_also_when_repeated() {
+	write_web 0.0.0.0 'exit 3'
+	not say dcos apply --wait "$WORK/site"
+	said 'does not come up: .*status 3'
+	not say dcos apply --wait "$WORK/site"
+	said 'Nothing to change'
+	said 'does not come up: .*status 3'
+}
+
+test_a_version_on_loopback_is_not_healthy() {
+	write_web 127.0.0.1
+	dcos apply --force "$WORK/site"
+	eventually 10 has web '.waitingFor | test("open only on 127.0.0.1")'
+	not say dcos apply --wait --timeout 1s "$WORK/site"
+	said 'listen on 0.0.0.0'
+	nobody_noticed
+}
+
+test_a_rollback_skips_failed_versions() {
+	dcos marathon app rollback --wait web
+	has web '.cmd | test("^sleep 1.*0.0.0.0")'
+	[ "$(dcos marathon app version list --long web | awk 'NR > 1 { print $2 }' | xargs)" = 'good failed failed good' ]
+	say dcos marathon app rollback --wait web
+	said 'already returned'
+	nobody_noticed
+}
+
+test_old_instances_that_end_during_a_canary_return_as_the_old_version() {
+	app /worker '{instances: 2, upgradeStrategy: {kind: "canary", observeSeconds: 3600}}' | dcos marathon app add --wait --steady 0
+	old=$(dcos marathon app show worker | jq .version)
+	mapfile -t first < <(tasks worker)
+	dcos marathon app update worker env.NEW=1
+	eventually 10 has worker '.waitingForReason == "Observation"'
+	dcos marathon task kill "${first[@]}"
+	eventually 10 has worker "[.tasks[] | select(.version == $old and .state == \"TASK_RUNNING\").id] -
+		[\"${first[0]}\", \"${first[1]}\"] | length == 2"
+	eventually 10 has worker '.waitingForReason == "Observation" and (.tasks | length) == 3'
+}
+
+test_an_agent_that_cannot_fetch_is_avoided() {
+	python3 - <<-'END' &
+		import http.server
+		class Picky(http.server.BaseHTTPRequestHandler):
+		    def do_GET(self):
+		        self.send_response(404 if self.client_address[0].endswith(".112") else 200)
+		        self.end_headers()
+		http.server.HTTPServer(("192.168.65.1", 8123), Picky).serve_forever()
+	END
+	server=$!
+	trap 'kill $server' EXIT
+	eventually 5 curl -sf http://192.168.65.1:8123/
+	app /picky '{instances: 2, fetch: [{uri: "http://192.168.65.1:8123/file"}]}' | dcos marathon app add --wait --steady 0
+	has picky '[.tasks[].host] == ["192.168.65.111", "192.168.65.111"]'
+	eventually 10 sh -c 'dcos status | grep "new tasks avoid this node, because /picky"'
+	app /other '{instances: 2}' | dcos marathon app add --wait --steady 0
+	has other '[.tasks[].host] == ["192.168.65.111", "192.168.65.111"]'
+}
+
+run_tests
+touch "$WORK/enough"
