@@ -194,6 +194,7 @@ install: all                                 ## put the executable, a symlink pe
 	$(DESTDIR)$(PREFIX)/bin/dcos-node install-links $(DESTDIR)$(PREFIX)/bin
 	mkdir -p $(SHARE)/man/man1 $(SHARE)/bash-completion/completions $(SHARE)/zsh/site-functions $(SHARE)/fish/vendor_completions.d
 	dist/dcos-node cli __man > $(SHARE)/man/man1/dcos.1
+	mkdir -p $(SHARE)/doc/dcos-node && cp -r dist/examples $(SHARE)/doc/dcos-node/
 	dist/dcos-node cli completion bash > $(SHARE)/bash-completion/completions/dcos
 	dist/dcos-node cli completion zsh > $(SHARE)/zsh/site-functions/_dcos
 	dist/dcos-node cli completion fish > $(SHARE)/fish/vendor_completions.d/dcos.fish

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# The world around the servers: a name server, an ACME authority, a mirror of Docker Hub, and the observers with their verdicts.
+SITE=shop.example.com
+
+daemon() { # NAME COMMAND...
+	"${@:2}" >"$WORK/$1.log" 2>"$WORK/$1.err" </dev/null &
+	echo $! >"$WORK/$1.pid"
+}
+
+site_points_to() { # SERVER...
+	local host
+	for host; do echo "$(public_ip "$host") $SITE"; done >"$WORK/hosts.new"
+	mv "$WORK/hosts.new" "$WORK/hosts"
+	kill -HUP "$(<"$WORK/names.pid")"
+}
+
+start_authority() {
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=pebble -addext "subjectAltName=IP:$INTERNET" \
+		-keyout "$WORK/pebble.key" -out "$WORK/pebble.pem"
+	jq -n '{pebble: {listenAddress: "\(env.INTERNET):14000", managementListenAddress: "\(env.INTERNET):15000", httpPort: 80, tlsPort: 443,
+		certificate: "\(env.WORK)/pebble.pem", privateKey: "\(env.WORK)/pebble.key"}}' >"$WORK/pebble.json"
+	PEBBLE_VA_NOSLEEP=1 daemon pebble pebble -config "$WORK/pebble.json" -dnsserver "$INTERNET:53"
+	eventually 20 curl -sSf --cacert "$WORK/pebble.pem" -o "$WORK/authority.pem" "https://$INTERNET:15000/roots/0"
+}
+
+start_mirror() {
+	local image postgres
+	jq -n '{version: 0.1, storage: {filesystem: {rootdirectory: "\(env.WORK)/mirror"}}, http: {addr: "\(env.INTERNET):5000"}}' >"$WORK/mirror.yaml"
+	daemon mirror docker-registry serve "$WORK/mirror.yaml"
+	eventually 10 curl -sSf "http://$INTERNET:5000/v2/"
+	postgres=$(jq -r .assets.container.docker.image roles/master/cosmos/catalogue/postgresql/*/resource.json | sort -u)
+	for image in python:3.13-slim $postgres; do
+		skopeo copy --quiet --dest-tls-verify=false "oci:build/deps/servers/${image%:*}:1" "docker://$INTERNET:5000/library/$image"
+	done
+}
+
+outside_start() {
+	servers_start
+	: >"$WORK/hosts"
+	daemon names dnsmasq --keep-in-foreground --conf-file=/dev/null --user=root --no-resolv --no-hosts --local=/#/ --addn-hosts="$WORK/hosts"
+	start_authority
+	start_mirror
+	echo 0 | tee "$WORK/judged" >"$WORK/excused"
+	daemon observers python3 tests/production/observers.py "$WORK"
+}
+
+outside_end() {
+	cat "$WORK"/*.pid | xargs kill
+	servers_end
+	rm -rf "$WORK/mirror"
+}
+
+shop() { curl -sSf -m 20 --connect-timeout 5 --cacert "$WORK/authority.pem" "https://$SITE$1"; }
+certificates_ordered() { grep -c 'Added order' "$WORK/pebble.log"; }
+figure() { echo "#   $*" >>"$WORK/figures"; }
+
+# ---- Verdicts. Each covers the attempts that have ended since the step before. ----
+
+seen() { # WHO FILTER: jq over the attempts of the observers that match
+	command jq -nRr --arg who "$1" --argjson judged "$(<"$WORK/judged")" --argjson excused "$(<"$WORK/excused")" \
+		"[inputs | fromjson? | select((.who | test(\$who)) and .end > \$judged and .start > \$excused)] | $2" "$WORK/observers.log"
+}
+
+succeeds_after() { [ "$(seen "$1" "any(.start > $2 and .error == null)")" = true ]; }
+
+shop_works() {
+	local now=$EPOCHREALTIME
+	eventually 30 succeeds_after visitor "$now"
+	eventually 30 succeeds_after buyer "$now"
+}
+
+none_failed() { # WHO [CONDITION]
+	seen "$1" "map(select(.error and (${2:-true}))) | select(length > 0) | \"\(length) failed:\", (.[:4] + .[4:][-4:] | .[] |
+		\"\(.who) \(.start | todate[11:19]) to \(.end | todate[11:19]) \(.address // \"\") \(.error)\")" >"$WORK/failures"
+	not grep . "$WORK/failures"
+}
+
+no_request_failed() {
+	shop_works
+	none_failed 'visitor|download'
+}
+
+nothing_failed() {
+	no_request_failed
+	none_failed buyer
+}
+
+longest_pause() { seen "$1" 'map(select(.error == null).end) | [range(1; length) as $i | .[$i] - .[$i - 1]] | max // 0 | round'; }
+
+# Prints a time. Only `make bench-production`, on a quiet machine, holds it against its limit.
+time_is() { # WHAT SECONDS LIMIT
+	figure "$1: $2 s (limit: $3 s)"
+	[ -z "${JUDGE_TIMES:-}" ] || [ "$2" -le "$3" ]
+}
+
+# What has begun until now may still fail in the next step.
+outage_is_over() {
+	shop_works
+	echo "$EPOCHREALTIME" >"$WORK/excused.next"
+}
+
+# A step that may lose orders lists them in $WORK/given-up.
+no_order_is_lost() {
+	touch "$WORK/given-up"
+	command jq -R 'fromjson? | select(.order and .error == null).order' "$WORK/observers.log" | sort >"$WORK/acknowledged"
+	eventually 30 shop /orders | sort >"$WORK/stored"
+	[ -s "$WORK/acknowledged" ]
+	uniq -d "$WORK/stored" | sed 's/^/doubled: /' | not grep .
+	sort "$WORK/stored" "$WORK/given-up" | comm -23 "$WORK/acknowledged" - | sed 's/^/lost: /' | not grep .
+}
+
+pager_is_silent() { seen pager '.[].message' | not grep .; }
+pager_has() { seen pager '.[].message' | jq -es "any($1)"; }
+
+step() { # NAME: run step_NAME, and judge what must always hold
+	local start=$SECONDS
+	: >"$WORK/figures"
+	test_case "$1" "set -o pipefail -E; trap e2e_where ERR; date; step_$1; no_order_is_lost; none_failed stranger"
+	figure "$((SECONDS - start)) s, $(seen 'visitor|download' '"\(map(select(.error)) | length) of \(length)"') requests failed," \
+		"orders paused for $(longest_pause buyer) s at most"
+	cat "$WORK/figures"
+	echo "$EPOCHREALTIME" >"$WORK/judged"
+	[ ! -e "$WORK/excused.next" ] || mv "$WORK/excused.next" "$WORK/excused"
+}

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# What the team knows and types. It has a terminal on one of the servers, with the shop's files in /root/shop.
+OWN_SERVICES=(--acme-directory "https://$INTERNET:14000/dir" --acme-ca /root/pebble.pem --registry-mirror "http://$INTERNET:5000")
+
+servers() { sed 's/^203.0.113.1\(.\) .*/s\1/' "$WORK/hosts"; }
+others() { servers | grep -vx "$1"; }
+type_in() { on "$(<"$WORK/terminal")" env -C shop DCOS_REGISTRY_MIRROR="http://$INTERNET:5000" "$@"; }
+dcos() { type_in timeout 400 dcos "$@"; }
+server_at() { sed -n '1s/^10.9.0.1/s/p' | grep .; }
+server_of() { dcos marathon task list --json "$1" | jq -r '.[].host' | server_at; }
+leader() { type_in getent ahostsv4 leader.mesos | cut -d' ' -f1 | server_at; }
+web_tasks() { dcos marathon task list --json /shop/web | jq -c 'map(.id) | sort'; }
+edit_web() { type_in sh -c 'jq "$0" services/web.json >web.new && mv web.new services/web.json' "$1"; }
+
+leave() { # SERVER: go on in a terminal on another one
+	local next
+	[ "$(<"$WORK/terminal")" = "$1" ] || return 0
+	next=$(others "$1" | sed -n 1p)
+	on "$1" tar -c shop | on "$next" tar -x
+	echo "$next" >"$WORK/terminal"
+}
+
+rent() { # SERVER
+	server "$1"
+	put "$1" dist/examples/shop "$WORK/pebble.pem"
+}
+
+follow_tutorial() { # SECTION...
+	local title
+	for title; do
+		awk -v title="## $title" '/^## / { here = $0 == title } /^```/ { inside = /bash/; next } here && inside' dist/docs/tutorial.md |
+			sed "/^dcos-node install server/s,\$, ${OWN_SERVICES[*]}," >"$WORK/commands"
+		[ -s "$WORK/commands" ]
+		type_in timeout 400 bash -euxo pipefail -c "$(<"$WORK/commands")"
+	done
+}
+
+serves_the_site() { curl -sSf -m 5 --cacert "$WORK/authority.pem" --resolve "$SITE:443:$(public_ip "$1")" "https://$SITE/"; }
+
+add_server() { # SERVER
+	rent "$1"
+	type_in dcos-node install token server >"$WORK/token"
+	on "$1" dcos-node install server --masters "$(private_ip "$(<"$WORK/terminal")")" --join - "${OWN_SERVICES[@]}" <"$WORK/token"
+	eventually 10 serves_the_site "$1"
+	# shellcheck disable=SC2046
+	site_points_to $(servers) "$1"
+}
+
+apps_are_whole() {
+	dcos marathon app list --json | jq -e 'length > 0 and all(.deployments == [] and .tasksRunning == .instances and
+		((.healthChecks | length) == 0 or .tasksHealthy == .instances))'
+}
+
+all_is_well() {
+	eventually 30 apps_are_whole
+	eventually 30 dcos status
+}

@@ -1,0 +1,30 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# What a small team does to its cluster in a year, judged from outside. It types what the manual prints, with default settings.
+# STEP="NAME..." runs only these steps, on a cluster that has grown to three servers. SEED=N runs the routine in random order.
+. tests/lib/e2e.sh
+. tests/lib/servers.sh
+. tests/production/outside.sh
+. tests/production/team.sh
+. tests/production/steps.sh
+
+routine=(release bad_releases drain upgrade power)
+steps="install reboot grow ${routine[*]}"
+case ${STEP:-} in
+'') ;;
+install) steps=install ;;
+reboot | grow) steps="install $STEP" ;;
+*) steps="install grow $STEP" ;;
+esac
+if [ -n "${SEED:-}" ]; then
+	RANDOM=$SEED
+	for each in "${routine[@]}"; do echo "$RANDOM $each"; done >"$WORK/order"
+	steps="install grow $(sort -n "$WORK/order" | cut -d' ' -f2 | xargs)"
+	echo "# seed $SEED: $steps"
+fi
+
+test_case 'the outside world' outside_start
+for each in $steps; do
+	[ "$e2e_failed" != 0 ] || step "$each"
+done
+outside_end
