@@ -19,6 +19,7 @@
 #include "roles/install/networks.h"
 #include "roles/install/ports.h"
 #include "roles/install/preflight.h"
+#include "roles/install/purge.h"
 #include "roles/install/settings.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/known_masters.h"
@@ -610,19 +611,6 @@ static int check_up_is_down(struct err *e)
 	return 0;
 }
 
-/* The directory may be the mount point of a disk, which stays behind empty. */
-static int remove_dir(const char *dir, struct err *e)
-{
-	AUTO_FREE char *pattern = xasprintf("%s/*", dir);
-	glob_t left = { 0 };
-	int rc = file_remove_tree(dir, e);
-	if (rc != 0 && rmdir(dir) != 0 && errno == EBUSY &&
-	    glob(pattern, 0, NULL, &left) == GLOB_NOMATCH)
-		rc = 0;
-	globfree(&left);
-	return rc;
-}
-
 static int remove_all(bool purge, struct err *e)
 {
 	/* OPT_DIR goes last: while it exists, the command can be repeated. */
@@ -638,11 +626,11 @@ static int remove_all(bool purge, struct err *e)
 		shell_files_remove_links();
 	}
 	for (size_t i = 0; i < ARRAY_LEN(installed) && rc == 0; i++)
-		rc = remove_dir(installed[i], e);
+		rc = purge_dir(installed[i], e);
 	(void)rmdir("/etc/mesosphere");          /* stays if the operator has files there */
 	/* STATE_DIR goes last: while it exists, a failed --purge can be repeated. */
 	for (size_t i = 0; i < ARRAY_LEN(data) && rc == 0 && purge; i++)
-		rc = remove_dir(data[i], e);
+		rc = purge_dir(data[i], e);
 	return rc;
 }
 

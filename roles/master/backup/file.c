@@ -21,10 +21,10 @@
 #include "net/protobuf/pb_util.h"
 #include "net/tls/seal.h"
 #include "net/tls/tls.h"
+#include "roles/node/backup_magic.h"
 #include "store/disk.h"
 
 #define BACKUP_LAYOUT 2
-#define BACKUP_MAGIC "dcosback"
 #define BACKUP_CHUNK ((size_t)(256 * KIB))
 
 struct backup_head {
