@@ -5,7 +5,7 @@
 
 #include "roles/discovery/netcheck.h"
 
-#define SERVICE_PORTS "10000-10100" /* as the edge's package reserves them */
+#define SERVICE_PORTS "10000-10999" /* Marathon assigns them upwards, and the edge listens there */
 
 static const struct service_port {
 	const char *flag; /* the --role-flag that moves it */

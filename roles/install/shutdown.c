@@ -43,10 +43,10 @@ static void wait_for_edge(void)
 {
 	const char *const argv[] = { "systemctl", "show", "--value", "-p", "MainPID", "dcos-edge", NULL };
 	AUTO_BUF struct buf said = BUF_INIT;
-	int64_t pid, end_us = time_now_us() + EDGE_US;
-	if (!systemd_runs() || !shutdown_has_begun() || program_run(argv, STR(""), &said, NULL) != 0 ||
-	    !str_i64(str_trim(buf_view(&said)), &pid))
+	if (!systemd_runs() || !shutdown_has_begun() || program_run(argv, STR(""), &said, NULL) != 0)
 		return;
+	long pid = strtol(buf_cstr(&said), NULL, 10);
+	int64_t end_us = time_now_us() + EDGE_US;
 	while (pid > 0 && kill((pid_t)pid, 0) == 0 && time_now_us() < end_us)
 		(void)usleep((useconds_t)LOOK_US);
 }

@@ -21,7 +21,7 @@ static void read_saved_id(const struct node *n, char out[CLUSTER_ID_BYTES])
 	AUTO_FREE char *path = node_path(n, "cluster-id");
 	AUTO_FREE char *text = NULL;
 	if (file_read(path, &text, NULL) == 0)
-		(void)str_put(out, CLUSTER_ID_BYTES, str_trim(str_of(text)));
+		(void)str_put(out, CLUSTER_ID_BYTES, str_n(text, strcspn(text, "\n")));
 }
 
 bool safe_defaults_apply(const struct node *n)

@@ -12,9 +12,7 @@
 static int64_t kernel_limit(const char *path)
 {
 	AUTO_FREE char *text = NULL;
-	int64_t n;
-	return file_read(path, &text, NULL) == 0 && str_i64(str_trim(str_of(text)), &n) ? n
-											: INT32_MAX;
+	return file_read(path, &text, NULL) == 0 ? strtoll(text, NULL, 10) : INT32_MAX;
 }
 
 static void limit(const struct agent *a, enum cgroup_ctl ctl, const char *v1_file,
