@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: boots three machines with systemd, ufw, firewalld and Docker
 # `install server` as a guest on rented machines: firewalls, reboots, growing and retiring.
 # shellcheck disable=SC2016
 needs_static=1
