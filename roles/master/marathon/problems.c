@@ -95,6 +95,9 @@ void marathon_find_problems(struct master *m, struct problem_list *l)
 		struct problem *p = problems_add(
 			l, code, app->id, "%s%s%lld of %lld instances ready", why ? why : "",
 			why ? "; " : "", (long long)c.ready, (long long)c.wanted);
+		if (c.fails)
+			continue; /* no node is an excuse for that */
+		p->lacks_room = c.unplaced;
 		p->node = arena_strdup(&l->arena, node_to_blame(app, &absent_volumes));
 	}
 	map_fini(&absent_volumes);

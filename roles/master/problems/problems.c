@@ -32,10 +32,31 @@ static char *remedy_for(struct arena *a, const char *pattern, const char *object
 static char *one_line(struct arena *a, const char *text)
 {
 	char *line = arena_strdup(a, text);
-	for (char *c = line; *c; c++)
-		if ((unsigned char)*c < ' ' || *c == 0x7f)
-			*c = ' ';
+	for (size_t at = 0, end = strlen(line); at < end;) {
+		size_t len = str_utf8_len(str_n(line + at, end - at));
+		if (len == 0 || (unsigned char)line[at] < ' ' || line[at] == 0x7f)
+			line[at] = ' ';
+		at += MAX(len, (size_t)1);
+	}
 	return line;
+}
+
+char *problem_key(struct arena *a, const struct problem_rule *rule, const char *object)
+{
+	return arena_printf(a, "%s %s %s", problem_kind_name(rule->kind), rule->topic, object);
+}
+
+bool problem_is_in_group(const struct problem *p, const char *group)
+{
+	if (p->rule->kind != ABOUT_APP && p->rule->kind != ABOUT_JOB)
+		return false;
+	struct str wanted = str_of(group + strspn(group, "/"));
+	struct str own = str_of(p->object + strspn(p->object, "/"));
+	char separator = p->rule->kind == ABOUT_JOB ? '.' : '/';
+	while (wanted.p && wanted.len > 0)
+		if (!own.p || !str_eq(str_cut(&wanted, '/'), str_cut(&own, separator)))
+			return false;
+	return true;
 }
 
 struct problem *problems_add(struct problem_list *l, enum problem_code code, const char *object,
@@ -52,8 +73,7 @@ struct problem *problems_add(struct problem_list *l, enum problem_code code, con
 	struct problem *p = arena_new(a, struct problem);
 	p->rule = &problem_rules[code];
 	p->object = one_line(a, object);
-	p->key = arena_printf(a, "%s %s %s", problem_kind_name(p->rule->kind), p->rule->topic,
-			      p->object);
+	p->key = problem_key(a, p->rule, p->object);
 	p->cause = one_line(a, text);
 	p->remedy = remedy_for(a, p->rule->remedy, p->object);
 	p->since_us = p->rule_since_us = l->unix_us;
@@ -83,16 +103,19 @@ static int64_t patience_us(const struct problem *p)
 	return p->rule->patience_us;
 }
 
-/* Machines come before apps, as they may be the cause. */
+static bool is_planned(const struct problem_list *l, const struct problem *p)
+{
+	if (p->node)
+		return map_find_c(&l->maintenance, p->node) != NULL;
+	return p->lacks_room && map_count(&l->maintenance) > 0;
+}
+
 static int worst_first(const void *left, const void *right)
 {
 	const struct problem *a = *(struct problem *const *)left;
 	const struct problem *b = *(struct problem *const *)right;
-	if (a->rule->severity != b->rule->severity)
-		return (int)b->rule->severity - (int)a->rule->severity;
-	if (a->rule->kind != b->rule->kind)
-		return (int)a->rule->kind - (int)b->rule->kind;
-	return strcmp(a->key, b->key);
+	int order = problem_rule_order(a->rule, b->rule);
+	return order != 0 ? order : strcmp(a->key, b->key);
 }
 
 void problems_settle(struct problem_list *l, const struct problem_list *previous)
@@ -104,7 +127,7 @@ void problems_settle(struct problem_list *l, const struct problem_list *previous
 		const struct problem *before = map_find_c(&previous->by_key, p->key);
 		if (before)
 			inherit(p, before);
-		if (p->node && map_find_c(&l->maintenance, p->node))
+		if (is_planned(l, p))
 			p->planned_us = l->unix_us;
 		if (p->listed_us == 0 && l->unix_us - p->rule_since_us >= patience_us(p))
 			p->listed_us = l->unix_us;

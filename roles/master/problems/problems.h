@@ -16,6 +16,7 @@ struct problem {
 	const char *key; /* kind, topic and object: the same while the problem lasts */
 	const char *object, *cause, *remedy;
 	const char *node; /* the machine whose absence is the cause, or NULL */
+	bool lacks_room; /* any drained node may be the cause */
 	int64_t since_us; /* now, unless the finder knows better */
 
 	/* Set by problems_settle: */
@@ -44,4 +45,7 @@ void problems_excuse_node(struct problem_list *l, const char *node);
 /* Call once, after the last problems_add. */
 void problems_settle(struct problem_list *l, const struct problem_list *previous);
 
+char *problem_key(struct arena *a, const struct problem_rule *rule, const char *object);
+/* Whether it is about an app in "/shop", or a job "shop.…". The leading slash is optional. */
+bool problem_is_in_group(const struct problem *p, const char *group);
 void problems_write_one(struct jw *w, const struct problem_list *l, const struct problem *p);

@@ -9,6 +9,13 @@
 	{code, ABOUT_##kind, topic, SEVERITY_##severity, patience_us, remedy},
 const struct problem_rule problem_rules[PROBLEM_NONE] = {PROBLEM_RULES(RULE_ROW)};
 
+int problem_rule_order(const struct problem_rule *a, const struct problem_rule *b)
+{
+	if (a->severity != b->severity)
+		return (int)b->severity - (int)a->severity;
+	return (int)a->kind - (int)b->kind;
+}
+
 const char *problem_kind_name(enum problem_kind kind)
 {
 	static const char *const names[] = {"cluster", "master", "node", "app", "job"};

@@ -33,6 +33,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(NODE_DRAINED,      "node-drained",       NODE,    "drained",  NOTICE,   0,        "when the work on it is done, run `dcos node reactivate {}`") \
 	X(NODE_AVOIDED,      "node-avoided",       NODE,    "launches", WARNING,  5 * SEC,  "run `dcos-node doctor` on it; it is tried again within five minutes") \
 	X(REBOOT_STOPPED,    "reboot-stopped",     NODE,    "reboot",   WARNING,  0,        "fix that and repeat `dcos node reboot`, or run `dcos node reboot cancel`") \
+	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
 	X(MASTER_DOWN,       "master-down",        MASTER,  "answers",  WARNING,  5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
 	X(MAJORITY_AT_RISK,  "majority-at-risk",   MASTER,  "answers",  CRITICAL, 5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
 	X(MASTER_READ_ONLY,  "master-read-only",   MASTER,  "store",    CRITICAL, 0,        "free space on its disk: `dcos-node help recovery-disk`")
@@ -51,6 +52,8 @@ struct problem_rule {
 };
 extern const struct problem_rule problem_rules[PROBLEM_NONE];
 
+/* For sorting: the worst first, and machines before apps, as they may be the cause. */
+int problem_rule_order(const struct problem_rule *a, const struct problem_rule *b);
 const char *problem_kind_name(enum problem_kind kind);
 const char *severity_name(enum severity severity);
 

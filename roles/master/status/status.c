@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/status/status.h"
 
+#include "roles/master/alerts/alerts.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/marathon/problems.h"
@@ -15,6 +16,7 @@
 struct cluster_status {
 	struct master *master;        /* borrowed */
 	struct problem_list problems; /* empty unless this master leads */
+	struct alerts *alerts; /* owned */
 	int64_t looked_us;
 	struct loop_timer timer;
 };
@@ -25,6 +27,7 @@ static void look(struct cluster_status *s)
 	struct problem_list previous = s->problems;
 	problems_init(&s->problems, loop_unix_us(loop));
 	finders_run(s->master, &s->problems);
+	alerts_find_problems(s->alerts, &s->problems);
 	problems_settle(&s->problems, &previous);
 	problems_fini(&previous);
 	s->looked_us = loop_now_us(loop);
@@ -34,6 +37,7 @@ static void status_on_time(struct loop_timer *t)
 {
 	struct cluster_status *s = container_of(t, struct cluster_status, timer);
 	look(s);
+	alerts_step(s->alerts, &s->problems);
 	loop_timer_start_lazy(s->master->node.loop, t, LOOK_US, status_on_time);
 }
 
@@ -128,6 +132,7 @@ const struct route status_routes[] = {
 void status_routes_add(struct http_routes *rs, struct cluster_status *s)
 {
 	http_routes_add(rs, status_routes, s);
+	http_routes_add(rs, alert_routes, s->alerts);
 }
 
 /* ---- life cycle ---- */
@@ -136,6 +141,7 @@ struct cluster_status *status_new(struct master *m)
 {
 	struct cluster_status *s = xcalloc(1, sizeof(*s));
 	s->master = m;
+	s->alerts = alerts_new(m);
 	problems_init(&s->problems, 0);
 	metrics_add(&m->node.metrics, (struct metric_set){.more = each_total, .arg = s});
 	return s;
@@ -146,8 +152,9 @@ void status_lead(struct cluster_status *s, bool leads)
 	problems_fini(&s->problems);
 	problems_init(&s->problems, 0);
 	loop_timer_stop(&s->timer);
+	alerts_stop(s->alerts);
 	if (leads)
-		loop_timer_start_lazy(s->master->node.loop, &s->timer, LOOK_US, status_on_time);
+		loop_timer_start(s->master->node.loop, &s->timer, 0, status_on_time);
 }
 
 void status_free(struct cluster_status *s)
@@ -155,5 +162,6 @@ void status_free(struct cluster_status *s)
 	if (!s)
 		return;
 	status_lead(s, false);
+	alerts_free(s->alerts);
 	free(s);
 }

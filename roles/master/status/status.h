@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the list of problems current while this master leads, and serves it. */
+/* Keeps the list of problems current while this master leads, serves it, and sends its alerts. */
 #pragma once
 
 #include "net/http/http.h"

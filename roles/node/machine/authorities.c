@@ -4,6 +4,7 @@
 #include <glob.h>
 #include <unistd.h>
 
+#include "net/tls/tls.h"
 #include "store/disk.h"
 
 #define AUTHORITIES_BYTES_MAX ((size_t)(4 * MIB))
@@ -34,4 +35,17 @@ int read_authorities(const char *bundle, struct buf *out, struct err *e)
 	if (!bundle)
 		add_own(out);
 	return disk_read_file(&disk_real, path, AUTHORITIES_BYTES_MAX, out, e);
+}
+
+int authorities_client(const char *bundle, struct tls_ctx **out, struct err *e)
+{
+	AUTO_BUF struct buf pem = BUF_INIT;
+	int rc = read_authorities(bundle, &pem, e);
+	if (rc != 0 && bundle)
+		return rc;
+	if (pem.len == 0)
+		return err_set(e, E_NOTFOUND, "the machine has no certificate authorities; install ca-certificates");
+	*e = (struct err){ 0 };                  /* the operator's own ones are enough */
+	struct tls_config config = { .verify = TLS_VERIFY_REQUIRED, .ca_pem = buf_cstr(&pem) };
+	return tls_ctx_new(&config, out, e);
 }

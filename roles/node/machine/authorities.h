@@ -7,3 +7,7 @@
 
 /* Read the trusted CA certificates as PEM from `bundle`, or from the system's if it is NULL. */
 int read_authorities(const char *bundle, struct buf *out, struct err *e);
+
+struct tls_ctx;
+/* A client's TLS context that verifies servers by those authorities. */
+int authorities_client(const char *bundle, struct tls_ctx **out, struct err *e);

@@ -18,6 +18,7 @@
 #include "roles/log/logs/journal.h"
 #include "roles/log/log_int.h"
 #include "roles/master/adminrouter/adminrouter.h"
+#include "roles/master/alerts/alerts.h"
 #include "roles/master/cosmos/cosmos.h"
 #include "roles/master/exhibitor/exhibitor.h"
 #include "roles/master/explain/explain.h"
@@ -48,7 +49,7 @@ static const char *const who_names[] = { "nobody", "of the wrong group", "of the
 #define INNER(table) { #table, table, false }
 static const struct { const char *name; const struct route *rows; bool front; } tables[] = {
 	FRONT(adminrouter_routes), FRONT(cosmos_routes), FRONT(explain_routes), FRONT(history_routes),
-	FRONT(status_routes),
+	FRONT(alert_routes), FRONT(status_routes),
 	FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
 	FRONT(page_routes), FRONT(secret_store_routes),
 	/* the other ports of masters */

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/commands/alert.h"
+
+#include <stdio.h>
+
+#include "net/base/time.h"
+#include "roles/terminal/term.h"
+
+#define ALERTS    "/dcos/v1/alerts"
+#define RECEIVERS ALERTS "/receivers"
+#define NOBODY    "nobody is told of problems; add a receiver with `dcos alert add URL`"
+
+static void write_receiver(const struct cli_flags *f, const char *url, struct buf *out)
+{
+	const char *const texts[][2] = {
+		{ "url", url },        { "format", f->format },
+		{ "group", f->group }, { "severity", f->severity },
+		{ "from", f->from },   { "to", f->to },
+	};
+	struct jw w = jw_start(out);
+	jw_obj(&w, NULL);
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		if (texts[i][1])
+			jw_str(&w, texts[i][0], texts[i][1]);
+	jw_arr(&w, "headers");
+	for (struct str rest = str_of(f->headers); rest.p && rest.len > 0;)
+		jw_strn(&w, NULL, str_cut(&rest, '\n'));
+	jw_end(&w);
+	jw_end(&w);
+}
+
+static int cmd_add(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_BUF struct buf body = BUF_INIT, path = BUF_INIT;
+	AUTO_FREE char *typed = NULL;
+	if (c->argc == 0 && term_ask("URL", true, &typed, e) != 0)
+		return e->code;
+	for (char *end = c->flags.to; end && (end = strchr(end, '\n'));)
+		*end = ',';
+	write_receiver(&c->flags, c->argc > 0 ? c->args[0] : typed, &body);
+	buf_puts(&path, RECEIVERS "?name=");
+	url_encode(&path, str_of(c->flags.name));
+	int rc = client_call(c, POST, buf_cstr(&path), buf_cstr(&body), NULL, &a, e);
+	const char *name = json_str(answer_json(&a), "name", "");
+	if (rc == 0)
+		printf("Added receiver %s. Try it: dcos alert test %s\n", name, name);
+	return rc;
+}
+
+static void print_receivers(yyjson_val *receivers)
+{
+	struct table *t = table_new("<NAME|<FORMAT|<HOST|<FOR|<SEVERITY|<LAST SENT|~ERROR");
+	yyjson_val *r;
+	size_t i, n;
+	yyjson_arr_foreach(receivers, i, n, r) {
+		const char *cells[] = {
+			json_str(r, "name", ""),     json_str(r, "format", ""),
+			json_str(r, "host", ""),     json_str(r, "group", "cluster"),
+			json_str(r, "severity", ""), json_str(r, "lastSent", ""),
+			json_str(r, "error", ""),
+		};
+		table_add(t, cells);
+	}
+	table_print(t);
+	table_free(t);
+	if (n == 0)
+		(void)fputs(NOBODY "\n", stderr);
+}
+
+static int cmd_list(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *silence;
+	size_t i, n;
+	if (client_get(c, ALERTS, &a, e) != 0)
+		return e->code;
+	if (c->flags.json) {
+		print_json(answer_json(&a));
+		return 0;
+	}
+	print_receivers(json_at(answer_json(&a), "receivers"));
+	yyjson_arr_foreach(json_at(answer_json(&a), "silences"), i, n, silence) {
+		const char *object = json_str(silence, "object", "");
+		printf("%sSilenced until %s: %s\n", i == 0 ? "\n" : "",
+		       json_str(silence, "until", ""), object[0] ? object : "everything");
+	}
+	return 0;
+}
+
+static void test_one(struct cli *c, const char *name)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = client_path(RECEIVERS, name, "/test");
+	struct err e = { 0 };
+	if (client_call(c, POST, path, NULL, NULL, &a, &e) == 0) {
+		printf("Receiver %s took the test.\n", name);
+	} else {
+		(void)fprintf(stderr, "%s\n", e.text);
+		c->exit_code = 1;
+	}
+}
+
+static int cmd_test(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *receiver;
+	size_t i, n;
+	if (c->argc > 0) {
+		test_one(c, c->args[0]);
+		return 0;
+	}
+	if (client_get(c, ALERTS, &a, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(json_at(answer_json(&a), "receivers"), i, n, receiver) {
+		test_one(c, json_str(receiver, "name", ""));
+	}
+	return n > 0 ? 0 : err_set(e, E_NOTFOUND, NOBODY);
+}
+
+static int cmd_remove(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = client_path(RECEIVERS, c->args[0], "");
+	return client_call(c, DELETE, path, NULL, NULL, &a, e);
+}
+
+static int cmd_silence(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_BUF struct buf body = BUF_INIT;
+	struct jw w = jw_start(&body);
+	char duration[32];
+	jw_obj(&w, NULL);
+	jw_str(&w, "object", c->argc > 0 ? c->args[0] : "");
+	jw_int(&w, "seconds", (c->flags.for_us + SEC - 1) / SEC);
+	jw_end(&w);
+	int rc = client_call(c, POST, ALERTS "/silences", buf_cstr(&body), NULL, &a, e);
+	time_duration(c->flags.for_us, duration);
+	if (rc == 0 && c->flags.for_us > 0)
+		printf("Silenced %s for %s; --for 0 ends that.\n",
+		       c->argc > 0 ? c->args[0] : "everything", duration);
+	return rc;
+}
+
+/* clang-format off */
+static const struct flag add_flags[] = {
+	{ "name",     FLAG_STRING, FLAG_AT(name),     NULL, 0, 0, NULL, "name of the receiver (default: its format)" },
+	{ "format",   FLAG_STRING, FLAG_AT(format),   NULL, 0, 0, NULL, "json, slack, discord, ntfy, alertmanager, email or heartbeat" },
+	{ "group",    FLAG_STRING, FLAG_AT(group),    NULL, 0, 0, NULL, "only problems of the apps and jobs in this group" },
+	{ "severity", FLAG_STRING, FLAG_AT(severity), NULL, 0, 0, NULL, "the least that is sent: warning (default) or critical" },
+	{ "header",   FLAG_LIST,   FLAG_AT(headers),  NULL, 0, 0, NULL, "NAME=VALUE to send with each message; repeat" },
+	{ "to",       FLAG_LIST,   FLAG_AT(to),       NULL, 0, 0, NULL, "recipient of the e-mail; repeat" },
+	{ "from",     FLAG_STRING, FLAG_AT(from),     NULL, 0, 0, NULL, "its sender (default: the login, or the first recipient)" },
+	FLAG_END,
+};
+static const struct flag list_flags[] = { FLAG_JSON, FLAG_END };
+static const struct flag silence_flags[] = {
+	{ "for", FLAG_DURATION, FLAG_AT(for_us), "1h", 0, WEEK, NULL, "how long (default 1h); 0 ends the silence" },
+	FLAG_END,
+};
+const struct command alert_commands[] = {
+	/* words           args            min max flags          fn           help */
+	{ "alert",         "",             0,  0,  NULL,          NULL,        "Be told when problems begin and end" },
+	{ "alert add",     "[<url>]",      0,  1,  add_flags,     cmd_add,     "Add a webhook, mail server or heartbeat; asks for the URL if omitted" },
+	{ "alert list",    "",             0,  0,  list_flags,    cmd_list,    "List receivers and silences" },
+	{ "alert test",    "[<receiver>]", 0,  1,  NULL,          cmd_test,    "Send a test to one receiver, or to all" },
+	{ "alert silence", "[<object>]",   0,  1,  silence_flags, cmd_silence, "Hold back alerts about an app, group, job or node, or all" },
+	{ "alert remove",  "<receiver>",   1,  1,  NULL,          cmd_remove,  "Remove a receiver" },
+	CMD_END,
+};
+/* clang-format on */

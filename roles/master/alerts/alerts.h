@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tells receivers when problems begin and end. Only the leader sends. A message is recorded after
+ * the receiver has taken it, so the death of a leader may repeat one, but loses none.
+ */
+#pragma once
+
+#include "net/http/http.h"
+#include "roles/master/master.h"
+#include "roles/master/problems/problems.h"
+
+struct alerts;
+struct alerts *alerts_new(struct master *m);
+void alerts_free(struct alerts *al);
+/* On the leader, every few seconds: sends what is due. */
+void alerts_step(struct alerts *al, const struct problem_list *problems);
+/* This master no longer leads. */
+void alerts_stop(struct alerts *al);
+/* Adds the receivers that cannot be reached. */
+void alerts_find_problems(const struct alerts *al, struct problem_list *l);
+
+extern const struct route alert_routes[]; /* arg: struct alerts * */
