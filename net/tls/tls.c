@@ -20,17 +20,21 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "net/base/map.h"
 #include "net/base/rnd.h"
 #include "net/base/str.h"
 #include "net/base/time.h"
 #include "net/tls/alpn_proof.h"
 #include "net/tls/conn.h"
+#include "net/tls/public.h"
 #include "net/tls/records.h"
 #include "net/tls/tls_int.h"
 #include "net/tls/ticket.h"
 
 #define SESSION_BYTES_MAX 1024           /* a session in our tickets, which has no certificate */
 #define EXPIRES_SOON_US (30 * DAY)
+#define ANYONE_TICKET_US DAY
+#define SUITES_MAX 256
 
 /* The peer's identity according to its ticket. */
 struct tls_peer {
@@ -56,7 +60,8 @@ struct tls_ctx {
 	mbedtls_x509_crt ca, own;
 	mbedtls_pk_context key;
 	char *cert_file;                 /* owned; may be NULL */
-	struct tls_cert *more;           /* owned; server certificates selected by SNI */
+	struct map more;                 /* digest of its text -> struct tls_cert, selected by SNI */
+	const uint8_t *secret13, *secret12;      /* borrowed; see tls_ctx_resume_anyone */
 	struct tls_cert *proofs;         /* owned; alpn_proof.h */
 	uint8_t ticket_secret[TICKET_SECRET_BYTES];      /* for servers that issue tickets */
 	struct tls_kept *kept;           /* owned; clients that resume; len 0: none yet */
@@ -66,7 +71,8 @@ struct tls_ctx {
 };
 
 struct tls_cert {
-	struct tls_cert *next;
+	unsigned refs;                   /* one per context */
+	struct tls_cert *next;           /* of a proof */
 	mbedtls_x509_crt crt;
 	mbedtls_pk_context key;
 };
@@ -231,6 +237,16 @@ static int tls_on_ticket_write(void *arg, const mbedtls_ssl_session *session, un
 	return *out_len > 0 ? 0 : MBEDTLS_ERR_SSL_BUFFER_TOO_SMALL;
 }
 
+static bool tls_ticket_read(const uint8_t *secret, uint8_t *data, size_t len, struct ticket *k, mbedtls_ssl_session *session)
+{
+	if (!ticket_open(secret, time_unix_us(), data, len, k) ||
+	    mbedtls_ssl_session_load(session, (const uint8_t *)k->session.p, k->session.len) != 0)
+		return false;
+	/* the issuer's value is relative to its own boot */
+	session->MBEDTLS_PRIVATE(ticket_creation_time) = mbedtls_ms_time();
+	return true;
+}
+
 /*
  * May be called for several tickets of one client. Mbed TLS uses the first suitable one that we
  * accept, tries no others, and aborts the handshake unless the client proves that it knows that
@@ -242,15 +258,45 @@ static int tls_on_ticket_parse(void *arg, mbedtls_ssl_session *session, unsigned
 	struct tls_conn *c = t->shaking;
 	struct ticket k;
 	free(MOVE(c->resumed));
-	if (!ticket_open(t->ticket_secret, time_unix_us(), data, len, &k) ||
-	    mbedtls_ssl_session_load(session, (const uint8_t *)k.session.p, k.session.len) != 0)
+	if (!tls_ticket_read(t->ticket_secret, data, len, &k, session))
 		return MBEDTLS_ERR_SSL_INVALID_MAC;
-	/* the issuer's value is relative to its own boot */
-	session->MBEDTLS_PRIVATE(ticket_creation_time) = mbedtls_ms_time();
 	c->resumed = tls_peer_new(k.name);
 	c->resumed->until_us = k.until_us;
 	memcpy(c->resumed->key_sha256, k.key_sha256, sizeof k.key_sha256);
 	return 0;
+}
+
+static const uint8_t *tls_anyone_secret(const struct tls_ctx *t)
+{
+	bool old = mbedtls_ssl_get_version_number(&t->shaking->ssl) == MBEDTLS_SSL_VERSION_TLS1_2;
+	return old ? t->secret12 : t->secret13;
+}
+
+static int tls_on_anyone_write(void *arg, const mbedtls_ssl_session *session, unsigned char *start,
+			       const unsigned char *end, size_t *out_len, uint32_t *out_seconds)
+{
+	uint8_t saved[SESSION_BYTES_MAX];
+	int64_t now_us = time_unix_us();
+	struct ticket k = { .until_us = now_us + ANYONE_TICKET_US, .name = STR(""), .session.p = (const char *)saved };
+	int rc = mbedtls_ssl_session_save(session, saved, sizeof saved, &k.session.len);
+	*out_len = rc == 0 ? ticket_seal(tls_anyone_secret(arg), now_us, &k, start, (size_t)(end - start)) : 0;
+	*out_seconds = ANYONE_TICKET_US / SEC;
+	return *out_len > 0 ? 0 : MBEDTLS_ERR_SSL_BUFFER_TOO_SMALL;
+}
+
+static int tls_on_anyone_parse(void *arg, mbedtls_ssl_session *session, unsigned char *data, size_t len)
+{
+	struct ticket k;
+	return tls_ticket_read(tls_anyone_secret(arg), data, len, &k, session) ? 0 : MBEDTLS_ERR_SSL_INVALID_MAC;
+}
+
+void tls_ctx_resume_anyone(struct tls_ctx *t, const uint8_t *secret13, const uint8_t *secret12)
+{
+	assert(t->server && t->verify == TLS_VERIFY_NONE);
+	t->secret13 = secret13;
+	t->secret12 = secret12;
+	mbedtls_ssl_conf_tls13_key_exchange_modes(&t->conf, MBEDTLS_SSL_TLS1_3_KEY_EXCHANGE_MODE_EPHEMERAL_ALL);
+	mbedtls_ssl_conf_session_tickets_cb(&t->conf, tls_on_anyone_write, tls_on_anyone_parse, t);
 }
 
 static void tls_resume_setup(struct tls_ctx *t, const struct tls_config *c)
@@ -361,6 +407,23 @@ static int tls_authmode(const struct tls_config *c)
 /* Between our nodes, prefer AES: it has CPU instructions, and the library's ChaCha20 uses none. */
 static const int own_suites[] = { MBEDTLS_TLS1_3_AES_128_GCM_SHA256, MBEDTLS_TLS1_3_CHACHA20_POLY1305_SHA256, 0 };
 
+/* What other servers accept, the fastest first. */
+static int public_suites[SUITES_MAX] = {
+	MBEDTLS_TLS1_3_AES_128_GCM_SHA256, MBEDTLS_TLS1_3_AES_256_GCM_SHA384, MBEDTLS_TLS1_3_CHACHA20_POLY1305_SHA256,
+	MBEDTLS_TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, MBEDTLS_TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+	MBEDTLS_TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, MBEDTLS_TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+	MBEDTLS_TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, MBEDTLS_TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
+};
+#define MODERN_SUITES 9
+
+void tls_admit_old_clients(bool admit)
+{
+	size_t n = MODERN_SUITES;
+	for (const int *id = mbedtls_ssl_list_ciphersuites(); admit && *id && n < SUITES_MAX - 1; id++)
+		public_suites[n++] = *id;
+	public_suites[n] = 0;
+}
+
 static int tls_ctx_fill(struct tls_ctx *t, const struct tls_config *c, struct err *e)
 {
 	int rc = mbedtls_ssl_config_defaults(&t->conf, c->server ? MBEDTLS_SSL_IS_SERVER : MBEDTLS_SSL_IS_CLIENT,
@@ -371,6 +434,8 @@ static int tls_ctx_fill(struct tls_ctx *t, const struct tls_config *c, struct er
 	mbedtls_ssl_conf_min_tls_version(&t->conf, c->tls13_only ? MBEDTLS_SSL_VERSION_TLS1_3 : MBEDTLS_SSL_VERSION_TLS1_2);
 	if (c->tls13_only)
 		mbedtls_ssl_conf_ciphersuites(&t->conf, own_suites);
+	else if (c->server)
+		mbedtls_ssl_conf_ciphersuites(&t->conf, public_suites);
 	if (c->alpn && (rc = mbedtls_ssl_conf_alpn_protocols(&t->conf, (const char **)(uintptr_t)c->alpn)) != 0)
 		return tls_err(e, E_INVALID, rc, "set the ALPN protocols");
 	mbedtls_ssl_conf_authmode(&t->conf, tls_authmode(c));
@@ -413,8 +478,10 @@ int tls_ctx_new(const struct tls_config *c, struct tls_ctx **out, struct err *e)
 	return 0;
 }
 
-static void tls_cert_free(struct tls_cert *c)
+static void tls_cert_unref(struct tls_cert *c)
 {
+	if (--c->refs > 0)
+		return;
 	mbedtls_x509_crt_free(&c->crt);
 	mbedtls_pk_free(&c->key);
 	free(c);
@@ -425,12 +492,11 @@ static void tls_certs_free(struct tls_cert *all)
 	while (all) {
 		struct tls_cert *c = all;
 		all = c->next;
-		tls_cert_free(c);
+		tls_cert_unref(c);
 	}
 }
 
-/* Whether the name matches. The wildcard in "*.example.com" matches one label. */
-static bool tls_name_fits(struct str pattern, struct str name)
+bool tls_name_fits(struct str pattern, struct str name)
 {
 	ssize_t dot = str_find(name, '.');
 	if (pattern.len > 2 && pattern.p[0] == '*' && pattern.p[1] == '.' && dot > 0)
@@ -464,26 +530,41 @@ static bool tls_cert_current(const mbedtls_x509_crt *crt)
 }
 
 /* The certificate added last wins, but one that is not valid now only if no other has the name. */
+static struct tls_cert *tls_cert_for(const struct tls_ctx *t, struct str name)
+{
+	struct tls_cert *best = NULL;
+	map_each(&t->more, entry) {
+		struct tls_cert *c = entry->value;
+		if (tls_cert_names(&c->crt, name) && (!best || tls_cert_current(&c->crt) || !tls_cert_current(&best->crt)))
+			best = c;
+	}
+	return best;
+}
+
+static bool tls_first_covers(const struct tls_ctx *t, struct str name)
+{
+	return tls_cert_names(&t->own, name) && tls_cert_current(&t->own);
+}
+
+bool tls_ctx_covers(const struct tls_ctx *t, struct str name)
+{
+	const struct tls_cert *c = tls_cert_for(t, name);
+	return (c && tls_cert_current(&c->crt)) || tls_first_covers(t, name);
+}
+
 static int tls_on_sni(void *arg, mbedtls_ssl_context *ssl, const unsigned char *bytes, size_t len)
 {
-	struct tls_ctx *t = arg;
 	const struct str name = str_n((const char *)bytes, len);
-	struct tls_cert *untimely = NULL;
-	for (struct tls_cert *c = t->more; c; c = c->next) {
-		if (!tls_cert_names(&c->crt, name))
-			continue;
-		if (tls_cert_current(&c->crt))
-			return mbedtls_ssl_set_hs_own_cert(ssl, &c->crt, &c->key);
-		untimely = untimely ? untimely : c;
-	}
-	if (!untimely || (tls_cert_names(&t->own, name) && tls_cert_current(&t->own)))
+	struct tls_cert *c = tls_cert_for(arg, name);
+	if (!c || (!tls_cert_current(&c->crt) && tls_first_covers(arg, name)))
 		return 0;
-	return mbedtls_ssl_set_hs_own_cert(ssl, &untimely->crt, &untimely->key);
+	return mbedtls_ssl_set_hs_own_cert(ssl, &c->crt, &c->key);
 }
 
 static int tls_cert_read(const char *cert_pem, const char *key_pem, struct tls_cert **out, struct err *e)
 {
 	struct tls_cert *c = xcalloc(1, sizeof *c);
+	c->refs = 1;
 	mbedtls_x509_crt_init(&c->crt);
 	mbedtls_pk_init(&c->key);
 	int rc = tls_certs_parse_own(&c->crt, cert_pem);
@@ -492,23 +573,39 @@ static int tls_cert_read(const char *cert_pem, const char *key_pem, struct tls_c
 	if (rc == 0)
 		rc = mbedtls_pk_check_pair(&c->crt.pk, &c->key, tls_random, NULL);
 	if (rc != 0) {
-		tls_cert_free(c);
+		tls_cert_unref(c);
 		return tls_err(e, E_CORRUPT, rc, "read a certificate and its key");
 	}
 	*out = c;
 	return 0;
 }
 
-int tls_ctx_add_cert(struct tls_ctx *t, const char *cert_pem, const char *key_pem, struct err *e)
+static int tls_add(struct tls_ctx *t, const struct tls_ctx *before, const char *cert_pem, const char *key_pem, struct err *e)
 {
-	struct tls_cert *c;
-	int rc = tls_cert_read(cert_pem, key_pem, &c, e);
+	uint8_t digest[32];
+	hmac_sha256(str_of(key_pem), str_of(cert_pem), digest);
+	const struct str id = str_n((const char *)digest, sizeof digest);
+	if (map_find(&t->more, id))
+		return 0;
+	struct tls_cert *c = before ? map_find(&before->more, id) : NULL;
+	if (c)
+		c->refs++;
+	int rc = c ? 0 : tls_cert_read(cert_pem, key_pem, &c, e);
 	if (rc != 0)
 		return rc;
-	c->next = t->more;
-	t->more = c;
+	(void)map_put(&t->more, id, c);
 	mbedtls_ssl_conf_sni(&t->conf, tls_on_sni, t);
 	return 0;
+}
+
+int tls_ctx_add_cert(struct tls_ctx *t, const char *cert_pem, const char *key_pem, struct err *e)
+{
+	return tls_add(t, NULL, cert_pem, key_pem, e);
+}
+
+int tls_ctx_share_cert(struct tls_ctx *t, const struct tls_ctx *before, const char *pem, struct err *e)
+{
+	return tls_add(t, before, pem, pem, e);
 }
 
 /* Called after the ClientHello: select the challenge certificate for a tls-alpn-01 client. */
@@ -544,7 +641,9 @@ void tls_ctx_free(struct tls_ctx *t)
 {
 	if (!t || --t->refs > 0)
 		return;
-	tls_certs_free(t->more);
+	map_each(&t->more, entry)
+		tls_cert_unref(entry->value);
+	map_fini(&t->more);
 	tls_certs_free(t->proofs);
 	mbedtls_ssl_config_free(&t->conf);
 	mbedtls_x509_crt_free(&t->ca);
