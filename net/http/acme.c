@@ -5,6 +5,8 @@
  *   DIRECTORY -> NONCE -> ACCOUNT -> ORDER -> for each name: AUTHORIZATION -> CHALLENGE -> AUTHORIZATION … until it is valid
  *             -> FINALIZE -> ORDERED … until it is valid -> CERTIFICATE
  *
+ *   DIRECTORY -> ADVICE                 for acme_ask_renewal
+ *
  * A name that could not be verified by http-01 starts a second order that uses tls-alpn-01.
  *
  * A rejected nonce is normal: the request is retried with the nonce from the rejection.
@@ -13,12 +15,15 @@
 
 #include <time.h>
 
+#include "net/base/base64.h"
+#include "net/base/time.h"
 #include "net/json.h"
 #include "net/tls/alpn_proof.h"
 #include "net/tls/issue.h"
 #include "net/tls/jws.h"
 
 #define ANSWER_BYTES MIB
+#define POLL_FIRST_US (250 * MSEC)           /* doubles up to POLL_US */
 #define POLL_US (2 * SEC)
 #define POLL_MAX_US MINUTE                   /* cap on Retry-After while an order is processed */
 #define WAIT_MAX_US (7 * DAY)                /* and after a refusal: Let's Encrypt's longest limit */
@@ -27,7 +32,7 @@
 #define HOSTS_MAX 64
 #define COMMON_NAME_MAX 64                   /* RFC 5280, appendix A */
 
-enum acme_step { DIRECTORY, NONCE, ACCOUNT, ORDER, AUTHORIZATION, CHALLENGE, FINALIZE, ORDERED, CERTIFICATE };
+enum acme_step { DIRECTORY, NONCE, ACCOUNT, ORDER, AUTHORIZATION, CHALLENGE, FINALIZE, ORDERED, CERTIFICATE, ADVICE };
 
 struct acme {
 	struct acme_config config;
@@ -37,6 +42,9 @@ struct acme {
 	struct loop_timer timer;
 	int64_t until_us;
 	int64_t wait_us;                     /* see acme_wait_us */
+	int64_t poll_us, renewal_unix_us;
+	bool only_asks;                      /* acme_ask_renewal */
+	const char *challenge;               /* its URL, while the record for dns-01 is published */
 	enum acme_step step;
 	int refused_nonces;
 	const char *nonce, *account;         /* account: its URL */
@@ -165,7 +173,8 @@ int64_t acme_wait_us(const struct acme *a) { return a->wait_us; }
 
 static void look_again(struct acme *a, enum acme_step step, const char *url, const struct http_answer *answer)
 {
-	int64_t asked_us = retry_after_us(a, answer), pause_us = asked_us > 0 ? MIN(asked_us, POLL_MAX_US) : POLL_US;
+	int64_t asked_us = retry_after_us(a, answer), pause_us = asked_us > 0 ? MIN(asked_us, POLL_MAX_US) : a->poll_us;
+	a->poll_us = MIN(2 * a->poll_us, POLL_US);
 	if (loop_now_us(a->config.loop) + pause_us > a->until_us) {
 		fail(a, E_TIMEOUT, "the authority takes too long", str_n(NULL, 0));
 		return;
@@ -181,12 +190,28 @@ static void look_again(struct acme *a, enum acme_step step, const char *url, con
 
 static const char *text_of(struct acme *a, struct buf *b) { return arena_str(&a->arena, buf_view(b)); }
 
+static void write_binding(const struct acme *a, struct jw *to)
+{
+	AUTO_BUF struct buf head = BUF_INIT, public = BUF_INIT, binding = BUF_INIT;
+	struct jw w = jw_start(&head);
+	jw_obj(&w, NULL);
+	jw_str(&w, "alg", "HS256");
+	jw_str(&w, "kid", a->config.binding_id);
+	jw_str(&w, "url", a->new_account);
+	jw_end(&w);
+	jws_key_public(a->key, &public);
+	jws_mac(a->config.binding_key, buf_view(&head), buf_view(&public), &binding);
+	jw_raw(to, "externalAccountBinding", buf_view(&binding));
+}
+
 static void post_account(struct acme *a)
 {
 	AUTO_BUF struct buf body = BUF_INIT;
 	struct jw w = jw_start(&body);
 	jw_obj(&w, NULL);
 	jw_bool(&w, "termsOfServiceAgreed", true);
+	if (a->config.binding_id)
+		write_binding(a, &w);
 	if (a->config.contact) {
 		jw_arr(&w, "contact");
 		jw_str(&w, NULL, arena_printf(&a->arena, "mailto:%s", a->config.contact));
@@ -201,6 +226,8 @@ static void post_order(struct acme *a)
 	AUTO_BUF struct buf body = BUF_INIT;
 	struct jw w = jw_start(&body);
 	jw_obj(&w, NULL);
+	if (a->config.replaces)
+		jw_str(&w, "replaces", a->config.replaces);
 	jw_arr(&w, "identifiers");
 	for (struct str rest = str_of(a->config.hosts); rest.p;) {
 		struct str host = str_trim(str_cut(&rest, ','));
@@ -278,7 +305,7 @@ static yyjson_val *find_challenge(const struct acme *a, yyjson_val *body)
 	yyjson_val *one;
 	size_t i, n;
 	yyjson_arr_foreach(yyjson_obj_get(body, "challenges"), i, n, one)
-		if (cstr_eq(json_str(one, "type", NULL), a->http_failure ? "tls-alpn-01" : "http-01"))
+		if (cstr_eq(json_str(one, "type", NULL), a->config.publish ? "dns-01" : a->http_failure ? "tls-alpn-01" : "http-01"))
 			return one;
 	return NULL;
 }
@@ -297,6 +324,29 @@ static int prove_by_tls(struct acme *a, const char *host, const char *token, str
 	if (rc == 0)
 		a->config.prove(a->config.arg, cert, key);
 	return rc;
+}
+
+static void prove_by_dns(struct acme *a, const char *host, yyjson_val *challenge)
+{
+	AUTO_BUF struct buf answer = BUF_INIT, text = BUF_INIT;
+	uint8_t digest[32];
+	struct err e;
+	if (acme_answer(a->config.secret, str_of(json_str(challenge, "token", "")), &answer, &e) != 0) {
+		finish(a, NULL, &e);
+		return;
+	}
+	sha256(answer.data, answer.len, digest);
+	base64url_write(&text, str_n((const char *)digest, sizeof(digest)));
+	a->challenge = string(a, challenge, "url");
+	a->config.publish(a->config.arg, arena_printf(&a->arena, "_acme-challenge.%s.", host), buf_cstr(&text));
+}
+
+void acme_published(struct acme *a, const struct err *e)
+{
+	if (e->code != 0)
+		finish(a, NULL, e);
+	else
+		post(a, CHALLENGE, a->challenge, "{}");
 }
 
 /* Retry the order with tls-alpn-01. Returns false if that was tried or is unavailable. */
@@ -338,6 +388,8 @@ static void take_pending(struct acme *a, yyjson_val *body, const struct http_ans
 		take_unverified(a, body, json_str(challenge, "error.detail", ""));
 	else if (begun)                      /* some CAs count a repeated request as a second failure */
 		look_again(a, AUTHORIZATION, a->names[a->next], answer);
+	else if (a->config.publish)
+		prove_by_dns(a, json_str(body, "identifier.value", ""), challenge);
 	else if (a->http_failure && prove_by_tls(a, json_str(body, "identifier.value", ""), json_str(challenge, "token", ""), &e) != 0)
 		finish(a, NULL, &e);
 	else
@@ -387,12 +439,49 @@ static void take_certificate(struct acme *a, const struct http_answer *answer)
 		fail(a, E_BADGATEWAY, "the authority's certificate cannot be used", str_of(e.text));
 }
 
+static void take_directory(struct acme *a, yyjson_val *body)
+{
+	const char *advice = string(a, body, "renewalInfo");
+	a->new_nonce = string(a, body, "newNonce");
+	a->new_account = string(a, body, "newAccount");
+	a->new_order = string(a, body, "newOrder");
+	if (!advice)
+		a->config.replaces = NULL;
+	if (!a->new_nonce)
+		fail(a, E_BADGATEWAY, "this is not an ACME directory", str_of(a->config.directory));
+	else if (!a->only_asks)
+		ask(a, NONCE, HEAD, a->new_nonce);
+	else if (a->config.replaces)
+		ask(a, ADVICE, GET, arena_printf(&a->arena, "%s/%s", advice, a->config.replaces));
+	else
+		fail(a, E_UNSUPPORTED, "the authority has no renewal information", STR(""));
+}
+
+static void take_advice(struct acme *a, yyjson_val *body, const struct http_answer *answer)
+{
+	int64_t start_us, end_us;
+	uint8_t place[32];
+	if (!time_parse_iso(str_of(json_str(body, "suggestedWindow.start", "")), &start_us) ||
+	    !time_parse_iso(str_of(json_str(body, "suggestedWindow.end", "")), &end_us) || end_us <= start_us) {
+		fail(a, E_BADGATEWAY, "the authority's renewal information cannot be read", STR(""));
+		return;
+	}
+	sha256(a->config.replaces, strlen(a->config.replaces), place);
+	a->renewal_unix_us = start_us + (end_us - start_us) / 256 * place[0];
+	a->wait_us = retry_after_us(a, answer);
+	finish(a, NULL, &(struct err){ 0 });
+}
+
+int64_t acme_renewal_unix_us(const struct acme *a) { return a->renewal_unix_us; }
+
 /* {"type", "detail"} of RFC 7807. */
 static void take_problem(struct acme *a, yyjson_val *body, int status)
 {
 	const char *type = json_str(body, "type", "");
-	if (str_ends(str_of(type), STR(":badNonce")) && ++a->refused_nonces < NONCES_MAX)
+	if (a->url && str_ends(str_of(type), STR(":badNonce")) && ++a->refused_nonces < NONCES_MAX)
 		post_again(a);
+	else if (a->step == ORDER && status != 429 && status < 500 && MOVE(a->config.replaces))
+		post_order(a);               /* an earlier order may have replaced it already */
 	else
 		fail(a, status == 429 ? E_BUSY : E_DENIED, arena_printf(&a->arena, "the authority refuses (%d)", status),
 		     str_of(json_str(body, "detail", type)));
@@ -415,13 +504,10 @@ static void take(struct acme *a, const struct http_answer *answer)
 	}
 	switch (a->step) {
 	case DIRECTORY:
-		a->new_nonce = string(a, body, "newNonce");
-		a->new_account = string(a, body, "newAccount");
-		a->new_order = string(a, body, "newOrder");
-		if (a->new_nonce)
-			ask(a, NONCE, HEAD, a->new_nonce);
-		else
-			fail(a, E_BADGATEWAY, "this is not an ACME directory", str_of(a->config.directory));
+		take_directory(a, body);
+		break;
+	case ADVICE:
+		take_advice(a, body, answer);
 		break;
 	case NONCE:
 		post_account(a);
@@ -470,25 +556,50 @@ struct acme *acme_start(const struct acme_config *c)
 	a->config.contact = arena_strdup(&a->arena, c->contact);
 	a->config.hosts = arena_strdup(&a->arena, c->hosts);
 	a->config.secret = memcpy(arena_array(&a->arena, uint8_t, 32), c->secret, 32);
+	a->config.binding_id = arena_strdup(&a->arena, c->binding_id);
+	a->config.binding_key.p = c->binding_id ? arena_str(&a->arena, c->binding_key) : NULL;
+	a->config.replaces = arena_strdup(&a->arena, c->replaces);
+	a->poll_us = POLL_FIRST_US;
 	a->until_us = loop_now_us(c->loop) + WHOLE_US;
 	loop_timer_start(c->loop, &a->timer, 0, begin);
 	return a;
 }
 
-int acme_answer(const uint8_t secret[32], struct str token, struct buf *out, struct err *e)
+struct acme *acme_ask_renewal(const struct acme_config *c)
 {
+	struct acme *a = acme_start(c);
+	a->only_asks = true;
+	return a;
+}
+
+int acme_thumbprint(const uint8_t secret[32], char out[ACME_THUMBPRINT_SIZE], struct err *e)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
 	struct jws_key *key = NULL;
+	int rc = jws_key_derive(secret, &key, e);
+	if (rc != 0)
+		return rc;
+	jws_key_thumbprint(key, &text);
+	jws_key_free(key);
+	(void)str_put(out, ACME_THUMBPRINT_SIZE, buf_view(&text));
+	return 0;
+}
+
+int acme_answer_for(const char *thumbprint, struct str token, struct buf *out, struct err *e)
+{
 	for (size_t i = 0; i < token.len; i++)
 		if (!((token.p[i] >= 'a' && token.p[i] <= 'z') || (token.p[i] >= 'A' && token.p[i] <= 'Z') || (token.p[i] >= '0' && token.p[i] <= '9') ||
 		      token.p[i] == '-' || token.p[i] == '_'))
 			return err_set(e, E_INVALID, "an ACME token must be base64url text");
 	if (token.len == 0 || token.len > 256)
 		return err_set(e, E_INVALID, "an ACME token must have 1 to 256 characters");
-	int rc = jws_key_derive(secret, &key, e);
-	if (rc != 0)
-		return rc;
-	(void)buf_printf(out, STR_FMT ".", STR_ARG(token));
-	jws_key_thumbprint(key, out);
-	jws_key_free(key);
+	(void)buf_printf(out, STR_FMT ".%s", STR_ARG(token), thumbprint);
 	return 0;
+}
+
+int acme_answer(const uint8_t secret[32], struct str token, struct buf *out, struct err *e)
+{
+	char thumbprint[ACME_THUMBPRINT_SIZE];
+	int rc = acme_thumbprint(secret, thumbprint, e);
+	return rc != 0 ? rc : acme_answer_for(thumbprint, token, out, e);
 }

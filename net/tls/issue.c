@@ -14,6 +14,7 @@
 #include <mbedtls/x509_crt.h>
 #include <mbedtls/x509_csr.h>
 
+#include "net/base/base64.h"
 #include "net/base/buf.h"
 #include "net/base/rnd.h"
 #include "net/base/time.h"
@@ -423,6 +424,18 @@ static const char *decimal(struct arena *a, const mbedtls_x509_buf *bytes)
 	return arena_strdup(a, text);
 }
 
+static const char *renewal_id(struct arena *a, const mbedtls_x509_crt *c)
+{
+	AUTO_BUF struct buf id = BUF_INIT;
+	const mbedtls_x509_buf *authority = &c->authority_key_id.keyIdentifier;
+	if (authority->len == 0)
+		return NULL;
+	base64url_write(&id, str_n((const char *)authority->p, authority->len));
+	(void)buf_putc(&id, '.');
+	base64url_write(&id, str_n((const char *)c->serial.p, c->serial.len));
+	return arena_str(a, buf_view(&id));
+}
+
 int issue_read(struct arena *a, const char *cert, struct issue_facts *out, struct err *e)
 {
 	mbedtls_x509_crt c;
@@ -434,7 +447,7 @@ int issue_read(struct arena *a, const char *cert, struct issue_facts *out, struc
 			.serial = decimal(a, &c.serial), .hosts = hosts_of(a, &c.subject_alt_names),
 			.key_id = hex_pairs(a, &c.subject_key_id),
 			.authority_key_id = hex_pairs(a, &c.authority_key_id.keyIdentifier),
-			.algorithm = "unknown",
+			.renewal_id = renewal_id(a, &c), .algorithm = "unknown",
 			.from_us = read_time(&c.valid_from), .until_us = read_time(&c.valid_to),
 		};
 		if (MBEDTLS_OID_CMP(MBEDTLS_OID_ECDSA_SHA256, &c.sig_oid) == 0)

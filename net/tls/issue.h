@@ -43,6 +43,7 @@ struct issue_facts {
 	const char *serial;          /* decimal */
 	const char *hosts;           /* comma-separated */
 	const char *key_id, *authority_key_id;       /* "A1:B2:…" */
+	const char *renewal_id;      /* its name at its authority (RFC 9773, 4.1); may be NULL */
 	const char *algorithm;       /* of the signature */
 	int64_t from_us, until_us;
 };

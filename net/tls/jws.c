@@ -104,24 +104,42 @@ static bool take_number(const uint8_t **at, const uint8_t *end, uint8_t out[NUMB
 	return true;
 }
 
+static void write_signed_text(struct buf *out, struct str head, struct str payload)
+{
+	base64url_write(out, head);
+	(void)buf_putc(out, '.');
+	base64url_write(out, payload);
+}
+
+static void write_flattened(struct buf *out, struct str text, const uint8_t *signature, size_t len)
+{
+	const struct str head = str_cut(&text, '.');
+	(void)buf_printf(out, "{\"protected\":\"" STR_FMT "\",\"payload\":\"" STR_FMT "\",\"signature\":\"",
+			 STR_ARG(head), STR_ARG(text));
+	base64url_write(out, str_n((const char *)signature, len));
+	(void)buf_puts(out, "\"}");
+}
+
+void jws_mac(struct str key, struct str head, struct str payload, struct buf *out)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	uint8_t mac[32];
+	write_signed_text(&text, head, payload);
+	hmac_sha256(key, buf_view(&text), mac);
+	write_flattened(out, buf_view(&text), mac, sizeof(mac));
+}
+
 int jws_sign(struct jws_key *k, struct str head, struct str payload, struct buf *out, struct err *e)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	uint8_t digest[32], der[MBEDTLS_PK_SIGNATURE_MAX_SIZE], signature[POINT];
 	size_t len = 0;
-	base64url_write(&text, head);
-	size_t dot = text.len;
-	(void)buf_putc(&text, '.');
-	base64url_write(&text, payload);
+	write_signed_text(&text, head, payload);
 	sha256(text.data, text.len, digest);
 	int rc = mbedtls_pk_sign(&k->pk, MBEDTLS_MD_SHA256, digest, sizeof(digest), der, sizeof(der), &len, random_bytes, NULL);
 	const uint8_t *at = der + 2;             /* SEQUENCE, shorter than 128 bytes */
 	if (rc != 0 || len < 2 || !take_number(&at, der + len, signature) || !take_number(&at, der + len, signature + NUMBER))
 		return err_set(e, E_IO, "sign a request: error -0x%04x of the TLS library", (unsigned)-rc);
-	struct str both = buf_view(&text);
-	(void)buf_printf(out, "{\"protected\":\"" STR_FMT "\",\"payload\":\"" STR_FMT "\",\"signature\":\"", STR_ARG(str_head(both, dot)),
-			 STR_ARG(str_from(both, dot + 1)));
-	base64url_write(out, str_n((const char *)signature, sizeof(signature)));
-	(void)buf_puts(out, "\"}");
+	write_flattened(out, buf_view(&text), signature, sizeof(signature));
 	return 0;
 }

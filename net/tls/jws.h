@@ -21,3 +21,5 @@ void jws_key_thumbprint(const struct jws_key *k, struct buf *out);
  * be empty.
  */
 int jws_sign(struct jws_key *k, struct str head, struct str payload, struct buf *out, struct err *e);
+/* The same with HS256 and a shared key. */
+void jws_mac(struct str key, struct str head, struct str payload, struct buf *out);
