@@ -74,6 +74,9 @@
 #define LIMIT_EDGE_CHECKS          256                 /* passwords waiting to be hashed, some milliseconds each: a second's worth */
 #define LIMIT_EDGE_ROWS            100000              /* tasks that one load balancer may report */
 #define LIMIT_EDGE_PORT_ROUTES     10000               /* virtual hosts times paths of one port */
+#define LIMIT_EDGE_HEADER_RULES    32                  /* header fields that one port sets or removes, each way */
+#define LIMIT_EDGE_PAGE_BYTES      (16 * 1024)         /* a port's own maintenance or error page */
+#define LIMIT_DOMAINS_BYTES        (3 * 1024 * 1024)   /* all certificates with keys: as JSON they fit a task's secrets */
 #define LIMIT_VIP_FLOWS            4000                /* UDP clients of the userspace proxy, a descriptor each; the longest idle is evicted */
 #define LIMIT_IMAGE_LAYERS         200                 /* layers of an image; Docker allows 127. Their names fit two pages of mount options */
 #define LIMIT_IMAGE_MANIFESTS      1000                /* images in one archive or layout */

@@ -18,6 +18,7 @@
 #include "net/http/http_int.h"
 #include "net/http/inherit.h"
 #include "net/http/util.h"
+#include "net/sock_pass.h"
 #include "net/stream_end.h"
 
 #define ACCEPTS_PER_TURN 64
@@ -38,6 +39,7 @@ struct http_server {
 	http_answered_fn *watcher;         /* NULL: none */
 	void *watcher_arg;
 	int fd;                            /* owned */
+	bool behind;                       /* see http_server_behind */
 	struct loop_fd *watch;
 	struct loop_timer accept_retry;
 	struct list conns;                 /* open connections, longest idle first */
@@ -787,6 +789,24 @@ static bool server_make_room(struct http_server *s)
 	return s->conn_count < count;
 }
 
+/* Returns -1 and sets errno, as accept does. */
+static int server_accept(struct http_server *s, struct sock_addr *peer)
+{
+	AUTO_FD int fd = -1;
+	char note;
+	if (!s->behind)
+		return accept4(s->fd, &peer->sa, &peer->len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	if (sock_pass_receive(s->fd, &note, 1, &fd) < 0 || getpeername(fd, &peer->sa, &peer->len) != 0)
+		return -1;
+	/* The sender may listen for both families; our rules know IPv4 clients by their own form. */
+	if (peer->sa.sa_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&peer->in6.sin6_addr)) {
+		const struct sockaddr_in in = { .sin_family = AF_INET, .sin_port = peer->in6.sin6_port,
+						.sin_addr.s_addr = peer->in6.sin6_addr.s6_addr32[3] };
+		*peer = (struct sock_addr){ .in = in, .len = sizeof(in) };
+	}
+	return MOVE_FD(fd);
+}
+
 static void server_on_ready(struct loop_fd *w, int events)
 {
 	struct http_server *s = loop_fd_arg(w);
@@ -797,7 +817,7 @@ static void server_on_ready(struct loop_fd *w, int events)
 			server_accept_later(s);
 			return;
 		}
-		int fd = accept4(s->fd, &peer.sa, &peer.len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+		int fd = server_accept(s, &peer);
 		if (fd >= 0 && s->also_tls) {
 			arrive(s, fd, &peer);
 		} else if (fd >= 0) {
@@ -840,6 +860,13 @@ struct http_server *http_server_on(struct loop *l, int fd, struct tls_ctx *tls, 
 	list_init(&s->arrivals);
 	list_init(&s->h2_sessions);
 	s->watch = loop_fd_new(l, fd, LOOP_READ, server_on_ready, s);
+	return s;
+}
+
+struct http_server *http_server_behind(struct loop *l, int fd, const struct http_routes *routes)
+{
+	struct http_server *s = http_server_on(l, fd, NULL, routes);
+	s->behind = true;
 	return s;
 }
 

@@ -294,7 +294,8 @@ static bool take_cert(struct arena *a, struct edge_service *s, struct str v)
 static bool take_bind_addr(struct arena *a UNUSED, struct edge_service *s, struct str v)
 {
 	struct edge_net n;
-	if (str_eq(v, STR("*")))
+	s->rules.bind_all = str_eq(v, STR("*")) || str_eq(v, STR("0.0.0.0"));
+	if (s->rules.bind_all)
 		return true;
 	if (!read_net(v, &n) || n.prefix != 128 || !IN6_IS_ADDR_V4MAPPED(&n.ip))
 		return false;
@@ -312,6 +313,12 @@ static bool take_bind_options(struct arena *a UNUSED, struct edge_service *s, st
 static bool take_send_proxy(struct arena *a UNUSED, struct edge_service *s, struct str v)
 {
 	s->rules.send_proxy = edge_label_true(v);
+	return true;
+}
+
+static bool take_acme(struct arena *a UNUSED, struct edge_service *s, struct str v)
+{
+	s->rules.acme = edge_label_true(v) ? EDGE_YES : EDGE_NO;
 	return true;
 }
 
@@ -341,6 +348,7 @@ static bool take_nothing(struct arena *a UNUSED, struct edge_service *s UNUSED, 
 
 static const struct edge_label labels[] = {
 	/* name                             take               closes */
+	{ "ACME",                           take_acme,         false },     /* ours */
 	{ "AUTH",                           take_auth,         true },
 	{ "BACKEND_HEALTHCHECK_PORT_INDEX", take_nothing,      false },
 	{ "BACKEND_NETWORK_ALLOWED_ACL",    take_allowed,      true },

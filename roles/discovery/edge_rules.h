@@ -10,6 +10,8 @@ struct edge_service;
 
 enum edge_balance { BALANCE_ROUND_ROBIN, BALANCE_LEAST, BALANCE_SOURCE };
 
+enum edge_choice { EDGE_UNSET, EDGE_YES, EDGE_NO };
+
 /* A network. IPv4 networks are stored in mapped form: 10.0.0.0/8 is ::ffff:10.0.0.0/104. */
 struct edge_net { struct in6_addr ip; unsigned prefix; };
 #define EDGE_MAPPED_PREFIX 96
@@ -24,7 +26,9 @@ struct edge_rules {
 	const char *below;                       /* HTTP_BACKEND_REVPROXY_PATH: prefix that clients see; may be NULL */
 	const char *root;                        /* HTTP_BACKEND_REDIR: redirect target for "/" */
 	const char *tls_file;                    /* SSL_CERT: certificate and key for the service port */
-	uint32_t bind_ip4;                       /* BIND_ADDR; 0: every address */
+	uint32_t bind_ip4;                       /* BIND_ADDR; 0: the edge chooses */
+	bool bind_all;                           /* BIND_ADDR is *: also the address of the virtual hosts */
+	enum edge_choice acme;                   /* ACME: order certificates for its virtual hosts */
 	bool accept_proxy;                       /* BIND_OPTIONS accept-proxy: expect a PROXY header */
 	bool send_proxy;                         /* BACKEND_SEND_PROXY: send a PROXY header */
 	uint32_t canary;                         /* CANARY: percentage taken from an older app's virtual host; 0: none */

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The edge's certificates: PEM with their keys, from the environment, files and directories. Files
- * are polled every two seconds. New connections use a changed certificate; if it is unusable, the
- * previous certificates stay in use. The first worker to see a change announces it on the board,
- * and the others reload before their next handshake.
+ * The edge's certificates: PEM with their keys, from the environment, files and directories, and
+ * from the masters' bundle. The operator's own win over those from ACME. Files are polled, and only
+ * changed certificates are parsed. New connections use them; if one is unusable, the previous
+ * certificates stay in use. The first worker to see a change announces it on the board, and the
+ * others reload before their next handshake.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -11,13 +12,15 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/base/read_whole.h"
 #include "net/tls/alpn_proof.h"
+#include "net/tls/public.h"
 #include "roles/edge/edge_int.h"
 
 #define PEM_BYTES_MAX (1024 * 1024)
-#define LOOK_US (2 * SEC)
+#define LOOK_US SEC
 #define KEY "PRIVATE KEY-----"           /* ends the first and the last line of a key */
 #define CERT "-----BEGIN CERTIFICATE"
 
@@ -113,7 +116,7 @@ static int add_mark(void *arg, const char *path, struct err *err UNUSED)
 	struct stat st;
 	int64_t facts[4] = { 0 };
 	if (stat(path, &st) == 0)
-		memcpy(facts, (int64_t[]){ (int64_t)st.st_ino, st.st_size, st.st_mtim.tv_sec, st.st_mtim.tv_nsec }, sizeof(facts));
+		memcpy(facts, (int64_t[]){ (int64_t)st.st_ino, st.st_size, st.st_ctim.tv_sec, st.st_ctim.tv_nsec }, sizeof(facts));
 	*mark = *mark * 31 + map_hash(path, strlen(path)) + map_hash(facts, sizeof(facts));
 	return 0;
 }
@@ -168,25 +171,39 @@ static size_t pair_length(const char *pem)
 	return (size_t)(next - pem);
 }
 
-/* Add all certificates of a PEM text to *tls, which the first one creates. */
-static int add_certs(struct tls_ctx **tls, const char *const *alpn, const char *pem, const char *from, struct err *err)
+/* Certificates with their keys, gathered for one context. */
+struct cert_list {
+	struct arena arena;
+	struct cert_text { char *pem; const char *from; } *rows;
+	size_t count, cap;
+};
+
+static void cert_list_fini(struct cert_list *l)
 {
-	int rc = 0;
+	for (size_t i = 0; i < l->count; i++)
+		explicit_bzero(l->rows[i].pem, strlen(l->rows[i].pem));
+	arena_fini(&l->arena);
+}
+#define AUTO_CERTS __attribute__((cleanup(cert_list_fini)))
+
+static void add_text(struct cert_list *l, const char *pem, const char *from)
+{
 	do {
 		size_t len = pair_length(pem);
-		AUTO_FREE char *pair = str_dup(str_n(pem, len));
-		struct tls_config c = { .server = true, .cert_pem = pair, .key_pem = pair, .alpn = alpn };
-		rc = *tls ? tls_ctx_add_cert(*tls, pair, pair, err) : tls_ctx_new(&c, tls, err);
-		explicit_bzero(pair, len);
+		ARRAY_GROW_IN(&l->arena, l->rows, l->count, l->cap, 16);
+		l->rows[l->count++] = (struct cert_text){ arena_str(&l->arena, str_n(pem, len)), arena_strdup(&l->arena, from) };
 		pem += len;
-	} while (rc == 0 && strstr(pem, KEY));
-	return rc == 0 ? 0 : err_wrap(err, "certificate of %s (expected PEM: each certificate, its chain, then its unencrypted key)", from);
+	} while (strstr(pem, KEY));
 }
 
-static int add_env_cert(struct edge *e, const char *name, struct err *err)
+static void add_variables(struct cert_list *l)
 {
-	AUTO_BUF struct buf pem = BUF_INIT;
-	return read_variable(name, &pem) ? add_certs(&e->tls, protocols, buf_cstr(&pem), name, err) : 0;
+	for (int i = -1; i <= 100; i++) {
+		AUTO_BUF struct buf pem = BUF_INIT;
+		const char *name = i < 0 ? "HAPROXY_SSL_CERT" : arena_printf(&l->arena, "HAPROXY_SSL_CERT%d", i);
+		if (read_variable(name, &pem))
+			add_text(l, buf_cstr(&pem), name);
+	}
 }
 
 static int add_file(void *arg, const char *path, struct err *err)
@@ -194,21 +211,86 @@ static int add_file(void *arg, const char *path, struct err *err)
 	AUTO_BUF struct buf pem;
 	buf_init(&pem, PEM_BYTES_MAX);
 	int rc = read_pem(path, &pem, err);
-	return rc == 0 ? add_certs(arg, protocols, buf_cstr(&pem), path, err) : rc;
+	if (rc == 0)
+		add_text(arg, buf_cstr(&pem), path);
+	return rc;
 }
 
-static int load(struct edge *e, struct err *err)
+/* Also takes the bundle's other contents. On a server it is missing until the master has started. */
+static int add_bundle(struct edge *e, struct cert_list *l, struct err *err)
 {
-	e->certs_mark = mark_of(e->cert_paths);
-	int rc = add_env_cert(e, "HAPROXY_SSL_CERT", err);
-	for (int i = 0; i <= 100 && rc == 0; i++) {
-		char name[32];
-		(void)snprintf(name, sizeof(name), "HAPROXY_SSL_CERT%d", i);
-		rc = add_env_cert(e, name, err);
-	}
+	AUTO_BUF struct buf text = { .max = LIMIT_TASK_SECRETS_BYTES };
+	AUTO_FD int fd = open(e->bundle_path, O_RDONLY | O_CLOEXEC);
+	struct arena *texts = &e->bundle_texts;
+	struct edge_bundle b;
+	if (read_whole(fd, &text) != 0)
+		return e->router_fd >= 0 && !e->bundle.ticket_secret ? 0 : err_sys(err, "read '%s'", e->bundle_path);
+	if (edge_bundle_read(&l->arena, buf_view(&text), &b, err) != 0)
+		return err_wrap(err, "read '%s'", e->bundle_path);
+	for (size_t i = 0; i < b.cert_count; i++)
+		add_text(l, b.certs[i], "the cluster");
+	bool tickets = b.ticket_secret && hex_decode(b.ticket_secret, e->ticket_secret, sizeof(e->ticket_secret));
+	arena_reset(texts);
+	e->bundle = (struct edge_bundle){
+		.thumbprint = arena_strdup(texts, b.thumbprint), .ticket_secret = tickets ? arena_strdup(texts, b.ticket_secret) : NULL,
+		.names = arena_strdup(texts, b.names), .machine = arena_strdup(texts, b.machine),
+	};
+	return 0;
+}
+
+/* A self-signed certificate keeps port 443 open while there is no real one. */
+static int add_placeholder(struct cert_list *l, struct err *err)
+{
+	AUTO_FREE char *cert = NULL;
+	AUTO_FREE char *key = NULL;
+	int rc = pki_ca_new("no certificate yet", &cert, &key, err);
 	if (rc == 0)
-		rc = each_file(e->cert_paths, add_file, &e->tls, err);
-	e->certified |= rc == 0 && e->tls;
+		add_text(l, arena_printf(&l->arena, "%s\n%s", cert, key), "the edge");
+	return rc;
+}
+
+/* Later certificates win. A client that names none of them gets the one at `fallback`. */
+static int make_tls(const struct edge *e, const struct cert_list *l, size_t fallback, bool http, struct tls_ctx **out, struct err *err)
+{
+	const struct cert_text *c = &l->rows[fallback];
+	const uint8_t *daily = e->shared.board->ticket_secret;
+	struct tls_ctx *tls = NULL;
+	int rc = tls_ctx_new(&(struct tls_config){ .server = true, .cert_pem = c->pem, .key_pem = c->pem, .alpn = http ? protocols : NULL }, &tls, err);
+	for (size_t i = 0; i < l->count && rc == 0; i++) {
+		c = &l->rows[i];
+		rc = tls_ctx_share_cert(tls, e->tls, c->pem, err);
+	}
+	if (rc != 0) {
+		tls_ctx_free(tls);
+		return err_wrap(err, "certificate of %s (expected PEM: each certificate, its chain, then its unencrypted key)", c->from);
+	}
+	tls_ctx_resume_anyone(tls, e->bundle.ticket_secret ? e->ticket_secret : daily, daily);
+	*out = tls;
+	return 0;
+}
+
+static uint64_t mark_of_all(const struct edge *e) { return mark_of(e->cert_paths) + mark_of(e->acme_dir) + mark_of(e->bundle_path); }
+
+/* *out is untouched if there is no certificate, and no need for one. */
+static int load(struct edge *e, struct tls_ctx **out, struct err *err)
+{
+	AUTO_CERTS struct cert_list l = { .arena = ARENA_INIT };
+	e->certs_mark = mark_of_all(e);
+	int rc = each_file(e->acme_dir, add_file, &l, err);
+	if (rc == 0 && e->bundle_path)
+		rc = add_bundle(e, &l, err);
+	const size_t ordered = l.count;
+	add_variables(&l);
+	if (rc == 0)
+		rc = each_file(e->cert_paths, add_file, &l, err);
+	const bool certified = l.count > 0 || e->bundle.thumbprint;
+	if (rc == 0 && l.count == ordered && e->bundle_path)
+		rc = add_placeholder(&l, err);
+	if (rc != 0 || l.count == 0)
+		return rc;
+	rc = make_tls(e, &l, l.count > ordered ? ordered : 0, true, out, err);
+	if (rc == 0)
+		e->certified = certified;
 	return rc;
 }
 
@@ -216,29 +298,24 @@ static void announce(struct edge *e) { e->shared.board->certs_version++; }
 
 int edge_certs_again(struct edge *e, struct err *err)
 {
-	struct tls_ctx *old = MOVE(e->tls);
+	struct tls_ctx *old = e->tls;
 	announce(e);
-	int rc = load(e, err);
-	if (rc == 0 && e->tls) {
+	int rc = load(e, &e->tls, err);
+	if (e->tls != old) {
 		e->tls_changed(e, old, e->tls);
 		tls_ctx_free(old);
-	} else {
-		tls_ctx_free(e->tls);
-		e->tls = old;
 	}
 	return rc;
 }
 
 /* ---- ACME's challenge tls-alpn-01 ---- */
 
-/* Enable TLS on port 443, with a self-signed certificate until the first real one arrives. */
 static int open_tls(struct edge *e, struct err *err)
 {
-	AUTO_FREE char *cert = NULL;
-	AUTO_FREE char *key = NULL;
-	int rc = pki_ca_new("no certificate yet", &cert, &key, err);
+	AUTO_CERTS struct cert_list l = { .arena = ARENA_INIT };
+	int rc = add_placeholder(&l, err);
 	if (rc == 0)
-		rc = tls_ctx_new(&(struct tls_config){ .server = true, .cert_pem = cert, .key_pem = key }, &e->tls, err);
+		rc = make_tls(e, &l, 0, true, &e->tls, err);
 	if (rc == 0)
 		e->tls_changed(e, NULL, e->tls);
 	return rc;
@@ -276,14 +353,11 @@ static struct tls_ctx *read_own(const struct edge *e, const struct own_cert *own
 {
 	struct tls_ctx *tls = NULL;
 	struct err err;
-	AUTO_BUF struct buf pem;
-	buf_init(&pem, PEM_BYTES_MAX);
-	int rc = read_pem(own->path, &pem, &err);
-	if (rc == 0 && add_certs(&tls, own->http ? protocols : NULL, buf_cstr(&pem), own->path, &err) == 0)
+	AUTO_CERTS struct cert_list l = { .arena = ARENA_INIT };
+	if (add_file(&l, own->path, &err) == 0 && make_tls(e, &l, 0, own->http, &tls, &err) == 0)
 		return tls;
 	EDGE_LOG(e, ERROR, "the certificate of a service's port cannot be used", "file=%s reason=\"%s\"",
 		 own->path, err.text);
-	tls_ctx_free(tls);
 	return NULL;
 }
 
@@ -316,13 +390,24 @@ static void follow_own(struct edge *e, struct own_cert *own)
 
 /* ---- loading and reloading ---- */
 
+static void renew_ticket_secret(const struct edge *e)
+{
+	struct edge_board *b = e->shared.board;
+	if (e->shared.worker > 0 || loop_now_us(e->loop) < b->ticket_until_us)
+		return;
+	rnd_bytes(b->ticket_secret, sizeof(b->ticket_secret));
+	b->ticket_until_us = loop_now_us(e->loop) + DAY;
+}
+
 static void look(struct edge *e)
 {
 	struct err err;
 	e->certs_version = e->shared.board->certs_version;
-	if (mark_of(e->cert_paths) != e->certs_mark) {
+	renew_ticket_secret(e);
+	if (mark_of_all(e) != e->certs_mark) {
 		if (edge_certs_again(e, &err) == 0)
-			EDGE_LOG(e, INFO, "the certificates of virtual hosts have changed", "from=%s", e->cert_paths);
+			EDGE_LOG(e, INFO, "the certificates of virtual hosts have changed", "from=%s",
+				 e->cert_paths ? e->cert_paths : e->acme_dir ? e->acme_dir : e->bundle_path);
 		else
 			EDGE_LOG(e, ERROR, "changed certificates cannot be used, those before them stay",
 				 "reason=\"%s\"", err.text);
@@ -348,7 +433,8 @@ static void on_look(struct loop_timer *t)
 int edge_certs_load(struct edge *e, struct err *err)
 {
 	loop_timer_start_lazy(e->loop, &e->certs_look, LOOK_US, on_look);
-	return load(e, err);
+	renew_ticket_secret(e);
+	return load(e, &e->tls, err);
 }
 
 void edge_certs_free(struct edge *e)
@@ -362,4 +448,5 @@ void edge_certs_free(struct edge *e)
 		free(own);
 	}
 	map_fini(&e->own_certs);
+	arena_fini(&e->bundle_texts);
 }

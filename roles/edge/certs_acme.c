@@ -15,6 +15,7 @@
 #include "net/base/log.h"
 #include "net/http/acme.h"
 #include "net/tls/issue.h"
+#include "net/tls/public.h"
 #include "roles/edge/edge_int.h"
 #include "roles/node/machine/authorities.h"
 
@@ -54,7 +55,9 @@ static bool is_due(const struct edge_acme *a, const char *host, int64_t unix_us)
 	AUTO_FREE char *pem = NULL;
 	struct err e;
 	int64_t from_us, until_us;
-	return file_read(path, &pem, &e) != 0 || issue_times(pem, &from_us, &until_us, &e) != 0 || unix_us > from_us + (until_us - from_us) / 3 * 2;
+	if (file_read(path, &pem, &e) != 0)
+		return !a->edge->tls || !tls_ctx_covers(a->edge->tls, str_of(host));
+	return issue_times(pem, &from_us, &until_us, &e) != 0 || unix_us > from_us + (until_us - from_us) / 3 * 2;
 }
 
 /* Return the next host that needs a certificate and has not failed recently, or NULL. */
@@ -68,6 +71,8 @@ static const char *next_host(struct edge_acme *a)
 	}
 	for (const struct edge_route *r = e->table.routes; r; r = r->next) {
 		const struct acme_failure *f = map_find_c(&a->failed, r->host);
+		if (r->service->rules.acme == EDGE_NO)
+			continue;
 		if (!can_be_certified(r->host) || (f && f->until_us > now_us) || map_find_c(&a->valid, r->host))
 			continue;
 		if (is_due(a, r->host, loop_unix_us(e->loop)))
@@ -170,7 +175,8 @@ struct edge_acme *edge_acme_new(struct edge *edge, const struct edge_acme_config
 		rc = read_authorities(c->ca_file, &ca, e);
 	if (rc == 0)
 		rc = tls_ctx_new(&(struct tls_config){ .verify = TLS_VERIFY_REQUIRED, .ca_pem = buf_cstr(&ca) }, &a->tls, e);
-	edge->acme_secret = a->secret;
+	if (rc == 0)
+		rc = acme_thumbprint(a->secret, edge->thumbprint, e);
 	if (rc == 0)
 		return a;
 	edge_acme_free(a);
@@ -181,7 +187,6 @@ void edge_acme_free(struct edge_acme *a)
 {
 	if (!a)
 		return;
-	a->edge->acme_secret = NULL;
 	loop_timer_stop(&a->timer);
 	acme_cancel(a->running);
 	tls_ctx_free(a->tls);

@@ -545,13 +545,15 @@ static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
 	}
 }
 
+static const char *thumbprint_of(const struct edge *e) { return e->thumbprint[0] ? e->thumbprint : e->bundle.thumbprint; }
+
 /* Answer an ACME http-01 challenge. */
 static void conn_prove(struct edge_conn *c)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	char head[200];
 	struct err e;
-	if (acme_answer(c->edge->acme_secret, str_from(c->target, sizeof(ACME_CHALLENGE) - 1), &out, &e) != 0) {
+	if (acme_answer_for(thumbprint_of(c->edge), str_from(c->target, sizeof(ACME_CHALLENGE) - 1), &out, &e) != 0) {
 		conn_reply(c, 404, "", "The ACME challenge token is invalid");
 		return;
 	}
@@ -561,6 +563,45 @@ static void conn_prove(struct edge_conn *c)
 		edge_conn_give(c, buf_view(&out));
 	edge_conn_count(c, 200);
 	edge_conn_answered(c);
+}
+
+/* An app that has opted out of ACME may answer challenges itself. */
+static bool is_our_challenge(const struct edge_conn *c)
+{
+	if (!thumbprint_of(c->edge) || !str_starts(c->target, STR(ACME_CHALLENGE)))
+		return false;
+	const struct edge_route *r = edge_table_route(&c->edge->table, c->host, c->target);
+	return !r || r->service->rules.acme != EDGE_NO;
+}
+
+static enum edge_owner owner_of(const struct edge_conn *c)
+{
+	const struct edge *e = c->edge;
+	return e->router_fd >= 0 && c->front->kind == FRONT_VHOST ? edge_bundle_owner(&e->bundle, c->host) : EDGE_OWNER_APPS;
+}
+
+/* Admin Router takes whole connections (greeting.c), and this one stayed here. */
+static void conn_miss_router(struct edge_conn *c)
+{
+	if (c->front->tls || c->given_bytes > 0)
+		conn_refuse(c, 421, "The cluster's own names need a connection of their own");
+	else
+		conn_refuse(c, 503, "The master of this server does not answer");
+}
+
+/* Answer a request on the virtual hosts' ports that is for no app. Returns false for all others. */
+static bool conn_answer_own(struct edge_conn *c)
+{
+	const char *not_ready = edge_not_ready(c->edge);
+	if (is_our_challenge(c))
+		conn_prove(c);
+	else if (edge_is_ready_path(c->target))
+		conn_reply(c, not_ready ? 503 : 200, "", not_ready ? not_ready : "Ready");
+	else if (owner_of(c) == EDGE_OWNER_CLUSTER)
+		conn_miss_router(c);
+	else
+		return false;
+	return true;
 }
 
 static void conn_begin(struct edge_conn *c)
@@ -584,12 +625,14 @@ static void conn_begin(struct edge_conn *c)
 		c->upgrade = http_header_get(&c->head.headers, "Upgrade");
 	if (c->upgrade.p && http_header_lists(&c->head.headers, "Upgrade", "h2c"))
 		c->upgrade.p = NULL;                     /* h2c requests would bypass our checks */
-	if (c->edge->acme_secret && c->front->kind == FRONT_VHOST && str_starts(c->target, STR(ACME_CHALLENGE))) {
-		conn_prove(c);
+	if (c->front->kind == FRONT_VHOST && conn_answer_own(c))
 		return;
-	}
 	const struct edge_service *guard = NULL;
 	struct edge_svc *s = route(c, &guard);
+	if (!s && owner_of(c) == EDGE_OWNER_MACHINE) {
+		conn_miss_router(c);
+		return;
+	}
 	if (!s || !s->http) {
 		c->edge->counts->refused++;
 		conn_reply(c, 503, "", "No service has this name");

@@ -16,6 +16,7 @@
 #include "net/base/log.h"
 #include "net/http/inherit.h"
 #include "net/stream_end.h"
+#include "net/tls/public.h"
 #include "roles/edge/args.h"
 #include "roles/edge/edge_int.h"
 #include "roles/edge/templates.h"
@@ -24,6 +25,8 @@
 #include "roles/node/machine/versions.h"
 
 #define STOP_US (10 * SEC)           /* grace period for running requests after SIGTERM */
+#define STOP_SERVER_US (30 * SEC)    /* on a server, where a change of options needs no stop */
+#define STOP_IDLE_US SEC             /* for requests that are on their way */
 #define STOP_WORKERS_US SEC          /* extra time for workers, which are signalled later */
 #define STOP_LOOK_US (20 * MSEC)
 #define READY_LOOK_US (20 * MSEC)
@@ -34,17 +37,22 @@ struct edge_config {
 	char *groups, *lb_urls, *bind_addr, *ssl_certs, *executable;
 	uint16_t http_port, https_port, app_id_port, stats_port;
 	char *access_log, *acme_directory, *acme_contact, *acme_ca, *acme_dir;
+	char *config, *internal_addr, *master_dir, *bundle;
+	int64_t stop_us;
+	bool unprivileged, old_clients;
 	bool acme, bind_http_https, strict, accept_proxy, trace;
 	int64_t workers, max_connections;
 	int64_t connect_us, head_us, idle_us, server_us, tunnel_us;
 };
 
+#define OLD_CLIENTS_ENV "DCOS_EDGE_TLS_OLD_CLIENTS"
 #define AT(field) offsetof(struct edge_config, field)
 static const struct flag edge_flags[] = {
 	/* name               type           field                default      min    max         env                 help */
 	{ "group",            FLAG_LIST,     AT(groups),          "external",  0,     0,          NULL,               FLAG_UNDER("Apps") "HAPROXY_GROUP of the apps to serve (repeat); *: all" },
 	{ "lb-url",           FLAG_LIST,     AT(lb_urls),         NULL,        0,     0,          "DCOS_LB_URL",      "URL of this node's lb (repeat); detected by default" },
 	{ "bind-addr",        FLAG_STRING,   AT(bind_addr),       "0.0.0.0",   0,     0,          NULL,               FLAG_UNDER("Ports") "address to listen on (:: for IPv4 and IPv6)" },
+	{ "internal-addr",    FLAG_STRING,   AT(internal_addr),   NULL,        0,     0,          NULL,               "another address for all ports but those of virtual hosts" },
 	{ "http-port",        FLAG_PORT,     AT(http_port),       "80",        1,     65535,      NULL,               "virtual hosts" },
 	{ "https-port",       FLAG_PORT,     AT(https_port),      "443",       1,     65535,      NULL,               "virtual hosts over TLS, if there is a certificate" },
 	{ "app-id-port",      FLAG_PORT,     AT(app_id_port),     "9091",      1,     65535,      NULL,               "apps selected by the X-Marathon-App-Id header" },
@@ -52,8 +60,11 @@ static const struct flag edge_flags[] = {
 	{ "bind-http-https",  FLAG_BOOL,     AT(bind_http_https), "true",      0,     0,          NULL,               "serve virtual hosts" },
 	{ "strict-mode",      FLAG_BOOL,     AT(strict),          "false",     0,     0,          NULL,               "serve only ports with the label HAPROXY_n_ENABLED" },
 	{ "ssl-certs",        FLAG_STRING,   AT(ssl_certs),       NULL,        0,     0,          NULL,               "comma-separated PEM files or directories" },
+	{ "tls-old-clients",  FLAG_BOOL,     AT(old_clients),     "false",     0,     0,          OLD_CLIENTS_ENV,    "also accept ciphers without forward secrecy or AEAD" },
 	{ "accept-proxy",     FLAG_BOOL,     AT(accept_proxy),    "false",     0,     0,          NULL,               "expect the PROXY protocol on the virtual host ports" },
-	{ "acme",             FLAG_BOOL,     AT(acme),            "false",     0,     0,          NULL,               FLAG_UNDER("Certificates by ACME") "get and renew certificates for all virtual hosts" },
+	{ "master-dir",       FLAG_STRING,   AT(master_dir),      NULL,        0,     0,          NULL,               FLAG_UNDER("Certificates of the cluster") "on a server: its master's --edge-dir" },
+	{ "bundle-file",      FLAG_STRING,   AT(bundle),          NULL,        0,     0,          NULL,               "in a task: the file of the secret edge:certificates" },
+	{ "acme",             FLAG_BOOL,     AT(acme),            "false",     0,     0,          NULL,               FLAG_UNDER("Certificates of this edge alone") "get and renew certificates for all virtual hosts" },
 	{ "acme-directory",   FLAG_STRING,   AT(acme_directory),  "https://acme-v02.api.letsencrypt.org/directory", 0, 0, NULL, "the authority" },
 	{ "acme-contact",     FLAG_STRING,   AT(acme_contact),    NULL,        0,     0,          NULL,               "contact email address for the authority" },
 	{ "acme-ca",          FLAG_STRING,   AT(acme_ca),         NULL,        0,     0,          NULL,               "CA file to verify the authority (default: system)" },
@@ -65,9 +76,12 @@ static const struct flag edge_flags[] = {
 	{ "keep-alive",       FLAG_DURATION, AT(idle_us),         "75secs",    MSEC,  DAY,        NULL,               "idle timeout of client connections" },
 	{ "server-timeout",   FLAG_DURATION, AT(server_us),       "30secs",    MSEC,  DAY,        NULL,               "inactivity timeout during a request" },
 	{ "tunnel-timeout",   FLAG_DURATION, AT(tunnel_us),       "1hrs",      MSEC,  30 * DAY,   NULL,               "inactivity timeout of WebSocket and TCP connections" },
+	{ "stop-timeout",     FLAG_DURATION, AT(stop_us),         NULL,        MSEC,  DAY,        NULL,               "time for running requests after SIGTERM (default: 10secs; 30secs on a server)" },
 	{ "access-log",       FLAG_STRING,   AT(access_log),      NULL,        0,     0,          NULL,               FLAG_UNDER("Other") "access log file in HAProxy's format; -: standard output" },
 	{ "trace-headers",    FLAG_BOOL,     AT(trace),           "false",     0,     0,          NULL,               "add a W3C traceparent to requests without one" },
 	{ "executable",       FLAG_STRING,   AT(executable),      NULL,        0,     0,          NULL,               "switch to this file when it changes (default: the installed version)" },
+	{ "unprivileged",     FLAG_BOOL,     AT(unprivileged),    "false",     0,     0,          "DCOS_EDGE_UNPRIVILEGED", "give up root, and filter system calls" },
+	{ "config",           FLAG_STRING,   AT(config),          NULL,        0,     0,          NULL,               "file of flags, NAME = VALUE; a change closes no port" },
 	{ "log-level",        FLAG_STRING,   AT(common.log_level), "info",      0,     0,          NULL,               "error, warn, info or debug" },
 	FLAG_END,
 };
@@ -80,7 +94,6 @@ struct edge_role {
 	struct edge_workers workers;
 	struct edge_upgrade upgrade;     /* used by the first process */
 	struct edge_lines lines;
-	char *cert_paths;
 	struct loop_timer stop, turn;    /* turn: waits to be ready, or for the end of retirement */
 	int64_t stop_at_us;
 	bool sets_source;                /* see edge_options */
@@ -111,14 +124,34 @@ static char *by_commas(const char *lines)
 	return out;
 }
 
-/* Load the certificates. ACME's directory is simply added to the list of paths. */
+/* On a server, prepare for passing connections to Admin Router. */
+static int find_master(struct edge_role *r, struct err *err)
+{
+	struct edge_config *c = &r->config;
+	if (!c->master_dir)
+		return 0;
+	AUTO_FREE char *path = xasprintf("%s/" EDGE_ROUTER_SOCKET, c->master_dir);
+	free(c->bundle);
+	c->bundle = xasprintf("%s/" EDGE_BUNDLE_FILE, c->master_dir);
+	r->edge.router_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	return r->edge.router_fd < 0 ? err_sys(err, "create a socket") : sock_addr_parse(&r->edge.router, path, 0, err);
+}
+
+static int parse_address(const char *flag, const char *text, struct sock_addr *out, struct err *err)
+{
+	bool ok = sock_addr_parse(out, text, 0, err) == 0 && out->sa.sa_family != AF_UNIX;
+	return ok ? 0 : err_set(err, E_USAGE, "--%s must be an IP address, not '%s'", flag, text);
+}
+
 static int load_certs(struct edge_role *r, struct err *err)
 {
 	const struct edge_config *c = &r->config;
 	struct edge *e = &r->edge;
 	const struct edge_acme_config acme = { c->acme_directory, c->acme_contact, c->acme_ca, c->acme_dir };
-	r->cert_paths = xasprintf("%s,%s", c->ssl_certs ? c->ssl_certs : "", c->acme ? c->acme_dir : "");
-	e->cert_paths = r->cert_paths;
+	e->cert_paths = c->ssl_certs;
+	e->acme_dir = c->acme ? c->acme_dir : NULL;
+	e->bundle_path = c->bundle;
+	tls_admit_old_clients(c->old_clients);
 	if (c->acme && !(e->acme = edge_acme_new(e, &acme, err)))
 		return err->code;
 	return edge_certs_load(e, err);
@@ -155,7 +188,7 @@ static int start(struct edge_role *r, struct err *err)
 		.loop = r->node.loop, .groups = by_commas(c->groups), .strict = c->strict, .http_https = c->bind_http_https, .app_ids = c->bind_http_https,
 		.http_port = c->http_port, .https_port = c->https_port, .app_id_port = c->app_id_port, .stats_port = c->stats_port,
 		.accept_proxy = c->accept_proxy, .trace = c->trace, .tls_changed = edge_services_tls_changed,
-		.sets_source = r->sets_source,
+		.sets_source = r->sets_source, .router_fd = -1, .bundle_texts = ARENA_INIT,
 		.times = { .connect_us = c->connect_us, .head_us = c->head_us, .idle_us = c->idle_us, .server_us = c->server_us, .tunnel_us = c->tunnel_us },
 	};
 	list_init(&e->fronts);
@@ -166,9 +199,11 @@ static int start(struct edge_role *r, struct err *err)
 	buf_init(&e->scratch, 3 * LIMIT_HTTP_HEAD_BYTES);
 	int rc = share(r, err);
 	if (rc == 0)
-		rc = sock_addr_parse(&e->listen, c->bind_addr, 0, err);
-	if (rc == 0 && e->listen.sa.sa_family == AF_UNIX)
-		rc = err_set(err, E_USAGE, "--bind-addr must be an IP address, not '%s'", c->bind_addr);
+		rc = parse_address("bind-addr", c->bind_addr, &e->listen, err);
+	if (rc == 0)
+		rc = parse_address("internal-addr", c->internal_addr ? c->internal_addr : c->bind_addr, &e->internal, err);
+	if (rc == 0)
+		rc = find_master(r, err);
 	if (rc == 0 && c->access_log && !(e->log = edge_log_new(e, c->access_log, err)))
 		rc = err->code;
 	if (rc == 0)
@@ -196,6 +231,15 @@ static void stop_look(struct loop_timer *t)
 		loop_timer_start(r->node.loop, &r->stop, STOP_LOOK_US, stop_look);
 }
 
+static void close_fronts(struct loop_timer *t)
+{
+	struct edge *e = &container_of(t, struct edge_role, turn)->edge;
+	list_each_safe(&e->fronts, it)
+		edge_front_close(list_entry(it, struct edge_front, link));
+	(void)edge_greetings_close(e, INT64_MAX);
+	edge_relay_close_all(e);
+}
+
 static void stop_soon(struct edge_role *r)
 {
 	struct edge *e = &r->edge;
@@ -204,12 +248,12 @@ static void stop_soon(struct edge_role *r)
 	if (e->stopping)
 		return;
 	e->stopping = true;
-	loop_timer_stop(&r->turn);
-	r->stop_at_us = loop_now_us(e->loop) + STOP_US;
+	int64_t usual_us = r->config.master_dir ? STOP_SERVER_US : STOP_US;
+	r->stop_at_us = loop_now_us(e->loop) + (r->config.stop_us > 0 ? r->config.stop_us : usual_us);
 	edge_workers_stop(&r->workers);
-	list_each_safe(&e->fronts, it)
-		edge_front_close(list_entry(it, struct edge_front, link));
-	edge_relay_close_all(e);
+	list_each(&e->fronts, it)
+		edge_front_finish(list_entry(it, struct edge_front, link));
+	loop_timer_start(e->loop, &r->turn, STOP_IDLE_US, close_fronts);
 	stop_look(&r->stop);
 }
 
@@ -222,6 +266,8 @@ static void on_stop_signal(struct loop *l UNUSED, int signo, void *arg)
 			 (unsigned long long)edge_slot_sum(&e->shared, e->slot).connections);
 	stop_soon(r);
 }
+
+static void on_reload_signal(struct loop *l UNUSED, int signo UNUSED, void *arg) { ((struct edge_role *)arg)->upgrade.again = true; }
 
 static void on_worker_ended(struct edge_workers *w)
 {
@@ -307,7 +353,8 @@ static void finish(struct edge_role *r)
 	struct edge *e = &r->edge;
 	loop_timer_stop(&r->stop);
 	edge_handover_fini(&e->handover);
-	edge_proxy_close_all(e);
+	loop_timer_stop(&r->turn);
+	(void)edge_greetings_close(e, INT64_MAX);
 	edge_relay_close_all(e);
 	edge_h2_cut_all(e);
 	edge_conn_cut_all(e);
@@ -317,7 +364,8 @@ static void finish(struct edge_role *r)
 	edge_acme_free(MOVE(e->acme));
 	edge_certs_free(e);
 	edge_log_free(e->log);
-	free(r->cert_paths);
+	if (e->router_fd >= 0)
+		(void)close(e->router_fd);
 	buf_fini(&e->scratch);
 	free(e->groups);
 	edge_workers_fini(&r->workers);
@@ -345,6 +393,19 @@ static void reuse_ports(void)
 		    "sysctl -w net.ipv4.tcp_tw_reuse=1");
 }
 
+/* The first process does what needs root. The others inherit its rights. */
+static int prepare_process(struct edge_role *r, struct err *e)
+{
+	const struct edge_config *c = &r->config;
+	AUTO_FREE char *files = xasprintf("%s,%s,%s", c->ssl_certs ? c->ssl_certs : "", c->bundle ? c->bundle : "",
+					  c->config ? c->config : "");
+	node_raise_descriptor_limit();
+	if (edge_lines_read(&r->lines))
+		return 0;
+	reuse_ports();
+	return c->unprivileged ? edge_rights_drop(files, e) : 0;
+}
+
 static int run(struct edge_role *r, char **argv)
 {
 	struct err e = { 0 };
@@ -359,23 +420,25 @@ static int run(struct edge_role *r, char **argv)
 	log_set_name("edge");
 	if (edge_templates_check(false, &r->sets_source, &e) != 0)
 		return node_die("lb --edge", &e);
-	node_raise_descriptor_limit();
+	if (getenv(NODE_ONLY_CHECK))
+		return 0;
+	if (prepare_process(r, &e) != 0)
+		return node_die("lb --edge", &e);
 	r->node.loop = loop_new();
 	r->workers.ended = on_worker_ended;
 	r->upgrade = (struct edge_upgrade){
-		.loop = r->node.loop, .argv = argv, .ended = on_successor_ended,
+		.loop = r->node.loop, .argv = argv, .ended = on_successor_ended, .config = r->config.config,
 		.path = r->config.executable ? r->config.executable : edge_upgrade_default_path(),
 	};
 	list_init(&r->upgrade.generations);
 	loop_signal(r->node.loop, SIGTERM, on_stop_signal, r);
 	loop_signal(r->node.loop, SIGINT, on_stop_signal, r);
+	loop_signal(r->node.loop, SIGHUP, on_reload_signal, r);
 	if (start(r, &e) != 0 || edge_workers_start(&r->workers, r->node.loop, &r->edge.shared, argv, &r->lines, &e) != 0)
 		return node_die("lb --edge", &e);
 	take_turns(r);
-	if (r->edge.shared.worker == 0) {
+	if (r->edge.shared.worker == 0)
 		(void)edge_templates_check(true, &r->sets_source, &e);
-		reuse_ports();
-	}
 	EDGE_LOG(&r->edge, INFO, "serving", "groups=%s http=%u https=%u stats=%u workers=%u", r->edge.groups,
 		 r->edge.http_port, r->edge.tls ? r->edge.https_port : 0, r->edge.stats_port, r->edge.shared.workers);
 	loop_run(r->node.loop);
@@ -391,6 +454,9 @@ int edge_main(int argc, char **argv)
 	struct err e = { 0 };
 	int code, argi, own_argc;
 	char **own = edge_args_own(&a, argc, argv, &own_argc, say_ignored);
+	/* An app that was defined before this setting keeps its clients. The package always has it. */
+	if (getenv("MARATHON_APP_ID"))
+		(void)setenv(OLD_CLIENTS_ENV, "true", false);
 	if (node_command_init(&r->node, "lb --edge", flag_tables, &r->config, own_argc, own, "",
 			      "Exposes apps by their Marathon-LB labels: virtual hosts, service "
 			      "ports, statistics.",

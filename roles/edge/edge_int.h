@@ -16,15 +16,19 @@
  *   canary.c   a share of requests for a newer app         workers.c  the processes; each has a struct edge
  *   shared.c   counters and state shared by all workers
  *   upgrade.c  starts workers of a new executable          handover.c passes listening sockets to them
+ *   greeting.c who serves a new connection                 hello.c    the name in its first bytes
+ *   rights.c   gives up root
  *   proxy_protocol.c  the client's address from an upstream proxy
  */
 #pragma once
 
 #include <netinet/in.h>
 
+#include "net/http/acme.h"
 #include "net/http/parser.h"
 #include "net/stream.h"
 #include "net/tls/tls.h"
+#include "roles/discovery/edge_bundle.h"
 #include "roles/discovery/edge_labels.h"
 #include "roles/edge/handover.h"
 #include "roles/edge/head.h"
@@ -87,7 +91,8 @@ struct edge_front {
 	enum edge_front_kind kind;
 	uint16_t port;
 	char port_text[6];
-	uint32_t ip4;                   /* listening address; 0: edge.listen */
+	uint32_t ip4;                   /* listening address; 0: one of the edge's */
+	bool public;                    /* that is edge.listen, not edge.internal */
 	bool accept_proxy;              /* connections begin with PROXY protocol */
 	struct tls_ctx *tls;            /* borrowed; NULL: plain */
 	struct edge_svc *svc;           /* FRONT_SERVICE; holds a reference */
@@ -113,26 +118,34 @@ struct edge {
 	bool strict, http_https, app_ids;
 	bool sets_source;               /* see edge_options */
 	uint16_t http_port, https_port, app_id_port, stats_port;
-	struct sock_addr listen;        /* address of all fronts; its port is unused */
+	struct sock_addr listen;        /* address of the virtual hosts; its port is unused */
+	struct sock_addr internal;      /* that of the other ports */
+	struct sock_addr router;        /* where Admin Router takes connections */
+	int router_fd;                  /* for passing them; -1: this is no server */
+	const char *bundle_path;        /* borrowed; NULL: the masters give this edge nothing */
+	struct edge_bundle bundle;      /* without its certificates */
+	struct arena bundle_texts;
+	uint8_t ticket_secret[32];      /* the bundle's */
 	struct tls_ctx *tls;            /* owned; NULL: no certificate */
-	bool certified;                 /* `tls` is there, and not just the placeholder for ACME's challenge */
+	bool certified;                 /* `tls` is no mere placeholder, or the cluster orders certificates */
 	/*
 	 * Called when `tls` replaces `old`, for virtual hosts or a service. `old` is NULL for a
 	 * first certificate, so more ports may open.
 	 */
 	void (*tls_changed)(struct edge *e, const struct tls_ctx *old, struct tls_ctx *tls);
 	const char *cert_paths;         /* borrowed; comma-separated files and directories */
+	const char *acme_dir;           /* borrowed; NULL: this edge orders no certificates itself */
 	uint64_t certs_mark;            /* fingerprint of those files */
 	unsigned certs_version, proof_version;      /* the board's versions that this worker has applied */
 	struct loop_timer certs_look;
 	struct edge_acme *acme;         /* owned; NULL: ACME is disabled */
-	const uint8_t *acme_secret;     /* borrowed from `acme`; answers challenges */
+	char thumbprint[ACME_THUMBPRINT_SIZE];      /* of its account; answers challenges */
 	struct map own_certs;           /* struct own_cert (certs.c): per-service certificates */
 	bool accept_proxy;              /* on 80 and 443 */
 	struct edge_log *log;           /* owned; NULL: none */
 	bool trace;                     /* requests without a traceparent get one */
 	size_t checks;                  /* password checks in progress */
-	struct list greetings;          /* struct greeting: awaiting a PROXY header */
+	struct list greetings;          /* struct greeting, oldest first */
 
 	struct edge_table table;        /* the current table */
 	struct map services;            /* key -> struct edge_svc */
@@ -150,6 +163,7 @@ struct edge {
 	struct edge_handover handover;
 	bool retired;                   /* replaced: it only finishes its connections */
 	bool has_table;                 /* a table has arrived from lb */
+	bool node_drains;               /* this node is about to stop */
 	struct buf scratch;             /* a head being written */
 	struct edge_slot *slot;         /* held; totals of the whole edge */
 	struct edge_counts *counts;     /* this worker's, in the slot */
@@ -158,6 +172,15 @@ struct edge {
 
 /* For events that every worker sees: only the first one logs them. */
 #define EDGE_LOG(e, ...) do { if ((e)->shared.worker == 0) LOG(__VA_ARGS__); } while (0)
+
+#define EDGE_READY_PATH "/_dcos/ready"
+static inline bool edge_is_ready_path(struct str target) { return str_eq(str_cut(&target, '?'), STR(EDGE_READY_PATH)); }
+/* Why a balancer should send no clients here, or NULL. */
+static inline const char *edge_not_ready(const struct edge *e)
+{
+	return e->stopping ? "This edge is stopping" : e->node_drains ? "This node is being drained"
+	       : !e->has_table ? "This edge does not know the apps yet" : NULL;
+}
 
 /* ---- client.c ---- */
 struct edge_client edge_client_new(uint32_t ip4, uint16_t port);
@@ -203,6 +226,8 @@ struct edge_front *edge_front_new(struct edge *e, enum edge_front_kind kind, uin
 int edge_front_listen(struct edge_front *f, struct err *e);
 /* Stop accepting, but leave idle connections open: closing one could lose a request on its way. */
 void edge_front_unlisten(struct edge_front *f);
+/* The same, after accepting the clients that wait: closing the socket would reset them. */
+void edge_front_finish(struct edge_front *f);
 /* Stop listening. Existing connections close after their current request. */
 void edge_front_close(struct edge_front *f);
 
@@ -312,13 +337,18 @@ struct edge_acme *edge_acme_new(struct edge *edge, const struct edge_acme_config
 void edge_acme_free(struct edge_acme *a);      /* NULL ok */
 void edge_acme_look(struct edge_acme *a);      /* check for new virtual hosts; NULL ok */
 
+/* ---- rights.c ---- */
+/* Keep no right but that to bind ports. `files`, comma-separated, may be secrets of the task. */
+int edge_rights_drop(const char *files, struct err *e);
+
+/* ---- greeting.c ---- */
+/* Serve an accepted connection, or pass it to Admin Router. Takes ownership of `fd`. */
+void edge_greet(struct edge_front *f, int fd, const struct edge_client *peer);
+/* Close those that came before that time and are still undecided. Returns false if there is none. */
+bool edge_greetings_close(struct edge *e, int64_t before_us);
+
 /* ---- proxy_protocol.c ---- */
 #define EDGE_PROXY_LINE_MAX 108
-/* Receives a new connection and takes ownership of `fd`. */
-typedef void edge_take_fn(struct edge_front *f, int fd, const struct edge_client *peer);
-/* Read the PROXY header, then pass the connection and client to `take`. Takes ownership of `fd`. */
-void edge_proxy_accept(struct edge_front *f, int fd, edge_take_fn *take);
-void edge_proxy_close_all(struct edge *e);
 /* Write the PROXY header (version 1) for a server and return its length. */
 size_t edge_proxy_line(char out[EDGE_PROXY_LINE_MAX], const struct edge_client *from);
 /*

@@ -40,25 +40,11 @@ void edge_front_close(struct edge_front *f)
 
 /* ---- accepting ---- */
 
-static void front_take(struct edge_front *f, int fd, const struct edge_client *peer)
-{
-	struct edge_client client = *peer;
-	struct sock_addr own;
-	struct err e;
-	if (client.to_port == 0 && sock_local_addr(fd, &own, &e) == 0) {
-		client.to = edge_client_of(&own).ip;
-		client.to_port = f->port;
-	}
-	if (f->kind == FRONT_SERVICE && !f->svc->http)
-		edge_relay_accept(f, fd, &client);
-	else
-		edge_conn_new(f, fd, &client);
-}
-
 /* Close idle connections of the protocol that has the longest idle one. Returns false if all are busy. */
 static bool make_room(struct edge *e)
 {
-	return edge_h2_make_room(e, edge_conn_idle_since_us(e)) || edge_conn_make_room(e);
+	return edge_greetings_close(e, loop_now_us(e->loop) - SEC) ||
+	       edge_h2_make_room(e, edge_conn_idle_since_us(e)) || edge_conn_make_room(e);
 }
 
 /*
@@ -83,7 +69,7 @@ static void front_on_accept(struct loop_fd *w, int events UNUSED)
 			const struct edge_client client = edge_client_of(&peer);
 			if (f->tls)
 				edge_certs_follow(e);
-			f->accept_proxy ? edge_proxy_accept(f, fd, front_take) : front_take(f, fd, &client);
+			edge_greet(f, fd, &client);
 		} else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
 			if (i == 0)
 				(void)make_room(e);
@@ -93,6 +79,14 @@ static void front_on_accept(struct loop_fd *w, int events UNUSED)
 			return;
 		}   /* other errors affect only one aborted connection */
 	}
+}
+
+void edge_front_finish(struct edge_front *f)
+{
+	if (f->watch)
+		front_on_accept(f->watch, LOOP_READ);
+	edge_front_unlisten(f);
+	f->failed = false;
 }
 
 /* ---- listening ---- */
@@ -141,7 +135,7 @@ static int listen_together(struct edge_front *f, const struct sock_addr *a, stru
 
 int edge_front_listen(struct edge_front *f, struct err *e)
 {
-	struct sock_addr a = f->edge->listen;
+	struct sock_addr a = f->public ? f->edge->listen : f->edge->internal;
 	a.in.sin_port = htons(f->port);
 	if (f->ip4 != 0)
 		a = (struct sock_addr){ .in = { .sin_family = AF_INET, .sin_port = htons(f->port), .sin_addr.s_addr = htonl(f->ip4) }, .len = sizeof(a.in) };

@@ -1,43 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/edge/handover.h"
 
-#include <errno.h>
 #include <poll.h>
 
-union handover_control {
-	struct cmsghdr head;
-	char room[CMSG_SPACE(sizeof(int))];
-};
+#include "net/sock_pass.h"
 
+/* On failure the asker sees the end of file. */
 static void send_fd(int to, uint16_t port, int fd)
 {
-	union handover_control control = { .room = { 0 } };
-	struct iovec one = { .iov_base = &port, .iov_len = sizeof(port) };
-	struct msghdr m = { .msg_iov = &one, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control) };
-	control.head.cmsg_level = SOL_SOCKET;
-	control.head.cmsg_type = SCM_RIGHTS;
-	control.head.cmsg_len = CMSG_LEN(sizeof(fd));
-	memcpy(CMSG_DATA(&control.head), &fd, sizeof(fd));
-	(void)sendmsg(to, &m, MSG_NOSIGNAL);     /* on failure the asker sees the end of file */
+	(void)sock_pass(to, NULL, fd, str_n((const char *)&port, sizeof(port)));
 }
 
 /* Returns false at the end of file. *out_fd is -1 if no descriptor came. */
 static bool receive_fd(int from, uint16_t *out_port, int *out_fd)
 {
-	union handover_control control;
-	uint16_t port = 0;
-	struct iovec one = { .iov_base = &port, .iov_len = sizeof(port) };
-	struct msghdr m = { .msg_iov = &one, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control) };
-	ssize_t n;
-	do
-		n = recvmsg(from, &m, MSG_CMSG_CLOEXEC);
-	while (n < 0 && errno == EINTR);
-	const struct cmsghdr *c = n > 0 ? CMSG_FIRSTHDR(&m) : NULL;
-	*out_port = port;
-	*out_fd = -1;
-	if (c && c->cmsg_type == SCM_RIGHTS)
-		memcpy(out_fd, CMSG_DATA(c), sizeof(*out_fd));
-	return n > 0;
+	*out_port = 0;
+	return sock_pass_receive(from, out_port, sizeof(*out_port), out_fd) > 0;
 }
 
 static void on_line(struct loop_fd *w, int events UNUSED)

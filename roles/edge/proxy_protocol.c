@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * PROXY protocol, versions 1 and 2 (haproxy.org, proxy-protocol.txt): an upstream balancer sends
- * the client's address before TLS or any other data. We peek at the socket and consume only the
- * header.
+ * the client's address before TLS or any other data. Pure.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -10,20 +9,8 @@
 
 #include "roles/edge/edge_int.h"
 
-#define PATIENCE_US (3 * SEC)
 #define HEAD_MAX 536                     /* for version 2, including its extensions */
 #define V2_FIXED 16
-
-/* An accepted connection that is waiting for its PROXY header. */
-struct greeting {
-	struct list link;                /* in edge.greetings */
-	struct edge_front *front;        /* holds a reference */
-	edge_take_fn *take;
-	int fd;
-	ssize_t seen;                    /* bytes of an incomplete header so far */
-	struct loop_fd *watch;
-	struct loop_timer timer;
-};
 
 /* ---- reading ---- */
 
@@ -96,76 +83,6 @@ int edge_proxy_parse(const uint8_t *bytes, size_t len, struct edge_client *from)
 	if (memcmp(bytes, v2, MIN(len, sizeof(v2) - 1)) == 0)
 		return parse_v2(bytes, len, from);
 	return -1;
-}
-
-/* ---- accepting ---- */
-
-/* Free the greeting, and close its fd unless that was handed over. */
-static void greeting_free(struct greeting *g)
-{
-	struct edge *e = g->front->edge;
-	if (g->fd >= 0)
-		(void)close(g->fd);
-	loop_fd_free(g->watch);
-	loop_timer_stop(&g->timer);
-	list_remove(&g->link);
-	edge_front_unref(g->front);
-	free(g);
-	e->counts->connections--;
-	edge_accept_again(e);
-}
-
-/* Report the socket as readable only when it holds more than `than` bytes. */
-static void wait_for_more(int fd, size_t than)
-{
-	const int bytes = (int)than + 1;
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof(bytes));
-}
-
-static void on_readable(struct loop_fd *w, int events UNUSED)
-{
-	struct greeting *g = loop_fd_arg(w);
-	uint8_t bytes[HEAD_MAX];
-	struct sock_addr peer;
-	struct edge_client client;
-	struct err e;
-	ssize_t n = recv(g->fd, bytes, sizeof(bytes), MSG_PEEK | MSG_DONTWAIT);
-	bool there = n > 0 && sock_peer_addr(g->fd, &peer, &e) == 0;
-	if (there)
-		client = edge_client_of(&peer);
-	int taken = there ? edge_proxy_parse(bytes, (size_t)n, &client) : -1;
-	if (taken == 0 && n > g->seen) {         /* readable without new bytes: the client closed */
-		g->seen = n;
-		wait_for_more(g->fd, (size_t)n);
-		return;
-	}
-	bool tls_gone = g->front->tls && g->front->fd < 0;       /* a closed front does not follow new certificates */
-	if (taken > 0 && !tls_gone && recv(g->fd, bytes, (size_t)taken, MSG_DONTWAIT) == taken) {
-		struct edge_front *f = g->front;
-		wait_for_more(g->fd, 0);
-		loop_fd_free(MOVE(g->watch));            /* before the new owner watches the fd */
-		g->take(f, MOVE_FD(g->fd), &client);
-	}
-	greeting_free(g);
-}
-
-static void on_late(struct loop_timer *t) { greeting_free(container_of(t, struct greeting, timer)); }
-
-void edge_proxy_accept(struct edge_front *f, int fd, edge_take_fn *take)
-{
-	struct greeting *g = xcalloc(1, sizeof(*g));
-	*g = (struct greeting){ .front = f, .take = take, .fd = fd };
-	f->refs++;
-	f->edge->counts->connections++;
-	list_push(&f->edge->greetings, &g->link);
-	g->watch = loop_fd_new(f->edge->loop, fd, LOOP_READ, on_readable, g);
-	loop_timer_start_lazy(f->edge->loop, &g->timer, PATIENCE_US, on_late);
-}
-
-void edge_proxy_close_all(struct edge *e)
-{
-	list_each_safe(&e->greetings, it)
-		greeting_free(list_entry(it, struct greeting, link));
 }
 
 /* ---- writing ---- */

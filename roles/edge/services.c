@@ -169,16 +169,19 @@ static void want_front(struct edge *e, enum edge_front_kind kind, uint16_t port,
 {
 	struct edge_front *f = front_find(e, port);
 	uint32_t ip4 = svc ? svc->rules.bind_ip4 : 0;
-	/* a worker without a table would reply 503 */
-	if (e->stopping || (!e->has_table && (e->shared.worker > 0 || e->handover.predecessor >= 0)))
+	bool public = kind == FRONT_VHOST || (svc && svc->rules.bind_all);
+	/* A worker without a table would reply 503, while a refused client tries another server. */
+	bool waits = e->shared.worker > 0 || e->handover.predecessor >= 0 || e->router_fd >= 0;
+	if (e->stopping || (!e->has_table && waits))
 		return;
-	if (f && (f->tls != tls || f->ip4 != ip4)) {
+	if (f && (f->tls != tls || f->ip4 != ip4 || f->public != public)) {
 		edge_front_close(f);
 		f = NULL;
 	}
 	if (!f)
 		f = edge_front_new(e, kind, port, tls);
 	f->ip4 = ip4;
+	f->public = public;
 	f->accept_proxy = svc ? svc->rules.accept_proxy : e->accept_proxy && kind == FRONT_VHOST;
 	if (f->svc != svc) {
 		if (f->svc)
@@ -268,7 +271,8 @@ void edge_services_apply(struct edge *e, struct edge_table *t)
 		if (from->port)
 			want_own_port(e, from->port, s);
 	}
-	close_unseen(e);
+	if (!e->stopping)
+		close_unseen(e);
 	edge_table_fini(&e->table);
 	e->table = *t;
 	map_each(&e->services, entry) {

@@ -82,6 +82,7 @@ int edge_shared_create(struct edge_shared *s, unsigned workers, struct err *e)
 	init_locks(s->memory);
 	rnd_bytes(&s->memory->multiplier, sizeof(s->memory->multiplier));
 	s->memory->multiplier |= 1;
+	rnd_bytes(s->board->ticket_secret, sizeof(s->board->ticket_secret));
 	return 0;
 }
 

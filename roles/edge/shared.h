@@ -48,6 +48,8 @@ struct edge_board {
 		_Atomic int64_t heard_us;        /* when its table was last known to be current; 0: never */
 	} lb[EDGE_WORKERS_MAX];
 	atomic_uint certs_version;       /* increases when a certificate or the proof changes */
+	uint8_t ticket_secret[32];       /* of TLS sessions; the first worker replaces it daily */
+	int64_t ticket_until_us;
 	/* The newest certificate for ACME's tls-alpn-01, as PEM. Guarded by EDGE_LOCK_PROOF. */
 	unsigned proof_version;
 	char proof_cert[EDGE_PROOF_BYTES], proof_key[EDGE_PROOF_BYTES];

@@ -272,6 +272,12 @@ static void get_health(struct http_req *r)
 	http_reply(r, 200, "text/html", STR("<html><body><h1>200 OK</h1>\nService ready.\n</body></html>\n"));
 }
 
+static void get_ready(struct http_req *r)
+{
+	const char *why = edge_not_ready(r->arg);
+	http_reply_text(r, why ? 503 : 200, "%s.\n", why ? why : "Ready");
+}
+
 /*
  * Report only the first worker's PID: zdd.py reads several PIDs as a reload in progress, and waits.
  */
@@ -285,6 +291,7 @@ static const struct route stats_routes[] = {
 	/* method      path                       handler        permission body help */
 	{ GET,         "/haproxy",                get_stats,     NULL,      0,   "Statistics; ?stats;csv for CSV" },
 	{ GET,         "/_haproxy_health_check",  get_health,    NULL,      0,   "200 while the edge runs" },
+	{ GET,         EDGE_READY_PATH,           get_ready,     NULL,      0,   "200 while a balancer should send clients here" },
 	{ GET,         "/_haproxy_getconfig",     get_config,    NULL,      0,   "Current configuration in HAProxy's format" },
 	{ GET,         "/_haproxy_getvhostmap",   get_vhost_map, NULL,      0,   "Virtual hosts and their services" },
 	{ GET,         "/_haproxy_getappmap",     get_app_map,   NULL,      0,   "Apps and their services" },
@@ -297,7 +304,7 @@ static const struct route stats_routes[] = {
 
 int edge_stats_listen(struct edge *e, struct err *err)
 {
-	struct sock_addr a = e->listen;
+	struct sock_addr a = e->internal;
 	a.in.sin_port = htons(e->stats_port);
 	http_routes_add(&e->stats_routes, stats_routes, e);
 	int fd = edge_handover_take(&e->handover, &a);

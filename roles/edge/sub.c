@@ -180,7 +180,7 @@ static void say_idle_redirects(struct edge_sub *s, const struct edge_table *t)
 	const struct edge *e = s->edge;
 	const char *app = NULL;
 	size_t count = 0;
-	for (const struct edge_service *one = t->services; one && e->http_https && !e->tls && !e->acme; one = one->next) {
+	for (const struct edge_service *one = t->services; one && e->http_https && !e->certified && !e->acme; one = one->next) {
 		if (one->redirect_to_https && one->host_count > 0) {
 			app = one->app;
 			count++;
@@ -335,6 +335,7 @@ static void group_end(struct edge_sub *s, yyjson_val *in)
 	for (struct list *it; (it = list_pop(&s->staged)); )
 		list_push(&s->complete, it);
 	s->newest = (struct view_version){ (uint64_t)json_int(in, "term", 0), (uint64_t)json_int(in, "seq", 0) };
+	s->edge->node_drains = json_bool(in, "draining", false);
 	s->outdated = true;
 	build_next(s);
 }

@@ -107,7 +107,7 @@ static struct generation *generation_new(struct edge_upgrade *u, struct edge_lin
 
 static void say_failed(const char *reason)
 {
-	LOG(ERROR, "the new executable does not start, so the old one goes on; restart the edge to try again",
+	LOG(ERROR, "the new executable does not start, so the old one goes on; mend its flags, or restart the edge to try again",
 	    "reason=%s", reason);
 }
 
@@ -146,7 +146,7 @@ static void start_generation(struct edge_upgrade *u)
 	struct generation *g = generation_new(u, &lines, &e);
 	spec.path = u->path;
 	spec.argv = u->argv;
-	LOG(INFO, "starting the new executable", "path=%s", u->path);
+	LOG(INFO, "starting the new executable", "path=%s", u->path ? u->path : "the same");
 	if (g && edge_lines_start(u->loop, &g->first, &spec, lines.fds, lines.count, on_generation_exit, &e) == 0) {
 		u->starting = g;
 		return;
@@ -160,25 +160,36 @@ static void start_generation(struct edge_upgrade *u)
 
 static bool same_file(const struct stat *a, const struct stat *b)
 {
-	return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_mtime == b->st_mtime;
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_mtime == b->st_mtime &&
+	       a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
+}
+
+/* `path` may be NULL. */
+static bool has_changed(const char *path, struct stat *seen)
+{
+	struct stat now;
+	if (!path || stat(path, &now) != 0 || same_file(&now, seen))
+		return false;
+	*seen = now;
+	return true;
 }
 
 static void on_look(struct loop_timer *t)
 {
 	struct edge_upgrade *u = container_of(t, struct edge_upgrade, look);
-	struct stat now;
 	char ready;
 	if (u->starting && recv(u->starting->lines[0], &ready, 1, MSG_DONTWAIT) == 1) {
 		retire(u->serving);
 		u->serving = MOVE(u->starting);
 		LOG(INFO, "the new executable serves; the old one finishes its connections", "pid=%d", u->serving->first.pid);
 	}
-	if (stat(u->path, &now) == 0 && !same_file(&now, &u->seen)) {
-		u->seen = now;
+	u->again |= has_changed(u->config, &u->config_seen);
+	if (has_changed(u->path, &u->seen) || u->again) {
 		if (u->starting)
 			retire(MOVE(u->starting));
-		if (!same_file(&now, &u->serving->file))
+		if (u->again || !same_file(&u->seen, &u->serving->file))
 			start_generation(u);
+		u->again = false;
 	}
 	loop_timer_start(u->loop, t, u->starting ? LOOK_STARTING_US : LOOK_US, on_look);
 }
@@ -199,8 +210,8 @@ int edge_upgrade_start(struct edge_upgrade *u, struct edge_lines *out, struct er
 	(void)stat("/proc/self/exe", &u->seen);
 	if (!(u->serving = generation_new(u, out, e)))
 		return e->code;
-	if (u->path)
-		loop_timer_start(u->loop, &u->look, LOOK_US, on_look);
+	(void)has_changed(u->config, &u->config_seen);
+	loop_timer_start(u->loop, &u->look, LOOK_US, on_look);
 	return 0;
 }
 

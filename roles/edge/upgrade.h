@@ -3,7 +3,7 @@
  * Keeps a running edge on the machine's active version. When the executable changes, the edge's
  * first process starts a new generation of workers from it. They take over the listening sockets
  * (handover.h); once all of them serve, the old generation retires. If the new one does not start,
- * the old one goes on.
+ * the old one goes on. A changed --config file, or SIGHUP, starts a new generation as well.
  *
  * The first process is the task's, so it stays: after its own generation has retired, it only
  * watches the executable and its children.
@@ -27,6 +27,9 @@ struct edge_upgrade {
 	char **argv;                     /* borrowed; of a worker */
 	unsigned workers;
 	struct stat seen;                /* `path` at the last look */
+	const char *config;              /* borrowed; the file of flags, or NULL */
+	struct stat config_seen;
+	bool again;                      /* start a new generation at the next look */
 	struct list generations;         /* struct generation, while its first worker runs */
 	struct generation *serving, *starting;
 	struct loop_timer look;
@@ -38,7 +41,7 @@ struct edge_upgrade {
 const char *edge_upgrade_default_path(void);
 /*
  * Become the edge's first process, and return the lines of its own generation. Set loop, path (NULL:
- * none), argv, workers and ended, and initialize the list, first.
+ * none), config, argv, workers and ended, and initialize the list, first.
  */
 int edge_upgrade_start(struct edge_upgrade *u, struct edge_lines *out, struct err *e);
 void edge_upgrade_stop(struct edge_upgrade *u);          /* SIGTERM to all other generations */

@@ -3,6 +3,7 @@
  * GET /edge/v1/stream sends server-sent events "rows": {"rows": [{"key": …, "row": {ViewName}}],
  * "gone": [key…]}. The first event has "snapshot": true and the "subscriber" ID for POST
  * /edge/v1/applied. An event with "term" and "seq" ends a group that must be applied atomically.
+ * It has "draining": true while this node is about to stop.
  * Comments serve as heartbeats, so that edges notice a dead lb.
  */
 #include "roles/lb/edge_feed.h"
@@ -48,6 +49,7 @@ struct edge_feed {
 	void *arg;
 	struct map rows;              /* key -> struct feed_row */
 	bool ready;                   /* edge_feed_end has run */
+	bool draining, told_draining; /* this node; as the subscribers know it */
 	struct view_version version;  /* from the last edge_feed_end */
 	struct list subscribers, changes;
 	uint64_t last_id;
@@ -135,6 +137,8 @@ static void event_open(struct edge_feed *f, uint64_t subscriber)
 static void event_send(struct edge_feed *f, struct feed_subscriber *to, const struct view_version *end)
 {
 	jw_end(&f->w);
+	if (end && f->draining)
+		jw_bool(&f->w, "draining", true);
 	if (end) {
 		jw_int(&f->w, "term", (int64_t)end->term);
 		jw_int(&f->w, "seq", (int64_t)end->seq);
@@ -227,12 +231,23 @@ void edge_feed_row(struct edge_feed *f, struct str key, struct str value, const 
 	row_free(old);
 }
 
+void edge_feed_agent(struct edge_feed *f, struct str value)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ViewAgent agent;
+	bool may_be_own = value.p && memmem(value.p, value.len, f->own_ip, strlen(f->own_ip));
+	if (may_be_own && pb_read(&a, dcos_ViewAgent_fields, value, &agent, NULL) == 0 && cstr_eq(agent.ip, f->own_ip) &&
+	    (agent.active || !f->ready))       /* a former agent of this machine may still have a row */
+		f->draining = agent.drain != NULL;
+}
+
 /* Send the pending changes to all subscribers. Returns false if there are none. */
 static bool send_changes(struct edge_feed *f)
 {
 	size_t told = map_count(&f->changed) + map_count(&f->gone);
-	if (told == 0)
+	if (told == 0 && f->draining == f->told_draining)
 		return false;
+	f->told_draining = f->draining;
 	event_open(f, 0);
 	map_each(&f->changed, entry) {
 		put_row(f, entry->key, entry->value);
@@ -253,6 +268,7 @@ void edge_feed_end(struct edge_feed *f, struct view_version v)
 	f->ready = true;
 	f->version = v;
 	if (first) {
+		f->told_draining = f->draining;
 		map_clear(&f->changed);
 		map_clear(&f->gone);
 		list_each(&f->subscribers, it)

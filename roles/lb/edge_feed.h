@@ -17,6 +17,8 @@ struct edge_feed;
  * loop when the result of edge_feed_applied changes.
  */
 struct edge_feed *edge_feed_new(struct loop *l, const char *own_ip, void (*moved)(void *arg), void *arg);
+/* Report a row of the view's agents, for this node's drain. value.p NULL: removed. */
+void edge_feed_agent(struct edge_feed *f, struct str value);
 void edge_feed_free(struct edge_feed *f);      /* NULL ok; call before freeing the http_server */
 
 /*

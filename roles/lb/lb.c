@@ -104,6 +104,7 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 	}
 	if (table == dcos_ViewTable_VIEW_AGENT) {
 		lb->behind |= zones_put(&lb->zones, key, value);
+		edge_feed_agent(lb->edges, value);
 		return;
 	}
 	if (table == dcos_ViewTable_VIEW_OVERLAY) {

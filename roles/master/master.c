@@ -16,6 +16,7 @@
 #include "roles/master/adminrouter/https.h"
 #include "roles/master/backup/backup.h"
 #include "roles/master/cosmos/cosmos.h"
+#include "roles/master/domains/domains.h"
 #include "roles/master/exhibitor/exhibitor.h"
 #include "roles/master/history/history.h"
 #include "roles/master/explain/explain.h"
@@ -54,13 +55,17 @@ static const struct flag master_flags[] = {
 	{ "metronome-tls-port",       FLAG_PORT,     AT(metronome_tls_port),      "9443",   0,   65535, "DCOS_METRONOME_TLS_PORT",         "the same for Metronome" },
 	{ "adminrouter-port",         FLAG_PORT,     AT(adminrouter_port),        "80",     1,   65535, "DCOS_ADMINROUTER_PORT",           "Admin Router: web page and all APIs" },
 	{ "adminrouter-tls-port",     FLAG_PORT,     AT(adminrouter_tls_port),    "443",    0,   65535, "DCOS_ADMINROUTER_TLS_PORT",       "Admin Router over TLS; 0 disables it" },
+	{ "adminrouter-ip",           FLAG_STRING,   AT(adminrouter_ip),          NULL,     0,   0,     "DCOS_ADMINROUTER_IP",             "0.0.0.0: open both ports on all addresses, despite --ip" },
+	{ "edge-dir",                 FLAG_STRING,   AT(edge_dir),                NULL,     0,   0,     "DCOS_EDGE_DIR",                   "on a server: directory shared with the edge on ports 80 and 443" },
+	{ "tls-old-clients",          FLAG_BOOL,     AT(tls_old_clients),         "false",  0,   0,     "DCOS_TLS_OLD_CLIENTS",            "also accept ciphers without forward secrecy or AEAD" },
 	{ "https-only",               FLAG_BOOL,     AT(https_only),              "false",  0,   0,     "DCOS_HTTPS_ONLY",                 "redirect programs to that port in permissive mode too" },
 	{ "tls-cert",                 FLAG_STRING,   AT(tls_cert),                NULL,     0,   0,     "DCOS_TLS_CERT",                   "certificate chain file for that port; reloaded every hour" },
 	{ "tls-key",                  FLAG_STRING,   AT(tls_key),                 NULL,     0,   0,     "DCOS_TLS_KEY",                    "private key file of that certificate" },
 	{ "acme-names",               FLAG_STRING,   AT(acme_names),              NULL,     0,   0,     "DCOS_ACME_NAMES",                 "get a certificate for these comma-separated names" },
 	{ "acme-directory",           FLAG_STRING,   AT(acme_directory),          "https://acme-v02.api.letsencrypt.org/directory", 0, 0, "DCOS_ACME_DIRECTORY", "ACME directory" },
-	{ "acme-contact",             FLAG_STRING,   AT(acme_contact),            NULL,     0,   0,     "DCOS_ACME_CONTACT",               "contact email address for the ACME account" },
+	{ "acme-contact",             FLAG_STRING,   AT(acme_contact),            NULL,     0,   0,     "DCOS_ACME_CONTACT",               "email address for the authority; on a server, switches HTTPS on" },
 	{ "acme-ca",                  FLAG_STRING,   AT(acme_ca),                 NULL,     0,   0,     "DCOS_ACME_CA",                    "CA file for the ACME server (default: the system's)" },
+	{ "acme-dns-hook",            FLAG_STRING,   AT(acme_dns_hook),           NULL,     0,   0,     "DCOS_ACME_DNS_HOOK",              "program that publishes TXT records, for wildcards" },
 	{ "rpc-port",                 FLAG_PORT,     AT(rpc_port),                "5060",   1,   65535, "DCOS_RPC_PORT",                   "RPC between nodes (mutual TLS)" },
 	{ "zookeeper-port",           FLAG_PORT,     AT(zookeeper.port),          "2181",   0,   65535, "DCOS_ZOOKEEPER_PORT",             FLAG_UNDER("ZooKeeper and Exhibitor") "ZooKeeper's clients; 0: none" },
 	{ "zookeeper-tls-port",       FLAG_PORT,     AT(zookeeper.tls_port),      "0",      0,   65535, "DCOS_ZOOKEEPER_TLS_PORT",         "ZooKeeper clients with TLS certificates; 0 disables it" },
@@ -283,7 +288,7 @@ static int open_store(struct master *m, struct err *e)
 static int listen_http(struct master *m, uint16_t port, const struct http_routes *routes, struct http_server **out, struct err *e)
 {
 	struct sock_addr a;
-	int rc = sock_addr_parse(&a, m->node.config->ip ? m->node.ip : "0.0.0.0", port, e);
+	int rc = https_address(m, port, &a, e);
 	return rc != 0 ? rc : http_listen(m->node.loop, &a, NULL, routes, out, e);
 }
 
@@ -313,6 +318,17 @@ static int listen_rpc(struct master *m, struct listeners *ls, struct err *e)
 	return rc != 0 ? rc : rpc_listen(m->node.loop, &a, m->node.identity.server, &ls->handlers, m, &ls->rpc, e);
 }
 
+static int listen_behind_edge(struct master *m, struct listeners *ls, struct err *e)
+{
+	struct http_server *server;
+	if (!ls->https)
+		return err_set(e, E_USAGE, "--edge-dir needs a free --adminrouter-tls-port");
+	int rc = https_behind_edge(ls->https, &ls->adminrouter_routes, &server, e);
+	if (rc == 0)
+		adminrouter_watch(m->adminrouter, server);
+	return rc;
+}
+
 static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 {
 	mesos_routes_add(&ls->mesos_routes, m->mesos);
@@ -326,6 +342,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	http_routes_add(&ls->adminrouter_routes, iam_ca_routes, m->iam);
 	http_routes_add(&ls->adminrouter_routes, keyval_routes, m->keyval);
 	http_routes_add(&ls->adminrouter_routes, secret_store_routes, m->secret_store);
+	http_routes_add(&ls->adminrouter_routes, domains_routes, m->domains);
 	http_routes_add(&ls->adminrouter_routes, cosmos_routes, m->cosmos);
 	http_routes_add(&ls->adminrouter_routes, history_routes, m->history);
 	http_routes_add(&ls->adminrouter_routes, page_routes, m->page);
@@ -366,6 +383,8 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 		https_when_strict(ls->https, m->config.marathon_tls_port, &ls->marathon_routes);
 		https_when_strict(ls->https, m->config.metronome_tls_port, &ls->metronome_routes);
 	}
+	if (rc == 0 && m->config.edge_dir)
+		rc = listen_behind_edge(m, ls, e);
 	if (rc == 0 && m->config.exhibitor_port != 0)
 		rc = listen_http(m, m->config.exhibitor_port, &ls->exhibitor_routes, &ls->exhibitor, e);
 	if (ls->https && ls->exhibitor)
@@ -420,6 +439,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->keyval = keyval_new(m);
 	keyval_set_doors(m->keyval, iam_door(m->iam, IAM_ADMINROUTER), iam_door(m->iam, IAM_MESOS));
 	m->secret_store = secret_store_new(m);
+	m->domains = domains_new(m);
 	m->zookeeper = zookeeper_new(m);
 	m->exhibitor = exhibitor_new(m);
 	m->cosmos = cosmos_new(m);
@@ -433,6 +453,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 		rc = start_store(m, e);
 	if (rc == 0) {
 		iam_start(m->iam);
+		domains_start(m->domains);
 		quorum_start(m->quorum);
 		leadership_start(m->lead);
 	}
@@ -502,6 +523,8 @@ static void begin(struct master *m)
 	if (rc == 0)
 		rc = marathon_check_flags(&m->config, &e);
 	if (rc == 0)
+		rc = domains_check_flags(&m->config, &e);
+	if (rc == 0)
 		rc = rules_check_minimum(m->config.min_allocatable, &e);
 	if (rc == 0)
 		rc = rules_region(m->config.domain, &m->config.region, &e);
@@ -552,6 +575,7 @@ static void stop(struct master *m, struct listeners *ls)
 	cosmos_free(m->cosmos);
 	exhibitor_free(m->exhibitor);
 	zookeeper_free(m->zookeeper);
+	domains_free(m->domains);
 	secret_store_free(m->secret_store);
 	keyval_free(m->keyval);
 	history_free(m->history);

@@ -46,7 +46,9 @@ struct master_config {
 	char *exhibitor_password;
 	char *tls_cert, *tls_key;
 	bool https_only;
-	char *acme_names, *acme_directory, *acme_contact, *acme_ca;
+	char *acme_names, *acme_directory, *acme_contact, *acme_ca, *acme_dns_hook;
+	char *edge_dir, *adminrouter_ip;
+	bool tls_old_clients;
 	int64_t agent_ping_timeout_us;
 	int64_t max_agent_ping_timeouts;
 	int64_t offer_timeout_us;
@@ -85,6 +87,7 @@ struct master {
 	struct quorum *quorum;
 	struct keyval *keyval;
 	struct secret_store *secret_store;
+	struct domains *domains;
 	struct cosmos *cosmos;
 	struct page *page;
 	struct zookeeper *zookeeper;

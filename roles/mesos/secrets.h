@@ -11,6 +11,8 @@
 
 /* Names with this prefix are not stored secrets but credentials that prove a task's app. */
 #define SECRET_IDENTITY "identity:"
+/* Nor is this one: the keys of all sites, for an edge (roles/discovery/edge_bundle.h). */
+#define SECRET_EDGE "edge:certificates"
 
 /* The service whose secrets a task gets: its or its executor's label DCOS_SPACE, or the framework's name. */
 const char *secrets_space(const mesos_v1_FrameworkInfo *framework, const mesos_v1_TaskInfo *task);

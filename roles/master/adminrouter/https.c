@@ -5,8 +5,12 @@
 #include "net/base/log.h"
 #include "net/http/both.h"
 #include "net/tls/alpn_proof.h"
+#include "net/tls/public.h"
+#include "roles/master/adminrouter/behind_edge.h"
+#include "roles/master/domains/domains.h"
 #include "roles/master/iam/iam.h"
 #include "roles/node/identity/server_cert.h"
+#include "store/cluster_id.h"
 
 #define RENEW_US (SERVER_CERT_DAYS / 3 * DAY)
 #define LOOK_US HOUR                     /* also the interval for reloading certificate files */
@@ -27,21 +31,43 @@ struct https {
 	size_t strict_count;
 	struct tls_ctx *tls;
 	struct public_cert *public;          /* owned; NULL: ACME is off */
+	struct behind_edge *edge;            /* owned; NULL: this is no server */
+	bool named;                          /* `tls` was made for names of the cluster */
 	struct loop_timer timer;
 	int64_t made_us;                     /* wall clock, as the certificate expires by it */
 };
+
+/* Add the certificates that the cluster keeps for its own names. The operator's file wins. */
+static void add_cluster_names(const struct https *h, struct tls_ctx *tls)
+{
+	const struct domains *d = h->master->domains;
+	for (struct str rest = str_of(domains_bundle(d)->names); rest.len > 0; ) {
+		AUTO_FREE char *name = str_dup(str_trim(str_cut(&rest, ',')));
+		const char *pem = domains_pem(d, name);
+		struct err e;
+		if (!pem || (h->config.cert_file && tls_ctx_covers(tls, str_of(name))))
+			continue;
+		if (tls_ctx_share_cert(tls, h->tls, pem, &e) != 0)
+			LOG(WARN, "cannot use the certificate of a name", "name=%s reason=\"%s\"", name, e.text);
+	}
+}
 
 /* Create the TLS context. Our own certificate covers DC/OS' names and this machine's. */
 static int make_tls(const struct https *h, struct tls_ctx **out, struct err *e)
 {
 	struct node *n = &h->master->node;
-	AUTO_FREE char *names = xasprintf("%s,%s,master.mesos,leader.mesos,marathon.mesos,localhost,127.0.0.1",
-					  n->ip, n->hostname);
+	AUTO_BUF struct buf all = BUF_INIT;
+	(void)buf_printf(&all, "%s,%s,master.mesos,leader.mesos,marathon.mesos,localhost,127.0.0.1", n->ip, n->hostname);
+	if (h->master->config.edge_dir || h->master->config.adminrouter_ip)
+		behind_edge_addresses(n, &all);
+	const char *names = buf_cstr(&all);
 	int rc = h->config.cert_file ? server_cert_both(n, names, h->config.cert_file, h->config.key_file, out, e)
 				     : server_cert_new(n, names, out, e);
 	struct err why = { 0 };
 	if (rc == 0 && public_cert_add(h->public, *out, &why) != 0)
 		LOG(WARN, "cannot use the certificate from ACME", "reason=\"%s\"", why.text);
+	if (rc == 0)
+		add_cluster_names(h, *out);
 	return rc;
 }
 
@@ -62,6 +88,19 @@ static void renew(void *arg)
 	h->made_us = loop_unix_us(h->master->node.loop);
 }
 
+static void on_domains(void *arg)
+{
+	struct https *h = arg;
+	const bool named = domains_bundle(h->master->domains)->names != NULL;
+	const char *cluster = store_cluster_id(h->master->store);       /* known from the first call on, unless it is new */
+	tls_admit_old_clients(h->master->config.tls_old_clients || (cluster[0] && !cluster_id_has_safe_defaults(cluster)));
+	if (named || h->named)
+		renew(h);
+	h->named = named;
+	if (h->edge)
+		behind_edge_publish(h->edge);
+}
+
 static void prove(void *arg, const char *cert_pem, const char *key_pem)
 {
 	const struct https *h = arg;
@@ -75,12 +114,17 @@ static void on_timer(struct loop_timer *t)
 	struct https *h = container_of(t, struct https, timer);
 	int64_t age_us = loop_unix_us(t->loop) - h->made_us;     /* negative: the clock was set back */
 	loop_timer_start(t->loop, t, LOOK_US, on_timer);
-	if (h->config.cert_file || age_us < 0 || age_us >= RENEW_US)
+	if (h->config.cert_file || h->named || h->edge || age_us < 0 || age_us >= RENEW_US)
 		renew(h);
 }
 
-static int address_of(const struct master *m, uint16_t port, struct sock_addr *out, struct err *e)
+int https_address(const struct master *m, uint16_t port, struct sock_addr *out, struct err *e)
 {
+	const struct master_config *c = &m->config;
+	if (c->adminrouter_ip && !cstr_eq(c->adminrouter_ip, "0.0.0.0") && !cstr_eq(c->adminrouter_ip, m->node.ip))
+		return err_set(e, E_USAGE, "other nodes need Admin Router at %s: give --adminrouter-ip 0.0.0.0", m->node.ip);
+	if (c->adminrouter_ip && (port == c->adminrouter_port || port == c->adminrouter_tls_port))
+		return sock_addr_parse(out, c->adminrouter_ip, port, e);
 	return sock_addr_parse(out, m->node.config->ip ? m->node.ip : "0.0.0.0", port, e);
 }
 
@@ -95,11 +139,11 @@ int https_listen(struct master *m, const struct http_routes *routes, const struc
 		return err_set(e, E_USAGE, "--tls-cert and --tls-key must be given together");
 	struct https *h = xcalloc(1, sizeof(*h));
 	*h = (struct https){ .master = m, .config = *c, .made_us = loop_unix_us(m->node.loop) };
-	if (c->public.hosts && c->public.hosts[0])
+	if (c->public.hosts && c->public.hosts[0] && !m->config.edge_dir)
 		h->public = public_cert_new(m, &c->public, renew, prove, h);
 	int rc = make_tls(h, &h->tls, e);
 	if (rc == 0)
-		rc = address_of(m, c->port, &a, e);
+		rc = https_address(m, c->port, &a, e);
 	if (rc != 0) {
 		https_free(h);
 		return rc;
@@ -110,6 +154,7 @@ int https_listen(struct master *m, const struct http_routes *routes, const struc
 		return 0;
 	}
 	loop_timer_start(m->node.loop, &h->timer, LOOK_US, on_timer);
+	domains_follow(m->domains, on_domains, h);
 	*out = h;
 	return 0;
 }
@@ -121,6 +166,16 @@ void https_also(struct https *h, struct http_server *s)
 	http_server_take_tls(s, h->tls);
 }
 
+int https_behind_edge(struct https *h, const struct http_routes *routes, struct http_server **out, struct err *e)
+{
+	int rc = behind_edge_listen(h->master, routes, &h->edge, e);
+	if (rc != 0)
+		return rc;
+	*out = behind_edge_server(h->edge);
+	https_also(h, *out);
+	return 0;
+}
+
 static void open_strict_ports(void *arg)
 {
 	struct https *h = arg;
@@ -130,7 +185,7 @@ static void open_strict_ports(void *arg)
 		struct err e = { 0 };
 		if (p->port == 0)
 			continue;
-		if (address_of(h->master, p->port, &a, &e) == 0 &&
+		if (https_address(h->master, p->port, &a, &e) == 0 &&
 		    http_listen(h->master->node.loop, &a, NULL, p->routes, &p->server, &e) == 0)
 			https_also(h, p->server);
 		else
@@ -157,6 +212,8 @@ void https_free(struct https *h)
 	iam_on_policy(h->master->iam, NULL, NULL);
 	for (size_t i = 0; i < h->strict_count; i++)
 		http_server_free(h->strict[i].server);
+	domains_follow(h->master->domains, NULL, NULL);
+	behind_edge_free(h->edge);
 	public_cert_free(h->public);
 	http_server_free(h->server);
 	tls_ctx_free(h->tls);

@@ -15,6 +15,8 @@ struct https_config {
 	struct public_cert_config public;
 };
 
+/* Where the master listens on one of its HTTP or HTTPS ports. */
+int https_address(const struct master *m, uint16_t port, struct sock_addr *out, struct err *e);
 /*
  * Listen on the TLS port. A port in use is only logged, because earlier versions did not need it.
  * E_INVALID if the given certificate is invalid.
@@ -27,5 +29,7 @@ void https_also(struct https *h, struct http_server *s);
  * agent on this machine. Port 0: none. `routes` is borrowed.
  */
 void https_when_strict(struct https *h, uint16_t port, const struct http_routes *routes);
+/* Also serve what this machine's edge passes on (behind_edge.h). *out is borrowed. */
+int https_behind_edge(struct https *h, const struct http_routes *routes, struct http_server **out, struct err *e);
 struct http_server *https_server(struct https *h);   /* borrowed */
 void https_free(struct https *h);                    /* NULL ok */

@@ -47,6 +47,17 @@ static void add_app(struct edge_table *t, const struct spec *s)
 	edge_table_app(t, &in);
 }
 
+void warnings_table(struct marathon *ma, const char *groups, struct edge_table *out)
+{
+	edge_table_init(out, &(struct edge_options){ .groups = groups });
+	map_each(&ma->apps, entry) {
+		const struct app *app = entry->value;
+		if (app->spec && app->spec->edge_labels)
+			add_app(out, app->spec);
+	}
+	edge_table_finish(out);
+}
+
 static const struct edge_table *table_of(struct marathon *ma, const char *group)
 {
 	if (ma->warnings && strcmp(ma->warnings->group, group) == 0)
@@ -54,14 +65,7 @@ static const struct edge_table *table_of(struct marathon *ma, const char *group)
 	warnings_forget(ma);
 	ma->warnings = xcalloc(1, sizeof(*ma->warnings));
 	ma->warnings->group = xstrdup(group);
-	struct edge_options options = { .groups = ma->warnings->group };
-	edge_table_init(&ma->warnings->table, &options);
-	map_each(&ma->apps, entry) {
-		const struct app *app = entry->value;
-		if (app->spec && app->spec->edge_group)
-			add_app(&ma->warnings->table, app->spec);
-	}
-	edge_table_finish(&ma->warnings->table);
+	warnings_table(ma, group, &ma->warnings->table);
 	return &ma->warnings->table;
 }
 

@@ -5,12 +5,27 @@
 
 #include "net/base/map.h"
 #include "net/json.h"
+#include "roles/mesos/secrets.h"
 
 #define MILLI_MAX 1e15     /* in thousandths: far above any machine, far below INT64_MAX */
 
 static int64_t milli(yyjson_val *app, const char *member)
 {
 	return llround(MIN(json_num(app, member, 0) * 1000, MILLI_MAX));
+}
+
+static void read_edge(struct spec *s, yyjson_val *app)
+{
+	yyjson_val *labels = yyjson_obj_get(app, "labels"), *volumes = json_at(app, "container.volumes"), *key, *row;
+	size_t i, n;
+	s->edge_group = arena_strdup(&s->arena, json_str(labels, "HAPROXY_GROUP", NULL));
+	yyjson_obj_foreach(labels, i, n, key, row)
+		s->edge_labels |= cstr_starts(yyjson_get_str(key), "HAPROXY_") && yyjson_is_str(row);
+	yyjson_arr_foreach(volumes, i, n, row) {
+		yyjson_val *secret = yyjson_obj_get(yyjson_obj_get(app, "secrets"), json_str(row, "secret", ""));
+		if (cstr_eq(json_str(secret, "source", NULL), SECRET_EDGE))
+			s->certified_groups = arena_strdup(&s->arena, json_str(labels, "DCOS_EDGE_GROUPS", "external"));
+	}
 }
 
 static int64_t seconds(yyjson_val *app, const char *path)
@@ -246,7 +261,7 @@ static void read_definition(struct spec *s, yyjson_val *app)
 	s->unreachable_kept = yyjson_is_str(yyjson_obj_get(app, "unreachableStrategy"));
 	s->inactive_after_us = seconds(app, "unreachableStrategy.inactiveAfterSeconds");
 	s->expunge_after_us = seconds(app, "unreachableStrategy.expungeAfterSeconds");
-	s->edge_group = arena_strdup(&s->arena, yyjson_get_str(yyjson_obj_get(yyjson_obj_get(app, "labels"), "HAPROXY_GROUP")));
+	read_edge(s, app);
 	s->managed_by = arena_strdup(&s->arena, json_str(app, "managedBy", NULL));
 	const char *executor = json_str(app, "executor", "");
 	s->executor = *executor && !cstr_eq(executor, "//cmd") ? arena_strdup(&s->arena, executor) : NULL;

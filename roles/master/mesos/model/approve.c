@@ -57,6 +57,13 @@ static void check_secret(void *arg, mesos_v1_Secret *s)
 				     absolute(c->arena, s->reference->name), &c->err);
 }
 
+/* The keys of all sites belong to no app. */
+static void check_edge_secret(void *arg, mesos_v1_Secret *s)
+{
+	if (s->reference && cstr_eq(s->reference->name, SECRET_EDGE))
+		check_secret(arg, s);
+}
+
 /*
  * A scheduler chooses the labels and the id that make a task part of an app. To get that app's
  * secrets, it needs the permission for the app or for each secret.
@@ -69,8 +76,8 @@ static int approve_app(const struct subject *who, const mesos_v1_FrameworkInfo *
 	struct secrets_check c = { who, secrets_app(&a, framework, task), &a, { 0 } };
 	if (app && access_approve(who, ACTION_RUN_APP, app, e) != 0)
 		return e->code;
-	if (!access_approves(who, ACTION_RUN_APP, c.space))
-		secrets_each(mesos_v1_TaskInfo_fields, task, check_secret, &c);
+	bool owns_app = access_approves(who, ACTION_RUN_APP, c.space);
+	secrets_each(mesos_v1_TaskInfo_fields, task, owns_app ? check_edge_secret : check_secret, &c);
 	*e = c.err;
 	return e->code;
 }

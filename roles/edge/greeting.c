@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Decides who serves an accepted connection. Where that depends on its first bytes, they are read
+ * by peeking, so the socket can still go to TLS or to another process.
+ *
+ *   PROXY, if a balancer sends that --> NAME, on a server --> a connection or a relay
+ *                                         `--one of the cluster's--> PASS to Admin Router
+ */
+#include <errno.h>
+
+#include "net/sock_pass.h"
+#include "roles/edge/edge_int.h"
+#include "roles/edge/hello.h"
+
+#define PROXY_PATIENCE_US (3 * SEC)
+#define PASS_AGAIN_US     (20 * MSEC) /* while Admin Router's queue is full */
+#define PEEK_BYTES        (17 * KIB)  /* a whole TLS record */
+
+enum greeting_state { GREETING_PROXY, GREETING_NAME, GREETING_PASS };
+
+struct greeting {
+	struct list link;         /* in edge.greetings */
+	struct edge_front *front; /* holds a reference */
+	enum greeting_state state;
+	int fd; /* owned; -1: handed on */
+	struct edge_client client;
+	size_t seen; /* bytes that were too few */
+	int64_t since_us;
+	struct loop_fd *watch;
+	struct loop_timer timer;
+};
+
+static void greeting_step(struct greeting *g);
+
+/* Takes ownership of `fd`. */
+static void serve(struct edge_front *f, int fd, struct edge_client client)
+{
+	struct sock_addr own;
+	if (client.to_port == 0 && sock_local_addr(fd, &own, NULL) == 0) {
+		client.to = edge_client_of(&own).ip;
+		client.to_port = f->port;
+	}
+	if (f->kind == FRONT_SERVICE && !f->svc->http)
+		edge_relay_accept(f, fd, &client);
+	else
+		edge_conn_new(f, fd, &client);
+}
+
+static void greeting_free(struct greeting *g)
+{
+	struct edge *e = g->front->edge;
+	loop_fd_free(g->watch);
+	if (g->fd >= 0)
+		(void)close(g->fd);
+	loop_timer_stop(&g->timer);
+	list_remove(&g->link);
+	edge_front_unref(g->front);
+	free(g);
+	e->counts->connections--;
+	edge_accept_again(e);
+}
+
+static void greeting_on_bytes(struct loop_fd *w, int events UNUSED)
+{
+	greeting_step(loop_fd_arg(w));
+}
+static void greeting_on_pause(struct loop_timer *t)
+{
+	greeting_step(container_of(t, struct greeting, timer));
+}
+static void greeting_on_late(struct loop_timer *t)
+{
+	greeting_free(container_of(t, struct greeting, timer));
+}
+
+/* Report the socket as readable only when it holds more than `seen` bytes. */
+static void set_seen(struct greeting *g, size_t seen)
+{
+	const int bytes = (int)seen + 1;
+	if (seen != g->seen)
+		(void)setsockopt(g->fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof(bytes));
+	g->seen = seen;
+}
+
+/* The next owner finds the socket as it was accepted. */
+static void stop_watching(struct greeting *g)
+{
+	set_seen(g, 0);
+	loop_fd_free(MOVE(g->watch));
+}
+
+static void greeting_serve(struct greeting *g)
+{
+	stop_watching(g);
+	/* a closed front does not follow new certificates */
+	if (!g->front->tls || list_linked(&g->front->link))
+		serve(g->front, MOVE_FD(g->fd), g->client);
+	greeting_free(g);
+}
+
+static bool needs_name(const struct edge_front *f)
+{
+	return f->kind == FRONT_VHOST && f->edge->router_fd >= 0;
+}
+
+static void await_name(struct greeting *g)
+{
+	const struct edge *e = g->front->edge;
+	g->state = GREETING_NAME;
+	loop_timer_start_lazy(e->loop, &g->timer, e->times.head_us, greeting_on_late);
+}
+
+/* If the master is down, the edge answers, and says so. */
+static void pass(struct greeting *g)
+{
+	const struct edge *e = g->front->edge;
+	g->state = GREETING_PASS;
+	stop_watching(g);
+	if (sock_pass(e->router_fd, &e->router, g->fd, STR("+")))
+		greeting_free(g);
+	else if (errno == EAGAIN && loop_now_us(e->loop) < g->since_us + e->times.head_us)
+		loop_timer_start(e->loop, &g->timer, PASS_AGAIN_US, greeting_on_pause);
+	else if (
+		g->front->tls) /* clients try another master, but not after a foreign certificate */
+		greeting_free(g);
+	else
+		greeting_serve(g);
+}
+
+/* Like read_name, returns false if more bytes are needed; else g may be gone. */
+static bool read_proxy(struct greeting *g, uint8_t *bytes, size_t len)
+{
+	const int taken = edge_proxy_parse(bytes, len, &g->client);
+	if (taken == 0)
+		return false;
+	set_seen(g, 0);
+	if (taken < 0 || recv(g->fd, bytes, (size_t)taken, MSG_DONTWAIT) != taken)
+		greeting_free(g);
+	else if (needs_name(g->front))
+		await_name(g);
+	else
+		greeting_serve(g);
+	return true;
+}
+
+static bool is_for_router(const struct edge *e, struct str name, struct str target)
+{
+	char text[256];
+	struct str host;
+	const enum edge_owner owner = edge_bundle_owner(&e->bundle, name);
+	if (e->router_fd < 0 || owner == EDGE_OWNER_APPS || edge_is_ready_path(target))
+		return false;
+	return owner == EDGE_OWNER_CLUSTER || !edge_host(name, text, sizeof(text), &host) ||
+	       !map_find(&e->table.by_host, host);
+}
+
+static bool read_name(struct greeting *g, struct str bytes)
+{
+	struct str name, target = STR("");
+	const enum edge_hello hello = g->front->tls ? edge_hello_tls(bytes, &name)
+						    : edge_hello_http(bytes, &name, &target);
+	if (hello == EDGE_HELLO_MORE && bytes.len < PEEK_BYTES)
+		return false;
+	if (hello == EDGE_HELLO_READ && is_for_router(g->front->edge, name, target))
+		pass(g);
+	else
+		greeting_serve(g);
+	return true;
+}
+
+static void greeting_step(struct greeting *g)
+{
+	static uint8_t bytes[PEEK_BYTES];
+	if (g->state == GREETING_PASS) {
+		pass(g);
+		return;
+	}
+	const ssize_t n = recv(g->fd, bytes, sizeof(bytes), MSG_PEEK | MSG_DONTWAIT);
+	if (n < 0 && errno == EAGAIN)
+		return;
+	if (n <= (ssize_t)g->seen) /* readable without new bytes: the client has closed */
+		greeting_free(g);
+	else if (g->state == GREETING_PROXY ? !read_proxy(g, bytes, (size_t)n)
+					    : !read_name(g, str_n((const char *)bytes, (size_t)n)))
+		set_seen(g, (size_t)n);
+}
+
+void edge_greet(struct edge_front *f, int fd, const struct edge_client *peer)
+{
+	struct edge *e = f->edge;
+	if (!f->accept_proxy && !needs_name(f)) {
+		serve(f, fd, *peer);
+		return;
+	}
+	struct greeting *g = xmalloc(sizeof(*g));
+	*g = (struct greeting){
+		.front = f, .fd = fd, .client = *peer, .since_us = loop_now_us(e->loop)
+	};
+	f->refs++;
+	e->counts->connections++;
+	list_push(&e->greetings, &g->link);
+	g->watch = loop_fd_new(e->loop, fd, LOOP_READ, greeting_on_bytes, g);
+	if (f->accept_proxy)
+		loop_timer_start_lazy(e->loop, &g->timer, PROXY_PATIENCE_US, greeting_on_late);
+	else
+		await_name(g);
+}
+
+bool edge_greetings_close(struct edge *e, int64_t before_us)
+{
+	const uint64_t count = e->counts->connections;
+	list_each_safe(&e->greetings, it) {
+		struct greeting *g = list_entry(it, struct greeting, link);
+		if (g->since_us >= before_us)
+			break;
+		greeting_free(g);
+	}
+	return e->counts->connections < count;
+}

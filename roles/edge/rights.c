@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Gives up root before the first client arrives. Workers and later versions inherit the result. */
+#include <errno.h>
+#include <grp.h>
+#include <linux/capability.h>
+#include <linux/filter.h>
+#include <linux/magic.h>
+#include <sys/prctl.h>
+#include <sys/statfs.h>
+#include <sys/syscall.h>
+
+#include "roles/edge/edge_int.h"
+#include "roles/runtime/container/seccomp.h"
+
+#define KEPT (1U << CAP_NET_BIND_SERVICE)
+
+/* A task's secret is a file of its own ramfs, which only its owner can read, now and when it changes. */
+static void take_secrets(const char *files)
+{
+	for (struct str rest = str_of(files); rest.p;) {
+		AUTO_FREE char *path = str_dup(str_trim(str_cut(&rest, ',')));
+		struct statfs fs;
+		if (statfs(path, &fs) == 0 && fs.f_type == RAMFS_MAGIC)
+			(void)!chown(path, EDGE_USER_ID,
+				     EDGE_USER_ID); /* reading it reports a failure */
+	}
+}
+
+static bool change_user(void)
+{
+	int on_parent_death = 0;
+	(void)prctl(PR_GET_PDEATHSIG, &on_parent_death);
+	if (setgid(EDGE_USER_ID) != 0)
+		return errno ==
+		       EINVAL; /* a user namespace with a single user, who is not the real root */
+	return setgroups(0, NULL) == 0 && prctl(PR_SET_KEEPCAPS, 1L) == 0 &&
+	       setuid(EDGE_USER_ID) == 0 && prctl(PR_SET_PDEATHSIG, (long)on_parent_death) == 0;
+}
+
+static bool leave_root(void)
+{
+	struct __user_cap_header_struct head = { .version = _LINUX_CAPABILITY_VERSION_3 };
+	const struct __user_cap_data_struct sets[2] = { { KEPT, KEPT, KEPT } };
+	for (long cap = 0, has; (has = prctl(PR_CAPBSET_READ, cap)) >= 0; cap++)
+		if (has && cap != CAP_NET_BIND_SERVICE && prctl(PR_CAPBSET_DROP, cap) != 0)
+			return false;
+	return change_user() && syscall(SYS_capset, &head, sets) == 0 &&
+	       prctl(PR_CAP_AMBIENT, (long)PR_CAP_AMBIENT_RAISE, (long)CAP_NET_BIND_SERVICE, 0L,
+		     0L) == 0;
+}
+
+/* The profile of containers, not a list of today's calls: a filter outlasts upgrades. */
+static int filter_calls(struct err *e)
+{
+	AUTO_BUF struct buf code = BUF_INIT;
+	int rc = seccomp_compile(&seccomp_default, KEPT, &code, e);
+	const struct sock_fprog program = { (unsigned short)(code.len / sizeof(struct sock_filter)),
+					    (void *)code.data };
+	if (rc == 0 && (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 ||
+			syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC,
+				&program) != 0))
+		rc = err_sys(e, "install the edge's seccomp filter");
+	return rc;
+}
+
+int edge_rights_drop(const char *files, struct err *e)
+{
+	if (geteuid() == 0) {
+		take_secrets(files);
+		if (!leave_root())
+			return err_sys(e, "give up root, which takes the capabilities SETUID, "
+					  "SETGID, SETPCAP and NET_BIND_SERVICE");
+	}
+	return filter_calls(e);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The host names in the apps' definitions, for which certificates are ordered. Leader only. */
+#pragma once
+
+#include "roles/master/marathon/marathon.h"
+
+/* A number, never 0, that changes when a definition that concerns edges does. */
+uint64_t marathon_sites_mark(struct marathon *ma);
+/* Whether an app is an edge that takes the cluster's certificates. */
+bool marathon_sites_have_edge(struct marathon *ma);
+/*
+ * Call fn for each virtual host, maybe several times. automatic: it is to get a certificate,
+ * because its label says so, or it is in the group `external` or in that of such an edge.
+ */
+typedef void marathon_site_fn(void *arg, const char *host, const char *app, bool automatic);
+void marathon_sites_each(struct marathon *ma, marathon_site_fn *fn, void *arg);
