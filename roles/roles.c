@@ -40,6 +40,7 @@ const struct role roles[] = {
 	{ "image",         { NULL },                                     image_main,         "manage local images: pull, push, build, save, load, prune", false },
 	{ "container",     { NULL },                                     container_main,     "manage local containers: run, ps, logs, exec, stop, rm", false },
 	{ "executor",      { NULL },                                     executor_main,      "supervise one container (started by the agent)", true },
+	{ "master-mail",   { NULL },                                     master_mail_main,   "send one alert by e-mail (started by the master)", true },
 	{ "agent-fetch",   { NULL },                                     agent_fetch_main,   "fetch the URIs of one task (started by the agent)", true },
 	{ "agent-image",   { NULL },                                     agent_image_main,   "pull and unpack one image (started by the agent)", true },
 	{ "agent-prune",   { NULL },                                     agent_prune_main,   "remove images that are not used (started by the agent)", true },

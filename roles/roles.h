@@ -51,3 +51,4 @@ int kv_main(int argc, char **argv);          /* roles/cli/kv.c */
 int up_main(int argc, char **argv);          /* roles/cli/up/up.c: `dcos-node up` */
 int down_main(int argc, char **argv);
 int status_main(int argc, char **argv);
+int master_mail_main(int argc, char **argv);

@@ -7,6 +7,7 @@
 
 #include "net/base/time.h"
 #include "net/tls/tls.h"
+#include "roles/node/identity/identity_files.h"
 
 #define IDENTITY   STATE_DIR "/identity"
 #define CERT_FILE  IDENTITY "/cert.pem"
@@ -21,6 +22,7 @@ static int sign_own(const char *name, const char *address, struct err *e)
 	AUTO_FREE char *ca_key = NULL;
 	AUTO_FREE char *request = NULL;
 	AUTO_FREE char *cert = NULL;
+	AUTO_FREE char *alt_names = identity_alt_names(name, address);
 	int rc = file_read(IDENTITY "/key.pem", &key, e);
 	if (rc == 0)
 		rc = file_read(IDENTITY "/ca.pem", &ca, e);
@@ -29,7 +31,7 @@ static int sign_own(const char *name, const char *address, struct err *e)
 	if (rc == 0)
 		rc = pki_csr_new(key, name, &request, e);
 	if (rc == 0)
-		rc = pki_sign(ca, ca_key, request, name, address, CERT_DAYS, &cert, e);
+		rc = pki_sign(ca, ca_key, request, name, alt_names, CERT_DAYS, &cert, e);
 	return rc == 0 ? file_write_text(CERT_FILE, 0644, cert, e) : rc;
 }
 

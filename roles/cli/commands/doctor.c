@@ -3,12 +3,13 @@
  * `dcos node doctor`: reports problems on the nodes and how to fix them. All nodes are queried in
  * parallel; each runs `dcos-node doctor --confined` (roles/log/health/checks_api.c). This command adds
  * what a node cannot detect itself: that it does not answer, or that its clock differs from the
- * master's.
+ * master's. The cluster's list of problems follows.
  */
 #include <stdio.h>
 
 #include "net/base/time.h"
 #include "roles/cli/commands/node_find.h"
+#include "roles/cli/commands/status.h"
 
 #define SKEW_US (5 * SEC)                /* clocks that differ by more are reported */
 #define CHECKS "/system/checks/v1"
@@ -207,6 +208,23 @@ static void report_patient(struct visit *v, const struct patient *p, const struc
 	compare_clocks(v, p, first);
 }
 
+/* Clusters of earlier releases have no such list. A lost node is reported already. */
+static void report_cluster(struct visit *v)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *p;
+	size_t i, n;
+	(void)client_get(v->cli, PROBLEMS_PATH, &a, &(struct err){ 0 });
+	yyjson_arr_foreach(json_at(answer_json(&a), "problems"), i, n, p) {
+		const char *code = json_str(p, "code", "");
+		bool critical = cstr_eq(json_str(p, "severity", ""), "critical");
+		if (!cstr_eq(code, "node-lost"))
+			report(v, &(struct patient){ .name = json_str(p, "object", "") }, code,
+			       critical ? "problem" : "warning", json_str(p, "cause", ""),
+			       json_str(p, "remedy", ""));
+	}
+}
+
 static void report_all(struct visit *v)
 {
 	const struct patient *first = NULL;
@@ -220,6 +238,8 @@ static void report_all(struct visit *v)
 		first = first ? first : p;
 		report_patient(v, p, first);
 	}
+	if (!v->no_agents && v->cli->argc == 0)
+		report_cluster(v);
 	jw_end(&v->w);
 	if (v->cli->flags.json)
 		puts(buf_cstr(&v->json));

@@ -170,9 +170,9 @@ int alerts_send(struct alert_channel *ch, const struct alert_ledger *l, struct a
 	struct alert_message m;
 	const char *cluster = n->config->cluster ? n->config->cluster : "dcos";
 	message_init(&m, r, l, (struct alert_sender){ cluster, loop_unix_us(n->loop) });
-	delivery_start(d, n->loop, al->tls, r, &m, done);
+	int rc = delivery_start(d, n->loop, al->tls, r, &m, done, e);
 	message_fini(&m);
-	return 0;
+	return rc;
 }
 
 static void channel_on_delivery(struct alert_delivery *d, const struct err *e)

@@ -8,11 +8,14 @@
 /* The caller's storage, all zero at first. */
 struct alert_delivery {
 	struct http_call *call;
+	struct child mailer;
+	int said_fd; /* the standard error of the mailer, if `mails` */
+	bool mails;
 	void (*done)(struct alert_delivery *d, const struct err *e); /* NULL: not under way */
 };
 
-/* Copies r and m. `tls` verifies an https URL. `done` runs later, and may free d. */
-void delivery_start(struct alert_delivery *d, struct loop *loop, struct tls_ctx *tls,
-		    const struct alert_receiver *r, const struct alert_message *m,
-		    void (*done)(struct alert_delivery *d, const struct err *e));
+/* Copies r and m. `tls` verifies an https URL. On success `done` runs later, and may free d. */
+int delivery_start(struct alert_delivery *d, struct loop *loop, struct tls_ctx *tls,
+		   const struct alert_receiver *r, const struct alert_message *m,
+		   void (*done)(struct alert_delivery *d, const struct err *e), struct err *e);
 void delivery_cancel(struct alert_delivery *d); /* harmless if it is not under way */

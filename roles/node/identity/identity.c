@@ -170,6 +170,12 @@ static int make_token(struct node *n, const char *ca_pem, struct err *e)
 	return identity_write(n, "token", line, 0600, e);
 }
 
+char *identity_alt_names(const char *name, const char *ip)
+{
+	return xasprintf("%s%sregistry.component.thisdcos.directory%s", ip ? ip : "", ip ? "," : "",
+			 cstr_starts(name, "master/") ? ",master.mesos,leader.mesos" : "");
+}
+
 /* Create this node's key and sign its certificate with the CA. */
 static int make_own(struct node *n, const char *ca_pem, const char *ca_key, struct err *e)
 {
@@ -177,11 +183,12 @@ static int make_own(struct node *n, const char *ca_pem, const char *ca_key, stru
 	AUTO_FREE char *csr = NULL;
 	AUTO_FREE char *cert = NULL;
 	AUTO_FREE char *name = xasprintf("master/%s", n->name);
+	AUTO_FREE char *alt_names = identity_alt_names(name, n->ip);
 	int rc = pki_key_new(&key, e);
 	if (rc == 0)
 		rc = pki_csr_new(key, name, &csr, e);
 	if (rc == 0)
-		rc = pki_sign(ca_pem, ca_key, csr, name, n->ip, IDENTITY_DAYS, &cert, e);
+		rc = pki_sign(ca_pem, ca_key, csr, name, alt_names, IDENTITY_DAYS, &cert, e);
 	if (rc == 0)
 		rc = identity_write(n, "key.pem", key, 0600, e);
 	return rc == 0 ? identity_write(n, "cert.pem", cert, 0644, e) : rc;
@@ -317,7 +324,8 @@ int identity_sign(struct node *n, struct rpc_peer *p, const char *prefix, const 
 		LOG(INFO, "a joining node connects from another address than it reports", "node=%s states=%s signed=%s", in->node,
 		    identity_name_ok(in->ip) ? in->ip : "?", ip);
 	AUTO_FREE char *name = xasprintf("%s%s", prefix, in->node);
-	return pki_sign(n->identity.ca_pem, ca_key, in->csr_pem, name, ip[0] ? ip : NULL, IDENTITY_DAYS, out_cert, e);
+	AUTO_FREE char *alt_names = identity_alt_names(name, ip[0] ? ip : NULL);
+	return pki_sign(n->identity.ca_pem, ca_key, in->csr_pem, name, alt_names, IDENTITY_DAYS, out_cert, e);
 }
 
 int identity_check_token(struct node *n, const char *given, struct err *e)

@@ -16,3 +16,9 @@ int identity_file_read(const char *path, char **out, struct err *e);
 int identity_load(struct node *n, const char *prefix, struct err *e);
 /* On a master: compare a token with the cluster's token for nodes. E_DENIED. */
 int identity_check_token(struct node *n, const char *given, struct err *e);
+
+/*
+ * The names in the certificate of "master/NAME" or "node/NAME": its address (NULL: none) and those
+ * of the registry there. The caller frees them.
+ */
+char *identity_alt_names(const char *name, const char *ip);

@@ -26,7 +26,8 @@ static int sign(struct node *n, const char *request, const char *name, const cha
 		rc = identity_read(n, "ca.key", &ca_key, e);
 	if (rc != 0)
 		return rc;
-	rc = pki_sign_since(n->identity.ca_pem, ca_key, request, name, ip, from_us, IDENTITY_DAYS, out, e);
+	AUTO_FREE char *alt_names = identity_alt_names(name, ip);
+	rc = pki_sign_since(n->identity.ca_pem, ca_key, request, name, alt_names, from_us, IDENTITY_DAYS, out, e);
 	explicit_bzero(ca_key, strlen(ca_key));
 	return rc;
 }

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* From conditions to messages, on a clock that the test moves. */
+#include "roles/master/alerts/message.h"
+#include "tests/lib/test.h"
+
+static struct arena arena = ARENA_INIT;
+static struct alert_receiver receiver;
+static struct alert_ledger ledger;
+static struct problem_list list = { .unix_us = DAY };
+static const struct alert_silence *silences;
+static bool receiver_down;
+static int messages;
+static const char *last;
+
+static void receive_at(const char *json)
+{
+	EQ_INT(receiver_read(&arena, str_of(json), &receiver, NULL), 0);
+}
+
+static void deliver(void)
+{
+	struct alert_message m;
+	message_init(&m, &receiver, &ledger, (struct alert_sender){ "prod", list.unix_us });
+	last = arena_str(&arena, buf_view(&m.body));
+	message_fini(&m);
+	ledger_delivered(&ledger);
+	messages++;
+}
+
+/* Lets time pass while `find` adds problems; NULL: there are none. */
+static void pass(int seconds, void (*find)(void))
+{
+	if (!receiver.host)
+		receive_at("{\"url\": \"https://ntfy.example/topic\"}");
+	for (; seconds > 0; seconds -= 2) {
+		struct problem_list previous = list;
+		problems_init(&list, previous.unix_us + 2 * SEC);
+		if (find)
+			find();
+		problems_settle(&list, &previous);
+		problems_fini(&previous);
+		ledger_update(&ledger, &receiver, &list, silences);
+		if (ledger_has_news(&ledger) && !receiver_down)
+			deliver();
+	}
+}
+
+static void web_down(void)
+{
+	problems_add(&list, PROBLEM_APP_DOWN, "/shop/web", "```<!channel>\r\nBcc: x\x1b[2J");
+}
+
+static void web_crashes(void)
+{
+	problems_add(&list, PROBLEM_APP_CRASHING, "/shop/web", "status 1");
+}
+
+static void node_lost(void)
+{
+	problems_add(&list, PROBLEM_NODE_LOST, "n1", "no answer")->node = "n1";
+}
+
+static void node_lost_with_apps(void)
+{
+	node_lost();
+	for (int i = 0; i < 50; i++)
+		problems_add(&list, PROBLEM_APP_DEGRADED, arena_printf(&list.arena, "/app%d", i),
+			     "1 of 2")
+			->node = "n1";
+}
+
+static void node_reboots(void)
+{
+	node_lost_with_apps();
+	problems_add(&list, PROBLEM_APP_UNPLACED, "/one-per-node", "2 of 3")->lacks_room = true;
+	problems_excuse_node(&list, "n1");
+}
+
+TEST(alerts, an_app_has_the_problem_that_describes_it_best)
+{
+	static const struct {
+		struct app_condition app;
+		enum problem_code code;
+	} rows[] = {
+		{ { .wanted = 2, .ready = 2 }, PROBLEM_NONE },
+		{ { .fails = true }, PROBLEM_NONE },
+		{ { .wanted = 2, .ready = 1 }, PROBLEM_APP_DEGRADED },
+		{ { .wanted = 2 }, PROBLEM_APP_DOWN },
+		{ { .wanted = 2, .deploying = true }, PROBLEM_NONE },
+		{ { .wanted = 2, .deploying = true, .fails = true }, PROBLEM_APP_DOWN },
+		{ { .wanted = 2, .deploying = true, .unplaced = true }, PROBLEM_APP_UNPLACED },
+		{ { 2, 0, .deploying = true, .stalled_us = HOUR }, PROBLEM_APP_DOWN },
+		{ { 2, 2, .deploying = true, .stalled_us = HOUR }, PROBLEM_DEPLOYMENT_STUCK },
+		{ { 2, 2, .fails = true }, PROBLEM_APP_CRASHING },
+		{ { 2, 1, .fails = true, .out_of_memory = true }, PROBLEM_APP_OUT_OF_MEMORY },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		EQ_INT(problem_of_app(&rows[i].app), rows[i].code);
+}
+
+TEST(alerts, an_outage_is_one_message_within_20_seconds_and_one_at_its_end)
+{
+	pass(20, web_down);
+	EQ_INT(messages, 1);
+	pass(20, NULL);
+	pass(600, web_down);
+	EQ_INT(messages, 1);
+	pass(600, NULL);
+	EQ_INT(messages, 2);
+	EQ_STR(last, "resolved: /shop/web app-down\n");
+}
+
+TEST(alerts, flapping_sends_nothing)
+{
+	for (int i = 0; i < 20; i++) {
+		pass(12, web_down);
+		pass(4, NULL);
+	}
+	EQ_INT(messages, 0);
+}
+
+TEST(alerts, growing_worse_is_told_once)
+{
+	for (int i = 0; i < 5; i++) {
+		pass(60, web_crashes);
+		pass(60, web_down);
+	}
+	EQ_INT(messages, 2);
+}
+
+TEST(alerts, a_lost_node_with_50_apps_is_one_message)
+{
+	pass(6, node_lost);
+	pass(120, node_lost_with_apps);
+	EQ_INT(messages, 1);
+	TRUE(cstr_starts(last, "critical: n1 node-lost\n"));
+	HAS(last, "more; see `dcos status`");
+}
+
+TEST(alerts, planned_work_sends_nothing_until_it_is_forgotten)
+{
+	pass(600, node_reboots);
+	pass(40, node_lost_with_apps);
+	pass(60, NULL);
+	EQ_INT(messages, 0);
+	pass(3700, node_reboots);
+	EQ_INT(messages, 1);
+}
+
+TEST(alerts, a_receiver_that_was_down_learns_what_it_missed_from_the_next_leader)
+{
+	AUTO_BUF struct buf stored = BUF_INIT;
+	receiver_down = true;
+	pass(60, web_down);
+	pass(60, NULL);
+	ledger_write(&ledger, &stored);
+	ledger_fini(&ledger);
+	ledger = (struct alert_ledger){ 0 };
+	ledger_read(&ledger, buf_view(&stored));
+	receiver_down = false;
+	pass(60, NULL);
+	EQ_INT(messages, 1);
+	EQ_STR(last, "resolved: /shop/web app-down\n");
+}
+
+TEST(alerts, what_outlasts_a_silence_is_sent)
+{
+	silences = &(struct alert_silence){ "shop", list.unix_us + 100 * SEC, NULL };
+	pass(90, web_down);
+	EQ_INT(messages, 0);
+	pass(20, web_down);
+	EQ_INT(messages, 1);
+}
+
+TEST(alerts, a_group_has_its_apps_and_jobs_only)
+{
+	problems_init(&list, DAY);
+	receive_at("{\"url\": \"http://h\", \"group\": \"shop/\"}");
+	TRUE(receiver_wants(&receiver, problems_add(&list, PROBLEM_APP_DOWN, "/shop/a/b", "-")));
+	TRUE(receiver_wants(&receiver, problems_add(&list, PROBLEM_JOB_FAILED, "shop.a", "-")));
+	FALSE(receiver_wants(&receiver, problems_add(&list, PROBLEM_APP_DOWN, "/shop2/a", "-")));
+	FALSE(receiver_wants(&receiver, problems_add(&list, PROBLEM_APP_DOWN, "/shop.a", "-")));
+	FALSE(receiver_wants(&receiver, problems_add(&list, PROBLEM_NODE_LOST, "shop", "-")));
+}
+
+TEST(alerts, what_a_task_wrote_stays_text_in_a_chat)
+{
+	receive_at("{\"url\": \"https://chat.example/hook\", \"format\": \"slack\"}");
+	pass(20, web_down);
+	EQ_STR(last,
+	       "{\"text\":\"```\\n[prod] critical: /shop/web app-down\\n"
+	       "'''&lt;!channel&gt;  Bcc: x [2J\\n-&gt; run 'dcos explain /shop/web'\\n```\"}");
+}
+
+TEST(alerts, a_wrong_receiver_is_refused_with_its_cause)
+{
+	static const char *const rows[][2] = {
+		{ "{\"url\": \"example.com/hook\"}", "not a URL" },
+		{ "{\"url\": \"ftp://h\"}", "begin it with" },
+		{ "{\"url\": \"http://h\", \"grop\": \"/a\"}", "grop" },
+		{ "{\"url\": \"http://h\", \"format\": \"email\"}", "does not fit" },
+		{ "{\"url\": \"http://h\", \"headers\": [\"A: b\\r\\nC: d\"]}", "one line" },
+		{ "{\"url\": \"smtp://h\"}", "--to" },
+		{ "{\"url\": \"smtp://h\", \"to\": \"a@b\\r\\nDATA\"}", "not an e-mail address" },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct err e = { 0 };
+		EQ_INT(receiver_read(&arena, str_of(rows[i][0]), &receiver, &e), E_INVALID);
+		HAS(e.text, rows[i][1]);
+	}
+}
