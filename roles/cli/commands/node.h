@@ -4,7 +4,7 @@
 
 #include "roles/cli/cli.h"
 
-extern const struct command drain_commands[];
+extern const struct command drain_commands[], reboot_commands[];
 
 int cli_find_agent(struct cli *c, char **out_id, struct err *e); /* the caller frees the ID */
 /* Sends the call `type`. Its member `key` has the agent's ID and whatever `more` writes. */
