@@ -26,6 +26,9 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(APP_UNPLACED,      "app-unplaced",       APP,     "running",  WARNING,  5 * SEC,  "`dcos explain {}` shows what each node lacks") \
 	X(APP_DEGRADED,      "app-degraded",       APP,     "running",  WARNING,  30 * SEC, "run `dcos explain {}`") \
 	X(DEPLOYMENT_STUCK,  "deployment-stuck",   APP,     "running",  WARNING,  0,        "run `dcos explain {}`; `dcos marathon deployment rollback` undoes the change") \
+	X(NO_CERTIFICATE,    "certificate-missing", CLUSTER, "https",   WARNING,  0,        "mend the cause, then run `dcos domain renew {}`") \
+	X(CERT_NOT_RENEWED,  "certificate-not-renewed", CLUSTER, "https", WARNING, 0,       "run `dcos domain renew {}`, or `dcos domain certificate add` for one of your own") \
+	X(CERT_EXPIRED,      "certificate-expired", CLUSTER, "https",   CRITICAL, 0,        "run `dcos domain renew {}`, or `dcos domain certificate add` for one of your own") \
 	X(JOB_FAILED,        "job-failed",         JOB,     "outcome",  WARNING,  0,        "see `dcos job history --failures {}`, then `dcos job run {}`") \
 	X(JOB_MISSED,        "job-missed",         JOB,     "outcome",  WARNING,  0,        "`dcos job run {}` runs it now") \
 	X(NODE_LOST,         "node-lost",          NODE,    "answers",  CRITICAL, 5 * SEC,  "check that the machine is up; if it is gone for good, run `dcos node decommission {}`") \

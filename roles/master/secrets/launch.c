@@ -6,6 +6,7 @@
 #include "net/tls/bcrypt.h"
 #include "net/tls/tls.h"
 #include "proto/cluster.pb.h"
+#include "roles/master/domains/domains.h"
 #include "roles/master/iam/workload.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/secrets/secrets_int.h"
@@ -60,6 +61,18 @@ static int prove(struct lookup *l, mesos_v1_Secret *s, struct err *e)
 	return 0;
 }
 
+/* Who may ask for it is decided with the definition (host_needs.c) or the launch (approve.c). */
+static int give_bundle(struct lookup *l, mesos_v1_Secret *s, struct err *e)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	domains_write_secret(l->secret_store->master->domains, &text);
+	if ((l->bytes += text.len) > LIMIT_TASK_SECRETS_BYTES)
+		return err_set(e, E_TOOBIG, "the task's secrets total more than %d bytes", LIMIT_TASK_SECRETS_BYTES);
+	s->value = arena_new(l->arena, mesos_v1_Secret_Value);
+	s->value->data = pb_bytes_put(l->arena, buf_view(&text));
+	return 0;
+}
+
 /* Replaces a value by its hash. The salt is stable, so a file changes only with its secret. */
 static int hash(struct lookup *l, const char *name, pb_bytes_array_t **value, struct err *e)
 {
@@ -85,6 +98,8 @@ static int look_up(struct lookup *l, mesos_v1_Secret *s, struct err *e)
 		return prove(l, s, e);
 	if (secret_store_is_sealed(l->txn))
 		return err_set(e, E_DENIED, SEALED_TEXT);
+	if (cstr_eq(s->reference->name, SECRET_EDGE))
+		return give_bundle(l, s, e);
 	if (s->reference->key && !cstr_eq(s->reference->key, "bcrypt"))
 		return err_set(e, E_UNSUPPORTED,
 			       "secret '%s' has no keys: remove the key from the reference",

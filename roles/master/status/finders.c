@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/status/finders.h"
 
+#include "roles/master/domains/domains.h"
 #include "roles/master/marathon/problems.h"
 #include "roles/master/mesos/problems.h"
 #include "roles/master/metronome/problems.h"
@@ -12,6 +13,7 @@ static void (*const finders[])(struct master *m, struct problem_list *l) = {
 	mesos_find_problems,
 	marathon_find_problems,
 	metronome_find_problems,
+	domains_find_problems,
 };
 
 void finders_run(struct master *m, struct problem_list *l)

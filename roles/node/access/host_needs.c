@@ -8,6 +8,7 @@
 #include "roles/mesos/capability.h"
 #include "roles/mesos/docker_run.h"
 #include "roles/mesos/sdk.h"
+#include "roles/mesos/secrets.h"
 #include "roles/node/access/permissions.h"
 
 #define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -149,6 +150,19 @@ static bool reads_edge_file(const struct facts *f)
 	return false;
 }
 
+static void find_edge_secret(void *found, mesos_v1_Secret *s)
+{
+	*(bool *)found |= s->reference && cstr_eq(s->reference->name, SECRET_EDGE);
+}
+
+static bool reads_site_keys(const struct facts *f)
+{
+	bool found = false;
+	mesos_v1_TaskInfo task = *f->task;
+	secrets_each(mesos_v1_TaskInfo_fields, &task, find_edge_secret, &found);
+	return found;
+}
+
 /* ---- addresses and names ---- */
 
 static bool is_address(struct str text)
@@ -261,6 +275,8 @@ static const struct feature {
 	  "is not an HTTP or FTP URL, so it is read with the rights of the agent" },
 	{ reads_edge_file,     FILES,      { "the label HAPROXY_n_SSL_CERT" },
 	  "reads a key on the edge's machine" },
+	{ reads_site_keys,     PRIVILEGED, { "the secret " SECRET_EDGE },
+	  "has the private keys of all sites" },
 	{ takes_address,       NAMES,      { "a VIP label" },
 	  "takes an IP address on all nodes; a name such as /GROUP/APP:80 does not" },
 	{ takes_service_name,  NAMES,      { "the label DCOS_SERVICE_NAME" },
