@@ -15,6 +15,7 @@
 #include "roles/agent/peer.h"
 #include "roles/agent/secret_files.h"
 #include "roles/mesos/task_digest.h"
+#include "roles/node/boot.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/presence.h"
@@ -89,6 +90,7 @@ static void fill_digest(struct agent *a, struct arena *arena, dcos_AgentRegister
 static void fill_opening(struct agent *a, struct arena *arena, dcos_AgentRegister *msg)
 {
 	msg->has_tells_open = msg->tells_open = true;
+	msg->has_opens_vhosts = msg->opens_vhosts = true;
 	msg->opening = arena_array(arena, char *, map_count(&a->by_key) + 1);
 	list_each(&a->tasks, it) {
 		struct task *t = list_entry(it, struct task, link);
@@ -453,6 +455,12 @@ static void on_agent_shutdown(struct rpc_peer *p, struct rpc_req *req UNUSED, st
 		begin_ending(a);
 }
 
+static void on_boot(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	struct agent *a = leader_arg(p);
+	boot_serve(&a->node, req, payload);
+}
+
 static const struct rpc_method methods[] = {
 	{ dcos_Method_AGENT_PING,         "agent-ping",         on_ping,                    "rpc:agent" },
 	{ dcos_Method_TASK_LAUNCH,        "task-launch",        on_launch,                  "rpc:agent" },
@@ -464,6 +472,7 @@ static const struct rpc_method methods[] = {
 	{ dcos_Method_FRAMEWORK_MESSAGE,  "framework-message",  on_framework_message,       "rpc:agent" },
 	{ dcos_Method_EXECUTOR_END,       "executor-end",       on_executor_end,            "rpc:agent" },
 	{ dcos_Method_AGENT_SHUTDOWN,     "agent-shutdown",     on_agent_shutdown,          "rpc:agent" },
+	{ dcos_Method_MACHINE_BOOT,       "machine-boot",       on_boot,                    "rpc:agent" },
 	{ dcos_Method_SERVICE_CONNECTION, "service-connection", peer_on_service_connection, "rpc:agent" },
 };
 

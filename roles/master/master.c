@@ -33,11 +33,13 @@
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/secrets/secrets.h"
 #include "roles/master/quorum/quorum.h"
+#include "roles/master/reboot/reboot.h"
 #include "roles/master/status/status.h"
 #include "roles/master/zookeeper/tree.h"
 #include "roles/master/zookeeper/zoo_cfg.h"
 #include "roles/master/zookeeper/zookeeper.h"
 #include "roles/node/access/callers.h"
+#include "roles/node/boot.h"
 #include "roles/node/identity/renewal.h"
 #include "roles/roles.h"
 #include "store/disk.h"
@@ -165,7 +167,14 @@ static void on_secrets_ask(struct rpc_peer *p, struct rpc_req *req, struct str p
 	secret_store_serve(rpc_peer_arg(p), mesos_agent_id(p), req, payload);
 }
 
+static void on_boot(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	struct master *m = rpc_peer_arg(p);
+	boot_serve(&m->node, req, payload);
+}
+
 static const struct rpc_method master_methods[] = {
+	{ dcos_Method_MACHINE_BOOT,      "machine-boot",      on_boot,           "rpc:quorum-write" },
 	{ dcos_Method_VIEW_SUBSCRIBE,    "view-subscribe",    on_view_subscribe, "rpc:view-read" },
 	{ dcos_Method_VIEW_APPLIED,      "view-applied",      on_view_applied,   "rpc:view-read" },
 	{ dcos_Method_WHO_LEADS,         "who-leads",         on_who_leads,      "rpc:view-read" },
@@ -232,6 +241,7 @@ static void on_prepared(void *arg)
 		history_lead(m->history, true);
 		page_lead(m->page, true);
 		status_lead(m->status, true);
+		reboot_lead(m->reboot, true);
 		zookeeper_publish(m->zookeeper, true);
 	}
 	keyval_lead(m->keyval, true);
@@ -255,6 +265,7 @@ static void on_role(void *arg, bool leads)
 		LOG(INFO, "no longer leading", "master=%s ip=%s term=%llu", m->id, m->node.ip, (unsigned long long)store_term(m->store));
 	m->leads = false;
 	zookeeper_publish(m->zookeeper, false);
+	reboot_lead(m->reboot, false);
 	status_lead(m->status, false);
 	history_lead(m->history, false);
 	metronome_lead(m->metronome, false);
@@ -347,6 +358,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	http_routes_add(&ls->adminrouter_routes, history_routes, m->history);
 	http_routes_add(&ls->adminrouter_routes, page_routes, m->page);
 	http_routes_add(&ls->adminrouter_routes, explain_routes, m);
+	http_routes_add(&ls->adminrouter_routes, reboot_routes, m->reboot);
 	status_routes_add(&ls->adminrouter_routes, m->status);
 	exhibitor_routes_add(&ls->exhibitor_routes, m->exhibitor);
 	mesos_serve_drivers(m->mesos, &ls->mesos_routes);
@@ -444,6 +456,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->exhibitor = exhibitor_new(m);
 	m->cosmos = cosmos_new(m);
 	m->page = page_new(m);
+	m->reboot = reboot_new(m);
 	m->status = status_new(m);
 	m->adminrouter = adminrouter_new(m);
 	m->backups = backups_new(m);
@@ -556,6 +569,7 @@ static void stop(struct master *m, struct listeners *ls)
 {
 	if (!m->store)
 		return;                          /* still joining */
+	reboot_lead(m->reboot, false);
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
 	mesos_lead(m->mesos, false);
@@ -571,6 +585,7 @@ static void stop(struct master *m, struct listeners *ls)
 	backups_free(m->backups);
 	adminrouter_free(m->adminrouter);
 	status_free(m->status);
+	reboot_free(m->reboot);
 	page_free(m->page);
 	cosmos_free(m->cosmos);
 	exhibitor_free(m->exhibitor);

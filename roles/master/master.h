@@ -26,6 +26,7 @@ struct zookeeper;
 struct exhibitor;
 struct iam;
 struct overlay;
+struct reboot;
 struct cluster_status;
 
 /* Settings of the ZooKeeper server (zookeeper/). The comments give the names in zoo.cfg. */
@@ -94,6 +95,7 @@ struct master {
 	struct exhibitor *exhibitor;
 	struct iam *iam;
 	struct overlay *overlay;
+	struct reboot *reboot;
 	struct cluster_status *status;
 	char id[37];                   /* uuid of this process; prefix of agent and framework ids */
 	bool leads;

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/reboot/decide.h"
+
+/* The drain's includes the time that jobs get. */
+static const int64_t patience_us[] = {
+	[reboot_Phase_CHECK] = 30 * SEC,
+	[reboot_Phase_DRAIN] = 30 * MINUTE,
+	[reboot_Phase_BOOT] = 15 * MINUTE,
+	[reboot_Phase_RECOVER] = 10 * MINUTE,
+};
+
+static bool risks_majority(const struct reboot_facts *f)
+{
+	return f->votes && reboot_keeps_majority(f->voters) && 2 * f->other_sound_voters <= f->voters;
+}
+
+static bool must_hand_over(const struct reboot_facts *f)
+{
+	return f->phase < reboot_Phase_BOOT && f->leads && reboot_keeps_majority(f->voters);
+}
+
+static const char *before_boot(const struct reboot_facts *f, struct arena *a)
+{
+	if (risks_majority(f))
+		return "another master is down, so the rest would have no majority";
+	if (f->agent_away || !f->boot_known)
+		return "it has not answered";
+	if (must_hand_over(f))
+		return "it still leads the masters";
+	if (f->harmed_app)
+		return arena_printf(a, "%s would be interrupted, which was not in the plan", f->harmed_app);
+	if (f->phase == reboot_Phase_CHECK)
+		return NULL;
+	if (f->agent_occupied)
+		return f->moving_app ? arena_printf(a, "%s has not left it", f->moving_app)
+				     : "its jobs or tasks have not ended";
+	return NULL;
+}
+
+static const char *after_boot(const struct reboot_facts *f)
+{
+	if (f->phase == reboot_Phase_BOOT && !f->rebooted)
+		return "it has not come back";
+	if (f->agent_away)
+		return "its agent is not connected";
+	if (f->master_unsound)
+		return "its master is not working";
+	return f->phase == reboot_Phase_RECOVER && f->agent_deactivated ? "it is deactivated" : NULL;
+}
+
+static const char *obstacle(const struct reboot_facts *f, struct arena *a)
+{
+	const char *why = f->phase < reboot_Phase_BOOT ? before_boot(f, a) : after_boot(f);
+	if (why || f->phase == reboot_Phase_CHECK || f->phase == reboot_Phase_BOOT)
+		return why;
+	if (f->short_app)
+		return arena_printf(a, "%s has too few serving instances", f->short_app);
+	return f->phase_us < REBOOT_NOTICE_US ? "load balancers get time to notice" : NULL;
+}
+
+struct reboot_decision reboot_decide(const struct reboot_facts *f, struct arena *a)
+{
+	if (f->refusal)
+		return (struct reboot_decision){ REBOOT_STOP, f->refusal };
+	const char *why = obstacle(f, a);
+	if (!why)
+		return (struct reboot_decision){ REBOOT_ADVANCE, NULL };
+	if (f->phase_us > patience_us[f->phase])
+		return (struct reboot_decision){ REBOOT_STOP, why };
+	bool hand_over = must_hand_over(f) && f->boot_known && !risks_majority(f);
+	return (struct reboot_decision){ hand_over ? REBOOT_HAND_OVER : REBOOT_WAIT, why };
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The next step in the reboot of one node. Pure and stateless, so a new leader simply continues.
+ *
+ *   CHECK --safe--> DRAIN --empty, apps serve--> BOOT --new boot, connected--> RECOVER --> next node
+ *
+ * A phase that takes too long stops the whole plan, and what it waited for is the reason.
+ */
+#pragma once
+
+#include "net/base/arena.h"
+#include "proto/reboot.pb.h"
+
+#define REBOOT_NOTICE_US (10 * SEC) /* for balancers to drop an edge, and to take it back */
+
+struct reboot_facts {
+	reboot_Phase phase;
+	int64_t phase_us; /* time in this phase */
+
+	size_t voters, other_sound_voters;
+	bool votes, leads;
+	bool master_unsound; /* its master is down or cannot write */
+
+	bool agent_away, agent_occupied, agent_deactivated; /* occupied: not drained */
+	bool boot_known, rebooted;
+	const char *refusal; /* why it cannot reboot, or NULL */
+
+	const char *harmed_app; /* would suffer, and nobody has accepted that; or NULL */
+	const char *moving_app; /* is still on the node; or NULL */
+	const char *short_app;  /* has fewer serving instances than this phase needs; or NULL */
+};
+
+enum reboot_act { REBOOT_WAIT, REBOOT_HAND_OVER, REBOOT_ADVANCE, REBOOT_STOP };
+
+struct reboot_decision {
+	enum reboot_act act;
+	const char *why; /* constant or in the arena; NULL for REBOOT_ADVANCE */
+};
+
+struct reboot_decision reboot_decide(const struct reboot_facts *f, struct arena *a);
+
+/* With fewer than three voters, the masters pause whenever one of them is down. */
+static inline bool reboot_keeps_majority(size_t voters)
+{
+	return voters >= 3;
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Gathers what the masters know about the node whose turn it is. */
+#include "roles/master/marathon/drain.h"
+#include "roles/master/mesos/maintenance.h"
+#include "roles/master/quorum/quorum.h"
+#include "roles/master/reboot/reboot_int.h"
+
+bool reboot_accepts(const reboot_Plan *p, const char *app_id)
+{
+	for (size_t i = 0; i < p->accepted_count; i++)
+		if (cstr_eq(p->accepted[i], app_id))
+			return true;
+	return false;
+}
+
+void reboot_note_apps(struct master *m, reboot_Plan *p, struct arena *a)
+{
+	const char *agent_id = p->nodes[p->finished].agent_id;
+	struct drain_plan drain = drain_plan_of(m->marathon, a, agent_id ? agent_id : "");
+	p->apps = arena_array(a, reboot_App, drain.count + 1);
+	for (p->apps_count = 0; p->apps_count < drain.count; p->apps_count++) {
+		const struct departure *d = &drain.rows[p->apps_count].is;
+		p->apps[p->apps_count] = (reboot_App){
+			.id = (char *)d->spec->id,
+			.drained = departure_remaining(d),
+			.recovered = d->ready_here + d->ready_elsewhere,
+		};
+	}
+}
+
+static void add_masters(struct master *m, const char *ip, struct reboot_facts *f)
+{
+	struct quorum_master all[STORE_MEMBERS_MAX];
+	size_t count = quorum_masters(m->quorum, all);
+	for (size_t i = 0; i < count; i++) {
+		bool sound = all[i].connected && !all[i].trouble[0];
+		f->voters += all[i].voter;
+		if (!cstr_eq(all[i].host, ip)) {
+			f->other_sound_voters += all[i].voter && sound;
+			continue;
+		}
+		f->votes = all[i].voter;
+		f->leads = all[i].self;
+		f->master_unsound = !sound;
+	}
+}
+
+static void add_agent(struct master *m, const reboot_Plan *p, struct arena *a, struct reboot_facts *f)
+{
+	const char *agent_id = p->nodes[p->finished].agent_id;
+	struct agent_standing agent;
+	if (!mesos_standing(m->mesos, agent_id, &agent))
+		f->refusal = "its agent is no longer in the cluster";
+	f->agent_away = !agent.connected;
+	f->agent_occupied = !agent.drained;
+	f->agent_deactivated = agent.deactivated;
+
+	struct drain_plan drain = drain_plan_of(m->marathon, a, agent_id);
+	for (size_t i = 0; i < drain.count; i++) {
+		const struct departure *d = &drain.rows[i].is;
+		if ((departure_is_blocked(d) || departure_has_downtime(d)) && !reboot_accepts(p, d->spec->id))
+			f->harmed_app = d->spec->id;
+		if (departure_goes_first(d))
+			f->moving_app = d->spec->id;
+	}
+}
+
+struct reboot_facts reboot_facts_of(const struct reboot *rb, const reboot_Plan *p, struct arena *a)
+{
+	struct master *m = rb->m;
+	struct reboot_facts f = {
+		.phase = p->phase,
+		/* A new leader knows little at first, so its patience begins anew. */
+		.phase_us = loop_unix_us(m->node.loop) - MAX(p->since_us, m->elected_unix_us),
+		.boot_known = rb->boot[0] != '\0',
+		.rebooted = rb->boot[0] && !cstr_eq(rb->boot, p->boot),
+		.refusal = rb->refusal.code != 0 ? rb->refusal.text : NULL,
+	};
+	add_masters(m, p->nodes[p->finished].ip, &f);
+	if (p->nodes[p->finished].agent_id)
+		add_agent(m, p, a, &f);
+	for (size_t i = 0; i < p->apps_count; i++) {
+		const reboot_App *app = &p->apps[i];
+		int64_t needed = p->phase == reboot_Phase_RECOVER ? app->recovered : app->drained;
+		if (!drain_app_serves(m->marathon, app->id, needed))
+			f.short_app = app->id;
+	}
+	return f;
+}

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Each step reads the stored plan, repeats what its phase asks for, and stores the next phase when it
+ * is due. A phase is thus durable before anything is done for it.
+ */
+#include "net/base/log.h"
+#include "net/protobuf/pb_util.h"
+#include "roles/master/marathon/drain.h"
+#include "roles/master/mesos/maintenance.h"
+#include "roles/master/quorum/quorum.h"
+#include "roles/master/reboot/reboot_int.h"
+
+#define LOOK_US (500 * MSEC)
+#define ASK_US (5 * SEC)
+#define WRITE_US HOUR /* long, so that a slow disk cannot leave the outcome unknown */
+#define PLAN_KEY STR("plan")
+
+static const struct kv_table plan_table = { .name = "reboot", .version = 1 };
+const struct kv_table *const reboot_tables[] = { &plan_table, NULL };
+
+static void reboot_step(struct loop_timer *t);
+
+/* ---- the node's answers ---- */
+
+static void on_answer(struct rpc_call *call, struct str reply, const struct err *e)
+{
+	struct reboot *rb = container_of(call, struct reboot, ask);
+	rb->asking = false;
+	if (e->code == 0)
+		(void)str_put(rb->boot, sizeof(rb->boot), reply);
+	else if (e->code == E_UNSUPPORTED) /* also from an older version */
+		(void)err_set(&rb->refusal, e->code, "the masters cannot reboot it (%s)", e->text);
+}
+
+static void ask(struct reboot *rb, const reboot_Node *node, const char *boot_to_end)
+{
+	struct rpc_peer *peer = NULL;
+	struct err e = { 0 };
+	char id[BOOT_ID_MAX] = "";
+	if (rb->asking)
+		return;
+	if (node->agent_id) {
+		(void)mesos_agent_peer(rb->m->mesos, node->ip, &peer, &e); /* away: asked later */
+	} else if (cstr_eq(node->ip, rb->m->node.ip)) {
+		e.code = boot_ask(&rb->m->node, str_of(boot_to_end), id, &e);
+		on_answer(&rb->ask, str_of(id), &e);
+	} else {
+		peer = quorum_peer(rb->m->quorum, node->ip);
+	}
+	rb->asking = peer != NULL;
+	if (peer)
+		rpc_call_start(peer, &rb->ask, dcos_Method_MACHINE_BOOT, str_of(boot_to_end), ASK_US, on_answer);
+}
+
+static void forget_answers(struct reboot *rb)
+{
+	if (rb->asking)
+		rpc_call_cancel(&rb->ask);
+	rb->asking = false;
+	rb->boot[0] = rb->awaits[0] = '\0';
+	rb->refusal.code = 0;
+}
+
+/* ---- the stored plan ---- */
+
+static int apply_plan(struct kv_txn *txn, struct str payload, const struct op_ctx *ctx UNUSED,
+		      struct buf *reply UNUSED, struct err *e)
+{
+	return kv_put(txn, &plan_table, PLAN_KEY, payload, e);
+}
+
+int reboot_read(struct reboot *rb, struct arena *a, reboot_Plan *out, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct str bytes;
+	*out = (reboot_Plan){ 0 };
+	int rc = store_read(rb->m->store, &txn, e);
+	if (rc == 0)
+		rc = kv_get(txn, &plan_table, PLAN_KEY, &bytes, e);
+	if (rc == 0)
+		rc = pb_read(a, reboot_Plan_fields, bytes, out, e);
+	return rc == E_NOTFOUND ? 0 : rc;
+}
+
+static void on_writer_gone(struct http_req *r)
+{
+	((struct reboot *)r->user)->writer = NULL;
+}
+
+static void answer_writer(struct reboot *rb, const struct err *e)
+{
+	struct http_req *r = MOVE(rb->writer);
+	if (!r)
+		return;
+	r->gone = NULL;
+	if (e->code == 0)
+		http_reply(r, 202, "application/json", STR("{}"));
+	else
+		http_reply_err(r, e);
+}
+
+/* After a failure, the next step decides the same again. */
+static void on_written(struct propose *p, struct str reply UNUSED, const struct err *e)
+{
+	struct reboot *rb = container_of(p, struct reboot, write);
+	answer_writer(rb, e);
+	loop_timer_start(rb->m->node.loop, &rb->look, e->code == 0 ? 0 : LOOK_US, reboot_step);
+}
+
+void reboot_write(struct reboot *rb, reboot_Plan *p, struct http_req *r)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct err e = { 0 };
+	assert(!rb->write.command);
+	loop_timer_stop(&rb->look);
+	rb->writer = r;
+	if (r) {
+		r->user = rb;
+		r->gone = on_writer_gone;
+	}
+	p->since_us = loop_unix_us(rb->m->node.loop);
+	if (pb_write(reboot_Plan_fields, p, &bytes, &e) == 0)
+		store_propose(rb->m->store, rec_Op_OP_REBOOT, buf_view(&bytes), WRITE_US, &rb->write, on_written);
+	else
+		on_written(&rb->write, STR(""), &e);
+	forget_answers(rb);
+}
+
+/* ---- steps ---- */
+
+static void drain(struct reboot *rb, const reboot_Plan *p, const char *agent_id, struct arena *a)
+{
+	if (mesos_set_drained(rb->m->mesos, agent_id, true, &rb->refusal) != 0)
+		return;
+	struct drain_plan plan = drain_plan_of(rb->m->marathon, a, agent_id);
+	for (size_t i = 0; i < plan.count; i++)
+		if (reboot_accepts(p, plan.rows[i].is.spec->id))
+			drain_force(&plan, &plan.rows[i]);
+}
+
+static void reactivate(struct reboot *rb, const reboot_Node *node)
+{
+	struct err e;
+	if (node->agent_id && mesos_set_drained(rb->m->mesos, node->agent_id, false, &e) != 0)
+		LOG(WARN, "node stays drained", "ip=%s error=\"%s\"", node->ip, e.text);
+}
+
+void reboot_undo_drain(struct reboot *rb, const reboot_Plan *p)
+{
+	if (p->phase == reboot_Phase_DRAIN || (p->phase == reboot_Phase_BOOT && rb->refusal.code != 0))
+		reactivate(rb, &p->nodes[p->finished]);
+}
+
+static void pursue_phase(struct reboot *rb, const reboot_Plan *p, struct arena *a)
+{
+	const reboot_Node *node = &p->nodes[p->finished];
+	if (p->phase == reboot_Phase_DRAIN && node->agent_id)
+		drain(rb, p, node->agent_id, a);
+	if (p->phase == reboot_Phase_RECOVER)
+		reactivate(rb, node);
+	else
+		ask(rb, node, p->phase == reboot_Phase_BOOT ? p->boot : "");
+}
+
+static void advance(struct reboot *rb, reboot_Plan *p, struct arena *a)
+{
+	if (p->phase == reboot_Phase_CHECK)
+		reboot_note_apps(rb->m, p, a);
+	if (p->phase == reboot_Phase_DRAIN) {
+		LOG(INFO, "node reboots", "ip=%s", p->nodes[p->finished].ip);
+		p->boot = rb->boot;
+	}
+	p->finished += p->phase == reboot_Phase_RECOVER;
+	p->phase = (p->phase + 1) % _reboot_Phase_ARRAYSIZE;
+	reboot_write(rb, p, NULL);
+}
+
+static void stop(struct reboot *rb, reboot_Plan *p, const char *why)
+{
+	LOG(ERROR, "reboots stopped", "ip=%s reason=\"%s\"", p->nodes[p->finished].ip, why);
+	reboot_undo_drain(rb, p);
+	p->error = (char *)why;
+	reboot_write(rb, p, NULL);
+}
+
+static void reboot_step(struct loop_timer *t)
+{
+	struct reboot *rb = container_of(t, struct reboot, look);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct err e = { 0 };
+	reboot_Plan p;
+	if (reboot_read(rb, &a, &p, &e) != 0) {
+		LOG(ERROR, "plan of reboots not read", "error=\"%s\"", e.text);
+		return;
+	}
+	if (!reboot_is_running(&p))
+		return;
+	loop_timer_start(rb->m->node.loop, t, LOOK_US, reboot_step);
+	pursue_phase(rb, &p, &a);
+	struct reboot_facts f = reboot_facts_of(rb, &p, &a);
+	struct reboot_decision d = reboot_decide(&f, &a);
+	/* The first step of a phase has only just asked the node. */
+	(void)str_put(rb->awaits, sizeof(rb->awaits), str_of(d.why && f.phase_us >= LOOK_US ? d.why : ""));
+	switch (d.act) {
+	case REBOOT_WAIT:
+		break;
+	case REBOOT_HAND_OVER:
+		quorum_hand_over(rb->m->quorum, "this machine is about to reboot");
+		break;
+	case REBOOT_ADVANCE:
+		advance(rb, &p, &a);
+		break;
+	case REBOOT_STOP:
+		stop(rb, &p, d.why);
+		break;
+	}
+}
+
+/* ---- life cycle ---- */
+
+void reboot_find_problems(struct master *m, struct problem_list *l)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct err e;
+	reboot_Plan p;
+	if (reboot_read(m->reboot, &a, &p, &e) != 0 || p.finished >= p.nodes_count)
+		return;
+	const char *ip = p.nodes[p.finished].ip;
+	if (p.error)
+		problems_add(l, PROBLEM_REBOOT_STOPPED, ip, "reboots stopped at this node: %s", p.error);
+	else if (p.phase != reboot_Phase_CHECK)
+		problems_excuse_node(l, ip);
+}
+
+void reboot_lead(struct reboot *rb, bool leads)
+{
+	static const struct err deposed = {
+		.code = E_TIMEOUT, .text = "this master no longer leads; see `dcos node reboot status`",
+	};
+	if (leads) {
+		loop_timer_start(rb->m->node.loop, &rb->look, 0, reboot_step);
+		return;
+	}
+	loop_timer_stop(&rb->look);
+	propose_cancel(&rb->write);
+	forget_answers(rb);
+	answer_writer(rb, &deposed);
+}
+
+struct reboot *reboot_new(struct master *m)
+{
+	static const struct op_row op = { rec_Op_OP_REBOOT, "node reboot", 4, apply_plan };
+	struct reboot *rb = xcalloc(1, sizeof(*rb));
+	rb->m = m;
+	store_register(m->store, reboot_tables, &op, 1, rb);
+	return rb;
+}
+
+void reboot_free(struct reboot *rb)
+{
+	reboot_lead(rb, false);
+	free(rb);
+}

@@ -1,0 +1,74 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# `dcos node reboot` on machines with systemd: three masters, two of which also run tasks.
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/servers.sh
+servers_start
+LOCAL=(--upstream "$INTERNET" --registry-mirror "http://$INTERNET:5000")
+
+boots() { cat "$SERVERS"/s[123].init; }
+voters_are() { on s1 dcos-node master members --json | jq -e "[.members[] | select(.role == \"voter\")] | length == $1"; }
+has_ended() { sleep 1 && on s3 dcos node reboot status 2>&1 | tee -a "$WORK/progress" | grep -E '^Done|stopped'; }
+
+# Like a browser, it tries the other address only if the first takes no connection.
+ask() {
+	curl -fsS -m 20 --connect-timeout 2 -o /dev/null --resolve "shop.test:80:$(public_ip s1),$(public_ip s2)" \
+		http://shop.test/endpoint0
+}
+
+visit() {
+	until [ -e "$WORK/enough" ]; do
+		ask 2>>"$WORK/failures" || true
+		sleep 0.2
+	done
+}
+
+test_unavoidable_downtime_is_named_and_needs_a_yes() {
+	for name in s1 s2 s3; do server $name; done
+	on s1 dcos-node install server "${LOCAL[@]}"
+	on s1 dcos marathon app add --wait <<-'END'
+		{"id": "db", "cpus": 0.1, "mem": 32, "cmd": "trap 'echo saved >>data/log; exit' TERM; while :; do sleep 0.2; done",
+		 "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 16}}]}}
+	END
+	not on s1 dcos node reboot --all <<<no | tee "$WORK/said"
+	grep '/db .*DOWNTIME' "$WORK/said"
+	grep 'without this master' "$WORK/said"
+	on s1 dcos node reboot status | grep 'No reboot'
+}
+
+test_all_nodes_reboot_in_turn_and_no_request_fails() {
+	on s1 dcos-node install token server | on s2 dcos-node install server "${LOCAL[@]}" --masters 10.9.0.11 --join -
+	on s1 dcos-node install token master |
+		on s3 dcos-node install master "${LOCAL[@]}" --ip 10.9.0.13 --masters 10.9.0.11 --join -
+	eventually 10 voters_are 3
+	on s1 dcos marathon app add --wait <<-END
+		{"id": "shop", "cpus": 0.1, "mem": 32, "healthChecks": [{"protocol": "TCP"}],
+		 "labels": {"HAPROXY_GROUP": "external", "HAPROXY_0_VHOST": "shop.test"},
+		 "container": {"docker": {"image": "mhausenblas/simpleservice:0.3.0"}}}
+	END
+	eventually 5 ask
+	boots >"$WORK/boots"
+	visit &
+	on s1 dcos node reboot --all --yes
+	not on s1 dcos node reboot --all --yes
+	eventually 60 has_ended | grep '3 nodes were rebooted'
+	not grep -xFf "$WORK/boots" <(boots)
+	not grep . "$WORK/failures"
+	[ "$(on s1 dcos task exec db cat data/log </dev/null)" = saved ]
+	[ "$(on s1 dcos node list | grep -c 'agent.* ACTIVE')" = 2 ]
+}
+
+test_a_release_without_reboots_is_then_refused() {
+	on s1 tee older <<-'END'
+		#!/bin/sh
+		[ "$1" = --version ] && echo dcos-node 0.0.9
+	END
+	on s1 chmod +x older
+	not on s1 dcos-node upgrade ./older 2>"$WORK/said"
+	grep 'lacks features .*node reboot.*Nothing was changed' "$WORK/said"
+}
+
+run_tests
+touch "$WORK/enough"
+servers_end
