@@ -160,11 +160,23 @@ static void decline(struct metronome *me, const mesos_v1_Offer *o)
 	(void)job_call(me, &call);         /* logged; the offer times out */
 }
 
+/* Whether tasks have failed there lately, or the agent is due for maintenance. */
+static bool comes_last(struct metronome *me, const mesos_v1_Offer *o)
+{
+	const struct run *next = list_empty(&me->queue) ? NULL : list_entry(me->queue.next, struct run, queued);
+	struct agent_standing agent;
+	(void)mesos_standing(me->master->mesos, o->agent_id->value, &agent);
+	return agent.avoided || agent.in_window || (next && strikes_find(&next->job->strikes, o->agent_id->value, loop_unix_us(me->loop)));
+}
+
 void job_launch_offers(struct metronome *me, const mesos_v1_Offer *offers, size_t count)
 {
 	struct run_size least = { 0 };
+	AUTO_FREE size_t *order = xcalloc(count + 1, sizeof(*order));
+	for (size_t i = 0, front = 0, back = count; i < count; i++)
+		order[comes_last(me, &offers[i]) ? --back : front++] = i;
 	for (size_t i = 0; i < count; i++) {
-		struct launch_batch b = { .me = me, .offer = &offers[i], .cap = TASKS_PER_OFFER };
+		struct launch_batch b = { .me = me, .offer = &offers[order[i]], .cap = TASKS_PER_OFFER };
 		arena_init(&b.arena, ARENA_MAX_DEFAULT);
 		b.tasks = arena_array(&b.arena, mesos_v1_TaskInfo, b.cap);
 		b.rows = arena_array(&b.arena, metronome_Run, b.cap);
@@ -174,7 +186,7 @@ void job_launch_offers(struct metronome *me, const mesos_v1_Offer *offers, size_
 			accept_offer(&b);
 			continue;
 		}
-		decline(me, &offers[i]);
+		decline(me, b.offer);
 		arena_fini(&b.arena);
 	}
 	job_call_want_offers(me);

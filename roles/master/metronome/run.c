@@ -55,6 +55,14 @@ static int64_t timeout_at(const struct run_facts *f)
 	return INT64_MAX;
 }
 
+bool run_has_started(const struct run_facts *f)
+{
+	for (size_t i = 0; i < f->count; i++)
+		if (f->attempts[i].started_us != 0)
+			return true;
+	return false;
+}
+
 /* Also wake at at_us, if that comes first. */
 static struct run_decision wake_by(struct run_decision d, int64_t at_us)
 {
@@ -80,6 +88,8 @@ struct run_decision run_decide(const struct run_facts *f, int64_t unix_us)
 		return fail(f->fault ? f->fault : "it was stopped");
 	if (unix_us >= timeout)
 		return fail("it ran for longer than timeoutSeconds");
+	if (last && unix_us >= due && !run_has_started(f))
+		return fail("its task could not be started within startingDeadlineSeconds");
 	if (last)
 		return wake_by(after_failure(f, last, unix_us), timeout);
 	if (unix_us >= due)

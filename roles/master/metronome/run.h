@@ -35,6 +35,8 @@ struct run_facts {
 	const char *fault;                        /* why it cannot be launched at all, or NULL */
 };
 
+bool run_has_started(const struct run_facts *f);      /* the program of one of its tasks has run */
+
 enum run_act { RUN_WAIT, RUN_LAUNCH, RUN_KILL, RUN_SUCCEED, RUN_FAIL };
 
 struct run_decision {

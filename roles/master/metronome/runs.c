@@ -460,19 +460,12 @@ void run_step(struct run *r)
 	job_call_want_offers(me);
 }
 
-static bool cannot_start(const struct run *r)
-{
-	for (size_t i = 0; i < r->attempt_count; i++)
-		if (r->attempts[i].started_us != 0)
-			return false;
-	return r->attempt_count > 1;
-}
-
 void runs_supersede(struct job *j)
 {
 	list_each_safe(&j->runs, it) {
 		struct run *r = list_entry(it, struct run, link);
-		if (r->due_us == 0 || r->fault || !cannot_start(r))
+		struct run_facts f = run_facts(r);
+		if (r->due_us == 0 || r->fault || f.count < 2 || run_has_started(&f))
 			continue;
 		r->fault = xstrdup("its task could not be started before the next run was due");
 		run_step(r);
