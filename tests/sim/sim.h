@@ -18,6 +18,7 @@
 #include "store/state.h"
 #include "tests/lib/linear.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/figures.h"
 
 #define MS MSEC
 #define SIM_MEMBERS 9
@@ -153,9 +154,6 @@ bool sim_settled(struct sim *s);                     /* all wanted members are i
 
 /* ---- chaos.c ---- */
 
-struct chaos_figures {
-	uint64_t events, crashes, operations, leaders;
-};
 void chaos_run(const struct sim_kind *kind, uint64_t seed, struct chaos_figures *out);   /* sim_fail when something is wrong */
 
 /* ---- mesos_jobs.c ---- */
