@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects when a task without health checks accepts connections. A program needs some time to open
- * its ports, and clients would be refused until then. So a task joins its virtual IPs once the
+ * its ports, and clients would be refused until then. So a task joins its virtual IPs and edges once the
  * kernel lists its ports as listening, or after a few seconds, since a program may open them on
  * demand. The agent never connects to the task to find out.
  */
@@ -12,6 +12,7 @@
 #include "roles/mesos/task.h"
 
 #define WAIT_MAX_US (3 * SEC)
+#define WAIT_REPLACING_US (30 * SEC)     /* its predecessor serves meanwhile */
 #define LOOK_MIN_US (2 * MSEC)
 #define LOOK_MAX_US (50 * MSEC)
 
@@ -42,6 +43,15 @@ static bool ports_listen(const struct task *t)
 	return all;
 }
 
+static int64_t patience_us(const struct task *t)
+{
+	const mesos_v1_Labels *labels = t->info->discovery ? t->info->discovery->labels : NULL;
+	for (size_t i = 0; labels && i < labels->labels_count; i++)
+		if (cstr_eq(labels->labels[i].key, TASK_LABEL_REPLACES))
+			return WAIT_REPLACING_US;
+	return WAIT_MAX_US;
+}
+
 static void on_look(struct loop_timer *timer)
 {
 	struct agent *a = container_of(timer, struct agent, opening_look);
@@ -50,7 +60,7 @@ static void on_look(struct loop_timer *timer)
 		struct task *t = list_entry(it, struct task, opening_link);
 		int64_t age = now - t->opening_since_us;
 		assert(!t->open && age >= 0);
-		if (age >= WAIT_MAX_US || ports_listen(t))
+		if (age >= patience_us(t) || ports_listen(t))
 			opened(t);
 		else
 			pause = MIN(pause, MAX(age / 8, LOOK_MIN_US));
@@ -67,7 +77,7 @@ void opening_watch(struct task *t)
 		return;                          /* an executor may report RUNNING more than once */
 	dcos_ViewName row;
 	task_view_name(&arena, t->info, "", a->node.ip, NULL, false, &row);
-	t->opening_port_count = task_vip_ports(&row, t->container && t->container->network, t->opening_ports, ARRAY_LEN(t->opening_ports));
+	t->opening_port_count = task_published_ports(&row, true, t->container && t->container->network, t->opening_ports, ARRAY_LEN(t->opening_ports));
 	if (t->opening_port_count == 0 || t->info->health_check || t->info->dcos_health_checks_count > 0) {
 		t->open = true;
 		return;

@@ -319,13 +319,22 @@ enum task_rank task_rank(const dcos_ViewName *row)
 
 bool task_takes_connections(const dcos_ViewName *row) { return task_rank(row) >= TASK_RANK_SUSPECT; }
 
-size_t task_vip_ports(const dcos_ViewName *row, bool inside, uint16_t *out, size_t max)
+static bool has_vhost(const dcos_ViewName *row, size_t port_index)
+{
+	AUTO_FREE char *key = row->labels_count > 0 ? xasprintf("HAPROXY_%zu_VHOST", port_index) : NULL;
+	for (size_t i = 0; i < row->labels_count; i++)
+		if (cstr_eq(row->labels[i].key, key))
+			return true;
+	return false;
+}
+
+size_t task_published_ports(const dcos_ViewName *row, bool vhosts, bool inside, uint16_t *out, size_t max)
 {
 	size_t n = 0;
 	for (size_t i = 0; i < row->ports_count && n < max; i++) {
 		const dcos_ViewPort *p = &row->ports[i];
 		bool udp = p->protocol && strcmp(p->protocol, "udp") == 0;
-		if (p->vips_count > 0 && !udp && p->number > 0 && p->number <= UINT16_MAX)
+		if ((p->vips_count > 0 || (vhosts && has_vhost(row, i))) && !udp && p->number > 0 && p->number <= UINT16_MAX)
 			out[n++] = (uint16_t)(inside && p->has_container_port ? p->container_port : p->number);
 	}
 	return n;

@@ -11,6 +11,7 @@
  */
 #define TASK_LABEL_SERVICE_PORT "service-port"
 #define TASK_LABEL_APP_SINCE "app-since-us"
+#define TASK_LABEL_REPLACES "replaces"      /* an instance that serves will stop for this one */
 
 const char *task_state_name(mesos_v1_TaskState s);        /* "TASK_RUNNING" */
 bool task_state_terminal(mesos_v1_TaskState s);
@@ -35,10 +36,10 @@ bool task_has_own_network(const mesos_v1_ContainerInfo *c);
  */
 const char *task_ip(const dcos_ViewName *row, const dcos_ViewPort *p);
 /*
- * List up to `max` TCP ports that have virtual IPs, as container ports if `inside`. Returns their
- * number.
+ * List up to `max` TCP ports that have virtual IPs or, with `vhosts`, a host name at the edge. They
+ * are container ports if `inside`. Returns their number.
  */
-size_t task_vip_ports(const dcos_ViewName *row, bool inside, uint16_t *out, size_t max);
+size_t task_published_ports(const dcos_ViewName *row, bool vhosts, bool inside, uint16_t *out, size_t max);
 /* The name-and-VIP row of a task; memory in the arena, strings borrowed from the inputs. */
 void task_view_name(struct arena *a, const mesos_v1_TaskInfo *task, const char *framework_name, const char *agent_ip,
 		    const mesos_v1_TaskStatus *latest, bool draining, dcos_ViewName *out);

@@ -104,7 +104,7 @@ static void on_look(struct loop_timer *t)
 	ma->leaving_agents = count;
 
 	if (count > 0)
-		drain_plan_all(ma, &round.arena, &round.plans);
+		drain_plan_all(ma, &round.arena, &round.plans, true);
 	map_each(&round.plans, entry) carry_out(ma, entry->value);
 	map_fini(&round.plans);
 	arena_fini(&round.arena);

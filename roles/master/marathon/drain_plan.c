@@ -115,7 +115,7 @@ static void add_rows(struct arena *a, const struct map *plans, struct app *app)
 	}
 }
 
-void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans)
+void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans, bool at_once)
 {
 	struct room_search search = {.arena = a};
 	size_t count;
@@ -126,6 +126,8 @@ void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plan
 	{
 		struct drain_plan *p = entry->value;
 		search.from = p->agent_id;
+		if (!at_once)
+			map_clear(&search.promised);
 		for (size_t i = 0; i < p->count; i++)
 			fill_row(&search, &p->rows[i]);
 	}
@@ -137,7 +139,7 @@ struct drain_plan drain_plan_of(struct marathon *ma, struct arena *a, const char
 	struct drain_plan p = {.agent_id = agent_id};
 	struct map one = {0};
 	(void)map_put_c(&one, agent_id, &p);
-	drain_plan_all(ma, a, &one);
+	drain_plan_all(ma, a, &one, true);
 	map_fini(&one);
 	return p;
 }

@@ -69,6 +69,7 @@ struct seeker {
 	struct spread *spread;
 	struct tally *placed;
 	struct reservation_ids own;
+	bool replaces;                        /* old instances are serving */
 	bool served;                          /* it got an instance in this round */
 };
 
@@ -240,6 +241,7 @@ static bool cut_one(struct launch *l, struct launch_offer *lo, const struct seek
 	lo->cpus_left -= s->cpus_milli;
 	lo->mem_left -= s->mem_milli;
 	*out = new_instance(app, s, lo, &taken, reservation ? reservation->id : NULL);
+	(*out)->replaces = k->replaces;
 	if (!add_start(l, lo, s, *out, &taken))
 		*out = NULL;
 	else
@@ -348,6 +350,8 @@ static struct seeker seeker_of(struct launch *l, const struct spots *all, struct
 		.app = app, .spec = s, .to_launch = to_launch, .spread = spread_new(&l->arena, all, s, placed),
 		.placed = tally_new(s, placed), .own = reservations_free_ids(&l->arena, app),
 	};
+	for (size_t i = 0; i < app->instance_count; i++)
+		k.replaces |= instance_ready(app->instances[i]) && !instance_stays(app->instances[i], s);
 	spread_mind(k.spread, &app->strikes, loop_unix_us(l->ma->loop));
 	return k;
 }

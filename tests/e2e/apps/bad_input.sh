@@ -102,9 +102,9 @@ test_case '--wait gives up when each instance ends right away, and says where to
 		\"artifacts\": [{\"uri\": \"file:///no/such/file\"}]}], \"scheduling\": {\"backoff\": {\"backoff\": 0.3}}}" >"$WORK/crash-pod.json"
 	timeout 300 dcos marathon pod add --wait "$WORK/crash-pod.json" 2>"$WORK/said-of-pod" & pod=$!
 	not timeout 300 dcos marathon app add --wait "$WORK/crash.json" 2>"$WORK/said"
-	grep "in a row ended right away.*dcos explain crash" "$WORK/said"
+	grep "does not come up: .*status 3.*dcos explain /crash" "$WORK/said"
 	not wait $pod
-	grep "in a row ended right away.*dcos explain crash-pod" "$WORK/said-of-pod"
+	grep "does not come up: .*dcos explain /crash-pod" "$WORK/said-of-pod"
 	dcos marathon deployment rollback crash-pod
 	expect 200 DELETE /service/marathon/v2/apps/crash?force=true
 '

@@ -73,12 +73,12 @@ test_case 'an app whose volume is on a drained agent says where, and how it come
 		[{\"containerPath\": \"data\", \"mode\": \"RW\", \"persistent\": {\"size\": 16}}]}}"
 	eventually 20 says db "1 of 1 instance runs"
 	host=$(dcos marathon app show db | jq -r ".tasks[0].host")
-	# A task that is slow to end keeps the agent draining, and reactivating it would be refused.
+	# A task that is slow to end keeps the agent draining.
 	add "{\"id\": \"/slow\", \"cpus\": 0.1, \"mem\": 32, \"taskKillGracePeriodSeconds\": 600,
 		\"constraints\": [[\"hostname\", \"IS\", \"$host\"]],
 		\"cmd\": \"trap : TERM; echo ready; until [ -e go ]; do sleep 0.1; done\"}"
 	eventually 20 eval "dcos task log slow | grep ready"
-	dcos node drain "$host"
+	dcos node drain --force "$host"
 	eventually 30 says db "waiting for its volume on $host, which is still being drained"
 	for sandbox in "$WORK"/state/a?/slave/slaves/*/frameworks/*/executors/slow.*/runs/latest; do
 		touch "$sandbox/go"

@@ -93,14 +93,18 @@ test_case 'nothing moves by itself; a rebalance evens it out' '
 	eventually 10 runs 4
 '
 
-test_case 'when most machines are silent, none is lost, and the lists say so' '
+test_case 'when all machines are silent, none is lost, and the lists say so' '
+	ip link set dcos0-a3 down
 	ip link set dcos0-a1 down
 	ip link set dcos0-a2 down
 	told() { dcos marathon app list 2>&1 | grep "sise.* more than a third of the agents"; }
 	eventually 15 told
 	suspects() { [ "$(dcos node list | grep -c SUSPECT)" = "$1" ]; }
-	eventually 5 suspects 2
+	eventually 5 suspects 3
 	runs 4
+	ip link set dcos0-a3 up
+	lost() { [ "$(dcos node list | grep -c LOST)" = 2 ]; }      # with one that answers, the others count as lost
+	eventually 15 lost
 	ip link set dcos0-a1 up
 	ip link set dcos0-a2 up
 	all_active() { [ "$(dcos node list | grep -c "agent .* ACTIVE")" = 3 ]; }

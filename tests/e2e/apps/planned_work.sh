@@ -126,6 +126,13 @@ test_a_rollback_skips_failed_versions() {
 	nobody_noticed
 }
 
+test_an_update_without_a_health_check_waits_for_a_slow_start() {
+	write_web 0.0.0.0 'sleep 5'
+	jq 'del(.healthChecks)' "$WORK/site/web.JSON" | dcos apply --wait -f -
+	ask
+	nobody_noticed
+}
+
 test_old_instances_that_end_during_a_canary_return_as_the_old_version() {
 	app /worker '{instances: 2, upgradeStrategy: {kind: "canary", observeSeconds: 3600}}' | dcos marathon app add --wait --steady 0
 	old=$(dcos marathon app show worker | jq .version)

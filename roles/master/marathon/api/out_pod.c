@@ -4,6 +4,7 @@
 
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/scheduler/members.h"
+#include "roles/master/marathon/waiting.h"
 #include "roles/mesos/task.h"
 
 static void raw_member(struct jw *w, const char *key, yyjson_val *v)
@@ -243,6 +244,8 @@ void out_pod_status(struct jw *w, const char *key, const struct app *app, unsign
 	}
 	jw_end(w);
 	last_failure(w, &app->failure);
+	if (!(embed & EMBED_STRICT))
+		out_waiting(w, app);
 	jw_time(w, "lastUpdated", changed);
 	jw_time(w, "lastChanged", changed);
 	jw_end(w);

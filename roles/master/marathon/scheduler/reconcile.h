@@ -29,6 +29,7 @@ struct instance {
 	char *reservation;             /* id of its reservation, if it has persistent volumes; else NULL */
 	char *role;                    /* the role its resources are allocated to */
 	bool role_enforced;            /* its group enforces a role; valid only during the launch */
+	bool replaces;                 /* an old instance serves until this one does; likewise */
 	char *config;                  /* its version's lastConfigChangeAt, which scaling does not change */
 	uint32_t *ports;               /* one agent port per app port; 0: it needs none */
 	size_t port_count;

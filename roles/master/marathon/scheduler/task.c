@@ -375,8 +375,10 @@ static mesos_v1_DiscoveryInfo *discovery(struct arena *a, const struct spec *s, 
 	mesos_v1_DiscoveryInfo *d = arena_new(a, mesos_v1_DiscoveryInfo);
 	d->visibility = mesos_v1_DiscoveryInfo_Visibility_FRAMEWORK;
 	d->name = (char *)name;
-	d->labels = task_labels(a, NULL, 3);        /* task_checks may add two */
+	d->labels = task_labels(a, NULL, 4);        /* task_checks may add two */
 	task_add_label(a, d->labels, TASK_LABEL_APP_SINCE, arena_printf(a, "%lld", (long long)s->first_us));
+	if (in->replaces && s->health_check_count == 0)
+		task_add_label(a, d->labels, TASK_LABEL_REPLACES, "true");
 	d->ports = task_discovery_ports(a, s, in, app);
 	return d;
 }

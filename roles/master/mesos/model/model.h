@@ -119,7 +119,7 @@ struct agent {
 	bool changing;                         /* a proposal about it is in flight */
 	bool going;                            /* that proposal marks it gone */
 	bool leaving;                          /* it announced its shutdown (SIGUSR1) */
-	bool tells_open;                       /* sends TASK_OPEN */
+	bool tells_open, opens_vhosts;         /* sends TASK_OPEN; also for ports behind an edge */
 	int64_t turn_us;                       /* its rate-limited re-registration time; 0: unassigned */
 	struct agent_life life, wanted;        /* as recorded; as last proposed */
 	struct deadline drained;               /* ends the wait for acknowledgements when draining */

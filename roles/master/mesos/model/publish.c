@@ -178,7 +178,8 @@ static void note_serving(struct model *m, struct task *t, const dcos_ViewName *r
 static bool opens(const struct task *t, const dcos_ViewName *row)
 {
 	uint16_t port;
-	return t->opening && t->state == mesos_v1_TaskState_TASK_RUNNING && !row->has_healthy && task_vip_ports(row, false, &port, 1) > 0;
+	return t->opening && t->state == mesos_v1_TaskState_TASK_RUNNING && !row->has_healthy &&
+	       task_published_ports(row, t->agent && t->agent->opens_vhosts, false, &port, 1) > 0;
 }
 
 static bool starts(const struct task *t)

@@ -278,6 +278,7 @@ void tasks_opening(struct model *m, struct agent *a, const dcos_AgentRegister *r
 {
 	struct map opening = { 0 };
 	a->tells_open = reg->has_tells_open && reg->tells_open;
+	a->opens_vhosts = reg->opens_vhosts;
 	for (size_t i = 0; i < reg->opening_count; i++)
 		(void)map_put_c(&opening, reg->opening[i], a);
 	list_each(&a->tasks, it) {

@@ -2,7 +2,7 @@
 /* Agents as a table or as a map, and one agent with its tasks; drain, deactivate, plan maintenance. */
 import { html, useMemo, useState, byText, amount, memory, count, when } from '../lib.js';
 import { useLive, forgetNode, changes, nodeState, nodeName, bySort, cluster } from '../live.js';
-import { call, get } from '../api.js';
+import { call, get, marathon } from '../api.js';
 import { link, go, amend, route } from '../router.js';
 import { Page, State, Bar, Menu, Act, Copy, Filter, Facts, Ask, open, toast, fits, useLoad } from '../parts.js';
 import { mayNotDo, mayNotOnNodes } from '../access.js';
@@ -29,14 +29,19 @@ function Volumes({ n, gone }) {
 
 function Drain({ n, close }) {
 	const [grace, setGrace] = useState('60'), [gone, setGone] = useState(false);
+	const path = 'drain?agent=' + encodeURIComponent(agentId(n)), [force, setForce] = useState(false);
+	const blocked = useLoad(() => marathon('GET', path), [n.id]).value?.apps.filter(a => a.blocked).map(a => a.id) || [];
 	return html`
 		<${Ask} title="Drain ${nodeName(n)}?" yes="Drain" close=${close} fields
-				text="Its tasks will stop and restart on other nodes. The node accepts no new tasks until you reactivate it."
-				run=${async () => { await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { seconds: Number(grace) }, mark_gone: gone }); toast(`${nodeName(n)} is being drained`); }}>
+				text="Its services start on other nodes before they stop here. The node accepts no new tasks until you reactivate it."
+				run=${async () => { await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { seconds: Number(grace) }, mark_gone: gone }); if (force) await marathon('POST', path); toast(`${nodeName(n)} is being drained`); }}>
 			<div class="field"><label for="grace">Maximum grace period (seconds)</label><input id="grace" type="number" min="0" required autofocus value=${grace} onInput=${e => setGrace(e.target.value)} />
-				<small>Caps the time that a task gets to shut down (its taskKillGracePeriodSeconds, 3 by default).</small></div>
+				<small>Caps the time that a task gets to shut down (its taskKillGracePeriodSeconds, 3 by default), and that a job gets to finish.</small></div>
 			<label class="check"><input type="checkbox" checked=${gone} onChange=${e => setGone(e.target.checked)} />Remove the node permanently after draining</label>
 			<${Volumes} n=${n} gone=${gone} />
+			${blocked.length > 0 && html`
+				<p class="problem">These services cannot be replaced on another node, so the drain will wait: ${blocked.slice(0, 10).join(', ')}${blocked.length > 10 && ` and ${blocked.length - 10} more`}.</p>
+				<label class="check"><input type="checkbox" checked=${force} onChange=${e => setForce(e.target.checked)} />Stop them anyway</label>`}
 		<//>`;
 }
 

@@ -56,7 +56,7 @@ TEST(marathon_checks, first_health_check_is_mesos_own_and_further_ones_are_ours)
 	EQ_STR(first->http->scheme, "https");
 	EQ_INT(first->grace_period_seconds, 7);
 	EQ_INT(first->interval_seconds, 2);
-	EQ_INT(first->delay_seconds, 2);             /* as Marathon: the interval, at most 5 s */
+	EQ_INT(first->delay_seconds, 0);             /* the grace period forgives early probes */
 	EQ_INT(first->timeout_seconds, 1);
 	EQ_INT(first->consecutive_failures, 4);
 	EQ_INT(tcp->type, mesos_v1_HealthCheck_Type_TCP);
