@@ -377,6 +377,25 @@ static void check_certificate(const struct node *n, struct finding *f)
 		      "`dcos-node install` renews it", "valid until %s", date);
 }
 
+/* Without clusters of its own, root's `dcos` asks the installed master. */
+static void check_logins(const struct node *n, struct finding *f)
+{
+	char *const argv[] = { (char *)"env", (char *)"-i", (char *)"DCOS_DIR=" RUN_DIR "/no-clusters",
+			       (char *)BIN_DIR "/dcos", (char *)"security", (char *)"status", NULL };
+	AUTO_BUF struct buf mode = { .max = 4 * KIB };
+	struct err e = { 0 };
+	char note[128];
+	int status;
+	if (!cstr_eq(n->config->state_dir, "/var/lib/dcos") || !check_serves(n, "master", note) ||
+	    program_output(argv, NULL, SERVICES_TIMEOUT_US, &mode, &status, &e) != 0 || status != 0)
+		found(f, CHECK_SKIP, "", "this check needs root on an installed master");
+	else if (cstr_starts(buf_cstr(&mode), "strict"))
+		found(f, CHECK_OK, "", "every port needs a login");
+	else
+		found(f, CHECK_WARN, "`dcos security enable strict` closes them",
+		      "whoever reaches port 8080, 5050 or 5051 can run commands as root, without a login");
+}
+
 const struct check machine_checks[] = {
 	/* group          what                  fn */
 	{ "Machine",      "user",               check_root },
@@ -403,6 +422,7 @@ const struct check confined_checks[] = {
 };
 const struct check node_checks[] = {
 	{ "This node",    "roles",              check_roles },
+	{ "This node",    "logins",             check_logins },
 	{ "This node",    "crashes",            check_crashes },
 	{ "This node",    "masters",            check_masters },
 	{ "This node",    "certificate",        check_certificate },

@@ -23,11 +23,22 @@
 
 #define CLOSING STATE_DIR "/close-cluster"
 
+static bool is_new(void) { return access(STATE_DIR "/identity/cert.pem", F_OK) != 0; }
+static bool founds(const struct settings *s, enum machine_kind k) { return has_master(k) && !s->masters && is_new(); }
+
+static bool needs_administrator(const struct settings *s, enum machine_kind k)
+{
+	bool unfinished = s->superuser && access(CLOSING, F_OK) == 0;
+	return (founds(s, k) || unfinished) && strcmp(s->security, "disabled") != 0;
+}
+
 /* NAME:HASH, as in /etc/shadow. */
-int close_read_superuser(struct settings *s, struct err *e)
+int close_read_superuser(struct settings *s, enum machine_kind k, struct err *e)
 {
 	AUTO_FREE char *text = NULL;
 	struct str setting;
+	if (!needs_administrator(s, k))
+		return 0;
 	int rc = file_read_given(s->superuser, &text, e);
 	if (rc != 0)
 		return err_wrap(e, "--superuser");
@@ -49,14 +60,11 @@ static int mark_closed(bool closed, struct err *e)
 
 int close_plan(const struct settings *s, enum machine_kind k, struct err *e)
 {
-	bool is_new = access(STATE_DIR "/identity/cert.pem", F_OK) != 0;
-	bool founds = has_master(k) && !s->masters && is_new;
-	bool unfinished = s->superuser && access(CLOSING, F_OK) == 0;
-	bool closes = (founds || unfinished) && strcmp(s->security, "disabled") != 0;
+	bool closes = needs_administrator(s, k);
 	if (!closes && s->superuser && has_master(k))
 		printf("--superuser is ignored: it applies only to a new cluster with logins.\n");
 	/* A node that joins learns from the masters if their cluster is open. */
-	int rc = is_new ? mark_closed(closes || !founds, e) : 0;
+	int rc = is_new() ? mark_closed(closes || !founds(s, k), e) : 0;
 	if (rc != 0 || !closes)
 		return rc;
 	return file_write_text(CLOSING, 0600, s->administrator ? s->administrator : "", e);

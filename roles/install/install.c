@@ -153,8 +153,8 @@ static int check_input(struct settings *s, enum machine_kind before, enum machin
 		rc = recover_check(s, k, before != 0, e);
 	if (rc == 0)
 		rc = settings_complete(s, k, e);
-	if (rc == 0 && s->superuser && has_master(k) && !s->masters)
-		rc = close_read_superuser(s, e);
+	if (rc == 0 && s->superuser)
+		rc = close_read_superuser(s, k, e);
 	if (rc == 0)
 		rc = check_masters(s, e);
 	/* With a key, this machine may be the one that has spent the token. */
@@ -342,6 +342,8 @@ static void print_done(const struct settings *s, enum machine_kind k, double sec
 		printf("%s is %s after %.1f s.\n", s->address, machine_kind_name(k), seconds);
 	if (has_master(k))
 		print_page(s, k);
+	if (s->acme_changed)
+		printf("  HTTPS          keeps its first settings; `dcos domain enable` changes them\n");
 	print_name_servers(s);
 	printf("  status         dcos-node services\n  remove         dcos-node uninstall\n");
 	print_path();

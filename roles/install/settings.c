@@ -148,6 +148,8 @@ static int merge_with_file(struct settings *s, struct err *e)
 		free(s->role_flags);
 		s->role_flags = merged;
 		s->security_changed = strcmp(before.security, s->security) != 0;
+		s->acme_changed = before.acme_contact && (!cstr_eq(before.acme_contact, s->acme_contact) ||
+							  !cstr_eq(before.acme_directory, s->acme_directory));
 	}
 	settings_free(&before);
 	return rc;

@@ -32,7 +32,7 @@ struct settings {
 	char *superuser;       /* file with the administrator's NAME:HASH; "-": stdin */
 	char *administrator;   /* its hash and name, a line each */
 	char *security;        /* mode of a new cluster: "permissive" … */
-	bool security_changed; /* since an earlier installation */
+	bool security_changed, acme_changed; /* since an earlier installation */
 	char *cluster_network; /* FLAG_LIST; see settings_nodes */
 	char *given_public_ip;
 	char *page_names;      /* --domain */
@@ -103,7 +103,7 @@ int recover_state(struct settings *s, struct err *e);
 /* Before the services start, close a new node, and record that a new cluster needs an administrator. */
 int close_plan(const struct settings *s, enum machine_kind k, struct err *e);
 /* Check the file of --superuser and keep its contents. E_INVALID. */
-int close_read_superuser(struct settings *s, struct err *e);
+int close_read_superuser(struct settings *s, enum machine_kind k, struct err *e);
 /* Accept a changed --security only if the running cluster has that mode already. E_USAGE. */
 int close_check_mode(const struct settings *s, struct err *e);
 /* Whether the cluster requires logins, as far as this machine knows. */

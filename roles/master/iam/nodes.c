@@ -45,8 +45,6 @@ static bool refuse(struct node_guard *n, struct rpc_peer *p, const uint8_t key[3
 	if (!policy_revokes(access_policy(n->iam->access), key))
 		return false;
 	(void)rpc_peer_name(p, name, sizeof(name));
-	if (cstr_starts(name, "master/"))        /* only its agent is gone; the quorum removes masters */
-		return false;
 	(void)err_set(&e, E_DENIED,
 		      "%s was removed from the cluster; to rejoin, run `dcos-node install agent` "
 		      "there with a new token",

@@ -37,6 +37,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(NODE_AVOIDED,      "node-avoided",       NODE,    "launches", WARNING,  5 * SEC,  "run `dcos-node doctor` on it; it is tried again within five minutes") \
 	X(REBOOT_STOPPED,    "reboot-stopped",     NODE,    "reboot",   WARNING,  0,        "fix that and repeat `dcos node reboot`, or run `dcos node reboot cancel`") \
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
+	X(PORTS_OPEN,        "ports-open",         CLUSTER, "login",    NOTICE,   0,        "run `dcos security enable strict`, or keep these ports behind a firewall") \
 	X(MASTER_DOWN,       "master-down",        MASTER,  "answers",  WARNING,  5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
 	X(MAJORITY_AT_RISK,  "majority-at-risk",   MASTER,  "answers",  CRITICAL, 5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
 	X(MASTER_READ_ONLY,  "master-read-only",   MASTER,  "store",    CRITICAL, 0,        "free space on its disk: `dcos-node help recovery-disk`")

@@ -2,6 +2,7 @@
 #include "roles/master/status/finders.h"
 
 #include "roles/master/domains/domains.h"
+#include "roles/master/iam/problems.h"
 #include "roles/master/marathon/problems.h"
 #include "roles/master/mesos/problems.h"
 #include "roles/master/metronome/problems.h"
@@ -11,6 +12,7 @@
 /* Each runs on the leader every few seconds. It must be quick and change nothing. */
 static void (*const finders[])(struct master *m, struct problem_list *l) = {
 	quorum_find_problems,
+	iam_find_problems,
 	mesos_find_problems,
 	marathon_find_problems,
 	metronome_find_problems,

@@ -384,12 +384,12 @@ static bool is_own_token(const struct access_door *door, const struct http_req *
 
 /*
  * Return the name of the node that sent this token, or NULL if the token is invalid or the node was
- * removed. A master keeps its key when the agent beside it is marked gone.
+ * removed.
  */
 static const char *node_name(struct access *a, struct str token, int64_t unix_us)
 {
 	const struct proof_signer *s = node_tokens_check(&a->nodes, a->node, token, unix_us);
-	return s && (cstr_starts(s->name, "master/") || !policy_revokes(a->policy, s->key_sha256)) ? s->name : NULL;
+	return s && !policy_revokes(a->policy, s->key_sha256) ? s->name : NULL;
 }
 
 /* ---- deciding ---- */

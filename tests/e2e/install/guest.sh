@@ -61,15 +61,15 @@ test_an_agent_on_a_master_offers_no_port_of_a_component() {
 }
 
 test_a_task_sees_no_keys_and_gets_no_swap() {
-	add look 'find /var/lib/dcos /run/dcos -type f >/tmp/seen; touch /tmp/looked; sleep 600'
-	eventually 10 on m1 test -e /tmp/looked
-	on m1 test ! -s /tmp/seen
+	add look 'find /var/lib/dcos /run/dcos -type f >/root/seen; touch /root/looked; sleep 600'
+	eventually 10 on m1 test -e /root/looked
+	on m1 test ! -s /root/seen
 	on m1 find /sys/fs/cgroup -path '*/dcos/*-*' '(' -name memory.swappiness -o -name memory.swap.max ')' -exec cat {} + | grep -x 0
 	on m1 find /sys/fs/cgroup -path '*/dcos/pids.max' -exec cat {} + | grep -x '[0-9]*'
 }
 
 test_the_task_that_fills_the_disk_is_killed() {
-	add fill 'mkdir /tmp/once && fallocate -l $(($(df -k --output=avail . | tail -n 1) - 20000))k big; sleep 600' '| .mem = 450'
+	add fill 'mkdir /root/once && fallocate -l $(($(df -k --output=avail . | tail -n 1) - 20000))k big; sleep 600' '| .mem = 450'
 	failed() { on m1 dcos marathon app show fill | jq -e '.lastTaskFailure.message | contains("Disk usage")'; }
 	eventually 10 failed
 	on m1 dcos marathon app show look | jq -e '.lastTaskFailure == null'
@@ -94,13 +94,13 @@ test_mapped_ports_return_after_docker_starts_and_after_a_sysctl_reload() {
 }
 
 test_a_shutdown_waits_for_programs_below_a_shell_with_or_without_the_agent() {
-	on m1 tee /tmp/store <<<'trap "sleep 1; touch /tmp/saved; exit" TERM; touch /tmp/up; while :; do sleep 0.2; done'
-	add store 'sh /tmp/store; true'
+	on m1 tee /root/store <<<'trap "sleep 1; touch /root/saved; exit" TERM; touch /root/up; while :; do sleep 0.2; done'
+	add store 'sh /root/store; true'
 	for before in status stop; do
-		eventually 20 on m1 rm /tmp/up
+		eventually 20 on m1 rm /root/up
 		on m1 dcos-node services "$before"
 		on m1 env RUNLEVEL=6 /etc/init.d/dcos-node stop
-		on m1 rm /tmp/saved
+		on m1 rm /root/saved
 		on m1 dcos-node services start
 	done
 }
@@ -109,7 +109,7 @@ test_purging_leaves_nothing_but_backups() {
 	eventually 20 mapped
 	on m1 dcos-node backup --passphrase-file /etc/hostname /var/lib/dcos/monday
 	on m1 dcos-node uninstall --purge | grep /var/lib/dcos/monday
-	on m1 sh -ec 'rm /var/lib/dcos/monday; rmdir /var/lib/dcos'
+	on m1 sh -ec 'rm -r /var/lib/dcos/monday /root/*; rmdir /var/lib/dcos'
 	on m1 grep -x 0 /proc/sys/net/ipv4/ip_forward
 	world | diff "$WORK/before" -
 }
