@@ -11,7 +11,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 
-#include "net/base/closest.h"
 #include "net/base/log.h"
 #include "net/base/read_whole.h"
 #include "net/limits.h"
@@ -22,6 +21,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/state_dir.h"
 #include "roles/roles.h"
+#include "roles/terminal/verb.h"
 
 #define QUIET_US (25 * SEC)              /* watches get a heartbeat every 10 s */
 #define EXIT_NOT_SO 3                    /* the key is missing, or a comparison failed */
@@ -456,14 +456,6 @@ static int help_one(const struct verb *v)
 	return 0;
 }
 
-static bool asks_help(int argc, char **argv)
-{
-	for (int i = 1; i < argc; i++)
-		if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
-			return true;
-	return false;
-}
-
 static int run_verb(const struct verb *v, int argc, char **argv)
 {
 	const struct flag *const tables[] = { v->flags, NULL };
@@ -493,34 +485,15 @@ static int run_verb(const struct verb *v, int argc, char **argv)
 	return code;
 }
 
-static int unknown_verb(const char *word)
-{
-	struct closest c = { .to = str_of(word) };
-	for (size_t i = 0; i < ARRAY_LEN(verbs); i++)
-		closest_try(&c, verbs[i].name);
-	if (word[0] == '-')
-		(void)fprintf(stderr,
-			      "dcos-node kv: flags must follow the verb, as in: dcos-node kv get "
-			      "%s\n",
-			      word);
-	else if (c.word)
-		(void)fprintf(stderr, "dcos-node kv: unknown verb '%s', did you mean %s?\n", word, c.word);
-	else
-		(void)fprintf(stderr,
-			      "dcos-node kv: unknown verb '%s'; `dcos-node kv --help` lists the "
-			      "verbs\n",
-			      word);
-	return 2;
-}
-
 int kv_main(int argc, char **argv)
 {
-	const struct verb *v = NULL;
-	for (size_t i = 0; argc > 1 && i < ARRAY_LEN(verbs) && !v; i++)
-		v = strcmp(argv[1], verbs[i].name) == 0 ? &verbs[i] : NULL;
-	if (asks_help(argc, argv))
+	const struct verb *v = verb_find(VERB_TABLE(verbs), argv[1]);
+	struct err e = { 0 };
+	if (verb_asks_help(argc, argv))
 		return v ? help_one(v) : help_all(stdout);
-	if (!v && argc > 1)
-		return unknown_verb(argv[1]);
+	if (!v && argc > 1) {
+		(void)verb_unknown(VERB_TABLE(verbs), argv[1], &e);
+		return node_die("kv", &e);
+	}
 	return v ? run_verb(v, argc - 2, argv + 2) : help_all(stderr);
 }

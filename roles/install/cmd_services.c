@@ -13,6 +13,7 @@
 #include "roles/install/supervisor.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
+#include "roles/terminal/verb.h"
 
 
 static void write_json(const struct service_state *states, size_t count)
@@ -175,17 +176,14 @@ int services_main(int argc, char **argv)
 	bool only_flag = argc == 2 && strcmp(argv[1], "--json") == 0;
 	const char *word = argc > 1 && !only_flag ? argv[1] : "list";
 	struct err e = { 0 };
-	if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0)
+	const struct verb *v = verb_find(VERB_TABLE(verbs), word);
+	if (verb_asks_help(argc, argv))
 		return help();
-	for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
-		if (strcmp(word, verbs[i].name) != 0)
-			continue;
-		if (argc > 3)
-			(void)err_set(&e, E_USAGE, "unexpected argument '%s'", argv[3]);
-		else
-			(void)verbs[i].fn(argc > 2 || only_flag ? argv[argc - 1] : NULL, &e);
-		return e.code == 0 ? 0 : node_die("services", &e);
-	}
-	(void)err_set(&e, E_USAGE, "unknown command '%s'; see --help", word);
-	return node_die("services", &e);
+	if (!v)
+		(void)verb_unknown(VERB_TABLE(verbs), word, &e);
+	else if (argc > 3)
+		(void)err_set(&e, E_USAGE, "unexpected argument '%s'", argv[3]);
+	else
+		(void)v->fn(argc > 2 || only_flag ? argv[argc - 1] : NULL, &e);
+	return e.code == 0 ? 0 : node_die("services", &e);
 }

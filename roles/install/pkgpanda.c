@@ -6,6 +6,7 @@
 #include "roles/install/install.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
+#include "roles/terminal/verb.h"
 
 static const char usage[] =
 	"Usage: dcos-node pkgpanda list                           list the installed versions\n"
@@ -91,11 +92,9 @@ static const struct verb {
 
 static int run(const char *name, int argc, char **argv, const char *url, struct err *e)
 {
-	const struct verb *v = verbs;
-	while (v < verbs + ARRAY_LEN(verbs) && strcmp(v->name, name) != 0)
-		v++;
-	if (v == verbs + ARRAY_LEN(verbs))
-		return err_set(e, E_USAGE, "unknown command '%s'; see --help", name);
+	const struct verb *v = verb_find(VERB_TABLE(verbs), name);
+	if (!v)
+		return verb_unknown(VERB_TABLE(verbs), name, e);
 	if (v->word && argc == 0)
 		return err_set(e, E_USAGE, "%s: %s is missing%s", name, v->word, strcmp(v->word, "ID") == 0 ? "; `dcos-node pkgpanda list` lists them" : "");
 	if (argc > (v->word ? 1 : 0))
@@ -116,7 +115,7 @@ int pkgpanda_main(int argc, char **argv)
 	struct { char *url; } c = { NULL };
 	struct err e = { 0 };
 	int argi;
-	if (argc < 2 || strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
+	if (argc < 2 || verb_asks_help(argc, argv)) {
 		(void)fputs(usage, argc < 2 ? stderr : stdout);
 		return argc < 2 ? 2 : 0;
 	}

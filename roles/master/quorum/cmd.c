@@ -14,6 +14,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/state_dir.h"
+#include "roles/terminal/verb.h"
 #include "store/disk.h"
 
 #define CONNECT_US (2 * SEC)
@@ -528,19 +529,17 @@ void quorum_command_help(struct buf *out)
 
 bool quorum_command(int argc, char **argv, int *exit_code)
 {
-	const struct master_verb *v = NULL;
+	const struct master_verb *v = verb_find(VERB_TABLE(verbs), argv[1]);
 	struct err e = { 0 };
-	for (size_t i = 0; argc > 1 && i < ARRAY_LEN(verbs) && !v; i++)
-		v = strcmp(argv[1], verbs[i].name) == 0 ? &verbs[i] : NULL;
-	if (!v)
+	if (argc < 2 || argv[1][0] == '-')
 		return false;
-	for (int i = 2; i < argc; i++)
-		if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
-			*exit_code = help(v);
-			return true;
-		}
 	*exit_code = 0;
-	if (run(v, argc - 2, argv + 2, &e) != 0) {
+	if (!v) {
+		(void)verb_unknown(VERB_TABLE(verbs), argv[1], &e);
+		*exit_code = node_die("master", &e);
+	} else if (verb_asks_help(argc, argv)) {
+		*exit_code = help(v);
+	} else if (run(v, argc - 2, argv + 2, &e) != 0) {
 		(void)fprintf(stderr, "dcos-node master %s: %s\n", v->name, e.text);
 		*exit_code = err_exit(e.code);
 	}

@@ -4,12 +4,12 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "net/base/closest.h"
 #include "net/loop/loop.h"
 #include "roles/runtime/cli/attend.h"
 #include "roles/runtime/cli/container_cli.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
+#include "roles/terminal/verb.h"
 
 /* ---- run, start ---- */
 
@@ -283,16 +283,9 @@ int container_main(int argc, char **argv)
 		.volumes = setting("DCOS_VOLUMES_DIR", "/var/lib/dcos/volumes"),
 	};
 	struct err e = { 0 };
-	const struct container_verb *v = NULL;
+	const struct container_verb *v = verb_find(VERB_TABLE(verbs), argv[1]);
 	int code = 0, rc;
 	(void)setlocale(LC_CTYPE, "C.UTF-8");    /* for file names in images */
-	for (size_t i = 0; i < ARRAY_LEN(verbs) && argc > 1; i++)
-		if (strcmp(verbs[i].name, argv[1]) == 0)
-			v = &verbs[i];
-	struct closest c = { .to = str_of(argc > 1 ? argv[1] : "") };
-	for (size_t i = 0; i < ARRAY_LEN(verbs); i++)
-		closest_try(&c, verbs[i].name);
-	const char *near = c.word;
 	const char *first = argc > (v ? 2 : 1) ? argv[v ? 2 : 1] : "";
 	if (strcmp(first, "--help") == 0 || (!v && argc == 1)) {
 		help(v);
@@ -301,8 +294,7 @@ int container_main(int argc, char **argv)
 	if (v && v->runs)
 		seal(argc, argv);
 	if (!v)
-		rc = err_set(&e, E_USAGE, "'%s' is not a verb%s%s%s; `dcos-node container --help` lists them", argv[1], near ? "; did you mean '" : "",
-			     near ? near : "", near ? "'?" : "");
+		rc = verb_unknown(VERB_TABLE(verbs), argv[1], &e);
 	else if (v->runs)
 		rc = v->runs(&dirs, argc - 1, argv + 1, &code, &e);
 	else
