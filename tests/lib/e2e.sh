@@ -187,7 +187,7 @@ run_tests() {
 	done
 }
 
-e2e_where() { echo "${BASH_SOURCE[1]}:${BASH_LINENO[0]}: failed: $BASH_COMMAND" >&2; }
+e2e_where() { echo "failed: ${BASH_COMMAND%%$'\n'*}, in ${FUNCNAME[*]:1}, lines ${BASH_LINENO[*]}" >&2; }
 
 static_case() {                              # NAME SCRIPT
 	if is_static; then test_case "$@"; else echo "skip $name: $1: needs a static executable"; fi

@@ -24,7 +24,6 @@ import stranger
 WORK = Path(sys.argv[1])
 SITE = "shop.example.com"
 DOWNLOAD_SECONDS = 20
-TLS = ssl.create_default_context(cafile=WORK / "authority.pem")
 
 
 def note(who, start, **facts):
@@ -129,6 +128,7 @@ background(http.server.ThreadingHTTPServer(("203.0.113.1", 9099), Receiver).serv
 background(every, 10, snoop)
 while not (WORK / "open").exists():
     time.sleep(0.1)
+TLS = ssl.create_default_context(cafile=WORK / "authority.pem")
 background(every, 4, download)
 background(every, 0.5, buy)
 every(0.05, visit)

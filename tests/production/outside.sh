@@ -110,8 +110,19 @@ no_order_is_lost() {
 	sort "$WORK/stored" "$WORK/given-up" | comm -23 "$WORK/acknowledged" - | sed 's/^/lost: /' | not grep .
 }
 
-pager_is_silent() { seen pager '.[].message' | not grep .; }
-pager_has() { seen pager '.[].message' | jq -es "any($1)"; }
+alerts() { seen pager '.[].message | fromjson.alerts[] | "\(.status) \(.code) \(.object): \(.cause)"'; }
+pager_is_silent() { alerts | not grep ^firing; }
+pager_has() { alerts | grep -E "^firing $1"; }
+
+alert_comes() { # CODE SINCE
+	eventually 30 pager_has "$1"
+	time_is "alert $1" "$(seen pager "map(select(.message | test(\"$1\")))[0].end - $2 | round")" 90
+}
+
+all_alerts_have_ended() {
+	command jq -nRc '[inputs | fromjson? | select(.who == "pager").message | fromjson.alerts[]] |
+		group_by(.kind, .object, .topic)[][-1] | select(.status != "resolved")' "$WORK/observers.log" | not grep .
+}
 
 step() { # NAME: run step_NAME, and judge what must always hold
 	local start=$SECONDS

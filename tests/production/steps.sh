@@ -15,9 +15,12 @@ step_install() {
 	follow_tutorial Install 'Start the database' 'Start the shop'
 	eventually 10 shop /
 	touch "$WORK/open"
+	dcos alert add "http://$INTERNET:9099/pager"
+	dcos alert add --format heartbeat "http://$INTERNET:9099/heartbeat"
 	dcos task exec shop/db psql -U postgres -c "CREATE TABLE pictures AS SELECT n, repeat(md5(n::text), 60) FROM generate_series(1, 100000) n"
 	start_stranger_task
 	nothing_failed
+	pager_is_silent
 	[ "$(certificates_ordered)" = 1 ]
 }
 
@@ -44,6 +47,7 @@ step_grow() {
 	dcos apply -f services --wait
 	all_is_well
 	nothing_failed
+	pager_is_silent
 	[ "$(certificates_ordered)" = 1 ]
 }
 
@@ -51,6 +55,7 @@ step_release() {
 	follow_tutorial 'Ship a version'
 	shop / | grep 'version 2'
 	nothing_failed
+	pager_is_silent
 }
 
 fails_twice() { # CAUSE COMMAND...
@@ -102,6 +107,30 @@ step_drain() {
 	pager_is_silent
 }
 
+step_crowd() {
+	# shellcheck disable=SC2046
+	python3 tests/production/crowd.py "$WORK/authority.pem" $(cut -d' ' -f1 "$WORK/hosts")
+	nothing_failed
+	pager_is_silent
+}
+
+serial_at() { openssl s_client -connect "$(public_ip "$1"):443" -servername "$SITE" </dev/null 2>/dev/null | openssl x509 -noout -serial; }
+serial_is_not() { serial_at "$1" | grep -vx "$2"; }
+edge_has_port() { on "$1" ss -Hltn "sport = $2" | grep .; }
+
+step_edge() {
+	local host before
+	before=$(serial_at "$(<"$WORK/terminal")")
+	dcos domain renew "$SITE"
+	for host in $(servers); do
+		eventually 20 serial_is_not "$host" "$before"
+		on "$host" dcos-node install --role-flag edge.stats-port=9092
+		eventually 10 edge_has_port "$host" 9092
+	done
+	nothing_failed
+	pager_is_silent
+}
+
 step_upgrade() {
 	local host before
 	before=$(web_tasks)
@@ -121,6 +150,67 @@ step_upgrade() {
 	pager_is_silent
 }
 
+login_works() {
+	sed -n "s/^Log in as 'admin' with the password //p" "$WORK/install.log" | jq -R '{uid: "admin", password: .}' |
+		curl -sSfk -m 20 --json @- "https://$(public_ip "$(<"$WORK/terminal")")/acs/api/v1/auth/login" | jq -e 'has("token")'
+}
+
+# An app with an instance on each server, whose crashes cost no visitor anything.
+start_helpers() {
+	dcos marathon app add --wait <<<'{"id": "/shop/helpers", "instances": 3, "cpus": 0.1, "mem": 32, "args": ["sleep", "86400"],
+		"taskKillGracePeriodSeconds": 1, "container": {"docker": {"image": "python:3.13-slim", "forcePullImage": true}}}'
+}
+
+helpers_run_without() { # SERVER
+	dcos marathon task list --json /shop/helpers |
+		jq -e --arg broken "$(private_ip "$1")" 'map(select(.host != $broken and .state == "TASK_RUNNING")) | length == 3'
+}
+
+work_goes_on_without() { # SERVER
+	on "$1" sh -c 'pgrep -fx "sleep 86400" | xargs -r kill -KILL'
+	eventually 20 helpers_run_without "$1"
+	login_works
+	dcos marathon app restart --wait /shop/helpers
+}
+
+fill_disk() { # SERVER
+	local start=$EPOCHSECONDS
+	leave "$1"
+	on "$1" sh -c 'fallocate -l 30G /var/full; cat /dev/zero >>/var/full; true'
+	work_goes_on_without "$1"
+	alert_comes "disk.*$(private_ip "$1")" "$start"
+	on "$1" rm /var/full
+}
+
+step_full_disks() {
+	local host spare
+	mapfile -t spare < <(others "$(server_of /shop/db)")
+	start_helpers
+	[ "$(leader)" = "${spare[0]}" ] || type_in dcos-node master transfer "${spare[0]}"
+	fill_disk "${spare[0]}"
+	[ "$(leader)" != "${spare[1]}" ] || eventually 10 type_in dcos-node master transfer
+	fill_disk "${spare[1]}"
+	dcos marathon app remove --wait /shop/helpers
+	nothing_failed
+}
+
+step_no_pulls() {
+	local host
+	host=$(others "$(server_of /shop/db)" | sed -n 1p)
+	start_helpers
+	on "$host" ufw reject out to "$INTERNET" port 5000
+	work_goes_on_without "$host"
+	on "$host" ufw delete reject out to "$INTERNET" port 5000
+	dcos marathon app remove --wait /shop/helpers
+	nothing_failed
+}
+
+step_calm() {
+	all_is_well
+	eventually 60 all_alerts_have_ended
+	grep -m1 '"who": "heartbeat"' "$WORK/observers.log"
+}
+
 step_power() {
 	local host start
 	host=$(web_server_without_database)
@@ -130,6 +220,7 @@ step_power() {
 	eventually 30 web_runs_without "$host"
 	time_is 'tasks replaced' $((EPOCHSECONDS - start)) 90
 	time_is 'requests failed' "$(seen visitor "(map(select(.error).start) | max // $start) - $start | floor")" 5
+	alert_comes node-lost "$start"
 	start=$EPOCHSECONDS
 	server "$host"
 	all_is_well

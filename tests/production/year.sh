@@ -8,8 +8,8 @@
 . tests/production/team.sh
 . tests/production/steps.sh
 
-routine=(release bad_releases drain upgrade power)
-steps="install reboot grow ${routine[*]}"
+routine=(release bad_releases drain crowd edge upgrade no_pulls full_disks power)
+steps="install reboot grow ${routine[*]} calm"
 case ${STEP:-} in
 '') ;;
 install) steps=install ;;

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+"""crowd.py AUTHORITY ADDRESS...: 300 slow HTTP/2 visitors and 3,000 slow downloads at once.
+
+Fails unless each gets status 200 and keeps receiving.
+"""
+
+import itertools
+import resource
+import socket
+import ssl
+import struct
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+SITE = b"shop.example.com"
+DATA, HEADERS, RESET, SETTINGS, GOAWAY, WINDOW = 0, 1, 3, 4, 7, 8
+STATUS_200 = 0x88
+STREAMS = range(1, 12, 2)
+PIECE = 16384
+addresses = itertools.cycle(sys.argv[2:])
+contexts = {name: ssl.create_default_context(cafile=sys.argv[1]) for name in ("h2", "http/1.1")}
+for name, context in contexts.items():
+    context.set_alpn_protocols([name])
+
+
+def connect(protocol):
+    plain = socket.socket()
+    plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, PIECE)
+    plain.settimeout(60)
+    plain.connect((next(addresses), 443))
+    return contexts[protocol].wrap_socket(plain, server_hostname=SITE)
+
+
+def frame(kind, flags, stream, body=b""):
+    return struct.pack("!IBI", len(body) << 8 | kind, flags, stream) + body
+
+
+def download():
+    connection = connect("http/1.1")
+    connection.sendall(b"GET /catalogue HTTP/1.1\r\nHost: %s\r\n\r\n" % SITE)
+    answer = connection.makefile("rb")
+    status = answer.readline()
+    assert status.startswith(b"HTTP/1.1 200"), status
+    while len(answer.read(PIECE)) == PIECE:
+        yield True
+    raise EOFError("a download was cut off")
+
+
+def browse():
+    """With Chromium's windows, so that only TCP slows the edge down."""
+    connection = connect("h2")
+    request = b"\x82\x87\x04\x0a/catalogue\x01%c%s" % (len(SITE), SITE)
+    connection.sendall(
+        b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+        + frame(SETTINGS, 0, 0, struct.pack("!HI", 4, 6 << 20))
+        + frame(WINDOW, 0, 0, struct.pack("!I", 15 << 20))
+        + b"".join(frame(HEADERS, 5, stream, request) for stream in STREAMS)
+    )
+    answer = connection.makefile("rb")
+    while True:
+        word, flags, _ = struct.unpack("!IBI", answer.read(9))
+        kind, body = word & 255, answer.read(word >> 8)
+        assert kind not in (RESET, GOAWAY), body
+        assert kind != HEADERS or STATUS_200 in body[:4], body
+        if kind == SETTINGS and not flags:
+            connection.sendall(frame(SETTINGS, 1, 0))
+        if kind == DATA:
+            yield True
+
+
+resource.setrlimit(resource.RLIMIT_NOFILE, (4096, 4096))
+crowd = [browse() for _ in range(300)] + [download() for _ in range(3000)]
+with ThreadPoolExecutor(8) as pool:
+    for _ in range(8):
+        assert sum(pool.map(next, crowd)) == len(crowd)
+        time.sleep(1)

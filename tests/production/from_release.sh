@@ -1,0 +1,70 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The shop runs on machines that the last release ($RELEASED) has installed. They are upgraded and rebooted under the observers of year.sh.
+# s1 is the master, s2 and s3 are agents, s4 and s5 public agents.
+. tests/lib/e2e.sh
+. tests/lib/servers.sh
+. tests/production/outside.sh
+. tests/production/team.sh
+. tests/production/steps.sh
+
+install_old() { # SERVER WORD...
+	SERVER_BIN=$RELEASED rent "$1"
+	on "$1" sh -ec 'ufw allow from 10.9.0.0/24; ufw allow in on ucr-br0; ufw default allow routed'
+	on "$1" dcos-node install "${@:2}" --ip "$(private_ip "$1")"
+}
+
+join_old() { # SERVER FLAG...
+	on s1 dcos-node install token agent >"$WORK/token"
+	install_old "$1" agent --masters "$(private_ip s1)" --join - --role-flag "agent.registry-mirror=http://$INTERNET:5000" "${@:2}" <"$WORK/token"
+}
+
+step_install_the_release() {
+	local host
+	echo s1 >"$WORK/terminal"
+	install_old s1 master
+	for host in s2 s3; do join_old $host; done
+	for host in s4 s5; do
+		join_old $host --public
+		on $host ufw allow 80,443/tcp
+	done
+	site_points_to s4 s5
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$SITE" -addext "subjectAltName=DNS:$SITE" \
+		-keyout "$WORK/site.key" -out "$WORK/authority.pem"
+	cat "$WORK/site.key" "$WORK/authority.pem" | jq -Rs '{"marathon-lb": {instances: 2, "ssl-cert": .}}' >"$WORK/edge.json"
+	put s1 "$WORK/edge.json"
+	dcos package install marathon-lb --options /root/edge.json --yes
+	edit_web '.instances = 2 | .healthChecks[0].intervalSeconds = 2'
+	follow_tutorial 'Start the database' 'Start the shop'
+	eventually 30 apps_are_whole
+	for host in s4 s5; do eventually 10 serves_the_site $host; done
+	touch "$WORK/open"
+	nothing_failed
+}
+
+step_upgrade_to_this_build() {
+	local host before
+	before=$(web_tasks)
+	for host in s1 s2 s3 s4 s5; do
+		put $host "$E2E_BIN"
+		on $host dcos-node upgrade ./dcos-node
+		on $host dcos-node --version | diff - <("$E2E_BIN" --version)
+	done
+	[ "$(web_tasks)" = "$before" ]
+	dcos alert add "http://$INTERNET:9099/pager"
+	nothing_failed
+}
+
+step_reboot_the_agents() {
+	local host
+	for host in s2 s3 s4 s5; do reboot_in_order $host; done
+	no_request_failed
+	database_was_shut_down_cleanly
+	pager_is_silent
+}
+
+test_case 'the outside world' outside_start
+for each in install_the_release upgrade_to_this_build reboot_the_agents; do
+	[ "$e2e_failed" != 0 ] || step "$each"
+done
+outside_end
