@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Stores this node's blobs as files named by digest. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "net/base/array.h"
 #include "roles/registry/registry.h"
 
 char *blob_path(const struct registry_node *d, const char *digest) { return xasprintf("%s/%s", d->blobs, digest); }
@@ -15,6 +17,23 @@ int64_t blob_size(const struct registry_node *d, const char *digest)
 	AUTO_FREE char *path = blob_path(d, digest);
 	struct stat st;
 	return stat(path, &st) == 0 ? st.st_size : -1;
+}
+
+char **blob_list(const struct registry_node *d, size_t *out_count)
+{
+	DIR *dir = opendir(d->blobs);
+	char **all = NULL;
+	size_t room = 0;
+	*out_count = 0;
+	for (const struct dirent *de; dir && (de = readdir(dir));) {
+		if (strlen(de->d_name) != NAMES_DIGEST - 1)
+			continue;
+		ARRAY_GROW(all, *out_count, room, 64);
+		all[(*out_count)++] = xstrdup(de->d_name);
+	}
+	if (dir)
+		(void)closedir(dir);
+	return all;
 }
 
 void blob_touch(const struct registry_node *d, const char *digest)

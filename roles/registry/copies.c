@@ -111,8 +111,8 @@ static void on_taken(struct http_call *c, const struct http_answer *a, const str
 {
 	struct replication *s = http_call_arg(c);
 	s->call = NULL;
-	/* 409: a copy is already in progress */
-	s->have += e->code == 0 && (a->status / 100 == 2 || a->status == 409);
+	s->have += e->code == 0 && a->status / 100 == 2;
+	s->arriving += e->code == 0 && a->status == 409;
 	spread_next(s);
 }
 
@@ -122,12 +122,12 @@ static void spread_next(struct replication *s)
 	static const struct http_call_events events = { .done = on_taken };
 	struct registry_node *d = s->registry;
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	while (s->have < s->wanted && s->next < s->count && is_me(d, s->order[s->next])) {
+	while (s->have + s->arriving < s->wanted && s->next < s->count && is_me(d, s->order[s->next])) {
 		s->own_home = s->homes;
 		s->have += s->homes;
 		s->next++;
 	}
-	if (s->have >= s->wanted || s->next == s->count) {
+	if (s->have + s->arriving >= s->wanted || s->next == s->count) {
 		s->done(s);
 		return;
 	}
@@ -292,7 +292,8 @@ void copy_take(struct http_req *r)
 		return;
 	if (blob_size(d, digest) >= 0)
 		http_reply(r, 200, NULL, STR(""));
-	else if (!who.p || sock_addr_parse(&from, arena_str(&r->arena, who), 0, &e) != 0 || !places_has(&d->places, sock_addr_ip4(&from)))
+	else if (!who.p || sock_addr_parse(&from, arena_str(&r->arena, who), 0, &e) != 0 ||
+		 !(places_has(&d->places, sock_addr_ip4(&from)) || places_has(&d->inactive, sock_addr_ip4(&from))))
 		http_reply_message(r, 403, "?from= must be the address of a node of this cluster");
 	else if (is_arriving(d, digest))
 		http_reply_message(r, 409, "the blob is already being copied to this node");

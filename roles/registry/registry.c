@@ -68,6 +68,7 @@ const struct route registry_routes[] = {
 	{ DELETE,      ONE_NAME "blobs/{digest}",                  refuse_delete,   "image:write",    0,                      "Not needed" },
 	{ GET,         "/dcos/registry/blobs/{digest}",            blob_get_here,   "registry:read",  0,                      "Between nodes: read a local blob" },
 	{ POST,        "/dcos/registry/blobs/{digest}",            copy_take,       "registry:write", 0,                      "Between nodes: copy a blob from the node ?from=" },
+	{ POST,        "/dcos/registry/hand-over",                 hand_over_start, "registry:write", 0,                      "Between nodes: copy all local blobs to other nodes" },
 	ROUTE_END,
 };
 
@@ -76,6 +77,7 @@ const struct route registry_routes[] = {
 struct master_addresses {
 	uint32_t *ip4;
 	size_t count;
+	struct master_addresses *inactive;
 };
 
 static void add_place(struct master_addresses *f, const char *ip)
@@ -101,17 +103,18 @@ static bool add_master(void *arg, struct str key UNUSED, struct str value)
 static bool add_agent(void *arg, struct str key UNUSED, struct str value)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct master_addresses *f = arg;
 	dcos_ViewAgent m;
 	struct err ignored = { 0 };
-	if (pb_read(&a, dcos_ViewAgent_fields, value, &m, &ignored) == 0 && m.active)
-		add_place(arg, m.ip);
+	if (pb_read(&a, dcos_ViewAgent_fields, value, &m, &ignored) == 0)
+		add_place(m.active ? f : f->inactive, m.ip);
 	return true;
 }
 
 static void read_places(struct registry_node *d)
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
-	struct master_addresses f = { 0 };
+	struct master_addresses inactive = { 0 }, f = { .inactive = &inactive };
 	struct places now = { 0 };
 	struct err e = { 0 };
 	if (view_begin(d->node.view, &txn, &e) != 0 || view_each(txn, dcos_ViewTable_VIEW_MASTER, add_master, &f, &e) != 0 ||
@@ -119,6 +122,8 @@ static void read_places(struct registry_node *d)
 		LOG(WARN, "cannot read the list of nodes", "reason=%s", e.text);
 	places_set(&now, f.ip4, f.count);
 	free(f.ip4);
+	places_set(&d->inactive, inactive.ip4, inactive.count);
+	free(inactive.ip4);
 	if (e.code != 0 || places_equal(&now, &d->places)) {
 		places_fini(&now);
 		return;
@@ -249,6 +254,7 @@ static void stop(struct registry_node *d)
 	copies_stop(d);
 	uploads_stop(d);
 	meta_free(d->meta);
+	places_fini(&d->inactive);
 	places_fini(&d->places);
 	free(d->blobs);
 	free(d->uploads);

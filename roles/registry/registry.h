@@ -9,6 +9,7 @@
  *   uploads.c    blobs from clients
  *   downloads.c  blobs to clients
  *   tidy.c       replaces lost copies, removes blobs that no manifest names
+ *   hand_over.c  copies all blobs away from a node that is retired
  *   copies.c     blobs from node to node
  *   blobs.c      the files of this node
  *   meta.c       requests to the masters
@@ -43,6 +44,7 @@ struct registry_node {
 	char *blobs, *uploads;           /* directories */
 
 	struct places places;            /* nodes that hold blobs */
+	struct places inactive;          /* agents that are drained or away; they may still pass theirs on */
 	struct view_watch watch;
 	struct loop_timer places_timer;
 	int64_t places_due_us;           /* earliest time to reread the nodes */
@@ -81,6 +83,7 @@ void meta_cancel(struct meta_ask *q);                /* no-op if not queued; a c
 /* ---- blobs.c ---- */
 char *blob_path(const struct registry_node *d, const char *digest);          /* heap */
 int64_t blob_size(const struct registry_node *d, const char *digest);        /* -1: not on this node */
+char **blob_list(const struct registry_node *d, size_t *out_count);          /* digests; all on the heap */
 void blob_touch(const struct registry_node *d, const char *digest);          /* resets its age, delaying removal */
 /* whether the disk has enough free space */
 bool blob_room(const struct registry_node *d, struct err *e);
@@ -125,6 +128,7 @@ struct replication {
 	struct registry_node *registry;
 	char digest[NAMES_DIGEST];
 	size_t wanted, have;             /* copies; with `homes`, including a local home */
+	size_t arriving;                 /* nodes that are getting it from another one */
 	bool homes;                      /* copy to all homes; false: to any other nodes */
 	bool own_home;
 	uint32_t order[PLACES_SEEN];
@@ -153,6 +157,9 @@ void manifest_delete(struct http_req *r);
 void list_tags(struct http_req *r);
 void list_repos(struct http_req *r);
 void list_referrers(struct http_req *r);
+
+/* ---- hand_over.c ---- */
+void hand_over_start(struct http_req *r);
 
 /* ---- tidy.c ---- */
 struct tidy *tidy_new(struct registry_node *d);

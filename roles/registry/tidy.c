@@ -7,11 +7,9 @@
  * A referenced blob is copied to its homes, and then dropped if this node is not one of them. An
  * old unreferenced blob is deleted. If the masters do not answer, all blobs count as referenced.
  */
-#include <dirent.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/base/map.h"
 #include "net/protobuf/pb_util.h"
@@ -101,17 +99,7 @@ static void look_next(struct tidy *t)
 
 static void look_at_all(struct tidy *t)
 {
-	DIR *dir = opendir(t->registry->blobs);
-	struct dirent *de;
-	size_t room = 0;
-	while (dir && (de = readdir(dir))) {
-		if (strlen(de->d_name) != NAMES_DIGEST - 1)
-			continue;
-		ARRAY_GROW(t->mine, t->count, room, 64);
-		t->mine[t->count++] = xstrdup(de->d_name);
-	}
-	if (dir)
-		(void)closedir(dir);
+	t->mine = blob_list(t->registry, &t->count);
 	look_next(t);
 }
 

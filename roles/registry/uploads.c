@@ -130,7 +130,7 @@ static void on_spread(struct replication *s)
 {
 	struct upload *u = container_of(s, struct upload, spread);
 	struct http_req *r = let_go(u);
-	if (s->have < s->wanted && s->registry->places.count > 1)
+	if (s->have + s->arriving < s->wanted && s->registry->places.count > 1)
 		LOG(WARN, "there is one copy of a blob only", "digest=%s", u->digest);
 	if (r)
 		say_created(r, u->digest);
