@@ -16,6 +16,7 @@
 #include "roles/agent/api/http_auth.h"
 #include "roles/agent/api/supervisor_api.h"
 #include "roles/agent/checkpoint.h"
+#include "roles/agent/copiers.h"
 #include "roles/runtime/command.h"
 #include "roles/agent/executors.h"
 #include "roles/agent/gc.h"
@@ -29,6 +30,7 @@
 #include "roles/agent/image_gc.h"
 #include "roles/agent/statsd.h"
 #include "roles/agent/usage.h"
+#include "roles/agent/volume_report.h"
 #include "roles/node/access/access.h"
 #include "roles/roles.h"
 #include "roles/runtime/network/forwarding.h"
@@ -184,6 +186,8 @@ static void on_identity(struct node *n)
 		a->statsd = statsd_start(a);
 	if (rc != 0)
 		exit(node_die("agent", &e));     /* a supervisor restarts us; tasks keep running */
+	copiers_recover(a);
+	a->volume_reporter = volume_report_start(a);
 	register_start(a);
 }
 

@@ -15,6 +15,7 @@
 #include "net/http/http.h"
 #include "net/json.h"
 #include "roles/agent/host/job.h"
+#include "roles/mesos/volume_names.h"
 
 #define ANSWER_BYTES_MAX (64 * KIB)
 #define PLUGIN_US (5 * MINUTE)           /* attaching a cloud disk takes a minute or two */
@@ -58,6 +59,8 @@ static char *key_of(const char *driver, const char *name)
 
 static const mesos_v1_Volume_Source_DockerVolume *external_of(const mesos_v1_Volume *v)
 {
+	if (volume_name_of_mount(v))
+		return NULL;             /* a directory of this agent: volumes_find_named */
 	return v->source && v->source->type == mesos_v1_Volume_Source_Type_DOCKER_VOLUME ? v->source->docker_volume : NULL;
 }
 

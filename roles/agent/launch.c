@@ -32,6 +32,7 @@
 #include "roles/agent/statsd.h"
 #include "roles/mesos/resources.h"
 #include "roles/mesos/secrets.h"
+#include "roles/mesos/volume_names.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/identity/node_token.h"
 
@@ -201,6 +202,8 @@ static int add_mount(struct container *c, const mesos_v1_Volume *v, size_t slot,
 	dcos_ContainerMount *m = &s->mounts[s->mounts_count];
 	if (v->source && v->source->type == mesos_v1_Volume_Source_Type_SANDBOX_PATH && nested_volume(c, v, m, e) != 0)
 		return e->code;
+	if (volume_name_of_mount(v) && volumes_find_named(c, s, volume_name_of_mount(v), m, e) != 0)
+		return e->code;
 	const char *external = external_path(c, v);
 	if (external)
 		m->source = (char *)external;
@@ -330,7 +333,7 @@ static int add_mounts(struct container *c, dcos_ContainerSpec *s, struct err *e)
 	/* External volumes come first, because a relative host path may lead into one. */
 	for (int external = 1; external >= 0; external--)
 		for (size_t i = 0; i < count && rc == 0; i++)
-			if ((external_path(c, &info->volumes[i]) != NULL) == external)
+			if ((external_path(c, &info->volumes[i]) || volume_name_of_mount(&info->volumes[i])) == external)
 				rc = add_mount(c, &info->volumes[i], i + 1, s, e);
 	return rc;
 }

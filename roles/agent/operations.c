@@ -16,6 +16,7 @@
 #include "net/base/log.h"
 #include "net/limits.h"
 #include "roles/agent/checkpoint.h"
+#include "roles/agent/volume_report.h"
 
 #define RESEND_MIN_US (10 * SEC)             /* same as for task status updates */
 #define RESEND_MAX_US (10 * MINUTE)
@@ -40,6 +41,7 @@ struct operations {
 	struct list waiting, removing;       /* struct agent_operation, struct volume_removal */
 	size_t waiting_count;
 	uint64_t on_disk;
+	bool created;                        /* a volume is new or resized since the last report */
 	uint64_t settled_seq;                /* first write after the last removal */
 	struct loop_defer save;              /* one write for all changes of a loop iteration */
 	struct loop_timer resend;
@@ -240,6 +242,9 @@ static void on_saved(void *arg, uint64_t seq)
 	list_each(&ops->waiting, it)
 		if (list_entry(it, struct agent_operation, link)->seq == seq)
 			send_one(ops, list_entry(it, struct agent_operation, link));
+	if (removed || ops->created)
+		volume_report_send(ops->agent);
+	ops->created = false;
 	if (!was_settled && operations_settled(ops->agent))
 		ops->settled(ops->agent);
 }
@@ -292,6 +297,7 @@ static int apply(struct operations *ops, const mesos_v1_Offer_Operation *info, s
 		(void)resource_set_replace(&ops->total, &c.from, &c.to);
 	for (size_t i = 0; rc == 0 && info->destroy && i < info->destroy->volumes_count; i++)
 		(void)removal_new(ops, &info->destroy->volumes[i]);
+	ops->created |= info->create || info->grow_volume || info->shrink_volume;
 	conversion_fini(&c);
 	return rc;
 }
@@ -417,7 +423,7 @@ static bool read_row(void *arg, struct str key UNUSED, struct str value)
 	for (size_t i = 0; i < row.removing_count; i++)       /* first, since a volume may have been recreated */
 		remove_files(ops, removal_new(ops, &row.removing[i]));
 	for (size_t i = 0; i < row.converted_count; i++)
-		if (row.converted[i].disk && row.converted[i].disk->persistence && volumes_make(ops->agent, &row.converted[i], &e) != 0)
+		if (row.converted[i].disk && row.converted[i].disk->persistence && volumes_check(ops->agent, &row.converted[i], &e) != 0)
 			LOG(ERROR, "files of a volume are missing", "volume=%s reason=%s", row.converted[i].disk->persistence->id, e.text);
 	ops->settled_seq = row.removing_count > 0 ? save(ops) : 0;
 	return false;

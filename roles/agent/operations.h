@@ -42,8 +42,12 @@ int volumes_path(const struct agent *a, const mesos_v1_Resource *volume, char **
  */
 char *volumes_of_disk(const struct agent *a, const mesos_v1_Resource *disk);
 int volumes_make(const struct agent *a, const mesos_v1_Resource *volume, struct err *e);    /* idempotent */
+/* E_NOTFOUND if the files of an app's volume are gone. Other frameworks get a new directory, as in Mesos. */
+int volumes_check(const struct agent *a, const mesos_v1_Resource *volume, struct err *e);
+/* Sets *out to the files of a named volume. E_NOTFOUND: they are not on this agent. */
+int volumes_find_named(struct container *c, const dcos_ContainerSpec *s, const char *name, dcos_ContainerMount *out, struct err *e);
 /*
- * Moves the volume's files away and deletes them in the background. again: the volume has been
+ * Moves the files of an app's volume to the trash, and deletes others. again: the volume has been
  * recreated, so an empty directory with the same owner replaces it.
  */
 int volumes_remove(struct agent *a, const mesos_v1_Resource *volume, bool again, struct err *e);

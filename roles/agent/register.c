@@ -10,10 +10,13 @@
 #include "gen/version.h"
 #include "net/base/log.h"
 #include "roles/agent/checkpoint.h"
+#include "roles/agent/copiers.h"
 #include "roles/agent/executors.h"
 #include "roles/agent/operations.h"
 #include "roles/agent/peer.h"
 #include "roles/agent/secret_files.h"
+#include "roles/agent/volume_asks.h"
+#include "roles/agent/volume_report.h"
 #include "roles/mesos/task_digest.h"
 #include "roles/node/boot.h"
 #include "roles/node/machine/public_ip.h"
@@ -145,6 +148,7 @@ static void on_silence(struct loop_timer *t)
 	LOG(WARN, "no ping from the master, reconnecting", "after_s=%lld", (long long)(a->ping_timeout_us / SEC));
 	rpc_call_cancel(&a->register_call);
 	a->registered = false;
+	copiers_close(a, NULL);
 	leader_stop(a->leader);
 	follow(a);
 }
@@ -212,6 +216,7 @@ static void on_registered(struct rpc_call *c, struct str reply, const struct err
 	executors_tell_exits(a);
 	tasks_resend_all(a);
 	operations_resend(a);
+	volume_report_send(a);
 	if (a->leaving)
 		announce_leaving(a);
 }
@@ -249,6 +254,7 @@ static void on_down(void *arg)
 	rpc_call_cancel(&a->register_call);
 	loop_timer_stop(&a->register_retry);
 	loop_timer_stop(&a->ping_silence);
+	copiers_close(a, NULL);
 }
 
 /* ---- calls from the master ---- */
@@ -473,6 +479,7 @@ static const struct rpc_method methods[] = {
 	{ dcos_Method_EXECUTOR_END,       "executor-end",       on_executor_end,            "rpc:agent" },
 	{ dcos_Method_AGENT_SHUTDOWN,     "agent-shutdown",     on_agent_shutdown,          "rpc:agent" },
 	{ dcos_Method_MACHINE_BOOT,       "machine-boot",       on_boot,                    "rpc:agent" },
+	{ dcos_Method_VOLUME_ASK,         "volume-ask",         volume_asks_serve,          "rpc:agent" },
 	{ dcos_Method_SERVICE_CONNECTION, "service-connection", peer_on_service_connection, "rpc:agent" },
 };
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Files of persistent volumes, in Mesos' layout: WORK_DIR/volumes/roles/ROLE/ID, or the same path
- * below the root of a PATH disk. A MOUNT disk is itself one volume. A destroyed volume is renamed
- * away and then deleted by gc.c. Containers get volumes as private mounts or, without isolation, as
+ * below the root of a PATH disk. A MOUNT disk is itself one volume. A destroyed volume goes to the
+ * trash (volume_files.h) if it is an app's, and is otherwise renamed away and deleted by gc.c.
+ * Containers get volumes as private mounts or, without isolation, as
  * symlinks; neither is followed when a sandbox is deleted (MESOS-8830).
  */
 #include "roles/agent/operations.h"
@@ -17,6 +18,7 @@
 #include "roles/runtime/command.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/sandbox.h"
+#include "roles/agent/volume_files.h"
 
 #define REMOVED_PREFIX ".removed-"           /* on a MOUNT disk */
 
@@ -24,20 +26,14 @@
 
 static const mesos_v1_Resource_DiskInfo_Source *source_of(const mesos_v1_Resource *r) { return r->disk ? r->disk->source : NULL; }
 
-/* Root of a MOUNT disk, or NULL. */
-static const char *mount_root(const mesos_v1_Resource *r)
-{
-	const mesos_v1_Resource_DiskInfo_Source *s = source_of(r);
-	return s && s->type == mesos_v1_Resource_DiskInfo_Source_Type_MOUNT && s->mount ? s->mount->root : NULL;
-}
-
-/* Returns the directory that contains "volumes" (heap). A relative root is below the work dir. */
+/* Returns the directory "volumes" of the resource's disk (heap). */
 static char *base_of(const struct agent *a, const mesos_v1_Resource *r)
 {
-	const mesos_v1_Resource_DiskInfo_Source *s = source_of(r);
-	const char *root = s && s->path && s->path->root ? s->path->root : "";
-	return root[0] == '/' ? xstrdup(root) : xasprintf("%s%s%s", a->config.work_dir, root[0] ? "/" : "", root);
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	return xstrdup(volume_files_top(a, &arena, r));
 }
+
+static bool is_of_app(const mesos_v1_Resource *volume) { return cstr_eq(volume->disk->persistence->principal, VOLUME_PRINCIPAL); }
 
 static bool names_a_directory(const char *name)
 {
@@ -60,7 +56,7 @@ int volumes_path(const struct agent *a, const mesos_v1_Resource *volume, char **
 			       "directory name",
 			       id, role);
 	AUTO_FREE char *base = base_of(a, volume);
-	*out = mount_root(volume) ? xstrdup(mount_root(volume)) : xasprintf("%s/volumes/roles/%s/%s", base, role, id);
+	*out = volume_files_mount(volume) ? xstrdup(volume_files_mount(volume)) : xasprintf("%s/roles/%s/%s", base, role, id);
 	return 0;
 }
 
@@ -68,10 +64,9 @@ char *volumes_of_disk(const struct agent *a, const mesos_v1_Resource *disk)
 {
 	if (!source_of(disk))
 		return NULL;
-	if (mount_root(disk))
-		return xstrdup(mount_root(disk));
-	AUTO_FREE char *base = base_of(a, disk);
-	char *dir = xasprintf("%s/volumes", base);
+	if (volume_files_mount(disk))
+		return xstrdup(volume_files_mount(disk));
+	char *dir = base_of(a, disk);
 	(void)node_mkdirs(dir, 0755, &(struct err){ 0 });      /* if it fails, so does each volume */
 	return dir;
 }
@@ -81,6 +76,22 @@ int volumes_make(const struct agent *a, const mesos_v1_Resource *volume, struct 
 	AUTO_FREE char *path = NULL;
 	int rc = volumes_path(a, volume, &path, e);
 	return rc != 0 ? rc : node_mkdirs(path, 0755, e);
+}
+
+static int check_present(const char *path, struct err *e)
+{
+	if (access(path, F_OK) == 0)
+		return 0;
+	return err_set(e, E_NOTFOUND, "the volume '%s' is missing; mount its disk, restore it with `dcos backup restore`, "
+		       "or give it up with `dcos volume remove`", path);
+}
+
+int volumes_check(const struct agent *a, const mesos_v1_Resource *volume, struct err *e)
+{
+	AUTO_FREE char *path = NULL;
+	if (!is_of_app(volume))
+		return volumes_make(a, volume, e);
+	return volumes_path(a, volume, &path, e) != 0 ? e->code : check_present(path, e);
 }
 
 /* ---- removing ---- */
@@ -117,7 +128,7 @@ static int empty_mount(const char *root, const char *to, struct err *e)
 
 static int move_aside(const char *base, const char *path, char **out, struct err *e)
 {
-	AUTO_FREE char *dir = xasprintf("%s/volumes/removed", base);
+	AUTO_FREE char *dir = xasprintf("%s/removed", base);
 	int rc = node_mkdirs(dir, 0700, e);
 	if (rc != 0)
 		return rc;
@@ -144,11 +155,14 @@ int volumes_remove(struct agent *a, const mesos_v1_Resource *volume, bool again,
 	if (rc != 0)
 		return rc;
 	(void)stat(path, &before);      /* if missing, root owns the new one */
-	if (mount_root(volume)) {
+	if (volume_files_mount(volume)) {
 		aside = unique_name(path, REMOVED_PREFIX);
 		rc = empty_mount(path, aside, e);
 	} else {
-		rc = move_aside(base, path, &aside, e);
+		AUTO_ARENA struct arena arena = ARENA_INIT;
+		struct volume_files files = { a, &arena, volume, 1 };
+		rc = is_of_app(volume) ? volume_files_trash(&files, volume_dir_of_resource(&arena, volume), e)
+				       : move_aside(base, path, &aside, e);
 		if (rc == 0 && again)
 			rc = make_again(path, &before, e);
 	}
@@ -176,9 +190,9 @@ void volumes_sweep(struct agent *a)
 	for (size_t i = 0; i <= a->info.resources_count; i++) {
 		const mesos_v1_Resource *r = i < a->info.resources_count ? &a->info.resources[i] : &none;
 		AUTO_FREE char *base = base_of(a, r);
-		AUTO_FREE char *removed = xasprintf("%s/volumes/removed", base);
-		if (mount_root(r))
-			sweep(a, mount_root(r), REMOVED_PREFIX);
+		AUTO_FREE char *removed = xasprintf("%s/removed", base);
+		if (volume_files_mount(r))
+			sweep(a, volume_files_mount(r), REMOVED_PREFIX);
 		else if (source_of(r) || r == &none)
 			sweep(a, removed, "");
 	}
@@ -200,10 +214,10 @@ static bool used_by_others(const struct container *c, const char *id)
 }
 
 /*
- * Gives the volume's directory (not its files) to the sandbox's owner, as Mesos does, unless it is
- * shared and in use. For an image's users the container does this (give_mounts in container.c).
+ * Gives the volume's directory (not its files) to the sandbox's owner, as Mesos does.
+ * For an image's users the container does this (give_mounts in container.c).
  */
-static int give_to_user(const struct container *c, const mesos_v1_Resource *volume, const char *path, struct err *e)
+static int give_to_user(const struct container *c, const char *path, struct err *e)
 {
 	struct stat st;
 	bool docker;
@@ -211,7 +225,7 @@ static int give_to_user(const struct container *c, const mesos_v1_Resource *volu
 		return 0;
 	if (stat(c->sandbox, &st) != 0)
 		return err_sys(e, "stat '%s'", c->sandbox);
-	if (geteuid() != 0 || st.st_uid == 0 || (volume->shared && used_by_others(c, volume->disk->persistence->id)))
+	if (geteuid() != 0 || st.st_uid == 0)
 		return 0;
 	return chown(path, st.st_uid, st.st_gid) != 0
 		       ? err_sys(e, "change the owner of volume '%s' to user %u", path,
@@ -241,9 +255,9 @@ static int mount_volume(struct container *c, const mesos_v1_Resource *volume, dc
 		return err_set(e, E_INVALID, "container path '%s' of a volume leaves the sandbox", inside ? inside : "");
 	int rc = volumes_path(c->agent, volume, &path, e);
 	if (rc == 0)
-		rc = volumes_make(c->agent, volume, e);
-	if (rc == 0)
-		rc = give_to_user(c, volume, path, e);
+		rc = volumes_check(c->agent, volume, e);
+	if (rc == 0 && !(volume->shared && used_by_others(c, volume->disk->persistence->id)))
+		rc = give_to_user(c, path, e);
 	if (rc != 0 || !s->cgroup)
 		return rc != 0 ? rc : link_volume(c, path, inside, e);
 	s->mounts[s->mounts_count++] = (dcos_ContainerMount){
@@ -252,6 +266,21 @@ static int mount_volume(struct container *c, const mesos_v1_Resource *volume, dc
 		.target = inside[0] == '/' ? arena_strdup(&c->spec_arena, inside) : arena_printf(&c->spec_arena, "%s/%s", s->sandbox_in, inside),
 	};
 	return inside[0] == '/' ? 0 : sandbox_make_dir(c, inside, e);
+}
+
+int volumes_find_named(struct container *c, const dcos_ContainerSpec *s, const char *name, dcos_ContainerMount *out, struct err *e)
+{
+	struct volume_files files = { .agent = c->agent, .arena = &c->spec_arena };
+	struct stat st;
+	if (volume_check_name(name, e) != 0)
+		return e->code;
+	if (!s->cgroup)
+		return err_set(e, E_UNSUPPORTED, "the volume %s needs an agent that runs as root", name);
+	out->source = volume_files_path(&files, volume_dir_of_name(files.arena, name));
+	out->has_fill = out->has_give = out->fill = out->give = s->layers_count > 0;
+	if (stat(out->source, &st) != 0)
+		return check_present(out->source, e);
+	return st.st_uid == 0 ? give_to_user(c, out->source, e) : 0;
 }
 
 int volumes_make_missing(const dcos_ContainerSpec *s, struct err *e)

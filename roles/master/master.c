@@ -35,6 +35,7 @@
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/reboot/reboot.h"
 #include "roles/master/status/status.h"
+#include "roles/master/storage/storage.h"
 #include "roles/master/zookeeper/tree.h"
 #include "roles/master/zookeeper/zoo_cfg.h"
 #include "roles/master/zookeeper/zookeeper.h"
@@ -181,6 +182,8 @@ static const struct rpc_method master_methods[] = {
 	{ dcos_Method_BACKUP,            "backup",            backups_serve,     "rpc:state-read" },
 	{ dcos_Method_OVERLAY_KEY,       "overlay-key",       overlay_serve_key, "rpc:report" },
 	{ dcos_Method_CERTIFICATE_RENEW, "certificate-renew", on_renew,          "rpc:renew" },
+	{ dcos_Method_VOLUME_REPORT,     "volume-report",     storage_serve_report, "rpc:report" },
+	{ dcos_Method_VOLUME_CALL,       "volume-call",       storage_serve_call, "rpc:state-write" },
 	{ dcos_Method_SECRETS_ASK,       "secrets-ask",       on_secrets_ask,    "rpc:secrets" },
 };
 
@@ -195,6 +198,7 @@ static void on_rpc_gone(struct rpc_peer *p)
 {
 	struct master *m = rpc_peer_arg(p);
 	iam_node_closed(m->iam, p);
+	storage_peer_gone(m->storage, p);
 }
 
 static void on_rpc_closed(struct rpc_peer *p, const struct err *e)
@@ -238,6 +242,7 @@ static void on_prepared(void *arg)
 		mesos_lead(m->mesos, true);
 		marathon_lead(m->marathon, true);
 		metronome_lead(m->metronome, true);
+		storage_lead(m->storage, true);
 		history_lead(m->history, true);
 		page_lead(m->page, true);
 		status_lead(m->status, true);
@@ -268,6 +273,7 @@ static void on_role(void *arg, bool leads)
 	reboot_lead(m->reboot, false);
 	status_lead(m->status, false);
 	history_lead(m->history, false);
+	storage_lead(m->storage, false);
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
 	mesos_lead(m->mesos, false);
@@ -358,6 +364,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	http_routes_add(&ls->adminrouter_routes, history_routes, m->history);
 	http_routes_add(&ls->adminrouter_routes, page_routes, m->page);
 	http_routes_add(&ls->adminrouter_routes, explain_routes, m);
+	http_routes_add(&ls->adminrouter_routes, storage_routes, m->storage);
 	http_routes_add(&ls->adminrouter_routes, reboot_routes, m->reboot);
 	status_routes_add(&ls->adminrouter_routes, m->status);
 	exhibitor_routes_add(&ls->exhibitor_routes, m->exhibitor);
@@ -460,6 +467,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->status = status_new(m);
 	m->adminrouter = adminrouter_new(m);
 	m->backups = backups_new(m);
+	m->storage = storage_new(m);
 	store_on_role(m->store, on_role, m);
 	rc = listen_all(m, ls, e);
 	if (rc == 0)
@@ -569,6 +577,7 @@ static void stop(struct master *m, struct listeners *ls)
 {
 	if (!m->store)
 		return;                          /* still joining */
+	storage_lead(m->storage, false);
 	reboot_lead(m->reboot, false);
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
@@ -601,6 +610,7 @@ static void stop(struct master *m, struct listeners *ls)
 	overlay_free(m->overlay);
 	store_close(m->store);
 	quorum_free(m->quorum);
+	storage_free(m->storage);        /* last: closing a connection tells it */
 }
 
 /* argv with shorthands expanded into flags. It is never freed. */

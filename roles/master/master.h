@@ -85,6 +85,8 @@ struct master {
 	struct adminrouter *adminrouter;
 	struct leadership *lead;
 	struct backups *backups;
+	struct storage *storage;
+	struct volume_index *volumes;  /* part of `storage`; NULL in simulations */
 	struct quorum *quorum;
 	struct keyval *keyval;
 	struct secret_store *secret_store;

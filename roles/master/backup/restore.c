@@ -16,6 +16,7 @@
 #include "roles/master/backup/cmd.h"
 #include "roles/master/iam/table.h"
 #include "roles/master/quorum/quorum.h"
+#include "roles/mesos/volume_names.h"
 #include "roles/roles.h"
 #include "store/disk.h"
 #include "store/state.h"
@@ -149,6 +150,22 @@ static int restore_into(struct node *n, struct backup_file *f, const backup_Keys
 	return rc;
 }
 
+/* `path` is a file, a backup of `dcos backup`, or their store, of which the newest one is meant. */
+static const char *find_file(struct arena *a, const char *path)
+{
+	const char *found = path, *own = arena_printf(a, "%s/" BACKUP_STATE_FILE, path);
+	struct dirent **all = NULL;
+	int count = scandir(path, &all, NULL, alphasort);
+	for (int i = 0; i < count; i++) {
+		const char *id = all[i]->d_name;
+		if (volume_is_backup_id(id) && access(arena_printf(a, "%s/%s/" BACKUP_MANIFEST_FILE, path, id), F_OK) == 0)
+			found = arena_printf(a, "%s/%s/" BACKUP_STATE_FILE, path, id);
+		free(all[i]);
+	}
+	free(all);
+	return count >= 0 && found == path ? own : found;
+}
+
 static int restore(struct node *n, const struct restore_config *c, const char *path, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -161,7 +178,8 @@ static int restore(struct node *n, const struct restore_config *c, const char *p
 		rc = node_find_names(n, e);
 	if (rc != 0)
 		return rc;
-	rc = backup_file_open(&f, path, &rows, e);
+	const char *file = find_file(&a, path);
+	rc = backup_file_open(&f, file, &rows, e);
 	if (rc == 0)                             /* new keys carry the cluster's name */
 		n->config->cluster = xstrdup(f.head.cluster ? f.head.cluster : "dcos");
 	if (rc == 0)
@@ -173,6 +191,8 @@ static int restore(struct node *n, const struct restore_config *c, const char *p
 	else if (rc == 0)
 		printf("%s: cluster %s at index %llu is restored in %s; `dcos-node master --state-dir %s` starts it\n", path, f.head.cluster_id,
 		       (unsigned long long)f.head.index, c->common.state_dir, c->common.state_dir);
+	if (rc == 0 && file != path)
+		(void)fputs("Once the cluster runs, `dcos backup restore --store DIRECTORY` brings back the volumes of lost nodes.\n", stderr);
 	free(MOVE(n->config->cluster));
 	backup_file_close(&f);
 	return rc;
@@ -186,6 +206,7 @@ int restore_main(int argc, char **argv)
 	int code, argi;
 	if (node_command_init(n, "restore", flag_tables, c, argc, argv, "FILE",
 			      "Makes a new node the only master of the cluster in FILE, written by `dcos-node backup`.\n"
+			      "FILE may also be the directory that `dcos backup` writes to; the newest backup is taken.\n"
 			      "Agents reconnect, with their tasks, if this master has an address that they know.\n"
 			      "Example: dcos-node restore --passphrase-file secret /backup/dcos-2026-01-01", &argi, &code)) {
 		int rc = argc - argi == 1 ? restore(n, c, argv[argi], &e)

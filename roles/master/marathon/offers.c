@@ -23,6 +23,7 @@
 #include "roles/master/marathon/scheduler/spread.h"
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/mesos/maintenance.h"
+#include "roles/master/volume_index/volume_index.h"
 
 #define REFUSE_SECONDS 300.0          /* --decline_offer_duration of DC/OS */
 #define INSTANCES_PER_OFFER 100       /* --max_instances_per_offer of DC/OS */
@@ -129,20 +130,6 @@ static struct instance *new_instance(struct app *app, const struct spec *s, cons
 	return i;
 }
 
-/*
- * Forgets the instance's reservation if no task ever ran on it. Its resources are unreserved when
- * they are offered.
- */
-static void forget_unproven(struct instance *i)
-{
-	struct marathon *ma = i->app->ma;
-	struct reservation *rv = reservation_find(ma, i->reservation);
-	if (!rv || rv->proven)
-		return;
-	records_reservations(ma, &(rec_Reservations){ .removed = &rv->id, .removed_count = 1 });
-	reservation_forget(ma, rv);
-}
-
 static int build(struct launch *l, const struct spec *s, const struct instance *i, const struct taken *taken, struct start *out, struct err *e)
 {
 	*out = (struct start){ .instance_id = arena_strdup(&l->arena, i->task_id) };
@@ -172,7 +159,7 @@ static bool add_start(struct launch *l, struct launch_offer *lo, const struct sp
 		return true;
 	}
 	LOG(ERROR, "task not built", "app=%s error=\"%s\"", s->id, e.text);
-	forget_unproven(i);
+	reservation_drop_unproven(i);
 	app_delay(i->app);
 	instance_remove(i);
 	return false;
@@ -225,7 +212,9 @@ static bool cut_one(struct launch *l, struct launch_offer *lo, const struct seek
 	struct reservation *reservation = s->volume_count > 0 ? reservations_pick(app, k->own, lo->offer, &make) : NULL;
 	make &= strcmp(role_of(lo->offer), s->role) == 0;
 	lo->pool.reservation = reservation ? reservation->id : NULL;
-	unsigned why = s->volume_count > 0 && !reservation && !make ? 1u << REJECT_RESERVATION :
+	bool has_volumes = (s->volume_count == 0 || reservation || make) &&
+			   volume_index_admits(l->ma->master->volumes, &s->mounts, lo->offer->agent_id->value);
+	unsigned why = !has_volumes ? 1u << REJECT_RESERVATION :
 		       lo->in_window && (make || !departure_is_bound(s)) ? 1u << REJECT_MAINTENANCE :
 		       lo->cpus_left < s->cpus_milli ? 1u << REJECT_CPUS : lo->mem_left < s->mem_milli ? 1u << REJECT_MEM :
 		       make ? match_new_reservation(lo, k, &taken) :
@@ -233,6 +222,7 @@ static bool cut_one(struct launch *l, struct launch_offer *lo, const struct seek
 	note_processed(app, why, loop_unix_us(l->ma->loop));
 	if (why)
 		return false;
+	volume_index_settle(l->ma->master->volumes, &s->mounts, lo->offer->agent_id->value);
 	if (reservation)
 		reservation_use(l->ma, lo->offer, &lo->pool, reservation, &taken, &lo->work);
 	else if (make)
@@ -407,7 +397,7 @@ static void take_back(struct launch *l, struct launch_offer *lo)
 		if (!i)
 			continue;
 		app_delay(i->app);
-		forget_unproven(i);
+		reservation_drop_unproven(i);
 		records_remove_instance(l->ma, i->task_id);
 		instance_remove(i);
 	}

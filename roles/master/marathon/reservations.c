@@ -2,22 +2,21 @@
 /*
  * Reservations of apps with persistent volumes. A reservation outlives its tasks, so
  * the next task is launched there and finds its files. As in Marathon, reserved resources are
- * labelled with the ids of the framework and the reservation. Offered resources whose reservation
- * is given up or unknown are destroyed and unreserved.
+ * labelled with the ids of the framework and the reservation. The reservation of an agent that is
+ * gone stays, so that its app waits and does not start on an empty volume.
  *
  * A reservation grows and shrinks with what its app needs: the next launch there reserves the difference, or releases it. Volumes only
  * grow (reservations_grow.c).
  *
- *   first launch: RESERVE, CREATE, LAUNCH in one call --first TASK_RUNNING--> proven --app removed, wiped, agent gone--> given up
- *                  '--ended before it ran--> forgotten                                       --offered, cleaned up--> forgotten
+ *   first launch: RESERVE, CREATE, LAUNCH in one call --first TASK_RUNNING--> proven --app removed, wiped--> given up
+ *                  '--ended before it ran--> given up                            --offered, cleaned up--> forgotten
  */
 #include "roles/master/marathon/reservations.h"
 
 #include "net/base/log.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/roles.h"
-
-#define PRINCIPAL "dcos_marathon"
+#include "roles/master/volume_index/volume_index.h"
 
 static bool has_volume(const mesos_v1_Resource *r) { return r->disk && r->disk->persistence; }
 
@@ -131,12 +130,29 @@ static bool is_next(const struct app *app, struct reservation_ids own, const str
 	return before < app->to_launch;
 }
 
+static bool offers_volume(const mesos_v1_Offer *offer, const struct reservation *rv, const char *path)
+{
+	for (const mesos_v1_Resource *r = offer->resources; r < offer->resources + offer->resources_count; r++)
+		if (has_volume(r) && r->disk->volume && cstr_eq(r->disk->volume->container_path, path) && cstr_eq(match_reservation(r), rv->id))
+			return true;
+	return false;
+}
+
+/* Another agent may offer a copy from before a move, and a restored reservation may lack a volume. */
+static bool is_usable(const struct app *app, const struct reservation *rv, const mesos_v1_Offer *offer)
+{
+	for (size_t i = 0; i < app->spec->volume_count; i++)
+		if (!offers_volume(offer, rv, app->spec->volumes[i].path))
+			return false;
+	return cstr_eq(rv->agent_id, offer->agent_id->value) && !volume_index_holds(app->ma->master->volumes, rv->id);
+}
+
 struct reservation *reservations_pick(struct app *app, struct reservation_ids own, const mesos_v1_Offer *offer, bool *out_make)
 {
 	int64_t others = 0;
 	for (size_t i = 0; own.count > 0 && i < offer->resources_count; i++) {
 		struct reservation *rv = has_volume(&offer->resources[i]) ? find_free(app, match_reservation(&offer->resources[i])) : NULL;
-		if (rv && is_next(app, own, rv))
+		if (rv && is_usable(app, rv, offer) && is_next(app, own, rv))
 			return rv;
 	}
 	for (size_t i = 0; i < own.count; i++)
@@ -208,7 +224,7 @@ void reservation_mark(struct marathon *ma, struct arena *a, const char *reservat
 	row->reservations = arena_new(a, mesos_v1_Resource_ReservationInfo);
 	row->reservations_count = 1;
 	*row->reservations = (mesos_v1_Resource_ReservationInfo){
-		.has_type = true, .type = mesos_v1_Resource_ReservationInfo_Type_DYNAMIC, .role = arena_strdup(a, role), .principal = PRINCIPAL,
+		.has_type = true, .type = mesos_v1_Resource_ReservationInfo_Type_DYNAMIC, .role = arena_strdup(a, role), .principal = VOLUME_PRINCIPAL,
 		.labels = labels_of(ma, a, reservation),
 	};
 }
@@ -220,17 +236,16 @@ char *reservation_volume_id(struct arena *a, const struct app *app, const char *
 	return arena_printf(a, "%.*s#%s#%s", app_bytes, path_safe(a, app->id), path, reservation);
 }
 
-static mesos_v1_Resource volume_of(struct arena *a, const struct app *app, const struct persistent *p, const char *reservation,
-				   const mesos_v1_Resource *disk)
+mesos_v1_Resource reservation_volume(struct arena *a, char *id, const char *path, const mesos_v1_Resource *disk)
 {
 	mesos_v1_Resource v = *disk;
 	v.disk = arena_new(a, mesos_v1_Resource_DiskInfo);
 	v.disk->source = disk->disk ? disk->disk->source : NULL;
 	v.disk->persistence = arena_new(a, mesos_v1_Resource_DiskInfo_Persistence);
-	v.disk->persistence->id = reservation_volume_id(a, app, p->path, reservation);
-	v.disk->persistence->principal = PRINCIPAL;
+	v.disk->persistence->id = id;
+	v.disk->persistence->principal = VOLUME_PRINCIPAL;
 	v.disk->volume = arena_new(a, mesos_v1_Volume);
-	v.disk->volume->container_path = arena_strdup(a, p->path);
+	v.disk->volume->container_path = arena_strdup(a, path);
 	v.disk->volume->mode = mesos_v1_Volume_Mode_RW;
 	return v;
 }
@@ -251,7 +266,8 @@ void reservation_make(struct arena *a, const struct app *app, const char *reserv
 	if (ops->create_count > 0)
 		memcpy(created, ops->create, ops->create_count * sizeof(*rows));
 	for (size_t i = 0; i < t->volume_count; i++) {
-		rows[plain + i] = volume_of(a, app, &app->spec->volumes[i], reservation, &rows[plain + i]);
+		const char *path = app->spec->volumes[i].path;
+		rows[plain + i] = reservation_volume(a, reservation_volume_id(a, app, path, reservation), path, &rows[plain + i]);
 		created[ops->create_count + i] = rows[plain + i];
 	}
 	ops->reserve = reserved;

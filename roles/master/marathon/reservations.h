@@ -55,6 +55,8 @@ void reservation_make(struct arena *a, const struct app *app, const char *reserv
  */
 void reservation_use(struct marathon *ma, const mesos_v1_Offer *offer, const struct offer_pool *pool, const struct reservation *rv, struct taken *t,
 		     struct reservation_operations *ops);
+/* Returns the reserved `disk` as a volume. */
+mesos_v1_Resource reservation_volume(struct arena *a, char *id, const char *path, const mesos_v1_Resource *disk);
 /* Marks an unreserved resource as belonging to a reservation. */
 void reservation_mark(struct marathon *ma, struct arena *a, const char *reservation, const char *role, mesos_v1_Resource *row);
 
@@ -67,8 +69,13 @@ bool reservations_grow(struct marathon *ma, struct arena *a, const mesos_v1_Offe
 
 /* ---- reservations_end.c ---- */
 void reservation_give_up(struct marathon *ma, struct reservation *rv);             /* recorded */
+/* Gives up the instance's reservation if no task ever ran on it. */
+void reservation_drop_unproven(const struct instance *i);
+/* Forgets the reservations that are given up and will never be offered. */
+void reservations_sweep(struct marathon *ma);
+bool reservation_is_ours(const struct marathon *ma, const mesos_v1_Resource *r);
 void reservations_give_up_app(struct marathon *ma, const char *app_id);
 /*
- * Destroys and unreserves resources that no reservation needs. Returns true if that used the offer.
+ * Destroys given-up volumes and unreserves what no reservation needs. Returns true if that used the offer.
  */
 bool reservations_clean_up(struct marathon *ma, struct arena *a, const mesos_v1_Offer *offer);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Releases reservations, which are given up with their app or agent, or on request. Offered
- * resources whose reservation is given up or unknown are destroyed and unreserved.
+ * Releases reservations, which are given up with their app or on request. A volume is destroyed only
+ * if a record says so. One without a record may be newer than a restored backup, so only the other
+ * resources of its reservation are released.
  */
 #include "roles/master/marathon/reservations.h"
 
@@ -9,6 +10,7 @@
 #include "roles/master/marathon/calls.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
+#include "roles/master/mesos/volumes.h"
 
 void reservation_give_up(struct marathon *ma, struct reservation *rv)
 {
@@ -30,11 +32,45 @@ void reservations_give_up_app(struct marathon *ma, const char *app_id)
 	}
 }
 
+void reservation_drop_unproven(const struct instance *i)
+{
+	struct reservation *rv = reservation_find(i->app->ma, i->reservation);
+	if (rv && !rv->proven)
+		reservation_give_up(i->app->ma, rv);
+}
+
 /* ---- cleanup ---- */
 
 static bool has_volume(const mesos_v1_Resource *r) { return r->disk && r->disk->persistence; }
 
-static bool is_ours(const struct marathon *ma, const mesos_v1_Resource *r)
+static void erase(struct marathon *ma, struct reservation *rv)
+{
+	records_reservations(ma, &(rec_Reservations){ .removed = &rv->id, .removed_count = 1 });
+	reservation_forget(ma, rv);
+}
+
+static bool may_have_volumes(struct marathon *ma, const struct reservation *rv)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *host, *ip;
+	size_t count;
+	const mesos_v1_Resource *all = mesos_volumes_resources(ma->master->mesos, rv->agent_id, &a, &count);
+	for (size_t i = 0; i < count; i++)
+		if (has_volume(&all[i]) && cstr_eq(match_reservation(&all[i]), rv->id))
+			return true;
+	return !all && mesos_agent_address(ma->master->mesos, rv->agent_id, &host, &ip);
+}
+
+void reservations_sweep(struct marathon *ma)
+{
+	map_each(&ma->reservations, entry) {
+		struct reservation *rv = entry->value;
+		if (rv->given_up && !map_find_c(&ma->reservation_users, rv->id) && !may_have_volumes(ma, rv))
+			erase(ma, rv);
+	}
+}
+
+bool reservation_is_ours(const struct marathon *ma, const mesos_v1_Resource *r)
 {
 	const mesos_v1_Labels *l = r->reservations_count > 0 ? r->reservations[r->reservations_count - 1].labels : NULL;
 	for (size_t i = 0; l && i < l->labels_count; i++)
@@ -63,7 +99,8 @@ bool reservations_clean_up(struct marathon *ma, struct arena *a, const mesos_v1_
 	for (size_t i = 0; i < offer->resources_count; i++) {
 		const mesos_v1_Resource *r = &offer->resources[i];
 		const struct reservation *rv = reservation_find(ma, match_reservation(r));
-		if (!is_ours(ma, r) || (rv && !rv->given_up))
+		bool recorded = rv && cstr_eq(rv->agent_id, offer->agent_id->value);
+		if (!reservation_is_ours(ma, r) || (recorded ? !rv->given_up : has_volume(r)))
 			continue;
 		if (has_volume(r))
 			destroy.volumes[destroy.volumes_count++] = *r;
@@ -85,10 +122,8 @@ bool reservations_clean_up(struct marathon *ma, struct arena *a, const mesos_v1_
 	 */
 	for (size_t i = 0; i < destroy.volumes_count; i++) {
 		struct reservation *rv = reservation_find(ma, match_reservation(&destroy.volumes[i]));
-		if (!rv)
-			continue;
-		records_reservations(ma, &(rec_Reservations){ .removed = &rv->id, .removed_count = 1 });
-		reservation_forget(ma, rv);
+		if (rv)
+			erase(ma, rv);
 	}
 	return true;
 }

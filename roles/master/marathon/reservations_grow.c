@@ -77,7 +77,7 @@ bool reservations_grow(struct marathon *ma, struct arena *a, const mesos_v1_Offe
 		mesos_v1_Resource *r = &offer->resources[i];
 		const struct reservation *rv = r->disk && r->disk->persistence ? reservation_find(ma, match_reservation(r)) : NULL;
 		const struct app *app = rv ? app_find(ma, rv->app_id) : NULL;
-		if (!app || !app_wants_offers(app) || !reservation_is_free(app, rv))
+		if (!app || !app_wants_offers(app) || !reservation_is_free(app, rv) || !cstr_eq(rv->agent_id, offer->agent_id->value))
 			continue;
 		int64_t milli = missing_milli(a, app, rv, r);
 		if (milli > 0 && grow(ma, a, offer, rv, r, milli))

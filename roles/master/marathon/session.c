@@ -170,11 +170,8 @@ static void on_ended(struct instance *i, const mesos_v1_TaskStatus *s)
 	 */
 	if (app->spec && instance_current(i, app->spec) && !i->killing && (sick ? !health_ever_good(i) : s->state != mesos_v1_TaskState_TASK_KILLED))
 		app_delay(app);
-	struct reservation *rv = reservation_find(ma, i->reservation);
-	bool lost = rv && (!rv->proven || s->state == mesos_v1_TaskState_TASK_GONE_BY_OPERATOR);
-	store_all_and_ack(ma, &c, &(rec_Reservations){ .removed = lost ? &rv->id : NULL, .removed_count = lost }, s);
-	if (lost)
-		reservation_forget(ma, rv);
+	reservation_drop_unproven(i);
+	store_and_ack(ma, &c, s);
 	instance_remove(i);
 	if (!app->spec && app->instance_count == 0)
 		event_app_terminated(ma, app->id);

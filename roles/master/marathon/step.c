@@ -270,6 +270,7 @@ void step_take(struct loop_defer *d)
 	} else if (!list_empty(&ma->dirty)) {
 		step_soon(ma);
 	} else {
+		reservations_sweep(ma);
 		roles_step(ma);
 		live_deployments_changed(ma);
 	}

@@ -5,6 +5,7 @@
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/survey.h"
 #include "roles/master/mesos/maintenance.h"
+#include "roles/master/volume_index/volume_index.h"
 
 #define AGENTS_A_TURN 100000      /* tests of an agent; 0.1 to 0.2 s */
 
@@ -156,6 +157,8 @@ static bool survey_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 	if (s->bound && info->id && map_find_c(&walk->with_volumes, info->id->value))
 		why &= 1u << REJECT_ROLE | 1u << REJECT_CONSTRAINT | 1u << REJECT_CPUS | 1u << REJECT_MEM;     /* the rest is reserved there */
 	else if (s->bound)
+		why |= 1u << REJECT_RESERVATION;
+	if (info->id && !volume_index_admits(s->app->ma->master->volumes, &s->app->spec->mounts, info->id->value))
 		why |= 1u << REJECT_RESERVATION;
 	if (info->id && mesos_agent_trouble(s->app->ma->master->mesos, info->id->value, &a, &host))
 		why |= 1u << REJECT_MAINTENANCE;

@@ -10,6 +10,7 @@
 #include "roles/master/marathon/health.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/reservations.h"
+#include "roles/master/volume_index/volume_index.h"
 
 static const struct { const char *reason, *words; } waits[] = {
 #define WAIT_ROW(name, reason, words) { reason, words },
@@ -114,6 +115,7 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *host = NULL, *trouble = NULL;
 	int64_t usable = 0;
+	bool gone = false;
 	if (app->spec->volume_count == 0 || !reservations_suffice(app))
 		return false;
 	map_each(&app->ma->reservations, entry) {
@@ -122,8 +124,11 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 		if (!reservation_is_free(app, rv))
 			continue;
 		why = mesos_agent_trouble(app->ma->master->mesos, rv->agent_id, &a, &at);
+		if (!why && volume_index_holds(app->ma->master->volumes, rv->id))
+			why = "is moving or restoring it";
 		usable += why == NULL;
 		host = why ? at : host;
+		gone |= !mesos_agent_address(app->ma->master->mesos, rv->agent_id, &at, &(const char *){ NULL });
 		trouble = why ? why : trouble;
 	}
 	if (usable >= app->to_launch)
@@ -133,6 +138,8 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 	else
 		buf_printf(out, "%lld instances are waiting for a volume", (long long)app->to_launch);
 	buf_printf(out, " on %s, which %s", host, trouble);
+	if (gone)
+		buf_puts(out, "; `dcos backup restore` brings it back, `dcos volume remove` gives it up");
 	return true;
 }
 
@@ -173,7 +180,7 @@ static const char *waiting_for_offer(struct buf *out, const struct app *app, con
 	*out_short = true;
 	if (over_quota(out, app))
 		return "Quota";
-	if (waits_for_volume(out, app))
+	if (volume_index_explain(app->ma->master->volumes, &app->spec->mounts, out) || waits_for_volume(out, app))
 		return reject_name(REJECT_RESERVATION);
 	if (s && s->agents == 0) {
 		buf_puts(out, "there are no agents");

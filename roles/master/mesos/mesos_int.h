@@ -70,6 +70,7 @@ struct sched *mesos_subscribe_call(struct mesos *ms, const mesos_v1_scheduler_Ca
 int mesos_call_as(struct mesos *ms, struct sched *s, const struct subject *who,
 		  const mesos_v1_scheduler_Call *call, struct err *e);
 
+struct rpc_peer *turn_peer(const struct conn *c);      /* of an agent; NULL: closed */
 /* Stops leading: closes all sessions and connections, fails waiting requests, frees the model. */
 void turn_stop(struct mesos *ms);
 void turn_free(struct mesos *ms);

@@ -243,6 +243,8 @@ static void on_pong(struct rpc_call *c, struct str reply, const struct err *e)
 		agents_pong(mesos_enter(ac->ms), ac->conn.agent, e->code == 0);
 }
 
+struct rpc_peer *turn_peer(const struct conn *c) { return container_of(c, struct agent_conn, conn)->peer; }
+
 int mesos_agent_peer(struct mesos *ms, const char *ip, struct rpc_peer **out, struct err *e)
 {
 	bool known = false;

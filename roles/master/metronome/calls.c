@@ -56,4 +56,10 @@ static void tell_what_is_wanted(struct loop_defer *d)
 		me->asked_us = loop_now_us(me->loop);
 }
 
+void metronome_ask_again(struct metronome *me)
+{
+	me->asks = true;
+	job_call_want_offers(me);
+}
+
 void job_call_want_offers(struct metronome *me) { loop_defer(me->loop, &me->want, tell_what_is_wanted); }

@@ -46,7 +46,8 @@ static const struct schema image_fields[] = {
 };
 static const struct schema ucr_fields[] = { OBJECT("image", image_fields, NULL, SCHEMA_REQUIRED), BOOL("privileged", "false"), SCHEMA_END };
 static const struct schema volume_fields[] = {
-	TEXT_NEEDED("containerPath"), TEXT("hostPath", NULL), WORD("mode", NULL, "RO|RW"), TEXT("secret", NULL), SCHEMA_END,
+	TEXT_NEEDED("containerPath"), TEXT("hostPath", NULL), WORD("mode", NULL, "RO|RW"), TEXT("secret", NULL),
+	/* Ours: */ OBJECT("external", app_named_volume_fields, NULL, 0), SCHEMA_END,
 };
 static const struct schema volume_row[] = { OBJECT(NULL, volume_fields, NULL, 0) };
 static const struct schema restart_fields[] = {
@@ -276,7 +277,7 @@ static void check_volumes(yyjson_mut_val *run, struct faults *f)
 	size_t i, n;
 	yyjson_mut_arr_foreach(get(run, "volumes"), i, n, v) {
 		const char *path = arena_printf(f->arena, "/run/volumes/%zu", i);
-		bool host = text(v, "hostPath") && text(v, "mode");
+		bool host = !text(v, "hostPath") != !get(v, "external") && text(v, "mode");
 		if (text(v, "secret") ? text(v, "hostPath") || text(v, "mode") : !host)
 			fault_add(f, path, "needs hostPath and mode, or secret alone");
 		else if (text(v, "secret") && get(run, "docker"))

@@ -9,6 +9,7 @@
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/metronome/metronome_int.h"
 #include "roles/master/metronome/run_quota.h"
+#include "roles/master/volume_index/volume_index.h"
 
 #define REFUSE_SECONDS 120.0          /* a new run revives offers at once */
 #define TASKS_PER_OFFER 100
@@ -30,7 +31,10 @@ struct spec *definition_spec(const struct job_definition *d, const char *run_id,
 	char *version = arena_strdup(&a, run_id);
 	rec_App row = { .id = path, .version = version, .json = json, .has_unix_us = true,
 			.unix_us = created_us, .last_scaling_at = version, .last_config_change_at = version };
-	return spec_new(&row, &s, e) == 0 ? s : NULL;
+	if (spec_new(&row, &s, e) != 0)
+		return NULL;
+	mounts_keep_named(&s->mounts);
+	return s;
 }
 
 struct spec *run_spec(const struct run *r, struct err *e)
@@ -60,6 +64,7 @@ static int add_task(struct launch_batch *b, struct run *r, const struct taken *t
 	int rc = task_build(&b->arena, r->spec, &in, taken, &b->tasks[b->count], e);
 	if (rc != 0)
 		return rc;
+	volume_index_settle(b->me->master->volumes, &r->spec->mounts, o->agent_id->value);
 	(void)run_add_attempt(r, task_id, o->agent_id->value, now);
 	r->kill_sent_us = 0;
 	b->rows[b->count++] = run_record(&b->arena, r);
@@ -104,7 +109,8 @@ static void cut(struct launch_batch *b, struct run_size *least)
 			continue;
 		}
 		struct run_size needs = { r->spec->cpus_milli, r->spec->mem_milli };
-		if (!size_fits(needs, room) || run_quota_exceeded(me, &b->arena, r->spec) ||
+		if (!size_fits(needs, room) || !volume_index_admits(me->master->volumes, &r->spec->mounts, o->agent_id->value) ||
+		    run_quota_exceeded(me, &b->arena, r->spec) ||
 		    match_offer(r->spec, NULL, at, &pool, loop_rnd(me->loop), &taken) != 0) {
 			refused = (struct run_size){ MIN(refused.cpus, needs.cpus), MIN(refused.mem, needs.mem) };
 			it_next = list_entry(r->alike.prev, struct run, alike)->queued.next;

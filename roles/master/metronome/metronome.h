@@ -15,6 +15,7 @@ struct metronome;
 extern const struct kv_table *const metronome_tables[];    /* of the replicated state */
 /* Registers its tables and command; call before store_start and after mesos_new. */
 struct metronome *metronome_new(struct master *m);
+void metronome_ask_again(struct metronome *me);      /* offers that it has declined may fit now */
 void metronome_free(struct metronome *me);                 /* NULL ok */
 /*
  * On gaining leadership: loads jobs and runs, subscribes, reconciles, schedules. On losing it:

@@ -38,6 +38,14 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(REBOOT_STOPPED,    "reboot-stopped",     NODE,    "reboot",   WARNING,  0,        "fix that and repeat `dcos node reboot`, or run `dcos node reboot cancel`") \
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
 	X(PORTS_OPEN,        "ports-open",         CLUSTER, "login",    NOTICE,   0,        "run `dcos security enable strict`, or keep these ports behind a firewall") \
+	X(VOLUME_LOST,       "volume-lost",        CLUSTER, "volume",   CRITICAL, 15 * SEC, "run `dcos backup restore {}`, or give it up: `dcos volume remove {}`") \
+	X(VOLUME_UNKNOWN,    "volume-unknown",     CLUSTER, "volume",   NOTICE,   15 * SEC, "look at it with `dcos volume export {}`, then `restore` or `remove` it") \
+	X(TRASH_FILLS_DISK,  "trash-fills-disk",   NODE,    "trash",    WARNING,  0,        "see `dcos volume list`; `dcos volume remove --purge ID` deletes one early") \
+	X(BACKUP_FAILED,     "backup-failed",      CLUSTER, "outcome",  WARNING,  0,        "remove the cause, then run `dcos backup create`") \
+	X(BACKUP_OVERDUE,    "backup-overdue",     CLUSTER, "schedule", WARNING,  15 * MINUTE, "see `dcos backup schedule` and `dcos node log --leader`") \
+	X(BACKUP_PAUSED,     "backup-paused",      CLUSTER, "schedule", NOTICE,   0,        "once all volumes are restored, run `dcos backup schedule --resume`") \
+	X(BACKUP_NONE,       "backup-none",        CLUSTER, "schedule", NOTICE,   0,        "see `dcos-node help backups`") \
+	X(BACKUP_BESIDE,     "backup-beside",      CLUSTER, "place",    NOTICE,   0,        "add a copy off site: `dcos backup schedule --restic REPOSITORY`") \
 	X(MASTER_DOWN,       "master-down",        MASTER,  "answers",  WARNING,  5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
 	X(MAJORITY_AT_RISK,  "majority-at-risk",   MASTER,  "answers",  CRITICAL, 5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
 	X(MASTER_READ_ONLY,  "master-read-only",   MASTER,  "store",    CRITICAL, 0,        "free space on its disk: `dcos-node help recovery-disk`")

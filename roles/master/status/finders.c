@@ -8,6 +8,7 @@
 #include "roles/master/metronome/problems.h"
 #include "roles/master/quorum/problems.h"
 #include "roles/master/reboot/reboot.h"
+#include "roles/master/storage/storage.h"
 
 /* Each runs on the leader every few seconds. It must be quick and change nothing. */
 static void (*const finders[])(struct master *m, struct problem_list *l) = {
@@ -16,6 +17,7 @@ static void (*const finders[])(struct master *m, struct problem_list *l) = {
 	mesos_find_problems,
 	marathon_find_problems,
 	metronome_find_problems,
+	storage_find_problems,
 	reboot_find_problems,
 	domains_find_problems,
 };

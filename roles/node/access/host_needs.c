@@ -9,6 +9,7 @@
 #include "roles/mesos/docker_run.h"
 #include "roles/mesos/sdk.h"
 #include "roles/mesos/secrets.h"
+#include "roles/mesos/volume_names.h"
 #include "roles/node/access/permissions.h"
 
 #define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -122,7 +123,8 @@ static bool mounts_external(const struct facts *f)
 {
 	for (size_t i = 0; i < f->container->volumes_count; i++) {
 		const mesos_v1_Volume_Source *source = f->container->volumes[i].source;
-		if (source && source->docker_volume)
+		const char *named = volume_name_of_mount(&f->container->volumes[i]);
+		if (source && source->docker_volume && !(named && volume_is_open_to(named, f->app)))
 			return true;
 	}
 	return false;

@@ -8,6 +8,7 @@
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/records.h"
+#include "roles/master/marathon/scheduler/departure.h"
 #include "roles/master/marathon/scheduler/spread.h"
 #include "roles/master/mesos/maintenance.h"
 
@@ -137,7 +138,7 @@ static void rebalance(struct http_req *r)
 	for (size_t i = 0; i < count; i++) {
 		bool busy = apps[i]->deployment || apps[i]->changing;
 		locked += busy;
-		if (!busy && apps[i]->spec->volume_count == 0 && apps[i]->instance_count > 0)
+		if (!busy && !departure_is_bound(apps[i]->spec) && apps[i]->instance_count > 0)
 			look_at_app(&all, spots, apps[i], &w);
 	}
 	jw_end(&w);

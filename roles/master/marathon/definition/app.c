@@ -10,6 +10,7 @@
 #include "net/limits.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/schema_rows.h"
+#include "roles/mesos/volume_names.h"
 
 #define DEFAULT_NETWORK "dcos"       /* DC/OS sets MARATHON_DEFAULT_NETWORK_NAME to its overlay */
 
@@ -57,6 +58,9 @@ static const struct schema docker_fields[] = {
 	SCHEMA_END,
 };
 
+const struct schema app_named_volume_fields[] = {
+	TEXT_NEEDED("name"), WORD("provider", "\"" VOLUME_PROVIDER "\"", VOLUME_PROVIDER), BOOL("shared", NULL), SCHEMA_END,
+};
 const struct schema app_persistent_fields[] = {
 	INT("maxSize", NULL, 0, INFINITY),
 	TEXT("profileName", NULL),

@@ -50,6 +50,7 @@ bool app_config_differs(yyjson_mut_val *a, yyjson_mut_val *b);
 
 extern const struct schema app_limit_fields[];           /* `resourceLimits`, also of a pod's containers */
 extern const struct schema app_linux_fields[];           /* `linuxInfo` of a container, also of a pod's */
+extern const struct schema app_named_volume_fields[];    /* `external` of a pod's or job's volume */
 extern const struct schema app_persistent_fields[];      /* `persistent` of a volume, also of a pod's */
 /* Warns if a volume's profileName has no effect. `persistent` may be NULL. */
 void app_check_profile(yyjson_mut_val *persistent, struct faults *f);

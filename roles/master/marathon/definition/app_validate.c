@@ -12,6 +12,7 @@
 #include "roles/mesos/docker_run.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/like.h"
+#include "roles/master/marathon/definition/mounts.h"
 #include "roles/master/marathon/definition/spec.h"
 
 static yyjson_mut_val *get(yyjson_mut_val *obj, const char *key) { return yyjson_mut_obj_get(obj, key); }
@@ -682,6 +683,18 @@ static void check_options(yyjson_mut_val *options, const char *provider, const c
 }
 
 /* The provider is either dvdi, with the driver in option dvdi/driver as in DC/OS, or the driver. */
+static void check_named_volume(yyjson_mut_val *app, yyjson_mut_val *external, const char *path, struct faults *f)
+{
+	const char *name = text(external, "name");
+	struct err e = { 0 };
+	if (name && volume_check_name(name, &e) != 0)
+		fault_add(f, arena_printf(f->arena, "%s/name", path), "%s", e.text);
+	if (get(external, "size"))
+		fault_add(f, arena_printf(f->arena, "%s/size", path), "a named volume has no size; leave it out, or use a persistent volume");
+	if (integer(app, "instances") > 1 && !yyjson_mut_get_bool(get(external, "shared")))
+		fault_add(f, path, "several instances would write to one volume; if they can share it, set \"shared\": true");
+}
+
 static void check_external(yyjson_mut_val *app, yyjson_mut_val *row, const char *path, struct faults *f)
 {
 	yyjson_mut_val *external = get(row, "external"), *options = get(external, "options");
@@ -692,6 +705,10 @@ static void check_external(yyjson_mut_val *app, yyjson_mut_val *row, const char 
 		fault_add(f, arena_printf(f->arena, "%s/name", path), "not defined");
 	if (!provider || !*provider) {
 		fault_add(f, arena_printf(f->arena, "%s/provider", path), "not defined");
+		return;
+	}
+	if (strcmp(provider, VOLUME_PROVIDER) == 0) {
+		check_named_volume(app, external, path, f);
 		return;
 	}
 	if (strcmp(provider, "csi") == 0 && text(options, EXTERNAL_CSI_OPTION)) {
@@ -745,10 +762,23 @@ static void check_parameters(yyjson_mut_val *parameters, struct faults *f)
 	}
 }
 
+static void warn_of_docker_volumes(yyjson_mut_val *app, struct faults *f)
+{
+	yyjson_mut_val *row;
+	size_t i, n;
+	if (integer(app, "instances") <= 1 || is(get(app, "labels"), MOUNTS_CACHE_LABEL, "true"))
+		return;
+	yyjson_mut_arr_foreach(get(get(get(app, "container"), "docker"), "parameters"), i, n, row)
+		if (volume_dir_of_parameter(f->arena, text(row, "key"), text(row, "value")))
+			fault_warn(f, "the Docker volume '%s' has other files on each node, and no backup; for data, "
+				   "use a named volume (`dcos-node help volumes`)", text(row, "value"));
+}
+
 void app_check_launch(yyjson_mut_val *app, struct faults *f)
 {
 	warn_of_executor(app, f);
 	if (is(get(app, "container"), "type", "DOCKER"))
 		check_parameters(get(get(get(app, "container"), "docker"), "parameters"), f);
 	check_volumes(app, f);
+	warn_of_docker_volumes(app, f);
 }

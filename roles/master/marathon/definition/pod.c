@@ -98,7 +98,8 @@ static const struct schema container = { .name = "", .kind = SCHEMA_OBJECT, .of 
 /* ---- the pod ---- */
 
 static const struct schema volume_fields[] = {
-	TEXT_NEEDED("name"), TEXT("host", NULL), TEXT("secret", NULL), OBJECT("persistent", app_persistent_fields, NULL, 0), SCHEMA_END,
+	TEXT_NEEDED("name"), TEXT("host", NULL), TEXT("secret", NULL), OBJECT("persistent", app_persistent_fields, NULL, 0),
+	OBJECT("external", app_named_volume_fields, NULL, 0), SCHEMA_END,
 };
 static const struct schema volume = { .name = "", .kind = SCHEMA_OBJECT, .of = volume_fields };
 static const struct schema network_fields[] = {

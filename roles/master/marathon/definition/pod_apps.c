@@ -252,11 +252,12 @@ static void add_persistent(const struct pod_reader *p, yyjson_mut_val *app)
 	yyjson_mut_val *to = yyjson_mut_obj_add_arr(p->doc, get(app, "container"), "volumes"), *row;
 	size_t i, n;
 	yyjson_mut_arr_foreach(get(p->pod, "volumes"), i, n, row) {
-		if (!get(row, "persistent"))
+		const char *kind = get(row, "persistent") ? "persistent" : "external";
+		if (!get(row, kind))
 			continue;
 		yyjson_mut_val *v = yyjson_mut_arr_add_obj(p->doc, to);
 		put(p, v, "containerPath", get(row, "name"));
-		put(p, v, "persistent", get(row, "persistent"));
+		put(p, v, kind, get(row, kind));
 		put_text(p, v, "mode", "RW");
 	}
 }

@@ -271,6 +271,8 @@ static void read_definition(struct spec *s, yyjson_val *app)
 	read_readiness(s, yyjson_arr_get_first(yyjson_obj_get(app, "readinessChecks")));
 	read_volumes(s, yyjson_obj_get(yyjson_obj_get(app, "container"), "volumes"));
 	read_claims(s, yyjson_obj_get(yyjson_obj_get(app, "container"), "volumes"));
+	s->mounts = mounts_read(&s->arena, s->id, app);
+	s->unreachable_kept |= s->mounts.count > 0;      /* a replacement could only start beside it */
 	read_networks(s, yyjson_obj_get(app, "networks"));
 	read_ports(s, app);
 	s->role = arena_strdup(&s->arena, json_str(app, "role", ROLE_BEFORE_ROLES));

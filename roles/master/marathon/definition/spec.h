@@ -10,6 +10,7 @@
 #include "net/base/arena.h"
 #include "net/base/err.h"
 #include "proto/records.pb.h"
+#include "roles/master/marathon/definition/mounts.h"
 
 /* The role of definitions, instances and reservations stored before roles were supported. */
 #define ROLE_BEFORE_ROLES "slave_public"
@@ -100,6 +101,7 @@ struct spec {
 	size_t volume_count;
 	int64_t volumes_milli, root_milli;      /* total size of all volumes; of the DISK_ROOT ones */
 	size_t *volumes_by_size;                /* their indices, largest first */
+	struct volume_mounts mounts;            /* volumes by name, whose agent it must run on */
 	const char **claims;                    /* "DRIVER NAME" of external volumes that only one task may use at a time */
 	size_t claim_count;
 	bool follows_secrets;                   /* label DCOS_RESTART_ON_SECRET_CHANGE: restart when an env secret changes */

@@ -5,7 +5,7 @@
 
 bool departure_is_bound(const struct spec *s)
 {
-	return s->volume_count > 0;
+	return s->volume_count > 0 || s->mounts.count > 0;
 }
 
 void departure_count(struct departure *d, struct instance *const *all, size_t count,

@@ -194,6 +194,8 @@ static void add_volumes(const struct builder *b, yyjson_val *mounts, mesos_v1_Co
 		v->host_path = arena_strdup(b->arena, host);
 		if (yyjson_obj_get(volume, "secret"))
 			task_secret_volume(b->arena, yyjson_obj_get(b->pod, "secrets"), json_str(volume, "secret", ""), v);
+		if (yyjson_obj_get(volume, "external"))
+			v->source = task_external_source(b->arena, yyjson_obj_get(volume, "external"));
 		if (host || v->source)
 			continue;
 		v->source = arena_new(b->arena, mesos_v1_Volume_Source);

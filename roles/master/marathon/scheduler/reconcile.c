@@ -28,7 +28,7 @@
 
 #include "roles/master/marathon/scheduler/match.h"
 
-static bool needs_own_place(const struct spec *s) { return s->volume_count > 0 || s->claim_count > 0; }
+static bool needs_own_place(const struct spec *s) { return s->volume_count > 0 || s->claim_count > 0 || mounts_have_docker(&s->mounts); }
 
 /*
  * With exclusive volumes a new instance needs an old one's place, so at least one must stop first,

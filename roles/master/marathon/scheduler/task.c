@@ -233,7 +233,7 @@ static mesos_v1_Volume_Source *csi_source(struct arena *a, const char *plugin)
 	return out;
 }
 
-static mesos_v1_Volume_Source *external_source(struct arena *a, yyjson_val *external)
+mesos_v1_Volume_Source *task_external_source(struct arena *a, yyjson_val *external)
 {
 	const char *provider = json_str(external, "provider", "");
 	const char *plugin = json_str(external, "options." EXTERNAL_CSI_OPTION, NULL);
@@ -277,7 +277,7 @@ static void add_volumes(struct arena *a, mesos_v1_ContainerInfo *c, yyjson_val *
 		v->host_path = secret || external ? NULL : arena_strdup(a, json_str(row, "hostPath", ""));
 		v->mode = cstr_eq(json_str(row, "mode", "RO"), "RW") ? mesos_v1_Volume_Mode_RW : mesos_v1_Volume_Mode_RO;
 		if (external)
-			v->source = external_source(a, external);
+			v->source = task_external_source(a, external);
 		if (secret)
 			task_secret_volume(a, yyjson_obj_get(app, "secrets"), secret, v);
 	}

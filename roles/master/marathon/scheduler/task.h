@@ -11,6 +11,7 @@
 /* Returns a reference to the stored secret that `secrets` calls `name`. */
 mesos_v1_Secret *task_secret(struct arena *a, yyjson_val *secrets, const char *name);
 /* Makes v provide that secret as a file at v->container_path. */
+mesos_v1_Volume_Source *task_external_source(struct arena *a, yyjson_val *external);
 void task_secret_volume(struct arena *a, yyjson_val *secrets, const char *name, mesos_v1_Volume *v);
 
 mesos_v1_LinuxInfo *task_linux_info(struct arena *a, yyjson_val *info);      /* NULL if info is NULL */

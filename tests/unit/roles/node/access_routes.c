@@ -33,6 +33,7 @@
 #include "roles/master/reboot/reboot.h"
 #include "roles/master/status/status.h"
 #include "roles/master/secrets/secrets.h"
+#include "roles/master/storage/storage.h"
 #include "roles/node/access/access.h"
 #include "roles/node/identity/identity_files.h"
 #include "roles/node/identity/node_token.h"
@@ -50,7 +51,7 @@ static const char *const who_names[] = { "nobody", "of the wrong group", "of the
 #define INNER(table) { #table, table, false }
 static const struct { const char *name; const struct route *rows; bool front; } tables[] = {
 	FRONT(adminrouter_routes), FRONT(cosmos_routes), FRONT(explain_routes), FRONT(history_routes),
-	FRONT(alert_routes), FRONT(reboot_routes), FRONT(status_routes),
+	FRONT(alert_routes), FRONT(reboot_routes), FRONT(status_routes), FRONT(storage_routes),
 	FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
 	FRONT(page_routes), FRONT(secret_store_routes),
 	/* the other ports of masters */

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The messages of volumes and backups that have a JSON form; see proto/json_names.h. */
+#pragma once
+
+#include "net/protobuf/pb_json.h"
+#include "proto/volume.pb.h"
+
+/* clang-format off */
+#define VOLUME_JSON_MESSAGES(MESSAGE) \
+	MESSAGE(volume_Volume) MESSAGE(volume_Operation) MESSAGE(volume_Progress) \
+	MESSAGE(volume_Backup) MESSAGE(volume_Schedule) MESSAGE(volume_Saved) \
+	MESSAGE(volume_Status) MESSAGE(volume_Overview)
+/* clang-format on */
+
+VOLUME_JSON_MESSAGES(PB_JSON_DECLARE)

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/copier/channel.h"
+
+#include "net/base/file.h"
+#include "net/limits.h"
+
+int channel_frame_put(struct buf *out, const pb_msgdesc_t *fields, const void *msg, struct err *e)
+{
+	uint32_t len = 0;
+	size_t at = out->len;
+	buf_append(out, &len, sizeof(len));
+	if (pb_write(fields, msg, out, e) != 0)
+		return e->code;
+	len = (uint32_t)(out->len - at - sizeof(len));
+	memcpy(out->data + at, &len, sizeof(len));
+	return 0;
+}
+
+bool channel_frame_cut(struct str *rest, struct str *out)
+{
+	uint32_t len;
+	if (rest->len < sizeof(len))
+		return false;
+	memcpy(&len, rest->p, sizeof(len));
+	if (rest->len - sizeof(len) < len)
+		return false;
+	*out = str_n(rest->p + sizeof(len), len);
+	*rest = str_from(*rest, sizeof(len) + len);
+	return true;
+}
+
+int channel_await(struct copier_channel *c, struct err *e)
+{
+	struct str rest = { 0 }, frame;
+	if (c->asked)
+		return 0;
+	buf_reset(&c->in);
+	while (!channel_frame_cut(&rest, &frame)) {
+		uint8_t *room = buf_room(&c->in, LIMIT_VOLUME_PIECE_BYTES);
+		ssize_t n = room ? read(STDIN_FILENO, room, LIMIT_VOLUME_PIECE_BYTES) : -1;
+		if (n <= 0)
+			return err_set(e, E_CLOSED, "the agent has ended the session");
+		buf_grew(&c->in, (size_t)n);
+		rest = buf_view(&c->in);
+	}
+	c->asked = true;
+	arena_reset(&c->arena);
+	return pb_read(&c->arena, volume_Ask_fields, frame, &c->ask, e);
+}
+
+int channel_answer(struct copier_channel *c, const volume_Piece *piece, struct err *e)
+{
+	if (channel_await(c, e) != 0)
+		return e->code;
+	c->asked = false;
+	buf_reset(&c->in); /* decoded already; its memory serves for the answer */
+	if (channel_frame_put(&c->in, volume_Piece_fields, piece, e) != 0)
+		return e->code;
+	return file_write_all(STDIN_FILENO, buf_view(&c->in)) != 0 ? err_sys(e, "answer the agent")
+								   : 0;
+}
+
+int channel_confirm(struct copier_channel *c, struct err *e)
+{
+	return channel_answer(c, &(volume_Piece){ 0 }, e);
+}
+
+static int flush(struct copier_channel *c, bool end, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	volume_Piece piece = { .data = pb_bytes_put(&a, buf_view(&c->out)), .end = end };
+	buf_reset(&c->out);
+	return channel_answer(c, &piece, e);
+}
+
+int channel_write(void *channel, struct str bytes, struct err *e)
+{
+	struct copier_channel *c = channel;
+	while (bytes.len > 0) {
+		size_t len = MIN(bytes.len, (size_t)LIMIT_VOLUME_PIECE_BYTES - c->out.len);
+		buf_append(&c->out, bytes.p, len);
+		bytes = str_from(bytes, len);
+		if (bytes.len > 0 && flush(c, false, e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
+int channel_end(struct copier_channel *c, struct err *e)
+{
+	return flush(c, true, e);
+}
+
+int channel_read(void *channel, struct str *out, struct err *e)
+{
+	struct copier_channel *c = channel;
+	*out = STR("");
+	while (out->len == 0) {
+		if (channel_await(c, e) != 0)
+			return e->code;
+		if (c->ask.end)
+			return 0;
+		*out = pb_bytes_view(c->ask.data);
+		if (channel_confirm(c, e) != 0)
+			return e->code;
+	}
+	return 0;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * `dcos-node agent-copier`: a child of the agent that does one long job on files, in blocking code.
+ * Each function serves one verb of volume.Ask. `work` is the first ask, which it answers as soon as
+ * it is ready. The process ends when the function returns.
+ */
+#pragma once
+
+#include "roles/agent/copier/channel.h"
+
+#define COPIER_FREEZE_MAX_S 120 /* then SIGALRM ends the copier, and the agent thaws the tasks */
+
+typedef int copier_fn(struct copier_channel *c, const volume_Ask *work, struct err *e);
+copier_fn copier_send, copier_receive, copier_unpack;                     /* transfer.c */
+copier_fn copier_pack;                                                    /* snapshot.c */
+copier_fn copier_put, copier_get, copier_sum, copier_list, copier_delete; /* backups.c */
+copier_fn copier_upload;                                                  /* restic.c */

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The copier's entry point; see copier.h. */
+#include <signal.h>
+
+#include "roles/agent/copier/copier.h"
+#include "roles/roles.h"
+
+/* clang-format off */
+static copier_fn *const verbs[] = {
+	[volume_Ask_Verb_SEND]    = copier_send,
+	[volume_Ask_Verb_RECEIVE] = copier_receive,
+	[volume_Ask_Verb_PACK]    = copier_pack,
+	[volume_Ask_Verb_UNPACK]  = copier_unpack,
+	[volume_Ask_Verb_PUT]     = copier_put,
+	[volume_Ask_Verb_GET]     = copier_get,
+	[volume_Ask_Verb_SUM]     = copier_sum,
+	[volume_Ask_Verb_LIST]    = copier_list,
+	[volume_Ask_Verb_DELETE]  = copier_delete,
+	[volume_Ask_Verb_UPLOAD]  = copier_upload,
+};
+/* clang-format on */
+
+static int serve(struct copier_channel *c, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const volume_Ask *work =
+		channel_await(c, e) == 0 ? PB_DUP(&a, volume_Ask, &c->ask, e) : NULL;
+	if (!work)
+		return e->code;
+	if (work->verb >= ARRAY_LEN(verbs) || !verbs[work->verb])
+		return err_set(e, E_UNSUPPORTED, "this agent is older than the master; upgrade it");
+	return verbs[work->verb](c, work, e);
+}
+
+int agent_copier_main(int argc UNUSED, char **argv UNUSED)
+{
+	struct copier_channel c = { .arena = ARENA_INIT, .in = BUF_INIT, .out = BUF_INIT };
+	struct err e = { 0 }, ignored = { 0 };
+	(void)signal(SIGPIPE, SIG_IGN);
+	arena_keep_spares(16);
+	buf_keep_spares(true);
+	if (serve(&c, &e) == 0)
+		return 0;
+	(void)channel_answer(&c, &(volume_Piece){ .code = e.code, .error = e.text }, &ignored);
+	return 1;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/copier/room.h"
+
+#include <sys/statvfs.h>
+
+int room_check(int fd, int64_t bytes, struct err *e)
+{
+	struct statvfs s;
+	if (fstatvfs(fd, &s) != 0 || s.f_blocks == 0)
+		return 0; /* some network file systems do not tell */
+	long long free_bytes = (long long)s.f_bavail * (long long)s.f_frsize;
+	long long reserve = MIN((long long)s.f_blocks * (long long)s.f_frsize / 20, GIB);
+	if (bytes <= free_bytes - reserve)
+		return 0;
+	return err_set(e, E_NOSPACE,
+		       "its disk has %lld MB free, and the copy needs %lld MB and a reserve of "
+		       "%lld MB; free some space there",
+		       free_bytes / MIB, bytes / MIB + 1, reserve / MIB);
+}

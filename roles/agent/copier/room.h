@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps copies and backups from filling a disk that running tasks need. */
+#pragma once
+
+#include "net/base/err.h"
+
+/* E_NOSPACE unless `bytes` fit and leave a twentieth of the disk, or 1 GB if that is less. */
+int room_check(int fd, int64_t bytes, struct err *e);

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/copier/tar.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <errno.h>
+
+#define CHUNK_BYTES ((size_t)(128 * KIB))
+
+struct tar_stream {
+	struct archive *archive;
+	tar_write_fn *write;
+	tar_read_fn *read;
+	void *arg;
+	struct err err; /* of those two functions */
+	pb_bytes_array_t *chunk;
+};
+
+static int tar_failed(const struct tar_stream *t, struct err *e)
+{
+	const char *why = archive_error_string(t->archive);
+	if (t->err.code != 0)
+		return err_set(e, t->err.code, "%s", t->err.text);
+	return err_set(e, E_MALFORMED, "cannot %s the tar archive: %s", t->read ? "read" : "write",
+		       why ? why : "it is damaged");
+}
+
+/* ---- packing ---- */
+
+static la_ssize_t tar_on_write(struct archive *a UNUSED, void *arg, const void *data, size_t len)
+{
+	struct tar_stream *t = arg;
+	return t->err.code != 0 || t->write(t->arg, str_n(data, len), &t->err) != 0
+		       ? -1
+		       : (la_ssize_t)len;
+}
+
+static int add_extents(struct archive_entry *out, const struct walk_entry *entry, struct err *e)
+{
+	off_t size = entry->record.size, hole = lseek(entry->fd, 0, SEEK_HOLE);
+	if (hole < 0 || hole >= size)
+		return 0;
+	for (hole = 0; hole < size;) {
+		off_t data = lseek(entry->fd, hole, SEEK_DATA);
+		if (data < 0 && errno == ENXIO)
+			data = size - 1; /* a file without any extent would not count as sparse */
+		hole = data < 0 ? -1 : lseek(entry->fd, data, SEEK_HOLE);
+		if (hole < 0)
+			return err_sys(e, "find the holes of '%s'", entry->record.path);
+		hole = MAX(hole, data + 1);
+		archive_entry_sparse_add_entry(out, data, hole - data);
+	}
+	return 0;
+}
+
+static struct archive_entry *header_of(const volume_Record *r)
+{
+	struct archive_entry *out = archive_entry_new();
+	archive_entry_copy_pathname(out, r->path);
+	archive_entry_set_mode(out, r->mode);
+	archive_entry_set_uid(out, r->uid);
+	archive_entry_set_gid(out, r->gid);
+	archive_entry_set_size(out, r->hardlink ? 0 : r->size);
+	archive_entry_set_mtime(out, r->mtime_s, r->mtime_ns);
+	archive_entry_set_rdev(out, r->device);
+	if (r->hardlink)
+		archive_entry_copy_hardlink(out, r->hardlink);
+	else if (r->symlink)
+		archive_entry_copy_symlink(out, r->symlink);
+	for (size_t i = 0; i < r->attributes_count; i++) {
+		const volume_Attribute *at = &r->attributes[i];
+		archive_entry_xattr_add_entry(out, at->name, at->value->bytes, at->value->size);
+	}
+	return out;
+}
+
+static int pack_data(struct tar_stream *t, const struct walk_entry *entry, struct err *e)
+{
+	for (off_t at = 0; at < entry->record.size;) {
+		ssize_t n = pread(entry->fd, t->chunk->bytes, CHUNK_BYTES, at);
+		if (n <= 0)
+			return err_sys(e, "read '%s'", entry->record.path);
+		if (archive_write_data(t->archive, t->chunk->bytes, (size_t)n) != n)
+			return tar_failed(t, e);
+		at += n;
+	}
+	return 0;
+}
+
+static int tar_on_entry(void *arg, struct walk_entry *entry, struct err *e)
+{
+	struct tar_stream *t = arg;
+	struct archive_entry *header = header_of(&entry->record);
+	bool has_data = archive_entry_size(header) > 0;
+	int rc = has_data ? add_extents(header, entry, e) : 0;
+	/* A warning says that a name is not UTF-8; it is written as it is. */
+	if (rc == 0 && archive_write_header(t->archive, header) < ARCHIVE_WARN)
+		rc = tar_failed(t, e);
+	archive_entry_free(header);
+	return rc == 0 && has_data ? pack_data(t, entry, e) : rc;
+}
+
+int tar_pack(const char *root, tar_write_fn *fn, void *arg, struct err *e)
+{
+	AUTO_FREE pb_bytes_array_t *chunk = xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(CHUNK_BYTES));
+	struct tar_stream t = {
+		.archive = archive_write_new(), .write = fn, .arg = arg, .chunk = chunk
+	};
+	(void)archive_write_set_format_pax(t.archive);
+	(void)archive_write_set_format_option(t.archive, "pax", "xattrheader", "SCHILY");
+	int rc = archive_write_open(t.archive, &t, NULL, tar_on_write, NULL) != ARCHIVE_OK
+			 ? tar_failed(&t, e)
+			 : walk_tree(root, tar_on_entry, &t, e);
+	if (rc == 0 && archive_write_close(t.archive) != ARCHIVE_OK)
+		rc = tar_failed(&t, e);
+	t.err.code = rc; /* a failed archive must not get a proper end */
+	(void)archive_write_free(t.archive);
+	return rc;
+}
+
+/* ---- unpacking ---- */
+
+static la_ssize_t tar_on_read(struct archive *a UNUSED, void *arg, const void **out)
+{
+	struct tar_stream *t = arg;
+	struct str piece;
+	if (t->read(t->arg, &piece, &t->err) != 0)
+		return -1;
+	*out = piece.p;
+	return (la_ssize_t)piece.len;
+}
+
+static volume_Record record_of(struct arena *a, struct archive_entry *in, bool own)
+{
+	const char *name;
+	const void *value;
+	size_t len;
+	volume_Record r = {
+		.path = (char *)archive_entry_pathname(in),
+		.mode = archive_entry_mode(in),
+		.uid = (uint32_t)archive_entry_uid(in),
+		.gid = (uint32_t)archive_entry_gid(in),
+		.size = archive_entry_size(in),
+		.mtime_s = archive_entry_mtime(in),
+		.mtime_ns = archive_entry_mtime_nsec(in),
+		.device = archive_entry_rdev(in),
+		.symlink = (char *)archive_entry_symlink(in),
+		.hardlink = (char *)archive_entry_hardlink(in),
+		.attributes = arena_array(a, volume_Attribute, archive_entry_xattr_reset(in) + 1),
+	};
+	while (archive_entry_xattr_next(in, &name, &value, &len) == ARCHIVE_OK)
+		if (own || cstr_starts(name, "user.") || cstr_starts(name, "system.posix_acl_"))
+			r.attributes[r.attributes_count++] =
+				(volume_Attribute){ (char *)name,
+						    pb_bytes_put(a, str_n(value, len)) };
+	return r;
+}
+
+static int unpack_data(struct tar_stream *t, struct tree_writer *w, struct err *e)
+{
+	volume_Record r = { .type = volume_Record_Type_DATA, .data = t->chunk };
+	const void *data;
+	size_t len;
+	int status;
+	while ((status = archive_read_data_block(t->archive, &data, &len, &r.offset)) ==
+	       ARCHIVE_OK) {
+		for (size_t at = 0; at < len; at += r.data->size, r.offset += r.data->size) {
+			r.data->size = (pb_size_t)MIN(len - at, CHUNK_BYTES);
+			memcpy(r.data->bytes, (const char *)data + at, r.data->size);
+			if (tree_writer_apply(w, &r, e) != 0)
+				return e->code;
+		}
+	}
+	return status == ARCHIVE_EOF ? 0 : tar_failed(t, e);
+}
+
+static int unpack_entries(struct tar_stream *t, struct tree_writer *w, bool own, struct err *e)
+{
+	struct archive_entry *in;
+	int status;
+	while ((status = archive_read_next_header(t->archive, &in)) == ARCHIVE_OK ||
+	       status == ARCHIVE_WARN) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		volume_Record r = record_of(&a, in, own);
+		if (!own && r.path && (S_ISCHR(r.mode) || S_ISBLK(r.mode)))
+			return err_set(e, E_DENIED, "'%s' is a device; leave it out of the archive",
+				       r.path);
+		if (tree_writer_apply(w, &r, e) != 0 || (w->file >= 0 && unpack_data(t, w, e) != 0))
+			return e->code;
+	}
+	return status == ARCHIVE_EOF ? tree_writer_finish(w, e) : tar_failed(t, e);
+}
+
+int tar_unpack(struct tree_writer *w, bool own, tar_read_fn *fn, void *arg, struct err *e)
+{
+	AUTO_FREE pb_bytes_array_t *chunk = xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(CHUNK_BYTES));
+	struct tar_stream t = {
+		.archive = archive_read_new(), .read = fn, .arg = arg, .chunk = chunk
+	};
+	(void)archive_read_support_format_tar(t.archive);
+	(void)archive_read_support_filter_gzip(t.archive);
+	(void)archive_read_support_filter_zstd(t.archive);
+	int rc = archive_read_open(t.archive, &t, NULL, tar_on_read, NULL) != ARCHIVE_OK
+			 ? tar_failed(&t, e)
+			 : unpack_entries(&t, w, own, e);
+	(void)archive_read_free(t.archive);
+	return rc;
+}

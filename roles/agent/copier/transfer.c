@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Brings a volume's files into an agent's stage, from another copier or from an archive. After each
+ * pass the receiver reads back what it has written; after the last, the two trees' digests must be
+ * equal.
+ */
+#include "net/limits.h"
+#include "roles/agent/copier/copier.h"
+#include "roles/agent/copier/scan.h"
+#include "roles/agent/copier/tar.h"
+#include "roles/runtime/host/dir_tree.h"
+
+static int send_record(void *channel, const volume_Record *r, struct err *e)
+{
+	AUTO_BUF struct buf frame = BUF_INIT;
+	int rc = channel_frame_put(&frame, volume_Record_fields, r, e);
+	return rc != 0 ? rc : channel_write(channel, buf_view(&frame), e);
+}
+
+static int send_pass(struct copier_channel *c, struct tree_scan *scan, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (channel_await(c, e) != 0 || tree_scan_pass(scan, c->ask.last, e) != 0)
+		return e->code;
+	volume_Record end = { .type = volume_Record_Type_DIGEST };
+	end.data = pb_bytes_put(&a, str_n((const char *)scan->digest, sizeof(scan->digest)));
+	return send_record(c, &end, e) != 0 ? e->code : channel_end(c, e);
+}
+
+int copier_send(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	if (work->paths_count != 1)
+		return err_set(e, E_MALFORMED, "a copier sends one volume");
+	struct tree_scan scan = { .root = work->paths[0], .emit = send_record, .arg = c };
+	int rc = channel_answer(c, &(volume_Piece){ .bytes = dir_tree_bytes(scan.root) }, e);
+	while (rc == 0)
+		rc = send_pass(c, &scan, e);
+	tree_scan_fini(&scan);
+	return rc;
+}
+
+/* Applies the whole records in `in`, and drops them. */
+static int apply_records(struct tree_writer *w, struct buf *in, struct buf *digest, struct err *e)
+{
+	struct str rest = buf_view(in), frame;
+	while (channel_frame_cut(&rest, &frame)) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		volume_Record r;
+		if (pb_read(&a, volume_Record_fields, frame, &r, e) != 0)
+			return e->code;
+		if (r.type == volume_Record_Type_DIGEST)
+			buf_str(digest, pb_bytes_view(r.data));
+		else if (tree_writer_apply(w, &r, e) != 0)
+			return e->code;
+	}
+	buf_drop(in, in->len - rest.len);
+	return in->len > LIMIT_VOLUME_ENTRY_BYTES
+		       ? err_set(e, E_TOOBIG, "a file has too many attributes")
+		       : 0;
+}
+
+static int receive_pass(struct copier_channel *c, struct tree_writer *w, struct tree_scan *check,
+			struct err *e)
+{
+	AUTO_BUF struct buf in = BUF_INIT, digest = BUF_INIT;
+	struct str piece;
+	int rc;
+	while ((rc = channel_read(c, &piece, e)) == 0 && piece.len > 0) {
+		buf_str(&in, piece);
+		if (apply_records(w, &in, &digest, e) != 0)
+			return e->code;
+	}
+	if (rc != 0 || tree_writer_finish(w, e) != 0 || tree_writer_sync(w, e) != 0 ||
+	    tree_scan_pass(check, c->ask.last, e) != 0)
+		return e->code;
+	if (c->ask.last &&
+	    !str_eq(buf_view(&digest), str_n((const char *)check->digest, sizeof(check->digest))))
+		return err_set(e, E_CORRUPT,
+			       "the copy differs from the original, which stays in use; check this "
+			       "node's disk");
+	return channel_confirm(c, e);
+}
+
+int copier_receive(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	struct tree_writer w;
+	struct tree_scan check = { .root = work->stage };
+	int rc = tree_writer_open(&w, work->stage, work->bytes, e);
+	if (rc == 0)
+		rc = channel_confirm(c, e);
+	while (rc == 0)
+		rc = receive_pass(c, &w, &check, e);
+	tree_scan_fini(&check);
+	tree_writer_close(&w);
+	return rc;
+}
+
+static int unpack(struct copier_channel *c, struct tree_writer *w, bool own, struct err *e)
+{
+	struct str padding;
+	if (channel_confirm(c, e) != 0 || tar_unpack(w, own, channel_read, c, e) != 0)
+		return e->code;
+	do {
+		if (channel_read(c, &padding, e) != 0)
+			return e->code;
+	} while (padding.len > 0);
+	return tree_writer_sync(w, e) != 0 ? e->code : channel_confirm(c, e);
+}
+
+int copier_unpack(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	struct tree_writer w;
+	int rc = tree_writer_open(&w, work->stage, work->bytes, e);
+	if (rc == 0)
+		rc = unpack(c, &w, work->own_archive, e);
+	tree_writer_close(&w);
+	return rc != 0 ? rc : channel_await(c, e); /* the stage lasts as long as this process */
+}

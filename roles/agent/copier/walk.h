@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Reads a directory tree that a container may be changing. No symlink is followed, whatever is
+ * renamed meanwhile. Entries come in the order of their names; sockets are left out.
+ */
+#pragma once
+
+#include <sys/stat.h>
+
+#include "net/protobuf/pb_util.h"
+#include "proto/volume.pb.h"
+
+struct walk_entry {
+	volume_Record record;
+	struct stat st;
+	int fd; /* of a directory or regular file; else -1 */
+};
+
+typedef int walk_fn(void *arg, struct walk_entry *entry, struct err *e);
+int walk_tree(const char *root, walk_fn *fn, void *arg, struct err *e);
+/* Sets out->attributes, without the SELinux label, which belongs to the machine. */
+int walk_attributes(struct arena *a, int fd, volume_Record *out, struct err *e);

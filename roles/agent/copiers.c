@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/copiers.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/wait.h>
+
+#include "net/limits.h"
+#include "roles/agent/containers.h"
+#include "roles/agent/copier/copier.h"
+#include "roles/runtime/container/freezer.h"
+
+/* In agent->copiers until both its process and its socket have ended. */
+struct copier {
+	struct agent *agent;
+	struct arena arena;
+	const volume_Ask *work;
+	struct child child;
+	bool exited;
+	int wait_status;
+	struct stream *stream; /* NULL: closed */
+	struct rpc_req *req;   /* waits for the copier's answer */
+	struct map frozen;     /* the cgroups that it may have frozen */
+};
+
+static void copier_step(struct copier *k)
+{
+	struct agent *a = k->agent;
+	struct volume_files f = { .agent = a, .arena = &k->arena };
+	struct err e = { 0 };
+	if (!k->exited || k->stream)
+		return;
+	map_each(&k->frozen, row)
+		freezer_thaw(&a->cgroups, row->key);
+	if (WIFSIGNALED(k->wait_status) && WTERMSIG(k->wait_status) == SIGALRM)
+		(void)err_set(&e, E_TIMEOUT,
+			      "copying the changes would pause the app for more than %d s; try "
+			      "when it writes less",
+			      COPIER_FREEZE_MAX_S);
+	else
+		(void)err_set(&e, E_CLOSED,
+			      "the process that copies the files has ended; try again");
+	if (k->req)
+		rpc_fail(k->req, &e);
+	(void)volume_files_purge(
+		&f, arena_printf(&k->arena, VOLUME_DIR_INCOMING "%s", k->work->session), &e);
+	(void)map_remove_c(&a->copiers, k->work->session);
+	map_fini(&k->frozen);
+	arena_fini(&k->arena);
+	free(k);
+}
+
+static void copier_on_exit(struct child *c, int wait_status)
+{
+	struct copier *k = container_of(c, struct copier, child);
+	k->exited = true;
+	k->wait_status = wait_status;
+	copier_step(k);
+}
+
+static void copier_on_closed(struct stream *s, const struct err *e UNUSED)
+{
+	struct copier *k = stream_arg(s);
+	stream_free(MOVE(k->stream));
+	copier_step(k);
+}
+
+static bool is_user(const struct copier *k, const struct container *c)
+{
+	for (size_t i = 0; !c->terminal && i < k->work->sources_count; i++)
+		if (volume_is_used_by(k->work->sources[i], c->info))
+			return true;
+	return false;
+}
+
+/* The leader starts no new user meanwhile, but one that is on its way may have no cgroup yet. */
+static int find_users(struct copier *k, struct arena *arena, volume_Ask *ask, struct err *e)
+{
+	ask->cgroups = arena_array(arena, char *, map_count(&k->agent->by_container) + 1);
+	map_each(&k->agent->by_container, row) {
+		const struct container *c = row->value;
+		if (!is_user(k, c))
+			continue;
+		AUTO_FREE char *cgroup = container_cgroup(k->agent, c->id);
+		if (!cgroup)
+			return err_set(e, E_UNSUPPORTED,
+				       "an agent without isolation cannot pause %s; stop it first",
+				       c->task_id);
+		if (c->state == mesos_v1_TaskState_TASK_STAGING ||
+		    c->state == mesos_v1_TaskState_TASK_STARTING)
+			return err_set(e, E_BUSY, "task %s is just starting; try again",
+				       c->task_id);
+		(void)map_put_c(&k->frozen, cgroup, k);
+		ask->cgroups[ask->cgroups_count++] = arena_strdup(arena, cgroup);
+	}
+	return 0;
+}
+
+static void copier_on_data(struct stream *s)
+{
+	struct copier *k = stream_arg(s);
+	struct str rest = buf_view(stream_in(s)), frame;
+	if (!channel_frame_cut(&rest, &frame))
+		return;
+	if (k->req)
+		rpc_reply(MOVE(k->req), frame);
+	map_clear(&k->frozen);
+	buf_drop(stream_in(s), stream_in(s)->len);
+}
+
+static int pass_on(struct copier *k, const volume_Ask *ask, struct rpc_req *req, struct err *e)
+{
+	if (channel_frame_put(stream_out(k->stream), volume_Ask_fields, ask, e) != 0)
+		return e->code;
+	stream_kick(k->stream);
+	k->req = req;
+	return 0;
+}
+
+int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, struct err *e)
+{
+	struct copier *k = ask->session ? map_find_c(&a->copiers, ask->session) : NULL;
+	if (!k || !k->stream || k->req)
+		return err_set(e, E_CLOSED,
+			       "the process that copies the files has ended; try again");
+	ask->cgroups_count = 0;
+	if (ask->last && k->work->verb == volume_Ask_Verb_PACK &&
+	    find_users(k, &k->arena, ask, e) != 0)
+		return e->code;
+	return pass_on(k, ask, req, e);
+}
+
+/* The stage is on the disk of the volume that it is for. */
+static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err *e)
+{
+	if (ask->verb >= volume_Ask_Verb_PUT)
+		return ask->path && ask->path[0] == '/'
+			       ? 0
+			       : err_set(e, E_INVALID, "a backup store needs an absolute path");
+	if (ask->dirs_count + ask->sources_count == 0)
+		return err_set(e, E_MALFORMED, "no volume is named");
+	const mesos_v1_Resource *r =
+		volume_files_resource(f, ask->dirs_count > 0 ? ask->dirs[0] : ask->sources[0]);
+	if (ask->dirs_count > 0 && volume_files_mount(r))
+		return err_set(e, E_UNSUPPORTED,
+			       "a volume that is a whole disk cannot be replaced; choose another "
+			       "volume or node");
+	const char *top = volume_files_top(f->agent, f->arena, r);
+	const char *incoming = arena_printf(f->arena, "%s/" VOLUME_DIR_INCOMING, top);
+	ask->stage = arena_printf(f->arena, "%s%s", incoming, ask->session);
+	ask->paths = arena_array(f->arena, char *, ask->sources_count + 1);
+	for (ask->paths_count = 0; ask->paths_count < ask->sources_count; ask->paths_count++)
+		ask->paths[ask->paths_count] = volume_files_path(f, ask->sources[ask->paths_count]);
+	return node_mkdirs(top, 0755, e) != 0 ? e->code : node_mkdirs(incoming, 0700, e);
+}
+
+/* It does not die with the agent: it must thaw the tasks first, and ends at its next answer. */
+static int start_process(struct copier *k, struct err *e)
+{
+	static const struct stream_events events = { .data = copier_on_data,
+						     .closed = copier_on_closed };
+	static char *const argv[] = { "dcos-node", "agent-copier", NULL };
+	struct child_spec spec = CHILD_SPEC_INIT;
+	int ends[2];
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+		return err_sys(e, "open a socket");
+	AUTO_FD int ours = ends[0];
+	AUTO_FD int theirs = ends[1];
+	(void)fcntl(ours, F_SETFL, O_NONBLOCK);
+	spec.argv = argv;
+	spec.stdin_fd = theirs;
+	spec.stderr_fd = STDERR_FILENO;
+	spec.new_session = true; /* so that restic is killed with it */
+	if (child_start(k->agent->node.loop, &k->child, &spec, copier_on_exit, e) != 0)
+		return e->code;
+	k->stream = stream_accepted(k->agent->node.loop, MOVE_FD(ours), NULL, &events, k);
+	return 0;
+}
+
+int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *req, struct err *e)
+{
+	struct agent *a = f->agent;
+	if (!ask->session || map_find_c(&a->copiers, ask->session) ||
+	    !volume_dir_is_valid(arena_printf(f->arena, VOLUME_DIR_INCOMING "%s", ask->session)))
+		return err_set(e, E_MALFORMED, "the session's id is invalid");
+	if (map_count(&a->copiers) >= LIMIT_VOLUME_COPIERS)
+		return err_set(e, E_BUSY, "%d copies are in progress; try again later",
+			       LIMIT_VOLUME_COPIERS);
+	if (find_paths(f, ask, e) != 0)
+		return e->code;
+	struct copier *k = xcalloc(1, sizeof(*k));
+	*k = (struct copier){ .agent = a, .arena = ARENA_INIT };
+	k->work = PB_DUP(&k->arena, volume_Ask, ask, e);
+	if (!k->work || start_process(k, e) != 0) {
+		arena_fini(&k->arena);
+		free(k);
+		return e->code;
+	}
+	(void)map_put_c(&a->copiers, ask->session, k);
+	return pass_on(k, ask, req, e);
+}
+
+void copiers_close(struct agent *a, const char *job)
+{
+	map_each(&a->copiers, row) {
+		struct copier *k = row->value;
+		if (!k->exited && (!job || cstr_eq(job, k->work->job)))
+			(void)kill(-k->child.pid, SIGKILL);
+	}
+}
+
+void copiers_recover(struct agent *a)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	map_each(&a->by_container, row) {
+		AUTO_FREE char *cgroup = container_cgroup(a, row->key);
+		if (cgroup)
+			freezer_thaw(&a->cgroups, cgroup);
+	}
+	volume_files_sweep(&(struct volume_files){ .agent = a, .arena = &arena });
+}

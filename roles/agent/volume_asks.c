@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/volume_asks.h"
+
+#include "net/base/log.h"
+#include "roles/agent/containers.h"
+#include "roles/agent/copiers.h"
+#include "roles/agent/volume_report.h"
+
+static int check_valid(char *const *dirs, size_t count, struct err *e)
+{
+	for (size_t i = 0; i < count; i++)
+		if (!volume_dir_is_valid(dirs[i]))
+			return err_set(e, E_INVALID, "'%s' is not the directory of a volume",
+				       dirs[i]);
+	return 0;
+}
+
+static int check_unused(const struct agent *a, char *const *dirs, size_t count, struct err *e)
+{
+	map_each(&a->by_container, row) {
+		const struct container *c = row->value;
+		for (size_t i = 0; !c->terminal && i < count; i++)
+			if (volume_is_used_by(dirs[i], c->info))
+				return err_set(e, E_BUSY, "task %s uses the volume; stop it first",
+					       c->task_id);
+	}
+	return 0;
+}
+
+static int for_each(const struct volume_files *f, char *const *dirs, size_t count,
+		    int (*fn)(const struct volume_files *f, const char *dir, struct err *e),
+		    struct err *e)
+{
+	for (size_t i = 0; i < count; i++)
+		if (fn(f, dirs[i], e) != 0)
+			return e->code;
+	return 0;
+}
+
+static int install(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	if (ask->sources_count != ask->dirs_count)
+		return err_set(e, E_MALFORMED, "each volume needs one source");
+	if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0 ||
+	    check_unused(f->agent, ask->sources, ask->sources_count, e) != 0)
+		return e->code;
+	for (size_t i = 0; i < ask->dirs_count; i++)
+		if (volume_files_install(f, ask->sources[i], ask->dirs[i], e) != 0)
+			return e->code;
+	return 0;
+}
+
+static int change(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	switch (ask->verb) {
+	case volume_Ask_Verb_REPORT:
+		return 0;
+	case volume_Ask_Verb_CREATE:
+		return for_each(f, ask->dirs, ask->dirs_count, volume_files_create, e);
+	case volume_Ask_Verb_TRASH:
+		if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0)
+			return e->code;
+		return for_each(f, ask->dirs, ask->dirs_count, volume_files_trash, e);
+	case volume_Ask_Verb_PURGE:
+		return for_each(f, ask->sources, ask->sources_count, volume_files_purge, e);
+	case volume_Ask_Verb_INSTALL:
+		return install(f, ask, e);
+	case volume_Ask_Verb_CLOSE:
+		copiers_close(f->agent, ask->job);
+		return 0;
+	default:
+		return err_set(e, E_UNSUPPORTED, "this agent is older than the master; upgrade it");
+	}
+}
+
+static int serve(struct agent *a, struct rpc_req *req, struct str payload, struct err *e)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	volume_Ask ask;
+	if (pb_read(&arena, volume_Ask_fields, payload, &ask, e) != 0 ||
+	    check_valid(ask.dirs, ask.dirs_count, e) != 0 ||
+	    check_valid(ask.sources, ask.sources_count, e) != 0)
+		return e->code;
+	if (ask.verb == volume_Ask_Verb_EXCHANGE)
+		return copiers_exchange(a, &ask, req, e);
+	struct volume_files f = volume_report_files(a, &arena);
+	if (ask.verb >= volume_Ask_Verb_SEND)
+		return copiers_open(&f, &ask, req, e);
+	int rc = change(&f, &ask, e);
+	volume_report_send(a); /* before the answer, so that the job's next list shows the change */
+	if (rc == 0 && req)
+		rpc_reply(req, STR(""));
+	return rc;
+}
+
+void volume_asks_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	struct err e = { 0 };
+	if (serve(leader_arg(p), req, payload, &e) == 0)
+		return;
+	if (req)
+		rpc_fail(req, &e);
+	else
+		LOG(ERROR, "cannot change a volume", "error=\"%s\"", e.text);
+}

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/volume_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "net/base/array.h"
+#include "net/base/file.h"
+#include "net/base/log.h"
+#include "net/base/read_whole.h"
+#include "roles/agent/gc.h"
+
+/* ---- paths ---- */
+
+static const mesos_v1_Resource_DiskInfo_Source *source_of(const mesos_v1_Resource *r)
+{
+	return r && r->disk ? r->disk->source : NULL;
+}
+
+const char *volume_files_mount(const mesos_v1_Resource *r)
+{
+	const mesos_v1_Resource_DiskInfo_Source *s = source_of(r);
+	return s && s->type == mesos_v1_Resource_DiskInfo_Source_Type_MOUNT && s->mount
+		       ? s->mount->root
+		       : NULL;
+}
+
+char *volume_files_top(const struct agent *a, struct arena *arena, const mesos_v1_Resource *r)
+{
+	const mesos_v1_Resource_DiskInfo_Source *s = source_of(r);
+	const char *root = s && s->path && s->path->root ? s->path->root : "";
+	if (root[0] == '/')
+		return arena_printf(arena, "%s/volumes", root);
+	return arena_printf(arena, "%s%s%s/volumes", a->config.work_dir, root[0] ? "/" : "", root);
+}
+
+/* Returns every directory "volumes", the work directory's first, and a final NULL. */
+static char **all_tops(const struct volume_files *f)
+{
+	const mesos_v1_AgentInfo *info = &f->agent->info;
+	char **tops = arena_array(f->arena, char *, info->resources_count + 2);
+	size_t count = 0;
+	tops[count++] = volume_files_top(f->agent, f->arena, NULL);
+	for (size_t i = 0; i < info->resources_count; i++) {
+		char *top = volume_files_top(f->agent, f->arena, &info->resources[i]);
+		size_t at = 0;
+		while (at < count && strcmp(tops[at], top) != 0)
+			at++;
+		if (at == count)
+			tops[count++] = top;
+	}
+	return tops;
+}
+
+const mesos_v1_Resource *volume_files_resource(const struct volume_files *f, const char *dir)
+{
+	const char *id = strrchr(dir, '/') + 1;
+	for (const mesos_v1_Resource *r = f->resources; r < f->resources + f->resource_count; r++)
+		if (r->disk && r->disk->persistence && cstr_eq(r->disk->persistence->id, id) &&
+		    cstr_eq(volume_dir_of_resource(f->arena, r), dir))
+			return r;
+	return NULL;
+}
+
+static char *join(const struct volume_files *f, const char *dir, const char *name)
+{
+	return arena_printf(f->arena, "%s/%s", dir, name);
+}
+
+static char *top_of(const struct volume_files *f, const char *source)
+{
+	const mesos_v1_Resource *r = volume_files_resource(f, source);
+	for (char **top = all_tops(f); !r && *top; top++)
+		if (access(join(f, *top, source), F_OK) == 0)
+			return *top;
+	return volume_files_top(f->agent, f->arena, r);
+}
+
+char *volume_files_path(const struct volume_files *f, const char *source)
+{
+	const char *mount = volume_files_mount(volume_files_resource(f, source));
+	if (mount)
+		return arena_strdup(f->arena, mount);
+	char *path = join(f, top_of(f, source), source);
+	return cstr_starts(source, VOLUME_DIR_TRASH) ? join(f, path, "data") : path;
+}
+
+/* ---- listing ---- */
+
+/* Returns up to `max` entries of top/prefix, each with that prefix, and a final NULL. */
+static char **entries_of(const struct volume_files *f, const char *top, const char *prefix,
+			 size_t max)
+{
+	DIR *d = opendir(join(f, top, prefix));
+	char **out = NULL;
+	size_t count = 0, cap = 0;
+	for (const struct dirent *de; d && count < max && (de = readdir(d));) {
+		if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0)
+			continue;
+		ARRAY_GROW_IN(f->arena, out, count, cap, 8);
+		out[count++] = arena_printf(f->arena, "%s%s", prefix, de->d_name);
+	}
+	if (d)
+		(void)closedir(d);
+	ARRAY_GROW_IN(f->arena, out, count, cap, 1);
+	out[count] = NULL;
+	return out;
+}
+
+static volume_Copy describe(const struct volume_files *f, const char *dir)
+{
+	const mesos_v1_Resource *r = volume_files_resource(f, dir);
+	return (volume_Copy){
+		.dir = (char *)dir,
+		.size_mb = r ? MAX((int64_t)r->scalar->value, (int64_t)1) : 0,
+		.empty = !entries_of(f, volume_files_path(f, dir), "", 1)[0],
+		.own_disk = source_of(r) != NULL,
+		.foreign = r && !cstr_eq(r->disk->persistence->principal, VOLUME_PRINCIPAL),
+	};
+}
+
+struct copy_list {
+	const struct volume_files *files;
+	volume_Report *report;
+	pb_size_t cap;
+};
+
+static void add_copy(struct copy_list *l, volume_Copy copy)
+{
+	ARRAY_GROW_IN(l->files->arena, l->report->copies, l->report->copies_count, l->cap, 8);
+	l->report->copies[l->report->copies_count++] = copy;
+}
+
+static void add_volumes(struct copy_list *l, const char *top, const char *prefix)
+{
+	for (char **dir = entries_of(l->files, top, prefix, SIZE_MAX); *dir; dir++)
+		add_copy(l, describe(l->files, *dir));
+}
+
+static void add_trash(struct copy_list *l, const char *slot)
+{
+	const struct volume_files *f = l->files;
+	AUTO_BUF struct buf bytes = { .max = MIB };
+	AUTO_FD int fd = open(join(f, slot, "about"), O_RDONLY | O_CLOEXEC);
+	volume_Copy copy;
+	if (access(join(f, slot, "data"), F_OK) != 0 || read_whole(fd, &bytes) != 0 ||
+	    pb_read(f->arena, volume_Copy_fields, buf_view(&bytes), &copy, NULL) != 0 || !copy.dir)
+		return;
+	copy.trash = strrchr(slot, '/') + 1;
+	add_copy(l, copy);
+}
+
+void volume_files_list(const struct volume_files *f, volume_Report *out)
+{
+	struct copy_list l = { f, out, 0 };
+	struct statvfs disk = { 0 };
+	(void)statvfs(f->agent->config.work_dir, &disk); /* then it has no room */
+	*out = (volume_Report){ .free_bytes = (int64_t)(disk.f_bavail * disk.f_frsize),
+				.total_bytes = (int64_t)(disk.f_blocks * disk.f_frsize) };
+	for (char **top = all_tops(f); *top; top++) {
+		add_volumes(&l, *top, VOLUME_DIR_NAMED);
+		add_volumes(&l, *top, VOLUME_DIR_DOCKER);
+		for (char **role = entries_of(f, *top, VOLUME_DIR_ROLES, SIZE_MAX); *role; role++)
+			add_volumes(&l, *top, join(f, *role, ""));
+		for (char **slot = entries_of(f, *top, VOLUME_DIR_TRASH, SIZE_MAX); *slot; slot++)
+			add_trash(&l, join(f, *top, *slot));
+	}
+	for (const mesos_v1_Resource *r = f->resources; r < f->resources + f->resource_count; r++)
+		if (volume_files_mount(r) && r->disk->persistence)
+			add_copy(&l, describe(f, volume_dir_of_resource(f->arena, r)));
+}
+
+/* ---- changes ---- */
+
+static int move_durably(const struct volume_files *f, const char *from, const char *to,
+			struct err *e)
+{
+	char *parent = dirname(arena_strdup(f->arena, to));
+	if (node_mkdirs(parent, 0755, e) != 0)
+		return e->code;
+	if (rename(from, to) != 0 || file_sync_parent(to) != 0 || file_sync_parent(parent) != 0)
+		return err_sys(e, "move '%s' to '%s'", from, to);
+	return 0;
+}
+
+int volume_files_create(const struct volume_files *f, const char *dir, struct err *e)
+{
+	const char *path = volume_files_path(f, dir);
+	if (node_mkdirs(path, 0755, e) != 0)
+		return e->code;
+	return file_sync_parent(path) != 0 ? err_sys(e, "create '%s'", path) : 0;
+}
+
+static int make_slot(const struct volume_files *f, const char *dir, char **out_slot, struct err *e)
+{
+	AUTO_BUF struct buf about = BUF_INIT;
+	char id[37];
+	volume_Copy copy = describe(f, dir);
+	copy.removed_us = loop_unix_us(f->agent->node.loop);
+	rnd_uuid4(id);
+	char *trash = join(f, top_of(f, dir), VOLUME_DIR_TRASH);
+	*out_slot = arena_printf(f->arena, "%s%.8s", trash, id);
+	(void)mkdir(trash, 0700); /* usually there */
+	if (mkdir(*out_slot, 0700) != 0)
+		return err_sys(e, "create '%s'", *out_slot);
+	if (pb_write(volume_Copy_fields, &copy, &about, e) != 0)
+		return e->code;
+	return file_write(join(f, *out_slot, "about"), 0600, buf_view(&about), e);
+}
+
+int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e)
+{
+	char *path = volume_files_path(f, dir), *slot;
+	if (volume_files_mount(volume_files_resource(f, dir)))
+		return err_set(e, E_UNSUPPORTED, "'%s' is a whole disk, which has no trash", path);
+	if (rmdir(path) == 0 || errno == ENOENT)
+		return 0;
+	if (make_slot(f, dir, &slot, e) != 0 ||
+	    move_durably(f, path, join(f, slot, "data"), e) != 0)
+		return e->code;
+	LOG(INFO, "volume moved to the trash", "volume=\"%s\" path=\"%s\"", dir, slot);
+	return 0;
+}
+
+int volume_files_purge(const struct volume_files *f, const char *source, struct err *e)
+{
+	char id[37];
+	if (!cstr_starts(source, VOLUME_DIR_TRASH) && !cstr_starts(source, VOLUME_DIR_INCOMING))
+		return err_set(e, E_INVALID, "'%s' is not in the trash", source);
+	rnd_uuid4(id);
+	char *top = top_of(f, source), *path = join(f, top, source);
+	char *removed = join(f, top, "removed"), *aside = join(f, removed, id);
+	if (access(path, F_OK) != 0)
+		return 0;
+	(void)mkdir(removed, 0700);
+	if (rename(path, aside) != 0) { /* on a full disk, delete it where it is */
+		aside = path;
+		if (unlink(join(f, path, "about")) != 0 && cstr_starts(source, VOLUME_DIR_TRASH))
+			return err_sys(e, "remove '%s'", path);
+	}
+	gc_now(f->agent->gc, aside);
+	return 0;
+}
+
+int volume_files_install(const struct volume_files *f, const char *source, const char *dir,
+			 struct err *e)
+{
+	char *from = volume_files_path(f, source), *to = volume_files_path(f, dir);
+	if (access(from, F_OK) != 0)
+		return err_sys(e, "find '%s'", from);
+	if (cstr_starts(dir, VOLUME_DIR_ROLES) && !volume_files_resource(f, dir))
+		return err_set(e, E_CONFLICT,
+			       "no disk space is reserved for the volume; try again");
+	if (strcmp(from, to) == 0)
+		return 0;
+	if (strcmp(top_of(f, source), top_of(f, dir)) != 0)
+		return err_set(e, E_UNSUPPORTED, "'%s' is on another disk; export and import it",
+			       from);
+	if (volume_files_trash(f, dir, e) != 0 || move_durably(f, from, to, e) != 0)
+		return e->code;
+	return cstr_starts(source, VOLUME_DIR_TRASH) ? volume_files_purge(f, source, e) : 0;
+}
+
+void volume_files_sweep(const struct volume_files *f)
+{
+	for (char **top = all_tops(f); *top; top++)
+		for (char **stage = entries_of(f, *top, VOLUME_DIR_INCOMING, SIZE_MAX); *stage;
+		     stage++)
+			gc_now(f->agent->gc, join(f, *top, *stage));
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The directories of all volumes on this agent, and their trash. The work directory and each PATH
+ * disk have a directory "volumes", so that a volume changes its place by a rename:
+ *
+ *   cluster/ named/ roles/    volumes, see roles/mesos/volume_names.h
+ *   trash/ID/data, about      a removed or replaced volume, and its volume.Copy
+ *   incoming/SESSION          a copier's stage
+ *   removed/                  what is being deleted
+ */
+#pragma once
+
+#include "proto/volume.pb.h"
+#include "roles/agent/agent.h"
+#include "roles/mesos/volume_names.h"
+
+/* A view of the agent's disks for one task; it lives as long as its arena. */
+struct volume_files {
+	struct agent *agent;
+	struct arena *arena;
+	const mesos_v1_Resource *resources; /* the agent's, including its persistent volumes */
+	pb_size_t resource_count;
+};
+
+/* The directory "volumes" of the disk that a resource is on; r NULL: of the work directory. */
+char *volume_files_top(const struct agent *a, struct arena *arena, const mesos_v1_Resource *r);
+/* The root of a MOUNT disk, which is itself the volume; NULL for other resources and for NULL. */
+const char *volume_files_mount(const mesos_v1_Resource *r);
+/* The Mesos resource of a volume, or NULL. */
+const mesos_v1_Resource *volume_files_resource(const struct volume_files *f, const char *dir);
+/* Where the files of a dir, "trash/ID" or "incoming/SESSION" are or would be. */
+char *volume_files_path(const struct volume_files *f, const char *source);
+void volume_files_list(const struct volume_files *f, volume_Report *out);
+
+int volume_files_create(const struct volume_files *f, const char *dir, struct err *e);
+/* An empty or missing directory leaves nothing in the trash. */
+int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e);
+/* Puts `source` in the place of `dir`, whose files go to the trash. */
+int volume_files_install(const struct volume_files *f, const char *source, const char *dir,
+			 struct err *e);
+/* Deletes "trash/ID" or "incoming/SESSION" in the background. */
+int volume_files_purge(const struct volume_files *f, const char *source, struct err *e);
+/* At startup: deletes the stages of an earlier process. */
+void volume_files_sweep(const struct volume_files *f);

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/volume_report.h"
+
+#include "net/base/log.h"
+#include "roles/agent/operations.h"
+#include "roles/runtime/host/dir_tree.h"
+
+#define SOON_US     (2 * SEC)
+#define USUAL_US    (30 * SEC)
+#define REST_FACTOR 50 /* measuring takes at most this part of the time */
+
+struct volume_reporter {
+	struct agent *agent;
+	struct loop_timer timer;
+	struct work work;
+	struct map sizes;     /* path -> bytes */
+	struct map measuring; /* the next `sizes`; the worker has it while the timer is stopped */
+	int64_t begun_us, rested_us;
+	int64_t started_us;
+};
+
+struct volume_files volume_report_files(struct agent *a, struct arena *arena)
+{
+	struct volume_files f = { .agent = a, .arena = arena };
+	f.resources = operations_resources(a, arena, &f.resource_count);
+	return f;
+}
+
+static const char *source_of(const struct volume_files *f, const volume_Copy *c)
+{
+	return c->trash ? arena_printf(f->arena, VOLUME_DIR_TRASH "%s", c->trash) : c->dir;
+}
+
+static void send_report(struct volume_reporter *r)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct rpc_peer *leader = r->agent->registered ? leader_peer(r->agent->leader) : NULL;
+	struct volume_files f = volume_report_files(r->agent, &arena);
+	volume_Report report;
+	volume_files_list(&f, &report);
+	for (size_t i = 0; i < report.copies_count; i++) {
+		volume_Copy *c = &report.copies[i];
+		c->used_bytes =
+			(intptr_t)map_find_c(&r->sizes, volume_files_path(&f, source_of(&f, c)));
+	}
+	if (leader && pb_write(volume_Report_fields, &report, &out, NULL) == 0)
+		rpc_send(leader, dcos_Method_VOLUME_REPORT, buf_view(&out));
+}
+
+static void reporter_on_due(struct loop_timer *t);
+
+static void reporter_measure(struct work *w)
+{
+	map_each(&container_of(w, struct volume_reporter, work)->measuring, row)
+		row->value = (void *)(intptr_t)dir_tree_bytes(row->key);
+}
+
+static void reporter_on_measured(struct work *w)
+{
+	struct volume_reporter *r = container_of(w, struct volume_reporter, work);
+	struct loop *l = r->agent->node.loop;
+	int64_t rest_us = (loop_now_us(l) - r->begun_us) * REST_FACTOR;
+	map_fini(&r->sizes);
+	r->sizes = r->measuring;
+	r->measuring = (struct map){ 0 };
+	r->rested_us = loop_now_us(l) + rest_us;
+	loop_timer_start_lazy(l, &r->timer, MAX(rest_us, (int64_t)USUAL_US), reporter_on_due);
+	send_report(r);
+}
+
+/* Not in the first hour, in which a machine's clock may still be wrong. */
+static bool has_expired(const struct volume_reporter *r, const volume_Copy *c)
+{
+	struct loop *l = r->agent->node.loop;
+	return c->trash && loop_unix_us(l) - c->removed_us > VOLUME_TRASH_US &&
+	       loop_now_us(l) - r->started_us > HOUR;
+}
+
+static void reporter_on_due(struct loop_timer *t)
+{
+	struct volume_reporter *r = container_of(t, struct volume_reporter, timer);
+	struct loop *l = r->agent->node.loop;
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	struct volume_files f = volume_report_files(r->agent, &arena);
+	volume_Report report;
+	volume_files_list(&f, &report);
+	for (size_t i = 0; i < report.copies_count; i++) {
+		const volume_Copy *c = &report.copies[i];
+		struct err e = { 0 };
+		if (!has_expired(r, c))
+			(void)map_put_c(&r->measuring, volume_files_path(&f, source_of(&f, c)), r);
+		else if (volume_files_purge(&f, source_of(&f, c), &e) == 0)
+			LOG(INFO, "volume deleted after a week in the trash", "volume=\"%s\"",
+			    c->dir);
+		else
+			LOG(WARN, "cannot empty the trash", "error=\"%s\"", e.text);
+	}
+	r->begun_us = loop_now_us(l);
+	if (map_count(&r->measuring) + map_count(&r->sizes) > 0)
+		work_submit(l, &r->work, reporter_measure, reporter_on_measured);
+	else
+		loop_timer_start_lazy(l, t, USUAL_US, reporter_on_due);
+}
+
+void volume_report_send(struct agent *a)
+{
+	struct volume_reporter *r = a->volume_reporter;
+	if (!r)
+		return; /* still recovering */
+	send_report(r);
+	if (loop_timer_active(&r->timer) && loop_now_us(a->node.loop) >= r->rested_us)
+		loop_timer_start(a->node.loop, &r->timer, SOON_US, reporter_on_due);
+}
+
+struct volume_reporter *volume_report_start(struct agent *a)
+{
+	struct volume_reporter *r = xcalloc(1, sizeof(*r));
+	r->agent = a;
+	r->started_us = loop_now_us(a->node.loop);
+	loop_timer_start(a->node.loop, &r->timer, SOON_US, reporter_on_due);
+	return r;
+}

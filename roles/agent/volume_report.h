@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells the leader which volumes this agent has and how full they are, and empties old trash. */
+#pragma once
+
+#include "roles/agent/volume_files.h"
+
+struct volume_reporter *volume_report_start(struct agent *a);
+/* Call after registering and whenever the volumes change. */
+void volume_report_send(struct agent *a);
+/* The agent's disks and volumes at this moment. */
+struct volume_files volume_report_files(struct agent *a, struct arena *arena);

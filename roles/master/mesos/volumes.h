@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the management of volumes needs from the Mesos master. Results are borrowed for this turn. */
+#pragma once
+
+#include "roles/master/mesos/mesos.h"
+
+/* The agent's connection, or NULL if it is unknown, away or lost. */
+struct rpc_peer *mesos_volumes_peer(struct mesos *ms, const char *agent_id);
+/* The id of the connected agent with this id, address or name. word NULL: of the only one. */
+int mesos_volumes_find_agent(struct mesos *ms, const char *word, const char **out_id,
+			     struct err *e);
+/* All resources of a connected agent, in the arena; NULL if it is not connected. */
+mesos_v1_Resource *mesos_volumes_resources(struct mesos *ms, const char *agent_id, struct arena *a,
+					   size_t *out_count);
+/* Applies an operation for Marathon, without an offer. The agent follows. */
+int mesos_volumes_operate(struct mesos *ms, const char *agent_id,
+			  const mesos_v1_Offer_Operation *op, struct err *e);
+/* A task that has the volume or is on its way there, or NULL. starting: only one of the latter. */
+const char *mesos_volumes_user(struct mesos *ms, const char *agent_id, const char *dir,
+			       bool starting);

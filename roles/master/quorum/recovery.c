@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/quorum/recovery.h"
+
+#include "roles/master/quorum/quorum_int.h"
+
+int64_t quorum_recovered_us(struct quorum *q)
+{
+	return quorum_book(q)->recovered_us;
+}

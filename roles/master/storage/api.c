@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The HTTP API of volumes and backups. A volume has the permissions of an app with its name, so a
+ * grant on a group covers its volumes. Backups hold everything, so they are for superusers.
+ */
+#include "net/protobuf/pb_json_volume.h"
+#include "roles/master/iam/iam.h"
+#include "roles/master/quorum/at_leader.h"
+#include "roles/master/storage/storage_int.h"
+
+#define SUPERUSER "dcos:superuser"
+
+/* What each type needs on its volume; 0: it is for superusers. */
+/* clang-format off */
+static const enum may actions[_volume_Operation_Type_ARRAYSIZE] = {
+	[volume_Operation_Type_CREATE]  = MAY_CREATE,
+	[volume_Operation_Type_REMOVE]  = MAY_DELETE,
+	[volume_Operation_Type_PURGE]   = MAY_DELETE,
+	[volume_Operation_Type_RESTORE] = MAY_UPDATE,
+	[volume_Operation_Type_MOVE]    = MAY_UPDATE,
+	[volume_Operation_Type_EXPORT]  = MAY_UPDATE, /* as a terminal in the app does */
+	[volume_Operation_Type_IMPORT]  = MAY_UPDATE,
+};
+/* clang-format on */
+
+static const struct access_door *door_of(const struct http_req *r)
+{
+	const struct storage *s = r->arg;
+	return iam_door(s->master->iam, IAM_ADMINROUTER);
+}
+
+static const char *rid_of(struct http_req *r, const char *name)
+{
+	return name[0] == '/' ? arena_printf(&r->arena, PERMISSION_APPS ":%s",
+					     volume_owner(&r->arena, name))
+			      : SUPERUSER;
+}
+
+static void reply(struct http_req *r, int status, const struct pb_json_type *type, const void *msg)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	(void)pb_json_write(&out, type, msg); /* far below the buffer's limit */
+	http_reply_json(r, status, &out);
+}
+
+static void get_volumes(struct http_req *r)
+{
+	struct storage *s = r->arg;
+	AUTO_BUF struct buf out = BUF_INIT;
+	const char *comma = "";
+	if (!at_leader(s->master, r, get_volumes))
+		return;
+	struct str word = http_query(r, "volume");
+	struct volume_list all = inventory_list(s, &r->arena);
+	if (word.p)
+		all = select_matching(&r->arena, &all, arena_str(&r->arena, word), NULL);
+	buf_puts(&out, "{\"volumes\":[");
+	volume_each(&all, v) {
+		if (!access_sees(door_of(r), r, rid_of(r, v->name), MAY_READ))
+			continue;
+		buf_puts(&out, comma);
+		(void)pb_json_write(&out, &volume_Volume_json, v);
+		comma = ",";
+	}
+	buf_puts(&out, "]}");
+	http_reply_json(r, 200, &out);
+}
+
+static void get_backups(struct http_req *r)
+{
+	struct storage *s = r->arg;
+	if (!at_leader(s->master, r, get_backups))
+		return;
+	volume_Overview overview = inventory_backups(s, &r->arena);
+	reply(r, 200, &volume_Overview_json, &overview);
+}
+
+/* Checks every volume that the word may mean. If it is denied, r is answered. */
+static bool permits_word(struct http_req *r, const char *word, enum may may)
+{
+	struct volume_list all = inventory_list(r->arg, &r->arena);
+	struct volume_list meant = select_matching(&r->arena, &all, word, NULL);
+	bool is_id = false;
+	volume_each(&meant, v) {
+		is_id |= strcmp(v->id, word) == 0;
+		if (!access_permits(door_of(r), r, rid_of(r, v->name), may))
+			return false;
+		/* Any app can name another one's Docker volume, but needs this permission for it. */
+		if (v->kind == volume_Volume_Kind_DOCKER &&
+		    !access_permits(door_of(r), r, "dcos:host:files", MAY_FULL))
+			return false;
+	}
+	return is_id || access_permits(door_of(r), r, rid_of(r, select_name(&r->arena, word)), may);
+}
+
+static bool permits(struct http_req *r, const volume_Operation *o)
+{
+	enum may may = actions[o->type];
+	if (o->type == volume_Operation_Type_EVACUATE) /* as a drain */
+		return access_permits(door_of(r), r, "dcos:adminrouter:ops:mesos", MAY_FULL) &&
+		       (access_mode(door_of(r)->access) != iam_Mode_STRICT ||
+			access_permits(door_of(r), r, "dcos:mesos:master:agent", MAY_DELETE));
+	if (!may)
+		return access_permits(door_of(r), r, SUPERUSER, MAY_FULL);
+	return permits_word(r, o->volume, may) && (!o->to || permits_word(r, o->to, may));
+}
+
+static int read_operation(struct http_req *r, volume_Operation *out, struct err *e)
+{
+	if (pb_json_parse(&r->arena, &volume_Operation_json, r->body.p, r->body.len, out, e) != 0)
+		return e->code;
+	if (out->type == volume_Operation_Type_NONE || out->type >= ARRAY_LEN(actions))
+		return err_set(e, E_INVALID,
+			       "the operation has no valid type; see `dcos-node help volumes`");
+	if (actions[out->type] && (!out->volume || !out->volume[0]))
+		return err_set(e, E_INVALID, "the operation names no volume");
+	if (out->type == volume_Operation_Type_EVACUATE && !out->node)
+		return err_set(e, E_INVALID, "the operation names no node");
+	out->scheduled = false;
+	return 0;
+}
+
+static void post_operation(struct http_req *r)
+{
+	struct storage *s = r->arg;
+	struct storage_op *op;
+	volume_Operation operation;
+	struct err e = { 0 };
+	if (!at_leader(s->master, r, post_operation))
+		return;
+	int rc = read_operation(r, &operation, &e);
+	if (rc == 0 && !permits(r, &operation))
+		return;
+	if (rc == 0 && storage_op_start(s, &operation, r->uid, &op, &e) == 0)
+		reply(r, 202, &volume_Progress_json, &op->progress);
+	else
+		http_reply_err(r, &e);
+}
+
+/* Returns NULL once r is taken care of. */
+static struct storage_op *find_own(struct http_req *r, void (*handler)(struct http_req *r))
+{
+	struct storage *s = r->arg;
+	if (!at_leader(s->master, r, handler))
+		return NULL;
+	struct storage_op *op = map_find(&s->operations, r->params[0]);
+	if (op && cstr_eq(op->uid, r->uid))
+		return op;
+	http_reply_message(r, 404,
+			   "the leading master does not know the operation, so it has ended; look "
+			   "at `dcos volume list` and try again");
+	return NULL;
+}
+
+static void get_operation(struct http_req *r)
+{
+	const struct storage_op *op = find_own(r, get_operation);
+	if (op)
+		reply(r, 200, &volume_Progress_json, &op->progress);
+}
+
+static void data_on_gone(struct http_req *r)
+{
+	struct storage_op *op = r->user;
+	op->client = NULL;
+	storage_op_end(op, "the client has left");
+}
+
+static void post_data(struct http_req *r)
+{
+	struct storage_op *op = find_own(r, post_data);
+	if (!op)
+		return;
+	if (op->client || op->progress.done || !op->progress.transfers) {
+		http_reply_message(r, 409, "%s",
+				   op->progress.error ? op->progress.error
+						      : "the operation expects no data now");
+		return;
+	}
+	op->client = r;
+	r->user = op;
+	r->gone = data_on_gone;
+	storage_op_transfer(op);
+}
+
+#define OPERATIONS "/dcos/v1/volumes/operations"
+/* clang-format off */
+const struct route storage_routes[] = {
+	/* method path                     handler         permission body                      help */
+	{ GET,    "/dcos/v1/backups",      get_backups,    SUPERUSER, 0,                        "The schedule of backups and its last outcome" },
+	{ GET,    "/dcos/v1/volumes",      get_volumes,    "login",   0,                        "Volumes, their other copies and the trash. ?volume=" },
+	{ POST,   OPERATIONS,              post_operation, "login",   64 * KIB,                 "Begin to create, move, restore or back up volumes" },
+	{ GET,    OPERATIONS "/{id}",      get_operation,  "login",   0,                        "The progress of your operation" },
+	{ POST,   OPERATIONS "/{id}/data", post_data,      "login",   LIMIT_VOLUME_PIECE_BYTES, "Send or get the next piece of an archive; an empty one ends it" },
+	ROUTE_END,
+};
+/* clang-format on */

@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Serves the calls of jobs (volume.Call), one function for each verb. */
+#include "net/base/array.h"
+#include "proto/cluster.pb.h"
+#include "roles/master/marathon/volumes.h"
+#include "roles/master/mesos/volumes.h"
+#include "roles/master/quorum/recovery.h"
+#include "roles/master/storage/storage_int.h"
+#include "store/features.h"
+
+#define LATER 1 /* result of a verb that answers by itself */
+#define call_each(op, v)                                                                           \
+	for (const volume_Volume *v = (op)->call.volumes;                                          \
+	     v < (op)->call.volumes + (op)->call.volumes_count; v++)
+
+/* ---- the job and its client ---- */
+
+static int call_begin(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
+{
+	struct master *m = op->storage->master;
+	out->operation = op->operation;
+	out->recovered_us = quorum_recovered_us(m->quorum);
+	out->cluster_id = (char *)store_cluster_id(m->store);
+	return 0;
+}
+
+static int call_say(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
+{
+	storage_op_say(op, op->call.text ? op->call.text : "");
+	return 0;
+}
+
+static int call_found(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	volume_Progress *p = &op->progress;
+	ARRAY_GROW_IN(&op->arena, p->backups, p->backups_count, op->backup_cap, 8);
+	int rc = pb_read(&op->arena, volume_Backup_fields, pb_bytes_view(op->call.data),
+			 &p->backups[p->backups_count], e);
+	p->backups_count += rc == 0;
+	return rc;
+}
+
+static int call_transfer(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
+{
+	op->progress.transfers = true;
+	storage_op_transfer(op);
+	return LATER;
+}
+
+static int call_end(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
+{
+	storage_op_end(op, op->call.text);
+	return LATER;
+}
+
+/* ---- agents ---- */
+
+static int call_list(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
+{
+	struct volume_list all = inventory_list(op->storage, &op->call_arena);
+	out->volumes = all.rows;
+	out->volumes_count = all.count;
+	return 0;
+}
+
+static int answer_agent(struct storage_op *op, const char *id, volume_Answer *out)
+{
+	const char *host = id, *ip = id;
+	(void)mesos_agent_address(op->storage->master->mesos, id, &host, &ip);
+	*out = (volume_Answer){ .agent_id = (char *)id, .node = (char *)host, .ip = (char *)ip };
+	return 0;
+}
+
+static int call_find_node(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	const char *id;
+	int rc = mesos_volumes_find_agent(op->storage->master->mesos, op->call.text, &id, e);
+	return rc != 0 ? rc : answer_agent(op, id, out);
+}
+
+static int call_choose(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	const char *id;
+	int rc = choose_agent(op->storage, &op->call, &id, e);
+	return rc != 0 ? rc : answer_agent(op, id, out);
+}
+
+static void call_on_piece(struct rpc_call *c, struct str piece, const struct err *e)
+{
+	struct storage_op *op = container_of(c, struct storage_op, ask);
+	op->asked = NULL;
+	storage_op_answer(op, &(volume_Answer){ .data = pb_bytes_put(&op->call_arena, piece) }, e);
+}
+
+static int ask_agent(struct storage_op *op, const char *agent_id, volume_Ask *ask, struct err *e)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct rpc_peer *agent = mesos_volumes_peer(op->storage->master->mesos, agent_id);
+	if (!agent || !ask)
+		return err_set(e, E_CLOSED, "its agent is not connected; see `dcos status`");
+	ask->job = op->progress.id;
+	if (pb_write(volume_Ask_fields, ask, &bytes, e) != 0)
+		return e->code;
+	(void)map_put_c(&op->agents, agent_id, op);
+	op->asked = agent;
+	rpc_call_start(agent, &op->ask, dcos_Method_VOLUME_ASK, buf_view(&bytes), 0, call_on_piece);
+	return LATER;
+}
+
+static int call_ask(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	return ask_agent(op, op->call.agent_id, op->call.ask, e);
+}
+
+/* ---- volumes ---- */
+
+/* The job's list may be out of date: another job has moved the volume, or its app was removed. */
+static int check_current(struct storage_op *op, struct err *e)
+{
+	call_each(op, v) {
+		bool has_record = select_is_live(v) || v->state == volume_Volume_State_NEW;
+		if (has_record && !cstr_eq(inventory_home(op->storage, v), v->agent_id))
+			return err_set(e, E_CONFLICT,
+				       "%s was moved, created or removed meanwhile; try again",
+				       v->name);
+	}
+	return 0;
+}
+
+static int call_lock(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	call_each(op, v) {
+		const struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
+		if (owner && owner != op)
+			return err_set(e, E_BUSY,
+				       "another operation (%s) is working on %s; try again when it "
+				       "is done",
+				       volume_Operation_Type_name(owner->operation->type), v->name);
+	}
+	call_each(op, v) {
+		(void)map_put_c(&op->storage->locks, select_key(v), op);
+		if (v->state == volume_Volume_State_NEW) /* or a launch would create it, empty */
+			(void)map_put_c(&op->storage->index.holds, select_key(v), op);
+	}
+	return check_current(op, e);
+}
+
+static int call_reserve(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	struct master *m = op->storage->master;
+	if (store_use_feature(m->store, VOLUME_FEATURE_LEVEL, VOLUME_FEATURE, e) != 0)
+		return e->code;
+	call_each(op, v) {
+		if (marathon_volumes_reserve(m->marathon, v, op->call.agent_id, e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
+/* Serves HOLD and STOP. Only a volume that the job has listed as unreachable is not waited for. */
+static int call_hold(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	struct master *m = op->storage->master;
+	bool stop = op->call.verb == volume_Call_Verb_STOP;
+	if (check_current(op, e) != 0)
+		return e->code;
+	call_each(op, v) {
+		(void)map_put_c(&op->storage->index.holds, select_key(v), op);
+		if (!v->agent_id)
+			continue;
+		bool away = !mesos_volumes_peer(m->mesos, v->agent_id);
+		if (away != (v->state == volume_Volume_State_UNREACHABLE))
+			return err_set(e, E_CLOSED, "%s has %s meanwhile; nothing was changed",
+				       v->node, away ? "stopped answering" : "come back");
+		if (stop)
+			marathon_volumes_stop(m->marathon, v, away);
+		if (!away && !out->task)
+			out->task =
+				(char *)mesos_volumes_user(m->mesos, v->agent_id, v->dir, !stop);
+	}
+	return 0;
+}
+
+static int call_commit(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	return check_current(op, e) != 0 || commit_start(op, e) != 0 ? e->code : LATER;
+}
+
+static int call_discard(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	volume_Volume *v = &op->call.volumes[0];
+	bool counts = cstr_eq(inventory_home(op->storage, v), v->agent_id);
+	map_each(&op->storage->index.homes, row) { /* apps may share a Docker volume */
+		const volume_Home *home = row->value;
+		counts |= cstr_eq(home->dir, v->dir) && cstr_eq(home->agent_id, v->agent_id);
+	}
+	if (counts)
+		return err_set(e, E_CONFLICT, "the files of %s on %s are still in use", v->name,
+			       v->node);
+	if (marathon_volumes_release(op->storage->master->marathon, v, e) != 0)
+		return e->code;
+	return ask_agent(
+		op, v->agent_id,
+		&(volume_Ask){ .verb = volume_Ask_Verb_TRASH, .dirs = &v->dir, .dirs_count = 1 },
+		e);
+}
+
+static int call_serving(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
+{
+	call_each(op, v) {
+		for (size_t i = 0; i < v->users_count; i++) {
+			const struct app *app =
+				app_find(op->storage->master->marathon, v->users[i]);
+			if (app && !app->done)
+				out->app = app->id;
+		}
+	}
+	return 0;
+}
+
+static int call_resume(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
+{
+	storage_op_resume(op);
+	return 0;
+}
+
+static int call_unlock(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
+{
+	storage_op_unlock(op);
+	return 0;
+}
+
+/* ---- dispatch ---- */
+
+/* clang-format off */
+static const struct {
+	int (*fn)(struct storage_op *op, volume_Answer *out, struct err *e);
+	bool needs_volumes;
+} verbs[] = {
+	[volume_Call_Verb_BEGIN]     = { call_begin,     false },
+	[volume_Call_Verb_SAY]       = { call_say,       false },
+	[volume_Call_Verb_FOUND]     = { call_found,     false },
+	[volume_Call_Verb_TRANSFER]  = { call_transfer,  false },
+	[volume_Call_Verb_END]       = { call_end,       false },
+	[volume_Call_Verb_LIST]      = { call_list,      false },
+	[volume_Call_Verb_FIND_NODE] = { call_find_node, false },
+	[volume_Call_Verb_ASK]       = { call_ask,       false },
+	[volume_Call_Verb_LOCK]      = { call_lock,      true },
+	[volume_Call_Verb_CHOOSE]    = { call_choose,    true },
+	[volume_Call_Verb_RESERVE]   = { call_reserve,   true },
+	[volume_Call_Verb_HOLD]      = { call_hold,      true },
+	[volume_Call_Verb_STOP]      = { call_hold,      true },
+	[volume_Call_Verb_COMMIT]    = { call_commit,    true },
+	[volume_Call_Verb_RESUME]    = { call_resume,    false },
+	[volume_Call_Verb_DISCARD]   = { call_discard,   true },
+	[volume_Call_Verb_SERVING]   = { call_serving,   true },
+	[volume_Call_Verb_UNLOCK]    = { call_unlock,    false },
+};
+/* clang-format on */
+static_assert(ARRAY_LEN(verbs) == _volume_Call_Verb_ARRAYSIZE, "a row for each verb");
+
+static int serve(struct storage_op *op, struct str payload, volume_Answer *out, struct err *e)
+{
+	volume_Call *call = &op->call;
+	arena_reset(&op->call_arena);
+	if (pb_read(&op->call_arena, volume_Call_fields, payload, call, e) != 0)
+		return e->code;
+	bool valid = call->verb < ARRAY_LEN(verbs) &&
+		     (call->volumes_count > 0) == verbs[call->verb].needs_volumes;
+	for (size_t i = 0; i < call->volumes_count; i++)
+		valid &= select_is_valid(&call->volumes[i]);
+	return valid ? verbs[call->verb].fn(op, out, e)
+		     : err_set(e, E_MALFORMED, "the job's call is invalid");
+}
+
+static struct storage_op *find_operation(struct storage *s, const struct rpc_peer *p,
+					 struct str payload)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	volume_Call first;
+	map_each(&s->operations, row)
+		if (((struct storage_op *)row->value)->peer == p)
+			return row->value;
+	if (pb_read(&a, volume_Call_fields, payload, &first, NULL) != 0 ||
+	    first.verb != volume_Call_Verb_BEGIN || !first.text)
+		return NULL;
+	struct storage_op *op = map_find_c(&s->operations, first.text);
+	if (!op || op->peer || op->progress.done)
+		return NULL;
+	op->peer = p;
+	return op;
+}
+
+void storage_serve_call(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	static const struct err unknown = { E_NOTFOUND, "this master has no such operation" };
+	const struct master *m = rpc_peer_arg(p);
+	struct storage_op *op = req ? find_operation(m->storage, p, payload) : NULL;
+	volume_Answer answer = { 0 };
+	struct err e = { 0 };
+	if (op && op->req) /* the job has given up waiting */
+		storage_op_end(op, "the client has stopped sending or taking data");
+	if (!op || op->progress.done) {
+		if (req)
+			rpc_fail(req, &unknown);
+		return;
+	}
+	op->req = req;
+	if (serve(op, payload, &answer, &e) != LATER)
+		storage_op_answer(op, &answer, &e);
+}
+
+void storage_peer_gone(struct storage *s, const struct rpc_peer *p)
+{
+	static const struct err lost = { E_CLOSED,
+					 "the connection to its agent was lost; try again" };
+	map_each(&s->operations, row) {
+		struct storage_op *op = row->value;
+		if (op->peer == p) {
+			storage_op_end(op, "its process on the master has ended early; try again");
+		} else if (op->asked == p) { /* calls are dropped silently if this side closes */
+			op->asked = NULL;
+			rpc_call_cancel(&op->ask);
+			storage_op_answer(op, NULL, &lost);
+		}
+	}
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the agent for volumes: one on which their users fit, with the most free disk space. */
+#include "roles/master/marathon/volumes.h"
+#include "roles/master/storage/storage_int.h"
+
+struct agent_choice {
+	struct storage *storage;
+	const volume_Call *call;
+	const char *best; /* NULL: none yet */
+	bool best_fits;
+	int64_t best_bytes;
+	struct err refusal; /* of the last agent that was not suitable */
+};
+
+/* Docker volumes of different apps may have one name. */
+static int check_names(const volume_Call *call, const mesos_v1_AgentInfo *info,
+		       const struct agent_volumes *has, struct err *e)
+{
+	for (size_t i = 0; i < call->volumes_count; i++) {
+		const volume_Volume *v = &call->volumes[i];
+		if (v->kind == volume_Volume_Kind_DOCKER &&
+		    !cstr_eq(v->agent_id, info->id->value) && map_find_c(&has->by_dir, v->dir))
+			return err_set(e, E_CONFLICT,
+				       "%s has another Docker volume with the name of %s",
+				       info->hostname, v->name);
+	}
+	return 0;
+}
+
+static int check_usable(const struct agent_choice *c, const mesos_v1_AgentInfo *info,
+			const struct agent_volumes *has, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *host, *trouble = mesos_agent_trouble(c->storage->master->mesos, info->id->value,
+							 &a, &host);
+	if (trouble)
+		return err_set(e, E_CONFLICT, "%s %s", host, trouble);
+	if (!has)
+		return err_set(e, E_CONFLICT, "%s runs an older release", host);
+	return check_names(c->call, info, has, e);
+}
+
+/* Only unreserved resources count, unless the user has named the agent and nothing is reserved. */
+static int check_fit(const struct agent_choice *c, const mesos_v1_AgentInfo *info,
+		     const struct resources *free_, struct err *e)
+{
+	struct master *m = c->storage->master;
+	struct resources spare;
+	(void)mesos_agent_spare(m->mesos, info->id->value, &spare);
+	bool is_public =
+		spare.disk_milli == 0 && c->call->volumes[0].kind != volume_Volume_Kind_APP;
+	int rc = is_public && !c->call->agent_id
+			 ? err_set(e, E_CONFLICT, "%s has no unreserved disk space", info->hostname)
+			 : marathon_volumes_fit(m->marathon, c->call->volumes,
+						c->call->volumes_count, info,
+						is_public ? free_ : &spare, e);
+	resources_fini(&spare);
+	return rc;
+}
+
+static bool consider(void *arg, const mesos_v1_AgentInfo *info,
+		     const struct resources *total UNUSED, const struct resources *free_)
+{
+	struct agent_choice *c = arg;
+	const volume_Call *call = c->call;
+	const char *id = info->id->value;
+	const struct agent_volumes *has = volume_index_report(&c->storage->index, id);
+	bool wanted = call->agent_id ? cstr_eq(id, call->agent_id)
+				     : !cstr_eq(id, call->volumes[0].agent_id);
+	if (!wanted || check_usable(c, info, has, &c->refusal) != 0)
+		return true;
+	bool fits = check_fit(c, info, free_, &c->refusal) == 0;
+	bool better =
+		!c->best || (fits != c->best_fits ? fits : has->report.free_bytes > c->best_bytes);
+	if (better && (fits || call->any)) {
+		c->best = id;
+		c->best_fits = fits;
+		c->best_bytes = has->report.free_bytes;
+	}
+	return true;
+}
+
+int choose_agent(struct storage *s, const volume_Call *call, const char **out_id, struct err *e)
+{
+	struct agent_choice c = { .storage = s,
+				  .call = call,
+				  .refusal.text = "there is no other agent" };
+	mesos_each_agent(s->master->mesos, consider, &c);
+	if (!c.best)
+		return err_set(e, E_CONFLICT, "cannot place %s: %s; make room or add a node",
+			       call->volumes[0].name, c.refusal.text);
+	*out_id = c.best;
+	return 0;
+}

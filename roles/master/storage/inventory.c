@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The list of volumes: what the records say, compared with what the agents have. */
+#include "roles/master/marathon/reservations.h"
+#include "roles/master/mesos/volumes.h"
+#include "roles/master/metronome/cron.h"
+#include "roles/master/quorum/recovery.h"
+#include "roles/master/storage/storage_int.h"
+
+struct volume_census {
+	struct storage *storage;
+	struct marathon *marathon;
+	struct arena *arena;
+	struct volume_list list;
+	struct map listed; /* place_key of the copies that count */
+};
+
+static char *place_key(struct arena *a, const char *agent_id, const char *dir)
+{
+	return arena_printf(a, "%s %s", agent_id, dir);
+}
+
+static char *short_id(struct arena *a, const char *text)
+{
+	uint8_t sum[32];
+	char *id = arena_alloc(a, 9);
+	sha256(text, strlen(text), sum);
+	hex_encode(sum, 4, id);
+	return id;
+}
+
+static volume_Volume *add(struct volume_census *c, const char *name, const char *agent_id,
+			  const char *dir, const volume_Copy *copy)
+{
+	const char *host = agent_id, *ip;
+	(void)mesos_agent_address(c->storage->master->mesos, agent_id, &host, &ip);
+	volume_Volume v = { .name = (char *)name,
+			    .kind = select_kind(dir),
+			    .agent_id = (char *)agent_id,
+			    .node = (char *)host,
+			    .dir = (char *)dir };
+	if (copy) {
+		v.size_mb = copy->size_mb;
+		v.used_bytes = copy->used_bytes;
+		v.removed_us = copy->removed_us;
+		v.own_disk = copy->own_disk;
+		v.empty = copy->empty;
+	}
+	return select_add(c->arena, &c->list, &v);
+}
+
+static void add_user(struct arena *a, volume_Volume *v, char *app_id)
+{
+	size_t bytes = v->users_count * sizeof(char *);
+	if (v->users_count > 0 && v->users[v->users_count - 1] == app_id)
+		return;
+	v->users = arena_resize(a, v->users, bytes, bytes + sizeof(char *));
+	v->users[v->users_count++] = app_id;
+}
+
+/* ---- volumes that have a record ---- */
+
+static volume_Volume *add_recorded(struct volume_census *c, const char *name, const char *agent_id,
+				   const char *dir)
+{
+	const struct agent_volumes *has = volume_index_report(&c->storage->index, agent_id);
+	const volume_Copy *copy = has ? map_find_c(&has->by_dir, dir) : NULL;
+	if (copy && copy->size_mb == 0 && select_kind(dir) == volume_Volume_Kind_APP)
+		copy = NULL; /* without its resource no task can get it */
+	volume_Volume *v = add(c, name, agent_id, dir, copy);
+	v->id = short_id(c->arena, place_key(c->arena, name, dir)); /* the same after a move */
+	v->state = has && !copy ? volume_Volume_State_MISSING : volume_Volume_State_READY;
+	if (!mesos_volumes_peer(c->storage->master->mesos, agent_id))
+		v->state = volume_Volume_State_UNREACHABLE;
+	if (copy)
+		(void)map_put_c(&c->listed, place_key(c->arena, agent_id, dir), c);
+	return v;
+}
+
+static void add_homes(struct volume_census *c)
+{
+	struct map by_name = { .borrows = true };
+	map_each(&c->storage->index.homes, row) {
+		const volume_Home *home = row->value;
+		(void)add_recorded(c, row->key, home->agent_id, home->dir);
+	}
+	if (c->list.count == 0)
+		return;
+	volume_each(&c->list, v)
+		(void)map_put_c(&by_name, v->name, v);
+	map_each(&c->marathon->apps, row) {
+		const struct app *app = row->value;
+		for (size_t i = 0; app->spec && i < app->spec->mounts.count; i++) {
+			volume_Volume *v = map_find_c(&by_name, app->spec->mounts.rows[i].name);
+			if (v)
+				add_user(c->arena, v, app->id);
+		}
+	}
+	map_fini(&by_name);
+}
+
+static void add_reservation(struct volume_census *c, const struct reservation *rv)
+{
+	const struct app *app = app_find(c->marathon, rv->app_id);
+	if (!rv->proven || rv->given_up || !app || !app->spec)
+		return;
+	for (size_t i = 0; i < app->spec->volume_count; i++) {
+		const struct persistent *p = &app->spec->volumes[i];
+		char *dir = volume_dir_of_id(c->arena, rv->role,
+					     reservation_volume_id(c->arena, app, p->path, rv->id));
+		volume_Volume *v = add_recorded(
+			c, arena_printf(c->arena, "%s:%s", app->id, p->path), rv->agent_id, dir);
+		if (v->size_mb == 0)
+			v->size_mb = p->size_milli / 1000;
+		if (map_find_c(&c->marathon->reservation_users, rv->id) || app->to_launch > 0)
+			add_user(c->arena, v, app->id);
+	}
+}
+
+/* ---- the other copies ---- */
+
+static void add_copy(struct volume_census *c, const char *agent_id, const volume_Copy *copy)
+{
+	struct arena *a = c->arena;
+	struct app_volume parts;
+	const char *key = place_key(a, agent_id, copy->dir);
+	if (!copy->trash && map_find_c(&c->listed, key))
+		return;
+	const char *name = copy->foreign ? arena_printf(a, "mesos:%s", strchr(copy->dir, '/') + 1)
+					 : volume_name_of_dir(a, copy->dir);
+	const struct reservation *rv = volume_dir_split(a, copy->dir, &parts)
+					       ? reservation_find(c->marathon, parts.reservation)
+					       : NULL;
+	if (!copy->trash && copy->size_mb > 0 && rv && cstr_eq(rv->agent_id, agent_id)) {
+		if (rv->proven && !rv->given_up) /* it waits for its app; the others come or go */
+			(void)add_recorded(c, name, agent_id, copy->dir);
+		return;
+	}
+	volume_Volume *v = add(c, name, agent_id, copy->dir, copy);
+	v->id = copy->trash ? copy->trash : short_id(a, key);
+	v->kind = copy->foreign ? volume_Volume_Kind_FRAMEWORK : v->kind;
+	if (copy->trash)
+		v->state = volume_Volume_State_TRASH;
+	else if (copy->foreign || v->kind == volume_Volume_Kind_DOCKER)
+		v->state = volume_Volume_State_UNMANAGED;
+	else
+		v->state = volume_Volume_State_UNKNOWN;
+}
+
+static void add_backup_times(struct volume_census *c)
+{
+	volume_Status status;
+	struct map saved = { .borrows = true };
+	if (volume_index_read(&c->storage->index, VOLUME_KEY_STATUS, c->arena, volume_Status_fields,
+			      &status, &(struct err){ 0 }) != 0)
+		return;
+	for (size_t i = 0; i < status.volumes_count; i++)
+		(void)map_put_c(&saved, status.volumes[i].id, &status.volumes[i]);
+	volume_each(&c->list, v) {
+		const volume_Saved *last = map_find_c(&saved, v->id);
+		v->backup_us = last ? last->unix_us : 0;
+		v->backup_beside = last && cstr_eq(last->agent_id, v->agent_id);
+	}
+	map_fini(&saved);
+}
+
+struct volume_list inventory_list(struct storage *s, struct arena *a)
+{
+	struct volume_census c = { .storage = s, .marathon = s->master->marathon, .arena = a };
+	add_homes(&c);
+	map_each(&c.marathon->reservations, row)
+		add_reservation(&c, row->value);
+	map_each(&s->index.reports, row) {
+		const volume_Report *report = &((const struct agent_volumes *)row->value)->report;
+		for (size_t i = 0;
+		     i < report->copies_count && volume_index_report(&s->index, row->key); i++)
+			add_copy(&c, row->key, &report->copies[i]);
+	}
+	map_fini(&c.listed);
+	add_backup_times(&c);
+	select_arrange(a, &c.list);
+	return c.list;
+}
+
+const char *inventory_home(struct storage *s, const volume_Volume *v)
+{
+	if (v->kind == volume_Volume_Kind_APP) {
+		const struct reservation *rv = reservation_find(s->master->marathon, select_key(v));
+		return rv && !rv->given_up ? rv->agent_id : NULL;
+	}
+	const volume_Home *home = map_find_c(&s->index.homes, v->name);
+	return home ? home->agent_id : NULL;
+}
+
+volume_Overview inventory_backups(struct storage *s, struct arena *a)
+{
+	static const struct time_zone utc;
+	volume_Overview o = { .schedule = arena_new(a, volume_Schedule),
+			      .status = arena_new(a, volume_Status) };
+	struct cron cron;
+	struct err e = { 0 };
+	if (volume_index_read(&s->index, VOLUME_KEY_STATUS, a, volume_Status_fields, o.status,
+			      &e) != 0)
+		*o.status = (volume_Status){ 0 };
+	o.status->volumes_count = 0;
+	if (volume_index_read(&s->index, VOLUME_KEY_SCHEDULE, a, volume_Schedule_fields, o.schedule,
+			      &e) != 0) {
+		o.schedule = NULL;
+		return o;
+	}
+	o.schedule->sealed = NULL;
+	o.schedule->paused |= o.schedule->recovered_us != quorum_recovered_us(s->master->quorum);
+	if (!o.schedule->paused && cron_parse(str_of(o.schedule->cron), &cron, &e) == 0)
+		o.next_us = cron_next(&cron, &utc,
+				      MAX(o.schedule->since_us, o.status->tried_us) / SEC) *
+			    SEC;
+	return o;
+}

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Exports a volume to the client as a tar archive, and imports one. */
+#include "roles/master/storage/job/job.h"
+
+static int send_to_client(void *job, struct str bytes, struct err *e UNUSED)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct str nothing;
+	return leader_transfer(job, bytes, &a, &nothing);
+}
+
+int archive_export(struct volume_job *j)
+{
+	const char *word = j->operation->volume;
+	bool is_live = select_matching(j->arena, &j->all, word, select_is_live).count > 0;
+	struct volume_list found;
+	struct remote_copier snapshot;
+	if (select_one(j->arena, &j->all, word, is_live ? select_is_live : NULL, &found, &j->err) !=
+	    0)
+		return j->err.code;
+	if (found.count > 1)
+		return err_set(&j->err, E_CONFLICT,
+			       "'%s' has several volumes; name one, such as %s", word,
+			       found.rows->name);
+	if (leader_order(j, volume_Call_Verb_LOCK, &found, NULL) != 0 ||
+	    remote_snapshot(j, &found, &snapshot) != 0 ||
+	    remote_read(&snapshot, send_to_client, j) != 0)
+		return j->err.code;
+	return send_to_client(j, STR(""), &j->err);
+}
+
+static int import_fill(struct volume_job *j, struct replacement *r)
+{
+	volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
+			      .dirs = &r->volumes.rows->dir,
+			      .dirs_count = 1 };
+	struct remote_copier copier;
+	struct str piece;
+	if (remote_open(j, r->to, unpack, &copier) != 0)
+		return j->err.code;
+	r->sources[0] = remote_stage(&copier);
+	do {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		if (leader_transfer(j, STR(""), &a, &piece) != 0 ||
+		    remote_write(&copier, piece, &j->err) != 0)
+			return j->err.code;
+	} while (piece.len > 0);
+	return remote_end(&copier);
+}
+
+int archive_import(struct volume_job *j)
+{
+	volume_Volume v;
+	struct replacement r = { .volumes = { .rows = &v, .count = 1 }, .fill = import_fill };
+	if (select_or_new(j->arena, &j->all, j->operation->volume, &v, &j->err) != 0 ||
+	    replace_choose(j, &r) != 0 || replace_run(j, &r) != 0)
+		return j->err.code;
+	leader_say(j, "Imported the archive into %s on %s", v.name, r.to.name);
+	replace_say_sequel(j, &v);
+	return 0;
+}

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * `dcos-node master-job`: the process that carries out one volume.Operation for the leader; see
+ * ../storage.h. All functions block. Results are in the job's arena, and errors in its `err`.
+ */
+#pragma once
+
+#include "roles/master/backup/client.h"
+#include "roles/master/storage/job/select.h"
+
+struct volume_job {
+	struct master_client client;
+	struct arena *arena;
+	struct err err;
+	const volume_Operation *operation;
+	char *cluster_id;
+	int64_t recovered_us;
+	uint16_t registry_port;
+	struct volume_list all; /* as of the last leader_list */
+};
+
+struct job_node {
+	char *agent_id, *name, *ip; /* ip may be NULL */
+};
+
+static inline struct job_node job_node_of(const volume_Volume *v)
+{
+	return (struct job_node){ .agent_id = v->agent_id, .name = v->node };
+}
+
+/* ---- leader.c ---- */
+int leader_call(struct volume_job *j, const volume_Call *call, struct arena *a, volume_Answer *out);
+/* A verb without an answer. Waits a while if it is E_BUSY. Both pointers may be NULL. */
+int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes,
+		 char *agent_id);
+void leader_unlock(struct volume_job *j); /* this and the next leave j->err as it is */
+void leader_say(struct volume_job *j, const char *fmt, ...) PRINTF(2, 3);
+int leader_list(struct volume_job *j);
+int leader_find_node(struct volume_job *j, char *word, struct job_node *out);
+/* Checks the node called `word`, or with NULL chooses one. `any`: see volume.Call. */
+int leader_choose(struct volume_job *j, const struct volume_list *volumes, char *word, bool any,
+		  struct job_node *out);
+/* Repeats HOLD or STOP until no task is in the way. */
+int leader_await(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes);
+/* E_TIMEOUT unless the users have all their instances within `most_us`. */
+int leader_await_serving(struct volume_job *j, const struct volume_list *volumes, int64_t most_us);
+/* Exchanges a piece with the client. */
+int leader_transfer(struct volume_job *j, struct str sent, struct arena *a,
+		    struct str *out_received);
+
+/* ---- remote.c: agents and their copiers ---- */
+struct remote_copier {
+	struct volume_job *job;
+	struct job_node node;
+	char *session;
+	int64_t bytes; /* of its first answer */
+	bool last;     /* the coming pass is the last */
+};
+typedef int remote_sink(void *arg, struct str bytes, struct err *e);
+
+int remote_ask(struct volume_job *j, struct job_node node, volume_Ask ask);
+int remote_open(struct volume_job *j, struct job_node node, volume_Ask ask,
+		struct remote_copier *out);
+/* Opens a PACK session and takes its snapshot. One remote_read for each volume follows. */
+int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
+		    struct remote_copier *out);
+/* Passes one file or pass to `sink`. */
+int remote_read(struct remote_copier *c, remote_sink *sink, void *arg);
+remote_sink remote_write; /* arg: a struct remote_copier; e: its job's */
+int remote_end(struct remote_copier *c);
+char *remote_stage(const struct remote_copier *c);
+
+/* ---- replace.c: puts other files, or the same files on another node, in the place of volumes ---- */
+struct replacement {
+	struct volume_list volumes; /* live or new */
+	struct job_node to;
+	char **sources; /* for each volume, where on that node its new files are; set by `fill` */
+	/* Brings the files there, while the users run. */
+	int (*fill)(struct volume_job *j, struct replacement *r);
+	/* Optional. Completes them, while the users are stopped. */
+	int (*finish)(struct volume_job *j, struct replacement *r);
+	void *arg;
+};
+/* Sets r->volumes to those that the copies replace, or to the operation's `to`. */
+int replace_find_targets(struct volume_job *j, const struct volume_list *copies,
+			 struct replacement *r);
+/* Sets r->to: the operation's node, or else the volumes' own if it answers, or else any. */
+int replace_choose(struct volume_job *j, struct replacement *r);
+int replace_run(struct volume_job *j, struct replacement *r);
+/* Apps that share a Docker volume have one each, with the same files. Only the first is copied. */
+bool replace_repeats(const struct replacement *r, size_t index);
+/* Tells the user what became of a replaced volume, or what to do with a new one. */
+void replace_say_sequel(struct volume_job *j, const volume_Volume *v);
+int replace_discard(struct volume_job *j, volume_Volume *copy);
+
+/* ---- one function for each type of operation ---- */
+typedef int job_fn(struct volume_job *j);
+job_fn manage_create, manage_remove, manage_purge, manage_restore;
+job_fn move_volume, move_evacuate;
+job_fn archive_export, archive_import;
+job_fn save_backup;
+job_fn saved_list, saved_verify, saved_restore;
+job_fn schedule_set, schedule_pause;

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The job's calls to the leader; ../calls.c serves them. */
+#include "net/base/format.h"
+#include "net/base/time.h"
+#include "proto/cluster.pb.h"
+#include "roles/master/storage/job/job.h"
+
+#define LOOK_US   (50 * MSEC)
+#define BUSY_US   (10 * SEC)
+#define STOP_US   (15 * MINUTE) /* grace periods, and runs of jobs, which are not killed */
+#define START_US  (2 * MINUTE)
+#define CLIENT_US (5 * MINUTE)
+
+int leader_call(struct volume_job *j, const volume_Call *call, struct arena *a, volume_Answer *out)
+{
+	int64_t timeout_us = call->verb == volume_Call_Verb_TRANSFER ? CLIENT_US : 0;
+	struct master_method method = { dcos_Method_VOLUME_CALL, volume_Call_fields,
+					volume_Answer_fields, timeout_us };
+	return master_client_call(&j->client, &method, call, a, out, &j->err);
+}
+
+static volume_Call call_about(volume_Call_Verb verb, const struct volume_list *volumes)
+{
+	return (volume_Call){ .verb = verb,
+			      .volumes = volumes ? volumes->rows : NULL,
+			      .volumes_count = volumes ? volumes->count : 0 };
+}
+
+int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes,
+		 char *agent_id)
+{
+	int64_t end_us = time_now_us() + (j->operation->scheduled ? HOUR : BUSY_US);
+	volume_Call call = call_about(verb, volumes);
+	volume_Answer answer;
+	int rc;
+	call.agent_id = agent_id;
+	while ((rc = leader_call(j, &call, j->arena, &answer)) == E_BUSY && time_now_us() < end_us)
+		master_client_pause(&j->client, LOOK_US);
+	return rc;
+}
+
+/* These fail only with the connection, and then so does the next call. */
+static void tell(struct volume_job *j, volume_Call_Verb verb, char *text)
+{
+	struct err before = j->err;
+	volume_Answer answer;
+	(void)leader_call(j, &(volume_Call){ .verb = verb, .text = text }, j->arena, &answer);
+	j->err = before;
+}
+
+void leader_unlock(struct volume_job *j)
+{
+	tell(j, volume_Call_Verb_UNLOCK, NULL);
+}
+
+void leader_say(struct volume_job *j, const char *fmt, ...)
+{
+	char line[1024];
+	va_list ap;
+	va_start(ap, fmt);
+	(void)format_list(line, sizeof(line), fmt, ap);
+	va_end(ap);
+	tell(j, volume_Call_Verb_SAY, line);
+}
+
+int leader_list(struct volume_job *j)
+{
+	volume_Answer answer;
+	if (leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_LIST }, j->arena, &answer) != 0)
+		return j->err.code;
+	j->all = (struct volume_list){ answer.volumes, answer.volumes_count, answer.volumes_count };
+	return 0;
+}
+
+static int ask_for_node(struct volume_job *j, const volume_Call *call, struct job_node *out)
+{
+	volume_Answer answer;
+	if (leader_call(j, call, j->arena, &answer) != 0)
+		return j->err.code;
+	*out = (struct job_node){ answer.agent_id, answer.node, answer.ip };
+	return 0;
+}
+
+int leader_find_node(struct volume_job *j, char *word, struct job_node *out)
+{
+	return ask_for_node(j, &(volume_Call){ .verb = volume_Call_Verb_FIND_NODE, .text = word },
+			    out);
+}
+
+int leader_choose(struct volume_job *j, const struct volume_list *volumes, char *word, bool any,
+		  struct job_node *out)
+{
+	volume_Call call = call_about(volume_Call_Verb_CHOOSE, volumes);
+	if (word && leader_find_node(j, word, out) != 0)
+		return j->err.code;
+	call.agent_id = word ? out->agent_id : NULL;
+	call.any = any;
+	return ask_for_node(j, &call, out);
+}
+
+int leader_await(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes)
+{
+	bool stop = verb == volume_Call_Verb_STOP;
+	int64_t end_us = time_now_us() + (stop ? STOP_US : START_US);
+	volume_Call call = call_about(verb, volumes);
+	for (bool said = !stop;; said = true) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		volume_Answer answer;
+		if (leader_call(j, &call, &a, &answer) != 0)
+			return j->err.code;
+		if (!answer.task)
+			return 0;
+		if (time_now_us() > end_us)
+			return err_set(&j->err, E_TIMEOUT,
+				       "task %s does not %s; see `dcos explain %s`", answer.task,
+				       stop ? "end" : "finish starting", answer.task);
+		if (!said)
+			leader_say(j, "Waiting for task %s to end", answer.task);
+		master_client_pause(&j->client, LOOK_US);
+	}
+}
+
+int leader_await_serving(struct volume_job *j, const struct volume_list *volumes, int64_t most_us)
+{
+	volume_Call call = call_about(volume_Call_Verb_SERVING, volumes);
+	for (int64_t end_us = time_now_us() + most_us;; master_client_pause(&j->client, LOOK_US)) {
+		volume_Answer answer;
+		if (leader_call(j, &call, j->arena, &answer) != 0)
+			return j->err.code;
+		if (!answer.app)
+			return 0;
+		if (time_now_us() >= end_us)
+			return err_set(&j->err, E_TIMEOUT,
+				       "%s does not serve yet; see `dcos explain %s`", answer.app,
+				       answer.app);
+	}
+}
+
+int leader_transfer(struct volume_job *j, struct str sent, struct arena *a,
+		    struct str *out_received)
+{
+	volume_Call call = { .verb = volume_Call_Verb_TRANSFER, .data = pb_bytes_put(a, sent) };
+	volume_Answer answer;
+	if (leader_call(j, &call, a, &answer) != 0)
+		return j->err.code;
+	*out_received = pb_bytes_view(answer.data);
+	return 0;
+}

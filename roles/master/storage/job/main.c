@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The job's entry point: `dcos-node master-job STATE_DIR LEADER ID`. */
+#include "roles/master/storage/job/job.h"
+#include "roles/roles.h"
+
+/* clang-format off */
+static job_fn *const operations[] = {
+	[volume_Operation_Type_CREATE]          = manage_create,
+	[volume_Operation_Type_REMOVE]          = manage_remove,
+	[volume_Operation_Type_PURGE]           = manage_purge,
+	[volume_Operation_Type_RESTORE]         = manage_restore,
+	[volume_Operation_Type_MOVE]            = move_volume,
+	[volume_Operation_Type_EXPORT]          = archive_export,
+	[volume_Operation_Type_IMPORT]          = archive_import,
+	[volume_Operation_Type_EVACUATE]        = move_evacuate,
+	[volume_Operation_Type_BACKUP_CREATE]   = save_backup,
+	[volume_Operation_Type_BACKUP_LIST]     = saved_list,
+	[volume_Operation_Type_BACKUP_VERIFY]   = saved_verify,
+	[volume_Operation_Type_BACKUP_RESTORE]  = saved_restore,
+	[volume_Operation_Type_BACKUP_SCHEDULE] = schedule_set,
+	[volume_Operation_Type_BACKUP_PAUSE]    = schedule_pause,
+};
+/* clang-format on */
+static_assert(ARRAY_LEN(operations) == _volume_Operation_Type_ARRAYSIZE, "a row for each type");
+
+static uint16_t registry_port(void)
+{
+	uint64_t port;
+	return str_u64(str_of(getenv("DCOS_REGISTRY_PORT")), &port) && port <= UINT16_MAX
+		       ? (uint16_t)port
+		       : 5000;
+}
+
+static int begin(struct volume_job *j, struct node *n, const char *leader, char *id)
+{
+	struct sock_addr to;
+	volume_Answer answer;
+	if (sock_addr_parse(&to, leader, RPC_PORT_MASTER, &j->err) != 0 ||
+	    master_client_init(&j->client, n, &j->err) != 0 ||
+	    master_client_connect(&j->client, &to, &j->err) != 0 ||
+	    leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_BEGIN, .text = id }, j->arena,
+			&answer) != 0)
+		return j->err.code;
+	j->operation = answer.operation;
+	j->cluster_id = answer.cluster_id;
+	j->recovered_us = answer.recovered_us;
+	j->registry_port = registry_port();
+	return leader_list(j);
+}
+
+int master_job_main(int argc, char **argv)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	struct volume_job j = { .arena = &arena };
+	volume_Answer answer;
+	if (argc != 4)
+		return node_die("master-job",
+				&(struct err){ E_USAGE, "only a master starts this role" });
+	struct node_config config = { .state_dir = argv[1] };
+	struct node node = { .role = "master-job", .config = &config };
+	if (begin(&j, &node, argv[2], argv[3]) != 0)
+		return node_die(node.role, &j.err);
+	int rc = operations[j.operation->type](&j);
+	volume_Call end = { .verb = volume_Call_Verb_END, .text = rc != 0 ? j.err.text : NULL };
+	(void)leader_call(&j, &end, &arena,
+			  &answer); /* the answer is that the operation has ended */
+	master_client_fini(&j.client);
+	return rc != 0;
+}

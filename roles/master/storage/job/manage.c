@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Creates and removes volumes, and brings them back from the trash. */
+#include "net/base/time.h"
+#include "roles/master/storage/job/job.h"
+#include "roles/terminal/amounts.h"
+
+static int create_fill(struct volume_job *j, struct replacement *r)
+{
+	r->sources[0] = r->volumes.rows->dir;
+	return remote_ask(j, r->to,
+			  (volume_Ask){ .verb = volume_Ask_Verb_CREATE,
+					.dirs = r->sources,
+					.dirs_count = 1 });
+}
+
+int manage_create(struct volume_job *j)
+{
+	char *name = select_name(j->arena, j->operation->volume);
+	volume_Volume new = { .name = name, .dir = volume_dir_of_name(j->arena, name) };
+	struct replacement r = { .volumes = { .rows = &new, .count = 1 }, .fill = create_fill };
+	if (volume_check_name(name, &j->err) != 0)
+		return j->err.code;
+	volume_each(&j->all, v)
+		if (cstr_eq(v->name, name) && !select_is_trash(v))
+			return err_set(&j->err, E_CONFLICT,
+				       "%s exists on %s; see `dcos volume show %s`", name, v->node,
+				       name);
+	if (replace_choose(j, &r) != 0 || replace_run(j, &r) != 0)
+		return j->err.code;
+	leader_say(j, "Created %s on %s", name, r.to.name);
+	return 0;
+}
+
+/* ---- removing ---- */
+
+static bool is_outside_trash(const volume_Volume *v)
+{
+	return !select_is_trash(v);
+}
+
+/* Removing a volume that cannot be read is how an operator gives it up, so its users may stay. */
+static int check_removable(struct volume_job *j, const volume_Volume *v)
+{
+	if (v->kind == volume_Volume_Kind_FRAMEWORK && v->size_mb > 0)
+		return err_set(&j->err, E_CONFLICT,
+			       "%s belongs to another framework; remove it there", v->name);
+	if (v->state == volume_Volume_State_READY && v->users_count > 0)
+		return err_set(&j->err, E_CONFLICT, "%s is used by %s; remove that first", v->name,
+			       v->users[0]);
+	return 0;
+}
+
+static int remove_files(struct volume_job *j, volume_Volume *v)
+{
+	if (v->state == volume_Volume_State_UNREACHABLE)
+		leader_say(j, "Gave up %s. Its files stay on %s; its users get an empty volume",
+			   v->name, v->node);
+	else if (replace_discard(j, v) != 0)
+		return j->err.code;
+	else if (v->state == volume_Volume_State_MISSING)
+		leader_say(j, "Gave up %s; its users get an empty volume", v->name);
+	else
+		leader_say(j, "Removed %s. For 7 days, `dcos volume restore` brings its files back",
+			   v->name);
+	return 0;
+}
+
+int manage_remove(struct volume_job *j)
+{
+	struct volume_list volumes;
+	if (select_one(j->arena, &j->all, j->operation->volume, is_outside_trash, &volumes,
+		       &j->err) != 0 ||
+	    select_check_whole(&j->all, &volumes, &j->err) != 0)
+		return j->err.code;
+	volume_each(&volumes, v)
+		if (check_removable(j, v) != 0)
+			return j->err.code;
+	if (leader_order(j, volume_Call_Verb_LOCK, &volumes, NULL) != 0)
+		return j->err.code;
+	if (select_is_live(volumes.rows) &&
+	    (leader_await(j, volume_Call_Verb_STOP, &volumes) != 0 ||
+	     leader_order(j, volume_Call_Verb_COMMIT, &volumes, NULL) != 0))
+		return j->err.code;
+	volume_each(&volumes, v)
+		if (remove_files(j, v) != 0)
+			return j->err.code;
+	return 0;
+}
+
+int manage_purge(struct volume_job *j)
+{
+	struct volume_list copies =
+		select_matching(j->arena, &j->all, j->operation->volume, select_is_trash);
+	if (copies.count == 0)
+		return err_set(
+			&j->err, E_NOTFOUND,
+			"'%s' is not in the trash; --purge deletes only what was removed before",
+			j->operation->volume);
+	if (leader_order(j, volume_Call_Verb_LOCK, &copies, NULL) != 0)
+		return j->err.code;
+	volume_each(&copies, v) {
+		char *source = select_source(j->arena, v);
+		if (remote_ask(j, job_node_of(v),
+			       (volume_Ask){ .verb = volume_Ask_Verb_PURGE,
+					     .sources = &source,
+					     .sources_count = 1 }) != 0)
+			return j->err.code;
+		leader_say(j, "Deleted the copy %s of %s on %s", v->id, v->name, v->node);
+	}
+	return 0;
+}
+
+/* ---- restoring ---- */
+
+/* A rename does not reach another node or disk, so such a copy is sent and stays where it is. */
+static int send_copy(struct volume_job *j, const volume_Volume *copy, struct replacement *r,
+		     size_t index)
+{
+	struct remote_copier from, to;
+	volume_Ask send = { .verb = volume_Ask_Verb_SEND,
+			    .sources = &r->sources[index],
+			    .sources_count = 1 };
+	if (remote_open(j, job_node_of(copy), send, &from) != 0)
+		return j->err.code;
+	volume_Ask receive = { .verb = volume_Ask_Verb_RECEIVE,
+			       .dirs = &r->volumes.rows[index].dir,
+			       .dirs_count = 1,
+			       .bytes = from.bytes };
+	if (remote_open(j, r->to, receive, &to) != 0)
+		return j->err.code;
+	from.last = to.last = true;
+	r->sources[index] = remote_stage(&to);
+	return remote_read(&from, remote_write, &to) != 0 ? j->err.code : remote_end(&to);
+}
+
+static int restore_fill(struct volume_job *j, struct replacement *r)
+{
+	const struct volume_list *copies = r->arg;
+	if (leader_order(j, volume_Call_Verb_LOCK, copies, NULL) != 0)
+		return j->err.code;
+	for (size_t i = 0; i < copies->count; i++) {
+		const volume_Volume *copy = &copies->rows[i];
+		bool near = cstr_eq(copy->agent_id, r->to.agent_id) && !copy->own_disk &&
+			    !r->volumes.rows[i].own_disk;
+		r->sources[i] = select_source(j->arena, copy);
+		if (!near && send_copy(j, copy, r, i) != 0)
+			return j->err.code;
+	}
+	return 0;
+}
+
+static void finish_restore(struct volume_job *j, volume_Volume *copy, const struct replacement *r,
+			   size_t index)
+{
+	const volume_Volume *v = &r->volumes.rows[index];
+	if (cstr_eq(r->sources[index], copy->dir) && !cstr_eq(v->dir, copy->dir))
+		(void)replace_discard(j, copy); /* only its reservation is left */
+	if (select_is_trash(copy))
+		leader_say(j, "Restored %s on %s as it was %s ago", v->name, r->to.name,
+			   amounts_age(j->arena, time_unix_us() - copy->removed_us));
+	else
+		leader_say(j, "Restored %s on %s from the copy %s", v->name, r->to.name, copy->id);
+	replace_say_sequel(j, v);
+}
+
+int manage_restore(struct volume_job *j)
+{
+	struct volume_list copies;
+	struct replacement r = { .fill = restore_fill, .arg = &copies };
+	if (select_newest_spare(j->arena, &j->all, j->operation->volume, &copies, &j->err) != 0 ||
+	    replace_find_targets(j, &copies, &r) != 0)
+		return j->err.code;
+	r.to = job_node_of(copies.rows);
+	if ((j->operation->node || r.volumes.rows->state == volume_Volume_State_READY) &&
+	    replace_choose(j, &r) != 0)
+		return j->err.code;
+	if (replace_run(j, &r) != 0)
+		return j->err.code;
+	for (size_t i = 0; i < copies.count; i++)
+		finish_restore(j, &copies.rows[i], &r, i);
+	return 0;
+}

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Moves volumes to another node, and empties a node of its data. */
+#include "net/base/time.h"
+#include "roles/master/storage/job/job.h"
+#include "roles/runtime/image/names.h"
+#include "roles/terminal/amounts.h"
+
+#define SERVING_US      (5 * MINUTE)
+#define WARM_PASSES_MAX 4
+#define QUICK_PASS_US   (2 * SEC) /* after a pass as short as this, the users are stopped */
+
+struct volume_pipe {
+	struct remote_copier from, to;
+};
+
+static int copy_pass(struct volume_job *j, const struct replacement *r, bool last)
+{
+	struct volume_pipe *pipes = r->arg;
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		struct volume_pipe *p = &pipes[i];
+		p->from.last = p->to.last = last;
+		if (!replace_repeats(r, i) &&
+		    (remote_read(&p->from, remote_write, &p->to) != 0 || remote_end(&p->to) != 0))
+			return j->err.code;
+	}
+	return 0;
+}
+
+static int open_pipes(struct volume_job *j, struct replacement *r)
+{
+	struct volume_pipe *pipes = r->arg =
+		arena_array(j->arena, struct volume_pipe, r->volumes.count);
+	volume_Ask receive = { .verb = volume_Ask_Verb_RECEIVE, .dirs_count = 1 };
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		volume_Volume *v = &r->volumes.rows[i];
+		volume_Ask send = { .verb = volume_Ask_Verb_SEND,
+				    .sources = &v->dir,
+				    .sources_count = 1 };
+		if (replace_repeats(r, i))
+			continue;
+		if (remote_open(j, job_node_of(v), send, &pipes[i].from) != 0)
+			return j->err.code;
+		receive.dirs = &v->dir;
+		receive.bytes += pipes[i].from.bytes;
+		if (remote_open(j, r->to, receive, &pipes[i].to) != 0)
+			return j->err.code;
+		r->sources[i] = remote_stage(&pipes[i].to);
+		leader_say(j, "Copying %s (%s) from %s to %s", v->name,
+			   amounts_bytes(j->arena, pipes[i].from.bytes), v->node, r->to.name);
+	}
+	return 0;
+}
+
+static int move_fill(struct volume_job *j, struct replacement *r)
+{
+	int64_t took_us = INT64_MAX;
+	if (open_pipes(j, r) != 0)
+		return j->err.code;
+	for (int pass = 0; pass < WARM_PASSES_MAX && took_us > QUICK_PASS_US; pass++) {
+		int64_t begun_us = time_now_us();
+		if (copy_pass(j, r, false) != 0)
+			return j->err.code;
+		took_us = time_now_us() - begun_us;
+	}
+	return leader_choose(j, &r->volumes, r->to.agent_id, true,
+			     &r->to); /* it may be drained by now */
+}
+
+static int move_finish(struct volume_job *j, struct replacement *r)
+{
+	return copy_pass(j, r, true);
+}
+
+static int check_movable(struct volume_job *j, const volume_Volume *v)
+{
+	if (v->state != volume_Volume_State_READY)
+		return err_set(&j->err, E_CONFLICT,
+			       "the files of %s on %s cannot be read; `dcos backup restore %s` "
+			       "takes them from a backup",
+			       v->name, v->node, v->id);
+	if (v->own_disk)
+		return err_set(&j->err, E_UNSUPPORTED,
+			       "%s is on a disk of type path or mount, and cannot be moved; use "
+			       "`dcos volume export` and `import`",
+			       v->name);
+	return 0;
+}
+
+static int plan_move(struct volume_job *j, struct volume_list volumes, char *node,
+		     struct replacement *out)
+{
+	*out = (struct replacement){ .volumes = volumes, .fill = move_fill, .finish = move_finish };
+	volume_each(&volumes, v)
+		if (check_movable(j, v) != 0)
+			return j->err.code;
+	return leader_choose(j, &volumes, node, false, &out->to);
+}
+
+static int move_together(struct volume_job *j, struct volume_list volumes, char *node)
+{
+	struct replacement r;
+	bool served = leader_await_serving(j, &volumes, 0) == 0;
+	if (plan_move(j, volumes, node, &r) != 0 || replace_run(j, &r) != 0)
+		return j->err.code;
+	volume_each(&volumes, v)
+		leader_say(j, "%s is now on %s", v->name, r.to.name);
+	return served ? leader_await_serving(j, &volumes, SERVING_US) : 0;
+}
+
+/* The volumes of a group that are on a node, or that are not. */
+static struct volume_list part_of_group(struct volume_job *j, const char *group,
+					const char *agent_id, bool there)
+{
+	struct volume_list out = { 0 };
+	volume_each(&j->all, v)
+		if (cstr_eq(v->group, group) && cstr_eq(v->agent_id, agent_id) == there)
+			(void)select_add(j->arena, &out, v);
+	return out;
+}
+
+int move_volume(struct volume_job *j)
+{
+	struct volume_list named;
+	struct job_node to;
+	if (select_one(j->arena, &j->all, j->operation->volume, select_is_live, &named, &j->err) !=
+	    0)
+		return j->err.code;
+	if (!j->operation->node)
+		return move_together(
+			j, part_of_group(j, named.rows->group, named.rows->agent_id, true), NULL);
+	if (leader_find_node(j, j->operation->node, &to) != 0)
+		return j->err.code;
+	struct volume_list elsewhere = part_of_group(j, named.rows->group, to.agent_id, false);
+	if (elsewhere.count > 0)
+		return move_together(j, elsewhere, to.agent_id);
+	leader_say(j, "%s is on %s already", named.rows->name, to.name);
+	return 0;
+}
+
+/* ---- a whole node ---- */
+
+/* Names everything that would be left behind, before anything is stopped. */
+static int check_evacuation(struct volume_job *j, struct job_node node)
+{
+	size_t stuck = 0;
+	volume_each(&j->all, v) {
+		struct replacement r;
+		if (!cstr_eq(v->agent_id, node.agent_id) || select_is_trash(v))
+			continue;
+		if (select_is_live(v) &&
+		    plan_move(j, part_of_group(j, v->group, node.agent_id, true), NULL, &r) != 0) {
+			leader_say(j, "Volume %s: %s", v->id, j->err.text);
+			stuck++;
+		} else if (!select_is_live(v) && !v->empty && j->operation->retire) {
+			leader_say(j,
+				   "Volume %s: %s belongs to no app that could follow it; export "
+				   "or remove it",
+				   v->id, v->name);
+			stuck++;
+		}
+	}
+	if (stuck == 0)
+		return 0;
+	return err_set(&j->err, E_CONFLICT,
+		       "%zu of the volumes on %s cannot be moved, so nothing was stopped%s", stuck,
+		       node.name,
+		       j->operation->retire
+			       ? "; --abandon-volumes leaves all of them on the machine"
+			       : "");
+}
+
+static int move_all(struct volume_job *j, struct job_node node)
+{
+	for (;;) {
+		const char *group = NULL;
+		volume_each(&j->all, v)
+			if (!group && select_is_live(v) && cstr_eq(v->agent_id, node.agent_id))
+				group = v->group;
+		if (!group)
+			return 0;
+		if (move_together(j, part_of_group(j, group, node.agent_id, true), NULL) != 0 ||
+		    leader_list(j) != 0)
+			return j->err.code;
+	}
+}
+
+static int hand_over_images(struct volume_job *j, struct job_node node)
+{
+	keyval_List list = { .prefix = META_MANIFESTS,
+			     .has_recurse = true,
+			     .recurse = true,
+			     .has_limit = true,
+			     .limit = 1 };
+	keyval_Answer manifests;
+	if (master_client_kv(&j->client, &(keyval_Call){ .list = &list }, j->arena, &manifests,
+			     &j->err) != 0)
+		return j->err.code;
+	if (manifests.items_count == 0)
+		return 0;
+	leader_say(j, "Copying the images on %s to other nodes", node.name);
+	const char *url = arena_printf(j->arena, "https://%s:%u/dcos/registry/hand-over", node.ip,
+				       j->registry_port);
+	if (master_client_http(&j->client, POST, url, NULL, DAY, &j->err) != 0)
+		return err_wrap(&j->err,
+				"the images on %s cannot be copied; `dcos node decommission` "
+				"removes it without that",
+				node.name);
+	return 0;
+}
+
+int move_evacuate(struct volume_job *j)
+{
+	const volume_Operation *o = j->operation;
+	struct job_node node;
+	if (leader_find_node(j, o->node, &node) != 0)
+		return err_wrap(&j->err, "the node's data cannot be saved; `dcos node "
+					 "decommission` removes a dead node");
+	if (remote_ask(j, node, (volume_Ask){ .verb = volume_Ask_Verb_REPORT }) != 0 ||
+	    leader_list(j) != 0)
+		return j->err.code;
+	if (!o->abandon && check_evacuation(j, node) != 0)
+		return j->err.code;
+	if (o->retire && hand_over_images(j, node) != 0)
+		return j->err.code;
+	volume_each(&j->all, v)
+		if (o->retire && cstr_eq(v->agent_id, node.agent_id) &&
+		    (o->abandon || select_is_trash(v)))
+			leader_say(j, "The %svolume %s stays behind on %s",
+				   select_is_trash(v) ? "removed " : "", v->name, node.name);
+	return o->abandon ? 0 : move_all(j, node);
+}

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Talks to agents and their copiers. Everything passes through the leader's connections to them, one
+ * piece at a time, so that copying needs no further port and no credentials between agents.
+ */
+#include "net/limits.h"
+#include "roles/master/storage/job/job.h"
+
+static int ask_node(struct volume_job *j, struct job_node node, volume_Ask *ask, struct arena *a,
+		    volume_Piece *out)
+{
+	volume_Call call = { .verb = volume_Call_Verb_ASK, .agent_id = node.agent_id, .ask = ask };
+	volume_Answer answer;
+	int rc = leader_call(j, &call, a, &answer);
+	if (rc == 0)
+		rc = pb_read(a, volume_Piece_fields, pb_bytes_view(answer.data), out, &j->err);
+	if (rc == 0 && out->error)
+		rc = err_set(&j->err, out->code < 0 ? out->code : E_IO, "%s", out->error);
+	return rc != 0 ? err_wrap(&j->err, "node %s", node.name) : 0;
+}
+
+int remote_ask(struct volume_job *j, struct job_node node, volume_Ask ask)
+{
+	struct remote_copier unused;
+	return remote_open(j, node, ask, &unused);
+}
+
+int remote_open(struct volume_job *j, struct job_node node, volume_Ask ask,
+		struct remote_copier *out)
+{
+	volume_Piece first;
+	ask.session = arena_alloc(j->arena, 37);
+	rnd_uuid4(ask.session);
+	if (ask_node(j, node, &ask, j->arena, &first) != 0)
+		return j->err.code;
+	*out = (struct remote_copier){
+		.job = j, .node = node, .session = ask.session, .bytes = first.bytes
+	};
+	return 0;
+}
+
+static int exchange(struct remote_copier *c, volume_Ask ask, struct arena *a, volume_Piece *out)
+{
+	ask.session = c->session;
+	ask.last |= c->last;
+	return ask_node(c->job, c->node, &ask, a, out);
+}
+
+int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
+		    struct remote_copier *out)
+{
+	volume_Ask pack = { .verb = volume_Ask_Verb_PACK,
+			    .sources = arena_array(j->arena, char *, volumes->count) };
+	volume_Piece done;
+	volume_each(volumes, v)
+		pack.sources[pack.sources_count++] = select_source(j->arena, v);
+	if (remote_open(j, job_node_of(volumes->rows), pack, out) != 0)
+		return j->err.code;
+	if (select_is_live(volumes->rows) && leader_await(j, volume_Call_Verb_HOLD, volumes) != 0)
+		return j->err.code;
+	if (exchange(out, (volume_Ask){ .last = true }, j->arena, &done) != 0)
+		return j->err.code;
+	return leader_order(j, volume_Call_Verb_RESUME, NULL, NULL);
+}
+
+int remote_read(struct remote_copier *c, remote_sink *sink, void *arg)
+{
+	for (volume_Piece piece = { 0 }; !piece.end;) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		if (exchange(c, (volume_Ask){ 0 }, &a, &piece) != 0)
+			return c->job->err.code;
+		struct str data = pb_bytes_view(piece.data);
+		if (data.len > 0 && sink(arg, data, &c->job->err) != 0)
+			return c->job->err.code;
+	}
+	return 0;
+}
+
+int remote_write(void *copier, struct str bytes, struct err *e)
+{
+	while (bytes.len > 0) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		struct str piece =
+			str_head(bytes, MIN(bytes.len, (size_t)LIMIT_VOLUME_PIECE_BYTES));
+		volume_Piece taken;
+		if (exchange(copier, (volume_Ask){ .data = pb_bytes_put(&a, piece) }, &a, &taken) !=
+		    0)
+			return e->code;
+		bytes = str_from(bytes, piece.len);
+	}
+	return 0;
+}
+
+int remote_end(struct remote_copier *c)
+{
+	volume_Piece done;
+	return exchange(c, (volume_Ask){ .end = true }, c->job->arena, &done);
+}
+
+char *remote_stage(const struct remote_copier *c)
+{
+	return arena_printf(c->job->arena, VOLUME_DIR_INCOMING "%s", c->session);
+}

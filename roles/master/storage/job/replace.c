@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The sequence that moves, restores and imports share:
+ *
+ *   lock -> reserve -> fill -> stop -> finish -> install -> commit -> resume -> discard
+ *                              `----------- the users do not run -----------'
+ *
+ * Whatever can be refused for lack of room comes before the stop. On another node, the old copy
+ * counts until the commit and the new one after it; a copy that a dying job leaves behind is listed
+ * as unknown. On the same node the install decides. The old files always go to the trash.
+ */
+#include "roles/master/storage/job/job.h"
+
+bool replace_repeats(const struct replacement *r, size_t index)
+{
+	for (size_t i = 0; i < index; i++)
+		if (cstr_eq(r->volumes.rows[i].dir, r->volumes.rows[index].dir))
+			return true;
+	return false;
+}
+
+int replace_find_targets(struct volume_job *j, const struct volume_list *copies,
+			 struct replacement *r)
+{
+	char reservation[37];
+	volume_Volume target;
+	rnd_uuid4(reservation);
+	if (!j->operation->to)
+		return select_targets(j->arena, &j->all, copies, reservation, &r->volumes, &j->err);
+	if (copies->count > 1)
+		return err_set(&j->err, E_USAGE, "--to takes one volume; name one, such as %s",
+			       copies->rows->name);
+	if (select_or_new(j->arena, &j->all, j->operation->to, &target, &j->err) != 0)
+		return j->err.code;
+	(void)select_add(j->arena, &r->volumes, &target);
+	return 0;
+}
+
+void replace_say_sequel(struct volume_job *j, const volume_Volume *v)
+{
+	if (v->state == volume_Volume_State_READY)
+		leader_say(j, "The files that it had before stay in the trash for 7 days");
+	else if (v->state == volume_Volume_State_NEW && v->kind != volume_Volume_Kind_NAMED)
+		leader_say(j, "Add the app %s again, and it starts on these files",
+			   volume_owner(j->arena, v->name));
+}
+
+int replace_choose(struct volume_job *j, struct replacement *r)
+{
+	volume_each(&r->volumes, v) {
+		if (!j->operation->node && v->agent_id &&
+		    v->state != volume_Volume_State_UNREACHABLE) {
+			r->to = job_node_of(v);
+			return 0;
+		}
+	}
+	return leader_choose(j, &r->volumes, j->operation->node, true, &r->to);
+}
+
+int replace_discard(struct volume_job *j, volume_Volume *copy)
+{
+	struct volume_list one = { .rows = copy, .count = 1 };
+	return leader_order(j, volume_Call_Verb_DISCARD, &one, NULL);
+}
+
+static bool leaves_its_node(const struct replacement *r, const volume_Volume *v)
+{
+	return v->agent_id && !cstr_eq(v->agent_id, r->to.agent_id);
+}
+
+static int install(struct volume_job *j, const struct replacement *r)
+{
+	volume_Ask ask = { .verb = volume_Ask_Verb_INSTALL };
+	ask.dirs = arena_array(j->arena, char *, r->volumes.count);
+	ask.sources = arena_array(j->arena, char *, r->volumes.count);
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		if (replace_repeats(r, i))
+			continue;
+		ask.dirs[ask.dirs_count++] = r->volumes.rows[i].dir;
+		ask.sources[ask.sources_count++] = r->sources[i];
+	}
+	return remote_ask(j, r->to, ask);
+}
+
+static int prepare(struct volume_job *j, struct replacement *r)
+{
+	int rc = leader_order(j, volume_Call_Verb_RESERVE, &r->volumes, r->to.agent_id);
+	if (rc == 0)
+		rc = r->fill(j, r);
+	if (rc == 0)
+		rc = leader_await(j, volume_Call_Verb_STOP, &r->volumes);
+	if (rc == 0 && r->finish)
+		rc = r->finish(j, r);
+	return rc != 0 ? rc : install(j, r);
+}
+
+/* Lets the users start again, and releases what was reserved for files that never came. */
+static int abandon(struct volume_job *j, const struct replacement *r)
+{
+	struct err cause = j->err;
+	if (leader_order(j, volume_Call_Verb_RESUME, NULL, NULL) == 0 &&
+	    remote_ask(j, r->to, (volume_Ask){ .verb = volume_Ask_Verb_REPORT }) == 0 &&
+	    leader_list(j) == 0) {
+		volume_each(&j->all, copy) {
+			bool ours = false;
+			volume_each(&r->volumes, v)
+				ours |= cstr_eq(v->dir, copy->dir) &&
+					cstr_eq(r->to.agent_id, copy->agent_id);
+			if (ours && copy->empty && copy->state == volume_Volume_State_UNKNOWN)
+				(void)replace_discard(j, copy); /* or it stays in the list */
+		}
+	}
+	j->err = cause;
+	return cause.code;
+}
+
+static int replace_locked(struct volume_job *j, struct replacement *r)
+{
+	if (prepare(j, r) != 0)
+		return abandon(j, r);
+	if (leader_order(j, volume_Call_Verb_COMMIT, &r->volumes, r->to.agent_id) != 0 ||
+	    leader_order(j, volume_Call_Verb_RESUME, NULL, NULL) != 0)
+		return j->err.code;
+	volume_each(&r->volumes, v)
+		if (leaves_its_node(r, v) && v->state != volume_Volume_State_UNREACHABLE &&
+		    replace_discard(j, v) != 0)
+			leader_say(j, "The old copy of %s stays on %s: %s", v->name, v->node,
+				   j->err.text);
+	return 0;
+}
+
+int replace_run(struct volume_job *j, struct replacement *r)
+{
+	r->sources = arena_array(j->arena, char *, r->volumes.count);
+	volume_each(&r->volumes, v)
+		if (leaves_its_node(r, v) && select_check_whole(&j->all, &r->volumes, &j->err) != 0)
+			return j->err.code;
+	int rc = leader_order(j, volume_Call_Verb_LOCK, &r->volumes, NULL);
+	if (rc == 0)
+		rc = replace_locked(j, r);
+	leader_unlock(j);
+	return rc;
+}

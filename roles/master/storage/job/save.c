@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Makes a backup. A volume that cannot be read does not keep the others from being saved: the backup
+ * lists what it lacks, counts as failed, and never takes the place of a complete one.
+ */
+#include <time.h>
+
+#include "net/base/array.h"
+#include "net/base/time.h"
+#include "net/protobuf/pb_json_volume.h"
+#include "roles/master/backup/take.h"
+#include "roles/master/storage/job/shelf.h"
+#include "roles/master/volume_index/volume_index.h"
+#include "roles/terminal/amounts.h"
+
+struct saving {
+	struct volume_job *job;
+	struct shelf shelf;
+	volume_Operation secrets;
+	volume_Backup backup;
+	struct volume_list saved;
+	pb_size_t lacking_cap;
+	bool written, off_site;
+};
+
+static char *id_of_time(struct arena *a, int64_t unix_us)
+{
+	char id[32];
+	time_t seconds = unix_us / SEC;
+	struct tm utc;
+	(void)strftime(id, sizeof(id), "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &utc));
+	return arena_strdup(a, id);
+}
+
+static void note_lacking(struct saving *s, const char *what)
+{
+	volume_Backup *b = &s->backup;
+	ARRAY_GROW_IN(s->job->arena, b->lacking, b->lacking_count, s->lacking_cap, 4);
+	b->lacking[b->lacking_count++] = arena_strdup(s->job->arena, what);
+	leader_say(s->job, "Not saved: %s", what);
+}
+
+/* ---- contents ---- */
+
+static int produce_state(void *arg, remote_sink *sink, void *sink_arg)
+{
+	struct saving *s = arg;
+	struct volume_job *j = s->job;
+	struct backup_take take = { .client = &j->client,
+				    .arena = j->arena,
+				    .passphrase = s->secrets.passphrase,
+				    .registry_port = j->registry_port };
+	struct backup_writer writer;
+	if (backup_take_begin(&take, &j->err) != 0)
+		return j->err.code;
+	backup_writer_open_sink(&writer, sink, sink_arg);
+	int rc = backup_take_write(&take, &writer, &j->err);
+	backup_writer_close(&writer);
+	if (take.lacking.code != 0)
+		note_lacking(s, take.lacking.text);
+	return rc;
+}
+
+static int produce_volume(void *snapshot, remote_sink *sink, void *sink_arg)
+{
+	return remote_read(snapshot, sink, sink_arg);
+}
+
+static int produce_manifest(void *arg, remote_sink *sink, void *sink_arg)
+{
+	struct saving *s = arg;
+	AUTO_BUF struct buf json = BUF_INIT;
+	s->backup.volumes = s->saved.rows;
+	s->backup.volumes_count = s->saved.count;
+	if (pb_json_write(&json, &volume_Backup_json, &s->backup) != 0 || !buf_putc(&json, '\n'))
+		return err_set(&s->job->err, E_TOOBIG, "the list of volumes is too long");
+	return sink(sink_arg, buf_view(&json), &s->job->err);
+}
+
+static char *file_of(struct arena *a, const volume_Volume *v)
+{
+	char *name = arena_printf(a, "%.200s.%s.tar", v->name + 1, v->id);
+	for (char *p = name; *(p += strspn(p, "abcdefghijklmnopqrstuvwxyz0123456789._")); p++)
+		*p = '-';
+	return name;
+}
+
+static int save_together(struct saving *s, struct volume_list *volumes)
+{
+	struct volume_job *j = s->job;
+	struct remote_copier snapshot;
+	if (leader_order(j, volume_Call_Verb_LOCK, volumes, NULL) != 0 ||
+	    remote_snapshot(j, volumes, &snapshot) != 0)
+		return j->err.code;
+	volume_each(volumes, v) {
+		int64_t before = s->backup.bytes;
+		v->file = file_of(j->arena, v);
+		if (shelf_put(&s->shelf, &s->backup, v->file, produce_volume, &snapshot,
+			      &v->sha256) != 0)
+			return j->err.code;
+		v->used_bytes = s->backup.bytes - before;
+		leader_say(j, "Saved %s (%s)", v->name, amounts_bytes(j->arena, v->used_bytes));
+	}
+	volume_each(volumes, v)
+		(void)select_add(j->arena, &s->saved, v);
+	return 0;
+}
+
+/* Saves the volumes of one group and node that are not yet in `tried`. */
+static void save_group(struct saving *s, const volume_Volume *first, struct map *tried)
+{
+	struct volume_job *j = s->job;
+	struct volume_list volumes = { 0 };
+	volume_each(&j->all, v)
+		if (cstr_eq(v->group, first->group) && cstr_eq(v->agent_id, first->agent_id) &&
+		    !map_put_c(tried, v->id, s))
+			(void)select_add(j->arena, &volumes, v);
+	int rc = save_together(s, &volumes);
+	leader_unlock(j);
+	bool moved = rc == E_CONFLICT && leader_list(j) == 0; /* or removed, since the last list */
+	volume_each(&volumes, v) {
+		if (moved)
+			(void)map_remove_c(tried, v->id);
+		else if (rc != 0)
+			note_lacking(s, arena_printf(j->arena, "%s: %s", v->name, j->err.text));
+	}
+}
+
+static void save_volumes(struct saving *s)
+{
+	struct map tried = { 0 };
+	for (const volume_Volume *next = NULL;; next = NULL) {
+		volume_each(&s->job->all, v)
+			if (!next && select_is_live(v) && !map_find_c(&tried, v->id))
+				next = v;
+		if (!next)
+			break;
+		save_group(s, next, &tried);
+	}
+	map_fini(&tried);
+	volume_each(&s->job->all, v)
+		if (v->state == volume_Volume_State_UNMANAGED && !v->empty)
+			leader_say(s->job, "Left out, as it is unmanaged: %s on %s", v->name,
+				   v->node);
+}
+
+static int write_backup(struct saving *s)
+{
+	struct volume_job *j = s->job;
+	volume_Backup *b = &s->backup;
+	char *sum;
+	master_client_pause(&j->client, SEC); /* so that its id differs from that of the last one */
+	*b = (volume_Backup){ .cluster_id = j->cluster_id,
+			      .unix_us = time_unix_us(),
+			      .scheduled = j->operation->scheduled };
+	b->id = id_of_time(j->arena, b->unix_us);
+	if (shelf_put(&s->shelf, b, BACKUP_STATE_FILE, produce_state, s, &b->state_sha256) != 0 ||
+	    leader_list(j) != 0)
+		return j->err.code;
+	leader_say(j, "Saved the cluster's state, keys and images (%s)",
+		   amounts_bytes(j->arena, b->bytes));
+	save_volumes(s);
+	s->written = shelf_put(&s->shelf, b, BACKUP_MANIFEST_FILE, produce_manifest, s, &sum) == 0;
+	return s->written ? 0 : j->err.code;
+}
+
+/* ---- retention ---- */
+
+/* A backup replaces only older ones of its own series. */
+static const char *series_of(const volume_Backup *b)
+{
+	if (b->lacking_count > 0)
+		return "incomplete";
+	return b->scheduled ? "scheduled" : "manual";
+}
+
+/* 0: all. A cluster that was just restored must not replace the backups that it came from. */
+static uint32_t count_to_keep(const struct saving *s)
+{
+	const volume_Schedule *schedule = &s->shelf.schedule;
+	bool active = s->shelf.scheduled && !schedule->paused &&
+		      schedule->recovered_us == s->job->recovered_us;
+	return active ? schedule->keep : 0;
+}
+
+static int prune(struct saving *s)
+{
+	struct volume_job *j = s->job;
+	const char *yesterday = id_of_time(j->arena, s->backup.unix_us - DAY);
+	uint32_t kept = 1;
+	char **ids;
+	if (count_to_keep(s) == 0)
+		return 0;
+	if (shelf_list(&s->shelf, &ids) != 0)
+		return j->err.code;
+	for (; *ids; ids++) {
+		volume_Backup old;
+		if (strcmp(*ids, s->backup.id) >= 0)
+			continue;
+		int rc = shelf_read(&s->shelf, *ids, &old);
+		bool alike = rc == 0 && cstr_eq(old.cluster_id, j->cluster_id) &&
+			     cstr_eq(series_of(&old), series_of(&s->backup));
+		bool abandoned = rc == E_NOTFOUND && strcmp(*ids, yesterday) < 0;
+		if (!abandoned && (!alike || ++kept <= count_to_keep(s)))
+			continue;
+		if (shelf_delete(&s->shelf, *ids) != 0)
+			return j->err.code;
+		leader_say(j, "Deleted the old backup %s", *ids);
+	}
+	return 0;
+}
+
+static int upload(struct saving *s)
+{
+	struct volume_job *j = s->job;
+	volume_Ask ask = { .verb = volume_Ask_Verb_UPLOAD,
+			   .path = shelf_path(&s->shelf, s->backup.id, NULL),
+			   .keep = count_to_keep(s) };
+	if (!s->shelf.scheduled || !s->shelf.schedule.restic)
+		return 0;
+	ask.tag = arena_printf(j->arena, "%s,%s", j->cluster_id, series_of(&s->backup));
+	ask.env = arena_array(j->arena, char *, s->secrets.restic_env_count + 2);
+	ask.env[ask.env_count++] =
+		arena_printf(j->arena, "RESTIC_REPOSITORY=%s", s->shelf.schedule.restic);
+	ask.env[ask.env_count++] =
+		arena_printf(j->arena, "RESTIC_PASSWORD=%s", s->secrets.passphrase);
+	for (size_t i = 0; i < s->secrets.restic_env_count; i++)
+		ask.env[ask.env_count++] = s->secrets.restic_env[i];
+	s->off_site = remote_ask(j, s->shelf.node, ask) == 0;
+	if (!s->off_site)
+		return err_wrap(&j->err, "the backup %s was not copied off site", s->backup.id);
+	leader_say(j, "Copied it off site with restic");
+	return 0;
+}
+
+/* ---- the outcome ---- */
+
+static void update_volumes(const struct saving *s, volume_Status *status)
+{
+	struct volume_job *j = s->job;
+	struct map last = { .borrows = true };
+	volume_Saved now = { .unix_us = s->backup.unix_us,
+			     .agent_id = s->off_site ? NULL : s->shelf.node.agent_id };
+	for (size_t i = 0; i < status->volumes_count; i++)
+		(void)map_put_c(&last, status->volumes[i].id, &status->volumes[i]);
+	volume_each(&s->saved, v)
+		(void)map_put_c(&last, v->id, &now);
+	status->volumes = arena_array(j->arena, volume_Saved, j->all.count + 1);
+	status->volumes_count = 0;
+	volume_each(&j->all, v) {
+		const volume_Saved *saved = map_find_c(&last, v->id);
+		if (saved)
+			status->volumes[status->volumes_count++] =
+				(volume_Saved){ v->id, saved->unix_us, saved->agent_id };
+	}
+	map_fini(&last);
+}
+
+/* Only backups to the schedule's store say whether the schedule works. */
+static int record(const struct saving *s, struct err *outcome)
+{
+	struct volume_job *j = s->job;
+	volume_Status status = { 0 };
+	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
+		return j->err.code;
+	if (s->written)
+		update_volumes(s, &status);
+	if (j->operation->scheduled)
+		status.tried_us = time_unix_us();
+	if (s->shelf.scheduled) {
+		status.error = outcome->code != 0 ? outcome->text : NULL;
+		status.good_us = outcome->code == 0 ? s->backup.unix_us : status.good_us;
+	}
+	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
+}
+
+static int save(struct saving *s)
+{
+	struct volume_job *j = s->job;
+	const volume_Backup *b = &s->backup;
+	if (shelf_open(j, &s->shelf) != 0 ||
+	    schedule_secrets(j, &s->shelf.schedule, &s->secrets) != 0 || write_backup(s) != 0)
+		return j->err.code;
+	leader_say(j, "Backup %s is in %s", b->id, shelf_name(&s->shelf));
+	if (prune(s) != 0 || upload(s) != 0)
+		return j->err.code;
+	return b->lacking_count > 0 ? err_set(&j->err, E_IO, "the backup %s is incomplete: %s",
+					      b->id, b->lacking[0])
+				    : 0;
+}
+
+int save_backup(struct volume_job *j)
+{
+	struct saving s = { .job = j };
+	struct err outcome = { 0 };
+	if (save(&s) != 0)
+		outcome = j->err;
+	leader_unlock(j);
+	if (s.backup.state_sha256 && !s.written)
+		(void)shelf_delete(&s.shelf, s.backup.id); /* or a later backup prunes it */
+	int rc = record(&s, &outcome);
+	if (outcome.code == 0)
+		return rc;
+	j->err = outcome;
+	return outcome.code;
+}

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lists and verifies backups, and restores volumes from them. */
+#include "net/base/time.h"
+#include "roles/master/storage/job/shelf.h"
+#include "roles/master/volume_index/volume_index.h"
+#include "roles/terminal/amounts.h"
+
+struct saved_backups {
+	struct shelf shelf;
+	volume_Backup *rows; /* newest first */
+	size_t count, damaged;
+};
+
+/* Reads the backup that the operation names, or all finished ones. */
+static int read_backups(struct volume_job *j, struct saved_backups *out)
+{
+	const char *wanted = j->operation->backup;
+	char **ids;
+	size_t count = 0;
+	*out = (struct saved_backups){ 0 };
+	if (shelf_open(j, &out->shelf) != 0 || shelf_list(&out->shelf, &ids) != 0)
+		return j->err.code;
+	while (ids[count])
+		count++;
+	out->rows = arena_array(j->arena, volume_Backup, count + 1);
+	for (; *ids; ids++) {
+		int rc = shelf_read(&out->shelf, *ids, &out->rows[out->count]);
+		if (rc == E_CORRUPT)
+			leader_say(j, "Skipped: %s", j->err.text);
+		else if (rc != 0 && rc != E_NOTFOUND)
+			return rc;
+		out->damaged +=
+			rc == E_CORRUPT && (wanted ? cstr_eq(wanted, *ids) : out->count == 0);
+		out->count += rc == 0 && (!wanted || cstr_eq(wanted, *ids));
+	}
+	return 0;
+}
+
+static int need_backups(struct volume_job *j, struct saved_backups *out)
+{
+	if (read_backups(j, out) != 0)
+		return j->err.code;
+	if (out->damaged > 0)
+		return err_set(&j->err, E_CORRUPT,
+			       "the backup in %s is damaged; give the id of another one",
+			       shelf_name(&out->shelf));
+	if (out->count == 0)
+		return err_set(&j->err, E_NOTFOUND,
+			       "there is no such backup in %s; see `dcos backup list`",
+			       shelf_name(&out->shelf));
+	return 0;
+}
+
+int saved_list(struct volume_job *j)
+{
+	struct saved_backups all;
+	if (read_backups(j, &all) != 0)
+		return j->err.code;
+	for (size_t i = 0; i < all.count; i++) {
+		AUTO_BUF struct buf bytes = BUF_INIT;
+		volume_Answer answer;
+		if (pb_write(volume_Backup_fields, &all.rows[i], &bytes, &j->err) != 0)
+			return j->err.code;
+		volume_Call found = { .verb = volume_Call_Verb_FOUND,
+				      .data = pb_bytes_put(j->arena, buf_view(&bytes)) };
+		if (leader_call(j, &found, j->arena, &answer) != 0)
+			return j->err.code;
+	}
+	return 0;
+}
+
+/* ---- verifying ---- */
+
+static int verify(const struct shelf *shelf, const volume_Backup *b)
+{
+	int rc = shelf_check(shelf, b->id, BACKUP_STATE_FILE, b->state_sha256);
+	for (size_t i = 0; rc == 0 && i < b->volumes_count; i++)
+		rc = shelf_check(shelf, b->id, b->volumes[i].file, b->volumes[i].sha256);
+	if (rc == 0 && b->lacking_count > 0)
+		return err_set(&shelf->job->err, E_IO, "the backup %s is incomplete: %s", b->id,
+			       b->lacking[0]);
+	return rc;
+}
+
+/* Makes the error a problem of the cluster until the next good backup. */
+static int report_damage(struct volume_job *j)
+{
+	struct err damage = j->err;
+	volume_Status status = { 0 };
+	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) == 0) {
+		status.error = damage.text;
+		(void)schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
+	}
+	j->err = damage;
+	return damage.code;
+}
+
+int saved_verify(struct volume_job *j)
+{
+	struct saved_backups all;
+	if (need_backups(j, &all) != 0)
+		return j->err.code;
+	if (verify(&all.shelf, all.rows) != 0)
+		return all.shelf.scheduled && !j->operation->backup ? report_damage(j)
+								    : j->err.code;
+	leader_say(j, "Backup %s is intact", all.rows->id);
+	return 0;
+}
+
+/* ---- restoring ---- */
+
+struct saved_copies {
+	const struct shelf *shelf;
+	const volume_Backup *backup;
+	struct volume_list volumes;
+};
+
+static int saved_fill(struct volume_job *j, struct replacement *r)
+{
+	const struct saved_copies *from = r->arg;
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		const volume_Volume *copy = &from->volumes.rows[i];
+		volume_Ask get = { .verb = volume_Ask_Verb_GET,
+				   .path = shelf_path(from->shelf, from->backup->id, copy->file) };
+		volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
+				      .dirs = &r->volumes.rows[i].dir,
+				      .dirs_count = 1,
+				      .bytes = copy->used_bytes,
+				      .own_archive = true };
+		struct remote_copier archive, stage;
+		if (replace_repeats(r, i))
+			continue;
+		if (shelf_check(from->shelf, from->backup->id, copy->file, copy->sha256) != 0 ||
+		    remote_open(j, r->to, unpack, &stage) != 0 ||
+		    remote_open(j, from->shelf->node, get, &archive) != 0 ||
+		    remote_read(&archive, remote_write, &stage) != 0 || remote_end(&stage) != 0)
+			return j->err.code;
+		r->sources[i] = remote_stage(&stage);
+	}
+	return 0;
+}
+
+/* Takes the newest backup that has the volume. That of another cluster must be asked for by id. */
+static int find_copies(struct volume_job *j, const struct saved_backups *all, const char *word,
+		       struct saved_copies *out)
+{
+	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
+		struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+		bool usable = j->operation->backup || cstr_eq(b->cluster_id, j->cluster_id);
+		*out = (struct saved_copies){ .shelf = &all->shelf, .backup = b };
+		if (usable && select_matching(j->arena, &saved, word, NULL).count > 0)
+			return select_one(j->arena, &saved, word, NULL, &out->volumes, &j->err);
+	}
+	return err_set(
+		&j->err, E_NOTFOUND,
+		"no backup of this cluster in %s has the volume '%s'; see `dcos backup list`",
+		shelf_name(&all->shelf), word);
+}
+
+static bool is_lost(const volume_Volume *v)
+{
+	return v->state == volume_Volume_State_UNREACHABLE ||
+	       v->state == volume_Volume_State_MISSING;
+}
+
+/* Volumes that were lost together return together: from one instant, and to one node. */
+static void add_lost_siblings(struct volume_job *j, struct saved_copies *from)
+{
+	struct volume_list saved = { .rows = from->backup->volumes,
+				     .count = from->backup->volumes_count };
+	volume_each(&saved, v)
+		if (cstr_eq(v->group, from->volumes.rows->group) &&
+		    select_matching(j->arena, &from->volumes, v->id, NULL).count == 0 &&
+		    select_matching(j->arena, &j->all, v->id, is_lost).count > 0)
+			(void)select_add(j->arena, &from->volumes, v);
+}
+
+static int restore_one(struct volume_job *j, const struct saved_backups *all, const char *word)
+{
+	struct saved_copies from;
+	struct replacement r = { .fill = saved_fill, .arg = &from };
+	if (find_copies(j, all, word, &from) != 0)
+		return j->err.code;
+	if (!j->operation->to)
+		add_lost_siblings(j, &from);
+	if (replace_find_targets(j, &from.volumes, &r) != 0 || replace_choose(j, &r) != 0 ||
+	    replace_run(j, &r) != 0)
+		return j->err.code;
+	volume_each(&r.volumes, v) {
+		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
+			   r.to.name, from.backup->id,
+			   amounts_age(j->arena, time_unix_us() - from.backup->unix_us));
+		replace_say_sequel(j, v);
+	}
+	return leader_list(j);
+}
+
+static int restore_lost(struct volume_job *j, const struct saved_backups *all)
+{
+	struct volume_list before = j->all;
+	size_t lost = 0, failed = 0;
+	volume_each(&before, v) {
+		if (!is_lost(v) || select_matching(j->arena, &j->all, v->id, is_lost).count == 0)
+			continue;
+		lost++;
+		if (restore_one(j, all, v->id) != 0) {
+			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
+			failed++;
+		}
+	}
+	if (lost == 0)
+		leader_say(j, "No volume is lost. To take one back in time, name it");
+	return failed > 0 ? err_set(&j->err, E_IO, "%zu of the lost volumes could not be restored",
+				    failed)
+			  : 0;
+}
+
+int saved_restore(struct volume_job *j)
+{
+	struct saved_backups all;
+	if (j->operation->to && !j->operation->volume)
+		return err_set(&j->err, E_USAGE, "--to needs the name of a volume to restore");
+	if (need_backups(j, &all) != 0)
+		return j->err.code;
+	return j->operation->volume ? restore_one(j, &all, j->operation->volume)
+				    : restore_lost(j, &all);
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The schedule of backups. Its secrets are sealed with a key that only masters have. */
+#include "net/base/time.h"
+#include "net/tls/seal.h"
+#include "roles/master/metronome/cron.h"
+#include "roles/master/storage/job/shelf.h"
+#include "roles/master/volume_index/volume_index.h"
+
+#define DEFAULT_CRON "0 3 * * *"
+#define DEFAULT_KEEP 7
+
+int schedule_load(struct volume_job *j, const char *key, const pb_msgdesc_t *fields, void *out)
+{
+	keyval_Answer answer;
+	int rc = master_client_kv(&j->client, &(keyval_Call){ .get = (char *)key }, j->arena,
+				  &answer, &j->err);
+	if (rc == E_NOTFOUND || (rc == 0 && answer.items_count == 0))
+		return 0;
+	return rc != 0 ? rc
+		       : pb_read(j->arena, fields, pb_bytes_view(answer.items[0].value), out,
+				 &j->err);
+}
+
+int schedule_store(struct volume_job *j, const char *key, const pb_msgdesc_t *fields,
+		   const void *msg)
+{
+	AUTO_BUF struct buf value = BUF_INIT;
+	keyval_Answer answer;
+	if (pb_write(fields, msg, &value, &j->err) != 0)
+		return j->err.code;
+	keyval_Op put = { .key = (char *)key, .value = pb_bytes_put(j->arena, buf_view(&value)) };
+	keyval_Change change = { .ops = &put, .ops_count = 1 };
+	return master_client_kv(&j->client, &(keyval_Call){ .change = &change }, j->arena, &answer,
+				&j->err);
+}
+
+static int derive_key(struct volume_job *j, uint8_t key[SEAL_KEY_BYTES])
+{
+	return identity_derive(j->client.node, IDENTITY_CLUSTER, "backup schedule", key, &j->err);
+}
+
+int schedule_secrets(struct volume_job *j, const volume_Schedule *schedule, volume_Operation *out)
+{
+	AUTO_BUF struct buf plain = BUF_INIT;
+	const volume_Operation *given = j->operation;
+	uint8_t key[SEAL_KEY_BYTES];
+	if (derive_key(j, key) != 0)
+		return j->err.code;
+	/* They are lost if the cluster was restored without its keys. */
+	if (!schedule->sealed ||
+	    seal_open_by_key(key, STR(VOLUME_KEY_SCHEDULE), pb_bytes_view(schedule->sealed), &plain,
+			     &j->err) != 0 ||
+	    pb_read(j->arena, volume_Operation_fields, buf_view(&plain), out, &j->err) != 0)
+		*out = (volume_Operation){ 0 };
+	if (given->passphrase)
+		out->passphrase = given->passphrase;
+	if (given->restic_env_count > 0) {
+		out->restic_env = given->restic_env;
+		out->restic_env_count = given->restic_env_count;
+	}
+	if (!out->passphrase || !out->passphrase[0])
+		return err_set(&j->err, E_USAGE,
+			       "a backup holds the cluster's keys, so it needs a passphrase; give "
+			       "--passphrase-file");
+	return 0;
+}
+
+static int seal_secrets(struct volume_job *j, volume_Schedule *schedule)
+{
+	AUTO_BUF struct buf plain = BUF_INIT, sealed = BUF_INIT;
+	volume_Operation secrets;
+	uint8_t key[SEAL_KEY_BYTES];
+	if (schedule_secrets(j, schedule, &secrets) != 0 || derive_key(j, key) != 0 ||
+	    pb_write(volume_Operation_fields, &secrets, &plain, &j->err) != 0 ||
+	    seal_write_by_key(key, STR(VOLUME_KEY_SCHEDULE), buf_view(&plain), &sealed, &j->err) !=
+		    0)
+		return j->err.code;
+	schedule->sealed = pb_bytes_put(j->arena, buf_view(&sealed));
+	return 0;
+}
+
+static int check_cron(const char *text, struct err *e)
+{
+	static const struct time_zone utc;
+	struct cron cron;
+	if (cron_parse(str_of(text), &cron, e) != 0)
+		return e->code;
+	if (cron_next(&cron, &utc, time_unix_us() / SEC) == 0)
+		return err_set(e, E_INVALID,
+			       "'%s' is never due; give a time such as '" DEFAULT_CRON "'", text);
+	return 0;
+}
+
+int schedule_set(struct volume_job *j)
+{
+	const volume_Operation *o = j->operation;
+	struct shelf shelf;
+	volume_Schedule *s = &shelf.schedule;
+	char **ids;
+	if (shelf_open(j, &shelf) != 0 || shelf_list(&shelf, &ids) != 0 || seal_secrets(j, s) != 0)
+		return j->err.code;
+	s->store = shelf_name(&shelf);
+	if (o->cron || !s->cron)
+		s->cron = o->cron ? o->cron : DEFAULT_CRON;
+	if (o->keep > 0 || s->keep == 0)
+		s->keep = o->keep > 0 ? o->keep : DEFAULT_KEEP;
+	if (o->restic)
+		s->restic = o->restic[0] ? o->restic : NULL;
+	s->since_us = time_unix_us();
+	s->recovered_us = j->recovered_us;
+	s->paused = false;
+	if (check_cron(s->cron, &j->err) != 0)
+		return j->err.code;
+	return schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s);
+}
+
+int schedule_pause(struct volume_job *j)
+{
+	volume_Schedule s = { 0 };
+	if (schedule_load(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &s) != 0)
+		return j->err.code;
+	if (!s.store)
+		return err_set(&j->err, E_NOTFOUND, "no backups are scheduled");
+	s.paused = true;
+	return schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &s);
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/storage/job/shelf.h"
+
+#include "net/protobuf/pb_json_volume.h"
+#include "roles/master/volume_index/volume_index.h"
+
+int shelf_open(struct volume_job *j, struct shelf *out)
+{
+	*out = (struct shelf){ .job = j };
+	if (schedule_load(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &out->schedule) != 0)
+		return j->err.code;
+	const char *store = j->operation->store ? j->operation->store : out->schedule.store;
+	if (!store)
+		return err_set(&j->err, E_USAGE,
+			       "no backups are scheduled; give --store NODE:DIRECTORY");
+	struct str dir = str_of(store);
+	char *node = store[0] == '/' ? NULL : arena_str(j->arena, str_cut(&dir, ':'));
+	while (str_ends(dir, STR("/")))
+		dir.len--;
+	if (!str_starts(dir, STR("/")) || str_starts(dir, STR("//")))
+		return err_set(&j->err, E_USAGE,
+			       "'%s' is not a store; write NODE:/var/backups/dcos, and use "
+			       "--restic for S3 or SFTP",
+			       store);
+	out->dir = arena_str(j->arena, dir);
+	out->scheduled = !j->operation->store;
+	if (leader_find_node(j, node, &out->node) != 0)
+		return err_wrap(&j->err, "the store %s", store);
+	out->scheduled |= cstr_eq(shelf_name(out), out->schedule.store);
+	return 0;
+}
+
+char *shelf_name(const struct shelf *s)
+{
+	return arena_printf(s->job->arena, "%s:%s", s->node.name, s->dir);
+}
+
+char *shelf_path(const struct shelf *s, const char *backup, const char *file)
+{
+	return arena_printf(s->job->arena, "%s/%s%s%s", s->dir, backup, file ? "/" : "",
+			    file ? file : "");
+}
+
+static int collect(void *buf, struct str bytes, struct err *e)
+{
+	return buf_str(buf, bytes) ? 0
+				   : err_set(e, E_TOOBIG, "a list in the backup store is too long");
+}
+
+static int fetch(const struct shelf *s, volume_Ask_Verb verb, char *path, struct buf *out)
+{
+	struct remote_copier c;
+	int rc = remote_open(s->job, s->node, (volume_Ask){ .verb = verb, .path = path }, &c);
+	return rc != 0 ? rc : remote_read(&c, collect, out);
+}
+
+int shelf_list(const struct shelf *s, char ***out_ids)
+{
+	AUTO_BUF struct buf lines = BUF_INIT;
+	size_t count = 0;
+	if (fetch(s, volume_Ask_Verb_LIST, s->dir, &lines) != 0)
+		return s->job->err.code;
+	*out_ids = arena_array(s->job->arena, char *, lines.len + 1);
+	for (struct str rest = buf_view(&lines); rest.len > 0;)
+		(*out_ids)[count++] = arena_str(s->job->arena, str_cut(&rest, '\n'));
+	return 0;
+}
+
+static bool is_complete(const volume_Backup *b)
+{
+	bool ok = b->cluster_id && b->state_sha256;
+	for (size_t i = 0; i < b->volumes_count; i++) {
+		const volume_Volume *v = &b->volumes[i];
+		ok &= select_is_valid(v) && v->id && v->group && v->node && v->sha256 && v->file &&
+		      !strchr(v->file, '/');
+	}
+	return ok;
+}
+
+int shelf_read(const struct shelf *s, const char *id, volume_Backup *out)
+{
+	AUTO_BUF struct buf json = BUF_INIT;
+	struct volume_job *j = s->job;
+	char *path = shelf_path(s, id, BACKUP_MANIFEST_FILE);
+	if (fetch(s, volume_Ask_Verb_GET, path, &json) != 0)
+		return j->err.code;
+	if (pb_json_parse(j->arena, &volume_Backup_json, buf_cstr(&json), json.len, out, &j->err) !=
+		    0 ||
+	    !is_complete(out))
+		return err_set(&j->err, E_CORRUPT, "'%s' is damaged", path);
+	out->id = (char *)id;
+	return 0;
+}
+
+int shelf_check(const struct shelf *s, const char *backup, const char *file, const char *sha256)
+{
+	AUTO_BUF struct buf sum = BUF_INIT;
+	char *path = shelf_path(s, backup, file);
+	if (fetch(s, volume_Ask_Verb_SUM, path, &sum) != 0)
+		return s->job->err.code;
+	if (!cstr_eq(buf_cstr(&sum), sha256))
+		return err_set(&s->job->err, E_CORRUPT,
+			       "'%s' on %s is damaged; use another backup, and check that disk",
+			       path, s->node.name);
+	return 0;
+}
+
+int shelf_delete(const struct shelf *s, const char *backup)
+{
+	return remote_ask(s->job, s->node,
+			  (volume_Ask){ .verb = volume_Ask_Verb_DELETE,
+					.path = shelf_path(s, backup, NULL) });
+}
+
+struct shelf_file {
+	struct remote_copier copier;
+	struct digest *sum;
+	int64_t bytes;
+};
+
+static int shelf_on_bytes(void *arg, struct str bytes, struct err *e)
+{
+	struct shelf_file *f = arg;
+	digest_add(f->sum, bytes.p, bytes.len);
+	f->bytes += (int64_t)bytes.len;
+	return remote_write(&f->copier, bytes, e);
+}
+
+int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_producer *produce,
+	      void *arg, char **out_sha256)
+{
+	struct shelf_file f = { 0 };
+	uint8_t sum[32];
+	if (remote_open(
+		    s->job, s->node,
+		    (volume_Ask){ .verb = volume_Ask_Verb_PUT, .path = shelf_path(s, b->id, file) },
+		    &f.copier) != 0)
+		return s->job->err.code;
+	f.sum = digest_new();
+	int rc = produce(arg, shelf_on_bytes, &f);
+	digest_end(f.sum, sum);
+	if (rc != 0 || remote_end(&f.copier) != 0)
+		return s->job->err.code;
+	b->bytes += f.bytes;
+	*out_sha256 = arena_alloc(s->job->arena, 2 * sizeof(sum) + 1);
+	hex_encode(sum, sizeof(sum), *out_sha256);
+	return shelf_check(s, b->id, file, *out_sha256);
+}

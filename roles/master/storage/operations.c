@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The life of an operation. It stays for some minutes after its end, so that its client learns the
+ * outcome.
+ *
+ *   process started --BEGIN--> connected --END, exit or lost connection--> done --> freed
+ */
+#include <signal.h>
+
+#include "net/base/array.h"
+#include "net/base/log.h"
+#include "proto/cluster.pb.h"
+#include "roles/master/marathon/volumes.h"
+#include "roles/master/mesos/volumes.h"
+#include "roles/master/metronome/metronome.h"
+#include "roles/master/storage/storage_int.h"
+
+static void storage_on_wake(struct loop_defer *d)
+{
+	struct master *m = container_of(d, struct storage, wake)->master;
+	marathon_volumes_wake(m->marathon);
+	metronome_ask_again(m->metronome);
+}
+
+void storage_wake_soon(struct storage *s)
+{
+	loop_defer(s->master->node.loop, &s->wake, storage_on_wake);
+}
+
+void storage_op_answer(struct storage_op *op, const volume_Answer *answer, const struct err *e)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct err why = *e;
+	if (!op->req)
+		return;
+	if (why.code == 0 && pb_write(volume_Answer_fields, answer, &bytes, &why) == 0)
+		rpc_reply(MOVE(op->req), buf_view(&bytes));
+	else
+		rpc_fail(MOVE(op->req), &why);
+}
+
+void storage_op_say(struct storage_op *op, const char *line)
+{
+	volume_Progress *p = &op->progress;
+	LOG(INFO, "volume operation", "id=%s step=\"%s\"", p->id, line);
+	ARRAY_GROW_IN(&op->arena, p->lines, p->lines_count, op->line_cap, 8);
+	p->lines[p->lines_count++] = arena_strdup(&op->arena, line);
+}
+
+void storage_op_transfer(struct storage_op *op)
+{
+	if (!op->client || !op->req || op->call.verb != volume_Call_Verb_TRANSFER)
+		return;
+	struct http_req *r = MOVE(op->client);
+	volume_Answer answer = { .data = pb_bytes_put(&op->call_arena, r->body) };
+	r->gone = NULL;
+	http_reply(r, 200, "application/octet-stream", pb_bytes_view(op->call.data));
+	storage_op_answer(op, &answer, &(struct err){ 0 });
+}
+
+/* Returns whether there were any. */
+static bool remove_own(struct map *owners, const struct storage_op *op)
+{
+	size_t before = map_count(owners);
+	map_each(owners, row)
+		if (row->value == op)
+			(void)map_remove_c(owners, row->key);
+	return map_count(owners) < before;
+}
+
+void storage_op_resume(struct storage_op *op)
+{
+	if (remove_own(&op->storage->index.holds, op))
+		storage_wake_soon(op->storage);
+}
+
+static void close_copiers(struct storage_op *op)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	volume_Ask ask = { .verb = volume_Ask_Verb_CLOSE, .job = op->progress.id };
+	(void)pb_write(volume_Ask_fields, &ask, &bytes, NULL); /* too small to fail */
+	map_each(&op->agents, row) {
+		struct rpc_peer *agent = mesos_volumes_peer(op->storage->master->mesos, row->key);
+		if (agent) /* otherwise it closes them by itself */
+			rpc_send(agent, dcos_Method_VOLUME_ASK, buf_view(&bytes));
+	}
+	map_clear(&op->agents);
+}
+
+void storage_op_unlock(struct storage_op *op)
+{
+	if (op->proposing > 0)
+		return; /* no task may start until it is known which copy counts; see commit.c */
+	storage_op_resume(op);
+	(void)remove_own(&op->storage->locks, op);
+	close_copiers(op);
+}
+
+void storage_op_end(struct storage_op *op, const char *error)
+{
+	static const struct err ended = { E_CLOSED, "the operation has ended" };
+	if (op->progress.done)
+		return;
+	if (error)
+		LOG(WARN, "volume operation failed", "id=%s error=\"%s\"", op->progress.id, error);
+	op->progress.done = true;
+	op->progress.error = arena_strdup(&op->arena, error);
+	op->ended_us = loop_now_us(op->storage->master->node.loop);
+	op->peer = NULL;
+	rpc_call_cancel(&op->ask);
+	storage_op_answer(op, NULL, &ended);
+	if (op->client) {
+		op->client->gone = NULL;
+		http_reply_message(MOVE(op->client), 409, "%s", error ? error : ended.text);
+	}
+	storage_op_unlock(op);
+}
+
+void storage_op_free(struct storage_op *op)
+{
+	for (size_t i = 0; i < ARRAY_LEN(op->proposals); i++)
+		propose_cancel(&op->proposals[i]);
+	op->proposing = 0;
+	storage_op_end(op,
+		       "the leading master has changed; look at `dcos volume list` and try again");
+	storage_op_unlock(op);
+	if (op->running) {
+		(void)kill(op->child.pid, SIGKILL);
+		child_forget(&op->child);
+	}
+	(void)map_remove_c(&op->storage->operations, op->progress.id);
+	map_fini(&op->agents);
+	arena_fini(&op->call_arena);
+	arena_fini(&op->arena);
+	free(op);
+}
+
+static void storage_op_on_exit(struct child *c, int wait_status UNUSED)
+{
+	struct storage_op *op = container_of(c, struct storage_op, child);
+	op->running = false;
+	storage_op_end(op, "its process on the master has ended early; try again");
+}
+
+static int start_process(struct storage_op *op, struct err *e)
+{
+	struct master *m = op->storage->master;
+	char *address = arena_printf(&op->arena, "%s:%u", m->node.ip, m->config.rpc_port);
+	char *argv[] = { "dcos-node", "master-job",    m->config.common.state_dir,
+			 address,     op->progress.id, NULL };
+	struct child_spec spec = CHILD_SPEC_INIT;
+	spec.argv = argv;
+	spec.stderr_fd = STDERR_FILENO;
+	spec.pdeathsig = SIGKILL;
+	op->running = child_start(m->node.loop, &op->child, &spec, storage_op_on_exit, e) == 0;
+	return op->running ? 0 : e->code;
+}
+
+static bool changes_backups(const volume_Operation *o)
+{
+	return o->type == volume_Operation_Type_BACKUP_CREATE ||
+	       o->type == volume_Operation_Type_BACKUP_VERIFY;
+}
+
+static int check_room(const struct storage *s, const volume_Operation *next, struct err *e)
+{
+	size_t running = 0;
+	map_each(&s->operations, row) {
+		const struct storage_op *op = row->value;
+		running += op->running;
+		if (!op->progress.done && changes_backups(op->operation) && changes_backups(next))
+			return err_set(
+				e, E_CONFLICT,
+				"a backup is being made or verified; try again when it is done");
+	}
+	if (running >= LIMIT_VOLUME_JOBS)
+		return err_set(e, E_CONFLICT,
+			       "%zu operations on volumes are in progress; try again later",
+			       running);
+	return 0;
+}
+
+int storage_op_start(struct storage *s, const volume_Operation *operation, const char *uid,
+		     struct storage_op **out, struct err *e)
+{
+	if (!s->index.loaded || !s->master->marathon->registered)
+		return err_set(e, E_BUSY,
+			       "the leading master is still starting; try again in a moment");
+	if (check_room(s, operation, e) != 0)
+		return e->code;
+	struct storage_op *op = xcalloc(1, sizeof(*op));
+	*op = (struct storage_op){ .storage = s,
+				   .arena = ARENA_INIT_LASTING,
+				   .call_arena = ARENA_INIT };
+	op->uid = arena_strdup(&op->arena, uid);
+	op->progress.id = arena_alloc(&op->arena, 37);
+	rnd_uuid4(op->progress.id);
+	op->operation = PB_DUP(&op->arena, volume_Operation, operation, e);
+	if (!op->operation || start_process(op, e) != 0) {
+		storage_op_end(op, e->text);
+		storage_op_free(op);
+		return e->code;
+	}
+	LOG(INFO, "volume operation begins", "id=%s type=%s", op->progress.id,
+	    volume_Operation_Type_name(operation->type));
+	(void)map_put_c(&s->operations, op->progress.id, op);
+	*out = op;
+	return 0;
+}

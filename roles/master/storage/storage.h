@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Volumes and backups, as `dcos volume` and `dcos backup` see them.
+ *
+ * The leader runs each operation in a child process (job/), whose blocking code is a sequence of
+ * small calls back to it. A job's locks, its holds on apps and its copiers end with its connection,
+ * and one replicated command decides which copy of a volume counts. So whichever process dies, the
+ * apps start again on a whole copy, and nothing needs to be resumed.
+ */
+#pragma once
+
+#include "roles/master/master.h"
+#include "roles/master/problems/problems.h"
+
+struct storage *storage_new(struct master *m); /* sets m->volumes */
+void storage_free(struct storage *s);
+/* Call after marathon_lead when the leadership begins, and before it when it ends. */
+void storage_lead(struct storage *s, bool leads);
+void storage_serve_report(struct rpc_peer *p, struct rpc_req *req, struct str payload);
+void storage_serve_call(struct rpc_peer *p, struct rpc_req *req, struct str payload);
+void storage_peer_gone(struct storage *s, const struct rpc_peer *p);
+void storage_find_problems(struct master *m, struct problem_list *l);
+
+extern const struct route storage_routes[]; /* arg: struct storage */

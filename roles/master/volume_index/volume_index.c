@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/volume_index/volume_index.h"
+
+#include "net/base/log.h"
+#include "net/protobuf/pb_util.h"
+#include "proto/cluster.pb.h"
+#include "proto/records.pb.h"
+#include "roles/master/kv/table.h"
+#include "roles/master/mesos/volumes.h"
+#include "store/features.h"
+
+#define HOME_KEYS VOLUME_KEYS "homes" /* a name follows, with its slash */
+
+/* ---- homes ---- */
+
+static void home_free(volume_Home *home)
+{
+	if (!home)
+		return;
+	free(home->dir);
+	free(home->agent_id);
+	free(home);
+}
+
+void volume_index_set_home(struct volume_index *x, const char *name, const volume_Home *home)
+{
+	if (!home->agent_id) {
+		home_free(map_remove_c(&x->homes, name));
+		return;
+	}
+	volume_Home *copy = xmalloc(sizeof(*copy));
+	*copy = (volume_Home){ xstrdup(home->dir), xstrdup(home->agent_id) };
+	home_free(map_put_c(&x->homes, name, copy));
+}
+
+int volume_index_write_home(struct buf *change, const char *name, const volume_Home *home,
+			    struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf value = BUF_INIT;
+	keyval_Op op = { .has_kind = true,
+			 .kind = keyval_OpKind_DELETE,
+			 .key = arena_printf(&a, HOME_KEYS "%s", name) };
+	if (table_check_key(op.key, e) != 0 || pb_write(volume_Home_fields, home, &value, e) != 0)
+		return e->code;
+	if (home->agent_id) {
+		op.kind = keyval_OpKind_PUT;
+		op.value = pb_bytes_put(&a, buf_view(&value));
+	}
+	return pb_write(keyval_Change_fields, &(keyval_Change){ .ops = &op, .ops_count = 1 },
+			change, e);
+}
+
+static bool load_home(void *index, struct str key, struct str row)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct err e = { 0 };
+	keyval_Item item;
+	volume_Home home;
+	if (!str_starts(key, STR(HOME_KEYS "/")))
+		return false;
+	if (table_item(&a, key, row, &item, &e) == 0 &&
+	    pb_read(&a, volume_Home_fields, pb_bytes_view(item.value), &home, &e) == 0 &&
+	    volume_dir_is_valid(home.dir))
+		volume_index_set_home(index, item.key + strlen(HOME_KEYS), &home);
+	else
+		LOG(ERROR, "cannot read the record of a volume", "key=" STR_FMT, STR_ARG(key));
+	return true;
+}
+
+int volume_index_load(struct volume_index *x, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	x->loaded = store_read(x->master->store, &txn, e) == 0 &&
+		    kv_each(txn, &keyval_rows, STR(HOME_KEYS "/"), load_home, x, e) == 0;
+	return x->loaded ? 0 : e->code;
+}
+
+int volume_index_read(const struct volume_index *x, const char *key, struct arena *a,
+		      const pb_msgdesc_t *fields, void *out, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	keyval_Item item;
+	int rc = store_read(x->master->store, &txn, e);
+	if (rc == 0)
+		rc = table_get(txn, a, key, &item, e);
+	return rc != 0 ? rc : pb_read(a, fields, pb_bytes_view(item.value), out, e);
+}
+
+/* ---- reports ---- */
+
+static void report_free(struct agent_volumes *r)
+{
+	if (!r)
+		return;
+	map_fini(&r->by_dir);
+	arena_fini(&r->arena);
+	free(r);
+}
+
+static int report_read(struct agent_volumes *r, struct str bytes, struct err *e)
+{
+	if (pb_read(&r->arena, volume_Report_fields, bytes, &r->report, e) != 0)
+		return e->code;
+	for (size_t i = 0; i < r->report.copies_count; i++) {
+		volume_Copy *c = &r->report.copies[i];
+		if (!volume_dir_is_valid(c->dir))
+			return err_set(e, E_MALFORMED, "a volume has an invalid directory");
+		if (!c->trash)
+			(void)map_put_c(&r->by_dir, c->dir, c);
+	}
+	return 0;
+}
+
+int volume_index_take_report(struct volume_index *x, const char *agent_id, struct str bytes,
+			     struct err *e)
+{
+	struct agent_volumes *r = xmalloc(sizeof(*r));
+	*r = (struct agent_volumes){ .arena = ARENA_INIT_LASTING, .by_dir.borrows = true };
+	int rc = report_read(r, bytes, e);
+	report_free(rc == 0 ? map_put_c(&x->reports, agent_id, r) : r);
+	return rc;
+}
+
+const struct agent_volumes *volume_index_report(const struct volume_index *x, const char *agent_id)
+{
+	return mesos_volumes_peer(x->master->mesos, agent_id) ? map_find_c(&x->reports, agent_id)
+							      : NULL;
+}
+
+void volume_index_trim(struct volume_index *x)
+{
+	const char *host, *ip;
+	map_each(&x->reports, row)
+		if (!mesos_agent_address(x->master->mesos, row->key, &host, &ip))
+			report_free(map_remove_c(&x->reports, row->key));
+}
+
+void volume_index_clear(struct volume_index *x)
+{
+	map_each(&x->homes, row)
+		home_free(row->value);
+	map_each(&x->reports, row)
+		report_free(row->value);
+	map_fini(&x->homes);
+	map_fini(&x->reports);
+	map_fini(&x->holds);
+	*x = (struct volume_index){ .master = x->master };
+}
+
+/* ---- for schedulers ---- */
+
+bool volume_index_holds(const struct volume_index *x, const char *key)
+{
+	return x && map_find_c(&x->holds, key);
+}
+
+static bool is_named(const struct volume_mount *m)
+{
+	return cstr_starts(m->dir, VOLUME_DIR_NAMED);
+}
+
+/* A named volume may have files but no home, if the masters were restored from an older backup. */
+static const char *agent_of(const struct volume_index *x, const struct volume_mount *m)
+{
+	const volume_Home *home = map_find_c(&x->homes, m->name);
+	if (home || !is_named(m))
+		return home ? home->agent_id : NULL;
+	map_each(&x->reports, row) {
+		const struct agent_volumes *r = row->value;
+		if (map_find_c(&r->by_dir, m->dir) && volume_index_report(x, row->key))
+			return row->key;
+	}
+	return NULL;
+}
+
+static bool admits(const struct volume_index *x, const struct volume_mount *m, const char *agent_id)
+{
+	const char *at = agent_of(x, m);
+	if (!x->loaded || volume_index_holds(x, m->name))
+		return false;
+	if (at)
+		return strcmp(at, agent_id) == 0;
+	return !is_named(m) || (volume_index_report(x, agent_id) &&
+				store_has_level(x->master->store, VOLUME_FEATURE_LEVEL));
+}
+
+bool volume_index_admits(const struct volume_index *x, const struct volume_mounts *mounts,
+			 const char *agent_id)
+{
+	for (size_t i = 0; x && i < mounts->count; i++)
+		if (!admits(x, &mounts->rows[i], agent_id))
+			return false;
+	return true;
+}
+
+/* The launch follows on the same connection, and in the same log. */
+static int create(struct volume_index *x, const struct volume_mount *m, const char *agent_id,
+		  struct err *e)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct rpc_peer *agent = mesos_volumes_peer(x->master->mesos, agent_id);
+	volume_Home home = { m->dir, (char *)agent_id };
+	volume_Ask ask = { .verb = volume_Ask_Verb_CREATE, .dirs = &home.dir, .dirs_count = 1 };
+	if (is_named(m) &&
+	    store_use_feature(x->master->store, VOLUME_FEATURE_LEVEL, VOLUME_FEATURE, e) != 0)
+		return e->code;
+	if (pb_write(volume_Ask_fields, &ask, &bytes, e) != 0)
+		return e->code;
+	if (agent)
+		rpc_send(agent, dcos_Method_VOLUME_ASK, buf_view(&bytes));
+	volume_index_set_home(x, m->name, &home);
+	LOG(INFO, "volume placed", "volume=%s agent=%s", m->name, agent_id);
+	return 0;
+}
+
+/* Writes the home for every launch: the first attempt may have failed together with its launch. */
+void volume_index_settle(struct volume_index *x, const struct volume_mounts *mounts,
+			 const char *agent_id)
+{
+	for (size_t i = 0; x && x->loaded && i < mounts->count; i++) {
+		const struct volume_mount *m = &mounts->rows[i];
+		AUTO_BUF struct buf change = BUF_INIT;
+		struct err e = { 0 };
+		int rc = map_find_c(&x->homes, m->name) ? 0 : create(x, m, agent_id, &e);
+		if (rc == 0 && volume_index_write_home(&change, m->name,
+						       map_find_c(&x->homes, m->name), &e) == 0)
+			store_propose_forget(x->master->store, rec_Op_OP_KV, buf_view(&change));
+		else
+			LOG(ERROR, "the place of a volume is not recorded",
+			    "volume=%s error=\"%s\"", m->name, e.text);
+	}
+}
+
+bool volume_index_explain(const struct volume_index *x, const struct volume_mounts *mounts,
+			  struct buf *out)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *others = NULL, *host;
+	size_t before = out->len;
+	for (size_t i = 0; x && i < mounts->count && out->len == before; i++) {
+		const char *name = mounts->rows[i].name, *at = agent_of(x, &mounts->rows[i]);
+		const char *trouble =
+			at ? mesos_agent_trouble(x->master->mesos, at, &a, &host) : NULL;
+		if (volume_index_holds(x, name))
+			buf_printf(out, "its volume %s is being moved or restored", name);
+		else if (trouble)
+			buf_printf(out, "its volume %s is on %s, which %s", name, host, trouble);
+		else if (at && others && strcmp(at, others) != 0)
+			buf_printf(out,
+				   "its volume %s is not on the node of its other volumes; use "
+				   "`dcos volume move`",
+				   name);
+		others = at ? at : others;
+	}
+	return out->len > before;
+}

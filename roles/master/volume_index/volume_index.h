@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the leader knows about the places of volumes, for its schedulers:
+ *
+ *   homes    the agent of each named volume and of each app's Docker volume; replicated
+ *   reports  the files that each agent has
+ *   holds    volumes on which no task may start, because a job works on them
+ *
+ * The home of an app's persistent volume is its reservation in Marathon. The functions for
+ * schedulers accept a NULL index, as in simulations.
+ */
+#pragma once
+
+#include "proto/volume.pb.h"
+#include "roles/master/master.h"
+#include "roles/mesos/volume_names.h"
+
+#define VOLUME_KEYS         "dcos/volumes/"
+#define VOLUME_KEY_SCHEDULE VOLUME_KEYS "backup-schedule"
+#define VOLUME_KEY_STATUS   VOLUME_KEYS "backup-status"
+
+/* Older releases cannot tell a volume from the copy that a move or restore has left behind. */
+#define VOLUME_FEATURE       "named, moved or restored volumes"
+#define VOLUME_FEATURE_LEVEL 4
+
+struct agent_volumes {
+	struct arena arena;
+	volume_Report report;
+	struct map by_dir; /* its copies outside the trash */
+};
+
+struct volume_index {
+	struct master *master;
+	bool loaded;
+	struct map homes;   /* name -> volume_Home, owned */
+	struct map reports; /* agent id -> struct agent_volumes, owned */
+	struct map holds;   /* name, or id of a reservation -> its holder */
+};
+
+int volume_index_load(struct volume_index *x, struct err *e);
+void volume_index_clear(struct volume_index *x);
+/* Reads one of the VOLUME_KEY_… from the applied state. E_NOTFOUND. */
+int volume_index_read(const struct volume_index *x, const char *key, struct arena *a,
+		      const pb_msgdesc_t *fields, void *out, struct err *e);
+
+int volume_index_take_report(struct volume_index *x, const char *agent_id, struct str bytes,
+			     struct err *e);
+/* Forgets the reports of agents that were removed. */
+void volume_index_trim(struct volume_index *x);
+/* NULL if the agent is not connected, or too old to report. */
+const struct agent_volumes *volume_index_report(const struct volume_index *x, const char *agent_id);
+
+/* Appends to an encoded keyval.Change. Here and below, a home without agent_id is removed. */
+int volume_index_write_home(struct buf *change, const char *name, const volume_Home *home,
+			    struct err *e);
+void volume_index_set_home(struct volume_index *x, const char *name, const volume_Home *home);
+
+/* ---- for schedulers ---- */
+
+bool volume_index_holds(const struct volume_index *x, const char *key);
+/* Whether a task with these volumes may start on the agent now. */
+bool volume_index_admits(const struct volume_index *x, const struct volume_mounts *mounts,
+			 const char *agent_id);
+/* Call before a launch: creates on that agent the volumes that have no home yet. */
+void volume_index_settle(struct volume_index *x, const struct volume_mounts *mounts,
+			 const char *agent_id);
+/* If the volumes keep a task from starting anywhere, says why and returns true. */
+bool volume_index_explain(const struct volume_index *x, const struct volume_mounts *mounts,
+			  struct buf *out);

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * How volumes are named, for masters and agents. Pure.
+ *
+ *   kind    name             dir, below an agent's directory "volumes"
+ *   NAMED   /shop/uploads    cluster/shop+uploads
+ *   APP     /shop/db:data    roles/ROLE/shop_db#data#RESERVATION
+ *   DOCKER  /shop/db:rows    named/rows
+ */
+#pragma once
+
+#include "net/base/arena.h"
+#include "net/base/err.h"
+#include "proto/mesos.pb.h"
+
+#define VOLUME_PROVIDER  "dcos"          /* of an external volume that is a named one */
+#define VOLUME_PRINCIPAL "dcos_marathon" /* of the persistent volumes of apps */
+#define VOLUME_TRASH_US  WEEK
+
+#define VOLUME_DIR_NAMED    "cluster/"
+#define VOLUME_DIR_DOCKER   "named/"
+#define VOLUME_DIR_ROLES    "roles/"
+#define VOLUME_DIR_TRASH    "trash/"
+#define VOLUME_DIR_INCOMING "incoming/"
+
+/* The volumes that a definition mounts by name. */
+struct volume_mounts {
+	struct volume_mount {
+		char *name, *dir;
+	} * rows;
+	size_t count;
+};
+
+/* Checks the name of a named volume. E_INVALID. */
+int volume_check_name(const char *name, struct err *e);
+/* Whether the volume is in the app's group, or in one above it other than the root. */
+bool volume_is_open_to(const char *name, const char *app);
+/* The app or name whose permissions apply to a volume; "/" if it has none. */
+char *volume_owner(struct arena *a, const char *name);
+
+char *volume_dir_of_name(struct arena *a, const char *name);
+char *volume_dir_of_id(struct arena *a, const char *role, const char *persistence_id);
+char *volume_dir_of_resource(struct arena *a, const mesos_v1_Resource *r); /* NULL: not a volume */
+/* The name of the named volume that `v` mounts, or NULL. */
+const char *volume_name_of_mount(const mesos_v1_Volume *v);
+/* The dir of the named Docker volume in this parameter, or NULL. */
+char *volume_dir_of_parameter(struct arena *a, const char *key, const char *value);
+/* Whether `dir` is one of the five kinds of VOLUME_DIR_…, and stays below it. */
+bool volume_dir_is_valid(const char *dir);
+/* A name for a volume of which only the dir is known. */
+char *volume_name_of_dir(struct arena *a, const char *dir);
+
+struct app_volume {
+	char *role, *id, *app, *path, *reservation; /* id: the persistence id */
+};
+/* Splits the dir of an APP volume. Returns false for any other dir. */
+bool volume_dir_split(struct arena *a, const char *dir, struct app_volume *out);
+
+bool volume_is_used_by(const char *dir, const mesos_v1_TaskInfo *task);
+
+/* Whether `name` is the id of a backup, such as 20260131T030000Z. */
+bool volume_is_backup_id(const char *name);
+#define BACKUP_MANIFEST_FILE "backup.json"
+#define BACKUP_STATE_FILE    "cluster.backup"

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+#
+# For tests of volumes, on a cluster of start_cluster.
+
+app() { # ID [MEMBERS]
+	jq -n "{id: \"$1\", cpus: 0.1, mem: 64, cmd: \"exec sleep 100000\"} + ${2:-null}"
+}
+add_app() { app "$@" | dcos marathon app add --wait --steady=0; }
+persistent='container: {type: "MESOS", volumes: [{containerPath: "data", mode: "RW", persistent: {size: 64}}]}'
+add_ledger() { add_app /shop/db "{$persistent, cmd: \"exec $PWD/tests/lib/ledger.py write data/db $WORK/acknowledged\"}"; }
+
+volume() { # NAME STATE FIELD
+	dcos volume show --json "$1" | jq -er "map(select(.state == \"$2\"))[0].$3"
+}
+node_of() { volume "$1" READY node; }
+short_name() { echo "a${1: -1}"; } # ADDRESS: the name that `up` gave this agent
+files_of() { find "$WORK/state/$(short_name "$(node_of "$1")")" -path "*/volumes/$(volume "$1" READY dir)" -prune; }
+has_problem() { dcos status --json | grep "\"$1\"" || [ "${PIPESTATUS[1]}" = 0 ]; }
+
+last_row() { tail -1 "$WORK/acknowledged"; }
+has_more_rows() { [ "$(wc -l <"$WORK/acknowledged")" -gt "$1" ]; }
+ledger_writes() {
+	touch "$WORK/acknowledged"
+	eventually 10 has_more_rows $(($(wc -l <"$WORK/acknowledged") + 3))
+}
+# A lost row's number would be given out a second time.
+no_row_is_lost() {
+	ledger_writes
+	sort --check --numeric-sort --unique "$WORK/acknowledged"
+}
+rows_in_archive() { # FILE
+	local dir
+	dir=$(mktemp -d)
+	tar -xf "$1" -C "$dir"
+	tests/lib/ledger.py check "$dir/db"
+}
