@@ -11,6 +11,7 @@
 #include <netinet/tcp.h>
 #include <stdio.h>
 
+#include "net/budget.h"
 #include "net/dns_tcp.h"
 #include "net/loop/queues.h"
 
@@ -80,6 +81,10 @@ int sock_connect(const struct sock_addr *a, int *out_fd, struct err *e)
 	sock_addr_text(a, text);
 	if (sock_new(a, SOCK_STREAM, &fd, e) != 0)
 		return err_wrap(e, "connect to %s", text);
+	/* Before the handshake: a window cannot be taken back, and the kernel would grow it to megabytes. */
+	const int window = (int)budget_share(BUDGET_SOURCES);
+	if (budget_is_limited())
+		(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &window, sizeof window);
 	if (connect(fd, &a->sa, a->len) == -1 && errno != EINPROGRESS)
 		return err_sys(e, "connect to %s", text);
 	*out_fd = MOVE_FD(fd);

@@ -57,7 +57,7 @@ int sock_listens(const char *netns, uint16_t port, bool *out, struct err *e)
 
 struct socket_lookup {
 	uint8_t state;
-	uint32_t inode;
+	uint32_t inode, user;
 };
 
 static void on_match(void *arg, const struct nlmsghdr *h)
@@ -65,14 +65,13 @@ static void on_match(void *arg, const struct nlmsghdr *h)
 	struct socket_lookup *l = arg;
 	const struct inet_diag_msg *m = NLMSG_DATA(h);
 	if (h->nlmsg_len >= NLMSG_LENGTH(sizeof(*m)) && m->idiag_state == l->state)
-		l->inode = m->idiag_inode;
+		*l = (struct socket_lookup){ l->state, m->idiag_inode, m->idiag_uid };
 }
 
 /* Without such a connection, the kernel falls back to the listener that would accept it. */
 static int look_up(const char *netns, const struct sock_addr *local, const struct sock_addr *remote,
-		   uint8_t state, uint32_t *out, struct err *e)
+		   struct socket_lookup *l, struct err *e)
 {
-	struct socket_lookup l = { .state = state };
 	assert(local->sa.sa_family == AF_INET && remote->sa.sa_family == AF_INET);
 	NL_MSG(m, 256);
 	struct inet_diag_req_v2 *req = nl_begin(&m, SOCK_DIAG_BY_FAMILY, NLM_F_ACK, sizeof(*req));
@@ -84,11 +83,9 @@ static int look_up(const char *netns, const struct sock_addr *local, const struc
 	};
 	int home = -1;
 	int rc = netns ? netns_enter(netns, &home, e) : 0;
-	*out = 0;
 	if (rc != 0)
 		return rc;
-	rc = nl_dump(NETLINK_SOCK_DIAG, &m, on_match, &l);
-	*out = l.inode;
+	rc = nl_dump(NETLINK_SOCK_DIAG, &m, on_match, l);
 	if (home >= 0)
 		netns_leave(home);
 	errno = -rc;
@@ -98,11 +95,25 @@ static int look_up(const char *netns, const struct sock_addr *local, const struc
 int sock_inode(const char *netns, const struct sock_addr *local, const struct sock_addr *remote,
 	       uint32_t *out, struct err *e)
 {
-	return look_up(netns, local, remote, TCP_ESTABLISHED, out, e);
+	struct socket_lookup l = { .state = TCP_ESTABLISHED };
+	int rc = look_up(netns, local, remote, &l, e);
+	*out = l.inode;
+	return rc;
+}
+
+int64_t sock_peer_user(const struct sock_addr *own, const struct sock_addr *peer)
+{
+	struct socket_lookup l = { .state = TCP_ESTABLISHED };
+	struct err e;
+	bool ip4 = own->sa.sa_family == AF_INET && peer->sa.sa_family == AF_INET;
+	return ip4 && look_up(NULL, peer, own, &l, &e) == 0 && l.inode != 0 ? (int64_t)l.user : -1;
 }
 
 int sock_listener_inode(const char *netns, const struct sock_addr *at, uint32_t *out, struct err *e)
 {
 	const struct sock_addr nobody = { .in.sin_family = AF_INET };
-	return look_up(netns, at, &nobody, TCP_LISTEN, out, e);
+	struct socket_lookup l = { .state = TCP_LISTEN };
+	int rc = look_up(netns, at, &nobody, &l, e);
+	*out = l.inode;
+	return rc;
 }

@@ -16,8 +16,10 @@ int sock_listens(const char *netns, uint16_t port, bool *out, struct err *e);
  */
 int sock_inode(const char *netns, const struct sock_addr *local, const struct sock_addr *remote,
 	       uint32_t *out, struct err *e);
+/* The user whose process on this machine has connected from `peer` to `own`; -1: there is none. */
+int64_t sock_peer_user(const struct sock_addr *own, const struct sock_addr *peer);
 /*
- * Likewise for the socket that accepts connections to an IPv4 address. A socket that listens on all
+ * Like sock_inode, for the socket that accepts connections to an IPv4 address. A socket that listens on all
  * addresses matches any address, even one of another machine.
  */
 int sock_listener_inode(const char *netns, const struct sock_addr *at, uint32_t *out, struct err *e);
