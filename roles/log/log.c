@@ -29,7 +29,9 @@ static const struct flag log_flags[] = {
 	{ "rotate-age",    FLAG_DURATION, AT(rotate_age_us),   "0secs",   0,       INT64_MAX, "DCOS_LOG_ROTATE_AGE", "delete rotated logs at this age, e.g. 30days; 0: never" },
 	{ "metrics-bytes", FLAG_BYTES,    AT(metrics_bytes),   "500MB",   1 * MIB,  1024 * GIB, "DCOS_METRICS_BYTES", "size limit of container history; the oldest is deleted" },
 	{ "rotate-every",  FLAG_DURATION, AT(rotate_every_us), "2mins",   SEC,     DAY,      NULL,                 "how often to check log sizes" },
-	{ "forward",       FLAG_STRING,   AT(forward_url),     NULL,      0,       0,        "DCOS_LOG_FORWARD", "send logs to syslog://HOST:PORT or, by OTLP, http://HOST:4318/v1/logs" },
+	{ "forward",       FLAG_STRING,   AT(forward_url),     NULL,      0,       0,        "DCOS_LOG_FORWARD", "send logs to syslog[+tls]://HOST:PORT, or by OTLP to a URL" },
+	{ "forward-headers", FLAG_TEXT,   AT(forward_headers), NULL,      0,       0,        "DCOS_LOG_FORWARD_HEADERS", "NAME=VALUE for OTLP, or file://PATH with one on each line" },
+	{ "forward-ca",    FLAG_STRING,   AT(forward_ca),      NULL,      0,       0,        "DCOS_LOG_FORWARD_CA", "authorities that verify the collector (default: the system's)" },
 	{ "checks",        FLAG_STRING,   AT(checks_file),     CUSTOM_CHECKS_FILE, 0, 0,       "DCOS_CHECK_CONFIG", "file with custom checks" },
 	FLAG_END,
 };

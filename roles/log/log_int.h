@@ -38,7 +38,7 @@
 struct log_config {
 	struct node_config common;      /* first */
 	uint16_t http_port, metrics_port, router_port, agent_port, statsd_port;
-	char *forward_url, *checks_file;
+	char *forward_url, *forward_headers, *forward_ca, *checks_file;
 	int64_t rotate_bytes, rotate_files, rotate_age_us, rotate_every_us, metrics_bytes;
 };
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Collects logs by OTLP/HTTP and by syslog over TCP: collector.py HTTP_PORT SYSLOG_PORT FILE. Each line goes to FILE, with its source in front.
+"""Collects logs by OTLP/HTTP and by syslog over TCP: collector.py HTTP_PORT SYSLOG_PORT FILE [CERT KEY]. Each line goes to FILE, with its source in front.
 
 While FILE.down exists, OTLP is answered with 503 and syslog connections are cut. Where OpenTelemetry's own messages can be imported, only what
 they know is accepted."""
@@ -8,6 +8,7 @@ import http.server
 import json
 import os
 import socket
+import ssl
 import sys
 import threading
 import time
@@ -35,6 +36,9 @@ class Otlp(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         text = self.rfile.read(int(self.headers["Content-Length"]))
         body = json.loads(text)
+        if self.path == "/locked" and (self.headers["api-key"], self.headers["Authorization"]) != ("a b", "Basic bWU6aHVzaA=="):
+            self.send_error(401)
+            return
         if down():
             self.send_error(503)
             return
@@ -78,6 +82,10 @@ class Otlp(http.server.BaseHTTPRequestHandler):
 
 def syslog(connection):
     """Reads a message per line, as Fluent Bit does; "LENGTH MESSAGE" while FILE.octets exists."""
+    if sys.argv[4:]:
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*sys.argv[4:])
+        connection = tls.wrap_socket(connection, server_side=True)
     with connection, connection.makefile("rb") as stream:
         data = b"" if down() else stream.read()
     lines = []

@@ -30,21 +30,28 @@ static void attribute(struct jw *w, const char *key, const char *value)
 	jw_end(w);
 }
 
+void log_otlp_service(struct jw *w, const char *hostname, const char *service)
+{
+	while (w->depth > 2)             /* back to resourceLogs */
+		jw_end(w);
+	jw_obj(w, NULL);
+	jw_obj(w, "resource");
+	jw_arr(w, "attributes");
+	attribute(w, "service.name", service);
+	attribute(w, "host.name", hostname);
+	jw_end(w);
+	jw_end(w);
+	jw_arr(w, "scopeLogs");
+	jw_obj(w, NULL);
+	jw_arr(w, "logRecords");
+}
+
 struct jw log_otlp_begin(struct buf *out, const char *hostname)
 {
 	struct jw w = jw_start(out);
 	jw_obj(&w, NULL);
 	jw_arr(&w, "resourceLogs");
-	jw_obj(&w, NULL);
-	jw_obj(&w, "resource");
-	jw_arr(&w, "attributes");
-	attribute(&w, "service.name", "dcos");
-	attribute(&w, "host.name", hostname);
-	jw_end(&w);
-	jw_end(&w);
-	jw_arr(&w, "scopeLogs");
-	jw_obj(&w, NULL);
-	jw_arr(&w, "logRecords");
+	log_otlp_service(&w, hostname, "dcos");
 	return w;
 }
 

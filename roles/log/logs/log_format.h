@@ -8,6 +8,8 @@
 
 /* OTLP 1.x JSON (https://opentelemetry.io/docs/specs/otlp/): begin, one record per line, end. */
 struct jw log_otlp_begin(struct buf *out, const char *hostname);
+/* The records that follow belong to this service; at first they belong to "dcos". */
+void log_otlp_service(struct jw *w, const char *hostname, const char *service);
 void log_otlp_record(struct jw *w, const struct log_source *source, int64_t at_us, struct str line);
 void log_otlp_end(struct jw *w);
 

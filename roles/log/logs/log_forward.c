@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * See log_forward.h. A worker thread reads the files and sends syslog; the loop sends OTLP.
+ * See log_forward.h. A worker thread reads the files and sends plain syslog; the loop sends the rest.
  *
  *   IDLE --timer--> READING --a batch--> SENDING --accepted--> READING --nothing new--> IDLE
  *                                          `--failed--> IDLE, then retry the same lines
@@ -25,9 +25,11 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/limits.h"
-#include "roles/log/logs/log_format.h"
+#include "roles/log/logs/syslog_tls.h"
 #include "roles/log/log_int.h"
+#include "roles/node/access/permissions.h"
 #include "roles/node/log_marks.h"
+#include "roles/node/safe_defaults.h"
 
 #define PERIOD_US (2 * SEC)
 #define BACKOFF_US_MIN (2 * SEC)
@@ -41,7 +43,6 @@
 #define LINE_BYTES_MAX LIMIT_LOG_LINE_BYTES
 #define ENDED_SEC 30                     /* idle time that completes an unterminated line */
 #define ALL_EVERY_US (10 * MINUTE)       /* full scan, to forget deleted files */
-#define SYSTEM_CA "/etc/ssl/certs/ca-certificates.crt"
 
 /*
  * This key is in `positions` once task logs have been scanned, which needs the agent. On that first
@@ -58,9 +59,9 @@ struct position {
 
 struct log_forward {
 	struct logs *lg;
-	char *url, *syslog_host;         /* syslog_host NULL: OTLP */
-	uint16_t syslog_port;
-	enum syslog_framing framing;
+	struct log_collector to;
+	struct syslog_tls secure;
+	bool names_services;             /* in OTLP; older clusters call all of them "dcos" */
 	struct map positions;            /* key_of -> struct position; TASKS_BEGUN */
 	bool fresh;                      /* first start: skip existing component lines */
 	int64_t started_sec;
@@ -243,12 +244,24 @@ static bool lacks_beginning(struct log_forward *f, const char *top, const struct
 
 static bool batch_full(const struct log_forward *f) { return f->batch.len >= f->body_bytes; }
 
+/* A task's service is its app or job. */
+static void begin_service(const struct log_forward *f, const char *task, struct jw *w)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	char *app = permission_app_of_task(&a, str_of(task));
+	if (app && permission_app_is_run(app))
+		*strrchr(app, '/') = '\0';
+	log_otlp_service(w, f->lg->node.hostname, app ? app : "dcos");
+}
+
 static int64_t take_lines(struct log_forward *f, const struct log_source *source, struct jw *w, struct str text, bool whole,
 			  int64_t shift_us)
 {
 	const char *host = f->lg->node.hostname;
 	int64_t changed_us = (int64_t)source->st.st_mtim.tv_sec * SEC, at_us = changed_us;
 	size_t done = 0;
+	if (!f->to.syslog_host && source->task && f->names_services)
+		begin_service(f, source->task, w);
 	while (done < text.len && !batch_full(f)) {
 		struct str rest = str_from(text, done);
 		ssize_t newline = str_find(rest, '\n');
@@ -260,8 +273,8 @@ static int64_t take_lines(struct log_forward *f, const struct log_source *source
 		(void)scan_time_shifted(line, changed_us, shift_us, &at_us);
 		if (line.len == 0)
 			continue;
-		if (f->syslog_host)
-			log_syslog(&f->batch, f->framing, host, source, at_us, line);
+		if (f->to.syslog_host)
+			log_syslog(&f->batch, f->to.framing, host, source, at_us, line);
 		else
 			log_otlp_record(w, source, at_us, line);
 		f->lines++;
@@ -331,9 +344,9 @@ static int connect_to(const struct log_forward *f, struct err *e)
 	const struct timeval limit = { .tv_sec = TIMEOUT_SEC };
 	char port[16];
 	int fd = -1;
-	(void)snprintf(port, sizeof(port), "%u", f->syslog_port);
-	if (getaddrinfo(f->syslog_host, port, &want, &found) != 0)
-		return err_set(e, E_NOTFOUND, "cannot resolve '%s'", f->syslog_host);
+	(void)snprintf(port, sizeof(port), "%u", f->to.syslog_port);
+	if (getaddrinfo(f->to.syslog_host, port, &want, &found) != 0)
+		return err_set(e, E_NOTFOUND, "cannot resolve '%s'", f->to.syslog_host);
 	for (const struct addrinfo *at = found; at && fd < 0; at = at->ai_next) {
 		fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 		if (fd < 0)
@@ -344,7 +357,7 @@ static int connect_to(const struct log_forward *f, struct err *e)
 			(void)close(MOVE_FD(fd));
 	}
 	freeaddrinfo(found);
-	return fd >= 0 ? fd : err_sys(e, "connect to %s", f->url);
+	return fd >= 0 ? fd : err_sys(e, "connect to %s", f->to.url);
 }
 
 /*
@@ -362,10 +375,10 @@ static int send_syslog(const struct log_forward *f, struct err *e)
 	while (rest.len > 0 && (n = send(fd, rest.p, rest.len, MSG_NOSIGNAL)) > 0)
 		rest = str_from(rest, (size_t)n);
 	if (rest.len > 0 || shutdown(fd, SHUT_WR) != 0)
-		return err_sys(e, "send to %s", f->url);
+		return err_sys(e, "send to %s", f->to.url);
 	while ((n = recv(fd, reply, sizeof(reply), 0)) > 0)
 		;
-	return n == 0 ? 0 : err_sys(e, "wait for %s to read the batch", f->url);
+	return n == 0 ? 0 : err_sys(e, "wait for %s to read the batch", f->to.url);
 }
 
 static void on_worker(struct work *work)
@@ -377,7 +390,7 @@ static void on_worker(struct work *work)
 	int64_t since = f->all ? 0 : f->since_us;
 	map_each(&f->positions, entry)
 		((struct position *)entry->value)->seen = false;
-	if (!f->syslog_host)
+	if (!f->to.syslog_host)
 		w = log_otlp_begin(&f->batch, f->lg->node.hostname);
 	log_files_of_components(f->lg->config.common.state_dir, since, &components);
 	if (f->work_dir)
@@ -388,10 +401,10 @@ static void on_worker(struct work *work)
 		f->begun |= !map_find_c(&f->positions, TASKS_BEGUN);
 		(void)position_of(f, TASKS_BEGUN);
 	}
-	if (!f->syslog_host)
+	if (!f->to.syslog_host)
 		log_otlp_end(&w);
 	forget_gone(f);
-	if (f->syslog_host && f->lines > 0)
+	if (f->to.syslog_host && !f->to.tls && f->lines > 0)
 		(void)send_syslog(f, &f->err);
 }
 
@@ -419,7 +432,7 @@ static void on_taken(struct log_forward *f)
 			p->sent = p->next;
 	}
 	if (f->failing)
-		LOG(INFO, "logs are forwarded again", "to=%s", f->url);
+		LOG(INFO, "logs are forwarded again", "to=%s", f->to.url);
 	f->failing = false;
 	if (f->lines > 0 || f->changed)
 		save_or_warn(f);
@@ -448,7 +461,7 @@ static void on_failed(struct log_forward *f, const struct err *e, int64_t asked_
 	int64_t own_us = back_off(f), retry_us = asked_us > 0 ? asked_us : own_us;
 	if (!f->failing)
 		LOG(WARN, "logs wait until they can be forwarded", "to=%s reason=\"%s\" retry_secs=%d",
-		    f->url, e->text, (int)(retry_us / SEC));
+		    f->to.url, e->text, (int)(retry_us / SEC));
 	f->failing = true;
 	if (f->changed)
 		save_or_warn(f);         /* the sizes, to report a loss even after a restart */
@@ -468,10 +481,10 @@ static void count_refused(struct log_forward *f, int64_t lines)
 {
 	if (lines > 0 && f->refused == 0)
 		LOG(WARN, "the collector refuses log lines; they are not sent again, see its log",
-		    "lines=%lld to=%s", (long long)lines, f->url);
+		    "lines=%lld to=%s", (long long)lines, f->to.url);
 	if (lines == 0 && f->refused > 0)
 		LOG(INFO, "the collector accepts all log lines again", "refused_lines=%lld to=%s",
-		    (long long)f->refused, f->url);
+		    (long long)f->refused, f->to.url);
 	f->refused = lines > 0 ? f->refused + lines : 0;
 }
 
@@ -490,9 +503,9 @@ static int64_t rejected_in(const struct log_forward *f, struct str reply)
 static void post(struct log_forward *f, struct str body,
 		 void (*done)(struct http_call *c, const struct http_answer *a, const struct err *e))
 {
-	static const char *const headers[] = { "Content-Type: application/json", NULL };
 	struct http_call_spec spec = {
-		.method = POST, .url = f->url, .headers = headers, .body = body,
+		.method = POST, .url = f->to.url, .headers = f->to.headers, .body = body,
+		.tls = f->to.tls, .proxy = f->to.tls ? http_proxy_for(f->to.url) : NULL,
 		.timeout_us = TIMEOUT_SEC * SEC, .connect_timeout_us = TIMEOUT_SEC * SEC,
 	};
 	const struct http_call_events events = { .done = done };
@@ -542,14 +555,22 @@ static void on_sent(struct http_call *call, const struct http_answer *a, const s
 	}
 }
 
+static void on_sent_securely(struct syslog_tls *s, const struct err *e)
+{
+	struct log_forward *f = container_of(s, struct log_forward, secure);
+	if (e->code != 0)
+		on_failed(f, e, 0);
+	else
+		on_taken(f);
+}
+
 static void log_forward_free(struct log_forward *f)
 {
 	map_each(&f->positions, entry)
 		free(entry->value);
 	map_fini(&f->positions);
 	buf_fini(&f->batch);
-	free(f->url);
-	free(f->syslog_host);
+	collector_fini(&f->to);
 	free(f);
 }
 
@@ -563,10 +584,10 @@ static void on_read(struct work *work)
 		return;
 	}
 	if (f->lost > 0)
-		LOG(WARN, "log lines were removed before they could be forwarded", "bytes=%lld to=%s", (long long)f->lost, f->url);
+		LOG(WARN, "log lines were removed before they could be forwarded", "bytes=%lld to=%s", (long long)f->lost, f->to.url);
 	if (f->overtaken > 0)
 		LOG(WARN, "task logs were rotated away before they could be forwarded",
-		    "files=%zu to=%s", f->overtaken, f->url);
+		    "files=%zu to=%s", f->overtaken, f->to.url);
 	f->lost = 0;
 	f->overtaken = 0;
 	/* Save the starting positions now, so that a restart cannot skip later lines. */
@@ -575,8 +596,10 @@ static void on_read(struct work *work)
 	f->fresh = f->begun = false;
 	if (f->err.code != 0)
 		on_failed(f, &f->err, 0);
-	else if (f->lines > 0 && !f->syslog_host)
+	else if (f->lines > 0 && !f->to.syslog_host)
 		post(f, buf_view(&f->batch), on_sent);
+	else if (f->lines > 0 && f->to.tls)
+		syslog_tls_start(&f->secure, f->lg->node.loop, &f->to, buf_view(&f->batch), on_sent_securely);
 	else
 		on_taken(f);
 }
@@ -590,6 +613,7 @@ static void on_timer(struct loop_timer *t)
 		f->all_us = 0;
 	f->work_dir = f->lg->work_dir;
 	f->now_us = now_us;
+	f->names_services = f->work_dir && safe_defaults_apply(&f->lg->node);
 	f->all = f->all_us == 0 || now_us - f->all_us >= ALL_EVERY_US;
 	f->all_again = f->more = f->awaited = false;
 	f->newest_us = 0;
@@ -603,7 +627,7 @@ static void on_timer(struct loop_timer *t)
 bool log_forward_busy(struct log_forward *f)
 {
 	if (f)
-		f->awaited = f->reading || f->call;
+		f->awaited = f->reading || f->call || f->secure.to;
 	return f && f->awaited;
 }
 
@@ -630,45 +654,6 @@ int log_forward_copied(struct log_forward *f, const char *path, const char *copy
 
 /* ---- start ---- */
 
-/* rest: "HOST[:PORT][?framing=octets]" */
-static int read_syslog_url(struct log_forward *f, struct str rest, struct err *e)
-{
-	AUTO_FREE char *address = str_dup(str_cut(&rest, '?'));
-	char host[256];
-	if (rest.p && !str_eq(rest, STR("framing=octets")))
-		return err_set(e, E_USAGE, "--forward: the only option of syslog:// is "
-			       "?framing=octets, not '?" STR_FMT "'", STR_ARG(rest));
-	if (sock_split_hostport(address, 514, host, &f->syslog_port, e) != 0)
-		return e->code;
-	if (!host[0] || strchr(host, '/') || f->syslog_port == 0)
-		return err_set(e, E_USAGE, "--forward: expected syslog://HOST:PORT, not '%s'", f->url);
-	f->syslog_host = xstrdup(host);
-	f->framing = rest.p ? SYSLOG_OCTETS : SYSLOG_NEWLINE;
-	return 0;
-}
-
-static int read_url(struct log_forward *f, struct err *e)
-{
-	AUTO_FREE char *ca = NULL;
-	struct err none = { 0 };
-	struct url url;
-	if (cstr_starts(f->url, "syslog://"))
-		return read_syslog_url(f, str_of(f->url + strlen("syslog://")), e);
-	if (!url_parse(f->url, &url))
-		return err_set(e, E_USAGE,
-			       "--forward: expected syslog://HOST:PORT or the http URL of an OTLP "
-			       "collector, not '%s'",
-			       f->url);
-	if (!url.tls)
-		return 0;
-	if (file_read(SYSTEM_CA, &ca, &none) != 0)
-		return err_set(e, E_USAGE,
-			       "--forward: cannot verify '%s' without the CA certificates "
-			       "in " SYSTEM_CA,
-			       f->url);
-	return http_client_trust(f->lg->node.loop, ca, e);
-}
-
 int log_forward_start(struct logs *lg, const char *url, struct log_forward **out, struct err *e)
 {
 	AUTO_FREE char *path = node_path(&lg->node, "log-forward");
@@ -677,11 +662,10 @@ int log_forward_start(struct logs *lg, const char *url, struct log_forward **out
 		return 0;
 	struct log_forward *f = xcalloc(1, sizeof(*f));
 	f->lg = lg;
-	f->url = xstrdup(url);
 	f->body_bytes = BODY_BYTES_MAX;
 	f->started_sec = loop_unix_us(lg->node.loop) / SEC;
 	buf_init(&f->batch, BUF_MAX_DEFAULT);
-	if (read_url(f, e) != 0) {
+	if (collector_init(&f->to, url, lg->config.forward_headers, lg->config.forward_ca, e) != 0) {
 		log_forward_free(f);
 		return e->code;
 	}
@@ -697,6 +681,7 @@ void log_forward_stop(struct log_forward *f)
 		return;
 	loop_timer_stop(&f->timer);
 	http_call_cancel(f->call);
+	syslog_tls_cancel(&f->secure);
 	f->stopped = true;
 	if (!f->reading || work_cancel(&f->work))
 		log_forward_free(f);

@@ -135,6 +135,39 @@ test_case 'logs are rotated while the forwarder has a backlog' '
 	stop_log
 '
 
+test_case 'a collector gets its key and login, which stay out of the log' '
+	rm -f "$WORK/node"/{dns,lb}.log*
+	OTEL_EXPORTER_OTLP_HEADERS="x=y, api-key=a%20b" start_log http://me:hush@127.0.0.1:4318/locked
+	echo "variable 1 line" >>"$component"
+	eventually 20 arrived variable 1
+	stop_log
+	printf "x=y\r\napi-key: a b\r\n" >"$WORK/headers"
+	start_log http://me:hush@127.0.0.1:4318/locked --forward-headers "file://$WORK/headers"
+	echo "file 1 line" >>"$component"
+	eventually 20 arrived file 1
+	stop_log
+	not grep hush "$WORK/log.out"
+'
+
+test_case 'syslog over TLS goes only to a verified server' '
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=syslog \
+		-addext subjectAltName=IP:127.0.0.1 -keyout "$WORK/key.pem" -out "$WORK/cert.pem"
+	python3 tests/lib/collector.py 4319 6514 "$got" "$WORK/cert.pem" "$WORK/key.pem" &
+	trap "kill $!" EXIT
+	eventually 10 curl -s 127.0.0.1:4319
+	touch "$got.octets"
+	start_log syslog+tls://127.0.0.1
+	echo "secure 1 line" >>"$component"
+	eventually 20 grep "logs wait.*certificate" "$WORK/log.out"
+	stop_log
+	start_log syslog+tls://127.0.0.1 --forward-ca "$WORK/cert.pem"
+	eventually 20 arrived secure 1
+	echo "later 1 line" >>"$component"
+	eventually 20 arrived later 1
+	arrived secure 1
+	stop_log
+'
+
 test_case 'an address that is none is refused' '
 	not dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward nowhere
 	not dcos-node log --state-dir "$WORK/node" --ip 127.0.0.1 --node n --forward "syslog://h?udp"
