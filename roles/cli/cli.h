@@ -27,6 +27,7 @@ struct cli_flags {
 	char *format, *group, *severity, *from, *to, *headers;                  /* of an alert receiver */
 	int64_t for_us;
 	bool wide;
+	char *build_args, *stage;            /* of `image build` */
 	char *contact;               /* for an ACME authority */
 	bool strict;
 	int64_t key_size;

@@ -79,15 +79,18 @@ static int read_usual(const char *toml, struct buf *pem, struct err *e)
 	return 0;
 }
 
+int trust_read(const char *setting, const char *toml, struct buf *pem, struct err *e)
+{
+	if (cstr_eq(setting, "true"))
+		return read_usual(toml, pem, e);
+	return cstr_eq(setting, "false") ? 0 : read_authorities(setting, pem, e);
+}
+
 int trust_apply(struct cli *c, const char *setting, const char *toml, const char *more_pem,
 		struct err *e)
 {
 	AUTO_BUF struct buf pem = BUF_INIT;
-	int rc = 0;
-	if (cstr_eq(setting, "true"))
-		rc = read_usual(toml, &pem, e);
-	else if (!cstr_eq(setting, "false"))
-		rc = read_authorities(setting, &pem, e);
+	int rc = trust_read(setting, toml, &pem, e);
 	if (more_pem)
 		buf_printf(&pem, "\n%s", more_pem);
 	if (rc == 0)

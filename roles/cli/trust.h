@@ -22,6 +22,8 @@ char *trust_file(const char *toml);
  * (NULL: none). Returns NULL for plain HTTP without a setting: see client_use_tls.
  */
 const char *trust_setting(const char *url, struct cli_settings *s, const char *toml);
+/* Appends the authorities of a setting; none for "false". */
+int trust_read(const char *setting, const char *toml, struct buf *pem, struct err *e);
 /* Puts a setting into effect for later requests. more_pem: a further authority, or NULL. */
 int trust_apply(struct cli *c, const char *setting, const char *toml, const char *more_pem,
 		struct err *e);

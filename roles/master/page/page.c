@@ -6,6 +6,7 @@
 #include "roles/master/quorum/leadership.h"
 #include "roles/master/page/assets.h"
 #include "roles/master/page/live.h"
+#include "roles/node/access/access.h"
 
 #define REGISTRY_PORT 5000
 #define REGISTRY_PATH "/dcos/v1/registry"
@@ -89,9 +90,8 @@ static void get_live(struct http_req *r)
 }
 
 /* Proxies to this master's registry; every registry has all images. */
-static void to_registry(struct http_req *r)
+static void pass_to_registry(struct http_req *r, const char *prefix, const char *const *headers)
 {
-	static const char *const headers[] = { "X-Forwarded-Prefix: " REGISTRY_PATH, NULL };
 	struct page *p = r->arg;
 	struct sock_addr to;
 	struct err e = { 0 };
@@ -101,10 +101,23 @@ static void to_registry(struct http_req *r)
 	}
 	/* Whoever pushes a manifest chooses its type, so it could be a page that acts as its viewer. */
 	http_set_header(r, "Content-Security-Policy", "sandbox");
-	struct str rest = str_from(r->target, strlen(REGISTRY_PATH));
+	struct str rest = str_from(r->target, strlen(prefix));
 	struct proxy_spec spec = { .to = &to, .headers = headers,
 				   .path_and_query = arena_printf(&r->arena, "/v2" STR_FMT, STR_ARG(rest)) };
 	http_proxy(r, &spec);
+}
+
+static void to_registry(struct http_req *r)
+{
+	static const char *const headers[] = { "X-Forwarded-Prefix: " REGISTRY_PATH, NULL };
+	pass_to_registry(r, REGISTRY_PATH, headers);
+}
+
+/* For `dcos image` where port 5000 is closed. The registry checks the rights to each image. */
+static void to_registry_as_is(struct http_req *r)
+{
+	static const char *const headers[] = { ACCESS_LIMITED ": true", NULL };
+	pass_to_registry(r, "/v2", r->uid ? headers : NULL);
 }
 
 const struct route page_routes[] = {
@@ -113,5 +126,6 @@ const struct route page_routes[] = {
 	{ GET,     "/assets/{version}/{*name}", get_asset, "public",        0,    "Scripts and styles of the page" },
 	{ GET,     "/dcos/v1/live", get_live,  "login",                    0,  "The page's data as server-sent events" },
 	{ GET | HEAD | DELETE, "/dcos/v1/registry/{*rest}", to_registry, "dcos:adminrouter:package", HTTP_BODY_STREAM, "Proxy to /v2/ of the cluster's registry" },
+	{ GET | HEAD | POST | PUT | PATCH, "/v2/{*rest}", to_registry_as_is, "login", HTTP_BODY_STREAM, "Push to and pull from the cluster's registry" },
 	ROUTE_END,
 };

@@ -294,6 +294,10 @@ static int build_spec(struct run_options *r, const struct image *image, const ch
 	mesos_v1_ContainerInfo container = { .type = mesos_v1_ContainerInfo_Type_DOCKER, .docker = &docker, .hostname = (char *)r->hostname };
 	mesos_v1_CommandInfo command = { .has_shell = true, .value = (char *)r->entrypoint, .user = (char *)r->user, .arguments = argv,
 					 .arguments_count = (pb_size_t)argc };
+	if (cstr_eq(r->entrypoint, "") && argc > 0) {    /* no entrypoint: the command runs as it is */
+		command.value = *command.arguments++;
+		command.arguments_count--;
+	}
 	mesos_v1_TaskInfo task = { .task_id = &id, .container = &container, .command = &command };
 	struct command_input in = { .task = &task, .image = image, .container_id = id.value, .sandbox_in = "/", .self = "" };
 	s->container_id = id.value;
@@ -323,7 +327,7 @@ static int build_spec(struct run_options *r, const struct image *image, const ch
 		rc = surroundings_env(a, r->hostname ? r->hostname : host_name, &r->env_files, &r->env, command.environment, e);
 	if (rc == 0)
 		rc = command_build(a, &in, s, e);
-	if (r->workdir)
+	if (r->workdir && r->workdir[0])
 		s->workdir = arena_strdup(a, r->workdir);
 	if (rc == 0)
 		rc = read_more(r, &more, e);

@@ -10,9 +10,12 @@
 #include "net/base/file.h"
 #include "net/tls/tls.h"
 #include "roles/runtime/host/dir_tree.h"
+#include "roles/runtime/host/read.h"
 #include "roles/node/node.h"
 #include "roles/runtime/image/documents.h"
 #include "roles/runtime/image/pack.h"
+
+#define IGNORE_BYTES_MAX ((size_t)(256 * KIB))
 
 struct image_builder {
 	const struct build *b;
@@ -39,7 +42,7 @@ static int write_blob(struct image_builder *m, struct str text, struct image_blo
 }
 
 /* Reads the base image's manifest and config. Its layers are already in the store. */
-static int read_below(struct image_builder *m, struct err *e)
+static int read_base(struct image_builder *m, struct err *e)
 {
 	const struct build *b = m->b;
 	struct str text;
@@ -55,10 +58,20 @@ static int read_below(struct image_builder *m, struct err *e)
 	return rc;
 }
 
+static int read_ignored(struct image_builder *m, struct ignore_list *out, struct err *e)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	const char *path = arena_printf(m->arena, "%s/.dockerignore", m->b->dir);
+	int rc = access(path, F_OK) == 0 ? read_path(path, IGNORE_BYTES_MAX, &text, e) : 0;
+	return rc != 0 ? rc : ignore_read(m->arena, buf_view(&text), out, e);
+}
+
 static int add_layer(struct image_builder *m, char diff_id[IMAGE_DIGEST_SIZE], struct err *e)
 {
 	struct image_blob *layer = &m->manifest.layers[m->manifest.layer_count++];
-	const struct pack_tree tree = { .dir = m->b->dir, .unix_s = m->b->settings.unix_s, .keep_owners = m->b->keep_owners };
+	struct pack_tree tree = { .dir = m->b->dir, .unix_s = m->b->settings.unix_s, .keep_owners = m->b->keep_owners };
+	if (read_ignored(m, &tree.ignored, e) != 0)
+		return e->code;
 	const char *temp = arena_printf(m->arena, "%s/layer", m->dir);
 	AUTO_FD int fd = open(temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
 	int rc = fd < 0 ? err_sys(e, "write '%s'", temp) : pack_layer(&tree, fd, layer, diff_id, e);
@@ -72,7 +85,7 @@ static int write_layout(struct image_builder *m, struct err *e)
 	AUTO_BUF struct buf config = BUF_INIT, manifest = BUF_INIT, index = BUF_INIT;
 	char diff_id[IMAGE_DIGEST_SIZE];
 	struct image_blob top = { .type = NULL };
-	int rc = read_below(m, e);
+	int rc = read_base(m, e);
 	if (rc == 0)
 		rc = add_layer(m, diff_id, e);
 	if (rc == 0)

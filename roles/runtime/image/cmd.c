@@ -7,22 +7,27 @@
 
 #include <locale.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "net/base/address.h"
+#include "net/base/file.h"
 #include "net/json.h"
 #include "roles/runtime/host/dir_tree.h"
 #include "roles/roles.h"
 #include "roles/terminal/table.h"
 
+#define AGENT_STORE "/var/lib/mesos/slave/store"
+
 #define AT(field) offsetof(struct image_cmd_config, field)
 static const struct flag image_flags[] = {
 	/* name                 type         field              default                       min max env                       help */
-	{ "store-dir",          FLAG_STRING, AT(store_dir),     "/var/lib/mesos/slave/store", 0, 0, "MESOS_DOCKER_STORE_DIR", "directory of the agent's image store" },
+	{ "store-dir",          FLAG_STRING, AT(store_dir),     AGENT_STORE,                  0, 0, "MESOS_DOCKER_STORE_DIR", "directory of the agent's image store" },
 	{ "image-dir",          FLAG_LIST,   AT(image_dir),     NULL,                         0, 0, "DCOS_IMAGE_DIR",         "directory of OCI layouts and `docker save` archives, searched first" },
 	{ "docker-config",      FLAG_STRING, AT(docker_config), NULL,                         0, 0, "MESOS_DOCKER_CONFIG",    "Docker's config.json, or its path (default: ~/.docker/config.json)" },
 	{ "insecure-registry",  FLAG_LIST,   AT(insecure),      NULL,                         ADDRESS_REGISTRY, 0, "DCOS_INSECURE_REGISTRY", "HOST[:PORT] or network of registries without valid TLS" },
 	{ "own-registry",       FLAG_STRING, AT(own_registry),  NULL,                         ADDRESS_HOST_PORT, 0, "DCOS_OWN_REGISTRY",      "HOST:PORT of the cluster's registry (default: from DNS)" },
 	{ "own-registry-ca",    FLAG_STRING, AT(own_ca),        NULL,                         0, 0, "DCOS_OWN_REGISTRY_CA",   "the cluster's CA certificate; its registry is then reached by HTTPS" },
+	{ "own-registry-token", FLAG_STRING, AT(own_token),     NULL,                         0, 0, "DCOS_OWN_REGISTRY_TOKEN", "login for --own-registry; prefer the variable" },
 	{ "registry-mirror",    FLAG_LIST,   AT(mirrors),       NULL,                         0, 0, "DCOS_REGISTRY_MIRROR",   "mirror URL to try before Docker Hub" },
 	{ "ca-bundle",          FLAG_STRING, AT(ca_bundle),     NULL,                         0, 0, "SSL_CERT_FILE",          "CA certificates for registries (default: the system's)" },
 	FLAG_END,
@@ -47,7 +52,12 @@ static const struct flag prune_flags[] = {
 };
 static const struct flag build_flags[] = {
 	{ "tag",                FLAG_STRING, AT(tag),           NULL,                         0, 0, NULL,                     "-t: name of the new image" },
-	{ "from",               FLAG_STRING, AT(from),          NULL,                         0, 0, NULL,                     "base image (default: none)" },
+	{ "push",               FLAG_BOOL,   AT(push),          "false",                      0, 0, NULL,                     "push the image afterwards" },
+	{ "file",               FLAG_STRING, AT(file),          NULL,                         0, 0, NULL,                     "-f: the Dockerfile (default: the directory's)" },
+	{ "build-arg",          FLAG_LIST,   AT(build_args),    NULL,                         0, 0, NULL,                     "NAME=VALUE for its ARG; repeat" },
+	{ "target",             FLAG_STRING, AT(target),        NULL,                         0, 0, NULL,                     "its stage to build" },
+	{ "builder",            FLAG_STRING, AT(builder),       NULL,                         0, 0, "DCOS_BUILDER",           "docker, podman or buildah (default: the first found)" },
+	{ "from",               FLAG_STRING, AT(from),          NULL,                         0, 0, NULL,                     FLAG_UNDER("Packing the directory instead") "base image (default: none)" },
 	{ "entrypoint",         FLAG_STRING, AT(entrypoint),    NULL,                         0, 0, NULL,                     "entry point: [\"program\",\"arg\"], or a shell command" },
 	{ "cmd",                FLAG_STRING, AT(cmd),           NULL,                         0, 0, NULL,                     "default command or arguments, in the same forms" },
 	{ "env",                FLAG_LIST,   AT(env),           NULL,                         0, 0, NULL,                     "-e: NAME=VALUE; repeat" },
@@ -68,8 +78,11 @@ static const struct { const char *letter, *flag; } letters[] = {
 static int64_t size_of(const struct image *image)
 {
 	int64_t bytes = 0;
-	for (size_t i = 0; i < image->layers.count; i++)
-		bytes += dir_tree_bytes(image->layers.rows[i]);
+	struct stat st;
+	for (size_t i = 0; i < image->layers.count; i++) {
+		bool packed = stat(image->layers.rows[i], &st) == 0 && S_ISREG(st.st_mode);
+		bytes += packed ? st.st_size : dir_tree_bytes(image->layers.rows[i]);
+	}
 	return bytes;
 }
 
@@ -238,12 +251,12 @@ static const struct image_verb *find_verb(int argc, char **argv)
 	return NULL;
 }
 
-static void spell_out(int argc, char **argv)
+static void spell_out(const struct image_verb *v, int argc, char **argv)
 {
 	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
 		for (size_t j = 0; j < ARRAY_LEN(letters); j++)
 			if (strcmp(letters[j].letter, argv[i]) == 0)
-				argv[i] = (char *)letters[j].flag;
+				argv[i] = v && v->flags == build_flags && argv[i][1] == 'f' ? "--file" : (char *)letters[j].flag;
 }
 
 static int run(struct image_cmd *c, const struct image_verb *v, int argc, char **argv, struct err *e)
@@ -265,6 +278,21 @@ static int run(struct image_cmd *c, const struct image_verb *v, int argc, char *
 	return v->fn(c, e);
 }
 
+/* Only root can use the agent's store. The others get one in which they can build and push. */
+static int choose_store(struct image_cmd_config *config, struct err *e)
+{
+	AUTO_FREE char *home = file_home();
+	if (geteuid() == 0 || !cstr_eq(config->store_dir, AGENT_STORE) || access(AGENT_STORE, W_OK) == 0)
+		return 0;
+	if (!home)
+		return err_set(e, E_USAGE, "you have no home directory for images; give --store-dir");
+	free(config->store_dir);
+	config->store_dir = xasprintf("%s/.local/share/dcos-node/images", home);
+	AUTO_FREE char *mark = xasprintf("%s/" IMAGE_STORE_PACKED, config->store_dir);
+	int rc = node_mkdirs(config->store_dir, 0700, e);
+	return rc != 0 || access(mark, F_OK) == 0 ? rc : file_write_text(mark, 0600, "", e);
+}
+
 int image_main(int argc, char **argv)
 {
 	const struct image_verb *v = find_verb(argc, argv);
@@ -278,12 +306,14 @@ int image_main(int argc, char **argv)
 				  : xstrdup("pull|push|inspect|rm NAME | build DIRECTORY | save NAME…\n"
 					    "       | load | tag NAME NEW | ls | prune");
 	(void)setlocale(LC_CTYPE, "C.UTF-8");    /* for file names in archives */
-	spell_out(argc, argv);
+	spell_out(v, argc, argv);
 	if (node_command_init(&n, "image", tables, &config, argc, argv, words,
 			      "Manage this machine's images: pull, push, build, save and load. A "
 			      "verb's --help lists its flags.",
 			      &argi, &code)) {
-		int rc = run(&c, v, argc - argi, argv + argi, &e);
+		int rc = choose_store(&config, &e);
+		if (rc == 0)
+			rc = run(&c, v, argc - argi, argv + argi, &e);
 		code = rc == 0 ? 0 : node_die("image", &e);
 	}
 	node_fini(&n);

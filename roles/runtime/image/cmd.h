@@ -11,12 +11,13 @@
 struct image_cmd_config {
 	struct node_config common;       /* its flags are not accepted */
 	char *store_dir, *image_dir, *docker_config, *insecure, *mirrors, *ca_bundle, *own_registry;
-	char *own_ca;
+	char *own_ca, *own_token;
 	/* flags of individual verbs */
 	char *output, *input, *tag, *from;
 	char *entrypoint, *cmd, *env, *labels, *expose, *workdir, *user;
+	char *file, *builder, *build_args, *target;
 	char *excluded;
-	bool keep_owners, all, force, json;
+	bool keep_owners, all, force, json, push;
 };
 
 struct image_cmd {

@@ -9,6 +9,8 @@
 #include "net/sock.h"
 #include "roles/runtime/image/build.h"
 #include "roles/runtime/image/cmd.h"
+#include "roles/runtime/image/dockerfile.h"
+#include "roles/runtime/image/installed.h"
 #include "roles/runtime/image/push.h"
 #include "roles/node/access/access.h"
 #include "roles/node/own_registry.h"
@@ -74,7 +76,7 @@ static char *login_in(struct arena *a, const char *dir)
 
 /*
  * Returns the directory of the cluster whose master is `*host`, or NULL. The registry's certificate
- * has no names, so a master's name is replaced by its address.
+ * lacks the cluster's public name, so a master's name is replaced by its address.
  */
 static const char *find_cluster(struct arena *a, const glob_t *dirs, bool is_own, const char **host)
 {
@@ -125,6 +127,11 @@ static dcos_ImageJob job_for(struct image_cmd *c, char *ref)
 				.own_registry = f->own_registry, .own_ca = f->own_ca };
 	if (!job.own_registry)
 		use_known_registry(&c->arena, ref, &job);
+	else if (f->own_token)
+		job.own_login = arena_printf(&c->arena, "Authorization: token=%s", f->own_token);
+	if (!job.own_registry)
+		installed_own_registry(&c->arena, &job);
+	installed_agent_settings(&c->arena, &job);
 	return job;
 }
 
@@ -220,30 +227,60 @@ static int find_below(struct image_cmd *c, struct image *out, struct err *e)
 	return rc;
 }
 
-int image_cmd_build(struct image_cmd *c, struct err *e)
+static int pack_directory(struct image_cmd *c, char **out_digest, struct err *e)
 {
 	const struct image_cmd_config *f = c->config;
 	const char *epoch = getenv("SOURCE_DATE_EPOCH");
 	struct image below;
-	struct build b = { .store = f->store_dir, .dir = c->words[0], .keep_owners = f->keep_owners };
-	char *ref, *digest;
+	struct build b = { .store = f->store_dir, .ref = c->ref, .dir = c->words[0], .keep_owners = f->keep_owners };
 	b.settings = (struct build_settings){ .entrypoint = f->entrypoint, .cmd = f->cmd, .env = f->env, .labels = f->labels, .expose = f->expose,
 					      .workdir = f->workdir, .user = f->user };
-	if (!f->tag)
-		return err_set(e, E_USAGE, "missing image name; specify it with -t");
 	if (epoch && (!str_i64(str_of(epoch), &b.settings.unix_s) || b.settings.unix_s < 0))
 		return err_set(e, E_USAGE, "SOURCE_DATE_EPOCH must be seconds since 1970, not '%s'", epoch);
-	int rc = image_ref_normalize(&c->arena, str_of(f->tag), &ref, e);
-	if (rc == 0 && f->from && strcmp(f->from, "scratch") != 0) {
-		rc = find_below(c, &below, e);
+	if (f->from && strcmp(f->from, "scratch") != 0) {
+		if (find_below(c, &below, e) != 0)
+			return e->code;
 		b.from = &below;
 	}
-	b.ref = ref;
+	return build_image(&c->arena, &b, out_digest, e);
+}
+
+/* The flags that stand in for a Dockerfile. */
+static bool asks_for_packing(const struct image_cmd_config *f)
+{
+	return f->from || f->entrypoint || f->cmd || f->env || f->expose || f->workdir || f->user || f->keep_owners;
+}
+
+static int build_either(struct image_cmd *c, char **out_digest, struct err *e)
+{
+	const struct image_cmd_config *f = c->config;
+	const char *dockerfile = dockerfile_find(c);
+	if (dockerfile && !asks_for_packing(f))
+		return dockerfile_build(c, dockerfile, out_digest, e);
+	if (!dockerfile && (f->build_args || f->target))
+		return err_set(e, E_USAGE, "'%s' has no Dockerfile; name one with -f", c->words[0]);
+	if (f->file || f->build_args || f->target)
+		return err_set(e, E_USAGE, "flags such as --from and --cmd stand in for a Dockerfile; "
+			       "give either those, or -f, --build-arg and --target");
+	if (dockerfile)
+		(void)fprintf(stderr, "Warning: '%s' is not used; leave out flags such as --from and --cmd "
+			      "to follow it\n", dockerfile);
+	return pack_directory(c, out_digest, e);
+}
+
+int image_cmd_build(struct image_cmd *c, struct err *e)
+{
+	char *digest = NULL;
+	if (!c->config->tag)
+		return err_set(e, E_USAGE, "missing image name; specify it with -t");
+	int rc = image_ref_normalize(&c->arena, str_of(c->config->tag), &c->ref, e);
 	if (rc == 0)
-		rc = build_image(&c->arena, &b, &digest, e);
+		rc = build_either(c, &digest, e);
 	if (rc != 0)
 		return rc;
-	image_store_settle_later(f->store_dir);
-	printf("Digest: sha256:%s\n%s\n", digest, ref);
+	image_store_settle_later(c->config->store_dir);
+	if (c->config->push)
+		return image_cmd_push(c, e);
+	printf("Digest: sha256:%s\n%s\n", digest, c->ref);
 	return 0;
 }

@@ -84,7 +84,6 @@ static int make_layers(struct finder *f, struct image_manifest *m, struct err *e
 	struct image_strings *layers = &f->out->layers;
 	AUTO_FREE struct layer_job *jobs = xcalloc(m->layer_count + 1, sizeof(*jobs));
 	size_t count = 0;
-	*layers = (struct image_strings){ arena_array(f->arena, char *, m->layer_count + 1), m->layer_count };
 	for (size_t i = 0; i < m->layer_count; i++) {
 		const char *diff_id = f->out->config.diff_ids.rows[i];
 		layers->rows[i] = image_store_layer(f->arena, f->at.store, diff_id);
@@ -97,12 +96,29 @@ static int make_layers(struct finder *f, struct image_manifest *m, struct err *e
 	return layers_unpack(&f->at, jobs, count, e);
 }
 
+/* An image without layers runs on an empty one, because no layers would mean the host's root. */
+static int add_empty_layer(struct finder *f, struct err *e)
+{
+	static const char of_nothing[] = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+	char *layer = image_store_layer(f->arena, f->at.store, of_nothing);
+	f->out->layers.rows[f->out->layers.count++] = layer;
+	return node_mkdirs(layer, 0755, e);
+}
+
 static int take_layers(struct finder *f, struct image_manifest *m, struct err *e)
 {
-	int rc = make_layers(f, m, e);
+	struct image_strings *layers = &f->out->layers;
+	bool packed = f->at.keep && access(arena_printf(f->arena, "%s/" IMAGE_STORE_PACKED, f->at.store), F_OK) == 0;
+	*layers = (struct image_strings){ arena_array(f->arena, char *, m->layer_count + 1), m->layer_count };
+	if (m->layer_count == 0)
+		return add_empty_layer(f, e);
+	int rc = packed ? 0 : make_layers(f, m, e);
 	for (size_t i = 0; i < m->layer_count && rc == 0 && f->at.keep; i++) {
 		AUTO_FREE char *path = xasprintf("%s/%s", f->at.dir, m->layers[i].path);
 		rc = keep_layer(f, &m->layers[i], path, e);
+		AUTO_FREE char *blob = packed ? image_store_blob(f->at.store, m->layers[i].digest) : NULL;
+		if (blob)
+			layers->rows[i] = arena_strdup(f->arena, blob);
 	}
 	return rc;
 }

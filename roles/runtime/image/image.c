@@ -171,6 +171,8 @@ int image_parse_config(struct arena *a, struct str json, struct image_config *ou
 				      .stop_signal = arena_strdup(a, json_str(root, "config.StopSignal", NULL)),
 				      .low_port = exposes_low_port(json_at(root, "config.ExposedPorts")) };
 	rc = strings_read(a, json_at(root, "config.Entrypoint"), STRINGS_MAX, &out->entrypoint, e);
+	if (rc == 0 && out->entrypoint.count == 1 && !out->entrypoint.rows[0][0])
+		out->entrypoint.count = 0;       /* [""] undoes that of the base image */
 	if (rc == 0)
 		rc = strings_read(a, json_at(root, "config.Cmd"), STRINGS_MAX, &out->cmd, e);
 	if (rc == 0)

@@ -168,3 +168,9 @@ int image_find(struct arena *a, const char *dirs, const struct image_place *to, 
 	       struct err *e);
 /* Like image_find, but from one layout. */
 int image_take(struct arena *a, const struct image_place *from, const char *ref, struct image *out, char **out_source, struct err *e);
+
+/*
+ * A store with this file keeps its layers packed, since only root can unpack every layer. Its images
+ * can be pushed and saved, but not run: `layers` has the paths of their blobs.
+ */
+#define IMAGE_STORE_PACKED "packed"

@@ -2,6 +2,7 @@
 /* Writes reproducible archives: sorted names, fixed times, no host-specific data. */
 #pragma once
 
+#include "roles/runtime/image/ignore.h"
 #include "roles/runtime/image/image.h"
 
 /* A tar archive of regular files. */
@@ -18,6 +19,7 @@ void pack_free(struct pack *p);                      /* NULL ok */
 struct pack_tree {
 	const char *dir;
 	int64_t unix_s;                  /* mtime of every file */
+	struct ignore_list ignored;
 	bool keep_owners;                /* otherwise root owns everything */
 };
 /*

@@ -154,6 +154,9 @@ static int add_one(struct tree_walk *w, const char *dir, const char *prefix, con
 		return err_sys(e, "stat '%s'", path);
 	if (S_ISSOCK(st.st_mode))
 		return 0;
+	if (ignore_matches(&w->tree->ignored, name))
+		return S_ISDIR(st.st_mode) && w->tree->ignored.has_exceptions && access(path, R_OK) == 0
+			       ? add_dir(w, path, below, depth + 1, e) : 0;
 	int rc = add_entry(w, path, S_ISDIR(st.st_mode) ? below : name, &st, e);
 	return rc == 0 && S_ISDIR(st.st_mode) ? add_dir(w, path, below, depth + 1, e) : rc;
 }

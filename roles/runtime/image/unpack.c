@@ -475,6 +475,7 @@ struct unpacked_layer {
 	struct digest *packed, *plain;
 	struct err why;                  /* error from the source */
 	int64_t bytes;
+	bool ended;                      /* `raw` has no more data */
 	uint8_t in[BLOCK_BYTES], out[BLOCK_BYTES];
 };
 
@@ -506,7 +507,7 @@ static la_ssize_t source_read(struct archive *a, void *arg, const void **out)
 static la_ssize_t plain_read(struct archive *a, void *arg, const void **out)
 {
 	struct unpacked_layer *l = arg;
-	la_ssize_t n = archive_read_data(l->raw, l->out, sizeof(l->out));
+	la_ssize_t n = l->ended ? 0 : archive_read_data(l->raw, l->out, sizeof(l->out));
 	if (n < 0) {
 		archive_set_error(a, EIO, "%s", archive_error_string(l->raw) ? archive_error_string(l->raw) : "cannot be decompressed");
 		return ARCHIVE_FATAL;
@@ -521,15 +522,30 @@ static la_ssize_t plain_read(struct archive *a, void *arg, const void **out)
 	return n;
 }
 
+/* Some tools leave out the zeros that fill the last block of a tar, which libarchive insists on. */
+static la_ssize_t padded_read(struct archive *a, void *arg, const void **out)
+{
+	static const char zeros[512];
+	struct unpacked_layer *l = arg;
+	la_ssize_t n = plain_read(a, l, out);
+	if (n != 0 || l->ended)
+		return n;
+	l->ended = true;
+	*out = zeros;
+	return (la_ssize_t)(-(size_t)l->bytes % sizeof(zeros));
+}
+
 static int open_raw(struct unpacked_layer *l, struct err *e)
 {
 	struct archive_entry *entry;
 	(void)archive_read_support_filter_all(l->raw);
 	(void)archive_read_support_format_raw(l->raw);
 	(void)archive_read_support_format_empty(l->raw);
-	if (archive_read_open(l->raw, l, NULL, source_read, NULL) != ARCHIVE_OK || archive_read_next_header(l->raw, &entry) != ARCHIVE_OK)
-		return archive_failed(l->raw, e, "open layer", l->source->name);
-	return 0;
+	int got = archive_read_open(l->raw, l, NULL, source_read, NULL);
+	if (got == ARCHIVE_OK)
+		got = archive_read_next_header(l->raw, &entry);
+	l->ended = got == ARCHIVE_EOF;   /* no bytes at all are an empty layer */
+	return got == ARCHIVE_OK || l->ended ? 0 : archive_failed(l->raw, e, "open layer", l->source->name);
 }
 
 /* Reads any data after the end of the tar or compressed stream, which counts in the digests. */
@@ -551,7 +567,7 @@ static int untar(struct unpacked_layer *l, const char *dir, struct err *e)
 			     .below_count = l->source->below_count };
 	(void)archive_read_support_format_tar(in);
 	(void)archive_read_support_format_empty(in);
-	if (archive_read_open(in, l, NULL, plain_read, NULL) != ARCHIVE_OK)
+	if (archive_read_open(in, l, NULL, padded_read, NULL) != ARCHIVE_OK)
 		return archive_failed(in, e, "open layer", x.name);
 	int rc = extract(&x, dir, e);
 	return rc == 0 ? read_rest(l, in, e) : rc;

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Builds from a Dockerfile with the user's docker, podman or buildah, and stores the result. */
+#pragma once
+
+#include "roles/runtime/image/cmd.h"
+
+/* -f, or the Dockerfile or Containerfile of the directory; NULL if there is none. */
+const char *dockerfile_find(struct image_cmd *c);
+/* Builds the image c->ref. The builder's output goes to standard error. Blocks. */
+int dockerfile_build(struct image_cmd *c, const char *dockerfile, char **out_digest, struct err *e);
