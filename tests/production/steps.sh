@@ -180,6 +180,7 @@ fill_disk() { # SERVER
 	work_goes_on_without "$1"
 	alert_comes "disk.*$(private_ip "$1")" "$start"
 	on "$1" rm /var/full
+	dcos node reactivate "$(private_ip "$1")"
 }
 
 step_full_disks() {
@@ -201,6 +202,7 @@ step_no_pulls() {
 	on "$host" ufw reject out to "$INTERNET" port 5000
 	work_goes_on_without "$host"
 	on "$host" ufw delete reject out to "$INTERNET" port 5000
+	dcos node reactivate "$(private_ip "$host")"
 	dcos marathon app remove --wait /shop/helpers
 	nothing_failed
 }
