@@ -12,7 +12,6 @@
 #include <stdio.h>
 
 #include "net/budget.h"
-#include "net/dns_tcp.h"
 #include "net/loop/queues.h"
 
 #define LISTEN_BACKLOG 1024
@@ -134,8 +133,6 @@ int sock_lookup_wait(const char *host, uint16_t port, struct sock_addr *out, str
 	const struct addrinfo hints = { .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM };
 	struct addrinfo *list = NULL;
 	int rc = getaddrinfo(host, NULL, &hints, &list);
-	if ((rc == EAI_NONAME || rc == EAI_NODATA) && dns_lookup_tcp("/etc/resolv.conf", host, port, out))
-		return 0;
 	if (rc != 0)
 		return err_set(e, E_NOTFOUND, "look up '%s': %s", host, rc == EAI_AGAIN ? "no name server answers" : gai_strerror(rc));
 	assert(list);                           /* guaranteed if rc is 0 */

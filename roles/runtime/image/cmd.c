@@ -15,6 +15,7 @@
 #include "roles/runtime/host/dir_tree.h"
 #include "roles/roles.h"
 #include "roles/terminal/table.h"
+#include "roles/terminal/verb.h"
 
 #define AGENT_STORE "/var/lib/mesos/slave/store"
 
@@ -244,11 +245,10 @@ static const struct image_verb {
 /* Returns the first argument that is a verb, or NULL. */
 static const struct image_verb *find_verb(int argc, char **argv)
 {
-	for (int i = 1; i < argc; i++)
-		for (size_t j = 0; j < ARRAY_LEN(verbs); j++)
-			if (strcmp(verbs[j].name, argv[i]) == 0)
-				return &verbs[j];
-	return NULL;
+	const struct image_verb *v = NULL;
+	for (int i = 1; i < argc && !v; i++)
+		v = verb_find(VERB_TABLE(verbs), argv[i]);
+	return v;
 }
 
 static void spell_out(const struct image_verb *v, int argc, char **argv)
@@ -262,9 +262,7 @@ static void spell_out(const struct image_verb *v, int argc, char **argv)
 static int run(struct image_cmd *c, const struct image_verb *v, int argc, char **argv, struct err *e)
 {
 	if (!v || argc < 1 || strcmp(argv[0], v->name) != 0)
-		return err_set(e, E_USAGE,
-			       "expected a verb: pull, push, build, save, load, tag, ls, inspect, "
-			       "rm or prune; see --help");
+		return verb_unknown(VERB_TABLE(verbs), argc > 0 ? argv[0] : NULL, e);
 	c->words = argv + 1;
 	c->word_count = (size_t)argc - 1;
 	if (c->word_count < v->min || c->word_count > v->max)
