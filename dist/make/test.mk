@@ -24,9 +24,9 @@ test-fast: $(B)/musl/unit $(B)/musl/sim      ## unit tests, golden bytes, short 
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1-50) tests/run $(B)/musl/unit $(B)/musl/sim
 test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable in namespaces of its own (E2E=tests/e2e/apps/cli.sh for one)
 	$(Q)tests/run $(E2E)
-test-vm: all $(E2E_DEPS) $(D)/.packages-test $(D)/.packages-vm ## tests in virtual machines: containers with cgroup v2 alone (E2E=… for others), services of systemd
+test-vm: all $(E2E_DEPS) $(D)/.packages-test $(D)/.packages-vm $(SERVER_ROOT) $(SERVER_IMAGES) ## tests in virtual machines: containers with cgroup v2 alone (E2E=… for others), services of systemd
 	$(Q)tests/vm/run $(if $(filter command line,$(origin E2E)),$(E2E),$(wildcard $(VM_E2E:%=tests/e2e/*/%.sh)))
-	$(Q)$(if $(filter command line,$(origin E2E)),,tests/vm/systemd)
+	$(Q)$(if $(filter command line,$(origin E2E)),,E2E_SECONDS=3000 tests/vm/run tests/vm/server.sh && tests/vm/systemd)
 sim: $(B)/musl/sim                           ## simulated clusters, SEEDS=from-to; SIM=store, zookeeper or mesos: only those; V=1: saying all they do
 	$(Q)$(if $(V),SIM_VERBOSE=1) $< $(SIM) $(SEEDS)
 soak: all $(B)/musl/unit $(B)/musl/sim $(D)/.packages-test ## random tests TEST_SCALE (100) times as long, simulated clusters SEEDS (1-10000), an agent killed for 5 minutes, a busy cluster for SOAK_SECONDS (7200)
@@ -44,9 +44,18 @@ fuzz-%: $(B)/fuzz/%                          ## run tests/fuzz/NAME.c for FUZZ_S
 	$(Q)mkdir -p $(B)/corpus/$*
 	$(Q)$< -max_total_time=$(or $(FUZZ_SECONDS),60) -timeout=5 -rss_limit_mb=2048 -print_final_stats=1 \
 		-artifact_prefix=$(B)/fuzz/$*- $(B)/corpus/$* $(wildcard tests/fuzz/corpus/$*)
-BENCH_DEPS = $(BENCH:%=$(B)/musl/bench/%) $(addprefix $(B)/musl/e2e/,drain_server drain_client keepalive_client)
+DEEP_PARTS = san fuzz mutants test-vm test-orders test-large
+test-deep:                                   ## all of: san, fuzz, mutants, test-vm, test-orders, test-large
+	$(Q)for part in $(DEEP_PARTS); do $(MAKE) $$part || exit; done
+fuzz: FUZZ_SECONDS = 30
+fuzz: $(FUZZ:%=fuzz-%)
+test-orders:
+	$(Q)for seed in $(or $(SEEDS),1 2 3); do $(MAKE) test-production SEED=$$seed || exit; done
+test-large: $(B)/musl/unit $(B)/musl/sim
+	$(Q)SIM_SEEDS=$(or $(SEEDS),1-5000) TEST_SCALE=20 tests/run $^
+BENCH_DEPS = $(SERVER_ROOT) $(BENCH:%=$(B)/musl/bench/%) $(addprefix $(B)/musl/e2e/,drain_server drain_client keepalive_client)
 bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; also in build/bench.json
 	$(Q)tests/bench/run
 bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
 	$(Q)tests/bench/run $*
-.PHONY: test test-long $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants bench
+.PHONY: test test-long $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants bench test-deep fuzz test-orders test-large

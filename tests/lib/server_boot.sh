@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
+# server_boot.sh NAME CGROUP...
 # First process of a machine of servers.sh: lays out its network and mounts, then becomes systemd.
 # Descriptor 8 is the test's network namespace.
 set -eu
+if [ $# -gt 1 ]; then
+	for group in "${@:2}"; do echo 0 >"$group/cgroup.procs"; done
+	exec unshare --cgroup bash "$0" "$1"
+fi
 host=$1 disk=$SERVERS/$1
 read -r pid _ </proc/self/stat # /proc is still the test's
 

@@ -76,15 +76,13 @@ server_run() { # NAME
 	set +e
 	trap - ERR
 	while [ $status = 129 ]; do
-		(
-			for group in $(server_cgroups "$1"); do
-				mkdir "$group"
-				[ ! -e "$group/cpuset.effective_cpus" ] || cp "$group"/../cpuset.{cpus,mems} "$group"
-				echo 0 >"$group/cgroup.procs"
-			done
-			exec 8</proc/self/ns/net
-			exec unshare --net --mount --pid --fork --kill-child --cgroup --uts --ipc bash "$E2E_TOP/tests/lib/server_boot.sh" "$1"
-		)
+		for group in $(server_cgroups "$1"); do
+			mkdir "$group"
+			[ ! -e "$group/cpuset.effective_cpus" ] || cp "$group"/../cpuset.{cpus,mems} "$group"
+			[ ! -e "$group/cgroup.controllers" ] || sed 's/\w\+/+&/g' "$group/../cgroup.controllers" >"$group/../cgroup.subtree_control"
+		done
+		# shellcheck disable=SC2046
+		unshare --net --mount --pid --fork --kill-child --uts --ipc bash "$E2E_TOP/tests/lib/server_boot.sh" "$1" $(server_cgroups "$1") 8</proc/self/ns/net
 		status=$?
 		rm -f "$SERVERS/$1.init"
 		ip link del "$1-public"

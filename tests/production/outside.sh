@@ -35,11 +35,15 @@ start_mirror() {
 	done
 }
 
-outside_start() {
+start_internet() {
 	servers_start
 	: >"$WORK/hosts"
 	daemon names dnsmasq --keep-in-foreground --conf-file=/dev/null --user=root --no-resolv --no-hosts --local=/#/ --addn-hosts="$WORK/hosts"
 	start_authority
+}
+
+outside_start() {
+	start_internet
 	start_mirror
 	echo 0 | tee "$WORK/judged" >"$WORK/excused"
 	daemon observers python3 tests/production/observers.py "$WORK"
@@ -53,7 +57,7 @@ outside_end() {
 
 shop() { curl -sSf -m 20 --connect-timeout 5 --cacert "$WORK/authority.pem" "https://$SITE$1"; }
 certificates_ordered() { grep -c 'Added order' "$WORK/pebble.log"; }
-figure() { echo "#   $*" >>"$WORK/figures"; }
+remark() { echo "#   $*" >>"$WORK/figures"; }
 
 # ---- Verdicts. Each covers the attempts that have ended since the step before. ----
 
@@ -90,7 +94,7 @@ longest_pause() { seen "$1" 'map(select(.error == null).end) | [range(1; length)
 
 # Prints a time. Only `make bench-production`, on a quiet machine, holds it against its limit.
 time_is() { # WHAT SECONDS LIMIT
-	figure "$1: $2 s (limit: $3 s)"
+	remark "$1: $2 s (limit: $3 s)"
 	[ -z "${JUDGE_TIMES:-}" ] || [ "$2" -le "$3" ]
 }
 
@@ -128,7 +132,7 @@ step() { # NAME: run step_NAME, and judge what must always hold
 	local start=$SECONDS
 	: >"$WORK/figures"
 	test_case "$1" "set -o pipefail -E; trap e2e_where ERR; date; step_$1; no_order_is_lost; none_failed stranger"
-	figure "$((SECONDS - start)) s, $(seen 'visitor|download' '"\(map(select(.error)) | length) of \(length)"') requests failed," \
+	remark "$((SECONDS - start)) s, $(seen 'visitor|download' '"\(map(select(.error)) | length) of \(length)"') requests failed," \
 		"orders paused for $(longest_pause buyer) s at most"
 	cat "$WORK/figures"
 	echo "$EPOCHREALTIME" >"$WORK/judged"
