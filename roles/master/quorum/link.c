@@ -20,6 +20,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/master/quorum/leadership.h"
+#include "roles/node/boot.h"
 
 #define HELLO_TIMEOUT_US (3 * SEC)
 #define BACKOFF_MIN_US (20 * MSEC)
@@ -493,7 +494,13 @@ bool links_full(void *ctx, uint64_t member, const char *address)
 
 /* ---- lifecycle ---- */
 
+static void serve_boot(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	boot_serve(&quorum_of(p)->m->node, req, payload);
+}
+
 static const struct rpc_method link_methods[] = {
+	{ dcos_Method_MACHINE_BOOT,   "machine-boot",   serve_boot,         "rpc:quorum-write" },
 	{ dcos_Method_MASTER_FRAME,   "master-frame",   links_serve_frame,  "rpc:state-write" },
 	{ dcos_Method_MASTER_SUM_AT,  "master-sum-at",  sums_serve_at,      "rpc:state-read" },
 	{ dcos_Method_MASTER_SUMS,    "master-sums",    sums_serve_report,  "rpc:state-write" },

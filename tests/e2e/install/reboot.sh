@@ -9,7 +9,12 @@ LOCAL=(--upstream "$INTERNET" --registry-mirror "http://$INTERNET:5000")
 
 boots() { cat "$SERVERS"/s[123].init; }
 voters_are() { on s1 dcos-node master members --json | jq -e "[.members[] | select(.role == \"voter\")] | length == $1"; }
-has_ended() { sleep 1 && on s3 dcos node reboot status 2>&1 | tee -a "$WORK/progress" | grep -E '^Done|stopped'; }
+
+has_ended() {
+	sleep 1
+	on s3 dcos node reboot status >>"$WORK/progress" 2>&1 || true
+	grep -E '^Done|stopped' "$WORK/progress"
+}
 
 # Like a browser, it tries the other address only if the first takes no connection.
 ask() {
@@ -52,7 +57,8 @@ test_all_nodes_reboot_in_turn_and_no_request_fails() {
 	visit &
 	on s1 dcos node reboot --all --yes
 	not on s1 dcos node reboot --all --yes
-	eventually 60 has_ended | grep '3 nodes were rebooted'
+	eventually 40 has_ended
+	grep '3 nodes were rebooted' "$WORK/progress"
 	not grep -xFf "$WORK/boots" <(boots)
 	not grep . "$WORK/failures"
 	[ "$(on s1 dcos task exec db cat data/log </dev/null)" = saved ]
