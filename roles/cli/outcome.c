@@ -9,6 +9,7 @@ void outcome_fini(struct outcome *o)
 {
 	map_fini(&o->named);
 	map_fini(&o->deployed);
+	free(o->failed_task);
 }
 
 /* The caller frees it. The root is "". */
@@ -57,8 +58,13 @@ void outcome_add_deployment(struct outcome *o, yyjson_val *deployment)
 	}
 }
 
-int outcome_check_stuck(const char *id, yyjson_val *told, struct err *e)
+int outcome_check_stuck(struct outcome *o, const char *id, yyjson_val *told, struct err *e)
 {
+	const char *task = json_str(told, "failedTask", NULL);
+	if (task) {
+		free(o->failed_task);
+		o->failed_task = xstrdup(task);
+	}
 	if (!json_bool(told, "stuck", false))
 		return 0;
 	return err_set(
@@ -69,7 +75,7 @@ int outcome_check_stuck(const char *id, yyjson_val *told, struct err *e)
 }
 
 struct outcome_walk {
-	const struct outcome *of;
+	struct outcome *of;
 	bool steady;
 	size_t found;
 	struct buf runs, awaits;
@@ -94,8 +100,8 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 	if (deployed || !why)
 		return 0;
 	if (w->awaits.len == 0)
-		buf_printf(&w->awaits, "%s: %s", id, why);
-	return outcome_check_stuck(id, app, e);
+		buf_printf(&w->awaits, "%s: %s", id, json_str(app, "failing", why));
+	return outcome_check_stuck(w->of, id, app, e);
 }
 
 static int judge_list(struct cli *c, struct outcome_walk *w, const char *path, struct err *e)
@@ -123,7 +129,7 @@ static void narrow(struct str *prefix, const struct map *ids)
 	}
 }
 
-int outcome_look(struct cli *c, const struct outcome *o, struct buf *out, bool *out_reached,
+int outcome_look(struct cli *c, struct outcome *o, struct buf *out, bool *out_reached,
 		 struct err *e)
 {
 	AUTO_BUF struct buf path = BUF_INIT;

@@ -11,6 +11,7 @@
 struct outcome {
 	struct map named;    /* set of absolute ids: they must run */
 	struct map deployed; /* those of the deployment, which has been judged already */
+	char *failed_task; /* owned: the last one reported; NULL: none */
 };
 
 void outcome_fini(struct outcome *o);
@@ -21,7 +22,7 @@ void outcome_name_all(struct outcome *o, const char *parent, yyjson_val *definit
 void outcome_add_deployment(struct outcome *o, yyjson_val *deployment);
 
 /* E_CONFLICT if the masters report that the app or pod, or this action on it, is stuck. */
-int outcome_check_stuck(const char *id, yyjson_val *told, struct err *e);
+int outcome_check_stuck(struct outcome *o, const char *id, yyjson_val *told, struct err *e);
 /* Writes what runs now, or else what is still awaited. E_CONFLICT: waiting is of no use. */
-int outcome_look(struct cli *c, const struct outcome *o, struct buf *out, bool *out_reached,
+int outcome_look(struct cli *c, struct outcome *o, struct buf *out, bool *out_reached,
 		 struct err *e);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "roles/cli/marathon.h"
+#include "roles/cli/tasks.h"
 #include "roles/terminal/term.h"
 
 #define LOOK_EVERY_US (300 * MSEC)
@@ -123,7 +124,7 @@ static void say_actions(yyjson_val *actions, bool last_step, struct buf *out)
 	yyjson_val *action;
 	size_t i, all, said = 0, more = 0;
 	yyjson_arr_foreach(actions, i, all, action) {
-		const char *why = json_str(action, "waitingFor", NULL);
+		const char *why = json_str(action, "failing", json_str(action, "waitingFor", NULL));
 		if (all > ACTIONS_SAID && !why)
 			continue;
 		if (said == ACTIONS_SAID) {
@@ -209,7 +210,8 @@ static int judge_actions(struct wait *w, yyjson_val *deployment, struct err *e)
 		struct awaited *app = awaited_of(w, action);
 		if (app)
 			app->ended |= cstr_eq(json_str(action, "waitingForReason", ""), "Backoff");
-		if (outcome_check_stuck(json_str(action, "app", json_str(action, "pod", "")), action, e) != 0)
+		const char *id = json_str(action, "app", json_str(action, "pod", ""));
+		if (outcome_check_stuck(w->outcome, id, action, e) != 0)
 			return e->code;
 	}
 	return 0;
@@ -250,7 +252,7 @@ static bool has_young(yyjson_val *app)
  * Detects programs that exit at once, which still complete their deployment. Sets *out_young if the
  * app must be checked again.
  */
-static int judge_app(struct cli *c, const char *id, bool *out_young, struct err *e)
+static int judge_app(struct cli *c, struct outcome *o, const char *id, bool *out_young, struct err *e)
 {
 	static const int allow[] = { 404, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
@@ -264,11 +266,14 @@ static int judge_app(struct cli *c, const char *id, bool *out_young, struct err 
 	*out_young |= has_young(app);
 	if (yyjson_arr_size(json_at(app, "deployments")) > 0 || json_int(app, "tasksRunning", 0) >= json_int(app, "instances", 0))
 		return 0;
-	if (strcmp(json_str(failure, "timestamp", ""), json_str(app, "version", "")) > 0)
+	if (strcmp(json_str(failure, "timestamp", ""), json_str(app, "version", "")) > 0) {
+		if (!o->failed_task)
+			o->failed_task = xstrdup(json_str(failure, "taskId", ""));
 		return err_set(e, E_CONFLICT,
 			       "app '%s' was started, but its program ended right away: %s. `dcos "
 			       "task log --completed %s stderr` shows its output",
 			       id, json_str(failure, "message", ""), id + (id[0] == '/'));
+	}
 	return err_set(e, E_CONFLICT,
 		       "app '%s' was started, but its program ended right away: `dcos task log "
 		       "--completed %s` shows its output. Run programs that exit as jobs: see "
@@ -307,7 +312,8 @@ static int judge_apps(struct cli *c, struct wait *w, struct err *e)
 	for (; young && rc == 0 && !c->interrupted; watch_us -= LOOK_EVERY_US) {
 		young = false;
 		for (size_t i = 0; i < w->app_count && rc == 0; i++)
-			rc = (w->apps[i].pod ? judge_pod : judge_app)(c, w->apps[i].id, &young, e);
+			rc = w->apps[i].pod ? judge_pod(c, w->apps[i].id, &young, e)
+					    : judge_app(c, w->outcome, w->apps[i].id, &young, e);
 		young &= watch_us > 0;
 		if (rc == 0 && young)
 			client_pause(c, MIN(watch_us, LOOK_EVERY_US));
@@ -384,6 +390,9 @@ int cli_outcome_wait(struct cli *c, const char *id, struct outcome *o, struct er
 		rc = judge_apps(c, &w, e);
 	if (rc == 0)
 		rc = await_outcome(c, &w, end_us, e);
+	progress_clear(&w.progress);
+	if (rc != 0 && o->failed_task)
+		cli_task_last_words(c, o->failed_task);
 	if (c->interrupted && !w.over)
 		(void)fprintf(stderr,
 			      "the deployment continues; follow it with `dcos marathon deployment "

@@ -49,3 +49,5 @@ yyjson_val *cli_task_container(const struct task_ref *t);
 char *cli_task_sandbox_path(const struct task_ref *t, const char *file);
 /* "/slave/<agent>/files/<verb>?path=<path, encoded>"; heap. */
 char *cli_files_url(const char *agent_id, const char *verb, const char *path);
+/* Shows the end of a failed task's stderr, or else stdout, on stderr; nothing if it cannot be read. */
+void cli_task_last_words(struct cli *c, const char *task_id);

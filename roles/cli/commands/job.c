@@ -4,6 +4,7 @@
 
 #include "roles/cli/marathon.h"
 #include "roles/cli/progress.h"
+#include "roles/cli/tasks.h"
 #include "roles/node/access/permissions.h"
 
 #define JOBS "/service/metronome/v1/jobs"
@@ -227,15 +228,17 @@ static char *short_reason(yyjson_val *run)
 }
 
 /* Prints a run's outcome. `failed` is its history entry, or NULL if it succeeded or was lost. */
-static void tell_end(const char *id, const char *item, bool good, yyjson_val *failed)
+static void tell_end(struct cli *c, const char *id, const char *item, bool good, yyjson_val *failed)
 {
 	AUTO_FREE char *reason = short_reason(failed);
 	const char *task = yyjson_get_str(yyjson_arr_get_last(json_at(failed, "tasks")));
 	AUTO_FREE char *of_item = item ? xasprintf(" (%s)", item) : xstrdup("");
 	const char *outcome = good ? "succeeded" : failed ? "failed" : "is not in the history; its outcome is unknown";
 	printf("Run '%s'%s %s%s%s\n", id, of_item, outcome, *reason ? ": " : "", reason);
-	if (task)
-		(void)fprintf(stderr, "`dcos task log --completed %s stderr` shows its output.\n", task);
+	if (!task)
+		return;
+	cli_task_last_words(c, task);
+	(void)fprintf(stderr, "`dcos task log --completed %s stderr` shows its output.\n", task);
 }
 
 /* Waits for a run and prints its outcome. `item` may be NULL. A failure sets the exit code to 1. */
@@ -264,7 +267,7 @@ static int wait_for_run(struct cli *c, const char *id, const char *item, struct 
 		if (!good && !failed && ++nowhere < LOOKS_UNTIL_LOST)
 			continue;
 		if (!c->flags.json)
-			tell_end(id, item, good, failed);
+			tell_end(c, id, item, good, failed);
 		if (!good)
 			c->exit_code = 1;
 		return 0;

@@ -8,6 +8,7 @@
 #include "roles/cli/follow.h"
 
 #define LINES_DEFAULT 10
+#define QUOTE_BYTES 500                        /* of each line of a failed task */
 #define READ_BYTES (64 * 1024LL)               /* the most that an agent returns per request */
 #define TAIL_BYTES_MAX (64 * 1024 * 1024LL)    /* read no further back than this */
 
@@ -199,6 +200,40 @@ int cli_task_log(struct cli *c, const char *filter, const char *file, struct err
 	}
 	sources_fini(&all);
 	return rc;
+}
+
+/* Returns whether the file had anything to show. */
+static bool quote_tail(struct cli *c, const struct task_ref *task, const char *file)
+{
+	struct sources all = { .cli = c, .file = file };
+	struct source *s = source_new(&all, task);
+	struct err ignored = { 0 };
+	bool any = source_tail(c, s, LINES_DEFAULT, &ignored) == 0 && s->held.len > 0;
+	if (any)
+		(void)fprintf(stderr, "The %s of %s ends with:\n", file, task->id);
+	for (struct str rest = buf_view(&s->held); any && rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n');
+		(void)fputs("  | ", stderr);
+		for (size_t i = 0; i < MIN(line.len, (size_t)QUOTE_BYTES); i++)
+			(void)fputc((unsigned char)line.p[i] < ' ' ? ' ' : line.p[i], stderr);
+		(void)fputc('\n', stderr);
+	}
+	source_free(s);
+	return any;
+}
+
+void cli_task_last_words(struct cli *c, const char *task_id)
+{
+	AUTO_TASKS struct tasks t = { 0 };
+	struct err ignored = { 0 };
+	bool all = c->flags.all;
+	c->flags.all = true;
+	int rc = cli_tasks_load(c, task_id, &t, &ignored);
+	c->flags.all = all;
+	(void)fflush(stdout);
+	for (size_t i = 0; rc == 0 && *task_id && i < t.count; i++)     /* a pod has several */
+		if (!quote_tail(c, &t.rows[i], "stderr"))
+			(void)quote_tail(c, &t.rows[i], "stdout");
 }
 
 static int cmd_log(struct cli *c, struct err *e)

@@ -318,6 +318,8 @@ static void write_waiting(struct jw *w, const struct app *app, const char *reaso
 	}
 	if (!is_short && cause.len > 0)
 		jw_strn(w, "failing", buf_view(&cause));
+	if (cause.len > 0)
+		jw_str(w, "failedTask", app->failure.task_id);
 	if (app_is_stuck(app))
 		jw_bool(w, "stuck", true);
 }

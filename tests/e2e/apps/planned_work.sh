@@ -100,11 +100,13 @@ test_a_maintenance_window_moves_instances_beforehand() {
 }
 
 test_a_crashing_version_fails_also_when_repeated() {
-	write_web 0.0.0.0 'exit 3'
+	write_web 0.0.0.0 'echo no database >&2; exit 3'
 	not say dcos apply --wait "$WORK/site"
+	said '[|] no database'
 	said 'does not come up: .*status 3'
 	not say dcos apply --wait "$WORK/site"
 	said 'Nothing to change'
+	said '[|] no database'
 	said 'does not come up: .*status 3'
 }
 
