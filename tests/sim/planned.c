@@ -45,6 +45,7 @@ struct planned {
 	struct spec spec, good; /* good: the last version whose deployment finished */
 	bool bad, deploying, fails, done;
 	int64_t served_us; /* when an instance of this version first served; 0: never */
+	int64_t pause_until_us; /* for `good` */
 	struct strikes strikes;
 	struct chaos_figures figures;
 };
@@ -165,10 +166,13 @@ static void lead(struct planned *s)
 		.observes = s->deploying && s->spec.upgrade != UPGRADE_ROLLING,
 		.fallback_count = s->deploying && s->spec.claim_count == 0 ? s->good.instances : 0,
 		.fails = s->fails,
+		.restore_pauses = s->now_us < s->pause_until_us,
 	};
 	int64_t before = count_ready(s);
 	mark_leaving(s);
 	reconcile(&in, &out);
+	if (in.restore_pauses)
+		out.restore = 0;
 	for (size_t k = 0; k < out.kill_count; k++)
 		kill[k]->killing = true;
 	must(s, count_ready(s) >= MIN(before, minimum(&s->spec)), "planned work took it below its minimum");
@@ -202,6 +206,8 @@ static bool advance(struct planned *s, struct instance *i)
 	if (!instance_running(i) && (t->agent->broken || t->bad)) {
 		if (current)
 			strikes_fail(&s->strikes, i->agent_id, "no image", s->now_us);
+		else
+			s->pause_until_us = s->now_us + 5 * SEC;
 		s->fails |= current;
 		return false;
 	}

@@ -89,6 +89,7 @@ void service_ports_count(struct marathon *ma, const struct spec *s, int by)
 void app_drop_fallback(struct app *app)
 {
 	spec_free(app->fallback.spec);
+	strikes_fini(&app->fallback.strikes);
 	app->fallback = (struct fallback){ 0 };
 }
 

@@ -55,6 +55,7 @@ struct fallback {
 	struct spec *spec;                      /* owned; NULL: none */
 	bool loaded;
 	int64_t to_launch;
+	struct strikes strikes;
 	int64_t pause_until_us;                 /* wall clock; after one that ended young */
 };
 

@@ -342,7 +342,7 @@ static struct seeker seeker_of(struct launch *l, const struct spots *all, struct
 	};
 	for (size_t i = 0; i < app->instance_count; i++)
 		k.replaces |= instance_ready(app->instances[i]) && !instance_stays(app->instances[i], s);
-	spread_mind(k.spread, &app->strikes, loop_unix_us(l->ma->loop));
+	spread_mind(k.spread, s == app->spec ? &app->strikes : &app->fallback.strikes, loop_unix_us(l->ma->loop));
 	return k;
 }
 

@@ -134,8 +134,10 @@ static void blame(struct instance *i, const mesos_v1_TaskStatus *s, bool sick)
 		avoid_note_failure(app->ma->master, &app->strikes, app->id, i->agent_id, s);
 	if (young && current)
 		app_note_vain(app, i);
-	if (young && !current)
+	if (young && !current) {
 		app->fallback.pause_until_us = now + RESTORE_PAUSE_US;
+		strikes_fail(&app->fallback.strikes, i->agent_id, NULL, now);
+	}
 	if (!strikes || !strikes_excuse(&app->strikes, i->staged_us))
 		rollback_blame(app, i, s->message);
 }

@@ -138,6 +138,7 @@ static void step_app(struct app *app)
 		.hold = app->spec && on_hold(app),      /* a removed app stops at once; only its volumes wait */
 		.observes = app->spec && app->spec->upgrade != UPGRADE_ROLLING && change_replaced_version(app),
 		.fallback_count = app->fallback.spec ? app->fallback.spec->instances : 0, .fails = app_fails(app),
+		.restore_pauses = unix_us < app->fallback.pause_until_us,
 		.lost_grace_us = doubts_loss ? WEEK : app->ma->master->config.replace_lost_us,
 	};
 	struct reconcile_out out = { .kill = victims, .expunge = victims + room };

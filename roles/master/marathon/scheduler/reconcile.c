@@ -399,7 +399,8 @@ void reconcile(const struct reconcile_in *in, struct reconcile_out *out)
 	else
 		kill_some(in, out, AMONG_FRESH, c.fresh.all - s->instances);
 	int64_t wanted = trial > 0 ? trial : s ? s->instances : 0;
-	out->launch = MAX(MIN(wanted - c.fresh.all, room - out->restore), (int64_t)0);
+	room -= in->restore_pauses ? 0 : out->restore;
+	out->launch = MAX(MIN(wanted - c.fresh.all, room), (int64_t)0);
 	out->done = c.old.all == 0 && c.dying == c.stranded && out->kill_count == 0 && trial == 0 && c.proven >= c.must_prove &&
 		    (s ? c.fresh.all == s->instances && c.fresh.visible == s->instances : c.fresh.all == 0);
 	if (!out->done)

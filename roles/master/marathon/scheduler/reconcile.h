@@ -91,6 +91,7 @@ struct reconcile_in {
 	bool hold;                             /* its deployment step has not started; change nothing */
 	bool observes;                         /* a canary or blue/green update is being deployed */
 	int64_t fallback_count;                /* instances of the good version that is being replaced; 0: none */
+	bool restore_pauses;           /* the old version fails too, so it holds no room */
 	bool fails;                            /* instances of the current version fail */
 	int64_t unix_us;
 	int64_t lost_grace_us;                 /* minimum wait before replacing an instance on a lost machine, which may return */

@@ -613,3 +613,57 @@ TEST(metronome_task, carries_artifacts_volumes_and_secret_files)
 	EQ_STR(t.container->volumes[0].host_path, "/tmp");
 	EQ_STR(t.container->volumes[1].source->secret->reference->name, "word");
 }
+
+TEST(metronome_store, a_stalled_write_is_measured_until_it_ends)
+{
+	(void)run_start(open_virtual_with_job(""), NULL, 0, NULL);
+	slow_disk_pass(m.node.loop, MINUTE, false);
+	TRUE(store_write_us(m.store) > 50 * SEC);
+	slow_disk_pass(m.node.loop, SEC, true);
+	EQ_INT(store_write_us(m.store), 0);
+	close_metronome();
+}
+
+/* ---- runs that cannot start ---- */
+
+static struct job *open_with_two_failures(int64_t late_us, bool started)
+{
+	open_metronome();
+	struct job *j = add("a", PLAIN ",\"restart\":{\"policy\":\"ON_FAILURE\"}", YEARLY);
+	struct run *r = run_start(j, j->definition->schedules, loop_unix_us(me->loop), NULL);
+	settle();
+	launch(r, "a.1");
+	if (started)
+		update("a.1", mesos_v1_TaskState_TASK_RUNNING);
+	update("a.1", mesos_v1_TaskState_TASK_FAILED);
+	launch(r, "a.2");
+	r->due_us -= late_us;
+	update("a.2", mesos_v1_TaskState_TASK_FAILED);
+	settle();
+	return j;
+}
+
+TEST(metronome_store, a_run_that_cannot_start_gives_way_to_the_next)
+{
+	struct job *j = open_with_two_failures(0, false);
+	EQ_INT(j->run_count, 1);
+	runs_supersede(j);
+	settle();
+	EQ_INT(j->run_count, 0);
+	close_metronome();
+}
+
+TEST(metronome_store, a_run_that_cannot_start_ends_at_its_starting_deadline)
+{
+	EQ_INT(open_with_two_failures(HOUR, false)->run_count, 0);
+	close_metronome();
+}
+
+TEST(metronome_store, a_run_whose_program_ran_is_still_retried)
+{
+	struct job *j = open_with_two_failures(HOUR, true);
+	runs_supersede(j);
+	settle();
+	EQ_INT(j->run_count, 1);
+	close_metronome();
+}
