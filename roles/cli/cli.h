@@ -43,6 +43,9 @@ struct cli_flags {
 	char *since, *until, *level, *field, *task;  /* of logs and metrics */
 	char *index;                 /* list position of a package repository */
 	bool replace;
+	char *node, *backup, *backup_store, *passphrase_file, *cron, *restic, *restic_env;       /* of volumes and backups */
+	int64_t keep;
+	bool purge, pause, resume, move_volumes, abandon_volumes;
 	char *image_dir, *registry_mirror, *insecure_registry;       /* of `image pull` */
 };
 
@@ -86,7 +89,7 @@ extern const struct command app_commands[], apply_commands[], auth_commands[], c
 	exec_commands[], explain_commands[], group_commands[], job_commands[], log_commands[], marathon_commands[],
 	metrics_commands[], node_commands[], node_log_commands[], oidc_commands[], package_commands[], plot_commands[],
 	pod_commands[], quota_commands[], search_commands[], secrets_commands[], security_commands[], service_commands[], signal_commands[],
-	ssh_commands[], task_commands[], trace_commands[];
+	ssh_commands[], task_commands[], trace_commands[], backup_commands[], volume_commands[];
 
 /* Iterates over all commands: returns the first for NULL, and NULL after the last. */
 const struct command *cli_next(const struct command *row);

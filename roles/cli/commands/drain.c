@@ -8,6 +8,7 @@
 #include "roles/cli/drain_plan.h"
 #include "roles/cli/marathon.h"
 #include "roles/cli/progress.h"
+#include "roles/cli/volumes.h"
 
 #define LOOK_US    (200 * MSEC)
 #define BLOCKED_US (15 * SEC) /* then --wait gives up; a new leader needs a moment to see room */
@@ -200,6 +201,31 @@ static int start(struct cli *c, const char *agent_id, struct err *e)
 	return rc == 0 && c->flags.force ? ask_plan(c, agent_id, true, &forced, e) : rc;
 }
 
+/* Moves the node's data away, unless another app will block the drain anyway. */
+static int evacuate(struct cli *c, const char *agent_id, struct err *e)
+{
+	AUTO_ANSWER struct answer plan = {0};
+	yyjson_val *app;
+	size_t i, n;
+	if (c->flags.abandon_volumes && (c->flags.move_volumes || !c->flags.decommission))
+		return err_set(e, E_USAGE, "--abandon-volumes goes only with --decommission");
+	if (!c->flags.decommission && !c->flags.move_volumes)
+		return 0;
+	if (c->flags.dry_run) {
+		if (!c->flags.abandon_volumes)
+			puts("Apps with volumes would move first, with their data, and not wait.");
+		return 0;
+	}
+	if (ask_plan(c, agent_id, false, &plan, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(json_at(answer_json(&plan), "apps"), i, n, app) {
+		bool has_volume = cstr_eq(json_str(app, "fate", ""), "waits");
+		if (json_bool(app, "blocked", false) && !has_volume && !c->flags.force)
+			return fail_blocked(app, "Nothing was stopped", e);
+	}
+	return cli_volumes_evacuate(c, agent_id, e);
+}
+
 static int cmd_drain(struct cli *c, struct err *e)
 {
 	AUTO_FREE char *agent_id = NULL;
@@ -210,6 +236,8 @@ static int cmd_drain(struct cli *c, struct err *e)
 			       "invalid duration '%s' (expected one such as 30s or 5mins)",
 			       c->flags.grace);
 	int rc = cli_find_agent(c, &agent_id, e);
+	if (rc == 0)
+		rc = evacuate(c, agent_id, e);
 	if (rc == 0)
 		rc = ask_plan(c, agent_id, false, &a, e);
 	if (rc != 0)
@@ -234,10 +262,12 @@ static int cmd_drain(struct cli *c, struct err *e)
 
 /* clang-format off */
 static const struct flag drain_flags[] = {
-	{ "decommission",     FLAG_BOOL,   FLAG_AT(decommission), "false", 0, 0, NULL, "remove the agent permanently afterwards" },
+	{ "abandon-volumes",  FLAG_BOOL,   FLAG_AT(abandon_volumes), "false", 0, 0, NULL, "with --decommission: leave its volumes behind" },
+	{ "decommission",     FLAG_BOOL,   FLAG_AT(decommission), "false", 0, 0, NULL, "move its volumes and images, then remove it for good" },
 	{ "dry-run",          FLAG_BOOL,   FLAG_AT(dry_run),      "false", 0, 0, NULL, "only show what would move and what cannot" },
 	{ "force",            FLAG_BOOL,   FLAG_AT(force),        "false", 0, 0, NULL, "also stop instances that cannot be replaced" },
 	{ "max-grace-period", FLAG_STRING, FLAG_AT(grace),        NULL,    0, 0, NULL, "limit for grace periods, and for jobs (default 15mins)" },
+	{ "move-volumes",     FLAG_BOOL,   FLAG_AT(move_volumes), "false", 0, 0, NULL, "first move its volumes, with their apps" },
 	{ "wait",             FLAG_BOOL,   FLAG_AT(wait),         "false", 0, 0, NULL, "wait until the node is empty and its apps serve" },
 	FLAG_TIMEOUT,
 	FLAG_END,

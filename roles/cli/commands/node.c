@@ -6,6 +6,7 @@
 #include "roles/cli/commands/node.h"
 #include "roles/cli/commands/node_find.h"
 #include "roles/cli/masters.h"
+#include "roles/cli/volumes.h"
 
 #define STATUS_COLUMN 6
 
@@ -245,6 +246,10 @@ static int cmd_reactivate(struct cli *c, struct err *e) { return cli_call_agent(
 
 static int cmd_decommission(struct cli *c, struct err *e)
 {
+	AUTO_FREE char *agent_id = NULL;
+	if (cli_find_agent(c, &agent_id, e) != 0)
+		return e->code;
+	cli_volumes_warn(c, agent_id);
 	int yes = cli_confirm(c, "The agent's tasks will be lost, and it can never register again. Continue?", e);
 	return yes <= 0 ? yes : cli_call_agent(c, "MARK_AGENT_GONE", "mark_agent_gone", NULL, e);
 }

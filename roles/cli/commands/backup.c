@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `dcos backup`: backups of the whole cluster, and restoring volumes from them. */
+#include <stdio.h>
+
+#include "net/base/parse.h"
+#include "net/base/time.h"
+#include "roles/cli/volumes.h"
+#include "roles/terminal/amounts.h"
+
+#define SECRETS_BYTES_MAX (16 * KIB)
+
+/* ---- flags ---- */
+
+static struct str cut_line(struct str *rest)
+{
+	struct str line = str_cut(rest, '\n');
+	line.len -= str_ends(line, STR("\r"));
+	return line;
+}
+
+static int read_text(struct arena *a, const char *file, struct str *out, struct err *e)
+{
+	AUTO_BUF struct buf text = { .max = SECRETS_BYTES_MAX };
+	if (cli_read_file(file, &text, e) != 0)
+		return e->code;
+	if (!str_is_text(buf_view(&text)))
+		return err_set(e, E_INVALID, "'%s' is not text; save it as UTF-8", file);
+	*out = str_of(arena_strdup(a, buf_cstr(&text)));
+	return 0;
+}
+
+/* The first line, byte for byte as `dcos-node restore` will read it. */
+static int read_passphrase(struct arena *a, const char *file, volume_Operation *o, struct err *e)
+{
+	struct str text;
+	if (read_text(a, file, &text, e) != 0)
+		return e->code;
+	struct str line = cut_line(&text);
+	if (line.len == 0 || line.len >= KIB)
+		return err_set(
+			e, E_INVALID,
+			"the first line of '%s' should be the passphrase, of 1 to 1023 bytes",
+			file);
+	o->passphrase = arena_str(a, line);
+	return 0;
+}
+
+static struct str without_prefix(struct str s, struct str prefix)
+{
+	return str_starts(s, prefix) ? str_from(s, prefix.len) : s;
+}
+
+static int read_variables(struct arena *a, const char *file, volume_Operation *o, struct err *e)
+{
+	struct str rest, name, value;
+	if (read_text(a, file, &rest, e) != 0)
+		return e->code;
+	rest = without_prefix(rest, STR("\xef\xbb\xbf"));
+	o->restic_env = arena_array(a, char *, rest.len + 1);
+	for (int number = 1; rest.len > 0; number++) {
+		struct str line = without_prefix(str_trim(cut_line(&rest)), STR("export "));
+		if (line.len == 0 || line.p[0] == '#')
+			continue;
+		if (!parse_pair(line, &name, &value))
+			return err_set(e, E_INVALID, "line %d of '%s' is not NAME=VALUE", number,
+				       file);
+		value = str_trim(value);
+		if (value.len >= 2 && strchr("\"'", value.p[0]) &&
+		    value.p[value.len - 1] == value.p[0])
+			value = str_n(value.p + 1, value.len - 2);
+		o->restic_env[o->restic_env_count++] =
+			arena_printf(a, STR_FMT "=" STR_FMT, STR_ARG(name), STR_ARG(value));
+	}
+	return 0;
+}
+
+static int run(struct cli *c, volume_Operation o, struct answer *out, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	o.store = c->flags.backup_store;
+	if (c->flags.passphrase_file && read_passphrase(&a, c->flags.passphrase_file, &o, e) != 0)
+		return e->code;
+	if (c->flags.restic_env && read_variables(&a, c->flags.restic_env, &o, e) != 0)
+		return e->code;
+	return cli_volumes_run(c, &o, -1, out, e);
+}
+
+/* ---- commands ---- */
+
+static int cmd_create(struct cli *c, struct err *e)
+{
+	return run(c, (volume_Operation){ .type = volume_Operation_Type_BACKUP_CREATE }, NULL, e);
+}
+
+static void add_row(struct table *t, yyjson_val *b)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	table_add(t, (const char *[]){
+			     json_str(b, "id", ""),
+			     amounts_age(&a, time_unix_us() - json_int(b, "unix_us", 0)),
+			     json_bool(b, "scheduled", false) ? "scheduled" : "manual",
+			     amounts_bytes(&a, json_int(b, "bytes", 0)),
+			     arena_printf(&a, "%zu", yyjson_arr_size(json_at(b, "volumes"))),
+			     json_str(b, "lacking.0", ""),
+		     });
+}
+
+static int cmd_list(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct json_list json = JSON_LIST_INIT;
+	yyjson_val *b;
+	size_t i, n;
+	if (run(c, (volume_Operation){ .type = volume_Operation_Type_BACKUP_LIST }, &a, e) != 0)
+		return e->code;
+	struct table *t = table_new("<ID|<AGE|<KIND|<SIZE|<VOLUMES|~LACKS");
+	yyjson_arr_foreach(json_at(answer_json(&a), "backups"), i, n, b) {
+		json_list_add(&json, b);
+		add_row(t, b);
+	}
+	if (c->flags.json)
+		json_list_print(&json);
+	else
+		table_print(t);
+	table_free(t);
+	buf_fini(&json.out);
+	return 0;
+}
+
+static int cmd_verify(struct cli *c, struct err *e)
+{
+	volume_Operation o = { .type = volume_Operation_Type_BACKUP_VERIFY,
+			       .backup = c->argc > 0 ? c->args[0] : NULL };
+	return run(c, o, NULL, e);
+}
+
+static int cmd_restore(struct cli *c, struct err *e)
+{
+	volume_Operation o = { .type = volume_Operation_Type_BACKUP_RESTORE,
+			       .volume = c->argc > 0 ? c->args[0] : NULL,
+			       .to = c->flags.to,
+			       .node = c->flags.node,
+			       .backup = c->flags.backup };
+	const char *what = o.volume ? o.volume : "every volume that is unreachable or missing";
+	if (cli_volumes_confirm(
+		    c, e, "Restore %s from a backup? Its apps will not see what was written since.",
+		    o.to ? o.to : what) != 0)
+		return e->code;
+	return run(c, o, NULL, e);
+}
+
+static void print_schedule(yyjson_val *v)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	int64_t now_us = time_unix_us(), good_us = json_int(v, "status.good_us", 0);
+	printf("store     %s, the last %lld\n", json_str(v, "schedule.store", ""),
+	       (long long)json_int(v, "schedule.keep", 0));
+	printf("off site  %s\n", json_str(v, "schedule.restic", "no copy; see --restic"));
+	if (json_bool(v, "schedule.paused", false))
+		puts("next      paused; `dcos backup schedule --resume` continues");
+	else
+		printf("next      in %s (%s, UTC)\n",
+		       amounts_age(&a, json_int(v, "next_us", 0) - now_us),
+		       json_str(v, "schedule.cron", ""));
+	if (good_us != 0)
+		printf("last      %s ago\n", amounts_age(&a, now_us - good_us));
+	else
+		puts("last      none yet; `dcos backup create` makes one now");
+	if (json_at(v, "status.error"))
+		printf("failed    %s\n", json_str(v, "status.error", ""));
+}
+
+static int cmd_schedule(struct cli *c, struct err *e)
+{
+	const struct cli_flags *f = &c->flags;
+	AUTO_ANSWER struct answer a = { 0 };
+	volume_Operation set = { .type = volume_Operation_Type_BACKUP_SCHEDULE,
+				 .cron = f->cron,
+				 .keep = (uint32_t)f->keep,
+				 .restic = f->restic };
+	bool changes = f->backup_store || f->passphrase_file || f->cron || f->keep > 0 ||
+		       f->restic || f->restic_env || f->resume;
+	if (changes && f->pause)
+		return err_set(e, E_USAGE, "--pause takes no other settings");
+	if (f->pause)
+		set.type = volume_Operation_Type_BACKUP_PAUSE;
+	if (((changes || f->pause) && run(c, set, NULL, e) != 0) ||
+	    client_get(c, "/dcos/v1/backups", &a, e) != 0)
+		return e->code;
+	if (f->json)
+		print_json(answer_json(&a));
+	else if (json_at(answer_json(&a), "schedule"))
+		print_schedule(answer_json(&a));
+	else
+		puts("No backups are scheduled. Give --store NODE:DIRECTORY and --passphrase-file "
+		     "FILE.");
+	return 0;
+}
+
+/* clang-format off */
+#define FLAG_STORE      { "store",           FLAG_STRING, FLAG_AT(backup_store),    NULL, 0, 0, NULL, "[NODE:]DIRECTORY of the backups (default: the schedule's)" }
+#define FLAG_PASSPHRASE { "passphrase-file", FLAG_STRING, FLAG_AT(passphrase_file), NULL, 0, 0, NULL, "file whose first line encrypts the cluster's keys" }
+static const struct flag create_flags[] = { FLAG_STORE, FLAG_PASSPHRASE, FLAG_END };
+static const struct flag list_flags[] = { FLAG_STORE, FLAG_JSON, FLAG_END };
+static const struct flag verify_flags[] = { FLAG_STORE, FLAG_END };
+static const struct flag restore_flags[] = {
+	{ "backup", FLAG_STRING, FLAG_AT(backup), NULL, 0, 0, NULL, "id of the backup (default: the newest that has the volume)" },
+	FLAG_STORE, FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END,
+};
+static const struct flag schedule_flags[] = {
+	FLAG_STORE,
+	FLAG_PASSPHRASE,
+	{ "cron",       FLAG_STRING, FLAG_AT(cron),       NULL,    0, 0,    NULL, "when, in UTC (at first: \"0 3 * * *\")" },
+	{ "keep",       FLAG_INT,    FLAG_AT(keep),       NULL,    1, 1000, NULL, "how many backups to keep (at first: 7)" },
+	{ "restic",     FLAG_STRING, FLAG_AT(restic),     NULL,    0, 0,    NULL, "restic repository that gets a copy; \"\": none" },
+	{ "restic-env", FLAG_STRING, FLAG_AT(restic_env), NULL,    0, 0,    NULL, "file of NAME=VALUE lines with its credentials" },
+	{ "pause",      FLAG_BOOL,   FLAG_AT(pause),      "false", 0, 0,    NULL, "stop making and deleting backups" },
+	{ "resume",     FLAG_BOOL,   FLAG_AT(resume),     "false", 0, 0,    NULL, "continue after a pause or a restore of the cluster" },
+	FLAG_JSON,
+	FLAG_END,
+};
+const struct command backup_commands[] = {
+	/* words             args          min max flags           fn            help */
+	{ "backup",          "",           0,  0,  NULL,           NULL,         "Back up the cluster with its volumes and images" },
+	{ "backup create",   "",           0,  0,  create_flags,   cmd_create,   "Make a backup now" },
+	{ "backup list",     "",           0,  0,  list_flags,     cmd_list,     "List the backups in a store" },
+	{ "backup restore",  "[<volume>]", 0,  1,  restore_flags,  cmd_restore,  "Restore a volume, or all that are lost, from a backup" },
+	{ "backup schedule", "",           0,  0,  schedule_flags, cmd_schedule, "Show or set when and where backups are made" },
+	{ "backup verify",   "[<backup>]", 0,  1,  verify_flags,   cmd_verify,   "Check the files of a backup, by default the newest" },
+	CMD_END,
+};
+/* clang-format on */

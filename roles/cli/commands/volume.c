@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `dcos volume`: the volumes of apps and named volumes, their other copies and the trash. */
+#include <ctype.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "net/base/time.h"
+#include "roles/cli/volumes.h"
+#include "roles/mesos/volume_names.h"
+#include "roles/terminal/amounts.h"
+
+#define STATE_COLUMN 3
+
+/* ---- listing ---- */
+
+static const char *state_of(struct arena *a, const volume_Volume *v)
+{
+	if (v->state == volume_Volume_State_READY)
+		return v->users_count > 0 ? "in use" : "unused";
+	if (v->state == volume_Volume_State_TRASH)
+		return arena_printf(a, "trash, %s old",
+				    amounts_age(a, time_unix_us() - v->removed_us));
+	char *word = arena_strdup(a, volume_Volume_State_name(v->state));
+	for (char *p = word; *p; p++)
+		*p = (char)tolower(*p);
+	return word;
+}
+
+static enum colour state_colour(const char *state)
+{
+	if (cstr_eq(state, "unreachable") || cstr_eq(state, "missing"))
+		return COLOUR_RED;
+	return cstr_eq(state, "unknown") ? COLOUR_YELLOW : COLOUR_NONE;
+}
+
+static const char *backup_of(struct arena *a, const volume_Volume *v)
+{
+	if (v->backup_us != 0)
+		return arena_printf(a, "%s ago", amounts_age(a, time_unix_us() - v->backup_us));
+	return v->state <= volume_Volume_State_MISSING ? "never" : "";
+}
+
+static int add_row(struct table *t, yyjson_val *json, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf users = BUF_INIT;
+	volume_Volume v;
+	if (pb_json_read(&a, &volume_Volume_json, json, &v, e) != 0)
+		return e->code;
+	for (size_t i = 0; i < v.users_count; i++)
+		buf_printf(&users, "%s%s", i > 0 ? ", " : "", v.users[i]);
+	const char *used = v.used_bytes > 0 ? amounts_bytes(&a, v.used_bytes) : "";
+	const char *size = v.size_mb > 0 ? amounts_bytes(&a, v.size_mb * MIB) : "";
+	table_add(t, (const char *[]){ v.id, v.name, v.node, state_of(&a, &v), used, size,
+				       backup_of(&a, &v), buf_cstr(&users) });
+	return 0;
+}
+
+static int cmd_list(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *v;
+	size_t i, n;
+	int rc = cli_volumes_get(c, c->argc > 0 ? c->args[0] : NULL, &a, e);
+	yyjson_val *all = json_at(answer_json(&a), "volumes");
+	if (rc == 0 && c->argc > 0 && yyjson_arr_size(all) == 0)
+		rc = err_set(e, E_NOTFOUND, "there is no volume '%s'; see `dcos volume list`",
+			     c->args[0]);
+	if (rc == 0 && c->flags.json)
+		print_json(all);
+	if (rc != 0 || c->flags.json)
+		return rc;
+	struct table *t = table_new("<ID|<NAME|~NODE|<STATE|<USED|<SIZE|<BACKUP|~USED BY");
+	table_colour(t, STATE_COLUMN, state_colour);
+	yyjson_arr_foreach(all, i, n, v)
+		rc = rc != 0 ? rc : add_row(t, v, e);
+	table_print(t);
+	table_free(t);
+	return rc;
+}
+
+/* ---- operations ---- */
+
+static int run(struct cli *c, volume_Operation_Type type, int fd, struct err *e)
+{
+	volume_Operation o = {
+		.type = type, .volume = c->args[0], .node = c->flags.node, .to = c->flags.to
+	};
+	return cli_volumes_run(c, &o, fd, NULL, e);
+}
+
+/* Sets *out if `word` means a volume in that state. */
+static int has_state(struct cli *c, const char *word, const char *state, bool *out, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *v;
+	size_t i, n;
+	int rc = cli_volumes_get(c, word, &a, e);
+	yyjson_arr_foreach(json_at(answer_json(&a), "volumes"), i, n, v)
+		*out |= cstr_eq(json_str(v, "state", NULL), state);
+	return rc;
+}
+
+static int cmd_create(struct cli *c, struct err *e)
+{
+	return run(c, volume_Operation_Type_CREATE, -1, e);
+}
+
+static int cmd_remove(struct cli *c, struct err *e)
+{
+	bool lost = false;
+	if (c->flags.purge)
+		return cli_volumes_confirm(c, e, "Delete the copies of %s in the trash for good?",
+					   c->args[0]) != 0
+			       ? e->code
+			       : run(c, volume_Operation_Type_PURGE, -1, e);
+	if (has_state(c, c->args[0], "UNREACHABLE", &lost, e) != 0 ||
+	    has_state(c, c->args[0], "MISSING", &lost, e) != 0)
+		return e->code;
+	if (lost &&
+	    cli_volumes_confirm(c, e, "Give %s up, and let its apps start on an empty volume?",
+				c->args[0]) != 0)
+		return e->code;
+	return run(c, volume_Operation_Type_REMOVE, -1, e);
+}
+
+static int confirm_replacing(struct cli *c, const char *word, bool can_ask, struct err *e)
+{
+	bool exists = false;
+	if (has_state(c, word, "READY", &exists, e) != 0)
+		return e->code;
+	if (!exists || c->flags.yes)
+		return 0;
+	if (!can_ask)
+		return err_set(e, E_USAGE, "%s exists; give --yes to replace its files", word);
+	return cli_volumes_confirm(c, e,
+				   "%s exists. Restart its apps on other files, and move the "
+				   "present ones to the trash?",
+				   word);
+}
+
+static int cmd_restore(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer copies = { 0 };
+	if (cli_volumes_get(c, c->args[0], &copies, e) != 0)
+		return e->code;
+	const char *target = c->flags.to
+				     ? c->flags.to
+				     : json_str(answer_json(&copies), "volumes.0.name", c->args[0]);
+	return confirm_replacing(c, target, true, e) != 0
+		       ? e->code
+		       : run(c, volume_Operation_Type_RESTORE, -1, e);
+}
+
+static int cmd_move(struct cli *c, struct err *e)
+{
+	volume_Operation o = { .type = volume_Operation_Type_MOVE,
+			       .volume = c->args[0],
+			       .node = c->argc > 1 ? c->args[1] : NULL };
+	return cli_volumes_run(c, &o, -1, NULL, e);
+}
+
+/* NULL stands for standard input or output. */
+static const char *file_of(const struct cli *c)
+{
+	return c->argc > 1 && strcmp(c->args[1], "-") != 0 ? c->args[1] : NULL;
+}
+
+/* An earlier archive of that name is replaced only by a whole one. */
+static int export_to_file(struct cli *c, const char *file, struct err *e)
+{
+	AUTO_FREE char *partial = xasprintf("%s.XXXXXX", file);
+	struct stat st;
+	if (lstat(file, &st) == 0 && !S_ISREG(st.st_mode))
+		return err_set(e, E_USAGE,
+			       "'%s' is not a regular file; name one, or redirect the output",
+			       file);
+	AUTO_FD int fd = mkostemp(partial, O_CLOEXEC);
+	if (fd < 0)
+		return err_sys(e, "create '%s'", file);
+	int rc = run(c, volume_Operation_Type_EXPORT, fd, e);
+	if (rc == 0 && (fsync(fd) != 0 || rename(partial, file) != 0))
+		rc = err_sys(e, "write '%s'", file);
+	if (rc != 0)
+		(void)unlink(partial);
+	return rc;
+}
+
+static int cmd_export(struct cli *c, struct err *e)
+{
+	if (file_of(c))
+		return export_to_file(c, file_of(c), e);
+	if (isatty(STDOUT_FILENO))
+		return err_set(e, E_USAGE, "an archive does not belong on a terminal; name a file");
+	return run(c, volume_Operation_Type_EXPORT, STDOUT_FILENO, e);
+}
+
+static int cmd_import(struct cli *c, struct err *e)
+{
+	const char *file = file_of(c);
+	struct stat st;
+	AUTO_FD int fd = file ? open(file, O_RDONLY | O_CLOEXEC) : dup(STDIN_FILENO);
+	if (fd < 0 || fstat(fd, &st) != 0)
+		return err_sys(e, "open '%s'", file ? file : "-");
+	if (isatty(fd) || S_ISDIR(st.st_mode))
+		return err_set(e, E_USAGE,
+			       "expected a tar archive, as in `tar -cC DIRECTORY . | dcos volume "
+			       "import %s`",
+			       c->args[0]);
+	return confirm_replacing(c, c->args[0], file != NULL, e) != 0
+		       ? e->code
+		       : run(c, volume_Operation_Type_IMPORT, fd, e);
+}
+
+/* clang-format off */
+static const struct flag list_flags[] = { FLAG_JSON, FLAG_END };
+static const struct flag create_flags[] = { FLAG_VOLUME_NODE, FLAG_END };
+static const struct flag import_flags[] = { FLAG_VOLUME_NODE, FLAG_YES, FLAG_END };
+static const struct flag restore_flags[] = { FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END };
+static const struct flag remove_flags[] = {
+	{ "purge", FLAG_BOOL, FLAG_AT(purge), "false", 0, 0, NULL, "delete its copies in the trash for good" },
+	FLAG_YES,
+	FLAG_END,
+};
+const struct command volume_commands[] = {
+	/* words            args                 min max flags          fn           help */
+	{ "volume",         "",                  0,  0,  NULL,          NULL,        "List, move and restore the data of apps" },
+	{ "volume create",  "<volume>",          1,  1,  create_flags,  cmd_create,  "Create an empty named volume" },
+	{ "volume export",  "<volume> [<file>]", 1,  2,  NULL,          cmd_export,  "Write a volume's files, as of one instant, as a tar archive" },
+	{ "volume import",  "<volume> [<file>]", 1,  2,  import_flags,  cmd_import,  "Create or replace a volume from a tar archive" },
+	{ "volume list",    "",                  0,  0,  list_flags,    cmd_list,    "List volumes, including the trash" },
+	{ "volume move",    "<volume> [<node>]", 1,  2,  NULL,          cmd_move,    "Move a volume and its apps to another node" },
+	{ "volume remove",  "<volume>",          1,  1,  remove_flags,  cmd_remove,  "Move a volume to the trash, or give up a lost one" },
+	{ "volume restore", "<volume>",          1,  1,  restore_flags, cmd_restore, "Bring back a volume from the trash or an unknown copy" },
+	{ "volume show",    "<volume>",          1,  1,  list_flags,    cmd_list,    "Show a volume and its other copies" },
+	CMD_END,
+};
+/* clang-format on */

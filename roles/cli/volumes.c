@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/volumes.h"
+
+#include <stdio.h>
+
+#include "net/base/file.h"
+#include "net/base/format.h"
+
+#define LOOK_MIN_US (20 * MSEC)
+#define LOOK_MAX_US (500 * MSEC)
+
+int cli_volumes_get(struct cli *c, const char *word, struct answer *out, struct err *e)
+{
+	AUTO_BUF struct buf path = BUF_INIT;
+	buf_puts(&path, word ? VOLUMES_PATH "?volume=" : VOLUMES_PATH);
+	url_encode(&path, str_of(word));
+	int rc = client_get(c, buf_cstr(&path), out, e);
+	return rc == E_NOTFOUND
+		       ? err_set(e, rc, "these masters cannot manage volumes; upgrade them")
+		       : rc;
+}
+
+int cli_volumes_confirm(struct cli *c, struct err *e, const char *question, ...)
+{
+	char text[1024];
+	va_list ap;
+	va_start(ap, question);
+	(void)format_list(text, sizeof(text), question, ap);
+	va_end(ap);
+	int yes = cli_confirm(c, text, e);
+	return yes == 0 ? err_set(e, E_CONFLICT, "nothing was changed") : MIN(yes, 0);
+}
+
+/* ---- archives ---- */
+
+static int download(struct cli *c, const char *path, int fd, struct err *e)
+{
+	for (;;) {
+		AUTO_ANSWER struct answer piece = { 0 };
+		if (client_call(c, POST, path, NULL, NULL, &piece, e) != 0)
+			return e->code;
+		if (piece.len == 0)
+			return 0;
+		if (file_write_all(fd, str_n(piece.body, piece.len)) != 0)
+			return err_sys(e, "write the archive");
+	}
+}
+
+static int upload(struct cli *c, const char *path, int fd, struct err *e)
+{
+	AUTO_FREE char *piece = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
+	for (size_t len = 1; len > 0;) {
+		AUTO_ANSWER struct answer taken = { 0 };
+		ssize_t n = 1;
+		for (len = 0; n > 0 && len < LIMIT_VOLUME_PIECE_BYTES; len += (size_t)n)
+			if ((n = read(fd, piece + len, LIMIT_VOLUME_PIECE_BYTES - len)) < 0)
+				return err_sys(e, "read the archive");
+		c->body_len = len;
+		if (client_call(c, POST, path, len > 0 ? piece : NULL, NULL, &taken, e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
+static int transfer(struct cli *c, const volume_Operation *o, const char *operation_path, int fd,
+		    struct err *e)
+{
+	AUTO_FREE char *path = xasprintf("%s/data", operation_path);
+	c->content_type = "Content-Type: application/octet-stream";
+	int rc = o->type == volume_Operation_Type_EXPORT ? download(c, path, fd, e)
+							 : upload(c, path, fd, e);
+	c->content_type = NULL;
+	c->body_len = 0;
+	return rc;
+}
+
+/* ---- operations ---- */
+
+static void print_new_lines(yyjson_val *progress, size_t *printed, FILE *to)
+{
+	yyjson_val *lines = json_at(progress, "lines");
+	for (; *printed < yyjson_arr_size(lines); ++*printed)
+		(void)fprintf(to, "%s\n", yyjson_get_str(yyjson_arr_get(lines, *printed)));
+	(void)fflush(to);
+}
+
+static int follow(struct cli *c, const volume_Operation *o, int fd, struct answer *a, struct err *e)
+{
+	AUTO_FREE char *path =
+		client_path(VOLUMES_PATH "/operations", json_str(answer_json(a), "id", ""), "");
+	FILE *to = fd == STDOUT_FILENO || c->flags.json ? stderr : stdout;
+	size_t printed = 0;
+	for (int64_t pause_us = LOOK_MIN_US; !json_bool(answer_json(a), "done", true);
+	     pause_us += LOOK_MIN_US) {
+		if (fd >= 0 && json_bool(answer_json(a), "transfers", false) &&
+		    transfer(c, o, path, MOVE_FD(fd), e) != 0)
+			return e->code;
+		client_pause(c, MIN(pause_us, (int64_t)LOOK_MAX_US));
+		answer_fini(a);
+		*a = (struct answer){ 0 };
+		if (client_get(c, path, a, e) != 0)
+			return e->code;
+		print_new_lines(answer_json(a), &printed, to);
+	}
+	const char *error = json_str(answer_json(a), "error",
+				     a->doc ? NULL : "the master's answer is not JSON");
+	return error ? err_set(e, E_IO, "%s", error) : 0;
+}
+
+int cli_volumes_run(struct cli *c, const volume_Operation *o, int fd, struct answer *out,
+		    struct err *e)
+{
+	AUTO_BUF struct buf body = BUF_INIT;
+	AUTO_ANSWER struct answer own = { 0 };
+	struct answer *a = out ? out : &own;
+	(void)pb_json_write(&body, &volume_Operation_json, o); /* far below the buffer's limit */
+	int rc = client_call(c, POST, VOLUMES_PATH "/operations", buf_cstr(&body), NULL, a, e);
+	if (rc == E_NOTFOUND)
+		return err_set(e, E_UNSUPPORTED,
+			       "these masters cannot manage volumes; upgrade them");
+	return rc != 0 ? rc : follow(c, o, fd, a, e);
+}
+
+/* ---- nodes ---- */
+
+int cli_volumes_evacuate(struct cli *c, const char *agent_id, struct err *e)
+{
+	volume_Operation o = { .type = volume_Operation_Type_EVACUATE,
+			       .node = (char *)agent_id,
+			       .retire = c->flags.decommission,
+			       .abandon = c->flags.abandon_volumes };
+	int rc = cli_volumes_run(c, &o, -1, NULL, e);
+	if (rc != E_UNSUPPORTED || c->flags.move_volumes)
+		return rc;
+	(void)fputs("Warning: these masters are older, and leave volumes and images on the node\n",
+		    stderr);
+	return 0;
+}
+
+void cli_volumes_warn(struct cli *c, const char *agent_id)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *v;
+	size_t i, n, lost = 0;
+	(void)cli_volumes_get(c, NULL, &a, &(struct err){ 0 }); /* older masters have no list */
+	yyjson_arr_foreach(json_at(answer_json(&a), "volumes"), i, n, v) {
+		if (!cstr_eq(json_str(v, "agent_id", NULL), agent_id) ||
+		    cstr_eq(json_str(v, "state", NULL), "TRASH"))
+			continue;
+		printf("The volume %s is only on this node.\n", json_str(v, "name", ""));
+		lost++;
+	}
+	if (lost > 0)
+		puts("Apps wait for a lost volume until `dcos backup restore` or `dcos volume "
+		     "remove`.\n"
+		     "If the node still works, `dcos node drain --decommission` moves its data "
+		     "first.");
+}
