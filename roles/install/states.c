@@ -18,10 +18,11 @@
 #define LOOK_US (100 * MSEC)
 #define SEE_LOG "; its log is " STATE_DIR "/"
 
-static void state_of_unit(struct service_state *st, struct str lines)
+/* Takes the next paragraph of `systemctl show`. */
+static void state_of_unit(struct service_state *st, struct str *lines)
 {
-	while (lines.p && lines.len > 0) {
-		struct str value = str_cut(&lines, '\n'), name = str_cut(&value, '=');
+	for (struct str value; lines->p && (value = str_cut(lines, '\n')).len > 0;) {
+		struct str name = str_cut(&value, '=');
 		uint64_t n = 0;
 		if (str_eq_c(name, "ActiveState"))
 			(void)str_put(st->state, sizeof(st->state), value);
@@ -35,14 +36,18 @@ static void state_of_unit(struct service_state *st, struct str lines)
 	st->ready = strcmp(st->state, "active") == 0;
 }
 
-static int ask_systemd(struct service_state *st, struct err *e)
+static int ask_systemd(enum machine_kind k, char **out_text, struct err *e)
 {
-	const char *const argv[] = { "systemctl", "show", "-p", "ActiveState,StatusText,MainPID,NRestarts", st->service->unit, NULL };
+	const char *argv[SERVICES_MAX + 5] = { "systemctl", "show", "-p", "ActiveState,StatusText,MainPID,NRestarts" };
 	AUTO_BUF struct buf out = BUF_INIT;
+	size_t n = 4;
+	for (const struct service *s = services; s->unit; s++)
+		if (service_runs_on(s, k))
+			argv[n++] = s->unit;
 	int status = program_run(argv, STR(""), &out, e);
 	if (status == 0)
-		state_of_unit(st, buf_view(&out));
-	return status <= 0 ? status : err_set(e, E_IO, "`systemctl show %s` failed (%d)", st->service->unit, status);
+		*out_text = xstrdup(buf_cstr(&out));
+	return status <= 0 ? status : err_set(e, E_IO, "`systemctl show` failed (%d)", status);
 }
 
 static void state_of_row(struct service_state *st, yyjson_val *rows)
@@ -161,45 +166,43 @@ static void ask_edge(struct service_state *st)
 	(void)str_put(st->state, sizeof(st->state), str_of(!st->ready ? "starting" : systemd_runs() ? "active" : "ready"));
 }
 
-static int find_state(struct service_state *st, yyjson_doc *doc, struct err *e)
+static void find_state(struct service_state *st, yyjson_doc *doc, struct str *units)
 {
-	int rc = 0;
 	if (doc)
 		state_of_row(st, yyjson_doc_get_root(doc));
 	else
-		rc = ask_systemd(st, e);
+		state_of_unit(st, units);
 	if (service_is_edge(st->service) && st->pid > 0)
 		ask_edge(st);
 	if (is_master(st) && is_removed(st))     /* it was ready until it learned of its removal */
 		st->ready = false;
-	if (rc == 0 && st->ready)
+	if (st->ready)
 		take_trouble(st);
-	else if (rc == 0)
+	else
 		find_reason(st);
-	if (rc == 0)
-		check_address(st);
-	return rc;
+	check_address(st);
 }
 
 int services_states(struct service_state out[SERVICES_MAX], size_t *out_count, struct err *e)
 {
 	enum machine_kind kind;
 	AUTO_FREE char *body = NULL;
-	int rc = 0;
 	*out_count = 0;
 	if (!machine_installed(&kind))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
-	if (!systemd_runs() && supervisor_ask(GET, "/services", &body, e) != 0)
-		return e->code;
-	AUTO_JSON yyjson_doc *doc = body ? yyjson_read(body, strlen(body), 0) : NULL;
-	for (const struct service *s = services; s->unit && rc == 0; s++) {
+	int rc = systemd_runs() ? ask_systemd(kind, &body, e) : supervisor_ask(GET, "/services", &body, e);
+	if (rc != 0)
+		return rc;
+	AUTO_JSON yyjson_doc *doc = systemd_runs() ? NULL : yyjson_read(body, strlen(body), 0);
+	struct str units = str_of(body);
+	for (const struct service *s = services; s->unit; s++) {
 		if (!service_runs_on(s, kind))
 			continue;
 		struct service_state *st = &out[(*out_count)++];
 		*st = (struct service_state){ .service = s, .state = "stopped" };
-		rc = find_state(st, doc, e);
+		find_state(st, doc, &units);
 	}
-	return rc;
+	return 0;
 }
 
 void services_find_hanging(struct service_state *states, size_t count)
