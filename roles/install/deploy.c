@@ -339,12 +339,17 @@ static int install_first(const struct site *s, const struct found *f, struct rem
 	return rc;
 }
 
+/* The lasting token may have been revoked. */
+#define AGENT_TOKEN_SCRIPT \
+	"case $(" EXECUTABLE " master tokens --json 2>/dev/null) in '' | *lasting*) life= ;; *) life=--expires=1hrs ;; esac; " \
+	EXECUTABLE " install token agent $life | cat; "
+
 /* Get tokens, one per line: the agent token, then one for each joining master. */
 static int get_tokens(const struct site *s, size_t first, size_t masters, struct arena *a, struct str *out, struct err *e)
 {
 	struct remote_job *jobs = new_jobs(s);
 	int rc = 0;
-	jobs[first].command = remote_as_root(a, arena_printf(a, "set -e; " EXECUTABLE " install token agent | cat; i=0; "
+	jobs[first].command = remote_as_root(a, arena_printf(a, "set -e; " AGENT_TOKEN_SCRIPT "i=0; "
 		"while [ $i -lt %zu ]; do " EXECUTABLE " install token master | cat; i=$((i + 1)); done", masters));
 	if (remote_run(s, &jobs[first], 1, NULL) > 0)
 		rc = err_set(e, E_IO, "cannot get join tokens from master %s: %s",

@@ -8,7 +8,7 @@
 #include "net/linux/firewall.h"
 #include "roles/discovery/overlay.h"
 
-static const char *const links[] = {"ucr-br0", "m-+", OVERLAY_DEVICE, OVERLAY_WG_DEVICE};
+static const char *const links[] = { "ucr-br0", "m-+", OVERLAY_DEVICE, OVERLAY_WG_DEVICE };
 
 enum opening { OPEN_PORT, OPEN_NODES, OPEN_LINK };
 
@@ -164,23 +164,30 @@ static int conclude(struct firewall_change *c, const char *ports, const char *no
 	return file_write(FIREWALL_UNDO, 0600, buf_view(&c->undo), e);
 }
 
+/* Without them Admin Router stays behind the firewall. A master learns of them as it joins. */
+static bool has_logins(const struct settings *s)
+{
+	return close_is_in_effect() &&
+	       (!s->masters || access(STATE_DIR "/identity/cert.pem", F_OK) == 0);
+}
+
 int host_firewall_open(const struct settings *s, enum machine_kind k, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_FREE char *before = NULL;
 	AUTO_FREE char *nodes = settings_nodes(s);
-	/* Admin Router without logins stays behind the firewall. */
-	bool serves = has_master(k) ? !cstr_eq(s->security, "disabled") : k == MACHINE_PUBLIC_AGENT;
-	const char *ports = serves ? "80/tcp,443/tcp" : "";
-	struct firewall_change c = {.arena = &a,
-				    .forms = find_firewall(&a),
-				    .only_print = !s->firewall,
-				    .undo = BUF_INIT};
+	const char *ports = has_master(k) || k == MACHINE_PUBLIC_AGENT ? "80/tcp,443/tcp" : "";
+	struct firewall_change c = { .arena = &a,
+				     .forms = find_firewall(&a),
+				     .only_print = !s->firewall,
+				     .undo = BUF_INIT };
 	if (!c.forms) {
 		advise_on_other(ports, nodes);
 		return 0;
 	}
 	c.before = file_read(FIREWALL_UNDO, &before, NULL) == 0 ? before : "";
+	if (has_master(k) && !c.only_print && !strstr(c.before, "443/tcp") && !has_logins(s))
+		ports = "";
 	open_all(&c, OPEN_PORT, ports);
 	open_all(&c, OPEN_NODES, nodes);
 	for (size_t i = 0; i < ARRAY_LEN(links); i++)

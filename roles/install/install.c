@@ -21,10 +21,12 @@
 #include "roles/install/preflight.h"
 #include "roles/install/purge.h"
 #include "roles/install/settings.h"
+#include "roles/node/identity/join_token.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/node.h"
 #include "roles/node/machine/resolv_conf.h"
+#include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
 #include "store/features.h"
 
@@ -178,6 +180,15 @@ static int note_features(const struct settings *s, enum machine_kind k, struct e
 	return 0;
 }
 
+/* Whoever takes over this machine could add others with it. */
+static void forget_timed_token(void)
+{
+	AUTO_FREE char *text = NULL;
+	struct join_token token;
+	if (file_read(TOKEN_FILE, &text, NULL) == 0 && join_token_read(str_of(text), JOIN_NODE_TIMED, &token, NULL) == 0)
+		(void)unlink(TOKEN_FILE);
+}
+
 static int start_here(struct settings *s, enum machine_kind before, enum machine_kind k, struct err *e)
 {
 	/* New parts need the ports that the old ones give up, and our supervisor cannot learn of them. */
@@ -188,6 +199,10 @@ static int start_here(struct settings *s, enum machine_kind before, enum machine
 		rc = restart_all(k, e);
 	if (rc == 0)
 		rc = wait_ready(s, k, before != 0, e);
+	if (rc == 0 && has_master(k) && (s->join || s->restore) && s->firewall && host_firewall_is_managed())
+		rc = host_firewall_open(s, k, e);        /* now that the security mode is known */
+	if (rc == 0)
+		forget_timed_token();
 	return rc == 0 && has_master(k) ? close_cluster(s, e) : rc;
 }
 
@@ -238,19 +253,31 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 
 /* ---- token ---- */
 
-static int read_token(const char *word, char **out, struct err *e)
+/* life_us 0: the lasting token for agents. */
+static int read_token(const char *word, int64_t life_us, char **out, struct err *e)
 {
-	const char *const argv[] = { "/proc/self/exe", "master", "token", NULL };
+	AUTO_FREE char *life = xasprintf("--expires=%llds", (long long)(life_us / SEC));
+	const char *const argv[] = { "/proc/self/exe", "master", "token", life, cstr_eq(word, "agent") ? "--agents" : NULL, NULL };
 	AUTO_BUF struct buf said = BUF_INIT;
-	if (strcmp(word, "agent") == 0) {
+	if (life_us == 0) {
 		int rc = file_read(STATE_DIR "/identity/token", out, e);
 		return rc == 0 ? 0 : err_wrap(e, "this machine is not a running master");
 	}
 	int status = program_run(argv, STR(""), &said, e);
 	if (status != 0)
-		return status < 0 ? status : err_set(e, E_IO, "cannot get a master token from the cluster");
+		return status < 0 ? status : err_set(e, E_IO, "cannot get a token from the cluster");
 	*out = xstrdup(buf_cstr(&said));
 	return 0;
+}
+
+/* Scripts put the agents' token into images of machines, so theirs lasts unless they say otherwise. */
+static int64_t token_life_us(const struct settings *s, const char *word)
+{
+	struct node_config config = { .state_dir = (char *)STATE_DIR };
+	struct node n = { .config = &config };
+	if (s->expires_us > 0)
+		return s->expires_us;
+	return !cstr_eq(word, "agent") || (isatty(STDOUT_FILENO) && safe_defaults_apply(&n)) ? DAY : 0;
 }
 
 /* The settings that all machines of a cluster should share. */
@@ -274,7 +301,10 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 {
 	AUTO_FREE char *text = NULL;
 	char digest[PACKAGE_DIGEST_MAX];
-	int rc = read_token(word, &text, e);
+	char life[32];
+	int64_t life_us = token_life_us(s, word);
+	time_duration(life_us, life);
+	int rc = read_token(word, life_us, &text, e);
 	if (rc == 0)
 		rc = settings_find_address(s, e);
 	if (rc == 0)
@@ -286,11 +316,12 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 		printf(STR_FMT "\n", STR_ARG(token));
 		return 0;
 	}
+	AUTO_FREE char *valid = xasprintf(" (valid%s for %s)", cstr_eq(word, "agent") ? "" : " for one machine,", life);
 	printf("As root on the next machine%s:\n\n"
 	       "  curl -fsSO http://%s/dcos-node && echo '%s  dcos-node' | sha256sum -c && chmod "
 	       "+x dcos-node\n"
 	       "  echo " STR_FMT " |\n    ./dcos-node install %s%s --masters %s --join -",
-	       strcmp(word, "agent") != 0 ? " (valid for one machine, for one day)" : "",
+	       life_us > 0 ? valid : "",
 	       s->address, digest, STR_ARG(token), word, s->is_public ? " --public" : "", s->address);
 	print_shared_flags(s, word);
 	if (host_firewall_is_managed() && !networks_is_private(s->address))

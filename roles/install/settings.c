@@ -63,6 +63,7 @@ static const struct flag file_flags[] = {    /* only in the settings file */
 const struct flag settings_once_flags[] = {    /* not saved */
 	{ "start",      FLAG_BOOL,   AT(start),      "true",  0, 0,   NULL, FLAG_UNDER("This run only") "start the services and wait until they are ready" },
 	{ "firewall",   FLAG_BOOL,   AT(firewall),   "true",  0, 0,   NULL, "add rules to ufw or firewalld; --no-firewall prints them" },
+	{ "expires",    FLAG_DURATION, AT(expires_us), "0secs", 0, 366 * DAY, NULL, "with `token`: how long it is valid" },
 	{ "preflight",  FLAG_BOOL,   AT(preflight),  "false", 0, 0,   NULL, "only check whether this machine can be installed" },
 	{ "recover",    FLAG_BOOL,   AT(recover),    "false", 0, 0,   NULL, "continue with this master alone after losing the majority" },
 	{ "yes",        FLAG_BOOL,   AT(yes),        "false", 0, 0,   NULL, "do not ask for confirmation" },
@@ -407,11 +408,13 @@ static int check_cluster(const struct join_token *token, struct err *e)
 		       "uninstall --purge`, which deletes its data");
 }
 
-/* A cluster has one token for agents. The one that has worked is needed to renew the certificate. */
+/* A cluster has one lasting token. The one that has worked is needed to renew the certificate. */
 static int check_secret(const struct join_token *token, struct err *e)
 {
 	AUTO_FREE char *text = NULL;
 	struct join_token kept;
+	if (token->kind == JOIN_NODE_TIMED)
+		return 0;
 	if (machine_removed() || access(STATE_DIR "/identity/cert.pem", F_OK) != 0 || file_read(TOKEN_FILE, &text, NULL) != 0 ||
 	    join_token_read(str_of(text), JOIN_NODE, &kept, NULL) != 0 || strcmp(kept.text, token->text) == 0)
 		return 0;
@@ -426,7 +429,7 @@ static int take_token(struct settings *s, enum machine_kind k, struct err *e)
 	struct err why = { 0 };
 	if (!s->join)
 		return 0;
-	if (cstr_starts(s->join, "dcos1.") || cstr_starts(s->join, "dcosm1."))
+	if (cstr_starts(s->join, "dcos1.") || cstr_starts(s->join, "dcost1.") || cstr_starts(s->join, "dcosm1."))
 		return err_set(e, E_USAGE,
 			       "--join takes a file, because other users can read command lines: "
 			       "echo TOKEN | dcos-node install … --join -");

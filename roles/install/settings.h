@@ -42,6 +42,7 @@ struct settings {
 	bool firewall, firewall_is_named;   /* the latter: by a flag of this command line */
 	bool guards_host_ports;             /* the agent has to, because the firewall does not */
 	bool is_public;
+	int64_t expires_us;    /* of `install token`; 0: the default */
 	bool start;
 	bool preflight;
 	bool no_keys;          /* of --restore */

@@ -7,6 +7,7 @@
 #include "proto/cluster.pb.h"
 #include "proto/container.pb.h"
 #include "proto/records.pb.h"
+#include "proto/tokens.pb.h"
 
 #define CLUSTER_MESSAGES(X) \
 	X(dcos_JoinRequest) X(dcos_JoinReply) X(dcos_Leader) X(dcos_AgentRegister) X(dcos_AgentRegistered) X(dcos_AgentResources) \
@@ -16,7 +17,7 @@
 	X(dcos_ViewSubscribe) X(dcos_ViewDelta) X(dcos_ViewMaster) X(dcos_ViewAgent) X(dcos_ViewName) X(dcos_ViewFramework) \
 	X(dcos_ViewTask) X(rec_Agent) X(rec_Framework) X(rec_Intents) X(rec_AppsChange) X(rec_Instances) X(rec_Deployment) \
 	X(dcos_LeaderAsk) X(dcos_MasterHello) X(dcos_MasterSecrets) X(dcos_MasterName) X(dcos_MasterMembers) \
-	X(dcos_MasterTokenRequest) X(dcos_MasterTokenReply) X(dcos_StateSums) X(rec_MastersChange) X(rec_Master) X(rec_MasterToken) \
+	X(tokens_Request) X(tokens_Reply) X(dcos_StateSums) X(rec_MastersChange) X(rec_Master) X(rec_MasterToken) \
 	X(rec_CheckpointAgent) X(rec_CheckpointTask) X(dcos_ViewRound) X(dcos_ViewAttach)
 
 #define ROW(M) { M##_fields, sizeof(M) },

@@ -8,11 +8,10 @@
 #include <stdio.h>
 
 #include "net/base/log.h"
+#include "roles/master/quorum/tokens.h"
 
 #define TRANSFER_TIMEOUT_US (5 * SEC)
 #define TOKEN_TIMEOUT_US (5 * SEC)
-#define TOKEN_LIFE_MIN_US MINUTE
-#define TOKEN_LIFE_MAX_US (30 * DAY)
 #define ALIVE_US (5 * SEC)           /* a member heard from within this time is alive */
 #define ASKS_MAX 64
 
@@ -22,8 +21,7 @@ struct api_op {
 	struct quorum *q;
 	struct rpc_req *req;
 	struct propose propose;
-	struct join_token token;
-	int64_t expires_us;
+	struct buf reply;            /* of a request about tokens */
 };
 
 static void op_free(struct api_op *op)
@@ -31,6 +29,7 @@ static void op_free(struct api_op *op)
 	propose_cancel(&op->propose);
 	list_remove(&op->link);
 	op->q->ask_count--;
+	buf_fini(&op->reply);
 	free(op);
 }
 
@@ -44,7 +43,7 @@ static struct api_op *op_new(struct quorum *q, struct rpc_req *req)
 		return NULL;
 	}
 	struct api_op *op = xcalloc(1, sizeof(*op));
-	*op = (struct api_op){ .q = q, .req = req };
+	*op = (struct api_op){ .q = q, .req = req, .reply = BUF_INIT };
 	list_push(&q->asks, &op->link);
 	q->ask_count++;
 	return op;
@@ -262,9 +261,7 @@ static void on_token(struct propose *p, struct str reply, const struct err *e)
 	if (e->code != 0)
 		rpc_fail(op->req, e);
 	else
-		reply_message(op->req, dcos_MasterTokenReply_fields,
-			      &(dcos_MasterTokenReply){ .token = op->token.text, .has_expires_unix_us = true,
-							.expires_unix_us = op->expires_us });
+		rpc_reply(op->req, buf_view(&op->reply));
 	op_free(op);
 }
 
@@ -273,17 +270,15 @@ static int begin_token(struct api_op *op, struct str payload, struct err *e)
 	struct quorum *q = op->q;
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf b = BUF_INIT;
-	dcos_MasterTokenRequest in = { 0 };
-	int rc = pb_read(&a, dcos_MasterTokenRequest_fields, payload, &in, e);
-	if (rc == 0 && (in.expires_us < TOKEN_LIFE_MIN_US || in.expires_us > TOKEN_LIFE_MAX_US))
-		rc = err_set(e, E_INVALID, "a master token must be valid for between one minute and 30 days");
-	if (rc == 0)
-		rc = identity_new_master_token(&q->m->node, &op->token, e);
-	if (rc != 0)
-		return rc;
-	op->expires_us = loop_unix_us(q->m->node.loop) + in.expires_us;
-	book_write_token(op->token.digest, op->expires_us, &b);
-	store_propose(q->m->store, rec_Op_OP_MASTERS, buf_view(&b), TOKEN_TIMEOUT_US, &op->propose, on_token);
+	tokens_Request in;
+	tokens_Reply out = { 0 };
+	if (pb_read(&a, tokens_Request_fields, payload, &in, e) != 0 || tokens_answer(q, &a, &in, &out, &b, e) != 0 ||
+	    pb_write(tokens_Reply_fields, &out, &op->reply, e) != 0)
+		return e->code;
+	if (b.len > 0)
+		store_propose(q->m->store, rec_Op_OP_MASTERS, buf_view(&b), TOKEN_TIMEOUT_US, &op->propose, on_token);
+	else
+		on_token(&op->propose, STR(""), e);
 	return 0;
 }
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The replicated address book. Table "masters" has a row with the last known address for each
- * admitted key; "master_tokens" holds the digests of master join tokens. A row is created by using
+ * admitted key; "master_tokens" holds the digests of join tokens (tokens.h). A row is created by using
  * a token and deleted by `master remove`. In between, the leader updates it from the master's own
  * reports.
  */
 #include "roles/master/quorum/quorum_int.h"
 
 static const struct kv_table masters_table = { "masters", 1, false };
-static const struct kv_table tokens_table = { "master_tokens", 1, false };
+const struct kv_table tokens_table = { "master_tokens", 1, false };
 static const struct kv_table recovery_table = { "master_recovery", 1, false };
 const struct kv_table *const book_tables[] = { &masters_table, &tokens_table, &recovery_table, NULL };
 #define RECOVERY_KEY "last"

@@ -11,6 +11,8 @@
 
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "net/json.h"
+#include "proto/tokens.pb.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/state_dir.h"
@@ -26,7 +28,7 @@
 struct cmd_config {
 	struct node_config common;       /* must be first; only state_dir is used */
 	char *master;
-	bool json, yes, check;
+	bool json, yes, check, agents;
 	int64_t expires_us;
 };
 
@@ -56,7 +58,8 @@ static const struct flag members_flags[] = {
 static const struct flag change_flags[] = { ROW_STATE, ROW_MASTER, ROW_YES, FLAG_END };
 static const struct flag token_flags[] = {
 	ROW_STATE, ROW_MASTER,
-	{ "expires", FLAG_DURATION, AT(expires_us), "1days", MINUTE, 30 * DAY, NULL, "how long the token is valid" }, FLAG_END,
+	{ "agents", FLAG_BOOL, AT(agents), "false", 0, 0, NULL, "for any number of agents instead" },
+	{ "expires", FLAG_DURATION, AT(expires_us), "1days", MINUTE, 366 * DAY, NULL, "how long the token is valid" }, FLAG_END,
 };
 static const struct flag recover_flags[] = {
 	ROW_STATE, ROW_YES,
@@ -327,23 +330,72 @@ static int cmd_transfer(struct master_session *s, int argc, char **argv, struct 
 	return rc;
 }
 
-static int cmd_token(struct master_session *s, int argc, char **argv, struct err *e)
+/* ---- join tokens ---- */
+
+static int call_tokens(struct master_session *s, struct arena *a, const tokens_Request *in, tokens_Reply *out, struct err *e)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf b = BUF_INIT;
-	dcos_MasterTokenRequest in = { .has_expires_us = true, .expires_us = s->config.expires_us };
-	dcos_MasterTokenReply out = { 0 };
-	(void)argc;
-	(void)argv;
-	int rc = pb_write(dcos_MasterTokenRequest_fields, &in, &b, e);
+	int rc = pb_write(tokens_Request_fields, in, &b, e);
 	if (rc == 0)
 		rc = call_leader(s, dcos_Method_MASTER_TOKEN, buf_view(&b), e);
+	return rc == 0 ? pb_read(a, tokens_Reply_fields, buf_view(&s->reply), out, e) : rc;
+}
+
+static int cmd_token(struct master_session *s, int argc UNUSED, char **argv UNUSED, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct cmd_config *c = &s->config;
+	tokens_Request in = { .has_expires_us = !c->agents, .expires_us = c->expires_us,
+			      .has_agents_expires_us = c->agents, .agents_expires_us = c->expires_us };
+	tokens_Reply out;
+	int rc = call_tokens(s, &a, &in, &out, e);
 	if (rc == 0)
-		rc = pb_read(&a, dcos_MasterTokenReply_fields, buf_view(&s->reply), &out, e);
-	if (rc != 0)
-		return rc;
-	printf("%s\n", out.token ? out.token : "");
-	return 0;
+		printf("%s\n", out.token ? out.token : "");
+	return rc;
+}
+
+static void print_tokens(const tokens_Reply *all, bool as_json)
+{
+	AUTO_BUF struct buf json = BUF_INIT, table = BUF_INIT;
+	struct jw w = jw_start(&json);
+	jw_arr(&w, NULL);
+	buf_printf(&table, "%-14s%-8s%s", "ID", "ADMITS", "EXPIRES");
+	for (size_t i = 0; i < all->rows_count; i++) {
+		const tokens_Row *t = &all->rows[i];
+		const char *admits = t->for_master ? "master" : "agents";
+		char expires[32] = "never";
+		jw_obj(&w, NULL);
+		jw_str(&w, "id", t->id);
+		jw_str(&w, "admits", admits);
+		if (t->has_expires_unix_us) {
+			time_iso(t->expires_unix_us, expires);
+			jw_str(&w, "expires", expires);
+		}
+		jw_end(&w);
+		buf_printf(&table, "\n%-14s%-8s%s", t->id, admits, expires);
+	}
+	jw_end(&w);
+	printf("%s\n", buf_cstr(as_json ? &json : &table));
+}
+
+static int cmd_tokens(struct master_session *s, int argc UNUSED, char **argv UNUSED, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	tokens_Reply out;
+	int rc = call_tokens(s, &a, &(tokens_Request){ .has_list = true, .list = true }, &out, e);
+	if (rc == 0)
+		print_tokens(&out, s->config.json);
+	return rc;
+}
+
+static int cmd_revoke(struct master_session *s, int argc UNUSED, char **argv, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	tokens_Reply out;
+	int rc = call_tokens(s, &a, &(tokens_Request){ .revoke = argv[0] }, &out, e);
+	if (rc == 0)
+		printf("The token admits no more machines. Those that have joined stay.\n");
+	return rc;
 }
 
 /* ---- recover ---- */
@@ -465,6 +517,8 @@ static const struct master_verb {
 	/* verb        args        min max flags          fn            help */
 	{ "members",   "",         0,  0,  members_flags, cmd_members,  "list the masters with leader, lag and problems" },
 	{ "token",     "",         0,  0,  token_flags,   cmd_token,    "print a token that lets one more master join" },
+	{ "tokens",    "",         0,  0,  members_flags, cmd_tokens,   "list the join tokens that are valid" },
+	{ "revoke",    "ID",       1,  1,  change_flags,  cmd_revoke,   "revoke a join token" },
 	{ "transfer",  "[NAME]",   0,  1,  change_flags,  cmd_transfer, "transfer leadership to NAME, or to the best candidate" },
 	{ "remove",    "NAME|ID",  1,  1,  change_flags,  cmd_remove,   "remove a master, dead or alive" },
 	{ "leave",     "",         0,  0,  change_flags,  cmd_leave,    "remove this machine's master" },

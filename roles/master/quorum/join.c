@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Serves JOIN for nodes and masters. A node's request is answered from local files. A master's
+ * Serves JOIN for nodes and masters. A node's request is answered from local state. A master's
  * token is first bound, in the replicated state, to the fingerprint of the key to be signed; only
  * then is the certificate sent. If the reply is lost, the request can be repeated with the same
  * key, but with no other.
@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "net/base/log.h"
-#include "roles/node/identity/identity_files.h"
+#include "roles/master/quorum/tokens.h"
 
 #define JOIN_TIMEOUT_US (4 * SEC)
 #define JOINS_MAX 16
@@ -170,21 +170,22 @@ static void serve_master(struct quorum *q, struct rpc_req *req, struct rpc_peer 
 	identity_refuse_join(req, p, in, &e);
 }
 
-static int check_master_token(struct quorum *q, const char *text, struct err *e)
+static void serve_node(struct quorum *q, struct rpc_req *req, struct rpc_peer *p, const dcos_JoinRequest *in)
 {
-	AUTO_TXN struct kv_txn *txn = NULL;
-	struct join_token token;
-	int rc = join_token_read(str_of(text), JOIN_MASTER, &token, e);
-	if (rc == 0)
-		rc = store_read(q->m->store, &txn, e);
-	return rc == 0 ? book_check_token(txn, token.digest, "", loop_unix_us(q->m->node.loop), e) : rc;
+	struct err e = { 0 };
+	if (tokens_check(q, in->token ? in->token : "", false, &e) != 0)
+		identity_refuse_join(req, p, in, &e);
+	else
+		identity_serve_join(&q->m->node, p, req, in);
 }
 
 /* `install` asks without a certificate request, before it changes its machine. */
 static void check_only(struct quorum *q, struct rpc_req *req, struct rpc_peer *p, const dcos_JoinRequest *in)
 {
 	struct err e = { 0 };
-	if ((in->master ? check_master_token(q, in->token, &e) : identity_check_token(&q->m->node, in->token, &e)) != 0)
+	if (!store_leads(q->m->store))           /* a follower may not have the newest token */
+		send_to_leader(q, req, p, in);
+	else if (tokens_check(q, in->token, in->master, &e) != 0)
 		identity_refuse_join(req, p, in, &e);
 	else
 		rpc_reply(req, STR(""));
@@ -200,10 +201,10 @@ void join_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 		return;
 	if (pb_read(&a, dcos_JoinRequest_fields, payload, &in, &e) != 0)
 		identity_refuse_join(req, p, &in, &e);
-	else if (in.token && !in.csr_pem && !in.node && (!in.master || store_leads(q->m->store)))
+	else if (in.token && !in.csr_pem && !in.node)
 		check_only(q, req, p, &in);
 	else if (!in.master)
-		identity_serve_join(&q->m->node, p, req, &in);
+		serve_node(q, req, p, &in);
 	else if (store_leads(q->m->store))
 		serve_master(q, req, p, &in);
 	else

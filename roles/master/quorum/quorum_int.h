@@ -36,6 +36,7 @@ struct book {
 };
 
 extern const struct op_row book_ops[1];
+extern const struct kv_table tokens_table;
 int book_read(struct kv_txn *txn, struct book *out, struct err *e);
 const struct master_row *book_find(const struct book *b, const char *fingerprint);
 const struct master_row *book_find_id(const struct book *b, uint64_t member_id);

@@ -6,12 +6,12 @@
 #include "net/base/rnd.h"
 #include "net/tls/tls.h"
 
-static const char *const prefixes[] = { [JOIN_NODE] = "dcos1.", [JOIN_MASTER] = "dcosm1." };
-static const char *const holders[] = { [JOIN_NODE] = "nodes", [JOIN_MASTER] = "masters" };
+static const char *const prefixes[] = { [JOIN_NODE] = "dcos1.", [JOIN_MASTER] = "dcosm1.", [JOIN_NODE_TIMED] = "dcost1." };
+static const char *const holders[] = { [JOIN_NODE] = "nodes", [JOIN_MASTER] = "masters", [JOIN_NODE_TIMED] = "nodes" };
 
 static int parse(struct str line, enum join_kind kind, struct join_token *out, struct err *e)
 {
-	struct join_token t = { .text = "" };
+	struct join_token t = { .kind = kind };
 	char digest[65], secret_hex[2 * JOIN_SECRET_BYTES + 1];
 	uint8_t secret[JOIN_SECRET_BYTES], secret_sha256[32];
 	struct str rest = str_from(line, strlen(prefixes[kind]));
@@ -34,6 +34,8 @@ int join_token_read(struct str lines, enum join_kind kind, struct join_token *ou
 			line.len--;
 		if (str_starts(line, str_of(prefixes[kind])))
 			return parse(line, kind, out, e);
+		if (kind == JOIN_NODE && str_starts(line, str_of(prefixes[JOIN_NODE_TIMED])))
+			return parse(line, JOIN_NODE_TIMED, out, e);
 	}
 	return err_set(e, E_NOTFOUND, "no join token of %s: that begins with '%s'", holders[kind], prefixes[kind]);
 }

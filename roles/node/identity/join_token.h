@@ -3,6 +3,7 @@
  * Join tokens, one per line of a token file:
  *
  *   dcos1.<SHA-256 of the CA certificate, hex>.<secret>     admits any number of nodes
+ *   dcost1.<SHA-256 of the CA certificate, hex>.<secret>    the same, but expires
  *   dcosm1.<SHA-256 of the CA certificate, hex>.<secret>    admits one master; expires
  *
  * The digest lets a new machine verify the master before it has any certificate.
@@ -12,11 +13,12 @@
 #include "net/base/err.h"
 #include "net/base/str.h"
 
-enum join_kind { JOIN_NODE, JOIN_MASTER };
+enum join_kind { JOIN_NODE, JOIN_MASTER, JOIN_NODE_TIMED };     /* reading JOIN_NODE finds both */
 
 #define JOIN_SECRET_BYTES 24
 
 struct join_token {
+	enum join_kind kind;
 	char text[160];              /* the complete token */
 	uint8_t ca_sha256[32];
 	char digest[65];             /* SHA-256 of the secret, hex; identifies a master token */

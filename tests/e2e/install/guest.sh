@@ -105,6 +105,25 @@ test_a_shutdown_waits_for_programs_below_a_shell_with_or_without_the_agent() {
 	done
 }
 
+test_join_tokens_are_listed_revoked_and_not_kept() {
+	local timed lasting id
+	join() { on a1 "$E2E_BIN" install "$1" --upstream 10.9.0.254 --masters 10.9.0.1 --join - <<<"$2" 2>&1; }
+	machine a1 10.9.0.2
+	lasting=$(on m1 dcos-node install token agent)
+	timed=$(on m1 dcos-node install token agent --expires 1hrs)
+	not join master "${timed/dcost1/dcosm1}" | grep 'not one of this cluster'
+	id=$(on m1 dcos-node master tokens --json | jq -er '.[] | select(.admits == "agents" and .expires) | .id')
+	on m1 dcos-node master revoke "$id"
+	on m1 dcos-node master revoke lasting
+	not join agent "$timed" | grep 'was revoked'
+	not join agent "$lasting" | grep 'lasting join token was revoked'
+	on m1 dcos-node master tokens | not grep agents
+	join agent "$(on m1 dcos-node install token agent --expires 1hrs)"
+	on a1 test ! -e /var/lib/dcos/join-token
+	on a1 dcos-node services restart
+	on a1 dcos-node uninstall
+}
+
 test_purging_leaves_nothing_but_backups() {
 	eventually 20 mapped
 	on m1 dcos-node backup --passphrase-file /etc/hostname /var/lib/dcos/monday

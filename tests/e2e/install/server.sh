@@ -89,7 +89,7 @@ test_a_third_server_with_firewalld_serves_only_the_nodes_at_host_ports() {
 test_decommissioning_its_agent_leaves_a_server_in_the_quorum() {
 	local gone
 	gone=$(agent_of s1 10.9.0.12)
-	on s1 dcos node decommission "$gone"
+	on s1 dcos node decommission --yes "$gone"
 	eventually 10 not on s2 dcos-node services
 	on s1 dcos-node master transfer s2
 	on s2 dcos-node install agent
