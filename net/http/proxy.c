@@ -4,9 +4,9 @@
  * streamed in both directions with back-pressure. After a 101, the two connections become a tunnel
  * (WebSocket). Headers: RFC 9110 7.6.1 (hop-by-hop), and X-Forwarded-* as nginx sets them.
  */
-#include "net/http/held.h"
 #include "net/http/http_int.h"
 #include "net/http/patient.h"
+#include "net/http/tunnel.h"
 #include "net/http/util.h"
 #include "net/stream_end.h"
 
@@ -22,89 +22,6 @@ struct proxy {
 	void *failed_arg;
 	bool answered;                  /* the response head was forwarded */
 };
-
-struct http_tunnel {
-	struct stream *ends[2];         /* owned */
-	bool ended[2];                  /* EOF received from that end */
-	struct http_req *opener;        /* kept for its checks */
-};
-
-/* ---- Tunnel ---- */
-
-static size_t tunnel_index(const struct http_tunnel *t, const struct stream *s) { return s == t->ends[1]; }
-
-/* A peer may pause as long as it likes, until the other one is gone. */
-static void tunnel_free(struct http_tunnel *t, bool orderly)
-{
-	for (size_t i = 0; i < 2; i++) {
-		stream_set_patience(t->ends[i], LIMIT_HTTP_STALL_US);
-		(orderly ? stream_close_after_flush : stream_break_off)(t->ends[i]);
-	}
-	held_release(t->opener);
-	free(t);
-}
-
-static void tunnel_on_revoked(void *t) { tunnel_free(t, false); }
-
-/* Forward all input of end `from` to the other end. */
-static void tunnel_pump(struct http_tunnel *t, size_t from)
-{
-	struct stream *in = t->ends[from], *out = t->ends[1 - from];
-	struct buf *bytes = stream_in(in);
-	stream_write(out, bytes->data, bytes->len);
-	buf_drop(bytes, bytes->len);
-	stream_pause(in, stream_full(out));
-}
-
-static void tunnel_on_data(struct stream *s)
-{
-	struct http_tunnel *t = stream_arg(s);
-	tunnel_pump(t, tunnel_index(t, s));
-}
-
-static void tunnel_on_drained(struct stream *s)
-{
-	struct http_tunnel *t = stream_arg(s);
-	tunnel_pump(t, 1 - tunnel_index(t, s));
-}
-
-static void tunnel_on_eof(struct stream *s)
-{
-	struct http_tunnel *t = stream_arg(s);
-	size_t from = tunnel_index(t, s);
-	tunnel_pump(t, from);
-	t->ended[from] = true;
-	if (t->ended[1 - from])
-		tunnel_free(t, true);
-	else
-		stream_shutdown(t->ends[1 - from]);
-}
-
-static void tunnel_on_closed(struct stream *s, const struct err *e)
-{
-	struct http_tunnel *t = stream_arg(s);
-	tunnel_pump(t, tunnel_index(t, s));
-	tunnel_free(t, e->code == 0);
-}
-
-static const struct stream_events tunnel_events = {
-	.data = tunnel_on_data, .drained = tunnel_on_drained, .eof = tunnel_on_eof, .closed = tunnel_on_closed,
-};
-
-static void tunnel_start(struct http_req *opener, struct stream *client, struct stream *server)
-{
-	struct http_tunnel *t = xcalloc(1, sizeof(*t));
-	t->opener = opener;
-	held_keep(opener, tunnel_on_revoked, t);
-	t->ends[0] = client;
-	t->ends[1] = server;
-	for (size_t i = 0; i < 2; i++) {
-		stream_set(t->ends[i], &tunnel_events, t);
-		stream_guard_end(t->ends[i]);
-	}
-	for (size_t i = 0; i < 2; i++)
-		tunnel_pump(t, i);      /* bytes that arrived with the heads */
-}
 
 /* ---- Heads ---- */
 
@@ -277,7 +194,7 @@ static void proxy_upgrade(struct proxy *p, const struct http_answer *a)
 	struct http_req *r = MOVE(p->r);
 	struct stream *client = http_switch_protocols(r);
 	if (client)
-		tunnel_start(r, client, server);
+		http_tunnel_start(r, client, server);
 	else
 		stream_free(server);    /* the client had left before the call began */
 	proxy_free(p);

@@ -224,6 +224,15 @@ static bool permit_debugging(struct http_req *r, const char *container_id, bool 
 	return true;
 }
 
+bool rights_permit_terminal(struct http_req *r, const char *container_id)
+{
+	if (!permit_debugging(r, container_id, true) ||
+	    !rights_permit_action(r, ACTION_ATTACH_INPUT, user_of(outermost(r->arg, container_id))))
+		return false;
+	rights_recheck_container(r, str_of(container_id));
+	return true;
+}
+
 /* Another user than the task's needs a grant, except in an image for those who may change the app. */
 static bool permit_session_user(struct http_req *r, const char *container_id, const char *user)
 {

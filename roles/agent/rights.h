@@ -12,6 +12,8 @@
 /* For requests whose arg is the agent. False: r has been answered. */
 bool rights_permit_call(struct http_req *r, const mesos_v1_agent_Call *call);
 bool rights_permit_action(struct http_req *r, enum mesos_action action, const char *object);
+/* What a new terminal in the container needs, now and for as long as r lasts. */
+bool rights_permit_terminal(struct http_req *r, const char *container_id);
 /* Only asks --acls: the route's permission has asked for the grants. */
 bool rights_permit_path(struct http_req *r, struct str path);
 /* End r when its client loses the grants for a terminal in this container. */

@@ -16,6 +16,7 @@
 #include "roles/cli/commands/status.h"
 #include "roles/cli/commands/node.h"
 #include "roles/cli/config.h"
+#include "roles/cli/foreign_words.h"
 #include "roles/cli/help.h"
 #include "roles/cli/plugin.h"
 #include "roles/terminal/manual.h"
@@ -144,6 +145,8 @@ static int unknown(char *const *words, int known, const char *command)
 	for (int i = 0; i < known; i++)
 		buf_printf(&before, "%s ", words[i]);
 	const char *whole = with_other_word(buf_cstr(&before), command);
+	if (!whole)
+		whole = foreign_words_meant(words);
 	if (!whole && words[known] == command && words[known + 1])
 		whole = with_left_out(words, known + 2);
 	if (!whole && words[known] == command)

@@ -10,6 +10,7 @@
 
 #include "net/base/time.h"
 #include "roles/agent/executors.h"
+#include "roles/agent/api/port_forward.h"
 #include "roles/agent/rights.h"
 #include "roles/discovery/overlay_api.h"
 
@@ -147,5 +148,6 @@ const struct route agent_routes[] = {
 	ROW("/state.json", state_get, "agent:state",      "The same, by its old name"),
 	AGENT("/system/stats.json",       get_system,     "Load and memory of the machine"),
 	AGENT("/version",                 get_version,    "Version information"),
+	{ GET, "/forward/{container}/{port}", port_forward_get, "agent:apps", 0, "With Upgrade: tcp, connect to a port of a task" },
 	ROUTE_END_BELOW,
 };

@@ -4,8 +4,10 @@
 
 #include "roles/cli/marathon.h"
 #include "roles/cli/progress.h"
+#include "roles/cli/wide.h"
 
 #define APPS "/v2/apps"
+#define COLUMNS "<ID|MEM|CPUS|TASKS|HEALTH|DEPLOYMENT|WAITING|CONTAINER|~CMD"
 #define TASKS_COLUMN 3            /* of the list */
 #define HEALTH_COLUMN 4
 #define WAITING_COLUMN 6
@@ -337,9 +339,12 @@ static void add_row(struct table *t, const struct app_listing *l, yyjson_val *ap
 	health_text(app, &health);
 	deployment_text(l, id, &deployment);
 	command_text(app, &cmd);
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *waiting = json_bool(queue_find(l->queue, id), "delay.overdue", false) ? "True" : "False";
 	table_add(t, (const char *[]){ id, buf_cstr(&mem), buf_cstr(&cpus), buf_cstr(&tasks), buf_cstr(&health), buf_cstr(&deployment),
-				       waiting, json_str(app, "container.type", "mesos"), buf_cstr(&cmd) });
+				       waiting, json_str(app, "container.type", "mesos"), buf_cstr(&cmd),
+				       json_str(app, "container.docker.image", ""), wide_app_address(&a, app),
+				       wide_age_of_iso(&a, json_str(app, "versionInfo.lastConfigChangeAt", "")) });
 }
 
 /* Highlights an incomplete count such as "1/3". */
@@ -364,7 +369,7 @@ static int print_list(struct cli *c, yyjson_val *apps, struct err *e)
 	if (rc != 0)
 		return rc;
 	struct app_listing l = { .deployments = answer_json(&deployments), .queue = answer_json(&queue) };
-	struct table *t = table_new("<ID|MEM|CPUS|TASKS|HEALTH|DEPLOYMENT|WAITING|CONTAINER|~CMD");
+	struct table *t = table_new(c->flags.wide ? COLUMNS "|<IMAGE|<ADDRESS|<AGE" : COLUMNS);
 	table_colour(t, TASKS_COLUMN, count_colour);
 	table_colour(t, HEALTH_COLUMN, count_colour);
 	table_colour(t, WAITING_COLUMN, waiting_colour);
@@ -417,7 +422,11 @@ static const struct flag rebalance_flags[] = {
 	FLAG_TIMEOUT,
 	FLAG_END,
 };
-static const struct flag list_flags[] = { FLAG_JSON, FLAG_QUIET, FLAG_END };
+static const struct flag list_flags[] = {
+	FLAG_JSON, FLAG_QUIET,
+	{ "wide", FLAG_BOOL, FLAG_AT(wide), "false", 0, 0, NULL, "also show image, address and the age of the version" },
+	FLAG_END,
+};
 static const struct flag show_flags[] = {
 	{ "app-version", FLAG_STRING, FLAG_AT(app_version), NULL, 0, 0, NULL, "a version's timestamp, or -1 for the previous version" },
 	FLAG_END,

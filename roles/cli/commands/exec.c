@@ -8,6 +8,7 @@
 
 #include "net/protobuf/pb_json.h"
 #include "roles/cli/attached.h"
+#include "roles/cli/port_forward.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
 
@@ -167,6 +168,14 @@ static int cmd_attach(struct cli *c, struct err *e)
 	return rc;
 }
 
+static int cmd_forward(struct cli *c, struct err *e)
+{
+	AUTO_TASKS struct tasks t = { 0 };
+	const struct task_ref *task;
+	int rc = find_task(c, c->args[0], &t, &task, e);
+	return rc != 0 ? rc : port_forward_run(c, task, c->argc > 1 ? c->args[1] : NULL, e);
+}
+
 static const struct flag exec_flags[] = {
 	{ "interactive", FLAG_BOOL, FLAG_AT(interactive), "false", 0, 0, NULL, "pass standard input on to the command" },
 	{ "i", FLAG_BOOL, FLAG_AT(interactive), "false", 0, 0, NULL, NULL },
@@ -186,5 +195,6 @@ const struct command exec_commands[] = {
 	/* words         args                      min max           flags         fn          help */
 	{ "task attach", "<task>",                 1,  1,            attach_flags, cmd_attach, "Attach to a task's terminal; Ctrl-P Ctrl-Q detaches" },
 	{ "task exec",   "<task> <cmd> [<args>]",  2,  ARGS_COMMAND, exec_flags, cmd_exec, "Run a command in a task's container" },
+	{ "task port-forward", "<task> [<local:port>]", 1, 2,      NULL,       cmd_forward, "Reach a task's port at 127.0.0.1 of this machine" },
 	CMD_END,
 };

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "net/base/time.h"
+#include "roles/cli/wide.h"
 #include "roles/terminal/term.h"
 
 static enum colour colour_of(const char *severity)
@@ -13,27 +13,9 @@ static enum colour colour_of(const char *severity)
 	return cstr_eq(severity, "warning") ? COLOUR_YELLOW : COLOUR_DIM;
 }
 
-static void put_age(struct buf *out, const char *since)
-{
-	static const struct {
-		int64_t us;
-		const char *name;
-	} units[] = {{DAY, "days"}, {HOUR, "h"}, {MINUTE, "min"}, {SEC, "s"}};
-	int64_t since_us;
-	if (!time_parse_iso(str_of(since), &since_us))
-		return;
-	int64_t age_us = time_unix_us() - since_us;
-	for (size_t i = 0; i < ARRAY_LEN(units); i++) {
-		if (age_us >= 2 * units[i].us) {
-			buf_printf(out, " for %lld %s", (long long)(age_us / units[i].us),
-				   units[i].name);
-			return;
-		}
-	}
-}
-
 static void print_problem(yyjson_val *p)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf head = BUF_INIT;
 	bool coloured = term_coloured(STDOUT_FILENO);
 	const char *severity = json_str(p, "severity", "");
@@ -41,7 +23,7 @@ static void print_problem(yyjson_val *p)
 	term_paint(&head, coloured, colour_of(severity), padded);
 	term_paint(&head, coloured, COLOUR_BOLD, json_str(p, "object", ""));
 	buf_printf(&head, "  %s", json_str(p, "code", ""));
-	put_age(&head, json_str(p, "since", ""));
+	buf_printf(&head, " for %s", wide_age_of_iso(&a, json_str(p, "since", "")));
 	printf("%s%s\n", buf_cstr(&head), json_bool(p, "planned", false) ? " (planned work)" : "");
 	printf("%10s%s\n%10s-> %s\n\n", "", json_str(p, "cause", ""), "",
 	       json_str(p, "remedy", ""));

@@ -5,6 +5,7 @@
 
 #include "net/limits.h"
 #include "roles/cli/tasks.h"
+#include "roles/cli/wide.h"
 
 #define STATE_COLUMN 3
 
@@ -13,9 +14,22 @@
 /* `dcos task` has the columns of DC/OS 1.8, and `dcos task list` those of 2.x. */
 static const char columns_1[] = "<NAME|<HOST|USER|STATE|<ID", columns_2[] = "<NAME|<HOST|USER|STATE|<ID|<AGENT ID|<REGION|<ZONE";
 
-static void print_table(const struct tasks *t, bool more)
+#define COUNT_1 5
+#define COUNT_2 8
+#define WIDE_COLUMNS "|<HEALTH|<AGE|<IMAGE"
+
+static void fill_wide(struct arena *a, yyjson_val *task, const char *out[3])
 {
-	struct table *table = table_new(more ? columns_2 : columns_1);
+	yyjson_val *healthy = json_at(yyjson_arr_get_last(json_at(task, "statuses")), "healthy");
+	out[0] = !healthy ? "" : yyjson_is_true(healthy) ? "healthy" : "unhealthy";
+	out[1] = wide_age(a, (int64_t)json_num(task, "statuses.0.timestamp", 0) * SEC);
+	out[2] = json_str(task, "container.docker.image", json_str(task, "container.mesos.image.docker.name", ""));
+}
+
+static void print_table(const struct tasks *t, bool more, bool wide)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct table *table = table_new(arena_printf(&a, "%s%s", more ? columns_2 : columns_1, wide ? WIDE_COLUMNS : ""));
 	table_colour(table, STATE_COLUMN, cli_task_state_colour);
 	for (size_t i = 0; i < t->count; i++) {
 		const struct task_ref *r = &t->rows[i];
@@ -26,9 +40,12 @@ static void print_table(const struct tasks *t, bool more)
 			user = json_str(r->framework, "user", NULL);
 		char letter[2];
 		cli_task_state_letter(state, letter);
-		table_add(table, (const char *[]){ json_str(r->task, "name", ""), json_str(r->agent, "hostname", NULL),
+		const char *cells[COUNT_2 + 3] = { json_str(r->task, "name", ""), json_str(r->agent, "hostname", NULL),
 						   user, more ? state : letter, r->id, r->agent_id,
-						   json_str(domain, "region.name", NULL), json_str(domain, "zone.name", NULL) });
+						   json_str(domain, "region.name", NULL), json_str(domain, "zone.name", NULL) };
+		if (wide)
+			fill_wide(&a, r->task, cells + (more ? COUNT_2 : COUNT_1));
+		table_add(table, cells);
 	}
 	table_print(table);
 	table_free(table);
@@ -75,7 +92,7 @@ static int list(struct cli *c, bool more, struct err *e)
 	if (c->flags.agent_id)
 		only_of_agent(&t, c->flags.agent_id);
 	if (!c->flags.json && !c->flags.quiet) {
-		print_table(&t, more);
+		print_table(&t, more, c->flags.wide);
 		return 0;
 	}
 	struct json_list out = JSON_LIST_INIT;
@@ -161,6 +178,7 @@ static const struct flag list_flags[] = {
 	FLAG_QUIET,
 	FLAG_ALL,
 	FLAG_COMPLETED,
+	{ "wide", FLAG_BOOL, FLAG_AT(wide), "false", 0, 0, NULL, "also show health, age and image" },
 	{ "agent-id", FLAG_STRING, FLAG_AT(agent_id), NULL, 0, 0, NULL, "list only the tasks on this agent" },
 	FLAG_END,
 };

@@ -93,7 +93,8 @@ struct ask *ask_begin(struct http_req *r, const char *name, unsigned versions)
 		return NULL;
 	}
 	/* sent by DC/OS' `dcos package repo list` */
-	bool nothing = str_trim(r->body).len == 0 || str_eq(str_trim(r->body), STR("null"));
+	struct str line = str_trim(str_head(r->body, r->body.len - str_ends(r->body, STR("\n"))));
+	bool nothing = line.len == 0 || str_eq(line, STR("null"));
 	if (json_parse_in(&r->arena, nothing ? STR("{}") : r->body, &q->body, &e) != 0)
 		ask_fail(r, COSMOS_JSON_PARSING, NULL, "Unable to parse the string as a JSON value: %s", e.text);
 	else if (!yyjson_is_obj(q->body))

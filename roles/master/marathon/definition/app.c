@@ -774,6 +774,9 @@ yyjson_mut_val *app_complete(yyjson_mut_doc *doc, yyjson_mut_val *app, const str
 	if (length(get(app, "networks")) == 0)
 		set_network(doc, app, "host", NULL);
 	app_name_networks(doc, get(app, "networks"));
+	if (cstr_eq(network_mode(app), "host") && length(get(get(app, "container"), "portMappings")) > 0)
+		fault_warn(f, "container.portMappings have no effect in the host's network; add "
+			   "\"networks\": [{\"mode\": \"container/bridge\"}]");
 	default_ports(doc, app);
 	default_health_ports(doc, app);
 	default_strategies(doc, app);

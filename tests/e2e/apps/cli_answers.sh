@@ -1,0 +1,50 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The commands with which a user of Docker looks at a service, and reaches it.
+. tests/lib/e2e.sh
+
+e2e_cluster=1
+start_cluster --agents 1 --public-agents 0 >/dev/null
+app() { jq -n "{id: \"$1\", cpus: 0.2, mem: 64} + $2"; }
+mapped='{container: {type: "MESOS", portMappings: [{containerPort: 8000, labels: {VIP_0: "/shop/web:80"}}]}}'
+fails() { # PATTERN COMMAND...
+	not "${@:2}" 2>"$WORK/said"
+	grep -- "$1" "$WORK/said"
+}
+
+test_port_mappings_without_a_network_get_a_warning() {
+	app /plain "$mapped + {cmd: \"exec sleep 100000\"}" | dcos marathon app add 2>&1 | grep container/bridge
+}
+
+test_wide_lists_add_columns() {
+	app /shop/web "$mapped"' + {networks: [{mode: "container/bridge"}], healthChecks: [{path: "/"}],
+		cmd: "seq 500000 >big; exec /usr/bin/python3 -m http.server 8000 >&2"}' | dcos marathon app add --wait
+	dcos marathon app list --wide | grep "shopweb.marathon.l4lb.thisdcos.directory:80  *[0-9]"
+	dcos task --wide | grep "shop_web.* healthy  *[0-9]"
+}
+
+test_words_of_docker_suggest_ours() {
+	fails "dcos task --wide" dcos ps
+	fails "instances=N" dcos app scale web 3
+}
+
+test_a_body_of_null_as_go_writes_it_lists_the_repositories() {
+	type="application/vnd.dcos.package.repository.list-%s+json;charset=utf-8;version=v1"
+	curl -sSf -H "Content-Type: ${type/\%s/request}" -H "Accept: ${type/\%s/response}" \
+		--data-binary $'null\n' http://192.168.65.90/package/repository/list
+}
+
+test_a_port_is_forwarded_for_those_who_may_open_a_terminal() {
+	dcos security enable strict
+	fails "was not given port 5051" dcos task port-forward plain 0:5051
+	dcos security org users create --password secret-eve eve
+	dcos security org users grant eve /shop read
+	DCOS_DIR=$WORK/eve dcos cluster setup --no-check --username eve --password secret-eve https://192.168.65.90
+	DCOS_DIR=$WORK/eve fails "not authorized" timeout 30 dcos task port-forward /shop/web
+	dcos task port-forward /shop/web 18000: &
+	trap 'kill $!' EXIT
+	eventually 10 curl -sSf -o "$WORK/big" 127.0.0.1:18000/big
+	seq 500000 | cmp - "$WORK/big"
+}
+
+run_tests
