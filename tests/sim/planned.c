@@ -178,7 +178,8 @@ static void lead(struct planned *s)
 	must(s, count_ready(s) >= MIN(before, minimum(&s->spec)), "planned work took it below its minimum");
 	for (int64_t k = 0; k < out.restore + out.launch; k++)
 		launch(s, k < out.restore ? &s->good : &s->spec);
-	check_trial(s);
+	if (out.launch > 0) /* a cancelled drain may leave a canary beside its replacement */
+		check_trial(s);
 	s->done = out.done;
 	s->deploying &= !out.done;
 	if (out.done)

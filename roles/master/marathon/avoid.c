@@ -1,8 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/marathon/avoid.h"
 
-static void report_culprit(struct master *m, const struct strikes *s, const char *id)
+void avoid_forget_mended(struct master *m, struct strikes *s)
 {
+	struct agent_standing agent;
+	for (size_t i = s->count; i-- > 0;)
+		if (mesos_standing(m->mesos, s->rows[i].agent_id, &agent) &&
+		    agent.reactivated_us > s->rows[i].last_us)
+			strikes_drop(s, &s->rows[i]);
+}
+
+static void report_culprit(struct master *m, struct strikes *s, const char *id)
+{
+	avoid_forget_mended(m, s);
 	int64_t now = loop_unix_us(m->node.loop);
 	const struct strike *row = strikes_culprit(s, now);
 	if (row)

@@ -11,3 +11,5 @@
 void avoid_note_failure(struct master *m, struct strikes *s, const char *id, const char *agent_id,
 			const mesos_v1_TaskStatus *status);
 void avoid_note_start(struct master *m, struct strikes *s, const char *id, const char *agent_id);
+/* Forgets failures on agents that were reactivated since. */
+void avoid_forget_mended(struct master *m, struct strikes *s);

@@ -10,6 +10,7 @@
 #include "roles/master/marathon/offers.h"
 
 #include "net/base/log.h"
+#include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/calls.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/groups.h"
@@ -342,6 +343,7 @@ static struct seeker seeker_of(struct launch *l, const struct spots *all, struct
 	};
 	for (size_t i = 0; i < app->instance_count; i++)
 		k.replaces |= instance_ready(app->instances[i]) && !instance_stays(app->instances[i], s);
+	avoid_forget_mended(l->ma->master, &app->strikes);
 	spread_mind(k.spread, s == app->spec ? &app->strikes : &app->fallback.strikes, loop_unix_us(l->ma->loop));
 	return k;
 }

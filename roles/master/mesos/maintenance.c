@@ -37,6 +37,7 @@ static struct agent_standing standing_of(const struct mesos *ms, const struct ag
 		.deactivated = a->life.deactivated || a->leaving,
 		.draining = a->life.drain == mesos_v1_DrainState_DRAINING,
 		.drained = a->life.drain == mesos_v1_DrainState_DRAINED,
+		.reactivated_us = a->reactivated_us,
 		.avoided = a->avoided.until_us > loop_now_us(ms->loop),
 		.since_us = a->life.drain_us,
 	};

@@ -24,6 +24,7 @@ struct agent_standing {
 	bool connected, deactivated, draining, drained;
 	bool in_window;   /* its maintenance window is open or about to open */
 	bool avoided;     /* tasks that start elsewhere have failed there */
+	int64_t reactivated_us; /* wall clock; earlier failures no longer count */
 	int64_t since_us; /* wall clock: when it became draining or in_window */
 };
 /* Returns false, with *out zeroed, for an unknown agent. */

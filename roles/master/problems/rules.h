@@ -34,7 +34,9 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(NODE_LOST,         "node-lost",          NODE,    "answers",  CRITICAL, 5 * SEC,  "check that the machine is up; if it is gone for good, run `dcos node decommission {}`") \
 	X(NODE_DISCONNECTED, "node-disconnected",  NODE,    "answers",  WARNING,  30 * SEC, "run `dcos-node doctor` on it") \
 	X(NODE_DRAINED,      "node-drained",       NODE,    "drained",  NOTICE,   0,        "when the work on it is done, run `dcos node reactivate {}`") \
-	X(NODE_AVOIDED,      "node-avoided",       NODE,    "launches", WARNING,  5 * SEC,  "run `dcos-node doctor` on it; it is tried again within five minutes") \
+	X(NODE_AVOIDED,      "node-avoided",       NODE,    "launches", WARNING,  5 * SEC,  "run `dcos-node doctor` on it; once it is mended, `dcos node reactivate {}`") \
+	X(DISK_FILLING,      "disk-filling",       NODE,    "disk",     WARNING,  0,        "free space on it: `dcos-node help recovery-disk`") \
+	X(DISK_FULL,         "disk-full",          NODE,    "disk",     CRITICAL, 0,        "free space on it: `dcos-node help recovery-disk`") \
 	X(REBOOT_STOPPED,    "reboot-stopped",     NODE,    "reboot",   WARNING,  0,        "fix that and repeat `dcos node reboot`, or run `dcos node reboot cancel`") \
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
 	X(PORTS_OPEN,        "ports-open",         CLUSTER, "login",    NOTICE,   0,        "run `dcos security enable strict`, or keep these ports behind a firewall") \

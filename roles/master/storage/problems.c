@@ -4,6 +4,7 @@
 #include "roles/terminal/amounts.h"
 
 #define OVERDUE_US    (6 * HOUR)
+#define AMPLE_BYTES (20 * GIB) /* free, on a disk of any size */
 #define LOW_DISK_PART 10 /* a disk is short when less than this part of it is free */
 
 static void check_volume(struct storage *s, struct problem_list *l, const volume_Volume *v)
@@ -21,6 +22,19 @@ static void check_volume(struct storage *s, struct problem_list *l, const volume
 	else if (v->state == volume_Volume_State_UNKNOWN && !v->empty)
 		problems_add(l, PROBLEM_VOLUME_UNKNOWN, v->id,
 			     "%s has a copy of %s that is not in use", v->node, v->name);
+}
+
+static void check_disk(struct storage *s, struct problem_list *l, const char *agent_id,
+		       const volume_Report *report)
+{
+	const char *host, *ip;
+	int64_t low = MIN(report->total_bytes / LOW_DISK_PART, (int64_t)AMPLE_BYTES);
+	if (report->free_bytes >= low || !mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
+		return;
+	bool full = report->free_bytes < low / LOW_DISK_PART;
+	problems_add(l, full ? PROBLEM_DISK_FULL : PROBLEM_DISK_FILLING, host,
+		     "its disk has %s of %s free", amounts_bytes(&l->arena, report->free_bytes),
+		     amounts_bytes(&l->arena, report->total_bytes));
 }
 
 static void check_trash(struct storage *s, struct problem_list *l, const char *agent_id,
@@ -72,7 +86,10 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 	volume_Overview backups = inventory_backups(s, &a);
 	volume_each(&all, v)
 		check_volume(s, l, v);
-	map_each(&s->index.reports, row)
-		check_trash(s, l, row->key, &((const struct agent_volumes *)row->value)->report);
+	map_each(&s->index.reports, row) {
+		const struct agent_volumes *agent = row->value;
+		check_disk(s, l, row->key, &agent->report);
+		check_trash(s, l, row->key, &agent->report);
+	}
 	check_backups(l, &backups, &all);
 }

@@ -16,10 +16,14 @@ has_ended() {
 	grep -E '^Done|stopped' "$WORK/progress"
 }
 
+ask_at() { curl -fsS -m 20 --connect-timeout 2 -o /dev/null -H 'Host: shop.test' "http://$(public_ip "$1")/endpoint0"; }
+
 # Like a browser, it tries the other address only if the first takes no connection.
 ask() {
-	curl -fsS -m 20 --connect-timeout 2 -o /dev/null --resolve "shop.test:80:$(public_ip s1),$(public_ip s2)" \
-		http://shop.test/endpoint0
+	local error
+	error=$(ask_at s1 2>&1) && return
+	[[ $error == *'Failed to connect'* ]] || echo "$error" >&2
+	ask_at s2
 }
 
 visit() {

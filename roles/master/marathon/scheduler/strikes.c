@@ -19,7 +19,7 @@ static struct strike *row_of(const struct strikes *s, const char *agent_id)
 	return NULL;
 }
 
-static void drop(struct strikes *s, struct strike *row)
+void strikes_drop(struct strikes *s, struct strike *row)
 {
 	free(row->agent_id);
 	free(row->launch_error);
@@ -42,7 +42,7 @@ void strikes_fail(struct strikes *s, const char *agent_id, const char *launch_er
 {
 	for (size_t i = s->count; i-- > 0;)
 		if (!is_recent(&s->rows[i], now_us))
-			drop(s, &s->rows[i]);
+			strikes_drop(s, &s->rows[i]);
 	for (size_t i = 0; i < ARRAY_LEN(s->works); i++)
 		if (cstr_eq(s->works[i], agent_id))
 			free(MOVE(s->works[i]));
@@ -65,7 +65,7 @@ void strikes_work(struct strikes *s, const char *agent_id)
 {
 	struct strike *row = row_of(s, agent_id);
 	if (row && row->launch_error) /* a program that crashed there may still crash again */
-		drop(s, row);
+		strikes_drop(s, row);
 	if (cstr_eq(s->works[0], agent_id) || cstr_eq(s->works[1], agent_id))
 		return;
 	if (s->works[0]) {

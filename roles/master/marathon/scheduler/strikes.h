@@ -27,6 +27,7 @@ struct strikes {
 };
 
 void strikes_fini(struct strikes *s);
+void strikes_drop(struct strikes *s, struct strike *row); /* the last row takes its place */
 void strikes_fail(struct strikes *s, const char *agent_id, const char *launch_error,
 		  int64_t now_us);
 void strikes_work(struct strikes *s, const char *agent_id);

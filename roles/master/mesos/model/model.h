@@ -125,6 +125,7 @@ struct agent {
 	struct deadline drained;               /* ends the wait for acknowledgements when draining */
 	struct deadline patience;              /* ends the time that a drain gives jobs */
 	struct { int64_t until_us; char *witness, *cause; } avoided;      /* mesos_avoid; owned */
+	int64_t reactivated_us;          /* wall clock; 0: not under this leader */
 	struct list removal_link;              /* model.removals: queued to be marked unreachable */
 	const mesos_v1_Unavailability *unavailability;    /* in model.maintenance; NULL if not scheduled */
 	struct list inverse;                   /* struct inverse, owned: one per asked framework */
