@@ -9,6 +9,8 @@
  * never inside a function that the owner called, and runs the owner's callbacks in a fixed order: opened, data,
  * eof, drained, closed. Writes are flushed by a hook, so one loop iteration's output is sent together. Empty buffers hold
  * no memory. Each end of an in-memory pair writes into the other's `in`.
+ *
+ * Streams to clients, which may be slow, lower their watermarks as net/budget.h says.
  */
 #include "net/stream.h"
 
@@ -17,6 +19,7 @@
 #include <poll.h>
 #include <sys/ioctl.h>
 
+#include "net/budget.h"
 #include "net/limits.h"
 #include "net/stream_end.h"
 #include "net/tls/conn.h"
@@ -27,6 +30,8 @@ enum { DUE_OPENED = 1, DUE_DATA = 2, DUE_EOF = 4, DUE_DRAINED = 8, DUE_CLOSED = 
 #define READ_BYTES ((size_t)(16 * KIB))
 #define READS_A_TURN 8                   /* then yield to other connections */
 #define BULK_A_TURN ((size_t)(64 * KIB)) /* bytes per iteration of a bulk stream */
+#define HANDSHAKE_BYTES ((size_t)(48 * KIB))     /* the memory of one */
+#define UNSENT_MIN_BYTES ((size_t)(8 * KIB))
 #define HANDSHAKE_US (10 * SEC)
 #define LINGER_US (5 * SEC)              /* an orphan waits this long for the peer to close */
 #define RESET_LOOK_US (20 * MSEC)        /* no event tells that the kernel has delivered everything */
@@ -58,6 +63,10 @@ struct stream {
 	bool guarded;                    /* closing the socket resets the connection */
 	bool blocked;                    /* the send buffer is full */
 	bool io_swapped;                 /* a TLS read needs to write, or vice versa */
+	bool slow;                       /* it has been full */
+	bool counted;                    /* among BUDGET_WRITERS */
+	size_t high_bytes;               /* the high watermark; the low one is in proportion */
+	size_t unsent_max;               /* the socket's TCP_NOTSENT_LOWAT; 0: not set */
 	struct buf in, out;
 	size_t out_done;                 /* bytes of `out` already written */
 	uint64_t sent_bytes;             /* given to the kernel */
@@ -197,6 +206,79 @@ static void stream_follow(struct stream *s)
 	stream_look_later(s, 0);
 }
 
+/* ---- The budget ---- */
+
+static void stream_count(struct stream *s, bool waits)
+{
+	if (s->counted != waits)
+		budget_count(BUDGET_WRITERS, waits);
+	s->counted = waits;
+}
+
+/* The only place where the watermark moves, so an owner that saw a full stream always gets `drained`. */
+static void stream_weigh(struct stream *s)
+{
+	s->was_full |= stream_full(s);
+	if (!budget_is_limited() && !s->in_memory && s->patience_us == 0)
+		return;
+	stream_count(s, stream_backlog(s) > 0);
+	s->high_bytes = budget_share(BUDGET_WRITERS) - budget_is_limited();      /* one read fills it */
+	s->was_full |= stream_full(s);
+}
+
+/* The peer has taken some output. */
+static void stream_eased(struct stream *s)
+{
+	if (stream_backlog(s) == 0)
+		stream_count(s, false);
+	if (!s->was_full || stream_backlog(s) >= s->high_bytes / (LIMIT_STREAM_HIGH_BYTES / LIMIT_STREAM_LOW_BYTES))
+		return;
+	s->was_full = false;
+	stream_due(s, DUE_DRAINED);
+}
+
+/* Bytes that must wait move out of a large spare buffer. */
+static void stream_shrink(struct stream *s, struct buf *b)
+{
+	struct buf exact = { .max = b->max };
+	if (b->cap <= b->len + b->len / 2 + KIB || b->len > 4 * READ_BYTES || !buf_ok(b) || !budget_is_crowded())
+		return;
+	(void)buf_str(&exact, buf_view(b));
+	loop_spare_give(s->loop, b);
+	*b = exact;
+}
+
+/*
+ * Whether to write now, rather than wait until the socket is writable. The kernel would take
+ * megabytes, which count against a memory limit. And a TLS record that it refuses keeps a buffer of
+ * the largest size.
+ */
+static bool stream_kernel_has_room(struct stream *s)
+{
+	if (!budget_is_limited() || s->sent_bytes + stream_backlog(s) <= UNSENT_MIN_BYTES)
+		return true;
+	const int most = (int)MAX(s->high_bytes, UNSENT_MIN_BYTES);
+	struct pollfd room = { .fd = s->fd, .events = POLLOUT };
+	if (s->unsent_max == 0 || (s->unsent_max != (size_t)most && stream_backlog(s) > 2 * KIB)) {
+		(void)setsockopt(s->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &most, sizeof most);
+		s->unsent_max = (size_t)most;
+	}
+	/* Without asking, small writes also fill the socket's last packet, beyond the limit. */
+	s->slow |= s->was_full;
+	return !s->slow || !budget_is_crowded() || poll(&room, 1, 0) != 0;
+}
+
+/* The last resort against the memory limit. Returns false after cutting off a client. */
+static bool stream_afford(struct stream *s, size_t bytes)
+{
+	struct err e;
+	if (budget_level(bytes) != BUDGET_SPENT || s->target)
+		return true;
+	(void)err_set(&e, E_BUSY, "this process is out of memory");
+	stream_break(s, &e);
+	return false;
+}
+
 /* ---- Moving bytes ---- */
 
 enum stream_io { IO_DONE, IO_WAIT, IO_END, IO_BROKEN };
@@ -260,10 +342,14 @@ static enum stream_io stream_write_some(struct stream *s, const void *data, size
 
 static void stream_read(struct stream *s)
 {
+	const size_t share = budget_is_limited() ? budget_share(BUDGET_WRITERS) : SIZE_MAX;
+	const size_t size = s->tls ? READ_BYTES : MIN(share, READ_BYTES), had = s->in.len;
+	if (!stream_afford(s, size))
+		return;
 	loop_spare_take(s->loop, &s->in);
-	for (int i = 0; i < READS_A_TURN; i++) {
+	for (int i = 0; i < READS_A_TURN && s->in.len - had < share; i++) {
 		size_t len = 0;
-		uint8_t *room = buf_room(&s->in, READ_BYTES);
+		uint8_t *room = buf_room(&s->in, size);
 		if (!room) {
 			struct err e;
 			(void)err_set(&e, E_TOOBIG,
@@ -272,11 +358,11 @@ static void stream_read(struct stream *s)
 			stream_break(s, &e);
 			return;
 		}
-		enum stream_io io = stream_read_some(s, room, READ_BYTES, &len);
+		enum stream_io io = stream_read_some(s, room, size, &len);
 		if (io == IO_DONE) {
 			buf_grew(&s->in, len);
 			s->due |= DUE_DATA;
-			if (len < READ_BYTES && !s->tls)
+			if (len < size && !s->tls)
 				break;
 			continue;
 		}
@@ -323,7 +409,8 @@ static void stream_flush(struct stream *s)
 	s->blocked = false;
 	while (s->out_done < s->out.len && !s->blocked) {
 		size_t len = 0;
-		enum stream_io io = stream_write_some(s, s->out.data + s->out_done, MIN(s->out.len - s->out_done, left), &len);
+		enum stream_io io = !stream_kernel_has_room(s) ? IO_WAIT
+			: stream_write_some(s, s->out.data + s->out_done, MIN(s->out.len - s->out_done, left), &len);
 		if (io != IO_DONE) {
 			s->blocked = io == IO_WAIT && !s->io_swapped;
 			break;
@@ -344,10 +431,9 @@ static void stream_flush(struct stream *s)
 		buf_drop(&s->out, s->out_done);
 		s->out_done = 0;
 	}
-	if (s->was_full && stream_backlog(s) < LIMIT_STREAM_LOW_BYTES) {
-		s->was_full = false;
-		stream_due(s, DUE_DRAINED);
-	}
+	if (s->out.len > 0)
+		stream_shrink(s, &s->out);
+	stream_eased(s);
 	if (s->shutting && !s->shut && s->out.len == 0)
 		stream_finish(s);
 	if (s->blocked)
@@ -375,7 +461,7 @@ static void pair_kick(struct stream *s)
 		stream_break(s, &e);
 		return;
 	}
-	s->was_full |= s->other->in.len > LIMIT_STREAM_HIGH_BYTES;
+	stream_weigh(s);
 	if (s->other->in.len > 0)
 		stream_due(s->other, DUE_DATA);
 }
@@ -383,11 +469,8 @@ static void pair_kick(struct stream *s)
 /* Let the other end resume writing if the owner has consumed enough. */
 static void pair_taken(struct stream *s)
 {
-	struct stream *from = s->other;
-	if (!from || !from->was_full || s->in.len >= LIMIT_STREAM_LOW_BYTES)
-		return;
-	from->was_full = false;
-	stream_due(from, DUE_DRAINED);
+	if (s->other)
+		stream_eased(s->other);
 }
 
 static void pair_shutdown(struct stream *s)
@@ -445,6 +528,8 @@ static void stream_opened(struct stream *s, bool tell)
 static void stream_handshake(struct stream *s)
 {
 	struct err e;
+	if (!stream_afford(s, HANDSHAKE_BYTES))
+		return;
 	enum tls_io io = tls_handshake(s->tls, &e);
 	s->blocked = io == TLS_WANT_WRITE;
 	if (io == TLS_OK)
@@ -517,6 +602,9 @@ static void stream_on_fd(struct loop_fd *w, int events)
 static void stream_destroy(struct stream *s)
 {
 	free(s->server_name);
+	if (s->target)
+		budget_count(BUDGET_SOURCES, false);
+	stream_count(s, false);
 	free(s->target);
 	free(s->err);
 	buf_fini(&s->in);
@@ -580,6 +668,8 @@ static void stream_on_notify(struct loop_defer *d)
 		pair_taken(s);
 	if (s->in.len == 0)
 		loop_spare_give(s->loop, &s->in);
+	else if (s->paused)
+		stream_shrink(s, &s->in);
 	stream_watch_update(s);
 }
 
@@ -592,6 +682,7 @@ static struct stream *stream_new(struct loop *l, const struct stream_events *ev,
 	s->ev = ev;
 	s->arg = arg;
 	s->fd = -1;
+	s->high_bytes = LIMIT_STREAM_HIGH_BYTES;
 	buf_init(&s->in, LIMIT_STREAM_IN_BYTES);
 	buf_init(&s->out, BUF_MAX_DEFAULT);
 	return s;
@@ -618,6 +709,7 @@ struct stream *stream_connect(struct loop *l, const struct sock_addr *a, struct 
 	char target[SOCK_ADDR_TEXT];
 	sock_addr_text(a, target);
 	s->target = xstrdup(target);
+	budget_count(BUDGET_SOURCES, true);
 	s->tls_ctx = tls;
 	s->server_name = server_name ? xstrdup(server_name) : NULL;
 	if (sock_connect(a, &s->fd, &e) != 0) {
@@ -706,8 +798,7 @@ void stream_kick(struct stream *s)
 		pair_kick(s);
 		return;
 	}
-	if (stream_backlog(s) > LIMIT_STREAM_HIGH_BYTES)
-		s->was_full = true;
+	stream_weigh(s);
 	if (s->state == STREAM_OPEN && !list_linked(&s->flush.link))
 		loop_hook_add(s->loop, &s->flush, stream_on_flush);
 }
@@ -846,7 +937,7 @@ struct buf *stream_out(struct stream *s)
 	return out;
 }
 size_t stream_backlog(const struct stream *s) { return s->other ? s->other->in.len : s->out.len - s->out_done; }
-bool stream_full(const struct stream *s) { return stream_backlog(s) > LIMIT_STREAM_HIGH_BYTES; }
+bool stream_full(const struct stream *s) { return stream_backlog(s) > s->high_bytes; }
 int stream_fd(const struct stream *s) { return s->fd; }
 struct tls_conn *stream_tls(const struct stream *s) { return s->tls; }
 struct loop *stream_loop(const struct stream *s) { return s->loop; }

@@ -6,6 +6,9 @@
  *
  * If both messages were complete, the pair is reused for the next request, as with HTTP/1.1
  * keep-alive.
+ *
+ * A started request costs a hundred times more than its head. So when the process has many, a
+ * connection's further requests are queued while it has enough to keep its client busy.
  */
 #include "net/http/h2.h"
 
@@ -15,6 +18,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include "net/base/list.h"
+#include "net/budget.h"
 #include "net/http/http.h"
 #include "net/http/parser.h"
 #include "net/limits.h"
@@ -22,7 +26,13 @@
 
 #define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 #define WINDOW_BYTES (128 * 1024)        /* flow-control window: unconsumed body bytes per stream */
-#define CONNECTION_WINDOW_BYTES (1024 * 1024)
+#define WINDOW_MAX_BYTES (8 * 1024 * 1024)
+#define WINDOW_GROWS_US SEC              /* a window that is used up faster limits its sender */
+#define CONNECTION_WINDOW_BYTES (2 * WINDOW_MAX_BYTES)   /* given back at once, so it bounds nothing */
+#define STARTED_BYTES (512 * 1024)       /* of the budget, for each request that starts without waiting */
+#define STARTED_FEW 2                    /* per connection, beyond those */
+#define STARTED_SILENT 6                 /* with those that have nothing to send, if memory is short */
+#define YOUNG_US SEC                     /* a request that is silent for longer may be a long poll */
 #define IDLE_MAX 16                      /* exchanges kept between requests */
 #define KEPT_BYTES 4096                  /* buffer size that an idle exchange may keep */
 #define UNWANTED_US SEC                  /* for the peer to end a stream that nobody reads any more */
@@ -42,6 +52,10 @@ struct h2_exchange {
 	int status;
 	struct buf fields, cookies;      /* the head being received */
 	size_t held_bytes;               /* body bytes not yet returned to the sender's window */
+	size_t grown_bytes;              /* by which the window has grown; reserved in the budget */
+	size_t round_bytes;              /* consumed since round_us */
+	int64_t round_us;
+	bool queued;                     /* a request without a body: it is in `body`, and has no pair yet */
 	bool began, chunked, has_length, came;
 	bool may_trail;                  /* the head suggests that trailers follow */
 
@@ -50,6 +64,7 @@ struct h2_exchange {
 	struct buf body;
 	size_t body_done;                /* sent already */
 	struct http_headers trailers;
+	bool sized;                      /* a response with a Content-Length */
 	bool head_sent, waits, whole, is_head, keep_alive;
 	bool ended;                      /* the other end has shut down, so the pair cannot be reused */
 	bool broken;                     /* the message is incomplete: a reset follows the rest of `body` */
@@ -65,7 +80,8 @@ struct h2 {
 	const struct h2_events *ev;      /* NULL after h2_leave */
 	void *arg;
 	struct list exchanges, idle;
-	size_t count, idle_count;
+	size_t count, idle_count, queued_count;
+	struct loop_timer queue;         /* runs while requests are queued */
 	uint32_t assumed_streams;        /* the server's limit, until its SETTINGS arrive */
 	int64_t idle_us, idle_since_us, stall_us;
 	int64_t window_used_us;          /* when the connection's window last let a DATA frame out */
@@ -79,6 +95,15 @@ struct h2 {
 /* ---- exchanges ---- */
 
 static const struct stream_events end_events;
+static _Thread_local size_t pairs_served;        /* by all connections */
+
+static size_t pairs_ample(void) { return budget_bytes() / STARTED_BYTES; }
+
+static struct stream *take_end(struct h2_exchange *s)
+{
+	pairs_served -= s->h->server && s->end;
+	return MOVE(s->end);
+}
 
 static struct h2_exchange *exchange_new(struct h2 *h)
 {
@@ -99,8 +124,10 @@ static void exchange_free(struct h2_exchange *s)
 	*(s->id >= 0 ? &s->h->count : &s->h->idle_count) -= 1;
 	list_remove(&s->link);
 	if (s->end && s->came && (s->whole || !s->h->server))
-		stream_close_after_flush(MOVE(s->end));
-	stream_free(s->end);                     /* breaks the pair if a message is incomplete */
+		stream_close_after_flush(take_end(s));
+	s->h->queued_count -= s->queued;
+	budget_release(s->grown_bytes);
+	stream_free(take_end(s));                /* breaks the pair if a message is incomplete */
 	http_parser_fini(&s->parser);
 	arena_fini(&s->arena);
 	buf_fini(&s->fields);
@@ -122,7 +149,8 @@ static void exchange_rest(struct h2_exchange *s)
 {
 	struct h2 *h = s->h;
 	bool reusable = h->server && s->keep_alive && s->came && s->whole && s->end && !s->ended;
-	if (!reusable || stream_backlog(s->end) > 0 || h->idle_count == IDLE_MAX) {
+	if (!reusable || stream_backlog(s->end) > 0 || s->grown_bytes > 0 || h->idle_count == IDLE_MAX || h->queued_count > 0 ||
+	    pairs_served > 4 * pairs_ample()) {
 		exchange_free(s);
 		return;
 	}
@@ -158,6 +186,8 @@ static void give(struct h2_exchange *s, struct str bytes)
 {
 	if (s->end)
 		stream_write(s->end, bytes.p, bytes.len);
+	else if (s->queued)
+		(void)buf_str(&s->body, bytes);
 }
 
 static void end_head(struct h2_exchange *s)
@@ -235,6 +265,12 @@ static void on_head(struct h2_exchange *s, bool last)
 	} else if (s->h->server) {
 		s->began = true;
 		give_request(s, last);
+		if (s->queued) {
+			buf_fini(&s->fields);
+			buf_fini(&s->cookies);
+			arena_fini(&s->arena);
+			s->method = s->path = s->authority = NULL;
+		}
 	} else {
 		give_answer(s, last);
 	}
@@ -255,21 +291,72 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *f, void *arg 
 
 static void watch_stall(struct h2 *h);
 
+static void start_request(struct h2_exchange *s)
+{
+	struct h2 *h = s->h;
+	struct stream *client;
+	s->end = stream_pair(h->loop, false, &end_events, s, &client);
+	s->moved_us = loop_now_us(h->loop);
+	pairs_served++;
+	if (h->ev)
+		h->ev->request(h->arg, client);
+	else
+		stream_free(client);
+}
+
+static bool starts_at_once(void) { return pairs_served < pairs_ample() && budget_level(0) == BUDGET_AMPLE; }
+
+/* Whether the response uses the connection, or soon will. The client may have paused it. */
+static bool is_moving(const struct h2_exchange *s)
+{
+	const int64_t now_us = loop_now_us(s->h->loop);
+	if (s->body.len > 0)
+		return nghttp2_session_get_stream_remote_window_size(s->h->session, s->id) > 0;
+	/* Without a length it may be a stream of events, which is never silent for long. */
+	bool ends = !s->head_sent || s->sized;
+	return ends && now_us - s->moved_us < YOUNG_US;
+}
+
+/* Start queued requests in order, as far as there is room. */
+static void start_queued(struct h2 *h)
+{
+	const bool scarce = pairs_served > 8 * pairs_ample() || budget_level(0) != BUDGET_AMPLE;
+	size_t moving = 0;
+	list_each(&h->exchanges, it) {
+		struct h2_exchange *s = list_entry(it, struct h2_exchange, link);
+		if (!s->queued) {
+			moving += is_moving(s);
+			continue;
+		}
+		bool enough = moving >= STARTED_FEW || (scarce && h->count - h->queued_count >= STARTED_SILENT);
+		if (!s->came || (enough && !starts_at_once()))
+			return;
+		s->queued = false;
+		h->queued_count--;
+		start_request(s);
+		give(s, buf_view(&s->body));
+		buf_fini(&s->body);
+		moving++;
+	}
+}
+
 static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *f, void *arg)
 {
 	struct h2 *h = arg;
-	struct stream *client;
 	if (!h->server || f->headers.cat != NGHTTP2_HCAT_REQUEST)
 		return 0;
+	if (budget_level(KEPT_BYTES) == BUDGET_SPENT) {
+		(void)nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, f->hd.stream_id, NGHTTP2_REFUSED_STREAM);
+		return 0;
+	}
 	struct h2_exchange *s = exchange_again(h);
 	if (!s) {
 		s = exchange_new(h);
-		s->end = stream_pair(h->loop, false, &end_events, s, &client);
 		http_parser_init(&s->parser, true, false);
-		if (h->ev)
-			h->ev->request(h->arg, client);
-		else
-			stream_free(client);
+		s->queued = (f->hd.flags & NGHTTP2_FLAG_END_STREAM) && !starts_at_once();
+		h->queued_count += s->queued;
+		if (!s->queued)
+			start_request(s);
 	}
 	s->id = f->hd.stream_id;
 	s->moved_us = loop_now_us(h->loop);
@@ -309,9 +396,28 @@ static int on_field(nghttp2_session *session, const nghttp2_frame *f, const uint
 	return buf_ok(&s->fields) && buf_ok(&s->cookies) && !arena_full(&s->arena) ? 0 : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 }
 
+/* A client sends one window per round trip. While that is all that limits it, it gets a larger one. */
+static void grow_window(struct h2_exchange *s)
+{
+	const size_t window = WINDOW_BYTES + s->grown_bytes, more = 3 * window;
+	const int64_t now_us = loop_now_us(s->h->loop);
+	if (s->round_bytes == 0)
+		s->round_us = now_us;
+	s->round_bytes += s->held_bytes;
+	if (s->round_bytes < window / 2)
+		return;
+	s->round_bytes = 0;
+	if (window >= WINDOW_MAX_BYTES || now_us - s->round_us > WINDOW_GROWS_US / 2 || !budget_reserve(more))
+		return;
+	s->grown_bytes += more;
+	(void)nghttp2_session_set_local_window_size(s->h->session, NGHTTP2_FLAG_NONE, s->id, (int32_t)(window + more));
+}
+
 /* Return the consumed bytes to the sender's flow-control window. */
 static void release(struct h2_exchange *s)
 {
+	if (s->h->server)
+		grow_window(s);
 	(void)nghttp2_session_consume_stream(s->h->session, s->id, s->held_bytes);
 	s->held_bytes = 0;
 }
@@ -377,6 +483,11 @@ static size_t put_fields(struct arena *a, const struct http_headers *from, nghtt
 	return count;
 }
 
+static bool body_full(const struct h2_exchange *s)
+{
+	return !s->ended && s->body.len - s->body_done > budget_share(BUDGET_WRITERS) / 4;
+}
+
 /* Supply the next piece of a body. Trailers are submitted with the last piece. */
 static nghttp2_ssize read_body(nghttp2_session *session, int32_t id, uint8_t *out, size_t size, uint32_t *flags, nghttp2_data_source *source,
 			       void *arg UNUSED)
@@ -393,10 +504,10 @@ static nghttp2_ssize read_body(nghttp2_session *session, int32_t id, uint8_t *ou
 		memcpy(out, s->body.data + s->body_done, n);
 	s->body_done += n;
 	if (s->body_done == s->body.len) {
-		buf_reset(&s->body);
+		(budget_is_crowded() ? buf_fini : buf_reset)(&s->body);
 		s->body_done = 0;
 	}
-	if (s->end && s->body.len - s->body_done < LIMIT_STREAM_LOW_BYTES)
+	if (s->end && !body_full(s))
 		stream_pause(s->end, false);
 	if (s->body.len > 0 || !s->whole)
 		return (nghttp2_ssize)n;
@@ -420,6 +531,7 @@ static void send_answer(struct h2_exchange *s, const struct http_head *head, str
 	rows[0] = nv_of(STR(":status"), str_of(arena_printf(a, "%d", status)));
 	size_t count = put_fields(a, &head->headers, rows, 1);
 	s->keep_alive = http_parser_keep_alive(&s->parser);
+	s->sized = http_parser_body_length(&s->parser) >= 0;
 	s->h->stall_us = MAX(s->h->stall_us, stream_patience_us(s->end));
 	stream_set_patience(s->h->net, s->h->stall_us);
 	s->moved_us = loop_now_us(s->h->loop);
@@ -489,8 +601,6 @@ static void sent_to_end(struct h2_exchange *s)
 	s->whole = true;
 }
 
-static bool body_full(const struct h2_exchange *s) { return !s->ended && s->body.len - s->body_done > LIMIT_STREAM_HIGH_BYTES; }
-
 /*
  * Parse the HTTP/1.1 written to the pair, while the body buffer has room. After the last byte, go on
  * even without room: the parser reports the end in a step of its own, and no further input would cause it.
@@ -540,6 +650,7 @@ static void h2_gone(struct h2 *h)
 }
 
 static void on_timer(struct loop_timer *t);
+static void on_queue(struct loop_timer *t);
 
 /*
  * Send pending frames. May free h. A client sends its GOAWAY only after the last response: some
@@ -553,6 +664,10 @@ static void go_on(struct h2 *h)
 		return;                          /* still connecting */
 	while (!stream_full(h->net) && (n = nghttp2_session_mem_send2(h->session, &bytes)) > 0)
 		stream_write(h->net, bytes, (size_t)n);
+	if (h->queued_count > 0)
+		start_queued(h);
+	if (h->queued_count > 0 && !loop_timer_active(&h->queue))
+		loop_timer_start_lazy(h->loop, &h->queue, YOUNG_US, on_queue);
 	if (n < 0 || (!nghttp2_session_want_read(h->session) && !nghttp2_session_want_write(h->session))) {
 		stream_close_after_flush(MOVE(h->net));
 		h2_gone(h);
@@ -563,6 +678,8 @@ static void go_on(struct h2 *h)
 		loop_timer_start_lazy(h->loop, &h->timer, h->idle_us, on_timer);
 	}
 }
+
+static void on_queue(struct loop_timer *t) { go_on(container_of(t, struct h2, queue)); }
 
 /* Send a GOAWAY after all queued frames, and leave their delivery to the stream. */
 static void say_goodbye(struct h2 *h)
@@ -582,7 +699,7 @@ static void on_timer(struct loop_timer *t)
 }
 
 /* Whether the client must act next. Otherwise the other end of the pair must, and it has timeouts. */
-static bool awaits_client(const struct h2_exchange *s) { return !s->end || s->whole || s->body.len > 0; }
+static bool awaits_client(const struct h2_exchange *s) { return s->queued ? !s->came : !s->end || s->whole || s->body.len > 0; }
 
 /*
  * Reset the responses that the client keeps waiting by their window, and end the connection if that
@@ -608,7 +725,7 @@ static void on_stall(struct loop_timer *t)
 		reset(s);
 		stalled++;
 	}
-	if (stalled == h->count) {
+	if (stalled > 0 && stalled >= h->count - h->queued_count) {
 		on_timer(&h->timer);
 		return;
 	}
@@ -756,7 +873,7 @@ static void end_on_closed(struct stream *end UNUSED, const struct err *e UNUSED)
 	s->ended = true;
 	if (h->server && s->id > 0 && !s->broken)
 		take(s, false);
-	stream_free(MOVE(s->end));
+	stream_free(take_end(s));
 	if (!h->server && s->whole && s->began && !s->chunked)
 		loop_timer_start(h->loop, &s->unwanted, UNWANTED_US, on_unwanted);
 	else if (s->id <= 0 || !s->whole || !h->server)
@@ -879,6 +996,7 @@ void h2_free(struct h2 *h)
 		exchange_free(list_entry(it, struct h2_exchange, link));
 	loop_timer_stop(&h->timer);
 	loop_timer_stop(&h->stall);
+	loop_timer_stop(&h->queue);
 	loop_end_remove(&h->end);
 	loop_defer_cancel(&h->defer);
 	nghttp2_session_del(h->session);

@@ -224,7 +224,7 @@ static int add_bundle(struct edge *e, struct cert_list *l, struct err *err)
 	struct arena *texts = &e->bundle_texts;
 	struct edge_bundle b;
 	if (read_whole(fd, &text) != 0)
-		return e->router_fd >= 0 && !e->bundle.ticket_secret ? 0 : err_sys(err, "read '%s'", e->bundle_path);
+		return edge_awaits_master(e) ? 0 : err_sys(err, "read '%s'", e->bundle_path);
 	if (edge_bundle_read(&l->arena, buf_view(&text), &b, err) != 0)
 		return err_wrap(err, "read '%s'", e->bundle_path);
 	for (size_t i = 0; i < b.cert_count; i++)
@@ -427,7 +427,7 @@ static void on_look(struct loop_timer *t)
 {
 	struct edge *e = container_of(t, struct edge, certs_look);
 	look(e);
-	loop_timer_start_lazy(e->loop, t, LOOK_US, on_look);
+	loop_timer_start_lazy(e->loop, t, edge_awaits_master(e) ? LOOK_US / 10 : LOOK_US, on_look);
 }
 
 int edge_certs_load(struct edge *e, struct err *err)

@@ -14,6 +14,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 
+#include "net/budget.h"
 #include "net/http/acme.h"
 #include "net/http/h2.h"
 #include "net/http/util.h"
@@ -234,7 +235,8 @@ static const struct edge_back_events back_events;
 /* Send request bytes if connected, and buffer them for a retry while the request is small. */
 static void request_give(struct edge_conn *c, struct str bytes)
 {
-	if (c->repeatable && c->request.len + bytes.len > LIMIT_EDGE_RETRY_BYTES && c->state != CONN_CONNECT)
+	const size_t most = MIN(budget_share(BUDGET_SOURCES), (size_t)LIMIT_EDGE_RETRY_BYTES);
+	if (c->repeatable && c->request.len + bytes.len > most && c->state != CONN_CONNECT)
 		edge_conn_drop_request(c);
 	if (c->repeatable)
 		(void)buf_str(&c->request, bytes);       /* bounded above, or by body_wanted while connecting */

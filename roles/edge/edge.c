@@ -14,6 +14,7 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "net/budget.h"
 #include "net/http/inherit.h"
 #include "net/stream_end.h"
 #include "net/tls/public.h"
@@ -27,7 +28,6 @@
 #define STOP_US (10 * SEC)           /* grace period for running requests after SIGTERM */
 #define STOP_SERVER_US (30 * SEC)    /* on a server, where a change of options needs no stop */
 #define STOP_IDLE_US SEC             /* for requests that are on their way */
-#define STOP_WORKERS_US SEC          /* extra time for workers, which are signalled later */
 #define STOP_LOOK_US (20 * MSEC)
 #define READY_LOOK_US (20 * MSEC)
 #define RETIRED_LOOK_US SEC
@@ -41,7 +41,7 @@ struct edge_config {
 	int64_t stop_us;
 	bool unprivileged, old_clients;
 	bool acme, bind_http_https, strict, accept_proxy, trace;
-	int64_t workers, max_connections;
+	int64_t memory_bytes, workers, max_connections;
 	int64_t connect_us, head_us, idle_us, server_us, tunnel_us;
 };
 
@@ -71,6 +71,7 @@ static const struct flag edge_flags[] = {
 	{ "acme-dir",         FLAG_STRING,   AT(acme_dir),        "acme",      0,     0,          NULL,               "directory for certificates; use a volume to keep them" },
 	{ "workers",          FLAG_INT,      AT(workers),         "0",         0,     EDGE_WORKERS_MAX, "DCOS_EDGE_WORKERS", FLAG_UNDER("Capacity") "worker processes; 0: one for each CPU of the task" },
 	{ "max-connections",  FLAG_INT,      AT(max_connections), "9000",      1,     INT32_MAX,  NULL,               "total client connections; at most 9000 per worker" },
+	{ "memory",           FLAG_BYTES,    AT(memory_bytes),    NULL,        8 * MIB, INT64_MAX, NULL,              "for all workers (default: the limit of the task or cgroup)" },
 	{ "connect-timeout",  FLAG_DURATION, AT(connect_us),      "3secs",     MSEC,  HOUR,       NULL,               FLAG_UNDER("Timeouts") "timeout for connecting to a server" },
 	{ "request-timeout",  FLAG_DURATION, AT(head_us),         "15secs",    MSEC,  HOUR,       NULL,               "timeout for reading a request's head" },
 	{ "keep-alive",       FLAG_DURATION, AT(idle_us),         "75secs",    MSEC,  DAY,        NULL,               "idle timeout of client connections" },
@@ -91,9 +92,6 @@ struct edge_role {
 	struct node node;
 	struct edge_config config;
 	struct edge edge;
-	struct edge_workers workers;
-	struct edge_upgrade upgrade;     /* used by the first process */
-	struct edge_lines lines;
 	struct loop_timer stop, turn;    /* turn: waits to be ready, or for the end of retirement */
 	int64_t stop_at_us;
 	bool sets_source;                /* see edge_options */
@@ -157,20 +155,29 @@ static int load_certs(struct edge_role *r, struct err *err)
 	return edge_certs_load(e, err);
 }
 
-/* Join the other workers. A new generation has as many as the old one. */
+/* 0: not known here. */
+static uint64_t memory_of(const struct edge_config *c)
+{
+	const char *app = getenv("MARATHON_APP_RESOURCE_MEM"), *mib = app ? app : getenv("MARATHON_CONTAINER_RESOURCE_MEM");
+	return c->memory_bytes > 0 || !mib ? (uint64_t)c->memory_bytes : strtoull(mib, NULL, 10) * MIB;
+}
+
+/* Join the other workers. */
 static int share(struct edge_role *r, struct err *err)
 {
 	const struct edge_config *c = &r->config;
 	struct edge *e = &r->edge;
-	bool first = !edge_lines_read(&r->lines);
-	int rc = edge_workers_share(&e->shared, first ? (unsigned)c->workers : r->lines.count, err);
-	r->upgrade.workers = e->shared.workers;
-	if (rc == 0 && first)
-		rc = edge_upgrade_start(&r->upgrade, &r->lines, err);
+	struct edge_lines lines;
+	int rc = edge_workers_join(&e->shared, err);
 	if (rc != 0)
 		return rc;
-	e->handover.own = r->lines.fds[0][0];
-	e->handover.predecessor = r->lines.fds[0][1];
+	if (!edge_lines_read(&lines))
+		return err_set(err, E_USAGE, "a worker is started only by its edge");
+	e->handover.own = lines.fds[0][0];
+	e->handover.predecessor = lines.fds[0][1];
+	/* Without a table it replies 503. That is worse than leaving clients to another worker or server. */
+	e->waits_for_table = e->shared.board->started || e->handover.predecessor >= 0 || c->master_dir;
+	budget_limit(memory_of(c), e->shared.workers);
 	e->slot = edge_slot_take(&e->shared, "edge");
 	e->counts = &e->slot->counts[e->shared.worker];
 	uint64_t each = (uint64_t)c->max_connections / e->shared.workers;
@@ -223,9 +230,7 @@ static bool is_busy(const struct edge *e) { return e->counts->connections > 0 ||
 static void stop_look(struct loop_timer *t)
 {
 	struct edge_role *r = container_of(t, struct edge_role, stop);
-	int64_t late_us = loop_now_us(r->node.loop) - r->stop_at_us;
-	bool done = !is_busy(&r->edge) || late_us >= 0;
-	if (done && (r->workers.running == 0 || late_us >= STOP_WORKERS_US))
+	if (!is_busy(&r->edge) || loop_now_us(r->node.loop) >= r->stop_at_us)
 		loop_stop(r->node.loop);
 	else
 		loop_timer_start(r->node.loop, &r->stop, STOP_LOOK_US, stop_look);
@@ -243,14 +248,10 @@ static void close_fronts(struct loop_timer *t)
 static void stop_soon(struct edge_role *r)
 {
 	struct edge *e = &r->edge;
-	if (!r->upgrade.stopping)
-		edge_upgrade_stop(&r->upgrade);
 	if (e->stopping)
 		return;
 	e->stopping = true;
-	int64_t usual_us = r->config.master_dir ? STOP_SERVER_US : STOP_US;
-	r->stop_at_us = loop_now_us(e->loop) + (r->config.stop_us > 0 ? r->config.stop_us : usual_us);
-	edge_workers_stop(&r->workers);
+	r->stop_at_us = loop_now_us(e->loop) + r->config.stop_us;
 	list_each(&e->fronts, it)
 		edge_front_finish(list_entry(it, struct edge_front, link));
 	loop_timer_start(e->loop, &r->turn, STOP_IDLE_US, close_fronts);
@@ -267,19 +268,6 @@ static void on_stop_signal(struct loop *l UNUSED, int signo, void *arg)
 	stop_soon(r);
 }
 
-static void on_reload_signal(struct loop *l UNUSED, int signo UNUSED, void *arg) { ((struct edge_role *)arg)->upgrade.again = true; }
-
-static void on_worker_ended(struct edge_workers *w)
-{
-	struct edge_role *r = container_of(w, struct edge_role, workers);
-	if (edge_handover_over(&r->edge.handover))
-		w->failed = false;
-	else
-		stop_soon(r);
-}
-
-static void on_successor_ended(struct edge_upgrade *u) { stop_soon(container_of(u, struct edge_role, upgrade)); }
-
 /* ---- replacing a generation ---- */
 
 /* In a new generation: take the statistics' port and report, once every worker has its ports. */
@@ -290,6 +278,7 @@ static void ready_look(struct loop_timer *t)
 	if (edge_sub_state(r->edge.sub).age_us < 0) {
 		loop_timer_start(r->node.loop, t, READY_LOOK_US, ready_look);
 	} else if (edge_stats_listen(&r->edge, &err) == 0) {
+		r->edge.shared.board->serving = true;
 		edge_handover_ready(&r->edge.handover);
 	} else {
 		(void)node_die("lb --edge", &err);
@@ -313,7 +302,7 @@ static void retired_look(struct loop_timer *t)
 	http_server_free(MOVE(e->stats));
 	list_each(&e->fronts, it)
 		edge_h2_end_soon(list_entry(it, struct edge_front, link));
-	if (is_busy(e) || r->workers.running > 0) {
+	if (is_busy(e)) {
 		loop_timer_start(e->loop, t, RETIRED_LOOK_US, retired_look);
 		return;
 	}
@@ -344,6 +333,9 @@ static void take_turns(struct edge_role *r)
 	edge_handover_start(&e->handover, e->loop);
 	if (e->shared.worker == 0 && e->handover.predecessor >= 0)
 		ready_look(&r->turn);
+	else if (e->shared.worker == 0)
+		e->shared.board->serving = true;
+	e->shared.board->started = true;
 }
 
 /* ---- the process ---- */
@@ -368,14 +360,14 @@ static void finish(struct edge_role *r)
 		(void)close(e->router_fd);
 	buf_fini(&e->scratch);
 	free(e->groups);
-	edge_workers_fini(&r->workers);
 	edge_slot_drop(&e->shared, e->slot);
 	edge_shared_close(&e->shared);
 }
 
 static void say_ignored(const char *flag)
 {
-	LOG(WARN, "ignoring a flag of Marathon-LB", "flag=%s", flag);
+	if (!edge_is_worker())
+		LOG(WARN, "ignoring a flag of Marathon-LB", "flag=%s", flag);
 }
 
 /*
@@ -393,17 +385,36 @@ static void reuse_ports(void)
 		    "sysctl -w net.ipv4.tcp_tw_reuse=1");
 }
 
-/* The first process does what needs root. The others inherit its rights. */
-static int prepare_process(struct edge_role *r, struct err *e)
+/* The edge's first process does what needs root. The others inherit its rights. */
+static int run_parent(struct edge_role *r, char **argv, struct err *e)
 {
 	const struct edge_config *c = &r->config;
+	const struct edge_parent_config parent = { argv, (unsigned)c->workers, c->executable, c->config, c->stop_us };
 	AUTO_FREE char *files = xasprintf("%s,%s,%s", c->ssl_certs ? c->ssl_certs : "", c->bundle ? c->bundle : "",
 					  c->config ? c->config : "");
+	struct edge_lines lines;
 	node_raise_descriptor_limit();
-	if (edge_lines_read(&r->lines))
-		return 0;
-	reuse_ports();
-	return c->unprivileged ? edge_rights_drop(files, e) : 0;
+	if (!edge_lines_read(&lines)) {
+		if (!c->unprivileged)        /* else lb does it */
+			reuse_ports();
+		if (c->unprivileged && edge_rights_drop(files, c->acme ? c->acme_dir : NULL, e) != 0)
+			return e->code;
+	}
+	return edge_workers_run(r->node.loop, &parent, e);
+}
+
+static int run_worker(struct edge_role *r, struct err *e)
+{
+	loop_signal(r->node.loop, SIGTERM, on_stop_signal, r);
+	loop_signal(r->node.loop, SIGINT, on_stop_signal, r);
+	if (start(r, e) != 0)
+		exit(node_die("lb --edge", e));      /* leave what has half started to the kernel */
+	take_turns(r);
+	EDGE_LOG(&r->edge, INFO, "serving", "groups=%s http=%u https=%u stats=%u workers=%u", r->edge.groups,
+		 r->edge.http_port, r->edge.tls ? r->edge.https_port : 0, r->edge.stats_port, r->edge.shared.workers);
+	loop_run(r->node.loop);
+	finish(r);
+	return 0;
 }
 
 static int run(struct edge_role *r, char **argv)
@@ -418,33 +429,15 @@ static int run(struct edge_role *r, char **argv)
 	}
 	log_set_level(level);
 	log_set_name("edge");
-	if (edge_templates_check(false, &r->sets_source, &e) != 0)
+	if (edge_templates_check(!edge_is_worker(), &r->sets_source, &e) != 0)
 		return node_die("lb --edge", &e);
 	if (getenv(NODE_ONLY_CHECK))
 		return 0;
-	if (prepare_process(r, &e) != 0)
-		return node_die("lb --edge", &e);
+	if (r->config.stop_us == 0)
+		r->config.stop_us = r->config.master_dir ? STOP_SERVER_US : STOP_US;
 	r->node.loop = loop_new();
-	r->workers.ended = on_worker_ended;
-	r->upgrade = (struct edge_upgrade){
-		.loop = r->node.loop, .argv = argv, .ended = on_successor_ended, .config = r->config.config,
-		.path = r->config.executable ? r->config.executable : edge_upgrade_default_path(),
-	};
-	list_init(&r->upgrade.generations);
-	loop_signal(r->node.loop, SIGTERM, on_stop_signal, r);
-	loop_signal(r->node.loop, SIGINT, on_stop_signal, r);
-	loop_signal(r->node.loop, SIGHUP, on_reload_signal, r);
-	if (start(r, &e) != 0 || edge_workers_start(&r->workers, r->node.loop, &r->edge.shared, argv, &r->lines, &e) != 0)
-		return node_die("lb --edge", &e);
-	take_turns(r);
-	if (r->edge.shared.worker == 0)
-		(void)edge_templates_check(true, &r->sets_source, &e);
-	EDGE_LOG(&r->edge, INFO, "serving", "groups=%s http=%u https=%u stats=%u workers=%u", r->edge.groups,
-		 r->edge.http_port, r->edge.tls ? r->edge.https_port : 0, r->edge.stats_port, r->edge.shared.workers);
-	loop_run(r->node.loop);
-	finish(r);
-	edge_upgrade_wait(&r->upgrade);
-	return r->workers.failed || r->upgrade.failed;
+	int status = edge_is_worker() ? run_worker(r, &e) : run_parent(r, argv, &e);
+	return status < 0 ? node_die("lb --edge", &e) : status;
 }
 
 int edge_main(int argc, char **argv)
@@ -466,7 +459,7 @@ int edge_main(int argc, char **argv)
 				      "unexpected argument '%s'; `dcos-node lb --edge --help` "
 				      "lists the flags",
 				      own[argi]);
-		code = e.code ? node_die("lb --edge", &e) : run(r, edge_workers_argv(&a, argv));
+		code = e.code ? node_die("lb --edge", &e) : run(r, argv);
 		node_fini(&r->node);
 	}
 	flag_free(flag_tables, &r->config);

@@ -159,7 +159,9 @@ struct edge {
 	void (*drained)(struct edge *e);        /* called when a draining server is idle; may be NULL */
 	struct loop_timer retry;        /* retries failed listens */
 	struct loop_timer accept_retry; /* runs while accept_paused */
-	bool accept_paused, stopping;
+	bool accept_paused, stopping, short_of_memory;
+	int64_t memory_warning_us;      /* not before */
+	bool waits_for_table;           /* before it listens */
 	struct edge_handover handover;
 	bool retired;                   /* replaced: it only finishes its connections */
 	bool has_table;                 /* a table has arrived from lb */
@@ -175,11 +177,14 @@ struct edge {
 
 #define EDGE_READY_PATH "/_dcos/ready"
 static inline bool edge_is_ready_path(struct str target) { return str_eq(str_cut(&target, '?'), STR(EDGE_READY_PATH)); }
+/* Without its certificates a server's edge keeps its ports closed, so clients try another server. */
+static inline bool edge_awaits_master(const struct edge *e) { return e->router_fd >= 0 && !e->bundle.ticket_secret; }
 /* Why a balancer should send no clients here, or NULL. */
 static inline const char *edge_not_ready(const struct edge *e)
 {
 	return e->stopping ? "This edge is stopping" : e->node_drains ? "This node is being drained"
-	       : !e->has_table ? "This edge does not know the apps yet" : NULL;
+	       : !e->has_table ? "This edge does not know the apps yet"
+	       : edge_awaits_master(e) ? "The master of this server has not given the edge its certificates" : NULL;
 }
 
 /* ---- client.c ---- */
@@ -338,8 +343,11 @@ void edge_acme_free(struct edge_acme *a);      /* NULL ok */
 void edge_acme_look(struct edge_acme *a);      /* check for new virtual hosts; NULL ok */
 
 /* ---- rights.c ---- */
-/* Keep no right but that to bind ports. `files`, comma-separated, may be secrets of the task. */
-int edge_rights_drop(const char *files, struct err *e);
+/*
+ * Keep no right but that to bind ports. `files`, comma-separated, may be secrets of the task.
+ * `own_dir` (may be NULL) is created for the new user.
+ */
+int edge_rights_drop(const char *files, const char *own_dir, struct err *e);
 
 /* ---- greeting.c ---- */
 /* Serve an accepted connection, or pass it to Admin Router. Takes ownership of `fd`. */

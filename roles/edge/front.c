@@ -4,10 +4,14 @@
 #include <netinet/tcp.h>
 #include <stdio.h>
 
+#include "net/base/log.h"
+#include "net/budget.h"
 #include "roles/edge/edge_int.h"
 
 #define ACCEPTS_PER_TURN 64
 #define BACKLOG 1024
+#define CONNECTION_BYTES (64 * KIB)      /* what a new one may soon use */
+#define CONNECTIONS_ANYWAY 16            /* with so few, something else has taken the memory */
 
 struct edge_front *edge_front_new(struct edge *e, enum edge_front_kind kind, uint16_t port, struct tls_ctx *tls)
 {
@@ -47,6 +51,20 @@ static bool make_room(struct edge *e)
 	       edge_h2_make_room(e, edge_conn_idle_since_us(e)) || edge_conn_make_room(e);
 }
 
+static bool is_full(struct edge *e)
+{
+	const uint64_t count = e->counts->connections;
+	const int64_t now_us = loop_now_us(e->loop);
+	/* After a refusal, measure anew: connections may have ended. */
+	e->short_of_memory = budget_level(e->short_of_memory ? budget_bytes() : CONNECTION_BYTES) != BUDGET_AMPLE;
+	if (e->short_of_memory && now_us >= e->memory_warning_us) {
+		LOG(WARN, "memory is short, so new clients wait; give the edge more", "connections=%llu worker_mb=%zu",
+		    (unsigned long long)count, budget_bytes() >> 20);
+		e->memory_warning_us = now_us + MINUTE;
+	}
+	return count >= e->max_connections || (e->short_of_memory && count > CONNECTIONS_ANYWAY);
+}
+
 /*
  * Room is made only for the first client of a turn. No other is known to wait, and the connections
  * just accepted look idle until they have been read.
@@ -57,7 +75,7 @@ static void front_on_accept(struct loop_fd *w, int events UNUSED)
 	struct edge *e = f->edge;
 	for (int i = 0; i < ACCEPTS_PER_TURN; i++) {
 		struct sock_addr peer = { .len = sizeof(peer.storage) };
-		bool full = e->counts->connections >= e->max_connections;
+		bool full = is_full(e);
 		if (full && i > 0)
 			return;
 		if (full && !make_room(e)) {

@@ -105,10 +105,17 @@ void edge_server_worked(struct edge_server *s)
 	s->slot->ejected_until_us = 0;
 }
 
+static void count_end(struct edge_slot *slot, struct edge_counts *own)
+{
+	own->current--;
+	slot->current--;
+}
+
 static void count_begin(struct edge_slot *slot, struct edge_counts *own, int64_t now_us)
 {
 	unsigned now = ++slot->current, most = slot->current_max;
 	edge_count_session(own, now_us);
+	own->current++;
 	while (most < now && !atomic_compare_exchange_weak(&slot->current_max, &most, now))
 		;
 }
@@ -133,9 +140,9 @@ void edge_server_tunnel(struct edge_server *s) { less_busy(s); }
 
 void edge_server_end(struct edge_server *s, bool request)
 {
-	s->slot->current--;
-	s->svc->slot->current--;
-	s->svc->edge->slot->current--;
+	count_end(s->slot, s->counts);
+	count_end(s->svc->slot, s->svc->counts);
+	count_end(s->svc->edge->slot, s->svc->edge->counts);
 	if (request)
 		less_busy(s);
 	edge_server_unref(s);

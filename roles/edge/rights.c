@@ -6,6 +6,7 @@
 #include <linux/filter.h>
 #include <linux/magic.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
 
@@ -63,10 +64,12 @@ static int filter_calls(struct err *e)
 	return rc;
 }
 
-int edge_rights_drop(const char *files, struct err *e)
+int edge_rights_drop(const char *files, const char *own_dir, struct err *e)
 {
 	if (geteuid() == 0) {
 		take_secrets(files);
+		if (own_dir && mkdir(own_dir, 0700) == 0)
+			(void)!chown(own_dir, EDGE_USER_ID, EDGE_USER_ID);
 		if (!leave_root())
 			return err_sys(e, "give up root, which takes the capabilities SETUID, "
 					  "SETGID, SETPCAP and NET_BIND_SERVICE");

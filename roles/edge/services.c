@@ -170,9 +170,7 @@ static void want_front(struct edge *e, enum edge_front_kind kind, uint16_t port,
 	struct edge_front *f = front_find(e, port);
 	uint32_t ip4 = svc ? svc->rules.bind_ip4 : 0;
 	bool public = kind == FRONT_VHOST || (svc && svc->rules.bind_all);
-	/* A worker without a table would reply 503, while a refused client tries another server. */
-	bool waits = e->shared.worker > 0 || e->handover.predecessor >= 0 || e->router_fd >= 0;
-	if (e->stopping || (!e->has_table && waits))
+	if (e->stopping || (!e->has_table && e->waits_for_table) || (kind == FRONT_VHOST && edge_awaits_master(e)))
 		return;
 	if (f && (f->tls != tls || f->ip4 != ip4 || f->public != public)) {
 		edge_front_close(f);
@@ -231,8 +229,7 @@ void edge_services_tls_changed(struct edge *e, const struct tls_ctx *old, struct
 		if (old && f->tls == old)
 			f->tls = tls;
 	}
-	if (!old)
-		own_fronts(e);
+	own_fronts(e);
 	for (struct edge_service *from = e->table.services; from && !old; from = from->next)
 		if (from->port)
 			want_own_port(e, from->port, from->user);

@@ -50,8 +50,7 @@ static size_t memory_bytes(const struct edge_shared *s)
 
 static int map_memory(struct edge_shared *s, struct err *e)
 {
-	int flags = MAP_NORESERVE | (s->fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED);
-	void *at = mmap(NULL, memory_bytes(s), PROT_READ | PROT_WRITE, flags, s->fd, 0);
+	void *at = mmap(NULL, memory_bytes(s), PROT_READ | PROT_WRITE, MAP_NORESERVE | MAP_SHARED, s->fd, 0);
 	if (at == MAP_FAILED)
 		return err_sys(e, "map the memory that the edge's workers share");
 	s->memory = at;
@@ -73,8 +72,8 @@ static void init_locks(struct edge_memory *m)
 int edge_shared_create(struct edge_shared *s, unsigned workers, struct err *e)
 {
 	assert(workers > 0 && workers <= EDGE_WORKERS_MAX);
-	*s = (struct edge_shared){ .workers = workers, .fd = workers > 1 ? memfd_create("edge", MFD_CLOEXEC) : -1 };
-	if (workers > 1 && (s->fd < 0 || ftruncate(s->fd, (off_t)memory_bytes(s)) != 0))
+	*s = (struct edge_shared){ .workers = workers, .fd = memfd_create("edge", MFD_CLOEXEC) };
+	if (s->fd < 0 || ftruncate(s->fd, (off_t)memory_bytes(s)) != 0)
 		return err_sys(e, "create shared memory for %u workers", workers);
 	int rc = map_memory(s, e);
 	if (rc != 0)
@@ -101,7 +100,7 @@ void edge_shared_close(struct edge_shared *s)
 		(void)close(MOVE_FD(s->fd));
 }
 
-/* The edge exits when a worker dies. Until then, robust mutexes keep the others from blocking. */
+/* The mutexes are robust, so a worker that dies with one does not block the others. */
 void edge_shared_lock(const struct edge_shared *s, enum edge_lock lock)
 {
 	if (s->workers > 1 && pthread_mutex_lock(&s->memory->locks[lock]) == EOWNERDEAD)
@@ -186,6 +185,19 @@ void edge_slot_drop(const struct edge_shared *s, struct edge_slot *slot)
 		*link = slot->next;
 		slot->next = s->memory->free;
 		s->memory->free = number;
+	}
+	edge_shared_unlock(s, EDGE_LOCK_SLOTS);
+}
+
+/* Its slots stay held, which wastes a few hundred bytes each until the next generation. */
+void edge_shared_forget(const struct edge_shared *s, unsigned worker)
+{
+	edge_shared_lock(s, EDGE_LOCK_SLOTS);
+	for (uint32_t number = 1; number <= s->memory->used; number++) {
+		struct edge_slot *slot = slot_at(s, number);
+		struct edge_counts *own = &slot->counts[worker];
+		slot->current -= (unsigned)own->current;
+		own->current = own->connections = own->idle = 0;
 	}
 	edge_shared_unlock(s, EDGE_LOCK_SLOTS);
 }

@@ -21,7 +21,8 @@ struct edge_counts {
 	uint64_t connect_errors, answer_errors, retries, redispatches, refused;
 	uint64_t connections;            /* open client connections; edge slot only */
 	uint64_t idle;                   /* idle connections to servers */
-	uint64_t current, current_max;   /* only in the result of edge_slot_sum */
+	uint64_t current;                /* its part of the slot's */
+	uint64_t current_max;            /* only in the result of edge_slot_sum */
 	int64_t second;                  /* of the latest session, on the loop's clock */
 	uint64_t in_second, before_second;       /* sessions in it, and in the second before it */
 };
@@ -47,6 +48,8 @@ struct edge_board {
 		atomic_bool connected;
 		_Atomic int64_t heard_us;        /* when its table was last known to be current; 0: never */
 	} lb[EDGE_WORKERS_MAX];
+	atomic_bool started;             /* the first worker has found its flags and files in order */
+	atomic_bool serving;             /* and has all its ports: this generation has taken over */
 	atomic_uint certs_version;       /* increases when a certificate or the proof changes */
 	uint8_t ticket_secret[32];       /* of TLS sessions; the first worker replaces it daily */
 	int64_t ticket_until_us;
@@ -60,13 +63,15 @@ struct edge_shared {
 	struct edge_memory *memory;      /* mapped; NULL: closed */
 	struct edge_board *board;        /* inside it */
 	unsigned worker, workers;        /* this worker's index; the number of workers */
-	int fd;                          /* inherited by the other workers; -1: none */
+	int fd;                          /* inherited by the workers */
 };
 
 int edge_shared_create(struct edge_shared *s, unsigned workers, struct err *e);
-/* Map the memory of the first worker. Takes ownership of `fd`, inherited from that worker. */
+/* Map the memory in a worker. Takes ownership of the inherited `fd`. */
 int edge_shared_join(struct edge_shared *s, int fd, unsigned worker, unsigned workers, struct err *e);
 void edge_shared_close(struct edge_shared *s);
+/* Remove the connections and requests of a worker that has died from the counters. */
+void edge_shared_forget(const struct edge_shared *s, unsigned worker);
 void edge_shared_lock(const struct edge_shared *s, enum edge_lock lock);
 void edge_shared_unlock(const struct edge_shared *s, enum edge_lock lock);
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "net/http/inherit.h"
+#include "net/http/local_user.h"
 #include "roles/edge/edge_int.h"
 
 /* zdd.py reads MAINT as "draining". */
@@ -279,9 +280,9 @@ static void get_ready(struct http_req *r)
 }
 
 /*
- * Report only the first worker's PID: zdd.py reads several PIDs as a reload in progress, and waits.
+ * Report only the workers' parent: zdd.py reads several PIDs as a reload in progress, and waits.
  */
-static void get_pids(struct http_req *r) { http_reply_text(r, 200, "%d\n", (int)getpid()); }
+static void get_pids(struct http_req *r) { http_reply_text(r, 200, "%d\n", (int)getppid()); }
 
 /* Scripts call these after changing certificates. They do nothing: the edge watches the files. */
 static void answer_hup(struct http_req *r) { http_reply(r, 200, "text/plain", STR("Sent SIGHUP signal to marathon-lb")); }
@@ -302,11 +303,22 @@ static const struct route stats_routes[] = {
 	ROUTE_END,
 };
 
+static void refuse(struct http_req *r) { http_reply_message(r, 403, "On a server only root may read this: use sudo"); }
+
+/* Tasks in the host's network share a server's loopback interface. */
+static const struct route *only_root(void *arg UNUSED, const struct route *row, struct http_req *r)
+{
+	static const struct route refusal = { .fn = refuse };
+	return row->fn == get_health || row->fn == get_ready || http_local_user(r) == 0 ? NULL : &refusal;
+}
+
 int edge_stats_listen(struct edge *e, struct err *err)
 {
 	struct sock_addr a = e->internal;
 	a.in.sin_port = htons(e->stats_port);
 	http_routes_add(&e->stats_routes, stats_routes, e);
+	if (e->router_fd >= 0 && sock_addr_ip4(&a) >> 24 == IN_LOOPBACKNET)
+		e->stats_routes.authorize = only_root;
 	int fd = edge_handover_take(&e->handover, &a);
 	if (fd < 0)
 		return http_listen(e->loop, &a, NULL, &e->stats_routes, &e->stats, err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/edge/workers.h"
 
+#include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -9,8 +10,29 @@
 
 #include "net/base/arena.h"
 #include "net/base/log.h"
+#include "roles/edge/handover.h"
 
-#define WORKER_ENV "DCOS_EDGE_WORKER"        /* "NUMBER COUNT FD", from the first worker to the others */
+#define WORKER_ENV "DCOS_EDGE_WORKER"        /* "NUMBER COUNT FD", from the parent */
+#define START_LOOK_US (10 * MSEC)
+#define REPLACE_US SEC                       /* between two starts of one worker */
+#define STOP_MORE_US (2 * SEC)
+
+struct edge_parent {
+	struct loop *loop;
+	struct edge_shared shared;
+	struct edge_lines lines;
+	struct edge_upgrade upgrade;         /* used by the edge's first process */
+	struct edge_worker {
+		struct edge_parent *parent;
+		struct child child;
+		struct loop_timer start;
+		int64_t started_us;
+	} workers[EDGE_WORKERS_MAX];
+	unsigned left;                       /* workers that run, or are to be started */
+	struct loop_timer deadline;
+	int64_t stop_us;
+	int status;
+};
 
 unsigned edge_workers_for(const char *cpus, unsigned cores)
 {
@@ -30,13 +52,12 @@ static unsigned default_count(void)
 				known ? (unsigned)CPU_COUNT(&set) : EDGE_WORKERS_MAX);
 }
 
-int edge_workers_share(struct edge_shared *s, unsigned wanted, struct err *e)
+bool edge_is_worker(void) { return getenv(WORKER_ENV) != NULL; }
+
+int edge_workers_join(struct edge_shared *s, struct err *e)
 {
-	const char *given = getenv(WORKER_ENV);
 	uint64_t worker, count, fd;
-	if (!given)
-		return edge_shared_create(s, wanted > 0 ? wanted : default_count(), e);
-	struct str rest = str_of(given);
+	struct str rest = str_of(getenv(WORKER_ENV));
 	if (!str_u64(str_cut(&rest, ' '), &worker) || !str_u64(str_cut(&rest, ' '), &count) ||
 	    !str_u64(rest, &fd) || worker >= count || count > EDGE_WORKERS_MAX || fd > INT32_MAX)
 		return err_set(e, E_USAGE, WORKER_ENV " is for the edge's own use; unset it and use --workers");
@@ -44,22 +65,103 @@ int edge_workers_share(struct edge_shared *s, unsigned wanted, struct err *e)
 	return edge_shared_join(s, (int)fd, (unsigned)worker, (unsigned)count, e);
 }
 
-static void on_exit_of(struct child *c, int status)
+/* ---- the parent ---- */
+
+static void worker_start(struct loop_timer *t);
+
+static unsigned number_of(const struct edge_worker *w) { return (unsigned)(w - w->parent->workers); }
+
+static void signal_workers(const struct edge_parent *p, int signo)
 {
-	struct edge_worker *one = container_of(c, struct edge_worker, child);
-	struct edge_workers *w = one->all;
-	bool by_signal = WIFSIGNALED(status);
-	int number = by_signal ? WTERMSIG(status) : WEXITSTATUS(status);
-	w->running--;
-	if (number != (by_signal ? SIGTERM : 0)) {
-		w->failed = true;
-		LOG(ERROR, "a worker has failed, so the edge ends", "worker=%td %s=%d", one - w->others,
-		    by_signal ? "signal" : "exit", number);
-	}
-	w->ended(w);
+	for (unsigned i = 0; i < p->shared.workers; i++)
+		if (p->workers[i].child.watch)
+			(void)kill(p->workers[i].child.pid, signo);
 }
 
-char **edge_workers_argv(struct arena *a, char **argv)
+static void on_deadline(struct loop_timer *t) { signal_workers(container_of(t, struct edge_parent, deadline), SIGKILL); }
+
+static void stop_all(struct edge_parent *p)
+{
+	if (p->upgrade.stopping)
+		return;
+	edge_upgrade_stop(&p->upgrade);
+	signal_workers(p, SIGTERM);
+	loop_timer_start(p->loop, &p->deadline, p->stop_us + STOP_MORE_US, on_deadline);
+}
+
+static bool is_wanted(const struct edge_worker *w)
+{
+	const struct edge_handover line = { .own = w->parent->lines.fds[number_of(w)][0] };
+	return !w->parent->upgrade.stopping && !edge_handover_over(&line);
+}
+
+static void worker_end(struct edge_worker *w)
+{
+	struct edge_parent *p = w->parent;
+	(void)close(MOVE_FD(p->lines.fds[number_of(w)][0]));     /* a successor may wait for its answer */
+	if (--p->left == 0)
+		loop_stop(p->loop);
+}
+
+/* `status` is 0 if it was told to stop. One that fails before the edge has served ends the edge. */
+static void worker_lost(struct edge_worker *w, int status)
+{
+	struct edge_parent *p = w->parent;
+	if (is_wanted(w) && status != 0 && p->shared.board->serving) {
+		LOG(ERROR, "a worker has failed, and is replaced", "worker=%u status=%d", number_of(w), status);
+		edge_shared_forget(&p->shared, number_of(w));
+		loop_timer_start(p->loop, &w->start, MAX(w->started_us + REPLACE_US - loop_now_us(p->loop), 0), worker_start);
+		return;
+	}
+	if (is_wanted(w)) {
+		p->status = status;
+		stop_all(p);
+	}
+	worker_end(w);
+}
+
+static void on_worker_exit(struct child *c, int status)
+{
+	int by_signal = WTERMSIG(status) == SIGTERM ? 0 : 128 + WTERMSIG(status);
+	worker_lost(container_of(c, struct edge_worker, child), WIFSIGNALED(status) ? by_signal : WEXITSTATUS(status));
+}
+
+static int spawn(struct edge_worker *w, struct err *e)
+{
+	struct edge_parent *p = w->parent;
+	struct child_spec spec = CHILD_SPEC_INIT;
+	int *line = p->lines.fds[number_of(w)], given[2] = { fcntl(line[0], F_DUPFD_CLOEXEC, 0), MOVE_FD(line[1]) };
+	AUTO_FREE char *who = xasprintf("%u %u %d", number_of(w), p->shared.workers, p->shared.fd);
+	spec.argv = p->upgrade.argv;
+	spec.keep_fds = &p->shared.fd;
+	spec.keep_fd_count = 1;
+	w->started_us = loop_now_us(p->loop);
+	(void)setenv(WORKER_ENV, who, 1);
+	int rc = edge_lines_start(p->loop, &w->child, &spec, &given, 1, on_worker_exit, e);
+	(void)unsetenv(WORKER_ENV);
+	return rc;
+}
+
+/* The first worker goes ahead, so that only one creates files or complains of a mistake. */
+static void worker_start(struct loop_timer *t)
+{
+	struct edge_worker *w = container_of(t, struct edge_worker, start);
+	struct err e;
+	if (!is_wanted(w)) {
+		worker_end(w);
+	} else if (number_of(w) > 0 && !w->parent->shared.board->started) {
+		loop_timer_start(w->parent->loop, t, START_LOOK_US, worker_start);
+	} else if (spawn(w, &e) != 0) {
+		LOG(ERROR, "a worker cannot be started", "reason=\"%s\"", e.text);
+		worker_lost(w, 1);
+	}
+}
+
+static void on_stop_signal(struct loop *l UNUSED, int signo UNUSED, void *arg) { stop_all(arg); }
+static void on_reload_signal(struct loop *l UNUSED, int signo UNUSED, void *arg) { ((struct edge_parent *)arg)->upgrade.again = true; }
+static void on_successor_ended(struct edge_upgrade *u) { stop_all(container_of(u, struct edge_parent, upgrade)); }
+
+static char **worker_argv(struct arena *a, char **argv)
 {
 	size_t argc = 0;
 	while (argv[argc])
@@ -69,35 +171,32 @@ char **edge_workers_argv(struct arena *a, char **argv)
 	return own;
 }
 
-int edge_workers_start(struct edge_workers *w, struct loop *l, const struct edge_shared *s, char **argv,
-		       struct edge_lines *lines, struct err *e)
+int edge_workers_run(struct loop *l, const struct edge_parent_config *c, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct child_spec spec = CHILD_SPEC_INIT;
-	int rc = 0;
-	spec.argv = argv;
-	spec.keep_fds = &s->fd;
-	spec.keep_fd_count = 1;
-	for (unsigned i = 1; s->worker == 0 && i < s->workers && rc == 0; i++) {
-		w->others[i].all = w;
-		(void)setenv(WORKER_ENV, arena_printf(&a, "%u %u %d", i, s->workers, s->fd), 1);
-		rc = edge_lines_start(l, &w->others[i].child, &spec, &lines->fds[i], 1, on_exit_of, e);
-		w->running += rc == 0;
+	struct edge_parent *p = arena_new(&a, struct edge_parent);
+	const bool first = !edge_lines_read(&p->lines);
+	p->loop = l;
+	p->stop_us = c->stop_us;
+	/* A new generation has as many workers as the old one. */
+	p->left = !first ? p->lines.count : c->workers > 0 ? c->workers : default_count();
+	p->upgrade = (struct edge_upgrade){
+		.loop = l, .argv = worker_argv(&a, c->argv), .workers = p->left, .ended = on_successor_ended,
+		.path = c->executable ? c->executable : edge_upgrade_default_path(), .config = c->flags_file,
+	};
+	list_init(&p->upgrade.generations);
+	if (edge_shared_create(&p->shared, p->left, e) != 0 || (first && edge_upgrade_start(&p->upgrade, &p->lines, e) != 0))
+		return e->code;
+	loop_signal(l, SIGTERM, on_stop_signal, p);
+	loop_signal(l, SIGINT, on_stop_signal, p);
+	loop_signal(l, SIGHUP, on_reload_signal, p);
+	for (unsigned i = 0; i < p->left; i++) {
+		p->workers[i].parent = p;
+		loop_timer_start(l, &p->workers[i].start, 0, worker_start);
 	}
-	(void)unsetenv(WORKER_ENV);
-	return rc == 0 ? 0 : err_wrap(e, "start the edge's workers");
-}
-
-void edge_workers_stop(struct edge_workers *w)
-{
-	for (size_t i = 0; i < EDGE_WORKERS_MAX; i++)
-		if (w->others[i].child.watch)
-			(void)kill(w->others[i].child.pid, SIGTERM);
-}
-
-void edge_workers_fini(struct edge_workers *w)
-{
-	for (size_t i = 0; i < EDGE_WORKERS_MAX; i++)
-		if (w->others[i].child.watch)
-			child_forget(&w->others[i].child);
+	loop_run(l);
+	edge_shared_close(&p->shared);
+	edge_upgrade_wait(&p->upgrade);
+	loop_timer_stop(&p->deadline);
+	return p->status != 0 ? p->status : p->upgrade.failed;
 }

@@ -16,6 +16,7 @@
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/lb/edge_feed.h"
+#include "roles/lb/edge_gate.h"
 #include "roles/lb/l4.h"
 #include "roles/lb/node_ports.h"
 #include "roles/lb/tunnel.h"
@@ -615,6 +616,8 @@ static int start(struct lb *lb, struct err *e)
 	http_routes_add(&lb->routes, lb_routes, lb);
 	metrics_add(&lb->node.metrics, (struct metric_set){ lb_metric_rows, ARRAY_LEN(lb_metric_rows), &lb->metrics, refresh_metrics, lb, NULL });
 	http_routes_add(&lb->routes, edge_feed_routes, lb->edges);
+	lb->routes.gate = edge_gate;
+	lb->routes.gate_arg = &lb->routes;
 	if (rc == 0)
 		access_attach(&lb->node, &lb->routes, "dcos-net");
 	if (rc == 0)

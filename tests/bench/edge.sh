@@ -49,7 +49,7 @@ nginx front
 haproxy_pid=$!
 python3 tests/data/edge-lb.py 62080 &
 dcos-node lb --edge --group external --lb-url http://127.0.0.1:62080 2>"$WORK/edge.log" &
-edge_pid=$!
+edge_pid=$(eventually 10 pgrep -P $!)        # its worker
 fed() {
 	local rows='' i
 	for i in 1 2; do

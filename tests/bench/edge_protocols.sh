@@ -20,7 +20,7 @@ declare -A flags=([HTTP1]='--h1 -c 32' [HTTP2]='-c 4 -m 8' [TLS]='--h1 -c 32 --t
 start_edge() {                               # APPS
 	for i in $(seq "$1"); do row "t$i" "app$i" 31001 0 "$(label VHOST "app$i.example")"; done | jq -s '{rows: .}' >"$WORK/rows"
 	dcos-node lb --edge --workers 1 --group external --lb-url $LB --ssl-certs "$WORK/pem" 2>"$WORK/edge.log" &
-	pid[edge]=$!
+	pid[edge]=$(eventually 10 pgrep -P $!)       # its worker
 	feed "@$WORK/rows"
 }
 

@@ -97,7 +97,7 @@ static void on_domains(void *arg)
 	if (named || h->named)
 		renew(h);
 	h->named = named;
-	if (h->edge)
+	if (h->edge && domains_are_current(h->master->domains))
 		behind_edge_publish(h->edge);
 }
 

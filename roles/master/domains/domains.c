@@ -10,6 +10,7 @@
 #include "store/features.h"
 
 #define SOON_US (200 * MSEC) /* after a change of the state */
+#define CATCH_UP_US (20 * SEC) /* without a leader, this master's own copy must do */
 #define LOOK_US (2 * SEC)
 
 /* ---- settings ---- */
@@ -273,11 +274,24 @@ void domains_look(struct domains *d, bool with_names)
 
 /* ---- lifetime ---- */
 
+bool domains_are_current(const struct domains *d) { return d->trusted_us == 0; }
+
+static void domains_on_fresh(struct store_fresh *f, const struct err *e)
+{
+	struct domains *d = container_of(f, struct domains, fresh);
+	if (e->code != 0 && loop_now_us(d->master->node.loop) < d->trusted_us)
+		return;
+	d->trusted_us = 0;
+	read_state(d);
+}
+
 static void domains_on_look(struct loop_timer *t)
 {
 	struct domains *d = container_of(t, struct domains, look);
 	d->looks_soon = false;
-	loop_timer_start_lazy(t->loop, t, LOOK_US, domains_on_look);
+	loop_timer_start_lazy(t->loop, t, domains_are_current(d) ? LOOK_US : SOON_US, domains_on_look);
+	if (!domains_are_current(d) && !d->fresh.store)
+		store_freshen(d->master->store, LOOK_US, &d->fresh, domains_on_fresh);
 	domains_look(d, false);
 }
 
@@ -308,6 +322,7 @@ struct domains *domains_new(struct master *m)
 
 void domains_start(struct domains *d)
 {
+	d->trusted_us = loop_now_us(d->master->node.loop) + CATCH_UP_US;
 	store_on_applied(d->master->store, domains_on_applied, d);
 	loop_timer_start(d->master->node.loop, &d->look, SOON_US, domains_on_look);
 	read_state(d);
@@ -324,6 +339,7 @@ void domains_free(struct domains *d)
 	if (!d)
 		return;
 	loop_timer_stop(&d->look);
+	store_fresh_cancel(&d->fresh);
 	call_cancel(d->seeding);
 	domain_orders_free(d->orders);
 	sweep_names(d);

@@ -17,6 +17,8 @@ struct domains *domains_new(struct master *m);
 void domains_start(struct domains *d);
 void domains_free(struct domains *d); /* NULL ok */
 
+/* False for a moment after the start, while the state may lack the newest certificates. */
+bool domains_are_current(const struct domains *d);
 /* What edges need now. It is valid until the loop's next turn. */
 const struct edge_bundle *domains_bundle(const struct domains *d);
 /* The chain and key for a name, or NULL; valid as long. */

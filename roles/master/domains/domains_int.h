@@ -36,6 +36,8 @@ struct domains {
 	struct call *seeding;         /* stores the flags as the first settings */
 	struct loop_timer look;
 	bool looks_soon;
+	struct store_fresh fresh; /* asks, after the start, whether the state has caught up */
+	int64_t trusted_us; /* loop time from which it is used anyway; 0: it is current */
 	void (*listener)(void *arg);
 	void *listener_arg;
 };

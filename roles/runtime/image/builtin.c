@@ -5,21 +5,23 @@
  * and shares its pages. The executable picks its behavior by the name it runs under.
  */
 #include "roles/runtime/image/image.h"
+#include "net/base/file.h"
+#include "roles/node/machine/authorities.h"
 #include "roles/node/node.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
-static const struct builtin { const char *ref, *program, *entrypoint[3], *cmd[2]; } images[] = {
+static const struct builtin { const char *ref, *program, *entrypoint[3], *cmd[2]; bool authorities; } images[] = {
 	/* reference                                     program                   entry point                   command */
-	{ "docker.io/mhausenblas/simpleservice:0.3.0", "/usr/bin/simpleservice", { NULL },                      { "simpleservice" } },
-	{ "docker.io/mesosphere/marathon-lb:v1.14.2",  "/usr/bin/marathon-lb",   { "marathon-lb", "--edge" },   { NULL } },
+	{ "docker.io/mhausenblas/simpleservice:0.3.0", "/usr/bin/simpleservice", { NULL },                      { "simpleservice" }, false },
+	{ "docker.io/mesosphere/marathon-lb:v1.14.2",  "/usr/bin/marathon-lb",   { "marathon-lb", "--edge" },   { NULL },            true },
 };
 
 static const struct { const char *path; mode_t mode; } dirs[] = {
 	{ "", 0755 }, { "/dev", 0755 }, { "/etc", 0755 }, { "/mnt", 0755 }, { "/proc", 0755 }, { "/root", 0700 },
-	{ "/sys", 0755 }, { "/tmp", 01777 }, { "/usr", 0755 }, { "/usr/bin", 0755 },
+	{ "/sys", 0755 }, { "/tmp", 01777 }, { "/usr", 0755 }, { "/usr/bin", 0755 }, { "/etc/ssl", 0755 },
 };
 static const struct { const char *path, *text; } files[] = {
 	{ "/etc/passwd", "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n" },
@@ -33,6 +35,16 @@ static int make_file(const char *layer, const char *path, const char *text, stru
 	return fd < 0 || write(fd, text, strlen(text)) < 0 ? err_sys(e, "write '%s'", full) : 0;
 }
 
+/* The image trusts whom its machine trusts. A program that needs the file reports its absence. */
+static void copy_authorities(const char *layer)
+{
+	AUTO_BUF struct buf pem = BUF_INIT;
+	AUTO_FREE char *path = xasprintf("%s/etc/ssl/cert.pem", layer), *next = xasprintf("%s.%d", path, getpid());
+	struct err e;
+	if (read_authorities(NULL, &pem, &e) == 0)
+		(void)file_replace(next, path, 0644, buf_view(&pem), &e);
+}
+
 static int make_layer(const char *layer, const struct builtin *b, struct err *e)
 {
 	int rc = 0;
@@ -43,6 +55,8 @@ static int make_layer(const char *layer, const struct builtin *b, struct err *e)
 	}
 	for (size_t i = 0; i < ARRAY_LEN(files) && rc == 0; i++)
 		rc = make_file(layer, files[i].path, files[i].text, e);
+	if (b->authorities)
+		copy_authorities(layer);
 	return rc != 0 ? rc : make_file(layer, b->program, "", e);
 }
 

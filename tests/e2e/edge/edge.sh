@@ -410,15 +410,17 @@ test_case 'the workers count, limit and judge together' '
 	[ "$(metric "haproxy_backend_connection_errors_total{backend=\"d_10042")" -le $((1 + seconds)) ]
 '
 
-test_case 'a second edge gets no port of the first, and ends when one of its workers is killed' '
+test_case 'a second edge gets no port of the first, and replaces workers that are killed' '
 	dcos-node lb --edge --lb-url $LB --stats-port 9099 2>"$WORK/second.log" &
 	second=$!
 	eventually 20 grep "a port is not served.*port=10040.*in use by another process" "$WORK/second.log"
 	eventually 20 eval "get http://127.0.0.1:9099/metrics | grep -x \"dcos_edge_lb_connected 1\""
 	[ "$(ss -Hltn sport = 10040 | wc -l)" = "$DCOS_EDGE_WORKERS" ]
-	kill -9 "$(pgrep -nP $second)"
-	not wait $second
-	grep "a worker has failed, so the edge ends" "$WORK/second.log"
+	pgrep -P $second | xargs kill -9
+	eventually 20 eval "[ \$(grep -c \"a worker has failed, and is replaced\" \"$WORK/second.log\") = 3 ]"
+	eventually 20 up 9099
+	kill $second
+	wait $second
 '
 
 test_case 'the metrics of many apps arrive whole, in several parts' '

@@ -52,13 +52,12 @@ for workers in 1 3; do
 		kill $fresh $kept
 		wait $fresh $kept || true
 		not grep . "$WORK/fresh.failed" "$WORK/kept.failed"
-		if [ $workers = 1 ]; then
-			kill $edge
-			wait $edge
-		else
-			kill -KILL "$(listeners | tail -1)"      # the edge ends, so that it is restarted
-			not wait $edge
-		fi
+		crashed=$(listeners | tail -1)
+		kill -KILL "$crashed"
+		eventually 20 not kill -0 "$crashed"
+		eventually 20 served_by "$E2E_BIN" $workers
+		kill $edge
+		wait $edge
 		[ -z "$(listeners)" ]
 	'
 done

@@ -1,0 +1,64 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The package's edge in a strict cluster: its rights, and the cluster's certificates as its secret.
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/pebble.sh
+PUBLIC=192.168.65.60
+e2e_cluster=1
+
+visit() { curl -sSf -m 5 --cacert "$WORK/root.pem" --resolve "sise.example.com:443:$PUBLIC" "$@" https://sise.example.com/endpoint0; }
+edge_pid() { pgrep -n -f '^dcos-lb --edge'; }
+
+test_one_option_gives_an_app_HTTPS() {
+	echo "$PUBLIC sise.example.com" >>/etc/hosts
+	start_cluster --agents 1 --public-agents 1 --uplink=false --role-flag master.acme-directory=https://192.168.65.1:14000/dir
+	pebble_start 192.168.65.1 $PUBLIC
+	expect 204 PATCH /dcos/v1/domains/settings "$(jq -n --rawfile directoryCa "$WORK/pebble.pem" '{$directoryCa}')"
+	dcos security enable strict
+	dcos security secrets create --value 'keep-alive = 1mins' edge-flags
+	dcos marathon app add tests/data/example-service-external.json
+	dcos domain list | grep 'Automatic HTTPS is off'
+	echo '{"marathon-lb": {"acme": true, "flags-secret": "edge-flags", "flags": ["--workers=2"]}}' >"$WORK/options.json"
+	dcos package install --yes --wait --options "$WORK/options.json" marathon-lb
+	eventually 20 visit
+}
+
+test_the_edge_is_confined() {
+	local pid
+	pid=$(edge_pid)
+	grep -P '^Uid:(\t61080){4}$' "/proc/$pid/status"
+	[ "$(grep -cP '^Cap...:\t0+400$' "/proc/$pid/status")" = 5 ]
+	grep -P '^Seccomp:\t2$' "/proc/$pid/status"
+	[ -z "$(find "/proc/$pid/root/dev/" -type b)" ]
+}
+
+test_other_processes_of_its_node_cannot_follow_the_apps() {
+	nsenter -n -t "$(edge_pid)" setpriv --reuid 65534 curl -sS -m 5 "http://$PUBLIC:62080/edge/v1/stream" | grep 'must be started as'
+}
+
+test_a_tenant_cannot_ask_for_the_keys() {
+	dcos security org users create --password a-long-password-7 tenant
+	dcos security org users grant tenant dcos:adminrouter:service:marathon full
+	dcos security org users grant tenant dcos:service:marathon:marathon:services:/tenant full
+	for use in 'env: {KEYS: {secret: "s"}}' 'container: {type: "MESOS", volumes: [{containerPath: "keys", secret: "s"}]}'; do
+		jq -n "{id: \"/tenant/a\", cmd: \"true\", user: \"nobody\", secrets: {s: {source: \"edge:certificates\"}}, $use}" >"$WORK/app.json"
+		cp -rT "$HOME" "$WORK/tenant"
+		HOME=$WORK/tenant dcos auth login --username tenant --password a-long-password-7
+		HOME=$WORK/tenant not dcos marathon app add "$WORK/app.json" 2>&1 | grep 'private keys of all sites'
+	done
+}
+
+test_flags_change_without_a_restart_and_a_restart_orders_nothing() {
+	traced() { visit -D- | grep -i ^traceresponse; }
+	local orders
+	orders=$(pebble_orders)
+	dcos security secrets update --value 'trace-headers = true' edge-flags
+	eventually 10 traced
+	dcos marathon app restart --wait marathon-lb
+	eventually 10 visit
+	[ "$(pebble_orders)" = "$orders" ]
+}
+
+run_tests
+pebble_stop
