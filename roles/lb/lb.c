@@ -497,8 +497,7 @@ static void put_node(struct node_listing *n, const char *ip, const char *public_
 	jw_obj(n->w, NULL);
 	jw_str(n->w, "private_ip", ip);
 	jw_arr(n->w, "public_ips");
-	if (public_ip)
-		jw_str(n->w, NULL, public_ip);
+	jw_str(n->w, NULL, public_ip ? public_ip : ip);  /* DC/OS' CLI crashes on an empty list */
 	jw_end(n->w);
 	jw_str(n->w, "hostname", hostname ? hostname : ip);
 	jw_time(n->w, "updated", n->updated_us);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "net/base/time.h"
+#include "roles/master/kv/table.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/metronome/metronome_int.h"
 
@@ -49,6 +50,7 @@ static void open_member(struct member *m)
 	site->master.node.loop = m->loop;
 	site->master.store = m->store;
 	site->master.mesos = &site->mesos;
+	table_register(site->master.store);      /* for quotas */
 	site->master.metronome = metronome_new(&site->master);
 	m->service = site;
 	store_on_role(m->store, on_role, site);

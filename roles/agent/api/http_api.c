@@ -148,6 +148,7 @@ const struct route agent_routes[] = {
 	ROW("/state.json", state_get, "agent:state",      "The same, by its old name"),
 	AGENT("/system/stats.json",       get_system,     "Load and memory of the machine"),
 	AGENT("/version",                 get_version,    "Version information"),
-	{ GET, "/forward/{container}/{port}", port_forward_get, "agent:apps", 0, "With Upgrade: tcp, connect to a port of a task" },
+	/* POST puts it under --authenticate-http-readwrite. */
+	{ GET | POST, "/forward/{container}/{port}", port_forward_get, "agent:apps", 0, "With Upgrade: tcp, connect to a port of a task" },
 	ROUTE_END_BELOW,
 };

@@ -7,6 +7,7 @@
 
 #include "roles/cli/cli.h"
 #include "roles/cli/commands/node_find.h"
+#include "roles/cli/tasks.h"
 
 #define EXPLAIN "/dcos/v1/explain?id="
 
@@ -160,10 +161,13 @@ static int explain(struct cli *c, const char *name, struct err *e)
 	if (json_at(v, "failedTask"))
 		printf("output of the last failed task: dcos task log --completed %s stderr\n",
 		       json_str(v, "failedTask", ""));
+	if (json_at(v, "failedTask"))
+		cli_task_last_words(c, json_str(v, "failedTask", ""));
 	if (json_at(v, "smallestChange"))
 		printf("smallest change: %s\n", json_str(v, "smallestChange", ""));
 	print_apps(json_at(v, "apps"));
-	print_rules(json_at(v, "rules"));
+	if (!json_at(v, "failing"))              /* it found a node, and failed there */
+		print_rules(json_at(v, "rules"));
 	print_offers(json_at(v, "offers"));
 	print_timeline(json_at(v, "timeline"));
 	return 0;

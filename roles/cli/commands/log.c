@@ -138,6 +138,17 @@ static int source_tail(struct cli *c, struct source *s, int64_t lines, struct er
 
 /* ---- the command ---- */
 
+/* Many programs log only to stderr. */
+static void point_to_stderr(struct cli *c, const struct task_ref *t)
+{
+	struct sources all = { .cli = c, .file = "stderr" };
+	struct source *s = source_new(&all, t);
+	if (source_seek(c, s, &(struct err){ 0 }) == 0 && s->end > 0)
+		(void)fprintf(stderr, "A task has written only to stderr: dcos task log %s%s stderr\n",
+			      t->completed ? "--completed " : "", t->id);
+	source_free(s);
+}
+
 static void print_tails(struct sources *all)
 {
 	for (size_t i = 0; i < all->count; i++) {
@@ -176,7 +187,10 @@ int cli_task_log(struct cli *c, const char *filter, const char *file, struct err
 	for (size_t i = 0; i < t.count; i++) {
 		struct err why = { 0 };
 		struct source *s = source_new(&all, &t.rows[i]);
-		if (source_tail(c, s, lines, &why) == 0)
+		int got = source_tail(c, s, lines, &why);
+		if (got == 0 && s->end == 0 && s->held.len == 0 && cstr_eq(file, "stdout"))
+			point_to_stderr(c, &t.rows[i]);
+		if (got == 0)
 			sources_add(&all, s);
 		else
 			source_free(s);

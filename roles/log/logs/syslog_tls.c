@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/log/logs/syslog_tls.h"
 
+#include "net/tls/conn.h"
+
 #define CONNECT_US (10 * SEC)
 #define TIMEOUT_US MINUTE
 
@@ -37,7 +39,8 @@ static void syslog_on_data(struct stream *stream)
 static void syslog_on_closed(struct stream *stream, const struct err *failure)
 {
 	struct syslog_tls *s = stream_arg(stream);
-	struct err e = *failure;
+	/* Many servers close without a close_notify of their own. */
+	struct err e = tls_ended_by_fin(stream_tls(stream)) ? (struct err){0} : *failure;
 	if (e.code == 0 && s->batch.len + stream_backlog(stream) > 0)
 		(void)err_set(&e, E_CLOSED,
 			      "the server closed the connection before the batch ended");

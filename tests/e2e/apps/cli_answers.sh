@@ -23,6 +23,12 @@ test_wide_lists_add_columns() {
 	dcos task --wide | grep "shop_web.* healthy  *[0-9]"
 }
 
+test_output_in_stderr_is_not_hidden() {
+	dcos task log /shop/web 2>&1 | grep "only to stderr: dcos task log shop_web"
+	app /ill '{cmd: "echo KeyError: SMTP_URL >&2; exit 1"}' | dcos marathon app add
+	eventually 10 sh -c 'dcos explain /ill 2>&1 | grep SMTP_URL'
+}
+
 test_words_of_docker_suggest_ours() {
 	fails "dcos task --wide" dcos ps
 	fails "instances=N" dcos app scale web 3

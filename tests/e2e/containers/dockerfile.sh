@@ -3,7 +3,8 @@
 # From a project's directory to an image in the cluster, and images that builders make differently.
 . tests/lib/e2e.sh
 
-export DCOS_BUILDER=buildah STORAGE_DRIVER=vfs BUILDAH_ISOLATION=chroot
+export DCOS_BUILDER=buildah CONTAINERS_STORAGE_CONF=/run/storage.conf
+printf '[storage]\ndriver = "vfs"\ngraphroot = "/run/built"\nrunroot = "/run/building"\n' >/run/storage.conf
 umask 022
 project=/run/project
 mkdir $project
@@ -70,14 +71,14 @@ test_layers_may_be_empty_unpadded_or_absent() {
 
 test_an_ordinary_user_builds_and_pushes() {
 	install -d -o nobody /run/home
-	install "$E2E_BIN" /run/dcos-node
+	install "$E2E_BIN" /run/home/dcos-node
 	cd /run/home || return
 	local user=(setpriv --reuid nobody --regid nogroup --clear-groups env HOME=/run/home)
-	"${user[@]}" /run/dcos-node image build -t master.mesos:5000/me/c:1 --cmd /busybox --push \
+	"${user[@]}" /run/home/dcos-node image build -t master.mesos:5000/me/c:1 --cmd /busybox --push \
 		--own-registry 192.168.65.90:5000 $project
 	expect 200 GET /v2/me/c/tags/list
-	"${user[@]}" /run/dcos-node image prune -f
-	"${user[@]}" /run/dcos-node image save -o c.tar master.mesos:5000/me/c:1
+	"${user[@]}" /run/home/dcos-node image prune -f
+	"${user[@]}" /run/home/dcos-node image save -o c.tar master.mesos:5000/me/c:1
 }
 
 test_a_tenant_pushes_its_own_images_through_admin_router() {

@@ -182,7 +182,7 @@ test_case 'dcos-net over HTTP' '
 	json "any(.name == \"sise.marathon.l4lb.thisdcos.directory.\" and .host == \"11.53.9.139\")"
 	expect 200 GET /net/v1/nodes
 	json "map(.private_ip) | sort == [\"192.168.65.111\", \"192.168.65.112\", \"192.168.65.60\", \"192.168.65.90\"]"
-	json "map(.public_ips) | sort == [[], [], [\"203.0.113.1\"], [\"203.0.113.2\"]]"
+	json "map(select(.public_ips != [.private_ip]).public_ips) | sort == [[\"203.0.113.1\"], [\"203.0.113.2\"]]"
 	expect 200 GET /net/v1/hosts/leader.mesos.thisdcos.directory
 	json ".[0].ip == \"192.168.65.90\""
 	expect 200 GET /net/v1/metrics/l4lb

@@ -5,6 +5,7 @@
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/limits.h"
+#include "roles/master/kv/table.h"
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/metronome/metronome_int.h"
@@ -32,6 +33,7 @@ static void start_store(struct loop *l)
 	m.node.loop = l;
 	m.mesos = &mesos;
 	EQ_INT(store_open(m.node.loop, &c, &m.store, NULL), 0);
+	table_register(m.store);         /* for quotas */
 	me = metronome_new(&m);
 	EQ_INT(store_start(m.store, NULL), 0);
 }
