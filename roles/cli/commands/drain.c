@@ -38,9 +38,10 @@ static yyjson_val *first_blocked(yyjson_val *plan)
 static int fail_blocked(yyjson_val *app, const char *state, struct err *e)
 {
 	return err_set(e, E_CONFLICT,
-		       "%s would fall below its minimumHealthCapacity: it %s. %s. Add a node or "
+		       "%s would %s: it %s. %s. Add a node or "
 		       "change the app, or accept that with --force",
-		       json_str(app, "id", ""), json_str(app, "message", ""), state);
+		       json_str(app, "id", ""),
+ json_bool(app, "downtime", false) ? "be down" : "fall below its minimumHealthCapacity", json_str(app, "message", ""), state);
 }
 
 static void add_settings(struct cli *c, struct jw *w)
@@ -78,7 +79,10 @@ static yyjson_val *find_agent(yyjson_val *list, const char *id)
 static int look_at_agent(struct cli *c, struct drain_wait *w, bool *out_empty, struct err *e)
 {
 	AUTO_ANSWER struct answer a = {0};
-	int rc = client_get(c, "/mesos/slaves", &a, e);
+	AUTO_BUF struct buf path = BUF_INIT;
+	buf_puts(&path, "/mesos/slaves?slave_id=");
+	url_encode(&path, str_of(w->agent_id));
+	int rc = client_get(c, buf_cstr(&path), &a, e);
 	if (rc != 0)
 		return rc;
 	if (!find_agent(json_at(answer_json(&a), "slaves"), w->agent_id))

@@ -120,26 +120,39 @@ static int ask_preview(struct cli *c, struct answer *out, struct err *e)
 	return client_call(c, POST, PATH "?dryRun=true", buf_cstr(&body), NULL, out, e);
 }
 
-/* Writes the ids of the node's apps that will suffer. Returns whether anything will. */
-static bool show_node(yyjson_val *node, struct jw *accepted)
+/* Returns whether the masters will pause. */
+static bool show_node(yyjson_val *node)
 {
-	bool harm = json_bool(node, "pausesMasters", false);
-	yyjson_val *app;
-	size_t i, n;
+	bool pauses = json_bool(node, "pausesMasters", false);
 	cli_drain_print(json_str(node, "ip", ""), node);
-	if (harm)
+	if (pauses)
 		puts("  without this master, nothing can be changed and no task is replaced");
-	yyjson_arr_foreach(json_at(node, "apps"), i, n, app) {
-		if (!json_bool(app, "blocked", false) && !json_bool(app, "downtime", false))
-			continue;
-		jw_str(accepted, NULL, json_str(app, "id", ""));
-		harm = true;
+	if (json_bool(node, "staysDrained", false))
+		puts("  it accepts no tasks now, and stays drained until `dcos node reactivate`");
+	return pauses;
+}
+
+/* Lists under `name` the apps whose member `harm` is true. Returns whether there are any. */
+static bool write_harmed(struct jw *w, const char *name, yyjson_val *nodes, const char *harm)
+{
+	yyjson_val *node, *app;
+	size_t i, n, j, m;
+	bool any = false;
+	jw_arr(w, name);
+	yyjson_arr_foreach(nodes, i, n, node) {
+		yyjson_arr_foreach(json_at(node, "apps"), j, m, app) {
+			if (!json_bool(app, harm, false))
+				continue;
+			jw_str(w, NULL, json_str(app, "id", ""));
+			any = true;
+		}
 	}
-	return harm;
+	jw_end(w);
+	return any;
 }
 
 /* Prints the preview and writes the request that accepts it. Returns whether to ask first. */
-static bool show_preview(yyjson_val *nodes, struct buf *request)
+static bool show_preview(const struct cli *c, yyjson_val *nodes, struct buf *request)
 {
 	struct jw w = jw_start(request);
 	yyjson_val *node;
@@ -150,10 +163,11 @@ static bool show_preview(yyjson_val *nodes, struct buf *request)
 	yyjson_arr_foreach(nodes, i, n, node)
 		jw_str(&w, NULL, json_str(node, "ip", ""));
 	jw_end(&w);
-	jw_arr(&w, "accept");
 	yyjson_arr_foreach(nodes, i, n, node)
-		harm |= show_node(node, &w);
-	jw_end(&w);
+		harm |= show_node(node);
+	harm |= write_harmed(&w, "accept", nodes, "downtime");
+	harm |= write_harmed(&w, "acceptFewer", nodes, "blocked");
+	jw_int(&w, "noticeSeconds", c->flags.interval_us / SEC);
 	jw_end(&w);
 	return harm;
 }
@@ -168,7 +182,7 @@ static int cmd_reboot(struct cli *c, struct err *e)
 	if (rc != 0)
 		return rc;
 	yyjson_val *nodes = json_at(answer_json(&preview), "nodes");
-	bool harm = show_preview(nodes, &request);
+	bool harm = show_preview(c, nodes, &request);
 	if (c->flags.dry_run)
 		return 0;
 	rc = harm ? cli_confirm(c, "Not everything can keep running. Reboot anyway?", e) : 1;
@@ -189,6 +203,7 @@ static int cmd_reboot(struct cli *c, struct err *e)
 static const struct flag reboot_flags[] = {
 	{ "all",     FLAG_BOOL, FLAG_AT(all),     "false", 0, 0, NULL, "every node, the leading master last" },
 	{ "dry-run", FLAG_BOOL, FLAG_AT(dry_run), "false", 0, 0, NULL, "only show what would move and what cannot" },
+	{ "notice",  FLAG_DURATION, FLAG_AT(interval_us), "10s", 10 * SEC, 5 * MINUTE, NULL, "time for load balancers to drop an edge" },
 	FLAG_FOLLOW_REBOOTS, FLAG_YES, FLAG_END,
 };
 static const struct flag status_flags[] = { FLAG_FOLLOW_REBOOTS, FLAG_JSON, FLAG_END };

@@ -9,6 +9,7 @@
 
 #define LOOK_US      (500 * MSEC)
 #define IDLE_LOOK_US (5 * SEC) /* for maintenance windows */
+#define FORCED_US    (5 * MINUTE) /* then a forced drain no longer waits for replacements */
 #define RETURN_US    (5 * SEC) /* until agents are back at a new leader, there seems to be no room */
 
 struct drain_round {
@@ -33,7 +34,8 @@ static void mark(const struct drain_plan *p, const struct drain_row *row)
 		struct instance *i = app->instances[k];
 		if (i->killing || !cstr_eq(i->agent_id, p->agent_id))
 			continue;
-		if (i->forced && !departure_goes_first(&row->is))
+		bool overdue = loop_now_us(app->ma->loop) - i->forced_us > FORCED_US;
+		if (i->forced_us != 0 && (overdue || !departure_goes_first(&row->is)))
 			kill_instance(i);
 		if (i->leaving)
 			continue;
@@ -56,7 +58,7 @@ static bool only_last_are_left(struct marathon *ma, const struct drain_plan *p,
 	    (agent->since_us < elected_us && loop_unix_us(ma->loop) < elected_us + RETURN_US))
 		return false;
 	for (size_t i = 0; i < p->count; i++)
-		if (departure_goes_first(&p->rows[i].is))
+		if (departure_holds_others(&p->rows[i].is))
 			return false;
 	return mesos_agent_tasks(ma->master->mesos, agent->id, DRAIN_WAITS) == 0;
 }
@@ -77,9 +79,10 @@ static void unmark_staying(struct marathon *ma, const struct map *plans)
 	map_each(&ma->instances, entry)
 	{
 		struct instance *i = entry->value;
-		if ((!i->leaving && !i->forced) || map_find_c(plans, i->agent_id))
+		if ((!i->leaving && i->forced_us == 0) || map_find_c(plans, i->agent_id))
 			continue;
-		i->leaving = i->forced = false;
+		i->leaving = false;
+		i->forced_us = 0;
 		app_touch(i->app);
 	}
 }
@@ -117,11 +120,12 @@ static void on_drain_changed(void *arg)
 	loop_timer_start(ma->loop, &ma->drain_look, 0, on_look);
 }
 
-void drain_force(const struct drain_plan *p, const struct drain_row *row)
+void drain_force(const struct drain_plan *p, const struct drain_row *row, bool on)
 {
+	int64_t since_us = row->is.forced_us ? row->is.forced_us : loop_now_us(row->app->ma->loop);
 	for (size_t k = 0; k < row->app->instance_count; k++)
 		if (cstr_eq(row->app->instances[k]->agent_id, p->agent_id))
-			row->app->instances[k]->forced = true;
+			row->app->instances[k]->forced_us = on ? since_us : 0;
 }
 
 void drain_begin(struct marathon *ma)

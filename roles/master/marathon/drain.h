@@ -39,4 +39,4 @@ void drain_end(struct marathon *ma);
  * Lets a drain stop the instances of this row although the app falls below its minimum. Holds until
  * the drain or this leadership ends.
  */
-void drain_force(const struct drain_plan *p, const struct drain_row *row);
+void drain_force(const struct drain_plan *p, const struct drain_row *row, bool on);

@@ -6,7 +6,12 @@
 #include "roles/master/marathon/waiting.h"
 #include "roles/master/mesos/maintenance.h"
 
+#define EXACT_VISITS 20000 /* after so many agents, an app that found no room is not tried again */
+
 struct room_search {
+	struct arena scratch; /* of one row */
+	struct map roomless;  /* by app id */
+	size_t visits;
 	struct arena *arena;
 	struct map promised; /* agent id -> struct resources: scalars that earlier rows will use */
 	const char *from;    /* the agent to leave */
@@ -42,11 +47,13 @@ static bool search_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 	const struct spec *spec = app->spec;
 	struct agent_standing agent;
 	(void)total;
+	(void)free_; /* includes the reservations of others */
+	s->visits++;
 	(void)mesos_standing(app->ma->master->mesos, info->id->value, &agent);
 	if (agent.deactivated || agent.in_window || cstr_eq(agent.id, s->from))
 		return true;
 
-	struct place at = place_of_agent(app, s->arena, info);
+	struct place at = place_of_agent(app, &s->scratch, info);
 	const struct instance imagined = {
 		.config = (char *)spec->last_config_change_at,
 		.host = info->hostname,
@@ -59,16 +66,18 @@ static bool search_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 		.disk_milli = spec->disk_milli,
 		.gpus_milli = spec->gpus_milli,
 	};
-	struct resources left = *free_, *promised = promised_on(s, agent.id);
-	add_scalars(&left, promised, -1);
+	struct resources left, *promised = map_find_c(&s->promised, agent.id);
+	(void)mesos_agent_usable(app->ma->master->mesos, agent.id, spec->roles, spec->role_count, &left);
+	add_scalars(&left, promised ? promised : &nothing, -1);
 	while (s->row->is.room < s->wanted && match_agent(spec, s->placed, at, info, &left) == 0) {
 		s->row->is.room++;
 		add_scalars(&left, &one, -1);
-		add_scalars(promised, &one, 1);
+		add_scalars(promised_on(s, agent.id), &one, 1);
 		tally_count(s->placed, &imagined, 1);
 		if (match_missing_port(spec, &nothing) > 0)
 			break; /* fixed ports fit once */
 	}
+	resources_fini(&left);
 	return s->row->is.room < s->wanted;
 }
 
@@ -95,12 +104,18 @@ static void fill_row(struct room_search *s, struct drain_row *row)
 	s->wanted = departure_needs(&row->is);
 	if (s->wanted == 0 || departure_is_bound(app->spec) || !quota_allows(app))
 		return;
+	if (s->visits > EXACT_VISITS && map_find_c(&s->roomless, app->id))
+		return;
+	s->scratch = (struct arena)ARENA_INIT;
 	s->placed = tally_new(app->spec, (struct placed){0});
 	for (size_t k = 0; k < app->instance_count; k++)
 		if (!cstr_eq(app->instances[k]->agent_id, s->from))
 			tally_count(s->placed, app->instances[k], 1);
 	mesos_each_agent(app->ma->master->mesos, search_agent, s);
 	tally_free(s->placed);
+	arena_fini(&s->scratch);
+	if (row->is.room == 0)
+		(void)map_put_c(&s->roomless, app->id, row);
 }
 
 static void add_rows(struct arena *a, const struct map *plans, struct app *app)
@@ -132,6 +147,7 @@ void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plan
 			fill_row(&search, &p->rows[i]);
 	}
 	map_fini(&search.promised);
+	map_fini(&search.roomless);
 }
 
 struct drain_plan drain_plan_of(struct marathon *ma, struct arena *a, const char *agent_id)

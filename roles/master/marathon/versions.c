@@ -30,9 +30,18 @@ enum version_verdict versions_verdict(const struct app *app)
 	return app_fails(app) || is_unfinished(app) ? VERSION_FAILED : VERSION_UNKNOWN;
 }
 
+/* all[i - 1] only restarted all[i], so it is no configuration of its own. */
+static void merge_restart(struct judged_version *all, size_t i)
+{
+	for (size_t k = 0; k < i; k++)
+		if (cstr_eq(all[k].config, all[i - 1].config))
+			all[k].config = all[i].config;
+}
+
 int versions_judge(const struct app *app, struct arena *a, struct judged_version **out,
 		   size_t *out_count, struct err *e)
 {
+	AUTO_FREE char *newer_json = NULL;
 	char **names;
 	size_t count;
 	int rc = records_versions(app->ma, a, app->id, &names, &count, e);
@@ -50,6 +59,10 @@ int versions_judge(const struct app *app, struct arena *a, struct judged_version
 		all[i].version = names[i];
 		all[i].config = arena_strdup(a, s->last_config_change_at);
 		all[i + 1].verdict = s->replaced;
+		if (cstr_eq(newer_json, s->json))
+			merge_restart(all, i);
+		free(newer_json);
+		newer_json = xstrdup(s->json);
 		spec_free(s);
 	}
 	*out = all;

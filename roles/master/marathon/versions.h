@@ -8,7 +8,7 @@
 #include "roles/master/marathon/model.h"
 
 struct judged_version {
-	const char *version, *config; /* config: its lastConfigChangeAt */
+	const char *version, *config; /* config: its lastConfigChangeAt, restarts aside */
 	enum version_verdict verdict;
 };
 

@@ -37,6 +37,7 @@ static struct agent_standing standing_of(const struct mesos *ms, const struct ag
 		.deactivated = a->life.deactivated || a->leaving,
 		.draining = a->life.drain == mesos_v1_DrainState_DRAINING,
 		.drained = a->life.drain == mesos_v1_DrainState_DRAINED,
+		.scheduled = window != NULL,
 		.reactivated_us = a->reactivated_us,
 		.avoided = a->avoided.until_us > loop_now_us(ms->loop),
 		.since_us = a->life.drain_us,
@@ -83,12 +84,14 @@ bool mesos_mass_loss(struct mesos *ms)
 int mesos_set_drained(struct mesos *ms, const char *agent_id, bool drained, struct err *e)
 {
 	struct agent *a = find(ms, agent_id);
-	if (!a)
+	if (!a || a->going)
 		return err_set(e, E_NOTFOUND, "its agent is no longer in the cluster");
 	if (drained == (a->wanted.drain != mesos_v1_DrainState_UNKNOWN))
 		return 0;
-	return drained ? agents_drain(mesos_enter(ms), a, NULL, NULL, e)
-		       : agents_reactivate(mesos_enter(ms), agent_id, NULL, e);
+	if (drained)
+		return agents_drain(mesos_enter(ms), a, NULL, NULL, e);
+	agents_resume(mesos_enter(ms), a, NULL);
+	return 0;
 }
 
 void mesos_avoid(struct mesos *ms, const char *agent_id, const char *witness, const char *cause,

@@ -22,6 +22,7 @@ void mesos_on_drain(struct mesos *ms, void (*fn)(void *arg), void *arg);
 struct agent_standing {
 	const char *id, *host, *ip;
 	bool connected, deactivated, draining, drained;
+	bool scheduled;   /* for maintenance, so Mesos refuses to drain it */
 	bool in_window;   /* its maintenance window is open or about to open */
 	bool avoided;     /* tasks that start elsewhere have failed there */
 	int64_t reactivated_us; /* wall clock; earlier failures no longer count */

@@ -281,7 +281,9 @@ void mesos_each_agent(struct mesos *ms, bool (*fn)(void *arg, const mesos_v1_Age
 		const struct agent *a = list_entry(it, struct agent, link);
 		struct resource_set left;
 		struct resources total = { 0 }, free_part = { 0 };
-		if (a->sm.state != AGENT_ACTIVE || !more)
+		if (!more)
+			break;
+		if (a->sm.state != AGENT_ACTIVE)
 			continue;
 		allocator_agent_free(ms->model->alloc, a->slot, &left);
 		resource_set_total(&left, &free_part);
@@ -351,6 +353,12 @@ void mesos_agent_use(struct mesos *ms, const char *agent_id, int64_t *out_cpus, 
 
 bool mesos_agent_spare(struct mesos *ms, const char *agent_id, struct resources *out)
 {
+	return mesos_agent_usable(ms, agent_id, (const char *[]){ "*" }, 1, out);
+}
+
+bool mesos_agent_usable(struct mesos *ms, const char *agent_id, const char *const *roles,
+			size_t role_count, struct resources *out)
+{
 	const struct agent *a = ms->model ? agents_find(ms->model, agent_id) : NULL;
 	struct resource_set left = { 0 };
 	*out = (struct resources){ 0 };
@@ -358,9 +366,11 @@ bool mesos_agent_spare(struct mesos *ms, const char *agent_id, struct resources 
 		return false;
 	allocator_agent_free(ms->model->alloc, a->slot, &left);
 	resource_set_add(&left, &a->offered);
-	const struct resources *free_ = resource_set_find(&left, "*");
-	if (free_)
-		resources_copy(out, free_);
+	for (size_t i = 0; i < role_count; i++) {
+		const struct resources *free_ = resource_set_find(&left, roles[i]);
+		if (free_)
+			resources_add(out, free_);
+	}
 	resource_set_fini(&left);
 	return true;
 }

@@ -122,6 +122,9 @@ void mesos_agent_use(struct mesos *ms, const char *agent_id, int64_t *out_cpus, 
  * Returns false, with *out empty, if the agent is not connected.
  */
 bool mesos_agent_spare(struct mesos *ms, const char *agent_id, struct resources *out);
+/* Likewise for these roles, which may include "*". Dynamic reservations are left out. */
+bool mesos_agent_usable(struct mesos *ms, const char *agent_id, const char *const *roles,
+			size_t role_count, struct resources *out);
 /* Returns the scalars that a role's quota still allows; INT64_MAX: unlimited. */
 struct resources mesos_quota_left(struct mesos *ms, const char *role);
 struct jw;

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * /dcos/v1/reboot. POST takes {"nodes": [IP…]} or {"all": true}, and "accept": the apps that may be
- * interrupted. With ?dryRun=true it answers with each node's drain plan instead.
+ * down, "acceptFewer": those that may fall below their minimum, and "noticeSeconds".
+ * With ?dryRun=true it answers with each node's drain plan instead.
  */
 #include "roles/master/marathon/drain.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/reboot/reboot_int.h"
+
+#define NODES_MAX 500 /* the preview of each node may look at every instance */
 
 struct known_nodes {
 	struct arena *arena;
@@ -68,17 +71,52 @@ static int choose_named(struct known_nodes *k, yyjson_val *names, reboot_Plan *p
 	return 0;
 }
 
+static char **read_ids(struct arena *a, yyjson_val *list, pb_size_t *out_count)
+{
+	char **ids = arena_array(a, char *, yyjson_arr_size(list) + 1);
+	yyjson_val *id;
+	size_t i, n;
+	*out_count = 0;
+	yyjson_arr_foreach(list, i, n, id)
+		if (yyjson_is_str(id))
+			ids[(*out_count)++] = (char *)yyjson_get_str(id);
+	return ids;
+}
+
+static struct agent_standing agent_on(const struct reboot *rb, const reboot_Node *node)
+{
+	struct agent_standing agent;
+	(void)mesos_standing(rb->m->mesos, node->agent_id ? node->agent_id : "", &agent);
+	return agent;
+}
+
+/* Refuses what would stop the plan halfway. */
+static int check_nodes(const struct reboot *rb, const reboot_Plan *p, struct err *e)
+{
+	if (p->nodes_count > NODES_MAX)
+		return err_set(e, E_INVALID, "name at most %d nodes at a time", NODES_MAX);
+	for (size_t i = 0; i < p->nodes_count; i++) {
+		struct agent_standing agent = agent_on(rb, &p->nodes[i]);
+		if (agent.id && (!agent.connected || agent.scheduled))
+			return err_set(e, E_CONFLICT, "%s is %s; fix that, or name only other nodes", agent.ip,
+				       agent.connected ? "in a maintenance schedule" : "not connected");
+	}
+	return 0;
+}
+
 static int read_request(struct http_req *r, struct known_nodes *k, reboot_Plan *p, struct err *e)
 {
 	const struct reboot *rb = r->arg;
-	yyjson_val *body, *id;
-	size_t i, n;
+	yyjson_val *body;
 	if (json_parse_in(&r->arena, r->body, &body, e) != 0)
 		return e->code;
-	p->accepted = arena_array(&r->arena, char *, yyjson_arr_size(json_at(body, "accept")) + 1);
-	yyjson_arr_foreach(json_at(body, "accept"), i, n, id)
-		if (yyjson_is_str(id))
-			p->accepted[p->accepted_count++] = (char *)yyjson_get_str(id);
+	int64_t notice = json_int(body, "noticeSeconds", 0);
+	if (notice < 0 || notice > REBOOT_NOTICE_MAX_US / SEC)
+		return err_set(e, E_INVALID, "the notice can be five minutes at most");
+	p->has_notice_us = true;
+	p->notice_us = notice * SEC;
+	p->accepted = read_ids(&r->arena, json_at(body, "accept"), &p->accepted_count);
+	p->accepted_fewer = read_ids(&r->arena, json_at(body, "acceptFewer"), &p->accepted_fewer_count);
 	p->nodes = arena_array(&r->arena, reboot_Node, map_count(&k->by_ip) + 1);
 	if (!json_bool(body, "all", false))
 		return choose_named(k, json_at(body, "nodes"), p, e);
@@ -117,6 +155,7 @@ static void reply_preview(struct http_req *r, const struct known_nodes *k, const
 		jw_obj(&w, NULL);
 		jw_str(&w, "ip", p->nodes[i].ip);
 		jw_bool(&w, "pausesMasters", pauses_masters(k, p->nodes[i].ip));
+		jw_bool(&w, "staysDrained", agent_on(r->arg, &p->nodes[i]).deactivated);
 		drain_plan_write(&w, ma, &drains[i]);
 		jw_end(&w);
 	}
@@ -156,6 +195,8 @@ static void post_plan(struct http_req *r)
 	find_nodes(rb->m, k);
 	int rc = read_request(r, k, &p, &e);
 	map_fini(&k->by_ip);
+	if (rc == 0)
+		rc = check_nodes(rb, &p, &e);
 	if (rc != 0)
 		http_reply_err(r, &e);
 	else if (http_query_bool(r, "dryRun", false))

@@ -55,7 +55,7 @@ static const char *obstacle(const struct reboot_facts *f, struct arena *a)
 		return why;
 	if (f->short_app)
 		return arena_printf(a, "%s has too few serving instances", f->short_app);
-	return f->phase_us < REBOOT_NOTICE_US ? "load balancers get time to notice" : NULL;
+	return f->phase_us < MAX(f->notice_us, REBOOT_NOTICE_US) ? "load balancers get time to notice" : NULL;
 }
 
 struct reboot_decision reboot_decide(const struct reboot_facts *f, struct arena *a)

@@ -5,11 +5,14 @@
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/reboot/reboot_int.h"
 
-bool reboot_accepts(const reboot_Plan *p, const char *app_id)
+bool reboot_accepts(const reboot_Plan *p, const struct departure *d)
 {
 	for (size_t i = 0; i < p->accepted_count; i++)
-		if (cstr_eq(p->accepted[i], app_id))
+		if (cstr_eq(p->accepted[i], d->spec->id))
 			return true;
+	for (size_t i = 0; i < p->accepted_fewer_count; i++)
+		if (cstr_eq(p->accepted_fewer[i], d->spec->id))
+			return !departure_has_downtime(d);
 	return false;
 }
 
@@ -17,6 +20,9 @@ void reboot_note_apps(struct master *m, reboot_Plan *p, struct arena *a)
 {
 	const char *agent_id = p->nodes[p->finished].agent_id;
 	struct drain_plan drain = drain_plan_of(m->marathon, a, agent_id ? agent_id : "");
+	struct agent_standing agent;
+	(void)mesos_standing(m->mesos, drain.agent_id, &agent);
+	p->has_stays_drained = p->stays_drained = agent.deactivated;
 	p->apps = arena_array(a, reboot_App, drain.count + 1);
 	for (p->apps_count = 0; p->apps_count < drain.count; p->apps_count++) {
 		const struct departure *d = &drain.rows[p->apps_count].is;
@@ -53,14 +59,14 @@ static void add_agent(struct master *m, const reboot_Plan *p, struct arena *a, s
 		f->refusal = "its agent is no longer in the cluster";
 	f->agent_away = !agent.connected;
 	f->agent_occupied = !agent.drained;
-	f->agent_deactivated = agent.deactivated;
+	f->agent_deactivated = agent.deactivated && !p->stays_drained;
 
 	struct drain_plan drain = drain_plan_of(m->marathon, a, agent_id);
 	for (size_t i = 0; i < drain.count; i++) {
 		const struct departure *d = &drain.rows[i].is;
-		if ((departure_is_blocked(d) || departure_has_downtime(d)) && !reboot_accepts(p, d->spec->id))
+		if ((departure_is_blocked(d) || departure_has_downtime(d)) && !reboot_accepts(p, d))
 			f->harmed_app = d->spec->id;
-		if (departure_goes_first(d))
+		if (departure_holds_others(d))
 			f->moving_app = d->spec->id;
 	}
 }
@@ -72,6 +78,7 @@ struct reboot_facts reboot_facts_of(const struct reboot *rb, const reboot_Plan *
 		.phase = p->phase,
 		/* A new leader knows little at first, so its patience begins anew. */
 		.phase_us = loop_unix_us(m->node.loop) - MAX(p->since_us, m->elected_unix_us),
+		.notice_us = p->notice_us,
 		.boot_known = rb->boot[0] != '\0',
 		.rebooted = rb->boot[0] && !cstr_eq(rb->boot, p->boot),
 		.refusal = rb->refusal.code != 0 ? rb->refusal.text : NULL,
@@ -81,7 +88,8 @@ struct reboot_facts reboot_facts_of(const struct reboot *rb, const reboot_Plan *
 		add_agent(m, p, a, &f);
 	for (size_t i = 0; i < p->apps_count; i++) {
 		const reboot_App *app = &p->apps[i];
-		int64_t needed = p->phase == reboot_Phase_RECOVER ? app->recovered : app->drained;
+		bool is_back = p->phase == reboot_Phase_RECOVER && !p->stays_drained;
+		int64_t needed = is_back ? app->recovered : app->drained;
 		if (!drain_app_serves(m->marathon, app->id, needed))
 			f.short_app = app->id;
 	}

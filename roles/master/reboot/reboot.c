@@ -134,21 +134,21 @@ static void drain(struct reboot *rb, const reboot_Plan *p, const char *agent_id,
 		return;
 	struct drain_plan plan = drain_plan_of(rb->m->marathon, a, agent_id);
 	for (size_t i = 0; i < plan.count; i++)
-		if (reboot_accepts(p, plan.rows[i].is.spec->id))
-			drain_force(&plan, &plan.rows[i]);
+		drain_force(&plan, &plan.rows[i], reboot_accepts(p, &plan.rows[i].is));
 }
 
-static void reactivate(struct reboot *rb, const reboot_Node *node)
+static void reactivate(struct reboot *rb, const reboot_Plan *p)
 {
+	const reboot_Node *node = &p->nodes[p->finished];
 	struct err e;
-	if (node->agent_id && mesos_set_drained(rb->m->mesos, node->agent_id, false, &e) != 0)
+	if (node->agent_id && !p->stays_drained && mesos_set_drained(rb->m->mesos, node->agent_id, false, &e) != 0)
 		LOG(WARN, "node stays drained", "ip=%s error=\"%s\"", node->ip, e.text);
 }
 
 void reboot_undo_drain(struct reboot *rb, const reboot_Plan *p)
 {
 	if (p->phase == reboot_Phase_DRAIN || (p->phase == reboot_Phase_BOOT && rb->refusal.code != 0))
-		reactivate(rb, &p->nodes[p->finished]);
+		reactivate(rb, p);
 }
 
 static void pursue_phase(struct reboot *rb, const reboot_Plan *p, struct arena *a)
@@ -157,7 +157,7 @@ static void pursue_phase(struct reboot *rb, const reboot_Plan *p, struct arena *
 	if (p->phase == reboot_Phase_DRAIN && node->agent_id)
 		drain(rb, p, node->agent_id, a);
 	if (p->phase == reboot_Phase_RECOVER)
-		reactivate(rb, node);
+		reactivate(rb, p);
 	else
 		ask(rb, node, p->phase == reboot_Phase_BOOT ? p->boot : "");
 }

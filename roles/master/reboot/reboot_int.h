@@ -29,7 +29,8 @@ static inline bool reboot_is_running(const reboot_Plan *p)
 struct reboot_facts reboot_facts_of(const struct reboot *rb, const reboot_Plan *p, struct arena *a);
 /* Records in the plan what the apps of the current node must keep and regain. */
 void reboot_note_apps(struct master *m, reboot_Plan *p, struct arena *a);
-bool reboot_accepts(const reboot_Plan *p, const char *app_id);
+struct departure;
+bool reboot_accepts(const reboot_Plan *p, const struct departure *d);
 
 /* ---- reboot.c ---- */
 int reboot_read(struct reboot *rb, struct arena *a, reboot_Plan *out, struct err *e); /* none: empty */

@@ -135,6 +135,15 @@ test_an_update_without_a_health_check_waits_for_a_slow_start() {
 	nobody_noticed
 }
 
+test_a_rollback_looks_past_a_restart() {
+	app /twice '{env: {V: "1"}}' | dcos marathon app add --wait --steady 0
+	dcos marathon app update --wait --steady 0 twice 'env={"V": "2"}'
+	dcos marathon app restart --wait --steady 0 twice
+	dcos marathon app rollback --wait --steady 0 twice
+	has twice '.env.V == "1"'
+	dcos marathon app remove --wait twice
+}
+
 test_old_instances_that_end_during_a_canary_return_as_the_old_version() {
 	app /worker '{instances: 2, upgradeStrategy: {kind: "canary", observeSeconds: 3600}}' | dcos marathon app add --wait --steady 0
 	old=$(dcos marathon app show worker | jq .version)

@@ -17,10 +17,11 @@ void departure_count(struct departure *d, struct instance *const *all, size_t co
 			continue;
 		if (cstr_eq(i->agent_id, agent_id)) {
 			d->here++;
-			d->ready_here += instance_ready(i);
+			d->ready_here += instance_has_served(i);
+			d->forced_us = i->forced_us;
 		} else if (!i->leaving && i->state != mesos_v1_TaskState_TASK_UNREACHABLE) {
 			d->elsewhere++;
-			d->ready_elsewhere += instance_ready(i);
+			d->ready_elsewhere += instance_ready(i) && i->visible;
 		}
 	}
 }
@@ -53,8 +54,10 @@ int64_t departure_remaining(const struct departure *d)
 bool departure_is_blocked(const struct departure *d)
 {
 	enum fate fate = departure_fate(d);
-	return d->ready_here > 0 && fate != FATE_MOVES &&
-	       departure_remaining(d) < reconcile_health_floor(d->spec);
+	int64_t least = reconcile_health_floor(d->spec);
+	if (fate == FATE_NO_ROOM || fate == FATE_FAILS)
+		least = MAX(least, MIN(d->spec->instances, (int64_t)1));
+	return d->ready_here > 0 && fate != FATE_MOVES && departure_remaining(d) < least;
 }
 
 bool departure_has_downtime(const struct departure *d)
@@ -67,6 +70,11 @@ bool departure_goes_first(const struct departure *d)
 {
 	return !departure_is_bound(d->spec) && !d->fails &&
 	       (departure_needs(d) == 0 || d->room > 0 || d->elsewhere > d->ready_elsewhere);
+}
+
+bool departure_holds_others(const struct departure *d)
+{
+	return departure_goes_first(d) || (departure_is_blocked(d) && d->forced_us == 0);
 }
 
 bool departure_is_due(const struct departure *d, int64_t drain_us, bool last)

@@ -29,6 +29,7 @@ struct departure {
 	int64_t here, ready_here;           /* instances on the agent that are not being killed */
 	int64_t elsewhere, ready_elsewhere; /* those that stay on other agents */
 	int64_t room;                       /* for how many of departure_needs there is room */
+	int64_t forced_us;                  /* of those here; 0: the drain is not forced */
 	bool fails;                         /* new instances cannot become ready now */
 };
 
@@ -40,10 +41,12 @@ int64_t departure_needs(const struct departure *d); /* replacements that are sti
 
 enum fate departure_fate(const struct departure *d);
 int64_t departure_remaining(const struct departure *d); /* ready instances afterwards */
-/* Whether the upgradeStrategy forbids the stop, so that the drain cannot end unless forced. */
+/* Whether the app would fall below its minimum or have nowhere to run, which needs force. */
 bool departure_is_blocked(const struct departure *d);
 bool departure_has_downtime(const struct departure *d);
 /* Whether replacements can start or are starting. */
 bool departure_goes_first(const struct departure *d);
-/* drain_us: the age of the drain. last: nothing that goes first is left on the agent. */
+/* Whether instances without a replacement must go on serving, as the drain cannot end yet. */
+bool departure_holds_others(const struct departure *d);
+/* drain_us: the age of the drain. last: nothing on the agent holds others. */
 bool departure_is_due(const struct departure *d, int64_t drain_us, bool last);

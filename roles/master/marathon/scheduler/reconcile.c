@@ -99,8 +99,16 @@ static void expunge_or_wait(const struct reconcile_in *in, struct instance *i, s
 
 static bool is_old(const struct reconcile_in *in, const struct instance *i) { return !in->spec || !instance_stays(i, in->spec); }
 
+bool instance_has_served(const struct instance *i)
+{
+	for (size_t k = 0; k < i->check_count; k++)
+		if (i->checks[k].first_success_us == 0)
+			return instance_ready(i);
+	return instance_running(i) && !i->awaits_readiness;
+}
+
 /* It serves nobody and must not hold up its drain. */
-static bool leaves_at_once(const struct instance *i) { return i->leaving && !i->killing && !instance_ready(i); }
+static bool leaves_at_once(const struct instance *i) { return i->leaving && !i->killing && !instance_has_served(i); }
 
 /* ---- kill order ---- */
 

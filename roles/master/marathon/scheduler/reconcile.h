@@ -59,7 +59,7 @@ struct instance {
 	rec_InstanceMember *member_records;
 	bool unconfirmed;              /* an earlier leader may not have sent its launch */
 	bool leaving;                  /* its agent is drained, so it counts as old (departure.h) */
-	bool forced;                   /* that drain may stop it without a replacement */
+	int64_t forced_us;             /* loop time since that drain may stop it unreplaced; 0: no */
 	bool killing;                  /* a kill was requested */
 	int64_t kill_sent_us;          /* loop time; 0: not sent by this master yet */
 };
@@ -139,3 +139,5 @@ static inline bool instance_ready(const struct instance *i)
 {
 	return instance_running(i) && instance_healthy(i) && !i->awaits_readiness && !i->killing;
 }
+/* Whether it runs and has been ready, although a check may be failing now. */
+bool instance_has_served(const struct instance *i);

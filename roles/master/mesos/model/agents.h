@@ -35,6 +35,7 @@ bool agents_mass_loss(const struct model *m);                                   
 int agents_drain(struct model *m, struct agent *a, const mesos_v1_DrainConfig *config, struct pending *p, struct err *e);
 /* Stops offers; tasks keep running. */
 int agents_deactivate(struct model *m, const char *id, struct pending *p, struct err *e);
+void agents_resume(struct model *m, struct agent *a, struct pending *p);     /* reactivates in any state */
 int agents_reactivate(struct model *m, const char *id, struct pending *p, struct err *e);
 /*
  * Removes the agent permanently. Its tasks become GONE_BY_OPERATOR or LOST, and it is shut down if

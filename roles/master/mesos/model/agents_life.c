@@ -277,6 +277,13 @@ int agents_deactivate(struct model *m, const char *id, struct pending *p, struct
 	return 0;
 }
 
+void agents_resume(struct model *m, struct agent *a, struct pending *p)
+{
+	a->avoided.until_us = 0;
+	a->reactivated_us = m->unix_us;
+	change(m, a->id, a, &(struct agent_life){ .grace_us = -1 }, 0, p);
+}
+
 int agents_reactivate(struct model *m, const char *id, struct pending *p, struct err *e)
 {
 	struct agent *a = agents_find(m, id);
@@ -285,9 +292,7 @@ int agents_reactivate(struct model *m, const char *id, struct pending *p, struct
 	if (a->wanted.drain == mesos_v1_DrainState_DRAINING &&
 	    agents_live_tasks(m, a, DRAIN_LEAVES) + agents_live_tasks(m, a, DRAIN_WAITS) == 0)
 		return err_set(e, E_USAGE, "Agent is still in the DRAINING state");
-	a->avoided.until_us = 0;
-	a->reactivated_us = m->unix_us;
-	change(m, id, a, &(struct agent_life){ .grace_us = -1 }, 0, p);
+	agents_resume(m, a, p);
 	return 0;
 }
 

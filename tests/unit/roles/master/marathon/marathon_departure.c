@@ -23,6 +23,7 @@ TEST(marathon_departure, predicts_what_happens_when_one_instance_leaves)
 		{ 3, 1,   1,   1,   0,  0,  FATE_NO_ROOM,  true,   false,   true },     /* it was short before */
 		{ 1, 0,   1,   0,   0,  0,  FATE_RESTARTS, false,  true,    true },
 		{ 1, 0,   1,   0.5, 0,  1,  FATE_RESTARTS, false,  true,    true },
+		{ 1, 0,   0,   0.5, 0,  1,  FATE_NO_ROOM,  true,   true,    false },
 		{ 1, 0,   0,   0.5, 1,  0,  FATE_WAITS,    false,  true,    false },
 		{ 3, 2,   0,   0.5, 1,  0,  FATE_WAITS,    false,  false,   false },
 		{ 3, 1,   0,   0.5, 1,  0,  FATE_WAITS,    true,   false,   false },    /* a replica is down */
@@ -37,6 +38,31 @@ TEST(marathon_departure, predicts_what_happens_when_one_instance_leaves)
 		    departure_has_downtime(&d) != table[i].downtime || departure_goes_first(&d) != table[i].first)
 			FAIL("row %zu", i);
 	}
+}
+
+TEST(marathon_departure, a_blocked_app_keeps_the_database_running_until_forced)
+{
+	struct spec s = { .instances = 1, .health_min = 1 };
+	struct departure d = { .spec = &s, .here = 1, .ready_here = 1, .room = 1, .fails = true };
+	TRUE(departure_holds_others(&d));
+	d.forced_us = SEC;
+	FALSE(departure_holds_others(&d));
+}
+
+TEST(marathon_departure, one_failed_check_does_not_end_a_leaving_instance)
+{
+	struct spec s = { .instances = 1, .health_min = 1, .last_config_change_at = "v" };
+	mesos_v1_CheckResult failing = { .first_success_us = SEC, .consecutive_failures = 1 };
+	struct instance i = { .config = "v", .state = mesos_v1_TaskState_TASK_RUNNING, .leaving = true, .checks = &failing, .check_count = 1 };
+	struct instance *all = &i, *kill, *expunge;
+	struct reconcile_in in = { .spec = &s, .instances = &all, .count = 1 };
+	struct reconcile_out out = { .kill = &kill, .expunge = &expunge };
+	FALSE(instance_ready(&i));
+	reconcile(&in, &out);
+	EQ_INT(out.kill_count, 0);
+	failing.first_success_us = 0;
+	reconcile(&in, &out);
+	EQ_INT(out.kill_count, 1);
 }
 
 TEST(marathon_departure, an_instance_with_a_fixed_port_gives_balancers_time)
