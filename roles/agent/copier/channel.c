@@ -52,10 +52,10 @@ int channel_answer(struct copier_channel *c, const volume_Piece *piece, struct e
 {
 	if (channel_await(c, e) != 0)
 		return e->code;
-	c->asked = false;
 	buf_reset(&c->in); /* decoded already; its memory serves for the answer */
 	if (channel_frame_put(&c->in, volume_Piece_fields, piece, e) != 0)
 		return e->code;
+	c->asked = false;
 	return file_write_all(STDIN_FILENO, buf_view(&c->in)) != 0 ? err_sys(e, "answer the agent")
 								   : 0;
 }

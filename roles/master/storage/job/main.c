@@ -31,11 +31,11 @@ static uint16_t registry_port(void)
 		       : 5000;
 }
 
-static int begin(struct volume_job *j, struct node *n, const char *leader, char *id)
+static int begin(struct volume_job *j, struct node *n, char *id)
 {
 	struct sock_addr to;
 	volume_Answer answer;
-	if (sock_addr_parse(&to, leader, RPC_PORT_MASTER, &j->err) != 0 ||
+	if (node_master_addr(n, 0, &to, &j->err) != 0 ||
 	    master_client_init(&j->client, n, &j->err) != 0 ||
 	    master_client_connect(&j->client, &to, &j->err) != 0 ||
 	    leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_BEGIN, .text = id }, j->arena,
@@ -56,9 +56,9 @@ int master_job_main(int argc, char **argv)
 	if (argc != 4)
 		return node_die("master-job",
 				&(struct err){ E_USAGE, "only a master starts this role" });
-	struct node_config config = { .state_dir = argv[1] };
+	struct node_config config = { .state_dir = argv[1], .masters = argv[2] };
 	struct node node = { .role = "master-job", .config = &config };
-	if (begin(&j, &node, argv[2], argv[3]) != 0)
+	if (begin(&j, &node, argv[3]) != 0)
 		return node_die(node.role, &j.err);
 	int rc = operations[j.operation->type](&j);
 	volume_Call end = { .verb = volume_Call_Verb_END, .text = rc != 0 ? j.err.text : NULL };

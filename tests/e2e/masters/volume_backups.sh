@@ -1,0 +1,119 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# `dcos backup`: volumes come back after the loss of a node, of the masters, and of everything.
+. tests/lib/e2e.sh
+. tests/lib/volumes.sh
+e2e_cluster=1
+store=$WORK/store
+
+start() { start_cluster --agents "$1" --public-agents 0 --resolv-conf; }
+newest() { dcos backup list --json | jq -er '.[0].id'; }
+restore_master() { # STORE
+	rm -rf "$WORK/state/m1"
+	dcos-node restore --state-dir "$WORK/state/m1" --ip 192.168.65.90 --node m1 --passphrase-file "$WORK/pass" "$1"
+}
+continues_after() { # ROW: the ledger, which was stopped, goes on from there
+	ledger_writes
+	[ "$(head -1 "$WORK/acknowledged")" = $(($1 + 1)) ]
+}
+
+test_a_cluster_with_a_database_an_image_and_a_schedule() {
+	start 2
+	add_ledger
+	ledger_writes
+	eventually 5 dcos volume move /shop/db a1
+	mkdir "$WORK/files"
+	head -c 5000000 /dev/urandom >"$WORK/files/large"
+	dcos-node image build --store-dir "$WORK/built" -t master.mesos:5000/own:1 "$WORK/files"
+	dcos-node image push --store-dir "$WORK/built" master.mesos:5000/own:1
+	printf 'several words\r\n' >"$WORK/pass"
+	eventually 5 has_problem backup-none
+	not dcos backup schedule --store "a2:$store"
+	not dcos backup schedule --store s3://bucket --passphrase-file "$WORK/pass"
+	dcos backup schedule --store "a2:$store" --passphrase-file "$WORK/pass" --keep 2 --cron '0 0 1 1 * 2150'
+}
+
+test_a_backup_of_a_busy_database_is_whole_and_old_ones_go() {
+	for _ in 1 2 3; do
+		least=$(last_row)
+		dcos backup create
+		[ "$(rows_in_archive "$store/$(newest)"/shop-db-data.*.tar)" -ge "$least" ]
+	done
+	no_row_is_lost
+	dcos backup list --json | jq -e 'length == 2'
+	dcos backup verify
+	dcos backup restore --yes /shop/db --to /shop/yesterday
+	[ "$(tests/lib/ledger.py check "$(files_of /shop/yesterday)/db")" -ge "$least" ]
+	dcos volume remove /shop/yesterday
+}
+
+test_a_damaged_backup_is_reported_and_not_restored() {
+	archives=("$store/$(newest)"/*.tar)
+	echo rot | dd of="${archives[0]}" bs=1 seek=9000 conv=notrunc status=none
+	not dcos backup verify
+	eventually 5 has_problem backup-failed
+	not dcos backup restore --yes /shop/db
+	no_row_is_lost
+	dcos backup create
+	eventually 5 not has_problem backup-failed
+}
+
+test_a_dead_nodes_volume_is_restored_and_its_copy_kept_when_it_returns() {
+	saved=$(rows_in_archive "$store/$(newest)"/shop-db-data.*.tar)
+	dcos-node down --state-dir "$WORK/state" --node a1
+	eventually 10 volume /shop/db UNREACHABLE id
+	written=$(last_row)
+	rm "$WORK/acknowledged"
+	not dcos backup create
+	dcos backup list --json | jq -e 'map(has("lacking")) == [true, false, false]'
+	dcos backup restore --yes /shop/db | grep "which is .* old"
+	continues_after "$saved"
+	dcos-node up --state-dir "$WORK/state" --node a1
+	copy=$(eventually 10 volume /shop/db UNKNOWN id)
+	dcos volume export "$copy" "$WORK/returned.tar"
+	[ "$(rows_in_archive "$WORK/returned.tar")" -ge "$written" ]
+	dcos marathon app restart --wait --steady=0 /shop/db
+	no_row_is_lost
+}
+
+test_the_schedule_makes_a_backup_and_copies_it_off_site() {
+	dcos backup schedule --cron '* * * * *' --restic "$WORK/off-site"
+	has_tried() { dcos backup schedule --json | jq -e '.status.tried_us > 0'; }
+	eventually 30 has_tried
+	dcos backup schedule --json --cron '0 0 1 1 * 2150' | jq -e '.status | has("error") | not'
+	RESTIC_PASSWORD='several words' restic -r "$WORK/off-site" restore latest --target "$WORK/fetched"
+}
+
+test_restoring_the_masters_keeps_a_newer_volume() {
+	add_newer() { add_app /newer "{$persistent, cmd: \"echo start >>data/log; exec sleep 100000\"}"; }
+	starts() { [ "$(wc -l <"$(files_of /newer)/log")" = "$1" ]; }
+	add_newer
+	eventually 5 starts 1
+	stop_cluster
+	restore_master "$store"
+	start 2
+	no_row_is_lost
+	eventually 10 node_of /newer
+	add_newer
+	eventually 5 starts 2
+	volume /shop/db UNKNOWN id
+}
+
+test_everything_returns_on_fewer_bare_machines() {
+	stop_cluster
+	rm -rf "$WORK"/state/a[12] "$store" "$WORK/acknowledged"
+	restore_master "$WORK/fetched"
+	start 1
+	echo yes | dcos node decommission "$(volume /shop/db UNREACHABLE agent_id)" | grep "/shop/db:data is only on this node"
+	waits() { dcos explain /shop/db | grep "dcos backup restore"; }
+	eventually 10 waits
+	dcos backup restore --yes --store "$WORK/fetched"
+	continues_after "$(rows_in_archive "$WORK"/fetched/*/shop-db-data.*.tar)"
+	eventually 5 dcos-node image pull --store-dir "$WORK/pulled" master.mesos:5000/own:1
+	dcos backup schedule | grep paused
+	dcos backup schedule --store "$store" --restic= --json | jq -e '.schedule.paused == false'
+	dcos security enable strict
+	dcos backup create
+}
+
+run_tests
