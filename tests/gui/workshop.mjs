@@ -242,8 +242,13 @@ journey('a lost node with a persistent volume: the page says what waits for it, 
 	await show(page, 'nodes');
 	await page.getByRole('table').getByRole('link', { name, exact: true }).click();
 	await page.getByRole('button', { name: 'Remove permanently…' }).click();
-	await page.getByText('/stays data').waitFor();
+	await page.getByText('/stays:data').waitFor();
 	await page.getByRole('button', { name: 'Remove node', exact: true }).click();
+	await page.locator('dialog').waitFor({ state: 'hidden' });
+	await show(page, 'volumes');
+	await page.getByRole('button', { name: 'Actions for /stays:data' }).click();
+	await page.getByRole('menuitem', { name: 'Give up…' }).click();
+	await page.getByRole('button', { name: 'Give up', exact: true }).click();
 	await wait('it runs elsewhere', () => { const [task] = app().tasks; return app().tasksRunning === 1 && task.host !== host; }, 60);
 	dcos('marathon', 'app', 'remove', '--force', 'stays');
 });

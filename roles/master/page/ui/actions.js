@@ -104,7 +104,7 @@ export function Lost({ id, group, several, uninstalls }) {
 	if (error) return html`<p class="problem">Could not check for persistent volumes, whose data would be deleted: ${error.message}</p>`;
 	const schedulers = value.filter(spec => !uninstalls && spec.labels?.DCOS_PACKAGE_FRAMEWORK_NAME);
 	return html`
-		${lost.length > 0 && html`<p class="problem">The data in these volumes will also be deleted: ${lost.join(', ')}.</p>`}
+		${lost.length > 0 && html`<p class="problem">The data in these volumes will also be deleted: ${lost.join(', ')}. Unless it is on a whole disk, it stays in the trash for 7 days.</p>`}
 		${schedulers.length > 0 && html`<p class="problem">The tasks that ${names(schedulers)}
 			${' '}started will keep running. To remove them too, uninstall the package in the
 			${' '}<a href="#/catalog">catalogue</a> instead.</p>`}`;

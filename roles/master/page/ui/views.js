@@ -17,6 +17,7 @@ export const views = [
 
 	{ path: 'catalog',     title: 'Catalogue',   icon: 'catalog',     section: 'Resources', load: () => import('./views/catalog.js'), needs: packages },
 	{ path: 'images',      title: 'Images',      icon: 'images',      section: 'Resources', load: () => import('./views/images.js'), needs: packages },
+	{ path: 'volumes',     title: 'Volumes',     icon: 'folder',      section: 'Resources', load: () => import('./views/volumes.js') },
 	{ path: 'secrets',     title: 'Secrets',     icon: 'secrets',     section: 'Resources', load: () => import('./views/secrets.js'), needs: secrets },
 	{ path: 'networking',  title: 'Networking',  icon: 'networks',    section: 'Resources', load: () => import('./views/networks.js'), needs: may('see networks') },
 

@@ -7,6 +7,7 @@ import { link, go, amend, route } from '../router.js';
 import { Page, State, Bar, Menu, Act, Copy, Filter, Facts, Ask, open, toast, fits, useLoad } from '../parts.js';
 import { mayNotDo, mayNotOnNodes } from '../access.js';
 import { agentId, operator, reactivate } from '../actions.js';
+import { listVolumes, operate } from '../volumes.js';
 import { Table } from '../table.js';
 import { taskColumns } from './tasks.js';
 import { In } from '../reasons.js';
@@ -14,17 +15,11 @@ import { Graphs, useHistory, ofAgent } from '../graph.js';
 
 /* ---- what can be done with an agent ---- */
 
-/* Persistent volumes on the agent. Marathon's have ids as "shop_db#data#UUID". */
-function volumesOn(agent) {
-	return Object.values(agent?.reserved_resources_full || {}).flat().filter(r => r.disk?.persistence).map(r => {
-		const [owner, path] = r.disk.persistence.id.split('#');
-		return `${path ? '/' + owner.replaceAll('_', '/') + ' ' + path : owner} (${memory(r.scalar.value)})`;
-	});
-}
-function Volumes({ n, gone }) {
-	const { value = [], error } = useLoad(async () => volumesOn((await get('/mesos/slaves?slave_id=' + encodeURIComponent(agentId(n)))).slaves[0]), [n.id]);
+/* fate: what happens to them */
+function Volumes({ n, fate }) {
+	const { value = [], error } = useLoad(async () => (await listVolumes()).filter(v => v.agent_id === agentId(n) && v.state !== 'TRASH').map(v => v.name), [n.id]);
 	if (error) return html`<p class="problem">Could not check for persistent volumes: ${error.message}</p>`;
-	return value.length > 0 && html`<p class="problem">${gone ? 'The data in these volumes will be lost: ' : 'Instances with these volumes stay down until the node is reactivated: '}${value.slice(0, 10).join(', ')}${value.length > 10 && ` and ${value.length - 10} more`}.</p>`;
+	return value.length > 0 && html`<p class="problem">${fate}: ${value.slice(0, 10).join(', ')}${value.length > 10 && ` and ${value.length - 10} more`}.</p>`;
 }
 
 function Drain({ n, close }) {
@@ -34,11 +29,11 @@ function Drain({ n, close }) {
 	return html`
 		<${Ask} title="Drain ${nodeName(n)}?" yes="Drain" close=${close} fields
 				text="Its services start on other nodes before they stop here. The node accepts no new tasks until you reactivate it."
-				run=${async () => { await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { seconds: Number(grace) }, mark_gone: gone }); if (force) await marathon('POST', path); toast(`${nodeName(n)} is being drained`); }}>
+				run=${async () => { if (gone) await operate({ type: 'EVACUATE', node: agentId(n), retire: true }); await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { seconds: Number(grace) }, mark_gone: gone }); if (force) await marathon('POST', path); toast(`${nodeName(n)} is being drained`); }}>
 			<div class="field"><label for="grace">Maximum grace period (seconds)</label><input id="grace" type="number" min="0" required autofocus value=${grace} onInput=${e => setGrace(e.target.value)} />
 				<small>Caps the time that a task gets to shut down (its taskKillGracePeriodSeconds, 3 by default), and that a job gets to finish.</small></div>
 			<label class="check"><input type="checkbox" checked=${gone} onChange=${e => setGone(e.target.checked)} />Remove the node permanently after draining</label>
-			<${Volumes} n=${n} gone=${gone} />
+			<${Volumes} n=${n} fate=${gone ? 'These volumes first move to other nodes, with their services' : 'Instances with these volumes stay down until the node is reactivated'} />
 			${blocked.length > 0 && html`
 				<p class="problem">These services cannot be replaced on another node, so the drain will wait: ${blocked.slice(0, 10).join(', ')}${blocked.length > 10 && ` and ${blocked.length - 10} more`}.</p>
 				<label class="check"><input type="checkbox" checked=${force} onChange=${e => setForce(e.target.checked)} />Stop them anyway</label>`}
@@ -80,8 +75,8 @@ export function nodeActions(n) {
 	const ask = props => open(close => html`<${Ask} ...${props} close=${close} />`);
 	const no = mayNotOnNodes('drain or remove nodes');
 	const forget = { name: 'Remove permanently…', danger: true, why: no, run: () => ask({ title: `Remove ${nodeName(n)} permanently?`, yes: 'Remove node', danger: true,
-		text: 'Do this only if the machine will never return. Its tasks will start on other nodes. Its persistent volumes are abandoned, and their services start with empty ones.',
-		children: html`<${Volumes} n=${n} gone />`,
+		text: 'Do this only if the machine will never return. Its tasks will start on other nodes. Services with volumes on it wait until you restore those or give them up.',
+		children: html`<${Volumes} n=${n} fate="The data in these volumes will be lost" />`,
 		run: async () => { await operator('MARK_AGENT_GONE', { agent_id: { value: agentId(n) } }); forgetNode(n.id); toast(`Removed ${nodeName(n)}`); if (route().parts[1] === agentId(n)) go('nodes'); } }) };
 	if (n.state === 'unreachable') return [forget];
 	return [
