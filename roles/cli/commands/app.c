@@ -67,7 +67,8 @@ static int cmd_remove(struct cli *c, struct err *e)
 	AUTO_FREE char *path = marathon_path(APPS, c->args[0], marathon_force(c));
 	int rc = client_call(c, DELETE, path, NULL, NULL, &a, e);
 	if (rc == 0 && data)
-		(void)fprintf(stderr, "The persistent volumes of '%s' are removed with their data\n", c->args[0]);
+		(void)fprintf(stderr, "The persistent volumes of '%s' are removed; `dcos volume list` shows those "
+				      "that can be restored\n", c->args[0]);
 	return rc == 0 ? wait_deployment(c, &a, e) : rc;
 }
 
