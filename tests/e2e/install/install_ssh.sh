@@ -30,6 +30,7 @@ ssh_user: root
 ssh_port: 22
 extra_ssh_options: -oUserKnownHostsFile=$WORK/ssh/known_hosts
 process_timeout: 60
+security: permissive
 END
 cd "$WORK/site" || exit 1
 
@@ -280,6 +281,19 @@ test_case 'all machines are upgraded, masters one by one, and taken back' '
 test_case 'uninstall leaves the machines as they were' '
 	echo no | not dcos-node install --uninstall
 	echo yes | dcos-node install --uninstall --purge
+	for m in $hosts; do machine_world $m | diff "$WORK/$m.before" -; done
+'
+
+test_case 'server_list makes servers of a strict cluster, which outlives the first' '
+	sed -e s/^master_list/server_list/ -e /^security/d -e /agent_list/d genconf/config.yaml >servers.yaml
+	dcos-node install --config servers.yaml
+	on m3 dcos security status | grep -x strict
+	voters() { on m1 dcos-node master members | grep -c voter | grep -x 3; }
+	eventually 20 voters
+	on m1 dcos-node services stop
+	eventually 20 on m2 dcos job list
+	CURL_FLAGS=-k expect 401 GET https://10.9.0.3/mesos/state-summary
+	dcos-node install --config servers.yaml --uninstall --purge --yes
 	for m in $hosts; do machine_world $m | diff "$WORK/$m.before" -; done
 '
 

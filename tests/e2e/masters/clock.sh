@@ -13,7 +13,7 @@ processes() { for m in m1 a1; do on $m dcos-node services | awk '{ print $1, $3 
 task() { on a1 pgrep -fx "sleep 4711"; }
 
 test_case 'a cluster with an app' '
-	on m1 "$E2E_BIN" install master
+	on m1 "$E2E_BIN" install master --security permissive
 	on m1 dcos-node install token agent | on a1 "$E2E_BIN" install agent --masters 10.9.0.1 --join -
 	on m1 dcos marathon app add <<<"{\"id\": \"/sleep\", \"cmd\": \"exec sleep 4711\", \"cpus\": 0.1, \"mem\": 32}"
 	eventually 60 task
