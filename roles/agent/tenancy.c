@@ -20,13 +20,14 @@ static void hide_node(const struct agent *a, struct arena *arena, struct runtime
 	const char *state = a->config.common.state_dir;
 	/* The nodes of `up` share one machine, and have their directories side by side. */
 	bool local = access(arena_printf(arena, "%s/../up.conf", state), F_OK) == 0;
-	t->hidden = arena_array(arena, dcos_ContainerTmpfs, a->info.resources_count + 4u);
+	t->hidden = arena_array(arena, dcos_ContainerTmpfs, a->info.resources_count + 5u);
 	for (size_t i = 0; i < a->info.resources_count; i++) {
 		AUTO_FREE char *volumes = volumes_of_disk(a, &a->info.resources[i]);
 		hide(arena, volumes, t);
 	}
 	hide(arena, a->config.store_dir, t);
 	if (t->beside_master) {
+		hide(arena, CONF_DIR, t);
 		hide(arena, RUN_DIR, t);
 		hide(arena, EDGE_DIR, t);
 	}

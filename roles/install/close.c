@@ -91,25 +91,13 @@ static void wait_for_root_token(void)
 		(void)usleep(20000);
 }
 
-/*
- * Hide root's configured clusters so that `dcos` uses the local one, even if an interrupted
- * installation has already closed it.
- */
-static int run_dcos(const char *const argv[], struct buf *out, struct err *e)
-{
-	(void)unsetenv("DCOS_URL");
-	(void)unsetenv("DCOS_CLUSTER");
-	(void)setenv("DCOS_DIR", NO_CLUSTERS_DIR, 1);
-	return program_run(argv, STR(""), out, e);
-}
-
 int close_check_mode(const struct settings *s, struct err *e)
 {
 	const char *const argv[] = { (BIN_DIR "/dcos"), "security", "status", NULL };
 	AUTO_BUF struct buf mode = BUF_INIT;
 	struct err ignored = { 0 };
 	AUTO_FREE char *line = xasprintf("%s\n", s->security);
-	if (!s->security_changed || (run_dcos(argv, &mode, &ignored) == 0 && cstr_eq(buf_cstr(&mode), line)))
+	if (!s->security_changed || (program_run_dcos(argv, &mode, &ignored) == 0 && cstr_eq(buf_cstr(&mode), line)))
 		return 0;
 	return err_set(e, E_USAGE,
 		       "--security applies only to a new cluster; to change this one, first run "
@@ -138,7 +126,7 @@ int close_cluster(const struct settings *s, struct err *e)
 		argv[5] = "--password-file=" CLOSING;
 		argv[6] = name_flag;
 	}
-	int status = run_dcos(argv, NULL, e);
+	int status = program_run_dcos(argv, NULL, e);
 	if (status != 0)
 		return status < 0 ? status
 				  : err_set(e, E_IO,

@@ -7,6 +7,7 @@
 #include "net/base/parse.h"
 #include "net/linux/firewall.h"
 #include "roles/discovery/overlay.h"
+#include "roles/install/networks.h"
 
 static const char *const links[] = { "ucr-br0", "m-+", OVERLAY_DEVICE, OVERLAY_WG_DEVICE };
 
@@ -49,6 +50,7 @@ static const struct firewall_form firewalld[] = {
 struct firewall_change {
 	struct arena *arena;
 	const struct firewall_form *forms;
+	const char *zone; /* firewalld's flag for the zone of the public interface, or "" */
 	bool only_print;
 	const char *before; /* FIREWALL_UNDO */
 	struct buf undo;    /* its next contents */
@@ -70,12 +72,20 @@ static bool has_line(const char *text, const char *line)
 	return false;
 }
 
+static const char *command_of(const struct firewall_change *c, const struct firewall_form *f,
+			      const char *words, const char *subject)
+{
+	return arena_printf(c->arena, "%s%s%s", words, subject,
+			    f->opening == OPEN_PORT ? c->zone : "");
+}
+
 static bool is_listed(struct firewall_change *c, const struct firewall_form *f, const char *subject)
 {
 	AUTO_BUF struct buf said = BUF_INIT;
 	char *list = map_find_c(&c->lists, f->list);
 	if (!list) {
-		(void)run(c->arena, f->list, &said); /* then adding fails too, and says so */
+		(void)run(c->arena, command_of(c, f, f->list, ""),
+			  &said); /* then adding fails too, and says so */
 		list = arena_strdup(c->arena, buf_cstr(&said));
 		(void)map_put_c(&c->lists, f->list, list);
 	}
@@ -86,8 +96,8 @@ static bool is_listed(struct firewall_change *c, const struct firewall_form *f, 
 
 static void add_rule(struct firewall_change *c, const struct firewall_form *f, const char *subject)
 {
-	const char *add = arena_printf(c->arena, "%s%s", f->add, subject);
-	const char *undo = arena_printf(c->arena, "%s%s", f->remove, subject);
+	const char *add = command_of(c, f, f->add, subject);
+	const char *undo = command_of(c, f, f->remove, subject);
 	bool missing = !is_listed(c, f, subject);
 	if (missing || has_line(c->before, undo))
 		buf_printf(&c->undo, "%s\n", undo);
@@ -125,6 +135,20 @@ static const struct firewall_form *find_firewall(struct arena *a)
 	if (firewalld_path && run(a, "systemctl --quiet is-active firewalld", NULL))
 		return firewalld;
 	return ufw_path ? ufw : NULL;
+}
+
+/* An interface in no zone belongs to the default one, and firewall-cmd complains of it. */
+static const char *find_public_zone(struct arena *a)
+{
+	AUTO_FREE char *link = networks_uplink();
+	const char *const argv[] = { "sh", "-c",
+				     "firewall-cmd --get-zone-of-interface=\"$0\" 2>/dev/null",
+				     link, NULL };
+	AUTO_BUF struct buf said = BUF_INIT;
+	if (!link || program_run(argv, STR(""), &said, NULL) != 0)
+		return "";
+	const char *zone = buf_cstr(&said);
+	return arena_printf(a, " --zone=%.*s", (int)strcspn(zone, "\n"), zone);
 }
 
 static void advise_on_other(const char *ports, const char *nodes)
@@ -185,6 +209,7 @@ int host_firewall_open(const struct settings *s, enum machine_kind k, struct err
 		advise_on_other(ports, nodes);
 		return 0;
 	}
+	c.zone = c.forms == firewalld ? find_public_zone(&a) : "";
 	c.before = file_read(FIREWALL_UNDO, &before, NULL) == 0 ? before : "";
 	if (has_master(k) && !c.only_print && !strstr(c.before, "443/tcp") && !has_logins(s))
 		ports = "";

@@ -14,9 +14,9 @@
 
 #include "net/base/time.h"
 #include "net/sock.h"
+#include "roles/install/acme_settings.h"
 #include "roles/install/deploy.h"
 #include "roles/install/host_firewall.h"
-#include "roles/install/networks.h"
 #include "roles/install/ports.h"
 #include "roles/install/preflight.h"
 #include "roles/install/purge.h"
@@ -203,7 +203,9 @@ static int start_here(struct settings *s, enum machine_kind before, enum machine
 		rc = host_firewall_open(s, k, e);        /* now that the security mode is known */
 	if (rc == 0)
 		forget_timed_token();
-	return rc == 0 && has_master(k) ? close_cluster(s, e) : rc;
+	if (rc == 0 && has_master(k))
+		rc = close_cluster(s, e);
+	return rc == 0 && has_edge(k) ? acme_settings_apply(s, e) : rc;
 }
 
 static int install_here(struct settings *s, enum machine_kind k, struct err *e)
@@ -212,7 +214,9 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 	enum machine_kind before;
 	bool again = machine_installed(&before);
 	bool firewall = before != k || s->firewall_is_named || host_firewall_is_managed();
-	s->guards_host_ports = firewall && (k & MACHINE_AGENT) && host_firewall_passes_host_ports();
+	char ranges[1024];
+	bool guarded = installed_setting("agent", "host-ports-from", ranges, sizeof(ranges));
+	s->guards_host_ports = (firewall || guarded) && (k & MACHINE_AGENT) && host_firewall_passes_host_ports();
 	int rc = check_input(s, before, k, e);
 	if (rc == 0 && !again)
 		rc = forget_agent(s, k, e);
@@ -281,12 +285,11 @@ static int64_t token_life_us(const struct settings *s, const char *word)
 }
 
 /* The settings that all machines of a cluster should share. */
-static void print_shared_flags(const struct settings *s, const char *word)
+static void print_shared_flags(const struct settings *s)
 {
 	const struct { const char *name, *values; } flags[] = {
 		{ "cluster-network", s->cluster_network },
 		{ "registry-mirror", s->registry_mirrors },
-		{ "domain",          cstr_eq(word, "agent") ? NULL : s->page_names },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
 		for (struct str rest = str_of(flags[i].values); rest.p && rest.len > 0;) {
@@ -323,10 +326,11 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 	       "  echo " STR_FMT " |\n    ./dcos-node install %s%s --masters %s --join -",
 	       life_us > 0 ? valid : "",
 	       s->address, digest, STR_ARG(token), word, s->is_public ? " --public" : "", s->address);
-	print_shared_flags(s, word);
-	if (host_firewall_is_managed() && !networks_is_private(s->address))
-		printf("Without a private network, each firewall must know all machines. First run on each:\n"
-		       "  dcos-node install --cluster-network ADDRESS,ADDRESS,…\n");
+	print_shared_flags(s);
+	AUTO_FREE char *nodes = settings_nodes(s);
+	if (host_firewall_is_managed())
+		printf("This firewall admits nodes from: %s. For a machine elsewhere, first run on all:\n"
+		       "  dcos-node install --cluster-network RANGE,ADDRESS,…\n", nodes[0] ? nodes : "nowhere");
 	return 0;
 }
 
@@ -373,8 +377,6 @@ static void print_done(const struct settings *s, enum machine_kind k, double sec
 		printf("%s is %s after %.1f s.\n", s->address, machine_kind_name(k), seconds);
 	if (has_master(k))
 		print_page(s, k);
-	if (s->acme_changed)
-		printf("  HTTPS          keeps its first settings; `dcos domain enable` changes them\n");
 	print_name_servers(s);
 	printf("  status         dcos-node services\n  remove         dcos-node uninstall\n");
 	print_path();
@@ -747,7 +749,7 @@ int uninstall_main(int argc, char **argv)
 	if (rc != 0)
 		return node_die("uninstall", &e);
 	printf(c.purge ? "DC/OS and its data have been removed from this machine.\n"
-		       : "DC/OS has been removed from this machine. Its data stays; `rm "
-			 "-r " STATE_DIR " /var/lib/mesos` deletes it.\n");
+		       : "DC/OS has been removed from this machine. Its data stays; `dcos-node "
+			 "uninstall --purge` deletes it.\n");
 	return 0;
 }

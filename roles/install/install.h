@@ -68,6 +68,8 @@ void shell_files_remove_links(void);                      /* those in /usr/local
  * the exit status (128 + N for signal N), or a negative code if it could not be started.
  */
 int program_run(const char *const argv[], struct str input, struct buf *out, struct err *e);
+/* Run `dcos` with root's configured clusters hidden, so that it uses the local one. */
+int program_run_dcos(const char *const argv[], struct buf *out, struct err *e);
 /* Split a command without quotes at its spaces. */
 const char **program_words(struct arena *a, const char *line);
 
@@ -90,6 +92,8 @@ char *service_arguments(const struct service *s);
 /* The first line of a unit. Every version recognizes the units of the others by it. */
 #define UNIT_MARK "# Written by dcos-node; change it with `systemctl edit`.\n"
 void service_unit_text(const struct service *s, struct buf *out);
+#define TASKS_UNIT "dcos-tasks"
+void service_tasks_text(struct buf *out);                /* it has no process */
 void service_target_text(struct buf *out);               /* dcos.target */
 
 /* ---- packages.c ---- */

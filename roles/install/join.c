@@ -130,7 +130,8 @@ int join_check(const struct settings *s, struct err *e)
 			       "`dcos-node install token` prints what to enter",
 			       s->token ? "the token's" : "this machine's");
 	return err_set(e, E_TIMEOUT, "no master of --masters answers, and the services keep trying; "
-		       "start the masters, open their TCP port %d, or repeat with other --masters",
+		       "start the masters, open their TCP port %d (there: `dcos-node install "
+		       "--cluster-network RANGE`), or repeat with other --masters",
 		       RPC_PORT_MASTER);
 }
 

@@ -78,7 +78,7 @@ static bool is_wanted(struct str unit, unsigned kinds)
 	for (const struct service *s = services; s->unit; s++)
 		if (service_runs_on(s, kinds) && str_eq_c(unit, s->unit))
 			return true;
-	return false;
+	return has_agent(kinds) && str_eq_c(unit, TASKS_UNIT);
 }
 
 static int remove_unless_wanted(const char *path, unsigned kinds, struct err *e)
@@ -106,6 +106,15 @@ static int remove_other_units(unsigned kinds, struct err *e)
 			rc = remove_unless_wanted(found.gl_pathv[i], kinds, e);
 	globfree(&found);
 	return rc;
+}
+
+static int write_tasks_unit(struct err *e)
+{
+	static const char path[] = UNIT_DIR "/" TASKS_UNIT ".service";
+	AUTO_BUF struct buf text = BUF_INIT;
+	service_tasks_text(&text);
+	int rc = file_write(path, 0644, buf_view(&text), e);
+	return rc == 0 ? link_replace(path, WANTS_DIR "/" TASKS_UNIT ".service", e) : rc;
 }
 
 static int write_target(struct err *e)
@@ -153,6 +162,8 @@ int machine_write_services(enum machine_kind k, struct err *e)
 	for (const struct service *s = services; s->unit && rc == 0; s++)
 		if (service_runs_on(s, k))
 			rc = write_unit(s, e);
+	if (rc == 0 && has_agent(k))
+		rc = write_tasks_unit(e);
 	if (rc == 0)
 		rc = write_target(e);
 	if (rc == 0 && has_edge(k) && systemd_runs())

@@ -80,6 +80,14 @@ int program_run(const char *const argv[], struct str input, struct buf *out, str
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
+int program_run_dcos(const char *const argv[], struct buf *out, struct err *e)
+{
+	(void)unsetenv("DCOS_URL");
+	(void)unsetenv("DCOS_CLUSTER");
+	(void)setenv("DCOS_DIR", NO_CLUSTERS_DIR, 1);
+	return program_run(argv, STR(""), out, e);
+}
+
 const char **program_words(struct arena *a, const char *line)
 {
 	const char **argv = arena_array(a, const char *, strlen(line) + 2);

@@ -28,6 +28,7 @@
 /* It gives up root by itself. */
 #define EDGE CONFINED "ProtectSystem=full\nKillMode=mixed\nOOMScoreAdjust=-500\n" \
 	"CapabilityBoundingSet=CAP_NET_BIND_SERVICE CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_KILL\n"
+#define BEFORE_STOP "ExecStop=-+" EXECUTABLE " services before-stop\nNotifyAccess=exec\n"
 
 /* The files in which operators of DC/OS set variables. A later file overrides an earlier one. */
 #define MASTER_ENV PROXY_ENV " " CONF_DIR "/mesos-master " CONF_DIR "/marathon " \
@@ -97,7 +98,7 @@ static void add_commands(const struct service *s, struct buf *out)
 	buf_printf(out, "ExecStart=" EXECUTABLE " %s\n", arguments);
 	/* At shutdown the edge ends first, then the tasks, then the rest; at boot there is no order. */
 	if (!service_is_edge(s))
-		buf_puts(out, "ExecStop=-+" EXECUTABLE " services before-stop\nNotifyAccess=exec\n");
+		buf_puts(out, BEFORE_STOP);
 }
 
 void service_unit_text(const struct service *s, struct buf *out)
@@ -119,6 +120,14 @@ void service_unit_text(const struct service *s, struct buf *out)
 	buf_printf(out,
 		"Restart=always\nRestartSec=1\nTimeoutStartSec=infinity\nLimitNOFILE=1048576\nTasksMax=infinity\n%s\n"
 		"[Install]\nWantedBy=dcos.target\n", s->limits);
+}
+
+/* Like the tasks, it outlasts dcos.target, so they get their time even if the services are stopped. */
+void service_tasks_text(struct buf *out)
+{
+	buf_puts(out, UNIT_MARK "[Unit]\nDescription=DC/OS: Tasks\nAfter=network-online.target remote-fs.target\n"
+		      "RequiresMountsFor=" OPT_DIR " " STATE_DIR " " WORK_DIR "\n\n"
+		      "[Service]\nType=oneshot\nRemainAfterExit=yes\n" BEFORE_STOP "\n[Install]\nWantedBy=dcos.target\n");
 }
 
 /*

@@ -13,6 +13,7 @@
 #include "net/sock.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/overlay.h"
+#include "roles/install/acme_settings.h"
 #include "roles/install/networks.h"
 #include "roles/install/ports.h"
 #include "roles/install/scripts.h"
@@ -28,7 +29,6 @@
 #define SETTINGS_FILE CONF_DIR "/install.conf"
 #define DOCKER_CONFIG CONF_DIR "/docker_credentials"
 #define DOCKER_CONFIG_OWN "/etc/mesosphere/docker_credentials"    /* written by the operator */
-#define ACME_CA       CONF_DIR "/acme-ca.pem"
 #define NO_PROXY      ".mesos,.thisdcos.directory,.dcos.directory,.zk,127.0.0.1,localhost"
 #define ANYWHERE      0xc0000201    /* 192.0.2.1 is unassigned, so it selects the default route */
 
@@ -149,8 +149,6 @@ static int merge_with_file(struct settings *s, struct err *e)
 		free(s->role_flags);
 		s->role_flags = merged;
 		s->security_changed = strcmp(before.security, s->security) != 0;
-		s->acme_changed = before.acme_contact && (!cstr_eq(before.acme_contact, s->acme_contact) ||
-							  !cstr_eq(before.acme_directory, s->acme_directory));
 	}
 	settings_free(&before);
 	return rc;
@@ -161,6 +159,7 @@ int settings_read(struct settings *s, int argc, char **argv, int *argi, struct e
 	for (int i = 0; i < argc; i++) {
 		s->ip_is_new |= strcmp(argv[i], "--ip") == 0 || cstr_starts(argv[i], "--ip=");
 		s->masters_are_new |= cstr_starts(argv[i], "--masters");
+		s->acme_is_new |= cstr_starts(argv[i], "--acme-");
 		s->page_names_are_new |= cstr_starts(argv[i], "--domain");
 		s->firewall_is_named |= cstr_starts(argv[i], "--firewall") || cstr_eq(argv[i], "--no-firewall") ||
 					cstr_starts(argv[i], "--cluster-network");
@@ -342,16 +341,24 @@ static void prefer_private_address(struct settings *s)
 	s->ip = xstrdup(found);
 }
 
+static void add_ranges(struct buf *out, const char *list, const char *except)
+{
+	struct ip_range known;
+	bool excepts = except && parse_ip_range(str_of(except), &known);
+	uint32_t ip4;
+	int prefix;
+	for (struct str rest = str_of(list), one; parse_item(&rest, &one);)
+		if (parse_ip4_range(one, &ip4, &prefix) && !(excepts && ip_range_has(&known, one)))
+			buf_printf(out, "%s" STR_FMT, out->len > 0 ? "," : "", STR_ARG(one));
+}
+
 char *settings_nodes(const struct settings *s)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	AUTO_FREE char *around = networks_around(s->address);
-	const char *list = s->cluster_network ? s->cluster_network : around ? around : s->masters;
-	uint32_t ip4;
-	int prefix;
-	for (struct str rest = str_of(list), one; parse_item(&rest, &one);)
-		if (parse_ip4_range(one, &ip4, &prefix))
-			buf_printf(&out, "%s" STR_FMT, out.len > 0 ? "," : "", STR_ARG(one));
+	add_ranges(&out, s->cluster_network ? s->cluster_network : around, NULL);
+	if (!s->cluster_network)
+		add_ranges(&out, s->masters, around);
 	return xstrdup(buf_cstr(&out));
 }
 
@@ -481,34 +488,6 @@ static int check_addresses(const struct settings *s, struct err *e)
 	return 0;
 }
 
-bool settings_is_email(const char *text)
-{
-	const char *at = strchr(text, '@');
-	return at && at > text && strchr(at, '.') && !strpbrk(text, " ,<\n");
-}
-
-static int check_https(const struct settings *s, enum machine_kind k, struct err *e)
-{
-	AUTO_FREE char *ca = NULL;
-	uint8_t digest[32];
-	struct url u;
-	if (!has_master(k) && (s->acme_contact || s->acme_directory || s->acme_ca || s->page_names))
-		return err_set(e, E_USAGE, "an agent orders no certificates; give --domain and --acme-… to a server or master");
-	if (s->acme_contact && !settings_is_email(s->acme_contact))
-		return err_set(e, E_USAGE, "--acme-contact: expected one email address, not '%s'", s->acme_contact);
-	if (s->acme_directory && !url_parse(s->acme_directory, &u))
-		return err_set(e, E_USAGE, "--acme-directory: expected a URL, not '%s'", s->acme_directory);
-	if (s->acme_ca && (file_read(s->acme_ca, &ca, e) != 0 || (ca[0] && pki_cert_sha256(ca, digest, e) != 0)))
-		return err_wrap(e, "--acme-ca needs a file with PEM certificates");
-	/* A further server gets its record only once it works. */
-	for (struct str rest = str_of(s->page_names), one; s->page_names_are_new && !s->masters && parse_item(&rest, &one);) {
-		AUTO_FREE char *name = str_dup(one);
-		if (networks_check_name(name, s->public_ip, e) != 0)
-			return err_wrap(e, "--domain");
-	}
-	return 0;
-}
-
 /* An empty value removes a saved setting. */
 static void drop_empty(struct settings *s)
 {
@@ -557,13 +536,13 @@ int settings_complete(struct settings *s, enum machine_kind k, struct err *e)
 		rc = take_token(s, k, e);
 	if (rc == 0)
 		rc = settings_find_address(s, e);
-	if (rc == 0 && has_edge(k) && !has_joined())
+	if (rc == 0 && has_edge(k) && access(SETTINGS_FILE, F_OK) != 0)
 		prefer_private_address(s);
 	if (rc == 0)
 		rc = run_scripts(s, e);
 	find_public_address(s, k);
 	find_upstream(s);
-	return rc == 0 ? check_https(s, k, e) : rc;
+	return rc == 0 ? acme_settings_check(s, k, e) : rc;
 }
 
 /* ---- files ---- */
@@ -714,7 +693,9 @@ static bool service_finds(const char *file)
 /* Check the files that roles read at startup. */
 static int check_files(const char *role_flags, struct err *e)
 {
-	static const char *const names[] = { "master.tls-cert", "master.tls-key", "master.acme-ca", "master.credentials", "master.whitelist" };
+	static const char *const names[] = { "master.tls-cert", "master.tls-key", "master.acme-ca", "master.credentials", "master.whitelist",
+					     "master.acme-dns-hook" };
+	AUTO_FREE char *edge_certs = settings_role_flag(role_flags, "edge.ssl-certs");
 	AUTO_FREE char *cert = settings_role_flag(role_flags, names[0]);
 	AUTO_FREE char *key = settings_role_flag(role_flags, names[1]);
 	struct tls_ctx *tls = NULL;
@@ -727,6 +708,9 @@ static int check_files(const char *role_flags, struct err *e)
 				       "'%s'; copy the file to /etc and give its full path",
 				       names[i], file);
 	}
+	if (edge_certs)
+		return err_set(e, E_USAGE, "--role-flag edge.ssl-certs: a server's edge cannot read root's "
+			       "files; `dcos domain certificate add FILE` gives a certificate to all edges");
 	if (!cert != !key)
 		return err_set(e, E_USAGE,
 			       "--role-flag master.tls-cert=FILE and master.tls-key=FILE must be "

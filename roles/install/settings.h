@@ -32,11 +32,11 @@ struct settings {
 	char *superuser;       /* file with the administrator's NAME:HASH; "-": stdin */
 	char *administrator;   /* its hash and name, a line each */
 	char *security;        /* mode of a new cluster: "permissive" … */
-	bool security_changed, acme_changed; /* since an earlier installation */
+	bool security_changed; /* since an earlier installation */
 	char *cluster_network; /* FLAG_LIST; see settings_nodes */
 	char *given_public_ip;
 	char *page_names;      /* --domain */
-	bool page_names_are_new;
+	bool page_names_are_new, acme_is_new;            /* given on this command line */
 	char *acme_contact, *acme_directory, *acme_ca;
 	char *registry_mirrors;             /* FLAG_LIST */
 	bool firewall, firewall_is_named;   /* the latter: by a flag of this command line */
@@ -56,7 +56,6 @@ int settings_read(struct settings *s, int argc, char **argv, int *argi, struct e
 void settings_free(struct settings *s);
 /* Whether lines of NAME=VALUE hold a password, by a name or as part of a URL. */
 bool settings_have_password(const char *lines);
-bool settings_is_email(const char *text);
 /* Return the value of a flag such as "master.tls-cert", or NULL. The caller frees it. */
 char *settings_role_flag(const char *role_flags, const char *name);
 /* Return the addresses of the cluster's nodes, comma-separated; "" if unknown. The caller frees them. */

@@ -2,6 +2,9 @@
 /* Writes the links and scripts by which shells, and scripts for DC/OS, find its programs and logs. */
 #include "roles/install/install.h"
 
+#include <stdio.h>
+#include <sys/stat.h>
+
 #include "roles/node/dcos_version.h"
 #include "roles/node/node.h"
 
@@ -94,6 +97,23 @@ int shell_files_link_log(enum machine_kind k, struct err *e)
 	return rc == 0 && has_agent(k) ? link_log(false, e) : rc;
 }
 
+/* A copy of an inactive version in place of the link would run old code on the new state. */
+static void refresh_copy(const char *path)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	char digest[PACKAGE_DIGEST_MAX];
+	struct err e = { 0 };
+	struct versions v;
+	struct stat st;
+	versions_read(&a, &v);
+	if (v.count < 2 || lstat(path, &st) != 0 || !S_ISREG(st.st_mode) || package_digest(path, digest, &e) != 0)
+		return;
+	for (size_t i = 0; i < v.count; i++)
+		if (!cstr_eq(v.ids[i], v.active) && package_has_digest(v.ids[i], digest) &&
+		    file_copy(EXECUTABLE, path, 0755, &e) != 0)
+			(void)fprintf(stderr, "warning: %s stays at another version: %s\n", path, e.text);
+}
+
 /* Make `dcos` and `dcos-node` available in every shell. */
 int shell_files_write(struct err *e)
 {
@@ -107,6 +127,8 @@ int shell_files_write(struct err *e)
 	}
 	for (size_t i = 0; i < ARRAY_LEN(shell_links) && rc == 0; i++)
 		(void)symlink(shell_links[i].to, shell_links[i].path);       /* never replaces an existing program */
+	if (rc == 0)
+		refresh_copy(shell_links[0].path);
 	if (rc == 0)
 		rc = write_package_files(e);
 	return rc == 0 ? write_environment(e) : rc;

@@ -12,7 +12,7 @@
 #include "net/base/map.h"
 #include "net/tls/sha512_crypt.h"
 #include "net/yaml.h"
-#include "roles/install/settings.h"
+#include "roles/install/acme_settings.h"
 
 const char *const site_file_names[SITE_FILES] = {
 	"ip-detect", "ip-detect-public", "fault-domain-detect",
@@ -287,7 +287,7 @@ int site_parse(struct site *s, const char *path, struct str text, struct site_pr
 	s->parallelism = get_int(s, out_problems, "ssh_parallelism", 20, 1, 100);
 	s->timeout_us = get_int(s, out_problems, "process_timeout", 120, 1, 100000) * SEC;
 	const char *contact = site_text(s, "acme_contact", NULL);
-	if (contact && !settings_is_email(contact))
+	if (contact && !acme_settings_is_email(contact))
 		site_problem(out_problems, "acme_contact", "has to be one email address");
 	read_hosts(s, out_problems);
 	read_resolvers(s, out_problems);

@@ -121,9 +121,14 @@ static void drop_strangers(struct nft *t, const char *bridge, const char *ranges
 
 static void drop_transit(struct nft *t)
 {
+	static const char *const routed[] = { "veth", "cali" }; /* containers without a bridge */
 	accept_flows(t, NFT_CT_STATUS, DNAT_DONE);
 	begin_link_rule(t, NFT_META_OIFKIND, "bridge");
 	end_rule(t, ACCEPT);
+	for (size_t i = 0; i < ARRAY_LEN(routed); i++) {
+		begin_link_rule(t, NFT_META_OIFNAME, routed[i]);
+		end_rule(t, ACCEPT);
+	}
 	nft_rule(t, CHAIN);
 	end_rule(t, DROP);
 }

@@ -26,6 +26,7 @@ offers() { on m1 dcos node list --json | jq -e "[.[0].resources.ports | scan(\"(
 
 test_bad_input_is_named_and_changes_nothing() {
 	refused server --acme-contact nobody | grep 'expected one email address'
+	refused server --acme-contact you@example.com | grep 'give your own address'
 	refused server --domain elsewhere.test | grep 'points to 203.0.113.9.*--public-ip'
 	refused server --cluster-network 10.9.0.0/33 | grep 'expected addresses or ranges'
 	refused server --superuser /etc/hostname | grep NAME:HASH

@@ -53,7 +53,7 @@ test_dcos_works_without_the_edge() {
 }
 
 test_a_reboot_gives_tasks_their_grace_period_while_names_resolve() {
-	on s1 tee /srv/store <<<'trap "sleep 2; getent hosts leader.mesos >/srv/saved; exit" TERM; while :; do sleep 0.2; done'
+	on s1 tee /srv/store <<<'trap "sleep 2; ip -br address show eth0 >/srv/saved; getent hosts leader.mesos >>/srv/saved; exit" TERM; while :; do sleep 0.2; done'
 	on s1 dcos marathon app add --wait <<<'{"id": "store", "cpus": 0.1, "mem": 32, "cmd": "sh /srv/store", "taskKillGracePeriodSeconds": 60}'
 	on s1 systemctl restart dcos.target
 	on s1 dcos-node services start
@@ -63,7 +63,29 @@ test_a_reboot_gives_tasks_their_grace_period_while_names_resolve() {
 	eventually 10 site s1
 	eventually 10 get http://10.9.0.11:12345/endpoint0
 	not get http://203.0.113.11:12345/endpoint0
-	on s1 dcos marathon app remove store
+}
+
+test_tasks_get_it_also_while_the_services_are_stopped() {
+	eventually 10 on s1 pgrep -fx 'sh /srv/store'
+	on s1 sh -ec 'rm /srv/saved; dcos-node services stop'
+	server_reboot s1
+	on s1 grep -F 203.0.113.11 /srv/saved
+	eventually 10 on s1 dcos marathon app remove store
+}
+
+test_an_upgrade_reaches_the_copy_that_shells_find() {
+	on s1 sh -ec 'cp /usr/local/bin/dcos-node next; echo >>next; dcos-node upgrade next'
+	on s1 cmp next /usr/local/bin/dcos-node
+	site s1
+}
+
+test_a_name_for_the_page_can_be_added_later() {
+	on s1 dcos-node install --acme-contact team@shop.test --acme-directory "https://$INTERNET:14000/dir"
+	on s1 sh -c 'echo 198.18.0.1 admin.test >>/etc/hosts'
+	on s1 dcos-node install --domain admin.test --public-ip 198.18.0.1
+	listed() { on s1 dcos domain list | grep '^admin.test .*the cluster'; }
+	eventually 5 listed
+	on s1 dcos domain disable
 }
 
 test_the_first_server_does_not_depend_on_the_second() {
@@ -78,7 +100,7 @@ test_the_first_server_does_not_depend_on_the_second() {
 
 test_a_third_server_with_firewalld_serves_only_the_nodes_at_host_ports() {
 	server s3
-	on s3 sh -c 'ufw disable; systemctl enable --now firewalld'
+	on s3 sh -c 'ufw disable; firewall-offline-cmd --zone=dmz --add-interface=eth0; systemctl enable --now firewalld'
 	join s3
 	eventually 5 site s3
 	add_web third 10.9.0.13
@@ -97,14 +119,13 @@ test_decommissioning_its_agent_leaves_a_server_in_the_quorum() {
 }
 
 test_the_first_server_retires_without_a_trace() {
-	on s2 dcos-node master transfer s1
 	on s1 dcos-node uninstall --purge
 	not traces s1
 	masters_are s2 2
 	eventually 5 not agent_of s2 10.9.0.11
 	on s3 dcos-node uninstall --purge
 	not traces s3
-	not on s3 firewall-cmd --permanent --query-port=443/tcp
+	not on s3 firewall-cmd --permanent --zone=dmz --query-port=443/tcp
 	masters_are s2 1
 	on s2 dcos security secrets create -v last /left
 }

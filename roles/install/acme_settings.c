@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/install/acme_settings.h"
+
+#include "net/base/parse.h"
+#include "net/http/http.h"
+#include "net/tls/tls.h"
+#include "roles/install/networks.h"
+
+bool acme_settings_is_email(const char *text)
+{
+	const char *at = strchr(text, '@');
+	return at && at > text && strchr(at, '.') && !strpbrk(text, " ,<\n");
+}
+
+static int check_contact(const struct settings *s, struct err *e)
+{
+	static const char *const examples[] = { "@example.com", "@example.net", "@example.org" };
+	AUTO_FREE char *directory = settings_role_flag(s->role_flags, "master.acme-directory");
+	if (!acme_settings_is_email(s->acme_contact))
+		return err_set(e, E_USAGE, "--acme-contact: expected one email address, not '%s'",
+			       s->acme_contact);
+	for (size_t i = 0; i < ARRAY_LEN(examples) && !s->acme_directory && !directory; i++)
+		if (str_ends(str_of(s->acme_contact), str_of(examples[i])))
+			return err_set(
+				e, E_USAGE,
+				"--acme-contact: Let's Encrypt refuses '%s'; give your own address",
+				s->acme_contact);
+	return 0;
+}
+
+static int check_authority(const struct settings *s, struct err *e)
+{
+	AUTO_FREE char *ca = NULL;
+	uint8_t digest[32];
+	struct url u;
+	if (s->acme_directory && !url_parse(s->acme_directory, &u))
+		return err_set(e, E_USAGE, "--acme-directory: expected a URL, not '%s'",
+			       s->acme_directory);
+	if (s->acme_ca &&
+	    (file_read(s->acme_ca, &ca, e) != 0 || (ca[0] && pki_cert_sha256(ca, digest, e) != 0)))
+		return err_wrap(e, "--acme-ca needs a file with PEM certificates");
+	return 0;
+}
+
+static int check_names(const struct settings *s, struct err *e)
+{
+	for (struct str rest = str_of(s->page_names), one; parse_item(&rest, &one);) {
+		AUTO_FREE char *name = str_dup(one);
+		if (networks_check_name(name, s->public_ip, e) != 0)
+			return err_wrap(e, "--domain");
+	}
+	return 0;
+}
+
+int acme_settings_check(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	if (!has_master(k) && (s->acme_contact || s->acme_directory || s->acme_ca || s->page_names))
+		return err_set(e, E_USAGE,
+			       "an agent orders no certificates; give --domain and --acme-… to a "
+			       "server or master");
+	int rc = s->acme_contact ? check_contact(s, e) : 0;
+	if (rc == 0)
+		rc = check_authority(s, e);
+	/* A further server gets its record only once it works. */
+	return rc == 0 && s->page_names_are_new && !s->masters ? check_names(s, e) : rc;
+}
+
+int acme_settings_apply(const struct settings *s, struct err *e)
+{
+	const struct {
+		bool given;
+		const char *flag, *value;
+	} flags[] = {
+		{ s->acme_is_new && s->acme_contact, "--contact", s->acme_contact },
+		{ s->acme_is_new && s->acme_directory, "--directory-url", s->acme_directory },
+		{ s->acme_is_new && access(ACME_CA, F_OK) == 0, "--directory-ca-file", ACME_CA },
+		{ s->page_names_are_new, "--cluster-names", s->page_names ? s->page_names : "" },
+	};
+	const char *argv[4 + 2 * ARRAY_LEN(flags)] = { (BIN_DIR "/dcos"), "domain", "enable" };
+	AUTO_BUF struct buf said = BUF_INIT;
+	size_t n = 3;
+	for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
+		if (!flags[i].given)
+			continue;
+		argv[n++] = flags[i].flag;
+		argv[n++] = flags[i].value;
+	}
+	if (n == 3 || (!s->acme_contact && !s->page_names))
+		return 0;
+	int status = program_run_dcos(argv, &said, e);
+	return status <= 0 ? status
+			   : err_set(e, E_IO,
+				     "the server runs, but the settings of HTTPS were not changed, "
+				     "see above; repeat this command");
+}
