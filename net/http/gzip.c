@@ -2,6 +2,7 @@
 /* See gzip.h. */
 #include "net/http/gzip.h"
 
+#include <endian.h>
 #include <zlib.h>
 
 #define PIECE_BYTES 16384
@@ -32,6 +33,28 @@ int gzip_read(struct str bytes, struct buf *out, struct err *e)
 	int rc = inflate_all(&z, out, e);
 	(void)inflateEnd(&z);
 	return rc;
+}
+
+void gzip_flow_write(struct gzip_flow *f, struct str piece, bool last, struct buf *out)
+{
+	static const uint8_t head[10] = { 0x1f, 0x8b, Z_DEFLATED, [9] = 0xff };
+	static z_stream z;
+	if ((z.state ? deflateReset(&z) : deflateInit2(&z, Z_BEST_SPEED, Z_DEFLATED, -MAX_WBITS, MEMORY_LEVEL, Z_DEFAULT_STRATEGY)) != Z_OK)
+		abort();                         /* out of memory, as in xmalloc */
+	if (!f->began)
+		f->began = buf_append(out, head, sizeof(head));
+	z.next_in = (uint8_t *)piece.p;
+	z.avail_in = (uInt)piece.len;
+	f->crc = piece.len > 0 ? (uint32_t)crc32(f->crc, z.next_in, z.avail_in) : f->crc;
+	f->len += z.avail_in;
+	for (z.avail_out = 0; z.avail_out == 0 && (z.next_out = buf_room(out, PIECE_BYTES)); ) {
+		z.avail_out = PIECE_BYTES;
+		(void)deflate(&z, last ? Z_FINISH : Z_SYNC_FLUSH);       /* it only reports a lack of progress */
+		buf_grew(out, PIECE_BYTES - z.avail_out);
+	}
+	const uint32_t tail[] = { htole32(f->crc), htole32(f->len) };
+	if (last)
+		(void)buf_append(out, tail, sizeof(tail));
 }
 
 int gzip_write(struct str bytes, struct buf *out, struct err *e)

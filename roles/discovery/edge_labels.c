@@ -252,11 +252,14 @@ static void warn_of_label(struct edge_table *t, const struct edge_app *app, cons
 		return;
 	bool known = label_index(l->name, &index, &name) && edge_label_find(name);
 	bool template = !known && name.p && edge_label_is_template(name);
-	if (template && edge_template_timeouts(&(struct edge_rules){ 0 }, l->value))
+	const struct edge_template_use use = edge_template_apply(&t->arena, &(struct edge_rules){ 0 }, template ? l->value : STR(""));
+	if (use.applied && use.ignored.len == 0)
+		return;
+	if (use.applied)
 		warn(t, app,
-		     "label " PREFIX STR_FMT " is an HAProxy template; this edge applies only its "
-		     "`timeout server` and `timeout tunnel`",
-		     STR_ARG(l->name));
+		     "label " PREFIX STR_FMT " is an HAProxy template; this edge applies only some "
+		     "of its lines, and ignores one with `" STR_FMT "`; see `dcos-node help sites`",
+		     STR_ARG(l->name), STR_ARG(use.ignored));
 	else if (template)
 		warn(t, app,
 		     "label " PREFIX STR_FMT
@@ -314,8 +317,12 @@ static bool apply_labels(struct edge_table *t, const struct edge_app *app, struc
 		struct str name;
 		if (!label_index(l->name, &index, &name) || index != s->index)
 			continue;
-		if (edge_label_is_template(name))
-			(void)edge_template_timeouts(&s->rules, l->value);
+		if (edge_label_is_template(name) && edge_template_apply(&t->arena, &s->rules, l->value).protects) {
+			warn(t, app, "port %u is not exposed: label " PREFIX STR_FMT " removes header fields in a way "
+			     "that this edge cannot apply; name them in " PREFIX "%u_REQUEST_HEADERS",
+			     s->index, STR_ARG(l->name), s->index);
+			open = false;
+		}
 		const struct edge_label *row = edge_label_find(name);
 		if (!row || !row->take || row->take(&t->arena, s, l->value))
 			continue;
@@ -432,15 +439,42 @@ static bool checked_by_http(const struct edge_app *app, size_t index)
 	       (str_u64(label_of(app, index, "BACKEND_HEALTHCHECK_PORT_INDEX"), &other) && other < app->port_count && app->http[other]);
 }
 
+static bool needs_requests(const struct edge_app *app, const struct edge_service *s)
+{
+	return s->rules.auth_app || s->rules.body_max > 0 || s->rules.maintenance || label_of(app, s->index, "REQUEST_HEADERS").p;
+}
+
+/* Name the labels of a port that exclude each other, or return NULL. */
+static const char *contradiction(const struct edge_app *app, const struct edge_service *s, bool tcp)
+{
+	const struct edge_rules *r = &s->rules;
+	if (r->passes_tls && (r->realm || r->backend_tls || r->canary > 0 || s->path_count > 0 || s->http2))
+		return "TLS_PASSTHROUGH excludes AUTH, BACKEND_PROTO, BACKEND_TLS, CANARY and PATH";
+	if (tcp && needs_requests(app, s))
+		return "mode tcp and TLS_PASSTHROUGH exclude FORWARD_AUTH, MAINTENANCE, MAX_BODY and REQUEST_HEADERS";
+	if (r->backend_tls && (s->http2 || r->send_proxy))
+		return "BACKEND_TLS excludes BACKEND_PROTO=h2 and BACKEND_SEND_PROXY";
+	return NULL;
+}
+
 /*
  * Choose the mode. Without a valid MODE it is http if the port has a virtual host, an HTTP health
  * check or an HTTP-only label. Returns false if the port must stay closed.
  */
 static bool settle_mode(struct edge_table *t, const struct edge_app *app, struct edge_service *s)
 {
-	bool tcp = str_ieq(label_of(app, s->index, "MODE"), STR("tcp"));
+	bool tcp = s->rules.passes_tls || str_ieq(label_of(app, s->index, "MODE"), STR("tcp"));
+	if (contradiction(app, s, tcp)) {
+		warn(t, app, "port %u is not exposed: %s; remove one of the labels", s->index, contradiction(app, s, tcp));
+		return false;
+	}
+	if (s->rules.passes_tls) {
+		s->http = false;
+		s->rules.acme = EDGE_NO;
+		return t->passes_tls = true;
+	}
 	if (!tcp)
-		s->http = s->http || s->host_count > 0 || s->http2 || s->rules.realm || s->rules.rate > 0 || checked_by_http(app, s->index);
+		s->http = s->http || needs_requests(app, s) || s->host_count > 0 || s->http2 || s->rules.realm || s->rules.rate > 0 || checked_by_http(app, s->index);
 	if (tcp && s->rules.realm) {
 		warn(t, app, "port %u is not exposed: label " PREFIX "%u_AUTH needs mode http to ask for a password, and " PREFIX "%u_MODE says tcp",
 		     s->index, s->index, s->index);
@@ -470,7 +504,7 @@ static struct edge_service *make_service(struct edge_table *t, const struct edge
 		s->weight = s->path_count > 0;       /* like Marathon-LB, even for an explicit 0 */
 	if (s->path_count > 0 && s->host_count == 0)
 		warn(t, app, "label " PREFIX "%u_PATH needs " PREFIX "%u_VHOST as well", s->index, s->index);
-	if (s->host_count > 0 && !s->http) {
+	if (s->host_count > 0 && !s->http && !s->rules.passes_tls) {
 		warn(t, app, "label " PREFIX "%u_VHOST needs mode http, and " PREFIX "%u_MODE says tcp", s->index, s->index);
 		s->host_count = 0;
 	}

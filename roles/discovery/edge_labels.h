@@ -96,6 +96,7 @@ struct edge_table {
 	struct edge_route *routes;     /* by (weight, path length, wildcard length, app) */
 	struct edge_warning *warnings; /* sorted by (app, text) */
 	struct map first_warning;      /* by app */
+	bool passes_tls;               /* some service has TLS_PASSTHROUGH */
 	size_t service_count, route_count, warning_count;
 };
 

@@ -8,27 +8,30 @@
 #include "net/base/parse.h"
 #include "net/limits.h"
 #include "net/tls/sha512_crypt.h"
+#include "roles/discovery/edge_headers.h"
 #include "roles/discovery/edge_labels.h"
+#include "roles/discovery/edge_translate.h"
 
 #define NETS_MAX 256
 #define TIMEOUT_MAX_US (365 * DAY)
 
+static const struct edge_net *nets_copy(struct arena *a, const struct edge_net *nets, size_t count)
+{
+	return count > 0 ? memcpy(arena_array(a, struct edge_net, count), nets, count * sizeof(*nets)) : NULL;
+}
+
 struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from)
 {
 	struct edge_rules r = *from;
-	if (r.allowed_count > 0) {
-		struct edge_net *allowed = arena_array(a, struct edge_net, r.allowed_count);
-		memcpy(allowed, from->allowed, r.allowed_count * sizeof(*allowed));
-		r.allowed = allowed;
-	}
-	r.realm = arena_strdup(a, from->realm);
-	r.user = arena_strdup(a, from->user);
-	r.password = arena_strdup(a, from->password);
-	r.host = arena_strdup(a, from->host);
-	r.strip = arena_strdup(a, from->strip);
-	r.below = arena_strdup(a, from->below);
-	r.root = arena_strdup(a, from->root);
-	r.tls_file = arena_strdup(a, from->tls_file);
+	const char **texts[] = {
+		&r.realm, &r.user, &r.password, &r.host, &r.strip, &r.below, &r.root, &r.tls_file,
+		&r.request_headers, &r.response_headers, &r.canonical_host, &r.auth_app, &r.auth_path,
+		&r.auth_headers, &r.maintenance_page, &r.error_page,
+	};
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		*texts[i] = arena_strdup(a, *texts[i]);
+	r.allowed = nets_copy(a, r.allowed, r.allowed_count);
+	r.proxies.nets = nets_copy(a, r.proxies.nets, r.proxies.count);
 	return r;
 }
 
@@ -41,13 +44,20 @@ static bool net_contains(const struct edge_net *n, const struct in6_addr *ip)
 	       (bits == 0 || (n->ip.s6_addr[bytes] ^ ip->s6_addr[bytes]) >> (8 - bits) == 0);
 }
 
+static bool nets_contain(const struct edge_net *nets, size_t count, const struct in6_addr *ip)
+{
+	for (size_t i = 0; i < count; i++)
+		if (net_contains(&nets[i], ip))
+			return true;
+	return false;
+}
+
 bool edge_rules_allow(const struct edge_rules *r, const struct in6_addr *ip)
 {
-	bool allowed = r->allowed_count == 0;
-	for (size_t i = 0; i < r->allowed_count && !allowed; i++)
-		allowed = net_contains(&r->allowed[i], ip);
-	return allowed;
+	return r->allowed_count == 0 || nets_contain(r->allowed, r->allowed_count, ip);
 }
+
+bool edge_proxies_have(const struct edge_proxies *p, const struct in6_addr *ip) { return nets_contain(p->nets, p->count, ip); }
 
 /* ---- values ---- */
 
@@ -232,21 +242,34 @@ static bool read_net(struct str text, struct edge_net *out)
 }
 
 /* Parse addresses and networks separated by spaces or commas. */
-static bool take_allowed(struct arena *a, struct edge_service *s, struct str v)
+static bool read_nets(struct arena *a, struct str v, const struct edge_net **out, size_t *out_count)
 {
 	struct edge_net *nets = arena_array(a, struct edge_net, NETS_MAX);
-	s->rules.allowed = nets;
-	s->rules.allowed_count = 0;
+	*out = nets;
+	*out_count = 0;
 	for (size_t i = 0; i < v.len; ) {
 		size_t from = i;
-		while (i < v.len && v.p[i] != ' ' && v.p[i] != ',')
+		while (i < v.len && !isspace((unsigned char)v.p[i]) && v.p[i] != ',')
 			i++;
-		if (i > from && (s->rules.allowed_count == NETS_MAX || !read_net(str_n(v.p + from, i - from), &nets[s->rules.allowed_count++])))
+		if (i > from && (*out_count == NETS_MAX || !read_net(str_n(v.p + from, i - from), &nets[(*out_count)++])))
 			return false;
 		i++;
 	}
-	return s->rules.allowed_count > 0;
+	return *out_count > 0;
 }
+
+static bool take_allowed(struct arena *a, struct edge_service *s, struct str v)
+{
+	return read_nets(a, v, &s->rules.allowed, &s->rules.allowed_count);
+}
+
+bool edge_proxies_read(struct arena *a, struct str text, struct edge_proxies *out)
+{
+	*out = (struct edge_proxies){ .given = true };
+	return str_ieq(text, STR("none")) || read_nets(a, text, &out->nets, &out->count);
+}
+
+static bool take_proxies(struct arena *a, struct edge_service *s, struct str v) { return edge_proxies_read(a, v, &s->rules.proxies); }
 
 /* Whether the text can be part of a request line or a Location. */
 static bool url_ok(struct str v)
@@ -341,6 +364,78 @@ static bool take_rate(struct arena *a UNUSED, struct edge_service *s, struct str
 	return true;
 }
 
+static bool read_switch(struct str v, bool *out)
+{
+	*out = edge_label_true(v);
+	return *out || str_ieq(v, STR("false")) || str_ieq(v, STR("no"));
+}
+
+static bool take_gzip(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.compresses); }
+static bool take_backend_tls(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.backend_tls); }
+static bool take_passthrough(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.passes_tls); }
+static bool take_maintenance(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.maintenance); }
+
+static bool read_page(struct arena *a, struct str v, const char **out)
+{
+	*out = v.len > 0 && v.len <= LIMIT_EDGE_PAGE_BYTES ? arena_str(a, v) : NULL;
+	return *out != NULL;
+}
+
+static bool take_closed_page(struct arena *a, struct edge_service *s, struct str v) { return read_page(a, v, &s->rules.maintenance_page); }
+static bool take_error_page(struct arena *a, struct edge_service *s, struct str v) { return read_page(a, v, &s->rules.error_page); }
+
+static struct str next_line(struct str *rest);
+
+static bool read_headers(struct arena *a, struct str v, const char **rules)
+{
+	bool all = true;
+	for (struct str rest = v; rest.p; ) {
+		struct str line = next_line(&rest);
+		line.len -= str_ends(line, STR("\r"));
+		all &= line.len == 0 || edge_headers_add(a, rules, line);
+	}
+	return all;
+}
+
+static bool take_headers_in(struct arena *a, struct edge_service *s, struct str v) { return read_headers(a, v, &s->rules.request_headers); }
+static bool take_headers_out(struct arena *a, struct edge_service *s, struct str v) { return read_headers(a, v, &s->rules.response_headers); }
+
+static bool take_canonical(struct arena *a, struct edge_service *s, struct str v)
+{
+	const struct str host = host_of(v);
+	s->rules.canonical_host = host_ok(host) && host.p[0] != '*' ? arena_str(a, host) : NULL;
+	return s->rules.canonical_host != NULL;
+}
+
+static bool take_body_max(struct arena *a UNUSED, struct edge_service *s, struct str v)
+{
+	int64_t bytes;
+	if (!parse_size(v, &bytes))
+		return false;
+	s->rules.body_max = (uint64_t)bytes;
+	return true;
+}
+
+/* Parse "/APP:/PATH". It takes no URL, with which a tenant could make the edge fetch anything. */
+static bool take_auth_app(struct arena *a, struct edge_service *s, struct str v)
+{
+	struct str path = v, app = str_cut(&path, ':');
+	if (!url_ok(v) || !str_starts(app, STR("/")) || (path.p && !str_starts(path, STR("/"))))
+		return false;
+	s->rules.auth_app = arena_str(a, app);
+	s->rules.auth_path = path.p ? arena_str(a, path) : "/";
+	return true;
+}
+
+static bool take_auth_headers(struct arena *a, struct edge_service *s, struct str v)
+{
+	for (struct str rest = v; rest.p; )
+		if (!edge_header_is_free(str_trim(str_cut(&rest, ','))))
+			return false;
+	s->rules.auth_headers = arena_str(a, v);
+	return count_of(v, ',') <= LIMIT_EDGE_HEADER_RULES;
+}
+
 /* Accept and ignore the value: health comes from Marathon's checks, whatever port they use. */
 static bool take_nothing(struct arena *a UNUSED, struct edge_service *s UNUSED, struct str v UNUSED) { return true; }
 
@@ -354,23 +449,36 @@ static const struct edge_label labels[] = {
 	{ "BACKEND_NETWORK_ALLOWED_ACL",    take_allowed,      true },
 	{ "BACKEND_PROTO",                  take_proto,        false },     /* ours: h2 for servers that speak HTTP/2 */
 	{ "BACKEND_SEND_PROXY",             take_send_proxy,   false },     /* ours, as HAProxy's option send-proxy */
+	{ "BACKEND_TLS",                    take_backend_tls,  true },      /* ours */
 	{ "BACKEND_WEIGHT",                 take_weight,       false },
 	{ "BALANCE",                        take_balance,      false },
 	{ "BIND_ADDR",                      take_bind_addr,    true },
 	{ "BIND_OPTIONS",                   take_bind_options, false },
 	{ "CANARY",                         take_canary,       false },     /* ours */
+	{ "CANONICAL_HOST",                 take_canonical,    false },     /* ours */
 	{ "ENABLED",                        NULL,              false },
+	{ "ERROR_PAGE",                     take_error_page,   false },     /* ours */
+	{ "FORWARD_AUTH",                   take_auth_app,     true },      /* ours */
+	{ "FORWARD_AUTH_HEADERS",           take_auth_headers, true },      /* ours */
 	{ "GROUP",                          NULL,              false },
+	{ "GZIP",                           take_gzip,         false },     /* ours */
 	{ "HTTP_BACKEND_PROXYPASS_PATH",    take_strip,        false },
 	{ "HTTP_BACKEND_REDIR",             take_root,         false },
 	{ "HTTP_BACKEND_REVPROXY_PATH",     take_below,        false },
+	{ "MAINTENANCE",                    take_maintenance,  false },     /* ours */
+	{ "MAINTENANCE_PAGE",               take_closed_page,  false },     /* ours */
+	{ "MAX_BODY",                       take_body_max,     true },      /* ours */
 	{ "MODE",                           take_mode,         false },
 	{ "PATH",                           take_path,         false },
 	{ "PORT",                           take_port,         false },
 	{ "RATE_LIMIT",                     take_rate,         false },     /* ours */
 	{ "REDIRECT_TO_HTTPS",              take_redirect,     false },
+	{ "REQUEST_HEADERS",                take_headers_in,   true },      /* ours */
+	{ "RESPONSE_HEADERS",               take_headers_out,  false },     /* ours */
 	{ "SSL_CERT",                       take_cert,         false },
 	{ "STICKY",                         take_sticky,       false },
+	{ "TLS_PASSTHROUGH",                take_passthrough,  true },      /* ours */
+	{ "TRUSTED_PROXIES",                take_proxies,      true },      /* ours */
 	{ "USE_HSTS",                       take_hsts,         false },
 	{ "VHOST",                          take_vhost,        false },
 };
@@ -551,20 +659,28 @@ static int64_t time_us(struct str text)
 	return 0;
 }
 
-bool edge_template_timeouts(struct edge_rules *r, struct str value)
+static bool take_timeout(struct edge_rules *r, struct str arguments)
 {
-	bool any = false;
+	const struct str which = next_word(&arguments);
+	const int64_t us = time_us(next_word(&arguments));
+	const bool server = str_eq_c(which, "server");
+	if (us == 0 || (!server && !str_eq_c(which, "tunnel")))
+		return false;
+	*(server ? &r->server_us : &r->tunnel_us) = MAX(us, (int64_t)MSEC);
+	return true;
+}
+
+struct edge_template_use edge_template_apply(struct arena *a, struct edge_rules *r, struct str value)
+{
+	struct edge_template_use use = { .ignored = STR("") };
 	for (struct str rest = value; rest.p; ) {
-		struct str line = next_line(&rest);
-		if (!str_eq_c(next_word(&line), "timeout"))
-			continue;
-		const struct str which = next_word(&line);
-		const int64_t us = time_us(next_word(&line));
-		const bool server = str_eq_c(which, "server");
-		if (us == 0 || (!server && !str_eq_c(which, "tunnel")))
-			continue;
-		*(server ? &r->server_us : &r->tunnel_us) = MAX(us, (int64_t)MSEC);
-		any = true;
+		struct str line = next_line(&rest), arguments = line, keyword = next_word(&arguments);
+		bool timeout = str_eq_c(keyword, "timeout") && take_timeout(r, arguments);
+		enum edge_line result = timeout ? EDGE_LINE_APPLIED : edge_translate(a, r, line);
+		use.applied |= result == EDGE_LINE_APPLIED;
+		use.protects |= result == EDGE_LINE_PROTECTS;
+		if (result != EDGE_LINE_APPLIED && use.ignored.len == 0 && !str_starts(keyword, STR("#")))
+			use.ignored = keyword;
 	}
-	return any;
+	return use;
 }

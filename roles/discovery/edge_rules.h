@@ -16,6 +16,16 @@ enum edge_choice { EDGE_UNSET, EDGE_YES, EDGE_NO };
 struct edge_net { struct in6_addr ip; unsigned prefix; };
 #define EDGE_MAPPED_PREFIX 96
 
+/* Proxies in front of the edge, whose X-Forwarded-* fields are true. */
+struct edge_proxies {
+	bool given;                              /* if not, everybody's fields pass, and nobody's count */
+	const struct edge_net *nets;
+	size_t count;
+};
+/* Parse networks separated by spaces or commas, or "none". */
+bool edge_proxies_read(struct arena *a, struct str text, struct edge_proxies *out);
+bool edge_proxies_have(const struct edge_proxies *p, const struct in6_addr *ip);
+
 struct edge_rules {
 	enum edge_balance balance;
 	const char *realm, *user, *password;     /* AUTH; password is a crypt(3) hash; realm NULL: no authentication */
@@ -33,6 +43,14 @@ struct edge_rules {
 	bool send_proxy;                         /* BACKEND_SEND_PROXY: send a PROXY header */
 	uint32_t canary;                         /* CANARY: percentage taken from an older app's virtual host; 0: none */
 	uint32_t rate;                           /* RATE_LIMIT: requests per second and address; 0: unlimited */
+	const char *request_headers, *response_headers;  /* edge_headers.h; like all texts below, may be NULL */
+	const char *canonical_host;              /* CANONICAL_HOST: its other virtual hosts redirect there */
+	const char *auth_app, *auth_path;        /* FORWARD_AUTH: the app that admits requests */
+	const char *auth_headers;                /* FORWARD_AUTH_HEADERS: comma-separated fields of its answer */
+	const char *maintenance_page, *error_page;       /* HTML */
+	struct edge_proxies proxies;             /* TRUSTED_PROXIES */
+	uint64_t body_max;                       /* MAX_BODY, in bytes; 0: any */
+	bool compresses, backend_tls, passes_tls, maintenance;
 	int64_t server_us, tunnel_us;            /* `timeout server` and `timeout tunnel`; 0: the edge's own */
 };
 
@@ -59,7 +77,12 @@ bool edge_template_restricts(const struct edge_rules *r, struct str name, struct
 bool edge_global_template_restricts(struct str name, struct str value);
 /* Whether the template replaces the client's address with `set-src`. */
 bool edge_template_sets_source(struct str value);
-/* Apply the template's `timeout server` and `timeout tunnel`. Returns whether it has a valid one. */
-bool edge_template_timeouts(struct edge_rules *r, struct str value);
+struct edge_template_use {
+	bool applied;                            /* some line is */
+	bool protects;                           /* a line that cleans requests is not */
+	struct str ignored;                      /* the keyword of the first line that is not; may be empty */
+};
+/* Apply the lines of a template that have an equivalent here. */
+struct edge_template_use edge_template_apply(struct arena *a, struct edge_rules *r, struct str value);
 /* Whether the value is "true", "t", "yes" or "y", ignoring case. */
 bool edge_label_true(struct str value);

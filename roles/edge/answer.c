@@ -7,6 +7,7 @@
 
 #include "net/http/util.h"
 #include "net/stream_end.h"
+#include "roles/discovery/edge_headers.h"
 #include "roles/edge/conn_int.h"
 
 static void answer_upgrade(struct edge_conn *c, const struct http_head *head)
@@ -75,7 +76,8 @@ static void answer_begin(struct edge_conn *c, const struct http_head *head)
 	int64_t length = http_parser_body_length(&c->back->parser);
 	if (c->end_soon || c->edge->stopping || c->edge->retired || c->edge->accept_paused || (!c->body_done && !takes_body(c)))
 		c->keep_alive = false;
-	c->framing = framing_of(c, length);
+	const char *coding = edge_site_choose_gzip(c, &head->headers, length);
+	c->framing = framing_of(c, c->compressing ? -1 : length);
 	if (c->framing == EDGE_UNTIL_CLOSE)
 		stream_guard_end(c->client);
 	c->state = CONN_BODY;
@@ -88,6 +90,9 @@ static void answer_begin(struct edge_conn *c, const struct http_head *head)
 		.http10 = c->http10, .cookie = c->sticky_new ? c->server->cookie : NULL, .hsts = c->svc->hsts && is_https(c),
 		.trace = c->edge->trace ? c->visit.trace : "",
 	});
+	edge_site_headers(c, out, c->svc->rules.response_headers);
+	edge_headers_apply(out, c->cookies, NULL);
+	edge_headers_apply(out, coding, NULL);
 	edge_conn_give(c, buf_view(out));
 }
 
@@ -127,22 +132,34 @@ static void answer_head(struct edge_conn *c)
 	}
 }
 
-static void answer_piece(struct edge_conn *c, struct str piece)
+static void give_chunk(struct edge_conn *c, struct str piece)
 {
 	char size[24];
+	int n = snprintf(size, sizeof(size), "%zx\r\n", piece.len);
+	edge_conn_give(c, str_n(size, (size_t)n));
+	edge_conn_give(c, piece);
+	edge_conn_give(c, STR("\r\n"));
+}
+
+static void give_compressed(struct edge_conn *c, struct str piece, bool last)
+{
+	AUTO_BUF struct buf packed = BUF_INIT;
+	gzip_flow_write(&c->gzip, piece, last, &packed);
+	give_chunk(c, buf_view(&packed));
+}
+
+static void answer_piece(struct edge_conn *c, struct str piece)
+{
 	c->taken_bytes += piece.len;
 	c->edge->counts->bytes_out += piece.len;
 	c->svc->counts->bytes_out += piece.len;
 	c->server->counts->bytes_out += piece.len;
-	if (c->framing == EDGE_NO_BODY)
-		return;
-	if (c->framing == EDGE_CHUNKED) {
-		int n = snprintf(size, sizeof(size), "%zx\r\n", piece.len);
-		edge_conn_give(c, str_n(size, (size_t)n));
-	}
-	edge_conn_give(c, piece);
-	if (c->framing == EDGE_CHUNKED)
-		edge_conn_give(c, STR("\r\n"));
+	if (c->compressing)
+		give_compressed(c, piece, false);
+	else if (c->framing == EDGE_CHUNKED)
+		give_chunk(c, piece);
+	else if (c->framing != EDGE_NO_BODY)
+		edge_conn_give(c, piece);
 }
 
 /*
@@ -174,6 +191,8 @@ static void answer_end(struct edge_conn *c)
 	}
 	bool open = !b->eof && !b->broken && stream_in(b->stream)->len == 0;
 	bool sent = c->body_done && stream_backlog(b->stream) == 0;
+	if (c->compressing)
+		give_compressed(c, STR(""), true);
 	if (c->framing == EDGE_CHUNKED) {
 		struct buf *out = &c->edge->scratch;
 		struct http_headers trailers = http_parser_trailers(&b->parser, &c->arena);

@@ -9,6 +9,7 @@
 #include "net/http/h2.h"
 #include "net/limits.h"
 #include "net/stream_end.h"
+#include "net/tls/conn.h"
 #include "roles/edge/edge_int.h"
 
 /*
@@ -74,6 +75,8 @@ static void back_on_drained(struct stream *s)
 static void back_on_closed(struct stream *s, const struct err *e UNUSED)
 {
 	struct edge_back *b = stream_arg(s);
+	/* Many servers end a response of unknown length without TLS' close_notify. */
+	b->eof |= b->open && tls_ended_by_fin(stream_tls(s));
 	if (b->conn)
 		b->events->closed(b->conn);
 	else
@@ -131,9 +134,16 @@ static struct stream *ask_by_h2(struct edge_server *s, struct edge_back *b)
 	return h2_request(s->h2, &back_events, b);
 }
 
+struct stream *edge_back_connect(const struct edge_server *s, const struct stream_events *events, void *arg)
+{
+	const struct edge *e = s->svc->edge;
+	const struct edge_rules *r = &s->svc->rules;
+	return stream_connect(e->loop, &s->addr, r->backend_tls ? e->backend_tls : NULL, r->backend_tls ? r->host : NULL,
+			      e->times.connect_us, events, arg);
+}
+
 struct edge_back *edge_back_take(struct edge_server *s, const struct edge_back_events *events, struct edge_conn *c, bool fresh)
 {
-	struct edge *e = s->svc->edge;
 	struct edge_back *b = take_idle(s, fresh);
 	if (b) {
 		b->conn = c;
@@ -144,7 +154,7 @@ struct edge_back *edge_back_take(struct edge_server *s, const struct edge_back_e
 	b = xcalloc(1, sizeof(*b));
 	*b = (struct edge_back){ .server = s, .conn = c, .events = events };
 	edge_server_ref(s);
-	b->stream = s->svc->http2 ? ask_by_h2(s, b) : stream_connect(e->loop, &s->addr, NULL, NULL, e->times.connect_us, &back_events, b);
+	b->stream = s->svc->http2 ? ask_by_h2(s, b) : edge_back_connect(s, &back_events, b);
 	return b;
 }
 

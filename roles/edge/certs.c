@@ -310,7 +310,7 @@ int edge_certs_again(struct edge *e, struct err *err)
 
 /* ---- ACME's challenge tls-alpn-01 ---- */
 
-static int open_tls(struct edge *e, struct err *err)
+int edge_certs_open(struct edge *e, struct err *err)
 {
 	AUTO_CERTS struct cert_list l = { .arena = ARENA_INIT };
 	int rc = add_placeholder(&l, err);
@@ -326,7 +326,7 @@ static void follow_proof(struct edge *e)
 	const struct edge_board *b = e->shared.board;
 	struct err err = { 0 };
 	edge_shared_lock(&e->shared, EDGE_LOCK_PROOF);
-	if (e->proof_version != b->proof_version && (e->tls || open_tls(e, &err) == 0))
+	if (e->proof_version != b->proof_version && (e->tls || edge_certs_open(e, &err) == 0))
 		(void)tls_ctx_add_proof(e->tls, b->proof_cert, b->proof_key, &err);
 	e->proof_version = b->proof_version;
 	edge_shared_unlock(&e->shared, EDGE_LOCK_PROOF);
@@ -434,13 +434,15 @@ int edge_certs_load(struct edge *e, struct err *err)
 {
 	loop_timer_start_lazy(e->loop, &e->certs_look, LOOK_US, on_look);
 	renew_ticket_secret(e);
-	return load(e, &e->tls, err);
+	int rc = tls_ctx_new(&(struct tls_config){ .verify = TLS_VERIFY_NONE }, &e->backend_tls, err);
+	return rc != 0 ? rc : load(e, &e->tls, err);
 }
 
 void edge_certs_free(struct edge *e)
 {
 	loop_timer_stop(&e->certs_look);
 	tls_ctx_free(MOVE(e->tls));
+	tls_ctx_free(MOVE(e->backend_tls));
 	map_each(&e->own_certs, entry) {
 		struct own_cert *own = entry->value;
 		tls_ctx_free(own->tls);

@@ -20,6 +20,7 @@
 #include "net/http/util.h"
 #include "net/limits.h"
 #include "net/stream_end.h"
+#include "roles/discovery/edge_headers.h"
 #include "roles/edge/conn_int.h"
 
 #define KEPT_BYTES 1024             /* buffer kept between requests; fits a typical one */
@@ -67,6 +68,9 @@ void edge_conn_drop_request(struct edge_conn *c)
 static void request_reset(struct edge_conn *c)
 {
 	edge_guard_leave(c);
+	edge_forward_auth_leave(c);
+	c->identity = c->cookies = NULL;
+	c->body_bytes = 0;
 	if (c->visit.head_us > 0 && c->edge->log)
 		edge_log_request(c->edge->log, c);
 	c->visit = (struct edge_visit){ .given_before = c->given_bytes };
@@ -191,26 +195,39 @@ void edge_conn_count(struct edge_conn *c, int status)
 
 /* ---- the edge's own responses ---- */
 
-/* Send an HTML response. Closes the connection afterwards unless the request body was read. */
-static void conn_reply(struct edge_conn *c, int status, const char *header, const char *text)
+/* Send a whole response. Closes the connection afterwards unless the request body was read. */
+static void conn_respond(struct edge_conn *c, int status, const struct http_headers *fields, struct str body)
 {
-	char head[1024], body[512];
-	bool keep = c->keep_alive && c->body_done && !c->end_soon;
-	int n = snprintf(body, sizeof(body), "<html><body><h1>%d %s</h1>\n%s.\n</body></html>\n", status, http_status_text(status), text);
-	n = MIN(n, (int)sizeof(body) - 1);
-	int m = snprintf(head, sizeof(head), "HTTP/1.1 %d %s\r\nContent-Type: text/html\r\nCache-Control: no-cache\r\nContent-Length: %d\r\n%s",
-			 status, http_status_text(status), n, keep ? (c->http10 ? "Connection: keep-alive\r\n" : "") : "Connection: close\r\n");
-	edge_conn_give(c, str_n(head, (size_t)MIN(m, (int)sizeof(head) - 1)));
-	edge_conn_give(c, str_of(header));
-	if (c->edge->trace && c->visit.trace[0])
-		edge_conn_give(c, str_of(arena_printf(&c->arena, "traceresponse: %s\r\n", c->visit.trace)));
-	edge_conn_give(c, STR("\r\n"));
+	struct buf *out = &c->edge->scratch;
+	c->keep_alive = c->keep_alive && c->body_done && !c->end_soon && !c->edge->retired;
+	buf_reset(out);
+	edge_head_answer(out, &(struct edge_answer){
+		.status = status, .headers = fields, .framing = EDGE_LENGTH, .length = (int64_t)body.len,
+		.keep_alive = c->keep_alive, .http10 = c->http10, .hsts = c->svc && c->svc->hsts && c->secure,
+		.trace = c->edge->trace ? c->visit.trace : "",
+	});
+	edge_conn_give(c, buf_view(out));
 	if (!c->is_head)
-		edge_conn_give(c, str_n(body, (size_t)n));
-	c->keep_alive = keep;
+		edge_conn_give(c, body);
 	edge_conn_count(c, status);
 	c->visit.answer_us = 0;                          /* no server has answered */
 	edge_conn_answered(c);
+}
+
+/* Respond with HTML: the service's own page, or `text`. `header` is one line, or "". */
+static void conn_reply(struct edge_conn *c, int status, const char *header, const char *text)
+{
+	const struct edge_rules *r = c->svc && status >= 502 ? &c->svc->rules : NULL;
+	const char *page = !r ? NULL : r->maintenance ? r->maintenance_page : r->error_page;
+	struct str value = str_n(header, strcspn(header, "\r")), name = str_cut(&value, ':');
+	struct http_header rows[] = {
+		{ STR("Content-Type"), str_of(page ? "text/html; charset=utf-8" : "text/html") },
+		{ STR("Cache-Control"), STR("no-cache") },
+		{ name, str_trim(value) },
+	};
+	if (!page)
+		page = arena_printf(&c->arena, "<html><body><h1>%d %s</h1>\n%s.\n</body></html>\n", status, http_status_text(status), text);
+	conn_respond(c, status, &(struct http_headers){ rows, ARRAY_LEN(rows) - (name.len == 0) }, str_of(page));
 }
 
 /* Reject a malformed or unsupported request and close the connection. */
@@ -221,11 +238,11 @@ static void conn_refuse(struct edge_conn *c, int status, const char *text)
 	conn_reply(c, status, "", text);
 }
 
-static void conn_redirect(struct edge_conn *c)
+static void conn_redirect(struct edge_conn *c, bool https, struct str host)
 {
-	AUTO_BUF struct buf header = BUF_INIT;
-	(void)buf_printf(&header, "Location: https://" STR_FMT STR_FMT "\r\n", STR_ARG(c->host), STR_ARG(c->target));
-	conn_reply(c, 301, buf_cstr(&header), "This service requires HTTPS");
+	const bool moved = !str_ieq(host, c->host), keeps_method = moved && !c->is_head && !str_eq(c->method, STR("GET"));
+	AUTO_FREE char *header = xasprintf("Location: http%s://" STR_FMT STR_FMT "\r\n", https ? "s" : "", STR_ARG(host), STR_ARG(c->target));
+	conn_reply(c, keeps_method ? 308 : 301, header, moved ? "This resource has moved" : "This service requires HTTPS");
 }
 
 /* ---- to the server ---- */
@@ -266,6 +283,8 @@ static void request_trailers(struct edge_conn *c)
 	struct buf *out = &c->edge->scratch;
 	struct http_headers trailers = http_parser_trailers(&c->parser, &c->arena);
 	buf_reset(out);
+	if (c->svc->rules.request_headers || c->identity)
+		trailers.count = 0;                      /* some servers merge them into the head */
 	edge_head_trailers(out, &trailers);
 	request_give(c, buf_view(out));
 }
@@ -310,6 +329,8 @@ static void request_head(struct edge_conn *c)
 	if (trace.p)
 		(void)str_put(c->visit.trace, sizeof(c->visit.trace), trace);
 	edge_head_request(&c->request, &r);
+	edge_site_headers(c, &c->request, c->svc->rules.request_headers);
+	edge_headers_apply(&c->request, c->identity, NULL);
 	c->repeatable = true;
 }
 
@@ -359,7 +380,7 @@ static void conn_try(struct edge_conn *c)
 	if (cookie.p && c->attempts < EDGE_TRIES)
 		s = edge_pick_sticky(c->svc, cookie);
 	if (!s && c->attempts < EDGE_TRIES) {
-		s = edge_pick_for(c->svc, edge_client_id(&c->from), c->tried, c->tried_count, now);
+		s = edge_pick_for(c->svc, edge_client_id(&c->visitor), c->tried, c->tried_count, now);
 		c->sticky_new = c->svc->sticky;
 	}
 	if (!s) {
@@ -380,12 +401,42 @@ static void conn_try(struct edge_conn *c)
 		loop_timer_stop(&c->timer);              /* the connect has its own timeout */
 }
 
+static void conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal)
+{
+	if (admitted) {
+		c->attempts = 0;
+		request_head(c);
+		conn_try(c);
+	} else if (refusal) {
+		c->svc->counts->refused++;
+		conn_respond(c, refusal->status, &refusal->headers, refusal->body);
+	} else {
+		conn_reply(c, 503, "", "The app that checks access to this service does not answer, is not exposed, or is restricted itself");
+	}
+}
+
+void edge_conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal)
+{
+	conn_enter(c);
+	conn_judged(c, admitted, refusal);
+	conn_step(c);
+	conn_leave(c);
+}
+
+static void conn_await_check(struct edge_conn *c)
+{
+	c->state = CONN_CHECK;
+	loop_timer_stop(&c->timer);
+}
+
 static void conn_password(struct edge_conn *c, enum edge_password p)
 {
 	switch (p) {
 	case EDGE_FITS:
-		request_head(c);
-		conn_try(c);
+		if (c->svc->rules.auth_app && edge_forward_auth(c))
+			conn_await_check(c);
+		else
+			conn_judged(c, !c->svc->rules.auth_app, NULL);
 		break;
 	case EDGE_WRONG:
 		c->svc->counts->refused++;
@@ -396,8 +447,7 @@ static void conn_password(struct edge_conn *c, enum edge_password p)
 		conn_reply(c, 503, "Retry-After: 1\r\n", "Too many password checks are in progress");
 		break;
 	case EDGE_LATER:
-		c->state = CONN_CHECK;
-		loop_timer_stop(&c->timer);
+		conn_await_check(c);
 		break;
 	}
 }
@@ -451,7 +501,16 @@ static bool may_repeat(struct str method)
 
 static struct str path_of(struct str target) { return str_cut(&target, '?'); }
 
-/* A canary gets only clients that the route's own service admits. */
+/* A canary gets only requests that the route's own service admits. */
+static bool may_try_canary(struct edge_conn *c, const struct edge_route *r)
+{
+	const struct edge_rules *own = &r->service->rules, *other = &r->canary->rules;
+	const bool same_judge = cstr_eq(own->auth_app, other->auth_app) && cstr_eq(own->auth_path, other->auth_path) &&
+				str_eq(str_of(own->auth_headers), str_of(other->auth_headers));
+	edge_site_find_visitor(c, own);
+	return edge_client_allowed(&c->visitor, own) && !own->maintenance && !own->passes_tls && (!own->auth_app || same_judge);
+}
+
 static struct edge_svc *route_by_name(struct edge_conn *c, const struct edge_service **out_guard)
 {
 	struct edge *e = c->edge;
@@ -459,7 +518,7 @@ static struct edge_svc *route_by_name(struct edge_conn *c, const struct edge_ser
 	if (!r)
 		return NULL;
 	*out_guard = edge_table_guard(&e->table, r, path_of(c->target));
-	if (r->canary && !edge_client_allowed(&c->from, &r->service->rules))
+	if (r->canary && !may_try_canary(c, r))
 		return edge_svc_of(r);
 	return edge_svc_for(e, r, &c->head.headers);
 }
@@ -522,6 +581,13 @@ static void conn_checked(struct edge_conn *c, enum edge_password p)
 	conn_leave(c);
 }
 
+static bool is_loopback(const struct in6_addr *ip)
+{
+	return IN6_IS_ADDR_LOOPBACK(ip) || (IN6_IS_ADDR_V4MAPPED(ip) && ip->s6_addr[12] == IN_LOOPBACKNET);
+}
+
+static bool is_too_large(const struct edge_conn *c, uint64_t bytes) { return c->svc->rules.body_max > 0 && bytes > c->svc->rules.body_max; }
+
 /*
  * Apply the service's ACL, rate limit, redirects and authentication. A service without a password
  * takes that of `guard`, which may be NULL, and its redirect to HTTPS.
@@ -531,14 +597,26 @@ static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
 	const struct edge_rules *r = &c->svc->rules, *auth = guard && !r->realm ? &guard->rules : r;
 	bool wants_https = c->svc->redirect_to_https || (auth != r && guard->redirect_to_https);
 	bool by_name = c->front->kind == FRONT_VHOST && c->host.len > 0;
-	if (!edge_client_allowed(&c->from, r)) {
+	edge_site_find_visitor(c, r);
+	/* Behind a trusted proxy, it is the proxy that has the certificate. */
+	bool has_https = c->edge->certified || !IN6_ARE_ADDR_EQUAL(&c->visitor.ip, &c->from.ip);
+	bool to_https = wants_https && !c->secure && has_https;
+	if (!edge_client_allowed(&c->visitor, r)) {
 		c->svc->counts->refused++;
 		conn_reply(c, 403, "", "Your address is not allowed to use this service");
-	} else if (!edge_guard_rate(c->svc, edge_client_id(&c->from), loop_now_us(c->edge->loop))) {
+	} else if (!edge_guard_rate(c->svc, edge_client_id(&c->visitor), loop_now_us(c->edge->loop))) {
 		c->svc->counts->refused++;
 		conn_reply(c, 429, "Retry-After: 1\r\n", "Too many requests from your address");
-	} else if (wants_https && by_name && !c->front->tls && c->edge->certified) {
-		conn_redirect(c);
+	} else if (by_name && r->canonical_host && !str_ieq(c->host, str_of(r->canonical_host))) {
+		conn_redirect(c, c->secure || to_https, str_of(r->canonical_host));
+	} else if (to_https && by_name) {
+		conn_redirect(c, true, c->host);
+	} else if (to_https && c->edge->router_fd >= 0 && !is_loopback(&c->from.to)) {
+		conn_redirect(c, true, r->host ? str_of(r->host) : c->host);
+	} else if (r->maintenance) {
+		conn_reply(c, 503, "Retry-After: 60\r\n", "This site is closed for maintenance");
+	} else if (is_too_large(c, (uint64_t)MAX(c->body_length, 0))) {
+		conn_refuse(c, 413, "The body of the request is too large");
 	} else if (r->root && by_name && str_eq(path_of(c->target), STR("/"))) {
 		char *header = arena_printf(&c->arena, "Location: %s\r\n", r->root);
 		conn_reply(c, 301, header, "This resource has moved");
@@ -635,6 +713,10 @@ static void conn_begin(struct edge_conn *c)
 		conn_miss_router(c);
 		return;
 	}
+	if (s && s->rules.passes_tls) {
+		c->front->tls ? conn_refuse(c, 421, "This name needs a connection of its own") : conn_redirect(c, true, c->host);
+		return;
+	}
 	if (!s || !s->http) {
 		c->edge->counts->refused++;
 		conn_reply(c, 503, "", "No service has this name");
@@ -709,8 +791,8 @@ static bool body_wanted(const struct edge_conn *c)
 }
 
 /*
- * Handle a malformed or truncated body. Closes the server connection, so that the server does not
- * treat the body as complete.
+ * Handle a malformed, truncated or too large body. Closes the server connection, so that the server
+ * does not treat the body as complete.
  */
 static void body_broken(struct edge_conn *c)
 {
@@ -720,7 +802,10 @@ static void body_broken(struct edge_conn *c)
 		return;
 	}
 	c->keep_alive = false;
-	conn_reply(c, 400, "", "The body of the request is malformed");
+	if (is_too_large(c, c->body_bytes))
+		conn_reply(c, 413, "", "The body of the request is too large");
+	else
+		conn_reply(c, 400, "", "The body of the request is malformed");
 }
 
 static bool read_body(struct edge_conn *c)
@@ -731,6 +816,8 @@ static bool read_body(struct edge_conn *c)
 	while (ev == PARSED_BODY && body_wanted(c)) {
 		ev = http_parser_step(&c->parser, at < in->len ? in->data + at : NULL, in->len - at, &taken);
 		at += taken;
+		if (ev == PARSED_BODY && is_too_large(c, c->body_bytes += c->parser.piece.len))
+			ev = PARSED_BROKEN;
 		if (ev == PARSED_BODY)
 			request_piece(c, c->parser.piece);
 	}
@@ -819,12 +906,13 @@ static void back_on_closed(struct edge_conn *c)
 	c->back->broken = true;
 	if (c->back->open)
 		edge_answer_read(c);                          /* process what arrived before the close */
-	if (c->client && c->back && c->state == CONN_BODY) {
+	const bool pending = c->client && c->back && c->back->broken;        /* not a retry's connection */
+	if (pending && c->state == CONN_BODY) {
 		c->svc->counts->answer_errors++;
 		edge_conn_gone(c);
-	} else if (c->client && c->back && http_parser_idle(&c->back->parser)) {
+	} else if (pending && http_parser_idle(&c->back->parser)) {
 		edge_conn_try_another(c);
-	} else if (c->client && c->back) {
+	} else if (pending) {
 		c->svc->counts->answer_errors++;
 		edge_conn_give_up(c, false);
 	}

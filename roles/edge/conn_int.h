@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "net/http/gzip.h"
 #include "roles/edge/edge_int.h"
 
 #define EDGE_TRIES 5           /* most servers tried per request */
@@ -54,6 +55,14 @@ struct edge_conn {
 	struct edge_svc *svc;            /* holds a reference; NULL: none */
 	const char *realm;               /* of the password that is needed; in `arena` */
 	struct edge_check *check;        /* pending password check; NULL: none */
+	struct edge_client visitor;      /* `from`, or whom a trusted proxy names */
+	bool secure;                     /* the visitor uses TLS, to the edge or to such a proxy */
+	uint64_t body_bytes;             /* read so far */
+	struct http_call *asking;        /* pending forward authentication; NULL: none */
+	struct edge_server *asked;       /* its server; begun */
+	const char *identity, *cookies;  /* header rules from its answer, for request and response; or NULL */
+	bool compressing;
+	struct gzip_flow gzip;
 	struct edge_server *server;      /* begun */
 	struct edge_server *tried[EDGE_TRIES];   /* hold no reference: compared only */
 	size_t tried_count, attempts;
@@ -75,6 +84,18 @@ typedef void edge_checked_fn(struct edge_conn *c, enum edge_password p);
 enum edge_password edge_guard_password(struct edge_conn *c, const struct edge_rules *r, edge_checked_fn *checked);
 void edge_guard_leave(struct edge_conn *c);      /* cancel a pending check */
 
+/* ---- forward_auth.c ---- */
+/* Ask the service's FORWARD_AUTH; edge_conn_judged follows. Returns false if nobody can be asked. */
+bool edge_forward_auth(struct edge_conn *c);
+void edge_forward_auth_leave(struct edge_conn *c);
+
+/* ---- site.c ---- */
+/* Set `visitor` and `secure`, and remove what an untrusted client claims about them. */
+void edge_site_find_visitor(struct edge_conn *c, const struct edge_rules *r);
+void edge_site_headers(const struct edge_conn *c, struct buf *head, const char *rules);
+/* Set `compressing` for a response with these fields. Returns header rules for it, or NULL. */
+const char *edge_site_choose_gzip(struct edge_conn *c, const struct http_headers *h, int64_t length);
+
 /* ---- log.c ---- */
 void edge_log_request(struct edge_log *l, const struct edge_conn *c);
 
@@ -82,6 +103,8 @@ void edge_log_request(struct edge_log *l, const struct edge_conn *c);
 void edge_conn_give(struct edge_conn *c, struct str bytes);          /* write to the client */
 /* Finish a complete response: continue with the next request, or close. */
 void edge_conn_answered(struct edge_conn *c);
+/* Go on after forward authentication. `refusal` is NULL if no answer came. */
+void edge_conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal);
 /* Count a response with that status. */
 void edge_conn_count(struct edge_conn *c, int status);
 /* Release the server connection. `keep`: it can be reused for another request. */

@@ -37,7 +37,7 @@ struct edge_config {
 	char *groups, *lb_urls, *bind_addr, *ssl_certs, *executable;
 	uint16_t http_port, https_port, app_id_port, stats_port;
 	char *access_log, *acme_directory, *acme_contact, *acme_ca, *acme_dir;
-	char *config, *internal_addr, *master_dir, *bundle;
+	char *config, *internal_addr, *master_dir, *bundle, *proxies;
 	int64_t stop_us;
 	bool unprivileged, old_clients;
 	bool acme, bind_http_https, strict, accept_proxy, trace;
@@ -62,6 +62,7 @@ static const struct flag edge_flags[] = {
 	{ "ssl-certs",        FLAG_STRING,   AT(ssl_certs),       NULL,        0,     0,          NULL,               "comma-separated PEM files or directories" },
 	{ "tls-old-clients",  FLAG_BOOL,     AT(old_clients),     "false",     0,     0,          OLD_CLIENTS_ENV,    "also accept ciphers without forward secrecy or AEAD" },
 	{ "accept-proxy",     FLAG_BOOL,     AT(accept_proxy),    "false",     0,     0,          NULL,               "expect the PROXY protocol on the virtual host ports" },
+	{ "trusted-proxies",  FLAG_STRING,   AT(proxies),         NULL,        0,     0,          NULL,               "only these networks may send X-Forwarded-* (on a server: none)" },
 	{ "master-dir",       FLAG_STRING,   AT(master_dir),      NULL,        0,     0,          NULL,               FLAG_UNDER("Certificates of the cluster") "on a server: its master's --edge-dir" },
 	{ "bundle-file",      FLAG_STRING,   AT(bundle),          NULL,        0,     0,          NULL,               "in a task: the file of the secret edge:certificates" },
 	{ "acme",             FLAG_BOOL,     AT(acme),            "false",     0,     0,          NULL,               FLAG_UNDER("Certificates of this edge alone") "get and renew certificates for all virtual hosts" },
@@ -92,6 +93,8 @@ struct edge_role {
 	struct node node;
 	struct edge_config config;
 	struct edge edge;
+	struct arena arena;              /* what is parsed from the flags */
+	struct edge_proxies proxies;
 	struct loop_timer stop, turn;    /* turn: waits to be ready, or for the end of retirement */
 	int64_t stop_at_us;
 	bool sets_source;                /* see edge_options */
@@ -195,7 +198,7 @@ static int start(struct edge_role *r, struct err *err)
 		.loop = r->node.loop, .groups = by_commas(c->groups), .strict = c->strict, .http_https = c->bind_http_https, .app_ids = c->bind_http_https,
 		.http_port = c->http_port, .https_port = c->https_port, .app_id_port = c->app_id_port, .stats_port = c->stats_port,
 		.accept_proxy = c->accept_proxy, .trace = c->trace, .tls_changed = edge_services_tls_changed,
-		.sets_source = r->sets_source, .router_fd = -1, .bundle_texts = ARENA_INIT,
+		.sets_source = r->sets_source, .proxies = r->proxies, .router_fd = -1, .bundle_texts = ARENA_INIT,
 		.times = { .connect_us = c->connect_us, .head_us = c->head_us, .idle_us = c->idle_us, .server_us = c->server_us, .tunnel_us = c->tunnel_us },
 	};
 	list_init(&e->fronts);
@@ -417,6 +420,14 @@ static int run_worker(struct edge_role *r, struct err *e)
 	return 0;
 }
 
+static int read_proxies(struct edge_role *r, struct err *e)
+{
+	const char *text = r->config.proxies ? r->config.proxies : r->config.master_dir ? "none" : NULL;
+	if (!text || edge_proxies_read(&r->arena, str_of(text), &r->proxies))
+		return 0;
+	return err_set(e, E_USAGE, "--trusted-proxies must be none, or networks such as 10.0.0.0/8,192.0.2.7, not '%s'", text);
+}
+
 static int run(struct edge_role *r, char **argv)
 {
 	struct err e = { 0 };
@@ -429,7 +440,7 @@ static int run(struct edge_role *r, char **argv)
 	}
 	log_set_level(level);
 	log_set_name("edge");
-	if (edge_templates_check(!edge_is_worker(), &r->sets_source, &e) != 0)
+	if (edge_templates_check(!edge_is_worker(), &r->sets_source, &e) != 0 || read_proxies(r, &e) != 0)
 		return node_die("lb --edge", &e);
 	if (getenv(NODE_ONLY_CHECK))
 		return 0;
@@ -443,10 +454,10 @@ static int run(struct edge_role *r, char **argv)
 int edge_main(int argc, char **argv)
 {
 	struct edge_role *r = xcalloc(1, sizeof(*r));
-	struct arena a = ARENA_INIT;
+	r->arena = (struct arena)ARENA_INIT;
 	struct err e = { 0 };
 	int code, argi, own_argc;
-	char **own = edge_args_own(&a, argc, argv, &own_argc, say_ignored);
+	char **own = edge_args_own(&r->arena, argc, argv, &own_argc, say_ignored);
 	/* An app that was defined before this setting keeps its clients. The package always has it. */
 	if (getenv("MARATHON_APP_ID"))
 		(void)setenv(OLD_CLIENTS_ENV, "true", false);
@@ -463,7 +474,7 @@ int edge_main(int argc, char **argv)
 		node_fini(&r->node);
 	}
 	flag_free(flag_tables, &r->config);
-	arena_fini(&a);
+	arena_fini(&r->arena);
 	free(r);
 	return code;
 }

@@ -17,7 +17,8 @@
  *   shared.c   counters and state shared by all workers
  *   upgrade.c  starts workers of a new executable          handover.c passes listening sockets to them
  *   greeting.c who serves a new connection                 hello.c    the name in its first bytes
- *   rights.c   gives up root
+ *   rights.c   gives up root                               site.c     proxies, header rules, gzip
+ *   forward_auth.c    asks another app whether to admit a request
  *   proxy_protocol.c  the client's address from an upstream proxy
  */
 #pragma once
@@ -127,6 +128,8 @@ struct edge {
 	struct arena bundle_texts;
 	uint8_t ticket_secret[32];      /* the bundle's */
 	struct tls_ctx *tls;            /* owned; NULL: no certificate */
+	struct tls_ctx *backend_tls;    /* owned; for BACKEND_TLS */
+	struct edge_proxies proxies;    /* of services that name none */
 	bool certified;                 /* `tls` is no mere placeholder, or the cluster orders certificates */
 	/*
 	 * Called when `tls` replaces `old`, for virtual hosts or a service. `old` is NULL for a
@@ -280,6 +283,7 @@ struct edge_back {
  * that the server might be closing just now.
  */
 struct edge_back *edge_back_take(struct edge_server *s, const struct edge_back_events *events, struct edge_conn *c, bool fresh);
+struct stream *edge_back_connect(const struct edge_server *s, const struct stream_events *events, void *arg);
 /* Return the connection to the idle pool, or close it if it cannot be reused. */
 void edge_back_keep(struct edge_back *b);
 void edge_back_free(struct edge_back *b);      /* NULL ok */
@@ -308,8 +312,8 @@ void edge_h2_cut_all(struct edge *e);
 bool edge_h2_make_room(struct edge *e, int64_t since_us);
 
 /* ---- relay.c ---- */
-/* Relay a connection to a front in mode tcp. Takes ownership of `fd`. */
-void edge_relay_accept(struct edge_front *f, int fd, const struct edge_client *peer);
+/* Relay a connection to a service in mode tcp. Takes ownership of `fd`. */
+void edge_relay_accept(struct edge_front *f, struct edge_svc *svc, int fd, const struct edge_client *peer);
 /*
  * Join the streams into a tunnel that counts as a connection of the server. Takes ownership of both
  * streams and of the request's server reference.
@@ -333,6 +337,8 @@ int edge_certs_again(struct edge *e, struct err *err);
 void edge_certs_follow(struct edge *e);
 /* All workers answer ACME's tls-alpn-01 with this certificate from now on. */
 void edge_certs_prove(struct edge *e, const char *cert_pem, const char *key_pem);
+/* Open port 443 although there is no certificate yet. */
+int edge_certs_open(struct edge *e, struct err *err);
 void edge_certs_free(struct edge *e);
 
 /* ---- certs_acme.c ---- */

@@ -3,7 +3,7 @@
  * Decides who serves an accepted connection. Where that depends on its first bytes, they are read
  * by peeking, so the socket can still go to TLS or to another process.
  *
- *   PROXY, if a balancer sends that --> NAME, on a server --> a connection or a relay
+ *   PROXY, if a balancer sends that --> NAME, if that matters --> a connection or a relay
  *                                         `--one of the cluster's--> PASS to Admin Router
  */
 #include <errno.h>
@@ -32,16 +32,16 @@ struct greeting {
 
 static void greeting_step(struct greeting *g);
 
-/* Takes ownership of `fd`. */
-static void serve(struct edge_front *f, int fd, struct edge_client client)
+/* Takes ownership of `fd`. `svc` is NULL if each request finds its own. */
+static void serve(struct edge_front *f, struct edge_svc *svc, int fd, struct edge_client client)
 {
 	struct sock_addr own;
 	if (client.to_port == 0 && sock_local_addr(fd, &own, NULL) == 0) {
 		client.to = edge_client_of(&own).ip;
 		client.to_port = f->port;
 	}
-	if (f->kind == FRONT_SERVICE && !f->svc->http)
-		edge_relay_accept(f, fd, &client);
+	if (svc && !svc->http)
+		edge_relay_accept(f, svc, fd, &client);
 	else
 		edge_conn_new(f, fd, &client);
 }
@@ -89,18 +89,19 @@ static void stop_watching(struct greeting *g)
 	loop_fd_free(MOVE(g->watch));
 }
 
-static void greeting_serve(struct greeting *g)
+static void greeting_serve(struct greeting *g, struct edge_svc *svc)
 {
 	stop_watching(g);
 	/* a closed front does not follow new certificates */
 	if (!g->front->tls || list_linked(&g->front->link))
-		serve(g->front, MOVE_FD(g->fd), g->client);
+		serve(g->front, svc, MOVE_FD(g->fd), g->client);
 	greeting_free(g);
 }
 
 static bool needs_name(const struct edge_front *f)
 {
-	return f->kind == FRONT_VHOST && f->edge->router_fd >= 0;
+	return f->kind == FRONT_VHOST &&
+	       (f->edge->router_fd >= 0 || (f->tls && f->edge->table.passes_tls));
 }
 
 static void await_name(struct greeting *g)
@@ -124,7 +125,7 @@ static void pass(struct greeting *g)
 		g->front->tls) /* clients try another master, but not after a foreign certificate */
 		greeting_free(g);
 	else
-		greeting_serve(g);
+		greeting_serve(g, NULL);
 }
 
 /* Like read_name, returns false if more bytes are needed; else g may be gone. */
@@ -139,7 +140,7 @@ static bool read_proxy(struct greeting *g, uint8_t *bytes, size_t len)
 	else if (needs_name(g->front))
 		await_name(g);
 	else
-		greeting_serve(g);
+		greeting_serve(g, g->front->svc);
 	return true;
 }
 
@@ -154,6 +155,16 @@ static bool is_for_router(const struct edge *e, struct str name, struct str targ
 	       !map_find(&e->table.by_host, host);
 }
 
+static struct edge_svc *passthrough_for(const struct edge *e, struct str name)
+{
+	char text[256];
+	struct str host;
+	const struct edge_route *r = edge_host(name, text, sizeof(text), &host)
+					     ? edge_table_route(&e->table, host, STR("/"))
+					     : NULL;
+	return r && r->service->rules.passes_tls ? edge_svc_of(r) : NULL;
+}
+
 static bool read_name(struct greeting *g, struct str bytes)
 {
 	struct str name, target = STR("");
@@ -164,7 +175,9 @@ static bool read_name(struct greeting *g, struct str bytes)
 	if (hello == EDGE_HELLO_READ && is_for_router(g->front->edge, name, target))
 		pass(g);
 	else
-		greeting_serve(g);
+		greeting_serve(g, hello == EDGE_HELLO_READ && g->front->tls
+					  ? passthrough_for(g->front->edge, name)
+					  : NULL);
 	return true;
 }
 
@@ -189,7 +202,7 @@ void edge_greet(struct edge_front *f, int fd, const struct edge_client *peer)
 {
 	struct edge *e = f->edge;
 	if (!f->accept_proxy && !needs_name(f)) {
-		serve(f, fd, *peer);
+		serve(f, f->svc, fd, *peer);
 		return;
 	}
 	struct greeting *g = xmalloc(sizeof(*g));

@@ -169,7 +169,7 @@ static bool relay_connect(struct edge_relay *r)
 	r->tried[r->tries++] = s;
 	r->server = s;
 	edge_server_begin(s, false, loop_now_us(r->edge->loop));
-	relay_set_end(r, 1, stream_connect(r->edge->loop, &s->addr, NULL, NULL, r->edge->times.connect_us, &relay_events, r));
+	relay_set_end(r, 1, edge_back_connect(s, &relay_events, r));
 	return true;
 }
 
@@ -200,22 +200,22 @@ static struct edge_relay *relay_new(struct edge *e, struct edge_svc *svc)
 	return r;
 }
 
-void edge_relay_accept(struct edge_front *f, int fd, const struct edge_client *peer)
+void edge_relay_accept(struct edge_front *f, struct edge_svc *svc, int fd, const struct edge_client *peer)
 {
-	if (!edge_client_allowed(peer, &f->svc->rules) || !edge_guard_rate(f->svc, edge_client_id(peer), loop_now_us(f->edge->loop))) {
-		f->svc->counts->refused++;
+	if (!edge_client_allowed(peer, &svc->rules) || !edge_guard_rate(svc, edge_client_id(peer), loop_now_us(f->edge->loop))) {
+		svc->counts->refused++;
 		(void)close(fd);
 		return;
 	}
-	struct edge_relay *r = relay_new(f->edge, f->svc);
+	struct edge_relay *r = relay_new(f->edge, svc);
 	r->front = f;
 	f->refs++;
 	r->from = *peer;
-	relay_set_end(r, 0, stream_accepted(f->edge->loop, fd, f->tls, &relay_events, r));
+	relay_set_end(r, 0, stream_accepted(f->edge->loop, fd, svc->rules.passes_tls ? NULL : f->tls, &relay_events, r));
 	stream_pause(r->ends[0], true);
 	if (relay_connect(r))
 		return;
-	f->svc->counts->refused++;
+	svc->counts->refused++;
 	relay_free(r);
 }
 

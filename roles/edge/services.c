@@ -281,6 +281,9 @@ void edge_services_apply(struct edge *e, struct edge_table *t)
 	}
 	e->tables++;
 	edge_acme_look(e->acme);
+	struct err err;
+	if (e->table.passes_tls && !e->tls && edge_certs_open(e, &err) != 0)
+		EDGE_LOG(e, ERROR, "the port for TLS stays closed", "reason=\"%s\"", err.text);
 }
 
 void edge_services_close(struct edge *e)

@@ -9,9 +9,9 @@
 #include "roles/master/marathon/sites.h"
 #include "store/features.h"
 
-#define SOON_US (200 * MSEC) /* after a change of the state */
-#define CATCH_UP_US (20 * SEC) /* without a leader, this master's own copy must do */
-#define LOOK_US (2 * SEC)
+#define SOON_US     (200 * MSEC) /* after a change of the state */
+#define CATCH_UP_US (20 * SEC)   /* without a leader, this master's own copy must do */
+#define LOOK_US     (2 * SEC)
 
 /* ---- settings ---- */
 
@@ -274,7 +274,10 @@ void domains_look(struct domains *d, bool with_names)
 
 /* ---- lifetime ---- */
 
-bool domains_are_current(const struct domains *d) { return d->trusted_us == 0; }
+bool domains_are_current(const struct domains *d)
+{
+	return d->trusted_us == 0;
+}
 
 static void domains_on_fresh(struct store_fresh *f, const struct err *e)
 {
@@ -289,7 +292,8 @@ static void domains_on_look(struct loop_timer *t)
 {
 	struct domains *d = container_of(t, struct domains, look);
 	d->looks_soon = false;
-	loop_timer_start_lazy(t->loop, t, domains_are_current(d) ? LOOK_US : SOON_US, domains_on_look);
+	loop_timer_start_lazy(t->loop, t, domains_are_current(d) ? LOOK_US : SOON_US,
+			      domains_on_look);
 	if (!domains_are_current(d) && !d->fresh.store)
 		store_freshen(d->master->store, LOOK_US, &d->fresh, domains_on_fresh);
 	domains_look(d, false);

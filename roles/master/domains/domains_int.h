@@ -37,7 +37,7 @@ struct domains {
 	struct loop_timer look;
 	bool looks_soon;
 	struct store_fresh fresh; /* asks, after the start, whether the state has caught up */
-	int64_t trusted_us; /* loop time from which it is used anyway; 0: it is current */
+	int64_t trusted_us;       /* loop time from which it is used anyway; 0: it is current */
 	void (*listener)(void *arg);
 	void *listener_arg;
 };

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a site's labels change in its requests and responses: proxies, header fields, compression. */
+#include "net/http/util.h"
+#include "roles/discovery/edge_headers.h"
+#include "roles/edge/conn_int.h"
+
+#define GZIP_MIN_BYTES 512
+
+/* ---- proxies in front ---- */
+
+static bool is_of_a_proxy(struct str name)
+{
+	const struct str prefix = STR("X-Forwarded-");
+	return edge_header_same(str_head(name, MIN(name.len, prefix.len)), prefix) ||
+	       edge_header_same(name, STR("Forwarded")) || edge_header_same(name, STR("X-Real-IP"));
+}
+
+static void drop_claims(struct http_headers *h)
+{
+	size_t kept = 0;
+	for (size_t i = 0; i < h->count; i++)
+		if (!is_of_a_proxy(h->rows[i].name))
+			h->rows[kept++] = h->rows[i];
+	h->count = kept;
+}
+
+/* What cannot be read becomes ::, which no list of networks admits by accident. */
+static struct in6_addr address_of(struct str text)
+{
+	char host[INET6_ADDRSTRLEN + 8];
+	struct sock_addr a;
+	bool read = str_put(host, sizeof(host), str_trim(text)) && host[0] != '/' &&
+		    (sock_addr_parse(&a, host, 0, NULL) == 0 ||
+		     sock_addr_parse_hostport(&a, host, 0, NULL) == 0);
+	return read ? edge_client_of(&a).ip : in6addr_any;
+}
+
+/* Each proxy appends its client, so the list is true from its end to the first stranger. */
+static void follow_proxies(const struct edge_proxies *proxies, const struct http_headers *h,
+			   struct in6_addr *ip)
+{
+	for (size_t i = h->count; i-- > 0;) {
+		struct str list = str_ieq(h->rows[i].name, STR("X-Forwarded-For"))
+					  ? h->rows[i].value
+					  : STR("");
+		while (list.len > 0 && edge_proxies_have(proxies, ip)) {
+			const ssize_t comma = str_rfind(list, ',');
+			*ip = address_of(str_from(list, (size_t)(comma + 1)));
+			list.len = comma < 0 ? 0 : (size_t)comma;
+		}
+	}
+}
+
+void edge_site_find_visitor(struct edge_conn *c, const struct edge_rules *r)
+{
+	const struct edge_proxies *proxies = r->proxies.given ? &r->proxies : &c->edge->proxies;
+	c->visitor = c->from;
+	c->secure = c->front->tls != NULL;
+	if (edge_proxies_have(proxies, &c->from.ip)) {
+		follow_proxies(proxies, &c->head.headers, &c->visitor.ip);
+		c->secure |= http_header_lists(&c->head.headers, "X-Forwarded-Proto", "https");
+	} else if (proxies->given) {
+		drop_claims(&c->head.headers);
+	}
+}
+
+/* ---- header fields ---- */
+
+void edge_site_headers(const struct edge_conn *c, struct buf *head, const char *rules)
+{
+	char client[INET6_ADDRSTRLEN];
+	if (!rules)
+		return;
+	AUTO_FREE char *port = xasprintf("%u", c->from.to_port);
+	edge_client_text(&c->visitor, client);
+	const struct str facts[EDGE_FACTS] = {
+		[EDGE_FACT_CLIENT] = str_of(client),
+		[EDGE_FACT_PORT] = str_of(port),
+		[EDGE_FACT_HOST] =
+			str_head(c->authority, MIN(c->authority.len, sizeof(c->host_text))),
+	};
+	edge_headers_apply(head, rules, facts);
+}
+
+/* ---- compression ---- */
+
+static bool is_text(struct str type)
+{
+	static const char *const ends[] = { "json", "xml", "javascript", "/wasm", "/ttf", "/otf" };
+	type = type.p ? str_trim(str_cut(&type, ';')) : STR("");
+	for (size_t i = 0; i < ARRAY_LEN(ends); i++)
+		if (str_ends(type, str_of(ends[i])))
+			return !str_starts(type, STR("application/grpc"));
+	return str_starts(type, STR("text/")) && !str_eq(type, STR("text/event-stream"));
+}
+
+static bool accepts_gzip(const struct http_headers *h)
+{
+	for (struct str rest = http_header_get(h, "Accept-Encoding"); rest.p;) {
+		struct str weight = str_cut(&rest, ',');
+		double q;
+		if (!str_ieq(str_trim(str_cut(&weight, ';')), STR("gzip")))
+			continue;
+		if (weight.p)
+			(void)str_cut(&weight, '=');
+		return !weight.p || (str_f64(str_trim(weight), &q) && q > 0);
+	}
+	return false;
+}
+
+const char *edge_site_choose_gzip(struct edge_conn *c, const struct http_headers *h, int64_t length)
+{
+	c->compressing = false;
+	if (!c->svc->rules.compresses || c->status != 200 ||
+	    (length >= 0 && length < GZIP_MIN_BYTES) ||
+	    !is_text(http_header_get(h, "Content-Type")) ||
+	    http_header_get(h, "Content-Encoding").p ||
+	    http_header_lists(h, "Cache-Control", "no-transform"))
+		return NULL;
+	if (c->is_head || c->http10 || !accepts_gzip(&c->head.headers))
+		return "+Vary: Accept-Encoding\n";
+	c->compressing = true;
+	c->gzip = (struct gzip_flow){ 0 };
+	const struct str tag = http_header_get(h, "ETag");
+	const char *weak = str_starts(tag, STR("\""))
+				   ? arena_printf(&c->arena, "ETag: W/" STR_FMT "\n", STR_ARG(tag))
+				   : "";
+	return arena_printf(&c->arena,
+			    "+Vary: Accept-Encoding\nContent-Encoding: gzip\n-Accept-Ranges\n%s",
+			    weak);
+}
