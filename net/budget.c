@@ -12,7 +12,7 @@
  * The n-th stream gets 1/(PARTS * n) of the budget and keeps it when more come. With the bounds of
  * a share, that series adds up to 5/PARTS, and a stream can hold twice its share.
  */
-#define PARTS 64
+#define PARTS         64
 #define MEASURES      128 /* per budget's worth of work */
 #define TIGHT_PERCENT 75
 #define SPENT_PERCENT 88

@@ -184,6 +184,10 @@ void edge_conn_count(struct edge_conn *c, int status)
 	size_t at = status >= 100 && status < 600 ? (size_t)status / 100 : 0;
 	c->edge->counts->answers[at]++;
 	if (c->svc) {
+		struct edge_traffic *traffic = &c->svc->counts->traffic;
+		traffic->answers++;
+		traffic->errors += status >= 500 && !c->svc->rules.maintenance;
+		traffic->wait_us += (uint64_t)(loop_now_us(c->edge->loop) - c->visit.head_us);
 		c->svc->counts->answers[at]++;
 		edge_svc_judge(c->svc, status);
 	}

@@ -225,6 +225,8 @@ static int start(struct edge_role *r, struct err *err)
 	edge_services_apply(e, &empty);
 	AUTO_FREE char *urls = lb_urls(c);
 	edge_sub_start(e, urls);
+	if (e->shared.worker == 0)
+		edge_report_start(e);
 	return e->shared.worker == 0 && e->handover.predecessor < 0 ? edge_stats_listen(e, err) : 0;
 }
 
@@ -354,6 +356,7 @@ static void finish(struct edge_role *r)
 	edge_h2_cut_all(e);
 	edge_conn_cut_all(e);
 	edge_services_close(e);
+	edge_report_stop(e);
 	edge_sub_free(MOVE(e->sub));
 	http_server_free(e->stats);
 	edge_acme_free(MOVE(e->acme));

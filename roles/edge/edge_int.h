@@ -19,6 +19,7 @@
  *   greeting.c who serves a new connection                 hello.c    the name in its first bytes
  *   rights.c   gives up root                               site.c     proxies, header rules, gzip
  *   forward_auth.c    asks another app whether to admit a request
+ *   report.c   the apps' traffic, for the GUI and alerts
  *   proxy_protocol.c  the client's address from an upstream proxy
  */
 #pragma once
@@ -159,6 +160,8 @@ struct edge {
 	struct http_routes stats_routes;
 	struct http_server *stats;
 	struct edge_sub *sub;
+	struct loop_timer report_timer;
+	struct http_call *report;       /* on its way, or NULL */
 	void (*drained)(struct edge *e);        /* called when a draining server is idle; may be NULL */
 	struct loop_timer retry;        /* retries failed listens */
 	struct loop_timer accept_retry; /* runs while accept_paused */
@@ -381,6 +384,10 @@ struct edge_sub_state {
 	int64_t age_us;                 /* since the table was known to be current; -1: never */
 };
 struct edge_sub_state edge_sub_state(const struct edge_sub *s);
+
+/* ---- report.c ---- */
+void edge_report_start(struct edge *e);               /* in the first worker */
+void edge_report_stop(struct edge *e);
 
 /* ---- metrics.c ---- */
 void edge_metrics_get(struct http_req *r);            /* arg: the edge */

@@ -58,6 +58,7 @@ enum metric_of { OF_EDGE, OF_FRONT, OF_SERVICE, OF_SERVER };
 	X(OF_SERVICE,  "counter", "haproxy_backend_response_errors_total",      s->c.answer_errors,                      "failed responses") \
 	X(OF_SERVICE,  "counter", "haproxy_backend_retry_warnings_total",       s->c.retries,                            "retried requests") \
 	X(OF_SERVICE,  "counter", "haproxy_backend_redispatch_warnings_total",  s->c.redispatches,                       "connections retried on another server") \
+	X(OF_SERVICE,  "counter", "dcos_edge_backend_wait_seconds_total",       (double)s->c.traffic.wait_us / SEC,      "time until responses began") \
 	X(OF_SERVER,   "gauge",   "haproxy_server_up",                          s->server->up && !s->server->draining,   "1 if the server accepts requests") \
 	X(OF_SERVER,   "gauge",   "haproxy_server_weight",                      1,                                       "the server's weight, always 1") \
 	X(OF_SERVER,   "gauge",   "haproxy_server_current_sessions",            s->c.current,                            "active requests and connections") \

@@ -13,12 +13,16 @@
 #define EDGE_WORKERS_MAX 64
 #define EDGE_PROOF_BYTES 4096
 
+/* What a service's visitors got. wait_us: from the head of each request to that of its answer. */
+struct edge_traffic { uint64_t answers, errors, wait_us; };
+
 /* One worker's counters. Only that worker writes them, so they need no atomic instructions. */
 struct edge_counts {
 	_Alignas(64) uint64_t sessions;
 	uint64_t requests, bytes_in, bytes_out;
 	uint64_t answers[6];             /* by status class: [2] is 2xx, [0] is other */
 	uint64_t connect_errors, answer_errors, retries, redispatches, refused;
+	struct edge_traffic traffic;
 	uint64_t connections;            /* open client connections; edge slot only */
 	uint64_t idle;                   /* idle connections to servers */
 	uint64_t current;                /* its part of the slot's */
@@ -37,6 +41,7 @@ struct edge_slot {
 	_Atomic int64_t ejected_until_us;        /* a server: others are preferred until then */
 	_Atomic uint64_t answers, errors;        /* a canary; errors: 5xx */
 	atomic_bool reverted;            /* a canary: it has failed and gets no more requests */
+	struct edge_traffic reported;    /* a service: the sum at the first worker's last report */
 	struct edge_counts counts[];     /* one for each worker */
 };
 

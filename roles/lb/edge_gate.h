@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides which of this node's processes may follow the feed for edges, which shows all apps. */
+/*
+ * Edges have no credentials. This decides which of the node's processes count as edges, and passes
+ * their reports to the leading master in the node's name.
+ */
 #pragma once
 
 #include "net/http/http.h"

@@ -56,7 +56,7 @@ class Lb(http.server.BaseHTTPRequestHandler):
                     rows.pop(key, None)
                 for one in edges.values():
                     one.put({**body, "term": 1, "seq": seq})
-            else:
+            elif self.path == "/edge/v1/applied":
                 applied[body["subscriber"]] = body["seq"]
             self.answer({"seq": seq})
 

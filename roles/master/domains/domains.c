@@ -348,6 +348,8 @@ void domains_free(struct domains *d)
 	domain_orders_free(d->orders);
 	sweep_names(d);
 	map_fini(&d->names);
+	domain_traffic_forget(d, INT64_MAX);
+	map_fini(&d->traffic);
 	domain_shelf_fini(&d->shelf);
 	explicit_bzero(d, sizeof(*d));
 	free(d);

@@ -31,4 +31,5 @@ void domains_follow(struct domains *d, void (*fn)(void *arg), void *arg);
 struct problem_list;
 void domains_find_problems(struct master *m, struct problem_list *l);
 
-extern const struct route domains_routes[]; /* arg: struct domains */
+extern const struct route domains_routes[];      /* arg: struct domains */
+extern const struct route domains_node_routes[]; /* the same; for Mesos' port, which nodes know */

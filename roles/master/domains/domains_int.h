@@ -3,6 +3,7 @@
  *   domains.c  follows the state and the apps      shelf.c   reads and writes the state
  *   plan.c     what to order when (pure)           orders.c  talks to the authority
  *   hook.c     runs the DNS hook                   api.c     /dcos/v1/domains
+ *   traffic.c  what the edges have served          problems.c
  */
 #pragma once
 
@@ -34,6 +35,7 @@ struct domains {
 	bool package_asks;            /* an edge has the option acme */
 	struct domain_orders *orders; /* owned; NULL unless this master leads and HTTPS is on */
 	struct call *seeding;         /* stores the flags as the first settings */
+	struct map traffic;           /* app -> struct app_traffic, owned */
 	struct loop_timer look;
 	bool looks_soon;
 	struct store_fresh fresh; /* asks, after the start, whether the state has caught up */
@@ -69,6 +71,11 @@ bool domain_shelf_has_room(const struct domain_shelf *s, size_t more);
 struct domain_orders *domain_orders_new(struct domains *d);
 void domain_orders_free(struct domain_orders *o); /* NULL ok */
 void domain_orders_wake(struct domain_orders *o); /* the names or the shelf have changed */
+
+/* ---- traffic.c ---- */
+void domain_traffic_get(struct http_req *r);
+void domain_traffic_find_problems(const struct domains *d, struct problem_list *l);
+void domain_traffic_forget(struct domains *d, int64_t before_us); /* apps that were silent since */
 
 /* ---- hook.c ---- */
 struct domain_hook;

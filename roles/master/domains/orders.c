@@ -158,9 +158,11 @@ static bool may_order(struct domain_orders *o)
 
 /* ---- the authority ---- */
 
+/* The authority may not reach a name that we reach, so every second attempt uses the hook. */
 static bool uses_dns(const struct domain_orders *o)
 {
-	return o->name[0] == '*' || (o->astray && o->domains->master->config.acme_dns_hook);
+	return o->name[0] == '*' || (o->domains->master->config.acme_dns_hook &&
+				     (o->astray || o->record->attempts % 2 == 0));
 }
 
 static void note_failure(struct domain_orders *o, const struct err *e)

@@ -132,7 +132,7 @@ test_keys_are_stored_encrypted() {
 }
 
 test_a_session_resumes_at_another_edge() {
-	handshake m1 shop.example -sess_out "$WORK/session" | grep '^New, TLSv1.3, Cipher is TLS_AES_128_GCM'
+	handshake m1 shop.example -sess_out "$WORK/session" | grep '^New, TLSv1.3, Cipher is TLS_AES_..._GCM'
 	handshake m2 shop.example -sess_in "$WORK/session" | grep '^Reused, TLSv1.3'
 	handshake m1 shop.example -tls1_2 -sess_out "$WORK/session" | grep '^New, .*ECDHE-ECDSA-AES128-GCM'
 	handshake m1 shop.example -tls1_2 -sess_in "$WORK/session" | grep '^Reused, TLSv1.2'

@@ -19,6 +19,7 @@ export const views = [
 	{ path: 'images',      title: 'Images',      icon: 'images',      section: 'Resources', load: () => import('./views/images.js'), needs: packages },
 	{ path: 'volumes',     title: 'Volumes',     icon: 'folder',      section: 'Resources', load: () => import('./views/volumes.js') },
 	{ path: 'secrets',     title: 'Secrets',     icon: 'secrets',     section: 'Resources', load: () => import('./views/secrets.js'), needs: secrets },
+	{ path: 'domains',     title: 'Domains',     icon: 'link',        section: 'Resources', load: () => import('./views/domains.js') },
 	{ path: 'networking',  title: 'Networking',  icon: 'networks',    section: 'Resources', load: () => import('./views/networks.js'), needs: may('see networks') },
 
 	{ path: 'nodes',       title: 'Nodes',       icon: 'nodes',       section: 'Cluster',   load: () => import('./views/nodes.js'), needs: nodes },

@@ -649,13 +649,13 @@ TEST(edge_labels, allowed_networks_for_a_replaced_address_close_the_port)
 
 TEST(edge_labels, timeouts_in_templates_apply)
 {
-	static const struct { const char *text; int64_t server_us, tunnel_us; } rows[] = {
-		{ "backend {backend}\n  timeout server 5m\n  timeout client 1s\n", 5 * MINUTE, 0 },
-		{ "timeout\tserver  1500\r\n timeout tunnel 2h # long", 1500 * MSEC, 2 * HOUR },
-		{ "mode {mode}\\r\\n timeout server 300s\\r\\n", 300 * SEC, 0 },
-		{ "timeout server 20ms\ntimeout tunnel 0", 20 * MSEC, 365 * DAY },
-		{ "timeout server 99999999999999999d", 365 * DAY, 0 },
-		{ "# timeout server 1s\ntimeout server-fin 1s\ntimeout server x\ntimeout", 0, 0 },
+	static const struct { const char *text; int64_t server_us, tunnel_us; const char *warning; } rows[] = {
+		{ "backend {backend}\n  timeout server 5m\n  timeout client 1s\n", 5 * MINUTE, 0, "applies only" },
+		{ "timeout\tserver  1500\r\n timeout tunnel 2h # long", 1500 * MSEC, 2 * HOUR, NULL },
+		{ "mode {mode}\\r\\n timeout server 300s\\r\\n", 300 * SEC, 0, "ignores one with `mode`" },
+		{ "timeout server 20ms\ntimeout tunnel 0", 20 * MSEC, 365 * DAY, NULL },
+		{ "timeout server 99999999999999999d", 365 * DAY, 0, NULL },
+		{ "# timeout server 1s\ntimeout server-fin 1s\ntimeout server x\ntimeout", 0, 0, "does not support" },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		begin("*");
@@ -663,7 +663,9 @@ TEST(edge_labels, timeouts_in_templates_apply)
 		edge_table_finish(&table);
 		EQ_INT(table.services->rules.server_us, rows[i].server_us);
 		EQ_INT(table.services->rules.tunnel_us, rows[i].tunnel_us);
-		HAS(warned("/a"), rows[i].server_us > 0 ? "applies only" : "does not support");
+		EQ_INT(table.warning_count, rows[i].warning != NULL);
+		if (rows[i].warning)
+			HAS(warned("/a"), rows[i].warning);
 		edge_table_fini(&table);
 	}
 }

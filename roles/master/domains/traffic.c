@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The last hour of each app's requests, errors and latency, summed over all edges. It is only in
+ * the leader's memory; for history, Prometheus reads the edges.
+ */
+#include "net/json.h"
+#include "roles/master/domains/domains_int.h"
+#include "roles/master/marathon/marathon.h"
+#include "roles/master/problems/problems.h"
+#include "roles/master/quorum/at_leader.h"
+
+#define MINUTES            60
+#define FAILING_US         (25 * SEC) /* after a bad report; edges send one every 10 s */
+#define FAILING_ERRORS_MIN 5
+
+struct app_traffic {
+	int64_t heard_us, failing_until_us; /* loop time */
+	struct traffic_minute {
+		int64_t minute; /* since 1970 */
+		double answers, errors, wait_us;
+	} minutes[MINUTES];
+};
+
+void domain_traffic_forget(struct domains *d, int64_t before_us)
+{
+	map_each(&d->traffic, entry)
+		if (((const struct app_traffic *)entry->value)->heard_us < before_us)
+			free(map_remove_c(&d->traffic, entry->key));
+}
+
+static void add_report(struct domains *d, yyjson_val *row)
+{
+	struct loop *l = d->master->node.loop;
+	const char *app = json_str(row, "app", "");
+	const double answers = json_num(row, "answers", 0), errors = json_num(row, "errors", 0);
+	const int64_t minute = loop_unix_us(l) / MINUTE;
+	struct app_traffic *t = map_find_c(&d->traffic, app);
+	if (app[0] != '/' || strlen(app) > LIMIT_KV_KEY_BYTES ||
+	    (!t && map_count(&d->traffic) >= LIMIT_EDGE_PORT_ROUTES))
+		return;
+	if (!t) {
+		t = xcalloc(1, sizeof(*t));
+		(void)map_put_c(&d->traffic, app, t);
+	}
+	struct traffic_minute *m = &t->minutes[minute % MINUTES];
+	if (m->minute != minute)
+		*m = (struct traffic_minute){ .minute = minute };
+	m->answers += answers;
+	m->errors += errors;
+	m->wait_us += json_num(row, "waitMicroseconds", 0);
+	t->heard_us = loop_now_us(l);
+	if (errors >= FAILING_ERRORS_MIN && 2 * errors > answers)
+		t->failing_until_us = t->heard_us + FAILING_US;
+}
+
+static void post_traffic(struct http_req *r)
+{
+	yyjson_val *rows, *row;
+	struct err e;
+	size_t i, n;
+	if (json_parse_in(&r->arena, r->body, &rows, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	domain_traffic_forget(r->arg, loop_now_us(r->loop) - MINUTES * MINUTE);
+	yyjson_arr_foreach(rows, i, n, row)
+		add_report(r->arg, row);
+	http_reply(r, 204, NULL, STR(""));
+}
+
+/* From the first minute with traffic to the current one. */
+static void write_minutes(struct jw *w, const struct app_traffic *t, int64_t now)
+{
+	bool began = false;
+	for (int64_t minute = MAX(now - MINUTES + 1, 0); minute <= now; minute++) {
+		struct traffic_minute m = t->minutes[minute % MINUTES];
+		if (m.minute != minute)
+			m = (struct traffic_minute){ 0 };
+		began |= m.answers > 0;
+		if (!began)
+			continue;
+		jw_obj(w, NULL);
+		jw_int(w, "time", minute * (MINUTE / SEC));
+		jw_num(w, "requests", m.answers);
+		jw_num(w, "errors", m.errors);
+		jw_num(w, "meanMilliseconds", m.answers > 0 ? m.wait_us / m.answers / MSEC : 0);
+		jw_end(w);
+	}
+}
+
+void domain_traffic_get(struct http_req *r)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	const struct domains *d = r->arg;
+	if (!at_leader(d->master, r, domain_traffic_get))
+		return;
+	const char *app = arena_printf(&r->arena, "/" STR_FMT, STR_ARG(r->params[0]));
+	const struct app_traffic *t = map_find_c(&d->traffic, app);
+	jw_arr(&w, NULL);
+	if (t && marathon_shows(d->master->marathon, r, app))
+		write_minutes(&w, t, loop_unix_us(r->loop) / MINUTE);
+	jw_end(&w);
+	http_reply_json(r, 200, &out);
+}
+
+void domain_traffic_find_problems(const struct domains *d, struct problem_list *l)
+{
+	map_each(&d->traffic, entry)
+		if (((const struct app_traffic *)entry->value)->failing_until_us >
+		    loop_now_us(d->master->node.loop))
+			problems_add(
+				l, PROBLEM_SITE_ERRORS, entry->key,
+				"most of its requests at an edge end with a status of 500 or more");
+}
+
+/* clang-format off */
+const struct route domains_node_routes[] = {
+	/* method  path                handler       permission        body max  help */
+	{ POST,    "/dcos/v1/traffic", post_traffic, "traffic:report", 2 * MIB,  "For nodes: what their edges have served" },
+	ROUTE_END,
+};
+/* clang-format on */
