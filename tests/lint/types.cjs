@@ -13,11 +13,11 @@ const options = {
 	target: ts.ScriptTarget.ESNext,
 	module: ts.ModuleKind.Preserve,
 };
-const CANNOT_FIND_MODULE = 2307;
+const UNTYPED_IMPORT = [2307, 7016];
 const host = ts.createCompilerHost(options);
 const program = ts.createProgram(files, options, host);
 const faults = files
 	.flatMap((file) => program.getSemanticDiagnostics(program.getSourceFile(file)))
-	.filter((fault) => fault.code !== CANNOT_FIND_MODULE);
+	.filter((fault) => !UNTYPED_IMPORT.includes(fault.code));
 process.stdout.write(ts.formatDiagnostics(faults, host));
 process.exitCode = faults.length > 0 ? 1 : 0;

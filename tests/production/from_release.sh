@@ -48,7 +48,7 @@ step_upgrade_to_this_build() {
 	for host in s1 s2 s3 s4 s5; do
 		put $host "$E2E_BIN"
 		on $host dcos-node upgrade ./dcos-node
-		on $host dcos-node --version | diff - <("$E2E_BIN" --version)
+		on $host cmp dcos-node /opt/mesosphere/bin/dcos-node
 	done
 	[ "$(web_tasks)" = "$before" ]
 	dcos alert add "http://$INTERNET:9099/pager"

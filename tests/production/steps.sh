@@ -19,6 +19,7 @@ step_install() {
 	dcos alert add --format heartbeat "http://$INTERNET:9099/heartbeat"
 	dcos task exec shop/db psql -U postgres -c "CREATE TABLE pictures AS SELECT n, repeat(md5(n::text), 60) FROM generate_series(1, 100000) n"
 	start_stranger_task
+	follow_tutorial 'Back up'
 	nothing_failed
 	pager_is_silent
 	[ "$(certificates_ordered)" = 1 ]

@@ -7,9 +7,10 @@
 . tests/production/outside.sh
 . tests/production/team.sh
 . tests/production/steps.sh
+. tests/production/data_steps.sh
 
-routine=(release bad_releases drain crowd edge upgrade no_pulls full_disks power)
-steps="install reboot grow ${routine[*]} calm"
+routine=(release bad_releases drain crowd edge upgrade no_pulls full_disks power retire mistake)
+steps="install reboot grow ${routine[*]} database_dies calm all_lost"
 case ${STEP:-} in
 '') ;;
 install) steps=install ;;

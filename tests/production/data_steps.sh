@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# The steps of year.sh in which the database moves, or is lost.
+STORE=/var/backups/dcos
+
+keep_backups_on() { # SERVER
+	dcos backup schedule --store "$1:$STORE"
+}
+
+# Orders that are placed from now on may be lost.
+back_up_to() { # SERVER
+	keep_backups_on "$1"
+	echo "$EPOCHREALTIME" >"$WORK/backed-up"
+	dcos backup create
+}
+
+give_up_newer_orders() {
+	seen buyer ".[] | select(.error == null and .end > $(<"$WORK/backed-up")).order" | tee "$WORK/newer" >>"$WORK/given-up"
+}
+
+step_retire() {
+	local old
+	old=$(server_of /shop/db)
+	add_server s4
+	keep_backups_on s4
+	leave "$old"
+	# shellcheck disable=SC2046
+	site_points_to $(others "$old")
+	dcos node drain --decommission --wait "$(private_ip "$old")"
+	on "$old" dcos-node uninstall
+	server_cut "$old"
+	all_is_well
+	no_request_failed
+	time_is 'orders paused' "$(longest_pause buyer)" 10
+	pager_is_silent
+}
+
+step_mistake() {
+	dcos package uninstall postgresql --app-id /shop/db --yes
+	eventually 20 not dcos marathon app show /shop/db
+	dcos volume restore /shop/db
+	dcos package install postgresql --options database.json --yes --wait
+	no_request_failed
+}
+
+returned_copy() { dcos volume list --json | jq -er 'map(select(.state == "UNKNOWN"))[0].id'; }
+
+# Starts a second database on the copy, as one would to fetch the missing orders.
+orders_in() { # VOLUME
+	{
+		dcos volume restore "$1" --to /shop/returned --yes
+		dcos marathon app show /shop/db | jq '{id: "/shop/look", cpus: 0.1, mem, env, secrets, networks, container: {docker: .container.docker,
+			volumes: [{containerPath: .container.volumes[1].containerPath, mode: "RW", external: {provider: "dcos", name: "/shop/returned"}}]}}' |
+			dcos marathon app add --wait
+	} >&2
+	eventually 20 dcos task exec shop/look psql -U postgres -Atc 'SELECT number FROM orders'
+	dcos marathon app remove --wait /shop/look >&2
+}
+
+step_database_dies() {
+	local dead start
+	dead=$(server_of /shop/db)
+	leave "$dead"
+	back_up_to "$(<"$WORK/terminal")"
+	nothing_failed
+	start=$EPOCHSECONDS
+	server_cut "$dead"
+	alert_comes node-lost "$start"
+	give_up_newer_orders
+	not shop /orders
+	dcos backup restore --yes
+	shop_works
+	server "$dead"
+	orders_in "$(eventually 30 returned_copy)" | sort >"$WORK/returned"
+	[ -s "$WORK/newer" ]
+	sort "$WORK/newer" | comm -23 - "$WORK/returned" | not grep .
+	outage_is_over
+}
+
+step_all_lost() {
+	local host
+	back_up_to "$(<"$WORK/terminal")"
+	rent s5
+	type_in tar -c passphrase -C "${STORE%/*}" "${STORE##*/}" | on s5 tar -x
+	for host in $(servers); do server_cut "$host"; done
+	echo s5 >"$WORK/terminal"
+	site_points_to s5
+	on s5 dcos-node install server --restore /root/dcos --passphrase-file passphrase "${OWN_SERVICES[@]}"
+	give_up_newer_orders
+	dcos backup restore --yes --store /root/dcos
+	outage_is_over
+	eventually 30 apps_are_whole
+}
