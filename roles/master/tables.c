@@ -8,8 +8,7 @@
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/quorum/quorum.h"
-#include "roles/master/reboot/reboot.h"
 #include "roles/master/zookeeper/tree.h"
 
 const struct kv_table *const *const master_tables[] = { book_tables, mesos_tables, marathon_tables, metronome_tables,
-							     keyval_tables, zk_tables, iam_tables, overlay_tables, reboot_tables, NULL };
+							     keyval_tables, zk_tables, iam_tables, overlay_tables, NULL };

@@ -242,7 +242,15 @@ int cli_call_agent(struct cli *c, const char *type, const char *key, void (*more
 }
 
 static int cmd_deactivate(struct cli *c, struct err *e) { return cli_call_agent(c, "DEACTIVATE_AGENT", "deactivate_agent", NULL, e); }
-static int cmd_reactivate(struct cli *c, struct err *e) { return cli_call_agent(c, "REACTIVATE_AGENT", "reactivate_agent", NULL, e); }
+
+static int cmd_reactivate(struct cli *c, struct err *e)
+{
+	int rc = cli_call_agent(c, "REACTIVATE_AGENT", "reactivate_agent", NULL, e);
+	if (rc == 0 || !strstr(e->text, "Agent is not deactivated"))      /* Mesos has no code for it */
+		return rc;
+	printf("%s is active already.\n", c->args[0]);
+	return 0;
+}
 
 static int cmd_decommission(struct cli *c, struct err *e)
 {

@@ -611,6 +611,19 @@ static bool load_meta(void *arg, struct str key, struct str value)
 	return true;
 }
 
+int records_meta(struct store *s, struct arena *a, rec_Marathon *out, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct str bytes;
+	*out = (rec_Marathon){ 0 };
+	int rc = store_read(s, &txn, e);
+	if (rc == 0)
+		rc = kv_get(txn, &meta_table, STR("marathon"), &bytes, e);
+	if (rc == 0)
+		rc = pb_read(a, rec_Marathon_fields, bytes, out, e);
+	return rc == E_NOTFOUND ? 0 : rc;
+}
+
 int records_load(struct marathon *ma, struct err *e)
 {
 	static const struct { const struct kv_table *table; bool (*fn)(void *arg, struct str key, struct str value); } steps[] = {

@@ -39,3 +39,5 @@ void records_remove_instance(struct marathon *ma, const char *task_id);
 void records_reservations(struct marathon *ma, const rec_Reservations *c);
 /* Encodes the command for `c`, together with the affected reservations if there are any. */
 int records_instances(rec_Instances *c, rec_Reservations *reservations, struct buf *out, rec_Op *out_op, struct err *e);
+/* Reads the row that OP_MARATHON replaces. It is empty at first. */
+int records_meta(struct store *s, struct arena *a, rec_Marathon *out, struct err *e);

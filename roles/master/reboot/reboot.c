@@ -6,17 +6,15 @@
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/master/marathon/drain.h"
+#include "roles/master/marathon/records.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/reboot/reboot_int.h"
 
 #define LOOK_US (500 * MSEC)
 #define ASK_US (5 * SEC)
+#define STALE_US HOUR /* as in a restored backup; no phase takes this long */
 #define WRITE_US HOUR /* long, so that a slow disk cannot leave the outcome unknown */
-#define PLAN_KEY STR("plan")
-
-static const struct kv_table plan_table = { .name = "reboot", .version = 1 };
-const struct kv_table *const reboot_tables[] = { &plan_table, NULL };
 
 static void reboot_step(struct loop_timer *t);
 
@@ -63,23 +61,27 @@ static void forget_answers(struct reboot *rb)
 
 /* ---- the stored plan ---- */
 
-static int apply_plan(struct kv_txn *txn, struct str payload, const struct op_ctx *ctx UNUSED,
-		      struct buf *reply UNUSED, struct err *e)
-{
-	return kv_put(txn, &plan_table, PLAN_KEY, payload, e);
-}
-
 int reboot_read(struct reboot *rb, struct arena *a, reboot_Plan *out, struct err *e)
 {
-	AUTO_TXN struct kv_txn *txn = NULL;
-	struct str bytes;
+	rec_Marathon row;
 	*out = (reboot_Plan){ 0 };
-	int rc = store_read(rb->m->store, &txn, e);
-	if (rc == 0)
-		rc = kv_get(txn, &plan_table, PLAN_KEY, &bytes, e);
-	if (rc == 0)
-		rc = pb_read(a, reboot_Plan_fields, bytes, out, e);
-	return rc == E_NOTFOUND ? 0 : rc;
+	int rc = records_meta(rb->m->store, a, &row, e);
+	if (rc != 0 || !row.reboot_plan)
+		return rc;
+	return pb_read(a, reboot_Plan_fields, pb_bytes_view(row.reboot_plan), out, e);
+}
+
+static int encode_row(struct reboot *rb, const reboot_Plan *p, struct buf *out, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf plan = BUF_INIT;
+	rec_Marathon row;
+	if (records_meta(rb->m->store, &a, &row, e) != 0 || pb_write(reboot_Plan_fields, p, &plan, e) != 0)
+		return e->code;
+	if (!row.framework_id || rb->m->marathon->id_propose.command) /* it would be overwritten */
+		return err_set(e, E_BUSY, "Marathon is just starting; try again");
+	row.reboot_plan = pb_bytes_put(&a, buf_view(&plan));
+	return pb_write(rec_Marathon_fields, &row, out, e);
 }
 
 static void on_writer_gone(struct http_req *r)
@@ -119,8 +121,8 @@ void reboot_write(struct reboot *rb, reboot_Plan *p, struct http_req *r)
 		r->gone = on_writer_gone;
 	}
 	p->since_us = loop_unix_us(rb->m->node.loop);
-	if (pb_write(reboot_Plan_fields, p, &bytes, &e) == 0)
-		store_propose(rb->m->store, rec_Op_OP_REBOOT, buf_view(&bytes), WRITE_US, &rb->write, on_written);
+	if (encode_row(rb, p, &bytes, &e) == 0)
+		store_propose(rb->m->store, rec_Op_OP_MARATHON, buf_view(&bytes), WRITE_US, &rb->write, on_written);
 	else
 		on_written(&rb->write, STR(""), &e);
 	forget_answers(rb);
@@ -195,6 +197,10 @@ static void reboot_step(struct loop_timer *t)
 	}
 	if (!reboot_is_running(&p))
 		return;
+	if (loop_unix_us(rb->m->node.loop) - p.since_us > STALE_US) {
+		stop(rb, &p, "the plan was interrupted for more than an hour");
+		return;
+	}
 	loop_timer_start(rb->m->node.loop, t, LOOK_US, reboot_step);
 	pursue_phase(rb, &p, &a);
 	struct reboot_facts f = reboot_facts_of(rb, &p, &a);
@@ -249,10 +255,8 @@ void reboot_lead(struct reboot *rb, bool leads)
 
 struct reboot *reboot_new(struct master *m)
 {
-	static const struct op_row op = { rec_Op_OP_REBOOT, "node reboot", 4, apply_plan };
 	struct reboot *rb = xcalloc(1, sizeof(*rb));
 	rb->m = m;
-	store_register(m->store, reboot_tables, &op, 1, rb);
 	return rb;
 }
 

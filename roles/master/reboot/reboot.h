@@ -9,7 +9,6 @@
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
 
-extern const struct kv_table *const reboot_tables[];
 extern const struct route reboot_routes[]; /* arg: struct reboot * */
 
 struct reboot *reboot_new(struct master *m); /* before store_start */

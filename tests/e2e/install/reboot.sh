@@ -69,14 +69,16 @@ test_all_nodes_reboot_in_turn_and_no_request_fails() {
 	[ "$(on s1 dcos node list | grep -c 'agent.* ACTIVE')" = 2 ]
 }
 
-test_a_release_without_reboots_is_then_refused() {
+test_an_older_release_is_refused_for_a_new_feature_but_not_for_reboots() {
+	on s1 dcos-node master revoke lasting
 	on s1 tee older <<-'END'
 		#!/bin/sh
 		[ "$1" = --version ] && echo dcos-node 0.0.9
 	END
 	on s1 chmod +x older
 	not on s1 dcos-node upgrade ./older 2>"$WORK/said"
-	grep 'lacks features .*node reboot.*Nothing was changed' "$WORK/said"
+	grep 'lacks features .*Nothing was changed' "$WORK/said"
+	not grep reboot "$WORK/said"
 }
 
 run_tests

@@ -58,7 +58,7 @@ test_case 'an agent is drained, and has tasks again when it is reactivated' '
 	eventually 20 all_away_from "$host"
 	dcos node reactivate "$id"
 	[ "$(node_status "$host")" = ACTIVE ]
-	not dcos node reactivate "$id"
+	dcos node reactivate "$id" | grep "active already"
 '
 
 test_case 'a deactivated agent keeps its tasks and gets no more' '
