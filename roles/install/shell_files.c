@@ -65,6 +65,8 @@ static int write_package_files(struct err *e)
 		  "#!/bin/sh\n[ \"$1\" = uninstall ] || set -- pkgpanda \"$@\"\nexec " EXECUTABLE " \"$@\"\n" },
 	};
 	int rc = node_mkdirs(ACTIVE_DIR "/dcos-node/etc", 0755, e);
+	if (rc == 0)
+		rc = node_mkdirs(CONF_DIR, 0755, e);
 	for (size_t i = 0; i < ARRAY_LEN(files) && rc == 0; i++) {
 		const char *name = files[i].name;
 		rc = file_write_text(arena_printf(&a, ACTIVE_DIR "/dcos-node/%s", name), files[i].mode,
