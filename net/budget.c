@@ -13,6 +13,7 @@
  * a share, that series adds up to 5/PARTS, and a stream can hold twice its share.
  */
 #define PARTS         64
+#define LEAST_BYTES (8 * MIB) /* with less, an idle process would refuse all work */
 #define MEASURES      128 /* per budget's worth of work */
 #define TIGHT_PERCENT 75
 #define SPENT_PERCENT 88
@@ -50,7 +51,7 @@ void budget_limit(uint64_t bytes, unsigned processes)
 	if (bytes == 0)
 		bytes = of_cgroup > 0 ? of_cgroup
 				      : (uint64_t)machine.totalram * machine.mem_unit / 2;
-	budget.limit = bytes / processes;
+	budget.limit = MAX(bytes / processes, (uint64_t)LEAST_BYTES);
 	budget.processes = processes;
 	budget.own_fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
 	budget.cgroup_fd = of_cgroup > 0 && stat_path ? open(stat_path, O_RDONLY | O_CLOEXEC) : -1;

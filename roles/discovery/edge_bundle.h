@@ -10,9 +10,10 @@
 #include "net/base/buf.h"
 #include "net/base/err.h"
 
-#define EDGE_BUNDLE_FILE   "bundle.json" /* in the directory of a master and its edge */
-#define EDGE_ROUTER_SOCKET "adminrouter" /* there too: takes accepted connections */
-#define EDGE_USER_ID       61080         /* user and group; no distribution assigns it */
+#define EDGE_BUNDLE_FILE      "bundle.json" /* in the directory of a master and its edge */
+#define EDGE_ROUTER_SOCKET    "adminrouter" /* there too: takes accepted connections */
+#define EDGE_USER_ID          61080         /* user and group; no distribution assigns it */
+#define EDGE_UNPRIVILEGED_ENV "DCOS_EDGE_UNPRIVILEGED" /* true: the edge becomes that user */
 
 struct edge_bundle {
 	const char *thumbprint;    /* of the ACME account; NULL: automatic HTTPS is off */

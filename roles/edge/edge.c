@@ -29,6 +29,7 @@
 #define STOP_SERVER_US (30 * SEC)    /* on a server, where a change of options needs no stop */
 #define STOP_IDLE_US SEC             /* for requests that are on their way */
 #define STOP_LOOK_US (20 * MSEC)
+#define SERVER_MEMORY_BYTES (256 * MIB)      /* as the package's task has */
 #define READY_LOOK_US (20 * MSEC)
 #define RETIRED_LOOK_US SEC
 
@@ -72,7 +73,7 @@ static const struct flag edge_flags[] = {
 	{ "acme-dir",         FLAG_STRING,   AT(acme_dir),        "acme",      0,     0,          NULL,               "directory for certificates; use a volume to keep them" },
 	{ "workers",          FLAG_INT,      AT(workers),         "0",         0,     EDGE_WORKERS_MAX, "DCOS_EDGE_WORKERS", FLAG_UNDER("Capacity") "worker processes; 0: one for each CPU of the task" },
 	{ "max-connections",  FLAG_INT,      AT(max_connections), "9000",      1,     INT32_MAX,  NULL,               "total client connections; at most 9000 per worker" },
-	{ "memory",           FLAG_BYTES,    AT(memory_bytes),    NULL,        8 * MIB, INT64_MAX, NULL,              "for all workers (default: the limit of the task or cgroup)" },
+	{ "memory",           FLAG_BYTES,    AT(memory_bytes),    NULL,        8 * MIB, INT64_MAX, NULL,              "for all workers (default: the task's or cgroup's; 256MB on a server)" },
 	{ "connect-timeout",  FLAG_DURATION, AT(connect_us),      "3secs",     MSEC,  HOUR,       NULL,               FLAG_UNDER("Timeouts") "timeout for connecting to a server" },
 	{ "request-timeout",  FLAG_DURATION, AT(head_us),         "15secs",    MSEC,  HOUR,       NULL,               "timeout for reading a request's head" },
 	{ "keep-alive",       FLAG_DURATION, AT(idle_us),         "75secs",    MSEC,  DAY,        NULL,               "idle timeout of client connections" },
@@ -82,7 +83,7 @@ static const struct flag edge_flags[] = {
 	{ "access-log",       FLAG_STRING,   AT(access_log),      NULL,        0,     0,          NULL,               FLAG_UNDER("Other") "access log file in HAProxy's format; -: standard output" },
 	{ "trace-headers",    FLAG_BOOL,     AT(trace),           "false",     0,     0,          NULL,               "add a W3C traceparent to requests without one" },
 	{ "executable",       FLAG_STRING,   AT(executable),      NULL,        0,     0,          NULL,               "switch to this file when it changes (default: the installed version)" },
-	{ "unprivileged",     FLAG_BOOL,     AT(unprivileged),    "false",     0,     0,          "DCOS_EDGE_UNPRIVILEGED", "give up root, and filter system calls" },
+	{ "unprivileged",     FLAG_BOOL,     AT(unprivileged),    "false",     0,     0,          EDGE_UNPRIVILEGED_ENV, "give up root, and filter system calls" },
 	{ "config",           FLAG_STRING,   AT(config),          NULL,        0,     0,          NULL,               "file of flags, NAME = VALUE; a change closes no port" },
 	{ "log-level",        FLAG_STRING,   AT(common.log_level), "info",      0,     0,          NULL,               "error, warn, info or debug" },
 	FLAG_END,
@@ -162,7 +163,9 @@ static int load_certs(struct edge_role *r, struct err *err)
 static uint64_t memory_of(const struct edge_config *c)
 {
 	const char *app = getenv("MARATHON_APP_RESOURCE_MEM"), *mib = app ? app : getenv("MARATHON_CONTAINER_RESOURCE_MEM");
-	return c->memory_bytes > 0 || !mib ? (uint64_t)c->memory_bytes : strtoull(mib, NULL, 10) * MIB;
+	if (c->memory_bytes > 0)
+		return (uint64_t)c->memory_bytes;
+	return mib ? strtoull(mib, NULL, 10) * MIB : c->master_dir ? SERVER_MEMORY_BYTES : 0;
 }
 
 /* Join the other workers. */
@@ -396,14 +399,12 @@ static int run_parent(struct edge_role *r, char **argv, struct err *e)
 {
 	const struct edge_config *c = &r->config;
 	const struct edge_parent_config parent = { argv, (unsigned)c->workers, c->executable, c->config, c->stop_us };
-	AUTO_FREE char *files = xasprintf("%s,%s,%s", c->ssl_certs ? c->ssl_certs : "", c->bundle ? c->bundle : "",
-					  c->config ? c->config : "");
 	struct edge_lines lines;
 	node_raise_descriptor_limit();
 	if (!edge_lines_read(&lines)) {
 		if (!c->unprivileged)        /* else lb does it */
 			reuse_ports();
-		if (c->unprivileged && edge_rights_drop(files, c->acme ? c->acme_dir : NULL, e) != 0)
+		if (c->unprivileged && edge_rights_drop(c->acme ? c->acme_dir : NULL, e) != 0)
 			return e->code;
 	}
 	return edge_workers_run(r->node.loop, &parent, e);

@@ -352,11 +352,8 @@ void edge_acme_free(struct edge_acme *a);      /* NULL ok */
 void edge_acme_look(struct edge_acme *a);      /* check for new virtual hosts; NULL ok */
 
 /* ---- rights.c ---- */
-/*
- * Keep no right but that to bind ports. `files`, comma-separated, may be secrets of the task.
- * `own_dir` (may be NULL) is created for the new user.
- */
-int edge_rights_drop(const char *files, const char *own_dir, struct err *e);
+/* Keep no right but that to bind ports. `own_dir` (may be NULL) is created for the new user. */
+int edge_rights_drop(const char *own_dir, struct err *e);
 
 /* ---- greeting.c ---- */
 /* Serve an accepted connection, or pass it to Admin Router. Takes ownership of `fd`. */

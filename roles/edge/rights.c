@@ -4,28 +4,14 @@
 #include <grp.h>
 #include <linux/capability.h>
 #include <linux/filter.h>
-#include <linux/magic.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/statfs.h>
 #include <sys/syscall.h>
 
 #include "roles/edge/edge_int.h"
 #include "roles/runtime/container/seccomp.h"
 
 #define KEPT (1U << CAP_NET_BIND_SERVICE)
-
-/* A task's secret is a file of its own ramfs, which only its owner can read, now and when it changes. */
-static void take_secrets(const char *files)
-{
-	for (struct str rest = str_of(files); rest.p;) {
-		AUTO_FREE char *path = str_dup(str_trim(str_cut(&rest, ',')));
-		struct statfs fs;
-		if (statfs(path, &fs) == 0 && fs.f_type == RAMFS_MAGIC)
-			(void)!chown(path, EDGE_USER_ID,
-				     EDGE_USER_ID); /* reading it reports a failure */
-	}
-}
 
 static bool change_user(void)
 {
@@ -64,10 +50,9 @@ static int filter_calls(struct err *e)
 	return rc;
 }
 
-int edge_rights_drop(const char *files, const char *own_dir, struct err *e)
+int edge_rights_drop(const char *own_dir, struct err *e)
 {
 	if (geteuid() == 0) {
-		take_secrets(files);
 		if (own_dir && mkdir(own_dir, 0700) == 0)
 			(void)!chown(own_dir, EDGE_USER_ID, EDGE_USER_ID);
 		if (!leave_root())

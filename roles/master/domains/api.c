@@ -229,6 +229,11 @@ static void post_renew(struct http_req *r)
 				   "no certificate is ordered for '" STR_FMT
 				   "'; see `dcos domain list`",
 				   STR_ARG(r->params[0]));
+	} else if (domain_covered_until_us(&d->shelf, n->name, loop_unix_us(r->loop)) >
+		   loop_unix_us(r->loop)) {
+		http_reply_message(
+			r, 409,
+			"a wildcard or a certificate of your own covers this name; renew that one");
 	} else if (known->held_us > loop_unix_us(r->loop)) {
 		time_iso(known->held_us, until);
 		http_reply_message(

@@ -79,13 +79,18 @@ static int64_t relied_on_until_us(const domains_Record *r)
 	return r ? r->until_us - MIN((r->until_us - r->from_us) / 10, 7 * DAY) : 0;
 }
 
+int64_t domain_covered_until_us(const struct domain_shelf *s, const char *name, int64_t now_us)
+{
+	return MAX(relied_on_until_us(wildcard_for(s, name)),
+		   relied_on_until_us(own_for(s, name, now_us)));
+}
+
 int64_t domain_due_us(const struct domain_shelf *s, const char *name, int64_t now_us)
 {
 	const domains_Record *r = map_find_c(&s->ordered, name);
 	int64_t due_us =
 		r && r->pem && cstr_eq(r->directory, s->settings.directory) ? r->renew_us : 0;
-	due_us = MAX(due_us, relied_on_until_us(wildcard_for(s, name)));
-	return MAX(due_us, relied_on_until_us(own_for(s, name, now_us)));
+	return MAX(due_us, domain_covered_until_us(s, name, now_us));
 }
 
 int64_t domain_allowed_us(const domains_Record *r, bool reached)

@@ -21,6 +21,8 @@ struct domain_shelf {
 bool domain_is_certifiable(const char *name);
 /* The certificate that edges serve for the name, or NULL. It has expired only if all have. */
 const domains_Record *domain_served(const struct domain_shelf *s, const char *name, int64_t now_us);
+/* Until when a wildcard or the operator's certificate saves the name an order; 0: none does. */
+int64_t domain_covered_until_us(const struct domain_shelf *s, const char *name, int64_t now_us);
 /* When the name needs a new certificate; 0 if it has none. */
 int64_t domain_due_us(const struct domain_shelf *s, const char *name, int64_t now_us);
 /* The earliest time of the next order. r may be NULL. reached: the name leads to this cluster. */

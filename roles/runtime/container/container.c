@@ -22,6 +22,7 @@
 #include "net/base/read_whole.h"
 #include "net/base/str.h"
 #include "net/protobuf/pb_util.h"
+#include "roles/discovery/edge_bundle.h"
 #include "roles/runtime/container/kernel.h"
 #include "roles/runtime/container/mountfd.h"
 #include "roles/runtime/container/rights.h"
@@ -113,6 +114,15 @@ static int give_dir(int fd, const char *path, uint32_t root, const struct who *w
 		? err_sys(e, "make the task's user the owner of volume '%s'", path) : 0;
 }
 
+/* The built-in edge starts as root to keep the right to bind ports, and then changes its user. */
+static bool becomes_edge_user(const dcos_ContainerSpec *s)
+{
+	for (size_t i = 0; s->program && i < s->env_count; i++)
+		if (cstr_eq(s->env[i], EDGE_UNPRIVILEGED_ENV "=true"))
+			return true;
+	return false;
+}
+
 /* Sets the owner of secrets and volumes. Done here because it needs the container's /etc/passwd. */
 static int give_mounts(const dcos_ContainerSpec *s, struct err *e)
 {
@@ -122,6 +132,8 @@ static int give_mounts(const dcos_ContainerSpec *s, struct err *e)
 	for (size_t i = 0; i < s->mounts_count; i++)
 		any |= s->mounts[i].secret || s->mounts[i].give;
 	int rc = any && s->user ? find_who(s->user, s->rights, &who, e) : 0;
+	if (who.uid == 0 && becomes_edge_user(s))
+		who.uid = who.gid = EDGE_USER_ID;
 	for (size_t i = 0; i < s->mounts_count && any && rc == 0; i++) {
 		const dcos_ContainerMount *m = &s->mounts[i];
 		AUTO_FD int fd = mounts_open_target(s, m);

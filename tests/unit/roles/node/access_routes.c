@@ -20,6 +20,7 @@
 #include "roles/master/adminrouter/adminrouter.h"
 #include "roles/master/alerts/alerts.h"
 #include "roles/master/cosmos/cosmos.h"
+#include "roles/master/domains/domains.h"
 #include "roles/master/exhibitor/exhibitor.h"
 #include "roles/master/explain/explain.h"
 #include "roles/master/history/history.h"
@@ -53,11 +54,11 @@ static const struct { const char *name; const struct route *rows; bool front; } 
 	FRONT(adminrouter_routes), FRONT(cosmos_routes), FRONT(explain_routes), FRONT(history_routes),
 	FRONT(alert_routes), FRONT(reboot_routes), FRONT(status_routes), FRONT(storage_routes),
 	FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
-	FRONT(page_routes), FRONT(secret_store_routes),
+	FRONT(page_routes), FRONT(secret_store_routes), FRONT(domains_routes),
 	/* the other ports of masters */
 	INNER(exhibitor_metrics_routes), INNER(exhibitor_routes), INNER(keyval_routes),
 	INNER(marathon_rebalance_routes), INNER(marathon_routes), INNER(mesos_routes),
-	INNER(metronome_routes), INNER(overlay_routes),
+	INNER(metronome_routes), INNER(overlay_routes), INNER(domains_node_routes),
 	/* agents */
 	INNER(agent_routes), INNER(files_routes), INNER(statsd_routes),
 	/* the roles of all nodes */
