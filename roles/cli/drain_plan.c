@@ -21,8 +21,10 @@ void cli_drain_print(const char *node, yyjson_val *plan)
 	size_t i, n, width = 0;
 	printf("%s:%s\n", node,
 	       yyjson_arr_size(apps) == 0 && jobs + others == 0 ? " no tasks" : "");
-	yyjson_arr_foreach(apps, i, n, app) width = MAX(width, strlen(json_str(app, "id", "")));
-	yyjson_arr_foreach(apps, i, n, app) print_app(app, (int)width);
+	yyjson_arr_foreach(apps, i, n, app)
+		width = MAX(width, strlen(json_str(app, "id", "")));
+	yyjson_arr_foreach(apps, i, n, app)
+		print_app(app, (int)width);
 	if (jobs > 0)
 		printf("  %lld running %s time to finish\n", jobs,
 		       jobs == 1 ? "job gets" : "jobs get");
@@ -36,8 +38,7 @@ void cli_drain_progress(yyjson_val *plan, struct buf *out)
 {
 	yyjson_val *app;
 	size_t i, n;
-	yyjson_arr_foreach(json_at(plan, "apps"), i, n, app)
-	{
+	yyjson_arr_foreach(json_at(plan, "apps"), i, n, app) {
 		const char *why = json_str(app, "waitingFor", NULL);
 		if (!why)
 			continue;

@@ -35,7 +35,7 @@ void outcome_name(struct outcome *o, const char *id)
 
 void outcome_name_all(struct outcome *o, const char *parent, yyjson_val *definition)
 {
-	static const char *const lists[] = {"apps", "pods", "groups"};
+	static const char *const lists[] = { "apps", "pods", "groups" };
 	AUTO_FREE char *path = resolve(parent, json_str(definition, "id", ""));
 	outcome_name(o, path); /* a group's id matches no app */
 	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
@@ -48,13 +48,13 @@ void outcome_name_all(struct outcome *o, const char *parent, yyjson_val *definit
 
 void outcome_add_deployment(struct outcome *o, yyjson_val *deployment)
 {
-	static const char *const lists[] = {"affectedApps", "affectedPods"};
+	static const char *const lists[] = { "affectedApps", "affectedPods" };
 	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
 		yyjson_val *id;
 		size_t i, n;
-		yyjson_arr_foreach(yyjson_obj_get(deployment, lists[k]), i, n,
-				   id) if (yyjson_is_str(id))(void)
-			map_put_c(&o->deployed, yyjson_get_str(id), o);
+		yyjson_arr_foreach(yyjson_obj_get(deployment, lists[k]), i, n, id)
+			if (yyjson_is_str(id))
+				(void)map_put_c(&o->deployed, yyjson_get_str(id), o);
 	}
 }
 
@@ -106,22 +106,23 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 
 static int judge_list(struct cli *c, struct outcome_walk *w, const char *path, struct err *e)
 {
-	static const int allow[] = {403, 404, 0}; /* one may deploy without the right to read */
-	AUTO_ANSWER struct answer a = {0};
+	static const int allow[] = { 403, 404, 0 }; /* one may deploy without the right to read */
+	AUTO_ANSWER struct answer a = { 0 };
 	yyjson_val *app;
 	size_t i, n;
 	int rc = client_call(c, GET, path, NULL, allow, &a, e);
 	yyjson_val *root = answer_json(&a),
 		   *list = yyjson_is_arr(root) ? root : json_at(root, "apps");
-	yyjson_arr_foreach(list, i, n, app) if (rc == 0) rc = judge(w, app, e);
+	yyjson_arr_foreach(list, i, n, app)
+		if (rc == 0)
+			rc = judge(w, app, e);
 	return rc;
 }
 
 /* Shortens *prefix to what all ids of the set begin with. */
 static void narrow(struct str *prefix, const struct map *ids)
 {
-	map_each(ids, entry)
-	{
+	map_each(ids, entry) {
 		if (!prefix->p)
 			*prefix = str_of(entry->key);
 		while (!str_starts(str_of(entry->key), *prefix))
@@ -133,8 +134,8 @@ int outcome_look(struct cli *c, struct outcome *o, struct buf *out, bool *out_re
 		 struct err *e)
 {
 	AUTO_BUF struct buf path = BUF_INIT;
-	struct outcome_walk w = {o, c->flags.steady_us > 0, 0, BUF_INIT, BUF_INIT};
-	struct str prefix = {0};
+	struct outcome_walk w = { o, c->flags.steady_us > 0, 0, BUF_INIT, BUF_INIT };
+	struct str prefix = { 0 };
 	narrow(&prefix, &o->named);
 	narrow(&prefix, &o->deployed);
 	buf_puts(&path, MARATHON "/v2/apps?embed=waiting&id=");

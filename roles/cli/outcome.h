@@ -11,7 +11,7 @@
 struct outcome {
 	struct map named;    /* set of absolute ids: they must run */
 	struct map deployed; /* those of the deployment, which has been judged already */
-	char *failed_task; /* owned: the last one reported; NULL: none */
+	char *failed_task;   /* owned: the last one reported; NULL: none */
 };
 
 void outcome_fini(struct outcome *o);

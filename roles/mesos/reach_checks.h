@@ -9,4 +9,5 @@
 #define REACH_CHECKS_LABEL "reach-checks"
 
 /* Ends the cause of such a check that failed although the port is open on loopback. */
-#define REACH_LOOPBACK_ONLY "is open only on 127.0.0.1 (loopback); make the program listen on 0.0.0.0"
+#define REACH_LOOPBACK_ONLY                                                                        \
+	"is open only on 127.0.0.1 (loopback); make the program listen on 0.0.0.0"

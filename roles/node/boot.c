@@ -10,7 +10,7 @@
 #include "roles/node/notify.h"
 
 #define INSTALLED_STATE_DIR "/var/lib/dcos"
-#define START_TIME_FIELD 20 /* of /proc/PID/stat, counted after the name */
+#define START_TIME_FIELD    20 /* of /proc/PID/stat, counted after the name */
 
 /* A process has one machine. The worker owns `error` while `running`. */
 static struct {
@@ -72,7 +72,8 @@ int boot_ask(struct node *n, struct str to_end, char out_id[BOOT_ID_MAX], struct
 		return 0;
 	}
 	if (reboot_job.begun && reboot_job.error.code != 0)
-		return err_set(e, E_UNSUPPORTED, "its reboot command failed: %s", reboot_job.error.text);
+		return err_set(e, E_UNSUPPORTED, "its reboot command failed: %s",
+			       reboot_job.error.text);
 	if (reboot_job.begun)
 		return 0;
 	LOG(WARN, "rebooting this machine for `dcos node reboot`", "boot=%s", out_id);

@@ -16,10 +16,10 @@
 #include "roles/master/marathon/scheduler/spread.h"
 #include "tests/sim/planned.h"
 
-#define AGENTS 5
-#define TASKS_MAX 32
+#define AGENTS        5
+#define TASKS_MAX     32
 #define STORM_SECONDS 2000
-#define CALM_SECONDS 280
+#define CALM_SECONDS  280
 
 struct planned_agent {
 	char id[4];
@@ -44,7 +44,7 @@ struct planned {
 
 	struct spec spec, good; /* good: the last version whose deployment finished */
 	bool bad, deploying, fails, done;
-	int64_t served_us; /* when an instance of this version first served; 0: never */
+	int64_t served_us;      /* when an instance of this version first served; 0: never */
 	int64_t pause_until_us; /* for `good` */
 	struct strikes strikes;
 	struct chaos_figures figures;
@@ -65,13 +65,15 @@ static void must(const struct planned *s, bool holds, const char *otherwise)
 	unsigned long long seed = s->seed;
 	if (holds)
 		return;
-	printf("seed %llu, second %lld: %s\n%lld instances of %s, kind %d, minimum %g, over %g\n", seed,
-	       (long long)(s->now_us / SEC), otherwise, (long long)s->spec.instances,
-	       s->spec.last_config_change_at, s->spec.upgrade, s->spec.health_min, s->spec.over_max);
+	printf("seed %llu, second %lld: %s\n%lld instances of %s, kind %d, minimum %g, over %g\n",
+	       seed, (long long)(s->now_us / SEC), otherwise, (long long)s->spec.instances,
+	       s->spec.last_config_change_at, s->spec.upgrade, s->spec.health_min,
+	       s->spec.over_max);
 	for (size_t k = 0; k < s->count; k++) {
 		const struct instance *i = s->tasks[k];
-		printf("  %s on %s%s%s%s\n", i->config, i->agent_id, instance_ready(i) ? " ready" : "",
-		       i->leaving ? " leaving" : "", i->killing ? " killing" : "");
+		printf("  %s on %s%s%s%s\n", i->config, i->agent_id,
+		       instance_ready(i) ? " ready" : "", i->leaving ? " leaving" : "",
+		       i->killing ? " killing" : "");
 	}
 	printf("replay: make sim SIM=planned SEEDS=%llu-%llu\n", seed, seed);
 	(void)fflush(stdout);
@@ -132,14 +134,16 @@ static void launch(struct planned *s, const struct spec *version)
 	t->agent = &s->agents[best];
 	t->bad = version == &s->spec && s->bad;
 	t->in = (struct instance){
-		.task_id = arena_printf(&s->arena, "t%llu", (unsigned long long)s->figures.operations++),
+		.task_id = arena_printf(&s->arena, "t%llu",
+					(unsigned long long)s->figures.operations++),
 		.config = (char *)version->last_config_change_at,
 		.agent_id = t->agent->id,
 		.state = mesos_v1_TaskState_TASK_STAGING,
 		.staged_us = s->now_us,
 	};
 	s->tasks[s->count++] = &t->in;
-	must(s, (int64_t)s->count <= maximum(&s->spec), "more instances run than its strategy or volume allows");
+	must(s, (int64_t)s->count <= maximum(&s->spec),
+	     "more instances run than its strategy or volume allows");
 }
 
 static void mark_leaving(struct planned *s)
@@ -153,7 +157,9 @@ static void mark_leaving(struct planned *s)
 		struct departure d = { .spec = &s->spec, .fails = s->fails };
 		departure_count(&d, s->tasks, s->count, i->agent_id);
 		d.room = room ? departure_needs(&d) : 0;
-		i->leaving = since_us != 0 && (i->leaving || departure_is_due(&d, s->now_us - since_us, one_in(s, 10)));
+		i->leaving =
+			since_us != 0 &&
+			(i->leaving || departure_is_due(&d, s->now_us - since_us, one_in(s, 10)));
 	}
 }
 
@@ -162,7 +168,10 @@ static void lead(struct planned *s)
 	struct instance *kill[TASKS_MAX], *expunge[TASKS_MAX];
 	struct reconcile_out out = { .kill = kill, .expunge = expunge };
 	struct reconcile_in in = {
-		.spec = &s->spec, .instances = s->tasks, .count = s->count, .unix_us = s->now_us,
+		.spec = &s->spec,
+		.instances = s->tasks,
+		.count = s->count,
+		.unix_us = s->now_us,
 		.observes = s->deploying && s->spec.upgrade != UPGRADE_ROLLING,
 		.fallback_count = s->deploying && s->spec.claim_count == 0 ? s->good.instances : 0,
 		.fails = s->fails,
@@ -175,7 +184,8 @@ static void lead(struct planned *s)
 		out.restore = 0;
 	for (size_t k = 0; k < out.kill_count; k++)
 		kill[k]->killing = true;
-	must(s, count_ready(s) >= MIN(before, minimum(&s->spec)), "planned work took it below its minimum");
+	must(s, count_ready(s) >= MIN(before, minimum(&s->spec)),
+	     "planned work took it below its minimum");
 	for (int64_t k = 0; k < out.restore + out.launch; k++)
 		launch(s, k < out.restore ? &s->good : &s->spec);
 	if (out.launch > 0) /* a cancelled drain may leave a canary beside its replacement */
@@ -233,12 +243,14 @@ static void pass_second(struct planned *s)
 		if (one_in(s, 2) && !advance(s, s->tasks[k]))
 			s->tasks[k] = s->tasks[--s->count];
 	lead(s);
-	must(s, !s->bad || !strikes_culprit(&s->strikes, s->now_us), "a broken version accuses an agent");
+	must(s, !s->bad || !strikes_culprit(&s->strikes, s->now_us),
+	     "a broken version accuses an agent");
 }
 
 static void release(struct planned *s, bool bad)
 {
-	s->spec.last_config_change_at = arena_printf(&s->arena, "v%lld", (long long)(s->now_us / SEC));
+	s->spec.last_config_change_at =
+		arena_printf(&s->arena, "v%lld", (long long)(s->now_us / SEC));
 	s->bad = bad;
 	s->deploying = true;
 	s->fails = false;
@@ -285,12 +297,16 @@ void planned_run(uint64_t seed, struct chaos_figures *out)
 	static const double shares[] = { 0, 0.25, 0.5, 1, 1 };
 	struct planned s = { .seed = seed, .arena = ARENA_INIT, .now_us = SEC };
 	rnd_seed(&s.rnd, seed);
-	s.spec = (struct spec){ .last_config_change_at = "v0", .canaries = 1, .observe_us = 20 * SEC };
+	s.spec = (struct spec){ .last_config_change_at = "v0",
+				.canaries = 1,
+				.observe_us = 20 * SEC };
 	s.spec.claim_count = one_in(&s, 8);
 	s.spec.instances = s.spec.claim_count > 0 ? 1 : 1 + (int64_t)rnd_below(&s.rnd, 6);
 	s.spec.upgrade = (enum upgrade_kind)(seed % 3);
 	s.spec.health_min = shares[rnd_below(&s.rnd, ARRAY_LEN(shares))];
-	s.spec.over_max = s.spec.upgrade == UPGRADE_BLUE_GREEN ? 1 : shares[rnd_below(&s.rnd, ARRAY_LEN(shares))];
+	s.spec.over_max = s.spec.upgrade == UPGRADE_BLUE_GREEN
+				  ? 1
+				  : shares[rnd_below(&s.rnd, ARRAY_LEN(shares))];
 	s.good = s.spec;
 	for (size_t k = 0; k < AGENTS; k++)
 		(void)snprintf(s.agents[k].id, sizeof(s.agents[k].id), "a%zu", k);

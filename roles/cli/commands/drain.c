@@ -17,7 +17,7 @@
 static int ask_plan(struct cli *c, const char *agent_id, bool force, struct answer *out,
 		    struct err *e)
 {
-	static const int optional[] = {403, 404, 0}, older[] = {404, 0};
+	static const int optional[] = { 403, 404, 0 }, older[] = { 404, 0 };
 	AUTO_BUF struct buf path = BUF_INIT;
 	buf_puts(&path, MARATHON "/v2/drain?agent=");
 	url_encode(&path, str_of(agent_id));
@@ -30,8 +30,9 @@ static yyjson_val *first_blocked(yyjson_val *plan)
 {
 	yyjson_val *app;
 	size_t i, n;
-	yyjson_arr_foreach(json_at(plan, "apps"), i, n,
-			   app) if (json_bool(app, "blocked", false)) return app;
+	yyjson_arr_foreach(json_at(plan, "apps"), i, n, app)
+		if (json_bool(app, "blocked", false))
+			return app;
 	return NULL;
 }
 
@@ -41,7 +42,9 @@ static int fail_blocked(yyjson_val *app, const char *state, struct err *e)
 		       "%s would %s: it %s. %s. Add a node or "
 		       "change the app, or accept that with --force",
 		       json_str(app, "id", ""),
- json_bool(app, "downtime", false) ? "be down" : "fall below its minimumHealthCapacity", json_str(app, "message", ""), state);
+		       json_bool(app, "downtime", false) ? "be down"
+							 : "fall below its minimumHealthCapacity",
+		       json_str(app, "message", ""), state);
 }
 
 static void add_settings(struct cli *c, struct jw *w)
@@ -70,15 +73,15 @@ static yyjson_val *find_agent(yyjson_val *list, const char *id)
 {
 	yyjson_val *agent;
 	size_t i, n;
-	yyjson_arr_foreach(list, i, n, agent) if (cstr_eq(json_str(agent, "id.value",
-								   json_str(agent, "id", "")),
-							  id)) return agent;
+	yyjson_arr_foreach(list, i, n, agent)
+		if (cstr_eq(json_str(agent, "id.value", json_str(agent, "id", "")), id))
+			return agent;
 	return NULL;
 }
 
 static int look_at_agent(struct cli *c, struct drain_wait *w, bool *out_empty, struct err *e)
 {
-	AUTO_ANSWER struct answer a = {0};
+	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_BUF struct buf path = BUF_INIT;
 	buf_puts(&path, "/mesos/slaves?slave_id=");
 	url_encode(&path, str_of(w->agent_id));
@@ -108,8 +111,7 @@ static int look_at_apps(struct drain_wait *w, yyjson_val *now, struct err *e)
 {
 	yyjson_val *app;
 	size_t i, n;
-	yyjson_arr_foreach(json_at(w->plan, "apps"), i, n, app)
-	{
+	yyjson_arr_foreach(json_at(w->plan, "apps"), i, n, app) {
 		const char *id = json_str(app, "id", "");
 		yyjson_val *is = yyjson_obj_get(json_at(now, "short"), id);
 		if (!is || json_int(is, "serving", 0) >= json_int(app, "remaining", 0))
@@ -127,7 +129,7 @@ static int look_at_apps(struct drain_wait *w, yyjson_val *now, struct err *e)
 
 static int look(struct cli *c, struct drain_wait *w, struct err *e)
 {
-	AUTO_ANSWER struct answer a = {0}, forced = {0};
+	AUTO_ANSWER struct answer a = { 0 }, forced = { 0 };
 	bool empty = false;
 	buf_reset(&w->awaits);
 	int rc = look_at_agent(c, w, &empty, e);
@@ -155,8 +157,7 @@ static void print_end(const struct cli *c, yyjson_val *plan)
 	yyjson_val *app;
 	size_t i, n, moved = 0;
 	printf("%s is %s", c->args[0], c->flags.decommission ? "drained and removed" : "drained");
-	yyjson_arr_foreach(json_at(plan, "apps"), i, n, app)
-	{
+	yyjson_arr_foreach(json_at(plan, "apps"), i, n, app) {
 		long long left = json_int(app, "remaining", 0),
 			  wanted = json_int(app, "instances", 0);
 		moved += left >= wanted;
@@ -174,7 +175,7 @@ static int wait_drained(struct cli *c, const char *agent_id, yyjson_val *plan, s
 {
 	AUTO_PROGRESS struct progress progress;
 	int64_t end_us = cli_wait_end_us(c), now_us = loop_now_us(c->loop);
-	struct drain_wait w = {agent_id, plan, now_us, now_us, BUF_INIT};
+	struct drain_wait w = { agent_id, plan, now_us, now_us, BUF_INIT };
 	progress_init(&progress);
 	client_catch_interrupt(c);
 	int rc = look(c, &w, e);
@@ -200,7 +201,7 @@ static int wait_drained(struct cli *c, const char *agent_id, yyjson_val *plan, s
 
 static int start(struct cli *c, const char *agent_id, struct err *e)
 {
-	AUTO_ANSWER struct answer forced = {0};
+	AUTO_ANSWER struct answer forced = { 0 };
 	int rc = cli_call_agent(c, "DRAIN_AGENT", "drain_agent", add_settings, e);
 	return rc == 0 && c->flags.force ? ask_plan(c, agent_id, true, &forced, e) : rc;
 }
@@ -208,7 +209,7 @@ static int start(struct cli *c, const char *agent_id, struct err *e)
 /* Moves the node's data away, unless another app will block the drain anyway. */
 static int evacuate(struct cli *c, const char *agent_id, struct err *e)
 {
-	AUTO_ANSWER struct answer plan = {0};
+	AUTO_ANSWER struct answer plan = { 0 };
 	yyjson_val *app;
 	size_t i, n;
 	if (c->flags.abandon_volumes && (c->flags.move_volumes || !c->flags.decommission))
@@ -233,7 +234,7 @@ static int evacuate(struct cli *c, const char *agent_id, struct err *e)
 static int cmd_drain(struct cli *c, struct err *e)
 {
 	AUTO_FREE char *agent_id = NULL;
-	AUTO_ANSWER struct answer a = {0};
+	AUTO_ANSWER struct answer a = { 0 };
 	int64_t us;
 	if (c->flags.grace && (!time_parse_duration(str_of(c->flags.grace), &us) || us < 0))
 		return err_set(e, E_USAGE,

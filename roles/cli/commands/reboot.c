@@ -7,9 +7,9 @@
 #include "roles/cli/drain_plan.h"
 #include "roles/cli/progress.h"
 
-#define PATH "/dcos/v1/reboot"
-#define LOOK_US (500 * MSEC)
-#define ANSWER_US (5 * SEC)      /* the master that we ask may lose power without a word */
+#define PATH       "/dcos/v1/reboot"
+#define LOOK_US    (500 * MSEC)
+#define ANSWER_US  (5 * SEC)     /* the master that we ask may lose power without a word */
 #define SILENCE_US (20 * MINUTE) /* the only master may be rebooting */
 
 /* ---- following ---- */
@@ -22,7 +22,8 @@ static bool is_running(yyjson_val *status)
 static void describe(yyjson_val *status, struct buf *out)
 {
 	const char *message = json_str(status, "message", "");
-	buf_printf(out, "node %lld of %zu, %s %s%s%s", (long long)json_int(status, "finished", 0) + 1,
+	buf_printf(out, "node %lld of %zu, %s %s%s%s",
+		   (long long)json_int(status, "finished", 0) + 1,
 		   yyjson_arr_size(json_at(status, "nodes")), json_str(status, "phase", ""),
 		   json_str(status, "node", ""), *message ? ": " : "", message);
 }
@@ -36,8 +37,10 @@ static int report(const struct cli *c, yyjson_val *status, size_t wanted, struct
 	if (c->flags.json)
 		print_json(status);
 	if (cstr_eq(json_str(status, "state", ""), "stopped"))
-		return err_set(e, E_CONFLICT, "the reboots stopped at %s. Fix that, and repeat the "
-			       "command for the remaining nodes", buf_cstr(&text));
+		return err_set(e, E_CONFLICT,
+			       "the reboots stopped at %s. Fix that, and repeat the "
+			       "command for the remaining nodes",
+			       buf_cstr(&text));
 	if (count < wanted)
 		return err_set(e, E_CONFLICT, "the reboots were cancelled");
 	if (c->flags.json)
@@ -47,7 +50,8 @@ static int report(const struct cli *c, yyjson_val *status, size_t wanted, struct
 	else if (count == 0)
 		puts("No reboot is under way.");
 	else
-		printf("Done: %zu %s rebooted, and the apps serve again.\n", count, count == 1 ? "node was" : "nodes were");
+		printf("Done: %zu %s rebooted, and the apps serve again.\n", count,
+		       count == 1 ? "node was" : "nodes were");
 	return 0;
 }
 
@@ -71,7 +75,8 @@ static int follow(struct cli *c, size_t wanted, struct err *e)
 		else if (rc == E_UNAUTHORIZED || loop_now_us(c->loop) - heard_us > SILENCE_US)
 			return rc;
 		if (loop_now_us(c->loop) >= end_us)
-			return err_set(e, E_TIMEOUT, "the reboots did not finish in time and continue; "
+			return err_set(e, E_TIMEOUT,
+				       "the reboots did not finish in time and continue; "
 				       "see `dcos node reboot status`");
 		describe(answer_json(&a), &text);
 		progress_say(&progress, rc == 0 ? buf_cstr(&text) : "waiting for the masters");
@@ -192,7 +197,8 @@ static int cmd_reboot(struct cli *c, struct err *e)
 	rc = client_call(c, POST, PATH, buf_cstr(&request), NULL, &started, e);
 	if (rc != 0)
 		return rc;
-	puts("The masters continue without this terminal; `dcos node reboot status` shows how far.");
+	puts("The masters continue without this terminal; `dcos node reboot status` shows how "
+	     "far.");
 	(void)fflush(stdout);
 	return c->flags.wait ? follow(c, yyjson_arr_size(nodes), e) : 0;
 }

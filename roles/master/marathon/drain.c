@@ -8,7 +8,7 @@
 #include "roles/master/mesos/maintenance.h"
 
 #define LOOK_US      (500 * MSEC)
-#define IDLE_LOOK_US (5 * SEC) /* for maintenance windows */
+#define IDLE_LOOK_US (5 * SEC)    /* for maintenance windows */
 #define FORCED_US    (5 * MINUTE) /* then a forced drain no longer waits for replacements */
 #define RETURN_US    (5 * SEC) /* until agents are back at a new leader, there seems to be no room */
 
@@ -76,8 +76,7 @@ static void carry_out(struct marathon *ma, const struct drain_plan *p)
 /* After a drain was cancelled or a window has closed. */
 static void unmark_staying(struct marathon *ma, const struct map *plans)
 {
-	map_each(&ma->instances, entry)
-	{
+	map_each(&ma->instances, entry) {
 		struct instance *i = entry->value;
 		if ((!i->leaving && i->forced_us == 0) || map_find_c(plans, i->agent_id))
 			continue;
@@ -90,14 +89,15 @@ static void unmark_staying(struct marathon *ma, const struct map *plans)
 /* Offers that were declined during a window are of use again. */
 static void ask_for_offers(struct marathon *ma)
 {
-	list_each(&ma->queue, it) roles_ask(list_entry(it, struct app, queued));
+	list_each(&ma->queue, it)
+		roles_ask(list_entry(it, struct app, queued));
 	step_soon(ma);
 }
 
 static void on_look(struct loop_timer *t)
 {
 	struct marathon *ma = container_of(t, struct marathon, drain_look);
-	struct drain_round round = {.arena = ARENA_INIT};
+	struct drain_round round = { .arena = ARENA_INIT };
 	mesos_each_standing(ma->master->mesos, add_if_leaving, &round);
 	size_t count = map_count(&round.plans);
 	if (ma->leaving_agents > 0)
@@ -108,7 +108,8 @@ static void on_look(struct loop_timer *t)
 
 	if (count > 0)
 		drain_plan_all(ma, &round.arena, &round.plans, true);
-	map_each(&round.plans, entry) carry_out(ma, entry->value);
+	map_each(&round.plans, entry)
+		carry_out(ma, entry->value);
 	map_fini(&round.plans);
 	arena_fini(&round.arena);
 	loop_timer_start_lazy(ma->loop, t, count > 0 ? LOOK_US : IDLE_LOOK_US, on_look);

@@ -67,7 +67,8 @@ static bool search_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 		.gpus_milli = spec->gpus_milli,
 	};
 	struct resources left, *promised = map_find_c(&s->promised, agent.id);
-	(void)mesos_agent_usable(app->ma->master->mesos, agent.id, spec->roles, spec->role_count, &left);
+	(void)mesos_agent_usable(app->ma->master->mesos, agent.id, spec->roles, spec->role_count,
+				 &left);
 	add_scalars(&left, promised ? promised : &nothing, -1);
 	while (s->row->is.room < s->wanted && match_agent(spec, s->placed, at, info, &left) == 0) {
 		s->row->is.room++;
@@ -107,7 +108,7 @@ static void fill_row(struct room_search *s, struct drain_row *row)
 	if (s->visits > EXACT_VISITS && map_find_c(&s->roomless, app->id))
 		return;
 	s->scratch = (struct arena)ARENA_INIT;
-	s->placed = tally_new(app->spec, (struct placed){0});
+	s->placed = tally_new(app->spec, (struct placed){ 0 });
 	for (size_t k = 0; k < app->instance_count; k++)
 		if (!cstr_eq(app->instances[k]->agent_id, s->from))
 			tally_count(s->placed, app->instances[k], 1);
@@ -126,19 +127,18 @@ static void add_rows(struct arena *a, const struct map *plans, struct app *app)
 		if (!p || (p->count > 0 && p->rows[p->count - 1].app == app))
 			continue;
 		ARRAY_GROW_IN(a, p->rows, p->count, p->cap, 8);
-		p->rows[p->count++] = (struct drain_row){.app = app};
+		p->rows[p->count++] = (struct drain_row){ .app = app };
 	}
 }
 
 void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans, bool at_once)
 {
-	struct room_search search = {.arena = a};
+	struct room_search search = { .arena = a };
 	size_t count;
 	struct app *const *apps = apps_by_id(ma, &count);
 	for (size_t i = 0; i < count; i++)
 		add_rows(a, plans, apps[i]);
-	map_each(plans, entry)
-	{
+	map_each(plans, entry) {
 		struct drain_plan *p = entry->value;
 		search.from = p->agent_id;
 		if (!at_once)
@@ -152,8 +152,8 @@ void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plan
 
 struct drain_plan drain_plan_of(struct marathon *ma, struct arena *a, const char *agent_id)
 {
-	struct drain_plan p = {.agent_id = agent_id};
-	struct map one = {0};
+	struct drain_plan p = { .agent_id = agent_id };
+	struct map one = { 0 };
 	(void)map_put_c(&one, agent_id, &p);
 	drain_plan_all(ma, a, &one, true);
 	map_fini(&one);
@@ -176,10 +176,10 @@ bool drain_app_serves(struct marathon *ma, const char *app_id, int64_t count)
 
 static void write_row(struct jw *w, const struct drain_row *row)
 {
-#define FATE_ROW(name, code, words) {code, words},
+#define FATE_ROW(name, code, words) { code, words },
 	static const struct {
 		const char *code, *words;
-	} fates[] = {FATE_TABLE(FATE_ROW)};
+	} fates[] = { FATE_TABLE(FATE_ROW) };
 	jw_obj(w, NULL);
 	jw_str(w, "id", row->app->id);
 	jw_int(w, "instances", row->is.spec->instances);

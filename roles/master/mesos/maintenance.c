@@ -54,7 +54,7 @@ static struct agent_standing standing_of(const struct mesos *ms, const struct ag
 bool mesos_standing(struct mesos *ms, const char *agent_id, struct agent_standing *out)
 {
 	const struct agent *a = find(ms, agent_id);
-	*out = a ? standing_of(ms, a) : (struct agent_standing){0};
+	*out = a ? standing_of(ms, a) : (struct agent_standing){ 0 };
 	return a != NULL;
 }
 
@@ -63,8 +63,7 @@ void mesos_each_standing(struct mesos *ms, void (*fn)(void *arg, const struct ag
 {
 	if (!ms->model)
 		return;
-	list_each(&ms->model->agent_list, it)
-	{
+	list_each(&ms->model->agent_list, it) {
 		struct agent_standing s = standing_of(ms, list_entry(it, struct agent, link));
 		fn(arg, &s);
 	}

@@ -22,11 +22,11 @@ void mesos_on_drain(struct mesos *ms, void (*fn)(void *arg), void *arg);
 struct agent_standing {
 	const char *id, *host, *ip;
 	bool connected, deactivated, draining, drained;
-	bool scheduled;   /* for maintenance, so Mesos refuses to drain it */
-	bool in_window;   /* its maintenance window is open or about to open */
-	bool avoided;     /* tasks that start elsewhere have failed there */
+	bool scheduled;         /* for maintenance, so Mesos refuses to drain it */
+	bool in_window;         /* its maintenance window is open or about to open */
+	bool avoided;           /* tasks that start elsewhere have failed there */
 	int64_t reactivated_us; /* wall clock; earlier failures no longer count */
-	int64_t since_us; /* wall clock: when it became draining or in_window */
+	int64_t since_us;       /* wall clock: when it became draining or in_window */
 };
 /* Returns false, with *out zeroed, for an unknown agent. */
 bool mesos_standing(struct mesos *ms, const char *agent_id, struct agent_standing *out);

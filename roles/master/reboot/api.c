@@ -65,7 +65,10 @@ static int choose_named(struct known_nodes *k, yyjson_val *names, reboot_Plan *p
 		const char *ip = yyjson_is_str(name) ? yyjson_get_str(name) : "";
 		const reboot_Node *node = map_remove_c(&k->by_ip, ip);
 		if (!node)
-			return err_set(e, E_INVALID, "'%s' is named twice or is not the address of a node; see `dcos node`", ip);
+			return err_set(e, E_INVALID,
+				       "'%s' is named twice or is not the address of a node; see "
+				       "`dcos node`",
+				       ip);
 		p->nodes[p->nodes_count++] = *node;
 	}
 	return 0;
@@ -98,8 +101,10 @@ static int check_nodes(const struct reboot *rb, const reboot_Plan *p, struct err
 	for (size_t i = 0; i < p->nodes_count; i++) {
 		struct agent_standing agent = agent_on(rb, &p->nodes[i]);
 		if (agent.id && (!agent.connected || agent.scheduled))
-			return err_set(e, E_CONFLICT, "%s is %s; fix that, or name only other nodes", agent.ip,
-				       agent.connected ? "in a maintenance schedule" : "not connected");
+			return err_set(e, E_CONFLICT,
+				       "%s is %s; fix that, or name only other nodes", agent.ip,
+				       agent.connected ? "in a maintenance schedule"
+						       : "not connected");
 	}
 	return 0;
 }
@@ -116,7 +121,8 @@ static int read_request(struct http_req *r, struct known_nodes *k, reboot_Plan *
 	p->has_notice_us = true;
 	p->notice_us = notice * SEC;
 	p->accepted = read_ids(&r->arena, json_at(body, "accept"), &p->accepted_count);
-	p->accepted_fewer = read_ids(&r->arena, json_at(body, "acceptFewer"), &p->accepted_fewer_count);
+	p->accepted_fewer =
+		read_ids(&r->arena, json_at(body, "acceptFewer"), &p->accepted_fewer_count);
 	p->nodes = arena_array(&r->arena, reboot_Node, map_count(&k->by_ip) + 1);
 	if (!json_bool(body, "all", false))
 		return choose_named(k, json_at(body, "nodes"), p, e);
@@ -187,7 +193,8 @@ static void post_plan(struct http_req *r)
 	if (!begin(r, post_plan, &old))
 		return;
 	if (reboot_is_running(&old)) {
-		http_reply_message(r, 409, "nodes are being rebooted already; see `dcos node reboot status`");
+		http_reply_message(
+			r, 409, "nodes are being rebooted already; see `dcos node reboot status`");
 		return;
 	}
 	struct known_nodes *k = arena_new(&r->arena, struct known_nodes);
@@ -215,7 +222,11 @@ static void get_plan(struct http_req *r)
 	if (!begin(r, get_plan, &p))
 		return;
 	jw_obj(&w, NULL);
-	jw_str(&w, "state", p.error ? "stopped" : reboot_is_running(&p) ? "running" : p.nodes_count > 0 ? "done" : "none");
+	jw_str(&w, "state",
+	       p.error                 ? "stopped"
+	       : reboot_is_running(&p) ? "running"
+	       : p.nodes_count > 0     ? "done"
+				       : "none");
 	jw_arr(&w, "nodes");
 	for (size_t i = 0; i < p.nodes_count; i++)
 		jw_str(&w, NULL, p.nodes[i].ip);

@@ -11,7 +11,8 @@ static const int64_t patience_us[] = {
 
 static bool risks_majority(const struct reboot_facts *f)
 {
-	return f->votes && reboot_keeps_majority(f->voters) && 2 * f->other_sound_voters <= f->voters;
+	return f->votes && reboot_keeps_majority(f->voters) &&
+	       2 * f->other_sound_voters <= f->voters;
 }
 
 static bool must_hand_over(const struct reboot_facts *f)
@@ -28,7 +29,8 @@ static const char *before_boot(const struct reboot_facts *f, struct arena *a)
 	if (must_hand_over(f))
 		return "it still leads the masters";
 	if (f->harmed_app)
-		return arena_printf(a, "%s would be interrupted, which was not in the plan", f->harmed_app);
+		return arena_printf(a, "%s would be interrupted, which was not in the plan",
+				    f->harmed_app);
 	if (f->phase == reboot_Phase_CHECK)
 		return NULL;
 	if (f->agent_occupied)
@@ -45,7 +47,8 @@ static const char *after_boot(const struct reboot_facts *f)
 		return "its agent is not connected";
 	if (f->master_unsound)
 		return "its master is not working";
-	return f->phase == reboot_Phase_RECOVER && f->agent_deactivated ? "it is deactivated" : NULL;
+	return f->phase == reboot_Phase_RECOVER && f->agent_deactivated ? "it is deactivated"
+									: NULL;
 }
 
 static const char *obstacle(const struct reboot_facts *f, struct arena *a)
@@ -55,7 +58,9 @@ static const char *obstacle(const struct reboot_facts *f, struct arena *a)
 		return why;
 	if (f->short_app)
 		return arena_printf(a, "%s has too few serving instances", f->short_app);
-	return f->phase_us < MAX(f->notice_us, REBOOT_NOTICE_US) ? "load balancers get time to notice" : NULL;
+	return f->phase_us < MAX(f->notice_us, REBOOT_NOTICE_US)
+		       ? "load balancers get time to notice"
+		       : NULL;
 }
 
 struct reboot_decision reboot_decide(const struct reboot_facts *f, struct arena *a)

@@ -11,12 +11,12 @@
 #include "net/base/arena.h"
 #include "proto/reboot.pb.h"
 
-#define REBOOT_NOTICE_US (10 * SEC) /* for balancers to drop an edge, and to take it back */
+#define REBOOT_NOTICE_US     (10 * SEC) /* for balancers to drop an edge, and to take it back */
 #define REBOOT_NOTICE_MAX_US (5 * MINUTE)
 
 struct reboot_facts {
 	reboot_Phase phase;
-	int64_t phase_us; /* time in this phase */
+	int64_t phase_us;  /* time in this phase */
 	int64_t notice_us; /* counts if it exceeds REBOOT_NOTICE_US */
 
 	size_t voters, other_sound_voters;

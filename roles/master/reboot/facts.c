@@ -51,7 +51,8 @@ static void add_masters(struct master *m, const char *ip, struct reboot_facts *f
 	}
 }
 
-static void add_agent(struct master *m, const reboot_Plan *p, struct arena *a, struct reboot_facts *f)
+static void add_agent(struct master *m, const reboot_Plan *p, struct arena *a,
+		      struct reboot_facts *f)
 {
 	const char *agent_id = p->nodes[p->finished].agent_id;
 	struct agent_standing agent;

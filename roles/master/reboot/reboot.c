@@ -11,8 +11,8 @@
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/reboot/reboot_int.h"
 
-#define LOOK_US (500 * MSEC)
-#define ASK_US (5 * SEC)
+#define LOOK_US  (500 * MSEC)
+#define ASK_US   (5 * SEC)
 #define STALE_US HOUR /* as in a restored backup; no phase takes this long */
 #define WRITE_US HOUR /* long, so that a slow disk cannot leave the outcome unknown */
 
@@ -47,7 +47,8 @@ static void ask(struct reboot *rb, const reboot_Node *node, const char *boot_to_
 	}
 	rb->asking = peer != NULL;
 	if (peer)
-		rpc_call_start(peer, &rb->ask, dcos_Method_MACHINE_BOOT, str_of(boot_to_end), ASK_US, on_answer);
+		rpc_call_start(peer, &rb->ask, dcos_Method_MACHINE_BOOT, str_of(boot_to_end),
+			       ASK_US, on_answer);
 }
 
 static void forget_answers(struct reboot *rb)
@@ -76,7 +77,8 @@ static int encode_row(struct reboot *rb, const reboot_Plan *p, struct buf *out, 
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf plan = BUF_INIT;
 	rec_Marathon row;
-	if (records_meta(rb->m->store, &a, &row, e) != 0 || pb_write(reboot_Plan_fields, p, &plan, e) != 0)
+	if (records_meta(rb->m->store, &a, &row, e) != 0 ||
+	    pb_write(reboot_Plan_fields, p, &plan, e) != 0)
 		return e->code;
 	if (!row.framework_id || rb->m->marathon->id_propose.command) /* it would be overwritten */
 		return err_set(e, E_BUSY, "Marathon is just starting; try again");
@@ -122,7 +124,8 @@ void reboot_write(struct reboot *rb, reboot_Plan *p, struct http_req *r)
 	}
 	p->since_us = loop_unix_us(rb->m->node.loop);
 	if (encode_row(rb, p, &bytes, &e) == 0)
-		store_propose(rb->m->store, rec_Op_OP_MARATHON, buf_view(&bytes), WRITE_US, &rb->write, on_written);
+		store_propose(rb->m->store, rec_Op_OP_MARATHON, buf_view(&bytes), WRITE_US,
+			      &rb->write, on_written);
 	else
 		on_written(&rb->write, STR(""), &e);
 	forget_answers(rb);
@@ -143,13 +146,15 @@ static void reactivate(struct reboot *rb, const reboot_Plan *p)
 {
 	const reboot_Node *node = &p->nodes[p->finished];
 	struct err e;
-	if (node->agent_id && !p->stays_drained && mesos_set_drained(rb->m->mesos, node->agent_id, false, &e) != 0)
+	if (node->agent_id && !p->stays_drained &&
+	    mesos_set_drained(rb->m->mesos, node->agent_id, false, &e) != 0)
 		LOG(WARN, "node stays drained", "ip=%s error=\"%s\"", node->ip, e.text);
 }
 
 void reboot_undo_drain(struct reboot *rb, const reboot_Plan *p)
 {
-	if (p->phase == reboot_Phase_DRAIN || (p->phase == reboot_Phase_BOOT && rb->refusal.code != 0))
+	if (p->phase == reboot_Phase_DRAIN ||
+	    (p->phase == reboot_Phase_BOOT && rb->refusal.code != 0))
 		reactivate(rb, p);
 }
 
@@ -206,7 +211,8 @@ static void reboot_step(struct loop_timer *t)
 	struct reboot_facts f = reboot_facts_of(rb, &p, &a);
 	struct reboot_decision d = reboot_decide(&f, &a);
 	/* The first step of a phase has only just asked the node. */
-	(void)str_put(rb->awaits, sizeof(rb->awaits), str_of(d.why && f.phase_us >= LOOK_US ? d.why : ""));
+	(void)str_put(rb->awaits, sizeof(rb->awaits),
+		      str_of(d.why && f.phase_us >= LOOK_US ? d.why : ""));
 	switch (d.act) {
 	case REBOOT_WAIT:
 		break;
@@ -233,7 +239,8 @@ void reboot_find_problems(struct master *m, struct problem_list *l)
 		return;
 	const char *ip = p.nodes[p.finished].ip;
 	if (p.error)
-		problems_add(l, PROBLEM_REBOOT_STOPPED, ip, "reboots stopped at this node: %s", p.error);
+		problems_add(l, PROBLEM_REBOOT_STOPPED, ip, "reboots stopped at this node: %s",
+			     p.error);
 	else if (p.phase != reboot_Phase_CHECK)
 		problems_excuse_node(l, ip);
 }
@@ -241,7 +248,8 @@ void reboot_find_problems(struct master *m, struct problem_list *l)
 void reboot_lead(struct reboot *rb, bool leads)
 {
 	static const struct err deposed = {
-		.code = E_TIMEOUT, .text = "this master no longer leads; see `dcos node reboot status`",
+		.code = E_TIMEOUT,
+		.text = "this master no longer leads; see `dcos node reboot status`",
 	};
 	if (leads) {
 		loop_timer_start(rb->m->node.loop, &rb->look, 0, reboot_step);

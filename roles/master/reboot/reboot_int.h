@@ -33,7 +33,8 @@ struct departure;
 bool reboot_accepts(const reboot_Plan *p, const struct departure *d);
 
 /* ---- reboot.c ---- */
-int reboot_read(struct reboot *rb, struct arena *a, reboot_Plan *out, struct err *e); /* none: empty */
+int reboot_read(struct reboot *rb, struct arena *a, reboot_Plan *out,
+		struct err *e); /* none: empty */
 /* Stores the plan and then answers r, if given. No other write may be pending. */
 void reboot_write(struct reboot *rb, reboot_Plan *p, struct http_req *r);
 /* Reactivates the current node if the plan has drained it and it is not going down. */

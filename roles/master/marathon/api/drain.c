@@ -12,8 +12,7 @@
 static void write_short(struct jw *w, const struct marathon *ma)
 {
 	jw_obj(w, "short");
-	map_each(&ma->apps, entry)
-	{
+	map_each(&ma->apps, entry) {
 		const struct app *app = entry->value;
 		if (!app->spec || drain_serving(app) >= app->spec->instances)
 			continue;

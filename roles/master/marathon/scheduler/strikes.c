@@ -35,7 +35,7 @@ void strikes_fini(struct strikes *s)
 	free(s->rows);
 	free(s->works[0]);
 	free(s->works[1]);
-	*s = (struct strikes){0};
+	*s = (struct strikes){ 0 };
 }
 
 void strikes_fail(struct strikes *s, const char *agent_id, const char *launch_error, int64_t now_us)
@@ -53,7 +53,7 @@ void strikes_fail(struct strikes *s, const char *agent_id, const char *launch_er
 	if (!row) {
 		ARRAY_GROW_ONE(s->rows, s->count);
 		row = &s->rows[s->count++];
-		*row = (struct strike){.agent_id = xstrdup(agent_id), .first_us = now_us};
+		*row = (struct strike){ .agent_id = xstrdup(agent_id), .first_us = now_us };
 	}
 	free(row->launch_error);
 	row->launch_error = launch_error ? xstrdup(launch_error) : NULL;

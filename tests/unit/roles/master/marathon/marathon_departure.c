@@ -30,12 +30,20 @@ TEST(marathon_departure, predicts_what_happens_when_one_instance_leaves)
 		/* clang-format on */
 	};
 	for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-		struct spec s = { .instances = table[i].instances, .health_min = table[i].health_min,
-				  .volume_count = table[i].volumes, .claim_count = table[i].claims };
-		struct departure d = { .spec = &s, .here = 1, .ready_here = 1, .elsewhere = table[i].elsewhere,
-				       .ready_elsewhere = table[i].elsewhere, .room = table[i].room };
-		if (departure_fate(&d) != table[i].fate || departure_is_blocked(&d) != table[i].blocked ||
-		    departure_has_downtime(&d) != table[i].downtime || departure_goes_first(&d) != table[i].first)
+		struct spec s = { .instances = table[i].instances,
+				  .health_min = table[i].health_min,
+				  .volume_count = table[i].volumes,
+				  .claim_count = table[i].claims };
+		struct departure d = { .spec = &s,
+				       .here = 1,
+				       .ready_here = 1,
+				       .elsewhere = table[i].elsewhere,
+				       .ready_elsewhere = table[i].elsewhere,
+				       .room = table[i].room };
+		if (departure_fate(&d) != table[i].fate ||
+		    departure_is_blocked(&d) != table[i].blocked ||
+		    departure_has_downtime(&d) != table[i].downtime ||
+		    departure_goes_first(&d) != table[i].first)
 			FAIL("row %zu", i);
 	}
 }
@@ -53,7 +61,11 @@ TEST(marathon_departure, one_failed_check_does_not_end_a_leaving_instance)
 {
 	struct spec s = { .instances = 1, .health_min = 1, .last_config_change_at = "v" };
 	mesos_v1_CheckResult failing = { .first_success_us = SEC, .consecutive_failures = 1 };
-	struct instance i = { .config = "v", .state = mesos_v1_TaskState_TASK_RUNNING, .leaving = true, .checks = &failing, .check_count = 1 };
+	struct instance i = { .config = "v",
+			      .state = mesos_v1_TaskState_TASK_RUNNING,
+			      .leaving = true,
+			      .checks = &failing,
+			      .check_count = 1 };
 	struct instance *all = &i, *kill, *expunge;
 	struct reconcile_in in = { .spec = &s, .instances = &all, .count = 1 };
 	struct reconcile_out out = { .kill = &kill, .expunge = &expunge };
@@ -67,7 +79,9 @@ TEST(marathon_departure, one_failed_check_does_not_end_a_leaving_instance)
 
 TEST(marathon_departure, an_instance_with_a_fixed_port_gives_balancers_time)
 {
-	struct spec s = { .instances = 1, .require_ports = true, .ports = (uint32_t[]){ 80 }, .port_count = 1 };
+	struct spec s = {
+		.instances = 1, .require_ports = true, .ports = (uint32_t[]){ 80 }, .port_count = 1
+	};
 	struct departure d = { .spec = &s, .here = 1, .ready_here = 1, .room = 1 };
 	FALSE(departure_is_due(&d, 9 * SEC, true));
 	TRUE(departure_is_due(&d, 10 * SEC, false));

@@ -7,8 +7,13 @@
 static struct reboot_facts ready_in(reboot_Phase phase)
 {
 	return (struct reboot_facts){
-		.phase = phase, .phase_us = REBOOT_NOTICE_US, .voters = 3, .other_sound_voters = 2,
-		.votes = true, .boot_known = true, .rebooted = true,
+		.phase = phase,
+		.phase_us = REBOOT_NOTICE_US,
+		.voters = 3,
+		.other_sound_voters = 2,
+		.votes = true,
+		.boot_known = true,
+		.rebooted = true,
 	};
 }
 
