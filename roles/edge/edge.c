@@ -79,7 +79,7 @@ static const struct flag edge_flags[] = {
 	{ "keep-alive",       FLAG_DURATION, AT(idle_us),         "75secs",    MSEC,  DAY,        NULL,               "idle timeout of client connections" },
 	{ "server-timeout",   FLAG_DURATION, AT(server_us),       "30secs",    MSEC,  DAY,        NULL,               "inactivity timeout during a request" },
 	{ "tunnel-timeout",   FLAG_DURATION, AT(tunnel_us),       "1hrs",      MSEC,  30 * DAY,   NULL,               "inactivity timeout of WebSocket and TCP connections" },
-	{ "stop-timeout",     FLAG_DURATION, AT(stop_us),         NULL,        MSEC,  DAY,        NULL,               "time for running requests after SIGTERM (default: 10secs; 30secs on a server)" },
+	{ "stop-timeout",     FLAG_DURATION, AT(stop_us),         NULL,        MSEC,  DAY,        NULL,               "for requests after SIGTERM (default: a task's grace period; server: 30secs; else 10secs)" },
 	{ "access-log",       FLAG_STRING,   AT(access_log),      NULL,        0,     0,          NULL,               FLAG_UNDER("Other") "access log file in HAProxy's format; -: standard output" },
 	{ "trace-headers",    FLAG_BOOL,     AT(trace),           "false",     0,     0,          NULL,               "add a W3C traceparent to requests without one" },
 	{ "executable",       FLAG_STRING,   AT(executable),      NULL,        0,     0,          NULL,               "switch to this file when it changes (default: the installed version)" },
@@ -159,6 +159,8 @@ static int load_certs(struct edge_role *r, struct err *err)
 	return edge_certs_load(e, err);
 }
 
+static bool is_task(void) { return getenv("MARATHON_APP_ID") != NULL; }
+
 /* 0: not known here. */
 static uint64_t memory_of(const struct edge_config *c)
 {
@@ -182,7 +184,7 @@ static int share(struct edge_role *r, struct err *err)
 	e->handover.own = lines.fds[0][0];
 	e->handover.predecessor = lines.fds[0][1];
 	/* Without a table it replies 503. That is worse than leaving clients to another worker or server. */
-	e->waits_for_table = e->shared.board->started || e->handover.predecessor >= 0 || c->master_dir;
+	e->waits_for_table = e->shared.board->started || e->handover.predecessor >= 0 || c->master_dir || is_task();
 	budget_limit(memory_of(c), e->shared.workers);
 	e->slot = edge_slot_take(&e->shared, "edge");
 	e->counts = &e->slot->counts[e->shared.worker];
@@ -449,7 +451,7 @@ static int run(struct edge_role *r, char **argv)
 	if (getenv(NODE_ONLY_CHECK))
 		return 0;
 	if (r->config.stop_us == 0)
-		r->config.stop_us = r->config.master_dir ? STOP_SERVER_US : STOP_US;
+		r->config.stop_us = r->config.master_dir ? STOP_SERVER_US : is_task() ? DAY : STOP_US;
 	r->node.loop = loop_new();
 	int status = edge_is_worker() ? run_worker(r, &e) : run_parent(r, argv, &e);
 	return status < 0 ? node_die("lb --edge", &e) : status;
@@ -463,7 +465,7 @@ int edge_main(int argc, char **argv)
 	int code, argi, own_argc;
 	char **own = edge_args_own(&r->arena, argc, argv, &own_argc, say_ignored);
 	/* An app that was defined before this setting keeps its clients. The package always has it. */
-	if (getenv("MARATHON_APP_ID"))
+	if (is_task())
 		(void)setenv(OLD_CLIENTS_ENV, "true", false);
 	if (node_command_init(&r->node, "lb --edge", flag_tables, &r->config, own_argc, own, "",
 			      "Exposes apps by their Marathon-LB labels: virtual hosts, service "
