@@ -937,6 +937,49 @@ journey('a double click removes one member of a group', async page => {
 	for (const path of paths) await page.request.delete(acs + path);
 });
 
+journey('the form gives a service a config file and a canary, after a secret was left empty', async page => {
+	const press = name => page.getByRole('button', { name, exact: true }).click();
+	dcos('security', 'secrets', 'create', '--value', 'debug', 'formed-settings');
+	await show(page, 'services/create');
+	await press('Add a secret');
+	await show(page, 'secrets');
+	await show(page, 'services/create');
+	await page.getByLabel('Name', { exact: true }).fill('/formed');
+	await page.getByRole('textbox', { name: 'Command' }).fill('exec sleep 100000');
+	await page.getByText('Volumes and placement').click();
+	await press('Add a config file');
+	await page.getByLabel('Path in the container').fill('settings');
+	await page.getByLabel('Contents from the secret').fill('formed-settings');
+	await page.getByText('Updates', { exact: true }).click();
+	await page.getByLabel('Strategy').selectOption('canary');
+	await press('Run service');
+	await page.getByText('Last changed').waitFor();
+	await wait('it runs', () => app('formed').tasksRunning === 1);
+	assert.equal(dcos('task', 'exec', 'formed', 'cat', 'settings'), 'debug');
+	assert.equal(app('formed').upgradeStrategy.kind, 'canary');
+	dcos('marathon', 'app', 'remove', '--force', '--wait', 'formed');
+	dcos('security', 'secrets', 'delete', 'formed-settings');
+});
+
+journey('alerts: a receiver is added, tested and removed, and a silence ends', async page => {
+	const press = name => page.getByRole('button', { name, exact: true }).click();
+	await show(page, 'alerts');
+	await press('New receiver…');
+	await page.getByLabel('Address', { exact: true }).fill(base + ':8080/ping');
+	await page.getByLabel('Format').selectOption('heartbeat');
+	await accessible(page, 'a new receiver');
+	await press('Add and test');
+	await page.getByText('heartbeat took the test').waitFor();
+	await press('Silence…');
+	await press('Silence');
+	await press('End the silence');
+	await press('Actions for heartbeat');
+	await page.getByText('Remove…').click();
+	await press('Remove');
+	await page.getByText('Nobody is told of problems').waitFor();
+	assert.deepEqual(JSON.parse(dcos('alert', 'list', '--json')), { receivers: [], silences: [] });
+});
+
 journey('"Reactivate" stays with its node when another problem appears above it', async page => {
 	const tell = (type, n) => page.request.post(base + '/mesos/api/v1', { data: { type, [type.toLowerCase()]: { agent_id: { value: n.id } } } });
 	const { slaves } = await (await page.request.get(base + '/mesos/slaves')).json();

@@ -483,6 +483,8 @@ static void start_loading(struct live *l)
 	jw_str(&w, "cluster", m->node.config->cluster);
 	jw_str(&w, "leader", m->node.ip);
 	jw_str(&w, "version", DCOS_NODE_VERSION);
+	if (m->config.edge_dir)          /* a server, which needs no Marathon-LB */
+		jw_bool(&w, "edge", true);
 	jw_end(&w);
 	buf_printf(&s->text, "retry: %lld\n", (long long)(RETRY_US / MSEC));
 	add_event(s, "begin", buf_view(&begin));

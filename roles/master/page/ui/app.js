@@ -10,7 +10,7 @@ import { Account } from './access.js';
 const states = { live: ['good', 'live'], connecting: ['busy', 'connecting'], reconnecting: ['wait', 'reconnecting'], 'logged out': ['wait', 'logged out'] };
 
 function Side({ at }) {
-	const [shown, show] = useState(false);
+	const [shown, show] = useState(false), [more, setMore] = useState(false), allowed = views.filter(v => !v.needs?.());
 	useLive('state', 'deployments');
 	useEffect(() => show(false), [at]);
 	const [kind, word] = states[cluster.state];
@@ -24,9 +24,10 @@ function Side({ at }) {
 				<div class="link" role="status"><span class="dot ${kind}"></span>${word}</div>
 			</div>
 			<nav aria-label="Views">
-				${views.filter(v => !v.needs?.()).map((v, i, all) => html`${v.section !== all[i - 1]?.section && html`<span class="section">${v.section}</span>`}
+				${allowed.filter(v => more || !v.rare || v.path === at).map((v, i, all) => html`${v.section !== all[i - 1]?.section && html`<span class="section">${v.section}</span>`}
 					<a href=${link(v.path)} aria-current=${v.path === at ? 'page' : null}><${Icon} name=${v.icon} />${v.title}
 					${v.path === 'deployments' && cluster.deployments.length > 0 && html`<span class="badge">${cluster.deployments.length}</span>`}</a>`)}
+				${allowed.some(v => v.rare) && html`<button class="plain" aria-expanded=${more} onClick=${() => setMore(!more)}>${more ? 'Fewer views' : 'More views'}</button>`}
 			</nav>
 			<${Account} />
 			<div class="foot">

@@ -19,7 +19,7 @@ export function summary(before, after) {
 	const image = b.container?.docker?.image;
 	return differ(a, b).map(key => key === 'instances' ? count(b.instances, 'instance') : key === 'scaling' ? count(b.scaling.instances, 'instance')
 		: /^(env|environment|labels)$/.test(key) ? `${key} ${differ(a[key], b[key]).join(', ')}`
-		: key === 'container' && image && image !== a.container?.docker?.image ? `image ${image}` : key === 'container' && differ(a[key], b[key]).join() === 'volumes' ? 'volumes' : words[key] || key).join(', ') || 'restart';
+		: key === 'container' && image && image !== a.container?.docker?.image ? `image ${image.split('/').at(-1)}` : key === 'container' && differ(a[key], b[key]).join() === 'volumes' ? 'volumes' : words[key] || key).join(', ') || 'restart';
 }
 
 /* Lines of both texts: [[mark, line]], mark '+', '-' or ' ' (longest common subsequence) */

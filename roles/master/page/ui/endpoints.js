@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where a service is reached, as its definition says: names inside the cluster, and the public agents' ports for those led outside. */
-import { rows } from './live.js';
+import { rows, cluster } from './live.js';
 import { mayNot, mayNotDo } from './access.js';
 
 const DOMAIN = '.marathon.l4lb.thisdcos.directory';
@@ -13,8 +13,8 @@ export function portsOf(spec) {
 /* Marathon-LB leads to it from outside. */
 export const edgeGroups = spec => String(spec.labels?.HAPROXY_GROUP ?? '').split(',').filter(Boolean);
 export const exposed = spec => edgeGroups(spec).includes('external');
-/* Who may not see Marathon-LB cannot tell that it is missing. */
-export const balanced = () => [...rows.apps.keys()].some(id => id.endsWith('marathon-lb')) || !!mayNot('read', 'service', '/marathon-lb');
+/* Servers have an edge of their own. Who may not see Marathon-LB cannot tell that it is missing. */
+export const balanced = () => cluster.edge || [...rows.apps.keys()].some(id => id.endsWith('marathon-lb')) || !!mayNot('read', 'service', '/marathon-lb');
 
 /* The port of the public agents for port p, which has index i. A pod's has no service port. */
 export const publicPort = (spec, p, i) =>
@@ -43,7 +43,7 @@ export function endpoints(spec) {
 		const port = publicPort(spec, p, i);
 		if (outside && port && mine[`HAPROXY_${i}_ENABLED`] !== 'false')
 			for (const edge of edges.slice(0, 3)) out.push({ from: 'Public', text: `${edge.ip}:${port}`, url: `http://${edge.ip}:${port}/`, open: p.protocol !== 'udp' });
-		if (outside && port && mayNotDo('see nodes')) out.push({ from: 'Public', text: `port ${port} of the public agents` });
+		if (outside && port && !cluster.edge && mayNotDo('see nodes')) out.push({ from: 'Public', text: `port ${port} of the public agents` });
 		const host = labels[`HAPROXY_${i}_VHOST`];
 		if (outside && host)
 			for (const name of host.replace(/https?:\/\//g, '').split(',')) out.push({ from: 'Public', text: name, url: `http://${name}/`, open: true });

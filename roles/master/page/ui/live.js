@@ -15,7 +15,7 @@ const away = new Set();                    /* ids of agents that do not answer *
 export const isLost = t => !t.ended && !!(t.lost || (away.size > 0 && away.has(t.agent)));
 /* Tasks that have ended, of which only the newest are kept */
 const ended = new Set();
-export const cluster = { name: '', leader: '', version: '', deployments: [], state: 'connecting', loaded: false };
+export const cluster = { name: '', leader: '', version: '', edge: false, deployments: [], state: 'connecting', loaded: false };
 /* Counts changes of each kind: what useMemo depends on. */
 export const changes = { nodes: 0, apps: 0, tasks: 0, deployments: 0, state: 0 };
 
@@ -169,7 +169,7 @@ function forgetRow(kind, id) {
 const events = {
 	begin(d) {
 		told = { nodes: new Set(), apps: new Set(), tasks: new Set() };
-		Object.assign(cluster, { name: d.cluster, leader: d.leader, version: d.version });
+		Object.assign(cluster, { name: d.cluster, leader: d.leader, version: d.version, edge: !!d.edge });
 		drawSoon('state');
 	},
 	rows({ kind, rows: fresh, gone }) {

@@ -7,6 +7,7 @@ import { cluster } from './live.js';
 const icons = {
 	dashboard: 'M3 3h6v8H3zM11 3h6v5h-6zM11 10h6v7h-6zM3 13h6v4H3z',
 	services: 'M10 2l7 4v8l-7 4-7-4V6zM3 6l7 4 7-4M10 10v8',
+	bell: 'M4 14h12l-1.5-2V8a4.5 4.5 0 0 0-9 0v4zM8.5 17h3',
 	tasks: 'M4 5h12M4 10h12M4 15h12',
 	nodes: 'M3 4h14v5H3zM3 11h14v5H3zM6 6.5h.01M6 13.5h.01',
 	frameworks: 'M3 3h14v5H3zM6 8v4M14 8v4M3 12h6v5H3zM11 12h6v5h-6z',

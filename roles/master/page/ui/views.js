@@ -3,6 +3,7 @@
  * The navigation: a row is a view, its module below views/ exports `default`, a component that gets { parts, query } of the address.
  *   path  first part of the address      title, icon  as the navigation shows it      section  its heading there
  *   needs()  why the user may not see anything there, and it is left out; false: something
+ *   rare  folded away under "More views"
  */
 import { mayNotDo, mayNotSee, mayNotListSecrets } from './access.js';
 
@@ -24,9 +25,10 @@ export const views = [
 
 	{ path: 'nodes',       title: 'Nodes',       icon: 'nodes',       section: 'Cluster',   load: () => import('./views/nodes.js'), needs: nodes },
 	{ path: 'masters',     title: 'Masters',     icon: 'masters',     section: 'Cluster',   load: () => import('./views/masters.js') },
+	{ path: 'alerts',      title: 'Alerts',      icon: 'bell',        section: 'Cluster',   load: () => import('./views/alerts.js'), needs: may('administer the cluster') },
 	{ path: 'metrics',     title: 'Metrics',     icon: 'metrics',     section: 'Cluster',   load: () => import('./views/metrics.js'), needs: nodes },
-	{ path: 'frameworks',  title: 'Frameworks',  icon: 'frameworks',  section: 'Cluster',   load: () => import('./views/frameworks.js'), needs: nodes },
-	{ path: 'components',  title: 'Components',  icon: 'components',  section: 'Cluster',   load: () => import('./views/components.js'), needs: may('see components') },
-	{ path: 'zookeeper',   title: 'ZooKeeper',   icon: 'tree',        section: 'Cluster',   load: () => import('./views/zookeeper.js'), needs: may('see ZooKeeper') },
+	{ path: 'frameworks',  title: 'Frameworks',  icon: 'frameworks',  section: 'Cluster',   load: () => import('./views/frameworks.js'), rare: true, needs: nodes },
+	{ path: 'components',  title: 'Components',  icon: 'components',  section: 'Cluster',   load: () => import('./views/components.js'), rare: true, needs: may('see components') },
+	{ path: 'zookeeper',   title: 'ZooKeeper',   icon: 'tree',        section: 'Cluster',   load: () => import('./views/zookeeper.js'), rare: true, needs: may('see ZooKeeper') },
 	{ path: 'users',       title: 'Users',       icon: 'users',       section: 'Cluster',   load: () => import('./views/users.js'), needs: may('manage users') },
 ];

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What needs somebody first, each with its remedy; then how full the cluster is, and what changes. */
-import { html, useMemo, useState, useEffect, amount, memory, count, byText, when } from '../lib.js';
-import { useLive, cluster, changes, appState, failure, failingWhy, checksFail, oldOnes, messageOf, advice, unreachable, answering, needsHelp, nodeState, nodeName, rows, lastFailed } from '../live.js';
+import { html, useMemo, useState, useEffect, amount, memory, count } from '../lib.js';
+import { useLive, cluster, changes, appState, failure, failingWhy, checksFail, oldOnes, messageOf, advice, unreachable, answering, nodeName, rows } from '../live.js';
 import { get } from '../api.js';
 import { link } from '../router.js';
-import { Page, Bar, Act, Empty, State, Since, Words, useLoad } from '../parts.js';
+import { Page, Bar, Act, Empty, State, Since, Words, useLoad, useCalm } from '../parts.js';
 import { Table } from '../table.js';
 import { mayNotCreate, mayNotSee, mayNotDo } from '../access.js';
 import { reactivate } from '../actions.js';
@@ -12,6 +12,7 @@ import { Deployment } from './deployments.js';
 import { LastLines, Away, Mend } from '../reasons.js';
 
 const SHOWN = 12, SHOWN_MAX = 200;         /* problems */
+const POLL_MS = 2000;
 const RECENT = 6;                          /* services */
 
 /* What the check of an unhealthy instance got */
@@ -20,34 +21,46 @@ function checkOf(a) {
 	return ill ? ': ' + messageOf(ill).replace(/^Health check failed: /, '') : '';
 }
 
-/* [{ kind, what, to, why, remedies: [[name, address or action]] }], the worst first */
-function problems(masters, jobs) {
-	const out = [];
-	for (const m of masters || [])
-		if (m.code !== 3) out.push({ kind: 'bad', what: `Master ${m.node || m.hostname}`, to: '#/masters', why: `This master is down (${m.description}). Start it again, or remove it and add another master.`, remedies: [['Masters', '#/masters']] });
-	for (const n of rows.nodes.values()) {
-		const [kind, word] = nodeState(n), to = link('nodes', n.id.slice(6));
-		if (n.trouble) out.push({ kind: 'bad', what: `Master ${nodeName(n)}`, to: '#/masters', why: html`<${Words} text=${n.trouble} />`, remedies: [['Masters', '#/masters']] });
-		if (!n.cpus || kind === 'good' || kind === 'busy') continue;
-		out.push({ kind, what: `Node ${nodeName(n)}`, to, why: kind === 'bad' ? `${n.since ? `It has not answered since ${when(n.since)}.` : 'It lost its connection to the masters.'} Check that the machine is up and dcos-node runs there.` : `This node is ${word} and accepts no new tasks.`, remedies: [kind === 'bad' ? ['Details', to] : ['Reactivate', reactivate(n)]] });
-	}
-	for (const a of rows.apps.values()) {
-		const [kind] = appState(a), to = (...more) => link('services', 'detail', a.id, ...more), failed = failure(a);
-		if (kind !== 'bad' && !needsHelp(a.waitingForReason)) continue;
-		out.push({ kind, what: a.id, to: to(), why: unreachable(a) ? html`${answering(a)} of ${count(a.instances, 'instance')} running: <${Away} a=${a} />` : a.tasksUnhealthy > 0 ? `${count(a.tasksUnhealthy, 'instance fails its', 'instances fail their')} health check${checkOf(a)}.`
-			: checksFail(a) && !failed ? `${checksFail(a)}.` : failingWhy(a) ? `${failingWhy(a)}. ${oldOnes(a) > 0 ? `The new version fails; ${count(oldOnes(a), 'old instance is', 'old instances are')} still serving.` : a.tasksRunning < a.instances ? `It keeps failing: ${a.tasksRunning} of ${count(a.instances, 'instance')} running.` : 'It keeps restarting.'}` : a.waitingFor && html`<${Words} text=${a.waitingFor} />`,
-			failed: !unreachable(a) && failed, mend: failingWhy(a), remedies: [['Explain', to('explain')], ['Edit', link('services', 'edit', a.id, advice(a.waitingFor))]] });
-	}
-	for (const j of jobs || [])
-		if (lastFailed(j.historySummary) && j.schedules.some(s => s.enabled)) out.push({ kind: 'bad', what: `Job ${j.id}`, to: link('jobs', 'detail', j.id), why: `Its last run failed, ${when(j.historySummary.lastFailureAt)}.`, remedies: [['Details', link('jobs', 'detail', j.id)]] });
-	const machine = p => /^(Master|Node) /.test(p.what);           /* may be the cause of the others */
-	return out.sort((a, b) => (b.kind === 'bad') - (a.kind === 'bad') || machine(b) - machine(a) || byText(a.what, b.what));
+/* Live rows say more about an app than the master's sentence, and say it sooner. */
+function ofApp(p) {
+	const a = rows.apps.get(p.object), to = (...more) => link('services', 'detail', p.object, ...more);
+	if (!a) return {};
+	const failed = failure(a);
+	return { to: to(), why: unreachable(a) ? html`${answering(a)} of ${count(a.instances, 'instance')} running: <${Away} a=${a} />` : a.tasksUnhealthy > 0 ? `${count(a.tasksUnhealthy, 'instance fails its', 'instances fail their')} health check${checkOf(a)}.`
+		: checksFail(a) && !failed ? `${checksFail(a)}.` : failingWhy(a) ? `${failingWhy(a)}. ${oldOnes(a) > 0 ? `The new version fails; ${count(oldOnes(a), 'old instance is', 'old instances are')} still serving.` : a.tasksRunning < a.instances ? `It keeps failing: ${a.tasksRunning} of ${count(a.instances, 'instance')} running.` : 'It keeps restarting.'}` : html`<${Words} text=${a.waitingFor || p.cause} />`,
+		failed: !unreachable(a) && failed, mend: failingWhy(a), remedies: [['Explain', to('explain')], ['Edit', link('services', 'edit', a.id, advice(a.waitingFor))]] };
+}
+
+function ofNode(p) {
+	const n = [...rows.nodes.values()].find(x => x.cpus && (x.ip === p.object || x.name === p.object));
+	const to = n ? link('nodes', n.id.slice(6)) : '#/nodes';
+	return { what: `Node ${n ? nodeName(n) : p.object}`, to, remedies: [n && p.code === 'node-drained' ? ['Reactivate', reactivate(n)] : ['Details', to]] };
+}
+
+const withPage = (what, name, to) => ({ what, to, remedies: [[name, to]] });
+const ofKind = {
+	app: ofApp,
+	node: ofNode,
+	master: p => withPage(`Master ${p.object}`, 'Masters', '#/masters'),
+	job: p => withPage(`Job ${p.object}`, 'Details', link('jobs', 'detail', p.object)),
+};
+const DOTS = { critical: 'bad', warning: 'wait', notice: '' };
+const sentence = text => text.replace(/^./, c => c.toUpperCase()) + '.';
+
+/* A problem of the master's list as { key, kind, what, to, why, remedies: [[name, address or action]] } */
+const shown = p => ({ key: `${p.kind === 'app' ? '' : p.code} ${p.object}`, kind: DOTS[p.severity], what: p.object, remedies: [],
+	why: html`<${Words} text=${sentence(p.cause)} /> <span class="quiet"><${Words} text=${sentence(p.remedy)} /></span>`, ...ofKind[p.kind]?.(p) });
+
+function useProblems() {
+	const { value, again } = useLoad(() => get('/dcos/v1/problems'), [useCalm(changes.nodes + changes.apps)]);
+	useEffect(() => { const timer = setInterval(() => document.hidden || again(), POLL_MS); return () => clearInterval(timer); }, []);
+	return value?.problems;
 }
 
 function Problems({ list }) {
 	const [all, showAll] = useState(false);
-	return html`<section><h2>Problems <span class="quiet">${list.length}</span></h2><ul class="card problems">${list.slice(0, all ? SHOWN_MAX : SHOWN).map(p => html`
-		<li key=${p.what + p.to}><span class="dot ${p.kind}"></span><div><a href=${p.to}><b>${p.what}</b></a><div>${p.why}${p.mend && html` <${Mend} id=${p.what} text=${p.mend} />`}</div>${p.failed && html`<${LastLines} key=${p.failed.id} t=${p.failed} />`}</div>
+	return html`<section><h2>${list.some(p => p.kind) ? 'Problems' : 'Notices'} <span class="quiet">${list.length}</span></h2><ul class="card problems">${list.slice(0, all ? SHOWN_MAX : SHOWN).map(p => html`
+		<li key=${p.key}><span class="dot ${p.kind}"></span><div>${p.to ? html`<a href=${p.to}><b>${p.what}</b></a>` : html`<b>${p.what}</b>`}<div>${p.why}${p.mend && html` <${Mend} id=${p.what} text=${p.mend} />`}</div>${p.failed && html`<${LastLines} key=${p.failed.id} t=${p.failed} />`}</div>
 			<span class="remedies">${p.remedies.map(([name, to]) => to.run ? html`<${Act} why=${to.why} run=${to.run} label="${name}: ${p.what}">${name}<//>` : html`<a class="button" href=${to} aria-label="${name}: ${p.what}">${name}</a>`)}</span></li>`)}</ul>
 		${list.length > SHOWN && html`<p><button class="plain" onClick=${() => showAll(!all)}>${all ? 'Show fewer' : `Show ${Math.min(list.length, SHOWN_MAX) - SHOWN} more`}</button></p>`}</section>`;
 }
@@ -82,9 +95,7 @@ function Usage({ nodes }) {
 
 export default function Dashboard() {
 	const { nodes, apps, tasks } = useLive('nodes', 'apps', 'tasks', 'deployments', 'state');
-	const masters = useLoad(() => get('/exhibitor/exhibitor/v1/cluster/status'), [changes.nodes, cluster.leader]);
-	const jobs = useLoad(() => mayNotSee('job') ? [] : get('/service/metronome/v1/jobs?embed=schedules&embed=historySummary'), [Math.floor(Date.now() / 10000)]);      /* runs are tasks, which may change all the time */
-	const list = useMemo(() => problems(masters.value, jobs.value), [changes.nodes, changes.apps, masters.value, jobs.value]);
+	const problems = useProblems(), list = useMemo(() => (problems || []).map(shown), [problems, changes.nodes, changes.apps]);
 	const agents = useMemo(() => [...nodes.values()].filter(n => n.cpus && n.state !== 'unreachable'), [changes.nodes]), masterCount = [...nodes.values()].filter(n => !n.cpus).length;
 	const running = useMemo(() => [...tasks.values()].filter(t => t.state === 'TASK_RUNNING').length, [changes.tasks]);
 	const troubled = list.filter(p => apps.has(p.what)).length;
@@ -93,7 +104,7 @@ export default function Dashboard() {
 		<${Page} title="Dashboard" actions=${html`<${Act} primary why=${mayNotCreate('service')} to="#/services/create">Run a service<//>`}>
 			${list.length > 0 && html`<${Problems} list=${list} />`}
 			<div class="sum">
-				<${Tile} to="#/services" name="Services" value=${apps.size} note=${troubled > 0 ? `${troubled} with problems` : apps.size > 0 && 'no problems'} />
+				<${Tile} to="#/services" name="Services" value=${apps.size} note=${troubled > 0 ? `${troubled} with problems` : problems && apps.size > 0 && 'no problems'} />
 				<${Tile} to="#/tasks" name="Tasks" value=${running} note="running" />
 				${!mayNotDo('see nodes') && html`<${Tile} to="#/nodes" name="Agents" value=${agents.length} note="and ${count(masterCount, 'master')}" />
 				<${Resource} name="CPU" nodes=${agents} what="cpus" text=${amount} />

@@ -15,8 +15,9 @@ import { Code, parse } from '../code.js';
 import { Diff, asText } from '../diff.js';
 import { Field, Guarded, NumberInput, Wrong, RemoveLine, commandHint, fieldsOf, getIn, put, number, norm, useRetyping, without, CHECK_TIMING } from '../form.js';
 import { rebase, rebaseAll, Restored } from '../draft.js';
-import { Environment } from './environment.js';
+import { Environment, SecretNames } from './environment.js';
 import { Exposure, spliceLabels } from './exposure.js';
+import { Updates } from './updates.js';
 import { Labels } from './labels.js';
 import { Placement } from './placement.js';
 import { NoNewVolume } from './podvolumes.js';
@@ -176,9 +177,16 @@ function Volumes({ spec, set, errors, had }) {
 	const path = ['container', 'volumes'], list = getIn(spec, path) || [], replace = next => set({ ...spec, container: { ...spec.container, volumes: next } });
 	/* An emptied field stays in the definition: its key tells what kind of volume it is. */
 	const change = (i, more) => replace(list.map((x, k) => k === i ? { ...x, ...more } : x)), mounts = new Set(list.map(v => mountOf(list, v)).filter(Boolean)), hasImage = !!spec.container?.docker;
-	const add = volume => set({ ...spec, container: { type: 'MESOS', ...spec.container, volumes: [...list, volume] } });
+	const add = (volume, more) => set({ ...spec, ...more, container: { type: 'MESOS', ...spec.container, volumes: [...list, volume] } });
+	const addFile = () => {
+		let n = 0;
+		while (spec.secrets?.['file' + n]) n++;
+		add({ containerPath: '', secret: 'file' + n }, { secrets: { ...spec.secrets, ['file' + n]: { source: '' } } });
+	};
+	const sourceOf = v => spec.secrets?.[v.secret]?.source, users = name => [...list, ...Object.values(spec.env || {})].filter(x => x?.secret === name).length;
 	const remove = i => {
-		const left = without(list, i).filter(v => v !== mountOf(list, list[i])), next = put(spec, path, left.length > 0 ? left : undefined);
+		const { secret } = list[i], rest = secret && users(secret) === 1 ? put(spec, ['secrets', secret], undefined) : spec;
+		const left = without(list, i).filter(v => v !== mountOf(list, list[i])), next = put(rest, path, left.length > 0 ? left : undefined);
 		const isEmpty = Object.keys(next.container ?? {}).every(key => key === 'type');
 		set(isEmpty ? put(next, ['container'], undefined) : next);
 	};
@@ -188,11 +196,13 @@ function Volumes({ spec, set, errors, had }) {
 				<label><span>${hasImage || !v.persistent ? 'Path in the container' : "Folder in the sandbox"}</span><input class="mono" required placeholder=${hasImage ? '/var/lib/data' : 'data'} disabled=${!!sizeOf(v)} value=${mountOf(list, v)?.containerPath ?? v.containerPath}
 					onInput=${e => v.persistent && hasImage ? replace(withPath(list, i, e.target.value)) : change(i, { containerPath: e.target.value })} /></label>
 				${v.persistent ? html`<label class="small"><span>Size (MiB)</span><${NumberInput} min=${sizeOf(v) || 1} required value=${v.persistent.size} onInput=${size => change(i, { persistent: { ...v.persistent, size: number(size) ?? '' } })} /></label>`
+					: v.secret ? html`<label><span>Contents from the secret</span><input class="mono" required list="file-secrets" placeholder="shop/settings" value=${sourceOf(v)} onInput=${e => set(put(spec, ['secrets', v.secret], { source: e.target.value }))} /></label>`
 					: v.hostPath !== undefined && html`<label><span>Path on the node</span><input class="mono" required value=${v.hostPath} onInput=${e => change(i, { hostPath: e.target.value })} /></label>`}
 				${!sizeOf(v) && html`<${RemoveLine} what="volume ${v.containerPath || i + 1}" onClick=${() => remove(i)} />`}
 				<${Wrong} errors=${errors} at=${'/' + [...path, i].join('/')} /></div>`)}
 			<p>${!had && html`<button type="button" onClick=${() => add({ containerPath: 'data', persistent: { size: 1024 }, mode: 'RW' })}>Add a persistent volume</button> `}
-				<button type="button" onClick=${() => add({ containerPath: '', hostPath: '', mode: 'RW' })}>Add a host directory</button></p>
+				<button type="button" onClick=${() => add({ containerPath: '', hostPath: '', mode: 'RW' })}>Add a host directory</button> <button type="button" onClick=${addFile}>Add a config file</button></p>
+			${list.some(v => v.secret) && html`<${SecretNames} id="file-secrets" owner=${spec.id} wanted=${list.map(sourceOf)} />`}
 			${had && html`<${NoNewVolume} id=${had.id} />`}
 			${!hasImage && list.some(v => v.persistent && v.containerPath?.includes('/')) && html`<p class="hint">Only containers with an image have volumes at paths such as /var/lib/data. For a command, use a folder name without slashes; the folder appears in its working directory.</p>`}
 			${list.some(v => v.persistent) && html`<p class="quiet">A persistent volume stays on its node; its instance restarts there with the same data.${kept.length > 0 && ' It can grow, not shrink.'}</p>`}
@@ -242,7 +252,8 @@ function AppForm({ spec, set, errors, had }) {
 		<${Health} spec=${spec} set=${set} errors=${errors} />
 		<fieldset><legend>Environment</legend><${Environment} env=${spec.env} secrets=${spec.secrets} whole=${spec} owner=${spec.id} errors=${errors} set=${(env, secrets) => set(put(put(spec, ['env'], env), ['secrets'], secrets))} /></fieldset>
 		<details open=${more}><summary>Volumes and placement</summary>
-			<${Volumes} spec=${spec} set=${set} errors=${errors} had=${had} /><${Placement} of="app" spec=${spec} set=${set} errors=${errors} /></details>`;
+			<${Volumes} spec=${spec} set=${set} errors=${errors} had=${had} /><${Placement} of="app" spec=${spec} set=${set} errors=${errors} /></details>
+		${persistent(spec).length === 0 && html`<${Updates} strategy=${spec.upgradeStrategy} set=${next => set({ ...spec, upgradeStrategy: next })} />`}`;
 }
 
 function Form({ spec, set, errors, known, had }) {

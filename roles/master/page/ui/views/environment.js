@@ -36,6 +36,10 @@ export function Environment({ env, secrets = {}, set, whole, owner, errors = [],
 		const named = keep(next);
 		set(next.some(([name]) => name) ? named : undefined, Object.keys(kept).length > 0 ? kept : undefined);
 	};
+	useEffect(() => {                          /* a draft keeps the secret of a line without a name, but not that line */
+		const kept = Object.entries(secrets).filter(([name, secret]) => secret?.source !== '' || uses(whole, name) > 0);
+		if (kept.length < Object.keys(secrets).length) change(list, Object.fromEntries(kept));
+	}, []);
 	const typed = (i, k, text) => change(list.map((line, n) => n === i ? k ? [line[0], text] : [text, line[1]] : line));
 	const addSecret = () => {
 		let n = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Form fields that expose an app or a pod through Marathon-LB on the public agents. */
 import { html } from '../lib.js';
-import { useLive } from '../live.js';
+import { useLive, cluster } from '../live.js';
 import { mayNotDo } from '../access.js';
 import { edgeGroups, exposed, balanced } from '../endpoints.js';
 import { put } from '../form.js';
@@ -23,6 +23,9 @@ export function spliceLabels(spec, at, removed, added = 0) {
 /* What the cluster still needs before the service can be reached from outside. */
 function Needs() {
 	const { nodes } = useLive('apps', 'nodes');
+	if (cluster.edge)
+		return html`<p class="hint">Give it a host name that leads to your servers. Its
+			${' '}certificate for HTTPS follows by itself.</p>`;
 	if (mayNotDo('see nodes'))
 		return html`<p class="hint">This needs a public agent with the load balancer
 			${' '}Marathon-LB. You have no permission to see nodes, so ask an
@@ -42,6 +45,6 @@ export function Exposure({ spec, set, children }) {
 		[...others, ...(e.target.checked ? ['external'] : [])].join()));
 	return html`
 		<label class="check"><input type="checkbox" checked=${on} onChange=${toggle} />
-			Expose publicly through the public agents</label>
+			${cluster.edge ? 'Expose publicly' : 'Expose publicly through the public agents'}</label>
 		${on && html`${children}<${Needs} />`}`;
 }

@@ -12,6 +12,7 @@ import { taskColumns, addressColumn } from './tasks.js';
 import { LastLines, Remedy, Smallest, Away, Mend } from '../reasons.js';
 import { endpoints, usesPort, exposed, balanced } from '../endpoints.js';
 import { Deployment } from './deployments.js';
+import { Overview } from './overview.js';
 import { coloured } from '../code.js';
 import { Diff, asText, summary } from '../diff.js';
 
@@ -117,6 +118,8 @@ function Configuration({ spec, id }) {
 		<pre class="card pad code" tabindex="0" aria-label="Definition">${coloured(text)}</pre>`;
 }
 
+const overviewOf = (a, spec) => ({ id: a.id, image: spec.container?.docker?.image, since: spec.versionInfo?.lastConfigChangeAt || a.version,
+	hasVolumes: (spec.container?.volumes || spec.volumes || []).length > 0 });
 const howMany = a => a.tasksRunning > a.instances ? `${count(a.tasksRunning, 'instance')}, ${a.tasksRunning - a.instances} of them to be stopped` : `${answering(a)} of ${count(a.instances, 'instance')}`;
 
 export default function Service({ id, tab = 'tasks', item }) {
@@ -138,7 +141,7 @@ export default function Service({ id, tab = 'tasks', item }) {
 			${why && !away && html`<div class="problem">${old > 0 && `The new version fails; ${count(old, 'old instance is', 'old instances are')} still serving. `}${why} <${Mend} id=${id} text=${why} />${failed && html`<${LastLines} key=${failed.id} t=${failed} lines=${4} />`}</div>`}
 			${running.map(d => html`<${Deployment} key=${d.id} d=${d} only=${id} brief=${!!why || away} />`)}
 			<${Tabs} label="Parts of ${id}" tabs=${[['Instances', to('tasks'), tab === 'tasks'], ['Logs', to('log'), tab === 'log'], ['Explain', to('explain'), tab === 'explain'], ['Configuration', to('configuration'), tab === 'configuration'], ['Versions', to('versions'), tab === 'versions']]} />
-			${tab === 'tasks' && html`${state.value && html`<${Endpoints} spec=${state.value.spec} />`}<${Instances} a=${a} spec=${state.value?.spec} />`}
+			${tab === 'tasks' && html`${state.value && html`<${Overview} ...${overviewOf(a, state.value.spec)} /><${Endpoints} spec=${state.value.spec} />`}<${Instances} a=${a} spec=${state.value?.spec} />`}
 			${tab === 'log' && html`<${Later} load=${allLogs} key=${id} id=${id} />`}
 			${tab === 'explain' && html`<${Explain} id=${id} />`}
 			${tab === 'configuration' && html`<${Loaded} from=${state}>${({ spec }) => html`<${Configuration} spec=${spec} id=${id} />`}<//>`}

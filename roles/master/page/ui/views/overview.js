@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a service's first page says beside its instances: version, real use and volumes. */
+import { html, ago, amount, bytes, count, when } from '../lib.js';
+import { get } from '../api.js';
+import { rows, useLive } from '../live.js';
+import { Facts } from '../parts.js';
+import { ofAgent, useHistory } from '../graph.js';
+
+/** @typedef {{name: string, node: string, users?: string[], used_bytes: number, backup_us: number}} Volume */
+
+const MEASURED_MAX = 5; /* instances; each is one request */
+
+/**
+ * The newest sample of a task: seconds, CPUs and bytes. None while it is not measured.
+ * @param {{agent: string, sandbox: string}} task
+ * @returns {Promise<number[][]>}
+ */
+async function lastSample({ agent, sandbox }) {
+	const container = 'containers/' + encodeURIComponent(sandbox.split('/')[4]);
+	const history = await ofAgent(agent, container, '5mins').catch(() => null);
+	return history?.samples.slice(-1) ?? [];
+}
+
+/** @param {{agent: string, sandbox: string}[]} tasks */
+async function useOf(tasks) {
+	const samples = (await Promise.all(tasks.map(lastSample))).flat();
+	/** @param {number} i */
+	const mean = (i) => samples.reduce((sum, sample) => sum + sample[i], 0) / samples.length;
+	const of = samples.length > 1 ? `, the mean of ${count(samples.length, 'task')}` : '';
+	return samples.length > 0 && `${amount(mean(1))} CPUs and ${bytes(mean(2))}${of}`;
+}
+
+/** @param {string} id */
+async function volumesOf(id) {
+	/** @type {{volumes?: Volume[]}} */
+	const { volumes = [] } = await get('/dcos/v1/volumes');
+	const own = volumes.filter((v) => v.users?.includes(id));
+	return own.length > 0 && own.map((v) => {
+		const backup = v.backup_us ? `backed up ${ago(v.backup_us / 1000)} ago` : 'never backed up';
+		return html`<div>${v.name} on ${v.node}: ${bytes(v.used_bytes || 0)}, ${backup}</div>`;
+	});
+}
+
+/** @param {{id: string, image?: string, since: string, hasVolumes: boolean}} props */
+export function Overview({ id, image, since, hasVolumes }) {
+	useLive('tasks');
+	const running = [...rows.tasks.values()].filter((t) => t.app === id && t.sandbox && !t.ended);
+	const measured = running.slice(0, MEASURED_MAX);
+	const use = useHistory(() => useOf(measured), measured.map((t) => t.id).join());
+	const volumes = useHistory(() => hasVolumes && volumesOf(id), id + since);
+	const facts = [
+		['Image', image && html`<code>${image}</code>`],
+		['Last changed', since && when(since)],
+		['In use', use],
+		['Data', volumes],
+	];
+	return html`<section class="card pad"><${Facts} facts=${facts} /></section>`;
+}
