@@ -13,6 +13,8 @@
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/terminal/amounts.h"
 
+#define RELISTS_MAX 10
+
 struct saving {
 	struct volume_job *job;
 	struct shelf shelf;
@@ -20,6 +22,7 @@ struct saving {
 	volume_Backup backup;
 	struct volume_list saved;
 	pb_size_t lacking_cap;
+	int relisted;
 	bool written, off_site;
 };
 
@@ -117,7 +120,8 @@ static void save_group(struct saving *s, const volume_Volume *first, struct map 
 			(void)select_add(j->arena, &volumes, v);
 	int rc = save_together(s, &volumes);
 	leader_unlock(j);
-	bool moved = rc == E_CONFLICT && leader_list(j) == 0; /* or removed, since the last list */
+	/* They were moved or removed since the last list. */
+	bool moved = rc == E_CONFLICT && s->relisted++ < RELISTS_MAX && leader_list(j) == 0;
 	volume_each(&volumes, v) {
 		if (moved)
 			(void)map_remove_c(tried, v->id);
