@@ -11,7 +11,7 @@
 #include "roles/runtime/container/freezer.h"
 
 /* In agent->copiers until both its process and its socket have ended. */
-struct copier {
+struct copier_child {
 	struct agent *agent;
 	struct arena arena;
 	const volume_Ask *work;
@@ -23,7 +23,7 @@ struct copier {
 	struct map frozen;     /* the cgroups that it may have frozen */
 };
 
-static void copier_step(struct copier *k)
+static void copier_step(struct copier_child *k)
 {
 	struct agent *a = k->agent;
 	struct volume_files f = { .agent = a, .arena = &k->arena };
@@ -52,7 +52,7 @@ static void copier_step(struct copier *k)
 
 static void copier_on_exit(struct child *c, int wait_status)
 {
-	struct copier *k = container_of(c, struct copier, child);
+	struct copier_child *k = container_of(c, struct copier_child, child);
 	k->exited = true;
 	k->wait_status = wait_status;
 	copier_step(k);
@@ -60,12 +60,12 @@ static void copier_on_exit(struct child *c, int wait_status)
 
 static void copier_on_closed(struct stream *s, const struct err *e UNUSED)
 {
-	struct copier *k = stream_arg(s);
+	struct copier_child *k = stream_arg(s);
 	stream_free(MOVE(k->stream));
 	copier_step(k);
 }
 
-static bool is_user(const struct copier *k, const struct container *c)
+static bool is_user(const struct copier_child *k, const struct container *c)
 {
 	for (size_t i = 0; !c->terminal && i < k->work->sources_count; i++)
 		if (volume_is_used_by(k->work->sources[i], c->info))
@@ -74,7 +74,7 @@ static bool is_user(const struct copier *k, const struct container *c)
 }
 
 /* The leader starts no new user meanwhile, but one that is on its way may have no cgroup yet. */
-static int find_users(struct copier *k, struct arena *arena, volume_Ask *ask, struct err *e)
+static int find_users(struct copier_child *k, struct arena *arena, volume_Ask *ask, struct err *e)
 {
 	ask->cgroups = arena_array(arena, char *, map_count(&k->agent->by_container) + 1);
 	map_each(&k->agent->by_container, row) {
@@ -98,7 +98,7 @@ static int find_users(struct copier *k, struct arena *arena, volume_Ask *ask, st
 
 static void copier_on_data(struct stream *s)
 {
-	struct copier *k = stream_arg(s);
+	struct copier_child *k = stream_arg(s);
 	struct str rest = buf_view(stream_in(s)), frame;
 	if (!channel_frame_cut(&rest, &frame))
 		return;
@@ -108,7 +108,8 @@ static void copier_on_data(struct stream *s)
 	buf_drop(stream_in(s), stream_in(s)->len);
 }
 
-static int pass_on(struct copier *k, const volume_Ask *ask, struct rpc_req *req, struct err *e)
+static int pass_on(struct copier_child *k, const volume_Ask *ask, struct rpc_req *req,
+		   struct err *e)
 {
 	if (channel_frame_put(stream_out(k->stream), volume_Ask_fields, ask, e) != 0)
 		return e->code;
@@ -119,7 +120,7 @@ static int pass_on(struct copier *k, const volume_Ask *ask, struct rpc_req *req,
 
 int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, struct err *e)
 {
-	struct copier *k = ask->session ? map_find_c(&a->copiers, ask->session) : NULL;
+	struct copier_child *k = ask->session ? map_find_c(&a->copiers, ask->session) : NULL;
 	if (!k || !k->stream || k->req)
 		return err_set(e, E_CLOSED,
 			       "the process that copies the files has ended; try again");
@@ -155,7 +156,7 @@ static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err 
 }
 
 /* It does not die with the agent: it must thaw the tasks first, and ends at its next answer. */
-static int start_process(struct copier *k, struct err *e)
+static int start_process(struct copier_child *k, struct err *e)
 {
 	static const struct stream_events events = { .data = copier_on_data,
 						     .closed = copier_on_closed };
@@ -188,8 +189,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 			       LIMIT_VOLUME_COPIERS);
 	if (find_paths(f, ask, e) != 0)
 		return e->code;
-	struct copier *k = xcalloc(1, sizeof(*k));
-	*k = (struct copier){ .agent = a, .arena = ARENA_INIT };
+	struct copier_child *k = xcalloc(1, sizeof(*k));
+	*k = (struct copier_child){ .agent = a, .arena = ARENA_INIT };
 	k->work = PB_DUP(&k->arena, volume_Ask, ask, e);
 	if (!k->work || start_process(k, e) != 0) {
 		arena_fini(&k->arena);
@@ -203,7 +204,7 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 void copiers_close(struct agent *a, const char *job)
 {
 	map_each(&a->copiers, row) {
-		struct copier *k = row->value;
+		struct copier_child *k = row->value;
 		if (!k->exited && (!job || cstr_eq(job, k->work->job)))
 			(void)kill(-k->child.pid, SIGKILL);
 	}

@@ -373,7 +373,7 @@ static int build_spec(struct container *c, struct err *e)
 	if (rc == 0)
 		rc = runtime_build(&a->runtime, arena, c->info, image, &run, &tenancy, s, e);
 	if (rc == 0 && info && info->type == mesos_v1_ContainerInfo_Type_DOCKER)
-		rc = volumes_make_missing(s, e);
+		rc = volumes_make_missing(c, s, e);
 	if (rc == 0)
 		rc = log_rules_build(arena, a->config.log_bytes, a->config.log_files, s, e);
 	if (rc == 0)

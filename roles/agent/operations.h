@@ -56,7 +56,7 @@ void volumes_sweep(struct agent *a);                  /* at startup: resumes int
  * Creates missing host directories of the task's mounts, like Docker's -v. Mesos containers fail on
  * them instead.
  */
-int volumes_make_missing(const dcos_ContainerSpec *s, struct err *e);
+int volumes_make_missing(struct container *c, const dcos_ContainerSpec *s, struct err *e);
 /* Whether a relative path is `place` or below it. *out_rest: the remainder, or ".". Pure. */
 bool volumes_leads_to(const char *path, const char *place, struct str *out_rest);
 /*

@@ -44,10 +44,19 @@ static int install(const struct volume_files *f, const volume_Ask *ask, struct e
 	if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0 ||
 	    check_unused(f->agent, ask->sources, ask->sources_count, e) != 0)
 		return e->code;
-	for (size_t i = 0; i < ask->dirs_count; i++)
-		if (volume_files_install(f, ask->sources[i], ask->dirs[i], e) != 0)
-			return e->code;
+	return volume_files_install(f, ask, e);
+}
+
+static int expect(const struct volume_files *f, const char *dir, struct err *e UNUSED)
+{
+	(void)map_put_c(&f->agent->expected_volumes, dir, f->agent);
 	return 0;
+}
+
+static int give_up(const struct volume_files *f, const char *dir, struct err *e)
+{
+	(void)map_remove_c(&f->agent->expected_volumes, dir);
+	return volume_files_trash(f, dir, e);
 }
 
 static int change(const struct volume_files *f, const volume_Ask *ask, struct err *e)
@@ -57,10 +66,12 @@ static int change(const struct volume_files *f, const volume_Ask *ask, struct er
 		return 0;
 	case volume_Ask_Verb_CREATE:
 		return for_each(f, ask->dirs, ask->dirs_count, volume_files_create, e);
+	case volume_Ask_Verb_EXPECT:
+		return for_each(f, ask->dirs, ask->dirs_count, expect, e);
 	case volume_Ask_Verb_TRASH:
 		if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0)
 			return e->code;
-		return for_each(f, ask->dirs, ask->dirs_count, volume_files_trash, e);
+		return for_each(f, ask->dirs, ask->dirs_count, give_up, e);
 	case volume_Ask_Verb_PURGE:
 		return for_each(f, ask->sources, ask->sources_count, volume_files_purge, e);
 	case volume_Ask_Verb_INSTALL:

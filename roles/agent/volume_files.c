@@ -246,23 +246,41 @@ int volume_files_purge(const struct volume_files *f, const char *source, struct 
 	return 0;
 }
 
-int volume_files_install(const struct volume_files *f, const char *source, const char *dir,
+static int check_install(const struct volume_files *f, const volume_Ask *ask, size_t index,
 			 struct err *e)
 {
-	char *from = volume_files_path(f, source), *to = volume_files_path(f, dir);
+	const char *source = ask->sources[index], *dir = ask->dirs[index];
+	const char *from = volume_files_path(f, source);
 	if (access(from, F_OK) != 0)
 		return err_sys(e, "find '%s'", from);
-	if (cstr_starts(dir, VOLUME_DIR_ROLES) && !volume_files_resource(f, dir))
+	if (cstr_starts(dir, VOLUME_DIR_ROLES) && !ask->reserve_later &&
+	    !volume_files_resource(f, dir))
 		return err_set(e, E_CONFLICT,
 			       "no disk space is reserved for the volume; try again");
-	if (strcmp(from, to) == 0)
-		return 0;
 	if (strcmp(top_of(f, source), top_of(f, dir)) != 0)
 		return err_set(e, E_UNSUPPORTED, "'%s' is on another disk; export and import it",
 			       from);
-	if (volume_files_trash(f, dir, e) != 0 || move_durably(f, from, to, e) != 0)
-		return e->code;
-	return cstr_starts(source, VOLUME_DIR_TRASH) ? volume_files_purge(f, source, e) : 0;
+	return 0;
+}
+
+int volume_files_install(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	char **sources = ask->sources, **dirs = ask->dirs;
+	for (size_t i = 0; i < ask->dirs_count; i++)
+		if (check_install(f, ask, i, e) != 0)
+			return e->code;
+	for (size_t i = 0; i < ask->dirs_count; i++)
+		if (!cstr_eq(sources[i], dirs[i]) && volume_files_trash(f, dirs[i], e) != 0)
+			return e->code;
+	for (size_t i = 0; i < ask->dirs_count; i++) {
+		if (!cstr_eq(sources[i], dirs[i]) &&
+		    move_durably(f, volume_files_path(f, sources[i]), volume_files_path(f, dirs[i]),
+				 e) != 0)
+			return e->code;
+		if (cstr_starts(sources[i], VOLUME_DIR_TRASH)) /* its slot is empty now */
+			(void)volume_files_purge(f, sources[i], &(struct err){ 0 });
+	}
+	return 0;
 }
 
 void volume_files_sweep(const struct volume_files *f)

@@ -35,9 +35,11 @@ void volume_files_list(const struct volume_files *f, volume_Report *out);
 int volume_files_create(const struct volume_files *f, const char *dir, struct err *e);
 /* An empty or missing directory leaves nothing in the trash. */
 int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e);
-/* Puts `source` in the place of `dir`, whose files go to the trash. */
-int volume_files_install(const struct volume_files *f, const char *source, const char *dir,
-			 struct err *e);
+/*
+ * Puts each source in the place of its dir, whose files go to the trash. All old ones go first: after
+ * a crash some may be missing, but no task finds a mix of old and new.
+ */
+int volume_files_install(const struct volume_files *f, const volume_Ask *ask, struct err *e);
 /* Deletes "trash/ID" or "incoming/SESSION" in the background. */
 int volume_files_purge(const struct volume_files *f, const char *source, struct err *e);
 /* At startup: deletes the stages of an earlier process. */

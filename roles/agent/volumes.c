@@ -283,9 +283,13 @@ int volumes_find_named(struct container *c, const dcos_ContainerSpec *s, const c
 	return st.st_uid == 0 ? give_to_user(c, out->source, e) : 0;
 }
 
-int volumes_make_missing(const dcos_ContainerSpec *s, struct err *e)
+int volumes_make_missing(struct container *c, const dcos_ContainerSpec *s, struct err *e)
 {
+	struct volume_files files = { .agent = c->agent, .arena = &c->spec_arena };
 	int rc = 0;
+	map_each(&c->agent->expected_volumes, row)
+		if (rc == 0 && volume_is_used_by(row->key, c->info))
+			rc = check_present(volume_files_path(&files, row->key), e);
 	for (size_t i = 0; i < s->mounts_count && rc == 0; i++) {
 		const dcos_ContainerMount *m = &s->mounts[i];
 		if (m->source && !m->within && m->layers_count == 0 && access(m->source, F_OK) != 0 && errno == ENOENT)

@@ -388,13 +388,19 @@ static void print_done(const struct settings *s, enum machine_kind k, double sec
  * List the persistent volumes that --purge deletes, one path per line. Volumes on separate disks
  * are kept.
  */
-static void list_volumes(struct buf *out)
+static void list_matches(struct buf *out, const char *pattern)
 {
 	glob_t found = { 0 };
-	if (glob(WORK_DIR "/volumes/roles/*/*", 0, NULL, &found) == 0)
+	if (glob(pattern, 0, NULL, &found) == 0)
 		for (size_t i = 0; i < found.gl_pathc; i++)
 			buf_printf(out, "  %s\n", found.gl_pathv[i]);
 	globfree(&found);
+}
+
+static void list_volumes(struct buf *out)
+{
+	list_matches(out, WORK_DIR "/volumes/roles/*/*");
+	list_matches(out, WORK_DIR "/volumes/cluster/*");
 }
 
 static int other_kind(enum machine_kind now, struct err *e)
@@ -692,6 +698,8 @@ static int uninstall(const struct uninstall_config *c, struct err *e)
 		return e->code;
 	if (c->purge)
 		list_volumes(&volumes);
+	if (c->purge)
+		list_matches(&volumes, WORK_DIR "/volumes/named/*");
 	if (c->purge && access(UP_DIR, F_OK) == 0)
 		buf_puts(&volumes, "  " UP_DIR " (the cluster of `dcos-node up`)\n");
 	if (volumes.len > 0 && !c->yes && isatty(STDIN_FILENO) && !confirmed(&volumes))

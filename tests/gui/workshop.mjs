@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The workshop (tests/e2e/apps/workshop.sh) on the web page: once with the mouse, once with the keyboard alone. */
 import { execFileSync } from 'node:child_process';
-import { journey, finish, show, tabTo, wait, dcos, node, base } from './journey.mjs';
+import { journey, finish, show, accessible, tabTo, wait, dcos, node, base } from './journey.mjs';
 
 const mouse = page => ({
 	press: name => page.getByRole('button', { name, exact: true }).or(page.getByRole('link', { name, exact: true })).first().click(),
@@ -226,6 +226,27 @@ journey('an edit that exposes a service installs Marathon-LB; a restart pulls it
 	await wait('it pulls', () => JSON.parse(dcos('marathon', 'app', 'show', 'late')).container.docker.forcePullImage === true);
 	dcos('marathon', 'app', 'remove', '--force', 'late');
 	dcos('package', 'uninstall', '--yes', 'marathon-lb');
+});
+
+journey('a named volume is moved, removed and taken from the trash', async page => {
+	execFileSync('sh', ['-c', 'tar -c README.md | dcos volume import /shop/uploads']);
+	const live = () => JSON.parse(dcos('volume', 'show', '--json', '/shop/uploads')).find(v => v.state === 'READY');
+	const act = async (table, name) => {
+		await page.getByRole('table', { name: table }).getByRole('button', { name: 'Actions for /shop/uploads' }).first().click();
+		await page.getByRole('menuitem', { name: name + '…', exact: true }).click();
+		await page.getByRole('button', { name, exact: true }).click();
+		await page.locator('dialog').waitFor({ state: 'hidden' });
+	};
+	const before = live().node;
+	await show(page, 'volumes');
+	await act('Volumes', 'Move');
+	await wait('it has moved', () => live().node !== before);
+	await accessible(page, 'volumes');
+	await act('Volumes', 'Remove');
+	await wait('it is removed', () => !live());
+	await act('Trash', 'Restore');
+	await wait('it is back', live);
+	dcos('volume', 'remove', '/shop/uploads');
 });
 
 /* The last one: that node is gone for good. */

@@ -4,6 +4,7 @@
  * if its inode and ctime, which no program can set, are the same and were "settled" then:
  *
  *   - The ctime was some seconds old, so a later write gives another one even with a coarse clock.
+ *   - It was minutes old, or two passes read the same: a write sets it first, and may then stall.
  *   - Its pages were written back first, so the next write through a mapping updates the ctime.
  *   - The file system is one that is known to behave like that.
  */
@@ -19,6 +20,7 @@
 #include "net/tls/tls.h"
 
 #define SETTLE_S 3
+#define STALL_S  300
 
 struct block_sum {
 	int64_t offset;
@@ -28,6 +30,7 @@ struct block_sum {
 struct scanned_file {
 	uint64_t inode;
 	struct timespec ctime;
+	int64_t size;
 	struct block_sum *blocks; /* owned; those that are not all zeros, in order */
 	uint32_t block_count;
 	unsigned pass; /* the last one that saw it */
@@ -143,24 +146,39 @@ static bool settle(const struct walk_entry *entry)
 	       sync_file_range(entry->fd, 0, 0, all) == 0;
 }
 
+static bool looks_same(const struct scanned_file *a, const struct scanned_file *b)
+{
+	return a->size == b->size && memcmp(&a->ctime, &b->ctime, sizeof(a->ctime)) == 0;
+}
+
+static bool reads_same(const struct scanned_file *a, const struct scanned_file *b)
+{
+	return looks_same(a, b) && a->block_count == b->block_count &&
+	       (a->block_count == 0 ||
+		memcmp(a->blocks, b->blocks, a->block_count * sizeof(*a->blocks)) == 0);
+}
+
 static int send_entry(struct scan_pass *p, struct walk_entry *entry, struct scanned_file *f,
 		      struct err *e)
 {
 	volume_Record *r = &entry->record;
 	struct scanned_file now = { .inode = entry->st.st_ino,
 				    .ctime = entry->st.st_ctim,
+				    .size = entry->st.st_size,
 				    .has_data = S_ISREG(r->mode) && !r->hardlink };
 	r->patch = now.has_data && f->has_data && now.inode == f->inode;
-	if (r->patch && f->settled && memcmp(&now.ctime, &f->ctime, sizeof(now.ctime)) == 0)
+	if (r->patch && f->settled && looks_same(&now, f))
 		return 0;
 	if (!r->patch)
 		f->block_count = 0;
 	now.settled = now.has_data && p->may_settle && settle(entry);
+	bool is_old = now.ctime.tv_sec + STALL_S <= time_unix_us() / SEC;
 	int rc = emit(p->scan, r, e);
 	if (rc == 0 && now.has_data)
 		rc = send_data(p, entry, f, &now, e);
 	if (rc == 0)
 		rc = send_holes(p, r->size, f, &now, e);
+	now.settled &= is_old || reads_same(&now, f);
 	free(f->blocks);
 	*f = now;
 	return rc;

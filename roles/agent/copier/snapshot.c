@@ -5,6 +5,7 @@
  * that copies the changes, so they wait neither for the network nor for the backup's store.
  */
 #include <signal.h>
+#include <sys/wait.h>
 
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/scan.h"
@@ -50,6 +51,26 @@ static int copy_all(struct volume_snapshot *s, bool last, struct err *e)
 	return 0;
 }
 
+/* Starts a process that thaws the tasks once *out_fd is closed, however this one ends. */
+static pid_t start_thawer(const struct cgroup_host *host, const volume_Ask *ask, int *out_fd)
+{
+	int ends[2];
+	char nothing;
+	if (pipe(ends) != 0)
+		return -1;
+	pid_t pid = fork();
+	if (pid != 0) {
+		(void)close(ends[0]);
+		*out_fd = ends[1];
+		return pid;
+	}
+	(void)close(ends[1]);
+	ssize_t got = read(ends[0], &nothing, 1);
+	for (size_t i = 0; i < ask->cgroups_count; i++)
+		freezer_thaw(host, ask->cgroups[i]);
+	_exit(got != 0);
+}
+
 static int copy_frozen(struct volume_snapshot *s, const volume_Ask *ask, struct err *e)
 {
 	struct cgroup_host host;
@@ -57,15 +78,18 @@ static int copy_frozen(struct volume_snapshot *s, const volume_Ask *ask, struct 
 		return copy_all(s, true, e);
 	if (cgroup_detect("/proc/self/mountinfo", &host, e) != 0)
 		return e->code;
-	int rc = 0;
+	int rc = 0, alive = -1;
 	(void)signal(SIGTERM, SIG_IGN); /* when the agent is stopped, nobody else would thaw them */
+	pid_t thawer = start_thawer(&host, ask, &alive);
+	if (thawer < 0)
+		return err_sys(e, "start a process");
 	(void)alarm(COPIER_FREEZE_MAX_S);
 	for (size_t i = 0; rc == 0 && i < ask->cgroups_count; i++)
 		rc = freezer_freeze(&host, ask->cgroups[i], e);
 	if (rc == 0)
 		rc = copy_all(s, true, e);
-	for (size_t i = 0; i < ask->cgroups_count; i++)
-		freezer_thaw(&host, ask->cgroups[i]);
+	(void)close(alive);
+	(void)waitpid(thawer, NULL, 0);
 	(void)alarm(0);
 	return rc;
 }

@@ -148,6 +148,8 @@ static volume_Record record_of(struct arena *a, struct archive_entry *in, bool o
 		.hardlink = (char *)archive_entry_hardlink(in),
 		.attributes = arena_array(a, volume_Attribute, archive_entry_xattr_reset(in) + 1),
 	};
+	if (!own && !S_ISDIR(r.mode))
+		r.mode &= ~(uint32_t)(S_ISUID | S_ISGID);
 	while (archive_entry_xattr_next(in, &name, &value, &len) == ARCHIVE_OK)
 		if (own || cstr_starts(name, "user.") || cstr_starts(name, "system.posix_acl_"))
 			r.attributes[r.attributes_count++] =
@@ -188,7 +190,12 @@ static int unpack_entries(struct tar_stream *t, struct tree_writer *w, bool own,
 		if (tree_writer_apply(w, &r, e) != 0 || (w->file >= 0 && unpack_data(t, w, e) != 0))
 			return e->code;
 	}
-	return status == ARCHIVE_EOF ? tree_writer_finish(w, e) : tar_failed(t, e);
+	if (status != ARCHIVE_EOF)
+		return tar_failed(t, e);
+	/* libarchive also reports the end if the input stops between two entries. */
+	if (archive_filter_bytes(t->archive, 0) == archive_read_header_position(t->archive))
+		return err_set(e, E_MALFORMED, "the archive is cut short; create it again");
+	return tree_writer_finish(w, e);
 }
 
 int tar_unpack(struct tree_writer *w, bool own, tar_read_fn *fn, void *arg, struct err *e)

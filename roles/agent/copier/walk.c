@@ -14,7 +14,7 @@
 
 #define ATTRIBUTE_BYTES (64 * KIB) /* the kernel's limit of a value, and of a list of names */
 
-struct tree_walk {
+struct volume_walk {
 	walk_fn *fn;
 	void *arg;
 	struct map linked;  /* device and inode of a file with several names -> its first path */
@@ -55,7 +55,7 @@ int walk_attributes(struct arena *a, int fd, volume_Record *out, struct err *e)
 	return 0;
 }
 
-static char *earlier_name(struct tree_walk *w, const struct stat *st, const char *path)
+static char *earlier_name(struct volume_walk *w, const struct stat *st, const char *path)
 {
 	const uint64_t file[] = { st->st_dev, st->st_ino };
 	struct str key = str_n((const char *)file, sizeof(file));
@@ -67,7 +67,7 @@ static char *earlier_name(struct tree_walk *w, const struct stat *st, const char
 	return first;
 }
 
-static volume_Record record_of(struct tree_walk *w, const struct stat *st, char *path)
+static volume_Record record_of(struct volume_walk *w, const struct stat *st, char *path)
 {
 	return (volume_Record){
 		.path = path,
@@ -122,7 +122,7 @@ static int read_names(struct arena *a, const struct walk_entry *dir, char ***nam
 	return rc;
 }
 
-static int visit(struct tree_walk *w, int handle, char *path, int depth, struct err *e)
+static int visit(struct volume_walk *w, int handle, char *path, int depth, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct walk_entry entry = { .fd = -1 };
@@ -157,7 +157,7 @@ static int visit(struct tree_walk *w, int handle, char *path, int depth, struct 
 
 int walk_tree(const char *root, walk_fn *fn, void *arg, struct err *e)
 {
-	struct tree_walk w = { .fn = fn, .arg = arg, .arena = ARENA_INIT };
+	struct volume_walk w = { .fn = fn, .arg = arg, .arena = ARENA_INIT };
 	AUTO_FD int handle = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	int rc = handle < 0 ? err_sys(e, "open '%s'", root) : visit(&w, handle, ".", 0, e);
 	map_fini(&w.linked);

@@ -134,6 +134,24 @@ static int cmd_verify(struct cli *c, struct err *e)
 	return run(c, o, NULL, e);
 }
 
+static int print_lost(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *v;
+	size_t i, n;
+	if (cli_volumes_get(c, NULL, &a, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(json_at(answer_json(&a), "volumes"), i, n, v) {
+		const char *name = json_str(v, "name", ""), *node = json_str(v, "node", "");
+		if (cstr_eq(json_str(v, "state", NULL), "MISSING"))
+			printf("%s is missing on %s.\n", name, node);
+		else if (cstr_eq(json_str(v, "state", NULL), "UNREACHABLE"))
+			printf("%s is on %s, which does not answer but may still be running.\n",
+			       name, node);
+	}
+	return 0;
+}
+
 static int cmd_restore(struct cli *c, struct err *e)
 {
 	volume_Operation o = { .type = volume_Operation_Type_BACKUP_RESTORE,
@@ -142,6 +160,8 @@ static int cmd_restore(struct cli *c, struct err *e)
 			       .node = c->flags.node,
 			       .backup = c->flags.backup };
 	const char *what = o.volume ? o.volume : "every volume that is unreachable or missing";
+	if (!o.volume && print_lost(c, e) != 0)
+		return e->code;
 	if (cli_volumes_confirm(
 		    c, e, "Restore %s from a backup? Its apps will not see what was written since.",
 		    o.to ? o.to : what) != 0)
@@ -198,7 +218,7 @@ static int cmd_schedule(struct cli *c, struct err *e)
 }
 
 /* clang-format off */
-#define FLAG_STORE      { "store",           FLAG_STRING, FLAG_AT(backup_store),    NULL, 0, 0, NULL, "[NODE:]DIRECTORY of the backups (default: the schedule's)" }
+#define FLAG_STORE      { "store",           FLAG_STRING, FLAG_AT(backup_store),    NULL, 0, 0, NULL, "[NODE:]DIRECTORY of backups (default: as scheduled)" }
 #define FLAG_PASSPHRASE { "passphrase-file", FLAG_STRING, FLAG_AT(passphrase_file), NULL, 0, 0, NULL, "file whose first line encrypts the cluster's keys" }
 static const struct flag create_flags[] = { FLAG_STORE, FLAG_PASSPHRASE, FLAG_END };
 static const struct flag list_flags[] = { FLAG_STORE, FLAG_JSON, FLAG_END };

@@ -24,6 +24,9 @@ static bool instance_uses(const struct instance *i, const volume_Volume *v)
 		return false;
 	if (v->kind == volume_Volume_Kind_APP)
 		return i->reservation && str_ends(str_of(v->dir), str_of(i->reservation));
+	for (size_t n = 0; i->app->spec && n < i->app->spec->mounts.count; n++)
+		if (cstr_eq(i->app->spec->mounts.rows[n].name, v->name))
+			return true;
 	return is_listed_user(v, i->app->id);
 }
 
@@ -59,8 +62,9 @@ void marathon_volumes_settle(struct marathon *ma)
 {
 	map_each(&ma->apps, row) {
 		const struct app *app = row->value;
-		if (app->spec && mounts_have_docker(&app->spec->mounts) && app->instance_count > 0)
-			volume_index_settle(ma->master->volumes, &app->spec->mounts,
+		if (app->spec && mounts_have_docker(&app->spec->mounts) &&
+		    app->instance_count == 1 && !app->instances[0]->killing)
+			volume_index_follow(ma->master->volumes, &app->spec->mounts,
 					    app->instances[0]->agent_id);
 	}
 }

@@ -67,7 +67,7 @@ int mesos_volumes_operate(struct mesos *ms, const char *agent_id,
 }
 
 const char *mesos_volumes_user(struct mesos *ms, const char *agent_id, const char *dir,
-			       bool starting)
+			       bool starting, const char *except_framework)
 {
 	const struct agent *a = agents_find(ms->model, agent_id);
 	if (!a)
@@ -78,7 +78,8 @@ const char *mesos_volumes_user(struct mesos *ms, const char *agent_id, const cha
 			      t->state == mesos_v1_TaskState_TASK_STARTING;
 		AUTO_ARENA struct arena arena = ARENA_INIT;
 		mesos_v1_TaskInfo info;
-		if (task_state_terminal(t->state) || (starting && !starts))
+		if (task_state_terminal(t->state) || (starting && !starts) ||
+		    cstr_eq(t->framework->id, except_framework))
 			continue;
 		blob_unpack(&t->info, &arena, mesos_v1_TaskInfo_fields, &info);
 		if (volume_is_used_by(dir, &info))

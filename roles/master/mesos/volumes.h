@@ -15,6 +15,9 @@ mesos_v1_Resource *mesos_volumes_resources(struct mesos *ms, const char *agent_i
 /* Applies an operation for Marathon, without an offer. The agent follows. */
 int mesos_volumes_operate(struct mesos *ms, const char *agent_id,
 			  const mesos_v1_Offer_Operation *op, struct err *e);
-/* A task that has the volume or is on its way there, or NULL. starting: only one of the latter. */
+/*
+ * A task that has the volume or is on its way there, or NULL. starting: only one of the latter.
+ * except_framework may be NULL.
+ */
 const char *mesos_volumes_user(struct mesos *ms, const char *agent_id, const char *dir,
-			       bool starting);
+			       bool starting, const char *except_framework);

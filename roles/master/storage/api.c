@@ -79,9 +79,11 @@ static void get_backups(struct http_req *r)
 static bool permits_word(struct http_req *r, const char *word, enum may may)
 {
 	struct volume_list all = inventory_list(r->arg, &r->arena);
-	struct volume_list meant = select_matching(&r->arena, &all, word, NULL);
 	bool is_id = false;
-	volume_each(&meant, v) {
+	volume_each(&all, v) {
+		struct volume_list alone = { .rows = v, .count = 1 }; /* no better match hides it */
+		if (select_matching(&r->arena, &alone, word, NULL).count == 0)
+			continue;
 		is_id |= strcmp(v->id, word) == 0;
 		if (!access_permits(door_of(r), r, rid_of(r, v->name), may))
 			return false;

@@ -8,7 +8,8 @@
 #include "roles/master/storage/storage_int.h"
 #include "store/features.h"
 
-#define LATER 1 /* result of a verb that answers by itself */
+#define ASK_US (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
+#define LATER  1           /* result of a verb that answers by itself */
 #define call_each(op, v)                                                                           \
 	for (const volume_Volume *v = (op)->call.volumes;                                          \
 	     v < (op)->call.volumes + (op)->call.volumes_count; v++)
@@ -103,7 +104,8 @@ static int ask_agent(struct storage_op *op, const char *agent_id, volume_Ask *as
 		return e->code;
 	(void)map_put_c(&op->agents, agent_id, op);
 	op->asked = agent;
-	rpc_call_start(agent, &op->ask, dcos_Method_VOLUME_ASK, buf_view(&bytes), 0, call_on_piece);
+	rpc_call_start(agent, &op->ask, dcos_Method_VOLUME_ASK, buf_view(&bytes), ASK_US,
+		       call_on_piece);
 	return LATER;
 }
 
@@ -131,6 +133,10 @@ static int call_lock(struct storage_op *op, volume_Answer *out UNUSED, struct er
 {
 	call_each(op, v) {
 		const struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
+		if (mesos_volumes_peer(op->storage->master->mesos, v->agent_id) &&
+		    !volume_index_report(&op->storage->index, v->agent_id))
+			return err_set(e, E_UNSUPPORTED,
+				       "%s runs an older release; upgrade it first", v->node);
 		if (owner && owner != op)
 			return err_set(e, E_BUSY,
 				       "another operation (%s) is working on %s; try again when it "
@@ -157,6 +163,17 @@ static int call_reserve(struct storage_op *op, volume_Answer *out UNUSED, struct
 	return 0;
 }
 
+static char *find_user(const struct storage_op *op, bool starting, const char *except_framework)
+{
+	const char *task = NULL;
+	call_each(op, v) {
+		if (!task && v->agent_id && v->state != volume_Volume_State_UNREACHABLE)
+			task = mesos_volumes_user(op->storage->master->mesos, v->agent_id, v->dir,
+						  starting, except_framework);
+	}
+	return (char *)task;
+}
+
 /* Serves HOLD and STOP. Only a volume that the job has listed as unreachable is not waited for. */
 static int call_hold(struct storage_op *op, volume_Answer *out, struct err *e)
 {
@@ -172,12 +189,15 @@ static int call_hold(struct storage_op *op, volume_Answer *out, struct err *e)
 		if (away != (v->state == volume_Volume_State_UNREACHABLE))
 			return err_set(e, E_CLOSED, "%s has %s meanwhile; nothing was changed",
 				       v->node, away ? "stopped answering" : "come back");
-		if (stop)
-			marathon_volumes_stop(m->marathon, v, away);
-		if (!away && !out->task)
-			out->task =
-				(char *)mesos_volumes_user(m->mesos, v->agent_id, v->dir, !stop);
 	}
+	/* Apps keep serving while a job's run is waited for. */
+	out->task = find_user(op, !stop, stop ? m->marathon->framework_id : NULL);
+	if (!stop || out->task)
+		return 0;
+	call_each(op, v) {
+		marathon_volumes_stop(m->marathon, v, v->state == volume_Volume_State_UNREACHABLE);
+	}
+	out->task = find_user(op, false, NULL);
 	return 0;
 }
 

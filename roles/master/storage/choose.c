@@ -21,7 +21,8 @@ static int check_names(const volume_Call *call, const mesos_v1_AgentInfo *info,
 		if (v->kind == volume_Volume_Kind_DOCKER &&
 		    !cstr_eq(v->agent_id, info->id->value) && map_find_c(&has->by_dir, v->dir))
 			return err_set(e, E_CONFLICT,
-				       "%s has another Docker volume with the name of %s",
+				       "%s has another Docker volume with the name of %s, which "
+				       "`dcos volume remove` clears",
 				       info->hostname, v->name);
 	}
 	return 0;

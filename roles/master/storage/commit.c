@@ -42,8 +42,8 @@ static void commit_step(struct storage_op *op, int which, const struct err *e)
 	}
 	if (e->code != 0)
 		op->proposal_err = *e;
-	if (e->code ==
-	    E_TIMEOUT) { /* it may still be applied, so the holds stay under this leader */
+	if (e->code == E_TIMEOUT) {
+		/* It may still be applied, so the holds stay under this leader. */
 		storage_op_end(op, e->text);
 		return;
 	}

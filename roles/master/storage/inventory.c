@@ -132,7 +132,7 @@ static void add_copy(struct volume_census *c, const char *agent_id, const volume
 					       : NULL;
 	if (!copy->trash && copy->size_mb > 0 && rv && cstr_eq(rv->agent_id, agent_id)) {
 		if (rv->proven && !rv->given_up) /* it waits for its app; the others come or go */
-			(void)add_recorded(c, name, agent_id, copy->dir);
+			add_recorded(c, name, agent_id, copy->dir)->waits_for_app = true;
 		return;
 	}
 	volume_Volume *v = add(c, name, agent_id, copy->dir, copy);

@@ -92,7 +92,8 @@ void storage_op_unlock(struct storage_op *op)
 	if (op->proposing > 0)
 		return; /* no task may start until it is known which copy counts; see commit.c */
 	storage_op_resume(op);
-	(void)remove_own(&op->storage->locks, op);
+	if (remove_own(&op->storage->locks, op))
+		storage_wake_soon(op->storage);
 	close_copiers(op);
 }
 
@@ -173,7 +174,7 @@ static int check_room(const struct storage *s, const volume_Operation *next, str
 				e, E_CONFLICT,
 				"a backup is being made or verified; try again when it is done");
 	}
-	if (running >= LIMIT_VOLUME_JOBS)
+	if (running >= LIMIT_VOLUME_JOBS && !changes_backups(next))
 		return err_set(e, E_CONFLICT,
 			       "%zu operations on volumes are in progress; try again later",
 			       running);

@@ -18,8 +18,8 @@ static void start_due_backup(struct storage *s)
 	if (due_us == 0 || due_us > loop_unix_us(l) || loop_now_us(l) < s->backup_after_us)
 		return;
 	s->backup_after_us = loop_now_us(l) + AGENTS_BACK_US;
-	(void)storage_op_start(s, &backup, NULL, &op,
-			       &(struct err){ 0 }); /* it stays due until a job has ended */
+	/* It stays due until a job has ended. */
+	(void)storage_op_start(s, &backup, NULL, &op, &(struct err){ 0 });
 }
 
 static void storage_on_tick(struct loop_timer *t)
@@ -33,6 +33,7 @@ static void storage_on_tick(struct loop_timer *t)
 			storage_op_free(op);
 	}
 	volume_index_trim(&s->index);
+	marathon_volumes_settle(s->master->marathon);
 	start_due_backup(s);
 	loop_timer_start_lazy(l, t, TICK_US, storage_on_tick);
 }

@@ -160,18 +160,25 @@ static bool is_named(const struct volume_mount *m)
 	return cstr_starts(m->dir, VOLUME_DIR_NAMED);
 }
 
-/* A named volume may have files but no home, if the masters were restored from an older backup. */
 static const char *agent_of(const struct volume_index *x, const struct volume_mount *m)
 {
 	const volume_Home *home = map_find_c(&x->homes, m->name);
-	if (home || !is_named(m))
-		return home ? home->agent_id : NULL;
+	return home ? home->agent_id : NULL;
+}
+
+/*
+ * A named volume has files but no home if the masters were restored from an older backup, or if it was
+ * given up and its node has returned. Only the operator knows whether those files count.
+ */
+static bool has_unknown_copy(const struct volume_index *x, const struct volume_mount *m)
+{
 	map_each(&x->reports, row) {
 		const struct agent_volumes *r = row->value;
-		if (map_find_c(&r->by_dir, m->dir) && volume_index_report(x, row->key))
-			return row->key;
+		const volume_Copy *copy = map_find_c(&r->by_dir, m->dir);
+		if (copy && !copy->empty && volume_index_report(x, row->key))
+			return true;
 	}
-	return NULL;
+	return false;
 }
 
 static bool admits(const struct volume_index *x, const struct volume_mount *m, const char *agent_id)
@@ -181,7 +188,7 @@ static bool admits(const struct volume_index *x, const struct volume_mount *m, c
 		return false;
 	if (at)
 		return strcmp(at, agent_id) == 0;
-	return !is_named(m) || (volume_index_report(x, agent_id) &&
+	return !is_named(m) || (volume_index_report(x, agent_id) && !has_unknown_copy(x, m) &&
 				store_has_level(x->master->store, VOLUME_FEATURE_LEVEL));
 }
 
@@ -194,21 +201,30 @@ bool volume_index_admits(const struct volume_index *x, const struct volume_mount
 	return true;
 }
 
-/* The launch follows on the same connection, and in the same log. */
-static int create(struct volume_index *x, const struct volume_mount *m, const char *agent_id,
-		  struct err *e)
+static void tell_agent(struct volume_index *x, const char *agent_id, volume_Ask_Verb verb,
+		       char *dir)
 {
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct rpc_peer *agent = mesos_volumes_peer(x->master->mesos, agent_id);
+	volume_Ask ask = { .verb = verb, .dirs = &dir, .dirs_count = 1 };
+	if (agent && pb_write(volume_Ask_fields, &ask, &bytes, NULL) == 0)
+		rpc_send(agent, dcos_Method_VOLUME_ASK, buf_view(&bytes));
+}
+
+/* The launch follows on the same connection, and in the same log. */
+static int place(struct volume_index *x, const struct volume_mount *m, const char *agent_id,
+		 struct err *e)
+{
 	volume_Home home = { m->dir, (char *)agent_id };
-	volume_Ask ask = { .verb = volume_Ask_Verb_CREATE, .dirs = &home.dir, .dirs_count = 1 };
+	if (cstr_eq(agent_of(x, m), agent_id)) {
+		if (!is_named(m))
+			tell_agent(x, agent_id, volume_Ask_Verb_EXPECT, m->dir);
+		return 0;
+	}
 	if (is_named(m) &&
 	    store_use_feature(x->master->store, VOLUME_FEATURE_LEVEL, VOLUME_FEATURE, e) != 0)
 		return e->code;
-	if (pb_write(volume_Ask_fields, &ask, &bytes, e) != 0)
-		return e->code;
-	if (agent)
-		rpc_send(agent, dcos_Method_VOLUME_ASK, buf_view(&bytes));
+	tell_agent(x, agent_id, volume_Ask_Verb_CREATE, m->dir);
 	volume_index_set_home(x, m->name, &home);
 	LOG(INFO, "volume placed", "volume=%s agent=%s", m->name, agent_id);
 	return 0;
@@ -222,13 +238,26 @@ void volume_index_settle(struct volume_index *x, const struct volume_mounts *mou
 		const struct volume_mount *m = &mounts->rows[i];
 		AUTO_BUF struct buf change = BUF_INIT;
 		struct err e = { 0 };
-		int rc = map_find_c(&x->homes, m->name) ? 0 : create(x, m, agent_id, &e);
+		int rc = place(x, m, agent_id, &e);
 		if (rc == 0 && volume_index_write_home(&change, m->name,
 						       map_find_c(&x->homes, m->name), &e) == 0)
 			store_propose_forget(x->master->store, rec_Op_OP_KV, buf_view(&change));
 		else
 			LOG(ERROR, "the place of a volume is not recorded",
 			    "volume=%s error=\"%s\"", m->name, e.text);
+	}
+}
+
+void volume_index_follow(struct volume_index *x, const struct volume_mounts *mounts,
+			 const char *agent_id)
+{
+	for (struct volume_mount *m = mounts->rows; m < mounts->rows + mounts->count; m++) {
+		const char *at = agent_of(x, m);
+		if (is_named(m) || cstr_eq(at, agent_id) || volume_index_holds(x, m->name))
+			continue;
+		if (!at || mesos_volumes_user(x->master->mesos, agent_id, m->dir, false, NULL))
+			volume_index_settle(x, &(struct volume_mounts){ .rows = m, .count = 1 },
+					    agent_id);
 	}
 }
 
@@ -246,6 +275,11 @@ bool volume_index_explain(const struct volume_index *x, const struct volume_moun
 			buf_printf(out, "its volume %s is being moved or restored", name);
 		else if (trouble)
 			buf_printf(out, "its volume %s is on %s, which %s", name, host, trouble);
+		else if (!at && is_named(&mounts->rows[i]) && has_unknown_copy(x, &mounts->rows[i]))
+			buf_printf(out,
+				   "a node has an unknown copy of its volume %s; run `dcos volume "
+				   "restore` or `remove` for it",
+				   name);
 		else if (at && others && strcmp(at, others) != 0)
 			buf_printf(out,
 				   "its volume %s is not on the node of its other volumes; use "

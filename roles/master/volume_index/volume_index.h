@@ -61,8 +61,14 @@ bool volume_index_holds(const struct volume_index *x, const char *key);
 /* Whether a task with these volumes may start on the agent now. */
 bool volume_index_admits(const struct volume_index *x, const struct volume_mounts *mounts,
 			 const char *agent_id);
-/* Call before a launch: creates on that agent the volumes that have no home yet. */
+/* Call before an admitted launch: creates on that agent the volumes that have no home yet. */
 void volume_index_settle(struct volume_index *x, const struct volume_mounts *mounts,
+			 const char *agent_id);
+/*
+ * An app's only instance runs on this agent, so its Docker volumes there are the ones that count. It
+ * may have started under an older release, or be left over from several instances.
+ */
+void volume_index_follow(struct volume_index *x, const struct volume_mounts *mounts,
 			 const char *agent_id);
 /* If the volumes keep a task from starting anywhere, says why and returns true. */
 bool volume_index_explain(const struct volume_index *x, const struct volume_mounts *mounts,

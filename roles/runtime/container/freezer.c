@@ -51,8 +51,8 @@ int freezer_freeze(const struct cgroup_host *h, const char *path, struct err *e)
 	if (group < 0)
 		return errno == ENOENT ? 0 : err_sys(e, "open cgroup '%s'", path);
 	for (int64_t end_us = time_now_us() + FREEZE_US; time_now_us() < end_us;) {
-		if (control(group, files_of(h), files_of(h)->freeze) !=
-		    0) /* v1 may need it again */
+		/* cgroup v1 may need to be told again. */
+		if (control(group, files_of(h), files_of(h)->freeze) != 0)
 			return err_sys(e, "freeze cgroup '%s'", path);
 		if (is_frozen(group, files_of(h)))
 			return 0;

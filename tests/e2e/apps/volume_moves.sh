@@ -23,6 +23,13 @@ odd_files() { # DIRECTORY
 fingerprint() { # DIRECTORY
 	tar -cC "$1" --sort=name --numeric-owner --xattrs --pax-option=delete=atime,delete=ctime,exthdr.name=x . | sha256sum
 }
+says_missing() { dcos marathon app show "$1" | jq -e '.lastTaskFailure.message | test("is missing")'; }
+loses_its_files() { # APP
+	rm -r "$(files_of "$1")"
+	dcos marathon app kill "$1"
+	eventually 10 says_missing "$1"
+	eventually 15 volume "$1" MISSING id
+}
 child_of() { pgrep -f "^dcos-node $1"; }
 
 test_a_cluster_with_a_busy_database() {
@@ -106,18 +113,36 @@ test_a_removed_app_comes_back_with_its_data() {
 	no_row_is_lost
 }
 
+test_each_instance_gets_its_volume_back() {
+	add_pair() { add_app /pair "{$persistent, instances: 2, cmd: \"echo start >>data/log; exec sleep 100000\"}"; }
+	starts() { [ "$(cat "$WORK"/state/a?/slave/volumes/roles/*/pair#*/log | wc -l)" = "$1" ]; }
+	add_pair
+	eventually 5 starts 2
+	dcos marathon app remove --wait /pair
+	eventually 10 starts 0
+	for _ in 1 2; do
+		dcos volume restore --yes "$(eventually 5 volume /pair TRASH id)"
+	done
+	add_pair
+	eventually 5 starts 4
+	dcos marathon app remove --wait /pair
+}
+
 test_archives_go_out_and_in() {
 	least=$(last_row)
 	dcos volume export /shop/db "$WORK/db.tar"
 	[ "$(rows_in_archive "$WORK/db.tar")" -ge "$least" ]
 	gzip <"$WORK/db.tar" | dcos volume import shop/copy
+	chmod u-s "$(files_of /shop/db)/odd/second name"
 	[ "$(fingerprint "$(files_of /shop/copy)/odd")" = "$(fingerprint "$(files_of /shop/db)/odd")" ]
 	[ "$(du -sm "$(files_of /shop/copy)/odd" | cut -f1)" -lt 3 ]
 	not dcos volume import /shop/copy <"$WORK/db.tar"
 	head -c 100001 "$WORK/db.tar" >"$WORK/cut.tar"
+	tar -cf "$WORK/endless.tar" -b 1 README.md
+	truncate -s -1024 "$WORK/endless.tar"
 	tar -cPf "$WORK/up.tar" -C "$WORK/bin" ../acknowledged
 	tar -cf "$WORK/device.tar" -C /dev null
-	for bad in "$WORK"/{cut,up,device}.tar /dev/null README.md; do
+	for bad in "$WORK"/{cut,endless,up,device}.tar /dev/null README.md; do
 		not dcos volume import --yes /shop/copy "$bad"
 	done
 	[ -e "$(files_of /shop/copy)/db" ]
@@ -146,17 +171,19 @@ test_an_app_returns_to_its_docker_volume() {
 	dcos marathon app restart --wait --steady=0 rows
 	dcos task exec rows cat /rows/one
 	dcos volume move /rows
+	dcos volume export /rows "$WORK/rows.tar"
+	loses_its_files /rows
+	dcos volume import --yes /rows "$WORK/rows.tar"
+	eventually 10 dcos task exec rows true
 	dcos task exec rows cat /rows/one
 }
 
 test_an_app_does_not_start_without_its_files() {
 	add_app /bare "{$persistent}"
 	eventually 5 node_of /bare
-	rm -r "$(files_of /bare)"
-	dcos marathon app kill /bare
-	says_missing() { dcos marathon app show /bare | jq -e '.lastTaskFailure.message | test("is missing")'; }
-	eventually 10 says_missing
-	eventually 10 volume /bare MISSING id
+	loses_its_files /bare
+	not dcos volume import --yes /bare "$WORK/cut.tar"
+	volume /bare MISSING id
 	dcos volume remove --yes /bare
 	eventually 10 node_of /bare
 }

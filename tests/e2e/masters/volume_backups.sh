@@ -8,6 +8,7 @@ store=$WORK/store
 
 start() { start_cluster --agents "$1" --public-agents 0 --resolv-conf; }
 newest() { dcos backup list --json | jq -er '.[0].id'; }
+explains() { dcos explain "$1" | grep "$2"; }
 restore_master() { # STORE
 	rm -rf "$WORK/state/m1"
 	dcos-node restore --state-dir "$WORK/state/m1" --ip 192.168.65.90 --node m1 --passphrase-file "$WORK/pass" "$1"
@@ -81,7 +82,7 @@ test_the_schedule_makes_a_backup_and_copies_it_off_site() {
 	has_tried() { dcos backup schedule --json | jq -e '.status.tried_us > 0'; }
 	eventually 30 has_tried
 	dcos backup schedule --json --cron '0 0 1 1 * 2150' | jq -e '.status | has("error") | not'
-	RESTIC_PASSWORD='several words' restic -r "$WORK/off-site" restore latest --target "$WORK/fetched"
+	RESTIC_PASSWORD='several words' restic -r "$WORK/off-site" restore latest --tag complete --target "$WORK/fetched"
 }
 
 test_restoring_the_masters_keeps_a_newer_volume() {
@@ -89,6 +90,7 @@ test_restoring_the_masters_keeps_a_newer_volume() {
 	starts() { [ "$(wc -l <"$(files_of /newer)/log")" = "$1" ]; }
 	add_newer
 	eventually 5 starts 1
+	tar -c README.md | dcos volume import /later
 	stop_cluster
 	restore_master "$store"
 	start 2
@@ -97,6 +99,25 @@ test_restoring_the_masters_keeps_a_newer_volume() {
 	add_newer
 	eventually 5 starts 2
 	volume /shop/db UNKNOWN id
+	app /reader '{container: {type: "MESOS", volumes: [{containerPath: "in", mode: "RW", external: {provider: "dcos", name: "/later"}}]}}' |
+		dcos marathon app add
+	eventually 10 explains /reader "unknown copy"
+	dcos volume restore --yes /later
+	eventually 10 dcos task exec reader ls in/README.md
+}
+
+test_a_volume_that_moved_after_the_masters_backup_does_not_start_empty() {
+	dcos volume remove --yes "$(volume /shop/db UNKNOWN id)"
+	dcos backup create
+	dcos volume move /shop/db
+	stop_cluster
+	restore_master "$store"
+	start 2
+	eventually 10 volume /shop/db MISSING id
+	not dcos volume import --yes /shop/db README.md
+	volume /shop/db MISSING id
+	dcos volume restore --yes --node a2 "$(eventually 10 volume /shop/db UNKNOWN id)"
+	no_row_is_lost
 }
 
 test_everything_returns_on_fewer_bare_machines() {
@@ -105,8 +126,7 @@ test_everything_returns_on_fewer_bare_machines() {
 	restore_master "$WORK/fetched"
 	start 1
 	echo yes | dcos node decommission "$(volume /shop/db UNREACHABLE agent_id)" | grep "/shop/db:data is only on this node"
-	waits() { dcos explain /shop/db | grep "dcos backup restore"; }
-	eventually 10 waits
+	eventually 10 explains /shop/db "dcos backup restore"
 	dcos backup restore --yes --store "$WORK/fetched"
 	continues_after "$(rows_in_archive "$WORK"/fetched/*/shop-db-data.*.tar)"
 	eventually 5 dcos-node image pull --store-dir "$WORK/pulled" master.mesos:5000/own:1

@@ -62,8 +62,7 @@ int master_job_main(int argc, char **argv)
 		return node_die(node.role, &j.err);
 	int rc = operations[j.operation->type](&j);
 	volume_Call end = { .verb = volume_Call_Verb_END, .text = rc != 0 ? j.err.text : NULL };
-	(void)leader_call(&j, &end, &arena,
-			  &answer); /* the answer is that the operation has ended */
+	(void)leader_call(&j, &end, &arena, &answer); /* it answers "ended" */
 	master_client_fini(&j.client);
 	return rc != 0;
 }

@@ -62,8 +62,8 @@ static int move_fill(struct volume_job *j, struct replacement *r)
 			return j->err.code;
 		took_us = time_now_us() - begun_us;
 	}
-	return leader_choose(j, &r->volumes, r->to.agent_id, true,
-			     &r->to); /* it may be drained by now */
+	/* The node may have been drained meanwhile. */
+	return leader_choose(j, &r->volumes, r->to.agent_id, true, &r->to);
 }
 
 static int move_finish(struct volume_job *j, struct replacement *r)

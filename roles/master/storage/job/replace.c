@@ -68,9 +68,23 @@ static bool leaves_its_node(const struct replacement *r, const volume_Volume *v)
 	return v->agent_id && !cstr_eq(v->agent_id, r->to.agent_id);
 }
 
+/* Reserving creates an empty directory. At the volume's home, its app would start on that. */
+static bool reserves_last(const struct replacement *r)
+{
+	volume_each(&r->volumes, v)
+		if (v->state == volume_Volume_State_MISSING && !leaves_its_node(r, v))
+			return true;
+	return false;
+}
+
+static int reserve(struct volume_job *j, const struct replacement *r)
+{
+	return leader_order(j, volume_Call_Verb_RESERVE, &r->volumes, r->to.agent_id);
+}
+
 static int install(struct volume_job *j, const struct replacement *r)
 {
-	volume_Ask ask = { .verb = volume_Ask_Verb_INSTALL };
+	volume_Ask ask = { .verb = volume_Ask_Verb_INSTALL, .reserve_later = reserves_last(r) };
 	ask.dirs = arena_array(j->arena, char *, r->volumes.count);
 	ask.sources = arena_array(j->arena, char *, r->volumes.count);
 	for (size_t i = 0; i < r->volumes.count; i++) {
@@ -84,14 +98,16 @@ static int install(struct volume_job *j, const struct replacement *r)
 
 static int prepare(struct volume_job *j, struct replacement *r)
 {
-	int rc = leader_order(j, volume_Call_Verb_RESERVE, &r->volumes, r->to.agent_id);
+	int rc = reserves_last(r) ? 0 : reserve(j, r);
 	if (rc == 0)
 		rc = r->fill(j, r);
 	if (rc == 0)
 		rc = leader_await(j, volume_Call_Verb_STOP, &r->volumes);
 	if (rc == 0 && r->finish)
 		rc = r->finish(j, r);
-	return rc != 0 ? rc : install(j, r);
+	if (rc == 0)
+		rc = install(j, r);
+	return rc == 0 && reserves_last(r) ? reserve(j, r) : rc;
 }
 
 /* Lets the users start again, and releases what was reserved for files that never came. */

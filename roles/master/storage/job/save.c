@@ -187,10 +187,33 @@ static uint32_t count_to_keep(const struct saving *s)
 	return active ? schedule->keep : 0;
 }
 
+/* Removes from `wanted` the volumes that a backup holds. Returns whether there were any. */
+static bool cross_off(struct volume_list *wanted, const volume_Backup *b)
+{
+	size_t before = wanted->count;
+	for (const volume_Volume *v = b->volumes; v < b->volumes + b->volumes_count; v++)
+		for (size_t i = wanted->count; i-- > 0;)
+			if (cstr_eq(wanted->rows[i].id, v->id))
+				wanted->rows[i] = wanted->rows[--wanted->count];
+	return wanted->count < before;
+}
+
+static struct volume_list list_unsaved(const struct saving *s)
+{
+	struct volume_list out = { 0 };
+	volume_each(&s->job->all, v)
+		if (select_is_live(v))
+			(void)select_add(s->job->arena, &out, v);
+	(void)cross_off(&out, &s->backup);
+	return out;
+}
+
+/* The newest backup of each volume that could not be saved stays, however old it is. */
 static int prune(struct saving *s)
 {
 	struct volume_job *j = s->job;
 	const char *yesterday = id_of_time(j->arena, s->backup.unix_us - DAY);
+	struct volume_list unsaved = list_unsaved(s);
 	uint32_t kept = 1;
 	char **ids;
 	if (count_to_keep(s) == 0)
@@ -205,7 +228,8 @@ static int prune(struct saving *s)
 		bool alike = rc == 0 && cstr_eq(old.cluster_id, j->cluster_id) &&
 			     cstr_eq(series_of(&old), series_of(&s->backup));
 		bool abandoned = rc == E_NOTFOUND && strcmp(*ids, yesterday) < 0;
-		if (!abandoned && (!alike || ++kept <= count_to_keep(s)))
+		bool needed = alike && cross_off(&unsaved, &old);
+		if (!abandoned && (!alike || ++kept <= count_to_keep(s) || needed))
 			continue;
 		if (shelf_delete(&s->shelf, *ids) != 0)
 			return j->err.code;
@@ -219,10 +243,11 @@ static int upload(struct saving *s)
 	struct volume_job *j = s->job;
 	volume_Ask ask = { .verb = volume_Ask_Verb_UPLOAD,
 			   .path = shelf_path(&s->shelf, s->backup.id, NULL),
-			   .keep = count_to_keep(s) };
+			   .keep = list_unsaved(s).count == 0 ? count_to_keep(s) : 0 };
 	if (!s->shelf.scheduled || !s->shelf.schedule.restic)
 		return 0;
-	ask.tag = arena_printf(j->arena, "%s,%s", j->cluster_id, series_of(&s->backup));
+	ask.tag = arena_printf(j->arena, "%s,%s%s", j->cluster_id, series_of(&s->backup),
+			       s->backup.lacking_count == 0 ? ",complete" : "");
 	ask.env = arena_array(j->arena, char *, s->secrets.restic_env_count + 2);
 	ask.env[ask.env_count++] =
 		arena_printf(j->arena, "RESTIC_REPOSITORY=%s", s->shelf.schedule.restic);

@@ -98,9 +98,10 @@ static int report_damage(struct volume_job *j)
 int saved_verify(struct volume_job *j)
 {
 	struct saved_backups all;
-	if (need_backups(j, &all) != 0)
-		return j->err.code;
-	if (verify(&all.shelf, all.rows) != 0)
+	int rc = need_backups(j, &all);
+	if (rc != 0 && rc != E_CORRUPT)
+		return rc;
+	if (rc != 0 || verify(&all.shelf, all.rows) != 0)
 		return all.shelf.scheduled && !j->operation->backup ? report_damage(j)
 								    : j->err.code;
 	leader_say(j, "Backup %s is intact", all.rows->id);

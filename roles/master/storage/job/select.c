@@ -114,22 +114,13 @@ void select_arrange(struct arena *a, struct volume_list *l)
 		for (size_t i = 0; !of_app && i < v->users_count; i++)
 			join_by(&bonds, v->users[i], &sets[v - l->rows]);
 	}
-	volume_each(l,
-		    v) /* an app's instances are independent, unless it mounts a volume by name */
+	/* An app's instances are independent, unless it mounts a volume by name. */
+	volume_each(l, v)
 		if (v->users_count > 0 && map_find_c(&bonds, v->users[0]))
 			join_by(&bonds, v->users[0], &sets[v - l->rows]);
 	volume_each(l, v)
 		v->group = l->rows[set_of(&sets[v - l->rows]) - sets].id;
 	map_fini(&bonds);
-}
-
-struct volume_list select_group(struct arena *a, const struct volume_list *l, const char *group)
-{
-	struct volume_list out = { 0 };
-	volume_each(l, v)
-		if (cstr_eq(v->group, group))
-			(void)select_add(a, &out, v);
-	return out;
 }
 
 /* ---- what a user means ---- */
@@ -225,6 +216,8 @@ static int target_of(struct arena *a, const struct volume_list *l, const volume_
 	volume_each(l, v) {
 		if (!select_is_live(v) || !cstr_eq(v->name, copy->name))
 			continue;
+		if (v->waits_for_app && !cstr_eq(v->dir, copy->dir))
+			continue; /* of another instance, which was restored before */
 		*out = *select_add(a, &namesakes, v);
 		if (cstr_eq(v->dir, copy->dir))
 			return 0;

@@ -29,7 +29,6 @@ char *select_name(struct arena *a, const char *word); /* adds the leading slash 
 
 /* Sorts by name, with the volume in use before its other copies, newest first; sets `group`. */
 void select_arrange(struct arena *a, struct volume_list *l);
-struct volume_list select_group(struct arena *a, const struct volume_list *l, const char *group);
 /* The volumes with this id or name, or else those of the app with this id. `is` may be NULL. */
 struct volume_list select_matching(struct arena *a, const struct volume_list *l, const char *word,
 				   volume_filter *is);

@@ -83,6 +83,7 @@ TEST(copier, old_files_are_seen_to_change_by_a_mapping_or_with_a_restored_mtime)
 	AUTO_FD int fd = open(arena_printf(&t.arena, "%s/mapped", t.from.root), O_RDWR);
 	volatile char *page = mmap(NULL, 1, PROT_WRITE, MAP_SHARED, fd, 0);
 	*page = '1';
+	(void)pass(&t);
 	(void)sleep(4); /* until a pass trusts their ctime */
 	(void)pass(&t);
 	*page = '2';
