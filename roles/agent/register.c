@@ -18,7 +18,7 @@
 #include "roles/agent/volume_asks.h"
 #include "roles/agent/volume_report.h"
 #include "roles/mesos/task_digest.h"
-#include "roles/node/boot.h"
+#include "roles/node/machine/boot.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/presence.h"

@@ -14,7 +14,6 @@
 #include "roles/cli/commands/alert.h"
 #include "roles/cli/commands/image.h"
 #include "roles/cli/commands/status.h"
-#include "roles/cli/commands/node.h"
 #include "roles/cli/config.h"
 #include "roles/cli/foreign_words.h"
 #include "roles/cli/help.h"

@@ -202,7 +202,7 @@ int wait_deployment(struct cli *c, const struct answer *a, struct err *e)
 	return c->flags.wait && id ? cli_deployment_wait(c, id, e) : 0;
 }
 
-int tell_outcome(struct cli *c, const struct answer *a, struct outcome *o, struct err *e)
+int tell_outcome(struct cli *c, const struct answer *a, struct wait_outcome *o, struct err *e)
 {
 	const char *id = deployment_of(a);
 	if (id) {
@@ -215,13 +215,13 @@ int tell_outcome(struct cli *c, const struct answer *a, struct outcome *o, struc
 
 int tell_deployment(struct cli *c, const struct answer *a, struct err *e)
 {
-	AUTO_OUTCOME struct outcome o = { 0 };
+	AUTO_OUTCOME struct wait_outcome o = { 0 };
 	return tell_outcome(c, a, &o, e);
 }
 
 int tell_app_outcome(struct cli *c, const struct answer *a, const char *app_id, struct err *e)
 {
-	AUTO_OUTCOME struct outcome o = { 0 };
+	AUTO_OUTCOME struct wait_outcome o = { 0 };
 	outcome_name(&o, app_id);
 	return tell_outcome(c, a, &o, e);
 }

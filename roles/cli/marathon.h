@@ -41,7 +41,7 @@ int app_get(struct cli *c, struct answer *a, struct err *e);
 /* Prints "Created deployment <id>" and, with --wait, waits for the deployment. */
 int tell_deployment(struct cli *c, const struct answer *a, struct err *e);
 /* Likewise, but --wait also needs these apps to run, even if the deployment does not change them. */
-int tell_outcome(struct cli *c, const struct answer *a, struct outcome *o, struct err *e);
+int tell_outcome(struct cli *c, const struct answer *a, struct wait_outcome *o, struct err *e);
 int tell_app_outcome(struct cli *c, const struct answer *a, const char *app_id, struct err *e);
 int wait_deployment(struct cli *c, const struct answer *a, struct err *e);      /* the same without output, for removals */
 void print_ignored_fields(yyjson_val *answer);        /* prints its `warnings` to stderr */

@@ -5,7 +5,7 @@
 
 #define NAMED_MAX 4 /* in the last line */
 
-void outcome_fini(struct outcome *o)
+void outcome_fini(struct wait_outcome *o)
 {
 	map_fini(&o->named);
 	map_fini(&o->deployed);
@@ -27,13 +27,13 @@ static char *resolve(const char *parent, const char *id)
 	return xstrdup(buf_cstr(&path));
 }
 
-void outcome_name(struct outcome *o, const char *id)
+void outcome_name(struct wait_outcome *o, const char *id)
 {
 	AUTO_FREE char *path = resolve("", id);
 	(void)map_put_c(&o->named, path, o);
 }
 
-void outcome_name_all(struct outcome *o, const char *parent, yyjson_val *definition)
+void outcome_name_all(struct wait_outcome *o, const char *parent, yyjson_val *definition)
 {
 	static const char *const lists[] = { "apps", "pods", "groups" };
 	AUTO_FREE char *path = resolve(parent, json_str(definition, "id", ""));
@@ -46,7 +46,7 @@ void outcome_name_all(struct outcome *o, const char *parent, yyjson_val *definit
 	}
 }
 
-void outcome_add_deployment(struct outcome *o, yyjson_val *deployment)
+void outcome_add_deployment(struct wait_outcome *o, yyjson_val *deployment)
 {
 	static const char *const lists[] = { "affectedApps", "affectedPods" };
 	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
@@ -58,7 +58,7 @@ void outcome_add_deployment(struct outcome *o, yyjson_val *deployment)
 	}
 }
 
-int outcome_check_stuck(struct outcome *o, const char *id, yyjson_val *told, struct err *e)
+int outcome_check_stuck(struct wait_outcome *o, const char *id, yyjson_val *told, struct err *e)
 {
 	const char *task = json_str(told, "failedTask", NULL);
 	if (task) {
@@ -75,7 +75,7 @@ int outcome_check_stuck(struct outcome *o, const char *id, yyjson_val *told, str
 }
 
 struct outcome_walk {
-	struct outcome *of;
+	struct wait_outcome *of;
 	bool steady;
 	size_t found;
 	struct buf runs, awaits;
@@ -130,7 +130,7 @@ static void narrow(struct str *prefix, const struct map *ids)
 	}
 }
 
-int outcome_look(struct cli *c, struct outcome *o, struct buf *out, bool *out_reached,
+int outcome_look(struct cli *c, struct wait_outcome *o, struct buf *out, bool *out_reached,
 		 struct err *e)
 {
 	AUTO_BUF struct buf path = BUF_INIT;

@@ -8,21 +8,21 @@
 #include "net/base/map.h"
 #include "roles/cli/cli.h"
 
-struct outcome {
+struct wait_outcome {
 	struct map named;    /* set of absolute ids: they must run */
 	struct map deployed; /* those of the deployment, which has been judged already */
 	char *failed_task;   /* owned: the last one reported; NULL: none */
 };
 
-void outcome_fini(struct outcome *o);
+void outcome_fini(struct wait_outcome *o);
 #define AUTO_OUTCOME __attribute__((cleanup(outcome_fini)))
-void outcome_name(struct outcome *o, const char *id);
+void outcome_name(struct wait_outcome *o, const char *id);
 /* Names an app or pod, or all those of a group. `parent` has no trailing slash. */
-void outcome_name_all(struct outcome *o, const char *parent, yyjson_val *definition);
-void outcome_add_deployment(struct outcome *o, yyjson_val *deployment);
+void outcome_name_all(struct wait_outcome *o, const char *parent, yyjson_val *definition);
+void outcome_add_deployment(struct wait_outcome *o, yyjson_val *deployment);
 
 /* E_CONFLICT if the masters report that the app or pod, or this action on it, is stuck. */
-int outcome_check_stuck(struct outcome *o, const char *id, yyjson_val *told, struct err *e);
+int outcome_check_stuck(struct wait_outcome *o, const char *id, yyjson_val *told, struct err *e);
 /* Writes what runs now, or else what is still awaited. E_CONFLICT: waiting is of no use. */
-int outcome_look(struct cli *c, struct outcome *o, struct buf *out, bool *out_reached,
+int outcome_look(struct cli *c, struct wait_outcome *o, struct buf *out, bool *out_reached,
 		 struct err *e);

@@ -171,7 +171,7 @@ struct awaited {
 /* State of cli_deployment_wait. */
 struct wait {
 	struct progress progress;
-	struct outcome *outcome;
+	struct wait_outcome *outcome;
 	struct buf awaits;               /* the last message */
 	bool over;
 	struct awaited apps[APPS_MAX];
@@ -252,7 +252,7 @@ static bool has_young(yyjson_val *app)
  * Detects programs that exit at once, which still complete their deployment. Sets *out_young if the
  * app must be checked again.
  */
-static int judge_app(struct cli *c, struct outcome *o, const char *id, bool *out_young, struct err *e)
+static int judge_app(struct cli *c, struct wait_outcome *o, const char *id, bool *out_young, struct err *e)
 {
 	static const int allow[] = { 404, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
@@ -366,7 +366,7 @@ static int await_outcome(struct cli *c, struct wait *w, int64_t end_us, struct e
 	return 0;
 }
 
-int cli_outcome_wait(struct cli *c, const char *id, struct outcome *o, struct err *e)
+int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, struct err *e)
 {
 	__attribute__((cleanup(wait_fini))) struct wait w = { .outcome = o, .awaits = BUF_INIT, .over = !id };
 	int64_t end_us = cli_wait_end_us(c);
@@ -403,6 +403,6 @@ int cli_outcome_wait(struct cli *c, const char *id, struct outcome *o, struct er
 
 int cli_deployment_wait(struct cli *c, const char *id, struct err *e)
 {
-	AUTO_OUTCOME struct outcome o = { 0 };
+	AUTO_OUTCOME struct wait_outcome o = { 0 };
 	return cli_outcome_wait(c, id, &o, e);
 }

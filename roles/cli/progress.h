@@ -35,4 +35,4 @@ int cli_wait_result(struct cli *c, int rc);
  */
 int cli_deployment_wait(struct cli *c, const char *id, struct err *e);
 /* The same, and then waits for the apps that `o` names. id NULL: there is no deployment. */
-int cli_outcome_wait(struct cli *c, const char *id, struct outcome *o, struct err *e);
+int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, struct err *e);

@@ -40,7 +40,7 @@
 #include "roles/master/zookeeper/zoo_cfg.h"
 #include "roles/master/zookeeper/zookeeper.h"
 #include "roles/node/access/callers.h"
-#include "roles/node/boot.h"
+#include "roles/node/machine/boot.h"
 #include "roles/node/identity/renewal.h"
 #include "roles/roles.h"
 #include "store/disk.h"

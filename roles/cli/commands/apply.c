@@ -23,7 +23,7 @@ static const char *const kind_names[] = { "apps", "pods", "groups" };
 struct definitions {
 	struct buf lists[KIND_COUNT];
 	size_t count, files;
-	struct outcome outcome;
+	struct wait_outcome outcome;
 };
 
 static void definitions_fini(struct definitions *d)

@@ -4,8 +4,6 @@
 
 #include "roles/cli/cli.h"
 
-extern const struct command drain_commands[], reboot_commands[];
-
 int cli_find_agent(struct cli *c, char **out_id, struct err *e); /* the caller frees the ID */
 /* Sends the call `type`. Its member `key` has the agent's ID and whatever `more` writes. */
 int cli_call_agent(struct cli *c, const char *type, const char *key,

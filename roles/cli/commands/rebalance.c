@@ -39,7 +39,7 @@ static int wait_for(struct cli *c, yyjson_val *moved, struct err *e)
 	}
 	if (rc != 0 || c->interrupted)
 		return cli_wait_result(c, rc);
-	AUTO_OUTCOME struct outcome apps = { 0 };
+	AUTO_OUTCOME struct wait_outcome apps = { 0 };
 	yyjson_val *row;
 	size_t i, n;
 	yyjson_arr_foreach(moved, i, n, row)

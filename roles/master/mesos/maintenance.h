@@ -6,13 +6,8 @@
 #pragma once
 
 #include "roles/master/mesos/mesos.h"
+#include "roles/master/mesos/model/drain_policy.h"
 
-/* What a drain does to a framework's tasks. */
-enum drain_policy {
-	DRAIN_KILLS,  /* at once, as in Mesos */
-	DRAIN_WAITS,  /* they get time to finish */
-	DRAIN_LEAVES, /* nothing: the framework replaces and then kills them */
-};
 /* Holds while this master leads. Call before agents reconnect. A NULL id is ignored. */
 void mesos_drain_policy(struct mesos *ms, const char *framework_id, enum drain_policy policy);
 /* Sets the one function that runs when a drain has begun or ended. */

@@ -37,8 +37,7 @@ void mesos_find_problems(struct master *m, struct problem_list *l)
 {
 	if (!m->mesos->model)
 		return;
-	list_each(&m->mesos->model->agent_list, it)
-	{
+	list_each(&m->mesos->model->agent_list, it) {
 		const struct agent *a = list_entry(it, struct agent, link);
 		if (a->going || a->leaving)
 			continue;
@@ -47,7 +46,10 @@ void mesos_find_problems(struct master *m, struct problem_list *l)
 		if (a->life.deactivated)
 			add_drained(l, a);
 		if (a->avoided.until_us > loop_now_us(m->node.loop))
-			problems_add(l, PROBLEM_NODE_AVOIDED, a->info->hostname, "new tasks avoid this node, because %s starts only on others: %s", a->avoided.witness, a->avoided.cause);
+			problems_add(
+				l, PROBLEM_NODE_AVOIDED, a->info->hostname,
+				"new tasks avoid this node, because %s starts only on others: %s",
+				a->avoided.witness, a->avoided.cause);
 	}
 }
 

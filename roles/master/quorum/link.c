@@ -20,7 +20,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/master/quorum/leadership.h"
-#include "roles/node/boot.h"
+#include "roles/node/machine/boot.h"
 
 #define HELLO_TIMEOUT_US (3 * SEC)
 #define BACKOFF_MIN_US (20 * MSEC)

@@ -4,7 +4,7 @@
 
 #include "roles/master/reboot/decide.h"
 #include "roles/master/reboot/reboot.h"
-#include "roles/node/boot.h"
+#include "roles/node/machine/boot.h"
 
 struct reboot {
 	struct master *m; /* borrowed */

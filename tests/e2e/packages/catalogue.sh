@@ -184,7 +184,7 @@ for package in $packages; do
 		eventually 180 healthy "$package"
 		eventually 60 read_data "$package"
 		agent=$(dcos node --json | jq -r ".[0].id")
-		dcos node drain --wait "$agent"
+		dcos node drain --force --wait "$agent"
 		dcos node reactivate "$agent"
 		eventually 180 healthy "$package"
 		eventually 60 read_data "$package"

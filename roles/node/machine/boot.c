@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/node/boot.h"
+#include "roles/node/machine/boot.h"
 
 #include <stdio.h>
 
