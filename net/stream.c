@@ -63,6 +63,7 @@ struct stream {
 	bool guarded;                    /* closing the socket resets the connection */
 	bool blocked;                    /* the send buffer is full */
 	bool io_swapped;                 /* a TLS read needs to write, or vice versa */
+	bool greeted;                    /* the handshake has had its first step */
 	bool slow;                       /* it has been full */
 	bool counted;                    /* among BUDGET_WRITERS */
 	size_t high_bytes;               /* the high watermark; the low one is in proportion */
@@ -532,6 +533,7 @@ static void stream_handshake(struct stream *s)
 		return;
 	enum tls_io io = tls_handshake(s->tls, &e);
 	s->blocked = io == TLS_WANT_WRITE;
+	s->greeted = true;
 	if (io == TLS_OK)
 		stream_opened(s, true);
 	else if (io == TLS_EOF || io == TLS_FAILED) {
@@ -579,7 +581,9 @@ static void stream_connect_decided(struct stream *s)
 static void stream_on_fd(struct loop_fd *w, int events)
 {
 	struct stream *s = loop_fd_arg(w);
-	if (s->state == STREAM_HANDSHAKE && !loop_has_time(s->loop))
+	/* A begun handshake holds memory, and with ever new ones ahead of it, it would time out. */
+	bool may_wait = !s->greeted || !budget_is_limited();
+	if (s->state == STREAM_HANDSHAKE && may_wait && !loop_has_time(s->loop))
 		return;                          /* the descriptor stays ready */
 	if (s->state == STREAM_CONNECT)
 		stream_connect_decided(s);

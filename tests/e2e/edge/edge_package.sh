@@ -1,13 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The package's edge in a strict cluster: its rights, and the cluster's certificates as its secret.
+# The package's edge: its rights, the cluster's certificates as its secret, and what the GUI shows of it.
 needs_static=1
+[ -n "${E2E_INSIDE:-}" ] || MAKEFLAGS='' make -s build/npm/node_modules/{playwright,axe}-core || exit 1
 . tests/lib/e2e.sh
 . tests/lib/pebble.sh
 PUBLIC=192.168.65.60
 e2e_cluster=1
 
 visit() { curl -sSf -m 5 --cacert "$WORK/root.pem" --resolve "sise.example.com:443:$PUBLIC" "$@" https://sise.example.com/endpoint0; }
+has_traffic() { # FILTER that is true of some minute
+	curl -sSfk -H "Authorization: token=$(dcos config show core.dcos_acs_token || true)" \
+		"$(dcos config show core.dcos_url)/dcos/v1/traffic/sise" | jq -e "any($1)"
+}
 edge_pid() { pgrep -n -f '^dcos-lb --edge'; }
 
 test_one_option_gives_an_app_HTTPS() {
@@ -15,13 +20,19 @@ test_one_option_gives_an_app_HTTPS() {
 	start_cluster --agents 1 --public-agents 1 --uplink=false --role-flag master.acme-directory=https://192.168.65.1:14000/dir
 	pebble_start 192.168.65.1 $PUBLIC
 	expect 204 PATCH /dcos/v1/domains/settings "$(jq -n --rawfile directoryCa "$WORK/pebble.pem" '{$directoryCa}')"
-	dcos security enable strict
 	dcos security secrets create --value 'keep-alive = 1mins' edge-flags
 	dcos marathon app add tests/data/example-service-external.json
 	dcos domain list | grep 'Automatic HTTPS is off'
 	echo '{"marathon-lb": {"acme": true, "flags-secret": "edge-flags", "flags": ["--workers=2"]}}' >"$WORK/options.json"
 	dcos package install --yes --wait --options "$WORK/options.json" marathon-lb
 	eventually 20 visit
+}
+
+test_the_GUI_shows_domains_and_traffic() {
+	dcos marathon app add <<<'{"id": "/all", "cmd": "true", "instances": 0, "ports": [0],
+		"labels": {"HAPROXY_GROUP": "external", "HAPROXY_0_VHOST": "*.example.org"}}'
+	eventually 20 has_traffic '.requests > 0'
+	JOURNEYS=edge_package node tests/gui/domains.mjs "$(dcos config show core.dcos_url)"
 }
 
 test_the_edge_is_confined() {
@@ -33,8 +44,12 @@ test_the_edge_is_confined() {
 	[ -z "$(find "/proc/$pid/root/dev/" -type b)" ]
 }
 
-test_other_processes_of_its_node_cannot_follow_the_apps() {
-	nsenter -n -t "$(edge_pid)" setpriv --reuid 65534 curl -sS -m 5 "http://$PUBLIC:62080/edge/v1/stream" | grep 'must be started as'
+test_in_strict_mode_only_edges_follow_the_apps() {
+	refused() { nsenter -n -t "$(edge_pid)" setpriv --reuid 65534 curl -sS -m 2 "http://$PUBLIC:62080/edge/v1/stream" | grep 'must be started as'; }
+	dcos security enable strict
+	eventually 10 refused
+	nsenter -n -t "$(edge_pid)" curl -sSf -d '[{"app": "/sise", "answers": 1, "errors": 1}]' "http://$PUBLIC:62080/edge/v1/traffic"
+	has_traffic '.errors > 0'
 }
 
 test_a_tenant_cannot_ask_for_the_keys() {

@@ -9,6 +9,7 @@ import { rows } from '../live.js';
 import { link, go } from '../router.js';
 import { Page, Problem, useLoad, Loaded, toast, useChange, Waiting } from '../parts.js';
 import { definition, persistent, replacement } from '../actions.js';
+import { SiteOptions } from './site.js';
 import { portsOf, publicPort, usesPort, exposed, balanced } from '../endpoints.js';
 import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Code, parse } from '../code.js';
@@ -105,7 +106,8 @@ function Ports({ spec, set, errors }) {
 			<p><button type="button" onClick=${add}>Add a port</button></p>
 			${ports.length > 0 && html`<${Exposure} spec=${spec} set=${set}>
 				<${Field} label="Host names" ...${text(['labels', 'HAPROXY_0_VHOST'])}
-					placeholder="Optional, such as www.example.com" /><//>`}
+					placeholder="Optional, such as www.example.com" />
+				<${SiteOptions} text=${text} /><//>`}
 		</fieldset>`;
 }
 
