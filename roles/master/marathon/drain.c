@@ -63,13 +63,21 @@ static bool only_last_are_left(struct marathon *ma, const struct drain_plan *p,
 	return mesos_agent_tasks(ma->master->mesos, agent->id, DRAIN_WAITS) == 0;
 }
 
+/* Its minimum protects every instance, so marking them only queues replacements and shows why. */
+static bool can_only_queue(const struct departure *d)
+{
+	return departure_fate(d) == FATE_NO_ROOM && d->forced_us == 0 &&
+	       d->here + d->elsewhere <= reconcile_health_floor(d->spec);
+}
+
 static void carry_out(struct marathon *ma, const struct drain_plan *p)
 {
 	struct agent_standing agent;
 	(void)mesos_standing(ma->master->mesos, p->agent_id, &agent);
 	bool last = only_last_are_left(ma, p, &agent);
 	for (size_t i = 0; i < p->count; i++)
-		if (departure_is_due(&p->rows[i].is, loop_unix_us(ma->loop) - agent.since_us, last))
+		if (departure_is_due(&p->rows[i].is, loop_unix_us(ma->loop) - agent.since_us,
+				     last || (agent.draining && can_only_queue(&p->rows[i].is))))
 			mark(p, &p->rows[i]);
 }
 

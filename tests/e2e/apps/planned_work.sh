@@ -173,9 +173,9 @@ test_an_agent_that_cannot_fetch_is_avoided() {
 	eventually 10 sh -c 'dcos status | grep "new tasks avoid this node, because /picky"'
 	app /other '{instances: 2}' | dcos marathon app add --wait --steady 0
 	has other '[.tasks[].host] == ["192.168.65.111", "192.168.65.111"]'
-	dcos node reactivate 192.168.65.121
+	dcos node reactivate 192.168.65.112
 	dcos marathon app update --wait --steady 0 other instances=3
-	hosts other | grep 192.168.65.121
+	hosts other | grep 192.168.65.112
 }
 
 run_tests
