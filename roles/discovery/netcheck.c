@@ -154,7 +154,8 @@ static void check_firewall(const struct node *n UNUSED, struct finding *f)
 	if ((in || through) && access(FIREWALL_UNDO, F_OK) == 0)
 		found(f, CHECK_OK, "", "`dcos-node install` has opened it for the cluster; after a change of firewall, repeat that");
 	else if (in && through)
-		found(f, CHECK_WARN, "`dcos-node install --firewall` opens ufw or firewalld; in others accept the nodes, and the interfaces m-+, ucr-br0 and dcos0 (`dcos-node help firewall`)",
+		found(f, CHECK_WARN, "`dcos-node install --firewall` opens ufw or firewalld; in others accept "
+		      "the nodes, and the interfaces m-+, ucr-br0 and dcos0 (`dcos-node help firewall`)",
 		      "%s and %s drop what no rule accepts", input, forward);
 	else if (in)
 		found(f, CHECK_WARN, "accept the cluster's ports, and UDP 64000 between nodes; `dcos-node help networks` lists them",

@@ -94,8 +94,9 @@ static void read_hosts(struct site *s, struct site_problems *p)
 	else if (s->master_count == 0 && p->count == before)
 		site_problem(p, "master_list", "Must set master_list, no way to calculate value.");
 	else if (s->master_count > 0 && (s->master_count % 2 == 0 || s->master_count > 7))
-		site_problem(p, s->server_count > 0 ? "server_list" : "master_list", arena_printf(&s->arena, "has %zu masters; a majority decides, so there should be 1, 3, 5 or 7",
-							   s->master_count));
+		site_problem(p, s->server_count > 0 ? "server_list" : "master_list",
+			     arena_printf(&s->arena, "has %zu masters; a majority decides, so there should be 1, 3, 5 or 7",
+					  s->master_count));
 	add_hosts(s, p, "agent_list", MACHINE_AGENT, port);
 	add_hosts(s, p, "public_agent_list", MACHINE_PUBLIC_AGENT, port);
 }

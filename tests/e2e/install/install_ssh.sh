@@ -52,7 +52,7 @@ test_case 'a config that cannot work is refused key by key' '
 	not dcos-node install --config broken.yaml 2>err
 	grep "broken.yaml: line 3" err
 	echo "agent_list: [10.9.0.5]" | cat genconf/config.yaml - | sed "/^public_agent_list/d" >twice.yaml
-	dcos-node install --config twice.yaml --validate-config | grep "agent_list is given twice, in lines 10 and 17; the last one counts"
+	dcos-node install --config twice.yaml --validate-config | grep "agent_list is given twice, in lines 10 and 18; the last one counts"
 	for line in "fault_domain_enabled: true" "ip_detect_public_filename: none" "resolvers: [198.51.100.1]" \
 			"role_flags: [agent]" "dcos_overlay_encryption: wireguard" "custom_checks: all"; do
 		echo "$line" | cat genconf/config.yaml - >bad.yaml
@@ -101,7 +101,7 @@ test_case 'a machine that fails its checks is named with the remedy' '
 	eventually 5 on a1 bash -c "exec 3<>/dev/tcp/127.0.0.1/5051"
 	not dcos-node install -v --preflight >out
 	on a1 pkill -x python3
-	grep "10.9.0.4 .*FAILED: Checking that the ports are free: FAIL (in use: 5051; .ss -ltnp. shows by which program)" out
+	grep "10.9.0.4 .*FAILED: Checking that the ports are free: FAIL (in use: 5051; .ss -ltnp. shows by which program. Stop it, or give --role-flag agent.port=PORT)" out
 	(sed "s/10.9.0.5/10.9.0.99/" genconf/config.yaml && echo "ssh_user: \"\"") >gone.yaml
 	not dcos-node install --config gone.yaml --preflight >out
 	grep "10.9.0.99 .*FAILED: .*check the address" out
