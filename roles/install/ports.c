@@ -69,7 +69,7 @@ static bool has_variables(const struct service_port *row)
 
 static bool is_taken(const struct service_port *row, const struct settings *s, uint16_t port)
 {
-	struct in_addr at = {INADDR_ANY};
+	struct in_addr at = { INADDR_ANY };
 	if (s->address && !cstr_starts(row->flag, "edge."))
 		(void)inet_pton(AF_INET, s->address, &at);
 	return !row->optional && !has_variables(row) && !port_is_free(ntohl(at.s_addr), port);

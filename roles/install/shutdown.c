@@ -15,7 +15,7 @@
 
 bool shutdown_has_begun(void)
 {
-	const char *const argv[] = {"systemctl", "is-system-running", NULL};
+	const char *const argv[] = { "systemctl", "is-system-running", NULL };
 	AUTO_BUF struct buf said = BUF_INIT;
 	(void)program_run(argv, STR(""), &said, NULL); /* fails unless the state is "running" */
 	return cstr_starts(buf_cstr(&said), "stopping");
@@ -31,7 +31,7 @@ static bool agent_works(void)
 static void ask_for_time(void)
 {
 	struct loop *loop = loop_new();
-	struct notify systemd = {0};
+	struct notify systemd = { 0 };
 	notify_start(&systemd, loop);
 	notify_send(&systemd, "EXTEND_TIMEOUT_USEC=1500000000");
 	notify_stop(&systemd);
@@ -41,9 +41,11 @@ static void ask_for_time(void)
 /* systemd is stopping it. It finishes its requests while the tasks still answer. */
 static void wait_for_edge(void)
 {
-	const char *const argv[] = { "systemctl", "show", "--value", "-p", "MainPID", "dcos-edge", NULL };
+	const char *const argv[] = { "systemctl", "show",      "--value", "-p",
+				     "MainPID",   "dcos-edge", NULL };
 	AUTO_BUF struct buf said = BUF_INIT;
-	if (!systemd_runs() || !shutdown_has_begun() || program_run(argv, STR(""), &said, NULL) != 0)
+	if (!systemd_runs() || !shutdown_has_begun() ||
+	    program_run(argv, STR(""), &said, NULL) != 0)
 		return;
 	long pid = strtol(buf_cstr(&said), NULL, 10);
 	int64_t end_us = time_now_us() + EDGE_US;
@@ -53,7 +55,7 @@ static void wait_for_edge(void)
 
 int shutdown_tasks(struct err *e)
 {
-	const char *const argv[] = {"/proc/self/exe", "agent-cleanup", "--graceful", NULL};
+	const char *const argv[] = { "/proc/self/exe", "agent-cleanup", "--graceful", NULL };
 	pid_t agent = presence_of(STATE_DIR, "agent").pid;
 	ask_for_time();
 	wait_for_edge();

@@ -73,8 +73,7 @@ static void list_users(struct disk_guard *g)
 	arena_init(&g->arena, ARENA_MAX_DEFAULT);
 	g->users = arena_array(&g->arena, struct disk_user, map_count(&g->agent->by_container) + 1);
 	g->count = 0;
-	map_each(&g->agent->by_container, row)
-	{
+	map_each(&g->agent->by_container, row) {
 		const struct container *c = row->value;
 		AUTO_FREE char *writable = sandbox_writable(g->agent, c->id);
 		if (!c->peer || c->terminal || c->session)
@@ -91,7 +90,7 @@ static void list_users(struct disk_guard *g)
 static void guard_on_look(struct loop_timer *t)
 {
 	struct disk_guard *g = container_of(t, struct disk_guard, timer);
-	struct statvfs fs = {0};
+	struct statvfs fs = { 0 };
 	(void)statvfs(g->agent->config.work_dir, &fs); /* on failure nothing is spared */
 	g->spared_bytes = MIN(SPARED_BYTES, (int64_t)(fs.f_blocks * fs.f_frsize) / SPARED_PART);
 	if ((int64_t)(fs.f_bavail * fs.f_frsize) >= g->spared_bytes) {

@@ -19,7 +19,7 @@ static void limit(const struct agent *a, enum cgroup_ctl ctl, const char *v1_fil
 		  const char *v2_file, int64_t value)
 {
 	AUTO_FREE char *text = xasprintf("%lld", (long long)value);
-	struct err e = {0};
+	struct err e = { 0 };
 	if (cgroup_write(&a->cgroups, a->config.common.cgroup, ctl, v1_file, v2_file, text, &e) !=
 	    0)
 		LOG(WARN, "a limit for all tasks is missing", "limit=%s reason=%s", v2_file,

@@ -19,9 +19,9 @@ static void cut(struct arena *a, mesos_v1_Value_Ranges *ports, uint64_t first, u
 	for (size_t i = 0; i < ports->range_count; i++) {
 		const mesos_v1_Value_Range r = ports->range[i];
 		if (r.begin < first)
-			kept[count++] = (mesos_v1_Value_Range){r.begin, MIN(r.end, first - 1)};
+			kept[count++] = (mesos_v1_Value_Range){ r.begin, MIN(r.end, first - 1) };
 		if (r.end > last)
-			kept[count++] = (mesos_v1_Value_Range){MAX(r.begin, last + 1), r.end};
+			kept[count++] = (mesos_v1_Value_Range){ MAX(r.begin, last + 1), r.end };
 	}
 	ports->range = kept;
 	ports->range_count = count;

@@ -25,12 +25,12 @@ static const struct forwarding_family {
 	uint8_t number;
 	const char *setting, *mark;
 } families[] = {
-	{AF_INET, "/proc/sys/net/ipv4/ip_forward", "forwards-ipv4"},
-	{AF_INET6, "/proc/sys/net/ipv6/conf/all/forwarding", "forwards-ipv6"},
+	{ AF_INET, "/proc/sys/net/ipv4/ip_forward", "forwards-ipv4" },
+	{ AF_INET6, "/proc/sys/net/ipv6/conf/all/forwarding", "forwards-ipv6" },
 };
 
 /* How the names of the cluster's bridges begin. */
-static const char *const our_bridges[] = {"ucr-br", "m-"};
+static const char *const our_bridges[] = { "ucr-br", "m-" };
 
 static bool is_off(const struct forwarding_family *f)
 {
@@ -92,9 +92,9 @@ static void accept_own_senders(struct nft *t)
 		enum nft_meta_keys key;
 		const char *prefix;
 	} links[] = {
-		{NFT_META_IIFKIND, "bridge"},    {NFT_META_IIFKIND, "vxlan"},
-		{NFT_META_IIFKIND, "wireguard"}, {NFT_META_IIFKIND, "tun"},
-		{NFT_META_IIFNAME, "veth"},      {NFT_META_IIFNAME, "cali"},
+		{ NFT_META_IIFKIND, "bridge" },    { NFT_META_IIFKIND, "vxlan" },
+		{ NFT_META_IIFKIND, "wireguard" }, { NFT_META_IIFKIND, "tun" },
+		{ NFT_META_IIFNAME, "veth" },      { NFT_META_IIFNAME, "cali" },
 	};
 	accept_flows(t, NFT_CT_STATE, KNOWN_FLOW);
 	for (size_t i = 0; i < ARRAY_LEN(links); i++) {
