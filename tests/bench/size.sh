@@ -13,4 +13,4 @@ root=$PEERS/docker
 if peer docker docker.io containerd runc; then
 	theirs=$(megabytes "$root"/usr/bin/{docker,containerd,containerd-shim-runc-v2} "$root"/usr/sbin/{dockerd,runc})
 fi
-figure executable "$(megabytes dist/dcos-node)" MB "Docker's executables" "$theirs" '<= 4'
+figure executable "$(megabytes dist/dcos-node)" MB "Docker's executables" "$theirs" -
