@@ -13,8 +13,8 @@
  * a share, that series adds up to 5/PARTS, and a stream can hold twice its share.
  */
 #define PARTS         64
-#define LEAST_BYTES (8 * MIB) /* with less, an idle process would refuse all work */
-#define MEASURES      128 /* per budget's worth of work */
+#define LEAST_BYTES   (8 * MIB) /* with less, an idle process would refuse all work */
+#define MEASURES      128       /* per budget's worth of work */
 #define TIGHT_PERCENT 75
 #define SPENT_PERCENT 88
 

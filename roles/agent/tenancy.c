@@ -42,7 +42,8 @@ struct runtime_tenancy tenancy_of(const struct agent *a, struct arena *arena,
 		     permission_app_of_task(arena, str_of(task->task_id->value));
 	t.separated = t.confined && access_mode(a->door->access) != iam_Mode_PERMISSIVE;
 	/* Only administrators may name root for a task on the host's files; they get all of it. */
-	t.beside_master = a->config.protect_host && !(task->command && cstr_eq(task->command->user, "root"));
+	t.beside_master =
+		a->config.protect_host && !(task->command && cstr_eq(task->command->user, "root"));
 	t.no_swap = a->config.limit_swap || safe_defaults_apply(&a->node);
 	if ((t.confined || t.beside_master) && !has_image)
 		hide_node(a, arena, &t);

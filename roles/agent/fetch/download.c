@@ -14,7 +14,7 @@
 #define PROGRESS_US SEC
 
 struct fetch_download {
-	const struct download_spec *spec;
+	const struct fetch_request *spec;
 	struct arena *arena;
 	struct transfer transfer;
 	const char *first, *url;     /* before and after redirects; without a login */
@@ -182,7 +182,7 @@ static void prepare(struct fetch_download *d)
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, d);
 }
 
-int download_run(const struct download_spec *spec, struct err *e)
+int download_run(const struct fetch_request *spec, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	struct fetch_download d = { .spec = spec, .arena = &arena, .told_us = time_now_us() };

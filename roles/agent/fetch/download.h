@@ -4,7 +4,7 @@
 
 #include "net/base/err.h"
 
-struct download_spec {
+struct fetch_request {
 	const char *url; /* a login in it goes only to that URL's server */
 	int fd;
 	const char *ca_pem; /* NULL: https and ftps are refused */
@@ -16,4 +16,4 @@ struct download_spec {
 
 bool download_knows(const char *url);
 /* Writes the file to spec->fd, following redirects. */
-int download_run(const struct download_spec *spec, struct err *e);
+int download_run(const struct fetch_request *spec, struct err *e);

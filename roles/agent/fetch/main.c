@@ -164,7 +164,7 @@ static int open_output(const struct fetcher *f, const char *name, mode_t mode, s
 /* Fetches an item into fd, with the method that its scheme requires. */
 static int get(struct fetcher *f, const dcos_FetchItem *item, int fd, struct err *e)
 {
-	const struct download_spec spec = {
+	const struct fetch_request spec = {
 		.url = item->uri, .fd = fd, .ca_pem = f->authorities.len > 0 ? buf_cstr(&f->authorities) : NULL,
 		.own_registry = f->job->own_registry, .own_login = f->job->own_login, .progress = on_progress, .arg = f,
 	};

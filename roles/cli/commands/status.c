@@ -31,7 +31,7 @@ static void print_problem(yyjson_val *p)
 
 static int cmd_status(struct cli *c, struct err *e)
 {
-	AUTO_ANSWER struct answer a = {0};
+	AUTO_ANSWER struct answer a = { 0 };
 	int rc = client_get(c, PROBLEMS_PATH, &a, e);
 	if (rc != 0 && a.status == 404)
 		return err_set(
@@ -42,8 +42,7 @@ static int cmd_status(struct cli *c, struct err *e)
 
 	yyjson_val *problems = json_at(answer_json(&a), "problems"), *p;
 	size_t i, n, serious = 0;
-	yyjson_arr_foreach(problems, i, n, p)
-	{
+	yyjson_arr_foreach(problems, i, n, p) {
 		serious += !cstr_eq(json_str(p, "severity", ""), "notice");
 		if (!c->flags.json)
 			print_problem(p);
@@ -58,8 +57,8 @@ static int cmd_status(struct cli *c, struct err *e)
 	return 0;
 }
 
-static const struct flag status_flags[] = {FLAG_JSON, FLAG_END};
+static const struct flag status_flags[] = { FLAG_JSON, FLAG_END };
 const struct command status_commands[] = {
-	{"status", "", 0, 0, status_flags, cmd_status, "Show what is wrong, and what to do"},
+	{ "status", "", 0, 0, status_flags, cmd_status, "Show what is wrong, and what to do" },
 	CMD_END,
 };

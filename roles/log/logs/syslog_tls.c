@@ -40,7 +40,7 @@ static void syslog_on_closed(struct stream *stream, const struct err *failure)
 {
 	struct syslog_tls *s = stream_arg(stream);
 	/* Many servers close without a close_notify of their own. */
-	struct err e = tls_ended_by_fin(stream_tls(stream)) ? (struct err){0} : *failure;
+	struct err e = tls_ended_by_fin(stream_tls(stream)) ? (struct err){ 0 } : *failure;
 	if (e.code == 0 && s->batch.len + stream_backlog(stream) > 0)
 		(void)err_set(&e, E_CLOSED,
 			      "the server closed the connection before the batch ended");

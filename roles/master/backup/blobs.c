@@ -24,7 +24,7 @@ struct backup_blob {
 static void find_blob(struct backup_blobs *b, struct str repo, const char *digest)
 {
 	struct backup_blob *blob = arena_new(&b->arena, struct backup_blob);
-	struct err e = {0};
+	struct err e = { 0 };
 	blob->repo = arena_str(&b->arena, repo);
 	blob->url = arena_printf(&b->arena, "https://%s:%u/v2/%s/blobs/sha256:%s", b->client->host,
 				 b->port, blob->repo, digest);
@@ -45,7 +45,7 @@ static void find_in_manifest(struct backup_blobs *b, struct arena *a, const keyv
 {
 	struct str repo = str_from(str_of(item->key), strlen(META_MANIFESTS));
 	struct str json = pb_bytes_view(item->value);
-	struct names_manifest m = {0};
+	struct names_manifest m = { 0 };
 	repo.len = (size_t)MAX(str_rfind(repo, '/'), (ssize_t)0);
 	(void)str_cut(&json, '\n'); /* the media type */
 	if (names_manifest(a, json, &m, &b->lacking) != 0) {
@@ -60,12 +60,13 @@ static void find_in_manifest(struct backup_blobs *b, struct arena *a, const keyv
 int backup_blobs_find(struct backup_blobs *b, struct err *e)
 {
 	keyval_List list = {
-		.prefix = META_MANIFESTS, .recurse = true, .values = true, .limit = PAGE_KEYS};
+		.prefix = META_MANIFESTS, .recurse = true, .values = true, .limit = PAGE_KEYS
+	};
 	list.has_recurse = list.has_values = list.has_limit = true;
 	do {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		keyval_Answer page;
-		if (master_client_kv(b->client, &(keyval_Call){.list = &list}, &a, &page, e) != 0)
+		if (master_client_kv(b->client, &(keyval_Call){ .list = &list }, &a, &page, e) != 0)
 			return err_wrap(e, "list the cluster's images");
 		for (size_t i = 0; i < page.items_count; i++)
 			find_in_manifest(b, &a, &page.items[i]);
@@ -94,7 +95,7 @@ static int copy_ranges(struct master_client *c, const struct backup_blob *blob, 
 static int write_blob(struct master_client *c, const char *digest, const struct backup_blob *blob,
 		      struct backup_writer *w, struct err *e)
 {
-	struct blob_head head = {.bytes = (uint64_t)blob->bytes};
+	struct blob_head head = { .bytes = (uint64_t)blob->bytes };
 	uint8_t got[32];
 	char hex[NAMES_DIGEST];
 	memcpy(head.digest, digest, sizeof(head.digest));
@@ -112,8 +113,7 @@ static int write_blob(struct master_client *c, const char *digest, const struct 
 
 int backup_blobs_write(struct backup_blobs *b, struct backup_writer *w, struct err *e)
 {
-	map_each(&b->by_digest, entry)
-	{
+	map_each(&b->by_digest, entry) {
 		const struct backup_blob *blob = entry->value;
 		if (blob->bytes >= 0 && write_blob(b->client, entry->key, blob, w, e) != 0)
 			return err_wrap(e, "save the image %s", blob->repo);

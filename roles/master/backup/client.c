@@ -22,12 +22,12 @@ static int client_wait(struct master_client *c, struct err *e)
 
 static void client_on_open(struct rpc_peer *p)
 {
-	client_wake(rpc_peer_arg(p), &(struct err){0});
+	client_wake(rpc_peer_arg(p), &(struct err){ 0 });
 }
 
 static void client_on_close(struct rpc_peer *p, const struct err *e)
 {
-	static const struct err orderly = {E_CLOSED, "the master closed the connection"};
+	static const struct err orderly = { E_CLOSED, "the master closed the connection" };
 	struct master_client *c = rpc_peer_arg(p);
 	c->peer = NULL;
 	client_wake(c, e->code != 0 ? e : &orderly);
@@ -35,7 +35,7 @@ static void client_on_close(struct rpc_peer *p, const struct err *e)
 
 int master_client_init(struct master_client *c, struct node *n, struct err *e)
 {
-	*c = (struct master_client){.node = n, .reply = BUF_INIT};
+	*c = (struct master_client){ .node = n, .reply = BUF_INIT };
 	if (identity_load(n, "node/", e) != 0) /* as a client; the certificate names the role */
 		return err_wrap(e, "load the master identity from --state-dir '%s'",
 				n->config->state_dir);
@@ -51,8 +51,8 @@ void master_client_fini(struct master_client *c)
 
 int master_client_connect(struct master_client *c, const struct sock_addr *to, struct err *e)
 {
-	static const struct rpc_handlers handlers = {.opened = client_on_open,
-						     .closed = client_on_close};
+	static const struct rpc_handlers handlers = { .opened = client_on_open,
+						      .closed = client_on_close };
 	rpc_peer_close(MOVE(c->peer));
 	sock_addr_host(to, c->host);
 	c->peer = rpc_connect(c->node->loop, to, c->node->identity.client, &handlers, c);
@@ -84,8 +84,8 @@ int master_client_call(struct master_client *c, const struct master_method *m, c
 int master_client_kv(struct master_client *c, const keyval_Call *in, struct arena *a,
 		     keyval_Answer *out, struct err *e)
 {
-	static const struct master_method method = {dcos_Method_KV_CALL, keyval_Call_fields,
-						    keyval_Answer_fields, MINUTE};
+	static const struct master_method method = { dcos_Method_KV_CALL, keyval_Call_fields,
+						     keyval_Answer_fields, MINUTE };
 	return master_client_call(c, &method, in, a, out, e);
 }
 
@@ -115,12 +115,13 @@ static void client_on_response(struct http_call *call, const struct http_answer 
 int master_client_http(struct master_client *c, enum http_method method, const char *url,
 		       const char *header, int64_t timeout_us, struct err *e)
 {
-	static const struct http_call_events events = {.done = client_on_response};
+	static const struct http_call_events events = { .done = client_on_response };
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *const headers[] = {node_token_header(c->node, &a), header, NULL};
+	const char *const headers[] = { node_token_header(c->node, &a), header, NULL };
 	struct http_call_spec spec = {
-		.method = method, .url = url, .headers = headers, .timeout_us = timeout_us};
-	struct client_request q = {.client = c};
+		.method = method, .url = url, .headers = headers, .timeout_us = timeout_us
+	};
+	struct client_request q = { .client = c };
 	q.call = http_call_start(c->node->loop, &spec, &events, &q);
 	int rc = client_wait(c, e);
 	http_call_cancel(q.call); /* the loss of the master ends the wait too */
@@ -134,7 +135,7 @@ static void client_on_paused(struct loop_timer *t)
 
 void master_client_pause(struct master_client *c, int64_t delay_us)
 {
-	struct loop_timer timer = {0};
+	struct loop_timer timer = { 0 };
 	loop_timer_start(c->node->loop, &timer, delay_us, client_on_paused);
 	loop_run(c->node->loop);
 	loop_timer_stop(&timer);

@@ -6,8 +6,8 @@
 #include "roles/master/backup/cmd.h"
 
 /* The master dumps its whole state before its first answer. */
-static const struct master_method method = {dcos_Method_BACKUP, backup_Read_fields,
-					    backup_Piece_fields, 10 * MINUTE};
+static const struct master_method method = { dcos_Method_BACKUP, backup_Read_fields,
+					     backup_Piece_fields, 10 * MINUTE };
 
 static bool keys_are_complete(const backup_Keys *k)
 {
@@ -17,7 +17,7 @@ static bool keys_are_complete(const backup_Keys *k)
 int backup_take_begin(struct backup_take *t, struct err *e)
 {
 	bool keys = t->passphrase != NULL;
-	backup_Read in = {.has_begin = true, .begin = true, .has_keys = true, .keys = keys};
+	backup_Read in = { .has_begin = true, .begin = true, .has_keys = true, .keys = keys };
 	if (master_client_call(t->client, &method, &in, t->arena, &t->begun, e) != 0)
 		return e->code;
 	const backup_Head *h = t->begun.head;
@@ -29,7 +29,7 @@ int backup_take_begin(struct backup_take *t, struct err *e)
 static int write_dump(struct backup_take *t, struct backup_writer *w,
 		      struct backup_progress *progress, struct err *e)
 {
-	for (backup_Read in = {.has_offset = true}; in.offset < progress->total;) {
+	for (backup_Read in = { .has_offset = true }; in.offset < progress->total;) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		backup_Piece piece;
 		if (master_client_call(t->client, &method, &in, &a, &piece, e) != 0 ||
@@ -46,9 +46,10 @@ static int write_dump(struct backup_take *t, struct backup_writer *w,
 int backup_take_write(struct backup_take *t, struct backup_writer *w, struct err *e)
 {
 	backup_Head *head = t->begun.head;
-	struct backup_progress progress = {.verb = "backing up", .total = head->dump_bytes};
-	struct backup_blobs blobs = {
-		.client = t->client, .port = t->registry_port, .arena = ARENA_INIT};
+	struct backup_progress progress = { .verb = "backing up", .total = head->dump_bytes };
+	struct backup_blobs blobs = { .client = t->client,
+				      .port = t->registry_port,
+				      .arena = ARENA_INIT };
 	int rc = t->registry_port != 0 ? backup_blobs_find(&blobs, e) : 0;
 	head->has_blob_bytes = blobs.bytes > 0;
 	head->blob_bytes = blobs.bytes;

@@ -44,8 +44,7 @@ static struct app_condition condition_of(const struct app *app, int64_t unix_us)
 /* Fills `out` with app id -> the silent or drained node that has one of its volumes. */
 static void find_absent_volumes(const struct marathon *ma, struct map *out)
 {
-	map_each(&ma->reservations, entry)
-	{
+	map_each(&ma->reservations, entry) {
 		const struct reservation *rv = entry->value;
 		const char *host = mesos_absent_host(ma->master->mesos, rv->agent_id);
 		if (host && !rv->given_up)
@@ -79,11 +78,10 @@ static const char *explanation(struct arena *a, const struct app *app)
 
 void marathon_find_problems(struct master *m, struct problem_list *l)
 {
-	struct map absent_volumes = {0};
+	struct map absent_volumes = { 0 };
 	size_t found = 0;
 	find_absent_volumes(m->marathon, &absent_volumes);
-	map_each(&m->marathon->apps, entry)
-	{
+	map_each(&m->marathon->apps, entry) {
 		const struct app *app = entry->value;
 		if (!app->spec)
 			continue;
@@ -114,15 +112,14 @@ void marathon_each_series(void *master, metric_fn *fn, void *fn_arg)
 		const char *name, *help;
 		int64_t (*value)(const struct app *app);
 	} series[] = {
-		{"app/instances_wanted", "instances that the definition asks for", count_wanted},
-		{"app/instances_ready", "instances that run and pass their checks", count_ready},
+		{ "app/instances_wanted", "instances that the definition asks for", count_wanted },
+		{ "app/instances_ready", "instances that run and pass their checks", count_ready },
 	};
 	const struct master *m = master;
 	AUTO_BUF struct buf labels = BUF_INIT;
 	for (size_t i = 0; i < ARRAY_LEN(series); i++) {
-		struct metric_value v = {.name = series[i].name, .help = series[i].help};
-		map_each(&m->marathon->apps, entry)
-		{
+		struct metric_value v = { .name = series[i].name, .help = series[i].help };
+		map_each(&m->marathon->apps, entry) {
 			const struct app *app = entry->value;
 			if (!app->spec)
 				continue;

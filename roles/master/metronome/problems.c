@@ -19,9 +19,9 @@ static metronome_Past last_run(struct arena *a, const struct job *j, metronome_O
 {
 	metronome_Past *rows;
 	size_t count;
-	struct err e = {0};
+	struct err e = { 0 };
 	int rc = job_store_history(j->me, a, j->definition->id, outcome, 1, &rows, &count, &e);
-	return rc == 0 && count > 0 ? rows[0] : (metronome_Past){0};
+	return rc == 0 && count > 0 ? rows[0] : (metronome_Past){ 0 };
 }
 
 static const char *or_unknown(const char *reason)
@@ -67,8 +67,7 @@ static void add_missed(struct problem_list *l, const struct job *j)
 
 void metronome_find_problems(struct master *m, struct problem_list *l)
 {
-	map_each(&m->metronome->jobs, entry)
-	{
+	map_each(&m->metronome->jobs, entry) {
 		const struct job *j = entry->value;
 		if (runs_unattended(j->definition) && !add_failed(l, j) && !add_retrying(l, j))
 			add_missed(l, j);
@@ -96,9 +95,8 @@ void metronome_each_series(void *master, metric_fn *fn, void *fn_arg)
 	const struct master *m = master;
 	AUTO_BUF struct buf labels = BUF_INIT;
 	for (const struct job_series *s = series; s < series + ARRAY_LEN(series); s++) {
-		struct metric_value v = {.type = s->type, .name = s->name, .help = s->help};
-		map_each(&m->metronome->jobs, entry)
-		{
+		struct metric_value v = { .type = s->type, .name = s->name, .help = s->help };
+		map_each(&m->metronome->jobs, entry) {
 			int64_t value;
 			memcpy(&value, (const char *)entry->value + s->offset, sizeof(value));
 			buf_reset(&labels);

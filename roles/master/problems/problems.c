@@ -9,7 +9,9 @@
 
 void problems_init(struct problem_list *l, int64_t unix_us)
 {
-	*l = (struct problem_list){.arena = ARENA_INIT, .unix_us = unix_us, .by_key.borrows = true};
+	*l = (struct problem_list){ .arena = ARENA_INIT,
+				    .unix_us = unix_us,
+				    .by_key.borrows = true };
 }
 
 void problems_fini(struct problem_list *l)
@@ -121,8 +123,7 @@ static int worst_first(const void *left, const void *right)
 void problems_settle(struct problem_list *l, const struct problem_list *previous)
 {
 	l->listed = arena_array(&l->arena, struct problem *, map_count(&l->by_key) + 1);
-	map_each(&l->by_key, entry)
-	{
+	map_each(&l->by_key, entry) {
 		struct problem *p = entry->value;
 		const struct problem *before = map_find_c(&previous->by_key, p->key);
 		if (before)

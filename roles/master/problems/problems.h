@@ -16,7 +16,7 @@ struct problem {
 	const char *key; /* kind, topic and object: the same while the problem lasts */
 	const char *object, *cause, *remedy;
 	const char *node; /* the machine whose absence is the cause, or NULL */
-	bool lacks_room; /* any drained node may be the cause */
+	bool lacks_room;  /* any drained node may be the cause */
 	int64_t since_us; /* now, unless the finder knows better */
 
 	/* Set by problems_settle: */

@@ -6,8 +6,8 @@
 #define DEPLOYMENT_STUCK_US (10 * MINUTE)
 
 #define RULE_ROW(name, code, kind, topic, severity, patience_us, remedy)                           \
-	{code, ABOUT_##kind, topic, SEVERITY_##severity, patience_us, remedy},
-const struct problem_rule problem_rules[PROBLEM_NONE] = {PROBLEM_RULES(RULE_ROW)};
+	{ code, ABOUT_##kind, topic, SEVERITY_##severity, patience_us, remedy },
+const struct problem_rule problem_rules[PROBLEM_NONE] = { PROBLEM_RULES(RULE_ROW) };
 
 int problem_rule_order(const struct problem_rule *a, const struct problem_rule *b)
 {
@@ -18,13 +18,13 @@ int problem_rule_order(const struct problem_rule *a, const struct problem_rule *
 
 const char *problem_kind_name(enum problem_kind kind)
 {
-	static const char *const names[] = {"cluster", "master", "node", "app", "job"};
+	static const char *const names[] = { "cluster", "master", "node", "app", "job" };
 	return names[kind];
 }
 
 const char *severity_name(enum severity severity)
 {
-	static const char *const names[] = {"notice", "warning", "critical"};
+	static const char *const names[] = { "notice", "warning", "critical" };
 	return names[severity];
 }
 

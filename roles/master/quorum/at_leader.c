@@ -13,7 +13,7 @@ static void nobody_leads(struct http_req *r)
 
 bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http_req *r))
 {
-	static const char *const headers[] = {FORWARDED ": true", NULL};
+	static const char *const headers[] = { FORWARDED ": true", NULL };
 	struct leader_info leader;
 	if (!leadership_current(m->lead, &leader)) {
 		leadership_wait(m->lead, r, handler, nobody_leads);
@@ -22,8 +22,8 @@ bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http
 	} else if (str_eq(http_req_header(r, FORWARDED), STR("true"))) {
 		nobody_leads(r); /* each master believes that the other leads */
 	} else {
-		struct leader_service to = {LEADER_ADMINROUTER, arena_str(&r->arena, r->target),
-					    headers, handler, nobody_leads};
+		struct leader_service to = { LEADER_ADMINROUTER, arena_str(&r->arena, r->target),
+					     headers, handler, nobody_leads };
 		leadership_proxy(m->lead, r, &to);
 	}
 	return false;

@@ -16,7 +16,7 @@
 struct cluster_status {
 	struct master *master;        /* borrowed */
 	struct problem_list problems; /* empty unless this master leads */
-	struct alerts *alerts; /* owned */
+	struct alerts *alerts;        /* owned */
 	int64_t looked_us;
 	struct loop_timer timer;
 };
@@ -47,14 +47,14 @@ static void status_on_time(struct loop_timer *t)
 static void each_total(void *arg, metric_fn *fn, void *fn_arg)
 {
 	const struct cluster_status *s = arg;
-	size_t totals[SEVERITY_COUNT] = {0};
+	size_t totals[SEVERITY_COUNT] = { 0 };
 	for (size_t i = 0; i < s->problems.count; i++)
 		totals[s->problems.listed[i]->rule->severity]++;
 	for (enum severity k = 0; k < SEVERITY_COUNT; k++) {
 		AUTO_FREE char *name = xasprintf("problems/%s", severity_name(k));
 		AUTO_FREE char *labels = xasprintf("severity=\"%s\"", severity_name(k));
-		fn(fn_arg, &(struct metric_value){METRIC_GAUGE, name, "problems of the cluster",
-						  (double)totals[k], "problems", labels});
+		fn(fn_arg, &(struct metric_value){ METRIC_GAUGE, name, "problems of the cluster",
+						   (double)totals[k], "problems", labels });
 	}
 }
 
@@ -68,8 +68,8 @@ static void each_problem(void *arg, metric_fn *fn, void *fn_arg)
 		metric_label(&labels, "object", str_of(p->object));
 		metric_label(&labels, "severity", str_of(severity_name(p->rule->severity)));
 		fn(fn_arg,
-		   &(struct metric_value){METRIC_GAUGE, "problem", "1 while the problem lasts", 1,
-					  NULL, buf_cstr(&labels)});
+		   &(struct metric_value){ METRIC_GAUGE, "problem", "1 while the problem lasts", 1,
+					   NULL, buf_cstr(&labels) });
 	}
 }
 
@@ -112,10 +112,10 @@ static void get_metrics(struct http_req *r)
 	if (!at_leader(s->master, r, get_metrics))
 		return;
 	AUTO_BUF struct buf out = BUF_INIT;
-	struct metrics all = {0};
-	metrics_add(&all, (struct metric_set){.more = each_problem, .arg = s});
-	metrics_add(&all, (struct metric_set){.more = marathon_each_series, .arg = s->master});
-	metrics_add(&all, (struct metric_set){.more = metronome_each_series, .arg = s->master});
+	struct metrics all = { 0 };
+	metrics_add(&all, (struct metric_set){ .more = each_problem, .arg = s });
+	metrics_add(&all, (struct metric_set){ .more = marathon_each_series, .arg = s->master });
+	metrics_add(&all, (struct metric_set){ .more = metronome_each_series, .arg = s->master });
 	metrics_prometheus(&all, &out);
 	http_reply(r, 200, "text/plain; version=0.0.4", buf_view(&out));
 }
@@ -143,7 +143,7 @@ struct cluster_status *status_new(struct master *m)
 	s->master = m;
 	s->alerts = alerts_new(m);
 	problems_init(&s->problems, 0);
-	metrics_add(&m->node.metrics, (struct metric_set){.more = each_total, .arg = s});
+	metrics_add(&m->node.metrics, (struct metric_set){ .more = each_total, .arg = s });
 	return s;
 }
 

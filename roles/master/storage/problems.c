@@ -4,8 +4,8 @@
 #include "roles/terminal/amounts.h"
 
 #define OVERDUE_US    (6 * HOUR)
-#define AMPLE_BYTES (20 * GIB) /* free, on a disk of any size */
-#define LOW_DISK_PART 10 /* a disk is short when less than this part of it is free */
+#define AMPLE_BYTES   (20 * GIB) /* free, on a disk of any size */
+#define LOW_DISK_PART 10         /* a disk is short when less than this part of it is free */
 
 static void check_volume(struct storage *s, struct problem_list *l, const volume_Volume *v)
 {
@@ -29,7 +29,8 @@ static void check_disk(struct storage *s, struct problem_list *l, const char *ag
 {
 	const char *host, *ip;
 	int64_t low = MIN(report->total_bytes / LOW_DISK_PART, (int64_t)AMPLE_BYTES);
-	if (report->free_bytes >= low || !mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
+	if (report->free_bytes >= low ||
+	    !mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
 		return;
 	bool full = report->free_bytes < low / LOW_DISK_PART;
 	problems_add(l, full ? PROBLEM_DISK_FULL : PROBLEM_DISK_FILLING, host,

@@ -24,8 +24,16 @@ const FORMATS = [
 	['email', 'E-mail'],
 	['heartbeat', 'Heartbeat'],
 ];
-const SEVERITIES = [['', 'Warnings and critical problems'], ['critical', 'Critical problems only']];
-const DURATIONS = [['3600', '1 hour'], ['28800', '8 hours'], ['86400', '1 day'], ['604800', '1 week']];
+const SEVERITIES = [
+	['', 'Warnings and critical problems'],
+	['critical', 'Critical problems only'],
+];
+const DURATIONS = [
+	['3600', '1 hour'],
+	['28800', '8 hours'],
+	['86400', '1 day'],
+	['604800', '1 week'],
+];
 
 /**
  * The values of a dialog, and a function that renders the field of one.
@@ -51,12 +59,22 @@ const pathOf = (name) => `${API}/receivers/${encodeURIComponent(name)}`;
 
 /** @param {string} name */
 function test(name) {
-	call('POST', pathOf(name) + '/test').then(() => toast(`${name} took the test`), (error) => toast(error.message, 'bad'));
+	call('POST', pathOf(name) + '/test').then(
+		() => toast(`${name} took the test`),
+		(error) => toast(error.message, 'bad'),
+	);
 }
 
 /** @param {DialogProps} props */
 function Add({ close, done }) {
-	const { values, field } = useFields({ url: '', format: '', to: '', group: '', severity: '', name: '' });
+	const { values, field } = useFields({
+		url: '',
+		format: '',
+		to: '',
+		group: '',
+		severity: '',
+		name: '',
+	});
 	const mails = values.url.trim().startsWith('smtp');
 	const save = async () => {
 		const typed = Object.entries({ ...values, name: '', to: mails ? values.to : '' });
@@ -97,7 +115,10 @@ function Remove({ name, close, done }) {
 
 /** @type {(Dialog: Function, done: () => void, name?: string) => () => void} */
 const opener = (Dialog, done, name) => () =>
-	open((/** @type {() => void} */ close) => html`<${Dialog} name=${name} close=${close} done=${done} />`);
+	open(
+		(/** @type {() => void} */ close) =>
+			html`<${Dialog} name=${name} close=${close} done=${done} />`,
+	);
 
 /** @param {Receiver} r */
 function stateOf(r) {
@@ -118,7 +139,12 @@ function Receivers({ list, again }) {
 		{ name: 'Format', kind: 'rare', cell: (r) => `${r.format} at ${r.host}` },
 		{ name: 'About', kind: 'rare', cell: (r) => `${r.group || 'the cluster'}, from ${r.severity}` },
 		{ name: 'Status', cell: (r) => html`<${State} of=${stateOf(r)} />` },
-		{ name: 'Actions', kind: 'tool', hidden: true, cell: (r) => html`<${Menu} label="Actions for ${r.name}" items=${() => actions(r)} />` },
+		{
+			name: 'Actions',
+			kind: 'tool',
+			hidden: true,
+			cell: (r) => html`<${Menu} label="Actions for ${r.name}" items=${() => actions(r)} />`,
+		},
 	];
 	return html`<${Table} label="Receivers" columns=${columns}
 		rows=${list.map((r) => ({ ...r, id: r.name }))}

@@ -35,10 +35,13 @@ async function volumesOf(id) {
 	/** @type {{volumes?: Volume[]}} */
 	const { volumes = [] } = await get('/dcos/v1/volumes');
 	const own = volumes.filter((v) => v.users?.includes(id));
-	return own.length > 0 && own.map((v) => {
-		const backup = v.backup_us ? `backed up ${ago(v.backup_us / 1000)} ago` : 'never backed up';
-		return html`<div>${v.name} on ${v.node}: ${bytes(v.used_bytes || 0)}, ${backup}</div>`;
-	});
+	return (
+		own.length > 0 &&
+		own.map((v) => {
+			const backup = v.backup_us ? `backed up ${ago(v.backup_us / 1000)} ago` : 'never backed up';
+			return html`<div>${v.name} on ${v.node}: ${bytes(v.used_bytes || 0)}, ${backup}</div>`;
+		})
+	);
 }
 
 /** @param {{id: string, image?: string, since: string, hasVolumes: boolean}} props */

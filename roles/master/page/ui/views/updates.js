@@ -15,7 +15,8 @@ export function Updates({ strategy = {}, set }) {
 	const kind = strategy.kind ?? 'rolling';
 	/** @param {{target: HTMLSelectElement}} e */
 	const choose = ({ target: { value } }) => {
-		const unused = value === 'rolling' ? { observeSeconds: undefined, canaryInstances: undefined } : {};
+		const unused =
+			value === 'rolling' ? { observeSeconds: undefined, canaryInstances: undefined } : {};
 		set({ ...strategy, kind: value, ...unused });
 	};
 	/** @param {{target: HTMLInputElement}} e */
