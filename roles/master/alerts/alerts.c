@@ -11,6 +11,7 @@
 
 #define BACKOFF_MIN_US (2 * SEC)
 #define BACKOFF_MAX_US (30 * SEC)
+#define MAIL_BACKOFF_US (10 * MINUTE) /* servers lock an account that keeps failing */
 #define WARM_UP_US     (45 * SEC) /* after a reboot or an election, for nodes and apps to return */
 
 /* ---- loading ---- */
@@ -183,7 +184,8 @@ static void channel_on_delivery(struct alert_delivery *d, const struct err *e)
 		    "receiver=%s reason=\"%s\"", ch->name, e->text);
 	ch->failure = *e;
 	if (e->code != 0) {
-		ch->backoff_us = MIN(MAX(2 * ch->backoff_us, BACKOFF_MIN_US), BACKOFF_MAX_US);
+		int64_t max_us = ch->receiver.format == ALERT_EMAIL ? MAIL_BACKOFF_US : BACKOFF_MAX_US;
+		ch->backoff_us = MIN(MAX(2 * ch->backoff_us, BACKOFF_MIN_US), max_us);
 		return;
 	}
 	if (ledger_has_news(&ch->ledger))
@@ -208,6 +210,9 @@ static void channel_step(struct alert_channel *ch, const struct problem_list *pr
 	int64_t now_us = loop_now_us(ch->owner->master->node.loop);
 	struct err e = { 0 };
 	if (ch->delivery.done || !ch->receiver.host)
+		return;
+	/* Leaders that never outlive the warm-up send no alerts, and must not look healthy. */
+	if (ch->receiver.format == ALERT_HEARTBEAT && problems->unix_us < ch->quiet_until_us)
 		return;
 	ledger_update(&ch->ledger, &ch->receiver, problems, &warm_up);
 	channel_save(ch);

@@ -6,12 +6,18 @@
 /* So many fit into the one value that stores them. */
 #define ALERTS_MAX (LIMIT_KV_VALUE_BYTES / 512)
 
+/* How often an alert has ended without staying away for ALERT_CALM_US. */
+struct alert_ends {
+	int count;
+	int64_t last_us;
+};
+
 static struct alert *alert_add(struct alert_ledger *l, const char *key, const char *object,
 			       int64_t since_us)
 {
 	struct alert *a = xcalloc(1, sizeof(*a));
 	*a = (struct alert){ .object = xstrdup(object),
-			     .cause = xstrdup(""),
+			     .cause = xstrdup("the previous leader saw it"),
 			     .remedy = xstrdup(""),
 			     .since_us = since_us };
 	(void)map_put_c(&l->alerts, key, a);
@@ -40,6 +46,10 @@ void ledger_fini(struct alert_ledger *l)
 		alert_free(entry->value);
 	}
 	map_fini(&l->alerts);
+	map_each(&l->ends, entry) {
+		free(entry->value);
+	}
+	map_fini(&l->ends);
 }
 
 /* ---- beginnings ---- */
@@ -106,9 +116,33 @@ static void follow(struct alert_ledger *l, const struct problem_list *problems)
 		if (p && p->rule->severity > SEVERITY_NOTICE && !a->ended) {
 			a->absent_us = 0;
 			describe(a, p);
+			if (!a->pending && p->rule->severity < a->rule->severity &&
+			    problems->unix_us - p->rule_since_us >= ALERT_CALM_US) {
+				a->rule = p->rule; /* so that the next outage is news */
+				l->changed = true;
+			}
 		} else if (a->absent_us == 0) {
 			a->absent_us = problems->unix_us;
 		}
+	}
+}
+
+static void count_end(struct alert_ledger *l, const char *key, int64_t unix_us)
+{
+	struct alert_ends *ends = map_find_c(&l->ends, key);
+	if (!ends) {
+		ends = xcalloc(1, sizeof(*ends));
+		(void)map_put_c(&l->ends, key, ends);
+	}
+	*ends = (struct alert_ends){ ends->count + 1, unix_us };
+}
+
+static void forget_ends(struct alert_ledger *l, int64_t before_us)
+{
+	map_each(&l->ends, entry) {
+		const struct alert_ends *ends = entry->value;
+		if (ends->last_us < before_us && !map_find_c(&l->alerts, entry->key))
+			free(map_remove_c(&l->ends, entry->key));
 	}
 }
 
@@ -117,8 +151,12 @@ static bool end_absent_since(struct alert_ledger *l, int64_t unix_us)
 	bool any = false;
 	map_each(&l->alerts, entry) {
 		struct alert *a = entry->value;
-		if (!a->ended && a->absent_us != 0 && a->absent_us <= unix_us)
-			any = a->ended = a->pending = l->changed = true;
+		const struct alert_ends *ends = map_find_c(&l->ends, entry->key);
+		int64_t doubt_us = ends && ends->count >= ALERT_ENDS_MAX ? ALERT_CALM_US : 0;
+		if (a->ended || a->absent_us == 0 || a->absent_us + doubt_us > unix_us)
+			continue;
+		any = a->ended = a->pending = l->changed = true;
+		count_end(l, entry->key, a->absent_us);
 	}
 	return any;
 }
@@ -129,6 +167,7 @@ void ledger_update(struct alert_ledger *l, const struct alert_receiver *r,
 	if (begin_due(l, r, problems, silences, false))
 		(void)begin_due(l, r, problems, silences, true);
 	follow(l, problems);
+	forget_ends(l, problems->unix_us - ALERT_CALM_US);
 	/* What ended at about the same time shares a message. */
 	if (end_absent_since(l, problems->unix_us - ALERT_END_AFTER_US))
 		(void)end_absent_since(l, problems->unix_us - ALERT_END_AFTER_US / 2);

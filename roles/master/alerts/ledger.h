@@ -12,12 +12,14 @@
 
 #define ALERT_AFTER_US       (10 * SEC) /* a problem that is listed for less sends nothing */
 #define ALERT_END_AFTER_US   (30 * SEC) /* one that returns sooner has not ended */
+#define ALERT_CALM_US        (5 * MINUTE) /* to trust that one is milder, or stops returning */
+#define ALERT_ENDS_MAX       2          /* told at once, of a problem that keeps returning */
 #define ALERT_RECOVERY_US    MINUTE     /* for apps to start after planned work */
 #define ALERT_PLANNED_MAX_US HOUR       /* a longer outage was forgotten rather than planned */
 
 /* Owns its strings. Times are of the wall clock. */
 struct alert {
-	const struct problem_rule *rule; /* the worst that the problem has had */
+	const struct problem_rule *rule; /* the worst that the problem has had lately */
 	char *object, *cause, *remedy;
 	int64_t since_us;
 	int64_t absent_us; /* since when the problem is gone; 0: it is there */
@@ -27,6 +29,7 @@ struct alert {
 /* All zero is an empty one. */
 struct alert_ledger {
 	struct map alerts; /* problem key -> struct alert, owned */
+	struct map ends;   /* problem key -> struct alert_ends, owned; not stored */
 	bool changed;      /* ledger_write would differ; the caller clears it */
 };
 

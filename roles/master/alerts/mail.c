@@ -63,6 +63,7 @@ static int send_order(yyjson_val *order, const char *authorities, struct err *e)
 	curl_easy_setopt(t.curl, CURLOPT_USE_SSL, (long)json_int(order, "tls", CURLUSESSL_ALL));
 	curl_easy_setopt(t.curl, CURLOPT_MAIL_FROM, json_str(order, "from", ""));
 	curl_easy_setopt(t.curl, CURLOPT_MAIL_RCPT, recipients);
+	curl_easy_setopt(t.curl, CURLOPT_MAIL_RCPT_ALLOWFAILS, 1L); /* the others still need it */
 	curl_easy_setopt(t.curl, CURLOPT_UPLOAD, 1L);
 	curl_easy_setopt(t.curl, CURLOPT_READFUNCTION, mail_on_read);
 	curl_easy_setopt(t.curl, CURLOPT_READDATA, &message);

@@ -119,6 +119,25 @@ TEST(alerts, flapping_sends_nothing)
 	EQ_INT(messages, 0);
 }
 
+TEST(alerts, a_slow_crash_loop_stops_sending_until_it_is_over)
+{
+	for (int i = 0; i < 20; i++) {
+		pass(20, web_down);
+		pass(100, NULL);
+	}
+	EQ_INT(messages, 2 * ALERT_ENDS_MAX + 1);
+	pass(300, NULL);
+	EQ_STR(last, "resolved: /shop/web app-down\n");
+}
+
+TEST(alerts, a_second_outage_is_told_though_the_app_never_fully_recovered)
+{
+	pass(60, web_down);
+	pass(600, web_crashes);
+	pass(20, web_down);
+	EQ_INT(messages, 2);
+}
+
 TEST(alerts, growing_worse_is_told_once)
 {
 	for (int i = 0; i < 5; i++) {
