@@ -85,6 +85,11 @@ static yyjson_val *claim_of(yyjson_val *claims, const char *name)
 	return value || !name ? value : json_at(claims, name);
 }
 
+static bool lacks_groups(const struct oidc_flow *f)
+{
+	return f->provider.groups_claim && !claim_of(f->claims, f->provider.groups_claim);
+}
+
 /* ---- requests to the provider ---- */
 
 /* Return the code of an error response (RFC 6749, 5.2), or "". */
@@ -103,6 +108,7 @@ static void on_done(struct http_call *c, const struct http_answer *a, const stru
 	void (*retry)(struct oidc_flow *f) = f->if_client_refused;
 	f->if_client_refused = NULL;
 	f->call = NULL;
+	bool is_down = why.code != 0 || a->status >= 500;
 	if (why.code == 0 && a->status != 200) {
 		const char *code = error_code(&f->req->arena, a->body);
 		/* Glewlwyd answers 403 and unauthorized_client. */
@@ -116,7 +122,7 @@ static void on_done(struct http_call *c, const struct http_answer *a, const stru
 	}
 	if (why.code == 0 && json_parse_in(&f->req->arena, str_of(arena_str(&f->req->arena, a->body)), &answer, &why) == 0)
 		f->next(f, answer);
-	else if (claim_of(f->claims, user_claim(&f->provider)))
+	else if (claim_of(f->claims, user_claim(&f->provider)) && !(is_down && lacks_groups(f)))
 		f->next(f, NULL);                /* UserInfo is optional then, and AD FS refuses it */
 	else
 		iam_reply_fault(flow_end(f), 502, "ERR_PROVIDER",
@@ -258,10 +264,16 @@ static void log_in(struct oidc_flow *f, yyjson_val *info)
 		.subject = json_str(f->claims, "sub", NULL),
 		.name = yyjson_get_str(either_claim(f, info, claim)),
 		.groups = either_claim(f, info, f->provider.groups_claim),
+		/* A Google account may keep the verified address of a former employer. */
+		.is_private = cstr_starts(f->provider.issuer, "https://accounts.google.com") &&
+			      !claim_of(f->claims, "hd"),
 		.target = f->browser ? f->target : NULL,
 	};
 	if (p.name && cstr_eq(claim, "email") && !vouches_for_address(f, either_claim(f, info, "email_verified")))
 		flow_refuse_claims(f, info ? info : f->claims, "the provider has not verified the e-mail address");
+	else if (!p.groups && claim_of(claim_of(f->claims, "_claim_names"), f->provider.groups_claim))
+		flow_refuse_claims(f, f->claims, "the account has more groups than fit into a token; "
+				   "let the provider send only those assigned to this application");
 	else
 		person_log_in(flow_end(f), &p);
 }
@@ -283,7 +295,7 @@ static void find_claims(struct oidc_flow *f)
 {
 	const iam_Provider *p = &f->provider;
 	bool complete = claim_of(f->claims, user_claim(p)) && claim_of(f->claims, "email_verified") &&
-			(!p->groups_claim || claim_of(f->claims, p->groups_claim));
+			!lacks_groups(f);
 	if (complete || !f->userinfo_url || !f->access_token) {
 		log_in(f, NULL);
 		return;

@@ -115,9 +115,9 @@ static void refuse_namesake(struct person_login *l, const char *uid)
 
 /* ---- creating the user ---- */
 
-static bool is_in_domains(const char *name, const char *domains)
+static bool is_in_domains(const struct person *p, const char *domains)
 {
-	const char *at = strrchr(name, '@');
+	const char *at = p->is_private ? NULL : strrchr(p->name, '@');
 	for (struct str rest = str_of(domains); rest.p;) {
 		struct str domain = str_trim(str_cut(&rest, ','));
 		if (str_eq_c(domain, "*") || (at && at[1] && str_ieq(domain, str_of(at + 1))))
@@ -132,7 +132,7 @@ static bool may_create(struct kv_txn *txn, const struct person_login *l)
 	const struct iam *iam = l->req->arg;
 	bool first =
 		kv_count(txn, &iam_users) == 0 && access_mode(iam->access) == iam_Mode_DISABLED;
-	return l->is.name && (first || is_in_domains(l->is.name, l->is.provider->create_users));
+	return l->is.name && (first || is_in_domains(&l->is, l->is.provider->create_users));
 }
 
 static void create_user(struct person_login *l)

@@ -19,6 +19,7 @@ struct person {
 	const char *subject;
 	const char *name;   /* the address, or the provider's user_claim; NULL: it gave none */
 	yyjson_val *groups; /* its groups_claim: an array of names, one name, or NULL */
+	bool is_private;    /* the owner of the address's domain does not manage the account */
 	const char *target; /* as for login_proved_to */
 };
 
