@@ -9,6 +9,7 @@
 #include "roles/cli/config.h"
 #include "roles/node/own_registry.h"
 #include "roles/roles.h"
+#include "roles/runtime/image/dockerfile.h"
 
 #define REGISTRY "master.mesos:5000"
 
@@ -74,9 +75,10 @@ static int full_name(struct arena *a, const char *tag, const char **out, struct 
 static int build_and_push(const struct cli *c, struct arena *a, const char *name)
 {
 	char *dir = c->argc > 0 ? c->args[0] : ".";
+	const char *file = c->flags.file ? c->flags.file : dockerfile_in(a, dir);
 	const char *const flags[][2] = {
 		{ "tag", name },
-		{ "file", c->flags.file ? c->flags.file : arena_printf(a, "%s/Dockerfile", dir) },
+		{ "file", file ? file : arena_printf(a, "%s/Dockerfile", dir) },
 		{ "target", c->flags.stage },
 		{ "build-arg", c->flags.build_args },
 	};

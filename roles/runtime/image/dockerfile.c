@@ -62,15 +62,20 @@ static const char *find_builder(struct arena *a)
 	return NULL;
 }
 
-const char *dockerfile_find(struct image_cmd *c)
+const char *dockerfile_in(struct arena *a, const char *dir)
 {
 	static const char *const names[] = { "Dockerfile", "dockerfile", "Containerfile" };
-	for (size_t i = 0; i < ARRAY_LEN(names) && !c->config->file; i++) {
-		const char *path = arena_printf(&c->arena, "%s/%s", c->words[0], names[i]);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		const char *path = arena_printf(a, "%s/%s", dir, names[i]);
 		if (access(path, F_OK) == 0)
 			return path;
 	}
-	return c->config->file;
+	return NULL;
+}
+
+const char *dockerfile_find(struct image_cmd *c)
+{
+	return c->config->file ? c->config->file : dockerfile_in(&c->arena, c->words[0]);
 }
 
 static bool is_buildah(const char *builder)
@@ -78,21 +83,35 @@ static bool is_buildah(const char *builder)
 	return str_ends(str_of(builder), STR("buildah"));
 }
 
+/* Some builders of Docker succeed without storing the image, and `save` would take an older one. */
+static int remove_proof(const char *builder, const char *tag, struct err *e)
+{
+	if (run((const char *[]){ builder, "rmi", tag, NULL }, &(struct err){ 0 }) == 0)
+		return 0;
+	return err_set(e, E_NOTFOUND,
+		       "%s has built the image but not stored it; set BUILDX_BUILDER=default, or "
+		       "choose another program with DCOS_BUILDER",
+		       builder);
+}
+
 static int build(struct image_cmd *c, const char *builder, const char *dockerfile, struct err *e)
 {
 	struct builder_call call = { .arena = &c->arena };
+	const char *proof = arena_printf(&c->arena, "localhost/dcos-build:%d", (int)getpid());
 	add_word(&call, builder);
 	add_word(&call, "build");
 	if (is_buildah(builder))
 		add_word(&call, "--layers"); /* as the others: unchanged steps need no push */
 	add_flag(&call, "--tag", c->ref);
+	add_flag(&call, "--tag", proof);
 	add_flag(&call, "--file", dockerfile);
 	add_flag(&call, "--target", c->config->target);
 	add_flag(&call, "--build-arg", c->config->build_args);
 	add_flag(&call, "--label", c->config->labels);
 	add_word(&call, c->words[0]);
 	add_word(&call, NULL);
-	return run(call.words, e);
+	int rc = run(call.words, e);
+	return rc != 0 ? rc : remove_proof(builder, proof, e);
 }
 
 static int save(struct image_cmd *c, const char *builder, const char *archive, struct err *e)

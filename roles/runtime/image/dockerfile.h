@@ -4,7 +4,9 @@
 
 #include "roles/runtime/image/cmd.h"
 
-/* -f, or the Dockerfile or Containerfile of the directory; NULL if there is none. */
+/* The Dockerfile or Containerfile of a directory; NULL if there is none. */
+const char *dockerfile_in(struct arena *a, const char *dir);
+/* -f, or else that. */
 const char *dockerfile_find(struct image_cmd *c);
 /* Builds the image c->ref. The builder's output goes to standard error. Blocks. */
 int dockerfile_build(struct image_cmd *c, const char *dockerfile, char **out_digest, struct err *e);
