@@ -283,11 +283,12 @@ bool config_log_in_locally(struct cli *c)
 /*
  * Loads credentials; the environment overrides the file, whose own apply only to its cluster.
  * A token comes before any password: scripts leave the variables for `dcos auth login` exported.
+ * With DCOS_URL they say who acts, whoever else has logged in on this account.
  */
 static void load_login(struct cli *c, struct cli_settings *s, const char *toml)
 {
 	const char *token = getenv("DCOS_ACS_TOKEN"), *principal = getenv("DCOS_USERNAME"), *secret = getenv("DCOS_PASSWORD");
-	if (!token)
+	if (!token && !(getenv("DCOS_URL") && principal && secret))
 		token = settings_get(s, KEY_TOKEN, NULL);
 	AUTO_FREE char *local = token || principal || settings_get(s, KEY_PRINCIPAL, NULL) ? NULL : local_token(toml);
 	token = token ? token : local;

@@ -53,7 +53,7 @@ static const char *explicit_setting(const char *url, struct cli_settings *s)
 static bool was_set_up_insecure(const char *toml)
 {
 	AUTO_FREE char *path = toml ? beside(toml, VERIFIES_FILE) : NULL;
-	return path && !getenv("DCOS_URL") && access(path, F_OK) != 0;
+	return path && access(path, F_OK) != 0;
 }
 
 const char *trust_setting(const char *url, struct cli_settings *s, const char *toml)
