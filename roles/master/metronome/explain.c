@@ -110,7 +110,9 @@ bool metronome_explain(struct metronome *me, const char *id, struct arena *a, st
 	jw_str(w, "kind", "job");
 	jw_str(w, "id", id);
 	write_summary(j, loop_unix_us(me->loop), a, w);
-	const char *full = spec ? run_quota_exceeded(me, a, spec) : NULL;
+	struct run_quotas quotas = { .me = me };
+	const char *full = spec ? run_quota_exceeded(&quotas, a, spec) : NULL;
+	run_quotas_fini(&quotas);
 	if (full)
 		jw_str(w, "waitingFor", arena_printf(a, "the quota of group %s has no room for it", full));
 	else if (spec)

@@ -12,6 +12,7 @@
 #include "roles/master/volume_index/volume_index.h"
 
 #define REFUSE_SECONDS 120.0          /* a new run revives offers at once */
+#define QUOTA_REFUSE_SECONDS 10.0     /* nothing revives them when a quota has room again */
 #define TASKS_PER_OFFER 100
 
 struct spec *definition_spec(const struct job_definition *d, const char *run_id, const char *env,
@@ -89,7 +90,7 @@ static bool size_fits(struct run_size s, struct run_size room) { return s.cpus <
  * Thousands of runs may wait, so one that does not fit answers for those that are alike, and the
  * queue is not read for an offer below *least, which no waiting run is smaller than.
  */
-static void cut(struct launch_batch *b, struct run_size *least)
+static void cut(struct launch_batch *b, struct run_size *least, struct run_quotas *quotas)
 {
 	struct metronome *me = b->me;
 	const mesos_v1_Offer *o = b->offer;
@@ -110,7 +111,7 @@ static void cut(struct launch_batch *b, struct run_size *least)
 		}
 		struct run_size needs = { r->spec->cpus_milli, r->spec->mem_milli };
 		if (!size_fits(needs, room) || !volume_index_admits(me->master->volumes, &r->spec->mounts, o->agent_id->value) ||
-		    run_quota_exceeded(me, &b->arena, r->spec) ||
+		    run_quota_exceeded(quotas, &b->arena, r->spec) ||
 		    match_offer(r->spec, NULL, at, &pool, loop_rnd(me->loop), &taken) != 0) {
 			refused = (struct run_size){ MIN(refused.cpus, needs.cpus), MIN(refused.mem, needs.mem) };
 			it_next = list_entry(r->alike.prev, struct run, alike)->queued.next;
@@ -118,6 +119,7 @@ static void cut(struct launch_batch *b, struct run_size *least)
 			cannot_run(r, &e);
 		} else {
 			room = (struct run_size){ room.cpus - needs.cpus, room.mem - needs.mem };
+			run_quota_take(quotas, r->spec);
 			run_dequeue(r);
 		}
 	}
@@ -158,9 +160,9 @@ static void accept_offer(struct launch_batch *b)
 	(void)job_call(b->me, &call);      /* logged; status updates report the outcome */
 }
 
-static void decline(struct metronome *me, const mesos_v1_Offer *o)
+static void decline(struct metronome *me, const mesos_v1_Offer *o, double seconds)
 {
-	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = REFUSE_SECONDS };
+	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = seconds };
 	mesos_v1_scheduler_Call_Decline body = { .offer_ids = o->id, .offer_ids_count = 1, .filters = &filters };
 	mesos_v1_scheduler_Call call = { .has_type = true, .type = mesos_v1_scheduler_Call_Type_DECLINE, .decline = &body };
 	(void)job_call(me, &call);         /* logged; the offer times out */
@@ -178,6 +180,7 @@ static bool comes_last(struct metronome *me, const mesos_v1_Offer *o)
 void job_launch_offers(struct metronome *me, const mesos_v1_Offer *offers, size_t count)
 {
 	struct run_size least = { 0 };
+	struct run_quotas quotas = { .me = me };
 	AUTO_FREE size_t *order = xcalloc(count + 1, sizeof(*order));
 	for (size_t i = 0, front = 0, back = count; i < count; i++)
 		order[comes_last(me, &offers[i]) ? --back : front++] = i;
@@ -187,13 +190,14 @@ void job_launch_offers(struct metronome *me, const mesos_v1_Offer *offers, size_
 		b.tasks = arena_array(&b.arena, mesos_v1_TaskInfo, b.cap);
 		b.rows = arena_array(&b.arena, metronome_Run, b.cap);
 		if (me->registered && me->loaded)
-			cut(&b, &least);
+			cut(&b, &least, &quotas);
 		if (b.count > 0) {
 			accept_offer(&b);
 			continue;
 		}
-		decline(me, b.offer);
+		decline(me, b.offer, quotas.exceeded ? QUOTA_REFUSE_SECONDS : REFUSE_SECONDS);
 		arena_fini(&b.arena);
 	}
+	run_quotas_fini(&quotas);
 	job_call_want_offers(me);
 }

@@ -32,22 +32,49 @@ static void take_running(const struct metronome *me, const char *group, struct g
 	}
 }
 
-const char *run_quota_exceeded(const struct metronome *me, struct arena *a, const struct spec *s)
+/* NULL: the group has no quota. Reads all apps, once for each group that has one. */
+static struct group_quota *left_in(struct run_quotas *q, const char *group)
 {
+	struct group_quota quota, *left = map_find_c(&q->left, group);
 	AUTO_TXN struct kv_txn *state = NULL;
+	if (left || store_read(q->me->store, &state, NULL) != 0 ||
+	    group_quota_get(state, group, &quota, NULL) != 0)
+		return left;
+	left = xcalloc(1, sizeof(*left));
+	*left = group_quota_left(q->me->master->marathon, group, &quota);
+	take_running(q->me, group, left);
+	(void)map_put_c(&q->left, group, left);
+	return left;
+}
+
+const char *run_quota_exceeded(struct run_quotas *q, struct arena *a, const struct spec *s)
+{
 	/* Older clusters have quotas that were chosen for their apps alone. */
-	if (!cluster_id_has_safe_defaults(store_cluster_id(me->store)) ||
-	    store_read(me->store, &state, NULL) != 0)
+	if (!cluster_id_has_safe_defaults(store_cluster_id(q->me->store)))
 		return NULL;
 	for (const char *at = path_parent(a, s->id); !cstr_eq(at, "/"); at = path_parent(a, at)) {
-		struct group_quota quota;
-		if (group_quota_get(state, at, &quota, NULL) != 0)
-			continue;
-		struct group_quota left = group_quota_left(me->master->marathon, at, &quota);
-		take_running(me, at, &left);
-		take(&left, s->cpus_milli, s->mem_milli);
-		if (left.cpus_milli < 0 || left.mem_milli < 0 || left.instances < 0)
+		const struct group_quota *left = left_in(q, at);
+		if (left && (left->cpus_milli < s->cpus_milli || left->mem_milli < s->mem_milli ||
+			     left->instances < 1)) {
+			q->exceeded = true;
 			return at;
+		}
 	}
 	return NULL;
+}
+
+void run_quota_take(struct run_quotas *q, const struct spec *s)
+{
+	map_each(&q->left, entry) {
+		if (path_within(s->id, entry->key))
+			take(entry->value, s->cpus_milli, s->mem_milli);
+	}
+}
+
+void run_quotas_fini(struct run_quotas *q)
+{
+	map_each(&q->left, entry) {
+		free(entry->value);
+	}
+	map_fini(&q->left);
 }

@@ -10,6 +10,7 @@
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/scheduler/task_ports.h"
 #include "roles/node/access/host_needs.h"
+#include "roles/node/safe_defaults.h"
 
 #define VHOST "virtual host "
 #define PATH_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
@@ -227,7 +228,8 @@ bool shared_names_permit(const struct access_door *door, const struct change *c)
 			break;
 		permitted = permits_beside(door, c->req, &wanted, app->spec, labels);
 	}
-	for (size_t i = 0; permitted && i < c->count; i++)
+	bool strict = safe_defaults_apply(access_node(door->access));
+	for (size_t i = 0; strict && permitted && i < c->count; i++)
 		permitted = permits_paths(door, c, &c->rows[i]);
 	map_fini(&wanted);
 	return permitted;

@@ -111,6 +111,8 @@ bool host_use_permits_ports(const struct access_door *door, struct http_req *r, 
 			    const struct spec *before)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (!safe_defaults_apply(access_node(door->access)))
+		return true;
 	if (accepts_public(s) && !accepts_public(before) &&
 	    !access_permits_because(door, r, PERMISSION_HOST ":public", MAY_FULL,
 				    arena_printf(&a, "in %s, acceptedResourceRoles puts tasks beside "
