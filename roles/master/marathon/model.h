@@ -83,6 +83,7 @@ struct app {
 	struct strikes strikes;                 /* of the current configuration */
 	struct fallback fallback;
 	char *left_agent;                       /* the last one that a drain made it leave, or NULL */
+	int64_t volume_stop_us;                 /* wall clock of a stop for a move or restore, until it is done */
 	bool finished;                          /* the last instance to end had no error */
 };
 

@@ -7,6 +7,7 @@
 
 /* An explanation may test every agent, so further apps get only their counts. */
 #define EXPLAINED_MAX 100
+#define MOVING_US     (5 * MINUTE)
 
 static int64_t count_ready(const struct app *app)
 {
@@ -62,6 +63,12 @@ static const char *node_to_blame(const struct app *app, const struct map *absent
 	return host;
 }
 
+/* Whether the operator has just had it stopped, to move or restore a volume. */
+static bool is_moving(const struct app *app, int64_t unix_us)
+{
+	return unix_us - app->volume_stop_us < MOVING_US && !app_fails(app);
+}
+
 /* The sentence that /v2/apps has for it, or NULL. */
 static const char *explanation(struct arena *a, const struct app *app)
 {
@@ -87,7 +94,7 @@ void marathon_find_problems(struct master *m, struct problem_list *l)
 			continue;
 		struct app_condition c = condition_of(app, l->unix_us);
 		enum problem_code code = problem_of_app(&c);
-		if (code == PROBLEM_NONE)
+		if (code == PROBLEM_NONE || is_moving(app, l->unix_us))
 			continue;
 		const char *why = found++ < EXPLAINED_MAX ? explanation(&l->arena, app) : NULL;
 		struct problem *p = problems_add(

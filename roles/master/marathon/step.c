@@ -159,6 +159,8 @@ static void step_app(struct app *app)
 	if (app->spec && app->spec->deadline_us > 0 && app->deployment && !out.done && rollback_deadline_us(app) > unix_us)
 		wake_at(app, rollback_deadline_us(app));
 	app->done = out.done;
+	if (app->done)
+		app->volume_stop_us = 0;
 	rollback_check_deadline(app);
 	if (app_fails_until_us(app) > unix_us)      /* so that listeners learn of its recovery */
 		wake_at(app, app_fails_until_us(app));

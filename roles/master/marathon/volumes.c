@@ -39,6 +39,8 @@ void marathon_volumes_stop(struct marathon *ma, const volume_Volume *v, bool for
 		if (!i->killing)
 			kill_instance(i);
 		app_delay_reset(i->app);
+		if (v->state == volume_Volume_State_READY)
+			i->app->volume_stop_us = loop_unix_us(ma->loop);
 		if (forget) {
 			records_remove_instance(ma, i->task_id);
 			instance_remove(i);

@@ -44,6 +44,9 @@ async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
         for part in [f"HTTP/1.1 {status}\r\n{fields}\r\n\r\n".encode(), *parts]:
             writer.write(part)
             await writer.drain()
+        # What is still unsent would be lost with the container, so wait until the client closes.
+        writer.write_eof()
+        await asyncio.wait_for(reader.read(), 30)
 
 
 async def main() -> None:
