@@ -84,6 +84,7 @@ struct command {
 /* As args_max: the arguments contain a command line, so our flags must precede them. */
 #define ARGS_COMMAND INT32_MAX
 #define CMD_END { .words = NULL }
+extern const struct command alert_commands[], image_commands[], status_commands[];
 extern const struct command app_commands[], apply_commands[], auth_commands[], cluster_commands[], completion_commands[], config_commands[],
 	debug_commands[], diagnostics_commands[], doctor_commands[], domain_commands[], download_commands[],
 	drain_commands[], reboot_commands[],

@@ -69,7 +69,7 @@ static int read_usual(const char *toml, struct buf *pem, struct err *e)
 {
 	AUTO_FREE char *path = toml ? trust_file(toml) : NULL;
 	AUTO_FREE char *own = NULL;
-	(void)read_authorities(NULL, pem, &(struct err){0}); /* small images have none */
+	(void)read_authorities(NULL, pem, &(struct err){ 0 }); /* small images have none */
 	if (path && file_read(path, &own, NULL) == 0)
 		buf_printf(pem, "\n%s", own);
 	if (pem->len == 0)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/commands/alert.h"
-
+/* `dcos alert`: who is told of the cluster's problems. */
 #include <stdio.h>
 
 #include "net/base/time.h"
+#include "roles/cli/cli.h"
 #include "roles/terminal/term.h"
 
 #define ALERTS    "/dcos/v1/alerts"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The work is that of `dcos-node image build --push`, led through Admin Router. */
-#include "roles/cli/commands/image.h"
-
+/* `dcos image`: from a Dockerfile to the cluster's registry, with the address and login of `dcos`. */
 #include <stdio.h>
 #include <sys/mman.h>
 
 #include "net/base/file.h"
+#include "roles/cli/cli.h"
 #include "roles/cli/config.h"
 #include "roles/node/own_registry.h"
 #include "roles/roles.h"

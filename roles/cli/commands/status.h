@@ -5,5 +5,3 @@
 #include "roles/cli/cli.h"
 
 #define PROBLEMS_PATH "/dcos/v1/problems"
-
-extern const struct command status_commands[];

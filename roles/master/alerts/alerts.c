@@ -9,10 +9,10 @@
 #include "roles/master/kv/table.h"
 #include "roles/node/machine/authorities.h"
 
-#define BACKOFF_MIN_US (2 * SEC)
-#define BACKOFF_MAX_US (30 * SEC)
+#define BACKOFF_MIN_US  (2 * SEC)
+#define BACKOFF_MAX_US  (30 * SEC)
 #define MAIL_BACKOFF_US (10 * MINUTE) /* servers lock an account that keeps failing */
-#define WARM_UP_US     (45 * SEC) /* after a reboot or an election, for nodes and apps to return */
+#define WARM_UP_US      (45 * SEC) /* after a reboot or an election, for nodes and apps to return */
 
 /* ---- loading ---- */
 
@@ -184,7 +184,8 @@ static void channel_on_delivery(struct alert_delivery *d, const struct err *e)
 		    "receiver=%s reason=\"%s\"", ch->name, e->text);
 	ch->failure = *e;
 	if (e->code != 0) {
-		int64_t max_us = ch->receiver.format == ALERT_EMAIL ? MAIL_BACKOFF_US : BACKOFF_MAX_US;
+		int64_t max_us =
+			ch->receiver.format == ALERT_EMAIL ? MAIL_BACKOFF_US : BACKOFF_MAX_US;
 		ch->backoff_us = MIN(MAX(2 * ch->backoff_us, BACKOFF_MIN_US), max_us);
 		return;
 	}

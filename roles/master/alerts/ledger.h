@@ -10,12 +10,12 @@
 
 #include "roles/master/alerts/receiver.h"
 
-#define ALERT_AFTER_US       (10 * SEC) /* a problem that is listed for less sends nothing */
-#define ALERT_END_AFTER_US   (30 * SEC) /* one that returns sooner has not ended */
-#define ALERT_CALM_US        (5 * MINUTE) /* to trust that one is milder, or stops returning */
-#define ALERT_ENDS_MAX       2          /* told at once, of a problem that keeps returning */
-#define ALERT_RECOVERY_US    MINUTE     /* for apps to start after planned work */
-#define ALERT_PLANNED_MAX_US HOUR       /* a longer outage was forgotten rather than planned */
+#define ALERT_AFTER_US       (10 * SEC)   /* a problem that is listed for less sends nothing */
+#define ALERT_END_AFTER_US   (30 * SEC)   /* one that returns sooner has not ended */
+#define ALERT_CALM_US        (5 * MINUTE) /* to trust that one is milder, or stays away */
+#define ALERT_ENDS_MAX       2            /* told at once, of a problem that keeps returning */
+#define ALERT_RECOVERY_US    MINUTE       /* for apps to start after planned work */
+#define ALERT_PLANNED_MAX_US HOUR         /* a longer outage was forgotten rather than planned */
 
 /* Owns its strings. Times are of the wall clock. */
 struct alert {

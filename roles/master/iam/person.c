@@ -145,7 +145,7 @@ static void create_user(struct person_login *l)
 	};
 	for (char *c = u.uid; *c; c++)
 		*c = (char)tolower((unsigned char)*c);
-	iam_Change change = {.has_kind = true, .kind = iam_Kind_USER_CREATE, .user = &u};
+	iam_Change change = { .has_kind = true, .kind = iam_Kind_USER_CREATE, .user = &u };
 	iam_change(l->req, &change, l, person_step);
 }
 
@@ -218,8 +218,7 @@ static bool claims_group(yyjson_val *claim, struct str group)
 {
 	yyjson_val *value;
 	size_t i, n;
-	yyjson_arr_foreach(claim, i, n, value)
-	{
+	yyjson_arr_foreach(claim, i, n, value) {
 		if (names_group(value, group))
 			return true;
 	}
@@ -260,8 +259,8 @@ static int find_group_change(struct kv_txn *txn, const struct person *p, struct 
 static void step_as_user(struct kv_txn *txn, struct person_login *l, char *uid)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	iam_Change membership = {.has_kind = true, .uid = uid};
-	struct err e = {0};
+	iam_Change membership = { .has_kind = true, .uid = uid };
+	struct err e = { 0 };
 	const char *bound;
 	int rc = read_key(txn, &a, USERS, uid, &bound, &e);
 	if (rc == 0 && l->is.provider->groups_claim)
@@ -289,7 +288,7 @@ static void person_step(struct http_req *r, void *arg, const struct err *failure
 		iam_reply_err(r, &e);
 		return;
 	}
-	iam_User u = {0};
+	iam_User u = { 0 };
 	int rc = find_by_subject(txn, l, &u, &e);
 	if (rc == E_NOTFOUND)
 		rc = find_by_name(txn, l, &u, &e);
@@ -315,5 +314,5 @@ void person_log_in(struct http_req *r, const struct person *p)
 	l->req = r;
 	sha256(identity, strlen(identity), digest);
 	hex_encode(digest, sizeof(digest), l->digest);
-	person_step(r, l, &(struct err){0});
+	person_step(r, l, &(struct err){ 0 });
 }

@@ -22,8 +22,7 @@ static bool is_live_task(const struct run *r, const char *task_id)
 static void take_running(const struct metronome *me, const char *group, struct group_quota *left)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	map_each(&me->tasks, entry)
-	{
+	map_each(&me->tasks, entry) {
 		const struct run *r = entry->value;
 		const struct job_definition *d = r->definition;
 		if (is_live_task(r, entry->key) &&

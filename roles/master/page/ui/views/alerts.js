@@ -61,7 +61,7 @@ const pathOf = (name) => `${API}/receivers/${encodeURIComponent(name)}`;
 function test(name) {
 	call('POST', pathOf(name) + '/test').then(
 		() => toast(`${name} took the test`),
-		(error) => toast(error.message, 'bad'),
+		(/** @type {Error} */ error) => toast(error.message, 'bad'),
 	);
 }
 
