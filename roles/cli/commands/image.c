@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The work is that of `dcos-node image build --push`, led through Admin Router. */
-/* `dcos image`: from a Dockerfile to the cluster's registry, with the address and login of `dcos`. */
+/* `dcos image`: `dcos-node image build --push`, through Admin Router with the login of `dcos`. */
 #include <stdio.h>
 #include <sys/mman.h>
 
