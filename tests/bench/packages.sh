@@ -3,7 +3,7 @@
 # The package catalogue: a search over as many revisions as Universe has, and the time from `install` to a running task.
 . tests/lib/e2e.sh
 . tests/lib/bench.sh
-trap 'kill "$(cat "$WORK/www.pid")" 2>/dev/null; e2e_end' EXIT
+e2e_before_end() { kill "$(cat "$WORK/www.pid")" 2>/dev/null; }
 
 test_case 'a cluster with a large repository and an image' '
 	start_cluster --agents 1 --public-agents 0 --role-flag agent.registry-mirror=http://192.168.65.90:5000

@@ -19,7 +19,7 @@ http: {addr: "127.0.0.1:5000", secret: test}
 END
 docker-registry serve "$WORK/registry.yml" >"$WORK/registry.log" 2>&1 &
 pid=$!
-trap 'kill $pid; wait $pid; e2e_end' EXIT
+e2e_before_end() { kill $pid; wait $pid; }
 eventually 10 curl -s -o "$WORK/body" http://127.0.0.1:5000/v2/ >&2
 
 # Files of 4 KB to 4 MB, the same bytes each time.

@@ -141,8 +141,11 @@ e2e_world() {
 }
 e2e_world >"$WORK/world.before"
 
+e2e_before_end() { :; }                      # a file redefines it to stop its own servers
+
 e2e_end() {
 	local status=$?
+	e2e_before_end
 	[ -z "$e2e_cluster" ] || stop_cluster >"$WORK/down.log" 2>&1 || e2e_report "the cluster ends" "$WORK/down.log"
 	if ! eventually 10 e2e_clean >/dev/null; then
 		diff "$WORK/world.before" "$WORK/world.after" >"$WORK/leaks"

@@ -11,7 +11,7 @@ test_case 'a cluster and a server of Universe' '
 e2e_cluster=1
 python3 -m http.server --bind 192.168.65.1 --directory "$WORK" 8099 >"$WORK/server.log" 2>&1 &
 server=$!
-trap 'kill $server; wait $server; e2e_end' EXIT
+e2e_before_end() { kill $server; wait $server; }
 
 test_case 'Universe is added as a repository' '
 	eventually 20 curl -sfo /dev/null http://192.168.65.1:8099/universe.json

@@ -13,7 +13,7 @@ docker-registry serve "$WORK/registry.yml" >"$WORK/registry.log" 2>&1 &
 pids=$!
 python3 tests/lib/registry_front.py 127.0.0.1:5000 "$WORK/asked" 5004:token 5007:slow 5008:lossy >"$WORK/front.log" 2>&1 &
 pids="$pids $!"
-trap 'kill $pids; wait $pids; e2e_end' EXIT
+e2e_before_end() { kill $pids; wait $pids; }
 
 export MESOS_DOCKER_STORE_DIR=$WORK/store
 image() { dcos-node image "$@"; }

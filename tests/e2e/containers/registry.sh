@@ -21,7 +21,7 @@ python3 tests/lib/registry_front.py 127.0.0.1:5000 "$asked" 5001:cut 5002:damage
 	5004:token+away=http://127.0.0.1:5003 5005:proxy 5007:slow "5006:tls=$WORK/both.pem" \
 	"5009:tls=$WORK/both.pem+clients=$WORK/ca.pem" >"$WORK/front.log" 2>&1 &
 pids="$pids $!"
-trap 'kill $pids; wait $pids; e2e_end' EXIT
+e2e_before_end() { kill $pids; wait $pids; }
 
 push() { skopeo --insecure-policy copy --dest-tls-verify=false "$@" >>"$WORK/push.log" 2>&1; }
 runs() { [ "$(dcos marathon app show "$1" | jq .tasksRunning)" = 1 ]; }

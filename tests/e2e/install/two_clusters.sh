@@ -4,7 +4,7 @@
 . tests/lib/e2e.sh
 
 there() { HOME=$WORK/second.home DCOS_UP_STATE_DIR=$WORK/second nsenter --net="/proc/$(cat "$WORK/second.pid")/ns/net" "$@"; }
-trap 'there dcos-node down >/dev/null 2>&1; kill "$(cat "$WORK/second.pid")" 2>/dev/null; e2e_end' EXIT
+e2e_before_end() { there dcos-node down >/dev/null 2>&1; kill "$(cat "$WORK/second.pid")" 2>/dev/null; }
 
 app() { echo "{\"id\": \"/twin\", \"cpus\": 0.1, \"mem\": 32, \"cmd\": \"echo $1 >who; exec python3 -m http.server \$PORT0\", \"portDefinitions\": [{\"port\": 0, \"labels\": {\"VIP_0\": \"/twin:80\"}}]}"; }
 host=twin.marathon.l4lb.thisdcos.directory

@@ -14,7 +14,7 @@ test_case 'a cluster whose agents ask its own registry for images of Docker Hub,
 	(umask 077 && start_cluster --agents 1 --public-agents 0 --role-flag agent.registry-mirror=http://192.168.65.90:5000)
 '
 e2e_cluster=1
-trap 'kill "$(cat "$WORK/www.pid" 2>/dev/null)" 2>/dev/null; e2e_end' EXIT
+e2e_before_end() { kill "$(cat "$WORK/www.pid" 2>/dev/null)" 2>/dev/null; }
 
 test_case 'MinIO comes from an archive, unless an option names another image' '
 	image_of() { dcos package describe --app --render "$@" minio | jq -r .container.docker.image; }

@@ -6,7 +6,7 @@ needs_static=1
 
 test_case 'a cluster' 'start_cluster --agents 1 --public-agents 1'
 e2e_cluster=1
-trap 'kill "$(cat "$WORK/www.pid")" 2>/dev/null; e2e_end' EXIT
+e2e_before_end() { kill "$(cat "$WORK/www.pid")" 2>/dev/null; }
 
 cosmos() {                                   # STATUS OPERATION BODY [VERSION]: POST as Cosmos' clients do
 	local name=${2//\//.} status

@@ -41,7 +41,7 @@ test_case 'a cluster with a package that needs an image and files' '
 '
 e2e_cluster=1
 fetched() { [ "$(dcos task log small)" = "$(printf 'data\ninside')" ]; }
-trap 'kill "$(cat "$WORK/www.pid")" 2>/dev/null; e2e_end' EXIT
+e2e_before_end() { kill "$(cat "$WORK/www.pid")" 2>/dev/null; }
 
 test_case 'all of it is written to one file' '
 	DCOS_REGISTRY_MIRROR=http://192.168.65.90:5000 dcos package bundle --name offline -o "$WORK/packages.tar" small 2>"$WORK/err" | tail -1 |

@@ -4,7 +4,7 @@
 # long: a scheduler starts four times
 . tests/lib/e2e.sh
 export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
-trap 'kill "$(cat "$WORK/www.pid")" 2>/dev/null; e2e_end' EXIT
+e2e_before_end() { kill "$(cat "$WORK/www.pid")" 2>/dev/null; }
 
 org() { dcos security org "$@"; }
 task_says() { dcos task log --lines=1000 node-0-server | grep -Fx -- "$1"; }
