@@ -19,16 +19,14 @@
 
 #include "net/base/list.h"
 #include "net/budget.h"
+#include "net/http/h2_window.h"
 #include "net/http/http.h"
 #include "net/http/parser.h"
 #include "net/limits.h"
 #include "net/stream_end.h"
 
 #define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-#define WINDOW_BYTES (128 * 1024)        /* flow-control window: unconsumed body bytes per stream */
-#define WINDOW_MAX_BYTES (8 * 1024 * 1024)
-#define WINDOW_GROWS_US SEC              /* a window that is used up faster limits its sender */
-#define CONNECTION_WINDOW_BYTES (2 * WINDOW_MAX_BYTES)   /* given back at once, so it bounds nothing */
+#define CONNECTION_WINDOW_BYTES (2 * H2_WINDOW_MAX_BYTES)   /* given back at once, so it bounds nothing */
 #define STARTED_BYTES (512 * 1024)       /* of the budget, for each request that starts without waiting */
 #define STARTED_FEW 2                    /* per connection, beyond those */
 #define STARTED_SILENT 6                 /* with those that have nothing to send, if memory is short */
@@ -52,9 +50,7 @@ struct h2_exchange {
 	int status;
 	struct buf fields, cookies;      /* the head being received */
 	size_t held_bytes;               /* body bytes not yet returned to the sender's window */
-	size_t grown_bytes;              /* by which the window has grown; reserved in the budget */
-	size_t round_bytes;              /* consumed since round_us */
-	int64_t round_us;
+	struct h2_window window;
 	bool queued;                     /* a request without a body: it is in `body`, and has no pair yet */
 	bool began, chunked, has_length, came;
 	bool may_trail;                  /* the head suggests that trailers follow */
@@ -126,7 +122,7 @@ static void exchange_free(struct h2_exchange *s)
 	if (s->end && s->came && (s->whole || !s->h->server))
 		stream_close_after_flush(take_end(s));
 	s->h->queued_count -= s->queued;
-	budget_release(s->grown_bytes);
+	h2_window_fini(&s->window);
 	stream_free(take_end(s));                /* breaks the pair if a message is incomplete */
 	http_parser_fini(&s->parser);
 	arena_fini(&s->arena);
@@ -149,7 +145,7 @@ static void exchange_rest(struct h2_exchange *s)
 {
 	struct h2 *h = s->h;
 	bool reusable = h->server && s->keep_alive && s->came && s->whole && s->end && !s->ended;
-	if (!reusable || stream_backlog(s->end) > 0 || s->grown_bytes > 0 || h->idle_count == IDLE_MAX || h->queued_count > 0 ||
+	if (!reusable || stream_backlog(s->end) > 0 || s->window.grown_bytes > 0 || h->idle_count == IDLE_MAX || h->queued_count > 0 ||
 	    pairs_served > 4 * pairs_ample()) {
 		exchange_free(s);
 		return;
@@ -396,28 +392,12 @@ static int on_field(nghttp2_session *session, const nghttp2_frame *f, const uint
 	return buf_ok(&s->fields) && buf_ok(&s->cookies) && !arena_full(&s->arena) ? 0 : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 }
 
-/* A client sends one window per round trip. While that is all that limits it, it gets a larger one. */
-static void grow_window(struct h2_exchange *s)
-{
-	const size_t window = WINDOW_BYTES + s->grown_bytes, more = 3 * window;
-	const int64_t now_us = loop_now_us(s->h->loop);
-	if (s->round_bytes == 0)
-		s->round_us = now_us;
-	s->round_bytes += s->held_bytes;
-	if (s->round_bytes < window / 2)
-		return;
-	s->round_bytes = 0;
-	if (window >= WINDOW_MAX_BYTES || now_us - s->round_us > WINDOW_GROWS_US / 2 || !budget_reserve(more))
-		return;
-	s->grown_bytes += more;
-	(void)nghttp2_session_set_local_window_size(s->h->session, NGHTTP2_FLAG_NONE, s->id, (int32_t)(window + more));
-}
-
 /* Return the consumed bytes to the sender's flow-control window. */
 static void release(struct h2_exchange *s)
 {
-	if (s->h->server)
-		grow_window(s);
+	int32_t size = s->h->server ? h2_window_consumed(&s->window, s->held_bytes, loop_now_us(s->h->loop)) : 0;
+	if (size > 0)
+		(void)nghttp2_session_set_local_window_size(s->h->session, NGHTTP2_FLAG_NONE, s->id, size);
 	(void)nghttp2_session_consume_stream(s->h->session, s->id, s->held_bytes);
 	s->held_bytes = 0;
 }
@@ -765,7 +745,7 @@ static void session_begin(struct h2 *h)
 {
 	const nghttp2_settings_entry settings[] = {
 		{ NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, LIMIT_H2_STREAMS },
-		{ NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_BYTES },
+		{ NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, H2_WINDOW_BYTES },
 		{ NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, LIMIT_HTTP_HEAD_BYTES },
 		{ NGHTTP2_SETTINGS_ENABLE_PUSH, 0 },     /* last, because only clients may send it */
 	};

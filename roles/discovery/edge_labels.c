@@ -474,7 +474,8 @@ static bool settle_mode(struct edge_table *t, const struct edge_app *app, struct
 		return t->passes_tls = true;
 	}
 	if (!tcp)
-		s->http = s->http || needs_requests(app, s) || s->host_count > 0 || s->http2 || s->rules.realm || s->rules.rate > 0 || checked_by_http(app, s->index);
+		s->http = s->http || needs_requests(app, s) || s->host_count > 0 || s->http2 || s->rules.realm ||
+			  s->rules.rate > 0 || checked_by_http(app, s->index);
 	if (tcp && s->rules.realm) {
 		warn(t, app, "port %u is not exposed: label " PREFIX "%u_AUTH needs mode http to ask for a password, and " PREFIX "%u_MODE says tcp",
 		     s->index, s->index, s->index);

@@ -15,7 +15,6 @@
 #include <stdio.h>
 
 #include "net/budget.h"
-#include "net/http/acme.h"
 #include "net/http/h2.h"
 #include "net/http/util.h"
 #include "net/limits.h"
@@ -43,6 +42,14 @@ static void conn_leave(struct edge_conn *c)
 	arena_fini(&c->arena);
 	buf_fini(&c->request);
 	free(c);
+}
+
+void edge_conn_wake(struct edge_conn *c) { conn_enter(c); }
+
+void edge_conn_go_on(struct edge_conn *c)
+{
+	conn_step(c);
+	conn_leave(c);
 }
 
 void edge_conn_release(struct edge_conn *c, bool keep)
@@ -197,58 +204,6 @@ void edge_conn_count(struct edge_conn *c, int status)
 	c->visit.answer_us = loop_now_us(c->edge->loop);
 }
 
-/* ---- the edge's own responses ---- */
-
-/* Send a whole response. Closes the connection afterwards unless the request body was read. */
-static void conn_respond(struct edge_conn *c, int status, const struct http_headers *fields, struct str body)
-{
-	struct buf *out = &c->edge->scratch;
-	c->keep_alive = c->keep_alive && c->body_done && !c->end_soon && !c->edge->retired;
-	buf_reset(out);
-	edge_head_answer(out, &(struct edge_answer){
-		.status = status, .headers = fields, .framing = EDGE_LENGTH, .length = (int64_t)body.len,
-		.keep_alive = c->keep_alive, .http10 = c->http10, .hsts = c->svc && c->svc->hsts && c->secure,
-		.trace = c->edge->trace ? c->visit.trace : "",
-	});
-	edge_conn_give(c, buf_view(out));
-	if (!c->is_head)
-		edge_conn_give(c, body);
-	edge_conn_count(c, status);
-	c->visit.answer_us = 0;                          /* no server has answered */
-	edge_conn_answered(c);
-}
-
-/* Respond with HTML: the service's own page, or `text`. `header` is one line, or "". */
-static void conn_reply(struct edge_conn *c, int status, const char *header, const char *text)
-{
-	const struct edge_rules *r = c->svc && status >= 502 ? &c->svc->rules : NULL;
-	const char *page = !r ? NULL : r->maintenance ? r->maintenance_page : r->error_page;
-	struct str value = str_n(header, strcspn(header, "\r")), name = str_cut(&value, ':');
-	struct http_header rows[] = {
-		{ STR("Content-Type"), str_of(page ? "text/html; charset=utf-8" : "text/html") },
-		{ STR("Cache-Control"), STR("no-cache") },
-		{ name, str_trim(value) },
-	};
-	if (!page)
-		page = arena_printf(&c->arena, "<html><body><h1>%d %s</h1>\n%s.\n</body></html>\n", status, http_status_text(status), text);
-	conn_respond(c, status, &(struct http_headers){ rows, ARRAY_LEN(rows) - (name.len == 0) }, str_of(page));
-}
-
-/* Reject a malformed or unsupported request and close the connection. */
-static void conn_refuse(struct edge_conn *c, int status, const char *text)
-{
-	c->keep_alive = false;
-	c->edge->counts->refused++;
-	conn_reply(c, status, "", text);
-}
-
-static void conn_redirect(struct edge_conn *c, bool https, struct str host)
-{
-	const bool moved = !str_ieq(host, c->host), keeps_method = moved && !c->is_head && !str_eq(c->method, STR("GET"));
-	AUTO_FREE char *header = xasprintf("Location: http%s://" STR_FMT STR_FMT "\r\n", https ? "s" : "", STR_ARG(host), STR_ARG(c->target));
-	conn_reply(c, keeps_method ? 308 : 301, header, moved ? "This resource has moved" : "This service requires HTTPS");
-}
-
 /* ---- to the server ---- */
 
 static const struct edge_back_events back_events;
@@ -368,11 +323,11 @@ void edge_conn_give_up(struct edge_conn *c, bool late)
 	bool asked = c->state >= CONN_ANSWER;            /* the last attempt had a connection */
 	edge_conn_release(c, false);
 	if (late)
-		conn_reply(c, 504, "", "The server did not answer in time");
+		edge_reply(c, 504, "", "The server did not answer in time");
 	else if (asked)
-		conn_reply(c, 502, "", "No server of this service has answered");
+		edge_reply(c, 502, "", "No server of this service has answered");
 	else
-		conn_reply(c, 503, "", "No server of this service can take the request now");
+		edge_reply(c, 503, "", "No server of this service can take the request now");
 }
 
 /* Send the request to the next eligible server. */
@@ -405,55 +360,11 @@ static void conn_try(struct edge_conn *c)
 		loop_timer_stop(&c->timer);              /* the connect has its own timeout */
 }
 
-static void conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal)
+void edge_conn_forward(struct edge_conn *c)
 {
-	if (admitted) {
-		c->attempts = 0;
-		request_head(c);
-		conn_try(c);
-	} else if (refusal) {
-		c->svc->counts->refused++;
-		conn_respond(c, refusal->status, &refusal->headers, refusal->body);
-	} else {
-		conn_reply(c, 503, "", "The app that checks access to this service does not answer, is not exposed, or is restricted itself");
-	}
-}
-
-void edge_conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal)
-{
-	conn_enter(c);
-	conn_judged(c, admitted, refusal);
-	conn_step(c);
-	conn_leave(c);
-}
-
-static void conn_await_check(struct edge_conn *c)
-{
-	c->state = CONN_CHECK;
-	loop_timer_stop(&c->timer);
-}
-
-static void conn_password(struct edge_conn *c, enum edge_password p)
-{
-	switch (p) {
-	case EDGE_FITS:
-		if (c->svc->rules.auth_app && edge_forward_auth(c))
-			conn_await_check(c);
-		else
-			conn_judged(c, !c->svc->rules.auth_app, NULL);
-		break;
-	case EDGE_WRONG:
-		c->svc->counts->refused++;
-		conn_reply(c, 401, arena_printf(&c->arena, "WWW-Authenticate: Basic realm=\"%s\"\r\n", c->realm),
-			   "A user name and password are required");
-		break;
-	case EDGE_BUSY:
-		conn_reply(c, 503, "Retry-After: 1\r\n", "Too many password checks are in progress");
-		break;
-	case EDGE_LATER:
-		conn_await_check(c);
-		break;
-	}
+	c->attempts = 0;
+	request_head(c);
+	conn_try(c);
 }
 
 void edge_conn_try_another(struct edge_conn *c)
@@ -503,43 +414,6 @@ static bool may_repeat(struct str method)
 	return false;
 }
 
-static struct str path_of(struct str target) { return str_cut(&target, '?'); }
-
-/* A canary gets only requests that the route's own service admits. */
-static bool may_try_canary(struct edge_conn *c, const struct edge_route *r)
-{
-	const struct edge_rules *own = &r->service->rules, *other = &r->canary->rules;
-	const bool same_judge = cstr_eq(own->auth_app, other->auth_app) && cstr_eq(own->auth_path, other->auth_path) &&
-				str_eq(str_of(own->auth_headers), str_of(other->auth_headers));
-	edge_site_find_visitor(c, own);
-	return edge_client_allowed(&c->visitor, own) && !own->maintenance && !own->passes_tls && (!own->auth_app || same_judge);
-}
-
-static struct edge_svc *route_by_name(struct edge_conn *c, const struct edge_service **out_guard)
-{
-	struct edge *e = c->edge;
-	const struct edge_route *r = edge_table_route(&e->table, c->host, path_of(c->target));
-	if (!r)
-		return NULL;
-	*out_guard = edge_table_guard(&e->table, r, path_of(c->target));
-	if (r->canary && !may_try_canary(c, r))
-		return edge_svc_of(r);
-	return edge_svc_for(e, r, &c->head.headers);
-}
-
-static struct edge_svc *route(struct edge_conn *c, const struct edge_service **out_guard)
-{
-	struct edge *e = c->edge;
-	if (c->front->kind == FRONT_SERVICE)
-		return c->front->svc;
-	if (c->front->kind == FRONT_VHOST)
-		return route_by_name(c, out_guard);
-	char id[256];
-	struct str lower;
-	struct str name = http_header_get(&c->head.headers, "X-Marathon-App-Id");
-	return name.p && edge_host(name, id, sizeof(id), &lower) ? map_find(&e->app_ids_map, lower) : NULL;
-}
-
 /* Validate the request head. Returns false after sending an error response. */
 static bool head_ok(struct edge_conn *c)
 {
@@ -548,19 +422,19 @@ static bool head_ok(struct edge_conn *c)
 	c->target = c->head.target;
 	c->host = c->authority = http_header_get(h, "Host");
 	if (c->parser.ll.http_major != 1)
-		conn_refuse(c, 505, "Only HTTP/1.0 and HTTP/1.1 are served here");
+		edge_refuse(c, 505, "Only HTTP/1.0 and HTTP/1.1 are served here");
 	else if (str_eq_c(c->method, "CONNECT") || str_eq_c(c->method, "TRACE"))
-		conn_refuse(c, 501, "This method is not served here");
+		edge_refuse(c, 501, "This method is not served here");
 	else if (host_count(h) > 1 || (host_count(h) == 0 && !c->http10))
-		conn_refuse(c, 400, "Exactly one Host header is needed");
+		edge_refuse(c, 400, "Exactly one Host header is needed");
 	else if (coding.p && !str_ieq(coding, STR("chunked")))
-		conn_refuse(c, 501, "Only the transfer coding chunked is supported");
+		edge_refuse(c, 501, "Only the transfer coding chunked is supported");
 	else if (!edge_target(&c->arena, &c->target, &c->authority))
-		conn_refuse(c, 400, "The request target is not a path");
+		edge_refuse(c, 400, "The request target is not a path");
 	else if (c->authority.len > 0 && !edge_host(c->authority, c->host_text, sizeof(c->host_text), &c->host))
-		conn_refuse(c, 400, "The Host header is not a valid host name");
+		edge_refuse(c, 400, "The Host header is not a valid host name");
 	else if (expect.p && !c->http10 && !str_ieq(expect, STR("100-continue")))
-		conn_refuse(c, 417, "Only the expectation 100-continue is supported");
+		edge_refuse(c, 417, "Only the expectation 100-continue is supported");
 	else
 		return true;
 	return false;
@@ -575,117 +449,6 @@ static void begin_body(struct edge_conn *c)
 		return;
 	enum http_parsed ev = http_parser_step(&c->parser, NULL, 0, &taken);
 	assert(ev == PARSED_END);
-}
-
-static void conn_checked(struct edge_conn *c, enum edge_password p)
-{
-	conn_enter(c);
-	conn_password(c, p);
-	conn_step(c);
-	conn_leave(c);
-}
-
-static bool is_loopback(const struct in6_addr *ip)
-{
-	return IN6_IS_ADDR_LOOPBACK(ip) || (IN6_IS_ADDR_V4MAPPED(ip) && ip->s6_addr[12] == IN_LOOPBACKNET);
-}
-
-static bool is_too_large(const struct edge_conn *c, uint64_t bytes) { return c->svc->rules.body_max > 0 && bytes > c->svc->rules.body_max; }
-
-/*
- * Apply the service's ACL, rate limit, redirects and authentication. A service without a password
- * takes that of `guard`, which may be NULL, and its redirect to HTTPS.
- */
-static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
-{
-	const struct edge_rules *r = &c->svc->rules, *auth = guard && !r->realm ? &guard->rules : r;
-	bool wants_https = c->svc->redirect_to_https || (auth != r && guard->redirect_to_https);
-	bool by_name = c->front->kind == FRONT_VHOST && c->host.len > 0;
-	edge_site_find_visitor(c, r);
-	/* Behind a trusted proxy, it is the proxy that has the certificate. */
-	bool has_https = c->edge->certified || !IN6_ARE_ADDR_EQUAL(&c->visitor.ip, &c->from.ip);
-	bool to_https = wants_https && !c->secure && has_https;
-	if (!edge_client_allowed(&c->visitor, r)) {
-		c->svc->counts->refused++;
-		conn_reply(c, 403, "", "Your address is not allowed to use this service");
-	} else if (!edge_guard_rate(c->svc, edge_client_id(&c->visitor), loop_now_us(c->edge->loop))) {
-		c->svc->counts->refused++;
-		conn_reply(c, 429, "Retry-After: 1\r\n", "Too many requests from your address");
-	} else if (by_name && r->canonical_host && !str_ieq(c->host, str_of(r->canonical_host))) {
-		conn_redirect(c, c->secure || to_https, str_of(r->canonical_host));
-	} else if (to_https && by_name) {
-		conn_redirect(c, true, c->host);
-	} else if (to_https && c->edge->router_fd >= 0 && !is_loopback(&c->from.to)) {
-		conn_redirect(c, true, r->host ? str_of(r->host) : c->host);
-	} else if (r->maintenance) {
-		conn_reply(c, 503, "Retry-After: 60\r\n", "This site is closed for maintenance");
-	} else if (is_too_large(c, (uint64_t)MAX(c->body_length, 0))) {
-		conn_refuse(c, 413, "The body of the request is too large");
-	} else if (r->root && by_name && str_eq(path_of(c->target), STR("/"))) {
-		char *header = arena_printf(&c->arena, "Location: %s\r\n", r->root);
-		conn_reply(c, 301, header, "This resource has moved");
-	} else {
-		conn_password(c, auth->realm ? edge_guard_password(c, auth, conn_checked) : EDGE_FITS);
-	}
-}
-
-static const char *thumbprint_of(const struct edge *e) { return e->thumbprint[0] ? e->thumbprint : e->bundle.thumbprint; }
-
-/* Answer an ACME http-01 challenge. */
-static void conn_prove(struct edge_conn *c)
-{
-	AUTO_BUF struct buf out = BUF_INIT;
-	char head[200];
-	struct err e;
-	if (acme_answer_for(thumbprint_of(c->edge), str_from(c->target, sizeof(ACME_CHALLENGE) - 1), &out, &e) != 0) {
-		conn_reply(c, 404, "", "The ACME challenge token is invalid");
-		return;
-	}
-	int n = snprintf(head, sizeof(head), "HTTP/1.1 200 OK\r\nContent-Type: application/octet-stream\r\nContent-Length: %zu\r\n\r\n", out.len);
-	edge_conn_give(c, str_n(head, (size_t)n));
-	if (!c->is_head)
-		edge_conn_give(c, buf_view(&out));
-	edge_conn_count(c, 200);
-	edge_conn_answered(c);
-}
-
-/* An app that has opted out of ACME may answer challenges itself. */
-static bool is_our_challenge(const struct edge_conn *c)
-{
-	if (!thumbprint_of(c->edge) || !str_starts(c->target, STR(ACME_CHALLENGE)))
-		return false;
-	const struct edge_route *r = edge_table_route(&c->edge->table, c->host, c->target);
-	return !r || r->service->rules.acme != EDGE_NO;
-}
-
-static enum edge_owner owner_of(const struct edge_conn *c)
-{
-	const struct edge *e = c->edge;
-	return e->router_fd >= 0 && c->front->kind == FRONT_VHOST ? edge_bundle_owner(&e->bundle, c->host) : EDGE_OWNER_APPS;
-}
-
-/* Admin Router takes whole connections (greeting.c), and this one stayed here. */
-static void conn_miss_router(struct edge_conn *c)
-{
-	if (c->front->tls || c->given_bytes > 0)
-		conn_refuse(c, 421, "The cluster's own names need a connection of their own");
-	else
-		conn_refuse(c, 503, "The master of this server does not answer");
-}
-
-/* Answer a request on the virtual hosts' ports that is for no app. Returns false for all others. */
-static bool conn_answer_own(struct edge_conn *c)
-{
-	const char *not_ready = edge_not_ready(c->edge);
-	if (is_our_challenge(c))
-		conn_prove(c);
-	else if (edge_is_ready_path(c->target))
-		conn_reply(c, not_ready ? 503 : 200, "", not_ready ? not_ready : "Ready");
-	else if (owner_of(c) == EDGE_OWNER_CLUSTER)
-		conn_miss_router(c);
-	else
-		return false;
-	return true;
 }
 
 static void conn_begin(struct edge_conn *c)
@@ -709,29 +472,7 @@ static void conn_begin(struct edge_conn *c)
 		c->upgrade = http_header_get(&c->head.headers, "Upgrade");
 	if (c->upgrade.p && http_header_lists(&c->head.headers, "Upgrade", "h2c"))
 		c->upgrade.p = NULL;                     /* h2c requests would bypass our checks */
-	if (c->front->kind == FRONT_VHOST && conn_answer_own(c))
-		return;
-	const struct edge_service *guard = NULL;
-	struct edge_svc *s = route(c, &guard);
-	if (!s && owner_of(c) == EDGE_OWNER_MACHINE) {
-		conn_miss_router(c);
-		return;
-	}
-	if (s && s->rules.passes_tls) {
-		c->front->tls ? conn_refuse(c, 421, "This name needs a connection of its own") : conn_redirect(c, true, c->host);
-		return;
-	}
-	if (!s || !s->http) {
-		c->edge->counts->refused++;
-		conn_reply(c, 503, "", "No service has this name");
-		return;
-	}
-	if (s->http2)
-		c->upgrade.p = NULL;                     /* HTTP/2 has no Upgrade */
-	edge_svc_ref(s);
-	c->svc = s;
-	s->counts->requests++;
-	conn_admit(c, guard);
+	edge_admit(c);
 }
 
 static void conn_new_h2(struct edge_front *f, struct stream *client, const struct edge_client *peer);
@@ -775,7 +516,7 @@ static bool read_head(struct edge_conn *c)
 	if (ev == PARSED_BROKEN) {
 		int status = http_parser_refusal(&c->parser, &why);
 		c->http10 = c->is_head = c->body_done = false;
-		conn_refuse(c, status, why);
+		edge_refuse(c, status, why);
 		return true;
 	}
 	if (first) {
@@ -806,10 +547,10 @@ static void body_broken(struct edge_conn *c)
 		return;
 	}
 	c->keep_alive = false;
-	if (is_too_large(c, c->body_bytes))
-		conn_reply(c, 413, "", "The body of the request is too large");
+	if (edge_too_large(c, c->body_bytes))
+		edge_reply(c, 413, "", "The body of the request is too large");
 	else
-		conn_reply(c, 400, "", "The body of the request is malformed");
+		edge_reply(c, 400, "", "The body of the request is malformed");
 }
 
 static bool read_body(struct edge_conn *c)
@@ -820,7 +561,7 @@ static bool read_body(struct edge_conn *c)
 	while (ev == PARSED_BODY && body_wanted(c)) {
 		ev = http_parser_step(&c->parser, at < in->len ? in->data + at : NULL, in->len - at, &taken);
 		at += taken;
-		if (ev == PARSED_BODY && is_too_large(c, c->body_bytes += c->parser.piece.len))
+		if (ev == PARSED_BODY && edge_too_large(c, c->body_bytes += c->parser.piece.len))
 			ev = PARSED_BROKEN;
 		if (ev == PARSED_BODY)
 			request_piece(c, c->parser.piece);
@@ -990,7 +731,7 @@ static void conn_late(struct edge_conn *c)
 	case CONN_HEAD:
 		if (!http_parser_idle(&c->parser)) {
 			c->http10 = c->is_head = c->body_done = false;
-			conn_refuse(c, 408, "The head of the request did not arrive in time");
+			edge_refuse(c, 408, "The head of the request did not arrive in time");
 		} else if (stream_undelivered(c->client) > 0) {
 			conn_timer(c, c->edge->times.idle_us);
 		} else {
@@ -1004,7 +745,7 @@ static void conn_late(struct edge_conn *c)
 		if (request_alive(c))
 			conn_await_server(c);
 		else if (body_wanted(c))
-			conn_refuse(c, 408, "The body of the request did not arrive in time");
+			edge_refuse(c, 408, "The body of the request did not arrive in time");
 		else
 			edge_conn_give_up(c, true);
 		break;

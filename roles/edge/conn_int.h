@@ -75,6 +75,22 @@ struct edge_conn {
 	int status;
 };
 
+/* ---- admit.c ---- */
+/* Answer or forward a request whose head is valid, now or after a check. */
+void edge_admit(struct edge_conn *c);
+/* Go on after forward authentication. `refusal` is NULL if no answer came. */
+void edge_conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal);
+bool edge_too_large(const struct edge_conn *c, uint64_t bytes);      /* for the service's MAX_BODY */
+
+/* ---- reply.c ---- */
+/* Send a whole response. Closes the connection afterwards unless the request body was read. */
+void edge_reply_whole(struct edge_conn *c, int status, const struct http_headers *fields, struct str body);
+/* Respond with HTML: the service's own page, or `text`. `header` is one line, or "". */
+void edge_reply(struct edge_conn *c, int status, const char *header, const char *text);
+/* Reject a malformed or unsupported request and close the connection. */
+void edge_refuse(struct edge_conn *c, int status, const char *text);
+void edge_redirect(struct edge_conn *c, bool https, struct str host);
+
 /* ---- guard.c ---- */
 enum edge_password { EDGE_FITS, EDGE_WRONG, EDGE_BUSY, EDGE_LATER };
 /* Whether the client is within the service's rate limit. */
@@ -103,8 +119,10 @@ void edge_log_request(struct edge_log *l, const struct edge_conn *c);
 void edge_conn_give(struct edge_conn *c, struct str bytes);          /* write to the client */
 /* Finish a complete response: continue with the next request, or close. */
 void edge_conn_answered(struct edge_conn *c);
-/* Go on after forward authentication. `refusal` is NULL if no answer came. */
-void edge_conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal);
+void edge_conn_forward(struct edge_conn *c);     /* the request is admitted */
+/* Enclose work on the connection that another event than its own causes. The second may free it. */
+void edge_conn_wake(struct edge_conn *c);
+void edge_conn_go_on(struct edge_conn *c);
 /* Count a response with that status. */
 void edge_conn_count(struct edge_conn *c, int status);
 /* Release the server connection. `keep`: it can be reused for another request. */

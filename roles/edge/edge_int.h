@@ -19,6 +19,7 @@
  *   greeting.c who serves a new connection                 hello.c    the name in its first bytes
  *   rights.c   gives up root                               site.c     proxies, header rules, gzip
  *   forward_auth.c    asks another app whether to admit a request
+ *   admit.c    a request's service and its rules           reply.c    the edge's own responses
  *   report.c   the apps' traffic, for the GUI and alerts
  *   proxy_protocol.c  the client's address from an upstream proxy
  */

@@ -53,8 +53,13 @@ static void pass_report(struct http_req *r)
 
 const struct route *edge_gate(void *routes, const struct http_req *r)
 {
-	static const struct route report = { .fn = pass_report, .body_max = HTTP_BODY_STREAM };
-	static const struct route refusal = { .fn = refuse, .body_max = HTTP_BODY_STREAM };
+	static const struct route report = { .path = "/edge/v1/traffic",
+					     .fn = pass_report,
+					     .permission = "public",
+					     .body_max = HTTP_BODY_STREAM };
+	static const struct route refusal = {
+		.path = "/edge/", .fn = refuse, .permission = "public", .body_max = HTTP_BODY_STREAM
+	};
 	const struct access_door *door = access_door_of(routes);
 	struct str path = r->path;
 	while (str_starts(path, STR("/")))

@@ -35,7 +35,9 @@ static void misdirected(struct http_req *r)
 /* Clients reuse a connection for other names of its certificate, and balancers for any name. */
 static const struct route *only_own_names(void *arg, const struct http_req *r)
 {
-	static const struct route row = { .fn = misdirected, .body_max = HTTP_BODY_STREAM };
+	static const struct route row = {
+		.path = "/", .fn = misdirected, .permission = "public", .body_max = HTTP_BODY_STREAM
+	};
 	const struct behind_edge *b = arg;
 	const struct edge_bundle own = { .names = b->names, .machine = b->master->node.hostname };
 	return edge_bundle_owner(&own, http_req_header(r, "Host")) == EDGE_OWNER_APPS ? &row : NULL;

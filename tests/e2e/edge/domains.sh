@@ -195,6 +195,7 @@ test_a_closed_cluster_sends_browsers_to_port_443() {
 	redirected() { [ "$(curl -sS -H 'Accept: text/html' -o "$WORK/body" -w '%{redirect_url}' http://10.9.0.2/)" = https://10.9.0.2/ ]; }
 	DCOS_SSL_VERIFY=$WORK/ca.pem dcos security enable
 	eventually 10 redirected
+	CURL_FLAGS="-k -H Host:shop.example" expect 421 GET https://10.9.0.2/
 	CURL_FLAGS=-k expect 401 GET https://10.9.0.2/dcos/v1/domains
 }
 
@@ -208,4 +209,4 @@ test_Admin_Router_works_without_the_edge() {
 run_tests
 end_all
 pebble_stop
-quorum_end
+quorum_end >/dev/null

@@ -75,5 +75,11 @@ test_flags_change_without_a_restart_and_a_restart_orders_nothing() {
 	[ "$(pebble_orders)" = "$orders" ]
 }
 
+test_a_drain_ends_readiness_before_the_edge_stops() {
+	expect 200 GET "http://$PUBLIC/_dcos/ready"
+	dcos node drain --force $PUBLIC
+	eventually 10 expect 503 GET "http://$PUBLIC/_dcos/ready"
+}
+
 run_tests
 pebble_stop

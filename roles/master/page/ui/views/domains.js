@@ -136,7 +136,7 @@ export default function Domains() {
 		${!enabled && html`<p class="hint">Automatic HTTPS is off: no certificate is ordered or renewed.</p>`}
 		${domains.filter((d) => d.failure).map(failure)}
 		<${Table} label="Domains" columns=${columnsOf(done)} sorted=${{ name: 'Name' }}
-			rows=${domains.map((d) => ({ ...d, id: d.name }))}
+			rows=${domains.map((d) => ({ ...d, id: d.name })).sort((a, b) => byText(a.id, b.id))}
 			empty=${{ icon: 'link', title: 'No host names yet' }}
 			none="Expose a service publicly and give it a host name." />`;
 	return html`<${Page} title="Domains" actions=${actions}><${Loaded} from=${list}>${content}<//><//>`;
