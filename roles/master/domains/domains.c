@@ -257,6 +257,10 @@ void domains_look(struct domains *d, bool with_names)
 	const bool leads = d->master->leads && !d->master->config.only;
 	if (domain_shelf_revision(d) != d->revision)
 		read_state(d);
+	/* This fails, and is repeated, until all masters are upgraded. */
+	if (leads && marathon_sites_need_new_edge(d->master->marathon))
+		(void)store_use_feature(d->master->store, 4, "labels of `dcos-node help sites`",
+					&(struct err){ 0 });
 	d->package_asks = leads && marathon_sites_have_edge(d->master->marathon);
 	const bool orders = leads && d->thumbprint[0] && domains_enabled(d);
 	if (orders || (leads && (with_names || d->revision > 0)))

@@ -15,6 +15,16 @@ uint64_t marathon_sites_mark(struct marathon *ma)
 	return mark;
 }
 
+bool marathon_sites_need_new_edge(struct marathon *ma)
+{
+	map_each(&ma->apps, entry) {
+		const struct spec *s = ((const struct app *)entry->value)->spec;
+		if (s && s->needs_new_edge)
+			return true;
+	}
+	return false;
+}
+
 /* Append ",GROUP" for the groups that edges serve with the cluster's certificates. */
 static void add_certified_groups(struct marathon *ma, struct buf *out)
 {

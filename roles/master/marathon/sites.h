@@ -6,6 +6,8 @@
 
 /* A number, never 0, that changes when a definition that concerns edges does. */
 uint64_t marathon_sites_mark(struct marathon *ma);
+/* Whether an app depends on a label that edges of the previous release ignore. */
+bool marathon_sites_need_new_edge(struct marathon *ma);
 /* Whether an app is an edge that takes the cluster's certificates. */
 bool marathon_sites_have_edge(struct marathon *ma);
 /*

@@ -120,6 +120,7 @@ struct spec {
 	uint32_t *readiness_codes;              /* HTTP statuses that pass it */
 	size_t readiness_code_count;
 	bool edge_labels;                       /* it has a label for edges */
+	bool needs_new_edge;                    /* one of feature level 3 would leave it open or unreachable */
 	const char *certified_groups;           /* it is an edge that serves these with SECRET_EDGE; or NULL */
 	const char *edge_group;                 /* label HAPROXY_GROUP: edges that serve it; NULL: none */
 	const char *managed_by;                 /* the `dcos apply` set that it belongs to, or NULL */
