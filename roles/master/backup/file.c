@@ -66,6 +66,7 @@ int backup_writer_head(struct backup_writer *w, const backup_Head *head, struct 
 	if (rc == 0 && w->head.len > LIMIT_BACKUP_HEAD_BYTES)
 		rc = err_set(e, E_TOOBIG, "the master's backup header is too long");
 	h.head_bytes = (uint32_t)w->head.len;
+	w->sealed = (struct buf)BUF_INIT;
 	w->dump_bytes = head->dump_bytes + head->blob_bytes;
 	if (rc == 0)
 		rc = put(w, &h, sizeof(h), e);
@@ -80,20 +81,22 @@ int backup_writer_add(struct backup_writer *w, struct str piece, struct err *e)
 	return put(w, piece.p, piece.len, e);
 }
 
-static int put_keys(struct backup_writer *w, const backup_Keys *keys, struct str passphrase, struct err *e)
+int backup_writer_seal(struct backup_writer *w, const backup_Keys *keys, struct str passphrase, struct err *e)
 {
-	AUTO_BUF struct buf plain = BUF_INIT, sealed = BUF_INIT;
-	int rc = 0;
-	if (keys)
-		rc = pb_write(backup_Keys_fields, keys, &plain, e);
-	if (rc == 0 && keys)
-		rc = seal_write(passphrase, buf_view(&w->head), buf_view(&plain), &sealed, e);
+	AUTO_BUF struct buf plain = BUF_INIT;
+	int rc = pb_write(backup_Keys_fields, keys, &plain, e);
+	if (rc == 0)
+		rc = seal_write(passphrase, buf_view(&w->head), buf_view(&plain), &w->sealed, e);
 	if (plain.len > 0)
 		explicit_bzero(plain.data, plain.len);
-	uint32_t bytes = (uint32_t)sealed.len;
-	if (rc == 0)
-		rc = put(w, &bytes, sizeof(bytes), e);
-	return rc == 0 ? put(w, sealed.data, sealed.len, e) : rc;
+	return rc;
+}
+
+static int put_keys(struct backup_writer *w, struct err *e)
+{
+	uint32_t bytes = (uint32_t)w->sealed.len;
+	int rc = put(w, &bytes, sizeof(bytes), e);
+	return rc == 0 ? put(w, w->sealed.data, w->sealed.len, e) : rc;
 }
 
 /* Sync the parent directory so that the rename survives a power failure. */
@@ -104,11 +107,11 @@ static int sync_folder(const char *path, struct err *e)
 	return disk_real.sync_dir(NULL, dir) == 0 ? 0 : err_sys(e, "sync directory '%s'", dir);
 }
 
-int backup_writer_end(struct backup_writer *w, const backup_Keys *keys, struct str passphrase, struct err *e)
+int backup_writer_end(struct backup_writer *w, struct err *e)
 {
 	uint8_t sum[32];
 	assert(w->dump_bytes == 0);
-	int rc = put_keys(w, keys, passphrase, e);
+	int rc = put_keys(w, e);
 	if (rc != 0)
 		return rc;
 	digest_end(MOVE(w->digest), sum);
@@ -134,6 +137,7 @@ void backup_writer_close(struct backup_writer *w)
 	}
 	digest_free(w->digest);
 	buf_fini(&w->head);
+	buf_fini(&w->sealed);
 	free(w->path);
 	free(w->tmp);
 }

@@ -19,6 +19,7 @@ struct backup_writer {
 	char *path, *tmp;        /* owned */
 	struct digest *digest;   /* owned */
 	struct buf head;         /* encoded head; the seal is bound to it */
+	struct buf sealed;       /* the keys, or empty */
 	uint64_t dump_bytes;     /* bytes still expected, including those of blobs */
 	backup_sink *sink;       /* gets the bytes in place of a file; may be NULL */
 	void *sink_arg;
@@ -27,8 +28,9 @@ void backup_writer_open_sink(struct backup_writer *w, backup_sink *sink, void *a
 int backup_writer_open(struct backup_writer *w, const char *path, struct err *e);
 int backup_writer_head(struct backup_writer *w, const backup_Head *head, struct err *e);
 int backup_writer_add(struct backup_writer *w, struct str piece, struct err *e);      /* E_MALFORMED beyond dump_bytes */
-/* keys: NULL if the head says there are none */
-int backup_writer_end(struct backup_writer *w, const backup_Keys *keys, struct str passphrase, struct err *e);
+/* If the head says that there are keys. Takes a second of CPU time and does no I/O. */
+int backup_writer_seal(struct backup_writer *w, const backup_Keys *keys, struct str passphrase, struct err *e);
+int backup_writer_end(struct backup_writer *w, struct err *e);
 void backup_writer_close(struct backup_writer *w);       /* removes an unfinished file */
 
 /* ---- reading ---- */

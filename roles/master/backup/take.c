@@ -43,6 +43,39 @@ static int write_dump(struct backup_take *t, struct backup_writer *w,
 	return 0;
 }
 
+struct key_sealing {
+	struct work work;
+	const struct backup_take *take;
+	struct backup_writer *writer;
+	struct err *err;
+	int rc;
+	bool done;
+};
+
+static void sealing_run(struct work *w)
+{
+	struct key_sealing *s = container_of(w, struct key_sealing, work);
+	s->rc = backup_writer_seal(s->writer, s->take->begun.keys, str_of(s->take->passphrase),
+				   s->err);
+}
+
+static void sealing_on_done(struct work *w)
+{
+	struct key_sealing *s = container_of(w, struct key_sealing, work);
+	s->done = true;
+	loop_stop(s->take->client->node->loop);
+}
+
+/* On a busy machine this takes so long that the master would drop a silent connection. */
+static int seal_keys(const struct backup_take *t, struct backup_writer *w, struct err *e)
+{
+	struct key_sealing s = { .take = t, .writer = w, .err = e };
+	work_submit(t->client->node->loop, &s.work, sealing_run, sealing_on_done);
+	while (!s.done)
+		loop_run(t->client->node->loop);
+	return s.rc;
+}
+
 int backup_take_write(struct backup_take *t, struct backup_writer *w, struct err *e)
 {
 	backup_Head *head = t->begun.head;
@@ -60,9 +93,10 @@ int backup_take_write(struct backup_take *t, struct backup_writer *w, struct err
 		rc = write_dump(t, w, &progress, e);
 	if (rc == 0)
 		rc = backup_blobs_write(&blobs, w, e);
+	if (rc == 0 && head->keys)
+		rc = seal_keys(t, w, e);
 	if (rc == 0)
-		rc = backup_writer_end(w, head->keys ? t->begun.keys : NULL, str_of(t->passphrase),
-				       e);
+		rc = backup_writer_end(w, e);
 	progress_end(&progress);
 	backup_blobs_fini(&blobs);
 	return rc;

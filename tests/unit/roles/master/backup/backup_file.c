@@ -110,8 +110,10 @@ static int write_file(const char *path, bool with_keys, uint64_t index, struct e
 		rc = backup_writer_add(&w, str_head(buf_view(&dump), 10), e);
 	if (rc == 0)
 		rc = backup_writer_add(&w, str_from(buf_view(&dump), 10), e);
+	if (rc == 0 && with_keys)
+		rc = backup_writer_seal(&w, &keys, PASSPHRASE, e);
 	if (rc == 0)
-		rc = backup_writer_end(&w, with_keys ? &keys : NULL, PASSPHRASE, e);
+		rc = backup_writer_end(&w, e);
 	backup_writer_close(&w);
 	return rc;
 }
