@@ -545,12 +545,11 @@ int config_register(const char *cluster_id, const char *name, const char *const 
 		return rc;
 	AUTO_FREE char *dir = xasprintf("%s/%s", clusters, cluster_id);
 	AUTO_FREE char *toml = xasprintf("%s/dcos.toml", dir);
-	AUTO_FREE char *mark = xasprintf("%s/" VERIFIES_FILE, dir);
 	rc = node_mkdirs(dir, 0700, e);
 	if (rc == 0)
-		rc = file_write_text(mark, 0600, "", e);
-	if (rc == 0)
 		rc = settings_load(&s, toml, e);
+	if (rc == 0)
+		rc = settings_put(&s, KEY_VERIFIES, STR("true"), true, e);
 	if (rc == 0)
 		rc = settings_put(&s, KEY_URL, str_of(urls[0]), true, e);
 	if (rc == 0)
@@ -597,7 +596,7 @@ int config_rename(const char *cluster_id, const char *name, struct err *e)
 
 int cluster_remove(const char *cluster_id, struct err *e)
 {
-	static const char *const files[] = { "attached", "dcos.toml", CA_FILE, VERIFIES_FILE, "masters" };
+	static const char *const files[] = { "attached", "dcos.toml", CA_FILE, "masters" };
 	AUTO_FREE char *clusters = NULL;
 	int rc = clusters_dir(&clusters, e);
 	if (rc != 0)

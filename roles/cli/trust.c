@@ -6,14 +6,9 @@
 #include "net/base/file.h"
 #include "roles/node/machine/authorities.h"
 
-static char *beside(const char *toml, const char *name)
-{
-	return xasprintf("%.*s%s", (int)(strrchr(toml, '/') + 1 - toml), toml, name);
-}
-
 char *trust_file(const char *toml)
 {
-	return beside(toml, CA_FILE);
+	return xasprintf("%.*s" CA_FILE, (int)(strrchr(toml, '/') + 1 - toml), toml);
 }
 
 static bool is_https(const char *url)
@@ -50,10 +45,9 @@ static const char *explicit_setting(const char *url, struct cli_settings *s)
 }
 
 /* Earlier releases recorded `cluster setup --insecure` by leaving the setting out. */
-static bool was_set_up_insecure(const char *toml)
+static bool was_set_up_insecure(struct cli_settings *s, const char *toml)
 {
-	AUTO_FREE char *path = toml ? beside(toml, VERIFIES_FILE) : NULL;
-	return path && access(path, F_OK) != 0;
+	return toml && !settings_get(s, KEY_VERIFIES, NULL);
 }
 
 const char *trust_setting(const char *url, struct cli_settings *s, const char *toml)
@@ -61,7 +55,7 @@ const char *trust_setting(const char *url, struct cli_settings *s, const char *t
 	const char *setting = explicit_setting(url, s);
 	if (setting || !is_https(url))
 		return setting;
-	return was_set_up_insecure(toml) ? "false" : "true";
+	return was_set_up_insecure(s, toml) ? "false" : "true";
 }
 
 /* The system's authorities know only a cluster's public name, its own one the masters' addresses. */

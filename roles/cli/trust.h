@@ -8,9 +8,9 @@
 #include "roles/cli/cli.h"
 #include "roles/cli/settings.h"
 
-#define KEY_VERIFY    "core.ssl_verify"
-#define CA_FILE       "dcos_ca.crt" /* beside a cluster's dcos.toml */
-#define VERIFIES_FILE "verifies"    /* there too: no setting means "true"; see trust.c */
+#define KEY_VERIFY   "core.ssl_verify"
+#define CA_FILE      "dcos_ca.crt"      /* beside a cluster's dcos.toml */
+#define KEY_VERIFIES "cluster.verifies" /* a missing KEY_VERIFY means "true"; see trust.c */
 #define TRUST_ADVICE                                                                               \
 	"run `dcos cluster setup URL` with a name in the certificate, and with --ca-certs FILE "   \
 	"if its authority is private; with DCOS_URL, set DCOS_SSL_VERIFY to that file"
