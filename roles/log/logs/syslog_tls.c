@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/log/logs/syslog_tls.h"
 
+#include <sys/ioctl.h>
+
 #include "net/tls/conn.h"
 
 #define CONNECT_US (10 * SEC)
@@ -36,12 +38,20 @@ static void syslog_on_data(struct stream *stream)
 	buf_drop(stream_in(stream), stream_in(stream)->len);
 }
 
+/* Whether the server's machine has acknowledged all but our FIN, which counts as a byte. */
+static bool has_arrived(const struct stream *stream)
+{
+	int unacknowledged = 0;
+	(void)ioctl(stream_fd(stream), TIOCOUTQ, &unacknowledged);
+	return stream_backlog(stream) == 0 && unacknowledged <= 1;
+}
+
 static void syslog_on_closed(struct stream *stream, const struct err *failure)
 {
 	struct syslog_tls *s = stream_arg(stream);
 	/* Many servers close without a close_notify of their own. */
 	struct err e = tls_ended_by_fin(stream_tls(stream)) ? (struct err){ 0 } : *failure;
-	if (e.code == 0 && s->batch.len + stream_backlog(stream) > 0)
+	if (e.code == 0 && (s->batch.len > 0 || !has_arrived(stream)))
 		(void)err_set(&e, E_CLOSED,
 			      "the server closed the connection before the batch ended");
 	finish(s, e);
