@@ -46,7 +46,7 @@ TEST(marathon_checks, first_health_check_is_mesos_own_and_further_ones_are_ours)
 	mesos_v1_TaskInfo t = task("{" PORTS ",\"healthChecks\":["
 				   "{\"protocol\":\"HTTPS\",\"path\":\"/up\",\"portIndex\":1,\"gracePeriodSeconds\":7,"
 				   "\"intervalSeconds\":2,\"timeoutSeconds\":1,\"maxConsecutiveFailures\":4},"
-				   "{\"protocol\":\"TCP\",\"port\":8080,\"maxConsecutiveFailures\":0},"
+				   "{\"protocol\":\"TCP\",\"port\":8080,\"maxConsecutiveFailures\":0,\"gracePeriodSeconds\":0},"
 				   "{\"protocol\":\"COMMAND\",\"command\":{\"value\":\"test -e ok\"}}]}");
 	const mesos_v1_HealthCheck *first = t.health_check, *tcp = &t.dcos_health_checks[0], *command = &t.dcos_health_checks[1];
 	EQ_INT(t.dcos_health_checks_count, 2);
