@@ -49,6 +49,7 @@ struct edge_feed {
 	void *arg;
 	struct map rows;              /* key -> struct feed_row */
 	bool ready;                   /* edge_feed_end has run */
+	int64_t agent_since_us;       /* when this node's agent registered */
 	bool draining, told_draining; /* this node; as the subscribers know it */
 	struct view_version version;  /* from the last edge_feed_end */
 	struct list subscribers, changes;
@@ -236,9 +237,13 @@ void edge_feed_agent(struct edge_feed *f, struct str value)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	dcos_ViewAgent agent;
 	bool may_be_own = value.p && memmem(value.p, value.len, f->own_ip, strlen(f->own_ip));
-	if (may_be_own && pb_read(&a, dcos_ViewAgent_fields, value, &agent, NULL) == 0 && cstr_eq(agent.ip, f->own_ip) &&
-	    (agent.active || !f->ready))       /* a former agent of this machine may still have a row */
-		f->draining = agent.drain != NULL;
+	if (!may_be_own || pb_read(&a, dcos_ViewAgent_fields, value, &agent, NULL) != 0 || !cstr_eq(agent.ip, f->own_ip))
+		return;
+	/* A former agent of this machine may still have a row. */
+	if (!agent.active && agent.registered_us < f->agent_since_us)
+		return;
+	f->agent_since_us = agent.registered_us;
+	f->draining = agent.drain != NULL;
 }
 
 /* Send the pending changes to all subscribers. Returns false if there are none. */
