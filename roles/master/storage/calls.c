@@ -56,8 +56,23 @@ static int call_end(struct storage_op *op, volume_Answer *out UNUSED, struct err
 
 /* ---- agents ---- */
 
-static int call_list(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
+/* A restore right after a removal would find no copy, or an older one. */
+static int check_arrived(struct storage_op *op, struct err *e)
 {
+	struct volume_list leaving = inventory_leaving(op->storage, &op->call_arena);
+	leaving = select_matching(&op->call_arena, &leaving, op->operation->volume, NULL);
+	if (leaving.count == 0)
+		return 0;
+	return err_set(e, E_BUSY,
+		       "%s is not in the trash yet, as its task is still stopping or its node is "
+		       "deactivated; try again later",
+		       leaving.rows->name);
+}
+
+static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	if (op->operation->type == volume_Operation_Type_RESTORE && check_arrived(op, e) != 0)
+		return e->code;
 	struct volume_list all = inventory_list(op->storage, &op->call_arena);
 	out->volumes = all.rows;
 	out->volumes_count = all.count;

@@ -181,6 +181,41 @@ struct volume_list inventory_list(struct storage *s, struct arena *a)
 	return c.list;
 }
 
+static bool is_leaving(struct master *m, const char *agent_id, const volume_Copy *copy)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct app_volume parts;
+	size_t count;
+	if (copy->trash || copy->size_mb == 0 || !volume_dir_split(&a, copy->dir, &parts))
+		return false;
+	const struct reservation *rv = reservation_find(m->marathon, parts.reservation);
+	if (rv) {
+		const struct app *app = app_find(m->marathon, rv->app_id);
+		return cstr_eq(rv->agent_id, agent_id) && (rv->given_up || (app && !app->spec));
+	}
+	const mesos_v1_Resource *all = mesos_volumes_resources(m->mesos, agent_id, &a, &count);
+	for (size_t i = 0; i < count; i++)
+		if (cstr_eq(volume_dir_of_resource(&a, &all[i]), copy->dir))
+			return false;
+	return true; /* destroyed since the agent's last report */
+}
+
+struct volume_list inventory_leaving(struct storage *s, struct arena *a)
+{
+	struct volume_list out = { 0 };
+	map_each(&s->index.reports, row) {
+		const struct agent_volumes *has = volume_index_report(&s->index, row->key);
+		for (size_t i = 0; has && i < has->report.copies_count; i++) {
+			const volume_Copy *copy = &has->report.copies[i];
+			if (is_leaving(s->master, row->key, copy))
+				(void)select_add(a, &out,
+						 &(volume_Volume){ .name = volume_name_of_dir(
+									   a, copy->dir) });
+		}
+	}
+	return out;
+}
+
 const char *inventory_home(struct storage *s, const volume_Volume *v)
 {
 	if (v->kind == volume_Volume_Kind_APP) {

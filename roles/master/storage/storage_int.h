@@ -57,6 +57,8 @@ struct storage_op {
 struct volume_list inventory_list(struct storage *s, struct arena *a);
 /* The agent whose copy of the volume counts, or NULL. */
 const char *inventory_home(struct storage *s, const volume_Volume *v);
+/* The volumes of removed apps that have not reached the trash yet; only their names are set. */
+struct volume_list inventory_leaving(struct storage *s, struct arena *a);
 volume_Overview inventory_backups(struct storage *s, struct arena *a);
 
 /* ---- operations.c ---- */

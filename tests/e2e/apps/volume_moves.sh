@@ -95,16 +95,24 @@ test_a_move_that_dies_while_the_app_is_stopped_loses_nothing() {
 	touch "${log%/*}/go"
 	eventually 10 dcos volume move /slow
 	[ "$(grep -c bye "$(files_of /slow)/log")" = 5 ]
-	touch "$(files_of /slow)/go"
+}
+
+test_a_restore_waits_for_the_volume_of_an_app_that_is_still_stopping() {
+	files=$(files_of /slow)
+	eventually 10 sh -c 'tail -1 "$0" | grep hello' "$files/log"
 	dcos marathon app remove --force /slow
+	dcos volume restore /slow </dev/null &
+	eventually 10 child_of master-job
+	touch "$files/newest" "$files/go"
+	wait $!
+	[ -e "$(files_of /slow)/newest" ]
+	dcos volume remove /slow
 }
 
 test_a_removed_app_comes_back_with_its_data() {
-	trash_count() { dcos volume show --json /shop/db | jq -e "map(.state) == [range($1) | \"TRASH\"]"; }
 	not dcos volume remove /shop/db 2>"$WORK/err"
 	grep "is used by /shop/db" "$WORK/err"
 	dcos marathon app remove /shop/db
-	eventually 10 trash_count 3
 	dcos volume restore /shop/db </dev/null
 	add_ledger
 	no_row_is_lost

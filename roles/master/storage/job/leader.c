@@ -9,6 +9,7 @@
 #define BUSY_US   (10 * SEC)
 #define STOP_US   (15 * MINUTE) /* grace periods, and runs of jobs, which are not killed */
 #define START_US  (2 * MINUTE)
+#define TRASH_US  (2 * MINUTE) /* for the volume of a removed app to get there */
 #define CLIENT_US (5 * MINUTE)
 
 int leader_call(struct volume_job *j, const volume_Call *call, struct arena *a, volume_Answer *out)
@@ -26,17 +27,23 @@ static volume_Call call_about(volume_Call_Verb verb, const struct volume_list *v
 			      .volumes_count = volumes ? volumes->count : 0 };
 }
 
+static int call_patiently(struct volume_job *j, const volume_Call *call, int64_t most_us,
+			  volume_Answer *out)
+{
+	int64_t end_us = time_now_us() + most_us;
+	int rc;
+	while ((rc = leader_call(j, call, j->arena, out)) == E_BUSY && time_now_us() < end_us)
+		master_client_pause(&j->client, LOOK_US);
+	return rc;
+}
+
 int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes,
 		 char *agent_id)
 {
-	int64_t end_us = time_now_us() + (j->operation->scheduled ? HOUR : BUSY_US);
 	volume_Call call = call_about(verb, volumes);
 	volume_Answer answer;
-	int rc;
 	call.agent_id = agent_id;
-	while ((rc = leader_call(j, &call, j->arena, &answer)) == E_BUSY && time_now_us() < end_us)
-		master_client_pause(&j->client, LOOK_US);
-	return rc;
+	return call_patiently(j, &call, j->operation->scheduled ? HOUR : BUSY_US, &answer);
 }
 
 /* These fail only with the connection, and then so does the next call. */
@@ -66,7 +73,8 @@ void leader_say(struct volume_job *j, const char *fmt, ...)
 int leader_list(struct volume_job *j)
 {
 	volume_Answer answer;
-	if (leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_LIST }, j->arena, &answer) != 0)
+	if (call_patiently(j, &(volume_Call){ .verb = volume_Call_Verb_LIST }, TRASH_US, &answer) !=
+	    0)
 		return j->err.code;
 	j->all = (struct volume_list){ answer.volumes, answer.volumes_count, answer.volumes_count };
 	return 0;

@@ -45,7 +45,7 @@ static int begin(struct volume_job *j, struct node *n, char *id)
 	j->cluster_id = answer.cluster_id;
 	j->recovered_us = answer.recovered_us;
 	j->registry_port = registry_port();
-	return leader_list(j);
+	return 0;
 }
 
 int master_job_main(int argc, char **argv)
@@ -60,7 +60,9 @@ int master_job_main(int argc, char **argv)
 	struct node node = { .role = "master-job", .config = &config };
 	if (begin(&j, &node, argv[3]) != 0)
 		return node_die(node.role, &j.err);
-	int rc = operations[j.operation->type](&j);
+	int rc = leader_list(&j);
+	if (rc == 0)
+		rc = operations[j.operation->type](&j);
 	volume_Call end = { .verb = volume_Call_Verb_END, .text = rc != 0 ? j.err.text : NULL };
 	(void)leader_call(&j, &end, &arena, &answer); /* it answers "ended" */
 	master_client_fini(&j.client);
