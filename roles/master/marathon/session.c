@@ -296,6 +296,13 @@ struct instance *instance_of_task(struct marathon *ma, const char *task_id)
 	return id ? map_find_c(&ma->instances, id) : i;
 }
 
+/* A new leader may know less about a task than we do, until its agent is back. */
+static bool is_behind(mesos_v1_TaskState told, mesos_v1_TaskState known)
+{
+	return known == mesos_v1_TaskState_TASK_RUNNING &&
+	       (told == mesos_v1_TaskState_TASK_STAGING || told == mesos_v1_TaskState_TASK_STARTING);
+}
+
 static void on_update(struct marathon *ma, const mesos_v1_TaskStatus *s)
 {
 	struct instance *i = s->task_id ? instance_of_task(ma, s->task_id->value) : NULL;
@@ -304,6 +311,10 @@ static void on_update(struct marathon *ma, const mesos_v1_TaskStatus *s)
 		return;
 	if (!i || (!m && strcmp(i->task_id, s->task_id->value) != 0)) {
 		on_stranger(ma, s);
+		return;
+	}
+	if (is_behind(s->state, m ? m->state : i->state)) {
+		ack_at_once(ma, s);
 		return;
 	}
 	i->unconfirmed = false;
