@@ -336,6 +336,12 @@ static void subscribed(struct rpc_call *c, struct str reply, const struct err *e
 		LOG(WARN, "view not followed", "error=\"%s\"", e->text);     /* the connection's owner reconnects */
 }
 
+/*
+ * Converts an upstream's ID to its stored form and back. The forms differ so that a master does not
+ * resume where another role stopped, which wrote the view meanwhile and got no tasks.
+ */
+static uint64_t origin_for_tables(const struct view *v, uint64_t id) { return v->all ? ~id : id; }
+
 static void subscribe(struct view *v)
 {
 	AUTO_BUF struct buf b = BUF_INIT;
@@ -348,7 +354,7 @@ static void subscribe(struct view *v)
 		rpc_call_cancel(&v->call);
 	if (view_begin(v, &txn, &e) == 0 && view_meta_read(txn, &m, &e) == 0) {
 		s.has_origin = true;
-		s.origin = m.up_id;
+		s.origin = origin_for_tables(v, m.up_id);
 		s.term = m.up_term;
 		s.seq = m.up_seq;
 	}
@@ -420,7 +426,7 @@ static void apply_delta(struct view *v, const dcos_ViewDelta *d)
 			view_sweep(v, table);
 	}
 	if (!v->in_snapshot)
-		view_set_up(v, (struct view_up){ d->origin, { d->term, d->seq } });
+		view_set_up(v, (struct view_up){ origin_for_tables(v, d->origin), { d->term, d->seq } });
 }
 
 void view_on_delta(struct view *v, struct rpc_peer *p, struct str payload)

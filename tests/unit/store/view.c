@@ -457,6 +457,30 @@ TEST(view, a_follower_resumes_where_it_was)
 	view_close(follower);
 }
 
+TEST(view, a_master_does_not_resume_where_a_role_without_tasks_stopped)
+{
+	served = writing("server");
+	follower = writing("follower");
+	view_new_term(served, 3);
+	view_put(served, AGENT, STR("S1"), STR("one"));
+	view_put(served, TASK, STR("t1"), STR("runs"));
+	view_sweep(served, AGENT);
+	flush(served);
+	connect_views();
+	wait_for_rows("S1=one ");
+	disconnect_views();
+	run_until(cut_off);
+	view_put(served, AGENT, STR("S2"), STR("two"));
+	flush(served);
+	all_tables = true;
+	connect_views();
+	wait_for_rows("S1=one S2=two ");
+	EQ_STR(rows(follower, TASK), "t1=runs ");
+	disconnect_views();
+	view_close(served);
+	view_close(follower);
+}
+
 TEST(view, a_version_of_another_master_s_view_is_not_taken_for_one_s_own)
 {
 	char key[16];

@@ -29,6 +29,8 @@ static void tell_latest(struct model *m, struct task *t)
 	struct arena arena = ARENA_INIT;
 	struct task_report r = { t->state, mesos_v1_TaskStatus_Reason_REASON_RECONCILIATION, "Reconciliation: Latest task state" };
 	mesos_v1_TaskStatus last = mesos_v1_TaskStatus_init_zero;
+	if (t->status_count == 0 && t->agent && t->agent->sm.state == AGENT_RECOVERED)
+		return;                  /* only its launch is known; as in Mesos, schedulers ask again */
 	if (t->status_count > 0) {
 		blob_unpack(&t->statuses[t->status_count - 1], &arena, mesos_v1_TaskStatus_fields, &last);
 		r.state = last.state;

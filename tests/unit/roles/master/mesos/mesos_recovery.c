@@ -25,6 +25,8 @@ TEST(mesos_recovery, tasks_of_the_registry_live_on_when_their_agent_reports_them
 	TRUE(w.m.recovering);
 	world_subscribe(&w, f->id, true, 60);
 	world_event(&w, mesos_v1_scheduler_Event_Type_SUBSCRIBED);
+	world_simple_call(&w, mesos_v1_scheduler_Call_Type_RECONCILE);
+	world_quiet(&w);                               /* it must not guess TASK_STAGING */
 	s.task_id = info.task_id;
 	s.state = mesos_v1_TaskState_TASK_RUNNING;
 	world_register_agent(&w, "m-S0", &(dcos_AgentTask){ .task = &info, .framework_id = f->id, .status = &s }, 1);
