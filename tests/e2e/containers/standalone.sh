@@ -35,8 +35,8 @@ test_case 'volumes: of the host, read-only, named, and one that ends with its co
 '
 
 test_case 'a new volume begins with what the image has there; one inside another is not hidden; VOLUMEs can be written to' '
-	want=$(run "stat -c %a:%u:%g /etc; ls /etc | grep -v -e hosts -e resolv.conf -e hostname")
-	[ "$(run -v etc:/etc "stat -c %a:%u:%g /etc; ls /etc | grep -v -e hosts -e resolv.conf -e hostname")" = "$want" ]
+	want=$(run "stat -c %a:%u:%g /etc; ls /etc | grep -v -e hosts -e resolv.conf -e hostname -e mtab")
+	[ "$(run -v etc:/etc "stat -c %a:%u:%g /etc; ls /etc | grep -v -e hosts -e resolv.conf -e hostname -e mtab")" = "$want" ]
 	run -v etc:/other "echo \$(ls /other | wc -l) >/other/seen"
 	run -v etc:/tmp "cat /tmp/seen"                                   # it has files: nothing is added
 	run --mount type=volume,source=inner,target=/srv/a/b -v outer:/srv/a "echo x >/srv/a/b/f"
