@@ -24,6 +24,13 @@
 #define POST_TIMEOUT_US (5 * SEC)
 #define ROWS_AT_ONCE 200        /* the most rows whose table is built on the loop: about 2 ms */
 
+/* Of SSH and a server's other roles. An app's label would get such a port while its owner restarts. */
+static const uint16_t server_ports[] = {
+	22, 53, 1050, 2181, 5000, 5050, 5051, 5060, 8080, 8123, 8181, 8443, 9000, 9443,
+	61001, 61002, 61053, 61080, 61091, 61443, 62080,
+};
+#define OWN_PORTS 4
+
 /* A change to one row, held until its group is complete. */
 struct staged {
 	struct list link;
@@ -44,7 +51,7 @@ struct table_build {
 	struct edge_sub *sub;
 	struct map rows;
 	char *groups;
-	uint16_t reserved[4];
+	uint16_t reserved[OWN_PORTS + ARRAY_LEN(server_ports)];
 	struct edge_table table;
 	struct view_version version;
 };
@@ -200,10 +207,13 @@ static struct table_build *build_new(struct edge_sub *s)
 		.sub = s, .rows = s->rows, .groups = xstrdup(e->groups), .version = s->newest,
 		.reserved = { e->stats_port, e->http_port, e->https_port, e->app_id_port },
 	};
+	size_t reserved = e->http_https ? OWN_PORTS : 1;
+	for (size_t i = 0; e->router_fd >= 0 && i < ARRAY_LEN(server_ports); i++)
+		b->reserved[reserved++] = server_ports[i];
 	s->rows = (struct map){ 0 };
 	edge_table_init(&b->table, &(struct edge_options){
 		.groups = b->groups, .strict = e->strict, .sets_source = e->sets_source,
-		.reserved = b->reserved, .reserved_count = e->http_https ? ARRAY_LEN(b->reserved) : 1,
+		.reserved = b->reserved, .reserved_count = reserved,
 	});
 	return b;
 }

@@ -82,6 +82,13 @@ test_an_address_leads_to_Admin_Router_and_nothing_else_is_open() {
 	done
 }
 
+test_no_label_takes_the_port_of_a_component() {
+	tell_edge m2 "{\"rows\": [$(row t taker 31001 5051 "$(label BIND_ADDR '*')"), $(row p public 31001 10002 "$(label BIND_ADDR '*')")]}"
+	eventually 10 curl -sSf -m 5 http://10.9.0.2:10002/
+	not curl -sS -m 5 http://10.9.0.2:5051/
+	grep 'port 5051 is reserved' "$WORK/edge-m2.log"
+}
+
 test_the_edge_may_only_bind_ports() {
 	local status
 	status=/proc/$(cat "$WORK/edge-m1.pid")/status
