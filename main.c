@@ -61,7 +61,7 @@ static int usage_main(FILE *out)
 	(void)fprintf(out, "dcos-node %s: DC/OS in one file. Try first:\n%s"
 		"  dcos-node up --detach        start a cluster on this machine\n"
 		"  dcos marathon app add FILE   run an app (`dcos-node help apps`)\n\n"
-		"Usage: dcos-node COMMAND [FLAG…]; COMMAND --help lists its flags\n\n", DCOS_NODE_VERSION,
+		"Usage: dcos-node COMMAND [FLAG…]; COMMAND --help lists its flags\n", DCOS_NODE_VERSION,
 		dcos ? "" : "  dcos-node install-links DIR  make the `dcos` command; DIR: /usr/local/bin\n");
 	for (const struct role *r = roles; r->name; r++)
 		if (!r->hidden)
@@ -74,8 +74,8 @@ static int usage_main(FILE *out)
 		if (str_find(page.topic, '-') > 0)          /* a part of another topic, whose page lists it */
 			continue;
 		if (used + 1 + page.topic.len > 80) {
-			(void)fprintf(out, "\n%16s", "");
-			used = 16;
+			(void)fprintf(out, "\n%3s", "");
+			used = 3;
 		}
 		used += 1 + page.topic.len;
 		(void)fprintf(out, " " STR_FMT, STR_ARG(page.topic));

@@ -14,7 +14,7 @@ const struct role roles[] = {
 	{ "up",            { NULL },                                     up_main,            "start a whole cluster on this machine", false },
 	{ "status",        { NULL },                                     status_main,        "show the cluster that `up` started", false },
 	{ "down",          { NULL },                                     down_main,          "stop that cluster, or one of its nodes", false },
-	{ "install",       { NULL },                                     install_main,       "install this machine, or others over SSH, as masters and agents", false },
+	{ "install",       { NULL },                                     install_main,       "install servers, masters and agents, here or over SSH", false },
 	{ "uninstall",     { NULL },                                     uninstall_main,     "remove the installation from this machine; --purge: data too", false },
 	{ "upgrade",       { NULL },                                     upgrade_main,       "switch this machine, or all with --all, to another version", false },
 	{ "pkgpanda",      { NULL },                                     pkgpanda_main,      "installed versions: list, activate, rollback", true },
