@@ -94,9 +94,9 @@ test_case 'a file that is not whole is not restored, and nothing of it' '
 		refused restore --passphrase-file "$WORK/passphrase" "$WORK/flipped"
 		said "damaged"
 	done
-	python3 -c "import sys; b = bytearray(open(sys.argv[1], \"rb\").read()); b[8] = 2; open(sys.argv[2], \"wb\").write(b)" "$WORK/full" "$WORK/newer"
+	python3 -c "import sys; b = bytearray(open(sys.argv[1], \"rb\").read()); b[8] = 3; open(sys.argv[2], \"wb\").write(b)" "$WORK/full" "$WORK/newer"
 	refused restore "$WORK/newer"
-	said "was written by a newer dcos-node (layout 2, this one reads 1); use the newer one"
+	said "was written by a newer dcos-node (layout 3, this one reads 2); use the newer one"
 	echo wrong >"$WORK/wrong"
 	refused restore --passphrase-file "$WORK/wrong" "$WORK/full"
 	said "the passphrase is not the one it was sealed with"
