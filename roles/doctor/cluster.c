@@ -10,7 +10,7 @@
 /* Without settings, `dcos` asks this machine's master as root. Notes may precede its JSON. */
 static yyjson_val *ask_master(struct arena *a)
 {
-	static char *const argv[] = { EXECUTABLE, "cli", "status", "--json", NULL };
+	static char *const argv[] = { (EXECUTABLE), "cli", "status", "--json", NULL };
 	static char *const envp[] = { "DCOS_DIR=/dev/null", NULL };
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };

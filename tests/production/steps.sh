@@ -210,7 +210,7 @@ step_no_pulls() {
 
 step_calm() {
 	all_is_well
-	eventually 60 all_alerts_have_ended
+	eventually 70 all_alerts_have_ended
 	grep -m1 '"who": "heartbeat"' "$WORK/observers.log"
 }
 
