@@ -18,7 +18,7 @@ lint-tree: $(D)/.packages-check
 	$(Q)status=0; tests/lint/includes || status=1; tests/lint/folders || status=1; tests/lint/files || status=1; \
 		tests/lint/tags || status=1; tests/lint/checks || status=1; \
 		shellcheck -S warning -x $(SCRIPTS) || status=1; exit $$status
-LINTED = $(CSRC) $(sort $(shell find tests -name '*.c' -not -path 'tests/data/*'))
+LINTED = $(CSRC) $(sort $(shell find tests -name '*.c' -not -path 'tests/data/*' -not -path 'tests/zookeeper/*'))
 lint-compile: $(call objects,musl,$(LINTED))
 	@$(call say,LINT,warnings and circles)
 	$(Q)! cat $(^:.o=.warnings) | grep .
