@@ -106,7 +106,7 @@ test_a_restore_waits_for_the_volume_of_an_app_that_is_still_stopping() {
 	touch "$files/newest" "$files/go"
 	wait $!
 	[ -e "$(files_of /slow)/newest" ]
-	dcos volume remove /slow
+	dcos volume remove "$(volume /slow READY id)"
 }
 
 test_a_removed_app_comes_back_with_its_data() {
