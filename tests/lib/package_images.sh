@@ -90,7 +90,10 @@ package_image() {                            # NAME REFERENCE
 		cp /bin/busybox "$tree/bin/busybox"
 		for file in $(busybox --list | grep -vx busybox); do ln -sf busybox "$tree/bin/$file"; done
 		if [ -e "$tree/opt/program/bin/prometheus" ]; then
-			ln -s /opt/program/bin/prometheus "$tree/bin/prometheus"
+			# conda-forge has version 2, which falls back to the text format without being told.
+			printf '%s\n' '#!/bin/sh' 'sed -i /fallback_scrape_protocol/d /tmp/prometheus.yml' \
+				'exec /opt/program/bin/prometheus "$@"' >"$tree/bin/prometheus"
+			chmod 755 "$tree/bin/prometheus"
 			mkdir "$tree/prometheus" && chown nobody:nogroup "$tree/prometheus"
 		fi
 		printf 'root:x:0:0:root:/root:/bin/sh\npostgres:x:999:999::/:/bin/sh\nmysql:x:998:998::/:/bin/sh\nredis:x:997:997::/:/bin/sh\ngit:x:1000:1000::/data/git:/bin/sh\nmosquitto:x:1883:1883::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n' >"$tree/etc/passwd"
