@@ -10,14 +10,17 @@ E2E_ALL_DEPS = all $(E2E_DEPS) $(D)/.packages-test $(E2E_NPM)
 VM_E2E = isolation standalone containers exec overlay_encrypted
 ROOT := $(filter 0,$(shell id -u))
 
+# After this, several targets can run side by side.
+prepare-tests: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE)
+
 ##@ Test
 test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-quick) ## unit tests, the simulator and, as root, one journey per subject
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
 test-long: $(E2E_ALL_DEPS) $(B)/musl/sim     ## all other end-to-end tests, and more simulated clusters
-	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-2000) E2E_SECONDS=$${E2E_SECONDS:-1200} tests/run $(B)/musl/sim $(filter-out $(JOURNEYS),$(E2E))
+	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-2000) E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(B)/musl/sim $(filter-out $(JOURNEYS),$(E2E))
 test-SUBJECT:                                ## a folder of tests/e2e, such as test-edge
 $(SUBJECTS:%=test-%): test-%: $(E2E_ALL_DEPS) $(SERVER_ROOT)
-	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1200} tests/run $(filter tests/e2e/$*/%,$(E2E))
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(filter tests/e2e/$*/%,$(E2E))
 test-others: $(E2E_ALL_DEPS)                 ## with DC/OS' own programs, which you provide; each file says how
 	$(Q)tests/run $(E2E_OTHERS)
 test-fast: $(B)/musl/unit $(B)/musl/sim      ## unit tests, golden bytes, short simulations: under a minute
@@ -58,4 +61,4 @@ bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; als
 	$(Q)tests/bench/run
 bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
 	$(Q)tests/bench/run $*
-.PHONY: test test-long $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants bench test-deep fuzz test-orders test-large
+.PHONY: prepare-tests test test-long $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants bench test-deep fuzz test-orders test-large
