@@ -286,7 +286,7 @@ test_case 'up --node takes the node in again' '
 
 test_case 'up after a power cut' '
 	kill -9 $(pgrep -x dcos-node; pgrep -x sleep)
-	gone() { ! pgrep -x dcos-node; }
+	gone() { ! kill -9 $(pgrep -x dcos-node); }      # also those that were started meanwhile
 	eventually 10 gone
 	while read -r _ _ _ _ at _; do case $at in "$WORK"/state/*) umount -l "$at" ;; esac; done </proc/self/mountinfo
 	for link in $(ip -o link | sed -n "s/^[0-9]*: \(dcos0[^:@]*\).*/\1/p"); do ip link del "$link" 2>/dev/null || true; done
