@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Certificates are renewed while the cluster runs: those of the HTTPS ports, from the cluster's CA
 # and from ACME, those of nodes, and those of tasks.
-# long: it lets eleven years pass
 export DCOS_NODE=${DCOS_NODE:-$PWD/build/musl/clock}     # see tests/lib/clock_main.c
 . tests/lib/e2e.sh
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # No request ends a process: every route is asked for things that do not exist, with bodies that are wrong (every_route.py). SEED=N repeats a run.
-# long: it asks for 40 seconds
 . tests/lib/e2e.sh
 
 test_case 'a cluster with an app, a job and an edge' '

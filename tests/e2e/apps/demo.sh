@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: kills agents, masters and everything; the same steps are in workshop.sh and main_job.sh
 # `make run` from its first to its last line, DEMO_ROUNDS (1) times.
 needs_static=1
 . tests/lib/e2e.sh

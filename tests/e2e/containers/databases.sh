@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: starts seven programs of Debian from an image of 700 MB, on two agents
 # Databases and runtimes as people run them: their data outlives kills and moves, and they see their memory limits.
 # A persistent volume ties an app to its agent, so each program runs twice: with one, and with a directory that both agents have.
 . tests/lib/e2e.sh

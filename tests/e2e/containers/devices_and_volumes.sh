@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # GPUs and external volumes of apps, jobs and pods: devices that one task has for itself, and storage that follows its task to another machine.
-# long: a machine is lost, and its task replaced
 . tests/lib/e2e.sh
 
 # Character devices without a driver, under the names that NVIDIA's have: who may open one gets ENXIO, others get EPERM.

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: starts Docker's engine
 # Containers that Docker runs by itself, beside the cluster, use its names and virtual IPs as on an installed machine.
 . tests/lib/e2e.sh
 . tests/lib/peers.sh

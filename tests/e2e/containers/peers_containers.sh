@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: starts Docker's engine
 # shellcheck disable=SC2016
 # The same containers by `dcos-node container`, by Docker's engine, and by runc and crun with the OCI config that Docker makes of the same
 # words: tests/lib/container_probe.sh tells what each finds, and what differs without being meant fails.

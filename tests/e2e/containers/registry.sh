@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: registries that are slow, refuse and fail
 # Images from registries: Debian's docker-registry on loopback, which the nodes of a local cluster reach through the machine's network,
 # and before it one that cuts, damages, redirects and wants tokens.
 . tests/lib/e2e.sh

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: fetches HAProxy and nginx from Debian, and grpcurl from conda-forge
 # The edge treats unusual answers of servers as HAProxy or nginx does, and a browser and grpcurl work through it.
 . tests/lib/bench.sh
 . tests/lib/proxies.sh

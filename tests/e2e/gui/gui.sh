@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: a browser goes through whole journeys
 # Journeys through the web page in Chromium, on one local cluster: tests/gui/services.mjs. ONLY=PATTERN: those whose name fits.
 if [ -z "${E2E_INSIDE:-}" ] && ! MAKEFLAGS='' make -s build/npm/node_modules/playwright-core build/npm/node_modules/axe-core; then      # there is no registry inside
 	echo "skip gui: npm cannot fetch playwright-core"

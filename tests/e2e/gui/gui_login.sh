@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: it starts a browser
 # Logging in through an OpenID Connect provider in a browser: tests/gui/login.mjs
 if [ -z "${E2E_INSIDE:-}" ] && ! MAKEFLAGS='' make -s build/npm/node_modules/{playwright,axe}-core; then
 	echo "skip gui_login: npm cannot fetch playwright-core"

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: a whole workshop, twice
 # The workshop on the web page: tests/gui/workshop.mjs
 if [ -z "${E2E_INSIDE:-}" ] && ! MAKEFLAGS='' make -s build/npm/node_modules/playwright-core build/npm/node_modules/axe-core; then      # there is no registry inside
 	echo "skip gui_workshop: npm cannot fetch playwright-core"

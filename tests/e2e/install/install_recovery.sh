@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What `dcos-node help recovery` says, on four machines: power cut everywhere, addresses and name servers change, a certificate has expired, two of
 # three masters are lost for good, all machines are lost but for a backup. The app always comes back.
-# long: a cluster is lost six times
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
 

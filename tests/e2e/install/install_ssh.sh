@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # `dcos-node install --config config.yaml`: a cluster of five bare machines over SSH, with the keys and steps of DC/OS' installer; what goes wrong on
 # the way, and doing it again.
-# long: five machines, each upgraded and taken back
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
 

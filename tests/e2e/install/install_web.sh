@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `dcos_generate_config.sh --web`: the installer's page in Chromium and its HTTP API, on bare machines, one of which first fails its checks.
-# long: a browser, and two machines that are installed
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
 

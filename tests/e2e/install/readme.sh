@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: compiles and links the executable again
 # README's first block is pasted unchanged into a fresh shell, and its second block then runs what the first has installed.
 # Overlays take all writes to the source tree and /usr/local. The libraries stay built: there is no network to fetch them.
 needs_static=1

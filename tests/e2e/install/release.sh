@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `make release`: the files are signed, the same each time, and do what they are for on a machine with nothing else on it.
-# long: makes a release twice
 needs_static=1
 if [ -z "${E2E_INSIDE:-}" ] && ! MAKEFLAGS='' make -s release >build/release.out 2>&1; then
 	tail build/release.out

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A service is asked through its virtual IP and the edge while every role on every machine is upgraded and taken back, twice: no request
 # fails. REQUESTS=1000000 RATE=1000 goes on upgrading until that many have been made.
-# long: four machines are upgraded four times
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
 

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A backup of 100 MB: the master answers while it is taken, and the restored master answers while
 # two new ones fetch that state from it.
-# long: 100 MB are written to the disk ten times
 . tests/lib/e2e.sh
 export quorum_loopback=1
 . tests/lib/quorum.sh

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: runs each scenario against the real server too
 # Three masters answer as three servers of the real ZooKeeper do: the same scenarios and the same clients of others on both, whose
 # transcripts must not differ. Then hostile clients, on the masters only.
 if [ -z "${E2E_INSIDE:-}" ] && ! make -s build/npm/node_modules/node-zookeeper-client; then      # there is no registry inside

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: an agent is killed twice a second
 # An agent with 200 tasks, killed twice a second at moments drawn from a seed ($TEST_SEED; printed) for $KILL_SECONDS: what runs goes on,
 # what ends is told with its status, each task once; nothing is left of those that ended.
 # alone: it wants the machine's processors

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: a link loses packets, and is cut for seconds
 # An agent behind a link that loses every twentieth packet each way, delays all by up to 20 ms and so changes their order, and is pulled now
 # and then. Must survive: tasks, their names and virtual IPs, connections across nodes, and a download that is under way.
 . tests/lib/e2e.sh

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: fetches Knot, ldns and unbound from Debian
 # Other DNS programs with the cluster's name server: kdig and drill ask it, unbound forwards to it and is its upstream, Knot copies its zone.
 # shellcheck disable=SC2034  # used in the cases
 . tests/lib/bench.sh

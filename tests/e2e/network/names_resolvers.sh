@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: fetches NetworkManager and systemd-resolved from Debian
 # An installed machine whose resolv.conf belongs to the real NetworkManager, alone and with systemd-resolved.
 . tests/lib/bench.sh
 [ -n "${E2E_INSIDE:-}" ] ||

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# long: fetches Prometheus and rsyslog from Debian, 30 MB, and the messages of OpenTelemetry from conda-forge
 # Collectors that people run take what nodes give them: Prometheus finds and scrapes all nodes and tasks by itself, rsyslog and OTLP get their logs.
 # shellcheck disable=SC2016
 . tests/lib/bench.sh

@@ -3,7 +3,6 @@
 # shellcheck disable=SC2016
 # Logs, forwarding, metric files and history on a full disk, across clock jumps and after a node
 # failure: limits hold, and each loss is reported.
-# long: metrics are sampled every ten seconds
 export DCOS_NODE=${DCOS_NODE:-$PWD/build/musl/clock}     # its clock is off by /run/clock-offset
 . tests/lib/e2e.sh
 

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck disable=SC2016
 # What operators can find out about masters that do not lead, and while none does.
-# long: the commands first wait half a minute for an election
 needs_static=1
 . tests/lib/e2e.sh
 

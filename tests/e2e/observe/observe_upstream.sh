@@ -3,7 +3,6 @@
 # shellcheck disable=SC2016
 # What DC/OS' integration tests of metrics, logs and checks require, under their names, as far as
 # observe.sh and diagnostics.sh do not check it.
-# long: a second cluster for the same role as in observe.sh
 needs_static=1
 . tests/lib/e2e.sh
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Every package of the built-in catalogue is installed, upgraded, killed, drained, copied and removed. ONLY="redis nginx": only those.
-# long: eight servers are started three times each
 needs_static=1
 . tests/lib/package_images.sh
 packages=${ONLY:-redis postgresql nginx prometheus minio gitea mosquitto mysql}

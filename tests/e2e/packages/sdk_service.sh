@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The life of a service of the DC/OS SDK in a closed cluster: tests/lib/sdk_scheduler.py makes the calls that a real one makes.
-# long: a scheduler starts four times
 . tests/lib/e2e.sh
 export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 e2e_before_end() { kill "$(cat "$WORK/www.pid")" 2>/dev/null; }
