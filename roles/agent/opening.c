@@ -20,12 +20,12 @@ static void opened(struct task *t)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
-	struct rpc_peer *master = leader_peer(t->agent->leader);
+	struct rpc_peer *master = t->agent->registered ? leader_peer(t->agent->leader) : NULL;
 	dcos_TaskOpen msg = { .framework_id = t->framework_id, .task_id = t->task_id };
 	assert(!t->open && t->opening_port_count > 0);
 	t->open = true;
 	list_remove(&t->opening_link);
-	if (master && t->agent->registered && pb_write(dcos_TaskOpen_fields, &msg, &out, &e) == 0)
+	if (master && pb_write(dcos_TaskOpen_fields, &msg, &out, &e) == 0)
 		/* otherwise sent with the next registration */
 		rpc_send(master, dcos_Method_TASK_OPEN, buf_view(&out));
 }
@@ -49,11 +49,12 @@ static void on_look(struct loop_timer *timer)
 {
 	struct agent *a = container_of(timer, struct agent, opening_look);
 	int64_t now = loop_now_us(a->node.loop), pause = LOOK_MAX_US;
+	bool registering = a->register_call.peer != NULL;    /* the master would never learn of a change now */
 	list_each_safe(&a->opening, it) {
 		struct task *t = list_entry(it, struct task, opening_link);
 		int64_t age = now - t->opening_since_us;
 		assert(!t->open && age >= 0);
-		if (age >= patience_us(t) || ports_listen(t))
+		if (!registering && (age >= patience_us(t) || ports_listen(t)))
 			opened(t);
 		else
 			pause = MIN(pause, MAX(age / 8, LOOK_MIN_US));
