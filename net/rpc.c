@@ -18,7 +18,8 @@
 
 #define CONNECT_US (10 * SEC)
 #define BEAT_US (5 * SEC)                /* heartbeat interval */
-#define SILENCE_US (15 * SEC)            /* timeout for remote peers; the kernel reports dead local ones */
+#define BEAT_MAX_US MINUTE               /* firewalls forget idle connections */
+#define SILENT_BEATS 3                   /* timeout for remote peers; the kernel reports dead local ones */
 #define ACCEPTS_A_TURN 64
 #define ACCEPT_RETRY_US (200 * MSEC)     /* when descriptors have run out */
 
@@ -35,7 +36,7 @@ struct rpc_peer {
 	uint64_t permitted;              /* one bit for each row of the methods that was authorized */
 	struct loop_timer beat;
 	struct loop_defer ready;         /* calls `opened` for an accepted plain connection */
-	int64_t heard_us;
+	int64_t heard_us, beat_us;
 	unsigned busy;
 	struct sock_addr addr;           /* of the other end; len 0: unknown */
 	bool opened;
@@ -394,16 +395,24 @@ static void peer_on_closed(struct stream *s, const struct err *e) { peer_fail(st
 static void peer_on_beat(struct loop_timer *t)
 {
 	struct rpc_peer *p = container_of(t, struct rpc_peer, beat);
-	if (loop_now_us(p->loop) - p->heard_us > SILENCE_US) {
+	if (loop_now_us(p->loop) - p->heard_us > SILENT_BEATS * p->beat_us) {
 		struct err e;
-		(void)err_set(&e, E_TIMEOUT, "nothing received for %lld s", (long long)(SILENCE_US / SEC));
+		(void)err_set(&e, E_TIMEOUT, "nothing received for %lld s", (long long)(SILENT_BEATS * p->beat_us / SEC));
 		peer_fail(p, &e);
 		return;
 	}
 	if (!p->said)
 		(void)peer_write(p, RPC_PING, 0, 0, str_n(NULL, 0));    /* a ping always fits */
 	p->said = false;
-	loop_timer_start_lazy(p->loop, t, BEAT_US, peer_on_beat);
+	loop_timer_start_lazy(p->loop, t, p->beat_us, peer_on_beat);
+}
+
+void rpc_peer_set_beat(struct rpc_peer *p, int64_t interval_us)
+{
+	p->beat_us = MIN(MAX(interval_us, BEAT_US), BEAT_MAX_US);
+	p->heard_us = loop_now_us(p->loop);
+	if (loop_timer_active(&p->beat))
+		loop_timer_start_lazy(p->loop, &p->beat, p->beat_us, peer_on_beat);
 }
 
 static bool peer_is_trusted(const struct rpc_peer *p)
@@ -443,6 +452,7 @@ static struct rpc_peer *peer_new(struct loop *l, const struct rpc_handlers *h, v
 	p->loop = l;
 	p->handlers = h;
 	p->arg = arg;
+	p->beat_us = BEAT_US;
 	list_init(&p->calls);
 	list_init(&p->reqs);
 	return p;
@@ -473,6 +483,13 @@ struct rpc_peer *rpc_adopt(struct loop *l, int fd, const struct rpc_handlers *h,
 	(void)fcntl(fd, F_SETFL, flags | O_NONBLOCK);    /* cannot fail on a socket of ours */
 	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
 	return peer_accepted(l, fd, NULL, h, arg);
+}
+
+void rpc_peer_hand_over(struct rpc_peer *p, const struct rpc_handlers *h, void *arg)
+{
+	p->handlers = h;
+	p->arg = arg;
+	p->permitted = 0;
 }
 
 /* ---- Servers ---- */
@@ -544,6 +561,7 @@ uint16_t rpc_server_port(const struct rpc_server *s)
 
 /* ---- Accessors ---- */
 
+struct rpc_peer *rpc_req_peer(const struct rpc_req *req) { return req->peer; }
 void *rpc_peer_arg(const struct rpc_peer *p) { return p->arg; }
 void *rpc_peer_user(const struct rpc_peer *p) { return p->user; }
 void rpc_peer_set_user(struct rpc_peer *p, void *user) { p->user = user; }

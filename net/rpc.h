@@ -68,6 +68,8 @@ void rpc_peer_close(struct rpc_peer *p);           /* NULL ok; closed() is not c
 void rpc_peer_give_up(struct rpc_peer *p);
 void rpc_peer_break(struct rpc_peer *p, const struct err *why);   /* as if the other side had closed it: closed() is called */
 void *rpc_peer_arg(const struct rpc_peer *p);      /* listen's/connect's arg */
+/* Give a connection of rpc_connect to another owner. Also allowed within its callbacks. */
+void rpc_peer_hand_over(struct rpc_peer *p, const struct rpc_handlers *h, void *arg);
 void *rpc_peer_user(const struct rpc_peer *p);     /* per-connection pointer of the owner */
 void rpc_peer_set_user(struct rpc_peer *p, void *user);
 bool rpc_peer_is_trusted(const struct rpc_peer *p);    /* has a verified certificate, or uses a Unix socket */
@@ -76,6 +78,8 @@ bool rpc_peer_name(const struct rpc_peer *p, char *out, size_t size);   /* certi
 #define RPC_FINGERPRINT 65
 bool rpc_peer_fingerprint(const struct rpc_peer *p, char out[RPC_FINGERPRINT]);
 void rpc_peer_addr(const struct rpc_peer *p, struct sock_addr *out);
+/* Change an open connection's heartbeat interval, within 5 to 60 s. Both ends must agree on it. */
+void rpc_peer_set_beat(struct rpc_peer *p, int64_t interval_us);
 /* Probe the peer's kernel every second, independently of its process; see sock.h. */
 void rpc_peer_probe_often(const struct rpc_peer *p);
 int64_t rpc_peer_silence_us(const struct rpc_peer *p);
@@ -95,5 +99,6 @@ struct rpc_call {
 void rpc_call_start(struct rpc_peer *p, struct rpc_call *c, uint32_t method, struct str payload, int64_t timeout_us,
 		    void (*done)(struct rpc_call *c, struct str reply, const struct err *e));
 void rpc_call_cancel(struct rpc_call *c);
+struct rpc_peer *rpc_req_peer(const struct rpc_req *req);     /* NULL: the connection is gone */
 void rpc_reply(struct rpc_req *req, struct str payload);
 void rpc_fail(struct rpc_req *req, const struct err *e);

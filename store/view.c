@@ -294,6 +294,12 @@ int view_each(struct kv_txn *txn, int table, bool (*fn)(void *arg, struct str ke
 	return view_each_from(txn, table, STR(""), fn, arg, e);
 }
 
+size_t view_count(struct view *v, int table)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	return view_begin(v, &txn, NULL) == 0 ? kv_count(txn, view_tables[table]) : 0;
+}
+
 struct changes {
 	struct kv_txn *txn;
 	bool (*fn)(void *arg, int table, struct str key, struct str value);

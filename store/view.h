@@ -33,6 +33,7 @@ struct view_version view_version_in(struct kv_txn *txn);      /* that of a snaps
 int view_begin(struct view *v, struct kv_txn **out, struct err *e);
 int view_get(struct kv_txn *txn, int table, struct str key, struct str *out, struct err *e);
 int view_each(struct kv_txn *txn, int table, bool (*fn)(void *arg, struct str key, struct str value), void *arg, struct err *e);
+size_t view_count(struct view *v, int table);         /* its rows; 0 on error */
 /* fn runs on the loop whenever the view has changed, and once soon after the watch starts. */
 struct view_watch { struct list link; void (*fn)(struct view_watch *w); };
 void view_watch(struct view *v, struct view_watch *w, void (*fn)(struct view_watch *w));

@@ -31,6 +31,7 @@
 #define PIECE_ROWS 256                   /* rows or changes in one message */
 #define PIECE_BYTES ((size_t)(64 * KIB)) /* a message is sent once it reaches this size */
 #define PUMP_US (20 * MSEC)              /* poll interval for a full connection */
+#define SNAPSHOT_PIECES 8                /* in one pump, for all subscribers: the oldest go first */
 #define HOLD_US (10 * SEC)               /* agents are back by then; stale rows delay a new access policy */
 #define SKIP_MAX 16384                   /* after skipping this many changes, send the version anyway */
 
@@ -61,6 +62,7 @@ struct view_piece {
 	dcos_ViewDelta delta;
 	size_t bytes;
 	bool full;
+	int snapshot_pieces;             /* left in this pump */
 };
 
 static void piece_init(struct view_piece *p, struct view_subscriber *sub)
@@ -210,9 +212,12 @@ static void pump(struct view *v, struct view_subscriber *sub, struct kv_txn *txn
 {
 	do {
 		if (rpc_peer_full(sub->peer)) {
-			loop_timer_start(v->loop, &v->pump, PUMP_US, pump_timer);
+			if (!loop_timer_active(&v->pump))
+				loop_timer_start(v->loop, &v->pump, PUMP_US, pump_timer);
 			return;
 		}
+		if (sub->state == SUB_SNAPSHOT && p->snapshot_pieces-- <= 0)
+			return;
 	} while (!up_to_date(sub, m) && pump_piece(sub, txn, m, p));
 	if (sub->asked == sub->ask_sent || sub->state == SUB_SNAPSHOT)
 		return;
@@ -233,8 +238,11 @@ void view_sync_pump(struct view *v)
 	}
 	if (view_meta_read(txn, &m, &e) == 0) {
 		struct view_piece *p = xmalloc(sizeof(*p));
+		p->snapshot_pieces = SNAPSHOT_PIECES;
 		list_each_safe(&v->subscribers, link)
 			pump(v, list_entry(link, struct view_subscriber, link), txn, &m, p);
+		if (p->snapshot_pieces < 0)
+			loop_timer_start(v->loop, &v->pump, 0, pump_timer);
 		free(p);
 	}
 	kv_abort(txn);

@@ -37,18 +37,15 @@ char *known_masters_lines(const char *masters)
 	return buf_take(&out);
 }
 
-static bool addr_eq(const struct sock_addr *a, const struct sock_addr *b)
+bool known_masters_same(const struct sock_addr *a, const struct sock_addr *b)
 {
-	char x[SOCK_ADDR_TEXT], y[SOCK_ADDR_TEXT];
-	sock_addr_text(a, x);
-	sock_addr_text(b, y);
-	return strcmp(x, y) == 0;
+	return a->len == b->len && memcmp(&a->sa, &b->sa, a->len) == 0;
 }
 
 static size_t add(struct sock_addr *out, size_t count, const struct sock_addr *a)
 {
 	for (size_t i = 0; i < count; i++)
-		if (addr_eq(&out[i], a))
+		if (known_masters_same(&out[i], a))
 			return count;
 	if (count == KNOWN_MASTERS_MAX)
 		return count;

@@ -20,6 +20,7 @@ char *known_masters_lines(const char *masters);
  * Returns their number.
  */
 size_t known_masters_read(const struct node *n, struct sock_addr out[KNOWN_MASTERS_MAX]);
+bool known_masters_same(const struct sock_addr *a, const struct sock_addr *b);
 /* List only the addresses in the file. */
 size_t known_masters_file(const struct node *n, struct sock_addr out[KNOWN_MASTERS_MAX]);
 /* Save the addresses if they changed. Failure is only logged, since the file is just a hint. */

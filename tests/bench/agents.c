@@ -5,7 +5,8 @@
  *   agents STATE-DIR TOKEN-FILE IP:PORT,IP:PORT… FIRST COUNT     agents FIRST to FIRST+COUNT-1, until killed
  *
  * Each has a connection of its own to the leading master (all share the certificate that STATE-DIR gets by the token), registers, answers pings, and runs a
- * task at once: STARTING, and RUNNING when that is acknowledged. It comes back to a new leader by digest, as a real agent does. Prints
+ * task at once: STARTING, and RUNNING when that is acknowledged. It comes back to a new leader by its standby connection and a digest,
+ * as a real agent does, but does not follow the view or dial a dead leader again. Prints
  * "registered UNIX-MS TASKS" whenever all of them are, and "lost UNIX-MS" when the first one is not any more.
  * With EMULATED_DISK set, they also offer a disk for persistent volumes.
  */
@@ -18,9 +19,12 @@
 #include "proto/cluster.pb.h"
 #include "roles/node/access/callers.h"
 #include "roles/node/masters/leader_client.h"
+#include "roles/node/masters/standby.h"
+#include "roles/node/known_masters.h"
 #include "roles/mesos/task_digest.h"
 
 #define HANDSHAKES_MAX 256         /* at a time: the others wait here, not in the master's queue of connections */
+#define PATIENCE_US (30 * SEC)     /* with the standby connections */
 #define CPUS 1000
 #define MEM_MB 1000000
 #define DISK_MB 1000000
@@ -40,7 +44,9 @@ struct emu {
 	size_t number;
 	char *id;                      /* NULL: never registered */
 	struct rpc_peer *peer;
-	struct rpc_call call;
+	struct sock_addr at;           /* of that master */
+	struct standbys *standbys;
+	struct rpc_call call, ask;
 	struct loop_timer retry;
 	struct list waiting;           /* all.waiting: to be connected */
 	bool registered, by_list;
@@ -52,6 +58,8 @@ static struct {
 	struct leader_client *leader;
 	struct sock_addr at;           /* the one that leads */
 	bool led;
+	struct sock_addr masters[KNOWN_MASTERS_MAX];
+	size_t master_count;
 	struct emu *v;
 	size_t count, registered, handshakes, tasks;
 	struct list waiting;
@@ -318,26 +326,47 @@ static void connect_later(struct emu *a)
 	connect_some();
 }
 
-static void on_open(struct rpc_peer *p)
+static void on_deposed(struct rpc_call *c UNUSED, struct str reply UNUSED, const struct err *e UNUSED) { }
+
+static void go_up(struct emu *a)
 {
-	struct emu *a = rpc_peer_arg(p);
-	all.handshakes--;
-	rpc_peer_set_user(p, a);           /* marks: its handshake is over */
+	AUTO_BUF struct buf out = BUF_INIT;
+	char ip[SOCK_ADDR_TEXT];
+	sock_addr_host(&a->at, ip);
+	dcos_LeaderAsk q = { .has_wait = true, .wait = true, .ip = ip, .has_rpc_port = true, .rpc_port = sock_addr_port(&a->at) };
+	(void)pb_write(dcos_LeaderAsk_fields, &q, &out, NULL);
+	rpc_call_start(a->peer, &a->ask, dcos_Method_WHO_LEADS, buf_view(&out), 0, on_deposed);
+	standbys_set(a->standbys, all.masters, all.master_count, &a->at, (int64_t)(all.v[0].number + all.count) * MSEC);
+	rpc_peer_set_user(a->peer, a);     /* marks: its handshake is over */
 	a->by_list = false;
 	register_now(a);
+}
+
+static void go_down(struct emu *a)
+{
+	all.handshakes -= a->peer && !rpc_peer_user(a->peer);
+	rpc_peer_close(MOVE(a->peer));
+	loop_timer_stop(&a->retry);
+	list_remove(&a->waiting);
+	if (a->registered && all.registered-- == all.count)
+		say("lost");
+	a->registered = false;
+}
+
+static void on_open(struct rpc_peer *p)
+{
+	all.handshakes--;
+	go_up(rpc_peer_arg(p));
 	connect_some();
 }
+
+static void on_impatient(struct loop_timer *t) { connect_later(container_of(t, struct emu, retry)); }
 
 static void on_closed(struct rpc_peer *p, const struct err *e UNUSED)
 {
 	struct emu *a = rpc_peer_arg(p);
-	all.handshakes -= rpc_peer_user(p) == NULL;
-	loop_timer_stop(&a->retry);
-	a->peer = NULL;
-	if (a->registered && all.registered-- == all.count)
-		say("lost");
-	a->registered = false;
-	connect_later(a);
+	go_down(a);
+	loop_timer_start(all.node.loop, &a->retry, standbys_reach(a->standbys, NULL) ? PATIENCE_US : 0, on_impatient);
 }
 
 static const struct rpc_method methods[] = {
@@ -350,11 +379,23 @@ static const struct rpc_method methods[] = {
 };
 static const struct rpc_handlers handlers = { .methods = methods, .count = ARRAY_LEN(methods), .opened = on_open, .closed = on_closed };
 
+static void on_standby(void *arg, const struct sock_addr *at, const dcos_Leader *answer)
+{
+	struct emu *a = arg;
+	if (!answer->self)
+		return;
+	go_down(a);
+	a->at = *at;
+	a->peer = standbys_take(a->standbys, at, &handlers, a);
+	go_up(a);
+}
+
 static void connect_some(void)
 {
 	while (all.led && all.handshakes < HANDSHAKES_MAX && !list_empty(&all.waiting)) {
 		struct emu *a = list_entry(list_pop(&all.waiting), struct emu, waiting);
 		all.handshakes++;
+		a->at = all.at;
 		a->peer = rpc_connect(all.node.loop, &all.at, all.node.identity.client, &handlers, a);
 	}
 }
@@ -363,6 +404,7 @@ static void on_up(void *arg UNUSED, struct rpc_peer *p)
 {
 	rpc_peer_addr(p, &all.at);
 	all.led = true;
+	all.master_count = known_masters_file(&all.node, all.masters);
 	connect_some();
 }
 
@@ -395,6 +437,7 @@ int main(int argc, char **argv)
 	all.v = xcalloc(all.count, sizeof(*all.v));
 	for (size_t i = 0; i < all.count; i++) {
 		all.v[i].number = strtoul(argv[4], NULL, 10) + i;
+		all.v[i].standbys = standbys_new(&all.node, on_standby, &all.v[i]);
 		connect_later(&all.v[i]);
 	}
 	identity_start(&all.node, on_joined);

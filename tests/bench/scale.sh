@@ -4,7 +4,6 @@
 # one durable master and with three, on loopback: how fast tasks are launched until they run and are acknowledged, what they cost in
 # memory, GET /state with 20 readers and how long the loop stops meanwhile, and how long after the leader's death all agents are back.
 # SCALE_AGENTS (1000) and SCALE_TASKS (100000) say how many; emulator and master share the machine, whose load is said on stderr.
-# By default, 1,000 agents a second may return to a new leader (--agent-reregister-rate); here that limit is lifted.
 # SCALE_PARTS selects among "launch state failover".
 . tests/lib/e2e.sh
 . tests/lib/bench.sh
@@ -12,8 +11,6 @@
 quorum_loopback=1
 . tests/lib/quorum.sh
 . tests/lib/emulated.sh
-# shellcheck disable=SC2034
-quorum_flags=(--agent-reregister-rate 1000000)
 agents=${SCALE_AGENTS:-1000} tasks=${SCALE_TASKS:-100000} patience=${SCALE_SECONDS:-900}
 parts=${SCALE_PARTS:-launch state failover}
 frameworks=$((tasks / 400000 + 1))
@@ -55,13 +52,10 @@ read_state() {                               # ADDRESS LOG
 	tail -n +"$from" "$2" | sed -n 's/.*slow turn.* ms=\([0-9]*\).*/\1/p' | sort -n | tail -1 >"$WORK/state.stop"
 }
 cpu_us() { awk -v hz="$(getconf CLK_TCK)" '{ print ($14 + $15) * 1000000 / hz }' "/proc/$1/stat"; }
-rest() {                                     # MASTER...: none has more to do than pings
-	local m before
-	for m in "$@"; do
-		before=$(cpu_us "$(cat "$WORK/$m.pid")")
-		sleep 0.2
-		[ $(($(cpu_us "$(cat "$WORK/$m.pid")") - before)) -le 20000 ] || return 1
-	done
+connected() { [ "$(find "/proc/$(cat "$WORK/$1.pid")/fd" | wc -l)" -gt "$agents" ]; }
+has_read() {
+	sleep 1
+	curl -sS "http://127.0.9.${1#m}:5050/metrics/snapshot" | jq -e ".\"master/elected\" == 1 or .\"registrar/tasks_read_ahead\" >= $tasks * 0.99"
 }
 ms() { awk '{ printf "%.0f", $1 * 1000 }'; }
 end() { kill "$@"; wait "$@" 2>/dev/null; }
@@ -96,18 +90,22 @@ one_master() {
 }
 
 three_masters() {
-	local leader died
+	local leader died m
 	quorum_start || return 1
 	leader=$(quorum_leader) launcher_pids=()
 	agents_start || return 1
+	sleep $((agents / 1000))                 # they spread their standby connections over that time
+	for m in m1 m2 m3; do eventually 60 connected $m; done
 	launch "127.0.9.${leader#m}" "$tasks"
 	figure "$emulated, three masters" "$(said running 3 "$WORK/launcher.out")" s - - "$aim"
 	end "${launcher_pids[@]}"
-	eventually 60 rest m1 m2 m3 >/dev/null     # followers have seen all of it
+	for m in m1 m2 m3; do eventually 60 has_read $m >/dev/null; done
+	leader=$(quorum_leader)
 	died=$(now_ms)
 	master_signal "$leader" KILL
+	sleep 5                                  # polling would take CPU time from the masters
 	eventually "$patience" emulated_back "$died" >/dev/null
-	figure "death of the leader to $agents emulated agents back, without a rate limit" $(($(emulated_back "$died") - died)) ms - - '<= 1500'
+	figure "death of the leader to $agents emulated agents back" $(($(emulated_back "$died") - died)) ms - - '<= 2000'
 	emulated_end
 	master_start "$leader"
 	quorum_end

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Agents without machines below them (tests/bench/agents.c), in as many processes as their descriptors ask for.
 
-EMULATED_MOST=15000                          # of one process
+EMULATED_MOST=6500                           # of one process; each is connected to three masters
 emulated_pids=()
 
 emulated_start() {                           # COUNT

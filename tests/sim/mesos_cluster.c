@@ -632,6 +632,7 @@ void cluster_lead(struct cluster *c)
 	struct model_config config = {
 		.master_id = c->master_id, .ip = "192.0.2.1", .hostname = "192.0.2.1", .version = "1", .port = 5050,
 		.ping_timeout_us = 15 * SEC, .ping_misses_max = 5, .offer_timeout_us = 120 * SEC, .reregister_rate = c->reign % 2 ? 0 : 20,
+		.digests_pass = c->reign % 4 == 0,
 	};
 	c->m = xcalloc(1, sizeof(*c->m));
 	c->figures.leaders++;

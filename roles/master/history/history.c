@@ -2,6 +2,7 @@
 #include "roles/master/history/history.h"
 
 #include "net/base/log.h"
+#include "proto/cluster.pb.h"
 #include "roles/master/mesos/api/documents.h"
 #include "roles/master/quorum/leadership.h"
 #include "roles/node/identity/node_token.h"
@@ -12,6 +13,7 @@
 #define MINUTE_SAMPLES 30
 #define HOUR_SAMPLES 60
 #define FIRST_COPY_US (5 * SEC)
+#define AGENT_RETURN_US 500                /* for each agent, before a new leader's first sample */
 #define PATH "/dcos-history-service"
 
 /* The newest samples at one interval. */
@@ -192,8 +194,9 @@ void history_lead(struct history_service *h, bool leads)
 	clear(&h->minute);
 	if (leads && h->hour.count == 0)         /* samples are only in the masters' memory */
 		LOG(INFO, "the history service starts without earlier samples", NULL);
-	if (leads)
-		loop_timer_start(h->master->node.loop, &h->timer, 0, on_sample);
+	int64_t agents = (int64_t)view_count(h->master->node.view, dcos_ViewTable_VIEW_AGENT);
+	if (leads)                               /* a sample now would compete with the agents' return */
+		loop_timer_start(h->master->node.loop, &h->timer, agents * AGENT_RETURN_US, on_sample);
 	else
 		follow(h);
 }

@@ -21,11 +21,31 @@
 #include "roles/master/mesos/model/quota.h"
 #include "roles/master/mesos/model/registry.h"
 #include "roles/master/mesos/model/tasks.h"
+#include "roles/master/mesos/task_cache.h"
+#include "roles/master/quorum/leadership.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/mesos/v1_shapes.h"
 #include "store/disk.h"
 
 #define READ_ROWS 200                      /* registry rows per turn; takes milliseconds */
+#define READ_AHEAD_PAUSE_US (20 * MSEC)    /* between those turns on a follower */
+
+/* ---- following ---- */
+
+static void on_read_ahead(struct loop_timer *t)
+{
+	struct mesos *ms = container_of(t, struct mesos, read_ahead);
+	AUTO_TXN struct kv_txn *state = NULL;
+	AUTO_TXN struct kv_txn *view = NULL;
+	bool more = false;
+	if (!ms->tasks)
+		ms->tasks = task_cache_new();
+	if (store_read(ms->master->store, &state, NULL) == 0 && view_begin(ms->master->node.view, &view, NULL) == 0) {
+		task_cache_follow(ms->tasks, view);
+		more = task_cache_fill(ms->tasks, state, view, READ_ROWS);
+	}
+	loop_timer_start_lazy(ms->loop, t, more ? READ_AHEAD_PAUSE_US : SEC, on_read_ahead);
+}
 
 /* ---- leading ---- */
 
@@ -53,6 +73,8 @@ static void on_read_more(struct loop_timer *t)
 		loop_timer_start(ms->loop, t, 0, on_read_more);
 		return;
 	}
+	task_cache_free(MOVE(ms->tasks));
+	ms->read.tasks = NULL;
 	timing_add(&ms->fetch, time_now_us() - ms->read_since_us);
 	ms->ready(ms->ready_arg);
 }
@@ -64,7 +86,8 @@ void mesos_prepare(struct mesos *ms, void (*ready)(void *arg), void *arg)
 		.master_id = m->id, .ip = m->node.ip, .hostname = m->node.hostname, .version = MESOS_VERSION,
 		.port = m->config.mesos_port, .ping_timeout_us = m->config.agent_ping_timeout_us,
 		.ping_misses_max = m->config.max_agent_ping_timeouts, .offer_timeout_us = m->config.offer_timeout_us,
-		.reregister_rate = m->config.agent_reregister_rate, .removal_pause_us = m->config.agent_removal_pause_us,
+		.reregister_rate = leadership_return_rate(m), .digests_pass = m->config.agent_reregister_rate == 0,
+		.removal_pause_us = m->config.agent_removal_pause_us,
 		.min_allocatable = m->config.min_allocatable, .region = m->config.region, .missing_max = m->config.missing_max,
 	};
 	if (identity_derive(&ms->master->node, IDENTITY_CLUSTER, "launches", c.seal_key, &(struct err){ 0 }) != 0)
@@ -77,6 +100,8 @@ void mesos_prepare(struct mesos *ms, void (*ready)(void *arg), void *arg)
 	allocator_random(ms->coming->alloc, m->config.random_roles, m->config.random_frameworks, seed);
 	ms->read_since_us = time_now_us();
 	ms->read = (struct registry_cursor)REGISTRY_CURSOR_INIT;
+	ms->read.tasks = ms->tasks;
+	loop_timer_stop(&ms->read_ahead);
 	ms->ready = ready;
 	ms->ready_arg = arg;
 	on_read_more(&ms->read_more);
@@ -104,7 +129,7 @@ static void on_whitelist(struct loop_timer *t)
 	loop_timer_start_lazy(ms->loop, t, 5 * SEC, on_whitelist);
 }
 
-static void leadership_start(struct mesos *ms)
+static void start_leading(struct mesos *ms)
 {
 	assert(ms->coming && registry_loaded(&ms->read));
 	ms->model = MOVE(ms->coming);
@@ -128,12 +153,14 @@ static void stop_leading(struct mesos *ms)
 
 void mesos_lead(struct mesos *ms, bool leads)
 {
-	if (!leads)
+	if (!leads) {
 		prepare_stop(ms);
+		loop_timer_start_lazy(ms->loop, &ms->read_ahead, SEC, on_read_ahead);
+	}
 	if (leads == (ms->model != NULL))
 		return;
 	if (leads)
-		leadership_start(ms);
+		start_leading(ms);
 	else
 		stop_leading(ms);
 }
@@ -170,6 +197,7 @@ static void refresh_metrics(void *arg)
 	ms->metrics.operator_followers = length(&ms->followers);
 	ms->metrics.http_cache_hits = (double)documents_shared(ms->documents);
 	ms->metrics.registry_bytes = (double)store_bytes(ms->master->store);
+	ms->metrics.tasks_read_ahead = (double)task_cache_count(ms->tasks);
 	ms->metrics.ensemble_size = (double)voters(ms->master->quorum);
 	ms->metrics.log_recovered = ms->metrics.ensemble_size > 0;
 	ms->metrics.elected = ms->model != NULL;
@@ -210,6 +238,8 @@ struct mesos *mesos_new(struct master *m)
 	list_init(&ms->asks);
 	ms->documents = documents_new(ms);
 	registry_register(m->store);
+	if (!m->config.only)
+		loop_timer_start_lazy(ms->loop, &ms->read_ahead, SEC, on_read_ahead);
 	metrics_add(&m->node.metrics, (struct metric_set){ master_metric_rows, master_metric_count, &ms->metrics, refresh_metrics, ms, more_metrics });
 	return ms;
 }
@@ -219,6 +249,8 @@ void mesos_free(struct mesos *ms)
 	if (!ms)
 		return;
 	mesos_lead(ms, false);
+	loop_timer_stop(&ms->read_ahead);
+	task_cache_free(ms->tasks);
 	drivers_free(ms->drivers);
 	turn_free(ms);
 	if (documents_free(ms->documents))

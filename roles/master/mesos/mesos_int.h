@@ -17,6 +17,8 @@ struct mesos {
 	struct loop *loop;
 	struct model *model;                /* NULL: this master does not lead */
 	struct model *coming;               /* the next `model` while it loads; see mesos_prepare */
+	struct task_cache *tasks;           /* owned; NULL while this master leads */
+	struct loop_timer read_ahead;
 	struct registry_cursor read;
 	int64_t read_since_us;
 	struct loop_timer read_more;

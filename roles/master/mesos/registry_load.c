@@ -9,8 +9,7 @@
 #include "roles/master/mesos/model/maintenance.h"
 #include "roles/master/mesos/model/quota.h"
 #include "roles/master/mesos/model/registry.h"
-#include "roles/master/mesos/model/tasks.h"
-#include "store/view.h"
+#include "roles/master/mesos/task_cache.h"
 
 /*
  * State for the store's callbacks. An unreadable row stops the load: a partial registry would lose
@@ -88,33 +87,15 @@ static bool load_past_framework(void *arg, struct str key, struct str value)
 	return true;
 }
 
-/* Strips the TaskInfo from a task's view row; the registry has it too. */
-static struct str without_info(struct str row)
-{
-	struct str rest = row, info;
-	uint32_t tag;
-	return pb_next_field(&rest, &tag, &info) && tag == dcos_ViewTask_info_tag ? rest : row;
-}
-
-/* Takes the task's last state from the view if possible; otherwise its agent reports it. */
 static bool load_intent(void *arg, struct str key, struct str value)
 {
 	struct registry_loading *l = arg;
-	rec_Intent row;
-	dcos_ViewTask last;
-	dcos_ViewName name;
-	struct str seen;
-	struct err none = { 0 };
-	if (pb_read(&l->arena, rec_Intent_fields, value, &row, &l->err) == 0) {
-		bool known = view_get(l->view, dcos_ViewTable_VIEW_TASK, key, &seen, &none) == 0 &&
-			     pb_read(&l->arena, dcos_ViewTask_fields, without_info(seen), &last, &none) == 0;
-		bool named = view_get(l->view, dcos_ViewTable_VIEW_NAME, key, &seen, &none) == 0 &&
-			     pb_read(&l->arena, dcos_ViewName_fields, seen, &name, &none) == 0;
-		tasks_load(l->model, &row, known ? &last : NULL, named ? &name : NULL);
-	} else {
+	struct stored_task task = { 0 };
+	if (task_cache_take(l->at->tasks, l->view, key, value, &task, &l->err) == 0)
+		stored_task_load(&task, l->model, key);
+	else
 		err_wrap(&l->err, "launch '" STR_FMT "'", STR_ARG(key));
-	}
-	arena_fini(&l->arena);
+	stored_task_fini(&task);
 	return l->err.code == 0;
 }
 
@@ -167,6 +148,8 @@ int registry_load(struct model *m, struct kv_txn *state, struct kv_txn *view, st
 {
 	struct registry_loading l = { .model = m, .view = view, .arena = ARENA_INIT, .at = at, .left = rows };
 	int rc = 0;
+	if (at->tasks)
+		task_cache_follow(at->tasks, view);
 	while (rc == 0 && l.err.code == 0 && at->table < ARRAY_LEN(tables)) {
 		AUTO_BUF struct buf from = at->from;
 		at->from = (struct buf)BUF_INIT;

@@ -5,6 +5,10 @@
  * are held until the leader changes, and are answered in the same loop iteration. The reply gives
  * agents a delay so that they do not all connect at once.
  *
+ * Calls on standby connections are answered in turns instead. The new leader answers the next one
+ * whenever a node arrives, so nodes return as fast as it can take them. Other masters answer at the
+ * return rate, for nodes that have no connection to the new leader.
+ *
  *   FOLLOWING <--store_on_role--> LEADING
  *
  * lead.leader is NULL while LEADING, before the identity exists, and in a cluster of one.
@@ -23,12 +27,18 @@
 #define RESEND_US (20 * MSEC)                /* between retries of an HTTP request */
 #define CONNECT_US (2 * SEC)
 #define HOLD_US SEC                          /* then the client tries another master */
+#define RETURN_RATE 1000                     /* unless --agent-reregister-rate is given */
+#define TURNS_AT_ONCE 256                    /* nodes on their way to a new leader */
+#define TURN_US (10 * MSEC)
+#define STANDBY_BEAT_RATE 250                /* heartbeats per second on all standby connections */
 
 struct leadership {
 	struct master *master;               /* borrowed */
 	struct leader_client *leader;        /* owned; NULL: see above */
 	bool started, leads;
 	struct list asks, requests;          /* struct held_ask, struct held_request; owned by their requests */
+	struct list due;                     /* standby asks that wait for their turn */
+	struct loop_timer turn;
 	struct map by_peer;                  /* peer -> struct held_ask; one per connection */
 };
 
@@ -41,6 +51,7 @@ struct held_ask {
 	struct loop_timer late;              /* runs while there is no leader */
 	char ip[64];                         /* the leader known to the client; "": none */
 	uint32_t port;
+	bool standby;
 };
 
 struct held_request {                        /* in the request's arena */
@@ -68,34 +79,23 @@ bool leadership_current(const struct leadership *l, struct leader_info *out)
 
 /* ---- WHO_LEADS ---- */
 
-static bool count_row(void *arg, struct str key, struct str value)
+int64_t leadership_return_rate(const struct master *m)
 {
-	(void)key;
-	(void)value;
-	++*(int64_t *)arg;
-	return true;
+	return m->config.agent_reregister_rate > 0 ? m->config.agent_reregister_rate : RETURN_RATE;
 }
 
-/* Return the time that all agents need to reregister at the configured rate. */
-static int64_t spread_us(const struct master *m)
-{
-	AUTO_TXN struct kv_txn *txn = NULL;
-	struct err e;
-	int64_t agents = 0;
-	if (view_begin(m->node.view, &txn, &e) != 0 || view_each(txn, dcos_ViewTable_VIEW_AGENT, count_row, &agents, &e) != 0)
-		return 0;
-	return agents * SEC / m->config.agent_reregister_rate;
-}
-
-static void answer(const struct leadership *l, struct rpc_req *req, int64_t spread)
+static void answer(const struct leadership *l, struct rpc_req *req, bool standby)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
 	struct leader_info f;
 	AUTO_ARENA struct arena arena = ARENA_INIT;
+	int64_t agents = (int64_t)view_count(l->master->node.view, dcos_ViewTable_VIEW_AGENT);
 	dcos_Leader a = { .has_self = true, .self = l->leads, .has_term = true, .term = store_term(l->master->store) };
 	if (leadership_current(l, &f)) {
 		quorum_addresses(l->master->quorum, &arena, &a);
+		if (!f.self)                 /* our own term may already be that of its successor */
+			a.term = leader_facts(l->leader)->term;
 		a.ip = (char *)f.ip;
 		a.hostname = (char *)f.hostname;
 		a.id = (char *)f.id;
@@ -104,8 +104,13 @@ static void answer(const struct leadership *l, struct rpc_req *req, int64_t spre
 		a.mesos_port = f.mesos_port;
 		a.marathon_port = f.marathon_port;
 		a.adminrouter_port = f.adminrouter_port;
-		a.has_spread_us = spread > 0;
-		a.spread_us = spread;
+		a.has_spread_us = true;
+		a.spread_us = agents * SEC / leadership_return_rate(l->master);
+	}
+	if (standby && rpc_req_peer(req)) {
+		a.has_beat_us = true;
+		a.beat_us = l->leads ? 0 : agents * SEC / STANDBY_BEAT_RATE;
+		rpc_peer_set_beat(rpc_req_peer(req), a.beat_us);
 	}
 	if (pb_write(dcos_Leader_fields, &a, &out, &e) != 0)
 		rpc_fail(req, &e);
@@ -123,30 +128,45 @@ static void ask_free(struct held_ask *a)
 	free(a);
 }
 
-static void ask_answer(struct held_ask *a, int64_t spread)
+static void ask_answer(struct held_ask *a)
 {
-	answer(a->lead, a->req, spread);
+	answer(a->lead, a->req, a->standby);
 	ask_free(a);
 }
 
-static void on_ask_late(struct loop_timer *t) { ask_answer(container_of(t, struct held_ask, late), 0); }
+static void on_ask_late(struct loop_timer *t) { ask_answer(container_of(t, struct held_ask, late)); }
 
-/* Whether the client already knows the current leader, or that there is none. */
-static bool may_wait(const struct leadership *l, const char *ip, uint32_t port)
+/* Whether the client already knows the current leader, or need not hear that there is none. */
+static bool may_wait(const struct leadership *l, const char *ip, uint32_t port, bool standby)
 {
 	struct leader_info f;
-	return leadership_current(l, &f) ? strcmp(f.ip, ip) == 0 && f.rpc_port == port : ip[0] == '\0';
+	return leadership_current(l, &f) ? strcmp(f.ip, ip) == 0 && f.rpc_port == port : standby || ip[0] == '\0';
+}
+
+static void give_turns(struct leadership *l, int64_t count)
+{
+	for (struct list *it; count-- > 0 && (it = list_pop(&l->due)); )
+		ask_answer(list_entry(it, struct held_ask, link));
+}
+
+/* On the leader, this makes up for nodes that never arrive. */
+static void on_turn(struct loop_timer *t)
+{
+	struct leadership *l = container_of(t, struct leadership, turn);
+	give_turns(l, MIN(MAX(leadership_return_rate(l->master) * TURN_US / SEC, (int64_t)1), (int64_t)TURNS_AT_ONCE));
+	if (!list_empty(&l->due))
+		loop_timer_start(l->master->node.loop, t, TURN_US, on_turn);
 }
 
 static void hold(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, const dcos_LeaderAsk *q)
 {
 	struct held_ask *a = xcalloc(1, sizeof(*a));
 	struct leader_info f;
-	*a = (struct held_ask){ .lead = l, .peer = p, .req = req, .port = q->rpc_port };
+	*a = (struct held_ask){ .lead = l, .peer = p, .req = req, .port = q->rpc_port, .standby = q->standby };
 	(void)str_put(a->ip, sizeof(a->ip), str_of(q->ip ? q->ip : ""));
 	list_push(&l->asks, &a->link);
 	map_put(&l->by_peer, peer_key(&a->peer), a);
-	if (!leadership_current(l, &f))
+	if (!a->standby && !leadership_current(l, &f))
 		loop_timer_start(l->master->node.loop, &a->late, HOLD_US, on_ask_late);
 }
 
@@ -162,10 +182,12 @@ void leadership_serve(struct leadership *l, struct rpc_peer *p, struct rpc_req *
 		return;
 	}
 	leadership_peer_closed(l, p);              /* answer any earlier call from this peer */
-	if (q.wait && may_wait(l, q.ip ? q.ip : "", q.rpc_port))
+	if (l->leads && !q.standby)
+		give_turns(l, 1);
+	if (q.wait && may_wait(l, q.ip ? q.ip : "", q.rpc_port, q.standby))
 		hold(l, p, req, &q);
 	else
-		answer(l, req, l->leads ? 0 : spread_us(l->master));
+		answer(l, req, q.standby);
 }
 
 void leadership_peer_closed(struct leadership *l, const struct rpc_peer *p)
@@ -173,7 +195,7 @@ void leadership_peer_closed(struct leadership *l, const struct rpc_peer *p)
 	struct rpc_peer *key = (struct rpc_peer *)p;
 	struct held_ask *a = map_find(&l->by_peer, peer_key(&key));
 	if (a)
-		ask_answer(a, 0);            /* frees the request even if the peer is gone */
+		ask_answer(a);               /* frees the request even if the peer is gone */
 }
 
 /* ---- HTTP requests ---- */
@@ -310,14 +332,22 @@ static void tell(struct leadership *l)
 	struct list requests;
 	struct leader_info f;
 	bool known = leadership_current(l, &f);
-	int64_t spread = known && !l->leads ? spread_us(l->master) : 0;
+	for (struct list *it; (it = list_pop(&l->due)); )
+		list_push(&l->asks, it);
 	list_each_safe(&l->asks, it) {
 		struct held_ask *a = list_entry(it, struct held_ask, link);
-		if (!may_wait(l, a->ip, a->port))
-			ask_answer(a, spread);
+		if (may_wait(l, a->ip, a->port, a->standby))
+			continue;
+		list_remove(it);
+		if (a->standby)
+			list_push(&l->due, it);
+		else
+			ask_answer(a);
 	}
 	if (!known)
 		return;
+	give_turns(l, TURNS_AT_ONCE);
+	on_turn(&l->turn);
 	list_init(&requests);
 	for (struct list *it; (it = list_pop(&l->requests)); )
 		list_push(&requests, it);
@@ -381,9 +411,11 @@ void leadership_changed(struct leadership *l, const struct sock_addr *to)
 void leadership_masters_changed(struct leadership *l)
 {
 	struct leader_info f;
-	list_each_safe(&l->asks, it)
-		if (leadership_current(l, &f))
-			ask_answer(list_entry(it, struct held_ask, link), 0);
+	list_each_safe(&l->asks, it) {
+		struct held_ask *a = list_entry(it, struct held_ask, link);
+		if (!a->standby && leadership_current(l, &f))
+			ask_answer(a);
+	}
 }
 
 /* ---- lifecycle ---- */
@@ -393,6 +425,7 @@ struct leadership *leadership_new(struct master *m)
 	struct leadership *l = xcalloc(1, sizeof(*l));
 	l->master = m;
 	list_init(&l->asks);
+	list_init(&l->due);
 	list_init(&l->requests);
 	return l;
 }
@@ -401,9 +434,10 @@ void leadership_free(struct leadership *l)
 {
 	if (!l)
 		return;
-	leader_stop(l->leader);
-	list_each_safe(&l->asks, it)
-		ask_answer(list_entry(it, struct held_ask, link), 0);
+	leader_stop(MOVE(l->leader));
+	loop_timer_stop(&l->turn);
+	map_each(&l->by_peer, entry)
+		ask_answer(entry->value);
 	map_fini(&l->by_peer);
 	free(l);
 }

@@ -57,6 +57,8 @@ struct leader_service {
 };
 void leadership_proxy(struct leadership *l, struct http_req *r, const struct leader_service *to);
 
+/* Agents per second that may return with a key exchange or a list of their tasks. */
+int64_t leadership_return_rate(const struct master *m);
 /* RPC handlers for WHO_LEADS and for closed connections. */
 void leadership_serve(struct leadership *l, struct rpc_peer *p, struct rpc_req *req, struct str payload);
 void leadership_peer_closed(struct leadership *l, const struct rpc_peer *p);

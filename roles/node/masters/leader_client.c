@@ -6,7 +6,10 @@
  *
  * ASK is a long poll. A master without a leader holds it briefly; the leader holds it until deposed.
  * The reply includes a delay that spreads out the reconnects of many clients.
- * A partitioned leader stays silent, so nodes learn of its successor from the detector.
+ *
+ * From any state, a standby connection (standby.h) whose master has won goes straight to UP. So a
+ * node that has such connections is patient for a while after it has lost its leader: it dials only
+ * that one, or a reported leader that it has no connection to.
  */
 #include "roles/node/masters/leader_client.h"
 
@@ -16,7 +19,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/known_masters.h"
-#include "roles/node/masters/leader_detector.h"
+#include "roles/node/masters/standby.h"
 #include "roles/node/presence.h"
 #include "roles/node/identity/renewal.h"
 
@@ -25,6 +28,7 @@
 #define ASK_TIMEOUT_US (5 * SEC)      /* longer than masters hold the request */
 #define DIAL_US (2 * SEC)             /* then try the next master */
 #define SPREAD_MAX_US MINUTE
+#define PATIENCE_US SEC               /* plus once to twice the spread */
 #define TROUBLE_AFTER_US (3 * SEC)    /* longer than an election */
 #define METHODS_MAX 32
 
@@ -42,7 +46,9 @@ struct leader_client {
 	bool is_up;
 	struct rpc_peer *peer;
 	struct rpc_call ask;         /* while UP: the long poll for a leader change */
-	struct leader_detector *detector;    /* owned; NULL in a master, whose store reports elections */
+	struct standbys *standbys;   /* owned; NULL in a master, whose store reports elections */
+	int64_t patient_until_us;
+	uint64_t term;               /* of the leader last followed or reported */
 	struct renewal renewal;      /* unused in a master */
 	bool complained;
 	int64_t alone_since_us;      /* since when no leader is known; 0: one is */
@@ -61,6 +67,24 @@ static void on_retry(struct loop_timer *t)
 }
 static void on_late(struct loop_timer *t);
 
+static int64_t spread_of(const dcos_Leader *answer) { return MAX(MIN(answer->spread_us, SPREAD_MAX_US), (int64_t)0); }
+
+static int64_t within_spread(struct leader_client *l, const dcos_Leader *answer)
+{
+	return (int64_t)rnd_below(loop_rnd(l->node->loop), (uint64_t)spread_of(answer) + 1);
+}
+
+static void be_patient(struct leader_client *l, const dcos_Leader *answer)
+{
+	l->patient_until_us = loop_now_us(l->node->loop) + PATIENCE_US + spread_of(answer) + within_spread(l, answer);
+}
+
+/* Whether to wait for a report of the master `at`, or of any if that is NULL. */
+static bool awaits(const struct leader_client *l, const struct sock_addr *at)
+{
+	return l->standbys && loop_now_us(l->node->loop) < l->patient_until_us && standbys_reach(l->standbys, at);
+}
+
 static void disconnect(struct leader_client *l)
 {
 	bool was_up = l->is_up;
@@ -69,6 +93,8 @@ static void disconnect(struct leader_client *l)
 		view_serve_closed(l->node->view, l->peer);
 	rpc_peer_give_up(MOVE(l->peer));
 	l->is_up = false;
+	if (was_up)
+		be_patient(l, &l->facts);
 	if (was_up && l->ev.down)
 		l->ev.down(l->arg);
 }
@@ -131,6 +157,8 @@ static void remember(struct leader_client *l, const dcos_Leader *answer)
 			count++;
 	}
 	known_masters_write(l->node, all, count);
+	if (l->standbys)
+		standbys_set(l->standbys, all, known_masters_read(l->node, all), &l->target, spread_of(answer));
 }
 
 static void go_up(struct leader_client *l, const dcos_Leader *answer)
@@ -141,8 +169,7 @@ static void go_up(struct leader_client *l, const dcos_Leader *answer)
 	sock_addr_text(&l->target, where);
 	LOG(INFO, "following the leading master", "at=%s", where);
 	l->is_up = true;
-	if (l->detector)
-		leader_detector_follow(l->detector, &l->target);
+	l->term = answer->term;
 	l->complained = false;
 	l->backoff_us = BACKOFF_MIN_US;
 	end_trouble(l);
@@ -164,9 +191,7 @@ static void go_to(struct leader_client *l, const struct sock_addr *to, const dco
 	disconnect(l);
 	l->target = *to;
 	l->redirected = true;
-	int64_t spread_us = answer->has_spread_us ? MAX(MIN(answer->spread_us, SPREAD_MAX_US), (int64_t)0) : 0;
-	int64_t wait_us = (int64_t)rnd_below(loop_rnd(l->node->loop), (uint64_t)spread_us + 1);
-	loop_timer_start(l->node->loop, &l->retry, wait_us, on_retry);
+	loop_timer_start(l->node->loop, &l->retry, within_spread(l, answer), on_retry);
 }
 
 /* Another master leads: connect there. */
@@ -187,24 +212,37 @@ static void follow(struct leader_client *l, const dcos_Leader *answer)
 	go_to(l, &to, answer);
 }
 
-/* Detector callback. Our leader may be partitioned and never report the change itself. */
-static void on_other_leader(void *arg, const dcos_Leader *answer)
+static void adopt(struct leader_client *l, const struct sock_addr *at, const dcos_Leader *answer)
+{
+	disconnect(l);
+	loop_timer_stop(&l->retry);
+	l->target = *at;
+	l->peer = standbys_take(l->standbys, at, &l->handlers, l);
+	rpc_peer_probe_often(l->peer);
+	go_up(l, answer);
+}
+
+/* Our leader may be partitioned and never report the change itself. */
+static void on_standby(void *arg, const struct sock_addr *at, const dcos_Leader *answer)
 {
 	struct leader_client *l = arg;
 	struct sock_addr to;
 	struct err e;
-	if (!l->is_up || answer->term <= l->facts.term || sock_addr_parse(&to, answer->ip, (uint16_t)answer->rpc_port, &e) != 0)
-		return;
-	LOG(INFO, "another master leads", "ip=%s term=%llu", answer->ip, (unsigned long long)answer->term);
-	go_to(l, &to, answer);
+	bool newer = answer->term > l->term;
+	if (answer->self && (newer || !l->is_up)) {
+		adopt(l, at, answer);
+	} else if (newer && sock_addr_parse(&to, answer->ip, (uint16_t)answer->rpc_port, &e) == 0) {
+		LOG(INFO, "another master leads", "ip=%s term=%llu", answer->ip, (unsigned long long)answer->term);
+		l->term = answer->term;
+		go_to(l, &to, answer);
+		be_patient(l, answer);
+	}
 }
 
 /* The leader is unchanged, but the set of masters may have changed. */
 static void go_on(struct leader_client *l, const dcos_Leader *answer)
 {
 	remember(l, answer);
-	if (l->detector)
-		leader_detector_follow(l->detector, &l->target);
 	ask(l);
 }
 
@@ -303,7 +341,11 @@ static int pick_master(struct leader_client *l, struct err *e)
 static void connect_now(struct leader_client *l)
 {
 	struct err e = { 0 };
-	int rc = l->redirected ? 0 : pick_master(l, &e);
+	if (awaits(l, &l->target)) {
+		loop_timer_start(l->node->loop, &l->retry, PATIENCE_US / 10, on_retry);
+		return;
+	}
+	int rc = l->redirected || awaits(l, NULL) ? 0 : pick_master(l, &e);
 	if (rc != 0 || is_own(l, &l->target)) {
 		again(l, &e);
 		return;
@@ -341,7 +383,7 @@ struct leader_client *leader_start(struct node *n, const struct rpc_method *meth
 				   const struct leader_events *ev, void *arg)
 {
 	struct leader_client *l = leader_new(n, methods, count, ev, arg);
-	l->detector = leader_detector_new(n, on_other_leader, l);
+	l->standbys = standbys_new(n, on_standby, l);
 	renewal_start(&l->renewal, n, peer_for_renewal);
 	return l;
 }
@@ -362,7 +404,7 @@ void leader_stop(struct leader_client *l)
 	end_trouble(l);
 	rpc_call_cancel(&l->ask);
 	renewal_stop(&l->renewal);
-	leader_detector_free(l->detector);
+	standbys_free(l->standbys);
 	if (l->peer && l->node->view)
 		view_serve_closed(l->node->view, l->peer);
 	rpc_peer_give_up(l->peer);

@@ -438,15 +438,16 @@ static void register_known(struct model *m, struct conn *conn, void *req, const 
 						 "try again"});
 		return;
 	}
-	int64_t wait_us = a ? turn_in_us(m, a) : 0;
 	bool as_known = a && a->sm.state != AGENT_UNREACHABLE && !info_differs(a, conn, reg);
+	bool confirmed = reg->digest && as_known && digest_equal(a, reg);
+	int64_t wait_us = a && !(confirmed && m->config.digests_pass) ? turn_in_us(m, a) : 0;
 	if (wait_us > 0) {
 		come_again(m, req, id, false, wait_us);
 		return;
 	}
 	if (a && !moved(m, a, conn, req, reg))
 		return;
-	if (reg->digest && !(as_known && digest_equal(a, reg))) {
+	if (reg->digest && !confirmed) {
 		come_again(m, req, id, true, 0);
 		return;
 	}

@@ -27,10 +27,16 @@ bool frameworks_completed(const struct model *m, const char *id)
 
 struct task *tasks_find(const struct framework *f, const char *id) { return map_find_c(&f->tasks, id); }
 
-const char *tasks_role(const struct framework *f, const mesos_v1_Resource *rows, size_t count)
+const char *tasks_allocation_role(const mesos_v1_Resource *rows, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		if (rows[i].allocation_info && rows[i].allocation_info->role)
 			return rows[i].allocation_info->role;
-	return f->role_count > 0 ? f->roles[0] : "*";
+	return NULL;
+}
+
+const char *tasks_role(const struct framework *f, const mesos_v1_Resource *rows, size_t count)
+{
+	const char *role = tasks_allocation_role(rows, count);
+	return role ? role : f->role_count > 0 ? f->roles[0] : "*";
 }

@@ -116,6 +116,7 @@
 	X(GAUGE,   "master/event_queue_messages",                  queued_messages,          "calls",     "queued, from schedulers with a driver") \
 	X(GAUGE,   "registrar/queued_operations",                  queued_changes,           "changes",   "waiting for the store") \
 	X(GAUGE,   "registrar/registry_size_bytes",                registry_bytes,           "bytes",     "of the replicated state") \
+	X(GAUGE,   "registrar/tasks_read_ahead",                   tasks_read_ahead, "tasks", "that a follower has ready for its election") \
 	X(GAUGE,   "registrar/log/recovered",                      log_recovered,            "",          "1 once this master has the replicated state") \
 	X(GAUGE,   "registrar/log/ensemble_size",                  ensemble_size,            "masters",   "that vote on changes of the replicated state") \
 	X(GAUGE,   "allocator/mesos/event_queue_dispatches",       allocator_queue,          "events",    "always 0: the allocator runs in the turn in which something changed") \

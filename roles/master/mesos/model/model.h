@@ -281,6 +281,7 @@ struct model_config {
 	uint16_t port;
 	int64_t ping_timeout_us, ping_misses_max, offer_timeout_us;
 	int64_t reregister_rate;               /* re-registrations per second; 0: unlimited */
+	bool digests_pass;                     /* that rate spares agents whose digest matches */
 	size_t framework_tasks_max;            /* 0: LIMIT_FRAMEWORK_TASKS */
 	const char *min_allocatable;           /* minimum offer, "cpus:0.01;mem:32|ports:1"; NULL: default. Borrowed */
 	const char *region;                    /* the masters'; NULL: none. Borrowed */
@@ -402,6 +403,7 @@ struct framework *frameworks_any(const struct model *m, const char *id);        
 struct framework *frameworks_find(const struct model *m, const char *id);
 bool frameworks_completed(const struct model *m, const char *id);
 struct task *tasks_find(const struct framework *f, const char *id);
+const char *tasks_allocation_role(const mesos_v1_Resource *rows, size_t count);    /* or NULL */
 /* Returns the role that the resources are allocated to, or else the framework's first role. */
 const char *tasks_role(const struct framework *f, const mesos_v1_Resource *rows, size_t count);
 

@@ -161,11 +161,11 @@ static void write_framework(struct model *m, struct framework *f)
 	arena_fini(&arena);
 }
 
-/* Tracks whether the task takes new connections, and waits until every node knows it. */
-static void note_serving(struct model *m, struct task *t, const dcos_ViewName *row)
+bool publish_has_ports(const dcos_ViewName *row) { return row->ports_count > 0 || row->group_networks_count > 0; }
+
+void publish_serving(struct model *m, struct task *t, bool serving, bool has_ports)
 {
-	bool serving = task_takes_connections(row);
-	t->has_ports = row->ports_count > 0 || row->group_networks_count > 0;
+	t->has_ports = has_ports;
 	if (serving && !t->serving && t->has_ports)
 		tasks_await(m, t);
 	else if (serving && !t->serving)
@@ -229,7 +229,7 @@ static void write_name(struct model *m, struct task *t, struct str key, struct a
 	row.has_opening = row.opening = opens(t, &row);
 	row.has_kill_grace_us = t->draining && t->kill_grace_us >= 0;
 	row.kill_grace_us = t->kill_grace_us;
-	note_serving(m, t, &row);
+	publish_serving(m, t, task_takes_connections(&row), publish_has_ports(&row));
 	put(m, dcos_ViewTable_VIEW_NAME, key, outbox_encode(&m->out, dcos_ViewName_fields, &row));
 }
 
@@ -295,15 +295,11 @@ static void write_task(struct model *m, struct task *t, struct arena *arena)
 	arena_reset(arena);
 }
 
-void publish_loaded_task(struct model *m, struct task *t, const dcos_ViewName *shown)
+void publish_loaded_task(struct model *m, struct task *t, bool shown)
 {
 	list_remove(&t->dirty_link);
 	list_push(&m->loaded_tasks, &t->dirty_link);
-	t->shown = shown != NULL;
-	if (!shown)
-		return;
-	t->opening = shown->opening;
-	note_serving(m, t, shown);
+	t->shown = shown;
 }
 
 static void write_loaded(struct model *m, struct task *t, struct arena *arena)

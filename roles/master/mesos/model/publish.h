@@ -20,11 +20,11 @@ void inverse_look(struct model *m, struct agent *a);           /* its frameworks
 void agents_drain_look(struct model *m, struct agent *a);      /* a task or operation ended: it may be drained */
 
 /* ---- publish.c ---- */
-/*
- * Queues a task loaded from the registry for publishing in batches. shown: its name row, if the
- * view's rows are already up to date; else NULL.
- */
-void publish_loaded_task(struct model *m, struct task *t, const dcos_ViewName *shown);
+/* Queues a loaded task for publishing in batches. shown: the view's rows are already up to date. */
+void publish_loaded_task(struct model *m, struct task *t, bool shown);
+bool publish_has_ports(const dcos_ViewName *row);
+/* Tracks whether the task takes new connections, and waits until every node knows it. */
+void publish_serving(struct model *m, struct task *t, bool serving, bool has_ports);
 void publish_flush(struct model *m);                           /* encode the stale rows */
 void publish_metrics(struct model *m);                         /* set the gauges */
 /* Build one row. It points into the arena or the model. */

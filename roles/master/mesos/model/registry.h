@@ -25,6 +25,7 @@ struct model;
 struct registry_cursor {
 	size_t table;
 	struct buf from;            /* key of the next row; empty: the first */
+	struct task_cache *tasks;   /* borrowed; may be NULL */
 };
 #define REGISTRY_CURSOR_INIT { .from = BUF_INIT }
 /*

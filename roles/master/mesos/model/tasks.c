@@ -18,6 +18,18 @@
 
 /* ---- resources ---- */
 
+void tasks_set_needs(struct task *t, const mesos_v1_TaskInfo *info, bool with_executor)
+{
+	struct err e = { 0 };
+	resource_set_fini(&t->used);
+	resource_set_fini(&t->executor_used);
+	/* validated at launch */
+	(void)resource_set_from_v1(&t->used, info->resources, info->resources_count, &e);
+	if (info->executor && with_executor)
+		(void)resource_set_from_v1(&t->executor_used, info->executor->resources,
+					   info->executor->resources_count, &e);
+}
+
 void tasks_hold(struct model *m, struct task *t)
 {
 	assert(!t->holds);
@@ -71,8 +83,7 @@ static void forget_completed(struct model *m, struct framework *f, const char *i
 	}
 }
 
-struct task *tasks_new(struct model *m, struct framework *f, struct agent *a, const char *role, const mesos_v1_TaskInfo *info,
-		      mesos_v1_TaskState state, struct err *e)
+struct task *tasks_detached_new(const mesos_v1_TaskInfo *info, struct err *e)
 {
 	struct blob packed = { 0 };
 	if (blob_pack(&packed, mesos_v1_TaskInfo_fields, info, e) != 0)
@@ -82,26 +93,46 @@ struct task *tasks_new(struct model *m, struct framework *f, struct agent *a, co
 		blob_fini(&packed);
 		return NULL;
 	}
-	forget_completed(m, f, info->task_id->value);
 	struct task *t = xcalloc(1, sizeof(*t));
 	*t = (struct task){
-		.id = xstrdup(info->task_id->value), .framework = f, .agent = a, .agent_id = xstrdup(info->agent_id->value),
-		.executor_id = xstrdup(info->executor ? info->executor->executor_id->value : ""), .role = xstrdup(role),
-		.info = packed, .state = state, .kill_grace_us = -1, .updated_us = m->unix_us,
+		.id = xstrdup(info->task_id->value), .agent_id = xstrdup(info->agent_id->value),
+		.executor_id = xstrdup(info->executor ? info->executor->executor_id->value : ""),
+		.info = packed, .state = mesos_v1_TaskState_TASK_STAGING, .kill_grace_us = -1,
 	};
-	tasks_count(m, f, state, 1);
+	return t;
+}
+
+void tasks_attach(struct model *m, struct framework *f, struct agent *a, struct task *t)
+{
+	forget_completed(m, f, t->id);
+	t->framework = f;
+	t->agent = a;
+	if (t->updated_us == 0)
+		t->updated_us = m->unix_us;
+	tasks_count(m, f, t->state, 1);
 	map_put_c(&f->tasks, t->id, t);
 	if (a)
 		list_push(&a->tasks, &t->agent_link);
 	publish_task(m, t);
 	operator_task_added(m, t);
+}
+
+struct task *tasks_new(struct model *m, struct framework *f, struct agent *a, const char *role, const mesos_v1_TaskInfo *info,
+		      mesos_v1_TaskState state, struct err *e)
+{
+	struct task *t = tasks_detached_new(info, e);
+	if (!t)
+		return NULL;
+	t->role = xstrdup(role);
+	t->state = state;
+	tasks_attach(m, f, a, t);
 	return t;
 }
 
-void tasks_end_intent(struct model *m, const char *framework_id, const char *task_id)
+void tasks_end_intent(struct model *m, char *key)
 {
 	ARRAY_GROW(m->ended, m->ended_count, m->ended_cap, 16);
-	m->ended[m->ended_count++] = xasprintf("%s/%s", framework_id, task_id);
+	m->ended[m->ended_count++] = key;
 }
 
 /* ---- completing ---- */
@@ -116,7 +147,7 @@ void tasks_complete(struct model *m, struct task *t)
 	tasks_leave_agent(t);
 	if (a)
 		agents_drain_look(m, a);
-	tasks_end_intent(m, f->id, t->id);
+	tasks_end_intent(m, xasprintf("%s/%s", f->id, t->id));
 	map_remove_c(&f->tasks, t->id);
 	tasks_count(m, t->framework, t->state, -1);
 	t->completed = true;

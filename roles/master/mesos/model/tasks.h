@@ -81,8 +81,6 @@ void tasks_digest(const struct agent *a, struct task_digest *out);
 /* After a registration, records which tasks have not opened their ports yet. */
 void tasks_opening(struct model *m, struct agent *a, const dcos_AgentRegister *reg);
 void tasks_open(struct model *m, struct agent *a, struct str payload);            /* dcos.TaskOpen */
-/* Loads a task from the registry on a new leader. last, name: its old view rows; may be NULL. */
-void tasks_load(struct model *m, const rec_Intent *row, const dcos_ViewTask *last, const dcos_ViewName *name);
 
 /* ---- reconcile.c ---- */
 void reconcile_tasks(struct model *m, struct framework *f, const mesos_v1_scheduler_Call_Reconcile *call);

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Handles tasks whose agent is lost, removed or back, and loads tasks on a new leader before their
- * agents re-register.
- */
+/* Handles tasks whose agent is lost, removed or back. */
 #include "roles/master/mesos/model/executors.h"
 #include "roles/master/mesos/model/launch_seal.h"
 #include "roles/master/mesos/model/publish.h"
@@ -102,22 +99,18 @@ static bool wants_resources(const struct task *t) { return !t->holds && !task_st
 /* Sets the task's resources. The first task of an executor also gets the executor's. */
 static void set_needs(const struct agent *a, struct task *t, const mesos_v1_TaskInfo *info)
 {
-	struct err e = { 0 };
-	resource_set_fini(&t->used);
-	resource_set_fini(&t->executor_used);
-	/* validated at launch */
-	(void)resource_set_from_v1(&t->used, info->resources, info->resources_count, &e);
-	if (info->executor && !executors_live(a, t->framework, t->executor_id, t))
-		(void)resource_set_from_v1(&t->executor_used, info->executor->resources,
-					   info->executor->resources_count, &e);
+	tasks_set_needs(t, info, info->executor && !executors_live(a, t->framework, t->executor_id, t));
 }
 
 static void take_resources(struct model *m, const struct agent *a, struct task *t)
 {
 	struct resource_set sum = { 0 };
-	resource_set_add(&sum, &t->used);
-	resource_set_add(&sum, &t->executor_used);
-	allocator_take(m->alloc, t->framework->slot, t->role, a->slot, &sum);
+	bool alone = resource_set_empty(&t->executor_used);
+	if (!alone) {
+		resource_set_add(&sum, &t->used);
+		resource_set_add(&sum, &t->executor_used);
+	}
+	allocator_take(m->alloc, t->framework->slot, t->role, a->slot, alone ? &t->used : &sum);
 	tasks_hold(m, t);
 	resource_set_fini(&sum);
 }
@@ -223,18 +216,28 @@ void tasks_reported(struct model *m, struct agent *a, const dcos_AgentRegister *
 		end_missing(m, a);
 }
 
+/* Finds the UUID in an encoded status, at a fraction of the cost of decoding it. */
+static struct str uuid_of(struct str status)
+{
+	struct str value;
+	for (uint32_t tag; pb_next_field(&status, &tag, &value); )
+		if (tag == mesos_v1_TaskStatus_uuid_tag)
+			return value;
+	return STR("");
+}
+
 void tasks_digest(const struct agent *a, struct task_digest *out)
 {
+	AUTO_ARENA struct arena arena = ARENA_INIT;
 	*out = (struct task_digest){ .count = 0 };
 	list_each(&a->tasks, it) {
 		const struct task *t = list_entry(it, struct task, agent_link);
-		struct arena arena = ARENA_INIT;
-		mesos_v1_TaskStatus latest = mesos_v1_TaskStatus_init_zero;
+		mesos_v1_TaskStatus latest = { .state = t->last_status };
 		if (t->status_count > 0)
-			blob_unpack(&t->statuses[t->status_count - 1], &arena, mesos_v1_TaskStatus_fields, &latest);
+			latest.uuid = pb_bytes_put(&arena, uuid_of(blob_view(&t->statuses[t->status_count - 1])));
 		if (t->launched)
 			task_digest_add(out, t->framework->id, t->id, t->container_id, t->status_count > 0 ? &latest : NULL);
-		arena_fini(&arena);
+		arena_reset(&arena);
 	}
 }
 
@@ -288,9 +291,9 @@ void tasks_opening(struct model *m, struct agent *a, const dcos_AgentRegister *r
 		(void)map_put_c(&opening, reg->opening[i], a);
 	list_each(&a->tasks, it) {
 		struct task *t = list_entry(it, struct task, agent_link);
-		AUTO_FREE char *key = xasprintf("%s/%s", t->framework->id, t->id);
+		AUTO_FREE char *key = reg->opening_count > 0 ? xasprintf("%s/%s", t->framework->id, t->id) : NULL;
 		if (t->launched)
-			set_opening(m, t, a->tells_open && map_find_c(&opening, key) != NULL);
+			set_opening(m, t, a->tells_open && key && map_find_c(&opening, key) != NULL);
 	}
 	map_fini(&opening);
 }
@@ -308,90 +311,4 @@ void tasks_open(struct model *m, struct agent *a, struct str payload)
 	struct task *t = f ? tasks_find(f, msg.task_id) : NULL;
 	if (t && t->agent == a)
 		set_opening(m, t, false);
-}
-
-static bool is_back(const struct agent *a) { return a->sm.state != AGENT_UNREACHABLE; }
-
-static bool by_master(const mesos_v1_TaskStatus *s) { return s->has_source && s->source == mesos_v1_TaskStatus_Source_SOURCE_MASTER; }
-
-/* Whether `s` reports the removal of an agent that the registry has back: the view is stale. */
-static bool is_from_before_return(const struct agent *a, const mesos_v1_TaskStatus *s)
-{
-	return is_back(a) && by_master(s) && s->has_reason && s->reason == mesos_v1_TaskStatus_Reason_REASON_AGENT_REMOVED;
-}
-
-/*
- * Whether `s` is a master-generated status about an absence that has ended. It stays valid while
- * the agent's machine does not answer (tasks_agent_lost).
- */
-static bool is_outdated(const struct task *t, const mesos_v1_TaskStatus *s)
-{
-	bool away = s->state == mesos_v1_TaskState_TASK_UNREACHABLE || s->state == mesos_v1_TaskState_TASK_LOST;
-	return is_from_before_return(t->agent, s) || (is_back(t->agent) && t->agent->lost_us == 0 && by_master(s) && away);
-}
-
-/*
- * Restores the task's statuses from the view, which may be slightly stale. Until its agent reports,
- * a task has the state from before that agent was lost.
- */
-static void load_last_known(struct model *m, struct task *t, const dcos_ViewTask *last)
-{
-	const mesos_v1_TaskStatus *newest = last->statuses_count > 0 ? &last->statuses[last->statuses_count - 1] : NULL;
-	for (size_t i = 0; i < last->statuses_count; i++) {
-		if (is_outdated(t, &last->statuses[i]))
-			continue;
-		tasks_add_status(t, &last->statuses[i]);
-		tasks_set_state(m, t, last->statuses[i].state);
-	}
-	if (last->has_state && !(newest && is_outdated(t, newest)))
-		tasks_set_state(m, t, (mesos_v1_TaskState)last->state);
-	set_where(t, &(dcos_AgentTask){ .container_id = last->container_id, .sandbox = last->sandbox });
-	if (last->has_status_update_us)
-		t->updated_us = last->status_update_us;
-}
-
-/* Restores a kill that the previous leader accepted, but may not have sent to the agent. */
-static void load_draining(struct task *t, const dcos_ViewName *name)
-{
-	if (!name->draining)
-		return;
-	t->kill_requested = t->draining = true;
-	t->kill_grace_us = name->has_kill_grace_us ? name->kill_grace_us : -1;
-}
-
-/* Whether the view's row already matches what this leader would write. */
-static bool as_shown(const struct task *t, const dcos_ViewTask *last)
-{
-	return last && !last->completed && last->has_state && t->state == (mesos_v1_TaskState)last->state &&
-	       t->status_count == last->statuses_count;
-}
-
-void tasks_load(struct model *m, const rec_Intent *row, const dcos_ViewTask *last, const dcos_ViewName *name)
-{
-	struct framework *f = row->framework_id ? frameworks_find(m, row->framework_id) : NULL;
-	struct agent *a = row->agent_id ? agents_find(m, row->agent_id) : NULL;
-	struct err e = { 0 };
-	if (!f || !a || !row->task || tasks_find(f, row->task_id)) {
-		if (row->framework_id && row->task_id)
-			tasks_end_intent(m, row->framework_id, row->task_id);
-		return;
-	}
-	struct task *t = tasks_new(m, f, a, tasks_role(f, row->task->resources, row->task->resources_count), row->task, mesos_v1_TaskState_TASK_STAGING, &e);
-	if (!t)
-		return;
-	t->launched = true;
-	set_needs(a, t, row->task);
-	bool returned = last && last->statuses_count > 0 && is_from_before_return(a, &last->statuses[last->statuses_count - 1]);
-	if (name && name->lost && a->lost_us == 0 && !returned) {
-		a->lost_us = m->unix_us;
-		a->suspect = true;
-	}
-	if (last && !last->completed)
-		load_last_known(m, t, last);
-	if (name)
-		load_draining(t, name);
-	if (a->sm.state == AGENT_UNREACHABLE)
-		tasks_set_state(m, t, tasks_state_for(f, mesos_v1_TaskState_TASK_UNREACHABLE));
-	bool marks_differ = name && (name->suspect != a->suspect || name->lost != (a->lost_us != 0));
-	publish_loaded_task(m, t, as_shown(t, last) && !marks_differ ? name : NULL);
 }

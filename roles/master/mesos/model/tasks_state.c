@@ -119,6 +119,11 @@ void tasks_free(struct model *m, struct task *t)
 	list_remove(&t->launch_link);
 	list_remove(&t->await_link);
 	list_remove(&t->dirty_link);
+	tasks_detached_free(t);
+}
+
+void tasks_detached_free(struct task *t)
+{
 	for (size_t i = 0; i < t->status_count; i++)
 		blob_fini(&t->statuses[i]);
 	free(t->statuses);

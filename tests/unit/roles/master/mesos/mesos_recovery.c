@@ -4,8 +4,17 @@
 
 #include "roles/master/mesos/model/agents.h"
 #include "roles/master/mesos/model/frameworks.h"
+#include "roles/master/mesos/model/stored_task.h"
 #include "roles/master/mesos/model/tasks.h"
 #include "tests/lib/mesos_world.h"
+
+static void load_task(struct model *m, const rec_Intent *row, const dcos_ViewTask *last, const dcos_ViewName *name)
+{
+	struct stored_task s;
+	stored_task_init(&s, row, last, name);
+	stored_task_load(&s, m, STR("key"));
+	stored_task_fini(&s);
+}
 
 TEST(mesos_recovery, tasks_of_the_registry_live_on_when_their_agent_reports_them)
 {
@@ -19,7 +28,7 @@ TEST(mesos_recovery, tasks_of_the_registry_live_on_when_their_agent_reports_them
 	frameworks_load(&w.m, &(rec_Framework){ .id = f->id, .info = f->info });
 	agents_load(&w.m, &(rec_Agent){ .id = "m-S0", .info = old.conn.agent->info, .ip = "192.0.2.9", .has_port = true, .port = 5051,
 					.has_registered_us = true, .registered_us = 5, .node = "a1" });
-	tasks_load(&w.m, &(rec_Intent){ "t1", f->id, "m-S0", &info, false, 0 }, NULL, NULL);
+	load_task(&w.m, &(rec_Intent){ "t1", f->id, "m-S0", &info, false, 0 }, NULL, NULL);
 	agents_recovery_start(&w.m);
 	world_turn(&w);
 	TRUE(w.m.recovering);
@@ -54,7 +63,7 @@ static void world_after(struct world *w, struct world *old)
 	frameworks_load(&w->m, &(rec_Framework){ .id = f->id, .info = f->info });
 	agents_load(&w->m, &(rec_Agent){ .id = "m-S0", .info = agents_find(&old->m, "m-S0")->info, .ip = "192.0.2.9", .has_port = true, .port = 5051,
 					 .has_registered_us = true, .registered_us = 5, .node = "a1" });
-	tasks_load(&w->m, &(rec_Intent){ "t1", f->id, "m-S0", &info, false, 0 }, &seen, &old->name);
+	load_task(&w->m, &(rec_Intent){ "t1", f->id, "m-S0", &info, false, 0 }, &seen, &old->name);
 	agents_recovery_start(&w->m);
 	world_turn(w);
 	world_subscribe(w, f->id, true, 60);
@@ -164,7 +173,7 @@ TEST(mesos_recovery, an_agent_that_knows_more_is_asked_for_its_list)
 	world_fini(&old);
 }
 
-TEST(mesos_recovery, agents_that_come_all_at_once_get_a_turn_each)
+static void come_all_at_once(bool digests_pass)
 {
 	struct world w, old;
 	struct conn conns[102] = { 0 };
@@ -173,6 +182,7 @@ TEST(mesos_recovery, agents_that_come_all_at_once_get_a_turn_each)
 	world_running(&old, true);
 	world_init(&w);
 	w.m.config.reregister_rate = 1;
+	w.m.config.digests_pass = digests_pass;
 	mesos_v1_AgentInfo info = *old.conn.agent->info;
 	for (int i = 0; i < 102; i++) {
 		(void)snprintf(id, sizeof(id), "m-S%d", i);
@@ -192,7 +202,7 @@ TEST(mesos_recovery, agents_that_come_all_at_once_get_a_turn_each)
 		EQ_INT(pb_write(dcos_AgentRegister_fields, &reg, &out, &e), 0);
 		agents_register(&w.m, c, &w, buf_view(&out));
 		world_turn(&w);
-		EQ_INT(w.registered.come_in_us, i < 100 ? 0 : (i - 99) * SEC);
+		EQ_INT(w.registered.come_in_us, i < 100 || digests_pass ? 0 : (i - 99) * SEC);
 		if (i < 101)
 			continue;
 		world_pass(&w, 2 * SEC);
@@ -200,11 +210,14 @@ TEST(mesos_recovery, agents_that_come_all_at_once_get_a_turn_each)
 		world_turn(&w);
 		EQ_INT(w.registered.come_in_us, 0);
 		EQ_INT(agents_find(&w.m, "m-S101")->sm.state, AGENT_ACTIVE);
-		EQ_INT(agents_find(&w.m, "m-S100")->sm.state, AGENT_RECOVERED);
+		EQ_INT(agents_find(&w.m, "m-S100")->sm.state, digests_pass ? AGENT_ACTIVE : AGENT_RECOVERED);
 	}
 	world_fini(&w);
 	world_fini(&old);
 }
+
+TEST(mesos_recovery, agents_that_come_all_at_once_get_a_turn_each) { come_all_at_once(false); }
+TEST(mesos_recovery, by_default_agents_whose_digests_match_need_no_turn) { come_all_at_once(true); }
 
 static void load_away(struct world *w, double failover_timeout, int64_t away_us)
 {
