@@ -31,7 +31,7 @@
 #define PIECE_ROWS 256                   /* rows or changes in one message */
 #define PIECE_BYTES ((size_t)(64 * KIB)) /* a message is sent once it reaches this size */
 #define PUMP_US (20 * MSEC)              /* poll interval for a full connection */
-#define SNAPSHOT_PIECES 8                /* in one pump, for all subscribers: the oldest go first */
+#define SNAPSHOT_PIECES 8                /* in one pump, for all subscribers: masters first, then the oldest */
 #define HOLD_US (10 * SEC)               /* agents are back by then; stale rows delay a new access policy */
 #define SKIP_MAX 16384                   /* after skipping this many changes, send the version anyway */
 
@@ -314,7 +314,7 @@ void view_serve(struct view *v, struct rpc_peer *p, struct rpc_req *req, struct 
 		sub->state = SUB_LIVE;           /* falls back to SNAPSHOT if the log is too short */
 		sub->at = sub->told = (struct view_version){ m.term, m.seq };
 	}
-	list_push(&v->subscribers, &sub->link);
+	list_insert_before(sub->all ? v->subscribers.next : &v->subscribers, &sub->link);
 	map_put(&v->by_peer, peer_key(&sub->peer), sub);
 	view_child_join(v, &sub->child, m.node ? m.node : "", ask_subscriber);
 	LOG(INFO, "view subscribed", "node=%s role=%s all=%d", m.node ? m.node : "", m.role ? m.role : "", m.all);

@@ -74,11 +74,6 @@ static int64_t within_spread(struct leader_client *l, const dcos_Leader *answer)
 	return (int64_t)rnd_below(loop_rnd(l->node->loop), (uint64_t)spread_of(answer) + 1);
 }
 
-static void be_patient(struct leader_client *l, const dcos_Leader *answer)
-{
-	l->patient_until_us = loop_now_us(l->node->loop) + PATIENCE_US + spread_of(answer) + within_spread(l, answer);
-}
-
 /* Whether to wait for a report of the master `at`, or of any if that is NULL. */
 static bool awaits(const struct leader_client *l, const struct sock_addr *at)
 {
@@ -94,7 +89,7 @@ static void disconnect(struct leader_client *l)
 	rpc_peer_give_up(MOVE(l->peer));
 	l->is_up = false;
 	if (was_up)
-		be_patient(l, &l->facts);
+		l->patient_until_us = loop_now_us(l->node->loop) + PATIENCE_US + spread_of(&l->facts) + within_spread(l, &l->facts);
 	if (was_up && l->ev.down)
 		l->ev.down(l->arg);
 }
@@ -130,6 +125,8 @@ static void again(struct leader_client *l, const struct err *e)
 	disconnect(l);
 	l->redirected = false;
 	int64_t jitter = (int64_t)rnd_below(loop_rnd(l->node->loop), (uint64_t)l->backoff_us / 2 + 1);
+	if (awaits(l, NULL))             /* a deposed leader must not get all key exchanges at once */
+		jitter += within_spread(l, &l->facts) / 2;
 	loop_timer_start(l->node->loop, &l->retry, l->backoff_us + jitter, on_retry);
 	l->backoff_us = MIN(l->backoff_us * 2, BACKOFF_MAX_US);
 }
@@ -185,13 +182,12 @@ static bool is_own(const struct leader_client *l, const struct sock_addr *to)
 	return l->all && sock_addr_ip4(&l->own) == sock_addr_ip4(to) && sock_addr_port(&l->own) == sock_addr_port(to);
 }
 
-/* Switch to another leader after a random delay within the reply's spread. */
-static void go_to(struct leader_client *l, const struct sock_addr *to, const dcos_Leader *answer)
+static void go_to(struct leader_client *l, const struct sock_addr *to, int64_t wait_us)
 {
 	disconnect(l);
 	l->target = *to;
 	l->redirected = true;
-	loop_timer_start(l->node->loop, &l->retry, within_spread(l, answer), on_retry);
+	loop_timer_start(l->node->loop, &l->retry, wait_us, on_retry);
 }
 
 /* Another master leads: connect there. */
@@ -209,7 +205,7 @@ static void follow(struct leader_client *l, const dcos_Leader *answer)
 		again(l, &e);
 		return;
 	}
-	go_to(l, &to, answer);
+	go_to(l, &to, within_spread(l, answer));
 }
 
 static void adopt(struct leader_client *l, const struct sock_addr *at, const dcos_Leader *answer)
@@ -234,8 +230,8 @@ static void on_standby(void *arg, const struct sock_addr *at, const dcos_Leader 
 	} else if (newer && sock_addr_parse(&to, answer->ip, (uint16_t)answer->rpc_port, &e) == 0) {
 		LOG(INFO, "another master leads", "ip=%s term=%llu", answer->ip, (unsigned long long)answer->term);
 		l->term = answer->term;
-		go_to(l, &to, answer);
-		be_patient(l, answer);
+		standbys_probe(l->standbys, &to);
+		go_to(l, &to, answer->has_beat_us ? 0 : within_spread(l, answer));     /* older masters give no turns */
 	}
 }
 

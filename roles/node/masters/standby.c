@@ -29,6 +29,7 @@ struct standby {
 	struct sock_addr at;
 	struct rpc_peer *peer; /* owned; NULL between attempts */
 	bool open;
+	bool leads; /* by its last report: it is the leader under another address */
 	struct rpc_call ask;
 	struct loop_timer timer; /* retry, or next poll */
 	int64_t backoff_us;
@@ -46,7 +47,7 @@ static void again(struct standby *s)
 	struct loop *loop = s->all->node->loop;
 	rpc_call_cancel(&s->ask);
 	rpc_peer_close(MOVE(s->peer));
-	s->open = false;
+	s->open = s->leads = false;
 	uint64_t jitter_us =
 		rnd_below(loop_rnd(loop), (uint64_t)MAX(s->backoff_us, s->all->spread_us));
 	loop_timer_start(loop, &s->timer, s->backoff_us + (int64_t)jitter_us, dial);
@@ -67,6 +68,7 @@ static void on_answer(struct rpc_call *c, struct str reply, const struct err *fa
 	rpc_peer_set_beat(s->peer, answer.beat_us);
 	(void)str_put(s->said_ip, sizeof(s->said_ip), str_of(answer.ip ? answer.ip : ""));
 	s->said_port = answer.rpc_port;
+	s->leads = answer.self;
 	loop_timer_start(s->all->node->loop, &s->timer, ASK_AGAIN_US, ask);
 	if (s->said_ip[0])
 		s->all->fn(s->all->arg, &at, &answer);
@@ -160,11 +162,18 @@ void standbys_set(struct standbys *all, const struct sock_addr *masters, size_t 
 	}
 }
 
+void standbys_probe(const struct standbys *all, const struct sock_addr *at)
+{
+	const struct standby *s = find(all, at);
+	if (s && s->open)
+		rpc_peer_probe_often(s->peer);
+}
+
 bool standbys_reach(const struct standbys *all, const struct sock_addr *at)
 {
 	list_each(&all->masters, it) {
 		const struct standby *s = list_entry(it, struct standby, link);
-		if (s->open && (!at || known_masters_same(&s->at, at)))
+		if (s->open && !s->leads && (!at || known_masters_same(&s->at, at)))
 			return true;
 	}
 	return false;

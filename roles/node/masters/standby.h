@@ -22,7 +22,9 @@ void standbys_free(struct standbys *all); /* NULL ok */
 /* Keeps connections to exactly these masters, except the leader. New ones wait up to spread_us. */
 void standbys_set(struct standbys *all, const struct sock_addr *masters, size_t count,
 		  const struct sock_addr *leader, int64_t spread_us);
-/* Whether the connection to `at` is open, or to any master if `at` is NULL. */
+/* Finds out within seconds whether the connection to `at`, if any, is broken. */
+void standbys_probe(const struct standbys *all, const struct sock_addr *at);
+/* Whether the master `at`, or any if that is NULL, would report its election. */
 bool standbys_reach(const struct standbys *all, const struct sock_addr *at);
 /* Hands over the connection whose report the callback is handling. */
 struct rpc_peer *standbys_take(struct standbys *all, const struct sock_addr *at,

@@ -154,7 +154,8 @@ static void announce_move(struct model *m, struct agent *a)
 	}
 }
 
-static void admit(struct model *m, struct agent *a, struct conn *conn, void *req, const dcos_AgentRegister *reg)
+/* as_known: it describes itself as the registry does, which has no version. */
+static void admit(struct model *m, struct agent *a, struct conn *conn, void *req, const dcos_AgentRegister *reg, bool as_known)
 {
 	struct arena arena = ARENA_INIT;
 	struct agent_facts f = facts_of(reg, a->id, conn->key);
@@ -165,7 +166,10 @@ static void admit(struct model *m, struct agent *a, struct conn *conn, void *req
 	int rc = operations_total(reg->info->resources, reg->info->resources_count, reg->converted, reg->converted_count, &total, &e);
 	assert(rc == 0);       /* validated by check_register */
 	bool moved = a->info && (!cstr_eq(a->ip, f.ip) || !cstr_eq(a->info->hostname, f.info->hostname));
-	agent_set_facts(m, a, &f);
+	if (as_known && a->sm.state == AGENT_RECOVERED && reg->version)
+		a->version = arena_strdup(&a->arena, reg->version);
+	else
+		agent_set_facts(m, a, &f);
 	maintenance_agent(m, a);
 	if (a->conn != conn)
 		agent_drop_conn(m, a);
@@ -231,7 +235,7 @@ static void on_recorded(struct pending *p, struct str reply, const struct err *e
 	struct agent *a = r->agent ? r->agent : agent_new(m, r->id, AGENT_DISCONNECTED);
 	a->changing = false;
 	if (r->conn) {
-		admit(m, a, r->conn, r->req, &reg);
+		admit(m, a, r->conn, r->req, &reg, false);
 	} else {
 		struct agent_facts f = facts_of(&reg, a->id, r->key);
 		agent_set_facts(m, a, &f);
@@ -327,7 +331,7 @@ static void register_new(struct model *m, struct conn *conn, void *req, const dc
 	rec_Counter counter = { "agents" };
 	m->metrics.messages_register_slave++;
 	if (old && old->conn == conn) {          /* our reply was lost */
-		admit(m, old, conn, req, reg);
+		admit(m, old, conn, req, reg, false);
 		return;
 	}
 	if (old && old->changing) {
@@ -452,7 +456,7 @@ static void register_known(struct model *m, struct conn *conn, void *req, const 
 		return;
 	}
 	if (as_known) {
-		admit(m, a, conn, req, reg);
+		admit(m, a, conn, req, reg, true);
 		return;
 	}
 	struct registration *r = registration_new(conn, req, payload, a);

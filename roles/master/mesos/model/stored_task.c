@@ -152,7 +152,9 @@ void stored_task_load(struct stored_task *s, struct model *m, struct str key)
 		resource_set_fini(&t->executor_used);
 
 	mesos_v1_TaskState shown = t->state;
+	t->state = mesos_v1_TaskState_TASK_STAGING;
 	tasks_attach(m, f, a, MOVE(s->task));
+	tasks_set_state(m, t, shown); /* counts an end */
 	if (!is_back(a))
 		tasks_set_state(m, t, tasks_state_for(f, mesos_v1_TaskState_TASK_UNREACHABLE));
 	publish_loaded_task(m, t, t->state == shown && is_shown(s, a));
