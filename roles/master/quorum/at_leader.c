@@ -8,7 +8,9 @@
 static void nobody_leads(struct http_req *r)
 {
 	http_set_header(r, "Retry-After", "1");
-	http_reply_text(r, 503, "no master leads now; try again in a moment");
+	http_reply_text(
+		r, 503,
+		"no master leads now; try again, or run `dcos-node master members` on a master");
 }
 
 bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http_req *r))
