@@ -29,8 +29,19 @@
 
 #define READ_ROWS 200                      /* registry rows per turn; takes milliseconds */
 #define READ_AHEAD_PAUSE_US (20 * MSEC)    /* between those turns on a follower */
+#define BURST_CHANGE_US 200                /* between changes of the view in a burst */
 
 /* ---- following ---- */
+
+/* In a burst of launches, a task would be decoded for each of its states, and delay replication. */
+static bool in_burst(struct mesos *ms, uint64_t seq)
+{
+	int64_t now_us = loop_now_us(ms->loop);
+	bool burst = seq - ms->looked.seq > (uint64_t)(now_us - ms->looked.us) / BURST_CHANGE_US;
+	ms->looked.seq = seq;
+	ms->looked.us = now_us;
+	return burst;
+}
 
 static void on_read_ahead(struct loop_timer *t)
 {
@@ -42,7 +53,7 @@ static void on_read_ahead(struct loop_timer *t)
 		ms->tasks = task_cache_new();
 	if (store_read(ms->master->store, &state, NULL) == 0 && view_begin(ms->master->node.view, &view, NULL) == 0) {
 		task_cache_follow(ms->tasks, view);
-		more = task_cache_fill(ms->tasks, state, view, READ_ROWS);
+		more = !in_burst(ms, view_version_in(view).seq) && task_cache_fill(ms->tasks, state, view, READ_ROWS);
 	}
 	loop_timer_start_lazy(ms->loop, t, more ? READ_AHEAD_PAUSE_US : SEC, on_read_ahead);
 }

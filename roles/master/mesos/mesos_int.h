@@ -19,6 +19,7 @@ struct mesos {
 	struct model *coming;               /* the next `model` while it loads; see mesos_prepare */
 	struct task_cache *tasks;           /* owned; NULL while this master leads */
 	struct loop_timer read_ahead;
+	struct { uint64_t seq; int64_t us; } looked;    /* the view's version at the last read_ahead */
 	struct registry_cursor read;
 	int64_t read_since_us;
 	struct loop_timer read_more;

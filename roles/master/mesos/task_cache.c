@@ -108,10 +108,15 @@ static void refresh(struct task_cache *c, struct cached_task *t, struct kv_txn *
 
 /* ---- keeping up ---- */
 
-static void on_change(void *arg, int table, struct str key, struct str value UNUSED)
+static void on_change(void *arg, int table, struct str key, struct str value)
 {
-	if (table == dcos_ViewTable_VIEW_TASK || table == dcos_ViewTable_VIEW_NAME)
-		set_stale(arg, find_or_add(arg, key), true);
+	struct task_cache *c = arg;
+	if (table != dcos_ViewTable_VIEW_TASK && table != dcos_ViewTable_VIEW_NAME)
+		return;
+	if (value.p)
+		set_stale(c, find_or_add(c, key), true);
+	else
+		discard(c, map_remove(&c->tasks, key));
 }
 
 void task_cache_follow(struct task_cache *c, struct kv_txn *view)
