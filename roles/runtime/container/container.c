@@ -23,6 +23,7 @@
 #include "net/base/str.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/discovery/edge_bundle.h"
+#include "roles/runtime/container/init.h"
 #include "roles/runtime/container/kernel.h"
 #include "roles/runtime/container/mountfd.h"
 #include "roles/runtime/container/rights.h"
@@ -293,31 +294,19 @@ static int set_up_files(const dcos_ContainerSpec *s, const struct cgroup_host *h
 	return rc == 0 && shm.fd >= 0 ? put_shm(&shm, e) : rc;
 }
 
-/*
- * Forks the program and stays behind as a minimal init that reaps orphans and exits with the
- * program's status. It need not forward signals: they are sent to all processes of the container.
- * After the stop signal it waits for all of them, since a shell dies before the program it started.
- */
+/* Forks, and returns in the child. The parent stays behind as its init. */
 static int run_below(int stop_signal, struct err *e)
 {
-	int status = 0;
-	sigset_t stop, before, pending;
+	sigset_t stop, before;
 	(void)sigemptyset(&stop);
 	(void)sigaddset(&stop, stop_signal);
 	(void)sigprocmask(SIG_BLOCK, &stop, &before);
-	pid_t pid = fork(), ended;
+	pid_t pid = fork();
 	if (pid == 0)
 		(void)sigprocmask(SIG_SETMASK, &before, NULL);
 	if (pid <= 0)
 		return pid == 0 ? 0 : err_sys(e, "fork");
-	(void)syscall(SYS_close_range, KEPT_FD, ~0U, 0);     /* no exec will close them here */
-	do
-		ended = waitpid(-1, &status, 0);
-	while (ended != pid && (ended > 0 || errno == EINTR));
-	if (sigpending(&pending) == 0 && sigismember(&pending, stop_signal) == 1)
-		while (wait(NULL) > 0 || errno == EINTR)
-			continue;
-	_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+	init_reap(pid, stop_signal);
 }
 
 /* Reads the spec until EOF. Exits if it is empty, since there is nothing to run. */
@@ -347,7 +336,7 @@ static int child_steps(const dcos_ContainerSpec *s, const struct cgroup_host *h,
 	if (rc == 0)
 		rc = settle(s->user, s->workdir, s->rights, &users_fd, report_fd, &who, e);
 	if (rc == 0 && s->holds)
-		container_hold();
+		init_hold();
 	if (rc == 0 && s->init && !join->session)
 		rc = run_below(s->has_stop_signal ? s->stop_signal : SIGTERM, e);
 	return rc != 0 ? rc : run(s->argv, s->argv_count, s->env, s->env_count, who.home, s->tty != NULL, e);

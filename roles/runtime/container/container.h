@@ -85,8 +85,6 @@ pid_t container_fork(const struct container_join *join, unsigned long namespaces
 int container_enter(const struct container_join *join, struct err *e);
 /* Creates a terminal or stdin pipe if the spec asks for one. Sends the other end over report_fd. */
 int container_stdio(const dcos_ContainerSpec *spec, int report_fd, struct err *e);
-/* Runs no program; just waits for SIGTERM. */
-_Noreturn void container_hold(void);
 
 /*
  * Makes all mounts private and, with layers, mounts the image's root on <writable>/root. users_fd:

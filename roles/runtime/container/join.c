@@ -75,14 +75,3 @@ int container_enter(const struct container_join *join, struct err *e)
 		return err_sys(e, "enter the namespaces of the parent container");
 	return 0;
 }
-
-static void on_term(int signo UNUSED) { _exit(0); }
-
-_Noreturn void container_hold(void)
-{
-	(void)signal(SIGTERM, on_term);
-	(void)signal(SIGCHLD, SIG_IGN);              /* the kernel reaps orphans */
-	(void)syscall(SYS_close_range, 3, ~0U, 0);
-	for (;;)
-		(void)pause();
-}
