@@ -5,8 +5,10 @@
 #include <errno.h>
 #include <fcntl.h>
 
+#include "net/base/time.h"
 #include "roles/runtime/supervisor/log_file.h"
 
+#define PIECE_US (5 * SEC)           /* how long the buffer is kept, so that a burst of output leaves nothing */
 #define PIECE_BYTES (256 * KIB)      /* read size per stream and turn; large writes are also faster */
 #define PIPE_BYTES (64 * KIB)        /* default pipe capacity */
 #define PIPE_BYTES_MAX (1 * MIB)     /* maximum pipe capacity */
@@ -27,7 +29,8 @@ struct log_pump {
 	void *arg;
 	int dir_fd;                  /* -1: no files */
 	struct pumped streams[2];
-	char *piece;                 /* PIECE_BYTES; pages are touched only as needed */
+	char *piece;                 /* PIECE_BYTES; pages are touched only as needed; NULL: no recent output */
+	struct loop_timer release;
 };
 
 static void end_stream(struct pumped *s)
@@ -54,10 +57,21 @@ static void widen(struct pumped *s)
 	s->wide = true;
 }
 
+static void on_release(struct loop_timer *t) { free(MOVE(container_of(t, struct log_pump, release)->piece)); }
+
+static char *piece_of(struct log_pump *p)
+{
+	if (!p->piece) {
+		p->piece = xmalloc(PIECE_BYTES);
+		loop_timer_start_lazy(p->loop, &p->release, PIECE_US, on_release);
+	}
+	return p->piece;
+}
+
 /* Reads and forwards chunks until it has `bytes`. A terminal gives only 4 KiB at a time. */
 static void pump(struct pumped *s, ssize_t bytes)
 {
-	char *piece = s->owner->piece;
+	char *piece = piece_of(s->owner);
 	assert(s->fd >= 0);
 	ssize_t n = 1;
 	for (ssize_t left = bytes; left > 0 && n > 0 && !s->held; left -= n) {
@@ -125,7 +139,7 @@ int log_pump_start(struct loop *l, const dcos_ContainerSpec *s, int fds[2], log_
 		   struct err *e)
 {
 	struct log_pump *p = xcalloc(1, sizeof(*p));
-	*p = (struct log_pump){ .loop = l, .tee = tee, .arg = arg, .dir_fd = -1, .piece = xmalloc(PIECE_BYTES) };
+	*p = (struct log_pump){ .loop = l, .tee = tee, .arg = arg, .dir_fd = -1 };
 	for (size_t i = 0; i < ARRAY_LEN(p->streams); i++)
 		p->streams[i] = (struct pumped){ .owner = p, .fd = MOVE_FD(fds[i]), .file = { .fd = -1 } };
 	if (!s->session && open_files(p, s, e) != 0) {
@@ -152,6 +166,7 @@ void log_pump_finish(struct log_pump *p)
 	}
 	if (p->dir_fd >= 0)
 		(void)close(p->dir_fd);
+	loop_timer_stop(&p->release);
 	free(p->piece);
 	free(p);
 }

@@ -21,6 +21,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -57,6 +58,8 @@
 #define MOVE_DELAY_US (100 * MSEC)
 #define LOOK_MAX_US (500 * MSEC)
 #define EMPTY_DEADLINE_US (60 * SEC)         /* Mesos' cgroups_destroy_timeout */
+#define STACK_MARGIN_BYTES 512               /* for the frames of trim_stack and madvise */
+#define STACK_TRIM_BYTES (64 * KIB)          /* Linux maps 128 KiB at exec */
 #define SIGNALLED 128                        /* our init exits with 128 + the signal that killed the program */
 
 enum supervisor_state { EX_IDLE, EX_STARTING, EX_RUNNING, EX_TERM, EX_KILL, EX_EMPTYING, EX_DONE };
@@ -99,7 +102,7 @@ struct supervisor {
 	struct log_pump *output;
 	struct switchboard board;
 	struct container_join join;
-	struct buf spec;                             /* the settings that sessions inherit, see EXECUTOR_PLACE */
+	struct str spec;                             /* owned; the settings that sessions inherit, see EXECUTOR_PLACE */
 	struct container_place place;                /* for command checks */
 	struct arena rights_arena;                   /* holds place.rights */
 	struct checker *checker;                     /* NULL: the task has no checks */
@@ -322,14 +325,17 @@ static void look_again(struct supervisor *x)
 static void keep_place(struct supervisor *x, const dcos_ContainerSpec *s)
 {
 	struct err e = { 0 };
+	AUTO_BUF struct buf bytes = BUF_INIT;
 	dcos_ContainerSpec kept = *s;
 	kept.layers_count = kept.argv_count = kept.mounts_count = kept.checks_count = kept.nameservers_count = 0;
 	kept.writable = kept.program = kept.hostname = NULL;
 	kept.log_stdout = kept.log_stderr = NULL;
 	kept.tty = NULL;
 	kept.has_holds = kept.has_takes_input = kept.has_max_run_us = false;
-	if (pb_write(dcos_ContainerSpec_fields, &kept, &x->spec, &e) != 0)
+	if (pb_write(dcos_ContainerSpec_fields, &kept, &bytes, &e) != 0)
 		LOG(ERROR, "cannot keep the spec; sessions will fail", "container=%s reason=%s", x->config.container_id, e.text);
+	else                                         /* the buffer's own block would pin four pages of malloc */
+		x->spec = str_n(memcpy(xmalloc(bytes.len), bytes.data, bytes.len), bytes.len);
 }
 
 /* The container's own network, or its pod's. NULL: the host's, or it is only a session. */
@@ -632,6 +638,14 @@ static void on_end_of_time(struct loop_timer *t)
 	want_kill(x, &no_grace);
 }
 
+/* Returns the pages of the stack that only the start has needed. */
+static __attribute__((noinline)) void trim_stack(void)
+{
+	uintptr_t in_page = (uintptr_t)getpagesize() - 1;
+	uintptr_t end = ((uintptr_t)__builtin_frame_address(0) - STACK_MARGIN_BYTES) & ~in_page;
+	(void)madvise((void *)(end - STACK_TRIM_BYTES), STACK_TRIM_BYTES, MADV_DONTNEED);
+}
+
 /*
  * Leaves the agent's cgroup, whose processes may all be killed when the agent stops. This is slow
  * and not urgent, so it runs after the start has been reported.
@@ -643,6 +657,7 @@ static void on_move(struct loop_timer *t)
 	if (x->config.own_cgroup && cgroup_join(&x->cgroups, x->config.own_cgroup, &e) != 0)
 		LOG(WARN, "executor stays in its agent's cgroup", "container=%s reason=%s", x->config.container_id, e.text);
 	malloc_keep_pages(false);
+	trim_stack();
 }
 
 static void on_running(struct supervisor *x)
@@ -840,7 +855,7 @@ static void on_place(struct rpc_peer *p, struct rpc_req *req, struct str payload
 {
 	struct supervisor *x = rpc_peer_arg(p);
 	if (req)
-		rpc_reply(req, buf_view(&x->spec));
+		rpc_reply(req, x->spec);
 }
 
 static const struct rpc_method methods[] = {
@@ -971,7 +986,7 @@ static int parse_config(struct supervisor_config *c, int argc, char **argv)
 int executor_main(int argc, char **argv)
 {
 	struct supervisor x = { .seed = { .spec_fd = -1, .report_fd = -1, .output_fds = { -1, -1 } }, .oom_fd = -1, .retry_us = RETRY_MIN_US, .wait_status = -1,
-			      .rights_arena = ARENA_INIT, .report = BUF_INIT, .final = { .message = BUF_INIT }, .spec = BUF_INIT, .join = { .pid_fd = -1 } };
+			      .rights_arena = ARENA_INIT, .report = BUF_INIT, .final = { .message = BUF_INIT }, .join = { .pid_fd = -1 } };
 	struct err e = { 0 };
 	int rc = parse_config(&x.config, argc, argv);
 	if (rc != 0)
