@@ -25,6 +25,7 @@
 #include "proto/records.pb.h"
 #include "roles/agent/agent.h"
 #include "roles/agent/host/destroy.h"
+#include "roles/runtime/container/sample.h"
 
 struct attach;
 struct command_input;
@@ -130,6 +131,7 @@ struct container {
 	struct list waiters;             /* requests waiting for the exit, see nested/wait.h */
 	int64_t disk_bytes, disk_us;     /* sandbox size and time of measurement (0: never), see usage.c */
 	bool disk_wanted;
+	struct container_sample sample;
 };
 
 /* ---- containers.c ---- */

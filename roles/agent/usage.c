@@ -1,29 +1,39 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures the disk usage of sandboxes. That requires walking all files, so requests get the cached
- * result, and a stale result triggers a new walk on a worker, one sandbox at a time. Sandboxes are
- * measured only on demand.
+ * result, and a stale result triggers a new walk on a worker. Sandboxes are measured only on demand,
+ * and small ones in batches, since waking the worker costs more than walking them.
  * With --enforce-container-disk-quota they are measured periodically, and a container that exceeds
  * its disk resources is killed. Source: Mesos' disk/du isolator.
  * Tenants' tasks always are, together with what they wrote outside the sandbox (tenant_limits.h).
  */
 #include "net/base/log.h"
+#include "net/base/time.h"
 #include "roles/agent/executors.h"
 #include "roles/runtime/host/dir_tree.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/tenant_limits.h"
 #include "roles/agent/usage.h"
 
-struct disk_usage {
-	struct agent *agent;
-	struct loop_timer look;
-	struct work work;
-	char *container_id, *path;       /* sandbox being measured; container_id NULL: idle */
+#define BATCH_MAX 64
+#define BATCH_US (10 * MSEC)             /* then the worker reports what it has */
+
+struct sandbox_walk {
+	char *container_id, *path;
 	char *layer;                     /* its writable layer, if that counts too */
 	int64_t bytes;
 };
 
-static void next(struct disk_usage *u);
+struct disk_usage {
+	struct agent *agent;
+	struct loop_timer look;
+	struct loop_defer gather;
+	struct work work;
+	struct sandbox_walk batch[BATCH_MAX];
+	size_t reported, walked, count;  /* in this order; count 0: idle */
+};
+
+static void on_gather(struct loop_defer *d);
 
 /* ---- quota ---- */
 
@@ -71,38 +81,57 @@ static void enforce(struct container *c)
 static void on_worker(struct work *w)
 {
 	struct disk_usage *u = container_of(w, struct disk_usage, work);
-	u->bytes = dir_tree_bytes(u->path) + (u->layer ? dir_tree_bytes(u->layer) : 0);
+	int64_t until_us = time_now_us() + BATCH_US;
+	do {
+		struct sandbox_walk *s = &u->batch[u->walked++];
+		s->bytes = dir_tree_bytes(s->path) + (s->layer ? dir_tree_bytes(s->layer) : 0);
+	} while (u->walked < u->count && time_now_us() < until_us);
+}
+
+static void report(struct agent *a, struct sandbox_walk *s)
+{
+	struct container *c = container_find(a, s->container_id);
+	if (c) {
+		c->disk_wanted = false;
+		c->disk_bytes = s->bytes;
+		c->disk_us = loop_now_us(a->node.loop);
+		enforce(c);
+	}
+	free(MOVE(s->container_id));
+	free(MOVE(s->path));
+	free(MOVE(s->layer));
 }
 
 static void on_measured(struct work *w)
 {
 	struct disk_usage *u = container_of(w, struct disk_usage, work);
-	assert(u->container_id && u->path);
-	struct container *c = container_find(u->agent, u->container_id);
-	if (c) {
-		c->disk_bytes = u->bytes;
-		c->disk_us = loop_now_us(u->agent->node.loop);
-		enforce(c);
+	while (u->reported < u->walked)
+		report(u->agent, &u->batch[u->reported++]);
+	if (u->walked < u->count) {
+		work_submit(u->agent->node.loop, w, on_worker, on_measured);
+		return;
 	}
-	free(MOVE(u->container_id));
-	free(MOVE(u->path));
-	free(MOVE(u->layer));
-	next(u);
+	u->reported = u->walked = u->count = 0;
+	loop_defer(u->agent->node.loop, &u->gather, on_gather);
 }
 
-static void next(struct disk_usage *u)
+static void on_gather(struct loop_defer *d)
 {
+	struct disk_usage *u = container_of(d, struct disk_usage, gather);
+	if (u->count > 0)
+		return;
 	map_each(&u->agent->by_container, row) {
 		struct container *c = row->value;
-		if (u->container_id || !c->disk_wanted)
+		if (u->count == BATCH_MAX || !c->disk_wanted)
 			continue;
-		c->disk_wanted = false;
-		u->container_id = xstrdup(c->id);
-		u->path = xstrdup(c->sandbox);
 		AUTO_FREE char *writable = sandbox_writable(u->agent, c->id);
-		u->layer = tenant_limits_hold(c) ? xasprintf("%s/upper", writable) : NULL;
-		work_submit(u->agent->node.loop, &u->work, on_worker, on_measured);
+		u->batch[u->count++] = (struct sandbox_walk){
+			.container_id = xstrdup(c->id), .path = xstrdup(c->sandbox),
+			.layer = tenant_limits_hold(c) ? xasprintf("%s/upper", writable) : NULL,
+		};
 	}
+	if (u->count > 0)
+		work_submit(u->agent->node.loop, &u->work, on_worker, on_measured);
 }
 
 int64_t usage_disk(struct container *c)
@@ -110,7 +139,7 @@ int64_t usage_disk(struct container *c)
 	struct agent *a = c->agent;
 	if (c->disk_us == 0 || loop_now_us(a->node.loop) - c->disk_us >= a->config.disk_usage_us) {
 		c->disk_wanted = true;
-		next(a->usage);
+		loop_defer(a->node.loop, &a->usage->gather, on_gather);
 	}
 	return c->disk_us != 0 ? c->disk_bytes : -1;
 }

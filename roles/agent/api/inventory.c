@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 
 #include "net/base/file.h"
-#include "roles/runtime/container/pressure.h"
 #include "roles/agent/executors.h"
 #include "roles/agent/rights.h"
 #include "roles/mesos/task.h"
@@ -270,15 +269,25 @@ static void add_interface(struct str columns, uint64_t sums[16])
 	}
 }
 
+/* The inode of the agent's network namespace, which never changes. 0: unknown. */
+static ino_t host_network(void)
+{
+	static ino_t inode;
+	struct stat st;
+	if (inode == 0 && stat("/proc/self/ns/net", &st) == 0)
+		inode = st.st_ino;
+	return inode;
+}
+
 /* Sum all interfaces except lo. Containers on the host network get no statistics. */
 static void set_network(const struct container *c, mesos_v1_ResourceStatistics *out)
 {
 	AUTO_FREE char *text = NULL;
 	char path[64];
-	struct stat own, host;
+	struct stat own;
 	uint64_t sums[16] = { 0 };
 	(void)snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)c->first_pid);
-	if (c->first_pid <= 0 || stat(path, &own) != 0 || stat("/proc/self/ns/net", &host) != 0 || own.st_ino == host.st_ino)
+	if (c->first_pid <= 0 || stat(path, &own) != 0 || host_network() == 0 || own.st_ino == host_network())
 		return;
 	(void)snprintf(path, sizeof(path), "/proc/%d/net/dev", (int)c->first_pid);
 	if (file_read(path, &text, NULL) != 0)
@@ -298,10 +307,8 @@ static void set_network(const struct container *c, mesos_v1_ResourceStatistics *
 	SET(net_tx_dropped, sums[11]);
 }
 
-static void set_pressure(const struct cgroup_host *h, const char *cgroup, mesos_v1_ResourceStatistics *out)
+static void set_pressure(struct pressure p, mesos_v1_ResourceStatistics *out)
 {
-	struct pressure p;
-	pressure_read(h, cgroup, &p);
 	if (p.cpu_secs >= 0)
 		SET(cpus_pressure_time_secs, p.cpu_secs);
 	if (p.memory_secs >= 0)
@@ -314,14 +321,14 @@ void inventory_statistics(struct container *c, mesos_v1_ResourceStatistics *out)
 {
 	const struct agent *a = c->agent;
 	AUTO_FREE char *cgroup = container_cgroup(a, c->id);
-	struct cgroup_usage u = { 0 };
 	*out = (mesos_v1_ResourceStatistics){ .timestamp = (double)loop_unix_us(a->node.loop) / 1e6 };
 	set_limits(c, out);
 	set_disk(c, out);
 	set_network(c, out);
 	if (!cgroup)
 		return;
-	cgroup_read_usage(&a->cgroups, cgroup, &u);
+	sample_refresh(&c->sample, &a->cgroups, cgroup, loop_now_us(a->node.loop));
+	const struct cgroup_usage u = c->sample.usage;
 	SET(cpus_user_time_secs, u.user_secs);
 	SET(cpus_system_time_secs, u.system_secs);
 	SET(cpus_nr_periods, (uint32_t)u.periods);
@@ -334,7 +341,7 @@ void inventory_statistics(struct container *c, mesos_v1_ResourceStatistics *out)
 	SET(mem_cache_bytes, (uint64_t)u.cache_bytes);
 	SET(mem_file_bytes, (uint64_t)u.cache_bytes);
 	SET(mem_mapped_file_bytes, (uint64_t)u.mapped_bytes);
-	set_pressure(&a->cgroups, cgroup, out);
+	set_pressure(c->sample.pressure, out);
 	SET(processes, (uint32_t)u.processes);
 	SET(threads, (uint32_t)u.threads);
 }

@@ -732,8 +732,6 @@ static void usage_memory(const struct cgroup_host *h, const char *path, struct b
 {
 	bool v1 = h->v1[CGROUP_MEMORY][0] != '\0';
 	const char *mount = memory_mount(h);
-	u->mem_bytes = read_number(mount, path, v1 ? "memory.usage_in_bytes" : "memory.current", 0);
-	u->mem_limit_bytes = read_number(mount, path, v1 ? "memory.limit_in_bytes" : "memory.max", 0);
 	u->mem_max_bytes = read_number(mount, path, v1 ? "memory.max_usage_in_bytes" : "memory.peak", u->mem_bytes);
 	struct str stat = load(mount, path, "memory.stat", text);
 	u->rss_bytes = find_number(stat, v1 ? "total_rss" : "anon", 0);
@@ -765,15 +763,34 @@ static void count_processes(const struct process_count *c)
 	count_one(c->host, c->path, c->sum);
 }
 
-void cgroup_read_usage(const struct cgroup_host *h, const char *path, struct cgroup_usage *out)
+struct cgroup_pulse cgroup_read_pulse(const struct cgroup_host *h, const char *path)
+{
+	bool v1 = h->v1[CGROUP_MEMORY][0] != '\0';
+	const char *memory = memory_mount(h), *acct = h->v1[CGROUP_CPUACCT];
+	return (struct cgroup_pulse){
+		.cpu_time = acct[0] ? read_number(acct, path, "cpuacct.usage", 0)
+				    : read_keyed(h->v2, path, "cpu.stat", "usage_usec", 0),
+		.mem_bytes = read_number(memory, path, v1 ? "memory.usage_in_bytes" : "memory.current", 0),
+		.mem_limit_bytes = read_number(memory, path, v1 ? "memory.limit_in_bytes" : "memory.max", 0),
+	};
+}
+
+void cgroup_read_rest(const struct cgroup_host *h, const char *path, const struct cgroup_pulse *pulse,
+		      struct cgroup_usage *out)
 {
 	size_t processes = 0;
 	AUTO_BUF struct buf text = BUF_INIT;
-	*out = (struct cgroup_usage){ 0 };
+	*out = (struct cgroup_usage){ .mem_bytes = pulse->mem_bytes, .mem_limit_bytes = pulse->mem_limit_bytes };
 	usage_cpu(h, path, &text, out);
 	usage_memory(h, path, &text, out);
 	if (cgroup_present(h))
 		count_processes(&(struct process_count){ .host = h, .path = path, .sum = &processes });
 	out->processes = (int64_t)processes;
 	out->threads = read_number(h->v1[CGROUP_PIDS][0] ? h->v1[CGROUP_PIDS] : h->v2, path, "pids.current", out->processes);
+}
+
+void cgroup_read_usage(const struct cgroup_host *h, const char *path, struct cgroup_usage *out)
+{
+	struct cgroup_pulse pulse = cgroup_read_pulse(h, path);
+	cgroup_read_rest(h, path, &pulse, out);
 }

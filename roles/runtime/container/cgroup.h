@@ -32,6 +32,12 @@ struct cgroup_usage {
 	int64_t processes, threads;
 };
 
+/* The figures that move if a group runs at all, or if its memory is reclaimed or limited anew. */
+struct cgroup_pulse {
+	int64_t cpu_time;                   /* in the hierarchy's finest unit; 0: unknown */
+	int64_t mem_bytes, mem_limit_bytes;
+};
+
 /* Parses a mountinfo file ("/proc/self/mountinfo") and inspects its cgroup hierarchies. */
 int cgroup_detect(const char *mountinfo_path, struct cgroup_host *out, struct err *e);
 bool cgroup_present(const struct cgroup_host *h);            /* enough to confine and track containers */
@@ -95,6 +101,10 @@ void cgroup_each_child(const struct cgroup_host *h, const char *path, void (*fn)
 int cgroup_watch_oom(const struct cgroup_host *h, const char *path);
 int64_t cgroup_oom_kills(const struct cgroup_host *h, const char *path);
 void cgroup_read_usage(const struct cgroup_host *h, const char *path, struct cgroup_usage *out);
+/* The same in two steps. */
+struct cgroup_pulse cgroup_read_pulse(const struct cgroup_host *h, const char *path);
+void cgroup_read_rest(const struct cgroup_host *h, const char *path, const struct cgroup_pulse *pulse,
+		      struct cgroup_usage *out);
 /* Appends the text of memory.stat, for the message about a task that exceeded its limit. */
 void cgroup_memory_stat(const struct cgroup_host *h, const char *path, struct buf *out);
 

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "roles/runtime/container/cgroup.h"
+#include "roles/runtime/container/sample.h"
 #include "tests/lib/test.h"
 
 static void put(const char *path, const char *text)
@@ -239,4 +240,68 @@ TEST(agent_cgroup, usage_of_v1_is_read_from_its_files)
 	EQ_INT(u.mem_bytes, 4096);
 	EQ_INT(u.rss_bytes, 3);
 	EQ_INT(cgroup_oom_kills(&h, "/dcos/c"), 1);
+}
+
+/* Samples a group at 10 s and 20 s. Then its rss goes from 1 to 2, which only a full reading sees. */
+static void sample_twice(struct cgroup_host *h, struct container_sample *s, const char *io_pressure)
+{
+	*s = (struct container_sample){ 0 };
+	hybrid(h);
+	put("cpu/c/cpuacct.usage", "1000\n");
+	put("memory/c/memory.stat", "total_rss 1\n");
+	put("unified/c/io.pressure", "some total=0\n");
+	sample_refresh(s, h, "/c", 10 * SEC);
+	put("unified/c/io.pressure", io_pressure);
+	sample_refresh(s, h, "/c", 20 * SEC);
+	put("memory/c/memory.stat", "total_rss 2\n");
+}
+
+TEST(agent_cgroup, a_sleeping_group_is_read_in_full_every_five_minutes)
+{
+	struct cgroup_host h;
+	struct container_sample s;
+	sample_twice(&h, &s, "some total=0\n");
+	sample_refresh(&s, &h, "/c", 319 * SEC);
+	EQ_INT(s.usage.rss_bytes, 1);
+	sample_refresh(&s, &h, "/c", 320 * SEC);
+	EQ_INT(s.usage.rss_bytes, 2);
+}
+
+TEST(agent_cgroup, a_group_whose_pulse_moves_is_read_in_full_until_it_settles)
+{
+	static const char *const files[] = { "cpu/c/cpuacct.usage", "memory/c/memory.usage_in_bytes", "memory/c/memory.limit_in_bytes" };
+	for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+		struct cgroup_host h;
+		struct container_sample s;
+		sample_twice(&h, &s, "some total=0\n");
+		put(files[i], "1001\n");
+		sample_refresh(&s, &h, "/c", 30 * SEC);
+		EQ_INT(s.usage.rss_bytes, 2);
+		sample_refresh(&s, &h, "/c", 31 * SEC);
+		put("memory/c/memory.stat", "total_rss 3\n");
+		sample_refresh(&s, &h, "/c", 40 * SEC);
+		EQ_INT(s.usage.rss_bytes, 3);
+	}
+}
+
+TEST(agent_cgroup, a_stalled_group_does_not_count_as_sleeping)
+{
+	struct cgroup_host h;
+	struct container_sample s;
+	sample_twice(&h, &s, "some total=10000000\n");
+	sample_refresh(&s, &h, "/c", 30 * SEC);
+	EQ_INT(s.usage.rss_bytes, 2);
+}
+
+TEST(agent_cgroup, the_pulse_of_v2_is_read_from_its_files)
+{
+	struct cgroup_host h = { .v2_has[CGROUP_MEMORY] = true };
+	TRUE(str_put(h.v2, sizeof(h.v2), str_of(test_dir())));
+	put("c/cpu.stat", "usage_usec 7\nuser_usec 4\n");
+	put("c/memory.current", "4096\n");
+	put("c/memory.max", "8192\n");
+	struct cgroup_pulse pulse = cgroup_read_pulse(&h, "/c");
+	EQ_INT(pulse.cpu_time, 7);
+	EQ_INT(pulse.mem_bytes, 4096);
+	EQ_INT(pulse.mem_limit_bytes, 8192);
 }
