@@ -58,6 +58,21 @@ static void free_row(struct repository *p)
 	free(p);
 }
 
+/* Parsed at its first use: it takes half a megabyte, and many masters are never asked. */
+static struct catalogue *built_in(struct repositories *s)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct err e = { 0 };
+	if (s->built_in.rows)
+		return &s->built_in;
+	catalogue_text(&text);
+	if (catalogue_load(&s->built_in, buf_view(&text), &e) != 0) {
+		LOG(ERROR, "the built-in catalogue is broken", "error=\"%s\"", e.text);
+		abort();                 /* generated at build time */
+	}
+	return &s->built_in;
+}
+
 /* Takes the row for this URI from the old list, or creates one. */
 static struct repository *take_row(struct repositories *s, const char *name, const char *uri)
 {
@@ -69,7 +84,7 @@ static struct repository *take_row(struct repositories *s, const char *name, con
 		p = xcalloc(1, sizeof(*p));
 		p->all = s;
 		p->uri = xstrdup(uri);
-		p->packages = cstr_eq(uri, CATALOGUE_URI) ? &s->built_in : NULL;
+		p->packages = cstr_eq(uri, CATALOGUE_URI) ? built_in(s) : NULL;
 	}
 	free(p->name);
 	p->name = xstrdup(name);
@@ -353,16 +368,9 @@ struct tls_ctx *repositories_tls(struct repositories *s, struct err *e)
 
 struct repositories *repositories_new(struct master *m)
 {
-	AUTO_BUF struct buf text = BUF_INIT;
 	struct repositories *s = xcalloc(1, sizeof(*s));
-	struct err e = { 0 };
-	catalogue_text(&text);
 	s->master = m;
 	list_init(&s->waiting);
-	if (catalogue_load(&s->built_in, buf_view(&text), &e) != 0) {
-		LOG(ERROR, "the built-in catalogue is broken", "error=\"%s\"", e.text);
-		abort();                 /* generated at build time */
-	}
 	return s;
 }
 
