@@ -66,13 +66,19 @@ figure 'Admin Router: requests to an agent' "$(of agent 1)" 1/s nginx "$(of ngin
 dcos security org users create --password secret-user user
 dcos security org users grant user dcos:adminrouter:service:marathon full
 dcos security org users grant user dcos:service:marathon:marathon:admin:config read
-dcos security enable strict >&2
 login() { curl -sS -H "Content-Type: application/json" -d '{"uid": "user", "password": "secret-user"}' "http://$front/acs/api/v1/auth/login" | jq -er .token; }
-eventually 20 login >"$WORK/token"
-for _ in $(seq "$ROUNDS"); do
-	round closed "$master" "http://$front/service/marathon/v2/info" -H "Authorization: token=$(cat "$WORK/token")"
+# The difference is no larger than the machine's drift in a minute, so it is taken in many short pairs.
+for _ in $(seq $((ROUNDS * 5))); do
+	dcos security disable >&2
+	SECONDS_EACH=1 round open "$master" "http://$front/service/marathon/v2/info"
+	dcos security enable strict >&2
+	eventually 20 login >"$WORK/token"
+	SECONDS_EACH=1 round closed "$master" "http://$front/service/marathon/v2/info" -H "Authorization: token=$(cat "$WORK/token")"
 done
-figure 'authorization: CPU added to a request' "$(awk -v a="$(of closed 2)" -v b="$(of plain 2)" 'BEGIN { printf "%.1f", a - b }')" us - - '<= 5'
+paste "$WORK"/{open,closed}.rounds | awk 'NF != 4 { exit 1 } { printf "%.1f\n", $4 - $2 }' >"$WORK/added" ||
+	{ echo 'requests failed in a round' >&2; exit 1; }
+echo "quartiles of the added CPU: $(percentile 25 <"$WORK/added") and $(percentile 75 <"$WORK/added") us" >&2
+figure 'authorization: CPU added to a request' "$(median <"$WORK/added")" us 'a request without it' "$(of open 2)" '<= 5'
 
 # ---- to an agent by TLS, as in strict mode; both log each request, but nginx checks no token ----
 
