@@ -21,8 +21,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -31,6 +29,7 @@
 #include "net/base/time.h"
 #include "net/linux/relro.h"
 #include "net/linux/sock_diag.h"
+#include "net/linux/stack.h"
 #include "net/protobuf/pb_util.h"
 #include "net/rpc.h"
 #include "proto/cluster.pb.h"
@@ -58,8 +57,6 @@
 #define MOVE_DELAY_US (100 * MSEC)
 #define LOOK_MAX_US (500 * MSEC)
 #define EMPTY_DEADLINE_US (60 * SEC)         /* Mesos' cgroups_destroy_timeout */
-#define STACK_MARGIN_BYTES 512               /* for the frames of trim_stack and madvise */
-#define STACK_TRIM_BYTES (64 * KIB)          /* Linux maps 128 KiB at exec */
 #define SIGNALLED 128                        /* our init exits with 128 + the signal that killed the program */
 
 enum supervisor_state { EX_IDLE, EX_STARTING, EX_RUNNING, EX_TERM, EX_KILL, EX_EMPTYING, EX_DONE };
@@ -638,14 +635,6 @@ static void on_end_of_time(struct loop_timer *t)
 	want_kill(x, &no_grace);
 }
 
-/* Returns the pages of the stack that only the start has needed. */
-static __attribute__((noinline)) void trim_stack(void)
-{
-	uintptr_t in_page = (uintptr_t)getpagesize() - 1;
-	uintptr_t end = ((uintptr_t)__builtin_frame_address(0) - STACK_MARGIN_BYTES) & ~in_page;
-	(void)madvise((void *)(end - STACK_TRIM_BYTES), STACK_TRIM_BYTES, MADV_DONTNEED);
-}
-
 /*
  * Leaves the agent's cgroup, whose processes may all be killed when the agent stops. This is slow
  * and not urgent, so it runs after the start has been reported.
@@ -657,7 +646,7 @@ static void on_move(struct loop_timer *t)
 	if (x->config.own_cgroup && cgroup_join(&x->cgroups, x->config.own_cgroup, &e) != 0)
 		LOG(WARN, "executor stays in its agent's cgroup", "container=%s reason=%s", x->config.container_id, e.text);
 	malloc_keep_pages(false);
-	trim_stack();
+	stack_trim();
 }
 
 static void on_running(struct supervisor *x)
