@@ -215,6 +215,7 @@ static void request(struct kv_client *c, uint32_t method, const pb_msgdesc_t *fi
 	c->unknown = c->watching = false;
 	c->attempts = 0;
 	c->deadline_us = loop_now_us(c->config.loop) + timeout_us;
+	(void)err_set(&c->last, E_TIMEOUT, "the time ran out before a master was asked");
 	buf_reset(&c->payload);
 	if (pb_write(fields, msg, &c->payload, &e) != 0)
 		(void)err_set(&c->last, E_TOOBIG, "the request is too large: %s", e.text), c->deadline_us = 0;

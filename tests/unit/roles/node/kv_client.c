@@ -31,3 +31,21 @@ TEST(kv_client, an_error_can_be_read_after_the_client_was_freed)
 	TRUE(code != 0);
 	loop_free(the_loop);
 }
+
+static void on_late(void *arg UNUSED, const keyval_Answer *a UNUSED, const struct err *e, bool unknown UNUSED)
+{
+	code = e->code;
+	loop_stop(the_loop);
+}
+
+TEST(kv_client, a_deadline_that_passes_before_the_first_attempt_is_an_error)
+{
+	struct sock_addr unused = { 0 };
+	the_loop = loop_new();
+	client = kv_client_new(&(struct kv_client_config){ .loop = the_loop, .masters = &unused, .count = 1 });
+	kv_client_call(client, &(keyval_Call){ 0 }, 0, on_late, NULL);
+	loop_run(the_loop);
+	EQ_INT(code, E_TIMEOUT);
+	kv_client_free(MOVE(client));
+	loop_free(the_loop);
+}
