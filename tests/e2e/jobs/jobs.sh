@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck disable=SC2016
 # Scheduled jobs by Metronome's API and by `dcos job`: definitions, schedules, runs, retries, dependencies, what survives the master.
-needs_static=1
 . tests/lib/e2e.sh
 unset DCOS_STEADY
 
