@@ -46,7 +46,8 @@ test_case 'restoring it fits into a heap of half its size' '
 	master_signal m1 KILL
 	eventually 10 not master_signal m1 0
 	rm -r "$WORK/m1"
-	(ulimit -d 50000; dcos-node restore --state-dir "$WORK/m1" --ip $quorum_prefix.1 --node m1 \
+	(! is_static || ulimit -d 50000      # the sanitizers reserve terabytes
+	dcos-node restore --state-dir "$WORK/m1" --ip $quorum_prefix.1 --node m1 \
 		--passphrase-file "$WORK/passphrase" "$WORK/backup")
 '
 
