@@ -188,8 +188,8 @@ $(foreach n,$(E2E_PROGRAMS),$(eval $(call program,musl,e2e/$(n),$(call parts,mus
 $(eval $(call program,musl,linear,$(call parts,musl) $(call objects,musl,tests/lib/linear.c tests/lib/linear_main.c)))
 $(eval $(call program,musl,steps,$(call ours,musl) $(call objects,musl,tests/lib/steps_main.c)))
 $(B)/musl/steps: LDFLAGS_musl += $(shell sed -n "s/^STEP(\(.*\));$$/-Wl,--wrap=\1/p" tests/lib/steps_main.c)
-$(eval $(call program,musl,clock,$(call ours,musl) $(call objects,musl,tests/lib/clock_main.c)))
-$(B)/musl/clock: LDFLAGS_musl += -Wl,--wrap=time,--wrap=time_unix_us,--wrap=loop_timer_start,--wrap=loop_timer_start_lazy
+$(foreach f,musl san,$(eval $(call program,$(f),clock,$(call ours,$(f)) $(call objects,$(f),tests/lib/clock_main.c))))
+$(B)/musl/clock $(B)/san/clock: LDFLAGS += -Wl,--wrap=time,--wrap=time_unix_us,--wrap=loop_timer_start,--wrap=loop_timer_start_lazy
 $(foreach n,$(FUZZ),$(eval $(call program,fuzz,$(n),$(call parts,fuzz) $(call objects,fuzz,tests/fuzz/$(n).c))))
 $(foreach n,$(BENCH),$(eval $(call program,musl,bench/$(n),$(call parts,musl) $(call objects,musl,tests/bench/$(n).c))))
 

@@ -36,8 +36,9 @@ soak: all $(B)/musl/unit $(B)/musl/sim $(D)/.packages-test ## random tests TEST_
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1-10000) TEST_SCALE=$(or $(TEST_SCALE),100) tests/run $(B)/musl/unit $(B)/musl/sim
 	$(Q)KILL_SECONDS=$(or $(KILL_SECONDS),300) E2E_SECONDS=900 tests/run tests/e2e/mesos/agent_kills.sh
 	$(Q)E2E_SECONDS=$$(($${SOAK_SECONDS:-7200} + 600)) tests/run tests/soak/cluster.sh
-SAN_RUN = ASAN_OPTIONS=allow_user_segv_handler=0 DCOS_NODE=$(abspath $(B)/san/dcos-node) E2E_SECONDS=1500 tests/run
-SAN_DEPS = $(B)/san/dcos-node $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar
+SAN_RUN = ASAN_OPTIONS=allow_user_segv_handler=0 DCOS_NODE=$(abspath $(B)/san/dcos-node) CLOCK=$(abspath $(B)/san/clock) \
+	E2E_SECONDS=1500 tests/run
+SAN_DEPS = $(B)/san/dcos-node $(B)/san/clock $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar
 san: $(B)/san/unit $(SAN_DEPS)               ## the same tests under AddressSanitizer and UBSan (glibc); san-unit, san-edge, ...: a part
 	$(Q)$(SAN_RUN) $< $(E2E)
 san-unit: $(B)/san/unit

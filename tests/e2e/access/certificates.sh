@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Certificates are renewed while the cluster runs: those of the HTTPS ports, from the cluster's CA
 # and from ACME, those of nodes, and those of tasks.
-export DCOS_NODE=${DCOS_NODE:-$PWD/build/musl/clock}     # see tests/lib/clock_main.c
+export DCOS_NODE=${CLOCK:-$PWD/build/musl/clock}     # see tests/lib/clock_main.c
 . tests/lib/e2e.sh
 
 export M1=192.168.65.90 A1=192.168.65.111 CA=$WORK/state/m1/identity/ca.pem

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The time of day jumps by a month on a master and on an agent: nothing has to be started again, and root goes on without a login.
-export DCOS_NODE=${DCOS_NODE:-$PWD/build/musl/clock}     # the same executable, but its time of day is off as /run/clock-offset says: tests/lib/clock_main.c
+export DCOS_NODE=${CLOCK:-$PWD/build/musl/clock}     # the same executable, but its time of day is off as /run/clock-offset says: tests/lib/clock_main.c
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
 

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2016
 # Logs, forwarding, metric files and history on a full disk, across clock jumps and after a node
 # failure: limits hold, and each loss is reported.
-export DCOS_NODE=${DCOS_NODE:-$PWD/build/musl/clock}     # its clock is off by /run/clock-offset
+export DCOS_NODE=${CLOCK:-$PWD/build/musl/clock}     # its clock is off by /run/clock-offset
 . tests/lib/e2e.sh
 
 DISK=$WORK/state/a1 SMALL=$WORK/small NODE=http://192.168.65.111:1050 got=$WORK/got
