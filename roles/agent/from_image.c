@@ -175,7 +175,7 @@ static bool mount_above(struct arena *a, const dcos_ContainerSpec *s, const char
 {
 	bool found = false;
 	const char *name = flat_name(a, path);
-	for (const dcos_ContainerMount *m = s->mounts; m < s->mounts + s->mounts_count; m++) {
+	for (const dcos_ContainerMount *m = s->mounts; m && m < s->mounts + s->mounts_count; m++) {
 		const char *outer = flat_name(a, m->target);
 		if (cstr_eq(name, outer))
 			return false;

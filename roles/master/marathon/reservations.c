@@ -132,7 +132,7 @@ static bool is_next(const struct app *app, struct reservation_ids own, const str
 
 static bool offers_volume(const mesos_v1_Offer *offer, const struct reservation *rv, const char *path)
 {
-	for (const mesos_v1_Resource *r = offer->resources; r < offer->resources + offer->resources_count; r++)
+	for (const mesos_v1_Resource *r = offer->resources; r && r < offer->resources + offer->resources_count; r++)
 		if (has_volume(r) && r->disk->volume && cstr_eq(r->disk->volume->container_path, path) && cstr_eq(match_reservation(r), rv->id))
 			return true;
 	return false;

@@ -111,7 +111,7 @@ int marathon_volumes_fit(struct marathon *ma, const volume_Volume *volumes, size
 	struct resources left = *free_; /* shares the ports, which are only read */
 	struct map seen = { .borrows = true };
 	int rc = 0;
-	for (const volume_Volume *v = volumes; v < volumes + count; v++) {
+	for (const volume_Volume *v = volumes; v && v < volumes + count; v++) {
 		for (size_t i = 0; rc == 0 && i < v->users_count; i++) {
 			struct app *app = app_find(ma, v->users[i]);
 			unsigned why = app && app->spec && !map_put_c(&seen, app->id, app)

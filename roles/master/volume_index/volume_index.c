@@ -288,7 +288,7 @@ void volume_index_settle(struct volume_index *x, const struct volume_mounts *mou
 void volume_index_follow(struct volume_index *x, const struct volume_mounts *mounts,
 			 const char *agent_id)
 {
-	for (struct volume_mount *m = mounts->rows; m < mounts->rows + mounts->count; m++) {
+	for (struct volume_mount *m = mounts->rows; m && m < mounts->rows + mounts->count; m++) {
 		const char *at = agent_of(x, m);
 		if (is_named(m) || cstr_eq(at, agent_id) || volume_index_holds(x, m->name))
 			continue;

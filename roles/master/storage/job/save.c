@@ -234,7 +234,7 @@ static uint32_t count_to_keep(const struct saving *s)
 static bool cross_off(struct volume_list *wanted, const volume_Backup *b)
 {
 	size_t before = wanted->count;
-	for (const volume_Volume *v = b->volumes; v < b->volumes + b->volumes_count; v++)
+	for (const volume_Volume *v = b->volumes; v && v < b->volumes + b->volumes_count; v++)
 		for (size_t i = wanted->count; i-- > 0;)
 			if (cstr_eq(wanted->rows[i].id, v->id))
 				wanted->rows[i] = wanted->rows[--wanted->count];

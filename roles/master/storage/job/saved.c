@@ -150,7 +150,7 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 static int find_copies(struct volume_job *j, const struct saved_backups *all, const char *word,
 		       struct saved_copies *out)
 {
-	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
+	for (const volume_Backup *b = all->rows; b && b < all->rows + all->count; b++) {
 		struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
 		bool usable = j->operation->backup || cstr_eq(b->cluster_id, j->cluster_id);
 		*out = (struct saved_copies){ .shelf = &all->shelf, .backup = b };
