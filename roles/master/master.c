@@ -92,7 +92,7 @@ static const struct flag master_flags[] = {
 	{ "exhibitor-admin-password", FLAG_STRING,   AT(exhibitor_password),      NULL,     0,   0,     "DCOS_EXHIBITOR_ADMIN_PASSWORD",   "require login as admin with this password" },
 	{ "agent-ping-timeout",       FLAG_DURATION, AT(agent_ping_timeout_us),   "15secs", SEC, HOUR,  "MESOS_AGENT_PING_TIMEOUT",        FLAG_UNDER("Agents") "timeout for an agent's reply to a ping" },
 	{ "max-agent-ping-timeouts",  FLAG_INT,      AT(max_agent_ping_timeouts), "20",     1,   1000,  "MESOS_MAX_AGENT_PING_TIMEOUTS",   "missed pings after which an agent is unreachable" },
-	{ "agent-reregister-rate",    FLAG_INT,      AT(agent_reregister_rate),   "0",      0,   1000000, "DCOS_AGENT_REREGISTER_RATE",    "agents per second that reregister with a new leader; 0: automatic" },
+	{ "agent-reregister-rate",    FLAG_INT,      AT(agent_reregister_rate),   "0",      0,   1000000, "DCOS_AGENT_REREGISTER_RATE",    "agents a second that a new leader readmits; 0: automatic" },
 	{ "agent-removal-rate-limit", FLAG_STRING,   AT(agent_removal_rate_limit), "100/1mins", 0, 0, "MESOS_AGENT_REMOVAL_RATE_LIMIT",  "most agents to remove, N/TIME; 0: no limit" },
 	{ "recovery-agent-removal-limit", FLAG_STRING, AT(recovery_agent_removal_limit), "100%", 0, 0, "MESOS_RECOVERY_AGENT_REMOVAL_LIMIT", "remove no agents if more than this share is missing" },
 	{ "replace-lost-after",       FLAG_DURATION, AT(replace_lost_us),         "55secs", 0,   HOUR,  "MARATHON_REPLACE_LOST_AFTER",     "delay before replacing app instances of a lost agent" },
