@@ -17,8 +17,8 @@
 #   start_cluster [FLAG...]          dcos-node up --detach; ended and checked for leaks when the file ends
 #   stop_cluster
 #
-# A file that sets needs_static=1 first runs the executable where there is no libc for it, in an empty root or as the built-in
-# image: it is skipped, saying so, with an executable that is not static (make san). Reports of the sanitizers are failures.
+# A file that sets needs_static=1 first, for instance because it runs the executable in an empty root, is skipped, saying so, with an
+# executable that is not static (make san). Reports of the sanitizers are failures.
 set -u
 name=$(basename "$0" .sh)
 is_static() { ! readelf -lW "$E2E_BIN" | grep -qw INTERP; }

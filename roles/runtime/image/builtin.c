@@ -6,11 +6,13 @@
  */
 #include "roles/runtime/image/image.h"
 #include "net/base/file.h"
+#include "net/base/read_whole.h"
 #include "roles/node/machine/authorities.h"
 #include "roles/node/node.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <link.h>
 #include <sys/stat.h>
 
 static const struct builtin { const char *ref, *program, *entrypoint[3], *cmd[2]; bool authorities; } images[] = {
@@ -45,6 +47,28 @@ static void copy_authorities(const char *layer)
 		(void)file_replace(next, path, 0644, buf_view(&pem), &e);
 }
 
+#ifdef __GLIBC__                         /* the sanitizers' executable needs its shared libraries in the image */
+static int copy_library(struct dl_phdr_info *library, size_t size, void *layer)
+{
+	(void)size;
+	AUTO_FREE char *path = xasprintf("%s%s", (char *)layer, library->dlpi_name);
+	if (library->dlpi_name[0] != '/' || access(path, F_OK) == 0)
+		return 0;
+	AUTO_FREE char *next = xasprintf("%s.%d", path, getpid());
+	AUTO_FREE char *dir = xasprintf("%.*s", (int)(strrchr(path, '/') - path), path);
+	AUTO_FD int fd = open(library->dlpi_name, O_RDONLY | O_CLOEXEC);
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct err e;
+	if (read_whole(fd, &bytes) == 0 && node_mkdirs(dir, 0755, &e) == 0)
+		(void)file_replace(next, path, 0755, buf_view(&bytes), &e);      /* the loader names what is missing */
+	return 0;
+}
+
+static void copy_libraries(const char *layer) { (void)dl_iterate_phdr(copy_library, (void *)layer); }
+#else
+static void copy_libraries(const char *layer) { (void)layer; }
+#endif
+
 static int make_layer(const char *layer, const struct builtin *b, struct err *e)
 {
 	int rc = 0;
@@ -57,6 +81,7 @@ static int make_layer(const char *layer, const struct builtin *b, struct err *e)
 		rc = make_file(layer, files[i].path, files[i].text, e);
 	if (b->authorities)
 		copy_authorities(layer);
+	copy_libraries(layer);
 	return rc != 0 ? rc : make_file(layer, b->program, "", e);
 }
 
