@@ -157,6 +157,7 @@ test_case 'the first master is replaced, by a user with sudo: it joins and found
 		on $m sh -ec "useradd -p \"*\" -m -d /var/lib/installer installer
 			cp -r /root/.ssh /var/lib/installer/ && chown -R installer /var/lib/installer
 			echo 127.0.0.1 $m >>/etc/hosts
+			echo \"Defaults env_keep += *SAN_OPTIONS\" >/etc/sudoers.d/sanitizers
 			echo \"installer ALL=NOPASSWD: ALL\" >/etc/sudoers.d/installer"
 	done
 	sed "s/^ssh_user.*/ssh_user: installer/" "$site" >"$WORK/sudo.yaml"

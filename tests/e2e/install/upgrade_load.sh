@@ -33,7 +33,8 @@ by_vip() { login a1 curl -sS -m 3 "http://sise.marathon.l4lb.thisdcos.directory/
 test_case 'a service on two agents, exposed by the edge of a public one' '
 	dcos-node install --config "$WORK/site.yaml" --deploy
 	dcos package install --yes marathon-lb
-	jq ".instances = 2 | .cpus = 0.5" tests/data/example-service-external.json >"$WORK/app.json"
+	is_static || room="| .mem = 600"     # the sanitizers keep freed memory
+	jq ".instances = 2 | .cpus = 0.5 ${room:-}" tests/data/example-service-external.json >"$WORK/app.json"
 	dcos marathon app add --wait "$WORK/app.json"
 	eventually 60 exposed
 	eventually 20 by_vip
