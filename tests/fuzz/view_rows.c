@@ -38,6 +38,8 @@ static void ask(const struct records *r, const char *name, enum dns_type type)
 		return;                          /* a name that cannot be asked for */
 	int rc = dns_query_parse(query, n, &q, NULL);
 	assert(rc == 0);
+	if (!records_ours(q.name.text))
+		return;                          /* above a zone, as "directory": the server forwards it */
 	n = records_answer(r, &q, 1, RECORDS_TTL_OUTWARD, out, sizeof(out));
 	assert(n >= DNS_HEADER && n <= sizeof(out) && dns_answers(out, n, query, n));
 }
