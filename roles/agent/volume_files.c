@@ -59,7 +59,8 @@ static char **all_tops(const struct volume_files *f)
 const mesos_v1_Resource *volume_files_resource(const struct volume_files *f, const char *dir)
 {
 	const char *id = strrchr(dir, '/') + 1;
-	for (const mesos_v1_Resource *r = f->resources; r && r < f->resources + f->resource_count; r++)
+	for (const mesos_v1_Resource *r = f->resources; r && r < f->resources + f->resource_count;
+	     r++)
 		if (r->disk && r->disk->persistence && cstr_eq(r->disk->persistence->id, id) &&
 		    cstr_eq(volume_dir_of_resource(f->arena, r), dir))
 			return r;
@@ -169,7 +170,8 @@ void volume_files_list(const struct volume_files *f, volume_Report *out)
 		for (char **slot = entries_of(f, *top, VOLUME_DIR_TRASH, SIZE_MAX); *slot; slot++)
 			add_trash(&l, join(f, *top, *slot));
 	}
-	for (const mesos_v1_Resource *r = f->resources; r && r < f->resources + f->resource_count; r++)
+	for (const mesos_v1_Resource *r = f->resources; r && r < f->resources + f->resource_count;
+	     r++)
 		if (volume_files_mount(r) && r->disk->persistence)
 			add_copy(&l, describe(f, volume_dir_of_resource(f->arena, r)));
 }
