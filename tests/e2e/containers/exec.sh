@@ -132,9 +132,9 @@ test_case 'a command that ends while its agent is away keeps its output and stat
 '
 
 test_case 'a shell on a terminal outlives its agent, and gets the keys of the gap' '
-	kill_agent() { eventually 30 pgrep -fx "sleep 4455"; kill -KILL "$(pid_of agent)"; }
+	kill_agent() { sleeper=$(eventually 30 pgrep -fx "sleep 4455"); kill -KILL "$(pid_of agent)" "$sleeper"; }
 	kill_agent &
-	terminal --wait "kept 42" "dcos task exec -it host sh" "n=42; sleep 4455 &\n" "\n" "\n" "echo kept \$n\n"
+	terminal --wait "kept 42" "dcos task exec -it host sh" "n=42; sleep 4455\n" "\n" "\n" "echo kept \$n\n"
 	wait $!
 '
 
