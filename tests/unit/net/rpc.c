@@ -554,12 +554,27 @@ TEST(rpc, an_answer_nobody_asked_for_is_ignored)
 	end_pair();
 }
 
+/* Unix sockets have no heartbeat. */
+static void begin_raw_tcp(void)
+{
+	struct sock_addr a;
+	AUTO_FD int listener = -1;
+	the_loop = loop_new();
+	EQ_INT(sock_addr_parse(&a, "127.0.0.1", 0, &e), 0);
+	EQ_INT(sock_listen(&a, SOCK_STREAM, &listener, &e), 0);
+	EQ_INT(sock_local_addr(listener, &a, &e), 0);
+	right = rpc_connect(the_loop, &a, NULL, &right_handlers, NULL);
+	run_until("right opened");
+	raw = accept(listener, NULL, NULL);
+	TRUE(raw >= 0);
+}
+
 TEST(rpc, a_silent_peer_is_given_up_after_15_to_22_seconds_and_is_pinged_meanwhile)
 {
 	uint8_t bytes[256];
 	if (test_rounds(1) == 1)
 		return;                         /* slow: only with `make soak` */
-	begin_raw();
+	begin_raw_tcp();
 	int64_t start = loop_now_us(the_loop);
 	run_until("right closed");
 	int64_t waited = loop_now_us(the_loop) - start;
