@@ -54,7 +54,7 @@ read_state() {                               # ADDRESS LOG
 cpu_us() { awk -v hz="$(getconf CLK_TCK)" '{ print ($14 + $15) * 1000000 / hz }' "/proc/$1/stat"; }
 connected() { [ "$(find "/proc/$(cat "$WORK/$1.pid")/fd" | wc -l)" -gt "$agents" ]; }
 has_read() {
-	sleep 1
+	sleep 1                                  # between polls: a snapshot walks all agents
 	curl -sS "http://127.0.9.${1#m}:5050/metrics/snapshot" | jq -e ".\"master/elected\" == 1 or .\"registrar/tasks_read_ahead\" >= $tasks * 0.99"
 }
 ms() { awk '{ printf "%.0f", $1 * 1000 }'; }

@@ -32,7 +32,7 @@ struct cgroup_usage {
 	int64_t processes, threads;
 };
 
-/* The figures that move if a group runs at all, or if its memory is reclaimed or limited anew. */
+/* These figures change when a cgroup runs, loses memory or gets a new memory limit. */
 struct cgroup_pulse {
 	int64_t cpu_time;                   /* in the hierarchy's finest unit; 0: unknown */
 	int64_t mem_bytes, mem_limit_bytes;
