@@ -14,7 +14,7 @@
 struct loop_spares {
 	struct buf bufs[LOOP_SPARES]; /* owned, empty */
 	size_t count;
-	bool used;                    /* since the timer was started */
+	size_t takes;                 /* since the timer was started */
 	struct loop_timer timer;
 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Caches the memory of short-lived buffers (streams, frames, arenas) while the loop is busy.
- * Returning it to the kernel and faulting it in again would cost more than the work itself. An idle
- * loop frees the cache.
+ * Returning it to the kernel and faulting it in again would cost more than the work itself. A loop
+ * with little to do frees the cache, and the pages that malloc keeps for reuse.
  */
 #include "net/base/arena.h"
 #include "net/loop/loop_int.h"
@@ -10,7 +10,8 @@
 #define SPARE_BYTES_MIN ((size_t)(4 * KIB))      /* smaller ones are useless as read buffers */
 #define SPARE_BYTES_MAX ((size_t)(256 * KIB))    /* a larger buffer is worth a page fault */
 #define SPARE_ARENA_BLOCKS 64                    /* about 4 MiB: what a turn of thousands of messages needs */
-#define SPARE_REST_US SEC                        /* free the cache after this idle time */
+#define SPARE_REST_US SEC                        /* free the cache after this time … */
+#define SPARE_TAKES_MIN 32                       /* … with fewer uses, such as by heartbeats and checks */
 
 static void drop_all(struct loop_spares *s)
 {
@@ -23,11 +24,13 @@ static void drop_all(struct loop_spares *s)
 static void spares_on_timer(struct loop_timer *t)
 {
 	struct loop_spares *s = container_of(t, struct loop_spares, timer);
-	if (s->used)
+	if (s->takes >= SPARE_TAKES_MIN) {
 		loop_timer_start_lazy(t->loop, t, SPARE_REST_US, spares_on_timer);
-	else
+	} else {
 		drop_all(s);
-	s->used = false;
+		(void)malloc_trim(0);            /* only saves memory */
+	}
+	s->takes = 0;
 }
 
 void loop_spare_take(struct loop *l, struct buf *b)
@@ -38,7 +41,7 @@ void loop_spare_take(struct loop *l, struct buf *b)
 	struct buf *from = &s->bufs[--s->count];
 	b->data = MOVE(from->data);
 	b->cap = from->cap;
-	s->used = true;
+	s->takes++;
 }
 
 void loop_spare_give(struct loop *l, struct buf *b)

@@ -157,9 +157,9 @@ test_case 'what does not answer yet shows as unhealthy and not ready, and is not
 	dcos marathon app remove --force --wait deaf && dcos marathon app remove --force --wait unready
 '
 
-# A TLS handshake takes about 50 KB more for a moment. The kernel still counts pages that free() has given back (LazyFree).
+# A TLS handshake takes about 80 KB more, which the executor returns within a second.
 rests_within() {
-	awk -v limit="$2" '/^Private_(Dirty|Clean)/ { kb += $2 } /^LazyFree/ { kb -= $2 } END { print kb " KB"; exit kb > limit }' "/proc/$1/smaps_rollup"
+	awk -v limit="$2" '/^Private_(Dirty|Clean)/ { kb += $2 } END { print kb " KB"; exit kb > limit }' "/proc/$1/smaps_rollup"
 }
 
 test_case 'the executor of a task with checks stays small' '
