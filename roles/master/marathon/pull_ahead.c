@@ -136,7 +136,7 @@ static int add_image(struct app_pull *p, const struct spec *s)
 		return err_wrap(&p->err, "credentials for image '%s'", s->image);
 
 	struct wanted_image *image = &p->images[p->count++];
-	image->may_fail = json_at(app, "fetch.0") != NULL;
+	image->may_fail = !source && json_at(app, "fetch.0") != NULL;
 	image->ask = (volume_Ask){
 		.verb = volume_Ask_Verb_PULL,
 		.session = arena_printf(a, "%s %zu", p->key, p->count),

@@ -164,6 +164,17 @@ static void watch_unready(struct app *app, int64_t unix_us)
 		rollback_blame_unready(app, i);
 }
 
+/* Whether these kills leave fewer ready instances than the app should have. */
+static bool stops_first(const struct app *app, const struct reconcile_out *out)
+{
+	int64_t ready = 0;
+	for (size_t k = 0; k < app->instance_count; k++)
+		ready += instance_ready(app->instances[k]);
+	for (size_t k = 0; k < out->kill_count; k++)
+		ready -= instance_ready(out->kill[k]);
+	return ready < app_wanted(app);
+}
+
 /*
  * Where an instance stops before its successor starts, it serves until its agent has the image.
  * An app without volumes may start elsewhere, so a failure there counts only if it rolls back anyway.
@@ -172,7 +183,8 @@ static void spare_until_pulled(struct app *app, struct reconcile_out *out)
 {
 	const struct spec *s = app->spec;
 	size_t kept = 0;
-	if (!app->deployment || s->instances == 0 || s->run_once || (reconcile_health_floor(s) > 0 && !departure_is_bound(s)))
+	if (!app->deployment || s->instances == 0 || s->run_once || out->kill_count == 0 ||
+	    !(departure_is_bound(s) || stops_first(app, out)))
 		return;
 	for (size_t k = 0; k < out->kill_count; k++) {
 		struct instance *i = out->kill[k];

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# An app with a volume serves until its image is where the next task starts.
+# An instance that stops before its successor starts serves until the new image is pulled.
 . tests/lib/e2e.sh
 . tests/lib/app_fields.sh
 e2e_cluster=1
@@ -35,7 +35,7 @@ test_an_app_runs_a_private_image() {
 	local tag
 	start_cluster --agents 2 --public-agents 0
 	eventually 20 curl -fs 127.0.0.1:5000/v2/
-	for tag in 1 2; do
+	for tag in 1 2 3; do
 		tests/lib/mkimage.py oci "$WORK/oci$tag" db:1 $tag
 		skopeo --insecure-policy copy -q --dest-tls-verify=false "oci:$WORK/oci$tag:db:1" docker://127.0.0.1:5000/db:$tag
 	done
@@ -68,6 +68,30 @@ test_a_mistyped_tag_stops_nothing() {
 	eventually 20 shows /shop/db '.deployments == [] and (.container.docker.image | endswith(":2"))'
 	not update typo 2>&1 | grep 'keeps serving.*404'
 	runs "$task"
+}
+
+test_a_fetched_file_does_not_excuse_a_failed_pull() {
+	local task
+	task=$(task_of /shop/db)
+	db slip 'fetch: [{uri: "file:///etc/passwd"}]' | not apply --force 2>&1 | grep 'keeps serving.*slip.*404'
+	runs "$task"
+}
+
+web() { # TAG
+	boxed /shop/web "instances: 2, upgradeStrategy: {minimumHealthCapacity: 0.5, maximumOverCapacity: 0},
+		secrets: {login: {source: \"shop/login\"}}, container: {docker: {image: \"127.0.0.1:5001/db:$1\", pullConfig: {secret: \"login\"}}}" | apply
+}
+test_an_update_that_may_stop_half_pulls_first() {
+	local tasks
+	web 1
+	tasks=$(dcos marathon app show /shop/web | jq -c '[.tasks[].id] | sort')
+	: >"$WORK/asked"
+	kill -STOP $registry
+	web 3 &
+	eventually 20 grep manifests "$WORK/asked"
+	shows /shop/web "[.tasks[] | select(.state == \"TASK_RUNNING\") | .id] | sort == $tasks"
+	kill -CONT $registry
+	wait $!
 }
 
 restarts_by_digest() {
