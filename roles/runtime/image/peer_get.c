@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "net/base/rnd.h"
+#include "net/limits.h"
 #include "roles/runtime/image/offered.h"
 
 #define PAUSE_US   (50 * MSEC) /* while the holder itself waits for data */
@@ -54,16 +55,22 @@ static void leave_peers(struct peer_get *p)
 		registry_get_start(g);
 }
 
+/* A large layer must arrive in half of the pull's time, which leaves the rest for the registry. */
+static bool keeps_pace(const struct peer_get *p)
+{
+	int64_t in_time = p->get->bytes_max / (LIMIT_IMAGE_US / 2 / PACE_US);
+	return p->get->bytes - p->paced_bytes >= MAX(in_time, (int64_t)PACE_BYTES);
+}
+
 static void on_pace(struct loop_timer *t)
 {
 	struct peer_get *p = container_of(t, struct peer_get, pace);
-	if (p->get->bytes - p->paced_bytes < PACE_BYTES) {
-		*p->too_slow = true;
-		leave_peers(p);
-		return;
-	}
+	bool slow = !keeps_pace(p);
 	p->paced_bytes = p->get->bytes;
 	loop_timer_start(p->get->registry->loop, t, PACE_US, on_pace);
+	*p->too_slow |= slow && p->holders.len == 0;
+	if (slow)
+		next_holder(p);
 }
 
 /* ---- reading from a holder ---- */
@@ -116,6 +123,7 @@ static void read_on(struct loop_timer *t)
 static void next_holder(struct peer_get *p)
 {
 	http_call_cancel(MOVE(p->call));
+	loop_timer_stop(&p->pause);
 	if (p->holders.len == 0) {
 		leave_peers(p);
 		return;

@@ -8,8 +8,9 @@
  * A ticket also covers the holder's address and a random id, so it names one download at one agent.
  *
  *   claim the topic --> read what a holder has so far, again and again --> done
- *                         |--it fails--> the next holder, and at last the registry
- *                         '--too slow--> the registry, also for the pull's later layers
+ *                         '--it fails or is too slow--> the next holder, and at last the registry
+ *
+ * If the last holder was too slow, the pull's later layers come from the registry too.
  */
 #pragma once
 

@@ -5,7 +5,7 @@
 . tests/lib/app_fields.sh
 e2e_cluster=1
 
-FIRST=192.168.65.111 SECOND=192.168.65.112
+FIRST=192.168.65.111 SECOND=192.168.65.112 THIRD=192.168.65.113
 echo "{version: 0.1, storage: {filesystem: {rootdirectory: $WORK/registry}}, http: {addr: '127.0.0.1:5000'}}" >"$WORK/registry.yml"
 docker-registry serve "$WORK/registry.yml" >"$WORK/registry.log" 2>&1 &
 registry=$!
@@ -63,6 +63,14 @@ test_the_registry_sends_the_rest_when_a_peer_stalls() {
 	truncate -s 300000 "$(offer_of stalled)"
 	run_on $SECOND stalled
 	[ "$(downloads stalled range=bytes=300000-)" = 1 ]
+}
+
+test_another_peer_sends_the_rest_when_the_first_stalls() {
+	seed second
+	run_on $SECOND second
+	truncate -s 300000 "$(offer_of second | grep /a1/)"
+	run_on $THIRD second
+	[ "$(downloads second)" = 1 ]
 }
 
 test_the_registry_sends_what_a_peer_has_lost() {
