@@ -58,6 +58,12 @@ static void on_read_ahead(struct loop_timer *t)
 	loop_timer_start_lazy(ms->loop, t, more ? READ_AHEAD_PAUSE_US : SEC, on_read_ahead);
 }
 
+static void read_ahead_start(struct mesos *ms)
+{
+	if (!ms->master->config.only)
+		loop_timer_start_lazy(ms->loop, &ms->read_ahead, SEC, on_read_ahead);
+}
+
 /* ---- leading ---- */
 
 static int read_some(struct mesos *ms, struct err *e)
@@ -166,7 +172,7 @@ void mesos_lead(struct mesos *ms, bool leads)
 {
 	if (!leads) {
 		prepare_stop(ms);
-		loop_timer_start_lazy(ms->loop, &ms->read_ahead, SEC, on_read_ahead);
+		read_ahead_start(ms);
 	}
 	if (leads == (ms->model != NULL))
 		return;
@@ -249,8 +255,7 @@ struct mesos *mesos_new(struct master *m)
 	list_init(&ms->asks);
 	ms->documents = documents_new(ms);
 	registry_register(m->store);
-	if (!m->config.only)
-		loop_timer_start_lazy(ms->loop, &ms->read_ahead, SEC, on_read_ahead);
+	read_ahead_start(ms);
 	metrics_add(&m->node.metrics, (struct metric_set){ master_metric_rows, master_metric_count, &ms->metrics, refresh_metrics, ms, more_metrics });
 	return ms;
 }

@@ -28,6 +28,7 @@
 #define ASK_TIMEOUT_US (5 * SEC)      /* longer than masters hold the request */
 #define DIAL_US (2 * SEC)             /* then try the next master */
 #define SPREAD_MAX_US MINUTE
+#define REDIAL_MAX_US (10 * SEC)      /* a leader that lives must not take the node for lost */
 #define PATIENCE_US SEC               /* plus once to twice the spread */
 #define TROUBLE_AFTER_US (3 * SEC)    /* longer than an election */
 #define METHODS_MAX 32
@@ -126,7 +127,7 @@ static void again(struct leader_client *l, const struct err *e)
 	l->redirected = false;
 	int64_t jitter = (int64_t)rnd_below(loop_rnd(l->node->loop), (uint64_t)l->backoff_us / 2 + 1);
 	if (awaits(l, NULL))             /* a deposed leader must not get all key exchanges at once */
-		jitter += within_spread(l, &l->facts) / 2;
+		jitter += within_spread(l, &l->facts) / 2 % REDIAL_MAX_US;
 	loop_timer_start(l->node->loop, &l->retry, l->backoff_us + jitter, on_retry);
 	l->backoff_us = MIN(l->backoff_us * 2, BACKOFF_MAX_US);
 }
@@ -225,7 +226,7 @@ static void on_standby(void *arg, const struct sock_addr *at, const dcos_Leader 
 	struct sock_addr to;
 	struct err e;
 	bool newer = answer->term > l->term;
-	if (answer->self && (newer || !l->is_up)) {
+	if (answer->self && (newer || (!l->is_up && answer->term == l->term))) {
 		adopt(l, at, answer);
 	} else if (newer && sock_addr_parse(&to, answer->ip, (uint16_t)answer->rpc_port, &e) == 0) {
 		LOG(INFO, "another master leads", "ip=%s term=%llu", answer->ip, (unsigned long long)answer->term);
