@@ -210,14 +210,19 @@ static void loop_set_wake(struct loop *l)
 	ev_timer_again(l->ev, &l->wake);
 }
 
+/* A hook may add defers. For a timer that means "in the next turn", libev would sleep a millisecond. */
+static bool loop_has_more(const struct loop *l)
+{
+	return !list_empty(&l->defers) || !list_empty(&l->put_off) || heap_due_us(&l->timers) <= l->mark_us + 1;
+}
+
 void loop_run(struct loop *l)
 {
 	loop_take_time(l);
 	loop_end_turn(l);
 	while (!l->stopped) {
-		bool more = !list_empty(&l->defers) || !list_empty(&l->put_off);        /* a hook may add defers */
 		loop_set_wake(l);
-		ev_run(l->ev, more ? EVRUN_NOWAIT : EVRUN_ONCE);
+		ev_run(l->ev, loop_has_more(l) ? EVRUN_NOWAIT : EVRUN_ONCE);
 		loop_end_turn(l);
 	}
 	l->stopped = false;

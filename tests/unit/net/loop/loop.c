@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -239,6 +240,30 @@ TEST(loop, long_work_is_done_once_in_a_turn_that_has_taken_long)
 		loop_post(the_loop, on_long_work, NULL);
 	run();
 	EQ_STR(turns, "ynnny");
+	loop_free(the_loop);
+}
+
+static int turns_left;
+
+static void on_next_turn(struct loop_timer *t)
+{
+	if (--turns_left > 0)
+		loop_timer_start(the_loop, t, 0, on_next_turn);
+	else
+		loop_stop(the_loop);
+}
+
+TEST(loop, a_timer_without_delay_does_not_sleep)
+{
+	struct loop_timer next = { 0 };
+	struct rusage before, after;
+	begin();
+	turns_left = 1000;
+	loop_timer_start(the_loop, &next, 0, on_next_turn);
+	EQ_INT(getrusage(RUSAGE_THREAD, &before), 0);
+	run();
+	EQ_INT(getrusage(RUSAGE_THREAD, &after), 0);
+	TRUE(after.ru_nvcsw - before.ru_nvcsw < 10);     /* page faults may wait */
 	loop_free(the_loop);
 }
 
