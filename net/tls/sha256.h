@@ -7,7 +7,7 @@
 
 #include "net/base/base.h"
 
-/* Whether this CPU has the SHA extensions. */
+/* Whether this CPU has the SHA extensions, or else AVX2. */
 bool sha256_by_cpu(void);
 /*
  * The compression function of FIPS 180-4, 6.2.2, over `blocks` 64-byte blocks. Requires
