@@ -46,6 +46,7 @@ journey('a check follows its port, and a terminal gets clicks', async page => {
 	await page.getByLabel('Instances', { exact: true }).fill('1');
 	await press(page, 'Remove port 1');
 	await press(page, 'Save changes');
+	await page.locator('main[data-at="#/services/detail/%2Fports"]').waitFor();
 	await wait('it runs', async () => (await app()).tasksRunning === 1);
 	const { tasks: [task], check: saved } = await app();
 	assert.equal(saved.tcp.portIndex, 0);

@@ -285,6 +285,7 @@ journey('a job gets a volume in the form, and its secret shows who uses it', asy
 	await page.getByLabel('Volume name').fill('/lists/reports');
 	await page.getByLabel('Path in the container').fill('data');
 	await press(page, 'Save changes');
+	await page.getByText('Saved lists.report').waitFor();
 	await wait('it is saved', () => dcos('job', 'show', 'lists.report').includes('/lists/reports'));
 	await show(page, 'secrets');
 	await page.getByLabel('Filter secrets').fill('report');
@@ -739,6 +740,20 @@ journey('a save that ends after its form was left reports its result', async pag
 		await page.getByText(said).waitFor();
 		assert.equal(await page.evaluate(() => 'draft:jobs:' in sessionStorage), answer.status === 500);
 	}
+});
+
+journey('a save that ends just as its form is left does not change the address', async page => {
+	const held = [];
+	await page.route('**/scheduled-jobs', route => held.push(route));
+	await show(page, 'jobs/create');
+	await page.locator('#-id').fill('late');
+	await page.locator('#-run-cmd').fill('true');
+	await press(page, 'Create');
+	await wait('it is sent', () => held.length > 0);
+	await page.evaluate(() => history.pushState(null, '', '#/nodes'));       /* as before hashchange is dispatched */
+	await held.pop().fulfill({ json: { id: 'late' } });
+	await page.getByText('was applied').waitFor();
+	assert.equal(await page.evaluate(() => location.hash), '#/nodes');
 });
 
 /* The cluster gets the first change that is sent to `request`; the page gets no answer until the result is called. */

@@ -169,6 +169,7 @@ const pause = ms => new Promise(done => setTimeout(done, ms));
 
 /* A save waits this long for the answer to the one before, which would overwrite it by coming later. */
 const OVERTAKE_MS = 30000;
+const pathNow = () => location.hash.split('?')[0];
 
 export function useChange(run, done, { draft, quiet, value, notes }) {
 	const [state, set] = useState({ waiting: false, error: null, busy: false }), round = useRef({});
@@ -181,10 +182,13 @@ export function useChange(run, done, { draft, quiet, value, notes }) {
 		else if (document.activeElement === document.body) focused.current?.focus({ preventScroll: true });
 	}, [state.busy]);
 	const attempt = async (force, wanted) => {
+		const at = pathNow();
 		unsure.push(value);
 		try { return await run(force, wanted); } catch (error) {
 			if (!mayBeApplied(error) && unsure.includes(value)) unsure.splice(unsure.lastIndexOf(value), 1);
 			throw error;
+		} finally {
+			if (!quiet && wanted() && pathNow() !== at) stop();       /* the form outlives its address for a moment */
 		}
 	};
 	const submit = async (e, force) => {

@@ -16,6 +16,7 @@ import {
 	useLoad,
 	useCalm,
 	open,
+	toast,
 } from '../parts.js';
 import { mayNot, mayNotCreate } from '../access.js';
 import { appActions } from '../actions.js';
@@ -111,7 +112,12 @@ function askDown({ id, name, services }) {
 		force: 'true',
 		managedBy: 'compose:' + id,
 	});
-	const run = () => marathon('PUT', `groups?${query}`, { apps: [] }).then(() => go('compose'));
+	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
+	async function run(_force, wanted) {
+		await marathon('PUT', `groups?${query}`, { apps: [] });
+		if (wanted()) go('compose');
+		else toast(`${name} is being taken down`);
+	}
 	open(
 		(/** @type {() => void} */ close) => html`
 		<${Ask} title="Take ${name} down?" yes="Take down" danger close=${close} run=${run}

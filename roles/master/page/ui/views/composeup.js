@@ -99,13 +99,14 @@ function Review({ input, translation, changes, warnings = [], close }) {
 	const [prune, setPrune] = useState(false);
 	const orphans = changes.filter((c) => c.change === 'remove');
 	const planned = changes.filter((c) => prune || !orphans.includes(c));
-	/** @param {boolean} force */
-	async function run(force) {
+	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
+	async function run(force, wanted) {
 		if (planned.length > 0)
 			await put(translation, { prune: String(prune), force: String(Boolean(force)) });
 		if (input.env.trim()) await keepEnv(translation.group, input.env);
 		deployed.set(translation.group, input);
-		go('compose', 'detail', translation.group);
+		if (wanted()) go('compose', 'detail', translation.group);
+		else toast(`${translation.group} is being deployed`);
 	}
 	return html`
 		<${Ask} title="Deploy ${translation.group}?" yes="Deploy" close=${close} run=${run}>

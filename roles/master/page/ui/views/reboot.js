@@ -40,11 +40,12 @@ function Plan({ nodes, problems, close }) {
 	];
 	/** @param {keyof Affected} harm */
 	const having = (harm) => nodes.flatMap((n) => n.apps.filter((a) => a[harm]).map((a) => a.id));
-	async function run() {
+	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
+	async function run(_force, wanted) {
 		const accepted = { accept: having('downtime'), acceptFewer: having('blocked') };
 		await call('POST', PATH, { nodes: nodes.map((n) => n.ip), noticeSeconds: 10, ...accepted });
 		dispatchEvent(new Event('changed'));
-		go('nodes');
+		if (wanted()) go('nodes');
 	}
 	const warning = html`
 		<div class="problem"><ul>${harms.map((harm) => html`<li><${Words} text=${harm} /></li>`)}</ul></div>

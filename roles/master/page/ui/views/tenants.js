@@ -104,7 +104,8 @@ function Form({ known, close }) {
 		...l,
 		value: typed[l.key] ?? String(before ? (before[l.key] ?? '') : l.usual),
 	}));
-	async function run() {
+	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
+	async function run(_force, wanted) {
 		const quota = Object.fromEntries(
 			limits.filter((l) => l.value).map((l) => [l.key, Number(l.value)]),
 		);
@@ -113,7 +114,7 @@ function Form({ known, close }) {
 		await create(path, quota, uids);
 		toast(`${path} is a tenant`);
 		dispatchEvent(new Event('changed'));
-		go('users', 'tenants');
+		if (wanted()) go('users', 'tenants');
 	}
 	const fields = limits.map(
 		({ key, label, value }) => html`
