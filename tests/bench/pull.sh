@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # From a registry on loopback to files that a container can run on: an image of 500 MB in four layers, half of it text, beside Docker,
-# and skopeo and umoci, which do the same in two steps. Then the same image on ten agents.
+# and skopeo and umoci, which do the same in two steps. Then the same image on one agent, and on ten.
 [ -n "${E2E_INSIDE:-}" ] || . tests/lib/bench.sh
 [ -n "${E2E_INSIDE:-}" ] || peer umoci umoci || exit
 . tests/lib/e2e.sh
@@ -70,13 +70,28 @@ stop_docker >&2
 seconds() { awk '{ print $1 / 1000 }' "$WORK/$1.ms" | median; }
 for peer in docker_pull skopeo_umoci; do figure 'pull and unpack 500 MB' "$(seconds ours)" s "${peer/_/ }" "$(seconds $peer)" '< peer'; done
 
+run_on() { # AGENTS
+	jq -n --arg image "$REF" --argjson n "$1" '{id: "/big", cpus: 0.1, mem: 32, instances: $n, constraints: [["hostname", "UNIQUE"]],
+		portDefinitions: [], args: ["/busybox", "sleep", "100000"], container: {docker: {image: $image},
+		volumes: [{hostPath: "/bin/busybox", containerPath: "/busybox", mode: "RO"}]}}' | dcos marathon app add --wait
+}
+unset MESOS_DOCKER_STORE_DIR
+# An agent keeps no compressed layers for a later push, so it need not hash them.
+for ((i = 0; i < ROUNDS; i++)); do
+	start_cluster --agents 1 --public-agents 0 >&2 || exit
+	sync -f "$WORK"
+	begin=$(now_ms)
+	run_on 1 >&2 || exit
+	echo "$(($(now_ms) - begin))" >>"$WORK/agent.ms"
+	stop_cluster >&2
+	rm -rf "$WORK/state"
+done
+figure 'from adding an app of that image to its running task' "$(seconds agent)" s 'docker pull' "$(seconds docker_pull)" '<= 0.3'
+
 sent_bytes() { awk '$6 == "\"GET" && $7 ~ /blobs/ { n += $10 } END { printf "%.0f", n }' "$WORK/registry.log"; }
 image_bytes=$(skopeo inspect --raw --tls-verify=false "docker://$REF" | jq '[.layers[].size] | add')
 before=$(sent_bytes)
-unset MESOS_DOCKER_STORE_DIR
 e2e_cluster=1
 start_cluster --agents 10 --public-agents 0 >&2 || exit
-jq -n --arg image "$REF" '{id: "/big", cpus: 0.1, mem: 32, instances: 10, constraints: [["hostname", "UNIQUE"]], portDefinitions: [],
-	args: ["/busybox", "sleep", "100000"], container: {docker: {image: $image},
-	volumes: [{hostPath: "/bin/busybox", containerPath: "/busybox", mode: "RO"}]}}' | dcos marathon app add --wait >&2 || exit
+run_on 10 >&2 || exit
 figure 'the same image on ten agents' "$(jq -n "($(sent_bytes) - $before) / $image_bytes * 100 | round / 100")" downloads - - 1
