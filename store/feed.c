@@ -97,6 +97,6 @@ int store_feed(struct kv_txn *txn, uint64_t after, bool (*fn)(void *arg, const s
 	struct feed_reader r = { txn, fn, arg, after, after, false, e, 0 };
 	e->code = 0;
 	rc = kv_each(txn, &feed_table, kv_key_u64(after + 1, from), read_row, &r, e);
-	*reached = r.stopped ? r.reached : r.current;
+	*reached = r.stopped ? r.reached : MAX(r.current, meta.index);
 	return rc == 0 ? r.rc : rc;
 }

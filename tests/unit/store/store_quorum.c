@@ -549,6 +549,23 @@ TEST(store_quorum, the_feed_tells_of_every_put_and_removal)
 	close_all();
 }
 
+TEST(store_quorum, a_reader_of_the_feed_passes_commands_that_change_none_of_its_tables)
+{
+	cluster(1);
+	AUTO_BUF struct buf seen = BUF_INIT;
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct err e = { 0 };
+	(void)append(1, "a=1");
+	uint64_t after = store_applied(members[1].store), reached = 0;
+	(void)once(1, OP_ONLY_EMPTY, "a=2", 0, 0);
+	EQ_INT(store_read(members[1].store, &txn, &e), 0);
+	EQ_INT(store_feed(txn, after, collect, &seen, &reached, &e), 0);
+	EQ_STR(buf_cstr(&seen), "");
+	EQ_INT(reached, after + 1);
+	kv_abort(MOVE(txn));
+	close_all();
+}
+
 /* Take the next frame from one member to another off the network. */
 static struct frame capture(int from, int to)
 {
