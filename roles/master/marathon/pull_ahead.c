@@ -2,7 +2,9 @@
 #include "roles/master/marathon/pull_ahead.h"
 
 #include "net/protobuf/pb_util.h"
+#include "roles/master/marathon/change.h"
 #include "roles/master/marathon/data_image.h"
+#include "roles/master/marathon/scheduler/departure.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/secrets/secrets.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -197,9 +199,23 @@ void pull_ahead_learn_digest(const struct instance *i)
 	(void)start(app, i->agent_id, key, true);
 }
 
+bool pull_ahead_must_succeed(const struct app *app)
+{
+	const struct spec *s = app->spec;
+	if (departure_is_bound(s))
+		return true;
+	for (size_t k = 0; k < app->instance_count; k++)
+		if (instance_current(app->instances[k], s) && instance_running(app->instances[k]))
+			return false;
+	return s->rolls_back && app->deployment && !app->deployment->for_good &&
+	       change_replaced_version(app);
+}
+
 const char *pull_ahead_failure(const struct app *app)
 {
-	for (size_t k = 0; app->spec && app->waits == WAIT_IMAGE && k < app->instance_count; k++) {
+	if (!app->spec || app->waits != WAIT_IMAGE || !pull_ahead_must_succeed(app))
+		return NULL;
+	for (size_t k = 0; k < app->instance_count; k++) {
 		AUTO_FREE char *key = key_of(app, app->instances[k]->agent_id);
 		const struct app_pull *p = map_find_c(&app->ma->pulls, key);
 		if (p && p->err.code != 0)

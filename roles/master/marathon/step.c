@@ -164,33 +164,29 @@ static void watch_unready(struct app *app, int64_t unix_us)
 		rollback_blame_unready(app, i);
 }
 
-/* Whether these kills leave fewer ready instances than the app should have. */
-static bool stops_first(const struct app *app, const struct reconcile_out *out)
+/* Returns how many ready instances may stop before the app has fewer than it should. */
+static int64_t surplus_of(const struct app *app)
 {
 	int64_t ready = 0;
 	for (size_t k = 0; k < app->instance_count; k++)
 		ready += instance_ready(app->instances[k]);
-	for (size_t k = 0; k < out->kill_count; k++)
-		ready -= instance_ready(out->kill[k]);
-	return ready < app_wanted(app);
+	return ready - app_wanted(app);
 }
 
-/*
- * Where an instance stops before its successor starts, it serves until its agent has the image.
- * An app without volumes may start elsewhere, so a failure there counts only if it rolls back anyway.
- */
+/* Where an instance stops before its successor starts, it serves until its agent has the image. */
 static void spare_until_pulled(struct app *app, struct reconcile_out *out)
 {
 	const struct spec *s = app->spec;
 	size_t kept = 0;
-	if (!app->deployment || s->instances == 0 || s->run_once || out->kill_count == 0 ||
-	    !(departure_is_bound(s) || stops_first(app, out)))
+	if (!app->deployment || s->instances == 0 || s->run_once || out->kill_count == 0)
 		return;
+	int64_t surplus = departure_is_bound(s) ? 0 : surplus_of(app);
 	for (size_t k = 0; k < out->kill_count; k++) {
 		struct instance *i = out->kill[k];
 		struct err e = { 0 };
-		int rc = instance_ready(i) && !i->leaving && !instance_current(i, s) ? pull_ahead(app, i->agent_id, &e) : 0;
-		if (rc == 0 || (rc < 0 && !departure_is_bound(s) && !s->rolls_back))
+		bool is_missed = instance_ready(i) && surplus-- <= 0;
+		int rc = is_missed && !i->leaving && !instance_current(i, s) ? pull_ahead(app, i->agent_id, &e) : 0;
+		if (rc == 0 || (rc < 0 && !pull_ahead_must_succeed(app)))
 			out->kill[kept++] = i;
 		else if (rc < 0)
 			rollback_blame_pull(app, e.text);

@@ -77,8 +77,8 @@ test_a_fetched_file_does_not_excuse_a_failed_pull() {
 	runs "$task"
 }
 
-web() { # TAG
-	boxed /shop/web "instances: 2, upgradeStrategy: {minimumHealthCapacity: 0.5, maximumOverCapacity: 0},
+web() { # TAG [STRATEGY]
+	boxed /shop/web "instances: 2, upgradeStrategy: {minimumHealthCapacity: 0.5, maximumOverCapacity: 0, ${2:-}},
 		secrets: {login: {source: \"shop/login\"}}, container: {docker: {image: \"127.0.0.1:5001/db:$1\", pullConfig: {secret: \"login\"}}}" | apply
 }
 test_an_update_that_may_stop_half_pulls_first() {
@@ -92,6 +92,13 @@ test_an_update_that_may_stop_half_pulls_first() {
 	shows /shop/web "[.tasks[] | select(.state == \"TASK_RUNNING\") | .id] | sort == $tasks"
 	kill -CONT $registry
 	wait $!
+}
+
+test_a_mistyped_tag_that_rolls_back_stops_neither_half() {
+	local tasks
+	tasks=$(dcos marathon app show /shop/web | jq -c '[.tasks[].id] | sort')
+	not web typo 'rollback: true' 2>&1 | grep 'was not stopped'
+	eventually 20 shows /shop/web ".deployments == [] and ([.tasks[].id] | sort == $tasks)"
 }
 
 restarts_by_digest() {
