@@ -55,10 +55,13 @@ static void leave_peers(struct peer_get *p)
 		registry_get_start(g);
 }
 
-/* A large layer must arrive in half of the pull's time, which leaves the rest for the registry. */
+/*
+ * A large layer must arrive in half of the pull's time, which leaves the rest for the registry.
+ * That would be no faster if the holder itself waits for data.
+ */
 static bool keeps_pace(const struct peer_get *p)
 {
-	int64_t in_time = p->get->bytes_max / (LIMIT_IMAGE_US / 2 / PACE_US);
+	int64_t in_time = p->caught_up ? 0 : p->get->bytes_max / (LIMIT_IMAGE_US / 2 / PACE_US);
 	return p->get->bytes - p->paced_bytes >= MAX(in_time, (int64_t)PACE_BYTES);
 }
 
@@ -67,6 +70,7 @@ static void on_pace(struct loop_timer *t)
 	struct peer_get *p = container_of(t, struct peer_get, pace);
 	bool slow = !keeps_pace(p);
 	p->paced_bytes = p->get->bytes;
+	p->caught_up = false;
 	loop_timer_start(p->get->registry->loop, t, PACE_US, on_pace);
 	*p->too_slow |= slow && p->holders.len == 0;
 	if (slow)
@@ -102,6 +106,7 @@ static void on_read(struct http_call *c, const struct http_answer *a UNUSED, con
 {
 	struct peer_get *p = http_call_arg(c);
 	p->call = NULL;
+	p->caught_up |= e->code == 0;
 	if (p->get->bytes == p->get->bytes_max)
 		leave_peers(p);
 	else if (e->code != 0)

@@ -33,6 +33,7 @@ struct peer_get {
 	struct str holders; /* those not yet tried, one per line */
 	char *url;          /* of the layer at the present one */
 	int64_t paced_bytes;
+	bool caught_up; /* since then, it has read all that a holder had */
 };
 /* Also offers `file`, to which the layer is written. The current directory must be the pull's. */
 void peer_get_start(struct peer_get *p, const char *file);
