@@ -20,7 +20,7 @@ __attribute__((target("xsave"))) bool sha256_avx2_is_usable(void)
 {
 	const unsigned wanted = bit_AVX2 | bit_BMI | bit_BMI2;
 	unsigned a, b, c, d;
-	return __get_cpuid(1, &a, &b, &c, &d) && (c & bit_OSXSAVE) &&
+	return __get_cpuid(1, &a, &b, &c, &d) && (c & bit_OSXSAVE) && (c & bit_AVX) &&
 	       (_xgetbv(0) & SAVES_YMM) == SAVES_YMM && __get_cpuid_count(7, 0, &a, &b, &c, &d) &&
 	       (b & wanted) == wanted;
 }
