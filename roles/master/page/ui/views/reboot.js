@@ -46,6 +46,7 @@ function Plan({ nodes, problems, close }) {
 		await call('POST', PATH, { nodes: nodes.map((n) => n.ip), noticeSeconds: 10, ...accepted });
 		dispatchEvent(new Event('changed'));
 		if (wanted()) go('nodes');
+		else toast('The reboot has begun');
 	}
 	const warning = html`
 		<div class="problem"><ul>${harms.map((harm) => html`<li><${Words} text=${harm} /></li>`)}</ul></div>
