@@ -370,6 +370,8 @@ static void on_registered(struct sched_client *c, bool again)
 	struct marathon *ma = owner(c);
 	LOG(INFO, "marathon subscribed", "framework=%s apps=%zu instances=%zu", c->id, map_count(&ma->apps), map_count(&ma->instances));
 	event_scheduler(ma, again ? "scheduler_reregistered_event" : "scheduler_registered_event");
+	map_each(&ma->instances, entry)          /* kills were dropped until now */
+		((struct instance *)entry->value)->kill_sent_us = 0;
 	touch_all(ma);
 	step_soon(ma);
 }
