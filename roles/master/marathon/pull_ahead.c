@@ -2,16 +2,17 @@
 #include "roles/master/marathon/pull_ahead.h"
 
 #include "net/protobuf/pb_util.h"
+#include "proto/volume.pb.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/marathon/scheduler/departure.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/secrets/secrets.h"
-#include "roles/master/volume_index/volume_index.h"
 
 #define ASK_US    (200 * MSEC)
 #define ANSWER_US (10 * SEC)
 #define KEPT_US   MINUTE
+#define AWAY_US   (500 * MSEC)
 
 struct wanted_image {
 	volume_Ask ask;
@@ -77,10 +78,10 @@ static void end(struct app_pull *p)
 	touch(p);
 }
 
-/* Calls are dropped silently if this side closes the connection, so their own timeout would not do. */
-static void on_silence(struct loop_timer *t)
+/* The agent is away, as all are at first for a new leader. If the app still waits, it asks again. */
+static void postpone(struct app_pull *p)
 {
-	end(container_of(t, struct app_pull, timer));
+	loop_timer_start(p->ma->loop, &p->timer, AWAY_US, on_expired);
 }
 
 static void on_due(struct loop_timer *t);
@@ -90,6 +91,10 @@ static void on_answer(struct rpc_call *c, struct str reply, const struct err *e)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct app_pull *p = container_of(c, struct app_pull, call);
 	volume_Piece piece;
+	if (e->code != 0 && e->code != E_UNSUPPORTED) {
+		postpone(p);
+		return;
+	}
 	if (e->code != 0 || pb_read(&a, volume_Piece_fields, reply, &piece, NULL) != 0) {
 		end(p);
 		return;
@@ -111,12 +116,17 @@ static void on_due(struct loop_timer *t)
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct app_pull *p = container_of(t, struct app_pull, timer);
 	struct rpc_peer *agent = mesos_volumes_peer(p->ma->master->mesos, p->agent_id);
-	if (!agent || !spec_of(p) ||
+	if (!agent) {
+		postpone(p);
+		return;
+	}
+	if (!spec_of(p) ||
 	    pb_write(volume_Ask_fields, &p->images[p->count - 1].ask, &bytes, NULL) != 0) {
 		end(p);
 		return;
 	}
-	loop_timer_start(p->ma->loop, t, ANSWER_US, on_silence);
+	/* Calls are dropped silently if this side closes the connection, so their own timeout would not do. */
+	loop_timer_start(p->ma->loop, t, ANSWER_US, on_expired);
 	rpc_call_start(agent, &p->call, dcos_Method_VOLUME_ASK, buf_view(&bytes), 0, on_answer);
 }
 
@@ -171,9 +181,7 @@ static struct app_pull *start(struct app *app, const char *agent_id, const char 
 
 int pull_ahead(struct app *app, const char *agent_id, struct err *e)
 {
-	const struct volume_index *x = app->ma->master->volumes;
-	if (!x || !volume_index_report(x, agent_id) ||
-	    (!app->spec->image && !spec_is_pod(app->spec)))
+	if (!app->ma->master->volumes || (!app->spec->image && !spec_is_pod(app->spec)))
 		return 0;
 	AUTO_FREE char *key = key_of(app, agent_id);
 	const struct app_pull *p = map_find_c(&app->ma->pulls, key);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Brings an app's images to an agent before the task that serves is stopped. Agents that are too old
- * or do not answer are skipped. The leader asks the agent until it is done, and then keeps the
- * result for a while; after that, a failed pull is tried again.
+ * are skipped; those that are away are waited for. The leader asks the agent until it is done, and
+ * then keeps the result for a while; after that, a failed pull is tried again.
  */
 #pragma once
 

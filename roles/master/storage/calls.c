@@ -310,8 +310,10 @@ static int call_serving(struct storage_op *op, volume_Answer *out, struct err *e
 
 static int call_pull(struct storage_op *op, volume_Answer *out, struct err *e)
 {
+	if (!volume_index_report(op->storage->master->volumes, op->call.agent_id))
+		return 0; /* the move's next step names the absent node */
 	call_each(op, v) {
-		for (size_t i = 0; op->call.agent_id && i < v->users_count; i++) {
+		for (size_t i = 0; i < v->users_count; i++) {
 			struct app *app = app_find(op->storage->master->marathon, v->users[i]);
 			if (!app || !app->spec || app->instance_count == 0)
 				continue;

@@ -70,6 +70,15 @@ test_a_mistyped_tag_stops_nothing() {
 	runs "$task"
 }
 
+test_a_new_leader_stops_nothing_either() {
+	local task
+	task=$(task_of /shop/db)
+	restart_role m1 master
+	explains() { dcos explain /shop/db | grep 'keeps serving.*404'; }
+	eventually 20 explains
+	runs "$task"
+}
+
 test_a_fetched_file_does_not_excuse_a_failed_pull() {
 	local task
 	task=$(task_of /shop/db)
