@@ -207,10 +207,15 @@ void pull_ahead_learn_digest(const struct instance *i)
 	(void)start(app, i->agent_id, key, true);
 }
 
+bool pull_ahead_guards_data(const struct spec *s)
+{
+	return departure_is_bound(s) || s->claim_count > 0;
+}
+
 bool pull_ahead_must_succeed(const struct app *app)
 {
 	const struct spec *s = app->spec;
-	if (departure_is_bound(s))
+	if (pull_ahead_guards_data(s))
 		return true;
 	for (size_t k = 0; k < app->instance_count; k++)
 		if (instance_current(app->instances[k], s) && instance_running(app->instances[k]))

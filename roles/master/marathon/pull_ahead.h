@@ -15,6 +15,8 @@ int pull_ahead(struct app *app, const char *agent_id, struct err *e);
 void pull_ahead_forget(const struct app *app, const char *agent_id);
 /* Asks the agent of a running instance for its digest, if data_image.h lacks it. */
 void pull_ahead_learn_digest(const struct instance *i);
+/* Whether the app has volumes, exclusive external ones included. */
+bool pull_ahead_guards_data(const struct spec *s);
 /*
  * Whether a failed pull keeps the instance from stopping. An app without volumes may start elsewhere,
  * so there it does only if no agent has run the new version and the failure rolls the update back.

@@ -173,18 +173,21 @@ static int64_t surplus_of(const struct app *app)
 	return ready - app_wanted(app);
 }
 
-/* Where an instance stops before its successor starts, it serves until its agent has the image. */
+/*
+ * An old instance that would be missed stops only when its agent has the new image. One with data
+ * always would be, even while it fails a check or is unreachable.
+ */
 static void spare_until_pulled(struct app *app, struct reconcile_out *out)
 {
 	const struct spec *s = app->spec;
 	size_t kept = 0;
-	if (!app->deployment || s->instances == 0 || s->run_once || out->kill_count == 0)
+	if (s->instances == 0 || s->run_once || out->kill_count == 0)
 		return;
-	int64_t surplus = departure_is_bound(s) ? 0 : surplus_of(app);
+	int64_t surplus = surplus_of(app);
 	for (size_t k = 0; k < out->kill_count; k++) {
 		struct instance *i = out->kill[k];
 		struct err e = { 0 };
-		bool is_missed = instance_ready(i) && surplus-- <= 0;
+		bool is_missed = pull_ahead_guards_data(s) || (instance_ready(i) && surplus-- <= 0);
 		int rc = is_missed && !i->leaving && !instance_current(i, s) ? pull_ahead(app, i->agent_id, &e) : 0;
 		if (rc == 0 || (rc < 0 && !pull_ahead_must_succeed(app)))
 			out->kill[kept++] = i;

@@ -311,7 +311,9 @@ static int call_serving(struct storage_op *op, volume_Answer *out, struct err *e
 static int call_pull(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	if (!volume_index_report(op->storage->master->volumes, op->call.agent_id))
-		return 0; /* the move's next step names the absent node */
+		return err_set(
+			e, E_CLOSED,
+			"the other node is not connected, so nothing was stopped; see `dcos node`");
 	call_each(op, v) {
 		for (size_t i = 0; i < v->users_count; i++) {
 			struct app *app = app_find(op->storage->master->marathon, v->users[i]);

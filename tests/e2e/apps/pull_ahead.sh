@@ -110,6 +110,31 @@ test_a_mistyped_tag_that_rolls_back_stops_neither_half() {
 	eventually 20 shows /shop/web ".deployments == [] and ([.tasks[].id] | sort == $tasks)"
 }
 
+checked() { # TAG
+	db "$1" 'healthChecks: [{protocol: "COMMAND", command: {value: "test ! -e /data/ill"}, intervalSeconds: 2, timeoutSeconds: 1, maxConsecutiveFailures: 0}]'
+}
+test_a_failed_check_does_not_end_the_wait_for_a_pull() {
+	local task
+	checked 2 | apply --force
+	task=$(task_of /shop/db)
+	checked typo | not apply 2>&1 | grep 'keeps serving.*404'
+	inside /shop/db 'touch /data/ill'
+	eventually 20 shows /shop/db '.tasksUnhealthy == 1'
+	inside /shop/db 'rm /data/ill'
+	eventually 20 shows /shop/db '.tasksHealthy == 1'
+	runs "$task"
+}
+
+test_nor_does_a_forced_change_of_another_app_in_the_deployment() {
+	local task
+	task=$(task_of /shop/db)
+	{ checked slip && boxed /shop/other 'instances: 0'; } | not apply --force 2>&1 | grep 'keeps serving.*404'
+	dcos marathon app update --force --wait /shop/other mem=48
+	shows /shop/db '.deployments == []'
+	dcos explain /shop/db | grep 'keeps serving.*404'
+	runs "$task"
+}
+
 restarts_by_digest() {
 	dcos marathon app restart --wait --steady=0 /shop/db && dcos task --json | grep 'db:2@sha256:'
 }
