@@ -154,12 +154,15 @@ static int64_t compare(const struct spread *sp, size_t x, size_t y)
 {
 	if (shunned(sp, x) != shunned(sp, y))
 		return shunned(sp, x) - shunned(sp, y);
+	int failures = sp->distrust[x].failures - sp->distrust[y].failures;
+	if (failures != 0 && sp->distrust[x].shunned)      /* shunned agents take turns, as one may have recovered */
+		return failures;
 	for (enum level level = 0; level < LEVELS; level++) {
 		int64_t order = sp->of[level] ? sp->counts[level][sp->of[level][x]] - sp->counts[level][sp->of[level][y]] : 0;
 		if (order != 0)
 			return order;
 	}
-	return sp->distrust[x].failures - sp->distrust[y].failures;
+	return failures;
 }
 
 /* Orders by instance counts, then by load, then by order of offer. */
