@@ -157,7 +157,9 @@ static ssize_t sim_pwrite(void *ctx, int fd, const void *data, size_t len, off_t
 	struct disk_sim_file *f = file_of(ctx, fd);
 	if (fails(ctx))
 		return -1;
-	len = MIN(len, (size_t)1 + rnd_below(&((struct disk_sim *)ctx)->rnd, 100000));       /* short writes happen */
+	/* Short writes happen. Linux ends them with a page or a block, so not within a sector. */
+	size_t last = (size_t)at + rnd_below(&((struct disk_sim *)ctx)->rnd, 100000);
+	len = MIN(len, (last / SECTOR + 1) * SECTOR - (size_t)at);
 	if (grow(ctx, f, (size_t)at + len) != 0)
 		return -1;
 	memcpy(f->now + at, data, len);

@@ -107,6 +107,18 @@ TEST(raft_log, a_flipped_bit_in_the_last_entry_is_damage_too)
 	disk_sim_fini(&d);
 }
 
+TEST(raft_log, zeros_that_begin_within_a_sector_are_damage)
+{
+	struct disk_sim d;
+	struct err e;
+	struct raft_log *log;
+	three(&d);
+	memset(disk_sim_find(&d, FIRST)->now + 64 + 48 + 48 + 42, 0, 3);      /* "th": an acknowledged entry may end in zeros too */
+	EQ_INT(raft_log_open(&d.disk, "log", SEGMENT, &log, &e), E_CORRUPT);
+	HAS(e.text, "is damaged at byte 160");
+	disk_sim_fini(&d);
+}
+
 TEST(raft_log, a_missing_file_in_the_middle_is_damage)
 {
 	struct disk_sim d;
