@@ -307,9 +307,9 @@ static int64_t on_trial(const struct reconcile_in *in, const struct census *c)
 	int64_t wanted = s->upgrade == UPGRADE_CANARY ? MIN(s->canaries, s->instances) : s->instances;
 	/* A drain by itself brings nothing new to try. */
 	bool old_serves = (in->observes ? c->old.ready : c->kept.ready) > 0;
-	/* More fresh ones than canaries prove nothing: a cancelled drain leaves one beside its replacement. */
-	bool may_spread = c->fresh.all <= wanted || c->fresh.all < s->instances;
-	bool old_returns = in->fallback_count > 0 && may_spread;
+	/* A cancelled drain leaves a canary beside its replacement. More than that have passed the trial. */
+	bool only_canaries = c->fresh.all <= wanted || (c->fresh.all <= 2 * wanted && c->fresh.all < s->instances);
+	bool old_returns = in->fallback_count > 0 && only_canaries;
 	return (old_serves || old_returns) && c->proven < wanted ? wanted : 0;
 }
 

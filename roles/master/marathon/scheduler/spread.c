@@ -149,20 +149,24 @@ void spread_leave(struct spread *sp, size_t spot) { add(sp, spot, -1); }
 /* The app's own experience weighs more than that of others. */
 static int shunned(const struct spread *sp, size_t spot) { return 2 * sp->distrust[spot].shunned + sp->spots->all[spot].avoided; }
 
+static int64_t tries(const struct spread *sp, size_t spot)
+{
+	return sp->distrust[spot].failures + sp->counts[BY_AGENT][sp->of[BY_AGENT][spot]];
+}
+
 /* Negative if x is less shunned, has fewer instances, or has had fewer failures. */
 static int64_t compare(const struct spread *sp, size_t x, size_t y)
 {
 	if (shunned(sp, x) != shunned(sp, y))
 		return shunned(sp, x) - shunned(sp, y);
-	int failures = sp->distrust[x].failures - sp->distrust[y].failures;
-	if (failures != 0 && sp->distrust[x].shunned)      /* shunned agents take turns, as one may have recovered */
-		return failures;
+	if (sp->distrust[x].shunned && tries(sp, x) != tries(sp, y))      /* they take turns, as one may have recovered */
+		return tries(sp, x) - tries(sp, y);
 	for (enum level level = 0; level < LEVELS; level++) {
 		int64_t order = sp->of[level] ? sp->counts[level][sp->of[level][x]] - sp->counts[level][sp->of[level][y]] : 0;
 		if (order != 0)
 			return order;
 	}
-	return failures;
+	return sp->distrust[x].failures - sp->distrust[y].failures;
 }
 
 /* Orders by instance counts, then by load, then by order of offer. */
