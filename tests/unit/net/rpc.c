@@ -586,6 +586,19 @@ TEST(rpc, a_silent_peer_is_given_up_after_15_to_22_seconds_and_is_pinged_meanwhi
 	end_pair();
 }
 
+TEST(rpc, a_slower_heartbeat_allows_a_longer_silence)
+{
+	if (test_rounds(1) == 1)
+		return;                         /* slow, as above */
+	begin_raw_tcp();
+	rpc_peer_set_beat(right, 6 * SEC);
+	int64_t start = loop_now_us(the_loop);
+	run_until("right closed");
+	TRUE(loop_now_us(the_loop) - start >= 18 * SEC);
+	HAS(closed_text, "nothing received for 18 s");
+	end_pair();
+}
+
 /* ---- Servers ---- */
 
 static struct rpc_server *server;
