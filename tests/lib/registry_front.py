@@ -13,6 +13,7 @@ authorization=…" lines. MODE, joined by '+':
   token     wants tokens; gives them to user:secret at /token, each for three requests
   moody     with token: the token server answers 503, then redirects; "mistyped" in a path is out of every scope
   limited   answers 429 and that one may come again in 8 seconds, then all is well; with "hour" in the path, in an hour
+  unlucky   answers the first request with "unlucky" in its path with 404
   lossy     breaks the first upload of a blob over 4 KB in the middle
 """
 import base64
@@ -129,6 +130,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 return self.answer(200, [], json.dumps({"token": token}).encode())
             if not self.allowed() or "mistyped" in self.path:
                 return self.refuse()
+        with lock:
+            if "unlucky" in mode and "unlucky" in self.path:
+                mode.remove("unlucky")
+                return self.answer(404, [], b"{}")
         if "limited" in mode:
             long = "hour" in self.path
             if not long:

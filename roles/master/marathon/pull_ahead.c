@@ -179,6 +179,25 @@ static struct app_pull *start(struct app *app, const char *agent_id, const char 
 	return p;
 }
 
+/* Whether a pull of the wanted version has succeeded or, if not `ended`, is still going on. */
+static bool goes_well_somewhere(const struct app *app, bool ended)
+{
+	map_each(&app->ma->pulls, entry) {
+		const struct app_pull *p = entry->value;
+		if (p->err.code == 0 && (p->count == 0) == ended && cstr_eq(p->app_id, app->id) &&
+		    spec_of(p))
+			return true;
+	}
+	return false;
+}
+
+/* Without volumes, one agent's failure counts only when the others have answered. */
+static bool is_undecided(const struct app *app, const struct app_pull *p)
+{
+	return p->count > 0 || (p->err.code != 0 && !pull_ahead_guards_data(app->spec) &&
+				goes_well_somewhere(app, false));
+}
+
 int pull_ahead(struct app *app, const char *agent_id, struct err *e)
 {
 	if (!app->ma->master->volumes || (!app->spec->image && !spec_is_pod(app->spec)))
@@ -187,7 +206,7 @@ int pull_ahead(struct app *app, const char *agent_id, struct err *e)
 	const struct app_pull *p = map_find_c(&app->ma->pulls, key);
 	p = p ? p : start(app, agent_id, key, false);
 	*e = p->err;
-	return p->count > 0 ? PULL_GOES_ON : e->code;
+	return is_undecided(app, p) ? PULL_GOES_ON : e->code;
 }
 
 void pull_ahead_forget(const struct app *app, const char *agent_id)
@@ -221,7 +240,7 @@ bool pull_ahead_must_succeed(const struct app *app)
 		if (instance_current(app->instances[k], s) && instance_running(app->instances[k]))
 			return false;
 	return s->rolls_back && app->deployment && !app->deployment->for_good &&
-	       change_replaced_version(app);
+	       change_replaced_version(app) && !goes_well_somewhere(app, true);
 }
 
 const char *pull_ahead_failure(const struct app *app)
@@ -231,7 +250,7 @@ const char *pull_ahead_failure(const struct app *app)
 	for (size_t k = 0; k < app->instance_count; k++) {
 		AUTO_FREE char *key = key_of(app, app->instances[k]->agent_id);
 		const struct app_pull *p = map_find_c(&app->ma->pulls, key);
-		if (p && p->err.code != 0)
+		if (p && p->err.code != 0 && !is_undecided(app, p))
 			return p->err.text;
 	}
 	return NULL;

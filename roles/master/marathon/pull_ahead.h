@@ -19,7 +19,7 @@ void pull_ahead_learn_digest(const struct instance *i);
 bool pull_ahead_guards_data(const struct spec *s);
 /*
  * Whether a failed pull keeps the instance from stopping. An app without volumes may start elsewhere,
- * so there it does only if no agent has run the new version and the failure rolls the update back.
+ * so there it does only if no agent has got the new version and the failure rolls the update back.
  */
 bool pull_ahead_must_succeed(const struct app *app);
 /* Why the pull for which the app waits has failed, or NULL. */

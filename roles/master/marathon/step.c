@@ -173,10 +173,14 @@ static int64_t surplus_of(const struct app *app)
 	return ready - app_wanted(app);
 }
 
-/*
- * An old instance that would be missed stops only when its agent has the new image. One with data
- * always would be, even while it fails a check or is unreachable.
- */
+/* Whether it may serve again after a failed check or a lost connection. A rollback gives up on that. */
+static bool may_recover(const struct instance *i, const struct spec *s)
+{
+	bool has_started = i->state != mesos_v1_TaskState_TASK_STAGING && i->state != mesos_v1_TaskState_TASK_STARTING;
+	return has_started && strcmp(i->config, s->last_config_change_at) < 0;
+}
+
+/* An old instance that would be missed stops only when its agent has the new image. */
 static void spare_until_pulled(struct app *app, struct reconcile_out *out)
 {
 	const struct spec *s = app->spec;
@@ -187,7 +191,8 @@ static void spare_until_pulled(struct app *app, struct reconcile_out *out)
 	for (size_t k = 0; k < out->kill_count; k++) {
 		struct instance *i = out->kill[k];
 		struct err e = { 0 };
-		bool is_missed = pull_ahead_guards_data(s) || (instance_ready(i) && surplus-- <= 0);
+		bool is_missed = pull_ahead_guards_data(s) ? instance_ready(i) || may_recover(i, s)
+							   : instance_ready(i) && surplus-- <= 0;
 		int rc = is_missed && !i->leaving && !instance_current(i, s) ? pull_ahead(app, i->agent_id, &e) : 0;
 		if (rc == 0 || (rc < 0 && !pull_ahead_must_succeed(app)))
 			out->kill[kept++] = i;

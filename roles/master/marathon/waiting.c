@@ -283,10 +283,10 @@ static void waiting_for_machine(struct buf *out, const struct app *app, const st
 		buf_puts(out, "its instance is being replaced elsewhere");
 }
 
-/* Appends why a killed instance does not end, if its machine is lost. */
+/* Appends why an old instance does not end, if its machine is lost. */
 static void say_lost_kill(struct buf *out, const struct app *app)
 {
-	const struct instance *i = unreachable(app, true);
+	const struct instance *i = unreachable(app, app->waits != WAIT_IMAGE);
 	if (i)
 		buf_printf(out, "; machine %s does not answer: if it is gone for good, run "
 			   "`dcos node decommission %s`", i->host, i->host);
@@ -325,7 +325,7 @@ static void waiting_for_instances(struct buf *out, const struct app *app, struct
 		if (!i->killing && instance_current(i, app->spec) && !app_fails(app) && told_by(out, app, i, f))
 			break;
 	}
-	if (app->waits == WAIT_OLD || app->waits == WAIT_END)
+	if (app->waits == WAIT_OLD || app->waits == WAIT_END || app->waits == WAIT_IMAGE)
 		say_lost_kill(out, app);
 }
 

@@ -8,7 +8,7 @@ e2e_cluster=1
 echo "{version: 0.1, storage: {filesystem: {rootdirectory: $WORK/registry}}, http: {addr: '127.0.0.1:5000'}}" >"$WORK/registry.yml"
 docker-registry serve "$WORK/registry.yml" >"$WORK/registry.log" 2>&1 &
 registry=$!
-python3 tests/lib/registry_front.py 127.0.0.1:5000 "$WORK/asked" 5001:token &
+python3 tests/lib/registry_front.py 127.0.0.1:5000 "$WORK/asked" 5001:token+unlucky &
 front=$!
 e2e_before_end() { kill -9 $registry $front; }
 
@@ -33,10 +33,10 @@ serves_during_the_pull_of() { # COMMAND...
 
 test_an_app_runs_a_private_image() {
 	local tag
-	start_cluster --agents 2 --public-agents 0
+	start_cluster --agents 2 --public-agents 0 --role-flag master.agent-ping-timeout=1secs --role-flag master.max-agent-ping-timeouts=8
 	eventually 20 curl -fs 127.0.0.1:5000/v2/
-	for tag in 1 2 3; do
-		tests/lib/mkimage.py oci "$WORK/oci$tag" db:1 $tag
+	for tag in 1 2 3 unlucky; do
+		tests/lib/mkimage.py oci "$WORK/oci$tag" db:1 "${tag/unlucky/4}"
 		skopeo --insecure-policy copy -q --dest-tls-verify=false "oci:$WORK/oci$tag:db:1" docker://127.0.0.1:5000/db:$tag
 	done
 	dcos security secrets create --value "$(login secret)" shop/login
@@ -110,6 +110,12 @@ test_a_mistyped_tag_that_rolls_back_stops_neither_half() {
 	eventually 20 shows /shop/web ".deployments == [] and ([.tasks[].id] | sort == $tasks)"
 }
 
+test_a_pull_that_fails_on_one_agent_rolls_nothing_back() {
+	shows /shop/web '[.tasks[].host] | unique | length == 2'
+	web unlucky 'rollback: true, minimumHealthCapacity: 0'
+	shows /shop/web '.tasksRunning == 2 and (.container.docker.image | endswith(":unlucky"))'
+}
+
 checked() { # TAG
 	db "$1" 'healthChecks: [{protocol: "COMMAND", command: {value: "test ! -e /data/ill"}, intervalSeconds: 2, timeoutSeconds: 1, maxConsecutiveFailures: 0}]'
 }
@@ -133,6 +139,31 @@ test_nor_does_a_forced_change_of_another_app_in_the_deployment() {
 	shows /shop/db '.deployments == []'
 	dcos explain /shop/db | grep 'keeps serving.*404'
 	runs "$task"
+}
+
+test_a_rollback_does_not_keep_what_never_served() {
+	local task
+	db 2 | jq '.container.docker.forcePullImage = true' | apply --force
+	inside /shop/db 'touch /data/ill'
+	checked 3 | dcos marathon app update /shop/db
+	eventually 20 shows /shop/db '.tasksRunning == 1 and .tasks[0].version == .version'
+	task=$(task_of /shop/db)
+	kill -STOP $registry
+	dcos marathon deployment rollback "$(dcos marathon deployment list --json | jq -r '.[0].id')"
+	eventually 20 not runs "$task"
+	kill -CONT $registry
+	eventually 20 shows /shop/db '.deployments == []'
+}
+
+test_the_wait_for_a_pull_names_a_lost_machine() {
+	local agent
+	agent=$(pid_of "a$(dcos marathon app show /shop/db | jq -r '.tasks[0].host[-1:]')" agent)
+	kill -STOP "$agent"
+	db 3 | dcos marathon app update /shop/db
+	explains() { dcos explain /shop/db | grep 'is pulled.*does not answer.*decommission'; }
+	eventually 30 explains
+	kill -CONT "$agent"
+	eventually 30 shows /shop/db '.deployments == []'
 }
 
 restarts_by_digest() {
