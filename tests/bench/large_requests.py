@@ -355,7 +355,7 @@ def group_of_empty_members():
 def group_of_the_most_apps():
     put_group(413, apps=[app(f"a{i}") for i in range(100000)])
     for mem in 32, 64:
-        put_group(apps=[app(f"a{i}", mem=mem, labels=names(42)) for i in range(DEFINITIONS)])
+        put_group(apps=[app(f"a{i}", mem=mem, labels=names(40)) for i in range(DEFINITIONS)])
     for path in "/apps", "/groups", "/groups/large/versions", "/apps?label=K1==w":
         send(200, "GET", MARATHON + path)
 

@@ -629,7 +629,7 @@ static void submit(struct change *c)
 		rc = err_set(&e, E_TOOBIG,
 			     "these definitions total %zu MiB, but one change is limited to %d "
 			     "MiB; send them in several requests",
-			     (size_t)(bytes.len / MIB), LIMIT_REQUEST_APPS_BYTES / (int)MIB);
+			     (size_t)((bytes.len + MIB - 1) / MIB), LIMIT_REQUEST_APPS_BYTES / (int)MIB);
 	if (rc == 0)
 		rc = note_features(c, &e);
 	if (rc != 0)
