@@ -28,6 +28,7 @@ def permissions(t):
         a.create(path, acl=world(ALL))
         a.create(path + "/child")
         a.setACL(path, world(permission))
+        t.settle()
         a.getData(path)
         a.getChildren(path)
         a.getChildren2(path)
@@ -62,6 +63,7 @@ def schemes(t):
     a.setACL("/schemes/twice", world(READ | ADMIN), 0)
     a.setACL("/schemes/twice", world(READ), 0)
     a.setACL("/schemes/twice", world(READ), 1)
+    t.settle()
     a.setACL("/schemes/twice", world(READ), 2)
 
 
@@ -115,6 +117,7 @@ def super_user(t):
     root.getACL("/super")
     root.setData("/super", b"y")
     root.setACL("/super", world(READ))
+    t.settle()
     a.setData("/super")
     root.create("/super/below")
     root.create("/super/mine", acl=[(ALL, ("auth", ""))])

@@ -36,6 +36,13 @@ class Transcript:
         self.clients.append(client)
         return client
 
+    def settle(self):
+        """Waits until all members have applied all changes. Until its leader has, ZooKeeper checks writes against the old ACL."""
+        for host in self.hosts:
+            connection = Connection(host)
+            connection.connect()                        # a new session is a change, and is applied in order
+            connection.close()
+
     def text(self):
         text = "\n".join(self.lines) + "\n"
         order = {z: f"z{n}" for n, z in enumerate(sorted({int(z) for z in re.findall("<zxid (\\d+)>", text)}), 1)}
