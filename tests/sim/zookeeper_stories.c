@@ -329,3 +329,10 @@ SIM(zookeeper, a_session_that_expired_within_a_snapshot_loses_its_connection)
 	FALSE(holder.server);
 	sim_free(s);
 }
+
+TEST(zookeeper_sim, a_former_leader_confirms_no_pings)
+{
+	struct chaos_figures figures = { 0 };
+	chaos_run(&sim_zookeeper, 4431, &figures);      /* a lock holder stays at a removed member while the lead is handed over */
+	TRUE(figures.leaders > 1);
+}

@@ -106,8 +106,14 @@ void zk_serve_pulse(struct zookeeper *zk, struct zk_foreign *f, struct str paylo
 		    void (*done)(struct zk_foreign *f, struct str reply, const struct err *e))
 {
 	struct jute ids = jute_of(payload);
+	zk_foreign_begin(zk, f, done);
+	if (!zk->tracked) {                      /* store_freshen would succeed on a follower too */
+		struct err e;
+		(void)err_set(&e, E_NOTLEADER, "this master does not lead; ask the leader");
+		zk_foreign_end(f, STR(""), &e);
+		return;
+	}
 	while (ids.rest.len >= 8)
 		zk_session_heard(zk, jute_long(&ids));
-	zk_foreign_begin(zk, f, done);
 	store_freshen(zk->store, ANSWER_US, &f->confirm, on_foreign);
 }
