@@ -340,11 +340,13 @@ TEST(view, a_master_s_claim_takes_the_lock_away_and_gives_it_back_when_it_dies)
 static struct view *served, *follower;
 static struct rpc_peer *to_server, *to_follower;
 static bool all_tables;
+static struct buf received = BUF_INIT;
 
 static void on_subscribe(struct rpc_peer *p, struct rpc_req *req, struct str payload) { view_serve(served, p, req, payload); }
 static void on_delta(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	(void)req;
+	(void)buf_append(&received, payload.p, payload.len);
 	view_on_delta(follower, p, payload);
 }
 static void on_closed(struct rpc_peer *p, const struct err *e)
@@ -403,6 +405,43 @@ TEST(view, a_follower_gets_a_snapshot_and_then_what_changes)
 	wait_for_rows("S2=two ");
 	EQ_STR(rows(follower, TASK), "");
 	EQ_INT(view_version(follower).term, 3);
+	disconnect_views();
+	view_close(served);
+	view_close(follower);
+}
+
+static bool has_received(const char *text)
+{
+	struct str all = buf_view(&received);
+	return all.len > 0 && memmem(all.p, all.len, text, strlen(text));
+}
+
+static bool got_first_row(void)
+{
+	return has_received("first");
+}
+
+static bool got_last_row(void)
+{
+	return has_received("current");
+}
+
+TEST(view, a_large_snapshot_leaves_turns_for_other_work)
+{
+	served = writing("server");
+	follower = writing("follower");
+	view_new_term(served, 3);
+	for (int i = 0; i < 12000; i++) {
+		AUTO_FREE char *key = xasprintf("%d", i);
+		view_put(served, AGENT, str_of(key), str_of(i == 0 ? "first" : "x"));
+	}
+	view_put(served, AGENT, STR("z"), STR("outdated"));
+	flush(served);
+	connect_views();
+	run_until(got_first_row);
+	view_put(served, AGENT, STR("z"), STR("current"));
+	run_until(got_last_row);
+	FALSE(has_received("outdated"));
 	disconnect_views();
 	view_close(served);
 	view_close(follower);
