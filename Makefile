@@ -169,7 +169,7 @@ $(foreach f,musl san,$(eval $(call program,$(f),dcos-node,$(call ours,$(f)))))
 $(B)/musl/dcos-node: $(B)/musl/tables.ld
 $(B)/musl/dcos-node: private LDFLAGS_musl += $(if $(file <$(B)/musl/tables.ld),-T $(B)/musl/tables.ld)
 # Never run: they show what these processes can reach from their entries, and from the hook that main() sets.
-ENTRIES_supervisor = executor_main
+ENTRIES_supervisor = executor_main local_start
 ENTRIES_small_roles = dns_main lb_main log_main registry_main edge_main gen_resolvconf_main
 $(foreach p,supervisor small_roles,$(eval $(call program,musl,$(p),$(call parts,musl))))
 $(B)/musl/supervisor $(B)/musl/small_roles: private LDFLAGS_musl += -s -nostartfiles -Wl,-e,callers_authorize,-Map,$@.map \

@@ -6,7 +6,7 @@
 void relro_protect(void);
 /*
  * Relocation gives each process its own copy of these tables, and each container has a supervisor.
- * Frees those that no supervisor can reach; see dist/scripts/order-tables.
+ * Frees those that the Makefile's ENTRIES_supervisor cannot reach; see dist/scripts/order-tables.
  */
 void relro_keep_only_supervisors(void);
 /* The same for the roles that run on every node. Only for the Makefile's ENTRIES_small_roles. */

@@ -262,3 +262,13 @@ test_case 'a monitor that is killed takes its program along, and what it left is
 	[ "$(c inspect orphan | jq -c ".[0].State | [.Status, .ExitCode, .Error]")" = "[\"exited\",137,\"its monitor was killed\"]" ]
 	c rm orphan
 '
+
+test_a_detached_monitor_is_small() {
+	local pid
+	c run -d --name small example/saved:1 sleep 1000
+	pid=$(awk '/^PPid/ { print $2 }' "/proc/$(c inspect small | jq '.[0].State.Pid')/status")
+	! is_static || eventually 5 awk '/^Anonymous:/ { print; exit $2 > 300 }' "/proc/$pid/smaps_rollup"
+	c rm -f small
+}
+
+run_tests
