@@ -213,8 +213,14 @@ pause_services() { # SERVER
 	on "$1" dcos-node services start
 }
 
-# "stop all services; tasks keep running"
-step_services_stop() { unnoticed pause_services "$(server_of /shop/db)"; }
+# "stop all services; tasks keep running"; "Before other planned work, silence [...] a node"
+step_services_stop() {
+	local host
+	host=$(server_of /shop/db)
+	dcos alert silence "$host"
+	unnoticed pause_services "$host"
+	dcos alert silence "$host" --for 0
+}
 
 # "If they do not become ready, the machine returns to its old version"
 step_bad_upgrade() {
