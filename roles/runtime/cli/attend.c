@@ -12,6 +12,7 @@
 #include <termios.h>
 
 #include "net/base/file.h"
+#include "roles/runtime/supervisor/recipients.h"
 
 #define PIECE_BYTES (64 * KIB)
 #define REST_MS 20                       /* time to drain output after the exit */
@@ -125,10 +126,11 @@ static void on_signal(struct attend_watch *w)
 {
 	struct signalfd_siginfo info;
 	struct winsize size;
+	pid_t pid = w->a->seed->pid;
 	if (read(w->fds[SIGNALS].fd, &info, sizeof(info)) != sizeof(info))
 		return;
 	if (info.ssi_signo != SIGWINCH)
-		(void)kill(w->a->seed->pid, (int)info.ssi_signo);
+		(void)kill(w->a->below_init ? recipients_below_init(pid) : pid, (int)info.ssi_signo);
 	else if (w->fds[INSIDE].fd >= 0 && ioctl(STDIN_FILENO, TIOCGWINSZ, &size) == 0)
 		(void)ioctl(w->fds[INSIDE].fd, TIOCSWINSZ, &size);
 }

@@ -16,6 +16,7 @@ struct attended {
 	struct container_seed *seed;     /* has received its spec */
 	bool here;                       /* foreground: forward its output and our signals */
 	bool leaves;                     /* do not wait for leftover children that hold its output open */
+	bool below_init;                 /* the seed becomes our init, which forwards no signals */
 	bool takes_input, is_terminal;   /* as in its spec */
 	void (*wrote)(void *arg, bool err, struct str text);     /* may be NULL */
 	void (*runs)(void *arg);         /* called once it has started; may be NULL */

@@ -110,8 +110,8 @@ static int attach(const struct local_dirs *dirs, int argc, char **argv, int *out
 		rc = local_find(dirs->containers, argv[at], &c, e);
 	if (rc != 0)
 		return rc;
-	if (c.running) {
-		first_pid = c.row.pid;
+	first_pid = local_program(&c);
+	if (first_pid > 0) {
 		(void)signal(SIGINT, pass_on);
 		(void)signal(SIGTERM, pass_on);
 		show_follow(&c);
@@ -152,7 +152,7 @@ static int start_one(const struct name_options *how UNUSED, struct local_contain
 	return c->running ? 0 : local_start(c, e);
 }
 
-static int stop_one(const struct name_options *how, struct local_container *c, struct err *e)
+static int stop_by(__typeof__(local_stop) *stop, const struct name_options *how, struct local_container *c, struct err *e)
 {
 	uint64_t seconds = (uint64_t)(c->row.stop_us / SEC);
 	int signo = how->signal ? word_signal(how->signal) : c->row.stop_signal;
@@ -160,13 +160,17 @@ static int stop_one(const struct name_options *how, struct local_container *c, s
 		return err_set(e, E_USAGE,
 			       "invalid --signal or --time (expected a signal such as TERM and a "
 			       "number of seconds)");
-	return local_stop(c, signo, (int64_t)MIN(seconds, (uint64_t)INT32_MAX) * SEC, e);
+	return stop(c, signo, (int64_t)MIN(seconds, (uint64_t)INT32_MAX) * SEC, e);
+}
+
+static int stop_one(const struct name_options *how, struct local_container *c, struct err *e)
+{
+	return stop_by(local_stop, how, c, e);
 }
 
 static int restart_one(const struct name_options *how, struct local_container *c, struct err *e)
 {
-	int rc = stop_one(how, c, e);
-	return rc != 0 ? rc : local_start(c, e);
+	return stop_by(local_restart, how, c, e);
 }
 
 static int kill_one(const struct name_options *how, struct local_container *c, struct err *e)
@@ -176,9 +180,12 @@ static int kill_one(const struct name_options *how, struct local_container *c, s
 		return err_set(e, E_USAGE,
 			       "--signal: expected a signal such as TERM or 15, got '%s'",
 			       how->signal);
-	if (!c->running)
+	if (c->running && signo == SIGKILL)
+		return local_stop(c, signo, 0, e);
+	pid_t program = local_program(c);
+	if (program == 0)
 		return err_set(e, E_CONFLICT, "container '%s' is not running", c->row.name);
-	return signo == SIGKILL ? local_stop(c, signo, 0, e) : kill(c->row.pid, signo) == 0 ? 0 : err_sys(e, "send the signal");
+	return kill(program, signo) == 0 ? 0 : err_sys(e, "send the signal");
 }
 
 static int remove_one(const struct name_options *how, struct local_container *c, struct err *e)
@@ -291,7 +298,7 @@ int container_main(int argc, char **argv)
 		help(v);
 		return 0;
 	}
-	if (v && v->runs)
+	if (v && !v->shows)
 		seal(argc, argv);
 	if (!v)
 		rc = verb_unknown(VERB_TABLE(verbs), argv[1], &e);

@@ -58,6 +58,10 @@ int local_run(struct local_container *c, struct err *e);
 int local_start(struct local_container *c, struct err *e);
 /* Sends signo, then SIGKILL after grace_us. Returns once the monitor has recorded the exit. */
 int local_stop(struct local_container *c, int signo, int64_t grace_us, struct err *e);
+/* Stops and starts it, and keeps it in between despite --rm. */
+int local_restart(struct local_container *c, int signo, int64_t grace_us, struct err *e);
+/* The process that signals are meant for; 0 if it has exited or waits for a restart. */
+pid_t local_program(const struct local_container *c);
 
 /* ---- network.c ---- */
 /* Sets up the container's network before it starts and records it in the spec. */

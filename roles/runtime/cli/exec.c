@@ -120,7 +120,7 @@ int local_exec(const struct local_dirs *dirs, int argc, char **argv, int *out_co
 	if (rc != 0)
 		return rc;
 	dcos_ContainerSpec s = describe(&x, &c, argc - at - 1, argv + at + 1);
-	if (!c.running)
+	if (local_program(&c) == 0)
 		rc = err_set(e, E_CONFLICT, "container '%s' is not running", c.row.name);
 	else if (x.detach && fork() != 0)
 		*out_code = 0;

@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/wait.h>
 
 #include "net/base/time.h"
@@ -19,6 +20,7 @@
 #include "net/protobuf/pb_util.h"
 #include "roles/runtime/container/limits.h"
 #include "roles/runtime/supervisor/log_file.h"
+#include "roles/runtime/supervisor/recipients.h"
 #include "roles/runtime/cli/attend.h"
 
 #define LOG_MAX_BYTES (100 * MIB)        /* per file; one rotated file is kept */
@@ -29,6 +31,7 @@
 struct monitor {
 	struct local_container *c;
 	int told_fd;                     /* gets the start error, closed once the program runs; -1: none */
+	bool removes;                    /* decided at the exit */
 	struct cgroup_host cgroups;
 	const char *cgroup;
 	struct container_seed seed;
@@ -120,6 +123,19 @@ static int begin(struct monitor *m, struct err *e)
 	return container_run(&m->seed, buf_view(&spec), e);
 }
 
+/* Returns the container's directory with a flock, or -1. While a restart holds it, --rm does not apply. */
+static int lock_dir(const struct local_container *c, int how)
+{
+	AUTO_FD int fd = open(c->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return fd >= 0 && flock(fd, how) == 0 ? MOVE_FD(fd) : -1;
+}
+
+static bool awaits_restart(const struct local_container *c)
+{
+	AUTO_FD int fd = lock_dir(c, LOCK_EX | LOCK_NB);
+	return fd < 0;
+}
+
 /* Records the exit and cleans up. error: why the container did not start, or NULL. */
 static void finish(struct monitor *m, int code, const char *error)
 {
@@ -131,7 +147,8 @@ static void finish(struct monitor *m, int code, const char *error)
 	row->exit_code = code;
 	row->out_of_memory = cgroup_oom_kills(&m->cgroups, m->cgroup) > 0;
 	row->error = error ? arena_strdup(&m->c->arena, error) : NULL;
-	if (!row->remove && (cgroup_destroy(&m->cgroups, m->cgroup, EMPTY_US, &e) != 0 || local_write(m->c, &e) != 0))
+	m->removes = row->remove && !awaits_restart(m->c);
+	if (!m->removes && (cgroup_destroy(&m->cgroups, m->cgroup, EMPTY_US, &e) != 0 || local_write(m->c, &e) != 0))
 		(void)fprintf(stderr, "dcos-node container: %s\n", e.text);
 	local_leave(m->c);
 	tell(m, error ? error : "");
@@ -185,7 +202,7 @@ static int run_once(struct monitor *m, bool here, struct err *e)
 {
 	struct local_container *c = m->c;
 	struct attended a = { .seed = &m->seed, .here = here, .takes_input = c->row.spec->takes_input, .is_terminal = c->row.spec->tty != NULL,
-			      .wrote = keep, .runs = on_runs, .arg = m, .report = BUF_INIT };
+			      .below_init = c->row.spec->init, .wrote = keep, .runs = on_runs, .arg = m, .report = BUF_INIT };
 	int code = EXIT_NOT_MADE;
 	m->seed = (struct container_seed){ .pid = 0 };
 	*e = (struct err){ 0 };
@@ -222,15 +239,16 @@ static int monitor(struct local_container *c, bool here, int told_fd, struct err
 		return code;
 	}
 	(void)unlinkat(dir_fd, "stopped", 0);    /* usually does not exist */
-	do
+	code = run_once(&m, here, e);
+	bool started = e->code == 0;
+	while (started && runs_again(c, code, &wait_us))
 		code = run_once(&m, here, e);
-	while ((e->code == 0 || c->row.restarts > 0) && runs_again(c, code, &wait_us));
 	log_file_close(&m.log);
 	buf_fini(&m.lines);
 	buf_fini(&m.part[0]);
 	buf_fini(&m.part[1]);
 	local_unlock(MOVE_FD(lock), code);
-	if (c->row.remove) {
+	if (m.removes) {
 		local_hide(c);
 		child_leave_behind(remove_rest, &m);
 	}
@@ -272,6 +290,13 @@ int local_start(struct local_container *c, struct err *e)
 
 /* ---- stopping ---- */
 
+pid_t local_program(const struct local_container *c)
+{
+	if (!c->running || !c->row.has_pid)
+		return 0;
+	return c->row.spec->init ? recipients_below_init(c->row.pid) : c->row.pid;
+}
+
 static bool ends(const struct local_container *c, int64_t until_us)
 {
 	for (;;) {
@@ -289,7 +314,7 @@ int local_stop(struct local_container *c, int signo, int64_t grace_us, struct er
 	if (!c->running)
 		return 0;
 	AUTO_FD int stopped = stopped_file(c, O_WRONLY | O_CREAT);       /* suppresses the restart policy */
-	if (c->row.has_pid && kill(c->row.pid, signo) != 0 && errno != ESRCH)
+	if (c->row.has_pid && kill(local_program(c), signo) != 0 && errno != ESRCH)
 		return err_sys(e, "send signal %d to container '%s'", signo, c->row.name);
 	if (ends(c, time_now_us() + grace_us))
 		return 0;
@@ -301,4 +326,14 @@ int local_stop(struct local_container *c, int signo, int64_t grace_us, struct er
 		       : err_set(e, E_TIMEOUT,
 				 "processes of container '%s' do not exit after SIGKILL",
 				 c->row.name);
+}
+
+int local_restart(struct local_container *c, int signo, int64_t grace_us, struct err *e)
+{
+	int held = lock_dir(c, LOCK_SH);
+	if (held < 0)
+		return err_sys(e, "lock '%s'", c->dir);
+	int rc = local_stop(c, signo, grace_us, e);
+	(void)close(held);                       /* or the new monitor would inherit it */
+	return rc != 0 ? rc : local_start(c, e);
 }

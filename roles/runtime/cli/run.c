@@ -85,7 +85,7 @@ const struct word run_words[] = {
 	{ "rm",            '\0', WORD_ON,   AT(remove),       "remove the container when it exits" },
 	{ "security-opt",  '\0', WORD_LIST, AT(security),     "seccomp=unconfined, no-new-privileges; repeat" },
 	{ "shm-size",      '\0', WORD_LIST, AT(shm),          "size of /dev/shm, such as 64m" },
-	{ "stop-signal",   '\0', WORD_TEXT, AT(stop_signal),  "signal that `stop` sends first (default: TERM)" },
+	{ "stop-signal",   '\0', WORD_TEXT, AT(stop_signal),  "signal that `stop` sends first (default: the image's, or TERM)" },
 	{ "stop-timeout",  '\0', WORD_TEXT, AT(stop_timeout), "seconds until `stop` sends KILL (default: 10)" },
 	{ "sysctl",        '\0', WORD_LIST, AT(sysctl),       "set a namespaced sysctl: NAME=VALUE; repeat" },
 	{ "tmpfs",         '\0', WORD_LIST, AT(tmpfs),        "tmpfs at PATH[:size=64m,mode=0700,uid=1000,exec,ro]; repeat" },
@@ -337,6 +337,8 @@ static int build_spec(struct run_options *r, const struct image *image, const ch
 	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);       /* without a path, the executable is copied */
 	if (rc == 0)
 		rc = runtime_build(&host, a, &task, image, &more, &(struct runtime_tenancy){ 0 }, s, e);
+	if (!r->stop_signal && s->has_stop_signal)
+		r->c->row.stop_signal = s->stop_signal;
 	s->self = arena_strdup(a, self);
 	runtime_host_fini(&host);
 	return rc;

@@ -124,7 +124,10 @@ static void age(int64_t us, char out[32])
 static void status_text(const struct local_container *c, int64_t now_us, char out[64])
 {
 	char time[32];
-	if (c->running) {
+	if (strcmp(state_of(c), "restarting") == 0) {
+		age(now_us - c->row.finished_us, time);
+		(void)snprintf(out, 64, "Restarting (%d) %s ago", c->row.exit_code, time);
+	} else if (c->running) {
 		age(now_us - c->row.started_us, time);
 		(void)snprintf(out, 64, "Up %s", time);
 	} else if (c->row.has_finished_us) {

@@ -10,8 +10,8 @@
 
 /*
  * Reaps orphans and exits with the program's status. It need not forward signals: they are sent to
- * all processes of the container. After stop_signal, which the caller has blocked, it waits for all
- * of them, since a shell dies before the program it started.
+ * the processes below it. After stop_signal, which the caller has blocked, it waits for all of
+ * them, since a shell dies before the program it started.
  */
 _Noreturn void init_reap(pid_t program, int stop_signal);
 /* Runs no program; just waits for SIGTERM. */

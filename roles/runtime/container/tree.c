@@ -100,6 +100,13 @@ static bool mount_as(const char *root, int dir_fd, const struct buf *lower, bool
 	return mount("overlay", root, "overlay", 0, options) == 0 || (forgets && mount_as(root, dir_fd, lower, false));
 }
 
+/* A volatile mount leaves a mark that forbids the next one, as after a restart of the container. */
+static void unmark_volatile(int dir_fd)
+{
+	if (unlinkat(dir_fd, "work/work/incompat/volatile/dirty", 0) == 0)
+		(void)unlinkat(dir_fd, "work/work/incompat/volatile", AT_REMOVEDIR);
+}
+
 int tree_mount(const struct tree *t, struct err *e)
 {
 	struct tree top = *t;
@@ -110,6 +117,8 @@ int tree_mount(const struct tree *t, struct err *e)
 		return rc;
 	AUTO_FD int dir_fd = open(t->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	rc = dir_fd < 0 ? err_sys(e, "open '%s'", t->dir) : fit(&top, dir_fd, &options, e);
+	if (rc == 0 && t->forgets)
+		unmark_volatile(dir_fd);
 	if (rc != 0 || mount_as(root, dir_fd, &options, t->forgets))
 		return rc;
 	bool absent = errno == ENODEV || errno == EINVAL || errno == EPERM || errno == EOPNOTSUPP;

@@ -131,6 +131,11 @@ static_case 'CVE-2019-5736: no container writes to our executable' '
 	has "chmod: .*Read-only file system"
 	has "fd/3: (Read-only file system|Text file busy)"         # busy while one of ours runs at all
 	c rm -f prey
+	c create --name later example/saved:1 /proc/self/exe simpleservice
+	"$WORK/bin/exposed" container start later
+	c exec later busybox chmod 777 /proc/1/exe >"$WORK/out" 2>&1 || true
+	c rm -f later
+	has "chmod: .*Read-only file system"
 	"$WORK/bin/exposed" container run --rm --init example/saved:1 sh -c "echo x >>/proc/1/exe" >"$WORK/out" 2>&1 || true
 	has "Permission denied|Read-only|busy"
 	[ "$sum" = "$(sha256sum <"$WORK/bin/exposed")" ]

@@ -271,4 +271,55 @@ test_a_detached_monitor_is_small() {
 	c rm -f small
 }
 
+traps='for s in HUP USR1; do trap "echo $s" $s; done; trap "exit 7" TERM; trap "exit 8" QUIT
+	echo ready; while :; do sleep 0.1; done'
+has_logged() { c logs "$1" | grep -x "$2"; }
+has_status() { [ "$(status "$1")" = "$2" ]; }
+
+test_signals_reach_a_program_below_init() {
+	dcos-node container run --init --name below example/saved:1 sh -c "$traps" &
+	eventually 5 has_logged below ready
+	c kill -s HUP below
+	eventually 5 has_logged below HUP
+	kill -USR1 $!
+	eventually 5 has_logged below USR1
+	c stop -t 30 below
+	[ "$(c wait below)" = 7 ]
+	c rm below
+}
+
+test_stop_sends_the_signal_of_the_image() {
+	CONFIG='{"StopSignal": "SIGQUIT"}' tests/lib/mkimage.py oci "$WORK/images/quits" quits:1
+	c run -d --name quits quits:1 sh -c "$traps"
+	c run -d --name told --stop-signal TERM quits:1 sh -c "$traps"
+	eventually 5 has_logged quits ready
+	eventually 5 has_logged told ready
+	c stop -t 30 quits told
+	[ "$(c wait quits told | xargs)" = '8 7' ]
+	c rm quits told
+}
+
+test_restart_keeps_a_container_that_stop_removes() {
+	c run -d --rm --name brief -v /data example/saved:1 sleep 1000
+	c exec brief sh -c 'echo a >/file; echo b >/data/file'
+	c restart -t 0 brief
+	[ "$(c exec brief cat /file /data/file | xargs)" = 'a b' ]
+	c stop -t 0 brief
+	eventually 5 not c inspect brief
+}
+
+is_listed_as() { c ps | grep "$1"; }
+refuses_a_signal() { [[ $(setsid -w dcos-node container kill -s TERM "$1" 2>&1) = *'not running'* ]]; }
+
+test_a_crash_loop_is_shown_and_a_failed_start_does_not_resume_it() {
+	c run -d --name loops --restart always -p 8099:80 example/saved:1 sh -c 'exit 3'
+	eventually 5 is_listed_as 'Restarting (3)'
+	eventually 5 refuses_a_signal loops
+	c stop loops
+	c run -d --name holder -p 8099:80 example/saved:1 sleep 1000
+	not c start loops
+	eventually 5 has_status loops exited
+	c rm -f loops holder
+}
+
 run_tests
