@@ -30,7 +30,7 @@ struct layer_request {
 static bool is_agent(const struct node *n, const char *ip)
 {
 	const struct roster_node *at = roster_find(node_peers_roster(n), n->view, ip);
-	return at && at->agent_connected;
+	return at && at->agent_presumed_up;
 }
 
 bool layer_share_is_useful(const struct agent *a)
@@ -40,7 +40,7 @@ bool layer_share_is_useful(const struct agent *a)
 		return false;
 	map_each(&node_peers_roster(n)->nodes, it) {
 		const struct roster_node *other = it->value;
-		if (other->agent_connected && !cstr_eq(it->key, n->ip))
+		if (other->agent_presumed_up && !cstr_eq(it->key, n->ip))
 			return true;
 	}
 	return false;
@@ -55,7 +55,7 @@ static const char *tracker_of(const struct node *n, const char *topic)
 		char text[64];
 		(void)snprintf(text, sizeof(text), "%.16s %s", topic, it->key);
 		sha256(text, strlen(text), weight);
-		if (other->agent_connected && memcmp(weight, highest, sizeof(weight)) > 0) {
+		if (other->agent_presumed_up && memcmp(weight, highest, sizeof(weight)) > 0) {
 			memcpy(highest, weight, sizeof(weight));
 			best = it->key;
 		}

@@ -53,7 +53,8 @@ static bool add_agent(void *roster, struct str key UNUSED, struct str value)
 	if (pb_read(&a, dcos_ViewAgent_fields, value, &row, NULL) != 0 || !row.ip)
 		return true;
 	struct roster_node *n = node_at(roster, row.ip);
-	n->agent_connected = !row.suspect && !row.lost && !row.recovered;
+	n->agent_presumed_up = !row.suspect && !row.lost;
+	n->agent_connected = n->agent_presumed_up && !row.recovered;
 	if (row.key && row.key[0]) {
 		(void)map_put_c(&n->keys, row.key, n);
 		(void)map_put_c(&r->keys, row.key, n);

@@ -10,7 +10,8 @@
 struct roster_node {
 	bool is_master;
 	bool agent_connected;
-	struct map keys; /* of its agents, in hex */
+	bool agent_presumed_up; /* connected, or expected back after a change of leader */
+	struct map keys;        /* of its agents, in hex */
 };
 
 /* All zero: empty. */

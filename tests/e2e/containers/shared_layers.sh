@@ -58,6 +58,18 @@ test_a_layer_is_passed_on_while_it_grows() {
 	[ "$(downloads growing)" = 1 ]
 }
 
+nft_on_first() { nsenter --net="$WORK/state/a1/netns" nft "$@"; }
+test_an_agent_shares_before_it_has_found_the_new_leader() {
+	seed failover
+	nft_on_first 'table ip late { chain out { type filter hook output priority 0;
+		ip daddr 192.168.65.90 tcp flags == syn reject with tcp reset; }; }'
+	restart_role m1 master
+	eventually 20 dcos marathon app list
+	run_on $SECOND failover
+	nft_on_first delete table ip late
+	[ "$(downloads failover)" = 1 ]
+}
+
 test_the_registry_sends_the_rest_when_a_peer_stalls() {
 	seed stalled
 	truncate -s 300000 "$(offer_of stalled)"
