@@ -9,6 +9,7 @@ void outcome_fini(struct wait_outcome *o)
 {
 	map_fini(&o->named);
 	map_fini(&o->deployed);
+	map_fini(&o->outdated);
 	map_fini(&o->changed_apps);
 	map_fini(&o->changed_pods);
 	free(o->failed_task);
@@ -83,12 +84,25 @@ int outcome_check_stuck(struct wait_outcome *o, const char *id, yyjson_val *told
 }
 
 struct outcome_walk {
+	struct cli *cli;
 	struct wait_outcome *of;
 	int (*visit)(struct outcome_walk *w, yyjson_val *app, struct err *e);
 	size_t found;
 	bool steady;
 	struct buf runs, awaits, newest;
 };
+
+/* The cause of the app's failures or, if that is from before the retry, the rest of `why`. */
+static const char *latest_news(const struct wait_outcome *o, yyjson_val *app, const char *why)
+{
+	const char *cause = json_str(app, "failing", NULL);
+	if (!cause)
+		return why;
+	if (!map_find_c(&o->outdated, json_str(app, "failedTask", "")))
+		return cause;
+	AUTO_FREE char *head = xasprintf("%s; ", cause);
+	return cstr_starts(why, head) ? why + strlen(head) : "it was started again";
+}
 
 static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 {
@@ -118,7 +132,7 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 	if (deployed || !why)
 		return 0;
 	if (w->awaits.len == 0)
-		buf_printf(&w->awaits, "%s: %s", id, json_str(app, "failing", why));
+		buf_printf(&w->awaits, "%s: %s", id, latest_news(w->of, app, why));
 	return outcome_check_stuck(w->of, id, app, e);
 }
 
@@ -157,6 +171,7 @@ static int walk(struct cli *c, struct outcome_walk *w, struct err *e)
 	AUTO_BUF struct buf path = BUF_INIT;
 	const struct wait_outcome *o = w->of;
 	struct str prefix = { 0 };
+	w->cli = c;
 	narrow(&prefix, &o->named);
 	narrow(&prefix, &o->deployed);
 	buf_puts(&path, MARATHON "/v2/apps?embed=waiting&id=");
@@ -165,6 +180,25 @@ static int walk(struct cli *c, struct outcome_walk *w, struct err *e)
 	if (rc == 0 && w->found < MAX(map_count(&o->named), map_count(&o->deployed)))
 		rc = visit_list(c, w, MARATHON "/v2/pods/::status", e);
 	return rc;
+}
+
+static int retry(struct outcome_walk *w, yyjson_val *app, struct err *e)
+{
+	static const int allow[] = { 403, 404, 0 }; /* 404: an attempt is under way */
+	AUTO_ANSWER struct answer a = { 0 };
+	const char *task = json_str(app, "failedTask", NULL);
+	if (!task && !json_bool(app, "stuck", false))
+		return 0;
+	AUTO_FREE char *path = marathon_path("/v2/queue", json_str(app, "id", ""), "/delay");
+	int rc = client_call(w->cli, DELETE, path, NULL, allow, &a, e);
+	if (task && a.status != 403)
+		(void)map_put_c(&w->of->outdated, task, w->of);
+	return rc;
+}
+
+int outcome_retry(struct cli *c, struct wait_outcome *o, struct err *e)
+{
+	return walk(c, &(struct outcome_walk){ .of = o, .visit = retry }, e);
 }
 
 /* A deployment gives all that it changes the same version. */

@@ -14,6 +14,8 @@ struct wait_outcome {
 	char *failed_task;   /* owned: the last one reported; NULL: none */
 	const char *remedy;  /* for an app that is stuck; NULL: that of Marathon's commands */
 	bool quiet;          /* success is not announced */
+	bool retries;        /* named apps that fail are tried again at once */
+	struct map outdated; /* set of the tasks that had failed before that */
 
 	struct map changed_apps, changed_pods; /* sets, from outcome_find_changed */
 };
@@ -25,6 +27,8 @@ void outcome_name(struct wait_outcome *o, const char *id);
 void outcome_name_all(struct wait_outcome *o, const char *parent, yyjson_val *definition);
 void outcome_name_members(struct wait_outcome *o, const char *group_id, yyjson_val *group);
 void outcome_add_deployment(struct wait_outcome *o, yyjson_val *deployment);
+/* Ends the launch delay of the named apps that fail. */
+int outcome_retry(struct cli *c, struct wait_outcome *o, struct err *e);
 /* Finds what a finished deployment has changed, also if it ended before the first poll. */
 int outcome_find_changed(struct cli *c, struct wait_outcome *o, struct err *e);
 

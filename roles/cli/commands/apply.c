@@ -264,6 +264,7 @@ static int apply(struct cli *c, struct definitions *d, const char *name, struct 
 	rc = rc == UNCHANGED ? 0 : send_definitions(c, d, name, false, &a, e);
 	if (rc == 0)
 		warn_of_edge(c, d);
+	d->outcome.retries = true;
 	if (rc == 0 && (d->count > 0 || a.status != 0))
 		rc = tell_outcome(c, &a, &d->outcome, e);
 	return rc == 0 ? apply_plan_jobs(c, &d->plan, e) : rc;

@@ -299,7 +299,8 @@ static int put_and_wait(struct project *p, const struct dom *group, const struct
 {
 	AUTO_ANSWER struct answer started = { 0 };
 	AUTO_OUTCOME struct wait_outcome outcome = {
-		.remedy = "correct the files and run `up` again"
+		.remedy = "correct the files and run `up` again",
+		.retries = true,
 	};
 	if (p->cli->interrupted)
 		return 0;

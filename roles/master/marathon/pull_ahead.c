@@ -215,6 +215,20 @@ void pull_ahead_forget(const struct app *app, const char *agent_id)
 	pull_free(map_remove_c(&app->ma->pulls, key));
 }
 
+bool pull_ahead_retry(const struct app *app)
+{
+	bool found = false;
+	for (size_t k = 0; app->spec && k < app->instance_count; k++) {
+		AUTO_FREE char *key = key_of(app, app->instances[k]->agent_id);
+		const struct app_pull *p = map_find_c(&app->ma->pulls, key);
+		if (!p || p->err.code == 0)
+			continue;
+		pull_free(map_remove_c(&app->ma->pulls, key));
+		found = true;
+	}
+	return found;
+}
+
 void pull_ahead_learn_digest(const struct instance *i)
 {
 	struct app *app = i->app;

@@ -13,6 +13,8 @@
 /* Returns 0 if nothing is left to wait for, PULL_GOES_ON, or an error. Touches the app when that changes. */
 int pull_ahead(struct app *app, const char *agent_id, struct err *e);
 void pull_ahead_forget(const struct app *app, const char *agent_id);
+/* Forgets the app's failed pulls, so that they are tried again. Returns whether it had any. */
+bool pull_ahead_retry(const struct app *app);
 /* Asks the agent of a running instance for its digest, if data_image.h lacks it. */
 void pull_ahead_learn_digest(const struct instance *i);
 /* Whether the app has volumes, exclusive external ones included. */

@@ -176,4 +176,31 @@ test_the_digest_of_the_data_needs_no_registry_on_its_node() {
 	not grep manifests/sha256 "$WORK/asked"
 }
 
+push() { skopeo --insecure-policy copy -q --dest-tls-verify=false "oci:$WORK/oci1:db:1" "docker://127.0.0.1:5000/db:$1"; }
+test_a_repeated_update_pulls_again() {
+	db late | not apply --force 2>&1 | grep 'keeps serving.*404'
+	push late
+	update late 2>&1 | tee "$WORK/said"
+	not grep 'cannot be pulled' "$WORK/said"
+}
+
+site() { # ID TAG [MEMBERS]
+	boxed "$1" "container: {docker: {image: \"127.0.0.1:5000/db:$2\"}}, ${3:-}"
+}
+test_a_repeated_first_deployment_launches_again() {
+	site /first later 'backoffSeconds: 200' | not apply 2>&1 | grep 'does not come up.*404'
+	site /first later 'backoffSeconds: 200' | not apply 2>&1 | grep 'does not come up.*404'
+	push later
+	site /first later 'backoffSeconds: 200' | apply --timeout 60s 2>&1 | tee "$WORK/said"
+	not grep 'cannot be pulled' "$WORK/said"
+}
+
+test_a_repeated_compose_up_launches_again() {
+	echo 'services: {web: {image: "127.0.0.1:5000/db:last", command: sleep 600, restart: always}}' >"$WORK/compose.yaml"
+	not dcos compose -f "$WORK/compose.yaml" -p again up -d 2>&1 | grep 'does not come up.*404'
+	push last
+	dcos compose -f "$WORK/compose.yaml" -p again up -d 2>&1 | tee "$WORK/said"
+	not grep 'cannot be pulled' "$WORK/said"
+}
+
 run_tests

@@ -12,6 +12,7 @@
 #include "roles/master/marathon/cancel.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/events.h"
+#include "roles/master/marathon/pull_ahead.h"
 #include "roles/master/marathon/rollback.h"
 
 #define ABDICATE_US (10 * SEC)
@@ -145,10 +146,12 @@ static void queue_delay(struct http_req *r)
 		return;
 	const char *id = api_app_id(r, r->params[0]);
 	struct app *app = app_find(ma, id);
-	if (!app || app->to_launch == 0) {
+	bool pulls_again = app && pull_ahead_retry(app);
+	if (!app || (app->to_launch == 0 && !pulls_again)) {
 		api_message(r, 404, arena_printf(&r->arena, "Application %s not found in tasks queue.", id));
 		return;
 	}
+	app->vain.count = 0;      /* it is stuck only if the new attempts fail too */
 	app_delay_reset(app);
 	http_reply(r, 204, "application/json", str_n("", 0));
 }
