@@ -11,6 +11,7 @@
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/pull_ahead.h"
 #include "roles/master/marathon/reservations.h"
+#include "roles/master/mesos/explain.h"
 #include "roles/master/volume_index/volume_index.h"
 
 static const struct { const char *reason, *words; } waits[] = {
@@ -284,12 +285,42 @@ static void waiting_for_machine(struct buf *out, const struct app *app, const st
 }
 
 /* Appends why an old instance does not end, if its machine is lost. */
-static void say_lost_kill(struct buf *out, const struct app *app)
+static bool say_lost_kill(struct buf *out, const struct app *app)
 {
 	const struct instance *i = unreachable(app, app->waits != WAIT_IMAGE);
 	if (i)
 		buf_printf(out, "; machine %s does not answer: if it is gone for good, run "
 			   "`dcos node decommission %s`", i->host, i->host);
+	return i != NULL;
+}
+
+/* Whether the app waits for news from this instance's agent. */
+static bool is_awaited(const struct app *app, const struct instance *i)
+{
+	switch (app->waits) {
+	case WAIT_LAUNCH:        /* until the agent's first update */
+	case WAIT_RUNNING:
+	case WAIT_HEALTH:
+	case WAIT_READY:
+		return !i->killing && !instance_ready(i);
+	case WAIT_OLD:
+	case WAIT_END:
+		return i->killing;
+	default:
+		return app->waits == WAIT_IMAGE || app->waits == WAIT_FINISH;
+	}
+}
+
+/* An agent that hangs while its machine answers counts as lost only after minutes. */
+static void say_silent_agent(struct buf *out, const struct app *app)
+{
+	for (size_t k = 0; k < app->instance_count; k++) {
+		const struct instance *i = app->instances[k];
+		if (!is_awaited(app, i) || !mesos_agent_is_silent(app->ma->master->mesos, i->agent_id))
+			continue;
+		buf_printf(out, "; node %s does not answer: see `dcos explain %s`", i->host, i->host);
+		return;
+	}
 }
 
 /* During a mass outage no machine counts as lost, and its instances still count as running. */
@@ -325,8 +356,9 @@ static void waiting_for_instances(struct buf *out, const struct app *app, struct
 		if (!i->killing && instance_current(i, app->spec) && !app_fails(app) && told_by(out, app, i, f))
 			break;
 	}
-	if (app->waits == WAIT_OLD || app->waits == WAIT_END || app->waits == WAIT_IMAGE)
-		say_lost_kill(out, app);
+	bool awaits_old = app->waits == WAIT_OLD || app->waits == WAIT_END || app->waits == WAIT_IMAGE;
+	if (!awaits_old || !say_lost_kill(out, app))
+		say_silent_agent(out, app);
 }
 
 bool waits_for_offer(const struct app *app) { return app->spec && app->to_launch > 0 && app->waits == WAIT_LAUNCH; }

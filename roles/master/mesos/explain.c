@@ -3,6 +3,8 @@
  * Explains a task's state, or why a framework gets no offers, in sentences and with a timeline.
  * Reads the model at the time of the request.
  */
+#include "roles/master/mesos/explain.h"
+
 #include "roles/master/timeline/timeline.h"
 #include "roles/master/mesos/model/maintenance.h"
 #include "roles/master/mesos/mesos_int.h"
@@ -141,6 +143,12 @@ const char *mesos_agent_trouble(struct mesos *ms, const char *agent_id, struct a
 	case WHY_DEACTIVATED: return arena_printf(a, "is deactivated: `dcos node reactivate %s`", *out_host);
 	default:              return NULL;
 	}
+}
+
+bool mesos_agent_is_silent(struct mesos *ms, const char *agent_id)
+{
+	const struct agent *at = ms->model ? agents_find(ms->model, agent_id) : NULL;
+	return at && at->suspect;
 }
 
 bool mesos_agent_in_outage(struct mesos *ms, const char *agent_id)

@@ -33,7 +33,7 @@ serves_during_the_pull_of() { # COMMAND...
 
 test_an_app_runs_a_private_image() {
 	local tag
-	start_cluster --agents 2 --public-agents 0 --role-flag master.agent-ping-timeout=1secs --role-flag master.max-agent-ping-timeouts=8
+	start_cluster --agents 2 --public-agents 0 --role-flag master.agent-ping-timeout=1secs --role-flag master.max-agent-ping-timeouts=20
 	eventually 20 curl -fs 127.0.0.1:5000/v2/
 	for tag in 1 2 3 unlucky; do
 		tests/lib/mkimage.py oci "$WORK/oci$tag" db:1 "${tag/unlucky/4}"
@@ -201,6 +201,29 @@ test_a_repeated_compose_up_launches_again() {
 	push last
 	dcos compose -f "$WORK/compose.yaml" -p again up -d 2>&1 | tee "$WORK/said"
 	not grep 'cannot be pulled' "$WORK/said"
+}
+
+names_node() { dcos explain "$1" | grep "$2.*node $3 does not answer"; } # APP WAIT HOST
+test_waits_name_a_frozen_agent_before_it_is_lost() {
+	local host agent pinned
+	db 2 | apply --force
+	host=$(dcos marathon app show /shop/db | jq -r '.tasks[0].host')
+	agent=$(pid_of "a${host: -1}" agent)
+	pinned="constraints: [[\"hostname\", \"IS\", \"$host\"]]"
+	site /ending 1 "$pinned" | apply
+	push frozen
+	kill -STOP $registry
+	site /starting frozen "$pinned" | dcos marathon app add
+	eventually 20 shows /starting '.tasksStaged == 1'
+	kill -STOP "$agent"
+	kill -CONT $registry
+	db 3 | dcos marathon app update /shop/db
+	dcos marathon app stop /ending
+	eventually 10 names_node /starting 'has to' "$host"
+	names_node /ending 'to end' "$host"
+	names_node /shop/db 'is pulled' "$host"
+	kill -CONT "$agent"
+	eventually 30 shows /shop/db '.deployments == []'
 }
 
 run_tests
