@@ -6,6 +6,7 @@
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/marathon/scheduler/departure.h"
+#include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/secrets/secrets.h"
 
@@ -207,6 +208,26 @@ int pull_ahead(struct app *app, const char *agent_id, struct err *e)
 	p = p ? p : start(app, agent_id, key, false);
 	*e = p->err;
 	return is_undecided(app, p) ? PULL_GOES_ON : e->code;
+}
+
+int pull_ahead_anywhere(struct app *app, struct err *e)
+{
+	struct mesos *ms = app->ma->master->mesos;
+	if (!app->spec || !app->spec->rolls_back || app->spec->instances == 0 || app->has_run ||
+	    !change_replaced_version(app))
+		return 0;
+	int result = 0;
+	for (size_t k = 0; k < app->instance_count; k++) {
+		const char *agent_id = app->instances[k]->agent_id;
+		if (!mesos_volumes_peer(ms, agent_id) || mesos_agent_is_silent(ms, agent_id))
+			continue;
+		int rc = pull_ahead(app, agent_id, e);
+		if (rc == 0)
+			return 0;
+		if (result != PULL_GOES_ON)
+			result = rc;
+	}
+	return result;
 }
 
 void pull_ahead_forget(const struct app *app, const char *agent_id)

@@ -12,6 +12,11 @@
 
 /* Returns 0 if nothing is left to wait for, PULL_GOES_ON, or an error. Touches the app when that changes. */
 int pull_ahead(struct app *app, const char *agent_id, struct err *e);
+/*
+ * The same for an app whose update a failed pull would roll back, on the answering agents of its
+ * instances. One success is enough. It needs neither room nor the app's turn in its deployment.
+ */
+int pull_ahead_anywhere(struct app *app, struct err *e);
 void pull_ahead_forget(const struct app *app, const char *agent_id);
 /* Forgets the app's failed pulls, so that they are tried again. Returns whether it had any. */
 bool pull_ahead_retry(const struct app *app);

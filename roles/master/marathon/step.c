@@ -30,6 +30,8 @@
 #define VOLUME_LOOK_US SEC            /* while another app holds an external volume */
 #define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */
 #define RUN_LOOK_US (10 * SEC)        /* whether a rollback still has to wait for a runOnce app */
+#define PULL_LOOK_US (200 * MSEC)     /* while other apps of the deployment pull */
+#define PULL_TOGETHER_MAX 100         /* apps of a deployment; each looks at all the others */
 #define STEPS_AT_ONCE 100             /* if it has more steps, they are cheap: see events_say.c */
 
 static void on_wake(struct loop_timer *t) { app_touch(container_of(t, struct app, wake)); }
@@ -180,7 +182,30 @@ static bool may_recover(const struct instance *i, const struct spec *s)
 	return has_started && strcmp(i->config, s->last_config_change_at) < 0;
 }
 
-/* An old instance that would be missed stops only when its agent has the new image. */
+/* Whether the image of another app may still roll the deployment back, or does so now. */
+static bool awaits_other_images(struct app *app)
+{
+	const struct deployment *d = app->deployment;
+	bool awaits = false;
+	if (!d || d->for_good || d->original_count > PULL_TOGETHER_MAX)
+		return false;
+	for (size_t k = 0; k < d->original_count; k++) {
+		struct app *other = app_find(app->ma, d->originals[k].id);
+		struct err e = { 0 };
+		int rc = other && other != app && other->deployment == d ? pull_ahead_anywhere(other, &e) : 0;
+		if (rc < 0)
+			rollback_blame_pull(other, e.text);
+		awaits |= rc != 0;
+	}
+	if (awaits)
+		wake_at(app, loop_unix_us(app->ma->loop) + PULL_LOOK_US);
+	return awaits;
+}
+
+/*
+ * An old instance that would be missed stops only when its agent has the new image, and the other
+ * apps of the deployment have theirs.
+ */
 static void spare_until_pulled(struct app *app, struct reconcile_out *out)
 {
 	const struct spec *s = app->spec;
@@ -188,16 +213,24 @@ static void spare_until_pulled(struct app *app, struct reconcile_out *out)
 	if (s->instances == 0 || s->run_once || out->kill_count == 0)
 		return;
 	int64_t surplus = surplus_of(app);
+	bool has_looked = false, awaits_others = false;
 	for (size_t k = 0; k < out->kill_count; k++) {
 		struct instance *i = out->kill[k];
 		struct err e = { 0 };
 		bool is_missed = pull_ahead_guards_data(s) ? instance_ready(i) || may_recover(i, s)
 							   : instance_ready(i) && surplus-- <= 0;
-		int rc = is_missed && !i->leaving && !instance_current(i, s) ? pull_ahead(app, i->agent_id, &e) : 0;
-		if (rc == 0 || (rc < 0 && !pull_ahead_must_succeed(app)))
+		if (!is_missed || i->leaving || instance_current(i, s)) {
 			out->kill[kept++] = i;
-		else if (rc < 0)
+			continue;
+		}
+		if (!has_looked)
+			awaits_others = awaits_other_images(app);
+		has_looked = true;
+		int rc = pull_ahead(app, i->agent_id, &e);
+		if (rc < 0 && pull_ahead_must_succeed(app))
 			rollback_blame_pull(app, e.text);
+		else if (rc != PULL_GOES_ON && !awaits_others)
+			out->kill[kept++] = i;
 	}
 	if (kept == out->kill_count)
 		return;

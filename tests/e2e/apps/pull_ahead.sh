@@ -203,6 +203,29 @@ test_a_repeated_compose_up_launches_again() {
 	not grep 'cannot be pulled' "$WORK/said"
 }
 
+shop() { # DB-TAG SITE-TAG [SITE-MEMBERS]
+	{ db "$1" && site /shop/site "$2" "upgradeStrategy: {rollback: true}, ${3:-}"; } | apply --force --timeout 60s
+}
+test_a_mistyped_tag_of_another_app_stops_nothing() {
+	local task order
+	shop 2 1
+	task=$(task_of /shop/db)
+	for order in '' 'dependencies: ["/shop/db"]'; do
+		not shop 3 typo "$order" 2>&1 | grep 'rolled back.*typo.*404'
+		runs "$task"
+	done
+}
+
+test_the_image_of_a_later_step_is_pulled_out_of_turn() {
+	shop 3 2 'dependencies: ["/shop/db"]'
+}
+
+test_an_app_without_room_holds_up_no_other() {
+	{ db 2 && site /shop/site 3 'upgradeStrategy: {rollback: true}, cpus: 1000'; } | jq -s . | dcos apply -f -
+	eventually 20 shows /shop/db '.tasksRunning == 1 and .tasks[0].version == .version'
+	shop 2 2
+}
+
 names_node() { dcos explain "$1" | grep "$2.*node $3 does not answer"; } # APP WAIT HOST
 test_waits_name_a_frozen_agent_before_it_is_lost() {
 	local host agent pinned
