@@ -3,7 +3,8 @@
 
 #include "roles/cli/marathon.h"
 
-#define NAMED_MAX 4 /* in the last line */
+#define NAMED_MAX 4  /* in the last line */
+#define ASKED_MAX 16 /* apps, for their versions */
 
 void outcome_fini(struct wait_outcome *o)
 {
@@ -67,7 +68,32 @@ void outcome_add_deployment(struct wait_outcome *o, yyjson_val *deployment)
 	}
 }
 
-int outcome_check_stuck(struct wait_outcome *o, const char *id, yyjson_val *told, struct err *e)
+static bool has_good_version(struct cli *c, const char *id)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = marathon_path("/v2/apps", id, "/versions?embed=verdicts");
+	return client_get(c, path, &a, &(struct err){ 0 }) == 0 &&
+	       json_str(answer_json(&a), "lastGood", NULL);
+}
+
+bool outcome_can_roll_back(struct cli *c, const struct wait_outcome *o)
+{
+	size_t asked = 0;
+	map_each(&o->deployed, entry)
+		if (asked++ < ASKED_MAX && has_good_version(c, entry->key))
+			return true;
+	return false;
+}
+
+static const char *remedy_for(struct cli *c, const char *id)
+{
+	return has_good_version(c, id)
+		       ? "`dcos marathon app rollback`, or deploy a fix with --force"
+		       : "deploy a fix with --force";
+}
+
+int outcome_check_stuck(struct cli *c, struct wait_outcome *o, const char *id, yyjson_val *told,
+			struct err *e)
 {
 	const char *task = json_str(told, "failedTask", NULL);
 	if (task) {
@@ -79,8 +105,7 @@ int outcome_check_stuck(struct wait_outcome *o, const char *id, yyjson_val *told
 	return err_set(e, E_CONFLICT,
 		       "'%s' does not come up: %.280s. See `dcos explain %s`; then %s", id,
 		       json_str(told, "failing", json_str(told, "waitingFor", "")), id,
-		       o->remedy ? o->remedy
-				 : "`dcos marathon app rollback`, or deploy a fix with --force");
+		       o->remedy ? o->remedy : remedy_for(c, id));
 }
 
 struct outcome_walk {
@@ -133,7 +158,7 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 		return 0;
 	if (w->awaits.len == 0)
 		buf_printf(&w->awaits, "%s: %s", id, latest_news(w->of, app, why));
-	return outcome_check_stuck(w->of, id, app, e);
+	return outcome_check_stuck(w->cli, w->of, id, app, e);
 }
 
 static int visit_list(struct cli *c, struct outcome_walk *w, const char *path, struct err *e)

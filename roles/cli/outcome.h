@@ -32,8 +32,11 @@ int outcome_retry(struct cli *c, struct wait_outcome *o, struct err *e);
 /* Finds what a finished deployment has changed, also if it ended before the first poll. */
 int outcome_find_changed(struct cli *c, struct wait_outcome *o, struct err *e);
 
+/* Whether `app rollback` has a version to return to for one of the deployment's first apps. */
+bool outcome_can_roll_back(struct cli *c, const struct wait_outcome *o);
 /* E_CONFLICT if the masters report that the app or pod, or this action on it, is stuck. */
-int outcome_check_stuck(struct wait_outcome *o, const char *id, yyjson_val *told, struct err *e);
+int outcome_check_stuck(struct cli *c, struct wait_outcome *o, const char *id, yyjson_val *told,
+			struct err *e);
 /* Writes what runs now, or else what is still awaited. E_CONFLICT: waiting is of no use. */
 int outcome_look(struct cli *c, struct wait_outcome *o, struct buf *out, bool *out_reached,
 		 struct err *e);

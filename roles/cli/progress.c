@@ -219,7 +219,7 @@ static int await_unseen(struct cli *c, struct wait *w, struct err *e)
 }
 
 /* E_CONFLICT if an app is stuck. */
-static int judge_actions(struct wait *w, yyjson_val *deployment, struct err *e)
+static int judge_actions(struct cli *c, struct wait *w, yyjson_val *deployment, struct err *e)
 {
 	yyjson_val *action;
 	size_t i, n;
@@ -228,7 +228,7 @@ static int judge_actions(struct wait *w, yyjson_val *deployment, struct err *e)
 		if (app)
 			app->ended |= cstr_eq(json_str(action, "waitingForReason", ""), "Backoff");
 		const char *id = json_str(action, "app", json_str(action, "pod", ""));
-		if (outcome_check_stuck(w->outcome, id, action, e) != 0)
+		if (outcome_check_stuck(c, w->outcome, id, action, e) != 0)
 			return e->code;
 	}
 	return 0;
@@ -249,7 +249,7 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 	buf_reset(&w->awaits);
 	cli_deployment_text(d, &w->awaits);
 	progress_say(&w->progress, buf_cstr(&w->awaits));
-	return judge_actions(w, d, e);
+	return judge_actions(c, w, d, e);
 }
 
 /* Whether the app has a new instance and no health check, so that it must be watched a while. */
@@ -440,8 +440,8 @@ int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, stru
 		if (!w.over && rc == 0 && loop_now_us(c->loop) >= end_us)
 			rc = err_set(e, E_TIMEOUT,
 				     "the deployment did not finish in time and continues (%.280s); follow "
-				     "it with `dcos marathon deployment watch %s`, or undo it with `dcos marathon app rollback APP`",
-				     buf_cstr(&w.awaits), id);
+				     "it with `dcos marathon deployment watch %s`%s", buf_cstr(&w.awaits), id,
+				     outcome_can_roll_back(c, o) ? ", or undo it with `dcos marathon app rollback APP`" : "");
 		if (!w.over && rc == 0)
 			client_pause(c, MIN(LOOK_FIRST_US + (loop_now_us(c->loop) - start_us) / 10, LOOK_EVERY_US));
 	}

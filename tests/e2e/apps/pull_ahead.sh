@@ -226,6 +226,15 @@ test_an_app_without_room_holds_up_no_other() {
 	shop 2 2
 }
 
+test_a_rollback_is_advised_only_with_a_good_version() {
+	site /new typo 'backoffSeconds: 200' | not apply 2>&1 | grep 'then deploy a fix'
+	site /new 1 'cpus: 1000' | not apply --force --timeout 1s 2>&1 | grep 'in time' | grep -v rollback
+	site /new 1 | apply --force
+	site /new typo 'backoffSeconds: 200' | not apply 2>&1 | grep 'then .dcos marathon app rollback'
+	site /new 1 'cpus: 1000' | not apply --force --timeout 1s 2>&1 | grep 'in time.*app rollback'
+	dcos marathon app rollback --wait --steady=0 /new
+}
+
 names_node() { dcos explain "$1" | grep "$2.*node $3 does not answer"; } # APP WAIT HOST
 test_waits_name_a_frozen_agent_before_it_is_lost() {
 	local host agent pinned
