@@ -179,10 +179,37 @@ static const char *health_of(yyjson_val *app, yyjson_val *task)
 	return json_int(result, "consecutiveFailures", 0) > 0 ? "unhealthy" : "starting";
 }
 
-static void add_task(const struct project *p, struct dom *rows, yyjson_val *app, yyjson_val *task)
+/*
+ * Finds the definition from which a task was launched; NULL if Marathon has dropped it.
+ * `known` maps the app's versions to definitions, which live in the project's arena.
+ */
+static int find_definition(struct project *p, yyjson_val *app, const char *version,
+			   struct map *known, yyjson_val **out, struct err *e)
+{
+	static const int allow[] = { 404, 0 };
+	AUTO_ANSWER struct answer old = { 0 };
+	*out = cstr_eq(version, json_str(app, "version", "")) ? app : map_find_c(known, version);
+	if (*out)
+		return 0;
+	AUTO_FREE char *versions = marathon_path("/v2/apps", json_str(app, "id", ""), "/versions");
+	AUTO_FREE char *path = client_path(versions, version, "");
+	if (client_call(p->cli, GET, path, NULL, allow, &old, e) != 0)
+		return e->code;
+	bool only_scaled =
+		strcmp(version, json_str(app, "versionInfo.lastConfigChangeAt", "")) >= 0;
+	if (old.status == 404)
+		*out = only_scaled ? app : NULL;
+	else if (json_parse_in(&p->compose.arena, str_n(old.body, old.len), out, e) != 0)
+		return e->code;
+	(void)map_put_c(known, version, *out);
+	return 0;
+}
+
+static void add_task(const struct project *p, struct dom *rows, yyjson_val *app, yyjson_val *task,
+		     yyjson_val *definition)
 {
 	struct arena *a = rows->arena;
-	const char *state = json_str(task, "state", ""), *health = health_of(app, task);
+	const char *state = json_str(task, "state", ""), *health = health_of(definition, task);
 	int64_t started_us = time_unix_us();
 	struct dom *row;
 	(void)time_parse_iso(str_of(json_str(task, "startedAt", "")), &started_us);
@@ -198,18 +225,24 @@ static void add_task(const struct project *p, struct dom *rows, yyjson_val *app,
 	else
 		row = add_row(p, rows, app, "dead", "Unreachable");
 	dom_put_text(row, "ID", json_str(task, "id", ""));
+	dom_put_text(row, "Image", json_str(definition, "container.docker.image", ""));
 	dom_put_text(row, "Health", health);
 	dom_put_text(row, "Node", json_str(task, "host", ""));
-	dom_put_text(row, "Ports", ports_text(a, app, task));
+	dom_put_text(row, "Ports", ports_text(a, definition, task));
 }
 
-static void add_app(const struct project *p, struct dom *rows, yyjson_val *app)
+static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct err *e)
 {
+	__attribute__((cleanup(map_fini))) struct map known = { 0 };
 	int64_t instances = json_int(app, "instances", 0);
-	yyjson_val *task;
+	yyjson_val *task, *definition;
 	size_t i, n;
-	yyjson_arr_foreach(json_at(app, "tasks"), i, n, task)
-		add_task(p, rows, app, task);
+	yyjson_arr_foreach(json_at(app, "tasks"), i, n, task) {
+		const char *version = json_str(task, "version", "");
+		if (find_definition(p, app, version, &known, &definition, e) != 0)
+			return e->code;
+		add_task(p, rows, app, task, definition);
+	}
 	if ((int64_t)n < json_int(app, "tasksWanted", instances))
 		add_row(p, rows, app, json_at(app, "failing") ? "restarting" : "created",
 			json_str(app, "failing", json_str(app, "waitingFor", "Waiting")));
@@ -220,6 +253,7 @@ static void add_app(const struct project *p, struct dom *rows, yyjson_val *app)
 			     "ID", json_str(app, "ended.taskId", NULL));
 	else if (n == 0)
 		add_row(p, rows, app, "exited", "Stopped");
+	return 0;
 }
 
 static void print_instances(const struct dom *rows)
@@ -246,8 +280,8 @@ int compose_cmd_ps(struct cli *c, struct err *e)
 		return e->code;
 	struct dom *rows = dom_new(&p.compose.arena, DOM_LIST);
 	yyjson_arr_foreach(p.to.apps, i, n, app)
-		if (project_selects(&p, app))
-			add_app(&p, rows, app);
+		if (project_selects(&p, app) && add_app(&p, rows, app, e) != 0)
+			return e->code;
 	if (c->flags.quiet || c->flags.compose.services)
 		print_column(rows, c->flags.quiet ? "ID" : "Service");
 	else if (!c->flags.json)

@@ -173,6 +173,27 @@ test_a_domain_belongs_to_one_project_and_down_says_that_it_ends() {
 	dcos compose down 2>&1 | grep -e '--domain web=a.example'
 }
 
+test_ps_shows_the_version_that_an_instance_runs() {
+	local i
+	project aging <<'END'
+services:
+  web: {image: $BOX, init: true, ports: ["8010:80"]}
+END
+	up --steady 0
+	dcos marathon app show /aging/web |
+		jq '{container, healthChecks: [{protocol: "COMMAND", command: {value: "true"}}]} |
+			.container.docker.image += "typo" | .container.portMappings[0].containerPort = 81 |
+			.constraints = [["hostname", "IS", "nowhere"]]' >next.json
+	dcos marathon app update /aging/web <next.json
+	dcos compose ps | grep "$BOX .* Up .*8010->80/tcp"
+	dcos compose ps --format json | jq -se '.[0] | .Image == env.BOX and .Health == ""'
+	for i in {1..50}; do # Marathon forgets the instance's version
+		dcos marathon app update --force /aging/web "backoffSeconds=$((i + 1))"
+	done
+	dcos compose ps --format json | jq -se '.[0] | .State == "running" and .Image + .Ports == ""'
+	dcos compose down
+}
+
 test_new_code_is_built_and_shipped() {
 	export DCOS_BUILDER=buildah CONTAINERS_STORAGE_CONF=/run/storage.conf
 	printf '[storage]\ndriver = "vfs"\ngraphroot = "/run/built"\nrunroot = "/run/building"\n' >/run/storage.conf
