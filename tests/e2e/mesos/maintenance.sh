@@ -138,11 +138,11 @@ test_case 'its machine stays out with its old certificate, also without the agen
 	node=$(cat "$WORK/removed")
 	pid_of() { dcos-node status --json --state-dir "$WORK/state" | jq -r ".processes[] | select(.role == \"agent\" and .node == \"$node\") | .pid // 0"; }
 	restart() { pid=$(pid_of); [ "$pid" -eq 0 ] || kill -9 "$pid" || true; }     # 0, or ended meanwhile: it is about to be started
-	rm -r "$WORK/state/$node/checkpoint"
+	mv "$WORK/state/$node/checkpoint" "$WORK/old-checkpoint"
 	restart
 	eventually 30 grep "node/$node was removed from the cluster" "$WORK/state/m1/master.log"
 	agents_active 1
-	rm -r "$WORK/state/$node/identity"
+	mv "$WORK/state/$node/identity" "$WORK/old-identity"        # in one step: its roles keep writing there
 	restart
 	eventually 60 agents_active 2
 '
