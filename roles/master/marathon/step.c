@@ -182,6 +182,12 @@ static bool may_recover(const struct instance *i, const struct spec *s)
 	return has_started && strcmp(i->config, s->last_config_change_at) < 0;
 }
 
+/* A definition that earlier releases accept may rely on an earlier step to provide its image. */
+static bool may_pull_now(const struct app *app, const struct deployment *d)
+{
+	return app->deployment == d && app->spec && (app->spec->needs_new_master || app->deployment_step <= d->step);
+}
+
 /* Whether the image of another app may still roll the deployment back, or does so now. */
 static bool awaits_other_images(struct app *app)
 {
@@ -192,7 +198,7 @@ static bool awaits_other_images(struct app *app)
 	for (size_t k = 0; k < d->original_count; k++) {
 		struct app *other = app_find(app->ma, d->originals[k].id);
 		struct err e = { 0 };
-		int rc = other && other != app && other->deployment == d ? pull_ahead_anywhere(other, &e) : 0;
+		int rc = other && other != app && may_pull_now(other, d) ? pull_ahead_anywhere(other, &e) : 0;
 		if (rc < 0)
 			rollback_blame_pull(other, e.text);
 		awaits |= rc != 0;

@@ -210,14 +210,40 @@ test_a_mistyped_tag_of_another_app_stops_nothing() {
 	local task order
 	shop 2 1
 	task=$(task_of /shop/db)
-	for order in '' 'dependencies: ["/shop/db"]'; do
+	for order in '' 'startAfter: [{app: "/shop/db", condition: "started"}]'; do
 		not shop 3 typo "$order" 2>&1 | grep 'rolled back.*typo.*404'
 		runs "$task"
 	done
 }
 
 test_the_image_of_a_later_step_is_pulled_out_of_turn() {
-	shop 3 2 'dependencies: ["/shop/db"]'
+	shop 3 2 'startAfter: [{app: "/shop/db", condition: "started"}]'
+}
+
+test_with_dependencies_an_earlier_step_may_provide_the_image() {
+	local task
+	task=$(task_of /shop/db)
+	not shop 1 unbuilt 'dependencies: ["/shop/db"]' 2>&1 | grep 'rolled back.*unbuilt.*404'
+	not runs "$task"
+	shop 3 2
+}
+
+pair() { # DB-TAG WEB-TAG
+	cat >"$WORK/compose.yaml" <<-END
+		services:
+		  db: {image: "127.0.0.1:5000/db:$1", command: sleep 600, restart: always, volumes: ["rows:/rows"]}
+		  web: {image: "127.0.0.1:5000/db:$2", command: sleep 600, restart: always, depends_on: [db]}
+		volumes: {rows: {}}
+	END
+	dcos compose -f "$WORK/compose.yaml" -p pair up -d
+}
+test_a_mistyped_tag_of_another_service_stops_nothing() {
+	local task
+	pair 1 1
+	task=$(task_of /pair/db)
+	not pair 2 typo 2>&1 | grep 'typo.*404'
+	[ "$(task_of /pair/db)" = "$task" ]
+	dcos compose -f "$WORK/compose.yaml" -p pair down
 }
 
 test_an_app_without_room_holds_up_no_other() {
