@@ -33,7 +33,8 @@ serves_during_the_pull_of() { # COMMAND...
 
 test_an_app_runs_a_private_image() {
 	local tag
-	start_cluster --agents 2 --public-agents 0 --role-flag master.agent-ping-timeout=1secs --role-flag master.max-agent-ping-timeouts=20
+	# A frozen agent is suspect after 15 to 20 seconds, and must stay so for a while.
+	start_cluster --agents 2 --public-agents 0 --role-flag master.agent-ping-timeout=1secs --role-flag master.max-agent-ping-timeouts=40
 	eventually 20 curl -fs 127.0.0.1:5000/v2/
 	for tag in 1 2 3 unlucky; do
 		tests/lib/mkimage.py oci "$WORK/oci$tag" db:1 "${tag/unlucky/4}"
