@@ -289,6 +289,7 @@ test_case 'server_list makes servers of a strict cluster, which outlives the fir
 	on m3 dcos security status | grep -x strict
 	voters() { on m1 dcos-node master members | grep -c voter | grep -x 3; }
 	eventually 20 voters
+	eventually 5 curl -fsk https://10.9.0.3/_dcos/ready       # closed until its master has caught up
 	on m1 dcos-node services stop
 	eventually 20 on m2 dcos job list
 	CURL_FLAGS=-k expect 401 GET https://10.9.0.3/mesos/state-summary
