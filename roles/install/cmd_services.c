@@ -155,7 +155,7 @@ static const struct verb {
 	{ "list",    cmd_list,    "list this machine's services (default); --json prints JSON" },
 	{ "status",  cmd_list,    "same as list; exits with 0 if all services are ready" },
 	{ "start",   cmd_start,   "start all services and wait until they are ready" },
-	{ "stop",    cmd_stop,    "stop all services; tasks keep running" },
+	{ "stop",    cmd_stop,    "stop all services; tasks keep running, without DNS" },
 	{ "shutdown", cmd_shutdown, "stop the tasks with their grace periods, then the services" },
 	{ "before-stop", cmd_before_stop, "for systemd: stop the tasks if the machine is going down" },
 	{ "restart", cmd_restart, "[SERVICE]: restart one service, or all" },
