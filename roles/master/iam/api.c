@@ -387,6 +387,15 @@ static void get_security(struct http_req *r)
 	iam_reply_json(r, 200, &out);
 }
 
+/* Root's next command needs the token that a master writes when the cluster closes. */
+static void done_mode_set(struct http_req *r, void *arg UNUSED, const struct err *e)
+{
+	if (e->code != 0)
+		iam_reply_err(r, e);
+	else
+		iam_await_root_token(r, iam_done_changed);
+}
+
 static void put_security(struct http_req *r)
 {
 	yyjson_val *body;
@@ -396,7 +405,8 @@ static void put_security(struct http_req *r)
 	if (!access_mode_of(str_of(json_str(body, "mode", "")), &mode))
 		iam_reply_fault(r, 400, "ERR_INVALID_DATA", "\"mode\" must be disabled, permissive or strict");
 	else
-		iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_MODE_SET, .has_mode = true, .mode = mode }, NULL, iam_done_changed);
+		iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_MODE_SET, .has_mode = true,
+					     .mode = mode }, NULL, done_mode_set);
 }
 
 /* DC/OS Enterprise clients read the mode here; open DC/OS has no such file. */

@@ -13,12 +13,14 @@
 #include "store/features.h"
 
 #define CHANGE_TIMEOUT_US (10 * SEC)
+#define POLL_US (10 * MSEC)
 
 static void ask_free(struct iam_ask *ask)
 {
 	propose_cancel(&ask->propose);
 	rpc_call_cancel(&ask->forward);
 	store_fresh_cancel(&ask->fresh);
+	loop_timer_stop(&ask->poll);
 	list_remove(&ask->link);
 	free(ask);
 }
@@ -66,6 +68,25 @@ void iam_freshen(struct http_req *r, void *arg, void (*done)(struct http_req *r,
 {
 	struct iam_ask *ask = ask_new(r, arg, done);
 	store_freshen(ask->iam->master->store, CHANGE_TIMEOUT_US, &ask->fresh, on_fresh);
+}
+
+static void poll_root_token(struct loop_timer *t)
+{
+	struct iam_ask *ask = container_of(t, struct iam_ask, poll);
+	struct loop *loop = ask->iam->master->node.loop;
+	if (keys_root_token_pending(ask->iam->keys) && loop_now_us(loop) < ask->until_us)
+		loop_timer_start(loop, t, POLL_US, poll_root_token);
+	else
+		finish(ask, &(struct err){ 0 });
+}
+
+void iam_await_root_token(struct http_req *r,
+			  void (*done)(struct http_req *r, void *arg, const struct err *e))
+{
+	struct iam_ask *ask = ask_new(r, NULL, done);
+	struct loop *loop = ask->iam->master->node.loop;
+	ask->until_us = loop_now_us(loop) + CHANGE_TIMEOUT_US;
+	loop_timer_start(loop, &ask->poll, 0, poll_root_token);
 }
 
 static int check_room(struct iam *iam, const iam_Change *c, struct err *e)

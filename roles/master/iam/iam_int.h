@@ -62,6 +62,8 @@ struct iam_ask {
 	struct propose propose;
 	struct rpc_call forward;
 	struct store_fresh fresh;
+	struct loop_timer poll;          /* for root's token, until until_us */
+	int64_t until_us;
 	void *arg;                       /* passed to done */
 	void (*done)(struct http_req *r, void *arg, const struct err *e);
 };
@@ -71,6 +73,9 @@ struct iam_ask {
 void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)(struct http_req *r, void *arg, const struct err *e));
 /* Call done once store_read reflects all changes acknowledged so far. */
 void iam_freshen(struct http_req *r, void *arg, void (*done)(struct http_req *r, void *arg, const struct err *e));
+/* Call done once root of this machine has a token, or will get none soon. */
+void iam_await_root_token(struct http_req *r,
+			  void (*done)(struct http_req *r, void *arg, const struct err *e));
 
 /* Cancel all pending requests without replying. */
 void iam_changes_cancel(struct iam *iam);
@@ -92,6 +97,8 @@ struct signing_keys *keys_new(struct iam *iam);
 void keys_free(struct signing_keys *k);
 /* Renew keys and root's token if needed. Call when the mode, the keys or the time has changed. */
 void keys_check(struct signing_keys *k);
+/* Whether root needs a token, and the first one is still being made. */
+bool keys_root_token_pending(const struct signing_keys *k);
 /* The monthly keys are removed in time. The lasting key signs tokens that would outlive them. */
 enum key_use { KEY_MONTHLY, KEY_LASTING };
 /* Get the newest such key as decrypted PEM, which the caller frees. E_NOTFOUND if there is none yet. */

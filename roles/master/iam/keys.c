@@ -27,6 +27,7 @@ struct signing_keys {
 	struct iam *iam;                 /* borrowed; NULL: shutting down */
 	struct work work;
 	bool working, again;
+	bool failed;                     /* the last attempt at a key or a token */
 	struct loop_timer timer;
 	int64_t local_until_us;          /* expiry of root's token; 0: no token */
 
@@ -167,7 +168,8 @@ static void use_result(struct signing_keys *k)
 		propose(k->iam, iam_Kind_KEY_ADD, &key);
 	else if (e.code == 0 && !k->make && write_local(path, buf_view(&k->token), &e) == 0)
 		k->local_until_us = k->now_us + LOCAL_LIFE_US;
-	if (e.code != 0)
+	k->failed = e.code != 0;
+	if (k->failed)
 		LOG(WARN, k->make ? "no key to sign tokens with" : "root of this machine has to log in", "reason=%s", e.text);
 }
 
@@ -242,6 +244,12 @@ void keys_check(struct signing_keys *k)
 	else if (k->local_until_us - now_us < LOCAL_LIFE_US / 2 &&
 		 iam_signing_key(iam, KEY_MONTHLY, &k->private_pem, &k->kid, &e) == 0)
 		submit(k, false);
+}
+
+bool keys_root_token_pending(const struct signing_keys *k)
+{
+	return access_mode(k->iam->access) != iam_Mode_DISABLED && k->local_until_us == 0 &&
+	       !k->failed && k->iam->trouble.code == 0;
 }
 
 struct signing_keys *keys_new(struct iam *iam)

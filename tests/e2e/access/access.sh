@@ -730,3 +730,13 @@ test_case 'an opened cluster wants no login' '
 	eventually 2 answers 200 /mesos/state
 	eventually 5 answers 200 $front:5000/v2/
 '
+
+test_case 'root can act as soon as the cluster is closed again' '
+	for round in 1 2 3 4 5; do
+		answers 204 /dcos/v1/security -X PUT -H "Content-Type: application/json" -d "{\"mode\": \"permissive\"}"
+		set -- /run/dcos/login/*
+		[ -s "$1" ]
+		as "$(<"$1")" 204 https://192.168.65.90/dcos/v1/security --cacert "$WORK/ca.pem" -X PUT \
+			-H "Content-Type: application/json" -d "{\"mode\": \"disabled\"}"
+	done
+'

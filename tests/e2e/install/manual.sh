@@ -49,8 +49,7 @@ test_case 'the users of the page "security" have the password that it chose' '
 	expect 401 POST http://192.168.65.90/acs/api/v1/auth/login "{\"uid\": \"alice\", \"password\": \"password\"}"
 '
 
-# This page closes the cluster, which logs its reader in only if there is no administrator yet.
-dcos security org users delete alice </dev/null >/dev/null
+# This page comes last, because it closes the cluster.
 run_examples dist/docs/tenants.md
 
 test_case 'every page is shown in 100 columns, and by man' '
