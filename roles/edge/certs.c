@@ -432,7 +432,7 @@ static void on_look(struct loop_timer *t)
 
 int edge_certs_load(struct edge *e, struct err *err)
 {
-	loop_timer_start_lazy(e->loop, &e->certs_look, LOOK_US, on_look);
+	loop_timer_start_lazy(e->loop, &e->certs_look, LOOK_US / 10, on_look);
 	renew_ticket_secret(e);
 	int rc = tls_ctx_new(&(struct tls_config){ .verify = TLS_VERIFY_NONE }, &e->backend_tls, err);
 	return rc != 0 ? rc : load(e, &e->tls, err);

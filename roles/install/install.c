@@ -22,6 +22,7 @@
 #include "roles/install/protect.h"
 #include "roles/install/purge.h"
 #include "roles/install/settings.h"
+#include "roles/install/supervisor.h"
 #include "roles/node/identity/join_token.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/known_masters.h"
@@ -45,6 +46,7 @@ static const char install_help[] =
 #define UP_DIR STATE_DIR "/up"     /* default of `dcos-node up` */
 #define HAS_ORIGINAL "DC/OS itself is installed in " OPT_DIR "; remove it with its own installer"
 #define JOIN_TRIES 3
+#define EDGE_OPENS_US (15 * SEC)
 #define HEARS_US (3 * SEC)
 #define LEAVE_US (75 * SEC)        /* an agent gives up on its tasks after a minute */
 
@@ -126,6 +128,15 @@ static int wait_ready(const struct settings *s, enum machine_kind k, bool again,
 	if (rc == 0)
 		rc = services_start(e);
 	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
+}
+
+/* A new server's edge opens its ports a moment after the master is ready. */
+static void wait_for_edge(void)
+{
+	for (int64_t end = time_now_us() + EDGE_OPENS_US; time_now_us() < end; (void)usleep(50000))
+		if (edge_takes_clients())
+			return;
+	(void)fputs(EDGE_WARNING " takes no clients yet; run `dcos node doctor`\n", stderr);
 }
 
 /*
@@ -225,6 +236,8 @@ static int start_here(struct settings *s, enum machine_kind before, enum machine
 		forget_token();
 	if (rc == 0 && has_master(k))
 		rc = close_cluster(s, e);
+	if (rc == 0 && has_edge(k) && before != k)
+		wait_for_edge();
 	return rc == 0 && has_edge(k) ? acme_settings_apply(s, e) : rc;
 }
 

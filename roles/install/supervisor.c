@@ -259,7 +259,7 @@ bool role_hangs(const char *ip, uint16_t port)
 	return k.err.code == E_TIMEOUT;
 }
 
-bool edge_is_healthy(void)
+static bool edge_answers(const char *path)
 {
 	char ip[SOCK_ADDR_TEXT] = "127.0.0.1", port[8] = "9090";
 	struct sock_addr at;
@@ -268,10 +268,13 @@ bool edge_is_healthy(void)
 	(void)installed_setting("edge", "stats-port", port, sizeof(port));
 	if (sock_addr_parse(&at, ip, (uint16_t)strtoul(port, NULL, 10), NULL) != 0)
 		return false;
-	ask(&k, &at, GET, "/_haproxy_health_check", HANGS_US);
+	ask(&k, &at, GET, path, HANGS_US);
 	free(k.body);
 	return k.status == 200;
 }
+
+bool edge_is_healthy(void) { return edge_answers("/_haproxy_health_check"); }
+bool edge_takes_clients(void) { return edge_answers("/_dcos/ready"); }
 
 int supervisor_ask(enum http_method method, const char *path, char **out_body, struct err *e)
 {

@@ -20,3 +20,5 @@ bool role_hangs(const char *ip, uint16_t port);
 bool supervisor_fits(enum machine_kind k);
 /* Whether a server's edge has its routes. It reports to no supervisor. */
 bool edge_is_healthy(void);
+/* Whether it also has its certificates and has opened ports 80 and 443, and is not drained. */
+bool edge_takes_clients(void);

@@ -286,10 +286,10 @@ test_case 'uninstall leaves the machines as they were' '
 test_case 'server_list makes servers of a strict cluster, which outlives the first' '
 	sed -e s/^master_list/server_list/ -e /^security/d -e /agent_list/d genconf/config.yaml >servers.yaml
 	dcos-node install --config servers.yaml
+	for n in 3 2 1; do expect 200 GET http://10.9.0.$n/_dcos/ready; done
 	on m3 dcos security status | grep -x strict
 	voters() { on m1 dcos-node master members | grep -c voter | grep -x 3; }
 	eventually 20 voters
-	eventually 5 curl -fsk https://10.9.0.3/_dcos/ready       # closed until its master has caught up
 	on m1 dcos-node services stop
 	eventually 20 on m2 dcos job list
 	CURL_FLAGS=-k expect 401 GET https://10.9.0.3/mesos/state-summary
