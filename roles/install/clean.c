@@ -11,11 +11,12 @@
 #include "roles/discovery/port_routes.h"
 #include "roles/discovery/vip_leftovers.h"
 #include "roles/node/machine/resolv_conf.h"
+#include "roles/runtime/container/cgroup.h"
 
 #define PIN_DIR "/sys/fs/bpf/dcos"
 
-/* Return the --cgroup flag from the agent's settings, or the default of all roles. */
-static char *cgroup_flag(void)
+/* Return the tasks' cgroup from the agent's settings, or the default of all roles. */
+static char *tasks_cgroup(void)
 {
 	AUTO_FREE char *text = NULL;
 	struct str found = STR("/dcos");
@@ -26,12 +27,23 @@ static char *cgroup_flag(void)
 			if (str_eq_c(str_trim(name), "cgroup") && str_trim(value).len > 1)
 				found = str_trim(value);
 		}
-	return xasprintf("--cgroup=" STR_FMT, STR_ARG(found));
+	return str_dup(found);
+}
+
+bool machine_runs_tasks(void)
+{
+	AUTO_FREE char *path = tasks_cgroup();
+	struct cgroup_host host;
+	enum machine_kind k;
+	return machine_installed(&k) && has_agent(k) &&
+	       cgroup_detect("/proc/self/mountinfo", &host, &(struct err){ 0 }) == 0 &&
+	       !cgroup_empty(&host, path);
 }
 
 int machine_end_tasks(struct err *e)
 {
-	AUTO_FREE char *cgroup = cgroup_flag();
+	AUTO_FREE char *path = tasks_cgroup();
+	AUTO_FREE char *cgroup = xasprintf("--cgroup=%s", path);
 	const char *const argv[] = { "/proc/self/exe", "agent-cleanup", ("--state-dir=" STATE_DIR), cgroup, "--bridges", NULL };
 	int status = program_run(argv, STR(""), NULL, e);
 	return status <= 0 ? status : err_set(e, E_IO, "cannot stop some tasks; see above");

@@ -12,7 +12,9 @@
 #include "roles/install/install.h"
 #include "roles/install/supervisor.h"
 #include "roles/node/node.h"
+#include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
+#include "roles/terminal/term.h"
 #include "roles/terminal/verb.h"
 
 
@@ -83,9 +85,27 @@ static int cmd_start(const char *unit, struct err *e)
 	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
 }
 
+/* Edges and virtual IPs keep sending requests to these tasks. Scripts only get the warning. */
+static int confirm_stop(struct err *e)
+{
+	struct node_config config = { .state_dir = (char *)STATE_DIR };
+	AUTO_FREE char *answer = NULL;
+	(void)fputs("warning: this machine's tasks keep getting requests, but have no DNS\n"
+		    "until `dcos-node services start`; `dcos node drain` moves them away.\n",
+		    stderr);
+	if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO) ||
+	    !safe_defaults_apply(&(struct node){ .config = &config }))
+		return 0;
+	if (term_ask("Type yes to stop anyway", false, &answer, e) == 0 && cstr_eq(answer, "yes"))
+		return 0;
+	return err_set(e, E_BUSY, "tasks run here, so nothing was stopped; drain this node first");
+}
+
 static int cmd_stop(const char *unit, struct err *e)
 {
 	int rc = check_all_meant("stop", unit, e);
+	if (rc == 0 && machine_runs_tasks())
+		rc = confirm_stop(e);
 	return rc == 0 ? services_stop(e) : rc;
 }
 

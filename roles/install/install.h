@@ -171,6 +171,7 @@ void services_mark_outdated(bool outdated);
 bool services_outdated(void);
 void service_mark_outdated(const struct service *s, bool outdated);      /* the same for one */
 bool service_outdated(const struct service *s);
+bool machine_runs_tasks(void);
 int machine_end_tasks(struct err *e);
 /* Stop all tasks and remove the DNS addresses and virtual IPs. Stop the services first. */
 int machine_clean(struct err *e);

@@ -134,7 +134,7 @@ static int write_init_script(struct err *e)
 		"#!/bin/sh\n### BEGIN INIT INFO\n# Provides:          dcos-node\n# Required-Start:    $network $remote_fs\n"
 		"# Required-Stop:     $network $remote_fs\n# Default-Start:     2 3 4 5\n# Default-Stop:      0 1 6\n"
 		"# Short-Description: DC/OS\n### END INIT INFO\n"
-		"case $1$RUNLEVEL in stop[06]) set -- shutdown ;; esac\nexec " EXECUTABLE " services \"$1\"\n";
+		"case $1$RUNLEVEL in stop[06]) set -- shutdown ;; esac\nexec " EXECUTABLE " services \"$1\" </dev/null\n";
 	if (access("/etc/init.d", F_OK) != 0)
 		return 0;
 	int rc = file_write_text(INIT_SCRIPT, 0755, text, e);

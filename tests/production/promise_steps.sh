@@ -207,18 +207,29 @@ step_edge_restart() {
 	outage_is_over
 }
 
+stop_in_terminal() { echo no | on "$1" script -qec 'dcos-node services stop' /dev/null; }
+
 pause_services() { # SERVER
-	on "$1" dcos-node services stop
+	stop_in_terminal "$1"
+	not on "$1" dcos-node services status
 	shop_works
 	on "$1" dcos-node services start
+	eventually 30 dcos node reactivate "$1"
 }
 
-# "stop all services; tasks keep running"; "Before other planned work, silence [...] a node"
+# "nothing was stopped; drain this node first"; "Before other planned work, silence [...] a node"
 step_services_stop() {
 	local host
 	host=$(server_of /shop/db)
+	unnoticed not stop_in_terminal "$host"
+	host=$(others "$host" | sed -n 1p)
+	leave "$host"
+	dcos node drain --wait "$host"
 	dcos alert silence "$host"
-	unnoticed pause_services "$host"
+	pause_services "$host"
+	all_is_well
+	nothing_failed
+	pager_is_silent
 	dcos alert silence "$host" --for 0
 }
 

@@ -352,7 +352,8 @@ test_case 'followed logs, terminals and commands go on through upgrades' '
 	numbers() { tr -d "\r" <"$WORK/$1"; }
 	passes() { [ "$(numbers "$1" | tail -n 1)" -gt "$2" ]; }
 	for file in log terminal exec; do eventually 20 passes $file 0; done
-	on a1 dcos-node services stop
+	on a1 dcos-node services stop 2>"$WORK/err"
+	grep "have no DNS" "$WORK/err"
 	task_log() { on a1 sh -c "cat /var/lib/mesos/slave/slaves/*/frameworks/*/executors/clock*/runs/latest/stdout" >"$WORK/written"; }
 	written() { task_log && passes written "$1"; }
 	eventually 20 written "$(numbers terminal | tail -n 1)"

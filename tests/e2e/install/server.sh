@@ -79,7 +79,12 @@ test_a_reboot_gives_tasks_their_grace_period_while_names_resolve() {
 
 test_tasks_get_it_also_while_the_services_are_stopped() {
 	eventually 10 on s1 pgrep -fx 'sh /srv/store'
-	on s1 sh -ec 'rm /srv/saved; dcos-node services stop'
+	echo no | not on s1 script -qec 'dcos-node services stop' /dev/null >"$WORK/out"
+	grep 'nothing was stopped' "$WORK/out"
+	on s1 dcos-node services status
+	on s1 rm /srv/saved
+	echo yes | on s1 script -qec 'dcos-node services stop' /dev/null
+	not on s1 dcos-node services status
 	server_reboot s1
 	on s1 grep -F 203.0.113.11 /srv/saved
 	eventually 10 on s1 dcos marathon app remove store
