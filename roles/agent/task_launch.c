@@ -32,7 +32,9 @@ void task_launch(struct agent *a, struct str payload)
 		return;
 	}
 	bool named = msg.framework && msg.framework->id && msg.task && msg.task->task_id;
-	if (named && task_find(a, msg.framework->id->value, msg.task->task_id->value))
+	struct task *same =
+		named ? task_find(a, msg.framework->id->value, msg.task->task_id->value) : NULL;
+	if (same && !task_release_id(same))
 		return;                          /* duplicate from a master's retry */
 	if (named)
 		tenancy_choose_user(a, msg.framework, msg.task);

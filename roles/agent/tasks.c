@@ -97,6 +97,16 @@ static void enlist(struct task *t)
 	(void)map_put_c(&t->agent->by_key, t->key, t);
 }
 
+bool task_release_id(struct task *t)
+{
+	if (!(t->container ? t->container->removing : t->removing))
+		return false;
+	(void)map_remove_c(&t->agent->by_key, t->key);
+	t->key = arena_printf(&t->arena, "/%s/%s", t->container_id, t->task_id);
+	(void)map_put_c(&t->agent->by_key, t->key, t); /* the map also counts the tasks */
+	return true;
+}
+
 static void discard(struct task *t)
 {
 	arena_fini(&t->secrets);

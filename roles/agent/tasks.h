@@ -107,6 +107,8 @@ struct done_task {
 struct task *task_new(struct agent *a, const mesos_v1_FrameworkInfo *framework, const mesos_v1_TaskInfo *info, const char *container_id,
 		      const char *sandbox, struct err *e);
 struct task *task_find(const struct agent *a, const char *framework_id, const char *task_id);
+/* Hides an ended task from task_find while its row is being removed. False if it is not so far. */
+bool task_release_id(struct task *t);
 struct task *task_of_container(const struct container *c);   /* NULL: not a task's container */
 static inline bool executor_is_default(const mesos_v1_ExecutorInfo *x) { return x && x->has_type && x->type == mesos_v1_ExecutorInfo_Type_DEFAULT; }
 static inline const mesos_v1_TaskInfo *task_whole(const struct task *t) { return t->whole ? t->whole : t->info; }
