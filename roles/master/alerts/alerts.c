@@ -128,11 +128,16 @@ int alerts_load(struct alerts *al, struct err *e)
 
 /* ---- saving. Sending does not wait for it: a full disk is worth an alert too. ---- */
 
+static void channel_save(struct alert_channel *ch);
+
 static void channel_on_saved(struct call *c, const keyval_Answer *a UNUSED, const struct err *e)
 {
 	struct alert_channel *ch = c->user;
 	ch->saving = NULL;
-	ch->ledger.changed |= e->code != 0;
+	if (e->code != 0)
+		ch->ledger.changed = true;
+	else
+		channel_save(ch); /* a delivery may have ended meanwhile */
 }
 
 static void channel_save(struct alert_channel *ch)
