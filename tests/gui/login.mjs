@@ -4,8 +4,10 @@ import { journey, finish, base, dcos, show, accessible, wait } from './journey.m
 
 for (const start of ['/#/nodes', '/login?redirect=' + encodeURIComponent('/#/nodes')])
 	journey(`a user of a provider logs in at ${start} and arrives at the nodes`, async page => {
+		const provider = page.getByRole('link', { name: 'Log in with Our company' });
+		await provider.waitFor();       /* the address changes behind the open dialog */
 		await page.goto(base + start);
-		await page.getByRole('link', { name: 'Log in with Our company' }).click();
+		await provider.click();
 		await page.getByRole('button', { name: 'eve@example.com' }).waitFor();
 		assert.equal(page.url(), base + '/#/nodes');
 	}, { ignoreHTTPSErrors: true });

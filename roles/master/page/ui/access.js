@@ -6,6 +6,7 @@
 import { html, useState, useEffect, store } from './lib.js';
 import { get, call, send, secretPath } from './api.js';
 import { open, Ask, Dialog, Problem, toast, Icon, useLoad } from './parts.js';
+import { useRoute } from './router.js';
 
 const me = { mode: 'disabled', uid: null, grants: new Map(), known: false,
 	open: false };                           /* the cluster has said that it needs no login */
@@ -170,6 +171,7 @@ export const hasMoved = async () => location.protocol === 'http:' && (await fetc
 /* Links to the OpenID Connect providers. Each leads back to the present view. */
 function Providers() {
 	const all = useLoad(() => get('/acs/api/v1/auth/providers'));
+	useRoute();       /* the address can change behind the dialog */
 	const back = encodeURIComponent('/' + location.hash);
 	return Object.entries(all.value ?? {})
 		.filter(([, provider]) => provider['client-method'] === 'browser-prompt-authtoken')
