@@ -78,6 +78,7 @@ struct cli {
 	int64_t timeout_us;      /* of one request; 0: three minutes */
 	const char *content_type, *accept;   /* header lines; NULL: plain JSON */
 	size_t body_len;         /* of a binary body; 0: NUL-terminated */
+	int64_t wait_end_us;     /* set by client_begin_wait; else 0 */
 	bool interrupted;        /* by Ctrl-C, after client_catch_interrupt */
 	int exit_code;           /* returned if the command succeeds; default 0 */
 };
@@ -230,6 +231,8 @@ int client_get(struct cli *c, const char *path, struct answer *out, struct err *
 int client_download(struct cli *c, const char *path, const char *to, struct err *e);
 /* Makes Ctrl-C set c->interrupted and end the current wait. */
 void client_catch_interrupt(struct cli *c);
+/* The same, and until end_us requests outlast a restart of the masters, even of the only one. */
+void client_begin_wait(struct cli *c, int64_t end_us);
 void client_pause(struct cli *c, int64_t delay_us);
 /* Fetches the cluster's list of masters and caches it. */
 int client_learn_masters(struct cli *c, struct err *e);

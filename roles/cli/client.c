@@ -362,6 +362,13 @@ static int adapt(struct cli *c, const struct call_state *s, size_t at, const int
 	return client_use_tls(c, e);
 }
 
+/* Whether to count on the masters' return. An agent behind them may be gone for good. */
+static bool expects_return(const struct call_state *s, const char *path)
+{
+	return loop_now_us(s->cli->loop) < s->cli->wait_end_us && s->err.code != E_TIMEOUT &&
+	       path[0] == '/' && !cstr_starts(path, "/slave/");
+}
+
 int client_call(struct cli *c, enum http_method method, const char *path, const char *body, const int *allow, struct answer *out,
 		struct err *e)
 {
@@ -376,11 +383,14 @@ int client_call(struct cli *c, enum http_method method, const char *path, const 
 			return rc;
 		size_t masters = client_masters_for(c, path);
 		bool failed = s.err.code != 0 || out->status == 502 || out->status == 503 || out->status == 504;
-		if (!failed || masters < 2 || c->interrupted || !tries_safe(method, out->status, s.sent))
+		bool patient = expects_return(&s, path);
+		if (!failed || (masters < 2 && !patient) || c->interrupted ||
+		    !tries_safe(method, out->status, s.sent))
 			break;
 		if (out->status == 503 || out->status == 504)
 			note_leaderless(&none, c, t.at);
-		int64_t wait_us = tries_next(&t, masters, out->status == 503, loop_now_us(c->loop));
+		int64_t wait_us =
+			tries_next(&t, masters, patient || out->status == 503, loop_now_us(c->loop));
 		if (wait_us < 0)
 			break;
 		answer_fini(out);
@@ -425,6 +435,12 @@ static void on_interrupt(struct loop *l, int signo, void *arg)
 }
 
 void client_catch_interrupt(struct cli *c) { loop_signal(c->loop, SIGINT, on_interrupt, c); }
+
+void client_begin_wait(struct cli *c, int64_t end_us)
+{
+	client_catch_interrupt(c);
+	c->wait_end_us = end_us;
+}
 
 static void pause_on_timer(struct loop_timer *t) { loop_stop(t->loop); }
 

@@ -19,7 +19,7 @@ struct tries {
 bool tries_safe(enum http_method method, int status, bool sent);
 /*
  * Advances t->at after a failure. Returns the delay before the next try, or -1 to give up.
- * `answered`: the master reported that it is unavailable, as during an election. If no master
- * answers for some seconds, the cluster is considered down.
+ * `answered`: the master reported that it is unavailable, as during an election, or is expected
+ * back. If no master answers for some seconds, the cluster is considered down.
  */
 int64_t tries_next(struct tries *t, size_t masters, bool answered, int64_t now_us);

@@ -433,7 +433,7 @@ int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, stru
 	__attribute__((cleanup(wait_fini))) struct wait w = { .outcome = o, .awaits = BUF_INIT, .over = !id };
 	int64_t start_us = loop_now_us(c->loop), end_us = cli_wait_end_us(c);
 	progress_init(&w.progress);
-	client_catch_interrupt(c);
+	client_begin_wait(c, end_us);
 	int rc = o->retries ? outcome_retry(c, o, e) : 0;
 	while (!c->interrupted && !w.over && rc == 0) {
 		rc = look(c, id, &w, e);

@@ -186,7 +186,7 @@ static int wait_drained(struct cli *c, const char *agent_id, yyjson_val *plan, s
 	int64_t end_us = cli_wait_end_us(c), now_us = loop_now_us(c->loop);
 	struct drain_wait w = { agent_id, plan, now_us, now_us, now_us, BUF_INIT };
 	progress_init(&progress);
-	client_catch_interrupt(c);
+	client_begin_wait(c, end_us);
 	int rc = look(c, &w, e);
 	while (rc == 0 && w.awaits.len > 0 && !c->interrupted) {
 		progress_say(&progress, buf_cstr(&w.awaits));

@@ -294,7 +294,7 @@ static int cmd_run(struct cli *c, struct err *e)
 	for (size_t i = 0; i < count && !c->flags.json; i++)
 		puts(json_str(several ? yyjson_arr_get(made, i) : made, "id", ""));
 	if (c->flags.wait)
-		client_catch_interrupt(c);
+		client_begin_wait(c, cli_wait_end_us(c));
 	struct str items = str_of(c->flags.items);
 	for (size_t i = 0; i < count && c->flags.wait && rc == 0; i++) {
 		AUTO_FREE char *item = several ? str_dup(str_cut(&items, '\n')) : NULL;

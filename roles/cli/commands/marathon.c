@@ -243,7 +243,7 @@ static int cmd_deployment_watch(struct cli *c, struct err *e)
 	const char *id = found ? found : c->args[0];
 	if (isatty(STDOUT_FILENO) && !c->flags.json && c->flags.max_count == 0)
 		return cli_deployment_wait(c, id, e);
-	client_catch_interrupt(c);
+	client_begin_wait(c, INT64_MAX);
 	for (int64_t n = 0; !c->interrupted && (c->flags.max_count == 0 || n < c->flags.max_count); n++) {
 		rc = watch_once(c, id, &over, e);
 		if (c->interrupted)

@@ -478,7 +478,7 @@ static int wait_gone(struct cli *c, yyjson_val *results, struct err *e)
 {
 	yyjson_val *row;
 	size_t i, n;
-	client_catch_interrupt(c);
+	client_begin_wait(c, INT64_MAX);
 	yyjson_arr_foreach(results, i, n, row) {
 		for (bool gone = false; !gone && !c->interrupted;) {
 			int rc = is_gone(c, json_str(row, "appId", ""), &gone, e);

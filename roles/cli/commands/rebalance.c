@@ -36,7 +36,7 @@ static int wait_for(struct cli *c, yyjson_val *moved, struct err *e)
 	size_t i, n;
 	yyjson_arr_foreach(moved, i, n, row)
 		outcome_name(&apps, json_str(row, "appId", ""));
-	client_catch_interrupt(c);
+	client_begin_wait(c, end_us);
 	while (!c->interrupted && rc == 0 && (rc = look(c, moved, &there, e)) == 0 && there) {
 		AUTO_BUF struct buf awaits = BUF_INIT;
 		bool reached;
