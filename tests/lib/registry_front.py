@@ -10,10 +10,13 @@ authorization=…" lines. MODE, joined by '+':
   tls=FILE  speaks TLS with this certificate and key
   clients=FILE  with tls: wants a client certificate that this one has signed
   proxy     a proxy for CONNECT, to that port of this machine, whatever the name
-  token     wants tokens; gives them to user:secret at /token, each for three requests
+  token     wants tokens; gives them to user:secret at /token, each for three requests (with cut: two)
   moody     with token: the token server answers 503, then redirects; "mistyped" in a path is out of every scope
   limited   answers 429 and that one may come again in 8 seconds, then all is well; with "hour" in the path, in an hour
   unlucky   answers the first request with "unlucky" in its path with 404
+  shaky     closes the connection at the first request for each path
+  mute      the first blob over 4 KB gets its headers and then nothing
+  partial   answers 404 to requests for a range, so with cut it has half of each large blob
   lossy     breaks the first upload of a blob over 4 KB in the middle
 """
 import base64
@@ -117,6 +120,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.note()
         mode, away = self.server.mode, self.server.away
+        if "shaky" in mode and self.path not in mode:
+            mode.append(self.path)
+            self.close_connection = True
+            return None
+        if "partial" in mode and "Range" in self.headers:
+            return self.answer(404, [], b"{}")
         if "token" in mode:
             if "moody" in mode and self.path.startswith("/token?"):
                 mode.append("asked")
@@ -126,7 +135,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                     return self.answer(401, [], b"{}")
                 with lock:
                     token = "t%d" % len(tokens)
-                    tokens["Bearer " + token] = 3
+                    tokens["Bearer " + token] = 2 if "cut" in mode else 3
                 return self.answer(200, [], json.dumps({"token": token}).encode())
             if not self.allowed() or "mistyped" in self.path:
                 return self.refuse()
@@ -149,6 +158,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         keep = [(k, v) for k, v in reply.getheaders() if k in ("Content-Type", "Content-Range", "Docker-Content-Digest", "Range")]
         if blob and "damage" in mode and len(body) > 4096:
             body = bytes([body[0] ^ 1]) + body[1:]
+        if blob and "mute" in mode and len(body) > 4096:
+            mode.remove("mute")
+            self.send_response(reply.status)
+            self.send_header("Content-Length", str(len(body)))
+            return self.end_headers()
         if blob and "slow" in mode and len(body) > 4096:
             self.send_response(reply.status)
             self.send_header("Content-Length", str(len(body)))

@@ -270,6 +270,7 @@ static void layer_done(struct registry_get *g)
 		(void)err_sys(&g->err, "rename a downloaded layer");
 	if (g->err.code != 0) {
 		p->err = g->err;
+		p->registry = g->registry;
 		loop_stop(p->loop);
 		return;
 	}
@@ -303,7 +304,7 @@ static void next_layers(struct puller *p)
 		l->get = (struct registry_get){ .registry = p->registry, .path = arena_printf(&p->arena, "blobs/sha256:%s", digest),
 						.digest = p->job->keep ? digest : NULL,
 						.bytes_max = l->blob->size > 0 ? l->blob->size : LIMIT_IMAGE_BYTES,
-						.piece = layer_piece, .done = layer_done };
+						.anywhere = true, .piece = layer_piece, .done = layer_done };
 		download(p, l, file);
 	}
 	if (p->under_way == 0 || p->err.code != 0)
@@ -347,11 +348,14 @@ static int pull_all(struct puller *p, struct registry_list *list, struct err *e)
 {
 	int rc = E_NOTFOUND;
 	p->loop = loop_new();
+	for (size_t i = 0; i < list->count; i++) {
+		list->rows[i].loop = p->loop;
+		list->rows[i].arena = &p->arena;
+		list->rows[i].next = i + 1 < list->count ? &list->rows[i + 1] : NULL;
+	}
 	for (size_t i = 0; i < list->count && rc != 0; i++) {        /* mirrors, then the registry itself */
 		*e = (struct err){ 0 };
 		p->registry = &list->rows[i];
-		p->registry->loop = p->loop;
-		p->registry->arena = &p->arena;
 		rc = p->stored ? is_unchanged(p, e) : 0;
 		if (rc == 1) {
 			tell(p, "unchanged\n");

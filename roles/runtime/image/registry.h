@@ -55,6 +55,7 @@ struct registry {
 	struct tls_ctx *tls;             /* NULL: no CAs, so https is refused unless `insecure` */
 	bool insecure;                   /* certificates are not verified, and plain HTTP is tried when HTTPS fails */
 	struct registry_login login;
+	struct registry *next;           /* what to try after this mirror; or NULL */
 	/* Learned from the first requests. */
 	bool reached, plain;
 	char *authorization;             /* header answering the last challenge */
@@ -112,6 +113,7 @@ struct registry_get {
 	const char *digest;              /* expected digest, 64 hex digits; NULL: unknown */
 	int64_t bytes_max;
 	bool head;                       /* send HEAD, to learn only named_digest */
+	bool anywhere;                   /* after a failure, `registry` moves on to its `next` */
 	int (*piece)(struct registry_get *g, struct str piece, struct err *e);     /* nonzero aborts */
 	/* called once, last; the result is in g->err */
 	void (*done)(struct registry_get *g);

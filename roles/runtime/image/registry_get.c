@@ -8,6 +8,7 @@
 #include "net/limits.h"
 
 #define TRIES_MAX 6                      /* tries without progress: 0.2 + 0.4 + … s of backoff */
+#define FIRST_TRIES_MAX 2                /* if a registry that never answered drops the connection */
 #define PAUSE_US (200 * MSEC)
 #define LIMITED_TRIES_MAX 2              /* after 429, since retries count against the rate limit */
 #define LIMITED_PAUSE_US (5 * SEC)       /* unless the registry sends Retry-After */
@@ -28,18 +29,35 @@ static void finish(struct registry_get *g)
 	g->done(g);
 }
 
+/* Continues at the next registry, with the bytes so far, if there is one. */
+static void give_up(struct registry_get *g)
+{
+	if (!g->anywhere || !g->registry->next) {
+		finish(g);
+		return;
+	}
+	http_call_cancel(MOVE(g->call));
+	loop_timer_stop(&g->timer);
+	registry_proof_cancel(&g->proof);
+	g->proof = (struct registry_proof){ 0 };
+	g->err = (struct err){ 0 };
+	g->tries = 0;
+	g->registry = g->registry->next;
+	ask_registry(g);
+}
+
 static void fail(struct registry_get *g, int code, const char *why)
 {
 	char text[sizeof(g->err.text)];
 	(void)str_put(text, sizeof(text), str_of(why));      /* `why` may point into g->err */
 	(void)err_set(&g->err, code, "%s", text);
-	finish(g);
+	give_up(g);
 }
 
 static void refuse(struct registry_get *g)
 {
 	(void)registry_refusal(g->registry, g->status, buf_view(&g->refusal), &g->err);
-	finish(g);
+	give_up(g);
 }
 
 /* ---- retries ---- */
@@ -50,10 +68,11 @@ static void on_pause(struct loop_timer *t) { ask_registry(container_of(t, struct
 static void try_again(struct registry_get *g, int code, const char *why)
 {
 	struct registry *r = g->registry;
-	if (!r->reached && r->insecure && !r->plain) {
+	int most = r->reached ? TRIES_MAX : code == E_CLOSED ? FIRST_TRIES_MAX : 0;
+	if (!r->reached && r->insecure && cstr_starts(g->url, "https:")) {
 		r->plain = true;         /* TLS failed: fall back to HTTP */
 		ask_registry(g);
-	} else if (g->tries >= TRIES_MAX || !r->reached) {
+	} else if (g->tries >= most) {
 		fail(g, code, why);
 	} else {
 		loop_timer_start(r->loop, &g->timer, PAUSE_US << g->tries++, on_pause);
@@ -153,6 +172,7 @@ static void on_head(struct http_call *c, const struct http_answer *a)
 	struct registry_get *g = http_call_arg(c);
 	uint64_t seconds;
 	char from[64];
+	loop_timer_start(g->registry->loop, &g->timer, LIMIT_FETCH_STALL_US, on_stall);
 	g->registry->reached = true;
 	g->status = a->status;
 	g->location = copy_header(g, a, "Location");
@@ -172,7 +192,8 @@ static void take(struct registry_get *g, struct str piece)
 	g->skip -= (int64_t)known;
 	piece = str_from(piece, known);
 	g->bytes += (int64_t)piece.len;
-	g->tries = piece.len > 0 ? 0 : g->tries;
+	if (piece.len > 0)
+		g->tries = g->proof.logins = 0;
 	if (g->digest)
 		digest_add(g->sum, piece.p, piece.len);
 	if (g->bytes > g->bytes_max)

@@ -78,13 +78,14 @@ static void ask_token(struct registry_proof *a);
 static void on_pause(struct loop_timer *t) { ask_token(container_of(t, struct registry_proof, timer)); }
 
 /* Follows a redirect, or waits out a failure of the token server. */
-static bool ask_again(struct registry_proof *a, const struct http_answer *answer)
+static bool ask_again(struct registry_proof *a, const struct http_answer *answer, int code)
 {
 	struct registry *r = a->registry;
-	bool moved = registry_is_redirect(answer->status);
+	bool moved = code == 0 && registry_is_redirect(answer->status);
+	bool passing = code == 0 ? answer->status >= 500 : code == E_CLOSED;
 	if (moved)
 		a->url = redirect_resolve(r->arena, a->url, http_header_get(&answer->headers, "Location"));
-	if (!a->url || !(moved || answer->status >= 500) || a->tries == TOKEN_TRIES_MAX)
+	if (!a->url || !(moved || passing) || a->tries == TOKEN_TRIES_MAX)
 		return false;
 	loop_timer_start(r->loop, &a->timer, moved ? 0 : TOKEN_PAUSE_US << a->tries, on_pause);
 	a->tries++;
@@ -99,7 +100,7 @@ static void on_token(struct http_call *c, const struct http_answer *answer, cons
 	struct err ignored = { 0 };
 	const char *token = "";
 	a->call = NULL;
-	if (e->code == 0 && ask_again(a, answer))
+	if (ask_again(a, answer, e->code))
 		return;
 	if (e->code == 0 && answer->status == 200) {
 		(void)json_parse_in(r->arena, answer->body, &root, &ignored);
