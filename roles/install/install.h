@@ -162,6 +162,8 @@ int machine_write_services(enum machine_kind k, struct err *e);
 int machine_remove_services(struct err *e);
 int services_start(struct err *e);                        /* does not wait until they are ready */
 int services_stop(struct err *e);                         /* tasks keep running; OK if already stopped */
+/* Until services_start. Stops all if it cannot stop one, as under an older supervisor. */
+int service_stop(const char *unit, struct err *e);
 int service_restart(const struct service *s, struct err *e);
 /*
  * A mark that the services run with outdated settings or an outdated version. It lets a repeated

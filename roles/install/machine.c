@@ -215,6 +215,8 @@ int services_start(struct err *e)
 		return systemctl("start", "dcos.target", e);
 	struct err why = { 0 };
 	int rc = supervisor_ask(GET, "/services", NULL, &why);
+	if (rc == 0)                             /* one without this route has nothing stopped */
+		(void)supervisor_ask(POST, "/start", NULL, NULL);
 	if (rc == 0 || rc == E_TIMEOUT)          /* never start a second supervisor beside a hung one */
 		return rc == 0 ? 0 : err_set(e, rc, "%s", why.text);
 	child_leave_behind(become_supervisor, NULL);
@@ -250,6 +252,31 @@ int services_stop(struct err *e)
 		if (access(SUPERVISOR_SOCKET, F_OK) != 0)
 			return 0;
 	return err_set(e, E_TIMEOUT, "the services did not stop; see " STATE_DIR "/services.log");
+}
+
+static bool has_ended(const char *unit)
+{
+	struct service_state all[SERVICES_MAX];
+	size_t count = 0;
+	(void)services_states(all, &count, &(struct err){ 0 });
+	for (size_t i = 0; i < count; i++)
+		if (cstr_eq(all[i].service->unit, unit))
+			return all[i].pid <= 0;
+	return false;
+}
+
+int service_stop(const char *unit, struct err *e)
+{
+	const char *const argv[] = { "systemctl", "stop", unit, NULL };
+	if (systemd_runs())
+		return program_run(argv, STR(""), NULL, NULL) == 0 ? 0 : services_stop(e);
+	AUTO_FREE char *path = xasprintf("/services/%s/stop", unit);
+	if (supervisor_ask(POST, path, NULL, NULL) != 0)
+		return services_stop(e);
+	for (int64_t end = time_now_us() + 20 * SEC; time_now_us() < end; (void)usleep((useconds_t)LOOK_US))
+		if (has_ended(unit))
+			return 0;
+	return services_stop(e);
 }
 
 /* Failures are ignored: the mark only matters after an interruption. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `install --recover` and `install master --restore FILE`: prepare a master's state while its
- * services are stopped.
+ * `install --recover` and `install master --restore FILE`: prepare a master's state while it is
+ * stopped.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -22,7 +22,8 @@ static void on_interrupt(int signo UNUSED) {}
 static int recover(const struct settings *s, struct err *e)
 {
 	const char *const argv[] = { (EXECUTABLE), "master", "recover", s->yes ? "--yes" : NULL, NULL };
-	int rc = services_stop(e);
+	/* Names and the edge keep serving, unless they belong to a cluster that removed this machine. */
+	int rc = machine_removed() ? services_stop(e) : service_stop("dcos-mesos-master", e);
 	void (*before)(int) = signal(SIGINT, on_interrupt);
 	int status = rc == 0 ? program_run(argv, INHERIT, NULL, e) : rc;
 	(void)signal(SIGINT, before);

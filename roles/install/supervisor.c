@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Routes: GET /services, POST /stop, POST /services/{unit}/restart. An upgrade restarts the
+ * Routes: GET /services, POST /start and /stop, and those of one unit. An upgrade restarts the
  * services one by one from the new /opt/mesosphere/bin/dcos-node, while the supervisor itself keeps
  * its old version until the next boot, or until a version has other services.
  */
@@ -150,7 +150,16 @@ static void post_stop(struct http_req *r)
 	end(s);
 }
 
-static void post_restart(struct http_req *r)
+static void post_start(struct http_req *r)
+{
+	struct service_supervisor *s = r->arg;
+	for (size_t i = 0; i < s->count && !s->ending; i++)
+		if (s->processes[i].state == PROCESS_STOPPED)
+			process_start_stopped(&s->processes[i]);
+	http_reply_json(r, 202, &(struct buf)BUF_INIT);
+}
+
+static void stop_unit(struct http_req *r, bool restart)
 {
 	struct service_supervisor *s = r->arg;
 	for (size_t i = 0; i < s->count; i++) {
@@ -158,16 +167,22 @@ static void post_restart(struct http_req *r)
 			continue;
 		s->processes[i].spec.env = service_env(&s->arena, s->services[i]);
 		process_stop(&s->processes[i]);
-		process_start_stopped(&s->processes[i]);
+		if (restart)
+			process_start_stopped(&s->processes[i]);
 		http_reply_json(r, 202, &(struct buf)BUF_INIT);
 		return;
 	}
 	http_reply_message(r, 404, "no service '" STR_FMT "' on this machine", STR_ARG(r->params[0]));
 }
 
+static void post_restart(struct http_req *r) { stop_unit(r, true); }
+static void post_halt(struct http_req *r) { stop_unit(r, false); }
+
 static const struct route routes[] = {
 	{ GET,  "/services",                get_services, "public", 0, "State of every service" },
 	{ POST, "/services/{unit}/restart", post_restart, "public", 0, "Restart a service from the active version" },
+	{ POST, "/services/{unit}/stop",    post_halt,    "public", 0, "Stop a service" },
+	{ POST, "/start",                   post_start,   "public", 0, "Start the stopped services" },
 	{ POST, "/stop",                    post_stop,    "public", 0, "Stop all services and the supervisor" },
 	ROUTE_END,
 };

@@ -446,10 +446,12 @@ step_blackout() {
 
 # "Two of three masters will never come back. Tasks keep running [...] this master leads alone". No step can follow.
 step_recover() {
-	local host before
+	local host before serving
+	serving=$(type_in systemctl show -P MainPID dcos-mesos-dns dcos-edge)
 	before=$(all_tasks)
 	for host in $(others "$(<"$WORK/terminal")"); do on "$host" systemctl stop dcos-mesos-master; done
 	eventually 10 type_in dcos-node install --recover --yes
+	[ "$(type_in systemctl show -P MainPID dcos-mesos-dns dcos-edge)" = "$serving" ]
 	eventually 30 apps_are_whole
 	[ "$(all_tasks)" = "$before" ]
 	dcos compose restart web

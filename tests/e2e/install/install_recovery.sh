@@ -170,6 +170,7 @@ test_case 'two of three masters are lost for good: the third goes on alone, then
 	for m in m2 m3; do machine_stop $m; done
 	alone() { not on m1 dcos-node doctor >"$WORK/doctor" && grep "PROBLEM .*no master leads" "$WORK/doctor"; }
 	eventually 60 alone
+	dns=$(on m1 pgrep -f "^dcos-node dns")
 	echo no | not on m1 dcos-node install --recover 2>"$WORK/err"
 	grep "its services run again as before" "$WORK/err"
 	eventually 60 alone                          # also after it has started without a leader
@@ -177,6 +178,7 @@ test_case 'two of three masters are lost for good: the third goes on alone, then
 	{ eventually 20 asks; printf "\003"; } | not on m1 script -qec "exec dcos-node install --recover" /dev/null >"$WORK/out"
 	grep "its services run again as before" "$WORK/out"
 	on m1 dcos-node install --recover --yes
+	[ "$(on m1 pgrep -f "^dcos-node dns")" = "$dns" ]
 	eventually 60 running
 '
 
