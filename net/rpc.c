@@ -264,6 +264,8 @@ void rpc_call_start(struct rpc_peer *p, struct rpc_call *c, uint32_t method, str
 
 void rpc_call_cancel(struct rpc_call *c) { call_remove(c); }
 
+bool rpc_call_is_pending(const struct rpc_call *c) { return c->peer || loop_timer_active(&c->timer); }
+
 static void peer_on_answer(struct rpc_peer *p, const struct rpc_frame *f)
 {
 	list_each(&p->calls, it) {

@@ -99,6 +99,8 @@ struct rpc_call {
 void rpc_call_start(struct rpc_peer *p, struct rpc_call *c, uint32_t method, struct str payload, int64_t timeout_us,
 		    void (*done)(struct rpc_call *c, struct str reply, const struct err *e));
 void rpc_call_cancel(struct rpc_call *c);
+/* Whether `done` is still to come. It is not once the peer's owner has closed it. */
+bool rpc_call_is_pending(const struct rpc_call *c);
 struct rpc_peer *rpc_req_peer(const struct rpc_req *req);     /* NULL: the connection is gone */
 void rpc_reply(struct rpc_req *req, struct str payload);
 void rpc_fail(struct rpc_req *req, const struct err *e);

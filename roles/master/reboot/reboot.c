@@ -36,7 +36,6 @@ static void take_answer(struct reboot *rb, struct str reply)
 static void on_answer(struct rpc_call *call, struct str reply, const struct err *e)
 {
 	struct reboot *rb = container_of(call, struct reboot, ask);
-	rb->asking = false;
 	if (e->code == 0)
 		take_answer(rb, reply);
 	else if (e->code == E_UNSUPPORTED) /* also from an older version */
@@ -48,7 +47,7 @@ static void ask(struct reboot *rb, const reboot_Node *node, const char *boot_to_
 	struct rpc_peer *peer = NULL;
 	struct err e = { 0 };
 	AUTO_BUF struct buf own = BUF_INIT;
-	if (rb->asking)
+	if (rpc_call_is_pending(&rb->ask))
 		return;
 	if (node->agent_id) {
 		(void)mesos_agent_peer(rb->m->mesos, node->ip, &peer, &e); /* away: asked later */
@@ -58,7 +57,6 @@ static void ask(struct reboot *rb, const reboot_Node *node, const char *boot_to_
 	} else {
 		peer = quorum_peer(rb->m->quorum, node->ip);
 	}
-	rb->asking = peer != NULL;
 	if (peer)
 		rpc_call_start(peer, &rb->ask, dcos_Method_MACHINE_BOOT, str_of(boot_to_end),
 			       ASK_US, on_answer);
@@ -66,9 +64,7 @@ static void ask(struct reboot *rb, const reboot_Node *node, const char *boot_to_
 
 static void forget_answers(struct reboot *rb)
 {
-	if (rb->asking)
-		rpc_call_cancel(&rb->ask);
-	rb->asking = false;
+	rpc_call_cancel(&rb->ask);
 	rb->boot[0] = rb->awaits[0] = '\0';
 	rb->refusal.code = 0;
 }

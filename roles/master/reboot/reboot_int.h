@@ -15,7 +15,6 @@ struct reboot {
 
 	/* The current node's last answer in this phase: */
 	struct rpc_call ask;
-	bool asking;
 	char boot[BOOT_ID_MAX]; /* "": none */
 	bool inhibited;         /* these two as in reboot.Machine */
 	char trouble[256];

@@ -400,6 +400,20 @@ TEST(rpc, calls_on_a_connection_that_is_given_up_fail_in_a_later_turn)
 	end_pair();
 }
 
+TEST(rpc, a_call_that_a_close_drops_is_no_longer_pending)
+{
+	struct asked a;
+	begin_pair();
+	ask(&a, "dropped one", LATER, STR("x"), MINUTE);
+	run_until("asked");
+	TRUE(rpc_call_is_pending(&a.call));
+	rpc_peer_close(MOVE(left));
+	FALSE(rpc_call_is_pending(&a.call));
+	EQ_INT(a.code, 1);
+	rpc_reply(kept, STR("into the void"));
+	end_pair();
+}
+
 TEST(rpc, an_answer_given_before_a_close_still_arrives)
 {
 	struct asked a;
