@@ -47,11 +47,12 @@ static int bootstrap(struct raft_io *io, struct err *e)
 	struct log_entry first = { 1, 1, ENTRY_CHANGE, buf_view(&conf) };
 	io->vote.term = 1;
 	io->vote.voted_for = s->member_id;
-	rc = raft_vote_store(s->disk, s->dir, &io->vote, e);
-	if (rc == 0)
-		rc = raft_log_prepare(io->log, e);
+	rc = raft_log_prepare(io->log, e);
 	if (rc == 0)
 		rc = raft_log_append(io->log, &first, 1, e);
+	/* Last, as a member with a vote but no log waits for others. next_term makes up for a crash. */
+	if (rc == 0)
+		rc = raft_vote_store(s->disk, s->dir, &io->vote, e);
 	io->bootstrapped = rc == 0;
 	return rc;
 }

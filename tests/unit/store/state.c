@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "net/base/file.h"
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "store/features.h"
@@ -496,6 +497,29 @@ TEST(state, no_acknowledged_command_is_lost_when_killed)
 		TRUE(n <= acked + ARRAY_LEN(((struct writer[4]){ { .fd = 0 } })));
 		TRUE(acked >= before);
 		acked = n;
+		store_close(s);
+		loop_free(MOVE(loop));
+	}
+}
+
+TEST(state, a_first_start_that_is_killed_can_be_repeated)
+{
+	struct rnd rnd;
+	rnd_seed(&rnd, test_seed());
+	config.segment_bytes = 64 * KIB;
+	for (size_t round = test_rounds(40); round > 0; round--) {
+		EQ_INT(file_remove_tree(test_dir(), &(struct err){ 0 }), 0);
+		(void)test_dir();                /* creates it again */
+		pid_t pid = fork();
+		if (pid == 0) {
+			(void)opened();
+			_exit(0);
+		}
+		usleep((useconds_t)rnd_below(&rnd, 6000));
+		EQ_INT(kill(pid, SIGKILL), 0);
+		EQ_INT(waitpid(pid, NULL, 0), pid);
+		struct store *s = opened();
+		EQ_STR(ask(s, OP_ADD, STR("x")).reply, "1");
 		store_close(s);
 		loop_free(MOVE(loop));
 	}
