@@ -286,31 +286,33 @@ static void status_master(struct jw *w, const struct plan_node *n)
 	jw_end(w);
 }
 
-static void status_process(struct jw *w, const struct proc *p)
+/* Returns whether it is listed as ready. */
+static bool status_process(struct jw *w, const struct proc *p)
 {
+	bool hung = hangs(p);
 	struct log_reason why;
 	jw_obj(w, NULL);
 	jw_str(w, "node", p->node->name);
 	jw_str(w, "role", p->plan->role);
 	jw_str(w, "ip", p->node->ip);
 	jw_int(w, "pid", p->process.child.pid);
-	jw_str(w, "state", hangs(p) ? "hung" : process_state_name(p->process.state));
+	jw_str(w, "state", hung ? "hung" : process_state_name(p->process.state));
 	jw_int(w, "restarts", p->process.restarts);
 	jw_str(w, "note", note_of(p, &why));
 	jw_time(w, "since", p->process.started_unix_us);
 	jw_end(w);
+	return p->process.state == PROCESS_READY && !hung;
 }
 
 void supervisor_status(struct cluster_supervisor *s, struct buf *out)
 {
-	size_t total, ready = supervisor_ready_count(s, &total);
+	size_t ready = 0;
 	struct jw w = jw_start(out);
 	jw_obj(&w, NULL);
 	jw_str(&w, "cluster", s->plan->config->cluster);
 	jw_str(&w, "url", s->plan->masters[0].url);
 	jw_bool(&w, "isolated", s->plan->config->isolate);
-	jw_int(&w, "ready", (int64_t)ready);
-	jw_int(&w, "total", (int64_t)total);
+	jw_int(&w, "total", (int64_t)s->count);
 	jw_int(&w, "supervisor_pid", getpid());
 	jw_arr(&w, "masters");
 	for (size_t i = 0; i < s->plan->master_count; i++)
@@ -318,7 +320,8 @@ void supervisor_status(struct cluster_supervisor *s, struct buf *out)
 	jw_end(&w);
 	jw_arr(&w, "processes");
 	for (size_t i = 0; i < s->count; i++)
-		status_process(&w, &s->procs[i]);
+		ready += status_process(&w, &s->procs[i]);
 	jw_end(&w);
+	jw_int(&w, "ready", (int64_t)ready);
 	jw_end(&w);
 }
