@@ -11,7 +11,7 @@
 
 #include "store/state.h"
 
-#define FEATURE_LEVEL          4 /* of this build */
+#define FEATURE_LEVEL          5 /* of this build */
 #define FEATURE_LEVEL_UNLISTED 3 /* releases up to this level keep no list */
 #define FEATURES_FILE          "features"
 
