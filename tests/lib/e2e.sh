@@ -14,6 +14,7 @@
 #   expect STATUS METHOD PATH [BODY] one request to the cluster's entry (or to a whole URL); BODY may be @FILE; answer in $WORK/body
 #   json FILTER                      jq over the last answer: is FILTER true of it?
 #   not COMMAND...                   fails when COMMAND succeeds (a bare `!` would not stop the script)
+#   refused WORDS COMMAND...         COMMAND must fail, and its output must contain WORDS
 #   start_cluster [FLAG...]          dcos-node up --detach; ended and checked for leaks when the file ends
 #   stop_cluster
 #
@@ -236,6 +237,16 @@ jq() {
 }
 
 not() { ! "$@"; }                            # unlike a bare `!`, which `set -e` overlooks, this fails the test
+
+refused() {                                  # WORDS COMMAND...
+	local out
+	if out=$("${@:2}" 2>&1); then
+		printf 'succeeded, but should be refused: %s\n%s\n' "${*:2}" "$out"
+		return 1
+	fi
+	printf '%s\n' "$out"
+	[[ $out = *"$1"* ]] || { echo "refused, but without the words '$1': ${*:2}"; return 1; }
+}
 
 expect() {                                   # STATUS METHOD PATH-OR-URL [BODY]
 	local url=$3 got
