@@ -1,18 +1,39 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/cluster_id.h"
 
-#include "net/base/rnd.h"
+#include <stdio.h>
 
-#define VERSION_AT    14
-#define SAFE_DEFAULTS '8'
+#include "net/base/rnd.h"
+#include "store/features.h"
+
+#define VERSION_AT          14
+#define VERSION_CUSTOM      '8'
+#define LEVEL_AT            15
+#define MARK_AT             18
+#define MARK                "-8dc0-5dc0" /* one random id of level 4 in a billion has it too */
+
+static_assert(FEATURE_LEVEL <= 0xfff, "the level has three digits");
 
 void cluster_id_make(char out[CLUSTER_ID_BYTES])
 {
+	char fixed[sizeof("8LLL" MARK)];
 	rnd_uuid4(out);
-	out[VERSION_AT] = SAFE_DEFAULTS;
+	(void)snprintf(fixed, sizeof(fixed), "%c%03x" MARK, VERSION_CUSTOM, FEATURE_LEVEL);
+	memcpy(out + VERSION_AT, fixed, sizeof(fixed) - 1);
+}
+
+uint32_t cluster_id_level(const char *id)
+{
+	if (!id[0])
+		return 0;
+	if (strlen(id) != CLUSTER_ID_BYTES - 1 || id[VERSION_AT] != VERSION_CUSTOM)
+		return FEATURE_LEVEL_UNLISTED;
+	if (strncmp(id + MARK_AT, MARK, strlen(MARK)) != 0)
+		return FEATURE_LEVEL_UNNUMBERED;
+	return (uint32_t)strtoul(id + LEVEL_AT, NULL, 16);
 }
 
 bool cluster_id_has_safe_defaults(const char *id)
 {
-	return strlen(id) == CLUSTER_ID_BYTES - 1 && id[VERSION_AT] == SAFE_DEFAULTS;
+	return cluster_id_level(id) >= CLUSTER_LEVEL_SAFE_DEFAULTS;
 }

@@ -34,9 +34,14 @@ void safe_defaults_cluster_id(const struct node *n, char id[CLUSTER_ID_BYTES])
 		read_saved_id(n, id);
 }
 
-bool safe_defaults_apply(const struct node *n)
+uint32_t safe_defaults_level(const struct node *n)
 {
 	char id[CLUSTER_ID_BYTES];
 	safe_defaults_cluster_id(n, id);
-	return cluster_id_has_safe_defaults(id);
+	return cluster_id_level(id);
+}
+
+bool safe_defaults_apply(const struct node *n)
+{
+	return safe_defaults_level(n) >= CLUSTER_LEVEL_SAFE_DEFAULTS;
 }
