@@ -24,6 +24,7 @@
 #include "roles/node/identity/removed.h"
 #include "roles/node/presence.h"
 #include "roles/runtime/command.h"
+#include "store/features.h"
 
 #define REGISTER_TIMEOUT_US (30 * SEC)
 #define COME_IN_MAX_US (5 * MINUTE)    /* cap on the delay that a master may request */
@@ -121,6 +122,7 @@ static void fill(struct agent *a, struct arena *arena, dcos_AgentRegister *msg)
 	*msg = (dcos_AgentRegister){
 		.info = &a->info, .version = DCOS_NODE_VERSION, .ip = a->node.ip, .has_port = true, .port = a->config.port,
 		.boot_id = a->boot_id, .node = a->node.name, .has_serves_tls = true, .serves_tls = true,
+		.has_feature_level = true, .feature_level = FEATURE_LEVEL,
 		.public_ip = public_ip_read(&a->node, arena_alloc(arena, INET_ADDRSTRLEN)),
 	};
 	fill_opening(a, arena, msg);

@@ -4,6 +4,7 @@
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/disk_space.h"
+#include "store/features.h"
 
 #define NEW_LEADER_US (3 * SEC)
 
@@ -72,5 +73,6 @@ void avoid_note_start(struct master *m, struct strikes *s, const char *id, const
 
 bool avoid_as_too_old(const struct master *m, const struct spec *s, const char *agent_id)
 {
-	return s->needs_new_agent && m->volumes && !volume_index_report(m->volumes, agent_id);
+	return s->needs_new_agent &&
+	       mesos_agent_level(m->mesos, agent_id) <= FEATURE_LEVEL_UNLISTED;
 }

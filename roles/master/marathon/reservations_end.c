@@ -9,6 +9,7 @@
 #include "net/base/log.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
+#include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/volume_index/volume_index.h"
 
@@ -97,7 +98,7 @@ bool reservations_clean_up(struct marathon *ma, struct arena *a, const mesos_v1_
 	mesos_v1_scheduler_Call_Accept accept = { .offer_ids = offer->id, .offer_ids_count = 1, .operations = ops, .filters = &filters };
 	mesos_v1_scheduler_Call call = { .has_type = true, .type = mesos_v1_scheduler_Call_Type_ACCEPT, .accept = &accept };
 	/* An agent of an older release would erase the files, so they wait for its upgrade. */
-	bool has_trash = !ma->master->volumes || volume_index_report(ma->master->volumes, offer->agent_id->value);
+	bool has_trash = !ma->master->volumes || mesos_agent_level(ma->master->mesos, offer->agent_id->value) >= VOLUME_FEATURE_LEVEL;
 	for (size_t i = 0; i < offer->resources_count; i++) {
 		const mesos_v1_Resource *r = &offer->resources[i];
 		const struct reservation *rv = reservation_find(ma, match_reservation(r));

@@ -71,6 +71,12 @@ void mesos_each_standing(struct mesos *ms, void (*fn)(void *arg, const struct ag
 	}
 }
 
+uint32_t mesos_agent_level(const struct mesos *ms, const char *agent_id)
+{
+	const struct agent *a = find(ms, agent_id);
+	return a ? a->feature_level : 0;
+}
+
 size_t mesos_agent_tasks(struct mesos *ms, const char *agent_id, enum drain_policy policy)
 {
 	const struct agent *a = find(ms, agent_id);

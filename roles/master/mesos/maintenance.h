@@ -28,6 +28,11 @@ struct agent_standing {
 bool mesos_standing(struct mesos *ms, const char *agent_id, struct agent_standing *out);
 void mesos_each_standing(struct mesos *ms, void (*fn)(void *arg, const struct agent_standing *s),
 			 void *arg);
+/*
+ * Returns the feature level of the agent's release (store/features.h). Returns 0 if the agent is
+ * unknown, or has not registered with this leader yet.
+ */
+uint32_t mesos_agent_level(const struct mesos *ms, const char *agent_id);
 /* Counts the agent's live tasks whose framework has this policy. */
 size_t mesos_agent_tasks(struct mesos *ms, const char *agent_id, enum drain_policy policy);
 /* Whether a small cluster lacks so many agents that a large one would declare none of them lost. */

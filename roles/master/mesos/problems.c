@@ -5,6 +5,7 @@
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/node/roster.h"
 #include "store/cluster_id.h"
+#include "store/features.h"
 
 static bool is_silent(const struct agent *a)
 {
@@ -36,6 +37,11 @@ static void add_drained(struct problem_list *l, const struct agent *a)
 	problems_excuse_node(l, a->ip); /* a master on that machine is known by its address */
 }
 
+static bool lacks_tls(const struct agent *a)
+{
+	return a->feature_level > 0 && a->feature_level <= FEATURE_LEVEL_UNLISTED;
+}
+
 static void add_old(const struct master *m, struct problem_list *l, const char *host)
 {
 	if (!m->all_upgraded) {
@@ -62,7 +68,7 @@ void mesos_find_problems(struct master *m, struct problem_list *l)
 			continue;
 		if (is_silent(a))
 			add_silent(l, a);
-		else if (a->lacks_tls && iam_is_strict(m->iam))
+		else if (lacks_tls(a) && iam_is_strict(m->iam))
 			add_old(m, l, a->info->hostname);
 		if (a->life.deactivated)
 			add_drained(l, a);
@@ -82,7 +88,7 @@ bool mesos_may_have_old_agent(const struct mesos *ms)
 	list_each(&ms->model->agent_list, it) {
 		const struct agent *a = list_entry(it, struct agent, link);
 		if (a->sm.state == AGENT_RECOVERED ||
-		    (a->lacks_tls && a->sm.state != AGENT_UNREACHABLE))
+		    (lacks_tls(a) && a->sm.state != AGENT_UNREACHABLE))
 			return true;
 	}
 	return false;

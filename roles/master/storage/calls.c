@@ -3,6 +3,7 @@
 #include "net/base/array.h"
 #include "roles/master/marathon/pull_ahead.h"
 #include "roles/master/marathon/volumes.h"
+#include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/storage_int.h"
@@ -189,14 +190,27 @@ static int check_current(struct storage_op *op, struct err *e)
 	return 0;
 }
 
+/* An agent that is away passes, because a restore replaces its volumes. */
+static int check_agent(const struct storage_op *op, const volume_Volume *v, struct err *e)
+{
+	struct mesos *ms = op->storage->master->mesos;
+	if (!mesos_volumes_peer(ms, v->agent_id))
+		return 0;
+	if (mesos_agent_level(ms, v->agent_id) < VOLUME_FEATURE_LEVEL)
+		return err_set(e, E_UNSUPPORTED, "%s runs an older release; upgrade it first",
+			       v->node);
+	if (!volume_index_report(&op->storage->index, v->agent_id))
+		return err_set(e, E_BUSY, "%s has not reported its volumes yet; try again",
+			       v->node);
+	return 0;
+}
+
 static int call_lock(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
 	call_each(op, v) {
 		const struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
-		if (mesos_volumes_peer(op->storage->master->mesos, v->agent_id) &&
-		    !volume_index_report(&op->storage->index, v->agent_id))
-			return err_set(e, E_UNSUPPORTED,
-				       "%s runs an older release; upgrade it first", v->node);
+		if (check_agent(op, v, e) != 0)
+			return e->code;
 		if (owner && owner != op)
 			return err_set(e, E_BUSY,
 				       "another operation (%s) is working on %s; try again when it "

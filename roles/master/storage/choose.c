@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Chooses the agent for volumes: one on which their users fit, with the most free disk space. */
 #include "roles/master/marathon/volumes.h"
+#include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/storage/storage_int.h"
 
@@ -37,8 +38,10 @@ static int check_usable(const struct agent_choice *c, const mesos_v1_AgentInfo *
 							 &a, &host);
 	if (trouble)
 		return err_set(e, E_CONFLICT, "%s %s", host, trouble);
-	if (!has)
+	if (mesos_agent_level(c->storage->master->mesos, info->id->value) < VOLUME_FEATURE_LEVEL)
 		return err_set(e, E_CONFLICT, "%s runs an older release", host);
+	if (!has)
+		return err_set(e, E_CONFLICT, "%s has not reported its volumes yet", host);
 	return check_names(c->call, info, has, e);
 }
 

@@ -26,6 +26,7 @@
 #include "roles/master/mesos/model/tasks.h"
 #include "roles/master/mesos/model/validate.h"
 #include "roles/mesos/logged.h"
+#include "store/features.h"
 
 #define AGENT_VERSION_LEAST "0.1.0"            /* older agents lack parts of the protocol */
 #define DOWN_LOOK_US (10 * SEC)                /* retry interval while its machine is DOWN */
@@ -154,6 +155,14 @@ static void announce_move(struct model *m, struct agent *a)
 	}
 }
 
+/* Agents before release 0.4.0 state no level. Those of level 4 were the first to serve TLS. */
+static uint32_t feature_level_of(const dcos_AgentRegister *reg)
+{
+	if (reg->feature_level > 0)
+		return reg->feature_level;
+	return reg->serves_tls ? FEATURE_LEVEL_UNNUMBERED : FEATURE_LEVEL_UNLISTED;
+}
+
 /* as_known: it describes itself as the registry does, which has no version. */
 static void admit(struct model *m, struct agent *a, struct conn *conn, void *req, const dcos_AgentRegister *reg, bool as_known)
 {
@@ -176,7 +185,7 @@ static void admit(struct model *m, struct agent *a, struct conn *conn, void *req
 	a->conn = conn;
 	conn->agent = a;
 	(void)str_put(a->public_ip, sizeof(a->public_ip), str_of(reg->public_ip));
-	a->lacks_tls = !reg->serves_tls;
+	a->feature_level = feature_level_of(reg);
 	a->missed_pings = 0;
 	a->changing = a->leaving = false;
 	a->unreachable_us = 0;

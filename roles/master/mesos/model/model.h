@@ -120,7 +120,7 @@ struct agent {
 	bool changing;                         /* a proposal about it is in flight */
 	bool going;                            /* that proposal marks it gone */
 	bool leaving;                          /* it announced its shutdown (SIGUSR1) */
-	bool lacks_tls;                        /* it has registered as an older release */
+	uint32_t feature_level;                /* of its release; 0: not registered with this leader yet */
 	bool tells_open, opens_vhosts;         /* sends TASK_OPEN; also for ports behind an edge */
 	int64_t turn_us;                       /* its rate-limited re-registration time; 0: unassigned */
 	struct agent_life life, wanted;        /* as recorded; as last proposed */

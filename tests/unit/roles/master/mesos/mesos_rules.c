@@ -87,6 +87,25 @@ static const char *refusal(struct world *w, dcos_AgentRegister reg)
 	return w->refused.text;
 }
 
+static uint32_t level_after(dcos_AgentRegister reg)
+{
+	struct world w;
+	mesos_v1_AgentInfo info = mesos_v1_AgentInfo_init_zero;
+	reg.info = &info;
+	world_init(&w);
+	EQ_STR(refusal(&w, reg), "");
+	uint32_t level = w.conn.agent->feature_level;
+	world_fini(&w);
+	return level;
+}
+
+TEST(mesos_rules, an_agent_states_its_feature_level_and_that_of_older_agents_is_inferred)
+{
+	EQ_INT(level_after((dcos_AgentRegister){ .has_feature_level = true, .feature_level = 7 }), 7);
+	EQ_INT(level_after((dcos_AgentRegister){ .has_serves_tls = true, .serves_tls = true }), 4);
+	EQ_INT(level_after((dcos_AgentRegister){ 0 }), 3);
+}
+
 TEST(mesos_rules, agents_that_are_too_old_or_elsewhere_are_refused)
 {
 	struct world w;
