@@ -27,6 +27,7 @@ struct exhibitor;
 struct iam;
 struct overlay;
 struct reboot;
+struct upgrade;
 struct cluster_status;
 
 /* Settings of the ZooKeeper server (zookeeper/). The comments give the names in zoo.cfg. */
@@ -108,6 +109,7 @@ struct master {
 	struct listeners *listeners;   /* master.c */
 	void (*masters_changed)(struct master *m);     /* a master joined, left or moved */
 	void (*node_signed)(struct master *m, const char *cert_pem, const struct rpc_peer *joining);     /* may be NULL */
+	struct upgrade *upgrade;
 };
 
 /* The tables of the replicated state, one list per subsystem. All lists end with NULL. */
