@@ -4,7 +4,9 @@
  * is that role, as in busybox.
  */
 #include <errno.h>
+#include <link.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 #include "gen/version.h"
@@ -14,7 +16,6 @@
 #include "net/base/file.h"
 #include "net/base/str.h"
 #include "net/http/gzip.h"
-#include "net/linux/relro.h"
 #include "roles/node/access/callers.h"
 #include "roles/roles.h"
 #include "roles/terminal/manual.h"
@@ -177,9 +178,24 @@ static int install_links_main(int argc, char **argv)
 	return err_exit(rc);
 }
 
+/* musl relocates a static executable, but leaves its constant tables of pointers writable. */
+static int protect_tables(struct dl_phdr_info *object, size_t size UNUSED, void *arg UNUSED)
+{
+	uintptr_t page_mask = ~((uintptr_t)getpagesize() - 1);
+	for (size_t i = 0; i < object->dlpi_phnum; i++) {
+		const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
+		uintptr_t at = object->dlpi_addr + segment->p_vaddr;
+		uintptr_t start = at & page_mask, end = (at + segment->p_memsz) & page_mask;
+		/* A container's seccomp profile may refuse it; the program works all the same. */
+		if (segment->p_type == PT_GNU_RELRO)
+			(void)mprotect((void *)start, end - start, PROT_READ);
+	}
+	return 1; /* stop: the first object is the executable */
+}
+
 int main(int argc, char **argv)
 {
-	relro_protect();
+	(void)dl_iterate_phdr(protect_tables, NULL);
 	malloc_keep_pages(true);
 	rpc_authorize_by(callers_authorize);
 	const char *slash = strrchr(argv[0], '/');

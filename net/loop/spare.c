@@ -2,7 +2,7 @@
 /*
  * Caches the memory of short-lived buffers (streams, frames, arenas) while the loop is busy.
  * Returning it to the kernel and faulting it in again would cost more than the work itself. A loop
- * with little to do frees the cache, and the pages that malloc keeps for reuse.
+ * with little to do frees the cache.
  */
 #include "net/base/arena.h"
 #include "net/loop/loop_int.h"
@@ -24,12 +24,10 @@ static void drop_all(struct loop_spares *s)
 static void spares_on_timer(struct loop_timer *t)
 {
 	struct loop_spares *s = container_of(t, struct loop_spares, timer);
-	if (s->takes >= SPARE_TAKES_MIN) {
+	if (s->takes >= SPARE_TAKES_MIN)
 		loop_timer_start_lazy(t->loop, t, SPARE_REST_US, spares_on_timer);
-	} else {
+	else
 		drop_all(s);
-		(void)malloc_trim(0);            /* only saves memory */
-	}
 	s->takes = 0;
 }
 

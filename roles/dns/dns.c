@@ -8,7 +8,6 @@
 #include "net/base/address.h"
 #include "net/base/log.h"
 #include "net/linux/netlink.h"
-#include "net/linux/relro.h"
 #include "roles/dns/audience.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
@@ -177,7 +176,6 @@ int dns_main(int argc, char **argv)
 	struct dns *d = xcalloc(1, sizeof(*d));
 	struct err e = { 0 };
 	int code;
-	relro_keep_only_small_roles();
 	if (node_init(&d->node, "dns", flag_tables, &d->config, argc, argv,
 		      "Resolves names of tasks, virtual IPs and nodes, and forwards other queries.", &code)) {
 		if (start(d, &e) != 0)

@@ -13,7 +13,6 @@
 
 #include "net/base/log.h"
 #include "net/dns_wire.h"
-#include "net/linux/relro.h"
 #include "net/sock.h"
 #include "roles/node/node.h"
 #include "roles/node/machine/resolv_conf.h"
@@ -150,7 +149,6 @@ int gen_resolvconf_main(int argc, char **argv)
 	struct resolvconf *rc = xcalloc(1, sizeof(*rc));
 	struct err e = { 0 };
 	int code;
-	relro_keep_only_small_roles();
 	if (node_init(&rc->node, "gen-resolvconf", flag_tables, &rc->config, argc, argv,
 		      "Points /etc/resolv.conf at this node's name server while it answers.", &code)) {
 		if (start(rc, &e) != 0)

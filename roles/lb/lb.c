@@ -15,7 +15,6 @@
 #include "net/base/prometheus.h"
 #include "net/http/parts.h"
 #include "net/json.h"
-#include "net/linux/relro.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/discovery/edge_ports.h"
 #include "roles/lb/edge_feed.h"
@@ -683,7 +682,6 @@ int lb_main(int argc, char **argv)
 	struct lb *lb = xcalloc(1, sizeof(*lb));
 	struct err e = { 0 };
 	int code;
-	relro_keep_only_small_roles();
 	if (node_init(&lb->node, "lb", flag_tables, &lb->config, argc, argv,
 		      "Balances this node's connections to virtual IPs across the tasks that serve them.\n"
 		      "With --edge it balances external traffic, like Marathon-LB; see `lb --edge --help`.", &code)) {

@@ -10,7 +10,6 @@
 #include "net/http/http.h"
 #include "net/json.h"
 #include "net/limits.h"
-#include "net/linux/relro.h"
 #include "roles/log/root_jobs.h"
 #include "roles/log/logs/journal.h"
 #include "roles/log/logs/log_forward.h"
@@ -200,7 +199,6 @@ int log_main(int argc, char **argv)
 	struct logs *lg = xcalloc(1, sizeof(*lg));
 	struct err e = { 0 };
 	int code;
-	relro_keep_only_small_roles();
 	if (node_init(&lg->node, "log", flag_tables, &lg->config, argc, argv,
 		      "Serves the logs of this node's components and rotates them.", &code)) {
 		if (start(lg, &e) != 0)

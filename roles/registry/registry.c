@@ -15,7 +15,6 @@
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "net/http/both.h"
-#include "net/linux/relro.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/access/access.h"
@@ -286,7 +285,6 @@ int registry_main(int argc, char **argv)
 	struct registry_node *d = xcalloc(1, sizeof(*d));
 	struct err e = { 0 };
 	int code;
-	relro_keep_only_small_roles();
 	if (node_init(&d->node, "registry", flag_tables, &d->config, argc, argv,
 		      "The cluster's image registry, used by docker push and pull, skopeo and the "
 		      "agents.",

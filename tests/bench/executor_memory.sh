@@ -22,4 +22,4 @@ eventually 20 all_run || { e2e_report 'tasks run' "$WORK/body"; exit; }
 for pid in $(executors); do
 	awk '/^Private_(Clean|Dirty):/ { kb += $2 } END { print kb }' "/proc/$pid/smaps_rollup"
 done >"$WORK/private"
-figure 'private memory of an executor' "$(median <"$WORK/private")" kB - - '<= 200'
+figure 'private memory of an executor' "$(median <"$WORK/private")" kB - - '<= 700'

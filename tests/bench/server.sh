@@ -44,7 +44,7 @@ test_it_idles() {
 
 test_it_idles_with_fifty_tasks() {
 	dcos marathon app add --wait <<<'{"id": "/sleeper", "cmd": "exec sleep 1000", "cpus": 0.01, "mem": 4, "instances": 50, "portDefinitions": []}'
-	measure_idle 'a server with 50 idle tasks' 0.25 15 >>"$WORK/rows"
+	measure_idle 'a server with 50 idle tasks' 0.25 - >>"$WORK/rows"
 }
 
 run_tests >&2

@@ -15,7 +15,6 @@
 #include <sys/wait.h>
 
 #include "net/base/time.h"
-#include "net/linux/relro.h"
 #include "net/loop/loop.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/runtime/container/limits.h"
@@ -266,7 +265,6 @@ static _Noreturn void leave(struct local_container *c, int told_fd)
 	(void)chdir("/");
 	for (int fd = 0; fd < 3; fd++)
 		(void)dup2(null_fd, fd);
-	relro_keep_only_supervisors();
 	_exit(monitor(c, false, told_fd, &e));
 }
 

@@ -27,9 +27,7 @@
 #include "net/base/flag.h"
 #include "net/base/log.h"
 #include "net/base/time.h"
-#include "net/linux/relro.h"
 #include "net/linux/sock_diag.h"
-#include "net/linux/stack.h"
 #include "net/protobuf/pb_util.h"
 #include "net/rpc.h"
 #include "proto/cluster.pb.h"
@@ -646,7 +644,6 @@ static void on_move(struct loop_timer *t)
 	if (x->config.own_cgroup && cgroup_join(&x->cgroups, x->config.own_cgroup, &e) != 0)
 		LOG(WARN, "executor stays in its agent's cgroup", "container=%s reason=%s", x->config.container_id, e.text);
 	malloc_keep_pages(false);
-	stack_trim();
 }
 
 static void on_running(struct supervisor *x)
@@ -980,7 +977,6 @@ int executor_main(int argc, char **argv)
 	int rc = parse_config(&x.config, argc, argv);
 	if (rc != 0)
 		return rc;
-	relro_keep_only_supervisors();
 	(void)signal(SIGPIPE, SIG_IGN);
 	x.loop = loop_new();
 	switchboard_init(&x.board, x.loop, on_board_moved, &x);

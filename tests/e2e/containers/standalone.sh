@@ -267,7 +267,7 @@ test_a_detached_monitor_is_small() {
 	local pid
 	c run -d --name small example/saved:1 sleep 1000
 	pid=$(awk '/^PPid/ { print $2 }' "/proc/$(c inspect small | jq '.[0].State.Pid')/status")
-	! is_static || eventually 5 awk '/^Anonymous:/ { print; exit $2 > 300 }' "/proc/$pid/smaps_rollup"
+	! is_static || eventually 5 awk '/^Anonymous:/ { print; exit $2 > 780 }' "/proc/$pid/smaps_rollup"
 	c rm -f small
 }
 

@@ -83,12 +83,4 @@ test_the_executable_has_a_random_address_and_constant_tables() {
 	grep "^$(printf %x $((base + relro & ~4095)))-[0-9a-f]* r--p" "$WORK/maps"
 }
 
-test_a_small_role_frees_the_tables_of_other_roles() {
-	local pid
-	dcos-node dns --state-dir "$WORK/dns" --ip 127.0.0.1 --listen 127.0.0.1 --upstream 127.0.0.2 &
-	pid=$!
-	eventually 10 grep -e "---p .* $(realpath "$E2E_BIN")" "/proc/$pid/maps"
-	kill $pid
-}
-
 run_tests
