@@ -4,7 +4,12 @@
 #include <errno.h>
 #include <poll.h>
 
+#include "roles/node/access/callers.h"
+
 #define TURN_US (2 * MSEC)
+
+/* As the executable's main does. It is not in test.c, which `make test-mbedtls4` links without the roles. */
+__attribute__((constructor)) static void authorize_calls(void) { rpc_authorize_by(callers_authorize); }
 
 static void turn_over(struct loop_timer *t) { loop_stop(t->loop); }
 

@@ -17,7 +17,6 @@
 
 #include <cmocka.h>
 
-#include "roles/node/access/callers.h"
 #include "tests/lib/test.h"
 
 enum {
@@ -231,7 +230,6 @@ int main(int argc, char **argv)
 		printf("Usage: %s [-v] [SUITE | SUITE.NAME | FILE]...\n\nRuns all tests, or these. -v shows each one and what it prints.\n", argv[0]);
 		return strcmp(argv[1], "-h") && strcmp(argv[1], "--help") ? 2 : 0;
 	}
-	rpc_authorize_by(callers_authorize);
 	for (struct test *t = tests; t; t = t->next) {
 		if (!wanted(t, argv + 1))
 			continue;
