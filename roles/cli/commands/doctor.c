@@ -3,7 +3,7 @@
  * `dcos node doctor`: reports problems on the nodes and how to fix them. All nodes are queried in
  * parallel; each runs `dcos-node doctor --confined` (roles/log/health/checks_api.c). This command adds
  * what a node cannot detect itself: that it does not answer, or that its clock differs from the
- * master's. The cluster's list of problems follows.
+ * master's. The cluster's list of problems follows. The exit status judges only the machines.
  */
 #include <stdio.h>
 
@@ -144,6 +144,14 @@ static void report_patient(struct visit *v, const struct patient *p, const struc
 	compare_clocks(v, p, first);
 }
 
+/* An app that is down says nothing about the machines; `dcos status` fails for it. */
+static bool fails_a_machine(yyjson_val *problem)
+{
+	const char *kind = json_str(problem, "kind", "");
+	return cstr_eq(json_str(problem, "severity", ""), "critical") &&
+	       (cstr_eq(kind, "node") || cstr_eq(kind, "master"));
+}
+
 /* Clusters of earlier releases have no such list. A lost node is reported already. */
 static void report_cluster(struct visit *v)
 {
@@ -153,10 +161,9 @@ static void report_cluster(struct visit *v)
 	(void)client_get(v->cli, PROBLEMS_PATH, &a, &(struct err){ 0 });
 	yyjson_arr_foreach(json_at(answer_json(&a), "problems"), i, n, p) {
 		const char *code = json_str(p, "code", "");
-		bool critical = cstr_eq(json_str(p, "severity", ""), "critical");
 		if (!cstr_eq(code, "node-lost"))
 			report(v, &(struct patient){ .name = json_str(p, "object", "") }, code,
-			       critical ? "problem" : "warning", json_str(p, "cause", ""),
+			       fails_a_machine(p) ? "problem" : "warning", json_str(p, "cause", ""),
 			       json_str(p, "remedy", ""));
 	}
 }

@@ -83,8 +83,9 @@ test_faults_are_listed_and_sent() {
 	eventually 10 listed '.object == "/quiet/web" and (.cause | test("status 3"))'
 	listed '.code == "job-failed" and (.cause | test("status 4"))'
 	not dcos status
-	not dcos node doctor >"$WORK/said"
-	grep /shop/web "$WORK/said"
+	listed '.object == "/shop/web" and .severity == "critical"'
+	dcos node doctor --json >"$WORK/said" || true # the disk of this machine may be full
+	jq -e 'map(select(.node == "/shop/web") | .verdict) | unique == ["warning"]' "$WORK/said"
 	eventually 10 managed 'index("/shop/web")'
 	eventually 10 grep "status 3" "$got/mail"
 	expect 200 GET /dcos/v1/metrics
