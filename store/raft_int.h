@@ -109,6 +109,8 @@ struct raft_io {
 	uint64_t snapshot_index;         /* of the last snapshot reported to the library */
 	bool bootstrapped;               /* at this start, so its term has had no leader */
 	bool initialised;                /* raft_close has to be called */
+	bool went_back;                  /* the log lacks entries that this member has acknowledged */
+	uint64_t refused;                /* index at which this member last refused an append; 0: none */
 	bool reading;                    /* a READ of entries to apply is pending */
 	uint64_t told_leader;            /* last reported to membership watchers */
 	uint64_t told_config;

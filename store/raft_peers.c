@@ -48,6 +48,7 @@ bool raft_io_leads(const struct store *s)
 
 uint64_t raft_io_term(const struct store *s) { return raft_current_term(&s->raft->raft); }
 uint64_t raft_io_written(const struct store *s) { return s->raft->written; }
+bool store_went_back(const struct store *s) { return s->raft && s->raft->went_back; }
 bool raft_io_installing(const struct store *s) { return s->raft->installing; }
 
 /* ---- peers ---- */
@@ -92,8 +93,13 @@ void net_send_to(struct raft_io *io, raft_Frame *f, const char *address)
 
 void net_send(struct raft_io *io, raft_Frame *f)
 {
+	raft_index matched;
 	if (f->has_commit)
 		net_peer(io, f->to)->told = f->commit;
+	if (f->kind == raft_Kind_APPEND && raft_match_index(&io->raft, f->to, &matched) == 0) {
+		f->has_acknowledged = true;
+		f->acknowledged = matched;
+	}
 	net_send_to(io, f, net_address(io, f->to));
 }
 

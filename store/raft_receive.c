@@ -120,6 +120,26 @@ static bool stale_refusal(const struct raft_io *io, const raft_Frame *f)
 	return f->rejected <= matched || f->index < matched;
 }
 
+/*
+ * Raft assumes that a disk keeps what it has synced, but a provider can put a snapshot back. Each
+ * append says what this member has acknowledged in the leader's term. Only a leader of a later
+ * term may replace those entries, so a log without them has gone back in time. Votes may have been
+ * forgotten too. The member therefore stops, and may only return under a new id.
+ */
+static void check_acknowledged(struct raft_io *io, const raft_Frame *f)
+{
+	struct err e = { 0 };
+	bool ends_early = raft_last_index(&io->raft) < f->acknowledged;
+	bool differs = io->refused != 0 && io->refused <= f->acknowledged;
+	if (f->term != raft_current_term(&io->raft) || io->installing || !(ends_early || differs))
+		return;
+	io->went_back = true;
+	(void)err_set(&e, E_CORRUPT,
+		      "the disk has gone back in time: the log lacks entry %llu, which this master "
+		      "had acknowledged", (unsigned long long)f->acknowledged);
+	state_stop(io->store, &e);
+}
+
 static void receive_library(struct raft_io *io, const raft_Frame *f, const char *address)
 {
 	struct raft_message m = { .server_id = f->from, .server_address = address };
@@ -128,7 +148,9 @@ static void receive_library(struct raft_io *io, const raft_Frame *f, const char 
 		m.type = RAFT_APPEND_ENTRIES;
 		if (raft_io_is_leader(io) && f->term == raft_current_term(&io->raft))
 			return;                 /* a term has only one leader: us */
+		io->refused = 0;
 		receive_append(io, f, &m);
+		check_acknowledged(io, f);
 		return;
 	case raft_Kind_APPEND_RESULT:
 		if (stale_refusal(io, f) && f->term == raft_current_term(&io->raft))

@@ -175,6 +175,7 @@ static void send_result(struct raft_io *io, const struct raft_message *m)
 	f.index = r->last_log_index;
 	f.rejected = r->rejected;
 	f.features = r->features;
+	io->refused = r->rejected;
 	if (f.rejected > 0 && f.index >= f.rejected)
 		f.index = f.rejected - 1;
 	net_send_to(io, &f, m->server_address);

@@ -105,6 +105,11 @@ uint64_t store_leader(const struct store *s);        /* the leader as far as we 
  * (until a restart).
  */
 const struct err *store_trouble(struct store *s);
+/*
+ * Whether the store has stopped because the leader has shown that this disk went back in time.
+ * Use store_forget, so that the member rejoins under a new ID.
+ */
+bool store_went_back(const struct store *s);
 int64_t store_write_us(const struct store *s);       /* how long the log has waited for its disk; 0: idle */
 /*
  * Call fn on the loop when leadership is gained or lost, and soon after this call if the node
@@ -239,6 +244,7 @@ struct store_facts {
 	struct store_member members[STORE_MEMBERS_MAX];
 	size_t member_count;
 };
+bool store_is_running(const char *dir);      /* a process has the directory locked */
 int store_inspect(struct loop *l, const char *dir, const struct kv_table *const *tables, struct store_facts *out, struct err *e);
 /*
  * After a permanent loss of quorum, make this member the only voter in a new term, keeping its

@@ -15,6 +15,13 @@
 
 #define FORMAT_BYTES 64                  /* bytes read from the files `format` and `member` */
 
+bool store_is_running(const char *dir)
+{
+	AUTO_FREE char *path = xasprintf("%s/lock", dir);
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+	return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+}
+
 static int lock_dir(struct store *s, struct err *e)
 {
 	AUTO_FREE char *path = xasprintf("%s/lock", s->dir);

@@ -13,6 +13,7 @@
 #include "roles/install/supervisor.h"
 #include "roles/node/node.h"
 #include "roles/node/presence.h"
+#include "roles/node/identity/clone.h"
 #include "roles/node/identity/removed.h"
 
 #define LOOK_US (100 * MSEC)
@@ -88,7 +89,6 @@ int machine_forget_removed(struct err *e)
 static void add_remedy(struct service_state *st)
 {
 	static const struct { const char *said, *remedy; bool hopeless; } rows[] = {
-		{ "this machine is a copy of ", "`dcos-node uninstall --purge` here, then install it as a new agent", true },
 		{ "the join token is not this cluster's", "on a master, `dcos-node install token agent` prints one", true },
 		{ "the join token was used by another master already", "on a master, `dcos-node install token master` prints another one", true },
 		{ "a master named ", "if it is gone for good, run `dcos-node master remove NAME` on a master and repeat; else give this one another name with --node", true },
@@ -115,7 +115,11 @@ static bool is_removed(const struct service_state *st) { return (is_master(st) |
 static void find_reason(struct service_state *st)
 {
 	struct log_reason *why = &st->why;
-	if (is_removed(st)) {
+	struct err clone = { 0 };
+	if ((is_master(st) || is_agent(st)) && clone_check(STATE_DIR, &clone) != 0) {
+		(void)snprintf(why->text, sizeof(why->text), "%.230s", clone.text);
+		st->hopeless = true;
+	} else if (is_removed(st)) {
 		(void)snprintf(why->text, sizeof(why->text),
 			       "this machine was removed from the cluster; to rejoin, run the "
 			       "command that `dcos-node install token %s` prints on %s master",

@@ -46,6 +46,7 @@
 #include "roles/mesos/logged.h"
 #include "roles/node/access/callers.h"
 #include "roles/node/machine/boot.h"
+#include "roles/node/identity/clone.h"
 #include "roles/node/identity/renewal.h"
 #include "roles/node/machine/pkgpanda.h"
 #include "roles/roles.h"
@@ -306,7 +307,7 @@ static int open_store(struct master *m, struct err *e)
 				  .net = quorum_net(m->quorum), .election_ms = ELECTION_MS };
 	int rc = node_mkdirs(dir, 0700, e);
 	if (rc == 0)
-		rc = sums_check_mark(m, dir, e);
+		rc = quorum_check_mark(m, dir, e);
 	return rc != 0 ? rc : store_open(m->node.loop, &c, &m->store, e);
 }
 
@@ -554,6 +555,14 @@ static int check_only(const char *only, struct err *e)
 		       : err_set(e, E_USAGE, "--only: unknown part '%s' (expected zookeeper)", only);
 }
 
+static bool is_clone(struct master *m, struct err *why)
+{
+	struct sock_addr own;
+	if (sock_addr_parse(&own, m->node.ip, m->config.rpc_port, why) == 0)
+		clone_look_for_original(&m->node, &own);
+	return clone_check(m->config.common.state_dir, why) != 0;
+}
+
 static void begin(struct master *m)
 {
 	struct err e = { 0 };
@@ -596,7 +605,10 @@ static void begin(struct master *m)
 		rc = identity_master(&m->node, &e);
 	if (rc != 0)
 		exit(node_die("master", &e));
-	start_or_die(m);
+	if (is_clone(m, &e))
+		LOG(ERROR, "this master stays idle", "reason=%s", e.text);
+	else
+		start_or_die(m);
 }
 
 static void stop(struct master *m, struct listeners *ls)

@@ -329,6 +329,28 @@ void disk_sim_wipe(struct disk_sim *d)
 	d->past_count = 0;
 }
 
+static uint8_t *copy_bytes(const uint8_t *from, size_t len)
+{
+	return len > 0 ? memcpy(xmalloc(len), from, len) : NULL;
+}
+
+void disk_sim_copy(struct disk_sim *to, const struct disk_sim *from)
+{
+	disk_sim_fini(to);
+	to->past = NULL;
+	to->past_count = 0;
+	memset(to->files, 0, sizeof(to->files));
+	to->file_count = from->file_count;
+	for (size_t i = 0; i < from->file_count; i++) {
+		const struct disk_sim_file *f = &from->files[i];
+		to->files[i] = *f;
+		to->files[i].now = copy_bytes(f->now, f->cap);
+		to->files[i].medium = copy_bytes(f->medium, f->cap);
+	}
+	memcpy(to->names, from->names, sizeof(to->names));
+	disk_sim_power_cut(to);
+}
+
 bool disk_sim_flip(struct disk_sim *d, const char *path)
 {
 	struct disk_sim_file *f = disk_sim_find(d, path);

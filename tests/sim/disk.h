@@ -49,5 +49,6 @@ void disk_sim_fini(struct disk_sim *d);
 void disk_sim_power_cut(struct disk_sim *d);                     /* descriptors are closed too */
 void disk_sim_kill(struct disk_sim *d);                          /* the process ended, the machine did not: only descriptors are gone */
 void disk_sim_wipe(struct disk_sim *d);                          /* no file is left */
+void disk_sim_copy(struct disk_sim *to, const struct disk_sim *from);    /* its files, as a snapshot has them; `to` is at rest */
 bool disk_sim_flip(struct disk_sim *d, const char *path);        /* one bit of this file, on the medium; false: it is empty */
 struct disk_sim_file *disk_sim_find(struct disk_sim *d, const char *path);    /* NULL: no such name */

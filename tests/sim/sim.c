@@ -158,6 +158,7 @@ static void set_clock(struct member *m)
 }
 
 static void after_turn(struct member *m);
+static void forget(struct member *m, const char *why);
 
 static void turn(struct member *m)
 {
@@ -428,6 +429,11 @@ static void after_turn(struct member *m)
 	const struct err *trouble = store_trouble(m->store);
 	if (m->disk.dead) {
 		sim_crash(m, true, (int64_t)rnd_below(&m->sim->rnd, 2 * SEC));
+	} else if (store_went_back(m->store)) {
+		if (!m->put_back)
+			sim_fail(m->sim, "%d: its disk is as it left it, but: %s", m->n, trouble->text);
+		sim_stop(m, RESTART_US);
+		forget(m, "its disk went back");
 	} else if (trouble && trouble->code != E_NOSPACE && trouble->code != E_BUSY) {
 		if (trouble->code == E_CORRUPT && !m->flipped)
 			sim_fail(m->sim, "%d: stopped, with nothing wrong on its disk: %s", m->n, trouble->text);
@@ -438,11 +444,11 @@ static void after_turn(struct member *m)
 
 static void forget(struct member *m, const char *why)
 {
-	if (!m->flipped)
+	if (!m->flipped && !m->put_back)
 		sim_fail(m->sim, "%d: does not start, with nothing wrong on its disk: %s", m->n, why);
 	sim_say(m->sim, m->n, "wiped, joins anew: %s", why);
 	disk_sim_wipe(&m->disk);
-	m->flipped = false;
+	m->flipped = m->put_back = false;
 	m->founder = false;
 	name_member(m);
 	m->up_us = m->sim->now_us + RESTART_US;

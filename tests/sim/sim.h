@@ -46,6 +46,7 @@ struct member {
 	enum member_state state;
 	bool wanted;                     /* the owner wants it in the cluster */
 	bool flipped;                    /* a bit of its disk flipped: it may say that its state is damaged */
+	bool put_back;                   /* its disk was replaced by a snapshot: it may say that it went back */
 	bool founder;
 	unsigned lives;                  /* counts starts: what was sent to a former life is lost */
 	unsigned names;                  /* how often it was made anew: part of its id */

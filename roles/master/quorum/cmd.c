@@ -14,6 +14,7 @@
 #include "net/json.h"
 #include "proto/tokens.pb.h"
 #include "roles/node/known_masters.h"
+#include "roles/node/identity/clone.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/state_dir.h"
 #include "roles/terminal/verb.h"
@@ -294,6 +295,14 @@ static int cmd_remove(struct master_session *s, int argc, char **argv, struct er
 	return rc == 0 ? take_out(s, m, e) : rc;
 }
 
+/* Whether the member with this machine's key is another machine. */
+static bool is_elsewhere(const struct master_session *s, const dcos_MasterMember *m)
+{
+	AUTO_FREE char *dir = node_path(&s->node, "master");
+	bool answers = m->connected && m->has_heard_us && m->heard_us < SEC;
+	return clone_check(s->config.common.state_dir, NULL) != 0 || (answers && !store_is_running(dir));
+}
+
 static int cmd_leave(struct master_session *s, int argc, char **argv, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -306,6 +315,10 @@ static int cmd_leave(struct master_session *s, int argc, char **argv, struct err
 	const dcos_MasterMember *m = find_member(&all, NULL, s->node.identity.fingerprint);
 	if (!m) {                                /* already removed, perhaps by an interrupted `leave` */
 		printf("The master of this machine is not one of the cluster's any more.\n");
+		return 0;
+	}
+	if (is_elsewhere(s, m)) {
+		printf("This machine is a copy of %s, which stays a master of the cluster.\n", m->ip);
 		return 0;
 	}
 	rc = confirm(s, "Take the master of this machine out of the cluster?", e);

@@ -41,6 +41,13 @@ const struct store_member *quorum_member(const struct store_member *all, size_t 
 	return NULL;
 }
 
+bool quorum_is_active(struct quorum *q, const struct master_row *row)
+{
+	struct store_member all[STORE_MEMBERS_MAX];
+	size_t count = store_members(q->m->store, all);
+	return row->ip[0] && !row->leaving && quorum_member(all, count, 0, row->fingerprint);
+}
+
 int quorum_leader(struct quorum *q, struct master_row *out, bool *self, struct err *e)
 {
 	uint64_t id = store_leader(q->m->store);
@@ -64,7 +71,7 @@ void quorum_addresses(struct quorum *q, struct arena *a, dcos_Leader *out)
 	const struct book *b = quorum_book(q);
 	out->masters = arena_array(a, dcos_MasterAddress, b->count + 1);
 	for (size_t i = 0; i < b->count; i++)
-		if (b->rows[i].ip[0] && !b->rows[i].leaving)
+		if (quorum_is_active(q, &b->rows[i]))
 			out->masters[out->masters_count++] = (dcos_MasterAddress){
 				.ip = arena_strdup(a, b->rows[i].ip), .has_rpc_port = true, .rpc_port = b->rows[i].rpc_port,
 			};

@@ -3,6 +3,10 @@
 #include "net/base/log.h"
 #include "roles/master/quorum/quorum_int.h"
 #include "roles/node/known_masters.h"
+#include "store/disk.h"
+
+#define MARK_FILE "differs"          /* in the store's directory; holds the reason */
+#define REASON_MAX 1024
 
 /* Count the masters in --masters other than this one. */
 static size_t others_in_flags(struct master *m)
@@ -33,4 +37,28 @@ int quorum_forget(struct master *m, const char *dir, struct err *e)
 	LOG(ERROR, "this master's state is damaged, it is moved aside and fetched from the other masters", "dir=%s damage=\"%s\"", dir,
 	    reason.text);
 	return store_forget(dir, e);
+}
+
+void quorum_start_over(struct quorum *q, const char *reason)
+{
+	AUTO_FREE char *dir = node_path(&q->m->node, "master");
+	AUTO_FREE char *mark = xasprintf("%s/" MARK_FILE, dir);
+	struct err e = { 0 };
+	LOG(ERROR, "this master's state differs from the other masters'", "reason=\"%s\"", reason);
+	if (disk_write_file(&disk_real, dir, mark, reason, strlen(reason), &e) != 0)
+		exit(node_die("master", &e));
+	(void)node_start_again(&q->m->node, q->m->argv, &e);
+	exit(node_die("master", &e));
+}
+
+int quorum_check_mark(struct master *m, const char *dir, struct err *e)
+{
+	AUTO_FREE char *mark = xasprintf("%s/" MARK_FILE, dir);
+	AUTO_BUF struct buf reason = { .max = REASON_MAX };
+	struct err ignored;
+	int rc = disk_read_file(&disk_real, mark, REASON_MAX, &reason, &ignored);
+	if (rc == E_NOTFOUND)
+		return 0;
+	(void)err_set(e, E_CORRUPT, "%s", rc == 0 ? buf_cstr(&reason) : "it differs from the other masters'");
+	return quorum_forget(m, dir, e);
 }

@@ -374,7 +374,7 @@ void links_refresh(struct quorum *q)
 		list_entry(it, struct dial, link)->wanted = false;
 	for (size_t i = 0; i < b->count; i++) {
 		const struct master_row *r = &b->rows[i];
-		if (r->ip[0] && !r->leaving && sock_addr_parse(&addrs[count], r->ip, r->rpc_port, &e) == 0)
+		if (quorum_is_active(q, r) && sock_addr_parse(&addrs[count], r->ip, r->rpc_port, &e) == 0)
 			count++;
 	}
 	if (count > 0)
@@ -464,6 +464,8 @@ void links_serve_frame(struct rpc_peer *p, struct rpc_req *req, struct str paylo
 	struct err e = { 0 };
 	int rc = l && !req ? store_receive(q->m->store, l->is.fingerprint, payload, &e)
 			   : err_set(&e, E_DENIED, "a frame of the replicated state before hello");
+	if (store_went_back(q->m->store))
+		quorum_start_over(q, store_trouble(q->m->store)->text);
 	if (rc == 0 && l->is.member_id == store_leader(q->m->store))
 		heard_leader(q, l->is.member_id);
 	if (rc == 0)

@@ -18,6 +18,7 @@ size_t quorum_masters(struct quorum *q, struct quorum_master out[STORE_MEMBERS_M
 		const char *where = row && row->ip[0] ? row->ip : m->address;
 		out[i] = (struct quorum_master){ .voter = m->voter, .leads = m->leads, .self = m->self, .connected = m->self || l };
 		const char *id = m->self ? q->m->id : l ? l->life : "";
+		out[i].lags = l && l->lags;
 		out[i].feature_level = row ? row->feature_level : 0;
 		out[i].mesos_port = row ? row->mesos_port : 0;
 		out[i].marathon_port = row ? row->marathon_port : 0;

@@ -28,5 +28,9 @@ void quorum_find_problems(struct master *m, struct problem_list *l)
 		else if (all[i].trouble[0])
 			problems_add(l, PROBLEM_MASTER_READ_ONLY, all[i].host, "%s",
 				     all[i].trouble);
+		else if (all[i].lags)
+			problems_add(l, PROBLEM_MASTER_LAGGING, all[i].host,
+				     "this master is connected, but does not store the latest "
+				     "changes, so it cannot replace another master");
 	}
 }

@@ -50,7 +50,7 @@ bool quorum_is_excluded(const struct master *m);
  * Call quorum_forget if a previous run found that the state differs from the other masters'. Call
  * before opening the store.
  */
-int sums_check_mark(struct master *m, const char *dir, struct err *e);
+int quorum_check_mark(struct master *m, const char *dir, struct err *e);
 
 /* Run `dcos-node master VERB …`. Returns true and sets *exit_code if argv[1] is a verb. */
 bool quorum_command(int argc, char **argv, int *exit_code);
@@ -68,6 +68,7 @@ struct quorum_master {
 	bool voter, leads, self;
 	uint32_t feature_level;      /* of its release; 0 if never seen */
 	bool connected;              /* to this master, or is this one */
+	bool lags;                   /* connected, but behind the log; known only to the leader */
 	char trouble[TROUBLE_BYTES]; /* why its store cannot write, or "" */
 };
 /* List the known members, sorted by address. Returns their number. */

@@ -60,6 +60,7 @@ struct link {
 	char public_ip[INET_ADDRSTRLEN];     /* "": none */
 	char trouble[TROUBLE_BYTES]; /* why its store cannot write, or "" */
 	int64_t trouble_us;          /* when it last reported that */
+	bool lags;                   /* leader only: it lacks what was applied a second ago */
 	struct rpc_peer *peer;
 	bool dialled;                /* by us, so we own the connection, not the listener */
 };
@@ -115,6 +116,11 @@ void sums_serve_report(struct rpc_peer *p, struct rpc_req *req, struct str paylo
 void sums_serve_differs(struct rpc_peer *p, struct rpc_req *req, struct str payload);
 /* Return the index of a report that more than half of `voters` share, or -1. */
 ssize_t sums_majority(const struct str *said, size_t count, size_t voters);
+
+/* ---- forget.c ---- */
+
+/* Record that this master's state is wrong, and restart the process, which then discards it. */
+_Noreturn void quorum_start_over(struct quorum *q, const char *reason);
 
 /* ---- api.c ---- */
 
@@ -200,6 +206,7 @@ struct quorum {
 	bool changing;
 	struct loop_timer retry;     /* retries a failed change */
 	struct loop_timer look;      /* trouble.c */
+	uint64_t applied_at_look;
 	struct propose hand_over;
 	char trouble[TROUBLE_BYTES]; /* of this master, as link.trouble */
 	struct loop_defer again;
@@ -234,6 +241,11 @@ void quorum_step(struct quorum *q);
 const struct book *quorum_book(struct quorum *q);    /* rereads it if stale */
 /* Find a member by id or fingerprint; NULL if there is none. */
 const struct store_member *quorum_member(const struct store_member *all, size_t count, uint64_t id, const char *fingerprint);
+/*
+ * Whether this master is dialled and announced to nodes. After a restore, the book still has the
+ * masters of the original cluster, which may be running; they are no members, so they are not.
+ */
+bool quorum_is_active(struct quorum *q, const struct master_row *row);
 /* Get the leader; *self tells whether it is this master. E_NOTLEADER if none is known. */
 int quorum_leader(struct quorum *q, struct master_row *out, bool *self, struct err *e);
 /* Log a warning, but an identical one only once a minute. */

@@ -17,9 +17,7 @@
 
 #include "gen/version.h"
 #include "net/base/log.h"
-#include "store/disk.h"
 
-#define MARK_FILE "differs"          /* in the store's directory; holds the reason */
 #define REASON_MAX 1024
 #define SUMS_BYTES_MAX ((size_t)(64 * KIB))
 
@@ -36,31 +34,6 @@ ssize_t sums_majority(const struct str *said, size_t count, size_t voters)
 }
 
 /* ---- the master that differs ---- */
-
-/* Write the mark and restart the process, which then discards the state. */
-static void start_over(struct quorum *q, const char *reason)
-{
-	AUTO_FREE char *dir = node_path(&q->m->node, "master");
-	AUTO_FREE char *mark = xasprintf("%s/" MARK_FILE, dir);
-	struct err e = { 0 };
-	LOG(ERROR, "this master's state differs from the other masters'", "reason=\"%s\"", reason);
-	if (disk_write_file(&disk_real, dir, mark, reason, strlen(reason), &e) != 0)
-		exit(node_die("master", &e));
-	(void)node_start_again(&q->m->node, q->m->argv, &e);
-	exit(node_die("master", &e));
-}
-
-int sums_check_mark(struct master *m, const char *dir, struct err *e)
-{
-	AUTO_FREE char *mark = xasprintf("%s/" MARK_FILE, dir);
-	AUTO_BUF struct buf reason = { .max = REASON_MAX };
-	struct err ignored;
-	int rc = disk_read_file(&disk_real, mark, REASON_MAX, &reason, &ignored);
-	if (rc == E_NOTFOUND)
-		return 0;
-	(void)err_set(e, E_CORRUPT, "%s", rc == 0 ? buf_cstr(&reason) : "it differs from the other masters'");
-	return quorum_forget(m, dir, e);
-}
 
 static const dcos_TableSum *find_table(const dcos_StateSums *s, const char *name)
 {
@@ -93,7 +66,7 @@ static void differs(struct quorum *q, struct str truth)
 		return;
 	list_different(&own, &theirs, &reason);
 	AUTO_FREE char *text = xasprintf("at index %llu the majority has other tables: %.900s", (unsigned long long)own.index, buf_cstr(&reason));
-	start_over(q, text);
+	quorum_start_over(q, text);
 }
 
 void sums_serve_differs(struct rpc_peer *p, struct rpc_req *req, struct str payload)
@@ -229,7 +202,7 @@ static void on_sum(void *arg, uint64_t index, const struct store_sum *sums, size
 	dcos_StateSums out = { .has_index = true, .index = index, .tables = arena_array(&a, dcos_TableSum, count),
 			       .tables_count = (pb_size_t)count };
 	if (e.code == E_CORRUPT)
-		start_over(q, e.text);
+		quorum_start_over(q, e.text);
 	for (size_t i = 0; i < count; i++)
 		out.tables[i] = (dcos_TableSum){ .table = (char *)sums[i].table, .has_rows = true, .rows = sums[i].rows,
 						 .has_crc = true, .crc = sums[i].crc };

@@ -2,7 +2,7 @@
 /*
  * A master whose store cannot write (disk full or stalled, or a failed sync) notifies the other masters
  * every second, so that each can report it in `status`, `dcos node list` and the web page. If it leads,
- * it hands over to a master that can write.
+ * it hands over to a master that can write. The leader also notes which masters do not keep up.
  */
 #include "roles/master/quorum/quorum_int.h"
 
@@ -57,6 +57,19 @@ void quorum_hand_over(struct quorum *q, const char *reason)
 	store_transfer(s, best->id, HAND_OVER_US, &q->hand_over, on_handed_over);
 }
 
+static void find_laggards(struct quorum *q)
+{
+	struct store *s = q->m->store;
+	struct store_member all[STORE_MEMBERS_MAX];
+	size_t count = store_members(s, all);
+	list_each(&q->links.links, it) {
+		struct link *l = list_entry(it, struct link, link);
+		const struct store_member *m = quorum_member(all, count, l->is.member_id, NULL);
+		l->lags = store_leads(s) && m && m->matched < q->applied_at_look;
+	}
+	q->applied_at_look = store_applied(s);
+}
+
 static void on_look(struct loop_timer *t)
 {
 	struct quorum *q = container_of(t, struct quorum, look);
@@ -64,6 +77,7 @@ static void on_look(struct loop_timer *t)
 	int64_t now_us = loop_now_us(q->m->node.loop);
 	char text[TROUBLE_BYTES] = "";
 	excluded_look(q);
+	find_laggards(q);
 	if (why)
 		(void)str_put(text, sizeof(text), str_head(str_of(why->text), sizeof(text) - 1));
 	else if (store_write_us(q->m->store) > STALLED_US)

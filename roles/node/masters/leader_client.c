@@ -21,6 +21,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/masters/standby.h"
 #include "roles/node/presence.h"
+#include "roles/node/identity/clone.h"
 #include "roles/node/identity/renewal.h"
 
 #define BACKOFF_MIN_US (5 * MSEC)
@@ -342,7 +343,9 @@ static void connect_now(struct leader_client *l)
 		loop_timer_start(l->node->loop, &l->retry, PATIENCE_US / 10, on_retry);
 		return;
 	}
-	int rc = l->redirected || awaits(l, NULL) ? 0 : pick_master(l, &e);
+	int rc = clone_check(l->node->config->state_dir, &e);
+	if (rc == 0 && !l->redirected && !awaits(l, NULL))
+		rc = pick_master(l, &e);
 	if (rc != 0 || is_own(l, &l->target)) {
 		again(l, &e);
 		return;

@@ -125,14 +125,61 @@ test_case 'a master with a new address is the same master' '
 	eventually 10 grep -h "a master has moved name=m3 from=10.9.0.3 to=10.9.0.33" "$(log_of m1)" "$(log_of m2)"
 '
 
-test_case 'a copy of a master on another machine is refused with the reason' '
+test_case 'a copy of a master on another machine stays idle, and cannot remove its original' '
+	eventually 5 grep 10.9.0.33 "$WORK/m3/masters"
 	cp -r "$WORK/m3" "$WORK/copy"
-	rm -f "$WORK/copy/master/lock"
+	dcos-node master leave --yes --state-dir "$WORK/copy" | grep "is a copy of 10.9.0.33, which stays a master"
+	DIR=$WORK/copy NAME=m3 start m4
+	eventually 5 logged m4 "stays idle.*this machine is a copy of 10.9.0.33"
+	dcos-node master leave --yes --state-dir "$WORK/copy" | grep "is a copy of 10.9.0.33, which stays a master"
+	state_is m3 follower || leads m3
+	end m4
+	voters 3
+'
+
+test_case 'a copy that does not find its original at the start is refused by the other masters' '
+	rm "$WORK/copy/clone"
+	echo 10.9.0.4:5060 >>"$WORK/copy/masters"
 	DIR=$WORK/copy NAME=m3 start m4
 	eventually 5 logged m4 "two machines must not share an identity"
 	eventually 5 sh -c "grep -qh \"two machines must not share an identity\" $(log_of m1) $(log_of m2)"
 	state_is m3 follower || leads m3
 	end m4
+	voters 3
+'
+
+test_case 'a master whose disk went back in time fetches the state again' '
+	leads m1 || ms transfer m1
+	id_of() { members | jq -re ".members[] | select(.name == \"m2\").id"; }
+	before=$(id_of)
+	end m2
+	cp -a "$WORK/m2/master" "$WORK/snapshot"
+	start m2
+	join_file "$WORK/unused"
+	eventually 10 caught_up
+	end m2
+	rm -r "$WORK/m2/master"
+	mv "$WORK/snapshot" "$WORK/m2/master"
+	start m2
+	join_file "$WORK/unused"
+	eventually 10 caught_up
+	eventually 10 voters 3
+	# A new leader would not know what m2 had acknowledged, and would simply send it again.
+	! leads m1 || logged m2 "the disk has gone back in time"
+	! leads m1 || [ "$(id_of)" != "$before" ]
+'
+
+test_case 'a restored backup neither contacts the running masters nor tells its nodes of them' '
+	echo secret >"$WORK/passphrase"
+	dcos-node backup --state-dir "$WORK/m1" --passphrase-file "$WORK/passphrase" "$WORK/saved"
+	dcos-node restore --state-dir "$WORK/drill" --ip 10.9.0.4 --node drill --passphrase-file "$WORK/passphrase" "$WORK/saved"
+	ip netns exec m4 nft "table ip watch { chain out { type filter hook output priority 0; ip daddr != { 10.9.0.4, 10.9.0.100, 127.0.0.0/8 } tcp flags syn counter; }; }"
+	DIR=$WORK/drill NAME=drill start m4
+	eventually 10 grep -x 10.9.0.4:5060 "$WORK/drill/masters"
+	eventually 10 not test -e "$WORK/drill/recovered"
+	end m4
+	ip netns exec m4 nft list table ip watch | grep "packets 0 "
+	[ "$(cat "$WORK/drill/masters")" = 10.9.0.4:5060 ]
 	voters 3
 '
 
