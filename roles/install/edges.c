@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Waits for this machine's edges to switch to the active version. An edge is no service: it watches
- * the executable itself (roles/edge/upgrade.h), and its old processes stay until their connections
- * end. It has switched once none of them listens.
+ * Waits for this machine's edges to switch to the active version or to new settings. An edge is no
+ * service: it watches these files itself (roles/edge/upgrade.h), and its old processes stay until
+ * their connections end. It has switched once none of them listens.
  */
 #include "roles/install/install.h"
 
@@ -14,6 +14,7 @@
 #include "net/base/time.h"
 
 #define FOLLOWED     ACTIVE_DIR "/dcos-node/bin/dcos-node"
+#define EDGE_LOG     STATE_DIR "/edge.log"
 #define HAND_OVER_US (20 * SEC)
 #define LOOK_US      (50 * MSEC)
 #define STATE_COLUMN 3                   /* in /proc/net/tcp */
@@ -25,20 +26,24 @@ static int open_of(const char *pid, const char *name)
 	return open(path, O_RDONLY | O_CLOEXEC);
 }
 
-/* With --executable, an edge follows another file. */
-static bool is_following_edge(const char *pid)
+static bool has_argument(const char *pid, const char *wanted)
 {
 	char words[4096];
 	AUTO_FD int fd = open_of(pid, "cmdline");
 	ssize_t len = read(fd, words, sizeof(words));
-	bool edge = false;
 	for (struct str rest = str_n(words, (size_t)MAX(len, 0)); rest.p && rest.len > 0;) {
-		struct str word = str_cut(&rest, '\0');
-		if (str_starts(word, STR("--executable")))
-			return false;
-		edge |= str_eq_c(word, "--edge") || str_eq_c(word, "sse") || str_eq_c(word, "poll");
+		struct str word = str_cut(&rest, '\0'), value = word;
+		if (str_eq_c(word, wanted) || str_eq_c(str_cut(&value, '='), wanted))
+			return true;
 	}
-	return edge;
+	return false;
+}
+
+/* With --executable, an edge follows another file. */
+static bool is_following_edge(const char *pid)
+{
+	return (has_argument(pid, "--edge") || has_argument(pid, "sse") || has_argument(pid, "poll")) &&
+	       !has_argument(pid, "--executable");
 }
 
 static bool same_file(const char *a, const char *b)
@@ -133,4 +138,41 @@ void edges_wait(void)
 	if (pid != 0)
 		printf(EDGE_WARNING " (process %llu) still runs another version; its stderr says why, and "
 		       "`dcos marathon app restart marathon-lb` replaces it\n", (unsigned long long)pid);
+}
+
+void edge_processes_find(struct edge_processes *out)
+{
+	DIR *dir = opendir("/proc");
+	struct stat log;
+	*out = (struct edge_processes){ .log_bytes = stat(EDGE_LOG, &log) == 0 ? log.st_size : 0 };
+	if (!dir)
+		return;
+	for (struct dirent *entry; out->count < ARRAY_LEN(out->pids) && (entry = readdir(dir));) {
+		const char *name = entry->d_name;
+		out->count += str_u64(str_of(name), &out->pids[out->count]) &&
+			      has_argument(name, "--config=" CONF_DIR "/edge.conf") && listens(name);
+	}
+	(void)closedir(dir);
+}
+
+static bool any_listens(const struct edge_processes *p)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		AUTO_FREE char *pid = xasprintf("%llu", (unsigned long long)p->pids[i]);
+		if (listens(pid))
+			return true;
+	}
+	return false;
+}
+
+int edge_processes_wait(const struct edge_processes *old, struct err *e)
+{
+	char said[2048];
+	for (int64_t end = time_now_us() + HAND_OVER_US; time_now_us() < end; (void)usleep((useconds_t)LOOK_US))
+		if (!any_listens(old))
+			return 0;
+	AUTO_FD int log = open(EDGE_LOG, O_RDONLY | O_CLOEXEC);
+	ssize_t len = pread(log, said, sizeof(said), old->log_bytes);
+	(void)fprintf(stderr, "%.*s", (int)MAX(len, 0), said);
+	return err_set(e, E_TIMEOUT, "the edge does not start; " EDGE_LOG " says why");
 }

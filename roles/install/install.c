@@ -23,7 +23,9 @@
 #include "roles/install/purge.h"
 #include "roles/install/settings.h"
 #include "roles/install/supervisor.h"
+#include "roles/install/trial.h"
 #include "roles/node/identity/join_token.h"
+#include "roles/node/identity/clone.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/node.h"
@@ -220,16 +222,28 @@ static void forget_token(void)
 		(void)unlink(TOKEN_FILE);
 }
 
-static int start_here(struct settings *s, enum machine_kind before, enum machine_kind k, struct err *e)
+/* The original may have been switched off by now. If it has not, the roles find it again. */
+static int forget_clone(struct err *e)
+{
+	if (clone_check(STATE_DIR, NULL) == 0)
+		return 0;
+	int rc = services_stop(e);
+	return rc == 0 ? file_remove_tree(STATE_DIR "/" CLONE_FILE, e) : rc;
+}
+
+static int start_here(struct settings *s, enum machine_kind before, enum machine_kind k, struct trial *trial, struct err *e)
 {
 	/* New parts need the ports that the old ones give up, and our supervisor cannot learn of them. */
 	int rc = before != 0 && before != k ? services_stop(e) : 0;
+	if (rc == 0)
+		rc = forget_clone(e);
 	if (rc == 0)
 		rc = services_start(e);
 	if (rc == 0)
 		rc = restart_outdated(k, e);
 	if (rc == 0)
 		rc = wait_ready(s, k, before != 0, e);
+	rc = trial_end(trial, rc, e);
 	if (rc == 0 && has_master(k) && (s->join || s->restore) && s->firewall && host_firewall_is_managed())
 		rc = host_firewall_open(s, k, e);        /* now that the security mode is known */
 	if (rc == 0)
@@ -250,6 +264,9 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 	char ranges[1024];
 	bool guarded = installed_setting("agent", "host-ports-from", ranges, sizeof(ranges));
 	s->guards_host_ports = (firewall || guarded) && (k & MACHINE_AGENT) && host_firewall_passes_host_ports();
+	AUTO_TRIAL struct trial trial = { .arena = ARENA_INIT };
+	if (before == k && s->start && !s->join && !s->recover)
+		trial_begin(&trial);
 	int rc = check_input(s, before, k, e);
 	if (rc == 0 && !again)
 		rc = forget_agent(s, k, e);
@@ -289,7 +306,7 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = write_marker(k, e);
 	if (rc == 0 && s->join && machine_removed())
 		rc = forget_removed(k, e);
-	return rc == 0 && s->start ? start_here(s, before, k, e) : rc;
+	return rc == 0 && s->start ? start_here(s, before, k, &trial, e) : rc;
 }
 
 /* ---- token ---- */

@@ -70,6 +70,8 @@ void shell_files_remove_links(void);                      /* those in /usr/local
 int program_run(const char *const argv[], struct str input, struct buf *out, struct err *e);
 /* Run `dcos` with root's configured clusters hidden, so that it uses the local one. */
 int program_run_dcos(const char *const argv[], struct buf *out, struct err *e);
+/* Run `dcos-node install` quietly with the saved settings. The caller holds the machine's lock. */
+int program_reinstall(bool start, struct err *e);
 /* Split a command without quotes at its spaces. */
 const char **program_words(struct arena *a, const char *line);
 
@@ -135,6 +137,15 @@ int version_roll_back(struct err *e);                     /* switch to the previ
 #define EDGE_WARNING "warning: the edge"
 /* Wait until the edges serve with the active version. Prints a line with EDGE_WARNING if one does not. */
 void edges_wait(void);
+/* The processes of this server's own edge that accept connections. */
+struct edge_processes {
+	uint64_t pids[128];
+	size_t count;
+	int64_t log_bytes;       /* size of the edge's log when they were found */
+};
+void edge_processes_find(struct edge_processes *out);
+/* Wait until they have handed their ports to successors. E_TIMEOUT, after printing what the edge has logged. */
+int edge_processes_wait(const struct edge_processes *old, struct err *e);
 
 /* ---- update.c ---- */
 /*

@@ -96,3 +96,13 @@ const char **program_words(struct arena *a, const char *line)
 		argv[count++] = arena_str(a, str_cut(&rest, ' '));
 	return argv;
 }
+
+int program_reinstall(bool start, struct err *e)
+{
+	const char *const argv[] = { (EXECUTABLE), "install", start ? NULL : "--start=false", NULL };
+	AUTO_BUF struct buf said = BUF_INIT;
+	(void)setenv(MACHINE_LOCKED, "1", 1);
+	int status = program_run(argv, STR(""), &said, e);
+	(void)unsetenv(MACHINE_LOCKED);
+	return status <= 0 ? status : err_set(e, E_IO, "`dcos-node install` failed (%d)", status);
+}

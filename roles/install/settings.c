@@ -2,9 +2,12 @@
 #include "roles/install/settings.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 
 #include "net/base/parse.h"
@@ -12,6 +15,7 @@
 #include "net/resolv.h"
 #include "net/sock.h"
 #include "net/tls/tls.h"
+#include "roles/discovery/edge_bundle.h"
 #include "roles/discovery/overlay.h"
 #include "roles/install/acme_settings.h"
 #include "roles/install/networks.h"
@@ -731,6 +735,27 @@ static bool service_finds(const char *file)
 	return file[0] == '/';
 }
 
+/* The edge does not run as root, so it cannot create its access log in /var/log by itself. */
+static int prepare_access_log(const char *role_flags, struct err *e)
+{
+	AUTO_FREE char *file = settings_role_flag(role_flags, "edge.access-log");
+	if (!file || cstr_eq(file, "-"))
+		return 0;
+	if (!service_finds(file) || cstr_starts(file, "/etc/") || cstr_starts(file, "/usr/"))
+		return err_set(e, E_USAGE, "--role-flag edge.access-log: the edge cannot write to '%s'; "
+			       "give a full path below /var/log", file);
+	AUTO_FD int made = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
+	if (made < 0 ? errno != EEXIST : fchown(made, EDGE_USER_ID, EDGE_USER_ID) != 0)
+		return err_sys(e, "--role-flag edge.access-log: create '%s'", file);
+	(void)setfsuid(EDGE_USER_ID);
+	AUTO_FD int as_edge = open(file, O_WRONLY | O_APPEND | O_NONBLOCK | O_CLOEXEC);
+	(void)setfsuid(0);
+	if (as_edge < 0)
+		return err_set(e, E_USAGE, "--role-flag edge.access-log: the edge runs as user %d, who cannot "
+			       "write to '%s'; name a new file below /var/log", EDGE_USER_ID, file);
+	return 0;
+}
+
 /* Check the files that roles read at startup. */
 static int check_files(const char *role_flags, struct err *e)
 {
@@ -788,7 +813,7 @@ int settings_check(const struct settings *s, enum machine_kind k, struct err *e)
 	for (const struct service *row = services; row->unit && rc == 0; row++)
 		if (service_runs_on(row, k))
 			rc = check_service(s, k, row, e);
-	return rc;
+	return rc == 0 && has_edge(k) ? prepare_access_log(s->role_flags, e) : rc;
 }
 
 static int write_if_changed(const char *path, int mode, struct buf *text, bool *changed,
@@ -869,6 +894,10 @@ static int take_files(const struct settings *s, enum machine_kind k, bool *chang
 		rc = take_file(s, files[i].given, files[i].path, files[i].mode, changed, e);
 	return rc;
 }
+
+const char *const settings_sources[] = {
+	SETTINGS_FILE, PROXY_ENV, DOCKER_CONFIG, ACME_CA, CUSTOM_CHECKS_FILE, DETECT_IP, DETECT_IP_PUBLIC, DETECT_FAULT_DOMAIN, NULL,
+};
 
 int settings_write_public_ip(const struct settings *s, struct err *e)
 {

@@ -72,8 +72,8 @@ int settings_detect_ip(const char *script, char **out_ip, struct err *e);
 /* Whether the role's installed address has a problem. If so, write "problem; remedy" to out. */
 bool settings_address_trouble(const char *role, char *out, size_t size);
 /*
- * Check that all roles accept these settings, without changing anything. E_USAGE; the role prints
- * its reason to stderr.
+ * Check that all roles accept these settings, and change nothing but to create the edge's access
+ * log. E_USAGE; the role prints its reason to stderr.
  */
 int settings_check(const struct settings *s, enum machine_kind k, struct err *e);
 /*
@@ -81,6 +81,8 @@ int settings_check(const struct settings *s, enum machine_kind k, struct err *e)
  * *out_changed: a file has that any role may read.
  */
 int settings_write(const struct settings *s, enum machine_kind k, bool *out_changed, struct err *e);
+/* The files that the config files are made from, install.conf first. NULL-terminated. */
+extern const char *const settings_sources[];
 /* Record what ip-detect-public printed in the state directory. */
 int settings_write_public_ip(const struct settings *s, struct err *e);
 

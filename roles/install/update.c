@@ -65,17 +65,6 @@ static bool lacks_config(enum machine_kind k)
 	return false;
 }
 
-/* A role that is new in this version gets its config file from the saved settings. */
-static int write_configs(struct err *e)
-{
-	const char *const argv[] = { (EXECUTABLE), "install", "--start=false", NULL };
-	AUTO_BUF struct buf said = BUF_INIT;
-	(void)setenv(MACHINE_LOCKED, "1", 1);
-	int status = program_run(argv, STR(""), &said, e);
-	(void)unsetenv(MACHINE_LOCKED);
-	return status <= 0 ? status : err_set(e, E_IO, "`dcos-node install` failed (%d)", status);
-}
-
 /* Older versions wrote detect_ip only if the operator gave a script. */
 static int add_detect_ip(enum machine_kind k, struct err *e)
 {
@@ -99,7 +88,8 @@ int services_update(struct err *e)
 	if (!machine_installed(&k))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
 	services_mark_outdated(true);
-	int rc = lacks_config(k) ? write_configs(e) : machine_write_services(k, e);
+	/* A role that is new in this version gets its config file from the saved settings. */
+	int rc = lacks_config(k) ? program_reinstall(false, e) : machine_write_services(k, e);
 	if (rc == 0)
 		rc = shell_files_write(e);
 	if (rc == 0)

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/install/trial.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "roles/install/scripts.h"
+#include "roles/install/settings.h"
+
+#define EDGE_CONF CONF_DIR "/edge.conf"
+
+struct trial_file {
+	const char *path;
+	const char *text; /* NULL: the file did not exist */
+	int mode;
+};
+
+static const char *read_text(struct arena *a, const char *path)
+{
+	AUTO_FREE char *text = NULL;
+	return file_read(path, &text, NULL) == 0 ? arena_strdup(a, text) : NULL;
+}
+
+static bool machine_works(void)
+{
+	struct service_state states[SERVICES_MAX];
+	size_t count = 0;
+	if (services_states(states, &count, &(struct err){ 0 }) != 0)
+		return false;
+	for (size_t i = 0; i < count; i++)
+		if (!states[i].ready || states[i].why.text[0])
+			return false;
+	return true;
+}
+
+void trial_begin(struct trial *t)
+{
+	edge_processes_find(&t->edge);
+	t->edge_conf = read_text(&t->arena, EDGE_CONF);
+	if (!machine_works())
+		return;
+	while (settings_sources[t->count])
+		t->count++;
+	t->files = arena_array(&t->arena, struct trial_file, t->count);
+	for (size_t i = 0; i < t->count; i++) {
+		const char *path = settings_sources[i];
+		struct stat st = { 0 };
+		(void)stat(path, &st); /* a missing file needs no mode */
+		t->files[i] = (struct trial_file){ path, read_text(&t->arena, path),
+						   (int)(st.st_mode & 0777) };
+	}
+}
+
+static bool has_changed(struct arena *a, const char *path, const char *before)
+{
+	const char *now = read_text(a, path);
+	return now && before ? !cstr_eq(now, before) : now != before;
+}
+
+/* Returns the number of files that were put back, or an error. */
+static int put_back(struct trial *t, struct err *e)
+{
+	int changed = 0;
+	for (const struct trial_file *f = t->files; f < t->files + t->count; f++) {
+		if (!has_changed(&t->arena, f->path, f->text))
+			continue;
+		int rc = f->text ? file_write_text(f->path, f->mode, f->text, e)
+				 : file_remove_tree(f->path, e);
+		if (rc != 0)
+			return rc;
+		if (f != t->files) /* any role may read the files after the first */
+			services_mark_outdated(true);
+		changed++;
+	}
+	return changed;
+}
+
+int trial_end(struct trial *t, int rc, struct err *e)
+{
+	struct err undo = { 0 };
+	if (rc == 0 && has_changed(&t->arena, EDGE_CONF, t->edge_conf))
+		rc = edge_processes_wait(&t->edge, e);
+	int changed = rc == 0 ? 0 : put_back(t, &undo);
+	if (changed == 0)
+		return rc;
+	(void)fprintf(stderr, "The new settings do not work: %s\n", e->text);
+	if (changed < 0 || program_reinstall(true, &undo) != 0)
+		return err_set(
+			e, rc,
+			"the former settings do not run either (%s); see `dcos-node services`",
+			undo.text);
+	return err_set(e, rc,
+		       "the new settings do not work, see above; the machine runs with its former "
+		       "settings again");
+}
+
+void trial_fini(struct trial *t)
+{
+	arena_fini(&t->arena);
+}
