@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "net/base/time.h"
+#include "roles/install/supervisor.h"
 
 #define FOLLOWED     ACTIVE_DIR "/dcos-node/bin/dcos-node"
 #define EDGE_LOG     STATE_DIR "/edge.log"
@@ -144,7 +145,7 @@ void edge_processes_find(struct edge_processes *out)
 {
 	DIR *dir = opendir("/proc");
 	struct stat log;
-	*out = (struct edge_processes){ .log_bytes = stat(EDGE_LOG, &log) == 0 ? log.st_size : 0 };
+	*out = (struct edge_processes){ .ready = edge_takes_clients(), .log_bytes = stat(EDGE_LOG, &log) == 0 ? log.st_size : 0 };
 	if (!dir)
 		return;
 	for (struct dirent *entry; out->count < ARRAY_LEN(out->pids) && (entry = readdir(dir));) {
@@ -169,10 +170,10 @@ int edge_processes_wait(const struct edge_processes *old, struct err *e)
 {
 	char said[2048];
 	for (int64_t end = time_now_us() + HAND_OVER_US; time_now_us() < end; (void)usleep((useconds_t)LOOK_US))
-		if (!any_listens(old))
+		if (!any_listens(old) && (!old->ready || edge_takes_clients()))
 			return 0;
 	AUTO_FD int log = open(EDGE_LOG, O_RDONLY | O_CLOEXEC);
 	ssize_t len = pread(log, said, sizeof(said), old->log_bytes);
 	(void)fprintf(stderr, "%.*s", (int)MAX(len, 0), said);
-	return err_set(e, E_TIMEOUT, "the edge does not start; " EDGE_LOG " says why");
+	return err_set(e, E_TIMEOUT, "the edge does not serve; " EDGE_LOG " says why");
 }

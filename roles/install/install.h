@@ -141,10 +141,14 @@ void edges_wait(void);
 struct edge_processes {
 	uint64_t pids[128];
 	size_t count;
+	bool ready;              /* it took clients */
 	int64_t log_bytes;       /* size of the edge's log when they were found */
 };
 void edge_processes_find(struct edge_processes *out);
-/* Wait until they have handed their ports to successors. E_TIMEOUT, after printing what the edge has logged. */
+/*
+ * Wait until they have handed their ports to successors, which are as ready as they were.
+ * E_TIMEOUT, after printing what the edge has logged.
+ */
 int edge_processes_wait(const struct edge_processes *old, struct err *e);
 
 /* ---- update.c ---- */
