@@ -6,24 +6,29 @@ JOURNEYS = $(patsubst %,tests/e2e/%.sh,access/access_masters apps/first_light co
 	install/local_cluster jobs/jobs masters/kv mesos/scheduler_api network/vips observe/task_logs packages/package)
 E2E_OTHERS := $(shell grep -l '^. needs:' tests/e2e/*/*.sh)      # programs that no package has
 E2E = $(filter-out $(E2E_OTHERS),$(wildcard tests/e2e/*/*.sh))
+E2E_DEEP := $(shell grep -l '^. deep:' tests/e2e/*/*.sh)         # slow, and they repeat what other files check
 E2E_ALL_DEPS = all $(E2E_DEPS) $(D)/.packages-test $(E2E_NPM)
 VM_E2E = isolation standalone containers exec overlay_encrypted
 ROOT := $(filter 0,$(shell id -u))
 
 # All downloads and builds, so that none fails after an hour of tests.
-prepare-tests: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE)
+prepare-tests: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE) $(D)/programs/image.tar \
+	$(B)/musl/unit $(B)/musl/sim $(D)/.packages-check $(D)/.packages-san
 
 ##@ Test
 test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-quick) ## unit tests, the simulator and, as root, one journey per subject
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
-test-long: $(E2E_ALL_DEPS) $(B)/musl/sim     ## all other end-to-end tests, and more simulated clusters
-	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-1200) E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(B)/musl/sim $(filter-out $(JOURNEYS),$(E2E))
+test-long: $(E2E_ALL_DEPS) $(B)/musl/sim     ## the other end-to-end tests, the kills during a move, and more simulated clusters
+	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-1200) E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run tests/durability/move_kills.sh $(B)/musl/sim \
+		$(filter-out $(JOURNEYS) $(E2E_DEEP),$(E2E))
+test-slow: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar ## the end-to-end files with a line `# deep: why`
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(E2E_DEEP)
 test-SUBJECT:                                ## a folder of tests/e2e, such as test-edge
 $(SUBJECTS:%=test-%): test-%: $(E2E_ALL_DEPS) $(SERVER_ROOT)
 	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(filter tests/e2e/$*/%,$(E2E))
 test-others: $(E2E_ALL_DEPS)                 ## with DC/OS' own programs, which you provide; each file says how
 	$(Q)tests/run $(E2E_OTHERS)
-test-fast: $(B)/musl/unit $(B)/musl/sim      ## unit tests, golden bytes, short simulations: under a minute
+test-fast: $(B)/musl/unit $(B)/musl/sim      ## unit tests, golden bytes, short simulations
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1-50) tests/run $(B)/musl/unit $(B)/musl/sim
 test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable in namespaces of its own (E2E=tests/e2e/apps/cli.sh for one)
 	$(Q)tests/run $(E2E)
@@ -43,6 +48,14 @@ san: $(B)/san/unit $(SAN_DEPS)               ## the same tests under AddressSani
 	$(Q)$(SAN_RUN) $< $(E2E)
 san-unit: $(B)/san/unit
 	$(Q)$(SAN_RUN) $<
+# libFuzzer runs the files that it is given without coverage, so the sanitizers' objects serve.
+REPLAYS = $(patsubst tests/fuzz/corpus/%,$(B)/san/replay/%,$(wildcard tests/fuzz/corpus/*))
+$(REPLAYS): $(B)/san/replay/%: $(call parts,san) $(B)/san/obj/tests/fuzz/%.o $(call theirs,san)
+	@$(call say,LD,$@)
+	$(call link,fuzz)
+prepare-memory: $(B)/san/unit $(REPLAYS)
+test-memory: prepare-memory                  ## the unit tests and the fuzzers' corpus under AddressSanitizer and UBSan
+	$(Q)$(SAN_RUN) $(B)/san/unit tests/fuzz/replay.sh
 $(SUBJECTS:%=san-%): san-%: $(SAN_DEPS)
 	$(Q)$(SAN_RUN) $(filter tests/e2e/$*/%,$(E2E))
 mutants:                                     ## plant bugs one at a time (MUTANTS="NAME..." for some), see that the tests find them
@@ -54,8 +67,8 @@ fuzz-%: $(B)/fuzz/%                          ## run tests/fuzz/NAME.c for FUZZ_S
 	$(Q)mkdir -p $(B)/corpus/$*
 	$(Q)$< -max_total_time=$(or $(FUZZ_SECONDS),60) -timeout=5 -rss_limit_mb=2048 -print_final_stats=1 \
 		-artifact_prefix=$(B)/fuzz/$*- $(B)/corpus/$* $(wildcard tests/fuzz/corpus/$*)
-DEEP_PARTS = san-unit $(SUBJECTS:%=san-%) fuzz mutants test-vm test-internet test-orders test-large test-faults test-bare
-test-deep:                                   ## all of: san, fuzz, mutants, test-vm, test-internet, test-orders, test-large, test-faults, test-bare
+DEEP_PARTS = test-slow $(SUBJECTS:%=san-%) fuzz mutants test-vm test-internet test-orders test-large test-faults test-bare
+test-deep:                                   ## all of: test-slow, san, fuzz, mutants, test-vm, test-internet, test-orders, test-large, test-faults, test-bare
 	$(Q)for part in $(DEEP_PARTS); do $(MAKE) $$part || exit; done
 fuzz: FUZZ_SECONDS = 30
 fuzz: $(FUZZ:%=fuzz-%)
@@ -75,4 +88,4 @@ bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; als
 	$(Q)tests/bench/run
 bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
 	$(Q)tests/bench/run $*
-.PHONY: prepare-tests test test-long $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants bench test-deep fuzz test-orders test-large test-faults test-bare
+.PHONY: prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants bench test-deep fuzz test-orders test-large test-faults test-bare

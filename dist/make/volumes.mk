@@ -2,8 +2,8 @@
 PACKAGES_test += restic rsync
 
 .PHONY: test-durability test-vm-nfs
-test-durability: all $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up; kills before each step of a move
-	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh move_kills.sh)
+test-durability: all $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up
+	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh)
 test-deep: test-durability
 bench bench-volumes: $(D)/programs/image.tar
 
