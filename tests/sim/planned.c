@@ -175,13 +175,11 @@ static void lead(struct planned *s)
 		.observes = s->deploying && s->spec.upgrade != UPGRADE_ROLLING,
 		.fallback_count = s->deploying && s->spec.claim_count == 0 ? s->good.instances : 0,
 		.fails = s->fails,
-		.restore_pauses = s->now_us < s->pause_until_us,
+		.restore_pause_us = s->pause_until_us,
 	};
 	int64_t before = count_ready(s);
 	mark_leaving(s);
 	reconcile(&in, &out);
-	if (in.restore_pauses)
-		out.restore = 0;
 	for (size_t k = 0; k < out.kill_count; k++)
 		kill[k]->killing = true;
 	must(s, count_ready(s) >= MIN(before, minimum(&s->spec)),

@@ -262,17 +262,6 @@ static bool is_newer(const struct spec *s, const char *old)
 	return old && strcmp(s->last_config_change_at, old) > 0;
 }
 
-const char *change_replaced_version(const struct app *app)
-{
-	const struct deployment *d = app->deployment;
-	for (size_t i = 0; app->spec && d && i < d->original_count; i++) {
-		const char *old = d->originals[i].version;
-		if (old && strcmp(d->originals[i].id, app->id) == 0)
-			return is_newer(app->spec, old) ? old : NULL;
-	}
-	return NULL;
-}
-
 /*
  * Returns the version that a rollback of the row restores, or NULL for a new app. If the change
  * interrupts an update that has failed or could still be rolled back automatically, its version is
@@ -284,7 +273,7 @@ static const char *version_to_restore(const struct change *c, const struct chang
 	if (!app || !app->spec)
 		return NULL;
 	bool on_trial = row->after && (spec_may_roll_back(app->spec) || row->after->replaced == VERSION_FAILED);
-	const char *proven = on_trial ? change_replaced_version(app) : NULL;
+	const char *proven = on_trial ? app_replaced_version(app) : NULL;
 	if (proven && irreversible_since(app, app->deployment, proven))
 		return app->spec->version;
 	return is_newer(row->after, proven) ? proven : app->spec->version;

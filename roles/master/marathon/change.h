@@ -58,11 +58,6 @@ struct app_change *change_graph(const struct change *c, struct arena *a, size_t 
  * the client disconnects or leadership is lost first, the change is freed instead.
  */
 void change_pause(struct change *c, void (*go_on)(struct change *c));
-/*
- * Returns the version that the app's deployment replaces with a newer configuration. NULL if there
- * is no deployment, or if it creates, scales or restores the app.
- */
-const char *change_replaced_version(const struct app *app);
 /* Whether one of its apps is already changing. If so, park the request and retry later. */
 bool change_must_wait(const struct change *c);
 /* Appends the conflicting deployments as [{"id":…}]. Returns false if there are none. */

@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Marks the instances that are due to leave; reconcile.c replaces and kills them. */
+/* Gathers the facts for departure.h, and marks instances as it says. step.c then stops them. */
 #include "roles/master/marathon/drain.h"
 
-#include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/roles.h"
 #include "roles/master/mesos/maintenance.h"
 
 #define LOOK_US      (500 * MSEC)
-#define IDLE_LOOK_US (5 * SEC)     /* for maintenance windows */
-#define RUNS_US      (15 * MINUTE) /* for steps to finish */
-#define FORCED_US    (5 * MINUTE)  /* then a forced drain no longer waits for replacements */
-#define RETURN_US    (5 * SEC) /* until agents are back at a new leader, there seems to be no room */
+#define IDLE_LOOK_US (5 * SEC) /* for maintenance windows */
 
 struct drain_round {
 	struct arena arena;
@@ -29,78 +25,68 @@ static void add_if_leaving(void *arg, const struct agent_standing *agent)
 	(void)map_put_c(&round->plans, agent->id, p);
 }
 
-static void mark(const struct drain_plan *p, const struct drain_row *row)
+static void evict(struct instance *i)
 {
-	struct app *app = row->app;
-	for (size_t k = 0; k < app->instance_count; k++) {
+	if (i->eviction != EVICT_NOT)
+		return;
+	i->eviction = EVICT_STOP;
+	app_touch(i->app);
+}
+
+static void mark(struct app *app, const char *agent_id, enum departure_move move)
+{
+	for (size_t k = 0; move != DEPARTURE_STAYS && k < app->instance_count; k++) {
 		struct instance *i = app->instances[k];
-		if (i->killing || !cstr_eq(i->agent_id, p->agent_id))
+		if (i->killing || !cstr_eq(i->agent_id, agent_id))
 			continue;
-		bool overdue = loop_unix_us(app->ma->loop) - i->forced_us > FORCED_US;
-		if (app->spec->every_node ||
-		    (i->forced_us != 0 && (overdue || !departure_goes_first(&row->is))))
-			kill_instance(i);
+		if (move == DEPARTURE_EVICTED)
+			evict(i);
 		if (i->leaving)
 			continue;
 		i->leaving = true;
 		free(app->left_agent);
-		app->left_agent = xstrdup(p->agent_id);
+		app->left_agent = xstrdup(agent_id);
 		app_touch(app);
 	}
 }
 
-/*
- * Whether it is the turn of the instances without a replacement. A maintenance window never stops
- * those: only the operator knows when the work really begins.
- */
-static bool only_last_are_left(struct marathon *ma, const struct drain_plan *p,
-			       const struct agent_standing *agent)
-{
-	int64_t elected_us = ma->master->elected_unix_us;
-	if (!agent->draining || !agent->connected ||
-	    (agent->since_us < elected_us && loop_unix_us(ma->loop) < elected_us + RETURN_US))
-		return false;
-	if (p->finishing || p->runs > 0 ||
-	    loop_unix_us(ma->loop) - agent->since_us < agent->notice_us)
-		return false;
-	for (size_t i = 0; i < p->count; i++)
-		if (departure_holds_others(&p->rows[i].is))
-			return false;
-	return mesos_agent_tasks(ma->master->mesos, agent->id, DRAIN_WAITS) == 0;
-}
-
-/* Its minimum protects every instance, so marking them only queues replacements and shows why. */
-static bool can_only_queue(const struct departure *d)
-{
-	return departure_fate(d) == FATE_NO_ROOM && d->forced_us == 0 &&
-	       d->here + d->elsewhere <= reconcile_health_floor(d->spec);
-}
-
-static void kill_runs(struct marathon *ma, const char *agent_id)
+static void evict_runs(struct marathon *ma, const char *agent_id)
 {
 	map_each(&ma->instances, entry) {
 		struct instance *i = entry->value;
-		if (!i->killing && drain_awaits(i->app->spec) && cstr_eq(i->agent_id, agent_id))
-			kill_instance(i);
+		if (drain_awaits(i->app->spec) && cstr_eq(i->agent_id, agent_id))
+			evict(i);
 	}
+}
+
+static struct drain_facts gather(struct marathon *ma, const struct drain_plan *p)
+{
+	struct agent_standing agent;
+	(void)mesos_standing(ma->master->mesos, p->agent_id, &agent);
+	bool busy = p->finishing || p->runs > 0 ||
+		    mesos_agent_tasks(ma->master->mesos, p->agent_id, DRAIN_WAITS) > 0;
+	for (size_t i = 0; i < p->count; i++)
+		busy |= departure_holds_others(&p->rows[i].is);
+	return (struct drain_facts){
+		.unix_us = loop_unix_us(ma->loop),
+		.elected_us = ma->master->elected_unix_us,
+		.since_us = agent.since_us,
+		.notice_us = agent.notice_us,
+		.draining = agent.draining,
+		.connected = agent.connected,
+		.busy = busy,
+	};
 }
 
 static void carry_out(struct marathon *ma, const struct drain_plan *p)
 {
-	struct agent_standing agent;
-	(void)mesos_standing(ma->master->mesos, p->agent_id, &agent);
-	bool last = only_last_are_left(ma, p, &agent);
-	int64_t longer_notice_us = MAX(agent.notice_us - DEPARTURE_NOTICE_US, (int64_t)0);
-	int64_t age_us = loop_unix_us(ma->loop) - agent.since_us - longer_notice_us;
-	if (p->runs > 0 && agent.draining && age_us > RUNS_US)
-		kill_runs(ma, p->agent_id);
-	for (size_t i = 0; i < p->count; i++) {
+	const struct drain_facts facts = gather(ma, p);
+	if (p->runs > 0 && departure_evicts_runs(&facts))
+		evict_runs(ma, p->agent_id);
+	for (const struct drain_row *row = p->rows; row && row < p->rows + p->count; row++) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
-		const struct departure *d = &p->rows[i].is;
-		if (!agent.draining && drain_host_data(&a, d->spec))
-			continue; /* nobody is asked before a maintenance window */
-		if (departure_is_due(d, age_us, last || (agent.draining && can_only_queue(d))))
-			mark(p, &p->rows[i]);
+		bool host_data = !facts.draining && drain_host_data(&a, row->is.spec);
+		mark(row->app, p->agent_id, departure_decide(&facts, &row->is, host_data));
 	}
 }
 

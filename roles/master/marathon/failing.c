@@ -91,18 +91,6 @@ static bool listens_on_loopback(const struct instance *i)
 	return false;
 }
 
-const struct instance *app_longest_unready(const struct app *app)
-{
-	const struct instance *first = NULL;
-	for (size_t k = 0; app->deployment && app->spec->ready_us > 0 && !app->spec->run_once && k < app->instance_count; k++) {
-		const struct instance *i = app->instances[k];
-		if (instance_current(i, app->spec) && instance_running(i) && !i->killing && !instance_has_served(i) &&
-		    (!first || i->started_us < first->started_us))
-			first = i;
-	}
-	return first;
-}
-
 bool app_is_stuck(const struct app *app)
 {
 	int64_t now = loop_unix_us(app->ma->loop);

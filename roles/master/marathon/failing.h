@@ -19,5 +19,3 @@ bool failure_is_memory(const struct failure *f);             /* the task exceede
 void failure_say(struct buf *out, const struct app *app);    /* e.g. "health check: GET /up answered 404 Not Found" */
 /* Writes why a health check failed, without the host: "GET /up answered 404". */
 void check_cause_say(struct buf *out, const char *cause, const struct spec *spec);
-/* With readySeconds, during a deployment: the new instance that has run longest without becoming ready. Else NULL. */
-const struct instance *app_longest_unready(const struct app *app);

@@ -13,6 +13,8 @@
 #include "roles/master/marathon/roles.h"
 #include "roles/master/marathon/step.h"
 #include "roles/master/marathon/warnings.h"
+#include "roles/master/mesos/explain.h"
+#include "roles/master/mesos/volumes.h"
 #include "roles/mesos/task.h"
 
 int64_t version_now_us(struct marathon *ma)
@@ -20,6 +22,21 @@ int64_t version_now_us(struct marathon *ma)
 	int64_t ms = loop_unix_us(ma->loop) / MSEC;
 	ma->last_version_us = MAX(ms, ma->last_version_us / MSEC + 1) * MSEC;
 	return ma->last_version_us;
+}
+
+static bool agent_answers(void *arg, const char *agent_id)
+{
+	return mesos_volumes_peer(arg, agent_id) && !mesos_agent_is_silent(arg, agent_id);
+}
+
+struct cluster_facts model_facts(struct marathon *ma)
+{
+	const struct master *m = ma->master;
+	return (struct cluster_facts){
+		.apps = &ma->apps, .groups = &ma->groups, .pulls = m->volumes ? &ma->pulls : NULL,
+		.now_us = loop_now_us(ma->loop), .unix_us = loop_unix_us(ma->loop), .elected_us = m->elected_unix_us,
+		.lost_grace_us = m->config.replace_lost_us, .agent_answers = agent_answers, .arg = m->mesos,
+	};
 }
 
 void step_soon(struct marathon *ma) { loop_defer(ma->loop, &ma->step, step_take); }
@@ -240,24 +257,6 @@ rec_TaskFailure app_failure_record(struct app *app)
 		.message = f->message, .version = f->version, .has_unix_us = true, .unix_us = f->unix_us,
 		.ends = app->ends.config ? &app->ends : NULL,
 	};
-}
-
-int64_t app_ended(const struct app *app)
-{
-	return app->spec && cstr_eq(app->ends.config, app->spec->last_config_change_at) ? app->ends.count : 0;
-}
-
-bool app_has_failed(const struct app *app) { return app_ended(app) > 0 && app->ends.failed; }
-
-int64_t app_wanted(const struct app *app)
-{
-	const struct spec *s = app->spec;
-	if (s->every_node)
-		return s->instances > 0 ? app->nodes : 0;
-	/* A step that was rolled back must not run on the result of a later one. */
-	if (s->run_once && app->ends.config && strcmp(app->ends.config, s->last_config_change_at) > 0)
-		return 0;
-	return MAX(s->instances - app_ended(app), (int64_t)0);
 }
 
 /* ---- instances ---- */

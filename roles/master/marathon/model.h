@@ -6,7 +6,7 @@
  *
  *   api/          requests -> changes: api/api_int.h
  *   session.c     the scheduler's side of mesos.h: subscribe, updates
- *   step.c        once per loop iteration: runs reconcile.c on dirty apps; advances or undoes deployments (rollback.c)
+ *   step.c        once per loop iteration: asks scheduler/decide.h about dirty apps and deployments, and acts
  *   drain.c       marks instances that must leave their agent; drain_plan.c looks for room
  *   change.c      one request's change of apps: conflicts, deployment, one replicated command, then the model
  *   offers.c      offers -> instances, replicated before they are launched
@@ -25,8 +25,7 @@
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/marathon/scheduler/match.h"
 #include "roles/master/marathon/event_history.h"
-#include "roles/master/marathon/scheduler/plan.h"
-#include "roles/master/marathon/scheduler/strikes.h"
+#include "roles/master/marathon/scheduler/state.h"
 #include "roles/master/marathon/survey.h"
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/sched_client/sched_client.h"
@@ -36,76 +35,11 @@
 #define SERVICE_PORT_MAX 20000      /* --local_port_max, not included */
 #define STORE_TIMEOUT_US HOUR       /* long, so that a slow disk cannot leave the outcome unknown */
 
-struct failure {                    /* owned strings; task_id NULL: none */
-	char *task_id, *host, *agent_id, *message, *version;
-	int state;
-	int64_t unix_us;
-	unsigned times;                     /* consecutive failures seen by this master */
-	bool outdated;                      /* this master saw its configuration replaced */
-};
-
-/* Offer statistics since the app began to wait. */
-struct launch_stats {
-	int64_t since_us;                       /* wall clock; 0: not waiting */
-	int64_t processed, unused, last_used_us, last_unused_us;
-	int64_t rejected[REJECT_COUNT];
-};
-
-/* The good version that a deployment replaces. It stands in while the new one is unproven. */
-struct fallback {
-	struct spec *spec;                      /* owned; NULL: none */
-	bool loaded;
-	int64_t to_launch;
-	struct strikes strikes;
-	int64_t pause_until_us;                 /* wall clock; after one that ended young */
-};
-
-struct app {
-	struct marathon *ma;                    /* borrowed */
-	char *id;
-	struct spec *spec;                      /* owned; NULL: removed, but instances remain to be killed */
-	struct instance **instances;            /* the array and the instances are owned */
-	size_t instance_count, instance_cap;
-	struct deployment *deployment;          /* borrowed; NULL: none */
-	uint32_t deployment_step;               /* the last one with an action for this app */
-	bool volumes_given_up;                  /* since its removal; those restored later stay */
-	bool changing;                          /* a change of it is being stored */
-	struct list dirty;                      /* in ma->dirty: needs reconciling */
-	struct list queued;                     /* in ma->queue: it or its fallback has to_launch > 0 */
-	int64_t to_launch;                      /* instances that wait for an offer */
-	int64_t delay_us, delay_until_us;       /* backoff; until is loop time, as it is not stored */
-	struct { int64_t count, since_us, last_us; } vain;       /* instances in a row that ended young; wall clock of the first launch */
-	bool delayed;                           /* it was backing off when last reconciled */
-	struct loop_timer wake;                 /* reconcile again then */
-	bool done;                              /* result of the last reconcile */
-	enum wait waits;
-	int64_t waiting, waiting_of;
-	struct launch_stats stats;
-	struct failure failure;
-	struct strikes strikes;                 /* of the current configuration */
-	struct fallback fallback;
-	char *left_agent;                       /* the last one that a drain made it leave, or NULL */
-	int64_t volume_stop_us;                 /* wall clock of a stop for a move or restore, until it is done */
-	bool finished;                          /* the last instance to end had no error */
-	bool has_run;                           /* this leader has seen its configuration run */
-	bool released;                          /* from its deployment's order, before its step (order.c) */
-	rec_Ends ends;                          /* owned strings; config NULL: none (ends.c) */
-	int64_t nodes;                          /* with everyNode: how many should have an instance */
-};
-
 /* Resources on one agent that an instance with persistent volumes keeps between its tasks (reservations.c). Owned strings. */
 struct reservation {
 	char *id, *app_id, *agent_id, *role;    /* role: the role it is reserved for */
 	bool proven, given_up;
 	int64_t used_us;                        /* loop time its last instance was removed; 0: not under this leader */
-};
-
-/* An explicitly created group. Owned strings. See groups.c. */
-struct group {
-	char *id;
-	bool enforce_role;
-	char **dependencies;                    /* ids of groups */
-	size_t dependency_count;
 };
 
 /* An automatically rolled-back deployment, kept for clients that waited for it. */
@@ -115,27 +49,6 @@ struct rolled_back {
 	char *blame, *scope;            /* owned; scope: the app or group that has all it changed */
 };
 #define ROLLED_BACK_KEPT 32
-
-struct original { char *id, *version; };        /* owned; version NULL: the app did not exist */
-
-struct deployment {
-	struct list link;                       /* in ma->deployments, oldest first */
-	char *id, *version;
-	int64_t unix_us;
-	struct action *actions;                 /* by step */
-	size_t action_count;
-	uint32_t step, step_count;              /* step: the current one, from 0 */
-	struct original *originals;
-	size_t original_count;
-	bool announced, ending;                 /* the step's event was sent; its end is being stored */
-	char *blame;                            /* why it must be rolled back, or NULL */
-	int64_t blamed_us;                      /* loop time */
-	bool for_good;                          /* the rollback failed and is not retried */
-	bool has_waiters;                       /* some app waits for others rather than for its step */
-	bool has_grace;                         /* its kills use grace_s; not stored, so only under this leader */
-	int64_t grace_s;
-	bool marked;                            /* scratch flag for change.c */
-};
 
 /* The names follow Marathon 1.7. */
 #define MARATHON_METRICS(X) \
@@ -218,6 +131,7 @@ struct marathon {
 };
 
 void model_clear(struct marathon *ma);
+struct cluster_facts model_facts(struct marathon *ma);       /* valid for this turn */
 
 void step_soon(struct marathon *ma);                         /* runs step.c at the end of this loop iteration */
 void step_next_turn(struct marathon *ma);                    /* instead, after other clients were served */
@@ -237,9 +151,6 @@ void app_delay_reset(struct app *app);
 void app_set_failure(struct app *app, const rec_TaskFailure *f);
 void app_set_ends(struct app *app, const rec_Ends *ends);    /* copies; it may point into the app's own */
 rec_TaskFailure app_failure_record(struct app *app);         /* with its ends; borrows from app */
-int64_t app_ended(const struct app *app);                    /* tasks of its configuration that are not replaced */
-bool app_has_failed(const struct app *app);                  /* one of those has */
-int64_t app_wanted(const struct app *app);                   /* tasks that should run now */
 struct instance *instance_new(struct app *app, const rec_Instance *r);     /* added to the model */
 void instance_set_ips(struct instance *i, char *const *ips, size_t count);
 /* copies `seen` */

@@ -3,10 +3,8 @@
 
 #include "net/protobuf/pb_util.h"
 #include "proto/volume.pb.h"
-#include "roles/master/marathon/change.h"
 #include "roles/master/marathon/data_image.h"
-#include "roles/master/marathon/scheduler/departure.h"
-#include "roles/master/mesos/explain.h"
+#include "roles/master/marathon/scheduler/pulls.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/secrets/secrets.h"
 
@@ -20,12 +18,14 @@ struct wanted_image {
 	bool may_fail; /* its task may fetch the login */
 };
 
+/* A value of marathon.pulls, where decisions read it as a struct pull. */
 struct app_pull {
+	struct pull is; /* first */
 	struct marathon *ma;
 	struct arena arena;
-	char *key, *app_id, *agent_id;
+	char *key;
 	struct wanted_image *images;
-	size_t count; /* those still to pull, from the last; 0: it has ended */
+	size_t count; /* those still to pull, from the last */
 	bool has_run; /* the agent has the image, and only its digest is wanted */
 	struct err err;
 	struct rpc_call call;
@@ -44,21 +44,16 @@ static void pull_free(struct app_pull *p)
 
 static void touch(const struct app_pull *p)
 {
-	struct app *app = app_find(p->ma, p->app_id);
+	struct app *app = app_find(p->ma, p->is.app_id);
 	if (app)
 		app_touch(app);
-}
-
-static char *key_of(const struct app *app, const char *agent_id)
-{
-	return xasprintf("%s %s %s", agent_id, app->id, app->spec->last_config_change_at);
 }
 
 /* NULL if the app has changed meanwhile. */
 static const struct spec *spec_of(const struct app_pull *p)
 {
-	const struct app *app = app_find(p->ma, p->app_id);
-	AUTO_FREE char *wanted = app && app->spec ? key_of(app, p->agent_id) : NULL;
+	const struct app *app = app_find(p->ma, p->is.app_id);
+	AUTO_FREE char *wanted = app && app->spec ? pulls_key(app, p->is.agent_id) : NULL;
 	return cstr_eq(wanted, p->key) ? app->spec : NULL;
 }
 
@@ -73,7 +68,8 @@ static void on_expired(struct loop_timer *t)
 
 static void end(struct app_pull *p)
 {
-	p->count = 0;
+	p->is.state = p->err.code != 0 ? PULL_FAILED : PULL_DONE;
+	p->is.error = p->err.text;
 	rpc_call_cancel(&p->call);
 	loop_timer_start(p->ma->loop, &p->timer, KEPT_US, on_expired);
 	touch(p);
@@ -116,7 +112,7 @@ static void on_due(struct loop_timer *t)
 {
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct app_pull *p = container_of(t, struct app_pull, timer);
-	struct rpc_peer *agent = mesos_volumes_peer(p->ma->master->mesos, p->agent_id);
+	struct rpc_peer *agent = mesos_volumes_peer(p->ma->master->mesos, p->is.agent_id);
 	if (!agent) {
 		postpone(p);
 		return;
@@ -144,8 +140,8 @@ static int add_image(struct app_pull *p, const struct spec *s)
 	const char *secret = json_str(app, "container.docker.pullConfig.secret", NULL);
 	const char *source =
 		json_str(yyjson_obj_get(json_at(app, "secrets"), secret), "source", NULL);
-	if (source && secret_store_value(p->ma->master->secret_store, a, p->app_id, source, &login,
-					 &p->err) != 0)
+	if (source && secret_store_value(p->ma->master->secret_store, a, p->is.app_id, source,
+					 &login, &p->err) != 0)
 		return err_wrap(&p->err, "credentials for image '%s'", s->image);
 
 	struct wanted_image *image = &p->images[p->count++];
@@ -160,14 +156,19 @@ static int add_image(struct app_pull *p, const struct spec *s)
 	return 0;
 }
 
-static struct app_pull *start(struct app *app, const char *agent_id, const char *key, bool has_run)
+static void start(struct marathon *ma, const struct app *app, const char *agent_id, const char *key,
+		  bool has_run)
 {
 	const struct spec *s = app->spec;
 	struct app_pull *p = xcalloc(1, sizeof(*p));
-	*p = (struct app_pull){ .ma = app->ma, .arena = ARENA_INIT, .has_run = has_run };
+	*p = (struct app_pull){ .ma = ma, .arena = ARENA_INIT, .has_run = has_run };
 	p->key = arena_strdup(&p->arena, key);
-	p->app_id = arena_strdup(&p->arena, app->id);
-	p->agent_id = arena_strdup(&p->arena, agent_id);
+	p->is = (struct pull){
+		.app_id = arena_strdup(&p->arena, app->id),
+		.agent_id = arena_strdup(&p->arena, agent_id),
+		.config = arena_strdup(&p->arena, s->last_config_change_at),
+		.state = PULL_RUNNING,
+	};
 	p->images = arena_array(&p->arena, struct wanted_image, s->member_count + 1);
 	(void)map_put_c(&p->ma->pulls, key, p);
 	int rc = add_image(p, s);
@@ -177,62 +178,30 @@ static struct app_pull *start(struct app *app, const char *agent_id, const char 
 		end(p);
 	else
 		loop_timer_start(p->ma->loop, &p->timer, 0, on_due);
-	return p;
 }
 
-/* Whether a pull of the wanted version has succeeded or, if not `ended`, is still going on. */
-static bool goes_well_somewhere(const struct app *app, bool ended)
+void pull_ahead_start(struct marathon *ma, const struct app *app, const char *agent_id)
 {
-	map_each(&app->ma->pulls, entry) {
-		const struct app_pull *p = entry->value;
-		if (p->err.code == 0 && (p->count == 0) == ended && cstr_eq(p->app_id, app->id) &&
-		    spec_of(p))
-			return true;
-	}
-	return false;
-}
-
-/* Without volumes, one agent's failure counts only when the others have answered. */
-static bool is_undecided(const struct app *app, const struct app_pull *p)
-{
-	return p->count > 0 || (p->err.code != 0 && !pull_ahead_guards_data(app->spec) &&
-				goes_well_somewhere(app, false));
+	AUTO_FREE char *key = pulls_key(app, agent_id);
+	if (!map_find_c(&ma->pulls, key))
+		start(ma, app, agent_id, key, false);
 }
 
 int pull_ahead(struct app *app, const char *agent_id, struct err *e)
 {
-	if (!app->ma->master->volumes || (!app->spec->image && !spec_is_pod(app->spec)))
-		return 0;
-	AUTO_FREE char *key = key_of(app, agent_id);
-	const struct app_pull *p = map_find_c(&app->ma->pulls, key);
-	p = p ? p : start(app, agent_id, key, false);
-	*e = p->err;
-	return is_undecided(app, p) ? PULL_GOES_ON : e->code;
-}
-
-int pull_ahead_anywhere(struct app *app, struct err *e)
-{
-	struct mesos *ms = app->ma->master->mesos;
-	if (!app->spec || !app->spec->rolls_back || app->spec->instances == 0 || app->has_run ||
-	    !change_replaced_version(app))
-		return 0;
-	int result = 0;
-	for (size_t k = 0; k < app->instance_count; k++) {
-		const char *agent_id = app->instances[k]->agent_id;
-		if (!mesos_volumes_peer(ms, agent_id) || mesos_agent_is_silent(ms, agent_id))
-			continue;
-		int rc = pull_ahead(app, agent_id, e);
-		if (rc == 0)
-			return 0;
-		if (result != PULL_GOES_ON)
-			result = rc;
-	}
-	return result;
+	const struct cluster_facts facts = model_facts(app->ma);
+	const char *error = NULL;
+	enum pull_state state = pulls_state(&facts, app, agent_id, &error);
+	if (state == PULL_UNKNOWN)
+		pull_ahead_start(app->ma, app, agent_id);
+	if (state == PULL_FAILED)
+		return err_set(e, E_IO, "%s", error);
+	return state == PULL_DONE ? 0 : PULL_GOES_ON;
 }
 
 void pull_ahead_forget(const struct app *app, const char *agent_id)
 {
-	AUTO_FREE char *key = key_of(app, agent_id);
+	AUTO_FREE char *key = pulls_key(app, agent_id);
 	pull_free(map_remove_c(&app->ma->pulls, key));
 }
 
@@ -240,7 +209,7 @@ bool pull_ahead_retry(const struct app *app)
 {
 	bool found = false;
 	for (size_t k = 0; app->spec && k < app->instance_count; k++) {
-		AUTO_FREE char *key = key_of(app, app->instances[k]->agent_id);
+		AUTO_FREE char *key = pulls_key(app, app->instances[k]->agent_id);
 		const struct app_pull *p = map_find_c(&app->ma->pulls, key);
 		if (!p || p->err.code == 0)
 			continue;
@@ -256,39 +225,17 @@ void pull_ahead_learn_digest(const struct instance *i)
 	if (!app->spec || !app->ma->master->volumes || !instance_running(i) ||
 	    !instance_current(i, app->spec) || !data_image_is_due(app->ma, app->spec))
 		return;
-	AUTO_FREE char *key = key_of(app, i->agent_id);
+	AUTO_FREE char *key = pulls_key(app, i->agent_id);
 	pull_ahead_forget(app, i->agent_id);
-	(void)start(app, i->agent_id, key, true);
-}
-
-bool pull_ahead_guards_data(const struct spec *s)
-{
-	return departure_is_bound(s) || s->claim_count > 0;
-}
-
-bool pull_ahead_must_succeed(const struct app *app)
-{
-	const struct spec *s = app->spec;
-	if (pull_ahead_guards_data(s))
-		return true;
-	for (size_t k = 0; k < app->instance_count; k++)
-		if (instance_current(app->instances[k], s) && instance_running(app->instances[k]))
-			return false;
-	return s->rolls_back && app->deployment && !app->deployment->for_good &&
-	       change_replaced_version(app) && !goes_well_somewhere(app, true);
+	start(app->ma, app, i->agent_id, key, true);
 }
 
 const char *pull_ahead_failure(const struct app *app)
 {
-	if (!app->spec || app->waits != WAIT_IMAGE || !pull_ahead_must_succeed(app))
+	if (app->waits != WAIT_IMAGE)
 		return NULL;
-	for (size_t k = 0; k < app->instance_count; k++) {
-		AUTO_FREE char *key = key_of(app, app->instances[k]->agent_id);
-		const struct app_pull *p = map_find_c(&app->ma->pulls, key);
-		if (p && p->err.code != 0 && !is_undecided(app, p))
-			return p->err.text;
-	}
-	return NULL;
+	const struct cluster_facts facts = model_facts(app->ma);
+	return pulls_failure(&facts, app);
 }
 
 void pull_ahead_clear(struct marathon *ma)

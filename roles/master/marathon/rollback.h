@@ -7,17 +7,14 @@
 
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/model.h"
+#include "roles/master/marathon/scheduler/decide.h"
 
-/* Reports that an instance ended by itself, which may fail the deployment that launched it. */
-void rollback_blame(struct app *app, const struct instance *i, const char *why);
-void rollback_blame_unready(struct app *app, const struct instance *i);      /* likewise, for readySeconds */
-void rollback_blame_pull(struct app *app, const char *why);                  /* and for pull_ahead */
-/* Fails the app's deployment, even one that creates the app. */
+/* Marks the deployment of the fault's app for a rollback, and words the reason. */
+void rollback_blame(struct marathon *ma, const struct update_fault *fault);
+/* The same for an instance that has ended. */
 void rollback_fail(struct app *app, const char *task_id, const char *why);
-int64_t rollback_deadline_us(const struct app *app);         /* of its deployment; wall clock */
-void rollback_check_deadline(struct app *app);               /* fails its deployment if overdue */
-/* Starts the rollback if it is due. Returns true if the deployment is being rolled back. */
-bool rollback_step(struct marathon *ma, struct deployment *d);
+/* Starts the rollback of a blamed deployment. If that is impossible, the blame is dropped. */
+void rollback_start(struct marathon *ma, struct deployment *d);
 /* Adds to the change what restores the deployment's apps, except those changed since. */
 int rollback_add(struct change *c, const struct deployment *d, struct err *e);
 /* NULL: not rolled back recently */

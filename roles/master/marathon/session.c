@@ -9,19 +9,18 @@
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/master/marathon/avoid.h"
-#include "roles/master/marathon/ends.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/health.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/offers.h"
-#include "roles/master/marathon/order.h"
 #include "roles/master/marathon/pull_ahead.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/roles.h"
 #include "roles/master/marathon/rollback.h"
+#include "roles/master/marathon/scheduler/ends.h"
 #include "roles/master/marathon/scheduler/members.h"
 #include "roles/mesos/logged.h"
 #include "roles/mesos/task.h"
@@ -125,9 +124,9 @@ static void blame(struct instance *i, const mesos_v1_TaskStatus *s, bool sick)
 		app->fallback.pause_until_us = now + RESTORE_PAUSE_US;
 		strikes_fail(&app->fallback.strikes, i->agent_id, NULL, now);
 	}
-	bool too_early = current && app->spec->start_suffices && order_awaits_service(app);
-	if (!too_early && (!strikes || !strikes_excuse(&app->strikes, i->staged_us)))
-		rollback_blame(app, i, s->message);
+	const struct cluster_facts facts = model_facts(app->ma);
+	if (ends_fail_update(&facts, i, strikes))
+		rollback_fail(app, i->task_id, s->message);
 }
 
 static void on_ended(struct instance *i, const mesos_v1_TaskStatus *s)
@@ -146,7 +145,11 @@ static void on_ended(struct instance *i, const mesos_v1_TaskStatus *s)
 	if (sick)
 		event_health_kill(i, s->message ? s->message : "");
 	int64_t ended_before = app_ended(app);
-	bool counted = ends_note(i, s);
+	const struct cluster_facts facts = model_facts(ma);
+	rec_Ends ends;
+	bool counted = ends_count(&facts, i, s, &ends);
+	if (counted)
+		app_set_ends(app, &ends);
 	bool succeeded = app_ended(app) > ended_before && !is_failure(s->state);
 	if (!i->killing && !succeeded && (sick || ended_by_itself(s->state)))
 		blame(i, s, sick);

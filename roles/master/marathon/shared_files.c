@@ -2,7 +2,7 @@
 #include "roles/master/marathon/shared_files.h"
 
 #include "roles/master/marathon/irreversible.h"
-#include "roles/master/marathon/order.h"
+#include "roles/master/marathon/scheduler/order.h"
 
 static yyjson_val *definition_of(struct arena *a, const struct spec *s)
 {
@@ -37,10 +37,12 @@ static bool fills(const struct spec *s, yyjson_val *name)
 /* An app that keeps its new version keeps the new files too. */
 static bool another_has_filled(const struct app *app, const struct deployment *d, yyjson_val *name)
 {
+	const struct cluster_facts facts = model_facts(app->ma);
 	bool filled = false;
 	for (size_t i = 0; i < d->original_count; i++) {
 		const struct app *other = app_find(app->ma, d->originals[i].id);
-		if (!other || other == app || order_holds(other) || !fills(other->spec, name))
+		if (!other || other == app || order_holds(&facts, other) ||
+		    !fills(other->spec, name))
 			continue;
 		if (irreversible_since(other, d, d->originals[i].version))
 			return false;

@@ -2,7 +2,6 @@
 #include "roles/master/marathon/volumes.h"
 
 #include "net/base/log.h"
-#include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/roles.h"
@@ -36,15 +35,11 @@ void marathon_volumes_stop(struct marathon *ma, const volume_Volume *v, bool for
 		struct instance *i = row->value;
 		if (!instance_uses(i, v))
 			continue;
-		if (!i->killing)
-			kill_instance(i);
+		if (i->eviction != EVICT_FORGET)
+			i->eviction = forget ? EVICT_FORGET : EVICT_STOP;
 		app_delay_reset(i->app);
 		if (v->state == volume_Volume_State_READY)
 			i->app->volume_stop_us = loop_unix_us(ma->loop);
-		if (forget) {
-			records_remove_instance(ma, i->task_id);
-			instance_remove(i);
-		}
 	}
 }
 

@@ -5,7 +5,7 @@
 #include "roles/master/marathon/model.h"
 #include "roles/master/volume_index/volume_index.h"
 
-/* Kills the instances that use the volume. With `forget`, their end is not waited for. */
+/* Evicts the instances that use the volume. With `forget`, their end is not waited for. */
 void marathon_volumes_stop(struct marathon *ma, const volume_Volume *v, bool forget);
 /* Asks for new offers for the apps that wait for volumes. */
 void marathon_volumes_wake(struct marathon *ma);

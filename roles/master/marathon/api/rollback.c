@@ -13,11 +13,8 @@
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/irreversible.h"
-#include "roles/master/marathon/order.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/shared_files.h"
-
-#define STRANDED_STEP_US (5 * MINUTE)
 
 /* Adds the groups that contain `id` to the set. */
 static void add_parents(struct map *set, const char *id)
@@ -120,17 +117,13 @@ int rollback_add(struct change *c, const struct deployment *d, struct err *e)
 
 /* ---- automatic rollback ---- */
 
-/* Whether the deployment installs a newer configuration, as opposed to restoring an older one. */
-static bool brings_news(const struct app *app) { return change_replaced_version(app) != NULL; }
-
 static void blame(struct app *app, char *why)
 {
 	struct deployment *d = app->deployment;
-	if (d->for_good) {
+	if (d->for_good || d->blame) {
 		free(why);
 		return;
 	}
-	free(d->blame);
 	d->blame = why;
 	d->blamed_us = loop_now_us(app->ma->loop);
 	step_soon(app->ma);
@@ -138,48 +131,44 @@ static void blame(struct app *app, char *why)
 
 void rollback_fail(struct app *app, const char *task_id, const char *why)
 {
-	if (!app->deployment->blame)
-		blame(app, xasprintf("new instance %s failed: %s", task_id, why && *why ? why : "it ended"));
+	blame(app, xasprintf("new instance %s failed: %s", task_id, why && *why ? why : "it ended"));
 }
 
-void rollback_blame(struct app *app, const struct instance *i, const char *why)
+static void say_unready(struct buf *why, const struct spec *s, const struct instance *i)
 {
-	if (app->spec && app->spec->rolls_back && !app->spec->run_once && brings_news(app) && instance_current(i, app->spec))
-		rollback_fail(app, i->task_id, why);
-}
-
-void rollback_blame_pull(struct app *app, const char *why)
-{
-	if (app->spec->rolls_back && brings_news(app) && !app->deployment->blame)
-		blame(app, xasprintf("%s was not stopped: %s", app->id, why));
-}
-
-void rollback_blame_unready(struct app *app, const struct instance *i)
-{
-	AUTO_BUF struct buf why = BUF_INIT;
-	buf_printf(&why, "it was not ready within %lld s", (long long)(app->spec->ready_us / SEC));
+	buf_printf(why, "it was not ready within %lld s", (long long)(s->ready_us / SEC));
 	for (size_t k = 0; k < i->check_count; k++) {
 		if (i->checks[k].healthy || !i->checks[k].cause)
 			continue;
-		buf_puts(&why, "; health check: ");
-		check_cause_say(&why, i->checks[k].cause, app->spec);
+		buf_puts(why, "; health check: ");
+		check_cause_say(why, i->checks[k].cause, s);
 	}
-	rollback_blame(app, i, buf_cstr(&why));
 }
 
-/* A new leader observes the new instances again, so the deadline restarts at its election. */
-int64_t rollback_deadline_us(const struct app *app)
+void rollback_blame(struct marathon *ma, const struct update_fault *fault)
 {
-	return MAX(app->deployment->unix_us, app->ma->master->elected_unix_us) + app->spec->deadline_us;
-}
-
-void rollback_check_deadline(struct app *app)
-{
-	const struct deployment *d = app->deployment;
-	if (!d || d->blame || d->for_good || d->ending || app->done || !app->spec || app->spec->deadline_us <= 0)
+	AUTO_BUF struct buf why = BUF_INIT;
+	struct app *app = fault->app ? app_find(ma, fault->app->id) : NULL;
+	if (!app)
 		return;
-	if (loop_unix_us(app->ma->loop) >= rollback_deadline_us(app) && brings_news(app))
+	switch (fault->kind) {
+	case FAULT_NONE:
+		break;
+	case FAULT_PULL:
+		blame(app, xasprintf("%s was not stopped: %s", app->id, fault->error));
+		break;
+	case FAULT_RUN:
+		failure_say(&why, app);
+		rollback_fail(app, app->ends.task_id, buf_cstr(&why));
+		break;
+	case FAULT_UNREADY:
+		say_unready(&why, app->spec, fault->instance);
+		rollback_fail(app, fault->instance->task_id, buf_cstr(&why));
+		break;
+	case FAULT_DEADLINE:
 		blame(app, xasprintf("%s was not deployed within %lld s", app->id, (long long)(app->spec->deadline_us / SEC)));
+		break;
+	}
 }
 
 /* Returns the blame, with the apps that the rollback leaves out (heap). */
@@ -225,50 +214,26 @@ static void on_undone(struct change *c, const struct err *e)
 		LOG(WARN, "rollback not recorded, trying again", "deployment=%s error=\"%s\"", c->ended_count > 0 ? c->ended[0] : "", e->text);
 }
 
-/*
- * A migration that is killed may leave its database locked or half changed. So it may finish, unless
- * its deadline has passed. If something that it depends on is down, it may be waiting for the very
- * rollback, so it gets only STRANDED_STEP_US.
- */
-static bool has_running_step(struct marathon *ma, const struct deployment *d)
-{
-	for (size_t i = 0; i < d->original_count; i++) {
-		const struct app *app = app_find(ma, d->originals[i].id);
-		if (!app || app->deployment != d || !app->spec || !app->spec->run_once ||
-		    (loop_now_us(ma->loop) >= d->blamed_us + STRANDED_STEP_US && order_lacks_service(app)) ||
-		    (app->spec->deadline_us > 0 && loop_unix_us(ma->loop) >= rollback_deadline_us(app)))
-			continue;
-		for (size_t k = 0; k < app->instance_count; k++)
-			if (instance_running(app->instances[k]))
-				return true;
-	}
-	return false;
-}
-
-bool rollback_step(struct marathon *ma, struct deployment *d)
+void rollback_start(struct marathon *ma, struct deployment *d)
 {
 	struct err e = { 0 };
-	if (!d->blame || d->ending)
-		return false;
-	if (has_running_step(ma, d))
-		return true;
 	struct change *c = change_new(ma, NULL);
 	if (rollback_add(c, d, &e) != 0) {
 		LOG(ERROR, "deployment cannot be rolled back", "id=%s error=\"%s\"", d->id, e.text);
 		free(MOVE(d->blame));
 		d->for_good = true;
+		step_soon(ma);
 		change_free(c);
-		return false;
+		return;
 	}
 	if (change_must_wait(c)) {      /* another change is being stored; retried when it ends */
 		change_free(c);
-		return true;
+		return;
 	}
 	LOG(WARN, "deployment rolled back", "id=%s reason=\"%s\"", d->id, d->blame);
 	if (!rollback_find(ma, d->id))
 		remember(ma, d);
 	change_start(c, on_undone);
-	return true;
 }
 
 const struct rolled_back *rollback_find(const struct marathon *ma, const char *deployment)

@@ -3,6 +3,10 @@
 
 #include "roles/master/marathon/scheduler/match.h"
 
+#define RUNS_US   (15 * MINUTE) /* for steps to finish */
+#define FORCED_US (5 * MINUTE)  /* then a forced drain no longer waits for replacements */
+#define RETURN_US (5 * SEC) /* until agents are back at a new leader, there seems to be no room */
+
 bool departure_is_bound(const struct spec *s)
 {
 	return s->volume_count > 0 || s->mounts.count > 0;
@@ -86,4 +90,46 @@ bool departure_is_due(const struct departure *d, int64_t drain_us, bool last)
 	bool fixed_ports = match_missing_port(d->spec, &nothing) > 0;
 	return (last || departure_goes_first(d)) &&
 	       (!fixed_ports || drain_us >= DEPARTURE_NOTICE_US);
+}
+
+/*
+ * Whether it is the turn of the instances without a replacement. A maintenance window never stops
+ * those: only the operator knows when the work really begins.
+ */
+static bool only_last_are_left(const struct drain_facts *f)
+{
+	bool agents_return = f->since_us < f->elected_us && f->unix_us < f->elected_us + RETURN_US;
+	return f->draining && f->connected && !agents_return && !f->busy &&
+	       f->unix_us - f->since_us >= f->notice_us;
+}
+
+/* Its minimum protects every instance, so marking them only queues replacements and shows why. */
+static bool can_only_queue(const struct departure *d)
+{
+	return departure_fate(d) == FATE_NO_ROOM && d->forced_us == 0 &&
+	       d->here + d->elsewhere <= reconcile_health_floor(d->spec);
+}
+
+/* A longer notice than usual postpones the drain. */
+static int64_t age_us(const struct drain_facts *f)
+{
+	return f->unix_us - f->since_us - MAX(f->notice_us - DEPARTURE_NOTICE_US, (int64_t)0);
+}
+
+enum departure_move departure_decide(const struct drain_facts *f, const struct departure *d,
+				     bool host_data)
+{
+	if (!f->draining && host_data)
+		return DEPARTURE_STAYS; /* nobody is asked before a maintenance window */
+	bool last = only_last_are_left(f) || (f->draining && can_only_queue(d));
+	if (!departure_is_due(d, age_us(f), last))
+		return DEPARTURE_STAYS;
+	bool overdue = f->unix_us - d->forced_us > FORCED_US;
+	bool forced = d->forced_us != 0 && (overdue || !departure_goes_first(d));
+	return d->spec->every_node || forced ? DEPARTURE_EVICTED : DEPARTURE_LEAVES;
+}
+
+bool departure_evicts_runs(const struct drain_facts *f)
+{
+	return f->draining && age_us(f) > RUNS_US;
 }

@@ -34,6 +34,23 @@ struct departure {
 	bool fails;                         /* new instances cannot become ready now */
 };
 
+/* An agent that is drained, or whose maintenance window is near. Times are wall clock. */
+struct drain_facts {
+	int64_t unix_us;
+	int64_t elected_us; /* since when this master leads */
+	int64_t since_us;   /* when the agent began to be emptied */
+	int64_t notice_us;  /* after that, the machine stays up at least this long */
+	bool draining;      /* false: it only has a maintenance window */
+	bool connected;
+	bool busy; /* tasks are finishing there, or an app on it holds the others */
+};
+
+enum departure_move {
+	DEPARTURE_STAYS,
+	DEPARTURE_LEAVES,  /* the instances stop when the app's upgradeStrategy allows */
+	DEPARTURE_EVICTED, /* they stop now */
+};
+
 /* Whether the app's data keeps its instances on their agents. */
 bool departure_is_bound(const struct spec *s);
 void departure_count(struct departure *d, struct instance *const *all, size_t count,
@@ -51,3 +68,8 @@ bool departure_goes_first(const struct departure *d);
 bool departure_holds_others(const struct departure *d);
 /* drain_us: the age of the drain. last: nothing on the agent holds others. */
 bool departure_is_due(const struct departure *d, int64_t drain_us, bool last);
+/* Decides about an app's instances on the agent. host_data: they would leave files behind. */
+enum departure_move departure_decide(const struct drain_facts *f, const struct departure *d,
+				     bool host_data);
+/* Whether tasks that run only once have had their time to finish. */
+bool departure_evicts_runs(const struct drain_facts *f);

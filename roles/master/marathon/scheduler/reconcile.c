@@ -12,6 +12,7 @@
  *             old ready instances, while the number of ready ones stays >= floor
  *             old unready instances, one per ready fresh one, or to make room
  *             surplus fresh instances, once no old one is left
+ *             evicted instances, at once
  *
  * With a canary or blue/green strategy, ready old instances stay until enough fresh ones have been
  * visible for long enough. Only that many fresh ones are launched until then. Meanwhile, and while a
@@ -110,6 +111,13 @@ bool instance_has_served(const struct instance *i)
 /* It serves nobody and must not hold up its drain. */
 static bool leaves_at_once(const struct instance *i) { return i->leaving && !i->killing && !instance_has_served(i); }
 
+/* A migration that was given up must not begin while its app waits for its turn. */
+static bool is_abandoned_run(const struct reconcile_in *in, const struct instance *i)
+{
+	bool starts = i->state == mesos_v1_TaskState_TASK_STAGING || i->state == mesos_v1_TaskState_TASK_STARTING;
+	return starts && in->hold && in->spec && in->spec->run_once && !instance_current(i, in->spec);
+}
+
 /* ---- kill order ---- */
 
 struct victim {
@@ -197,7 +205,7 @@ enum victims { AMONG_FRESH, AMONG_OLD, AMONG_LEAVING };
 
 static bool is_among(const struct reconcile_in *in, const struct instance *i, enum victims among)
 {
-	if (i->killing || given_up(in, i) || leaves_at_once(i))
+	if (i->killing || i->eviction != EVICT_NOT || given_up(in, i) || leaves_at_once(i))
 		return false;
 	return among == AMONG_LEAVING ? i->leaving : is_old(in, i) == (among == AMONG_OLD);
 }
@@ -219,8 +227,12 @@ static void kill_some(const struct reconcile_in *in, struct reconcile_out *out, 
 		rank(&a, in->spec, list, found);
 		qsort_r(list, found, sizeof(*list), by_rank, (void *)in->spec);
 	}
-	for (size_t k = 0; k < found && (int64_t)k < n; k++)
-		out->kill[out->kill_count++] = list[k].instance;
+	for (size_t k = 0; k < found && (int64_t)k < n; k++) {
+		if (!in->may_stop || in->may_stop(in->arg, list[k].instance))
+			out->kill[out->kill_count++] = list[k].instance;
+		else
+			out->spared++;
+	}
 	free(list);
 }
 
@@ -276,12 +288,17 @@ static struct census take_census(const struct reconcile_in *in, struct reconcile
 	int64_t old_us = has_trial && !in->observes ? last_old_us(in) : 0;
 	for (size_t k = 0; k < in->count; k++) {
 		struct instance *i = in->instances[k];
+		bool stops = i->eviction != EVICT_NOT || is_abandoned_run(in, i) || (leaves_at_once(i) && !given_up(in, i));
+		if (stops && !i->killing)
+			out->kill[out->kill_count++] = i;
+		if (i->eviction == EVICT_FORGET) {
+			out->expunge[out->expunge_count++] = i;
+			continue;
+		}
 		expunge_or_wait(in, i, out);
 		if (given_up(in, i))
 			continue;
-		if (leaves_at_once(i))
-			out->kill[out->kill_count++] = i;
-		if (i->killing || leaves_at_once(i)) {
+		if (i->killing || stops) {
 			c.dying++;
 			c.stranded += is_stranded(in->spec, i);
 			continue;
@@ -328,6 +345,7 @@ static void wait_for(struct reconcile_out *out, enum wait what, int64_t waiting,
 static void say_what_it_waits_for(const struct reconcile_in *in, const struct census *c, struct reconcile_out *out)
 {
 	int64_t wanted = in->spec ? in->spec->instances : 0, all = c->fresh.all + c->old.all + c->dying;
+	wait_for(out, WAIT_IMAGE, out->spared, (int64_t)in->count);
 	wait_for(out, WAIT_LAUNCH, out->launch, wanted);
 	if (in->spec) {
 		wait_for(out, WAIT_RUNNING, c->fresh.all - c->fresh.running, wanted);
@@ -380,12 +398,21 @@ static int64_t old_wanted(const struct reconcile_in *in, const struct census *c)
 	return in->fails && c->fresh.visible == 0 ? MIN(in->fallback_count, reconcile_health_floor(s)) : 0;
 }
 
+/* Asks for `count` instances of the old version, unless that version pauses after a failure. */
+static void restore(const struct reconcile_in *in, int64_t count, struct reconcile_out *out)
+{
+	if (in->unix_us >= in->restore_pause_us)
+		out->restore = MAX(count, (int64_t)0);
+	else if (count > 0)
+		wake_at(out, in->restore_pause_us);
+}
+
 /* Brings the old version back to `wanted` instances. Leaving ones stop as their replacements serve. */
 static void keep_old(const struct reconcile_in *in, const struct census *c, int64_t wanted, int64_t room, struct reconcile_out *out)
 {
 	int64_t leaving = c->old.all - c->kept.all;
 	int64_t least = MAX(wanted, reconcile_health_floor(in->spec) - c->fresh.visible);
-	out->restore = MIN(wanted - c->kept.all, room);
+	restore(in, MIN(wanted - c->kept.all, room), out);
 	kill_some(in, out, AMONG_LEAVING, c->kept.visible + leaving - least);
 }
 
@@ -396,8 +423,9 @@ void reconcile(const struct reconcile_in *in, struct reconcile_out *out)
 	struct census c = take_census(in, out);
 	if (in->hold) {
 		if (s && s->start_suffices)      /* startAfter: a migration may take long, so the old version is kept alive */
-			out->restore = MAX(MIN(in->fallback_count, s->instances) - c.kept.all - c.fresh.all - c.dying, (int64_t)0);
-		wait_for(out, WAIT_TURN, s ? s->instances : c.fresh.all, s ? s->instances : c.fresh.all);
+			restore(in, MIN(in->fallback_count, s->instances) - c.kept.all - c.fresh.all - c.dying, out);
+		out->waits = WAIT_TURN;
+		out->waiting = out->waiting_of = s ? s->instances : c.fresh.all;
 		return;
 	}
 	int64_t room = s ? MAX(reconcile_ceiling(s) - c.fresh.all - c.old.all - c.dying, (int64_t)0) : 0;
@@ -411,10 +439,16 @@ void reconcile(const struct reconcile_in *in, struct reconcile_out *out)
 	else
 		kill_some(in, out, AMONG_FRESH, c.fresh.all - s->instances);
 	int64_t wanted = trial > 0 ? trial : s ? s->instances : 0;
-	room -= in->restore_pauses ? 0 : out->restore;
-	out->launch = MAX(MIN(wanted - c.fresh.all, room), (int64_t)0);
-	out->done = c.old.all == 0 && c.dying == c.stranded && out->kill_count == 0 && trial == 0 && c.proven >= c.must_prove &&
-		    (s ? c.fresh.all == s->instances && c.fresh.visible == s->instances : c.fresh.all == 0);
-	if (!out->done)
+	int64_t missing = MAX(MIN(wanted - c.fresh.all, room - out->restore), (int64_t)0);
+	if (in->volume_held)
+		wait_for(out, WAIT_VOLUME, missing, wanted);
+	else
+		out->launch = missing;
+	bool settled = c.old.all == 0 && c.dying == c.stranded && out->kill_count == 0 && trial == 0 && c.proven >= c.must_prove &&
+		       (s ? c.fresh.all == s->instances && c.fresh.visible == s->instances : c.fresh.all == 0);
+	out->done = settled && in->unfinished == 0;
+	if (settled)
+		wait_for(out, WAIT_FINISH, in->unfinished, in->unfinished_of);
+	else
 		say_what_it_waits_for(in, &c, out);
 }

@@ -20,6 +20,13 @@ struct member {
 	char *message;                     /* heap: message of its last update, or NULL */
 };
 
+/* Whether an instance has to stop at once, without waiting for a replacement. */
+enum eviction {
+	EVICT_NOT,
+	EVICT_STOP,                    /* its drain waits no longer, or its volume is moved or restored */
+	EVICT_FORGET,                  /* the same, and its end is not awaited: its agent is away */
+};
+
 /*
  * An instance that is being launched, is running, or is not known to have ended. Strings are owned.
  */
@@ -60,6 +67,7 @@ struct instance {
 	bool unconfirmed;              /* an earlier leader may not have sent its launch */
 	bool leaving;                  /* its agent is drained, so it counts as old (departure.h) */
 	int64_t forced_us;             /* wall time since that drain may stop it unreplaced; 0: no */
+	enum eviction eviction;
 	bool killing;                  /* a kill was requested */
 	int64_t kill_sent_us;          /* loop time; 0: not sent by this master yet */
 };
@@ -93,10 +101,15 @@ struct reconcile_in {
 	bool hold;                             /* its deployment step has not started; change nothing */
 	bool observes;                         /* a canary or blue/green update is being deployed */
 	int64_t fallback_count;                /* instances of the good version that is being replaced; 0: none */
-	bool restore_pauses;           /* the old version fails too, so it holds no room */
+	int64_t restore_pause_us;              /* until then the old version fails too, so it is not restored */
 	bool fails;                            /* instances of the current version fail */
 	int64_t unix_us;
 	int64_t lost_grace_us;                 /* minimum wait before replacing an instance on a lost machine, which may return */
+	bool volume_held;                      /* a task of another app still has one of its exclusive volumes */
+	int64_t unfinished, unfinished_of;     /* so many of its tasks have yet to end successfully */
+	/* Asked once for each instance that is due to stop; false: it serves on for now. NULL: all may. */
+	bool (*may_stop)(void *arg, const struct instance *i);
+	void *arg;
 };
 
 struct reconcile_out {
@@ -104,6 +117,7 @@ struct reconcile_out {
 	size_t kill_count;
 	struct instance **expunge;     /* unreachable for too long; sized like `kill` */
 	size_t expunge_count;
+	int64_t spared;                /* instances that are due to stop, but may not yet */
 	int64_t launch;                /* instances to launch, including those waiting for offers */
 	int64_t restore;               /* the same, of the version that is being replaced */
 	bool done;                     /* the actual state equals the desired state */

@@ -246,11 +246,13 @@ TEST(marathon_records, a_new_leader_counts_the_deadline_anew)
 	propose(rec_Op_OP_APPS, rec_AppsChange_fields, &(rec_AppsChange){ .put = &row, .put_count = 1, .started = &d });
 	EQ_INT(records_load(ma, NULL), 0);
 	struct app *x = app_find(ma, "/x");
-	m.elected_unix_us = loop_unix_us(ma->loop);
-	rollback_check_deadline(x);
-	TRUE(!x->deployment->blame);
-	m.elected_unix_us -= 1000 * SEC;
-	rollback_check_deadline(x);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct cluster_facts facts = model_facts(ma);
+	facts.elected_us = facts.unix_us;
+	EQ_INT(decide_app(&a, &facts, x, &(struct app_facts){ 0 }).fault.kind, FAULT_NONE);
+	facts.elected_us -= 1000 * SEC;
+	const struct decision overdue = decide_app(&a, &facts, x, &(struct app_facts){ 0 });
+	rollback_blame(ma, &overdue.fault);
 	EQ_STR(x->deployment->blame, "/x was not deployed within 1000 s");
 	close_marathon();
 }

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/ends.h"
+#include "roles/master/marathon/scheduler/ends.h"
 
-#include "roles/master/marathon/failing.h"
-#include "roles/master/marathon/order.h"
-#include "roles/master/marathon/records.h"
-#include "roles/master/marathon/rollback.h"
+#include "roles/master/marathon/scheduler/order.h"
 #include "roles/mesos/task_cause.h"
 
 #define LAUNCH_RETRIES 2 /* of a run that did not begin: it may be one node's fault */
@@ -34,9 +31,10 @@ static bool is_own_end(const struct instance *i, const mesos_v1_TaskStatus *s,
 	       s->state == mesos_v1_TaskState_TASK_FAILED;
 }
 
-bool ends_note(const struct instance *i, const mesos_v1_TaskStatus *s)
+bool ends_count(const struct cluster_facts *f, const struct instance *i,
+		const mesos_v1_TaskStatus *s, rec_Ends *out)
 {
-	struct app *app = i->app;
+	const struct app *app = i->app;
 	const struct spec *spec = app->spec;
 	const enum task_cause_kind cause = task_cause_of(s->message).kind;
 	if (!spec || !spec->may_end || !instance_current(i, spec) || !is_own_end(i, s, cause))
@@ -44,7 +42,7 @@ bool ends_note(const struct instance *i, const mesos_v1_TaskStatus *s)
 	if (!spec->run_once && older_one_serves(app, i))
 		return false; /* a failed update or move, which must not stop the old task too */
 	if (!spec->run_once && !spec->at_most_once && !app->deployment &&
-	    s->state == mesos_v1_TaskState_TASK_FAILED && order_lacks_service(app))
+	    s->state == mesos_v1_TaskState_TASK_FAILED && order_lacks_service(f, app))
 		return false; /* as after a reboot, when all start at once */
 
 	rec_Ends ends = cstr_eq(app->ends.config, i->config) ? app->ends
@@ -61,15 +59,26 @@ bool ends_note(const struct instance *i, const mesos_v1_TaskStatus *s)
 		}
 		ends.failed |= failed;
 	}
-	app_set_ends(app, &ends);
+	*out = ends;
 	return true;
 }
 
+bool ends_fail_update(const struct cluster_facts *f, const struct instance *i, bool struck)
+{
+	const struct app *app = i->app;
+	const struct spec *s = app->spec;
+	if (!app_replaced_version(app) || !s->rolls_back || s->run_once || !instance_current(i, s))
+		return false;
+	if (s->start_suffices && order_awaits_service(f, app))
+		return false; /* it has started before a service that it needs */
+	return !struck || !strikes_excuse(&app->strikes, i->staged_us);
+}
+
 /* Whether another app of its deployment needs it ready. */
-static bool is_awaited(const struct app *app)
+static bool is_awaited(const struct cluster_facts *f, const struct app *app)
 {
 	for (size_t i = 0; i < app->deployment->original_count; i++) {
-		const struct app *other = app_find(app->ma, app->deployment->originals[i].id);
+		const struct app *other = facts_app(f, app->deployment->originals[i].id);
 		const struct spec *s = other ? other->spec : NULL;
 		for (size_t k = 0; s && s->instances > 0 && k < s->dependency_count; k++)
 			if (cstr_eq(s->dependencies[k], app->id) &&
@@ -79,31 +88,10 @@ static bool is_awaited(const struct app *app)
 	return false;
 }
 
-/* Whether its deployment has brought this configuration, and cannot succeed with it. */
-static bool fails_deployment(const struct app *app)
+bool ends_fail_deployment(const struct cluster_facts *f, const struct app *app)
 {
 	const struct spec *s = app->spec;
 	return app_has_failed(app) && app->deployment &&
 	       cstr_eq(s->version, s->last_config_change_at) &&
-	       (s->run_once || (s->rolls_back && change_replaced_version(app)) || is_awaited(app));
-}
-
-void ends_step(struct app *app, struct reconcile_out *out)
-{
-	const struct spec *s = app->spec;
-	if (s->instances == 0 && app_ended(app) > 0) { /* so that it can be started again */
-		app_set_ends(app, &(rec_Ends){ 0 });
-		records_put_ends(app);
-	}
-	if (fails_deployment(app)) {
-		AUTO_BUF struct buf why = BUF_INIT;
-		failure_say(&why, app);
-		rollback_fail(app, app->ends.task_id, buf_cstr(&why));
-	}
-	if (out->done && (fails_deployment(app) || (s->run_once && app_wanted(app) > 0))) {
-		out->done = false;
-		out->waits = WAIT_FINISH;
-		out->waiting = MAX(app_wanted(app), (int64_t)1);
-		out->waiting_of = s->instances;
-	}
+	       (s->run_once || (s->rolls_back && app_replaced_version(app)) || is_awaited(f, app));
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/marathon/order.h"
+#include "roles/master/marathon/scheduler/order.h"
 
-#include "roles/master/marathon/groups.h"
+#include "roles/master/marathon/definition/ids.h"
 
 #define VISITS_MAX 1000 /* of dependencies, for one app; beyond that it waits for its step */
 
@@ -12,11 +12,11 @@ static bool has_to_run(const struct app *app)
 }
 
 /* That run may belong to another deployment. */
-static bool awaits_run(const struct app *app)
+static bool awaits_run(const struct cluster_facts *f, const struct app *app)
 {
 	const struct spec *s = app->spec;
 	for (size_t k = 0; s && s->instances > 0 && k < s->dependency_count; k++)
-		if (has_to_run(app_find(app->ma, s->dependencies[k])))
+		if (has_to_run(facts_app(f, s->dependencies[k])))
 			return true;
 	return false;
 }
@@ -26,9 +26,9 @@ static bool is_early(const struct app *app)
 	return app->deployment_step > app->deployment->step;
 }
 
-bool order_holds(const struct app *app)
+bool order_holds(const struct cluster_facts *f, const struct app *app)
 {
-	return app->deployment && !app->released && (is_early(app) || awaits_run(app));
+	return app->deployment && !app->released && (is_early(app) || awaits_run(f, app));
 }
 
 bool order_has_conditions(const struct app *app)
@@ -45,12 +45,12 @@ static bool has_started(const struct app *app)
 	return false;
 }
 
-static bool inherits_dependencies(const struct app *app)
+static bool inherits_dependencies(const struct cluster_facts *f, const struct app *app)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	for (const char *at = path_parent(&a, app->id); !cstr_eq(at, "/");
 	     at = path_parent(&a, at)) {
-		const struct group *g = group_find(app->ma, at);
+		const struct group *g = map_find_c(f->groups, at);
 		if (g && g->dependency_count > 0)
 			return true;
 	}
@@ -58,36 +58,31 @@ static bool inherits_dependencies(const struct app *app)
 }
 
 /* Apps outside the deployment pass on their own dependencies. Those on groups are left to the plan. */
-static bool conditions_met(const struct app *app, const struct deployment *d, int *visits)
+static bool conditions_met(const struct cluster_facts *f, const struct app *app,
+			   const struct deployment *d, int *visits)
 {
 	const struct spec *s = app->spec;
 	for (size_t k = 0; k < s->dependency_count; k++) {
-		const struct app *other = app_find(app->ma, s->dependencies[k]);
+		const struct app *other = facts_app(f, s->dependencies[k]);
 		if (!other || !other->spec || ++*visits > VISITS_MAX)
 			return false;
 		if (other->deployment == d && s->start_suffices && s->start_suffices[k] &&
 		    has_started(other))
 			continue;
 		if (has_to_run(other) ||
-		    !(other->deployment == d ? other->done : conditions_met(other, d, visits)))
+		    !(other->deployment == d ? other->done : conditions_met(f, other, d, visits)))
 			return false;
 	}
-	return !inherits_dependencies(app);
+	return !inherits_dependencies(f, app);
 }
 
-void order_release(struct marathon *ma, const struct deployment *d)
+bool order_releases(const struct cluster_facts *f, const struct deployment *d,
+		    const struct app *app)
 {
-	for (size_t i = plan_step_start(d->actions, d->action_count, d->step); i < d->action_count;
-	     i++) {
-		struct app *app = app_find(ma, d->actions[i].app);
-		int visits = 0;
-		if (!app || app->deployment != d || app->waits != WAIT_TURN ||
-		    !order_has_conditions(app))
-			continue;
-		app->released = !order_holds(app) || conditions_met(app, d, &visits);
-		if (app->released)
-			app_touch(app);
-	}
+	int visits = 0;
+	if (app->deployment != d || app->waits != WAIT_TURN || !order_has_conditions(app))
+		return false;
+	return !order_holds(f, app) || conditions_met(f, app, d, &visits);
 }
 
 static bool serves(const struct app *app)
@@ -98,32 +93,32 @@ static bool serves(const struct app *app)
 	return false;
 }
 
-static bool lacks_service(const struct app *app, int *visits)
+static bool lacks_service(const struct cluster_facts *f, const struct app *app, int *visits)
 {
 	for (size_t k = 0; k < app->spec->dependency_count && ++*visits <= VISITS_MAX; k++) {
-		const struct app *other = app_find(app->ma, app->spec->dependencies[k]);
+		const struct app *other = facts_app(f, app->spec->dependencies[k]);
 		if (!other || !other->spec)
 			continue;
 		if (other->spec->run_once
-			    ? lacks_service(other, visits)
+			    ? lacks_service(f, other, visits)
 			    : (app_wanted(other) > 0 || app_has_failed(other)) && !serves(other))
 			return true;
 	}
 	return false;
 }
 
-bool order_awaits_service(const struct app *app)
+bool order_awaits_service(const struct cluster_facts *f, const struct app *app)
 {
 	for (size_t k = 0; app->deployment && k < app->spec->dependency_count; k++) {
-		const struct app *other = app_find(app->ma, app->spec->dependencies[k]);
+		const struct app *other = facts_app(f, app->spec->dependencies[k]);
 		if (other && other->deployment == app->deployment && !other->done)
 			return true;
 	}
 	return false;
 }
 
-bool order_lacks_service(const struct app *app)
+bool order_lacks_service(const struct cluster_facts *f, const struct app *app)
 {
 	int visits = 0;
-	return lacks_service(app, &visits);
+	return lacks_service(f, app, &visits);
 }

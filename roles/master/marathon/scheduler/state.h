@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Apps, groups and deployments as plain data. model.h owns and changes them. The code in this folder
+ * only reads them and never follows `ma`, so the simulator can build them without a master.
+ */
+#pragma once
+
+#include "net/base/list.h"
+#include "net/base/map.h"
+#include "net/loop/loop.h"
+#include "roles/master/marathon/scheduler/match.h"
+#include "roles/master/marathon/scheduler/plan.h"
+#include "roles/master/marathon/scheduler/strikes.h"
+
+struct marathon;
+
+/* clang-format off */
+struct failure {                    /* owned strings; task_id NULL: none */
+	char *task_id, *host, *agent_id, *message, *version;
+	int state;
+	int64_t unix_us;
+	unsigned times;                     /* consecutive failures seen by this master */
+	bool outdated;                      /* this master saw its configuration replaced */
+};
+
+/* Offer statistics since the app began to wait. */
+struct launch_stats {
+	int64_t since_us;                       /* wall clock; 0: not waiting */
+	int64_t processed, unused, last_used_us, last_unused_us;
+	int64_t rejected[REJECT_COUNT];
+};
+
+/* The good version that a deployment replaces. It stands in while the new one is unproven. */
+struct fallback {
+	struct spec *spec;                      /* owned; NULL: none */
+	bool loaded;
+	int64_t to_launch;
+	struct strikes strikes;
+	int64_t pause_until_us;                 /* wall clock; after one that ended young */
+};
+
+struct app {
+	struct marathon *ma;                    /* borrowed */
+	char *id;
+	struct spec *spec;                      /* owned; NULL: removed, but instances remain to be killed */
+	struct instance **instances;            /* the array and the instances are owned */
+	size_t instance_count, instance_cap;
+	struct deployment *deployment;          /* borrowed; NULL: none */
+	uint32_t deployment_step;               /* the last one with an action for this app */
+	bool volumes_given_up;                  /* since its removal; those restored later stay */
+	bool changing;                          /* a change of it is being stored */
+	struct list dirty;                      /* in ma->dirty: needs reconciling */
+	struct list queued;                     /* in ma->queue: it or its fallback has to_launch > 0 */
+	int64_t to_launch;                      /* instances that wait for an offer */
+	int64_t delay_us, delay_until_us;       /* backoff; until is loop time, as it is not stored */
+	struct { int64_t count, since_us, last_us; } vain;       /* instances in a row that ended young; wall clock of the first launch */
+	bool delayed;                           /* it was backing off when last reconciled */
+	struct loop_timer wake;                 /* reconcile again then */
+	bool done;                              /* result of the last reconcile */
+	enum wait waits;
+	int64_t waiting, waiting_of;
+	struct launch_stats stats;
+	struct failure failure;
+	struct strikes strikes;                 /* of the current configuration */
+	struct fallback fallback;
+	char *left_agent;                       /* the last one that a drain made it leave, or NULL */
+	int64_t volume_stop_us;                 /* wall clock of a stop for a move or restore, until it is done */
+	bool finished;                          /* the last instance to end had no error */
+	bool has_run;                           /* this leader has seen its configuration run */
+	bool released;                          /* from its deployment's order, before its step (order.h) */
+	rec_Ends ends;                          /* owned strings; config NULL: none (ends.h) */
+	int64_t nodes;                          /* with everyNode: how many should have an instance */
+};
+
+/* An explicitly created group. Owned strings. See ../groups.c. */
+struct group {
+	char *id;
+	bool enforce_role;
+	char **dependencies;                    /* ids of groups */
+	size_t dependency_count;
+};
+
+struct original { char *id, *version; };        /* owned; version NULL: the app did not exist */
+
+struct deployment {
+	struct list link;                       /* in ma->deployments, oldest first */
+	char *id, *version;
+	int64_t unix_us;
+	struct action *actions;                 /* by step */
+	size_t action_count;
+	uint32_t step, step_count;              /* step: the current one, from 0 */
+	struct original *originals;
+	size_t original_count;
+	bool announced, ending;                 /* the step's event was sent; its end is being stored */
+	char *blame;                            /* why it must be rolled back, or NULL */
+	int64_t blamed_us;                      /* loop time */
+	bool for_good;                          /* the rollback failed and is not retried */
+	bool has_waiters;                       /* some app waits for others rather than for its step */
+	bool has_grace;                         /* its kills use grace_s; not stored, so only under this leader */
+	int64_t grace_s;
+	bool marked;                            /* scratch flag for change.c */
+};
+
+/* clang-format on */
+
+/* What the decisions know about the cluster. Everything is borrowed. */
+struct cluster_facts {
+	const struct map *apps;   /* id -> struct app */
+	const struct map *groups; /* id -> struct group */
+	const struct map *pulls;  /* pulls_key -> struct pull; NULL: this master cannot pull */
+	int64_t now_us;           /* loop time */
+	int64_t unix_us;
+	int64_t elected_us;    /* wall clock: since when this master leads */
+	int64_t lost_grace_us; /* least wait before an instance on a lost machine is replaced */
+	/* Looks up whether an agent is connected and answers. Changes nothing. */
+	bool (*agent_answers)(void *arg, const char *agent_id);
+	void *arg;
+};
+
+static inline const struct app *facts_app(const struct cluster_facts *f, const char *id)
+{
+	return map_find_c(f->apps, id);
+}
+
+/* Returns how many tasks of the current configuration have ended and are not replaced. */
+int64_t app_ended(const struct app *app);
+/* Whether one of those tasks has failed. */
+bool app_has_failed(const struct app *app);
+/* Returns how many tasks should run now. */
+int64_t app_wanted(const struct app *app);
+/* Returns the version that the app's deployment replaces by a newer configuration, or NULL. */
+const char *app_replaced_version(const struct app *app);
+/*
+ * With readySeconds, during a deployment: returns the new instance that has run longest without
+ * becoming ready. Otherwise NULL.
+ */
+const struct instance *app_longest_unready(const struct app *app);
