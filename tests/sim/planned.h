@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Drains and releases of one app. Apart from sim.h, whose members are stores and not a pod's. */
+/* Drains and releases. Apart from sim.h, whose members are stores and not a pod's. */
 #pragma once
 
 #include "tests/sim/figures.h"
 
-void planned_run(uint64_t seed, struct chaos_figures *out);
+void planned_run(uint64_t seed, struct chaos_figures *out);  /* of one app */
+void projects_run(uint64_t seed, struct chaos_figures *out); /* of whole projects */
