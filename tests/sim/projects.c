@@ -301,7 +301,10 @@ static void release(struct project *p)
 		if (now->image->flaw == FLAW_NONE && one_in(p, 2))
 			continue;
 		after[k] = copy_version(p, now, name);
-		after[k]->spec.last_config_change_at = after[k]->spec.image = name;
+		after[k]->spec.last_config_change_at = name;
+		if (k == SERVICE_DB && now->image->flaw == FLAW_NONE && one_in(p, 2))
+			continue; /* only a setting changes */
+		after[k]->spec.image = name;
 		after[k]->image = arena_new(&p->arena, struct project_image);
 		after[k]->image->number = p->versions;
 		if (!p->calm && one_in(p, 4))
@@ -535,7 +538,7 @@ static void end_task(struct project *p, struct project_service *s, size_t k,
 		blame(p);
 	s->fails |= failed && instance_current(i, s->app.spec);
 	s->tasks[k] = s->tasks[--s->app.instance_count];
-	if (is_named(p, s, SERVICE_QUEUE) && !p->calm && one_in(p, 3))
+	if (is_named(p, s, SERVICE_QUEUE) && one_in(p, 3))
 		p->held_until_us = p->facts.unix_us + 10 * SEC;
 }
 
@@ -544,6 +547,7 @@ static void start_program(struct project *p, struct project_service *s, struct p
 	t->image->on_agent[t->agent] = true;
 	t->in.state = mesos_v1_TaskState_TASK_RUNNING;
 	t->in.started_us = p->facts.unix_us;
+	t->in.visible = instance_ready(&t->in);
 	s->app.has_run |= instance_current(&t->in, s->app.spec);
 	if (is_named(p, s, SERVICE_DB))
 		p->data_format = MAX(p->data_format, t->image->number);
@@ -559,10 +563,10 @@ static bool advance(struct project *p, struct project_service *s, size_t k)
 		end_task(p, s, k, mesos_v1_TaskState_TASK_KILLED, NULL);
 	} else if (t->image->flaw == FLAW_NO_IMAGE) {
 		end_task(p, s, k, mesos_v1_TaskState_TASK_FAILED, SAYS_LAUNCH_FAILED "no image");
+	} else if (once && !one_in(p, 5)) {
+		return false; /* a migration is slow to start and to finish */
 	} else if (!instance_running(i)) {
 		start_program(p, s, t);
-	} else if (once && !one_in(p, 5)) {
-		return false;
 	} else if (t->image->flaw == FLAW_CRASHES || (once && t->image->flaw != FLAW_NONE)) {
 		end_task(p, s, k, mesos_v1_TaskState_TASK_FAILED, SAYS_EXITED "1");
 	} else if (once) {
