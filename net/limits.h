@@ -75,6 +75,8 @@
 #define LIMIT_EDGE_CHECKS          256                 /* passwords waiting to be hashed, some milliseconds each: a second's worth */
 #define LIMIT_EDGE_ROWS            100000              /* tasks that one load balancer may report */
 #define LIMIT_EDGE_PORT_ROUTES     10000               /* virtual hosts times paths of one port */
+#define LIMIT_EDGE_PATH_READINGS   128                 /* ways in which apps may read one path; an honest path has about ten at most */
+#define LIMIT_EDGE_READINGS_BYTES  (256 * 1024)        /* all of them together: a few milliseconds of work */
 #define LIMIT_EDGE_HEADER_RULES    32                  /* header fields that one port sets or removes, each way */
 #define LIMIT_EDGE_PAGE_BYTES      (16 * 1024)         /* a port's own maintenance or error page */
 #define LIMIT_DOMAINS_BYTES        (3 * 1024 * 1024)   /* all certificates with keys: as JSON they fit a task's secrets */

@@ -216,8 +216,7 @@ bool http_query_bool(struct http_req *r, const char *name, bool fallback)
 
 /* ---- Paths and URLs ---- */
 
-/* Drop "." and resolve ".." (never above the root), RFC 3986 5.2.4; in place. */
-static size_t remove_dots(char *path, size_t len)
+size_t url_remove_dots(char *path, size_t len)
 {
 	size_t out = 0;
 	for (size_t i = 0; i < len;) {
@@ -267,7 +266,7 @@ bool http_target_split(struct arena *a, struct str target, struct str *out_path,
 	if (!url_decode(a, path, false, &decoded) || str_find(decoded, '\0') >= 0)
 		return false;
 	char *text = (char *)(uintptr_t)decoded.p;   /* url_decode's own copy, with room for a NUL */
-	size_t len = text[0] == '/' ? remove_dots(text, decoded.len) : decoded.len;
+	size_t len = text[0] == '/' ? url_remove_dots(text, decoded.len) : decoded.len;
 	text[len] = '\0';
 	*out_path = str_n(text, len);
 	*out_query = query.p ? query : STR("");

@@ -12,6 +12,11 @@ bool http_header_lists(const struct http_headers *h, const char *name, const cha
 /* Whether the client uses TLS, to us or to a load balancer in front of us. */
 bool http_client_uses_tls(const struct http_req *r);
 /*
+ * Drop "." and resolve ".." (never above the root) in a path that begins with '/', in place.
+ * Returns its new length. RFC 3986 5.2.4.
+ */
+size_t url_remove_dots(char *path, size_t len);
+/*
  * Split a request target into the decoded path (no dot segments or NUL; starts with '/', or is "*")
  * and the raw query. Returns false if malformed.
  */

@@ -98,6 +98,7 @@ struct edge_table {
 	struct edge_warning *warnings; /* sorted by (app, text) */
 	struct map first_warning;      /* by app */
 	bool passes_tls;               /* some service has TLS_PASSTHROUGH */
+	bool has_paths;                /* some route has a path */
 	size_t service_count, route_count, warning_count;
 };
 
@@ -120,3 +121,8 @@ const struct edge_route *edge_table_route(const struct edge_table *t, struct str
  * Marathon-LB, it does so whichever app serves the request.
  */
 const struct edge_service *edge_table_guard(const struct edge_table *t, const struct edge_route *r, struct str path);
+/*
+ * Whether an app may read the path as one that leads to another service or password (see
+ * edge_paths.h). Forwarding such a request would get it past that route's restrictions.
+ */
+bool edge_table_is_ambiguous(const struct edge_table *t, struct str host, struct str path);

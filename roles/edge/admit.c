@@ -234,6 +234,13 @@ void edge_admit(struct edge_conn *c)
 {
 	if (c->front->kind == FRONT_VHOST && conn_answer_own(c))
 		return;
+	if (c->front->kind == FRONT_VHOST &&
+	    edge_table_is_ambiguous(&c->edge->table, c->host, path_of(c->target))) {
+		c->edge->counts->refused++;
+		edge_reply(c, 400, "",
+			   "This path can be read as that of another service; spell it plainly");
+		return;
+	}
 	const struct edge_service *guard = NULL;
 	struct edge_svc *s = route(c, &guard);
 	if (!s && owner_of(c) == EDGE_OWNER_MACHINE) {
