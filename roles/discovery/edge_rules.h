@@ -25,6 +25,11 @@ struct edge_proxies {
 /* Parse networks separated by spaces or commas, or "none". */
 bool edge_proxies_read(struct arena *a, struct str text, struct edge_proxies *out);
 bool edge_proxies_have(const struct edge_proxies *p, const struct in6_addr *ip);
+/*
+ * Whether a PROXY header from that address counts. While no network is named, the private ones
+ * stand in: releases before 0.4.0 needed no list, and their balancers must keep working.
+ */
+bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_addr *ip);
 
 struct edge_rules {
 	enum edge_balance balance;

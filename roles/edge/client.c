@@ -39,5 +39,5 @@ void edge_client_text(const struct edge_client *c, char out[INET6_ADDRSTRLEN])
 
 bool edge_client_allowed(const struct edge_client *c, const struct edge_rules *r)
 {
-	return edge_rules_allow(r, &c->ip);
+	return edge_rules_allow(r, c->unknown ? &in6addr_any : &c->ip);
 }

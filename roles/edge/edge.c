@@ -71,7 +71,7 @@ static const struct flag edge_flags[] = {
 	{ "ssl-certs",        FLAG_STRING,   AT(ssl_certs),       NULL,        0,     0,          NULL,               "comma-separated PEM files or directories" },
 	{ "tls-old-clients",  FLAG_BOOL,     AT(old_clients),     "false",     0,     0,          OLD_CLIENTS_ENV,    "also accept ciphers without forward secrecy or AEAD" },
 	{ "accept-proxy",     FLAG_BOOL,     AT(accept_proxy),    "false",     0,     0,          NULL,               "expect the PROXY protocol on the virtual host ports" },
-	{ "trusted-proxies",  FLAG_STRING,   AT(proxies),         NULL,        0,     0,          NULL,               "only these networks may send X-Forwarded-* (on a server: none)" },
+	{ "trusted-proxies",  FLAG_STRING,   AT(proxies),         NULL,        0,     0,          NULL,               "only these networks may send PROXY lines and X-Forwarded-*" },
 	{ "master-dir",       FLAG_STRING,   AT(master_dir),      NULL,        0,     0,          NULL,               FLAG_UNDER("Certificates of the cluster") "on a server: its master's --edge-dir" },
 	{ "bundle-file",      FLAG_STRING,   AT(bundle),          NULL,        0,     0,          NULL,               "in a task: the file of the secret edge:certificates" },
 	{ "acme",             FLAG_BOOL,     AT(acme),            "false",     0,     0,          NULL,               FLAG_UNDER("Certificates of this edge alone") "get and renew certificates for all virtual hosts" },

@@ -46,6 +46,7 @@ struct edge_client {
 	uint16_t port;
 	struct in6_addr to;             /* the address that it connected to: the edge's, or that of a PROXY header */
 	uint16_t to_port;               /* 0: `to` is not known yet */
+	bool unknown;                   /* `ip` is that of a proxy whose PROXY header did not count */
 };
 
 /* A backend in use. */

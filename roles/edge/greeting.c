@@ -8,13 +8,15 @@
  */
 #include <errno.h>
 
+#include "net/base/log.h"
 #include "net/sock_pass.h"
 #include "roles/edge/edge_int.h"
 #include "roles/edge/hello.h"
 
 #define PROXY_PATIENCE_US (3 * SEC)
 #define PASS_AGAIN_US     (20 * MSEC) /* while Admin Router's queue is full */
-#define PEEK_BYTES        (17 * KIB)  /* a whole TLS record */
+#define WARN_AGAIN_US     (60 * SEC)
+#define PEEK_BYTES        (17 * KIB) /* a whole TLS record */
 
 enum greeting_state { GREETING_PROXY, GREETING_NAME, GREETING_PASS };
 
@@ -128,12 +130,45 @@ static void pass(struct greeting *g)
 		greeting_serve(g, NULL);
 }
 
+static void warn_of_sender(const struct greeting *g)
+{
+	static int64_t quiet_until_us;
+	const int64_t now_us = loop_now_us(g->front->edge->loop);
+	char sender[INET6_ADDRSTRLEN];
+	if (now_us < quiet_until_us)
+		return;
+	quiet_until_us = now_us + WARN_AGAIN_US;
+	edge_client_text(&g->client, sender);
+	LOG(WARN, "PROXY line ignored; if the sender is your balancer, add it to trusted-proxies",
+	    "sender=%s port=%u", sender, g->front->port);
+}
+
+/*
+ * The connection of a sender that nobody has named is still served, so a forgotten name does not
+ * close the sites. Its own address must not open a site either, as it may forward anybody.
+ */
+static void take_claim(struct greeting *g, const struct edge_client *claimed)
+{
+	const struct edge_front *f = g->front;
+	const struct edge_proxies *senders =
+		f->svc && f->svc->rules.proxies.given ? &f->svc->rules.proxies : &f->edge->proxies;
+	if (edge_proxies_may_send_line(senders, &g->client.ip)) {
+		g->client = *claimed;
+		return;
+	}
+	g->client.unknown = true;
+	warn_of_sender(g);
+}
+
 /* Like read_name, returns false if more bytes are needed; else g may be gone. */
 static bool read_proxy(struct greeting *g, uint8_t *bytes, size_t len)
 {
-	const int taken = edge_proxy_parse(bytes, len, &g->client);
+	struct edge_client claimed = g->client;
+	const int taken = edge_proxy_parse(bytes, len, &claimed);
 	if (taken == 0)
 		return false;
+	if (taken > 0)
+		take_claim(g, &claimed);
 	set_seen(g, 0);
 	if (taken < 0 || recv(g->fd, bytes, (size_t)taken, MSG_DONTWAIT) != taken)
 		greeting_free(g);

@@ -167,5 +167,39 @@ test_only_trusted_proxies_speak_for_a_visitor() {
 	ask 403 / -H 'X-Forwarded-For: 192.0.2.7' --interface 127.0.0.2
 }
 
+test_no_spelling_of_a_path_passes_its_guard() {
+	feed "{\"rows\": [$(row g guarded 31001 10009 "$(label VHOST site.test)$(label PATH /admin)$(label BACKEND_NETWORK_ALLOWED_ACL 192.0.2.7)")]}"
+	site ''
+	for protocol in --http1.1 --http2-prior-knowledge; do
+		ask 403 /admin/ $protocol
+		for path in //admin/ /%61dmin/ /x/../admin/ /x%2F..%2Fadmin '/x/..;/admin' '/\admin' /ADMIN; do
+			ask 400 "$path" $protocol --path-as-is
+		done
+		ask 200 "/a//b%2Fc/../d$protocol" $protocol --path-as-is
+		eventually 5 grep -F "GET /a//b%2Fc/../d$protocol " "$WORK/plain.log"
+	done
+	ask 400 / --request-target http://site.test/./admin
+	feed '{"gone": ["f/g"]}'
+	ask 200 //admin/
+}
+
+test_a_PROXY_line_counts_only_from_a_named_sender() {
+	local behind
+	behind=$(label BIND_OPTIONS accept-proxy)$(label TRUSTED_PROXIES 127.0.0.2)
+	claim_from() { # SENDER: its line names 192.0.2.7
+		python3 -c 'import socket, sys
+s = socket.create_connection(("127.0.0.1", 10001), 10, (sys.argv[1], 0))
+s.sendall(b"PROXY TCP4 192.0.2.7 127.0.0.1 5555 80\r\nGET / HTTP/1.0\r\n\r\n")
+print(s.makefile().read())' "$1"
+	}
+	site "$behind"
+	claim_from 127.0.0.2 | grep 'X-Forwarded-For: 192.0.2.7'
+	claim_from 127.0.0.3 | grep 'X-Forwarded-For: 127.0.0.3'
+	grep 'PROXY line ignored.* sender=127.0.0.3' "$WORK/edge.log"
+	site "$behind$(label BACKEND_NETWORK_ALLOWED_ACL '192.0.2.7 127.0.0.3')"
+	claim_from 127.0.0.2 | grep '^HTTP/1.1 200'
+	claim_from 127.0.0.3 | grep '^HTTP/1.1 403'
+}
+
 run_tests
 end_all

@@ -2,6 +2,8 @@
 #include <arpa/inet.h>
 
 #include "net/base/buf.h"
+#include "net/http/util.h"
+#include "net/limits.h"
 #include "roles/discovery/edge_labels.h"
 #include "tests/lib/test.h"
 
@@ -772,4 +774,121 @@ TEST(edge_labels, hosts_times_paths_have_a_limit)
 	TRUE(edge_table_warning(&table, "/a", NULL) == NULL);
 	HAS(edge_table_warning(&table, "/b", NULL)->text, "more than 10000 pairs");
 	edge_table_fini(&table);
+}
+
+/* ---- spellings of a path ---- */
+
+static void begin_with_paths(void)
+{
+	begin("*");
+	APP("/web", 1, 10000, L("0_VHOST", "shop.test,plain.test"));
+	APP("/admin", 1, 10001, L("0_VHOST", "shop.test"), L("0_PATH", "/admin"), L("0_BACKEND_NETWORK_ALLOWED_ACL", "192.0.2.0/24"));
+	APP("/open", 1, 10002, L("0_VHOST", "shop.test"), L("0_PATH", "/api /caf%C3%A9"));
+	APP("/part", 1, 10003, L("0_VHOST", "*.part.test"), L("0_PATH", "/public/"));
+	APP("/below", 1, 10004, L("0_VHOST", "below.test"), L("0_PATH", "/shop"), L("0_HTTP_BACKEND_PROXYPASS_PATH", "/shop"));
+	APP("/below-admin", 1, 10005, L("0_VHOST", "below.test"), L("0_PATH", "/shop/admin"));
+	edge_table_finish(&table);
+}
+
+static bool is_ambiguous(const char *host, const char *path) { return edge_table_is_ambiguous(&table, str_of(host), str_of(path)); }
+
+TEST(edge_labels, a_path_that_an_app_may_read_as_another_route_is_ambiguous)
+{
+	static const char *const paths[] = {
+		"//admin/", "/%61dmin/", "/./admin/", "/x/../admin/", "/x/%2e%2E/admin", "/x%2F..%2Fadmin", "/%2Fadmin",
+		"/\\admin", "/x\\..\\admin", "/x%5C..%5Cadmin", "/;x/admin", "/x/..;y/admin", "/%2561dmin", "//host/admin",
+		"/ADMIN", "/a%2Fb/../admin", "/x//../admin", "/x/y//../../admin", "/admin/../admin/..", "/api/../", "/caf%c3%a9",
+	};
+	begin_with_paths();
+	for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+		if (!is_ambiguous("shop.test", paths[i]) || !is_ambiguous("shop.test.", paths[i]))
+			FAIL("%s passes", paths[i]);
+		FALSE(is_ambiguous("plain.test", paths[i]));
+	}
+	TRUE(is_ambiguous("a.part.test", "/public/../secret"));
+	TRUE(is_ambiguous("a.part.test", "/public/..#/public/"));
+	TRUE(is_ambiguous("a.part.test", "/public/..%00"));
+	TRUE(is_ambiguous("below.test", "/shop//host/admin"));
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, odd_paths_within_one_route_are_not_ambiguous)
+{
+	static const char *const paths[] = {
+		"*", "/", "//", "/admin", "/admin//x", "/admin/a/../b", "/bucket/a//b%2Fc%20d;v=1", "/x/y/../admin", "/x/admin",
+		"/api/group%2Fproject", "/API", "/caf%C3%A9/x", "/100%", "/%zz", "/.well-known/x", "/a/./b",
+	};
+	begin_with_paths();
+	for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+		if (is_ambiguous("shop.test", paths[i]))
+			FAIL("%s is refused", paths[i]);
+	FALSE(is_ambiguous("below.test", "/shop/a//b"));
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, readings_of_a_path_have_limits)
+{
+	AUTO_BUF struct buf path = BUF_INIT;
+	buf_puts(&path, "/%");
+	for (int i = 1; i < LIMIT_EDGE_PATH_READINGS; i++)     /* each decoding gives one more */
+		buf_puts(&path, "25");
+	begin_with_paths();
+	FALSE(is_ambiguous("shop.test", buf_cstr(&path)));
+	buf_puts(&path, "25");
+	TRUE(is_ambiguous("shop.test", buf_cstr(&path)));
+	FALSE(is_ambiguous("plain.test", buf_cstr(&path)));
+
+	path.len = 0;
+	buf_puts(&path, "/%25");                               /* two readings, the second 2 bytes shorter */
+	while (path.len < LIMIT_EDGE_READINGS_BYTES / 2 + 1)
+		buf_puts(&path, "x");
+	FALSE(is_ambiguous("shop.test", buf_cstr(&path)));
+	buf_puts(&path, "x");
+	TRUE(is_ambiguous("shop.test", buf_cstr(&path)));
+	edge_table_fini(&table);
+}
+
+/* Our own HTTP server is the app here: it decodes, and then resolves dots. */
+TEST(edge_labels, a_path_that_passes_keeps_its_route_when_a_server_resolves_it)
+{
+	static const char *const pieces[] = { "/", "/", "/", "..", ".", "%2e", "%2F", "admin", "%61dmin", "api", "x" };
+	unsigned seed = (unsigned)test_seed();
+	size_t passed = 0;
+	begin_with_paths();
+	for (size_t round = 0; round < test_rounds(20000); round++) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		const char *path = "/";
+		struct str read, query;
+		for (int n = rand_r(&seed) % 10; n > 0; n--)
+			path = arena_printf(&a, "%s%s", path, pieces[(size_t)rand_r(&seed) % ARRAY_LEN(pieces)]);
+		if (is_ambiguous("shop.test", path))
+			continue;
+		passed++;
+		TRUE(http_target_split(&a, str_of(path), &read, &query));
+		if (strcmp(routed("shop.test", path), routed("shop.test", read.p)) != 0)
+			FAIL("%s passes, and is read as %s", path, read.p);
+	}
+	TRUE(passed > 5000);
+	edge_table_fini(&table);
+}
+
+static bool may_send_line(const char *proxies, const char *sender)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct edge_proxies p;
+	struct in6_addr ip;
+	TRUE(edge_proxies_read(&a, str_of(proxies), &p));
+	EQ_INT(inet_pton(AF_INET6, sender, &ip), 1);
+	return edge_proxies_may_send_line(&p, &ip);
+}
+
+TEST(edge_labels, a_proxy_line_counts_from_named_senders_or_else_from_private_ones)
+{
+	TRUE(may_send_line("203.0.113.50", "::ffff:203.0.113.50"));
+	FALSE(may_send_line("203.0.113.50", "::ffff:203.0.113.51"));
+	FALSE(may_send_line("203.0.113.50", "::ffff:10.0.0.1"));
+	TRUE(may_send_line("none", "::ffff:10.0.0.1"));
+	TRUE(may_send_line("none", "fd00::1"));
+	FALSE(may_send_line("none", "::ffff:203.0.113.50"));
+	FALSE(may_send_line("none", "2001:db8::1"));
 }
