@@ -7,7 +7,7 @@ struct str router_path_skip(struct str path, int segments)
 	for (int i = 0; i < segments; i++) {
 		while (at < path.len && path.p[at] == '/')
 			at++;
-		while (at < path.len && path.p[at] != '/' && path.p[at] != '?')
+		while (at < path.len && path.p[at] != '/')
 			at++;
 	}
 	return str_from(path, at);
@@ -51,7 +51,8 @@ static bool is_ambiguous(struct str target, int segments)
 
 const char *router_path_rest(struct http_req *r, int segments)
 {
-	struct str rest = router_path_skip(r->target, segments);
+	struct str query = r->target, written = str_cut(&query, '?');
+	struct str rest = str_from(r->target, written.len - router_path_skip(written, segments).len);
 	AUTO_BUF struct buf path = BUF_INIT;
 	if (is_ambiguous(r->target, segments)) {
 		url_encode_path(&path, router_path_skip(r->path, segments));

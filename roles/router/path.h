@@ -4,7 +4,7 @@
 
 #include "net/http/http.h"
 
-/* Return path after its first `segments` non-empty segments. */
+/* Return path, which has no query, after its first `segments` non-empty segments. */
 struct str router_path_skip(struct str path, int segments);
 /*
  * Return the request's target after `segments` segments, with its query and original

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "net/http/recheck.h"
+#include "net/http/util.h"
 #include "net/protobuf/pb_util.h"
 #include "net/jwt.h"
 #include "net/tls/tls.h"
@@ -44,7 +45,9 @@
 #include "roles/node/identity/node_token.h"
 #include "roles/node/machine/pkgpanda.h"
 #include "roles/registry/registry.h"
+#include "roles/router/path.h"
 #include "roles/router/router.h"
+#include "roles/runtime/image/names.h"
 #include "tests/lib/net.h"
 #include "tests/lib/policies.h"
 #include "tests/lib/test.h"
@@ -290,6 +293,92 @@ TEST(access_routes, a_token_that_was_seen_before_still_needs_its_signature)
 	EQ_INT(refusal(&rs, &cosmos_routes[0], changed), 401);
 	EQ_INT(refusal(&rs, &cosmos_routes[0], tokens[ADMINISTRATOR]), 0);
 	access_free(door.access);
+}
+
+/* ---- spellings of a path ---- */
+
+static const char *random_tail(struct arena *a, unsigned *seed)
+{
+	static const char *const pieces[] = { "/", "/", "/", "/", "shop", "shop", "%73hop", "blog", "..", ".", "%2e%2E", "%2F",
+					      "%252e%252e", "\\", ";", "%3F" };
+	const char *tail = "";
+	for (int n = rand_r(seed) % 9; n > 0; n--)
+		tail = arena_printf(a, "%s%s", tail, pieces[(size_t)rand_r(seed) % ARRAY_LEN(pieces)]);
+	return tail;
+}
+
+static const char *app_of(struct http_req *r) { return api_app_id(r, r->params[0]); }
+static const char *image_of(struct http_req *r)
+{
+	return names_repo(r->params[0]) ? arena_printf(&r->arena, "/" STR_FMT, STR_ARG(r->params[0])) : NULL;
+}
+
+/* object_of: what the handler would work on; NULL: it refuses the name. */
+static void try_spellings(const struct route *table, const char *before, const char *after, const char *rid,
+			  const char *(*object_of)(struct http_req *r))
+{
+	struct access_door door = { .access = make_access(iam_Mode_STRICT), .name = "test" };
+	iam_User user = { .uid = (char *)"eve" };
+	iam_Grant grant = { .uid = (char *)"eve", .has_actions = true, .actions = MAY_FULL };
+	iam_Resource resource = { .rid = (char *)rid, .grants = &grant, .grants_count = 1 };
+	stage_policy(access_facts(door.access), &(iam_Policy){ .has_mode = true, .mode = iam_Mode_STRICT, .users = &user, .users_count = 1,
+							       .resources = &resource, .resources_count = 1 });
+	access_commit(door.access);
+	struct http_routes rs = { .count = 0 };
+	http_routes_add(&rs, table, NULL);
+	unsigned seed = (unsigned)test_seed();
+	size_t allowed = 0;
+	for (size_t round = 0; round < test_rounds(5000); round++) {
+		struct http_req r = { .loop = node.loop, .method = DELETE, .arena = ARENA_INIT };
+		const char *checked, *object;
+		struct reason why;
+		r.target = str_of(arena_printf(&r.arena, "%s%s%s", before, random_tail(&r.arena, &seed), after));
+		TRUE(http_target_split(&r.arena, r.target, &r.path, &r.query));
+		r.route = http_routes_find(&rs, &r);
+		if (r.route && access_explain(&door, "eve", r.route, &r, &checked, &why) && (object = object_of(&r))) {
+			allowed++;
+			if (strcmp(object, "/shop") != 0 && !cstr_starts(object, "/shop/"))
+				FAIL("%s reaches %s", r.target.p, object);
+		}
+		arena_fini(&r.arena);
+	}
+	TRUE(allowed > 20);
+	access_free(door.access);
+}
+
+TEST(access_routes, no_spelling_leads_from_a_granted_group_to_another_app)
+{
+	try_spellings(marathon_routes, "/v2/apps/", "", PERMISSION_APPS ":/shop", app_of);
+}
+
+TEST(access_routes, no_spelling_leads_from_a_granted_image_to_another)
+{
+	try_spellings(registry_routes, "/v2/", "/manifests/1", "dcos:registry:/shop", image_of);
+}
+
+/* Without empty segments, which route tables ignore. */
+static const char *segments_of(struct arena *a, struct str path)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	url_encode_path(&out, path);
+	return arena_strdup(a, buf_cstr(&out));
+}
+
+TEST(access_routes, admin_router_forwards_the_path_that_it_has_checked)
+{
+	unsigned seed = (unsigned)test_seed();
+	for (size_t round = 0; round < test_rounds(20000); round++) {
+		struct http_req r = { .arena = ARENA_INIT };
+		const int strip = rand_r(&seed) % 4;
+		struct str read, query;
+		r.target = str_of(arena_printf(&r.arena, "%s/%s%s", round % 8 ? "" : "http://host", random_tail(&r.arena, &seed),
+					       random_tail(&r.arena, &seed)));
+		TRUE(http_target_split(&r.arena, r.target, &r.path, &r.query));
+		TRUE(http_target_split(&r.arena, str_of(router_path_rest(&r, strip)), &read, &query));
+		if (strcmp(segments_of(&r.arena, read), segments_of(&r.arena, router_path_skip(r.path, strip))) != 0)
+			FAIL("%s without %d segments arrives as %s", r.target.p, strip, read.p);
+		arena_fini(&r.arena);
+	}
 }
 
 /* ---- requests that last ---- */
