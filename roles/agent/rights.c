@@ -107,6 +107,28 @@ bool rights_permit_path(struct http_req *r, struct str path)
 	return rights_permit_action(r, ACTION_ACCESS_SANDBOX, user_of_path(r, path));
 }
 
+/* An operator could read any volume through a container. */
+static bool may_read_volumes(struct http_req *r, const void *task)
+{
+	return access_sees_task(door_of(r), r, ALL, NULL) ||
+	       access_sees_task(door_of(r), r, "task:volumes", task);
+}
+
+bool rights_see_volumes(struct http_req *r, struct str path)
+{
+	return may_read_volumes(r, task_of_path(r, path));
+}
+
+bool rights_permit_volumes(struct http_req *r, struct str path)
+{
+	const char *task = task_of_path(r, path);
+	if (!access_sees_task(door_of(r), r, ALL, NULL) &&
+	    !access_permits_task(door_of(r), r, "task:volumes", task))
+		return false;
+	http_recheck(r, may_read_volumes, task);
+	return true;
+}
+
 static bool permit_file_call(struct http_req *r, const char *path)
 {
 	const char *permission = strcmp(path, FILES_LOG) == 0 ? "agent:log" : "task:files";

@@ -16,11 +16,14 @@ bool rights_permit_action(struct http_req *r, enum mesos_action action, const ch
 bool rights_permit_terminal(struct http_req *r, const char *container_id);
 /* Only asks --acls: the route's permission has asked for the grants. */
 bool rights_permit_path(struct http_req *r, struct str path);
+/* What the files of a persistent volume in that sandbox need, now and for as long as r lasts. */
+bool rights_permit_volumes(struct http_req *r, struct str path);
 /* End r when its client loses the grants for a terminal in this container. */
 void rights_recheck_container(struct http_req *r, struct str container_id);
 
 /* These answer nothing. */
 bool rights_see_container(struct http_req *r, const char *container_id);       /* to write to its input */
+bool rights_see_volumes(struct http_req *r, struct str path);
 bool rights_see_flags(struct http_req *r);
 bool rights_see_action(struct http_req *r, enum mesos_action action, const char *object);
 /* By grants. task: one of the executor's. */

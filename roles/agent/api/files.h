@@ -7,8 +7,13 @@
 
 #define FILES_LOG "/slave/log"               /* path of the agent's own log */
 
-/* Open `path`, confined to its sandbox. Returns -1 on failure. */
-int files_open(const struct agent *a, struct arena *arena, struct str path, struct stat *st);
+/*
+ * Open `path`, confined to its sandbox, for r's client. Returns -1 on failure, or if the path is in
+ * a volume that the client may not read.
+ */
+int files_open(struct http_req *r, struct arena *arena, struct str path, struct stat *st);
+/* Like files_open, but replies on failure. */
+int files_open_or_reply(struct http_req *r, struct str path, struct stat *st);
 /*
  * Open the persistent volume of a running container that the sandbox path `inside` points into; -1
  * if there is none. *out_rest is the path within the volume.

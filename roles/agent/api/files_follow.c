@@ -133,10 +133,10 @@ static int open_number(struct file_follower *o, size_t number, struct stat *st)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	if (number == 0)
-		return files_open(o->req->arg, &arena, o->path, st);
+		return files_open(o->req, &arena, o->path, st);
 	char name[LIMIT_FILES_PATH_BYTES + 8];
 	int len = snprintf(name, sizeof(name), STR_FMT ".%zu", STR_ARG(o->path), number);
-	return files_open(o->req->arg, &arena, str_n(name, (size_t)len), st);
+	return files_open(o->req, &arena, str_n(name, (size_t)len), st);
 }
 
 /*

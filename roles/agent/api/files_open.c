@@ -63,7 +63,7 @@ static int split(struct arena *arena, struct str path, char **out_run, char **ou
 	return 0;
 }
 
-int files_open(const struct agent *a, struct arena *arena, struct str path, struct stat *st)
+static int open_path(const struct agent *a, struct arena *arena, struct str path, struct stat *st, bool *out_in_volume)
 {
 	char *run, *inside;
 	if (str_eq_c(path, FILES_LOG))
@@ -77,9 +77,28 @@ int files_open(const struct agent *a, struct arena *arena, struct str path, stru
 		sandbox = open_beneath(root, run, O_PATH | O_DIRECTORY);
 	struct str rest;
 	AUTO_FD int volume = sandbox >= 0 ? files_open_volume(a, sandbox, inside, &rest) : -1;
+	*out_in_volume = volume >= 0;
 	if (sandbox >= 0)
 		fd = volume >= 0 ? open_beneath(volume, arena_str(arena, rest), O_RDONLY) : open_beneath(sandbox, inside, O_RDONLY);
 	return fd >= 0 && fstat(fd, st) == 0 ? MOVE_FD(fd) : -1;
+}
+
+int files_open(struct http_req *r, struct arena *arena, struct str path, struct stat *st)
+{
+	bool in_volume = false;
+	AUTO_FD int fd = open_path(r->arg, arena, path, st, &in_volume);
+	return !in_volume || rights_see_volumes(r, path) ? MOVE_FD(fd) : -1;
+}
+
+int files_open_or_reply(struct http_req *r, struct str path, struct stat *st)
+{
+	bool in_volume = false;
+	AUTO_FD int fd = open_path(r->arg, &r->arena, path, st, &in_volume);
+	if (in_volume && !rights_permit_volumes(r, path))    /* first: a 404 would tell which files exist */
+		return -1;
+	if (fd < 0)
+		http_reply(r, 404, "text/plain", STR(""));
+	return MOVE_FD(fd);
 }
 
 int files_open_named(struct http_req *r, struct str *out_path, struct stat *st)
@@ -91,11 +110,9 @@ int files_open_named(struct http_req *r, struct str *out_path, struct stat *st)
 	}
 	if (!rights_permit_path(r, *out_path))
 		return -1;
-	AUTO_FD int fd = files_open(r->arg, &r->arena, *out_path, st);
-	if (fd < 0) {
-		http_reply(r, 404, "text/plain", STR(""));
+	AUTO_FD int fd = files_open_or_reply(r, *out_path, st);
+	if (fd < 0)
 		return -1;
-	}
 	if (!S_ISREG(st->st_mode) && !S_ISDIR(st->st_mode)) {
 		http_reply_text(r, 400, "'" STR_FMT "' is inaccessible.\n", STR_ARG(*out_path));
 		return -1;

@@ -102,11 +102,9 @@ static void list_files(struct agent_call *c)
 	struct str path = str_of(c->msg->list_files->path);
 	struct stat st;
 	mesos_v1_agent_Response_ListFiles files = { 0 };
-	AUTO_FD int fd = files_open(c->agent, c->arena, path, &st);
-	if (fd < 0) {
-		http_reply(c->r, 404, NULL, STR(""));
+	AUTO_FD int fd = files_open_or_reply(c->r, path, &st);
+	if (fd < 0)
 		return;
-	}
 	files.file_infos_count = (pb_size_t)files_entries(c->arena, fd, path, &st, &files.file_infos);
 	REPLY(c, LIST_FILES, list_files, &files);
 }
@@ -118,11 +116,9 @@ static void read_file(struct agent_call *c)
 	int64_t offset = (int64_t)MIN(what->offset, (uint64_t)INT64_MAX);
 	int64_t length = what->has_length ? (int64_t)MIN(what->length, (uint64_t)INT64_MAX) : -1;
 	struct stat st;
-	AUTO_FD int fd = files_open(c->agent, c->arena, path, &st);
-	if (fd < 0) {
-		http_reply(c->r, 404, NULL, STR(""));
+	AUTO_FD int fd = files_open_or_reply(c->r, path, &st);
+	if (fd < 0)
 		return;
-	}
 	if (!S_ISREG(st.st_mode)) {
 		http_reply_text(c->r, 400, "Cannot read a directory.\n");
 		return;

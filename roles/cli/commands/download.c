@@ -51,6 +51,12 @@ static int fetch_dir(struct sandbox_download *d, const char *from, const char *t
 			rc = err_sys(e, "create '%s'", here);
 		else
 			rc = fetch_dir(d, there, here, depth + 1, e);
+		/* A volume needs more than the rest of the sandbox, so it fails only those who name it. */
+		if (rc == E_DENIED && kind == 'd' && strcmp(d->pattern, "*") == 0) {
+			(void)fprintf(stderr, "Warning: '%s' is left out: %s\n", here, e->text);
+			*e = (struct err){ 0 };
+			rc = 0;
+		}
 	}
 	return rc;
 }

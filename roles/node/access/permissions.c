@@ -136,6 +136,8 @@ static const struct permission permissions[] = {
 	{ "task:files",                  AGENT "sandbox:app_id",          MAY_READ,    BY_MESOS,       false },
 	{ "task:metrics",                AR "ops:system-metrics",         MAY_FULL,    BY_MESOS,       false },
 	{ "task:terminal",               AGENT "nested_container_session", MAY_CREATE, BY_MESOS,       false },
+	/* As an export of the volume. The files API asks for it in addition to task:files. */
+	{ "task:volumes",                "dcos:superuser",                MAY_FULL,    BY_MESOS,       false },
 	{ "logs:read",                   AR "ops:system-logs",            MAY_FULL,    BY_MESOS,       false },
 	/* Searches, whose handlers show tenants only their own apps; see app_sight.h. */
 	{ "logs:events",                 AR "ops:system-logs",            MAY_FULL,    BY_MESOS,       false },
@@ -213,6 +215,7 @@ const struct app_permission *permission_for_apps(const struct permission *p)
 		{ "task:files",    AGENT "sandbox:app_id",                  MAY_READ,   MAY_UPDATE, MAY_READ },
 		{ "task:metrics",  AGENT "task:app_id",                     MAY_READ,   MAY_READ,   MAY_READ },
 		{ "task:terminal", AGENT "nested_container_session:app_id", MAY_CREATE, MAY_UPDATE, MAY_UPDATE },
+		{ "task:volumes",  PERMISSION_APPS,                         MAY_UPDATE, MAY_UPDATE, MAY_UPDATE },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (strcmp(rows[i].name, p->name) == 0)
