@@ -7,6 +7,7 @@
 #include "net/base/flag.h"
 #include "net/http/http.h"
 #include "net/json.h"
+#include "roles/terminal/print.h"
 #include "roles/terminal/table.h"
 
 /*

@@ -35,9 +35,14 @@ void json_paint(struct str text, struct buf *out)
 static void put_json(struct buf *text)
 {
 	AUTO_BUF struct buf painted = BUF_INIT;
-	if (term_coloured(STDOUT_FILENO))
-		json_paint(buf_view(text), &painted);
-	puts(painted.len > 0 ? buf_cstr(&painted) : buf_cstr(text));
+	if (!term_coloured(STDOUT_FILENO)) {
+		puts(buf_cstr(text));
+		return;
+	}
+	AUTO_FREE char *escaped = text_escape(buf_view(text));
+	json_paint(str_of(escaped), &painted);
+	buf_putc(&painted, '\n');
+	(void)fwrite(painted.data, 1, painted.len, stdout);
 }
 
 void print_json(const yyjson_val *v)

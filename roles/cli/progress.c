@@ -24,10 +24,7 @@ void progress_init(struct progress *p)
 
 void progress_clear(struct progress *p)
 {
-	if (p->rows > 1)
-		(void)fprintf(stderr, "\033[%zuA", p->rows - 1);
-	if (p->rows > 0)
-		(void)fputs("\r\033[J", stderr);
+	term_erase(stderr, p->rows);
 	p->rows = 0;
 }
 
@@ -37,9 +34,10 @@ void progress_fini(struct progress *p)
 	buf_fini(&p->said);
 }
 
-static void draw(struct progress *p, const char *text)
+static void draw(struct progress *p, const char *message)
 {
 	static const char *const signs[] = { "|", "/", "-", "\\" };
+	AUTO_FREE char *text = text_escape(str_of(message));
 	size_t columns = MAX(term_columns(STDERR_FILENO), (size_t)COLUMNS_LEAST);
 	size_t fits = text_fit(text, columns * ROWS_MAX - strlen("| "));
 	AUTO_FREE char *line = xasprintf("%s %.*s", signs[p->turn++ % ARRAY_LEN(signs)], (int)fits, text);

@@ -13,7 +13,7 @@ struct table;
  * truncating it on a narrow terminal. Other columns are centred.
  */
 struct table *table_new(const char *columns);
-void table_add(struct table *t, const char *const *cells);     /* copied; NULL prints as N/A, "" as --- */
+void table_add(struct table *t, const char *const *cells);     /* copied by text_escape; NULL prints as N/A, "" as --- */
 void table_sort(struct table *t, size_t column);
 /* Let fn choose the colour of each cell in the column, if colours are enabled. */
 void table_colour(struct table *t, size_t column, enum colour (*fn)(const char *cell));

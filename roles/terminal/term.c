@@ -123,3 +123,33 @@ size_t text_width(const char *s)
 	}
 	return n;
 }
+
+/* The length of the control character at the start of s, or 0. Its last byte is its code. */
+static size_t control_length(struct str s)
+{
+	const uint8_t first = (uint8_t)s.p[0], second = s.len > 1 ? (uint8_t)s.p[1] : 0;
+	if (first == '\t' || first == '\n' || (first == '\r' && second == '\n'))
+		return 0;
+	if (first < ' ' || first == 0x7f)
+		return 1;
+	return first == 0xc2 && second >= 0x80 && second < 0xa0 ? 2 : 0;     /* U+009B is ESC [ */
+}
+
+char *text_escape(struct str text)
+{
+	const size_t spelled = strlen("\\u001b");
+	size_t room = text.len + 1;
+	for (size_t i = 0; i < text.len; i++)
+		room += control_length(str_from(text, i)) > 0 ? spelled : 0;
+	char *out = xmalloc(room), *at = out;
+	while (text.len > 0) {
+		const size_t len = control_length(text);
+		if (len > 0)
+			at += snprintf(at, spelled + 1, "\\u%04x", (uint8_t)text.p[len - 1]);
+		else
+			*at++ = text.p[0];
+		text = str_from(text, MAX(len, (size_t)1));
+	}
+	*at = '\0';
+	return out;
+}

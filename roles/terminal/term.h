@@ -24,3 +24,8 @@ int term_ask(const char *question, bool hidden, char **out, struct err *e);
 size_t text_width(const char *s);
 /* How many bytes of s fit into `columns`. Pure. */
 size_t text_fit(const char *s, size_t columns);
+/*
+ * Return a copy of the text with its control characters spelled as in JSON ("\u001b"), so JSON
+ * keeps its meaning. Tabs and line ends (LF, CR LF) stay. The caller frees the copy. Pure.
+ */
+char *text_escape(struct str text);

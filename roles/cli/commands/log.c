@@ -226,10 +226,10 @@ static bool quote_tail(struct cli *c, const struct task_ref *task, const char *f
 		(void)fprintf(stderr, "The %s of %s ends with:\n", file, task->id);
 	for (struct str rest = buf_view(&s->held); any && rest.len > 0;) {
 		struct str line = str_cut(&rest, '\n');
-		(void)fputs("  | ", stderr);
+		char quote[QUOTE_BYTES + 1] = "";
 		for (size_t i = 0; i < MIN(line.len, (size_t)QUOTE_BYTES); i++)
-			(void)fputc((unsigned char)line.p[i] < ' ' ? ' ' : line.p[i], stderr);
-		(void)fputc('\n', stderr);
+			quote[i] = (char)((unsigned char)line.p[i] < ' ' ? ' ' : line.p[i]);
+		(void)fprintf(stderr, "  | %s\n", quote);
 	}
 	source_free(s);
 	return any;

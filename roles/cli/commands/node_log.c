@@ -91,10 +91,9 @@ static enum colour colour_of(struct str line)
 
 static void print_line(const struct log_printer *p, struct str line)
 {
-	AUTO_BUF struct buf out = BUF_INIT;
 	AUTO_FREE char *text = str_dup(line);
-	term_paint(&out, p->coloured, colour_of(line), text);
-	puts(buf_cstr(&out));
+	term_print(stdout, p->coloured, colour_of(line), text);
+	puts("");
 }
 
 /* Prints one JSON entry: {"fields": {"MESSAGE": …}, …} */

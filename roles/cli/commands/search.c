@@ -228,14 +228,13 @@ static void print_message(struct str message)
 /* `last` is the last of a run of identical events, or f. */
 static void print_line(const struct found_line *f, const struct found_line *last, bool coloured)
 {
-	AUTO_BUF struct buf out = BUF_INIT;
 	const char *task = json_str(f->line, "task", NULL), *component = json_str(f->line, "component", "");
 	AUTO_FREE char *head = xasprintf("%s  %s%s%s", f->time, task ? task : f->node, component[0] ? " " : "", component);
 	struct str message = str_of(json_str(f->line, "message", json_str(f->line, "event", "")));
 	if (str_starts(message, str_of(f->time)))        /* do not print the time twice */
 		message = str_trim(str_from(message, strlen(f->time)));
-	term_paint(&out, coloured, COLOUR_DIM, head);
-	printf("%s  ", buf_cstr(&out));
+	term_print(stdout, coloured, COLOUR_DIM, head);
+	printf("  ");
 	print_message(message);
 	if (json_bool(f->line, "cut", false))
 		printf("  (part of a longer line)");

@@ -128,8 +128,8 @@ static int cmd_get(struct cli *c, struct err *e)
 		(void)fwrite(a.body, 1, a.len, stdout);      /* binary secret: write it unchanged */
 	else if (c->flags.json)
 		print_json(answer_json(&a));
-	else
-		printf("%s\n", yyjson_get_str(value));
+	else if (fwrite(yyjson_get_str(value), 1, yyjson_get_len(value), stdout) == yyjson_get_len(value))
+		(void)putchar('\n');
 	return 0;
 }
 

@@ -16,15 +16,14 @@ static enum colour colour_of(const char *severity)
 static void print_problem(yyjson_val *p)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_BUF struct buf head = BUF_INIT;
 	bool coloured = term_coloured(STDOUT_FILENO);
 	const char *severity = json_str(p, "severity", "");
 	AUTO_FREE char *padded = xasprintf("%-10s", severity);
-	term_paint(&head, coloured, colour_of(severity), padded);
-	term_paint(&head, coloured, COLOUR_BOLD, json_str(p, "object", ""));
-	buf_printf(&head, "  %s", json_str(p, "code", ""));
-	buf_printf(&head, " for %s", wide_age_of_iso(&a, json_str(p, "since", "")));
-	printf("%s%s\n", buf_cstr(&head), json_bool(p, "planned", false) ? " (planned work)" : "");
+	term_print(stdout, coloured, colour_of(severity), padded);
+	term_print(stdout, coloured, COLOUR_BOLD, json_str(p, "object", ""));
+	printf("  %s", json_str(p, "code", ""));
+	printf(" for %s", wide_age_of_iso(&a, json_str(p, "since", "")));
+	puts(json_bool(p, "planned", false) ? " (planned work)" : "");
 	printf("%10s%s\n%10s-> %s\n\n", "", json_str(p, "cause", ""), "",
 	       json_str(p, "remedy", ""));
 }

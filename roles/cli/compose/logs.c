@@ -53,7 +53,9 @@ static void print_lines(struct project_logs *l, const char *task_id, bool ended,
 			   colours[map_hash(name, strlen(name)) % ARRAY_LEN(colours)], padded);
 	while (text.len > 0) {
 		struct str line = str_cut(&text, '\n');
-		printf("%s" STR_FMT "\n", buf_cstr(&prefix), STR_ARG(line));
+		(void)fwrite(buf_cstr(&prefix), 1, prefix.len, stdout);
+		(void)fwrite(line.p, 1, line.len, stdout); /* with its colours, as in Docker */
+		(void)putchar('\n');
 	}
 }
 

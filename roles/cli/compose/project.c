@@ -10,12 +10,11 @@
 
 static void print_note(const struct dom *note, enum colour colour, const char *heading)
 {
-	AUTO_BUF struct buf line = BUF_INIT;
-	term_paint(&line, term_coloured(STDERR_FILENO), colour, heading);
+	term_print(stderr, term_coloured(STDERR_FILENO), colour, heading);
 	if (dom_find(note, "file"))
-		buf_printf(&line, " %s:%s:", dom_text(note, "file", ""),
-			   dom_text(note, "line", ""));
-	(void)fprintf(stderr, "%s %s\n", buf_cstr(&line), dom_text(note, "message", ""));
+		(void)fprintf(stderr, " %s:%s:", dom_text(note, "file", ""),
+			      dom_text(note, "line", ""));
+	(void)fprintf(stderr, " %s\n", dom_text(note, "message", ""));
 }
 
 int project_report(struct project *p, struct err *e)

@@ -104,3 +104,12 @@ TEST(cli_table, json_is_painted_by_what_it_is)
 	json_paint(STR("\"open"), &out);
 	EQ_STR(buf_cstr(&out), "\033[32m\"open\033[0m");
 }
+
+TEST(cli_table, control_characters_are_spelled_out_and_count_as_wide_as_that)
+{
+	struct table *t = table_new("<NAME|<ID");
+	table_add(t, (const char *[]){ "\033[2J", "a\rb\x7f\xc2\x9b \xc2\xa0\xc3\x9b" });
+	prints(t, "NAME       ID\n\\u001b[2J  a\\u000db\\u007f\\u009b \xc2\xa0\xc3\x9b\n");
+	AUTO_FREE char *lines = text_escape(STR("a\tb\r\nc\n\0\r"));
+	EQ_STR(lines, "a\tb\r\nc\n\\u0000\\u000d");
+}
