@@ -12,6 +12,7 @@
 /* CA bundle paths of common distributions. */
 static const char *const places[] = {
 	"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem",
+	"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",     /* the only one from Fedora 44 on */
 };
 
 /* Operators of DC/OS put their own authorities here, named by OpenSSL's hash. */
