@@ -79,7 +79,7 @@ test_tables_and_messages_spell_out_control_characters() {
 	[ "$(dcos security org users show --json eve | jq -r '.. | .description? // empty')" = "$text" ]
 	dcos marathon app add <<<"$(jq -n --arg text "$text" '{id: "/odd", cmd: $text, instances: 0}')"
 	dcos marathon app list | grep -F '[31m\u009bb'
-	refused 'u001b' dcos task log "$text"
+	refused "$shown" dcos task download shop_db "$text"
 }
 
 test_a_secret_is_printed_unchanged() {
