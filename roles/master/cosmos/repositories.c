@@ -253,6 +253,12 @@ void repositories_use(struct repositories *s, struct http_req *r, void (*then)(s
 
 const struct catalogue *repositories_packages(const struct repositories *s) { return &s->merged; }
 
+const struct catalogue *repositories_cached(struct repositories *s)
+{
+	read_list(s);
+	return &s->merged;
+}
+
 const struct repository *repositories_unreachable_before(const struct repositories *s,
 							 const char *uri)
 {

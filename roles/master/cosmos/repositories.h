@@ -34,6 +34,8 @@ void repositories_free(struct repositories *s);  /* NULL ok */
 void repositories_use(struct repositories *s, struct http_req *r, void (*then)(struct http_req *r));
 /* Returns all packages. Valid until the next loop iteration; use package_copy to keep one. */
 const struct catalogue *repositories_packages(const struct repositories *s);
+/* Like repositories_packages outside of repositories_use: follows the list, but downloads nothing. */
+const struct catalogue *repositories_cached(struct repositories *s);
 /* Returns the first repository that was never fetched (so packages may be missing), or NULL. */
 const struct repository *repositories_unreachable(const struct repositories *s);
 /* The same, among the repositories listed before `uri`. */

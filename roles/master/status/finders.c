@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/status/finders.h"
 
+#include "roles/master/cosmos/cosmos.h"
 #include "roles/master/domains/domains.h"
 #include "roles/master/iam/problems.h"
 #include "roles/master/marathon/problems.h"
@@ -17,7 +18,7 @@ static void (*const finders[])(struct master *m, struct problem_list *l) = {
 	quorum_find_problems,   iam_find_problems,       mesos_find_problems,
 	marathon_find_problems, metronome_find_problems, storage_find_problems,
 	reboot_find_problems,   domains_find_problems,   tenants_find_problems,
-	overlay_find_problems,
+	overlay_find_problems,  cosmos_find_problems,
 };
 
 void finders_run(struct master *m, struct problem_list *l)

@@ -291,7 +291,11 @@ test_case 'an installed package is upgraded, and rolled back' '
 	json ".upgradesTo == [\"1.1\"] and .downgradesTo == []"
 	dcos package list SLEEP 2>"$WORK/err" | grep "^sleeper  *1.0"
 	says "/sleeper: version 1.1 is available: dcos package update --package-version=1.1 --app-id=/sleeper sleeper" "$WORK/err"
-	dcos package update --package-version=1.1 --wait sleeper | grep "from version \[1.0\] to \[1.1\]"
+	notice() { dcos status --json | jq -e ".[] | select(.code == \"package-outdated\" and .object == \"/sleeper\")"; }
+	eventually 10 notice
+	notice | jq -e ".severity == \"notice\" and .cause == \"it runs sleeper 1.0, and version 1.1 is available\""
+	$(notice | jq -r ".remedy | split(\"\`\")[1]") --wait | grep "from version \[1.0\] to \[1.1\]"
+	eventually 10 not notice
 	cmd_is "sleep 8"
 	printf "\357\273\277%s\r\n" "{\"service\": {\"seconds\": 99}}" >"$WORK/options.json"
 	dcos package update --options="$WORK/options.json" --wait sleeper

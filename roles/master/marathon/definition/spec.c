@@ -262,6 +262,7 @@ static void read_definition(struct spec *s, yyjson_val *app)
 	s->disk_milli = milli(app, "disk");
 	s->gpus_milli = milli(app, "gpus");
 	s->any_agent = cstr_eq(yyjson_get_str(yyjson_obj_get(yyjson_obj_get(app, "labels"), "GPU_SCHEDULING_BEHAVIOR")), "unrestricted");
+	s->is_package = json_at(app, "labels.DCOS_PACKAGE_NAME") != NULL;
 	s->follows_secrets = cstr_eq(yyjson_get_str(yyjson_obj_get(yyjson_obj_get(app, "labels"), "DCOS_RESTART_ON_SECRET_CHANGE")), "true");
 	read_env_secrets(s, yyjson_obj_get(app, "env"), yyjson_obj_get(app, "secrets"));
 	s->backoff_us = seconds(app, "backoffSeconds");

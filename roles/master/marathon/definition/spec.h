@@ -112,6 +112,7 @@ struct spec {
 	const char **claims;                    /* "DRIVER NAME" of external volumes that only one task may use at a time */
 	size_t claim_count;
 	bool follows_secrets;                   /* label DCOS_RESTART_ON_SECRET_CHANGE: restart when an env secret changes */
+	bool is_package;                        /* label DCOS_PACKAGE_NAME: Cosmos has installed it */
 	const char **env_secrets;               /* sources of the secrets in its environment */
 	size_t env_secret_count;
 	size_t health_check_count;

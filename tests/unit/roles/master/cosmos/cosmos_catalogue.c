@@ -238,7 +238,7 @@ TEST(cosmos_catalogue, built_in_packages_with_a_volume_have_one_instance)
 		EQ_STR(json_str(app, "labels.team", ""), "a");
 		volumes++;
 	}
-	EQ_INT(volumes, 21);
+	EQ_INT(volumes, 27);
 	catalogue_fini(&c);
 }
 
@@ -404,4 +404,21 @@ TEST(cosmos_catalogue, masters_show_their_login_only_for_files_that_were_loaded)
 	FALSE(download_is_loaded("http://registry.component.thisdcos.directory:5001/v2/dcos/packages/blobs/sha256:" DIGEST));
 	FALSE(download_is_loaded("http://registry.component.thisdcos.directory:5000/v2/shop/web/blobs/sha256:" DIGEST));
 	FALSE(download_is_loaded("http://example.com/" LOADED DIGEST));
+}
+
+/* `dcos status` advises the newest version, whichever is installed. */
+TEST(cosmos_catalogue, the_newest_built_in_version_upgrades_from_all_others)
+{
+	struct catalogue c = built_in();
+	for (const struct package *p = c.rows; p < c.rows + c.count; p++) {
+		const struct package *newest = catalogue_find(&c, p->name, NULL);
+		bool listed = p == newest;
+		yyjson_val *from;
+		size_t i, n;
+		yyjson_arr_foreach(json_at(newest->definition, "upgradesFrom"), i, n, from)
+			listed |= cstr_eq(yyjson_get_str(from), p->version);
+		if (!listed)
+			FAIL("%s %s does not upgrade from %s", p->name, newest->version, p->version);
+	}
+	catalogue_fini(&c);
 }

@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh
+exec pg_dumpall -U "$POSTGRES_USER"
