@@ -29,7 +29,7 @@ bool loop_has_time(struct loop *l)
 	return first || l->mark_us - l->turn_start_us < LONG_TURN_US;
 }
 
-static void loop_take_time(struct loop *l)
+void loop_take_time(struct loop *l)
 {
 	l->now_us = time_now_us();
 	l->unix_us = time_unix_us();
@@ -218,6 +218,7 @@ static bool loop_has_more(const struct loop *l)
 
 void loop_run(struct loop *l)
 {
+	l->running = true;
 	loop_take_time(l);
 	loop_end_turn(l);
 	while (!l->stopped) {
@@ -225,7 +226,7 @@ void loop_run(struct loop *l)
 		ev_run(l->ev, loop_has_more(l) ? EVRUN_NOWAIT : EVRUN_ONCE);
 		loop_end_turn(l);
 	}
-	l->stopped = false;
+	l->running = l->stopped = false;
 }
 
 void loop_stop(struct loop *l) { l->stopped = true; }

@@ -35,7 +35,7 @@ struct loop {
 	ev_timer wake;                /* due with the first timer of the heap */
 	int64_t wake_us;              /* what `wake` is set to; 0: not set */
 	ev_async async;               /* signalled by other threads */
-	bool stopped;
+	bool running, stopped;
 
 	int64_t now_us, unix_us;
 	struct rnd rnd;
@@ -64,6 +64,7 @@ struct loop {
 
 /* Initialise what real and virtual loops share. l->rnd must be seeded. */
 void loop_init(struct loop *l);
+void loop_take_time(struct loop *l);    /* of a real loop */
 /* The phases of a turn: posts from other threads; then timers, defers and hooks. */
 void loop_run_posts(struct loop *l);
 void loop_end_turn(struct loop *l);

@@ -18,16 +18,24 @@ static void timer_start(struct loop *l, struct loop_timer *t, int64_t due_us, vo
 /* At least 1 us, so that a timer that restarts itself cannot keep the turn from ending. */
 static int64_t timer_delay(int64_t delay_us) { return MIN(MAX(delay_us, 1), DELAY_MAX_US); }
 
+/* Between two runs of a loop, a command may have blocked for minutes. */
+static int64_t timer_now_us(struct loop *l)
+{
+	if (!l->running && !l->virtual)
+		loop_take_time(l);
+	return l->now_us;
+}
+
 void loop_timer_start(struct loop *l, struct loop_timer *t, int64_t delay_us, void (*fn)(struct loop_timer *t))
 {
 	t->lazy = false;
-	timer_start(l, t, l->now_us + timer_delay(delay_us), fn);
+	timer_start(l, t, timer_now_us(l) + timer_delay(delay_us), fn);
 }
 
 void loop_timer_start_lazy(struct loop *l, struct loop_timer *t, int64_t delay_us, void (*fn)(struct loop_timer *t))
 {
 	int64_t delay = timer_delay(delay_us);
-	int64_t due = l->now_us + delay;
+	int64_t due = timer_now_us(l) + delay;
 	int64_t step = SEC;
 	while (step > 1 && step > delay / 4)
 		step /= 2;

@@ -40,6 +40,18 @@ static void run(void)
 static void begin(void) { the_loop = loop_new(); }
 static void on_stop_timer(struct loop_timer *t UNUSED) { loop_stop(the_loop); }
 
+TEST(loop, a_timer_between_two_runs_counts_from_its_start)
+{
+	struct loop_timer t = { 0 };
+	begin();
+	(void)usleep(50000);
+	int64_t start_us = time_now_us();
+	loop_timer_start(the_loop, &t, 20 * MSEC, on_stop_timer);
+	run();
+	TRUE(time_now_us() - start_us >= 20 * MSEC);
+	loop_free(the_loop);
+}
+
 /* ---- Order of a turn ---- */
 
 static struct loop_defer defer_one, defer_two;
