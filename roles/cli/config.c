@@ -430,8 +430,10 @@ static int load_cluster(struct cli *c, struct err *e)
 	AUTO_FREE char *path = env_url ? find_by_url(env_url, &known_by_tls) : NULL;
 	int64_t seconds;
 	int rc = env_url ? 0 : config_path(&path, e);
-	if (rc == E_NOTFOUND && load_installed(c))
+	if (rc == E_NOTFOUND && load_installed(c)) {
+		*e = (struct err){ 0 };
 		return load_service(c, &s, e);
+	}
 	if (rc == 0 && path)
 		rc = settings_load(&s, path, e);
 	if (rc == 0)
