@@ -11,13 +11,16 @@
 
 /*
  * Whether `user` is the parent's, whose ids are already resolved, possibly by getent (host_user.h).
+ * An image or a parameter of Docker may have chosen another user, and needs no getent.
  */
 static bool is_parents_user(const struct container *c, const char *user)
 {
 	const struct container *parent = nested_parent(c);
 	const mesos_v1_CommandInfo *command = parent->info->command;
 	const char *own = command && command->user ? command->user : parent->framework->user;
-	return own && strcmp(own, user) == 0;
+	const mesos_v1_ContainerInfo *container = parent->info->container;
+	bool has_image = container && (container->docker || (container->mesos && container->mesos->image));
+	return !has_image && own && strcmp(own, user) == 0;
 }
 
 static int build_spec(struct container *c, struct str place, struct err *e)
