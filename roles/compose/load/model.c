@@ -144,7 +144,7 @@ static bool is_enabled(const struct dom *service, const struct dom *profiles)
 {
 	const struct dom *own = dom_find(service, "profiles");
 	dom_each(own, profile)
-		if (dom_lists(profiles, profile->text))
+		if (cstr_eq(profile->text, "") || dom_lists(profiles, profile->text))
 			return true;
 	return !own || dom_lists(profiles, "*");
 }

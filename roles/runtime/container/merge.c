@@ -136,7 +136,15 @@ static int merge_entry(struct merge *m, const dcos_FileEntry *entry, struct err 
 	bool is_new = str_eq(now, ABSENT) && (!old || cstr_eq(path, m->base));
 	bool journal = entry->data && is_journal(path);
 	if (journal || str_starts(pb_bytes_view(entry->data), STR("SQLite format 3"))) {
-		noted->data = pb_bytes_put(m->arena, THEIRS);
+		/* A database is never replaced, so its digest in the ledger matches no file. */
+		noted->data = pb_bytes_put(m->arena, digest_of(m->arena, 'd', wanted));
+		if (!is_new && !journal && !str_eq(now, wanted) && !(old && same_entry(old, noted)))
+			(void)dprintf(STDERR_FILENO,
+				      "dcos: the volume keeps its own version of the database "
+				      "'%s'; to start from "
+				      "the new one, take the app down and remove the volume: `dcos "
+				      "volume remove`\n",
+				      path);
 		if (!is_new || (journal && !m->is_first))
 			return 0;
 	}

@@ -112,6 +112,31 @@ END
 	timeout 100 dcos compose down -t 0
 }
 
+test_exec_as_root_is_root_whatever_the_service_is() {
+	project user <<<'services: {app: {image: $BOX, init: true, user: "1234", healthcheck: {test: "true"}}}'
+	up
+	inside app cat /proc/self/status | grep -P '^Uid:\t1234\t'
+	inside -u root app cat /proc/self/status | grep -P '^Uid:\t0\t'
+	dcos compose down
+}
+
+test_up_says_when_the_volume_keeps_its_own_database() {
+	project notes <<<'services: {app: {image: $BOX, init: true, healthcheck: {test: "true"}, volumes: [./data:/data]}}'
+	mkdir data
+	echo 'SQLite format 3 monday' >data/app.db
+	up
+	not said Warning
+	echo 'SQLite format 3 tuesday' >data/app.db
+	up
+	said "^Warning.*keeps its own version of the database 'files/app.db'"
+	inside app cat /data/app.db | grep monday
+	dcos compose down
+	dcos volume remove /notes/local.data
+	up
+	inside app cat /data/app.db | grep tuesday
+	dcos compose down
+}
+
 test_a_global_service_runs_on_every_node() {
 	project global <<<'services: {probe: {image: $BOX, init: true, deploy: {mode: global}}}'
 	up --steady 0
