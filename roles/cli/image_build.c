@@ -11,6 +11,7 @@
 #include "roles/cli/config.h"
 #include "roles/node/own_registry.h"
 #include "roles/runtime/image/dockerfile.h"
+#include "roles/runtime/image/registry_open.h"
 
 #define REGISTRY "master.mesos:5000"
 
@@ -165,4 +166,21 @@ int image_pin(struct cli *c, struct arena *a, const char *name, const char **out
 		return err_set(e, rc, "%s", last);
 	*out_pinned = arena_printf(a, "%s@%s", name, last);
 	return 0;
+}
+
+const char *image_private_login(struct arena *a, const char *name)
+{
+	AUTO_FD int quiet_fd = memfd_create("output", MFD_CLOEXEC);
+	char *anonymous[] = { "dcos-node", "image",      "digest", "--docker-config={}",
+			      "--",        (char *)name, NULL };
+	char *as_user[] = { "dcos-node", "image", "digest", "--", (char *)name, NULL };
+	struct str rest = str_of(name);
+	struct err ignored = { 0 }; /* the nodes will say why they cannot pull */
+	const char *login = NULL;
+	if (registry_is_own(arena_str(a, str_cut(&rest, '/'))) ||
+	    registry_export_login(a, name, &login, &ignored) != 0 || !login)
+		return NULL;
+	bool is_private = run_image_command(anonymous, quiet_fd, &ignored) != 0 &&
+			  run_image_command(as_user, quiet_fd, &ignored) == 0;
+	return is_private ? login : NULL;
 }

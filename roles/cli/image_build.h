@@ -17,6 +17,11 @@ int image_full_name(struct arena *a, const char *tag, const char **out, struct e
 /* *out_pinned: "master.mesos:5000/shop/web@sha256:…". The progress goes to the terminal. */
 int image_build_and_push(struct cli *c, struct arena *a, const struct image_order *o,
 			 const char **out_pinned, struct err *e);
+/*
+ * The user's login as a config.json, if the registry gives this machine the image with that login
+ * and not without it. Otherwise NULL.
+ */
+const char *image_private_login(struct arena *a, const char *name);
 /* Asks the registry from this machine. *out_pinned: name + "@sha256:…", unless it has a digest. */
 int image_pin(struct cli *c, struct arena *a, const char *name, const char **out_pinned,
 	      struct err *e);

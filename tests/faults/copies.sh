@@ -50,7 +50,9 @@ test_a_clone_leaves_its_original_alone() {
 	refused 'this machine is a copy of 10.9.0.13' on s4 dcos-node install
 	# Not even the original's absence lets the clone in.
 	server_cut s3
-	server_reboot s4
+	on s4 systemctl stop dcos.target
+	on s4 systemctl start --no-block dcos.target
+	eventually 10 on s4 sh -c '[ "$(grep -c "this master stays idle" /var/lib/dcos/master.log)" -ge 2 ]'
 	refused 'run `dcos-node uninstall --purge` here' on s4 dcos-node services
 	server s3
 	eventually 10 three_vote

@@ -11,6 +11,7 @@ authorization=…" lines. MODE, joined by '+':
   clients=FILE  with tls: wants a client certificate that this one has signed
   proxy     a proxy for CONNECT, to that port of this machine, whatever the name
   token     wants tokens; gives them to user:secret at /token, each for three requests (with cut: two)
+  realm=HOST  with token: the address under which clients reach this port
   moody     with token: the token server answers 503, then redirects; "mistyped" in a path is out of every scope
   limited   answers 429 and that one may come again in 8 seconds, then all is well; with "hour" in the path, in an hour
   unlucky   answers the first request with "unlucky" in its path with 404
@@ -113,7 +114,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         return None
 
     def refuse(self):
-        challenge = 'Bearer realm="http://127.0.0.1:%d/token",service="front"' % self.server.server_port
+        challenge = 'Bearer realm="http://%s:%d/token",service="front"' % (self.server.realm, self.server.server_port)
         challenge += ',error="insufficient_scope"' if "mistyped" in self.path else ""
         return self.answer(401, [("WWW-Authenticate", challenge)], b"{}" if self.command != "HEAD" else b"")
 
@@ -194,6 +195,7 @@ for spec in sys.argv[3:]:
     server.mode = mode.split("+")
     options = dict(m.split("=", 1) for m in server.mode if "=" in m)
     server.away = options.get("away")
+    server.realm = options.get("realm", "127.0.0.1")
     if "tls" in options:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(options["tls"])

@@ -126,6 +126,58 @@ static bool is_pulled(struct project *p, const struct dom *service, const char *
 	return true;
 }
 
+/*
+ * Whether `built` was deployed after the image that runs now, and was then rolled back. The
+ * registry's tag still names it, because a rollback does not move tags.
+ */
+static int was_withdrawn(struct project *p, yyjson_val *app, const char *built, bool *out,
+			 struct err *e)
+{
+	AUTO_ANSWER struct answer list = { 0 };
+	AUTO_FREE char *versions = marathon_path("/v2/apps", json_str(app, "id", ""), "/versions");
+	const char *running = json_str(app, "container.docker.image", "");
+	bool deployed = false;
+	yyjson_val *version;
+	size_t i, n;
+	if (client_get(p->cli, versions, &list, e) != 0)
+		return e->code;
+	*out = false;
+	yyjson_arr_foreach(json_at(answer_json(&list), "versions"), i, n,
+			   version) { /* newest first */
+		AUTO_ANSWER struct answer old = { 0 };
+		AUTO_FREE char *path = client_path(versions, yyjson_get_str(version), "");
+		if (client_get(p->cli, path, &old, e) != 0)
+			return e->code;
+		const char *image = json_str(answer_json(&old), "container.docker.image", "");
+		deployed |= cstr_eq(image, built);
+		*out = deployed && cstr_eq(image, running);
+		if (*out)
+			break;
+	}
+	return 0;
+}
+
+/* A change of settings must not ship withdrawn code again. */
+static int keep_after_rollback(struct project *p, const struct dom *service, const char **image,
+			       struct err *e)
+{
+	yyjson_val *app = project_app(p, service->key);
+	const char *running = json_str(app, "container.docker.image", NULL);
+	bool withdrawn = false;
+	if (!running || is_unbuilt(*image) || cstr_eq(running, *image))
+		return 0;
+	if (was_withdrawn(p, app, *image, &withdrawn, e) != 0)
+		return e->code;
+	if (!withdrawn)
+		return 0;
+	compose_warn(&p->compose, service,
+		     "%s keeps the image that it runs, as its last build was rolled back; --build "
+		     "ships the code again",
+		     service->key);
+	*image = arena_strdup(service->arena, running);
+	return 0;
+}
+
 /* Enters the registry's image, or one that ends in UNBUILT if the service is to be built. */
 static int find_built(struct project *p, struct dom *images, struct dom *service, struct err *e)
 {
@@ -146,6 +198,8 @@ static int find_built(struct project *p, struct dom *images, struct dom *service
 	if (!f->compose.no_build && (f->compose.build || has_policy(p, service, "build")))
 		image = arena_printf(images->arena, COMPOSE_REGISTRY "%s" UNBUILT,
 				     repository_of(p, builder));
+	if (keep_after_rollback(p, service, &image, e) != 0)
+		return e->code;
 	if (is_unbuilt(image))
 		check_context(p, dom_find(builder, "build"));
 	dom_put_text(images, name, image);
@@ -168,6 +222,29 @@ static int find_pulled(struct project *p, struct dom *images, const struct dom *
 	return 0;
 }
 
+/*
+ * Any node may have to pull a private image, so the user's login goes along with the service. Some
+ * logins change daily, and must not restart a service: it gets a new one only with a new container.
+ */
+static void find_login(struct project *p, struct dom *logins, const struct dom *service)
+{
+	const char *name = compose_image_name(&p->compose, service);
+	const char *wanted = dom_text(dom_find(p->to.images, name), "", name);
+	const char *running = json_str(project_app(p, service->key), "container.docker.image", "");
+	bool stays = cstr_starts(running, wanted) && strchr("@", running[strlen(wanted)]) &&
+		     !p->cli->flags.compose.recreate && !p->to.one_off;
+	if (stays || builder_of(p, service) ||
+	    dom_at(service, "x-dcos.app.container.docker.pullConfig"))
+		return;
+	const char *login = image_private_login(logins->arena, wanted);
+	if (login)
+		(void)fprintf(stderr,
+			      "%s: your login for %s is stored with the service, sealed, so that "
+			      "every node can pull\n",
+			      service->key, name);
+	dom_put_text(logins, service->key, login);
+}
+
 int project_find_images(struct project *p, struct err *e)
 {
 	struct dom *images = dom_new(&p->compose.arena, DOM_MAP);
@@ -180,6 +257,11 @@ int project_find_images(struct project *p, struct err *e)
 		if (is_wanted(p, service) && (find_built(p, images, service, e) != 0 ||
 					      find_pulled(p, images, service, e) != 0))
 			return e->code;
+	struct dom *logins = dom_new(&p->compose.arena, DOM_MAP);
+	p->to.logins = logins;
+	dom_each(p->services, service)
+		if (is_wanted(p, service))
+			find_login(p, logins, service);
 	return 0;
 }
 

@@ -105,6 +105,22 @@ static void add_image(struct compose_service *s)
 	dom_put_bool(s->docker, "forcePullImage", false);
 }
 
+/* A login that was sent along earlier stays, so that `up` elsewhere does not take it away. */
+static void add_login(struct compose_service *s)
+{
+	const char *given = dom_text(dom_find(s->to->logins, s->name), "", NULL);
+	const char *sealed = json_str(s->running, "secrets." COMPOSE_LOGIN_SECRET ".source", NULL);
+	if (given)
+		(void)compose_add_secret(s, COMPOSE_LOGIN_SECRET, str_of(given));
+	else if (sealed && !s->to->one_off)
+		dom_put_text(dom_open(dom_open(s->app, "secrets", DOM_MAP), COMPOSE_LOGIN_SECRET,
+				      DOM_MAP),
+			     "source", arena_strdup(s->app->arena, sealed));
+	else
+		return;
+	dom_put_text(dom_open(s->docker, "pullConfig", DOM_MAP), "secret", COMPOSE_LOGIN_SECRET);
+}
+
 static void add_command(struct compose_service *s)
 {
 	const struct dom *entrypoint = dom_find(s->in, "entrypoint");
@@ -196,6 +212,7 @@ static void add_resources(struct compose_service *s)
 void compose_translate_process(struct compose_service *s)
 {
 	add_image(s);
+	add_login(s);
 	add_command(s);
 	add_environment(s);
 	add_options(s);

@@ -12,6 +12,7 @@
 #define COMPOSE_RUN_LABEL     "DCOS_COMPOSE_RUN"
 
 #define COMPOSE_IMAGE_VOLUME    ".image" /* after an app's id: the VOLUMEs of its image */
+#define COMPOSE_LOGIN_SECRET    "registry-login"
 #define COMPOSE_NEEDS_DIRECTORY "run `dcos compose up` in the project's directory"
 
 /* All but `group` may be NULL. */
@@ -19,6 +20,7 @@ struct compose_target {
 	const char *group;          /* "/shop" */
 	const struct dom *services; /* a list: translate only these */
 	const struct dom *images;   /* a map from compose_image_name to what was built or pulled */
+	const struct dom *logins;   /* a map from a service to its registry's config.json */
 	const char *domains;        /* lines of [SERVICE=]HOST[:PORT][/PATH] */
 	yyjson_val *apps, *volumes; /* what the cluster has, as its API lists them */
 	bool one_off; /* for `run`: one instance beside the service's own, without its names */

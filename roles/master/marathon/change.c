@@ -595,8 +595,17 @@ static void pack_cancel(struct change *c)
 		packing_free(p);                /* else on_packed frees it */
 }
 
+/* Earlier releases take pullConfig only for containers of the type MESOS, as Marathon does. */
+static bool has_docker_login(const struct spec *s)
+{
+	return s && strstr(s->json, "\"pullConfig\":") && strstr(s->json, "\"type\":\"DOCKER\"");
+}
+
 static int note_features(const struct change *c, struct err *e)
 {
+	for (size_t i = 0; i < c->count; i++)
+		if (has_docker_login(c->rows[i].after) && store_use_feature(c->ma->store, 5, "registry logins of Docker containers", e) != 0)
+			return e->code;
 	for (size_t i = 0; i < c->count; i++)
 		if (c->rows[i].after && c->rows[i].after->needs_new_master)
 			return store_use_feature(c->ma->store, 4, "Compose projects, or their fields in apps", e);

@@ -11,6 +11,7 @@
 
 #include "net/base/base64.h"
 #include "roles/runtime/host/read.h"
+#include "roles/runtime/image/image.h"
 
 #define PEM_BYTES_MAX MIB
 #define CONFIG_BYTES_MAX MIB
@@ -259,6 +260,29 @@ int registry_open(struct arena *a, const dcos_ImageJob *job, struct registry_lis
 			rc = add(a, job, &logins, &ref, one, out, e);
 	}
 	return rc != 0 ? rc : add(a, job, &logins, &ref, hub ? STR(DOCKER_HUB_SERVER) : str_of(ref.host), out, e);
+}
+
+int registry_export_login(struct arena *a, const char *image, const char **out, struct err *e)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct registry r = { .arena = a };
+	yyjson_val *config = NULL;
+	char *normal;
+	if (image_ref_normalize(a, str_of(image), &normal, e) != 0 || registry_ref_split(a, normal, &r.ref, e) != 0 || read_config(a, NULL, &config, e) != 0)
+		return e->code;
+	r.host = strcmp(r.ref.host, DOCKER_HUB) == 0 ? DOCKER_HUB_SERVER : r.ref.host;
+	if (find_login(a, NULL, config, &r, e) != 0)
+		return e->code;
+	struct jw w = jw_start(&text);
+	jw_obj(&w, NULL);
+	jw_obj(&w, "auths");
+	jw_obj(&w, r.host);
+	jw_str(&w, "auth", r.login.basic ? r.login.basic : "");
+	jw_str(&w, "identitytoken", r.login.identity_token ? r.login.identity_token : "");
+	for (int depth = 3; depth > 0; depth--)
+		jw_end(&w);
+	*out = r.login.basic || r.login.identity_token ? arena_strdup(a, buf_cstr(&text)) : NULL;
+	return 0;
 }
 
 int registry_be_nobody(struct err *e)

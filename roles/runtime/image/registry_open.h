@@ -16,6 +16,11 @@ struct registry_list {
  * Lists the mirrors (for Docker Hub images), then the image's registry. E_INVALID, E_UNSUPPORTED.
  */
 int registry_open(struct arena *a, const dcos_ImageJob *job, struct registry_list *out, struct err *e);
+/*
+ * Finds this user's login for the image's registry, as Docker does. *out is a config.json that has
+ * only this login, or NULL if there is none.
+ */
+int registry_export_login(struct arena *a, const char *image, const char **out, struct err *e);
 /* Permanently drops root, so that responses from registries are parsed without privileges. */
 #define REGISTRY_NOBODY 65534
 int registry_be_nobody(struct err *e);

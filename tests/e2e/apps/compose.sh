@@ -209,11 +209,19 @@ END
 	said 'Nothing to change'
 	up --build
 	[ "$(inside app sh -c 'echo $WORD $(cat /code)')" = 'one two' ]
+	echo bad >../box/code
+	up --build
+	dcos marathon app rollback --wait /built/app
+	up
+	said 'app keeps the image that it runs'
+	[ "$(inside app cat /code)" = two ]
 	sed -i '1a\  a: {build: {context: ../box, args: [WORD]}, profiles: [tools]}' compose.yaml
 	up --profile tools --no-build app
 	said 'Nothing to change'
 	echo three >../box/code
 	dcos compose build
+	up
+	[ "$(inside app cat /code)" = three ]
 	sed -i 's,build: [^}]*},image: "master.mesos:5000/built/app",' compose.yaml
 	up --pull always
 	[ "$(inside app cat /code)" = three ]

@@ -59,9 +59,7 @@ void app_check_secrets(yyjson_mut_val *app, struct faults *f)
 	yyjson_mut_arr_foreach(get(container, "volumes"), i, n, row)
 		if (get(row, "secret") && !defined(&names, get(row, "secret")))
 			fault_add(f, arena_printf(f->arena, "/container/volumes(%zu)", i), "volume.secret must refer to an existing secret");
-	if (pull && cstr_eq(yyjson_mut_get_str(get(container, "type")), "DOCKER"))
-		fault_add(f, "/container/docker/pullConfig", "pullConfig is not supported with Docker containerizer");
-	else if (pull && !defined(&names, get(pull, "secret")))
+	if (pull && !defined(&names, get(pull, "secret")))
 		fault_add(f, "/container/docker/pullConfig", "pullConfig.secret must refer to an existing secret");
 	map_fini(&names);
 }

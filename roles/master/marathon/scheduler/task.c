@@ -383,6 +383,8 @@ static mesos_v1_ContainerInfo *container(struct arena *a, const struct spec *s, 
 	if (cstr_eq(json_str(container, "type", ""), "DOCKER")) {
 		c->type = mesos_v1_ContainerInfo_Type_DOCKER;
 		c->docker = docker_info(a, docker);
+		if (json_at(docker, "pullConfig"))       /* DockerInfo has no place for a login */
+			c->mesos = mesos_info(a, app);
 	} else {
 		c->type = mesos_v1_ContainerInfo_Type_MESOS;
 		c->mesos = mesos_info(a, app);

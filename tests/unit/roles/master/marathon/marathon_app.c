@@ -234,7 +234,7 @@ TEST(marathon_app, what_names_a_secret_names_one_of_the_app)
 	HAS(normalise(SECRETS "\"container\":{\"type\":\"MESOS\",\"docker\":{\"image\":\"i\",\"pullConfig\":{\"secret\":\"t\"}}}}", NULL),
 	    "{\"path\":\"/container/docker/pullConfig\",\"errors\":[\"pullConfig.secret must refer to an existing secret\"]}");
 	HAS(normalise(SECRETS "\"container\":{\"docker\":{\"image\":\"i\",\"pullConfig\":{\"secret\":\"s\"}}}}", NULL),
-	    "{\"path\":\"/container/docker/pullConfig\",\"errors\":[\"pullConfig is not supported with Docker containerizer\"]}");
+	    "\"pullConfig\":{\"secret\":\"s\"}");
 	HAS(normalise("{\"id\":\"x\",\"cmd\":\"a\",\"secrets\":{\"s\":{\"source\":\"\"}}}", NULL), "must not be empty");
 	HAS(normalise(SECRETS "\"env\":{\"A\":{\"secret\":\"s\"}},\"container\":{\"type\":\"MESOS\",\"docker\":{\"image\":\"i\","
 		      "\"pullConfig\":{\"secret\":\"s\"}},\"volumes\":[{\"containerPath\":\"p\",\"secret\":\"s\"}]}}", NULL),
