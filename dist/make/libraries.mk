@@ -10,9 +10,9 @@ ALL_UNPACKED = $(LOCKED:%=$(D)/src/%/.unpacked)
 UNPACKED = $(filter-out %/libdeflate/.unpacked %/libisal/.unpacked,$(ALL_UNPACKED))
 FORTIFY = $(wildcard dist/fortify/*.h)
 
-# A library's own lines of the lock, so that a change rebuilds only that library.
+# A library's own lines of the lock, so that a change rebuilds only that library. Only `outdated` reads `releases`.
 $(LOCKED:%=$(D)/lock/%): $(D)/lock/%: $(LOCK)
-	$(Q)mkdir -p $(@D) && sed -n '/^\[$*]/,/^$$/p' $< > $@.new && { cmp -s $@.new $@ || cp $@.new $@; }
+	$(Q)mkdir -p $(@D) && sed -n '/^releases/d; /^\[$*]/,/^$$/p' $< > $@.new && { cmp -s $@.new $@ || cp $@.new $@; }
 $(ALL_UNPACKED): $(D)/src/%/.unpacked: $(D)/lock/% | $(D)/.packages-build
 	@$(call say,FETCH,$*)
 	$(Q)$(libraries) unpack $*
@@ -104,8 +104,8 @@ crypt_MAKE = all
 crypt_ARCHIVE = .libs/libcrypt.a
 crypt_HEADERS = crypt.h
 curl_CFLAGS = -imacros $(abspath $(D))/mbedtls_options.h
-curl_CONFIGURE = --with-mbedtls $(addprefix --without-,libpsl libidn2 brotli zstd zlib nghttp2 librtmp libgsasl ca-bundle ca-path) \
-	$(addprefix --disable-,dict file gopher imap ipfs ldap ldaps mqtt pop3 rtsp smb telnet tftp websockets alt-svc aws cookies docs doh \
+curl_CONFIGURE = --with-mbedtls $(addprefix --without-,libpsl libidn2 brotli zstd zlib nghttp2 libgsasl ca-bundle ca-path) \
+	$(addprefix --disable-,dict file gopher imap ipfs ldap ldaps mqtt pop3 rtsp telnet tftp websockets alt-svc aws cookies docs doh \
 	form-api hsts kerberos-auth negotiate-auth netrc ntlm threaded-resolver unix-sockets)
 curl_CONFIGURE += ac_cv_lib_mbedtls_mbedtls_ssl_init=yes    # its test cannot link without net/tls/hooks.h
 curl_MAKE = -C lib libcurl.la
@@ -147,12 +147,9 @@ $(foreach f,musl san fuzz,$(B)/$(f)/obj/roles/runtime/image/pack.o): $(call src,
 $(call archives,raft): $(call src,raft)/include/raft.h
 $(call src,raft)/include/raft.h: $(call src,raft)/.unpacked
 	$(Q)sed 's/@enable_v0@/no/' $@.in > $@
-$(call archives,nghttp2): $(call src,nghttp2)/lib/includes/nghttp2/nghttp2ver.h
-$(call src,nghttp2)/lib/includes/nghttp2/nghttp2ver.h: $(call src,nghttp2)/.unpacked
-	$(Q)sed -e 's/@PACKAGE_VERSION@/1.64/' -e 's/@PACKAGE_VERSION_NUM@/0x014000/' $@.in > $@
 
 # Mbed TLS' options change the layout of its structs. Its headers are system headers, so -MMD does not list what they include.
-$(call archives,mbedtls): net/tls/mbedtls_config.h net/tls/hooks.h
+$(call archives,mbedtls): net/tls/mbedtls_config.h net/tls/hooks.h net/tls/sha256.h
 TLS_USERS = $(wildcard net/tls/*.c tests/unit/net/tls/*.c tests/fuzz/tls_*.c)
 $(foreach f,musl san fuzz,$(TLS_USERS:%.c=$(B)/$(f)/obj/%.o)): net/tls/mbedtls_config.h $(call src,mbedtls)/.unpacked
 # curl's configure loses quotes in flags, and expects Mbed TLS as three archives.
@@ -163,6 +160,6 @@ $(call archives,mbedx509 mbedcrypto):
 	$(Q)mkdir -p $(@D) && echo '!<arch>' > $@
 
 ##@ Check
-outdated: | $(D)/.packages-build             ## list the libraries that have newer versions or fixes
-	$(Q)$(libraries) outdated
+outdated: | $(D)/.packages-build             ## list the libraries and catalogue images that have newer versions; REGISTRY_MIRROR=URL replaces Docker Hub
+	$(Q)$(libraries) outdated $(CATALOGUE)
 .PHONY: outdated

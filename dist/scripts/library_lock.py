@@ -42,6 +42,7 @@ class Library:
     skip: list[str]
     upstream_url: str
     upstream_file: File
+    releases: str
 
 
 def numbers(version: str) -> list[int]:
@@ -68,5 +69,6 @@ def read_lock(path: Path) -> dict[str, Library]:
             skip=row.get("skip", "").split(),
             upstream_url=url,
             upstream_file=File(f"{name}-{Path(url).name}", sha256) if sha256 else source,
+            releases=row.get("releases", ""),
         )
     return libraries
