@@ -51,5 +51,3 @@ char *xasprintf(const char *fmt, ...) PRINTF(1, 2);
  * call.
  */
 void malloc_keep_pages(bool on);
-/* Returns the whole pages of freed blocks to the kernel. glibc has it; dist/patches/musl adds it to musl. */
-int malloc_trim(size_t pad);

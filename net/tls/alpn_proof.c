@@ -10,6 +10,7 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/tls/alt_names.h"
+#include "net/tls/keys.h"
 #include "net/tls/tls_int.h"
 
 #define PEM_BYTES 4096
@@ -60,11 +61,11 @@ int alpn_proof_new(const char *host, const uint8_t digest[32], char **out_cert, 
 	if (code == 0)
 		code = pki_key_new(&key_pem, e);
 	if (code == 0)
-		rc = mbedtls_pk_parse_key(&key, (const uint8_t *)key_pem, strlen(key_pem) + 1, NULL, 0, tls_random, NULL);
+		rc = key_parse(&key, key_pem);
 	if (code == 0 && rc == 0)
 		rc = fill(&w, &key, host, digest, names);
 	if (code == 0 && rc == 0)
-		rc = mbedtls_x509write_crt_pem(&w, (uint8_t *)pem, PEM_BYTES, tls_random, NULL);
+		rc = WITH_RANDOM(mbedtls_x509write_crt_pem, &w, (uint8_t *)pem, PEM_BYTES);
 	if (rc != 0)
 		code = tls_err(e, E_IO, rc, "create the tls-alpn-01 certificate");
 	mbedtls_x509write_crt_free(&w);

@@ -1,132 +1,81 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* SHA digests (one-shot and incremental), HMACs and hex coding. */
-#include <mbedtls/md.h>
-#include <mbedtls/sha1.h>
-#include <mbedtls/sha256.h>
-
-#include "net/tls/sha256.h"
+#include "net/tls/keys.h"
 #include "net/tls/tls.h"
 
-void sha1(const void *data, size_t len, uint8_t out[20])
-{
-	int rc = mbedtls_sha1(data, len, out);
-	assert(rc == 0);
-	(void)rc;
-}
-
-static void hmac(mbedtls_md_type_t type, struct str key, struct str data, uint8_t *out)
-{
-	int rc = mbedtls_md_hmac(mbedtls_md_info_from_type(type), (const uint8_t *)key.p, key.len, (const uint8_t *)data.p, data.len, out);
-	assert(rc == 0);
-	(void)rc;
-}
-
-void hmac_sha256(struct str key, struct str data, uint8_t out[32]) { hmac(MBEDTLS_MD_SHA256, key, data, out); }
-void hmac_md5(struct str key, struct str data, uint8_t out[16]) { hmac(MBEDTLS_MD_MD5, key, data, out); }
-
-/* ---- SHA-256: with CPU instructions if available, else Mbed TLS ---- */
+#define HMAC_BLOCK_BYTES 64              /* of SHA-256 and of MD5 */
+#define PIECE_BYTES ((size_t)1 << 30)    /* Mbed TLS 3.6.7 miscounts 4 GiB in one call */
 
 struct digest {
-	bool by_cpu;
-	mbedtls_sha256_context sha;      /* when not by_cpu */
-	uint32_t state[8];
-	uint8_t block[64];               /* partial block of `held` bytes */
-	size_t held;
-	uint64_t bytes;
+	psa_hash_operation_t operation;
 };
 
-static void digest_begin(struct digest *d)
-{
-	static const uint32_t first[8] = { 0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19 };
-	d->by_cpu = sha256_by_cpu();
-	d->held = 0;
-	d->bytes = 0;
-	memcpy(d->state, first, sizeof(first));
-	if (d->by_cpu)
-		return;
-	mbedtls_sha256_init(&d->sha);
-	(void)mbedtls_sha256_starts(&d->sha, 0);     /* software only: cannot fail */
-}
+/* A digest in software cannot fail, and its callers could not go on without it. */
+static void must(psa_status_t status) { assert(status == PSA_SUCCESS); }
 
-static void add_by_cpu(struct digest *d, const uint8_t *data, size_t len)
+static void digest_begin(struct digest *d, psa_algorithm_t algorithm)
 {
-	d->bytes += len;
-	if (d->held > 0) {
-		size_t n = MIN(len, sizeof(d->block) - d->held);
-		memcpy(d->block + d->held, data, n);
-		d->held += n;
-		data += n;
-		len -= n;
-		if (d->held < sizeof(d->block))
-			return;
-		sha256_blocks(d->state, d->block, 1);
-	}
-	sha256_blocks(d->state, data, len / sizeof(d->block));
-	d->held = len % sizeof(d->block);
-	memcpy(d->block, data + (len - d->held), d->held);
-}
-
-/* Append the padding (a one bit, zeros, the length in bits) and output the digest. */
-static void end_by_cpu(struct digest *d, uint8_t out[32])
-{
-	uint8_t tail[64 + 8] = { 0x80 };
-	uint64_t bits = d->bytes * 8;
-	size_t zeros = (sizeof(d->block) + 56 - d->held - 1) % sizeof(d->block);
-	for (size_t i = 0; i < 8; i++)
-		tail[1 + zeros + i] = (uint8_t)(bits >> (56 - 8 * i));
-	add_by_cpu(d, tail, 1 + zeros + 8);
-	assert(d->held == 0);
-	for (size_t i = 0; i < 32; i++)
-		out[i] = (uint8_t)(d->state[i / 4] >> (24 - 8 * (i % 4)));
-}
-
-static void digest_finish(struct digest *d, uint8_t out[32])
-{
-	if (d->by_cpu) {
-		end_by_cpu(d, out);
-		return;
-	}
-	(void)mbedtls_sha256_finish(&d->sha, out);
-	mbedtls_sha256_free(&d->sha);
-}
-
-void sha256(const void *data, size_t len, uint8_t out[32])
-{
-	struct digest d;
-	digest_begin(&d);
-	digest_add(&d, data, len);
-	digest_finish(&d, out);
-}
-
-struct digest *digest_new(void)
-{
-	struct digest *d = xmalloc(sizeof(*d));
-	digest_begin(d);
-	return d;
+	d->operation = psa_hash_operation_init();
+	must(psa_hash_setup(&d->operation, algorithm));
 }
 
 void digest_add(struct digest *d, const void *data, size_t len)
 {
-	if (len == 0)
-		return;
-	if (d->by_cpu)
-		add_by_cpu(d, data, len);
-	else
-		(void)mbedtls_sha256_update(&d->sha, data, len);
+	for (size_t at = 0; at < len; at += PIECE_BYTES)
+		must(psa_hash_update(&d->operation, (const uint8_t *)data + at, MIN(len - at, PIECE_BYTES)));
+}
+
+static void hash(psa_algorithm_t algorithm, const void *data, size_t len, uint8_t *out)
+{
+	struct digest d;
+	size_t out_len;
+	digest_begin(&d, algorithm);
+	digest_add(&d, data, len);
+	must(psa_hash_finish(&d.operation, out, PSA_HASH_LENGTH(algorithm), &out_len));
+}
+
+void sha1(const void *data, size_t len, uint8_t out[20]) { hash(PSA_ALG_SHA_1, data, len, out); }
+void sha256(const void *data, size_t len, uint8_t out[32]) { hash(PSA_ALG_SHA_256, data, len, out); }
+
+struct digest *digest_new(void)
+{
+	struct digest *d = xmalloc(sizeof(*d));
+	digest_begin(d, PSA_ALG_SHA_256);
+	return d;
 }
 
 void digest_end(struct digest *d, uint8_t out[32])
 {
-	digest_finish(d, out);
+	size_t out_len;
+	must(psa_hash_finish(&d->operation, out, 32, &out_len));
 	free(d);
 }
 
 void digest_free(struct digest *d)
 {
-	if (d && !d->by_cpu)
-		mbedtls_sha256_free(&d->sha);
+	if (d)
+		must(psa_hash_abort(&d->operation));
 	free(d);
 }
+
+/* PSA refuses empty and very long keys, so the key is brought to one block first, as RFC 2104 does. */
+static void hmac(psa_algorithm_t of, struct str key, struct str data, uint8_t *out)
+{
+	uint8_t block[HMAC_BLOCK_BYTES] = { 0 };
+	psa_key_id_t id;
+	size_t out_len;
+	if (key.len > sizeof(block))
+		hash(of, key.p, key.len, block);
+	else if (key.len > 0)
+		memcpy(block, key.p, key.len);
+	must(key_import(PSA_KEY_TYPE_HMAC, PSA_ALG_HMAC(of), PSA_KEY_USAGE_SIGN_MESSAGE, block, sizeof(block), &id));
+	must(psa_mac_compute(id, PSA_ALG_HMAC(of), (const uint8_t *)data.p, data.len, out, PSA_HASH_LENGTH(of), &out_len));
+	must(psa_destroy_key(id));
+	explicit_bzero(block, sizeof(block));
+}
+
+void hmac_sha256(struct str key, struct str data, uint8_t out[32]) { hmac(PSA_ALG_SHA_256, key, data, out); }
+void hmac_md5(struct str key, struct str data, uint8_t out[16]) { hmac(PSA_ALG_MD5, key, data, out); }
 
 void hex_encode(const uint8_t *in, size_t len, char *out)
 {

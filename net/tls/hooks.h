@@ -2,16 +2,19 @@
 /* The functions that Mbed TLS calls once dist/patches/mbedtls is applied. */
 #pragma once
 
-#include <mbedtls/gcm.h>
 #include <mbedtls/x509_crt.h>
 #include <psa/crypto.h>
 #include <stdbool.h>
+
+#include "net/tls/sha256.h"
+
+struct mbedtls_gcm_context;
 
 /* Whether a verified chain obeys its authorities' name constraints. `host` may be NULL. */
 bool tls_constraints_allow_chain(const mbedtls_x509_crt_verify_chain *chain, const char *host);
 
 /* Continue mbedtls_gcm_update at the border of a block. Returns how many bytes it has done. */
-size_t tls_gcm_update(mbedtls_gcm_context *c, const uint8_t *in, uint8_t *out, size_t len);
+size_t tls_gcm_update(struct mbedtls_gcm_context *c, const uint8_t *in, uint8_t *out, size_t len);
 
 /* Both return PSA_ERROR_NOT_SUPPORTED for a key of another curve. */
 psa_status_t tls_x25519_public(const psa_key_attributes_t *a, const uint8_t *key, size_t key_len,

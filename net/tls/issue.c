@@ -6,11 +6,9 @@
 #include <stdio.h>
 #include <time.h>
 
-#include <mbedtls/md.h>
 #include <mbedtls/oid.h>
 #include <mbedtls/pem.h>
 #include <mbedtls/pk.h>
-#include <mbedtls/rsa.h>
 #include <mbedtls/x509_crt.h>
 #include <mbedtls/x509_csr.h>
 
@@ -19,6 +17,8 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/tls/alt_names.h"
+#include "net/tls/decimal.h"
+#include "net/tls/keys.h"
 #include "net/tls/tls_int.h"
 
 #define PEM_BYTES ((size_t)(32 * KIB))
@@ -30,24 +30,11 @@
 
 static int make_key(const struct issue_key *k, mbedtls_pk_context *key, struct err *e)
 {
-	static const struct { int64_t size; mbedtls_ecp_group_id curve; } curves[] = {
-		{ 0, MBEDTLS_ECP_DP_SECP256R1 }, { 256, MBEDTLS_ECP_DP_SECP256R1 }, { 384, MBEDTLS_ECP_DP_SECP384R1 }, { 521, MBEDTLS_ECP_DP_SECP521R1 },
-	};
-	int64_t bits = k->size ? k->size : 2048;
-	if (cstr_eq(k->algo, "rsa") && bits >= 2048 && bits <= 4096 && bits % 1024 == 0) {
-		int rc = mbedtls_pk_setup(key, mbedtls_pk_info_from_type(MBEDTLS_PK_RSA));
-		if (rc == 0)
-			rc = mbedtls_rsa_gen_key(mbedtls_pk_rsa(*key), tls_random, NULL, (unsigned)bits, 65537);
-		return rc == 0 ? 0 : tls_err(e, E_IO, rc, "make an RSA key");
-	}
-	for (size_t i = 0; cstr_eq(k->algo, "ecdsa") && i < ARRAY_LEN(curves); i++) {
-		if (curves[i].size != k->size)
-			continue;
-		int rc = mbedtls_pk_setup(key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
-		if (rc == 0)
-			rc = mbedtls_ecp_gen_key(curves[i].curve, mbedtls_pk_ec(*key), tls_random, NULL);
-		return rc == 0 ? 0 : tls_err(e, E_IO, rc, "make a key");
-	}
+	int64_t rsa_bits = k->size ? k->size : 2048, curve_bits = k->size ? k->size : 256;
+	if (cstr_eq(k->algo, "rsa") && rsa_bits >= 2048 && rsa_bits <= 4096 && rsa_bits % 1024 == 0)
+		return key_generate(key, KEY_RSA, (size_t)rsa_bits, e);
+	if (cstr_eq(k->algo, "ecdsa") && (curve_bits == 256 || curve_bits == 384 || curve_bits == 521))
+		return key_generate(key, KEY_ECDSA, (size_t)curve_bits, e);
 	return err_set(e, E_INVALID,
 		       "a key must be \"ecdsa\" of 256, 384 or 521 bits, or \"rsa\" of 2048 to "
 		       "4096");
@@ -120,7 +107,7 @@ int issue_request(const struct issue_subject *s, const struct issue_key *k, cons
 		if (rc == 0 && h->count > 0)
 			rc = mbedtls_x509write_csr_set_subject_alternative_name(&w, h->nodes);
 		if (rc == 0)
-			rc = mbedtls_x509write_csr_pem(&w, (uint8_t *)request, PEM_BYTES, tls_random, NULL);
+			rc = WITH_RANDOM(mbedtls_x509write_csr_pem, &w, (uint8_t *)request, PEM_BYTES);
 		if (rc == 0)
 			rc = mbedtls_pk_write_key_pem(&key, (uint8_t *)key_pem, PEM_BYTES);
 		code = rc == 0 ? 0 : tls_err(e, E_IO, rc, "write a certificate request");
@@ -170,13 +157,12 @@ static void clear_critical(uint8_t *der, size_t len)
 static int check_signature(mbedtls_x509_csr *csr, const uint8_t *der)
 {
 	mbedtls_md_type_t type = csr->MBEDTLS_PRIVATE(sig_md);
-	const mbedtls_md_info_t *md = mbedtls_md_info_from_type(type);
 	const mbedtls_x509_buf *sig = &csr->MBEDTLS_PRIVATE(sig);
-	uint8_t sum[MBEDTLS_MD_MAX_SIZE];
-	int rc = mbedtls_md(md, der + (csr->cri.p - csr->raw.p), csr->cri.len, sum);
+	uint8_t sum[PSA_HASH_MAX_SIZE];
+	size_t len;
+	int rc = psa_hash_compute(mbedtls_md_psa_alg_from_type(type), der + (csr->cri.p - csr->raw.p), csr->cri.len, sum, sizeof(sum), &len);
 	if (rc == 0)
-		rc = mbedtls_pk_verify_ext(csr->MBEDTLS_PRIVATE(sig_pk), csr->MBEDTLS_PRIVATE(sig_opts), &csr->pk, type, sum,
-					   mbedtls_md_get_size(md), sig->p, sig->len);
+		rc = mbedtls_pk_verify_ext(SIGNATURE_KIND(csr), &csr->pk, type, sum, len, sig->p, sig->len);
 	return rc == 0 ? 0 : MBEDTLS_ERR_X509_CERT_VERIFY_FAILED;
 }
 
@@ -202,12 +188,12 @@ static int read_request(mbedtls_x509_csr *out, const char *request, bool verifie
 	return rc;
 }
 
-static void write_sum(mbedtls_md_type_t type, const uint8_t *der, size_t len, char *out)
+static void write_sum(psa_algorithm_t algorithm, const uint8_t *der, size_t len, char *out)
 {
-	const mbedtls_md_info_t *md = mbedtls_md_info_from_type(type);
-	uint8_t sum[MBEDTLS_MD_MAX_SIZE];
-	(void)mbedtls_md(md, der, len, sum);         /* software only: cannot fail */
-	for (size_t i = 0; i < mbedtls_md_get_size(md); i++)
+	uint8_t sum[PSA_HASH_MAX_SIZE];
+	size_t sum_len = 0;
+	(void)psa_hash_compute(algorithm, der, len, sum, sizeof(sum), &sum_len);     /* software only: cannot fail */
+	for (size_t i = 0; i < sum_len; i++)
 		(void)snprintf(out + 2 * i, 3, "%02X", sum[i]);
 }
 
@@ -222,8 +208,8 @@ int issue_sums(const char *pem, struct issue_sums *out, struct err *e)
 	int rc = mbedtls_pem_read_buffer(&text, first, last, (const uint8_t *)pem, NULL, 0, &len);
 	if (rc == 0) {
 		const uint8_t *der = mbedtls_pem_get_buffer(&text, &len);
-		write_sum(MBEDTLS_MD_MD5, der, len, out->md5);
-		write_sum(MBEDTLS_MD_SHA1, der, len, out->sha1);
+		write_sum(PSA_ALG_MD5, der, len, out->md5);
+		write_sum(PSA_ALG_SHA_1, der, len, out->sha1);
 	}
 	mbedtls_pem_free(&text);
 	return rc == 0 ? 0 : err_set(e, E_MALFORMED, "this is neither a certificate nor a request in PEM");
@@ -328,7 +314,7 @@ static int sign(struct issuing *s, const char *ca_cert, const char *ca_key, cons
 	AUTO_FREE char *pem = xcalloc(1, PEM_BYTES);
 	int rc = mbedtls_x509_crt_parse(&s->ca, (const uint8_t *)ca_cert, strlen(ca_cert) + 1);
 	if (rc == 0)
-		rc = mbedtls_pk_parse_key(&s->ca_key, (const uint8_t *)ca_key, strlen(ca_key) + 1, NULL, 0, tls_random, NULL);
+		rc = key_parse(&s->ca_key, ca_key);
 	if (rc != 0)
 		return tls_err(e, E_CORRUPT, rc, "read the authority");
 	rc = read_request(&s->request, request, s->foreign);
@@ -342,7 +328,7 @@ static int sign(struct issuing *s, const char *ca_cert, const char *ca_key, cons
 		return E_INVALID;
 	rc = fill(s, days);
 	if (rc == 0)
-		rc = mbedtls_x509write_crt_pem(&s->w, (uint8_t *)pem, PEM_BYTES, tls_random, NULL);
+		rc = WITH_RANDOM(mbedtls_x509write_crt_pem, &s->w, (uint8_t *)pem, PEM_BYTES);
 	if (rc != 0)
 		return tls_err(e, E_IO, rc, "sign a certificate");
 	*out_cert = MOVE(pem);
@@ -414,14 +400,9 @@ static const char *hex_pairs(struct arena *a, const mbedtls_x509_buf *bytes)
 
 static const char *decimal(struct arena *a, const mbedtls_x509_buf *bytes)
 {
-	char text[128] = "";
-	size_t len;
-	mbedtls_mpi n;
-	mbedtls_mpi_init(&n);
-	if (mbedtls_mpi_read_binary(&n, bytes->p, bytes->len) == 0)
-		(void)mbedtls_mpi_write_string(&n, 10, text, sizeof(text), &len);
-	mbedtls_mpi_free(&n);
-	return arena_strdup(a, text);
+	AUTO_BUF struct buf text = BUF_INIT;
+	decimal_write(&text, str_n((const char *)bytes->p, bytes->len));
+	return arena_str(a, buf_view(&text));
 }
 
 static const char *renewal_id(struct arena *a, const mbedtls_x509_crt *c)

@@ -1,27 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/tls/jwt_key.h"
 
+#include <mbedtls/asn1write.h>
 #include <mbedtls/pem.h>
-#include <mbedtls/pk.h>
-#include <mbedtls/rsa.h>
 
 #include "net/base/base64.h"
-#include "net/base/rnd.h"
+#include "net/tls/decimal.h"
+#include "net/tls/keys.h"
 #include "net/tls/tls.h"
 
 #define BITS_MAX 8192
 #define PEM_BYTES ((size_t)(16 * KIB))
-#define DIGITS_MAX 2600                  /* of a number of 8192 bits */
+#define PUBLIC_BYTES (BITS_MAX / 4 + 64) /* of a public key in DER */
+#define SEQUENCE (MBEDTLS_ASN1_CONSTRUCTED | MBEDTLS_ASN1_SEQUENCE)
 
 struct jwt_key {
 	mbedtls_pk_context pk;
 };
-
-static int random_bytes(void *arg UNUSED, unsigned char *out, size_t len)
-{
-	rnd_bytes(out, len);
-	return 0;
-}
 
 static int failed(struct err *e, int code, int rc, const char *what) { return err_set(e, code, "%s: error -0x%04x of the TLS library", what, (unsigned)-rc); }
 
@@ -46,7 +41,8 @@ static int key_check(struct jwt_key *k, int rc, const char *kind, struct jwt_key
 {
 	if (rc != 0)
 		rc = err_set(e, E_INVALID, "the key must be a %s RSA key in PEM, without a passphrase", kind);
-	else if (mbedtls_pk_get_type(&k->pk) != MBEDTLS_PK_RSA || mbedtls_pk_get_bitlen(&k->pk) < JWT_KEY_BITS || mbedtls_pk_get_bitlen(&k->pk) > BITS_MAX)
+	else if (key_public_type(&k->pk) != PSA_KEY_TYPE_RSA_PUBLIC_KEY || mbedtls_pk_get_bitlen(&k->pk) < JWT_KEY_BITS ||
+		 mbedtls_pk_get_bitlen(&k->pk) > BITS_MAX)
 		rc = err_set(e, E_INVALID, "the key must be an RSA key of %d to %d bits", JWT_KEY_BITS, BITS_MAX);
 	if (rc != 0)
 		jwt_key_free(k);
@@ -58,7 +54,7 @@ static int key_check(struct jwt_key *k, int rc, const char *kind, struct jwt_key
 int jwt_key_read_private(const char *pem, struct jwt_key **out, struct err *e)
 {
 	struct jwt_key *k = key_empty();
-	int rc = mbedtls_pk_parse_key(&k->pk, (const uint8_t *)pem, strlen(pem) + 1, NULL, 0, random_bytes, NULL);
+	int rc = key_parse(&k->pk, pem);
 	return key_check(k, rc, "private", out, e);
 }
 
@@ -69,23 +65,35 @@ int jwt_key_read_public(const char *pem, struct jwt_key **out, struct err *e)
 	return key_check(k, rc, "public", out, e);
 }
 
+/* Writes an unsigned INTEGER before *at, as Mbed TLS writes all DER. The caller has room for it. */
+static void prepend_number(uint8_t **at, const uint8_t *start, const uint8_t *number, size_t len)
+{
+	const uint8_t *end = *at;
+	for (; len > 0 && *number == 0; len--)
+		number++;
+	*at = memcpy(*at - len, number, len);
+	if (len == 0 || *number >= 0x80)
+		*--*at = 0;
+	(void)mbedtls_asn1_write_len(at, start, (size_t)(end - *at));
+	(void)mbedtls_asn1_write_tag(at, start, MBEDTLS_ASN1_INTEGER);
+}
+
 int jwt_key_of_numbers(struct str n, struct str exponent, struct jwt_key **out, struct err *e)
 {
 	uint8_t modulus[BITS_MAX / 8 + 3], power[16];
 	size_t modulus_len, power_len;
-	if (n.len > BITS_MAX / 6 || exponent.len > 12 || !base64_read(n, modulus, &modulus_len) || !base64_read(exponent, power, &power_len))
+	if (n.len > (BITS_MAX + 5) / 6 || exponent.len > 12 || !base64_read(n, modulus, &modulus_len) || !base64_read(exponent, power, &power_len))
 		return err_set(e, E_INVALID,
 			       "the numbers of an RSA key must be base64url text of at most %d "
 			       "bits",
 			       BITS_MAX);
+	uint8_t der[sizeof(modulus) + sizeof(power) + 32], *end = der + sizeof(der), *at = end;
+	prepend_number(&at, der, power, power_len);      /* RSAPublicKey of RFC 8017, A.1.1 */
+	prepend_number(&at, der, modulus, modulus_len);
+	(void)mbedtls_asn1_write_len(&at, der, (size_t)(end - at));
+	(void)mbedtls_asn1_write_tag(&at, der, SEQUENCE);
 	struct jwt_key *k = key_empty();
-	int rc = mbedtls_pk_setup(&k->pk, mbedtls_pk_info_from_type(MBEDTLS_PK_RSA));
-	if (rc == 0)
-		rc = mbedtls_rsa_import_raw(mbedtls_pk_rsa(k->pk), modulus, modulus_len, NULL, 0, NULL, 0, NULL, 0, power, power_len);
-	if (rc == 0)
-		rc = mbedtls_rsa_complete(mbedtls_pk_rsa(k->pk));
-	if (rc == 0)
-		rc = mbedtls_rsa_check_pubkey(mbedtls_pk_rsa(k->pk));
+	int rc = mbedtls_pk_parse_public_key(&k->pk, at, (size_t)(end - at));
 	return key_check(k, rc, "public", out, e);
 }
 
@@ -133,74 +141,71 @@ int jwt_key_new_sized(unsigned bits, char **out_private_pem, char **out_public_p
 {
 	AUTO_FREE char *public = xcalloc(1, PEM_BYTES);
 	struct jwt_key *k = key_empty();
-	int rc = mbedtls_pk_setup(&k->pk, mbedtls_pk_info_from_type(MBEDTLS_PK_RSA));
-	if (rc == 0)
-		rc = mbedtls_rsa_gen_key(mbedtls_pk_rsa(k->pk), random_bytes, NULL, bits, 65537);
-	if (rc == 0)
+	int rc = key_generate(&k->pk, KEY_RSA, (size_t)(bits + 7) / 8 * 8, e);       /* PSA takes only whole bytes */
+	if (rc == 0) {
 		rc = mbedtls_pk_write_pubkey_pem(&k->pk, (uint8_t *)public, PEM_BYTES);
-	rc = rc == 0 ? jwt_key_write_private(k, out_private_pem, e)
-		     : failed(e, E_IO, rc, "generate an RSA key");
+		rc = rc == 0 ? jwt_key_write_private(k, out_private_pem, e) : failed(e, E_IO, rc, "write an RSA key");
+	}
 	jwt_key_free(k);
 	if (rc == 0)
 		*out_public_pem = MOVE(public);
 	return rc;
 }
 
-/* Export the modulus and the public exponent. */
-static int export_numbers(const struct jwt_key *k, mbedtls_mpi *n, mbedtls_mpi *exponent)
+/* The numbers of a public key: big-endian, without leading zeros. They point into `der`. */
+struct rsa_numbers {
+	uint8_t der[PUBLIC_BYTES];
+	struct str modulus, exponent;
+};
+
+static bool take_number(uint8_t **at, const uint8_t *end, struct str *out)
 {
-	return mbedtls_rsa_export(mbedtls_pk_rsa(k->pk), n, NULL, NULL, NULL, exponent);
+	size_t len;
+	if (mbedtls_asn1_get_tag(at, end, &len, MBEDTLS_ASN1_INTEGER) != 0)
+		return false;
+	*out = str_n((const char *)*at, len);
+	*at += len;
+	if (len > 0 && out->p[0] == 0)           /* the sign */
+		*out = str_from(*out, 1);
+	return true;
 }
 
-static int write_number(const mbedtls_mpi *x, struct buf *out)
+/* Reads them from the key's SubjectPublicKeyInfo (RFC 5280, 4.1). */
+static int read_numbers(const struct jwt_key *k, struct rsa_numbers *out, struct err *e)
 {
-	uint8_t bytes[BITS_MAX / 8];
-	size_t len = mbedtls_mpi_size(x);
-	int rc = len <= sizeof(bytes) ? mbedtls_mpi_write_binary(x, bytes, len) : MBEDTLS_ERR_MPI_BUFFER_TOO_SMALL;
-	if (rc == 0)
-		base64url_write(out, str_n((const char *)bytes, len));
-	return rc;
+	mbedtls_asn1_buf algorithm;
+	size_t len;
+	int written = mbedtls_pk_write_pubkey_der(&k->pk, out->der, sizeof(out->der));
+	uint8_t *end = out->der + sizeof(out->der), *at = end - MAX(written, 0);
+	bool found = mbedtls_asn1_get_tag(&at, end, &len, SEQUENCE) == 0 && mbedtls_asn1_get_alg_null(&at, end, &algorithm) == 0 &&
+		     mbedtls_asn1_get_bitstring_null(&at, end, &len) == 0 && mbedtls_asn1_get_tag(&at, end, &len, SEQUENCE) == 0 &&
+		     take_number(&at, end, &out->modulus) && take_number(&at, end, &out->exponent);
+	return found ? 0 : failed(e, E_IO, MIN(written, 0), "read an RSA key's numbers");
 }
 
 int jwt_key_numbers(const struct jwt_key *k, struct buf *n, struct buf *exponent, struct err *e)
 {
-	mbedtls_mpi modulus, power;
-	mbedtls_mpi_init(&modulus);
-	mbedtls_mpi_init(&power);
-	int rc = export_numbers(k, &modulus, &power);
-	if (rc == 0)
-		rc = write_number(&modulus, n);
-	if (rc == 0)
-		rc = write_number(&power, exponent);
-	mbedtls_mpi_free(&modulus);
-	mbedtls_mpi_free(&power);
-	return rc == 0 ? 0 : failed(e, E_IO, rc, "read an RSA key's numbers");
+	struct rsa_numbers numbers;
+	if (read_numbers(k, &numbers, e) != 0)
+		return E_IO;
+	base64url_write(n, numbers.modulus);
+	base64url_write(exponent, numbers.exponent);
+	return 0;
 }
 
 int jwt_key_id(const struct jwt_key *k, char out[65], struct err *e)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
-	char digits[DIGITS_MAX];
+	struct rsa_numbers numbers;
 	uint8_t digest[32];
-	size_t len;
-	mbedtls_mpi modulus, power;
-	mbedtls_mpi_init(&modulus);
-	mbedtls_mpi_init(&power);
-	int rc = export_numbers(k, &modulus, &power);
-	if (rc == 0)
-		rc = mbedtls_mpi_write_string(&power, 10, digits, sizeof(digits), &len);
-	if (rc == 0) {
-		buf_puts(&text, digits);
-		rc = mbedtls_mpi_write_string(&modulus, 10, digits, sizeof(digits), &len);
-	}
-	if (rc == 0)
-		buf_puts(&text, digits);
+	if (read_numbers(k, &numbers, e) != 0)
+		return E_IO;
+	decimal_write(&text, numbers.exponent);
+	decimal_write(&text, numbers.modulus);
 	buf_puts(&text, "RSA");
-	mbedtls_mpi_free(&modulus);
-	mbedtls_mpi_free(&power);
 	sha256(text.data, text.len, digest);
 	hex_encode(digest, sizeof(digest), out);
-	return rc == 0 ? 0 : failed(e, E_IO, rc, "compute the ID of an RSA key");
+	return 0;
 }
 
 /* ---- signatures ---- */
@@ -210,7 +215,7 @@ int jwt_key_sign(struct jwt_key *k, struct str text, struct buf *out, struct err
 	uint8_t digest[32], signature[BITS_MAX / 8];
 	size_t len;
 	sha256(text.p, text.len, digest);
-	int rc = mbedtls_pk_sign(&k->pk, MBEDTLS_MD_SHA256, digest, sizeof(digest), signature, sizeof(signature), &len, random_bytes, NULL);
+	int rc = WITH_RANDOM(mbedtls_pk_sign, &k->pk, MBEDTLS_MD_SHA256, digest, sizeof(digest), signature, sizeof(signature), &len);
 	if (rc != 0)
 		return failed(e, E_IO, rc, "sign a token");
 	buf_append(out, signature, len);

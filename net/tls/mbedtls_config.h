@@ -7,6 +7,25 @@
  */
 #define MBEDTLS_SSL_TLS1_3_TICKET_AGE_TOLERANCE (7 * 24 * 3600 * 1000)
 
+/* Workers make keys while the loop shakes hands, and PSA has one key store for the process. */
+#define MBEDTLS_THREADING_C
+#define MBEDTLS_THREADING_PTHREAD
+/* All randomness comes from the kernel (net/tls/library.c), so a forked process repeats none. */
+#define MBEDTLS_PSA_CRYPTO_EXTERNAL_RNG
+/* PSA need not copy each buffer: none is shared with a stranger, and no input overlaps its output. */
+#define MBEDTLS_PSA_ASSUME_EXCLUSIVE_BUFFERS
+/* Keys are never stored by the library. */
+#undef MBEDTLS_PSA_CRYPTO_STORAGE_C
+#undef MBEDTLS_PSA_ITS_FILE_C
+/* PBKDF2 through PSA. Version 3.6 has no single option for it; version 4 has it by default. */
+#define PSA_WANT_ALG_PBKDF2_HMAC 1
+#define MBEDTLS_PSA_BUILTIN_ALG_PBKDF2_HMAC 1
+#define PSA_HAVE_SOFT_PBKDF2 1
+/* Lets tests make the library's allocations fail. */
+#define MBEDTLS_PLATFORM_MEMORY
+/* Unused, and part of CVE-2026-93833. */
+#undef MBEDTLS_NIST_KW_C
+
 /* Left out for size: DTLS, TLS 1.2 with pre-shared keys, and curves that no default profile accepts. */
 #undef MBEDTLS_SSL_PROTO_DTLS
 #undef MBEDTLS_SSL_DTLS_ANTI_REPLAY

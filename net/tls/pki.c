@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <time.h>
 
-#include <mbedtls/ecp.h>
 #include <mbedtls/oid.h>
 #include <mbedtls/pk.h>
 #include <mbedtls/x509_crt.h>
@@ -17,6 +16,7 @@
 #include "net/base/time.h"
 #include "net/tls/alt_names.h"
 #include "net/tls/chain.h"
+#include "net/tls/keys.h"
 #include "net/tls/tls_int.h"
 
 #define PEM_BYTES ((size_t)(16 * KIB))
@@ -46,17 +46,11 @@ static int pki_subject(const char *name, char out[NAME_BYTES * 3 + 4], struct er
 	return 0;
 }
 
-static int pki_key_make(mbedtls_pk_context *key, struct err *e)
-{
-	int rc = mbedtls_pk_setup(key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
-	if (rc == 0)
-		rc = mbedtls_ecp_gen_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(*key), tls_random, NULL);
-	return rc == 0 ? 0 : tls_err(e, E_IO, rc, "make a key");
-}
+static int pki_key_make(mbedtls_pk_context *key, struct err *e) { return key_generate(key, KEY_ECDSA, 256, e); }
 
 static int pki_key_parse(mbedtls_pk_context *key, const char *pem, struct err *e)
 {
-	int rc = mbedtls_pk_parse_key(key, (const uint8_t *)pem, pem_size(pem), NULL, 0, tls_random, NULL);
+	int rc = key_parse(key, pem);
 	return rc == 0 ? 0 : tls_err(e, E_CORRUPT, rc, "read a key");
 }
 
@@ -123,7 +117,7 @@ static int pki_begin(mbedtls_x509write_cert *w, const char *subject, const char 
 static int pki_finish(mbedtls_x509write_cert *w, char **out_pem)
 {
 	AUTO_FREE char *pem = xmalloc(PEM_BYTES);
-	int rc = mbedtls_x509write_crt_pem(w, (uint8_t *)pem, PEM_BYTES, tls_random, NULL);
+	int rc = WITH_RANDOM(mbedtls_x509write_crt_pem, w, (uint8_t *)pem, PEM_BYTES);
 	if (rc == 0)
 		*out_pem = MOVE(pem);
 	return rc;
@@ -205,7 +199,7 @@ int pki_csr_new(const char *key_pem, const char *common_name, char **out_csr_pem
 		mbedtls_x509write_csr_set_key(&w, &key);
 		int rc = mbedtls_x509write_csr_set_subject_name(&w, subject);
 		if (rc == 0)
-			rc = mbedtls_x509write_csr_pem(&w, (uint8_t *)pem, PEM_BYTES, tls_random, NULL);
+			rc = WITH_RANDOM(mbedtls_x509write_csr_pem, &w, (uint8_t *)pem, PEM_BYTES);
 		if (rc != 0)
 			code = tls_err(e, E_IO, rc, "make a certificate request");
 	}
@@ -240,7 +234,7 @@ static int signing_read(struct signing *s, const char *ca_cert_pem, const char *
 	rc = mbedtls_x509_csr_parse(&s->csr, (const uint8_t *)csr_pem, pem_size(csr_pem));
 	if (rc != 0)
 		return tls_err(e, E_MALFORMED, rc, "read a certificate request");
-	if (mbedtls_pk_get_type(&s->csr.pk) != MBEDTLS_PK_ECKEY || mbedtls_pk_get_bitlen(&s->csr.pk) != 256)
+	if (!PSA_KEY_TYPE_IS_ECC(key_public_type(&s->csr.pk)) || mbedtls_pk_get_bitlen(&s->csr.pk) != 256)
 		return err_set(e, E_INVALID, "a certificate request must have an EC P-256 key");
 	rc = mbedtls_x509_dn_gets(s->issuer, sizeof s->issuer, &s->ca.subject);
 	return rc > 0 ? 0 : tls_err(e, E_CORRUPT, rc, "read the CA's name");

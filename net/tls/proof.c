@@ -6,16 +6,10 @@
 #include <mbedtls/x509_crt.h>
 
 #include "net/base/base64.h"
-#include "net/base/rnd.h"
+#include "net/tls/keys.h"
 #include "net/tls/tls_int.h"
 
 #define PROOF_BYTES_MAX 8192
-
-static int random_bytes(void *arg UNUSED, unsigned char *out, size_t len)
-{
-	rnd_bytes(out, len);
-	return 0;
-}
 
 int proof_sign(const char *cert_pem, const char *key_pem, struct str text, struct buf *out, struct err *e)
 {
@@ -28,9 +22,9 @@ int proof_sign(const char *cert_pem, const char *key_pem, struct str text, struc
 	sha256(text.p, text.len, digest);
 	int rc = tls_certs_parse(&cert, cert_pem);
 	if (rc == 0)
-		rc = mbedtls_pk_parse_key(&key, (const uint8_t *)key_pem, strlen(key_pem) + 1, NULL, 0, random_bytes, NULL);
+		rc = key_parse(&key, key_pem);
 	if (rc == 0)
-		rc = mbedtls_pk_sign(&key, MBEDTLS_MD_SHA256, digest, sizeof(digest), signature, sizeof(signature), &len, random_bytes, NULL);
+		rc = WITH_RANDOM(mbedtls_pk_sign, &key, MBEDTLS_MD_SHA256, digest, sizeof(digest), signature, sizeof(signature), &len);
 	if (rc == 0) {
 		base64url_write(out, str_n((const char *)cert.raw.p, cert.raw.len));
 		(void)buf_putc(out, '.');

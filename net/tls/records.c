@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * See records.h. This reads and changes private fields of Mbed TLS 3.6: check it against
- * library/ssl_msg.c when the version changes.
+ * library/ssl_msg.c when the version changes. With any other version it does nothing.
  */
 #define MBEDTLS_ALLOW_PRIVATE_ACCESS
 #include "net/tls/records.h"
@@ -10,7 +10,7 @@
 
 #include "net/base/base.h"
 
-static_assert(MBEDTLS_VERSION_MAJOR == 3 && MBEDTLS_VERSION_MINOR == 6, "see above");
+#if MBEDTLS_VERSION_MAJOR == 3 && MBEDTLS_VERSION_MINOR == 6
 
 /* The library's own length is private. It adds a header, an IV, a MAC and padding: 333 bytes. */
 #define BUFFER_BYTES ((size_t)MBEDTLS_SSL_IN_CONTENT_LEN + 1024)
@@ -79,6 +79,28 @@ void record_stubs_detach(mbedtls_ssl_context *ssl, const struct record_stubs *st
 	if (ssl->out_buf == stubs->out)
 		ssl->out_buf = NULL;
 }
+
+/* Their header is private. */
+void mbedtls_ssl_handshake_free(mbedtls_ssl_context *ssl);
+void mbedtls_ssl_transform_free(mbedtls_ssl_transform *transform);
+
+void record_handshake_free(mbedtls_ssl_context *ssl)
+{
+	mbedtls_ssl_handshake_free(ssl);
+	free(MOVE(ssl->handshake));
+	/* mbedtls_ssl_free would skip this one, now that there is no handshake */
+	mbedtls_ssl_transform_free(ssl->transform_negotiate);
+	free(MOVE(ssl->transform_negotiate));
+}
+
+#else
+
+void record_buffers_take(mbedtls_ssl_context *ssl UNUSED, struct record_stubs *stubs UNUSED, struct record_spares *spares UNUSED) {}
+void record_buffers_return(mbedtls_ssl_context *ssl UNUSED, struct record_stubs *stubs UNUSED, struct record_spares *spares UNUSED) {}
+void record_stubs_detach(mbedtls_ssl_context *ssl UNUSED, const struct record_stubs *stubs UNUSED) {}
+void record_handshake_free(mbedtls_ssl_context *ssl UNUSED) {}
+
+#endif
 
 void record_spares_fini(struct record_spares *spares)
 {

@@ -21,4 +21,9 @@ void record_buffers_take(mbedtls_ssl_context *ssl, struct record_stubs *stubs, s
 void record_buffers_return(mbedtls_ssl_context *ssl, struct record_stubs *stubs, struct record_spares *spares);
 /* Call before mbedtls_ssl_free. */
 void record_stubs_detach(mbedtls_ssl_context *ssl, const struct record_stubs *stubs);
+/*
+ * Frees the 6 KB of a server's finished handshake, which Mbed TLS does only after TLS 1.2. A client
+ * of TLS 1.3 needs them for its tickets.
+ */
+void record_handshake_free(mbedtls_ssl_context *ssl);
 void record_spares_fini(struct record_spares *spares);

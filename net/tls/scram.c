@@ -2,12 +2,10 @@
 /* Channel binding is not offered, because `dcos` verifies the cluster's certificate. */
 #include "net/tls/scram.h"
 
-#include <mbedtls/pkcs5.h>
-
 #include "net/base/base64.h"
 #include "net/base/buf.h"
 #include "net/base/rnd.h"
-#include "net/tls/sha256.h"
+#include "net/tls/pbkdf2.h"
 #include "net/tls/sha512_crypt.h"
 #include "net/tls/tls.h"
 
@@ -22,75 +20,7 @@ bool bytes_same(const void *a, const void *b, size_t len)
 	return unequal == 0;
 }
 
-/* ---- PBKDF2: HMAC's key blocks are the same in every round, so they are hashed once ---- */
-
-static void absorb(uint32_t state[8], const uint8_t block[64])
-{
-	static const uint32_t first[8] = { 0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19 };
-	memcpy(state, first, sizeof(first));
-	sha256_blocks(state, block, 1);
-}
-
-static void put_words(uint8_t *out, const uint32_t state[8])
-{
-	for (size_t i = 0; i < 8; i++) {
-		uint32_t big = __builtin_bswap32(state[i]);
-		memcpy(out + 4 * i, &big, sizeof(big));
-	}
-}
-
-/* Run the rounds after the first, whose result is u. */
-static void more_rounds(const uint8_t key[64], uint32_t rounds, const uint8_t u[32], uint8_t out[32])
-{
-	/* 32 bytes of data, then SHA-256 padding for a length of 64 + 32 bytes. */
-	uint8_t block[64] = { [32] = 0x80, [62] = 0x03, [63] = 0x00 }, pad[64];
-	uint32_t inner[8], outer[8], state[8];
-	uint64_t sum[4], word[4];
-	for (size_t i = 0; i < sizeof(pad); i++)
-		pad[i] = key[i] ^ 0x36;
-	absorb(inner, pad);
-	for (size_t i = 0; i < sizeof(pad); i++)
-		pad[i] = key[i] ^ 0x5c;
-	absorb(outer, pad);
-	memcpy(block, u, 32);
-	memcpy(sum, u, sizeof(sum));
-	for (uint32_t round = 1; round < rounds; round++) {
-		memcpy(state, inner, sizeof(state));
-		sha256_blocks(state, block, 1);
-		put_words(block, state);
-		memcpy(state, outer, sizeof(state));
-		sha256_blocks(state, block, 1);
-		put_words(block, state);
-		memcpy(word, block, sizeof(word));
-		for (size_t i = 0; i < 4; i++)
-			sum[i] ^= word[i];
-	}
-	memcpy(out, sum, sizeof(sum));
-	explicit_bzero(pad, sizeof(pad));
-	explicit_bzero(block, sizeof(block));
-}
-
-void scram_hash(struct str password, struct str salt, uint32_t rounds, uint8_t out[32])
-{
-	uint8_t key[64] = { 0 }, u[32];
-	if (!sha256_by_cpu()) {
-		int rc = mbedtls_pkcs5_pbkdf2_hmac_ext(MBEDTLS_MD_SHA256, (const uint8_t *)password.p, password.len, (const uint8_t *)salt.p, salt.len,
-						       rounds, 32, out);
-		assert(rc == 0);
-		(void)rc;
-		return;
-	}
-	AUTO_BUF struct buf text = BUF_INIT;
-	buf_str(&text, salt);
-	buf_append(&text, (const uint8_t[]){ 0, 0, 0, 1 }, 4);
-	hmac_sha256(password, buf_view(&text), u);
-	if (password.len > sizeof(key))
-		sha256(password.p, password.len, key);
-	else if (password.len > 0)
-		memcpy(key, password.p, password.len);
-	more_rounds(key, rounds, u, out);
-	explicit_bzero(key, sizeof(key));
-}
+void scram_hash(struct str password, struct str salt, uint32_t rounds, uint8_t out[32]) { pbkdf2(password, salt, rounds, out); }
 
 /* ---- keys (RFC 5802, 3) ---- */
 

@@ -9,12 +9,10 @@
  */
 #include "net/tls/seal.h"
 
-#include <mbedtls/gcm.h>
-#include <mbedtls/pkcs5.h>
-#include <mbedtls/platform_util.h>
-
 #include "net/base/rnd.h"
 #include "net/limits.h"
+#include "net/tls/aead.h"
+#include "net/tls/pbkdf2.h"
 #include "net/tls/tls.h"
 
 #define SEAL_LAYOUT 1
@@ -28,7 +26,7 @@ static_assert(sizeof(struct seal_head) == 49, "head of a seal");
 
 static void key_wipe(uint8_t (*key)[32])
 {
-	mbedtls_platform_zeroize(*key, sizeof(*key));
+	explicit_bzero(*key, sizeof(*key));
 }
 #define AUTO_KEY __attribute__((cleanup(key_wipe)))
 
@@ -38,36 +36,25 @@ struct secret {
 	bool is_key;
 };
 
-static int derive(struct secret from, const struct seal_head *h, uint8_t key[32], struct err *e)
+static void derive(struct secret from, const struct seal_head *h, uint8_t key[32])
 {
+	const struct str salt = str_n((const char *)h->salt, sizeof(h->salt));
 	uint32_t rounds;
 	memcpy(&rounds, h->rounds, sizeof(rounds));
-	if (from.is_key) {
-		hmac_sha256(from.bytes, str_n((const char *)h->salt, sizeof(h->salt)), key);
-		return 0;
-	}
-	int rc = mbedtls_pkcs5_pbkdf2_hmac_ext(MBEDTLS_MD_SHA256, (const uint8_t *)from.bytes.p, from.bytes.len, h->salt,
-					       sizeof(h->salt), rounds, 32, key);
-	return rc == 0 ? 0 : err_set(e, E_IO, "derive a key from the passphrase: error %d of the TLS library", rc);
+	if (from.is_key)
+		hmac_sha256(from.bytes, salt, key);
+	else
+		pbkdf2(from.bytes, salt, rounds, key);
 }
 
 /* Encrypt or (if `open`) decrypt, with the header and `bound` as associated data. */
-static int seal_crypt(bool open, const uint8_t *key, struct seal_head *h, struct str bound, struct str in, uint8_t *out)
+static bool seal_crypt(bool open, const uint8_t *key, struct seal_head *h, struct str bound, struct str in, uint8_t *out)
 {
 	AUTO_BUF struct buf all = BUF_INIT;
-	mbedtls_gcm_context gcm;
 	(void)buf_append(&all, h, SEAL_BOUND_BYTES);
 	(void)buf_str(&all, bound);
-	mbedtls_gcm_init(&gcm);
-	int rc = mbedtls_gcm_setkey(&gcm, MBEDTLS_CIPHER_ID_AES, key, 256);
-	if (rc == 0 && open)
-		rc = mbedtls_gcm_auth_decrypt(&gcm, in.len, h->nonce, sizeof(h->nonce), all.data, all.len, h->tag, sizeof(h->tag),
-					      (const uint8_t *)in.p, out);
-	else if (rc == 0)
-		rc = mbedtls_gcm_crypt_and_tag(&gcm, MBEDTLS_GCM_ENCRYPT, in.len, h->nonce, sizeof(h->nonce), all.data, all.len,
-					       (const uint8_t *)in.p, out, sizeof(h->tag), h->tag);
-	mbedtls_gcm_free(&gcm);
-	return rc;
+	const struct aead a = { .key = key, .nonce = h->nonce, .bound = buf_view(&all) };
+	return open ? aead_decrypt(&a, in, h->tag, out) : aead_encrypt(&a, in, out, h->tag);
 }
 
 static int write_sealed(struct secret by, struct str bound, struct str plain, struct buf *out, struct err *e)
@@ -78,15 +65,12 @@ static int write_sealed(struct secret by, struct str bound, struct str plain, st
 	memcpy(h.rounds, &rounds, sizeof(rounds));
 	rnd_bytes(h.salt, sizeof(h.salt));
 	rnd_bytes(h.nonce, sizeof(h.nonce));
-	int rc = derive(by, &h, key, e);
-	if (rc != 0)
-		return rc;
+	derive(by, &h, key);
 	uint8_t *at = buf_room(out, sizeof(h) + plain.len);
 	if (!at)
 		return err_set(e, E_TOOBIG, "%zu bytes are too many to seal", plain.len);
-	rc = seal_crypt(false, key, &h, bound, plain, at + sizeof(h));
-	if (rc != 0)
-		return err_set(e, E_IO, "seal %zu bytes: error %d of the TLS library", plain.len, rc);
+	if (!seal_crypt(false, key, &h, bound, plain, at + sizeof(h)))
+		return err_set(e, E_IO, "seal %zu bytes: the TLS library has no memory", plain.len);
 	memcpy(at, &h, sizeof(h));
 	buf_grew(out, sizeof(h) + plain.len);
 	return 0;
@@ -107,14 +91,12 @@ static int open_sealed(struct secret by, struct str bound, struct str sealed, st
 	if ((rounds == 0) != by.is_key || rounds > LIMIT_SEAL_ROUNDS)
 		return err_set(e, E_MALFORMED, "the sealed part asks for %u rounds, which is over the limit of %u", rounds,
 			       LIMIT_SEAL_ROUNDS);
-	int rc = derive(by, &h, key, e);
-	if (rc != 0)
-		return rc;
+	derive(by, &h, key);
 	struct str in = str_from(sealed, sizeof(h));
 	uint8_t *at = buf_room(out, in.len + 1);
 	if (!at)
 		return err_set(e, E_TOOBIG, "the sealed part is too long");
-	if (seal_crypt(true, key, &h, bound, in, at) != 0)
+	if (!seal_crypt(true, key, &h, bound, in, at))
 		return err_set(e, E_DENIED, "the %s is not the one it was sealed with", by.is_key ? "key" : "passphrase");
 	buf_grew(out, in.len);
 	return 0;

@@ -9,12 +9,10 @@
 #include <cpuid.h>
 #include <immintrin.h>
 
-#include "net/tls/sha256_avx2.h"
-
 #define LEAF1_ECX_SSE41 (1U << 19)
 #define LEAF7_EBX_SHA (1U << 29)
 
-const uint32_t sha256_round_constants[64] __attribute__((aligned(16))) = {
+static const uint32_t sha256_round_constants[64] __attribute__((aligned(16))) = {
 	0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b5dba5, 0x3956c25b, 0x59f111f1, 0x923f82a4, 0xab1c5ed5,
 	0xd807aa98, 0x12835b01, 0x243185be, 0x550c7dc3, 0x72be5d74, 0x80deb1fe, 0x9bdc06a7, 0xc19bf174,
 	0xe49b69c1, 0xefbe4786, 0x0fc19dc6, 0x240ca1cc, 0x2de92c6f, 0x4a7484aa, 0x5cb0a9dc, 0x76f988da,
@@ -25,21 +23,17 @@ const uint32_t sha256_round_constants[64] __attribute__((aligned(16))) = {
 	0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2,
 };
 
-enum instructions { NOT_ASKED, PLAIN, AVX2, SHA };
-
-static enum instructions instructions(void)
+bool sha256_by_cpu(void)
 {
-	static enum instructions known;        /* cached, as CPUID is slow in VMs */
+	static _Atomic enum { NOT_ASKED, ABSENT, PRESENT } known;      /* cached, as CPUID is slow in VMs */
 	unsigned a, b = 0, c = 0, d;
 	if (known == NOT_ASKED) {
 		bool sse41 = __get_cpuid(1, &a, &b, &c, &d) && (c & LEAF1_ECX_SSE41);
 		bool sha = sse41 && __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & LEAF7_EBX_SHA);
-		known = sha ? SHA : sha256_avx2_is_usable() ? AVX2 : PLAIN;
+		known = sha ? PRESENT : ABSENT;
 	}
-	return known;
+	return known == PRESENT;
 }
-
-bool sha256_by_cpu(void) { return instructions() != PLAIN; }
 
 __attribute__((target("sha,sse4.1"))) static void one_block(__m128i *abef, __m128i *cdgh, const uint8_t *data)
 {
@@ -62,7 +56,7 @@ __attribute__((target("sha,sse4.1"))) static void one_block(__m128i *abef, __m12
 	*cdgh = _mm_add_epi32(*cdgh, y);
 }
 
-__attribute__((target("sha,sse4.1"))) static void all_blocks(uint32_t state[8], const uint8_t *data, size_t blocks)
+__attribute__((target("sha,sse4.1"))) void sha256_blocks(uint32_t state[8], const uint8_t *data, size_t blocks)
 {
 	__m128i abef = _mm_set_epi32((int)state[0], (int)state[1], (int)state[4], (int)state[5]);
 	__m128i cdgh = _mm_set_epi32((int)state[2], (int)state[3], (int)state[6], (int)state[7]);
@@ -76,12 +70,4 @@ __attribute__((target("sha,sse4.1"))) static void all_blocks(uint32_t state[8], 
 	state[3] = (uint32_t)_mm_extract_epi32(cdgh, 2);
 	state[6] = (uint32_t)_mm_extract_epi32(cdgh, 1);
 	state[7] = (uint32_t)_mm_extract_epi32(cdgh, 0);
-}
-
-void sha256_blocks(uint32_t state[8], const uint8_t *data, size_t blocks)
-{
-	if (instructions() == SHA)
-		all_blocks(state, data, blocks);
-	else
-		sha256_avx2_blocks(state, data, blocks);
 }

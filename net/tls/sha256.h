@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * SHA-256 with CPU instructions, for digest.c. It is several times faster than plain C, which
- * matters for images.
+ * SHA-256 with the SHA instructions of x86-64, which Mbed TLS calls through
+ * dist/patches/mbedtls/sha256.patch. It is several times faster than plain C, which matters for images.
  */
 #pragma once
 
-#include "net/base/base.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
-/* Whether this CPU has the SHA extensions, or else AVX2. */
+/* Whether this CPU has the SHA extensions. */
 bool sha256_by_cpu(void);
 /*
  * The compression function of FIPS 180-4, 6.2.2, over `blocks` 64-byte blocks. Requires

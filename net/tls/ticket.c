@@ -7,11 +7,9 @@
  */
 #include "net/tls/ticket.h"
 
-#include <mbedtls/gcm.h>
-#include <mbedtls/platform_util.h>
-
 #include "net/base/rnd.h"
 #include "net/base/time.h"
+#include "net/tls/aead.h"
 #include "net/tls/tls.h"
 
 #define DAYS_TAKEN (TICKET_LIFE_US / DAY)
@@ -24,17 +22,20 @@ struct body {
 };
 static_assert(sizeof(struct head) == 32 && sizeof(struct body) == 41, "a ticket has no gaps");
 
-static void gcm_of_day(const uint8_t *secret, const uint8_t day[4], mbedtls_gcm_context *gcm)
+/* Encrypts or (if `open`) decrypts in place, with the key of the header's day. */
+static bool ticket_crypt(bool open, const uint8_t *secret, struct head *h, uint8_t *data, size_t len)
 {
 	char text[10] = "ticket";
-	uint8_t key[32];
-	memcpy(text + 6, day, 4);
+	uint8_t key[AEAD_KEY_BYTES];
+	memcpy(text + 6, h->day, 4);
 	hmac_sha256(str_n((const char *)secret, TICKET_SECRET_BYTES), str_n(text, sizeof(text)), key);
-	mbedtls_gcm_init(gcm);
-	int rc = mbedtls_gcm_setkey(gcm, MBEDTLS_CIPHER_ID_AES, key, 256);
-	assert(rc == 0);
-	(void)rc;
-	mbedtls_platform_zeroize(key, sizeof(key));
+	const struct aead a = { .key = key, .nonce = h->nonce };
+	AUTO_FREE char *copy = memcpy(xmalloc(len), data, len);
+	const struct str in = str_n(copy, len);
+	bool done = open ? aead_decrypt(&a, in, h->tag, data) : aead_encrypt(&a, in, data, h->tag);
+	explicit_bzero(copy, len);
+	explicit_bzero(key, sizeof(key));
+	return done;
 }
 
 size_t ticket_seal(const uint8_t secret[TICKET_SECRET_BYTES], int64_t unix_us, const struct ticket *t, uint8_t *out, size_t size)
@@ -54,12 +55,9 @@ size_t ticket_seal(const uint8_t secret[TICKET_SECRET_BYTES], int64_t unix_us, c
 	memcpy(p + sizeof(b), t->name.p, t->name.len);
 	memcpy(p + sizeof(b) + t->name.len, t->session.p, t->session.len);
 
-	mbedtls_gcm_context gcm;
-	gcm_of_day(secret, h.day, &gcm);
-	int rc = mbedtls_gcm_crypt_and_tag(&gcm, MBEDTLS_GCM_ENCRYPT, len, h.nonce, sizeof(h.nonce), NULL, 0, p, p, sizeof(h.tag), h.tag);
-	mbedtls_gcm_free(&gcm);
+	bool sealed = ticket_crypt(false, secret, &h, p, len);
 	memcpy(out, &h, sizeof(h));
-	return rc == 0 ? sizeof(h) + len : 0;
+	return sealed ? sizeof(h) + len : 0;
 }
 
 bool ticket_open(const uint8_t secret[TICKET_SECRET_BYTES], int64_t unix_us, uint8_t *data, size_t len, struct ticket *out)
@@ -77,11 +75,7 @@ bool ticket_open(const uint8_t secret[TICKET_SECRET_BYTES], int64_t unix_us, uin
 	if (age_days < -1 || age_days > DAYS_TAKEN)       /* another server's clock may be past midnight already */
 		return false;
 
-	mbedtls_gcm_context gcm;
-	gcm_of_day(secret, h.day, &gcm);
-	int rc = mbedtls_gcm_auth_decrypt(&gcm, len, h.nonce, sizeof(h.nonce), NULL, 0, h.tag, sizeof(h.tag), p, p);
-	mbedtls_gcm_free(&gcm);
-	if (rc != 0)
+	if (!ticket_crypt(true, secret, &h, p, len))
 		return false;
 	memcpy(&b, p, sizeof(b));
 	struct str rest = str_n((const char *)p + sizeof(b), len - sizeof(b));

@@ -6,7 +6,6 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <pthread.h>
 #include <sys/socket.h>
 #include <time.h>
 
@@ -16,17 +15,15 @@
 #include <mbedtls/pk.h>
 #include <mbedtls/ssl.h>
 #include <mbedtls/x509_crt.h>
-#include <psa/crypto.h>
 
 #include "net/base/file.h"
-#include "net/base/log.h"
 #include "net/base/map.h"
-#include "net/base/rnd.h"
 #include "net/base/str.h"
 #include "net/base/time.h"
 #include "net/tls/alpn_proof.h"
 #include "net/tls/any_name.h"
 #include "net/tls/conn.h"
+#include "net/tls/keys.h"
 #include "net/tls/public.h"
 #include "net/tls/records.h"
 #include "net/tls/tls_int.h"
@@ -92,20 +89,6 @@ struct tls_conn {
 	mbedtls_ssl_context ssl;
 };
 
-static void tls_init_psa(void)
-{
-	if (psa_crypto_init() != PSA_SUCCESS) {
-		LOG(ERROR, "no cryptography", "reason=%s", "the library cannot start: no source of randomness");
-		exit(1);
-	}
-}
-
-int tls_random(void *arg UNUSED, unsigned char *out, size_t len)
-{
-	rnd_bytes(out, len);
-	return 0;
-}
-
 int tls_err(struct err *e, int code, int rc, const char *what)
 {
 	char text[160];
@@ -122,8 +105,9 @@ int tls_err(struct err *e, int code, int rc, const char *what)
  */
 static const struct tls_peer *tls_resumed(const struct tls_conn *c)
 {
-	bool by_ticket = mbedtls_ssl_get_verify_result(&c->ssl) == 0 && !mbedtls_ssl_get_peer_cert(&c->ssl);
-	return by_ticket ? c->resumed : NULL;
+	uint32_t result = mbedtls_ssl_get_verify_result(&c->ssl);
+	bool verified = result == 0 || (result == VERIFIED_BY_TICKET && c->ctx->verify != TLS_VERIFY_NONE);
+	return verified && !mbedtls_ssl_get_peer_cert(&c->ssl) ? c->resumed : NULL;
 }
 
 static const mbedtls_x509_crt *tls_verified_cert(const struct tls_conn *c)
@@ -152,6 +136,16 @@ bool tls_peer_name(const struct tls_conn *c, char *out, size_t out_size)
 
 #define SUBJECT_PARTS 32
 
+/* The short name of a subject's part, such as "CN". Returns false if Mbed TLS knows only its number. */
+static bool tls_part_name(const mbedtls_x509_name *part, char *out, size_t out_size)
+{
+	const mbedtls_x509_name alone = { .oid = part->oid, .val = { MBEDTLS_ASN1_UTF8_STRING, 0, part->val.p } };
+	if (mbedtls_x509_dn_gets(out, out_size, &alone) <= 0 || (out[0] >= '0' && out[0] <= '9'))
+		return false;
+	out[strcspn(out, "=")] = '\0';
+	return true;
+}
+
 bool tls_peer_subject(const struct tls_conn *c, char *out, size_t out_size)
 {
 	const mbedtls_x509_crt *crt = tls_verified_cert(c);
@@ -161,9 +155,9 @@ bool tls_peer_subject(const struct tls_conn *c, char *out, size_t out_size)
 	for (const mbedtls_x509_name *p = crt ? &crt->subject : NULL; p && n < SUBJECT_PARTS; p = p->next)
 		parts[n++] = p;
 	for (size_t i = n; i-- > 0;) {                   /* RFC 2253 lists them in reverse */
-		const char *name = NULL;
+		char name[64];
 		struct str value = str_n((const char *)parts[i]->val.p, parts[i]->val.len);
-		if (mbedtls_oid_get_attr_short_name(&parts[i]->oid, &name) != 0 || !str_is_text(value))
+		if (!tls_part_name(parts[i], name, sizeof name) || !str_is_text(value))
 			return false;
 		(void)buf_printf(&b, "%s%s=", b.len > 0 ? "," : "", name);
 		for (size_t at = 0; at < value.len; at++) {
@@ -241,10 +235,9 @@ static int tls_on_ticket_write(void *arg, const mbedtls_ssl_session *session, un
 	return *out_len > 0 ? 0 : MBEDTLS_ERR_SSL_BUFFER_TOO_SMALL;
 }
 
-static bool tls_ticket_read(const uint8_t *secret, uint8_t *data, size_t len, struct ticket *k, mbedtls_ssl_session *session)
+static bool tls_ticket_load(const struct ticket *k, mbedtls_ssl_session *session)
 {
-	if (!ticket_open(secret, time_unix_us(), data, len, k) ||
-	    mbedtls_ssl_session_load(session, (const uint8_t *)k->session.p, k->session.len) != 0)
+	if (mbedtls_ssl_session_load(session, (const uint8_t *)k->session.p, k->session.len) != 0)
 		return false;
 	/* the issuer's value is relative to its own boot */
 	session->MBEDTLS_PRIVATE(ticket_creation_time) = mbedtls_ms_time();
@@ -262,7 +255,7 @@ static int tls_on_ticket_parse(void *arg, mbedtls_ssl_session *session, unsigned
 	struct tls_conn *c = t->shaking;
 	struct ticket k;
 	free(MOVE(c->resumed));
-	if (!tls_ticket_read(t->ticket_secret, data, len, &k, session))
+	if (!ticket_open(t->ticket_secret, time_unix_us(), data, len, &k) || !tls_ticket_load(&k, session))
 		return MBEDTLS_ERR_SSL_INVALID_MAC;
 	c->resumed = tls_peer_new(k.name);
 	c->resumed->until_us = k.until_us;
@@ -276,12 +269,18 @@ static const uint8_t *tls_anyone_secret(const struct tls_ctx *t)
 	return old ? t->secret12 : t->secret13;
 }
 
+/*
+ * These tickets carry the version of TLS as their name. Mbed TLS 3.6.7 would resume TLS 1.2 from a
+ * ticket of TLS 1.3, with a master secret of zeros (CVE-2026-93831).
+ */
+static struct str tls_anyone_name(const struct tls_ctx *t) { return str_of(mbedtls_ssl_get_version(&t->shaking->ssl)); }
+
 static int tls_on_anyone_write(void *arg, const mbedtls_ssl_session *session, unsigned char *start,
 			       const unsigned char *end, size_t *out_len, uint32_t *out_seconds)
 {
 	uint8_t saved[SESSION_BYTES_MAX];
 	int64_t now_us = time_unix_us();
-	struct ticket k = { .until_us = now_us + ANYONE_TICKET_US, .name = STR(""), .session.p = (const char *)saved };
+	struct ticket k = { .until_us = now_us + ANYONE_TICKET_US, .name = tls_anyone_name(arg), .session.p = (const char *)saved };
 	int rc = mbedtls_ssl_session_save(session, saved, sizeof saved, &k.session.len);
 	*out_len = rc == 0 ? ticket_seal(tls_anyone_secret(arg), now_us, &k, start, (size_t)(end - start)) : 0;
 	*out_seconds = ANYONE_TICKET_US / SEC;
@@ -291,7 +290,9 @@ static int tls_on_anyone_write(void *arg, const mbedtls_ssl_session *session, un
 static int tls_on_anyone_parse(void *arg, mbedtls_ssl_session *session, unsigned char *data, size_t len)
 {
 	struct ticket k;
-	return tls_ticket_read(tls_anyone_secret(arg), data, len, &k, session) ? 0 : MBEDTLS_ERR_SSL_INVALID_MAC;
+	if (!ticket_open(tls_anyone_secret(arg), time_unix_us(), data, len, &k) || !str_eq(k.name, tls_anyone_name(arg)))
+		return MBEDTLS_ERR_SSL_INVALID_MAC;
+	return tls_ticket_load(&k, session) ? 0 : MBEDTLS_ERR_SSL_INVALID_MAC;
 }
 
 void tls_ctx_resume_anyone(struct tls_ctx *t, const uint8_t *secret13, const uint8_t *secret12)
@@ -313,10 +314,8 @@ static void tls_resume_setup(struct tls_ctx *t, const struct tls_config *c)
 		memcpy(t->ticket_secret, c->ticket_secret, sizeof t->ticket_secret);
 		mbedtls_ssl_conf_session_tickets_cb(&t->conf, tls_on_ticket_write, tls_on_ticket_parse, t);
 	}
-	if (c->resume) {
+	if (c->resume)
 		t->kept = xcalloc(1, sizeof *t->kept);
-		mbedtls_ssl_conf_tls13_enable_signal_new_session_tickets(&t->conf, MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED);
-	}
 }
 
 /*
@@ -391,10 +390,10 @@ static int tls_load_own(struct tls_ctx *t, const struct tls_config *c, struct er
 	int rc = tls_certs_parse_own(&t->own, c->cert_pem);
 	if (rc != 0)
 		return tls_err(e, E_CORRUPT, rc, "read our own certificate");
-	rc = mbedtls_pk_parse_key(&t->key, (const uint8_t *)c->key_pem, strlen(c->key_pem) + 1, NULL, 0, tls_random, NULL);
+	rc = key_parse(&t->key, c->key_pem);
 	if (rc != 0)
 		return tls_err(e, E_CORRUPT, rc, "read our own key");
-	if (mbedtls_pk_check_pair(&t->own.pk, &t->key, tls_random, NULL) != 0)
+	if (WITH_RANDOM(mbedtls_pk_check_pair, &t->own.pk, &t->key) != 0)
 		return err_set(e, E_CORRUPT, "our own certificate and key do not match");
 	if (c->server && c->ca_pem && !t->own.next) {
 		rc = tls_certs_parse(&t->own, c->ca_pem);
@@ -446,7 +445,7 @@ static int tls_ctx_fill(struct tls_ctx *t, const struct tls_config *c, struct er
 					     MBEDTLS_SSL_TRANSPORT_STREAM, MBEDTLS_SSL_PRESET_DEFAULT);
 	if (rc != 0)
 		return tls_err(e, E_IO, rc, "set TLS up");
-	mbedtls_ssl_conf_rng(&t->conf, tls_random, NULL);
+	library_configure(&t->conf, c->resume);
 	mbedtls_ssl_conf_min_tls_version(&t->conf, c->tls13_only ? MBEDTLS_SSL_VERSION_TLS1_3 : MBEDTLS_SSL_VERSION_TLS1_2);
 	if (c->tls13_only)
 		mbedtls_ssl_conf_ciphersuites(&t->conf, own_suites);
@@ -471,10 +470,8 @@ static int tls_ctx_fill(struct tls_ctx *t, const struct tls_config *c, struct er
 
 int tls_ctx_new(const struct tls_config *c, struct tls_ctx **out, struct err *e)
 {
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	assert(!c->cert_pem == !c->key_pem);
 	assert(!c->server || c->cert_pem);
-	pthread_once(&once, tls_init_psa);
 	struct tls_ctx *t = xcalloc(1, sizeof *t);
 	t->refs = 1;
 	t->server = c->server;
@@ -585,9 +582,9 @@ static int tls_cert_read(const char *cert_pem, const char *key_pem, struct tls_c
 	mbedtls_pk_init(&c->key);
 	int rc = tls_certs_parse_own(&c->crt, cert_pem);
 	if (rc == 0)
-		rc = mbedtls_pk_parse_key(&c->key, (const uint8_t *)key_pem, strlen(key_pem) + 1, NULL, 0, tls_random, NULL);
+		rc = key_parse(&c->key, key_pem);
 	if (rc == 0)
-		rc = mbedtls_pk_check_pair(&c->crt.pk, &c->key, tls_random, NULL);
+		rc = WITH_RANDOM(mbedtls_pk_check_pair, &c->crt.pk, &c->key);
 	if (rc != 0) {
 		tls_cert_unref(c);
 		return tls_err(e, E_CORRUPT, rc, "read a certificate and its key");
@@ -764,7 +761,7 @@ static void tls_take_renewed(struct tls_ctx *t)
 		return;
 	mbedtls_x509_crt_init(&other);
 	if (tls_certs_parse(&other, pem) == 0 && !other.next && tls_cert_end_us(&other) > end_us &&
-	    mbedtls_pk_check_pair(&other.pk, &t->key, tls_random, NULL) == 0) {
+	    WITH_RANDOM(mbedtls_pk_check_pair, &other.pk, &t->key) == 0) {
 		mbedtls_x509_crt old = t->own;
 		t->own = other;
 		t->own.next = MOVE(old.next);    /* the CA */
@@ -874,22 +871,6 @@ static int tls_shake(struct tls_conn *c)
 	return rc;
 }
 
-/* Their header is private. */
-void mbedtls_ssl_handshake_free(mbedtls_ssl_context *ssl);
-void mbedtls_ssl_transform_free(mbedtls_ssl_transform *transform);
-
-/* Mbed TLS frees these 6 KB only after TLS 1.2. With TLS 1.3, a client needs them for its tickets. */
-static void tls_forget_handshake(struct tls_conn *c)
-{
-	if (!c->ctx->server)
-		return;
-	mbedtls_ssl_handshake_free(&c->ssl);
-	free(MOVE(c->ssl.MBEDTLS_PRIVATE(handshake)));
-	/* mbedtls_ssl_free would skip this one, now that there is no handshake */
-	mbedtls_ssl_transform_free(c->ssl.MBEDTLS_PRIVATE(transform_negotiate));
-	free(MOVE(c->ssl.MBEDTLS_PRIVATE(transform_negotiate)));
-}
-
 enum tls_io tls_handshake(struct tls_conn *c, struct err *e)
 {
 	c->ctx->shaking = c;
@@ -907,7 +888,8 @@ enum tls_io tls_handshake(struct tls_conn *c, struct err *e)
 		(void)tls_verify_failed(c, e);
 		return TLS_FAILED;
 	}
-	tls_forget_handshake(c);
+	if (c->ctx->server)
+		record_handshake_free(&c->ssl);
 	(*(tls_resumed(c) ? &c->ctx->counts.resumed : &c->ctx->counts.full))++;
 	if (mbedtls_ssl_get_version_number(&c->ssl) == MBEDTLS_SSL_VERSION_TLS1_2)
 		tls_keep(c);                     /* with TLS 1.3, tickets arrive later */

@@ -4,8 +4,6 @@
 
 #include "net/tls/tls.h"
 
-/* The random number callback for Mbed TLS. */
-int tls_random(void *arg, unsigned char *out, size_t len);
 /* Set e to "WHAT: text of the Mbed TLS error rc". Returns code. */
 int tls_err(struct err *e, int code, int rc, const char *what);
 /*

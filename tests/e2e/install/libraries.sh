@@ -55,6 +55,54 @@ test_outdated_fails_without_the_lists() {
 	grep "no Debian mirror" "$WORK/said"
 }
 
+# Prints into $WORK/said and $WORK/errors. It fails in any case, since there is no Debian mirror.
+outdated() {
+	REGISTRY_MIRROR=http://127.0.0.1:8001 not dist/scripts/libraries "$WORK/watched.lock" "$WORK/deps" \
+		outdated "$WORK/catalogue" >"$WORK/said" 2>"$WORK/errors"
+}
+
+package() { # NAME/RELEASE IMAGE
+	mkdir -p "$WORK/catalogue/$1"
+	jq -n --arg image "$2" '{assets: {container: {docker: {$image}}}}' >"$WORK/catalogue/$1/resource.json"
+}
+
+test_outdated_asks_the_makers_and_the_registry() {
+	local pid
+	python3 tests/lib/makers.py 8001 &
+	pid=$!
+	eventually 5 curl -sSf http://127.0.0.1:8001/tiny.git
+	cat "$WORK/libraries.lock" - >"$WORK/watched.lock" <<-END
+		releases = http://127.0.0.1:8001/tiny.git refs/tags/v
+		[inner]
+		version = 9.4.2
+		licence = MIT
+		part-of = tiny
+		releases = http://127.0.0.1:8001/inner.html inner-
+		[moved]
+		version = 1.0
+		licence = MIT
+		part-of = tiny
+		releases = http://127.0.0.1:8001/inner.html moved-
+	END
+	package db/9 db:16.1-slim
+	package db/10 db:17.2-slim
+	package web/0 makers/web:2
+	package gone/0 makers/gone:1
+	outdated
+	kill $pid
+	diff - "$WORK/said" <<-END
+		tiny: 1.0 is in use; newer at its makers: 1.10 and 2.0
+		inner: 9.4.2 is in use; newer at its makers: 9.4.3
+		image db: 17.2-slim is in use; newer in its registry: 17.11-slim and 18.1-slim
+	END
+	grep "moved at its makers cannot be listed: .* names no version" "$WORK/errors"
+	grep "image makers/gone in its registry cannot be listed: .*404" "$WORK/errors"
+}
+
+test_each_library_names_its_makers_list_of_releases() {
+	awk -v RS= '/^\[/ && !/\n(releases|npm) = / { print $1; missing = 1 } END { exit missing }' dist/libraries.lock
+}
+
 test_a_changed_file_is_refused() {
 	echo >>"$WORK/upstream.tar.gz"
 	not unpack
@@ -81,6 +129,13 @@ test_the_executable_has_a_random_address_and_constant_tables() {
 	relro=$(readelf -lW "$E2E_BIN" | awk '$1 == "GNU_RELRO" { print $3 }')
 	base=0x$(grep -m1 -F "$(realpath "$E2E_BIN")" "$WORK/maps" | cut -d- -f1)
 	grep "^$(printf %x $((base + relro & ~4095)))-[0-9a-f]* r--p" "$WORK/maps"
+}
+
+test_the_compiler_keeps_the_barriers_against_speculation() {
+	local file
+	for file in aes bignum cipher gcm psa_crypto_ecp; do
+		objdump -d "build/deps/musl/obj/mbedtls/$file.o" | grep -c lfence
+	done
 }
 
 run_tests

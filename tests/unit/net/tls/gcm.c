@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Our AES-GCM against the library's own, with random keys, lengths, alignments and counters. */
+#include <mbedtls/gcm.h>
+
 #include "net/base/rnd.h"
-#include "net/tls/hooks.h"
 #include "tests/lib/test.h"
 
 #define TEXT_MAX 17000

@@ -6,9 +6,10 @@
 #include <mbedtls/ssl.h>
 
 #include "net/base/file.h"
-#include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/tls/conn.h"
+#include "net/tls/keys.h"
+#include "net/tls/public.h"
 #include "net/tls/ticket.h"
 #include "tests/lib/test.h"
 
@@ -158,12 +159,6 @@ TEST(tls_resume, ended_connections_leave_no_memory_behind)
 
 /* ---- a client that lies ---- */
 
-static int random_bytes(void *arg UNUSED, unsigned char *out, size_t len)
-{
-	rnd_bytes(out, len);
-	return 0;
-}
-
 static int liar_send(void *arg, const unsigned char *data, size_t len)
 {
 	ssize_t n = write(*(int *)arg, data, len);
@@ -190,13 +185,12 @@ static enum tls_io lie(struct tls_ctx *server, char *cert, char *key, mbedtls_ss
 	mbedtls_ssl_init(&ssl);
 	mbedtls_ssl_config_init(&conf);
 	EQ_INT(mbedtls_ssl_config_defaults(&conf, MBEDTLS_SSL_IS_CLIENT, MBEDTLS_SSL_TRANSPORT_STREAM, MBEDTLS_SSL_PRESET_DEFAULT), 0);
-	mbedtls_ssl_conf_rng(&conf, random_bytes, NULL);
+	library_configure(&conf, true);
 	mbedtls_ssl_conf_authmode(&conf, MBEDTLS_SSL_VERIFY_NONE);
 	mbedtls_ssl_conf_min_tls_version(&conf, MBEDTLS_SSL_VERSION_TLS1_3);
-	mbedtls_ssl_conf_tls13_enable_signal_new_session_tickets(&conf, MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED);
 	if (cert) {
 		EQ_INT(mbedtls_x509_crt_parse(&crt, (uint8_t *)cert, strlen(cert) + 1), 0);
-		EQ_INT(mbedtls_pk_parse_key(&pk, (uint8_t *)key, strlen(key) + 1, NULL, 0, random_bytes, NULL), 0);
+		EQ_INT(key_parse(&pk, key), 0);
 		EQ_INT(mbedtls_ssl_conf_own_cert(&conf, &crt, &pk), 0);
 	}
 	EQ_INT(mbedtls_ssl_setup(&ssl, &conf), 0);
@@ -251,6 +245,83 @@ TEST(tls_resume, a_stolen_ticket_lends_nobody_its_name)
 	free(cert);
 	free(key);
 	end(m1, NULL, NULL);
+}
+
+static int on_certificate(void *shown, mbedtls_x509_crt *crt UNUSED, int depth UNUSED, uint32_t *flags UNUSED)
+{
+	*(bool *)shown = true;
+	return 0;
+}
+
+/* Offers *session if it has a ticket, and replaces it. Returns whether the server resumed it, and so showed no certificate. */
+static bool resumes(struct tls_ctx *server, mbedtls_ssl_protocol_version version, mbedtls_ssl_session *session)
+{
+	int fd[2], rc = MBEDTLS_ERR_SSL_WANT_READ;
+	bool shown = false;
+	uint8_t byte;
+	mbedtls_ssl_config conf;
+	mbedtls_ssl_context ssl;
+	mbedtls_ssl_init(&ssl);
+	mbedtls_ssl_config_init(&conf);
+	EQ_INT(mbedtls_ssl_config_defaults(&conf, MBEDTLS_SSL_IS_CLIENT, MBEDTLS_SSL_TRANSPORT_STREAM, MBEDTLS_SSL_PRESET_DEFAULT), 0);
+	library_configure(&conf, true);
+	mbedtls_ssl_conf_authmode(&conf, MBEDTLS_SSL_VERIFY_OPTIONAL);
+	mbedtls_ssl_conf_verify(&conf, on_certificate, &shown);
+	mbedtls_ssl_conf_min_tls_version(&conf, version);
+	mbedtls_ssl_conf_max_tls_version(&conf, version);
+	EQ_INT(mbedtls_ssl_setup(&ssl, &conf), 0);
+	EQ_INT(mbedtls_ssl_set_hostname(&ssl, NULL), 0);
+	if (session->MBEDTLS_PRIVATE(ticket))
+		EQ_INT(mbedtls_ssl_set_session(&ssl, session), 0);
+	EQ_INT(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fd), 0);
+	mbedtls_ssl_set_bio(&ssl, &fd[1], liar_send, liar_recv, NULL);
+
+	struct tls_conn *s = tls_conn_new(server, fd[0], NULL, &e);
+	enum tls_io io = TLS_WANT_READ;
+	while (rc == MBEDTLS_ERR_SSL_WANT_READ || (rc == 0 && io == TLS_WANT_READ)) {
+		rc = mbedtls_ssl_handshake(&ssl);
+		io = io == TLS_OK ? io : tls_handshake(s, &e);
+		TRUE(io != TLS_FAILED);
+	}
+	EQ_INT(rc, 0);
+	for (int i = 0; i < 3; i++)
+		(void)mbedtls_ssl_read(&ssl, &byte, 1);                    /* takes the ticket of TLS 1.3 */
+	mbedtls_ssl_session_free(session);
+	EQ_INT(mbedtls_ssl_get_session(&ssl, session), 0);
+	tls_conn_free(s);
+	mbedtls_ssl_free(&ssl);
+	mbedtls_ssl_config_free(&conf);
+	(void)close(fd[0]);
+	(void)close(fd[1]);
+	return !shown;
+}
+
+/* CVE-2026-93831. An edge that no master has reached seals the tickets of both versions with one secret. */
+TEST(tls_resume, a_ticket_of_tls_13_resumes_no_session_of_tls_12)
+{
+	AUTO_FREE char *cert = NULL;
+	AUTO_FREE char *key = NULL;
+	struct tls_ctx *edge;
+	mbedtls_ssl_session old, stolen;
+	mbedtls_ssl_session_init(&old);
+	mbedtls_ssl_session_init(&stolen);
+	EQ_INT(pki_ca_new("test CA", &ca_pem, &ca_key, &e), 0);
+	make_cert("edge", &cert, &key);
+	EQ_INT(tls_ctx_new(&(struct tls_config){ .server = true, .cert_pem = cert, .key_pem = key }, &edge, &e), 0);
+	tls_ctx_resume_anyone(edge, secret, secret);
+	FALSE(resumes(edge, MBEDTLS_SSL_VERSION_TLS1_2, &old));
+	TRUE(resumes(edge, MBEDTLS_SSL_VERSION_TLS1_2, &old));
+	FALSE(resumes(edge, MBEDTLS_SSL_VERSION_TLS1_3, &stolen));
+	TRUE(resumes(edge, MBEDTLS_SSL_VERSION_TLS1_3, &stolen));
+
+	free(old.MBEDTLS_PRIVATE(ticket));
+	old.MBEDTLS_PRIVATE(ticket) = MOVE(stolen.MBEDTLS_PRIVATE(ticket));
+	old.MBEDTLS_PRIVATE(ticket_len) = stolen.MBEDTLS_PRIVATE(ticket_len);
+	memset(old.MBEDTLS_PRIVATE(master), 0, sizeof old.MBEDTLS_PRIVATE(master));
+	FALSE(resumes(edge, MBEDTLS_SSL_VERSION_TLS1_2, &old));
+	mbedtls_ssl_session_free(&old);
+	mbedtls_ssl_session_free(&stolen);
+	end(edge, NULL, NULL);
 }
 
 /* ---- the seal ---- */
