@@ -166,16 +166,6 @@ endef
 objects = $(patsubst %.c,$(B)/$(1)/obj/%.o,$(2))
 parts = $(filter-out %/obj/main.o,$(call ours,$(1)))        # all but main: what tests link with
 $(foreach f,musl san,$(eval $(call program,$(f),dcos-node,$(call ours,$(f)))))
-$(B)/musl/dcos-node: $(B)/musl/tables.ld
-$(B)/musl/dcos-node: private LDFLAGS_musl += $(if $(file <$(B)/musl/tables.ld),-T $(B)/musl/tables.ld)
-# Never run: they show what these processes can reach from their entries, and from the hook that main() sets.
-ENTRIES_supervisor = executor_main local_start
-ENTRIES_small_roles = dns_main lb_main log_main registry_main edge_main gen_resolvconf_main
-$(foreach p,supervisor small_roles,$(eval $(call program,musl,$(p),$(call parts,musl))))
-$(B)/musl/supervisor $(B)/musl/small_roles: private LDFLAGS_musl += -s -nostartfiles -Wl,-e,callers_authorize,-Map,$@.map \
-	$(foreach entry,callers_authorize $(ENTRIES_$(@F)),-Xlinker --require-defined=$(entry))
-$(B)/musl/tables.ld: $(B)/musl/supervisor $(B)/musl/small_roles dist/scripts/order-tables
-	$(Q)dist/scripts/order-tables $(B)/musl/supervisor.map $(B)/musl/small_roles.map > $@
 $(foreach f,musl san,$(eval $(call program,$(f),unit,$(call parts,$(f)) $(call objects,$(f),$(TESTS)),$(D)/$(f)/lib/libcmocka.a)))
 SIMULATION = $(wildcard tests/sim/mesos*.c) tests/sim/disk.c tests/sim/sim.c tests/sim/load.c tests/sim/zookeeper.c tests/sim/chaos.c tests/sim/planned.c tests/sim/projects.c tests/sim/seeds_main.c tests/lib/linear.c
 $(foreach f,musl san,$(eval $(call program,$(f),sim,$(call parts,$(f)) $(call objects,$(f),$(SIMULATION)))))

@@ -19,7 +19,6 @@
 #include "net/base/log.h"
 #include "net/budget.h"
 #include "net/http/inherit.h"
-#include "net/linux/relro.h"
 #include "net/stream_end.h"
 #include "net/tls/public.h"
 #include "roles/discovery/edge_ports.h"
@@ -505,7 +504,6 @@ int edge_main(int argc, char **argv)
 	r->arena = (struct arena)ARENA_INIT;
 	struct err e = { 0 };
 	int code, argi, own_argc;
-	relro_keep_only_small_roles();
 	char **own = edge_args_own(&r->arena, argc, argv, &own_argc, say_ignored);
 	/* An app that was defined before this setting keeps its clients. The package always has it. */
 	if (is_task())
