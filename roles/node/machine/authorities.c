@@ -28,11 +28,21 @@ static void add_own(struct buf *out)
 	globfree(&found);
 }
 
+/* A SSL_CERT_FILE that names a distribution's path outlives the move of that file. */
+static bool means_the_machines(const char *bundle)
+{
+	for (size_t i = 0; i < ARRAY_LEN(places); i++)
+		if (cstr_eq(bundle, places[i]))
+			return true;
+	return !bundle;
+}
+
 int read_authorities(const char *bundle, struct buf *out, struct err *e)
 {
 	const char *path = bundle ? bundle : places[0];
-	for (size_t i = 0; !bundle && i < ARRAY_LEN(places) && access(path, R_OK) != 0; i++)
-		path = places[i];
+	const bool search = means_the_machines(bundle);
+	for (size_t i = 0; search && i < ARRAY_LEN(places) && access(path, R_OK) != 0; i++)
+		path = access(places[i], R_OK) == 0 ? places[i] : path;
 	if (!bundle)
 		add_own(out);
 	return disk_read_file(&disk_real, path, AUTHORITIES_BYTES_MAX, out, e);

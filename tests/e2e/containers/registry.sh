@@ -144,6 +144,9 @@ test_case 'over TLS with an authority of its own, through a proxy' '
 	install -D "$WORK/ca.pem" /var/lib/dcos/pki/tls/certs/1a2b3c4d.0
 	env -u SSL_CERT_FILE dcos-node image pull --store-dir "$WORK/tls-own" $image
 	rm -r /var/lib/dcos/pki
+	install -D "$WORK/ca.pem" /etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem      # all that Fedora has
+	env -u SSL_CERT_FILE unshare --mount sh -c "mount -t tmpfs none /etc/ssl && dcos-node image pull --store-dir $WORK/tls-fedora $image"
+	rm -r /etc/pki/ca-trust
 	mkdir -p /etc/docker/certs.d/registry.example:5006
 	cp "$WORK/ca.pem" /etc/docker/certs.d/registry.example:5006/ca.crt
 	dcos-node image pull --store-dir "$WORK/tls" $image
