@@ -21,6 +21,7 @@
 #include "net/tls/sha512_crypt.h"
 #include "roles/install/genconf.h"
 #include "roles/install/progress.h"
+#include "roles/install/public_page.h"
 #include "roles/install/web/web.h"
 #include "roles/node/node.h"
 #include "roles/node/identity/removed.h"
@@ -92,6 +93,7 @@ struct found {
 	bool namesake[SITE_HOSTS_MAX];   /* a master whose host name another master has too */
 	size_t first;                    /* the first joined master; 0 for a new cluster */
 	char version[PACKAGE_ID_MAX];    /* its version; "": same as the installer */
+	size_t public;                   /* the master with public_ip_address on an interface; else 0 */
 };
 
 static const char *with_executable(struct arena *a, const struct site *s, const char *setup,
@@ -125,6 +127,12 @@ static const char *common_flags(struct arena *a, const struct site *s, const str
 {
 	const char *ip = s->files[SITE_IP_DETECT] ? "" : arena_printf(a, " --ip %s", h->ip);
 	return arena_printf(a, "%s %s%s", kind_word(h->kind), remote_site_flags(a, s, true), ip);
+}
+
+/* An existing cluster may have no logins, whatever config.yaml says, so it stays as it is. */
+static const char *page_flags(struct arena *a, const struct site *s, const struct found *f, size_t host)
+{
+	return host == f->public && !f->joined[f->first] ? public_page_flags(a, s, &s->hosts[host]) : "";
 }
 
 /* A master that has already joined also gets the addresses, which may have changed. */
@@ -203,9 +211,13 @@ static int step_on_all(const struct deploy_config *c, const struct site *s, cons
 
 /* ---- deploy ---- */
 
-/* Prints "named HOST-NAME" and, on a joined master, "joined CA-KEY-CHECKSUM ACTIVE-VERSION-LINK". */
+/*
+ * Prints "named HOST-NAME", "owns ADDRESS…" and, on a joined master, "joined CA-KEY-CHECKSUM
+ * ACTIVE-VERSION-LINK".
+ */
 #define LOOK_SCRIPT \
 	"echo named $(uname -n); " \
+	"echo owns $(grep -B1 '/32 host LOCAL' /proc/net/fib_trie | tr -cd '0-9.\\n'); " \
 	"cd " STATE_DIR " 2>/dev/null && test -e identity/cert.pem && test -e identity/ca.key && " \
 	"test ! -e " MASTER_EXCLUDED_FILE " && set -- $(cksum <identity/ca.key) && " \
 	"echo joined $1 $(readlink " ACTIVE_DIR "/dcos-node); exit 0"
@@ -247,6 +259,15 @@ static void note_namesakes(const struct site *s, struct remote_job *jobs, struct
 	}
 }
 
+static void note_public(const struct site *s, struct remote_job *jobs, struct found *f)
+{
+	const char *address = public_page_address(s);
+	for (size_t i = 0; i < s->master_count && address; i++)
+		for (struct str rest = looked_up(&jobs[i], "owns "); rest.p;)
+			if (str_eq_c(str_cut(&rest, ' '), address))
+				f->public = i;
+}
+
 /* Record which masters have joined. Masters of one cluster share the CA key. */
 static int note_joined(const struct site *s, struct remote_job *jobs, struct found *f, struct err *e)
 {
@@ -280,6 +301,7 @@ static int look(const struct site *s, struct remote_watch *watch, struct found *
 		jobs[i].command = remote_as_root(&a, LOOK_SCRIPT);
 	(void)remote_run(s, jobs, s->master_count, NULL);
 	note_namesakes(s, jobs, f);
+	note_public(s, jobs, f);
 	int rc = note_joined(s, jobs, f, e);
 	for (size_t i = 0; i < s->master_count && !f->joined[f->first]; i++) {
 		if (jobs[i].status == 0)
@@ -324,7 +346,7 @@ static int install_first(const struct site *s, const struct found *f, struct rem
 			continue;
 		bool founds = !f->joined[i] && s->superuser;
 		const char *flags = i == first ? common_flags(&a, s, h) : join_flags(&a, s, h, true);
-		flags = arena_printf(&a, "%s%s", flags, founds ? " --superuser -" : "");
+		flags = arena_printf(&a, "%s%s%s", flags, page_flags(&a, s, f, i), founds ? " --superuser -" : "");
 		jobs[i].command = with_executable(&a, s, "", flags);
 		rc = remote_input(s, str_of(founds ? s->superuser : ""), "/proc/self/exe",
 				  &jobs[i].input_fd, e);
@@ -381,7 +403,7 @@ static int install_others(const struct site *s, const struct found *f, struct re
 		if (i == f->first || f->joined[i])
 			continue;
 		struct str token = has_master(h->kind) ? str_cut(&tokens, '\n') : agent_token;
-		const char *flags = join_flags(&a, s, h, false);
+		const char *flags = arena_printf(&a, "%s%s", join_flags(&a, s, h, false), page_flags(&a, s, f, i));
 		if (f->namesake[i])
 			flags = arena_printf(&a, "%s --node master-%s", flags, h->ip);
 		jobs[i].command = with_executable(&a, s, fetch_version(&a, s, f), flags);
@@ -566,6 +588,8 @@ static int steps(const struct deploy_config *c, const struct site *s, struct err
 		rc = deploy(c, s, e);
 	if (rc == 0 && (c->postflight || all))
 		rc = step_on_all(c, s, &postflight, e);
+	if (rc == 0 && (c->postflight || all))
+		public_page_try(s);
 	if (rc == 0 && c->uninstall && !confirmed(c))
 		return err_set(e, E_USAGE, "nothing was removed");
 	if (rc == 0 && c->uninstall)

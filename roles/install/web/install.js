@@ -269,6 +269,7 @@ async function success() {
 	show('success', 'DC/OS is installed',
 		el('section', { class: 'card' },
 			el('p', {}, where.master_count ? `${where.master_count} ${where.master_count === 1 ? 'master' : 'masters'}, ${where.agent_count} ${where.agent_count === 1 ? 'agent' : 'agents'}.` : 'The masters serve. Add agents with `dcos-node install agent`.'),
+			current.warning ? el('p', { class: 'failed', role: 'status' }, current.warning) : null,
 			current.login ? el('p', { class: 'login' }, current.login) : null,
 			current.login ? el('p', { class: 'quiet' }, 'Write the password down: it is not stored. The installer’s terminal shows it, too.') : null,
 			el('div', { class: 'buttons' }, el('a', { class: 'button first', href: '/api/v1/logs', download: 'dcos-install.log' }, 'Download logs'),

@@ -22,6 +22,7 @@
 #include "net/http/http.h"
 #include "net/json.h"
 #include "roles/install/progress.h"
+#include "roles/install/public_page.h"
 #include "roles/install/settings.h"
 #include "roles/install/web/config.h"
 #include "roles/node/access/access.h"
@@ -55,6 +56,7 @@ struct web {
 	struct buf line;               /* incomplete output line */
 	char last_error[ERROR_TEXT];   /* error of the last step; "" on success */
 	char *login;                   /* line with the administrator's password, or NULL */
+	char *warning;                 /* the last step's line about the public address, or NULL */
 	char *ran_with[ARRAY_LEN(actions)];    /* each step's configuration; NULL: it has no valid result */
 };
 
@@ -143,6 +145,10 @@ static void end_of_line(struct web *w)
 		free(w->login);
 		w->login = xstrdup(line);
 	}
+	if (cstr_starts(line, PUBLIC_PAGE_WARNING)) {
+		free(w->warning);
+		w->warning = xstrdup(line);
+	}
 	if (line[0])
 		(void)str_put(w->last_error, sizeof(w->last_error), str_of(line));
 	buf_reset(&w->line);
@@ -205,6 +211,7 @@ static int start_action(struct web *w, const char *action, struct err *e)
 		return rc;
 	}
 	w->action = action;
+	free(MOVE(w->warning));
 	w->last_error[0] = '\0';
 	w->output = fds[0];
 	w->output_watch = loop_fd_new(w->loop, fds[0], LOOP_READ, on_output, w);
@@ -367,7 +374,7 @@ static void get_action(struct http_req *r)
 		http_reply(r, 200, "application/json", str_of(text ? text : "{}"));
 }
 
-/* "message" (why the last step failed) and "login" (for the new cluster) are our extensions. */
+/* "message" (why the last step failed), "warning" and "login" (for the new cluster) are our extensions. */
 static void get_current(struct http_req *r)
 {
 	const struct web *w = r->arg;
@@ -377,6 +384,8 @@ static void get_current(struct http_req *r)
 	jw_str(&j, "current_action", w->next ? w->next : w->action ? w->action : "");
 	jw_str(&j, "message", w->action ? "" : w->last_error);
 	jw_str(&j, "login", w->login);
+	if (w->warning)
+		jw_str(&j, "warning", w->warning);
 	jw_end(&j);
 	http_reply_json(r, 200, &out);
 }
@@ -569,6 +578,7 @@ int web_run(const char *config, uint16_t port, bool verbose, struct err *e)
 	free(w.state_dir);
 	free(w.address);
 	free(w.login);
+	free(w.warning);
 	for (size_t i = 0; i < ARRAY_LEN(actions); i++)
 		free(w.ran_with[i]);
 	return rc;

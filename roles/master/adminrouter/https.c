@@ -11,6 +11,7 @@
 #include "roles/master/domains/domains.h"
 #include "roles/master/iam/iam.h"
 #include "roles/node/identity/server_cert.h"
+#include "roles/node/machine/public_ip.h"
 #include "store/cluster_id.h"
 
 #define RENEW_US (SERVER_CERT_DAYS / 3 * DAY)
@@ -60,8 +61,11 @@ static int make_tls(const struct https *h, struct tls_ctx **out, struct err *e)
 	AUTO_BUF struct buf all = BUF_INIT;
 	(void)buf_printf(&all, "%s,%s,master.mesos,leader.mesos,marathon.mesos,localhost,127.0.0.1," HTTP_PEER_NAME,
 			 n->ip, n->hostname);
+	char public_ip[INET_ADDRSTRLEN];
 	if (h->master->config.edge_dir || h->master->config.adminrouter_ip)
 		behind_edge_addresses(n, &all);
+	else if (public_ip_read(n, public_ip))       /* a provider may forward it to the node's address */
+		(void)buf_printf(&all, ",%s", public_ip);
 	const char *names = buf_cstr(&all);
 	int rc = h->config.cert_file ? server_cert_both(n, names, h->config.cert_file, h->config.key_file, out, e)
 				     : server_cert_new(n, names, out, e);
