@@ -27,12 +27,11 @@ step_retire() {
 	# shellcheck disable=SC2046
 	site_points_to $(others "$old")
 	# In a mixed order the second team may have tied an app to that server, until its step ends.
-	until dcos node drain --decommission --wait "$(private_ip "$old")" 2>"$WORK/refusal"; do
-		cat "$WORK/refusal"
+	while dcos node drain --dry-run "$(private_ip "$old")" 2>&1 | grep '^ */blog/.*cannot be replaced'; do
 		is_mixed
-		grep -q '^/blog/.* would be down' "$WORK/refusal"
 		eventually 60 not dcos marathon group show /blog
 	done
+	dcos node drain --decommission --wait "$(private_ip "$old")"
 	on "$old" dcos-node uninstall
 	server_cut "$old"
 	all_is_well

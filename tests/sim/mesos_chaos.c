@@ -262,7 +262,7 @@ static void fault_operator(struct cluster *c)
 		return;
 	if (act < 5) {
 		a->drained = true;
-		(void)agents_drain(c->m, known, &config, NULL, &e);
+		(void)agents_drain(c->m, known, &config, true, NULL, &e);
 	} else if (act < 7) {
 		(void)agents_deactivate(c->m, a->id, NULL, &e);
 	} else if (act < 10) {

@@ -25,15 +25,30 @@ static int ask_plan(struct cli *c, const char *agent_id, bool force, struct answ
 			   out, e);
 }
 
+static const char *harm_to(yyjson_val *app)
+{
+	return json_bool(app, "downtime", false) ? "be down"
+						 : "fall below its minimumHealthCapacity";
+}
+
 static int fail_blocked(yyjson_val *app, const char *state, struct err *e)
 {
 	return err_set(e, E_CONFLICT,
 		       "%s would %s: it %s. %s. Add a node or "
 		       "change the app, or accept that with --force",
-		       json_str(app, "id", ""),
-		       json_bool(app, "downtime", false) ? "be down"
-							 : "fall below its minimumHealthCapacity",
-		       json_str(app, "message", ""), state);
+		       json_str(app, "id", ""), harm_to(app), json_str(app, "message", ""), state);
+}
+
+/*
+ * Whether the command refuses, without --force, to stop this app of the plan. Scripts could always
+ * drain an app that cannot be replaced, so only data that would be left for good stops them. Those
+ * that use the newer --dry-run or --move-volumes expect a refusal.
+ */
+static bool is_refused(const struct cli *c, yyjson_val *app)
+{
+	return json_bool(app, "blocked", false) &&
+	       (c->flags.dry_run || c->flags.move_volumes ||
+		(c->flags.decommission && json_bool(app, "hasData", true)));
 }
 
 static void add_settings(struct cli *c, struct jw *w)
@@ -48,6 +63,12 @@ static void add_settings(struct cli *c, struct jw *w)
 	jw_end(w);
 }
 
+static void add_patient_settings(struct cli *c, struct jw *w)
+{
+	jw_bool(w, "dcos_await_replacements", true);
+	add_settings(c, w);
+}
+
 /* ---- waiting ---- */
 
 struct drain_wait {
@@ -57,6 +78,7 @@ struct drain_wait {
 	int64_t draining_us;  /* when the agent was last seen draining */
 	int64_t occupied_us;  /* when it was last seen with tasks */
 	struct buf awaits;    /* empty: nothing */
+	bool forced;
 };
 
 static yyjson_val *find_agent(yyjson_val *list, const char *id)
@@ -153,7 +175,7 @@ static int look(struct cli *c, struct drain_wait *w, struct err *e)
 	yyjson_val *blocked = cli_drain_find(answer_json(&a), "blocked");
 	if (!blocked)
 		w->unblocked_us = loop_now_us(c->loop);
-	else if (c->flags.force) /* the first request may have ended with its leader */
+	else if (w->forced) /* the first request may have ended with its leader */
 		return ask_plan(c, w->agent_id, true, &forced, e);
 	else if (loop_now_us(c->loop) - w->unblocked_us > BLOCKED_US)
 		return fail_blocked(blocked, "The drain waits; `dcos node reactivate` cancels it",
@@ -180,11 +202,12 @@ static void print_end(const struct cli *c, yyjson_val *plan)
 	puts(".");
 }
 
-static int wait_drained(struct cli *c, const char *agent_id, yyjson_val *plan, struct err *e)
+static int wait_drained(struct cli *c, const char *agent_id, yyjson_val *plan, bool forced,
+			struct err *e)
 {
 	AUTO_PROGRESS struct progress progress;
 	int64_t end_us = cli_wait_end_us(c), now_us = loop_now_us(c->loop);
-	struct drain_wait w = { agent_id, plan, now_us, now_us, now_us, BUF_INIT };
+	struct drain_wait w = { agent_id, plan, now_us, now_us, now_us, BUF_INIT, forced };
 	progress_init(&progress);
 	client_begin_wait(c, end_us);
 	int rc = look(c, &w, e);
@@ -208,11 +231,15 @@ static int wait_drained(struct cli *c, const char *agent_id, yyjson_val *plan, s
 
 /* ---- the command ---- */
 
-static int start(struct cli *c, const char *agent_id, struct err *e)
+/* Masters of feature level 4 wait for replacements after either call, until the drain is forced. */
+static int start(struct cli *c, const char *agent_id, bool forced, bool has_plan, struct err *e)
 {
-	AUTO_ANSWER struct answer forced = { 0 };
-	int rc = cli_call_agent(c, "DRAIN_AGENT", "drain_agent", add_settings, e);
-	return rc == 0 && c->flags.force ? ask_plan(c, agent_id, true, &forced, e) : rc;
+	AUTO_ANSWER struct answer a = { 0 };
+	int rc = cli_call_agent(c, "DRAIN_AGENT", "drain_agent",
+				forced || !has_plan ? add_settings : add_patient_settings, e);
+	return rc == 0 && forced && (has_plan || c->flags.force)
+		       ? ask_plan(c, agent_id, true, &a, e)
+		       : rc;
 }
 
 /* Moves the node's data away, unless another app will block the drain anyway. */
@@ -234,7 +261,7 @@ static int evacuate(struct cli *c, const char *agent_id, struct err *e)
 		return e->code;
 	yyjson_arr_foreach(json_at(answer_json(&plan), "apps"), i, n, app) {
 		bool has_volume = cstr_eq(json_str(app, "fate", ""), "waits");
-		if (json_bool(app, "blocked", false) && !has_volume && !c->flags.force)
+		if (is_refused(c, app) && !has_volume && !c->flags.force)
 			return fail_blocked(app, "Nothing was stopped", e);
 	}
 	if (!c->flags.force && cli_drain_check_paths(answer_json(&plan), e) != 0)
@@ -245,17 +272,25 @@ static int evacuate(struct cli *c, const char *agent_id, struct err *e)
 /* Scripts are not asked: they could always drain a node that has a database. */
 static int get_consent(const struct cli *c, yyjson_val *plan, struct err *e)
 {
-	yyjson_val *blocked = cli_drain_find(plan, "blocked");
 	bool evacuates = c->flags.move_volumes || c->flags.decommission;
-	if (blocked)
-		return fail_blocked(
-			blocked, evacuates ? "The drain has not begun" : "Nothing was stopped", e);
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(plan, "apps"), i, n, app)
+		if (is_refused(c, app))
+			return fail_blocked(
+				app, evacuates ? "The drain has not begun" : "Nothing was stopped",
+				e);
 	if (cli_drain_check_paths(plan, e) != 0)
 		return e->code;
+	yyjson_arr_foreach(json_at(plan, "apps"), i, n, app)
+		if (json_bool(app, "blocked", false))
+			(void)fprintf(stderr, "Warning: %s will %s: it %s\n",
+				      json_str(app, "id", ""), harm_to(app),
+				      json_str(app, "message", ""));
 	if (first_waiting(plan) && !evacuates)
 		puts("With --move-volumes, apps take their volumes along and only pause.");
-	if (c->flags.dry_run || !cli_drain_find(plan, "downtime") || !isatty(STDIN_FILENO) ||
-	    !isatty(STDOUT_FILENO))
+	bool harms = cli_drain_find(plan, "downtime") || cli_drain_find(plan, "blocked");
+	if (c->flags.dry_run || !harms || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
 		return 0;
 	int yes = cli_confirm(c, "Not everything can keep running. Drain anyway?", e);
 	return yes == 0 ? err_set(e, E_CONFLICT, "nothing was stopped") : MIN(yes, 0);
@@ -291,17 +326,18 @@ static int cmd_drain(struct cli *c, struct err *e)
 		return e->code;
 	if (c->flags.dry_run)
 		return 0;
-	rc = start(c, agent_id, e);
-	return rc == 0 && c->flags.wait ? wait_drained(c, agent_id, plan, e) : rc;
+	bool forced = c->flags.force || c->flags.grace || cli_drain_find(plan, "blocked");
+	rc = start(c, agent_id, forced, a.status == 200, e);
+	return rc == 0 && c->flags.wait ? wait_drained(c, agent_id, plan, forced, e) : rc;
 }
 
 /* clang-format off */
 static const struct flag drain_flags[] = {
 	{ "abandon-volumes",  FLAG_BOOL,   FLAG_AT(abandon_volumes), "false", 0, 0, NULL, "with --decommission: leave its volumes behind" },
 	{ "decommission",     FLAG_BOOL,   FLAG_AT(decommission), "false", 0, 0, NULL, "move its volumes and images, then remove it for good" },
-	{ "dry-run",          FLAG_BOOL,   FLAG_AT(dry_run),      "false", 0, 0, NULL, "only show what would move and what cannot" },
-	{ "force",            FLAG_BOOL,   FLAG_AT(force),        "false", 0, 0, NULL, "also stop instances that cannot be replaced" },
-	{ "max-grace-period", FLAG_STRING, FLAG_AT(grace),        NULL,    0, 0, NULL, "limit for grace periods, and for jobs (default 15mins)" },
+	{ "dry-run",          FLAG_BOOL,   FLAG_AT(dry_run),      "false", 0, 0, NULL, "only show the plan; fail if an app cannot be replaced" },
+	{ "force",            FLAG_BOOL,   FLAG_AT(force),        "false", 0, 0, NULL, "do not ask, and wait 5 minutes at most for replacements" },
+	{ "max-grace-period", FLAG_STRING, FLAG_AT(grace),        NULL,    0, 0, NULL, "limit for grace periods, jobs and replacements" },
 	{ "move-volumes",     FLAG_BOOL,   FLAG_AT(move_volumes), "false", 0, 0, NULL, "first move its volumes, with their apps" },
 	{ "wait",             FLAG_BOOL,   FLAG_AT(wait),         "false", 0, 0, NULL, "wait until the node is empty and its apps serve" },
 	FLAG_TIMEOUT,

@@ -72,6 +72,8 @@ static struct drain_facts gather(struct marathon *ma, const struct drain_plan *p
 		.elected_us = ma->master->elected_unix_us,
 		.since_us = agent.since_us,
 		.notice_us = agent.notice_us,
+		.grace_us = agent.grace_us,
+		.bounded = agent.bounded,
 		.draining = agent.draining,
 		.connected = agent.connected,
 		.busy = busy,

@@ -15,6 +15,7 @@ struct room_search {
 	struct arena *arena;
 	struct map promised; /* agent id -> struct resources: scalars that earlier rows will use */
 	const char *from;    /* the agent to leave */
+	int64_t forced_us;   /* since when its drain is bounded; 0: it is not */
 	struct drain_row *row;
 	struct tally *placed;
 	int64_t wanted;
@@ -101,6 +102,8 @@ static void fill_row(struct room_search *s, struct drain_row *row)
 			 (app_fails(app) && app->failure.times > 2),
 	};
 	departure_count(&row->is, app->instances, app->instance_count, s->from);
+	if (row->is.forced_us == 0)
+		row->is.forced_us = s->forced_us;
 	s->row = row;
 	s->wanted = departure_needs(&row->is);
 	if (s->wanted == 0 || departure_is_bound(app->spec) || !quota_allows(app))
@@ -151,7 +154,10 @@ void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plan
 		add_rows(a, plans, apps[i]);
 	map_each(plans, entry) {
 		struct drain_plan *p = entry->value;
+		struct agent_standing agent;
+		(void)mesos_standing(ma->master->mesos, p->agent_id, &agent);
 		search.from = p->agent_id;
+		search.forced_us = agent.draining && agent.bounded ? agent.since_us : 0;
 		if (!at_once)
 			map_clear(&search.promised);
 		for (size_t i = 0; i < p->count; i++)
@@ -213,6 +219,12 @@ static void write_message(struct jw *w, const struct departure *d, const char *w
 	jw_str(w, "message", words);
 }
 
+static bool has_data(const struct spec *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	return departure_is_bound(s) || drain_host_data(&a, s);
+}
+
 static void write_row(struct jw *w, const struct drain_row *row)
 {
 #define FATE_ROW(name, code, words) { code, words },
@@ -228,6 +240,7 @@ static void write_row(struct jw *w, const struct drain_row *row)
 	write_message(w, &row->is, fates[departure_fate(&row->is)].words);
 	jw_bool(w, "blocked", departure_is_blocked(&row->is));
 	jw_bool(w, "downtime", departure_has_downtime(&row->is));
+	jw_bool(w, "hasData", has_data(row->is.spec));
 	out_waiting(w, row->app);
 	jw_end(w);
 }

@@ -38,6 +38,8 @@ static struct agent_standing standing_of(const struct mesos *ms, const struct ag
 		.deactivated = a->life.deactivated || a->leaving,
 		.draining = a->life.drain == mesos_v1_DrainState_DRAINING,
 		.drained = a->life.drain == mesos_v1_DrainState_DRAINED,
+		.bounded = a->life.bounded,
+		.grace_us = a->life.grace_us,
 		.scheduled = window != NULL,
 		.reactivated_us = a->reactivated_us,
 		.avoided = a->avoided.until_us > loop_now_us(ms->loop),
@@ -96,7 +98,7 @@ int mesos_set_drained(struct mesos *ms, const char *agent_id, bool drained, stru
 	if (drained == (a->wanted.drain != mesos_v1_DrainState_UNKNOWN))
 		return 0;
 	if (drained)
-		return agents_drain(mesos_enter(ms), a, NULL, NULL, e);
+		return agents_drain(mesos_enter(ms), a, NULL, false, NULL, e);
 	agents_resume(mesos_enter(ms), a, NULL);
 	return 0;
 }

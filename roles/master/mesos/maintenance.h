@@ -17,12 +17,14 @@ void mesos_on_drain(struct mesos *ms, void (*fn)(void *arg), void *arg);
 struct agent_standing {
 	const char *id, *host, *ip, *public_ip;
 	bool connected, deactivated, draining, drained;
+	bool bounded;           /* its drain has to end even if tasks cannot be replaced */
 	bool scheduled;         /* for maintenance, so Mesos refuses to drain it */
 	bool in_window;         /* its maintenance window is open or about to open */
 	bool avoided;           /* tasks that start elsewhere have failed there */
 	int64_t reactivated_us; /* wall clock; earlier failures no longer count */
 	int64_t since_us;       /* wall clock: when it became draining or in_window */
 	int64_t notice_us;      /* after that, the machine stays up at least this long */
+	int64_t grace_us;       /* its drain's max_grace_period; -1: none */
 };
 /* Returns false, with *out zeroed, for an unknown agent. */
 bool mesos_standing(struct mesos *ms, const char *agent_id, struct agent_standing *out);
@@ -38,7 +40,7 @@ size_t mesos_agent_tasks(struct mesos *ms, const char *agent_id, enum drain_poli
 /* Whether a small cluster lacks so many agents that a large one would declare none of them lost. */
 bool mesos_mass_loss(struct mesos *ms);
 
-/* Starts a drain, or reactivates the agent. Does nothing if that change is under way. */
+/* Starts an unbounded drain, or reactivates the agent. Does nothing if that change is under way. */
 int mesos_set_drained(struct mesos *ms, const char *agent_id, bool drained, struct err *e);
 void mesos_set_notice(struct mesos *ms, const char *agent_id, int64_t notice_us);
 

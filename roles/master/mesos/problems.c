@@ -26,11 +26,32 @@ static void add_silent(struct problem_list *l, const struct agent *a)
 		p->since_us = a->unreachable_us;
 }
 
+static struct problem *add_draining(struct problem_list *l, const struct agent *a)
+{
+	const char *first = NULL;
+	size_t count = 0;
+	list_each(&a->tasks, it) {
+		const struct task *t = list_entry(it, struct task, agent_link);
+		if (!task_state_terminal(t->state) && count++ == 0)
+			first = t->id;
+	}
+	if (count == 0)
+		return problems_add(
+			l, PROBLEM_NODE_DRAINED, a->info->hostname,
+			"the node is draining; the end of its tasks is not confirmed yet");
+	return problems_add(l, PROBLEM_NODE_DRAINED, a->info->hostname,
+			    "the node is draining; %zu %s %s", count,
+			    count == 1 ? "task remains:" : "tasks remain, such as", first);
+}
+
 static void add_drained(struct problem_list *l, const struct agent *a)
 {
-	struct problem *p = problems_add(l, PROBLEM_NODE_DRAINED, a->info->hostname,
-					 "the node is %s and accepts no new tasks",
-					 a->life.drain_us != 0 ? "drained" : "deactivated");
+	struct problem *p =
+		a->life.drain == mesos_v1_DrainState_DRAINING
+			? add_draining(l, a)
+			: problems_add(l, PROBLEM_NODE_DRAINED, a->info->hostname,
+				       "the node is %s and accepts no new tasks",
+				       a->life.drain_us != 0 ? "drained" : "deactivated");
 	if (a->life.drain_us != 0)
 		p->since_us = a->life.drain_us;
 	problems_excuse_node(l, a->info->hostname);

@@ -46,18 +46,19 @@ test_a_drain_starts_the_replacement_first() {
 	echo "$from" >"$WORK/drained"
 }
 
-test_a_drain_without_room_is_refused() {
+test_a_dry_run_fails_without_room() {
 	task=$(tasks web)
-	not say dcos node drain "$(hosts web)"
-	said 'no other node has room for it. Nothing was stopped'
+	refused 'no other node has room for it. Nothing was stopped' dcos node drain --dry-run "$(hosts web)"
 	[ "$(tasks web)" = "$task" ]
 }
 
-test_such_a_drain_by_the_api_waits_and_can_be_cancelled() {
+test_a_drain_that_awaits_replacements_is_listed_and_can_be_cancelled() {
 	task=$(tasks web)
 	agent=$(dcos marathon app show web | jq '.tasks[0].slaveId')
-	expect 200 POST /mesos/api/v1 "{\"type\": \"DRAIN_AGENT\", \"drain_agent\": {\"agent_id\": {\"value\": $agent}}}"
+	expect 200 POST /mesos/api/v1 "{\"type\": \"DRAIN_AGENT\", \"drain_agent\": {\"agent_id\": {\"value\": $agent},
+		\"dcos_await_replacements\": true}}"
 	eventually 5 has web '.waitingForReason == "AgentMaintenance"'
+	eventually 5 sh -c "dcos status | grep -F 'the node is draining; 1 task remains: $task'"
 	dcos node reactivate "$(hosts web)"
 	eventually 5 has web '.waitingFor == null'
 	[ "$(tasks web)" = "$task" ]

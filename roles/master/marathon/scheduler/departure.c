@@ -5,6 +5,7 @@
 
 #define RUNS_US   (15 * MINUTE) /* for steps to finish */
 #define FORCED_US (5 * MINUTE)  /* then a forced drain no longer waits for replacements */
+#define LEAST_US  (30 * SEC)    /* replacements get this long, however short max_grace_period is */
 #define RETURN_US (5 * SEC) /* until agents are back at a new leader, there seems to be no room */
 
 bool departure_is_bound(const struct spec *s)
@@ -116,6 +117,12 @@ static int64_t age_us(const struct drain_facts *f)
 	return f->unix_us - f->since_us - MAX(f->notice_us - DEPARTURE_NOTICE_US, (int64_t)0);
 }
 
+/* Callers of Mesos' API expect max_grace_period to limit the whole drain. */
+static int64_t patience_us(const struct drain_facts *f, int64_t least_us, int64_t most_us)
+{
+	return f->bounded && f->grace_us >= 0 ? MIN(MAX(f->grace_us, least_us), most_us) : most_us;
+}
+
 enum departure_move departure_decide(const struct drain_facts *f, const struct departure *d,
 				     bool host_data)
 {
@@ -124,12 +131,12 @@ enum departure_move departure_decide(const struct drain_facts *f, const struct d
 	bool last = only_last_are_left(f) || (f->draining && can_only_queue(d));
 	if (!departure_is_due(d, age_us(f), last))
 		return DEPARTURE_STAYS;
-	bool overdue = f->unix_us - d->forced_us > FORCED_US;
+	bool overdue = f->unix_us - d->forced_us > patience_us(f, LEAST_US, FORCED_US);
 	bool forced = d->forced_us != 0 && (overdue || !departure_goes_first(d));
 	return d->spec->every_node || forced ? DEPARTURE_EVICTED : DEPARTURE_LEAVES;
 }
 
 bool departure_evicts_runs(const struct drain_facts *f)
 {
-	return f->draining && age_us(f) > RUNS_US;
+	return f->draining && age_us(f) > patience_us(f, 0, RUNS_US);
 }

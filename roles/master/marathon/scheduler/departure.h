@@ -40,7 +40,9 @@ struct drain_facts {
 	int64_t elected_us; /* since when this master leads */
 	int64_t since_us;   /* when the agent began to be emptied */
 	int64_t notice_us;  /* after that, the machine stays up at least this long */
-	bool draining;      /* false: it only has a maintenance window */
+	int64_t grace_us;   /* the drain's max_grace_period; -1: none */
+	bool bounded; /* Mesos' plain DRAIN_AGENT: all apps count as forced, and grace_us limits waits */
+	bool draining; /* false: it only has a maintenance window */
 	bool connected;
 	bool busy; /* tasks are finishing there, or an app on it holds the others */
 };

@@ -110,7 +110,7 @@ void operator_drain(struct operator_call *c)
 		return;
 	}
 	struct pending *p = operator_wait(c->r, 200);
-	began(p, agents_drain(mesos_enter(c->ms), a, &config, p, &e), &e);
+	began(p, agents_drain(mesos_enter(c->ms), a, &config, !what->dcos_await_replacements, p, &e), &e);
 }
 
 /* ---- machines ---- */

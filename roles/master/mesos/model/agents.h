@@ -30,9 +30,9 @@ bool agents_mass_loss(const struct model *m);                                   
  */
 /*
  * Rescinds the agent's offers, and ends its tasks by the drain_policy of their frameworks. The
- * agent is then DRAINED until agents_reactivate.
+ * agent is then DRAINED until agents_reactivate. bounded: see struct agent_life.
  */
-int agents_drain(struct model *m, struct agent *a, const mesos_v1_DrainConfig *config, struct pending *p, struct err *e);
+int agents_drain(struct model *m, struct agent *a, const mesos_v1_DrainConfig *config, bool bounded, struct pending *p, struct err *e);
 /* Stops offers; tasks keep running. */
 int agents_deactivate(struct model *m, const char *id, struct pending *p, struct err *e);
 void agents_resume(struct model *m, struct agent *a, struct pending *p);     /* reactivates in any state */

@@ -37,6 +37,7 @@ static rec_AgentLife row_of(struct arena *arena, const char *id, const struct ag
 	return (rec_AgentLife){
 		.id = (char *)id, .has_deactivated = l->deactivated, .deactivated = l->deactivated, .drain = agents_drain_info(arena, &of),
 		.has_drain_us = l->drain_us != 0, .drain_us = l->drain_us, .has_gone_us = gone_us != 0, .gone_us = gone_us,
+		.has_drain_bounded = l->bounded, .drain_bounded = l->bounded,
 	};
 }
 
@@ -91,7 +92,7 @@ void agents_load_life(struct model *m, const rec_AgentLife *row)
 	a->life = (struct agent_life){
 		.deactivated = row->deactivated, .drain = row->drain ? row->drain->state : mesos_v1_DrainState_UNKNOWN,
 		.grace_us = c && c->max_grace_period ? c->max_grace_period->nanoseconds / 1000 : -1, .mark_gone = c && c->mark_gone,
-		.drain_us = row->drain_us,
+		.bounded = row->drain_bounded, .drain_us = row->drain_us,
 	};
 	a->wanted = a->life;
 	publish_agent(m, a);
@@ -249,7 +250,7 @@ static int find(const struct model *m, const char *id, struct agent **out, struc
 	return *out ? 0 : err_set(e, E_USAGE, "Unknown agent");
 }
 
-int agents_drain(struct model *m, struct agent *a, const mesos_v1_DrainConfig *config, struct pending *p, struct err *e)
+int agents_drain(struct model *m, struct agent *a, const mesos_v1_DrainConfig *config, bool bounded, struct pending *p, struct err *e)
 {
 	const mesos_v1_DurationInfo *grace = config ? config->max_grace_period : NULL;
 	if (a->going)
@@ -262,7 +263,7 @@ int agents_drain(struct model *m, struct agent *a, const mesos_v1_DrainConfig *c
 		return err_set(e, E_USAGE, "'max_grace_period' must be non-negative");
 	change(m, a->id, a, &(struct agent_life){
 		.deactivated = true, .drain = mesos_v1_DrainState_DRAINING, .grace_us = grace ? grace->nanoseconds / 1000 : -1,
-		.mark_gone = config && config->mark_gone, .drain_us = m->unix_us }, 0, p);
+		.mark_gone = config && config->mark_gone, .bounded = bounded, .drain_us = m->unix_us }, 0, p);
 	return 0;
 }
 

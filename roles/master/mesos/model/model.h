@@ -92,6 +92,7 @@ struct agent_life {
 	mesos_v1_DrainState drain;             /* UNKNOWN: not draining */
 	int64_t grace_us;                      /* drain: cap on a task's grace period; -1: none */
 	bool mark_gone;                        /* mark the agent gone after draining */
+	bool bounded;                          /* the drain also stops tasks that cannot be replaced */
 	int64_t drain_us;                      /* wall time when draining began */
 };
 

@@ -31,7 +31,7 @@ function Drain({ n, close }) {
 	return html`
 		<${Ask} title="Drain ${nodeName(n)}?" yes="Drain" close=${close} fields
 				text="Services that can move start on other nodes before they stop here. The node accepts no new tasks until you reactivate it."
-				run=${async () => { if (gone) await operate({ type: 'EVACUATE', node: agentId(n), retire: true }); await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { seconds: Number(grace) }, mark_gone: gone }); if (force) await marathon('POST', path); toast(`${nodeName(n)} is being drained`); }}>
+				run=${async () => { if (gone) await operate({ type: 'EVACUATE', node: agentId(n), retire: true }); await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { seconds: Number(grace) }, mark_gone: gone, dcos_await_replacements: true }); if (force) await marathon('POST', path); toast(`${nodeName(n)} is being drained`); }}>
 			<div class="field"><label for="grace">Maximum grace period (seconds)</label><input id="grace" type="number" min="0" required autofocus value=${grace} onInput=${e => setGrace(e.target.value)} />
 				<small>Caps the time that a task gets to shut down (its taskKillGracePeriodSeconds, 3 by default), and that a job gets to finish.</small></div>
 			<label class="check"><input type="checkbox" checked=${gone} onChange=${e => setGone(e.target.checked)} />Remove the node permanently after draining</label>

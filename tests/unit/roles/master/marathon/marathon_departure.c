@@ -123,3 +123,30 @@ TEST(marathon_strikes, a_canary_gets_one_more_launch)
 	FALSE(strikes_excuse(&s, 3 * SEC));
 	strikes_fini(&s);
 }
+
+/* What happens after `age_us` to the only instance of an app, whose replacement never gets ready. */
+static enum departure_move move_after(int64_t grace_us, int64_t age_us)
+{
+	const struct spec s = { .instances = 1, .health_min = 1 };
+	const struct departure d = { &s, .here = 1, .ready_here = 1, .elsewhere = 1,
+				     .forced_us = HOUR };
+	const struct drain_facts f = { .unix_us = HOUR + age_us,
+				       .since_us = HOUR,
+				       .grace_us = grace_us,
+				       .bounded = true,
+				       .draining = true,
+				       .connected = true,
+				       .busy = true };
+	return departure_decide(&f, &d, false);
+}
+
+TEST(marathon_departure, max_grace_period_bounds_the_wait_for_replacements)
+{
+	EQ_INT(move_after(-1, 300 * SEC), DEPARTURE_LEAVES);
+	EQ_INT(move_after(-1, 301 * SEC), DEPARTURE_EVICTED);
+	EQ_INT(move_after(SEC, 30 * SEC), DEPARTURE_LEAVES);
+	EQ_INT(move_after(SEC, 31 * SEC), DEPARTURE_EVICTED);
+	EQ_INT(move_after(MINUTE, 60 * SEC), DEPARTURE_LEAVES);
+	EQ_INT(move_after(MINUTE, 61 * SEC), DEPARTURE_EVICTED);
+	EQ_INT(move_after(HOUR, 301 * SEC), DEPARTURE_EVICTED);
+}

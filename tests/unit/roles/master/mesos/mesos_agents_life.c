@@ -30,7 +30,7 @@ static void drain(struct world *w, int64_t max_grace_s, bool mark_gone)
 	mesos_v1_DrainConfig c = { .max_grace_period = max_grace_s >= 0 ? &grace : NULL, .has_mark_gone = true, .mark_gone = mark_gone };
 	struct operator o = operator();
 	struct err e = { 0 };
-	EQ_INT(agents_drain(&w->m, w->conn.agent, &c, &o.p, &e), 0);
+	EQ_INT(agents_drain(&w->m, w->conn.agent, &c, true, &o.p, &e), 0);
 	EQ_INT(o.answers, 0);                          /* never before it is replicated */
 	world_turn(w);
 	EQ_INT(o.answers, 1);
