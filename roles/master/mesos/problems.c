@@ -37,9 +37,9 @@ static struct problem *add_draining(struct problem_list *l, const struct agent *
 	}
 	if (count == 0)
 		return problems_add(
-			l, PROBLEM_NODE_DRAINED, a->info->hostname,
+			l, PROBLEM_NODE_DRAINING, a->info->hostname,
 			"the node is draining; the end of its tasks is not confirmed yet");
-	return problems_add(l, PROBLEM_NODE_DRAINED, a->info->hostname,
+	return problems_add(l, PROBLEM_NODE_DRAINING, a->info->hostname,
 			    "the node is draining; %zu %s %s", count,
 			    count == 1 ? "task remains:" : "tasks remain, such as", first);
 }

@@ -37,6 +37,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(JOB_MISSED,        "job-missed",         JOB,     "outcome",  WARNING,  0,        "`dcos job run {}` runs it now") \
 	X(NODE_LOST,         "node-lost",          NODE,    "answers",  CRITICAL, 5 * SEC,  "check that the machine is up; if it is gone for good, run `dcos node decommission {}`") \
 	X(NODE_DISCONNECTED, "node-disconnected",  NODE,    "answers",  WARNING,  30 * SEC, "run `dcos-node doctor` on it") \
+	X(NODE_DRAINING,     "node-draining",      NODE,    "drained",  NOTICE,   0,        "keep it running until it is empty; `dcos node drain --dry-run {}` shows what is left") \
 	X(NODE_DRAINED,      "node-drained",       NODE,    "drained",  NOTICE,   0,        "when the work on it is done, run `dcos node reactivate {}`") \
 	X(NODE_AVOIDED,      "node-avoided",       NODE,    "launches", WARNING,  5 * SEC,  "run `dcos-node doctor` on it; once it is mended, `dcos node reactivate {}`") \
 	X(NODE_OLD,          "node-old",           NODE,    "release",  NOTICE,   0,        "upgrade it: `dcos-node help upgrades`") \
