@@ -4,6 +4,7 @@
 #include "net/limits.h"
 #include "roles/mesos/second_check.h"
 #include "roles/mesos/task.h"
+#include "roles/mesos/update_labels.h"
 #include "roles/mesos/volume_names.h"
 
 #define DOCKER_DEFAULT_US (30 * SEC) /* of a check's interval and timeout */
@@ -11,6 +12,8 @@
 #define FIRST_US          (3 * SEC)  /* how long a declared port is awaited, as in opening.c */
 #define REPLACING_US      (30 * SEC) /* the same while an older task serves */
 #define EXPOSED_US        (10 * SEC) /* less, as workers often run the image of a server */
+#define GLANCE_US                                                                                  \
+	MSEC /* a first start does not wait for the image's ports; they are only reported */
 
 /* ---- checks ---- */
 
@@ -48,6 +51,17 @@ static bool has_visitors(struct arena *a, const mesos_v1_TaskInfo *task)
 	return task_published_ports(&row, true, true, &port, 1) > 0;
 }
 
+static bool predecessor_listened(const mesos_v1_TaskInfo *task, const dcos_ContainerCheck *c)
+{
+	uint16_t port = task->discovery
+				? update_label_port(task->discovery->labels, LABEL_AWAITED_PORT)
+				: 0;
+	for (size_t i = 0; port != 0 && i < c->awaited_ports_count; i++)
+		if (c->awaited_ports[i] == port)
+			return true;
+	return false;
+}
+
 /* Without a HEALTHCHECK, the best sign that the program has started is a port that listens. */
 static void await_ports(struct arena *a, const mesos_v1_TaskInfo *task,
 			const struct image_config *image, dcos_ContainerCheck *c)
@@ -59,13 +73,15 @@ static void await_ports(struct arena *a, const mesos_v1_TaskInfo *task,
 		.timeout_us = task_replaces(task) ? REPLACING_US : FIRST_US,
 	};
 	set_declared_ports(a, task, image->ports.count, c);
-	if (task_replaces(task) && has_visitors(a, task))
-		c->timeout_us =
-			c->interval_us; /* the old task serves until the deployment gives up */
-	if (c->awaited_ports_count > 0 || !task_replaces(task))
-		return;
-	add_exposed_ports(&image->ports, c);
-	c->timeout_us = EXPOSED_US;
+	bool declares = c->awaited_ports_count > 0;
+	if (!declares) {
+		add_exposed_ports(&image->ports, c);
+		c->timeout_us = task_replaces(task) ? EXPOSED_US : GLANCE_US;
+	}
+	/* The update has failed if the port stays closed, so only the deployment gives up. */
+	if ((declares && task_replaces(task) && has_visitors(a, task)) ||
+	    predecessor_listened(task, c))
+		c->timeout_us = c->interval_us;
 }
 
 static bool take_command(struct arena *a, const struct image_strings *test, dcos_ContainerCheck *c)
@@ -206,6 +222,18 @@ static void nest(struct arena *a, dcos_ContainerSpec *s)
 		s->tmpfs[i].has_nested = s->tmpfs[i].nested = mount_above(a, s, s->tmpfs[i].path);
 }
 
+/* What is mounted from the sandbox ends with the task, so it is no data. */
+static void watch_data(struct arena *a, dcos_ContainerSpec *s)
+{
+	s->watched_paths = arena_array(a, char *, s->mounts_count + 1u);
+	s->watched_paths_count = 0;
+	for (const dcos_ContainerMount *m = s->mounts; m && m < s->mounts + s->mounts_count; m++) {
+		char *path = m->within ? m->within : m->source;
+		if (path && !m->read_only && !cstr_starts(path, s->sandbox))
+			s->watched_paths[s->watched_paths_count++] = path;
+	}
+}
+
 bool from_image_volumes(struct arena *a, const mesos_v1_TaskInfo *task, dcos_ContainerSpec *s)
 {
 	char *volume = take_volume(task->container, s);
@@ -218,5 +246,8 @@ bool from_image_volumes(struct arena *a, const mesos_v1_TaskInfo *task, dcos_Con
 	}
 	if (s->layers_count > 0 && (task->has_dcos_keeps_image_volumes || task->dcos_files))
 		nest(a, s);
+	if (s->layers_count > 0 && task->discovery &&
+	    update_label(task->discovery->labels, LABEL_WATCH_DATA))
+		watch_data(a, s);
 	return true;
 }

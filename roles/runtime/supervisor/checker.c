@@ -8,6 +8,7 @@
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/mesos/task_cause.h"
+#include "roles/mesos/update_labels.h"
 #include "roles/runtime/container/freezer.h"
 #include "roles/runtime/supervisor/health.h"
 #include "roles/runtime/supervisor/probe.h"
@@ -15,6 +16,7 @@
 
 #define PORT_WAIT_MAX_US (30 * SEC)
 #define DATABASE_WAIT_MAX_US MINUTE
+#define LATE_PORT_LOOK_MAX_US MINUTE
 
 struct running_check {
 	struct checker *owner;
@@ -24,6 +26,7 @@ struct running_check {
 	struct probe *probe;             /* the running probe, or NULL */
 	struct loop_timer timer;
 	int64_t probed_us;               /* when the last probe began; 0: never */
+	uint16_t open_port;              /* of a check that only awaits ports; 0: none has opened */
 };
 
 struct checker {
@@ -95,17 +98,48 @@ static bool is_excused(struct running_check *k, const struct probe_result *r)
 	return true;
 }
 
+static bool lacks_port(const struct running_check *k)
+{
+	return k->what->type == mesos_v1_HealthCheck_Type_UNKNOWN && k->what->awaited_ports_count > 0 && k->open_port == 0;
+}
+
+static void on_late_port_look(struct loop_timer *t);
+
+/* The check has passed by its timeout. The port may still open, and the next update is judged by that. */
+static void await_late_port(struct running_check *k)
+{
+	int64_t age_us = loop_now_us(k->owner->loop) - k->probed_us;
+	int64_t pause_us = MIN(MAX(age_us / 8, (int64_t)PROBE_PORT_LOOK_US), LATE_PORT_LOOK_MAX_US);
+	if (k->owner->running)
+		loop_timer_start(k->owner->loop, &k->timer, pause_us, on_late_port_look);
+}
+
+static void on_late_port_look(struct loop_timer *t)
+{
+	struct running_check *k = container_of(t, struct running_check, timer);
+	k->open_port = probe_open_port(k->what, k->owner->place);
+	if (k->open_port == 0)
+		await_late_port(k);
+	else
+		tell(k->owner, mesos_v1_TaskStatus_Reason_REASON_TASK_HEALTH_CHECK_STATUS_UPDATED, NULL);
+}
+
 static void on_seen(void *arg, const struct probe_result *r)
 {
 	struct running_check *k = arg;
 	assert(k->probe && k->owner->running);
 	k->probe = NULL;
 	LOG(DEBUG, "check", "type=%d ok=%d why=%s", (int)k->what->type, r->ok, r->why);
+	if (lacks_port(k))
+		k->open_port = probe_open_port(k->what, k->owner->place);
 	if (k->what->general)
 		take_general(k, r);
 	else if (!is_excused(k, r))
 		take_health(k, r);
-	wait_for(k);
+	if (lacks_port(k))
+		await_late_port(k);
+	else
+		wait_for(k);
 }
 
 /* MySQL's, PostgreSQL's. MongoDB's temporary server has a port. */
@@ -253,6 +287,9 @@ void checker_fill(const struct checker *c, struct arena *a, mesos_v1_TaskStatus 
 		healthy += k->health.known && k->health.healthy;
 		fill_result(&k->health, a, &s->dcos_check_results[s->dcos_check_results_count++]);
 	}
+	for (size_t i = 0; i < c->count; i++)
+		if (c->rows[i].open_port != 0)
+			update_label_add(a, s, LABEL_OPEN_PORT, arena_printf(a, "%u", c->rows[i].open_port));
 	s->has_healthy = healthy < known || (known > 0 && known == s->dcos_check_results_count);
 	s->healthy = s->has_healthy && healthy == known;
 }

@@ -234,14 +234,22 @@ static void try_address(struct probe *p)
 
 /* ---- awaited ports ---- */
 
+uint16_t probe_open_port(const dcos_ContainerCheck *what, const struct container_place *place)
+{
+	AUTO_FREE char *network = place->cgroup ? xasprintf("/proc/%d/ns/net", (int)place->pid) : NULL;
+	struct err e;
+	for (size_t i = 0; i < what->awaited_ports_count; i++) {
+		bool listens = false;
+		(void)sock_listens(network, (uint16_t)what->awaited_ports[i], &listens, &e);      /* no wait is unbounded */
+		if (listens)
+			return (uint16_t)what->awaited_ports[i];
+	}
+	return 0;
+}
+
 bool probe_awaits_port(const dcos_ContainerCheck *what, const struct container_place *place)
 {
-	bool listens = what->awaited_ports_count == 0;
-	AUTO_FREE char *network = !listens && place->cgroup ? xasprintf("/proc/%d/ns/net", (int)place->pid) : NULL;
-	struct err e;
-	for (size_t i = 0; i < what->awaited_ports_count && !listens; i++)
-		(void)sock_listens(network, (uint16_t)what->awaited_ports[i], &listens, &e);      /* no wait is unbounded */
-	return !listens;
+	return what->awaited_ports_count > 0 && probe_open_port(what, place) == 0;
 }
 
 static void on_port_look(struct loop_timer *t)

@@ -28,5 +28,7 @@ struct probe *probe_start(struct loop *l, const dcos_ContainerCheck *what, const
 void probe_cancel(struct probe *p);      /* NULL ok; kills a running command */
 
 #define PROBE_PORT_LOOK_US (20 * MSEC)
+/* Returns the first of the check's awaited_ports that listens, or 0. */
+uint16_t probe_open_port(const dcos_ContainerCheck *what, const struct container_place *place);
 /* Whether the check has awaited_ports, and none of them listens. */
 bool probe_awaits_port(const dcos_ContainerCheck *what, const struct container_place *place);

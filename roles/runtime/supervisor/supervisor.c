@@ -37,6 +37,7 @@
 #include "roles/runtime/supervisor/checker.h"
 #include "roles/runtime/container/container.h"
 #include "roles/runtime/supervisor/covers.h"
+#include "roles/runtime/supervisor/data_watch.h"
 #include "roles/runtime/supervisor/host_user.h"
 #include "roles/runtime/container/limits.h"
 #include "roles/runtime/supervisor/log_pump.h"
@@ -102,6 +103,7 @@ struct supervisor {
 	struct arena rights_arena;                   /* holds place.rights */
 	struct checker *checker;                     /* NULL: the task has no checks */
 	struct covers *covers;                       /* NULL: it has an image or no isolation */
+	struct data_watch *data;                     /* NULL: nobody asks whether its volumes change */
 	char *unhealthy;                             /* why a check killed it */
 	int64_t grace_us, cpus_milli, mem_bytes, mem_max_bytes, max_run_us;
 	int64_t cpu_shares;                          /* 0: derive from cpus_milli */
@@ -183,6 +185,7 @@ static void report(struct supervisor *x, const struct outcome *o, const char *me
 	struct update *u = updates_add(&x->updates, of_checks);
 	memcpy(uuid.bytes, u->uuid, sizeof(u->uuid));
 	checker_fill(x->checker, &a, &status);
+	data_watch_fill(x->kill_wanted ? NULL : x->data, &a, &status);
 	if (o->has_reason && o->reason == mesos_v1_TaskStatus_Reason_REASON_CONTAINER_LIMITATION_MEMORY)
 		status.limitation = outcome_limitation(&a, "mem", x->mem_max_bytes);
 	if (o->has_reason && o->reason == mesos_v1_TaskStatus_Reason_REASON_CONTAINER_LIMITATION_DISK)
@@ -322,7 +325,7 @@ static void keep_place(struct supervisor *x, const dcos_ContainerSpec *s)
 	struct err e = { 0 };
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	dcos_ContainerSpec kept = *s;
-	kept.layers_count = kept.argv_count = kept.mounts_count = kept.checks_count = kept.nameservers_count = 0;
+	kept.layers_count = kept.argv_count = kept.mounts_count = kept.checks_count = kept.nameservers_count = kept.watched_paths_count = 0;
 	kept.writable = kept.program = kept.hostname = NULL;
 	kept.log_stdout = kept.log_stderr = NULL;
 	kept.tty = NULL;
@@ -433,6 +436,7 @@ static int start(struct supervisor *x, const dcos_ContainerSpec *s, struct err *
 		rc = pb_write(dcos_ContainerSpec_fields, s, &bytes, e);
 	if (rc == 0 && x->cgroup && !x->config.session && s->layers_count == 0)
 		x->covers = covers_new(x->loop, x->pid, s);
+	x->data = data_watch_new(s->watched_paths, s->watched_paths_count);
 	if (rc == 0)
 		rc = container_run(&x->seed, buf_view(&bytes), e);
 	if (rc == 0)
