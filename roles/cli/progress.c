@@ -392,7 +392,8 @@ static int tell_rollback(struct cli *c, const char *id, const struct wait_outcom
 	if (!o->failed_task)
 		quote_tasks_in(c, why);
 	await_rollback(c, json_str(answer_json(&a), "undoneBy", ""));
-	return err_set(e, E_CONFLICT, "the deployment was rolled back: %s", why);
+	bool partial = json_bool(answer_json(&a), "partial", false);
+	return err_set(e, E_CONFLICT, "the deployment %s: %s", partial ? "failed" : "was rolled back", why);
 }
 
 int64_t cli_wait_end_us(const struct cli *c) { return c->flags.wait_us > 0 ? loop_now_us(c->loop) + c->flags.wait_us : INT64_MAX; }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Releases of a whole project, as `dcos compose up` makes them: a database, its migration, a site and
- * a queue with an exclusive volume. Images are missing or slow, versions crash or never get ready,
+ * Releases of a whole project, as `dcos compose up` makes them: a database, its migration, a site, a
+ * queue with an exclusive volume, and an init service that nobody awaits. Images are missing or slow, versions crash or never get ready,
  * agents are drained or away, volumes are moved, and leaders change.
  *
  * The master's own code decides (scheduler/decide.h and the files that it names). The agents, the
@@ -25,8 +25,22 @@
 #define STORM_SECONDS 3000
 #define CALM_SECONDS  600
 
-enum service_name { SERVICE_DB, SERVICE_MIGRATION, SERVICE_SITE, SERVICE_QUEUE, SERVICES };
-enum flaw { FLAW_NONE, FLAW_NO_IMAGE, FLAW_CRASHES, FLAW_NEVER_READY, FLAWS };
+enum service_name {
+	SERVICE_DB,
+	SERVICE_MIGRATION,
+	SERVICE_SITE,
+	SERVICE_QUEUE,
+	SERVICE_INIT,
+	SERVICES
+};
+enum flaw {
+	FLAW_NONE,
+	FLAW_NO_IMAGE,
+	FLAW_CRASHES,
+	FLAW_EXITS_EARLY, /* it crashes before it has written anything */
+	FLAW_NEVER_READY, /* the site has no check, so there only its port stays closed */
+	FLAWS
+};
 
 struct project_image {
 	int number; /* newer images have higher ones */
@@ -47,7 +61,7 @@ struct project_task {
 };
 
 struct project_pull {
-	struct pull is; /* first */
+	struct pull_status is; /* first */
 	struct project_image *image;
 	size_t agent;
 	int64_t ended_us;
@@ -58,6 +72,8 @@ struct project_service {
 	struct instance *tasks[TASKS_MAX];
 	struct project_version *before; /* what its deployment replaces */
 	bool dirty, fails;
+	bool had_finished; /* its task had ended for good when the deployment began */
+	bool has_written;  /* an instance of its version has changed the volume */
 	int64_t wake_us;
 };
 
@@ -81,6 +97,7 @@ struct project {
 	size_t home;           /* the agent with the database's volume */
 	int data_format;       /* the newest image that has run on that volume */
 	int64_t held_until_us; /* a task of another app has the queue's volume */
+	bool knows_port;       /* this leader has seen the site listen before the deployment */
 	bool calm;
 	struct chaos_figures figures;
 };
@@ -206,6 +223,15 @@ static void check_launch(struct project *p, const struct project_service *s,
 		     "the site's new version started before its migration had succeeded");
 }
 
+static void check_kept(struct project *p, const struct project_service *s)
+{
+	bool runs = s->app.instance_count > 0 && instance_running(s->tasks[0]);
+	must(p, is_named(p, s, SERVICE_DB),
+	     "a service that asks for a rollback was not rolled back");
+	must(p, s->has_written || runs || p->deployment->unix_us < p->facts.elected_us,
+	     "a version that has changed no data was not rolled back");
+}
+
 static void check_success(struct project *p)
 {
 	each_service(p, s)
@@ -213,7 +239,10 @@ static void check_success(struct project *p)
 		const struct project_image *image = version_of(&s->app)->image;
 		if (p->undoes || version_of(&s->app) == s->before)
 			continue;
-		must(p, image->flaw == FLAW_NONE, "a broken release ended as a success");
+		bool is_unjudged = is_named(p, s, SERVICE_SITE) &&
+				   image->flaw == FLAW_NEVER_READY && !p->knows_port;
+		must(p, image->flaw == FLAW_NONE || is_unjudged,
+		     "a broken release ended as a success");
 		must(p, !s->app.spec->run_once || image->has_succeeded,
 		     "a release ended before its migration");
 	}
@@ -224,7 +253,7 @@ static void check_calm(struct project *p)
 	must(p, !p->deployment, "a deployment has not ended");
 	each_service(p, s)
 	{
-		must(p, s->app.spec->run_once || count_ready(&s->app) == s->app.spec->instances,
+		must(p, s->app.spec->may_end || count_ready(&s->app) == s->app.spec->instances,
 		     "a service has not become whole");
 		for (size_t k = 0; k < s->app.instance_count; k++)
 			must(p, p->agents[task_of(s->tasks[k])->agent].drain_us == 0,
@@ -275,6 +304,7 @@ static void deploy(struct project *p, struct project_version *const *after, bool
 						  .before = app->spec,
 						  .after = after[k] ? &after[k]->spec : app->spec };
 		s->before = version_of(app);
+		s->had_finished = app_ended(app) > 0;
 		s->dirty = true;
 		app->deployment = NULL;
 		app->fallback = (struct fallback){ 0 };
@@ -283,11 +313,15 @@ static void deploy(struct project *p, struct project_version *const *after, bool
 		d->originals[d->original_count++] =
 			(struct original){ app->id, (char *)app->spec->version };
 		app->spec = &after[k]->spec;
-		app->has_run = s->fails = false;
+		app->has_run = s->fails = s->has_written = false;
+		app->writers = 0;
+		for (size_t n = 0; n < app->instance_count; n++)
+			s->tasks[n]->is_writer = false;
 	}
 	d->action_count = plan_make(changes, SERVICES, d->actions, &d->step_count);
 	p->deployment = d;
 	p->undoes = undoes;
+	p->knows_port = p->services[SERVICE_SITE].app.open_port != 0;
 	lock_apps(p);
 }
 
@@ -307,7 +341,7 @@ static void release(struct project *p)
 		after[k]->spec.image = name;
 		after[k]->image = arena_new(&p->arena, struct project_image);
 		after[k]->image->number = p->versions;
-		if (!p->calm && one_in(p, 4))
+		if (!p->calm && k != SERVICE_INIT && one_in(p, 4))
 			after[k]->image->flaw = (enum flaw)rnd_below(&p->rnd, FLAWS);
 	}
 	deploy(p, after, false);
@@ -319,8 +353,11 @@ static void roll_back(struct project *p)
 	const char *name = next_version(p);
 	for (size_t k = 0; k < SERVICES; k++) {
 		const struct project_service *s = &p->services[k];
-		if (version_of(&s->app) != s->before &&
-		    !decide_keeps_version(&p->facts, p->deployment, &s->app, &s->before->spec))
+		if (version_of(&s->app) == s->before)
+			continue;
+		if (decide_keeps_version(&p->facts, p->deployment, &s->app, &s->before->spec))
+			check_kept(p, s);
+		else
 			after[k] = copy_version(p, s->before, name);
 	}
 	deploy(p, after, true);
@@ -384,7 +421,9 @@ static void launch(struct project *p, struct project_service *s, const struct sp
 		.agent_id = p->agents[agent].id,
 		.state = mesos_v1_TaskState_TASK_STAGING,
 		.staged_us = p->facts.unix_us,
-		.awaits_readiness = !spec->run_once,
+		.awaits_readiness = !spec->may_end,
+		.awaited_port = decide_awaited_port(&s->app, spec),
+		.watches_data = decide_watches_data(&s->app, spec),
 	};
 	s->tasks[s->app.instance_count++] = &t->in;
 }
@@ -395,8 +434,9 @@ static void start_pull(struct project *p, const struct pull_request *r)
 	if (map_find_c(&p->pulls, key))
 		return;
 	struct project_pull *pull = arena_new(&p->arena, struct project_pull);
-	pull->is = (struct pull){ r->app->id, r->agent_id, r->app->spec->last_config_change_at,
-				  PULL_RUNNING, "no such image" };
+	pull->is =
+		(struct pull_status){ r->app->id, r->agent_id, r->app->spec->last_config_change_at,
+				      PULL_RUNNING, "no such image" };
 	pull->image = version_of(r->app)->image;
 	pull->agent = agent_number(r->agent_id);
 	(void)map_put_c(&p->pulls, key, pull);
@@ -407,7 +447,7 @@ static struct app_facts gather(struct project *p, struct project_service *s)
 	struct app *app = &s->app;
 	if (!app->deployment)
 		app->fallback.spec = NULL;
-	if (is_named(p, s, SERVICE_SITE) && app_replaced_version(app) &&
+	if (!app->spec->writes_data && !app->spec->run_once && app_replaced_version(app) &&
 	    decide_needs_fallback(&p->facts, app, s->fails))
 		app->fallback.spec = &s->before->spec;
 	return (struct app_facts){
@@ -420,7 +460,7 @@ static void step_service(struct project *p, struct project_service *s)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct app_facts is = gather(p, s);
-	const struct decision d = decide_app(&a, &p->facts, &s->app, &is);
+	const struct app_decision d = decide_app(&a, &p->facts, &s->app, &is);
 	const struct reconcile_out *out = &d.instances;
 	s->dirty = out->kill_count > 0;
 	s->wake_us = out->wake_us;
@@ -499,6 +539,7 @@ static void lead(struct project *p)
 static void change_leader(struct project *p)
 {
 	p->facts.elected_us = p->facts.unix_us;
+	p->knows_port = false;
 	map_clear(&p->pulls);
 	for (size_t k = 0; k < AGENTS; k++)
 		p->agents[k].away_until_us =
@@ -507,10 +548,12 @@ static void change_leader(struct project *p)
 	{
 		s->dirty = true;
 		s->app.has_run = s->app.done = false;
+		s->app.writers = s->app.open_port = 0;
 		s->app.waits = WAIT_NOTHING;
 		s->app.fallback = (struct fallback){ 0 };
 		for (size_t k = 0; k < s->app.instance_count; k++) {
-			s->tasks[k]->leaving = s->tasks[k]->visible = false;
+			s->tasks[k]->leaving = s->tasks[k]->visible = s->tasks[k]->is_writer =
+				false;
 			s->tasks[k]->eviction = EVICT_NOT;
 		}
 	}
@@ -532,10 +575,20 @@ static void end_task(struct project *p, struct project_service *s, size_t k,
 	const mesos_v1_TaskStatus status = { .state = state, .message = message };
 	bool failed = state == mesos_v1_TaskState_TASK_FAILED;
 	rec_Ends ends;
-	if (ends_count(&p->facts, i, &status, &ends))
+	bool counts = ends_count(&p->facts, i, &status, &ends);
+	if (counts)
 		s->app.ends = ends;
-	if (failed && ends_fail_update(&p->facts, i, false))
+	bool is_unasked = failed || (state == mesos_v1_TaskState_TASK_FINISHED && !counts);
+	if (is_unasked && ends_fail_update(&p->facts, i, false)) {
+		must(p, failed || !s->had_finished,
+		     "status 0 failed an update, although the version before had finished too");
 		blame(p);
+	}
+	if (failed && i->is_writer && i->watches_data &&
+	    task_of(i)->image->flaw == FLAW_EXITS_EARLY)
+		s->app.writers--;
+	else if (instance_running(i) && instance_current(i, s->app.spec) && !failed)
+		s->has_written = true; /* nobody has looked */
 	s->fails |= failed && instance_current(i, s->app.spec);
 	s->tasks[k] = s->tasks[--s->app.instance_count];
 	if (is_named(p, s, SERVICE_QUEUE) && one_in(p, 3))
@@ -548,9 +601,21 @@ static void start_program(struct project *p, struct project_service *s, struct p
 	t->in.state = mesos_v1_TaskState_TASK_RUNNING;
 	t->in.started_us = p->facts.unix_us;
 	t->in.visible = instance_ready(&t->in);
-	s->app.has_run |= instance_current(&t->in, s->app.spec);
-	if (is_named(p, s, SERVICE_DB))
+	if (instance_current(&t->in, s->app.spec)) {
+		s->app.has_run = t->in.is_writer = true;
+		s->app.writers++;
+		s->has_written |= t->image->flaw != FLAW_EXITS_EARLY;
+	}
+	if (is_named(p, s, SERVICE_DB) && t->image->flaw != FLAW_EXITS_EARLY)
 		p->data_format = MAX(p->data_format, t->image->number);
+}
+
+/* A task without a check counts as ready after a while, unless it has to open a port. */
+static bool stays_unready(const struct project *p, const struct project_service *s,
+			  const struct project_task *t)
+{
+	return t->image->flaw == FLAW_NEVER_READY &&
+	       (!is_named(p, s, SERVICE_SITE) || t->in.awaited_port != 0);
 }
 
 /* Returns whether the task has changed. */
@@ -558,7 +623,7 @@ static bool advance(struct project *p, struct project_service *s, size_t k)
 {
 	struct instance *i = s->tasks[k];
 	struct project_task *t = task_of(i);
-	bool once = s->app.spec->run_once;
+	bool once = s->app.spec->may_end;
 	if (i->killing) {
 		end_task(p, s, k, mesos_v1_TaskState_TASK_KILLED, NULL);
 	} else if (t->image->flaw == FLAW_NO_IMAGE) {
@@ -567,16 +632,19 @@ static bool advance(struct project *p, struct project_service *s, size_t k)
 		return false; /* a migration is slow to start and to finish */
 	} else if (!instance_running(i)) {
 		start_program(p, s, t);
-	} else if (t->image->flaw == FLAW_CRASHES || (once && t->image->flaw != FLAW_NONE)) {
+	} else if (t->image->flaw == FLAW_CRASHES || t->image->flaw == FLAW_EXITS_EARLY ||
+		   (once && t->image->flaw != FLAW_NONE)) {
 		end_task(p, s, k, mesos_v1_TaskState_TASK_FAILED, SAYS_EXITED "1");
 	} else if (once) {
 		t->image->has_succeeded = true;
 		end_task(p, s, k, mesos_v1_TaskState_TASK_FINISHED, SAYS_EXITED "0");
-	} else if (t->image->flaw == FLAW_NEVER_READY || i->visible) {
+	} else if (stays_unready(p, s, t) || i->visible) {
 		return false;
 	} else {
 		i->awaits_readiness = false;
 		i->visible = true;
+		s->app.open_port =
+			is_named(p, s, SERVICE_SITE) && t->image->flaw == FLAW_NONE ? 80 : 0;
 		i->visible_us = p->facts.unix_us;
 		s->fails &= !instance_current(i, s->app.spec);
 	}
@@ -697,6 +765,7 @@ static struct spec *define(struct project *p, enum service_name name, char *id, 
 		.version = "v00000",
 		.last_config_change_at = "v00000",
 		.image = "v00000",
+		.json = "{}",
 		.instances = 1,
 		.rolls_back = true,
 		.ready_us = MINUTE,
@@ -729,7 +798,17 @@ static void define_project(struct project *p)
 	site->canaries = 1;
 	site->observe_us = 5 * SEC;
 
-	define(p, SERVICE_QUEUE, "/queue", NULL)->claim_count = 1;
+	struct spec *queue = define(p, SERVICE_QUEUE, "/queue", NULL);
+	queue->claim_count = 1;
+	queue->irreversible = queue->writes_data = true;
+	queue->json = "{\"labels\": {\"DCOS_ROLLBACK_DESPITE_DATA\": \"true\"}}";
+
+	struct spec *init = define(p, SERVICE_INIT, "/init", NULL);
+	init->may_end = true;
+	init->health_min = init->over_max = 1;
+	init->upgrade = UPGRADE_CANARY;
+	init->canaries = 1;
+	init->observe_us = 2 * SEC;
 }
 
 void projects_run(uint64_t seed, struct chaos_figures *out)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sim [-v] [store | zookeeper | mesos | lost | jobs | planned | projects] [FROM-TO]: runs of simulated clusters (tests/sim/sim.h, mesos.h), one process a seed, two
+ * sim [-v] [store | zookeeper | mesos | lost | jobs | planned | projects] [FROM-TO]:
+ * runs of simulated clusters (tests/sim/sim.h, mesos.h), one process a seed, two
  * at a time. Prints the stories of those that fail, then how much happened in all. $SIM_SEEDS, else 1-600 for the store, 1-100 for ZooKeeper,
  * 1-200 for Mesos, 1-60 for machines that stop answering (mesos_lost.c), 1-6 for scheduled jobs (mesos_jobs.c),
  * and 1-300 for drains and releases of one app (planned.c) and of whole projects (projects.c).

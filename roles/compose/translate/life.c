@@ -14,6 +14,8 @@
 #define IMAGE_READY_SECONDS 300  /* for the image's own check, whose times only the agent knows */
 #define MONITOR_SECONDS     2    /* a new version without a check must last this long */
 
+#define ROLLBACK_LABEL "DCOS_ROLLBACK_DESPITE_DATA"
+
 static double seconds(const struct dom *t, const char *path, double fallback)
 {
 	int64_t us;
@@ -144,6 +146,22 @@ static double add_check(struct compose_service *s)
 
 /* ---- updates ---- */
 
+/*
+ * A database's new image may have converted its files. The project's own code, and a service whose file
+ * asks for it, go back all the same. The label matters only when the image changes, so a running
+ * service is not restarted to get it.
+ */
+static void add_rollback_label(struct compose_service *s, const struct dom *update)
+{
+	bool wanted = dom_find(s->in, "build") || compose_starts_first(s) ||
+		      cstr_eq(dom_text(update, "failure_action", ""), "rollback");
+	bool would_restart = s->running && !json_at(s->running, "labels." ROLLBACK_LABEL) &&
+			     cstr_eq(json_str(s->running, "container.docker.image", ""),
+				     dom_text(s->docker, "image", ""));
+	if (wanted && !would_restart)
+		dom_put_text(s->labels, ROLLBACK_LABEL, "true");
+}
+
 static void add_strategy(struct compose_service *s, bool once, double ready_seconds)
 {
 	const struct dom *update = dom_at(s->in, "deploy.update_config");
@@ -159,6 +177,8 @@ static void add_strategy(struct compose_service *s, bool once, double ready_seco
 	dom_put_bool(strategy, "rollback",
 		     cstr_eq(dom_text(update, "failure_action", "rollback"), "rollback"));
 	dom_put_bool(strategy, "irreversible", true);
+	if (!once)
+		add_rollback_label(s, update);
 	if (ready_seconds > 0)
 		dom_put_number(strategy, "readySeconds", ready_seconds);
 

@@ -72,6 +72,8 @@ struct app *app_get_or_new(struct marathon *ma, const char *id)
 	app = xcalloc(1, sizeof(*app));
 	app->ma = ma;
 	app->id = xstrdup(id);
+	app->wake = xcalloc(1, sizeof(*app->wake));
+	app->wake->app = app;
 	list_init(&app->dirty);
 	list_init(&app->queued);
 	(void)map_put_c(&ma->apps, id, app);
@@ -134,6 +136,9 @@ void app_set_spec(struct app *app, struct spec *s)
 		strikes_fini(&app->strikes);
 		app->vain.count = 0;
 		app->has_run = false;
+		app->writers = 0;
+		for (size_t k = 0; k < app->instance_count; k++)
+			app->instances[k]->is_writer = false;
 		app->delay_us = app->delay_until_us = 0;
 		app->stats = (struct launch_stats){ 0 };
 		app->failure.outdated |= app->spec != NULL;
@@ -176,7 +181,8 @@ static void app_free(struct app *app)
 	free(MOVE(app->ma->by_id));
 	list_remove(&app->dirty);
 	list_remove(&app->queued);
-	loop_timer_stop(&app->wake);
+	loop_timer_stop(&app->wake->timer);
+	free(app->wake);
 	service_ports_count(app->ma, app->spec, -1);
 	if (app->spec)
 		role_leave(app->ma, app->spec->role);

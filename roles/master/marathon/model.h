@@ -35,6 +35,11 @@
 #define SERVICE_PORT_MAX 20000      /* --local_port_max, not included */
 #define STORE_TIMEOUT_US HOUR       /* long, so that a slow disk cannot leave the outcome unknown */
 
+struct app_timer {
+	struct loop_timer timer;
+	struct app *app;                        /* its owner */
+};
+
 /* Resources on one agent that an instance with persistent volumes keeps between its tasks (reservations.c). Owned strings. */
 struct reservation {
 	char *id, *app_id, *agent_id, *role;    /* role: the role it is reserved for */
@@ -46,6 +51,7 @@ struct reservation {
 struct rolled_back {
 	char id[37], undone_by[37];     /* undone_by: the rollback deployment */
 	int64_t version_us;             /* of the restored apps */
+	bool partial;                   /* an app has kept its new version */
 	char *blame, *scope;            /* owned; scope: the app or group that has all it changed */
 };
 #define ROLLED_BACK_KEPT 32

@@ -20,6 +20,7 @@
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/roles.h"
+#include "roles/master/marathon/scheduler/decide.h"
 #include "roles/master/marathon/scheduler/departure.h"
 #include "roles/master/marathon/scheduler/pod_launch.h"
 #include "roles/master/marathon/scheduler/spread.h"
@@ -241,6 +242,8 @@ static bool cut_one(struct launch *l, struct launch_offer *lo, const struct seek
 	lo->mem_left -= s->mem_milli;
 	*out = new_instance(app, s, lo, &taken, reservation ? reservation->id : NULL);
 	(*out)->replaces = k->replaces;
+	(*out)->awaited_port = decide_awaited_port(app, s);
+	(*out)->watches_data = decide_watches_data(app, s);
 	if (!add_start(l, lo, s, *out, &taken))
 		*out = NULL;
 	else

@@ -18,9 +18,9 @@ struct wanted_image {
 	bool may_fail; /* its task may fetch the login */
 };
 
-/* A value of marathon.pulls, where decisions read it as a struct pull. */
+/* A value of marathon.pulls, where decisions read it as a struct pull_status. */
 struct app_pull {
-	struct pull is; /* first */
+	struct pull_status is; /* first */
 	struct marathon *ma;
 	struct arena arena;
 	char *key;
@@ -163,7 +163,7 @@ static void start(struct marathon *ma, const struct app *app, const char *agent_
 	struct app_pull *p = xcalloc(1, sizeof(*p));
 	*p = (struct app_pull){ .ma = ma, .arena = ARENA_INIT, .has_run = has_run };
 	p->key = arena_strdup(&p->arena, key);
-	p->is = (struct pull){
+	p->is = (struct pull_status){
 		.app_id = arena_strdup(&p->arena, app->id),
 		.agent_id = arena_strdup(&p->arena, agent_id),
 		.config = arena_strdup(&p->arena, s->last_config_change_at),

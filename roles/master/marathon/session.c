@@ -25,6 +25,7 @@
 #include "roles/mesos/logged.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/task_cause.h"
+#include "roles/mesos/update_labels.h"
 
 #define RECONCILE_FIRST_US (15 * SEC)        /* --reconciliation_initial_delay */
 #define YOUNG_US MINUTE                      /* an instance that fails later had no trouble starting */
@@ -144,6 +145,8 @@ static void on_ended(struct instance *i, const mesos_v1_TaskStatus *s)
 	event_instance(i, s->state);
 	if (sick)
 		event_health_kill(i, s->message ? s->message : "");
+	if (i->is_writer && update_label(s->labels, LABEL_DATA_UNCHANGED))
+		app->writers--;
 	int64_t ended_before = app_ended(app);
 	const struct cluster_facts facts = model_facts(ma);
 	rec_Ends ends;
@@ -220,6 +223,15 @@ static void follow_agent(struct instance *i)
 	event_instance(i, i->state);
 }
 
+static void note_run(struct instance *i)
+{
+	struct app *app = i->app;
+	if (i->is_writer || !instance_running(i) || !app->spec || !instance_current(i, app->spec))
+		return;
+	app->has_run = i->is_writer = true;
+	app->writers++;
+}
+
 /* `state`: the instance's. `m`: the member that the update is about, NULL for an app's only task. */
 static void on_progress(struct instance *i, mesos_v1_TaskState state, const struct member *m, const mesos_v1_TaskStatus *s)
 {
@@ -235,11 +247,13 @@ static void on_progress(struct instance *i, mesos_v1_TaskState state, const stru
 	take_ips(i, s->container_status);
 	if (state == mesos_v1_TaskState_TASK_RUNNING && i->started_us == 0)
 		i->started_us = now;
-	i->app->has_run |= instance_running(i) && i->app->spec && instance_current(i, i->app->spec);
+	note_run(i);
 	pull_ahead_learn_digest(i);
 	if (moved)
 		event_instance(i, state);
 	bool decided = health_take(i, m, s);
+	if (instance_ready(i))
+		i->app->open_port = update_label_port(s->labels, LABEL_OPEN_PORT);
 	app_touch(i->app);
 	if (state == mesos_v1_TaskState_TASK_STARTING || (!moved && !decided && !(m && task_ended(m->state)))) {
 		ack_at_once(ma, s);      /* nothing to store, and TASK_RUNNING is queued behind it */

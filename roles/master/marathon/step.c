@@ -29,15 +29,15 @@
 #define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */
 #define STEPS_AT_ONCE 100             /* if it has more steps, they are cheap: see events_say.c */
 
-static void on_wake(struct loop_timer *t) { app_touch(container_of(t, struct app, wake)); }
+static void on_wake(struct loop_timer *t) { app_touch(container_of(t, struct app_timer, timer)->app); }
 
 /* Makes sure that the app is reconciled by unix_us. */
 static void wake_at(struct app *app, int64_t unix_us)
 {
 	struct loop *l = app->ma->loop;
 	int64_t delay = MAX(unix_us - loop_unix_us(l), (int64_t)MSEC);
-	if (!loop_timer_active(&app->wake) || app->wake.node.due_us > loop_now_us(l) + delay)
-		loop_timer_start(l, &app->wake, delay, on_wake);
+	if (!loop_timer_active(&app->wake->timer) || app->wake->timer.node.due_us > loop_now_us(l) + delay)
+		loop_timer_start(l, &app->wake->timer, delay, on_wake);
 }
 
 /* ---- gathering facts ---- */
@@ -159,7 +159,7 @@ static void note_progress(struct app *app, const struct reconcile_out *out)
 
 static void set_timer(struct app *app, int64_t wake_us, int64_t unix_us)
 {
-	loop_timer_stop(&app->wake);
+	loop_timer_stop(&app->wake->timer);
 	if (wake_us)
 		wake_at(app, wake_us);
 	if (app->spec && app->spec->every_node)
@@ -168,7 +168,7 @@ static void set_timer(struct app *app, int64_t wake_us, int64_t unix_us)
 		wake_at(app, app_fails_until_us(app));
 }
 
-static void act(struct app *app, const struct decision *d, int64_t unix_us)
+static void act(struct app *app, const struct app_decision *d, int64_t unix_us)
 {
 	const struct reconcile_out *out = &d->instances;
 	rollback_blame(app->ma, &d->fault);
@@ -200,7 +200,7 @@ static void step_app(const struct cluster_facts *f, struct app *app)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct app_facts is = gather(f, app);
-	const struct decision d = decide_app(&a, f, app, &is);
+	const struct app_decision d = decide_app(&a, f, app, &is);
 	act(app, &d, f->unix_us);
 	app_release(app);
 }

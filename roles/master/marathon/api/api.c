@@ -51,6 +51,8 @@ static void deployment_get(struct http_req *r)
 	jw_str(&w, "id", id);
 	if (undone)
 		jw_str(&w, "rolledBack", rollback_reason(ma, r, undone));
+	if (undone && undone->partial)
+		jw_bool(&w, "partial", true);
 	if (undone && undone->undone_by[0])
 		jw_str(&w, "undoneBy", undone->undone_by);
 	if (cancelled)

@@ -178,7 +178,8 @@ static char *full_blame(struct marathon *ma, const struct deployment *d)
 	buf_puts(&text, d->blame);
 	for (const struct original *o = d->originals; o < d->originals + d->original_count; o++)
 		if (o->version && irreversible_since(app_find(ma, o->id), d, o->version))
-			buf_printf(&text, "; %s keeps its new version, which may have changed its data", o->id);
+			buf_printf(&text, "; %s was not rolled back, because its new version may have changed its data. "
+				   "If the old version can use that data, run `dcos marathon app rollback %s`", o->id, o->id);
 	return xstrdup(buf_cstr(&text));
 }
 
@@ -192,6 +193,7 @@ static void remember(struct marathon *ma, const struct deployment *d)
 	r->version_us = 0;
 	(void)str_put(r->id, sizeof(r->id), str_of(d->id));
 	r->blame = full_blame(ma, d);
+	r->partial = !cstr_eq(r->blame, d->blame);
 	const char *scope = d->original_count > 0 ? d->originals[0].id : "/";
 	for (size_t i = 1; i < d->original_count; i++)
 		while (!path_within(d->originals[i].id, scope))

@@ -17,7 +17,7 @@ struct deciding {
 	struct arena *arena;
 	const struct cluster_facts *facts;
 	const struct app *app;
-	struct decision out;
+	struct app_decision out;
 	int64_t surplus;    /* ready instances that may stop before the app has too few */
 	bool knows_others;  /* awaits_others is valid */
 	bool awaits_others; /* another app of the deployment may still lack its image */
@@ -56,7 +56,7 @@ static bool has_requested(const struct deciding *c, const struct app *app)
 static enum pull_state pull(struct deciding *c, const struct app *app, const char *agent_id,
 			    const char **out_error)
 {
-	struct decision *out = &c->out;
+	struct app_decision *out = &c->out;
 	enum pull_state state = pulls_state(c->facts, app, agent_id, out_error);
 	if (state == PULL_FAILED && !pulls_guard_data(app->spec) && has_requested(c, app))
 		return PULL_RUNNING;
@@ -223,8 +223,18 @@ static int64_t count_ready(const struct app *app)
 	return ready;
 }
 
-struct decision decide_app(struct arena *a, const struct cluster_facts *f, const struct app *app,
-			   const struct app_facts *is)
+/* Old tasks that have ended for good, such as an init service's, need no stand-in. */
+static int64_t count_fallback(const struct app *app)
+{
+	const struct spec *old = app->fallback.spec;
+	if (!old)
+		return 0;
+	int64_t ended = cstr_eq(app->ends.config, old->last_config_change_at) ? app->ends.count : 0;
+	return MAX(old->instances - ended, (int64_t)0);
+}
+
+struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
+			       const struct app *app, const struct app_facts *is)
 {
 	const struct spec *s = app->spec;
 	struct deciding c = { .arena = a, .facts = f, .app = app };
@@ -240,7 +250,7 @@ struct decision decide_app(struct arena *a, const struct cluster_facts *f, const
 		.count = app->instance_count,
 		.hold = s && held, /* a removed app stops at once; only its volumes wait */
 		.observes = app_replaced_version(app) && wanted.upgrade != UPGRADE_ROLLING,
-		.fallback_count = app->fallback.spec ? app->fallback.spec->instances : 0,
+		.fallback_count = count_fallback(app),
 		.restore_pause_us = app->fallback.pause_until_us,
 		.fails = is->fails,
 		.volume_held = is->volume_held,
@@ -263,6 +273,29 @@ struct decision decide_app(struct arena *a, const struct cluster_facts *f, const
 	c.out.is_gone = !s && !held;
 	c.out.clears_ends = s && s->may_end && s->instances == 0 && app_ended(app) > 0;
 	return c.out;
+}
+
+/* ---- launches ---- */
+
+/* Whether a new image that has changed the app's data is kept, even if it fails. */
+static bool protects_data(const struct spec *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *json;
+	if (!s || !s->irreversible || !s->writes_data)
+		return false;
+	return json_parse_in(&a, str_of(s->json), &json, NULL) != 0 ||
+	       !cstr_eq(json_str(json, "labels.DCOS_ROLLBACK_DESPITE_DATA", ""), "true");
+}
+
+uint16_t decide_awaited_port(const struct app *app, const struct spec *s)
+{
+	return s == app->spec && app_replaced_version(app) ? app->open_port : 0;
+}
+
+bool decide_watches_data(const struct app *app, const struct spec *s)
+{
+	return s == app->spec && rolls_back(app) && protects_data(s);
 }
 
 /* ---- deployments ---- */
@@ -309,8 +342,8 @@ enum deployment_move decide_deployment(const struct cluster_facts *f, const stru
 }
 
 /* An earlier leader may have seen it run, unless the old version has not stopped yet. */
-static bool may_have_run(const struct cluster_facts *f, const struct deployment *d,
-			 const struct app *app)
+static bool may_have_written(const struct cluster_facts *f, const struct deployment *d,
+			     const struct app *app)
 {
 	bool has_old = false;
 	for (size_t k = 0; k < app->instance_count; k++) {
@@ -319,14 +352,14 @@ static bool may_have_run(const struct cluster_facts *f, const struct deployment 
 			return true;
 		has_old |= !instance_current(i, app->spec);
 	}
-	return app->has_run || (d->unix_us < f->elected_us && !has_old);
+	return app->writers > 0 || (d->unix_us < f->elected_us && !has_old);
 }
 
 bool decide_keeps_version(const struct cluster_facts *f, const struct deployment *d,
 			  const struct app *app, const struct spec *old)
 {
 	const struct spec *s = app->spec;
-	if (!s || !s->irreversible || !s->writes_data || !may_have_run(f, d, app))
+	if (!protects_data(s) || !may_have_written(f, d, app))
 		return false;
 	return !old || !old->image || !cstr_eq(old->image, s->image);
 }

@@ -35,7 +35,7 @@ struct pull_request {
 };
 
 /* The arrays are in the arena that decide_app was given. */
-struct decision {
+struct app_decision {
 	struct reconcile_out
 		instances;          /* what to kill, forget and launch, and what the app awaits */
 	struct pull_request *pulls; /* to start; the list may repeat a request */
@@ -50,8 +50,16 @@ struct decision {
 bool decide_needs_fallback(const struct cluster_facts *f, const struct app *app, bool fails);
 /* Whether decide_app reads app_facts.volume_held, which takes long to find out. */
 bool decide_needs_holders(const struct app *app);
-struct decision decide_app(struct arena *a, const struct cluster_facts *f, const struct app *app,
-			   const struct app_facts *is);
+struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
+			       const struct app *app, const struct app_facts *is);
+
+/*
+ * Returns the port that a new instance of `s` has to open if it declares that port, or 0. An update
+ * fails by a closed port only if the version before it listened there.
+ */
+uint16_t decide_awaited_port(const struct app *app, const struct spec *s);
+/* Whether a rollback may depend on what a new instance of `s` does to its volumes. */
+bool decide_watches_data(const struct app *app, const struct spec *s);
 
 enum deployment_move {
 	DEPLOYMENT_WAITS,     /* for the apps of its current step */
@@ -63,7 +71,8 @@ enum deployment_move {
 enum deployment_move decide_deployment(const struct cluster_facts *f, const struct deployment *d);
 /*
  * Whether an automatic rollback of `d` leaves the app at its new version, because the new image may
- * have converted the app's data (upgradeStrategy.irreversible).
+ * have converted the app's data (upgradeStrategy.irreversible). It does not if the app has the
+ * label DCOS_ROLLBACK_DESPITE_DATA, or if every new instance has ended and left the data unchanged.
  * old  the version that the rollback would restore; NULL: none is known
  */
 bool decide_keeps_version(const struct cluster_facts *f, const struct deployment *d,

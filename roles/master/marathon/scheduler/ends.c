@@ -31,13 +31,29 @@ static bool is_own_end(const struct instance *i, const mesos_v1_TaskStatus *s,
 	       s->state == mesos_v1_TaskState_TASK_FAILED;
 }
 
+/* An old task may finish during the update. It then needs no stand-in, and no second run. */
+static bool count_old_success(const struct instance *i, const mesos_v1_TaskStatus *s, rec_Ends *out)
+{
+	const struct app *app = i->app;
+	const struct spec *old = app->fallback.spec;
+	if (!old || !old->may_end || !instance_current(i, old) || i->killing ||
+	    s->state != mesos_v1_TaskState_TASK_FINISHED ||
+	    cstr_eq(app->ends.config, app->spec->last_config_change_at))
+		return false;
+	*out = cstr_eq(app->ends.config, i->config) ? app->ends : (rec_Ends){ .config = i->config };
+	out->count++;
+	return true;
+}
+
 bool ends_count(const struct cluster_facts *f, const struct instance *i,
 		const mesos_v1_TaskStatus *s, rec_Ends *out)
 {
 	const struct app *app = i->app;
 	const struct spec *spec = app->spec;
 	const enum task_cause_kind cause = task_cause_of(s->message).kind;
-	if (!spec || !spec->may_end || !instance_current(i, spec) || !is_own_end(i, s, cause))
+	if (spec && !instance_current(i, spec))
+		return count_old_success(i, s, out);
+	if (!spec || !spec->may_end || !is_own_end(i, s, cause))
 		return false;
 	if (!spec->run_once && older_one_serves(app, i))
 		return false; /* a failed update or move, which must not stop the old task too */

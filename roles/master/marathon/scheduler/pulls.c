@@ -14,7 +14,7 @@ static bool is_somewhere(const struct cluster_facts *f, const struct app *app,
 	if (!f->pulls)
 		return false;
 	map_each(f->pulls, entry) {
-		const struct pull *p = entry->value;
+		const struct pull_status *p = entry->value;
 		if (p->state == state && cstr_eq(p->app_id, app->id) &&
 		    cstr_eq(p->config, app->spec->last_config_change_at))
 			return true;
@@ -28,7 +28,7 @@ enum pull_state pulls_state(const struct cluster_facts *f, const struct app *app
 	if (!f->pulls || (!app->spec->image && !spec_is_pod(app->spec)))
 		return PULL_DONE;
 	AUTO_FREE char *key = pulls_key(app, agent_id);
-	const struct pull *p = map_find_c(f->pulls, key);
+	const struct pull_status *p = map_find_c(f->pulls, key);
 	if (!p || p->state != PULL_FAILED)
 		return p ? p->state : PULL_UNKNOWN;
 	if (!pulls_guard_data(app->spec) && is_somewhere(f, app, PULL_RUNNING))

@@ -7,7 +7,7 @@
 enum pull_state { PULL_UNKNOWN, PULL_RUNNING, PULL_DONE, PULL_FAILED };
 
 /* The pull of one configuration's images on one agent. */
-struct pull {
+struct pull_status {
 	const char *app_id, *agent_id, *config;
 	enum pull_state state;
 	const char *error; /* of PULL_FAILED */

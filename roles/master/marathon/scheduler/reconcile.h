@@ -37,6 +37,9 @@ struct instance {
 	char *role;                    /* the role its resources are allocated to */
 	bool role_enforced;            /* its group enforces a role; valid only during the launch */
 	bool replaces;                 /* an old instance serves until this one does; likewise */
+	uint16_t awaited_port;         /* see decide_awaited_port; likewise */
+	bool watches_data;             /* see decide_watches_data; likewise */
+	bool is_writer;                /* it is counted in its app's `writers` */
 	char *config;                  /* its version's lastConfigChangeAt, which scaling does not change */
 	uint32_t *ports;               /* one agent port per app port; 0: it needs none */
 	size_t port_count;

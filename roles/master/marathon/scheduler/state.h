@@ -7,11 +7,11 @@
 
 #include "net/base/list.h"
 #include "net/base/map.h"
-#include "net/loop/loop.h"
 #include "roles/master/marathon/scheduler/match.h"
 #include "roles/master/marathon/scheduler/plan.h"
 #include "roles/master/marathon/scheduler/strikes.h"
 
+struct app_timer;
 struct marathon;
 
 /* clang-format off */
@@ -55,7 +55,7 @@ struct app {
 	int64_t delay_us, delay_until_us;       /* backoff; until is loop time, as it is not stored */
 	struct { int64_t count, since_us, last_us; } vain;       /* instances in a row that ended young; wall clock of the first launch */
 	bool delayed;                           /* it was backing off when last reconciled */
-	struct loop_timer wake;                 /* reconcile again then */
+	struct app_timer *wake;                 /* owned; when to decide about it again */
 	bool done;                              /* result of the last reconcile */
 	enum wait waits;
 	int64_t waiting, waiting_of;
@@ -67,6 +67,8 @@ struct app {
 	int64_t volume_stop_us;                 /* wall clock of a stop for a move or restore, until it is done */
 	bool finished;                          /* the last instance to end had no error */
 	bool has_run;                           /* this leader has seen its configuration run */
+	int64_t writers;                        /* those runs, less the ones that provably left its volumes unchanged */
+	uint16_t open_port;                     /* on which its last ready instance listened, without a check of its own; 0: none */
 	bool released;                          /* from its deployment's order, before its step (order.h) */
 	rec_Ends ends;                          /* owned strings; config NULL: none (ends.h) */
 	int64_t nodes;                          /* with everyNode: how many should have an instance */
@@ -107,8 +109,9 @@ struct deployment {
 struct cluster_facts {
 	const struct map *apps;   /* id -> struct app */
 	const struct map *groups; /* id -> struct group */
-	const struct map *pulls;  /* pulls_key -> struct pull; NULL: this master cannot pull */
-	int64_t now_us;           /* loop time */
+	const struct map
+		*pulls; /* pulls_key -> struct pull_status; NULL: this master cannot pull */
+	int64_t now_us; /* loop time */
 	int64_t unix_us;
 	int64_t elected_us;    /* wall clock: since when this master leads */
 	int64_t lost_grace_us; /* least wait before an instance on a lost machine is replaced */

@@ -251,7 +251,7 @@ TEST(marathon_records, a_new_leader_counts_the_deadline_anew)
 	facts.elected_us = facts.unix_us;
 	EQ_INT(decide_app(&a, &facts, x, &(struct app_facts){ 0 }).fault.kind, FAULT_NONE);
 	facts.elected_us -= 1000 * SEC;
-	const struct decision overdue = decide_app(&a, &facts, x, &(struct app_facts){ 0 });
+	const struct app_decision overdue = decide_app(&a, &facts, x, &(struct app_facts){ 0 });
 	rollback_blame(ma, &overdue.fault);
 	EQ_STR(x->deployment->blame, "/x was not deployed within 1000 s");
 	close_marathon();
