@@ -11,7 +11,16 @@
 
 static const char *const links[] = { "ucr-br0", "m-+", OVERLAY_DEVICE, OVERLAY_WG_DEVICE };
 
-enum opening { OPEN_PORT, OPEN_NODES, OPEN_LINK };
+/*
+ * Docker and Podman copy our name servers from /etc/resolv.conf into their containers; libvirt's
+ * guests ask its dnsmasq. Both put their bridges into an open zone of firewalld, unless that starts
+ * after Docker. A bridge can be in one zone only, so the rules for that case name Docker's ranges.
+ */
+static const char *const foreign_bridges[] = { "docker+", "br-+", "podman+", "cni-podman+" };
+static const char *const docker_ranges[] = { "172.16.0.0/12", "192.168.0.0/16" };
+#define NAME_SERVERS "198.51.100.0/30"
+
+enum opening { OPEN_PORT, OPEN_NODES, OPEN_LINK, OPEN_NAMES_BY_LINK, OPEN_NAMES_BY_RULE };
 
 /* The commands for one opening. Each is followed by its port, network or interface. */
 struct firewall_form {
@@ -30,6 +39,7 @@ static const struct firewall_form ufw[] = {
 	UFW(OPEN_NODES, "route ", "allow out on m-+ from "),
 	UFW(OPEN_LINK,  "",       "allow in on "),
 	UFW(OPEN_LINK,  "route ", "allow in on "),
+	UFW(OPEN_NAMES_BY_LINK, "", "allow in on "),
 	{ 0 },
 };
 /* Both configurations are changed, because a reload would drop the operator's runtime rules. */
@@ -43,6 +53,8 @@ static const struct firewall_form firewalld[] = {
 	FIREWALLD(OPEN_NODES, "--permanent --zone=trusted ", "source"),
 	FIREWALLD(OPEN_LINK,  "--zone=trusted ",             "interface"),
 	FIREWALLD(OPEN_LINK,  "--permanent --zone=trusted ", "interface"),
+	FIREWALLD(OPEN_NAMES_BY_RULE, "",                    "rich-rule"),
+	FIREWALLD(OPEN_NAMES_BY_RULE, "--permanent ",        "rich-rule"),
 	{ 0 },
 };
 /* clang-format on */
@@ -61,7 +73,9 @@ struct firewall_change {
 static bool run(struct arena *a, const char *command, struct buf *out)
 {
 	AUTO_BUF struct buf ignored = BUF_INIT;
-	return program_run(program_words(a, command), STR(""), out ? out : &ignored, NULL) == 0;
+	const char *const shell[] = { "sh", "-c", command, NULL }; /* a rich rule is quoted */
+	return program_run(strchr(command, '\'') ? shell : program_words(a, command), STR(""),
+			   out ? out : &ignored, NULL) == 0;
 }
 
 static bool has_line(const char *text, const char *line)
@@ -89,6 +103,8 @@ static bool is_listed(struct firewall_change *c, const struct firewall_form *f, 
 		list = arena_strdup(c->arena, buf_cstr(&said));
 		(void)map_put_c(&c->lists, f->list, list);
 	}
+	if (subject[0] == '\'')
+		return strstr(list, arena_str(c->arena, str_n(subject + 1, strlen(subject) - 2)));
 	const char *goes_on = c->forms == ufw ? " comment " : " ";
 	return strstr(list, arena_printf(c->arena, "%s%s\n", f->listed, subject)) ||
 	       strstr(list, arena_printf(c->arena, "%s%s%s", f->listed, subject, goes_on));
@@ -110,12 +126,31 @@ static void add_rule(struct firewall_change *c, const struct firewall_form *f, c
 		       c->failed++ == 0 ? "The firewall still needs these commands:\n" : "", add);
 }
 
+static void open_one(struct firewall_change *c, enum opening opening, const char *subject)
+{
+	for (const struct firewall_form *f = c->forms; f->add; f++)
+		if (f->opening == opening)
+			add_rule(c, f, subject);
+}
+
 static void open_all(struct firewall_change *c, enum opening opening, const char *subjects)
 {
 	for (struct str rest = str_of(subjects), one; parse_item(&rest, &one);)
-		for (const struct firewall_form *f = c->forms; f->add; f++)
-			if (f->opening == opening)
-				add_rule(c, f, arena_str(c->arena, one));
+		open_one(c, opening, arena_str(c->arena, one));
+}
+
+static void open_names(struct firewall_change *c)
+{
+	for (size_t i = 0; i < ARRAY_LEN(foreign_bridges); i++)
+		open_one(c, OPEN_NAMES_BY_LINK,
+			 arena_printf(c->arena, "%s to " NAME_SERVERS " port 53",
+				      foreign_bridges[i]));
+	for (size_t i = 0; i < ARRAY_LEN(docker_ranges); i++)
+		open_one(c, OPEN_NAMES_BY_RULE,
+			 arena_printf(c->arena,
+				      "'rule family=\"ipv4\" source address=\"%s\" destination "
+				      "address=\"" NAME_SERVERS "\" service name=\"dns\" accept'",
+				      docker_ranges[i]));
 }
 
 static void undo_except(struct arena *a, const char *commands, const char *kept)
@@ -231,7 +266,8 @@ int host_firewall_open(const struct settings *s, enum machine_kind k, struct err
 	open_all(&c, OPEN_PORT, ports);
 	open_all(&c, OPEN_NODES, nodes);
 	for (size_t i = 0; i < ARRAY_LEN(links); i++)
-		open_all(&c, OPEN_LINK, links[i]);
+		open_one(&c, OPEN_LINK, links[i]);
+	open_names(&c);
 	int rc = conclude(&c, ports, nodes, e);
 	buf_fini(&c.undo);
 	map_fini(&c.lists);
