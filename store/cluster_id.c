@@ -6,11 +6,11 @@
 #include "net/base/rnd.h"
 #include "store/features.h"
 
-#define VERSION_AT          14
-#define VERSION_CUSTOM      '8'
-#define LEVEL_AT            15
-#define MARK_AT             18
-#define MARK                "-8dc0-5dc0" /* one random id of level 4 in a billion has it too */
+#define VERSION_AT     14
+#define VERSION_CUSTOM '8'
+#define LEVEL_AT       15
+#define MARK_AT        18
+#define MARK           "-8dc0-5dc0" /* one random id of level 4 in a billion has it too */
 
 static_assert(FEATURE_LEVEL <= 0xfff, "the level has three digits");
 
