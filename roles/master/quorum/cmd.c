@@ -16,14 +16,11 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/identity/clone.h"
 #include "roles/node/identity/removed.h"
+#include "roles/node/masters/master_call.h"
 #include "roles/node/state_dir.h"
 #include "roles/terminal/verb.h"
 #include "store/disk.h"
 
-#define CONNECT_US (2 * SEC)
-#define CALL_US (15 * SEC)
-#define LEADER_US (8 * SEC)              /* long enough for several elections */
-#define PAUSE_US (100 * MSEC)
 #define STATE_TABLES_MAX 64
 
 struct cmd_config {
@@ -36,16 +33,7 @@ struct cmd_config {
 struct master_session {
 	struct cmd_config config;
 	struct node node;
-	struct loop *loop;
-	/* The call in progress. */
-	struct rpc_peer *peer;
-	struct rpc_call call;
-	struct loop_timer timer;
-	uint32_t method;
-	struct str payload;
-	struct buf reply;
-	struct err err;
-	bool ended;
+	struct master_caller caller;
 };
 
 #define AT(field) offsetof(struct cmd_config, field)
@@ -67,144 +55,25 @@ static const struct flag recover_flags[] = {
 	{ "check", FLAG_BOOL, AT(check), "false", 0, 0, NULL, "only check that the other masters have no leader" }, FLAG_END,
 };
 
-/* ---- synchronous calls ---- */
-
-static void call_end(struct master_session *s, const struct err *e)
-{
-	s->err = *e;
-	s->ended = true;
-	loop_timer_stop(&s->timer);
-	loop_stop(s->loop);
-}
-
-static void on_reply(struct rpc_call *c, struct str reply, const struct err *e)
-{
-	struct master_session *s = container_of(c, struct master_session, call);
-	buf_reset(&s->reply);
-	(void)buf_str(&s->reply, reply);
-	call_end(s, e);
-}
-
-static void on_open(struct rpc_peer *p)
-{
-	struct master_session *s = rpc_peer_arg(p);
-	char name[128];
-	struct err e = { 0 };
-	loop_timer_stop(&s->timer);
-	if (rpc_peer_name(p, name, sizeof(name)) && cstr_starts(name, "master/")) {
-		rpc_call_start(p, &s->call, s->method, s->payload, CALL_US, on_reply);
-		return;
-	}
-	(void)err_set(&e, E_DENIED, "the peer is not a master");
-	call_end(s, &e);
-}
-
-static void on_closed(struct rpc_peer *p, const struct err *e)
-{
-	struct master_session *s = rpc_peer_arg(p);
-	s->peer = NULL;
-	if (!s->ended)
-		call_end(s, e);
-}
-
-static void on_late(struct loop_timer *t)
-{
-	struct err e = { 0 };
-	(void)err_set(&e, E_TIMEOUT, "no answer in time");
-	call_end(container_of(t, struct master_session, timer), &e);
-}
-
-static int call_at(struct master_session *s, const struct sock_addr *to, uint32_t method, struct str payload, struct err *e)
-{
-	static const struct rpc_handlers handlers = { .opened = on_open, .closed = on_closed };
-	char where[SOCK_ADDR_TEXT];
-	s->method = method;
-	s->payload = payload;
-	s->ended = false;
-	s->err.code = 0;
-	s->peer = rpc_connect(s->loop, to, s->node.identity.client, &handlers, s);
-	loop_timer_start(s->loop, &s->timer, CONNECT_US, on_late);
-	loop_run(s->loop);
-	rpc_peer_close(MOVE(s->peer));
-	*e = s->err;
-	if (e->code == 0)
-		return 0;
-	sock_addr_text(to, where);
-	return err_wrap(e, "%s", where);
-}
-
-/* ---- choosing a master ---- */
-
-static size_t candidates(struct master_session *s, struct sock_addr out[KNOWN_MASTERS_MAX], struct err *e)
-{
-	if (s->config.master)
-		return sock_addr_parse_hostport(&out[0], s->config.master, RPC_PORT_MASTER, e) == 0;
-	size_t count = known_masters_file(&s->node, out);
-	if (count == 0)
-		count = sock_addr_parse(&out[0], "127.0.0.1", RPC_PORT_MASTER, e) == 0;
-	return count;
-}
-
-/* Try the masters in turn until one call succeeds. */
-static int call_any(struct master_session *s, uint32_t method, struct str payload, struct sock_addr *out_at, struct err *e)
-{
-	struct sock_addr all[KNOWN_MASTERS_MAX];
-	size_t count = candidates(s, all, e);
-	int rc = count == 0 ? e->code : E_IO;
-	for (size_t i = 0; i < count && rc != 0; i++) {
-		*out_at = all[i];
-		rc = call_at(s, &all[i], method, payload, e);
-	}
-	return rc;
-}
-
-static int find_leader(struct master_session *s, struct sock_addr *out, struct err *e)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	dcos_Leader l = { 0 };
-	int rc = call_any(s, dcos_Method_WHO_LEADS, STR(""), out, e);
-	if (rc == 0)
-		rc = pb_read(&a, dcos_Leader_fields, buf_view(&s->reply), &l, e);
-	if (rc != 0 || l.self)
-		return rc;
-	if (!l.ip || !l.ip[0] || l.rpc_port > UINT16_MAX)
-		return err_set(e, E_NOTLEADER, "the masters have no leader at this moment");
-	return sock_addr_parse(out, l.ip, (uint16_t)l.rpc_port, e);
-}
-
-/* Ask the current leader. */
-static int call_leader(struct master_session *s, uint32_t method, struct str payload, struct err *e)
-{
-	int64_t deadline = time_now_us() + LEADER_US;
-	struct sock_addr at;
-	for (;;) {
-		int rc = find_leader(s, &at, e);
-		if (rc == 0)
-			rc = call_at(s, &at, method, payload, e);
-		bool again = rc == E_NOTLEADER || rc == E_CLOSED || rc == E_BUSY;
-		if (!again || time_now_us() > deadline)
-			return rc;
-		(void)usleep((useconds_t)PAUSE_US);
-	}
-}
+/* ---- calls ---- */
 
 static int call_name(struct master_session *s, uint32_t method, const char *name, struct err *e)
 {
 	AUTO_BUF struct buf b = BUF_INIT;
 	dcos_MasterName in = { .name = (char *)name };
 	int rc = pb_write(dcos_MasterName_fields, &in, &b, e);
-	return rc == 0 ? call_leader(s, method, buf_view(&b), e) : rc;
+	return rc == 0 ? master_call_leader(&s->caller, method, buf_view(&b), e) : rc;
 }
 
 static int read_members(struct master_session *s, struct arena *a, dcos_MasterMembers *out, struct err *e)
 {
 	struct sock_addr at;
 	struct err first = { 0 };
-	int rc = find_leader(s, &at, &first);
-	rc = rc == 0 ? call_at(s, &at, dcos_Method_MASTER_MEMBERS, STR(""), &first) : rc;
+	int rc = master_call_find_leader(&s->caller, &at, &first);
+	rc = rc == 0 ? master_call_at(&s->caller, &at, dcos_Method_MASTER_MEMBERS, STR(""), &first) : rc;
 	if (rc != 0)                        /* without a leader, take any master's view */
-		rc = call_any(s, dcos_Method_MASTER_MEMBERS, STR(""), &at, e);
-	return rc == 0 ? pb_read(a, dcos_MasterMembers_fields, buf_view(&s->reply), out, e) : rc;
+		rc = master_call_any(&s->caller, dcos_Method_MASTER_MEMBERS, STR(""), &at, e);
+	return rc == 0 ? pb_read(a, dcos_MasterMembers_fields, buf_view(&s->caller.reply), out, e) : rc;
 }
 
 /* ---- confirmation ---- */
@@ -267,7 +136,7 @@ static int take_out(struct master_session *s, const dcos_MasterMember *m, struct
 	AUTO_FREE char *what = m->name ? xstrdup(m->name) : xasprintf("%llu", (unsigned long long)m->id);
 	if (m->leads) {
 		printf("%s leads: handing the lead to another master first\n", what);
-		int rc = call_leader(s, dcos_Method_MASTER_TRANSFER, STR(""), e);
+		int rc = master_call_leader(&s->caller, dcos_Method_MASTER_TRANSFER, STR(""), e);
 		if (rc != 0)
 			return err_wrap(e, "transfer leadership");
 	}
@@ -335,9 +204,9 @@ static int cmd_transfer(struct master_session *s, int argc, char **argv, struct 
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	dcos_MasterName out = { 0 };
 	int rc = argc > 0 ? call_name(s, dcos_Method_MASTER_TRANSFER, argv[0], e)
-			  : call_leader(s, dcos_Method_MASTER_TRANSFER, STR(""), e);
+			  : master_call_leader(&s->caller, dcos_Method_MASTER_TRANSFER, STR(""), e);
 	if (rc == 0)
-		rc = pb_read(&a, dcos_MasterName_fields, buf_view(&s->reply), &out, e);
+		rc = pb_read(&a, dcos_MasterName_fields, buf_view(&s->caller.reply), &out, e);
 	if (rc == 0)
 		printf("%s leads.\n", out.name && out.name[0] ? out.name : "Another master");
 	return rc;
@@ -350,8 +219,8 @@ static int call_tokens(struct master_session *s, struct arena *a, const tokens_R
 	AUTO_BUF struct buf b = BUF_INIT;
 	int rc = pb_write(tokens_Request_fields, in, &b, e);
 	if (rc == 0)
-		rc = call_leader(s, dcos_Method_MASTER_TOKEN, buf_view(&b), e);
-	return rc == 0 ? pb_read(a, tokens_Reply_fields, buf_view(&s->reply), out, e) : rc;
+		rc = master_call_leader(&s->caller, dcos_Method_MASTER_TOKEN, buf_view(&b), e);
+	return rc == 0 ? pb_read(a, tokens_Reply_fields, buf_view(&s->caller.reply), out, e) : rc;
 }
 
 static int cmd_token(struct master_session *s, int argc UNUSED, char **argv UNUSED, struct err *e)
@@ -449,8 +318,8 @@ static char *ask_others(struct master_session *s)
 		struct err ignored;
 		const dcos_MasterMember *leader = NULL;
 		bool other = false;
-		if (call_at(s, &all[i], dcos_Method_MASTER_MEMBERS, STR(""), &ignored) != 0 ||
-		    pb_read(&a, dcos_MasterMembers_fields, buf_view(&s->reply), &in, &ignored) != 0)
+		if (master_call_at(&s->caller, &all[i], dcos_Method_MASTER_MEMBERS, STR(""), &ignored) != 0 ||
+		    pb_read(&a, dcos_MasterMembers_fields, buf_view(&s->caller.reply), &in, &ignored) != 0)
 			continue;
 		for (size_t j = 0; j < in.members_count; j++) {
 			other |= in.members[j].self && !cstr_eq(in.members[j].fingerprint, s->node.identity.fingerprint);
@@ -491,7 +360,7 @@ static int cmd_recover(struct master_session *s, int argc, char **argv, struct e
 	(void)argc;
 	(void)argv;
 	list_tables(tables);
-	int rc = store_inspect(s->loop, dir, tables, before, e);
+	int rc = store_inspect(s->caller.loop, dir, tables, before, e);
 	if (rc == 0) {
 		printf("Member %llu of cluster %s: %zu members, its log ends with entry %llu of term %llu.\n",
 		       (unsigned long long)before->member_id, before->cluster_id, before->member_count,
@@ -506,7 +375,7 @@ static int cmd_recover(struct master_session *s, int argc, char **argv, struct e
 	if (rc == 0)
 		rc = write_lost(s, before, e);
 	if (rc == 0)
-		rc = store_recover(s->loop, dir, s->node.identity.fingerprint, tables, after, e);
+		rc = store_recover(s->caller.loop, dir, s->node.identity.fingerprint, tables, after, e);
 	if (rc == 0 && unlink(excluded) != 0 && errno != ENOENT)
 		rc = err_sys(e, "remove '%s'", excluded);
 	if (rc == 0)
@@ -552,7 +421,6 @@ static int run(const struct master_verb *v, int argc, char **argv, struct err *e
 	const struct flag *const tables[] = { v->flags, NULL };
 	struct master_session *s = xcalloc(1, sizeof(*s));
 	int argi = 0;
-	buf_init(&s->reply, LIMIT_RPC_FRAME_BYTES);
 	log_set_level(LOG_ERROR);
 	s->node.config = &s->config.common;
 	int rc = flag_parse(tables, &s->config, argc, argv, true, &argi, e);
@@ -566,12 +434,11 @@ static int run(const struct master_verb *v, int argc, char **argv, struct err *e
 		rc = load_identity(s, e);
 	}
 	if (rc == 0) {
-		s->loop = loop_new();
+		master_caller_init(&s->caller, &s->node, s->config.master);
 		rc = v->fn(s, argc - argi, argv + argi, e);
-		loop_free(s->loop);
+		master_caller_fini(&s->caller);
 	}
 	identity_fini(&s->node.identity);
-	buf_fini(&s->reply);
 	flag_free(tables, &s->config);
 	free(s);
 	return rc;
