@@ -21,6 +21,7 @@
 #include "roles/mesos/task_digest.h"
 #include "roles/node/machine/boot.h"
 #include "roles/node/machine/public_ip.h"
+#include "roles/node/machine/switch.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/presence.h"
 #include "roles/runtime/command.h"
@@ -472,6 +473,12 @@ static void on_boot(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 	boot_serve(&a->node, req, payload);
 }
 
+static void on_switch(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	struct agent *a = leader_arg(p);
+	switch_serve(&a->node, req, payload);
+}
+
 static const struct rpc_method methods[] = {
 	{ dcos_Method_AGENT_PING,         "agent-ping",         on_ping,                    "rpc:agent" },
 	{ dcos_Method_TASK_LAUNCH,        "task-launch",        on_launch,                  "rpc:agent" },
@@ -484,6 +491,7 @@ static const struct rpc_method methods[] = {
 	{ dcos_Method_EXECUTOR_END,       "executor-end",       on_executor_end,            "rpc:agent" },
 	{ dcos_Method_AGENT_SHUTDOWN,     "agent-shutdown",     on_agent_shutdown,          "rpc:agent" },
 	{ dcos_Method_MACHINE_BOOT,       "machine-boot",       on_boot,                    "rpc:agent" },
+	{ dcos_Method_MACHINE_SWITCH,     "machine-switch",     on_switch,                  "rpc:agent" },
 	{ dcos_Method_VOLUME_ASK,         "volume-ask",         volume_asks_serve,          "rpc:agent" },
 	{ dcos_Method_SERVICE_CONNECTION, "service-connection", peer_on_service_connection, "rpc:agent" },
 };

@@ -229,7 +229,7 @@ static int note_version(struct str link, struct found *f, struct err *e)
 	int rc = package_digest("/proc/self/exe", digest, e);
 	if (rc != 0 || !version_id_ok(id) || !str_put(f->version, sizeof(f->version), id))
 		return rc;
-	if (package_has_digest(f->version, digest))
+	if (version_has_digest(f->version, digest))
 		f->version[0] = '\0';
 	else
 		printf("The cluster keeps its version, %s, which differs from this installer's; "

@@ -577,7 +577,7 @@ static void run_installed_version(int argc, char **argv)
 	enum machine_kind k;
 	struct err e = { 0 };
 	if (!machine_installed(&k) || !package_active(id) ||
-	    package_digest("/proc/self/exe", digest, &e) != 0 || package_has_digest(id, digest) ||
+	    package_digest("/proc/self/exe", digest, &e) != 0 || version_has_digest(id, digest) ||
 	    package_check(id, &e) != 0)
 		return;
 	AUTO_ARENA struct arena a = ARENA_INIT;

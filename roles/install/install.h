@@ -101,17 +101,20 @@ void service_target_text(struct buf *out);               /* dcos.target */
 /* ---- packages.c ---- */
 #define PACKAGE_DIGEST_MAX 65
 /*
- * Install an executable beside the other versions. *out_id is "dcos-node--0.1.0-3fa…" and depends
+ * Install an executable beside the other versions. *out_id is "dcos-node--0.4.0-3fa…" and depends
  * only on the file.
  */
 int package_add(const char *given, char out_id[PACKAGE_ID_MAX], struct err *e);
 /* Download and install URL/dcos-node. E_INVALID if its digest does not match the id. */
 int package_fetch(const char *url, const char *id, struct err *e);
+/* The same, but `id` may also be a whole SHA-256. The file is run only after that check. */
+int package_download(const char *url, const char *id, char out_id[PACKAGE_ID_MAX], struct err *e);
 /* Delete an inactive version. E_NOTFOUND, E_CONFLICT. */
 int package_remove(const char *id, struct err *e);
 /* SHA-256 of a file in hexadecimal. */
 int package_digest(const char *file, char out[PACKAGE_DIGEST_MAX], struct err *e);
-bool package_has_digest(const char *id, const char digest[PACKAGE_DIGEST_MAX]);
+/* Find the undamaged installed version with this SHA-256. */
+bool package_find(const char digest[PACKAGE_DIGEST_MAX], char out_id[PACKAGE_ID_MAX]);
 /* Verify the executable against the digest in its id. E_INVALID on a mismatch. */
 int package_check(const char *id, struct err *e);
 int package_activate(const char *id, struct err *e);     /* E_NOTFOUND lists the installed ids */

@@ -13,7 +13,6 @@
 
 #include "net/base/time.h"
 
-#define LOCK_FILE "/run/dcos-install.lock"
 #define LOOK_US   (50 * MSEC)
 #define HOLDER    "another install, upgrade or uninstall (process %d)"
 
@@ -22,7 +21,7 @@ static int held = -1;
 __attribute__((destructor)) static void unlock_at_exit(void)
 {
 	if (held >= 0)
-		(void)unlink(LOCK_FILE);
+		(void)unlink(INSTALL_LOCK_FILE);
 }
 
 /* Take the lock, or return E_BUSY with its holder; 0 if that is not known. */
@@ -30,9 +29,9 @@ static int try_lock(pid_t *out_holder, struct err *e)
 {
 	struct flock lock = { .l_type = F_WRLCK };
 	struct stat st;
-	AUTO_FD int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	AUTO_FD int fd = open(INSTALL_LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
-		return err_sys(e, "create '%s'", LOCK_FILE);
+		return err_sys(e, "create '%s'", INSTALL_LOCK_FILE);
 	if (fcntl(fd, F_SETLK, &lock) != 0 || fstat(fd, &st) != 0 || st.st_nlink == 0) {
 		*out_holder = fcntl(fd, F_GETLK, &lock) == 0 ? lock.l_pid : 0;
 		return E_BUSY;

@@ -18,7 +18,6 @@
 #include "roles/node/node.h"
 
 #define ID_DIGITS 24
-#define ID_DIGITS_MIN 12
 #define FETCH_TIMEOUT_US (10 * MINUTE)
 #define ACTIVE_LINK   ACTIVE_DIR "/dcos-node"
 #define PREVIOUS_LINK ACTIVE_DIR "/.previous"
@@ -66,21 +65,14 @@ int package_digest(const char *file, char out[PACKAGE_DIGEST_MAX], struct err *e
 	return 0;
 }
 
-/* The id ends with the first 24 digits of the SHA-256, or 12 if an older version installed it. */
-bool package_has_digest(const char *id, const char digest[PACKAGE_DIGEST_MAX])
-{
-	struct str all = str_of(id), digits = str_from(all, (size_t)(str_rfind(all, '-') + 1));
-	return digits.len >= ID_DIGITS_MIN && str_starts(str_of(digest), digits);
-}
-
-static bool find_installed(const char digest[PACKAGE_DIGEST_MAX], char out_id[PACKAGE_ID_MAX])
+bool package_find(const char digest[PACKAGE_DIGEST_MAX], char out_id[PACKAGE_ID_MAX])
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct versions v;
 	struct err damage;
 	versions_read(&a, &v);
 	for (size_t i = 0; i < v.count; i++)
-		if (package_has_digest(v.ids[i], digest) && package_check(v.ids[i], &damage) == 0)
+		if (version_has_digest(v.ids[i], digest) && package_check(v.ids[i], &damage) == 0)
 			return str_put(out_id, PACKAGE_ID_MAX, str_of(v.ids[i]));
 	return false;
 }
@@ -97,7 +89,7 @@ int package_add(const char *given, char out_id[PACKAGE_ID_MAX], struct err *e)
 	int rc = version_of(file, version, sizeof(version), e);
 	if (rc == 0)
 		rc = package_digest(file, digest, e);
-	if (rc != 0 || find_installed(digest, out_id))
+	if (rc != 0 || package_find(digest, out_id))
 		return rc;
 	(void)snprintf(out_id, PACKAGE_ID_MAX, "dcos-node--%s-%.*s", version, ID_DIGITS, digest);
 	AUTO_FREE char *parent = xasprintf(PACKAGES_DIR "/%s", out_id);
@@ -118,7 +110,7 @@ int package_check(const char *id, struct err *e)
 	char digest[PACKAGE_DIGEST_MAX];
 	AUTO_FREE char *file = xasprintf(PACKAGES_DIR "/%s/bin/dcos-node", id);
 	int rc = package_digest(file, digest, e);
-	if (rc == 0 && !package_has_digest(id, digest))
+	if (rc == 0 && !version_has_digest(id, digest))
 		rc = err_set(e, E_INVALID,
 			     "'%s' has changed since it was installed; reinstall it with "
 			     "`dcos-node upgrade FILE`",
@@ -195,20 +187,15 @@ static int download(const char *url, const char *file, struct err *e)
 	return f.rc;
 }
 
-int package_fetch(const char *url, const char *id, struct err *e)
+int package_download(const char *url, const char *id, char out_id[PACKAGE_ID_MAX], struct err *e)
 {
-	char digest[PACKAGE_DIGEST_MAX], added[PACKAGE_ID_MAX];
+	char digest[PACKAGE_DIGEST_MAX];
 	struct str at = str_of(url);
 	struct url parts;
 	while (str_ends(at, STR("/")))
 		at.len--;
 	AUTO_FREE char *from = xasprintf(STR_FMT "/dcos-node", STR_ARG(at));
 	AUTO_FREE char *file = xasprintf(PACKAGES_DIR "/.fetched-%d", (int)getpid());
-	if (!version_id_ok(str_of(id)))
-		return err_set(e, E_USAGE,
-			       "invalid package id '%s'; run `dcos-node pkgpanda list` on a "
-			       "machine that has the version",
-			       id);
 	if (!url_parse(from, &parts))
 		return err_set(e, E_USAGE, "invalid URL '%s' (expected http://HOST)", url);
 	int rc = node_mkdirs(PACKAGES_DIR, 0755, e);
@@ -216,12 +203,23 @@ int package_fetch(const char *url, const char *id, struct err *e)
 		rc = download(from, file, e);
 	if (rc == 0)
 		rc = package_digest(file, digest, e);
-	if (rc == 0 && !package_has_digest(id, digest))
+	if (rc == 0 && !version_has_digest(id, digest))
 		rc = err_set(e, E_INVALID, "%s is not version %s: its SHA-256 is %s", from, id, digest);
 	if (rc == 0)
-		rc = package_add(file, added, e);
+		rc = package_add(file, out_id, e);
 	(void)unlink(file);
 	return rc;
+}
+
+int package_fetch(const char *url, const char *id, struct err *e)
+{
+	char added[PACKAGE_ID_MAX];
+	if (!version_id_ok(str_of(id)))
+		return err_set(e, E_USAGE,
+			       "invalid package id '%s'; run `dcos-node pkgpanda list` on a "
+			       "machine that has the version",
+			       id);
+	return package_download(url, id, added, e);
 }
 
 int package_mark_reverted(const char *id, struct err *e)

@@ -111,7 +111,7 @@ static void refresh_copy(const char *path)
 	if (v.count < 2 || lstat(path, &st) != 0 || !S_ISREG(st.st_mode) || package_digest(path, digest, &e) != 0)
 		return;
 	for (size_t i = 0; i < v.count; i++)
-		if (!cstr_eq(v.ids[i], v.active) && package_has_digest(v.ids[i], digest) &&
+		if (!cstr_eq(v.ids[i], v.active) && version_has_digest(v.ids[i], digest) &&
 		    file_copy(EXECUTABLE, path, 0755, &e) != 0)
 			(void)fprintf(stderr, "warning: %s stays at another version: %s\n", path, e.text);
 }

@@ -3,9 +3,10 @@
  * `dcos-node upgrade`: switches this machine, or all machines of a cluster, to another version.
  *
  * The new version restarts the services (update.c). If they do not become ready, it is rolled back.
- * A cluster upgrade stops at the first machine that fails; repeating the command resumes it.
+ * A cluster upgrade stops at the first machine that fails; repeating the command resumes it. It
+ * uses SSH if there is a config.yaml, and else the masters (upgrade_masters.c).
  */
-#include "roles/install/install.h"
+#include "roles/install/upgrade_int.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -57,7 +58,7 @@ static int finish_switch(const char *id, struct err *e)
 }
 
 /* Older releases refuse the flag. */
-static uint32_t feature_level_of(const char *id)
+uint32_t version_feature_level(const char *id)
 {
 	AUTO_FREE char *file = xasprintf(PACKAGES_DIR "/%s/bin/dcos-node", id);
 	const char *const argv[] = { "sh", "-c", "exec \"$0\" upgrade --feature-level 2>/dev/null", file, NULL };
@@ -83,7 +84,7 @@ static int check_features(const char *id, struct err *e)
 	AUTO_BUF struct buf names = BUF_INIT;
 	int rc = features_lacking(FEATURE_LEVEL_UNLISTED, &names, e);
 	if (rc == 0 && names.len > 0)
-		rc = features_lacking(feature_level_of(id), &names, e);
+		rc = features_lacking(version_feature_level(id), &names, e);
 	if (rc != 0 || names.len == 0)
 		return rc;
 	return err_set(e, E_CONFLICT, "%s lacks features that have been used here: %s. Nothing was changed; to return "
@@ -96,7 +97,7 @@ static int check_flags(const char *id, struct err *e)
 	enum { EXIT_MISUSED = 2 };
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	enum machine_kind k;
-	if (!machine_installed(&k) || feature_level_of(id) >= FEATURE_LEVEL)
+	if (!machine_installed(&k) || version_feature_level(id) >= FEATURE_LEVEL)
 		return 0;
 	for (const struct service *s = services; s->unit; s++) {
 		AUTO_FREE char *arguments = service_arguments(s);
@@ -108,6 +109,12 @@ static int check_flags(const char *id, struct err *e)
 	return 0;
 }
 
+int version_check(const char *id, struct err *e)
+{
+	int rc = check_features(id, e);
+	return rc == 0 ? check_flags(id, e) : rc;
+}
+
 static int switch_to(const char *id, struct err *e)
 {
 	char before[PACKAGE_ID_MAX];
@@ -117,9 +124,7 @@ static int switch_to(const char *id, struct err *e)
 	if (strcmp(before, id) == 0)
 		return finish_switch(id, e);
 	bool reverts = package_reverted(id);
-	int rc = check_features(id, e);
-	if (rc == 0)
-		rc = check_flags(id, e);
+	int rc = version_check(id, e);
 	if (rc == 0)
 		rc = activate(id, e);
 	if (rc != 0)
@@ -150,6 +155,12 @@ int version_switch(const char *id, struct err *e)
 	return switch_to(id, e);
 }
 
+int version_revert_to(const char *id, struct err *e)
+{
+	int rc = package_mark_reverted(id, e);
+	return rc == 0 ? version_switch(id, e) : rc;
+}
+
 int version_roll_back(struct err *e)
 {
 	char now[PACKAGE_ID_MAX], before[PACKAGE_ID_MAX];
@@ -157,8 +168,7 @@ int version_roll_back(struct err *e)
 		return err_set(e, E_NOTFOUND, "no other version has been active on this machine");
 	/* a second rollback undoes the first */
 	bool forward = package_active(now) && package_reverted(now);
-	int rc = forward ? 0 : package_mark_reverted(before, e);
-	return rc == 0 ? version_switch(before, e) : rc;
+	return forward ? version_switch(before, e) : version_revert_to(before, e);
 }
 
 static int revert_here(struct err *e)
@@ -181,7 +191,7 @@ static int upgrade_here(const char *file, struct err *e)
 	return rc == 0 ? version_switch(id, e) : rc;
 }
 
-/* ---- all machines ---- */
+/* ---- all machines, over SSH ---- */
 
 static void say_ended(struct remote_watch *w, const struct remote_job *j)
 {
@@ -304,8 +314,8 @@ static int upgrade_all(const char *file, const char *config, bool revert, struct
 	if (access(config, F_OK) != 0 && errno == ENOENT)
 		return err_set(e, E_USAGE,
 			       "--all needs the list of machines, but '%s' does not exist; give "
-			       "--config FILE (see `dcos-node help install-ssh`), or upgrade each "
-			       "machine without --all",
+			       "--config FILE (see `dcos-node help install-ssh`), or run the command "
+			       "on a server or master without --config",
 			       config);
 	int rc = site_read(&s, config, &problems, e);
 	if (rc == 0 && problems.count > 0)
@@ -335,9 +345,38 @@ static int upgrade_all(const char *file, const char *config, bool revert, struct
 }
 
 struct upgrade_config {
-	char *site;
-	bool all, revert, level;
+	char *site, *order;
+	bool all, revert, cancel, level;
 };
+
+/* words: the arguments that are no flags. */
+static int upgrade_run(const struct upgrade_config *c, int count, char **words, struct err *e)
+{
+	const char *file = count > 0 ? words[0] : "/proc/self/exe";
+	bool names_site = strcmp(c->site, CONFIG_DEFAULT) != 0;
+	if (c->order)
+		return upgrade_obey(c->order, c->revert, count, words, e);
+	if (count > !(c->revert || c->cancel))
+		return err_set(e, E_USAGE, "unexpected argument '%s': give one FILE, or --%s "
+			       "without one", words[count - 1], c->cancel ? "cancel" : "revert");
+	if (!c->all && names_site)
+		(void)fprintf(stderr, "Without --all, only this machine changes, not those of %s.\n", c->site);
+	if (c->level) {
+		printf("%d\n", FEATURE_LEVEL);
+		return 0;
+	}
+	if (c->cancel)
+		return upgrade_cancel(e);
+	if (c->all && (names_site || access(c->site, F_OK) == 0 || errno != ENOENT))
+		return upgrade_all(file, c->site, c->revert, e);
+	if (c->all)
+		return upgrade_by_masters(c->revert ? NULL : file, e);
+	if (geteuid() != 0)
+		return err_set(e, E_DENIED, "upgrading needs root; use sudo");
+	if (machine_lock(e) != 0)
+		return e->code;
+	return c->revert ? revert_here(e) : upgrade_here(file, e);
+}
 
 static bool wants_help(int argc, char **argv)
 {
@@ -348,9 +387,11 @@ int upgrade_main(int argc, char **argv)
 {
 #define AT(field) offsetof(struct upgrade_config, field)
 	static const struct flag flags[] = {
-		{ "all",         FLAG_BOOL,   AT(all),    "false",               0, 0, NULL, "upgrade all machines of config.yaml over SSH" },
+		{ "all",         FLAG_BOOL,   AT(all),    "false",               0, 0, NULL, "all machines: by the masters, or by SSH if there is a config.yaml" },
 		{ "config-yaml", FLAG_STRING, AT(site),   CONFIG_DEFAULT,        0, 0, NULL, "machine list for --all; alias: --config" },
 		{ "revert",      FLAG_BOOL,   AT(revert), "false",               0, 0, NULL, "return to the previous version" },
+		{ "cancel",      FLAG_BOOL,   AT(cancel), "false",               0, 0, NULL, "end an upgrade by the masters after the current machine" },
+		{ "order",       FLAG_STRING, AT(order),  NULL,                  0, 0, NULL, "used by the masters to switch one machine" },
 		{ "feature-level", FLAG_BOOL, AT(level),  "false",               0, 0, NULL, "only print the feature level of this executable" },
 		FLAG_END,
 	};
@@ -368,22 +409,8 @@ int upgrade_main(int argc, char **argv)
 	}
 	rename_config_flag(argc, argv);
 	int rc = flag_parse(tables, &c, argc - 1, argv + 1, true, &argi, &e);
-	if (rc == 0 && argc - 1 - argi > !c.revert)
-		rc = err_set(&e, E_USAGE, "unexpected argument '%s': give one FILE, or --revert "
-			     "without one", argv[argc - 1]);
-	const char *file = rc == 0 && argi < argc - 1 ? argv[1 + argi] : "/proc/self/exe";
-	if (rc == 0 && !c.all && strcmp(c.site, CONFIG_DEFAULT) != 0)
-		(void)fprintf(stderr, "Without --all, only this machine changes, not those of %s.\n", c.site);
-	if (rc == 0 && c.level)
-		printf("%d\n", FEATURE_LEVEL);
-	else if (rc == 0 && c.all)
-		rc = upgrade_all(file, c.site, c.revert, &e);
-	else if (rc == 0 && geteuid() != 0)
-		rc = err_set(&e, E_DENIED, "upgrading needs root; use sudo");
-	else if (rc == 0)
-		rc = machine_lock(&e);
-	if (rc == 0 && !c.all && !c.level)
-		rc = c.revert ? revert_here(&e) : upgrade_here(file, &e);
+	if (rc == 0)
+		rc = upgrade_run(&c, argc - 1 - argi, argv + 1 + argi, &e);
 	flag_free(tables, &c);
 	return rc == 0 ? 0 : node_die("upgrade", &e);
 }

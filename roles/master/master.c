@@ -39,6 +39,7 @@
 #include "roles/master/status/status.h"
 #include "roles/master/storage/storage.h"
 #include "roles/master/tenants/tenants.h"
+#include "roles/master/upgrade/upgrade.h"
 #include "roles/master/upgraded.h"
 #include "roles/master/zookeeper/tree.h"
 #include "roles/master/zookeeper/zoo_cfg.h"
@@ -46,6 +47,7 @@
 #include "roles/mesos/logged.h"
 #include "roles/node/access/callers.h"
 #include "roles/node/machine/boot.h"
+#include "roles/node/machine/switch.h"
 #include "roles/node/identity/clone.h"
 #include "roles/node/identity/renewal.h"
 #include "roles/node/machine/pkgpanda.h"
@@ -122,7 +124,7 @@ static const struct flag master_flags[] = {
 };
 static const struct flag *const flag_tables[] = { node_flags, master_flags, NULL };
 
-#define METHODS_MAX 48
+#define METHODS_MAX 56
 
 struct listeners {
 	struct http_routes mesos_routes, marathon_routes, metronome_routes, adminrouter_routes, exhibitor_routes;
@@ -181,8 +183,17 @@ static void on_boot(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 	boot_serve(&m->node, req, payload);
 }
 
+static void on_switch(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	struct master *m = rpc_peer_arg(p);
+	switch_serve(&m->node, req, payload);
+}
+
 static const struct rpc_method master_methods[] = {
 	{ dcos_Method_MACHINE_BOOT,      "machine-boot",      on_boot,           "rpc:quorum-write" },
+	{ dcos_Method_MACHINE_SWITCH,    "machine-switch",    on_switch,         "rpc:quorum-write" },
+	{ dcos_Method_UPGRADE_CALL,      "upgrade-call",      upgrade_serve_call, "rpc:quorum-write" },
+	{ dcos_Method_UPGRADE_REPORT,    "upgrade-report",    upgrade_serve_report, "rpc:report" },
 	{ dcos_Method_VIEW_SUBSCRIBE,    "view-subscribe",    on_view_subscribe, "rpc:view-read" },
 	{ dcos_Method_VIEW_APPLIED,      "view-applied",      on_view_applied,   "rpc:view-read" },
 	{ dcos_Method_WHO_LEADS,         "who-leads",         on_who_leads,      "rpc:view-read" },
@@ -255,6 +266,7 @@ static void on_prepared(void *arg)
 		page_lead(m->page, true);
 		status_lead(m->status, true);
 		reboot_lead(m->reboot, true);
+		upgrade_lead(m->upgrade, true);
 		zookeeper_publish(m->zookeeper, true);
 	}
 	keyval_lead(m->keyval, true);
@@ -278,6 +290,7 @@ static void on_role(void *arg, bool leads)
 		LOG(INFO, LOGGED_NOT_LEADING, "master=%s ip=%s term=%llu", m->id, m->node.ip, (unsigned long long)store_term(m->store));
 	m->leads = false;
 	zookeeper_publish(m->zookeeper, false);
+	upgrade_lead(m->upgrade, false);
 	reboot_lead(m->reboot, false);
 	status_lead(m->status, false);
 	history_lead(m->history, false);
@@ -491,6 +504,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->cosmos = cosmos_new(m);
 	m->page = page_new(m);
 	m->reboot = reboot_new(m);
+	m->upgrade = upgrade_new(m);
 	m->status = status_new(m);
 	m->adminrouter = adminrouter_new(m);
 	m->backups = backups_new(m);
@@ -616,6 +630,7 @@ static void stop(struct master *m, struct listeners *ls)
 	if (!m->store)
 		return;                          /* still joining */
 	storage_lead(m->storage, false);
+	upgrade_lead(m->upgrade, false);
 	reboot_lead(m->reboot, false);
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
@@ -633,6 +648,7 @@ static void stop(struct master *m, struct listeners *ls)
 	backups_free(m->backups);
 	adminrouter_free(m->adminrouter);
 	status_free(m->status);
+	upgrade_free(m->upgrade);
 	reboot_free(m->reboot);
 	page_free(m->page);
 	cosmos_free(m->cosmos);

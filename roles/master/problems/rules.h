@@ -51,6 +51,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(DISK_FILLING,      "disk-filling",       NODE,    "disk",     WARNING,  0,        "free space on it: `dcos-node help recovery-disk`") \
 	X(DISK_FULL,         "disk-full",          NODE,    "disk",     CRITICAL, 0,        "free space on it: `dcos-node help recovery-disk`") \
 	X(REBOOT_STOPPED,    "reboot-stopped",     NODE,    "reboot",   WARNING,  0,        "fix that and repeat `dcos node reboot`, or run `dcos node reboot cancel`") \
+	X(UPGRADE_STOPPED,   "upgrade-stopped",    NODE,    "upgrade",  WARNING,  0,        "fix that and repeat `dcos-node upgrade FILE --all`, or run `dcos-node upgrade --all --cancel`") \
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
 	X(PORTS_OPEN,        "ports-open",         CLUSTER, "login",    NOTICE,   0,        "run `dcos security enable strict`, or keep these ports behind a firewall") \
 	X(GROUP_UNCONFINED,  "group-unconfined",   CLUSTER, "tenant",   NOTICE,   0,        "to confine them, run `dcos security tenant create {}`") \

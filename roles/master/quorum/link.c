@@ -21,6 +21,7 @@
 #include "roles/node/machine/public_ip.h"
 #include "roles/master/quorum/leadership.h"
 #include "roles/node/machine/boot.h"
+#include "roles/node/machine/switch.h"
 
 #define HELLO_TIMEOUT_US (3 * SEC)
 #define BACKOFF_MIN_US (20 * MSEC)
@@ -501,7 +502,13 @@ static void serve_boot(struct rpc_peer *p, struct rpc_req *req, struct str paylo
 	boot_serve(&quorum_of(p)->m->node, req, payload);
 }
 
+static void serve_switch(struct rpc_peer *p, struct rpc_req *req, struct str payload)
+{
+	switch_serve(&quorum_of(p)->m->node, req, payload);
+}
+
 static const struct rpc_method link_methods[] = {
+	{ dcos_Method_MACHINE_SWITCH, "machine-switch", serve_switch,       "rpc:quorum-write" },
 	{ dcos_Method_MACHINE_BOOT,   "machine-boot",   serve_boot,         "rpc:quorum-write" },
 	{ dcos_Method_MASTER_FRAME,   "master-frame",   links_serve_frame,  "rpc:state-write" },
 	{ dcos_Method_MASTER_SUM_AT,  "master-sum-at",  sums_serve_at,      "rpc:state-read" },

@@ -185,6 +185,10 @@ static bool begin(struct http_req *r, void (*handler)(struct http_req *r), reboo
 	int rc = reboot_read(rb, &r->arena, out, &e);
 	if (rc == 0 && r->method != GET && rb->write.command)
 		rc = err_set(&e, E_BUSY, "the plan of reboots is just changing; try again");
+	if (rc == 0 && r->method != GET && rb->held)
+		rc = err_set(&e, E_CONFLICT,
+			     "the nodes are being upgraded; wait for that, or end it with "
+			     "`dcos-node upgrade --all --cancel`");
 	if (rc != 0)
 		http_reply_err(r, &e);
 	return rc == 0;

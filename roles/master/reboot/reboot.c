@@ -81,16 +81,35 @@ int reboot_read(struct reboot *rb, struct arena *a, reboot_Plan *out, struct err
 	return pb_read(a, reboot_Plan_fields, pb_bytes_view(row.reboot_plan), out, e);
 }
 
+bool reboot_is_busy(struct reboot *rb)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct err e;
+	reboot_Plan p;
+	return rb->write.command || (reboot_read(rb, &a, &p, &e) == 0 && reboot_is_running(&p));
+}
+
+void reboot_hold(struct reboot *rb, bool held)
+{
+	rb->held = held;
+}
+
+int reboot_read_row(struct master *m, struct arena *a, rec_Marathon *out, struct err *e)
+{
+	int rc = records_meta(m->store, a, out, e);
+	if (rc == 0 && (!out->framework_id || m->marathon->id_propose.command))
+		return err_set(e, E_BUSY, "Marathon is just starting; try again");
+	return rc;
+}
+
 static int encode_row(struct reboot *rb, const reboot_Plan *p, struct buf *out, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf plan = BUF_INIT;
 	rec_Marathon row;
-	if (records_meta(rb->m->store, &a, &row, e) != 0 ||
+	if (reboot_read_row(rb->m, &a, &row, e) != 0 ||
 	    pb_write(reboot_Plan_fields, p, &plan, e) != 0)
 		return e->code;
-	if (!row.framework_id || rb->m->marathon->id_propose.command) /* it would be overwritten */
-		return err_set(e, E_BUSY, "Marathon is just starting; try again");
 	row.reboot_plan = pb_bytes_put(&a, buf_view(&plan));
 	return pb_write(rec_Marathon_fields, &row, out, e);
 }

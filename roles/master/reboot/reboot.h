@@ -6,6 +6,7 @@
 #pragma once
 
 #include "net/http/http.h"
+#include "proto/records.pb.h"
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
 
@@ -15,3 +16,11 @@ struct reboot *reboot_new(struct master *m); /* before store_start */
 void reboot_free(struct reboot *rb);
 void reboot_lead(struct reboot *rb, bool leads);
 void reboot_find_problems(struct master *m, struct problem_list *l);
+
+/* ---- for upgrades, whose plan shares a stored row with that of reboots ---- */
+/* Whether a plan of reboots runs or is being written. */
+bool reboot_is_busy(struct reboot *rb);
+/* While held, the plan of reboots cannot be changed. */
+void reboot_hold(struct reboot *rb, bool held);
+/* Reads the row in order to change it. E_BUSY: Marathon would overwrite the change. */
+int reboot_read_row(struct master *m, struct arena *a, rec_Marathon *out, struct err *e);

@@ -12,6 +12,7 @@ struct reboot {
 	struct propose write;
 	struct http_req *writer; /* waits for that write; or NULL */
 	char awaits[256];        /* what the last step waited for */
+	bool held;               /* by an upgrade */
 
 	/* The current node's last answer in this phase: */
 	struct rpc_call ask;

@@ -12,13 +12,14 @@
 #include "roles/master/reboot/reboot.h"
 #include "roles/master/storage/storage.h"
 #include "roles/master/tenants/tenants.h"
+#include "roles/master/upgrade/upgrade.h"
 
 /* Each runs on the leader every few seconds. It must be quick and change nothing. */
 static void (*const finders[])(struct master *m, struct problem_list *l) = {
 	quorum_find_problems,   iam_find_problems,       mesos_find_problems,
 	marathon_find_problems, metronome_find_problems, storage_find_problems,
 	reboot_find_problems,   domains_find_problems,   tenants_find_problems,
-	overlay_find_problems,  cosmos_find_problems,
+	overlay_find_problems,  cosmos_find_problems,    upgrade_find_problems,
 };
 
 void finders_run(struct master *m, struct problem_list *l)

@@ -9,7 +9,6 @@
 #include "proto/reboot.pb.h"
 #include "roles/node/machine/fitness.h"
 #include "roles/node/machine/program_output.h"
-#include "roles/node/machine/versions.h"
 #include "roles/node/notify.h"
 
 #define START_TIME_FIELD 20 /* of /proc/PID/stat, counted after the name */
@@ -20,13 +19,6 @@ static struct {
 	bool running, begun;
 	struct err error;
 } reboot_job;
-
-static bool is_installed(const struct node *n)
-{
-	AUTO_FREE char *self = realpath("/proc/self/exe", NULL);
-	return self && strstr(self, "/packages/dcos-node--") && access(EXECUTABLE, X_OK) == 0 &&
-	       cstr_eq(n->config->state_dir, INSTALLED_STATE_DIR);
-}
 
 /* A system container shares the kernel's id with its host, so add when its init was started. */
 static int read_id(char out[BOOT_ID_MAX], struct err *e)
@@ -64,7 +56,8 @@ static void on_ran(struct work *w UNUSED)
 
 static int end_boot(struct node *n, struct str to_end, char out_id[BOOT_ID_MAX], struct err *e)
 {
-	if (!is_installed(n))
+	char version[PACKAGE_ID_MAX];
+	if (!version_running(n->config->state_dir, version))
 		return err_set(e, E_UNSUPPORTED, "it was not set up by `dcos-node install`");
 	int rc = read_id(out_id, e);
 	if (rc != 0 || reboot_job.running)

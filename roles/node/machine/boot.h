@@ -3,10 +3,10 @@
 #pragma once
 
 #include "net/rpc.h"
+#include "roles/node/machine/versions.h"
 #include "roles/node/node.h"
 
-#define BOOT_ID_MAX         80
-#define INSTALLED_STATE_DIR "/var/lib/dcos"
+#define BOOT_ID_MAX 80
 
 /*
  * Appends a reboot.Machine, and starts a reboot if its boot is `to_end`, so a repeated request is

@@ -7,10 +7,9 @@
 
 #include "gen/version.h"
 #include "net/json.h"
-#include "roles/node/notify.h"
+#include "roles/node/machine/unconfined.h"
 #include "roles/node/machine/versions.h"
 
-#define ACTIVATION_LOG "/var/lib/dcos/pkgpanda.log"
 #define SAID_MAX 4096
 
 static const char *const components[] = {
@@ -124,7 +123,7 @@ static void show(struct http_req *r, bool only_active)
 void pkgpanda_get(struct http_req *r) { show(r, false); }
 void pkgpanda_get_active(struct http_req *r) { show(r, true); }
 
-/* ---- changes: run `dcos-node pkgpanda`, through systemd-run to leave this role's sandbox ---- */
+/* ---- changes: run `dcos-node pkgpanda` ---- */
 
 struct pkgpanda_job {
 	struct child child;
@@ -167,16 +166,10 @@ static void on_exit_of(struct child *c, int status)
  */
 static int run(struct loop *l, const char *const words[3], int fd, struct http_req *r, struct err *e)
 {
-	const char *by_systemd[] = { "systemd-run", "--quiet", "--collect", "--wait", "--pipe", (EXECUTABLE), "pkgpanda", words[0], words[1], words[2], NULL };
-	bool confined = systemd_runs();
-	struct child_spec spec = CHILD_SPEC_INIT;
+	const char *const argv[] = { (EXECUTABLE), "pkgpanda", words[0], words[1], words[2], NULL };
 	struct pkgpanda_job *j = xcalloc(1, sizeof(*j));
 	j->said = fd;
-	spec.path = confined ? "/usr/bin/systemd-run" : EXECUTABLE;
-	spec.argv = (char *const *)(confined ? by_systemd : by_systemd + 5);
-	spec.stdout_fd = spec.stderr_fd = fd;
-	spec.new_session = true;             /* survive a restart of this role */
-	int rc = child_start(l, &j->child, &spec, on_exit_of, e);
+	int rc = unconfined_start(l, &j->child, argv, fd, on_exit_of, e);
 	if (rc != 0) {
 		(void)close(fd);
 		free(j);

@@ -10,6 +10,7 @@
 #include "roles/node/keeper.h"
 
 #define PREFIX "dcos-node--"
+#define ID_DIGITS_MIN 12
 
 bool version_id_ok(struct str id)
 {
@@ -19,6 +20,30 @@ bool version_id_ok(struct str id)
 		if (str_find(STR("0123456789abcdefghijklmnopqrstuvwxyz.-+~"), id.p[i]) < 0)
 			return false;
 	return true;
+}
+
+/* The id ends with the first 24 digits of the SHA-256, or 12 if an older version installed it. */
+bool version_has_digest(const char *id, const char *digest)
+{
+	struct str all = str_of(id), digits = str_from(all, (size_t)(str_rfind(all, '-') + 1));
+	return digits.len >= ID_DIGITS_MIN && str_starts(str_of(digest), digits);
+}
+
+bool version_running(const char *state_dir, char out_id[PACKAGE_ID_MAX])
+{
+	AUTO_FREE char *self = realpath("/proc/self/exe", NULL);
+	const char *at = self ? strstr(self, "/packages/" PREFIX) : NULL;
+	if (!at || access(EXECUTABLE, X_OK) != 0 || !cstr_eq(state_dir, INSTALLED_STATE_DIR))
+		return false;
+	at += strlen("/packages/");
+	return str_put(out_id, PACKAGE_ID_MAX, str_n(at, strcspn(at, "/")));
+}
+
+bool versions_locked(void)
+{
+	struct flock lock = { .l_type = F_RDLCK };
+	AUTO_FD int fd = open(INSTALL_LOCK_FILE, O_RDONLY | O_CLOEXEC);
+	return fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
 bool version_link_read(const char *link, char out_id[PACKAGE_ID_MAX])

@@ -18,6 +18,9 @@
 #define EXECUTABLE   BIN_DIR "/dcos-node"
 #define RUN_DIR      "/run/dcos"
 #define EDGE_DIR     "/run/dcos-edge"    /* where a server's master and edge meet */
+#define INSTALLED_STATE_DIR "/var/lib/dcos"
+#define ACTIVATION_LOG INSTALLED_STATE_DIR "/pkgpanda.log"    /* of switches that a role starts */
+#define INSTALL_LOCK_FILE "/run/dcos-install.lock"
 #define FIREWALL_UNDO CONF_DIR "/firewall.undo"    /* commands that remove the rules of `install` */
 
 #define PACKAGE_ID_MAX 96
@@ -33,6 +36,12 @@ void versions_read(struct arena *a, struct versions *out);
 bool versions_have(const struct versions *v, struct str id);
 /* Whether id is a well-formed package id, and thus a safe file name. */
 bool version_id_ok(struct str id);
+/* Whether the id ends with the start of this SHA-256, given in hexadecimal. */
+bool version_has_digest(const char *id, const char *digest);
+/* Get the package id of this process. False if it is no role of an installed machine. */
+bool version_running(const char *state_dir, char out_id[PACKAGE_ID_MAX]);
+/* Whether another process installs, upgrades or uninstalls this machine. */
+bool versions_locked(void);
 /* Read the package id that a symlink points to. */
 bool version_link_read(const char *link, char out_id[PACKAGE_ID_MAX]);
 /* Whether an upgrade is restarting the services. It holds a lock on PACKAGES_DIR meanwhile. */

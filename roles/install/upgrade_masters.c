@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Both ends of an upgrade by the masters (roles/master/upgrade/): the operator's command, which
+ * starts the plan and follows it, and the process that switches one node when its turn has come.
+ */
+#include <stdio.h>
+
+#include "net/base/log.h"
+#include "net/base/rnd.h"
+#include "net/base/time.h"
+#include "net/protobuf/pb_util.h"
+#include "proto/cluster.pb.h"
+#include "proto/upgrade.pb.h"
+#include "roles/install/upgrade_int.h"
+#include "roles/node/identity/identity_files.h"
+#include "store/features.h"
+
+#define LOOK_US      (250 * MSEC)
+#define NO_LEADER_US (10 * MINUTE) /* covers a single master's failed switch and its rollback */
+#define SLOW_US      (30 * SEC)    /* after this, the command says what a node waits for */
+
+/* ---- calls to the leader ---- */
+
+struct upgrade_link {
+	struct node_config config;
+	struct node node;
+	struct master_caller caller;
+};
+
+static int link_open(struct upgrade_link *l, enum machine_kind k, struct err *e)
+{
+	*l = (struct upgrade_link){ .config.state_dir = STATE_DIR, .node.config = &l->config };
+	log_set_level(LOG_ERROR);
+	master_caller_init(&l->caller, &l->node, NULL);
+	int rc = identity_load(&l->node, has_master(k) ? "master/" : "node/", e);
+	return rc == 0 ? 0 : err_wrap(e, "read this machine's identity");
+}
+
+static void link_close(struct upgrade_link *l)
+{
+	master_caller_fini(&l->caller);
+	identity_fini(&l->node.identity);
+	free(l->config.cluster);
+}
+
+static int link_call(struct upgrade_link *l, uint32_t method, const pb_msgdesc_t *fields,
+		     const void *message, struct err *e)
+{
+	AUTO_BUF struct buf payload = BUF_INIT;
+	int rc = pb_write(fields, message, &payload, e);
+	return rc == 0 ? master_call_leader(&l->caller, method, buf_view(&payload), e) : rc;
+}
+
+static int take_the_lead(struct upgrade_link *l, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_MasterMembers all;
+	if (master_call_leader(&l->caller, dcos_Method_MASTER_MEMBERS, STR(""), e) != 0 ||
+	    pb_read(&a, dcos_MasterMembers_fields, buf_view(&l->caller.reply), &all, e) != 0)
+		return e->code;
+	for (size_t i = 0; i < all.members_count; i++)
+		if (cstr_eq(all.members[i].fingerprint, l->node.identity.fingerprint))
+			return link_call(l, dcos_Method_MASTER_TRANSFER, dcos_MasterName_fields,
+					 &(dcos_MasterName){ .name = all.members[i].name }, e);
+	return err_set(e, E_NOTFOUND, "this machine is no longer a master of the cluster");
+}
+
+/* A leader of a release before 0.4.0 lacks the call, so this machine's master takes its place. */
+static int call_plan(struct upgrade_link *l, const upgrade_Call *call, struct arena *a,
+		     upgrade_Progress *out, struct err *e)
+{
+	int rc = link_call(l, dcos_Method_UPGRADE_CALL, upgrade_Call_fields, call, e);
+	if (rc == E_UNSUPPORTED && take_the_lead(l, e) != 0)
+		return err_wrap(e, "the leading master runs a release before 0.4.0, and did not "
+				   "hand over to this one");
+	if (rc == E_UNSUPPORTED)
+		rc = link_call(l, dcos_Method_UPGRADE_CALL, upgrade_Call_fields, call, e);
+	return rc == 0 ? pb_read(a, upgrade_Progress_fields, buf_view(&l->caller.reply), out, e)
+		       : rc;
+}
+
+/* ---- the operator's command ---- */
+
+struct upgrade_run {
+	struct upgrade_link link;
+	char origin[INSTALLED_ADDRESS_MAX];
+	char id[PACKAGE_ID_MAX]; /* of the target on this machine */
+	char sha256[PACKAGE_DIGEST_MAX];
+	upgrade_Target target;
+	int64_t began_us;
+};
+
+static int check_is_master(enum machine_kind *out_kind, char out_ip[INSTALLED_ADDRESS_MAX],
+			   struct err *e)
+{
+	if (!machine_installed(out_kind) || !has_master(*out_kind) ||
+	    !installed_address("master", out_ip))
+		return err_set(e, E_USAGE,
+			       "--all needs the list of machines, which only a master has; run it "
+			       "on a server or master, or give --config FILE to use SSH (see "
+			       "`dcos-node help install-ssh`)");
+	return geteuid() == 0 ? 0 : err_set(e, E_DENIED, "upgrading needs root; use sudo");
+}
+
+/* After a revert of this machine, the command can be repeated for the other machines. */
+static int find_revert_target(char out_id[PACKAGE_ID_MAX], struct err *e)
+{
+	if ((package_active(out_id) && package_reverted(out_id)) || package_previous(out_id))
+		return 0;
+	return err_set(e, E_NOTFOUND,
+		       "no other version has been active on this machine; run the command on a "
+		       "master that was upgraded");
+}
+
+static int find_target(struct upgrade_run *r, const char *file, struct err *e)
+{
+	int rc = file ? package_add(file, r->id, e) : find_revert_target(r->id, e);
+	if (rc != 0)
+		return rc;
+	AUTO_FREE char *installed = xasprintf(PACKAGES_DIR "/%s/bin/dcos-node", r->id);
+	if (package_check(r->id, e) != 0 || package_digest(installed, r->sha256, e) != 0)
+		return e->code;
+	r->target = (upgrade_Target){ r->sha256, version_feature_level(r->id), !file };
+	return version_check(r->id, e);
+}
+
+static void print_fetch_command(const char *origin, const char *id)
+{
+	printf("  sudo dcos-node pkgpanda fetch --repository-url=http://%s %s && "
+	       "sudo dcos-node pkgpanda activate %s\n",
+	       origin, id, id);
+}
+
+static int refuse_old_origin(const struct upgrade_run *r, struct err *e)
+{
+	if (r->target.revert)
+		return err_set(
+			e, E_UNSUPPORTED,
+			"this machine runs a release before 0.4.0; run the command on a master "
+			"that is still upgraded, or `dcos-node upgrade --revert` on each machine");
+	printf("First upgrade this machine:\n  sudo dcos-node pkgpanda activate %s\n"
+	       "Then run this on each other machine, one at a time, masters first:\n",
+	       r->id);
+	print_fetch_command(r->origin, r->id);
+	return err_set(e, E_UNSUPPORTED,
+		       "this machine runs a release before 0.4.0, which the masters cannot "
+		       "upgrade. No service was changed; run the commands above");
+}
+
+static int refuse_old_nodes(const struct upgrade_run *r, const upgrade_Progress *p,
+			    const char *active, struct err *e)
+{
+	printf("Run this on each of these machines, one at a time:");
+	for (size_t i = 0; i < p->too_old_count; i++)
+		printf(" %s", p->too_old[i]);
+	printf("\n");
+	print_fetch_command(r->origin, active);
+	return err_set(e, E_UNSUPPORTED,
+		       "the masters cannot upgrade a machine that runs a release before 0.4.0. No "
+		       "service was changed; run the command above, then repeat this one");
+}
+
+static void print_finished(const upgrade_Plan *p, size_t from)
+{
+	for (size_t i = from; i < p->finished && i < p->nodes_count; i++) {
+		const upgrade_Node *n = &p->nodes[i];
+		printf("  %-15s  %-16s  done\n", n->ip,
+		       !n->master    ? "agent"
+		       : n->agent_id ? "master and agent"
+				     : "master");
+	}
+	(void)fflush(stdout);
+}
+
+struct upgrade_watch {
+	const upgrade_Plan *begun;
+	size_t finished;
+	int64_t heard_us, moved_us; /* the last answer; the last line of output */
+};
+
+/* Returns 0 also while the plan goes on. */
+static int look(struct upgrade_link *l, struct upgrade_watch *w, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	upgrade_Progress now;
+	const upgrade_Plan *p = &now.plan;
+	if (call_plan(l, &(upgrade_Call){ 0 }, &a, &now, e) != 0)
+		return time_now_us() - w->heard_us < NO_LEADER_US
+			       ? 0
+			       : err_wrap(e, "the masters do not answer; once they do, repeat the "
+					     "command");
+	w->heard_us = time_now_us();
+	if (!cstr_eq(p->id, w->begun->id))
+		return err_set(e, E_CONFLICT, "the upgrade was cancelled");
+	print_finished(p, w->finished);
+	if (p->error)
+		return err_set(
+			e, E_IO,
+			"the upgrade stopped at %s: %.300s. The other machines keep running. "
+			"Fix that and repeat the command%s",
+			p->nodes[p->finished].ip, p->error,
+			p->target.revert || p->finished == 0
+				? ""
+				: ", or return with `dcos-node upgrade --all --revert`");
+	bool is_slow = p->finished == w->finished && w->heard_us - w->moved_us > SLOW_US;
+	if (is_slow && now.awaits && now.awaits[0])
+		printf("  %-15s  waiting: %s\n", p->nodes[p->finished].ip, now.awaits);
+	if (is_slow || p->finished != w->finished)
+		w->moved_us = w->heard_us;
+	w->finished = p->finished;
+	return 0;
+}
+
+static int follow(struct upgrade_link *l, const upgrade_Plan *begun, struct err *e)
+{
+	struct upgrade_watch w = { begun, .heard_us = time_now_us(), .moved_us = time_now_us() };
+	int rc = 0;
+	while (rc == 0 && w.finished < begun->nodes_count) {
+		(void)usleep((useconds_t)LOOK_US);
+		rc = look(l, &w, e);
+	}
+	return rc;
+}
+
+/* No master of such a release could see the end of the plan, so this machine comes after it. */
+static int switch_origin_last(const struct upgrade_run *r, struct err *e)
+{
+	if (machine_lock(e) != 0)
+		return e->code;
+	return r->target.revert ? version_revert_to(r->id, e) : version_switch(r->id, e);
+}
+
+static int run_plan(struct upgrade_run *r, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	char active[PACKAGE_ID_MAX] = "", plan_id[37];
+	upgrade_Call call = { .has_start = true, .start = { plan_id, r->target, r->origin } };
+	upgrade_Progress begun;
+	rnd_uuid4(plan_id);
+	if (!package_active(active) || version_feature_level(active) <= FEATURE_LEVEL_UNNUMBERED)
+		return refuse_old_origin(r, e);
+	if (call_plan(&r->link, &call, &a, &begun, e) != 0)
+		return e->code;
+	if (begun.too_old_count > 0)
+		return refuse_old_nodes(r, &begun, active, e);
+	bool origin_last = r->target.feature_level <= FEATURE_LEVEL_UNNUMBERED;
+	size_t count = begun.plan.nodes_count + (size_t)origin_last;
+	printf("Switching %zu machine%s to %s, one at a time. %s\n", count, count == 1 ? "" : "s",
+	       r->id,
+	       origin_last ? "If this command is interrupted, repeat it."
+			   : "The masters go on if this command ends.");
+	(void)fflush(stdout);
+	if (follow(&r->link, &begun.plan, e) != 0 || (origin_last && switch_origin_last(r, e) != 0))
+		return e->code;
+	printf("%zu %s %s%s after %.1f s.\n", count, count == 1 ? "machine is" : "machines are",
+	       r->target.revert ? "back at " : "upgraded", r->target.revert ? r->id : "",
+	       (double)(time_now_us() - r->began_us) / SEC);
+	return 0;
+}
+
+int upgrade_by_masters(const char *file, struct err *e)
+{
+	AUTO_FREE struct upgrade_run *r = xcalloc(1, sizeof(*r));
+	enum machine_kind k;
+	r->began_us = time_now_us();
+	if (check_is_master(&k, r->origin, e) != 0 || find_target(r, file, e) != 0)
+		return e->code;
+	int rc = link_open(&r->link, k, e);
+	if (rc == 0)
+		rc = run_plan(r, e);
+	link_close(&r->link);
+	return rc;
+}
+
+int upgrade_cancel(struct err *e)
+{
+	AUTO_FREE struct upgrade_link *l = xcalloc(1, sizeof(*l));
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	char ip[INSTALLED_ADDRESS_MAX];
+	upgrade_Progress left = { 0 };
+	enum machine_kind k;
+	if (check_is_master(&k, ip, e) != 0)
+		return e->code;
+	int rc = link_open(l, k, e);
+	if (rc == 0)
+		rc = call_plan(l, &(upgrade_Call){ .has_cancel = true, .cancel = true }, &a, &left,
+			       e);
+	link_close(l);
+	if (rc == 0 && left.plan.nodes_count > 0)
+		printf("%s finishes its switch. ", left.plan.nodes[left.plan.finished].ip);
+	if (rc == 0)
+		printf("No further machine changes its version.\n");
+	return rc;
+}
+
+/* ---- one node's turn ---- */
+
+static int obtain(const char *sha256, int count, char **sources, char out_id[PACKAGE_ID_MAX],
+		  struct err *e)
+{
+	if (package_find(sha256, out_id))
+		return 0;
+	int rc = err_set(e, E_NOTFOUND,
+			 "it lacks that version, and no master runs it yet; copy the executable "
+			 "there, and run `dcos-node pkgpanda add FILE`");
+	(void)setenv("no_proxy", "*", 1);
+	for (int i = 0; i < count && rc != 0; i++) {
+		AUTO_FREE char *url = xasprintf("http://%s", sources[i]);
+		rc = package_download(url, sha256, out_id, e);
+	}
+	return rc;
+}
+
+/* The leader may be restarting, or be of an older release until the operator's command acts. */
+static int report(enum machine_kind k, const upgrade_Report *outcome, struct err *e)
+{
+	AUTO_FREE struct upgrade_link *l = xcalloc(1, sizeof(*l));
+	int64_t end_us = time_now_us() + NO_LEADER_US;
+	int rc = link_open(l, k, e);
+	while (rc == 0 &&
+	       link_call(l, dcos_Method_UPGRADE_REPORT, upgrade_Report_fields, outcome, e) != 0) {
+		if (time_now_us() > end_us)
+			rc = err_wrap(e, "report to the leading master");
+		(void)usleep((useconds_t)LOOK_US);
+	}
+	link_close(l);
+	return rc;
+}
+
+int upgrade_obey(const char *ticket, bool revert, int count, char **words, struct err *e)
+{
+	char id[PACKAGE_ID_MAX];
+	struct err failure = { 0 };
+	enum machine_kind k;
+	if (count < 1 || strlen(words[0]) != PACKAGE_DIGEST_MAX - 1 || !machine_installed(&k))
+		return err_set(
+			e, E_USAGE,
+			"--order is for the masters' own use; run `dcos-node upgrade --all`");
+	int rc = machine_lock(&failure); /* held until the leader has stored the report */
+	if (rc == 0)
+		rc = obtain(words[0], count - 1, words + 1, id, &failure);
+	if (rc == 0)
+		rc = revert ? version_revert_to(id, &failure) : version_switch(id, &failure);
+	if (rc != 0)
+		printf("%s\n", failure.text);
+	(void)fflush(stdout);
+	return report(k, &(upgrade_Report){ (char *)ticket, rc == 0 ? NULL : failure.text }, e);
+}
