@@ -136,20 +136,21 @@ step_edge() {
 	pager_is_silent
 }
 
+all_run() { # EXECUTABLE
+	local host
+	for host in $(servers); do on "$host" cmp - /opt/mesosphere/bin/dcos-node <"$1"; done
+}
+
 step_upgrade() {
-	local host before
+	local before
 	before=$(web_tasks)
 	cat "$E2E_BIN" - <<<next >"$WORK/next"
 	chmod +x "$WORK/next"
-	for host in $(servers); do
-		put "$host" "$WORK/next"
-		on "$host" dcos-node upgrade next
-		on "$host" cmp next /opt/mesosphere/bin/dcos-node
-	done
-	for host in $(servers); do
-		on "$host" dcos-node upgrade --revert
-		on "$host" cmp - /opt/mesosphere/bin/dcos-node <"$E2E_BIN"
-	done
+	put "$(<"$WORK/terminal")" "$WORK/next"
+	type_in dcos-node upgrade ../next --all
+	all_run "$WORK/next"
+	type_in dcos-node upgrade --all --revert
+	all_run "$E2E_BIN"
 	if_alone [ "$(web_tasks)" = "$before" ]
 	nothing_failed
 	pager_is_silent
