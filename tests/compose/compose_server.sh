@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Compose on installed machines: a site from Traefik's labels, and no way back to the last release ($RELEASED).
+# Compose on installed machines: a site from Traefik's labels, and no way back to release 8d0dbe67 ($RELEASED).
 . tests/lib/e2e.sh
 . tests/lib/servers.sh
 . tests/production/outside.sh

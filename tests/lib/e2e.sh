@@ -21,7 +21,7 @@
 # A file that sets needs_static=1 first, for instance because it runs the executable in an empty root, is skipped, saying so, with an
 # executable that is not static (make san). Reports of the sanitizers are failures.
 set -u
-name=$(basename "$0" .sh)
+name=${E2E_NAME:-$(basename "$0" .sh)}       # E2E_NAME lets one file run several times side by side
 is_static() { ! readelf -lW "$E2E_BIN" | grep -qw INTERP; }
 
 # ---- First time: outside. Make a cgroup per hierarchy, run ourselves in namespaces, look what is left. ----

@@ -1,0 +1,70 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The release ($RELEASED) stores something of each kind that it introduced. This build finds all of it, and so does the release
+# afterwards.
+needs_static=1
+. tests/lib/e2e.sh
+e2e_cluster=1
+
+run_with() { # EXECUTABLE
+	[ ! -e "$WORK/state" ] || stop_cluster
+	ln -sfn "$1" "$WORK/bin/dcos-node"
+	ln -sfn "$1" "$WORK/bin/dcos"
+	start_cluster --agents 1 --public-agents 0 --image-dir "$WORK/images"
+}
+
+cluster_id() { expect 200 GET /metadata && jq -er .CLUSTER_ID "$WORK/body"; }
+inside() { dcos task exec notes/web sh -c "$1" </dev/null; }
+has_everything() { [ "$(inside 'echo $TOKEN $(cat /settings/colour /data/first)')" = 'sealed blue written' ]; }
+
+everything_is_there() {
+	eventually 30 has_everything
+	dcos compose ls | grep notes
+	dcos alert list | grep /nothing
+	dcos job show notes.report | jq -e '.run.cmd == "true"'
+	dcos security org users show ann
+	eventually 20 dcos backup verify
+	cluster_id | cmp - "$WORK/id"
+}
+
+test_the_release_stores_a_project_a_volume_a_backup_a_job_a_user_and_a_receiver() {
+	mkdir -p "$WORK/images" "$WORK/notes/settings"
+	python3 tests/lib/mkimage.py docker "$WORK/images/small.tar" test/small:1
+	run_with "$RELEASED"
+	cd "$WORK/notes"
+	echo blue >settings/colour
+	echo 'a long passphrase' >passphrase
+	cat >compose.yaml <<-'END'
+		services:
+		  web:
+		    image: test/small:1
+		    command: [sleep, "1000"]
+		    restart: always
+		    stop_grace_period: 1s
+		    environment: [TOKEN=$TOKEN]
+		    volumes: [./settings:/settings:ro, data:/data]
+		volumes: {data: {}}
+	END
+	TOKEN=sealed dcos compose up -d
+	inside 'echo written >/data/first'
+	dcos alert add --group /nothing http://127.0.0.1:9/hook
+	dcos job add /dev/stdin <<<'{"id": "notes.report", "run": {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0}}'
+	dcos security org users create --password secret-ann ann
+	dcos backup schedule --store "a1:$WORK/backups" --passphrase-file passphrase
+	dcos backup create
+	cluster_id >"$WORK/id"
+}
+
+test_this_build_finds_all_of_it_and_uses_no_new_feature() {
+	run_with "$E2E_BIN"
+	everything_is_there
+	dcos backup create
+	not grep -v '^4 ' "$WORK/state/m1/master/features"
+}
+
+test_the_release_finds_all_of_it_again() {
+	run_with "$RELEASED"
+	everything_is_there
+}
+
+run_tests
