@@ -417,6 +417,8 @@ static void on_socket(struct l4_sweep *sweep, int fd)
 }
 
 /* Our map now has all sockets of the previous lb's, so it takes its place for the next lb. */
+static void on_process(struct l4_sweep *sweep, int pid) { l4_sweep_udp_sockets(sweep, pid, on_socket); }
+
 static void on_swept(struct l4_sweep *sweep)
 {
 	struct l4 *l4 = container_of(sweep, struct l4, sweep);
@@ -554,7 +556,7 @@ static int ebpf_open(struct loop *l, const struct l4_config *c, struct l4 **out,
 	list_init(&l4->old);
 	AUTO_FREE char *ties = xasprintf("%s/" TIES_PIN, c->pin_dir);
 	l4->pinned_ties = open_pinned(ties);
-	l4->sweep = (struct l4_sweep){ .loop = l, .cgroup_dir = l4->cgroup_dir, .visit = on_socket, .done = on_swept };
+	l4->sweep = (struct l4_sweep){ .loop = l, .cgroup_dir = l4->cgroup_dir, .visit = on_process, .done = on_swept };
 	int rc = load(l4, c->own_network, e);
 	if (rc != 0) {
 		ebpf_close(l4);

@@ -34,7 +34,7 @@ static bool is_udp(const char *path)
 	       getxattr(path, "system.sockprotoname", text, sizeof(text) - 1) > 0 && cstr_starts(text, "UDP");
 }
 
-static void visit_process(struct l4_sweep *s, int pid)
+void l4_sweep_udp_sockets(struct l4_sweep *s, int pid, void (*fn)(struct l4_sweep *s, int fd))
 {
 	AUTO_FREE char *fds = xasprintf("/proc/%d/fd", pid);
 	AUTO_FD int pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
@@ -48,7 +48,7 @@ static void visit_process(struct l4_sweep *s, int pid)
 			continue;
 		AUTO_FD int fd = (int)syscall(SYS_pidfd_getfd, pid_fd, number, 0);
 		if (fd >= 0)
-			s->visit(s, fd);
+			fn(s, fd);
 	}
 	(void)closedir(dir);
 }
@@ -65,7 +65,7 @@ static void on_turn(struct loop_timer *t)
 		s->left = buf_view(&s->pids);
 	}
 	if (s->left.len > 0 && str_u64(str_cut(&s->left, '\n'), &pid))
-		visit_process(s, (int)pid);
+		s->visit(s, (int)pid);
 	if (s->left.len == 0)
 		s->done(s);
 	if (s->left.len > 0 || s->due)

@@ -23,6 +23,7 @@
 #include "roles/lb/l4.h"
 #include "roles/lb/node_ports.h"
 #include "roles/lb/publisher.h"
+#include "roles/lb/resets.h"
 #include "roles/lb/tunnel.h"
 #include "roles/lb/tunnel_ports.h"
 #include "roles/node/access/access.h"
@@ -81,6 +82,7 @@ struct lb {
 	struct zones zones;
 	struct node_ports node_ports;
 	struct l4_reach reach;
+	struct resets resets;
 	struct view_rows rows;
 	bool known;                     /* the view contains a master */
 	bool behind;                    /* some virtual IPs are outdated; set all again */
@@ -119,6 +121,8 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 	if (table == dcos_ViewTable_VIEW_AGENT) {
 		lb->behind |= zones_put(&lb->zones, key, value);
 		edge_feed_agent(lb->edges, value);
+		if (!value.p)
+			given_up_remove_agent(&lb->resets.given_up, key);
 		return;
 	}
 	if (table == dcos_ViewTable_VIEW_OVERLAY) {
@@ -134,6 +138,8 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 	l4_reach_put(&lb->reach, key, there && cstr_eq(t.agent_ip, lb->node.ip) ? &t : NULL);
 	publisher_put(lb->publisher, key, there ? &t : NULL);
 	edge_feed_row(lb->edges, key, value, there ? &t : NULL);
+	if (!there || !cstr_eq(t.agent_ip, lb->node.ip))
+		given_up_put_task(&lb->resets.given_up, key, there ? &t : NULL);
 }
 
 static void tell_ready(struct lb *lb)
@@ -266,6 +272,7 @@ static void on_settled(struct view_rows *r)
 		vips_settle(&lb->vips, &(struct vip_events){ .set = NULL }, NULL);
 		tell_ready(lb);
 	}
+	resets_settle(&lb->resets);
 }
 
 /* Confirm pending rounds once the edges have caught up or are no longer waited for. */
@@ -619,7 +626,9 @@ static int open_plane(struct lb *lb, struct err *e)
 static int start(struct lb *lb, struct err *e)
 {
 	static const int tables[] = { dcos_ViewTable_VIEW_MASTER, dcos_ViewTable_VIEW_AGENT, dcos_ViewTable_VIEW_NAME, dcos_ViewTable_VIEW_OVERLAY, 0 };
+	AUTO_FREE char *cgroup = cgroup_dir(lb->config.vip_cgroup);
 	struct sock_addr a;
+	resets_init(&lb->resets, lb->node.loop, cgroup, lb->node.ip4, lb->config.vip_own_network);
 	vips_init(&lb->vips);
 	lb->vips.node4 = lb->node.ip4;
 	int rc = node_open_view(&lb->node, e);
@@ -673,6 +682,7 @@ static void stop(struct lb *lb)
 		lb->plane->close(lb->l4);
 	vips_fini(&lb->vips);
 	l4_reach_fini(&lb->reach);
+	resets_fini(&lb->resets);
 	zones_fini(&lb->zones);
 	node_ports_fini(&lb->node_ports);
 }

@@ -120,9 +120,11 @@ static void kill_again(struct app *app)
 	}
 }
 
+/* The kill tells all nodes to end their connections to the instance, and ends it if it returns. */
 static void expunge(struct instance *i)
 {
 	LOG(INFO, "unreachable instance forgotten", "task=%s agent=%s", i->task_id, i->agent_id);
+	send_kill(i);
 	records_remove_instance(i->app->ma, i->task_id);
 	instance_remove(i);
 }

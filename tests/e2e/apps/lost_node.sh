@@ -9,7 +9,15 @@ e2e_cluster=1
 
 on_agents() { [ "$(dcos task --json sise | jq -r '.[] | select(.state == "TASK_RUNNING").slave_id' | sort -u | wc -l)" = "$1" ]; }
 runs() { dcos marathon app show sise | jq -e ".tasksRunning == $1"; }
-export -f on_agents runs
+# Holds an idle connection to the app's instance on the lost machine. The file NAME.ended tells that it has ended.
+hold() { # APP NAME
+	local port
+	port=$(dcos marathon task list --json "$1" | jq -er ".[] | select(.host == \"$(cat "$WORK/lost.ip")\").ports[0]")
+	bash -c 'exec 3<>"/dev/tcp/$0/$1" && touch "$2.open" && { cat <&3; touch "$2.ended"; }' \
+		"$(cat "$WORK/lost.ip")" "$port" "$WORK/$2" >/dev/null 2>&1 &
+	eventually 5 test -e "$WORK/$2.open"
+}
+export -f on_agents runs hold
 
 # The master's disk is small, for the last case.
 mkdir -p "$WORK/state/m1" && mount -t tmpfs -o size=300m tmpfs "$WORK/state/m1"
@@ -25,6 +33,13 @@ test_case 'four instances stand on all three agents, and explain says why' '
 	}
 	idle patient "{inactiveAfterSeconds: 300, expungeAfterSeconds: 600}"
 	idle kept "\"disabled\""
+	listens() {
+		jq -n --arg python "import os, socket, time; s = socket.create_server((str(), int(os.environ[\"PORT0\"]))); time.sleep(1000)" \
+			"{id: \"$1\", args: [\"python3\", \"-c\", \$python], instances: 3, cpus: 0.01, mem: 32, unreachableStrategy: $2,
+				portDefinitions: [{}], healthChecks: [{protocol: \"TCP\", intervalSeconds: 60}]}" | dcos marathon app add --wait --steady 0
+	}
+	listens replaced "{inactiveAfterSeconds: 0, expungeAfterSeconds: 0}"
+	listens awaited "\"disabled\""
 	dcos explain sise >"$WORK/why"
 	grep "fewest instances of the app" "$WORK/why"
 '
@@ -40,6 +55,8 @@ test_case 'a lost machine shows, and its addresses go' '
 	page=$!
 	eventually 10 grep -q event_stream_attached "$WORK/events"
 	eventually 10 grep -q "\"state\":\"active\"" "$WORK/page"
+	hold replaced to-replaced
+	hold awaited to-awaited
 	ip link set "dcos0-$(cat "$WORK/lost")" down
 	eventually 5 not runs 4
 	reported() {
@@ -77,6 +94,14 @@ test_case 'an update finishes without the lost machine, or names it' '
 	dcos marathon app update kept instances=2
 	names_it() { dcos explain kept | grep "to end; machine $(cat "$WORK/lost.ip") does not answer"; }
 	eventually 10 names_it
+'
+
+test_case 'idle connections end with an instance that is given up, and not before' '
+	eventually 20 test -e "$WORK/to-replaced.ended"
+	[ ! -e "$WORK/to-awaited.ended" ]
+	dcos marathon app remove awaited
+	eventually 10 test -e "$WORK/to-awaited.ended"
+	dcos marathon app remove replaced
 '
 
 test_case 'its tasks run elsewhere, and once it is back they are not doubled' '

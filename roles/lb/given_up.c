@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/lb/given_up.h"
+
+#include <arpa/inet.h>
+
+/*
+ * The rules of peers. A task that was only suspect when it ended either went down with its machine,
+ * or ended normally while its agent restarted. In the second case a slow reader may still be
+ * receiving its last bytes.
+ */
+static char all_connections, unless_unread;
+
+struct silent_task {
+	char *agent_id;
+	bool lost, ended; /* ended: its peers were added */
+	size_t peer_count;
+	struct tcp_peer peers[];
+};
+
+static struct str key_of(const struct tcp_peer *peer)
+{
+	return str_n((const char *)peer, sizeof(*peer));
+}
+
+static void add_peer(struct silent_task *t, const char *ip, uint32_t port)
+{
+	struct tcp_peer peer = { .ip.s6_addr32[2] = htonl(0xffff), .port = port };
+	if (ip && (inet_pton(AF_INET, ip, &peer.ip.s6_addr32[3]) == 1 ||
+		   inet_pton(AF_INET6, ip, &peer.ip) == 1))
+		t->peers[t->peer_count++] = peer;
+}
+
+/* A container's own address also covers the connections that it has opened. */
+static struct silent_task *task_new(const dcos_ViewName *row)
+{
+	const size_t most = (size_t)row->container_ips_count + row->ports_count;
+	struct silent_task *t = xcalloc(1, sizeof(*t) + most * sizeof(*t->peers));
+	t->agent_id = xstrdup(row->agent_id ? row->agent_id : "");
+	t->lost = row->lost;
+	for (size_t i = 0; i < row->container_ips_count; i++)
+		if (!cstr_eq(row->container_ips[i], row->agent_ip))
+			add_peer(t, row->container_ips[i], 0);
+	for (const dcos_ViewPort *p = row->ports; p && p < row->ports + row->ports_count; p++)
+		if (!p->inside && p->number != 0 && !cstr_eq(p->protocol, "udp"))
+			add_peer(t, row->agent_ip, p->number);
+	return t;
+}
+
+static void task_free(struct silent_task *t)
+{
+	if (t)
+		free(t->agent_id);
+	free(t);
+}
+
+static void give_up(struct given_up *g, struct silent_task *t)
+{
+	if (t->ended)
+		return;
+	t->ended = true;
+	for (size_t i = 0; i < t->peer_count; i++)
+		(void)map_put(&g->peers, key_of(&t->peers[i]),
+			      t->lost ? &all_connections : &unless_unread);
+	g->news |= t->peer_count > 0;
+}
+
+void given_up_put_task(struct given_up *g, struct str key, const dcos_ViewName *task)
+{
+	struct silent_task *before = map_remove(&g->silent, key);
+	if (!task && before)
+		give_up(g, before);
+	if (task && (task->suspect || task->lost)) {
+		struct silent_task *t = task_new(task);
+		t->ended = before && before->ended;
+		(void)map_put(&g->silent, key, t);
+		if (task->lost && task->draining)
+			give_up(g, t);
+	}
+	task_free(before);
+}
+
+void given_up_remove_agent(struct given_up *g, struct str agent_id)
+{
+	map_each(&g->silent, entry) {
+		struct silent_task *t = entry->value;
+		if (t->lost && str_eq_c(agent_id, t->agent_id))
+			give_up(g, t);
+	}
+}
+
+bool given_up_has(const struct given_up *g, const struct tcp_peer *peer, bool unread)
+{
+	const char *rule = map_find(&g->peers, key_of(peer));
+	if (!rule)
+		rule = map_find(&g->peers, key_of(&(struct tcp_peer){ .ip = peer->ip }));
+	return rule == &all_connections || (rule == &unless_unread && !unread);
+}
+
+void given_up_forget_peers(struct given_up *g)
+{
+	map_clear(&g->peers);
+}
+
+void given_up_fini(struct given_up *g)
+{
+	map_each(&g->silent, entry)
+		task_free(entry->value);
+	map_fini(&g->silent);
+	map_fini(&g->peers);
+}

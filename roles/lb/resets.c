@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/lb/resets.h"
+
+#include <ifaddrs.h>
+#include <unistd.h>
+
+#include "net/base/log.h"
+
+static uint32_t ip4_of(const struct sockaddr *a)
+{
+	return ((const struct sockaddr_in *)(const void *)a)->sin_addr.s_addr;
+}
+
+/* Every node's bridge has the same addresses, so here such an address is another container's. */
+static bool is_on_own_bridge(const struct resets *r, const struct in6_addr *ip)
+{
+	bool on_bridge = false;
+	for (const struct ifaddrs *i = r->interfaces; i && IN6_IS_ADDR_V4MAPPED(ip);
+	     i = i->ifa_next) {
+		if (!i->ifa_addr || i->ifa_addr->sa_family != AF_INET || !i->ifa_netmask)
+			continue;
+		const uint32_t own = ip4_of(i->ifa_addr);
+		if (((own ^ ip->s6_addr32[3]) & ip4_of(i->ifa_netmask)) != 0)
+			continue;
+		if (ntohl(own) == r->node4)
+			return false;
+		on_bridge = true;
+	}
+	return on_bridge;
+}
+
+static bool resets_choose(const struct sock_reset *s, const struct tcp_peer *peer, bool unread)
+{
+	const struct resets *r = container_of(s, struct resets, sockets);
+	return given_up_has(&r->given_up, peer, unread) && !is_on_own_bridge(r, &peer->ip);
+}
+
+/* Whether this sweep sees the namespace at `path` for the first time. */
+static bool is_new_network(struct resets *r, const char *path)
+{
+	char name[32] = "";
+	return readlink(path, name, sizeof(name) - 1) > 0 && !map_put_c(&r->networks, name, r);
+}
+
+static void reset_own_network(struct resets *r)
+{
+	struct err e = { 0 };
+	(void)is_new_network(r, "/proc/self/ns/net");
+	if (sock_reset_in_network(&r->sockets, NULL, &e) != 0)
+		LOG(WARN, "cannot end connections to tasks that were given up", "reason=\"%s\"",
+		    e.text);
+}
+
+static void resets_on_process(struct l4_sweep *s, int pid)
+{
+	struct resets *r = container_of(s, struct resets, sweep);
+	AUTO_FREE char *netns = xasprintf("/proc/%d/ns/net", pid);
+	if (!r->own_network && is_new_network(r, netns) &&
+	    sock_reset_in_network(&r->sockets, netns, &(struct err){ 0 }) != 0)
+		map_clear(&r->networks); /* the process has ended; try its neighbours */
+	sock_reset_in_process(&r->sockets, pid);
+}
+
+static void resets_on_swept(struct l4_sweep *s)
+{
+	struct resets *r = container_of(s, struct resets, sweep);
+	map_clear(&r->networks);
+	if (s->due)
+		return;
+	if (r->sockets.ended > 0)
+		LOG(INFO, "ended connections to tasks that were given up", "connections=%zu",
+		    r->sockets.ended);
+	if (map_count(&r->sockets.pending) > 0)
+		LOG(WARN, "connections to tasks that were given up may hang",
+		    "connections=%zu next=\"%s\"", map_count(&r->sockets.pending),
+		    "use Linux 5.6 or later, or a kernel with CONFIG_INET_DIAG_DESTROY");
+	r->sockets.ended = 0;
+	map_clear(&r->sockets.pending);
+	given_up_forget_peers(&r->given_up);
+}
+
+void resets_settle(struct resets *r)
+{
+	if (!r->given_up.news)
+		return;
+	r->given_up.news = false;
+	if (r->interfaces)
+		freeifaddrs(MOVE(r->interfaces));
+	if (getifaddrs(&r->interfaces) != 0)
+		r->interfaces = NULL;
+	reset_own_network(r);
+	l4_sweep_start(&r->sweep);
+}
+
+void resets_init(struct resets *r, struct loop *l, const char *cgroup_dir, uint32_t node4,
+		 bool own_network)
+{
+	*r = (struct resets){ .sockets.chooses = resets_choose,
+			      .cgroup_dir = xstrdup(cgroup_dir),
+			      .node4 = node4,
+			      .own_network = own_network };
+	r->sweep = (struct l4_sweep){ .loop = l,
+				      .cgroup_dir = r->cgroup_dir,
+				      .visit = resets_on_process,
+				      .done = resets_on_swept };
+}
+
+void resets_fini(struct resets *r)
+{
+	l4_sweep_stop(&r->sweep);
+	given_up_fini(&r->given_up);
+	map_fini(&r->sockets.pending);
+	map_fini(&r->networks);
+	if (r->interfaces)
+		freeifaddrs(r->interfaces);
+	free(r->cgroup_dir);
+}
