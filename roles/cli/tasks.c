@@ -67,13 +67,17 @@ enum colour cli_task_state_colour(const char *state)
 	return COLOUR_NONE;
 }
 
+/* Agents that have not registered with the present leader are in a list of their own. */
 static void load_agents(struct tasks *t)
 {
+	static const char *const lists[] = { "slaves", "recovered_slaves" };
 	yyjson_arr_iter it;
 	yyjson_val *agent;
-	yyjson_arr_iter_init(json_at(answer_json(&t->state), "slaves"), &it);
-	while ((agent = yyjson_arr_iter_next(&it)))
-		(void)map_put_c(&t->agents, json_str(agent, "id", ""), agent);
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+		yyjson_arr_iter_init(json_at(answer_json(&t->state), lists[i]), &it);
+		while ((agent = yyjson_arr_iter_next(&it)))
+			(void)map_put_c(&t->agents, json_str(agent, "id", ""), agent);
+	}
 }
 
 /* Whether the filter matches the task's ID, or is its NAME in the task list. */
