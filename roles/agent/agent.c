@@ -18,6 +18,7 @@
 #include "roles/agent/api/supervisor_api.h"
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/copiers.h"
+#include "roles/agent/cut_off.h"
 #include "roles/agent/pulls.h"
 #include "roles/node/machine/pkgpanda.h"
 #include "roles/runtime/command.h"
@@ -197,6 +198,7 @@ static void on_identity(struct node *n)
 	copiers_recover(a);
 	a->volume_reporter = volume_report_start(a);
 	register_start(a);
+	a->cut_off = cut_off_start(a);
 }
 
 int agent_main(int argc, char **argv)
@@ -223,6 +225,7 @@ int agent_main(int argc, char **argv)
 	protect_host(a);
 	identity_start(&a->node, on_identity);
 	code = node_run(&a->node);
+	cut_off_stop(MOVE(a->cut_off));
 	statsd_stop(MOVE(a->statsd));
 	pulls_fini(a);
 	layer_share_free(a->layer_share);

@@ -17,7 +17,7 @@ struct volume_reporter {
 	struct agent *agent;
 	struct loop_timer timer;
 	struct work work;
-	struct map sizes;     /* path -> bytes */
+	struct map sizes;     /* path -> struct dir_tree_usage, owned */
 	struct map measuring; /* the next `sizes`; the worker has it while the timer is stopped */
 	int64_t begun_us, rested_us;
 	enum disk_space space; /* in the last report */
@@ -45,8 +45,10 @@ static void send_report(struct volume_reporter *r)
 	volume_files_list(&f, &report);
 	for (size_t i = 0; i < report.copies_count; i++) {
 		volume_Copy *c = &report.copies[i];
-		c->used_bytes =
-			(intptr_t)map_find_c(&r->sizes, volume_files_path(&f, source_of(&f, c)));
+		const struct dir_tree_usage *u =
+			map_find_c(&r->sizes, volume_files_path(&f, source_of(&f, c)));
+		c->used_bytes = u ? u->bytes : 0;
+		c->written_us = u ? u->written_us : 0;
 	}
 	r->space = disk_space_of(report.free_bytes, report.total_bytes);
 	if (leader && pb_write(volume_Report_fields, &report, &out, NULL) == 0)
@@ -57,8 +59,10 @@ static void reporter_on_due(struct loop_timer *t);
 
 static void reporter_measure(struct work *w)
 {
-	map_each(&container_of(w, struct volume_reporter, work)->measuring, row)
-		row->value = (void *)(intptr_t)dir_tree_bytes(row->key);
+	map_each(&container_of(w, struct volume_reporter, work)->measuring, row) {
+		struct dir_tree_usage *u = row->value = xmalloc(sizeof(*u));
+		*u = dir_tree_measure(row->key);
+	}
 }
 
 static void reporter_on_measured(struct work *w)
@@ -66,6 +70,8 @@ static void reporter_on_measured(struct work *w)
 	struct volume_reporter *r = container_of(w, struct volume_reporter, work);
 	struct loop *l = r->agent->node.loop;
 	int64_t rest_us = (loop_now_us(l) - r->begun_us) * REST_FACTOR;
+	map_each(&r->sizes, row)
+		free(row->value);
 	map_fini(&r->sizes);
 	r->sizes = r->measuring;
 	r->measuring = (struct map){ 0 };

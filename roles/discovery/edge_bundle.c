@@ -3,9 +3,10 @@
 
 #include <arpa/inet.h>
 
+#include "net/http/peers.h"
 #include "net/json.h"
 
-#define FIXED_NAMES "master.mesos,leader.mesos,marathon.mesos"
+#define FIXED_NAMES "master.mesos,leader.mesos,marathon.mesos," HTTP_PEER_NAME
 
 void edge_bundle_write(const struct edge_bundle *b, struct buf *out)
 {

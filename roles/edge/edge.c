@@ -234,6 +234,9 @@ static int start(struct edge_role *r, struct err *err)
 		rc = load_certs(r, err);
 	if (rc != 0)
 		return rc;
+	e->master_dir = c->master_dir;
+	if (e->master_dir)
+		edge_aside_follow(e);
 	edge_table_init(&empty, &none);
 	edge_table_finish(&empty);
 	edge_services_apply(e, &empty);
@@ -402,6 +405,7 @@ static void finish(struct edge_role *r)
 	edge_conn_cut_all(e);
 	edge_services_close(e);
 	edge_report_stop(e);
+	loop_timer_stop(&e->aside_look);
 	edge_sub_free(MOVE(e->sub));
 	http_server_free(e->stats);
 	edge_acme_free(MOVE(e->acme));

@@ -21,6 +21,7 @@
  *   forward_auth.c    asks another app whether to admit a request
  *   admit.c    a request's service and its rules           reply.c    the edge's own responses
  *   report.c   the apps' traffic, for the GUI and alerts
+ *   aside.c    follows the order to step aside
  *   last_pages.c      error pages of apps without tasks
  *   proxy_protocol.c  the client's address from an upstream proxy
  */
@@ -172,6 +173,9 @@ struct edge {
 	int64_t fetches_until_us;       /* lb may keep the ports of an earlier edge until then */
 	bool retired;                   /* replaced: it only finishes its connections */
 	bool has_table;                 /* a table has arrived from lb */
+	const char *master_dir;         /* borrowed; NULL: this is no server */
+	bool aside;                     /* this server is cut off, and its public ports are closed */
+	struct loop_timer aside_look;
 	bool node_drains;               /* this node is about to stop */
 	struct buf scratch;             /* a head being written */
 	struct edge_slot *slot;         /* held; totals of the whole edge */
@@ -190,6 +194,7 @@ static inline bool edge_awaits_master(const struct edge *e) { return e->router_f
 static inline const char *edge_not_ready(const struct edge *e)
 {
 	return e->stopping ? "This edge is stopping" : e->node_drains ? "This node is being drained"
+	       : e->aside ? "This server is cut off from its cluster, and has stepped aside"
 	       : !e->has_table ? "This edge does not know the apps yet"
 	       : edge_awaits_master(e) ? "The master of this server has not given the edge its certificates" : NULL;
 }
@@ -220,6 +225,8 @@ void edge_services_apply(struct edge *e, struct edge_table *t);
 void edge_services_close(struct edge *e);
 /* `tls` replaces `old`, for virtual hosts or a service. With a first certificate, more ports may open. */
 void edge_services_tls_changed(struct edge *e, const struct tls_ctx *old, struct tls_ctx *tls);
+/* Close the public ports, or open them again. */
+void edge_services_set_aside(struct edge *e, bool aside);
 /* Whether no draining server has a running request. */
 bool edge_services_drained(const struct edge *e);
 static inline struct edge_svc *edge_svc_of(const struct edge_route *r) { return r->service->user; }
@@ -397,6 +404,9 @@ struct edge_sub_state {
 	int64_t age_us;                 /* since the table was known to be current; -1: never */
 };
 struct edge_sub_state edge_sub_state(const struct edge_sub *s);
+
+/* ---- aside.c ---- */
+void edge_aside_follow(struct edge *e);               /* until e->aside_look is stopped */
 
 /* ---- report.c ---- */
 void edge_report_start(struct edge *e);               /* in the first worker */

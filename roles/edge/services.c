@@ -170,7 +170,8 @@ static void want_front(struct edge *e, enum edge_front_kind kind, uint16_t port,
 	struct edge_front *f = front_find(e, port);
 	uint32_t ip4 = svc ? svc->rules.bind_ip4 : 0;
 	bool public = kind == FRONT_VHOST || (svc && svc->rules.bind_all);
-	if (e->stopping || (!e->has_table && e->waits_for_table) || (kind == FRONT_VHOST && edge_awaits_master(e)))
+	if (e->stopping || (!e->has_table && e->waits_for_table) || (kind == FRONT_VHOST && edge_awaits_master(e)) ||
+	    (public && e->aside))
 		return;
 	if (f && (f->tls != tls || f->ip4 != ip4 || f->public != public)) {
 		edge_front_close(f);
@@ -222,6 +223,26 @@ static void want_own_port(struct edge *e, uint16_t port, struct edge_svc *s)
 		want_front(e, FRONT_SERVICE, port, tls, s);
 }
 
+static void open_fronts(struct edge *e)
+{
+	own_fronts(e);
+	for (struct edge_service *from = e->table.services; from; from = from->next)
+		if (from->port)
+			want_own_port(e, from->port, from->user);
+}
+
+void edge_services_set_aside(struct edge *e, bool aside)
+{
+	e->aside = aside;
+	if (!aside) {
+		open_fronts(e);
+		return;
+	}
+	list_each_safe(&e->fronts, it)
+		if (list_entry(it, struct edge_front, link)->public)
+			edge_front_close(list_entry(it, struct edge_front, link));
+}
+
 void edge_services_tls_changed(struct edge *e, const struct tls_ctx *old, struct tls_ctx *tls)
 {
 	list_each(&e->fronts, it) {
@@ -229,10 +250,10 @@ void edge_services_tls_changed(struct edge *e, const struct tls_ctx *old, struct
 		if (old && f->tls == old)
 			f->tls = tls;
 	}
-	own_fronts(e);
-	for (struct edge_service *from = e->table.services; from && !old; from = from->next)
-		if (from->port)
-			want_own_port(e, from->port, from->user);
+	if (old)
+		own_fronts(e);
+	else
+		open_fronts(e);
 }
 
 static void close_unseen(struct edge *e)

@@ -2,6 +2,7 @@
 #include "roles/master/mesos/volumes.h"
 
 #include "roles/master/mesos/mesos_int.h"
+#include "roles/master/mesos/model/agents.h"
 #include "roles/master/mesos/model/operations.h"
 #include "roles/mesos/volume_names.h"
 
@@ -28,6 +29,19 @@ bool mesos_volumes_all_connected(struct mesos *ms)
 		if (!is_connected(list_entry(it, struct agent, link)))
 			return false;
 	return true;
+}
+
+bool mesos_volumes_absence(struct mesos *ms, const char *agent_id, struct agent_absence *out)
+{
+	const struct agent *a = agents_find(ms->model, agent_id);
+	if (a)
+		*out = (struct agent_absence){ .ip = a->ip,
+					       .key = a->key,
+					       .lost = a->lost_us != 0 ||
+						       a->sm.state == AGENT_UNREACHABLE };
+	else
+		*out = (struct agent_absence){ .gone = agents_gone_us(ms->model, agent_id) != 0 };
+	return a || out->gone;
 }
 
 static bool is_called(const struct agent *a, const char *word)

@@ -7,6 +7,12 @@
 /* The agent's connection, or NULL if it is unknown, away or lost. */
 struct rpc_peer *mesos_volumes_peer(struct mesos *ms, const char *agent_id);
 bool mesos_volumes_all_connected(struct mesos *ms);
+struct agent_absence {
+	const char *ip, *key; /* key: as in rec.Agent; both NULL if it is gone */
+	bool lost, gone;      /* its machine does not answer; an operator has removed it */
+};
+/* Returns false if the masters do not know the agent. */
+bool mesos_volumes_absence(struct mesos *ms, const char *agent_id, struct agent_absence *out);
 /* Whether any agent, connected or not, has this id, address or name. */
 bool mesos_volumes_knows_agent(struct mesos *ms, const char *word);
 /* The id of the connected agent with this id, address or name. word NULL: of the only one. */

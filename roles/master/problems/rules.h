@@ -59,6 +59,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(JOB_UNCONFINED,    "job-unconfined",     JOB,     "tenant",   NOTICE,   0,        "see `dcos-node help tenants`") \
 	X(VOLUME_LOST,       "volume-lost",        CLUSTER, "volume",   CRITICAL, 15 * SEC, "run `dcos backup restore {}`, or give it up: `dcos volume remove {}`") \
 	X(VOLUME_UNKNOWN,    "volume-unknown",     CLUSTER, "volume",   NOTICE,   15 * SEC, "look at it with `dcos volume export {}`, then `restore` or `remove` it") \
+	X(VOLUME_DIVERGED,   "volume-diverged",    CLUSTER, "volume",   WARNING,  5 * SEC,  "keep it as a volume of its own, or discard it: `dcos volume remove --yes {}`") \
 	X(VOLUME_FILLING,    "volume-filling",     CLUSTER, "size",     WARNING,  0,        "delete files in it, or raise that limit: `dcos-node help volumes-sizes`") \
 	X(VOLUME_FULL,       "volume-full",        CLUSTER, "size",     CRITICAL, 0,        "raise that limit: `dcos-node help volumes-sizes`") \
 	X(VOLUMES_APART,     "volumes-apart",      CLUSTER, "place",    WARNING,  15 * SEC, "`dcos volume move {} NODE` brings all of them there") \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/quorum/at_leader.h"
 
+#include "roles/discovery/edge_aside.h"
 #include "roles/master/quorum/leadership.h"
 
 #define FORWARDED "DCOS-Forwarded" /* header on requests between masters */
@@ -13,11 +14,21 @@ static void nobody_leads(struct http_req *r)
 		"no master leads now; try again, or run `dcos-node master members` on a master");
 }
 
+static bool has_stepped_aside(const struct master *m)
+{
+	return m->config.edge_dir && !m->leads &&
+	       edge_aside_is_ordered(m->config.edge_dir, loop_now_us(m->node.loop));
+}
+
 bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http_req *r))
 {
 	static const char *const headers[] = { FORWARDED ": true", NULL };
 	struct leader_info leader;
-	if (!leadership_current(m->lead, &leader)) {
+	if (has_stepped_aside(m)) {
+		http_reply_text(r, 503,
+				"this server is cut off from the others, and has stepped aside; "
+				"repair its network, or run the command on another server");
+	} else if (!leadership_current(m->lead, &leader)) {
 		leadership_wait(m->lead, r, handler, nobody_leads);
 	} else if (leader.self) {
 		return true;

@@ -207,6 +207,7 @@ const struct route storage_routes[] = {
 	{ POST,   OPERATIONS,              post_operation, "login",   64 * KIB,                 "Begin to create, move, restore or back up volumes" },
 	{ GET,    OPERATIONS "/{id}",      get_operation,  "login",   0,                        "The progress of your operation" },
 	{ POST,   OPERATIONS "/{id}/data", post_data,      "login",   LIMIT_VOLUME_PIECE_BYTES, "Send or get the next piece of an archive; an empty one ends it" },
+	{ POST,   STANDING_PATH,           fence_serve,    "public",  MIB,                      "For a node that is cut off, by its token: whether the cluster goes on without it" },
 	ROUTE_END,
 };
 /* clang-format on */

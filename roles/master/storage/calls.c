@@ -279,9 +279,18 @@ static int call_hold(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (!stop || out->task)
 		return 0;
 	call_each(op, v) {
-		marathon_volumes_stop(m->marathon, v, v->state == volume_Volume_State_UNREACHABLE);
+		const bool away = v->state == volume_Volume_State_UNREACHABLE;
+		marathon_volumes_stop(m->marathon, v, away);
+		if (away && op->takes_over_us == 0)
+			op->takes_over_us = loop_now_us(m->node.loop);
 	}
 	out->task = find_user(op, false, NULL);
+	return 0;
+}
+
+static int call_writers(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
+{
+	out->writers = fence_writers(op, op->call.volumes);
 	return 0;
 }
 
@@ -387,6 +396,7 @@ static const struct {
 	[volume_Call_Verb_RELAY]     = { call_relay,     false },
 	[volume_Call_Verb_CANCEL]    = { call_cancel,    false },
 	[volume_Call_Verb_PULL]      = { call_pull,      true },
+	[volume_Call_Verb_WRITERS]   = { call_writers,   true },
 };
 /* clang-format on */
 static_assert(ARRAY_LEN(verbs) == _volume_Call_Verb_ARRAYSIZE, "a row for each verb");

@@ -19,15 +19,6 @@ static char *place_key(struct arena *a, const char *agent_id, const char *dir)
 	return arena_printf(a, "%s %s", agent_id, dir);
 }
 
-static char *short_id(struct arena *a, const char *text)
-{
-	uint8_t sum[32];
-	char *id = arena_alloc(a, 9);
-	sha256(text, strlen(text), sum);
-	hex_encode(sum, 4, id);
-	return id;
-}
-
 static volume_Volume *add(struct volume_census *c, const char *name, const char *agent_id,
 			  const char *dir, const volume_Copy *copy)
 {
@@ -67,7 +58,7 @@ static volume_Volume *add_recorded(struct volume_census *c, const char *name, co
 	if (copy && copy->size_mb == 0 && select_kind(dir) == volume_Volume_Kind_APP)
 		copy = NULL; /* without its resource no task can get it */
 	volume_Volume *v = add(c, name, agent_id, dir, copy);
-	v->id = short_id(c->arena, place_key(c->arena, name, dir)); /* the same after a move */
+	v->id = select_id(c->arena, name, dir); /* the same after a move */
 	v->state = has && !copy ? volume_Volume_State_MISSING : volume_Volume_State_READY;
 	if (!mesos_volumes_peer(c->storage->master->mesos, agent_id))
 		v->state = volume_Volume_State_UNREACHABLE;
@@ -137,7 +128,7 @@ static void add_copy(struct volume_census *c, const char *agent_id, const volume
 		return;
 	}
 	volume_Volume *v = add(c, name, agent_id, copy->dir, copy);
-	v->id = copy->trash ? copy->trash : short_id(a, key);
+	v->id = copy->trash ? copy->trash : select_id(a, agent_id, copy->dir);
 	v->kind = copy->foreign ? volume_Volume_Kind_FRAMEWORK : v->kind;
 	if (copy->trash)
 		v->state = volume_Volume_State_TRASH;

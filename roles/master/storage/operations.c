@@ -92,6 +92,7 @@ static bool remove_own(struct map *owners, const struct storage_op *op)
 
 void storage_op_resume(struct storage_op *op)
 {
+	op->takes_over_us = 0;
 	if (remove_own(&op->storage->index.holds, op))
 		storage_wake_soon(op->storage);
 }

@@ -5,8 +5,36 @@
 #include "roles/mesos/disk_space.h"
 #include "roles/terminal/amounts.h"
 
-#define OVERDUE_US    (6 * HOUR)
-#define LOW_DISK_PART 10 /* a disk is short when less than this part of it is free */
+#define OVERDUE_US      (6 * HOUR)
+#define LOW_DISK_PART   10 /* a disk is short when less than this part of it is free */
+#define RESTORE_COMMAND "`dcos backup restore`"
+
+/* Whether the copy was replaced while unreachable, by files that lack some of its writes. */
+static bool has_diverged(struct storage *s, struct arena *a, const volume_Volume *v)
+{
+	const struct agent_volumes *has = volume_index_report(&s->index, v->agent_id);
+	const volume_Copy *copy = has ? map_find_c(&has->by_dir, v->dir) : NULL;
+	volume_Saved successor;
+	return copy &&
+	       volume_index_read(&s->index, arena_printf(a, VOLUME_KEY_SUPERSEDED "%s", v->id), a,
+				 volume_Saved_fields, &successor, &(struct err){ 0 }) == 0 &&
+	       (copy->written_us == 0 || copy->written_us > successor.unix_us);
+}
+
+/* The new volume is in the old one's group, so that the same apps may mount it. */
+static void add_diverged(struct problem_list *l, const volume_Volume *v)
+{
+	const char *owner = volume_owner(&l->arena, v->name);
+	struct problem *p = problems_add(l, PROBLEM_VOLUME_DIVERGED, v->id,
+					 "%s has returned with a copy of %s, which has writes that "
+					 "the restored volume lacks",
+					 v->node, v->name);
+	p->remedy = arena_printf(&l->arena,
+				 "to fetch them, make the copy a volume of its own: `dcos volume "
+				 "restore %s --to %.*s/returned-%s --yes`; or discard them: `dcos "
+				 "volume remove --yes %s`",
+				 v->id, (int)(strrchr(owner, '/') - owner), owner, v->id, v->id);
+}
 
 static void check_volume(struct storage *s, struct problem_list *l, const volume_Volume *v)
 {
@@ -21,9 +49,56 @@ static void check_volume(struct storage *s, struct problem_list *l, const volume
 		problems_add(l, PROBLEM_VOLUME_LOST, v->name,
 			     "the volume's node was removed from the cluster; if its disk is "
 			     "intact, install that machine again");
-	else if (v->state == volume_Volume_State_UNKNOWN && !v->empty)
+	else if (v->state != volume_Volume_State_UNKNOWN || v->empty)
+		return;
+	else if (has_diverged(s, &l->arena, v))
+		add_diverged(l, v);
+	else
 		problems_add(l, PROBLEM_VOLUME_UNKNOWN, v->id,
 			     "%s has a copy of %s that is not in use", v->node, v->name);
+}
+
+/* The problem of this topic that an earlier finder has added, or NULL. */
+static struct problem *find_added(struct problem_list *l, enum problem_code code,
+				  const char *object)
+{
+	return map_find_c(&l->by_key, problem_key(&l->arena, &problem_rules[code], object));
+}
+
+/* A node that asks over another network is not down, whatever its silence suggests. */
+static void explain_cut_off(struct storage *s, struct problem_list *l, const char *agent_id)
+{
+	static const char remedy[] =
+		"repair its network to the other nodes; it then comes back by itself";
+	const struct fence_report *report = fence_report(s, agent_id);
+	const char *host, *ip;
+	if (!report || !mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
+		return;
+	struct problem *node = find_added(l, PROBLEM_NODE_LOST, host);
+	struct problem *master = find_added(l, PROBLEM_MASTER_DOWN, ip);
+	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
+		return;
+	node->cause = report->said.aside
+			      ? "the server runs, but is cut off from the cluster; it has "
+				"stepped aside and takes no visitors"
+			      : "the node runs, but is cut off from the cluster";
+	node->remedy = remedy;
+	if (master)
+		master->remedy = remedy;
+}
+
+static void advise_restore(struct problem_list *l, const volume_Volume *v)
+{
+	struct problem *node = v->state == volume_Volume_State_UNREACHABLE && v->backup_us != 0
+				       ? find_added(l, PROBLEM_NODE_LOST, v->node)
+				       : NULL;
+	if (node && node->rule == &problem_rules[PROBLEM_NODE_LOST] &&
+	    !strstr(node->remedy, RESTORE_COMMAND))
+		node->remedy = arena_printf(
+			&l->arena,
+			"%s; to run %s elsewhere from its last backup, which is "
+			"%s old, run " RESTORE_COMMAND,
+			node->remedy, v->name, amounts_age(&l->arena, l->unix_us - v->backup_us));
 }
 
 /* After a move that was only half recorded, or when an app is given another's volume. */
@@ -115,8 +190,12 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 	struct storage *s = m->storage;
 	struct volume_list all = inventory_list(s, &a);
 	volume_Overview backups = inventory_backups(s, &a);
-	volume_each(&all, v)
+	map_each(&s->cut_off, row)
+		explain_cut_off(s, l, row->key);
+	volume_each(&all, v) {
 		check_volume(s, l, v);
+		advise_restore(l, v);
+	}
 	map_each(&s->index.reports, row) {
 		const struct agent_volumes *agent = row->value;
 		check_disk(s, l, row->key, &agent->report);

@@ -95,6 +95,7 @@ static void storage_on_tick(struct loop_timer *t)
 			storage_op_free(op);
 	}
 	volume_index_trim(&s->index);
+	fence_trim(s);
 	marathon_volumes_settle(s->master->marathon);
 	look_for_gaps(s);
 	bounds_enforce(s);
@@ -145,6 +146,7 @@ void storage_lead(struct storage *s, bool leads)
 	loop_defer_cancel(&s->wake);
 	volume_index_clear(&s->index);
 	map_fini(&s->used);
+	fence_clear(s);
 	free(MOVE(s->images_error));
 	if (leads)
 		begin(s);

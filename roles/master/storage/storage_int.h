@@ -6,6 +6,7 @@
  *   api.c         HTTP
  *   problems.c    what is wrong with volumes and backups
  *   calls.c       the calls of jobs; commit.c, choose.c and relay.c serve one each
+ *   fence.c       answers agents that are cut off
  *   bounds.c      sizes and quotas
  *   space.c       the Mesos resources of volumes
  *   operations.c  jobs: their processes, locks and progress
@@ -13,10 +14,13 @@
  */
 #pragma once
 
+#include "proto/standing.pb.h"
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/storage/job/select.h"
 #include "roles/master/storage/storage.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/standing.h"
+#include "roles/node/identity/node_token.h"
 
 struct storage {
 	struct master *master;
@@ -30,6 +34,15 @@ struct storage {
 	int64_t images_after_us; /* the loop time of the next check of images */
 	size_t connected_count;  /* agents, at the last tick */
 	char *images_error;      /* of the last check, owned; NULL: none */
+	struct map cut_off;      /* agent id -> struct fence_report, owned */
+	struct node_tokens tokens;
+};
+
+/* The last question of an agent that is cut off. */
+struct fence_report {
+	struct arena arena;
+	standing_Question said;
+	int64_t heard_us; /* loop time */
 };
 
 /* A question to an agent. */
@@ -55,6 +68,7 @@ struct storage_op {
 
 	struct child child;
 	bool running, cancelled;
+	int64_t takes_over_us; /* loop time since it holds volumes away from an absent node; 0: no */
 	const struct rpc_peer *peer; /* the job's connection; NULL: not yet, or no longer */
 	struct map agents;           /* ids of those that may have copiers of it */
 
@@ -110,6 +124,14 @@ void space_settle(struct storage *s, const char *agent_id);
 int bounds_admit(struct storage *s, const volume_Volume *v, int64_t *out_bytes, struct err *e);
 void bounds_enforce(struct storage *s);
 void bounds_find_problems(struct storage *s, const struct volume_list *all, struct problem_list *l);
+
+/* ---- fence.c ---- */
+void fence_serve(struct http_req *r); /* STANDING_PATH */
+/* NULL if the agent is connected, or has not been heard lately. */
+const struct fence_report *fence_report(struct storage *s, const char *agent_id);
+volume_Answer_Writers fence_writers(const struct storage_op *op, const volume_Volume *v);
+void fence_trim(struct storage *s);
+void fence_clear(struct storage *s);
 
 /* ---- choose.c, commit.c, relay.c ---- */
 int choose_agent(struct storage *s, const volume_Call *call, const char **out_id, struct err *e);

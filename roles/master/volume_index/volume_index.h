@@ -16,9 +16,11 @@
 #include "roles/master/master.h"
 #include "roles/mesos/volume_names.h"
 
-#define VOLUME_KEYS         "dcos/volumes/"
-#define VOLUME_KEY_SCHEDULE VOLUME_KEYS "backup-schedule"
-#define VOLUME_KEY_STATUS   VOLUME_KEYS "backup-status"
+#define VOLUME_KEYS           "dcos/volumes/"
+#define VOLUME_KEY_SCHEDULE   VOLUME_KEYS "backup-schedule"
+#define VOLUME_KEY_STATUS     VOLUME_KEYS "backup-status"
+/* With the id of a copy that was replaced while unreachable: a volume.Saved, of its successor. */
+#define VOLUME_KEY_SUPERSEDED VOLUME_KEYS "superseded/"
 
 /* Older releases cannot tell a volume from the copy that a move or restore has left behind. */
 #define VOLUME_FEATURE       "named, moved or restored volumes"

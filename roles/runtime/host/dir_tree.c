@@ -49,11 +49,18 @@ static int empty_dir(int fd, dev_t dev, int depth, struct err *e)
 	return rc;
 }
 
-static int64_t dir_bytes(int fd, dev_t dev, int depth)
+static void add_entry(struct dir_tree_usage *u, const struct stat *st)
+{
+	u->bytes += (int64_t)st->st_blocks * 512 /
+		    (S_ISDIR(st->st_mode) ? 1 : (int64_t)MAX(st->st_nlink, (nlink_t)1));
+	if (st->st_mtime > 0 && st->st_mtime < INT64_MAX / SEC - 1) /* a task can set any time */
+		u->written_us = MAX(u->written_us, st->st_mtime * SEC + st->st_mtim.tv_nsec / 1000);
+}
+
+static void add_dir(struct dir_tree_usage *u, int fd, dev_t dev, int depth)
 {
 	DIR *d = fdopendir(fd);
 	struct dirent *de;
-	int64_t sum = 0;
 	if (!d)
 		(void)close(fd);
 	while (d && (de = readdir(d))) {
@@ -64,29 +71,36 @@ static int64_t dir_bytes(int fd, dev_t dev, int depth)
 		if (S_ISDIR(st.st_mode) &&
 		    st.st_dev != dev) /* a mount; overlay files may report a lower layer's device */
 			continue;
-		sum += (int64_t)st.st_blocks * 512 /
-		       (S_ISDIR(st.st_mode) ? 1 : (int64_t)MAX(st.st_nlink, (nlink_t)1));
+		add_entry(u, &st);
 		if (!S_ISDIR(st.st_mode) || depth >= TREE_DEPTH_MAX)
 			continue;
 		int sub = openat(dirfd(d), de->d_name,
 				 O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-		sum += sub >= 0 ? dir_bytes(sub, dev, depth + 1) : 0;
+		if (sub >= 0)
+			add_dir(u, sub, dev, depth + 1);
 	}
 	if (d)
 		(void)closedir(d);
-	return sum;
 }
 
-int64_t dir_tree_bytes(const char *path)
+struct dir_tree_usage dir_tree_measure(const char *path)
 {
+	struct dir_tree_usage u = { 0 };
 	struct stat st;
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0 || fstat(fd, &st) != 0) {
 		if (fd >= 0)
 			(void)close(fd);
-		return 0;
+		return u;
 	}
-	return (int64_t)st.st_blocks * 512 + dir_bytes(fd, st.st_dev, 0);
+	add_entry(&u, &st);
+	add_dir(&u, fd, st.st_dev, 0);
+	return u;
+}
+
+int64_t dir_tree_bytes(const char *path)
+{
+	return dir_tree_measure(path).bytes;
 }
 
 int dir_tree_remove(const char *path, struct err *e)

@@ -6,4 +6,9 @@
 
 /* Removes a directory tree without following symlinks or crossing mounts. */
 int dir_tree_remove(const char *path, struct err *e);
-int64_t dir_tree_bytes(const char *path); /* disk usage; blocking call */
+struct dir_tree_usage {
+	int64_t bytes;
+	int64_t written_us; /* the newest change of contents, by the wall clock */
+};
+struct dir_tree_usage dir_tree_measure(const char *path); /* blocking call */
+int64_t dir_tree_bytes(const char *path);                 /* disk usage; blocking call */

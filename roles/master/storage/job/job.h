@@ -47,6 +47,8 @@ int leader_choose(struct volume_job *j, const struct volume_list *volumes, char 
 		  struct job_node *out);
 /* Repeats HOLD or STOP until no task is in the way. */
 int leader_await(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes);
+/* After STOP: waits briefly until unreachable nodes report their writers stopped, and says so. */
+int leader_await_writers(struct volume_job *j, const struct volume_list *volumes);
 /* E_TIMEOUT unless the users have all their instances within `most_us`. */
 int leader_await_serving(struct volume_job *j, const struct volume_list *volumes, int64_t most_us);
 /* Waits until the node has the images of the volumes' users. */
@@ -86,6 +88,7 @@ struct replacement {
 	struct job_node to;
 	char **sources; /* for each volume, where on that node its new files are; set by `fill` */
 	int64_t limit_bytes; /* of a single volume, by its size or quota; 0: unknown */
+	int64_t as_of_us;    /* when the new files were saved; 0: unknown */
 	/* Brings the files there, while the users run. */
 	int (*fill)(struct volume_job *j, struct replacement *r);
 	/* Optional. Completes them, while the users are stopped. */

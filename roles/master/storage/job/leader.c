@@ -11,6 +11,8 @@
 #define START_US  (2 * MINUTE)
 #define TRASH_US  (2 * MINUTE) /* for the volume of a removed app to get there */
 #define CLIENT_US (5 * MINUTE)
+#define WORD_US   (5 * SEC)  /* for a node that is cut off to be heard at all */
+#define FENCE_US  (20 * SEC) /* for one that is heard to stop its writers */
 
 int leader_call(struct volume_job *j, const volume_Call *call, struct arena *a, volume_Answer *out)
 {
@@ -138,6 +140,42 @@ int leader_await(struct volume_job *j, volume_Call_Verb verb, const struct volum
 			leader_say(j, "Waiting for task %s to end", answer.task);
 		master_client_pause(&j->client, LOOK_US);
 	}
+}
+
+static int await_writers_of(struct volume_job *j, volume_Volume *v, int64_t since_us)
+{
+	const volume_Call call = { .verb = volume_Call_Verb_WRITERS,
+				   .volumes = v,
+				   .volumes_count = 1 };
+	for (;; master_client_pause(&j->client, LOOK_US)) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		volume_Answer answer;
+		if (leader_call(j, &call, &a, &answer) != 0)
+			return j->err.code;
+		if (answer.writers == volume_Answer_Writers_STOPPED) {
+			leader_say(j, "%s is cut off, and confirms that nothing writes to %s there",
+				   v->node, v->name);
+			return 0;
+		}
+		const bool heard = answer.writers == volume_Answer_Writers_STOPPING;
+		if (time_now_us() - since_us > (heard ? FENCE_US : WORD_US))
+			break;
+	}
+	leader_say(j,
+		   "%s has not confirmed that it has stopped writing to %s. If that machine still "
+		   "runs, switch it off: what it accepts from now on will be missing",
+		   v->node, v->name);
+	return 0;
+}
+
+int leader_await_writers(struct volume_job *j, const struct volume_list *volumes)
+{
+	const int64_t since_us = time_now_us();
+	volume_each(volumes, v)
+		if (v->state == volume_Volume_State_UNREACHABLE &&
+		    await_writers_of(j, v, since_us) != 0)
+			return j->err.code;
+	return 0;
 }
 
 int leader_await_serving(struct volume_job *j, const struct volume_list *volumes, int64_t most_us)

@@ -124,6 +124,7 @@ int manage_remove(struct volume_job *j)
 		return j->err.code;
 	if (select_is_live(volumes.rows) &&
 	    (leader_await(j, volume_Call_Verb_STOP, &volumes) != 0 ||
+	     leader_await_writers(j, &volumes) != 0 ||
 	     leader_order(j, volume_Call_Verb_COMMIT, &volumes, NULL) != 0))
 		return j->err.code;
 	volume_each(&volumes, v)

@@ -7,9 +7,11 @@
  *
  * Whatever can be refused for lack of room comes before the stop. On another node, the old copy
  * counts until the commit and the new one after it; a copy that a dying job leaves behind is listed
- * as unknown. On the same node the install decides. The old files always go to the trash.
+ * as unknown. A node that is cut off is told to stop its writers, and the job waits briefly for its
+ * report (roles/mesos/standing.h). On the same node the install decides. The old files always go to the trash.
  */
-#include "roles/master/storage/job/job.h"
+#include "roles/master/storage/job/shelf.h"
+#include "roles/master/volume_index/volume_index.h"
 
 bool replace_repeats(const struct replacement *r, size_t index)
 {
@@ -57,10 +59,31 @@ int replace_choose(struct volume_job *j, struct replacement *r)
 	return leader_choose(j, &r->volumes, j->operation->node, true, &r->to);
 }
 
+static char *superseded_key(struct volume_job *j, const volume_Volume *v)
+{
+	return arena_printf(j->arena, VOLUME_KEY_SUPERSEDED "%s",
+			    select_id(j->arena, v->agent_id, v->dir));
+}
+
+static void forget_superseded(struct volume_job *j, const volume_Volume *copy)
+{
+	keyval_Op remove = { .has_kind = true,
+			     .kind = keyval_OpKind_DELETE,
+			     .key = superseded_key(j, copy) };
+	keyval_Change change = { .ops = &remove, .ops_count = 1 };
+	keyval_Answer answer;
+	/* Most copies have no such key. */
+	(void)master_client_kv(&j->client, &(keyval_Call){ .change = &change }, j->arena, &answer,
+			       &(struct err){ 0 });
+}
+
 int replace_discard(struct volume_job *j, volume_Volume *copy)
 {
 	struct volume_list one = { .rows = copy, .count = 1 };
-	return leader_order(j, volume_Call_Verb_DISCARD, &one, NULL);
+	if (leader_order(j, volume_Call_Verb_DISCARD, &one, NULL) != 0)
+		return j->err.code;
+	forget_superseded(j, copy);
+	return 0;
 }
 
 static bool leaves_its_node(const struct replacement *r, const volume_Volume *v)
@@ -96,6 +119,17 @@ static int install(struct volume_job *j, const struct replacement *r)
 	return remote_ask(j, r->to, ask);
 }
 
+/* If an unreachable copy returns, this tells whether it has writes that the new files lack. */
+static int note_superseded(struct volume_job *j, const struct replacement *r)
+{
+	const volume_Saved successor = { .unix_us = MAX(r->as_of_us, (int64_t)1) };
+	volume_each(&r->volumes, v)
+		if (v->state == volume_Volume_State_UNREACHABLE &&
+		    schedule_store(j, superseded_key(j, v), volume_Saved_fields, &successor) != 0)
+			return j->err.code;
+	return 0;
+}
+
 static int prepare(struct volume_job *j, struct replacement *r)
 {
 	int rc = reserves_last(r) ? 0 : reserve(j, r);
@@ -103,6 +137,10 @@ static int prepare(struct volume_job *j, struct replacement *r)
 		rc = r->fill(j, r);
 	if (rc == 0)
 		rc = leader_await(j, volume_Call_Verb_STOP, &r->volumes);
+	if (rc == 0)
+		rc = leader_await_writers(j, &r->volumes);
+	if (rc == 0)
+		rc = note_superseded(j, r);
 	if (rc == 0 && r->finish)
 		rc = r->finish(j, r);
 	if (rc == 0)

@@ -191,6 +191,7 @@ static int restore_one(struct volume_job *j, const struct saved_backups *all, co
 		add_lost_siblings(j, &from);
 	if (replace_find_targets(j, &from.volumes, &r) != 0 || replace_choose(j, &r) != 0)
 		return j->err.code;
+	r.as_of_us = from.backup->unix_us;
 	bool served = leader_await_serving(j, &r.volumes, 0) == 0;
 	if (replace_run(j, &r) != 0)
 		return j->err.code;

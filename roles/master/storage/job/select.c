@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/job/select.h"
 
+#include "net/tls/tls.h"
+
 #include "net/base/array.h"
 #include "net/base/buf.h"
 #include "net/base/map.h"
@@ -47,6 +49,16 @@ volume_Volume_Kind select_kind(const char *dir)
 const char *select_key(const volume_Volume *v)
 {
 	return v->kind == volume_Volume_Kind_APP ? strrchr(v->dir, '#') + 1 : v->name;
+}
+
+char *select_id(struct arena *a, const char *owner, const char *dir)
+{
+	const char *text = arena_printf(a, "%s %s", owner, dir);
+	char *id = arena_alloc(a, 9);
+	uint8_t sum[32];
+	sha256(text, strlen(text), sum);
+	hex_encode(sum, 4, id);
+	return id;
 }
 
 char *select_source(struct arena *a, const volume_Volume *v)

@@ -23,6 +23,8 @@ volume_Volume *select_add(struct arena *a, struct volume_list *l, const volume_V
 volume_Volume_Kind select_kind(const char *dir);
 /* What its record is stored under: the id of its reservation, or its name. */
 const char *select_key(const volume_Volume *v);
+/* The id of a volume. `owner` is its name or, for a copy that no record points to, its agent's id. */
+char *select_id(struct arena *a, const char *owner, const char *dir);
 /* Where its agent finds its files. */
 char *select_source(struct arena *a, const volume_Volume *v);
 char *select_name(struct arena *a, const char *word); /* adds the leading slash */

@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which apps run on each side of a cut between one agent and the rest of the cluster. Leader only. */
+#pragma once
+
+#include "roles/master/marathon/marathon.h"
+
+/* Applies standing_should_yield (roles/mesos/standing.h) to an agent that says it runs these apps. */
+bool marathon_sides_favour_others(struct marathon *ma, const char *agent_id, char *const *app_ids,
+				  size_t count);

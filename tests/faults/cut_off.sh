@@ -1,0 +1,116 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Three installed servers run the tutorial's shop, and lose their private network while visitors still reach them.
+# alone: it boots three machines
+. tests/lib/e2e.sh
+. tests/lib/servers.sh
+. tests/production/outside.sh
+. tests/production/team.sh
+e2e_before_end() { outside_end; }
+
+ask() { curl -sSf -m 20 --cacert "$WORK/authority.pem" --resolve "$SITE:443:$(public_ip "$1")" "https://$SITE$2" "${@:3}"; }
+cut_off() { ip link set "$1-private" nomaster; }
+repair() { ip link set "$1-private" master private; }
+is_closed() { refused 'Failed to connect' curl -sS -m 5 "http://$(public_ip "$1")/_dcos/ready"; }
+is_ready() { curl -sSf -m 5 "http://$(public_ip "$1")/_dcos/ready"; }
+problem() { dcos status --json | jq -er --arg code "$1" ".[] | select(.code == \$code) | $2"; }
+has_three_voters() { [ "$(type_in dcos-node master members | grep -cE 'voter +(leader|follower)')" = 3 ]; }
+lead_from() { [ "$(leader)" = "$1" ] || type_in dcos-node master transfer "$1"; }
+times_aside() { on "$1" grep -c 'stepping aside' /var/lib/dcos/agent.log || true; }
+
+# The time is printed, not judged: a loaded machine may need more than 10 seconds.
+steps_aside() { # SERVER
+	local start=$SECONDS
+	eventually 10 is_closed "$1"
+	echo "$1 closed after $((SECONDS - start)) s" >>"$WORK/figures"
+}
+
+test_the_shop_runs_on_three_servers() {
+	start_internet
+	start_mirror
+	rent s1
+	echo s1 >"$WORK/terminal"
+	site_points_to s1
+	follow_tutorial Install
+	rent s2
+	rent s3
+	for host in s2 s3; do
+		on s1 dcos-node install token server | on $host dcos-node install server --masters "$(private_ip s1)" --join - "${OWN_SERVICES[@]}"
+	done
+	site_points_to s1 s2 s3
+	eventually 10 has_three_voters
+	dcos volume create /shop/data --node s2
+	type_in sed -i 's/replicas: 1/replicas: 3/' compose.yaml
+	follow_tutorial 'Start the shop'
+	eventually 10 ask s2 /orders/1 -X POST
+	dcos backup schedule --store s3:/var/backups/dcos --passphrase-file passphrase --now
+}
+
+test_only_nodes_may_ask() {
+	curl -sSk -X POST "https://$(public_ip s1)/dcos/v1/standing" | grep "Only the cluster's nodes"
+}
+
+test_the_leader_steps_aside_when_it_is_cut_off_and_comes_back() {
+	leave s1
+	lead_from s1
+	cut_off s1
+	steps_aside s1
+	refused 503 on s1 curl -sSf "http://127.0.0.1:9090/_dcos/ready"
+	refused 'has stepped aside' on s1 dcos status
+	eventually 10 problem node-lost '.cause | select(test("has stepped aside"))'
+	problem node-lost .remedy | grep '^repair its network'
+	dcos task | grep -E "$(private_ip s1) .* U "
+	eventually 10 ask s3 /orders/2 -X POST
+	repair s1
+	eventually 10 ask s1 /orders/3 -X POST
+	all_is_well
+}
+
+test_a_reboot_and_its_election_make_no_server_step_aside() {
+	before=$(for host in s1 s2 s3; do times_aside $host; done)
+	lead_from s1
+	server_reboot s1
+	all_is_well
+	[ "$(for host in s1 s2 s3; do times_aside $host; done)" = "$before" ]
+}
+
+test_a_cut_in_one_direction_counts_too() {
+	on s1 nft 'add table ip cut; add chain ip cut in { type filter hook input priority -500; }; add rule ip cut in iif eth1 drop'
+	steps_aside s1
+	on s1 nft delete table ip cut
+	eventually 10 is_ready s1
+	all_is_well
+}
+
+test_without_a_majority_all_servers_stay_open() {
+	for host in s1 s2 s3; do cut_off $host; done
+	sleep 15
+	for host in s1 s2 s3; do is_ready $host; done
+	for host in s1 s2 s3; do repair $host; done
+	all_is_well
+}
+
+test_the_databases_server_serves_until_a_restore_stops_it() {
+	leave s2
+	cut_off s2
+	eventually 10 problem node-lost '.remedy | select(test("repair its network.*`dcos backup restore`"))'
+	eventually 10 ask s2 /orders/4 -X POST
+	dcos backup restore --yes | tee "$WORK/said"
+	grep 'confirms that nothing writes to /shop/data' "$WORK/said"
+	not on s2 sh -c 'cat /proc/[0-9]*/comm | grep -x postgres'
+	steps_aside s2
+	eventually 30 ask s1 /orders/5 -X POST
+}
+
+test_the_returned_copy_is_a_warning_that_its_remedy_ends() {
+	repair s2
+	eventually 20 problem volume-diverged 'select(.severity == "warning")'
+	problem volume-diverged .remedy | cut -d '`' -f 2 >"$WORK/remedy"
+	type_in sh -ec "$(<"$WORK/remedy")"
+	dcos volume list | grep /shop/returned-
+	all_is_well
+	eventually 10 ask s2 /orders | grep -x 5
+}
+
+run_tests
+[ ! -e "$WORK/figures" ] || sed 's/^/# /' "$WORK/figures"
