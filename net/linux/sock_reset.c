@@ -27,16 +27,18 @@ struct chosen_sockets {
 	size_t count, cap;
 };
 
-static struct tcp_peer peer_of(const struct inet_diag_msg *m)
+struct tcp_end sock_reset_end4(uint32_t ip4, uint16_t port)
 {
-	struct tcp_peer peer = { .port = ntohs(m->id.idiag_dport) };
-	if (m->idiag_family == AF_INET6) {
-		memcpy(&peer.ip, m->id.idiag_dst, sizeof(peer.ip));
-	} else {
-		peer.ip.s6_addr32[2] = htonl(0xffff);
-		peer.ip.s6_addr32[3] = m->id.idiag_dst[0];
-	}
-	return peer;
+	return (struct tcp_end){ .ip.s6_addr32 = { 0, 0, htonl(0xffff), ip4 },
+				 .port = ntohs(port) };
+}
+
+static struct tcp_end end_of(uint8_t family, const uint32_t ip[4], uint16_t port)
+{
+	struct tcp_end end = sock_reset_end4(ip[0], port);
+	if (family == AF_INET6)
+		memcpy(&end.ip, ip, sizeof(end.ip));
+	return end;
 }
 
 static void choose_socket(void *arg, const struct nlmsghdr *h)
@@ -45,8 +47,10 @@ static void choose_socket(void *arg, const struct nlmsghdr *h)
 	const struct inet_diag_msg *m = NLMSG_DATA(h);
 	if (h->nlmsg_len < NLMSG_LENGTH(sizeof(*m)))
 		return;
-	const struct tcp_peer peer = peer_of(m);
-	if (!c->reset->chooses(c->reset, &peer, m->idiag_rqueue > 0))
+	const struct tcp_ends ends = { end_of(m->idiag_family, m->id.idiag_src, m->id.idiag_sport),
+				       end_of(m->idiag_family, m->id.idiag_dst,
+					      m->id.idiag_dport) };
+	if (!c->reset->chooses(c->reset, &ends, m->idiag_rqueue > 0))
 		return;
 	ARRAY_GROW(c->rows, c->count, c->cap, 16);
 	c->rows[c->count++] = *m;

@@ -12,15 +12,21 @@
 #include "net/base/err.h"
 #include "net/base/map.h"
 
-/* The other end of a connection. It has no padding, so it serves as a key. */
-struct tcp_peer {
+/* One end of a connection. These two structs have no padding, so they serve as keys. */
+struct tcp_end {
 	struct in6_addr ip; /* IPv4 as ::ffff:a.b.c.d */
 	uint32_t port;
 };
+struct tcp_ends {
+	struct tcp_end own, peer;
+};
+
+/* Both arguments are in network byte order. */
+struct tcp_end sock_reset_end4(uint32_t ip4, uint16_t port);
 
 struct sock_reset {
 	/* Whether to end a connection. unread: it has received bytes that nobody has read yet. */
-	bool (*chooses)(const struct sock_reset *r, const struct tcp_peer *peer, bool unread);
+	bool (*chooses)(const struct sock_reset *r, const struct tcp_ends *ends, bool unread);
 	bool only_by_process; /* as on a kernel without SOCK_DESTROY */
 	struct map pending;   /* "socket:[INODE]" of the chosen ones that are still open */
 	size_t ended;

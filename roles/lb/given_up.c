@@ -14,17 +14,17 @@ struct silent_task {
 	char *agent_id;
 	bool lost, ended; /* ended: its peers were added */
 	size_t peer_count;
-	struct tcp_peer peers[];
+	struct tcp_end peers[];
 };
 
-static struct str key_of(const struct tcp_peer *peer)
+static struct str key_of(const struct tcp_end *peer)
 {
 	return str_n((const char *)peer, sizeof(*peer));
 }
 
 static void add_peer(struct silent_task *t, const char *ip, uint32_t port)
 {
-	struct tcp_peer peer = { .ip.s6_addr32[2] = htonl(0xffff), .port = port };
+	struct tcp_end peer = { .ip.s6_addr32[2] = htonl(0xffff), .port = port };
 	if (ip && (inet_pton(AF_INET, ip, &peer.ip.s6_addr32[3]) == 1 ||
 		   inet_pton(AF_INET6, ip, &peer.ip) == 1))
 		t->peers[t->peer_count++] = peer;
@@ -88,11 +88,11 @@ void given_up_remove_agent(struct given_up *g, struct str agent_id)
 	}
 }
 
-bool given_up_has(const struct given_up *g, const struct tcp_peer *peer, bool unread)
+bool given_up_has(const struct given_up *g, const struct tcp_end *peer, bool unread)
 {
 	const char *rule = map_find(&g->peers, key_of(peer));
 	if (!rule)
-		rule = map_find(&g->peers, key_of(&(struct tcp_peer){ .ip = peer->ip }));
+		rule = map_find(&g->peers, key_of(&(struct tcp_end){ .ip = peer->ip }));
 	return rule == &all_connections || (rule == &unless_unread && !unread);
 }
 

@@ -15,7 +15,7 @@
 /* All zeros: empty. */
 struct given_up {
 	struct map silent; /* key of the view -> struct silent_task, owned: suspect or lost */
-	struct map peers;  /* struct tcp_peer -> its rule; port 0 stands for all ports */
+	struct map peers;  /* struct tcp_end -> its rule; port 0 stands for all ports */
 	bool news;         /* peers were added; the caller clears it */
 };
 
@@ -23,7 +23,7 @@ struct given_up {
 void given_up_put_task(struct given_up *g, struct str key, const dcos_ViewName *task);
 void given_up_remove_agent(struct given_up *g, struct str agent_id);
 /* Whether a connection must end. unread: as in struct sock_reset. */
-bool given_up_has(const struct given_up *g, const struct tcp_peer *peer, bool unread);
+bool given_up_has(const struct given_up *g, const struct tcp_end *peer, bool unread);
 /* Call once their connections have ended: the addresses will be used again. */
 void given_up_forget_peers(struct given_up *g);
 void given_up_fini(struct given_up *g);

@@ -259,6 +259,7 @@ static void on_settled(struct view_rows *r)
 	struct lb *lb = container_of(r, struct lb, rows);
 	if (!lb->known)
 		return;
+	resets_prepare(&lb->resets);
 	group_guard_settle(lb->groups);
 	edge_feed_end(lb->edges, r->seen);
 	publisher_settle(lb->publisher);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "net/base/log.h"
+#include "roles/runtime/network/rules.h"
 
 static uint32_t ip4_of(const struct sockaddr *a)
 {
@@ -29,9 +30,41 @@ static bool is_on_own_bridge(const struct resets *r, const struct in6_addr *ip)
 	return on_bridge;
 }
 
-static bool resets_choose(const struct sock_reset *s, const struct tcp_peer *peer, bool unread)
+static struct str key_of(const struct tcp_ends *ends)
+{
+	return str_n((const char *)ends, sizeof(*ends));
+}
+
+static struct tcp_end end_of(const struct sockaddr_in *a)
+{
+	return sock_reset_end4(a->sin_addr.s_addr, a->sin_port);
+}
+
+/* In a group's network a client connects to an app's address, and never learns the container's. */
+static void note_diverted(void *arg, const struct rules_diverted *flow)
+{
+	struct resets *r = arg;
+	const struct tcp_ends ends = { end_of(&flow->client), end_of(&flow->asked) };
+	const struct tcp_end server = end_of(&flow->server);
+	if (!given_up_has(&r->given_up, &server, false))
+		return;
+	struct tcp_end *kept = xmalloc(sizeof(*kept));
+	*kept = server;
+	free(map_put(&r->diverted, key_of(&ends), kept));
+}
+
+static void forget_diverted(struct resets *r)
+{
+	map_each(&r->diverted, entry)
+		free(entry->value);
+	map_fini(&r->diverted);
+}
+
+static bool resets_choose(const struct sock_reset *s, const struct tcp_ends *ends, bool unread)
 {
 	const struct resets *r = container_of(s, struct resets, sockets);
+	const struct tcp_end *server = map_find(&r->diverted, key_of(ends));
+	const struct tcp_end *peer = server ? server : &ends->peer;
 	return given_up_has(&r->given_up, peer, unread) && !is_on_own_bridge(r, &peer->ip);
 }
 
@@ -65,7 +98,7 @@ static void resets_on_swept(struct l4_sweep *s)
 {
 	struct resets *r = container_of(s, struct resets, sweep);
 	map_clear(&r->networks);
-	if (s->due)
+	if (s->due || r->given_up.news)
 		return;
 	if (r->sockets.ended > 0)
 		LOG(INFO, "ended connections to tasks that were given up", "connections=%zu",
@@ -76,7 +109,19 @@ static void resets_on_swept(struct l4_sweep *s)
 		    "use Linux 5.6 or later, or a kernel with CONFIG_INET_DIAG_DESTROY");
 	r->sockets.ended = 0;
 	map_clear(&r->sockets.pending);
+	forget_diverted(r);
 	given_up_forget_peers(&r->given_up);
+}
+
+void resets_prepare(struct resets *r)
+{
+	if (!r->given_up.news)
+		return;
+	if (r->interfaces)
+		freeifaddrs(MOVE(r->interfaces));
+	if (getifaddrs(&r->interfaces) != 0)
+		r->interfaces = NULL;
+	rules_each_diverted(note_diverted, r);
 }
 
 void resets_settle(struct resets *r)
@@ -84,10 +129,6 @@ void resets_settle(struct resets *r)
 	if (!r->given_up.news)
 		return;
 	r->given_up.news = false;
-	if (r->interfaces)
-		freeifaddrs(MOVE(r->interfaces));
-	if (getifaddrs(&r->interfaces) != 0)
-		r->interfaces = NULL;
 	reset_own_network(r);
 	l4_sweep_start(&r->sweep);
 }
@@ -111,6 +152,7 @@ void resets_fini(struct resets *r)
 	given_up_fini(&r->given_up);
 	map_fini(&r->sockets.pending);
 	map_fini(&r->networks);
+	forget_diverted(r);
 	if (r->interfaces)
 		freeifaddrs(r->interfaces);
 	free(r->cgroup_dir);

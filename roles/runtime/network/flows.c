@@ -113,18 +113,26 @@ static bool copy_value(void *out, size_t size, struct str nest, uint16_t type)
 	return value.len == size;
 }
 
+/* Read one direction of a TCP flow: CTA_TUPLE_ORIG or CTA_TUPLE_REPLY. */
+static bool read_tuple(const struct nlmsghdr *h, uint16_t direction, struct sockaddr_in *from, struct sockaddr_in *to)
+{
+	const size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
+	uint8_t protocol;
+	if (h->nlmsg_len <= head)
+		return false;
+	struct str tuple = nl_find((const char *)h + head, h->nlmsg_len - head, direction);
+	struct str ip = nl_within(tuple, CTA_TUPLE_IP), ports = nl_within(tuple, CTA_TUPLE_PROTO);
+	return copy_value(&protocol, sizeof(protocol), ports, CTA_PROTO_NUM) && protocol == IPPROTO_TCP &&
+	       copy_value(&from->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_SRC) &&
+	       copy_value(&to->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_DST) &&
+	       copy_value(&from->sin_port, sizeof(in_port_t), ports, CTA_PROTO_SRC_PORT) &&
+	       copy_value(&to->sin_port, sizeof(in_port_t), ports, CTA_PROTO_DST_PORT);
+}
+
 static void on_origin(void *arg, const struct nlmsghdr *h)
 {
 	struct flow_ends *f = arg;
-	const size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
-	if (h->nlmsg_len <= head)
-		return;
-	struct str tuple = nl_find((const char *)h + head, h->nlmsg_len - head, CTA_TUPLE_ORIG);
-	struct str ip = nl_within(tuple, CTA_TUPLE_IP), ports = nl_within(tuple, CTA_TUPLE_PROTO);
-	f->read = copy_value(&f->from->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_SRC) &&
-		  copy_value(&f->to->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_DST) &&
-		  copy_value(&f->from->sin_port, sizeof(in_port_t), ports, CTA_PROTO_SRC_PORT) &&
-		  copy_value(&f->to->sin_port, sizeof(in_port_t), ports, CTA_PROTO_DST_PORT);
+	f->read |= read_tuple(h, CTA_TUPLE_ORIG, f->from, f->to);
 }
 
 static void put_reply_tuple(struct nl_msg *m, const struct flow_ends *f)
@@ -154,4 +162,28 @@ int rules_flow_origin(struct sock_addr *client, struct sock_addr *server, struct
 		return 0;
 	errno = rc == 0 ? EPROTO : -rc;
 	return err_sys(e, "look up a connection in the conntrack table");
+}
+
+/* ---- diverted connections ---- */
+
+struct diverted_search {
+	void (*fn)(void *arg, const struct rules_diverted *flow);
+	void *arg;
+};
+
+static void on_diverted(void *arg, const struct nlmsghdr *h)
+{
+	const struct diverted_search *s = arg;
+	struct rules_diverted flow = { 0 };
+	struct sockaddr_in masqueraded;
+	if (read_tuple(h, CTA_TUPLE_ORIG, &flow.client, &flow.asked) && read_tuple(h, CTA_TUPLE_REPLY, &flow.server, &masqueraded) &&
+	    memcmp(&flow.asked, &flow.server, sizeof(flow.server)) != 0)
+		s->fn(s->arg, &flow);
+}
+
+void rules_each_diverted(void (*fn)(void *arg, const struct rules_diverted *flow), void *arg)
+{
+	NL_MSG(ask, 64);
+	begin(&ask, TYPE(IPCTNL_MSG_CT_GET), NLM_F_DUMP);
+	(void)nl_dump(NETLINK_NETFILTER, &ask, on_diverted, &(struct diverted_search){ fn, arg });
 }

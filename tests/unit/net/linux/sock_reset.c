@@ -15,9 +15,10 @@ struct pair {
 
 static uint16_t doomed_port;
 
-static bool has_doomed_port(const struct sock_reset *r UNUSED, const struct tcp_peer *peer,
+static bool has_doomed_port(const struct sock_reset *r UNUSED, const struct tcp_ends *ends,
 			    bool unread UNUSED)
 {
+	const struct tcp_end *peer = &ends->peer;
 	return peer->port == doomed_port && IN6_IS_ADDR_V4MAPPED(&peer->ip) &&
 	       peer->ip.s6_addr32[3] == htonl(INADDR_LOOPBACK);
 }

@@ -32,7 +32,7 @@ static void remove_row(struct given_up *g)
 
 static bool ends(const struct given_up *g, const char *mapped_ip, uint16_t port, bool unread)
 {
-	struct tcp_peer peer = { .port = port };
+	struct tcp_end peer = { .port = port };
 	EQ_INT(inet_pton(AF_INET6, mapped_ip, &peer.ip), 1);
 	return given_up_has(g, &peer, unread);
 }
