@@ -21,8 +21,8 @@ static int ask_plan(struct cli *c, const char *agent_id, bool force, struct answ
 	AUTO_BUF struct buf path = BUF_INIT;
 	buf_puts(&path, MARATHON "/v2/drain?agent=");
 	url_encode(&path, str_of(agent_id));
-	return client_call(c, force ? POST : GET, buf_cstr(&path), NULL, force ? older : optional,
-			   out, e);
+	return client_call(c, force ? POST : GET, buf_cstr(&path), NULL,
+			   force && c->flags.force ? older : optional, out, e);
 }
 
 static const char *harm_to(yyjson_val *app)
@@ -237,9 +237,7 @@ static int start(struct cli *c, const char *agent_id, bool forced, bool has_plan
 	AUTO_ANSWER struct answer a = { 0 };
 	int rc = cli_call_agent(c, "DRAIN_AGENT", "drain_agent",
 				forced || !has_plan ? add_settings : add_patient_settings, e);
-	return rc == 0 && forced && (has_plan || c->flags.force)
-		       ? ask_plan(c, agent_id, true, &a, e)
-		       : rc;
+	return rc == 0 && forced ? ask_plan(c, agent_id, true, &a, e) : rc;
 }
 
 /* Moves the node's data away, unless another app will block the drain anyway. */
