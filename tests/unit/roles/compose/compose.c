@@ -184,6 +184,31 @@ TEST(compose, only_a_writer_stops_first)
 		"upgradeStrategy.maximumOverCapacity", "1");
 }
 
+/* The label of a service with `keys`, whose running app has `image`. */
+static bool rolls_back_despite_data(const char *keys, const char *image)
+{
+	AUTO_FREE char *file = xasprintf(SERVICE("volumes: [/d], %s"), keys);
+	AUTO_FREE char *running = xasprintf(
+		"[{\"id\": \"/p/a\", \"container\": {\"docker\": {\"image\": \"%s\"}}}]", image);
+	LOAD(file);
+	struct compose_target to = { .group = "/p", .replaces = true };
+	struct dom *images = dom_new(&c.arena, DOM_MAP);
+	dom_put_text(images, "i", "i");
+	to.images = images;
+	EQ_INT(json_parse_in(&c.arena, str_of(running), &to.apps, NULL), 0);
+	const struct dom *app = dom_first(dom_find(compose_translate(&c, &to), "apps"));
+	TRUE(app);
+	return dom_at(app, "labels.DCOS_ROLLBACK_DESPITE_DATA") != NULL;
+}
+
+TEST(compose, own_code_is_rolled_back_despite_its_data_but_not_restarted_for_that)
+{
+	TRUE(rolls_back_despite_data("build: .", "older"));
+	TRUE(rolls_back_despite_data("deploy: {update_config: {order: start-first}}", "older"));
+	FALSE(rolls_back_despite_data("init: true", "older"));
+	FALSE(rolls_back_despite_data("build: .", "i"));
+}
+
 TEST(compose, a_reader_sees_what_another_service_writes)
 {
 	becomes(SERVICE("volumes: ['./d/up:/u:ro']") "  b: {image: i, volumes: ['./d:/d']}",
