@@ -10,8 +10,8 @@ SECONDS_IDLE=20
 
 start_cluster >&2 || exit
 e2e_cluster=1
-pss() {                                      # PID: kB, without the executable's own pages
-	awk '/^[0-9a-f]+-[0-9a-f]+ / { ours = $NF ~ /dcos-node$/ } /^Pss:/ && !ours { kb += $2 } END { print kb + 0 }' "/proc/$1/smaps"
+pss() {                                      # PID: kB, without the executable's shared pages
+	awk '/^[0-9a-f]+-[0-9a-f]+ / { ours = $NF ~ /dcos-node$/ } ours ? /^Anonymous:/ : /^Pss:/ { kb += $2 } END { print kb + 0 }' "/proc/$1/smaps"
 }
 memory() {                                   # NODE: MB
 	local sum role pid kb
@@ -36,6 +36,6 @@ wakeups() {                                  # the most of any role, a second
 	done <"$WORK/switches" | tee /dev/stderr | sort -k3g | awk '{ most = $3 } END { print most }'
 }
 rate=$(wakeups)
-figure 'idle memory of an agent node' "$(memory a1)" MB - - '<= 10'
+figure 'idle memory of an agent node' "$(memory a1)" MB - - '<= 14'
 figure 'idle memory of a master node' "$(memory m1)" MB - - -
 figure 'idle wake-ups of a role, the most' "$rate" 1/s - - '<= 2'
