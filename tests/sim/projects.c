@@ -174,6 +174,8 @@ static void must(struct project *p, bool holds, const char *otherwise)
 /* Whether the release has a tag that does not exist, and an agent could have found that out. */
 static bool has_mistyped_tag(struct project *p)
 {
+	if (p->undoes)
+		return false; /* nothing undoes a rollback, so it restores the services that it can */
 	each_service(p, s)
 	{
 		if (!s->app.deployment || version_of(&s->app)->image->flaw != FLAW_NO_IMAGE)
