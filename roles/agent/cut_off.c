@@ -20,10 +20,10 @@
 #define GRACE_US   (2 * SEC) /* for writers, whose further work would be lost */
 #define HTTPS_PORT 443
 
-struct pace {
+struct asking_pace {
 	int64_t look_us, patience_us; /* patience: out of touch for so long, it asks */
 };
-static const struct pace server_pace = { SEC, 2 * SEC }, agent_pace = { 3 * SEC, 9 * SEC };
+static const struct asking_pace server_pace = { SEC, 2 * SEC }, agent_pace = { 3 * SEC, 9 * SEC };
 
 struct cut_off {
 	struct agent *agent; /* borrowed */
@@ -221,7 +221,7 @@ static bool is_in_touch(const struct cut_off *c)
 static void cut_off_on_time(struct loop_timer *t)
 {
 	struct cut_off *c = container_of(t, struct cut_off, timer);
-	const struct pace *pace = c->is_server ? &server_pace : &agent_pace;
+	const struct asking_pace *pace = c->is_server ? &server_pace : &agent_pace;
 	struct loop *l = c->agent->node.loop;
 	loop_timer_start_lazy(l, t, pace->look_us, cut_off_on_time);
 	if (is_in_touch(c)) {

@@ -31,7 +31,7 @@ bool standing_is_aside(const struct standing *s, int64_t now_us)
 /* How well one side of the cut can serve a site; greater is better. */
 enum fitness { LACKS_SITE, LACKS_DATA, LACKS_HELPER, LACKS_NOTHING };
 
-struct project {
+struct project_fitness {
 	enum fitness here, there;
 };
 
@@ -44,11 +44,11 @@ static struct str project_of(const char *app_id)
 
 static void add_app(struct arena *a, struct map *projects, const struct standing_app *app)
 {
-	struct project *p = map_find(projects, project_of(app->id));
+	struct project_fitness *p = map_find(projects, project_of(app->id));
 	const enum fitness without = app->has_data ? LACKS_DATA : LACKS_HELPER;
 	if (!p) {
-		p = arena_new(a, struct project);
-		*p = (struct project){ LACKS_NOTHING, LACKS_NOTHING };
+		p = arena_new(a, struct project_fitness);
+		*p = (struct project_fitness){ LACKS_NOTHING, LACKS_NOTHING };
 		(void)map_put(projects, project_of(app->id), p);
 	}
 	if (app->there && !app->here)
@@ -69,7 +69,7 @@ bool standing_should_yield(const struct standing_app *apps, size_t count)
 	for (size_t i = 0; i < count; i++)
 		add_app(&a, &projects, &apps[i]);
 	for (size_t i = 0; i < count; i++) {
-		const struct project *p = map_find(&projects, project_of(apps[i].id));
+		const struct project_fitness *p = map_find(&projects, project_of(apps[i].id));
 		const enum fitness here = apps[i].here ? p->here : LACKS_SITE;
 		const enum fitness there = apps[i].there ? p->there : LACKS_SITE;
 		if (!apps[i].is_site)

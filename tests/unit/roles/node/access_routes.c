@@ -100,7 +100,7 @@ static const char *const open_paths[] = {
 	"/assets/{version}/{*name}", "/ca/cacerts.jks", "/ca/dcos-ca.crt", "/ca/services.crt",
 	"/dcos-history-service/ping", "/dcos-metadata/bootstrap-config.json",
 	"/dcos-metadata/dcos-version.json", "/dcos-metadata/ui-config.json", "/dcos-node",
-	"/dcos/v1/security", "/edge/v1/applied", "/edge/v1/stream", "/exhibitor",
+	"/dcos/v1/security", "/dcos/v1/standing", "/edge/v1/applied", "/edge/v1/stream", "/exhibitor",
 	"/exhibitor/exhibitor/v1/cluster/status", "/health", "/help", "/login", "/marathon",
 	"/mesos", "/mesos/", "/mesos_dns", "/net", "/nginx/metrics", "/nginx/status",
 	"/ping", "/pkgpanda/repository", "/redirect", "/secrets/v1/ping",
