@@ -12,8 +12,9 @@ PROGRAMS='
 	state    7eda56f 8d0dbe67 86a8e349
 	stores   7eda56f 8d0dbe67 86a8e349
 	jobs     8d0dbe67 86a8e349
-	doctor   8d0dbe67'
-# 86a8e349 broke the last program; see its upgrade notes.
+	doctor   8d0dbe67
+	drain    7eda56f 8d0dbe67'
+# 86a8e349 broke the last two programs; see its upgrade notes.
 
 note() { echo "$*" >>"$NOTES"; }
 
@@ -47,14 +48,14 @@ ends_as() { # WHAT FILTER: the value of FILTER in the last answer
 
 settled() { # APP INSTANCES
 	expect 200 GET "/marathon/v2/apps/$1" &&
-		json ".app | .deployments == [] and (.tasks | length) == $2 and .tasksRunning == $2 and (.healthChecks == [] or .tasksHealthy == $2)"
+		json ".app | .deployments == [] and (.tasks | length) == $2 and .tasksRunning == $2 and ((.healthChecks | length) == 0 or .tasksHealthy == $2)"
 }
 
 program_apps() {
 	cat >web.json <<-'END'
 		{"id": "/shop/web", "cmd": "echo begun; exec sleep 1001", "cpus": 0.1, "mem": 32, "env": {"A": "1"}, "labels": {"team": "shop"},
 		 "portDefinitions": [{"port": 0, "name": "http"}],
-		 "healthChecks": [{"protocol": "COMMAND", "command": {"value": "true"}, "intervalSeconds": 2, "timeoutSeconds": 1}]}
+		 "healthChecks": [{"protocol": "COMMAND", "command": {"value": "true"}, "delaySeconds": 0, "intervalSeconds": 2, "timeoutSeconds": 1}]}
 	END
 	exits dcos marathon app add web.json
 	exits dcos marathon app add web.json
@@ -153,6 +154,31 @@ program_doctor() {
 	note "the doctor finds $(jq 'map(select(.verdict == "problem" and .node == "/crashing")) | length' doctor.json) problems with the app"
 	note_members 'dcos node doctor --json' doctor.json
 	dcos marathon app remove --force /crashing
+}
+
+is_drained() { expect 200 GET /mesos/slaves && json "any(.slaves[]; .id == \"$1\" and .drain_info.state == \"DRAINED\")"; } # AGENT
+call_for() { expect 200 POST /mesos/api/v1 "{\"type\": \"${2^^}\", \"$2\": {\"agent_id\": {\"value\": \"$1\"}${3:+, $3}}}"; } # AGENT CALL [MEMBERS]
+
+# Each agent has an app that cannot leave it. Mesos' call drains the first agent, and the command the second.
+program_drain() {
+	local n agents=() status=0
+	for n in 1 2; do
+		jq -n --arg n $n '{id: "/pinned\($n)", cmd: "exec sleep 2000", cpus: 0.1, mem: 32,
+			constraints: [["hostname", "CLUSTER", "192.168.65.11\($n)"]]}' | dcos marathon app add
+		eventually 30 settled pinned$n 1
+		agents+=("$(jq -r '.app.tasks[0].slaveId' "$WORK/body")")
+	done
+	call_for "${agents[0]}" drain_agent '"max_grace_period": {"seconds": 5}'
+	timeout 300 dcos node drain --wait --max-grace-period 5s "${agents[1]}" </dev/null || status=$?
+	note "dcos node drain --wait exits with $status"
+	for n in 0 1; do eventually 30 is_drained "${agents[n]}"; done
+	ends_as 'the drained agents' '[.slaves[] | [.drain_info.state, .used_resources.cpus]]'
+	note "$(pgrep -cfx 'sleep 2000') pinned programs are left"
+	for n in 1 2; do
+		call_for "${agents[n - 1]}" reactivate_agent
+		eventually 30 settled pinned$n 1
+		ends_as "pinned$n" '[.app.tasks[].host]'
+	done
 }
 
 programs_for() { awk -v release="$1" 'NF && (release == "today" || index($0, release)) { print $1 }' <<<"$PROGRAMS"; }
