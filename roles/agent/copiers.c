@@ -208,6 +208,8 @@ static void copier_on_place(struct rpc_call *call, struct str place, const struc
 /* The stage is on the disk of the volume that it is for. */
 static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err *e)
 {
+	if (ask->verb == volume_Ask_Verb_FIND_RESTIC || ask->verb == volume_Ask_Verb_LIST_OFF_SITE)
+		return 0;
 	if (ask->verb >= volume_Ask_Verb_PUT)
 		return ask->path && ask->path[0] == '/'
 			       ? 0

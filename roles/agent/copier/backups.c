@@ -64,10 +64,13 @@ int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	return channel_confirm(c, e);
 }
 
-static int read_stored(struct copier_channel *c, const char *path,
-		       int (*take)(void *arg, struct str bytes, struct err *e), void *arg,
-		       struct err *e)
+static int read_stored(struct copier_channel *c, const volume_Ask *work, copier_sink *take,
+		       void *arg, struct err *e)
 {
+	const char *path = work->path;
+	if (work->snapshot)
+		return channel_confirm(c, e) != 0 ? e->code
+						  : copier_read_off_site(work, take, arg, e);
 	AUTO_FREE char *chunk = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
 	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
@@ -81,7 +84,7 @@ static int read_stored(struct copier_channel *c, const char *path,
 
 int copier_get(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
-	return read_stored(c, work->path, channel_write, c, e) != 0 ? e->code : channel_end(c, e);
+	return read_stored(c, work, channel_write, c, e) != 0 ? e->code : channel_end(c, e);
 }
 
 static int add_to_sum(void *digest, struct str bytes, struct err *e UNUSED)
@@ -95,7 +98,7 @@ int copier_sum(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	struct digest *d = digest_new();
 	uint8_t sum[32];
 	char hex[2 * sizeof(sum) + 1];
-	int rc = read_stored(c, work->path, add_to_sum, d, e);
+	int rc = read_stored(c, work, add_to_sum, d, e);
 	digest_end(d, sum);
 	hex_encode(sum, sizeof(sum), hex);
 	return rc != 0 || channel_write(c, str_of(hex), e) != 0 ? e->code : channel_end(c, e);

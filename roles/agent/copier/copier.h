@@ -14,5 +14,9 @@ typedef int copier_fn(struct copier_channel *c, const volume_Ask *work, struct e
 copier_fn copier_send, copier_receive, copier_unpack;                     /* transfer.c */
 copier_fn copier_pack;                                                    /* snapshot.c */
 copier_fn copier_put, copier_get, copier_sum, copier_list, copier_delete; /* backups.c */
-copier_fn copier_upload;                                                  /* restic.c */
+copier_fn copier_upload, copier_find_restic, copier_list_off_site;        /* restic.c */
 copier_fn copier_dump;                                                    /* dump.c */
+
+typedef int copier_sink(void *arg, struct str bytes, struct err *e);
+/* Passes the file work->path of work->snapshot to the sink. restic checks what it delivers. */
+int copier_read_off_site(const volume_Ask *work, copier_sink *sink, void *arg, struct err *e);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Copies a finished backup off site with restic, which finds its settings in the environment. */
+/*
+ * The copy of backups off site, by restic, which finds its settings in the environment. A snapshot
+ * holds one backup as /ID, so a restored snapshot is a store with that one backup.
+ */
 #include <fcntl.h>
 #include <spawn.h>
 #include <sys/mman.h>
@@ -7,58 +10,159 @@
 
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
+#include "net/json.h"
+#include "net/limits.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/mesos/volume_names.h"
 
-#define RESTIC(e, ...)                                                                             \
-	run_restic((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", NULL }, e)
+#define WORDS(...)       ((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", NULL })
+#define OUTPUT_BYTES_MAX (64 * MIB)
 
-static int run_restic(const char *const *argv, struct err *e)
+static int spawn_restic(const char *const *argv, int out_fd, int log_fd, pid_t *out_pid,
+			struct err *e)
 {
-	AUTO_BUF struct buf said = { .max = MIB };
-	AUTO_FD int log = memfd_create("restic", MFD_CLOEXEC);
 	posix_spawn_file_actions_t actions;
-	pid_t pid;
-	int status = -1;
 	(void)posix_spawn_file_actions_init(&actions);
 	(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	(void)posix_spawn_file_actions_adddup2(&actions, log, STDERR_FILENO);
-	int failure = posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)argv, environ);
+	(void)posix_spawn_file_actions_adddup2(&actions, out_fd, STDOUT_FILENO);
+	(void)posix_spawn_file_actions_adddup2(&actions, log_fd, STDERR_FILENO);
+	int failure = posix_spawnp(out_pid, argv[0], &actions, NULL, (char *const *)argv, environ);
 	(void)posix_spawn_file_actions_destroy(&actions);
 	if (failure != 0)
 		return err_set(e, E_UNSUPPORTED, "cannot run restic: %s; install it on this node",
 			       strerror(failure));
-	if (waitpid(pid, &status, 0) == pid && status == 0)
-		return 0;
-	(void)lseek(log, 0, SEEK_SET);
-	(void)read_whole(log, &said); /* its beginning is enough */
+	return 0;
+}
+
+static int explain_failure(const char *verb, int log_fd, struct err *e)
+{
+	AUTO_BUF struct buf said = { .max = MIB };
+	(void)lseek(log_fd, 0, SEEK_SET);
+	(void)read_whole(log_fd, &said); /* its beginning is enough */
 	const char *fatal = strstr(buf_cstr(&said), "Fatal: "),
 		   *text = fatal ? fatal : buf_cstr(&said);
-	return err_set(e, E_IO, "`restic %s` failed: %.*s", argv[1], (int)strcspn(text, "\n"),
-		       text);
+	return err_set(e, E_IO, "`restic %s` failed: %.*s", verb, (int)strcspn(text, "\n"), text);
 }
 
-/* `unlock` removes only the locks of dead processes; `init` fails for an existing repository. */
-static int open_repository(struct err *e)
+/* Passes restic's output to `sink`, if there is one. */
+static int run_restic(const char *const *argv, copier_sink *sink, void *arg, struct err *e)
 {
-	struct err ignored = { 0 };
-	return RESTIC(e, "unlock") == 0 || RESTIC(&ignored, "init") == 0 ? 0 : e->code;
+	AUTO_FREE char *chunk = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
+	AUTO_FD int log_fd = memfd_create("restic", MFD_CLOEXEC);
+	int ends[2], status = -1;
+	pid_t pid;
+	if (log_fd < 0 || pipe2(ends, O_CLOEXEC) != 0)
+		return err_sys(e, "start restic");
+	(void)fcntl(ends[0], F_SETPIPE_SZ, LIMIT_VOLUME_PIECE_BYTES); /* only for speed */
+	int started = spawn_restic(argv, ends[1], log_fd, &pid, e), rc = started;
+	(void)close(ends[1]);
+	for (ssize_t n; rc == 0 && (n = read(ends[0], chunk, LIMIT_VOLUME_PIECE_BYTES)) != 0;)
+		if (n < 0)
+			rc = err_sys(e, "read from restic");
+		else if (sink)
+			rc = sink(arg, str_n(chunk, (size_t)n), e);
+	(void)close(ends[0]); /* ends a restic that still writes */
+	if (started == 0)
+		(void)waitpid(pid, &status, 0);
+	return rc != 0 || status == 0 ? rc : explain_failure(argv[1], log_fd, e);
 }
 
-int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *e)
+static int collect(void *buf, struct str bytes, struct err *e)
 {
-	AUTO_FREE char *keep = xasprintf("--keep-last=%u", work->keep);
+	return buf_str(buf, bytes) ? 0 : err_set(e, E_TOOBIG, "restic's answer is too long");
+}
+
+static int ask_restic(struct arena *a, const char *const *argv, yyjson_val **out, struct err *e)
+{
+	AUTO_BUF struct buf json = { .max = OUTPUT_BYTES_MAX };
+	if (run_restic(argv, collect, &json, e) != 0)
+		return e->code;
+	return json_parse_in(a, buf_view(&json), out, e);
+}
+
+static void prepare(const volume_Ask *work)
+{
 	AUTO_FD int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	(void)file_write_all(score, STR("500")); /* short of memory, restic dies before any task */
 	for (size_t i = 0; i < work->env_count; i++)
 		(void)putenv(work->env[i]);
-	/* A restored snapshot is then a store with this one backup. */
-	const char *id = strrchr(work->path, '/') + 1;
+}
+
+int copier_find_restic(struct copier_channel *c, const volume_Ask *work UNUSED, struct err *e)
+{
+	return run_restic(WORDS("version"), NULL, NULL, e) != 0 ? e->code : channel_confirm(c, e);
+}
+
+/* ---- writing ---- */
+
+/*
+ * A repository is created only if the cluster knows none. Otherwise a missing mount would silently
+ * get a new, empty one on the disk beneath.
+ */
+static int open_repository(struct arena *a, const char *known_id, const char **out_id,
+			   struct err *e)
+{
+	const char *const *read_config = WORDS("cat", "config", "--no-lock");
+	struct err ignored = { 0 }; /* `init` fails for a repository that exists */
+	yyjson_val *config;
+	int rc = ask_restic(a, read_config, &config, e);
+	if (rc != 0 && !known_id && run_restic(WORDS("init"), NULL, NULL, &ignored) == 0)
+		rc = ask_restic(a, read_config, &config, e);
+	if (rc != 0)
+		return rc;
+	*out_id = json_str(config, "id", "");
+	if (known_id && !cstr_eq(known_id, *out_id))
+		return err_set(e, E_CONFLICT, "the repository is another one than before");
+	return run_restic(WORDS("unlock"), NULL, NULL, e); /* only the locks of dead processes */
+}
+
+int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *keep = arena_printf(&a, "--keep-last=%u", work->keep);
+	const char *backup = strrchr(work->path, '/') + 1, *id = NULL;
+	struct err pruning = { 0 };
+	prepare(work);
 	if (chdir(work->path) != 0 || chdir("..") != 0)
 		return err_sys(e, "open '%s'", work->path);
-	if (open_repository(e) != 0 || RESTIC(e, "backup", "--tag", work->tag, id) != 0)
+	if (open_repository(&a, work->repository_id, &id, e) != 0 ||
+	    run_restic(WORDS("backup", "--tag", work->tag, backup), NULL, NULL, e) != 0)
 		return e->code;
-	if (work->keep > 0 &&
-	    RESTIC(e, "forget", "--tag", work->tag, "--group-by=tags", keep, "--prune") != 0)
+	if (work->keep > 0)
+		(void)run_restic(
+			WORDS("forget", "--tag", work->tag, "--group-by=tags", keep, "--prune"),
+			NULL, NULL, &pruning);
+	const volume_Piece done = { .repository_id = (char *)id,
+				    .warning = pruning.code != 0 ? pruning.text : NULL };
+	return channel_answer(c, &done, e);
+}
+
+/* ---- reading; it takes no locks, so a repository may be read-only ---- */
+
+int copier_list_off_site(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf lines = BUF_INIT;
+	yyjson_val *all, *snapshot;
+	size_t i, n;
+	prepare(work);
+	if (ask_restic(&a, WORDS("snapshots", "--json", "--no-lock", "--tag", work->tag), &all,
+		       e) != 0)
 		return e->code;
-	return channel_confirm(c, e);
+	yyjson_arr_foreach(all, i, n, snapshot) {
+		const char *backup = strrchr(json_str(snapshot, "paths.0", ""), '/');
+		if (backup && volume_is_backup_id(backup + 1))
+			buf_printf(&lines, "%s %s\n", backup + 1, json_str(snapshot, "id", ""));
+	}
+	if (channel_confirm(c, e) != 0 || channel_write(c, buf_view(&lines), e) != 0)
+		return e->code;
+	return channel_end(c, e);
+}
+
+int copier_read_off_site(const volume_Ask *work, copier_sink *sink, void *arg, struct err *e)
+{
+	prepare(work);
+	return run_restic((const char *[]){ "restic", "dump", "--quiet", "--no-cache", "--no-lock",
+					    "--", work->snapshot, work->path, NULL },
+			  sink, arg, e);
 }

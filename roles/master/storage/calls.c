@@ -139,6 +139,29 @@ static int answer_agent(struct storage_op *op, const char *id, volume_Answer *ou
 	return 0;
 }
 
+struct next_node {
+	const char *after, *found;
+};
+
+static bool consider_next(void *arg, const mesos_v1_AgentInfo *info,
+			  const struct resources *total UNUSED,
+			  const struct resources *free_ UNUSED)
+{
+	struct next_node *n = arg;
+	const char *id = info->id->value;
+	if (strcmp(id, n->after) > 0 && (!n->found || strcmp(id, n->found) < 0))
+		n->found = id;
+	return true;
+}
+
+static int call_next_node(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	struct next_node n = { .after = op->call.agent_id ? op->call.agent_id : "" };
+	mesos_each_agent(op->storage->master->mesos, consider_next, &n);
+	return n.found ? answer_agent(op, n.found, out)
+		       : err_set(e, E_NOTFOUND, "there is no further agent");
+}
+
 static int call_find_node(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	const char *id;
@@ -382,6 +405,7 @@ static const struct {
 	[volume_Call_Verb_END]       = { call_end,       false },
 	[volume_Call_Verb_LIST]      = { call_list,      false },
 	[volume_Call_Verb_FIND_NODE] = { call_find_node, false },
+	[volume_Call_Verb_NEXT_NODE] = { call_next_node, false },
 	[volume_Call_Verb_ASK]       = { call_ask,       false },
 	[volume_Call_Verb_LOCK]      = { call_lock,      true },
 	[volume_Call_Verb_CHOOSE]    = { call_choose,    true },

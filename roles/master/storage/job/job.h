@@ -42,6 +42,8 @@ void leader_unlock(struct volume_job *j); /* this and the next leave j->err as i
 void leader_say(struct volume_job *j, const char *fmt, ...) PRINTF(2, 3);
 int leader_list(struct volume_job *j);
 int leader_find_node(struct volume_job *j, char *word, struct job_node *out);
+/* Replaces a node by the next one, and one that is all zeros by the first. E_NOTFOUND. */
+int leader_next_node(struct volume_job *j, struct job_node *node);
 /* Checks the node called `word`, or with NULL chooses one. `any`: see volume.Call. */
 int leader_choose(struct volume_job *j, const struct volume_list *volumes, char *word, bool any,
 		  struct job_node *out);
@@ -63,8 +65,9 @@ struct remote_copier {
 	struct volume_job *job;
 	struct job_node node;
 	char *session;
-	int64_t bytes; /* of its first answer */
-	bool last;     /* the coming pass is the last */
+	volume_Piece first; /* its first answer */
+	int64_t bytes;      /* of that answer */
+	bool last;          /* the coming pass is the last */
 };
 typedef int remote_sink(void *arg, struct str bytes, struct err *e);
 

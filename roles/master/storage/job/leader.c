@@ -103,6 +103,12 @@ static int ask_for_node(struct volume_job *j, const volume_Call *call, struct jo
 	return 0;
 }
 
+int leader_next_node(struct volume_job *j, struct job_node *node)
+{
+	volume_Call call = { .verb = volume_Call_Verb_NEXT_NODE, .agent_id = node->agent_id };
+	return ask_for_node(j, &call, node);
+}
+
 int leader_find_node(struct volume_job *j, char *word, struct job_node *out)
 {
 	return ask_for_node(j, &(volume_Call){ .verb = volume_Call_Verb_FIND_NODE, .text = word },

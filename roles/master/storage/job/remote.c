@@ -34,7 +34,7 @@ int remote_open(struct volume_job *j, struct job_node node, volume_Ask ask,
 	if (ask_node(j, node, &ask, j->arena, &first) != 0)
 		return j->err.code;
 	*out = (struct remote_copier){
-		.job = j, .node = node, .session = ask.session, .bytes = first.bytes
+		.job = j, .node = node, .session = ask.session, .first = first, .bytes = first.bytes
 	};
 	return 0;
 }

@@ -27,6 +27,7 @@ struct saving {
 	struct volume_list saved;
 	pb_size_t lacking_cap;
 	struct err dump_failure; /* the first one; the backup is complete all the same */
+	char *repository_id;     /* of the repository off site that has taken it */
 	int relisted;
 	bool written, off_site;
 };
@@ -284,25 +285,16 @@ static int prune(struct saving *s)
 static int upload(struct saving *s)
 {
 	struct volume_job *j = s->job;
-	volume_Ask ask = { .verb = volume_Ask_Verb_UPLOAD,
-			   .path = shelf_path(&s->shelf, s->backup.id, NULL),
+	volume_Ask ask = { .path = shelf_path(&s->shelf, s->backup.id, NULL),
 			   .keep = list_unsaved(s).count == 0 ? count_to_keep(s) : 0 };
 	if (!s->shelf.scheduled || !s->shelf.schedule.restic)
 		return 0;
 	ask.tag = arena_printf(j->arena, "%s,%s%s", j->cluster_id, series_of(&s->backup),
 			       s->backup.lacking_count == 0 ? ",complete" : "");
-	ask.env = arena_array(j->arena, char *, s->secrets.restic_env_count + 2);
-	ask.env[ask.env_count++] =
-		arena_printf(j->arena, "RESTIC_REPOSITORY=%s", s->shelf.schedule.restic);
-	ask.env[ask.env_count++] =
-		arena_printf(j->arena, "RESTIC_PASSWORD=%s", s->secrets.passphrase);
-	for (size_t i = 0; i < s->secrets.restic_env_count; i++)
-		ask.env[ask.env_count++] = s->secrets.restic_env[i];
-	s->off_site = remote_ask(j, s->shelf.node, ask) == 0;
-	if (!s->off_site)
-		return err_wrap(&j->err, "the backup %s was not copied off site", s->backup.id);
-	leader_say(j, "Copied it off site with restic");
-	return 0;
+	s->off_site = off_site_upload(&s->shelf, &s->secrets, ask, &s->repository_id) == 0;
+	return s->off_site
+		       ? 0
+		       : err_wrap(&j->err, "the backup %s was not copied off site", s->backup.id);
 }
 
 /* ---- the outcome ---- */
@@ -337,6 +329,8 @@ static int record(const struct saving *s, struct err *outcome)
 		return j->err.code;
 	if (s->written)
 		update_volumes(s, &status);
+	if (s->repository_id)
+		status.repository_id = s->repository_id;
 	if (j->operation->scheduled)
 		status.tried_us = time_unix_us();
 	if (s->shelf.scheduled) {

@@ -6,11 +6,20 @@
 #include "roles/mesos/anchor_volume.h"
 #include "roles/terminal/amounts.h"
 
+#define OFF_SITE_NEWEST 5 /* a restore looks into older ones only if it is given their id */
+
 struct saved_backups {
 	struct shelf shelf;
 	volume_Backup *rows; /* newest first */
 	size_t count, damaged;
 };
+
+/* Each backup that is read off site costs seconds, and a site may be down meanwhile. */
+static bool has_enough(const struct volume_job *j, const struct saved_backups *all)
+{
+	return all->shelf.off_site && all->count == OFF_SITE_NEWEST &&
+	       j->operation->type != volume_Operation_Type_BACKUP_LIST;
+}
 
 /* Reads the backup that the operation names, or all finished ones. */
 static int read_backups(struct volume_job *j, struct saved_backups *out)
@@ -19,12 +28,14 @@ static int read_backups(struct volume_job *j, struct saved_backups *out)
 	char **ids;
 	size_t count = 0;
 	*out = (struct saved_backups){ 0 };
-	if (shelf_open(j, &out->shelf) != 0 || shelf_list(&out->shelf, &ids) != 0)
+	if (shelf_open_listed(j, &out->shelf, &ids) != 0)
 		return j->err.code;
 	while (ids[count])
 		count++;
 	out->rows = arena_array(j->arena, volume_Backup, count + 1);
-	for (; *ids; ids++) {
+	for (; *ids && !has_enough(j, out); ids++) {
+		if (out->shelf.off_site && wanted && !cstr_eq(wanted, *ids))
+			continue;
 		int rc = shelf_read(&out->shelf, *ids, &out->rows[out->count]);
 		if (rc == E_CORRUPT)
 			leader_say(j, "Skipped: %s", j->err.text);
@@ -126,8 +137,8 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 	const struct saved_copies *from = r->arg;
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		const volume_Volume *copy = &from->volumes.rows[i];
-		volume_Ask get = { .verb = volume_Ask_Verb_GET,
-				   .path = shelf_path(from->shelf, from->backup->id, copy->file) };
+		volume_Ask get =
+			shelf_ask(from->shelf, volume_Ask_Verb_GET, from->backup->id, copy->file);
 		volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
 				      .dirs = &r->volumes.rows[i].dir,
 				      .dirs_count = 1,
@@ -136,7 +147,9 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		struct remote_copier archive, stage;
 		if (replace_repeats(r, i))
 			continue;
-		if (shelf_check(from->shelf, from->backup->id, copy->file, copy->sha256) != 0 ||
+		/* restic checks what it delivers, so a file off site is not fetched twice. */
+		if ((!from->shelf->off_site &&
+		     shelf_check(from->shelf, from->backup->id, copy->file, copy->sha256) != 0) ||
 		    remote_open(j, r->to, unpack, &stage) != 0 ||
 		    remote_open(j, from->shelf->node, get, &archive) != 0 ||
 		    remote_relay(&archive, &stage) != 0)

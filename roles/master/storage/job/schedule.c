@@ -111,6 +111,8 @@ int schedule_set(struct volume_job *j)
 	s->paused = false;
 	if (check_cron(s->cron, &j->err) != 0)
 		return j->err.code;
+	if (o->restic && off_site_forget_repository(j) != 0)
+		return j->err.code;
 	return schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s);
 }
 

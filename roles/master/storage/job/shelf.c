@@ -32,13 +32,25 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 
 char *shelf_name(const struct shelf *s)
 {
+	if (s->off_site)
+		return "the copy off site"; /* the repository's name may hold a password */
 	return arena_printf(s->job->arena, "%s:%s", s->node.name, s->dir);
 }
 
 char *shelf_path(const struct shelf *s, const char *backup, const char *file)
 {
-	return arena_printf(s->job->arena, "%s/%s%s%s", s->dir, backup, file ? "/" : "",
-			    file ? file : "");
+	return arena_printf(s->job->arena, "%s/%s%s%s", s->off_site ? "" : s->dir, backup,
+			    file ? "/" : "", file ? file : "");
+}
+
+volume_Ask shelf_ask(const struct shelf *s, volume_Ask_Verb verb, const char *backup,
+		     const char *file)
+{
+	volume_Ask ask = s->off_site ? s->off_site->ask : (volume_Ask){ 0 };
+	ask.verb = verb;
+	ask.path = shelf_path(s, backup, file);
+	ask.snapshot = s->off_site ? off_site_snapshot(s->off_site, backup) : NULL;
+	return ask;
 }
 
 static int collect(void *buf, struct str bytes, struct err *e)
@@ -47,10 +59,10 @@ static int collect(void *buf, struct str bytes, struct err *e)
 				   : err_set(e, E_TOOBIG, "a list in the backup store is too long");
 }
 
-static int fetch(const struct shelf *s, volume_Ask_Verb verb, char *path, struct buf *out)
+static int fetch(const struct shelf *s, volume_Ask ask, struct buf *out)
 {
 	struct remote_copier c;
-	int rc = remote_open(s->job, s->node, (volume_Ask){ .verb = verb, .path = path }, &c);
+	int rc = remote_open(s->job, s->node, ask, &c);
 	return rc != 0 ? rc : remote_read(&c, collect, out);
 }
 
@@ -58,11 +70,31 @@ int shelf_list(const struct shelf *s, char ***out_ids)
 {
 	AUTO_BUF struct buf lines = BUF_INIT;
 	size_t count = 0;
-	if (fetch(s, volume_Ask_Verb_LIST, s->dir, &lines) != 0)
+	volume_Ask ask = s->off_site ? s->off_site->ask : (volume_Ask){ .path = s->dir };
+	ask.verb = s->off_site ? volume_Ask_Verb_LIST_OFF_SITE : volume_Ask_Verb_LIST;
+	if (fetch(s, ask, &lines) != 0)
 		return s->job->err.code;
 	*out_ids = arena_array(s->job->arena, char *, lines.len + 1);
 	for (struct str rest = buf_view(&lines); rest.len > 0;)
 		(*out_ids)[count++] = arena_str(s->job->arena, str_cut(&rest, '\n'));
+	if (s->off_site)
+		off_site_take_list(s->off_site, s->job->arena, *out_ids, count);
+	return 0;
+}
+
+int shelf_open_listed(struct volume_job *j, struct shelf *out, char ***out_ids)
+{
+	int rc = shelf_open(j, out);
+	if (rc == 0)
+		rc = shelf_list(out, out_ids);
+	if ((rc == 0 && **out_ids) || j->operation->store || !out->schedule.restic)
+		return rc;
+	const struct err trouble = j->err;
+	if (off_site_open(out) != 0 || shelf_list(out, out_ids) != 0)
+		return err_wrap(&j->err, "the store %s %s", out->schedule.store,
+				rc == 0 ? "is empty" : "does not answer");
+	leader_say(j, "Reading the copy off site through %s: %s", out->node.name,
+		   rc == 0 ? "the store is empty" : trouble.text);
 	return 0;
 }
 
@@ -82,7 +114,7 @@ int shelf_read(const struct shelf *s, const char *id, volume_Backup *out)
 	AUTO_BUF struct buf json = BUF_INIT;
 	struct volume_job *j = s->job;
 	char *path = shelf_path(s, id, BACKUP_MANIFEST_FILE);
-	if (fetch(s, volume_Ask_Verb_GET, path, &json) != 0)
+	if (fetch(s, shelf_ask(s, volume_Ask_Verb_GET, id, BACKUP_MANIFEST_FILE), &json) != 0)
 		return j->err.code;
 	if (pb_json_parse(j->arena, &volume_Backup_json, buf_cstr(&json), json.len, out, &j->err) !=
 		    0 ||
@@ -96,12 +128,13 @@ int shelf_check(const struct shelf *s, const char *backup, const char *file, con
 {
 	AUTO_BUF struct buf sum = BUF_INIT;
 	char *path = shelf_path(s, backup, file);
-	if (fetch(s, volume_Ask_Verb_SUM, path, &sum) != 0)
+	if (fetch(s, shelf_ask(s, volume_Ask_Verb_SUM, backup, file), &sum) != 0)
 		return s->job->err.code;
 	if (!cstr_eq(buf_cstr(&sum), sha256))
 		return err_set(&s->job->err, E_CORRUPT,
-			       "'%s' on %s is damaged; use another backup, and check that disk",
-			       path, s->node.name);
+			       "'%s' %s %s is damaged; use another backup, and check that disk",
+			       path, s->off_site ? "in" : "on",
+			       s->off_site ? shelf_name(s) : s->node.name);
 	return 0;
 }
 

@@ -10,16 +10,31 @@
 
 #include "roles/master/storage/job/job.h"
 
+/* A store that is read from its copy off site. */
+struct off_site {
+	volume_Ask ask;              /* what restic needs for every request */
+	char **backups, **snapshots; /* in pairs, as of shelf_list; a final NULL */
+};
+
 struct shelf {
 	struct volume_job *job;
 	struct job_node node;
 	char *dir;
-	volume_Schedule schedule; /* all zeros if there is none */
-	bool scheduled;           /* this is the schedule's store */
+	volume_Schedule schedule;  /* all zeros if there is none */
+	struct off_site *off_site; /* NULL: the files are in `dir`; else `node` runs restic */
+	bool scheduled;            /* this is the schedule's store */
 };
 
 /* Opens the operation's store, or else the schedule's. */
 int shelf_open(struct volume_job *j, struct shelf *out);
+/*
+ * For reading: shelf_open and shelf_list. If the schedule's store does not answer or is empty, its
+ * copy off site is used.
+ */
+int shelf_open_listed(struct volume_job *j, struct shelf *out, char ***out_ids);
+/* A request of GET or SUM for a file of a backup. */
+volume_Ask shelf_ask(const struct shelf *s, volume_Ask_Verb verb, const char *backup,
+		     const char *file);
 char *shelf_name(const struct shelf *s); /* "NODE:DIRECTORY" */
 char *shelf_path(const struct shelf *s, const char *backup,
 		 const char *file); /* file may be NULL */
@@ -34,6 +49,18 @@ int shelf_delete(const struct shelf *s, const char *backup);
 typedef int shelf_producer(void *arg, remote_sink *sink, void *sink_arg);
 int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_producer *produce,
 	      void *arg, char **out_sha256);
+
+/* ---- off_site.c ---- */
+/* Copies a backup there. `ask` has path, tag and keep. An old agent gives no repository's id. */
+int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volume_Ask ask,
+		    char **out_repository_id);
+/* Lets the next upload create a repository. */
+int off_site_forget_repository(struct volume_job *j);
+/* Makes the shelf read from the schedule's repository, through a node that has restic. */
+int off_site_open(struct shelf *s);
+/* Takes the lines of LIST_OFF_SITE, and turns them into the backups' ids, newest first. */
+void off_site_take_list(struct off_site *o, struct arena *a, char **lines, size_t count);
+char *off_site_snapshot(const struct off_site *o, const char *backup);
 
 /* ---- schedule.c ---- */
 /* Read and write a VOLUME_KEY_…. A missing key leaves *out as it is. */

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The copy of a store's backups in a restic repository: filling it, and reading from it. */
+#include "roles/master/storage/job/shelf.h"
+#include "roles/master/volume_index/volume_index.h"
+
+static void set_environment(const struct shelf *s, const volume_Operation *secrets, volume_Ask *ask)
+{
+	struct arena *a = s->job->arena;
+	ask->env = arena_array(a, char *, secrets->restic_env_count + 2);
+	ask->env[ask->env_count++] = arena_printf(a, "RESTIC_REPOSITORY=%s", s->schedule.restic);
+	ask->env[ask->env_count++] = arena_printf(a, "RESTIC_PASSWORD=%s", secrets->passphrase);
+	for (size_t i = 0; i < secrets->restic_env_count; i++)
+		ask->env[ask->env_count++] = secrets->restic_env[i];
+}
+
+int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volume_Ask ask,
+		    char **out_repository_id)
+{
+	struct volume_job *j = s->job;
+	volume_Status status = { 0 };
+	struct remote_copier done;
+	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
+		return j->err.code;
+	ask.verb = volume_Ask_Verb_UPLOAD;
+	ask.repository_id = status.repository_id;
+	set_environment(s, secrets, &ask);
+	if (remote_open(j, s->node, ask, &done) != 0) {
+		if (status.repository_id)
+			leader_say(j, "If the former repository is gone for good, `dcos backup "
+				      "schedule --restic REPOSITORY` begins a new one");
+		return j->err.code;
+	}
+	*out_repository_id = done.first.repository_id;
+	leader_say(j, "Copied it off site with restic");
+	if (done.first.warning)
+		leader_say(j,
+			   "Old backups off site were not deleted, which is right for an "
+			   "append-only repository: %s",
+			   done.first.warning);
+	return 0;
+}
+
+int off_site_forget_repository(struct volume_job *j)
+{
+	volume_Status status = { 0 };
+	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
+		return j->err.code;
+	if (!MOVE(status.repository_id))
+		return 0;
+	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
+}
+
+/* Only a node on which somebody has installed restic gets the repository's secrets. */
+static int find_reader(struct volume_job *j, struct job_node *out)
+{
+	for (*out = (struct job_node){ 0 }; leader_next_node(j, out) == 0;)
+		if (remote_ask(j, *out, (volume_Ask){ .verb = volume_Ask_Verb_FIND_RESTIC }) == 0)
+			return 0;
+	return err_set(&j->err, E_NOTFOUND,
+		       "no connected node of this release has restic to read the copy off site; "
+		       "install restic on one, and repeat the command");
+}
+
+int off_site_open(struct shelf *s)
+{
+	struct volume_job *j = s->job;
+	volume_Operation secrets;
+	if (schedule_secrets(j, &s->schedule, &secrets) != 0 || find_reader(j, &s->node) != 0)
+		return j->err.code;
+	s->off_site = arena_new(j->arena, struct off_site);
+	set_environment(s, &secrets, &s->off_site->ask);
+	s->off_site->ask.tag = j->cluster_id;
+	return 0;
+}
+
+static int newest_first(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)b, *(char *const *)a);
+}
+
+void off_site_take_list(struct off_site *o, struct arena *a, char **lines, size_t count)
+{
+	qsort(lines, count, sizeof(*lines), newest_first);
+	o->snapshots = arena_array(a, char *, count + 1);
+	o->backups = lines;
+	for (size_t i = 0; i < count; i++) {
+		struct str snapshot = str_of(lines[i]);
+		lines[i] = arena_str(a, str_cut(&snapshot, ' '));
+		o->snapshots[i] = arena_str(a, snapshot);
+	}
+}
+
+char *off_site_snapshot(const struct off_site *o, const char *backup)
+{
+	for (size_t i = 0; o->backups && o->backups[i]; i++)
+		if (cstr_eq(o->backups[i], backup))
+			return o->snapshots[i];
+	return NULL;
+}
