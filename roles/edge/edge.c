@@ -228,8 +228,8 @@ static int start(struct edge_role *r, struct err *err)
 		rc = parse_address("internal-addr", c->internal_addr ? c->internal_addr : c->bind_addr, &e->internal, err);
 	if (rc == 0)
 		rc = find_master(r, err);
-	if (rc == 0 && c->access_log && !(e->log = edge_log_new(e, c->access_log, err)))
-		rc = err->code;
+	if (rc == 0 && c->access_log)
+		e->log = edge_log_new(e, c->access_log);
 	if (rc == 0)
 		rc = load_certs(r, err);
 	if (rc != 0)

@@ -190,14 +190,6 @@ struct edge {
 static inline bool edge_is_ready_path(struct str target) { return str_eq(str_cut(&target, '?'), STR(EDGE_READY_PATH)); }
 /* Without its certificates a server's edge keeps its ports closed, so clients try another server. */
 static inline bool edge_awaits_master(const struct edge *e) { return e->router_fd >= 0 && !e->bundle.ticket_secret; }
-/* Why a balancer should send no clients here, or NULL. */
-static inline const char *edge_not_ready(const struct edge *e)
-{
-	return e->stopping ? "This edge is stopping" : e->node_drains ? "This node is being drained"
-	       : e->aside ? "This server is cut off from its cluster, and has stepped aside"
-	       : !e->has_table ? "This edge does not know the apps yet"
-	       : edge_awaits_master(e) ? "The master of this server has not given the edge its certificates" : NULL;
-}
 
 /* ---- client.c ---- */
 struct edge_client edge_client_new(uint32_t ip4, uint16_t port);
@@ -225,6 +217,8 @@ void edge_services_apply(struct edge *e, struct edge_table *t);
 void edge_services_close(struct edge *e);
 /* `tls` replaces `old`, for virtual hosts or a service. With a first certificate, more ports may open. */
 void edge_services_tls_changed(struct edge *e, const struct tls_ctx *old, struct tls_ctx *tls);
+/* Why a balancer should send no clients here, or NULL. */
+const char *edge_not_ready(const struct edge *e);
 /* Close the public ports, or open them again. */
 void edge_services_set_aside(struct edge *e, bool aside);
 /* Whether no draining server has a running request. */
@@ -349,7 +343,7 @@ void edge_relay_close_all(struct edge *e);
 
 /* ---- log.c ---- */
 /* Open the access log; "-" is standard output. Returns NULL and sets *e on error. */
-struct edge_log *edge_log_new(struct edge *edge, const char *path, struct err *e);
+struct edge_log *edge_log_new(struct edge *edge, const char *path);      /* a file that cannot be opened is tried again */
 void edge_log_free(struct edge_log *l);        /* NULL ok */
 
 /* ---- certs.c ---- */

@@ -30,6 +30,7 @@ struct edge_log {
 	struct loop_hook flush;
 	int64_t looked_us;               /* time of the last check for rotation */
 	bool regular;                    /* a regular file, so appends are atomic */
+	bool unopened;                   /* the last attempt to open `path` failed */
 	bool failed;                     /* a write failed and was logged */
 };
 
@@ -50,15 +51,23 @@ static int log_open(struct edge_log *l, struct err *e)
 	return 0;
 }
 
-struct edge_log *edge_log_new(struct edge *edge, const char *path, struct err *e)
+/* Says only once that the file cannot be opened. Lines go to the former file, if there is one. */
+static void log_try_open(struct edge_log *l)
+{
+	struct err e = { 0 };
+	bool failed_before = l->unopened;
+	l->unopened = log_open(l, &e) != 0;
+	if (l->unopened && !failed_before)
+		LOG(ERROR, "the edge serves without its access log, and keeps trying", "reason=%s", e.text);
+}
+
+struct edge_log *edge_log_new(struct edge *edge, const char *path)
 {
 	struct edge_log *l = xcalloc(1, sizeof(*l));
 	*l = (struct edge_log){ .loop = edge->loop, .shared = &edge->shared, .path = xstrdup(path), .fd = -1 };
 	buf_init(&l->lines, LINES_BYTES_MAX);
-	if (log_open(l, e) == 0)
-		return l;
-	edge_log_free(l);
-	return NULL;
+	log_try_open(l);
+	return l;
 }
 
 /* Appends to a file are atomic. Long writes to a pipe are not, so workers take turns there. */
@@ -96,15 +105,13 @@ void edge_log_free(struct edge_log *l)
 static void follow_name(struct edge_log *l)
 {
 	struct stat named, open_one;
-	struct err e;
 	int64_t now = loop_now_us(l->loop);
 	if (now - l->looked_us < SEC || l->fd == STDOUT_FILENO)
 		return;
 	l->looked_us = now;
 	if (stat(l->path, &named) == 0 && fstat(l->fd, &open_one) == 0 && named.st_ino == open_one.st_ino && named.st_dev == open_one.st_dev)
 		return;
-	if (log_open(l, &e) != 0)
-		LOG(ERROR, "cannot reopen the access log; still writing to the old file", "reason=%s", e.text);
+	log_try_open(l);
 }
 
 static void on_flush(struct loop_hook *h)

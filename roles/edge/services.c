@@ -231,6 +231,25 @@ static void open_fronts(struct edge *e)
 			want_own_port(e, from->port, from->user);
 }
 
+static bool lacks_web_port(const struct edge *e)
+{
+	list_each(&e->fronts, it) {
+		const struct edge_front *f = list_entry(it, struct edge_front, link);
+		if (f->kind == FRONT_VHOST && f->failed)
+			return true;
+	}
+	return false;
+}
+
+const char *edge_not_ready(const struct edge *e)
+{
+	return e->stopping ? "This edge is stopping" : e->node_drains ? "This node is being drained"
+	       : e->aside ? "This server is cut off from its cluster, and has stepped aside"
+	       : !e->has_table ? "This edge does not know the apps yet"
+	       : edge_awaits_master(e) ? "The master of this server has not given the edge its certificates"
+	       : e->master_dir && lacks_web_port(e) ? "This edge cannot listen on its HTTP or HTTPS port" : NULL;
+}
+
 void edge_services_set_aside(struct edge *e, bool aside)
 {
 	e->aside = aside;
