@@ -22,6 +22,7 @@
 #include "roles/node/machine/boot.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/node/machine/switch.h"
+#include "roles/node/identity/clone.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/presence.h"
 #include "roles/runtime/command.h"
@@ -181,6 +182,13 @@ static void on_registered(struct rpc_call *c, struct str reply, const struct err
 		(void)pb_read(&arena, dcos_AgentRegistered_fields, reply, &msg, &e);
 	if (e.code == 0 && (!msg.agent_id || !msg.agent_id[0]))
 		(void)err_set(&e, E_MALFORMED, "the master's reply has no agent id");
+	if (e.code == E_CONFLICT) {              /* another machine runs under this agent's id */
+		LOG(ERROR, "this agent stays idle", "reason=%s", e.text);
+		clone_note(&a->node, e.text);
+		leader_stop(a->leader);
+		follow(a);
+		return;
+	}
 	if (e.code != 0) {
 		LOG(WARN, "not registered yet", "reason=%s", e.text);
 		loop_timer_start(a->node.loop, &a->register_retry, RETRY_US, on_retry);
