@@ -245,7 +245,7 @@ static int run_plan(struct upgrade_run *r, struct err *e)
 		return refuse_old_nodes(r, &begun, active, e);
 	bool origin_last = r->target.feature_level <= FEATURE_LEVEL_UNNUMBERED;
 	size_t count = begun.plan.nodes_count + (size_t)origin_last;
-	printf("Switching %zu machine%s to %s, one at a time. %s\n", count, count == 1 ? "" : "s",
+	printf("Switching %zu machine%s to %s, one at a time.\n%s\n", count, count == 1 ? "" : "s",
 	       r->id,
 	       origin_last ? "If this command is interrupted, repeat it."
 			   : "The masters go on if this command ends.");

@@ -83,7 +83,7 @@ test_case 'clients of Marathon, Mesos, ZooKeeper, the registry, names and logs n
 
 test_case 'the released dcos passes Admin Router with a token' '
 	export DCOS_URL=http://$M1
-	not released_dcos marathon app list
+	DCOS_ACS_TOKEN=wrong not released_dcos marathon app list
 	expect 200 POST /acs/api/v1/auth/login "{\"uid\": \"admin\", \"password\": \"secret-admin\"}"
 	DCOS_ACS_TOKEN=$(jq -r .token "$WORK/body")
 	export DCOS_ACS_TOKEN
