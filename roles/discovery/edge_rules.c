@@ -275,7 +275,7 @@ bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_a
 		"10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16",
 		"::1/128", "fc00::/7", "fe80::/10",
 	};
-	if (p->count > 0)
+	if (p->given && !p->implied)
 		return edge_proxies_have(p, ip);
 	for (size_t i = 0; i < ARRAY_LEN(private_nets); i++) {
 		struct edge_net net;

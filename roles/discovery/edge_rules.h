@@ -19,6 +19,7 @@ struct edge_net { struct in6_addr ip; unsigned prefix; };
 /* Proxies in front of the edge, whose X-Forwarded-* fields are true. */
 struct edge_proxies {
 	bool given;                              /* if not, everybody's fields pass, and nobody's count */
+	bool implied;                            /* `given` by a server's default, not by the user */
 	const struct edge_net *nets;
 	size_t count;
 };
@@ -26,7 +27,7 @@ struct edge_proxies {
 bool edge_proxies_read(struct arena *a, struct str text, struct edge_proxies *out);
 bool edge_proxies_have(const struct edge_proxies *p, const struct in6_addr *ip);
 /*
- * Whether a PROXY header from that address counts. While no network is named, the private ones
+ * Whether a PROXY header from that address counts. Unless the user gave a value, private networks
  * stand in: releases before 0.4.0 needed no list, and their balancers must keep working.
  */
 bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_addr *ip);

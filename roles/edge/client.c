@@ -31,13 +31,20 @@ uint32_t edge_client_id(const struct edge_client *c)
 	return IN6_IS_ADDR_V4MAPPED(&c->ip) ? edge_client_ip4(c) : map_hash(&c->ip, 8);
 }
 
+struct in6_addr edge_client_address(const struct edge_client *c)
+{
+	return c->unknown ? edge_client_new(INADDR_ANY, 0).ip : c->ip;
+}
+
 void edge_client_text(const struct edge_client *c, char out[INET6_ADDRSTRLEN])
 {
-	bool mapped = IN6_IS_ADDR_V4MAPPED(&c->ip);
-	(void)inet_ntop(mapped ? AF_INET : AF_INET6, mapped ? &c->ip.s6_addr[12] : (const void *)&c->ip, out, INET6_ADDRSTRLEN);
+	const struct in6_addr ip = edge_client_address(c);
+	bool mapped = IN6_IS_ADDR_V4MAPPED(&ip);
+	(void)inet_ntop(mapped ? AF_INET : AF_INET6, mapped ? &ip.s6_addr[12] : (const void *)&ip, out, INET6_ADDRSTRLEN);
 }
 
 bool edge_client_allowed(const struct edge_client *c, const struct edge_rules *r)
 {
-	return edge_rules_allow(r, c->unknown ? &in6addr_any : &c->ip);
+	const struct in6_addr ip = edge_client_address(c);
+	return edge_rules_allow(r, &ip);
 }

@@ -473,7 +473,9 @@ static int run_worker(struct edge_role *r, struct err *e)
 
 static int read_proxies(struct edge_role *r, struct err *e)
 {
-	const char *text = r->config.proxies ? r->config.proxies : r->config.master_dir ? "none" : NULL;
+	const char *text = r->config.proxies;
+	if (!text && r->config.master_dir)
+		r->proxies = (struct edge_proxies){ .given = true, .implied = true };
 	if (!text || edge_proxies_read(&r->arena, str_of(text), &r->proxies))
 		return 0;
 	return err_set(e, E_USAGE, "--trusted-proxies must be none, or networks such as 10.0.0.0/8,192.0.2.7, not '%s'", text);

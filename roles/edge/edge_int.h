@@ -197,6 +197,8 @@ struct edge_client edge_client_of(const struct sock_addr *peer);
 uint32_t edge_client_ip4(const struct edge_client *c);         /* 0: it has an IPv6 address */
 /* Return an ID for the client: its IPv4 address, or a hash of its IPv6 /64 network. */
 uint32_t edge_client_id(const struct edge_client *c);
+/* The address for apps and allowed networks: 0.0.0.0 if the client is `unknown`. So is the text. */
+struct in6_addr edge_client_address(const struct edge_client *c);
 void edge_client_text(const struct edge_client *c, char out[INET6_ADDRSTRLEN]);
 bool edge_client_allowed(const struct edge_client *c, const struct edge_rules *r);
 

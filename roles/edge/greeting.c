@@ -156,8 +156,8 @@ static void take_claim(struct greeting *g, const struct edge_client *claimed)
 		g->client = *claimed;
 		return;
 	}
-	g->client.unknown = true;
 	warn_of_sender(g);
+	g->client.unknown = true;
 }
 
 /* Like read_name, returns false if more bytes are needed; else g may be gone. */

@@ -173,7 +173,10 @@ void edge_log_request(struct edge_log *l, const struct edge_conn *c)
 	int64_t now = loop_now_us(l->loop);
 	size_t connections = edge_slot_sum(l->shared, c->edge->slot).connections;
 	const char *service = c->svc ? c->svc->name : front_name(c->front);
-	(void)buf_printf(out, "%s:%u ", c->peer, c->from.port);
+	char sender[INET6_ADDRSTRLEN];
+	if (c->from.unknown)             /* an ignored PROXY line must not hide its sender from the log */
+		edge_client_text(&(struct edge_client){ .ip = c->from.ip }, sender);
+	(void)buf_printf(out, "%s:%u ", c->from.unknown ? sender : c->peer, c->from.port);
 	put_time(out, loop_unix_us(l->loop) - (now - v->begun_us));
 	(void)buf_putc(out, ' ');
 	put_quoted(out, str_of(front_name(c->front)));

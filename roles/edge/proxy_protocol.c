@@ -90,10 +90,11 @@ int edge_proxy_parse(const uint8_t *bytes, size_t len, struct edge_client *from)
 size_t edge_proxy_line(char out[EDGE_PROXY_LINE_MAX], const struct edge_client *from)
 {
 	char client[INET6_ADDRSTRLEN], own[INET6_ADDRSTRLEN];
+	const struct in6_addr ip = edge_client_address(from);
 	/* A line has one family: next to an IPv6 address, an IPv4 address stays mapped. */
-	const bool four = IN6_IS_ADDR_V4MAPPED(&from->ip) && IN6_IS_ADDR_V4MAPPED(&from->to);
+	const bool four = IN6_IS_ADDR_V4MAPPED(&ip) && IN6_IS_ADDR_V4MAPPED(&from->to);
 	const size_t skip = four ? 12 : 0;
-	(void)inet_ntop(four ? AF_INET : AF_INET6, from->ip.s6_addr + skip, client, sizeof(client));
+	(void)inet_ntop(four ? AF_INET : AF_INET6, ip.s6_addr + skip, client, sizeof(client));
 	(void)inet_ntop(four ? AF_INET : AF_INET6, from->to.s6_addr + skip, own, sizeof(own));
 	int n = snprintf(out, EDGE_PROXY_LINE_MAX, "PROXY TCP%d %s %s %u %u\r\n", four ? 4 : 6, client, own, from->port, from->to_port);
 	return (size_t)MIN(n, EDGE_PROXY_LINE_MAX - 1);

@@ -57,6 +57,12 @@ static const struct edge_proxies *proxies_of(const struct edge_conn *c, const st
 	return r->proxies.given ? &r->proxies : &c->edge->proxies;
 }
 
+/* A sender whose PROXY line did not count passes on its visitors' fields unchecked. */
+static bool comes_from_proxy(const struct edge_conn *c, const struct edge_proxies *proxies)
+{
+	return !c->from.unknown && edge_proxies_have(proxies, &c->from.ip);
+}
+
 /*
  * Many apps read only one X-Forwarded-For. A CDN passes on a visitor's own Forwarded and
  * X-Forwarded-Host, from which frameworks would make links.
@@ -83,7 +89,7 @@ void edge_site_find_visitor(struct edge_conn *c, const struct edge_rules *r)
 	const struct edge_proxies *proxies = proxies_of(c, r);
 	c->visitor = c->from;
 	c->secure = c->front->tls != NULL;
-	if (edge_proxies_have(proxies, &c->from.ip)) {
+	if (comes_from_proxy(c, proxies)) {
 		follow_proxies(proxies, &c->head.headers, &c->visitor.ip);
 		c->secure |= http_header_lists(&c->head.headers, "X-Forwarded-Proto", "https");
 	} else if (proxies->given) {
@@ -151,7 +157,7 @@ static struct str original_tags(struct arena *a, struct str rest)
 void edge_site_request(struct edge_conn *c, struct edge_request *r)
 {
 	struct http_headers *h = &c->head.headers;
-	if (edge_proxies_have(proxies_of(c, &c->svc->rules), &c->from.ip))
+	if (comes_from_proxy(c, proxies_of(c, &c->svc->rules)))
 		merge_claims(c, r);
 	for (struct http_header *f = h->rows; c->svc->rules.compresses && f < h->rows + h->count;
 	     f++)

@@ -113,6 +113,15 @@ static char *merge_role_flags(const char *before, const char *given)
 	return out.len > 0 ? buf_take(&out) : NULL;
 }
 
+/* Whether role flags switch on accept-proxy, but do not say whose PROXY lines count. */
+static bool lacks_proxy_senders(const char *role_flags)
+{
+	AUTO_FREE char *value = settings_role_flag(role_flags, "edge.accept-proxy");
+	bool accepts = false;
+	return value && parse_bool(str_of(value), &accepts) && accepts &&
+	       !has_key(str_of(role_flags), STR("edge.trusted-proxies"));
+}
+
 bool settings_have_password(const char *lines)
 {
 	for (struct str rest = str_of(lines); rest.p && rest.len > 0;) {
@@ -142,12 +151,29 @@ static int take_role_flags(struct settings *s, struct err *e)
 	return 0;
 }
 
-static int merge_with_file(struct settings *s, struct err *e)
+static int read_saved(struct settings *out, struct err *e)
 {
 	char *argv[] = { (char *)"--config=" SETTINGS_FILE };
-	struct settings before = { 0 };
 	int argi;
-	int rc = flag_parse(tables, &before, 1, argv, true, &argi, e);
+	return flag_parse(tables, out, 1, argv, true, &argi, e);
+}
+
+/* A machine that an earlier release has installed without the list stays installable. */
+static int check_proxy_senders(const struct settings *s, struct err *e)
+{
+	struct settings before = { 0 };
+	if (!lacks_proxy_senders(s->role_flags))
+		return 0;
+	const bool is_old = read_saved(&before, e) == 0 && lacks_proxy_senders(before.role_flags);
+	settings_free(&before);
+	return is_old ? 0 : err_set(e, E_USAGE, "edge.accept-proxy alone lets every private address name any visitor; "
+				    "add your balancer's network, such as --role-flag edge.trusted-proxies=10.0.0.0/24");
+}
+
+static int merge_with_file(struct settings *s, struct err *e)
+{
+	struct settings before = { 0 };
+	int rc = read_saved(&before, e);
 	if (rc == 0) {
 		char *merged = merge_role_flags(before.role_flags, s->role_flags);
 		free(s->role_flags);
@@ -808,6 +834,8 @@ static int check_service(const struct settings *s, enum machine_kind k, const st
 int settings_check(const struct settings *s, enum machine_kind k, struct err *e)
 {
 	int rc = check_role_names(s->role_flags, e);
+	if (rc == 0)
+		rc = check_proxy_senders(s, e);
 	if (rc == 0)
 		rc = check_files(s->role_flags, e);
 	for (const struct service *row = services; row->unit && rc == 0; row++)

@@ -194,11 +194,13 @@ print(s.makefile().read())' "$1"
 	}
 	site "$behind"
 	claim_from 127.0.0.2 | grep 'X-Forwarded-For: 192.0.2.7'
-	claim_from 127.0.0.3 | grep 'X-Forwarded-For: 127.0.0.3'
+	claim_from 127.0.0.3 | grep 'X-Forwarded-For: 0.0.0.0'
 	grep 'PROXY line ignored.* sender=127.0.0.3' "$WORK/edge.log"
 	site "$behind$(label BACKEND_NETWORK_ALLOWED_ACL '192.0.2.7 127.0.0.3')"
 	claim_from 127.0.0.2 | grep '^HTTP/1.1 200'
 	claim_from 127.0.0.3 | grep '^HTTP/1.1 403'
+	site "$(label BIND_OPTIONS accept-proxy)$(label TRUSTED_PROXIES none)"
+	claim_from 127.0.0.2 | grep 'X-Forwarded-For: 0.0.0.0'
 }
 
 run_tests

@@ -31,6 +31,7 @@ test_bad_input_is_named_and_changes_nothing() {
 	refused server --domain elsewhere.test | grep 'points to 203.0.113.9.*--public-ip'
 	refused server --cluster-network 10.9.0.0/33 | grep 'expected addresses or ranges'
 	refused server --superuser /etc/hostname | grep NAME:HASH
+	refused server --role-flag edge.accept-proxy=true | grep 'add your balancer.*edge.trusted-proxies='
 	refused master --role-flag master.port=22 | grep 'in use: 22; .*master.port=PORT'
 	world | diff "$WORK/before" -
 }

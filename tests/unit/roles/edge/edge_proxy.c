@@ -97,3 +97,16 @@ TEST(edge_client, an_ipv6_client_is_identified_by_its_network)
 	EQ_INT(edge_client_id(&six), edge_client_id(&other));
 	TRUE(edge_client_id(&six) != edge_client_id(&far));
 }
+
+TEST(edge_proxy, apps_do_not_get_the_address_of_a_sender_whose_line_was_ignored)
+{
+	char line[EDGE_PROXY_LINE_MAX], text[INET6_ADDRSTRLEN];
+	struct edge_client from = edge_client_new(0x0a000005, 5555);
+	from.to = edge_client_new(0x0a000009, 0).ip;
+	from.to_port = 80;
+	from.unknown = true;
+	(void)edge_proxy_line(line, &from);
+	EQ_STR(line, "PROXY TCP4 0.0.0.0 10.0.0.9 5555 80\r\n");
+	edge_client_text(&from, text);
+	EQ_STR(text, "0.0.0.0");
+}
