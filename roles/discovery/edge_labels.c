@@ -845,7 +845,8 @@ static bool fits_as_written(const struct edge_route *r, struct str path)
 static bool fits_as_read(const struct edge_route *r, struct str path)
 {
 	const struct edge_rules *rules = &r->service->rules;
-	const bool restricts = rules->realm || rules->auth_app || rules->allowed_count > 0;
+	const bool restricts = rules->realm || rules->auth_app || rules->allowed_count > 0 ||
+			       rules->rate > 0 || rules->body_max > 0 || rules->maintenance;
 	return !r->path || edge_path_begins(path, str_of(r->path), r->service->any_case || restricts);
 }
 

@@ -20,16 +20,37 @@ static char take_decoded(struct str *text)
 	return (char)(escape ? hex_value(p[1]) << 4 | hex_value(p[2]) : p[0]);
 }
 
+/* Like take_decoded, in lower case. Unicode's case mappings turn four more letters into ASCII. */
+static char take_folded(struct str *text)
+{
+	static const struct {
+		const char *utf8;
+		char ascii;
+	} letters[] = {
+		{ "\xc4\xb0", 'i' },     /* U+0130, capital I with a dot */
+		{ "\xc4\xb1", 'i' },     /* U+0131, dotless i */
+		{ "\xc5\xbf", 's' },     /* U+017F, long s */
+		{ "\xe2\x84\xaa", 'k' }, /* U+212A, Kelvin sign */
+	};
+	for (size_t i = 0; i < ARRAY_LEN(letters); i++) {
+		struct str rest = *text;
+		const char *wanted = letters[i].utf8;
+		while (*wanted && rest.len > 0 && take_decoded(&rest) == *wanted)
+			wanted++;
+		if (!*wanted) {
+			*text = rest;
+			return letters[i].ascii;
+		}
+	}
+	return (char)tolower((unsigned char)take_decoded(text));
+}
+
 bool edge_path_begins(struct str path, struct str prefix, bool any_case)
 {
-	while (prefix.len > 0) {
-		if (path.len == 0)
+	char (*const take)(struct str * text) = any_case ? take_folded : take_decoded;
+	while (prefix.len > 0)
+		if (path.len == 0 || take(&path) != take(&prefix))
 			return false;
-		const unsigned char got = (unsigned char)take_decoded(&path);
-		const unsigned char wanted = (unsigned char)take_decoded(&prefix);
-		if (any_case ? tolower(got) != tolower(wanted) : got != wanted)
-			return false;
-	}
 	return true;
 }
 

@@ -875,9 +875,9 @@ TEST(edge_labels, a_path_that_passes_keeps_its_route_when_a_server_resolves_it)
 static bool may_send_line(const char *proxies, const char *sender)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct edge_proxies p;
+	struct edge_proxies p = { 0 };
 	struct in6_addr ip;
-	TRUE(edge_proxies_read(&a, str_of(proxies), &p));
+	TRUE(!proxies || edge_proxies_read(&a, str_of(proxies), &p));
 	EQ_INT(inet_pton(AF_INET6, sender, &ip), 1);
 	return edge_proxies_may_send_line(&p, &ip);
 }
@@ -887,8 +887,30 @@ TEST(edge_labels, a_proxy_line_counts_from_named_senders_or_else_from_private_on
 	TRUE(may_send_line("203.0.113.50", "::ffff:203.0.113.50"));
 	FALSE(may_send_line("203.0.113.50", "::ffff:203.0.113.51"));
 	FALSE(may_send_line("203.0.113.50", "::ffff:10.0.0.1"));
-	TRUE(may_send_line("none", "::ffff:10.0.0.1"));
-	TRUE(may_send_line("none", "fd00::1"));
-	FALSE(may_send_line("none", "::ffff:203.0.113.50"));
-	FALSE(may_send_line("none", "2001:db8::1"));
+	FALSE(may_send_line("none", "::ffff:10.0.0.1"));
+	TRUE(may_send_line(NULL, "::ffff:10.0.0.1"));
+	TRUE(may_send_line(NULL, "fd00::1"));
+	FALSE(may_send_line(NULL, "::ffff:203.0.113.50"));
+	FALSE(may_send_line(NULL, "2001:db8::1"));
+	TRUE(edge_proxies_may_send_line(&(struct edge_proxies){ .given = true, .implied = true }, &in6addr_loopback));
+}
+
+TEST(edge_labels, another_case_passes_no_limit_of_a_path)
+{
+	begin("*");
+	APP("/web", 1, 10000, L("0_VHOST", "shop.test"));
+	APP("/login", 1, 10001, L("0_VHOST", "shop.test"), L("0_PATH", "/login"), L("0_RATE_LIMIT", "5"));
+	APP("/upload", 1, 10002, L("0_VHOST", "shop.test"), L("0_PATH", "/upload"), L("0_MAX_BODY", "1M"));
+	APP("/desk", 1, 10003, L("0_VHOST", "shop.test"), L("0_PATH", "/desk"), L("0_MAINTENANCE", "true"));
+	edge_table_finish(&table);
+	FALSE(is_ambiguous("shop.test", "/login"));
+	TRUE(is_ambiguous("shop.test", "/LOGIN"));
+	TRUE(is_ambiguous("shop.test", "/Upload"));
+	TRUE(is_ambiguous("shop.test", "/DESK"));
+	TRUE(is_ambiguous("shop.test", "/log%C4%B0n"));
+	TRUE(is_ambiguous("shop.test", "/log\xc4\xb1n"));
+	TRUE(is_ambiguous("shop.test", "/de%C5%BF%e2%84%aa"));
+	FALSE(is_ambiguous("shop.test", "/log%C4%B2n"));
+	FALSE(is_ambiguous("shop.test", "/des%E2%84"));
+	edge_table_fini(&table);
 }
