@@ -21,6 +21,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/state_dir.h"
 #include "roles/roles.h"
+#include "roles/terminal/print.h"
 #include "roles/terminal/verb.h"
 
 #define QUIET_US (25 * SEC)              /* watches get a heartbeat every 10 s */

@@ -47,7 +47,7 @@ void table_add(struct table *t, const char *const *cells)
 	struct table_row *r = &t->rows[t->count];
 	r->order = t->count++;
 	for (size_t i = 0; i < t->columns; i++)
-		r->cells[i] = text_escape(str_of(!cells[i] ? "N/A" : cells[i][0] ? cells[i] : "---"));
+		r->cells[i] = text_escape_line(str_of(!cells[i] ? "N/A" : cells[i][0] ? cells[i] : "---"));
 }
 
 void table_colour(struct table *t, size_t column, enum colour (*fn)(const char *cell)) { t->colour[column] = fn; }

@@ -124,8 +124,7 @@ size_t text_width(const char *s)
 	return n;
 }
 
-/* The length of the control character at the start of s, or 0. Its last byte is its code. */
-static size_t control_length(struct str s)
+size_t text_control_length(struct str s)
 {
 	const uint8_t first = (uint8_t)s.p[0], second = s.len > 1 ? (uint8_t)s.p[1] : 0;
 	if (first == '\t' || first == '\n' || (first == '\r' && second == '\n'))
@@ -135,21 +134,27 @@ static size_t control_length(struct str s)
 	return first == 0xc2 && second >= 0x80 && second < 0xa0 ? 2 : 0;     /* U+009B is ESC [ */
 }
 
-char *text_escape(struct str text)
+static char *escape(struct str text, bool one_line)
 {
 	const size_t spelled = strlen("\\u001b");
 	size_t room = text.len + 1;
 	for (size_t i = 0; i < text.len; i++)
-		room += control_length(str_from(text, i)) > 0 ? spelled : 0;
+		room += (uint8_t)text.p[i] < ' ' || text_control_length(str_from(text, i)) > 0 ? spelled : 0;
 	char *out = xmalloc(room), *at = out;
 	while (text.len > 0) {
-		const size_t len = control_length(text);
+		const char c = text.p[0];
+		const size_t len = one_line && c == '\r' ? 1 : text_control_length(text);
 		if (len > 0)
 			at += snprintf(at, spelled + 1, "\\u%04x", (uint8_t)text.p[len - 1]);
+		else if (one_line && (c == '\n' || c == '\t'))
+			at = stpcpy(at, c == '\n' ? "\\n" : "\\t");
 		else
-			*at++ = text.p[0];
+			*at++ = c;
 		text = str_from(text, MAX(len, (size_t)1));
 	}
 	*at = '\0';
 	return out;
 }
+
+char *text_escape(struct str text) { return escape(text, false); }
+char *text_escape_line(struct str text) { return escape(text, true); }

@@ -29,3 +29,10 @@ size_t text_fit(const char *s, size_t columns);
  * keeps its meaning. Tabs and line ends (LF, CR LF) stay. The caller frees the copy. Pure.
  */
 char *text_escape(struct str text);
+/* Like text_escape, but also spells out tabs and line ends, so the text cannot forge a row. */
+char *text_escape_line(struct str text);
+/*
+ * The length of the control character at the start of non-empty s, or 0 if text_escape keeps that
+ * byte. The character's last byte is its code. Pure.
+ */
+size_t text_control_length(struct str s);

@@ -216,12 +216,15 @@ static void print_message(struct str message)
 	bool terminal = isatty(STDOUT_FILENO);
 	for (const char *p = message.p; p < message.p + message.len; p++) {
 		size_t colour = p[0] == '\033' && p[1] == '[' ? 2 + strspn(p + 2, "0123456789;") : 0;
+		size_t control = text_control_length(str_from(message, (size_t)(p - message.p)));
 		if (terminal && colour > 0 && p[colour] == 'm')
 			p += colour;
-		else if (!terminal || (unsigned char)*p >= ' ' || *p == '\t')
+		else if (!terminal || (control == 0 && *p != '\n' && *p != '\r'))
 			(void)putchar(*p);
-		else if (*p != '\r')
+		else if (*p != '\r') {
 			(void)putchar('?');
+			p += control > 1 ? control - 1 : 0;
+		}
 	}
 }
 

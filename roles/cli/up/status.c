@@ -152,7 +152,6 @@ static const char *note_of(const struct look *k, yyjson_val *p)
 static void print_table(struct look *k)
 {
 	bool coloured = term_coloured(STDOUT_FILENO);
-	AUTO_BUF struct buf warning = BUF_INIT;
 	yyjson_val *list = json_at(k->root, "processes"), *p;
 	yyjson_arr_iter it;
 	const char *leader = leader_of(k);
@@ -160,10 +159,10 @@ static void print_table(struct look *k)
 	printf("cluster %s  %s  %lld of %lld ready  %s%s  %zu %s\n", json_str(k->root, "cluster", ""), json_str(k->root, "url", ""),
 	       (long long)json_int(k->root, "ready", 0), (long long)json_int(k->root, "total", 0),
 	       leader[0] ? "leader " : "no master leads", leader, voters, voters == 1 ? "voter" : "voters");
-	term_paint(&warning, coloured, COLOUR_YELLOW, "warning:");
 	for (struct str rest = buf_view(&k->warnings); rest.p && rest.len > 0;) {
 		struct str line = str_cut(&rest, '\n');
-		printf("%s " STR_FMT "\n", buf_cstr(&warning), STR_ARG(line));
+		term_print(stdout, coloured, COLOUR_YELLOW, "warning:");
+		printf(" " STR_FMT "\n", STR_ARG(line));
 	}
 	if (k->open)
 		puts("no login is required, so anyone who reaches the cluster has full access; run "
@@ -172,10 +171,10 @@ static void print_table(struct look *k)
 	yyjson_arr_iter_init(list, &it);
 	while ((p = yyjson_arr_iter_next(&it))) {
 		const char *state = json_str(p, "state", "");
-		AUTO_BUF struct buf painted = BUF_INIT;
-		term_paint(&painted, coloured, colour_of(state), state);
-		printf("%-6s %-8s %-16s %-8lld %s%*s %-8lld %s\n", json_str(p, "node", ""), json_str(p, "role", ""), json_str(p, "ip", ""),
-		       (long long)json_int(p, "pid", 0), buf_cstr(&painted), MAX(STATE_WIDTH - (int)strlen(state), 0), "",
+		printf("%-6s %-8s %-16s %-8lld ", json_str(p, "node", ""), json_str(p, "role", ""), json_str(p, "ip", ""),
+		       (long long)json_int(p, "pid", 0));
+		term_print(stdout, coloured, colour_of(state), state);
+		printf("%*s %-8lld %s\n", MAX(STATE_WIDTH - (int)strlen(state), 0), "",
 		       (long long)json_int(p, "restarts", 0), note_of(k, p));
 	}
 }

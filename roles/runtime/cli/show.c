@@ -11,6 +11,7 @@
 #include "roles/runtime/cli/container_cli.h"
 #include "roles/runtime/cli/log_entry.h"
 #include "roles/terminal/format.h"
+#include "roles/terminal/term.h"
 
 #define COMMAND_SHOWN 22
 #define LOOK_MS 50
@@ -140,8 +141,10 @@ static void status_text(const struct local_container *c, int64_t now_us, char ou
 
 static void command_text(const dcos_ContainerSpec *s, struct buf *out)
 {
-	for (size_t i = 0; i < s->argv_count; i++)
-		(void)buf_printf(out, "%s%s", i > 0 ? " " : "", s->argv[i]);
+	for (size_t i = 0; i < s->argv_count; i++) {
+		AUTO_FREE char *word = text_escape_line(str_of(s->argv[i]));
+		(void)buf_printf(out, "%s%s", i > 0 ? " " : "", word);
+	}
 }
 
 static void put_row(const struct local_container *c, const struct list_options *how, int64_t now_us)

@@ -82,6 +82,12 @@ test_tables_and_messages_spell_out_control_characters() {
 	refused "$shown" dcos task download shop_db "$text"
 }
 
+test_our_own_colours_are_not_spelled_out() {
+	TERM=xterm NO_COLOR='' script -qec "dcos-node status --state-dir '$WORK/state'" /dev/null >"$WORK/status"
+	grep -F $'\e[32mready\e[0m' "$WORK/status"
+	not grep -F 'u001b' "$WORK/status"
+}
+
 test_a_secret_is_printed_unchanged() {
 	dcos security secrets create --value $'a\e[1m\rb' odd
 	[ "$(dcos security secrets get odd)" = $'a\e[1m\rb' ]

@@ -137,6 +137,11 @@ s/one	a value" ]
 	kv delete s/two
 	kv watch s/ --since "$rev" --count 2 >"$WORK/watched" || { cat "$WORK/watched"; exit 1; }
 	[ "$(cut -d" " -f2,3 "$WORK/watched" | tail -1)" = "PUT s/d/deep" ] || { cat "$WORK/watched"; exit 1; }
+	rev=$(kv put odd/one "$(printf "a\033[2Jb")")
+	kv list odd/ --values | grep -F "a\\u001b[2Jb"
+	kv watch odd/ --since "$((rev - 1))" --count 1 | grep -F "a\\u001b[2Jb"
+	[ "$(kv get odd/one)" = "$(printf "a\033[2Jb")" ]
+	kv delete odd/one
 	exits 2 dcos-node kv get
 	exits 2 dcos-node kv nothing
 	exits 1 dcos-node kv get x --state-dir "$WORK/nowhere" 2>"$WORK/err"

@@ -113,3 +113,10 @@ TEST(cli_table, control_characters_are_spelled_out_and_count_as_wide_as_that)
 	AUTO_FREE char *lines = text_escape(STR("a\tb\r\nc\n\0\r"));
 	EQ_STR(lines, "a\tb\r\nc\n\\u0000\\u000d");
 }
+
+TEST(cli_table, a_cell_cannot_forge_a_row)
+{
+	struct table *t = table_new("<A|<B");
+	table_add(t, (const char *[]){ "a\nb\tc", "d\r\ne" });
+	prints(t, "A        B\na\\nb\\tc  d\\u000d\\ne\n");
+}
