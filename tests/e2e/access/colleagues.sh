@@ -82,6 +82,12 @@ test_tables_and_messages_spell_out_control_characters() {
 	refused "$shown" dcos task download shop_db "$text"
 }
 
+test_a_log_search_sends_no_control_character_to_a_terminal() {
+	found() { script -qec 'dcos log search marker --task noisy' /dev/null | grep -F 'marker a?2Jb?c red'; }
+	dcos marathon app add --wait <<<"$(jq -n --arg cmd $'echo "marker a\xc2\x9b2Jb\ac \e[31mred"; exec sleep 100000' '{id: "/noisy", $cmd, cpus: 0.1, mem: 32}')"
+	eventually 20 found
+}
+
 test_our_own_colours_are_not_spelled_out() {
 	TERM=xterm NO_COLOR='' script -qec "dcos-node status --state-dir '$WORK/state'" /dev/null >"$WORK/status"
 	grep -F $'\e[32mready\e[0m' "$WORK/status"

@@ -63,6 +63,9 @@ test_case 'create, cp, start, wait, restart, and what templates and filters say'
 	c cp made:/seed/f "$WORK/back"
 	cmp "$WORK/f" "$WORK/back"
 	not c cp "$WORK/f" made:/../../escaped/f
+	c create --name odd example/saved:1 echo "$(printf "a\033[2J\nb")"
+	c ps -a --no-trunc | grep -F "echo a\\u001b[2J\\nb"
+	c rm odd
 	c rm made
 	c run -d --name again --restart on-failure:2 example/saved:1 sh -c "exit 1" >/dev/null
 	[ "$(c wait again)" = 1 ]
