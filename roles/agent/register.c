@@ -182,7 +182,10 @@ static void on_registered(struct rpc_call *c, struct str reply, const struct err
 		(void)pb_read(&arena, dcos_AgentRegistered_fields, reply, &msg, &e);
 	if (e.code == 0 && (!msg.agent_id || !msg.agent_id[0]))
 		(void)err_set(&e, E_MALFORMED, "the master's reply has no agent id");
-	if (e.code == E_CONFLICT) {              /* another machine runs under this agent's id */
+	if (e.code == E_CONFLICT && clone_is_elsewhere(&a->node)) {
+		(void)err_set(&e, E_CONFLICT, "a clone of this machine runs under its id; switch off the machine that `dcos node list` shows with the id %s",
+			      a->info.id ? a->info.id->value : "");
+	} else if (e.code == E_CONFLICT) {       /* the original runs under this agent's id */
 		LOG(ERROR, "this agent stays idle", "reason=%s", e.text);
 		clone_note(&a->node, e.text);
 		leader_stop(a->leader);
@@ -209,6 +212,7 @@ static void on_registered(struct rpc_call *c, struct str reply, const struct err
 		return;
 	}
 	(void)removed_note(&a->node, false);
+	clone_note_address(&a->node);
 	LOG(INFO, "registered", "agent=%s tasks=%zu", msg.agent_id, map_count(&a->by_key));
 	a->registered = true;
 	a->ping_timeout_us = msg.has_ping_timeout_us && msg.ping_timeout_us > 0 ? msg.ping_timeout_us : SILENCE_DEFAULT_US;

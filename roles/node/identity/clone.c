@@ -6,7 +6,8 @@
 #include "net/rpc.h"
 #include "roles/node/known_masters.h"
 
-#define ANSWER_US (2 * SEC)
+#define ADDRESS_FILE "registered-at"
+#define ANSWER_US    (2 * SEC)
 
 void clone_note(const struct node *n, const char *cause)
 {
@@ -14,6 +15,21 @@ void clone_note(const struct node *n, const char *cause)
 	struct err e = { 0 };
 	if (file_write(path, 0644, str_n(cause, strcspn(cause, ";")), &e) != 0)
 		LOG(WARN, "cannot record that this machine is a clone", "reason=%s", e.text);
+}
+
+bool clone_is_elsewhere(const struct node *n)
+{
+	AUTO_FREE char *path = node_path(n, ADDRESS_FILE);
+	AUTO_FREE char *ip = NULL;
+	return file_read(path, &ip, NULL) == 0 && cstr_eq(ip, n->ip);
+}
+
+void clone_note_address(const struct node *n)
+{
+	AUTO_FREE char *path = node_path(n, ADDRESS_FILE);
+	struct err e = { 0 };
+	if (!clone_is_elsewhere(n) && file_write_text(path, 0644, n->ip, &e) != 0)
+		LOG(WARN, "cannot record this agent's address", "reason=%s", e.text);
 }
 
 int clone_check(const char *state_dir, struct err *e)

@@ -13,6 +13,13 @@
 
 /* Set the marker. `cause` names the original; a remedy that follows a semicolon is left out. */
 void clone_note(const struct node *n, const char *cause);
+/* For an agent: remember the address at which it has registered. */
+void clone_note_address(const struct node *n);
+/*
+ * For an agent whose id another machine uses. True if this machine has registered at its present
+ * address before: then it is the original, although its clone has come first.
+ */
+bool clone_is_elsewhere(const struct node *n);
 /* E_CONFLICT, with the cause and the remedy, if this machine is known to be a clone. */
 int clone_check(const char *state_dir, struct err *e);
 /*
