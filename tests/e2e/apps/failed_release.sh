@@ -37,6 +37,27 @@ test_a_version_that_left_its_volume_unchanged_is_rolled_back() {
 	dcos marathon group remove --force /reads
 }
 
+test_a_version_stays_if_its_migration_has_changed_the_volume() {
+	project migrates <<'END'
+services:
+  migrate: {image: $IMAGE, command: sh -c "echo a >>/data/a", volumes: [data:/data]}
+  web:
+    image: $IMAGE
+    init: true
+    command: sh -c "test ! -e /broken && exec sleep 100000"
+    healthcheck: {test: test ! -e /broken, interval: 1s, retries: 100}
+    restart: unless-stopped
+    depends_on: {migrate: {condition: service_completed_successfully}}
+    volumes: [data:/data]
+volumes: {data: }
+END
+	IMAGE=$BOX up
+	IMAGE=$BROKEN refused '/migrates/web' up
+	said 'not rolled back'
+	dcos marathon app show /migrates/web | jq -e --arg image $BROKEN '.container.docker.image == $image'
+	dcos marathon group remove --force /migrates
+}
+
 test_a_version_that_has_written_stays_and_the_named_command_goes_back() {
 	with_uploads writes 'echo b >>/uploads/a'
 	IMAGE=$BROKEN refused '/writes/web was not rolled back' up

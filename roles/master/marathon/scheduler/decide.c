@@ -341,6 +341,28 @@ enum deployment_move decide_deployment(const struct cluster_facts *f, const stru
 	return DEPLOYMENT_ROLLS_BACK;
 }
 
+static bool share_a_volume(const struct spec *a, const struct spec *b)
+{
+	for (size_t i = 0; i < a->mounts.count; i++)
+		for (size_t k = 0; k < b->mounts.count; k++)
+			if (cstr_eq(a->mounts.rows[i].dir, b->mounts.rows[k].dir))
+				return true;
+	return false;
+}
+
+/* Whether another app of the deployment, such as a migration, may have changed the app's data. */
+static bool sibling_has_written(const struct cluster_facts *f, const struct deployment *d,
+				const struct app *app)
+{
+	for (size_t i = 0; i < d->original_count; i++) {
+		const struct app *other = facts_app(f, d->originals[i].id);
+		if (other && other != app && other->spec && other->writers > 0 &&
+		    share_a_volume(app->spec, other->spec))
+			return true;
+	}
+	return false;
+}
+
 /* An earlier leader may have seen it run, unless the old version has not stopped yet. */
 static bool may_have_written(const struct cluster_facts *f, const struct deployment *d,
 			     const struct app *app)
@@ -352,7 +374,8 @@ static bool may_have_written(const struct cluster_facts *f, const struct deploym
 			return true;
 		has_old |= !instance_current(i, app->spec);
 	}
-	return app->writers > 0 || (d->unix_us < f->elected_us && !has_old);
+	return app->writers > 0 || (app->has_run && sibling_has_written(f, d, app)) ||
+	       (d->unix_us < f->elected_us && !has_old);
 }
 
 bool decide_keeps_version(const struct cluster_facts *f, const struct deployment *d,
