@@ -286,8 +286,8 @@ bool domains_are_current(const struct domains *d)
 static void domains_on_fresh(struct store_fresh *f, const struct err *e)
 {
 	struct domains *d = container_of(f, struct domains, fresh);
-	/* A copy that is behind a working leader may lack certificates that other servers have. */
-	const bool is_behind = store_leader(d->master->store) != 0;
+	/* A copy that is behind a leader's answer may lack certificates that other servers have. */
+	const bool is_behind = f->index > store_applied(d->master->store);
 	if (e->code != 0 && (is_behind || loop_now_us(d->master->node.loop) < d->trusted_us))
 		return;
 	d->trusted_us = 0;
