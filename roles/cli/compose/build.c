@@ -237,6 +237,13 @@ static void find_login(struct project *p, struct dom *logins, const struct dom *
 	    dom_at(service, "x-dcos.app.container.docker.pullConfig"))
 		return;
 	const char *login = image_private_login(logins->arena, wanted);
+	if (login && !p->keeps_logins) {
+		compose_warn(&p->compose, service,
+			     "%s is private, and runs only on nodes that have a login of their "
+			     "own; upgrade the masters, so that `up` can send yours along",
+			     name);
+		return;
+	}
 	if (login)
 		(void)fprintf(stderr,
 			      "%s: your login for %s is stored with the service, sealed, so that "

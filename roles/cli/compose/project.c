@@ -148,6 +148,8 @@ int project_open_running(struct project *p, struct cli *c, enum project_needs ne
 }
 
 /* An older master would ignore the fields that keep data safe. */
+#define LOGINS_LEVEL 5
+
 static int check_cluster(struct project *p, struct err *e)
 {
 	static const int allow[] = { ANY_STATUS, 0 }; /* an open cluster has no tenants */
@@ -159,6 +161,7 @@ static int check_cluster(struct project *p, struct err *e)
 			       "upgrades`");
 	if (rc == 0)
 		rc = client_call(p->cli, GET, "/dcos/v1/quotas", NULL, allow, &quotas, e);
+	p->keeps_logins = json_int(answer_json(&limits), "featureLevel", 0) >= LOGINS_LEVEL;
 	p->to.tenant = compose_is_of_tenant(p->to.group, json_at(answer_json(&quotas), "array"));
 	return rc;
 }

@@ -15,6 +15,7 @@ struct project {
 	struct dom *services;        /* of the model; NULL if the files were not read */
 	struct dom *named;           /* the list of services on the command line */
 	struct answer apps, volumes; /* `to` borrows from them */
+	bool keeps_logins;           /* the masters can store a registry's login with a service */
 	struct map files;
 	const struct dom *last_note; /* that has been printed */
 };

@@ -47,10 +47,10 @@ void paste_post(struct loop *loop, struct http_req *r)
 	work_submit(loop, &p->work, paste_work, paste_done);
 }
 
-void paste_get_limits(struct http_req *r)
+void paste_get_limits(struct http_req *r, uint32_t feature_level)
 {
 	struct buf out = BUF_INIT;
-	buf_printf(&out, "{\"bytes\":%d,\"services\":%d}", LIMIT_YAML_BYTES,
-		   LIMIT_COMPOSE_SERVICES);
+	buf_printf(&out, "{\"bytes\":%d,\"services\":%d,\"featureLevel\":%u}", LIMIT_YAML_BYTES,
+		   LIMIT_COMPOSE_SERVICES, feature_level);
 	http_reply_json(r, 200, &out);
 }

@@ -242,6 +242,19 @@ static int add(struct arena *a, const dcos_ImageJob *job, const struct registry_
 	return rc != 0 || r->insecure ? rc : open_tls(job, bundle, r, e);
 }
 
+/* A task's login may have expired. The agent's own login, if it has another one, is tried then. */
+static void add_with_agents_login(struct arena *a, const dcos_ImageJob *job, yyjson_val *config, const struct registry_ref *ref,
+				  struct str host, struct registry_list *out)
+{
+	const struct registry_logins logins = { .agent = config };
+	const struct registry_login *tried = &out->rows[out->count - 1].login, *own = &out->rows[out->count].login;
+	struct err ignored = { 0 };              /* the task's login may still work */
+	int rc = add(a, job, &logins, ref, host, out, &ignored);
+	bool is_other = (own->basic && !cstr_eq(own->basic, tried->basic)) || (own->identity_token && !cstr_eq(own->identity_token, tried->identity_token));
+	if (rc != 0 || !is_other)
+		tls_ctx_free(out->rows[--out->count].tls);
+}
+
 int registry_open(struct arena *a, const dcos_ImageJob *job, struct registry_list *out, struct err *e)
 {
 	struct registry_ref ref;
@@ -253,13 +266,18 @@ int registry_open(struct arena *a, const dcos_ImageJob *job, struct registry_lis
 	if (rc != 0)
 		return rc;
 	bool hub = strcmp(ref.host, DOCKER_HUB) == 0;
-	out->rows = arena_array(a, struct registry, MIRRORS_MAX + 1);
+	out->rows = arena_array(a, struct registry, MIRRORS_MAX + 2);
 	while (rc == 0 && hub && mirrors.p && out->count < MIRRORS_MAX) {
 		struct str one = str_trim(str_cut(&mirrors, '\n'));
 		if (one.len > 0)
 			rc = add(a, job, &logins, &ref, one, out, e);
 	}
-	return rc != 0 ? rc : add(a, job, &logins, &ref, hub ? STR(DOCKER_HUB_SERVER) : str_of(ref.host), out, e);
+	const struct str host = hub ? STR(DOCKER_HUB_SERVER) : str_of(ref.host);
+	if (rc == 0)
+		rc = add(a, job, &logins, &ref, host, out, e);
+	if (rc == 0 && logins.task && logins.agent)
+		add_with_agents_login(a, job, logins.agent, &ref, host, out);
+	return rc;
 }
 
 int registry_export_login(struct arena *a, const char *image, const char **out, struct err *e)

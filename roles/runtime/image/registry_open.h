@@ -13,7 +13,8 @@ struct registry_list {
 	size_t count;
 };
 /*
- * Lists the mirrors (for Docker Hub images), then the image's registry. E_INVALID, E_UNSUPPORTED.
+ * Lists the mirrors (for Docker Hub images), then the image's registry: with the task's login
+ * first, and then with the agent's. E_INVALID, E_UNSUPPORTED.
  */
 int registry_open(struct arena *a, const dcos_ImageJob *job, struct registry_list *out, struct err *e);
 /*
