@@ -3,6 +3,7 @@
 #include "net/limits.h"
 #include "roles/compose/load/short_form.h"
 #include "roles/compose/translate/service_int.h"
+#include "roles/discovery/cluster_ports.h"
 
 /* ---- networks ---- */
 
@@ -130,7 +131,11 @@ static void publish(struct compose_service *s, const struct dom *port)
 				 : arena_printf(row->arena,
 						strchr(address, ':') ? "[%s]:" : "%s:", address);
 		const char *where = arena_printf(row->arena, "%s%lld", host, (long long)published);
-		if (anywhere && port == dom_first(dom_find(s->in, "ports")))
+		/* Opening a port that the cluster uses could expose one of its components. */
+		bool is_udp = cstr_eq(dom_text(port, "protocol", ""), "udp");
+		bool is_free =
+			!(cluster_port_places((uint16_t)published, is_udp) & ~(unsigned)AT_EDGE);
+		if (anywhere && is_free && port == dom_first(dom_find(s->in, "ports")))
 			compose_inform(s->compose, port,
 				       "%s: unlike Docker's, its ports obey the nodes' firewalls: "
 				       "ufw allow %s/%s",
