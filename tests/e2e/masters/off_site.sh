@@ -23,6 +23,7 @@ test_a_backup_counts_although_old_ones_cannot_be_deleted() {
 	install "$WORK/append-only" "$WORK/bin/restic"
 	dcos backup create | grep 'Old backups off site were not deleted.*forbidden'
 	dcos backup schedule --json | jq -e '.status | has("error") | not'
+	eventually 5 has_problem backup-unpruned
 }
 
 test_a_volume_comes_back_when_its_node_had_the_store_too() {

@@ -14,7 +14,7 @@ static void set_environment(const struct shelf *s, const volume_Operation *secre
 }
 
 int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volume_Ask ask,
-		    char **out_repository_id)
+		    volume_Piece *out)
 {
 	struct volume_job *j = s->job;
 	volume_Status status = { 0 };
@@ -30,13 +30,10 @@ int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volu
 				      "schedule --restic REPOSITORY` begins a new one");
 		return j->err.code;
 	}
-	*out_repository_id = done.first.repository_id;
+	*out = done.first;
 	leader_say(j, "Copied it off site with restic");
 	if (done.first.warning)
-		leader_say(j,
-			   "Old backups off site were not deleted, which is right for an "
-			   "append-only repository: %s",
-			   done.first.warning);
+		leader_say(j, "Old backups off site were not deleted: %s", done.first.warning);
 	return 0;
 }
 
@@ -45,32 +42,39 @@ int off_site_forget_repository(struct volume_job *j)
 	volume_Status status = { 0 };
 	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
 		return j->err.code;
+	status.unpruned = NULL;
 	if (!MOVE(status.repository_id))
 		return 0;
 	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
 }
 
-/* Only a node on which somebody has installed restic gets the repository's secrets. */
-static int find_reader(struct volume_job *j, struct job_node *out)
-{
-	for (*out = (struct job_node){ 0 }; leader_next_node(j, out) == 0;)
-		if (remote_ask(j, *out, (volume_Ask){ .verb = volume_Ask_Verb_FIND_RESTIC }) == 0)
-			return 0;
-	return err_set(&j->err, E_NOTFOUND,
-		       "no connected node of this release has restic to read the copy off site; "
-		       "install restic on one, and repeat the command");
-}
-
-int off_site_open(struct shelf *s)
+/*
+ * Only a node on which somebody has installed restic gets the repository's secrets. Some of those
+ * nodes may lack a mount, a key or a route to the repository.
+ */
+int off_site_open(struct shelf *s, char ***out_ids)
 {
 	struct volume_job *j = s->job;
+	struct err failure = { 0 };
 	volume_Operation secrets;
-	if (schedule_secrets(j, &s->schedule, &secrets) != 0 || find_reader(j, &s->node) != 0)
+	if (schedule_secrets(j, &s->schedule, &secrets) != 0)
 		return j->err.code;
 	s->off_site = arena_new(j->arena, struct off_site);
 	set_environment(s, &secrets, &s->off_site->ask);
 	s->off_site->ask.tag = j->cluster_id;
-	return 0;
+	(void)err_set(&failure, E_NOTFOUND,
+		      "no connected node of this release has restic to read the copy off site; "
+		      "install restic on one, and repeat the command");
+	for (s->node = (struct job_node){ 0 }; leader_next_node(j, &s->node) == 0;) {
+		if (remote_ask(j, s->node, (volume_Ask){ .verb = volume_Ask_Verb_FIND_RESTIC }) !=
+		    0)
+			continue;
+		if (shelf_list(s, out_ids) == 0)
+			return 0;
+		failure = j->err;
+	}
+	j->err = failure;
+	return failure.code;
 }
 
 static int newest_first(const void *a, const void *b)

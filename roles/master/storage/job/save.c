@@ -27,7 +27,7 @@ struct saving {
 	struct volume_list saved;
 	pb_size_t lacking_cap;
 	struct err dump_failure; /* the first one; the backup is complete all the same */
-	char *repository_id;     /* of the repository off site that has taken it */
+	volume_Piece uploaded;   /* the answer of the node that has copied it off site */
 	int relisted;
 	bool written, off_site;
 };
@@ -291,7 +291,7 @@ static int upload(struct saving *s)
 		return 0;
 	ask.tag = arena_printf(j->arena, "%s,%s%s", j->cluster_id, series_of(&s->backup),
 			       s->backup.lacking_count == 0 ? ",complete" : "");
-	s->off_site = off_site_upload(&s->shelf, &s->secrets, ask, &s->repository_id) == 0;
+	s->off_site = off_site_upload(&s->shelf, &s->secrets, ask, &s->uploaded) == 0;
 	return s->off_site
 		       ? 0
 		       : err_wrap(&j->err, "the backup %s was not copied off site", s->backup.id);
@@ -329,8 +329,10 @@ static int record(const struct saving *s, struct err *outcome)
 		return j->err.code;
 	if (s->written)
 		update_volumes(s, &status);
-	if (s->repository_id)
-		status.repository_id = s->repository_id;
+	if (s->uploaded.repository_id)
+		status.repository_id = s->uploaded.repository_id;
+	if (s->off_site)
+		status.unpruned = s->uploaded.warning;
 	if (j->operation->scheduled)
 		status.tried_us = time_unix_us();
 	if (s->shelf.scheduled) {

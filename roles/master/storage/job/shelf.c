@@ -90,7 +90,7 @@ int shelf_open_listed(struct volume_job *j, struct shelf *out, char ***out_ids)
 	if ((rc == 0 && **out_ids) || j->operation->store || !out->schedule.restic)
 		return rc;
 	const struct err trouble = j->err;
-	if (off_site_open(out) != 0 || shelf_list(out, out_ids) != 0)
+	if (off_site_open(out, out_ids) != 0)
 		return err_wrap(&j->err, "the store %s %s", out->schedule.store,
 				rc == 0 ? "is empty" : "does not answer");
 	leader_say(j, "Reading the copy off site through %s: %s", out->node.name,

@@ -53,11 +53,11 @@ int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_p
 /* ---- off_site.c ---- */
 /* Copies a backup there. `ask` has path, tag and keep. An old agent gives no repository's id. */
 int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volume_Ask ask,
-		    char **out_repository_id);
+		    volume_Piece *out);
 /* Lets the next upload create a repository. */
 int off_site_forget_repository(struct volume_job *j);
 /* Makes the shelf read from the schedule's repository, through a node that has restic. */
-int off_site_open(struct shelf *s);
+int off_site_open(struct shelf *s, char ***out_ids); /* and shelf_list */
 /* Takes the lines of LIST_OFF_SITE, and turns them into the backups' ids, newest first. */
 void off_site_take_list(struct off_site *o, struct arena *a, char **lines, size_t count);
 char *off_site_snapshot(const struct off_site *o, const char *backup);
