@@ -306,7 +306,9 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = write_marker(k, e);
 	if (rc == 0 && s->join && machine_removed())
 		rc = forget_removed(k, e);
-	return rc == 0 && s->start ? start_here(s, before, k, &trial, e) : rc;
+	if (rc != 0)
+		return trial_end(&trial, rc, e);
+	return s->start ? start_here(s, before, k, &trial, e) : 0;
 }
 
 /* ---- token ---- */

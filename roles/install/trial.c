@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/install/trial.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -33,12 +34,22 @@ static bool machine_works(void)
 	return true;
 }
 
+/* Settings that were neither tried nor put back would be those of the next boot. */
+static void on_interrupt(int signo UNUSED)
+{
+	static const char said[] =
+		"\nThis command goes on until the settings are tried or undone.\n";
+	(void)!write(STDERR_FILENO, said, sizeof(said) - 1);
+}
+
 void trial_begin(struct trial *t)
 {
 	edge_processes_find(&t->edge);
 	t->edge_conf = read_text(&t->arena, EDGE_CONF);
 	if (!machine_works())
 		return;
+	(void)signal(SIGINT, on_interrupt);
+	(void)signal(SIGHUP, on_interrupt);
 	while (settings_sources[t->count])
 		t->count++;
 	t->files = arena_array(&t->arena, struct trial_file, t->count);
