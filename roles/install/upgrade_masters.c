@@ -126,8 +126,8 @@ static int find_target(struct upgrade_run *r, const char *file, struct err *e)
 
 static void print_fetch_command(const char *origin, const char *id)
 {
-	printf("  sudo dcos-node pkgpanda fetch --repository-url=http://%s %s && "
-	       "sudo dcos-node pkgpanda activate %s\n",
+	printf("  dcos-node pkgpanda fetch --repository-url=http://%s %s && "
+	       "dcos-node pkgpanda activate %s\n",
 	       origin, id, id);
 }
 
@@ -138,8 +138,8 @@ static int refuse_old_origin(const struct upgrade_run *r, struct err *e)
 			e, E_UNSUPPORTED,
 			"this machine runs a release before 0.4.0; run the command on a master "
 			"that is still upgraded, or `dcos-node upgrade --revert` on each machine");
-	printf("First upgrade this machine:\n  sudo dcos-node pkgpanda activate %s\n"
-	       "Then run this on each other machine, one at a time, masters first:\n",
+	printf("First upgrade this machine, as root:\n  dcos-node pkgpanda activate %s\n"
+	       "Then run this as root on each other machine, one at a time, masters first:\n",
 	       r->id);
 	print_fetch_command(r->origin, r->id);
 	return err_set(e, E_UNSUPPORTED,

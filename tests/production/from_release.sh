@@ -16,7 +16,7 @@ step_install_the_release() {
 
 # The printed commands are typed as root, and these servers have no sudo.
 paste_on() { # SERVER VERB: the command that begins with `dcos-node pkgpanda VERB`
-	grep "^  sudo dcos-node pkgpanda $2 " "$WORK/said" | sed 's/sudo //g' >"$WORK/command"
+	grep "^  dcos-node pkgpanda $2 " "$WORK/said" >"$WORK/command"
 	on "$1" sh -ec "$(<"$WORK/command")"
 }
 
