@@ -43,6 +43,7 @@ struct edge_app {
 	bool *http;                   /* per port: has an HTTP health check */
 	size_t port_count;
 	struct edge_task *tasks;
+	bool idle;                    /* known only from its stand-in: it keeps its paths, and no more */
 	struct edge_app *next;        /* oldest first, once sorted */
 };
 
@@ -187,8 +188,26 @@ static size_t ports_of(const dcos_ViewName *task, struct edge_task *row, uint16_
 	return n;
 }
 
+/* The row of roles/master/marathon/stand_ins.c. It has no version, so any task's labels win. */
+static void add_stand_in(struct edge_table *t, const dcos_ViewName *row)
+{
+	uint16_t *ports = arena_array(&t->arena, uint16_t, row->ports_count + 1);
+	for (size_t i = 0; i < row->ports_count; i++)
+		ports[i] = (uint16_t)row->ports[i].service_port;
+	const struct edge_app_in in = {
+		.id = row->app_id, .since_us = row->app_since_us, .labels = row->labels,
+		.label_count = row->labels_count, .ports = ports, .port_count = row->ports_count,
+	};
+	if (!map_find_c(&t->apps, in.id))
+		app_for(t, &in)->idle = true;
+}
+
 void edge_table_task(struct edge_table *t, struct str key, const dcos_ViewName *task)
 {
+	if (task->app_id && !task->task_id && !task->agent_ip) {
+		add_stand_in(t, task);
+		return;
+	}
 	const dcos_ViewPort *first = task->ports_count > 0 ? &task->ports[0] : NULL;
 	if (!edge_labels_any(task->labels, task->labels_count) || address_of(task, first) == 0)
 		return;
@@ -212,6 +231,7 @@ void edge_table_task(struct edge_table *t, struct str key, const dcos_ViewName *
 	row->rank = task_rank(task);
 	row->next = app->tasks;
 	app->tasks = row;
+	app->idle = false;
 }
 
 /* ---- labels ---- */
@@ -526,7 +546,7 @@ static struct edge_service *make_service(struct edge_table *t, const struct edge
 
 /*
  * A service with the label CANARY. It joins the routes of all others, whatever its age. It has none
- * of its own: a protected app without tasks is unknown here, and its canary would be open to all.
+ * of its own: a protected app without tasks may be unknown, and its canary would be open to all.
  */
 struct canary {
 	const struct edge_app *app;
@@ -631,6 +651,8 @@ static void claim_routes_later(struct edge_table *t, struct claims *c, const str
 static int app_order(const void *a, const void *b)
 {
 	const struct edge_app *x = *(struct edge_app *const *)a, *y = *(struct edge_app *const *)b;
+	if (x->idle != y->idle)      /* of two apps that name the same route, the one with tasks serves it */
+		return x->idle - y->idle;
 	if (x->since_us != y->since_us)
 		return x->since_us < y->since_us ? -1 : 1;
 	return strcmp(x->id, y->id);
@@ -674,7 +696,7 @@ static void make_services(struct edge_table *t, struct claims *c, const struct e
 {
 	bool ours = false;
 	for (size_t i = 0; i < app->port_count; i++) {
-		if (!in_groups(t, app, i) || !enabled(t, app, i))
+		if (!in_groups(t, app, i) || !enabled(t, app, i) || (app->idle && label_of(app, i, "PATH").len == 0))
 			continue;
 		ours = true;
 		struct edge_service *s = make_service(t, app, i);
@@ -682,6 +704,8 @@ static void make_services(struct edge_table *t, struct claims *c, const struct e
 			t->warnings->closes = true;
 			continue;
 		}
+		if (app->idle)
+			s->port = 0;
 		claim_port(t, c, app, s);
 		if (s->rules.canary > 0)
 			claim_routes_later(t, c, app, s);
@@ -786,6 +810,8 @@ static void join_groups(struct edge_table *t, struct edge_app **apps)
 			continue;
 		}
 		*at = app->next;
+		if (app->idle)
+			continue;
 		if (str_cmp(app_label(app, "DEPLOYMENT_STARTED_AT"), app_label(other, "DEPLOYMENT_STARTED_AT")) < 0) {
 			struct edge_app swapped = *other;
 			*other = *app;

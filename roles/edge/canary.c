@@ -17,7 +17,8 @@ struct edge_svc *edge_svc_for(struct edge *e, const struct edge_route *r, const 
 	if (!canary || !canary->canary || canary->canary->reverted || edge_svc_up(canary) == 0 ||
 	    sticks_to(older, h))
 		return older;
-	if (sticks_to(canary, h) || rnd_below(loop_rnd(e->loop), 100) < canary->rules.canary)
+	if (older->server_count == 0 || sticks_to(canary, h) ||
+	    rnd_below(loop_rnd(e->loop), 100) < canary->rules.canary)
 		return canary;
 	return older;
 }

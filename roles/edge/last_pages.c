@@ -21,10 +21,15 @@ static void keep(struct edge *e, const char *host, const char *html)
 	free(map_put_c(&e->last_pages, host, p));
 }
 
+static bool serves_root(const struct edge_table *t, const char *host)
+{
+	return edge_table_route(t, str_of(host), STR("/")) != NULL;
+}
+
 void edge_last_pages_keep(struct edge *e, const struct edge_table *next)
 {
 	map_each(&e->last_pages, row)
-		if (map_find_c(&next->by_host, row->key) || !edge_last_page(e, str_of(row->key)))
+		if (serves_root(next, row->key) || !edge_last_page(e, str_of(row->key)))
 			free(map_remove_c(&e->last_pages, row->key));
 	for (const struct edge_service *s = e->table.services; s; s = s->next) {
 		const char *html =
@@ -33,7 +38,7 @@ void edge_last_pages_keep(struct edge *e, const struct edge_table *next)
 		     html && i < s->host_count && map_count(&e->last_pages) < PAGES_MAX; i++) {
 			const struct edge_route *r =
 				edge_table_route(&e->table, str_of(s->hosts[i]), STR("/"));
-			if (r && r->service == s && !map_find_c(&next->by_host, s->hosts[i]))
+			if (r && r->service == s && !serves_root(next, s->hosts[i]))
 				keep(e, s->hosts[i], html);
 		}
 	}

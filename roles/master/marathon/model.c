@@ -11,6 +11,7 @@
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/roles.h"
+#include "roles/master/marathon/stand_ins.h"
 #include "roles/master/marathon/step.h"
 #include "roles/master/marathon/warnings.h"
 #include "roles/master/mesos/explain.h"
@@ -150,6 +151,7 @@ void app_set_spec(struct app *app, struct spec *s)
 	if (s)
 		app->ma->last_version_us = MAX(app->ma->last_version_us, s->unix_us);
 	warnings_forget(app->ma);
+	stand_in_publish(app, s);
 	spec_free(app->spec);
 	app->spec = s;
 	if (config)

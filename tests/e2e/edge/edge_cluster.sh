@@ -129,3 +129,50 @@ test_case 'no request is lost in restarts and scalings, and when roles are kille
 	wait $client || { cat "$WORK/client" "$WORK/client.err"; false; }
 	[ "$(awk "{ print \$2 }" "$WORK/client")" -gt 1000 ]          # a busy machine answers fewer
 '
+
+shop_app() { # ID LABELS: it answers /admin with its id
+	jq -n --arg id "$1" --argjson labels "$2" '{id: $id, cpus: 0.01, mem: 32, portDefinitions: [{port: 0}],
+		cmd: "echo \($id) >admin && exec busybox httpd -f -p $PORT0",
+		labels: ({HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "shop.example.com"} + $labels)}' | dcos marathon app add
+}
+admin_page() { # WORDS [ADDRESS]: they are in the answer to a client with that address
+	curl -sS -i -m 3 --interface "${2:-192.168.65.1}" -H "Host: shop.example.com" "http://$PUBLIC/admin" | grep "$1"
+}
+admin_page_inside() { nsenter -n -t "$(pid_of p1 lb)" bash -c "$(declare -f admin_page); admin_page '$1' $PUBLIC"; }
+admin_is_closed() { admin_page "^HTTP/1.1 403" && admin_page_inside "^HTTP/1.1 503"; }
+edge_task() { dcos task --json | jq -r '.[] | select(.name == "marathon-lb") | .id' | grep .; }
+edge_is_not() { local now; now=$(edge_task) && [[ $now != *$1* ]]; }
+
+test_case 'an app without tasks keeps its path and its guard until it is removed' '
+	guarded=$(jq -n --arg ip "$PUBLIC" "{HAPROXY_0_PATH: \"/admin\", HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL: \$ip}")
+	shop_app front {}
+	eventually 40 admin_page ^front
+	coloured=$(jq ". + {HAPROXY_DEPLOYMENT_GROUP: \"office\"}" <<<"$guarded")
+	shop_app office "$coloured"
+	eventually 40 admin_page_inside ^office
+	eventually 40 settled
+	dcos marathon app stop office
+	eventually 40 settled
+	admin_is_closed
+
+	kill_role m1 master
+	old_edge=$(eventually 40 edge_task)
+	eventually 40 dcos marathon task kill "$old_edge"
+	eventually 60 edge_is_not "$old_edge"
+	eventually 60 admin_is_closed
+
+	shop_app canary "$(jq ". + {HAPROXY_0_CANARY: \"1\"}" <<<"$guarded")"
+	eventually 40 admin_page_inside ^canary
+	admin_page_inside ^canary
+	admin_page "^HTTP/1.1 403"
+	dcos marathon app remove --force canary
+	shop_app successor "$guarded"
+	eventually 40 admin_page_inside ^successor
+	dcos marathon app remove --force successor
+	shop_app green "$coloured"
+	eventually 40 admin_page_inside ^green
+	dcos marathon app remove --force green
+	eventually 40 admin_is_closed
+	dcos marathon app remove office
+	eventually 40 admin_page ^front
+'
