@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
+# deep: failover.sh and marathon_deploy.sh also lose their leaders
 # alone: requests must not fail while leaders die
 # The main job on three masters, with the leading one lost between any two of its steps: killed, in a second run cut off from
 # the network. What runs is not disturbed: tasks keep their processes, and while another master comes to lead, names and the

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
+# deep: workshop.sh and edge_cluster.sh take the same steps with less load
 # alone: no request may fail under load
 # The workshop's service, exposed, while it is restarted, scaled, and every role dies once: one client opens 500 connections a
 # second to its virtual IP, another asks 1,000 times a second at the edge over connections it keeps. Nobody may notice.

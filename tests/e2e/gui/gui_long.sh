@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
+# deep: gui.sh and gui_workshop.sh use the same views
 # Further journeys through the web page: tests/gui/long.mjs
 if [ -z "${E2E_INSIDE:-}" ] && ! MAKEFLAGS='' make -s build/npm/node_modules/playwright-core build/npm/node_modules/axe-core; then      # there is no registry inside
 	echo "skip gui_long: npm cannot fetch playwright-core"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
+# deep: backup.sh does the same with less data
 # A backup of 100 MB: the master answers while it is taken, and the restored master answers while
 # two new ones fetch that state from it.
 . tests/lib/e2e.sh

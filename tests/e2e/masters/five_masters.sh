@@ -1,5 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
+# deep: the simulator runs five members, and quorum_members.sh real ones
 # `up --masters 5`: all five vote, `status` shows them, and two may die without anybody noticing; three may not.
 . tests/lib/e2e.sh
 
