@@ -139,7 +139,10 @@ admin_page() { # WORDS [ADDRESS]: they are in the answer to a client with that a
 	curl -sS -i -m 3 --interface "${2:-192.168.65.1}" -H "Host: shop.example.com" "http://$PUBLIC/admin" | grep "$1"
 }
 admin_page_inside() { nsenter -n -t "$(pid_of p1 lb)" bash -c "$(declare -f admin_page); admin_page '$1' $PUBLIC"; }
-admin_is_closed() { admin_page "^HTTP/1.1 403" && admin_page_inside "^HTTP/1.1 503"; }
+admin_is_closed() {
+	admin_page "^HTTP/1.1 403" && admin_page_inside "^HTTP/1.1 503" &&
+		curl -sS -i -m 3 --path-as-is -H "Host: shop.example.com" "http://$PUBLIC//admin" | grep "^HTTP/1.1 400"
+}
 edge_task() { dcos task --json | jq -r '.[] | select(.name == "marathon-lb") | .id' | grep .; }
 edge_is_not() { local now; now=$(edge_task) && [[ $now != *$1* ]]; }
 
