@@ -268,15 +268,19 @@ static void on_progress(struct instance *i, mesos_v1_TaskState state, const stru
 	store_all_and_ack(ma, &(rec_Instances){ .put = &row, .put_count = 1 }, &(rec_Reservations){ .put = &kept, .put_count = proves }, s);
 }
 
-/* Handles an update for an unknown task: kills the task unless it has ended. */
+/*
+ * Handles an update for an unknown task: kills the task unless it has ended. The master answers the
+ * kill of a task that it does not know either by calling it unreachable; to kill it again would never end.
+ */
 static void on_stranger(struct marathon *ma, const mesos_v1_TaskStatus *s)
 {
 	char *ids[] = { s->task_id->value };
 	LOG(INFO, "update of an unknown task", "task=%s state=%s", s->task_id->value, task_state_name(s->state));
-	if (!task_ended(s->state))
-		sched_client_kill(&ma->client, s->task_id->value, s->agent_id ? s->agent_id->value : NULL);
-	else
+	bool answers_kill = s->state == mesos_v1_TaskState_TASK_UNREACHABLE && s->reason == mesos_v1_TaskStatus_Reason_REASON_RECONCILIATION;
+	if (task_ended(s->state))
 		event_stranger_ended(ma, s->task_id->value, s->state);
+	else if (!answers_kill)
+		sched_client_kill(&ma->client, s->task_id->value, s->agent_id ? s->agent_id->value : NULL);
 	store_and_ack(ma, &(rec_Instances){ .removed = ids, .removed_count = 1 }, s);
 }
 
