@@ -87,14 +87,21 @@ static int restart_outdated(enum machine_kind k, struct err *e)
 	return 0;
 }
 
-/* Discard the identity and state of a removed machine that has a new token. */
+/*
+ * Discard the identity and state of a removed machine that has a new token. A server that lost only
+ * its master keeps its agent's id, because the cluster's volumes belong to that id.
+ */
 static int forget_removed(enum machine_kind k, struct err *e)
 {
-	printf("The cluster had removed this machine; it joins as a new %s.\n", machine_kind_word(k));
+	bool agent_stays = has_agent(k) && !machine_agent_removed();
+	if (agent_stays)
+		printf("The cluster had removed this server's master; it joins as a new master.\n");
+	else
+		printf("The cluster had removed this machine; it joins as a new %s.\n", machine_kind_word(k));
 	int rc = services_stop(e);
-	if (rc == 0 && has_agent(k))
+	if (rc == 0 && has_agent(k) && !agent_stays)
 		rc = machine_end_tasks(e);
-	if (rc == 0)
+	if (rc == 0 && !agent_stays)
 		rc = file_remove_tree(STATE_DIR "/checkpoint", e);
 	if (rc == 0)
 		rc = file_remove_tree(STATE_DIR "/identity", e);
@@ -112,6 +119,12 @@ static int renew_agent(struct err *e)
 	return rc == 0 ? file_remove_tree(STATE_DIR "/" REMOVED_FILE, e) : rc;
 }
 
+static int start_and_wait(struct err *e)
+{
+	int rc = services_start(e);
+	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
+}
+
 /*
  * Wait for the services. A reinstalled master may learn of its removal only shortly after it
  * becomes ready.
@@ -126,10 +139,14 @@ static int wait_ready(const struct settings *s, enum machine_kind k, bool again,
 		(void)join_check(s, e);          /* its error, if any, is the cause */
 	if (!s->join || !machine_removed())
 		return rc;
-	rc = forget_removed(k, e);
-	if (rc == 0)
-		rc = services_start(e);
-	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
+	if (forget_removed(k, e) != 0)
+		return e->code;
+	rc = start_and_wait(e);
+	if (rc == 0 || !has_master(k) || !machine_agent_removed())
+		return rc;
+	/* The agent has learned only now that the cluster had removed it too. */
+	*e = (struct err){ 0 };
+	return renew_agent(e) != 0 ? e->code : start_and_wait(e);
 }
 
 /* A new server's edge opens its ports a moment after the master is ready. */

@@ -104,8 +104,7 @@ void units_find_problems(struct logs *lg)
 	presence_each(lg->config.common.state_dir, say_if_down, &cause);
 	if (cause.len > 0)
 		problem_report_add(&lg->problems, "component-down", lg->node.hostname, buf_cstr(&cause));
-	AUTO_FREE char *excluded = node_path(&lg->node, MASTER_EXCLUDED_FILE);
-	if (access(excluded, F_OK) == 0 && presence_of(lg->config.common.state_dir, "agent").alive)
+	if (removed_master_is_idle(&lg->node) && presence_of(lg->config.common.state_dir, "agent").alive)
 		problem_report_add(&lg->problems, "master-removed", lg->node.hostname,
 				   "this server runs tasks, but its master was removed from the cluster");
 }

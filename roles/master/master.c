@@ -49,6 +49,7 @@
 #include "roles/node/machine/boot.h"
 #include "roles/node/machine/switch.h"
 #include "roles/node/identity/clone.h"
+#include "roles/node/identity/removed.h"
 #include "roles/node/identity/renewal.h"
 #include "roles/node/machine/pkgpanda.h"
 #include "roles/roles.h"
@@ -607,6 +608,7 @@ static void begin(struct master *m)
 	if (rc == 0 && member && quorum_is_excluded(m)) {
 		LOG(ERROR, "this master stays idle: the cluster continues without it", "remedy=\"`dcos-node install token master` on another master "
 		    "prints what takes this machine in again\"");
+		removed_master_idles(&m->node);
 		return;
 	}
 	if (rc == 0 && !member && m->config.common.join_token_file) {

@@ -70,6 +70,18 @@ test_a_server_without_its_master_is_a_problem_until_it_has_joined_again() {
 	has_file /shop/files
 }
 
+test_a_server_that_was_given_up_joins_again() {
+	# The agent learns of its removal only during the installation.
+	on s3 systemctl stop dcos-mesos-slave
+	on s1 dcos node decommission --yes 10.9.0.13
+	on s1 dcos-node master remove --yes s3
+	eventually 10 on s3 test -e /var/lib/dcos/master/excluded
+	join s3
+	eventually 10 three_vote
+	on s1 dcos node list --json | jq -e 'map(select(.ip == "10.9.0.13" and .type == "agent")) | length == 1'
+	eventually 30 on s1 dcos status
+}
+
 test_a_backup_that_is_restored_nearby_stays_apart_from_production() {
 	on s1 dcos backup schedule --store s1:/root/saved --passphrase-file passphrase --now
 	on s1 tar -c saved passphrase | on s4 tar -x
@@ -78,7 +90,7 @@ test_a_backup_that_is_restored_nearby_stays_apart_from_production() {
 	on s4 dcos-node install server --node drill --restore /root/saved --passphrase-file passphrase
 	on s4 dcos backup restore --store /root/saved --yes
 	on s4 dcos volume export /shop/files - | tar -t | grep README.md
-	on s4 nft list table ip watch | tee /dev/stderr | grep 'packets 0 '
+	on s4 nft list table ip watch | grep 'packets 0 '
 	on s1 dcos node list --json | jq -e 'all(.ip != "10.9.0.14")'
 	on s1 dcos status
 }

@@ -15,3 +15,10 @@
  * whether it was set before.
  */
 bool removed_note(const struct node *n, bool removed);
+
+/*
+ * Only root can see MASTER_EXCLUDED_FILE. For the other roles, an excluded master holds a lock on a
+ * public file for as long as it idles.
+ */
+void removed_master_idles(const struct node *n);
+bool removed_master_is_idle(const struct node *n);
