@@ -263,11 +263,19 @@ static int cmd_logout(struct cli *c, struct err *e)
 	int rc = config_path_in_use(&path, e);
 	if (rc == 0)
 		rc = settings_load(&s, path, e);
-	if (rc == 0 && settings_get(&s, KEY_TOKEN, NULL))
-		end_token(c);
+	bool had_token = rc == 0 && settings_get(&s, KEY_TOKEN, NULL);
 	if (rc != 0 || !config_log_out(&s))
 		return rc;           /* not being logged in is fine */
-	return settings_save(&s, path, e);
+	/*
+	 * The token leaves the file before it is revoked. On a master, a running command that finds
+	 * a refused token in the file would go on with root's login.
+	 */
+	const char *url;
+	(void)cli_url(c, &url, &(struct err){ 0 });      /* loads the token; end_token reports a failure */
+	rc = settings_save(&s, path, e);
+	if (had_token)
+		end_token(c);
+	return rc;
 }
 
 static int cmd_providers(struct cli *c, struct err *e)
