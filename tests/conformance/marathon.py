@@ -103,7 +103,8 @@ def secrets(name):
     expect(201, "POST", "/v2/apps", ok)
     refused(ok | {"id": name + "-2", "env": {"WORD": {"secret": "other"}}}, "/env/WORD/secret", "references an undefined secret")
     image = {"type": "DOCKER", "docker": {"image": "x", "pullConfig": {"secret": "word"}}}
-    refused(ok | {"id": name + "-3", "container": image}, "/container/docker/pullConfig", "not supported with Docker")
+    # A meant difference: Marathon refuses pullConfig for the type DOCKER; here one runtime pulls for both types.
+    expect(201, "POST", "/v2/apps", ok | {"id": name + "-3", "container": image})
     image["type"] = "MESOS"
     expect(201, "POST", "/v2/apps", ok | {"id": name + "-4", "container": image})
     image["docker"]["pullConfig"] = {"secret": "other"}
