@@ -127,9 +127,9 @@ static int start_and_wait(struct err *e)
 
 /*
  * Wait for the services. A reinstalled master may learn of its removal only shortly after it
- * becomes ready.
+ * becomes ready. rejoins: forget_removed has run.
  */
-static int wait_ready(const struct settings *s, enum machine_kind k, bool again, struct err *e)
+static int wait_ready(const struct settings *s, enum machine_kind k, bool again, bool rejoins, struct err *e)
 {
 	int rc = services_wait_ready(services_patience(), e);
 	int64_t end = time_now_us() + (again && s->join && has_master(k) ? HEARS_US : 0);
@@ -137,12 +137,11 @@ static int wait_ready(const struct settings *s, enum machine_kind k, bool again,
 		(void)usleep(50000);
 	if (rc == E_TIMEOUT && (s->masters_are_new || s->join) && !machine_removed())
 		(void)join_check(s, e);          /* its error, if any, is the cause */
-	if (!s->join || !machine_removed())
-		return rc;
-	if (forget_removed(k, e) != 0)
-		return e->code;
-	rc = start_and_wait(e);
-	if (rc == 0 || !has_master(k) || !machine_agent_removed())
+	if (s->join && machine_removed()) {
+		rejoins = true;
+		rc = forget_removed(k, e) != 0 ? e->code : start_and_wait(e);
+	}
+	if (rc == 0 || !rejoins || !has_master(k) || !machine_agent_removed())
 		return rc;
 	/* The agent has learned only now that the cluster had removed it too. */
 	*e = (struct err){ 0 };
@@ -248,7 +247,8 @@ static int forget_clone(struct err *e)
 	return rc == 0 ? file_remove_tree(STATE_DIR "/" CLONE_FILE, e) : rc;
 }
 
-static int start_here(struct settings *s, enum machine_kind before, enum machine_kind k, struct trial *trial, struct err *e)
+static int start_here(struct settings *s, enum machine_kind before, enum machine_kind k, bool rejoins, struct trial *trial,
+		      struct err *e)
 {
 	/* New parts need the ports that the old ones give up, and our supervisor cannot learn of them. */
 	int rc = before != 0 && before != k ? services_stop(e) : 0;
@@ -259,7 +259,7 @@ static int start_here(struct settings *s, enum machine_kind before, enum machine
 	if (rc == 0)
 		rc = restart_outdated(k, e);
 	if (rc == 0)
-		rc = wait_ready(s, k, before != 0, e);
+		rc = wait_ready(s, k, before != 0, rejoins, e);
 	rc = trial_end(trial, rc, e);
 	if (rc == 0 && has_master(k) && (s->join || s->restore) && s->firewall && host_firewall_is_managed())
 		rc = host_firewall_open(s, k, e);        /* now that the security mode is known */
@@ -321,11 +321,12 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = machine_write_services(k, e);
 	if (rc == 0)
 		rc = write_marker(k, e);
-	if (rc == 0 && s->join && machine_removed())
+	bool rejoins = s->join && machine_removed();
+	if (rc == 0 && rejoins)
 		rc = forget_removed(k, e);
 	if (rc != 0)
 		return trial_end(&trial, rc, e);
-	return s->start ? start_here(s, before, k, &trial, e) : 0;
+	return s->start ? start_here(s, before, k, rejoins, &trial, e) : 0;
 }
 
 /* ---- token ---- */
