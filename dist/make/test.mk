@@ -50,6 +50,8 @@ san-unit: $(B)/san/unit
 	$(Q)$(SAN_RUN) $<
 # libFuzzer runs the files that it is given without coverage, so the sanitizers' objects serve.
 REPLAYS = $(patsubst tests/fuzz/corpus/%,$(B)/san/replay/%,$(wildcard tests/fuzz/corpus/*))
+# Debug information would take most of the time of each link; a report still names the functions.
+$(REPLAYS): private LDFLAGS_fuzz += -Wl,--strip-debug
 $(REPLAYS): $(B)/san/replay/%: $(call parts,san) $(B)/san/obj/tests/fuzz/%.o $(call theirs,san)
 	@$(call say,LD,$@)
 	$(call link,fuzz)
