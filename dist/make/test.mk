@@ -56,8 +56,8 @@ $(REPLAYS): $(B)/san/replay/%: $(call parts,san) $(B)/san/obj/tests/fuzz/%.o $(c
 	@$(call say,LD,$@)
 	$(call link,fuzz)
 prepare-memory: $(B)/san/unit $(REPLAYS)
-test-memory: prepare-memory                  ## the unit tests and the fuzzers' corpus under AddressSanitizer and UBSan
-	$(Q)$(SAN_RUN) $(B)/san/unit tests/fuzz/replay.sh
+test-memory: prepare-memory                  ## the unit tests and the fuzzers' corpus under AddressSanitizer and UBSan, with a fixed TEST_SEED
+	$(Q)TEST_SEED=$${TEST_SEED:-1} $(SAN_RUN) $(B)/san/unit tests/fuzz/replay.sh
 $(SUBJECTS:%=san-%): san-%: $(SAN_DEPS)
 	$(Q)$(SAN_RUN) $(filter tests/e2e/$*/%,$(E2E))
 mutants:                                     ## plant bugs one at a time (MUTANTS="NAME..." for some), see that the tests find them

@@ -123,8 +123,12 @@ static void learn(struct model *m, struct agent *a, const dcos_AgentExecutor *fr
 	struct resource_set used = { 0 };
 	struct err e = { 0 };
 	if (!f || !from->executor_id || executors_live(a, f, from->executor_id, NULL) ||
-	    resource_set_from_v1(&used, from->resources, from->resources_count, &e) != 0 || resource_set_empty(&used))
+	    resource_set_from_v1(&used, from->resources, from->resources_count, &e) != 0)
 		return;
+	if (resource_set_empty(&used)) {
+		resource_set_fini(&used);
+		return;
+	}
 	struct idle *x = xcalloc(1, sizeof(*x));
 	*x = (struct idle){ .framework = f, .id = xstrdup(from->executor_id), .used = used,
 			    .role = xstrdup(tasks_role(f, from->resources, from->resources_count)) };
