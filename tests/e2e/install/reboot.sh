@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `dcos node reboot` on machines with systemd: three masters, two of which also run tasks.
+# deep: tests/production/year.sh also reboots its servers under traffic
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/servers.sh

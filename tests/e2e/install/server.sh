@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `install server` as a guest on rented machines: firewalls, reboots, growing and retiring.
+# deep: tests/production/year.sh also installs, grows, reboots and retires servers
 # shellcheck disable=SC2016
 needs_static=1
 . tests/lib/e2e.sh

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A service is asked through its virtual IP and the edge while every role on every machine is upgraded and taken back, twice: no request
 # fails. REQUESTS=1000000 RATE=1000 goes on upgrading until that many have been made.
+# deep: tests/production/from_release.sh also upgrades and reverts under traffic
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
 
