@@ -7,6 +7,8 @@ JOURNEYS = $(patsubst %,tests/e2e/%.sh,access/access_masters apps/first_light co
 E2E_OTHERS := $(shell grep -l '^. needs:' tests/e2e/*/*.sh)      # programs that no package has
 E2E = $(filter-out $(E2E_OTHERS),$(wildcard tests/e2e/*/*.sh))
 E2E_DEEP := $(shell grep -l '^. deep:' tests/e2e/*/*.sh)         # slow, and they repeat what other files check
+# These take minutes each. They start first, so that none of them runs by itself at the end.
+E2E_LONGEST = tests/e2e/packages/catalogue.sh tests/e2e/install/install_recovery.sh
 E2E_ALL_DEPS = all $(E2E_DEPS) $(D)/.packages-test $(E2E_NPM)
 VM_E2E = isolation standalone containers exec overlay_encrypted
 ROOT := $(filter 0,$(shell id -u))
@@ -20,7 +22,7 @@ test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-q
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
 test-long: $(E2E_ALL_DEPS) $(B)/musl/sim     ## the other end-to-end tests, the kills during a move, and more simulated clusters
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-1200) E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run tests/durability/move_kills.sh $(B)/musl/sim \
-		$(filter-out $(JOURNEYS) $(E2E_DEEP),$(E2E))
+		$(filter $(E2E_LONGEST),$(E2E)) $(filter-out $(E2E_LONGEST) $(JOURNEYS) $(E2E_DEEP),$(E2E))
 test-slow: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar ## the end-to-end files with a line `# deep: why`
 	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(E2E_DEEP)
 test-SUBJECT:                                ## a folder of tests/e2e, such as test-edge
