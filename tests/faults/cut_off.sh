@@ -84,7 +84,7 @@ test_a_cut_in_one_direction_counts_too() {
 
 test_without_a_majority_all_servers_stay_open() {
 	for host in s1 s2 s3; do cut_off $host; done
-	sleep 15
+	sleep 15 # nothing may happen, so there is no event to wait for
 	for host in s1 s2 s3; do is_ready $host; done
 	for host in s1 s2 s3; do repair $host; done
 	all_is_well

@@ -77,7 +77,7 @@ struct reboot_facts reboot_facts_of(const struct reboot *rb, const reboot_Plan *
 	struct master *m = rb->m;
 	struct reboot_facts f = {
 		.phase = p->phase,
-		/* A new leader knows little at first, so its patience begins anew. */
+		/* A phase's timeout restarts at an election, because nodes need time to reconnect. */
 		.phase_us = loop_unix_us(m->node.loop) - MAX(p->since_us, m->elected_unix_us),
 		.notice_us = p->notice_us,
 		.boot_known = rb->boot[0] != '\0',

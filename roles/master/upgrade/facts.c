@@ -36,7 +36,7 @@ struct upgrade_facts upgrade_facts_of(const struct upgrade *u, const upgrade_Pla
 	const upgrade_Node *node = &p->nodes[p->finished];
 	struct upgrade_facts f = {
 		.phase = p->phase,
-		/* A new leader knows little at first, so its patience begins anew. */
+		/* A phase's timeout restarts at an election, because nodes need time to reconnect. */
 		.phase_us = loop_unix_us(m->node.loop) - MAX(p->since_us, m->elected_unix_us),
 		.target_level = p->target.feature_level,
 		.answered = u->running[0] != '\0',

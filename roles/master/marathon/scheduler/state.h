@@ -30,7 +30,7 @@ struct launch_stats {
 	int64_t rejected[REJECT_COUNT];
 };
 
-/* The good version that a deployment replaces. It stands in while the new one is unproven. */
+/* An app's last good version. That version keeps serving until the new version has proven itself. */
 struct fallback {
 	struct spec *spec;                      /* owned; NULL: none */
 	bool loaded;
