@@ -9,20 +9,15 @@ static const int64_t patience_us[] = {
 	[reboot_Phase_RECOVER] = 10 * MINUTE,
 };
 
-static bool risks_majority(const struct reboot_facts *f)
-{
-	return f->votes && reboot_keeps_majority(f->voters) &&
-	       2 * f->other_sound_voters <= f->voters;
-}
-
 static bool must_hand_over(const struct reboot_facts *f)
 {
-	return f->phase < reboot_Phase_BOOT && f->leads && reboot_keeps_majority(f->voters);
+	return f->phase < reboot_Phase_BOOT && f->master.leads &&
+	       reboot_keeps_majority(f->master.voters);
 }
 
 static const char *before_boot(const struct reboot_facts *f, struct arena *a)
 {
-	if (risks_majority(f))
+	if (restart_risks_majority(&f->master))
 		return "another master is down, so the rest would have no majority";
 	if (f->agent_away || !f->boot_known)
 		return "it has not answered yet";
@@ -47,7 +42,7 @@ static const char *after_boot(const struct reboot_facts *f)
 		return "it has not come back yet";
 	if (f->agent_away)
 		return "its agent is not connected";
-	if (f->master_unsound)
+	if (f->master.unsound)
 		return "its master is not working";
 	if (f->phase == reboot_Phase_BOOT)
 		return NULL;
@@ -80,6 +75,6 @@ struct reboot_decision reboot_decide(const struct reboot_facts *f, struct arena 
 		f->phase == reboot_Phase_DRAIN && f->inhibited && f->awaited && !f->agent_occupied;
 	if (f->phase_us > patience_us[f->phase] || down_in_vain)
 		return (struct reboot_decision){ REBOOT_STOP, why };
-	bool hand_over = must_hand_over(f) && f->boot_known && !risks_majority(f);
+	bool hand_over = must_hand_over(f) && f->boot_known && !restart_risks_majority(&f->master);
 	return (struct reboot_decision){ hand_over ? REBOOT_HAND_OVER : REBOOT_WAIT, why };
 }

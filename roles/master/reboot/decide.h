@@ -10,6 +10,7 @@
 
 #include "net/base/arena.h"
 #include "proto/reboot.pb.h"
+#include "roles/master/reboot/voters.h"
 
 #define REBOOT_NOTICE_US     (10 * SEC) /* for balancers to drop an edge, and to take it back */
 #define REBOOT_NOTICE_MAX_US (5 * MINUTE)
@@ -19,9 +20,7 @@ struct reboot_facts {
 	int64_t phase_us;  /* time in this phase */
 	int64_t notice_us; /* counts if it exceeds REBOOT_NOTICE_US */
 
-	size_t voters, other_sound_voters;
-	bool votes, leads;
-	bool master_unsound; /* its master is down or cannot write */
+	struct voter_facts master;
 
 	bool agent_away, agent_occupied, agent_deactivated; /* occupied: not drained */
 	bool boot_known, rebooted;
@@ -44,9 +43,3 @@ struct reboot_decision {
 };
 
 struct reboot_decision reboot_decide(const struct reboot_facts *f, struct arena *a);
-
-/* With fewer than three voters, the masters pause whenever one of them is down. */
-static inline bool reboot_keeps_majority(size_t voters)
-{
-	return voters >= 3;
-}

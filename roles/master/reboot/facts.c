@@ -2,7 +2,6 @@
 /* Gathers what the masters know about the node whose turn it is. */
 #include "roles/master/marathon/drain.h"
 #include "roles/master/mesos/maintenance.h"
-#include "roles/master/quorum/quorum.h"
 #include "roles/master/reboot/reboot_int.h"
 
 bool reboot_accepts(const reboot_Plan *p, const struct departure *d)
@@ -31,23 +30,6 @@ void reboot_note_apps(struct master *m, reboot_Plan *p, struct arena *a)
 			.drained = departure_remaining(d),
 			.recovered = d->ready_here + d->ready_elsewhere,
 		};
-	}
-}
-
-static void add_masters(struct master *m, const char *ip, struct reboot_facts *f)
-{
-	struct quorum_master all[STORE_MEMBERS_MAX];
-	size_t count = quorum_masters(m->quorum, all);
-	for (size_t i = 0; i < count; i++) {
-		bool sound = all[i].connected && !all[i].trouble[0];
-		f->voters += all[i].voter;
-		if (!cstr_eq(all[i].host, ip)) {
-			f->other_sound_voters += all[i].voter && sound;
-			continue;
-		}
-		f->votes = all[i].voter;
-		f->leads = all[i].self;
-		f->master_unsound = !sound;
 	}
 }
 
@@ -80,6 +62,7 @@ struct reboot_facts reboot_facts_of(const struct reboot *rb, const reboot_Plan *
 		/* A phase's timeout restarts at an election, because nodes need time to reconnect. */
 		.phase_us = loop_unix_us(m->node.loop) - MAX(p->since_us, m->elected_unix_us),
 		.notice_us = p->notice_us,
+		.master = voter_facts_of(m->quorum, p->nodes[p->finished].ip),
 		.boot_known = rb->boot[0] != '\0',
 		.rebooted = rb->boot[0] && !cstr_eq(rb->boot, p->boot),
 		.inhibited = rb->inhibited,
@@ -89,7 +72,6 @@ struct reboot_facts reboot_facts_of(const struct reboot *rb, const reboot_Plan *
 	if (p->phase == reboot_Phase_RECOVER)
 		f.troubled_us =
 			MAX(f.phase_us - (loop_unix_us(m->node.loop) - rb->trouble_us), (int64_t)0);
-	add_masters(m, p->nodes[p->finished].ip, &f);
 	if (p->nodes[p->finished].agent_id)
 		add_agent(m, p, a, &f);
 	for (size_t i = 0; i < p->apps_count; i++) {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/upgrade/decide.h"
 
-#include "roles/master/reboot/decide.h"
-
 /* That of a switch includes the download, and a rollback if the services do not become ready. */
 static const int64_t patience_us[] = {
 	[upgrade_Phase_CHECK] = 2 * MINUTE,
@@ -26,19 +24,13 @@ static bool runs_old_target(const struct upgrade_facts *f)
 	return knows_no_plans(f->level) && f->level == f->target_level;
 }
 
-static bool risks_majority(const struct upgrade_facts *f)
-{
-	return f->votes && reboot_keeps_majority(f->voters) &&
-	       2 * f->other_sound_voters <= f->voters;
-}
-
 static const char *obstacle(const struct upgrade_facts *f)
 {
 	if (f->phase == upgrade_Phase_SWITCH)
 		return "its services have not all restarted yet";
 	if (f->agent_away)
 		return "its agent is not connected";
-	if (f->master_unsound)
+	if (f->master.unsound)
 		return "its master is not working";
 	if (runs_old_target(f))
 		return NULL;
@@ -46,7 +38,7 @@ static const char *obstacle(const struct upgrade_facts *f)
 		return "it has not answered yet";
 	if (f->busy)
 		return "an install, upgrade or uninstall runs on it";
-	if (f->phase == upgrade_Phase_CHECK && risks_majority(f))
+	if (f->phase == upgrade_Phase_CHECK && restart_risks_majority(&f->master))
 		return "another master is down, so the rest would have no majority";
 	if (f->phase == upgrade_Phase_RECOVER && !f->runs_target)
 		return "it still runs another version";

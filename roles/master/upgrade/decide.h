@@ -10,6 +10,7 @@
 
 #include "net/base/base.h"
 #include "proto/upgrade.pb.h"
+#include "roles/master/reboot/voters.h"
 
 #define UPGRADE_LEVEL 5 /* nodes and leaders of lower feature levels know no plans */
 
@@ -18,9 +19,7 @@ struct upgrade_facts {
 	int64_t phase_us; /* time in this phase */
 	uint32_t target_level;
 
-	size_t voters, other_sound_voters;
-	bool votes;
-	bool master_unsound; /* its master is down or cannot write */
+	struct voter_facts master;
 	bool agent_away;
 	uint32_t level; /* of the role that takes the node's orders; 0: not known */
 

@@ -1,25 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Gathers what the masters know about the node whose turn it is. */
 #include "roles/master/mesos/maintenance.h"
-#include "roles/master/quorum/quorum.h"
 #include "roles/master/upgrade/upgrade_int.h"
-
-static void add_masters(struct master *m, const char *ip, struct upgrade_facts *f)
-{
-	struct quorum_master all[STORE_MEMBERS_MAX];
-	size_t count = quorum_masters(m->quorum, all);
-	for (size_t i = 0; i < count; i++) {
-		bool sound = all[i].connected && !all[i].trouble[0];
-		f->voters += all[i].voter;
-		if (!cstr_eq(all[i].host, ip)) {
-			f->other_sound_voters += all[i].voter && sound;
-			continue;
-		}
-		f->votes = all[i].voter;
-		f->master_unsound = !sound;
-		f->level = all[i].feature_level;
-	}
-}
 
 static void add_agent(struct master *m, const char *agent_id, struct upgrade_facts *f)
 {
@@ -39,12 +21,13 @@ struct upgrade_facts upgrade_facts_of(const struct upgrade *u, const upgrade_Pla
 		/* A phase's timeout restarts at an election, because nodes need time to reconnect. */
 		.phase_us = loop_unix_us(m->node.loop) - MAX(p->since_us, m->elected_unix_us),
 		.target_level = p->target.feature_level,
+		.master = voter_facts_of(m->quorum, node->ip),
 		.answered = u->running[0] != '\0',
 		.busy = u->busy,
 		.runs_target = version_has_digest(u->running, p->target.sha256),
 		.refusal = u->refusal.code != 0 ? u->refusal.text : NULL,
 	};
-	add_masters(m, node->ip, &f);
+	f.level = f.master.level;
 	if (node->agent_id)
 		add_agent(m, node->agent_id, &f);
 	return f;

@@ -9,9 +9,7 @@ static struct reboot_facts ready_in(reboot_Phase phase)
 	return (struct reboot_facts){
 		.phase = phase,
 		.phase_us = REBOOT_NOTICE_US,
-		.voters = 3,
-		.other_sound_voters = 2,
-		.votes = true,
+		.master = { .voters = 3, .other_sound_voters = 2, .votes = true },
 		.boot_known = true,
 		.rebooted = true,
 	};
@@ -28,11 +26,11 @@ TEST(reboot_decide, the_majority_is_checked_again_after_the_drain)
 	for (reboot_Phase phase = reboot_Phase_CHECK; phase <= reboot_Phase_DRAIN; phase++) {
 		struct reboot_facts f = ready_in(phase);
 		EQ_INT(act(&f), REBOOT_ADVANCE);
-		f.other_sound_voters = 1;
+		f.master.other_sound_voters = 1;
 		EQ_INT(act(&f), REBOOT_WAIT);
 		f.phase_us = HOUR;
 		EQ_INT(act(&f), REBOOT_STOP);
-		f.votes = false;
+		f.master.votes = false;
 		EQ_INT(act(&f), REBOOT_ADVANCE);
 	}
 }
@@ -40,10 +38,10 @@ TEST(reboot_decide, the_majority_is_checked_again_after_the_drain)
 TEST(reboot_decide, a_leader_hands_over_unless_it_is_alone)
 {
 	struct reboot_facts f = ready_in(reboot_Phase_CHECK);
-	f.leads = true;
+	f.master.leads = true;
 	EQ_INT(act(&f), REBOOT_HAND_OVER);
-	f.voters = 1;
-	f.other_sound_voters = 0;
+	f.master.voters = 1;
+	f.master.other_sound_voters = 0;
 	EQ_INT(act(&f), REBOOT_ADVANCE);
 }
 
@@ -96,7 +94,7 @@ TEST(reboot_decide, a_node_is_back_only_with_a_new_boot_and_a_working_master)
 {
 	struct reboot_facts f = ready_in(reboot_Phase_BOOT);
 	EQ_INT(act(&f), REBOOT_ADVANCE);
-	f.master_unsound = true;
+	f.master.unsound = true;
 	EQ_INT(act(&f), REBOOT_WAIT);
 	f = ready_in(reboot_Phase_BOOT);
 	f.rebooted = false;

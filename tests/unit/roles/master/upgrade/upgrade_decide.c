@@ -9,9 +9,7 @@ static struct upgrade_facts ready_in(upgrade_Phase phase)
 	return (struct upgrade_facts){
 		.phase = phase,
 		.target_level = 6,
-		.voters = 3,
-		.other_sound_voters = 2,
-		.votes = true,
+		.master = { .voters = 3, .other_sound_voters = 2, .votes = true },
 		.level = 5,
 		.answered = true,
 		.runs_target = phase == upgrade_Phase_RECOVER,
@@ -37,17 +35,17 @@ TEST(upgrade_decide, a_sound_node_gets_the_order_even_if_it_runs_the_target)
 TEST(upgrade_decide, a_master_does_not_restart_while_another_is_down)
 {
 	struct upgrade_facts f = ready_in(upgrade_Phase_CHECK);
-	f.other_sound_voters = 1;
+	f.master.other_sound_voters = 1;
 	waits_and_then_stops(f, "no majority");
-	f.votes = false;
+	f.master.votes = false;
 	EQ_INT(upgrade_decide(&f).act, UPGRADE_ORDER);
 }
 
 TEST(upgrade_decide, the_only_master_may_restart)
 {
 	struct upgrade_facts f = ready_in(upgrade_Phase_CHECK);
-	f.voters = 1;
-	f.other_sound_voters = 0;
+	f.master.voters = 1;
+	f.master.other_sound_voters = 0;
 	EQ_INT(upgrade_decide(&f).act, UPGRADE_ORDER);
 }
 
@@ -75,7 +73,7 @@ TEST(upgrade_decide, a_reported_success_counts_only_with_its_effect)
 	EQ_INT(upgrade_decide(&f).act, UPGRADE_NEXT_NODE);
 	f.runs_target = false;
 	waits_and_then_stops(f, "another version");
-	f.master_unsound = true;
+	f.master.unsound = true;
 	waits_and_then_stops(f, "its master");
 	f.agent_away = true;
 	waits_and_then_stops(f, "its agent");
