@@ -201,7 +201,10 @@ static int look(struct upgrade_link *l, struct upgrade_watch *w, struct err *e)
 			p->nodes[p->finished].ip, p->error,
 			p->target.revert || p->finished == 0
 				? ""
-				: ", or return with `dcos-node upgrade --all --revert`");
+				: ". To go back instead, run `dcos-node upgrade --all --revert` "
+				  "while all machines are connected, or `dcos-node upgrade "
+				  "--revert` on "
+				  "each machine that was upgraded");
 	bool is_slow = p->finished == w->finished && w->heard_us - w->moved_us > SLOW_US;
 	if (is_slow && now.awaits && now.awaits[0])
 		printf("  %-15s  waiting: %s\n", p->nodes[p->finished].ip, now.awaits);
