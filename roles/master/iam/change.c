@@ -6,7 +6,6 @@
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
-#include "proto/records.pb.h"
 #include "roles/master/iam/iam_int.h"
 #include "roles/master/quorum/leadership.h"
 #include "roles/node/access/tenant.h"
@@ -17,7 +16,7 @@
 
 static void ask_free(struct iam_ask *ask)
 {
-	propose_cancel(&ask->propose);
+	iam_commit_cancel(&ask->commit);
 	rpc_call_cancel(&ask->forward);
 	store_fresh_cancel(&ask->fresh);
 	loop_timer_stop(&ask->poll);
@@ -40,7 +39,7 @@ static void finish(struct iam_ask *ask, const struct err *e)
 
 static void on_fresh(struct store_fresh *f, const struct err *e) { finish(container_of(f, struct iam_ask, fresh), e); }
 
-static void on_proposed(struct propose *p, struct str reply UNUSED, const struct err *e) { finish(container_of(p, struct iam_ask, propose), e); }
+static void on_committed(struct iam_commit *c, const struct err *e) { finish(container_of(c, struct iam_ask, commit), e); }
 
 static void on_forwarded(struct rpc_call *c, struct str reply UNUSED, const struct err *e)
 {
@@ -121,7 +120,7 @@ void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)
 	    (store_leads(m->store) && use_features(m->store, buf_view(&payload), &e) != 0)) {
 		finish(ask, &e);
 	} else if (store_leads(m->store)) {
-		store_propose(m->store, rec_Op_OP_IAM, buf_view(&payload), CHANGE_TIMEOUT_US, &ask->propose, on_proposed);
+		iam_commit_start(ask->iam, &ask->commit, buf_view(&payload), CHANGE_TIMEOUT_US, on_committed);
 	} else if (leader) {
 		rpc_call_start(leader, &ask->forward, dcos_Method_IAM_CHANGE, buf_view(&payload), CHANGE_TIMEOUT_US, on_forwarded);
 	} else {
@@ -135,12 +134,12 @@ void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)
 struct foreign {
 	struct list link;
 	struct rpc_req *req;
-	struct propose propose;
+	struct iam_commit commit;
 };
 
-static void on_foreign(struct propose *p, struct str reply UNUSED, const struct err *e)
+static void on_foreign(struct iam_commit *c, const struct err *e)
 {
-	struct foreign *f = container_of(p, struct foreign, propose);
+	struct foreign *f = container_of(c, struct foreign, commit);
 	if (e->code != 0)
 		rpc_fail(f->req, e);
 	else
@@ -162,7 +161,7 @@ static void serve_change(struct rpc_peer *p, struct rpc_req *req, struct str pay
 	struct foreign *f = xcalloc(1, sizeof(*f));
 	f->req = req;
 	list_push(&m->iam->foreign, &f->link);
-	store_propose(m->store, rec_Op_OP_IAM, payload, CHANGE_TIMEOUT_US, &f->propose, on_foreign);
+	iam_commit_start(m->iam, &f->commit, payload, CHANGE_TIMEOUT_US, on_foreign);
 }
 
 const struct rpc_method iam_rpc_methods[] = {
@@ -176,7 +175,7 @@ void iam_changes_cancel(struct iam *iam)
 		ask_free(list_entry(link, struct iam_ask, link));
 	for (struct list *link; (link = list_pop(&iam->foreign));) {
 		struct foreign *f = list_entry(link, struct foreign, link);
-		propose_cancel(&f->propose);
+		iam_commit_cancel(&f->commit);
 		free(f);
 	}
 }

@@ -160,6 +160,7 @@ void iam_start(struct iam *iam)
 	if (iam->may_lag)
 		catch_up(&iam->catch_up_again);
 	store_on_applied(iam->master->store, on_applied, iam);
+	policy_applier_start(iam);
 	on_applied(iam, 0);
 }
 
@@ -207,6 +208,7 @@ void iam_free(struct iam *iam)
 	loop_timer_stop(&iam->authority);
 	loop_timer_stop(&iam->catch_up_again);
 	store_fresh_cancel(&iam->catch_up);
+	policy_applier_stop(iam);
 	logins_free(iam->logins);
 	keys_free(iam->keys);
 	workloads_free(iam->workloads);

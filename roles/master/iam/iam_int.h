@@ -11,6 +11,7 @@
 #include "net/tls/seal.h"
 #include "proto/iam.pb.h"
 #include "roles/master/iam/iam.h"
+#include "roles/master/iam/in_effect.h"
 #include "roles/master/iam/node_certs.h"
 #include "roles/master/iam/policy_source.h"
 #include "roles/master/iam/table.h"
@@ -32,6 +33,7 @@ struct iam {
 	uint8_t key[SEAL_KEY_BYTES];     /* encrypts private keys; same on all masters */
 	struct err trouble;              /* why `key` is unavailable; code 0: it is valid */
 	struct policy_source source;
+	struct policy_applier policy_applier;
 	bool published;                  /* the view has the whole policy from this master's term */
 	bool may_lag;                    /* the state may be from before the cluster was closed */
 	struct store_fresh catch_up;     /* ends may_lag */
@@ -59,7 +61,7 @@ struct iam_ask {
 	struct list link;
 	struct iam *iam;
 	struct http_req *req;
-	struct propose propose;
+	struct iam_commit commit;
 	struct rpc_call forward;
 	struct store_fresh fresh;
 	struct loop_timer poll;          /* for root's token, until until_us */
@@ -68,7 +70,7 @@ struct iam_ask {
 	void (*done)(struct http_req *r, void *arg, const struct err *e);
 };
 /*
- * Apply `c`, through the leader if necessary. done is called after this master has applied it too.
+ * Apply `c`, through the leader if necessary. done is called once `c` is in effect (in_effect.h).
  */
 void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)(struct http_req *r, void *arg, const struct err *e));
 /* Call done once store_read reflects all changes acknowledged so far. */

@@ -57,3 +57,11 @@ bool facts_follow(struct fact_set *f, struct view *v, struct view_version *seen)
 	}
 	return view_get(txn, TABLE, SUM_KEY, &sum, &ignored) == 0 && str_eq(sum, sum_of(f));
 }
+
+bool facts_differ_from_view(const struct fact_set *f, struct view *v)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct err ignored = { 0 };
+	struct str sum;
+	return view_begin(v, &txn, &ignored) == 0 && view_get(txn, TABLE, SUM_KEY, &sum, &ignored) == 0 && !str_eq(sum, sum_of(f));
+}

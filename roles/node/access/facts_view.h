@@ -17,3 +17,5 @@ void facts_publish_all(const struct fact_set *f, struct view *v);
  * as the leader had them at some moment.
  */
 bool facts_follow(struct fact_set *f, struct view *v, struct view_version *seen);
+/* Whether the view has a policy, and another one than these facts. */
+bool facts_differ_from_view(const struct fact_set *f, struct view *v);

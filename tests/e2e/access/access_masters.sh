@@ -135,3 +135,22 @@ test_case 'a framework outlasts its subscription when the Admin Router of any ma
 	dcos security org users revoke user3 dcos:adminrouter:ops:mesos full
 	eventually 20 all_have ".connected == false"
 '
+
+test_case 'a change of permissions waits for a stalled master, but not for ever' '
+	admin=$(login 192.168.65.90 admin first-admin)
+	delays() { cat "$WORK"/state/m*/master.log | grep -c "did not apply the view in time" || true; }
+	pid=$(dcos-node status --json --state-dir "$WORK/state" |
+		jq -er ".leader as \$leader | first(.masters[] | select(.ip != \$leader and .node != \"m1\")).node as \$node |
+			.processes[] | select(.node == \$node and .role == \"master\").pid")
+	grant() { [ "$(status -X "$1" -H "Authorization: token=$admin" http://192.168.65.90/acs/api/v1/acls/dcos:adminrouter:ops:mesos/users/user3/full)" = 204 ]; }
+	is_awaited() {
+		local before
+		before=$(delays)
+		grant PUT || return
+		kill -STOP "$pid"
+		grant DELETE || { kill -CONT "$pid"; return 1; }
+		kill -CONT "$pid"
+		[ "$(delays)" -gt "$before" ]
+	}
+	eventually 5 is_awaited                    # a master that was late before is not waited for
+'
