@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "roles/cli/wide.h"
+#include "roles/terminal/remedies.h"
 #include "roles/terminal/term.h"
 
 static enum colour colour_of(const char *severity)
@@ -16,6 +17,7 @@ static enum colour colour_of(const char *severity)
 static void print_problem(yyjson_val *p)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf remedies = BUF_INIT;
 	bool coloured = term_coloured(STDOUT_FILENO);
 	const char *severity = json_str(p, "severity", "");
 	AUTO_FREE char *padded = xasprintf("%-10s", severity);
@@ -24,8 +26,8 @@ static void print_problem(yyjson_val *p)
 	printf("  %s", json_str(p, "code", ""));
 	printf(" for %s", wide_age_of_iso(&a, json_str(p, "since", "")));
 	puts(json_bool(p, "planned", false) ? " (planned work)" : "");
-	printf("%10s%s\n%10s-> %s\n\n", "", json_str(p, "cause", ""), "",
-	       json_str(p, "remedy", ""));
+	remedies_print(&remedies, 10, json_str(p, "remedy", ""), json_at(p, "remedies"));
+	printf("%10s%s\n%s\n", "", json_str(p, "cause", ""), buf_cstr(&remedies));
 }
 
 static int cmd_status(struct cli *c, struct err *e)

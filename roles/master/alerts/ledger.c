@@ -19,6 +19,7 @@ static struct alert *alert_add(struct alert_ledger *l, const char *key, const ch
 	*a = (struct alert){ .object = xstrdup(object),
 			     .cause = xstrdup("the previous leader saw it"),
 			     .remedy = xstrdup(""),
+			     .remedies = xstrdup("[]"),
 			     .since_us = since_us };
 	(void)map_put_c(&l->alerts, key, a);
 	return a;
@@ -29,13 +30,19 @@ static void alert_free(struct alert *a)
 	free(a->object);
 	free(a->cause);
 	free(a->remedy);
+	free(a->remedies);
 	free(a);
 }
 
 static void describe(struct alert *a, const struct problem *p)
 {
+	AUTO_BUF struct buf remedies = BUF_INIT;
+	struct jw w = jw_start(&remedies);
+	remedies_write(&w, NULL, p->remedies);
 	free(a->cause);
 	free(a->remedy);
+	free(a->remedies);
+	a->remedies = xstrdup(buf_cstr(&remedies));
 	a->cause = xstrdup(p->cause);
 	a->remedy = xstrdup(p->remedy);
 }

@@ -22,6 +22,7 @@ struct alert {
 	const struct problem_rule *rule;   /* the worst that the problem has had lately */
 	const struct problem_rule *milder; /* what it was before it grew worse, or NULL */
 	char *object, *cause, *remedy;
+	char *remedies; /* a JSON array */
 	int64_t since_us;
 	int64_t absent_us; /* since when the problem is gone; 0: it is there */
 	bool ended, pending;

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "net/base/base64.h"
+#include "roles/terminal/remedies.h"
 
 #define CHAT_BYTES      1800 /* Discord takes 2,000 characters, and ntfy 4,096 bytes */
 #define MAIL_BYTES      (64 * KIB)
@@ -47,6 +48,14 @@ static const char *title_of(const struct alert_draft *d)
 	return title;
 }
 
+static void put_advice(struct buf *out, struct arena *arena, const struct alert *a)
+{
+	yyjson_val *remedies = NULL;
+	(void)json_parse_in(arena, str_of(a->remedies), &remedies, NULL); /* the ledger wrote it */
+	buf_printf(out, "%s\n", a->cause);
+	remedies_print(out, 0, a->remedy, remedies);
+}
+
 static const char *text_of(const struct alert_draft *d, size_t bytes_max)
 {
 	AUTO_BUF struct buf text = BUF_INIT, one = BUF_INIT;
@@ -56,7 +65,7 @@ static const char *text_of(const struct alert_draft *d, size_t bytes_max)
 		buf_printf(&one, "%s%s: %s %s\n", i > 0 ? "\n" : "", state_of(a), a->object,
 			   a->rule->code);
 		if (!a->ended)
-			buf_printf(&one, "%s\n-> %s\n", a->cause, a->remedy);
+			put_advice(&one, &d->out->arena, a);
 		if (text.len + one.len > bytes_max) {
 			buf_printf(&text, "\nand %zu more; see `dcos status`\n", d->count - i);
 			break;
@@ -119,6 +128,7 @@ static void write_json(const struct alert_draft *d)
 			jw_time(&w, "until", a->absent_us);
 		jw_str(&w, "cause", a->cause);
 		jw_str(&w, "remedy", a->remedy);
+		jw_raw(&w, "remedies", str_of(a->remedies));
 		jw_end(&w);
 	}
 	jw_end(&w);
@@ -164,6 +174,7 @@ static void write_labelled(struct jw *w, const struct alert_draft *d, const stru
 	jw_obj(w, "annotations");
 	jw_str(w, "summary", a->cause);
 	jw_str(w, "description", a->remedy);
+	jw_str(w, "remedies", a->remedies); /* annotations must be strings */
 	jw_end(w);
 	jw_time(w, "startsAt", MIN(a->since_us, ends_us)); /* a clock may be set back */
 	jw_time(w, "endsAt", ends_us);
@@ -261,6 +272,7 @@ static void choose_test(struct alert_draft *d)
 		.object = (char *)"alerts",
 		.cause = (char *)"somebody has tested this receiver",
 		.remedy = (char *)"nothing is wrong",
+		.remedies = (char *)"[]",
 		.since_us = d->sender.unix_us,
 	};
 	d->alerts = arena_new(&d->out->arena, const struct alert *);

@@ -24,10 +24,15 @@ static void check_package(struct cosmos *c, const struct spec *spec, struct prob
 	struct problem *p = problems_add(l, PROBLEM_PACKAGE_OUTDATED, spec->id,
 					 "it runs %s %s, and version %s is available", newest->name,
 					 version, newest->version);
-	p->remedy = arena_printf(&l->arena,
-				 "back up its data, then run `dcos package update "
-				 "--package-version=%s --app-id=%s %s`",
-				 newest->version, spec->id, newest->name);
+	struct arena *a = &l->arena;
+	const char *update =
+		arena_printf(a, "dcos package update --package-version=%s --app-id=%s %s",
+			     remedy_word(a, newest->version), remedy_word(a, spec->id),
+			     remedy_word(a, newest->name));
+	p->remedy = arena_printf(a, "back up its data, then run `%s`", update);
+	problems_offer(l, p,
+		       (struct remedy){ .summary = "once its data is backed up, update the package",
+					.steps = { { .run = update } } });
 }
 
 void cosmos_find_problems(struct master *m, struct problem_list *l)

@@ -12,6 +12,16 @@ static bool is_silent(const struct agent *a)
 	return a->sm.state != AGENT_ACTIVE || a->suspect;
 }
 
+/* No command can start the master of a machine that does not answer. */
+static void blame_machine(struct problem_list *l, struct problem *master)
+{
+	if (master)
+		problems_offer_instead(l, master,
+				       (struct remedy){ .summary = "bring the machine back",
+							.steps = { { .repair = REPAIR_MACHINE,
+								     .on = master->object } } });
+}
+
 static void add_silent(struct problem_list *l, const struct agent *a)
 {
 	const char *host = a->info->hostname;
@@ -22,6 +32,8 @@ static void add_silent(struct problem_list *l, const struct agent *a)
 		p = problems_add(l, PROBLEM_NODE_DISCONNECTED, host,
 				 "its agent is not connected to the masters");
 	p->node = p->object;
+	if (p->rule == &problem_rules[PROBLEM_NODE_LOST])
+		blame_machine(l, problems_find(l, PROBLEM_MASTER_DOWN, a->ip));
 	if (a->sm.state == AGENT_UNREACHABLE && a->unreachable_us != 0)
 		p->since_us = a->unreachable_us;
 }

@@ -11,6 +11,7 @@ void problems_init(struct problem_list *l, int64_t unix_us)
 {
 	*l = (struct problem_list){ .arena = ARENA_INIT,
 				    .unix_us = unix_us,
+				    .leader = "leader.mesos",
 				    .by_key.borrows = true };
 }
 
@@ -78,9 +79,27 @@ struct problem *problems_add(struct problem_list *l, enum problem_code code, con
 	p->key = problem_key(a, p->rule, p->object);
 	p->cause = one_line(a, text);
 	p->remedy = remedy_for(a, p->rule->remedy, p->object);
+	p->remedies = remedies_of(a, code, p->object, l->leader);
 	p->since_us = p->rule_since_us = l->unix_us;
 	(void)map_put_c(&l->by_key, p->key, p);
 	return p;
+}
+
+void problems_offer(struct problem_list *l, struct problem *p, struct remedy r)
+{
+	remedies_insert(&l->arena, &p->remedies, r);
+}
+
+void problems_offer_instead(struct problem_list *l, struct problem *p, struct remedy r)
+{
+	while (p->remedies && !p->remedies->loses)
+		p->remedies = p->remedies->next;
+	problems_offer(l, p, r);
+}
+
+struct problem *problems_find(struct problem_list *l, enum problem_code code, const char *object)
+{
+	return map_find_c(&l->by_key, problem_key(&l->arena, &problem_rules[code], object));
 }
 
 bool problems_had(struct problem_list *l, enum problem_code code, const char *object)
@@ -155,6 +174,7 @@ void problems_write_one(struct jw *w, const struct problem_list *l, const struct
 	jw_time(w, "since", p->since_us);
 	jw_str(w, "cause", p->cause);
 	jw_str(w, "remedy", p->remedy);
+	remedies_write(w, "remedies", p->remedies);
 	if (p->node)
 		jw_str(w, "node", p->node);
 	jw_bool(w, "planned", p->planned_us == l->unix_us);

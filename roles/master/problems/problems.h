@@ -8,16 +8,17 @@
 
 #include "net/base/map.h"
 #include "net/json.h"
-#include "roles/master/problems/rules.h"
+#include "roles/master/problems/remedy.h"
 
 /* Strings are in the list's arena. Times are of the wall clock. */
 struct problem {
 	const struct problem_rule *rule;
 	const char *key; /* kind, topic and object: the same while the problem lasts */
 	const char *object, *cause, *remedy;
-	const char *node; /* the machine whose absence is the cause, or NULL */
-	bool lacks_room;  /* any drained node may be the cause */
-	int64_t since_us; /* now, unless the finder knows better */
+	struct remedy *remedies; /* what `remedy` says, as data; NULL if no command ends it */
+	const char *node;        /* the machine whose absence is the cause, or NULL */
+	bool lacks_room;         /* any drained node may be the cause */
+	int64_t since_us;        /* now, unless the finder knows better */
 
 	/* Set by problems_settle: */
 	int64_t rule_since_us;
@@ -28,6 +29,7 @@ struct problem {
 struct problem_list {
 	struct arena arena;
 	int64_t unix_us;
+	const char *leader;                  /* its address, for remedies; borrowed */
 	const struct problem_list *previous; /* borrowed while finders run; may be NULL */
 	struct map by_key;                   /* all that were added */
 	struct map maintenance;              /* names and addresses of drained nodes */
@@ -41,6 +43,12 @@ void problems_fini(struct problem_list *l);
 /* Copies the object and the cause. The caller may then set remedy, node and since_us. */
 struct problem *problems_add(struct problem_list *l, enum problem_code code, const char *object,
 			     const char *cause, ...) PRINTF(4, 5);
+/* Adds a remedy to those that remedy.c has for the code; see remedies_insert for the order. */
+void problems_offer(struct problem_list *l, struct problem *p, struct remedy r);
+/* Replaces the remedies that lose nothing, when a finder knows the cause better. */
+void problems_offer_instead(struct problem_list *l, struct problem *p, struct remedy r);
+/* The problem of this code's topic that an earlier finder has added, or NULL. */
+struct problem *problems_find(struct problem_list *l, enum problem_code code, const char *object);
 /* Whether the previous list had that topic, so that a finder can wait for a clear improvement. */
 bool problems_had(struct problem_list *l, enum problem_code code, const char *object);
 /* Makes the problems that this node causes count as planned work. */

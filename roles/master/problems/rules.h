@@ -6,7 +6,7 @@
  * kind      of the object, which decides who may see the problem
  * topic     an object has one problem per topic, which may change its code while it lasts
  * patience  how long the condition must hold before it is listed
- * remedy    {} stands for the object
+ * remedy    a sentence; {} stands for the object. The exact commands are rows of remedy.c
  */
 #pragma once
 
@@ -67,7 +67,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(BACKUP_FAILED,     "backup-failed",      CLUSTER, "outcome",  WARNING,  0,        "remove the cause, then run `dcos backup create`") \
 	X(BACKUP_STORE_GONE, "backup-store-gone",  CLUSTER, "store",    WARNING,  0,        "run `dcos backup schedule --store NODE:DIRECTORY`, then `dcos backup create`") \
 	X(BACKUP_OVERDUE,    "backup-overdue",     CLUSTER, "schedule", WARNING,  15 * MINUTE, "see `dcos backup schedule` and `dcos node log --leader`") \
-	X(BACKUP_PAUSED,     "backup-paused",      CLUSTER, "schedule", NOTICE,   0,        "once all volumes are restored, run `dcos backup schedule --resume`") \
+	X(BACKUP_PAUSED,     "backup-paused",      CLUSTER, "schedule", WARNING,  0,        "once all volumes are restored, run `dcos backup schedule --resume`") \
 	X(BACKUP_NONE,       "backup-none",        CLUSTER, "schedule", NOTICE,   0,        "see `dcos-node help backups`") \
 	X(BACKUP_UNPRUNED,   "backup-unpruned",    CLUSTER, "pruning",  NOTICE,   0,        "that is right for an append-only repository; for any other, run `restic check` on it") \
 	X(BACKUP_BESIDE,     "backup-beside",      CLUSTER, "place",    NOTICE,   0,        "add a copy off site: `dcos backup schedule --restic REPOSITORY`") \

@@ -11,7 +11,16 @@ static void add_down(struct problem_list *l, const struct quorum_master *down, s
 		problems_add(l, at_risk ? PROBLEM_MAJORITY_AT_RISK : PROBLEM_MASTER_DOWN,
 			     down->host, "this master is down; %zu of %zu are left%s", up, voters,
 			     at_risk ? ", and the cluster needs each of them" : "");
+	struct remedy remove = {
+		.summary = "if the machine is gone for good, remove its master",
+		.steps[0] = { .run = arena_printf(&l->arena, "dcos-node master remove --yes %s",
+						  remedy_word(&l->arena, down->name)),
+			      .on = l->leader },
+		.loses = "the master's place in the cluster",
+	};
 	p->node = p->object;
+	if (down->name[0])
+		problems_offer(l, p, remove);
 }
 
 void quorum_find_problems(struct master *m, struct problem_list *l)

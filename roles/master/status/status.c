@@ -35,6 +35,7 @@ static void look(struct cluster_status *s)
 	struct problem_list previous = s->problems;
 	problems_init(&s->problems, loop_unix_us(loop));
 	s->problems.previous = &previous;
+	s->problems.leader = s->master->node.ip;
 	finders_run(s->master, &s->problems);
 	reported_find_problems(&s->reported, loop_now_us(loop), &s->problems);
 	alerts_find_problems(s->alerts, &s->problems);

@@ -29,11 +29,43 @@ static void add_diverged(struct problem_list *l, const volume_Volume *v)
 					 "%s has returned with a copy of %s, which has writes that "
 					 "the restored volume lacks",
 					 v->node, v->name);
+	const char *name = arena_printf(&l->arena, "%.*s/returned-%s",
+					(int)(strrchr(owner, '/') - owner), owner, v->id);
+	const char *keep =
+		arena_printf(&l->arena, "dcos volume restore %s --to %s --yes",
+			     remedy_word(&l->arena, v->id), remedy_word(&l->arena, name));
 	p->remedy = arena_printf(&l->arena,
-				 "to fetch them, make the copy a volume of its own: `dcos volume "
-				 "restore %s --to %.*s/returned-%s --yes`; or discard them: `dcos "
-				 "volume remove --yes %s`",
-				 v->id, (int)(strrchr(owner, '/') - owner), owner, v->id, v->id);
+				 "to fetch them, make the copy a volume of its own: `%s`; or "
+				 "discard them: `dcos volume remove --yes %s`",
+				 keep, v->id);
+	problems_offer(l, p,
+		       (struct remedy){ .summary = "make the copy a volume of its own",
+					.steps = { { .run = keep } } });
+}
+
+static void offer_restore(struct problem_list *l, struct problem *p, const volume_Volume *v)
+{
+	struct arena *a = &l->arena;
+	if (v->backup_us == 0)
+		return;
+	struct remedy restore = {
+		.summary = arena_printf(a, "restore %s from its last backup", v->name),
+		.steps[0].run =
+			arena_printf(a, "dcos backup restore --yes %s", remedy_word(a, v->name)),
+		.loses = arena_printf(a, "the writes of the last %s",
+				      amounts_age(a, l->unix_us - v->backup_us)),
+	};
+	problems_offer(l, p, restore);
+}
+
+static void add_lost(struct problem_list *l, const volume_Volume *v)
+{
+	const char *cause =
+		v->state == volume_Volume_State_MISSING
+			? arena_printf(&l->arena, "the volume's files are not on %s", v->node)
+			: "the volume's node was removed from the cluster; if its disk is "
+			  "intact, install that machine again";
+	offer_restore(l, problems_add(l, PROBLEM_VOLUME_LOST, v->name, "%s", cause), v);
 }
 
 static void check_volume(struct storage *s, struct problem_list *l, const volume_Volume *v)
@@ -41,14 +73,10 @@ static void check_volume(struct storage *s, struct problem_list *l, const volume
 	const char *host, *ip;
 	if (map_find_c(&s->locks, select_key(v)))
 		return;
-	if (v->state == volume_Volume_State_MISSING)
-		problems_add(l, PROBLEM_VOLUME_LOST, v->name, "the volume's files are not on %s",
-			     v->node);
-	else if (v->state == volume_Volume_State_UNREACHABLE &&
-		 !mesos_agent_address(s->master->mesos, v->agent_id, &host, &ip))
-		problems_add(l, PROBLEM_VOLUME_LOST, v->name,
-			     "the volume's node was removed from the cluster; if its disk is "
-			     "intact, install that machine again");
+	if (v->state == volume_Volume_State_MISSING ||
+	    (v->state == volume_Volume_State_UNREACHABLE &&
+	     !mesos_agent_address(s->master->mesos, v->agent_id, &host, &ip)))
+		add_lost(l, v);
 	else if (v->state != volume_Volume_State_UNKNOWN || v->empty)
 		return;
 	else if (has_diverged(s, &l->arena, v))
@@ -58,42 +86,44 @@ static void check_volume(struct storage *s, struct problem_list *l, const volume
 			     "%s has a copy of %s that is not in use", v->node, v->name);
 }
 
-/* The problem of this topic that an earlier finder has added, or NULL. */
-static struct problem *find_added(struct problem_list *l, enum problem_code code,
-				  const char *object)
+static void blame_network(struct problem_list *l, struct problem *p)
 {
-	return map_find_c(&l->by_key, problem_key(&l->arena, &problem_rules[code], object));
+	p->remedy = "repair its network to the other nodes; it then comes back by itself";
+	problems_offer_instead(
+		l, p,
+		(struct remedy){ .summary = "repair the network between the nodes",
+				 .steps = { { .repair = REPAIR_NETWORK, .on = p->object } } });
 }
 
 /* A node that asks over another network is not down, whatever its silence suggests. */
 static void explain_cut_off(struct storage *s, struct problem_list *l, const char *agent_id)
 {
-	static const char remedy[] =
-		"repair its network to the other nodes; it then comes back by itself";
 	const struct fence_report *report = fence_report(s, agent_id);
 	const char *host, *ip;
 	if (!report || !mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
 		return;
-	struct problem *node = find_added(l, PROBLEM_NODE_LOST, host);
-	struct problem *master = find_added(l, PROBLEM_MASTER_DOWN, ip);
+	struct problem *node = problems_find(l, PROBLEM_NODE_LOST, host);
+	struct problem *master = problems_find(l, PROBLEM_MASTER_DOWN, ip);
 	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
 		return;
 	node->cause = report->said.aside
 			      ? "the server runs, but is cut off from the cluster; it has "
 				"stepped aside and takes no visitors"
 			      : "the node runs, but is cut off from the cluster";
-	node->remedy = remedy;
+	blame_network(l, node);
 	if (master)
-		master->remedy = remedy;
+		blame_network(l, master);
 }
 
 static void advise_restore(struct problem_list *l, const volume_Volume *v)
 {
 	struct problem *node = v->state == volume_Volume_State_UNREACHABLE && v->backup_us != 0
-				       ? find_added(l, PROBLEM_NODE_LOST, v->node)
+				       ? problems_find(l, PROBLEM_NODE_LOST, v->node)
 				       : NULL;
-	if (node && node->rule == &problem_rules[PROBLEM_NODE_LOST] &&
-	    !strstr(node->remedy, RESTORE_COMMAND))
+	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
+		return;
+	offer_restore(l, node, v);
+	if (!strstr(node->remedy, RESTORE_COMMAND))
 		node->remedy = arena_printf(
 			&l->arena,
 			"%s; to run %s elsewhere from its last backup, which is "
