@@ -28,6 +28,7 @@ struct compose_target {
 	bool tenant;  /* its apps must have a memory limit */
 	bool several_nodes; /* or their number is not known */
 	bool replaces;      /* even apps that are not this project's */
+	bool is_new; /* the project began at feature level 5, and gets that level's defaults */
 };
 
 /* The id of a project's group below `parent`, or that of a service's app below its group. */
