@@ -74,6 +74,7 @@ struct cli {
 	char *service_url;       /* marathon.url or job.url, if the command follows one; or NULL */
 	bool urls_old;           /* the list of masters needs a refresh */
 	char *authorization;     /* header line, sent only to this cluster; or NULL */
+	bool logged_in;          /* login_by_variables has been tried */
 	bool verify_chosen;      /* the user has said how to verify certificates */
 	char *authority;         /* the cluster's CA, if this command has learned it; or NULL */
 	int64_t timeout_us;      /* of one request; 0: three minutes */
@@ -175,6 +176,11 @@ void login_fini(struct login *l);
 #define AUTO_LOGIN __attribute__((cleanup(login_fini)))
 /* Logs in if required, using flags, the environment or a prompt. E_UNAUTHORIZED. */
 int login_where_asked(struct cli *c, struct login *out, struct err *e);
+/*
+ * Call after a 401. If DCOS_URL and the variables name a user and a password or key, logs in for
+ * this command alone and returns 1. Returns 0 if they do not, or if that was tried already.
+ */
+int login_by_variables(struct cli *c, struct err *e);
 int login_remember(const struct login *l, struct err *e);     /* saves to the attached cluster's settings */
 
 /* Appends a file, or stdin if path is NULL, to `out`. E_TOOBIG beyond out->max. */

@@ -353,13 +353,16 @@ static void note_leaderless(struct leaderless *l, const struct cli *c, size_t at
 	l->told = true;
 }
 
-/* Switches to HTTPS or to root's local login. Returns 1 if the request is worth repeating. */
+/* Switches to HTTPS or to another login. Returns 1 if the request is worth repeating. */
 static int adapt(struct cli *c, const struct call_state *s, size_t at, const int *allow, struct err *e)
 {
-	if (s->tls_port == 0 || cstr_starts(c->urls[at], "https://"))
-		return s->out->status == 401 && !allowed(401, allow) && config_log_in_locally(c);
-	cli_prefer_url(c, at);
-	return client_use_tls(c, e);
+	if (s->tls_port != 0 && !cstr_starts(c->urls[at], "https://")) {
+		cli_prefer_url(c, at);
+		return client_use_tls(c, e);
+	}
+	if (s->out->status != 401 || allowed(401, allow))
+		return 0;
+	return config_log_in_locally(c) ? 1 : login_by_variables(c, e);
 }
 
 /* Whether to count on the masters' return. An agent behind them may be gone for good. */

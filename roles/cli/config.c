@@ -11,6 +11,7 @@
 #include "net/base/base64.h"
 #include "net/base/file.h"
 #include "net/base/time.h"
+#include "net/jwt.h"
 #include "net/tls/tls.h"
 #include "roles/cli/cli.h"
 #include "roles/node/access/access.h"
@@ -280,16 +281,35 @@ bool config_log_in_locally(struct cli *c)
 	return true;
 }
 
+static bool is_token_of(const char *token, const char *uid)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct jwt parsed;
+	if (jwt_read(&a, str_of(token), &parsed, &(struct err){ 0 }) != 0)
+		return false;
+	yyjson_doc *claims = yyjson_read(parsed.claims.p, parsed.claims.len, 0);
+	bool same = cstr_eq(uid, json_str(yyjson_doc_get_root(claims), "uid", NULL));
+	yyjson_doc_free(claims);
+	return same;
+}
+
+/* With DCOS_URL the variables say who acts, whoever else has logged in on this account. */
+static const char *stored_token(struct cli_settings *s)
+{
+	const char *token = settings_get(s, KEY_TOKEN, NULL), *uid = getenv("DCOS_USERNAME");
+	bool named = getenv("DCOS_URL") && uid && getenv("DCOS_PASSWORD");
+	return token && named && !is_token_of(token, uid) ? NULL : token;
+}
+
 /*
  * Loads credentials; the environment overrides the file, whose own apply only to its cluster.
  * A token comes before any password: scripts leave the variables for `dcos auth login` exported.
- * With DCOS_URL they say who acts, whoever else has logged in on this account.
  */
 static void load_login(struct cli *c, struct cli_settings *s, const char *toml)
 {
 	const char *token = getenv("DCOS_ACS_TOKEN"), *principal = getenv("DCOS_USERNAME"), *secret = getenv("DCOS_PASSWORD");
-	if (!token && !(getenv("DCOS_URL") && principal && secret))
-		token = settings_get(s, KEY_TOKEN, NULL);
+	if (!token)
+		token = stored_token(s);
 	AUTO_FREE char *local = token || principal || settings_get(s, KEY_PRINCIPAL, NULL) ? NULL : local_token(toml);
 	token = token ? token : local;
 	if (token)

@@ -231,6 +231,26 @@ int login_where_asked(struct cli *c, struct login *out, struct err *e)
 				  : rc;
 }
 
+int login_by_variables(struct cli *c, struct err *e)
+{
+	const char *uid = getenv("DCOS_USERNAME"), *password = getenv("DCOS_PASSWORD");
+	const char *key_path = getenv("DCOS_PRIVATE_KEY_PATH");
+	AUTO_FREE char *token = NULL;
+	if (c->logged_in || getenv("DCOS_ACS_TOKEN") || !getenv("DCOS_URL") || !uid || (!password && !key_path))
+		return 0;
+	/* These fields describe the refused request, which is repeated afterwards. */
+	const char *content_type = MOVE(c->content_type), *accept = MOVE(c->accept);
+	size_t body_len = c->body_len;
+	c->body_len = 0;
+	c->logged_in = true;
+	cli_be_token(c, NULL);
+	int rc = key_path ? login_by_key(c, uid, key_path, &token, e) : login_by_password(c, uid, password, &token, e);
+	c->content_type = content_type;
+	c->accept = accept;
+	c->body_len = body_len;
+	return rc == 0 ? 1 : rc;
+}
+
 static int cmd_login(struct cli *c, struct err *e)
 {
 	AUTO_LOGIN struct login l = { 0 };
