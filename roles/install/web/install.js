@@ -60,7 +60,12 @@ const presets = {
 /* config.yaml may have lists as JSON in a string, and booleans as strings. */
 const list = value => Array.isArray(value) ? value.join(', ') : String(value ?? '').replace(/^\[\s*("[^]*")?\s*\]$/, '$1').replaceAll('"', '');
 const isOn = value => String(value) !== 'false';
-const hasLogin = config => config.security ? config.security !== 'disabled' : isOn(config.oauth_enabled) || Boolean(config.superuser_username);
+const modes = {
+	strict: 'Strict: everybody logs in',
+	permissive: 'Permissive: users log in, frameworks need not',
+	disabled: 'Disabled: whoever reaches the cluster controls it',
+};
+const modeOf = config => config.security || (isOn(config.oauth_enabled) || config.superuser_username ? 'strict' : 'disabled');
 
 /* The file that config.yaml names as its script, unless it is the one whose text the API returns. */
 function scriptFile(config) {
@@ -116,9 +121,16 @@ function scriptValues(script, config) {
 	return { ip_detect_script: script, ...Object.fromEntries(overriding.map(key => [key, null])) };
 }
 
-function loginValues(login, config) {
-	const overridden = login !== hasLogin(config) && (config.security || config.superuser_username);
-	return { oauth_enabled: login, ...overridden && { security: login ? 'strict' : 'disabled' } };
+function securityField(config) {
+	const select = el('select', {}, Object.entries(modes).map(([value, text]) => el('option', { value }, text)));
+	select.value = modeOf(config);
+	return field('security', 'Security', 'With logins, the password of the administrator is shown after the installation.', select);
+}
+
+/* DC/OS' open installer lacks the key `security`, so the key is written only where it is needed. */
+function securityValues(mode, config) {
+	const values = { oauth_enabled: mode !== 'disabled' };
+	return modeOf({ ...config, ...values }) === mode ? values : { ...values, security: mode };
 }
 
 /* config.yaml stays valid for DC/OS' own installer while these fields are empty. */
@@ -133,7 +145,7 @@ function values(form, config) {
 		master_list: words(f.master_list.value), agent_list: words(f.agent_list.value), public_agent_list: words(f.public_agent_list.value),
 		public_ip_address: f.public_ip_address.value.trim(), ssh_user: f.ssh_user.value.trim(), ssh_port: Number(f.ssh_port.value) || f.ssh_port.value,
 		ssh_key: f.ssh_key.value, resolvers: words(f.resolvers.value), telemetry_enabled: f.telemetry_enabled.checked,
-		...serverValues(f, config), ...scriptValues(f.ip_detect_script.value, config), ...loginValues(f.oauth_enabled.checked, config),
+		...serverValues(f, config), ...scriptValues(f.ip_detect_script.value, config), ...securityValues(f.security.value, config),
 	};
 }
 
@@ -189,7 +201,7 @@ async function setup() {
 			field('resolvers', 'Upstream DNS servers', 'For names outside the cluster. None: those of each machine.', input(list(config.resolvers))),
 			field('acme_contact', 'Email address for HTTPS', 'With it, servers get certificates from Let’s Encrypt for the host names of your apps.', input(config.acme_contact ?? '')),
 			addressFields(config),
-			check('oauth_enabled', 'Authentication', 'Users log in. The password of the administrator is shown after the installation.', hasLogin(config)),
+			securityField(config),
 			check('telemetry_enabled', 'Telemetry', 'This version has none to send. The choice is kept in config.yaml.', isOn(config.telemetry_enabled)))),
 		el('p', { class: 'error', id: 'other-error', role: 'alert' }),
 		el('div', { class: 'buttons' }, el('button', { class: 'primary' }, 'Run Pre-Flight')));
@@ -270,6 +282,7 @@ async function success() {
 		el('section', { class: 'card' },
 			el('p', {}, where.master_count ? `${where.master_count} ${where.master_count === 1 ? 'master' : 'masters'}, ${where.agent_count} ${where.agent_count === 1 ? 'agent' : 'agents'}.` : 'The masters serve. Add agents with `dcos-node install agent`.'),
 			current.warning ? el('p', { class: 'failed', role: 'status' }, current.warning) : null,
+			current.kept ? el('p', { role: 'status' }, current.kept) : null,
 			current.login ? el('p', { class: 'login' }, current.login) : null,
 			current.login ? el('p', { class: 'quiet' }, 'Write the password down: it is not stored. The installer’s terminal shows it, too.') : null,
 			el('div', { class: 'buttons' }, el('a', { class: 'button first', href: '/api/v1/logs', download: 'dcos-install.log' }, 'Download logs'),

@@ -69,8 +69,8 @@ test_case 'a mistake is shown beside its field, and a machine that is not ready 
 	on a1 python3 -c "import socket, time; s = socket.create_server((\"\", 5051)); time.sleep(600)" &
 	eventually 20 on a1 bash -c "exec 3<>/dev/tcp/127.0.0.1/5051"
 	page "$(text "What you need")" shot:"$WORK/begin.png" "$(press "Begin Installation")" "$(text "Describe the cluster")" \
-		"wait:ip_detect_script.value === \"exit 1\" && !document.forms[0].oauth_enabled.checked" \
-		"do:document.forms[0].oauth_enabled.click()" \
+		"wait:ip_detect_script.value === \"exit 1\" && document.forms[0].security.value === \"disabled\"" \
+		"do:document.forms[0].security.value = \"strict\"" \
 		"do:document.querySelector(\"select\").value = \"\"" "do:document.querySelector(\"select\").dispatchEvent(new Event(\"change\"))" \
 		"wait:!document.querySelector(\"[name=ip_detect_script]\").checkVisibility()" \
 		"$(fill master_list 10.9.0.1)" "$(fill agent_list 10.9.0.1)" "$(fill ssh_key "$(cat "$WORK/ssh/key")")" "$(fill resolvers 10.9.0.254)" \
