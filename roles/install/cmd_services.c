@@ -11,6 +11,7 @@
 #include "net/json.h"
 #include "roles/install/install.h"
 #include "roles/install/supervisor.h"
+#include "roles/node/machine/components.h"
 #include "roles/node/node.h"
 #include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
@@ -125,7 +126,9 @@ static int cmd_before_stop(const char *unit UNUSED, struct err *e)
 static bool has_name(const struct service *s, const char *name)
 {
 	AUTO_FREE char *file = xasprintf("%s.service", s->unit);
-	return cstr_eq(name, s->unit) || cstr_eq(name, s->role) || cstr_eq(name, file);
+	AUTO_FREE char *named = xasprintf("%s.service", name);
+	return cstr_eq(name, s->unit) || cstr_eq(name, s->role) || cstr_eq(name, file) ||
+	       cstr_eq(s->role, component_role(name)) || cstr_eq(s->role, component_role(named));
 }
 
 static int cmd_restart(const char *unit, struct err *e)

@@ -289,6 +289,10 @@ static int note_joined(const struct site *s, struct remote_job *jobs, struct fou
 				       s->hosts[f->first].ip, s->hosts[i].ip);
 		}
 	}
+	if (key.p && link.len == 0)
+		printf(KEPT_LINE " on %s, so its apps and logins return. For a new cluster, run "
+		       "`dcos-node install --config config.yaml --uninstall --purge`, which deletes all data, "
+		       "and install again.\n", s->hosts[f->first].ip);
 	return note_version(link, f, e);
 }
 

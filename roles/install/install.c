@@ -551,6 +551,15 @@ static int ignore_join(struct settings *s, struct err *e)
 	return rc;
 }
 
+/* DC/OS starts anew once /opt/mesosphere is removed, so its users expect a new cluster then. */
+static void note_kept_cluster(const struct settings *s, enum machine_kind k)
+{
+	char id[PACKAGE_ID_MAX];
+	if (has_master(k) && !s->join && !s->restore && !package_active(id) && access(STATE_DIR "/identity/ca.key", F_OK) == 0)
+		printf(KEPT_LINE ", so its apps and logins return. For a new cluster, run `dcos-node "
+		       "uninstall --purge`, which deletes all data, and install again.\n");
+}
+
 static int run(struct settings *s, int argc, char **argv, struct err *e)
 {
 	const char *word = argc > 0 ? argv[0] : NULL;
@@ -575,6 +584,7 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 		return err_set(e, E_DENIED, "installing needs root; use sudo");
 	if (machine_has_original())
 		return err_set(e, E_CONFLICT, HAS_ORIGINAL);
+	note_kept_cluster(s, k);
 	bool adds_agent = has_master(k) && word && !cstr_eq(word, "master") && !cstr_eq(word, "server");
 	if (adds_agent)
 		rc = ignore_join(s, e);

@@ -92,6 +92,7 @@ static inline bool service_is_edge(const struct service *s) { return s->kinds ==
 /* The arguments after the executable, space-separated. The caller frees them. */
 char *service_arguments(const struct service *s);
 /* The first line of a unit. Every version recognizes the units of the others by it. */
+#define KEPT_LINE "An earlier cluster is kept: its data is still in " STATE_DIR    /* begins a line */
 #define UNIT_MARK "# Written by dcos-node; change it with `systemctl edit`.\n"
 void service_unit_text(const struct service *s, struct buf *out);
 #define TASKS_UNIT "dcos-tasks"

@@ -9,6 +9,7 @@
 
 #include "net/base/time.h"
 #include "net/loop/loop.h"
+#include "roles/install/aliases.h"
 #include "roles/install/supervisor.h"
 #include "roles/node/node.h"
 #include "roles/node/notify.h"
@@ -170,7 +171,10 @@ int machine_write_services(enum machine_kind k, struct err *e)
 		rc = provide_edge_dir(e);
 	if (rc != 0)
 		return rc;
-	return systemd_runs() ? systemctl("daemon-reload", NULL, e) : write_init_script(e);
+	if (!systemd_runs())
+		return write_init_script(e);
+	aliases_write(k);
+	return systemctl("daemon-reload", NULL, e);
 }
 
 int machine_remove_services(struct err *e)
@@ -192,6 +196,7 @@ int machine_remove_services(struct err *e)
 		rc = remove_file(start_links[i], e);
 	if (rc == 0)
 		rc = remove_file(INIT_SCRIPT, e);
+	aliases_write(0);
 	(void)rmdir(UNIT_DIR "/multi-user.target.wants");     /* fails harmlessly unless empty */
 	(void)rmdir(UNIT_DIR);
 	return rc == 0 && systemd_runs() ? systemctl("daemon-reload", NULL, e) : rc;

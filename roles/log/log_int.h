@@ -116,7 +116,6 @@ struct unit {
 };
 extern const struct unit units[];                /* ended by .id = NULL */
 const char *unit_of_role(const char *role);      /* a role's main unit; the role name if it has none */
-const char *role_of_unit(const char *unit);      /* the role that logs for a unit; NULL if not ours */
 /* whether this node is a master, an agent */
 void units_where(const struct logs *lg, bool *master, bool *agent);
 /* Calls fn with the health of each unit of this node. `output` describes the problem, or is "". */

@@ -34,14 +34,10 @@ const struct unit units[] = {
 	{ .id = NULL },
 };
 
-/* The main unit of each role. Some roles implement several units, and some units were renamed. */
+/* The main unit of each role. Some roles implement several units. */
 static const struct { const char *role, *unit; } names[] = {
 	{ "master", "dcos-mesos-master.service" }, { "agent", "dcos-mesos-slave.service" }, { "dns", "dcos-spartan.service" },
 	{ "lb", "dcos-net.service" }, { "log", "dcos-log.service" }, { "registry", "dcos-registry.service" },
-	/* aliases, for role_of_unit */
-	{ "lb", "dcos-minuteman.service" }, { "lb", "dcos-navstar.service" },
-	{ "master", "dcos-bouncer.service" }, { "master", "dcos-secrets.service" }, { "master", "dcos-vault.service" },
-	{ "log", "dcos-3dt.service" }, { "log", "dcos-telegraf.service" },
 };
 
 const char *unit_of_role(const char *role)
@@ -50,17 +46,6 @@ const char *unit_of_role(const char *role)
 		if (strcmp(names[i].role, role) == 0)
 			return names[i].unit;
 	return role;
-}
-
-const char *role_of_unit(const char *unit)
-{
-	for (const struct unit *u = units; u->id; u++)
-		if (strcmp(u->id, unit) == 0)
-			return u->role;
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (strcmp(names[i].unit, unit) == 0)
-			return names[i].role;
-	return NULL;
 }
 
 struct role_list { struct presence rows[16]; size_t count; };

@@ -56,6 +56,7 @@ struct web {
 	struct buf line;               /* incomplete output line */
 	char last_error[ERROR_TEXT];   /* error of the last step; "" on success */
 	char *login;                   /* line with the administrator's password, or NULL */
+	char *kept;                    /* line that says why the cluster is not new, or NULL */
 	char *warning;                 /* the last step's line about the public address, or NULL */
 	char *ran_with[ARRAY_LEN(actions)];    /* each step's configuration; NULL: it has no valid result */
 };
@@ -144,6 +145,10 @@ static void end_of_line(struct web *w)
 	if (cstr_starts(line, REMOTE_LOGIN_LINE)) {
 		free(w->login);
 		w->login = xstrdup(line);
+	}
+	if (cstr_starts(line, KEPT_LINE)) {
+		free(w->kept);
+		w->kept = xstrdup(line);
 	}
 	if (cstr_starts(line, PUBLIC_PAGE_WARNING)) {
 		free(w->warning);
@@ -374,7 +379,7 @@ static void get_action(struct http_req *r)
 		http_reply(r, 200, "application/json", str_of(text ? text : "{}"));
 }
 
-/* "message" (why the last step failed), "warning" and "login" (for the new cluster) are our extensions. */
+/* "message" (why the last step failed), "warning", "kept" and "login" (for the new cluster) are our extensions. */
 static void get_current(struct http_req *r)
 {
 	const struct web *w = r->arg;
@@ -384,6 +389,8 @@ static void get_current(struct http_req *r)
 	jw_str(&j, "current_action", w->next ? w->next : w->action ? w->action : "");
 	jw_str(&j, "message", w->action ? "" : w->last_error);
 	jw_str(&j, "login", w->login);
+	if (w->kept)
+		jw_str(&j, "kept", w->kept);
 	if (w->warning)
 		jw_str(&j, "warning", w->warning);
 	jw_end(&j);
@@ -578,6 +585,7 @@ int web_run(const char *config, uint16_t port, bool verbose, struct err *e)
 	free(w.state_dir);
 	free(w.address);
 	free(w.login);
+	free(w.kept);
 	free(w.warning);
 	for (size_t i = 0; i < ARRAY_LEN(actions); i++)
 		free(w.ran_with[i]);

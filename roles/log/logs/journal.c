@@ -25,6 +25,7 @@
 #include "roles/log/logs/log_reader.h"
 #include "roles/log/node_agent.h"
 #include "roles/log/logs/scan.h"
+#include "roles/node/machine/components.h"
 
 #define LINES_A_TURN 2000
 #define FIELDS_MAX 8
@@ -455,7 +456,7 @@ static void add_filter(struct journal_reading *g, const char *name, struct str v
 	bool as_role = g->plain && strcmp(name, "UNIT") == 0;    /* see fields_of */
 	/* The permission for a task's output must not open the journal of the machine. */
 	if (g->task_count == 0 && (strcmp(name, "_SYSTEMD_UNIT") == 0 || strcmp(name, "UNIT") == 0)) {
-		const char *role = role_of_unit(arena_str(&g->r->arena, value));
+		const char *role = component_role(arena_str(&g->r->arena, value));
 		g->foreign |= !role && (!as_role || str_find(value, '.') >= 0);
 		value = role ? str_of(as_role ? role : unit_of_role(role)) : value;
 	}
@@ -709,7 +710,7 @@ void journal_of_unit(struct http_req *r, const char *unit)
 {
 	struct logs *lg = r->arg;
 	struct journal_reading *g = reading_new(r, lg->config.common.state_dir);
-	const char *role = unit ? role_of_unit(unit) : NULL;
+	const char *role = unit ? component_role(unit) : NULL;
 	if (!g)
 		return;
 	if (role || !unit)

@@ -20,6 +20,7 @@
 #include "roles/log/node_agent.h"
 #include "roles/log/logs/scan.h"
 #include "roles/node/access/app_sight.h"
+#include "roles/node/machine/components.h"
 
 #define LINES_DEFAULT 1000
 #define PIECE_BYTES (256 * KIB)          /* fits a core's cache between pread and scan */
@@ -450,7 +451,7 @@ static struct str role_named(struct arena *a, struct str name)
 {
 	const char *before = str_starts(name, STR("dcos-")) ? "" : "dcos-";
 	const char *behind = str_ends(name, STR(".service")) ? "" : ".service";
-	const char *role = role_of_unit(arena_printf(a, "%s" STR_FMT "%s", before, STR_ARG(name), behind));
+	const char *role = component_role(arena_printf(a, "%s" STR_FMT "%s", before, STR_ARG(name), behind));
 	return role ? str_of(role) : name;
 }
 
