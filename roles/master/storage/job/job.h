@@ -116,5 +116,5 @@ job_fn manage_create, manage_remove, manage_purge, manage_restore, manage_resize
 job_fn move_volume, move_evacuate;
 job_fn archive_export, archive_import;
 job_fn save_backup, save_check_images;
-job_fn saved_list, saved_verify, saved_restore;
+job_fn saved_list, saved_verify, saved_restore, saved_remove;
 job_fn schedule_set, schedule_pause;

@@ -23,6 +23,7 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_CANCEL]          = manage_cancel,
 	[volume_Operation_Type_BACKUP_CANCEL]   = manage_cancel,
 	[volume_Operation_Type_CHECK_IMAGES]    = save_check_images,
+	[volume_Operation_Type_BACKUP_REMOVE]   = saved_remove,
 };
 /* clang-format on */
 static_assert(ARRAY_LEN(operations) == _volume_Operation_Type_ARRAYSIZE, "a row for each type");

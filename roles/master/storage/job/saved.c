@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lists and verifies backups, and restores volumes from them. */
+/* Lists, verifies and removes backups, and restores volumes from them. */
 #include "net/base/time.h"
 #include "roles/master/storage/job/shelf.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -122,6 +122,57 @@ int saved_verify(struct volume_job *j)
 								    : j->err.code;
 	leader_say(j, "Backup %s is intact", all.rows->id);
 	return 0;
+}
+
+/* ---- removing ---- */
+
+/* The last backups of the volumes that only this backup holds are now older ones, or none. */
+static int forget_backup(const struct shelf *shelf, const volume_Backup *gone, char **others)
+{
+	struct volume_job *j = shelf->job;
+	volume_Status status = { 0 };
+	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
+		return j->err.code;
+	for (; *others; others++) {
+		volume_Backup older;
+		if (shelf_read(shelf, *others, &older) != 0)
+			continue;
+		const struct volume_list held = { older.volumes, older.volumes_count, 0 };
+		for (volume_Saved *v = status.volumes; v < status.volumes + status.volumes_count; v++)
+			if (v->unix_us == gone->unix_us && v->agent_id &&
+			    select_matching(j->arena, &held, v->id, NULL).count > 0)
+				v->unix_us = older.unix_us;
+		if (status.good_us == gone->unix_us && older.lacking_count == 0)
+			status.good_us = older.unix_us;
+	}
+	for (size_t i = status.volumes_count; i-- > 0;)
+		if (status.volumes[i].unix_us == gone->unix_us && status.volumes[i].agent_id)
+			status.volumes[i] = status.volumes[--status.volumes_count];
+	if (status.good_us == gone->unix_us)
+		status.good_us = 0;
+	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
+}
+
+int saved_remove(struct volume_job *j)
+{
+	const char *id = j->operation->backup;
+	struct shelf shelf;
+	volume_Backup backup;
+	char **ids;
+	if (shelf_open(j, &shelf) != 0 || shelf_list(&shelf, &ids) != 0)
+		return j->err.code;
+	while (*ids && !cstr_eq(*ids, id))
+		ids++;
+	if (!*ids)
+		return err_set(&j->err, E_NOTFOUND,
+			       "there is no such backup in %s; see `dcos backup list`",
+			       shelf_name(&shelf));
+	const bool is_readable = shelf_read(&shelf, id, &backup) == 0; /* a damaged one goes too */
+	if (shelf_delete(&shelf, id) != 0)
+		return j->err.code;
+	leader_say(j, "Deleted the backup %s in %s%s", id, shelf_name(&shelf),
+		   shelf.scheduled && shelf.schedule.restic ? "; its copy off site stays" : "");
+	return is_readable ? forget_backup(&shelf, &backup, ids + 1) : 0;
 }
 
 /* ---- restoring ---- */
