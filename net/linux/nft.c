@@ -379,6 +379,19 @@ void nft_snat(struct nft *t, uint32_t reg_ip)
 
 void nft_masquerade(struct nft *t) { close_expression(t, open_expression(t, "masq", NULL, 0)); }
 
+void nft_cgroup(struct nft *t, uint32_t level, uint32_t reg)
+{
+	close_expression(t, OPEN(t, "socket", { NFTA_SOCKET_KEY, NFT_SOCKET_CGROUPV2 }, { NFTA_SOCKET_DREG, reg }, { NFTA_SOCKET_LEVEL, level }));
+}
+
+void nft_reject(struct nft *t)
+{
+	const uint8_t code = NFT_REJECT_ICMPX_ADMIN_PROHIBITED;
+	struct expression x = OPEN(t, "reject", { NFTA_REJECT_TYPE, NFT_REJECT_ICMPX_UNREACH });
+	(void)nl_put(&t->m, NFTA_REJECT_ICMP_CODE, &code, sizeof(code));
+	close_expression(t, x);
+}
+
 void nft_verdict(struct nft *t, int code)
 {
 	struct expression x = OPEN(t, "immediate", { NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT });

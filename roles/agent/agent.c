@@ -19,6 +19,7 @@
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/copiers.h"
 #include "roles/agent/cut_off.h"
+#include "roles/agent/no_outbound.h"
 #include "roles/agent/pulls.h"
 #include "roles/node/machine/pkgpanda.h"
 #include "roles/runtime/command.h"
@@ -219,7 +220,8 @@ int agent_main(int argc, char **argv)
 		return code;
 	(void)umask(022);        /* all users of a container must be able to enter its volumes */
 	measure_start(a);
-	if (prepare(a, &e) != 0)
+	struct no_outbound *no_outbound = NULL;
+	if (prepare(a, &e) != 0 || no_outbound_start(a, &no_outbound, &e) != 0)
 		return node_die("agent", &e);
 	prepare_runtime(a);
 	protect_host(a);
@@ -232,6 +234,7 @@ int agent_main(int argc, char **argv)
 	image_gc_stop(a->image_gc);
 	leader_stop(a->leader);
 	nft_watch_free(a->group_rules);
+	no_outbound_free(no_outbound);
 	mapped_ports_free(a->mapped_ports);
 	node_fini(&a->node);
 	runtime_host_fini(&a->runtime);

@@ -17,6 +17,7 @@
 #include "net/linux/netlink.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/master_names.h"
+#include "roles/node/rehearsal.h"
 #include "roles/terminal/usage.h"
 #include "roles/node/presence.h"
 
@@ -149,6 +150,7 @@ static int set_up(struct node *n, struct err *e)
 	log_set_level(level);
 	log_set_name(n->role);
 	copy_log();
+	n->rehearsal = rehearsal_is_marked(n->config->state_dir);
 	int rc = read_access_flags(n, e);
 	if (rc == 0)
 		rc = node_find_names(n, e);

@@ -66,6 +66,7 @@ struct node {
 	int presence_fd;                 /* presence.c; 0: none */
 	struct loop_timer heartbeat;     /* presence.c */
 	enum audit_level audit;
+	bool rehearsal;                  /* rehearsal.h */
 	uint32_t ip4;                /* own address, host byte order */
 	char ip[64];
 	char hostname[256];

@@ -116,6 +116,7 @@ struct agent {
 	int64_t missed_pings;
 	int64_t asked_us, heard_us;            /* ping sent because another machine claims its ID; last pong */
 	int64_t answered_us;                   /* last reply of its machine: agents_lost.c */
+	bool from_backup;                      /* see ../from_backup.h */
 	bool suspect;                          /* not connected, or silent: new connections prefer other agents' tasks */
 	int64_t lost_us;                       /* wall time when it was declared lost, or 0 */
 	bool changing;                         /* a proposal about it is in flight */
