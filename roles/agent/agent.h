@@ -34,6 +34,7 @@ struct agent_config {
 	bool enforce_disk;
 	int64_t disk_usage_us;           /* minimum interval between sandbox measurements */
 	int64_t log_bytes, log_files;    /* log rotation, per task stream */
+	int64_t old_logs_us, old_logs_bytes;     /* see old_logs.h */
 	int64_t fetch_cache_bytes;
 	char *ca_bundle, *hadoop_home;
 	char *acls, *http_credentials;

@@ -3,7 +3,8 @@
  * Sandbox garbage collection. A path expires gc_delay after it was released, or sooner as bytes or
  * inodes run out (Mesos' rule: the delay is multiplied by the free fraction beyond the headroom).
  * The number of sandboxes per framework is also limited, in case its tasks keep failing. A worker
- * thread removes expired paths one at a time, oldest first.
+ * thread removes expired paths one at a time, oldest first. It saves a sandbox's logs before that
+ * (old_logs.h), and trims the saved logs each hour and when they exceed their budget.
  *
  * The agent needs some disk space to start and to delete anything, so it keeps reserve files next
  * to the checkpoint and deletes them first when the disk is full.
@@ -17,10 +18,12 @@
 
 #include "net/base/log.h"
 #include "roles/agent/agent.h"
+#include "roles/agent/old_logs.h"
 #include "roles/runtime/host/dir_tree.h"
 
 #define RESERVE_FILES 64                 /* inodes for sockets, locks, a sandbox */
 #define RESERVE_FILE_BYTES (256 * 1024)  /* 16 MB in total for the checkpoint and the view until GC frees space */
+#define TRIM_EVERY_US HOUR
 
 struct gc_path {
 	struct list link;
@@ -38,6 +41,11 @@ struct gc {
 	struct work work;
 	struct gc_path *removing;        /* being removed by the worker */
 	struct err err;
+	bool trimming;                   /* the worker trims the old logs */
+	int64_t logs_bytes, logs_budget; /* of the old logs; the worker owns both while it runs */
+	int64_t logs_before_unix_us;     /* older logs expire */
+	bool logs_measured;
+	int64_t next_trim_us;
 };
 
 static void look(struct gc *g);
@@ -52,8 +60,28 @@ static void remove_on_worker(struct work *w)
 {
 	struct gc *g = container_of(w, struct gc, work);
 	assert(g->removing);
+	const struct gc_path *p = g->removing;
 	g->err = (struct err){ 0 };
-	(void)dir_tree_remove(g->removing->path, &g->err);
+	if (p->framework.p && p->since_unix_us > g->logs_before_unix_us && g->logs_budget > 0)
+		g->logs_bytes += old_logs_save(g->agent->config.work_dir, p->path, p->since_unix_us);
+	(void)dir_tree_remove(p->path, &g->err);
+}
+
+/* Leaves a tenth of the budget free, so that not every new log causes a trim. */
+static void trim_on_worker(struct work *w)
+{
+	struct gc *g = container_of(w, struct gc, work);
+	/* The budget depends on the logs' size, which the first trim only measures. */
+	int64_t budget = g->logs_measured ? g->logs_budget - g->logs_budget / 10 : INT64_MAX;
+	g->logs_bytes = old_logs_trim(g->agent->config.work_dir, g->logs_before_unix_us, budget);
+	g->logs_measured = true;
+}
+
+static void on_trimmed(struct work *w)
+{
+	struct gc *g = container_of(w, struct gc, work);
+	g->trimming = false;
+	look(g);
 }
 
 /* Removes a deleted sandbox's empty parent directories, up to the agent's directory. */
@@ -98,6 +126,17 @@ int64_t gc_age(const struct statvfs *disk, int64_t delay_us, double headroom)
 	return (int64_t)((double)delay_us * MAX(0.0, 1.0 - headroom - used));
 }
 
+/* The old logs give way when they take a part of the headroom. */
+static void set_log_limits(struct gc *g, const struct statvfs *disk)
+{
+	const struct agent_config *c = &g->agent->config;
+	double spare = ((double)disk->f_bavail - c->gc_headroom * (double)disk->f_blocks) * (double)disk->f_frsize;
+	bool lacks_inodes = share(disk->f_favail, disk->f_files) > 1.0 - c->gc_headroom;
+	double most = lacks_inodes ? 0 : MIN((double)c->old_logs_bytes, (double)g->logs_bytes + spare);
+	g->logs_budget = (int64_t)MAX(most, 0.0);
+	g->logs_before_unix_us = loop_unix_us(g->agent->node.loop) - c->old_logs_us;
+}
+
 static void on_timer(struct loop_timer *t) { look(container_of(t, struct gc, timer)); }
 
 /* Returns the next path to delete, or NULL if none has expired. */
@@ -125,15 +164,20 @@ static void look(struct gc *g)
 	int64_t delay = gc_age(&disk, a->config.gc_delay_us, a->config.gc_headroom);
 	a->metrics.max_age_secs = (double)delay / (double)SEC;
 	assert(!g->removing || !list_linked(&g->removing->link));
-	if (g->removing)
+	if (g->removing || g->trimming)
 		return;
-	g->removing = oldest_due(g, loop_unix_us(l) - delay);
-	if (g->removing) {
+	set_log_limits(g, &disk);
+	g->trimming = g->logs_bytes > g->logs_budget || loop_now_us(l) >= g->next_trim_us;
+	g->removing = g->trimming ? NULL : oldest_due(g, loop_unix_us(l) - delay);
+	if (g->trimming) {
+		g->next_trim_us = loop_now_us(l) + TRIM_EVERY_US;
+		work_submit(l, &g->work, trim_on_worker, on_trimmed);
+	} else if (g->removing) {
 		assert(g->count > 0);
 		list_remove(&g->removing->link);
 		g->count--;
 		work_submit(l, &g->work, remove_on_worker, on_removed);
-	} else if (g->count > 0) {
+	} else if (g->count > 0 || g->logs_bytes > 0) {
 		loop_timer_start_lazy(l, &g->timer, a->config.disk_watch_us, on_timer);
 	}
 	a->metrics.gc_pending = (double)g->count;
@@ -235,6 +279,7 @@ struct gc *gc_start(struct agent *a)
 	struct gc *g = xcalloc(1, sizeof(*g));
 	g->agent = a;
 	list_init(&g->paths);
+	loop_timer_start_lazy(a->node.loop, &g->timer, a->config.disk_watch_us, on_timer);      /* for the old logs */
 	return g;
 }
 
@@ -242,6 +287,7 @@ void gc_stop(struct gc *g)
 {
 	if (!g)
 		return;
+	loop_timer_stop(&g->timer);
 	while (!list_empty(&g->paths))
 		path_free(list_entry(list_pop(&g->paths), struct gc_path, link));
 	free(g);

@@ -19,6 +19,21 @@ static yyjson_val *app_of(const struct project *p, const char *task_id)
 	return project_selects(p, app) ? app : NULL;
 }
 
+/* The service that wrote a log, also if the cluster no longer has it. NULL if it is not wanted. */
+static const char *service_of(struct project *p, const char *task_id)
+{
+	AUTO_FREE char *id = cli_task_app_id(task_id);
+	yyjson_val *app = compose_find_app(&p->to, id);
+	const char *name = strrchr(id, '/') + 1;
+	if (app)
+		return project_selects(p, app) ? project_service_of(p, app) : NULL;
+	dom_each(p->named, service)
+		if (cstr_eq(compose_id(&p->compose, p->to.group, service->text), id))
+			return service->text;
+	bool inside = str_eq_c(str_n(id, (size_t)(name - 1 - id)), p->to.group);
+	return inside && !p->named->first ? arena_strdup(&p->compose.arena, name) : NULL;
+}
+
 static bool logs_want(void *arg, const char *task_id)
 {
 	const struct project_logs *l = arg;
@@ -41,7 +56,7 @@ static void print_lines(struct project_logs *l, const char *task_id, bool ended,
 	static const enum colour colours[] = { COLOUR_BLUE, COLOUR_GREEN, COLOUR_YELLOW,
 					       COLOUR_BOLD };
 	const struct cli_flags *f = &l->project->cli->flags;
-	const char *service = project_service_of(l->project, app_of(l->project, task_id));
+	const char *service = service_of(l->project, task_id);
 	bool replaced = ended && json_at(app_of(l->project, task_id), "tasks.0");
 	AUTO_FREE char *name =
 		replaced ? xasprintf("%s (ended)", service)
@@ -70,7 +85,7 @@ static void logs_found(void *arg, const char *node UNUSED, yyjson_val *line)
 	bool timed = l->project->cli->flags.compose.timestamps;
 	AUTO_FREE char *text = xasprintf("%s%s%s\n", timed ? json_str(line, "time", "") : "",
 					 timed ? " " : "", json_str(line, "message", ""));
-	if (logs_want(l, json_str(line, "task", "")))
+	if (service_of(l->project, json_str(line, "task", "")))
 		print_lines(l, json_str(line, "task", ""), false, str_of(text));
 }
 
@@ -187,8 +202,11 @@ int project_print_logs(struct project *p, struct err *e)
 int compose_cmd_logs(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
-	return project_open_running(&p, c, NEEDS_NAME, c->argc, e) != 0 ? e->code
-									: project_print_logs(&p, e);
+	const bool of_past = c->flags.since || c->flags.until; /* those logs outlast `down` */
+	int rc = (of_past ? project_open : project_open_running)(&p, c, NEEDS_NAME, c->argc, e);
+	if (rc == 0 && of_past)
+		rc = project_fetch(&p, e);
+	return rc != 0 ? rc : project_print_logs(&p, e);
 }
 
 static void print_notices(void *arg UNUSED, const struct source *s, struct str text)

@@ -12,6 +12,7 @@
 #include "roles/log/log_int.h"
 #include "roles/log/logs/scan.h"
 #include "roles/node/access/permissions.h"
+#include "roles/node/log_marks.h"
 
 #define TAIL_BYTES (16 * KIB)            /* searched for a log's last timestamp */
 #define FLAGS (O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK)
@@ -205,6 +206,8 @@ void log_files_of_tasks(const char *work_dir, int64_t since_us, struct log_files
 {
 	struct dir_walk w = { .out = out, .since_us = since_us };
 	AUTO_FD int top = open(work_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	if (top >= 0)
-		each_below(&w, top, "slaves", "slaves", on_agent);
+	if (top < 0)
+		return;
+	each_below(&w, top, "slaves", "slaves", on_agent);
+	each_below(&w, top, OLD_LOGS_DIR "/slaves", OLD_LOGS_DIR "/slaves", on_agent);
 }

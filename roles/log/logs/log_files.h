@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds this machine's log files, including rotated ones: those of components in the state
- * directory and those of tasks in their sandboxes.
+ * directory and those of tasks in their sandboxes, or where the agent keeps them afterwards.
  */
 #pragma once
 

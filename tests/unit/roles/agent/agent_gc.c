@@ -3,9 +3,11 @@
 #include <sys/stat.h>
 #include <sys/time.h>
 
+#include "net/base/file.h"
 #include "net/base/time.h"
 #include "roles/agent/agent.h"
 #include "roles/agent/gc.h"
+#include "roles/agent/old_logs.h"
 #include "tests/lib/test.h"
 
 static struct agent a;
@@ -82,6 +84,76 @@ TEST(agent_gc, a_framework_keeps_its_newest_sandboxes_and_nobody_elses_go_for_it
 	TRUE(there(newer));
 	TRUE(there(newest));
 	TRUE(there(other));
+}
+
+static char *sandbox_with_log(int number, int64_t age_secs)
+{
+	char *path = sandbox("F", number, 0);
+	AUTO_FREE char *log = xasprintf("%s/stderr.1", path), *other = xasprintf("%s/stdout.db", path);
+	const struct timeval then = { .tv_sec = time_unix_us() / SEC - age_secs };
+	EQ_INT(file_write_text(log, 0644, "an error\n", NULL), 0);
+	EQ_INT(file_write_text(other, 0644, "no log", NULL), 0);
+	EQ_INT(utimes(path, (struct timeval[]){ then, then }), 0);
+	return path;
+}
+
+static bool is_kept(int number, const char *file)
+{
+	AUTO_FREE char *path = xasprintf("%s/old-logs/slaves/S/frameworks/F/executors/E%d/runs/R/%s",
+					 test_dir(), number, file);
+	return there(path);
+}
+
+TEST(agent_gc, logs_outlast_their_sandbox_until_they_expire)
+{
+	setup(HOUR / 101, 0);
+	a.config.old_logs_us = 14 * DAY;
+	a.config.old_logs_bytes = GIB;
+	AUTO_FREE char *expired = sandbox_with_log(1, 15 * DAY / SEC);
+	AUTO_FREE char *recent = sandbox_with_log(2, 13 * DAY / SEC);
+	gc_old(a.gc, expired);
+	gc_old(a.gc, recent);
+	while (a.metrics.gc_succeeded < 2)
+		settle();
+	FALSE(there(recent));
+	FALSE(is_kept(1, ""));
+	TRUE(is_kept(2, "stderr.1"));
+	FALSE(is_kept(2, "stdout.db"));
+
+	EQ_INT(old_logs_trim(test_dir(), time_unix_us() - 14 * DAY, GIB), 128 * KIB);
+	EQ_INT(old_logs_trim(test_dir(), time_unix_us() - 12 * DAY, GIB), 0);
+	FALSE(is_kept(2, "../.."));
+}
+
+TEST(agent_gc, old_logs_stay_within_their_size)
+{
+	setup(HOUR / 101, 0);
+	a.config.old_logs_us = 14 * DAY;
+	a.config.old_logs_bytes = 300 * KIB;
+	for (int i = 1; i <= 4; i++) {
+		AUTO_FREE char *path = sandbox_with_log(i, (9 - i) * DAY / SEC);
+		gc_old(a.gc, path);
+	}
+	while (a.metrics.gc_succeeded < 4 || is_kept(2, ""))
+		settle();
+	FALSE(is_kept(1, ""));
+	TRUE(is_kept(3, "stderr.1"));
+	TRUE(is_kept(4, "stderr.1"));
+}
+
+TEST(agent_gc, a_crashing_service_displaces_only_its_own_logs)
+{
+	struct old_log logs[] = {
+		{ .path = "crash 3", .owner = STR("web"), .ended_unix_us = 103, .bytes = 10 },
+		{ .path = "crash 1", .owner = STR("web"), .ended_unix_us = 101, .bytes = 10 },
+		{ .path = "last week", .owner = STR("db"), .ended_unix_us = 1, .bytes = 15 },
+		{ .path = "crash 4", .owner = STR("web"), .ended_unix_us = 104, .bytes = 10 },
+		{ .path = "crash 2", .owner = STR("web"), .ended_unix_us = 102, .bytes = 10 },
+	};
+	EQ_INT(old_logs_choose(logs, ARRAY_LEN(logs), 40), 3);
+	EQ_STR(logs[0].path, "crash 4");
+	EQ_STR(logs[1].path, "last week");
+	EQ_STR(logs[2].path, "crash 3");
 }
 
 TEST(agent_gc, a_reserve_is_kept_on_a_disk_with_room)
