@@ -294,6 +294,25 @@ static bool is_first(struct argv_walk *w, const struct flag *f)
 	return true;
 }
 
+/* Whether each letter is a switch of its own, as in Docker's `rm -fsv`. */
+static bool is_cluster(const struct argv_walk *w, struct str letters)
+{
+	for (size_t i = 0; i < letters.len; i++) {
+		const struct flag *f = flag_find(w->tables, str_n(letters.p + i, 1));
+		if (!f || f->type != FLAG_BOOL)
+			return false;
+	}
+	return letters.len > 1;
+}
+
+static int set_cluster(struct argv_walk *w, struct str letters, struct err *e)
+{
+	int rc = 0;
+	for (size_t i = 0; w->config && rc == 0 && i < letters.len; i++)
+		rc = flag_set(flag_find(w->tables, str_n(letters.p + i, 1)), w->config, STR("true"), true, e);
+	return rc;
+}
+
 /* Parse the flag at argv[at], and advance past it and its value. */
 static int walk_flag(struct argv_walk *w, struct err *e)
 {
@@ -309,6 +328,8 @@ static int walk_flag(struct argv_walk *w, struct err *e)
 		if (!negated)
 			f = NULL;
 	}
+	if (!f && is_cluster(w, str_from(word, 1)))
+		return set_cluster(w, str_from(word, 1), e);
 	if (!f)
 		return unknown_flag(w->tables, name, e);
 	if (!value.p && f->type == FLAG_BOOL)

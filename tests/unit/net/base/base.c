@@ -329,6 +329,24 @@ TEST(flag, a_switch_named_config_is_no_file)
 	TRUE(on);
 }
 
+TEST(flag, switches_of_one_letter_may_share_a_dash)
+{
+	static const struct flag switches[] = {
+		{ "f", FLAG_BOOL, 0, "false", 0, 0, NULL, "a switch" },
+		{ "s", FLAG_BOOL, 1, "false", 0, 0, NULL, "a switch" },
+		{ "v", FLAG_BOOL, 2, "false", 0, 0, NULL, "a switch" },
+		FLAG_END,
+	};
+	static const struct flag *const only[] = { switches, NULL };
+	struct err e = { 0 };
+	bool on[3];
+	int argi;
+	EQ_INT(flag_parse(only, on, 1, (char *[]){ "-vf", NULL }, false, &argi, &e), 0);
+	TRUE(on[0] && !on[1] && on[2]);
+	EQ_INT(flag_parse(only, on, 1, (char *[]){ "-fx", NULL }, false, &argi, &e), E_USAGE);
+	EQ_INT(flag_parse(only, on, 1, (char *[]){ "--fs", NULL }, false, &argi, &e), E_USAGE);
+}
+
 struct config {
 	char *file, *name, *list;
 	bool on;
