@@ -64,6 +64,8 @@ struct attached {
 static void flush(struct attached *a);
 static void open_output(struct attached *a);
 
+static int fd_of(const struct attached *a, int standard) { return a->spec->fds ? a->spec->fds[standard] : standard; }
+
 /* ---- this terminal ---- */
 
 bool attached_window(mesos_v1_TTYInfo_WindowSize *out)
@@ -331,7 +333,7 @@ static void on_typed(struct loop_fd *w, int events UNUSED)
 	struct attached *a = loop_fd_arg(w);
 	AUTO_BUF struct buf passed = BUF_INIT;
 	char typed[TYPED_BYTES];
-	ssize_t n = read(STDIN_FILENO, typed, sizeof(typed));
+	ssize_t n = read(fd_of(a, STDIN_FILENO), typed, sizeof(typed));
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	if (n <= 0) {
@@ -356,7 +358,7 @@ static void start_input(struct attached *a)
 		stop_input(a);
 		return;
 	}
-	a->typed = loop_fd_new(a->cli->loop, STDIN_FILENO, LOOP_READ, on_typed, a);
+	a->typed = loop_fd_new(a->cli->loop, fd_of(a, STDIN_FILENO), LOOP_READ, on_typed, a);
 	if (a->spec->terminal) {
 		loop_signal(a->cli->loop, SIGWINCH, on_resized, a);
 		make_raw(a);
@@ -380,7 +382,7 @@ static void tell_window(struct attached *a)
 static void put(struct attached *a, const mesos_v1_agent_ProcessIO_Data *d, size_t from)
 {
 	int fd = d->type == mesos_v1_agent_ProcessIO_Data_Type_STDERR ? STDERR_FILENO : STDOUT_FILENO;
-	if (file_write_all(fd, str_from(pb_bytes_view(d->data), from)) != 0 && fd == STDOUT_FILENO && errno != EPIPE)
+	if (file_write_all(fd_of(a, fd), str_from(pb_bytes_view(d->data), from)) != 0 && fd == STDOUT_FILENO && errno != EPIPE)
 		(void)err_sys(&a->err, "write the command's output");
 }
 

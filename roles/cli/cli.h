@@ -55,6 +55,8 @@ struct cli_flags {
 		bool detach, build, no_build, no_cache, newer_base, no_deps, orphans, recreate, no_recreate;
 		bool volumes, services, images, list_profiles, no_tty, no_prefix, no_colour, timestamps;
 		bool service_ports, implied;
+		bool archive, stop, no_stream, renew, from_docker;
+		char *signal, *protocol, *filter;
 		char *looks;         /* of Docker's output: accepted and unused */
 		int64_t index;
 	} compose;

@@ -10,10 +10,8 @@ static const struct {
 	const char *ours;
 } rows[] = {
 	{ "build",    NULL,    "image build" },
-	{ "compose",  "cp",    "compose exec SERVICE cat PATH >FILE" },
 	{ "compose",  "pull",  "compose up -d --pull always" },
 	{ "compose",  "push",  "compose build" },
-	{ "compose",  "rm",    "compose down SERVICE" },
 	{ "cordon",   NULL,    "node deactivate" },
 	{ "cp",       NULL,    "task download" },
 	{ "deploy",   NULL,    "apply" },
@@ -44,7 +42,6 @@ static const struct {
 	{ "compose build", "--ssh",                        BY_FILE },
 	{ "compose down",  "--rmi",                        BY_PRUNE },
 	{ "compose exec",  "--privileged",                 BY_FILE },
-	{ "compose ps",    "--filter",                     "use --status" },
 	{ "compose run",   "--cap-add",                    BY_FILE },
 	{ "compose run",   "--cap-drop",                   BY_FILE },
 	{ "compose run",   "--env-from-file",              BY_FILE },
@@ -55,7 +52,6 @@ static const struct {
 	{ "compose up",    "--exit-code-from",             BY_RUN },
 	{ "compose up",    "--no-attach",                  BY_LOGS },
 	{ "compose up",    "--no-start",                   "use --dry-run, or --scale SERVICE=0" },
-	{ "compose up",    "--renew-anon-volumes",         "run `down`, and `dcos volume remove` for each" },
 	{ "compose up",    "--watch",                      "run `up` again after a change" },
 };
 /* clang-format on */

@@ -111,12 +111,12 @@ static int run(struct cli *c, const struct attached_spec *spec, struct err *e)
 
 /* ---- the commands ---- */
 
-int exec_in_task(struct cli *c, const char *filter, char **argv, size_t argc, struct err *e)
+int exec_order_run(struct cli *c, const char *filter, const struct exec_order *order, struct err *e)
 {
 	AUTO_TASKS struct tasks t = { 0 };
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct task_ref *task;
-	bool terminal = c->flags.tty || c->flags.interactive_tty, typed = c->flags.interactive || c->flags.interactive_tty;
+	const bool terminal = order->terminal;
 	char uuid[37];
 	mesos_v1_ContainerID parent, id = { uuid, &parent };
 	mesos_v1_TTYInfo_WindowSize size;
@@ -133,8 +133,8 @@ int exec_in_task(struct cli *c, const char *filter, char **argv, size_t argc, st
 	mesos_v1_Environment_Variable variable = { .name = "TERM", .value = term && term[0] ? (char *)term : "xterm" };
 	mesos_v1_Environment environment = { 1, &variable };
 	mesos_v1_CommandInfo command = {
-		.value = argv[0], .arguments = argv, .arguments_count = (pb_size_t)argc, .has_shell = true, .shell = false,
-		.user = c->flags.user, .environment = terminal ? &environment : NULL,
+		.value = order->argv[0], .arguments = order->argv, .arguments_count = (pb_size_t)order->argc,
+		.has_shell = true, .shell = false, .user = (char *)order->user, .environment = terminal ? &environment : NULL,
 	};
 	mesos_v1_ContainerInfo container = { .type = mesos_v1_ContainerInfo_Type_MESOS, .tty_info = terminal ? &tty : NULL };
 	mesos_v1_agent_Call_LaunchNestedContainerSession launch = { &id, &command, &container };
@@ -142,8 +142,17 @@ int exec_in_task(struct cli *c, const char *filter, char **argv, size_t argc, st
 		.has_type = true, .type = mesos_v1_agent_Call_Type_LAUNCH_NESTED_CONTAINER_SESSION, .launch_nested_container_session = &launch,
 	};
 	return run(c, &(struct attached_spec){
-		.agent_id = task->agent_id, .container = &id, .launch = &call, .typed = typed,
-		.terminal = terminal, .detached = c->flags.compose.detach }, e);
+		.agent_id = task->agent_id, .container = &id, .launch = &call, .typed = order->typed,
+		.terminal = terminal, .detached = order->detached, .fds = order->fds }, e);
+}
+
+int exec_in_task(struct cli *c, const char *filter, char **argv, size_t argc, struct err *e)
+{
+	const struct cli_flags *f = &c->flags;
+	return exec_order_run(c, filter, &(struct exec_order){
+		.argv = argv, .argc = argc, .user = f->user, .typed = f->interactive || f->interactive_tty,
+		.terminal = f->tty || f->interactive_tty, .detached = f->compose.detach,
+		.fds = { STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO } }, e);
 }
 
 static int cmd_exec(struct cli *c, struct err *e) { return exec_in_task(c, c->args[0], c->args + 1, (size_t)c->argc - 1, e); }

@@ -4,7 +4,19 @@
 
 #include "roles/cli/cli.h"
 
-/* Runs a program in a task's container, as c->flags say. Its status becomes c->exit_code. */
+struct exec_order {
+	char **argv;
+	size_t argc;
+	const char *user; /* NULL: the task's */
+	bool typed;       /* pass on the input */
+	bool terminal, detached;
+	int fds[3]; /* its input, output and errors */
+};
+
+/* Runs a program in a task's container. Its status becomes c->exit_code. */
+int exec_order_run(struct cli *c, const char *filter, const struct exec_order *order,
+		   struct err *e);
+/* The same, as c->flags say. */
 int exec_in_task(struct cli *c, const char *filter, char **argv, size_t argc, struct err *e);
 /* The same for the program of a task that waits for its client (roles/mesos/resume.h). */
 int exec_attend(struct cli *c, const char *filter, struct err *e);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs and flags of `dcos compose`. */
-#include "roles/cli/compose/project_int.h"
+#include "roles/cli/compose/instances.h"
 
 /* clang-format off */
 #define SWITCH(name, field, help) { name, FLAG_BOOL,   FLAG_AT(field), "false", 0, 0, NULL, help }
@@ -27,6 +27,10 @@
 #define TIMEOUT VALUE("timeout", grace, "seconds to stop, in place of stop_grace_period"), VALUE("t", grace, NULL)
 #define QUIET_PULL SWITCH("quiet-pull", compose.implied, "show no progress of pulls (the default)")
 #define FORMAT  VALUE("format", format, "table or json"), FLAG_JSON
+#define TEMPLATE \
+	VALUE("format", format, "table, json, or a template such as {{.Name}}"), FLAG_JSON, \
+	SWITCH("no-trunc", compose.implied, "shorten nothing (the default in a pipe)")
+#define INDEX(help) { "index", FLAG_INT, FLAG_AT(compose.index), "0", 0, INT32_MAX, NULL, help }
 #define PREFIX \
 	SWITCH("no-log-prefix", compose.no_prefix, "print lines without their service"), \
 	SWITCH("no-color", compose.no_colour, "print no colours")
@@ -53,6 +57,8 @@ static const struct flag up_flags[] = {
 	VALUES("scale", compose.scale, "SERVICE=NUMBER of instances (repeat)"),
 	SWITCH("force-recreate", compose.recreate, "also restart what has not changed"),
 	SWITCH("no-recreate", compose.no_recreate, "only start what is missing"),
+	SWITCH("renew-anon-volumes", compose.renew, "start on empty anonymous volumes; the old go to the trash"),
+	SWITCH("V", compose.renew, NULL),
 	SWITCH("force", force, "override a running deployment, foreign apps, other volumes"),
 	NO_DEPS, ORPHANS, DRY_RUN, PREFIX, PROJECT, FLAG_END,
 };
@@ -78,7 +84,8 @@ static const struct flag config_flags[] = {
 static const struct flag ps_flags[] = {
 	SWITCH("all", all, "also what has finished or is stopped"), SWITCH("a", all, NULL),
 	VALUES("status", compose.status, "only running, created, restarting or exited ones"),
-	SWITCH("services", compose.services, "print only the services"), FLAG_QUIET, FORMAT, PROJECT, FLAG_END,
+	SWITCH("services", compose.services, "print only the services"), FLAG_QUIET,
+	VALUE("filter", compose.filter, "status=STATE: the same as --status"), TEMPLATE, PROJECT, FLAG_END,
 };
 static const struct flag logs_flags[] = {
 	FLAG_FOLLOW, SWITCH("f", follow, NULL),
@@ -102,6 +109,37 @@ static const struct flag run_flags[] = {
 	VALUE("pull", compose.pull, "always: run what the tag means now"),
 	BUILD, QUIET_PULL, NO_DEPS, PROCESS, FILES, SHORT_F, NAME, PLACE, FLAG_END,
 };
+static const struct flag cp_flags[] = {
+	SWITCH("all", all, "also the containers of `run`"),
+	SWITCH("archive", compose.archive, "give the files to the service's user"), SWITCH("a", compose.archive, NULL),
+	SWITCH("follow-link", follow, "copy what a symlink at the source leads to"), SWITCH("L", follow, NULL),
+	INDEX("only this instance (default: from the first, to all)"), DRY_RUN, PROJECT, FLAG_END,
+};
+static const struct flag kill_flags[] = {
+	VALUE("signal", compose.signal, "the signal to send (default SIGKILL)"), VALUE("s", compose.signal, NULL),
+	SWITCH("remove-orphans", compose.orphans, "also services that are no longer in the files"),
+	DRY_RUN, PROJECT, FLAG_END,
+};
+static const struct flag rm_flags[] = {
+	SWITCH("force", force, "do not ask"), SWITCH("f", force, NULL),
+	SWITCH("stop", compose.stop, "also stop and remove running services"), SWITCH("s", compose.stop, NULL),
+	SWITCH("volumes", compose.volumes, "move anonymous volumes to the trash"), SWITCH("v", compose.volumes, NULL),
+	DRY_RUN, FILES, NAME, SHORT_P, PLACE, FLAG_END,
+};
+static const struct flag stats_flags[] = {
+	SWITCH("all", all, "also the containers of `run`"), SWITCH("a", all, NULL),
+	SWITCH("no-stream", compose.no_stream, "print once, and end"), TEMPLATE, PROJECT, FLAG_END,
+};
+static const struct flag port_flags[] = {
+	VALUE("protocol", compose.protocol, "tcp (the default) or udp"),
+	INDEX("which of several instances"), PROJECT, FLAG_END,
+};
+static const struct flag version_flags[] = {
+	VALUE("format", format, "pretty or json"), VALUE("f", format, NULL),
+	SWITCH("short", quiet, "print only the number"), FILES, NAME, SHORT_P, PLACE, FLAG_END,
+};
+static const struct flag images_flags[] = { FLAG_QUIET, FORMAT, PROJECT, FLAG_END };
+static const struct flag scale_flags[] = { NO_DEPS, DRY_RUN, PROJECT, FLAG_END };
 static const struct flag restart_flags[] = { NO_DEPS, TIMEOUT, FLAG_FORCE, PROJECT, FLAG_END };
 static const struct flag stop_flags[] = { TIMEOUT, PROJECT, FLAG_END };
 static const struct flag ls_flags[] = { FLAG_QUIET, FORMAT, FLAG_END };
@@ -112,16 +150,25 @@ const struct command compose_commands[] = {
 	{ "compose",         "", 0, 0, NULL,          NULL,                "Run Docker Compose projects" },
 	{ "compose build",   SERVICES, build_flags,   compose_cmd_build,   "Build the images, and push them to the cluster" },
 	{ "compose config",  SERVICES, config_flags,  compose_cmd_config,  "Print the merged files; needs no cluster" },
+	{ "compose cp",      "<source> <target>", 2, 2, cp_flags, compose_cmd_cp, "Copy files to or from SERVICE:PATH; - is a tar stream" },
 	{ "compose down",    SERVICES, down_flags,    compose_cmd_down,    "Remove the services, and keep their volumes" },
 	{ "compose exec",    "<service> <cmd> [<args>]", 2, ARGS_COMMAND, exec_flags, compose_cmd_exec, "Run a command in a service's container" },
+	{ "compose images",  SERVICES, images_flags,  compose_cmd_images,  "List the services' images" },
+	{ "compose kill",    SERVICES, kill_flags,    compose_cmd_kill,    "Stop the services at once, or send them a signal" },
 	{ "compose logs",    SERVICES, logs_flags,    compose_cmd_logs,    "Show the services' output" },
 	{ "compose ls",      "", 0, 0, ls_flags,      compose_cmd_ls,      "List the cluster's projects" },
+	{ "compose port",    "<service> <port>", 2, 2, port_flags, compose_cmd_port, "Print where a container's port is published" },
 	{ "compose ps",      SERVICES, ps_flags,      compose_cmd_ps,      "List the services' instances" },
 	{ "compose restart", SERVICES, restart_flags, compose_cmd_restart, "Replace the instances; `up` applies changed files" },
+	{ "compose rm",      SERVICES, rm_flags,      compose_cmd_rm,      "Remove stopped services" },
 	{ "compose run",     "<service> [<cmd>] [<args>]", 1, ARGS_COMMAND, run_flags, compose_cmd_run, "Run a command in a new container of a service" },
+	{ "compose scale",   "<service=number>...", 1, 1000, scale_flags, compose_cmd_scale, "Change the number of instances" },
 	{ "compose start",   SERVICES, project_flags, compose_cmd_start,   "Start stopped services" },
+	{ "compose stats",   "[<service>]", 0, 1, stats_flags, compose_cmd_stats, "Show the instances' use of CPU, memory and network" },
 	{ "compose stop",    SERVICES, stop_flags,    compose_cmd_stop,    "Stop the services, and keep their definitions" },
+	{ "compose top",     SERVICES, project_flags, compose_cmd_top,     "List the instances' processes" },
 	{ "compose up",      SERVICES, up_flags,      compose_cmd_up,      "Deploy what has changed; roll back if it fails" },
+	{ "compose version", "", 0, 0, version_flags, compose_cmd_version, "Print the release of Docker Compose that is followed" },
 	CMD_END,
 };
 /* clang-format on */

@@ -166,6 +166,11 @@ static int switch_services(struct project *p, struct dom *services, bool on, str
 	return 0;
 }
 
+int project_stop(struct project *p, struct dom *services, struct err *e)
+{
+	return switch_services(p, services, false, e);
+}
+
 int compose_cmd_stop(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };

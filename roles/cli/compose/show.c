@@ -5,7 +5,8 @@
 #include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/yaml_dom.h"
-#include "roles/cli/compose/project_int.h"
+#include "roles/cli/compose/instances.h"
+#include "roles/cli/compose/rows.h"
 #include "roles/compose/load/model.h"
 #include "roles/terminal/amounts.h"
 
@@ -105,21 +106,47 @@ int compose_cmd_config(struct cli *c, struct err *e)
 
 /* ---- ps and ls ---- */
 
-static int check_format(struct cli *c, struct err *e)
+#define PS_FIELDS                                                                                  \
+	"ExitCode Health ID Image Name Names Node Ports Project Publishers Service State Status"
+
+static void add_publisher(struct dom *list, yyjson_val *mapping, const char *address, double port)
 {
-	c->flags.json |= cstr_eq(c->flags.format, "json");
-	if (c->flags.format && !c->flags.json && !cstr_eq(c->flags.format, "table"))
-		return err_set(e, E_USAGE, "--format takes table or json, not '%s'",
-			       c->flags.format);
-	return 0;
+	struct dom *row = dom_open(list, NULL, DOM_MAP);
+	dom_put_text(row, "URL", address);
+	dom_put_number(row, "TargetPort", json_num(mapping, "containerPort", 0));
+	dom_put_number(row, "PublishedPort", port);
+	dom_put_text(row, "Protocol", json_str(mapping, "protocol", "tcp"));
 }
 
-static void print_column(const struct dom *rows, const char *key)
+/* `where` is "8000", "127.0.0.1:8000" or "[::1]:8000". */
+static void add_published(struct dom *list, yyjson_val *mapping, struct str where)
 {
-	struct dom *values = dom_new(rows->arena, DOM_LIST);
-	dom_each(rows, row)
-		dom_put_text(values, NULL, dom_text(row, key, NULL));
-	print_unique(values);
+	const ssize_t colon = str_rfind(where, ':');
+	struct str address = colon < 0 ? STR("0.0.0.0") : str_head(where, (size_t)colon);
+	double port = 0;
+	if (str_starts(address, STR("[")) && str_ends(address, STR("]")))
+		address = str_n(address.p + 1, address.len - 2);
+	(void)str_f64(str_from(where, (size_t)(colon + 1)), &port); /* the master has checked it */
+	add_publisher(list, mapping, arena_str(list->arena, address), port);
+}
+
+struct dom *project_publishers(struct project *p, yyjson_val *app, yyjson_val *task)
+{
+	struct dom *list = dom_new(&p->compose.arena, DOM_LIST);
+	yyjson_val *mapping, *where;
+	size_t i, n, k, m, random = 0;
+	yyjson_arr_foreach(json_at(app, "container.portMappings"), i, n, mapping) {
+		const unsigned before = list->count;
+		yyjson_arr_foreach(json_at(mapping, "publish"), k, m, where)
+			add_published(list, mapping, str_of(yyjson_get_str(where)));
+		if (json_at(mapping, "hostPort")) /* a random port is open on this node alone */
+			add_publisher(
+				list, mapping, json_str(task, "host", ""),
+				yyjson_get_num(yyjson_arr_get(json_at(task, "ports"), random++)));
+		if (list->count == before)
+			add_publisher(list, mapping, "", 0);
+	}
+	return list;
 }
 
 static const char *ports_text(struct arena *a, yyjson_val *app, yyjson_val *task)
@@ -155,6 +182,7 @@ static struct dom *add_row(const struct project *p, struct dom *rows, yyjson_val
 	struct dom *row = dom_new(rows->arena, DOM_MAP);
 	bool finished = cstr_eq(state, "exited") && json_int(app, "ended.exitCode", 0) == 0;
 	dom_put_text(row, "Name", json_str(app, "id", ""));
+	dom_put_text(row, "Names", json_str(app, "id", ""));
 	dom_put_text(row, "Project", p->name);
 	dom_put_text(row, "Service", project_service_of(p, app));
 	dom_put_text(row, "Image", json_str(app, "container.docker.image", ""));
@@ -162,21 +190,28 @@ static struct dom *add_row(const struct project *p, struct dom *rows, yyjson_val
 	dom_put_text(row, "Status", status);
 	dom_put_number(row, "ExitCode",
 		       cstr_eq(state, "exited") ? (double)json_int(app, "ended.exitCode", 0) : 0);
-	if (f->compose.status ? strstr(f->compose.status, state) != NULL : f->all || !finished)
+	const char *wanted = f->compose.filter ? f->compose.filter : f->compose.status;
+	if (wanted ? strstr(wanted, state) != NULL : f->all || !finished)
 		dom_put(rows, NULL, row);
 	return row;
 }
 
+/* An instance is healthy only if all its checks pass. */
 static const char *health_of(yyjson_val *app, yyjson_val *task)
 {
-	yyjson_val *result = json_at(task, "healthCheckResults.0");
-	if (!json_at(app, "healthChecks.0"))
-		return "";
-	if (json_bool(result, "alive", false))
-		return json_at(app, "healthChecks.0.command.image")
-			       ? ""
-			       : "healthy"; /* it may have none */
-	return json_int(result, "consecutiveFailures", 0) > 0 ? "unhealthy" : "starting";
+	const size_t checks = yyjson_arr_size(json_at(app, "healthChecks"));
+	yyjson_val *result;
+	size_t i, n, passed = 0;
+	yyjson_arr_foreach(json_at(task, "healthCheckResults"), i, n, result) {
+		if (json_bool(result, "alive", false))
+			passed++;
+		else if (checks > 0 && json_int(result, "consecutiveFailures", 0) > 0)
+			return "unhealthy";
+	}
+	if (passed < checks)
+		return "starting";
+	/* The image may have no check. */
+	return checks == 0 || json_at(app, "healthChecks.0.command.image") ? "" : "healthy";
 }
 
 /*
@@ -205,7 +240,7 @@ static int find_definition(struct project *p, yyjson_val *app, const char *versi
 	return 0;
 }
 
-static void add_task(const struct project *p, struct dom *rows, yyjson_val *app, yyjson_val *task,
+static void add_task(struct project *p, struct dom *rows, yyjson_val *app, yyjson_val *task,
 		     yyjson_val *definition)
 {
 	struct arena *a = rows->arena;
@@ -229,6 +264,7 @@ static void add_task(const struct project *p, struct dom *rows, yyjson_val *app,
 	dom_put_text(row, "Health", health);
 	dom_put_text(row, "Node", json_str(task, "host", ""));
 	dom_put_text(row, "Ports", ports_text(a, definition, task));
+	dom_put(row, "Publishers", project_publishers(p, definition, task));
 }
 
 static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct err *e)
@@ -276,19 +312,20 @@ int compose_cmd_ps(struct cli *c, struct err *e)
 	AUTO_PROJECT struct project p = { 0 };
 	yyjson_val *app;
 	size_t i, n;
-	if (check_format(c, e) != 0 || project_open_running(&p, c, NEEDS_NAME, c->argc, e) != 0)
+	if (c->flags.compose.filter && !cstr_starts(c->flags.compose.filter, "status="))
+		return err_set(e, E_USAGE, "--filter takes only status=STATE, not '%s'",
+			       c->flags.compose.filter);
+	if (rows_check_format(c, PS_FIELDS, e) != 0 ||
+	    project_open_running(&p, c, NEEDS_NAME, c->argc, e) != 0)
 		return e->code;
 	struct dom *rows = dom_new(&p.compose.arena, DOM_LIST);
 	yyjson_arr_foreach(p.to.apps, i, n, app)
 		if (project_selects(&p, app) && add_app(&p, rows, app, e) != 0)
 			return e->code;
 	if (c->flags.quiet || c->flags.compose.services)
-		print_column(rows, c->flags.quiet ? "ID" : "Service");
-	else if (!c->flags.json)
+		rows_print_column(rows, c->flags.quiet ? "ID" : "Service");
+	else if (!rows_print_formatted(c, PS_FIELDS, rows))
 		print_instances(rows);
-	else
-		dom_each(rows, row)
-			puts(project_json(row));
 	return 0;
 }
 
@@ -317,7 +354,7 @@ int compose_cmd_ls(struct cli *c, struct err *e)
 	struct dom *projects = dom_new(&a, DOM_LIST);
 	yyjson_val *app;
 	size_t i, n;
-	if (check_format(c, e) != 0 ||
+	if (rows_check_format(c, NULL, e) != 0 ||
 	    client_get(c, MARATHON "/v2/apps?label=" COMPOSE_PROJECT_LABEL, &apps, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(json_at(answer_json(&apps), "apps"), i, n, app)
@@ -329,7 +366,7 @@ int compose_cmd_ls(struct cli *c, struct err *e)
 				     arena_printf(&a, "%s of %s", dom_text(row, "Running", ""),
 						  dom_text(row, "Wanted", "")) });
 	if (c->flags.quiet)
-		print_column(projects, "Name");
+		rows_print_column(projects, "Name");
 	else if (c->flags.json)
 		puts(project_json(projects));
 	else

@@ -27,6 +27,7 @@
 #include "roles/runtime/container/kernel.h"
 #include "roles/runtime/container/mountfd.h"
 #include "roles/runtime/container/rights.h"
+#include "roles/runtime/container/tools.h"
 #include "roles/runtime/container/users.h"
 
 #define ETC_FILE_MAX (4 * MIB)       /* images are untrusted */
@@ -337,6 +338,8 @@ static int child_steps(const dcos_ContainerSpec *s, const struct cgroup_host *h,
 		rc = settle(s->user, s->workdir, s->rights, &users_fd, report_fd, &who, e);
 	if (rc == 0 && s->holds)
 		init_hold();
+	if (rc == 0 && join->session && s->cgroup && s->argv_count > 0 && cstr_eq(s->argv[0], TOOLS_PROGRAM))
+		tools_run(s);
 	if (rc == 0 && s->init && !join->session)
 		rc = run_below(s->has_stop_signal ? s->stop_signal : SIGTERM, e);
 	return rc != 0 ? rc : run(s->argv, s->argv_count, s->env, s->env_count, who.home, s->tty != NULL, e);
