@@ -41,7 +41,7 @@ const struct flag agent_flags[] = {
 	{ "disk-watch-interval", FLAG_DURATION, AT(disk_watch_us),             "1mins",               SEC, DAY,       "MESOS_DISK_WATCH_INTERVAL", "interval between scans for expired sandboxes" },
 	{ "task-log-size",       FLAG_BYTES,    AT(log_bytes),                 "2MB",                 4 * KIB, 1024 * GIB, "DCOS_TASK_LOG_SIZE",  "rotate stdout and stderr of a task at this size" },
 	{ "task-log-files",      FLAG_INT,      AT(log_files),                 "9",                   0, LIMIT_LOG_FILES, "DCOS_TASK_LOG_FILES", "rotated files to keep for each of stdout and stderr" },
-	{ "old-logs-age",        FLAG_DURATION, AT(old_logs_us),               "14days",              0, 520 * WEEK,  "DCOS_OLD_LOGS_AGE",       "how long an ended task's logs can be searched; 0: while its sandbox lasts" },
+	{ "old-logs-age",        FLAG_DURATION, AT(old_logs_us),               "14days",              0, 520 * WEEK,  "DCOS_OLD_LOGS_AGE",       "how long the logs of ended tasks are kept" },
 	{ "old-logs-size",       FLAG_BYTES,    AT(old_logs_bytes),            "1GB",                 0, 1024 * GIB,  "DCOS_OLD_LOGS_SIZE",      "limit of the logs that outlast their sandboxes" },
 	{ "fetcher-cache-size",  FLAG_BYTES,    AT(fetch_cache_bytes),         "2GB",                 0, 0,           "MESOS_FETCHER_CACHE_SIZE", FLAG_UNDER("Images and files") "size of the cache for URIs fetched with `cache`" },
 	{ "ca-bundle",           FLAG_STRING,   AT(ca_bundle),                 NULL,                  0, 0,           "SSL_CERT_FILE",           "CA certificates for HTTPS (default: the system's)" },
