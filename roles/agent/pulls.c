@@ -94,7 +94,9 @@ static void begin(struct early_pull *p, const volume_Ask *ask)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct agent_config *config = &p->agent->config;
-	dcos_ImageJob job = { .refresh = ask->refresh };
+	dcos_ImageJob job = { .refresh = ask->refresh,
+			      .has_only_look = true,
+			      .only_look = ask->only_look };
 	struct job_spec spec = { .printed = on_printed, .done = on_done, .arg = p };
 	struct image image;
 	if (!config->isolate ||

@@ -27,6 +27,7 @@ struct app_pull {
 	struct wanted_image *images;
 	size_t count; /* those still to pull, from the last */
 	bool has_run; /* the agent has the image, and only its digest is wanted */
+	bool looks;   /* see pull_ahead_look */
 	struct err err;
 	struct rpc_call call;
 	struct loop_timer timer;
@@ -49,11 +50,17 @@ static void touch(const struct app_pull *p)
 		app_touch(app);
 }
 
+static char *key_of(const struct app *app, const char *agent_id, bool looks)
+{
+	AUTO_FREE char *key = pulls_key(app, agent_id);
+	return xasprintf("%s%s", looks ? "look " : "", key);
+}
+
 /* NULL if the app has changed meanwhile. */
 static const struct spec *spec_of(const struct app_pull *p)
 {
 	const struct app *app = app_find(p->ma, p->is.app_id);
-	AUTO_FREE char *wanted = app && app->spec ? pulls_key(app, p->is.agent_id) : NULL;
+	AUTO_FREE char *wanted = app && app->spec ? key_of(app, p->is.agent_id, p->looks) : NULL;
 	return cstr_eq(wanted, p->key) ? app->spec : NULL;
 }
 
@@ -152,21 +159,28 @@ static int add_image(struct app_pull *p, const struct spec *s)
 		.image = arena_strdup(a, data_image_of(p->ma, a, s)),
 		.data = source ? pb_bytes_put(a, login) : NULL,
 		.refresh = !p->has_run && json_bool(app, "container.docker.forcePullImage", false),
+		.only_look = p->looks,
 	};
 	return 0;
 }
 
+enum pull_purpose { FOR_LAUNCH, FOR_DIGEST, FOR_LOOK };
+
 static void start(struct marathon *ma, const struct app *app, const char *agent_id, const char *key,
-		  bool has_run)
+		  enum pull_purpose purpose)
 {
 	const struct spec *s = app->spec;
 	struct app_pull *p = xcalloc(1, sizeof(*p));
-	*p = (struct app_pull){ .ma = ma, .arena = ARENA_INIT, .has_run = has_run };
+	*p = (struct app_pull){ .ma = ma,
+				.arena = ARENA_INIT,
+				.has_run = purpose == FOR_DIGEST,
+				.looks = purpose == FOR_LOOK };
 	p->key = arena_strdup(&p->arena, key);
 	p->is = (struct pull_status){
 		.app_id = arena_strdup(&p->arena, app->id),
 		.agent_id = arena_strdup(&p->arena, agent_id),
-		.config = arena_strdup(&p->arena, s->last_config_change_at),
+		/* A look must not count as a pull in the decisions of scheduler/pulls.h. */
+		.config = arena_strdup(&p->arena, p->looks ? "" : s->last_config_change_at),
 		.state = PULL_RUNNING,
 	};
 	p->images = arena_array(&p->arena, struct wanted_image, s->member_count + 1);
@@ -184,7 +198,7 @@ void pull_ahead_start(struct marathon *ma, const struct app *app, const char *ag
 {
 	AUTO_FREE char *key = pulls_key(app, agent_id);
 	if (!map_find_c(&ma->pulls, key))
-		start(ma, app, agent_id, key, false);
+		start(ma, app, agent_id, key, FOR_LAUNCH);
 }
 
 int pull_ahead(struct app *app, const char *agent_id, struct err *e)
@@ -197,6 +211,19 @@ int pull_ahead(struct app *app, const char *agent_id, struct err *e)
 	if (state == PULL_FAILED)
 		return err_set(e, E_IO, "%s", error);
 	return state == PULL_DONE ? 0 : PULL_GOES_ON;
+}
+
+int pull_ahead_look(const struct app *app, const char *agent_id, struct err *e)
+{
+	AUTO_FREE char *key = key_of(app, agent_id, true);
+	const struct app_pull *p = map_find_c(&app->ma->pulls, key);
+	if (!p)
+		start(app->ma, app, agent_id, key, FOR_LOOK);
+	if (!p || p->is.state == PULL_RUNNING)
+		return PULL_GOES_ON;
+	int rc = p->is.state == PULL_FAILED ? err_set(e, E_IO, "%s", p->is.error) : 0;
+	pull_free(map_remove_c(&app->ma->pulls, key));
+	return rc;
 }
 
 void pull_ahead_forget(const struct app *app, const char *agent_id)
@@ -227,7 +254,7 @@ void pull_ahead_learn_digest(const struct instance *i)
 		return;
 	AUTO_FREE char *key = pulls_key(app, i->agent_id);
 	pull_ahead_forget(app, i->agent_id);
-	start(app->ma, app, i->agent_id, key, true);
+	start(app->ma, app, i->agent_id, key, FOR_DIGEST);
 }
 
 const char *pull_ahead_failure(const struct app *app)

@@ -54,6 +54,7 @@ static const struct {
 	ROW(MAJORITY_AT_RISK,  .summary = "if the machine runs, start its services", .steps = START_SERVICES),
 	ROW(MAJORITY_AT_RISK,  .summary = "bring the machine back",            .steps = REPAIR(MACHINE)),
 	ROW(MASTER_LAGGING,    .summary = "restart the master",                .steps = RUN_ON(OBJECT, "dcos-node services restart dcos-mesos-master")),
+	ROW(MASTER_LAGGING,    .summary = "if it lags again, replace its slow disk", .steps = REPAIR(DISK)),
 	ROW(MASTER_REMOVED,    .summary = "let the server's master join again", .steps = JOIN_AGAIN),
 	ROW(MASTER_READ_ONLY,  .summary = "free space, or enlarge the disk",   .steps = REPAIR(DISK)),
 };

@@ -29,6 +29,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(SITE_CLOSED,       "site-closed",        APP,     "labels",   CRITICAL, 0,        "correct its labels; see `dcos-node help sites`") \
 	X(SITE_STOPPED,      "site-stopped",       APP,     "labels",   NOTICE,   5 * SEC,  "run `dcos marathon app start {}`") \
 	X(SITE_ERRORS,       "site-errors",        APP,     "traffic",  WARNING,  MINUTE,   "run `dcos explain {}`, and read its log") \
+	X(IMAGE_ONE_NODE,    "image-on-one-node",  APP,     "image",    WARNING,  0,        "deploy it with a registry login, or push its image to the cluster: `dcos-node help images`") \
 	X(PACKAGE_OUTDATED,  "package-outdated",   APP,     "package",  NOTICE,   0,        "see `dcos-node help packages`") \
 	X(NO_CERTIFICATE,    "certificate-missing", CLUSTER, "https",   WARNING,  0,        "mend the cause, then run `dcos domain renew {}`") \
 	X(CERT_NOT_RENEWED,  "certificate-not-renewed", CLUSTER, "https", WARNING, 0,       "run `dcos domain renew {}`, or `dcos domain certificate add` for one of your own") \

@@ -7,6 +7,7 @@
 #include "roles/master/marathon/deployment_log.h"
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/marathon/problems.h"
+#include "roles/master/marathon/spare_node.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/metronome/problems.h"
 #include "roles/master/quorum/at_leader.h"
@@ -25,6 +26,7 @@ struct cluster_status {
 	struct problem_list problems; /* empty unless this master leads */
 	struct alerts *alerts;        /* owned */
 	struct reported_problems reported;
+	struct spare_nodes spare_nodes;
 	int64_t looked_us;
 	struct loop_timer timer;
 };
@@ -38,6 +40,7 @@ static void look(struct cluster_status *s)
 	s->problems.leader = s->master->node.ip;
 	finders_run(s->master, &s->problems);
 	reported_find_problems(&s->reported, loop_now_us(loop), &s->problems);
+	spare_nodes_find_problems(&s->spare_nodes, &s->problems);
 	alerts_find_problems(s->alerts, &s->problems);
 	problems_settle(&s->problems, &previous);
 	problems_fini(&previous);
@@ -47,6 +50,7 @@ static void look(struct cluster_status *s)
 static void status_on_time(struct loop_timer *t)
 {
 	struct cluster_status *s = container_of(t, struct cluster_status, timer);
+	spare_nodes_step(&s->spare_nodes, s->master);
 	look(s);
 	alerts_step(s->alerts, &s->problems);
 	int64_t pause_us = MIN(LOOK_US + (int64_t)s->problems.count * PER_PROBLEM_US, LOOK_MAX_US);
@@ -182,6 +186,7 @@ void status_lead(struct cluster_status *s, bool leads)
 	problems_fini(&s->problems);
 	problems_init(&s->problems, 0);
 	loop_timer_stop(&s->timer);
+	spare_nodes_fini(&s->spare_nodes);
 	alerts_stop(s->alerts);
 	if (leads)
 		loop_timer_start(s->master->node.loop, &s->timer, 0, status_on_time);

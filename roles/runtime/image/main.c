@@ -16,6 +16,7 @@
 #include "roles/node/node.h"
 #include "roles/runtime/image/offered.h"
 #include "roles/runtime/image/pull.h"
+#include "roles/runtime/image/tag_digest.h"
 #include "roles/runtime/host/read.h"
 #include "roles/roles.h"
 
@@ -94,6 +95,17 @@ int image_prepare(struct arena *a, const dcos_ImageJob *job, pull_progress *prog
 	return rc;
 }
 
+static int look_for_image(struct arena *a, const dcos_ImageJob *job, struct err *e)
+{
+	dcos_ImageJob local = *job;
+	struct image image;
+	const char *digest;
+	local.pull = false;
+	if (image_prepare(a, &local, NULL, &image, &(struct err){ 0 }) == 0)
+		return 0;
+	return tag_digest(a, job, &digest, e) == 0 ? 0 : err_wrap(e, "image '%s' cannot be pulled", job->image);
+}
+
 static void print_progress(int64_t bytes, int64_t total)
 {
 	printf("%lld %lld\n", (long long)bytes, (long long)total);
@@ -142,11 +154,13 @@ int agent_image_main(int argc UNUSED, char **argv UNUSED)
 			     "internal command of the agent: expected a job on standard input; use "
 			     "`dcos-node image`");
 	if (rc == 0)
-		rc = image_prepare(&a, &job, print_progress, &image, &e);
+		rc = job.only_look ? look_for_image(&a, &job, &e) : image_prepare(&a, &job, print_progress, &image, &e);
 	if (rc != 0) {
 		(void)fprintf(stderr, "%s\n", e.text);
 		return err_exit(rc);
 	}
+	if (job.only_look)
+		return 0;
 	image_write(&out, &image);
 	return fwrite(out.data, 1, out.len, stdout) == out.len && fflush(stdout) == 0 ? 0 : 1;
 }

@@ -11,7 +11,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -313,23 +312,12 @@ static void next_layers(struct puller *p)
 
 /* ---- the child's main function ---- */
 
-static int enter_network(const char *path, struct err *e)
-{
-	AUTO_FD int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-	return path && (fd < 0 || setns(fd, CLONE_NEWNET) != 0)
-		       ? err_sys(e, "enter network namespace '%s' to reach registries", path)
-		       : 0;
-}
-
 static int prepare(struct puller *p, const char *dir, struct registry_list *list, struct err *e)
 {
-	struct registry_ref ref;
 	p->store = open(p->job->store, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (p->store < 0)
 		return err_sys(e, "open '%s'", p->job->store);
-	int rc = registry_ref_split(&p->arena, p->job->image, &ref, e);
-	if (rc == 0 && !registry_leads_to_own(ref.host, p->job->own_registry, p->job->masters))
-		rc = enter_network(p->job->netns, e);
+	int rc = registry_enter_network(&p->arena, p->job, e);
 	if (rc == 0)
 		/* before chdir: its paths may be relative */
 		rc = registry_open(&p->arena, p->job, list, e);

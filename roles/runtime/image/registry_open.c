@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
+#include <sched.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
@@ -301,6 +302,18 @@ int registry_export_login(struct arena *a, const char *image, const char **out, 
 		jw_end(&w);
 	*out = r.login.basic || r.login.identity_token ? arena_strdup(a, buf_cstr(&text)) : NULL;
 	return 0;
+}
+
+int registry_enter_network(struct arena *a, const dcos_ImageJob *job, struct err *e)
+{
+	struct registry_ref ref;
+	int rc = registry_ref_split(a, job->image, &ref, e);
+	if (rc != 0 || !job->netns || registry_leads_to_own(ref.host, job->own_registry, job->masters))
+		return rc;
+	AUTO_FD int fd = open(job->netns, O_RDONLY | O_CLOEXEC);
+	return fd < 0 || setns(fd, CLONE_NEWNET) != 0
+		       ? err_sys(e, "enter network namespace '%s' to reach registries", job->netns)
+		       : 0;
 }
 
 int registry_be_nobody(struct err *e)

@@ -22,6 +22,8 @@ int registry_open(struct arena *a, const dcos_ImageJob *job, struct registry_lis
  * only this login, or NULL if there is none.
  */
 int registry_export_login(struct arena *a, const char *image, const char **out, struct err *e);
+/* Moves this process into the job's network namespace, unless the image is in the cluster's registry. */
+int registry_enter_network(struct arena *a, const dcos_ImageJob *job, struct err *e);
 /* Permanently drops root, so that responses from registries are parsed without privileges. */
 #define REGISTRY_NOBODY 65534
 int registry_be_nobody(struct err *e);

@@ -59,7 +59,8 @@ static const char *ask(struct registry *r, bool head, struct err *e)
 int tag_digest(struct arena *a, const dcos_ImageJob *job, const char **out, struct err *e)
 {
 	struct registry_list list = { 0 };
-	if (registry_open(a, job, &list, e) != 0 || registry_be_nobody(e) != 0)
+	if (registry_enter_network(a, job, e) != 0 || registry_open(a, job, &list, e) != 0 ||
+	    registry_be_nobody(e) != 0)
 		return e->code;
 	struct loop *loop = loop_new();
 	*out = NULL;
