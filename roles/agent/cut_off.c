@@ -5,6 +5,7 @@
 #include "net/base/log.h"
 #include "proto/standing.pb.h"
 #include "roles/agent/containers.h"
+#include "roles/agent/role_watch.h"
 #include "roles/agent/volume_report.h"
 #include "roles/discovery/edge_aside.h"
 #include "roles/mesos/standing.h"
@@ -13,11 +14,13 @@
 #include "roles/node/identity/node_token.h"
 #include "roles/node/machine/boot.h"
 #include "roles/node/machine/versions.h"
+#include "roles/node/presence.h"
 
 #define SILENT_US  (2 * SEC) /* of the leader's kernel, which a server probes every second */
 #define CONNECT_US (2 * SEC)
 #define ANSWER_US  (5 * SEC)
 #define GRACE_US   (2 * SEC) /* for writers, whose further work would be lost */
+#define BLIND_US   (5 * SEC)
 #define HTTPS_PORT 443
 
 struct asking_pace {
@@ -28,8 +31,10 @@ static const struct asking_pace server_pace = { SEC, 2 * SEC }, agent_pace = { 3
 struct cut_off {
 	struct agent *agent; /* borrowed */
 	bool is_server;
-	bool had_volumes; /* in use, since it was last in touch */
-	bool ordered;     /* the edge has an order to step aside */
+	bool had_volumes;   /* in use, since it was last in touch */
+	bool ordered;       /* the edge has an order to step aside */
+	int64_t lb_seen_us; /* when this server's lb last ran, or the agent started */
+	struct problem_report roles;
 	struct standing standing;
 	struct map asks; /* address -> struct standing_ask, owned */
 	struct loop_timer timer;
@@ -41,6 +46,13 @@ struct standing_ask {
 	int64_t asked_us;
 	char address[];
 };
+
+/* How long the edge has had no news of instances. A restart of `lb` does not count. */
+static int64_t blind_us(const struct cut_off *c)
+{
+	const int64_t down_us = loop_now_us(c->agent->node.loop) - c->lb_seen_us;
+	return c->is_server && down_us >= BLIND_US ? down_us : 0;
+}
 
 /* ---- acting on an answer ---- */
 
@@ -55,8 +67,9 @@ static void tell_edge(struct cut_off *c)
 		return;
 	}
 	if (aside && !c->ordered)
-		LOG(WARN, "stepping aside: the other servers go on without this one", "agent=%s",
-		    c->agent->info.id->value);
+		LOG(WARN, "stepping aside: the other servers go on without this one",
+		    "agent=%s cause=\"%s\"", c->agent->info.id->value,
+		    c->agent->registered && blind_us(c) > 0 ? "its lb is down" : "it is cut off");
 	c->ordered = aside;
 }
 
@@ -119,6 +132,7 @@ static standing_Question question_of(const struct cut_off *c, struct arena *aren
 		.apps = arena_array(arena, char *, map_count(&a->by_container) + 1),
 		.dirs = arena_array(arena, char *, all.copies_count + 1),
 		.aside = c->ordered,
+		.blind_us = blind_us(c),
 	};
 	for (size_t i = 0; i < all.copies_count; i++)
 		if (!all.copies[i].trash && is_in_use(a, all.copies[i].dir))
@@ -224,7 +238,9 @@ static void cut_off_on_time(struct loop_timer *t)
 	const struct asking_pace *pace = c->is_server ? &server_pace : &agent_pace;
 	struct loop *l = c->agent->node.loop;
 	loop_timer_start_lazy(l, t, pace->look_us, cut_off_on_time);
-	if (is_in_touch(c)) {
+	if (c->is_server && presence_works(INSTALLED_STATE_DIR, "lb"))
+		c->lb_seen_us = loop_now_us(l);
+	if (is_in_touch(c) && blind_us(c) == 0) {
 		standing_in_touch(&c->standing, loop_now_us(l));
 		c->had_volumes = false;
 	} else if (c->agent->info.id &&
@@ -241,6 +257,8 @@ struct cut_off *cut_off_start(struct agent *a)
 	c->agent = a;
 	c->is_server = cstr_eq(a->config.common.state_dir, INSTALLED_STATE_DIR) &&
 		       installed_setting("master", "edge-dir", edge_dir, sizeof(edge_dir));
+	c->lb_seen_us = loop_now_us(a->node.loop);
+	role_watch_start(&c->roles, &a->node);
 	standing_in_touch(&c->standing, loop_now_us(a->node.loop));
 	loop_timer_start(a->node.loop, &c->timer, SEC, cut_off_on_time);
 	return c;
@@ -251,6 +269,7 @@ void cut_off_stop(struct cut_off *c)
 	if (!c)
 		return;
 	loop_timer_stop(&c->timer);
+	problem_report_stop(&c->roles);
 	map_each(&c->asks, row) {
 		http_call_cancel(((struct standing_ask *)row->value)->call);
 		free(row->value);

@@ -3,7 +3,8 @@
  * The agent's part of roles/mesos/standing.h: while it is out of touch with the leader, it asks the
  * masters whether they go on without it, and acts on the answer. The agents of servers always ask.
  * Other agents ask only if they have had a volume in use, so that thousands of them do not crowd
- * the masters during an election.
+ * the masters during an election. A server also asks while its `lb` is down, since its edge then
+ * knows only the instances from before. The watch of the other roles (role_watch.h) starts here too.
  */
 #pragma once
 

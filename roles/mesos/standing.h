@@ -9,6 +9,7 @@
  *   answer                                   the agent
  *   none, or the leader has not lost it      runs on
  *   it is out, and other servers do better   closes its edge, for STANDING_LEASE_US at a time
+ *   without `lb` it has lost track of a site   closes its edge likewise, if the server that it asked has an `lb`
  *   a volume is given to another node        stops the containers that use the volume
  *
  * So an outage of the masters closes no edge, and the server of the leader that answers stays open.

@@ -37,3 +37,9 @@ void presence_end(struct node *n);                          /* ok without presen
 void presence_each(const char *state_dir, void (*fn)(void *arg, const struct presence *p), void *arg);
 /* Return one role's presence; all zero if it has never been ready. */
 struct presence presence_of(const char *state_dir, const char *role);
+
+static inline bool presence_works(const char *state_dir, const char *role)
+{
+	const struct presence p = presence_of(state_dir, role);
+	return p.alive && !p.hangs;
+}

@@ -4,6 +4,8 @@
 #include "roles/master/marathon/model.h"
 #include "roles/mesos/standing.h"
 
+#define NEW_LEADER_US (30 * SEC)
+
 /* An instance that was replaced still serves its own node, unless its data was given away. */
 static struct standing_app sides_of(const struct app *app, const char *agent_id, bool agent_runs_it)
 {
@@ -38,4 +40,27 @@ bool marathon_sides_favour_others(struct marathon *ma, const char *agent_id, cha
 	}
 	map_fini(&on_agent);
 	return standing_should_yield(apps, n);
+}
+
+/* A new leader sees all instances become ready, so at first only their launch counts. */
+static int64_t ready_since_us(const struct instance *i)
+{
+	const int64_t warm_us = i->app->ma->master->elected_unix_us + NEW_LEADER_US;
+	return i->visible_us > warm_us ? i->visible_us : i->staged_us;
+}
+
+bool marathon_sides_site_is_newer(struct marathon *ma, int64_t age_us)
+{
+	const int64_t since_us = loop_unix_us(ma->loop) - age_us;
+	map_each(&ma->apps, row) {
+		const struct app *app = row->value;
+		int64_t oldest_us = INT64_MAX;
+		for (size_t k = 0; app->spec && app->spec->edge_labels && k < app->instance_count;
+		     k++)
+			if (instance_ready(app->instances[k]))
+				oldest_us = MIN(oldest_us, ready_since_us(app->instances[k]));
+		if (oldest_us != INT64_MAX && oldest_us > since_us)
+			return true;
+	}
+	return false;
 }

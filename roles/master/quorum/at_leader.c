@@ -3,6 +3,7 @@
 
 #include "roles/discovery/edge_aside.h"
 #include "roles/master/quorum/leadership.h"
+#include "roles/node/presence.h"
 
 #define FORWARDED "DCOS-Forwarded" /* header on requests between masters */
 
@@ -14,10 +15,12 @@ static void nobody_leads(struct http_req *r)
 		"no master leads now; try again, or run `dcos-node master members` on a master");
 }
 
+/* A server without `lb` steps aside too, but its master still reaches the others. */
 static bool has_stepped_aside(const struct master *m)
 {
 	return m->config.edge_dir && !m->leads &&
-	       edge_aside_is_ordered(m->config.edge_dir, loop_now_us(m->node.loop));
+	       edge_aside_is_ordered(m->config.edge_dir, loop_now_us(m->node.loop)) &&
+	       presence_works(m->config.common.state_dir, "lb");
 }
 
 bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http_req *r))

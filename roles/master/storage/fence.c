@@ -12,10 +12,11 @@
 #include "roles/master/storage/storage_int.h"
 #include "roles/node/access/login_token.h"
 #include "roles/node/identity/cert_name.h"
+#include "roles/node/presence.h"
 
 #define CONFIRM_US (2 * SEC) /* for a majority to confirm this leader */
 #define SILENT_US  (2 * SEC)
-#define VIA_SERVER STANDING_PATH "?edge=true" /* the master that was asked has an edge */
+#define VIA_SERVER STANDING_PATH "?edge=true" /* the master that was asked has an edge that works */
 
 struct fence_request {
 	struct store_fresh fresh;
@@ -144,6 +145,10 @@ static void reply(struct storage *s, struct fence_request *f)
 		answer = answer_for(s, r, q, &agent);
 		if (!agent.gone)
 			keep_report(s, q->agent_id, r->body);
+	} else if (q->blind_us > 0) {
+		answer.out = true;
+		answer.yield = str_eq(r->target, STR(VIA_SERVER)) &&
+			       marathon_sides_site_is_newer(s->master->marathon, q->blind_us);
 	}
 	(void)pb_write(standing_Answer_fields, &answer, &out, NULL); /* smaller than the question */
 	http_reply(r, 200, "application/x-protobuf", buf_view(&out));
@@ -187,7 +192,7 @@ void fence_serve(struct http_req *r)
 		http_reply_message(r, 400, "The body is no standing.Question with an agent's id");
 		return;
 	}
-	if (s->master->config.edge_dir)
+	if (s->master->config.edge_dir && presence_works(s->master->config.common.state_dir, "lb"))
 		r->target = STR(VIA_SERVER);
 	if (!at_leader(s->master, r, fence_serve))
 		return;

@@ -46,7 +46,8 @@ static void add_diverged(struct problem_list *l, const volume_Volume *v)
 static void offer_restore(struct problem_list *l, struct problem *p, const volume_Volume *v)
 {
 	struct arena *a = &l->arena;
-	if (v->backup_us == 0)
+	/* A backup beside the volume is as far out of reach as an unreachable volume. */
+	if (v->backup_us == 0 || (v->backup_beside && v->state == volume_Volume_State_UNREACHABLE))
 		return;
 	struct remedy restore = {
 		.summary = arena_printf(a, "restore %s from its last backup", v->name),
