@@ -25,4 +25,8 @@ test-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## a year of a small team's
 		$(if $(STEP)$(SEED),,tests/production/from_release.sh)
 bench-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## the same, and its times must be within their limits
 	$(Q)JUDGE_TIMES=1 bash tests/production/year.sh
-.PHONY: test-production bench-production
+WEATHER_SEEDS = 1 2 3 4 5
+test-weather: all $(SERVER_ROOT) $(SERVER_IMAGES) ## faults by seed, and an operator who runs the printed remedies; SEED=N, or LAYOUT=NAME ROUNDS="..."
+	$(Q)for seed in $(if $(LAYOUT),0,$(or $(SEED),$(WEATHER_SEEDS))); do \
+		SEED=$$seed E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh || exit; done
+.PHONY: test-production bench-production test-weather

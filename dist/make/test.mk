@@ -71,8 +71,8 @@ fuzz-%: $(B)/fuzz/%                          ## run tests/fuzz/NAME.c for FUZZ_S
 	$(Q)mkdir -p $(B)/corpus/$*
 	$(Q)$< -max_total_time=$(or $(FUZZ_SECONDS),60) -timeout=5 -rss_limit_mb=2048 -print_final_stats=1 \
 		-artifact_prefix=$(B)/fuzz/$*- $(B)/corpus/$* $(wildcard tests/fuzz/corpus/$*)
-DEEP_PARTS = test-slow $(SUBJECTS:%=san-%) fuzz mutants test-vm test-internet test-orders test-large test-faults test-bare
-test-deep:                                   ## all of: test-slow, san, fuzz, mutants, test-vm, test-internet, test-orders, test-large, test-faults, test-bare
+DEEP_PARTS = test-slow $(SUBJECTS:%=san-%) fuzz mutants test-vm test-internet test-orders test-large test-faults test-weather test-bare
+test-deep:                                   ## all of: test-slow, san, fuzz, mutants, test-vm, test-internet, test-orders, test-large, test-faults, test-weather, test-bare
 	$(Q)for part in $(DEEP_PARTS); do $(MAKE) $$part || exit; done
 fuzz: FUZZ_SECONDS = 30
 fuzz: $(FUZZ:%=fuzz-%)

@@ -15,11 +15,6 @@ three_vote() { members | jq -e '[.members[] | select(.role == "voter" and .lag =
 has_problem() { { on s1 dcos status --json || true; } | jq -e --arg code "$1" 'any(.code == $code)'; }
 has_file() { on s1 dcos volume export "$1" - | tar -t | grep README.md; }
 
-copy_disk() { # FROM TO: directories with a server's files. TO keeps its network settings.
-	mkdir -p "$2/upper/etc/systemd"
-	rsync -aHAX --delete --exclude /upper/etc/systemd/network "$1"/{upper,var} "$2"
-}
-
 test_three_servers() {
 	for name in s1 s2 s3; do server $name; done
 	on s1 dcos-node install server
@@ -31,12 +26,12 @@ test_three_servers() {
 
 test_a_server_whose_disk_was_put_back_catches_up() {
 	server_cut s3
-	copy_disk "$SERVERS/s3" "$WORK/snapshot"
+	server_copy "$SERVERS/s3" "$WORK/snapshot"
 	server s3
 	on s1 dcos marathon app add <<<'{"id": "/later", "cmd": "true", "instances": 0}'
 	eventually 10 three_vote
 	server_cut s3
-	copy_disk "$WORK/snapshot" "$SERVERS/s3"
+	server_copy "$WORK/snapshot" "$SERVERS/s3"
 	server s3
 	eventually 10 three_vote
 	eventually 10 on s3 dcos marathon app show /later
@@ -45,7 +40,7 @@ test_a_server_whose_disk_was_put_back_catches_up() {
 
 test_a_clone_leaves_its_original_alone() {
 	server_make_disk s4
-	copy_disk "$WORK/snapshot" "$SERVERS/s4"
+	server_copy "$WORK/snapshot" "$SERVERS/s4"
 	server s4
 	refused 'this machine is a copy of 10.9.0.13' on s4 dcos-node install
 	# Not even the original's absence lets the clone in.

@@ -11,10 +11,14 @@
 #   put NAME FILE...       copy files or directories to its /root
 #   server_reboot NAME     `systemctl reboot`, and wait; a server that reboots by itself comes back too
 #   server_cut NAME        cut its power; the disk stays
+#   server_copy FROM TO    copy a disk's files, as a provider's snapshot does; each is $SERVERS/NAME or another directory
+#   server_readdress NAME public|private ADDRESS     from its next boot on
+# With SERVERS_PUBLIC_ONLY=1, new servers have no private address.
 export SERVER_ROOT=$E2E_TOP/build/deps/servers/root SERVERS=$WORK/servers INTERNET=203.0.113.1
 
-public_ip() { echo "203.0.113.1${1#s}"; }
-private_ip() { echo "10.9.0.1${1#s}"; }
+server_ip() { if [ -e "$SERVERS/$1.$2" ]; then echo "$(<"$SERVERS/$1.$2")"; else echo "$3${1#s}"; fi; } # NAME NETWORK PREFIX
+public_ip() { server_ip "$1" public 203.0.113.1; }
+private_ip() { server_ip "$1" private 10.9.0.1; }
 server_cgroups() { findmnt -rn -t cgroup,cgroup2 -o TARGET | sed "s,\$,/server-$1,"; }
 
 servers_start() {
@@ -55,12 +59,22 @@ server_make_disk() { # NAME
 	tr -d - </proc/sys/kernel/random/uuid >"$etc/machine-id"
 	printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$1" >"$etc/hosts"
 	echo "nameserver $INTERNET" >"$etc/resolv.conf"
-	local form='[Match]\nName=%s\n[Network]\nLinkLocalAddressing=no\nAddress=%s/24\n%s\n'
-	# shellcheck disable=SC2059
-	{
-		printf "$form" eth0 "$(public_ip "$1")" "Gateway=$INTERNET" >"$etc/systemd/network/eth0.network"
-		printf "$form" eth1 "$(private_ip "$1")" '' >"$etc/systemd/network/eth1.network"
-	}
+	server_readdress "$1" public "203.0.113.1${1#s}"
+	[ -n "${SERVERS_PUBLIC_ONLY:-}" ] || server_readdress "$1" private "10.9.0.1${1#s}"
+}
+
+server_readdress() { # NAME public|private ADDRESS
+	local interface=eth0 route=Gateway=$INTERNET
+	[ "$2" = public ] || interface=eth1 route=
+	printf '[Match]\nName=%s\n[Network]\nLinkLocalAddressing=no\nAddress=%s/24\n%s\n' "$interface" "$3" "$route" \
+		>"$SERVERS/$1/upper/etc/systemd/network/$interface.network"
+	echo "$3" >"$SERVERS/$1.$2"
+}
+
+# TO keeps its network settings. Files of a running server may vanish meanwhile, which is rsync's status 24.
+server_copy() { # FROM TO
+	mkdir -p "$2/upper/etc/systemd"
+	rsync -aHAX --modify-window=-1 --delete --exclude /upper/etc/systemd/network "$1"/{upper,var} "$2" || [ $? = 24 ]
 }
 
 server_remove_cgroups() { # NAME

@@ -42,11 +42,11 @@ start_internet() {
 	start_authority
 }
 
-outside_start() {
+outside_start() { # [OBSERVERS]
 	start_internet
 	start_mirror
 	echo 0 | tee "$WORK/judged" >"$WORK/excused"
-	daemon observers python3 tests/production/observers.py "$WORK"
+	PYTHONPATH=tests/lib daemon observers python3 -B "${1:-tests/production/observers.py}"
 }
 
 outside_end() {

@@ -5,7 +5,7 @@
 # Its image is in the cluster's registry, which must outlast the year too.
 start_stranger_task() {
 	type_in dcos-node image build --from python:3.13-slim -t master.mesos:5000/guest:1 --push app
-	jq -n --rawfile program tests/production/stranger.py '{id: "/guest", cpus: 0.1, mem: 128, container: {docker: {image: "master.mesos:5000/guest:1"}},
+	jq -n --rawfile program tests/lib/stranger.py '{id: "/guest", cpus: 0.1, mem: 128, container: {docker: {image: "master.mesos:5000/guest:1"}},
 		args: ["python3", "-c", $program, "http://\(env.INTERNET):9099/stranger"]}' | dcos marathon app add
 	eventually 20 grep -m1 "stranger's task" "$WORK/observers.log"
 }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Asks the ports of the test's servers for what needs a login.
 
-observers.py uses it from the public network. As `stranger.py URL` it runs in a task, asks its own
+observing.py uses it from the public network. As `stranger.py URL` it runs in a task, asks its own
 server, and reports to URL.
 """
 

@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# The faults of the weather. strike_NAME MACHINE [VARIANT] causes one. A fault that only hands can end calls `lasts`.
+# The operator never reads $WORK/fault: it can only try to log in, and ask for a repair.
+SPARE=s5
+LATE_SECONDS=100 # Marathon gives an instance up after about 60
+FROZEN_SECONDS=150
+
+# KINDS are the repairs of a remedy that end the fault, and COMMAND does it.
+lasts() { # KINDS COMMAND...
+	echo "$1" >"$WORK/fault/kinds"
+	printf '%q ' "${@:2}" >"$WORK/fault/undo"
+}
+fault_lasts() { [ -e "$WORK/fault/undo" ]; }
+fault_may_end() { [ "$EPOCHSECONDS" -ge "$(<"$WORK/fault/until")" ]; }
+struck_address() { ! fault_lasts || public_ip "$(<"$WORK/fault/machine")"; }
+
+fault_end() {
+	diary "the fault ends"
+	eval "$(<"$WORK/fault/undo")"
+	rm "$WORK/fault/undo"
+}
+
+can_log_in() { [ -e "$SERVERS/$1.on" ] && ip -o link show "$1-public" | grep -q ' master '; }
+
+needs_repair() { fault_lasts && [ "$2" = "$(<"$WORK/fault/machine")" ] && grep -qw "$1" "$WORK/fault/kinds"; } # KIND MACHINE
+repair() { needs_repair "$@" && fault_may_end && fault_end; } # KIND MACHINE: fails while the repair is not done
+
+fault_prepare() { # FAULT MACHINE
+	rm -rf "$WORK/fault"
+	mkdir "$WORK/fault"
+	case $1 in disk-back | clone) take_snapshot "$2" ;; esac
+}
+
+fault_strike() { # FAULT MACHINE REPAIR
+	local delay=0
+	[ "$3" = soon ] || delay=$LATE_SECONDS
+	[ "$1" != frozen ] || delay=$FROZEN_SECONDS
+	echo "$2" >"$WORK/fault/machine"
+	echo $((EPOCHSECONDS + delay)) >"$WORK/fault/until"
+	diary "$1 strikes $2"
+	case $1 in
+	dead-* | setting-*) "strike_${1%-*}" "$2" "${1#*-}" ;;
+	*) "strike_${1//-/_}" "$2" ;;
+	esac
+}
+
+# ---- Power and networks ----
+
+unplug() { ip link set "$1-$2" nomaster; } # MACHINE NETWORK
+plug() { ip link set "$1-$2" master "$2"; }
+
+strike_power_cut() {
+	server_cut "$1"
+	lasts machine server "$1"
+}
+
+strike_private_cut() {
+	unplug "$1" private
+	lasts 'machine network' plug "$1" private
+}
+
+strike_public_cut() {
+	unplug "$1" public
+	lasts 'machine network' plug "$1" public
+}
+
+drop_frames() { # MACHINE iifname|oifname: at the switch, where the machine cannot see it
+	nft "table bridge cut { chain frames { type filter hook forward priority 0; $2 \"$1-private\" drop; }; }"
+	lasts 'machine network' nft delete table bridge cut
+}
+strike_private_cut_in() { drop_frames "$1" oifname; }
+strike_private_cut_out() { drop_frames "$1" iifname; }
+
+# A machine that is paused answers nothing, but this kernel would, so the cables go too.
+freezer_of() { echo "$(findmnt -rn -t cgroup2 -o TARGET | head -1)/server-$1"; }
+
+freeze() {
+	unplug "$1" public
+	unplug "$1" private
+	echo 1 >"$(freezer_of "$1")/cgroup.freeze"
+	eventually 10 grep -qx 'frozen 1' "$(freezer_of "$1")/cgroup.events"
+}
+
+thaw() {
+	plug "$1" public
+	plug "$1" private
+	echo 0 >"$(freezer_of "$1")/cgroup.freeze"
+}
+
+thaw_all() {
+	local host
+	for host in $(machines); do [ ! -e "$SERVERS/$host.on" ] || thaw "$host"; done
+	nft flush ruleset bridge
+}
+
+strike_frozen() {
+	freeze "$1"
+	lasts machine thaw "$1"
+}
+
+# The machine has the new address after a reboot, and the team corrects the site's name.
+strike_new_address() {
+	local old next
+	old=$(node_ip "$1")
+	next=$((3 - ${old: -2:1}))
+	on "$1" systemctl poweroff || true # the shutdown may end the command itself
+	eventually 30 test ! -e "$SERVERS/$1.on"
+	server_readdress "$1" "$(node_network)" "${old%.*}.$next${1#s}"
+	server "$1"
+	# shellcheck disable=SC2046
+	site_points_to $(servers)
+}
+
+# ---- Disks ----
+
+strike_disk_full() {
+	on "$1" sh -c 'fallocate -l 30G /var/full; cat /dev/zero >>/var/full; true'
+	lasts disk on "$1" rm /var/full
+}
+
+# The second pass is short, and sees the disk as of one instant.
+take_snapshot() {
+	server_copy "$SERVERS/$1" "$WORK/snapshot"
+	echo "$EPOCHREALTIME" >"$WORK/fault/snapshot"
+	freeze "$1"
+	server_copy "$SERVERS/$1" "$WORK/snapshot"
+	thaw "$1"
+	target_database >"$WORK/fault/database"
+}
+
+# What only that disk held is gone, through no fault of the cluster.
+strike_disk_back() {
+	sleep 5 # for changes that the snapshot lacks
+	server_cut "$1"
+	[ "$1" != "$(<"$WORK/fault/database")" ] || orders_may_be_lost "$(<"$WORK/fault/snapshot")"
+	touch "$WORK/moment/undone"
+	server_copy "$WORK/snapshot" "$SERVERS/$1"
+	server "$1"
+}
+
+cancel_spare() {
+	server_cut "$SPARE"
+	umount "$SERVERS/$SPARE"
+	rm -r "${SERVERS:?}/$SPARE" "$SERVERS/$SPARE".*
+}
+
+strike_clone() {
+	server_make_disk "$SPARE"
+	server_copy "$WORK/snapshot" "$SERVERS/$SPARE"
+	touch "$SERVERS/$SPARE/booted"
+	server "$SPARE"
+	lasts none retire_clone
+}
+
+retire_clone() {
+	follow_advice "$SPARE" dcos-node services
+	cancel_spare
+}
+
+strike_restore_nearby() {
+	rent "$SPARE"
+	on "$(target_backups)" tar -c -C "${STORE%/*}" "${STORE##*/}" --warning=no-file-changed --ignore-failed-read | on "$SPARE" tar -x || [ $? = 1 ]
+	put "$SPARE" "$WORK/passphrase"
+	on "$SPARE" timeout 300 dcos-node install server --restore /root/dcos --passphrase-file passphrase "${OWN_SERVICES[@]}"
+	on "$SPARE" timeout 300 dcos backup restore --yes --store /root/dcos
+	lasts none cancel_spare
+}
+
+# ---- Roles and settings ----
+
+strike_dead() { # MACHINE ROLE; an agent has neither master nor edge, and loses its agent instead
+	local unit
+	unit=$(on "$1" dcos-node services --json | jq -er --arg role "$2" '(map(select(.role == $role)) + map(select(.role == "agent")))[0].unit')
+	on "$1" sh -c "systemctl kill --kill-whom=main -s KILL $unit; systemctl stop $unit"
+}
+
+# `install` may refuse the setting. If it succeeds, the machine must work with it.
+strike_setting() { # MACHINE VARIANT
+	local -A flags=([directory]=agent.work-dir=/proc/nowhere [address]=edge.bind-addr=198.18.0.1
+		[log]=edge.access-log=/root/access.log [port]=agent.port=5050000)
+	on "$1" timeout 300 dcos-node install --role-flag "${flags[$2]}" || true
+	server_reboot "$1"
+}
+
+# moment_begin has arranged the signal.
+strike_ctrl_c() {
+	eventually 30 moment_has_ended
+	cat "$WORK/moment/said"
+	[ "$(<"$WORK/moment/status")" = 0 ] || grep -Eiq 'cancel|go(es)? on|continue' "$WORK/moment/said" ||
+		broken 'success lasts' 'after Ctrl-C the command says neither that it was cancelled nor that it goes on'
+}

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# The seven rules of the weather. The last three are applied by operator.sh as it works.
+#
+#   one truth               no acknowledged order is missing or doubled, beyond what a remedy announced
+#   open means serving      no server stays open, or ready, while it cannot serve and another one can
+#   success lasts           the effect of a command that returned 0 is there, also after a reboot
+#   nobody waits            no connection stays open to an instance that was given up
+#   "No problems" is true   without a problem the site works, backups work, and the layout survives what the manual says
+#   remedies work           a printed command succeeds and ends its problem
+#   it heals                after the fault and its remedies, no problem and no alert remains
+
+broken() { # RULE DETAILS: ends the round
+	diary "BROKEN: $1: $2"
+	remark "broken: $1: ${2%%$'\n'*}"
+	exit 1
+}
+
+verdict() { python3 -B tests/weather/verdicts.py "$@"; } # NAME SINCE
+
+must() { # RULE COMMAND...
+	"${@:2}" >"$WORK/said" 2>&1 || broken "$1" "$(<"$WORK/said")"
+}
+
+orders_may_be_lost() { echo "{\"who\": \"loss\", \"start\": $1, \"end\": $EPOCHREALTIME}" >>"$WORK/weather.log"; } # SINCE
+
+back_up() {
+	echo "$EPOCHREALTIME" >"$WORK/backed-up"
+	must '"No problems" is true' dcos backup create
+}
+
+promises_hold() {
+	local host
+	verdict all_serve $((EPOCHSECONDS - 5)) || return
+	has_its_voters || { echo "a master is missing: $(members)"; return 1; }
+	apps_are_whole >/dev/null || { echo 'an app lacks instances'; return 1; }
+	dcos backup schedule --json | jq -e '.next_us > 0' >/dev/null || { echo 'no backup is due'; return 1; }
+	for host in $(machines); do on "$host" dcos-node services >"$WORK/services" 2>&1 || { echo "$host: $(<"$WORK/services")"; return 1; }; done
+}
+
+effects_last() { # MOMENT...
+	local moment
+	for moment; do must 'success lasts' eventually 5 eval "$(<"$WORK/effects/$moment")"; done
+}
+
+stored_orders_are_true() {
+	touch "$WORK/orders-asked"
+	eventually 10 shop /orders | verdict one_truth 0
+}
+
+judge() { # SINCE
+	must 'one truth' stored_orders_are_true
+	must 'open means serving' verdict open_means_serving "$1"
+	must 'nobody waits for the dead' verdict nobody_waits "$1"
+	must 'the stranger gets nothing' verdict stranger_gets_nothing "$1"
+}
+
+# Three servers survive the loss of any one, and two that of the second. The database has one disk, so its machine is spared.
+one_more_cut() {
+	local host start
+	host=$(others "$(target_database)" | pick)
+	fault_prepare power-cut "$host"
+	fault_strike power-cut "$host" soon
+	start=$EPOCHSECONDS
+	look_on 30
+	must '"No problems" is true' verdict some_serve $((start + 15))
+	must '"No problems" is true' look
+	operate
+}
+
+finale() {
+	local since=$EPOCHREALTIME host
+	back_up
+	[ "$LAYOUT" = one ] || { [ "$LAYOUT" = two ] && database_is_on s2; } || one_more_cut
+	for host in $(machines); do on "$host" systemctl reboot || true; done # the shutdown may end the command itself
+	look_on "$HOLD_SECONDS"
+	operate
+	# shellcheck disable=SC2046
+	effects_last $(ls "$WORK/effects")
+	must 'one truth' stored_orders_are_true
+	must 'nobody waits for the dead' verdict nobody_waits "$since"
+	must 'it heals' eventually 70 verdict alerts_have_ended 0
+}

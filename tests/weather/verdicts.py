@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: Apache-2.0
+"""verdicts.py VERDICT SINCE: judges the observers' lines from that time on. Prints each breach, and fails if there is one.
+
+The test adds lines of its own to $WORK/weather.log:
+
+    {"who": "look", "end": TIME, "instances": [the chat's tasks], "struck": the public address of the fault's target}
+    {"who": "loss", "start": TIME, "end": TIME}     the loss of orders from that time was announced
+"""
+
+import bisect
+import contextlib
+import itertools
+import json
+import os
+import sys
+import time
+from collections import Counter
+from pathlib import Path
+
+WORK = Path(os.environ["WORK"])
+# The product aims at 10 and 2 seconds. A busy machine needs more, and the faults of this kind last for minutes.
+GRACE_SECONDS = 30
+
+
+def read_lines():
+    for name in "observers.log", "weather.log":
+        for line in (WORK / name).read_text().splitlines():
+            with contextlib.suppress(ValueError):  # the last line may be incomplete
+                yield json.loads(line)
+
+
+def lines_of(who):
+    return [line for line in LINES if line["who"] == who and line["end"] > SINCE]
+
+
+def clock(seconds):
+    return time.strftime("%T", time.gmtime(seconds))
+
+
+def one_truth():
+    """The stored orders come on stdin."""
+    stored = Counter(int(number) for number in sys.stdin)
+    losses = lines_of("loss")
+    acknowledged = [order for order in lines_of("buyer") if "error" not in order]
+    asked = (WORK / "orders-asked").stat().st_mtime
+    if not acknowledged:
+        yield "no order was acknowledged"
+    yield from (f"order {number} is doubled" for number, count in stored.items() if count > 1)
+    for order in acknowledged:
+        announced = any(x["start"] <= order["end"] and order["start"] <= x["end"] for x in losses)
+        if order["order"] not in stored and order["end"] < asked and not announced:
+            yield f"order {order['order']}, taken by {order['address']} at {clock(order['end'])}, is lost"
+
+
+def open_failures(attempts):
+    """Each unbroken series of attempts in which an open server failed."""
+    attempts = sorted(attempts, key=lambda a: (a["address"], a["start"]))
+    for (_, fails), series in itertools.groupby(
+        attempts, lambda a: (a["address"], a["open"] and "error" in a)
+    ):
+        if fails:
+            yield list(series)
+
+
+def open_means_serving():
+    """The majority stays open when only a cut-off server has the database, so that server's orders do not count."""
+    struck = {look["struck"] for look in lines_of("look")}
+    for who, ignored in ("visitor", set()), ("buyer", struck):
+        attempts = lines_of(who)
+        served = [a["start"] for a in attempts if "error" not in a and a["address"] not in ignored]
+        served.sort()
+        for series in open_failures(attempts):
+            in_vain = [
+                a
+                for a in series
+                if bisect.bisect(served, a["start"] - 1) < bisect.bisect(served, a["start"] + 1)
+            ]
+            if in_vain and in_vain[-1]["start"] - in_vain[0]["start"] > GRACE_SECONDS:
+                first, last = in_vain[0], in_vain[-1]
+                yield (
+                    f"{first['address']} was open and failed each {who} from {clock(first['start'])} "
+                    f"to {clock(last['start'])}, while another server served: {last['error']}"
+                )
+
+
+def nobody_waits():
+    """Connections through the fault's target count only after the fault, as nothing can reach that server before."""
+    looks = lines_of("look")
+    first_seen = {}
+    for line in lines_of("held"):
+        index = bisect.bisect(looks, line["end"], key=lambda look: look["end"])
+        if not 0 < index < len(looks):
+            continue
+        before, after = looks[index - 1], looks[index]
+        live = set(before["instances"] + after["instances"])
+        holder = line.get("holder") or line["address"]
+        if holder == before["struck"] or ("holder" in line and holder not in live):
+            continue
+        for instance in set(line["held"]) - live:
+            since = first_seen.setdefault((holder, instance), line["end"])
+            if since and line["end"] - since > GRACE_SECONDS:
+                first_seen[holder, instance] = None
+                yield f"{holder} holds a connection to {instance}, which was given up before {clock(since)}"
+
+
+def working_addresses():
+    failed = set()
+    addresses = {line.split()[0] for line in (WORK / "hosts").read_text().splitlines()}
+    for who in "visitor", "buyer":
+        good = {a["address"] for a in lines_of(who) if "error" not in a and a["start"] > SINCE}
+        failed |= addresses - good
+    return addresses - failed, failed
+
+
+def all_serve():
+    yield from (f"{address} does not serve" for address in working_addresses()[1])
+
+
+def some_serve():
+    if not working_addresses()[0]:
+        yield "no address serves both visitors and buyers"
+
+
+def alerts_have_ended():
+    """Spare machines, which have the last digit 5, are not the cluster."""
+    last = {}
+    for line in lines_of("pager"):
+        if not line["sender"].endswith("5"):
+            for alert in json.loads(line["message"])["alerts"]:
+                last[alert["kind"], alert["object"], alert["topic"]] = alert
+    for alert in last.values():
+        if alert["status"] != "resolved":
+            yield f"the alert {alert['code']} of {alert['object']} remains: {alert['cause']}"
+
+
+def stranger_gets_nothing():
+    yield from (f"a stranger got {x['error']}" for x in lines_of("stranger") if "error" in x)
+
+
+SINCE = float(sys.argv[2])
+LINES = list(read_lines())
+breaches = list(globals()[sys.argv[1]]())
+print(*breaches[:10], sep="\n", end="\n" if breaches else "")
+sys.exit(f"{len(breaches)} in all" if len(breaches) > 10 else bool(breaches))
