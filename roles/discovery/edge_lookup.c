@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the route and the guard of a request in a finished table (edge_labels.h). Pure. */
+#include "roles/discovery/edge_labels.h"
+#include "roles/discovery/edge_paths.h"
+
+typedef bool fits_fn(const struct edge_route *r, struct str path);
+
+static bool fits_as_written(const struct edge_route *r, struct str path)
+{
+	struct str begin = str_of(r->path);
+	return !r->path || str_starts(path, begin) ||
+	       (r->service->any_case && path.len >= begin.len &&
+		str_ieq(str_head(path, begin.len), begin));
+}
+
+/* Express and ASP.NET ignore case, so a restriction on /admin must cover /ADMIN. */
+static bool fits_as_read(const struct edge_route *r, struct str path)
+{
+	const struct edge_rules *rules = &r->service->rules;
+	const bool restricts = rules->realm || rules->auth_app || rules->allowed_count > 0 ||
+			       rules->rate > 0 || rules->body_max > 0 || rules->maintenance;
+	return !r->path ||
+	       edge_path_begins(path, str_of(r->path), r->service->any_case || restricts);
+}
+
+static const struct edge_route *first_fit(const struct edge_route *r, struct str host,
+					  struct str path, fits_fn *fits)
+{
+	while (r && (!fits(r, path) || (r->host[0] == '*' && !str_ends(host, str_of(r->host + 1)))))
+		r = r->next_alike;
+	return r;
+}
+
+static const struct edge_route *route_of_name(const struct edge_table *t, struct str host,
+					      struct str path, fits_fn *fits)
+{
+	const struct edge_route *r = first_fit(map_find(&t->by_host, host), host, path, fits);
+	return r ? r : first_fit(map_find(&t->by_host, STR("*")), host, path, fits);
+}
+
+/* "shop.example." is the absolute form of "shop.example", unless a label names it with the dot. */
+static const struct edge_route *route_of(const struct edge_table *t, struct str host,
+					 struct str path, fits_fn *fits)
+{
+	const struct edge_route *r = route_of_name(t, host, path, fits);
+	return r || !str_ends(host, STR("."))
+		       ? r
+		       : route_of_name(t, str_head(host, host.len - 1), path, fits);
+}
+
+static const struct edge_service *guard_of(const struct edge_table *t, const struct edge_route *r,
+					   struct str path, fits_fn *fits)
+{
+	const struct edge_service *first = NULL;
+	if (map_count(&t->guards) == 0)
+		return NULL;
+	for (const struct edge_route *g = map_find_c(&t->guards, r->host); g; g = g->next_guard)
+		if (fits(g, path))
+			first = g->service;
+	return first;
+}
+
+const struct edge_route *edge_table_route(const struct edge_table *t, struct str host,
+					  struct str path)
+{
+	return route_of(t, host, path, fits_as_written);
+}
+
+const struct edge_service *edge_table_guard(const struct edge_table *t, const struct edge_route *r,
+					    struct str path)
+{
+	return guard_of(t, r, path, fits_as_written);
+}
+
+/* ---- other spellings of a path ---- */
+
+/* Where a request goes. Both are NULL if it has no route. */
+struct edge_destination {
+	const struct edge_service *service, *guard;
+};
+
+static struct edge_destination destination_of(const struct edge_table *t, struct str host,
+					      struct str path, fits_fn *fits)
+{
+	const struct edge_route *r = route_of(t, host, path, fits);
+	return r ? (struct edge_destination){ r->service, guard_of(t, r, path, fits) }
+		 : (struct edge_destination){ 0 };
+}
+
+static bool has_path(const struct edge_route *r, struct str path UNUSED)
+{
+	return r->path;
+}
+
+/* Whether all readings of what follows the first `kept` bytes of the path lead to `to`. */
+static bool readings_agree(const struct edge_table *t, struct str host, struct str path,
+			   size_t kept, struct edge_destination to)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct edge_readings readings;
+	if (!edge_path_readings(&a, str_from(path, kept), &readings))
+		return false;
+	for (size_t i = 0; i < readings.count; i++) {
+		struct str whole = readings.paths[i];
+		if (kept > 0)
+			whole = str_of(arena_printf(&a, "%.*s" STR_FMT, (int)kept, path.p,
+						    STR_ARG(whole)));
+		const struct edge_destination other = destination_of(t, host, whole, fits_as_read);
+		if (other.service != to.service || other.guard != to.guard)
+			return false;
+	}
+	return true;
+}
+
+bool edge_table_is_ambiguous(const struct edge_table *t, struct str host, struct str path)
+{
+	if (!t->has_paths || !route_of(t, host, path, has_path))
+		return false;
+	const struct edge_destination to = destination_of(t, host, path, fits_as_written);
+	if (!readings_agree(t, host, path, 0, to))
+		return true;
+	/* Below a prefix that the edge removes, the app reads the rest as a path of its own. */
+	const struct str prefix = str_of(to.service ? to.service->rules.strip : NULL);
+	return prefix.len > 0 && path.len > prefix.len &&
+	       str_ieq(str_head(path, prefix.len), prefix) &&
+	       !readings_agree(t, host, path, prefix.len, to);
+}
