@@ -4,6 +4,7 @@
 
 #define LIMIT_HTTP_HEAD_BYTES      (64 * 1024)         /* request line + headers; tokens and cookies fit, abuse does not */
 #define LIMIT_HTTP_TARGET_BYTES    (32 * 1024)         /* request target: the longest task filters of the GUI are far below */
+#define LIMIT_HTTP_METHOD_BYTES    31                  /* of a request that a proxy forwards; the longest registered one has 17 */
 #define LIMIT_HTTP_HEADERS         100                 /* header fields in one request */
 #define LIMIT_HTTP_ANSWER_HEADERS  400                 /* in a response, which may set many cookies */
 #define LIMIT_HTTP_BODY_BYTES      (64 * 1024 * 1024)  /* upper end of any route's own bound */
@@ -25,6 +26,7 @@
 #define LIMIT_EVENTS_KEPT          4096                /* Marathon events kept for listeners that reconnect */
 #define LIMIT_EVENTS_KEPT_BYTES    (4 * 1024 * 1024)   /* replayed all at once, so below the slow-listener limit */
 #define LIMIT_EVENTS_UNSENT_BYTES  (64 * 1024 * 1024)  /* beyond this they are sent without pauses for other clients */
+#define LIMIT_PATTERN_WORK         (256 * 1024)        /* steps times bytes of a replacement by a regular expression: some milliseconds */
 #define LIMIT_PATTERN_STEPS        200                 /* of a regular expression: a match costs this times the text length; Mesos' RE2 has 100 */
 #define LIMIT_JSON_DEPTH           64                  /* nesting of untrusted JSON */
 #define LIMIT_JSON_VALUES          1000000             /* per request: 10,000 apps as GET lists them */
@@ -78,6 +80,10 @@
 #define LIMIT_EDGE_PATH_READINGS   128                 /* ways in which apps may read one path; an honest path has about ten at most */
 #define LIMIT_EDGE_READINGS_BYTES  (256 * 1024)        /* all of them together: a few milliseconds of work */
 #define LIMIT_EDGE_HEADER_RULES    32                  /* header fields that one port sets or removes, each way */
+#define LIMIT_EDGE_USERS           64                  /* with a password for one port */
+#define LIMIT_EDGE_REDIRECTS       16                  /* regular expressions that one port tries on each request */
+#define LIMIT_EDGE_LOG_BYTES       (1024 * 1024)       /* lines that a worker sends to its lb at once: about 4,000 requests */
+#define LIMIT_EDGE_FAILURE_KINDS   16                  /* different reasons that are remembered for one app */
 #define LIMIT_EDGE_PAGE_BYTES      (16 * 1024)         /* a port's own maintenance or error page */
 #define LIMIT_DOMAINS_BYTES        (3 * 1024 * 1024)   /* all certificates with keys: as JSON they fit a task's secrets */
 #define LIMIT_VIP_FLOWS            4000                /* UDP clients of the userspace proxy, a descriptor each; the longest idle is evicted */

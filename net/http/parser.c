@@ -6,7 +6,7 @@
  */
 #include "net/http/parser.h"
 
-#include "net/limits.h"
+#include <ctype.h>
 
 struct http_row {
 	uint32_t name_at, name_len;     /* in text */
@@ -186,29 +186,28 @@ static enum http_parsed event_of(struct http_parser *p)
 	return PARSED_MORE;
 }
 
+static bool is_token_byte(char c) { return isalnum((unsigned char)c) || (c && strchr("!#$%&'*+-.^_`|~", c)); }
+
 /*
- * llhttp has refused the start of a request. If that is a method of IANA's registry, Vault or
- * Varnish that it lacks, let it read another in its place. Returns the method's length, or 0.
+ * llhttp knows a fixed list of methods, but any token is one (RFC 9110 9.1). Collect the method, and
+ * let llhttp read POST in its place, unless the method changes the syntax of what follows. Returns
+ * the number of bytes taken. A method that is too long leaves llhttp in mid-word, so it fails there.
  */
-static size_t take_rare_method(struct http_parser *p, struct str in)
+static size_t take_method(struct http_parser *p, struct str in)
 {
-	static const char names[] = "BAN\0BASELINE-CONTROL\0CHECKIN\0LABEL\0LIST\0MKREDIRECTREF\0MKWORKSPACE\0"
-				    "ORDERPATCH\0UNCHECKOUT\0UPDATE\0UPDATEREDIRECTREF\0VERSION-CONTROL\0";
-	const struct str method = str_cut(&in, ' ');
-	for (const char *name = names; *name; name += strlen(name) + 1) {
-		if (!str_eq_c(method, name))
-			continue;
-		p->rare_method = name;
-		start(p, false);
-		(void)llhttp_execute(&p->ll, "POST", strlen("POST"));
-		return method.len;
+	size_t n = 0;
+	while (n < in.len && is_token_byte(in.p[n]) && p->method_len < LIMIT_HTTP_METHOD_BYTES)
+		p->method[p->method_len++] = in.p[n++];
+	if (n < in.len && p->method_len > 0) {
+		const char *read = cstr_eq(p->method, "CONNECT") || cstr_eq(p->method, "PRI") ? p->method : "POST";
+		(void)llhttp_execute(&p->ll, read, strlen(read));
 	}
-	return 0;
+	return n;
 }
 
 const char *http_parser_method(const struct http_parser *p)
 {
-	return p->rare_method ? p->rare_method : llhttp_method_name(p->ll.method);
+	return p->method_len > 0 ? p->method : llhttp_method_name(p->ll.method);
 }
 
 /*
@@ -242,13 +241,13 @@ enum http_parsed http_parser_step(struct http_parser *p, const uint8_t *data, si
 		}
 	}
 	const bool in_target = p->forwards && !p->head_done && p->text.len == p->target_len;
-	const size_t raw = *out_taken = in_target ? take_raw_bytes(p, str_n(start, len)) : 0;
-	if (raw > 0 && p->ll.error != HPE_OK)
+	size_t done = in_target && p->quiet_bytes == p->method_len ? take_method(p, str_n(start, len)) : 0;
+	if (in_target)
+		done += take_raw_bytes(p, str_n(start + done, len - done));
+	*out_taken = done;
+	if (done > 0 && p->ll.error != HPE_OK)
 		return PARSED_BROKEN;
-	llhttp_errno_t rc = llhttp_execute(&p->ll, start + raw, len - raw);
-	size_t skip = rc == HPE_INVALID_METHOD && p->forwards && http_parser_idle(p) ? take_rare_method(p, str_n(start, len)) : 0;
-	if (skip > 0)
-		rc = llhttp_execute(&p->ll, start + skip, len - skip);
+	llhttp_errno_t rc = llhttp_execute(&p->ll, start + done, len - done);
 	*out_taken = rc == HPE_OK ? len : (size_t)(llhttp_get_error_pos(&p->ll) - start);
 	if (rc != HPE_OK && rc != HPE_PAUSED)
 		return PARSED_BROKEN;

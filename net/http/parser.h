@@ -11,6 +11,7 @@
 #include "net/base/arena.h"
 #include "net/base/buf.h"
 #include "net/http/http.h"
+#include "net/limits.h"
 
 enum http_parsed {
 	PARSED_MORE,      /* all bytes taken, more are needed */
@@ -30,8 +31,9 @@ struct http_parser {
 	const char *why;            /* static; with status */
 	bool head_done, value_open; /* value_open: the last row's value is being read */
 	bool no_body, body_skipped;
-	bool forwards;              /* set by a proxy: accept the rare methods that llhttp lacks */
-	const char *rare_method;    /* static; NULL: llhttp has the method */
+	bool forwards;              /* set by a proxy: accept any method, also those that llhttp lacks */
+	char method[LIMIT_HTTP_METHOD_BYTES + 1];       /* with `forwards`; "": ask llhttp */
+	uint8_t method_len;
 	bool lengths;               /* a response repeats Content-Length: all must equal first_length */
 	uint64_t first_length;
 	bool head_pending, body_pending, end_pending;   /* set by the last callback, not yet returned */
@@ -56,7 +58,7 @@ void http_parser_fini(struct http_parser *p);      /* a zeroed one is fine */
 enum http_parsed http_parser_step(struct http_parser *p, const uint8_t *data, size_t len, size_t *out_taken);
 /* The peer will send no more: PARSED_END if that ends the message, else PARSED_BROKEN. */
 enum http_parsed http_parser_eof(struct http_parser *p);
-/* After PARSED_HEAD of a request. The text is static. */
+/* After PARSED_HEAD of a request. The text lasts until the parser starts its next message. */
 const char *http_parser_method(const struct http_parser *p);
 /* Copy of the head in the arena; texts are NUL-terminated. Once, after PARSED_HEAD. */
 void http_parser_head(struct http_parser *p, struct arena *a, struct http_head *out);

@@ -42,7 +42,8 @@ struct edge_app {
 	bool *http;                   /* per port: has an HTTP health check */
 	size_t port_count;
 	struct edge_task *tasks;
-	bool idle;                    /* known only from its stand-in: it keeps its paths, and no more */
+	bool idle;                    /* known only from its stand-in: it keeps its routes, and no more */
+	bool expected;                /* its stand-in says that it should have an instance */
 	struct edge_app *next;        /* oldest first, once sorted */
 };
 
@@ -197,8 +198,12 @@ static void add_stand_in(struct edge_table *t, const dcos_ViewName *row)
 		.id = row->app_id, .since_us = row->app_since_us, .labels = row->labels,
 		.label_count = row->labels_count, .ports = ports, .port_count = row->ports_count,
 	};
-	if (!map_find_c(&t->apps, in.id))
-		app_for(t, &in)->idle = true;
+	struct edge_app *app = map_find_c(&t->apps, in.id);
+	if (!app) {
+		app = app_for(t, &in);
+		app->idle = true;
+	}
+	app->expected = row->opening;
 }
 
 void edge_table_task(struct edge_table *t, struct str key, const dcos_ViewName *task)
@@ -517,7 +522,7 @@ static struct edge_service *make_service(struct edge_table *t, const struct edge
 	struct edge_service *s = arena_new(&t->arena, struct edge_service);
 	*s = (struct edge_service){
 		.app = app->group ? app->group : app->id, .grouped = app->group != NULL,
-		.version = app->version, .index = (uint32_t)index, .port = app->ports[index],
+		.version = app->version, .index = (uint32_t)index, .port = app->ports[index], .expected = app->expected,
 	};
 	if (!apply_labels(t, app, s) || restricted_by_template(t, app, s) || !settle_mode(t, app, s))
 		return NULL;
@@ -691,11 +696,18 @@ static int warning_order(const void *a, const void *b)
 	return c != 0 ? c : strcmp(x->text, y->text);
 }
 
+/* Whether the port's routes stay while the app has no task. */
+static bool keeps_routes(const struct edge_app *app, size_t index)
+{
+	const struct str defaults = label_of(app, index, "DEFAULTS");
+	return label_of(app, index, "PATH").len > 0 || (defaults.len > 0 && !str_ieq(defaults, STR("marathon-lb")));
+}
+
 static void make_services(struct edge_table *t, struct claims *c, const struct edge_app *app)
 {
 	bool ours = false;
 	for (size_t i = 0; i < app->port_count; i++) {
-		if (!in_groups(t, app, i) || !enabled(t, app, i) || (app->idle && label_of(app, i, "PATH").len == 0))
+		if (!in_groups(t, app, i) || !enabled(t, app, i) || (app->idle && !keeps_routes(app, i)))
 			continue;
 		ours = true;
 		struct edge_service *s = make_service(t, app, i);
@@ -730,7 +742,8 @@ static void index_routes(struct edge_table *t)
 		else
 			(void)map_put_c(&t->by_host, key, r);
 		t->has_paths |= r->path != NULL;
-		if (r->service->rules.realm)
+		/* In Traefik, a password belongs to one router. */
+		if (r->service->rules.realm && r->service->rules.defaults != EDGE_LIKE_TRAEFIK)
 			r->next_guard = map_put_c(&t->guards, r->host, r);
 	}
 	map_fini(&last);

@@ -60,6 +60,7 @@ struct edge_service {
 	size_t host_count;
 	const char **paths;            /* prefixes; none: every path */
 	size_t path_count;
+	bool expected;                 /* its stand-in says that the app should have an instance */
 	bool any_case;                 /* paths match case-insensitively */
 	struct edge_backend *backends; /* sorted by key */
 	size_t backend_count;

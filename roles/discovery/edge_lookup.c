@@ -5,22 +5,35 @@
 
 typedef bool fits_fn(const struct edge_route *r, struct str path);
 
+/*
+ * Whether the route takes a path in which `rest` follows its own. With Caddy's defaults /api does
+ * not take /apiary. But a restriction on /admin must still cover /admin.php.
+ */
+static bool takes_rest(const struct edge_route *r, struct str rest)
+{
+	const struct edge_rules *rules = &r->service->rules;
+	return rules->defaults != EDGE_LIKE_CADDY || rest.len == 0 || rest.p[0] == '/' ||
+	       rest.p[0] == ';' || str_ends(str_of(r->path), STR("/")) ||
+	       edge_rules_restrict(rules);
+}
+
 static bool fits_as_written(const struct edge_route *r, struct str path)
 {
-	struct str begin = str_of(r->path);
-	return !r->path || str_starts(path, begin) ||
-	       (r->service->any_case && path.len >= begin.len &&
-		str_ieq(str_head(path, begin.len), begin));
+	if (!r->path)
+		return true;
+	const struct str own = str_of(r->path), head = str_head(path, MIN(own.len, path.len));
+	return (r->service->any_case ? str_ieq(head, own) : str_eq(head, own)) &&
+	       takes_rest(r, str_from(path, own.len));
 }
 
 /* Express and ASP.NET ignore case, so a restriction on /admin must cover /ADMIN. */
 static bool fits_as_read(const struct edge_route *r, struct str path)
 {
-	const struct edge_rules *rules = &r->service->rules;
-	const bool restricts = rules->realm || rules->auth_app || rules->allowed_count > 0 ||
-			       rules->rate > 0 || rules->body_max > 0 || rules->maintenance;
-	return !r->path ||
-	       edge_path_begins(path, str_of(r->path), r->service->any_case || restricts);
+	if (!r->path)
+		return true;
+	const bool any_case = r->service->any_case || edge_rules_restrict(&r->service->rules);
+	const struct str rest = edge_path_after(path, str_of(r->path), any_case);
+	return rest.p && takes_rest(r, rest);
 }
 
 static const struct edge_route *first_fit(const struct edge_route *r, struct str host,

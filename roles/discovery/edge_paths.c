@@ -45,13 +45,13 @@ static char take_folded(struct str *text)
 	return (char)tolower((unsigned char)take_decoded(text));
 }
 
-bool edge_path_begins(struct str path, struct str prefix, bool any_case)
+struct str edge_path_after(struct str path, struct str prefix, bool any_case)
 {
 	char (*const take)(struct str * text) = any_case ? take_folded : take_decoded;
 	while (prefix.len > 0)
 		if (path.len == 0 || take(&path) != take(&prefix))
-			return false;
-	return true;
+			return (struct str){ NULL, 0 };
+	return path;
 }
 
 /* ---- steps: each rewrites a path that begins with '/' in place, and returns its new length ---- */

@@ -21,5 +21,5 @@ struct edge_readings {
  * LIMIT_EDGE_PATH_READINGS or LIMIT_EDGE_READINGS_BYTES.
  */
 bool edge_path_readings(struct arena *a, struct str path, struct edge_readings *out);
-/* Whether `path` begins with `prefix` once both are percent-decoded. */
-bool edge_path_begins(struct str path, struct str prefix, bool any_case);
+/* What follows `prefix` in `path` if both are percent-decoded. p is NULL if `path` begins otherwise. */
+struct str edge_path_after(struct str path, struct str prefix, bool any_case);

@@ -35,6 +35,11 @@ struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from
 	return r;
 }
 
+bool edge_rules_restrict(const struct edge_rules *r)
+{
+	return r->realm || r->auth_app || r->allowed_count > 0 || r->rate > 0 || r->body_max > 0 || r->maintenance;
+}
+
 static bool net_contains(const struct edge_net *n, const struct in6_addr *ip)
 {
 	const unsigned bytes = n->prefix / 8, bits = n->prefix % 8;
@@ -100,6 +105,18 @@ static bool take_balance(struct arena *a UNUSED, struct edge_service *s, struct 
 		if (!str_ieq(v, str_of(names[i])))
 			continue;
 		s->rules.balance = (enum edge_balance)i;
+		return true;
+	}
+	return false;
+}
+
+static bool take_defaults(struct arena *a UNUSED, struct edge_service *s, struct str v)
+{
+	static const char *const names[] = { [EDGE_LIKE_MARATHON_LB] = "marathon-lb", [EDGE_LIKE_CADDY] = "caddy", [EDGE_LIKE_TRAEFIK] = "traefik" };
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		if (!str_ieq(v, str_of(names[i])))
+			continue;
+		s->rules.defaults = (enum edge_defaults)i;
 		return true;
 	}
 	return false;
@@ -269,13 +286,13 @@ bool edge_proxies_read(struct arena *a, struct str text, struct edge_proxies *ou
 	return str_ieq(text, STR("none")) || read_nets(a, text, &out->nets, &out->count);
 }
 
-bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_addr *ip)
+bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_addr *ip, bool old_cluster)
 {
 	static const char *const private_nets[] = {
 		"10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16",
 		"::1/128", "fc00::/7", "fe80::/10",
 	};
-	if (p->given && !p->implied)
+	if (!old_cluster || (p->given && !p->implied))
 		return edge_proxies_have(p, ip);
 	for (size_t i = 0; i < ARRAY_LEN(private_nets); i++) {
 		struct edge_net net;
@@ -480,6 +497,7 @@ static const struct edge_label labels[] = {
 	{ "BIND_OPTIONS",                   take_bind_options, false },
 	{ "CANARY",                         take_canary,       false },     /* ours */
 	{ "CANONICAL_HOST",                 take_canonical,    false },     /* ours */
+	{ "DEFAULTS",                       take_defaults,     false },     /* ours */
 	{ "ENABLED",                        NULL,              false },
 	{ "ERROR_PAGE",                     take_error_page,   false },     /* ours */
 	{ "FORWARD_AUTH",                   take_auth_app,     true },      /* ours */

@@ -12,6 +12,9 @@ enum edge_balance { BALANCE_ROUND_ROBIN, BALANCE_LEAST, BALANCE_SOURCE };
 
 enum edge_choice { EDGE_UNSET, EDGE_YES, EDGE_NO };
 
+/* DEFAULTS: the proxy that the app was written for. dist/docs/edge-defaults.md has the differences. */
+enum edge_defaults { EDGE_LIKE_MARATHON_LB, EDGE_LIKE_CADDY, EDGE_LIKE_TRAEFIK };
+
 /* A network. IPv4 networks are stored in mapped form: 10.0.0.0/8 is ::ffff:10.0.0.0/104. */
 struct edge_net { struct in6_addr ip; unsigned prefix; };
 #define EDGE_MAPPED_PREFIX 96
@@ -27,12 +30,13 @@ struct edge_proxies {
 bool edge_proxies_read(struct arena *a, struct str text, struct edge_proxies *out);
 bool edge_proxies_have(const struct edge_proxies *p, const struct in6_addr *ip);
 /*
- * Whether a PROXY header from that address counts. Unless the user gave a value, private networks
- * stand in: releases before 0.4.0 needed no list, and their balancers must keep working.
+ * Whether a PROXY header from that address counts. In a cluster that began before release 0.4.0,
+ * private networks stand in for a missing list: its balancers needed none, and must keep working.
  */
-bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_addr *ip);
+bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_addr *ip, bool old_cluster);
 
 struct edge_rules {
+	enum edge_defaults defaults;
 	enum edge_balance balance;
 	const char *realm, *user, *password;     /* AUTH; password is a crypt(3) hash; realm NULL: no authentication */
 	const struct edge_net *allowed;          /* BACKEND_NETWORK_ALLOWED_ACL */
@@ -63,6 +67,9 @@ struct edge_rules {
 	int64_t server_us, tunnel_us;            /* `timeout server` and `timeout tunnel`; 0: the edge's own */
 };
 
+static inline bool edge_rules_are_modern(const struct edge_rules *r) { return r->defaults != EDGE_LIKE_MARATHON_LB; }
+/* Whether the rules keep some clients or requests out. */
+bool edge_rules_restrict(const struct edge_rules *r);
 /* Copy the rules, with their strings, into the arena. */
 struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from);
 /* Whether the ACL allows a client with that address. 0.0.0.0/0 allows IPv6 clients too. */

@@ -8,7 +8,8 @@
 static void conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal)
 {
 	if (admitted) {
-		edge_conn_forward(c);
+		if (!edge_hold(c))
+			edge_conn_forward(c);
 	} else if (refusal) {
 		c->svc->counts->refused++;
 		edge_reply_whole(c, refusal->status, &refusal->headers, refusal->body);
@@ -138,7 +139,8 @@ static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
 	if (!edge_client_allowed(&c->visitor, r)) {
 		c->svc->counts->refused++;
 		edge_reply(c, 403, "", "Your address is not allowed to use this service");
-	} else if (!edge_guard_rate(c->svc, edge_client_id(&c->visitor),
+	} else if (c->state != CONN_HELD && /* that request was counted when it came */
+		   !edge_guard_rate(c->svc, edge_client_id(&c->visitor),
 				    loop_now_us(c->edge->loop))) {
 		c->svc->counts->refused++;
 		edge_reply(c, 429, "Retry-After: 1\r\n", "Too many requests from your address");

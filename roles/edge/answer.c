@@ -60,7 +60,7 @@ static void redirect_below(struct edge_conn *c, struct http_headers *h)
 /* Whether the client uses TLS, to the edge or to a proxy in front of it. */
 static bool is_https(const struct edge_conn *c)
 {
-	return c->front->tls || http_header_lists(&c->head.headers, "X-Forwarded-Proto", "https");
+	return c->secure || http_header_lists(&c->head.headers, "X-Forwarded-Proto", "https");
 }
 
 /*
@@ -95,6 +95,9 @@ static void answer_begin(struct edge_conn *c, const struct http_head *head)
 		edge_back_be_patient(c->back);
 		stream_mostly_idle(c->back->stream);
 	}
+	c->is_stream = c->streams_events && edge_rules_are_modern(&c->svc->rules);
+	if (c->is_stream)
+		edge_server_tunnel(c->server);
 	edge_conn_drop_request(c);
 	edge_server_worked(c->server);
 	edge_conn_count(c, c->status);

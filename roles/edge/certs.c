@@ -16,11 +16,13 @@
 #include "net/base/log.h"
 #include "net/base/read_whole.h"
 #include "net/tls/alpn_proof.h"
+#include "net/tls/issue.h"
 #include "net/tls/public.h"
 #include "roles/edge/edge_int.h"
 
 #define PEM_BYTES_MAX (1024 * 1024)
 #define LOOK_US SEC
+#define PLACEHOLDER_DAYS 365
 #define KEY "PRIVATE KEY-----"           /* ends the first and the last line of a key */
 #define CERT "-----BEGIN CERTIFICATE"
 
@@ -238,12 +240,23 @@ static int add_bundle(struct edge *e, struct cert_list *l, struct err *err)
 	return 0;
 }
 
-/* A self-signed certificate keeps port 443 open while there is no real one. */
+/*
+ * Names without a certificate get one that nobody trusts. A CDN that forces HTTPS sends ACME's first
+ * challenge to port 443, and does not verify it. A CA's own certificate cannot sign a handshake.
+ */
 static int add_placeholder(struct cert_list *l, struct err *err)
 {
-	AUTO_FREE char *cert = NULL;
+	static const struct issue_subject subject = { .cn = "no certificate yet" };
+	AUTO_FREE char *ca = NULL;
+	AUTO_FREE char *ca_key = NULL;
+	AUTO_FREE char *request = NULL;
 	AUTO_FREE char *key = NULL;
-	int rc = pki_ca_new("no certificate yet", &cert, &key, err);
+	AUTO_FREE char *cert = NULL;
+	int rc = pki_ca_new("temporary authority of the edge", &ca, &ca_key, err);
+	if (rc == 0)
+		rc = issue_request(&subject, &(struct issue_key){ .algo = "ecdsa" }, NULL, &key, &request, err);
+	if (rc == 0)
+		rc = issue_sign(ca, ca_key, request, NULL, PLACEHOLDER_DAYS, &cert, err);
 	if (rc == 0)
 		add_text(l, arena_printf(&l->arena, "%s\n%s", cert, key), "the edge");
 	return rc;

@@ -6,6 +6,8 @@
  *     |               ^---- another server: nothing came back yet ----'             `--no keep-alive--> LINGER --> gone
  *     `--refused, no server left--> HEAD or LINGER          101 --> a tunnel (relay.c)
  *
+ * Between CHECK and CONNECT, a request is HELD while its service is being replaced (hold.c).
+ *
  * A small request is buffered until its response begins, so it can be retried on another server if
  * the first refuses or fails before its first byte. A non-idempotent request (RFC 9110 9.2.2) is
  * retried only if none of it was sent. Bodies are streamed in both directions; a slow reader pauses
@@ -23,6 +25,8 @@
 #include "roles/edge/conn_int.h"
 
 #define KEPT_BYTES 1024             /* buffer kept between requests; fits a typical one */
+#define QUIET_LOOK_US (10 * SEC)    /* at a request that has no timeout */
+#define PAUSED_UPLOAD_US (5 * MINUTE)       /* Caddy's idle timeout */
 
 static void conn_step(struct edge_conn *c);
 static void conn_on_timer(struct loop_timer *t);
@@ -60,7 +64,8 @@ void edge_conn_release(struct edge_conn *c, bool keep)
 	else
 		edge_back_free(b);
 	if (c->server)
-		edge_server_end(MOVE(c->server), true);
+		edge_server_end(MOVE(c->server), !c->is_stream);
+	c->is_stream = false;
 }
 
 /* A small buffer is kept for the next request. */
@@ -74,6 +79,7 @@ void edge_conn_drop_request(struct edge_conn *c)
 
 static void request_reset(struct edge_conn *c)
 {
+	list_remove(&c->held_link);
 	edge_guard_leave(c);
 	edge_forward_auth_leave(c);
 	c->identity = c->cookies = NULL;
@@ -279,6 +285,7 @@ static void request_head(struct edge_conn *c)
 	edge_site_request(c, &r);
 	if (!r.host.p)
 		r.host = own_host(c);
+	r.public_host = r.host;
 	if (c->svc->rules.strip) {
 		r.target = edge_strip(&c->arena, r.target, c->svc->rules.strip);
 		r.host = c->svc->rules.host ? str_of(c->svc->rules.host) : r.host;
@@ -294,13 +301,21 @@ static void request_head(struct edge_conn *c)
 	c->repeatable = true;
 }
 
+static bool has_no_timeout(const struct edge_conn *c)
+{
+	return c->svc->rules.server_us == 0 && edge_rules_are_modern(&c->svc->rules);
+}
+
 static int64_t server_timeout_us(const struct edge_conn *c)
 {
 	const int64_t common_us = c->streams_events ? c->edge->times.tunnel_us : c->edge->times.server_us;
 	return c->svc->rules.server_us > 0 ? c->svc->rules.server_us : common_us;
 }
 
-static void conn_await_server(struct edge_conn *c) { conn_timer(c, server_timeout_us(c) / EDGE_LOOKS); }
+static void conn_await_server(struct edge_conn *c)
+{
+	conn_timer(c, has_no_timeout(c) ? QUIET_LOOK_US : server_timeout_us(c) / EDGE_LOOKS);
+}
 
 static void conn_send(struct edge_conn *c)
 {
@@ -425,7 +440,7 @@ static bool head_ok(struct edge_conn *c)
 	c->host = c->authority = http_header_get(h, "Host");
 	if (c->parser.ll.http_major != 1)
 		edge_refuse(c, 505, "Only HTTP/1.0 and HTTP/1.1 are served here");
-	else if (str_eq_c(c->method, "CONNECT") || str_eq_c(c->method, "TRACE"))
+	else if (str_ieq(c->method, STR("CONNECT")) || str_ieq(c->method, STR("TRACE")))
 		edge_refuse(c, 501, "This method is not served here");
 	else if (host_count(h) > 1 || (host_count(h) == 0 && !c->http10))
 		edge_refuse(c, 400, "Exactly one Host header is needed");
@@ -599,6 +614,7 @@ static bool step_once(struct edge_conn *c)
 	case CONN_HEAD:
 		return read_head(c);
 	case CONN_CHECK:
+	case CONN_HELD:
 		return false;
 	case CONN_CONNECT:
 	case CONN_ANSWER:
@@ -611,11 +627,31 @@ static bool step_once(struct edge_conn *c)
 	return false;
 }
 
+/*
+ * Whether the client has closed its connection while it awaits an answer. HAProxy goes on, because
+ * the client may still read. Caddy, Traefik and nginx end the request, so that the app can stop too.
+ */
+static bool client_has_left(const struct edge_conn *c)
+{
+	const bool awaits = c->state == CONN_HELD || ((c->state == CONN_ANSWER || c->state == CONN_BODY) && c->body_done);
+	return c->eof && awaits && !c->h2 && edge_rules_are_modern(&c->svc->rules);
+}
+
+/* The app still gets the whole request, and then the end of its connection. */
+static void conn_abandon(struct edge_conn *c)
+{
+	if (c->back && stream_backlog(c->back->stream) > 0)
+		stream_close_after_flush(MOVE(c->back->stream));
+	edge_conn_gone(c);
+}
+
 /* All reading from the client goes through here. */
 static void conn_step(struct edge_conn *c)
 {
 	while (c->client && step_once(c))
 		;
+	if (c->client && client_has_left(c))
+		conn_abandon(c);
 	/* Leave unwanted input in the socket, but read ahead a little to notice a disconnect. */
 	if (c->client)
 		stream_pause(c->client, stream_in(c->client)->len > LIMIT_HTTP_PIPELINE_BYTES);
@@ -712,6 +748,16 @@ static const struct stream_events conn_events = {
 	.data = conn_on_data, .drained = conn_on_drained, .eof = conn_on_eof, .closed = conn_on_closed,
 };
 
+/* Without a timeout, only probes end a request whose client or server has vanished. */
+static void conn_watch_peers(struct edge_conn *c)
+{
+	if (!c->probed)
+		edge_probe_peer(stream_fd(c->client));
+	c->probed = true;
+	edge_back_be_patient(c->back);
+	stream_mostly_idle(c->back->stream);
+}
+
 /*
  * Whether a request may go on. The server's timeout counts only while the server must act next. A
  * client that must read is judged by its stream; one that must write has at least --server-timeout.
@@ -724,6 +770,11 @@ static bool request_alive(struct edge_conn *c)
 		c->moved_us = now_us;
 	c->unasked_seen = unasked;
 	int64_t quiet_us = now_us - c->moved_us;
+	if (has_no_timeout(c)) {
+		conn_watch_peers(c);
+		/* A gRPC client may stream, with pauses, long before the answer begins. */
+		return quiet_us < PAUSED_UPLOAD_US || c->state == CONN_BODY || !body_wanted(c) || c->svc->http2;
+	}
 	return quiet_us < server_timeout_us(c) || (body_wanted(c) && quiet_us < c->edge->times.server_us);
 }
 
@@ -741,6 +792,7 @@ static void conn_late(struct edge_conn *c)
 		}
 		break;
 	case CONN_CHECK:
+	case CONN_HELD:
 	case CONN_CONNECT:
 		break;
 	case CONN_ANSWER:

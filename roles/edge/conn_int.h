@@ -10,7 +10,7 @@
 #define EDGE_TRIES 5           /* most servers tried per request */
 #define EDGE_LOOKS 16          /* checks for progress per timeout: one that finds any restarts it */
 
-enum conn_state { CONN_HEAD, CONN_CHECK, CONN_CONNECT, CONN_ANSWER, CONN_BODY, CONN_LINGER };
+enum conn_state { CONN_HEAD, CONN_CHECK, CONN_HELD, CONN_CONNECT, CONN_ANSWER, CONN_BODY, CONN_LINGER };
 
 /* A request's data for the access log. Times are loop_now_us; 0: that stage was not reached. */
 struct edge_visit {
@@ -25,6 +25,7 @@ struct edge_conn {
 	struct list link;                /* in edge.conns */
 	bool has_gzip_tag;               /* the request names a version that we have compressed */
 	bool streams_events;             /* the response may be silent as long as a tunnel */
+	bool is_stream;                  /* and its server's stop does not wait for it */
 	struct edge *edge;
 	struct edge_front *front;        /* holds a reference */
 	struct stream *client;           /* owned; NULL: closed, or moved to a tunnel */
@@ -32,6 +33,7 @@ struct edge_conn {
 	enum conn_state state;
 	bool eof;                        /* the client sends no more */
 	bool end_soon;                   /* no request after this one */
+	bool probed;                     /* see edge_probe_peer */
 	bool h2;                         /* the client speaks HTTP/2 */
 	int depth;                       /* running callbacks; freed only at 0 */
 	char peer[INET6_ADDRSTRLEN];
@@ -65,6 +67,7 @@ struct edge_conn {
 	const char *identity, *cookies;  /* header rules from its answer, for request and response; or NULL */
 	bool compressing;
 	struct gzip_flow gzip;
+	struct list held_link;           /* in edge.held */
 	struct edge_server *server;      /* begun */
 	struct edge_server *tried[EDGE_TRIES];   /* hold no reference: compared only */
 	size_t tried_count, attempts;
@@ -83,6 +86,10 @@ void edge_admit(struct edge_conn *c);
 /* Go on after forward authentication. `refusal` is NULL if no answer came. */
 void edge_conn_judged(struct edge_conn *c, bool admitted, const struct http_answer *refusal);
 bool edge_too_large(const struct edge_conn *c, uint64_t bytes);      /* for the service's MAX_BODY */
+
+/* ---- hold.c ---- */
+/* Let an admitted request wait if its service is being replaced. Returns false if it must go on now. */
+bool edge_hold(struct edge_conn *c);
 
 /* ---- reply.c ---- */
 /* Send a whole response. Closes the connection afterwards unless the request body was read. */

@@ -84,8 +84,8 @@ static const struct flag edge_flags[] = {
 	{ "connect-timeout",  FLAG_DURATION, AT(connect_us),      "3secs",     MSEC,  HOUR,       NULL,               FLAG_UNDER("Timeouts") "timeout for connecting to a server" },
 	{ "request-timeout",  FLAG_DURATION, AT(head_us),         "15secs",    MSEC,  HOUR,       NULL,               "timeout for reading a request's head" },
 	{ "keep-alive",       FLAG_DURATION, AT(idle_us),         "75secs",    MSEC,  DAY,        NULL,               "idle timeout of client connections" },
-	{ "server-timeout",   FLAG_DURATION, AT(server_us),       "30secs",    MSEC,  DAY,        NULL,               "inactivity timeout during a request" },
-	{ "tunnel-timeout",   FLAG_DURATION, AT(tunnel_us),       "1hrs",      MSEC,  30 * DAY,   NULL,               "inactivity timeout of WebSocket and TCP connections" },
+	{ "server-timeout",   FLAG_DURATION, AT(server_us),       "30secs",    MSEC,  DAY,        NULL,               "inactivity timeout during a request, for apps without the label DEFAULTS" },
+	{ "tunnel-timeout",   FLAG_DURATION, AT(tunnel_us),       "1hrs",      MSEC,  30 * DAY,   NULL,               "the same for WebSocket and TCP connections" },
 	{ "stop-timeout",     FLAG_DURATION, AT(stop_us),         NULL,        MSEC,  DAY,        NULL,               "for requests after SIGTERM (default: a task's grace period; server: 30secs; else 10secs)" },
 	{ "access-log",       FLAG_STRING,   AT(access_log),      NULL,        0,     0,          NULL,               FLAG_UNDER("Other") "access log file in HAProxy's format; -: standard output" },
 	{ "trace-headers",    FLAG_BOOL,     AT(trace),           "false",     0,     0,          NULL,               "add a W3C traceparent to requests without one" },
@@ -212,11 +212,12 @@ static int start(struct edge_role *r, struct err *err)
 		.loop = r->node.loop, .groups = by_commas(c->groups), .strict = c->strict, .http_https = c->bind_http_https, .app_ids = c->bind_http_https,
 		.http_port = c->http_port, .https_port = c->https_port, .app_id_port = c->app_id_port, .stats_port = c->stats_port,
 		.accept_proxy = c->accept_proxy, .trace = c->trace,
-		.sets_source = r->sets_source, .proxies = r->proxies, .router_fd = -1, .bundle_texts = ARENA_INIT,
+		.sets_source = r->sets_source, .proxies = r->proxies, .old_cluster = true, .router_fd = -1, .bundle_texts = ARENA_INIT,
 		.times = { .connect_us = c->connect_us, .head_us = c->head_us, .idle_us = c->idle_us, .server_us = c->server_us, .tunnel_us = c->tunnel_us },
 	};
 	list_init(&e->fronts);
 	list_init(&e->conns);
+	list_init(&e->held);
 	list_init(&e->relays);
 	list_init(&e->greetings);
 	list_init(&e->h2_fronts);
@@ -406,6 +407,7 @@ static void finish(struct edge_role *r)
 	edge_services_close(e);
 	edge_report_stop(e);
 	loop_timer_stop(&e->aside_look);
+	loop_timer_stop(&e->hold_look);
 	edge_sub_free(MOVE(e->sub));
 	http_server_free(e->stats);
 	edge_acme_free(MOVE(e->acme));

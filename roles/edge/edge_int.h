@@ -23,6 +23,7 @@
  *   report.c   the apps' traffic, for the GUI and alerts
  *   aside.c    follows the order to step aside
  *   last_pages.c      error pages of apps without tasks
+ *   hold.c     requests that wait for a successor          busy.c     keeps busy old instances from being stopped
  *   proxy_protocol.c  the client's address from an upstream proxy
  */
 #pragma once
@@ -50,6 +51,9 @@ struct edge_client {
 	bool unknown;                   /* `ip` is that of a proxy whose PROXY header did not count */
 };
 
+/* What the leading master knows of the requests that run on a draining server. */
+enum edge_busy { EDGE_BUSY_UNTOLD, EDGE_BUSY_TELLING, EDGE_BUSY_COUNTED, EDGE_BUSY_UNKNOWN };
+
 /* A backend in use. */
 struct edge_server {
 	unsigned refs;                  /* one for the service, one per request or connection */
@@ -66,6 +70,7 @@ struct edge_server {
 	struct h2 *h2;                  /* for http2; owned while it takes requests; may be NULL */
 	struct tls_ctx *tls;            /* owned; verifies it by BACKEND_CA; NULL: not needed yet */
 	unsigned busy;                  /* running requests, without tunnels and mode tcp */
+	enum edge_busy told;
 	struct edge_slot *slot;         /* held */
 	struct edge_counts *counts;     /* this worker's, in the slot */
 };
@@ -84,6 +89,7 @@ struct edge_svc {
 	size_t password_next;
 	struct edge_server **servers;   /* owned array, sorted by key */
 	size_t server_count;
+	int64_t replaced_until_us;      /* its last server was stopped, and a successor may come until then */
 	bool seen;
 	struct edge_slot *slot;         /* held */
 	struct edge_counts *counts;     /* this worker's, in the slot */
@@ -156,6 +162,8 @@ struct edge {
 	struct map last_pages;          /* host -> struct last_page (last_pages.c) */
 	struct map app_ids_map;         /* lower-case app ID -> its first edge_svc in mode http */
 	struct list fronts, conns;      /* conns: struct edge_conn */
+	struct list held;               /* struct edge_conn that wait for a server, oldest first */
+	struct loop_timer hold_look;
 	struct list relays;             /* struct edge_relay */
 	struct list h2_fronts;          /* struct edge_h2_front */
 	struct http_routes stats_routes;
@@ -163,6 +171,7 @@ struct edge {
 	struct edge_sub *sub;
 	struct loop_timer report_timer;
 	struct http_call *report;       /* on its way, or NULL */
+	struct http_call *busy_report;  /* likewise */
 	void (*drained)(struct edge *e);        /* called when a draining server is idle; may be NULL */
 	struct loop_timer retry;        /* retries failed listens */
 	struct loop_timer accept_retry; /* runs while accept_paused */
@@ -176,6 +185,7 @@ struct edge {
 	const char *master_dir;         /* borrowed; NULL: this is no server */
 	bool aside;                     /* this server is cut off, and its public ports are closed */
 	struct loop_timer aside_look;
+	bool old_cluster;               /* it began before release 0.4.0, or lb does not say */
 	bool node_drains;               /* this node is about to stop */
 	struct buf scratch;             /* a head being written */
 	struct edge_slot *slot;         /* held; totals of the whole edge */
@@ -185,6 +195,8 @@ struct edge {
 
 /* For events that every worker sees: only the first one logs them. */
 #define EDGE_LOG(e, ...) do { if ((e)->shared.worker == 0) LOG(__VA_ARGS__); } while (0)
+
+#define EDGE_NO_TIMEOUT_US (365 * DAY)
 
 #define EDGE_READY_PATH "/_dcos/ready"
 static inline bool edge_is_ready_path(struct str target) { return str_eq(str_cut(&target, '?'), STR(EDGE_READY_PATH)); }
@@ -212,6 +224,8 @@ void edge_front_unref(struct edge_front *f);
 void edge_accept_off(struct edge *e);
 /* Resume accepting connections if there is room. Call it after a connection has ended. */
 void edge_accept_again(struct edge *e);
+/* Let the kernel find out that the peer of a connection without a timeout has vanished. -1 ok. */
+void edge_probe_peer(int fd);
 
 /* ---- services.c ---- */
 /* Take ownership of `t` and update the services, servers and fronts to match it. */
@@ -269,7 +283,7 @@ void edge_server_worked(struct edge_server *s);
  */
 void edge_server_begin(struct edge_server *s, bool request, int64_t now_us);
 void edge_server_end(struct edge_server *s, bool request);
-/* Turn a running request into a tunnel, which edge_server_end(s, false) ends later. */
+/* Turn a running request into a tunnel or stream, which edge_server_end(s, false) ends later. */
 void edge_server_tunnel(struct edge_server *s);
 
 /* ---- back.c ---- */
@@ -407,6 +421,10 @@ void edge_aside_follow(struct edge *e);               /* until e->aside_look is 
 /* ---- report.c ---- */
 void edge_report_start(struct edge *e);               /* in the first worker */
 void edge_report_stop(struct edge *e);
+
+/* ---- busy.c ---- */
+/* Call it when a server has begun to drain, or has ended its last request. */
+void edge_busy_report(struct edge *e);
 
 /* ---- metrics.c ---- */
 void edge_metrics_get(struct http_req *r);            /* arg: the edge */

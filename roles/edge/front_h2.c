@@ -44,6 +44,7 @@ void edge_h2_new(struct edge_front *front, struct stream *client, const struct e
 	f->peer = *peer;
 	f->request = request;
 	list_push(&e->h2_fronts, &f->link);
+	edge_probe_peer(stream_fd(client));
 	f->h2 = h2_server(client, e->times.idle_us, e->times.server_us, &events, f);
 }
 

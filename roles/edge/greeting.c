@@ -152,7 +152,7 @@ static void take_claim(struct greeting *g, const struct edge_client *claimed)
 	const struct edge_front *f = g->front;
 	const struct edge_proxies *senders =
 		f->svc && f->svc->rules.proxies.given ? &f->svc->rules.proxies : &f->edge->proxies;
-	if (edge_proxies_may_send_line(senders, &g->client.ip)) {
+	if (edge_proxies_may_send_line(senders, &g->client.ip, f->edge->old_cluster)) {
 		g->client = *claimed;
 		return;
 	}

@@ -181,6 +181,12 @@ void edge_head_request(struct buf *out, const struct edge_request *r)
 	put_header(out, STR("X-Forwarded-Port"), r->port);
 	if (r->tls)
 		PUT(out, "X-Forwarded-Proto: https\r\n");
+	else if (r->visitor.p)
+		PUT(out, "X-Forwarded-Proto: http\r\n");
+	if (r->visitor.p) {
+		put_header(out, STR("X-Forwarded-Host"), r->public_host);
+		put_header(out, STR("X-Real-IP"), r->visitor);
+	}
 	if (r->trace.p)
 		put_header(out, STR("traceparent"), r->trace);
 	if (r->expects_continue)

@@ -17,6 +17,7 @@ struct edge_request {
 	int64_t body_length;                 /* 0: none; -1: chunked */
 	struct str upgrade;                  /* requested Upgrade protocol; p NULL: none */
 	struct str peer, port;               /* the client's address; the edge's port */
+	struct str visitor, public_host;     /* X-Real-IP, X-Forwarded-Host; visitor.p NULL: as Marathon-LB, neither */
 	struct str trace;                    /* traceparent to add; p NULL: none */
 	bool tls, sticky;                    /* sticky: remove our cookie from the request */
 	bool expects_continue;

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reference counts of services, servers and fronts, and the limit on accepted connections. */
+#include <netinet/tcp.h>
+
 #include "roles/edge/edge_int.h"
 
 #define ACCEPT_RETRY_US (100 * MSEC)
+#define PROBE_S 15                       /* with PROBES, Go's defaults, and so Caddy's and Traefik's */
+#define PROBES 9
 
 void edge_svc_ref(struct edge_svc *s) { s->refs++; }
 
@@ -73,4 +77,15 @@ void edge_accept_again(struct edge *e)
 		return;
 	loop_timer_stop(&e->accept_retry);
 	set_paused(e, false);
+}
+
+void edge_probe_peer(int fd)
+{
+	const int on = 1, probe_s = PROBE_S, count = PROBES;
+	if (fd < 0)
+		return;
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof(probe_s));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof(probe_s));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof(count));
 }

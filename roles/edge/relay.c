@@ -30,16 +30,27 @@ struct edge_relay {
 	struct loop_timer timer;
 };
 
-static int64_t relay_timeout_us(const struct edge_relay *r)
+/* For a side that does not read. */
+static int64_t relay_patience_us(const struct edge_relay *r)
 {
 	return r->svc->rules.tunnel_us > 0 ? r->svc->rules.tunnel_us : r->edge->times.tunnel_us;
 }
+
+static bool has_no_timeout(const struct edge_relay *r)
+{
+	return r->svc->rules.tunnel_us == 0 && edge_rules_are_modern(&r->svc->rules);
+}
+
+/* For silence in both directions. */
+static int64_t relay_timeout_us(const struct edge_relay *r) { return has_no_timeout(r) ? EDGE_NO_TIMEOUT_US : relay_patience_us(r); }
 
 static void relay_set_end(struct edge_relay *r, size_t i, struct stream *s)
 {
 	r->ends[i] = s;
 	stream_guard_end(s);
-	stream_set_patience(s, relay_timeout_us(r));
+	stream_set_patience(s, relay_patience_us(r));
+	if (has_no_timeout(r) && (i == 0 || r->front))       /* a tunnel's server is probed already */
+		edge_probe_peer(stream_fd(s));
 }
 
 static void relay_free(struct edge_relay *r)

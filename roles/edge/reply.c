@@ -57,8 +57,10 @@ void edge_refuse(struct edge_conn *c, int status, const char *text)
 
 void edge_redirect(struct edge_conn *c, bool https, struct str host)
 {
-	const bool moved = !str_ieq(host, c->host),
-		   keeps_method = moved && !c->is_head && !str_eq(c->method, STR("GET"));
+	const bool moved = !str_ieq(host, c->host);
+	/* After 301, clients repeat a POST as a GET. Marathon-LB sends it for HTTPS all the same. */
+	const bool keeps_method = (moved || (c->svc && edge_rules_are_modern(&c->svc->rules))) &&
+				  !c->is_head && !str_eq(c->method, STR("GET"));
 	AUTO_FREE char *header = xasprintf("Location: http%s://" STR_FMT STR_FMT "\r\n",
 					   https ? "s" : "", STR_ARG(host), STR_ARG(c->target));
 	edge_reply(c, keeps_method ? 308 : 301, header,

@@ -10,6 +10,8 @@
 #include "net/tls/tls.h"
 #include "roles/edge/edge_int.h"
 
+#define REPLACEMENT_US (2 * MINUTE)      /* for the old instance's stop and its successor's start */
+
 /* ---- servers ---- */
 
 static struct edge_server *server_new(struct edge_svc *svc, const struct edge_backend *b)
@@ -113,8 +115,21 @@ static void svc_set_version(struct edge_svc *s, const struct edge_service *from)
 		s->canary = edge_slot_take(shared, "canary %s %s", s->key, s->version ? s->version : "");
 }
 
+/* A crash is no replacement: only a server that drains announces a successor. */
+static void svc_note_replacement(struct edge_svc *s, const struct edge_service *from, bool served)
+{
+	bool drains = false;
+	for (size_t i = 0; i < s->server_count; i++)
+		drains |= s->servers[i]->draining;
+	if (!from->expected || !edge_rules_are_modern(&s->rules) || edge_svc_up(s) > 0)
+		s->replaced_until_us = 0;
+	else if (served && drains)
+		s->replaced_until_us = loop_now_us(s->edge->loop) + REPLACEMENT_US;
+}
+
 static void svc_set(struct edge_svc *s, struct edge_service *from)
 {
+	const bool served = edge_svc_up(s) > 0;
 	free(s->name);
 	s->name = xstrdup(from->name);
 	svc_set_version(s, from);
@@ -127,6 +142,7 @@ static void svc_set(struct edge_svc *s, struct edge_service *from)
 	s->hsts = from->hsts;
 	s->seen = true;
 	svc_set_servers(s, from);
+	svc_note_replacement(s, from, served);
 	from->user = s;
 }
 
@@ -135,6 +151,7 @@ static void svc_gone(struct edge_svc *s)
 	for (size_t i = 0; i < s->server_count; i++)
 		server_gone(s->servers[i]);
 	s->server_count = 0;
+	s->replaced_until_us = 0;
 	edge_svc_unref(s);
 }
 

@@ -16,11 +16,17 @@ static bool is_of_a_proxy(struct str name)
 	       edge_header_same(name, STR("Forwarded")) || edge_header_same(name, STR("X-Real-IP"));
 }
 
-static void drop_claims(struct http_headers *h)
+static bool is_rewritten(struct str name)
+{
+	return edge_header_same(name, STR("X-Forwarded-Proto")) ||
+	       edge_header_same(name, STR("X-Real-IP"));
+}
+
+static void drop_fields(struct http_headers *h, bool (*drops)(struct str name))
 {
 	size_t kept = 0;
 	for (size_t i = 0; i < h->count; i++)
-		if (!is_of_a_proxy(h->rows[i].name))
+		if (!drops(h->rows[i].name))
 			h->rows[kept++] = h->rows[i];
 	h->count = kept;
 }
@@ -84,6 +90,16 @@ static void merge_claims(struct edge_conn *c, struct edge_request *r)
 		r->port = STR("443");
 }
 
+/* A trusted proxy's fields have been read, and the edge now writes its own in their place. */
+static void replace_claims(struct edge_conn *c, struct edge_request *r)
+{
+	char *visitor = arena_alloc(&c->arena, INET6_ADDRSTRLEN);
+	edge_client_text(&c->visitor, visitor);
+	drop_fields(&c->head.headers, is_rewritten);
+	r->visitor = str_of(visitor);
+	r->tls = c->secure;
+}
+
 void edge_site_find_visitor(struct edge_conn *c, const struct edge_rules *r)
 {
 	const struct edge_proxies *proxies = proxies_of(c, r);
@@ -92,8 +108,8 @@ void edge_site_find_visitor(struct edge_conn *c, const struct edge_rules *r)
 	if (comes_from_proxy(c, proxies)) {
 		follow_proxies(proxies, &c->head.headers, &c->visitor.ip);
 		c->secure |= http_header_lists(&c->head.headers, "X-Forwarded-Proto", "https");
-	} else if (proxies->given) {
-		drop_claims(&c->head.headers);
+	} else if (proxies->given || edge_rules_are_modern(r)) {
+		drop_fields(&c->head.headers, is_of_a_proxy);
 	}
 }
 
@@ -157,8 +173,13 @@ static struct str original_tags(struct arena *a, struct str rest)
 void edge_site_request(struct edge_conn *c, struct edge_request *r)
 {
 	struct http_headers *h = &c->head.headers;
-	if (comes_from_proxy(c, proxies_of(c, &c->svc->rules)))
+	if (comes_from_proxy(c, proxies_of(c, &c->svc->rules))) {
 		merge_claims(c, r);
+		if (edge_rules_are_modern(&c->svc->rules))
+			replace_claims(c, r);
+	} else if (edge_rules_are_modern(&c->svc->rules)) {
+		r->visitor = r->peer;
+	}
 	for (struct http_header *f = h->rows; c->svc->rules.compresses && f < h->rows + h->count;
 	     f++)
 		if (str_ieq(f->name, STR("If-Match")) || str_ieq(f->name, STR("If-None-Match"))) {

@@ -286,7 +286,12 @@ static void sub_step(struct edge_sub *s)
 		tell(s, v);
 }
 
-static void on_step(struct loop_defer *d) { sub_step(container_of(d, struct edge_sub, step)); }
+static void on_step(struct loop_defer *d)
+{
+	struct edge_sub *s = container_of(d, struct edge_sub, step);
+	edge_busy_report(s->edge);
+	sub_step(s);
+}
 
 /* Called when a draining server has no running request left. */
 static void on_drained(struct edge *e) { loop_defer(e->loop, &e->sub->step, on_step); }
@@ -346,6 +351,7 @@ static void group_end(struct edge_sub *s, yyjson_val *in)
 		list_push(&s->complete, it);
 	s->newest = (struct view_version){ (uint64_t)json_int(in, "term", 0), (uint64_t)json_int(in, "seq", 0) };
 	s->edge->node_drains = json_bool(in, "draining", false);
+	s->edge->old_cluster = !json_bool(in, "namedProxies", false);
 	s->outdated = true;
 	build_next(s);
 }
@@ -495,6 +501,7 @@ void edge_sub_free(struct edge_sub *s)
 	if (!s)
 		return;
 	s->edge->drained = NULL;
+	http_call_cancel(MOVE(s->edge->busy_report));
 	http_call_cancel(s->stream);
 	http_call_cancel(s->post);
 	loop_timer_stop(&s->retry);

@@ -3,7 +3,8 @@
  * GET /edge/v1/stream sends server-sent events "rows": {"rows": [{"key": …, "row": {ViewName}}],
  * "gone": [key…]}. The first event has "snapshot": true and the "subscriber" ID for POST
  * /edge/v1/applied. An event with "term" and "seq" ends a group that must be applied atomically.
- * It has "draining": true while this node is about to stop.
+ * It has "draining": true while this node is about to stop, and "namedProxies": true in a cluster
+ * that began with release 0.4.0 or later.
  * Comments serve as heartbeats, so that edges notice a dead lb.
  */
 #include "roles/lb/edge_feed.h"
@@ -50,6 +51,7 @@ struct edge_feed {
 	struct map rows;              /* key -> struct feed_row */
 	bool ready;                   /* edge_feed_end has run */
 	int64_t agent_since_us;       /* when this node's agent registered */
+	bool named_proxies;
 	bool draining, told_draining; /* this node; as the subscribers know it */
 	struct view_version version;  /* from the last edge_feed_end */
 	struct list subscribers, changes;
@@ -140,6 +142,8 @@ static void event_send(struct edge_feed *f, struct feed_subscriber *to, const st
 	jw_end(&f->w);
 	if (end && f->draining)
 		jw_bool(&f->w, "draining", true);
+	if (end && f->named_proxies)
+		jw_bool(&f->w, "namedProxies", true);
 	if (end) {
 		jw_int(&f->w, "term", (int64_t)end->term);
 		jw_int(&f->w, "seq", (int64_t)end->seq);
@@ -245,6 +249,8 @@ void edge_feed_agent(struct edge_feed *f, struct str value)
 	f->agent_since_us = agent.registered_us;
 	f->draining = agent.drain != NULL;
 }
+
+void edge_feed_name_proxies(struct edge_feed *f, bool only_named) { f->named_proxies = only_named; }
 
 /* Send the pending changes to all subscribers. Returns false if there are none. */
 static bool send_changes(struct edge_feed *f)

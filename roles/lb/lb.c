@@ -29,6 +29,7 @@
 #include "roles/node/access/access.h"
 #include "roles/node/localhost.h"
 #include "roles/node/masters/leader_client.h"
+#include "roles/node/safe_defaults.h"
 #include "roles/discovery/records_api.h"
 #include "roles/discovery/records_view.h"
 #include "roles/discovery/zones.h"
@@ -71,6 +72,7 @@ static const struct metric lb_metric_rows[] = { LB_METRICS(METRIC_ROW) };
 static const struct l4_type *const planes[] = { &l4_ebpf, &l4_proxy };
 
 #define OWED_MAX 16
+#define NAMED_PROXIES_LEVEL 5            /* clusters that began with it take PROXY lines only from trusted-proxies */
 
 /* A pending confirmation that the view is applied: report `round` once the edges reach `seq`. */
 struct owed { uint64_t round, seq; };
@@ -261,6 +263,7 @@ static void on_settled(struct view_rows *r)
 		return;
 	resets_prepare(&lb->resets);
 	group_guard_settle(lb->groups);
+	edge_feed_name_proxies(lb->edges, safe_defaults_level(&lb->node) >= NAMED_PROXIES_LEVEL);
 	edge_feed_end(lb->edges, r->seen);
 	publisher_settle(lb->publisher);
 	if (lb->tunnel) {

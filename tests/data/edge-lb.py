@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # An lb fed by hand, for tests of the edge: edge-lb.py PORT. POST /feed {"rows": [{key, row}], "gone": [key]} is the next version of
 # what edges are told; GET /applied says which version all of them have applied: {"seq": n, "edges": how many are connected}.
+# GET /posted/NAME returns all that edges have sent to /edge/v1/NAME.
 import http.server, itertools, json, queue, sys, threading
 
 lock = threading.Lock()
 rows, seq, numbers = {}, 0, itertools.count(1)
 edges, applied = {}, {}      # by subscriber: its queue of events, its version
+posted = {}
 
 
 class Lb(http.server.BaseHTTPRequestHandler):
@@ -15,13 +17,16 @@ class Lb(http.server.BaseHTTPRequestHandler):
         pass
 
     def answer(self, value):
-        body = json.dumps(value).encode()
+        body = value if isinstance(value, bytes) else json.dumps(value).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
 
     def do_GET(self):
+        if self.path.startswith("/posted/"):
+            self.answer(posted.get(self.path.replace("/posted/", "/edge/v1/"), b""))
+            return
         if self.path == "/applied":
             with lock:
                 self.answer({"seq": min((applied.get(n, 0) for n in edges), default=0), "edges": len(edges)})
@@ -47,8 +52,10 @@ class Lb(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         global seq
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        text = self.rfile.read(int(self.headers["Content-Length"]))
+        body = None if "/logs/" in self.path else json.loads(text)
         with lock:
+            posted[self.path] = posted.get(self.path, b"") + text
             if self.path == "/feed":
                 seq += 1
                 rows.update({r["key"]: r["row"] for r in body.get("rows", [])})

@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct str path = str_n((const char *)data, len);
 	struct edge_readings all, again;
-	assert(edge_path_begins(path, path, false));
+	assert(edge_path_after(path, path, false).len == 0);
 	if (!str_starts(path, STR("/")) || !edge_path_readings(&a, path, &all))
 		return 0;
 	const bool listed = edge_path_readings(&a, all.paths[all.count / 2], &again);

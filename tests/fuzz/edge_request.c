@@ -14,6 +14,7 @@ static void check(const struct buf *out, bool answer, bool no_body, int64_t leng
 	struct http_head head;
 	size_t taken;
 	http_parser_init(&p, answer, no_body);
+	p.forwards = !answer;
 	enum http_parsed ev = http_parser_step(&p, out->data, out->len, &taken);
 	if (ev == PARSED_BROKEN && out->len > LIMIT_HTTP_HEAD_BYTES - 1024) {
 		http_parser_fini(&p);           /* our own fields made it too long for the next one */
@@ -47,7 +48,7 @@ static void request(struct http_parser *p, struct arena *a, uint8_t how)
 	if (!edge_target(a, &target, &host) || !host.p || !edge_host(host, room, sizeof(room), &host_lower))
 		return;
 	struct edge_request r = {
-		.method = str_of(llhttp_method_name(p->ll.method)), .target = target, .host = host_lower, .headers = &head.headers,
+		.method = str_of(http_parser_method(p)), .target = target, .host = host_lower, .headers = &head.headers,
 		.body_length = http_parser_body_length(p), .peer = STR("10.0.0.1"), .port = STR("80"), .tls = how & 2, .sticky = how & 4,
 	};
 	if (p->ll.method == HTTP_CONNECT)
@@ -78,6 +79,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size < 1)
 		return 0;
 	http_parser_init(&p, data[0] & 1, false);
+	p.forwards = !(data[0] & 1) && (data[0] & 8);
 	if (http_parser_step(&p, data + 1, size - 1, &taken) == PARSED_HEAD) {
 		if (data[0] & 1)
 			answer(&p, &a, data[0]);

@@ -179,3 +179,22 @@ test_case 'an app without tasks keeps its path and its guard until it is removed
 	dcos marathon app remove office
 	eventually 40 admin_page ^front
 '
+
+office_pod() { # INSTANCES
+	jq -n --arg ip $PUBLIC --argjson n "$1" '{id: "/office", scaling: {kind: "fixed", instances: $n},
+		labels: {HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "shop.example.com", HAPROXY_0_PATH: "/admin",
+			HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL: $ip},
+		containers: [{name: "web", resources: {cpus: 0.01, mem: 32}, endpoints: [{name: "http", hostPort: 0}],
+			exec: {command: {shell: "echo office >admin && exec busybox httpd -f -p $ENDPOINT_HTTP"}}}]}'
+}
+
+test_case 'so does a pod' '
+	office_pod 1 | dcos marathon pod add
+	eventually 40 admin_page_inside ^office
+	eventually 40 settled
+	office_pod 0 | dcos marathon pod update office
+	eventually 40 settled
+	admin_is_closed
+	dcos marathon pod remove office
+	eventually 40 admin_page ^front
+'

@@ -879,7 +879,7 @@ static bool may_send_line(const char *proxies, const char *sender)
 	struct in6_addr ip;
 	TRUE(!proxies || edge_proxies_read(&a, str_of(proxies), &p));
 	EQ_INT(inet_pton(AF_INET6, sender, &ip), 1);
-	return edge_proxies_may_send_line(&p, &ip);
+	return edge_proxies_may_send_line(&p, &ip, true);
 }
 
 TEST(edge_labels, a_proxy_line_counts_from_named_senders_or_else_from_private_ones)
@@ -892,7 +892,10 @@ TEST(edge_labels, a_proxy_line_counts_from_named_senders_or_else_from_private_on
 	TRUE(may_send_line(NULL, "fd00::1"));
 	FALSE(may_send_line(NULL, "::ffff:203.0.113.50"));
 	FALSE(may_send_line(NULL, "2001:db8::1"));
-	TRUE(edge_proxies_may_send_line(&(struct edge_proxies){ .given = true, .implied = true }, &in6addr_loopback));
+	const struct edge_proxies of_a_server = { .given = true, .implied = true };
+	TRUE(edge_proxies_may_send_line(&of_a_server, &in6addr_loopback, true));
+	FALSE(edge_proxies_may_send_line(&of_a_server, &in6addr_loopback, false));
+	FALSE(edge_proxies_may_send_line(&(struct edge_proxies){ 0 }, &in6addr_loopback, false));
 }
 
 TEST(edge_labels, another_case_passes_no_limit_of_a_path)
@@ -912,5 +915,29 @@ TEST(edge_labels, another_case_passes_no_limit_of_a_path)
 	TRUE(is_ambiguous("shop.test", "/de%C5%BF%e2%84%aa"));
 	FALSE(is_ambiguous("shop.test", "/log%C4%B2n"));
 	FALSE(is_ambiguous("shop.test", "/des%E2%84"));
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, with_caddys_defaults_a_path_matches_whole_segments_unless_it_is_guarded)
+{
+	begin("*");
+	APP("/root", 1, 10000, L("0_VHOST", "a"));
+	APP("/api", 1, 10001, L("0_VHOST", "a"), L("0_PATH", "/api"), L("0_DEFAULTS", "caddy"));
+	APP("/admin", 1, 10002, L("0_VHOST", "a"), L("0_PATH", "/admin"), L("0_DEFAULTS", "caddy"),
+	    L("0_BACKEND_NETWORK_ALLOWED_ACL", "10.0.0.0/8"));
+	APP("/docs", 1, 10003, L("0_VHOST", "a"), L("0_PATH", "/docs"), L("0_DEFAULTS", "traefik"));
+	APP("/files", 1, 10004, L("0_VHOST", "a"), L("0_PATH", "/files/"), L("0_DEFAULTS", "caddy"));
+	edge_table_finish(&table);
+	EQ_STR(routed("a", "/api"), "api_10001");
+	EQ_STR(routed("a", "/api/orders"), "api_10001");
+	EQ_STR(routed("a", "/api;jsessionid=1"), "api_10001");
+	EQ_STR(routed("a", "/apiary"), "root_10000");
+	EQ_STR(routed("a", "/admin.php"), "admin_10002");
+	EQ_STR(routed("a", "/docset"), "docs_10003");
+	EQ_STR(routed("a", "/files/a"), "files_10004");
+	FALSE(edge_table_is_ambiguous(&table, STR("a"), STR("/apiary/a%20b")));
+	FALSE(edge_table_is_ambiguous(&table, STR("a"), STR("/api;jsessionid=1")));
+	TRUE(edge_table_is_ambiguous(&table, STR("a"), STR("/api%2Forders")));
+	TRUE(edge_table_is_ambiguous(&table, STR("a"), STR("/api;/../admin")));
 	edge_table_fini(&table);
 }

@@ -1,0 +1,169 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# What the label DEFAULTS changes (dist/docs/edge-defaults.md), beside an app that lacks it.
+. tests/lib/e2e.sh
+. tests/lib/edge.sh
+
+CADDY=$(label VHOST new.test)$(label DEFAULTS caddy)
+site() { feed "{\"rows\": [$(row new new "${PORT:-31001}" 0 "$CADDY${1-}" "${2-}")]}"; }
+stand_in() { # EXPECTED
+	feed "{\"rows\": [{\"key\": \"/new\", \"row\": {\"app_id\": \"/new\", \"opening\": $1, \"ports\": [{\"service_port\": 0}],
+		\"labels\": [{\"key\": \"HAPROXY_GROUP\", \"value\": \"external\"}$CADDY]}}]}"
+}
+ask() { # STATUS PATH [OPTION...]: the answer is in $WORK/head and $WORK/body
+	[ "$(get -k -H "Host: ${NAME:-new.test}" -D "$WORK/head" -o "$WORK/body" -w '%{http_code}' "${@:3}" \
+		"${SCHEME:-http}://127.0.0.1$2")" = "$1" ]
+}
+app_saw() { tr -d '\r' <"$WORK/body" | grep -xF "$1"; }
+app_said() { grep -xF "$1" "$WORK/app.log"; }
+forget() { : >"$WORK/app.log"; }
+told() { get "$LB/posted/traffic" | jq -sc '[.[][] | select(.task)]'; }
+has_told() { [ "$(told)" = "$1" ]; }
+requests() { get http://127.0.0.1:9090/metrics | awk '/^haproxy_backend_http_requests_total.*new_/ { print $2 }'; }
+
+python3 tests/data/edge-lb.py 62080 &
+end_later
+for port in 31001 31002; do
+	(cd "$WORK" && exec python3 "$E2E_TOP/tests/data/edge-app.py" $port >>app.log) &
+	end_later
+	eventually 20 up $port
+done
+eventually 20 applied 0 >/dev/null
+echo '{"certificates": [], "thumbprint": "print"}' >"$WORK/bundle"
+dcos-node lb --edge --server-timeout 1secs --bundle-file "$WORK/bundle" 2>"$WORK/edge.log" &
+end_later
+feed "{\"rows\": [$(row old old 31001 0 "$(label VHOST old.test)")]}"
+
+test_a_slow_answer_is_not_cut() {
+	site
+	ask 200 /sleep/2
+	NAME=old.test ask 504 /silent
+	site "$(label BACKEND_HEAD 'timeout server 1s')"
+	ask 504 /silent
+}
+
+test_the_app_learns_who_asked_for_what_and_no_visitor_can_claim_it() {
+	local claims=(-H 'X-Forwarded-For: 192.0.2.7' -H 'X-Real-IP: forged' -H 'X-Forwarded-Host: forged' -H 'X-Forwarded-Proto: https')
+	site
+	NAME=new.test:80 ask 200 / "${claims[@]}"
+	[ "$(grep -i '^x-' "$WORK/body" | tr -d '\r' | sort | xargs)" = \
+		'X-Forwarded-For: 127.0.0.1 X-Forwarded-Host: new.test:80 X-Forwarded-Port: 80 X-Forwarded-Proto: http X-Real-IP: 127.0.0.1' ]
+	SCHEME=https ask 200 /
+	app_saw 'X-Forwarded-Proto: https'
+	site "$(label TRUSTED_PROXIES 127.0.0.1)"
+	ask 200 / "${claims[@]}"
+	[ "$(grep -i '^x-' "$WORK/body" | tr -d '\r' | sort | xargs)" = \
+		'X-Forwarded-For: 192.0.2.7, 127.0.0.1 X-Forwarded-Host: new.test X-Forwarded-Port: 443 X-Forwarded-Proto: https X-Real-IP: 192.0.2.7' ]
+	NAME=old.test ask 200 /
+	[ "$(grep -i '^x-' "$WORK/body" | tr -d '\r' | xargs)" = 'X-Forwarded-For: 127.0.0.1 X-Forwarded-Port: 80' ]
+}
+
+test_the_redirect_to_https_keeps_the_method() {
+	site "$(label REDIRECT_TO_HTTPS true)"
+	ask 301 /
+	ask 308 / -d order=1
+	get -kL -d order=1 --connect-to ::127.0.0.1: http://new.test/ | grep '^order=1'
+	feed "{\"rows\": [$(row hsts hsts 31001 0 "$(label VHOST secure.test)$(label REDIRECT_TO_HTTPS true)")]}"
+	NAME=secure.test ask 301 / -d order=1
+}
+
+test_any_method_passes() {
+	site
+	for method in QUERY BAN FROBNICATE GETS PLAY "$(printf 'M%.0s' {1..31})"; do
+		for protocol in --http1.1 --http2-prior-knowledge; do
+			ask 200 / -X "$method" $protocol
+			app_saw "$method / HTTP/1.1"
+		done
+	done
+	ask 400 / -X "$(printf 'M%.0s' {1..32})"
+	ask 400 / -X 'GE(T'
+	ask 501 / -X trace
+	exec 7<>/dev/tcp/127.0.0.1/80
+	for piece in FR OB ' / HTTP/1.0\r\nHost: new.test\r\n\r\n'; do
+		printf %b "$piece" >&7
+		sleep 0.1
+	done
+	timeout 10 grep '^FROB / ' <&7
+}
+
+test_the_app_learns_that_a_client_has_left() {
+	site
+	for path in /events /silent; do
+		forget
+		curl -sN -H 'Host: new.test' "http://127.0.0.1$path" &
+		eventually 10 app_said "began $path"
+		kill $!
+		eventually 10 app_said "left $path"
+	done
+}
+
+test_a_name_without_a_certificate_gets_a_temporary_one() {
+	for version in 1.2 1.3; do
+		[ "$(get -k --tls-max $version --connect-to ::127.0.0.1: https://first.test/.well-known/acme-challenge/token)" = token.print ]
+	done
+	refused 'certificate' get --connect-to ::127.0.0.1: https://first.test/
+}
+
+test_the_master_hears_of_requests_on_an_old_instance_but_not_of_streams() {
+	site
+	forget
+	curl -sN -H 'Host: new.test' http://127.0.0.1/events &
+	end_later
+	ask 200 /wait -m 60 &
+	eventually 10 app_said 'began /events'
+	eventually 10 app_said 'began /wait'
+	site '' ', "draining": true'
+	eventually 10 has_told '[{"task":"f/new","busy":true}]'
+	touch "$WORK/go"
+	wait $!
+	eventually 10 has_told '[{"task":"f/new","busy":true},{"task":"f/new","busy":false}]'
+}
+
+replace() { # the old instance is gone, and a request waits in the background
+	local before
+	stand_in true
+	site
+	site '' ', "draining": true'
+	feed '{"gone": ["f/new"]}'
+	before=$(requests)
+	ask "$@" -m 60 &
+	has_come() { [ "$(requests)" -gt "$before" ]; }
+	eventually 10 has_come
+}
+
+test_requests_wait_for_a_successor() {
+	for protocol in --http1.1 --http2-prior-knowledge; do
+		replace 200 / -d order=1 $protocol
+		PORT=31002 site
+		wait $!
+		app_saw 'order=1port 31002'
+	done
+}
+
+test_a_request_that_has_waited_meets_the_restrictions_of_the_successor() {
+	replace 403 /
+	site "$(label BACKEND_NETWORK_ALLOWED_ACL 192.0.2.7)"
+	wait $!
+}
+
+test_requests_do_not_wait_for_an_app_that_is_stopped_or_has_crashed() {
+	replace 503 /
+	stand_in false
+	wait $!
+	stand_in true
+	site
+	feed '{"gone": ["f/new"]}'
+	ask 503 /
+}
+
+test_a_new_cluster_takes_PROXY_lines_only_from_named_senders() {
+	local row
+	row=$(row proxied proxied 31001 10001 "$(label MODE http)$(label BIND_OPTIONS accept-proxy)")
+	feed "{\"rows\": [$row]}"
+	get --haproxy-protocol http://127.0.0.1:10001/ | grep '^X-Forwarded-For: 127.0.0.1'
+	feed '{"namedProxies": true}'
+	get --haproxy-protocol http://127.0.0.1:10001/ | grep '^X-Forwarded-For: 0.0.0.0'
+}
+
+run_tests
+end_all
