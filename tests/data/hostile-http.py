@@ -39,7 +39,7 @@ CASES = [
     ("target of no kind", b"GET hostile HTTP/1.1\r\n" + H + b"\r\n", 400),
     ("CONNECT", b"CONNECT a:80 HTTP/1.1\r\n" + H + b"\r\n", 501),
     ("TRACE", b"TRACE " + path + b" HTTP/1.1\r\n" + H + b"\r\n", 501),
-    ("unknown method", b"HOSTILE " + path + b" HTTP/1.1\r\n" + H + b"\r\n", 400),
+    ("invalid method", b"HOS(TILE " + path + b" HTTP/1.1\r\n" + H + b"\r\n", 400),
     ("version 2", b"GET " + path + b" HTTP/2.0\r\n" + H + b"\r\n", (400, 505)),
     ("nearly HTTP/2", b"PRI * HTTP/2.0\r\n\r\nNO\r\n\r\n", (400, 505)),
     ("not HTTP", (b"\x17" if "--also-tls" in sys.argv else b"\x16") + b"\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 400),

@@ -7,6 +7,7 @@
 #include "roles/master/domains/domains_int.h"
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/marathon/model.h"
+#include "roles/master/mesos/busy.h"
 #include "roles/master/problems/problems.h"
 #include "roles/master/problems/site_health.h"
 #include "roles/master/quorum/at_leader.h"
@@ -55,6 +56,7 @@ static void add_report(struct domains *d, yyjson_val *row)
 
 static void post_traffic(struct http_req *r)
 {
+	struct domains *d = r->arg;
 	yyjson_val *rows, *row;
 	struct err e;
 	size_t i, n;
@@ -62,9 +64,13 @@ static void post_traffic(struct http_req *r)
 		http_reply_err(r, &e);
 		return;
 	}
-	domain_traffic_forget(r->arg, loop_now_us(r->loop) - MINUTES * MINUTE);
+	domain_traffic_forget(d, loop_now_us(r->loop) - MINUTES * MINUTE);
 	yyjson_arr_foreach(rows, i, n, row)
-		add_report(r->arg, row);
+		if (json_at(row, "task"))
+			mesos_task_busy(d->master->mesos, str_of(json_str(row, "task", "")),
+					json_bool(row, "busy", false));
+		else
+			add_report(d, row);
 	http_reply(r, 204, NULL, STR(""));
 }
 

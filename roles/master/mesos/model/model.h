@@ -41,6 +41,7 @@
 #define REGISTRY_GC_US (15 * MINUTE)           /* interval of the scan for old unreachable agents */
 #define REGISTRY_AGENT_AGE_US (2 * WEEK)       /* then it is removed; Mesos' registry_max_agent_age */
 #define HEARTBEAT_US (15 * SEC)
+#define DRAIN_BUSY_US (10 * SEC)               /* for requests that edges still run; Docker's time for a stop */
 #define DRAIN_LINGER_US (100 * MSEC)           /* lets last-moment connections get a reply */
 #define REFUSE_DEFAULT_US (5 * SEC)
 #define REFUSE_FLOOR_US (100 * MSEC)           /* shortest decline; stops schedulers from spinning */
@@ -234,6 +235,8 @@ struct task {
 	/* the ACT_VIEW_AWAIT its row waits for; 0: none; AWAIT_LINGER: in model.lingering */
 	int await;
 	int64_t linger_us;                     /* end of lingering */
+	int64_t busy_until_us;                 /* while draining: lingering may be extended until then */
+	uint32_t busy_edges;                   /* see ../busy.h */
 	bool completed;
 	uint64_t seen;                         /* number of the last registration that reported it */
 	uint64_t number;                       /* once completed: increasing sequence number */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Kills tasks. A task with ports is first removed from DNS, virtual IPs and edge proxies on every
- * node. After a short delay for its last requests, its agent gets the kill. Source: Mesos' master.
+ * node. After a short delay for its last requests, its agent gets the kill. Edges can extend that
+ * delay (../busy.h). Source: Mesos' master.
  */
 #include "roles/master/mesos/model/publish.h"
 #include "roles/master/mesos/model/tasks.h"
@@ -31,11 +32,19 @@ static void kill_one(struct model *m, struct task *t, int64_t grace_us)
 	if (!t->launched || task_state_terminal(t->state) || task_drains(t))
 		return;
 	t->draining = true;
+	t->busy_until_us = m->now_us + DRAIN_BUSY_US;
 	publish_task(m, t);
 	if (first && t->serving && t->has_ports)
 		tasks_await(m, t);
 	else
 		tasks_send_kill(m, t);
+}
+
+static void linger(struct model *m, struct task *t);
+
+static bool is_busy(const struct model *m, const struct task *t)
+{
+	return t->busy_edges > 0 && t->kill_grace_us != 0 && m->now_us < t->busy_until_us;
 }
 
 static void linger_over(struct deadline *d, void *arg)
@@ -47,7 +56,10 @@ static void linger_over(struct deadline *d, void *arg)
 			deadline_set(&m->deadlines, d, t->linger_us, linger_over);
 			return;
 		}
-		tasks_send_kill(m, t);
+		if (is_busy(m, t))
+			linger(m, t);
+		else
+			tasks_send_kill(m, t);
 	}
 }
 

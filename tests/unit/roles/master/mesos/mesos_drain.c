@@ -36,6 +36,39 @@ TEST(mesos_drain, a_task_with_ports_is_killed_once_nobody_is_led_to_it)
 	world_fini(&w);
 }
 
+/* Returns the task, which is out of all routes and still has requests of one edge. */
+static struct task *kill_busy_task(struct world *w)
+{
+	world_running_at(w, true, 10000);
+	in_effect(w);
+	world_kill_task(w, "t1");
+	struct task *t = list_entry(w->m.awaiting.next, struct task, await_link);
+	t->busy_edges = 1;
+	drained(w);
+	world_quiet(w);
+	return t;
+}
+
+TEST(mesos_drain, a_task_is_killed_when_its_requests_have_ended)
+{
+	struct world w;
+	kill_busy_task(&w)->busy_edges = 0;
+	world_pass(&w, DRAIN_LINGER_US);
+	world_sent(&w, dcos_Method_TASK_KILL);
+	world_fini(&w);
+}
+
+TEST(mesos_drain, requests_delay_a_kill_for_ten_seconds_at_most)
+{
+	struct world w;
+	(void)kill_busy_task(&w);
+	world_pass(&w, 9 * SEC);
+	world_quiet(&w);
+	world_pass(&w, SEC);
+	world_sent(&w, dcos_Method_TASK_KILL);
+	world_fini(&w);
+}
+
 TEST(mesos_drain, a_task_is_visible_once_it_is_in_effect_that_it_serves)
 {
 	struct world w;
