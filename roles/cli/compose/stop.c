@@ -19,6 +19,22 @@ static bool is_meant(const struct project *p, yyjson_val *app)
 	       (p->cli->flags.compose.orphans && project_is_orphan(p, app));
 }
 
+/* As in Docker, a named service of the files need not be in the cluster. */
+static int open_project(struct project *p, struct cli *c, struct err *e)
+{
+	if (project_open(p, c, c->flags.compose.volumes ? NEEDS_FILES : NEEDS_FILES_IF_ANY, c->argc,
+			 e) != 0 ||
+	    project_fetch(p, e) != 0)
+		return e->code;
+	dom_each(p->named, name)
+		if (!project_app(p, name->text) && !dom_find(p->services, name->text))
+			return err_set(
+				e, E_NOTFOUND,
+				"the project %s has no service '%s'; see `dcos compose ps -a`",
+				p->name, name->text);
+	return 0;
+}
+
 /* ---- kill ---- */
 
 static int stop_signal_of(yyjson_val *app)
@@ -42,7 +58,7 @@ int compose_cmd_kill(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE,
 			       "--signal takes a name such as SIGHUP or a number, but not '%s'",
 			       name);
-	if (project_open_running(&p, c, NEEDS_FILES_IF_ANY, c->argc, e) != 0)
+	if (open_project(&p, c, e) != 0)
 		return e->code;
 	struct dom *stopped = dom_new(&p.compose.arena, DOM_LIST);
 	const struct tool_call call = { .words = { "signal",
@@ -92,9 +108,7 @@ int compose_cmd_rm(struct cli *c, struct err *e)
 	const struct cli_flags *f = &c->flags;
 	yyjson_val *app;
 	size_t i, n;
-	if (project_open(&p, c, f->compose.volumes ? NEEDS_FILES : NEEDS_FILES_IF_ANY, c->argc,
-			 e) != 0 ||
-	    project_fetch(&p, e) != 0)
+	if (open_project(&p, c, e) != 0)
 		return e->code;
 	struct dom *ids = dom_new(&p.compose.arena, DOM_LIST), *services = dom_copy(ids);
 	yyjson_arr_foreach(p.to.apps, i, n, app) {
