@@ -55,6 +55,14 @@ static const char *repository_of(struct project *p, const struct dom *builder)
 	return compose_id(&p->compose, p->to.group, arena_str(builder->arena, str_cut(&name, ':')));
 }
 
+const char *project_built_name(struct project *p, const struct dom *service)
+{
+	const struct dom *builder = builder_of(p, service);
+	return builder ? arena_printf(builder->arena, "%s:%s", repository_of(p, builder) + 1,
+				      tag_of(builder))
+		       : NULL;
+}
+
 static int look_up(struct project *p, const struct dom *builder, const char **out, struct err *e)
 {
 	static const int allow[] = { 404, 0 };
@@ -254,7 +262,8 @@ static void find_login(struct project *p, struct dom *logins, const struct dom *
 
 int project_find_images(struct project *p, struct err *e)
 {
-	struct dom *images = dom_new(&p->compose.arena, DOM_MAP);
+	struct dom *images =
+		p->given_images ? dom_copy(p->given_images) : dom_new(&p->compose.arena, DOM_MAP);
 	const char *pull = p->cli->flags.compose.pull;
 	if (pull && !cstr_eq(pull, "policy") && !cstr_eq(pull, "always") &&
 	    !cstr_eq(pull, "missing") && !cstr_eq(pull, "never"))
@@ -363,8 +372,7 @@ static int build_one(struct project *p, const struct dom *builder, const char **
 		return e->code;
 
 	const struct image_order order = {
-		.name = arena_printf(build->arena, "%s:%s", repository_of(p, builder) + 1,
-				     tag_of(builder)),
+		.name = project_built_name(p, builder),
 		.context = context,
 		.dockerfile = compose_path(&p->compose, context, dom_text(build, "dockerfile", "")),
 		.target = dom_text(build, "target", NULL),

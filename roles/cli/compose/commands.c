@@ -57,6 +57,7 @@ static const struct flag up_flags[] = {
 	VALUES("scale", compose.scale, "SERVICE=NUMBER of instances (repeat)"),
 	SWITCH("force-recreate", compose.recreate, "also restart what has not changed"),
 	SWITCH("no-recreate", compose.no_recreate, "only start what is missing"),
+	SWITCH("from-docker", compose.from_docker, "stop the project in this machine's Docker, and move it here"),
 	SWITCH("renew-anon-volumes", compose.renew, "start on empty anonymous volumes; the old go to the trash"),
 	SWITCH("V", compose.renew, NULL),
 	SWITCH("force", force, "override a running deployment, foreign apps, other volumes"),

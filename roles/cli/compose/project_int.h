@@ -17,6 +17,7 @@ struct project {
 	struct answer apps, volumes; /* `to` borrows from them */
 	bool keeps_logins;           /* the masters can store a registry's login with a service */
 	struct map files;
+	struct dom *given_images;    /* that prepare.c has chosen, as in `to`; or NULL */
 	const struct dom *last_note; /* that has been printed */
 };
 
@@ -70,6 +71,8 @@ int project_remove(struct project *p, const struct dom *ids, struct err *e);
 int project_find_images(struct project *p, struct err *e);
 /* Builds those that the registry lacks, or with --build all. */
 int project_build_images(struct project *p, struct err *e);
+/* Where the service's build goes in the cluster's registry, "shop/web:latest"; NULL: no build. */
+const char *project_built_name(struct project *p, const struct dom *service);
 
 /* logs.c */
 int project_print_logs(struct project *p, struct err *e);

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "net/base/parse.h"
-#include "roles/cli/compose/anonymous.h"
+#include "roles/cli/compose/prepare.h"
 #include "roles/compose/load/model.h"
 
 static int apply_scale(struct project *p, struct err *e)
@@ -141,9 +141,7 @@ int compose_cmd_up(struct cli *c, struct err *e)
 	if (!f->compose.no_deps)
 		compose_model_add_needed(&p.compose, wanted);
 	p.to.services = wanted->first ? wanted : NULL;
-	if (project_survey(&p, e) != 0 ||
-	    (f->compose.renew && anonymous_renew(&p, p.to.services, e) != 0) ||
-	    project_up(&p, e) != 0)
+	if (project_survey(&p, e) != 0 || prepare_and_up(&p, e) != 0)
 		return e->code;
 	return f->compose.detach || f->wait || f->dry_run || c->interrupted ? 0 : attach(&p, e);
 }

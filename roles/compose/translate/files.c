@@ -160,6 +160,21 @@ static void note_private(struct compose_service *s, const struct dom *mount, con
 			       shown);
 }
 
+bool compose_is_unsendable(struct compose_service *s, const struct dom *mount)
+{
+	struct compose *c = s->compose;
+	const char *source = compose_path(c, "/", dom_text(mount, "source", ""));
+	struct compose_entry *first = NULL;
+	struct err e = { 0 };
+	if (c->disk.list(c->disk.arg, &c->arena, source, &first, &e) != 0)
+		return e.code != E_NOTFOUND;
+	for (const struct compose_entry *f = first->next; f; f = f->next)
+		if (S_ISREG(f->mode) && has_key(f->content) &&
+		    !is_declared(c, compose_path(c, source, f->path)))
+			return true;
+	return false;
+}
+
 int compose_add_files(struct compose_service *s, const struct dom *mount, bool seeds)
 {
 	struct compose *c = s->compose;

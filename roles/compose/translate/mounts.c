@@ -304,13 +304,32 @@ static void check_outside(struct compose_service *s, const struct dom *mount, co
 			     compose_relative(c, c->directory, path), other, s->name);
 }
 
+/*
+ * Whether the volume of a directory has its data by another way than `up`, as after a move from
+ * Docker, while the directory itself cannot be sent. A service that gets files from there must not
+ * stop getting them, so its directory is still refused.
+ */
+static bool is_imported(struct compose_service *s, const struct dom *mount, const char *root)
+{
+	return root && (s->to->is_moving || compose_has_volume(s->to, volume_of_path(s, root))) &&
+	       !compose_row_at(json_at(s->running, "files"), target_of(s, mount)) &&
+	       compose_is_unsendable(s, mount);
+}
+
 static void add_local(struct compose_service *s, const struct dom *mount, const char *source)
 {
 	struct compose *c = s->compose;
 	const char *path = compose_path(c, "/", source), *root = root_of(s, source);
 	const char *shown = compose_relative(c, c->directory, path), *target = target_of(s, mount);
 	check_outside(s, mount, path);
-	int files = compose_add_files(s, mount, root != NULL);
+	const bool imported = is_imported(s, mount, root);
+	int files = imported ? 0 : compose_add_files(s, mount, root != NULL);
+	if (imported)
+		compose_warn(c, mount,
+			     "%s is too large or too private to be sent, so %s sees only what its "
+			     "volume has; change files there with `dcos compose cp`, and move %s "
+			     "away to end this warning",
+			     shown, s->name, shown);
 	if (files == COMPOSE_FILES_SECRET || c->failed)
 		return;
 	if (files == COMPOSE_FILES_MISSING)
@@ -328,7 +347,7 @@ static void add_local(struct compose_service *s, const struct dom *mount, const 
 			     "%s becomes a volume of this project alone; to share it with others, "
 			     "use an external volume",
 			     shown);
-	if (s->to->one_off && files >= 0 && compose_has_volume(s->to, name)) {
+	if (s->to->one_off && files >= 0 && !imported && compose_has_volume(s->to, name)) {
 		struct dom *seeds = dom_find(s->app, "files");
 		dom_remove(seeds, seeds->last); /* only `up` changes what the services see */
 		files = 0;

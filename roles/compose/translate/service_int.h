@@ -43,6 +43,8 @@ void compose_translate_configs(struct compose_service *s); /* and secrets */
 /* Sends the source of a bind mount along. Returns how many files it has, or one of these. */
 enum { COMPOSE_FILES_MISSING = -1, COMPOSE_FILES_SECRET = -2 };
 int compose_add_files(struct compose_service *s, const struct dom *mount, bool seeds);
+/* Whether a directory of data would be refused: it is too large or unreadable, or has a key. */
+bool compose_is_unsendable(struct compose_service *s, const struct dom *mount);
 
 /* traefik.c: appends {hosts, port, edge: {LABEL: value}} for each router to `sites`. */
 void compose_read_traefik(struct compose_service *s, struct dom *sites);

@@ -62,7 +62,7 @@ static const struct unsupported of_services[] = {
 	{ "post_start",                  REFUSED, NULL, "make it a service that depends on this one" },
 	{ "pre_stop",                    REFUSED, NULL, "handle stop_signal in the entrypoint" },
 	{ "provider",                    REFUSED, NULL, "run it as a service with an image" },
-	{ "pull_policy",                 IGNORED, "always, missing, build", "a node pulls the images that it lacks" },
+	{ "pull_policy",                 IGNORED, "always, missing, build, never", "a node pulls the images that it lacks" },
 	{ "runtime",                     REFUSED, "runc, crun", "remove it; for NVIDIA's, use 'gpus:'" },
 	{ "storage_opt",                 IGNORED, NULL, "x-dcos.app.disk limits a service's files" },
 	{ "use_api_socket",              REFUSED, NULL, "there is no Docker daemon; see `dcos-node help api`" },

@@ -168,7 +168,7 @@ const char *compose_volume_name(struct compose *c, const struct compose_target *
 		if (is_called(c, parent, path, name) && compose_has_volume(to, path))
 			return arena_strdup(&c->arena, path);
 	}
-	if (dom_true(volume, "external"))
+	if (dom_true(volume, "external") && !to->is_moving)
 		compose_fail(c, volume,
 			     "the external volume '%s' does not exist; run `dcos volume create "
 			     "%s`, or set its 'name:' to one of `dcos volume list`",

@@ -27,6 +27,7 @@ struct compose_target {
 	bool pasted;  /* a file that is missing may well exist where the user is */
 	bool tenant;  /* its apps must have a memory limit */
 	bool several_nodes; /* or their number is not known */
+	bool is_moving;     /* its volumes are about to be filled from Docker's */
 	bool replaces;      /* even apps that are not this project's */
 	bool is_new; /* the project began at feature level 5, and gets that level's defaults */
 };
