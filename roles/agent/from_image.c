@@ -11,6 +11,7 @@
 #define DOCKER_RETRIES    3
 #define FIRST_US          (3 * SEC)  /* how long a declared port is awaited, as in opening.c */
 #define REPLACING_US      (30 * SEC) /* the same while an older task serves */
+#define VISITED_US        (30 * SEC) /* the same if visitors would get errors until it opens */
 #define EXPOSED_US        (10 * SEC) /* less, as workers often run the image of a server */
 #define GLANCE_US                                                                                  \
 	MSEC /* a first start does not wait for the image's ports; they are only reported */
@@ -78,9 +79,11 @@ static void await_ports(struct arena *a, const mesos_v1_TaskInfo *task,
 		add_exposed_ports(&image->ports, c);
 		c->timeout_us = task_replaces(task) ? EXPOSED_US : GLANCE_US;
 	}
+	const bool is_visited = declares && has_visitors(a, task);
+	if (is_visited)
+		c->timeout_us = VISITED_US;
 	/* The update has failed if the port stays closed, so only the deployment gives up. */
-	if ((declares && task_replaces(task) && has_visitors(a, task)) ||
-	    predecessor_listened(task, c))
+	if ((is_visited && task_replaces(task)) || predecessor_listened(task, c))
 		c->timeout_us = c->interval_us;
 }
 

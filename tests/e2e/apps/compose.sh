@@ -177,7 +177,7 @@ test_ps_shows_the_version_that_an_instance_runs() {
 	local i
 	project aging <<'END'
 services:
-  web: {image: $BOX, init: true, ports: ["8010:80"]}
+  web: {image: $BOX, init: true, command: httpd -f, ports: ["8010:80"]}
 END
 	up --steady 0
 	dcos marathon app show /aging/web |
