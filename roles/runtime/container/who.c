@@ -117,5 +117,12 @@ int who_add_group(struct str group, const char *text, struct who *w, struct err 
 {
 	if (w->group_count == WHO_GROUPS_MAX)
 		return err_set(e, E_TOOBIG, "a user has more than %d groups", WHO_GROUPS_MAX);
-	return find_group(group, str_of(text), &w->groups[w->group_count++], e);
+	gid_t *added = &w->groups[w->group_count];
+	const gid_t *same = w->groups;
+	if (find_group(group, str_of(text), added, e) != 0)
+		return e->code;
+	while (*same != *added)
+		same++;
+	w->group_count += same == added;         /* unless the user has it already */
+	return 0;
 }

@@ -69,6 +69,9 @@ TEST(agent_who, an_image_without_files_has_root_and_numbers)
 	EQ_INT(who_find(STR(""), STR(""), "root", &who, &e), 0);
 	EQ_INT(who.uid, 0);
 	EQ_INT(who_find(STR(""), STR(""), "10:11", &who, &e), 0);
+	EQ_INT(who_add_group(STR(""), "8", &who, &e), 0);
+	EQ_INT(who_add_group(STR(""), "8", &who, &e), 0);
+	EQ_INT(who.group_count, 1);
 	EQ_INT(who.gid, 11);
 	EQ_INT(who_find(STR(""), STR(""), "user", &who, &e), E_INVALID);
 }
