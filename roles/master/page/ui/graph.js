@@ -78,11 +78,14 @@ export const SpanSwitch = ({ span, set }) => html`
 	<div class="switch" role="group" aria-label="Show the last">${SPANS.map(([value, name]) => html`<button aria-pressed=${span === value} onClick=${() => set(value)}>${name}</button>`)}</div>`;
 
 
+/* A container without a memory limit reports one of a petabyte. Returns 0 for that. */
+export const memoryLimit = bytes => bytes < 2 ** 49 ? bytes : 0;
+
 /* Both graphs of a node or a container. */
 export const Graphs = ({ of: h }) => html`
 	<div class="graphs">
 		<${Graph} title="CPU used" points=${column(h, 1)} step=${h.step} limit=${h.cpus} text=${amount} />
-		<${Graph} title="Memory used" points=${column(h, 2)} step=${h.step} limit=${h.memory} text=${n => memory(n / 1048576)} />
+		<${Graph} title="Memory used" points=${column(h, 2)} step=${h.step} limit=${memoryLimit(h.memory)} text=${n => memory(n / 1048576)} />
 	</div>`;
 
 /* ---- the cluster ---- */

@@ -6,7 +6,7 @@ import { link, amend } from '../router.js';
 import { Page, Bar, Filter, Copy, fits } from '../parts.js';
 import { Table } from '../table.js';
 import { mayNotDo } from '../access.js';
-import { ClusterGraphs, useHistory, ofAgent, someOf } from '../graph.js';
+import { ClusterGraphs, useHistory, ofAgent, someOf, memoryLimit } from '../graph.js';
 
 const bytesText = n => memory(n / 1048576), share = ([used, limit]) => limit > 0 ? used / limit : 0;
 const Use = ({ pair, text, what }) => html`<span title="${text(pair[0])} of ${text(pair[1])} ${what} used">${text(pair[0])} / ${text(pair[1])}</span>
@@ -17,7 +17,7 @@ const columns = [
 	{ name: 'Task', kind: 'first', width: '36%', by: (a, b) => byText(namesOf(a)[0], namesOf(b)[0]), cell: t => html`<a href=${link('tasks', t.id, 'details')} title=${t.task}>${namesOf(t)[0]}</a> <span class="quiet">${namesOf(t)[1]}</span>` },
 	{ name: 'Node', width: '14%', by: (a, b) => byText(nodeOf(a), nodeOf(b)), cell: t => html`<a href=${link('nodes', t.agent)}>${nodeOf(t)}</a>` },
 	{ name: 'CPU', kind: 'num', width: '20%', by: (a, b) => a.used.cpus[0] - b.used.cpus[0], cell: t => html`<${Use} pair=${t.used.cpus} text=${amount} what="CPUs" />` },
-	{ name: 'Memory', kind: 'num', by: (a, b) => a.used.memory[0] - b.used.memory[0], cell: t => html`<${Use} pair=${t.used.memory} text=${bytesText} what="memory" />` },
+	{ name: 'Memory', kind: 'num', by: (a, b) => a.used.memory[0] - b.used.memory[0], cell: t => memoryLimit(t.used.memory[1]) ? html`<${Use} pair=${t.used.memory} text=${bytesText} what="memory" />` : `${bytesText(t.used.memory[0])} / no limit` },
 ];
 
 /* The containers of those agents by executor. */
