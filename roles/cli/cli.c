@@ -173,7 +173,7 @@ static int unknown(char *const *words, int known, const char *command)
 	struct manual_page page;
 	if (known == 0 && manual_find(&pages, str_of(command), &page))
 		(void)fprintf(stderr,
-			      "Error: unknown command %s; `dcos-node help %s` shows the manual "
+			      "Error: unknown command %s; `dcos help %s` shows the manual "
 			      "page\n",
 			      command, command);
 	else if (best)
@@ -206,7 +206,7 @@ static int help_for(FILE *to, char *const *words, int count)
 	return to == stdout ? 0 : 1;
 }
 
-/* `dcos help WORDS…`. A plugin prints its own help: it is run with --help. */
+/* `dcos help WORDS…`, also for a page of the manual. A plugin prints its own help: it is run with --help. */
 static int help_command(struct cli *c, char *const *words, int count)
 {
 	static char flag[] = "--help";
@@ -217,10 +217,16 @@ static int help_command(struct cli *c, char *const *words, int count)
 	AUTO_FREE char **asked = xcalloc((size_t)count + 1, sizeof(char *));
 	for (int i = 0; i <= count; i++)
 		asked[i] = i < count ? words[i] : flag;
-	if (plugin_exec(c, asked, count + 1, &e) == E_NOTFOUND)
+	if (plugin_exec(c, asked, count + 1, &e) != E_NOTFOUND) {
+		(void)fprintf(stderr, "%s\n", e.text);
+		return 1;
+	}
+	AUTO_BUF struct buf pages = BUF_INIT;
+	struct manual_page page;
+	if (count > 1 || !manual_find(&pages, str_of(words[0]), &page))
 		return help_for(stdout, words, count);
-	(void)fprintf(stderr, "%s\n", e.text);
-	return 1;
+	manual_print(&page, false);
+	return 0;
 }
 
 static int print_version(struct cli *c)

@@ -166,7 +166,8 @@ int client_unreachable(const struct cli *c, const char *path, const struct err *
 	if (why->code == E_TIMEOUT && cstr_starts(path, "/system/v1/agent/"))
 		return err_set(e, why->code, "%s; `dcos node doctor` checks the agent", why->text);
 	if (c->url_count > 1)
-		return err_set(e, why->code, "%s; is one of the cluster's %zu masters up?", why->text, c->url_count);
+		return err_set(e, why->code, "%s; is a master of the cluster at %s up? All its %zu addresses were tried",
+			       why->text, c->own_url ? c->own_url : c->urls[0], c->url_count);
 	return err_set(e, why->code, "%s; is the cluster at %s up?", why->text, c->url_count > 0 ? c->urls[0] : "that address");
 }
 

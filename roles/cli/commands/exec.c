@@ -155,7 +155,12 @@ int exec_in_task(struct cli *c, const char *filter, char **argv, size_t argc, st
 		.fds = { STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO } }, e);
 }
 
-static int cmd_exec(struct cli *c, struct err *e) { return exec_in_task(c, c->args[0], c->args + 1, (size_t)c->argc - 1, e); }
+/* As with kubectl, "--" may stand between the task and the command. */
+static int cmd_exec(struct cli *c, struct err *e)
+{
+	int first = c->argc > 2 && cstr_eq(c->args[1], "--") ? 2 : 1;
+	return exec_in_task(c, c->args[0], c->args + first, (size_t)(c->argc - first), e);
+}
 
 static int attach(struct cli *c, const char *filter, struct attached_spec spec, struct err *e)
 {
