@@ -165,6 +165,8 @@ int client_unreachable(const struct cli *c, const char *path, const struct err *
 		return err_set(e, why->code, "%s; " TRUST_ADVICE, why->text);
 	if (why->code == E_TIMEOUT && cstr_starts(path, "/system/v1/agent/"))
 		return err_set(e, why->code, "%s; `dcos node doctor` checks the agent", why->text);
+	if (config_asks_own_master(c))
+		return err_set(e, why->code, "%s; `dcos-node services` shows why this machine's master does not answer", why->text);
 	if (c->url_count > 1)
 		return err_set(e, why->code, "%s; is a master of the cluster at %s up? All its %zu addresses were tried",
 			       why->text, c->own_url ? c->own_url : c->urls[0], c->url_count);

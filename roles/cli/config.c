@@ -418,6 +418,12 @@ static bool load_installed(struct cli *c)
 	return true;
 }
 
+bool config_asks_own_master(const struct cli *c)
+{
+	AUTO_FREE char *address = installed_router();
+	return address && c->url_count == 1 && cstr_eq(strstr(c->urls[0], "://") + strlen("://"), address);
+}
+
 /* Settings that point a command to another Marathon or Metronome than the cluster's own. */
 static const struct { const char *command, *key, *variable, *path; } services[] = {
 	{ "marathon", KEY_MARATHON_URL, "DCOS_MARATHON_URL", "/service/marathon/" },

@@ -32,6 +32,8 @@ struct cluster {
 int config_register(const char *cluster_id, const char *name, const char *const *urls, size_t count, struct err *e);
 /* Atomically writes the masters' URLs to <dir>/masters, one per line. */
 int config_save_masters(const char *dir, const char *const *urls, size_t count, struct err *e);
+/* Whether the command runs on an installed master, and talks to that master. */
+bool config_asks_own_master(const struct cli *c);
 /* Removes token, principal and secret. Returns false if there were none. */
 bool config_log_out(struct cli_settings *s);
 /*

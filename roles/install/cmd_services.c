@@ -45,7 +45,7 @@ static int cmd_list(const char *unit, struct err *e)
 {
 	struct service_state states[SERVICES_MAX];
 	size_t count;
-	bool all_well = true, json = cstr_eq(unit, "--json");
+	bool all_well = true, any_stopped = false, json = cstr_eq(unit, "--json");
 	int rc = services_states(states, &count, e);
 	if (rc != 0)
 		return rc;
@@ -60,13 +60,15 @@ static int cmd_list(const char *unit, struct err *e)
 		if (unit && strcmp(unit, s->service->unit) != 0)
 			continue;
 		all_well = all_well && s->ready && !s->why.text[0];
+		any_stopped |= cstr_eq(s->state, "stopped") || cstr_eq(s->state, "inactive") || cstr_eq(s->state, "failed");
 		printf("%-24s %-14s %-8lld %-12s %8lld  %s\n", s->service->unit, s->service->role, (long long)s->pid, s->state,
 		       (long long)s->restarts, s->why.text[0] ? s->why.text : s->note);
 	}
 	return all_well ? 0
 			: err_set(e, E_BUSY,
 				  "some services do not work; see the NOTE column and " STATE_DIR
-				  "/ROLE.log");
+				  "/ROLE.log%s",
+				  any_stopped ? "; `dcos-node services start` starts those that were stopped" : "");
 }
 
 static int check_all_meant(const char *verb, const char *unit, struct err *e)

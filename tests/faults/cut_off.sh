@@ -82,6 +82,18 @@ test_a_cut_in_one_direction_counts_too() {
 	all_is_well
 }
 
+test_a_server_without_lb_steps_aside_once_it_has_lost_track_of_the_site() {
+	on s3 systemctl stop dcos-minuteman
+	sleep 10 # nothing may happen, so there is no event to wait for
+	ask s3 /
+	dcos compose restart web
+	eventually 10 is_closed s3
+	eventually 20 on s3 sh -c 'dcos status --json | grep component-down'
+	on s3 dcos-node services start
+	eventually 10 ask s3 /
+	all_is_well
+}
+
 test_without_a_majority_all_servers_stay_open() {
 	for host in s1 s2 s3; do cut_off $host; done
 	sleep 15 # nothing may happen, so there is no event to wait for
