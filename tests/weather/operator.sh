@@ -4,7 +4,7 @@
 LOOK_SECONDS=3
 SETTLE_SECONDS=20   # after an action, before the next one
 PATIENCE_SECONDS=100 # for a remedy to end its problem, and for a silent cluster to notice one
-HEAL_SECONDS=420
+HEAL_SECONDS=180     # after the last action
 
 log_in() { can_log_in "$1" && on "$1" env -C shop timeout "${LIMIT:-200}" "${@:2}"; } # MACHINE COMMAND...
 
@@ -38,7 +38,7 @@ look_on() { # SECONDS
 
 # ---- Error messages ----
 
-commands_in() { grep -oP '`\Kdcos[^`]*(?=`)' | grep -vE '[A-Z]{2}|…| help' || true; }
+commands_in() { grep -v '^ *ok ' | grep -oP '`\Kdcos[^`]*(?=`)' | grep -vE '[A-Z]{2}|…| help' || true; }
 
 # Runs COMMAND, and while that fails or warns, the commands that its output names. Confirms when it is asked to.
 follow_advice() { # MACHINE COMMAND...
@@ -95,7 +95,7 @@ can_reach_all() { # REMEDY
 	for address in $(jq -r '.steps[].on // empty' <<<"$1"); do can_log_in "$(machine_at "$address")" || return; done
 }
 
-# Succeeds if the operator has acted. The operator gives up no machine, and data only while no orders are taken.
+# Succeeds if the operator has acted. The operator gives up no machine, and data only while an app is down.
 try_remedy() { # PROBLEM REMEDY
 	local summary loses kind address
 	IFS='|' read -r summary loses kind address < <(jq -r '[.summary, .loses, .steps[0].repair, .steps[0].on] | join("|")' <<<"$2")
@@ -110,7 +110,7 @@ try_remedy() { # PROBLEM REMEDY
 	fi
 	[[ $summary != *'gone for good'* ]] && can_reach_all "$2" || return 1
 	[[ $summary != once* ]] || ! fault_lasts || return 1
-	[ -z "$loses" ] || { [[ $summary = restore* ]] && not verdict some_serve $((EPOCHSECONDS - 10)) >/dev/null; } || return 1
+	[ -z "$loses" ] || { [[ $summary = restore* ]] && grep -q '"app-down"' "$WORK/problems"; } || return 1
 	once "$1 $summary" || return 1
 	run_steps "$2"
 	if [ -n "$loses" ]; then
@@ -149,6 +149,7 @@ work_without_problems() {
 	elif verdict some_serve $((EPOCHSECONDS - 10)) >"$WORK/doubts"; then
 		: >"$WORK/doubts"
 		fault_end
+		rested=$SECONDS
 		return 1
 	else
 		return 1
@@ -157,9 +158,9 @@ work_without_problems() {
 
 # Returns once the fault has ended and all is well.
 operate() {
-	local end=$((SECONDS + HEAL_SECONDS)) rested=0 troubled=$SECONDS
+	local rested=$SECONDS troubled=$SECONDS
 	: | tee "$WORK/tried" >"$WORK/awaited"
-	while [ $SECONDS -lt $end ]; do
+	while [ $SECONDS -lt $((rested + HEAL_SECONDS)) ]; do
 		if ! look; then
 			troubled=$SECONDS
 			[ $SECONDS -lt $rested ] || ! work_without_status || rested=$((SECONDS + SETTLE_SECONDS))
