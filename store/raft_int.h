@@ -104,12 +104,14 @@ struct raft_io {
 	uint64_t persisted;              /* index of the last entry on disk */
 	bool barrier_due;                /* new leader without an entry of its term yet */
 	uint64_t lead_from;              /* applied index at which a new leader has caught up */
+	int64_t elected_us;              /* wall clock at the last change of state */
+	struct { uint64_t term; int64_t elected_us; } followed;      /* of the last append received */
 	uint64_t cut;                    /* log index to cut at in the next run */
 	uint64_t written;                /* log bytes found at startup or written since */
 	uint64_t snapshot_index;         /* of the last snapshot reported to the library */
 	bool bootstrapped;               /* at this start, so its term has had no leader */
 	bool initialised;                /* raft_close has to be called */
-	bool went_back;                  /* the log lacks entries that this member has acknowledged */
+	bool went_back;                  /* this log or the leader's lacks entries that it once had */
 	uint64_t refused;                /* index at which this member last refused an append; 0: none */
 	bool reading;                    /* a READ of entries to apply is pending */
 	uint64_t told_leader;            /* last reported to membership watchers */

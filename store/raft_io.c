@@ -164,6 +164,7 @@ static void take_state(struct raft_io *io, bool with_barrier)
 {
 	io->barrier_due = raft_io_is_leader(io) && !with_barrier && !alone(io);
 	io->lead_from = raft_last_index(&io->raft);
+	io->elected_us = loop_unix_us(io->store->loop);
 	raft_io_ask_again(io);
 	LOG(INFO, "raft state changed", "state=%s term=%llu last=%llu", raft_state_name(io->raft.state),
 	    raft_current_term(&io->raft), (unsigned long long)io->lead_from);

@@ -99,6 +99,9 @@ void net_send(struct raft_io *io, raft_Frame *f)
 	if (f->kind == raft_Kind_APPEND && raft_match_index(&io->raft, f->to, &matched) == 0) {
 		f->has_acknowledged = true;
 		f->acknowledged = matched;
+		f->has_elected_us = f->has_elected_at = f->term == raft_current_term(&io->raft);
+		f->elected_us = io->elected_us;
+		f->elected_at = io->lead_from;
 	}
 	net_send_to(io, f, net_address(io, f->to));
 }

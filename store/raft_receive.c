@@ -140,6 +140,44 @@ static void check_acknowledged(struct raft_io *io, const raft_Frame *f)
 	state_stop(io->store, &e);
 }
 
+/* The term of an entry according to this append; 0 if the append does not say. */
+static uint64_t term_in(const raft_Frame *f, uint64_t index)
+{
+	struct str rest = pb_bytes_view(f->records);
+	struct log_entry entry = { .index = f->index, .term = f->index_term };
+	while (entry.index < index && log_record_next(&rest, &entry))
+		continue;
+	return entry.index == index ? entry.term : 0;
+}
+
+/*
+ * A leader has every committed entry, unless the disks of a majority were put back. With two members
+ * that is the disk of the only voter. It may even lead a second time in one term.
+ */
+static bool leader_went_back(struct raft_io *io, const raft_Frame *f)
+{
+	const struct fsm_meta *applied = &io->store->fsm.meta;
+	if (!f->has_elected_us || f->term < raft_current_term(&io->raft) || io->installing || applied->index == 0)
+		return false;
+	const bool leads_again = f->term == io->followed.term && f->elected_us != io->followed.elected_us;
+	const bool ended_early = applied->term < f->term && applied->index > f->elected_at;
+	const uint64_t term = term_in(f, applied->index);
+	io->followed.term = f->term;
+	io->followed.elected_us = f->elected_us;
+	return leads_again || ended_early || (term != 0 && term != applied->term);
+}
+
+/* The leader has gone on from its older state, so the two cannot be merged. The leader's counts. */
+static void give_up_newer_state(struct raft_io *io)
+{
+	struct err e = { 0 };
+	io->went_back = true;
+	(void)err_set(&e, E_CORRUPT,
+		      "the leader's disk has gone back in time: its log lacks entry %llu, which this master "
+		      "has applied", (unsigned long long)io->store->fsm.meta.index);
+	state_stop(io->store, &e);
+}
+
 static void receive_library(struct raft_io *io, const raft_Frame *f, const char *address)
 {
 	struct raft_message m = { .server_id = f->from, .server_address = address };
@@ -148,6 +186,10 @@ static void receive_library(struct raft_io *io, const raft_Frame *f, const char 
 		m.type = RAFT_APPEND_ENTRIES;
 		if (raft_io_is_leader(io) && f->term == raft_current_term(&io->raft))
 			return;                 /* a term has only one leader: us */
+		if (leader_went_back(io, f)) {
+			give_up_newer_state(io);
+			return;
+		}
 		io->refused = 0;
 		receive_append(io, f, &m);
 		check_acknowledged(io, f);

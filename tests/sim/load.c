@@ -464,7 +464,7 @@ static void dump(struct member *m, const struct kv_table *t, struct buf *out)
 		sim_fail(m->sim, "%d: table %s: %s", m->n, t->name, e.text);
 }
 
-static void check_alike(struct sim *s, struct member *leader)
+void sim_check_alike(struct sim *s, struct member *leader)
 {
 	for (size_t k = 0; leader->store->tables[k]; k++) {
 		const struct kv_table *t = leader->store->tables[k];
@@ -488,7 +488,7 @@ static void load_check(struct sim *s)
 	struct member *leader = sim_leader(s);
 	struct err e = { 0 };
 	AUTO_TXN struct kv_txn *txn = NULL;
-	check_alike(s, leader);
+	sim_check_alike(s, leader);
 	for (uint32_t key = 0; key < SIM_KEYS; key++) {
 		struct operation *o = &load_of(s)->operations[load_of(s)->count++];
 		*o = (struct operation){ { .kind = LINEAR_READ, .key = key, .start = load_of(s)->clock++ }, OUTCOME_DONE, 0 };

@@ -153,6 +153,10 @@ struct member *sim_running(struct sim *s, uint64_t draw);            /* any that
 size_t sim_voters(size_t wanted);                    /* how many of so many members come to vote: an odd number, up to the limit */
 bool sim_settled(struct sim *s);                     /* all wanted members are in, run and have applied the same */
 
+/* ---- load.c ---- */
+
+void sim_check_alike(struct sim *s, struct member *leader);          /* sim_fail unless all members have its tables */
+
 /* ---- chaos.c ---- */
 
 void chaos_run(const struct sim_kind *kind, uint64_t seed, struct chaos_figures *out);   /* sim_fail when something is wrong */

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Members whose disk is replaced by an earlier snapshot, as a provider does it on request. */
+/*
+ * Members whose disk is replaced by an earlier snapshot, as a provider does it on request, and clones
+ * that are made from such a snapshot. A member is connected to only one machine of each key
+ * (roles/master/quorum/link.c), so a clone and its original take turns in one place here.
+ */
 #include "store/raft_int.h"
 #include "tests/lib/test.h"
 #include "tests/sim/sim.h"
@@ -20,21 +24,33 @@ static int64_t draw_us(struct sim *s, int64_t max)
 	return (int64_t)rnd_below(&s->rnd, (uint64_t)max);
 }
 
-/* Takes a snapshot of the member's disk, lets the cluster work on, and puts the snapshot back. */
-static void go_back(struct member *m)
+static struct disk_sim *take_snapshot(const struct member *m)
 {
-	struct sim *s = m->sim;
 	struct disk_sim *snapshot = xmalloc(sizeof(*snapshot));
-	disk_sim_init(snapshot, s->seed);
-	sim_run(s, draw_us(s, SEC));
+	disk_sim_init(snapshot, m->sim->seed);
 	disk_sim_copy(snapshot, &m->disk);
-	sim_run(s, 200 * MS + draw_us(s, SEC));
-	sim_crash(m, true, draw_us(s, SEC));
-	sim_say(s, m->n, "its disk is put back");
+	return snapshot;
+}
+
+/* Cuts the member's power, and starts it from the snapshot, which is freed. */
+static void start_from(struct member *m, struct disk_sim *snapshot, const char *story)
+{
+	sim_crash(m, true, draw_us(m->sim, SEC));
+	sim_say(m->sim, m->n, "%s", story);
 	disk_sim_copy(&m->disk, snapshot);
 	m->put_back = true;
 	disk_sim_fini(snapshot);
 	free(snapshot);
+}
+
+/* Takes a snapshot of the member's disk, lets the cluster work on, and puts the snapshot back. */
+static void go_back(struct member *m)
+{
+	struct sim *s = m->sim;
+	sim_run(s, draw_us(s, SEC));
+	struct disk_sim *snapshot = take_snapshot(m);
+	sim_run(s, 200 * MS + draw_us(s, SEC));
+	start_from(m, snapshot, "its disk is put back");
 }
 
 static bool is_calm(struct sim *s)
@@ -107,4 +123,70 @@ SIM(went_back, two_rebooted_members_of_three_elect_a_leader)
 	calm_down(s);
 	s->kind->check(s);
 	sim_free(s);
+}
+
+/* Ends with the loss of the leader, so that the others' logs must have every acknowledged change. */
+static void check_without_leader(struct sim *s)
+{
+	s->kind->start(s);
+	sim_crash(sim_leader(s), true, 3 * SEC);
+	sim_run(s, 2 * SEC);
+	TRUE(sim_leader(s) != NULL);
+	calm_down(s);
+	s->kind->check(s);
+}
+
+/* The clone has not seen its original run, so it takes the original's place for a while. */
+SIM(went_back, nothing_acknowledged_is_lost_if_a_clone_stands_in_and_its_original_returns)
+{
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		struct sim *s = busy_cluster(seed, 3);
+		struct member *m = &s->members[1];
+		const uint64_t original_id = m->id;
+		struct disk_sim *clone = take_snapshot(m);
+		sim_run(s, 200 * MS + draw_us(s, SEC));
+		struct disk_sim *original = take_snapshot(m);
+		start_from(m, clone, "is switched off, and its clone starts");
+		sim_run(s, 2 * SEC + draw_us(s, SEC));
+		TRUE(m->id != original_id);
+
+		start_from(m, original, "the clone is switched off, and the original returns");
+		m->id = original_id;
+		sim_run(s, 2 * SEC);
+		calm_down(s);
+		check_without_leader(s);
+		sim_free(s);
+	}
+}
+
+static void restart(struct member *m)
+{
+	sim_crash(m, true, 50 * MS);
+	sim_run(m->sim, 500 * MS);
+}
+
+/* Changes since the snapshot are lost, so only the agreement of the two members is checked. */
+SIM(went_back, a_learner_follows_the_only_voter_whose_disk_was_put_back)
+{
+	for (uint64_t seed = 1; seed <= 12; seed++) {
+		struct sim *s = busy_cluster(seed, 2);
+		struct member *voter = &s->members[0], *learner = &s->members[1];
+		const uint64_t learner_id = learner->id;
+		struct disk_sim *snapshot = take_snapshot(voter);
+		/* The voter will lead in a later term than the learner's, the same, or an earlier one. */
+		for (uint64_t restarts = seed % 3; restarts > 0; restarts--)
+			restart(voter);
+		sim_run(s, 200 * MS + draw_us(s, SEC));
+		TRUE(learner->id == learner_id);
+		if (seed % 2 == 0) /* its log grows beyond the learner's before they meet */
+			sim_isolate(s, 2);
+		start_from(voter, snapshot, "its disk is put back");
+		learner->put_back = true;
+		sim_run(s, 4 * SEC);
+		sim_heal(s);
+		calm_down(s);
+		TRUE(sim_leader(s) == voter);
+		sim_check_alike(s, voter);
+		sim_free(s);
+	}
 }
