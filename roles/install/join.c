@@ -142,7 +142,10 @@ int join_check_token(const struct settings *s, enum machine_kind k, struct err *
 	struct node_config config = { .masters = s->masters };
 	struct node n = { .config = &config };
 	struct join_token token;
-	dcos_JoinRequest in = { .token = token.text, .has_master = true, .master = has_master(k) };
+	char host[128] = "";
+	(void)gethostname(host, sizeof(host) - 1);
+	dcos_JoinRequest in = { .token = token.text, .has_master = true, .master = has_master(k),
+				.wanted_node = s->node ? s->node : host };
 	if (!find_cluster(s, &token) || pb_write(dcos_JoinRequest_fields, &in, &request, NULL) != 0)
 		return 0;
 	for (size_t i = 0; i < node_master_count(&n); i++) {
@@ -152,6 +155,8 @@ int join_check_token(const struct settings *s, enum machine_kind k, struct err *
 			greet(&master, token.ca_sha256, buf_view(&request), &why);
 		if (why.code == E_NOTLEADER)
 			greet(&master, token.ca_sha256, buf_view(&request), &why);
+		if (why.code == E_CONFLICT)
+			return err_set(e, E_CONFLICT, "nothing was changed, because %s", why.text);
 		if (why.code == E_DENIED)
 			return err_set(e, E_DENIED, "--join: %.*s; on a master, `dcos-node install token %s` prints one",
 				       (int)strcspn(why.text, ";"), why.text, machine_kind_word(k));

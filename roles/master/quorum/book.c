@@ -235,6 +235,15 @@ int book_check_token(struct kv_txn *txn, const char *digest, const char *fingerp
 	return get_token(txn, &a, digest, fingerprint, unix_us, &t, e);
 }
 
+int book_check_name(const struct book *b, const char *name, const char *fingerprint, struct err *e)
+{
+	const struct master_row *same_name = book_find_name(b, name);
+	if (same_name && strcmp(same_name->fingerprint, fingerprint) != 0)
+		return err_set(e, E_CONFLICT, "a master named '%s' is a member already; remove it first (dcos-node master remove %s) or "
+			       "give this one another name with --node", name, name);
+	return 0;
+}
+
 static int admit(struct kv_txn *txn, const rec_MasterAdmission *in, const struct op_ctx *ctx, struct err *e)
 {
 	rec_MasterToken t;
@@ -244,12 +253,10 @@ static int admit(struct kv_txn *txn, const rec_MasterAdmission *in, const struct
 	int rc = get_token(txn, ctx->arena, in->digest, in->fingerprint, ctx->unix_us, &t, e);
 	if (rc == 0)
 		rc = book_read(txn, &b, e);
+	if (rc == 0)
+		rc = book_check_name(&b, in->name, in->fingerprint, e);
 	if (rc != 0)
 		return rc;
-	const struct master_row *same_name = book_find_name(&b, in->name);
-	if (same_name && strcmp(same_name->fingerprint, in->fingerprint) != 0)
-		return err_set(e, E_CONFLICT, "a master named '%s' is a member already; remove it first (dcos-node master remove %s) or "
-			       "give this one another name with --node", in->name, in->name);
 	if (!book_find(&b, in->fingerprint))
 		rc = put_row(txn, &(rec_Master){ .fingerprint = in->fingerprint, .name = in->name }, e);
 	t.used_by = in->fingerprint;

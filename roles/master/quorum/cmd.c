@@ -65,15 +65,43 @@ static int call_name(struct master_session *s, uint32_t method, const char *name
 	return rc == 0 ? master_call_leader(&s->caller, method, buf_view(&b), e) : rc;
 }
 
+static bool has_leader(const dcos_MasterMembers *all)
+{
+	for (size_t i = 0; i < all->members_count; i++)
+		if (all->members[i].leads)
+			return true;
+	return false;
+}
+
+/* One master may be cut off from a leader that the others follow, so prefer the view of one that has a leader. */
+static int read_any_view(struct master_session *s, struct arena *a, dcos_MasterMembers *out, struct err *e)
+{
+	struct sock_addr all[KNOWN_MASTERS_MAX], first;
+	if (master_call_any(&s->caller, dcos_Method_MASTER_MEMBERS, STR(""), &first, e) != 0 ||
+	    pb_read(a, dcos_MasterMembers_fields, buf_view(&s->caller.reply), out, e) != 0)
+		return e->code;
+	size_t count = s->config.master ? 0 : known_masters_file(&s->node, all), next = 0;
+	while (next < count && !known_masters_same(&all[next++], &first))
+		continue;                        /* these have not answered */
+	for (; next < count && !has_leader(out); next++) {
+		dcos_MasterMembers other;
+		struct err ignored;
+		if (master_call_at(&s->caller, &all[next], dcos_Method_MASTER_MEMBERS, STR(""), &ignored) == 0 &&
+		    pb_read(a, dcos_MasterMembers_fields, buf_view(&s->caller.reply), &other, &ignored) == 0 && has_leader(&other))
+			*out = other;
+	}
+	return 0;
+}
+
 static int read_members(struct master_session *s, struct arena *a, dcos_MasterMembers *out, struct err *e)
 {
 	struct sock_addr at;
 	struct err first = { 0 };
 	int rc = master_call_find_leader(&s->caller, &at, &first);
 	rc = rc == 0 ? master_call_at(&s->caller, &at, dcos_Method_MASTER_MEMBERS, STR(""), &first) : rc;
-	if (rc != 0)                        /* without a leader, take any master's view */
-		rc = master_call_any(&s->caller, dcos_Method_MASTER_MEMBERS, STR(""), &at, e);
-	return rc == 0 ? pb_read(a, dcos_MasterMembers_fields, buf_view(&s->caller.reply), out, e) : rc;
+	if (rc != 0)
+		return read_any_view(s, a, out, e);
+	return pb_read(a, dcos_MasterMembers_fields, buf_view(&s->caller.reply), out, e);
 }
 
 /* ---- confirmation ---- */

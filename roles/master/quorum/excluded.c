@@ -9,6 +9,9 @@
  *   - it has a later recovery (the last recovery wins), or
  *   - it has the same history, is not behind, and comes from a known master.
  *
+ * A master that stopped just after its admission has no state that lists it. It gives way if it has
+ * no leader and the leader of the others refuses it, because a leader knows every admission.
+ *
  * The excluded master writes MASTER_EXCLUDED_FILE, restarts, and idles until `dcos-node install`
  * joins the machine again.
  *
@@ -55,7 +58,8 @@ void excluded_tell(struct quorum *q, struct rpc_peer *p)
 	tell(q, p, &(dcos_MasterExcluded){ .has_recovered_us = true, .recovered_us = b->recovered_us, .has_applied = true, .applied = applied,
 					   .has_recovered_ago_us = b->recovered_us != 0,
 					   .recovered_ago_us = loop_unix_us(q->m->node.loop) - b->recovered_us,
-					   .has_masters = true, .masters = (uint32_t)count });
+					   .has_masters = true, .masters = (uint32_t)count,
+					   .has_leads = true, .leads = store_leads(q->m->store) });
 }
 
 /* ---- was the recovery a mistake? ---- */
@@ -73,7 +77,7 @@ void excluded_look(struct quorum *q)
 enum excluded_answer excluded_answer(const struct excluded_own *own, const struct excluded_claim *c)
 {
 	if (!book_find(own->book, own->self))    /* just joined; its own row has not arrived yet */
-		return EXCLUDED_IGNORE;
+		return c->leads && !own->has_leader && c->recovered_us >= own->book->recovered_us ? EXCLUDED_GIVE_WAY : EXCLUDED_IGNORE;
 	if (c->recovered_us == own->book->recovered_us)
 		return c->applied >= own->applied && book_find(own->book, c->from) ? EXCLUDED_GIVE_WAY : EXCLUDED_IGNORE;
 	if (c->recovered_us < own->book->recovered_us)
@@ -132,7 +136,8 @@ static void serve_goes_on(struct quorum *q, struct rpc_peer *p, const dcos_Maste
 static void serve_claim(struct quorum *q, const dcos_MasterExcluded *in, const char *from, const char *where)
 {
 	excluded_look(q);
-	struct excluded_claim claim = { from, in->recovered_us, in->applied, in->has_recovered_ago_us ? in->recovered_ago_us : -1, in->masters };
+	struct excluded_claim claim = { from, in->recovered_us, in->applied, in->has_recovered_ago_us ? in->recovered_ago_us : -1, in->masters,
+					in->leads };
 	struct excluded_own own = {
 		.book = quorum_book(q), .self = q->m->node.identity.fingerprint, .applied = store_applied(q->m->store),
 		.has_leader = store_leader(q->m->store) != 0, .leads = store_leads(q->m->store),
@@ -162,7 +167,9 @@ void excluded_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 	struct err e = { 0 };
 	const char *cluster = store_cluster_id(q->m->store);
 	bool master = rpc_peer_name(p, name, sizeof(name)) && cstr_starts(name, "master/") && rpc_peer_fingerprint(p, fingerprint);
-	if (req || !master || pb_read(&a, dcos_MasterExcluded_fields, payload, &in, &e) != 0 || !cluster[0] || !cstr_eq(in.cluster_id, cluster))
+	if (req || !master || pb_read(&a, dcos_MasterExcluded_fields, payload, &in, &e) != 0)
+		return;
+	if (cluster[0] && !cstr_eq(in.cluster_id, cluster))      /* without any state, the CA is all it knows */
 		return;
 	rpc_peer_addr(p, &from);
 	sock_addr_host(&from, where);

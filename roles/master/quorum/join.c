@@ -11,6 +11,7 @@
 
 #include "net/base/log.h"
 #include "roles/master/quorum/tokens.h"
+#include "roles/node/rehearsal.h"
 
 #define JOIN_TIMEOUT_US (4 * SEC)
 #define JOINS_MAX 16
@@ -190,7 +191,8 @@ static void check_only(struct quorum *q, struct rpc_req *req, struct rpc_peer *p
 	struct err e = { 0 };
 	if (!store_leads(q->m->store))           /* a follower may not have the newest token */
 		send_to_leader(q, req, p, in);
-	else if (tokens_check(q, in->token, in->master, &e) != 0)
+	else if (tokens_check(q, in->token, in->master, &e) != 0 ||
+		 (in->master && in->wanted_node && book_check_name(quorum_book(q), in->wanted_node, "", &e) != 0))
 		identity_refuse_join(req, p, in, &e);
 	else
 		rpc_reply(req, STR(""));
@@ -204,7 +206,8 @@ void join_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 	struct err e = { 0 };
 	if (!req)
 		return;
-	if (pb_read(&a, dcos_JoinRequest_fields, payload, &in, &e) != 0)
+	if (pb_read(&a, dcos_JoinRequest_fields, payload, &in, &e) != 0 ||
+	    rehearsal_forbids(&q->m->node, "admits no other machine", &e) != 0)
 		identity_refuse_join(req, p, &in, &e);
 	else if (in.token && !in.csr_pem && !in.node)
 		check_only(q, req, p, &in);

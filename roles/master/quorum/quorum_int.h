@@ -47,6 +47,8 @@ void book_write_removed(const char *fingerprint, struct buf *out);
 void book_write_recovered(struct buf *out);
 void book_write_token(const char *digest, int64_t expires_us, struct buf *out);
 void book_write_admission(const char *digest, const char *fingerprint, const char *name, struct buf *out);
+/* Check that no other key has this name. E_CONFLICT. */
+int book_check_name(const struct book *b, const char *name, const char *fingerprint, struct err *e);
 /* Check that this token admits that key. E_DENIED with the reason. */
 int book_check_token(struct kv_txn *txn, const char *digest, const char *fingerprint, int64_t unix_us, struct err *e);
 
@@ -152,6 +154,7 @@ struct excluded_claim {
 	uint64_t applied;
 	int64_t recovered_ago_us;    /* -1: not reported */
 	uint32_t masters;            /* size of its cluster */
+	bool leads;                  /* false also if not reported */
 };
 /* The state of this master's own cluster. */
 struct excluded_own {

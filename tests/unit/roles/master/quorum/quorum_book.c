@@ -251,12 +251,12 @@ TEST(quorum_book, only_a_later_state_proves_that_a_master_is_no_member)
 	const struct book book = { .rows = { { .fingerprint = A }, { .fingerprint = B } }, .count = 2, .recovered_us = 7 };
 	static const struct { const char *self; struct excluded_claim claim; enum excluded_answer answer; } rows[] = {
 		/* self  from  recovered applied */
-		{ A,   { B,    7,        100, 0, 1 }, EXCLUDED_GIVE_WAY },   /* removed since */
-		{ A,   { B,    7,        99, 0, 1 },  EXCLUDED_IGNORE },     /* it lags: we have joined since */
-		{ A,   { T1,   7,        200, 0, 1 }, EXCLUDED_IGNORE },     /* a stranger */
-		{ A,   { T1,   8,        1, 0, 1 },   EXCLUDED_GIVE_WAY },   /* recovered since, from a backup that we do not know */
-		{ A,   { B,    0,        999, 0, 1 }, EXCLUDED_IGNORE },     /* of before our recovery */
-		{ T2,  { B,    8,        200, 0, 1 }, EXCLUDED_IGNORE },     /* we are about to join */
+		{ A,   { B,    7,        100, 0, 1, false }, EXCLUDED_GIVE_WAY },   /* removed since */
+		{ A,   { B,    7,        99, 0, 1, false },  EXCLUDED_IGNORE },     /* it lags: we have joined since */
+		{ A,   { T1,   7,        200, 0, 1, false }, EXCLUDED_IGNORE },     /* a stranger */
+		{ A,   { T1,   8,        1, 0, 1, false },   EXCLUDED_GIVE_WAY },   /* recovered since, from a backup that we do not know */
+		{ A,   { B,    0,        999, 0, 1, false }, EXCLUDED_IGNORE },     /* of before our recovery */
+		{ T2,  { B,    8,        200, 0, 1, false }, EXCLUDED_IGNORE },     /* we are about to join */
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		const struct excluded_own own = { .book = &book, .self = rows[i].self, .applied = 100, .has_leader = true, .leads = true,
@@ -265,20 +265,30 @@ TEST(quorum_book, only_a_later_state_proves_that_a_master_is_no_member)
 	}
 }
 
+TEST(quorum_book, a_master_without_its_own_row_believes_only_a_leader)
+{
+	const struct book empty = { .count = 0 };
+	struct excluded_own own = { .book = &empty, .self = A };
+	EQ_INT(excluded_answer(&own, &(struct excluded_claim){ .from = B, .applied = 9, .leads = true }), EXCLUDED_GIVE_WAY);
+	EQ_INT(excluded_answer(&own, &(struct excluded_claim){ .from = B, .applied = 9 }), EXCLUDED_IGNORE);
+	own.has_leader = true;                   /* then the sender is a former leader */
+	EQ_INT(excluded_answer(&own, &(struct excluded_claim){ .from = B, .applied = 9, .leads = true }), EXCLUDED_IGNORE);
+}
+
 TEST(quorum_book, masters_with_a_majority_all_the_time_go_on_when_one_was_recovered)
 {
 	const struct book book = { .rows = { { .fingerprint = A }, { .fingerprint = B } }, .count = 2 };
 	static const struct { bool has_leader, leads; int64_t led_us; struct excluded_claim claim; enum excluded_answer answer; } rows[] = {
 		/* leader leads  for    from recovered applied ago masters */
-		{ true,  true,  61,    { B,   8,        1,     60, 1 }, EXCLUDED_GO_ON },
-		{ true,  false, 61,    { B,   8,        1,     60, 1 }, EXCLUDED_IGNORE },     /* its leader decides */
-		{ true,  true,  59,    { B,   8,        1,     60, 1 }, EXCLUDED_GIVE_WAY },   /* they came back after it */
-		{ false, false, 61,    { B,   8,        1,     60, 1 }, EXCLUDED_GIVE_WAY },   /* no majority now */
-		{ true,  true,  61,    { B,   8,        1,     60, 3 }, EXCLUDED_GIVE_WAY },   /* new masters have joined it */
-		{ true,  true,  61,    { T1,  8,        1,     60, 1 }, EXCLUDED_GIVE_WAY },   /* a backup was restored */
-		{ true,  false, 61,    { T1,  8,        1,     60, 1 }, EXCLUDED_IGNORE },     /* … or the leader has removed it already */
-		{ true,  true,  61,    { T2,  8,        1,     60, 1 }, EXCLUDED_GO_ON },      /* removed, and not silent yet */
-		{ true,  true,  61,    { B,   8,        1,     -1, 0 }, EXCLUDED_GIVE_WAY },   /* an older version does not say when */
+		{ true,  true,  61,    { B,   8,        1,     60, 1, false }, EXCLUDED_GO_ON },
+		{ true,  false, 61,    { B,   8,        1,     60, 1, false }, EXCLUDED_IGNORE },     /* its leader decides */
+		{ true,  true,  59,    { B,   8,        1,     60, 1, false }, EXCLUDED_GIVE_WAY },   /* they came back after it */
+		{ false, false, 61,    { B,   8,        1,     60, 1, false }, EXCLUDED_GIVE_WAY },   /* no majority now */
+		{ true,  true,  61,    { B,   8,        1,     60, 3, false }, EXCLUDED_GIVE_WAY },   /* new masters have joined it */
+		{ true,  true,  61,    { T1,  8,        1,     60, 1, false }, EXCLUDED_GIVE_WAY },   /* a backup was restored */
+		{ true,  false, 61,    { T1,  8,        1,     60, 1, false }, EXCLUDED_IGNORE },     /* … or the leader has removed it already */
+		{ true,  true,  61,    { T2,  8,        1,     60, 1, false }, EXCLUDED_GO_ON },      /* removed, and not silent yet */
+		{ true,  true,  61,    { B,   8,        1,     -1, 0, false }, EXCLUDED_GIVE_WAY },   /* an older version does not say when */
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		const struct excluded_own own = { .book = &book, .self = A, .applied = 100, .has_leader = rows[i].has_leader,
