@@ -179,7 +179,7 @@ static int cmd_silence(struct cli *c, struct err *e)
 /* clang-format off */
 static const struct flag add_flags[] = {
 	{ "name",     FLAG_STRING, FLAG_AT(name),     NULL, 0, 0, NULL, "name of the receiver (default: its format)" },
-	{ "format",   FLAG_STRING, FLAG_AT(format),   NULL, 0, 0, NULL, "json, slack, discord, ntfy, alertmanager, email or heartbeat" },
+	{ "format",   FLAG_STRING, FLAG_AT(format),   NULL, 0, 0, NULL, "json, slack, discord, teams, ntfy, alertmanager, email, heartbeat" },
 	{ "group",    FLAG_STRING, FLAG_AT(group),    NULL, 0, 0, NULL, "only problems of the apps and jobs in this group" },
 	{ "severity", FLAG_STRING, FLAG_AT(severity), NULL, 0, 0, NULL, "the least that is sent: warning (default) or critical" },
 	{ "header",   FLAG_LIST,   FLAG_AT(headers),  NULL, 0, 0, NULL, "NAME=VALUE to send with each message; repeat" },

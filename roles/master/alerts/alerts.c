@@ -8,6 +8,7 @@
 #include "net/tls/tls.h"
 #include "roles/master/kv/table.h"
 #include "roles/node/machine/authorities.h"
+#include "roles/node/rehearsal.h"
 
 #define BACKOFF_MIN_US  (2 * SEC)
 #define BACKOFF_MAX_US  (30 * SEC)
@@ -169,6 +170,8 @@ int alerts_send(struct alert_channel *ch, const struct alert_ledger *l, struct a
 	const struct node *n = &al->master->node;
 	const struct alert_receiver *r = &ch->receiver;
 	struct url url;
+	if (rehearsal_forbids(n, "sends no alerts", e) != 0)
+		return e->code;
 	if (!r->host)
 		return err_set(e, E_CORRUPT, "its settings cannot be read");
 	if (!al->tls && url_parse(r->address.url, &url) && url.tls &&
@@ -235,7 +238,7 @@ static void channel_step(struct alert_channel *ch, const struct problem_list *pr
 	const struct alert_silence warm_up = { "", ch->quiet_until_us, ch->owner->silences };
 	int64_t now_us = loop_now_us(ch->owner->master->node.loop);
 	struct err e = { 0 };
-	if (ch->delivery.done || !ch->receiver.host)
+	if (ch->delivery.done || !ch->receiver.host || ch->owner->master->node.rehearsal)
 		return;
 	/* Leaders that never outlive the warm-up send no alerts, and must not look healthy. */
 	if (ch->receiver.format == ALERT_HEARTBEAT &&

@@ -17,7 +17,7 @@ static struct alert *alert_add(struct alert_ledger *l, const char *key, const ch
 {
 	struct alert *a = xcalloc(1, sizeof(*a));
 	*a = (struct alert){ .object = xstrdup(object),
-			     .cause = xstrdup("the previous leader saw it"),
+			     .cause = xstrdup("an earlier alert has described this problem"),
 			     .remedy = xstrdup(""),
 			     .remedies = xstrdup("[]"),
 			     .since_us = since_us };

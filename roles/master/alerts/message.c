@@ -109,29 +109,80 @@ static void write_subject(struct jw *w, const struct alert *a)
 	jw_str(w, "object", a->object);
 }
 
+static void write_members(struct jw *w, const struct alert_draft *d)
+{
+	jw_str(w, "cluster", d->sender.cluster);
+	jw_str(w, "title", title_of(d));
+	jw_arr(w, "alerts");
+	for (size_t i = 0; i < d->count; i++) {
+		const struct alert *a = d->alerts[i];
+		jw_obj(w, NULL);
+		jw_str(w, "status", a->ended ? "resolved" : "firing");
+		jw_str(w, "code", a->rule->code);
+		write_subject(w, a);
+		jw_str(w, "topic", a->rule->topic);
+		jw_time(w, "since", a->since_us);
+		if (a->ended)
+			jw_time(w, "until", a->absent_us);
+		jw_str(w, "cause", a->cause);
+		jw_str(w, "remedy", a->remedy);
+		jw_raw(w, "remedies", str_of(a->remedies));
+		jw_end(w);
+	}
+	jw_end(w);
+}
+
 static void write_json(const struct alert_draft *d)
 {
 	struct jw w = start_json(d);
 	jw_obj(&w, NULL);
-	jw_str(&w, "cluster", d->sender.cluster);
-	jw_str(&w, "title", title_of(d));
-	jw_arr(&w, "alerts");
-	for (size_t i = 0; i < d->count; i++) {
-		const struct alert *a = d->alerts[i];
-		jw_obj(&w, NULL);
-		jw_str(&w, "status", a->ended ? "resolved" : "firing");
-		jw_str(&w, "code", a->rule->code);
-		write_subject(&w, a);
-		jw_str(&w, "topic", a->rule->topic);
-		jw_time(&w, "since", a->since_us);
-		if (a->ended)
-			jw_time(&w, "until", a->absent_us);
-		jw_str(&w, "cause", a->cause);
-		jw_str(&w, "remedy", a->remedy);
-		jw_raw(&w, "remedies", str_of(a->remedies));
-		jw_end(&w);
-	}
+	write_members(&w, d);
 	jw_end(&w);
+}
+
+/* In a TextRun, Teams sees no Markdown. */
+static void write_card(struct jw *w, const struct alert_draft *d)
+{
+	const char *text = arena_printf(&d->out->arena, "[%.60s] %s", d->sender.cluster,
+					text_of(d, CHAT_BYTES));
+	jw_str(w, "type", "AdaptiveCard");
+	jw_str(w, "version", "1.2");
+	jw_arr(w, "body");
+	for (struct str rest = str_of(text); rest.len > 0;) {
+		const char *line = arena_str(&d->out->arena, str_cut(&rest, '\n'));
+		if (!line[0])
+			continue;
+		jw_obj(w, NULL);
+		jw_str(w, "type", "RichTextBlock");
+		jw_arr(w, "inlines");
+		jw_obj(w, NULL);
+		jw_str(w, "type", "TextRun");
+		jw_str(w, "text", line);
+		jw_end(w);
+		jw_end(w);
+		jw_end(w);
+	}
+	jw_end(w);
+}
+
+/*
+ * Teams' workflows answer 202 to anything, and then post only Adaptive Cards. Other flows have the
+ * same kind of address and may read the members of the format json, so those are included.
+ */
+static void write_teams(const struct alert_draft *d)
+{
+	struct jw w = start_json(d);
+	jw_obj(&w, NULL);
+	jw_str(&w, "type", "message");
+	jw_arr(&w, "attachments");
+	jw_obj(&w, NULL);
+	jw_str(&w, "contentType", "application/vnd.microsoft.card.adaptive");
+	jw_obj(&w, "content");
+	write_card(&w, d);
+	jw_end(&w);
+	jw_end(&w);
+	jw_end(&w);
+	write_members(&w, d);
 	jw_end(&w);
 }
 
@@ -239,6 +290,7 @@ static void (*const writers[ALERT_FORMATS])(const struct alert_draft *d) = {
 	[ALERT_NTFY] = write_ntfy,
 	[ALERT_ALERTMANAGER] = write_alertmanager,
 	[ALERT_EMAIL] = write_mail,
+	[ALERT_TEAMS] = write_teams,
 };
 
 /* ---- choosing the alerts ---- */

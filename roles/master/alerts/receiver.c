@@ -7,7 +7,7 @@
 #define MAILBOX_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.+-_='@"
 
 const char *const alert_format_names[ALERT_FORMATS] = {
-	"json", "slack", "discord", "ntfy", "alertmanager", "email", "heartbeat",
+	"json", "slack", "discord", "ntfy", "alertmanager", "email", "heartbeat", "teams",
 };
 
 static int check_members(yyjson_val *root, struct err *e)
@@ -56,11 +56,10 @@ static enum alert_format guess_format(const char *url)
 		const char *part;
 		enum alert_format format;
 	} signs[] = {
-		{ "://hooks.slack.com/", ALERT_SLACK },
-		{ "://discord.com/", ALERT_DISCORD },
-		{ "://ntfy.", ALERT_NTFY },
-		{ "/api/v2/alerts", ALERT_ALERTMANAGER },
-		{ "://hc-ping.com/", ALERT_HEARTBEAT },
+		{ "://hooks.slack.com/", ALERT_SLACK },    { "://discord.com/", ALERT_DISCORD },
+		{ ".api.powerplatform.com", ALERT_TEAMS }, { ".logic.azure.com", ALERT_TEAMS },
+		{ ".webhook.office.com", ALERT_TEAMS },    { "://ntfy.", ALERT_NTFY },
+		{ "/api/v2/alerts", ALERT_ALERTMANAGER },  { "://hc-ping.com/", ALERT_HEARTBEAT },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(signs); i++)
 		if (strstr(url, signs[i].part))
@@ -76,8 +75,8 @@ static int read_format(const char *name, struct alert_receiver *r, struct err *e
 			r->format = f;
 	if (r->format == ALERT_FORMATS)
 		return err_set(e, E_INVALID,
-			       "there is no format '%.40s'; choose json, slack, discord, ntfy, "
-			       "alertmanager, email or heartbeat",
+			       "there is no format '%.40s'; choose json, slack, discord, teams, "
+			       "ntfy, alertmanager, email or heartbeat",
 			       name);
 	if ((r->format == ALERT_EMAIL) != is_smtp(r->address.url))
 		return err_set(e, E_INVALID,

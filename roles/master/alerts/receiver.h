@@ -13,6 +13,7 @@ enum alert_format {
 	ALERT_ALERTMANAGER,
 	ALERT_EMAIL,
 	ALERT_HEARTBEAT,
+	ALERT_TEAMS,
 	ALERT_FORMATS,
 };
 extern const char *const alert_format_names[ALERT_FORMATS];

@@ -19,6 +19,7 @@ const FORMATS = [
 	['json', 'Webhook (JSON)'],
 	['slack', 'Slack or Mattermost'],
 	['discord', 'Discord'],
+	['teams', 'Microsoft Teams'],
 	['ntfy', 'ntfy'],
 	['alertmanager', 'Alertmanager'],
 	['email', 'E-mail'],

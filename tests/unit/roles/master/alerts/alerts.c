@@ -211,6 +211,19 @@ TEST(alerts, what_a_task_wrote_stays_text_in_a_chat)
 	       "'''&lt;!channel&gt;  Bcc: x [2J\\n-&gt; run 'dcos explain /shop/web'\\n```\"}");
 }
 
+TEST(alerts, teams_gets_a_card_without_markdown_and_the_members_of_json)
+{
+	receive_at("{\"url\": \"https://a.environment.api.powerplatform.com:443/workflows/1\"}");
+	pass(20, web_down);
+	TRUE(cstr_starts(
+		last, "{\"type\":\"message\",\"attachments\":[{\"contentType\":"
+		      "\"application/vnd.microsoft.card.adaptive\",\"content\":{\"type\":"
+		      "\"AdaptiveCard\",\"version\":\"1.2\",\"body\":[{\"type\":\"RichTextBlock\","
+		      "\"inlines\":[{\"type\":\"TextRun\",\"text\":"
+		      "\"[prod] critical: /shop/web app-down\"}]},"));
+	TRUE(strstr(last, "}}],\"cluster\":\"prod\",\"title\":") != NULL);
+}
+
 TEST(alerts, a_wrong_receiver_is_refused_with_its_cause)
 {
 	static const char *const rows[][2] = {
