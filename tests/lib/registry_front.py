@@ -11,6 +11,7 @@ authorization=…" lines. MODE, joined by '+':
   clients=FILE  with tls: wants a client certificate that this one has signed
   proxy     a proxy for CONNECT, to that port of this machine, whatever the name
   token     wants tokens; gives them to user:secret at /token, each for three requests (with cut: two)
+  guests    with token: gives them only to those who send no credentials
   realm=HOST  with token: the address under which clients reach this port
   moody     with token: the token server answers 503, then redirects; "mistyped" in a path is out of every scope
   limited   answers 429 and that one may come again in 8 seconds, then all is well; with "hour" in the path, in an hour
@@ -132,7 +133,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 mode.append("asked")
                 return self.answer(307, [("Location", "/token2?" + "x" * 5000)]) if mode.count("asked") > 1 else self.answer(503, [])
             if self.path.startswith("/token"):
-                if self.headers.get("Authorization") != "Basic " + base64.b64encode(b"user:secret").decode():
+                wanted = None if "guests" in mode else "Basic " + base64.b64encode(b"user:secret").decode()
+                if self.headers.get("Authorization") != wanted:
                     return self.answer(401, [], b"{}")
                 with lock:
                     token = "t%d" % len(tokens)

@@ -129,6 +129,7 @@ struct registry_get {
 	int64_t retry_after_us;          /* Retry-After of the last response; 0: none */
 	int64_t skip;                    /* bytes of this response that we already have */
 	char *location, *range;
+	struct registry *guest;          /* a redirect's target that has asked for a token; in the arena */
 	struct registry_proof proof;
 	struct buf refusal;
 	struct digest *sum;

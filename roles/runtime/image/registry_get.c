@@ -110,6 +110,17 @@ static void on_proof(struct registry_proof *a)
 		ask(g);
 }
 
+/* The registry's credentials are not for another host, so the token is an anonymous one. */
+static void log_in_as_guest(struct registry_get *g)
+{
+	const struct registry *r = g->registry;
+	struct str rest = str_from(str_of(g->url), (size_t)(strstr(g->url, "://") - g->url) + strlen("://"));
+	g->guest = arena_new(r->arena, struct registry);
+	*g->guest = (struct registry){ .loop = r->loop, .arena = r->arena, .ref = r->ref, .tls = r->tls,
+				       .host = arena_str(r->arena, str_cut(&rest, '/')), .plain = cstr_starts(g->url, "http:") };
+	registry_proof_start(&g->proof, g->guest, "pull", on_proof);
+}
+
 /* ---- responses ---- */
 
 static void complete(struct registry_get *g)
@@ -155,6 +166,8 @@ static void on_done(struct http_call *c, const struct http_answer *a UNUSED, con
 		follow(g);
 	else if (g->status == 401 && registry_is_at(g->registry, g->url))
 		registry_proof_start(&g->proof, g->registry, "pull", on_proof);
+	else if (g->status == 401 && g->proof.challenge.auth == REGISTRY_BEARER)
+		log_in_as_guest(g);
 	else if (g->status == 429 || g->status >= 500)
 		try_later(g);
 	else
@@ -225,6 +238,8 @@ static void ask(struct registry_get *g)
 		headers[n++] = arena_printf(r->arena, "Accept: %s", g->accept);
 	if (r->authorization && registry_is_at(r, g->url))
 		headers[n++] = r->authorization;
+	else if (g->guest && g->guest->authorization && registry_is_at(g->guest, g->url))
+		headers[n++] = g->guest->authorization;
 	if (g->bytes > 0)
 		headers[n++] = arena_printf(r->arena, "Range: bytes=%lld-", (long long)g->bytes);
 	struct http_call_spec spec = { .method = g->head ? HEAD : GET, .url = g->url, .headers = headers, .tls = r->tls, .streaming = true,

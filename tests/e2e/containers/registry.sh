@@ -18,7 +18,8 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -s
 cat "$WORK/key.pem" "$WORK/ca.pem" >"$WORK/both.pem"
 python3 tests/lib/registry_front.py 127.0.0.1:5000 "$asked" 5001:cut 5002:damage 5003:plain 5008:limited \
 	5004:token+away=http://127.0.0.1:5003 5005:proxy 5007:slow "5006:tls=$WORK/both.pem" \
-	"5009:tls=$WORK/both.pem+clients=$WORK/ca.pem" >"$WORK/front.log" 2>&1 &
+	"5009:tls=$WORK/both.pem+clients=$WORK/ca.pem" \
+	5031:token+away=http://127.0.0.1:5032 5032:token+guests >"$WORK/front.log" 2>&1 &
 pids="$pids $!"
 e2e_before_end() { kill $pids; wait $pids; }
 
@@ -122,6 +123,14 @@ test_case 'or by a secret that pullConfig names' '
 		\"container\": {\"type\": \"MESOS\", \"docker\": {\"pullConfig\": {\"secret\": \"l\"}}}}"
 	eventually 20 runs secret
 	grep "^5004 .*/manifests/.*authorization=Bearer" "$asked"
+'
+
+test_case 'a server to which a registry redirects may want a token of its own, which is an anonymous one' '
+	mkdir "$WORK/guest"
+	sed s/5004/5031/ "$WORK/login/.docker/config.json" >"$WORK/guest/config.json"
+	DOCKER_CONFIG=$WORK/guest dcos-node image pull --store-dir "$WORK/guest/images" 127.0.0.1:5031/example/small:1
+	grep "^5032 .*/blobs/.*authorization=Bearer" "$asked"
+	not grep "^5032 .*authorization=Basic" "$asked"
 '
 
 test_case 'forcePullImage asks for the tag again, without it the known image runs' '
