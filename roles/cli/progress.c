@@ -6,6 +6,7 @@
 
 #include "roles/cli/marathon.h"
 #include "roles/cli/tasks.h"
+#include "roles/terminal/goes_on.h"
 #include "roles/terminal/term.h"
 
 #define LOOK_EVERY_US (300 * MSEC)
@@ -400,8 +401,11 @@ int64_t cli_wait_end_us(const struct cli *c) { return c->flags.wait_us > 0 ? loo
 
 int cli_wait_result(struct cli *c, int rc)
 {
-	if (!c->interrupted)
+	if (!c->interrupted) {
+		goes_on_clear();
 		return rc;
+	}
+	goes_on_tell();
 	c->exit_code = EXIT_INTERRUPTED;
 	return 0;
 }
@@ -456,11 +460,11 @@ int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, stru
 	progress_clear(&w.progress);
 	if (rc != 0 && o->failed_task)
 		cli_task_last_words(c, o->failed_task);
-	if (c->interrupted && !w.over)
-		(void)fprintf(stderr,
-			      "the deployment continues; follow it with `dcos marathon deployment "
-			      "watch %s`\n",
-			      id);
+	if (w.over)
+		goes_on_note("the change is made, and the cluster goes on starting its apps; `dcos status` shows what is missing");
+	else
+		goes_on_note("the deployment continues; follow it with `dcos marathon deployment watch %s`, or undo it "
+			     "with `dcos marathon deployment rollback %s`", id, id);
 	return cli_wait_result(c, rc);
 }
 

@@ -26,7 +26,10 @@ void cli_deployment_text(yyjson_val *deployment, struct buf *out);
 /* Finds a deployment by ID, or returns NULL. */
 yyjson_val *cli_deployment_find(yyjson_val *deployments, const char *id);
 int64_t cli_wait_end_us(const struct cli *c);        /* the --timeout deadline on the loop's clock */
-/* Returns rc, the result of a wait. After Ctrl-C, returns 0 and sets the exit code instead. */
+/*
+ * Returns rc, the result of a wait. After Ctrl-C, it prints the note of roles/terminal/goes_on.h,
+ * sets the exit code, and returns 0.
+ */
 int cli_wait_result(struct cli *c, int rc);
 /*
  * Shows a deployment's progress until it ends. E_CONFLICT: it was rolled back automatically, its

@@ -8,6 +8,7 @@
 #include "net/base/file.h"
 #include "net/base/format.h"
 #include "net/base/parse.h"
+#include "roles/terminal/goes_on.h"
 
 #define LOOK_MIN_US (20 * MSEC)
 #define LOOK_MAX_US (500 * MSEC)
@@ -129,14 +130,43 @@ static void print_new_lines(yyjson_val *progress, size_t *printed, FILE *to)
 	(void)fflush(to);
 }
 
+/* id NULL: the request is on its way. */
+static void note_operation(const volume_Operation *o, const char *id)
+{
+	/* Operations without a row end within moments, or change nothing. */
+	static const char *const names[_volume_Operation_Type_ARRAYSIZE] = {
+		[volume_Operation_Type_RESTORE] = "restore",
+		[volume_Operation_Type_MOVE] = "move",
+		[volume_Operation_Type_EXPORT] = "export",
+		[volume_Operation_Type_IMPORT] = "import",
+		[volume_Operation_Type_EVACUATE] = "move of the node's volumes",
+		[volume_Operation_Type_BACKUP_CREATE] = "backup",
+		[volume_Operation_Type_BACKUP_VERIFY] = "verification",
+		[volume_Operation_Type_BACKUP_RESTORE] = "restore",
+	};
+	const char *name = names[o->type];
+	if (!name)
+		goes_on_note("the masters may still carry out this command");
+	else if (!id)
+		goes_on_note("the %s may have begun, and then continues; see `dcos volume list`",
+			     name);
+	else
+		goes_on_note("the %s continues; cancel it with `dcos volume cancel %s`", name, id);
+}
+
 static int follow(struct cli *c, const volume_Operation *o, int fd, struct answer *a, struct err *e)
 {
 	AUTO_FREE char *path =
 		client_path(VOLUMES_PATH "/operations", json_str(answer_json(a), "id", ""), "");
 	FILE *to = fd == STDOUT_FILENO || c->flags.json ? stderr : stdout;
 	size_t printed = 0;
+	note_operation(o, json_str(answer_json(a), "id", ""));
 	for (int64_t pause_us = LOOK_MIN_US; !json_bool(answer_json(a), "done", true);
 	     pause_us += LOOK_MIN_US) {
+		if (c->interrupted) { /* an earlier wait of this command has taken SIGINT over */
+			goes_on_tell();
+			return err_set(e, E_CLOSED, "interrupted");
+		}
 		if (fd >= 0 && json_bool(answer_json(a), "transfers", false) &&
 		    transfer(c, o, path, MOVE_FD(fd), e) != 0)
 			return e->code;
@@ -159,11 +189,37 @@ int cli_volumes_run(struct cli *c, const volume_Operation *o, int fd, struct ans
 	AUTO_ANSWER struct answer own = { 0 };
 	struct answer *a = out ? out : &own;
 	(void)pb_json_write(&body, &volume_Operation_json, o); /* far below the buffer's limit */
+	note_operation(o, NULL);
 	int rc = client_call(c, POST, VOLUMES_PATH "/operations", buf_cstr(&body), NULL, a, e);
 	if (rc == E_NOTFOUND)
-		return err_set(e, E_UNSUPPORTED,
-			       "these masters cannot manage volumes; upgrade them");
-	return rc != 0 ? rc : follow(c, o, fd, a, e);
+		rc = err_set(e, E_UNSUPPORTED, "these masters cannot manage volumes; upgrade them");
+	if (rc == 0)
+		rc = follow(c, o, fd, a, e);
+	goes_on_clear();
+	return rc;
+}
+
+int cli_volumes_cancel(struct cli *c, const char *id, struct err *e)
+{
+	AUTO_FREE char *path = client_path(VOLUMES_PATH "/operations", id, "");
+	AUTO_ANSWER struct answer a = { 0 };
+	if (client_call(c, DELETE, path, NULL, NULL, &a, e) != 0)
+		return e->code;
+	while (!json_bool(answer_json(&a), "done", true)) {
+		client_pause(c, LOOK_MAX_US / 5);
+		answer_fini(&a);
+		a = (struct answer){ 0 };
+		if (client_get(c, path, &a, e) != 0)
+			return e->code;
+	}
+	print_new_lines(answer_json(&a), &(size_t){ 0 }, stdout);
+	if (!json_at(answer_json(&a), "error"))
+		return err_set(
+			e, E_CONFLICT,
+			"the operation was complete before it could be cancelled; whatever it "
+			"has replaced is in the trash of `dcos volume list`");
+	printf("The operation has ended: %s\n", json_str(answer_json(&a), "error", ""));
+	return 0;
 }
 
 /* ---- nodes ---- */

@@ -35,3 +35,7 @@ int cli_volumes_write(struct cli *c, cli_volumes_writer *fn, struct err *e);
 int cli_volumes_evacuate(struct cli *c, const char *agent_id, struct err *e);
 /* Prints the volumes that are lost with an agent. */
 void cli_volumes_warn(struct cli *c, const char *agent_id);
+
+#define OPERATION_ID_LENGTH 36 /* a UUID */
+/* Cancels one of the user's operations, and waits for its end. E_CONFLICT if it has succeeded. */
+int cli_volumes_cancel(struct cli *c, const char *id, struct err *e);

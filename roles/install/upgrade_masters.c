@@ -13,6 +13,7 @@
 #include "proto/upgrade.pb.h"
 #include "roles/install/upgrade_int.h"
 #include "roles/node/identity/identity_files.h"
+#include "roles/terminal/goes_on.h"
 #include "store/features.h"
 
 #define LOOK_US      (250 * MSEC)
@@ -253,7 +254,12 @@ static int run_plan(struct upgrade_run *r, struct err *e)
 	       origin_last ? "If this command is interrupted, repeat it."
 			   : "The masters go on if this command ends.");
 	(void)fflush(stdout);
-	if (follow(&r->link, &begun.plan, e) != 0 || (origin_last && switch_origin_last(r, e) != 0))
+	goes_on_note(
+		"the masters go on switching machines; repeat the command to follow them, or stop "
+		"them with `dcos-node upgrade --all --cancel`");
+	int rc = follow(&r->link, &begun.plan, e);
+	goes_on_clear();
+	if (rc != 0 || (origin_last && switch_origin_last(r, e) != 0))
 		return e->code;
 	printf("%zu %s %s%s after %.1f s.\n", count, count == 1 ? "machine is" : "machines are",
 	       r->target.revert ? "back at " : "upgraded", r->target.revert ? r->id : "",

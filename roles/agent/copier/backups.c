@@ -5,11 +5,13 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "net/base/file.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/room.h"
+#include "roles/agent/copier/same_file.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
 #include "roles/runtime/host/dir_tree.h"
@@ -20,8 +22,13 @@ static int receive_file(struct copier_channel *c, int fd, const char *path, stru
 	if (channel_confirm(c, e) != 0)
 		return e->code;
 	do {
-		if (channel_read(c, &piece, e) != 0 || room_check(fd, (int64_t)piece.len, e) != 0)
+		if (channel_read(c, &piece, e) != 0)
 			return e->code;
+		if (room_check(fd, (int64_t)piece.len, NULL) != 0)
+			return err_set(e, E_NOSPACE,
+				       "its disk is full but for a reserve, after %lld MB of '%s'; "
+				       "free some space there, as with `dcos backup remove`",
+				       (long long)(lseek(fd, 0, SEEK_CUR) / MIB), path);
 		if (file_write_all(fd, piece) != 0)
 			return err_sys(e, "write '%s'", path);
 	} while (piece.len > 0);
@@ -51,15 +58,16 @@ int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
 			       work->path);
 	if (volume_is_backup_id(strrchr(dir, '/') + 1))
 		remove_partial(dir);
-	AUTO_FD int fd = open(partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	AUTO_FD int fd = open(partial, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return err_sys(e, "create '%s'", partial);
 	if (receive_file(c, fd, work->path, e) != 0) {
 		(void)unlink(partial);
 		return e->code;
 	}
-	if (rename(partial, work->path) != 0 || file_sync_parent(work->path) != 0 ||
-	    file_sync_parent(dir) != 0)
+	const bool linked = work->earlier && same_file_share(fd, work->earlier, work->path);
+	if ((linked ? unlink(partial) : rename(partial, work->path)) != 0 ||
+	    file_sync_parent(work->path) != 0 || file_sync_parent(dir) != 0)
 		return err_sys(e, "write '%s'", work->path);
 	return channel_confirm(c, e);
 }
@@ -104,6 +112,25 @@ int copier_sum(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	return rc != 0 || channel_write(c, str_of(hex), e) != 0 ? e->code : channel_end(c, e);
 }
 
+/* The top directory of the file system that has `path`, or would get it. The caller frees it. */
+static char *find_mount_point(const char *path)
+{
+	AUTO_FREE char *existing = xstrdup(path);
+	char *top = NULL;
+	struct stat own, above;
+	for (char *dir = existing; !(top = realpath(dir, NULL)) && strlen(dir) > 1;)
+		dir = dirname(dir);
+	while (top && !cstr_eq(top, "/") && stat(top, &own) == 0) {
+		char *parent = str_dup(str_n(top, (size_t)MAX(strrchr(top, '/') - top, 1)));
+		const bool same = stat(parent, &above) == 0 && above.st_dev == own.st_dev;
+		free(same ? top : parent);
+		if (!same)
+			break;
+		top = parent;
+	}
+	return top;
+}
+
 int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_BUF struct buf lines = BUF_INIT;
@@ -117,7 +144,9 @@ int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 		free(all[count]);
 	}
 	free(all);
-	if (channel_confirm(c, e) != 0 || channel_write(c, buf_view(&lines), e) != 0)
+	AUTO_FREE char *mount_point = find_mount_point(work->path);
+	if (channel_answer(c, &(volume_Piece){ .mount_point = mount_point }, e) != 0 ||
+	    channel_write(c, buf_view(&lines), e) != 0)
 		return e->code;
 	return channel_end(c, e);
 }

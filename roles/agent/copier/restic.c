@@ -4,7 +4,10 @@
  * holds one backup as /ID, so a restored snapshot is a store with that one backup.
  */
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <spawn.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
@@ -17,6 +20,9 @@
 
 #define WORDS(...)       ((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", NULL })
 #define OUTPUT_BYTES_MAX (64 * MIB)
+/* restic retries for a quarter of an hour, also if a bucket does not exist. */
+#define ANSWER_MS        (45 * 1000)
+#define NO_LIMIT         (-1)
 
 static int spawn_restic(const char *const *argv, int out_fd, int log_fd, pid_t *out_pid,
 			struct err *e)
@@ -44,8 +50,9 @@ static int explain_failure(const char *verb, int log_fd, struct err *e)
 	return err_set(e, E_IO, "`restic %s` failed: %.*s", verb, (int)strcspn(text, "\n"), text);
 }
 
-/* Passes restic's output to `sink`, if there is one. */
-static int run_restic(const char *const *argv, copier_sink *sink, void *arg, struct err *e)
+/* Passes restic's output to `sink`, if there is one. limit_ms: for its first output or its end. */
+static int run_restic_within(int limit_ms, const char *const *argv, copier_sink *sink, void *arg,
+			     struct err *e)
 {
 	AUTO_FREE char *chunk = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
 	AUTO_FD int log_fd = memfd_create("restic", MFD_CLOEXEC);
@@ -56,6 +63,11 @@ static int run_restic(const char *const *argv, copier_sink *sink, void *arg, str
 	(void)fcntl(ends[0], F_SETPIPE_SZ, LIMIT_VOLUME_PIECE_BYTES); /* only for speed */
 	int started = spawn_restic(argv, ends[1], log_fd, &pid, e), rc = started;
 	(void)close(ends[1]);
+	if (started == 0 && poll(&(struct pollfd){ ends[0], POLLIN, 0 }, 1, limit_ms) == 0) {
+		(void)dprintf(log_fd, "the repository does not answer; check its address, and that "
+				      "its bucket exists\n");
+		(void)kill(pid, SIGKILL);
+	}
 	for (ssize_t n; rc == 0 && (n = read(ends[0], chunk, LIMIT_VOLUME_PIECE_BYTES)) != 0;)
 		if (n < 0)
 			rc = err_sys(e, "read from restic");
@@ -67,15 +79,21 @@ static int run_restic(const char *const *argv, copier_sink *sink, void *arg, str
 	return rc != 0 || status == 0 ? rc : explain_failure(argv[1], log_fd, e);
 }
 
+static int run_restic(const char *const *argv, copier_sink *sink, void *arg, struct err *e)
+{
+	return run_restic_within(NO_LIMIT, argv, sink, arg, e);
+}
+
 static int collect(void *buf, struct str bytes, struct err *e)
 {
 	return buf_str(buf, bytes) ? 0 : err_set(e, E_TOOBIG, "restic's answer is too long");
 }
 
-static int ask_restic(struct arena *a, const char *const *argv, yyjson_val **out, struct err *e)
+static int ask_restic(struct arena *a, int limit_ms, const char *const *argv, yyjson_val **out,
+		      struct err *e)
 {
 	AUTO_BUF struct buf json = { .max = OUTPUT_BYTES_MAX };
-	if (run_restic(argv, collect, &json, e) != 0)
+	if (run_restic_within(limit_ms, argv, collect, &json, e) != 0)
 		return e->code;
 	return json_parse_in(a, buf_view(&json), out, e);
 }
@@ -105,11 +123,10 @@ static int open_repository(struct arena *a, const char *known_id, const char **o
 	const char *const *read_config = WORDS("cat", "config", "--no-lock");
 	struct err ignored = { 0 }; /* `init` fails for a repository that exists */
 	yyjson_val *config;
-	int rc = ask_restic(a, read_config, &config, e);
-	if (rc != 0 && !known_id && run_restic(WORDS("init"), NULL, NULL, &ignored) == 0)
-		rc = ask_restic(a, read_config, &config, e);
-	if (rc != 0)
-		return rc;
+	if (!known_id) /* first, because it creates a missing bucket */
+		(void)run_restic_within(ANSWER_MS, WORDS("init"), NULL, NULL, &ignored);
+	if (ask_restic(a, ANSWER_MS, read_config, &config, e) != 0)
+		return e->code;
 	*out_id = json_str(config, "id", "");
 	if (known_id && !cstr_eq(known_id, *out_id))
 		return err_set(e, E_CONFLICT, "the repository is another one than before");
@@ -146,8 +163,8 @@ int copier_list_off_site(struct copier_channel *c, const volume_Ask *work, struc
 	yyjson_val *all, *snapshot;
 	size_t i, n;
 	prepare(work);
-	if (ask_restic(&a, WORDS("snapshots", "--json", "--no-lock", "--tag", work->tag), &all,
-		       e) != 0)
+	if (ask_restic(&a, 4 * ANSWER_MS,
+		       WORDS("snapshots", "--json", "--no-lock", "--tag", work->tag), &all, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(all, i, n, snapshot) {
 		const char *backup = strrchr(json_str(snapshot, "paths.0", ""), '/');

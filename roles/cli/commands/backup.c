@@ -145,6 +145,14 @@ static int cmd_verify(struct cli *c, struct err *e)
 	return run(c, o, NULL, e);
 }
 
+static int cmd_remove(struct cli *c, struct err *e)
+{
+	volume_Operation o = { .type = volume_Operation_Type_BACKUP_REMOVE, .backup = c->args[0] };
+	if (cli_volumes_confirm(c, e, "Delete the backup %s for good?", o.backup) != 0)
+		return e->code;
+	return run(c, o, NULL, e);
+}
+
 static int print_affected(struct cli *c, const char *word, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -267,6 +275,7 @@ static int cmd_schedule(struct cli *c, struct err *e)
 static const struct flag create_flags[] = { FLAG_STORE, FLAG_PASSPHRASE, FLAG_END };
 static const struct flag list_flags[] = { FLAG_STORE, FLAG_JSON, FLAG_END };
 static const struct flag verify_flags[] = { FLAG_STORE, FLAG_END };
+static const struct flag remove_flags[] = { FLAG_STORE, FLAG_YES, FLAG_END };
 static const struct flag restore_flags[] = {
 	{ "backup", FLAG_STRING, FLAG_AT(backup), NULL, 0, 0, NULL, "id of the backup (default: the newest that has the volume)" },
 	FLAG_STORE, FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END,
@@ -290,6 +299,7 @@ const struct command backup_commands[] = {
 	{ "backup cancel",   "",           0,  0,  NULL,           cmd_cancel,   "Stop a backup or restore that is in progress" },
 	{ "backup create",   "",           0,  0,  create_flags,   cmd_create,   "Make a backup now" },
 	{ "backup list",     "",           0,  0,  list_flags,     cmd_list,     "List the backups in a store" },
+	{ "backup remove",   "<backup>",   1,  1,  remove_flags,   cmd_remove,   "Delete a backup from its store" },
 	{ "backup restore",  "[<volume>]", 0,  1,  restore_flags,  cmd_restore,  "Restore a volume, or all that are lost, from a backup" },
 	{ "backup schedule", "",           0,  0,  schedule_flags, cmd_schedule, "Show or set when and where backups are made" },
 	{ "backup verify",   "[<backup>]", 0,  1,  verify_flags,   cmd_verify,   "Check the files of a backup, by default the newest" },

@@ -9,6 +9,7 @@
 #include "roles/cli/marathon.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
+#include "roles/terminal/goes_on.h"
 
 #define LOOK_US    (200 * MSEC)
 #define BLOCKED_US (15 * SEC) /* then --wait gives up; a new leader needs a moment to see room */
@@ -210,6 +211,7 @@ static int wait_drained(struct cli *c, const char *agent_id, yyjson_val *plan, b
 	struct drain_wait w = { agent_id, plan, now_us, now_us, now_us, BUF_INIT, forced };
 	progress_init(&progress);
 	client_begin_wait(c, end_us);
+	goes_on_note("the drain continues; cancel it with `dcos node reactivate %s`", c->args[0]);
 	int rc = look(c, &w, e);
 	while (rc == 0 && w.awaits.len > 0 && !c->interrupted) {
 		progress_say(&progress, buf_cstr(&w.awaits));

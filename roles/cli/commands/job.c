@@ -6,6 +6,7 @@
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
 #include "roles/node/access/permissions.h"
+#include "roles/terminal/goes_on.h"
 
 #define JOBS "/service/metronome/v1/jobs"
 #define RUN_LOOK_US (200 * MSEC)       /* polling interval of --wait */
@@ -249,6 +250,7 @@ static int wait_for_run(struct cli *c, const char *id, const char *item, struct 
 	AUTO_FREE char *path = job_path(c->args[0], "?embed=activeRuns&embed=history");
 	int64_t end_us = cli_wait_end_us(c);
 	int nowhere = 0;                              /* polls with the run neither active nor in the history */
+	goes_on_note("the run continues; stop it with `dcos job kill %s %s`", c->args[0], id);
 	for (int looks = 1;; client_pause(c, RUN_LOOK_US), looks++) {
 		AUTO_ANSWER struct answer a = { 0 };
 		int rc = c->interrupted ? 0 : job_get(c, path, &a, e);
@@ -268,6 +270,7 @@ static int wait_for_run(struct cli *c, const char *id, const char *item, struct 
 		yyjson_val *failed = find_run(json_at(answer_json(&a), "history.failedFinishedRuns"), id);
 		if (!good && !failed && ++nowhere < LOOKS_UNTIL_LOST)
 			continue;
+		goes_on_clear();
 		if (!c->flags.json)
 			tell_end(c, id, item, good, failed);
 		if (!good)

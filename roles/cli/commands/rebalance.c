@@ -5,6 +5,7 @@
 #include "net/base/map.h"
 #include "roles/cli/marathon.h"
 #include "roles/cli/progress.h"
+#include "roles/terminal/goes_on.h"
 
 #define LOOK_EVERY_US (300 * MSEC)
 
@@ -37,6 +38,7 @@ static int wait_for(struct cli *c, yyjson_val *moved, struct err *e)
 	yyjson_arr_foreach(moved, i, n, row)
 		outcome_name(&apps, json_str(row, "appId", ""));
 	client_begin_wait(c, end_us);
+	goes_on_note("the moves continue and cannot be cancelled; `dcos task` shows where the instances run");
 	while (!c->interrupted && rc == 0 && (rc = look(c, moved, &there, e)) == 0 && there) {
 		AUTO_BUF struct buf awaits = BUF_INIT;
 		bool reached;

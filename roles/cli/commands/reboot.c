@@ -6,6 +6,7 @@
 #include "roles/cli/commands/node_find.h"
 #include "roles/cli/drain_plan.h"
 #include "roles/cli/progress.h"
+#include "roles/terminal/goes_on.h"
 
 #define PATH       "/dcos/v1/reboot"
 #define LOOK_US    (500 * MSEC)
@@ -65,6 +66,9 @@ static int follow(struct cli *c, size_t wanted, struct err *e)
 	int64_t end_us = cli_wait_end_us(c), heard_us = loop_now_us(c->loop);
 	progress_init(&progress);
 	client_catch_interrupt(c);
+	goes_on_note(
+		"the reboots continue; follow them with `dcos node reboot status --wait`, or stop "
+		"them with `dcos node reboot cancel`");
 	c->timeout_us = ANSWER_US;
 	for (; !c->interrupted; client_pause(c, LOOK_US)) {
 		AUTO_ANSWER struct answer a = { 0 };
@@ -76,6 +80,8 @@ static int follow(struct cli *c, size_t wanted, struct err *e)
 		}
 		if (rc == 0)
 			heard_us = loop_now_us(c->loop);
+		else if (c->interrupted)
+			break;
 		else if (rc == E_UNAUTHORIZED || loop_now_us(c->loop) - heard_us > SILENCE_US)
 			return rc;
 		if (loop_now_us(c->loop) >= end_us)
@@ -85,6 +91,7 @@ static int follow(struct cli *c, size_t wanted, struct err *e)
 		describe(answer_json(&a), &text);
 		progress_say(&progress, rc == 0 ? buf_cstr(&text) : "waiting for the masters");
 	}
+	progress_clear(&progress);
 	return cli_wait_result(c, 0);
 }
 

@@ -125,6 +125,9 @@ static int cmd_resize(struct cli *c, struct err *e)
 
 static int cmd_cancel(struct cli *c, struct err *e)
 {
+	const char *word = c->args[0];
+	if (strlen(word) == OPERATION_ID_LENGTH && !word[strspn(word, "0123456789abcdef-")])
+		return cli_volumes_cancel(c, word, e);
 	return run(c, volume_Operation_Type_CANCEL, -1, e);
 }
 
@@ -222,7 +225,7 @@ static const struct flag remove_flags[] = {
 const struct command volume_commands[] = {
 	/* words            args                 min max flags          fn           help */
 	{ "volume",         "",                  0,  0,  NULL,          NULL,        "List, move and restore the data of apps" },
-	{ "volume cancel",  "<volume>",          1,  1,  NULL,          cmd_cancel,  "Stop a move, export or import of a volume" },
+	{ "volume cancel",  "<volume>",          1,  1,  NULL,          cmd_cancel,  "Stop the operation on a volume, or the one with this id" },
 	{ "volume create",  "<volume> [<size>]", 1,  2,  create_flags,  cmd_create,  "Create an empty named volume" },
 	{ "volume export",  "<volume> [<file>]", 1,  2,  NULL,          cmd_export,  "Write a volume's files, as of one instant, as a tar archive" },
 	{ "volume import",  "<volume> [<file>]", 1,  2,  import_flags,  cmd_import,  "Create or replace a volume from a tar archive" },

@@ -136,7 +136,7 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *host = NULL, *trouble = NULL;
 	int64_t usable = 0;
-	bool gone = false;
+	bool gone = false, silent = false;
 	if (app->spec->volume_count == 0 || !reservations_suffice(app))
 		return false;
 	map_each(&app->ma->reservations, entry) {
@@ -152,6 +152,7 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 		usable += why == NULL;
 		host = why ? at : host;
 		gone |= !mesos_agent_address(app->ma->master->mesos, rv->agent_id, &at, &(const char *){ NULL });
+		silent |= mesos_agent_is_silent(app->ma->master->mesos, rv->agent_id);
 		trouble = why ? why : trouble;
 	}
 	if (usable >= app->to_launch)
@@ -163,6 +164,8 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 	buf_printf(out, " on %s, which %s", host, trouble);
 	if (gone)
 		buf_puts(out, "; `dcos backup restore` brings it back, `dcos volume remove` gives it up");
+	else if (silent)
+		buf_puts(out, VOLUME_RESTORE_HINT);
 	return true;
 }
 
@@ -277,7 +280,8 @@ static void waiting_for_machine(struct buf *out, const struct app *app, const st
 	buf_printf(out, "machine %s does not answer: ", i->host);
 	f->replace_us = app->spec->unreachable_kept ? 0 : i->since_us + patience;
 	if (app->spec->unreachable_kept)
-		buf_puts(out, "its instance waits for it, since its unreachableStrategy is disabled");
+		buf_printf(out, "its instance waits for it, since its unreachableStrategy is disabled%s",
+			   app->spec->volume_count + app->spec->mounts.count > 0 ? VOLUME_RESTORE_HINT : "");
 	else if (left > 0)
 		buf_printf(out, "its instance is replaced elsewhere in %lld s, unless it returns", (long long)((left + SEC - 1) / SEC));
 	else

@@ -174,6 +174,16 @@ static void get_operation(struct http_req *r)
 		reply(r, 200, &volume_Progress_json, &op->progress);
 }
 
+static void delete_operation(struct http_req *r)
+{
+	struct storage_op *op = find_own(r, delete_operation);
+	if (!op)
+		return;
+	if (!op->progress.done)
+		storage_op_cancel(op);
+	reply(r, 200, &volume_Progress_json, &op->progress);
+}
+
 static void data_on_gone(struct http_req *r)
 {
 	struct storage_op *op = r->user;
@@ -206,6 +216,7 @@ const struct route storage_routes[] = {
 	{ GET,    "/dcos/v1/volumes",      get_volumes,    "login",   0,                        "Volumes, their other copies and the trash. ?volume=" },
 	{ POST,   OPERATIONS,              post_operation, "login",   64 * KIB,                 "Begin to create, move, restore or back up volumes" },
 	{ GET,    OPERATIONS "/{id}",      get_operation,  "login",   0,                        "The progress of your operation" },
+	{ DELETE, OPERATIONS "/{id}",      delete_operation, "login", 0,                        "Cancel your operation, unless its copy is complete" },
 	{ POST,   OPERATIONS "/{id}/data", post_data,      "login",   LIMIT_VOLUME_PIECE_BYTES, "Send or get the next piece of an archive; an empty one ends it" },
 	{ POST,   STANDING_PATH,           fence_serve,    "public",  MIB,                      "For a node that is cut off, by its token: whether the cluster goes on without it" },
 	ROUTE_END,

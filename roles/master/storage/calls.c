@@ -75,6 +75,13 @@ static bool is_cancelled(const struct storage_op *op)
 		c->verb == volume_Call_Verb_STOP || c->verb == volume_Call_Verb_PULL);
 }
 
+void storage_op_cancel(struct storage_op *op)
+{
+	op->cancelled = true;
+	if (is_cancelled(op))
+		storage_op_answer(op, NULL, &cancelled);
+}
+
 /* The permission for one volume does not allow cancelling a backup of all volumes. */
 static bool is_meant(const struct storage_op *other, const struct volume_list *named)
 {
@@ -99,9 +106,8 @@ static int call_cancel(struct storage_op *op, volume_Answer *out UNUSED, struct 
 		struct storage_op *other = row->value;
 		if (other->progress.done || !is_meant(other, by_volume ? &named : NULL))
 			continue;
-		found = other->cancelled = true;
-		if (is_cancelled(other))
-			storage_op_answer(other, NULL, &cancelled);
+		found = true;
+		storage_op_cancel(other);
 	}
 	return found ? 0 : err_set(e, E_NOTFOUND, "no such operation is in progress");
 }

@@ -237,6 +237,15 @@ const char *inventory_home(struct storage *s, const volume_Volume *v)
 	return home ? home->agent_id : NULL;
 }
 
+/* The store's node may have got another address since the schedule was written. */
+static void update_store_name(struct storage *s, struct arena *a, volume_Schedule *schedule)
+{
+	const char *host, *ip, *dir = schedule->store ? strchr(schedule->store, ':') : NULL;
+	if (dir && schedule->store_agent_id &&
+	    mesos_agent_address(s->master->mesos, schedule->store_agent_id, &host, &ip))
+		schedule->store = arena_printf(a, "%s%s", host, dir);
+}
+
 volume_Overview inventory_backups(struct storage *s, struct arena *a)
 {
 	static const struct time_zone utc;
@@ -254,6 +263,7 @@ volume_Overview inventory_backups(struct storage *s, struct arena *a)
 		return o;
 	}
 	o.schedule->sealed = NULL;
+	update_store_name(s, a, o.schedule);
 	o.schedule->paused |= o.schedule->recovered_us != quorum_recovered_us(s->master->quorum);
 	if (!o.schedule->paused && cron_parse(str_of(o.schedule->cron), &cron, &e) == 0)
 		o.next_us = cron_next(&cron, &utc,

@@ -14,6 +14,7 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/node/rehearsal.h"
 
 #define ASK_US (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
 
@@ -178,7 +179,17 @@ static int start_process(struct storage_op *op, struct err *e)
 static bool changes_backups(const volume_Operation *o)
 {
 	return o->type == volume_Operation_Type_BACKUP_CREATE ||
-	       o->type == volume_Operation_Type_BACKUP_VERIFY;
+	       o->type == volume_Operation_Type_BACKUP_VERIFY ||
+	       o->type == volume_Operation_Type_BACKUP_REMOVE;
+}
+
+/* Any store that a rehearsal can name may be a mount of the original cluster's. */
+static int check_rehearsal(const struct storage *s, const volume_Operation *o, struct err *e)
+{
+	const bool writes = o->type == volume_Operation_Type_BACKUP_CREATE ||
+			    o->type == volume_Operation_Type_BACKUP_SCHEDULE ||
+			    o->type == volume_Operation_Type_BACKUP_REMOVE;
+	return writes ? rehearsal_forbids(&s->master->node, "only reads backups", e) : 0;
 }
 
 static int check_room(const struct storage *s, const volume_Operation *next, struct err *e)
@@ -206,7 +217,7 @@ int storage_op_start(struct storage *s, const volume_Operation *operation, const
 	if (!s->index.loaded || !s->master->marathon->client.registered)
 		return err_set(e, E_BUSY,
 			       "the leading master is still starting; try again in a moment");
-	if (check_room(s, operation, e) != 0)
+	if (check_rehearsal(s, operation, e) != 0 || check_room(s, operation, e) != 0)
 		return e->code;
 	struct storage_op *op = xcalloc(1, sizeof(*op));
 	*op = (struct storage_op){ .storage = s,

@@ -235,7 +235,8 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 		check_disk(s, l, row->key, &agent->report);
 		check_trash(s, l, row->key, &agent->report);
 	}
-	check_backups(l, &backups, &all);
+	if (!m->node.rehearsal) /* it makes no backups */
+		check_backups(l, &backups, &all);
 	check_store(s, l, backups.schedule);
 	check_together(l, &all);
 	bounds_find_problems(s, &all, l);

@@ -6,6 +6,7 @@
 #include "proto/cluster.pb.h"
 #include "proto/records.pb.h"
 #include "roles/master/kv/table.h"
+#include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/volumes.h"
 #include "store/features.h"
 
@@ -313,7 +314,9 @@ bool volume_index_explain(const struct volume_index *x, const struct volume_moun
 		else if (volume_index_holds(x, name))
 			buf_printf(out, "its volume %s is being moved or restored", name);
 		else if (trouble)
-			buf_printf(out, "its volume %s is on %s, which %s", name, host, trouble);
+			buf_printf(out, "its volume %s is on %s, which %s%s", name, host, trouble,
+				   mesos_agent_is_silent(x->master->mesos, at) ? VOLUME_RESTORE_HINT
+									       : "");
 		else if (!at && is_named(&mounts->rows[i]) && has_unknown_copy(x, &mounts->rows[i]))
 			buf_printf(out,
 				   "a node has an unknown copy of its volume %s; run `dcos volume "

@@ -23,6 +23,7 @@
 #define VOLUME_KEY_SUPERSEDED VOLUME_KEYS "superseded/"
 
 /* Older releases cannot tell a volume from the copy that a move or restore has left behind. */
+#define VOLUME_RESTORE_HINT  "; if that node is gone, run `dcos backup restore`"
 #define VOLUME_FEATURE       "named, moved or restored volumes"
 #define VOLUME_FEATURE_LEVEL 4
 

@@ -340,6 +340,10 @@ interrupted() {
 
 test_case 'Ctrl-C during --wait is no success' '
 	interrupted apply -f "{\"id\": \"/huge\", \"cmd\": \"true\", \"cpus\": 1000}"
+	grep -oP "undo it with .\K[^\`]*" "$WORK/said" | sh -e
+	eventually 10 not dcos marathon app show /huge
 	dcos job add "{\"id\": \"large\", \"run\": {\"cmd\": \"true\", \"cpus\": 1000}}"
 	interrupted job run large
+	remedy=$(grep -oP "the run continues; stop it with .\K[^\`]*" "$WORK/said")
+	sh -ec "$remedy"
 '

@@ -73,9 +73,33 @@ test_a_backup_holds_the_dump_that_an_app_declares() {
 	dcos backup cancel
 	not wait $!
 	eventually 5 not pgrep -fx 'sleep 4321'
+	rm "${script%/*}/hangs"
+	env --default-signal=INT dcos backup create --store "a2:$WORK/dumps" >"$WORK/out" 2>&1 &
+	eventually 20 test -e "${script%/*}/hangs"
+	eventually 20 grep 'Saved /dumped' "$WORK/out"
+	kill -INT $!
+	not wait $!
+	grep -oP 'the backup continues; cancel it with `\K[^`]*' "$WORK/out" | sh -e | grep 'The operation has ended.*cancelled'
 	[ "$(find "$WORK/dumps" -name cluster.backup | wc -l)" = 3 ]
 	dcos marathon app remove --wait /dumper
 	dcos volume remove /dumped
+}
+
+test_an_unchanged_volume_takes_no_new_room_and_outlives_the_removal_of_its_first_backup() {
+	tar -c README.md | dcos volume import /still -
+	other=(--store "a2:$WORK/other")
+	for _ in 1 2; do dcos backup create "${other[@]}"; done
+	[ "$(stat -c %i "$WORK"/other/*/still.*.tar | uniq -c | awk '{ print $1 }')" = 2 ]
+	[ "$(stat -c %i "$WORK"/other/*/shop-db-data.*.tar | uniq | wc -l)" = 2 ]
+	mapfile -t ids < <(ls "$WORK/other")
+	refused 'there is no such backup' dcos backup remove --yes "${other[@]}" ../store
+	dcos backup remove --yes "${other[@]}" "${ids[0]}"
+	[ "$(ls "$WORK/other")" = "${ids[1]}" ]
+	dcos backup verify "${other[@]}"
+	dcos backup remove --yes "${other[@]}" "${ids[1]}"
+	dcos volume show --json /still | jq -e '.[0].backup_us == 0'
+	[ "$(volume /shop/db READY backup_us)" = "$(dcos backup list --json | jq '.[0].unix_us')" ]
+	dcos volume remove /still
 }
 
 test_a_damaged_backup_is_reported_and_not_restored() {

@@ -342,15 +342,24 @@ static int record(const struct saving *s, struct err *outcome)
 	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
 }
 
+static void find_previous(struct saving *s)
+{
+	char **ids = NULL;
+	if (shelf_list(&s->shelf, &ids) == 0) /* else writing fails too, and says why */
+		s->shelf.previous = ids[0];
+}
+
 static int save(struct saving *s)
 {
 	struct volume_job *j = s->job;
 	const volume_Backup *b = &s->backup;
 	if (shelf_open(j, &s->shelf) != 0 ||
-	    schedule_secrets(j, &s->shelf.schedule, &s->secrets) != 0)
+	    schedule_secrets(j, &s->shelf.schedule, &s->secrets) != 0 ||
+	    (s->shelf.scheduled && schedule_follow_store(&s->shelf) != 0))
 		return j->err.code;
 	name_backup(s);
 	(void)prune(s); /* so that a lower --keep makes room in a full store */
+	find_previous(s);
 	if (write_backup(s) != 0)
 		return j->err.code;
 	leader_say(j, "Backup %s is in %s", b->id, shelf_name(&s->shelf));

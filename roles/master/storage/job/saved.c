@@ -126,25 +126,41 @@ int saved_verify(struct volume_job *j)
 
 /* ---- removing ---- */
 
-/* The last backups of the volumes that only this backup holds are now older ones, or none. */
-static int forget_backup(const struct shelf *shelf, const volume_Backup *gone, char **others)
+/* Where the status names the removed backup, put the newest one of this store in its place. */
+static void fall_back(const struct shelf *shelf, const volume_Backup *gone, volume_Status *status)
 {
 	struct volume_job *j = shelf->job;
-	volume_Status status = { 0 };
-	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
-		return j->err.code;
-	for (; *others; others++) {
-		volume_Backup older;
-		if (shelf_read(shelf, *others, &older) != 0)
+	char **ids = NULL;
+	for (int rc = shelf_list(shelf, &ids); rc == 0 && *ids; ids++) {
+		volume_Backup b;
+		if (shelf_read(shelf, *ids, &b) != 0 || !cstr_eq(b.cluster_id, j->cluster_id))
 			continue;
-		const struct volume_list held = { older.volumes, older.volumes_count, 0 };
-		for (volume_Saved *v = status.volumes; v < status.volumes + status.volumes_count; v++)
+		const struct volume_list held = { .rows = b.volumes, .count = b.volumes_count };
+		for (size_t i = 0; i < status->volumes_count; i++) {
+			volume_Saved *v = &status->volumes[i];
 			if (v->unix_us == gone->unix_us && v->agent_id &&
 			    select_matching(j->arena, &held, v->id, NULL).count > 0)
-				v->unix_us = older.unix_us;
-		if (status.good_us == gone->unix_us && older.lacking_count == 0)
-			status.good_us = older.unix_us;
+				*v = (volume_Saved){ v->id, b.unix_us, shelf->node.agent_id,
+						     v->name };
+		}
+		if (status->good_us == gone->unix_us && b.lacking_count == 0)
+			status->good_us = b.unix_us;
 	}
+}
+
+/* A volume's last backup is now an older one, in the same store or the schedule's, or none. */
+static int forget_backup(const struct shelf *shelf, const volume_Backup *gone)
+{
+	static const volume_Operation without_store = { .type = volume_Operation_Type_BACKUP_LIST };
+	struct volume_job *j = shelf->job;
+	volume_Status status = { 0 };
+	struct shelf scheduled;
+	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
+		return j->err.code;
+	fall_back(shelf, gone, &status);
+	j->operation = &without_store;
+	if (!shelf->scheduled && shelf_open(j, &scheduled) == 0)
+		fall_back(&scheduled, gone, &status);
 	for (size_t i = status.volumes_count; i-- > 0;)
 		if (status.volumes[i].unix_us == gone->unix_us && status.volumes[i].agent_id)
 			status.volumes[i] = status.volumes[--status.volumes_count];
@@ -172,7 +188,7 @@ int saved_remove(struct volume_job *j)
 		return j->err.code;
 	leader_say(j, "Deleted the backup %s in %s%s", id, shelf_name(&shelf),
 		   shelf.scheduled && shelf.schedule.restic ? "; its copy off site stays" : "");
-	return is_readable ? forget_backup(&shelf, &backup, ids + 1) : 0;
+	return is_readable ? forget_backup(&shelf, &backup) : 0;
 }
 
 /* ---- restoring ---- */

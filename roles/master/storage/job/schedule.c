@@ -91,15 +91,49 @@ static int check_cron(const char *text, struct err *e)
 	return 0;
 }
 
+/* Whether `mount` is a directory above `former`, which has thus been unmounted. */
+static bool lies_beneath(const char *mount, const char *former)
+{
+	return mount && former && !cstr_eq(mount, former) && cstr_starts(former, mount) &&
+	       (cstr_eq(mount, "/") || former[strlen(mount)] == '/');
+}
+
+/* `anew`: the operator has named the store, so any disk will do. */
+static int locate_store(struct shelf *shelf, bool anew)
+{
+	volume_Schedule *s = &shelf->schedule;
+	char *mount = NULL;
+	if (shelf_find_mount(shelf, &mount) != 0)
+		return shelf->job->err.code;
+	if (!anew && lies_beneath(mount, s->store_mount))
+		return err_set(&shelf->job->err, E_NOTFOUND,
+			       "the store's disk is not mounted at %s on %s; mount it, or accept "
+			       "the disk beneath with `dcos backup schedule --store %s`",
+			       s->store_mount, shelf->node.name, shelf_name(shelf));
+	s->store = shelf_name(shelf);
+	s->store_agent_id = shelf->node.agent_id;
+	s->store_mount = mount;
+	return 0;
+}
+
+int schedule_follow_store(struct shelf *s)
+{
+	const volume_Schedule before = s->schedule;
+	if (locate_store(s, false) != 0)
+		return s->job->err.code;
+	if (pb_equal(volume_Schedule_fields, &before, &s->schedule))
+		return 0;
+	return schedule_store(s->job, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &s->schedule);
+}
+
 int schedule_set(struct volume_job *j)
 {
 	const volume_Operation *o = j->operation;
 	struct shelf shelf;
 	volume_Schedule *s = &shelf.schedule;
-	char **ids;
-	if (shelf_open(j, &shelf) != 0 || shelf_list(&shelf, &ids) != 0 || seal_secrets(j, s) != 0)
+	if (shelf_open(j, &shelf) != 0 || locate_store(&shelf, o->store != NULL) != 0 ||
+	    seal_secrets(j, s) != 0)
 		return j->err.code;
-	s->store = shelf_name(&shelf);
 	if (o->cron || !s->cron)
 		s->cron = o->cron ? o->cron : DEFAULT_CRON;
 	if (o->keep > 0 || s->keep == 0)

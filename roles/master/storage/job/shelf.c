@@ -4,6 +4,23 @@
 #include "net/protobuf/pb_json_volume.h"
 #include "roles/master/volume_index/volume_index.h"
 
+/* A machine that was installed anew has another id, so the store's address counts as well. */
+static int find_node(struct shelf *s, char *word)
+{
+	char *id = s->scheduled ? s->schedule.store_agent_id : NULL;
+	if (id && leader_find_node(s->job, id, &s->node) == 0)
+		return 0;
+	return leader_find_node(s->job, word, &s->node);
+}
+
+static bool is_the_schedules(const struct shelf *s)
+{
+	struct str dir = str_of(s->schedule.store), node = str_cut(&dir, ':');
+	return s->schedule.store && str_eq_c(dir, s->dir) &&
+	       (str_eq_c(node, s->node.name) ||
+		cstr_eq(s->node.agent_id, s->schedule.store_agent_id));
+}
+
 int shelf_open(struct volume_job *j, struct shelf *out)
 {
 	*out = (struct shelf){ .job = j };
@@ -24,9 +41,9 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 			       store);
 	out->dir = arena_str(j->arena, dir);
 	out->scheduled = !j->operation->store;
-	if (leader_find_node(j, node, &out->node) != 0)
+	if (find_node(out, node) != 0)
 		return err_wrap(&j->err, "the store %s", store);
-	out->scheduled |= cstr_eq(shelf_name(out), out->schedule.store);
+	out->scheduled |= is_the_schedules(out);
 	return 0;
 }
 
@@ -79,6 +96,17 @@ int shelf_list(const struct shelf *s, char ***out_ids)
 		(*out_ids)[count++] = arena_str(s->job->arena, str_cut(&rest, '\n'));
 	if (s->off_site)
 		off_site_take_list(s->off_site, s->job->arena, *out_ids, count);
+	return 0;
+}
+
+int shelf_find_mount(const struct shelf *s, char **out_mount)
+{
+	struct remote_copier c;
+	volume_Ask list = { .verb = volume_Ask_Verb_LIST, .path = s->dir };
+	AUTO_BUF struct buf unused = BUF_INIT;
+	if (remote_open(s->job, s->node, list, &c) != 0 || remote_read(&c, collect, &unused) != 0)
+		return s->job->err.code;
+	*out_mount = c.first.mount_point;
 	return 0;
 }
 
@@ -164,10 +192,10 @@ int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_p
 {
 	struct shelf_file f = { 0 };
 	uint8_t sum[32];
-	if (remote_open(
-		    s->job, s->node,
-		    (volume_Ask){ .verb = volume_Ask_Verb_PUT, .path = shelf_path(s, b->id, file) },
-		    &f.copier) != 0)
+	const volume_Ask put = { .verb = volume_Ask_Verb_PUT,
+				 .path = shelf_path(s, b->id, file),
+				 .earlier = s->previous ? shelf_path(s, s->previous, file) : NULL };
+	if (remote_open(s->job, s->node, put, &f.copier) != 0)
 		return s->job->err.code;
 	f.sum = digest_new();
 	int rc = produce(arg, shelf_on_bytes, &f);

@@ -23,6 +23,7 @@ struct shelf {
 	volume_Schedule schedule;  /* all zeros if there is none */
 	struct off_site *off_site; /* NULL: the files are in `dir`; else `node` runs restic */
 	bool scheduled;            /* this is the schedule's store */
+	const char *previous;      /* a backup whose room shelf_put may share, or NULL */
 };
 
 /* Opens the operation's store, or else the schedule's. */
@@ -40,6 +41,8 @@ char *shelf_path(const struct shelf *s, const char *backup,
 		 const char *file); /* file may be NULL */
 /* The ids, newest first, and a final NULL. */
 int shelf_list(const struct shelf *s, char ***out_ids);
+/* Where the store's file system is mounted on its node; NULL if that runs an older release. */
+int shelf_find_mount(const struct shelf *s, char **out_mount);
 /* E_NOTFOUND: it is unfinished. */
 int shelf_read(const struct shelf *s, const char *id, volume_Backup *out);
 /* Reads a file back from its disk. E_CORRUPT. */
@@ -67,5 +70,10 @@ char *off_site_snapshot(const struct off_site *o, const char *backup);
 int schedule_load(struct volume_job *j, const char *key, const pb_msgdesc_t *fields, void *out);
 int schedule_store(struct volume_job *j, const char *key, const pb_msgdesc_t *fields,
 		   const void *msg);
+/*
+ * Before a backup to the schedule's store. E_NOTFOUND if the store's disk is no longer mounted.
+ * Otherwise the schedule learns the store's present node, address and mount point.
+ */
+int schedule_follow_store(struct shelf *s);
 /* The passphrase and restic's variables: the operation's, or else the schedule's. */
 int schedule_secrets(struct volume_job *j, const volume_Schedule *schedule, volume_Operation *out);
