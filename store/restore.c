@@ -34,10 +34,10 @@ int store_dump(struct store *s, int (*write)(void *arg, const void *data, size_t
 struct restored {
 	const char *dir, *kv_dir;                        /* borrowed */
 	const struct dump_source *from;                  /* borrowed */
-	const struct kv_table *const *omit;              /* borrowed */
+	const struct store_edit *edit;                   /* borrowed; may be NULL */
 	struct dump_head head;
 	struct kv_table rows[RESTORED_TABLES_MAX];       /* names are owned */
-	const struct kv_table *tables[RESTORED_TABLES_MAX + 1];  /* fsm_tables, then `rows`; NULL-terminated */
+	const struct kv_table *tables[RESTORED_TABLES_MAX + 1];  /* fsm_tables, the edit's, then `rows`; NULL-terminated */
 	size_t count, own;
 	uint64_t member_id;
 	struct buf config;
@@ -66,17 +66,6 @@ static int be_the_only_voter(struct kv_txn *txn, void *arg, struct err *e)
 	return fsm_put_config(txn, &entry, e);
 }
 
-static int clear_omitted(struct kv_txn *txn, void *arg, struct err *e)
-{
-	const struct restored *r = arg;
-	int rc = 0;
-	for (const struct kv_table *const *t = r->omit; t && *t; t++)
-		for (size_t i = r->own; i < r->count && rc == 0; i++)
-			if (strcmp(r->tables[i]->name, (*t)->name) == 0)
-				rc = kv_clear(txn, r->tables[i], e);
-	return rc;
-}
-
 static int load(struct restored *r, struct err *e)
 {
 	struct fsm f = { 0 };
@@ -84,8 +73,8 @@ static int load(struct restored *r, struct err *e)
 	int rc = fsm_open(&f, r->kv_dir, r->tables, e);
 	if (rc == 0)
 		rc = dump_load(r->from, f.kv, r->tables, NULL, e);
-	if (rc == 0)
-		rc = kv_update(f.kv, clear_omitted, r, e);
+	if (rc == 0 && r->edit)
+		rc = kv_update(f.kv, r->edit->fn, r->edit->arg, e);
 	if (rc == 0)
 		rc = kv_update(f.kv, be_the_only_voter, r, e);
 	if (rc == 0)
@@ -151,16 +140,18 @@ static int restore(struct restored *r, const char *address, struct err *e)
 }
 
 int store_restore(const char *dir, const struct dump_source *from, const char *address,
-		  const struct kv_table *const *omit, struct dump_head *out, struct err *e)
+		  const struct store_edit *edit, struct dump_head *out, struct err *e)
 {
 	struct restored *r = xcalloc(1, sizeof(*r));
 	AUTO_FREE char *kv_dir = xasprintf("%s/restored", dir);
 	r->dir = dir;
 	r->kv_dir = kv_dir;
 	r->from = from;
-	r->omit = omit;
+	r->edit = edit;
 	for (; fsm_tables[r->own]; r->own++)
 		r->tables[r->own] = fsm_tables[r->own];
+	for (size_t i = 0; edit && edit->tables[i]; i++)
+		r->tables[r->own++] = edit->tables[i];
 	r->count = r->own;
 	rnd_bytes(&r->member_id, sizeof(r->member_id));
 	r->member_id = r->member_id >> 1 | 1;            /* same form as a joining member's ID */

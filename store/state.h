@@ -274,14 +274,19 @@ struct dump_source;
  */
 int store_dump(struct store *s, int (*write)(void *arg, const void *data, size_t len, struct err *e), void *arg,
 	       struct dump_head *out, struct err *e);
+/* A change of the restored rows, made before any member sees them. fn must be repeatable. */
+struct store_edit {
+	const struct kv_table *const *tables;    /* those that fn uses; NULL-terminated */
+	int (*fn)(struct kv_txn *txn, void *arg, struct err *e);
+	void *arg;
+};
 /*
  * Create `dir`, which must not exist, as the state directory of a cluster whose only voter is
- * `address` and whose log starts after the dump. `omit` lists tables to leave out (NULL-terminated,
- * or NULL). After an error the caller must remove the incomplete directory. E_CONFLICT, E_CORRUPT,
- * E_NEWER, E_NOSPACE.
+ * `address` and whose log starts after the dump. `edit` may be NULL. After an error the caller
+ * must remove the incomplete directory. E_CONFLICT, E_CORRUPT, E_NEWER, E_NOSPACE.
  */
 int store_restore(const char *dir, const struct dump_source *from, const char *address,
-		  const struct kv_table *const *omit, struct dump_head *out, struct err *e);
+		  const struct store_edit *edit, struct dump_head *out, struct err *e);
 
 /* ---- feed: changes of tables that are marked `feed`, by log index ---- */
 

@@ -16,6 +16,7 @@
 #include "net/json.h"
 #include "roles/agent/host/job.h"
 #include "roles/mesos/volume_names.h"
+#include "roles/node/rehearsal.h"
 #include "roles/roles.h"
 
 #define ANSWER_BYTES_MAX (64 * KIB)
@@ -483,8 +484,12 @@ bool external_mount(struct container *c, void (*ready)(struct container *c, cons
 		const mesos_v1_Volume_Source_DockerVolume *v = external_of(&info->volumes[i]);
 		if (!v || find_volume(c->agent, v))
 			continue;
-		char *key = key_of(v->driver ? v->driver : "", v->name);
 		struct err e = { 0 };
+		if (rehearsal_forbids(&c->agent->node, "leaves external volumes to its original", &e) != 0) {
+			ready(c, &e);
+			return false;
+		}
+		char *key = key_of(v->driver ? v->driver : "", v->name);
 		if (strlen(key) > KEY_MAX) {
 			free(key);
 			(void)err_set(&e, E_TOOBIG, "the name of volume '%.80s…' is too long", v->name);

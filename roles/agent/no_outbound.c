@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/no_outbound.h"
 
-#include <linux/rtnetlink.h>
 #include <sys/stat.h>
 
 #include "net/base/log.h"
@@ -10,7 +9,7 @@
 #include "roles/node/rehearsal.h"
 
 #define KNOWN_FLOW    0x06 /* ct state established, related */
-#define PRIORITY      (-1) /* after DNAT, so a mapped port counts as its container's address */
+#define PRIORITY      0    /* of filters */
 #define CGROUP_LEVELS 8    /* a cgroup namespace hides how deep the tasks' cgroup is */
 
 struct no_outbound {
@@ -24,30 +23,28 @@ static void end_rule_passing(struct nft *t)
 	nft_rule_end(t);
 }
 
+static void pass_towards(struct nft *t, const char *chain, const char *link, size_t compared_bytes)
+{
+	nft_rule(t, chain);
+	nft_meta(t, NFT_META_OIFNAME, NFT_REG_1);
+	nft_cmp(t, NFT_CMP_EQ, NFT_REG_1, link, compared_bytes);
+	end_rule_passing(t);
+}
+
 static void begin_chain(struct nft *t, const char *chain, enum nft_hook hook)
 {
-	static const char *const links_to_containers[] = { "ucr-br", "m-" }; /* prefixes */
-	const uint32_t none = 0, local = RTN_LOCAL;
+	const uint32_t none = 0;
 	nft_chain(t, chain, "filter", hook, PRIORITY);
-
 	nft_rule(t, chain);
 	nft_ct(t, NFT_CT_STATE, NFT_REG_1);
 	nft_mask(t, NFT_REG_1, KNOWN_FLOW);
 	nft_cmp(t, NFT_CMP_NEQ, NFT_REG_1, &none, sizeof(none));
 	end_rule_passing(t);
 
-	nft_rule(t, chain);
-	nft_daddr_type(t, NFT_REG_1);
-	nft_cmp(t, NFT_CMP_EQ, NFT_REG_1, &local, sizeof(local));
-	end_rule_passing(t);
-
-	for (size_t i = 0; i < ARRAY_LEN(links_to_containers); i++) {
-		const char *prefix = links_to_containers[i];
-		nft_rule(t, chain);
-		nft_way_on(t, NFT_REG_1);
-		nft_cmp(t, NFT_CMP_EQ, NFT_REG_1, prefix, strlen(prefix));
-		end_rule_passing(t);
-	}
+	pass_towards(t, chain, "lo", sizeof("lo"));
+	/* The names of all links to containers begin like this. */
+	pass_towards(t, chain, "ucr-br", strlen("ucr-br"));
+	pass_towards(t, chain, "m-", strlen("m-"));
 }
 
 static int make_rules(const struct no_outbound *n, struct err *e)

@@ -50,7 +50,8 @@ static bool add_agent(void *roster, struct str key UNUSED, struct str value)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct roster *r = roster;
 	dcos_ViewAgent row;
-	if (pb_read(&a, dcos_ViewAgent_fields, value, &row, NULL) != 0 || !row.ip)
+	if (pb_read(&a, dcos_ViewAgent_fields, value, &row, NULL) != 0 || !row.ip ||
+	    row.from_backup)
 		return true;
 	struct roster_node *n = node_at(roster, row.ip);
 	n->agent_presumed_up = !row.suspect && !row.lost;

@@ -109,7 +109,7 @@ static bool add_agent(void *arg, struct str key UNUSED, struct str value)
 	struct master_addresses *f = arg;
 	dcos_ViewAgent m;
 	struct err ignored = { 0 };
-	if (pb_read(&a, dcos_ViewAgent_fields, value, &m, &ignored) == 0)
+	if (pb_read(&a, dcos_ViewAgent_fields, value, &m, &ignored) == 0 && !m.from_backup)
 		add_place(m.active ? f : f->inactive, m.ip);
 	return true;
 }

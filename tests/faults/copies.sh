@@ -77,11 +77,22 @@ test_a_server_that_was_given_up_joins_again() {
 	eventually 30 on s1 dcos status
 }
 
+test_a_server_that_was_given_up_before_it_had_any_state_joins_again() {
+	server_cut s3
+	# This is its disk if the power fails just after its admission.
+	find "$SERVERS/s3/var/lib/dcos/master" -mindepth 1 -delete
+	on s1 dcos node decommission --yes 10.9.0.13
+	on s1 dcos-node master remove --yes s3
+	server s3
+	join s3
+	eventually 10 three_vote
+	eventually 30 on s1 dcos status
+}
+
 test_a_backup_that_is_restored_nearby_stays_apart_from_production() {
 	on s1 dcos backup schedule --store s1:/root/saved --passphrase-file passphrase --now
 	on s1 tar -c saved passphrase | on s4 tar -x
-	# The restored master only tries whether the agents' machines are up, by a connection without data.
-	on s4 nft 'table ip watch { chain out { type filter hook output priority 0; tcp dport 5051 accept; ip daddr 10.9.0.11-10.9.0.13 counter; }; }'
+	on s4 nft 'table ip watch { chain out { type filter hook output priority 0; ip daddr 10.9.0.11-10.9.0.13 counter; }; }'
 	on s4 dcos-node install server --node drill --restore /root/saved --passphrase-file passphrase
 	on s4 dcos backup restore --store /root/saved --yes
 	on s4 dcos volume export /shop/files - | tar -t | grep README.md

@@ -100,7 +100,7 @@ static bool on_agent(void *arg, struct str key, struct str value)
 	dcos_ViewAgent a;
 	(void)key;
 	arena_reset(&l->arena);
-	if (pb_read(&l->arena, dcos_ViewAgent_fields, value, &a, NULL) == 0)
+	if (pb_read(&l->arena, dcos_ViewAgent_fields, value, &a, NULL) == 0 && !a.from_backup)
 		list_node(l, a.ip, is_public(a.info) ? "agent_public" : "agent", a.info && a.info->id ? a.info->id->value : NULL, false);
 	return true;
 }

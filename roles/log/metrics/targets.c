@@ -54,7 +54,7 @@ static bool on_agent(void *arg, struct str key UNUSED, struct str value)
 {
 	struct target_listing *l = arg;
 	dcos_ViewAgent a;
-	if (pb_read(&l->arena, dcos_ViewAgent_fields, value, &a, NULL) == 0)
+	if (pb_read(&l->arena, dcos_ViewAgent_fields, value, &a, NULL) == 0 && !a.from_backup)
 		out_node(l, a.ip, "agent");
 	return true;
 }

@@ -96,7 +96,7 @@ static void on_timer(struct loop_timer *t)
 	struct public_cert *p = container_of(t, struct public_cert, timer);
 	struct err e = { 0 };
 	loop_timer_start(t->loop, t, LOOK_US, on_timer);
-	if (p->acme || !is_due(p))
+	if (p->acme || p->master->node.rehearsal || !is_due(p))
 		return;
 	int rc = p->tls ? 0 : open_tls(p, &e);
 	if (rc == 0)

@@ -15,10 +15,13 @@
 #include "roles/master/backup/blobs.h"
 #include "roles/master/backup/cmd.h"
 #include "roles/master/iam/table.h"
+#include "roles/master/mesos/from_backup.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/mesos/volume_names.h"
+#include "roles/node/rehearsal.h"
 #include "roles/roles.h"
 #include "store/disk.h"
+#include "store/features.h"
 #include "store/state.h"
 
 #define PARTIAL "restore.partial"
@@ -26,7 +29,7 @@
 struct restore_config {
 	struct node_config common;       /* first */
 	char *passphrase_file;
-	bool no_keys, json;
+	bool no_keys, rehearse, json;
 };
 #define AT(field) offsetof(struct restore_config, field)
 static const struct flag restore_flags[] = {
@@ -36,6 +39,7 @@ static const struct flag restore_flags[] = {
 	{ "node",            FLAG_STRING, AT(common.node),      NULL,            0,  0,  "DCOS_NODE",        "name of this node in the cluster (default: host name)" },
 	{ "passphrase-file", FLAG_STRING, AT(passphrase_file),  NULL,            0,  0,  NULL,               "file whose first line decrypts the keys" },
 	{ "no-keys",         FLAG_BOOL,   AT(no_keys),          "false",         0,  0,  NULL,               "create new keys: secrets are lost, agents must rejoin" },
+	{ "rehearse",        FLAG_BOOL,   AT(rehearse),         "false",         0,  0,  NULL,               "only try the backup: the cluster will affect no other machine" },
 	{ "json",            FLAG_BOOL,   AT(json),             "false",         0,  0,  NULL,               "print JSON" },
 	FLAG_END,
 };
@@ -87,14 +91,20 @@ static int find_keys(const struct restore_config *c, const struct backup_file *f
 	return rc;
 }
 
+/* IAM's keys are encrypted with the cluster's old keys. The leader recreates them if they are missing. */
+static int edit_state(struct kv_txn *txn, void *has_keys, struct err *e)
+{
+	if (!*(const bool *)has_keys && (kv_clear(txn, &iam_keys, e) != 0 || kv_clear(txn, &iam_authority, e) != 0))
+		return e->code;
+	return from_backup_mark_agents(txn, e);
+}
+
 /* Build the contents of the state directory in <state dir>/restore.partial. */
 static int build(struct node *n, struct backup_file *f, const backup_Keys *keys, struct err *e)
 {
-	/*
-	 * These rows are encrypted with the old keys. The leader recreates them if they are
-	 * missing.
-	 */
-	static const struct kv_table *const sealed[] = { &iam_keys, &iam_authority, NULL };
+	static const struct kv_table *const edited[] = { &iam_keys, &iam_authority, &registry_agents, NULL };
+	bool has_keys = keys != NULL;
+	const struct store_edit edit = { edited, edit_state, &has_keys };
 	AUTO_FREE char *dir = node_path(n, "master");
 	struct dump_source from = backup_file_dump(f);
 	struct dump_head head;
@@ -102,7 +112,9 @@ static int build(struct node *n, struct backup_file *f, const backup_Keys *keys,
 	if (rc != 0)
 		return rc;
 	identity_founded(n);             /* the state exists; do not create a cluster */
-	rc = store_restore(dir, &from, n->identity.fingerprint, keys ? NULL : sealed, &head, e);
+	rc = store_restore(dir, &from, n->identity.fingerprint, &edit, &head, e);
+	if (rc == 0 && n->rehearsal)
+		rc = rehearsal_mark(n->config->state_dir, e);
 	AUTO_FREE char *blobs = node_path(n, "registry/blobs");
 	if (rc == 0)
 		rc = backup_blobs_extract(f, blobs, e);
@@ -119,6 +131,7 @@ static int move_out(const struct node *n, const char *partial, const char *name,
 
 static int restore_into(struct node *n, struct backup_file *f, const backup_Keys *keys, struct err *e)
 {
+	static const char *const built[] = { REHEARSAL_FILE, FEATURES_FILE, QUORUM_RECOVERED_FILE, "identity", "registry", "master" };
 	char *state_dir = n->config->state_dir;
 	AUTO_FREE char *partial = node_path(n, PARTIAL);
 	bool made = access(state_dir, F_OK) != 0;
@@ -129,14 +142,8 @@ static int restore_into(struct node *n, struct backup_file *f, const backup_Keys
 	if (rc == 0)
 		rc = build(n, f, keys, e);
 	n->config->state_dir = state_dir;
-	if (rc == 0)
-		rc = move_out(n, partial, QUORUM_RECOVERED_FILE, e);
-	if (rc == 0)
-		rc = move_out(n, partial, "identity", e);
-	if (rc == 0)
-		rc = move_out(n, partial, "registry", e);
-	if (rc == 0)
-		rc = move_out(n, partial, "master", e);
+	for (size_t i = 0; i < ARRAY_LEN(built) && rc == 0; i++)
+		rc = move_out(n, partial, built[i], e);
 	if (rc == 0 && disk_real.sync_dir(NULL, state_dir) != 0)
 		rc = err_sys(e, "sync directory '%s'", state_dir);
 	if (rc == 0 && (rmdir(partial) != 0 || disk_real.sync_dir(NULL, state_dir) != 0))
@@ -178,6 +185,7 @@ static int restore(struct node *n, const struct restore_config *c, const char *p
 		rc = node_find_names(n, e);
 	if (rc != 0)
 		return rc;
+	n->rehearsal = c->rehearse;
 	const char *file = find_file(&a, path);
 	rc = backup_file_open(&f, file, &rows, e);
 	if (rc == 0)                             /* new keys carry the cluster's name */

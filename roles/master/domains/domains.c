@@ -262,7 +262,8 @@ void domains_look(struct domains *d, bool with_names)
 		(void)store_use_feature(d->master->store, 4, "labels of `dcos-node help sites`",
 					&(struct err){ 0 });
 	d->package_asks = leads && marathon_sites_have_edge(d->master->marathon);
-	const bool orders = leads && d->thumbprint[0] && domains_enabled(d);
+	const bool orders =
+		leads && d->thumbprint[0] && domains_enabled(d) && !d->master->node.rehearsal;
 	if (orders || (leads && (with_names || d->revision > 0)))
 		read_names(d);
 	if (!orders) {

@@ -439,7 +439,7 @@ static bool agent_addr_of_view(struct mesos *ms, const char *agent_id, struct so
 	struct err e;
 	return agent_id[0] && view_begin(ms->master->node.view, &txn, &e) == 0 &&
 	       view_get(txn, dcos_ViewTable_VIEW_AGENT, str_of(agent_id), &value, &e) == 0 &&
-	       pb_read(&arena, dcos_ViewAgent_fields, value, &row, &e) == 0 && row.ip && row.port <= UINT16_MAX &&
+	       pb_read(&arena, dcos_ViewAgent_fields, value, &row, &e) == 0 && row.ip && !row.from_backup && row.port <= UINT16_MAX &&
 	       sock_addr_parse(out, row.ip, (uint16_t)row.port, &e) == 0;
 }
 
@@ -449,5 +449,5 @@ bool mesos_agent_addr(struct mesos *ms, const char *agent_id, struct sock_addr *
 	if (!ms->model)
 		return agent_addr_of_view(ms, agent_id, out);
 	const struct agent *a = agents_find(ms->model, agent_id);
-	return a && a->port <= UINT16_MAX && sock_addr_parse(out, a->ip, (uint16_t)a->port, &e) == 0;
+	return a && !a->from_backup && a->port <= UINT16_MAX && sock_addr_parse(out, a->ip, (uint16_t)a->port, &e) == 0;
 }

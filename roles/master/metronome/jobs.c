@@ -115,8 +115,9 @@ static void schedules_start(struct job *j, bool loaded)
 	int64_t since_us = j->last_due_us;        /* the same for all its schedules */
 	j->due = xcalloc(d->schedule_count + 1, sizeof(*j->due));
 	for (size_t i = 0; i < d->schedule_count; i++) {
-		j->due[i] = (struct due){ .job = j, .schedule = i, .at_us = d->schedules[i].enabled ? job_next_us(j, &d->schedules[i]) : 0 };
-		if (loaded && d->schedules[i].enabled)
+		const bool runs = d->schedules[i].enabled && !j->me->master->node.rehearsal;
+		j->due[i] = (struct due){ .job = j, .schedule = i, .at_us = runs ? job_next_us(j, &d->schedules[i]) : 0 };
+		if (loaded && runs)
 			due_resume(&j->due[i], &d->schedules[i], since_us);
 		due_arm(&j->due[i]);
 	}

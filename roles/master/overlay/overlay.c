@@ -348,7 +348,7 @@ static struct present_node *present_of(struct arena *a, int table, struct str va
 	dcos_ViewAgent g;
 	if (table == dcos_ViewTable_VIEW_MASTER)
 		return pb_read(a, dcos_ViewMaster_fields, value, &m, NULL) == 0 ? present_new(m.ip, NULL) : NULL;
-	return pb_read(a, dcos_ViewAgent_fields, value, &g, NULL) == 0 ? present_new(g.ip, g.key) : NULL;
+	return pb_read(a, dcos_ViewAgent_fields, value, &g, NULL) == 0 && !g.from_backup ? present_new(g.ip, g.key) : NULL;
 }
 
 static void on_row(struct view_rows *r, int table, struct str key, struct str value)

@@ -16,6 +16,7 @@
  *   power off, kernel panic, halt        lost after 2.5 to 4 seconds
  *   network cut, one way or both         the same; no effect if it heals within 2.5 seconds
  *   packet loss or delay                 present, if an answer arrives every second or two
+ *   known only from a backup             never probed, so lost unless it registers
  *   this master pauses                   no change: the pause does not count as silence
  *   the wall clock jumps                 no change: only monotonic time is used
  *   leader change                        the count restarts; agents lost in the view stay lost.
@@ -150,7 +151,7 @@ static void on_look(struct deadline *d, void *arg)
 		int64_t silent_us = m->now_us - a->answered_us;
 		if (!is_watched(a) || a->lost_us != 0)
 			continue;
-		if (silent_us >= ASK_US)
+		if (silent_us >= ASK_US && !a->from_backup)
 			ask(m, a);
 		if (silent_us >= LOST_US && !too_many && !a->changing && told < TASKS_A_TURN)
 			told += lose(m, a) + 1;

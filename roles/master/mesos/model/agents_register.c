@@ -44,6 +44,7 @@ void agents_load(struct model *m, const rec_Agent *row)
 	agent_set_facts(m, a, &(struct agent_facts){ row->info, row->id, row->ip, row->node, NULL, row->port, row->key });
 	maintenance_agent(m, a);
 	a->registered_us = row->registered_us;
+	a->from_backup = row->from_backup;
 	a->unreachable_us = row->has_unreachable_us ? row->unreachable_us : 0;
 	publish_agent(m, a);
 }
@@ -242,7 +243,7 @@ static void on_recorded(struct pending *p, struct str reply, const struct err *e
 	}
 	blob_unpack(&r->msg, &arena, dcos_AgentRegister_fields, &reg);
 	struct agent *a = r->agent ? r->agent : agent_new(m, r->id, AGENT_DISCONNECTED);
-	a->changing = false;
+	a->changing = a->from_backup = false;
 	if (r->conn) {
 		admit(m, a, r->conn, r->req, &reg, false);
 	} else {
@@ -367,7 +368,7 @@ static void register_new(struct model *m, struct conn *conn, void *req, const dc
 static bool info_differs(const struct agent *a, const struct conn *conn, const dcos_AgentRegister *reg)
 {
 	return strcmp(a->key, conn->key) != 0 || !pb_equal(mesos_v1_AgentInfo_fields, a->info, reg->info) || a->port != reg->port ||
-	       strcmp(a->ip, reg->ip) != 0 || !cstr_eq(a->node, reg->node ? reg->node : "");
+	       strcmp(a->ip, reg->ip) != 0 || !cstr_eq(a->node, reg->node ? reg->node : "") || a->from_backup;
 }
 
 /*

@@ -61,6 +61,7 @@ void publish_agent_row(const struct model *m, const struct agent *a, struct aren
 		.public_ip = a->public_ip[0] ? (char *)a->public_ip : NULL,
 		.has_recovered = a->sm.state == AGENT_RECOVERED, .recovered = a->sm.state == AGENT_RECOVERED,
 		.has_suspect = a->suspect, .suspect = a->suspect, .has_lost = a->lost_us != 0, .lost = a->lost_us != 0,
+		.has_from_backup = a->from_backup, .from_backup = a->from_backup,
 	};
 }
 
