@@ -20,7 +20,6 @@
 #include <unistd.h>
 
 #include "net/dns_wire.h"
-#include "net/linux/firewall.h"
 #include "net/linux/memlock.h"
 #include "net/linux/netlink.h"
 #include "net/linux/nft.h"
@@ -145,37 +144,6 @@ static void check_forwarding(const struct node *n UNUSED, struct finding *f)
 		      "agents enable it when a container needs it; to enable it now: sysctl -w "
 		      "net.ipv4.ip_forward=1",
 		      "packets are not forwarded yet");
-}
-
-/* `install` gives ufw its rules even while another firewall is in charge. */
-static bool firewall_was_opened(void)
-{
-	char undo[8], ufw[1024];
-	check_read(FIREWALL_UNDO, undo, sizeof(undo));
-	check_read("/etc/ufw/ufw.conf", ufw, sizeof(ufw));
-	return access(FIREWALL_UNDO, F_OK) == 0 && (!cstr_starts(undo, "ufw") || strstr(ufw, "ENABLED=yes"));
-}
-
-static void check_firewall(const struct node *n UNUSED, struct finding *f)
-{
-	char input[64], forward[64];
-	bool in = firewall_drops(FIREWALL_INPUT, input), through = firewall_drops(FIREWALL_FORWARD, forward);
-	if ((in || through) && firewall_was_opened())
-		found(f, CHECK_OK, "", "`dcos-node install` has opened it for the cluster; after a change of firewall, repeat that");
-	else if (in && through)
-		found(f, CHECK_WARN, "`dcos-node install --firewall` opens ufw or firewalld; in others accept "
-		      "the nodes, and the interfaces m-+, ucr-br0 and dcos0 (`dcos-node help firewall`)",
-		      "%s and %s drop what no rule accepts", input, forward);
-	else if (in)
-		found(f, CHECK_WARN, "accept the cluster's ports, and UDP 64000 between nodes; `dcos-node help ports` lists them",
-		      "%s drops what no rule accepts", input);
-	else if (through)
-		found(f, CHECK_WARN,
-		      "accept container traffic: iptables -I FORWARD -i m-+ -j ACCEPT, the same "
-		      "with -o, and both with ucr-br0 and dcos0",
-		      "%s drops what no rule accepts: containers may not reach others", forward);
-	else
-		found(f, CHECK_OK, "", "no chain drops packets by its policy");
 }
 
 /* ---- networks across nodes ---- */
@@ -434,7 +402,6 @@ const struct check netchecks[] = {
 	{ "Networks",   "interfaces",   check_interfaces },
 	{ "Networks",   "packet rules", check_rules },
 	{ "Networks",   "forwarding",   check_forwarding },
-	{ "Networks",   "firewall",     check_firewall },
 	{ "Networks",   "overlay",      check_tunnel },
 	{ "Networks",   "encryption",   check_encryption },
 	{ "Networks",   "packet size",  check_mtu },

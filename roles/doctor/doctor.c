@@ -10,6 +10,7 @@
 #include "roles/discovery/netcheck.h"
 #include "roles/doctor/checks.h"
 #include "roles/doctor/cluster.h"
+#include "roles/doctor/firewall.h"
 #include "roles/node/machine/custom_checks.h"
 #include "roles/node/state_dir.h"
 #include "roles/node/machine/versions.h"
@@ -63,8 +64,8 @@ static void write_one(struct jw *w, const struct check *c, const struct finding 
 	jw_end(w);
 }
 
-static const struct check *const all_checks[] = { machine_checks, netchecks, node_checks, cluster_checks, NULL };
-static const struct check *const network_checks[] = { netchecks, NULL };
+static const struct check *const all_checks[] = { machine_checks, netchecks, firewall_checks, node_checks, cluster_checks, NULL };
+static const struct check *const network_checks[] = { netchecks, firewall_checks, NULL };
 static const struct check *const service_checks[] = { confined_checks, NULL };
 
 static const char *verdict_of_all(int problems, bool networks)

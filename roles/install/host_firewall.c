@@ -6,8 +6,8 @@
 #include "net/linux/uplink.h"
 #include "net/base/map.h"
 #include "net/base/parse.h"
-#include "net/linux/firewall.h"
 #include "roles/discovery/overlay.h"
+#include "roles/runtime/network/firewall_probe.h"
 
 static const char *const links[] = { "ucr-br0", "m-+", OVERLAY_DEVICE, OVERLAY_WG_DEVICE };
 
@@ -190,21 +190,6 @@ static const char *find_public_zone(struct arena *a)
 	return arena_printf(a, " --zone=%.*s", (int)strcspn(zone, "\n"), zone);
 }
 
-static void advise_on_other(const char *ports, const char *nodes)
-{
-	char chain[64];
-	if (!firewall_drops(FIREWALL_INPUT, chain))
-		return;
-	printf("The firewall's %s drops packets. With iptables, the cluster needs:\n", chain);
-	if (ports[0])
-		printf("  iptables -I INPUT -p tcp -m multiport --dports 80,443 -j ACCEPT\n");
-	for (struct str rest = str_of(nodes), one; parse_item(&rest, &one);)
-		printf("  iptables -I INPUT -s " STR_FMT " -j ACCEPT\n", STR_ARG(one));
-	for (size_t i = 0; i < ARRAY_LEN(links); i++)
-		printf("  iptables -I INPUT -i %s -j ACCEPT\n", links[i]);
-	printf("`dcos-node help firewall` has the rules for forwarding, and for nft.\n");
-}
-
 bool host_firewall_is_managed(void)
 {
 	return access(FIREWALL_UNDO, F_OK) == 0;
@@ -228,7 +213,7 @@ static int conclude(struct firewall_change *c, const char *ports, const char *no
 	if (c->only_print)
 		return 0;
 	if (c->added > 0 && is_off(c->forms))
-		printf("ufw is off, so apps in the host's network are open to all. Its rules are "
+		printf("ufw is off, so it does not guard apps in the host's network. Its rules are "
 		       "ready:\n"
 		       "  ufw allow ssh && ufw enable\n");
 	else if (c->added > 0)
@@ -255,8 +240,6 @@ int host_firewall_open(const struct settings *s, enum machine_kind k, struct err
 				     .forms = find_firewall(&a),
 				     .only_print = !s->firewall,
 				     .undo = BUF_INIT };
-	if (!c.forms || is_off(c.forms))
-		advise_on_other(ports, nodes);
 	if (!c.forms)
 		return 0;
 	c.zone = c.forms == firewalld ? find_public_zone(&a) : "";
@@ -272,6 +255,36 @@ int host_firewall_open(const struct settings *s, enum machine_kind k, struct err
 	buf_fini(&c.undo);
 	map_fini(&c.lists);
 	return rc;
+}
+
+static void print_iptables(const struct firewall_verdict *v, const char *nodes)
+{
+	if (v->visitors)
+		printf("  iptables -I INPUT -p tcp -m multiport --dports 80,443 -j ACCEPT\n");
+	for (struct str rest = str_of(nodes), one; parse_item(&rest, &one);)
+		printf("  iptables -I INPUT -s " STR_FMT
+		       " -j ACCEPT; iptables -I FORWARD -s " STR_FMT " -j ACCEPT\n",
+		       STR_ARG(one), STR_ARG(one));
+	for (size_t i = 0; i < ARRAY_LEN(links); i++)
+		printf("  iptables -I INPUT -i %s -j ACCEPT; iptables -I FORWARD -i %s -j ACCEPT\n",
+		       links[i], links[i]);
+	printf("  iptables -I FORWARD -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n");
+}
+
+void host_firewall_test(const struct settings *s, enum machine_kind k)
+{
+	AUTO_FREE char *nodes = settings_nodes(s);
+	const bool visitors = k == MACHINE_PUBLIC_AGENT || (has_master(k) && has_logins(s));
+	struct firewall_verdict v;
+	/* A machine on which the test fails has no containers with networks, as `doctor` says. */
+	if (firewall_probe(visitors, &v, &(struct err){ 0 }) != 0 || !firewall_probe_text(&v))
+		return;
+	printf("\nWARNING: in a test, this machine's firewall keeps %s.\n"
+	       "With iptables, the cluster needs these rules:\n",
+	       firewall_probe_text(&v));
+	print_iptables(&v, nodes);
+	printf("Save them for the next boot, as with `netfilter-persistent save`. `dcos-node "
+	       "doctor` repeats the test,\nand `dcos-node help firewall` has the rules for nft.\n");
 }
 
 void host_firewall_close(void)

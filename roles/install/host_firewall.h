@@ -13,5 +13,7 @@ bool host_firewall_is_managed(void);
 bool host_firewall_passes_host_ports(void);
 /* Add the missing rules and remove ours that are no longer needed. With --no-firewall, print them. */
 int host_firewall_open(const struct settings *s, enum machine_kind k, struct err *e);
+/* Test the ways in and out with connections. If one is blocked, print rules that open it. */
+void host_firewall_test(const struct settings *s, enum machine_kind k);
 /* Remove our rules. Prints the commands that fail. */
 void host_firewall_close(void);

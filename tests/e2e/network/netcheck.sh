@@ -8,21 +8,22 @@ says() { dcos-node netcheck "${@:3}" --json | jq -e --arg what "$1" --arg detail
 test_case 'a machine that has what it takes' '
 	dcos-node netcheck --ip 127.0.0.1 >"$WORK/all"
 	grep "^All that a cluster.s networks need works here" "$WORK/all"
-	says firewall "ok: no chain drops"
+	says firewall "ok: test connections pass"
 	says interfaces "ok: containers may have addresses"
 	says "packet rules" "ok: "
 '
-test_case 'firewalls that drop by their policy, whoever wrote them' '
+test_case 'firewalls are judged by their effect, whoever wrote them' '
 	nft "add table inet guard; add chain inet guard through { type filter hook forward priority 0; policy drop; }"
-	says firewall "warning: chain through of table guard drops"
+	says firewall "warning: the firewall keeps containers from the internet; look at chain through of table guard"
+	nft "add rule inet guard through iifname \"m-*\" accept; add rule inet guard through ct state established accept"
+	says firewall "ok: test connections pass"
+	nft "add chain inet guard in { type filter hook input priority 0; policy accept; }; add rule inet guard in iifname != lo reject with tcp reset"
+	says firewall "warning: the firewall keeps visitors from ports 80 and 443, and containers from this machine; look at its rules"
+	nft "insert rule inet guard in tcp dport { 53, 80 } accept"
+	says firewall "warning: the firewall keeps visitors from ports 80 and 443; look"
 	nft delete table inet guard
-	nft "add table ip filter; add chain ip filter INPUT { type filter hook input priority 0; policy drop; }"
-	says firewall "warning: chain INPUT of table filter drops"
-	nft delete table ip filter
-	nft "add table inet firewalld; add chain inet firewalld filter_INPUT { type filter hook input priority 10; policy accept; }"
-	says firewall "warning: chain filter_INPUT of table firewalld drops"
-	nft delete table inet firewalld
-	says firewall "ok: no chain drops"
+	says firewall "ok: test connections pass"
+	ip -br link | not grep probe
 '
 test_case 'up gets through the policy that Docker sets, and down removes its rules' '
 	outside() { nsenter --net="$WORK/state/a1/netns" busybox ping -c 1 -W 1 10.77.0.2; }
