@@ -11,6 +11,7 @@
 #include "roles/discovery/port_routes.h"
 #include "roles/discovery/vip_leftovers.h"
 #include "roles/node/machine/resolv_conf.h"
+#include "roles/node/rehearsal.h"
 #include "roles/runtime/container/cgroup.h"
 
 #define PIN_DIR "/sys/fs/bpf/dcos"
@@ -49,13 +50,17 @@ int machine_end_tasks(struct err *e)
 	return status <= 0 ? status : err_set(e, E_IO, "cannot stop some tasks; see above");
 }
 
-/* Remove the packet rules of lb. This fails harmlessly without nf_tables. */
+/* Remove the packet rules of lb and of a rehearsal. This fails harmlessly without nf_tables. */
 static void drop_rules(void)
 {
 	struct err ignored;
 	(void)nft_drop(VIP_RULES_TABLE, &ignored);
 	(void)nft_drop("dcos-isolation", &ignored);
 	port_routes_delete();
+	struct nft t;
+	nft_begin_family(&t, REHEARSAL_RULES_FAMILY, REHEARSAL_RULES_TABLE, 0);
+	nft_table_del(&t);
+	(void)nft_commit(&t, "delete the packet rules of a rehearsal", &ignored);
 }
 
 int machine_clean(struct err *e)

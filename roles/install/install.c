@@ -23,6 +23,7 @@
 #include "roles/install/purge.h"
 #include "roles/install/settings.h"
 #include "roles/install/supervisor.h"
+#include "roles/install/take_over.h"
 #include "roles/install/trial.h"
 #include "roles/node/identity/join_token.h"
 #include "roles/node/identity/clone.h"
@@ -30,6 +31,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/node.h"
 #include "roles/node/machine/resolv_conf.h"
+#include "roles/node/rehearsal.h"
 #include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
 #include "store/features.h"
@@ -127,9 +129,9 @@ static int start_and_wait(struct err *e)
 
 /*
  * Wait for the services. A reinstalled master may learn of its removal only shortly after it
- * becomes ready. rejoins: forget_removed has run.
+ * becomes ready.
  */
-static int wait_ready(const struct settings *s, enum machine_kind k, bool again, bool rejoins, struct err *e)
+static int wait_ready(const struct settings *s, enum machine_kind k, bool again, struct err *e)
 {
 	int rc = services_wait_ready(services_patience(), e);
 	int64_t end = time_now_us() + (again && s->join && has_master(k) ? HEARS_US : 0);
@@ -137,11 +139,9 @@ static int wait_ready(const struct settings *s, enum machine_kind k, bool again,
 		(void)usleep(50000);
 	if (rc == E_TIMEOUT && (s->masters_are_new || s->join) && !machine_removed())
 		(void)join_check(s, e);          /* its error, if any, is the cause */
-	if (s->join && machine_removed()) {
-		rejoins = true;
+	if (s->join && machine_removed())
 		rc = forget_removed(k, e) != 0 ? e->code : start_and_wait(e);
-	}
-	if (rc == 0 || !rejoins || !has_master(k) || !machine_agent_removed())
+	if (rc == 0 || !s->join || !has_master(k) || !machine_agent_removed())
 		return rc;
 	/* The agent has learned only now that the cluster had removed it too. */
 	*e = (struct err){ 0 };
@@ -247,8 +247,7 @@ static int forget_clone(struct err *e)
 	return rc == 0 ? file_remove_tree(STATE_DIR "/" CLONE_FILE, e) : rc;
 }
 
-static int start_here(struct settings *s, enum machine_kind before, enum machine_kind k, bool rejoins, struct trial *trial,
-		      struct err *e)
+static int start_here(struct settings *s, enum machine_kind before, enum machine_kind k, struct trial *trial, struct err *e)
 {
 	/* New parts need the ports that the old ones give up, and our supervisor cannot learn of them. */
 	int rc = before != 0 && before != k ? services_stop(e) : 0;
@@ -259,7 +258,7 @@ static int start_here(struct settings *s, enum machine_kind before, enum machine
 	if (rc == 0)
 		rc = restart_outdated(k, e);
 	if (rc == 0)
-		rc = wait_ready(s, k, before != 0, rejoins, e);
+		rc = wait_ready(s, k, before != 0, e);
 	rc = trial_end(trial, rc, e);
 	if (rc == 0 && has_master(k) && (s->join || s->restore) && s->firewall && host_firewall_is_managed())
 		rc = host_firewall_open(s, k, e);        /* now that the security mode is known */
@@ -321,12 +320,11 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = machine_write_services(k, e);
 	if (rc == 0)
 		rc = write_marker(k, e);
-	bool rejoins = s->join && machine_removed();
-	if (rc == 0 && rejoins)
+	if (rc == 0 && s->join && machine_removed())
 		rc = forget_removed(k, e);
 	if (rc != 0)
 		return trial_end(&trial, rc, e);
-	return s->start ? start_here(s, before, k, rejoins, &trial, e) : 0;
+	return s->start ? start_here(s, before, k, &trial, e) : 0;
 }
 
 /* ---- token ---- */
@@ -443,7 +441,8 @@ static void print_page(const struct settings *s, enum machine_kind k)
 		protect_print_login(host);
 	if (has_edge(k))
 		printf("  without edge   https://%s:%d/\n", s->address, SERVER_ROUTER_TLS_PORT);
-	printf("  more machines  dcos-node install token %s\n", has_edge(k) ? "server   (or: agent)" : "agent   (or: master)");
+	if (!rehearsal_is_marked(STATE_DIR))
+		printf("  more machines  dcos-node install token %s\n", has_edge(k) ? "server   (or: agent)" : "agent   (or: master)");
 }
 
 static void print_done(const struct settings *s, enum machine_kind k, double seconds)
@@ -460,6 +459,13 @@ static void print_done(const struct settings *s, enum machine_kind k, double sec
 	print_name_servers(s);
 	printf("  status         dcos-node services\n  remove         dcos-node uninstall\n");
 	print_path();
+	if (!rehearsal_is_marked(STATE_DIR))     /* its own rules close the way out */
+		host_firewall_test(s, k);
+	else
+		printf("\nThis is a rehearsal: no alerts, heartbeats, scheduled jobs, certificate orders or new backups,\n"
+		       "and no app can connect to another machine. `dcos-node uninstall --purge --yes` ends it.\n");
+	if (s->start && s->join && has_edge(k))
+		take_over_announce(s->address);
 }
 
 /* ---- arguments ---- */
@@ -571,6 +577,8 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 			return err_set(e, E_USAGE, "tokens are for a server, a master or an agent, not for '%s'", kind);
 		if (geteuid() != 0)
 			return err_set(e, E_DENIED, "only root may read the token; use sudo");
+		if (rehearsal_is_marked(STATE_DIR))
+			return rehearsal_forbids(&(struct node){ .rehearsal = true }, "admits no other machine", e);
 		return print_token(s, kind, e);
 	}
 	if (argc > 1)
@@ -590,10 +598,13 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 		rc = ignore_join(s, e);
 	if (rc == 0 && adds_agent && machine_agent_removed() && !machine_removed())
 		rc = renew_agent(e);
+	s->recover |= s->take_over;
 	if (rc == 0)
 		rc = install_here(s, k, e);
 	if (rc == 0)
 		print_done(s, k, (double)(time_now_us() - begin) / 1e6);
+	if (rc == 0 && s->recover && s->start)
+		rc = s->take_over ? take_over_data(s->address, e) : take_over_advise(e);
 	return rc;
 }
 

@@ -9,6 +9,7 @@
 #include "net/json.h"
 #include "roles/install/install.h"
 #include "roles/install/settings.h"
+#include "roles/install/take_over.h"
 
 #define INHERIT ((struct str){ NULL, 0 })
 
@@ -52,7 +53,7 @@ static void take_cluster_name(struct settings *s, struct arena *a, struct str sa
 static int restore(struct settings *s, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *argv[9] = { (EXECUTABLE), "restore", s->restore, "--json" };
+	const char *argv[10] = { (EXECUTABLE), "restore", s->restore, "--json" };
 	size_t n = 4;
 	argv[n++] = arena_printf(&a, "--ip=%s", s->address);
 	if (s->node)
@@ -61,6 +62,8 @@ static int restore(struct settings *s, struct err *e)
 		argv[n++] = arena_printf(&a, "--passphrase-file=%s", s->passphrase_file);
 	if (s->no_keys)
 		argv[n++] = "--no-keys";
+	if (s->rehearse)
+		argv[n++] = "--rehearse";
 	AUTO_BUF struct buf said = BUF_INIT;
 	int status = program_run(argv, INHERIT, &said, e);
 	take_cluster_name(s, &a, buf_view(&said));
@@ -82,9 +85,13 @@ int recover_check(const struct settings *s, enum machine_kind k, bool again, str
 {
 	if (s->recover && (!has_master(k) || !again))
 		return err_set(e, E_USAGE, "--recover works only on the surviving master of a cluster");
+	if (s->take_over && !s->start)
+		return err_set(e, E_USAGE, "--take-over needs the services running; leave --no-start out");
+	if (s->take_over)
+		take_over_explain();
 	if (s->recover)
 		return check_lost(e);
-	if (!s->restore && (s->passphrase_file || s->no_keys))
+	if (!s->restore && (s->passphrase_file || s->no_keys || s->rehearse))
 		return err_set(e, E_USAGE, "--restore FILE is missing");
 	if (s->restore && (!has_master(k) || again || s->join))
 		return err_set(e, E_USAGE,

@@ -70,10 +70,12 @@ const struct flag settings_once_flags[] = {    /* not saved */
 	{ "expires",    FLAG_DURATION, AT(expires_us), "0secs", 0, 366 * DAY, NULL, "with `token`: how long it is valid" },
 	{ "preflight",  FLAG_BOOL,   AT(preflight),  "false", 0, 0,   NULL, "only check whether this machine can be installed" },
 	{ "recover",    FLAG_BOOL,   AT(recover),    "false", 0, 0,   NULL, "continue with this master alone after losing the majority" },
+	{ "take-over",  FLAG_BOOL,   AT(take_over),  "false", 0, 0,   NULL, "--recover, then restore the lost volumes and resume backups" },
 	{ "yes",        FLAG_BOOL,   AT(yes),        "false", 0, 0,   NULL, "do not ask for confirmation" },
 	{ "restore",    FLAG_STRING, AT(restore),    NULL,    0, 0,   NULL, "start from a file written by `dcos-node backup`" },
 	{ "passphrase-file", FLAG_STRING, AT(passphrase_file), NULL, 0, 0, NULL, "file whose first line decrypts the backup's keys" },
 	{ "no-keys",    FLAG_BOOL,   AT(no_keys),    "false", 0, 0,   NULL, "with --restore: restore without passphrase, losing all secrets" },
+	{ "rehearse",   FLAG_BOOL,   AT(rehearse),   "false", 0, 0,   NULL, "with --restore: only try the backup, affecting no other machine" },
 	{ "proxy-env",  FLAG_STRING, AT(proxy_env),  NULL,    0, 0,   NULL, "file with lines http_proxy=URL, https_proxy=URL, no_proxy=HOSTS" },
 	{ "docker-config", FLAG_STRING, AT(docker_config), NULL, 0, 0, NULL, "Docker's config.json with registry credentials" },
 	{ "role-flags", FLAG_STRING, AT(role_flags_file), NULL, 0, 0, NULL, "file with lines ROLE.FLAG=VALUE, for passwords" },
@@ -358,6 +360,8 @@ int settings_find_address(struct settings *s, struct err *e)
 	}
 	if (!source_towards_masters(s, found) && !source_towards(ANYWHERE, found) && !first_address(found))
 		return err_set(e, E_NOTFOUND, "this machine has no IPv4 address that others can reach; give one with --ip");
+	if (was_private && !networks_is_private(found) && networks_private_address(found))
+		s->ip = xstrdup(found);          /* saved, because no route leads to this choice */
 	if (was_private && !networks_is_private(found))
 		return err_set(e, E_NOTFOUND, "the cluster would move to the public address %s; bring the "
 			       "private network up, or give the new address with --ip", found);

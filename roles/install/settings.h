@@ -45,8 +45,8 @@ struct settings {
 	int64_t expires_us;    /* of `install token`; 0: the default */
 	bool start;
 	bool preflight;
-	bool no_keys;          /* of --restore */
-	bool recover, yes;     /* see recover.c */
+	bool no_keys, rehearse;             /* of --restore */
+	bool recover, take_over, yes;       /* see recover.c and take_over.h */
 	char *restore, *passphrase_file;
 };
 extern const struct flag settings_flags[], settings_once_flags[];
@@ -93,7 +93,7 @@ int settings_write_public_ip(const struct settings *s, struct err *e);
  * does: E_CONFLICT if one belongs to another cluster, else E_TIMEOUT.
  */
 int join_check(const struct settings *s, struct err *e);
-/* Ask the masters whether they would accept the token, without spending it. E_DENIED. */
+/* Ask the masters whether they would accept the token and the name, and spend nothing. E_DENIED, E_CONFLICT. */
 int join_check_token(const struct settings *s, enum machine_kind k, struct err *e);
 
 /* ---- recover.c ---- */

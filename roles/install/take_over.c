@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/install/take_over.h"
+
+#include <stdio.h>
+
+#include "net/base/time.h"
+#include "net/json.h"
+#include "roles/install/install.h"
+
+#define LOOK_US   (250 * MSEC)
+/* Agents that run reconnect within this time, and the masters declare the others lost. */
+#define AGENTS_US (10 * SEC)
+
+#define DCOS(...) ((const char *const[]){ (BIN_DIR "/dcos"), __VA_ARGS__, NULL })
+
+void take_over_announce(const char *address)
+{
+	const char *const argv[] = { "/proc/self/exe", "master", "members", "--json", NULL };
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf said = BUF_INIT;
+	yyjson_val *root, *member;
+	size_t i, count;
+	if (program_run(argv, STR(""), &said, NULL) != 0 ||
+	    json_parse_in(&a, buf_view(&said), &root, NULL) != 0)
+		return;
+	yyjson_arr_foreach(json_at(root, "members"), i, count, member) {
+		const char *first = json_str(member, "ip", "");
+		if (count != 2 || cstr_eq(first, address) ||
+		    !cstr_eq(json_str(member, "role", ""), "voter"))
+			continue;
+		printf("\nTwo servers do not survive every loss by themselves, because only %s "
+		       "votes. Three do.\n"
+		       "  If this server is lost, its apps move to the other one, and `dcos backup "
+		       "restore` brings\n"
+		       "  back its volumes.\n"
+		       "  If %s is lost, apps here keep running, but nothing is replaced and no "
+		       "alert is sent.\n"
+		       "  Then run here: dcos-node install --take-over\n"
+		       "Both need a copy of the backups off site: `dcos-node help servers-two`.\n",
+		       first, first);
+	}
+}
+
+void take_over_explain(void)
+{
+	printf("After the recovery, the volumes of lost nodes are restored from their last backup, "
+	       "without\nwhat was written since. Switch the lost server off first, if it may still "
+	       "run.\n");
+	(void)fflush(stdout);
+}
+
+static int ask_json(struct arena *a, const char *const argv[], yyjson_val **out, struct err *e)
+{
+	AUTO_BUF struct buf said = BUF_INIT;
+	int status = program_run_dcos(argv, &said, e);
+	if (status != 0)
+		return status < 0 ? status
+				  : err_set(e, E_IO,
+					    "the master is recovered, but `dcos %s %s` "
+					    "failed, see above; repeat this command",
+					    argv[1], argv[2]);
+	return json_parse_in(a, buf_view(&said), out, e);
+}
+
+static bool is_lost(yyjson_val *volume)
+{
+	const char *state = json_str(volume, "state", "");
+	return cstr_eq(state, "UNREACHABLE") || cstr_eq(state, "MISSING");
+}
+
+/* The volumes of an agent that has not reconnected yet look lost too. */
+static int count_lost(size_t *out, struct err *e)
+{
+	for (const int64_t end_us = time_now_us() + AGENTS_US;; (void)usleep((useconds_t)LOOK_US)) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		yyjson_val *volumes = NULL, *volume;
+		size_t i, count;
+		if (ask_json(&a, DCOS("volume", "list", "--json"), &volumes, e) != 0)
+			return e->code;
+		*out = 0;
+		yyjson_arr_foreach(volumes, i, count, volume)
+			*out += is_lost(volume);
+		if (*out == 0 || time_now_us() >= end_us)
+			return 0;
+	}
+}
+
+/* "NODE:DIRECTORY", or NULL if no backups are scheduled. */
+static int find_store(struct arena *a, const char **out, struct err *e)
+{
+	yyjson_val *overview = NULL;
+	if (ask_json(a, DCOS("backup", "schedule", "--json"), &overview, e) != 0)
+		return e->code;
+	*out = json_str(overview, "schedule.store", NULL);
+	return 0;
+}
+
+static bool is_connected(struct arena *a, struct str node)
+{
+	yyjson_val *nodes = NULL, *row;
+	size_t i, count;
+	(void)ask_json(a, DCOS("node", "list", "--json"), &nodes, &(struct err){ 0 });
+	yyjson_arr_foreach(nodes, i, count, row)
+		if (str_eq_c(node, json_str(row, "hostname", "")) &&
+		    json_bool(row, "active", false))
+			return true;
+	return false;
+}
+
+/* A store that was on the lost server begins anew on this one. The copy off site continues. */
+static int resume_backups(struct arena *a, const char *store, const char *address, struct err *e)
+{
+	struct str dir = str_of(store), node = str_cut(&dir, ':');
+	const char *resume = is_connected(a, node) ? "--resume"
+						   : arena_printf(a, "--store=%s:" STR_FMT, address,
+								  STR_ARG(dir));
+	if (program_run_dcos(DCOS("backup", "schedule", resume), NULL, e) != 0)
+		return err_set(e, E_IO,
+			       "the volumes are back, but backups stay paused, see above; run "
+			       "`dcos backup schedule --store NODE:DIRECTORY`");
+	return 0;
+}
+
+int take_over_data(const char *address, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *store = NULL;
+	size_t lost = 0;
+	printf("\n");
+	(void)fflush(stdout);
+	if (count_lost(&lost, e) != 0 || find_store(&a, &store, e) != 0)
+		return e->code;
+	if (lost > 0 && program_run_dcos(DCOS("backup", "restore", "--yes"), NULL, e) != 0)
+		return err_set(e, E_IO,
+			       "this server leads, but not all volumes are back, see above; with a "
+			       "copy of the backups, run `dcos backup restore --store DIRECTORY`");
+	if (store && resume_backups(&a, store, address, e) != 0)
+		return e->code;
+	printf("This server has taken over. `dcos status` lists the lost one until it joins again "
+	       "or is\ndecommissioned; see `dcos-node help servers-two`.\n");
+	return 0;
+}
+
+int take_over_advise(struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *store = NULL;
+	size_t lost = 0;
+	/* The recovery has succeeded, whether or not root may ask these questions. */
+	if (count_lost(&lost, e) != 0 || find_store(&a, &store, e) != 0)
+		return 0;
+	if (lost > 0)
+		printf("\nApps wait for %zu %s on nodes that do not answer. If those are gone, "
+		       "run:\n"
+		       "  dcos backup restore\n",
+		       lost, lost == 1 ? "volume" : "volumes");
+	if (store)
+		printf("\nBackups are paused now. Once all volumes are back, run:\n"
+		       "  dcos backup schedule --resume\n");
+	return 0;
+}
