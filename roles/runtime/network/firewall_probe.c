@@ -4,16 +4,16 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <net/if.h>
+#include <linux/rtnetlink.h>
 #include <poll.h>
 #include <sched.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
 #include "net/base/file.h"
 #include "net/linux/firewall.h"
 #include "net/linux/netlink.h"
+#include "net/linux/nl_msg.h"
 #include "net/linux/uplink.h"
 #include "roles/node/machine/program_output.h"
 #include "roles/runtime/network/docker_policy.h"
@@ -23,6 +23,7 @@
 #define TURN_US       (100 * MSEC)
 #define CARRIER_TRIES 1000
 #define CARRIER_US    (5 * MSEC)
+#define OPERSTATE_UP  6 /* IF_OPER_UP; IFF_RUNNING also covers "unknown" */
 #define PREFIX        30
 #define ANYWHERE      0xc0000201 /* 192.0.2.1 is unassigned, so it selects the default route */
 #define OWN_NETNS     "/proc/thread-self/ns/net"
@@ -61,15 +62,25 @@ static int configure_far_end(const struct probe_side *s, struct err *e)
 	return nl_route_add(0, 0, s->near_ip4, FAR_END, e);
 }
 
+static void note_state(void *is_up, const struct nlmsghdr *h)
+{
+	const size_t head = NLMSG_LENGTH(sizeof(struct ifinfomsg));
+	const struct str state =
+		nl_find((const char *)h + head, h->nlmsg_len - head, IFLA_OPERSTATE);
+	*(bool *)is_up = state.len == 1 && state.p[0] == OPERSTATE_UP;
+}
+
 /* The kernel may take a second to notice the far end, and drops packets until then. */
 static int await_carrier(const char *link, struct err *e)
 {
-	AUTO_FD int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct ifreq request = { 0 };
-	(void)str_put(request.ifr_name, sizeof(request.ifr_name), str_of(link));
-	for (int i = 0; i < CARRIER_TRIES; i++, (void)usleep((useconds_t)CARRIER_US))
-		if (ioctl(fd, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_RUNNING))
+	for (int i = 0; i < CARRIER_TRIES; i++, (void)usleep((useconds_t)CARRIER_US)) {
+		NL_MSG(m, 128);
+		bool is_up = false;
+		(void)nl_begin(&m, RTM_GETLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
+		nl_put_text(&m, IFLA_IFNAME, link);
+		if (nl_dump(NETLINK_ROUTE, &m, note_state, &is_up) == 0 && is_up)
 			return 0;
+	}
 	return err_set(e, E_TIMEOUT, "the link '%s' does not come up", link);
 }
 
