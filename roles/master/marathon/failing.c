@@ -98,7 +98,7 @@ bool app_is_stuck(const struct app *app)
 		return false;            /* a rollback decides */
 	if (pull_ahead_failure(app))
 		return true;
-	const struct instance *unready = app_longest_unready(app);
+	const struct instance *unready = app_longest_unready(app, now);
 	if (unready && now - unready->started_us > app->spec->ready_us + SEC)
 		return true;
 	if (app->spec->run_once)

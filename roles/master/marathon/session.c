@@ -254,6 +254,7 @@ static void on_progress(struct instance *i, mesos_v1_TaskState state, const stru
 	bool decided = health_take(i, m, s);
 	if (instance_ready(i))
 		i->app->open_port = update_label_port(s->labels, LABEL_OPEN_PORT);
+	app_note_check(i->app, i, now);
 	app_touch(i->app);
 	if (state == mesos_v1_TaskState_TASK_STARTING || (!moved && !decided && !(m && task_ended(m->state)))) {
 		ack_at_once(ma, s);      /* nothing to store, and TASK_RUNNING is queued behind it */

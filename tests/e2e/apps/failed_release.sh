@@ -98,6 +98,19 @@ END
 	dcos marathon group remove --force /ports
 }
 
+test_a_check_blocks_an_update_only_if_it_could_pass_before() {
+	project stale <<<'services: {app: {image: $BOX, init: true, environment: [V], healthcheck: {test: $CHECK, interval: 1s, retries: 1}}}'
+	CHECK=false V=1 refused 'does not come up' up
+	CHECK=false V=2 refused 'status 1' up
+	dcos compose -p stale down
+	CHECK=curl V=1 refused 'curl: not found' up
+	CHECK=curl V=2 up
+	said 'Done.*1 unhealthy'
+	CHECK=true V=3 up
+	CHECK=curl V=4 refused 'rolled back' up
+	dcos marathon group remove --force /stale
+}
+
 test_an_update_runs_only_the_new_version_of_a_finished_service() {
 	project once <<'END'
 services:

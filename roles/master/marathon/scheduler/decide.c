@@ -165,7 +165,7 @@ static int64_t deadline_us(const struct cluster_facts *f, const struct app *app)
 static void watch_unready(struct deciding *c)
 {
 	const struct app *app = c->app;
-	const struct instance *i = app_longest_unready(app);
+	const struct instance *i = app_longest_unready(app, c->facts->unix_us);
 	if (i && c->facts->unix_us < i->started_us + app->spec->ready_us)
 		look_again(c, i->started_us + app->spec->ready_us);
 	else if (i && rolls_back(app))
@@ -253,6 +253,7 @@ struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 		.fallback_count = count_fallback(app),
 		.restore_pause_us = app->fallback.pause_until_us,
 		.fails = is->fails,
+		.check_failed_us = app->check_failed_us,
 		.volume_held = is->volume_held,
 		.unfinished = has_failed ? MAX(wanted.instances, (int64_t)1) : runs_left,
 		.unfinished_of = s ? s->instances : 0,

@@ -108,6 +108,13 @@ bool instance_has_served(const struct instance *i)
 	return instance_running(i) && !i->awaits_readiness;
 }
 
+bool instance_is_excused(const struct instance *i, const struct spec *s, int64_t check_failed_us, int64_t unix_us)
+{
+	return s && s->ready_us > 0 && check_failed_us != 0 && i->staged_us > check_failed_us &&
+	       instance_current(i, s) && instance_running(i) && !instance_healthy(i) && !i->killing &&
+	       unix_us >= i->started_us + s->ready_us;
+}
+
 /* It serves nobody and must not hold up its drain. */
 static bool leaves_at_once(const struct instance *i) { return i->leaving && !i->killing && !instance_has_served(i); }
 
@@ -248,6 +255,15 @@ static void count_in(struct headcount *t, const struct instance *i)
 	t->visible += instance_ready(i) && i->visible;
 }
 
+static void count_as_good(struct headcount *t)
+{
+	t->all++;
+	t->running++;
+	t->healthy++;
+	t->ready++;
+	t->visible++;
+}
+
 /* Returns when the newest old instance was launched, or 0. */
 static int64_t last_old_us(const struct reconcile_in *in)
 {
@@ -301,6 +317,11 @@ static struct census take_census(const struct reconcile_in *in, struct reconcile
 		if (i->killing || stops) {
 			c.dying++;
 			c.stranded += is_stranded(in->spec, i);
+			continue;
+		}
+		if (!is_old(in, i) && instance_is_excused(i, in->spec, in->check_failed_us, in->unix_us)) {
+			count_as_good(&c.fresh);
+			c.proven += has_trial;
 			continue;
 		}
 		count_in(is_old(in, i) ? &c.old : &c.fresh, i);

@@ -106,6 +106,7 @@ struct reconcile_in {
 	int64_t fallback_count;                /* instances of the good version that is being replaced; 0: none */
 	int64_t restore_pause_us;              /* until then the old version fails too, so it is not restored */
 	bool fails;                            /* instances of the current version fail */
+	int64_t check_failed_us;               /* as in struct app */
 	int64_t unix_us;
 	int64_t lost_grace_us;                 /* minimum wait before replacing an instance on a lost machine, which may return */
 	bool volume_held;                      /* a task of another app still has one of its exclusive volumes */
@@ -160,3 +161,8 @@ static inline bool instance_ready(const struct instance *i)
 }
 /* Whether it runs and has been ready, although a check may be failing now. */
 bool instance_has_served(const struct instance *i);
+/*
+ * Whether a deployment goes on although the instance has not become healthy within readySeconds,
+ * because the app's check had failed before the instance was launched.
+ */
+bool instance_is_excused(const struct instance *i, const struct spec *s, int64_t check_failed_us, int64_t unix_us);

@@ -36,7 +36,33 @@ const char *app_replaced_version(const struct app *app)
 	return NULL;
 }
 
-const struct instance *app_longest_unready(const struct app *app)
+/* The shell's status for a program that the image lacks. */
+static bool lacks_checker(const struct instance *i)
+{
+	for (size_t k = 0; k < i->check_count; k++)
+		if (i->checks[k].cause && cstr_starts(i->checks[k].cause, "command exited with status 127"))
+			return true;
+	return false;
+}
+
+void app_note_check(struct app *app, const struct instance *i, int64_t unix_us)
+{
+	bool any_ready = false;
+	if (!app->spec || app->spec->ready_us == 0 || !instance_running(i) || i->killing)
+		return;
+	if (instance_ready(i))
+		app->check_failed_us = 0;
+	if (instance_healthy(i) || app->check_failed_us != 0)
+		return;
+	for (size_t k = 0; k < app->instance_count; k++)
+		any_ready |= instance_ready(app->instances[k]);
+	/* The instance on trial is no predecessor; and a check that never passed may well be right. */
+	bool is_on_trial = instance_current(i, app->spec) && app_replaced_version(app);
+	if (!any_ready && !is_on_trial && (instance_has_served(i) || lacks_checker(i)))
+		app->check_failed_us = unix_us;
+}
+
+const struct instance *app_longest_unready(const struct app *app, int64_t unix_us)
 {
 	const struct instance *first = NULL;
 	for (size_t k = 0; app->deployment && app->spec->ready_us > 0 && !app->spec->run_once &&
@@ -44,6 +70,7 @@ const struct instance *app_longest_unready(const struct app *app)
 	     k++) {
 		const struct instance *i = app->instances[k];
 		if (instance_current(i, app->spec) && instance_running(i) && !i->killing &&
+		    !instance_is_excused(i, app->spec, app->check_failed_us, unix_us) &&
 		    !instance_has_served(i) && (!first || i->started_us < first->started_us))
 			first = i;
 	}

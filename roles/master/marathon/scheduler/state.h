@@ -69,6 +69,7 @@ struct app {
 	bool has_run;                           /* this leader has seen its configuration run */
 	int64_t writers;                        /* those runs, less the ones that provably left its volumes unchanged */
 	uint16_t open_port;                     /* on which its last ready instance listened, without a check of its own; 0: none */
+	int64_t check_failed_us;                /* wall clock; since then its check is no verdict on an update (app_note_check); 0: it is */
 	bool released;                          /* from its deployment's order, before its step (order.h) */
 	rec_Ends ends;                          /* owned strings; config NULL: none (ends.h) */
 	int64_t nodes;                          /* with everyNode: how many should have an instance */
@@ -137,4 +138,9 @@ const char *app_replaced_version(const struct app *app);
  * With readySeconds, during a deployment: returns the new instance that has run longest without
  * becoming ready. Otherwise NULL.
  */
-const struct instance *app_longest_unready(const struct app *app);
+const struct instance *app_longest_unready(const struct app *app, int64_t unix_us);
+/*
+ * Call after each update of an instance. It notes when no instance is ready and a check fails that
+ * has passed before, or whose program is missing. Such a check does not block the next update.
+ */
+void app_note_check(struct app *app, const struct instance *i, int64_t unix_us);
