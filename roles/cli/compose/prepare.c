@@ -194,6 +194,7 @@ static int renew(struct project *p, struct err *e)
 {
 	if (!prepare_try(p, &p->to, true))
 		return err_set(e, E_INVALID, "%s", "");
+	p->cli->flags.compose.recreate = !p->cli->flags.compose.no_recreate; /* as in Docker */
 	return prepare_builds(p, e) != 0 ? e->code : anonymous_renew(p, p->to.services, e);
 }
 
