@@ -74,12 +74,22 @@ int sock_peer_addr(int fd, struct sock_addr *out, struct err *e)
 	return 0;
 }
 
-int sock_connect(const struct sock_addr *a, int *out_fd, struct err *e)
+int sock_bind_source(int fd, uint32_t ip4, struct err *e)
+{
+	const struct sockaddr_in own = { .sin_family = AF_INET, .sin_addr = { htonl(ip4) } };
+	const int on = 1;
+	(void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);       /* it only saves ports */
+	return bind(fd, (const struct sockaddr *)&own, sizeof own) == 0 ? 0 : err_sys(e, "choose the source address");
+}
+
+int sock_connect(const struct sock_addr *a, int *out_fd, struct err *e) { return sock_connect_from(0, a, out_fd, e); }
+
+int sock_connect_from(uint32_t from4, const struct sock_addr *a, int *out_fd, struct err *e)
 {
 	AUTO_FD int fd = -1;
 	char text[SOCK_ADDR_TEXT];
 	sock_addr_text(a, text);
-	if (sock_new(a, SOCK_STREAM, &fd, e) != 0)
+	if (sock_new(a, SOCK_STREAM, &fd, e) != 0 || (from4 != 0 && sock_bind_source(fd, from4, e) != 0))
 		return err_wrap(e, "connect to %s", text);
 	/* Before the handshake: a window cannot be taken back, and the kernel would grow it to megabytes. */
 	const int window = (int)budget_share(BUDGET_SOURCES);

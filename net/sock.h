@@ -54,6 +54,9 @@ void sock_probe_often(int fd);
 int64_t sock_silence_us(int fd);
 /* Start connecting. The descriptor becomes writable on success or failure; check SO_ERROR. */
 int sock_connect(const struct sock_addr *a, int *out_fd, struct err *e);
+/* Make a socket's connections come from this IPv4 address (host byte order). The port is chosen later. */
+int sock_bind_source(int fd, uint32_t ip4, struct err *e);
+int sock_connect_from(uint32_t from4, const struct sock_addr *a, int *out_fd, struct err *e);     /* 0: any address */
 
 /*
  * Name lookup: literals are parsed directly, and names are resolved by getaddrinfo on a worker

@@ -738,6 +738,15 @@ struct stream *stream_accepted(struct loop *l, int fd, struct tls_ctx *tls, cons
 struct stream *stream_connect(struct loop *l, const struct sock_addr *a, struct tls_ctx *tls, const char *server_name,
 			      int64_t timeout_us, const struct stream_events *ev, void *arg)
 {
+	struct stream *s = stream_connect_from(l, 0, a, timeout_us, ev, arg);
+	s->tls_ctx = tls;
+	s->server_name = server_name ? xstrdup(server_name) : NULL;
+	return s;
+}
+
+struct stream *stream_connect_from(struct loop *l, uint32_t from4, const struct sock_addr *a, int64_t timeout_us,
+				   const struct stream_events *ev, void *arg)
+{
 	struct stream *s = stream_new(l, ev, arg);
 	struct err e;
 	char target[SOCK_ADDR_TEXT];
@@ -745,9 +754,7 @@ struct stream *stream_connect(struct loop *l, const struct sock_addr *a, struct 
 	s->target = xstrdup(target);
 	s->source = true;
 	budget_count(BUDGET_SOURCES, true);
-	s->tls_ctx = tls;
-	s->server_name = server_name ? xstrdup(server_name) : NULL;
-	if (sock_connect(a, &s->fd, &e) != 0) {
+	if (sock_connect_from(from4, a, &s->fd, &e) != 0) {
 		stream_break(s, &e);
 		return s;
 	}

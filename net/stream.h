@@ -34,6 +34,9 @@ struct stream *stream_accepted(struct loop *l, int fd, struct tls_ctx *tls, cons
 /* Client side; server_name: SNI and verified name, NULL for none. Never fails at once: errors come through closed(). */
 struct stream *stream_connect(struct loop *l, const struct sock_addr *a, struct tls_ctx *tls, const char *server_name,
 			      int64_t timeout_us, const struct stream_events *ev, void *arg);
+/* Likewise without TLS, and from an IPv4 address of this machine; 0: any. */
+struct stream *stream_connect_from(struct loop *l, uint32_t from4, const struct sock_addr *a, int64_t timeout_us,
+				   const struct stream_events *ev, void *arg);
 /*
  * Create an in-memory pair: what is written to one end appears in stream_in of the other. The ends
  * behave like connected sockets but have no descriptor; freeing one without stream_shutdown breaks

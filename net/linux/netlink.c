@@ -448,11 +448,23 @@ static int nl_route_end(struct nl_msg *r, const char *done, const struct target 
 
 int nl_route_add(uint32_t ip4, int prefix, uint32_t gateway, const char *dev, struct err *e)
 {
+	return nl_route_add_with(ip4, prefix, gateway, dev, (struct nl_route_options){ 0 }, e);
+}
+
+int nl_route_add_with(uint32_t ip4, int prefix, uint32_t gateway, const char *dev, struct nl_route_options o, struct err *e)
+{
 	NL_MSG(r, REQUEST_BYTES);
 	const struct target to = { AF_INET, &(uint32_t){ htonl(ip4) }, prefix };
 	nl_route_begin(&r, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, &to, RTN_UNICAST, gateway ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK);
 	if (gateway)
 		nl_put_u32(&r, RTA_GATEWAY, htonl(gateway));
+	if (o.source4)
+		nl_put_u32(&r, RTA_PREFSRC, htonl(o.source4));
+	if (o.mtu) {
+		struct nlattr *metrics = nl_nest(&r, RTA_METRICS);
+		nl_put_u32(&r, RTAX_MTU, o.mtu);
+		nl_nest_end(&r, metrics);
+	}
 	return nl_route_end(&r, "add a route", &to, dev, EEXIST, e);
 }
 

@@ -54,6 +54,8 @@ int nl_addr_set(const char *name, uint32_t ip4, int prefix, struct err *e);
 /* Return the name and MTU of the interface that has the address, or E_NOTFOUND. */
 int nl_link_of_addr(uint32_t ip4, char out_name[16], uint32_t *out_mtu, struct err *e);
 int nl_route_add(uint32_t ip4, int prefix, uint32_t gateway, const char *dev, struct err *e);
+struct nl_route_options { uint32_t source4, mtu; };         /* 0: those of the interface */
+int nl_route_add_with(uint32_t ip4, int prefix, uint32_t gateway, const char *dev, struct nl_route_options o, struct err *e);
 /* dev NULL: any; the route may be missing */
 int nl_route_del(uint32_t ip4, int prefix, const char *dev, struct err *e);
 /* Call fn for the routes of nl_route_add through `dev`. Returns false if some may be missing. */

@@ -392,6 +392,8 @@ void nft_reject(struct nft *t)
 	close_expression(t, x);
 }
 
+void nft_dup(struct nft *t, uint32_t reg_next_hop) { close_expression(t, OPEN(t, "dup", { NFTA_DUP_SREG_ADDR, reg_next_hop })); }
+
 void nft_verdict(struct nft *t, int code)
 {
 	struct expression x = OPEN(t, "immediate", { NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT });

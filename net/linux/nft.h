@@ -79,4 +79,5 @@ void nft_snat(struct nft *t, uint32_t reg_ip);
 void nft_masquerade(struct nft *t);
 void nft_cgroup(struct nft *t, uint32_t level, uint32_t reg);    /* the 64-bit id of the socket's ancestor in cgroup2 */
 void nft_reject(struct nft *t);                                  /* as prohibited; only for NFPROTO_INET */
+void nft_dup(struct nft *t, uint32_t reg_next_hop);              /* send a copy, which conntrack ignores on its way out */
 void nft_verdict(struct nft *t, int code);                       /* NF_DROP (0), NFT_RETURN */

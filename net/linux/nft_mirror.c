@@ -5,7 +5,7 @@
 
 /* A value of the maps is the data plus 1, so that it is not NULL. */
 static void put(const struct nft_mirror *m, struct map *to, size_t index, const void *key,
-		uint32_t data)
+		uint64_t data)
 {
 	char bytes[1 + NFT_DATA_VALUE_MAXLEN] = { (char)index };
 	const size_t len = m->maps[index].key_len;
@@ -14,7 +14,7 @@ static void put(const struct nft_mirror *m, struct map *to, size_t index, const 
 	(void)map_put(to, str_n(bytes, 1 + len), (void *)((uintptr_t)data + 1));
 }
 
-void nft_mirror_want(struct nft_mirror *m, size_t index, const void *key, uint32_t data)
+void nft_mirror_want(struct nft_mirror *m, size_t index, const void *key, uint64_t data)
 {
 	put(m, &m->wanted, index, key, data);
 }
@@ -59,9 +59,11 @@ struct mirror_reading {
 static void on_element(void *arg, const void *key, const void *data, struct str comment UNUSED)
 {
 	const struct mirror_reading *r = arg;
-	uint32_t value = 0;
-	if (r->mirror->maps[r->index].data_len > 0)
-		memcpy(&value, data, sizeof(value));
+	const size_t len = r->mirror->maps[r->index].data_len;
+	uint64_t value = 0;
+	assert(len <= sizeof(value));
+	if (len > 0)
+		memcpy(&value, data, len);
 	put(r->mirror, &r->mirror->present, r->index, key, value);
 }
 
@@ -93,7 +95,7 @@ static int settle(struct nft_mirror *m, struct mirror_batch *b, struct str key, 
 {
 	void *before = map_find(&m->present, key), *after = map_find(&m->wanted, key);
 	const struct nft_map *map = &m->maps[(uint8_t)key.p[0]];
-	const uint32_t data = (uint32_t)((uintptr_t)after - 1);
+	const uint64_t data = (uintptr_t)after - 1;
 	if (before == after)
 		return 0;
 	if (b->count++ == 0)

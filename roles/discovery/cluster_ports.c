@@ -43,3 +43,10 @@ unsigned cluster_port_places(uint16_t port, bool udp)
 			return udp ? taken[i].udp : taken[i].tcp;
 	return !udp && port >= SERVICE_PORT_FIRST && port <= SERVICE_PORT_LAST ? AT_EDGE : 0;
 }
+
+bool cluster_port_is_shareable(uint16_t port, bool udp)
+{
+	const unsigned places = cluster_port_places(port, udp);
+	return (places & (AT_NODES | AT_MASTERS | AT_SERVERS)) && !(places & AT_ENTRANCE) &&
+	       port != CLUSTER_RPC_PORT;
+}

@@ -168,6 +168,8 @@ int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_M
 	return rc;
 }
 
+bool overlay_has(const struct overlay_network *n, uint32_t ip4) { return overlap(n->ip4, n->prefix, ip4, 32); }
+
 uint32_t overlay_room(const struct overlay_network *networks, size_t count)
 {
 	uint32_t room = OVERLAY_NODES_MAX;

@@ -34,6 +34,7 @@
 #define OVERLAY_BLOCK_DEVICE "dcos-no-wg"  /* drops packets if required WireGuard fails */
 #define OVERLAY_WG_REMEDY "run `modprobe wireguard` (Linux 5.6 or newer), or give the masters --overlay-encryption off"
 #define OVERLAY_NETWORKS_KEY "networks"    /* a key in the view, beside the node addresses */
+#define OVERLAY_SHARED_KEY "shared-ports"  /* another one */
 #define OVERLAY_VNI 1024
 #define OVERLAY_PORT 64000                 /* UDP, for VXLAN and WireGuard */
 #define OVERLAY_MTU 1420                   /* upper limit, as in DC/OS */
@@ -63,6 +64,7 @@ struct overlay_network {
  * out[0].six. Rejects overlapping networks and reserved names.
  */
 int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_MAX], size_t *out_count, struct err *e);
+bool overlay_has(const struct overlay_network *n, uint32_t ip4);
 /* Return the number of nodes that fit into the smallest network. */
 uint32_t overlay_room(const struct overlay_network *networks, size_t count);
 

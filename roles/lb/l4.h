@@ -10,6 +10,7 @@
 #include "roles/discovery/vips.h"
 #include "roles/lb/l4_maps.h"
 #include "roles/lb/l4_reach.h"
+#include "roles/lb/tunnel.h"
 
 struct l4;
 
@@ -19,6 +20,7 @@ struct l4_config {
 	const char *pin_dir;      /* on a bpffs; pinned links keep working after lb exits */
 	const struct l4_reach *reach;   /* borrowed until close; NULL: no network is isolated */
 	bool own_addresses;             /* proxy: it serves addresses that the machine has, and changes nothing on it */
+	const struct tunnel *visitors;  /* proxy: clients of other machines appear as tunnel_visitor_source says; may be NULL */
 	uint32_t node4;                  /* this node's address; 0: unknown */
 };
 

@@ -81,6 +81,7 @@ struct l4 {
 	struct list passes;
 	size_t pass_count, flow_count;
 	const struct l4_reach *reach;
+	const struct tunnel *visitors;  /* as in l4_config */
 	bool diverts;                   /* the kernel can divert connections */
 	bool own_addresses;             /* as in l4_config */
 	struct l4_diversions diversions;
@@ -257,7 +258,8 @@ static void dial(struct pass *p)
 {
 	bool six = IN6_IS_ADDR_V4MAPPED(&p->front->at.ip) ? p->other_family : !p->other_family;
 	const struct sock_addr to = l4_addr_sock(six ? &p->to->addr6 : &p->to->addr);
-	p->backend = stream_connect(p->l4->loop, &to, NULL, NULL, CONNECT_TIMEOUT_US, &pass_events, p);
+	const uint32_t from4 = tunnel_visitor_source(p->l4->visitors, &p->from, sock_addr_ip4(&to));
+	p->backend = stream_connect_from(p->l4->loop, from4, &to, CONNECT_TIMEOUT_US, &pass_events, p);
 	side_guard(p->backend);
 }
 
@@ -373,7 +375,7 @@ static int front_listen(struct front *f, struct err *e)
 	if (rc != 0)
 		return rc;
 	if (f->at.udp) {
-		f->relay = udp_relay_new(f->l4->loop, MOVE_FD(fd), &f->l4->flow_count, f->l4->reach);
+		f->relay = udp_relay_new(f->l4->loop, MOVE_FD(fd), &f->l4->flow_count, f->l4->reach, f->l4->visitors);
 		return 0;
 	}
 	f->fd = MOVE_FD(fd);
@@ -542,6 +544,7 @@ static int proxy_open(struct loop *l, const struct l4_config *c, struct l4 **out
 	struct l4 *l4 = xcalloc(1, sizeof(*l4));
 	l4->loop = l;
 	l4->reach = c->reach;
+	l4->visitors = c->visitors;
 	list_init(&l4->passes);
 	struct err why;
 	l4->own_addresses = c->own_addresses;

@@ -38,6 +38,7 @@ struct udp_relay {
 	struct list flows;
 	size_t *flow_count;
 	const struct l4_reach *reach;
+	const struct tunnel *visitors;
 	struct loop_timer idle;
 	uint8_t datagram[DATAGRAM_MAX];
 };
@@ -92,11 +93,14 @@ static void flow_ready(struct loop_fd *watch, int events)
 	}
 }
 
-static int connect_to(struct l4_addr backend)
+static int connect_to(const struct udp_relay *r, const struct sock_addr *client, struct l4_addr backend)
 {
 	const struct sock_addr to = l4_addr_sock(&backend);
+	const uint32_t from4 = tunnel_visitor_source(r->visitors, client, sock_addr_ip4(&to));
 	AUTO_FD int fd = socket(to.sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	return fd >= 0 && connect(fd, &to.sa, to.len) == 0 ? MOVE_FD(fd) : -1;
+	if (fd < 0 || (from4 != 0 && sock_bind_source(fd, from4, &(struct err){ 0 }) != 0))
+		return -1;
+	return connect(fd, &to.sa, to.len) == 0 ? MOVE_FD(fd) : -1;
 }
 
 /* Create a flow, evicting the least recently used one at the limit. Returns NULL on failure. */
@@ -110,7 +114,7 @@ static struct udp_flow *flow_new(struct udp_relay *r, const struct sock_addr *cl
 	struct vip_backend backend = r->backends[draw % r->backend_count];
 	if (!l4_reach_allows(r->reach, client, backend.ip4))
 		return NULL;
-	int fd = connect_to(l4_addr_of(&backend, client->sa.sa_family == AF_INET6));
+	int fd = connect_to(r, client, l4_addr_of(&backend, client->sa.sa_family == AF_INET6));
 	if (fd < 0)
 		return NULL;
 	struct udp_flow *f = xcalloc(1, sizeof(*f));
@@ -146,13 +150,15 @@ static void relay_ready(struct loop_fd *watch, int events)
 
 /* ---- the relay ---- */
 
-struct udp_relay *udp_relay_new(struct loop *l, int fd, size_t *flow_count, const struct l4_reach *reach)
+struct udp_relay *udp_relay_new(struct loop *l, int fd, size_t *flow_count, const struct l4_reach *reach,
+				const struct tunnel *visitors)
 {
 	struct udp_relay *r = xcalloc(1, sizeof(*r));
 	r->loop = l;
 	r->fd = fd;
 	r->flow_count = flow_count;
 	r->reach = reach;
+	r->visitors = visitors;
 	list_init(&r->flows);
 	r->watch = loop_fd_new(l, fd, LOOP_READ, relay_ready, r);
 	return r;

@@ -9,14 +9,16 @@
 #include "net/loop/loop.h"
 #include "roles/discovery/vips.h"
 #include "roles/lb/l4_reach.h"
+#include "roles/lb/tunnel.h"
 
 struct udp_relay;
 
 /*
  * Takes ownership of `fd`, a non-blocking socket bound to the VIP. All relays of a process share
- * flow_count, which is limited to LIMIT_VIP_FLOWS. Borrows `reach`.
+ * flow_count, which is limited to LIMIT_VIP_FLOWS. Borrows `reach` and `visitors` (see l4_config).
  */
-struct udp_relay *udp_relay_new(struct loop *l, int fd, size_t *flow_count, const struct l4_reach *reach);
+struct udp_relay *udp_relay_new(struct loop *l, int fd, size_t *flow_count, const struct l4_reach *reach,
+				const struct tunnel *visitors);
 /*
  * Copy the new backends (at least one). Clients of removed backends get another with their next
  * datagram.

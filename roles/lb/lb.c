@@ -118,6 +118,7 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 		lb->behind |= node_ports_put(&lb->node_ports, table, value);
 	if (table == dcos_ViewTable_VIEW_MASTER) {
 		lb->known = true;
+		publisher_put_master(lb->publisher);
 		return;
 	}
 	if (table == dcos_ViewTable_VIEW_AGENT) {
@@ -128,7 +129,9 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 		return;
 	}
 	if (table == dcos_ViewTable_VIEW_OVERLAY) {
-		if (lb->tunnel)
+		if (str_eq_c(key, OVERLAY_SHARED_KEY))
+			publisher_put_shared(lb->publisher, value);
+		else if (lb->tunnel)
 			tunnel_row(lb->tunnel, key, value);
 		return;
 	}
@@ -647,7 +650,7 @@ static int start(struct lb *lb, struct err *e)
 		tunnel_encrypt_ports(lb->tunnel, lb->config.encrypt_ports, lb->config.direct_ports);
 	lb->groups = group_guard_new(&lb->node);
 	lb->edges = edge_feed_new(lb->node.loop, lb->node.ip, on_edges, lb);
-	lb->publisher = publisher_new(&lb->node, &lb->node_ports);
+	lb->publisher = publisher_new(&lb->node, &lb->node_ports, lb->tunnel);
 	lb->edge_ports = edge_ports_new(lb->node.loop);
 	http_routes_add(&lb->routes, lb_routes, lb);
 	metrics_add(&lb->node.metrics, (struct metric_set){ lb_metric_rows, ARRAY_LEN(lb_metric_rows), &lb->metrics, refresh_metrics, lb, NULL });

@@ -7,10 +7,16 @@
 #include <net/if.h>
 
 #include "net/base/log.h"
+#include "net/base/parse.h"
+#include "net/protobuf/pb_util.h"
+#include "roles/discovery/cluster_ports.h"
 #include "roles/discovery/overlay.h"
 #include "roles/lb/l4.h"
+#include "roles/lb/port_paths.h"
 #include "roles/mesos/published.h"
+#include "roles/node/machine/sole_address.h"
 #include "roles/node/masters/problem_report.h"
+#include "roles/runtime/network/config.h"
 
 #define ALL_ADDRESSES INADDR_BROADCAST /* to the table, 0 means no address */
 #define ADDRESSES_MAX 32
@@ -24,7 +30,11 @@ struct own_addresses {
 struct publisher {
 	struct node *node;
 	const struct node_ports *taken;
+	const struct tunnel *tunnel;
 	struct vips ports;
+	struct port_paths paths;
+	char *claimed;    /* the view's list of shared ports */
+	bool claims_due;  /* that list, or this node's roles, may have changed */
 	struct l4 *proxy; /* NULL until the first port */
 	struct own_addresses addresses;
 	struct map failed; /* vip_front of a port -> why it is not open, on the heap */
@@ -92,10 +102,31 @@ static struct str key_of(const struct vip_front *port)
 	return str_n((const char *)port, sizeof(*port));
 }
 
+static void share(struct publisher *p, const struct vip *v)
+{
+	const struct vip_front at = vip_front(v);
+	if (v->ip4 == p->node->ip4 && cluster_port_is_shareable(v->port, v->udp) &&
+	    node_ports_is_kept(p->taken, p->node->ip4, v) && !port_paths_shares(&p->paths, &at) &&
+	    sole_address_is(p->node->ip))
+		port_paths_share(&p->paths, &at);
+}
+
+/* Where the proxy listens for this port. */
+static struct vip_front socket_of(const struct publisher *p, const struct vip_front *at)
+{
+	const struct vip spare = { .ip4 = PORT_RULES_SPARE_ADDRESS,
+				   .port = at->port,
+				   .udp = at->udp };
+	return port_paths_shares(&p->paths, at) ? vip_front(&spare) : *at;
+}
+
 static void close_at(struct publisher *p, const struct vip_front *port, const struct in6_addr *ip)
 {
-	if (is_at(port, ip))
-		l4_proxy.remove(p->proxy, &(struct vip_front){ *ip, port->port, port->udp });
+	const struct vip_front at = { *ip, port->port, port->udp }, socket = socket_of(p, &at);
+	if (!is_at(port, ip))
+		return;
+	l4_proxy.remove(p->proxy, &socket);
+	port_paths_set(&p->paths, &at, NULL);
 }
 
 static void open_at(struct publisher *p, struct vip v, const struct in6_addr *ip, struct err *e)
@@ -104,10 +135,14 @@ static void open_at(struct publisher *p, struct vip v, const struct in6_addr *ip
 	v.ip4 = vip_front_ip4(&at);
 	v.ip6 = v.ip4 == 0 ? *ip : in6addr_any;
 	v.without_ip6 = true;
-	if (node_ports_is_kept(p->taken, p->node->ip4, &v))
-		l4_proxy.remove(p->proxy, &at);
-	else
-		(void)l4_proxy.set(p->proxy, &v, e);
+	share(p, &v);
+	if (port_paths_shares(&p->paths, &at)) {
+		v.ip4 = PORT_RULES_SPARE_ADDRESS;
+	} else if (node_ports_is_kept(p->taken, p->node->ip4, &v)) {
+		close_at(p, &at, ip);
+		return;
+	}
+	port_paths_set(&p->paths, &at, l4_proxy.set(p->proxy, &v, e) == 0 ? &v : NULL);
 }
 
 static void open_port(struct publisher *p, const struct vip *v)
@@ -155,10 +190,41 @@ static void publisher_on_look(struct problem_report *r)
 				close_at(p, &port, &before.rows[i]);
 		open_port(p, entry->value);
 	}
-	map_each(&p->failed, entry) {
-		problem_report_add(r, "port-not-published", p->node->hostname, entry->value);
-		break;
+	port_paths_settle(&p->paths);
+	const struct err *of_rules = &p->paths.rules.failed;
+	const char *cause =
+		of_rules->code != 0 && map_count(&p->paths.shared) > 0 ? of_rules->text : NULL;
+	map_each(&p->failed, entry)
+		cause = entry->value;
+	if (cause)
+		problem_report_add(r, "port-not-published", p->node->hostname, cause);
+}
+
+/* The firewall may be opened before the app has a task, so these ports cannot wait for one. */
+static void share_claimed(struct publisher *p)
+{
+	p->claims_due = false;
+	for (struct str rest = str_of(p->claimed), one; parse_item(&rest, &one);) {
+		struct published_port port;
+		if (published_parse_number(one, &port))
+			share(p, &(struct vip){
+					 .ip4 = p->node->ip4, .port = port.port, .udp = port.udp });
 	}
+}
+
+void publisher_put_shared(struct publisher *p, struct str row)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ViewOverlay m;
+	free(MOVE(p->claimed));
+	if (row.p && pb_read(&a, dcos_ViewOverlay_fields, row, &m, NULL) == 0 && m.shared_ports)
+		p->claimed = xstrdup(m.shared_ports);
+	p->claims_due = true;
+}
+
+void publisher_put_master(struct publisher *p)
+{
+	p->claims_due = true;
 }
 
 void publisher_settle(struct publisher *p)
@@ -167,24 +233,41 @@ void publisher_settle(struct publisher *p)
 						  .set = publisher_on_set };
 	if (!p->proxy && map_count(&p->ports.by_key) > 0) {
 		/* With own_addresses it cannot fail. */
-		(void)l4_proxy.open(p->node->loop, &(struct l4_config){ .own_addresses = true },
-				    &p->proxy, NULL);
+		const struct l4_config config = { .own_addresses = true, .visitors = p->tunnel };
+		(void)l4_proxy.open(p->node->loop, &config, &p->proxy, NULL);
 		(void)read_addresses(p->node->ip4, &p->addresses); /* else at the next look */
 		problem_report_start(&p->report, p->node, publisher_on_look);
 	}
+	if (p->claims_due)
+		share_claimed(p);
 	vips_settle(&p->ports, &events, p);
+	port_paths_settle(&p->paths);
 }
 
 /* ---- tasks ---- */
 
-/* Returns the port with the entries of its label as its only virtual IPs. */
-static dcos_ViewPort as_vips(struct arena *a, dcos_ViewPort port, struct str label)
+static bool is_for_own_node(const dcos_ViewPort *port, uint16_t published)
+{
+	uint64_t number;
+	for (size_t i = 0; i < port->labels_count; i++) {
+		if (!cstr_eq(port->labels[i].key, PUBLISHED_LOCAL_LABEL))
+			continue;
+		for (struct str rest = str_of(port->labels[i].value), one; parse_item(&rest, &one);)
+			if (str_u64(one, &number) && number == published)
+				return true;
+	}
+	return false;
+}
+
+/* Returns the port with the entries of its label that this node serves as its only virtual IPs. */
+static dcos_ViewPort as_vips(struct arena *a, dcos_ViewPort port, struct str label, bool is_local)
 {
 	port.vips = arena_array(a, char *, label.len + 1);
 	port.vips_count = 0;
 	for (struct published_port one; label.p;) {
 		char ip[INET_ADDRSTRLEN];
-		if (!published_parse(str_cut(&label, ','), &one))
+		if (!published_parse(str_cut(&label, ','), &one) ||
+		    (!is_local && is_for_own_node(&port, one.port)))
 			continue;
 		const struct in_addr in = { htonl(one.ip4 != 0 ? one.ip4 : ALL_ADDRESSES) };
 		port.vips[port.vips_count++] =
@@ -193,27 +276,47 @@ static dcos_ViewPort as_vips(struct arena *a, dcos_ViewPort port, struct str lab
 	return port;
 }
 
+/* Go to the container itself where this node reaches it: a host port's NAT would hide the source. */
+static dcos_ViewPort past_host_port(const dcos_ViewName *task, dcos_ViewPort port, bool is_local)
+{
+	if (port.inside || port.container_port == 0 || task->container_ips_count == 0)
+		return port;
+	const bool is_bridged = cni_bridge_has(ntohl(inet_addr(task->container_ips[0])));
+	if (task->group_networks_count > 0 || (is_local && is_bridged)) {
+		port.has_inside = port.inside = true;
+		port.number = port.container_port;
+	}
+	return port;
+}
+
 void publisher_put(struct publisher *p, struct str key, const dcos_ViewName *task)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	dcos_ViewName row = task ? *task : (dcos_ViewName){ 0 };
+	const bool is_local = cstr_eq(row.agent_ip, p->node->ip);
 	row.labels_count = row.ports_count = 0;
 	for (size_t i = 0; task && i < task->ports_count; i++) {
 		const char *label =
 			published_label(task->ports[i].labels, task->ports[i].labels_count);
-		if (label && row.ports_count == 0)
+		if (!label)
+			continue;
+		if (row.ports_count == 0)
 			row.ports = arena_array(&a, dcos_ViewPort, task->ports_count);
-		if (label)
-			row.ports[row.ports_count++] = as_vips(&a, task->ports[i], str_of(label));
+		row.ports[row.ports_count++] =
+			as_vips(&a, past_host_port(task, task->ports[i], is_local), str_of(label),
+				is_local);
 	}
 	vips_put(&p->ports, key, row.ports_count > 0 ? &row : NULL);
 }
 
-struct publisher *publisher_new(struct node *n, const struct node_ports *taken)
+struct publisher *publisher_new(struct node *n, const struct node_ports *taken,
+				const struct tunnel *tunnel)
 {
 	struct publisher *p = xcalloc(1, sizeof(*p));
 	p->node = n;
 	p->taken = taken;
+	p->tunnel = tunnel;
+	port_paths_init(&p->paths, n, taken);
 	vips_init(&p->ports);
 	p->ports.node4 = n->ip4;
 	return p;
@@ -230,5 +333,7 @@ void publisher_free(struct publisher *p)
 		free(entry->value);
 	map_fini(&p->failed);
 	vips_fini(&p->ports);
+	port_paths_fini(&p->paths);
+	free(p->claimed);
 	free(p);
 }

@@ -28,6 +28,7 @@
 #include "roles/lb/tunnel_announce.h"
 #include "roles/lb/tunnel_ports.h"
 #include "roles/lb/tunnel_wg.h"
+#include "roles/runtime/network/config.h"
 #include "roles/runtime/network/group_rules.h"
 
 #define PEERS_A_TURN 32
@@ -107,6 +108,18 @@ void tunnel_free(struct tunnel *t)
 
 bool tunnel_has_ip6(const struct tunnel *t) { return t && t->number >= 0 && t->six; }
 
+uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t container4)
+{
+	const bool is_own = client->sa.sa_family == AF_INET6 ? IN6_IS_ADDR_LOOPBACK(&client->in6.sin6_addr)
+							     : sock_addr_ip4(client) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+	if (!t || t->number < 0 || !t->ready || (t->failed && !t->encrypted) || is_own)
+		return 0;
+	bool replies_by_node = cni_bridge_has(container4);
+	for (size_t i = 0; i < t->network_count; i++)
+		replies_by_node |= overlay_has(&t->networks[i], container4);
+	return replies_by_node ? overlay_tunnel_ip((uint32_t)t->number) : 0;
+}
+
 size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **out)
 {
 	*out = t->networks;
@@ -132,7 +145,7 @@ static void write_config(const struct tunnel *t, const char *name, uint32_t subn
 {
 	char ip[INET_ADDRSTRLEN];
 	const struct overlay_network *own = t->networks;
-	while ((uint64_t)(subnet ^ own->ip4) >> (32 - own->prefix) != 0)
+	while (!overlay_has(own, subnet))
 		own++;
 	buf_printf(out, "{\"cniVersion\":\"1.0.0\",\"name\":\"%s\",\"plugins\":[{\"type\":\"bridge\",\"bridge\":\"m-%s\",\"isGateway\":true,", name, name);
 	if (subnet6) {

@@ -18,5 +18,10 @@ void tunnel_free(struct tunnel *t);                                    /* NULL o
 void tunnel_row(struct tunnel *t, struct str key, struct str value);   /* a VIEW_OVERLAY row; value.p NULL: removed */
 void tunnel_settle(struct tunnel *t);                                  /* call after a batch of rows */
 bool tunnel_has_ip6(const struct tunnel *t);                           /* this node reaches containers by IPv6; NULL ok */
+/*
+ * The address from which the proxy connects to this container for that client; 0: any. Visitors
+ * come from the tunnel's address, which no app takes for a private one or a sibling's. NULL ok.
+ */
+uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t container4);
 /* Get the networks that must be kept apart, and return their number. They last as long as t. */
 size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **out);

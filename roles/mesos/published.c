@@ -15,6 +15,13 @@ bool published_parse(struct str text, struct published_port *out)
 	return true;
 }
 
+bool published_parse_number(struct str text, struct published_port *out)
+{
+	const struct str number = str_cut(&text, '/');
+	out->udp = str_eq_c(text, "udp");
+	return published_parse(number, out);
+}
+
 bool published_overlap(const struct published_port *a, const struct published_port *b)
 {
 	return a->port == b->port && a->udp == b->udp &&

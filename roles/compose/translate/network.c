@@ -4,6 +4,7 @@
 #include "roles/compose/load/short_form.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/discovery/cluster_ports.h"
+#include "roles/mesos/published.h"
 
 /* ---- networks ---- */
 
@@ -107,6 +108,15 @@ static bool check_web_port(struct compose_service *s, const struct dom *port, in
 	return !s->has_site;
 }
 
+static void keep_local(struct dom *mapping, int64_t published)
+{
+	struct dom *labels = dom_open(mapping, "labels", DOM_MAP);
+	const char *before = dom_text(labels, PUBLISHED_LOCAL_LABEL, "");
+	dom_put_text(labels, PUBLISHED_LOCAL_LABEL,
+		     arena_printf(labels->arena, "%s%s%lld", before, before[0] ? "," : "",
+				  (long long)published));
+}
+
 static void publish(struct compose_service *s, const struct dom *port)
 {
 	const char *address = dom_text(port, "host_ip", "0.0.0.0");
@@ -131,10 +141,11 @@ static void publish(struct compose_service *s, const struct dom *port)
 				 : arena_printf(row->arena,
 						strchr(address, ':') ? "[%s]:" : "%s:", address);
 		const char *where = arena_printf(row->arena, "%s%lld", host, (long long)published);
-		/* Opening a port that the cluster uses could expose one of its components. */
+		/* Opening a port that the cluster keeps could expose one of its components. */
 		bool is_udp = cstr_eq(dom_text(port, "protocol", ""), "udp");
 		bool is_free =
-			!(cluster_port_places((uint16_t)published, is_udp) & ~(unsigned)AT_EDGE);
+			!(cluster_port_places((uint16_t)published, is_udp) & ~(unsigned)AT_EDGE) ||
+			cluster_port_is_shareable((uint16_t)published, is_udp);
 		if (anywhere && is_free && port == dom_first(dom_find(s->in, "ports")))
 			compose_inform(s->compose, port,
 				       "%s: unlike Docker's, its ports obey the nodes' firewalls: "
@@ -142,6 +153,8 @@ static void publish(struct compose_service *s, const struct dom *port)
 				       s->name, where, dom_text(port, "protocol", "tcp"));
 		if (!dom_lists(dom_find(row, "publish"), where))
 			dom_put_text(dom_open(row, "publish", DOM_LIST), NULL, where);
+		if (cstr_eq(dom_text(port, "mode", ""), "host"))
+			keep_local(row, published);
 	}
 }
 

@@ -16,6 +16,7 @@
 #include "roles/master/marathon/warnings.h"
 #include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/volumes.h"
+#include "roles/master/overlay/overlay.h"
 #include "roles/mesos/task.h"
 
 int64_t version_now_us(struct marathon *ma)
@@ -127,6 +128,12 @@ void app_drop_fallback(struct app *app)
 	app->fallback = (struct fallback){ 0 };
 }
 
+static void count_published(struct marathon *ma, const struct spec *s, int change)
+{
+	for (size_t i = 0; s && i < s->published.count; i++)
+		overlay_count_published(ma->master->overlay, &s->published.rows[i], change);
+}
+
 void app_set_spec(struct app *app, struct spec *s)
 {
 	bool config = !app->spec || !s || strcmp(app->spec->last_config_change_at, s->last_config_change_at) != 0;
@@ -152,6 +159,8 @@ void app_set_spec(struct app *app, struct spec *s)
 		app->ma->last_version_us = MAX(app->ma->last_version_us, s->unix_us);
 	warnings_forget(app->ma);
 	stand_in_publish(app, s);
+	count_published(app->ma, s, 1);
+	count_published(app->ma, app->spec, -1);
 	spec_free(app->spec);
 	app->spec = s;
 	if (config)
@@ -186,6 +195,7 @@ static void app_free(struct app *app)
 	loop_timer_stop(&app->wake->timer);
 	free(app->wake);
 	service_ports_count(app->ma, app->spec, -1);
+	count_published(app->ma, app->spec, -1);
 	if (app->spec)
 		role_leave(app->ma, app->spec->role);
 	spec_free(app->spec);

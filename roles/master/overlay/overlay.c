@@ -22,6 +22,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "proto/records.pb.h"
+#include "roles/discovery/cluster_ports.h"
 #include "roles/discovery/overlay_api.h"
 #include "roles/node/access/node_peers.h"
 #include "store/view_rows.h"
@@ -55,6 +56,7 @@ struct overlay {
 	struct map announced;                /* address -> public key not yet stored, owned */
 	struct map errors;                   /* address -> struct node_error, owned */
 	struct map cut_off;                  /* those of them whose tunnel reaches no node */
+	struct map shared_ports;             /* "8080/tcp" -> number of definitions that publish it */
 	bool encrypted;                      /* as stored */
 	struct map numbers;                  /* address -> number + 1 */
 	struct map beyond;                   /* addresses whose number no longer fits the networks */
@@ -175,6 +177,28 @@ static void clear_owned(struct map *m)
 	map_clear(m);
 }
 
+static void publish_shared_ports(struct overlay *o)
+{
+	AUTO_BUF struct buf list = BUF_INIT;
+	map_each(&o->shared_ports, entry)
+		buf_printf(&list, "%s%s", list.len > 0 ? "," : "", entry->key);
+	if (list.len > 0)
+		publish(o, STR(OVERLAY_SHARED_KEY), &(dcos_ViewOverlay){ .shared_ports = (char *)buf_cstr(&list) });
+	else
+		view_del(o->master->node.view, dcos_ViewTable_VIEW_OVERLAY, STR(OVERLAY_SHARED_KEY));
+}
+
+void overlay_count_published(struct overlay *o, const struct published_port *p, int change)
+{
+	if (!o || !cluster_port_is_shareable(p->port, p->udp) || p->ip4 != 0)
+		return;
+	AUTO_FREE char *key = xasprintf("%u/%s", p->port, p->udp ? "udp" : "tcp");
+	const intptr_t count = (intptr_t)map_find_c(&o->shared_ports, key) + change;
+	(void)(count > 0 ? map_put_c(&o->shared_ports, key, (void *)count) : map_remove_c(&o->shared_ports, key));
+	if (o->leads)
+		publish_shared_ports(o);
+}
+
 /* Whether to encrypt: this master's flag if given, else the stored setting. */
 static bool wants_encryption(const struct overlay *o)
 {
@@ -219,6 +243,8 @@ static int publish_all(struct overlay *o, struct err *e)
 	all.has_isolated = all.isolated = o->master->config.overlay_isolation;
 	all.has_encrypted = all.encrypted = wants_encryption(o);
 	publish(o, NETWORKS_KEY, &all);
+	if (map_count(&o->shared_ports) > 0)
+		publish_shared_ports(o);
 	view_sweep(o->master->node.view, dcos_ViewTable_VIEW_OVERLAY);
 	return 0;
 }
@@ -533,6 +559,7 @@ void overlay_free(struct overlay *o)
 	map_fini(&o->cut_off);
 	map_fini(&o->numbers);
 	map_fini(&o->beyond);
+	map_fini(&o->shared_ports);
 	free(o);
 }
 

@@ -9,6 +9,7 @@
 #include "net/http/http.h"
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
+#include "roles/mesos/published.h"
 
 struct overlay;
 
@@ -18,6 +19,8 @@ int overlay_check(const struct master_config *c, struct err *e);       /* valida
 struct overlay *overlay_new(struct master *m);
 void overlay_free(struct overlay *o);                        /* NULL ok */
 void overlay_lead(struct overlay *o, bool leads);
+/* One definition more or less publishes this port. Nodes learn of those that components have too. NULL ok. */
+void overlay_count_published(struct overlay *o, const struct published_port *p, int change);
 /* OVERLAY_KEY: a node announces its public WireGuard key, or why its overlay does not work. */
 void overlay_serve_key(struct rpc_peer *p, struct rpc_req *req, struct str payload);
 extern const struct route overlay_routes[];                  /* arg: struct overlay */

@@ -5,6 +5,9 @@
 #include "net/json.h"
 
 #define CNI_BRIDGE "mesos-bridge"        /* DC/OS' name for the built-in network */
+#define CNI_BRIDGE_NETWORK 0xac1ffe00u   /* 172.31.254.0/24, on every node */
+
+static inline bool cni_bridge_has(uint32_t ip4) { return ip4 >> 8 == CNI_BRIDGE_NETWORK >> 8; }
 
 struct cni_network {
 	const char *name, *version;      /* a NULL version means 0.1.0 */

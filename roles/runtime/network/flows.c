@@ -15,7 +15,9 @@
 #define TYPE(message) ((uint16_t)(NFNL_SUBSYS_CTNETLINK << 8 | (message)))
 
 struct flow_search {
-	const struct map *containers;    /* NULL: search by ports */
+	bool (*chooses)(void *arg, const struct rules_diverted *flow);       /* NULL: search by one of the next two */
+	void *arg;
+	const struct map *containers;
 	const struct rules_port *ports;
 	size_t port_count, count;
 	struct buf tuples;               /* consecutive CTA_TUPLE_ORIG attributes */
@@ -25,6 +27,38 @@ static void begin(struct nl_msg *m, uint16_t type, uint16_t flags)
 {
 	struct nfgenmsg *g = nl_begin(m, type, flags, sizeof(*g));
 	*g = (struct nfgenmsg){ .nfgen_family = AF_INET, .version = NFNETLINK_V0 };
+}
+
+static bool copy_value(void *out, size_t size, struct str nest, uint16_t type)
+{
+	struct str value = nl_within(nest, type);
+	if (value.len == size)
+		memcpy(out, value.p, size);
+	return value.len == size;
+}
+
+/* Read one direction of a flow: CTA_TUPLE_ORIG or CTA_TUPLE_REPLY. */
+static bool read_tuple(const struct nlmsghdr *h, uint8_t wanted, uint16_t direction, struct sockaddr_in *from, struct sockaddr_in *to)
+{
+	const size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
+	uint8_t protocol;
+	if (h->nlmsg_len <= head)
+		return false;
+	struct str tuple = nl_find((const char *)h + head, h->nlmsg_len - head, direction);
+	struct str ip = nl_within(tuple, CTA_TUPLE_IP), ports = nl_within(tuple, CTA_TUPLE_PROTO);
+	return copy_value(&protocol, sizeof(protocol), ports, CTA_PROTO_NUM) && protocol == wanted &&
+	       copy_value(&from->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_SRC) &&
+	       copy_value(&to->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_DST) &&
+	       copy_value(&from->sin_port, sizeof(in_port_t), ports, CTA_PROTO_SRC_PORT) &&
+	       copy_value(&to->sin_port, sizeof(in_port_t), ports, CTA_PROTO_DST_PORT);
+}
+
+static bool read_flow(const struct nlmsghdr *h, uint8_t protocol, struct rules_diverted *out)
+{
+	struct sockaddr_in masqueraded;
+	*out = (struct rules_diverted){ 0 };
+	return read_tuple(h, protocol, CTA_TUPLE_ORIG, &out->client, &out->asked) &&
+	       read_tuple(h, protocol, CTA_TUPLE_REPLY, &out->server, &masqueraded);
 }
 
 static bool is_of_containers(const struct flow_search *s, struct str tuple, struct str reply)
@@ -50,14 +84,22 @@ static bool is_to_ports(const struct flow_search *s, struct str tuple)
 	return false;
 }
 
+static bool is_wanted(const struct flow_search *s, const struct nlmsghdr *h, struct str all)
+{
+	const struct str tuple = nl_within(all, CTA_TUPLE_ORIG);
+	struct rules_diverted flow;
+	if (s->chooses)
+		return read_flow(h, IPPROTO_UDP, &flow) && s->chooses(s->arg, &flow);
+	return s->containers ? is_of_containers(s, tuple, nl_within(all, CTA_TUPLE_REPLY)) : is_to_ports(s, tuple);
+}
+
 static void on_flow(void *arg, const struct nlmsghdr *h)
 {
 	struct flow_search *s = arg;
 	const size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
 	const struct str all = h->nlmsg_len > head ? str_n((const char *)h + head, h->nlmsg_len - head) : STR("");
 	const struct str tuple = nl_within(all, CTA_TUPLE_ORIG);
-	if (tuple.len == 0 || tuple.len > TUPLE_MAX || s->count == FLOWS_MAX ||
-	    !(s->containers ? is_of_containers(s, tuple, nl_within(all, CTA_TUPLE_REPLY)) : is_to_ports(s, tuple)))
+	if (tuple.len == 0 || tuple.len > TUPLE_MAX || s->count == FLOWS_MAX || !is_wanted(s, h, all))
 		return;
 	struct nlattr a = { .nla_len = (uint16_t)(NLA_HDRLEN + tuple.len), .nla_type = CTA_TUPLE_ORIG | NLA_F_NESTED };
 	(void)buf_append(&s->tuples, &a, sizeof(a));
@@ -98,6 +140,11 @@ void rules_forget_containers(const struct map *addresses)
 	forget((struct flow_search){ .containers = addresses, .tuples = BUF_INIT });
 }
 
+void rules_forget_udp(bool (*chooses)(void *arg, const struct rules_diverted *flow), void *arg)
+{
+	forget((struct flow_search){ .chooses = chooses, .arg = arg, .tuples = BUF_INIT });
+}
+
 /* ---- the origin of a connection ---- */
 
 struct flow_ends {
@@ -105,34 +152,10 @@ struct flow_ends {
 	bool read;
 };
 
-static bool copy_value(void *out, size_t size, struct str nest, uint16_t type)
-{
-	struct str value = nl_within(nest, type);
-	if (value.len == size)
-		memcpy(out, value.p, size);
-	return value.len == size;
-}
-
-/* Read one direction of a TCP flow: CTA_TUPLE_ORIG or CTA_TUPLE_REPLY. */
-static bool read_tuple(const struct nlmsghdr *h, uint16_t direction, struct sockaddr_in *from, struct sockaddr_in *to)
-{
-	const size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
-	uint8_t protocol;
-	if (h->nlmsg_len <= head)
-		return false;
-	struct str tuple = nl_find((const char *)h + head, h->nlmsg_len - head, direction);
-	struct str ip = nl_within(tuple, CTA_TUPLE_IP), ports = nl_within(tuple, CTA_TUPLE_PROTO);
-	return copy_value(&protocol, sizeof(protocol), ports, CTA_PROTO_NUM) && protocol == IPPROTO_TCP &&
-	       copy_value(&from->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_SRC) &&
-	       copy_value(&to->sin_addr, sizeof(struct in_addr), ip, CTA_IP_V4_DST) &&
-	       copy_value(&from->sin_port, sizeof(in_port_t), ports, CTA_PROTO_SRC_PORT) &&
-	       copy_value(&to->sin_port, sizeof(in_port_t), ports, CTA_PROTO_DST_PORT);
-}
-
 static void on_origin(void *arg, const struct nlmsghdr *h)
 {
 	struct flow_ends *f = arg;
-	f->read |= read_tuple(h, CTA_TUPLE_ORIG, f->from, f->to);
+	f->read |= read_tuple(h, IPPROTO_TCP, CTA_TUPLE_ORIG, f->from, f->to);
 }
 
 static void put_reply_tuple(struct nl_msg *m, const struct flow_ends *f)
@@ -174,10 +197,8 @@ struct diverted_search {
 static void on_diverted(void *arg, const struct nlmsghdr *h)
 {
 	const struct diverted_search *s = arg;
-	struct rules_diverted flow = { 0 };
-	struct sockaddr_in masqueraded;
-	if (read_tuple(h, CTA_TUPLE_ORIG, &flow.client, &flow.asked) && read_tuple(h, CTA_TUPLE_REPLY, &flow.server, &masqueraded) &&
-	    memcmp(&flow.asked, &flow.server, sizeof(flow.server)) != 0)
+	struct rules_diverted flow;
+	if (read_flow(h, IPPROTO_TCP, &flow) && memcmp(&flow.asked, &flow.server, sizeof(flow.server)) != 0)
 		s->fn(s->arg, &flow);
 }
 

@@ -119,6 +119,7 @@ static void accept_own_senders(struct nft *t)
 		{ NFT_META_IIFNAME, "veth" },
 		{ NFT_META_IIFNAME, "cali" },
 		{ NFT_META_IIFNAME, GROUP_LINK_PREFIX },
+		{ NFT_META_IIFNAME, PUBLISHED_LINK },
 	};
 	AUTO_FREE char *uplink = uplink_name();
 	accept_flows(t, NFT_CT_STATE, KNOWN_FLOW);

@@ -9,16 +9,18 @@
  * unless the rules have made it a unicast. After `nft flush ruleset` it thus reaches nobody.
  */
 #include <fcntl.h>
-#include <stdio.h>
 
 #include "net/base/file.h"
 #include "net/linux/netlink.h"
+#include "net/linux/sysctl.h"
 #include "roles/discovery/overlay.h"
 #include "roles/runtime/network/docker_policy.h"
 #include "roles/runtime/network/group_rules.h"
 #include "roles/runtime/network/plugins.h"
 #include "roles/runtime/network/pool.h"
 
+/* Visitors' packets of full size must fit the link. The route limits what the container sends. */
+#define LINK_MTU    1500
 #define FLOWS_PATH  "/proc/sys/net/netfilter/nf_conntrack_max"
 #define FLOWS_LEAST 262144 /* Linux' own choice above 4 GB of memory; 80 MB when full */
 
@@ -47,29 +49,13 @@ static int read_config(struct group_link *l, yyjson_val *request, struct err *e)
 	return pool_range_read(request, &l->range, e);
 }
 
-static int write_setting(const char *path, int value, struct err *e)
-{
-	AUTO_FD int fd = open(path, O_WRONLY | O_CLOEXEC);
-	return fd < 0 || dprintf(fd, "%d", value) < 0 ? err_sys(e, "set '%s' to %d", path, value)
-						      : 0;
-}
-
-/* A kernel without IPv6 lacks its settings. */
-static int configure(int ip_version, const char *link, const char *setting, int value,
-		     struct err *e)
-{
-	AUTO_FREE char *path =
-		xasprintf("/proc/sys/net/ipv%d/conf/%s/%s", ip_version, link, setting);
-	return ip_version == 6 && access(path, F_OK) != 0 ? 0 : write_setting(path, value, e);
-}
-
 /* A machine with 1 GB tracks only 8,000 flows, and then drops new connections to all its ports. */
 static void make_room_for_flows(void)
 {
 	AUTO_FREE char *text = NULL;
 	const long most = file_read(FLOWS_PATH, &text, NULL) == 0 ? strtol(text, NULL, 10) : 0;
 	if (most > 0 && most < FLOWS_LEAST) /* in a network namespace it is read-only */
-		(void)write_setting(FLOWS_PATH, FLOWS_LEAST, &(struct err){ 0 });
+		(void)sysctl_write(FLOWS_PATH, FLOWS_LEAST, &(struct err){ 0 });
 }
 
 static int make_rules(const struct group_link *l, struct err *e)
@@ -78,17 +64,17 @@ static int make_rules(const struct group_link *l, struct err *e)
 	int rc = group_rules_make(own, l->near, l->near_count, e);
 	docker_policy_admit(GROUP_LINK_PREFIX "+", false);
 	make_room_for_flows();
-	return rc == 0 ? configure(4, "all", "forwarding", 1, e) : rc;
+	return rc == 0 ? sysctl_link(4, "all", "forwarding", 1, e) : rc;
 }
 
 /* route_localnet serves mapped ports at 127.0.0.1 on the host, and 127.0.0.11 in the container. */
-static int settle_end(const char *link, uint32_t mtu, uint32_t own4, uint32_t other4, struct err *e)
+static int settle_end(const char *link, uint32_t own4, uint32_t other4, struct err *e)
 {
-	int rc = configure(6, link, "disable_ipv6", 1, e);
+	int rc = sysctl_link(6, link, "disable_ipv6", 1, e);
 	if (rc == 0)
-		rc = configure(4, link, "route_localnet", 1, e);
+		rc = sysctl_link(4, link, "route_localnet", 1, e);
 	if (rc == 0)
-		rc = nl_link_mtu(link, mtu, e);
+		rc = nl_link_mtu(link, LINK_MTU, e);
 	if (rc == 0)
 		rc = nl_addr_add(link, own4, 32, e);
 	if (rc == 0)
@@ -100,11 +86,12 @@ static int settle_inside(void *arg, struct err *e)
 {
 	static const uint8_t broadcast[6] = { 0xff, 0xff, 0xff, 0xff, 0xff, 0xff };
 	const struct group_link *l = arg;
-	int rc = settle_end(l->call->interface, l->mtu, l->ip4, l->range.gateway, e);
+	int rc = settle_end(l->call->interface, l->ip4, l->range.gateway, e);
 	if (rc == 0)
 		rc = nl_neighbour_add(l->call->interface, l->range.gateway, broadcast, e);
 	if (rc == 0)
-		rc = nl_route_add(0, 0, l->range.gateway, l->call->interface, e);
+		rc = nl_route_add_with(0, 0, l->range.gateway, l->call->interface,
+				       (struct nl_route_options){ .mtu = l->mtu }, e);
 	return rc == 0 ? group_rules_docker_dns(e) : rc;
 }
 
@@ -120,7 +107,7 @@ static int guard_host_end(const char *link, struct err *e)
 	};
 	int rc = 0;
 	for (size_t i = 0; i < ARRAY_LEN(settings) && rc == 0; i++)
-		rc = configure(4, link, settings[i].name, settings[i].value, e);
+		rc = sysctl_link(4, link, settings[i].name, settings[i].value, e);
 	return rc;
 }
 
@@ -138,7 +125,7 @@ static int make_pair(struct group_link *l, struct err *e)
 	if (rc == 0)
 		rc = guard_host_end(l->name, e);
 	if (rc == 0)
-		rc = settle_end(l->name, l->mtu, l->range.gateway, l->ip4, e);
+		rc = settle_end(l->name, l->range.gateway, l->ip4, e);
 	return rc == 0 ? netns_run(l->call->netns, settle_inside, l, e) : rc;
 }
 

@@ -20,13 +20,13 @@
 #include "roles/discovery/overlay.h"
 #include "roles/discovery/vip_names.h"
 #include "roles/mesos/group_network.h"
+#include "roles/runtime/network/config.h"
 
 #define NO_FLOW       0x01 /* ct state invalid */
 #define KNOWN_FLOW    0x06 /* ct state established, related */
 #define DNAT_DONE     0x20 /* IPS_DST_NAT */
 #define PRIORITY_DNAT (-100)
 #define PRIORITY_SNAT 100
-#define SLOTS_EXACT   8
 #define SLOTS_MAX     120
 #define DNS_PORT      53
 
@@ -50,11 +50,11 @@ const struct nft_map group_sets[GROUP_SETS] = {
 
 static const struct rules_network apps = { GROUP_APPS_FIRST, GROUP_APPS_PREFIX };
 static const struct rules_network name_servers = { 0xc6336400, 30 }; /* 198.51.100.0 */
-static const struct rules_network bridged = { 0xac1ffe00, 24 };      /* 172.31.254.0, CNI_BRIDGE */
+static const struct rules_network bridged = { CNI_BRIDGE_NETWORK, 24 };
 
 uint32_t group_slots(size_t backends, uint32_t *out_first)
 {
-	const uint32_t count = backends <= SLOTS_EXACT ? (uint32_t)backends : SLOTS_MAX;
+	const uint32_t count = backends <= GROUP_SLOTS_EXACT ? (uint32_t)backends : SLOTS_MAX;
 	*out_first = count << 8;
 	return count;
 }
@@ -374,7 +374,7 @@ static void chain_apps(struct nft *t)
 	nft_rule(t, "apps");
 	if_sent_by_member(t, NFT_CMP_NEQ);
 	end(t, ACCEPT);
-	for (size_t backends = 1; backends <= SLOTS_EXACT + 1; backends++) {
+	for (size_t backends = 1; backends <= GROUP_SLOTS_EXACT + 1; backends++) {
 		uint32_t first, count = group_slots(backends, &first);
 		nft_rule(t, "apps");
 		nft_random(t, first, count, NFT_REG_1);

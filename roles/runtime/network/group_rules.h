@@ -14,6 +14,8 @@
 #define GROUP_LINK_PREFIX "m--"         /* firewalls know "m-"; no overlay's name begins with '-' */
 #define GROUP_RULES_NAME  GROUP_LINK_PREFIX "groups" /* in place of a bridge's, for rules.h */
 #define GROUP_RULES_TABLE "dcos-" GROUP_RULES_NAME
+#define GROUP_SLOTS_EXACT 8          /* see group_slots */
+#define PUBLISHED_LINK    "m-_ports" /* visitors of published ports come by it; `lb` makes it */
 
 /* Each part of a key takes 4 bytes. */
 enum group_set {

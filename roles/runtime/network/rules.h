@@ -42,10 +42,12 @@ void rules_forget_containers(const struct map *addresses);
  * sees them, by those of the client's socket.
  */
 int rules_flow_origin(struct sock_addr *client, struct sock_addr *server, struct err *e);
-/* A TCP connection that this machine's NAT leads to another server than the client asked for. */
+/* A flow that this machine's NAT leads to another server than the client asked for. */
 struct rules_diverted { struct sockaddr_in client, asked, server; };
-/* Call fn for each of them. Without connection tracking there are none. */
+/* Call fn for each of them that is TCP. Without connection tracking there are none. */
 void rules_each_diverted(void (*fn)(void *arg, const struct rules_diverted *flow), void *arg);
+/* Delete the conntrack entries of the UDP flows, diverted or not, that `chooses` picks. Best effort. */
+void rules_forget_udp(bool (*chooses)(void *arg, const struct rules_diverted *flow), void *arg);
 
 struct rules_network { uint32_t ip4; int prefix; };     /* host byte order */
 /*

@@ -185,7 +185,7 @@ echoes() { [ "$(echo word | on_master socat -T1 - "$1")" = word ]; }
 test_a_published_port_may_be_udp_or_private() {
 	app /echo '{cmd: "socat UDP-RECVFROM:$PORT0,fork EXEC:cat & exec socat TCP-LISTEN:$PORT1,fork EXEC:cat",
 		portDefinitions: [{port: 0, protocol: "udp", publish: ["7"]}, {port: 0, publish: ["127.0.0.1:7", "8080"]}]}' |
-		apply 2>&1 | grep 'port 8080 is not published at the cluster address'
+		apply 2>&1 | grep 'port 8080 is not published to nodes'
 	eventually 10 echoes UDP:192.168.65.111:7
 	eventually 10 echoes UDP:192.168.65.112:7
 	eventually 10 echoes TCP:127.0.0.1:7

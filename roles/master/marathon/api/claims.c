@@ -4,10 +4,19 @@
  * external volume or published port, two persistent volumes at one path, a second instance of a single-instance app,
  * or two definitions of one app. Also rejects a rollback to other persistent volumes.
  */
+#include <netinet/in.h>
+
+#include "roles/discovery/cluster_ports.h"
+#include "roles/discovery/netcheck.h"
+#include "roles/discovery/overlay.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/old_data.h"
 #include "roles/master/marathon/change.h"
+#include "roles/node/machine/sole_address.h"
+#include "roles/node/machine/versions.h"
+
+#define SSH_PORT 22
 
 static void add_claims(struct map *owners, const struct spec *s)
 {
@@ -158,6 +167,46 @@ static void check_published(const struct change *c, struct faults *f)
 	map_fini(&by_port);
 }
 
+static bool publishes(const struct spec *s, const struct published_port *p)
+{
+	for (size_t i = 0; s && i < s->published.count; i++)
+		if (published_overlap(&s->published.rows[i], p))
+			return true;
+	return false;
+}
+
+/* What keeps visitors of this server from the port, or NULL. The other servers are taken to be alike. */
+static const char *holder_of(const struct node *n, const struct published_port *p)
+{
+	char ip[INSTALLED_ADDRESS_MAX];
+	if (p->ip4 != 0 || !installed_address("agent", ip) || !cstr_eq(ip, n->ip))
+		return NULL;
+	if (p->udp)
+		return p->port == OVERLAY_PORT ? "the tunnel between nodes uses it" : NULL;
+	if (p->port == SSH_PORT && !port_is_free(INADDR_LOOPBACK, p->port))
+		return "SSH listens there";
+	return p->port == CLUSTER_RPC_PORT && sole_address_is(n->ip) ? "machines join the cluster there" : NULL;
+}
+
+static bool is_published_already(const struct marathon *ma, const struct published_port *p)
+{
+	map_each(&ma->apps, entry)
+		if (publishes(((const struct app *)entry->value)->spec, p))
+			return true;
+	return false;
+}
+
+static void check_unshareable(const struct change *c, const struct spec *s, struct faults *f)
+{
+	for (size_t i = 0; s && i < s->published.count; i++) {
+		const struct published_port *p = &s->published.rows[i];
+		const char *holder = holder_of(&c->ma->master->node, p);
+		if (holder && !is_published_already(c->ma, p))
+			fault_add(f, "/", "%s cannot publish port %u, as %s; publish another port, such as %u",
+				  s->id, p->port, holder, p->port == SSH_PORT ? 2222 : p->port + 2u);
+	}
+}
+
 static void check_repeated(const struct change *c, struct faults *f)
 {
 	struct map seen = { .borrows = true };
@@ -178,6 +227,8 @@ bool api_refuse_claims(struct change *c)
 	check_scaling(c, &f);
 	check_repeated(c, &f);
 	check_published(c, &f);
+	for (size_t i = 0; i < c->count; i++)
+		check_unshareable(c, c->rows[i].after, &f);
 	old_data_warn(c);
 	if (f.count == 0)
 		return false;

@@ -110,9 +110,10 @@ static void warn_of_taken(const struct published_port *p, struct faults *f)
 	else if (places && places != AT_EDGE && !is_local)
 		fault_warn(
 			f,
-			"port %u is not published at the cluster address of %s, where the cluster "
-			"uses it; use their other addresses, or another port",
-			p->port, places & AT_NODES ? "nodes" : "servers and masters");
+			"port %u is not published to nodes, tasks and the cluster's private "
+			"network, "
+			"which reach the cluster's own service there; other clients reach the app",
+			p->port);
 }
 
 static void check_published(yyjson_val *app, struct faults *f)
