@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 PACKAGES_test += restic rsync
+PACKAGES_test += xfsprogs            # a store with reflinks, in tests/durability/shared_room.sh
 
 .PHONY: test-durability test-vm-nfs
 test-durability: all $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up
-	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh)
+	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh shared_room.sh)
 test-deep: test-durability
 bench bench-volumes: $(D)/programs/image.tar
 

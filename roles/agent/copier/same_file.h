@@ -6,6 +6,7 @@
 
 /*
  * `fd` is the complete new file. If `earlier` has the same contents, make `path` a hard link to it
- * and return true: the caller discards the new file. A file system without hard links gives false.
+ * and return true: the caller discards the new file. Otherwise, where the file system has reflinks, as
+ * XFS and Btrfs do, the two files share the blocks that are equal. Neither is ever a reason to fail.
  */
 bool same_file_share(int fd, const char *earlier, const char *path);

@@ -4,8 +4,10 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <errno.h>
+#include <stdio.h>
 
-#define CHUNK_BYTES ((size_t)(128 * KIB))
+#define CHUNK_BYTES  ((size_t)(128 * KIB))
+#define RECORD_BYTES 512
 
 struct tar_stream {
 	struct archive *archive;
@@ -14,6 +16,8 @@ struct tar_stream {
 	void *arg;
 	struct err err; /* of those two functions */
 	pb_bytes_array_t *chunk;
+	int64_t written_bytes;
+	struct buf *held; /* collects what libarchive writes; NULL: it passes */
 };
 
 static int tar_failed(const struct tar_stream *t, struct err *e)
@@ -27,12 +31,63 @@ static int tar_failed(const struct tar_stream *t, struct err *e)
 
 /* ---- packing ---- */
 
+static int pass_on(struct tar_stream *t, struct str bytes)
+{
+	t->written_bytes += (int64_t)bytes.len;
+	return t->err.code != 0 ? t->err.code : t->write(t->arg, bytes, &t->err);
+}
+
 static la_ssize_t tar_on_write(struct archive *a UNUSED, void *arg, const void *data, size_t len)
 {
 	struct tar_stream *t = arg;
-	return t->err.code != 0 || t->write(t->arg, str_n(data, len), &t->err) != 0
-		       ? -1
-		       : (la_ssize_t)len;
+	const bool ok =
+		t->held ? buf_append(t->held, data, len) : pass_on(t, str_n(data, len)) == 0;
+	return ok ? (la_ssize_t)len : -1;
+}
+
+/* A global header with nothing but a comment, which every reader skips (POSIX, pax, type g). */
+static int write_padding(struct tar_stream *t, size_t bytes)
+{
+	AUTO_FREE char *pad = xcalloc(1, bytes);
+	char *comment = pad + RECORD_BYTES;
+	const size_t comment_bytes = bytes - RECORD_BYTES;
+	unsigned sum = 0;
+	assert(bytes % RECORD_BYTES == 0 && comment_bytes > 0);
+	(void)snprintf(pad, 100, "pax_global_header");
+	(void)snprintf(pad + 100, 8, "0000644");                         /* mode */
+	(void)snprintf(pad + 124, 12, "%011o", (unsigned)comment_bytes); /* size */
+	memset(pad + 148, ' ', 8); /* the checksum, while it is summed */
+	pad[156] = 'g';
+	memcpy(pad + 257, "ustar\00000", sizeof("ustar\00000")); /* magic and version */
+	for (size_t i = 0; i < RECORD_BYTES; i++)
+		sum += (uint8_t)pad[i];
+	(void)snprintf(pad + 148, 7, "%06o", sum);
+
+	const int begun = snprintf(comment, comment_bytes, "%zu comment=", comment_bytes);
+	memset(comment + begun, '.', comment_bytes - (size_t)begun);
+	comment[comment_bytes - 1] = '\n';
+	return pass_on(t, str_n(pad, bytes));
+}
+
+/* Writes an entry's header, after as much padding as lets a large file's data begin at a block. */
+static int write_header(struct tar_stream *t, struct archive_entry *header)
+{
+	AUTO_BUF struct buf held = BUF_INIT;
+	if (archive_write_finish_entry(t->archive) < ARCHIVE_WARN)
+		return -1;
+	t->held = &held;
+	/* A warning says that a name is not UTF-8; it is written as it is. */
+	const bool failed = archive_write_header(t->archive, header) < ARCHIVE_WARN;
+	t->held = NULL;
+	const size_t over = ((size_t)t->written_bytes + held.len) % TAR_BLOCK_BYTES;
+	size_t gap = over > 0 && archive_entry_size(header) >= TAR_ALIGNED_BYTES
+			     ? TAR_BLOCK_BYTES - over
+			     : 0;
+	if (gap == RECORD_BYTES) /* too little for a header and its comment */
+		gap += TAR_BLOCK_BYTES;
+	if (failed || (gap > 0 && write_padding(t, gap) != 0))
+		return -1;
+	return pass_on(t, buf_view(&held));
 }
 
 static int add_extents(struct archive_entry *out, const struct walk_entry *entry, struct err *e)
@@ -93,8 +148,7 @@ static int tar_on_entry(void *arg, struct walk_entry *entry, struct err *e)
 	struct archive_entry *header = header_of(&entry->record);
 	bool has_data = archive_entry_size(header) > 0;
 	int rc = has_data ? add_extents(header, entry, e) : 0;
-	/* A warning says that a name is not UTF-8; it is written as it is. */
-	if (rc == 0 && archive_write_header(t->archive, header) < ARCHIVE_WARN)
+	if (rc == 0 && write_header(t, header) != 0)
 		rc = tar_failed(t, e);
 	archive_entry_free(header);
 	return rc == 0 && has_data ? pack_data(t, entry, e) : rc;
@@ -107,6 +161,7 @@ int tar_pack(const char *root, tar_write_fn *fn, void *arg, struct err *e)
 		.archive = archive_write_new(), .write = fn, .arg = arg, .chunk = chunk
 	};
 	(void)archive_write_set_format_pax(t.archive);
+	(void)archive_write_set_bytes_per_block(t.archive, 0); /* unbuffered, for write_header */
 	(void)archive_write_set_format_option(t.archive, "pax", "xattrheader", "SCHILY");
 	int rc = archive_write_open(t.archive, &t, NULL, tar_on_write, NULL) != ARCHIVE_OK
 			 ? tar_failed(&t, e)

@@ -4,6 +4,13 @@
 
 #include "roles/agent/copier/writer.h"
 
+/*
+ * In a packed archive, the data of a file of this size or more begins at a block of the disk. Two
+ * archives can then share the blocks that the file has in both (same_file.h).
+ */
+#define TAR_ALIGNED_BYTES (64 * KIB)
+#define TAR_BLOCK_BYTES   ((size_t)4096)
+
 typedef int tar_write_fn(void *arg, struct str bytes, struct err *e);
 /* *out is valid until the next call, and empty at the end. */
 typedef int tar_read_fn(void *arg, struct str *out, struct err *e);
