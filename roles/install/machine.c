@@ -11,6 +11,7 @@
 #include "net/loop/loop.h"
 #include "roles/install/aliases.h"
 #include "roles/install/supervisor.h"
+#include "roles/node/identity/clone.h"
 #include "roles/node/node.h"
 #include "roles/node/notify.h"
 
@@ -21,6 +22,7 @@
 #define TMPFILES     "/etc/tmpfiles.d/dcos-node.conf"
 #define OUTDATED     RUN_DIR "/outdated"
 #define LOOK_US      (100 * MSEC)
+#define TIMED_OUT 124            /* exit status of timeout(1) */
 
 static const char *const start_links[] = {
 	"/etc/rc2.d/S99dcos-node", "/etc/rc3.d/S99dcos-node", "/etc/rc5.d/S99dcos-node",
@@ -312,9 +314,15 @@ bool service_outdated(const struct service *s)
 /* Restart a unit and wait up to a minute. services_wait_ready reports slower ones. */
 static int restart_unit(const char *unit, struct err *e)
 {
-	const char *const argv[] = { "timeout", "60", "systemctl", "restart", unit, NULL };
-	int status = program_run(argv, STR(""), NULL, e);
-	return status <= 0 || status == 124 ? MIN(status, 0) : err_set(e, E_IO, "`systemctl restart %s` failed (%d)", unit, status);
+	const char *const join_job[] = { "timeout", "2", "systemctl", "start", unit, NULL };
+	const int64_t end_us = time_now_us() + MINUTE;
+	int status = TIMED_OUT;
+	if (systemctl("restart", unit, e) != 0)
+		return e->code;
+	/* The roles of a clone stay idle, so there is nothing to wait for. */
+	while (status == TIMED_OUT && time_now_us() < end_us && clone_check(STATE_DIR, NULL) == 0)
+		status = program_run(join_job, STR(""), NULL, e);
+	return status <= 0 || status == TIMED_OUT ? MIN(status, 0) : err_set(e, E_IO, "`systemctl restart %s` failed (%d)", unit, status);
 }
 
 int service_restart(const struct service *s, struct err *e)

@@ -51,7 +51,8 @@ test_a_clone_leaves_its_original_alone() {
 	refused 'run `dcos-node uninstall --purge` here' on s4 dcos-node services
 	server s3
 	eventually 10 three_vote
-	on s4 dcos-node uninstall --purge --yes
+	on s4 dcos-node uninstall --purge --yes | tee "$WORK/said"
+	grep 'is a copy of 10.9.0.13, which stays a master' "$WORK/said"
 	three_vote
 	eventually 20 on s1 dcos status
 }
@@ -83,7 +84,8 @@ test_a_server_that_was_given_up_before_it_had_any_state_joins_again() {
 	find "$SERVERS/s3/var/lib/dcos/master" -mindepth 1 -delete
 	on s1 dcos node decommission --yes 10.9.0.13
 	on s1 dcos-node master remove --yes s3
-	server s3
+	server_switch_on s3
+	eventually 20 on s3 test -e /var/lib/dcos/master/excluded
 	join s3
 	eventually 10 three_vote
 	eventually 30 on s1 dcos status

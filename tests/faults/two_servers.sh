@@ -24,8 +24,8 @@ test_one_server_with_an_app_and_backups() {
 }
 
 test_a_new_private_address_needs_one_command() {
-	on s1 sed -i "s/10.9.0.11/$FIRST/" /etc/systemd/network/eth1.network
 	server_cut s1
+	server_readdress s1 private $FIRST
 	server s1
 	on s1 dcos-node install | grep "^$FIRST is a server"
 	eventually 20 keeps_data s1

@@ -108,13 +108,18 @@ server_run() { # NAME
 
 server_has_booted() { [[ $(on "$1" systemctl is-system-running --wait) =~ running|degraded ]]; }
 
+# Does not wait, as for a server whose roles cannot become ready.
+server_switch_on() { # NAME
+	touch "$SERVERS/$1.on"
+	server_run "$1" >>"$WORK/$1.console" 2>&1 </dev/null &
+	disown
+}
+
 server() { # NAME
 	local new=
 	[ -d "$SERVERS/$1" ] || new=1
 	[ -z "$new" ] || server_make_disk "$1"
-	touch "$SERVERS/$1.on"
-	server_run "$1" >>"$WORK/$1.console" 2>&1 </dev/null &
-	disown
+	server_switch_on "$1"
 	eventually 20 server_has_booted "$1"
 	[ -z "$new" ] || on "$1" sh -c 'ufw allow ssh && ufw --force enable' >/dev/null
 }
