@@ -260,11 +260,16 @@ static void set_oom_score(const struct docker_run *run, const dcos_ContainerSpec
 
 /* ---- user namespaces ---- */
 
-/* Whether the path supports idmapped mounts. */
+/* Whether the path supports idmapped mounts. One that is yet to be created is judged by its parent. */
 static bool translates(const char *path, int users_fd)
 {
 	AUTO_MOUNTFD struct mountfd t = MOUNTFD_NONE;
+	AUTO_FREE char *existing = xstrdup(path);
 	struct err ignored;
+	for (char *slash; access(existing, F_OK) != 0 && errno == ENOENT && (slash = strrchr(existing, '/'));)
+		slash[slash == existing] = '\0';
+	if (!cstr_eq(existing, path))
+		return mountfd_takes_users(existing, users_fd);
 	return mountfd_copy(AT_FDCWD, path, 0, users_fd, &t, &ignored) == 0;
 }
 

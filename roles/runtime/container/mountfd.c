@@ -79,6 +79,12 @@ int mountfd_copy(int at, const char *path, unsigned attributes, int users_fd, st
 	return 0;
 }
 
+bool mountfd_takes_users(const char *path, int users_fd)
+{
+	AUTO_FD int fd = (int)syscall(SYS_open_tree, AT_FDCWD, path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	return fd >= 0 && set_attributes(fd, 0, users_fd, false) == 0;
+}
+
 /* Fallback for old kernels: remounts with mount(2) through /proc/self/fd. */
 static int change_by_name(int fd, unsigned attributes)
 {

@@ -29,6 +29,8 @@ int mountfd_new(const char *type, unsigned attributes, const char *options, stru
  * users_fd   user namespace for an idmapped mount; -1: no mapping
  */
 int mountfd_copy(int at, const char *path, unsigned attributes, int users_fd, struct mountfd *out, struct err *e);
+/* Whether the file system at `path` supports idmapped mounts, whatever is mounted below it. */
+bool mountfd_takes_users(const char *path, int users_fd);
 /* Attaches the mount at place_fd. what: names it in errors. */
 int mountfd_put(struct mountfd *t, int place_fd, const char *what, struct err *e);
 /* Sets the options of the file system at `path` ("nsdelegate,favordynmods"); clears the others. */

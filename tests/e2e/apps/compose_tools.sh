@@ -142,4 +142,10 @@ END
 	[ "$(dcos volume list --json | jq -r '.[] | select(.state == "READY").name')" = /code/rows ]
 }
 
+test_a_container_has_its_own_user_ids_also_with_a_new_host_path() {
+	jq -n '{id: "fresh", cpus: 0.01, mem: 32, container: {type: "DOCKER", docker: {image: env.BOX},
+		volumes: [{containerPath: "/data", hostPath: "\(env.WORK)/not/yet", mode: "RW"}]}}' | dcos marathon app add --wait --steady 0
+	dcos task exec fresh -- cat /proc/self/uid_map | grep -E '^ +0 +[0-9]{10} '
+}
+
 run_tests
