@@ -154,6 +154,7 @@ struct parcel_directory {
 struct parcel_unpacker {
 	const struct parcel_target *to;
 	struct arena arena;
+	struct arena scratch; /* of one entry; this process counts against the container's memory */
 	struct archive *tar;
 	int root_fd;
 	const char *top;  /* the name of the first entry, and below which all others are; or NULL */
@@ -193,13 +194,13 @@ static char *place_of(struct parcel_unpacker *u, const char *packed)
 {
 	struct str rest = str_of(packed);
 	if (!u->top)
-		return packed ? arena_strdup(&u->arena, packed) : NULL;
+		return packed ? arena_strdup(&u->scratch, packed) : NULL;
 	if (!str_eq_c(str_cut(&rest, '/'), u->top))
 		return NULL;
 	for (struct str parts = rest; parts.p;)
 		if (str_eq_c(str_cut(&parts, '/'), ".."))
 			return NULL;
-	return arena_printf(&u->arena, "%s/" STR_FMT, u->name, STR_ARG(rest));
+	return arena_printf(&u->scratch, "%s/" STR_FMT, u->name, STR_ARG(rest));
 }
 
 static bool set_owner(const struct parcel_unpacker *u, int dir_fd, const char *name,
@@ -239,8 +240,8 @@ static int make_directory(struct parcel_unpacker *u, int dir_fd, const char *nam
 	    !set_owner(u, dir_fd, name, entry))
 		return err_sys(e, "create the directory '%s'", path);
 	ARRAY_GROW_IN(&u->arena, u->directories, u->count, u->cap, 16);
-	u->directories[u->count++] =
-		(struct parcel_directory){ path, mode_of(u, entry), time_of(entry) };
+	u->directories[u->count++] = (struct parcel_directory){ arena_strdup(&u->arena, path),
+								mode_of(u, entry), time_of(entry) };
 	return 0;
 }
 
@@ -262,7 +263,7 @@ static bool make_hard_link(struct parcel_unpacker *u, int dir_fd, const char *na
 	errno = EINVAL;
 	if (!target)
 		return false;
-	const char *last = basename(arena_strdup(&u->arena, target));
+	const char *last = basename(arena_strdup(&u->scratch, target));
 	AUTO_FD int from_fd = paths_open(u->root_fd, dirname(target), O_PATH | O_DIRECTORY);
 	return from_fd >= 0 && linkat(from_fd, last, dir_fd, name, 0) == 0;
 }
@@ -282,17 +283,18 @@ static int make_other(struct parcel_unpacker *u, int dir_fd, const char *name, c
 static int unpack_entry(struct parcel_unpacker *u, struct archive_entry *entry, struct err *e)
 {
 	AUTO_FD int dir_fd = -1;
+	arena_reset(&u->scratch);
 	const mode_t type = archive_entry_hardlink(entry) ? 0 : archive_entry_filetype(entry);
 	const char *place = place_of(u, archive_entry_pathname(entry));
-	const char *name = place ? basename(arena_strdup(&u->arena, place)) : "..";
+	const char *name = place ? basename(arena_strdup(&u->scratch, place)) : "..";
 	if (cstr_eq(name, ".."))
 		return err_set(e, E_INVALID, "the archive's entry '%.200s' leads outside of '%s'",
 			       archive_entry_pathname(entry), u->to->path);
 	if (cstr_eq(name, ".") || cstr_eq(name, "/") || type == AE_IFCHR || type == AE_IFBLK)
 		return 0;
-	const char *parent = dirname(arena_strdup(&u->arena, place));
+	const char *parent = dirname(arena_strdup(&u->scratch, place));
 	const char *path =
-		cstr_eq(parent, ".") ? name : arena_printf(&u->arena, "%s/%s", parent, name);
+		cstr_eq(parent, ".") ? name : arena_printf(&u->scratch, "%s/%s", parent, name);
 	if (paths_make_dir(u->root_fd, parent, &dir_fd, &(struct err){ 0 }) != 0)
 		return err_sys(e, "create the directory of '%s'", path);
 	if (type == AE_IFDIR)
@@ -339,9 +341,11 @@ static int unpack_entries(struct parcel_unpacker *u, struct err *e)
 
 int parcel_unpack(int in_fd, const struct parcel_target *to, struct err *e)
 {
-	struct parcel_unpacker u = {
-		.to = to, .arena = ARENA_INIT, .tar = archive_read_new(), .root_fd = -1
-	};
+	struct parcel_unpacker u = { .to = to,
+				     .arena = ARENA_INIT,
+				     .scratch = ARENA_INIT,
+				     .tar = archive_read_new(),
+				     .root_fd = -1 };
 	(void)archive_read_support_format_tar(u.tar);
 	(void)archive_read_support_filter_gzip(u.tar);
 	int rc = archive_read_open_fd(u.tar, in_fd, CHUNK_BYTES) != ARCHIVE_OK
@@ -350,6 +354,7 @@ int parcel_unpack(int in_fd, const struct parcel_target *to, struct err *e)
 	(void)archive_read_free(u.tar);
 	if (u.root_fd >= 0)
 		(void)close(u.root_fd);
+	arena_fini(&u.scratch);
 	arena_fini(&u.arena);
 	return rc;
 }

@@ -17,7 +17,7 @@
 #include "net/json.h"
 #include "roles/runtime/container/parcel.h"
 
-/* Root in a container can become any user, and so gains nothing from these. */
+/* Whoever may run a session as root may run one as any file's owner, and gains little from these. */
 #define ROOT_CAPABILITIES                                                                          \
 	(1U << CAP_CHOWN | 1U << CAP_DAC_OVERRIDE | 1U << CAP_FOWNER | 1U << CAP_FSETID |          \
 	 1U << CAP_KILL)
