@@ -13,6 +13,7 @@
 #include "roles/cli/compose/docker.h"
 #include "roles/cli/compose/piped.h"
 #include "roles/cli/compose/prepare.h"
+#include "roles/cli/image_build.h"
 #include "roles/cli/volumes.h"
 #include "roles/mesos/anchor_volume.h"
 
@@ -62,11 +63,56 @@ static bool runs_here(const struct project *p)
 	return false;
 }
 
+static bool is_in_group(const struct project *p, const char *volume)
+{
+	return cstr_starts(volume, p->to.group) && volume[strlen(p->to.group)] == '/';
+}
+
+/* The volumes that the cluster has now, apart from the trash. */
+static struct dom *list_volumes(struct project *p)
+{
+	struct dom *names = dom_new(&p->compose.arena, DOM_LIST);
+	yyjson_val *volume;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.volumes, i, n, volume)
+		if (!cstr_eq(json_str(volume, "state", ""), "TRASH"))
+			dom_put_text(names, NULL,
+				     arena_strdup(names->arena, json_str(volume, "name", "")));
+	return names;
+}
+
+static bool gets_new_volume(struct project *p, const struct dom *service)
+{
+	dom_each(dom_find(service, "volumes"), mount) {
+		const struct dom *declared = dom_find(dom_find(p->compose.model, "volumes"),
+						      dom_text(mount, "source", NULL));
+		if (declared && !dom_true(declared, "external") &&
+		    !dom_find(declared, "driver_opts") &&
+		    !compose_has_volume(&p->to, compose_volume_name(&p->compose, &p->to, declared)))
+			return true;
+	}
+	return false;
+}
+
+/* After a move, Docker keeps its older copy. That is no news while the data is here. */
+static bool starts_empty(struct project *p)
+{
+	dom_each(p->services, service)
+		if (!project_app(p, service->key) &&
+		    (!p->to.services || dom_lists(p->to.services, service->key)) &&
+		    gets_new_volume(p, service))
+			return true;
+	dom_each(list_volumes(p), name)
+		if (is_in_group(p, name->text) && !volume_is_anchor(name->text))
+			return false;
+	return !runs_here(p);
+}
+
 void from_docker_notice(struct project *p)
 {
 	struct dom *containers = NULL, *volumes = NULL;
 	struct err ignored = { 0 }; /* this user may have no access to Docker */
-	if (runs_here(p) || !docker_is_present() ||
+	if (!docker_is_present() || !starts_empty(p) ||
 	    list_own(p, "volume", &volumes, &ignored) != 0 ||
 	    (!volumes->first && list_own(p, "container", &containers, &ignored) != 0))
 		return;
@@ -267,11 +313,6 @@ static int check_unshared(const struct docker_move *m, const char *volume, struc
 	return 0;
 }
 
-static bool is_in_group(const struct project *p, const char *volume)
-{
-	return cstr_starts(volume, p->to.group) && volume[strlen(p->to.group)] == '/';
-}
-
 /* A volume that projects share has moved with the first of them, and stays as it is. */
 static int check_copies(struct docker_move *m, struct err *e)
 {
@@ -288,19 +329,6 @@ static int check_copies(struct docker_move *m, struct err *e)
 		link = &copy->next;
 	}
 	return 0;
-}
-
-/* The volumes that the cluster has now, apart from the trash. */
-static struct dom *list_volumes(struct project *p)
-{
-	struct dom *names = dom_new(&p->compose.arena, DOM_LIST);
-	yyjson_val *volume;
-	size_t i, n;
-	yyjson_arr_foreach(p->to.volumes, i, n, volume)
-		if (!cstr_eq(json_str(volume, "state", ""), "TRASH"))
-			dom_put_text(names, NULL,
-				     arena_strdup(names->arena, json_str(volume, "name", "")));
-	return names;
 }
 
 static int remove_volume(struct cli *c, const char *name, struct err *e)
@@ -370,40 +398,39 @@ static int look(struct docker_move *m, struct dom **out_apps, struct err *e)
 
 /* ---- images ---- */
 
-/* The tag may have moved on since Docker pulled it, and a database must keep its version. */
-static const char *pulled_digest(struct arena *a, yyjson_val *image, const char *name)
+/* NAME@DIGEST if the tag still means Docker's image in its registry; otherwise NULL. */
+static const char *pin_if_current(struct docker_move *m, yyjson_val *image, const char *name)
 {
-	struct str wanted = str_of(name);
-	yyjson_val *entry;
+	const char *pinned = NULL;
+	yyjson_val *digest;
 	size_t i, n;
-	if (str_rfind(wanted, ':') > str_rfind(wanted, '/'))
-		wanted.len = (size_t)str_rfind(wanted, ':');
-	yyjson_arr_foreach(json_at(image, "RepoDigests"), i, n, entry) {
-		struct str digest = str_of(yyjson_get_str(entry)),
-			   repository = str_cut(&digest, '@');
-		if (digest.p &&
-		    str_ends(wanted, repository)) /* Docker leaves out docker.io/library/ */
-			return arena_printf(a, "%s@%s", name, digest.p);
-	}
+	if (!json_at(image, "RepoDigests.0") ||
+	    image_pin(m->project->cli, m->arena, name, &pinned, &(struct err){ 0 }) != 0)
+		return NULL;
+	yyjson_arr_foreach(json_at(image, "RepoDigests"), i, n, digest)
+		if (str_ends(str_of(yyjson_get_str(digest)), str_of(strchr(pinned, '@'))))
+			return pinned;
 	return NULL;
 }
 
+/* A service goes on with the image that it has run, as a database's files need that version. */
 static int take_image(struct docker_move *m, const struct dom *service, struct err *e)
 {
 	struct project *p = m->project;
+	const struct cli_flags *f = &p->cli->flags;
 	const char *name = compose_image_name(&p->compose, service), *pinned = NULL;
 	const char *built = project_built_name(p, service);
-	yyjson_val *image = strchr(name, '@') ? NULL : docker_inspect(m->arena, "image", name);
-	if (!image || (built && p->cli->flags.compose.build))
+	const bool is_renewed = built ? f->compose.build : cstr_eq(f->compose.pull, "always");
+	if (is_renewed || strchr(name, '@') || dom_find(p->given_images, name))
+		return 0;
+	yyjson_val *image = docker_inspect(m->arena, "image", name);
+	if (!image)
 		return 0;
 	if (built)
 		return prepare_push_image(p, name, built, &pinned, e);
-	pinned = pulled_digest(m->arena, image, name);
-	if (!pinned)
-		return prepare_local_image(p, service, NULL, e);
-	if (!cstr_eq(p->cli->flags.compose.pull, "always"))
-		dom_put_text(p->given_images, name, pinned);
-	return 0;
+	pinned = pin_if_current(m, image, name);
+	dom_put_text(p->given_images, name, pinned);
+	return pinned ? 0 : prepare_local_image(p, service, e);
 }
 
 /* ---- the move ---- */

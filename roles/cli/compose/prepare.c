@@ -125,26 +125,30 @@ int prepare_push_image(struct project *p, const char *image, const char *name,
 	return rc;
 }
 
-int prepare_local_image(struct project *p, const struct dom *service, yyjson_val *image,
-			struct err *e)
+int prepare_local_image(struct project *p, const struct dom *service, struct err *e)
 {
 	const char *name = compose_image_name(&p->compose, service), *pinned = NULL;
 	const char *id = compose_id(&p->compose, p->to.group, service->key);
-	if (dom_find(p->given_images, name))
-		return 0;
-	/* Sending an image gives it a digest in the cluster's registry, but it stays a local one. */
-	bool pulled = false;
-	yyjson_val *digest;
-	size_t i, n;
-	yyjson_arr_foreach(json_at(image, "RepoDigests"), i, n, digest)
-		pulled |= !cstr_starts(yyjson_get_str(digest), COMPOSE_REGISTRY "/");
-	if (pulled)
-		return 0;
 	if (prepare_push_image(p, name, arena_printf(service->arena, "%s:local", id + 1), &pinned,
 			       e) != 0)
 		return e->code;
 	dom_put_text(p->given_images, name, pinned);
 	return 0;
+}
+
+/* Newer engines give a digest also to what they have built, so the registry must know the name too. */
+static bool is_pulled(struct project *p, const struct dom *service, yyjson_val *image)
+{
+	const char *name = dom_text(service, "image", ""), *pinned = NULL;
+	const char *running = json_str(project_app(p, service->key), "container.docker.image", "");
+	bool has_digest = false;
+	yyjson_val *digest;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(image, "RepoDigests"), i, n, digest)
+		has_digest |= !cstr_starts(yyjson_get_str(digest), COMPOSE_REGISTRY "/");
+	return has_digest &&
+	       (cstr_starts(running, name) ||
+		image_pin(p->cli, service->arena, name, &pinned, &(struct err){ 0 }) == 0);
 }
 
 /* `pull_policy: never` means the image that `docker build` has left on this machine. */
@@ -167,7 +171,8 @@ static int send_unpulled_images(struct project *p, struct err *e)
 				"no Docker on this machine has %s, so a node that lacks it will "
 				"pull it despite 'never'",
 				name);
-		if (image && prepare_local_image(p, service, image, e) != 0)
+		if (image && !dom_find(p->given_images, name) && !is_pulled(p, service, image) &&
+		    prepare_local_image(p, service, e) != 0)
 			return e->code;
 	}
 	return 0;
