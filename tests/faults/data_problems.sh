@@ -132,6 +132,7 @@ test_a_store_whose_node_is_removed() {
 	dcos backup schedule --store "a1:$WORK/near"
 	echo yes | dcos node decommission a1
 	eventually 10 listed backup-store-gone ''
+	json "any(.problems[].remedies[].steps[]; .run == \"dcos backup schedule --store 192.168.65.112:$WORK/near --now\")"
 	dcos backup schedule --store "a2:$WORK/far"
 	eventually 10 ended backup-store-gone
 }

@@ -209,13 +209,43 @@ static void check_backups(struct problem_list *l, const volume_Overview *o,
 			     "the backup of %s is only on the volume's own node", beside->name);
 }
 
+/* The connected node with the fewest volumes, since a backup is lost with its node. NULL if none. */
+static const char *node_for_store(struct storage *s)
+{
+	const char *best = NULL, *host, *ip;
+	size_t fewest = SIZE_MAX;
+	map_each(&s->index.reports, row) {
+		const struct agent_volumes *agent = row->value;
+		if (agent->report.copies_count < fewest &&
+		    mesos_volumes_peer(s->master->mesos, row->key) &&
+		    mesos_agent_address(s->master->mesos, row->key, &host, &ip)) {
+			best = host;
+			fewest = agent->report.copies_count;
+		}
+	}
+	return best;
+}
+
 static void check_store(struct storage *s, struct problem_list *l, const volume_Schedule *schedule)
 {
+	struct arena *a = &l->arena;
 	struct str dir = str_of(schedule && !schedule->paused ? schedule->store : NULL);
-	if (dir.len > 0 &&
-	    !mesos_volumes_knows_agent(s->master->mesos, arena_str(&l->arena, str_cut(&dir, ':'))))
+	if (dir.len == 0 ||
+	    mesos_volumes_knows_agent(s->master->mesos, arena_str(a, str_cut(&dir, ':'))))
+		return;
+	struct problem *p =
 		problems_add(l, PROBLEM_BACKUP_STORE_GONE, "backups",
 			     "the node of the store %s has left the cluster", schedule->store);
+	const char *node = node_for_store(s);
+	if (!node)
+		return;
+	const char *store = remedy_word(a, arena_printf(a, "%s:" STR_FMT, node, STR_ARG(dir)));
+	problems_offer(
+		l, p,
+		(struct remedy){
+			.summary = "begin a store on another node, and make a backup",
+			.steps = { { .run = arena_printf(a, "dcos backup schedule --store %s --now",
+							 store) } } });
 }
 
 void storage_find_problems(struct master *m, struct problem_list *l)
