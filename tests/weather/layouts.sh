@@ -24,7 +24,7 @@ has_its_voters() { members | jq -e "(.members | length) == $(servers | wc -l) an
 target_leader() { leader_now; }
 target_follower() { others "$(leader_now)" | pick; }
 target_database() { machine_at "$(dcos volume list --json | jq -er '.[] | select(.name == "/shop/data" and .state == "READY").node')"; }
-target_backups() { cat "$WORK/store"; }
+target_backups() { machine_at "$(dcos backup schedule --json | jq -er '.schedule.store | split(":")[0]')"; }
 target_terminal() { cat "$WORK/terminal"; }
 
 rent_for_weather() { # MACHINE
@@ -58,7 +58,6 @@ lay_out() {
 	three-agent) database=s4 store=s3 ;;
 	*) database=s2 store=s3 ;;
 	esac
-	echo $store >"$WORK/store"
 	dcos volume create /shop/data --node $database
 	dcos compose up -d
 	dcos alert add "http://$INTERNET:9099/pager"

@@ -36,6 +36,13 @@ look_on() { # SECONDS
 	done
 }
 
+# The command has said how old the backup is, and where the database is now.
+database_was_restored() {
+	orders_may_be_lost "$(<"$WORK/backed-up")"
+	rm -f "$WORK/effects/move"
+	touch "$WORK/moment/undone"
+}
+
 # ---- Error messages ----
 
 commands_in() { grep -v '^ *ok ' | grep -oP '`\Kdcos[^`]*(?=`)' | grep -vE '[A-Z]{2}|…| help' || true; }
@@ -50,6 +57,7 @@ follow_advice() { # MACHINE COMMAND...
 		diary "the operator runs on $1: $command"
 		if said=$(log_in "$1" sh -c "$command" 2>&1); then
 			echo "$said" >&2
+			[[ $said != *'Restored /shop/data'* ]] || database_was_restored
 			[[ $command =~ (status|services|doctor|members)$ ]] || return 0
 		else
 			echo "$said" >&2
@@ -114,9 +122,7 @@ try_remedy() { # PROBLEM REMEDY
 	once "$1 $summary" || return 1
 	run_steps "$2"
 	if [ -n "$loses" ]; then
-		orders_may_be_lost "$(<"$WORK/backed-up")"
-		echo >"$WORK/effects/move"
-		touch "$WORK/moment/undone"
+		database_was_restored
 		eventually 30 verdict some_serve "$EPOCHREALTIME" || broken 'remedies work' 'the shop takes no orders after its restore'
 	else
 		echo "$EPOCHSECONDS $1" >>"$WORK/awaited"
@@ -177,5 +183,5 @@ operate() {
 		fi
 		sleep $LOOK_SECONDS
 	done
-	broken 'it heals' "$(cat "$WORK/look.err"; log_in "$(target_terminal)" dcos status 2>&1)"
+	broken 'it heals' "$(cat "$WORK/look.err"; log_in "$(target_terminal)" dcos status 2>&1 || true)"
 }
