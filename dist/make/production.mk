@@ -12,12 +12,15 @@ $(SERVER_ROOT): | $(D)/.packages-servers
 
 python_IMAGE = python3
 postgres_IMAGE = postgresql
+postfix_IMAGE = postfix netbase findutils
 $(D)/servers/%/index.json: | $(D)/.packages-test
 	@$(call say,IMAGE,$*)
 	$(Q)ADD=$(wildcard tests/production/$*) CONFIG=$(wildcard tests/production/$*.json) dist/scripts/debian-image $(@D).tar $*:1 $($*_IMAGE)
 	$(Q)skopeo copy --quiet --dest-compress-level 1 docker-archive:$(@D).tar oci:$(@D):1 && rm $(@D).tar
 
 test-long: $(SERVER_ROOT)
+test-faults: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json
+bench bench-published_port: $(SERVER_IMAGES)
 
 ##@ Test
 test-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## a year of a small team's cluster; STEP=NAME: one step; SEED=N: in random order

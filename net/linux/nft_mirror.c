@@ -3,15 +3,30 @@
 
 #define BATCH_MAX 512 /* changes; they must fit the send buffer of a netlink socket */
 
+#define KEY_BYTES (1 + NFT_DATA_VALUE_MAXLEN)
+
+static struct str key_in(char bytes[KEY_BYTES], const struct nft_mirror *m, size_t index,
+			 const void *key)
+{
+	const size_t len = m->maps[index].key_len;
+	assert(len < KEY_BYTES);
+	bytes[0] = (char)index;
+	memcpy(bytes + 1, key, len);
+	return str_n(bytes, 1 + len);
+}
+
 /* A value of the maps is the data plus 1, so that it is not NULL. */
 static void put(const struct nft_mirror *m, struct map *to, size_t index, const void *key,
 		uint64_t data)
 {
-	char bytes[1 + NFT_DATA_VALUE_MAXLEN] = { (char)index };
-	const size_t len = m->maps[index].key_len;
-	assert(len < sizeof(bytes));
-	memcpy(bytes + 1, key, len);
-	(void)map_put(to, str_n(bytes, 1 + len), (void *)((uintptr_t)data + 1));
+	char bytes[KEY_BYTES];
+	(void)map_put(to, key_in(bytes, m, index, key), (void *)((uintptr_t)data + 1));
+}
+
+bool nft_mirror_wants(const struct nft_mirror *m, size_t index, const void *key)
+{
+	char bytes[KEY_BYTES];
+	return map_find(&m->wanted, key_in(bytes, m, index, key));
 }
 
 void nft_mirror_want(struct nft_mirror *m, size_t index, const void *key, uint64_t data)

@@ -18,6 +18,7 @@ struct nft_mirror {
 
 /* Add an element to `wanted`, which map_clear empties. The first bytes of `data` are used. */
 void nft_mirror_want(struct nft_mirror *m, size_t index, const void *key, uint64_t data);
+bool nft_mirror_wants(const struct nft_mirror *m, size_t index, const void *key);
 /* Additions take effect no later than removals. Does nothing while the table is missing. */
 int nft_mirror_apply(struct nft_mirror *m, struct err *e);
 /* Whether nft_mirror_apply has failed, or the table has been replaced since. */

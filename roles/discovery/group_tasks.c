@@ -3,9 +3,11 @@
 
 #include <netinet/in.h>
 
+#include "net/base/array.h"
 #include "net/base/buf.h"
 #include "net/base/parse.h"
 #include "net/tls/tls.h"
+#include "roles/discovery/cluster_ports.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/task.h"
 #include "roles/node/access/permissions.h"
@@ -38,15 +40,49 @@ static const char *published_to(const dcos_ViewPort *p)
 
 static bool publishes(const dcos_ViewName *row)
 {
-	for (size_t i = 0; i < row->ports_count; i++)
-		if (published_to(&row->ports[i]))
+	for (size_t i = 0; i < row->ports_count; i++) {
+		const dcos_ViewPort *p = &row->ports[i];
+		if (published_to(p) || published_label(p->labels, p->labels_count) ||
+		    (p->vips_count > 0 && row->group_networks_count == 0))
 			return true;
+	}
 	return false;
+}
+
+/* An app that is in no group's network, such as a package, serves its group by its virtual IPs. */
+static void publish_to_group(struct group_task *t, struct group_port *p)
+{
+	const char *slash = strrchr(t->app, '/');
+	if (t->app[0] != '/' || slash == t->app)
+		return;
+	p[1] = p[0];
+	p[1].published_to = arena_str(&t->arena, str_n(t->app, (size_t)(slash - t->app)));
+	p[1].by_group = true;
+	t->port_count++;
+}
+
+/* At a port that a component has too, a task would reach the component. */
+static void read_published(struct group_task *t, const dcos_ViewPort *p, size_t *cap)
+{
+	const struct str label = str_of(published_label(p->labels, p->labels_count));
+	struct published_port port;
+	for (struct str rest = label, one; parse_item(&rest, &one);) {
+		if (!published_parse(one, &port) || port.ip4 != 0)
+			continue;
+		for (struct str all = str_of(p->protocol ? p->protocol : "tcp"); all.p;) {
+			port.udp = str_eq_c(str_cut(&all, ','), "udp");
+			if (cluster_port_places(port.port, port.udp) & ~(unsigned)AT_EDGE)
+				continue;
+			ARRAY_GROW_IN(&t->arena, t->published, t->published_count, *cap, 2);
+			t->published[t->published_count++] = port;
+		}
+	}
 }
 
 static void read_ports(struct group_task *t, const dcos_ViewName *row)
 {
-	t->ports = arena_array(&t->arena, struct group_port, row->ports_count + 1u);
+	t->ports = arena_array(&t->arena, struct group_port, 2u * row->ports_count + 1u);
+	size_t cap = 0;
 	for (size_t i = 0; i < row->ports_count; i++) {
 		const dcos_ViewPort *p = &row->ports[i];
 		t->ports[t->port_count++] = (struct group_port){
@@ -55,6 +91,9 @@ static void read_ports(struct group_task *t, const dcos_ViewName *row)
 			.protocol = cstr_eq(p->protocol, "udp") ? IPPROTO_UDP : IPPROTO_TCP,
 			.published_to = arena_strdup(&t->arena, published_to(p)),
 		};
+		if (p->vips_count > 0 && row->group_networks_count == 0)
+			publish_to_group(t, &t->ports[t->port_count - 1]);
+		read_published(t, p, &cap);
 	}
 }
 
@@ -75,18 +114,44 @@ static const char *names_in(struct group_task *t, const mesos_v1_NetworkInfo *n)
 	return arena_printf(&t->arena, "%s,%s", buf_cstr(&out), aliases ? aliases : "");
 }
 
+static const char *label_of(const dcos_ViewName *row, const char *key)
+{
+	for (size_t i = 0; i < row->labels_count; i++)
+		if (cstr_eq(row->labels[i].key, key))
+			return row->labels[i].value;
+	return NULL;
+}
+
+/* "/shop/default" is "shop_default", and "/proxy" is "proxy". */
+static const char *docker_name_of(struct group_task *t, const char *project, const char *network)
+{
+	const struct str owner = group_network_owner(network);
+	const char *last = strrchr(network, '/') + 1;
+	if (owner.len == 1)
+		return arena_strdup(&t->arena, last);
+	if (project && str_eq(owner, group_network_owner(t->app)))
+		return arena_printf(&t->arena, "%s_%s", project, last);
+	const struct str group = str_from(owner, (size_t)str_rfind(owner, '/') + 1);
+	return arena_printf(&t->arena, STR_FMT "_%s", STR_ARG(group), last);
+}
+
 static void read_networks(struct group_task *t, const dcos_ViewName *row)
 {
 	t->ip4 = ip4_of(row->container_ips[0]);
 	t->app_ip4 = group_app_address(t->app);
+	t->id = arena_strdup(&t->arena, row->task_id);
+	const char *project = t->app[0] == '/' ? label_of(row, GROUP_LABEL_PROJECT) : NULL;
+	const char *service = label_of(row, GROUP_LABEL_SERVICE);
+	if (project && service && !label_of(row, GROUP_LABEL_ONE_OFF))
+		t->stem = arena_printf(&t->arena, "%s-%s", project, service);
 	t->networks = arena_array(&t->arena, struct group_membership, row->group_networks_count);
 	for (size_t i = 0; i < row->group_networks_count; i++) {
 		const mesos_v1_NetworkInfo *n = &row->group_networks[i];
 		if (!group_network_is(n->name))
 			continue;
 		t->networks[t->network_count++] =
-			(struct group_membership){ arena_strdup(&t->arena, n->name),
-						   names_in(t, n) };
+			(struct group_membership){ arena_strdup(&t->arena, n->name), names_in(t, n),
+						   docker_name_of(t, project, n->name) };
 		t->reach |= group_network_reach(n);
 	}
 }
@@ -95,10 +160,10 @@ static void read_networks(struct group_task *t, const dcos_ViewName *row)
 static int rank_of(const dcos_ViewName *row)
 {
 	if (task_takes_connections(row))
-		return 2 + (int)task_rank(row);
+		return GROUP_RANK_STAYS + (int)task_rank(row);
 	if (row->lost)
 		return 0;
-	return row->draining ? 1 : 2;
+	return row->draining ? 1 : GROUP_RANK_STAYS;
 }
 
 /* NULL: the task has nothing to do with groups' networks. */
@@ -191,7 +256,7 @@ void group_tasks_fini(struct group_tasks *g)
 	map_fini(&g->networks);
 }
 
-/* ---- names ---- */
+/* ---- addresses ---- */
 
 const struct group_task *group_tasks_local(const struct group_tasks *g, uint32_t ip4)
 {
@@ -203,52 +268,10 @@ const struct group_task *group_tasks_local(const struct group_tasks *g, uint32_t
 	return NULL;
 }
 
-static bool has_name(const struct group_task *t, const char *network, struct str name)
+uint32_t group_tasks_private_address(const struct group_tasks *g, uint32_t app_ip4)
 {
-	for (size_t i = 0; i < t->network_count; i++) {
-		if (!cstr_eq(t->networks[i].network, network))
-			continue;
-		for (struct str rest = str_of(t->networks[i].names), one; parse_item(&rest, &one);)
-			if (str_ieq(one, name))
-				return true;
-	}
-	return false;
-}
-
-static bool is_among(const uint32_t *list, size_t count, uint32_t ip4)
-{
-	for (size_t i = 0; i < count; i++)
-		if (list[i] == ip4)
-			return true;
-	return false;
-}
-
-/* The first of the asker's networks that has the name decides. */
-static size_t find(const struct group_tasks *g, const struct group_task *asker, struct str name,
-		   bool each_task, uint32_t *out, size_t max)
-{
-	size_t count = 0;
-	for (size_t i = 0; i < asker->network_count && count == 0; i++) {
-		const char *network = asker->networks[i].network;
-		const struct map *members = map_find_c(&g->networks, network);
-		map_each(members, entry) {
-			const struct group_task *t = entry->value;
-			const uint32_t of_app =
-				t->app_ip4 == asker->app_ip4 ? asker->ip4 : t->app_ip4;
-			const uint32_t ip4 = each_task ? t->ip4 : of_app;
-			if (count < max && has_name(t, network, name) && !is_among(out, count, ip4))
-				out[count++] = ip4;
-		}
-	}
-	return count;
-}
-
-size_t group_tasks_resolve(const struct group_tasks *g, const struct group_task *asker,
-			   struct str name, uint32_t *out, size_t max)
-{
-	const struct str each = STR("tasks.");
-	const size_t count = find(g, asker, name, false, out, max);
-	if (count > 0 || !str_starts(name, each))
-		return count;
-	return find(g, asker, str_from(name, each.len), true, out, max);
+	if (g->range.prefix == 0)
+		return app_ip4;
+	const struct private_range apps = private_range_apps(g->range);
+	return apps.ip4 | (app_ip4 & ~0u >> apps.prefix);
 }

@@ -8,6 +8,7 @@
 #define TUNNEL_NETWORK 0x2c800000u         /* 44.128.0.0 */
 #define VXLAN_BYTES 50                     /* IPv4, UDP, VXLAN and Ethernet headers */
 #define WIREGUARD_BYTES 60                 /* IPv4, UDP, WireGuard's header and its authentication tag */
+#define USED_NODES_MIN 16                  /* so that a small cluster's routes never change */
 #define MTU_MIN 576                        /* every IPv4 host must accept this (RFC 791) */
 
 static uint32_t mask_of(int prefix) { return prefix == 0 ? 0 : ~0u << (32 - prefix); }
@@ -169,6 +170,14 @@ int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_M
 }
 
 bool overlay_has(const struct overlay_network *n, uint32_t ip4) { return overlap(n->ip4, n->prefix, ip4, 32); }
+
+bool overlay_fits(const struct overlay_network *n, uint32_t number) { return number < 1u << (n->node_prefix - n->prefix); }
+
+int overlay_used_prefix(const struct overlay_network *n, uint32_t highest_number)
+{
+	const int bits = 32 - __builtin_clz(highest_number | (USED_NODES_MIN - 1));
+	return MAX(n->prefix, n->node_prefix - bits);
+}
 
 uint32_t overlay_room(const struct overlay_network *networks, size_t count)
 {

@@ -65,6 +65,9 @@ struct overlay_network {
  */
 int overlay_read(const char *text, struct overlay_network out[OVERLAY_NETWORKS_MAX], size_t *out_count, struct err *e);
 bool overlay_has(const struct overlay_network *n, uint32_t ip4);
+bool overlay_fits(const struct overlay_network *n, uint32_t number);         /* whether that node has a subnet */
+/* The prefix length of the network's beginning that holds the subnets of the nodes up to that number. */
+int overlay_used_prefix(const struct overlay_network *n, uint32_t highest_number);
 /* Return the number of nodes that fit into the smallest network. */
 uint32_t overlay_room(const struct overlay_network *networks, size_t count);
 

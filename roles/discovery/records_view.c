@@ -36,6 +36,11 @@ static void on_row(struct view_rows *rows, int table, struct str key, struct str
 	struct records *r = &v->records;
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct err e = { 0 };
+	if (table == dcos_ViewTable_VIEW_OVERLAY) {
+		if (str_eq_c(key, OVERLAY_NETWORKS_KEY))
+			v->groups.range = private_range_in_row(value);
+		return;
+	}
 	int rc = table == dcos_ViewTable_VIEW_MASTER ? put_master(r, &a, key, value, &e)
 		 : table == dcos_ViewTable_VIEW_AGENT ? put_agent(r, &a, key, value, &e) : put_task(v, &a, key, value, &e);
 	if (rc != 0)
@@ -54,7 +59,7 @@ static void on_settled(struct view_rows *rows)
 
 void records_view_start(struct records_view *v, struct node *n, const char *role, void (*settled)(struct records_view *v))
 {
-	static const int tables[] = { dcos_ViewTable_VIEW_MASTER, dcos_ViewTable_VIEW_AGENT, dcos_ViewTable_VIEW_NAME, 0 };
+	static const int tables[] = { dcos_ViewTable_VIEW_MASTER, dcos_ViewTable_VIEW_AGENT, dcos_ViewTable_VIEW_NAME, dcos_ViewTable_VIEW_OVERLAY, 0 };
 	v->settled = settled;
 	v->groups = (struct group_tasks){ .node_ip = n->ip };
 	v->rows = (struct view_rows){ .loop = n->loop, .view = n->view, .tables = tables, .row = on_row, .settled = on_settled };

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/dns/group_names.h"
 
+#include <arpa/inet.h>
+
+#include "roles/discovery/group_lookup.h"
 #include "roles/mesos/group_network.h"
 #include "roles/runtime/network/group_rules.h"
 
@@ -29,6 +32,32 @@ static bool ends_here(const struct group_task *asker, const struct dns_query *q)
 	return !records_ours(q->name.text) && (is_host || !(asker->reach & REACH_OUTSIDE));
 }
 
+/* The address of a name such as "2.0.232.10.in-addr.arpa", or 0. */
+static uint32_t reversed_address(const char *name)
+{
+	const struct str all = str_of(name), zone = STR(".in-addr.arpa");
+	char text[INET_ADDRSTRLEN];
+	struct in_addr in;
+	if (!str_ends(all, zone) || !str_put(text, sizeof(text), str_head(all, all.len - zone.len)))
+		return 0;
+	return inet_pton(AF_INET, text, &in) == 1 ? __builtin_bswap32(ntohl(in.s_addr)) : 0;
+}
+
+/* No upstream knows the cluster's private range, and a server that waits for one greets late. */
+static size_t answer_reverse(struct dns *d, const struct group_task *asker, uint32_t ip4,
+			     const struct dns_query *q, size_t max)
+{
+	AUTO_FREE char *name = group_lookup_address(&d->names.groups, asker, ip4);
+	struct dns_writer w;
+	if (!name && (asker->reach & REACH_OUTSIDE) &&
+	    !private_range_overlaps(d->names.groups.range, ip4, 32))
+		return 0;
+	dns_answer_begin(&w, d->out, max, q);
+	if (name && (q->type == DNS_PTR || q->type == DNS_ANY))
+		(void)dns_put_name(&w, DNS_ANSWER, q->name.text, DNS_PTR, TTL, name);
+	return dns_answer_end(&w, q, true, true, name ? DNS_NOERROR : DNS_NXDOMAIN);
+}
+
 size_t group_names_answer(struct dns *d, uint32_t from4, const struct dns_query *q, size_t max)
 {
 	const struct group_task *asker = group_tasks_local(&d->names.groups, from4);
@@ -36,8 +65,11 @@ size_t group_names_answer(struct dns *d, uint32_t from4, const struct dns_query 
 	struct dns_writer w;
 	if (!asker || q->class != DNS_IN)
 		return 0;
-	const size_t count = group_tasks_resolve(&d->names.groups, asker, str_of(q->name.text),
-						 found, ARRAY_LEN(found));
+	const uint32_t reversed = reversed_address(q->name.text);
+	if (reversed != 0)
+		return answer_reverse(d, asker, reversed, q, max);
+	const size_t count = group_lookup_name(&d->names.groups, asker, str_of(q->name.text), found,
+					       ARRAY_LEN(found));
 	if (count == 0 && !ends_here(asker, q))
 		return 0;
 	const size_t turn = rnd_below(&d->order, ADDRESSES_MAX);

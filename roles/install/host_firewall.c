@@ -14,10 +14,10 @@ static const char *const links[] = { "ucr-br0", "m-+", OVERLAY_DEVICE, OVERLAY_W
 /*
  * Docker and Podman copy our name servers from /etc/resolv.conf into their containers; libvirt's
  * guests ask its dnsmasq. Both put their bridges into an open zone of firewalld, unless that starts
- * after Docker. A bridge can be in one zone only, so the rules for that case name Docker's ranges.
+ * after Docker. A bridge can be in one zone only, so the rules for that case name their ranges.
  */
 static const char *const foreign_bridges[] = { "docker+", "br-+", "podman+", "cni-podman+" };
-static const char *const docker_ranges[] = { "172.16.0.0/12", "192.168.0.0/16" };
+static const char *const docker_ranges[] = { "172.16.0.0/12", "192.168.0.0/16", "10.88.0.0/15" };
 #define NAME_SERVERS "198.51.100.0/30"
 
 enum opening { OPEN_PORT, OPEN_NODES, OPEN_LINK, OPEN_NAMES_BY_LINK, OPEN_NAMES_BY_RULE };

@@ -9,6 +9,8 @@
 #include "net/rpc.h"
 #include "net/tls/tls.h"
 #include "proto/cluster.pb.h"
+#include "roles/discovery/private_range.h"
+#include "roles/discovery/used_ranges.h"
 #include "roles/install/settings.h"
 #include "roles/node/identity/join_token.h"
 #include "roles/node/node.h"
@@ -26,16 +28,28 @@ struct master_greeting {
 	struct err *err;
 };
 
+static void check_private_range(const char *range, struct err *e)
+{
+	AUTO_BUF struct buf taken = BUF_INIT;
+	used_ranges_list(&taken);
+	const struct str clash = private_range_clash(private_range_of(range), buf_cstr(&taken));
+	if (clash.p)
+		(void)err_set(e, E_CONFLICT, "this machine uses " STR_FMT ", which overlaps with the cluster's private range %s; "
+			      "renumber or narrow that network: see `ip route` and /etc/docker/daemon.json", STR_ARG(clash), range);
+}
+
 static void on_reply(struct rpc_call *c, struct str payload, const struct err *failure)
 {
 	struct master_greeting *g = container_of(c, struct master_greeting, call);
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	dcos_JoinReply reply;
+	dcos_JoinReply reply = { 0 };
 	*g->err = *failure;
 	if (failure->code == 0 && pb_read(&a, dcos_JoinReply_fields, payload, &reply, g->err) == 0 &&
 	    reply.leader && reply.leader->ip &&
 	    sock_addr_parse(g->master, reply.leader->ip, (uint16_t)reply.leader->rpc_port, g->err) == 0)
 		(void)err_set(g->err, E_NOTLEADER, "another master leads");
+	else if (g->err->code == 0 && reply.private_range)
+		check_private_range(reply.private_range, g->err);
 	loop_stop(g->loop);
 }
 

@@ -46,7 +46,7 @@ static bool is_private_link(const struct ifaddrs *all, const struct ifaddrs *lin
 		if (str_eq(link_of(i), link_of(link)) && ip4_of(i) != 0 &&
 		    !private_ip_is(ip4_of(i)))
 			return false;
-	return (link->ifa_flags & IFF_RUNNING) &&
+	return (link->ifa_flags & IFF_RUNNING) && !cstr_starts(link->ifa_name, "m-") &&
 	       !(link->ifa_flags & (IFF_LOOPBACK | IFF_POINTOPOINT)) && access(bridge, F_OK) != 0;
 }
 

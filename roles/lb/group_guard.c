@@ -20,6 +20,7 @@ struct group_guard {
 	struct loop_timer look;
 	struct nft_watch *watch; /* from this node's first container on */
 	bool changed, failed;
+	bool any_task; /* a row has changed, which may be a backend of a virtual IP */
 };
 
 struct group_guard *group_guard_new(struct node *n)
@@ -52,6 +53,13 @@ void group_guard_free(struct group_guard *f)
 void group_guard_task(struct group_guard *f, struct str key, const dcos_ViewName *row)
 {
 	f->changed |= group_tasks_put(&f->tasks, key, row, loop_now_us(f->node->loop));
+	f->any_task = true;
+}
+
+void group_guard_range(struct group_guard *f, struct private_range range)
+{
+	f->changed |= range.ip4 != f->tasks.range.ip4;
+	f->tasks.range = range;
 }
 
 static void add_node(struct group_guard *f, const char *ip)
@@ -140,9 +148,11 @@ static void on_table(void *arg)
 	on_look(&f->look);
 }
 
-void group_guard_settle(struct group_guard *f)
+void group_guard_settle(struct group_guard *f, const struct vips *proxied)
 {
 	struct map addresses = { 0 };
+	f->changed |= proxied && f->any_task && map_count(&f->tasks.local) > 0;
+	f->any_task = false;
 	if (!f->changed)
 		return;
 	f->changed = false;
@@ -153,6 +163,8 @@ void group_guard_settle(struct group_guard *f)
 		nft_mirror_want(&f->mirror, GROUP_NODES, entry->key, 0);
 	}
 	group_plan(&f->tasks, &f->mirror, &addresses);
+	if (proxied)
+		group_plan_proxied(&f->tasks, proxied, &f->mirror);
 	apply(f);
 	replace_addresses(f, addresses);
 	loop_timer_start_lazy(f->node->loop, &f->look, LOOK_US, on_look);

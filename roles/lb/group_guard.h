@@ -3,6 +3,8 @@
 #pragma once
 
 #include "proto/cluster.pb.h"
+#include "roles/discovery/private_range.h"
+#include "roles/discovery/vips.h"
 #include "roles/node/node.h"
 
 struct group_guard;
@@ -13,4 +15,7 @@ void group_guard_free(struct group_guard *f);
 void group_guard_task(struct group_guard *f, struct str key, const dcos_ViewName *row);
 /* A row of any other table. */
 void group_guard_node(struct group_guard *f, int table, struct str value);
-void group_guard_settle(struct group_guard *f); /* call after a batch of rows */
+void group_guard_range(struct group_guard *f, struct private_range range);
+/* `proxied`: the settled virtual IPs if the proxy serves them, else NULL. */
+void group_guard_settle(struct group_guard *f,
+			const struct vips *proxied); /* call after a batch of rows */

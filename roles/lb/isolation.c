@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "net/linux/nft.h"
+#include "roles/runtime/network/rules.h"
 
 #define TABLE "dcos-isolation"
 #define IP_TARGET 16                 /* offset in the IPv4 header */
@@ -38,6 +39,10 @@ static void chain(struct nft *t, const char *name, const struct overlay_network 
 	char bridge[IFNAMSIZ] = "";
 	(void)snprintf(bridge, sizeof(bridge), "m-%s", name);
 	nft_chain(t, bridge, "filter", NFT_HOOK_FORWARD, 0);
+	nft_rule(t, bridge);
+	rules_if_leaves_overlay(t);
+	nft_verdict(t, NFT_RETURN);
+	nft_rule_end(t);
 	for (size_t i = 0; i < count; i++)
 		if (i != own)
 			drop(t, bridge, &networks[i]);

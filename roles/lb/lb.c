@@ -129,6 +129,8 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 		return;
 	}
 	if (table == dcos_ViewTable_VIEW_OVERLAY) {
+		if (str_eq_c(key, OVERLAY_NETWORKS_KEY))
+			group_guard_range(lb->groups, private_range_in_row(value));
 		if (str_eq_c(key, OVERLAY_SHARED_KEY))
 			publisher_put_shared(lb->publisher, value);
 		else if (lb->tunnel)
@@ -265,7 +267,8 @@ static void on_settled(struct view_rows *r)
 	if (!lb->known)
 		return;
 	resets_prepare(&lb->resets);
-	group_guard_settle(lb->groups);
+	if (lb->plane != &l4_proxy)
+		group_guard_settle(lb->groups, NULL);
 	edge_feed_name_proxies(lb->edges, safe_defaults_level(&lb->node) >= NAMED_PROXIES_LEVEL);
 	edge_feed_end(lb->edges, r->seen);
 	publisher_settle(lb->publisher);
@@ -279,6 +282,8 @@ static void on_settled(struct view_rows *r)
 		vips_settle(&lb->vips, &(struct vip_events){ .set = NULL }, NULL);
 		tell_ready(lb);
 	}
+	if (lb->plane == &l4_proxy)
+		group_guard_settle(lb->groups, &lb->vips);
 	resets_settle(&lb->resets);
 }
 

@@ -13,6 +13,7 @@
 #include "roles/discovery/overlay.h"
 #include "roles/lb/l4.h"
 #include "roles/lb/port_paths.h"
+#include "roles/mesos/group_network.h"
 #include "roles/mesos/published.h"
 #include "roles/node/machine/sole_address.h"
 #include "roles/node/masters/problem_report.h"
@@ -21,9 +22,12 @@
 #define ALL_ADDRESSES INADDR_BROADCAST /* to the table, 0 means no address */
 #define ADDRESSES_MAX 32
 #define SSH_PORT      22
+#define DNS_PORT      53
+#define DHCP_PORT     67
 
 struct own_addresses {
 	struct in6_addr rows[ADDRESSES_MAX]; /* as in vip_front */
+	bool of_guests[ADDRESSES_MAX];       /* on a bridge of libvirt or Podman */
 	size_t count;
 };
 
@@ -75,8 +79,11 @@ static bool read_addresses(uint32_t node4, struct own_addresses *out)
 		else
 			continue;
 		const struct vip_front at = vip_front(&one);
-		if (is_for_clients(a, &at, node4))
-			out->rows[out->count++] = at.ip;
+		if (!is_for_clients(a, &at, node4))
+			continue;
+		out->of_guests[out->count] =
+			cstr_starts(a->ifa_name, "virbr") || strstr(a->ifa_name, "podman");
+		out->rows[out->count++] = at.ip;
 	}
 	freeifaddrs(all);
 	return true;
@@ -151,8 +158,12 @@ static void open_port(struct publisher *p, const struct vip *v)
 	struct err e = { 0 };
 	if (v->port == SSH_PORT && map_find(&p->failed, key_of(&port)))
 		return; /* it must not take the port while the machine's sshd restarts */
+	/* libvirt and Podman serve their guests there, and may start after us. */
+	const bool spares_guests =
+		v->ip4 == ALL_ADDRESSES && (v->port == DNS_PORT || v->port == DHCP_PORT);
 	for (size_t i = 0; i < p->addresses.count; i++)
-		if (is_at(&port, &p->addresses.rows[i]))
+		if (is_at(&port, &p->addresses.rows[i]) &&
+		    !(spares_guests && p->addresses.of_guests[i]))
 			open_at(p, *v, &p->addresses.rows[i], &e);
 	AUTO_FREE char *before = e.code != 0 ? map_put(&p->failed, key_of(&port), xstrdup(e.text))
 					     : map_remove(&p->failed, key_of(&port));
@@ -289,11 +300,24 @@ static dcos_ViewPort past_host_port(const dcos_ViewName *task, dcos_ViewPort por
 	return port;
 }
 
+/* As in Docker, a failing health check does not close the port of a Compose service. */
+static bool is_service(const dcos_ViewName *task)
+{
+	for (size_t i = 0; i < task->labels_count; i++)
+		if (cstr_eq(task->labels[i].key, GROUP_LABEL_SERVICE))
+			return true;
+	return false;
+}
+
 void publisher_put(struct publisher *p, struct str key, const dcos_ViewName *task)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	dcos_ViewName row = task ? *task : (dcos_ViewName){ 0 };
 	const bool is_local = cstr_eq(row.agent_ip, p->node->ip);
+	if (row.has_healthy && !row.healthy && is_service(&row)) { /* give it the lowest rank */
+		row.has_healthy = false;
+		row.has_lost = row.lost = true;
+	}
 	row.labels_count = row.ports_count = 0;
 	for (size_t i = 0; task && i < task->ports_count; i++) {
 		const char *label =

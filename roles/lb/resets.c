@@ -40,17 +40,23 @@ static struct tcp_end end_of(const struct sockaddr_in *a)
 	return sock_reset_end4(a->sin_addr.s_addr, a->sin_port);
 }
 
-/* In a group's network a client connects to an app's address, and never learns the container's. */
-static void note_diverted(void *arg, const struct rules_diverted *flow)
+static void note_peer(struct resets *r, const struct sockaddr_in *own,
+		      const struct sockaddr_in *shown, const struct sockaddr_in *real)
 {
-	struct resets *r = arg;
-	const struct tcp_ends ends = { end_of(&flow->client), end_of(&flow->asked) };
-	const struct tcp_end server = end_of(&flow->server);
-	if (!given_up_has(&r->given_up, &server, false))
+	const struct tcp_ends ends = { end_of(own), end_of(shown) };
+	const struct tcp_end peer = end_of(real);
+	if (!given_up_has(&r->given_up, &peer, false))
 		return;
 	struct tcp_end *kept = xmalloc(sizeof(*kept));
-	*kept = server;
+	*kept = peer;
 	free(map_put(&r->diverted, key_of(&ends), kept));
+}
+
+/* In a group's network each side may see the other app's address, and never the container's. */
+static void note_diverted(void *arg, const struct rules_diverted *flow)
+{
+	note_peer(arg, &flow->client, &flow->asked, &flow->server);
+	note_peer(arg, &flow->server, &flow->seen, &flow->client);
 }
 
 static void forget_diverted(struct resets *r)

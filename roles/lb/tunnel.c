@@ -24,6 +24,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/discovery/overlay.h"
+#include "roles/discovery/private_range.h"
 #include "roles/lb/isolation.h"
 #include "roles/lb/tunnel_announce.h"
 #include "roles/lb/tunnel_ports.h"
@@ -53,8 +54,10 @@ struct tunnel_state {
 
 struct tunnel {
 	struct node *node;
-	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
-	size_t network_count;
+	struct overlay_network networks[OVERLAY_NETWORKS_MAX + 1];       /* then that of the private range */
+	size_t network_count, routed_count;  /* without and with that one */
+	struct private_range range;
+	uint32_t highest;                    /* of the nodes' numbers */
 	char *networks_text;
 	int64_t number;                      /* this node's number; -1: none yet */
 	uint32_t mtu;                        /* the containers' MTU */
@@ -115,7 +118,7 @@ uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *c
 	if (!t || t->number < 0 || !t->ready || (t->failed && !t->encrypted) || is_own)
 		return 0;
 	bool replies_by_node = cni_bridge_has(container4);
-	for (size_t i = 0; i < t->network_count; i++)
+	for (size_t i = 0; i < t->routed_count; i++)
 		replies_by_node |= overlay_has(&t->networks[i], container4);
 	return replies_by_node ? overlay_tunnel_ip((uint32_t)t->number) : 0;
 }
@@ -124,6 +127,14 @@ size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **ou
 {
 	*out = t->networks;
 	return t->isolated && t->network_count > 1 ? t->network_count : 0;
+}
+
+/* This node's address in the private range, or 0. Its own connections to containers there come from it. */
+static uint32_t private_gateway(const struct tunnel *t)
+{
+	const struct overlay_network *n = &t->networks[t->network_count];
+	const bool has = t->routed_count > t->network_count && t->number >= 0 && overlay_fits(n, (uint32_t)t->number);
+	return has ? overlay_subnet(n, (uint32_t)t->number) + 1 : 0;
 }
 
 /* ---- the agent's CNI configuration ---- */
@@ -153,7 +164,7 @@ static void write_config(const struct tunnel *t, const char *name, uint32_t subn
 		buf_printf(out, "\"subnet6\":\"%s\",\"network6\":\"%s\",", subnet6, network6);
 	}
 	buf_puts(out, "\"ipMasq\":true,\"ipMasqExcept\":[");
-	for (size_t i = 0; i < t->network_count; i++)
+	for (size_t i = 0; i < t->routed_count; i++)
 		buf_printf(out, "\"%s/%d\",", ip_text(t->networks[i].ip4, ip), t->networks[i].prefix);
 	buf_printf(out, "\"%s/%d\"],\"hairpinMode\":true,\"mtu\":%d,", ip_text(overlay_tunnel_ip(0) - 1, ip), OVERLAY_TUNNEL_PREFIX, (int)t->mtu);
 	buf_printf(out, "\"ipam\":{\"type\":\"host-local\",\"subnet\":\"%s/%d\",", ip_text(subnet, ip), own->node_prefix + 1);
@@ -171,18 +182,22 @@ static int write_network(const struct tunnel *t, const char *dir, const char *na
 	return file_write(path, 0644, buf_view(&text), e);
 }
 
-/* The networks of groups share the IPv4 addresses of dcos6. */
+/* Without the private range, the networks of groups share the IPv4 addresses of dcos6. */
 static int write_groups(const struct tunnel *t, const char *dir, struct err *e)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	AUTO_FREE char *path = xasprintf("%s/" GROUP_CNI_NAME ".conflist", dir);
 	char ip[INET_ADDRSTRLEN];
 	buf_puts(&out, "{\"cniVersion\":\"1.0.0\",\"name\":\"" GROUP_CNI_NAME "\",\"plugins\":[{\"type\":\"group-link\",");
-	if (overlay_has6(t->networks, t->network_count))
+	const uint32_t gateway = private_gateway(t);
+	if (t->range.prefix > 0)
+		buf_printf(&out, "\"private\":\"%s/%d\",", ip_text(t->range.ip4, ip), t->range.prefix);
+	if (gateway == 0 && overlay_has6(t->networks, t->network_count))
 		buf_printf(&out, "\"pool\":\"%s\",", t->networks->six.name);
 	buf_printf(&out, "\"subnet\":\"%s/%d\",\"mtu\":%u,\"near\":[",
-		   ip_text(overlay_subnet_of6(t->networks, (uint32_t)t->number), ip), t->networks->node_prefix + 1, t->mtu);
-	for (size_t i = 0; i < t->network_count; i++)
+		   ip_text(gateway ? gateway - 1 : overlay_subnet_of6(t->networks, (uint32_t)t->number), ip),
+		   gateway ? OVERLAY_NODE_PREFIX : t->networks->node_prefix + 1, t->mtu);
+	for (size_t i = 0; i < t->routed_count; i++)
 		buf_printf(&out, "\"%s/%d\",", ip_text(t->networks[i].ip4, ip), t->networks[i].prefix);
 	buf_printf(&out, "\"%s/%d\"]},", ip_text(overlay_tunnel_ip(0) - 1, ip), OVERLAY_TUNNEL_PREFIX);
 	buf_puts(&out, "{\"type\":\"portmap\",\"capabilities\":{\"portMappings\":true}}]}\n");
@@ -222,9 +237,17 @@ static uint32_t find_mtu(const struct tunnel *t)
 
 /* ---- the tunnel ---- */
 
+static struct tunnel_wg_config wg_config(const struct tunnel *t)
+{
+	return (struct tunnel_wg_config){
+		.networks = t->networks, .network_count = t->routed_count, .number = (uint32_t)t->number, .mtu = t->mtu,
+		.highest = t->highest, .private_gateway = private_gateway(t),
+	};
+}
+
 static int make_end(struct tunnel *t, struct err *e)
 {
-	uint32_t number = (uint32_t)t->number, ip4 = overlay_tunnel_ip(number);
+	uint32_t number = (uint32_t)t->number;
 	struct in_addr own;
 	uint8_t mac[6];
 	overlay_tunnel_mac(number, mac);
@@ -235,8 +258,9 @@ static int make_end(struct tunnel *t, struct err *e)
 		rc = nl_vxlan_add(OVERLAY_DEVICE, OVERLAY_VNI, OVERLAY_PORT, ntohl(own.s_addr), mac, e);
 	if (rc == 0)
 		rc = nl_link_mtu(OVERLAY_DEVICE, t->mtu, e);
+	const struct tunnel_wg_config c = wg_config(t);
 	if (rc == 0)
-		rc = nl_addr_set(OVERLAY_DEVICE, ip4, OVERLAY_TUNNEL_PREFIX, e);
+		rc = tunnel_set_addresses(&c, OVERLAY_DEVICE, e);
 	return rc == 0 ? nl_link_up(OVERLAY_DEVICE, e) : rc;
 }
 
@@ -256,10 +280,11 @@ static bool make_end6(struct tunnel *t)
 static int set_route(const struct tunnel *t, const struct tunnel_peer *p, uint32_t gateway, const char *dev, struct err *e)
 {
 	int rc = 0;
-	for (size_t i = 0; i < t->network_count && rc == 0; i++) {
+	for (size_t i = 0; i < t->routed_count && rc == 0 && overlay_fits(&t->networks[i], p->number); i++) {
+		const struct nl_route_options from = { .source4 = i == t->network_count ? private_gateway(t) : 0 };
 		uint32_t subnet = overlay_subnet(&t->networks[i], p->number);
 		int prefix = t->networks[i].node_prefix;
-		rc = p->gone ? nl_route_del(subnet, prefix, dev, e) : nl_route_add(subnet, prefix, gateway, dev, e);
+		rc = p->gone ? nl_route_del(subnet, prefix, dev, e) : nl_route_add_with(subnet, prefix, gateway, dev, from, e);
 	}
 	return rc;
 }
@@ -289,11 +314,6 @@ static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct 
 	if (rc == 0 && t->six)
 		rc = set_peer6(t, p, mac, e);
 	return rc == 0 && p->gone ? nl_tunnel_peer(OVERLAY_DEVICE, false, inside, mac, p->ip4, e) : rc;
-}
-
-static struct tunnel_wg_config wg_config(const struct tunnel *t)
-{
-	return (struct tunnel_wg_config){ t->networks, t->network_count, (uint32_t)t->number, t->mtu };
 }
 
 static int set_encrypted_peer(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
@@ -335,7 +355,7 @@ static void remove_if_stale(void *arg, uint32_t ip4, int prefix, uint32_t gatewa
 	const struct overlay_network *networks = c->t->networks;
 	struct err e;
 	if (number < overlay_room(networks, c->t->network_count) && map_find(&c->peers, str_n((const char *)&number, sizeof(number))))
-		for (size_t i = 0; i < c->t->network_count; i++)
+		for (size_t i = 0; i < c->t->routed_count && overlay_fits(&networks[i], number); i++)
 			if (ip4 == overlay_subnet(&networks[i], number) && prefix == networks[i].node_prefix)
 				return;
 	(void)nl_route_del(ip4, prefix, OVERLAY_DEVICE, &e);
@@ -414,11 +434,12 @@ static void set_options(struct tunnel *t, const dcos_ViewOverlay *row)
 	all_peers_due(t);
 }
 
-static void set_networks(struct tunnel *t, const char *text)
+static void set_networks(struct tunnel *t, const char *text, struct private_range range)
 {
 	struct err e;
-	if (t->networks_text && strcmp(t->networks_text, text) == 0)
+	if (t->networks_text && strcmp(t->networks_text, text) == 0 && t->range.ip4 == range.ip4)
 		return;
+	t->range = range;
 	free(t->networks_text);
 	t->networks_text = xstrdup(text);
 	t->ready = false;
@@ -427,6 +448,18 @@ static void set_networks(struct tunnel *t, const char *text)
 		LOG(WARN, "cannot parse the overlay networks; is this node older than its master?", "error=\"%s\"", e.text);
 		t->network_count = 0;
 	}
+	t->routed_count = t->network_count;
+	if (t->network_count > 0 && range.prefix > 0)
+		t->networks[t->routed_count++] = private_range_containers(range);
+}
+
+/* WireGuard's routes widen each time that the numbers need another bit. */
+static void note_number(struct tunnel *t, uint32_t number)
+{
+	const uint32_t highest = MAX(t->highest, MIN(number, (uint32_t)OVERLAY_NODES_MAX));
+	if (t->encrypted && t->network_count > 0 && overlay_used_prefix(t->networks, highest) != overlay_used_prefix(t->networks, t->highest))
+		t->ready = false;
+	t->highest = highest;
 }
 
 static void set_node(struct tunnel *t, const char *ip, uint32_t ip4, const dcos_ViewOverlay *row)
@@ -459,8 +492,10 @@ void tunnel_row(struct tunnel *t, struct str key, struct str value)
 	struct in_addr in;
 	dcos_ViewOverlay row;
 	bool there = value.p && pb_read(&a, dcos_ViewOverlay_fields, value, &row, NULL) == 0;
+	if (there)
+		note_number(t, row.number);
 	if (str_eq_c(key, OVERLAY_NETWORKS_KEY)) {
-		set_networks(t, there && row.networks ? row.networks : "");
+		set_networks(t, there && row.networks ? row.networks : "", private_range_in_row(value));
 		if (there)
 			set_options(t, &row);
 	} else if (strcmp(ip, t->node->ip) == 0) {

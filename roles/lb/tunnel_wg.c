@@ -2,6 +2,7 @@
 #include "roles/lb/tunnel_wg.h"
 
 #include <arpa/inet.h>
+#include <net/if.h>
 
 #include "net/base/base64.h"
 #include "net/linux/netlink.h"
@@ -9,7 +10,7 @@
 
 #define KEY_FILE "wireguard.key"             /* in the node's identity directory */
 
-static_assert(OVERLAY_NETWORKS_MAX + 4 <= WG_ALLOWED_MAX, "a peer has room for all its networks");
+static_assert(OVERLAY_NETWORKS_MAX + 5 <= WG_ALLOWED_MAX, "a peer has room for all its networks");
 
 /* ---- the private key ---- */
 
@@ -55,16 +56,49 @@ static bool route_ip6(const struct tunnel_wg_config *c, const char *device)
 	return nl_route6_add(c->networks->six.ip6, c->networks->six.prefix, NULL, device, &e) == 0;
 }
 
-/* Route all overlay networks to the device. The local bridges have longer prefixes and win. */
+int tunnel_set_addresses(const struct tunnel_wg_config *c, const char *device, struct err *e)
+{
+	const struct overlay_network *last = &c->networks[c->network_count - 1];
+	char holder[IFNAMSIZ];
+	uint32_t mtu;
+	int rc = nl_addr_set(device, overlay_tunnel_ip(c->number), OVERLAY_TUNNEL_PREFIX, e);
+	if (rc != 0 || c->private_gateway == 0)
+		return rc;
+	if (nl_link_of_addr(c->private_gateway, holder, &mtu, e) != 0)       /* the node may have had another number */
+		rc = nl_addr_del_within(device, last->ip4, last->prefix, e);
+	return rc == 0 ? nl_addr_add(device, c->private_gateway, 32, e) : rc;
+}
+
+struct route_sweep { const struct tunnel_wg_config *config; const char *device; };
+
+static void remove_if_unused(void *arg, uint32_t ip4, int prefix, uint32_t gateway UNUSED)
+{
+	const struct route_sweep *s = arg;
+	for (size_t i = 0; i < s->config->network_count; i++) {
+		const struct overlay_network *n = &s->config->networks[i];
+		if (ip4 == n->ip4 && prefix != overlay_used_prefix(n, s->config->highest))
+			(void)nl_route_del(ip4, prefix, s->device, &(struct err){ 0 });      /* it hides only unused addresses */
+	}
+}
+
+static int route_used(const struct tunnel_wg_config *c, const struct overlay_network *n, const char *device, struct err *e)
+{
+	const struct nl_route_options from = { .source4 = overlay_has(n, c->private_gateway) ? c->private_gateway : 0 };
+	return nl_route_add_with(n->ip4, overlay_used_prefix(n, c->highest), 0, device, from, e);
+}
+
+/* Route the networks to the device. The local bridges have longer prefixes and win. */
 static int route_all(const struct tunnel_wg_config *c, const char *device, bool *out_six, struct err *e)
 {
 	int rc = nl_link_mtu(device, c->mtu, e);
 	if (rc == 0)
 		rc = nl_link_up(device, e);
 	if (rc == 0)
-		rc = nl_addr_set(device, overlay_tunnel_ip(c->number), OVERLAY_TUNNEL_PREFIX, e);
+		rc = tunnel_set_addresses(c, device, e);
 	for (size_t i = 0; i < c->network_count && rc == 0; i++)
-		rc = nl_route_add(c->networks[i].ip4, c->networks[i].prefix, 0, device, e);
+		rc = route_used(c, &c->networks[i], device, e);
+	if (rc == 0)
+		(void)nl_routes(device, remove_if_unused, &(struct route_sweep){ c, device });
 	*out_six = rc == 0 && route_ip6(c, device);
 	return rc;
 }
@@ -147,7 +181,7 @@ struct wg_peer tunnel_wg_peer(const struct tunnel_wg_config *c, uint32_t number,
 		.endpoint = { .sin_family = AF_INET, .sin_port = htons(OVERLAY_PORT), .sin_addr = { htonl(ip4) } },
 	};
 	allow4(&p, overlay_tunnel_ip(number), 32);
-	for (size_t i = 0; i < c->network_count; i++)
+	for (size_t i = 0; i < c->network_count && overlay_fits(&c->networks[i], number); i++)
 		allow4(&p, overlay_subnet(&c->networks[i], number), c->networks[i].node_prefix);
 	overlay_tunnel_ip6(number, allow(&p, AF_INET6, 128));
 	overlay_ip6(c->networks, number, 0, allow(&p, AF_INET6, (uint8_t)c->networks->six.node_prefix));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The encrypted tunnel: one WireGuard interface, to which all overlay networks are routed.
+ * The encrypted tunnel: one WireGuard interface, to which the used parts of all networks are routed.
  * WireGuard drops packets for a node whose key it lacks, so nothing is sent in plain text. If the
  * interface cannot be created, the routes lead to an interface that drops everything.
  */
@@ -20,7 +20,12 @@ struct tunnel_wg_config {
 	const struct overlay_network *networks;
 	size_t network_count;
 	uint32_t number, mtu;                /* of this node */
+	uint32_t highest;                    /* of all nodes' numbers */
+	uint32_t private_gateway;            /* this node's address in the last network (private_range.h); 0: none */
 };
+
+/* Give a tunnel's interface, of either kind, this node's IPv4 addresses. */
+int tunnel_set_addresses(const struct tunnel_wg_config *c, const char *device, struct err *e);
 
 /* Replace the VXLAN interface. After an error the overlay is blocked; call again later. */
 int tunnel_wg_open(struct tunnel_wg *w, struct node *n, const struct tunnel_wg_config *c,

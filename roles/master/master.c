@@ -110,6 +110,7 @@ static const struct flag master_flags[] = {
 	{ "whitelist",                FLAG_STRING,   AT(whitelist),               NULL,     0,   0,     "MESOS_WHITELIST",                 "file of host names, one per line: offer only these agents" },
 	{ "domain",                   FLAG_TEXT,     AT(domain),                  NULL,     0,   0,     "MESOS_DOMAIN",                    "region and zone of this master as JSON" },
 	{ "overlay-networks",         FLAG_TEXT,     AT(overlay_networks),        OVERLAY_DEFAULT, 0, 0,     "DCOS_OVERLAY_NETWORKS",           "overlay networks, NAME=IP/N,…" },
+	{ "private-range",            FLAG_STRING,   AT(private_range),           NULL,     0,   0,     "DCOS_PRIVATE_RANGE",              "of projects in a new cluster, or off (default: a free one)" },
 	{ "overlay-isolation",        FLAG_BOOL,     AT(overlay_isolation),       "true",   0,   0,     "DCOS_OVERLAY_ISOLATION",          "keep containers of different networks apart" },
 	{ "overlay-encryption",       FLAG_STRING,   AT(overlay_encryption),      NULL,     0,   0,     "DCOS_OVERLAY_ENCRYPTION",         "on (WireGuard) or off (default: unchanged, initially off)" },
 	{ "compare-masters-every",    FLAG_DURATION, AT(compare_us),              "10mins",  SEC, DAY,   "DCOS_COMPARE_MASTERS_EVERY",      FLAG_UNDER("Masters") "how often masters compare their state" },

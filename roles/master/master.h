@@ -58,7 +58,7 @@ struct master_config {
 	int64_t agent_reregister_rate;
 	char *min_allocatable, *whitelist;
 	char *domain, *region;            /* region: parsed from domain, or NULL */
-	char *overlay_networks, *overlay_encryption;
+	char *overlay_networks, *overlay_encryption, *private_range;
 	bool overlay_isolation;
 	char *agent_removal_rate_limit;
 	int64_t agent_removal_pause_us;   /* parsed from the flag above */

@@ -39,6 +39,10 @@ bool group_reach_parse(const char *text, unsigned *out)
 			*out |= REACH_CLUSTER;
 		else if (str_eq_c(word, "link-local"))
 			*out |= REACH_LINK_LOCAL;
+		else if (str_eq_c(word, "published"))
+			*out |= REACH_PUBLISHED;
+		else if (str_eq_c(word, "group"))
+			*out |= REACH_GROUP;
 		else if (!str_eq_c(word, "none"))
 			return false;
 	}

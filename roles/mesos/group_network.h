@@ -13,6 +13,13 @@
 #define GROUP_LABEL_ALIASES "aliases"
 #define GROUP_LABEL_REACH   "reach"
 #define GROUP_LABEL_PUBLISH "PUBLISH_TO"
+/* What a Compose project reaches by default, in clusters that began at this feature level. */
+#define PROJECT_REACH       "outside,published,group"
+#define PROJECT_REACH_LEVEL 5
+/* Labels of a project's apps and tasks, as roles/compose writes them. */
+#define GROUP_LABEL_PROJECT "DCOS_COMPOSE_PROJECT"
+#define GROUP_LABEL_SERVICE "DCOS_COMPOSE_SERVICE"
+#define GROUP_LABEL_ONE_OFF "DCOS_COMPOSE_RUN"
 
 /* What a container reaches besides its networks and the ports that are published to it. */
 enum group_reach {
@@ -20,6 +27,9 @@ enum group_reach {
 	REACH_CLUSTER = 2,    /* ports of nodes, and containers that are in no group's network */
 	REACH_LINK_LOCAL = 4, /* where clouds hand out the machine's credentials */
 	REACH_ALL = 7,
+	/* Parts of REACH_CLUSTER: */
+	REACH_PUBLISHED = 8, /* the ports that apps publish on the nodes */
+	REACH_GROUP = 16,    /* the virtual IPs of apps in its groups, such as packages */
 };
 
 /* With the addresses that Azure and Alibaba Cloud use for the same purpose. */

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Published ports on two installed servers that have one address each: whom they reach, and whom the service sees.
+# Also the private range that they get, and what their project reaches.
 # shellcheck disable=SC2016
 needs_static=1
 . tests/lib/e2e.sh
@@ -42,6 +43,11 @@ services:
     image: python:3.13-slim
     init: true
     command: sleep 100000
+  admin:
+    image: python:3.13-slim
+    init: true
+    command: sleep 100000
+    extra_hosts: ["host.docker.internal:host-gateway"]
 END
 
 compose() { on s1 timeout 300 dcos compose -p site "$@"; }
@@ -60,8 +66,14 @@ test_two_servers_with_one_address_each() {
 		on $host sh -c 'rm /etc/systemd/network/eth1.network; networkctl reload; ip addr flush dev eth1'
 		on $host sh -c 'sysctl -w net.ipv4.conf.all.rp_filter=1; ufw allow 8080,8081,9000/tcp; ufw allow 53,5353/udp'
 	done
+	on s1 sh -c 'mkdir -p /etc/docker; cat >/etc/docker/daemon.json' <<<'{"default-address-pools": [{"base": "10.233.0.0/16", "size": 24}]}'
 	on s1 dcos-node install server "${flags[@]}"
-	on s1 dcos-node install token server | on s2 dcos-node install server --masters "$S1" --join - "${flags[@]}"
+	on s1 dcos-node install token server >"$WORK/token"
+	join() { on s2 dcos-node install server --masters "$S1" --join - "${flags[@]}" <"$WORK/token"; }
+	on s2 ip route add 10.230.0.0/16 via "$INTERNET"
+	refused "uses 10.230.0.0/16, which overlaps with the cluster's private range 10.224.0.0/13" join
+	on s2 ip route del 10.230.0.0/16
+	join
 	put s1 "$WORK/compose.yaml"
 }
 
@@ -95,6 +107,68 @@ test_through_another_node_a_visitor_is_no_sibling() {
 	eventually 10 sees "$S2:8080" '44.128.0.*'
 	sees "$S2:8081" '44.128.0.*'
 	udp_sees "$S2:53" '44.128.0.* 1'
+}
+
+reads() { # SERVICE HOST PORT
+	compose exec -T "$1" python3 -c "import socket; s = socket.create_connection(('$2', $3), 2); print(s.recv(99).decode())" </dev/null
+}
+
+test_a_sibling_comes_from_the_private_address_of_its_name() {
+	local address
+	address=$(reads app echo 80)
+	[[ $address == 10.2@(2[89]|3[01]).* ]]
+	compose exec -T echo python3 -c "import socket; print(socket.gethostbyname('app'), socket.gethostbyaddr('$address')[0])" </dev/null |
+		grep -Fx "$address site-app-1.site_default"
+}
+
+test_only_a_service_that_asks_for_the_host_reaches_its_hidden_ports() {
+	local host
+	for host in s1 s2; do on $host systemd-run systemd-socket-activate --listen 7777 --accept --inetd echo hidden; done
+	eventually 5 reads admin host.docker.internal 7777
+	refused 'timed out' reads app "$S1" 7777
+	refused 'timed out' reads app "$S1" 8080
+	reads app "$S1" 8081
+}
+
+test_postfix_relays_for_its_sibling_and_for_nobody_outside() {
+	local ask='import smtplib, sys; s = smtplib.SMTP(sys.argv[1], timeout=20); s.helo("a"); s.mail("a@a.example"); print(s.rcpt("b@b.example")[0])'
+	skopeo copy --quiet --dest-tls-verify=false oci:build/deps/servers/postfix:1 "docker://$INTERNET:5000/library/postfix:1"
+	on s1 ufw allow 25/tcp
+	on s2 ufw allow 25/tcp
+	on s1 timeout 300 dcos compose -p mail -f - up -d <<'END'
+services:
+  app: {image: "python:3.13-slim", init: true, command: sleep 100000}
+  smtp:
+    image: postfix:1
+    deploy: {placement: {constraints: [node.hostname == 203.0.113.11]}}
+    ports: ["25:25"]
+    init: true
+    command:
+      - sh
+      - -ec
+      - |
+        printf 'root:x:0:0::/:\npostfix:x:101:101::/:\nnobody:x:65534:65534::/:\n' >/etc/passwd
+        printf 'root:x:0:\npostfix:x:101:\npostdrop:x:102:\n' >/etc/group
+        cp /usr/share/postfix/master.cf.dist /etc/postfix/master.cf
+        touch /etc/postfix/main.cf
+        postconf compatibility_level=3.6 myhostname=mail.example.com inet_protocols=ipv4 alias_maps= local_recipient_maps= \
+          maillog_file=/dev/stdout mynetworks=127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
+        postconf -F '*/*/chroot=n'
+        install -d -o postfix /var/lib/postfix
+        mkdir -p /var/spool/postfix
+        exec postfix start-fg
+END
+	answers() { [ "$("${@:3}" python3 -c "$ask" "$2" </dev/null)" = "$1" ]; } # CODE HOST [WHERE...]
+	eventually 10 answers 250 smtp on s1 dcos compose -p mail exec -T app
+	eventually 10 answers 454 "$S1"
+	eventually 10 answers 454 "$S2"
+	on s1 dcos compose -p mail down
+}
+
+test_libvirt_can_start_after_an_app_has_published_port_53() {
+	on s2 sh -c 'ip link add virbr0 up type bridge; ip address add 192.168.122.1/24 dev virbr0'
+	eventually 10 on s2 sh -c 'ss -lun | grep 192.168.122.1:5353'
+	on s2 ss -lun | not grep '192.168.122.1:53 '
 }
 
 test_mode_host_publishes_only_where_the_service_runs() {

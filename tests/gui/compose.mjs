@@ -74,7 +74,7 @@ journey('the pages tell of variables, a finished step and a stopped service', as
 	await show(page, 'services/detail/%2Ftold%2Fweb');
 	await page.getByText('VERSION=7').getByText('DB_PASSWORD=…').waitFor();
 	await page.getByRole('link', { name: 'Open a shell' }).waitFor();
-	await page.getByRole('cell', { name: /^9\.0\./ }).waitFor();
+	await page.getByRole('cell', { name: /^10\.232\./ }).waitFor();
 	await page.screenshot({ path: `${process.env.WORK}/told.png` });
 
 	await show(page, 'services/detail/%2Ftold%2Fmigrate/log');

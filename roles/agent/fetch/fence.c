@@ -46,6 +46,15 @@ static bool add_agent(void *out, struct str key UNUSED, struct str value)
 	return true;
 }
 
+static bool note_number(void *highest, struct str key UNUSED, struct str value)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ViewOverlay row;
+	if (pb_read(&a, dcos_ViewOverlay_fields, value, &row, NULL) == 0)
+		*(uint32_t *)highest = MAX(*(uint32_t *)highest, row.number);
+	return true;
+}
+
 static int add_overlays(struct buf *out, struct kv_txn *txn, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -53,12 +62,16 @@ static int add_overlays(struct buf *out, struct kv_txn *txn, struct err *e)
 	dcos_ViewOverlay row;
 	struct str value;
 	size_t count;
-	if (view_get(txn, dcos_ViewTable_VIEW_OVERLAY, STR(OVERLAY_NETWORKS_KEY), &value, e) != 0 ||
+	uint32_t highest = 0;
+	if (view_each(txn, dcos_ViewTable_VIEW_OVERLAY, note_number, &highest, e) != 0 ||
+	    view_get(txn, dcos_ViewTable_VIEW_OVERLAY, STR(OVERLAY_NETWORKS_KEY), &value, e) != 0 ||
 	    pb_read(&a, dcos_ViewOverlay_fields, value, &row, e) != 0 ||
 	    overlay_read(row.networks ? row.networks : "", networks, &count, e) != 0)
 		return e->code;
 	for (size_t i = 0; i < count; i++)
-		add(out, overlay_net_text(&a, networks[i].ip4, networks[i].prefix));
+		add(out, overlay_net_text(&a, networks[i].ip4,
+					  overlay_used_prefix(&networks[i], highest)));
+	add(out, row.private_range);
 	return 0;
 }
 

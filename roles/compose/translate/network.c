@@ -44,6 +44,15 @@ static struct dom *join(struct compose_service *s, const char *mode, const char 
 	return row;
 }
 
+/* The words of x-dcos.reach, joined by commas; or NULL for the cluster's default. */
+static const char *reach_of(const struct compose_service *s)
+{
+	AUTO_BUF struct buf joined = BUF_INIT;
+	dom_each(dom_at(s->in, "x-dcos.reach"), word)
+		buf_printf(&joined, "%s%s", word->text, word->next ? "," : "");
+	return joined.len > 0 ? arena_strdup(s->app->arena, buf_cstr(&joined)) : NULL;
+}
+
 static void add_networks(struct compose_service *s)
 {
 	struct compose *c = s->compose;
@@ -62,6 +71,8 @@ static void add_networks(struct compose_service *s)
 				       network->key, compose_network_name(c, s->to, network));
 		if (dom_true(network, "internal"))
 			dom_put_text(labels, "reach", "none");
+		else
+			dom_put_text(labels, "reach", reach_of(s));
 	}
 }
 

@@ -20,6 +20,8 @@
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/versions.h"
+#include "roles/master/overlay/overlay.h"
+#include "roles/mesos/group_network.h"
 #include "roles/mesos/logged.h"
 #include "store/features.h"
 
@@ -601,8 +603,18 @@ static bool has_docker_login(const struct spec *s)
 	return s && strstr(s->json, "\"pullConfig\":") && strstr(s->json, "\"type\":\"DOCKER\"");
 }
 
+/* Earlier releases would cut such an app off. */
+static bool needs_new_network(const struct marathon *ma, const struct spec *s)
+{
+	return s && group_network_is(s->network_name) && (s->has_new_reach || overlay_private_range(ma->master));
+}
+
 static int note_features(const struct change *c, struct err *e)
 {
+	for (size_t i = 0; i < c->count; i++)
+		if (needs_new_network(c->ma, c->rows[i].after) &&
+		    store_use_feature(c->ma->store, 5, "private addresses or confinement of projects", e) != 0)
+			return e->code;
 	for (size_t i = 0; i < c->count; i++)
 		if (has_docker_login(c->rows[i].after) && store_use_feature(c->ma->store, 5, "registry logins of Docker containers", e) != 0)
 			return e->code;

@@ -9,6 +9,7 @@
  *
  * The same table holds whether the overlay is encrypted, so that a master without the flag does not turn that off, and each node's public
  * WireGuard key. A key is dropped when its node leaves the view; the node announces it again when it returns.
+ * A new cluster's private range is stored with its first numbers, so no container has another address.
  * Errors that nodes report are only published, not stored: nodes repeat them to a new leader.
  */
 #include "roles/master/overlay/overlay.h"
@@ -24,7 +25,10 @@
 #include "proto/records.pb.h"
 #include "roles/discovery/cluster_ports.h"
 #include "roles/discovery/overlay_api.h"
+#include "roles/discovery/private_range.h"
+#include "roles/discovery/used_ranges.h"
 #include "roles/node/access/node_peers.h"
+#include "store/cluster_id.h"
 #include "store/view_rows.h"
 
 #define PROPOSE_TIMEOUT_US (10 * SEC)
@@ -57,6 +61,7 @@ struct overlay {
 	struct map errors;                   /* address -> struct node_error, owned */
 	struct map cut_off;                  /* those of them whose tunnel reaches no node */
 	struct map shared_ports;             /* "8080/tcp" -> number of definitions that publish it */
+	char *private_range;                 /* as stored, owned; NULL: none */
 	bool encrypted;                      /* as stored */
 	struct map numbers;                  /* address -> number + 1 */
 	struct map beyond;                   /* addresses whose number no longer fits the networks */
@@ -118,6 +123,21 @@ static int set_key(struct kv_txn *txn, const rec_OverlayNodeKey *k, struct err *
 	return put_row(txn, str_of(k->ip), &row, e);
 }
 
+static int set_options(struct kv_txn *txn, struct arena *a, const rec_OverlayChange *c, struct err *e)
+{
+	rec_OverlayNode row = { 0 };
+	struct str value;
+	if (kv_get(txn, &node_table, NETWORKS_KEY, &value, NULL) == 0 && pb_read(a, rec_OverlayNode_fields, value, &row, e) != 0)
+		return e->code;
+	if (c->has_encrypted) {
+		row.has_encrypted = true;
+		row.encrypted = c->encrypted;
+	}
+	if (!row.private_range)
+		row.private_range = c->private_range;
+	return put_row(txn, NETWORKS_KEY, &row, e);
+}
+
 static int apply(struct kv_txn *txn, struct str payload, const struct op_ctx *ctx, struct buf *reply UNUSED, struct err *e)
 {
 	rec_OverlayChange c;
@@ -131,8 +151,8 @@ static int apply(struct kv_txn *txn, struct str payload, const struct op_ctx *ct
 		rc = give_number(txn, &t, c.add[i], e);
 	for (size_t i = 0; rc == 0 && i < c.keys_count; i++)
 		rc = set_key(txn, &c.keys[i], e);
-	if (rc == 0 && c.has_encrypted)
-		rc = put_row(txn, NETWORKS_KEY, &(rec_OverlayNode){ .has_encrypted = true, .encrypted = c.encrypted }, e);
+	if (rc == 0 && (c.has_encrypted || c.private_range))
+		rc = set_options(txn, ctx->arena, &c, e);
 	return rc;
 }
 
@@ -214,6 +234,8 @@ static bool on_stored(void *arg, struct str key, struct str value)
 	rec_OverlayNode row = { 0 };
 	if (!read_node(&a, value, &row)) {
 		o->encrypted |= row.encrypted;
+		if (row.private_range && !o->private_range)
+			o->private_range = xstrdup(row.private_range);
 		return true;
 	}
 	if (row.number >= overlay_room(o->networks, o->network_count)) {
@@ -233,13 +255,14 @@ static int publish_all(struct overlay *o, struct err *e)
 	map_clear(&o->numbers);
 	map_clear(&o->beyond);
 	clear_owned(&o->keys);
+	free(MOVE(o->private_range));
 	o->encrypted = false;
 	int rc = store_read(o->master->store, &txn, e);
 	if (rc == 0)
 		rc = kv_each(txn, &node_table, STR(""), on_stored, o, e);
 	if (rc != 0)
 		return rc;
-	dcos_ViewOverlay all = { .networks = o->master->config.overlay_networks };
+	dcos_ViewOverlay all = { .networks = o->master->config.overlay_networks, .private_range = o->private_range };
 	all.has_isolated = all.isolated = o->master->config.overlay_isolation;
 	all.has_encrypted = all.encrypted = wants_encryption(o);
 	publish(o, NETWORKS_KEY, &all);
@@ -325,6 +348,37 @@ static void change_keys(const struct overlay *o, const struct map *here, rec_Ove
 			c->keys[c->keys_count++] = (rec_OverlayNodeKey){ .ip = entry->key };
 }
 
+static void list_overlays(const struct overlay_network *networks, size_t count, struct buf *out)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < count; i++)
+		buf_printf(out, "%s,", overlay_net_text(&a, networks[i].ip4, networks[i].prefix));
+}
+
+static bool is_beginning(const struct overlay *o)
+{
+	struct store *s = o->master->store;
+	return map_count(&o->numbers) + map_count(&o->beyond) == 0 && store_has_level(s, PRIVATE_RANGE_LEVEL) &&
+	       cluster_id_level(store_cluster_id(s)) >= PRIVATE_RANGE_LEVEL;
+}
+
+/* Returns the range for a cluster that is beginning, or NULL. The caller frees it. */
+static char *choose_private_range(const struct overlay *o)
+{
+	AUTO_BUF struct buf taken = BUF_INIT;
+	const char *flag = o->master->config.private_range;
+	if (!is_beginning(o) || cstr_eq(flag, "off"))
+		return NULL;
+	used_ranges_list(&taken);
+	used_ranges_list_defaults(&taken);
+	list_overlays(o->networks, o->network_count, &taken);
+	const struct private_range r = flag ? private_range_of(flag) : private_range_choose(buf_cstr(&taken));
+	if (r.prefix == 0)
+		LOG(WARN, "no private range is free, so groups' networks use the first overlay's addresses",
+		    "remedy=\"install anew with --role-flag master.private-range=RANGE\"");
+	return r.prefix > 0 ? private_range_text(r) : NULL;
+}
+
 /* Propose the necessary changes, unless a command is pending. */
 static void look(struct overlay *o)
 {
@@ -344,6 +398,8 @@ static void look(struct overlay *o)
 		(void)map_put_c(&here, ((struct present_node *)entry->value)->ip, entry->value);
 	ask_numbers(o, &here, &c);
 	change_keys(o, &here, &c);
+	AUTO_FREE char *range = c.add_count > 0 ? choose_private_range(o) : NULL;
+	c.private_range = range;
 	int rc = pb_write(rec_OverlayChange_fields, &c, &bytes, &e);
 	assert(rc == 0);
 	map_fini(&here);
@@ -479,6 +535,8 @@ bool overlay_cuts_off(const struct master *m, const char *ip)
 	return o && ip && map_find_c(&o->cut_off, ip) && 2 * map_count(&o->cut_off) < map_count(&o->present);
 }
 
+const char *overlay_private_range(const struct master *m) { return m->overlay ? m->overlay->private_range : NULL; }
+
 void overlay_find_problems(struct master *m, struct problem_list *l)
 {
 	const struct overlay *o = m->overlay;
@@ -525,15 +583,30 @@ void overlay_lead(struct overlay *o, bool leads)
 	view_rows_start(&o->rows, NULL);
 }
 
+static int check_private_range(const char *flag, const struct overlay_network *networks, size_t count, struct err *e)
+{
+	AUTO_BUF struct buf taken = BUF_INIT;
+	struct private_range r;
+	if (!flag || cstr_eq(flag, "off"))
+		return 0;
+	if (private_range_parse(flag, &r, e) != 0)
+		return err_wrap(e, "--private-range");
+	list_overlays(networks, count, &taken);
+	const struct str clash = private_range_clash(r, buf_cstr(&taken));
+	return clash.p ? err_set(e, E_USAGE, "--private-range overlaps with the overlay network " STR_FMT, STR_ARG(clash)) : 0;
+}
+
 int overlay_check(const struct master_config *c, struct err *e)
 {
-	struct overlay_network ignored[OVERLAY_NETWORKS_MAX];
+	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
 	size_t count;
 	bool on;
 	if (c->overlay_encryption && !parse_bool(str_of(c->overlay_encryption), &on))
 		return err_set(e, E_USAGE, "--overlay-encryption must be on or off, not '%s'",
 			       c->overlay_encryption);
-	return overlay_read(c->overlay_networks, ignored, &count, e) == 0 ? 0 : err_wrap(e, "--overlay-networks");
+	if (overlay_read(c->overlay_networks, networks, &count, e) != 0)
+		return err_wrap(e, "--overlay-networks");
+	return check_private_range(c->private_range, networks, count, e);
 }
 
 struct overlay *overlay_new(struct master *m)
@@ -560,6 +633,7 @@ void overlay_free(struct overlay *o)
 	map_fini(&o->numbers);
 	map_fini(&o->beyond);
 	map_fini(&o->shared_ports);
+	free(o->private_range);
 	free(o);
 }
 
@@ -581,7 +655,9 @@ static void get_state(struct http_req *r)
 	overlay_write_info6(&w, NULL, o->networks, o->network_count);
 	jw_end(&w);
 	jw_end(&w);
-	jw_obj(&w, "encryption");            /* our extension */
+	if (o->private_range)                /* our extensions */
+		jw_str(&w, "private_range", o->private_range);
+	jw_obj(&w, "encryption");
 	jw_bool(&w, "enabled", wants_encryption(o));
 	jw_obj(&w, "public_keys");
 	map_each(&o->keys, entry)

@@ -27,3 +27,5 @@ extern const struct route overlay_routes[];                  /* arg: struct over
 void overlay_find_problems(struct master *m, struct problem_list *l);
 /* Whether the node's tunnel fails while those of most nodes work. */
 bool overlay_cuts_off(const struct master *m, const char *ip);
+/* On the leader: the cluster's private range (roles/discovery/private_range.h), or NULL. */
+const char *overlay_private_range(const struct master *m);

@@ -5,6 +5,7 @@
  * then is the certificate sent. If the reply is lost, the request can be repeated with the same
  * key, but with no other.
  */
+#include "roles/master/overlay/overlay.h"
 #include "roles/master/quorum/quorum_int.h"
 
 #include <stdio.h>
@@ -189,13 +190,16 @@ static void serve_node(struct quorum *q, struct rpc_req *req, struct rpc_peer *p
 static void check_only(struct quorum *q, struct rpc_req *req, struct rpc_peer *p, const dcos_JoinRequest *in)
 {
 	struct err e = { 0 };
+	AUTO_BUF struct buf out = BUF_INIT;
+	const dcos_JoinReply reply = { .private_range = (char *)overlay_private_range(q->m) };
 	if (!store_leads(q->m->store))           /* a follower may not have the newest token */
 		send_to_leader(q, req, p, in);
 	else if (tokens_check(q, in->token, in->master, &e) != 0 ||
-		 (in->master && in->wanted_node && book_check_name(quorum_book(q), in->wanted_node, "", &e) != 0))
+		 (in->master && in->wanted_node && book_check_name(quorum_book(q), in->wanted_node, "", &e) != 0) ||
+		 pb_write(dcos_JoinReply_fields, &reply, &out, &e) != 0)
 		identity_refuse_join(req, p, in, &e);
 	else
-		rpc_reply(req, STR(""));
+		rpc_reply(req, buf_view(&out));
 }
 
 void join_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)

@@ -55,10 +55,9 @@ static bool read_tuple(const struct nlmsghdr *h, uint8_t wanted, uint16_t direct
 
 static bool read_flow(const struct nlmsghdr *h, uint8_t protocol, struct rules_diverted *out)
 {
-	struct sockaddr_in masqueraded;
 	*out = (struct rules_diverted){ 0 };
 	return read_tuple(h, protocol, CTA_TUPLE_ORIG, &out->client, &out->asked) &&
-	       read_tuple(h, protocol, CTA_TUPLE_REPLY, &out->server, &masqueraded);
+	       read_tuple(h, protocol, CTA_TUPLE_REPLY, &out->server, &out->seen);
 }
 
 static bool is_of_containers(const struct flow_search *s, struct str tuple, struct str reply)
@@ -198,7 +197,8 @@ static void on_diverted(void *arg, const struct nlmsghdr *h)
 {
 	const struct diverted_search *s = arg;
 	struct rules_diverted flow;
-	if (read_flow(h, IPPROTO_TCP, &flow) && memcmp(&flow.asked, &flow.server, sizeof(flow.server)) != 0)
+	if (read_flow(h, IPPROTO_TCP, &flow) &&
+	    (memcmp(&flow.asked, &flow.server, sizeof(flow.server)) != 0 || flow.client.sin_addr.s_addr != flow.seen.sin_addr.s_addr))
 		s->fn(s->arg, &flow);
 }
 

@@ -5,6 +5,8 @@
  *
  *   {"subnet": "9.0.2.128/25", "pool": "dcos6", "mtu": 1420, "near": ["9.0.0.0/8", "44.128.0.0/16"]}
  *
+ * In a cluster with a private range, "private" names it, and the subnet is part of it.
+ *
  * The link fails closed. The container sends every frame as a broadcast, which the host's end drops
  * unless the rules have made it a unicast. After `nft flush ruleset` it thus reaches nobody.
  */
@@ -28,7 +30,8 @@ struct group_link {
 	const struct cni_call *call;
 	const char *pool;
 	struct pool_range range;
-	struct rules_network near[OVERLAY_NETWORKS_MAX + 1];
+	struct rules_network near[OVERLAY_NETWORKS_MAX + 2];
+	struct private_range private_range;
 	size_t near_count;
 	uint32_t mtu, ip4;
 	char name[IFNAMSIZ]; /* of the host's end */
@@ -39,6 +42,7 @@ static int read_config(struct group_link *l, yyjson_val *request, struct err *e)
 	yyjson_val *near = yyjson_obj_get(request, "near");
 	l->pool = json_str(request, "pool", GROUP_CNI_NAME);
 	l->mtu = (uint32_t)json_int(request, "mtu", OVERLAY_MTU);
+	l->private_range = private_range_of(json_str(request, "private", NULL));
 	l->near_count = yyjson_arr_size(near);
 	bool valid = l->call->data_dir && l->near_count > 0 && l->near_count <= ARRAY_LEN(l->near);
 	for (size_t i = 0; valid && i < l->near_count; i++)
@@ -61,7 +65,7 @@ static void make_room_for_flows(void)
 static int make_rules(const struct group_link *l, struct err *e)
 {
 	const struct rules_network own = { l->range.net4, l->range.prefix };
-	int rc = group_rules_make(own, l->near, l->near_count, e);
+	int rc = group_rules_make(own, l->near, l->near_count, l->private_range, e);
 	docker_policy_admit(GROUP_LINK_PREFIX "+", false);
 	make_room_for_flows();
 	return rc == 0 ? sysctl_link(4, "all", "forwarding", 1, e) : rc;

@@ -3,7 +3,8 @@
  *   chain check  who may reach a container, and what it may send. It precedes NAT, so it sees the
  *                ports of nodes. Programs of this node do not pass here
  *   chain apps   DNAT from an app's address to one of its containers
- *   chain peers  keeps the sender's address, which other chains would masquerade after DNAT
+ *   chain peers  shows a Compose service under its app's address, if the cluster has a private range.
+ *                Else it keeps the sender's address, which other chains would masquerade after DNAT
  *
  * Packets are dropped, not rejected: a connection to a task that is just starting then succeeds
  * with its next attempt.
@@ -45,6 +46,9 @@ const struct nft_map group_sets[GROUP_SETS] = {
 	[GROUP_TO_CLUSTER]    = { "to-cluster",    ADDRESS,                                              4,  0, 0 },
 	[GROUP_TO_LINK_LOCAL] = { "to-link-local", ADDRESS,                                              4,  0, 0 },
 	[GROUP_BACKENDS]      = { "backends",      ADDRESS << 12 | ADDRESS << 6 | CLASS,                 12, ADDRESS, 4 },
+	[GROUP_SENDERS]       = { "senders",       ADDRESS << 6 | ADDRESS,                               8,  ADDRESS, 4 },
+	[GROUP_TO_PUBLISHED]  = { "to-published",  ADDRESS,                                              4,  0, 0 },
+	[GROUP_PUBLISHED]     = { "published",     PROTOCOL << 6 | PORT,                                 8,  0, 0 },
 };
 /* clang-format on */
 
@@ -169,12 +173,13 @@ static void guard_link_local(struct nft *t, int verdict)
 	}
 }
 
-static void guard_inside(struct nft *t, const struct rules_network *near, size_t count, int verdict)
+/* Links decide rather than ranges: what no node has of an overlay's range is part of the outside. */
+static void guard_inside(struct nft *t, int verdict)
 {
-	static const char *const foreign_bridges[] = { "docker", "podman", "cni" };
-	for (size_t i = 0; i < ARRAY_LEN(foreign_bridges); i++) {
+	static const char *const links[] = { RULES_OVERLAY_LINKS, "docker", "podman", "cni" };
+	for (size_t i = 0; i < ARRAY_LEN(links); i++) {
 		nft_rule(t, "check");
-		if_leaves_by(t, foreign_bridges[i]);
+		if_leaves_by(t, links[i]);
 		decide(t, GROUP_TO_CLUSTER, verdict);
 	}
 	nft_rule(t, "check");
@@ -184,11 +189,30 @@ static void guard_inside(struct nft *t, const struct rules_network *near, size_t
 	nft_daddr_type(t, NFT_REG_1); /* this machine's own, or many machines' */
 	nft_cmp(t, NFT_CMP_NEQ, NFT_REG_1, &(uint32_t){ RTN_UNICAST }, sizeof(uint32_t));
 	decide(t, GROUP_TO_CLUSTER, verdict);
-	for (size_t i = 0; i <= count; i++) {
-		nft_rule(t, "check");
-		if_within(t, TARGET, i < count ? near[i] : bridged);
-		decide(t, GROUP_TO_CLUSTER, verdict);
-	}
+	nft_rule(t, "check");
+	if_within(t, TARGET, bridged);
+	decide(t, GROUP_TO_CLUSTER, verdict);
+}
+
+static void begin_published_rule(struct nft *t)
+{
+	nft_rule(t, "check");
+	nft_meta(t, NFT_META_L4PROTO, NFT_REG32_00);
+	nft_payload(t, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_AT, sizeof(uint16_t), NFT_REG32_01);
+	nft_lookup(t, &group_sets[GROUP_PUBLISHED], NFT_REG_1);
+}
+
+static void accept_published(struct nft *t)
+{
+	begin_published_rule(t);
+	if_in_set(t, TARGET, GROUP_NODES);
+	decide(t, GROUP_TO_PUBLISHED, ACCEPT);
+	begin_published_rule(t);
+	if_range(t, TARGET, NFT_CMP_NEQ,
+		 (struct rules_network){ VIP_NAMED_FIRST, VIP_NAMED_PREFIX });
+	nft_daddr_type(t, NFT_REG_1);
+	nft_cmp(t, NFT_CMP_EQ, NFT_REG_1, &(uint32_t){ RTN_LOCAL }, sizeof(uint32_t));
+	decide(t, GROUP_TO_PUBLISHED, ACCEPT);
 }
 
 static void accept_names(struct nft *t, uint8_t protocol)
@@ -287,8 +311,19 @@ static void drop_neighbours(struct nft *t)
 	end(t, DROP);
 }
 
-static void accept_peers(struct nft *t)
+static struct rules_network private_apps(struct private_range range)
 {
+	const struct private_range r = private_range_apps(range);
+	return (struct rules_network){ r.ip4, r.prefix };
+}
+
+static void accept_peers(struct nft *t, struct private_range range)
+{
+	if (range.prefix > 0) {
+		nft_rule(t, "check");
+		if_within(t, TARGET, private_apps(range));
+		end(t, ACCEPT);
+	}
 	nft_rule(t, "check");
 	if_within(t, TARGET, apps);
 	end(t, ACCEPT);
@@ -300,8 +335,21 @@ static void accept_peers(struct nft *t)
 	end(t, ACCEPT);
 }
 
+/* The first address of each node's subnet. */
+static void admit_gateways(struct nft *t, const char *device, struct private_range range)
+{
+	const struct overlay_network all = private_range_containers(range);
+	const uint32_t mask = ~0u << (32 - all.prefix) | ~0u >> all.node_prefix;
+	nft_rule(t, "check");
+	if_came_by(t, NFT_CMP_EQ, device);
+	load_address(t, SOURCE, NFT_REG_1);
+	nft_mask(t, NFT_REG_1, htonl(mask));
+	nft_cmp(t, NFT_CMP_EQ, NFT_REG_1, &(uint32_t){ htonl(all.ip4 + 1) }, sizeof(uint32_t));
+	end(t, ACCEPT);
+}
+
 /* Beyond its peers and published ports, only nodes reach a member. Bridged tasks count as their node. */
-static void admit_nodes(struct nft *t, struct rules_network tunnel)
+static void admit_nodes(struct nft *t, struct rules_network tunnel, struct private_range range)
 {
 	static const char *const devices[] = { OVERLAY_DEVICE, OVERLAY_WG_DEVICE };
 	for (size_t i = 0; i < ARRAY_LEN(devices); i++) {
@@ -313,6 +361,8 @@ static void admit_nodes(struct nft *t, struct rules_network tunnel)
 		if_came_by(t, NFT_CMP_EQ, devices[i]);
 		if_in_set(t, SOURCE, GROUP_NODES);
 		end(t, ACCEPT);
+		if (range.prefix > 0)
+			admit_gateways(t, devices[i], range);
 	}
 	nft_rule(t, "check");
 	if_came_by(t, NFT_CMP_NEQ, "ucr-br");
@@ -320,7 +370,7 @@ static void admit_nodes(struct nft *t, struct rules_network tunnel)
 	end(t, DROP);
 }
 
-static void limit_reach(struct nft *t, const struct rules_network *near, size_t near_count)
+static void limit_reach(struct nft *t)
 {
 	nft_rule(t, "check");
 	if_sent_by_member(t, NFT_CMP_NEQ);
@@ -331,8 +381,9 @@ static void limit_reach(struct nft *t, const struct rules_network *near, size_t 
 	guard_link_local(t, DROP);
 	accept_sites(t, 80);
 	accept_sites(t, 443);
-	guard_inside(t, near, near_count, ACCEPT);
-	guard_inside(t, near, near_count, DROP);
+	accept_published(t);
+	guard_inside(t, ACCEPT);
+	guard_inside(t, DROP);
 	nft_rule(t, "check");
 	decide(t, GROUP_TO_OUTSIDE, ACCEPT);
 	nft_rule(t, "check");
@@ -340,7 +391,7 @@ static void limit_reach(struct nft *t, const struct rules_network *near, size_t 
 }
 
 /* One chain for both directions: all but the first packet of a flow then cost two or three rules. */
-static void chain_check(struct nft *t, const struct rules_network *near, size_t near_count)
+static void chain_check(struct nft *t, struct rules_network tunnel, struct private_range range)
 {
 	nft_chain(t, "check", "filter", NFT_HOOK_PREROUTING, PRIORITY_DNAT - 50);
 	drop_forged(t);
@@ -351,12 +402,12 @@ static void chain_check(struct nft *t, const struct rules_network *near, size_t 
 	drop_stray(t);
 	accept_local_host(t);
 	drop_neighbours(t);
-	accept_peers(t);
+	accept_peers(t, range);
 	drop_wrapped(t);
 	accept_ports(t, GROUP_PORTS);
 	accept_ports(t, GROUP_OPEN_PORTS);
-	admit_nodes(t, near[near_count - 1]);
-	limit_reach(t, near, near_count);
+	admit_nodes(t, tunnel, range);
+	limit_reach(t);
 }
 
 /* ---- NAT ---- */
@@ -365,11 +416,13 @@ static void chain_check(struct nft *t, const struct rules_network *near, size_t 
  * The slot passes through the packet's priority, which forwarding sets anew. A bare number has no
  * type, so nft(8) could not load a saved ruleset again, and the machine would boot without any.
  */
-static void chain_apps(struct nft *t)
+static void chain_apps(struct nft *t, struct private_range range)
 {
 	nft_chain(t, "apps", "nat", NFT_HOOK_PREROUTING, PRIORITY_DNAT - 2);
 	nft_rule(t, "apps");
 	if_range(t, TARGET, NFT_CMP_NEQ, apps);
+	if (range.prefix > 0)
+		if_range(t, TARGET, NFT_CMP_NEQ, private_apps(range));
 	end(t, ACCEPT);
 	nft_rule(t, "apps");
 	if_sent_by_member(t, NFT_CMP_NEQ);
@@ -394,6 +447,12 @@ static void chain_peers(struct nft *t)
 {
 	nft_chain(t, "peers", "nat", NFT_HOOK_POSTROUTING, PRIORITY_SNAT - 2);
 	nft_rule(t, "peers");
+	load_address(t, SOURCE, NFT_REG32_00);
+	load_address(t, TARGET, NFT_REG32_01);
+	nft_lookup(t, &group_sets[GROUP_SENDERS], NFT_REG_1);
+	nft_snat(t, NFT_REG_1);
+	nft_rule_end(t);
+	nft_rule(t, "peers");
 	if_flow(t, NFT_CT_STATUS, DNAT_DONE);
 	if_peers(t, SOURCE, TARGET);
 	load_address(t, SOURCE, NFT_REG_1);
@@ -402,15 +461,15 @@ static void chain_peers(struct nft *t)
 }
 
 int group_rules_make(struct rules_network own, const struct rules_network *near, size_t near_count,
-		     struct err *e)
+		     struct private_range range, struct err *e)
 {
 	struct nft t;
 	assert(near_count > 0);
 	nft_begin(&t, GROUP_RULES_TABLE, 0);
 	for (size_t i = 0; i < GROUP_SETS; i++)
 		nft_map(&t, &group_sets[i]);
-	chain_check(&t, near, near_count);
-	chain_apps(&t);
+	chain_check(&t, near[near_count - 1], range);
+	chain_apps(&t, range);
 	chain_peers(&t);
 	rules_add_gateway(&t, own, near, near_count);
 	return nft_commit(&t, "keep the networks of groups apart", e);

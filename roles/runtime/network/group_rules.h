@@ -8,6 +8,7 @@
 
 #include <net/if.h>
 
+#include "roles/discovery/private_range.h"
 #include "roles/runtime/network/rules.h"
 
 #define GROUP_CNI_NAME    "dcos.groups" /* of the one configuration for all these networks */
@@ -27,6 +28,9 @@ enum group_set {
 	GROUP_TO_CLUSTER,
 	GROUP_TO_LINK_LOCAL,
 	GROUP_BACKENDS, /* client . address of an app . slot -> container */
+	GROUP_SENDERS,  /* container . container of this node -> address of the first one's app */
+	GROUP_TO_PUBLISHED, /* container with that reach */
+	GROUP_PUBLISHED,    /* protocol . port that the nodes publish */
 	GROUP_SETS,
 };
 extern const struct nft_map group_sets[GROUP_SETS];
@@ -40,6 +44,6 @@ void group_link_name(uint32_t ip4, char out[IFNAMSIZ]); /* of the host's end */
 
 /* `near` has the overlay networks and, last, the range of their tunnel. The sets keep their elements. */
 int group_rules_make(struct rules_network own, const struct rules_network *near, size_t near_count,
-		     struct err *e);
+		     struct private_range range, struct err *e);
 /* Inside a container: lead Docker's name server 127.0.0.11, which configurations name, to ours. */
 int group_rules_docker_dns(struct err *e);

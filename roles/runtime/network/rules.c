@@ -267,6 +267,15 @@ static void guard_chain(struct nft *t)
 	nft_rule_end(t);
 }
 
+void rules_if_leaves_overlay(struct nft *t)
+{
+	static const char *const links[] = { RULES_OVERLAY_LINKS };
+	for (size_t i = 0; i < ARRAY_LEN(links); i++) {
+		nft_meta(t, NFT_META_OIFNAME, NFT_REG_1);
+		nft_cmp(t, NFT_CMP_NEQ, NFT_REG_1, links[i], strlen(links[i]));
+	}
+}
+
 static void leave_chain(struct nft *t, uint32_t net4, int prefix, const struct rules_network *near, size_t near_count)
 {
 	const struct subnet net = subnet_of(net4, prefix);
@@ -283,6 +292,14 @@ static void leave_chain(struct nft *t, uint32_t net4, int prefix, const struct r
 	nft_rule_end(t);
 	if (near_count == 0)
 		return;
+	for (size_t i = 0; i < near_count; i++) {        /* 9.9.9.9 is Quad9, unless a node has it */
+		nft_rule(t, chain);
+		match(t, IP_SOURCE, NFT_CMP_EQ, net);
+		match(t, IP_TARGET, NFT_CMP_EQ, subnet_of(near[i].ip4, near[i].prefix));
+		rules_if_leaves_overlay(t);
+		nft_masquerade(t);
+		nft_rule_end(t);
+	}
 	mapped_from(t, chain, net);          /* a server that is also in `net` would reply past the host */
 	nft_masquerade(t);
 	nft_rule_end(t);

@@ -42,8 +42,8 @@ void rules_forget_containers(const struct map *addresses);
  * sees them, by those of the client's socket.
  */
 int rules_flow_origin(struct sock_addr *client, struct sock_addr *server, struct err *e);
-/* A flow that this machine's NAT leads to another server than the client asked for. */
-struct rules_diverted { struct sockaddr_in client, asked, server; };
+/* A flow that this machine's NAT leads to another server than the client asked for, or gives another source. */
+struct rules_diverted { struct sockaddr_in client, asked, server, seen; };       /* the server sees the client as `seen` */
 /* Call fn for each of them that is TCP. Without connection tracking there are none. */
 void rules_each_diverted(void (*fn)(void *arg, const struct rules_diverted *flow), void *arg);
 /* Delete the conntrack entries of the UDP flows, diverted or not, that `chooses` picks. Best effort. */
@@ -53,9 +53,13 @@ struct rules_network { uint32_t ip4; int prefix; };     /* host byte order */
 /*
  * Block access to the host's 127.0.0.0/8 through the bridge. With `masquerade`, packets that leave
  * the subnet get the host's address, except those to the `near` networks, which have a route back.
- * That exception does not cover mapped ports.
+ * That exception covers neither mapped ports nor the parts of these networks that no node has.
  */
 int rules_bridge(const char *bridge, uint32_t net4, int prefix, bool masquerade, const struct rules_network *near, size_t near_count, struct err *e);
+/* How the names of the links begin that lead to overlay addresses: bridges, VXLAN, WireGuard. */
+#define RULES_OVERLAY_LINKS "m-", "vtep1024", "dcos-"
+/* Part of a rule: the packet is routed to none of them. */
+void rules_if_leaves_overlay(struct nft *t);
 /* Add the chains of rules_bridge, with `masquerade`, to a transaction. */
 void rules_add_gateway(struct nft *t, struct rules_network own, const struct rules_network *near, size_t near_count);
 /* DNS queries to the bridge's address go to this machine's server at 127.x.x.x, which sees them as local. */

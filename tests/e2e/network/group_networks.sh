@@ -162,6 +162,43 @@ test_the_outside_has_sites_on_floating_addresses_but_no_foreign_containers() {
 	ip link del foreign
 }
 
+service() { # NAME AGENT [FIELDS]: as `dcos compose` defines it
+	add "/blog/$1" "$2" '{name: "/blog/default"}' "{labels: {DCOS_COMPOSE_PROJECT: \"blog\", DCOS_COMPOSE_SERVICE: \"$1\"}} + ${3:-null}"
+}
+
+test_a_project_has_private_addresses_and_the_names_of_docker() {
+	service web 1
+	service db 2
+	db=$(address blog_web db)
+	[[ "$db $(ip_of /blog/db)" == 10.23[6-9].*\ 10.232.* ]]
+	eventually 5 asks blog_db web:7000 "^/blog/web .* $db$"
+	[ "$(address blog_web blog-db-1) $(address blog_web db.blog_default)" = "$db $db" ]
+	[ "$(dcos task exec blog_web dig +short -x "$db")" = blog-db-1.blog_default. ]
+	echo | in_node a1 socat -t 9 - "TCP4:$(ip_of /blog/db):7000" | grep ' 10\.232\.[0-9]*\.1$' # as the edge does
+}
+
+# 169.254.77.1 and 9.9.9.9 are addresses of this test's own namespace.
+test_a_project_reaches_only_what_is_meant_for_it() {
+	ip address add 169.254.77.1/32 dev dcos0 scope host
+	ip address add 9.9.9.9/32 dev dcos0
+	socat TCP4-LISTEN:7401,fork 'SYSTEM:read -r _; echo beyond $SOCAT_PEERADDR' &
+	for group in blog bank; do
+		app /$group/cache 2 '{mode: "container/bridge"}' "$(ports "{containerPort: 7000, labels: {VIP_0: \"/$group/cache:80\"}}")" |
+			dcos marathon app add
+	done
+	add /bank/site 2 '{name: "/bank/default"}' "$(ports '{containerPort: 7000, publish: ["7200"]}')"
+	eventually 10 asks blog_web blogcache.marathon.l4lb.thisdcos.directory:80 ^/blog/cache
+	eventually 10 asks blog_web 192.168.65.111:7200 '^/bank/site .* 44\.128\.'
+	asks blog_web 9.9.9.9:7401 'beyond 192.168.65.111'
+	asks plain 9.9.9.9:7401 'beyond 192.168.65.111'
+	asks shop_proxy 169.254.77.1:7401 beyond
+	eventually 10 asks shop_proxy bankcache.marathon.l4lb.thisdcos.directory:80 ^/bank/cache
+	is_kept_from blog_web 192.168.65.111:1050 192.168.65.90:8080 169.254.77.1:7401 "$(ip_of /plain):7000" \
+		bankcache.marathon.l4lb.thisdcos.directory:80
+	kill $!
+	dcos marathon group remove /blog
+}
+
 test_the_rules_can_be_saved_and_return_after_a_flush() {
 	in_node a1 nft list table ip dcos-m--groups >"$WORK/rules"
 	unshare -n nft -f "$WORK/rules"

@@ -147,6 +147,18 @@ static bool needs_new_master(const struct spec *s, yyjson_val *app)
 	       !json_bool(app, "portVariables", true);
 }
 
+static bool has_new_reach(yyjson_val *app)
+{
+	yyjson_val *row;
+	size_t i, n;
+	unsigned reach;
+	yyjson_arr_foreach(json_at(app, "networks"), i, n, row)
+		if (group_reach_parse(json_str(row, "labels." GROUP_LABEL_REACH, NULL), &reach) &&
+		    (reach & ~(unsigned)REACH_ALL))
+			return true;
+	return false;
+}
+
 void spec_read_extensions(struct spec *s, yyjson_val *app)
 {
 	s->every_node = json_bool(app, "everyNode", false);
@@ -159,6 +171,7 @@ void spec_read_extensions(struct spec *s, yyjson_val *app)
 	read_order(s, yyjson_obj_get(app, "startAfter"));
 	read_data(s, app);
 	(void)spec_read_published(&s->arena, app, &s->published); /* they were validated */
+	s->has_new_reach = has_new_reach(app);
 	s->needs_new_agent = needs_new_agent(s, app);
 	s->needs_new_master = needs_new_master(s, app);
 }

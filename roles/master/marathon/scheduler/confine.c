@@ -4,6 +4,7 @@
 #include "net/json.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/usage.h"
+#include "roles/mesos/docker_run.h"
 #include "roles/mesos/group_network.h"
 #include "roles/node/access/host_needs.h"
 #include "roles/node/access/tenant.h"
@@ -14,7 +15,7 @@
 /* ---- what a definition has ---- */
 
 /* Beside enum group_reach. */
-enum { IN_HOST_NETWORK = 8, IN_SHARED_NETWORK = 16, IN_NO_GROUP = 8 | 16 };
+enum { IN_HOST_NETWORK = 32, IN_SHARED_NETWORK = 64, IN_NO_GROUP = 32 | 64 };
 
 /* clang-format off */
 static const struct way_out {
@@ -24,6 +25,7 @@ static const struct way_out {
 	{ IN_HOST_NETWORK,   PERMISSION_HOST ":reach:host",       "is in the host's network, where it reaches all tasks" },
 	{ IN_SHARED_NETWORK, PERMISSION_HOST ":reach:shared",     "is in a network that it shares with other groups" },
 	{ REACH_CLUSTER,     PERMISSION_HOST ":reach:cluster",    "reaches the ports of nodes" },
+	{ REACH_PUBLISHED,   PERMISSION_HOST ":reach:cluster",    "reaches the published ports of nodes" },
 	{ REACH_LINK_LOCAL,  PERMISSION_HOST ":reach:link-local", "reaches link-local addresses, where clouds keep credentials" },
 };
 /* clang-format on */
@@ -125,7 +127,7 @@ static void choose_network(yyjson_mut_doc *doc, yyjson_mut_val *run, struct str 
 }
 
 /* Returns whether it is in a group's network. */
-static bool narrow_reach(yyjson_mut_doc *doc, yyjson_mut_val *run)
+static bool narrow_reach(yyjson_mut_doc *doc, yyjson_mut_val *run, const char *reach)
 {
 	yyjson_mut_val *row;
 	size_t i, n;
@@ -136,7 +138,7 @@ static bool narrow_reach(yyjson_mut_doc *doc, yyjson_mut_val *run)
 		found = true;
 		yyjson_mut_val *labels = object_at(doc, row, "labels");
 		if (!get(labels, GROUP_LABEL_REACH))
-			(void)put(doc, labels, GROUP_LABEL_REACH, yyjson_mut_str(doc, "outside"));
+			(void)put(doc, labels, GROUP_LABEL_REACH, yyjson_mut_str(doc, reach));
 	}
 	return found;
 }
@@ -181,8 +183,8 @@ static bool stays_as_it_was(struct confinement had, yyjson_mut_val *run)
 	return is_older && reach_of(yyjson_doc_get_root(now)) == had.reach;
 }
 
-void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yyjson_mut_val *whole,
-			yyjson_mut_val *run)
+static void confine_sender(const struct confine_request *c, yyjson_mut_doc *doc,
+			   yyjson_mut_val *whole, yyjson_mut_val *run)
 {
 	const struct str tenant = tenant_of(c->door, c->path);
 	if (!run || !c->req ||
@@ -192,7 +194,7 @@ void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yy
 	if (tenant.len > 0 && !(had.reach & IN_NO_GROUP))
 		choose_network(doc, run, tenant);
 	const bool confined = tenant.len > 0 && !(c->before && stays_as_it_was(had, run)) &&
-			      narrow_reach(doc, run);
+			      narrow_reach(doc, run, "outside");
 	if (confined)
 		move_ports(doc, run);
 	const bool declines =
@@ -200,6 +202,37 @@ void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yy
 	if (gets_limits(c, had, confined, declines))
 		(void)put(doc, object_at(doc, whole, "labels"), HOST_LIMITS_LABEL,
 			  yyjson_mut_str(doc, "true"));
+}
+
+static bool asks_for_host(yyjson_mut_val *run)
+{
+	yyjson_mut_val *container = get(run, "container"), *row;
+	yyjson_mut_val *docker =
+		get(container ? container : run, "docker"); /* a job has no container */
+	size_t i, n;
+	yyjson_mut_arr_foreach(get(docker, "parameters"), i, n, row) {
+		if (yyjson_mut_equals_str(get(row, "key"), "add-host") &&
+		    str_ends(str_of(yyjson_mut_get_str(get(row, "value"))),
+			     STR(DOCKER_HOST_GATEWAY)))
+			return true;
+	}
+	return false;
+}
+
+static bool is_project_of_new_cluster(const struct confine_request *c, yyjson_mut_val *whole)
+{
+	return c->req && get(get(whole, "labels"), GROUP_LABEL_PROJECT) &&
+	       tenant_of(c->door, c->path).len == 0 &&
+	       safe_defaults_level(access_node(c->door->access)) >= PROJECT_REACH_LEVEL;
+}
+
+void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yyjson_mut_val *whole,
+			yyjson_mut_val *run)
+{
+	confine_sender(c, doc, whole, run);
+	if (is_project_of_new_cluster(c, whole))
+		(void)narrow_reach(doc, run,
+				   asks_for_host(run) ? "outside,cluster" : PROJECT_REACH);
 }
 
 /* ---- permissions ---- */

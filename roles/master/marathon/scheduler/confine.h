@@ -2,7 +2,8 @@
 /*
  * Confines the apps, pods and jobs of a tenant (roles/node/access/tenant.h): defaults put them into
  * its network, and whatever leads further needs a permission. A definition keeps what it has, so
- * making a group a tenant changes nothing that runs.
+ * making a group a tenant changes nothing that runs. In new clusters, other Compose projects get a
+ * narrow reach by default too, which they may widen.
  */
 #pragma once
 

@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 
+#include "roles/discovery/group_lookup.h"
 #include "roles/runtime/network/group_rules.h"
 #include "tests/lib/test.h"
 
@@ -23,6 +24,9 @@ static bool put(struct group_tasks *g, const char *app, char *network, int host,
 		.container_ips_count = 1,
 		.group_networks = &(mesos_v1_NetworkInfo){ .name = network },
 		.group_networks_count = 1,
+		.labels = (mesos_v1_Label[]){ { "DCOS_COMPOSE_PROJECT", "shop" },
+					      { "DCOS_COMPOSE_SERVICE", strrchr(app, '_') + 1 } },
+		.labels_count = 2,
 		.state = mesos_v1_TaskState_TASK_RUNNING,
 		.has_healthy = c == UNHEALTHY,
 		.has_draining = true,
@@ -52,7 +56,7 @@ static int backends(const struct group_tasks *g)
 static uint32_t resolve(const struct group_tasks *g, const char *name)
 {
 	uint32_t ip4 = 0;
-	(void)group_tasks_resolve(g, group_tasks_local(g, NET + 1), str_of(name), &ip4, 1);
+	(void)group_lookup_name(g, group_tasks_local(g, NET + 1), str_of(name), &ip4, 1);
 	return ip4;
 }
 
@@ -93,4 +97,150 @@ TEST(group_plan, a_name_is_relative_to_the_group_of_the_network)
 	EQ_INT(resolve(&g, "tasks.cart"), NET + 3);
 	EQ_INT(resolve(&g, "web"), NET + 1);
 	group_tasks_fini(&g);
+}
+
+/* The value that the plan has in a map for this key, or 0. */
+static uint32_t planned(const struct group_tasks *g, enum group_set set, const uint32_t *key)
+{
+	struct nft_mirror m = { .maps = group_sets, .map_count = GROUP_SETS };
+	struct map addresses = { 0 };
+	uint32_t value = 0;
+	group_plan(g, &m, &addresses);
+	map_each(&m.wanted, entry) {
+		if (entry->key[0] == (char)set &&
+		    memcmp(entry->key + 1, key, entry->key_len - 1) == 0)
+			value = ntohl((uint32_t)((uintptr_t)entry->value - 1));
+	}
+	map_fini(&addresses);
+	nft_mirror_fini(&m);
+	return value;
+}
+
+static uint32_t seen_as(const struct group_tasks *g, uint32_t host)
+{
+	return planned(g, GROUP_SENDERS, (uint32_t[]){ htonl(NET + host), htonl(NET + 1) });
+}
+
+static uint32_t only_backend(const struct group_tasks *g, uint32_t address)
+{
+	return planned(g, GROUP_BACKENDS, (uint32_t[]){ htonl(NET + 1), htonl(address), 1 << 8 });
+}
+
+static void expect_name(const struct group_tasks *g, uint32_t ip4, const char *wanted)
+{
+	AUTO_FREE char *name = group_lookup_address(g, group_tasks_local(g, NET + 1), ip4);
+	EQ_STR(name ? name : "none", wanted);
+}
+
+TEST(group_plan, a_service_sends_from_the_private_address_of_its_name)
+{
+	struct group_tasks g = { .node_ip = HERE };
+	put(&g, "shop_web", "/shop/a", 1, SERVES);
+	put(&g, "shop_db", "/shop/a", 2, SERVES);
+	EQ_INT(resolve(&g, "db") >> 27, 0xf0 >> 3);
+	EQ_INT(seen_as(&g, 2), 0); /* a cluster without a private range keeps its addresses */
+	g.range = private_range_of("10.232.0.0/13");
+	EQ_INT(resolve(&g, "db") >> 18, 0x0aec0000 >> 18);
+	EQ_INT(seen_as(&g, 2), resolve(&g, "db"));
+	EQ_INT(only_backend(&g, resolve(&g, "db")), NET + 2);
+	group_tasks_fini(&g);
+}
+
+TEST(group_plan, apps_whose_private_addresses_collide_stay_apart)
+{
+	struct group_tasks g = { .node_ip = HERE, .range = private_range_of("10.0.0.0/20") };
+	int moved = 0;
+	put(&g, "shop_web", "/shop/a", 1, SERVES);
+	for (int host = 2; host < 150; host++) {
+		AUTO_FREE char *app = xasprintf("shop_s%d", host);
+		put(&g, app, "/shop/a", host, SERVES);
+	}
+	for (uint32_t host = 2; host < 150; host++) {
+		AUTO_FREE char *name = xasprintf("s%u", host);
+		const uint32_t address = resolve(&g, name);
+		moved += address >> 24 != 10;
+		EQ_INT(only_backend(&g, address), NET + host);
+		EQ_INT(seen_as(&g, host), address);
+	}
+	EQ_INT(moved > 0, true);
+	group_tasks_fini(&g);
+}
+
+TEST(group_plan, dockers_names_resolve_in_both_directions)
+{
+	struct group_tasks g = { .node_ip = HERE, .range = private_range_of("10.232.0.0/13") };
+	put(&g, "shop_web", "/shop/a", 1, SERVES);
+	put(&g, "shop_db", "/shop/a", 2, SERVES);
+	put(&g, "shop_db", "/shop/a", 3, DRAINS);
+	put(&g, "bank_db", "/bank/a", 9, SERVES);
+	const uint32_t db = resolve(&g, "db");
+	EQ_INT(resolve(&g, "db.shop_a"), db);
+	EQ_INT(resolve(&g, "db.bank_a"), 0);
+	EQ_INT(resolve(&g, "shop-db-1"), db);
+	EQ_INT(resolve(&g, "Shop-DB-1.shop_a"), db);
+	EQ_INT(resolve(&g, "shop-db-2"), 0);
+	EQ_INT(resolve(&g, "shop-db-0"), 0);
+	expect_name(&g, db, "shop-db-1.shop_a");
+	expect_name(&g, NET + 1, "shop-web-1.shop_a");
+	expect_name(&g, NET + 9, "none");
+	put(&g, "shop_db", "/shop/a", 4, SERVES);
+	EQ_INT(resolve(&g, "shop-db-1"), NET + 2);
+	EQ_INT(resolve(&g, "shop-db-2"), NET + 4);
+	expect_name(&g, NET + 4, "shop-db-2.shop_a");
+	expect_name(&g, db, "db.shop_a");
+	group_tasks_fini(&g);
+}
+
+/* Whether the task on this node may connect to the proxy for the virtual IP of a bridged app. */
+static bool reaches_vip_of(const char *app, char *reach)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct group_tasks g = { .node_ip = HERE };
+	struct nft_mirror m = { .maps = group_sets, .map_count = GROUP_SETS };
+	struct map addresses = { 0 };
+	struct vips vips;
+	mesos_v1_Labels labels = { .labels = &(mesos_v1_Label){ "reach", reach },
+				   .labels_count = 1 };
+	const dcos_ViewName client = {
+		.task_id = "shop_web.00000000-0000-0000-0000-000000000001",
+		.agent_ip = HERE,
+		.container_ips = (char *[]){ "9.0.0.1" },
+		.container_ips_count = 1,
+		.group_networks = &(mesos_v1_NetworkInfo){ .name = "/shop/a", .labels = &labels },
+		.group_networks_count = 1,
+	};
+	const dcos_ViewName package = {
+		.task_id = arena_printf(&a, "%s.00000000-0000-0000-0000-000000000002", app),
+		.framework = "marathon",
+		.agent_ip = "192.0.2.2",
+		.state = mesos_v1_TaskState_TASK_RUNNING,
+		.ports = &(dcos_ViewPort){ .number = 4000,
+					   .vips = (char *[]){ "/db:5432" },
+					   .vips_count = 1 },
+		.ports_count = 1,
+	};
+	vips_init(&vips);
+	vips_put(&vips, STR("package"), &package);
+	vips_settle(&vips, &(struct vip_events){ 0 }, NULL);
+	(void)group_tasks_put(&g, STR("client"), &client, 0);
+	(void)group_tasks_put(&g, STR("package"), &package, 0);
+	group_plan(&g, &m, &addresses);
+	group_plan_proxied(&g, &vips, &m);
+	const uint32_t key[] = { htonl(NET + 1),
+				 htonl(vip_names_address(&vips.names, STR("db.marathon"))),
+				 IPPROTO_TCP, htons(5432) };
+	const bool reaches = nft_mirror_wants(&m, GROUP_PORTS, key);
+	vips_fini(&vips);
+	map_fini(&addresses);
+	nft_mirror_fini(&m);
+	group_tasks_fini(&g);
+	return reaches;
+}
+
+TEST(group_plan, the_reach_group_covers_the_packages_of_the_own_group_only)
+{
+	EQ_INT(reaches_vip_of("shop_db", "group"), true);
+	EQ_INT(reaches_vip_of("shop_db", "outside"), false);
+	EQ_INT(reaches_vip_of("bank_db", "group"), false);
+	EQ_INT(reaches_vip_of("db", "group"), false);
 }

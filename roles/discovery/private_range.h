@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The private range of a cluster that began with release 0.4.0. Apps that were written for Docker
+ * trust private addresses, so groups' networks take theirs from here. For 10.232.0.0/13:
+ *
+ *   10.232.0.0/14   containers: node 2 has 10.232.2.0/24, and reaches them all from 10.232.2.1
+ *   10.236.0.0/14   apps (group_tasks.h)
+ *
+ * Nodes whose number does not fit use the addresses of earlier releases (overlay.h).
+ */
+#pragma once
+
+#include "net/base/buf.h"
+#include "roles/discovery/overlay.h"
+
+#define PRIVATE_RANGE_LEVEL 5 /* clusters that begin at this feature level get one */
+
+/* All zeros: the cluster has none. */
+struct private_range {
+	uint32_t ip4; /* host byte order */
+	int prefix;
+};
+
+/* Errors: E_USAGE. */
+int private_range_parse(const char *text, struct private_range *out, struct err *e);
+/* NULL and invalid text give none. */
+struct private_range private_range_of(const char *text);
+/* The range of an overlay row with the key OVERLAY_NETWORKS_KEY. */
+struct private_range private_range_in_row(struct str row);
+char *private_range_text(struct private_range r); /* the caller frees it */
+bool private_range_overlaps(struct private_range r, uint32_t ip4, int prefix);
+
+struct overlay_network private_range_containers(struct private_range r);
+struct private_range private_range_apps(struct private_range r);
+
+/* The first of the usual ranges that overlaps none of a list such as "10.0.0.0/16,…"; or none. */
+struct private_range private_range_choose(const char *taken);
+/* The entry of that list that overlaps the range; its `p` is NULL if none does. */
+struct str private_range_clash(struct private_range r, const char *taken);
