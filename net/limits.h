@@ -225,6 +225,14 @@
 #define LIMIT_YAML_KEYS            2000                /* of one YAML map: they are searched one by one */
 #define LIMIT_YAML_DEPTH           32                  /* nesting of YAML, of ${A:-${B}}, and of include and extends */
 #define LIMIT_COMPOSE_BYTES        (64 * 1024 * 1024)  /* memory for one Compose project, with all that it expands to */
+#define LIMIT_RELEASE_BYTES        (32LL * 1024 * 1024) /* the request for a release, with its files: as much as Marathon takes at once */
+#define LIMIT_RELEASE_PACKED_BYTES (8LL * 1024 * 1024) /* the same compressed; its apps must fit half of that, one replicated command */
+#define LIMIT_RELEASE_TEXT_BYTES   200                 /* its commit, author and message: the list of releases has them all */
+#define LIMIT_RELEASE_REASON_BYTES 2000                /* why it has failed; the rest is cut off */
+#define LIMIT_RELEASE_PLANS        64                  /* requests for releases being planned at once: each holds its files */
+#define LIMIT_RELEASES             50                  /* that a project keeps, as Marathon keeps versions */
+#define LIMIT_RELEASES_BYTES       (64LL * 1024 * 1024) /* their compressed files and definitions, on every master */
+#define LIMIT_RELEASES_PENDING     8                   /* of one project that wait for their turn or have it */
 #define LIMIT_COMPOSE_SERVICES     200                 /* of one project; the largest of those has 29 */
 #define LIMIT_LIVE_READERS         100                 /* open live pages of a cluster: each may have a snapshot in memory */
 

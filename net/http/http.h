@@ -155,7 +155,7 @@ struct http_routes {
 		 * instead, or NULL to proceed.
 		 */
 		const struct route *(*guard)(void *arg, struct http_req *r);
-	} rows[16];
+	} rows[24];
 	size_t count;
 	void (*fallback)(struct http_req *r);  /* NULL: 404 {"message": …} */
 	void *fallback_arg;

@@ -14,6 +14,7 @@ void compose_init(struct compose *c, const struct compose_disk *disk, const char
 	arena_init(&c->arena, LIMIT_COMPOSE_BYTES);
 	c->directory = c->cwd = arena_strdup(&c->arena, cwd);
 	c->variables = dom_new(&c->arena, DOM_MAP);
+	c->stored = dom_new(&c->arena, DOM_MAP);
 	c->inactive = dom_new(&c->arena, DOM_MAP);
 	c->env_files = dom_new(&c->arena, DOM_LIST);
 	c->notes = dom_new(&c->arena, DOM_LIST);
@@ -72,6 +73,13 @@ void compose_inform(struct compose *c, const struct dom *at, const char *fmt, ..
 	va_start(ap, fmt);
 	note(c, "info", at, fmt, ap);
 	va_end(ap);
+}
+
+void compose_ask(struct compose *c, const char *variable)
+{
+	struct dom *t = dom_find(c->variables, variable);
+	if (t)
+		t->marks |= COMPOSE_ASKED;
 }
 
 bool compose_fits(struct compose *c)

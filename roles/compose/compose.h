@@ -3,8 +3,9 @@
  * A Compose project on its way into the cluster:
  *
  *     files --load/--> the model, as `docker compose config` prints it --translate/--> a group
+ *           --release/--> a plan, and the requests that carry it out
  *
- * Both steps are pure: they see files only through `struct compose_disk`. They report by notes, so
+ * All steps are pure: they see files only through `struct compose_disk`. They report by notes, so
  * that one run names every fault, each with its file and line.
  */
 #pragma once
@@ -16,6 +17,9 @@
 #define COMPOSE_HIDDEN 1u /* it came from a variable or an env file */
 #define COMPOSE_LOCAL  2u /* a path that was written as a relative one */
 #define COMPOSE_HOME   4u /* one that began with ~ */
+/* The marks of variables. */
+#define COMPOSE_ASKED  8u  /* the files use it */
+#define COMPOSE_STORED 16u /* it is one of `stored` */
 
 /* A file, directory or symbolic link. */
 struct compose_entry {
@@ -42,6 +46,7 @@ struct compose {
 	const char *cwd;       /* the user's; notes name files relative to it */
 	const char *directory; /* the project's */
 	struct dom *variables; /* the caller adds the shell's, and loading those of .env */
+	struct dom *stored; /* variables that count as lines of .env, and win over all env files */
 	struct dom *env_files; /* the paths of those that were read */
 	struct dom *model;
 	struct dom *inactive; /* the services of other profiles */
@@ -57,6 +62,8 @@ void compose_fini(struct compose *c);
 void compose_fail(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_warn(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_inform(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
+/* Marks the variable as COMPOSE_ASKED, if it is set. */
+void compose_ask(struct compose *c, const char *variable);
 /* Whether the project is within LIMIT_COMPOSE_BYTES; it fails if not. Ask before multiplying. */
 bool compose_fits(struct compose *c);
 

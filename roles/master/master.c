@@ -31,6 +31,7 @@
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/page/page.h"
+#include "roles/master/projects/projects.h"
 #include "roles/master/backup/restore.h"
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/secrets/secrets.h"
@@ -266,6 +267,7 @@ static void on_prepared(void *arg)
 		storage_lead(m->storage, true);
 		history_lead(m->history, true);
 		page_lead(m->page, true);
+		projects_lead(m->projects, true);
 		status_lead(m->status, true);
 		reboot_lead(m->reboot, true);
 		upgrade_lead(m->upgrade, true);
@@ -295,6 +297,7 @@ static void on_role(void *arg, bool leads)
 	upgrade_lead(m->upgrade, false);
 	reboot_lead(m->reboot, false);
 	status_lead(m->status, false);
+	projects_lead(m->projects, false);
 	history_lead(m->history, false);
 	storage_lead(m->storage, false);
 	metronome_lead(m->metronome, false);
@@ -395,6 +398,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	http_routes_add(&ls->adminrouter_routes, cosmos_routes, m->cosmos);
 	http_routes_add(&ls->adminrouter_routes, history_routes, m->history);
 	http_routes_add(&ls->adminrouter_routes, page_routes, m->page);
+	http_routes_add(&ls->adminrouter_routes, project_routes, m->projects);
 	http_routes_add(&ls->adminrouter_routes, explain_routes, m);
 	http_routes_add(&ls->adminrouter_routes, storage_routes, m->storage);
 	http_routes_add(&ls->adminrouter_routes, reboot_routes, m->reboot);
@@ -505,6 +509,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->exhibitor = exhibitor_new(m);
 	m->cosmos = cosmos_new(m);
 	m->page = page_new(m);
+	m->projects = projects_new(m);
 	m->reboot = reboot_new(m);
 	m->upgrade = upgrade_new(m);
 	m->status = status_new(m);
@@ -635,6 +640,7 @@ static void stop(struct master *m, struct listeners *ls)
 	storage_lead(m->storage, false);
 	upgrade_lead(m->upgrade, false);
 	reboot_lead(m->reboot, false);
+	projects_lead(m->projects, false);
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
 	mesos_lead(m->mesos, false);
@@ -654,6 +660,7 @@ static void stop(struct master *m, struct listeners *ls)
 	upgrade_free(m->upgrade);
 	reboot_free(m->reboot);
 	page_free(m->page);
+	projects_free(m->projects);
 	cosmos_free(m->cosmos);
 	exhibitor_free(m->exhibitor);
 	zookeeper_free(m->zookeeper);

@@ -22,6 +22,7 @@ struct keyval;
 struct secret_store;
 struct cosmos;
 struct page;
+struct projects;
 struct zookeeper;
 struct exhibitor;
 struct iam;
@@ -94,6 +95,7 @@ struct master {
 	struct domains *domains;
 	struct cosmos *cosmos;
 	struct page *page;
+	struct projects *projects;
 	struct zookeeper *zookeeper;
 	struct exhibitor *exhibitor;
 	struct iam *iam;

@@ -97,11 +97,19 @@ static bool is_named_in(struct arena *a, const char *json, yyjson_val *image)
 static int check_unused(struct cli *c, struct arena *a, yyjson_val *image, struct err *e)
 {
 	static const char *const lists[] = { MARATHON "/v2/apps", MARATHON "/v2/pods",
-					     "/service/metronome/v1/jobs" };
+					     "/service/metronome/v1/jobs",
+					     "/dcos/v1/compose/projects" };
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
 		AUTO_ANSWER struct answer all = { 0 };
-		if (client_call(c, GET, lists[i], NULL, (const int[]){ 403, 0 }, &all, e) != 0)
+		if (client_call(c, GET, lists[i], NULL, (const int[]){ 403, 404, 501, 0 }, &all,
+				e) != 0)
 			return e->code;
+		if (is_named_in(a, all.body, image) && strstr(lists[i], "compose"))
+			return err_set(e, E_CONFLICT,
+				       "%s belongs to a release, and a rollback would need it; "
+				       "give --force "
+				       "to remove it all the same",
+				       name_at(a, image, 0));
 		if (is_named_in(a, all.body, image))
 			return err_set(e, E_CONFLICT,
 				       "%s is in use by %s; change those first, or give --force",

@@ -10,6 +10,7 @@
 #include "net/tls/tls.h"
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/image_build.h"
+#include "roles/compose/load/model.h"
 
 #define UNBUILT ":to-be-built"
 
@@ -165,16 +166,35 @@ static int was_withdrawn(struct project *p, yyjson_val *app, const char *built, 
 	return 0;
 }
 
+/* The same by the releases, which also know a one-time step that a rollback has left as it was. */
+static bool was_withdrawn_by_release(const struct project *p, const char *service,
+				     const char *built)
+{
+	yyjson_val *releases = json_at(answer_json(&p->stored), "releases");
+	const char *standing = json_str(project_released(p, service), "image", built);
+	bool deployed = false;
+	for (size_t i = yyjson_arr_size(releases); i-- > 0 && !cstr_eq(standing, built);) {
+		yyjson_val *services = json_at(yyjson_arr_get(releases, i), "services");
+		const char *image = json_str(yyjson_obj_get(services, service), "image", "");
+		deployed |= cstr_eq(image, built);
+		if (deployed && cstr_eq(image, standing))
+			return true;
+	}
+	return false;
+}
+
 /* A change of settings must not ship withdrawn code again. */
 static int keep_after_rollback(struct project *p, const struct dom *service, const char **image,
 			       struct err *e)
 {
 	yyjson_val *app = project_app(p, service->key);
 	const char *running = json_str(app, "container.docker.image", NULL);
-	bool withdrawn = false;
-	if (!running || is_unbuilt(*image) || cstr_eq(running, *image))
+	bool withdrawn = was_withdrawn_by_release(p, service->key, *image);
+	if (withdrawn)
+		running = json_str(project_released(p, service->key), "image", NULL);
+	else if (!running || is_unbuilt(*image) || cstr_eq(running, *image))
 		return 0;
-	if (was_withdrawn(p, app, *image, &withdrawn, e) != 0)
+	else if (was_withdrawn(p, app, *image, &withdrawn, e) != 0)
 		return e->code;
 	if (!withdrawn)
 		return 0;
@@ -198,6 +218,7 @@ static int find_built(struct project *p, struct dom *images, struct dom *service
 		return e->code;
 	if (is_pulled(p, service, image)) {
 		dom_remove(service, dom_find(service, "build"));
+		dom_put_text(p->without_build, NULL, service->key);
 		return 0;
 	}
 	if (f->compose.no_build && is_unbuilt(image))
@@ -219,9 +240,12 @@ static int find_pulled(struct project *p, struct dom *images, const struct dom *
 		       struct err *e)
 {
 	const char *name = compose_image_name(&p->compose, service), *image = NULL;
-	if (dom_find(images, name) || !has_policy(p, service, "always"))
+	if (dom_find(images, name))
 		return 0;
-	if (p->cli->flags.dry_run)
+	if (!has_policy(p, service, "always")) /* as `dcos compose pull` has left it */
+		image = json_str(yyjson_obj_get(json_at(answer_json(&p->stored), "pulled"), name),
+				 "", NULL);
+	else if (p->cli->flags.dry_run)
 		printf("%s would be pulled\n", name);
 	else if (image_pin(p->cli, images->arena, name, &image, e) != 0)
 		return err_wrap(e, "pull %s from this machine (--pull missing skips that)",
@@ -254,8 +278,8 @@ static void find_login(struct project *p, struct dom *logins, const struct dom *
 	}
 	if (login)
 		(void)fprintf(stderr,
-			      "%s: your login for %s is stored with the service, sealed, so that "
-			      "every node can pull\n",
+			      "%s: your login for %s is stored with the project, sealed, so that "
+			      "every node can pull; it serves no other project\n",
 			      service->key, name);
 	dom_put_text(logins, service->key, login);
 }
@@ -404,6 +428,14 @@ static int build_in_order(struct project *p, const struct dom *service, struct d
 	return 0;
 }
 
+bool project_must_build(const struct project *p)
+{
+	dom_each(p->to.images, image)
+		if (is_unbuilt(image->text))
+			return true;
+	return false;
+}
+
 int project_build_images(struct project *p, struct err *e)
 {
 	struct dom *visited = dom_new(&p->compose.arena, DOM_LIST);
@@ -429,4 +461,62 @@ int compose_cmd_build(struct cli *c, struct err *e)
 	if (!p.to.images->first)
 		(void)fputs("No service has a build\n", stderr);
 	return project_build_images(&p, e);
+}
+
+/* ---- pulling ---- */
+
+static int pull_one(struct project *p, const struct dom *service, struct dom *pulled, struct err *e)
+{
+	const struct cli_flags *f = &p->cli->flags;
+	const char *name = compose_image_name(&p->compose, service), *image = NULL;
+	const char *policy =
+		f->compose.pull ? f->compose.pull : dom_text(service, "pull_policy", "");
+	bool is_present =
+		f->compose.pull && cstr_eq(policy, "missing") && project_app(p, service->key);
+	struct err why = { 0 };
+	if (dom_find(pulled, name))
+		return 0;
+	if (builder_of(p, service) || cstr_eq(policy, "never") || is_present) {
+		if (!f->quiet)
+			(void)fprintf(stderr, "%s is skipped: %s\n", service->key,
+				      builder_of(p, service) ? "it is built"
+				      : is_present           ? "it has its image"
+							     : "its pull_policy is never");
+		return 0;
+	}
+	if (image_pin(p->cli, pulled->arena, name, &image, &why) != 0) {
+		if (!f->force)
+			return err_set(e, why.code, "pull %s from this machine: %s", service->key,
+				       why.text);
+		(void)fprintf(stderr, "Warning: %s was not pulled: %s\n", service->key, why.text);
+		return 0;
+	}
+	if (!f->quiet)
+		printf("%s %s\n", service->key, image);
+	dom_put_text(pulled, name, cstr_eq(image, name) ? NULL : image);
+	return 0;
+}
+
+/* As in Docker, nothing is restarted: the next `up` or `run` takes what the tags mean now. */
+int compose_cmd_pull(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	const char *policy = c->flags.compose.pull;
+	if (policy && !cstr_eq(policy, "always") && !cstr_eq(policy, "missing"))
+		return err_set(e, E_USAGE, "--policy takes always or missing, not '%s'", policy);
+	if (project_open(&p, c, NEEDS_FILES, c->argc, e) != 0 || project_fetch(&p, e) != 0)
+		return e->code;
+	if (project_require_stored(&p, e) != 0)
+		return err_wrap(e, "use `dcos compose up --pull always`");
+	if (c->flags.all)
+		compose_model_add_needed(&p.compose, p.named);
+	struct dom *order = project_order(&p), *pulled = dom_open(order, "pulled", DOM_MAP);
+	dom_each(p.services, service)
+		if ((c->argc == 0 || dom_lists(p.named, service->key)) &&
+		    pull_one(&p, service, pulled, e) != 0)
+			return e->code;
+	if (c->flags.dry_run || !pulled->first)
+		return 0;
+	return client_call(c, POST, COMPOSE_API "/pulls", project_json(order), NULL, &a, e);
 }

@@ -44,11 +44,14 @@
 	SWITCH("t", compose.implied, NULL), SWITCH("it", compose.implied, NULL), SWITCH("ti", compose.implied, NULL), \
 	SWITCH("no-tty", compose.no_tty, "use no terminal"), SWITCH("T", compose.no_tty, NULL)
 
+#define WAITING \
+	{ "wait-timeout", FLAG_DURATION, FLAG_AT(wait_us), "0", 0, 365 * DAY, NULL, "fail after waiting this long" }, \
+	{ "steady", FLAG_DURATION, FLAG_AT(steady_us), "2s", 0, HOUR, "DCOS_STEADY", "uptime required without health checks (default 2s)" }
+
 static const struct flag up_flags[] = {
 	SWITCH("detach", compose.detach, "end when all is up; do not follow the logs"),
 	SWITCH("d", compose.detach, NULL), SWITCH("wait", wait, "the same"),
-	{ "wait-timeout", FLAG_DURATION, FLAG_AT(wait_us), "0", 0, 365 * DAY, NULL, "fail after waiting this long" },
-	{ "steady", FLAG_DURATION, FLAG_AT(steady_us), "2s", 0, HOUR, "DCOS_STEADY", "uptime required without health checks (default 2s)" },
+	WAITING,
 	VALUES("domain", compose.domains, "[SERVICE=]HOST[:PORT]: a public name, kept until SERVICE="),
 	BUILD, SWITCH("no-build", compose.no_build, "build nothing"),
 	VALUE("pull", compose.pull, "always: deploy what the tags mean now"),
@@ -65,7 +68,8 @@ static const struct flag up_flags[] = {
 };
 static const struct flag down_flags[] = {
 	SWITCH("volumes", compose.volumes, "move named and anonymous volumes to the trash"),
-	SWITCH("v", compose.volumes, NULL), TIMEOUT, ORPHANS, DRY_RUN, PROJECT, FLAG_END,
+	SWITCH("v", compose.volumes, NULL), SWITCH("purge", purge, "also forget the releases and stored variables"),
+	TIMEOUT, ORPHANS, DRY_RUN, PROJECT, FLAG_END,
 };
 static const struct flag build_flags[] = {
 	VALUES("build-arg", build_args, "NAME=VALUE for an ARG (repeat)"),
@@ -141,6 +145,18 @@ static const struct flag version_flags[] = {
 };
 static const struct flag images_flags[] = { FLAG_QUIET, FORMAT, PROJECT, FLAG_END };
 static const struct flag scale_flags[] = { NO_DEPS, DRY_RUN, PROJECT, FLAG_END };
+static const struct flag pull_flags[] = {
+	SWITCH("ignore-buildable", compose.implied, "skip services that are built (the default)"),
+	SWITCH("ignore-pull-failures", force, "go on if an image cannot be found"),
+	SWITCH("include-deps", all, "also the services that the named ones need"),
+	VALUE("policy", compose.pull, "always (the default), or missing: skip services that run"),
+	SWITCH("quiet", quiet, "print only errors"), SWITCH("q", quiet, NULL), DRY_RUN, PROJECT, FLAG_END,
+};
+static const struct flag release_flags[] = {
+	WAITING, SWITCH("force", force, "override a running release, and changes made by hand"), DRY_RUN, PROJECT, FLAG_END,
+};
+static const struct flag releases_flags[] = { FORMAT, PROJECT, FLAG_END };
+static const struct flag env_list_flags[] = { SWITCH("values", long_form, "also print the values"), FORMAT, PROJECT, FLAG_END };
 static const struct flag restart_flags[] = { NO_DEPS, TIMEOUT, FLAG_FORCE, PROJECT, FLAG_END };
 static const struct flag stop_flags[] = { TIMEOUT, PROJECT, FLAG_END };
 static const struct flag ls_flags[] = { FLAG_QUIET, FORMAT, FLAG_END };
@@ -153,6 +169,10 @@ const struct command compose_commands[] = {
 	{ "compose config",  SERVICES, config_flags,  compose_cmd_config,  "Print the merged files; needs no cluster" },
 	{ "compose cp",      "<source> <target>", 2, 2, cp_flags, compose_cmd_cp, "Copy files to or from SERVICE:PATH; - is a tar stream" },
 	{ "compose down",    SERVICES, down_flags,    compose_cmd_down,    "Remove the services, and keep their volumes" },
+	{ "compose env",     "", 0, 0, NULL,          NULL,                "Manage the variables that the cluster stores for a project" },
+	{ "compose env list", "", 0, 0, env_list_flags, compose_cmd_env_list, "List the variables, and where each comes from" },
+	{ "compose env set", "[<name=value>...]", 0, 1000, release_flags, compose_cmd_env_set, "Store variables, or those of --env-file, and deploy them" },
+	{ "compose env unset", "<name>...", 1, 1000, release_flags, compose_cmd_env_unset, "Remove stored variables, and deploy that" },
 	{ "compose exec",    "<service> <cmd> [<args>]", 2, ARGS_COMMAND, exec_flags, compose_cmd_exec, "Run a command in a service's container" },
 	{ "compose images",  SERVICES, images_flags,  compose_cmd_images,  "List the services' images" },
 	{ "compose kill",    SERVICES, kill_flags,    compose_cmd_kill,    "Stop the services at once, or send them a signal" },
@@ -160,8 +180,11 @@ const struct command compose_commands[] = {
 	{ "compose ls",      "", 0, 0, ls_flags,      compose_cmd_ls,      "List the cluster's projects" },
 	{ "compose port",    "<service> <port>", 2, 2, port_flags, compose_cmd_port, "Print where a container's port is published" },
 	{ "compose ps",      SERVICES, ps_flags,      compose_cmd_ps,      "List the services' instances" },
+	{ "compose pull",    SERVICES, pull_flags,    compose_cmd_pull,    "Look up what the images' tags mean now, for the next `up`" },
+	{ "compose releases", "", 0, 0, releases_flags, compose_cmd_releases, "List the project's releases" },
 	{ "compose restart", SERVICES, restart_flags, compose_cmd_restart, "Replace the instances; `up` applies changed files" },
 	{ "compose rm",      SERVICES, rm_flags,      compose_cmd_rm,      "Remove stopped services" },
+	{ "compose rollback", "[<release>]", 0, 1, release_flags, compose_cmd_rollback, "Return to the previous good release, or to this one" },
 	{ "compose run",     "<service> [<cmd>] [<args>]", 1, ARGS_COMMAND, run_flags, compose_cmd_run, "Run a command in a new container of a service" },
 	{ "compose scale",   "<service=number>...", 1, 1000, scale_flags, compose_cmd_scale, "Change the number of instances" },
 	{ "compose start",   SERVICES, project_flags, compose_cmd_start,   "Start stopped services" },
@@ -174,11 +197,10 @@ const struct command compose_commands[] = {
 };
 /* clang-format on */
 
-void compose_reorder_words(char **words, int count)
+/* Moves the first word after the flags at words[at] before them. */
+static void bring_forward(char **words, int count, int at)
 {
-	int verb = 1;
-	if (!cstr_eq(words[0], "compose"))
-		return;
+	int verb = at;
 	while (verb < count && words[verb][0] == '-') {
 		/* After `logs` and `run`, these letters mean something else. */
 		if (cstr_eq(words[verb], "-f") || cstr_eq(words[verb], "-p"))
@@ -188,6 +210,15 @@ void compose_reorder_words(char **words, int count)
 	if (verb >= count)
 		return;
 	char *word = words[verb];
-	memmove(words + 2, words + 1, (size_t)(verb - 1) * sizeof(*words));
-	words[1] = word;
+	memmove(words + at + 1, words + at, (size_t)(verb - at) * sizeof(*words));
+	words[at] = word;
+}
+
+void compose_reorder_words(char **words, int count)
+{
+	if (!cstr_eq(words[0], "compose"))
+		return;
+	bring_forward(words, count, 1);
+	if (count > 2 && cstr_eq(words[1], "env"))
+		bring_forward(words, count, 2);
 }

@@ -6,32 +6,42 @@
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
 
-/* As in Docker, that includes neither external volumes nor relative directories. */
-static bool is_own_volume(struct project *p, const struct dom *service, const char *name)
+static bool is_named(const struct project *p, const char *service)
 {
-	struct compose *c = &p->compose;
-	const char *id = compose_id(c, p->to.group, service->key);
-	dom_each(dom_find(service, "volumes"), mount) {
-		const struct dom *declared =
-			dom_find(dom_find(c->model, "volumes"), dom_text(mount, "source", NULL));
-		const char *target = compose_path(c, "/", dom_text(mount, "target", ""));
-		if (cstr_eq(name, declared ? compose_volume_name(c, &p->to, declared)
-					   : compose_volume_for(c, id, target + 1)))
-			return !dom_true(declared, "external");
-	}
-	return cstr_starts(name, id) && cstr_eq(name + strlen(id), COMPOSE_IMAGE_VOLUME);
+	return !p->named->first || dom_lists(p->named, service);
 }
 
-static bool goes_with_services(struct project *p, const char *volume)
+/* The volumes that go with the services: as the files say, or else as the standing release does. */
+static int find_own_volumes(struct project *p, struct dom *out, struct err *e)
 {
-	dom_each(p->cli->flags.compose.volumes ? p->services : NULL, service)
-		if ((!p->named->first || dom_lists(p->named, service->key)) &&
-		    is_own_volume(p, service, volume))
-			return true;
-	return false;
+	yyjson_val *release, *name, *service, *volume;
+	size_t i, n, k, m, v, count;
+	bool is_known = p->services;
+	dom_each(p->services, own)
+		dom_each(is_named(p, own->key) ? members_own_volumes(&p->compose, &p->to, own)
+					       : NULL,
+			 found)
+			dom_put_text(out, NULL, found->text);
+	yyjson_arr_foreach(p->services ? NULL : json_at(answer_json(&p->stored), "releases"), i, n,
+			   release)
+		yyjson_obj_foreach(
+			json_bool(release, "current", false) ? json_at(release, "services") : NULL,
+			k, m, name, service) {
+			is_known |= json_at(service, "volumes") != NULL;
+			yyjson_arr_foreach(json_at(service, "volumes"), v, count, volume)
+				if (is_named(p, yyjson_get_str(name)))
+					dom_put_text(out, NULL, yyjson_get_str(volume));
+		}
+	if (is_known)
+		return 0;
+	return err_set(
+		e, E_NOTFOUND,
+		"there is no compose.yaml in this directory or above, and no release names the "
+		"volumes of %s; name a file with -f",
+		p->name);
 }
 
-static int settle_volumes(struct project *p, struct err *e)
+static int settle_volumes(struct project *p, const struct dom *own, struct err *e)
 {
 	struct cli *c = p->cli;
 	yyjson_val *volume;
@@ -42,7 +52,7 @@ static int settle_volumes(struct project *p, struct err *e)
 		const char *name = json_str(volume, "name", "");
 		const volume_Operation removal = { .type = volume_Operation_Type_REMOVE,
 						   .volume = (char *)name };
-		bool goes = goes_with_services(p, name);
+		bool goes = dom_lists(own, name);
 		if ((!goes && !cstr_eq(compose_path(&p->compose, name, ".."), p->to.group)) ||
 		    cstr_eq(json_str(volume, "state", ""), "TRASH") ||
 		    (json_at(volume, "users.0") && !c->flags.dry_run))
@@ -75,13 +85,39 @@ static void plan_removal(const struct project *p, yyjson_val *app, struct dom *i
 			      project_service_of(p, app), domains);
 }
 
+static int delete_stored(struct project *p, const char *list, struct err *e)
+{
+	static const int allow[] = { 404, 0 }; /* it has none */
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = client_path(list, p->to.group, "");
+	return p->is_stored && !p->cli->flags.dry_run
+		       ? client_call(p->cli, DELETE, path, NULL, allow, &a, e)
+		       : 0;
+}
+
+/* A release that waits for its turn would bring the services back. */
+static bool has_pending_release(const struct project *p)
+{
+	yyjson_val *last = yyjson_arr_get_last(json_at(answer_json(&p->stored), "releases"));
+	return last && !json_at(last, "ended");
+}
+
 int compose_cmd_down(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
 	yyjson_val *app;
 	size_t i, n;
-	if (project_open(&p, c, c->flags.compose.volumes ? NEEDS_FILES : NEEDS_FILES_IF_ANY,
-			 c->argc, e) != 0 ||
+	if (c->flags.purge && c->argc > 0)
+		return err_set(e, E_USAGE, "--purge is for the whole project; name no service");
+	if (project_open(&p, c, NEEDS_FILES_IF_ANY, c->argc, e) != 0 ||
+	    project_ask_stored(&p, false, e) != 0 ||
+	    (c->flags.purge && project_require_stored(&p, e) != 0))
+		return e->code;
+	struct dom *own = dom_new(&p.compose.arena, DOM_LIST);
+	if ((c->flags.compose.volumes &&
+	     (project_survey(&p, e) != 0 || find_own_volumes(&p, own, e) != 0)) ||
+	    (c->argc == 0 && has_pending_release(&p) &&
+	     delete_stored(&p, COMPOSE_API "/releases", e) != 0) ||
 	    project_fetch(&p, e) != 0)
 		return e->code;
 	struct dom *ids = dom_new(&p.compose.arena, DOM_LIST);
@@ -104,7 +140,10 @@ int compose_cmd_down(struct cli *c, struct err *e)
 		return 0;
 	if (ids->first && !c->flags.dry_run)
 		(void)fputs("Done: the services are removed.\n", stderr);
-	return settle_volumes(&p, e);
+	if (settle_volumes(&p, own, e) != 0 || !c->flags.purge)
+		return e->code;
+	printf("- the releases and variables of %s\n", p.to.group);
+	return delete_stored(&p, COMPOSE_API "/projects", e);
 }
 
 /* The services to stop, start or restart. One-time steps count only if they are named. */
@@ -116,8 +155,14 @@ static int open_standing(struct project *p, struct cli *c, struct dom **out, str
 		return e->code;
 	*out = dom_new(&p->compose.arena, DOM_LIST);
 	yyjson_arr_foreach(p->to.apps, i, n, app)
-		if (is_meant(p, app) && !project_is_one_off(app) &&
-		    (c->argc > 0 || !json_bool(app, "runOnce", false)))
+		if (is_meant(p, app) && members_is_scheduled(app))
+			(void)fprintf(stderr,
+				      "%s keeps its schedule; `dcos compose run %s` runs it now, "
+				      "and `dcos compose down %s` ends it\n",
+				      project_service_of(p, app), project_service_of(p, app),
+				      project_service_of(p, app));
+		else if (is_meant(p, app) && !project_is_one_off(app) &&
+			 (c->argc > 0 || !json_bool(app, "runOnce", false)))
 			dom_put_text(*out, NULL, project_service_of(p, app));
 	if (!(*out)->first)
 		return err_set(e, E_NOTFOUND,
@@ -134,10 +179,12 @@ static int scale(struct project *p, const struct dom *ids, bool on, struct err *
 	const char *path =
 		on ? MARATHON "/v2/apps" : project_stopping(p, MARATHON "/v2/apps?force=true");
 	dom_each(ids, id) {
-		const struct dom *service = dom_find(
-			p->services, project_service_of(p, compose_find_app(&p->to, id->text)));
-		double instances =
-			dom_number(service, "scale", dom_number(service, "deploy.replicas", 1));
+		const char *name = project_service_of(p, compose_find_app(&p->to, id->text));
+		const struct dom *service = dom_find(p->services, name);
+		double released =
+			service ? 1 : MAX(json_num(project_released(p, name), "instances", 1), 1.0);
+		double instances = dom_number(service, "scale",
+					      dom_number(service, "deploy.replicas", released));
 		struct dom *change = dom_open(changes, NULL, DOM_MAP);
 		dom_put_text(change, "id", id->text);
 		dom_put_number(change, "instances", on ? instances : 0);
@@ -183,7 +230,8 @@ static int start(struct cli *c, bool also_running, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
 	struct dom *services = NULL;
-	if (open_standing(&p, c, &services, e) != 0 || switch_services(&p, services, true, e) != 0)
+	if (open_standing(&p, c, &services, e) != 0 || project_ask_stored(&p, false, e) != 0 ||
+	    switch_services(&p, services, true, e) != 0)
 		return e->code;
 	dom_each(services, name)
 		if (!also_running && !json_at(project_app(&p, name->text), "ended"))
@@ -193,7 +241,7 @@ static int start(struct cli *c, bool also_running, struct err *e)
 				      "%s keeps the mounted files of the last `up`; run `dcos "
 				      "compose up` to send changes\n",
 				      name->text);
-	return project_restart(&p, services, NULL, e);
+	return project_restart(&p, services, e);
 }
 
 int compose_cmd_start(struct cli *c, struct err *e)

@@ -11,10 +11,20 @@ struct project_logs {
 	int width;
 };
 
+/* The runs of a scheduled service are named as if they were apps below it. Caller frees. */
+static char *app_id_of(const struct project *p, const char *task_id)
+{
+	char *id = cli_task_app_id(task_id);
+	AUTO_FREE char *parent = xasprintf("%.*s", (int)(strrchr(id, '/') - id), id);
+	if (members_is_scheduled(compose_find_app(&p->to, parent)))
+		id[strlen(parent)] = '\0';
+	return id;
+}
+
 /* NULL if the task's log is not wanted. */
 static yyjson_val *app_of(const struct project *p, const char *task_id)
 {
-	AUTO_FREE char *id = cli_task_app_id(task_id);
+	AUTO_FREE char *id = app_id_of(p, task_id);
 	yyjson_val *app = compose_find_app(&p->to, id);
 	return project_selects(p, app) ? app : NULL;
 }
@@ -22,7 +32,7 @@ static yyjson_val *app_of(const struct project *p, const char *task_id)
 /* The service that wrote a log, also if the cluster no longer has it. NULL if it is not wanted. */
 static const char *service_of(struct project *p, const char *task_id)
 {
-	AUTO_FREE char *id = cli_task_app_id(task_id);
+	AUTO_FREE char *id = app_id_of(p, task_id);
 	yyjson_val *app = compose_find_app(&p->to, id);
 	const char *name = strrchr(id, '/') + 1;
 	if (app)

@@ -3,10 +3,12 @@
 #include <stdio.h>
 
 #include "net/base/parse.h"
+#include "net/dom_json.h"
+#include "roles/cli/client_int.h"
 #include "roles/cli/compose/disk.h"
 #include "roles/cli/compose/project_int.h"
-#include "roles/cli/volumes.h"
 #include "roles/compose/load/load.h"
+#include "roles/compose/release/survey.h"
 
 static void print_note(const struct dom *note, enum colour colour, const char *heading)
 {
@@ -40,7 +42,22 @@ void project_print_infos(const struct project *p, const char *service)
 	}
 }
 
-static int load(struct project *p, enum project_needs needs, struct err *e)
+static void begin(struct project *p, const char *cwd)
+{
+	const struct compose_disk local = compose_local_disk(&p->files);
+	const struct compose_disk disk = capture_start(&p->capture, &local, &p->facts);
+	struct arena *a = &p->compose.arena;
+	compose_fini(&p->compose);
+	compose_init(&p->compose, &disk, cwd);
+	for (char **variable = environ; *variable; variable++) {
+		struct str name, value;
+		if (parse_pair(str_of(*variable), &name, &value))
+			dom_put_text(p->compose.variables, arena_str(a, name), arena_str(a, value));
+	}
+}
+
+/* Returns 0 also if there are no files. */
+static int load(struct project *p, enum project_needs needs, bool only_name, struct err *e)
 {
 	const struct cli_flags *f = &p->cli->flags;
 	const struct compose_request request = {
@@ -50,85 +67,126 @@ static int load(struct project *p, enum project_needs needs, struct err *e)
 		.name = f->compose.project,
 		.directory = f->compose.directory,
 		.services = p->named,
-		.only_name = needs == NEEDS_NAME,
+		.only_name = only_name,
 	};
-	/* As in Docker, a name without a file means the running project, wherever the user is. */
-	p->name = request.name;
-	if (needs != NEEDS_FILES && request.name && !request.files && !f->compose.volumes)
-		return 0;
 	int rc = compose_load(&p->compose, &request);
-	p->name = dom_text(p->compose.variables, "COMPOSE_PROJECT_NAME", NULL);
+	p->name = arena_strdup(
+		&p->facts, dom_text(p->compose.variables, "COMPOSE_PROJECT_NAME", request.name));
 	p->services = dom_find(p->compose.model, "services");
-	if (rc == E_NOTFOUND && (needs == NEEDS_FILES || !p->name))
+	if (rc == E_NOTFOUND && (needs >= NEEDS_FILES || !p->name))
 		return err_set(e, rc,
 			       "there is no compose.yaml in this directory or above; name a file "
 			       "with -f%s",
-			       needs == NEEDS_FILES ? "" : ", or a running project with -p");
-	return project_report(p, e);
+			       needs >= NEEDS_FILES ? "" : ", or a running project with -p");
+	return only_name && needs != NEEDS_NAME && !p->compose.failed ? 0 : project_report(p, e);
+}
+
+static void set_group(struct project *p)
+{
+	const char *parent = p->cli->flags.compose.group;
+	if (!parent)
+		parent = dom_text(p->compose.variables, "DCOS_COMPOSE_GROUP", "/");
+	p->to.group = arena_strdup(&p->facts, compose_id(&p->compose, parent, p->name));
+}
+
+/* The stored variables are found by the name, and the files may need them. So those are read twice. */
+static int load_with_stored(struct project *p, enum project_needs needs, const char *cwd,
+			    struct err *e)
+{
+	if (load(p, needs, true, e) != 0)
+		return e->code;
+	set_group(p);
+	if (project_ask_stored(p, true, e) != 0)
+		return e->code;
+	begin(p, cwd);
+	p->compose.stored = dom_json_read(&p->compose.arena,
+					  json_at(answer_json(&p->stored), "variables.stored"));
+	return load(p, needs, false, e);
 }
 
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
 		 struct err *e)
 {
 	AUTO_FREE char *cwd = getcwd(NULL, 0);
-	const struct compose_disk disk = compose_local_disk(&p->files);
-	struct arena *a = &p->compose.arena;
+	const struct cli_flags *f = &c->flags;
+	int rc = 0;
 	if (!cwd)
 		return err_sys(e, "find the current directory");
-	if (c->flags.grace && !str_u64(str_of(c->flags.grace), &(uint64_t){ 0 }))
+	if (f->grace && !str_u64(str_of(f->grace), &(uint64_t){ 0 }))
 		return err_set(e, E_USAGE, "--timeout takes a number of seconds, not '%s'",
-			       c->flags.grace);
+			       f->grace);
 	p->cli = c;
-	compose_init(&p->compose, &disk, cwd);
-	for (char **variable = environ; *variable; variable++) {
-		struct str name, value;
-		if (parse_pair(str_of(*variable), &name, &value))
-			dom_put_text(p->compose.variables, arena_str(a, name), arena_str(a, value));
-	}
-	p->named = dom_new(a, DOM_LIST);
+	arena_init(&p->facts, ARENA_MAX_DEFAULT);
+	p->without_build = dom_new(&p->facts, DOM_LIST);
+	p->named = dom_new(&p->facts, DOM_LIST);
 	for (int i = 0; i < named; i++)
 		dom_put_text(p->named, NULL, c->args[i]);
-	if (load(p, needs, e) != 0)
-		return e->code;
-
-	const char *parent = c->flags.compose.group;
-	p->to.group = compose_id(&p->compose,
-				 parent ? parent
-					: dom_text(p->compose.variables, "DCOS_COMPOSE_GROUP", "/"),
-				 p->name);
-	p->to.domains = c->flags.compose.domains;
-	p->to.replaces = c->flags.force;
+	begin(p, cwd);
+	/* As in Docker, a name without a file means the running project, wherever the user is. */
+	if (needs < NEEDS_FILES && f->compose.project && !f->compose.files && !f->compose.volumes)
+		p->name = f->compose.project;
+	else if (needs == NEEDS_NAME || needs == NEEDS_FILES_ALONE)
+		rc = load(p, needs, needs == NEEDS_NAME, e);
+	else
+		rc = load_with_stored(p, needs, cwd, e);
+	if (rc != 0)
+		return rc;
+	set_group(p);
+	p->to.domains = f->compose.domains;
+	p->to.replaces = f->force;
 	return 0;
 }
 
 void project_close(struct project *p)
 {
 	answer_fini(&p->apps);
-	answer_fini(&p->volumes);
+	answer_fini(&p->stored);
 	map_fini(&p->files);
 	compose_fini(&p->compose);
+	arena_fini(&p->facts);
 }
 
 /* ---- in the cluster ---- */
 
-static bool has_external(const struct project *p, const char *section)
+int project_ask_stored(struct project *p, bool with_variables, struct err *e)
 {
-	dom_each(dom_find(p->compose.model, section), entry)
-		if (dom_true(entry, "external"))
-			return true;
-	return false;
+	static const int not_stored[] = { 403, 404, 405, 422, 501, 0 };
+	if (p->stored.status != 0)
+		return 0;
+	AUTO_FREE char *path = client_path(COMPOSE_API "/projects", p->to.group,
+					   with_variables ? "?embed=variables" : "");
+	int rc = client_call(p->cli, GET, path, NULL, not_stored, &p->stored, e);
+	p->is_stored = rc == 0 && json_at(answer_json(&p->stored), "releases");
+	return rc;
+}
+
+int project_require_stored(const struct project *p, struct err *e)
+{
+	if (p->is_stored)
+		return 0;
+	if (p->stored.status == 403 || p->stored.status == 422 || p->stored.status == 501)
+		return client_explain(p->stored.status, p->stored.body, e);
+	return err_set(e, E_UNSUPPORTED,
+		       "the cluster keeps no releases before its masters run 0.4.0; see `dcos-node "
+		       "help upgrades`");
+}
+
+yyjson_val *project_released(const struct project *p, const char *service)
+{
+	yyjson_val *release;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(answer_json(&p->stored), "releases"), i, n, release)
+		if (json_bool(release, "current", false))
+			return yyjson_obj_get(json_at(release, "services"), service);
+	return NULL;
 }
 
 int project_fetch(struct project *p, struct err *e)
 {
-	AUTO_BUF struct buf path = BUF_INIT;
-	buf_puts(&path, MARATHON "/v2/"
-				 "apps?embed=waiting&embed=apps.tasks&embed=apps.counts&embed=apps."
-				 "deployments&embed=apps.lastTaskFailure&id=");
-	url_encode(&path, str_of(compose_path(&p->compose, p->to.group,
-					      has_external(p, "networks") ? ".." : ".")));
+	const char *path =
+		compose_survey_apps(&p->facts, compose_survey_scope(&p->compose, &p->to));
 	answer_fini(&p->apps);
-	int rc = client_get(p->cli, buf_cstr(&path), &p->apps, e);
+	int rc = client_get(p->cli, path, &p->apps, e);
 	p->to.apps = json_at(answer_json(&p->apps), "apps");
 	return rc;
 }
@@ -152,64 +210,39 @@ int project_open_running(struct project *p, struct cli *c, enum project_needs ne
 
 static int check_cluster(struct project *p, struct err *e)
 {
-	static const int allow[] = { ANY_STATUS, 0 }; /* an open cluster has no tenants */
-	AUTO_ANSWER struct answer limits = { 0 }, quotas = { 0 };
-	int rc = client_get(p->cli, "/dcos/v1/compose", &limits, e);
+	AUTO_ANSWER struct answer limits = { 0 };
+	int rc = p->is_stored ? 0 : client_get(p->cli, COMPOSE_API, &limits, e);
 	if (rc == E_NOTFOUND)
 		return err_set(e, E_UNSUPPORTED,
 			       "the cluster is too old for Compose projects; see `dcos-node help "
 			       "upgrades`");
-	if (rc == 0)
-		rc = client_call(p->cli, GET, "/dcos/v1/quotas", NULL, allow, &quotas, e);
-	p->keeps_logins = json_int(answer_json(&limits), "featureLevel", 0) >= LOGINS_LEVEL;
-	p->to.tenant = compose_is_of_tenant(p->to.group, json_at(answer_json(&quotas), "array"));
+	p->keeps_logins =
+		p->is_stored || json_int(answer_json(&limits), "featureLevel", 0) >= LOGINS_LEVEL;
 	return rc;
-}
-
-static bool may_mount_host_paths(const struct project *p)
-{
-	dom_each(p->services, service)
-		dom_each(dom_find(service, "volumes"), mount) {
-			const struct dom *source = dom_find(mount, "source");
-			if (cstr_starts(dom_text(source, "", ""), "/") &&
-			    !(source->marks & COMPOSE_LOCAL))
-				return true;
-		}
-	dom_each(dom_find(p->compose.model, "volumes"), volume)
-		if (dom_find(volume, "driver_opts"))
-			return true;
-	return p->cli->flags.compose.mounts;
-}
-
-/* That list can be long, and not everybody may read it. */
-static bool has_one_agent(struct cli *c)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	return client_get(c, "/mesos/slaves", &a, &(struct err){ 0 }) == 0 &&
-	       yyjson_arr_size(json_at(answer_json(&a), "slaves")) == 1;
 }
 
 int project_survey(struct project *p, struct err *e)
 {
-	if (project_fetch(p, e) != 0 || check_cluster(p, e) != 0)
+	static const int allow[] = { ANY_STATUS, 0 };
+	struct compose_survey survey = { &p->compose, &p->to, p->cli->flags.compose.mounts, 0 };
+	if (check_cluster(p, e) != 0)
 		return e->code;
-	p->to.several_nodes = may_mount_host_paths(p) && !has_one_agent(p->cli);
-	answer_fini(&p->volumes);
-	int rc = cli_volumes_get(p->cli, NULL, &p->volumes, e);
-	p->to.volumes = json_at(answer_json(&p->volumes), "volumes");
-	if (rc == 0 && !p->to.volumes) /* an empty list is left out */
-		rc = json_parse_in(&p->compose.arena, STR("[]"), &p->to.volumes, e);
-	return rc;
+	for (const char *path; (path = compose_survey_next(&survey));) {
+		AUTO_ANSWER struct answer a = { 0 };
+		yyjson_val *json = NULL;
+		if (client_call(p->cli, GET, path, NULL, allow, &a, e) != 0)
+			return e->code;
+		if (a.status == 200)
+			(void)json_parse_in(&p->facts, str_n(a.body, a.len), &json, NULL);
+		if (!compose_survey_take(&survey, json))
+			return client_explain(a.status, a.body, e);
+	}
+	return 0;
 }
 
 const char *project_service_of(const struct project *p, yyjson_val *app)
 {
-	struct str id = str_of(json_str(app, "id", "/"));
-	bool inside =
-		str_eq_c(str_head(id, (size_t)MAX(str_rfind(id, '/'), (ssize_t)0)), p->to.group);
-	if (!inside || !cstr_eq(json_str(app, "labels." COMPOSE_PROJECT_LABEL, NULL), p->name))
-		return NULL;
-	return json_str(app, "labels." COMPOSE_SERVICE_LABEL, NULL);
+	return members_service(p->to.group, p->name, app);
 }
 
 bool project_selects(const struct project *p, yyjson_val *app)
@@ -220,7 +253,7 @@ bool project_selects(const struct project *p, yyjson_val *app)
 
 bool project_is_one_off(yyjson_val *app)
 {
-	return json_at(app, "labels." COMPOSE_RUN_LABEL);
+	return members_is_one_off(app);
 }
 
 bool project_is_orphan(const struct project *p, yyjson_val *app)
@@ -272,7 +305,5 @@ struct dom *project_take_dependants(struct project *p, struct dom *ids)
 
 const char *project_json(const struct dom *t)
 {
-	AUTO_BUF struct buf text = BUF_INIT;
-	dom_write_json(t, &text);
-	return arena_str(t->arena, buf_view(&text));
+	return dom_json_text(t->arena, t);
 }

@@ -2,32 +2,49 @@
 /* The project that a `dcos compose` command is about: its files, and its apps in the cluster. */
 #pragma once
 
+#include "roles/cli/compose/capture.h"
 #include "roles/cli/marathon.h"
+#include "roles/compose/release/members.h"
 #include "roles/compose/translate/translate.h"
 
 #define COMPOSE_REGISTRY "master.mesos:5000"
+#define COMPOSE_API      "/dcos/v1/compose"
 
 struct project {
 	struct cli *cli;
 	struct compose compose;
 	struct compose_target to;
 	const char *name;
-	struct dom *services;        /* of the model; NULL if the files were not read */
-	struct dom *named;           /* the list of services on the command line */
-	struct answer apps, volumes; /* `to` borrows from them */
-	bool keeps_logins;           /* the masters can store a registry's login with a service */
+	struct dom *services; /* of the model; NULL if the files were not read */
+	struct dom *named;    /* the list of services on the command line */
+	struct arena facts;   /* the copies of its files, and answers of the cluster */
+	struct compose_capture capture;
+	struct dom *without_build; /* services whose `image` is taken in place of their build */
+	struct answer apps;        /* `to` borrows from it */
+	struct answer stored;      /* its releases, or why the cluster does not show them */
+	bool is_stored;            /* the cluster keeps its releases, though it may have none yet */
+	bool keeps_logins;         /* the masters can store a registry's login with a service */
 	struct map files;
 	struct dom *given_images;    /* that prepare.c has chosen, as in `to`; or NULL */
 	const struct dom *last_note; /* that has been printed */
 };
 
 /* project.c */
-enum project_needs { NEEDS_NAME, NEEDS_FILES_IF_ANY, NEEDS_FILES };
-/* The first `named` arguments are services. It asks no cluster. */
+enum project_needs { NEEDS_NAME, NEEDS_FILES_IF_ANY, NEEDS_FILES, NEEDS_FILES_ALONE };
+/*
+ * The first `named` arguments are services. It asks the cluster only for the stored variables of
+ * files that it loads, and with NEEDS_FILES_ALONE not even for those.
+ */
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
 		 struct err *e);
 void project_close(struct project *p);
 #define AUTO_PROJECT __attribute__((cleanup(project_close)))
+/* Sets p->stored and p->is_stored, unless that has been done. */
+int project_ask_stored(struct project *p, bool with_variables, struct err *e);
+/* Fails with the reason unless p->is_stored. */
+int project_require_stored(const struct project *p, struct err *e);
+/* The row of the service in the standing release, or NULL. */
+yyjson_val *project_released(const struct project *p, const char *service);
 /* Fetches p->to.apps, also again. */
 int project_fetch(struct project *p, struct err *e);
 /* project_open and project_fetch, for commands on apps. Named services must be in the cluster. */
@@ -53,22 +70,21 @@ const char *project_stopping(struct project *p, const char *path);
 /* Takes from the list of app ids those that no other one of them depends on. */
 struct dom *project_take_dependants(struct project *p, struct dom *ids);
 
-/* seeds.c: relative directories that several services share and one writes to */
-/* Fails if the new definition has other files there than the app that stays as it is. */
-int project_check_seeds(const struct project *p, const struct dom *changed, yyjson_val *staying,
-			struct err *e);
+/* release.c */
+/* A request of dist/docs/compose-api.md that names the project. */
+struct dom *project_order(struct project *p);
+/* Adds the flags that all releases have, makes the release, and waits for its outcome. */
+int project_release(struct project *p, struct dom *order, bool only_checks, struct err *e);
 
-/* deploy.c */
-/* Makes `group` the project's apps in one deployment, and waits for it. */
-int project_deploy(struct project *p, const struct dom *group, struct err *e);
-/* Restarts the listed services, and those that depend with `restart` on them or on `updated`. */
-int project_restart(struct project *p, struct dom *services, const struct dom *updated,
-		    struct err *e);
+/* apps.c */
+/* Restarts the listed services, and those that depend on them with `restart`. */
+int project_restart(struct project *p, const struct dom *services, struct err *e);
 /* Removes the listed apps, dependants first. It fetches p->to.apps again. */
 int project_remove(struct project *p, const struct dom *ids, struct err *e);
 
 /* build.c: both set p->to.images for p->to.services */
 int project_find_images(struct project *p, struct err *e);
+bool project_must_build(const struct project *p);
 /* Builds those that the registry lacks, or with --build all. */
 int project_build_images(struct project *p, struct err *e);
 /* Where the service's build goes in the cluster's registry, "shop/web:latest"; NULL: no build. */
@@ -86,3 +102,5 @@ typedef int compose_command_fn(struct cli *c, struct err *e);
 compose_command_fn compose_cmd_build, compose_cmd_config, compose_cmd_down, compose_cmd_exec,
 	compose_cmd_logs, compose_cmd_ls, compose_cmd_ps, compose_cmd_restart, compose_cmd_run,
 	compose_cmd_start, compose_cmd_stop, compose_cmd_up;
+compose_command_fn compose_cmd_env_list, compose_cmd_env_set, compose_cmd_env_unset,
+	compose_cmd_pull, compose_cmd_releases, compose_cmd_rollback;

@@ -84,7 +84,7 @@ int compose_cmd_config(struct cli *c, struct err *e)
 	AUTO_PROJECT struct project p = { 0 };
 	AUTO_BUF struct buf text = BUF_INIT;
 	const struct cli_flags *f = &c->flags;
-	if (project_open(&p, c, NEEDS_FILES, c->argc, e) != 0)
+	if (project_open(&p, c, NEEDS_FILES_ALONE, c->argc, e) != 0)
 		return e->code;
 	compose_model_add_needed(&p.compose, p.named);
 	dom_each(p.services, service)
@@ -287,6 +287,10 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 				     arena_printf(rows->arena, "Exited (%lld)",
 						  (long long)json_int(app, "ended.exitCode", 0))),
 			     "ID", json_str(app, "ended.taskId", NULL));
+	else if (members_is_scheduled(app))
+		add_row(p, rows, app, "created",
+			arena_printf(rows->arena, "Scheduled (%s)",
+				     json_str(app, "labels." COMPOSE_SCHEDULE_LABEL, "")));
 	else if (n == 0)
 		add_row(p, rows, app, "exited", "Stopped");
 	return 0;

@@ -106,9 +106,11 @@ static const char *spell_path(const struct canon *n, const struct compose_key *k
 	char *path = arena_strdup(t->arena, t->text);
 	for (char *p = path; (p = strchr(p, '\\'));)
 		*p = '/'; /* written on Windows */
-	if (path[0] == '~')
+	if (path[0] == '~') {
+		compose_ask(c, "HOME");
 		path = arena_printf(t->arena, "%s/%s", dom_text(c->variables, "HOME", "~"),
 				    path + 1);
+	}
 	t->marks |= COMPOSE_LOCAL | (t->text[0] == '~' ? COMPOSE_HOME : 0);
 	return compose_path(c, n->directory, path);
 }

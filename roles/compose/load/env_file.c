@@ -90,6 +90,28 @@ static bool is_name(const char *name)
 	return name[0];
 }
 
+static void take_stored(struct compose *c, const char *name, struct dom *value)
+{
+	const struct dom *stored = dom_find(c->stored, name);
+	if (!stored || cstr_eq(stored->text, value->text))
+		return;
+	compose_warn(c, value,
+		     "the project's stored value of %s replaces this one; remove this line, or run "
+		     "`dcos compose env unset %s`",
+		     name, name);
+	value->text = stored->text;
+}
+
+/* Returns whether the file is the project's .env, and has got stored variables. */
+static bool add_stored(struct compose *c, const char *path, struct dom *into)
+{
+	if (!c->stored->first || !cstr_eq(path, compose_path(c, c->directory, ".env")))
+		return false;
+	dom_each(c->stored, variable)
+		dom_put(into, variable->key, dom_copy(variable))->marks = COMPOSE_HIDDEN;
+	return true;
+}
+
 static void read_variable(struct env_cursor *r, struct dom *into)
 {
 	struct dom *value = dom_from(&r->place, DOM_TEXT, NULL);
@@ -104,7 +126,9 @@ static void read_variable(struct env_cursor *r, struct dom *into)
 	if (*r->p == '=' || *r->p == ':') {
 		r->p++;
 		read_value(r, value);
+		take_stored(r->compose, name, value);
 	} else {
+		compose_ask(r->compose, name);
 		value->text = arena_strdup(into->arena, variables_find(r->known, name));
 	}
 	if (!value->text)
@@ -138,8 +162,9 @@ void env_file_read(struct compose *c, const struct dom *file, const struct varia
 	struct str text;
 	if (!compose_fits(c))
 		return;
+	bool has_stored = add_stored(c, path, into);
 	if (c->disk.read(c->disk.arg, &c->arena, path, &text, &e) != 0) {
-		if (e.code != E_NOTFOUND || dom_true(file, "required"))
+		if (e.code != E_NOTFOUND || (dom_true(file, "required") && !has_stored))
 			compose_fail(c, file, "%s", e.text);
 		return;
 	}

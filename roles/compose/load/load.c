@@ -183,6 +183,7 @@ static void fill_unset(const struct compose_scope *s, struct dom *map)
 		const struct dom *value = dom_find(s->variables, variable->key);
 		if (variable->text || !value || !compose_fits(s->compose))
 			continue;
+		compose_ask(s->compose, variable->key);
 		dom_replace(variable, dom_copy(value));
 		variable->marks |= COMPOSE_HIDDEN;
 	}
@@ -321,6 +322,10 @@ static const char *project_name(struct compose *c, const struct compose_request 
 
 int compose_load(struct compose *c, const struct compose_request *r)
 {
+	dom_each(c->stored, variable)
+		if (!dom_find(c->variables, variable->key))
+			dom_put_text(c->variables, variable->key, variable->text)->marks =
+				COMPOSE_STORED;
 	const struct dom *paths = find_files(c, r);
 	if (!paths->first && !c->failed)
 		return E_NOTFOUND;

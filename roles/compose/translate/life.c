@@ -14,8 +14,6 @@
 #define IMAGE_READY_SECONDS 300  /* for the image's own check, whose times only the agent knows */
 #define MONITOR_SECONDS     2    /* a new version without a check must last this long */
 
-#define ROLLBACK_LABEL "DCOS_ROLLBACK_DESPITE_DATA"
-
 static double seconds(const struct dom *t, const char *path, double fallback)
 {
 	int64_t us;
@@ -155,11 +153,11 @@ static void add_rollback_label(struct compose_service *s, const struct dom *upda
 {
 	bool wanted = dom_find(s->in, "build") || compose_starts_first(s) ||
 		      cstr_eq(dom_text(update, "failure_action", ""), "rollback");
-	bool would_restart = s->running && !json_at(s->running, "labels." ROLLBACK_LABEL) &&
+	bool would_restart = s->running && !json_at(s->running, "labels." COMPOSE_ROLLBACK_LABEL) &&
 			     cstr_eq(json_str(s->running, "container.docker.image", ""),
 				     dom_text(s->docker, "image", ""));
 	if (wanted && !would_restart)
-		dom_put_text(s->labels, ROLLBACK_LABEL, "true");
+		dom_put_text(s->labels, COMPOSE_ROLLBACK_LABEL, "true");
 }
 
 static void add_strategy(struct compose_service *s, bool once, double ready_seconds)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Loads and translates a project that has no directory, only the files that a browser has sent. */
+/* Loads and translates a project that has no directory, only the files that a client has sent. */
 #pragma once
 
 #include "net/json.h"

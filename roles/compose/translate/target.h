@@ -6,10 +6,13 @@
 #include "roles/compose/compose.h"
 
 /* Labels of a project's apps. */
-#define COMPOSE_PROJECT_LABEL "DCOS_COMPOSE_PROJECT"
-#define COMPOSE_SERVICE_LABEL "DCOS_COMPOSE_SERVICE"
-#define COMPOSE_DOMAINS_LABEL "DCOS_COMPOSE_DOMAINS" /* from --domain, kept for the next `up` */
-#define COMPOSE_RUN_LABEL     "DCOS_COMPOSE_RUN"
+#define COMPOSE_PROJECT_LABEL  "DCOS_COMPOSE_PROJECT"
+#define COMPOSE_SERVICE_LABEL  "DCOS_COMPOSE_SERVICE"
+#define COMPOSE_DOMAINS_LABEL  "DCOS_COMPOSE_DOMAINS" /* from --domain, kept for the next `up` */
+#define COMPOSE_RUN_LABEL      "DCOS_COMPOSE_RUN"
+#define COMPOSE_SCHEDULE_LABEL "DCOS_COMPOSE_SCHEDULE" /* roles/master/metronome/of_apps.h */
+#define COMPOSE_TIMEZONE_LABEL "DCOS_COMPOSE_TIMEZONE"
+#define COMPOSE_ROLLBACK_LABEL "DCOS_ROLLBACK_DESPITE_DATA"
 
 #define COMPOSE_IMAGE_VOLUME    ".image" /* after an app's id: the VOLUMEs of its image */
 #define COMPOSE_LOGIN_SECRET    "registry-login"

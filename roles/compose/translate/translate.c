@@ -51,6 +51,32 @@ static void add_standing(struct compose_service *s)
 	compose_translate_sites(s);
 }
 
+/* A scheduled service is an app without instances. Its job runs it as `run` would. */
+static void add_schedule(struct compose_service *s, const struct dom *schedule)
+{
+	struct compose *c = s->compose;
+	check_id(s);
+	add_labels(s, dom_find(s->in, "labels"));
+	dom_put_number(s->app, "instances", 0);
+	dom_put_text(s->labels, COMPOSE_SCHEDULE_LABEL, dom_text(schedule, "", ""));
+	dom_put_text(s->labels, COMPOSE_TIMEZONE_LABEL, dom_text(s->in, "x-dcos.timezone", NULL));
+	if (!dom_text(schedule, "", "")[0])
+		compose_fail(c, schedule,
+			     "the schedule of %s is empty; write one such as \"0 3 * * *\"",
+			     s->name);
+	if (dom_find(s->in, "ports") || dom_at(s->in, "x-dcos.domain"))
+		compose_fail(
+			c, schedule,
+			"%s has a schedule, so it cannot serve; remove its ports and its domain",
+			s->name);
+	dom_each(s->all, other)
+		if (dom_find(dom_find(other, "depends_on"), s->name))
+			compose_fail(c, schedule,
+				     "%s depends on %s, which runs only by its schedule; remove "
+				     "that dependency",
+				     other->key, s->name);
+}
+
 static void add_own_fields(struct compose_service *s)
 {
 	const struct dom *fields = dom_at(s->in, "x-dcos.app");
@@ -66,6 +92,14 @@ static void add_own_fields(struct compose_service *s)
 
 static void translate_service(struct compose_service *s)
 {
+	const bool is_run = s->to->one_off;
+	const struct dom *schedule = is_run ? NULL : dom_at(s->in, "x-dcos.schedule");
+	if (schedule) {
+		struct compose_target *as_run = arena_new(s->app->arena, struct compose_target);
+		*as_run = *s->to;
+		as_run->one_off = true;
+		s->to = as_run;
+	}
 	s->id = compose_id(s->compose, s->to->group, s->name);
 	s->running = compose_find_app(s->to, s->id);
 	dom_put_text(s->app, "id", s->id);
@@ -75,7 +109,9 @@ static void translate_service(struct compose_service *s)
 	s->labels = dom_open(s->app, "labels", DOM_MAP);
 
 	compose_check_support(s);
-	if (!s->to->one_off)
+	if (schedule)
+		add_schedule(s, schedule);
+	else if (!is_run)
 		add_standing(s);
 	compose_translate_process(s);
 	compose_translate_mounts(s);
@@ -87,8 +123,8 @@ static void translate_service(struct compose_service *s)
 	s->labels = dom_open(s->app, "labels", DOM_MAP);
 	dom_put_text(s->labels, COMPOSE_PROJECT_LABEL, dom_text(s->compose->model, "name", ""));
 	dom_put_text(s->labels, COMPOSE_SERVICE_LABEL, s->name);
-	dom_put_text(s->labels, COMPOSE_RUN_LABEL, s->to->one_off ? "true" : NULL);
-	dom_put_text(s->labels, "DCOS_AT_MOST_ONCE", s->to->one_off ? "true" : NULL);
+	dom_put_text(s->labels, COMPOSE_RUN_LABEL, is_run ? "true" : NULL);
+	dom_put_text(s->labels, "DCOS_AT_MOST_ONCE", is_run ? "true" : NULL);
 	dom_sort(s->labels);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Turns the model into one Marathon group, with an app for each service. A project has no other
- * state: the labels of its apps are all that the cluster knows of Compose.
+ * Turns the model into one Marathon group, with an app for each service. The labels of its apps are
+ * all that Marathon knows of Compose; release/ plans how they are deployed.
  */
 #pragma once
 

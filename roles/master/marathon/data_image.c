@@ -2,6 +2,7 @@
 #include "roles/master/marathon/data_image.h"
 
 #include "net/tls/tls.h"
+#include "roles/compose/translate/target.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
@@ -56,17 +57,35 @@ static bool always_pulls(const struct spec *s)
 	       json_bool(yyjson_doc_get_root(doc), "container.docker.forcePullImage", false);
 }
 
+/* NULL unless the app is a project's service or its one-off instance, and the project has a digest. */
+static const char *find_in_project(const struct marathon *ma, struct arena *a, const struct spec *s)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct err e = { 0 };
+	keyval_Item item;
+	bool is_service = s->managed_by && cstr_starts(s->managed_by, "compose:");
+	if (!is_service && !(s->at_most_once && strstr(s->json, "\"" COMPOSE_RUN_LABEL "\":")))
+		return NULL;
+	const char *key = arena_printf(a, PROJECT_IMAGE_KEYS "%s", path_parent(a, s->id));
+	if (store_read(ma->store, &txn, &e) != 0 || table_get(txn, a, key, &item, &e) != 0)
+		return NULL;
+	for (struct str rest = pb_bytes_view(item.value); rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n'), digest = line;
+		if (str_eq_c(str_cut(&digest, '@'), s->image))
+			return arena_str(a, line);
+	}
+	return NULL;
+}
+
 const char *data_image_of(const struct marathon *ma, struct arena *a, const struct spec *s)
 {
-	bool follows = s->irreversible || s->run_once || s->at_most_once;
-	if (!s->image || !s->writes_data || !follows || always_pulls(s))
-		return s->image;
-	for (size_t i = 0; i < record_count(s); i++) {
-		const char *image = find_record(ma, a, s, i);
-		if (image)
-			return image;
-	}
-	return s->image;
+	bool follows = s->writes_data && (s->irreversible || s->run_once || s->at_most_once);
+	const char *image = NULL;
+	for (size_t i = 0; s->image && follows && !image && i < record_count(s); i++)
+		image = find_record(ma, a, s, i);
+	if (s->image && !image)
+		image = find_in_project(ma, a, s);
+	return image && !always_pulls(s) ? image : s->image;
 }
 
 void data_image_apply(const struct marathon *ma, struct arena *a, const struct spec *s,

@@ -52,6 +52,7 @@ struct rolled_back {
 	char id[37], undone_by[37];     /* undone_by: the rollback deployment */
 	int64_t version_us;             /* of the restored apps */
 	bool partial;                   /* an app has kept its new version */
+	size_t cause_len;               /* the start of `blame`, before it names such apps */
 	char *blame, *scope;            /* owned; scope: the app or group that has all it changed */
 };
 #define ROLLED_BACK_KEPT 32

@@ -203,15 +203,6 @@ static void edit_answer(const struct job_edit *ed, struct job *j)
 		http_reply(ed->req, ed->status, "application/json", STR(""));
 }
 
-static void kill_runs(struct job *j)
-{
-	list_each(&j->runs, it) {
-		const struct run *r = list_entry(it, struct run, link);
-		if (r->attempt_count > 0)
-			sched_client_kill(&j->me->client, r->attempts[r->attempt_count - 1].task_id, r->attempts[r->attempt_count - 1].agent_id);
-	}
-}
-
 static void on_edited(struct job_change *c, const struct err *e)
 {
 	struct job_edit *ed = c->arg;
@@ -230,7 +221,7 @@ static void on_edited(struct job_change *c, const struct err *e)
 	} else if (j) {
 		if (ed->req)
 			edit_answer(ed, j);
-		kill_runs(j);
+		job_kill_runs(j);
 		job_remove(j);
 	}
 	definition_free(ed->definition);
@@ -256,7 +247,7 @@ static void edit(struct http_req *r, const char *job_id, struct job_definition *
 {
 	struct metronome *me = r->arg;
 	struct job *j = job_find(me, job_id);
-	if (d && !job_may_define(r, d, j ? j->definition : NULL)) {
+	if ((j && job_refuses_change(r, j->definition)) || (d && !job_may_define(r, d, j ? j->definition : NULL))) {
 		definition_free(d);
 		return;
 	}
@@ -747,7 +738,8 @@ static void run_create(struct http_req *r)
 		return;
 	}
 	/* Variables such as BASH_ENV decide what runs, as a new definition does. */
-	if ((yyjson_obj_size(env) > 0 || items) && !job_may_define(r, j->definition, NULL))
+	if ((yyjson_obj_size(env) > 0 || items) &&
+	    (job_refuses_change(r, j->definition) || !job_may_define(r, j->definition, NULL)))
 		return;
 	if (count * (strlen(j->definition->json) + strlen(env_of_item(&r->arena, env, NULL, 0))) >
 	    BATCH_BYTES_MAX) {

@@ -422,6 +422,7 @@ static int read_members(struct job_definition *d, yyjson_val *job, struct err *e
 	d->id = arena_strdup(&d->arena, json_str(job, "id", NULL));
 	if (!d->id)
 		return err_set(e, E_CORRUPT, "the stored job definition has no id");
+	d->app = arena_strdup(&d->arena, json_str(job, "run.app", NULL));
 	d->schedules = arena_array(&d->arena, struct schedule, yyjson_arr_size(schedules) + 1);
 	yyjson_arr_foreach(schedules, i, n, row)
 		if (rc == 0)

@@ -23,6 +23,7 @@ struct job_definition {
 	struct arena arena;            /* owns everything below except zones */
 	char *id;
 	char *json;                    /* canonical, with schedules */
+	char *app;                     /* the app that it runs (of_apps.h), or NULL */
 	struct schedule *schedules;
 	size_t schedule_count;
 	int64_t cpus_milli, mem_milli, disk_milli;      /* of one run */

@@ -8,6 +8,7 @@
 #include "roles/master/marathon/scheduler/match.h"
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/metronome/metronome_int.h"
+#include "roles/master/metronome/of_apps.h"
 #include "roles/master/metronome/run_quota.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/logged.h"
@@ -41,6 +42,8 @@ struct spec *definition_spec(const struct job_definition *d, const char *run_id,
 
 struct spec *run_spec(const struct run *r, struct err *e)
 {
+	if (r->definition->app)
+		return of_apps_spec(r->job->me, r->definition, r->id, e);
 	return definition_spec(r->definition, r->id, r->env, r->created_us, e);
 }
 
@@ -66,6 +69,7 @@ static int add_task(struct launch_batch *b, struct run *r, const struct taken *t
 	int rc = task_build(&b->arena, r->spec, &in, taken, &b->tasks[b->count], e);
 	if (rc != 0)
 		return rc;
+	of_apps_entitle(&b->arena, r->definition, &b->tasks[b->count]);
 	volume_index_settle(b->me->master->volumes, &r->spec->mounts, o->agent_id->value);
 	(void)run_add_attempt(r, task_id, o->agent_id->value, now);
 	r->kill_sent_us = 0;

@@ -50,3 +50,13 @@ bool job_may_define(struct http_req *r, const struct job_definition *d,
 	spec_free(old);
 	return permitted;
 }
+
+bool job_refuses_change(struct http_req *r, const struct job_definition *d)
+{
+	if (d->app)
+		http_reply_message(r, 409,
+				   "The job %s is the schedule of the service %s; change that in its Compose "
+				   "file, or run it with other variables by `dcos compose run`",
+				   d->id, d->app);
+	return d->app;
+}

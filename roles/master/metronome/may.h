@@ -14,3 +14,5 @@ void job_set_user(struct http_req *r, yyjson_mut_doc *doc, yyjson_mut_val *job,
  */
 bool job_may_define(struct http_req *r, const struct job_definition *d,
 		    const struct job_definition *before);
+/* The job of a Compose service has that service's secrets, so it changes only with it. True: r is answered. */
+bool job_refuses_change(struct http_req *r, const struct job_definition *d);

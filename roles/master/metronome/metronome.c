@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/log.h"
 #include "roles/master/metronome/metronome_int.h"
+#include "roles/master/metronome/of_apps.h"
 #include "roles/master/metronome/run_quota.h"
 
 struct metronome *metronome_new(struct master *m)
@@ -14,6 +15,7 @@ struct metronome *metronome_new(struct master *m)
 	uuid1_init(&me->uuid, loop_rnd(me->loop));
 	job_store_register(me);
 	run_quota_register(me);
+	of_apps_start(me);
 	return me;
 }
 
@@ -38,6 +40,8 @@ static void begin(struct metronome *me)
 	job_session_start(me);
 	jobs_start(me);
 	go_on(me);
+	me->apps_followed_us = -1;
+	of_apps_follow(me);
 }
 
 static void end(struct metronome *me)
@@ -45,6 +49,7 @@ static void end(struct metronome *me)
 	job_session_stop(me);
 	me->loaded = false;
 	job_store_cancel(me);
+	loop_timer_stop(&me->follow);
 	jobs_clear(me);
 	free(MOVE(me->client.id));
 }

@@ -6,7 +6,7 @@
  *   store.c      tables and the one command in the replicated store; load.c reads them for a new leader
  *   jobs.c       jobs and when they are due          runs.c    runs, from their creation to the history
  *   session.c    the framework: updates              launch.c  offers become tasks
- *   calls.c      calls to the master
+ *   calls.c      calls to the master                 of_apps.c jobs of scheduled Compose services
  *   api.c        HTTP: jobs, schedules, runs         out.c     replies
  *   explain.c    `dcos explain JOB`
  */
@@ -47,6 +47,10 @@ struct metronome {
 	int64_t asked_us;                  /* loop time of the last REVIVE; 0: never */
 	struct loop_timer ask_again;
 	struct uuid1 uuid;
+
+	/* of_apps.c */
+	struct loop_timer follow;
+	int64_t apps_followed_us;          /* Marathon's last version that the jobs reflect */
 };
 
 /* ---- jobs.c ---- */
@@ -120,6 +124,7 @@ struct run_facts run_facts(const struct run *r);
 /* Carries out what run_decide says. May free the run. */
 void run_step(struct run *r);
 void run_stop(struct run *r);
+void job_kill_runs(struct job *j);     /* before the job is removed */
 /* Fails the scheduled runs that have tried in vain to start a task. Call when the next one is due. */
 void runs_supersede(struct job *j);
 struct attempt *run_attempt(struct run *r, const char *task_id);

@@ -481,3 +481,12 @@ void run_stop(struct run *r)
 	(void)job_store_change(r->job->me, &(metronome_Change){ .runs = &row, .runs_count = 1 }, NULL, NULL);
 	run_step(r);
 }
+
+void job_kill_runs(struct job *j)
+{
+	list_each(&j->runs, it) {
+		const struct run *r = list_entry(it, struct run, link);
+		if (r->attempt_count > 0)
+			sched_client_kill(&j->me->client, r->attempts[r->attempt_count - 1].task_id, r->attempts[r->attempt_count - 1].agent_id);
+	}
+}

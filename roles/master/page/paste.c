@@ -50,7 +50,7 @@ void paste_post(struct loop *loop, struct http_req *r)
 void paste_get_limits(struct http_req *r, uint32_t feature_level)
 {
 	struct buf out = BUF_INIT;
-	buf_printf(&out, "{\"bytes\":%d,\"services\":%d,\"featureLevel\":%u}", LIMIT_YAML_BYTES,
-		   LIMIT_COMPOSE_SERVICES, feature_level);
+	buf_printf(&out, "{\"bytes\":%d,\"releaseBytes\":%lld,\"services\":%d,\"featureLevel\":%u}",
+		   LIMIT_YAML_BYTES, LIMIT_RELEASE_BYTES, LIMIT_COMPOSE_SERVICES, feature_level);
 	http_reply_json(r, 200, &out);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Translates a Compose file that was pasted into the page. This reads and changes no state: the
- * caller sends what it sees of the cluster, and deploys the result with its own rights.
+ * Translates Compose files for a program that deploys the apps itself. This reads and changes no
+ * state: the caller sends what it sees of the cluster. The page makes releases instead (projects/).
  */
 #pragma once
 

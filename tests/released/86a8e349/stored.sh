@@ -27,6 +27,10 @@ everything_is_there() {
 	cluster_id | cmp - "$WORK/id"
 }
 
+notes_up() { # [EXECUTABLE]
+	TOKEN=${TOKEN:-sealed} env -C "$WORK/notes" bash -c 'exec -a dcos "$0" compose up -d' "${1:-$E2E_BIN}" 2>&1 | tee "$WORK/said"
+}
+
 test_the_release_stores_a_project_a_volume_a_backup_a_job_a_user_and_a_receiver() {
 	mkdir -p "$WORK/images" "$WORK/notes/settings"
 	python3 tests/lib/mkimage.py docker "$WORK/images/small.tar" test/small:1
@@ -58,6 +62,11 @@ test_the_release_stores_a_project_a_volume_a_backup_a_job_a_user_and_a_receiver(
 test_this_build_finds_all_of_it_and_uses_no_new_feature() {
 	run_with "$E2E_BIN"
 	everything_is_there
+	task=$(dcos compose -p notes ps -q)
+	notes_up
+	grep 'Nothing to change' "$WORK/said"
+	[ "$(dcos compose -p notes ps -q)" = "$task" ]
+	dcos compose -p notes releases --json | jq -e 'map(.kind) == ["adopted", "files"]'
 	dcos backup create
 	not grep -v '^4 ' "$WORK/state/m1/master/features"
 }
@@ -65,6 +74,23 @@ test_this_build_finds_all_of_it_and_uses_no_new_feature() {
 test_the_release_finds_all_of_it_again() {
 	run_with "$RELEASED"
 	everything_is_there
+}
+
+test_this_client_deploys_on_the_masters_of_the_release() {
+	TOKEN=by-new-client notes_up
+	[ "$(inside 'echo $TOKEN')" = by-new-client ]
+	refused 'keeps no releases' bash -c 'exec -a dcos "$0" compose -p notes releases' "$E2E_BIN"
+}
+
+test_the_client_of_the_release_deploys_on_these_masters_and_can_be_undone() {
+	run_with "$E2E_BIN"
+	TOKEN=by-old-client notes_up "$RELEASED"
+	[ "$(inside 'echo $TOKEN')" = by-old-client ]
+	dcos compose -p notes rollback 1 2>&1 | grep 'changed by hand or by an older client'
+	has_everything
+	not grep -v '^4 ' "$WORK/state/m1/master/features"
+	dcos compose -p notes env set TOKEN=stored
+	grep '^5 stored variables' "$WORK/state/m1/master/features"
 }
 
 run_tests

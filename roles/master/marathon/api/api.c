@@ -53,6 +53,8 @@ static void deployment_get(struct http_req *r)
 		jw_str(&w, "rolledBack", rollback_reason(ma, r, undone));
 	if (undone && undone->partial)
 		jw_bool(&w, "partial", true);
+	if (undone && undone->partial && marathon_shows(ma, r, undone->scope))
+		jw_strn(&w, "cause", str_n(undone->blame, undone->cause_len));
 	if (undone && undone->undone_by[0])
 		jw_str(&w, "undoneBy", undone->undone_by);
 	if (cancelled)

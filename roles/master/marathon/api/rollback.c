@@ -193,6 +193,7 @@ static void remember(struct marathon *ma, const struct deployment *d)
 	r->version_us = 0;
 	(void)str_put(r->id, sizeof(r->id), str_of(d->id));
 	r->blame = full_blame(ma, d);
+	r->cause_len = strlen(d->blame);
 	r->partial = !cstr_eq(r->blame, d->blame);
 	const char *scope = d->original_count > 0 ? d->originals[0].id : "/";
 	for (size_t i = 1; i < d->original_count; i++)

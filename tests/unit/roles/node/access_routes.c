@@ -33,6 +33,7 @@
 #include "roles/master/metronome/api.h"
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/page/page.h"
+#include "roles/master/projects/projects.h"
 #include "roles/master/reboot/reboot.h"
 #include "roles/master/status/reported.h"
 #include "roles/master/status/status.h"
@@ -66,7 +67,7 @@ static const struct { const char *name; const struct route *rows; bool front; } 
 	FRONT(adminrouter_routes), FRONT(cosmos_routes), FRONT(explain_routes), FRONT(history_routes),
 	FRONT(alert_routes), FRONT(reboot_routes), FRONT(status_routes), FRONT(storage_routes), FRONT(tenant_routes),
 	FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
-	FRONT(page_routes), FRONT(secret_store_routes), FRONT(domains_routes),
+	FRONT(page_routes), FRONT(project_routes), FRONT(secret_store_routes), FRONT(domains_routes),
 	/* the other ports of masters */
 	INNER(adminrouter_metrics_routes), INNER(exhibitor_metrics_routes), INNER(exhibitor_routes), INNER(keyval_routes),
 	INNER(marathon_rebalance_routes), INNER(marathon_routes), INNER(mesos_routes),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compose projects. A project is the apps of one group that carry its label. */
 import { html, byText, count } from '../lib.js';
-import { marathon } from '../api.js';
+import { call, marathon } from '../api.js';
 import { link, go } from '../router.js';
 import { useLive, appState, failingWhy, changes } from '../live.js';
 import {
@@ -114,6 +114,8 @@ function askDown({ id, name, services }) {
 	});
 	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
 	async function run(_force, wanted) {
+		// A release that waits would bring the services back. An older project has no releases.
+		await call('DELETE', '/dcos/v1/compose/releases' + id).catch(() => {});
 		await marathon('PUT', `groups?${query}`, { apps: [] });
 		if (wanted()) go('compose');
 		else toast(`${name} is being taken down`);

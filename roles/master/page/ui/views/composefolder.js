@@ -6,6 +6,7 @@ import { call, get } from '../api.js';
 /** @typedef {Map<string, File | null>} Folder by path, parents first; null is a directory */
 
 const PATH = '/dcos/v1/compose';
+export const RELEASES = `${PATH}/releases`;
 const COMPOSE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 
 /** @type {(chosen: File[]) => Folder} */
@@ -48,24 +49,35 @@ const isWanted = ({ read, listed }, path) =>
 	read.includes(path) || listed.some((top) => top === '' || `${path}/`.startsWith(`${top}/`));
 
 /**
- * Has a master translate the project, again and again until it has all the files that it looks for.
- * @type {(request: { files: Record<string, string>, [more: string]: unknown }, folder?: Folder) => Promise<any>}
+ * The answer to a dry run, also if the plan is refused.
+ * @type {(request: Record<string, unknown>) => Promise<any>}
  */
-export async function translateWith(request, folder = new Map()) {
-	let room = folder.size > 0 ? (await get(PATH)).bytes - JSON.stringify(request).length : 0;
-	const sent = new Map(/** @type {[string, unknown][]} */ (Object.entries(request.files)));
+const dryRun = (request) =>
+	call('POST', `${RELEASES}?dryRun=true`, request).catch((/** @type {{ body?: any }} */ error) =>
+		error.body?.plan ? error.body : Promise.reject(error),
+	);
+
+/**
+ * Has a master plan the release, again and again until it has all the files that it looks for.
+ * Returns the plan with the request that has them.
+ * @type {(request: { source: { files: Record<string, string> } }, folder?: Folder) => Promise<any>}
+ */
+export async function planWith(request, folder = new Map()) {
+	let room = folder.size > 0 ? (await get(PATH)).releaseBytes - JSON.stringify(request).length : 0;
+	const sent = new Map(/** @type {[string, unknown][]} */ (Object.entries(request.source.files)));
 	if (folder.size > 0) sent.set('.', null);
 	for (;;) {
 		const paths = [...folder.keys(), ...sent.keys()].filter((path) => sent.has(path));
 		const files = Object.fromEntries(paths.map((path) => [path, sent.get(path)]));
-		const answer = await call('POST', PATH, { ...request, files });
-		const more = [...folder].filter(([path]) => !sent.has(path) && isWanted(answer, path));
-		if (more.length === 0) return answer;
+		const whole = { ...request, source: { ...request.source, files } };
+		const { id, plan } = await dryRun(whole);
+		const more = [...folder].filter(([path]) => !sent.has(path) && isWanted(plan, path));
+		if (more.length === 0) return { id, plan, request: whole };
 		for (const [path, file] of more) {
 			room -= ((file?.size ?? 0) * 4) / 3 + path.length + 24;
 			if (room < 0)
 				throw new Error(
-					`With ${path} (${bytes(file?.size ?? 0)}) the project's files are too large for this page. Use dcos compose up.`,
+					`With ${path} (${bytes(file?.size ?? 0)}) the project's files are too large for a release. Put them into the image or into a volume.`,
 				);
 			sent.set(path, file && { base64: await encode(file) });
 		}

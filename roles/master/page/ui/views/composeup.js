@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `dcos compose up` for a folder or a pasted file: a master translates, the user sees the difference. */
+/* `dcos compose up` for a folder or a pasted file: a master plans, the user sees the plan. */
 import { html, useEffect, useState, when } from '../lib.js';
-import { call, get, marathon, secretPath } from '../api.js';
+import { call, get, secretPath } from '../api.js';
 import { ownGroup } from '../access.js';
-import { rows } from '../live.js';
 import { link, go } from '../router.js';
 import { Page, Ask, Problem, Words, open, toast } from '../parts.js';
 import { Field } from '../form.js';
-import { openFolder, translateWith } from './composefolder.js';
+import { openFolder, planWith, RELEASES } from './composefolder.js';
 
 /** @typedef {Record<'name' | 'group' | 'file' | 'env' | 'domains' | 'profiles', string>} Texts */
 /** @typedef {Texts & { folder?: import('./composefolder.js').Folder, chosen?: number }} Input */
 /** @typedef {{ level: string, message: string, file?: string, line?: number }} Note */
-/** @typedef {{ notes: Note[], group: string, managedBy: string, definition?: any }} Translation */
 /** @typedef {{ id: string, change: keyof typeof VERBS, fields: { field: string }[] }} Change */
+/** @typedef {{ refused: boolean, notes: Note[], changes: Change[], restarts: string[], pauses: string[] }} Plan */
+/** @typedef {{ id: string, plan: Plan, request: Record<string, unknown> }} Planned */
 
 const VERBS = { create: 'Create', update: 'Update', remove: 'Remove' };
 
@@ -34,50 +34,16 @@ const keepEnv = (group, value) =>
 		);
 
 /** @param {string} text */
-const lines = (text) =>
-	text
-		.split(/[\s,]+/)
-		.filter(Boolean)
-		.join('\n') || undefined;
+const words = (text) => text.split(/[\s,]+/).filter(Boolean);
 
-/** What a translation reads of an app. @param {any} app */
-const outline = ({ id, labels, container, networks, files }) => ({
-	id,
-	labels,
-	container,
-	networks,
-	files: files?.map(() => ({})),
+/** The plan also lists the services that are no longer in the file. @param {Input} input */
+const requestOf = ({ name, group, file, env, domains, profiles }) => ({
+	name: name.trim(),
+	group: group.trim(),
+	domains: words(domains),
+	removeOrphans: true,
+	source: { profiles: words(profiles), files: { 'compose.yaml': file, '.env': env } },
 });
-
-/** @type {(input: Input) => Promise<Translation>} */
-async function translate({ name, group, file, env, domains, profiles, folder }) {
-	const [own, projects, { volumes = [] }, quotas] = await Promise.all([
-		marathon('GET', 'apps?id=' + encodeURIComponent('/' + name.trim().replaceAll('_', '-'))),
-		file.includes('external') ? marathon('GET', 'apps?label=DCOS_COMPOSE_PROJECT') : { apps: [] },
-		get('/dcos/v1/volumes'),
-		get('/dcos/v1/quotas').catch(() => ({})), // an open cluster has none
-	]);
-	const request = {
-		name: name.trim(),
-		group: group.trim(),
-		domains: lines(domains),
-		profiles: lines(profiles),
-		files: { 'compose.yaml': file, '.env': env },
-		apps: [...own.apps, ...projects.apps].map(outline),
-		volumes,
-		quotas: quotas.array,
-		agents: [...rows.nodes.values()].filter((node) => node.cpus).length,
-	};
-	return translateWith(request, folder);
-}
-
-/** @type {(t: Translation, more: Record<string, string>) => Promise<any>} */
-const put = ({ managedBy, definition }, more) =>
-	marathon(
-		'PUT',
-		'groups?' + new URLSearchParams({ partialUpdate: 'true', managedBy, ...more }),
-		definition,
-	);
 
 /** @param {Note} note */
 const noteLine = ({ level, message, file, line }) => html`
@@ -85,38 +51,39 @@ const noteLine = ({ level, message, file, line }) => html`
 		${level === 'warning' && html`<b>Warning: </b>`}
 		${level !== 'info' && file && `${file}, line ${line}: `}<${Words} text=${message} /></p>`;
 
-/** @type {(change: Change, apps: any[]) => unknown} */
-function changeLine({ id, change, fields }, apps) {
-	const app = apps.find((one) => one.id === id);
-	const restarts = change === 'update' && fields.some((f) => f.field !== 'instances');
-	const pauses = restarts && !app?.runOnce && app?.upgradeStrategy?.minimumHealthCapacity === 0;
+/** @type {(change: Change, pauses: boolean) => unknown} */
+function changeLine({ id, change, fields }, pauses) {
 	return html`<li>${VERBS[change]} <b>${id}</b> ${fields.map((f) => f.field).join(', ')}
 		${pauses && html`<div class="wait-text">It stops first, and is unavailable until it has started again.</div>`}</li>`;
 }
 
-/** @param {{ input: Input, translation: Translation, changes: Change[], warnings?: string[], close: () => void }} props */
-function Review({ input, translation, changes, warnings = [], close }) {
+/** @param {Planned & { input: Input, close: () => void }} props */
+function Review({ input, id, plan, request, close }) {
 	const [prune, setPrune] = useState(false);
-	const orphans = changes.filter((c) => c.change === 'remove');
-	const planned = changes.filter((c) => prune || !orphans.includes(c));
+	const orphans = plan.changes.filter((c) => c.change === 'remove');
+	const planned = [
+		...plan.changes
+			.filter((c) => prune || !orphans.includes(c))
+			.map((c) => changeLine(c, plan.pauses.includes(c.id))),
+		...plan.restarts.map((service) => html`<li>Restart <b>${service}</b></li>`),
+	];
 	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
 	async function run(force, wanted) {
-		if (planned.length > 0)
-			await put(translation, { prune: String(prune), force: String(Boolean(force)) });
-		if (input.env.trim()) await keepEnv(translation.group, input.env);
-		deployed.set(translation.group, input);
-		if (wanted()) go('compose', 'detail', translation.group);
-		else toast(`${translation.group} is being deployed`);
+		await call('POST', RELEASES, { ...request, removeOrphans: prune, force: Boolean(force) });
+		if (input.env.trim()) await keepEnv(id, input.env);
+		deployed.set(id, input);
+		if (wanted()) go('compose', 'detail', id);
+		else toast(`${id} is being deployed`);
 	}
 	return html`
-		<${Ask} title="Deploy ${translation.group}?" yes="Deploy" close=${close} run=${run}>
-			${planned.length > 0 ? html`<ul>${planned.map((c) => changeLine(c, translation.definition.apps))}</ul>` : html`<p>Nothing changes.</p>`}
+		<${Ask} title="Deploy ${id}?" yes="Deploy" close=${close} run=${run}>
+			${planned.length > 0 ? html`<ul>${planned}</ul>` : html`<p>Nothing changes.</p>`}
 			${
 				orphans.length > 0 &&
 				html`<label class="check"><input type="checkbox" checked=${prune}
 				onChange=${() => setPrune(!prune)} />Remove the others: ${orphans.map((c) => c.id).join(', ')}</label>`
 			}
-			${[...translation.notes, ...warnings.map((message) => ({ level: 'warning', message }))].map(noteLine)}
+			${plan.notes.map(noteLine)}
 		<//>`;
 }
 
@@ -130,13 +97,10 @@ const area = (minHeight) => ({
 
 /** Opens the review, or returns why not. @type {(input: Input) => Promise<Note[]>} */
 async function review(input) {
-	const translation = await translate(input);
-	if (!translation.definition) return translation.notes.filter((n) => n.level !== 'info');
-	const { changes, warnings } = await put(translation, { dryRun: 'true', prune: 'true' });
-	open(
-		(/** @type {() => void} */ close) =>
-			html`<${Review} ...${{ input, translation, changes, warnings, close }} />`,
-	);
+	/** @type {Planned} */
+	const planned = await planWith(requestOf(input), input.folder);
+	if (planned.plan.refused) return planned.plan.notes.filter((n) => n.level !== 'info');
+	open((/** @type {() => void} */ close) => html`<${Review} ...${{ input, ...planned, close }} />`);
 	return [];
 }
 
@@ -216,7 +180,7 @@ export default function ComposeUp({ query }) {
 					choose=${(/** @type {File[]} */ files) => choose(files).catch((cause) => setResult({ error: cause }))} />
 				<${Field} label="Project name" required autofocus ...${bound('name')} />
 				<${Field} label="compose.yaml" ...${area('14rem')} required ...${bound('file')}
-					hint="The cluster does not keep this text. For builds, use dcos compose up." />
+					hint="For builds, use dcos compose up." />
 				<${Field} label=".env" ...${area('4rem')} ...${bound('env')} hint="Kept for the next update in this page, as the secret compose-env in the project's group. Its jobs and services can use that." />
 				<div class="line schedule">
 					<${Field} label="Domains" ...${bound('domains')} hint="Such as web=shop.example.com" />

@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Makes a release, and shows its plan, its progress and its outcome. The leading master plans and
+ * deploys it. If the cluster cannot store it, because a master is older or the user may change only
+ * some of the project's apps, this command drives the same rollout itself.
+ */
+#include <stdio.h>
+
+#include "net/dom_json.h"
+#include "roles/cli/client_int.h"
+#include "roles/cli/compose/project_int.h"
+#include "roles/cli/progress.h"
+#include "roles/cli/tasks.h"
+#include "roles/compose/release/record.h"
+#include "roles/compose/release/rollout.h"
+
+#define LOOK_FIRST_US (10 * MSEC) /* the pauses then grow with the wait */
+#define LOOK_EVERY_US (200 * MSEC)
+
+struct release_watch {
+	struct project *project;
+	const struct dom *order;
+	bool only_checks; /* nothing is shown but refusals */
+	yyjson_val *plan; /* that has been shown; in the project's `facts` */
+	int64_t start_us, end_us;
+	struct progress progress;
+};
+
+/* ---- the plan ---- */
+
+static bool touches(yyjson_val *plan, const char *id, const char *field)
+{
+	const struct compose_target changes = { .apps = json_at(plan, "changes") };
+	yyjson_val *change = compose_find_app(&changes, id), *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(change, "fields"), i, n, row)
+		if (cstr_starts(json_str(row, "field", ""), field))
+			return true;
+	return cstr_eq(json_str(change, "change", ""), "create");
+}
+
+/* Says what has become of a service's mounts and ports, if that is news. */
+static void print_infos(struct project *p, yyjson_val *plan)
+{
+	static const char *const explained[] = { "container.volumes", "container.portMappings",
+						 "container.docker.parameters", "files",
+						 "networks" };
+	yyjson_val *note;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(plan, "notes"), i, n, note) {
+		struct str rest = str_of(json_str(note, "message", ""));
+		const char *id = compose_id(&p->compose, p->to.group,
+					    arena_str(&p->facts, str_cut(&rest, ':')));
+		bool is_news = p->cli->flags.dry_run;
+		for (size_t k = 0; k < ARRAY_LEN(explained); k++)
+			is_news |= touches(plan, id, explained[k]);
+		if (is_news && cstr_eq(json_str(note, "level", ""), "info"))
+			puts(json_str(note, "message", ""));
+	}
+}
+
+/* Those of loading the files are known here already. */
+static int report_notes(struct project *p, yyjson_val *plan, struct err *e)
+{
+	yyjson_val *note;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(plan, "notes"), i, n, note) {
+		const struct dom *known = p->compose.notes->first;
+		while (known &&
+		       !cstr_eq(dom_text(known, "message", ""), json_str(note, "message", "")))
+			known = known->next;
+		if (!known && !cstr_eq(json_str(note, "level", ""), "info"))
+			dom_put(p->compose.notes, NULL, dom_json_read(&p->facts, note));
+	}
+	p->compose.failed |= json_bool(plan, "refused", false);
+	return project_report(p, e);
+}
+
+static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
+{
+	struct project *p = w->project;
+	AUTO_BUF struct buf text = BUF_INIT;
+	yyjson_val *service;
+	size_t i, n;
+	progress_clear(&w->progress);
+	if (w->only_checks && !json_bool(plan, "refused", false))
+		return 0;
+	json_write(&text, plan, false);
+	if (report_notes(p, plan, e) != 0 ||
+	    json_parse_in(&p->facts, buf_view(&text), &w->plan, e) != 0)
+		return e->code;
+	print_infos(p, plan);
+	(void)print_changes(json_at(plan, "changes"));
+	if (!json_at(plan, "changes.0") && !dom_true(w->order, "recreate"))
+		puts("Nothing to change");
+	yyjson_arr_foreach(json_at(plan, "restarts"), i, n, service)
+		printf(p->cli->flags.dry_run ? "%s would be restarted\n" : "Restarting %s\n",
+		       json_str(service, "", ""));
+	(void)fflush(stdout);
+	return 0;
+}
+
+/* ---- the outcome ---- */
+
+/* Shows why other services than that of the reported task have failed. */
+static void report_others(struct project *p, const char *reported_task)
+{
+	AUTO_FREE char *reported = cli_task_app_id(reported_task);
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *id = json_str(app, "id", "");
+		if (!project_service_of(p, app) || project_is_one_off(app) ||
+		    cstr_eq(id, reported) ||
+		    (!json_at(app, "failing") && json_int(app, "ended.exitCode", 0) == 0))
+			continue;
+		(void)fprintf(stderr, "%s fails too: %s\n", id,
+			      json_str(app, "failing",
+				       json_str(app, "lastTaskFailure.message", "it has ended")));
+		cli_task_last_words(p->cli, json_str(app, "lastTaskFailure.taskId", ""));
+	}
+}
+
+/* Names the labels that the edge will not follow, and the files that a container has kept. */
+static void relay_warnings(struct project *p, yyjson_val *plan)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *id = json_str(app, "id", "");
+		if (touches(plan, id, "") && json_at(app, "labels.HAPROXY_0_GROUP"))
+			print_ignored_fields(app);
+		if (json_at(app, "tasks.0") && json_at(app, "files") &&
+		    json_at(app, "container.volumes.0") && touches(plan, id, "files"))
+			project_relay_notices(p, json_str(app, "tasks.0.id", ""));
+	}
+}
+
+static void print_sites(const struct release_watch *w)
+{
+	yyjson_val *site, *id;
+	size_t i, n;
+	yyjson_obj_foreach(dom_find(w->order, "source") ? json_at(w->plan, "sites") : NULL, i, n,
+			   site, id)
+		printf("%s is at %s; `dcos domain list` shows its certificate\n",
+		       json_str(id, "", ""), yyjson_get_str(site));
+}
+
+/* `release` has state, reason and failedTasks, and a number if it is stored. */
+static int show_outcome(struct release_watch *w, yyjson_val *release, struct err *e)
+{
+	struct project *p = w->project;
+	long long number = (long long)json_int(release, "number", 0);
+	const char *state = json_str(release, "state", ""),
+		   *reason = json_str(release, "reason", "");
+	yyjson_val *task;
+	size_t i, n;
+	progress_clear(&w->progress);
+	if (project_fetch(p, &(struct err){ 0 }) == 0)
+		relay_warnings(p, w->plan);
+	if (cstr_eq(state, RELEASE_SUCCEEDED)) {
+		(void)fprintf(stderr, "Done: %s.\n", reason);
+		if (number > 0)
+			printf("This is release %lld of %s\n", number, p->name);
+		print_sites(w);
+		return 0;
+	}
+	yyjson_arr_foreach(json_at(release, "failedTasks"), i, n, task)
+		cli_task_last_words(p->cli, json_str(task, "", ""));
+	if (n > 0 && cstr_eq(state, RELEASE_FAILED))
+		report_others(p, json_str(release, "failedTasks.0", ""));
+	if (number > 0)
+		(void)fprintf(stderr, "Release %lld %s: ", number,
+			      cstr_eq(state, RELEASE_CANCELLED) ? "was cancelled" : "has failed");
+	(void)fprintf(stderr, "%s\n", reason); /* it may be longer than an error's text */
+	return err_set(e, E_CONFLICT, "%s", "");
+}
+
+static void show_idle(const struct release_watch *w, const char *runs)
+{
+	(void)fprintf(stderr, "Done: %s.\n", runs);
+	print_sites(w);
+}
+
+static int wait_a_little(struct release_watch *w, const char *progress, int64_t pause_us,
+			 struct err *e)
+{
+	struct cli *c = w->project->cli;
+	if (progress[0])
+		progress_say(&w->progress, progress);
+	if (loop_now_us(c->loop) >= w->end_us)
+		return err_set(e, E_TIMEOUT,
+			       "the deployment did not finish in time and continues (%.280s); see "
+			       "`dcos compose %s`",
+			       progress, w->project->is_stored ? "releases" : "ps");
+	client_pause(c, pause_us);
+	return 0;
+}
+
+static void begin_wait(struct release_watch *w)
+{
+	struct cli *c = w->project->cli;
+	w->start_us = loop_now_us(c->loop);
+	w->end_us = cli_wait_end_us(c);
+	client_begin_wait(c, w->end_us);
+}
+
+/* ---- on the master ---- */
+
+static int get_release(struct release_watch *w, int64_t number, const char *more,
+		       struct answer *out, struct err *e)
+{
+	AUTO_FREE char *query = xasprintf("?number=%lld%s", (long long)number, more);
+	AUTO_FREE char *path = client_path(COMPOSE_API "/releases", w->project->to.group, query);
+	return client_get(w->project->cli, path, out, e);
+}
+
+static int follow(struct release_watch *w, int64_t number, struct err *e)
+{
+	struct cli *c = w->project->cli;
+	begin_wait(w);
+	while (!c->interrupted) {
+		AUTO_ANSWER struct answer a = { 0 };
+		if (get_release(w, number, w->plan ? "" : "&embed=plan", &a, e) != 0)
+			return e->code;
+		yyjson_val *release = json_at(answer_json(&a), "release"),
+			   *plan = json_at(answer_json(&a), "plan");
+		if (plan && show_plan(w, plan, e) != 0)
+			return e->code;
+		if (json_at(release, "ended"))
+			return show_outcome(w, release, e);
+		int64_t pause_us = LOOK_FIRST_US + (loop_now_us(c->loop) - w->start_us) / 20;
+		if (wait_a_little(w, json_str(release, "progress", ""),
+				  MIN(pause_us, LOOK_EVERY_US), e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
+static int release_on_master(struct release_watch *w, struct err *e)
+{
+	static const int with_plan[] = { 403, 413, 422, 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	struct project *p = w->project;
+	bool is_dry = w->only_checks || p->cli->flags.dry_run;
+	if (client_call(p->cli, POST,
+			is_dry ? COMPOSE_API "/releases?dryRun=true" : COMPOSE_API "/releases",
+			project_json(w->order), with_plan, &a, e) != 0)
+		return e->code;
+	yyjson_val *answer = answer_json(&a), *release = json_at(answer, "release");
+	long long restores = (long long)json_int(answer, "restores", 0);
+	if (!json_at(answer, "plan"))
+		return client_explain(a.status, a.body, e);
+	if (restores > 0 && a.status < 400)
+		printf(release && a.status == 200 ? "Release %lld runs already; `dcos compose "
+						    "releases` lists the others\n"
+						  : "Returning to release %lld\n",
+		       restores);
+	/* A release that has to wait is planned again when its turn comes. */
+	if ((a.status != 201 || json_bool(release, "planned", false)) &&
+	    show_plan(w, json_at(answer, "plan"), e) != 0)
+		return e->code;
+	if (a.status == 201)
+		return follow(w, json_int(release, "number", 0), e);
+	if (release)
+		show_idle(w, json_str(answer, "runs", ""));
+	return 0;
+}
+
+/* ---- here ---- */
+
+static enum http_method method_named(const char *name)
+{
+	return cstr_eq(name, "GET")    ? GET
+	       : cstr_eq(name, "PUT")  ? PUT
+	       : cstr_eq(name, "POST") ? POST
+				       : DELETE;
+}
+
+static int make_call(struct cli *c, struct rollout *r, struct err *e)
+{
+	static const int allow[] = { ANY_STATUS, 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	if (client_call(c, method_named(r->call.method), r->call.path, buf_cstr(&r->call.body),
+			allow, &a, e) != 0)
+		return e->code;
+	if (a.status == 502 || a.status == 503 || a.status == 504) /* it has tried all masters */
+		return client_explain(a.status, a.body, e);
+	rollout_answer(r, a.status, str_n(a.body, a.len));
+	return 0;
+}
+
+static int show_own_plan(struct release_watch *w, const struct rollout *r, struct err *e)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	AUTO_JSON yyjson_doc *plan = NULL;
+	struct jw out = jw_start(&text);
+	release_plan_write(r->plan, &out, NULL);
+	if (json_parse(buf_cstr(&text), text.len, &plan, e) != 0)
+		return e->code;
+	return show_plan(w, yyjson_doc_get_root(plan), e);
+}
+
+static int show_own_outcome(struct release_watch *w, const struct rollout *r, struct err *e)
+{
+	struct dom *release = dom_new(&w->project->facts, DOM_MAP);
+	dom_put_text(release, "state", r->outcome);
+	dom_put_text(release, "reason", r->reason);
+	dom_put(release, "failedTasks", dom_copy(r->failed_tasks));
+	return show_outcome(w, dom_json_value(release->arena, release), e);
+}
+
+static int drive(struct release_watch *w, struct rollout *r, struct err *e)
+{
+	struct cli *c = w->project->cli;
+	bool is_dry = w->only_checks || c->flags.dry_run;
+	int rc = 0;
+	w->end_us = cli_wait_end_us(c);
+	while (rc == 0 && !c->interrupted)
+		switch (rollout_step(r, loop_now_us(c->loop))) {
+		case ROLLOUT_CALL:
+			rc = make_call(c, r, e);
+			break;
+		case ROLLOUT_PAUSE:
+			rc = wait_a_little(w, buf_cstr(&r->progress), r->pause_us, e);
+			break;
+		case ROLLOUT_PLANNED:
+			rc = r->is_blocked && !is_dry && !r->plan->compose.failed
+				     ? 0
+				     : show_own_plan(w, r, e);
+			if (is_dry)
+				return rc;
+			client_begin_wait(c, w->end_us);
+			break;
+		case ROLLOUT_SAVE:
+			break;
+		case ROLLOUT_ENDED:
+			return show_own_outcome(w, r, e);
+		}
+	return rc;
+}
+
+static int release_here(struct release_watch *w, struct err *e)
+{
+	struct project *p = w->project;
+	struct release_input in = { .kind = RELEASE_FILES, .name = p->name, .group = p->to.group };
+	in.order = dom_json_value(&p->facts, w->order);
+	in.source = json_at(in.order, "source");
+	struct rollout *r = rollout_new(&in, NULL);
+	int rc = drive(w, r, e);
+	rollout_free(r);
+	return rc;
+}
+
+/* ---- both ---- */
+
+struct dom *project_order(struct project *p)
+{
+	struct dom *order = dom_new(&p->facts, DOM_MAP);
+	dom_put_text(order, "name", p->name);
+	dom_put_text(order, "group", compose_path(&p->compose, p->to.group, ".."));
+	return order;
+}
+
+int project_release(struct project *p, struct dom *order, bool only_checks, struct err *e)
+{
+	struct cli *c = p->cli;
+	struct release_watch w = { .project = p, .order = order, .only_checks = only_checks };
+	dom_put_bool(order, "force", c->flags.force);
+	dom_put_number(order, "steadySeconds", (double)c->flags.steady_us / SEC);
+	if (c->flags.grace)
+		dom_put_number(order, "stopSeconds", strtod(c->flags.grace, NULL));
+	progress_init(&w.progress);
+	int rc = p->is_stored ? release_on_master(&w, e) : release_here(&w, e);
+	progress_fini(&w.progress);
+	if (c->interrupted)
+		(void)fprintf(stderr, "the deployment continues; see `dcos compose %s`\n",
+			      p->is_stored ? "releases" : "ps");
+	return cli_wait_result(c, rc);
+}

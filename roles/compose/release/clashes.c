@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Refusals that depend on apps which the plan leaves alone. */
+#include "net/base/parse.h"
+#include "net/dom_json.h"
+#include "roles/compose/release/plan_int.h"
+
+/* ---- host names ---- */
+
+struct dom *plan_sites_of(const struct dom *apps)
+{
+	struct dom *sites = dom_new(apps->arena, DOM_MAP);
+	dom_each(apps, app)
+		dom_each(dom_find(app, "labels"), label) {
+			if (!cstr_starts(label->key, "HAPROXY_") ||
+			    !str_ends(str_of(label->key), STR("_VHOST")))
+				continue;
+			AUTO_FREE char *path =
+				xasprintf("labels.%.*sPATH",
+					  (int)(strlen(label->key) - strlen("VHOST")), label->key);
+			for (struct str rest = str_of(label->text), host; parse_item(&rest, &host);)
+				dom_put_text(sites,
+					     arena_printf(sites->arena, STR_FMT "%s", STR_ARG(host),
+							  dom_text(app, path, "")),
+					     dom_text(app, "id", ""));
+		}
+	return sites;
+}
+
+static struct dom *sites_of_running(struct release_plan *p, yyjson_val *app)
+{
+	struct dom *apps = dom_new(&p->compose.arena, DOM_LIST);
+	struct dom *copy = dom_open(apps, NULL, DOM_MAP);
+	dom_put_text(copy, "id", json_str(app, "id", ""));
+	dom_put(copy, "labels", dom_json_read(apps->arena, json_at(app, "labels")));
+	return plan_sites_of(apps);
+}
+
+/* The list of all apps with sites can be long, so names that the project has are not checked again. */
+bool plan_claims_sites(struct release_plan *p)
+{
+	dom_each(plan_asks(p, "force") ? NULL : p->sites, site)
+		if (!dom_find(sites_of_running(p, compose_find_app(&p->to, site->text)), site->key))
+			return true;
+	return false;
+}
+
+/* An administrator may give two apps one name, but the edge serves only one of them. */
+void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(exposed, "apps"), i, n, app) {
+		if (members_service(p->in->group, p->in->name, app) ||
+		    json_at(app, "labels.HAPROXY_0_CANARY"))
+			continue;
+		dom_each(sites_of_running(p, app), taken)
+			if (dom_find(p->sites, taken->key))
+				compose_fail(
+					&p->compose, NULL,
+					"the app %s has the name %s already; take it from that "
+					"app, or add --force",
+					taken->text, taken->key);
+	}
+}
+
+/*
+ * ---- shared directories ----
+ * A relative directory that is written to is one volume, in which each service that mounts it puts
+ * its own version of the files when it starts. So all of them must have the same version.
+ */
+
+static yyjson_val *volume_under(yyjson_val *app, yyjson_val *files)
+{
+	return compose_row_at(json_at(app, "container.volumes"),
+			      json_str(files, "containerPath", ""));
+}
+
+static bool same_at(yyjson_val *a, yyjson_val *b, const char *path)
+{
+	return json_at(a, path) == json_at(b, path) ||
+	       yyjson_equals(json_at(a, path), json_at(b, path));
+}
+
+/* Whether two apps have different files for the same place of a volume. */
+static bool disagree(yyjson_val *a, yyjson_val *b)
+{
+	yyjson_val *ours, *theirs;
+	size_t i, n, k, m;
+	yyjson_arr_foreach(json_at(a, "files"), i, n, ours)
+		yyjson_arr_foreach(json_at(b, "files"), k, m, theirs) {
+			yyjson_val *here = volume_under(a, ours), *there = volume_under(b, theirs);
+			if (here && same_at(here, there, "external.name") &&
+			    same_at(here, there, "subPath") &&
+			    !(same_at(ours, theirs, "entries") && same_at(ours, theirs, "text") &&
+			      same_at(ours, theirs, "base64")))
+				return true;
+		}
+	return false;
+}
+
+static void check_against_staying(struct release_plan *p, const struct dom *changed)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *app = NULL, *other;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, other) {
+		const char *id = json_str(other, "id", "");
+		if (!plan_service_of(p, other) || plan_definition(p, id) ||
+		    dom_lists(p->removed, id))
+			continue;
+		app = app ? app : dom_json_value(&a, changed);
+		if (disagree(app, other))
+			compose_fail(
+				&p->compose, NULL,
+				"%s shares a writable directory with %s, which would keep its "
+				"older files; name both services, take that one down, or mount "
+				"it with :ro",
+				plan_service_in(changed), plan_service_of(p, other));
+	}
+}
+
+void plan_check_shared_files(struct release_plan *p)
+{
+	dom_each(p->apps, app)
+		if (plan_touches(p, dom_text(app, "id", ""), "files"))
+			check_against_staying(p, app);
+}

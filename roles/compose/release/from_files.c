@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The apps that a release's files and variables stand for. */
+#include <ctype.h>
+
+#include "net/dom_json.h"
+#include "net/limits.h"
+#include "roles/compose/load/model.h"
+#include "roles/compose/release/plan_int.h"
+#include "roles/compose/translate/translate.h"
+
+/* ---- variables ---- */
+
+static bool is_variable_name(const char *name)
+{
+	for (const unsigned char *p = (const unsigned char *)name; *p; p++)
+		if (!isalnum(*p) && !strchr("_.-", *p))
+			return false;
+	return name[0] && !cstr_starts(name, "COMPOSE_") && !cstr_eq(name, "DCOS_COMPOSE_GROUP");
+}
+
+static void change_variable(struct release_plan *p, const char *name, const char *value)
+{
+	struct dom *stored = dom_find(p->variables, "stored"),
+		   *shell = dom_find(p->variables, "shell");
+	if (!is_variable_name(name))
+		compose_fail(&p->compose, NULL,
+			     "'%.80s' cannot be stored; a variable's name has letters, digits and "
+			     "'_', and is not one of Compose's own settings",
+			     name);
+	if (!value && !dom_find(stored, name) && !dom_find(shell, name))
+		compose_fail(&p->compose, NULL,
+			     "the project has no stored variable %.80s; `dcos compose env list` "
+			     "shows where each variable comes from",
+			     name);
+	dom_remove(shell, dom_find(shell, name));
+	dom_remove(stored, dom_find(stored, name));
+	dom_put_text(stored, name, value);
+}
+
+/* Stored variables and logins last. Those of the shell last only until the next `up`. */
+static void merge_variables(struct release_plan *p)
+{
+	struct arena *a = &p->compose.arena;
+	yyjson_val *order = p->in->order, *earlier = p->in->standing.variables, *name, *value;
+	size_t i, n;
+	p->variables = dom_new(a, DOM_MAP);
+	dom_put(p->variables, "stored", dom_json_read(a, json_at(earlier, "stored")));
+	dom_put(p->variables, "shell",
+		dom_json_read(a, p->in->kind == RELEASE_FILES ? json_at(order, "environment")
+							      : json_at(earlier, "shell")));
+	struct dom *logins =
+		dom_put(p->variables, "logins", dom_json_read(a, json_at(earlier, "logins")));
+	yyjson_obj_foreach(json_at(order, "logins"), i, n, name, value)
+		dom_put_text(logins, yyjson_get_str(name), yyjson_get_str(value));
+	yyjson_obj_foreach(json_at(order, "variables"), i, n, name, value)
+		change_variable(p, yyjson_get_str(name), yyjson_get_str(value));
+	dom_sort(dom_find(p->variables, "stored"));
+	if (dom_find(p->variables, "stored")->count > LIMIT_YAML_KEYS)
+		compose_fail(&p->compose, NULL, "a project has at most %d variables; unset some",
+			     LIMIT_YAML_KEYS);
+}
+
+static int load(struct compose *c, const struct compose_source *source, const char *name,
+		const struct dom *variables)
+{
+	dom_each(dom_find(variables, "shell"), variable)
+		dom_put_text(c->variables, variable->key, variable->text);
+	dom_each(dom_find(variables, "stored"), variable)
+		dom_put_text(c->stored, variable->key, variable->text);
+	return compose_source_load(c, source, name);
+}
+
+void plan_load_files(struct release_plan *p)
+{
+	struct compose *c = &p->compose;
+	merge_variables(p);
+	if (c->failed || !p->in->source || load(c, &p->source, p->in->name, p->variables) != 0)
+		return;
+	struct dom *of_files = dom_open(p->variables, "files", DOM_MAP);
+	dom_each(c->variables, variable)
+		if (variable->file)
+			dom_put_text(of_files, variable->key, variable->text);
+}
+
+/* ---- what the translation is told ---- */
+
+static const char *image_of(yyjson_val *app)
+{
+	return json_str(app, "container.docker.image", "");
+}
+
+/* Whether all services that run this image by its plain name have this digest already. */
+static bool has_digest(struct release_plan *p, const char *name, struct str digest)
+{
+	yyjson_val *described = json_at(p->in->standing.head, "services"), *app;
+	bool any = false;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *service = plan_service_of(p, app);
+		struct str image = str_of(image_of(app));
+		if (!service || !str_eq_c(str_cut(&image, '@'), name))
+			continue;
+		if (image.p ||
+		    !str_eq_c(digest, json_str(yyjson_obj_get(described, service), "digest", "")))
+			return false;
+		any = true;
+	}
+	return any;
+}
+
+/* A pull that has found nothing new must restart nothing. */
+static void add_images(struct release_plan *p, struct dom *images, yyjson_val *given)
+{
+	yyjson_val *key, *value;
+	size_t i, n;
+	yyjson_obj_foreach(given, i, n, key, value) {
+		const char *name = yyjson_get_str(key), *image = yyjson_get_str(value);
+		struct str digest = str_of(image);
+		bool is_known = str_eq_c(str_cut(&digest, '@'), name) && digest.p &&
+				has_digest(p, name, digest);
+		dom_put_text(images, name, is_known ? name : image);
+	}
+}
+
+/* A service that runs keeps its login unless it is given a new one. */
+static struct dom *logins_for(struct release_plan *p)
+{
+	struct dom *logins = dom_new(&p->compose.arena, DOM_MAP);
+	dom_each(dom_find(p->variables, "logins"), login) {
+		yyjson_val *app = plan_app_of(p, login->key);
+		if (!app || members_is_scheduled(app) ||
+		    yyjson_obj_get(json_at(p->in->order, "logins"), login->key))
+			dom_put_text(logins, login->key, login->text);
+	}
+	return logins;
+}
+
+static void describe(struct release_plan *p, const struct dom *app)
+{
+	struct compose *c = &p->compose;
+	const struct dom *service = dom_find(dom_find(c->model, "services"), plan_service_in(app));
+	struct dom *row = dom_open(p->services, service->key, DOM_MAP);
+	dom_put_text(row, "app", dom_text(app, "id", ""));
+	dom_put_text(row, "name", compose_image_name(c, service));
+	dom_put_text(row, "image", dom_text(app, "container.docker.image", ""));
+	dom_put_number(row, "instances", dom_number(app, "instances", 1));
+	dom_put_text(row, "schedule", dom_text(app, "labels." COMPOSE_SCHEDULE_LABEL, NULL));
+	dom_put_text(row, "timezone", dom_text(app, "labels." COMPOSE_TIMEZONE_LABEL, NULL));
+	dom_put(row, "volumes", members_own_volumes(c, &p->to, service));
+	if (dom_true(app, "everyNode"))
+		dom_put_bool(row, "global", true);
+	if (dom_find(row, "schedule") && !p->in->record)
+		compose_fail(
+			c, dom_at(service, "x-dcos.schedule"),
+			"a schedule needs masters of release 0.4.0 and the right to update %s; "
+			"see `dcos-node help upgrades`",
+			p->to.group);
+}
+
+/* ---- `up` ---- */
+
+static void apply_scale(struct release_plan *p, struct dom *services)
+{
+	yyjson_val *name, *count;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(p->in->order, "scale"), i, n, name, count) {
+		struct dom *service = dom_find(services, yyjson_get_str(name));
+		if (service)
+			dom_put_number(service, "scale", yyjson_get_num(count));
+		else
+			compose_fail(&p->compose, NULL, "there is no service '%.80s' to scale",
+				     yyjson_get_str(name));
+	}
+}
+
+static void find_orphans(struct release_plan *p, const struct dom *services)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *service = plan_service_of(p, app), *id = json_str(app, "id", "");
+		if (!service || dom_find(services, service) ||
+		    dom_find(p->compose.inactive, service) || plan_definition(p, id))
+			continue;
+		if (plan_asks(p, "removeOrphans"))
+			dom_put_text(p->removed, NULL, id);
+		else
+			compose_warn(&p->compose, NULL,
+				     "%s is no longer in the files, and keeps running; remove it "
+				     "with --remove-orphans",
+				     service);
+	}
+}
+
+static struct dom *wanted_services(struct release_plan *p, const struct dom *services)
+{
+	yyjson_val *named = json_at(p->in->order, "services");
+	if (yyjson_arr_size(named) == 0)
+		return NULL;
+	struct dom *wanted = dom_json_read(&p->compose.arena, named);
+	dom_each(wanted, name)
+		if (!dom_find(services, name->text))
+			compose_fail(&p->compose, NULL, "the files have no service '%.80s'",
+				     name->text);
+	if (!plan_asks(p, "noDeps"))
+		compose_model_add_needed(&p->compose, wanted);
+	return wanted;
+}
+
+void plan_define_files(struct release_plan *p)
+{
+	struct compose *c = &p->compose;
+	struct dom *services = dom_find(c->model, "services"),
+		   *images = dom_new(&c->arena, DOM_MAP);
+	add_images(p, images, json_at(p->in->record, "pulled"));
+	add_images(p, images, json_at(p->in->order, "images"));
+	apply_scale(p, services);
+	p->to.services = wanted_services(p, services);
+	p->to.images = images->first || json_at(p->in->order, "images") ? images : NULL;
+	p->to.logins = logins_for(p);
+	p->to.domains = compose_source_lines(c, json_at(p->in->order, "domains"));
+	p->to.pasted = compose_source_is_pasted(&p->source);
+	dom_each(c->failed ? NULL : dom_find(compose_translate(c, &p->to), "apps"), app) {
+		yyjson_val *running = compose_find_app(&p->to, dom_text(app, "id", ""));
+		if (plan_asks(p, "noRecreate") && json_int(running, "instances", 0) > 0)
+			continue;
+		describe(p, dom_put(p->apps, NULL, app));
+	}
+	if (!c->failed)
+		find_orphans(p, services);
+}
+
+/* ---- `env set` ---- */
+
+/* The services that run and that the files enable, with the images of the standing release. */
+static void aim_at_running(struct release_plan *p, struct compose *c, struct compose_target *to)
+{
+	struct dom *names = dom_new(&c->arena, DOM_LIST), *images = dom_new(&c->arena, DOM_MAP);
+	yyjson_val *described = json_at(p->in->standing.head, "services");
+	dom_each(dom_find(c->model, "services"), service) {
+		yyjson_val *app = plan_app_of(p, service->key);
+		yyjson_val *row = yyjson_obj_get(described, service->key);
+		const char *name = compose_image_name(c, service);
+		const char *image = json_str(row, "image", "");
+		if (!app)
+			continue;
+		dom_put_text(names, NULL, service->key);
+		dom_put_number(service, "scale", json_num(app, "instances", 1));
+		if (cstr_eq(json_str(row, "name", name), name) &&
+		    (dom_find(service, "build") || !cstr_starts(image, name)))
+			dom_put_text(images, name, image[0] ? image : image_of(app));
+	}
+	to->services = names;
+	to->images = images;
+	to->logins = logins_for(p);
+	to->pasted = compose_source_is_pasted(&p->source);
+}
+
+static bool is_same(const struct dom *a, const struct dom *b)
+{
+	AUTO_ARENA struct arena texts = ARENA_INIT;
+	return cstr_eq(dom_json_text(&texts, a), dom_json_text(&texts, b));
+}
+
+static const struct dom *find_service(const struct dom *apps, const char *service)
+{
+	dom_each(apps, app)
+		if (cstr_eq(plan_service_in(app), service))
+			return app;
+	return NULL;
+}
+
+static void add_affected(struct release_plan *p, struct dom *app)
+{
+	if (plan_was_edited(p, dom_text(app, "id", "")) && !plan_asks(p, "force"))
+		compose_fail(&p->compose, NULL,
+			     "%s was changed after release %lld, and would lose that "
+			     "change; " COMPOSE_NEEDS_DIRECTORY ", or add --force",
+			     plan_service_in(app),
+			     (long long)json_int(p->in->standing.head, "number", 0));
+	describe(p, dom_put(p->apps, NULL, app));
+}
+
+/* Only the services whose definitions depend on the change are deployed. */
+static void define_affected(struct release_plan *p)
+{
+	AUTO_COMPOSE struct compose before;
+	struct compose *c = &p->compose;
+	struct compose_source source;
+	struct compose_target was = p->to;
+	const struct dom *old = NULL;
+	compose_source_open(&before, &source, p->in->source);
+	if (load(&before, &source, p->in->name,
+		 dom_json_read(&before.arena, p->in->standing.variables)) == 0) {
+		aim_at_running(p, &before, &was);
+		old = dom_find(compose_translate(&before, &was), "apps");
+	}
+	dom_each(dom_find(compose_translate(c, &p->to), "apps"), app)
+		if (!is_same(app, find_service(old, plan_service_in(app))))
+			add_affected(p, app);
+	dom_each(dom_find(c->model, "services"), service) {
+		const struct dom *earlier =
+			dom_find(dom_find(before.model, "services"), service->key);
+		if (earlier && !is_same(dom_find(service, "build"), dom_find(earlier, "build")))
+			compose_warn(c, NULL,
+				     "%s keeps its image until `dcos compose up --build`, although "
+				     "its build uses the variable",
+				     service->key);
+	}
+}
+
+static bool has_apps(const struct release_plan *p)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app)
+		if (plan_service_of(p, app))
+			return true;
+	return false;
+}
+
+void plan_define_variables(struct release_plan *p)
+{
+	struct compose *c = &p->compose;
+	if (!c->model && has_apps(p))
+		compose_warn(c, NULL,
+			     "the cluster does not have the files of what runs, so the services "
+			     "stay as they are; " COMPOSE_NEEDS_DIRECTORY);
+	if (!c->model)
+		return;
+	aim_at_running(p, c, &p->to);
+	dom_each(c->inactive, service)
+		if (plan_app_of(p, service->key))
+			compose_warn(c, NULL,
+				     "%s stays as it is, because the last `up` did not have its "
+				     "profile",
+				     service->key);
+	if (!p->to.services->first)
+		return;
+	define_affected(p);
+	if (!p->apps->first && !c->failed)
+		compose_warn(c, NULL,
+			     "no running service changes; a service sees a variable only if its "
+			     "`environment` names it, or its `env_file` is .env");
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/members.h"
+
+const char *members_service(const char *group, const char *name, yyjson_val *app)
+{
+	struct str id = str_of(json_str(app, "id", "/"));
+	bool inside = str_eq_c(str_head(id, (size_t)MAX(str_rfind(id, '/'), (ssize_t)0)), group);
+	if (!inside || !cstr_eq(json_str(app, "labels." COMPOSE_PROJECT_LABEL, NULL), name))
+		return NULL;
+	return json_str(app, "labels." COMPOSE_SERVICE_LABEL, NULL);
+}
+
+bool members_is_one_off(yyjson_val *app)
+{
+	return json_at(app, "labels." COMPOSE_RUN_LABEL);
+}
+
+bool members_is_scheduled(yyjson_val *app)
+{
+	return json_at(app, "labels." COMPOSE_SCHEDULE_LABEL);
+}
+
+bool members_is_done(yyjson_val *app)
+{
+	return json_bool(app, "runOnce", false) && json_int(app, "ended.exitCode", -1) == 0;
+}
+
+struct restart_round {
+	const struct dom *services, *running, *wanted, *updated;
+	bool with_dependants;
+	struct dom *visited, *order;
+};
+
+static void visit(struct restart_round *r, const char *service)
+{
+	bool restarts = dom_lists(r->wanted, service);
+	if (!dom_lists(r->running, service) || dom_lists(r->visited, service) ||
+	    dom_lists(r->updated, service))
+		return;
+	dom_put_text(r->visited, NULL, service);
+	dom_each(dom_find(dom_find(r->services, service), "depends_on"), on) {
+		visit(r, on->key);
+		restarts |= r->with_dependants && dom_true(on, "restart") &&
+			    (dom_lists(r->order, on->key) || dom_lists(r->updated, on->key));
+	}
+	if (restarts)
+		dom_put_text(r->order, NULL, service);
+}
+
+struct dom *members_restart_order(const struct dom *services, const struct dom *running,
+				  const struct dom *wanted, const struct dom *updated,
+				  bool with_dependants)
+{
+	struct restart_round r = {
+		.services = services,
+		.running = running,
+		.wanted = wanted,
+		.updated = updated,
+		.with_dependants = with_dependants,
+		.visited = dom_new(wanted->arena, DOM_LIST),
+		.order = dom_new(wanted->arena, DOM_LIST),
+	};
+	dom_each(running, service)
+		visit(&r, service->text);
+	return r.order;
+}
+
+/* As in Docker, that includes neither external volumes nor relative directories. */
+struct dom *members_own_volumes(struct compose *c, const struct compose_target *to,
+				const struct dom *service)
+{
+	struct dom *names = dom_new(&c->arena, DOM_LIST);
+	const char *id = compose_id(c, to->group, service->key);
+	dom_each(dom_find(service, "volumes"), mount) {
+		const struct dom *declared =
+			dom_find(dom_find(c->model, "volumes"), dom_text(mount, "source", NULL));
+		const char *target = compose_path(c, "/", dom_text(mount, "target", ""));
+		if (!dom_true(declared, "external"))
+			dom_put_text(names, NULL,
+				     declared ? compose_volume_name(c, to, declared)
+					      : compose_volume_for(c, id, target + 1));
+	}
+	dom_put_text(names, NULL, arena_printf(&c->arena, "%s" COMPOSE_IMAGE_VOLUME, id));
+	return names;
+}

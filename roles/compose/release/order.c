@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/order.h"
+
+#include "net/base/closest.h"
+#include "net/limits.h"
+
+#define IMAGE_BYTES 1000
+#define LOGIN_BYTES ((size_t)LIMIT_APP_SEALED_BYTES)
+
+enum shape { SINGLE, LIST, MAP };
+
+/* clang-format off */
+struct order_member {
+	const char *name;
+	enum shape shape;
+	bool (*is)(yyjson_val *v); /* the value, or each of its items */
+	size_t most;               /* items */
+	size_t bytes;              /* of a text */
+	const char *what;
+};
+
+static bool is_text(yyjson_val *v) { return yyjson_is_str(v) && strlen(yyjson_get_str(v)) == yyjson_get_len(v); }
+static bool is_text_or_null(yyjson_val *v) { return is_text(v) || yyjson_is_null(v); }
+static bool is_switch(yyjson_val *v) { return yyjson_is_bool(v); }
+static bool is_object(yyjson_val *v) { return yyjson_is_obj(v); }
+static bool is_count(yyjson_val *v) { return json_int(v, "", -1) >= 0; }
+static bool is_amount(yyjson_val *v) { return json_num(v, "", -1) >= 0; }
+static bool is_image(yyjson_val *v) { return is_text(v) && !strpbrk(yyjson_get_str(v), " \t\n"); }
+
+#define TEXT(name, bytes) { name, SINGLE, is_text, 0, bytes, "a text" }
+#define SWITCH(name)      { name, SINGLE, is_switch, 0, 0, "true or false" }
+#define COUNT(name)       { name, SINGLE, is_count, 0, 0, "a whole number, not below 0" }
+#define IMAGES(name)      { name, MAP, is_image, LIMIT_COMPOSE_SERVICES, IMAGE_BYTES, "a map from names to images" }
+#define PLACE             TEXT("name", LIMIT_APP_ID_BYTES), TEXT("group", LIMIT_APP_ID_BYTES)
+
+static const struct order_member of_release[] = {
+	PLACE,
+	{ "source",        SINGLE, is_object,       0,                      0,                  "an object with files" },
+	{ "variables",     MAP,    is_text_or_null, LIMIT_YAML_KEYS,        LIMIT_APP_SEALED_BYTES, "a map from names to a text or null" },
+	COUNT("restore"),
+	{ "environment",   MAP,    is_text,         LIMIT_YAML_KEYS,        LIMIT_YAML_BYTES,   "a map from names to texts" },
+	IMAGES("images"),
+	{ "logins",        MAP,    is_text,         LIMIT_COMPOSE_SERVICES, LOGIN_BYTES,        "a map from services to a config.json" },
+	{ "services",      LIST,   is_text,         LIMIT_YAML_KEYS,        LIMIT_APP_ID_BYTES, "a list of services" },
+	{ "domains",       LIST,   is_text,         LIMIT_YAML_KEYS,        LIMIT_YAML_BYTES,   "a list of [SERVICE=]HOST" },
+	{ "scale",         MAP,    is_count,        LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to numbers" },
+	{ "steadySeconds", SINGLE, is_amount,       0,                      0,                  "a number, not below 0" },
+	COUNT("stopSeconds"),
+	TEXT("commit", LIMIT_RELEASE_TEXT_BYTES), TEXT("author", LIMIT_RELEASE_TEXT_BYTES), TEXT("message", LIMIT_RELEASE_TEXT_BYTES),
+	SWITCH("force"), SWITCH("noDeps"), SWITCH("recreate"), SWITCH("noRecreate"), SWITCH("removeOrphans"),
+	{ .name = NULL },
+};
+static const struct order_member of_pull[] = { PLACE, IMAGES("pulled"), { .name = NULL } };
+/* clang-format on */
+
+static int check_value(const struct order_member *m, yyjson_val *v, struct err *e)
+{
+	if (!m->is(v))
+		return err_set(e, E_INVALID, "'%s' must be %s", m->name, m->what);
+	if (yyjson_is_str(v) && yyjson_get_len(v) > m->bytes)
+		return err_set(e, E_TOOBIG, "a text in '%s' has more than %zu bytes; shorten it",
+			       m->name, m->bytes);
+	return 0;
+}
+
+static int check_member(const struct order_member *m, yyjson_val *v, struct err *e)
+{
+	yyjson_val *key, *item;
+	size_t i, n;
+	if (m->shape == SINGLE)
+		return check_value(m, v, e);
+	if (m->shape == LIST ? !yyjson_is_arr(v) : !yyjson_is_obj(v))
+		return err_set(e, E_INVALID, "'%s' must be %s", m->name, m->what);
+	if (yyjson_get_len(v) > m->most)
+		return err_set(e, E_TOOBIG, "'%s' has more than %zu items; send fewer", m->name,
+			       m->most);
+	yyjson_arr_foreach(v, i, n, item)
+		if (check_value(m, item, e) != 0)
+			return e->code;
+	yyjson_obj_foreach(v, i, n, key, item) {
+		if (!is_text(key) || yyjson_get_len(key) > IMAGE_BYTES)
+			return err_set(e, E_INVALID, "'%s' must be %s", m->name, m->what);
+		if (check_value(m, item, e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
+static int check_members(const struct order_member *members, yyjson_val *order, struct err *e)
+{
+	yyjson_val *key, *value;
+	size_t i, n;
+	yyjson_obj_foreach(order, i, n, key, value) {
+		struct closest meant = { .to = str_n(yyjson_get_str(key), yyjson_get_len(key)) };
+		const struct order_member *m = members;
+		while (m->name && !yyjson_equals_str(key, m->name))
+			closest_try(&meant, m++->name);
+		if (!m->name)
+			return err_set(e, E_INVALID, "the request has no member '%.80s'; %s%s",
+				       yyjson_get_str(key),
+				       meant.word ? "write " : "see `dcos-node help compose-api`",
+				       meant.word ? meant.word : "");
+		if (yyjson_obj_get(order, m->name) != value)
+			return err_set(e, E_INVALID, "the request has '%s' twice; remove one",
+				       m->name);
+		if (check_member(m, value, e) != 0)
+			return e->code;
+	}
+	const char *name = json_str(order, "name", "");
+	if (!name[0] || strchr("_-", name[0]) ||
+	    name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_-")])
+		return err_set(
+			e, E_INVALID,
+			"'%.80s' cannot be a project's name; give one of small letters, digits, "
+			"'-' and '_'",
+			name);
+	return 0;
+}
+
+int release_order_check(yyjson_val *order, enum release_kind *out_kind, struct err *e)
+{
+	if (check_members(of_release, order, e) != 0)
+		return e->code;
+	bool has_files = json_at(order, "source"), has_variables = json_at(order, "variables");
+	bool restores = json_at(order, "restore");
+	if (restores == (has_files || has_variables))
+		return err_set(
+			e, E_INVALID,
+			"a release has either 'source' and 'variables', one of them, or 'restore'");
+	*out_kind = restores ? RELEASE_ROLLBACK : has_files ? RELEASE_FILES : RELEASE_VARIABLES;
+	return 0;
+}
+
+int release_order_check_pull(yyjson_val *order, struct err *e)
+{
+	return check_members(of_pull, order, e);
+}

@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "net/dom_json.h"
+#include "roles/compose/release/plan_int.h"
+#include "roles/mesos/anchor_volume.h"
+
+bool plan_asks(const struct release_plan *p, const char *option)
+{
+	return json_bool(p->in->order, option, false);
+}
+
+const char *plan_service_of(const struct release_plan *p, yyjson_val *app)
+{
+	return members_is_one_off(app) ? NULL : members_service(p->in->group, p->in->name, app);
+}
+
+yyjson_val *plan_app_of(struct release_plan *p, const char *service)
+{
+	yyjson_val *app = compose_find_app(&p->to, compose_id(&p->compose, p->to.group, service));
+	return cstr_eq(plan_service_of(p, app), service) ? app : NULL;
+}
+
+const char *plan_service_in(const struct dom *definition)
+{
+	return dom_text(definition, "labels." COMPOSE_SERVICE_LABEL, "");
+}
+
+struct dom *plan_definition(const struct release_plan *p, const char *id)
+{
+	dom_each(p->apps, app)
+		if (cstr_eq(dom_text(app, "id", ""), id))
+			return app;
+	return NULL;
+}
+
+yyjson_val *plan_change_of(yyjson_val *changes, const char *id)
+{
+	return compose_find_app(&(struct compose_target){ .apps = changes }, id);
+}
+
+bool plan_touches(const struct release_plan *p, const char *id, const char *field)
+{
+	yyjson_val *change = plan_change_of(p->changes, id), *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(change, "fields"), i, n, row)
+		if (cstr_starts(json_str(row, "field", ""), field))
+			return true;
+	return cstr_eq(json_str(change, "change", ""), "create");
+}
+
+void release_plan_open(struct release_plan *p, const struct release_input *in)
+{
+	*p = (struct release_plan){ .in = in };
+	compose_source_open(&p->compose, &p->source, in->source);
+	struct arena *a = &p->compose.arena;
+	p->to = (struct compose_target){ .group = in->group, .replaces = plan_asks(p, "force") };
+	p->differences = dom_new(a, DOM_MAP);
+	p->apps = dom_new(a, DOM_LIST);
+	p->removed = dom_new(a, DOM_LIST);
+	p->services = dom_new(a, DOM_MAP);
+	p->sites = dom_new(a, DOM_MAP);
+	p->restarts = dom_new(a, DOM_LIST);
+	p->steps = dom_new(a, DOM_LIST);
+	if (in->kind == RELEASE_ROLLBACK)
+		p->variables = dom_json_read(a, in->restored.variables);
+	else
+		plan_load_files(p);
+}
+
+/* ---- the wanted apps ---- */
+
+/* A project that an earlier release has run, even if only its volumes are left, keeps its defaults. */
+static bool is_new(const struct release_plan *p)
+{
+	yyjson_val *row;
+	size_t i, n;
+	if (!p->in->record || json_at(p->in->record, "isNew"))
+		return json_bool(p->in->record, "isNew", false);
+	yyjson_arr_foreach(p->to.apps, i, n, row)
+		if (plan_service_of(p, row))
+			return false;
+	yyjson_arr_foreach(p->to.volumes, i, n, row) {
+		const char *name = json_str(row, "name", "");
+		if (cstr_starts(name, p->to.group) && name[strlen(p->to.group)] == '/' &&
+		    !volume_is_anchor(name))
+			return false;
+	}
+	return true;
+}
+
+/* The services that the plan leaves alone stay as the standing release describes them. */
+static void describe_staying(struct release_plan *p)
+{
+	yyjson_val *described = json_at(p->in->standing.head, "services"), *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *service = plan_service_of(p, app), *id = json_str(app, "id", "");
+		const char *image = json_str(app, "container.docker.image", "");
+		if (!service || dom_find(p->services, service) || dom_lists(p->removed, id))
+			continue;
+		struct dom *row = dom_put(
+			p->services, service,
+			dom_json_read(&p->compose.arena, yyjson_obj_get(described, service)));
+		if (!cstr_eq(dom_text(row, "image", ""), image))
+			dom_remove(row, dom_find(row, "digest"));
+		dom_put_text(row, "app", id);
+		dom_put_text(row, "image", image);
+	}
+}
+
+void release_plan_define(struct release_plan *p, yyjson_val *compared)
+{
+	p->to.is_new = is_new(p);
+	plan_find_differences(p, compared);
+	switch (p->in->kind) {
+	case RELEASE_FILES:
+		plan_define_files(p);
+		break;
+	case RELEASE_VARIABLES:
+		plan_define_variables(p);
+		break;
+	case RELEASE_ROLLBACK:
+		plan_define_restored(p);
+		break;
+	}
+	describe_staying(p);
+	p->sites = plan_sites_of(p->apps);
+}
+
+/* ---- the request to Marathon ---- */
+
+const char *release_plan_path(struct release_plan *p, const char *query)
+{
+	struct arena *a = &p->compose.arena;
+	return arena_printf(a, COMPOSE_MARATHON "/v2/groups?partialUpdate=true&managedBy=%s%s%s",
+			    compose_survey_quote(a, compose_set_name(&p->compose, p->to.group)),
+			    p->removed->first ? "&prune=true" : "", query);
+}
+
+/* Marathon prunes all of the set that a request omits, so those that stay are sent as they are. */
+void release_plan_body(const struct release_plan *p, struct buf *out)
+{
+	const char *comma = "";
+	yyjson_val *old;
+	size_t i, n;
+	buf_puts(out, "{\"apps\":[");
+	dom_each(p->apps, app) {
+		buf_puts(out, comma);
+		dom_write_json(app, out);
+		comma = ",";
+	}
+	yyjson_arr_foreach(p->to.apps, i, n, old) {
+		const char *id = json_str(old, "id", "");
+		struct str set = str_of(json_str(old, "managedBy", ""));
+		bool is_of_set =
+			str_eq_c(str_cut(&set, ':'), "compose") && str_eq_c(set, p->to.group);
+		if (!p->removed->first || !is_of_set || plan_definition(p, id) ||
+		    dom_lists(p->removed, id))
+			continue;
+		buf_puts(out, comma);
+		json_write(out, old, false);
+		comma = ",";
+	}
+	buf_puts(out, "]}");
+}
+
+const char *release_plan_ask_sites(struct release_plan *p)
+{
+	return plan_claims_sites(p) ? COMPOSE_MARATHON "/v2/apps?label=HAPROXY_0_VHOST" : NULL;
+}
+
+void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val *exposed)
+{
+	yyjson_val *warning;
+	size_t i, n;
+	p->changes = json_at(dry_run, "changes");
+	yyjson_arr_foreach(json_at(dry_run, "warnings"), i, n, warning)
+		if (yyjson_is_str(warning) && yyjson_arr_size(p->changes) > 0)
+			compose_warn(&p->compose, NULL, "%s", yyjson_get_str(warning));
+	plan_check_sites(p, exposed);
+	if (p->in->kind != RELEASE_ROLLBACK)
+		plan_check_shared_files(p);
+	plan_warn_of_differences(p);
+	if (!p->compose.failed)
+		plan_make_steps(p);
+}
+
+/* ---- other deployments ---- */
+
+/* A correction replaces a deployment that has failed, but not one that is on its way. */
+bool release_plan_forces(const struct release_plan *p, yyjson_val *apps)
+{
+	bool failed = false, migrates = false;
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(apps, i, n, app) {
+		if (!plan_service_of(p, app) || !json_at(app, "deployments.0"))
+			continue;
+		failed |= json_bool(app, "stuck", false) || json_at(app, "failing");
+		migrates |=
+			json_bool(app, "runOnce", false) && json_int(app, "tasksRunning", 0) > 0;
+	}
+	return plan_asks(p, "force") || (failed && !migrates);
+}
+
+bool release_plan_is_blocked(const struct release_plan *p, yyjson_val *apps)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(apps, i, n, app) {
+		const char *id = json_str(app, "id", "");
+		if (json_at(app, "deployments.0") &&
+		    (plan_definition(p, id) || dom_lists(p->removed, id)))
+			return !release_plan_forces(p, apps);
+	}
+	return false;
+}
+
+/* ---- as the API shows it ---- */
+
+static void write_dom(struct jw *w, const char *key, const struct dom *t)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	dom_write_json(t, &text);
+	jw_raw(w, key, buf_view(&text));
+}
+
+static bool stops_first(const struct release_plan *p, const struct dom *app)
+{
+	yyjson_val *change = plan_change_of(p->changes, dom_text(app, "id", ""));
+	bool only_scaled = !json_at(change, "fields.1") &&
+			   cstr_eq(json_str(change, "fields.0.field", ""), "instances");
+	return cstr_eq(json_str(change, "change", ""), "update") && !only_scaled &&
+	       !dom_true(app, "runOnce") &&
+	       dom_number(app, "upgradeStrategy.minimumHealthCapacity", 1) == 0;
+}
+
+void release_plan_write(const struct release_plan *p, struct jw *w, const char *key)
+{
+	AUTO_BUF struct buf changes = BUF_INIT;
+	if (p->changes)
+		json_write(&changes, p->changes, false);
+	jw_obj(w, key);
+	jw_bool(w, "refused", p->compose.failed);
+	write_dom(w, "notes", p->compose.notes);
+	jw_raw(w, "changes", p->changes ? buf_view(&changes) : STR("[]"));
+	write_dom(w, "restarts", p->restarts);
+	jw_arr(w, "pauses");
+	dom_each(p->apps, app)
+		if (stops_first(p, app))
+			jw_str(w, NULL, dom_text(app, "id", ""));
+	jw_end(w);
+	write_dom(w, "differences", p->differences);
+	write_dom(w, "sites", p->sites);
+	write_dom(w, "read", p->source.read);
+	write_dom(w, "listed", p->source.listed);
+	jw_end(w);
+}

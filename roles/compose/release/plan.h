@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The plan of a release: the running state and the wanted release in; refusals, warnings, changes
+ * and steps out. It does no I/O. Marathon alone knows how two definitions differ, so the plan has
+ * three stages, and takes the answers of Marathon's dry runs between them:
+ *
+ *     release_plan_open      loads the files
+ *         the survey; a dry run of release_plan_suspects
+ *     release_plan_define    the apps that are wanted
+ *         a dry run of release_plan_body; the other apps' sites
+ *     release_plan_order     the steps that lead there
+ *
+ * Refusals and warnings are the notes of `compose`. After a refusal, skip the later stages.
+ */
+#pragma once
+
+#include "roles/compose/load/source.h"
+#include "roles/compose/release/survey.h"
+
+enum release_kind {
+	RELEASE_FILES,     /* `up` */
+	RELEASE_VARIABLES, /* the standing release's files with other variables */
+	RELEASE_ROLLBACK,  /* the apps of an earlier release */
+};
+
+/* An earlier release: its row of the project's record (record.h) and its parts. Any may be NULL. */
+struct release_past {
+	yyjson_val *head, *variables, *result;
+};
+
+/* Everything is borrowed. */
+struct release_input {
+	enum release_kind kind;
+	const char *name, *group; /* "shop", "/team/shop" */
+	yyjson_val *order;        /* the request of the API; its `source` is not read */
+	yyjson_val *source;       /* load/source.h; NULL if the release has no files */
+	yyjson_val *record;       /* NULL: the cluster does not store this release */
+	struct release_past standing, restored;
+};
+
+struct release_plan {
+	struct compose compose;
+	struct compose_source source;
+	struct compose_target to;
+	const struct release_input *in;
+
+	struct dom *variables;   /* {stored, shell, files, logins}, each a map */
+	struct dom *differences; /* app id -> the fields that were changed outside of releases */
+	bool adopts;          /* what runs is no release, and would be lost unless it became one */
+	struct dom *apps;     /* the definitions to deploy */
+	struct dom *removed;  /* app ids */
+	struct dom *services; /* service -> {app, name, image, instances, volumes, …} afterwards */
+	struct dom *sites;    /* HOST[/PATH] -> app id */
+	yyjson_val *changes;  /* as Marathon's dry run lists them */
+	struct dom *restarts; /* services */
+	/* [{method, path}], in order. The one with `applies` sends release_plan_body, if it has a path. */
+	struct dom *steps;
+};
+
+/* `p` must not move. Free it with compose_fini(&p->compose). */
+void release_plan_open(struct release_plan *p, const struct release_input *in);
+
+/* Appends the standing definitions of the apps that have a newer version. False: there are none. */
+bool release_plan_suspects(const struct release_plan *p, struct buf *body);
+/* `compared` is the answer to their dry run; NULL if there was none, or if it has failed. */
+void release_plan_define(struct release_plan *p, yyjson_val *compared);
+
+/* The PUT that applies the plan; `query` is empty or begins with '&'. */
+const char *release_plan_path(struct release_plan *p, const char *query);
+void release_plan_body(const struct release_plan *p, struct buf *out);
+/* The request that lists the apps with sites, or NULL if the plan claims no new name. */
+const char *release_plan_ask_sites(struct release_plan *p);
+/* `exposed` is the answer to that request, or NULL. */
+void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val *exposed);
+
+/* Whether the plan replaces a deployment under way, because that has failed or by request. */
+bool release_plan_forces(const struct release_plan *p, yyjson_val *apps);
+/* Whether the plan must wait for a deployment under way. */
+bool release_plan_is_blocked(const struct release_plan *p, yyjson_val *apps);
+/* The plan as the API shows it. */
+void release_plan_write(const struct release_plan *p, struct jw *w, const char *key);

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files of the plan share. */
+#pragma once
+
+#include "roles/compose/release/members.h"
+#include "roles/compose/release/plan.h"
+
+/* plan.c */
+bool plan_asks(const struct release_plan *p, const char *option);
+/* The service of one of the project's standing apps; NULL for one-off instances and foreign apps. */
+const char *plan_service_of(const struct release_plan *p, yyjson_val *app);
+yyjson_val *plan_app_of(struct release_plan *p, const char *service);
+const char *plan_service_in(const struct dom *definition);
+struct dom *plan_definition(const struct release_plan *p, const char *id);
+/* The row of this app in a dry run's `changes`, or NULL. */
+yyjson_val *plan_change_of(yyjson_val *changes, const char *id);
+/* Whether the plan creates the app, or changes a field whose name begins with `field`. */
+bool plan_touches(const struct release_plan *p, const char *id, const char *field);
+
+/* from_files.c */
+void plan_load_files(struct release_plan *p);
+void plan_define_files(struct release_plan *p);
+void plan_define_variables(struct release_plan *p);
+
+/* restore.c */
+void plan_define_restored(struct release_plan *p);
+
+/* differences.c */
+void plan_find_differences(struct release_plan *p, yyjson_val *compared);
+/* Whether more than the app's number of instances was changed outside of releases. */
+bool plan_was_edited(const struct release_plan *p, const char *id);
+void plan_warn_of_differences(struct release_plan *p);
+
+/* clashes.c */
+struct dom *plan_sites_of(const struct dom *apps);
+bool plan_claims_sites(struct release_plan *p);
+void plan_check_sites(struct release_plan *p, yyjson_val *exposed);
+void plan_check_shared_files(struct release_plan *p);
+
+/* steps.c */
+void plan_make_steps(struct release_plan *p);

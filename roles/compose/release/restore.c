@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The apps of a rollback: those that Marathon had after the earlier release, with their sealed values. */
+#include "net/dom_json.h"
+#include "roles/compose/release/plan_int.h"
+
+static long long number_of(const struct release_past *release)
+{
+	return (long long)json_int(release->head, "number", 0);
+}
+
+static yyjson_val *description(const struct release_past *release, const char *service)
+{
+	return yyjson_obj_get(json_at(release->head, "services"), service);
+}
+
+/* Old migration code may fail on newer data, and would then keep the rollback from finishing. */
+static bool skips_step(struct release_plan *p, const char *service, yyjson_val *old)
+{
+	yyjson_val *running = plan_app_of(p, service);
+	if (!json_bool(old, "runOnce", false) || !members_is_done(running))
+		return false;
+	if (!cstr_eq(json_str(old, "versionInfo.lastConfigChangeAt", ""),
+		     json_str(running, "versionInfo.lastConfigChangeAt", "")))
+		compose_warn(&p->compose, NULL,
+			     "what %s has done since release %lld, such as a migration, is not "
+			     "undone, and its old version is not run again",
+			     service, number_of(&p->in->restored));
+	return true;
+}
+
+/* A plain name may stand for another digest by now. */
+static void pin_image(struct release_plan *p, struct dom *app, struct dom *row)
+{
+	const char *service = plan_service_in(app), *digest = dom_text(row, "digest", NULL);
+	const char *image = dom_text(app, "container.docker.image", "");
+	bool runs =
+		cstr_eq(json_str(plan_app_of(p, service), "container.docker.image", ""), image) &&
+		cstr_eq(json_str(description(&p->in->standing, service), "digest", digest), digest);
+	if (digest && !runs && !strchr(image, '@'))
+		image = arena_printf(app->arena, "%s@%s", image, digest);
+	dom_put_text(dom_at(app, "container.docker"), "image", image);
+	dom_put_text(row, "image", image);
+}
+
+/* The registry's password may have changed since, and other apps may have got the service ports. */
+static void adapt(struct dom *app, yyjson_val *running)
+{
+	struct dom *login = dom_at(app, "secrets." COMPOSE_LOGIN_SECRET);
+	if (login)
+		dom_put_text(login, "source",
+			     json_str(running, "secrets." COMPOSE_LOGIN_SECRET ".source", NULL));
+	dom_each(running ? NULL : dom_at(app, "container.portMappings"), mapping)
+		dom_remove(mapping, dom_find(mapping, "servicePort"));
+}
+
+static void note_data(struct release_plan *p, const struct dom *app, yyjson_val *running)
+{
+	const char *image = dom_text(app, "container.docker.image", "");
+	bool may_be_converted = running && !dom_at(app, "labels." COMPOSE_ROLLBACK_LABEL) &&
+				!cstr_eq(json_str(running, "container.docker.image", ""), image);
+	dom_each(dom_at(app, "container.volumes"), row) {
+		const char *place = dom_text(row, "external.name", dom_text(row, "hostPath", NULL));
+		if (!place || !cstr_eq(dom_text(row, "mode", ""), "RW"))
+			continue;
+		compose_warn(&p->compose, NULL, "the data in %s is not rolled back", place);
+		if (may_be_converted)
+			compose_warn(
+				&p->compose, NULL,
+				"the newer image of %s may have converted that data; if the old "
+				"one cannot read it, see `dcos-node help backups`",
+				plan_service_in(app));
+	}
+}
+
+/* It is unclear whether such a change is what the user wants undone, or is itself a way back. */
+static void check_choice(struct release_plan *p)
+{
+	if (json_int(p->in->order, "restore", 0) != 0 ||
+	    !cstr_eq(json_str(p->in->standing.head, "state", ""), "succeeded"))
+		return;
+	dom_each(p->differences, app)
+		if (plan_was_edited(p, app->key))
+			compose_fail(
+				&p->compose, NULL,
+				"%s was changed after release %lld, so name the release to "
+				"return to; `dcos compose rollback %lld` undoes only that change",
+				app->key, number_of(&p->in->standing), number_of(&p->in->standing));
+}
+
+void plan_define_restored(struct release_plan *p)
+{
+	struct arena *a = &p->compose.arena;
+	yyjson_val *old, *running;
+	size_t i, n;
+	check_choice(p);
+	yyjson_arr_foreach(json_at(p->in->restored.result, "apps"), i, n, old) {
+		const char *service = plan_service_of(p, old);
+		if (!service)
+			continue;
+		struct dom *row = dom_put(p->services, service,
+					  dom_json_read(a, description(&p->in->restored, service)));
+		running = compose_find_app(&p->to, json_str(old, "id", ""));
+		if (running && !plan_service_of(p, running) && !plan_asks(p, "force"))
+			compose_fail(&p->compose, NULL,
+				     "the app %s is not of this project any more; replace it with "
+				     "--force",
+				     json_str(old, "id", ""));
+		struct dom *app = dom_json_read(a, old);
+		if (skips_step(p, service, old)) {
+			note_data(p, app, NULL);
+			continue;
+		}
+		dom_put(p->apps, NULL, app);
+		pin_image(p, app, row);
+		adapt(app, running);
+		note_data(p, app, running);
+	}
+	yyjson_arr_foreach(p->to.apps, i, n, running) {
+		const char *service = plan_service_of(p, running);
+		if (service && !dom_find(p->services, service))
+			dom_put_text(p->removed, NULL, json_str(running, "id", ""));
+	}
+}

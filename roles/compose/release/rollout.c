@@ -1,0 +1,630 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The saved state is {steps, expected, deployed, awaited}: the steps still to take, the two members
+ * of a verdict_question, and the deployment of the last step as {id, version, applies}.
+ */
+#include "roles/compose/release/rollout.h"
+
+#include "net/dom_json.h"
+#include "roles/compose/release/members.h"
+#include "roles/compose/release/verdict.h"
+
+#define LOOK_FIRST_US (20 * MSEC) /* the pauses then grow with the wait */
+#define LOOK_EVERY_US (300 * MSEC)
+#define LOOK_LAST_US  (5 * SEC)
+#define AGAIN_US      (500 * MSEC)
+#define WATCH_US      (900 * MSEC) /* at least, after a deployment with early exits */
+#define UNDO_US       (2 * MINUTE) /* a rollback may hang too */
+#define STEADY_S      2
+
+/* A phase returns a rollout_need, or this after it has chosen the next phase. */
+#define GO_ON (-1)
+
+enum {
+	START,
+	SURVEY,
+	COMPARE,
+	DRY_RUN,
+	SITES,
+	PLANNED,
+	BLOCKED,
+	STEP,
+	NOTE,
+	AWAIT,
+	FATE,
+	JUDGE,
+	UNDO,
+	VERIFY,
+	ENDED
+};
+
+static int enter(struct rollout *r, int phase)
+{
+	r->phase = phase;
+	r->since_us = r->now_us;
+	r->has_answer = false;
+	return GO_ON;
+}
+
+static int ask(struct rollout *r, const char *method, const char *path)
+{
+	r->call.method = method;
+	r->call.path = path;
+	return ROLLOUT_CALL;
+}
+
+static int ask_for_apps(struct rollout *r)
+{
+	return ask(r, "GET", compose_survey_apps(&r->latest, r->in->group));
+}
+
+static int pause_for(struct rollout *r, int64_t us)
+{
+	r->has_answer = false;
+	r->pause_us = us;
+	return ROLLOUT_PAUSE;
+}
+
+/* Repeats the phase's request: soon at first, and seldom when an app has waited for hours. */
+static int look_again(struct rollout *r, const char *progress)
+{
+	int64_t waited_us = r->now_us - r->since_us;
+	buf_reset(&r->progress);
+	buf_puts(&r->progress, progress ? progress : "");
+	return pause_for(r, MAX(MIN(LOOK_FIRST_US + waited_us / 10, LOOK_EVERY_US),
+				MIN(waited_us / 200, LOOK_LAST_US)));
+}
+
+static void add_failed_task(struct rollout *r, const char *task)
+{
+	if (task && !dom_lists(r->failed_tasks, task))
+		dom_put_text(r->failed_tasks, NULL, arena_strdup(&r->arena, task));
+}
+
+static int end(struct rollout *r, const char *outcome, const char *reason)
+{
+	if (!cstr_eq(outcome, RELEASE_SUCCEEDED) && !r->failed_tasks->first)
+		add_failed_task(r, r->failed_task);
+	r->outcome = outcome;
+	r->reason = arena_strdup(&r->arena, reason);
+	return enter(r, ENDED);
+}
+
+static bool is_ok(const struct rollout *r)
+{
+	return r->status >= 200 && r->status < 300;
+}
+
+/* The server's message, with Marathon's explanations and with the command's name for an option. */
+static const char *complaint(struct rollout *r)
+{
+	static const char option[] = "?force=true";
+	AUTO_BUF struct buf text = BUF_INIT;
+	const char *message = json_str(r->answer, "message", NULL);
+	const char *at = message ? strstr(message, option) : NULL;
+	yyjson_val *row, *plain = json_at(r->answer, "explanation");
+	size_t i, n;
+	if (r->status == 401)
+		return "the login that began this release has ended; run `dcos auth login`, and "
+		       "repeat the command";
+	if (!message)
+		return arena_printf(&r->latest, "the cluster answered HTTP %d", r->status);
+	if (at)
+		buf_printf(&text, "%.*s--force%s", (int)(at - message), message,
+			   at + strlen(option));
+	else
+		buf_puts(&text, message);
+	yyjson_arr_foreach(plain, i, n, row)
+		buf_printf(&text, "%s %s", i > 0 ? ";" : ":", json_str(row, "", ""));
+	yyjson_arr_foreach(plain ? NULL : json_at(r->answer, "details"), i, n, row)
+		buf_printf(&text, "%s %s: %s", i > 0 ? ";" : ":", json_str(row, "path", "/"),
+			   json_str(row, "errors.0", ""));
+	return arena_strdup(&r->latest, buf_cstr(&text));
+}
+
+/* ---- planning ---- */
+
+static void drop_plan(struct rollout *r)
+{
+	if (r->plan)
+		compose_fini(&r->plan->compose);
+	free(MOVE(r->plan));
+	arena_reset(&r->answers);
+}
+
+static int planned(struct rollout *r)
+{
+	(void)enter(r, PLANNED);
+	if (r->plan->compose.failed && r->refusal == 0)
+		r->refusal = 422;
+	return ROLLOUT_PLANNED;
+}
+
+static int refuse(struct rollout *r)
+{
+	struct compose *c = &r->plan->compose;
+	r->refusal = r->status == 401 || r->status == 403 || r->status == 413 ? r->status : 422;
+	if (r->status == 403 && !r->plan->to.tenant)
+		compose_fail(c, NULL,
+			     "the project would be %s (for a tenant's group, add --group): %s",
+			     r->in->group, complaint(r));
+	else
+		compose_fail(c, NULL, "%s", complaint(r));
+	return planned(r);
+}
+
+static int in_start(struct rollout *r)
+{
+	drop_plan(r);
+	r->plan = xmalloc(sizeof(*r->plan));
+	release_plan_open(r->plan, r->in);
+	r->survey = (struct compose_survey){ .compose = &r->plan->compose, .to = &r->plan->to };
+	r->is_blocked = false;
+	r->idle = NULL;
+	return r->plan->compose.failed ? planned(r) : enter(r, SURVEY);
+}
+
+static int in_survey(struct rollout *r)
+{
+	if (r->has_answer && !compose_survey_take(&r->survey, is_ok(r) ? r->answer : NULL))
+		return refuse(r);
+	const char *path = compose_survey_next(&r->survey);
+	return path ? ask(r, "GET", path) : enter(r, COMPARE);
+}
+
+static int in_compare(struct rollout *r)
+{
+	if (!r->has_answer && release_plan_suspects(r->plan, &r->call.body))
+		return ask(r, "PUT", release_plan_path(r->plan, "&dryRun=true"));
+	release_plan_define(r->plan, r->has_answer && is_ok(r) ? r->answer : NULL);
+	return r->plan->compose.failed ? planned(r) : enter(r, DRY_RUN);
+}
+
+static int in_dry_run(struct rollout *r)
+{
+	if (!r->has_answer) {
+		release_plan_body(r->plan, &r->call.body);
+		return ask(r, "PUT", release_plan_path(r->plan, "&dryRun=true"));
+	}
+	r->dry_run = r->answer;
+	return is_ok(r) ? enter(r, SITES) : refuse(r);
+}
+
+static int64_t steady_us(const struct rollout *r)
+{
+	return (int64_t)(MIN(json_num(r->in->order, "steadySeconds", STEADY_S), 3600.0) * SEC);
+}
+
+/* Notes the configuration that each app of the plan has. An app that the user may not read has none. */
+static struct dom *expect(struct rollout *r, yyjson_val *apps)
+{
+	struct dom *expected = dom_new(&r->arena, DOM_MAP);
+	dom_each(r->plan->apps, defined) {
+		const char *id = dom_text(defined, "id", "");
+		yyjson_val *app = compose_find_app(&(struct compose_target){ .apps = apps }, id);
+		dom_put_text(expected, arena_strdup(&r->arena, id),
+			     arena_strdup(&r->arena,
+					  json_str(app, "versionInfo.lastConfigChangeAt", NULL)));
+	}
+	return expected;
+}
+
+static const char *find_idle(struct rollout *r)
+{
+	const struct release_plan *p = r->plan;
+	if (p->steps->count != 1 || dom_find(p->steps->first, "path") || r->is_blocked)
+		return NULL;
+	const struct verdict_question q = { .apps = p->to.apps,
+					    .expected = expect(r, p->to.apps),
+					    .is_strict = steady_us(r) > 0 };
+	const struct release_verdict v = verdict_on_apps(&r->arena, &q);
+	return v.failure || v.awaits ? NULL : v.runs;
+}
+
+static int in_sites(struct rollout *r)
+{
+	const char *path = r->has_answer ? NULL : release_plan_ask_sites(r->plan);
+	if (path)
+		return ask(r, "GET", path);
+	if (r->has_answer && !is_ok(r))
+		return refuse(r);
+	release_plan_order(r->plan, r->dry_run, r->has_answer ? r->answer : NULL);
+	r->is_blocked = release_plan_is_blocked(r->plan, r->plan->to.apps);
+	r->idle = find_idle(r);
+	return planned(r);
+}
+
+static int in_planned(struct rollout *r)
+{
+	assert(!r->plan->compose.failed);
+	r->state = dom_new(&r->arena, DOM_MAP);
+	dom_put(r->state, "steps",
+		dom_json_read(&r->arena, dom_json_value(&r->latest, r->plan->steps)));
+	dom_open(r->state, "deployed", DOM_LIST);
+	buf_reset(&r->progress);
+	return enter(r, r->is_blocked ? BLOCKED : STEP);
+}
+
+static int in_blocked(struct rollout *r)
+{
+	if (!r->has_answer)
+		return ask_for_apps(r);
+	if (!release_plan_is_blocked(r->plan, json_at(r->answer, "apps")))
+		return enter(r, START);
+	return look_again(r, "waiting for another deployment of these services; --force would "
+			     "replace it");
+}
+
+/* ---- the project's definitions ---- */
+
+static void write_definition(struct buf *out, yyjson_val *app)
+{
+	static const char *const passing[] = { "tasks", "lastTaskFailure", "deployments",
+					       "warnings" };
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_mut_val *copy = yyjson_val_mut_copy(json_new_in(&a), app);
+	for (size_t i = 0; i < ARRAY_LEN(passing); i++)
+		(void)yyjson_mut_obj_remove_key(copy, passing[i]);
+	AUTO_FREE char *text = yyjson_mut_val_write(copy, 0, NULL);
+	buf_puts(out, text);
+}
+
+/* With `only`, other apps keep their standing definitions, so that their differences stay visible. */
+static void write_apps(const struct rollout *r, yyjson_val *apps, const struct dom *only,
+		       struct buf *out)
+{
+	const struct compose_target standing = { .apps = json_at(r->in->standing.result, "apps") };
+	const char *comma = "";
+	yyjson_val *app;
+	size_t i, n;
+	buf_puts(out, "{\"apps\":[");
+	yyjson_arr_foreach(apps, i, n, app) {
+		const char *id = json_str(app, "id", "");
+		if (!members_service(r->in->group, r->in->name, app) || members_is_one_off(app))
+			continue;
+		yyjson_val *released =
+			only && !dom_find(only, id) ? compose_find_app(&standing, id) : NULL;
+		buf_puts(out, comma);
+		write_definition(out, released ? released : app);
+		comma = ",";
+	}
+	buf_puts(out, "]}");
+}
+
+void rollout_write_running(const struct rollout *r, struct buf *out)
+{
+	write_apps(r, r->plan->to.apps, NULL, out);
+}
+
+static void write_result(struct rollout *r)
+{
+	buf_reset(&r->result);
+	if (r->in->record)
+		write_apps(r, json_at(r->answer, "apps"), dom_find(r->state, "expected"),
+			   &r->result);
+}
+
+/* ---- steps ---- */
+
+static void add_deployed(struct rollout *r, const char *id)
+{
+	struct dom *deployed = dom_find(r->state, "deployed");
+	if (id && !dom_lists(deployed, id))
+		dom_put_text(deployed, NULL, arena_strdup(&r->arena, id));
+}
+
+static int take_step(struct rollout *r, const struct dom *step)
+{
+	const char *id = r->has_answer ? json_str(r->answer, "deploymentId", NULL) : NULL;
+	struct dom *awaited = dom_put(r->state, "awaited", dom_new(&r->arena, DOM_MAP));
+	dom_put_text(awaited, "id", arena_strdup(&r->arena, id));
+	dom_put_text(awaited, "version",
+		     id ? arena_strdup(&r->arena, json_str(r->answer, "version", "")) : NULL);
+	dom_put_bool(awaited, "applies", dom_true(step, "applies"));
+	add_deployed(r, dom_text(step, "restarts", NULL));
+	dom_remove(dom_find(r->state, "steps"), step);
+	(void)enter(r, dom_true(step, "applies") ? NOTE : AWAIT);
+	return r->plan ? GO_ON : ROLLOUT_SAVE;
+}
+
+static int in_step(struct rollout *r)
+{
+	const struct dom *step = dom_first(dom_find(r->state, "steps"));
+	if (!step)
+		return enter(r, VERIFY);
+	if (!dom_find(step, "path"))
+		return take_step(r, step);
+	if (!r->has_answer) {
+		if (dom_true(step, "applies"))
+			release_plan_body(r->plan, &r->call.body);
+		return ask(r, dom_text(step, "method", ""), dom_text(step, "path", ""));
+	}
+	if (r->status == 409 && json_at(r->answer, "deployments")) { /* one began after the plan */
+		if (r->plan)
+			(void)enter(r, START);
+		return pause_for(r, AGAIN_US);
+	}
+	if (is_ok(r) || dom_true(step, "optional"))
+		return take_step(r, step);
+	return end(r, RELEASE_FAILED, complaint(r));
+}
+
+static int in_note(struct rollout *r)
+{
+	yyjson_val *change;
+	size_t i, n;
+	if (!r->has_answer)
+		return ask_for_apps(r);
+	dom_put(r->state, "expected", expect(r, json_at(r->answer, "apps")));
+	yyjson_arr_foreach(r->plan->changes, i, n, change)
+		add_deployed(r, json_str(change, "id", NULL));
+	write_result(r);
+	drop_plan(r);
+	(void)enter(r, AWAIT);
+	return ROLLOUT_SAVE;
+}
+
+/* ---- deployments ---- */
+
+static yyjson_val *awaited_deployment(const struct rollout *r)
+{
+	const struct compose_target list = { .apps = r->answer };
+	return compose_find_app(&list, dom_text(r->state, "awaited.id", ""));
+}
+
+static void note_failed_task(struct rollout *r, const char *task)
+{
+	if (task && !cstr_eq(task, r->failed_task))
+		r->failed_task = arena_strdup(&r->arena, task);
+}
+
+static int in_await(struct rollout *r)
+{
+	if (!dom_at(r->state, "awaited.id"))
+		return enter(r, STEP);
+	if (!r->has_answer)
+		return ask(r, "GET", COMPOSE_MARATHON "/v2/deployments");
+	if (!awaited_deployment(r))
+		return enter(r, FATE);
+	const struct release_verdict v = verdict_on_deployment(&r->latest, awaited_deployment(r));
+	r->backs_off |= v.backs_off;
+	note_failed_task(r, v.task);
+	return v.failure ? end(r, RELEASE_FAILED, v.failure) : look_again(r, v.awaits);
+}
+
+/* Marathon remembers why a deployment has ended only under the same leader. */
+static int in_fate(struct rollout *r)
+{
+	if (!r->has_answer)
+		return ask(r, "GET",
+			   arena_printf(&r->latest, COMPOSE_MARATHON "/v2/deployments/%s",
+					dom_text(r->state, "awaited.id", "")));
+	r->fate = is_ok(r) ? dom_json_value(&r->arena, dom_json_read(&r->latest, r->answer)) : NULL;
+	return enter(r, JUDGE);
+}
+
+/* What has become of the apps whose configuration the awaited deployment has changed. */
+struct aftermath {
+	size_t reverted, replaced;
+	struct dom *kept;  /* ids */
+	const char *cause; /* the last failure of one of them */
+	const char *undo;  /* the deployment that brings the old versions back */
+};
+
+static struct aftermath find_aftermath(struct rollout *r)
+{
+	const struct compose_target cluster = { .apps = json_at(r->answer, "apps") };
+	const char *version = dom_text(r->state, "awaited.version", "");
+	struct aftermath m = { .kept = dom_new(&r->latest, DOM_LIST) };
+	dom_each(dom_true(r->state, "awaited.applies") ? dom_find(r->state, "expected") : NULL,
+		 row) {
+		yyjson_val *app = compose_find_app(&cluster, row->key);
+		int order = strcmp(json_str(app, "versionInfo.lastConfigChangeAt", ""), row->text);
+		if (strcmp(row->text, version) < 0)
+			continue;
+		m.reverted += order < 0;
+		m.replaced += order > 0;
+		dom_put_text(m.kept, NULL, order == 0 ? row->key : NULL);
+		m.undo = json_str(app, "deployments.0.id", m.undo);
+		if (strcmp(json_str(app, "lastTaskFailure.timestamp", ""), version) > 0) {
+			m.cause = arena_printf(&r->latest, "new instance %s failed: %s",
+					       json_str(app, "lastTaskFailure.taskId", ""),
+					       json_str(app, "lastTaskFailure.message", ""));
+		}
+	}
+	return m;
+}
+
+/* A task's id is that of its app with '_' for '/', a dot, and a UUID. */
+static void add_tasks_in(struct rollout *r, const char *text)
+{
+	char *prefix = arena_printf(&r->latest, "%s/", r->in->group + 1);
+	for (char *p = prefix; (p = strchr(p, '/'));)
+		*p = '_';
+	for (struct str rest = str_of(text); rest.p;) {
+		struct str word = str_cut(&rest, ' ');
+		if (str_starts(word, str_of(prefix)) && str_find(word, '.') > 0)
+			add_failed_task(r, arena_str(&r->latest, word));
+	}
+}
+
+static const char *say_kept(struct rollout *r, const char *cause, const struct dom *kept)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct str parent =
+		str_head(str_of(r->in->group), (size_t)str_rfind(str_of(r->in->group), '/'));
+	buf_printf(&text, "the deployment failed: %s", cause);
+	dom_each(kept, id)
+		buf_printf(&text,
+			   "; %s was not rolled back, because its new version may have changed its "
+			   "data",
+			   id->text);
+	buf_printf(
+		&text,
+		". If the old version can use that data, run `dcos compose -p %s rollback%s" STR_FMT
+		"`",
+		r->in->name, parent.len > 0 ? " --group " : "", STR_ARG(parent));
+	return arena_strdup(&r->latest, buf_cstr(&text));
+}
+
+static int judge_rollback(struct rollout *r, const struct aftermath *m)
+{
+	const char *whole =
+		json_str(r->fate, "rolledBack", m->cause ? m->cause : "an instance failed");
+	const char *cause = json_str(r->fate, "cause", whole);
+	bool is_partial = r->fate ? json_bool(r->fate, "partial", false) : m->kept->first != NULL;
+	bool leaves_some = is_partial || m->kept->first; /* such as a new database */
+	bool is_all = dom_true(r->state, "awaited.applies") || r->plan;
+	const char *reason = arena_printf(&r->latest, "the deployment was rolled back: %s", cause);
+	add_tasks_in(r, cause);
+	if (is_partial && r->in->record)
+		reason = say_kept(r, cause, m->kept);
+	else if (is_partial)
+		reason = arena_printf(&r->latest, "the deployment failed: %s", whole);
+	if (leaves_some && !r->plan)
+		write_result(r);
+	(void)end(r, is_all && !leaves_some ? RELEASE_ROLLED_BACK : RELEASE_FAILED, reason);
+	dom_put_text(dom_find(r->state, "awaited"), "id",
+		     arena_strdup(&r->arena, json_str(r->fate, "undoneBy", m->undo)));
+	return enter(r, UNDO);
+}
+
+static int in_judge(struct rollout *r)
+{
+	if (!r->has_answer)
+		return ask_for_apps(r);
+	const struct aftermath m = find_aftermath(r);
+	bool is_cancelled = json_bool(r->fate, "cancelled", false);
+	if (json_at(r->fate, "rolledBack") || (m.reverted > 0 && !is_cancelled))
+		return judge_rollback(r, &m);
+	if (!is_cancelled && m.replaced == 0)
+		return enter(r, STEP);
+	return end(r,
+		   m.reverted > 0 && !m.kept->first && m.replaced == 0 ? RELEASE_ROLLED_BACK
+								       : RELEASE_FAILED,
+		   "the deployment did not finish: it was stopped, rolled back, or replaced by a "
+		   "forced change");
+}
+
+/* Until a rollback has ended, its apps are locked against a correction. */
+static int in_undo(struct rollout *r)
+{
+	if (!r->has_answer)
+		return ask(r, "GET", COMPOSE_MARATHON "/v2/deployments");
+	if (!awaited_deployment(r) || r->now_us - r->since_us > UNDO_US)
+		return enter(r, ENDED);
+	if (!verdict_on_deployment(&r->latest, awaited_deployment(r)).failure)
+		return look_again(r, "returning to the earlier version");
+	r->reason = arena_printf(&r->arena, "%s. The earlier version does not come up either",
+				 r->reason);
+	return enter(r, ENDED);
+}
+
+static int in_verify(struct rollout *r)
+{
+	if (!r->has_answer)
+		return ask_for_apps(r);
+	int64_t watch_us = MAX(steady_us(r), r->backs_off ? WATCH_US : 0);
+	int64_t left_us = r->since_us + watch_us - r->now_us;
+	const struct verdict_question q = {
+		.apps = json_at(r->answer, "apps"),
+		.expected = dom_find(r->state, "expected"),
+		.deployed = dom_find(r->state, "deployed"),
+		.watches = left_us > -LOOK_EVERY_US,
+		.is_strict = steady_us(r) > 0,
+	};
+	const struct release_verdict v = verdict_on_apps(&r->latest, &q);
+	note_failed_task(r, v.task);
+	if (v.failure)
+		return end(r, RELEASE_FAILED, v.failure);
+	if (v.awaits)
+		return look_again(r, v.awaits);
+	if (v.is_young && left_us > 0)
+		return pause_for(r, MIN(left_us, LOOK_EVERY_US));
+	return end(r, RELEASE_SUCCEEDED, v.runs);
+}
+
+static int in_ended(struct rollout *r UNUSED)
+{
+	return ROLLOUT_ENDED;
+}
+
+/* ---- the machine ---- */
+
+static int (*const phases[])(struct rollout *r) = {
+	[START] = in_start, [SURVEY] = in_survey,   [COMPARE] = in_compare, [DRY_RUN] = in_dry_run,
+	[SITES] = in_sites, [PLANNED] = in_planned, [BLOCKED] = in_blocked, [STEP] = in_step,
+	[NOTE] = in_note,   [AWAIT] = in_await,     [FATE] = in_fate,       [JUDGE] = in_judge,
+	[UNDO] = in_undo,   [VERIFY] = in_verify,   [ENDED] = in_ended,
+};
+
+/* Handles the answers that mean the same in every phase. */
+static int check_answer(struct rollout *r)
+{
+	if (r->status == 0 || r->status == 502 || r->status == 503 || r->status == 504) {
+		if (r->phase == STEP && r->plan) /* the request may have had its effect */
+			(void)enter(r, START);
+		return pause_for(r, AGAIN_US);
+	}
+	bool needs_list = r->phase >= BLOCKED && r->phase != STEP && r->phase != FATE;
+	if (needs_list && !is_ok(r))
+		return end(r, r->outcome ? r->outcome : RELEASE_FAILED,
+			   r->reason ? r->reason : complaint(r));
+	return GO_ON;
+}
+
+enum rollout_need rollout_step(struct rollout *r, int64_t now_us)
+{
+	r->now_us = now_us;
+	r->since_us = r->since_us ? r->since_us : now_us;
+	buf_reset(&r->call.body);
+	int need = r->has_answer ? check_answer(r) : GO_ON;
+	while (need == GO_ON)
+		need = phases[r->phase](r);
+	r->has_answer = false;
+	return (enum rollout_need)need;
+}
+
+void rollout_answer(struct rollout *r, int status, struct str body)
+{
+	arena_reset(&r->latest);
+	r->status = status;
+	r->has_answer = true;
+	r->answer = NULL;
+	if (json_parse_in(r->phase < PLANNED ? &r->answers : &r->latest, body, &r->answer, NULL) !=
+		    0 &&
+	    status == 200)
+		r->status = 500;
+}
+
+struct rollout *rollout_new(const struct release_input *in, yyjson_val *saved)
+{
+	struct rollout *r = xmalloc(sizeof(*r));
+	*r = (struct rollout){
+		.in = in,
+		.arena = ARENA_INIT,
+		.answers = ARENA_INIT,
+		.latest = ARENA_INIT,
+		.call.body = BUF_INIT,
+		.result = BUF_INIT,
+		.progress = BUF_INIT,
+		.phase = saved ? AWAIT : START,
+	};
+	r->state = dom_json_read(&r->arena, saved);
+	r->failed_tasks = dom_new(&r->arena, DOM_LIST);
+	return r;
+}
+
+void rollout_free(struct rollout *r)
+{
+	if (!r)
+		return;
+	drop_plan(r);
+	arena_fini(&r->arena);
+	arena_fini(&r->answers);
+	arena_fini(&r->latest);
+	buf_fini(&r->call.body);
+	buf_fini(&r->result);
+	buf_fini(&r->progress);
+	free(r);
+}

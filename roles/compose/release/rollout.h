@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Plans a release and carries it out, as a client of the cluster's API. This machine does no I/O: it
+ * says what it needs next, and its driver does that. The leading master is the driver, or
+ * `dcos compose` if the cluster does not store the release.
+ *
+ *     SURVEY -> COMPARE -> DRY_RUN -> SITES -> (planned) -> STEP -> ... -> VERIFY -> ENDED
+ *        ^--- BLOCKED by another deployment <------'        |  ^
+ *                                                           v  |
+ *                                  NOTE (save) -> AWAIT -> FATE -> JUDGE -> UNDO -> ENDED
+ *
+ * Marathon rolls a failed deployment back by itself; the rollout only learns of it. A new leader
+ * resumes from the last saved state. Before the first one, it plans again.
+ */
+#pragma once
+
+#include "roles/compose/release/plan.h"
+
+enum rollout_need {
+	ROLLOUT_CALL,  /* send `call`, and give the result to rollout_answer */
+	ROLLOUT_PAUSE, /* wait for pause_us */
+	ROLLOUT_PLANNED, /* look at `plan`; step again only to carry it out, and never if it is refused. May recur */
+	ROLLOUT_SAVE,  /* store `state`, and `result` if it has one */
+	ROLLOUT_ENDED, /* see `outcome` */
+};
+
+#define RELEASE_SUCCEEDED   "succeeded"
+#define RELEASE_ROLLED_BACK "rolled-back" /* it has failed, and nothing of it is left */
+#define RELEASE_FAILED      "failed"
+
+struct rollout {
+	const struct release_input *in; /* borrowed */
+	struct arena arena;
+
+	/* What the driver reads, until the next step. */
+	struct {
+		const char *method, *path;
+		struct buf body;
+	} call;
+	int64_t pause_us;
+	struct release_plan *plan; /* NULL once the definitions are applied */
+	int refusal;               /* the HTTP status of a refused plan */
+	bool is_blocked;           /* the plan will be made again after another deployment */
+	const char *idle;          /* what runs, if the plan has nothing to do or to wait for */
+	struct dom *state;
+	struct buf result;   /* {apps}: the project's definitions with this release; may be empty */
+	struct buf progress; /* one line for people */
+	const char *outcome, *reason;
+	struct dom *failed_tasks;
+
+	/* rollout.c */
+	int phase;
+	struct compose_survey survey;
+	struct arena answers; /* those that the plan borrows from */
+	struct arena latest;  /* the other answers, and what is made of them */
+	yyjson_val *answer, *dry_run, *fate;
+	int status; /* of the answer */
+	bool has_answer;
+	int64_t now_us, since_us; /* since: the start of this wait */
+	const char *failed_task;
+	bool backs_off;
+};
+
+/* `saved` is the `state` of an earlier ROLLOUT_SAVE, or NULL. */
+struct rollout *rollout_new(const struct release_input *in, yyjson_val *saved);
+void rollout_free(struct rollout *r); /* NULL ok */
+/* now_us: of any steady clock. */
+enum rollout_need rollout_step(struct rollout *r, int64_t now_us);
+/* status 0: no answer has come. */
+void rollout_answer(struct rollout *r, int status, struct str body);
+/* At ROLLOUT_PLANNED: appends the project's definitions as they run, in the form of `result`. */
+void rollout_write_running(const struct rollout *r, struct buf *out);

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The requests that carry a plan out. One changes all definitions. Before it come the restarts that
+ * a changed service needs, and after it the other restarts.
+ */
+#include "net/dom_json.h"
+#include "roles/compose/load/model.h"
+#include "roles/compose/release/plan_int.h"
+
+static struct dom *add_step(struct release_plan *p, const char *method, const char *path)
+{
+	struct dom *step = dom_open(p->steps, NULL, DOM_MAP);
+	yyjson_val *grace = json_at(p->in->order, "stopSeconds");
+	if (path && grace && strchr(path, '?'))
+		path = arena_printf(step->arena, "%s&gracePeriodSeconds=%lld", path,
+				    (long long)json_int(grace, "", 0));
+	dom_put_text(step, "method", method);
+	dom_put_text(step, "path", path);
+	return step;
+}
+
+static const char *path_of(struct release_plan *p, const char *list, yyjson_val *app,
+			   const char *rest)
+{
+	return arena_printf(&p->compose.arena, COMPOSE_MARATHON "/v2/%s%s%s", list,
+			    json_str(app, "id", ""), rest);
+}
+
+/* The services that get new instances from the changed definitions. */
+static struct dom *updated_services(struct release_plan *p)
+{
+	struct dom *services = dom_new(&p->compose.arena, DOM_LIST);
+	dom_each(p->apps, app) {
+		yyjson_val *change = plan_change_of(p->changes, dom_text(app, "id", ""));
+		bool scaled = !json_at(change, "fields.1") &&
+			      cstr_eq(json_str(change, "fields.0.field", ""), "instances");
+		if (change && !scaled)
+			dom_put_text(services, NULL, plan_service_in(app));
+	}
+	return services;
+}
+
+/* Whether the service is started again although its definition is the same. */
+static bool needs_restart(struct release_plan *p, const char *service)
+{
+	yyjson_val *app = plan_app_of(p, service), *named = json_at(p->in->order, "services");
+	bool is_named = yyjson_arr_size(named) == 0 ||
+			dom_lists(dom_json_read(&p->compose.arena, named), service);
+	return (json_at(app, "ended") && !members_is_done(app)) ||
+	       (app && is_named && plan_asks(p, "recreate"));
+}
+
+/* Whether it is a finished step whose database is created again, perhaps with other data. */
+static bool is_outdated_step(struct release_plan *p, const char *service, const struct dom *updated)
+{
+	const struct dom *own = dom_find(dom_find(p->compose.model, "services"), service);
+	dom_each(dom_find(own, "depends_on"), on)
+		if (dom_lists(updated, on->key) && !plan_app_of(p, on->key))
+			return json_bool(plan_app_of(p, service), "runOnce", false) &&
+			       !json_at(plan_app_of(p, service), "tasks.0");
+	return false;
+}
+
+static void add_restarts(struct release_plan *p, const struct dom *wanted,
+			 const struct dom *updated)
+{
+	struct dom *running = dom_new(&p->compose.arena, DOM_LIST);
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app)
+		if (!members_is_scheduled(app) && !dom_lists(p->removed, json_str(app, "id", "")))
+			dom_put_text(running, NULL, plan_service_of(p, app));
+	dom_each(members_restart_order(dom_find(p->compose.model, "services"), running, wanted,
+				       updated, !plan_asks(p, "noDeps")),
+		 service) {
+		app = plan_app_of(p, service->text);
+		bool forces = plan_asks(p, "force") || json_bool(app, "stuck", false);
+		const char *rest = forces ? "/restart?force=true" : "/restart?force=false";
+		dom_put_text(add_step(p, "POST", path_of(p, "apps", app, rest)), "restarts",
+			     json_str(app, "id", ""));
+		dom_put_text(p->restarts, NULL, service->text);
+	}
+}
+
+/* The cause of its failures may have been elsewhere, so it is tried again without its delay. */
+static void add_retry(struct release_plan *p, yyjson_val *app)
+{
+	if (json_at(app, "failedTask") || json_bool(app, "stuck", false))
+		dom_put_bool(add_step(p, "DELETE", path_of(p, "queue", app, "/delay")), "optional",
+			     true);
+}
+
+void plan_make_steps(struct release_plan *p)
+{
+	struct dom *updated = updated_services(p), *needed = dom_copy(updated);
+	struct dom *before = dom_new(&p->compose.arena, DOM_LIST), *after = dom_copy(before);
+	compose_model_add_needed(&p->compose, needed);
+	dom_each(p->apps, app) {
+		const char *service = plan_service_in(app);
+		if (is_outdated_step(p, service, updated)) /* created again, so that others wait */
+			add_step(p, "DELETE",
+				 path_of(p, "apps", plan_app_of(p, service), "?force=true"));
+		else if (!dom_lists(updated, service) && needs_restart(p, service))
+			dom_put_text(dom_lists(needed, service) ? before : after, NULL, service);
+	}
+	add_restarts(p, before, NULL);
+
+	const char *query = release_plan_forces(p, p->to.apps) ? "&force=true" : "";
+	bool changes = yyjson_arr_size(p->changes) > 0;
+	dom_each(p->apps, app)
+		if (!dom_lists(updated, plan_service_in(app)))
+			add_retry(p, plan_app_of(p, plan_service_in(app)));
+	dom_put_bool(add_step(p, "PUT", changes ? release_plan_path(p, query) : NULL), "applies",
+		     true);
+	add_restarts(p, after, updated);
+}

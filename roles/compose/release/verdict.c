@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/verdict.h"
+
+#include "roles/compose/translate/target.h"
+
+#define APPS_SAID 4
+
+static const char *stuck_text(struct arena *a, const char *id, yyjson_val *told)
+{
+	if (!json_bool(told, "stuck", false))
+		return NULL;
+	return arena_printf(
+		a,
+		"'%s' does not come up: %.280s. See `dcos explain %s`; then correct the "
+		"files and run `up` again",
+		id, json_str(told, "failing", json_str(told, "waitingFor", "")), id);
+}
+
+/* "RestartApplication" is "restart". */
+static const char *verb_of(yyjson_val *action)
+{
+	static const char *const verbs[][2] = { { "Stop", "stop" }, { "Restart", "update" } };
+	for (size_t i = 0; i < ARRAY_LEN(verbs); i++)
+		if (cstr_starts(json_str(action, "action", ""), verbs[i][0]))
+			return verbs[i][1];
+	return "start";
+}
+
+struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct release_verdict v = { 0 };
+	yyjson_val *action;
+	size_t i, n, said = 0;
+	buf_printf(&text, "step %lld of %lld", (long long)json_int(deployment, "currentStep", 1),
+		   (long long)json_int(deployment, "totalSteps", 1));
+	yyjson_arr_foreach(json_at(deployment, "currentActions"), i, n, action) {
+		const char *id = json_str(action, "app", "");
+		const char *why = json_str(action, "failing", json_str(action, "waitingFor", NULL));
+		v.backs_off |= cstr_eq(json_str(action, "waitingForReason", ""), "Backoff");
+		if (!v.failure) {
+			v.task = arena_strdup(a, json_str(action, "failedTask", v.task));
+			v.failure = stuck_text(a, id, action);
+		}
+		if ((why || n <= APPS_SAID) && said++ < APPS_SAID)
+			buf_printf(&text, "%s %s %s%s%s", said > 1 ? ";" : ":", verb_of(action), id,
+				   why ? ": " : "", why ? why : "");
+	}
+	if (said > APPS_SAID)
+		buf_printf(&text, "; and %zu more", said - APPS_SAID);
+	v.awaits = arena_strdup(a, buf_cstr(&text));
+	return v;
+}
+
+static bool has_young(yyjson_val *app)
+{
+	yyjson_val *task;
+	size_t i, n;
+	bool of_image = json_at(app, "healthChecks.0.command.image"); /* it may have none */
+	if (yyjson_arr_size(json_at(app, "healthChecks")) > (of_image ? 1 : 0))
+		return false;
+	yyjson_arr_foreach(json_at(app, "tasks"), i, n, task)
+		if (strcmp(json_str(task, "startedAt", ""), json_str(app, "version", "")) >= 0)
+			return true;
+	return false;
+}
+
+/* A program that exits at once still completes its deployment. */
+static void judge_deployed(struct arena *a, yyjson_val *app, struct release_verdict *v)
+{
+	yyjson_val *last = json_at(app, "lastTaskFailure");
+	int64_t wanted = json_int(app, "tasksWanted", json_int(app, "instances", 0));
+	bool has_failed = strcmp(json_str(last, "timestamp", ""), json_str(app, "version", "")) > 0;
+	v->is_young |= has_young(app);
+	if (json_at(app, "deployments.0") || json_int(app, "tasksRunning", 0) >= wanted)
+		return;
+	v->task = has_failed ? arena_strdup(a, json_str(last, "taskId", NULL)) : NULL;
+	v->failure = arena_printf(a,
+				  "app '%s' was started, but its program ended right away%s%s; see "
+				  "`dcos compose logs`",
+				  json_str(app, "id", ""), has_failed ? ": " : "",
+				  has_failed ? json_str(last, "message", "") : "");
+}
+
+static void judge_unchanged(struct arena *a, yyjson_val *app, bool is_strict,
+			    struct release_verdict *v)
+{
+	const char *id = json_str(app, "id", "");
+	const char *why =
+		json_str(app, "waitingFor", is_strict ? json_str(app, "failing", NULL) : NULL);
+	if (!why)
+		return;
+	if (!v->awaits)
+		v->awaits = arena_printf(a, "%s: %s", id, why);
+	v->task = arena_strdup(a, json_str(app, "failedTask", v->task));
+	v->failure = stuck_text(a, id, app);
+}
+
+static void judge(struct arena *a, const struct verdict_question *q, const struct dom *expected,
+		  yyjson_val *app, struct release_verdict *v)
+{
+	const char *id = expected->key;
+	long long status = (long long)json_int(app, "ended.exitCode", 0);
+	if (!app) {
+		v->failure = arena_printf(a, "app '%s' was removed in the meantime", id);
+	} else if (strcmp(json_str(app, "versionInfo.lastConfigChangeAt", ""), expected->text) <
+		   0) {
+		v->failure = arena_printf(a, "app '%s' was rolled back in the meantime", id);
+	} else if (status != 0) { /* a service that is not restarted lets its deployment finish */
+		v->task = arena_strdup(a, json_str(app, "ended.taskId", NULL));
+		v->failure = arena_printf(
+			a, "%s has ended with status %lld; see `dcos compose logs`", id, status);
+	} else if (!dom_lists(q->deployed, id)) {
+		judge_unchanged(a, app, q->is_strict, v);
+	} else if (q->watches) {
+		judge_deployed(a, app, v);
+	}
+}
+
+static void say_runs(struct buf *out, yyjson_val *app)
+{
+	const char *schedule = json_str(app, "labels." COMPOSE_SCHEDULE_LABEL, NULL);
+	long long running = (long long)json_int(app, "tasksRunning", 0);
+	buf_printf(out, "%s%s ", out->len > 0 ? ", " : "", json_str(app, "id", ""));
+	if (schedule)
+		buf_printf(out, "has the schedule '%s'", schedule);
+	else if (running == 0 && json_at(app, "ended"))
+		buf_puts(out, "has ended with status 0");
+	else
+		buf_printf(out, "runs %lld instance%s of %s", running, running == 1 ? "" : "s",
+			   json_str(app, "container.docker.image", ""));
+}
+
+struct release_verdict verdict_on_apps(struct arena *a, const struct verdict_question *q)
+{
+	AUTO_BUF struct buf runs = BUF_INIT;
+	const struct compose_target cluster = { .apps = q->apps };
+	struct release_verdict v = { 0 };
+	size_t count = 0;
+	dom_each(q->expected, expected) {
+		yyjson_val *app = compose_find_app(&cluster, expected->key);
+		judge(a, q, expected, app, &v);
+		if (v.failure)
+			return v;
+		if (count++ < APPS_SAID)
+			say_runs(&runs, app);
+	}
+	if (count > APPS_SAID)
+		buf_printf(&runs, ", and %zu more run", count - APPS_SAID);
+	v.runs = arena_strdup(a, count > 0 ? buf_cstr(&runs) : "no service had to change");
+	return v;
+}

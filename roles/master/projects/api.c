@@ -1,0 +1,379 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The routes of projects. Whoever may read a project's group sees its releases. Variables and plans,
+ * which may quote variables, are only for those who may also update the group.
+ */
+#include "net/json_request.h"
+#include "roles/compose/release/order.h"
+#include "roles/master/iam/iam.h"
+#include "roles/master/kv/table.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/projects/projects_int.h"
+#include "roles/master/quorum/at_leader.h"
+#include "roles/master/secrets/secret.h"
+#include "roles/node/access/permissions.h"
+
+#define PERMISSION "dcos:adminrouter:service:marathon"
+
+static const struct access_door *door_of(const struct http_req *r)
+{
+	return iam_door(((const struct projects *)r->arg)->master->iam, IAM_ADMINROUTER);
+}
+
+static const char *rid_of(struct http_req *r, const char *id)
+{
+	return arena_printf(&r->arena, PERMISSION_APPS ":%s", id);
+}
+
+/* An earlier release would not go on with a release if it became the leader. */
+static bool serves(struct http_req *r, void (*handler)(struct http_req *r))
+{
+	struct projects *ps = r->arg;
+	if (!at_leader(ps->master, r, handler))
+		return false;
+	if (store_has_level(ps->master->store, PROJECTS_LEVEL))
+		return true;
+	http_reply_message(
+		r, 501,
+		"a master runs a release before 0.4.0, which keeps no projects; upgrade it");
+	return false;
+}
+
+/* Each of these returns false after it has answered r, or has left it to `handler` for later. */
+static bool admits(struct http_req *r, const char *id, enum may may,
+		   void (*handler)(struct http_req *r))
+{
+	const char *fault = cstr_eq(id, "/") ? "name a project" : path_fault(id);
+	if (fault) {
+		http_reply_message(r, 422, "'%.200s' cannot be a project's id: %s", id, fault);
+		return false;
+	}
+	return access_permits(door_of(r), r, rid_of(r, id), MAY_READ) &&
+	       (may == MAY_READ || access_permits(door_of(r), r, rid_of(r, id), may)) &&
+	       !slot_defers(r->arg, id, r, handler);
+}
+
+static bool read_record(struct http_req *r, const char *id, struct dom **out)
+{
+	struct err e = { 0 };
+	if (slot_read(r->arg, id, &r->arena, out, &e) == 0)
+		return true;
+	http_reply_err(r, &e);
+	return false;
+}
+
+static bool open_slot(struct http_req *r, const char *id, const char *name,
+		      struct project_slot **out)
+{
+	struct err e = { 0 };
+	if (slot_open(r->arg, id, name, out, &e) == 0)
+		return true;
+	http_reply_err(r, &e);
+	return false;
+}
+
+static const char *id_in_path(struct http_req *r)
+{
+	return path_resolve(&r->arena, "/", arena_str(&r->arena, r->params[0]));
+}
+
+static const char *id_in_body(struct http_req *r, yyjson_val *body)
+{
+	AUTO_COMPOSE struct compose c;
+	compose_init(&c, &(struct compose_disk){ 0 }, "/");
+	return arena_strdup(&r->arena, compose_id(&c, json_str(body, "group", "/"),
+						  json_str(body, "name", "")));
+}
+
+static void write_json(struct jw *w, const char *key, yyjson_val *v)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	if (v)
+		json_write(&text, v, false);
+	jw_raw(w, key, v ? buf_view(&text) : STR("{}"));
+}
+
+/* ---- reading ---- */
+
+static void write_images(struct jw *w, const struct dom *record)
+{
+	struct map seen = { .borrows = true };
+	jw_arr(w, "images");
+	dom_each(dom_find(record, "releases"), release)
+		dom_each(project_record_can_restore(release) || project_record_is_pending(release)
+				 ? dom_find(release, "services")
+				 : NULL,
+			 service) {
+			const char *image = dom_text(service, "image", ""),
+				   *digest = dom_text(service, "digest", NULL);
+			if (digest && !strchr(image, '@'))
+				image = arena_printf(record->arena, "%s@%s", image, digest);
+			if (!map_put_c(&seen, image, w))
+				jw_str(w, NULL, image);
+		}
+	jw_end(w);
+	map_fini(&seen);
+}
+
+static void projects_get(struct http_req *r)
+{
+	struct projects *ps = r->arg;
+	struct dom *ids = dom_new(&r->arena, DOM_LIST);
+	struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	struct err e = { 0 };
+	if (!serves(r, projects_get))
+		return;
+	if (stored_list(ps, false, ids, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	jw_obj(&w, NULL);
+	jw_arr(&w, "projects");
+	dom_each(ids, id) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		struct dom *record = NULL;
+		if (!access_sees(door_of(r), r, rid_of(r, id->text), MAY_READ) ||
+		    stored_read_record(ps, id->text, &a, &record, &e) != 0 || !record)
+			continue;
+		jw_obj(&w, NULL);
+		jw_str(&w, "id", id->text);
+		jw_str(&w, "name", dom_text(record, "name", ""));
+		jw_int(&w, "current", project_record_number(project_record_standing(record)));
+		jw_str(&w, "state", dom_text(dom_find(record, "releases")->last, "state", NULL));
+		write_images(&w, record);
+		jw_end(&w);
+	}
+	jw_end(&w);
+	jw_end(&w);
+	http_reply_json(r, 200, &out);
+}
+
+static bool secrets_are_sealed(struct http_req *r)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct err e = { 0 };
+	keyval_Item item;
+	return store_read(((struct projects *)r->arg)->master->store, &txn, &e) == 0 &&
+	       table_get(txn, &r->arena, SECRET_SEAL, &item, &e) == 0;
+}
+
+/* Logins are never shown. */
+static int write_variables(struct http_req *r, struct jw *w, const struct dom *record,
+			   struct err *e)
+{
+	static const char *const origins[] = { "stored", "shell", "files" };
+	yyjson_val *variables = NULL;
+	if (stored_read_json(r->arg, record, project_record_standing(record), "variables",
+			     &r->arena, &variables, e) != 0)
+		return e->code;
+	bool is_sealed = secrets_are_sealed(r);
+	if (is_sealed && yyjson_obj_size(json_at(variables, "stored")) > 0)
+		return err_set(e, E_CONFLICT,
+			       "the secret store is sealed; run `dcos security cluster "
+			       "secret-store unseal`");
+	jw_obj(w, "variables");
+	for (size_t i = 0; i < ARRAY_LEN(origins); i++)
+		write_json(w, origins[i], is_sealed ? NULL : json_at(variables, origins[i]));
+	jw_end(w);
+	return 0;
+}
+
+static void project_get(struct http_req *r)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	const char *id = id_in_path(r);
+	bool with_variables = str_eq(http_query(r, "embed"), STR("variables"));
+	struct dom *record = NULL;
+	struct err e = { 0 };
+	if (!serves(r, project_get) ||
+	    !admits(r, id, with_variables ? MAY_UPDATE : MAY_READ, project_get) ||
+	    !read_record(r, id, &record))
+		return;
+	jw_obj(&w, NULL);
+	jw_str(&w, "id", id);
+	jw_str(&w, "name", dom_text(record, "name", NULL));
+	jw_int(&w, "current", project_record_number(project_record_standing(record)));
+	jw_raw(&w, "pulled",
+	       str_of(record ? dom_json_text(&r->arena, dom_find(record, "pulled")) : "{}"));
+	jw_arr(&w, "releases");
+	dom_each(dom_find(record, "releases"), release)
+		driver_write_release(&w, NULL, record, release,
+				     map_find_c(&((struct projects *)r->arg)->slots, id));
+	jw_end(&w);
+	if (with_variables && write_variables(r, &w, record, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	jw_end(&w);
+	http_reply_json(r, 200, &out);
+}
+
+static void release_get(struct http_req *r)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	const char *id = id_in_path(r);
+	bool with_plan = str_eq(http_query(r, "embed"), STR("plan"));
+	struct dom *record = NULL;
+	yyjson_val *plan = NULL;
+	struct err e = { 0 };
+	int64_t number = 0;
+	if (!serves(r, release_get) ||
+	    !admits(r, id, with_plan ? MAY_UPDATE : MAY_READ, release_get) ||
+	    !read_record(r, id, &record))
+		return;
+	const struct str wanted = http_query(r, "number");
+	const struct dom *release = !wanted.p                  ? project_record_standing(record)
+				    : str_i64(wanted, &number) ? project_record_find(record, number)
+							       : NULL;
+	if (!release)
+		(void)err_set(&e, E_NOTFOUND,
+			      "%s has no such release; `dcos compose releases` lists them", id);
+	if (!release || (with_plan && stored_read_json(r->arg, record, release, "plan", &r->arena,
+						       &plan, &e) != 0)) {
+		http_reply_err(r, &e);
+		return;
+	}
+	jw_obj(&w, NULL);
+	jw_str(&w, "id", id);
+	driver_write_release(&w, "release", record, release,
+			     map_find_c(&((struct projects *)r->arg)->slots, id));
+	if (plan)
+		write_json(&w, "plan", plan);
+	jw_end(&w);
+	http_reply_json(r, 200, &out);
+}
+
+/* ---- changing ---- */
+
+static int choose_restored(const struct dom *record, struct release_request *request, struct err *e)
+{
+	long long number = (long long)json_int(yyjson_doc_get_root(request->body), "restore", 0);
+	const struct dom *release = !record       ? NULL
+				    : number != 0 ? project_record_find(record, number)
+						  : project_record_previous(record);
+	request->restores = project_record_number(release);
+	if (project_record_can_restore(release) && !project_record_is_pending(release))
+		return 0;
+	if (number == 0)
+		return err_set(e, E_CONFLICT,
+			       "%s has no earlier good release; see `dcos compose releases`",
+			       request->id);
+	if (!release)
+		return err_set(
+			e, E_CONFLICT,
+			"%s has no release %lld; `dcos compose releases` lists those that are kept",
+			request->id, number);
+	return err_set(e, E_CONFLICT,
+		       "release %lld has left no services to return to; choose another of `dcos "
+		       "compose releases`",
+		       number);
+}
+
+static void release_post(struct http_req *r)
+{
+	AUTO_JSON yyjson_doc *body = NULL;
+	struct release_request request = { .req = r };
+	struct dom *record = NULL;
+	struct err e = { 0 };
+	if (!serves(r, release_post))
+		return;
+	if (driver_count_planning(r->arg) >= LIMIT_RELEASE_PLANS)
+		(void)err_set(&e, E_BUSY, "%d other releases are being planned; try again",
+			      LIMIT_RELEASE_PLANS);
+	if (e.code != 0 || json_parse_request(r->body, &body, &e) != 0 ||
+	    release_order_check(yyjson_doc_get_root(body), &request.kind, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	request.body = body;
+	request.name = json_str(yyjson_doc_get_root(body), "name", "");
+	request.id = id_in_body(r, yyjson_doc_get_root(body));
+	if (!admits(r, request.id, MAY_UPDATE, release_post) ||
+	    !read_record(r, request.id, &record))
+		return;
+	if (record && !cstr_eq(dom_text(record, "name", ""), request.name))
+		(void)err_set(&e, E_CONFLICT,
+			      "the group %s has the releases of the project %s; use that name, or "
+			      "run `dcos "
+			      "compose -p %s down --purge`",
+			      request.id, dom_text(record, "name", ""),
+			      dom_text(record, "name", ""));
+	if (e.code != 0 ||
+	    (request.kind == RELEASE_ROLLBACK && choose_restored(record, &request, &e) != 0)) {
+		http_reply_err(r, &e);
+		return;
+	}
+	body = NULL;
+	driver_submit(r->arg, &request, record);
+}
+
+static void releases_delete(struct http_req *r)
+{
+	const char *id = id_in_path(r);
+	struct project_slot *s;
+	if (!serves(r, releases_delete) || !admits(r, id, MAY_UPDATE, releases_delete) ||
+	    !open_slot(r, id, NULL, &s))
+		return;
+	size_t count = project_record_count_pending(s->record);
+	driver_cancel_pending(s, "it was cancelled");
+	if (count > 0)
+		slot_save(s);
+	slot_reply(s, r, 200, str_of(arena_printf(&r->arena, "{\"cancelled\":%zu}", count)));
+}
+
+static void project_delete(struct http_req *r)
+{
+	const char *id = id_in_path(r);
+	struct project_slot *s;
+	if (!serves(r, project_delete) || !admits(r, id, MAY_DELETE, project_delete) ||
+	    !open_slot(r, id, NULL, &s))
+		return;
+	driver_cancel_pending(s, "the project was removed");
+	slot_remove(s);
+	slot_reply(s, r, 200, STR("{}"));
+}
+
+static void pulls_post(struct http_req *r)
+{
+	AUTO_JSON yyjson_doc *doc = NULL;
+	struct project_slot *s;
+	struct err e = { 0 };
+	if (!serves(r, pulls_post))
+		return;
+	if (json_parse_request(r->body, &doc, &e) != 0 ||
+	    release_order_check_pull(yyjson_doc_get_root(doc), &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	yyjson_val *body = yyjson_doc_get_root(doc);
+	const char *id = id_in_body(r, body);
+	if (!admits(r, id, MAY_UPDATE, pulls_post) ||
+	    !open_slot(r, id, json_str(body, "name", ""), &s))
+		return;
+	struct dom *pulled = dom_find(s->record, "pulled");
+	dom_each(dom_json_read(&s->arena, json_at(body, "pulled")), image) {
+		dom_remove(pulled, dom_find(pulled, image->key));
+		dom_put(pulled, image->key, image);
+	}
+	while (pulled->count > LIMIT_COMPOSE_SERVICES)
+		dom_remove(pulled, pulled->first);
+	slot_save(s);
+	slot_reply(s, r, 200, STR("{}"));
+}
+
+/* clang-format off */
+const struct route project_routes[] = {
+	/* method path                               handler          permission  body                 help */
+	{ GET,    "/dcos/v1/compose/projects",       projects_get,    PERMISSION, 0,                   "The stored projects, and the images of their releases" },
+	{ GET,    "/dcos/v1/compose/projects/{*id}", project_get,     PERMISSION, 0,                   "A project's releases. ?embed=variables" },
+	{ DELETE, "/dcos/v1/compose/projects/{*id}", project_delete,  PERMISSION, 0,                   "Forget its releases and variables; its services stay" },
+	{ POST,   "/dcos/v1/compose/pulls",          pulls_post,      PERMISSION, MIB,                 "Leave digests for the next release" },
+	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun=" },
+	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan" },
+	{ DELETE, "/dcos/v1/compose/releases/{*id}", releases_delete, PERMISSION, 0,                   "Cancel the releases that have not ended" },
+	ROUTE_END,
+};
+/* clang-format on */

@@ -1,0 +1,852 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Drives the rollout of one release. The rollout thinks on a worker, where it reads and packs the
+ * release's parts too; the loop sends its requests to this master's Admin Router, and keeps the record.
+ *
+ *     request --> planned --> refused, dry run, or nothing to do: answered
+ *                    `------> admitted --> its turn? --no--> waits in the record, without a driver
+ *                                             | yes                   | driver_resume
+ *                                             v                       v
+ *                                  digests, steps, saves ...... <-- planned again
+ *                                             `--> digests --> ended
+ */
+#include "net/base/log.h"
+#include "net/base/time.h"
+#include "roles/compose/release/members.h"
+#include "roles/master/metronome/of_apps.h"
+#include "roles/master/projects/projects_int.h"
+#include "roles/node/access/access.h"
+#include "store/features.h"
+
+#define CALL_US (2 * MINUTE)
+
+enum {
+	OWN_ORDER,
+	OWN_SOURCE,
+	STANDING_VARIABLES,
+	STANDING_RESULT,
+	RESTORED_VARIABLES,
+	RESTORED_RESULT,
+	INPUTS
+};
+enum { NEW_ORDER, NEW_SOURCE, NEW_VARIABLES, NEW_PLAN, NEW_RESULT, NEW_ADOPTED, OUTPUTS };
+
+static const char *const kinds[] = { [RELEASE_FILES] = "files",
+				     [RELEASE_VARIABLES] = "variables",
+				     [RELEASE_ROLLBACK] = "rollback" };
+
+struct release_driver {
+	struct list link;          /* in projects->drivers, until it is stopped */
+	struct projects *projects; /* NULL: it was stopped while the worker had it */
+	struct http_req *req;      /* until it is answered */
+	struct project_slot *slot; /* these two from its turn on */
+	struct dom *release;
+	int64_t last, standing, restores; /* numbers of releases, as of its plan */
+	bool had_pending, is_dry_run;
+	struct dom *logins;  /* in the slot's arena */
+	char *progress;      /* heap */
+	struct dom *adopted; /* a release whose digests have not been looked for yet */
+	bool is_working, has_searched;
+	struct http_call *call;
+	struct loop_timer pause;
+	struct digest_search *digests;
+
+	/* The worker's, while it runs. */
+	struct work work;
+	struct arena arena;
+	uint8_t key[SEAL_KEY_BYTES];
+	yyjson_doc *body; /* of the request; NULL for a stored release */
+	const char *authorization;
+	struct release_input in;
+	yyjson_val *saved;
+	struct release_part inputs[INPUTS], outputs[OUTPUTS];
+	struct rollout *rollout;
+	int64_t now_us;
+	bool has_answer;
+	int status;
+	struct buf answer;
+	enum rollout_need need;
+	struct err failure;
+};
+
+/* ---- on the worker ---- */
+
+static int unpack_inputs(struct release_driver *d, struct err *e)
+{
+	yyjson_val *order = NULL, *source = NULL;
+	yyjson_val **const places[INPUTS] = {
+		&order,
+		&source,
+		&d->in.standing.variables,
+		&d->in.standing.result,
+		&d->in.restored.variables,
+		&d->in.restored.result,
+	};
+	for (size_t i = 0; i < INPUTS; i++) {
+		if (stored_unpack(d->key, d->in.group, &d->inputs[i], &d->arena, places[i], e) != 0)
+			return e->code;
+		stored_part_fini(&d->inputs[i]);
+	}
+	if (order)
+		d->authorization = json_str(order, "authorization", NULL);
+	d->in.order = order ? order : yyjson_doc_get_root(d->body);
+	d->in.source = source ? source : json_at(d->in.order, "source");
+	return 0;
+}
+
+static int pack(struct release_driver *d, size_t output, struct buf *json, struct err *e)
+{
+	int rc = stored_pack(d->key, d->in.group, buf_view(json), &d->outputs[output], e);
+	buf_reset(json);
+	return rc;
+}
+
+static int pack_request(struct release_driver *d, struct err *e)
+{
+	AUTO_BUF struct buf json = BUF_INIT, member = BUF_INIT;
+	struct jw w = jw_start(&json);
+	yyjson_val *key, *value;
+	size_t i, n;
+	jw_obj(&w, NULL);
+	jw_str(&w, "authorization", d->authorization);
+	yyjson_obj_foreach(d->in.order, i, n, key, value) {
+		if (yyjson_equals_str(key, "source"))
+			continue;
+		buf_reset(&member);
+		json_write(&member, value, false);
+		jw_raw(&w, yyjson_get_str(key), buf_view(&member));
+	}
+	jw_end(&w);
+	if (pack(d, NEW_ORDER, &json, e) != 0 || d->in.kind != RELEASE_FILES)
+		return e->code;
+	json_write(&json, d->in.source, false);
+	if (pack(d, NEW_SOURCE, &json, e) != 0)
+		return e->code;
+	if (d->outputs[NEW_SOURCE].sealed.len + d->outputs[NEW_ORDER].sealed.len >
+	    LIMIT_RELEASE_PACKED_BYTES)
+		return err_set(
+			e, E_TOOBIG,
+			"the project's files have more than %lld MB when compressed; COPY code "
+			"into the image, and `dcos volume import` data",
+			LIMIT_RELEASE_PACKED_BYTES / MIB);
+	return 0;
+}
+
+static int pack_plan(struct release_driver *d, struct err *e)
+{
+	AUTO_BUF struct buf json = BUF_INIT;
+	const struct release_plan *plan = d->rollout->plan;
+	struct jw w = jw_start(&json);
+	release_plan_write(plan, &w, NULL);
+	if (pack(d, NEW_PLAN, &json, e) != 0 || plan->compose.failed)
+		return e->code;
+	dom_write_json(plan->variables, &json);
+	if (pack(d, NEW_VARIABLES, &json, e) != 0 || !d->body || d->release)
+		return e->code;
+	if (plan->adopts) {
+		rollout_write_running(d->rollout, &json);
+		if (pack(d, NEW_ADOPTED, &json, e) != 0)
+			return e->code;
+	}
+	return pack_request(d, e);
+}
+
+static void driver_work(struct work *w)
+{
+	struct release_driver *d = container_of(w, struct release_driver, work);
+	if (!d->rollout && unpack_inputs(d, &d->failure) != 0)
+		return;
+	if (!d->rollout)
+		d->rollout = rollout_new(&d->in, d->saved);
+	if (d->has_answer)
+		rollout_answer(d->rollout, d->status, buf_view(&d->answer));
+	d->has_answer = false;
+	buf_fini(&d->answer);
+	d->need = rollout_step(d->rollout, d->now_us);
+	if (d->need == ROLLOUT_PLANNED)
+		(void)pack_plan(d, &d->failure);
+	if ((d->need == ROLLOUT_SAVE || d->need == ROLLOUT_ENDED) && d->rollout->result.len > 0)
+		(void)stored_pack(d->key, d->in.group, buf_view(&d->rollout->result),
+				  &d->outputs[NEW_RESULT], &d->failure);
+	if (d->need == ROLLOUT_SAVE)
+		buf_fini(&d->rollout->result);
+}
+
+/* ---- its life ---- */
+
+static struct release_driver *driver_new(struct projects *ps, const char *id, const char *name)
+{
+	struct release_driver *d = xmalloc(sizeof(*d));
+	*d = (struct release_driver){ .projects = ps, .arena = ARENA_INIT };
+	memcpy(d->key, ps->key, sizeof(d->key));
+	d->in.group = arena_strdup(&d->arena, id);
+	d->in.name = arena_strdup(&d->arena, name);
+	list_push(&ps->drivers, &d->link);
+	return d;
+}
+
+static void driver_free(struct release_driver *d)
+{
+	rollout_free(d->rollout);
+	for (size_t i = 0; i < INPUTS; i++)
+		stored_part_fini(&d->inputs[i]);
+	for (size_t i = 0; i < OUTPUTS; i++)
+		stored_part_fini(&d->outputs[i]);
+	yyjson_doc_free(d->body);
+	buf_fini(&d->answer);
+	arena_fini(&d->arena);
+	explicit_bzero(d->key, sizeof(d->key));
+	free(d->progress);
+	free(d);
+}
+
+static struct http_req *take_request(struct release_driver *d)
+{
+	d->req->gone = NULL;
+	return MOVE(d->req);
+}
+
+void driver_stop(struct release_driver *d)
+{
+	if (d->req)
+		http_reply_message(take_request(d), 503,
+				   "the leading master has changed; try again");
+	if (d->slot) {
+		d->slot->driver = NULL;
+		slot_touch(d->slot);
+	}
+	list_remove(&d->link);
+	http_call_cancel(d->call);
+	loop_timer_stop(&d->pause);
+	digests_cancel(d->digests);
+	d->projects = NULL;
+	if (!d->is_working || work_cancel(&d->work))
+		driver_free(d);
+}
+
+void driver_stop_all(struct projects *ps)
+{
+	list_each_safe(&ps->drivers, it)
+		driver_stop(list_entry(it, struct release_driver, link));
+}
+
+size_t driver_count_planning(const struct projects *ps)
+{
+	size_t count = 0;
+	list_each(&ps->drivers, it)
+		count += !list_entry(it, struct release_driver, link)->slot;
+	return count;
+}
+
+static void driver_on_gone(struct http_req *r)
+{
+	struct release_driver *d = r->user;
+	d->req = NULL;
+	driver_stop(d);
+}
+
+static void driver_on_thought(struct work *w);
+
+static void think(struct release_driver *d)
+{
+	struct loop *loop = d->projects->master->node.loop;
+	d->is_working = true;
+	d->now_us = loop_now_us(loop);
+	work_submit(loop, &d->work, driver_work, driver_on_thought);
+}
+
+/* Reads what the plan needs of the record. `own` is the stored release, or NULL for a request. */
+static int read_inputs(struct release_driver *d, const struct dom *record, const struct dom *own,
+		       struct err *e)
+{
+	const struct dom *standing = project_record_standing_before(
+		record, own ? project_record_number(own) : INT64_MAX);
+	const struct dom *restored = project_record_find(record, d->restores);
+	const struct {
+		const struct dom *release;
+		const char *role;
+	} wanted[INPUTS] = {
+		{ own, "order" },
+		{ d->in.kind == RELEASE_FILES       ? own
+		  : d->in.kind == RELEASE_VARIABLES ? standing
+						    : NULL,
+		  "source" },
+		{ standing, "variables" },
+		{ standing, "result" },
+		{ restored, "variables" },
+		{ restored, "result" },
+	};
+	struct dom *facts = dom_new(&d->arena, DOM_MAP);
+	if (d->in.kind == RELEASE_ROLLBACK && !restored && !dom_find(own, "rollout"))
+		return err_set(e, E_NOTFOUND, "release %lld is no longer stored",
+			       (long long)d->restores);
+	for (size_t i = 0; i < INPUTS; i++) {
+		struct err why = { 0 };
+		int rc = stored_read_part(d->projects, record, wanted[i].release, wanted[i].role,
+					  &d->inputs[i], &why);
+		if (rc == E_NOTFOUND && i == STANDING_RESULT) /* what runs is then adopted */
+			stored_part_fini(&d->inputs[i]);
+		else if (rc != 0)
+			return err_set(e, rc, "%s", why.text);
+	}
+	if (dom_find(record, "isNew"))
+		dom_put_bool(facts, "isNew", dom_true(record, "isNew"));
+	dom_put(facts, "pulled",
+		dom_json_read(&d->arena, dom_json_value(&d->arena, dom_find(record, "pulled"))));
+	d->in.record = dom_json_value(&d->arena, facts);
+	d->in.standing.head = dom_json_value(&d->arena, standing);
+	d->in.restored.head = dom_json_value(&d->arena, restored);
+	d->saved = dom_json_value(&d->arena, dom_find(own, "rollout"));
+	d->last = (int64_t)dom_number(record, "last", 0);
+	d->standing = project_record_number(standing);
+	d->had_pending = project_record_first_pending(record);
+	return 0;
+}
+
+/* ---- the record ---- */
+
+static struct dom *copy_to(struct project_slot *s, const struct dom *t)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	return dom_json_read(&s->arena, dom_json_value(&a, t));
+}
+
+static void put_copy(struct dom *release, const char *key, const char *text)
+{
+	dom_put_text(release, key, arena_strdup(release->arena, text));
+}
+
+static void put_now(struct project_slot *s, struct dom *release, const char *key)
+{
+	char now[32];
+	time_iso(loop_unix_us(s->projects->master->node.loop), now);
+	put_copy(release, key, now);
+}
+
+static void share_part(struct dom *release, const struct dom *other, const char *role)
+{
+	struct dom *parts = dom_find(release, "parts");
+	dom_remove(parts, dom_find(parts, role));
+	dom_put_text(parts, role, dom_text(dom_find(dom_find(other, "parts"), role), "", NULL));
+}
+
+void driver_end_release(struct project_slot *s, struct dom *release, const char *state,
+			const char *reason)
+{
+	struct dom *parts = dom_find(release, "parts");
+	char cut[LIMIT_RELEASE_REASON_BYTES];
+	(void)str_put(cut, sizeof(cut), str_of(reason));
+	put_copy(release, "state", state);
+	put_copy(release, "reason", cut);
+	put_now(s, release, "ended");
+	dom_remove(release, dom_find(release, "rollout"));
+	dom_remove(parts, dom_find(parts, "order")); /* with its user's token */
+	if (cstr_eq(state, RELEASE_ROLLED_BACK))
+		dom_remove(parts, dom_find(parts, "result"));
+	if (!dom_find(parts, "result")) {
+		share_part(release, NULL, "source");
+		share_part(release, NULL, "variables");
+	}
+	LOG(INFO, "release ended", "project=%s release=%lld state=%s", s->id,
+	    (long long)project_record_number(release), state);
+}
+
+void driver_cancel_pending(struct project_slot *s, const char *reason)
+{
+	if (s->driver)
+		driver_stop(s->driver);
+	for (struct dom *release; (release = project_record_first_pending(s->record));)
+		driver_end_release(s, release, RELEASE_CANCELLED, reason);
+}
+
+static void fail(struct release_driver *d, const struct err *e)
+{
+	if (d->req)
+		http_reply_err(take_request(d), e);
+	if (d->slot) {
+		driver_end_release(d->slot, d->release, RELEASE_FAILED, e->text);
+		slot_save(d->slot);
+	}
+	driver_stop(d);
+}
+
+void driver_write_release(struct jw *w, const char *key, const struct dom *record,
+			  const struct dom *release, const struct project_slot *slot)
+{
+	static const char *const shown[] = { "number",      "kind",     "state",   "created",
+					     "ended",       "user",     "author",  "commit",
+					     "message",     "restores", "changed", "reason",
+					     "failedTasks", "services" };
+	const struct release_driver *d =
+		slot && slot->driver && slot->driver->release == release ? slot->driver : NULL;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	jw_obj(w, key);
+	for (size_t i = 0; i < ARRAY_LEN(shown); i++)
+		if (dom_find(release, shown[i]))
+			jw_raw(w, shown[i], str_of(dom_json_text(&a, dom_find(release, shown[i]))));
+	jw_bool(w, "current", release == project_record_standing(record));
+	jw_bool(w, "restorable", project_record_can_restore(release));
+	jw_bool(w, "planned", dom_at(release, "parts.plan"));
+	if (d && d->digests)
+		jw_str(w, "progress", arena_printf(&a, "pulling %s", digests_image(d->digests)));
+	else if (d && d->progress)
+		jw_str(w, "progress", d->progress);
+	else if (project_record_is_pending(release) &&
+		 release != project_record_first_pending(record))
+		jw_str(w, "progress",
+		       arena_printf(&a, "waiting for release %lld; --force would replace it",
+				    (long long)project_record_number(
+					    project_record_first_pending(record))));
+	jw_end(w);
+}
+
+/* ---- digests ---- */
+
+static void finish(struct release_driver *d)
+{
+	const struct rollout *r = d->rollout;
+	driver_end_release(d->slot, d->release, r->outcome, r->reason);
+	if (r->failed_tasks->first)
+		dom_put(d->release, "failedTasks", copy_to(d->slot, r->failed_tasks));
+	project_record_settle_images(d->slot->record, d->release);
+	of_apps_follow(d->projects->master->metronome); /* its changes precede the record's */
+	slot_save(d->slot);
+	driver_stop(d);
+}
+
+static void driver_on_digests(void *arg);
+
+/* Returns whether it has to wait for agents. */
+static bool search_digests(struct release_driver *d, struct dom *release, enum digest_moment moment)
+{
+	const struct digest_order order = {
+		.master = d->projects->master,
+		.record = d->slot->record,
+		.release = release,
+		.logins = d->logins,
+		.moment = moment,
+		.done = driver_on_digests,
+		.arg = d,
+	};
+	d->digests = digests_start(&order);
+	return d->digests;
+}
+
+/* Between the plan and its first step. */
+static void prepare(struct release_driver *d)
+{
+	if (d->adopted && search_digests(d, MOVE(d->adopted), DIGESTS_OF_RUNNING))
+		return;
+	if (!d->has_searched && !d->rollout->is_blocked) {
+		d->has_searched = true;
+		if (search_digests(d, d->release, DIGESTS_BEFORE))
+			return;
+	}
+	slot_save(d->slot);
+	think(d);
+}
+
+static void driver_on_digests(void *arg)
+{
+	struct release_driver *d = arg;
+	d->digests = NULL;
+	if (d->need == ROLLOUT_ENDED)
+		finish(d);
+	else
+		prepare(d);
+}
+
+static void conclude(struct release_driver *d)
+{
+	const struct rollout *r = d->rollout;
+	bool has_succeeded = cstr_eq(r->outcome, RELEASE_SUCCEEDED);
+	yyjson_val *result = NULL;
+	if (r->result.len > 0 &&
+	    json_parse_in(&d->arena, buf_view(&r->result), &result, NULL) == 0) {
+		slot_attach(d->slot, d->release, "result", &d->outputs[NEW_RESULT]);
+		project_record_correct(d->slot->record, d->release, result);
+	}
+	if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
+		finish(d);
+}
+
+/* ---- its plan ---- */
+
+static bool has_schedules(const struct release_plan *plan)
+{
+	dom_each(plan->apps, app)
+		if (dom_at(app, "labels." COMPOSE_SCHEDULE_LABEL))
+			return true;
+	return false;
+}
+
+/* Returns the last refusal, which it has also added to the plan. */
+static int check_schedules(struct release_driver *d, struct err *e)
+{
+	struct release_plan *plan = d->rollout->plan;
+	dom_each(plan->apps, app) {
+		const char *cron = dom_text(app, "labels." COMPOSE_SCHEDULE_LABEL, NULL);
+		const char *zone = dom_text(app, "labels." COMPOSE_TIMEZONE_LABEL, NULL);
+		if (!cron || of_apps_check(d->projects->master->metronome, dom_text(app, "id", ""),
+					   cron, zone, e) == 0)
+			continue;
+		(void)err_wrap(e, "the schedule of %s",
+			       dom_text(app, "labels." COMPOSE_SERVICE_LABEL, ""));
+		compose_fail(&plan->compose, NULL, "%s", e->text);
+	}
+	return e->code;
+}
+
+/* An earlier release would run without the variables, and could not run the jobs. */
+static int note_features(struct release_driver *d, struct err *e)
+{
+	struct store *store = d->projects->master->store;
+	const struct release_plan *plan = d->rollout->plan;
+	if (dom_first(dom_find(plan->variables, "stored")) &&
+	    store_use_feature(store, PROJECTS_LEVEL, "stored variables of Compose projects", e) !=
+		    0)
+		return e->code;
+	return has_schedules(plan) ? of_apps_use_feature(d->projects->master->metronome, e) : 0;
+}
+
+static void record_plan(struct release_driver *d)
+{
+	struct project_slot *s = d->slot;
+	const struct release_plan *plan = d->rollout->plan;
+	if (d->rollout->is_blocked)
+		return;
+	if (!dom_find(s->record, "isNew"))
+		dom_put_bool(s->record, "isNew", plan->to.is_new);
+	if (d->in.kind != RELEASE_FILES)
+		share_part(d->release,
+			   project_record_find(s->record, d->in.kind == RELEASE_ROLLBACK
+								  ? d->restores
+								  : d->standing),
+			   "source");
+	slot_attach(s, d->release, "variables", &d->outputs[NEW_VARIABLES]);
+	slot_attach(s, d->release, "plan", &d->outputs[NEW_PLAN]);
+	dom_put(d->release, "services", copy_to(s, plan->services));
+	dom_put_bool(d->release, "changed", yyjson_arr_size(plan->changes) > 0);
+	d->logins = copy_to(s, dom_find(plan->variables, "logins"));
+}
+
+static void take_turn(struct release_driver *d, struct project_slot *s, struct dom *release)
+{
+	assert(!s->driver);
+	s->driver = d;
+	d->slot = s;
+	d->release = release;
+	dom_put_text(release, "state", RELEASE_DEPLOYING);
+}
+
+/* ---- a request ---- */
+
+static void write_answer(struct release_driver *d, const struct dom *record,
+			 const struct dom *release, const struct project_slot *slot,
+			 struct buf *out)
+{
+	const struct release_plan *plan = d->rollout->plan;
+	const struct dom *refusal = plan->compose.notes->first;
+	struct jw w = jw_start(out);
+	while (refusal && !cstr_eq(dom_text(refusal, "level", ""), "error"))
+		refusal = refusal->next;
+	jw_obj(&w, NULL);
+	jw_str(&w, "id", d->in.group);
+	if (refusal)
+		jw_str(&w, "message", dom_text(refusal, "message", ""));
+	if (d->restores != 0)
+		jw_int(&w, "restores", d->restores);
+	if (d->rollout->idle)
+		jw_str(&w, "runs", d->rollout->idle);
+	release_plan_write(plan, &w, "plan");
+	if (release)
+		driver_write_release(&w, "release", record, release, slot);
+	jw_end(&w);
+}
+
+static void answer_only(struct release_driver *d, int status, const struct dom *record,
+			const struct dom *release)
+{
+	struct buf out = BUF_INIT;
+	write_answer(d, record, release, NULL, &out);
+	http_reply_json(take_request(d), status, &out);
+	driver_stop(d);
+}
+
+static bool has_part(const struct dom *record, const struct dom *release, const char *role,
+		     const struct release_part *part)
+{
+	const char *id = dom_text(dom_find(dom_find(release, "parts"), role), "", NULL);
+	return cstr_eq(dom_text(dom_find(dom_find(record, "parts"), id), "sum", ""), part->sum);
+}
+
+/* Whether the request would only repeat the standing release. */
+static bool repeats(const struct release_driver *d, const struct dom *record)
+{
+	const struct dom *standing = project_record_standing(record);
+	if (!d->rollout->idle || d->rollout->plan->adopts || project_record_first_pending(record) ||
+	    !cstr_eq(dom_text(standing, "state", ""), RELEASE_SUCCEEDED) ||
+	    project_record_number(standing) != d->standing)
+		return false;
+	if (d->in.kind == RELEASE_ROLLBACK)
+		return d->restores == d->standing ||
+		       d->restores == (int64_t)dom_number(standing, "restores", 0);
+	return has_part(record, standing, "variables", &d->outputs[NEW_VARIABLES]) &&
+	       (d->in.kind == RELEASE_VARIABLES ||
+		(has_part(record, standing, "source", &d->outputs[NEW_SOURCE]) &&
+		 cstr_eq(dom_text(standing, "commit", NULL),
+			 json_str(d->in.order, "commit", NULL))));
+}
+
+/* Records what runs as a release of its own, so that a rollback can return to it. */
+static void adopt(struct release_driver *d, struct project_slot *s)
+{
+	const struct dom *standing = project_record_standing(s->record);
+	struct dom *release = project_record_add(s->record, "adopted", RELEASE_SUCCEEDED);
+	struct dom *services = dom_open(release, "services", DOM_MAP);
+	yyjson_val *app;
+	size_t i, n;
+	d->adopted = release;
+	put_now(s, release, "created");
+	put_now(s, release, "ended");
+	dom_put_bool(release, "changed", true);
+	share_part(release, standing, "variables");
+	slot_attach(s, release, "result", &d->outputs[NEW_ADOPTED]);
+	yyjson_arr_foreach(d->rollout->plan->to.apps, i, n, app) {
+		const char *service = members_service(d->in.group, d->in.name, app);
+		if (!service || members_is_one_off(app))
+			continue;
+		const struct dom *known = dom_find(dom_find(standing, "services"), service);
+		struct dom *row =
+			dom_put(services, arena_strdup(&s->arena, service), copy_to(s, known));
+		dom_remove(row, dom_find(row, "digest"));
+		put_copy(row, "app", json_str(app, "id", ""));
+		put_copy(row, "image", json_str(app, "container.docker.image", ""));
+		if (json_at(app, "failing") || json_int(app, "ended.exitCode", 0) != 0)
+			dom_put_text(release, "state", RELEASE_FAILED);
+	}
+}
+
+static struct dom *add_release(struct release_driver *d, struct project_slot *s)
+{
+	static const char *const texts[] = { "commit", "author", "message" };
+	const struct dom *like =
+		project_record_find(s->record, d->restores != 0 ? d->restores : d->standing);
+	struct dom *release = project_record_add(s->record, kinds[d->in.kind], RELEASE_WAITING);
+	put_now(s, release, "created");
+	put_copy(release, "user", d->req->uid);
+	if (d->in.kind != RELEASE_FILES)
+		put_copy(release, "commit", dom_text(like, "commit", NULL));
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		put_copy(release, texts[i], json_str(d->in.order, texts[i], NULL));
+	if (d->restores != 0)
+		dom_put_number(release, "restores", (double)d->restores);
+	slot_attach(s, release, "order", &d->outputs[NEW_ORDER]);
+	if (d->in.kind == RELEASE_FILES)
+		slot_attach(s, release, "source", &d->outputs[NEW_SOURCE]);
+	return release;
+}
+
+/* Only --force replaces releases that wait. A correction replaces one that is failing. */
+static void make_way(struct release_driver *d, struct project_slot *s)
+{
+	const struct release_plan *plan = d->rollout->plan;
+	size_t pending = project_record_count_pending(s->record);
+	if (pending > 0 && (json_bool(d->in.order, "force", false) ||
+			    (pending == 1 && release_plan_forces(plan, plan->to.apps))))
+		driver_cancel_pending(s, "a newer release has replaced it");
+}
+
+static void admit(struct release_driver *d)
+{
+	AUTO_BUF struct buf answer = BUF_INIT;
+	struct project_slot *s = NULL;
+	struct err e = { 0 };
+	if (note_features(d, &e) != 0 ||
+	    slot_open(d->projects, d->in.group, d->in.name, &s, &e) != 0) {
+		fail(d, &e);
+		return;
+	}
+	if (repeats(d, s->record)) {
+		answer_only(d, 200, s->record, project_record_standing(s->record));
+		return;
+	}
+	make_way(d, s);
+	if (project_record_count_pending(s->record) >= LIMIT_RELEASES_PENDING) {
+		http_reply_message(
+			take_request(d), 429,
+			"%d releases of %s have not ended; wait for them, or add --force",
+			LIMIT_RELEASES_PENDING, s->id);
+		driver_stop(d);
+		return;
+	}
+	bool is_fresh = !d->had_pending && d->last == (int64_t)dom_number(s->record, "last", 0);
+	if (is_fresh && d->rollout->plan->adopts)
+		adopt(d, s);
+	struct dom *release = add_release(d, s);
+	if (is_fresh) {
+		take_turn(d, s, release);
+		record_plan(d);
+	}
+	write_answer(d, s->record, release, s, &answer);
+	slot_reply(s, take_request(d), 201, buf_view(&answer));
+	if (!is_fresh) { /* it is planned again when its turn comes */
+		slot_save(s);
+		driver_stop(d);
+		return;
+	}
+	prepare(d);
+	if (d->digests)
+		slot_save(s);
+}
+
+static void on_planned(struct release_driver *d)
+{
+	const struct release_plan *plan = d->rollout->plan;
+	struct err e = { 0 };
+	(void)check_schedules(d, &e);
+	if (d->req && plan->compose.failed) {
+		answer_only(d, d->rollout->refusal ? d->rollout->refusal : 422, NULL, NULL);
+	} else if (d->req && d->is_dry_run) {
+		answer_only(d, 200, NULL, NULL);
+	} else if (d->req) {
+		admit(d);
+	} else if (plan->compose.failed) {
+		slot_attach(d->slot, d->release, "plan", &d->outputs[NEW_PLAN]);
+		if (e.code == 0) /* the plan's own notes may quote variables */
+			(void)err_set(&e, E_INVALID, "the release was refused when its turn came");
+		fail(d, &e);
+	} else if (note_features(d, &e) != 0) {
+		fail(d, &e);
+	} else {
+		record_plan(d);
+		prepare(d);
+	}
+}
+
+/* ---- the rollout's needs ---- */
+
+static void driver_on_answer(struct http_call *c, const struct http_answer *a, const struct err *e)
+{
+	struct release_driver *d = http_call_arg(c);
+	d->call = NULL;
+	d->has_answer = true;
+	d->status = e->code == 0 ? a->status : 0;
+	buf_init(&d->answer, BUF_MAX_DEFAULT);
+	if (e->code == 0)
+		buf_str(&d->answer, a->body);
+	think(d);
+}
+
+static void send_call(struct release_driver *d)
+{
+	static const struct http_call_events events = { .done = driver_on_answer };
+	static const enum http_method methods[] = { GET, PUT, POST, DELETE };
+	const struct master *m = d->projects->master;
+	const struct rollout *r = d->rollout;
+	AUTO_FREE char *url =
+		xasprintf("http://%s:%u%s", m->node.ip, m->config.adminrouter_port, r->call.path);
+	const char *headers[] = { "Content-Type: application/json", d->authorization, NULL };
+	struct http_call_spec spec = {
+		.url = url,
+		.headers = headers,
+		.body = buf_view(&r->call.body),
+		.timeout_us = CALL_US,
+	};
+	for (size_t i = 0; i < ARRAY_LEN(methods); i++)
+		if (cstr_eq(http_method_name(methods[i]), r->call.method))
+			spec.method = methods[i];
+	d->call = http_call_start(m->node.loop, &spec, &events, d);
+}
+
+static void driver_on_rested(struct loop_timer *t)
+{
+	think(container_of(t, struct release_driver, pause));
+}
+
+static void save_state(struct release_driver *d)
+{
+	dom_put(d->release, "rollout", copy_to(d->slot, d->rollout->state));
+	if (d->outputs[NEW_RESULT].id[0])
+		slot_attach(d->slot, d->release, "result", &d->outputs[NEW_RESULT]);
+	stored_part_fini(&d->outputs[NEW_RESULT]);
+	slot_save(d->slot);
+}
+
+static void driver_on_thought(struct work *w)
+{
+	struct release_driver *d = container_of(w, struct release_driver, work);
+	d->is_working = false;
+	if (!d->projects) {
+		driver_free(d);
+		return;
+	}
+	if (d->req && d->failure.code == 0 && d->need == ROLLOUT_PAUSE)
+		(void)err_set(&d->failure, E_BUSY, "the leading master is not ready; try again");
+	if (d->failure.code != 0) {
+		fail(d, &d->failure);
+		return;
+	}
+	free(d->progress);
+	d->progress =
+		d->rollout->progress.len > 0 ? str_dup(buf_view(&d->rollout->progress)) : NULL;
+	switch (d->need) {
+	case ROLLOUT_CALL:
+		send_call(d);
+		break;
+	case ROLLOUT_PAUSE:
+		loop_timer_start(w->loop, &d->pause, d->rollout->pause_us, driver_on_rested);
+		break;
+	case ROLLOUT_PLANNED:
+		on_planned(d);
+		break;
+	case ROLLOUT_SAVE:
+		save_state(d);
+		think(d);
+		break;
+	case ROLLOUT_ENDED:
+		conclude(d);
+		break;
+	}
+}
+
+/* ---- starting ---- */
+
+void driver_submit(struct projects *ps, const struct release_request *request,
+		   const struct dom *record)
+{
+	struct release_driver *d = driver_new(ps, request->id, request->name);
+	struct http_req *r = d->req = request->req;
+	struct err e = { 0 };
+	bool by_cookie;
+	d->body = request->body;
+	d->in.kind = request->kind;
+	d->restores = request->restores;
+	d->is_dry_run = http_query_bool(r, "dryRun", false);
+	const struct str token = access_token(r, &by_cookie);
+	if (r->uid)
+		d->authorization =
+			arena_printf(&d->arena, "Authorization: token=" STR_FMT, STR_ARG(token));
+	r->user = d;
+	r->gone = driver_on_gone;
+	if (read_inputs(d, record, NULL, &e) != 0)
+		fail(d, &e);
+	else
+		think(d);
+}
+
+void driver_resume(struct project_slot *s)
+{
+	struct dom *release = project_record_first_pending(s->record);
+	struct release_driver *d = driver_new(s->projects, s->id, dom_text(s->record, "name", ""));
+	struct err e = { 0 };
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		if (cstr_eq(kinds[i], dom_text(release, "kind", "")))
+			d->in.kind = (enum release_kind)i;
+	d->restores = (int64_t)dom_number(release, "restores", 0);
+	take_turn(d, s, release);
+	if (read_inputs(d, s->record, release, &e) != 0)
+		fail(d, &e);
+	else
+		think(d);
+}

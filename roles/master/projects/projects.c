@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "net/base/log.h"
+#include "net/base/time.h"
+#include "roles/master/projects/projects_int.h"
+
+#define AGAIN_US (2 * SEC)
+#define STALE_US HOUR
+
+/* After a long outage, a restored backup or a return from an earlier release, nobody expects it. */
+static bool cancel_stale(struct project_slot *s)
+{
+	int64_t now_us = loop_unix_us(s->projects->master->node.loop), created_us;
+	bool any = false;
+	dom_each(dom_find(s->record, "releases"), release) {
+		if (!project_record_is_pending(release) || dom_find(release, "rollout") ||
+		    !time_parse_iso(str_of(dom_text(release, "created", "")), &created_us) ||
+		    now_us - created_us < STALE_US)
+			continue;
+		driver_end_release(s, release, RELEASE_CANCELLED,
+				   "it had not begun after an hour, when another master took over");
+		any = true;
+	}
+	return any;
+}
+
+static void projects_on_resume(struct loop_timer *t)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct projects *ps = container_of(t, struct projects, resume);
+	struct dom *ids = dom_new(&a, DOM_LIST);
+	struct err e = { 0 };
+	(void)stored_list(ps, true, ids, &e);
+	dom_each(ids, id) {
+		struct project_slot *s;
+		if (!map_find_c(&ps->slots, id->text) &&
+		    slot_open(ps, id->text, NULL, &s, &e) == 0 && cancel_stale(s))
+			slot_save(s);
+	}
+	if (e.code != 0)
+		LOG(ERROR, "a pending release cannot go on", "error=\"%s\"", e.text);
+}
+
+static void projects_on_lost(struct project_slot *s)
+{
+	struct projects *ps = s->projects;
+	if (s->driver)
+		driver_stop(s->driver);
+	loop_timer_start(ps->master->node.loop, &ps->resume, AGAIN_US, projects_on_resume);
+}
+
+struct projects *projects_new(struct master *m)
+{
+	struct projects *ps = xmalloc(sizeof(*ps));
+	*ps = (struct projects){ .master = m,
+				 .on_turn = driver_resume,
+				 .on_lost = projects_on_lost };
+	list_init(&ps->drivers);
+	if (identity_derive(&m->node, IDENTITY_CLUSTER, "projects", ps->key, &ps->trouble) != 0)
+		LOG(ERROR, "no release can be read or stored", "reason=%s", ps->trouble.text);
+	return ps;
+}
+
+void projects_lead(struct projects *ps, bool leads)
+{
+	struct err why;
+	if (!ps)
+		return;
+	if (leads) {
+		loop_timer_start(ps->master->node.loop, &ps->resume, 0, projects_on_resume);
+		return;
+	}
+	(void)err_set(
+		&why, E_NOTLEADER,
+		"the leading master has changed; `dcos compose releases` shows what was stored");
+	loop_timer_stop(&ps->resume);
+	driver_stop_all(ps);
+	map_each(&ps->slots, entry)
+		slot_drop(entry->value, &why);
+}
+
+void projects_free(struct projects *ps)
+{
+	if (!ps)
+		return;
+	projects_lead(ps, false);
+	map_fini(&ps->slots);
+	explicit_bzero(ps->key, sizeof(ps->key));
+	free(ps);
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Compose projects and their releases: /dcos/v1/compose/… (dist/docs/compose-api.md). The leader
+ * plans each release, stores it, and drives its rollout (roles/compose/release/) with the login of
+ * the user who made it. So a release needs no client, and can do nothing that its user may not.
+ */
+#pragma once
+
+#include "net/http/http.h"
+#include "roles/master/master.h"
+
+struct projects;
+
+struct projects *projects_new(struct master *m);
+void projects_free(struct projects *ps); /* NULL ok */
+/* A new leader goes on with the releases that have not ended. */
+void projects_lead(struct projects *ps, bool leads);
+
+extern const struct route project_routes[]; /* arg: struct projects */

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Each file calls only those below it, except that a slot tells projects.c when a turn has come.
+ *
+ *   projects.c   leadership
+ *   api.c        HTTP
+ *   driver.c     one release, from its plan to its outcome
+ *   digests.c    asks agents what the names of images stand for
+ *   slots.c      the records that are being changed, and the requests that wait for them
+ *   stored.c     records and parts in the key-value service
+ */
+#pragma once
+
+#include "net/dom_json.h"
+#include "net/tls/seal.h"
+#include "roles/compose/release/record.h"
+#include "roles/compose/release/rollout.h"
+#include "roles/master/kv/call.h"
+#include "roles/master/projects/projects.h"
+
+#define PROJECTS_LEVEL 5
+
+struct project_slot;
+
+struct projects {
+	struct master *master; /* borrowed */
+	uint8_t key[SEAL_KEY_BYTES];
+	struct err trouble;  /* why there is no key */
+	struct map slots;    /* project id -> struct project_slot; owned */
+	struct list drivers; /* struct release_driver; owned */
+	struct loop_timer resume;
+	/* Called for a slot that is stored and has a pending release, but no driver. */
+	void (*on_turn)(struct project_slot *slot);
+	/* Called before a slot is dropped because it could not be stored. */
+	void (*on_lost)(struct project_slot *slot);
+};
+
+/* ---- stored.c ---- */
+
+/* A document of a release: compressed, and sealed for its project. */
+struct release_part {
+	char id[33], sum[65]; /* id "": there is none */
+	struct buf sealed;
+};
+
+/* These two may run on a worker. */
+int stored_pack(const uint8_t key[SEAL_KEY_BYTES], const char *project, struct str json,
+		struct release_part *out, struct err *e);
+/* *out is in the arena, or NULL if there is no part. */
+int stored_unpack(const uint8_t key[SEAL_KEY_BYTES], const char *project,
+		  const struct release_part *part, struct arena *a, yyjson_val **out,
+		  struct err *e);
+void stored_part_fini(struct release_part *part);
+
+/* Reads the release's part with this role, such as "source". Leaves *out empty if it has none. */
+int stored_read_part(const struct projects *ps, const struct dom *record, const struct dom *release,
+		     const char *role, struct release_part *out, struct err *e);
+/* stored_read_part and stored_unpack. */
+int stored_read_json(const struct projects *ps, const struct dom *record, const struct dom *release,
+		     const char *role, struct arena *a, yyjson_val **out, struct err *e);
+/* *out is NULL if the project has no record. */
+int stored_read_record(const struct projects *ps, const char *id, struct arena *a, struct dom **out,
+		       struct err *e);
+/* The ids of all projects, or of those with pending releases. */
+int stored_list(const struct projects *ps, bool only_busy, struct dom *out_ids, struct err *e);
+
+/* Changes of the key-value service, as many calls as their size needs. */
+struct stored_changes {
+	struct keyval *keyval;
+	struct call **calls; /* heap */
+	size_t count, bytes; /* bytes: in the last call */
+};
+/* E_TOOBIG: the record does not fit; nothing was added. */
+int stored_put_record(const struct projects *ps, struct stored_changes *c, const struct dom *record,
+		      struct err *e);
+void stored_delete_record(struct stored_changes *c, const struct dom *record);
+void stored_put_part(struct stored_changes *c, const char *project,
+		     const struct release_part *part);
+void stored_delete_parts(struct stored_changes *c, const char *project, const struct dom *parts);
+
+/* ---- slots.c ---- */
+
+/* A project whose record is being changed. The record here is newer than the stored one. */
+struct project_slot {
+	struct projects *projects;
+	struct arena arena;
+	const char *id;
+	struct dom *record;            /* NULL: it is being removed */
+	struct release_driver *driver; /* borrowed: of the release whose turn it is; or NULL */
+	struct release_part *unsaved;  /* heap */
+	size_t unsaved_count;
+	struct list writes, waiters;
+	struct err failure; /* of a write */
+	struct loop_defer step;
+};
+
+/* The record as it is now, from a slot or else into the arena. *out is NULL if there is none. */
+int slot_read(struct projects *ps, const char *id, struct arena *a, struct dom **out,
+	      struct err *e);
+/* A project without a record gets a new one if `name` is given; otherwise E_NOTFOUND. */
+int slot_open(struct projects *ps, const char *id, const char *name, struct project_slot **out,
+	      struct err *e);
+/* Makes the part that release's `role`. Takes its contents, unless the project has the same. */
+void slot_attach(struct project_slot *s, struct dom *release, const char *role,
+		 struct release_part *part);
+void slot_save(struct project_slot *s);
+void slot_remove(struct project_slot *s); /* the project with all its releases */
+void slot_touch(struct project_slot *s);  /* its driver has ended */
+/* Answers r when the slot is stored. */
+void slot_reply(struct project_slot *s, struct http_req *r, int status, struct str json);
+/* If the project has changes that are not stored yet, calls handler(r) afterwards and returns true. */
+bool slot_defers(struct projects *ps, const char *id, struct http_req *r,
+		 void (*handler)(struct http_req *r));
+/* Answers the waiting requests with this error, and frees the slot. */
+void slot_drop(struct project_slot *s, const struct err *why);
+
+/* ---- digests.c ---- */
+
+/* Before or after a deployment; or only where an image runs, so that nothing is pulled. */
+enum digest_moment { DIGESTS_BEFORE, DIGESTS_AFTER, DIGESTS_OF_RUNNING };
+struct digest_search;
+struct digest_order {
+	struct master *master;
+	struct dom *record, *release; /* gain the digests; they must outlast the search */
+	const struct dom *logins;     /* service -> config.json; likewise */
+	enum digest_moment moment;
+	void (*done)(void *arg); /* the search is freed before */
+	void *arg;
+};
+/* Returns NULL if no agent has to be asked; `done` is then not called. */
+struct digest_search *digests_start(const struct digest_order *order);
+const char *digests_image(const struct digest_search *s); /* the one that it waits for */
+void digests_cancel(struct digest_search *s);             /* NULL ok */
+
+/* ---- driver.c ---- */
+
+/* A request for a release, whose members have been checked. */
+struct release_request {
+	struct http_req *req;
+	yyjson_doc *body; /* the driver takes it */
+	enum release_kind kind;
+	const char *id, *name;
+	int64_t restores; /* the release of a rollback; else 0 */
+};
+/* Plans the release and answers the request. `record` is stored as it is, or NULL. */
+void driver_submit(struct projects *ps, const struct release_request *request,
+		   const struct dom *record);
+/* Starts the slot's first pending release. */
+void driver_resume(struct project_slot *slot);
+/* Ends the pending releases of a slot. Marathon's deployments go on. The caller saves the slot. */
+void driver_cancel_pending(struct project_slot *slot, const char *reason);
+/* Ends a release that has no driver. */
+void driver_end_release(struct project_slot *slot, struct dom *release, const char *state,
+			const char *reason);
+void driver_stop(struct release_driver *d); /* its release stays as it is stored */
+void driver_stop_all(struct projects *ps);
+size_t driver_count_planning(const struct projects *ps);
+/* Writes a release as the API shows it to readers. `slot` may be NULL. */
+void driver_write_release(struct jw *w, const char *key, const struct dom *record,
+			  const struct dom *release, const struct project_slot *slot);

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The keys of a project, below dcos/projects/:
+ *
+ *     records/ID          its record (roles/compose/release/record.h), compressed and sealed
+ *     parts/ID:PART.N     the pieces of a part
+ *     busy/ID             exists while a release is pending
+ *     images/ID           the record's digests in plain text, for Marathon (data_image.h)
+ *
+ * Earlier releases replicate and back up these keys without reading them, so storing a release is no
+ * new feature. A record is written before its parts, so that no crash leaves a part without an owner.
+ */
+#include "net/base/array.h"
+#include "net/http/gzip.h"
+#include "net/protobuf/pb_util.h"
+#include "net/tls/tls.h"
+#include "roles/master/kv/table.h"
+#include "roles/master/marathon/data_image.h"
+#include "roles/master/projects/projects_int.h"
+
+#define RECORD_KEYS "dcos/projects/records"
+#define PART_KEYS   "dcos/projects/parts"
+#define BUSY_KEYS   "dcos/projects/busy"
+#define PIECE_BYTES ((size_t)LIMIT_KV_VALUE_BYTES)
+#define CALL_BYTES  ((size_t)LIMIT_OP_BYTES - LIMIT_KV_OPS * KIB)
+
+static int seal(const uint8_t key[SEAL_KEY_BYTES], const char *project, const char *what,
+		struct str json, struct buf *out, struct err *e)
+{
+	AUTO_BUF struct buf packed = BUF_INIT;
+	AUTO_FREE char *bound = xasprintf("%s:%s", project, what);
+	buf_init(out, BUF_MAX_DEFAULT);
+	if (gzip_write(json, &packed, e) != 0)
+		return e->code;
+	return seal_write_by_key(key, str_of(bound), buf_view(&packed), out, e);
+}
+
+static int unseal(const uint8_t key[SEAL_KEY_BYTES], const char *project, const char *what,
+		  struct str sealed, struct arena *a, yyjson_val **out, struct err *e)
+{
+	AUTO_BUF struct buf packed = BUF_INIT, json = BUF_INIT;
+	AUTO_FREE char *bound = xasprintf("%s:%s", project, what);
+	if (seal_open_by_key(key, str_of(bound), sealed, &packed, e) != 0 ||
+	    gzip_read(buf_view(&packed), &json, e) != 0 ||
+	    json_parse_in(a, buf_view(&json), out, e) != 0) {
+		e->code = E_CORRUPT;
+		return err_wrap(e, "read what is stored of the project %s", project);
+	}
+	return 0;
+}
+
+int stored_pack(const uint8_t key[SEAL_KEY_BYTES], const char *project, struct str json,
+		struct release_part *out, struct err *e)
+{
+	uint8_t id[16], sum[32];
+	stored_part_fini(out);
+	rnd_bytes(id, sizeof(id));
+	hex_encode(id, sizeof(id), out->id);
+	sha256(json.p, json.len, sum);
+	hex_encode(sum, sizeof(sum), out->sum);
+	return seal(key, project, out->id, json, &out->sealed, e);
+}
+
+int stored_unpack(const uint8_t key[SEAL_KEY_BYTES], const char *project,
+		  const struct release_part *part, struct arena *a, yyjson_val **out, struct err *e)
+{
+	*out = NULL;
+	return part->id[0] ? unseal(key, project, part->id, buf_view(&part->sealed), a, out, e) : 0;
+}
+
+void stored_part_fini(struct release_part *part)
+{
+	buf_fini(&part->sealed);
+	*part = (struct release_part){ 0 };
+}
+
+/* ---- reading ---- */
+
+static char *piece_key(const char *project, const char *part, size_t offset)
+{
+	return xasprintf(PART_KEYS "%s:%s.%zu", project, part, offset / PIECE_BYTES);
+}
+
+int stored_read_part(const struct projects *ps, const struct dom *record, const struct dom *release,
+		     const char *role, struct release_part *out, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	const char *id = dom_text(dom_find(dom_find(release, "parts"), role), "", NULL);
+	size_t bytes = (size_t)dom_number(dom_find(dom_find(record, "parts"), id), "bytes", 0);
+	stored_part_fini(out);
+	if (!id)
+		return 0;
+	if (store_read(ps->master->store, &txn, e) != 0)
+		return e->code;
+	(void)str_put(out->id, sizeof(out->id), str_of(id));
+	buf_init(&out->sealed, BUF_MAX_DEFAULT);
+	for (size_t at = 0; at < bytes; at += PIECE_BYTES) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		AUTO_FREE char *key = piece_key(dom_text(record, "id", ""), id, at);
+		keyval_Item item;
+		int rc = table_get(txn, &a, key, &item, e);
+		if (rc == E_NOTFOUND)
+			return err_set(
+				e, rc,
+				"release %lld was not stored completely; run `dcos compose up` "
+				"again",
+				(long long)project_record_number(release));
+		if (rc != 0)
+			return rc;
+		buf_str(&out->sealed, pb_bytes_view(item.value));
+	}
+	return 0;
+}
+
+int stored_read_json(const struct projects *ps, const struct dom *record, const struct dom *release,
+		     const char *role, struct arena *a, yyjson_val **out, struct err *e)
+{
+	__attribute__((cleanup(stored_part_fini))) struct release_part part = { 0 };
+	if (stored_read_part(ps, record, release, role, &part, e) != 0)
+		return e->code;
+	return stored_unpack(ps->key, dom_text(record, "id", ""), &part, a, out, e);
+}
+
+int stored_read_record(const struct projects *ps, const char *id, struct arena *a, struct dom **out,
+		       struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	AUTO_ARENA struct arena scratch = ARENA_INIT;
+	keyval_Item item;
+	yyjson_val *json = NULL;
+	*out = NULL;
+	if (ps->trouble.code != 0)
+		return err_set(e, ps->trouble.code, "%s", ps->trouble.text);
+	if (store_read(ps->master->store, &txn, e) != 0)
+		return e->code;
+	int rc = table_get(txn, &scratch, arena_printf(&scratch, RECORD_KEYS "%s", id), &item, e);
+	if (rc == E_NOTFOUND)
+		return e->code = 0;
+	if (rc != 0 ||
+	    unseal(ps->key, id, "record", pb_bytes_view(item.value), &scratch, &json, e) != 0)
+		return e->code;
+	*out = dom_json_read(a, json);
+	return 0;
+}
+
+struct id_listing {
+	struct str prefix;
+	struct dom *ids;
+};
+
+static bool add_id(void *arg, struct str key, struct str row UNUSED)
+{
+	struct id_listing *l = arg;
+	if (!str_starts(key, l->prefix))
+		return false;
+	dom_put_text(l->ids, NULL, arena_str(l->ids->arena, str_from(key, l->prefix.len - 1)));
+	return true;
+}
+
+int stored_list(const struct projects *ps, bool only_busy, struct dom *out_ids, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct id_listing l = { only_busy ? STR(BUSY_KEYS "/") : STR(RECORD_KEYS "/"), out_ids };
+	if (store_read(ps->master->store, &txn, e) != 0)
+		return e->code;
+	return kv_each(txn, &keyval_rows, l.prefix, add_id, &l, e);
+}
+
+/* ---- writing ---- */
+
+/* Takes `key`. value.p NULL deletes it. */
+static void change(struct stored_changes *c, char *key, struct str value)
+{
+	if (c->count == 0 || c->bytes + value.len > CALL_BYTES ||
+	    c->calls[c->count - 1]->in.change->ops_count == LIMIT_KV_OPS) {
+		ARRAY_GROW_ONE(c->calls, c->count);
+		c->calls[c->count++] = call_new(c->keyval);
+		c->bytes = 0;
+	}
+	call_add_op(c->calls[c->count - 1], value.p ? keyval_OpKind_PUT : keyval_OpKind_DELETE, key,
+		    value);
+	c->bytes += value.len;
+	free(key);
+}
+
+int stored_put_record(const struct projects *ps, struct stored_changes *c, const struct dom *record,
+		      struct err *e)
+{
+	AUTO_BUF struct buf json = BUF_INIT, sealed = BUF_INIT, digests = BUF_INIT;
+	const char *id = dom_text(record, "id", "");
+	dom_write_json(record, &json);
+	dom_each(dom_find(record, "digests"), digest)
+		buf_printf(&digests, "%s@%s\n", digest->key, digest->text);
+	if (seal(ps->key, id, "record", buf_view(&json), &sealed, e) != 0)
+		return e->code;
+	if (MAX(sealed.len, digests.len) > PIECE_BYTES)
+		return err_set(e, E_TOOBIG, "the list of the project's releases is too large");
+	change(c, xasprintf(RECORD_KEYS "%s", id), buf_view(&sealed));
+	change(c, xasprintf(PROJECT_IMAGE_KEYS "%s", id), buf_view(&digests));
+	change(c, xasprintf(BUSY_KEYS "%s", id),
+	       project_record_first_pending(record) ? STR("") : str_n(NULL, 0));
+	return 0;
+}
+
+void stored_delete_record(struct stored_changes *c, const struct dom *record)
+{
+	static const char *const prefixes[] = { RECORD_KEYS, PROJECT_IMAGE_KEYS, BUSY_KEYS };
+	const char *id = dom_text(record, "id", "");
+	stored_delete_parts(c, id, dom_find(record, "parts"));
+	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
+		change(c, xasprintf("%s%s", prefixes[i], id), str_n(NULL, 0));
+}
+
+void stored_put_part(struct stored_changes *c, const char *project, const struct release_part *part)
+{
+	const struct str all = buf_view(&part->sealed);
+	for (size_t at = 0; at < all.len; at += PIECE_BYTES)
+		change(c, piece_key(project, part->id, at),
+		       str_head(str_from(all, at), MIN(all.len - at, PIECE_BYTES)));
+}
+
+void stored_delete_parts(struct stored_changes *c, const char *project, const struct dom *parts)
+{
+	dom_each(parts, part)
+		for (size_t at = 0; at < (size_t)dom_number(part, "bytes", 0); at += PIECE_BYTES)
+			change(c, piece_key(project, part->key, at), str_n(NULL, 0));
+}

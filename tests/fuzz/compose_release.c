@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rolls out a release. The input is its request and the cluster's answers, between form feeds. */
+#include "roles/compose/release/order.h"
+#include "roles/compose/release/rollout.h"
+
+#define STEPS_MAX 100
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static bool goes_on(struct rollout *r, struct str *answers, int64_t now_us)
+{
+	AUTO_BUF struct buf plan = BUF_INIT;
+	struct jw w = jw_start(&plan);
+	switch (rollout_step(r, now_us)) {
+	case ROLLOUT_CALL:
+		rollout_answer(r, 200, answers->p ? str_cut(answers, '\f') : STR("{}"));
+		return true;
+	case ROLLOUT_PLANNED:
+		release_plan_write(r->plan, &w, NULL);
+		return !r->plan->compose.failed;
+	case ROLLOUT_ENDED:
+		assert(r->outcome && r->reason);
+		return false;
+	default:
+		return true;
+	}
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct str rest = str_n((const char *)data, size), request = str_cut(&rest, '\f');
+	AUTO_JSON yyjson_doc *order = yyjson_read(request.p, request.len, 0);
+	struct release_input in = { .group = "/p", .order = yyjson_doc_get_root(order) };
+	if (release_order_check(in.order, &in.kind, &(struct err){ 0 }) != 0 ||
+	    in.kind != RELEASE_FILES)
+		return 0;
+	in.name = json_str(in.order, "name", "");
+	in.source = json_at(in.order, "source");
+	struct rollout *r = rollout_new(&in, NULL);
+	for (int64_t i = 0; i < STEPS_MAX && goes_on(r, &rest, i * SEC);)
+		i++;
+	rollout_free(r);
+	return 0;
+}
