@@ -26,7 +26,7 @@
 #define LIMIT_EVENTS_KEPT          4096                /* Marathon events kept for listeners that reconnect */
 #define LIMIT_EVENTS_KEPT_BYTES    (4 * 1024 * 1024)   /* replayed all at once, so below the slow-listener limit */
 #define LIMIT_EVENTS_UNSENT_BYTES  (64 * 1024 * 1024)  /* beyond this they are sent without pauses for other clients */
-#define LIMIT_PATTERN_WORK         (256 * 1024)        /* steps times bytes of a replacement by a regular expression: some milliseconds */
+#define LIMIT_PATTERN_WORK         (256 * 1024)        /* steps that a replacement by a regular expression may take: about a millisecond */
 #define LIMIT_PATTERN_STEPS        200                 /* of a regular expression: a match costs this times the text length; Mesos' RE2 has 100 */
 #define LIMIT_JSON_DEPTH           64                  /* nesting of untrusted JSON */
 #define LIMIT_JSON_VALUES          1000000             /* per request: 10,000 apps as GET lists them */
@@ -83,7 +83,7 @@
 #define LIMIT_EDGE_USERS           64                  /* with a password for one port */
 #define LIMIT_EDGE_REDIRECTS       16                  /* regular expressions that one port tries on each request */
 #define LIMIT_EDGE_LOG_BYTES       (1024 * 1024)       /* lines that a worker sends to its lb at once: about 4,000 requests */
-#define LIMIT_EDGE_FAILURE_KINDS   16                  /* different reasons that are remembered for one app */
+#define LIMIT_EDGE_FAILURES        2000                /* pairs of an app and a reason that the leader remembers */
 #define LIMIT_EDGE_PAGE_BYTES      (16 * 1024)         /* a port's own maintenance or error page */
 #define LIMIT_DOMAINS_BYTES        (3 * 1024 * 1024)   /* all certificates with keys: as JSON they fit a task's secrets */
 #define LIMIT_VIP_FLOWS            4000                /* UDP clients of the userspace proxy, a descriptor each; the longest idle is evicted */

@@ -5,18 +5,24 @@
  */
 #include "net/pattern.h"
 
+#include <ctype.h>
+
 #include "net/base/str.h"
 #include "net/limits.h"
 
 #define DEPTH_MAX 32                 /* of groups */
+#define GROUPS 10                    /* that a replacement can name; 0 is the whole match */
 #define REPEAT_MAX 1000              /* as RE2 */
 
-enum { TAKE, BOTH, GO, START, END };  /* consume a byte; fork; jump; assert start; assert end */
+/* Consume a byte; fork, preferring `to`; jump; assert the start or the end; note a group's bound. */
+enum { TAKE, BOTH, GO, START, END, MARK };
 
 struct parser {
 	const char *p;
 	struct pattern out;
 	int depth;
+	unsigned groups;             /* the next group's number; 0: groups are not marked */
+	bool lazy;                   /* the quantifier that was read last */
 	struct err *e;
 };
 
@@ -168,8 +174,16 @@ static int class(struct parser *x)
 
 /* ---- grammar ---- */
 
+static int mark(struct parser *x, unsigned number, bool end)
+{
+	if (number == 0 || number >= GROUPS)
+		return 0;
+	return emit(x, (struct pattern_step){ .kind = MARK, .to = 1, .set = (uint16_t)(2 * number + end) });
+}
+
 static int group(struct parser *x)
 {
+	const unsigned number = x->groups > 0 && !cstr_starts(x->p, "?:") ? x->groups++ : 0;
 	if (cstr_starts(x->p, "?:")) {
 		x->p += 2;
 	} else if (cstr_starts(x->p, "?P<") || (cstr_starts(x->p, "?<") && x->p[2] != '=' && x->p[2] != '!')) {
@@ -180,7 +194,7 @@ static int group(struct parser *x)
 	}
 	if (++x->depth > DEPTH_MAX)
 		return bad(x, "its groups are nested too deeply");
-	if (alternatives(x) != 0)
+	if (mark(x, number, false) != 0 || alternatives(x) != 0 || mark(x, number, true) != 0)
 		return x->e->code;
 	if (*x->p != ')')
 		return bad(x, "unmatched (");
@@ -248,7 +262,8 @@ static int copy(struct parser *x, size_t from, size_t len)
 static int optional(struct parser *x, size_t at, bool again)
 {
 	int16_t len = (int16_t)(x->out.step_count - at);
-	int rc = insert(x, at, (struct pattern_step){ .kind = BOTH, .to = 1, .or_to = (int16_t)(len + (again ? 2 : 1)) });
+	const int16_t enter = 1, skip = (int16_t)(len + (again ? 2 : 1));
+	int rc = insert(x, at, (struct pattern_step){ .kind = BOTH, .to = x->lazy ? skip : enter, .or_to = x->lazy ? enter : skip });
 	return rc == 0 && again ? emit(x, (struct pattern_step){ .kind = GO, .to = (int16_t)(-len - 1) }) : rc;
 }
 
@@ -287,7 +302,8 @@ static bool quantifier(struct parser *x, long *least, long *most)
 		x->p++;
 	else if (c != '{' || !braces(x, least, most))
 		return false;
-	x->p += *x->p == '?';                        /* laziness does not affect a whole match */
+	x->lazy = *x->p == '?';
+	x->p += x->lazy;
 	return true;
 }
 
@@ -324,23 +340,27 @@ static int alternatives(struct parser *x)
 	return rc;
 }
 
-int pattern_compile(const char *text, struct pattern *out, struct err *e)
+/* *groups: see struct parser. */
+static int compile(const char *text, unsigned *groups, struct pattern *out, struct err *e)
 {
 	struct err why = { 0 };
 	struct pattern_step steps[LIMIT_PATTERN_STEPS];
 	uint32_t sets[LIMIT_PATTERN_STEPS][8];
-	struct parser x = { .p = text, .out = { .steps = steps, .sets = sets }, .e = e ? e : &why };
+	struct parser x = { .p = text, .out = { .steps = steps, .sets = sets }, .groups = *groups, .e = e ? e : &why };
 	int rc = alternatives(&x);
 	if (rc == 0 && *x.p)
 		rc = bad(&x, "unmatched )");
 	if (rc != 0)
 		return rc;
 	size_t step_bytes = x.out.step_count * sizeof(*steps), set_bytes = x.out.set_count * sizeof(*sets);
+	*groups = x.groups;
 	*out = x.out;
 	out->steps = memcpy(xmalloc(step_bytes), steps, step_bytes);
 	out->sets = memcpy(xmalloc(set_bytes), sets, set_bytes);
 	return 0;
 }
+
+int pattern_compile(const char *text, struct pattern *out, struct err *e) { return compile(text, &(unsigned){ 0 }, out, e); }
 
 void pattern_fini(struct pattern *p)
 {
@@ -395,4 +415,164 @@ bool pattern_matches(const struct pattern *p, const char *text)
 		now = next;
 	}
 	return *text == '\0' && now.ended;
+}
+
+/* ---- replacing ---- */
+
+#define UNSET UINT32_MAX
+
+/*
+ * A search by backtracking, which finds the match that Perl and Go prefer. No step is tried twice at
+ * one position, so the time stays linear.
+ */
+struct pattern_search {
+	const struct pattern *p;
+	struct str text;
+	uint8_t *tried;              /* a bit for each step at each position */
+	struct buf choices;          /* a stack of struct pattern_choice */
+	uint32_t bounds[2 * GROUPS];
+	size_t work;
+};
+
+/* Where to go on after a failure. With `undoes`, only the bound number `step` is set back to `at`. */
+struct pattern_choice {
+	uint32_t at;
+	uint16_t step;
+	bool undoes;
+};
+
+static void push(struct pattern_search *s, size_t step, uint32_t at, bool undoes)
+{
+	const struct pattern_choice choice = { at, (uint16_t)step, undoes };
+	(void)buf_append(&s->choices, &choice, sizeof(choice));      /* bounded by LIMIT_PATTERN_WORK */
+}
+
+/* Set whether a step was tried at a position. Returns what was set before. */
+static bool set_tried(struct pattern_search *s, size_t step, size_t at, bool tried)
+{
+	const size_t n = at * s->p->step_count + step;
+	const uint8_t bit = (uint8_t)(1u << n % 8), before = s->tried[n / 8];
+	s->tried[n / 8] = tried ? before | bit : before & (uint8_t)~bit;
+	return before & bit;
+}
+
+/* Follow the preferred steps, and push the others. Returns true at the end of the pattern. */
+static bool advance(struct pattern_search *s, size_t i, uint32_t at)
+{
+	while (i < s->p->step_count) {
+		const struct pattern_step *step = &s->p->steps[i];
+		if (++s->work > LIMIT_PATTERN_WORK || set_tried(s, i, at, true) ||
+		    (step->kind == START && at > 0) || (step->kind == END && at < s->text.len))
+			return false;
+		if (step->kind == TAKE && (at == s->text.len || !set_has(s->p->sets[step->set], (uint8_t)s->text.p[at++])))
+			return false;
+		if (step->kind == BOTH)
+			push(s, (size_t)((int)i + step->or_to), at, false);
+		if (step->kind == MARK) {
+			push(s, step->set, s->bounds[step->set], true);
+			s->bounds[step->set] = at;
+		}
+		i = (size_t)((int)i + step->to);
+	}
+	s->bounds[1] = at;
+	return true;
+}
+
+static bool match_at(struct pattern_search *s, uint32_t start)
+{
+	struct pattern_choice choice;
+	memset(s->bounds, 0xff, sizeof(s->bounds));
+	s->bounds[0] = start;
+	buf_reset(&s->choices);
+	push(s, 0, start, false);
+	while (s->choices.len > 0) {
+		s->choices.len -= sizeof(choice);
+		memcpy(&choice, s->choices.data + s->choices.len, sizeof(choice));
+		if (choice.undoes)
+			s->bounds[choice.step] = choice.at;
+		else if (advance(s, choice.step, choice.at))
+			return true;
+	}
+	return false;
+}
+
+/* Cut what follows a '$' off *rest. Returns the group that it names, or -1. Go reads $1x as ${1x}. */
+static int take_group(struct str *rest)
+{
+	const bool braced = str_starts(*rest, STR("{"));
+	const struct str name = str_from(*rest, braced), after = str_from(name, name.len > 0);
+	const bool ends = braced ? str_starts(after, STR("}"))
+				 : after.len == 0 || !(isalnum((unsigned char)after.p[0]) || after.p[0] == '_');
+	if (name.len == 0 || !isdigit((unsigned char)name.p[0]) || !ends)
+		return -1;
+	*rest = str_from(after, braced);
+	return name.p[0] - '0';
+}
+
+/* Returns false if the replacement names a group that is not among the first `groups`. */
+static bool expand(const struct pattern_search *s, struct str rest, unsigned groups, struct buf *out)
+{
+	for (;;) {
+		(void)buf_str(out, str_cut(&rest, '$'));
+		if (!rest.p)
+			return true;
+		if (str_starts(rest, STR("$"))) {
+			(void)buf_putc(out, '$');
+			rest = str_from(rest, 1);
+			continue;
+		}
+		const int group = take_group(&rest);
+		if (group < 0 || (unsigned)group >= groups)
+			return false;
+		const uint32_t *bounds = &s->bounds[2 * (size_t)group];
+		if (bounds[1] != UNSET)
+			(void)buf_str(out, str_n(s->text.p + bounds[0], bounds[1] - bounds[0]));
+	}
+}
+
+/* An empty match directly after another one does not count. */
+static bool replace_all(struct pattern_search *s, struct str replacement, struct buf *out)
+{
+	bool any = false;
+	uint32_t copied = 0;
+	for (uint32_t at = 0; at <= s->text.len && s->work <= LIMIT_PATTERN_WORK; ) {
+		if (!match_at(s, at) || (any && s->bounds[1] == copied)) {
+			at++;
+			continue;
+		}
+		(void)buf_str(out, str_n(s->text.p + copied, at - copied));
+		(void)expand(s, replacement, GROUPS, out);           /* checked by the caller */
+		any = true;
+		copied = s->bounds[1];
+		at = MAX(copied, at + 1);
+		for (size_t i = 0; i < s->p->step_count; i++)        /* the next match may begin here */
+			(void)set_tried(s, i, copied, false);
+	}
+	(void)buf_str(out, str_from(s->text, copied));
+	return any;
+}
+
+int pattern_replace(const char *regex, struct str replacement, struct str text, struct buf *out, struct err *e)
+{
+	AUTO_BUF struct buf unused = BUF_INIT;
+	struct pattern p;
+	struct pattern_search s = { .p = &p, .text = text, .choices = BUF_INIT };
+	unsigned groups = 1;
+	assert(text.len < UNSET);
+	memset(s.bounds, 0xff, sizeof(s.bounds));
+	int rc = compile(regex, &groups, &p, e);
+	if (rc != 0)
+		return rc;
+	if (expand(&s, replacement, groups, &unused)) {
+		s.tried = xcalloc((text.len + 1) * p.step_count / 8 + 1, 1);
+		rc = replace_all(&s, replacement, out);
+	} else {
+		rc = err_set(e, E_INVALID, "its replacement has a $ that names none of its groups; write ${1} to ${9}");
+	}
+	if (s.work > LIMIT_PATTERN_WORK || !buf_ok(out))
+		rc = err_set(e, E_TOOBIG, "the text is too long");
+	free(s.tried);
+	buf_fini(&s.choices);
+	pattern_fini(&p);
+	return rc;
 }

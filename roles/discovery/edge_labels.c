@@ -355,7 +355,7 @@ static bool apply_labels(struct edge_table *t, const struct edge_app *app, struc
 		if (str_eq_c(name, "AUTH")) {        /* the value may hold a password */
 			warn(t, app,
 			     "port %u is not exposed: label " PREFIX "%u_AUTH must be realm:user:hash, "
-			     "with a hash from `openssl passwd -6`",
+			     "with a hash from `openssl passwd -6` or `htpasswd -nB`",
 			     s->index, s->index);
 		} else if (row->closes) {
 			warn(t, app,
@@ -466,7 +466,8 @@ static bool checked_by_http(const struct edge_app *app, size_t index)
 
 static bool needs_requests(const struct edge_app *app, const struct edge_service *s)
 {
-	return s->rules.auth_app || s->rules.body_max > 0 || s->rules.maintenance || label_of(app, s->index, "REQUEST_HEADERS").p;
+	return s->rules.auth_app || s->rules.body_max > 0 || s->rules.maintenance || s->rules.redirects || s->rules.rewrite ||
+	       label_of(app, s->index, "REQUEST_HEADERS").p;
 }
 
 /* Name the labels of a port that exclude each other, or return NULL. */
@@ -476,7 +477,9 @@ static const char *contradiction(const struct edge_app *app, const struct edge_s
 	if (r->passes_tls && (r->realm || r->backend_tls || r->canary > 0 || s->path_count > 0 || s->http2))
 		return "TLS_PASSTHROUGH excludes AUTH, BACKEND_PROTO, BACKEND_TLS, CANARY and PATH";
 	if (tcp && needs_requests(app, s))
-		return "mode tcp and TLS_PASSTHROUGH exclude FORWARD_AUTH, MAINTENANCE, MAX_BODY and REQUEST_HEADERS";
+		return "mode tcp and TLS_PASSTHROUGH exclude FORWARD_AUTH, MAINTENANCE, MAX_BODY, REDIRECT_REGEX, REQUEST_HEADERS and REWRITE_PATH";
+	if (r->rewrite && r->strip)
+		return "REWRITE_PATH excludes HTTP_BACKEND_PROXYPASS_PATH";
 	if (r->backend_tls && (s->http2 || r->send_proxy))
 		return "BACKEND_TLS excludes BACKEND_PROTO=h2 and BACKEND_SEND_PROXY";
 	return NULL;

@@ -127,3 +127,9 @@ const struct edge_service *edge_table_guard(const struct edge_table *t, const st
  * edge_paths.h). Forwarding such a request would get it past that route's restrictions.
  */
 bool edge_table_is_ambiguous(const struct edge_table *t, struct str host, struct str path);
+/*
+ * Whether the path `from` may be forwarded as `to`. The rewrite's author chose `fixed`, the start of
+ * `to`, and the visitor the rest. In no reading may that rest leave the directory of `fixed`, or
+ * reach a path of the app that the host restricts.
+ */
+bool edge_table_may_rewrite(const struct edge_table *t, struct str host, struct str from, struct str to, struct str fixed);

@@ -100,6 +100,11 @@ static struct edge_destination destination_of(const struct edge_table *t, struct
 		 : (struct edge_destination){ 0 };
 }
 
+static bool is_same(struct edge_destination a, struct edge_destination b)
+{
+	return a.service == b.service && a.guard == b.guard;
+}
+
 static bool has_path(const struct edge_route *r, struct str path UNUSED)
 {
 	return r->path;
@@ -119,7 +124,7 @@ static bool readings_agree(const struct edge_table *t, struct str host, struct s
 			whole = str_of(arena_printf(&a, "%.*s" STR_FMT, (int)kept, path.p,
 						    STR_ARG(whole)));
 		const struct edge_destination other = destination_of(t, host, whole, fits_as_read);
-		if (other.service != to.service || other.guard != to.guard)
+		if (!is_same(other, to))
 			return false;
 	}
 	return true;
@@ -137,4 +142,37 @@ bool edge_table_is_ambiguous(const struct edge_table *t, struct str host, struct
 	return prefix.len > 0 && path.len > prefix.len &&
 	       str_ieq(str_head(path, prefix.len), prefix) &&
 	       !readings_agree(t, host, path, prefix.len, to);
+}
+
+/* ---- rewritten paths ---- */
+
+/* Whether the app of `own` has this path, and a request that names it directly is restricted. */
+static bool is_restricted_for(const struct edge_route *own, struct str path,
+			      struct edge_destination to)
+{
+	return to.service && (to.guard || edge_rules_restrict(&to.service->rules)) &&
+	       (cstr_eq(to.service->app, own->service->app) || fits_as_read(own, path));
+}
+
+bool edge_table_may_rewrite(const struct edge_table *t, struct str host, struct str from,
+			    struct str to, struct str fixed)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct edge_readings readings;
+	if (!edge_path_readings(&a, to, &readings))
+		return false;
+	const struct edge_route *own = route_of(t, host, from, fits_as_written);
+	const struct edge_destination passed = destination_of(t, host, from, fits_as_written);
+	const struct edge_destination meant = destination_of(t, host, fixed, fits_as_read);
+	const struct str directory = str_head(fixed, (size_t)(str_rfind(fixed, '/') + 1));
+	for (size_t i = 0; i < readings.count; i++) {
+		const struct str path = readings.paths[i];
+		const struct edge_destination found = destination_of(t, host, path, fits_as_read);
+		if (!edge_path_after(path, directory, false).p)
+			return false;
+		if (own && !is_same(found, passed) && !is_same(found, meant) &&
+		    is_restricted_for(own, path, found))
+			return false;
+	}
+	return true;
 }

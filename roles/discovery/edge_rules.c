@@ -7,9 +7,11 @@
 
 #include "net/base/parse.h"
 #include "net/limits.h"
+#include "net/tls/htpasswd.h"
 #include "net/tls/sha512_crypt.h"
 #include "roles/discovery/edge_headers.h"
 #include "roles/discovery/edge_labels.h"
+#include "roles/discovery/edge_rewrite.h"
 #include "roles/discovery/edge_translate.h"
 
 #define NETS_MAX 256
@@ -24,7 +26,7 @@ struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from
 {
 	struct edge_rules r = *from;
 	const char **texts[] = {
-		&r.realm, &r.user, &r.password, &r.host, &r.strip, &r.below, &r.root, &r.tls_file,
+		&r.realm, &r.users, &r.redirects, &r.rewrite, &r.host, &r.strip, &r.below, &r.root, &r.tls_file,
 		&r.request_headers, &r.response_headers, &r.canonical_host, &r.auth_app, &r.auth_path,
 		&r.auth_headers, &r.maintenance_page, &r.error_page, &r.moved_host, &r.backend_ca,
 	};
@@ -38,6 +40,16 @@ struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from
 bool edge_rules_restrict(const struct edge_rules *r)
 {
 	return r->realm || r->auth_app || r->allowed_count > 0 || r->rate > 0 || r->body_max > 0 || r->maintenance;
+}
+
+struct str edge_rules_hash_of(const struct edge_rules *r, struct str user)
+{
+	for (struct str rest = str_of(r->users); rest.p; ) {
+		const struct str name = str_cut(&rest, ':'), hash = str_cut(&rest, ',');
+		if (str_eq(name, user))
+			return hash;
+	}
+	return (struct str){ NULL, 0 };
 }
 
 static bool net_contains(const struct edge_net *n, const struct in6_addr *ip)
@@ -235,16 +247,20 @@ static bool quotable(struct str v)
 	return ok;
 }
 
-/* Parse "realm:user:hash", with a hash from `mkpasswd -m sha-512` or `openssl passwd -6`. */
+/* Parse "realm:user:hash", which ",user:hash" may follow. */
 static bool take_auth(struct arena *a, struct edge_service *s, struct str v)
 {
-	struct str rest = v, realm = str_cut(&rest, ':'), user = str_cut(&rest, ':');
-	struct str setting;
-	if (!rest.p || user.len == 0 || !quotable(realm) || !sha512_crypt_is_hash(rest, &setting))
+	struct str users = v, realm = str_cut(&users, ':');
+	size_t count = 0;
+	if (!users.p || !quotable(realm))
 		return false;
+	for (struct str rest = users; rest.p; ) {
+		const struct str name = str_cut(&rest, ':');
+		if (name.len == 0 || !rest.p || !htpasswd_is_hash(str_cut(&rest, ',')) || ++count > LIMIT_EDGE_USERS)
+			return false;
+	}
 	s->rules.realm = arena_str(a, realm);
-	s->rules.user = arena_str(a, user);
-	s->rules.password = arena_str(a, rest);
+	s->rules.users = arena_str(a, users);
 	return true;
 }
 
@@ -341,6 +357,18 @@ static bool take_root(struct arena *a, struct edge_service *s, struct str v)
 	return true;
 }
 
+static bool take_redirects(struct arena *a, struct edge_service *s, struct str v)
+{
+	s->rules.redirects = arena_str(a, v);
+	return edge_redirects_check(v, &(struct err){ 0 }) == 0;
+}
+
+static bool take_rewrite(struct arena *a, struct edge_service *s, struct str v)
+{
+	s->rules.rewrite = arena_str(a, v);
+	return edge_rewrite_check(v, &(struct err){ 0 }) == 0;
+}
+
 static bool take_cert(struct arena *a, struct edge_service *s, struct str v)
 {
 	s->rules.tls_file = arena_str(a, v);
@@ -404,6 +432,7 @@ static bool read_switch(struct str v, bool *out)
 }
 
 static bool take_gzip(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.compresses); }
+static bool take_access_log(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.logs_requests); }
 static bool take_backend_tls(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.backend_tls); }
 static bool take_passthrough(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.passes_tls); }
 static bool take_maintenance(struct arena *a UNUSED, struct edge_service *s, struct str v) { return read_switch(v, &s->rules.maintenance); }
@@ -483,6 +512,7 @@ static bool take_nothing(struct arena *a UNUSED, struct edge_service *s UNUSED, 
 
 static const struct edge_label labels[] = {
 	/* name                             take               closes */
+	{ "ACCESS_LOG",                     take_access_log,   false },     /* ours */
 	{ "ACME",                           take_acme,         false },     /* ours */
 	{ "AUTH",                           take_auth,         true },
 	{ "BACKEND_CA",                     take_backend_ca,   true },      /* ours */
@@ -514,9 +544,11 @@ static const struct edge_label labels[] = {
 	{ "PATH",                           take_path,         false },
 	{ "PORT",                           take_port,         false },
 	{ "RATE_LIMIT",                     take_rate,         false },     /* ours */
+	{ "REDIRECT_REGEX",                 take_redirects,    true },      /* ours */
 	{ "REDIRECT_TO_HTTPS",              take_redirect,     false },
 	{ "REQUEST_HEADERS",                take_headers_in,   true },      /* ours */
 	{ "RESPONSE_HEADERS",               take_headers_out,  false },     /* ours */
+	{ "REWRITE_PATH",                   take_rewrite,      true },      /* ours */
 	{ "SSL_CERT",                       take_cert,         false },
 	{ "STICKY",                         take_sticky,       false },
 	{ "TLS_PASSTHROUGH",                take_passthrough,  true },      /* ours */
@@ -531,6 +563,19 @@ const struct edge_label *edge_label_find(struct str name)
 		if (str_eq_c(name, labels[i].name))
 			return &labels[i];
 	return NULL;
+}
+
+bool edge_label_is_new(struct str name, struct str value)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct str setting, hash = value;
+	if (!str_eq_c(name, "AUTH"))
+		return str_eq_c(name, "DEFAULTS") || str_eq_c(name, "REDIRECT_REGEX") || str_eq_c(name, "REWRITE_PATH");
+	if (!take_auth(&a, &(struct edge_service){ 0 }, value))
+		return false;
+	(void)str_cut(&hash, ':');       /* the realm */
+	(void)str_cut(&hash, ':');       /* the first user */
+	return !sha512_crypt_is_hash(hash, &setting);
 }
 
 bool edge_label_is_template(struct str name)

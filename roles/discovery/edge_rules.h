@@ -38,13 +38,14 @@ bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_a
 struct edge_rules {
 	enum edge_defaults defaults;
 	enum edge_balance balance;
-	const char *realm, *user, *password;     /* AUTH; password is a crypt(3) hash; realm NULL: no authentication */
+	const char *realm, *users;               /* AUTH; users: "name:hash,name:hash"; realm NULL: no authentication */
 	const struct edge_net *allowed;          /* BACKEND_NETWORK_ALLOWED_ACL */
 	size_t allowed_count;                    /* 0: all clients are allowed */
 	const char *host;                        /* first virtual host, sent as Host with `strip`; may be NULL */
 	const char *strip;                       /* HTTP_BACKEND_PROXYPASS_PATH: prefix to remove; may be NULL */
 	const char *below;                       /* HTTP_BACKEND_REVPROXY_PATH: prefix that clients see; may be NULL */
 	const char *root;                        /* HTTP_BACKEND_REDIR: redirect target for "/" */
+	const char *redirects, *rewrite;         /* REDIRECT_REGEX, REWRITE_PATH: edge_rewrite.h; may be NULL */
 	const char *tls_file;                    /* SSL_CERT: certificate and key for the service port */
 	uint32_t bind_ip4;                       /* BIND_ADDR; 0: the edge chooses */
 	bool bind_all;                           /* BIND_ADDR is *: also the address of the virtual hosts */
@@ -63,7 +64,7 @@ struct edge_rules {
 	const char *maintenance_page, *error_page;       /* HTML */
 	struct edge_proxies proxies;             /* TRUSTED_PROXIES */
 	uint64_t body_max;                       /* MAX_BODY, in bytes; 0: any */
-	bool compresses, backend_tls, passes_tls, maintenance;
+	bool compresses, backend_tls, passes_tls, maintenance, logs_requests;
 	int64_t server_us, tunnel_us;            /* `timeout server` and `timeout tunnel`; 0: the edge's own */
 };
 
@@ -72,6 +73,8 @@ static inline bool edge_rules_are_modern(const struct edge_rules *r) { return r-
 bool edge_rules_restrict(const struct edge_rules *r);
 /* Copy the rules, with their strings, into the arena. */
 struct edge_rules edge_rules_copy(struct arena *a, const struct edge_rules *from);
+/* Return the hash of a user's password; p is NULL for an unknown user. */
+struct str edge_rules_hash_of(const struct edge_rules *r, struct str user);
 /* Whether the ACL allows a client with that address. 0.0.0.0/0 allows IPv6 clients too. */
 bool edge_rules_allow(const struct edge_rules *r, const struct in6_addr *ip);
 
@@ -85,6 +88,8 @@ struct edge_label {
 };
 /* Return the label of that name, or NULL. */
 const struct edge_label *edge_label_find(struct str name);
+/* Whether an edge before release 0.4.0 would ignore the label, or close the port for it. */
+bool edge_label_is_new(struct str name, struct str value);
 /* Whether the label is an HAProxy configuration template, which we do not support. */
 bool edge_label_is_template(struct str name);
 /* Whether the label holds raw HAProxy configuration that keeps out clients whom `r` admits. */

@@ -144,6 +144,8 @@ static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
 				    loop_now_us(c->edge->loop))) {
 		c->svc->counts->refused++;
 		edge_reply(c, 429, "Retry-After: 1\r\n", "Too many requests from your address");
+	} else if (edge_redirect_by_regex(c)) {
+		return;
 	} else if (by_name && r->canonical_host && !str_ieq(c->host, str_of(r->canonical_host)) &&
 		   (!r->moved_host || str_ieq(c->host, str_of(r->moved_host)))) {
 		edge_redirect(c, c->secure || to_https, str_of(r->canonical_host));
@@ -158,7 +160,7 @@ static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
 	} else if (r->root && by_name && str_eq(path_of(c->target), STR("/"))) {
 		char *header = arena_printf(&c->arena, "Location: %s\r\n", r->root);
 		edge_reply(c, 301, header, "This resource has moved");
-	} else {
+	} else if (edge_rewrite_path(c)) {
 		conn_password(c,
 			      auth->realm ? edge_guard_password(c, auth, conn_checked) : EDGE_FITS);
 	}

@@ -286,6 +286,8 @@ static void request_head(struct edge_conn *c)
 	if (!r.host.p)
 		r.host = own_host(c);
 	r.public_host = r.host;
+	if (c->rewritten.p)
+		r.target = c->rewritten;
 	if (c->svc->rules.strip) {
 		r.target = edge_strip(&c->arena, r.target, c->svc->rules.strip);
 		r.host = c->svc->rules.host ? str_of(c->svc->rules.host) : r.host;
@@ -297,6 +299,7 @@ static void request_head(struct edge_conn *c)
 		(void)str_put(c->visit.trace, sizeof(c->visit.trace), trace);
 	edge_head_request(&c->request, &r);
 	edge_site_headers(c, &c->request, c->svc->rules.request_headers);
+	edge_rewrite_tell(c, &c->request);
 	edge_headers_apply(&c->request, c->identity, NULL);
 	c->repeatable = true;
 }

@@ -52,6 +52,7 @@ struct edge_conn {
 	struct http_head head;
 	struct str method, host, target, upgrade;
 	struct str authority;            /* host and port as the client wrote them; the target overrides Host */
+	struct str rewritten;            /* the target for the server; p NULL: `target` */
 	char host_text[256];
 	int64_t body_length;             /* -1: chunked */
 	bool body_done;                  /* the body has been read completely */
@@ -90,6 +91,12 @@ bool edge_too_large(const struct edge_conn *c, uint64_t bytes);      /* for the 
 /* ---- hold.c ---- */
 /* Let an admitted request wait if its service is being replaced. Returns false if it must go on now. */
 bool edge_hold(struct edge_conn *c);
+
+/* ---- rewrite.c ---- */
+bool edge_redirect_by_regex(struct edge_conn *c);        /* returns true if it has answered */
+bool edge_rewrite_path(struct edge_conn *c);             /* sets `rewritten`; returns false after refusing */
+/* Tell the server the visitor's own path. */
+void edge_rewrite_tell(const struct edge_conn *c, struct buf *head);
 
 /* ---- reply.c ---- */
 /* Send a whole response. Closes the connection afterwards unless the request body was read. */

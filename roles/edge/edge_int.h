@@ -24,6 +24,7 @@
  *   aside.c    follows the order to step aside
  *   last_pages.c      error pages of apps without tasks
  *   hold.c     requests that wait for a successor          busy.c     keeps busy old instances from being stopped
+ *   rewrite.c  redirects and paths by regular expressions
  *   proxy_protocol.c  the client's address from an upstream proxy
  */
 #pragma once

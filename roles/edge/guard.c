@@ -7,7 +7,7 @@
 #include "net/base/base64.h"
 #include "net/http/http.h"
 #include "net/limits.h"
-#include "net/tls/sha512_crypt.h"
+#include "net/tls/htpasswd.h"
 #include "roles/edge/conn_int.h"
 
 bool edge_guard_rate(struct edge_svc *s, uint32_t client_id, int64_t now_us)
@@ -27,11 +27,6 @@ static struct str credentials(const struct http_headers *h, struct arena *a)
 		return (struct str){ NULL, 0 };
 	uint8_t *out = arena_alloc(a, base64_room(value.len));
 	return base64_read(value, out, &len) ? str_n((const char *)out, len) : (struct str){ NULL, 0 };
-}
-
-static void digest_of(struct str given, const char *hash, uint8_t out[32])
-{
-	hmac_sha256(str_of(hash), given, out);
 }
 
 static bool fitted_lately(const struct edge_svc *s, const uint8_t digest[32])
@@ -63,9 +58,7 @@ static void check_free(struct edge_check *k)
 static void check_run(struct work *w)
 {
 	struct edge_check *k = container_of(w, struct edge_check, work);
-	char hash[SHA512_CRYPT_TEXT];
-	struct str setting;
-	k->fits = sha512_crypt_is_hash(str_of(k->hash), &setting) && sha512_crypt(str_of(k->password), setting, hash) && strcmp(hash, k->hash) == 0;
+	k->fits = htpasswd_fits(str_of(k->password), str_of(k->hash));
 }
 
 static void check_done(struct work *w)
@@ -88,15 +81,16 @@ enum edge_password edge_guard_password(struct edge_conn *c, const struct edge_ru
 	struct str user = str_cut(&password, ':');
 	uint8_t digest[32];
 	c->realm = arena_strdup(&c->arena, r->realm);
-	if (!password.p || !str_eq_c(user, r->user))
+	const struct str hash = edge_rules_hash_of(r, user);
+	if (!password.p || !hash.p)
 		return EDGE_WRONG;
-	digest_of(password, r->password, digest);
+	hmac_sha256(hash, password, digest);
 	if (fitted_lately(c->svc, digest))
 		return EDGE_FITS;
 	if (c->edge->checks >= LIMIT_EDGE_CHECKS)
 		return EDGE_BUSY;
 	struct edge_check *k = xcalloc(1, sizeof(*k));
-	*k = (struct edge_check){ .edge = c->edge, .conn = c, .checked = checked, .password = str_dup(password), .hash = xstrdup(r->password) };
+	*k = (struct edge_check){ .edge = c->edge, .conn = c, .checked = checked, .password = str_dup(password), .hash = str_dup(hash) };
 	memcpy(k->digest, digest, sizeof(digest));
 	c->edge->checks++;
 	c->check = k;

@@ -202,7 +202,8 @@ static void put_rules(struct buf *out, const struct edge_rules *r)
 	if (r->allowed_count > 0)
 		(void)buf_puts(out, "\n  http-request deny if !network_allowed\n");
 	if (r->realm)
-		(void)buf_printf(out, "  http-request auth realm \"%s\" if !{ http_auth(user_%s) }\n", r->realm, r->user);
+		(void)buf_printf(out, "  http-request auth realm \"%s\" if !{ http_auth(user_%.*s) }\n", r->realm,
+				 (int)strcspn(r->users, ":"), r->users);
 	if (r->rate > 0)
 		(void)buf_printf(out, "  http-request deny deny_status 429 if { src_http_req_rate gt %u }\n", r->rate);
 	if (r->canary > 0)

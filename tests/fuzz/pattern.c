@@ -24,6 +24,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	bool ok, also;
 	if (!matches(pattern, text, &ok))
 		return 0;
+	AUTO_BUF struct buf same = BUF_INIT;
+	const int found = pattern_replace(pattern, STR("$0"), str_of(text), &same, &(struct err){ 0 });
+	assert(found != 0);
+	assert(found < 0 || cstr_eq(buf_cstr(&same), text));
 	bool yes = matches(arena_printf(&a, "(%s)|x", pattern), text, &also);
 	assert(yes || !also);
 	if (strpbrk(pattern, "^$"))

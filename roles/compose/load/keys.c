@@ -169,6 +169,7 @@ static const struct compose_key content[] = {
 static const struct compose_key include[] = {
 	KEY("path", AS_PATH, IS_LIST), KEY("env_file", AS_PATH, IS_LIST), KEY("project_directory", AS_PATH), END,
 };
+static const struct compose_key x_dcos_of_project[] = { LABELS("edge"), END };
 static const struct compose_key top[] = {
 	TEXT("name"), TEXT("version"), OBJECT("include", IS_LIST | IS_SHORT, include),
 	OBJECT("services", IS_NAMED | IS_KEPT, service),
@@ -176,7 +177,7 @@ static const struct compose_key top[] = {
 	OBJECT("volumes", IS_NAMED | IS_EACH, volume, short_form_external),
 	OBJECT("secrets", IS_NAMED | IS_EACH, content, short_form_external),
 	OBJECT("configs", IS_NAMED | IS_EACH, content, short_form_external),
-	ANY("models"), END,
+	ANY("models"), OBJECT("x-dcos", 0, x_dcos_of_project), END,
 };
 const struct compose_key compose_file_key = OBJECT("a Compose file", 0, top);
 /* clang-format on */

@@ -46,5 +46,9 @@ int compose_add_files(struct compose_service *s, const struct dom *mount, bool s
 /* Whether a directory of data would be refused: it is too large or unreadable, or has a key. */
 bool compose_is_unsendable(struct compose_service *s, const struct dom *mount);
 
-/* traefik.c: appends {hosts, port, edge: {LABEL: value}} for each router to `sites`. */
+/* traefik.c */
+/* Reports a host name that is not in ASCII, as an error or else as a warning. Returns false then. */
+bool compose_check_host(struct compose_service *s, const struct dom *at, const char *host,
+			bool fails);
+/* Appends {hosts, port, edge: {LABEL: value}} for each router to `sites`. */
 void compose_read_traefik(struct compose_service *s, struct dom *sites);

@@ -2,9 +2,11 @@
 /* A service's public names become labels for the edge. Each site has a port mapping of its own. */
 #include "net/base/parse.h"
 #include "roles/compose/translate/service_int.h"
+#include "roles/discovery/edge_rules.h"
 
 #define HOST_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-*"
 #define SITES_MAX    64
+#define HTTPS_PORT   443
 
 /* HOST[:PORT][/PATH]. Names with the same port and path are one site. */
 static void add_domain(struct compose_service *s, struct dom *sites, const struct dom *at,
@@ -17,6 +19,8 @@ static void add_domain(struct compose_service *s, struct dom *sites, const struc
 	const char *host = arena_str(a, str_cut(&digits, ':')),
 		   *port = digits.p ? arena_str(a, digits) : "";
 	const char *path = rest.len > 0 ? arena_printf(a, "/" STR_FMT, STR_ARG(rest)) : "";
+	if (!compose_check_host(s, at, host, true))
+		return;
 	if (!host[0] || host[strspn(host, HOST_LETTERS)] || (digits.p && !port[0])) {
 		compose_fail(s->compose, at,
 			     "'" STR_FMT "' is not a domain such as shop.example.com, or with the "
@@ -84,6 +88,15 @@ static const char *flagged_domains(struct compose_service *s)
 				    : json_str(s->running, "labels." COMPOSE_DOMAINS_LABEL, ""));
 }
 
+static bool has_https_port(const struct compose_service *s)
+{
+	dom_each(dom_find(s->in, "ports"), port)
+		if (cstr_eq(dom_text(port, "target", ""), "443") &&
+		    cstr_eq(dom_text(port, "protocol", "tcp"), "tcp"))
+			return true;
+	return false;
+}
+
 /* Its only TCP port, or that which it publishes as 80, or 80 itself. */
 static int64_t usual_port(struct compose_service *s, const struct dom *site)
 {
@@ -114,25 +127,65 @@ static int64_t usual_port(struct compose_service *s, const struct dom *site)
 	return found != 0 ? found : 80;
 }
 
+static bool speaks_tls(const struct dom *edge)
+{
+	return edge_label_true(str_of(dom_text(edge, "TLS_PASSTHROUGH", ""))) ||
+	       edge_label_true(str_of(dom_text(edge, "BACKEND_TLS", ""))) ||
+	       dom_find(edge, "BACKEND_CA");
+}
+
+/* Caddy redirects all requests at its port 80 to HTTPS, so a domain that leads there loops. */
+static int64_t choose_port(struct compose_service *s, const struct dom *site)
+{
+	if (has_https_port(s) && speaks_tls(dom_find(site, "edge")))
+		return HTTPS_PORT;
+	const int64_t port = usual_port(s, site);
+	if (has_https_port(s) && port != HTTPS_PORT)
+		compose_warn(s->compose, site,
+			     "the edge ends HTTPS for %s and sends HTTP to its port %lld. If %s is "
+			     "a proxy with "
+			     "certificates of its own, write 'x-dcos: {domain: %s, edge: "
+			     "{TLS_PASSTHROUGH: true}}'",
+			     s->name, (long long)port, s->name,
+			     dom_first(dom_find(site, "hosts"))->text);
+	return port;
+}
+
+/* A service's own labels win over the project's, and both over what a new project gets. */
+static void add_labels(struct compose_service *s, const struct dom *site, struct dom *edge)
+{
+	dom_put_text(edge, "DEFAULTS", s->to->is_new ? "caddy" : NULL);
+	dom_each(dom_at(s->compose->model, "x-dcos.edge"), label)
+		if (!dom_find(edge, label->key) || cstr_eq(label->key, "DEFAULTS"))
+			dom_put_text(edge, label->key, label->text);
+	dom_each(dom_at(s->in, "x-dcos.edge"), label)
+		dom_put_text(edge, label->key, label->text);
+	if (dom_find(site, "rule") && cstr_eq(dom_text(edge, "DEFAULTS", ""), "caddy"))
+		dom_put_text(edge, "DEFAULTS", "traefik");
+}
+
 static void add_site(struct compose_service *s, struct dom *site, unsigned index)
 {
 	AUTO_BUF struct buf hosts = BUF_INIT;
 	struct dom *edge = dom_open(site, "edge", DOM_MAP);
 	int64_t port = 0;
+	dom_each(dom_find(site, "hosts"), host)
+		buf_printf(&hosts, "%s%s", host->text, host->next ? "," : "");
+	dom_put_text(edge, "GROUP", dom_text(s->compose->model, "x-dcos.edge.GROUP", "external"));
+	dom_put_text(edge, "VHOST", arena_strdup(site->arena, buf_cstr(&hosts)));
+	add_labels(s, site, edge);
+
 	if (!dom_find(site, "port"))
-		port = usual_port(s, site);
+		port = choose_port(s, site);
 	else if (!str_i64(str_of(dom_text(site, "port", "")), &port) || port < 1 ||
 		 port > UINT16_MAX)
 		compose_fail(s->compose, site,
 			     "%s: the port of a domain is a number from 1 to 65535", s->name);
 	compose_add_port(s, port, "tcp");
+	if (port == HTTPS_PORT && s->to->is_new && !speaks_tls(edge) &&
+	    !dom_find(edge, "BACKEND_TLS") && !dom_find(site, "rule"))
+		dom_put_text(edge, "BACKEND_TLS", "true");
 
-	dom_each(dom_find(site, "hosts"), host)
-		buf_printf(&hosts, "%s%s", host->text, host->next ? "," : "");
-	dom_put_text(edge, "GROUP", "external");
-	dom_put_text(edge, "VHOST", arena_strdup(site->arena, buf_cstr(&hosts)));
-	dom_each(dom_at(s->in, "x-dcos.edge"), label)
-		dom_put_text(edge, label->key, label->text);
 	if (edge->count > SITES_MAX) {
 		compose_fail(s->compose, site, "%s has more than %d labels for the edge", s->name,
 			     SITES_MAX);

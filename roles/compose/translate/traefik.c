@@ -4,7 +4,10 @@
  * the service, so one that the edge cannot follow is refused, never skipped.
  */
 #include "net/base/parse.h"
+#include "net/limits.h"
+#include "net/tls/htpasswd.h"
 #include "roles/compose/translate/service_int.h"
+#include "roles/discovery/edge_rewrite.h"
 
 #define INSTEAD    "give the service an x-dcos domain instead (`dcos-node help from-compose`)"
 #define LABELS_MAX 500
@@ -104,9 +107,12 @@ enum traefik_value { AS_GIVEN, AS_SWITCH, AS_SINGLE, AS_NETWORKS, AS_HEADER };
 /* clang-format off */
 static const struct traefik_option {
 	const char *name;  /* with a dot at its end: the start of one */
-	const char *label; /* NULL: the edge does this anyway */
+	const char *label; /* NULL: the edge does this anyway, or one of compounds[] reads it */
 	enum traefik_value value;
 } options[] = {
+	{ "basicauth.realm",                NULL,                          AS_GIVEN },
+	{ "basicauth.removeheader",         NULL,                          AS_GIVEN },
+	{ "basicauth.users",                NULL,                          AS_GIVEN },
 	{ "buffering.maxrequestbodybytes",  "MAX_BODY",                    AS_GIVEN },
 	{ "compress",                       "GZIP",                        AS_SWITCH },
 	{ "headers.customrequestheaders.",  "REQUEST_HEADERS",             AS_HEADER },
@@ -115,8 +121,13 @@ static const struct traefik_option {
 	{ "ipallowlist.sourcerange",        "BACKEND_NETWORK_ALLOWED_ACL", AS_NETWORKS },
 	{ "ipwhitelist.sourcerange",        "BACKEND_NETWORK_ALLOWED_ACL", AS_NETWORKS },
 	{ "ratelimit.average",              "RATE_LIMIT",                  AS_GIVEN },
+	{ "redirectregex.permanent",        NULL,                          AS_GIVEN },
+	{ "redirectregex.regex",            NULL,                          AS_GIVEN },
+	{ "redirectregex.replacement",      NULL,                          AS_GIVEN },
 	{ "redirectscheme.permanent",       NULL,                          AS_GIVEN },
 	{ "redirectscheme.scheme",          "REDIRECT_TO_HTTPS",           AS_SWITCH },
+	{ "replacepathregex.regex",         NULL,                          AS_GIVEN },
+	{ "replacepathregex.replacement",   NULL,                          AS_GIVEN },
 	{ "stripprefix.prefixes",           "HTTP_BACKEND_PROXYPASS_PATH", AS_SINGLE },
 };
 /* clang-format on */
@@ -163,6 +174,137 @@ static bool apply_option(const char *name, const struct dom *label, struct dom *
 	return false;
 }
 
+/* ---- middlewares whose options make one label together ---- */
+
+struct traefik_middleware {
+	const struct dom *labels; /* of the project */
+	struct str name;
+	const char *kind; /* "basicauth" */
+	struct dom *edge;
+};
+
+/* "" if the option is not given. */
+static const char *setting(const struct traefik_middleware *m, const char *option)
+{
+	const char *name = arena_printf(m->edge->arena, "%s.%s", m->kind, option);
+	return dom_text(find_option(m->labels, "middlewares", m->name, name), "", "");
+}
+
+static bool is_on(const struct traefik_middleware *m, const char *option)
+{
+	return str_ieq(str_of(setting(m, option)), STR("true"));
+}
+
+static void add_line(struct dom *edge, const char *label, const char *line)
+{
+	const char *before = dom_text(edge, label, NULL);
+	dom_put_text(edge, label,
+		     before ? arena_printf(edge->arena, "%s\n%s", before, line) : line);
+}
+
+static bool changes_path(const struct dom *edge)
+{
+	return dom_find(edge, "REWRITE_PATH") || dom_find(edge, "HTTP_BACKEND_PROXYPASS_PATH");
+}
+
+static int apply_basicauth(const struct traefik_middleware *m, struct err *e)
+{
+	AUTO_BUF struct buf users = BUF_INIT;
+	const char *realm = setting(m, "realm");
+	size_t count = 0;
+	for (struct str rest = str_of(setting(m, "users")), user; parse_item(&rest, &user);
+	     count++) {
+		struct str hash = user;
+		const struct str name = str_cut(&hash, ':');
+		if (name.len == 0 || !hash.p || !htpasswd_is_hash(hash))
+			return err_set(
+				e, E_INVALID,
+				"user %zu has no bcrypt hash (MD5, $apr1$, is not supported); "
+				"make one with `htpasswd -nB NAME`, and write each $ as $$",
+				count + 1);
+		buf_printf(&users, "%s" STR_FMT, count > 0 ? "," : "", STR_ARG(user));
+	}
+	if (count == 0 || count > LIMIT_EDGE_USERS)
+		return err_set(e, E_INVALID, "list 1 to %d users in basicauth.users",
+			       LIMIT_EDGE_USERS);
+	if (strpbrk(realm, ":\"\\\r\n\t"))
+		return err_set(e, E_INVALID,
+			       "its realm has a colon, quote or backslash; remove that");
+	if (dom_find(m->edge, "AUTH"))
+		return err_set(e, E_INVALID, "its router has a password already; keep one");
+	dom_put_text(m->edge, "AUTH",
+		     arena_printf(m->edge->arena, "%s:%s", realm[0] ? realm : "traefik",
+				  buf_cstr(&users)));
+	if (is_on(m, "removeheader"))
+		add_line(m->edge, "REQUEST_HEADERS", "-Authorization");
+	return 0;
+}
+
+/* The line of roles/discovery/edge_rewrite.h. The edge applies it to the visitor's own path. */
+static int read_regex(const struct traefik_middleware *m, const char **out, struct err *e)
+{
+	const char *regex = setting(m, "regex"), *replacement = setting(m, "replacement");
+	if (!regex[0] || strpbrk(regex, " \t\n") || strpbrk(replacement, " \t\n"))
+		return err_set(e, E_INVALID, "it needs a regex and a replacement without spaces");
+	if (changes_path(m->edge))
+		return err_set(e, E_INVALID,
+			       "an earlier middleware has changed the path; put this one first, or "
+			       "join the two");
+	*out = arena_printf(m->edge->arena, "%s %s%s", regex, replacement,
+			    is_on(m, "permanent") ? " permanent" : "");
+	return 0;
+}
+
+static int apply_redirectregex(const struct traefik_middleware *m, struct err *e)
+{
+	const char *line = NULL;
+	if (read_regex(m, &line, e) != 0)
+		return e->code;
+	add_line(m->edge, "REDIRECT_REGEX", line);
+	return edge_redirects_check(str_of(dom_text(m->edge, "REDIRECT_REGEX", "")), e);
+}
+
+static int apply_replacepathregex(const struct traefik_middleware *m, struct err *e)
+{
+	const char *line = NULL;
+	if (read_regex(m, &line, e) != 0)
+		return e->code;
+	dom_put_text(m->edge, "REWRITE_PATH", line);
+	return edge_rewrite_check(str_of(line), e);
+}
+
+static const struct traefik_compound {
+	const char *kind;
+	int (*apply)(const struct traefik_middleware *m, struct err *e);
+} compounds[] = {
+	{ "basicauth", apply_basicauth },
+	{ "redirectregex", apply_redirectregex },
+	{ "replacepathregex", apply_replacepathregex },
+};
+
+static const struct dom *first_of_kind(const struct traefik_middleware *m)
+{
+	dom_each(m->labels, label) {
+		struct str option = str_of(option_of(label, "middlewares", m->name));
+		if (option.p && str_ieq(str_cut(&option, '.'), str_of(m->kind)))
+			return label;
+	}
+	return NULL;
+}
+
+static void apply_compounds(struct compose *c, const struct dom *labels, struct str name,
+			    struct dom *edge)
+{
+	for (size_t i = 0; i < ARRAY_LEN(compounds); i++) {
+		const struct traefik_middleware m = { labels, name, compounds[i].kind, edge };
+		const struct dom *label = first_of_kind(&m);
+		struct err e = { 0 };
+		if (label && compounds[i].apply(&m, &e) != 0)
+			compose_fail(c, label, "the edge cannot follow the %s '%.*s': %s", m.kind,
+				     (int)MIN(name.len, (size_t)80), name.p, e.text);
+	}
+}
+
 static void apply_middlewares(struct compose_service *s, const struct dom *list, struct dom *edge)
 {
 	struct compose *c = s->compose;
@@ -180,6 +322,7 @@ static void apply_middlewares(struct compose_service *s, const struct dom *list,
 					     "the edge has no equal of this %.80s; " INSTEAD,
 					     option);
 		}
+		apply_compounds(c, labels, name, edge);
 		if (!defined)
 			compose_fail(c, list,
 				     "no label of the project defines the middleware '" STR_FMT
@@ -189,6 +332,21 @@ static void apply_middlewares(struct compose_service *s, const struct dom *list,
 }
 
 /* ---- routers ---- */
+
+bool compose_check_host(struct compose_service *s, const struct dom *at, const char *host,
+			bool fails)
+{
+	const char *p = host;
+	while (*p && (unsigned char)*p < 0x80)
+		p++;
+	if (*p)
+		(fails ? compose_fail
+		       : compose_warn)(s->compose, at,
+				       "'%.200s' is not in ASCII; write the name as browsers send "
+				       "it, with xn--: `idn2 NAME` prints that",
+				       host);
+	return !*p;
+}
 
 static bool is_public(const char *entry_points)
 {
@@ -250,6 +408,22 @@ static struct dom *site_of(struct dom *sites, const struct dom *rule, const char
 	return site;
 }
 
+/* Adds what a router asks for to its site. Returns false if the edge cannot do both. */
+static bool join_labels(struct dom *edge, const struct dom *router)
+{
+	dom_each(router, label) {
+		const char *before = dom_text(edge, label->key, label->text);
+		if (cstr_eq(label->key, "REDIRECT_REGEX") && !cstr_eq(before, label->text))
+			add_line(edge, label->key, label->text);
+		else if ((cstr_eq(label->key, "AUTH") || cstr_eq(label->key, "REWRITE_PATH")) &&
+			 !cstr_eq(before, label->text))
+			return false;
+		else
+			dom_put_text(edge, label->key, label->text);
+	}
+	return !dom_find(edge, "REWRITE_PATH") || !dom_find(edge, "HTTP_BACKEND_PROXYPASS_PATH");
+}
+
 static void read_router(struct compose_service *s, const struct dom *labels, const struct dom *rule,
 			struct dom *sites)
 {
@@ -263,6 +437,8 @@ static void read_router(struct compose_service *s, const struct dom *labels, con
 			     rule->text);
 		return;
 	}
+	dom_each(hosts, host)
+		compose_check_host(s, rule, host->text, s->to->is_new);
 	read_options(s, labels, str_cut(&rest, '.'), router);
 	if (!paths->first)
 		dom_put_text(paths, NULL, "/");
@@ -271,8 +447,10 @@ static void read_router(struct compose_service *s, const struct dom *labels, con
 		if (compose_fits(s->compose))
 			dom_put(site, "hosts", dom_copy(hosts));
 		dom_put_text(site, "port", dom_text(router, "port", NULL));
-		dom_each(dom_find(router, "edge"), label)
-			dom_put_text(dom_find(site, "edge"), label->key, label->text);
+		if (!join_labels(dom_find(site, "edge"), dom_find(router, "edge")))
+			compose_fail(s->compose, rule,
+				     "the routers of this rule have two passwords, or change the "
+				     "path twice; keep one");
 	}
 }
 

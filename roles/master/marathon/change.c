@@ -19,6 +19,7 @@
 #include "roles/master/marathon/irreversible.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
+#include "roles/master/marathon/sites.h"
 #include "roles/master/marathon/versions.h"
 #include "roles/master/overlay/overlay.h"
 #include "roles/mesos/group_network.h"
@@ -617,6 +618,10 @@ static int note_features(const struct change *c, struct err *e)
 			return e->code;
 	for (size_t i = 0; i < c->count; i++)
 		if (has_docker_login(c->rows[i].after) && store_use_feature(c->ma->store, 5, "registry logins of Docker containers", e) != 0)
+			return e->code;
+	for (size_t i = 0; i < c->count; i++)
+		if (c->rows[i].after && marathon_site_has_new_label(c->rows[i].after) &&
+		    store_use_feature(c->ma->store, 5, "labels of `dcos-node help edge-defaults`", e) != 0)
 			return e->code;
 	for (size_t i = 0; i < c->count; i++)
 		if (c->rows[i].after && c->rows[i].after->needs_new_master)

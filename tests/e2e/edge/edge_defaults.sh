@@ -156,6 +156,49 @@ test_requests_do_not_wait_for_an_app_that_is_stopped_or_has_crashed() {
 	ask 503 /
 }
 
+# The hashes have the forms of htpasswd -B and htpasswd -s; the password is `secret`.
+test_several_users_have_passwords_and_those_of_traefik_cover_no_other_app() {
+	local users='anna:$2y$05$abcdefghijklmnopqrstuuOQiyCxlgf/oeuTqixKmWdcYUh4Hjl0a,ben:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ='
+	feed "{\"rows\": [$(row door door 31001 0 "$(label VHOST door.test)$(label DEFAULTS traefik)$(label AUTH "Door:$users")"),
+		$(row hook hook 31002 0 "$(label VHOST door.test)$(label PATH /hook)")]}"
+	for user in anna ben; do
+		NAME=door.test ask 200 / -u $user:secret
+		NAME=door.test ask 401 / -u $user:wrong
+	done
+	NAME=door.test ask 401 / -u carl:secret
+	NAME=door.test ask 200 /hook
+}
+
+test_regular_expressions_redirect_with_the_statuses_of_traefik() {
+	site "$(label REDIRECT_REGEX '^http://new.test/old/(.*) https://new.test/new/${1} permanent\n/draft$ /today')"
+	ask 301 '/old/a?b'
+	grep -F 'Location: https://new.test/new/a?b' "$WORK/head"
+	ask 308 /old/a -d x
+	ask 302 /draft
+	grep -F 'Location: http://new.test/today' "$WORK/head"
+	ask 307 /draft -d x
+	ask 200 /other
+	site "$(label REDIRECT_REGEX '( /')"
+	ask 503 /other
+}
+
+test_a_rewritten_path_reaches_the_app_but_no_guarded_page() {
+	feed "{\"rows\": [$(row office office 31002 0 "$(label VHOST new.test)$(label PATH /admin)$(label BACKEND_NETWORK_ALLOWED_ACL 192.0.2.7)")]}"
+	site "$(label REWRITE_PATH '^/en(.*) $1')"
+	ask 200 '/en/cart?item=/en'
+	app_saw 'GET /cart?item=/en HTTP/1.1'
+	app_saw 'X-Replaced-Path: /en/cart'
+	ask 200 /en
+	app_saw 'GET / HTTP/1.1'
+	ask 200 /cart -H 'X-Replaced-Path: forged'
+	not grep forged "$WORK/body"
+	ask 403 /admin
+	for path in /en/admin /enadmin /en/%61dmin /en//admin /en./admin; do
+		ask 400 $path --path-as-is
+	done
+	feed '{"gone": ["f/office"]}'
+}
+
 test_a_new_cluster_takes_PROXY_lines_only_from_named_senders() {
 	local row
 	row=$(row proxied proxied 31001 10001 "$(label MODE http)$(label BIND_OPTIONS accept-proxy)")

@@ -93,3 +93,42 @@ TEST(pattern, nothing_takes_longer_than_the_text_times_the_steps)
 	text[sizeof(text) - 1] = '\0';
 	FALSE(matches("(a*)*(a*)*(a|a)*(a?){50}b", text));
 }
+
+static void replaces(const char *regex, const char *replacement, const char *text, const char *expected)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct err e = { 0 };
+	const int rc = pattern_replace(regex, str_of(replacement), str_of(text), &out, &e);
+	EQ_STR(rc < 0 ? e.text : rc == 0 ? "no match" : buf_cstr(&out), expected);
+}
+
+TEST(pattern, a_replacement_takes_the_matches_and_groups_that_go_takes)
+{
+	replaces("^https?://www\\.(.+)", "https://${1}", "http://www.a.example/b?c", "https://a.example/b?c");
+	replaces("^/old/(.*)", "/new/$1", "/other", "no match");
+	replaces("^/(.*)/(.*)", "$2 $1", "/a/b/c", "c a/b");
+	replaces("^/(.*?)/(.*)", "$2 $1", "/a/b/c", "b/c a");
+	replaces("(a|ab)(c|bcd)?", "[$1,$2]", "abc", "[a,]bc");
+	replaces("(?:x(a)|x(b))+", "$1$2$$", "xaxb", "ab$");
+	replaces("a+", "<$0>", "baacab", "b<aa>c<a>b");
+	replaces("a*", "-", "baac", "-b-c-");
+	replaces("(.*)", "/x$1", "/a", "/x/a");
+	replaces("ab", "-", "abab", "--");
+	replaces("b$", "-", "bab", "ba-");
+}
+
+TEST(pattern, a_replacement_that_go_would_leave_empty_is_refused)
+{
+	static const char *const wrong[] = { "$1x", "${name}", "$2", "${1", "$", "$10" };
+	for (size_t i = 0; i < ARRAY_LEN(wrong); i++)
+		replaces("(a)", wrong[i], "", "its replacement has a $ that names none of its groups; write ${1} to ${9}");
+}
+
+TEST(pattern, a_replacement_does_bounded_work)
+{
+	AUTO_FREE char *text = memset(xcalloc(LIMIT_HTTP_TARGET_BYTES + 1, 1), 'a', LIMIT_HTTP_TARGET_BYTES);
+	replaces("^(.*)$", "whole", text, "whole");
+	replaces("(a*)*(a*)*(a*)*b", "", text, "the text is too long");
+	text[100] = '\0';
+	replaces("(a*)*(a*)*(a*)*b", "", text, "no match");
+}

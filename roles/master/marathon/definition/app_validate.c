@@ -126,7 +126,9 @@ static void check_edge_labels(yyjson_mut_val *app, struct faults *f)
 		{ "FORWARD_AUTH",         "an app and a path, such as /login:/verify" },
 		{ "FORWARD_AUTH_HEADERS", "names of fields, such as Remote-User,Remote-Groups" },
 		{ "MAX_BODY",             "a size, such as 20MB" },
+		{ "REDIRECT_REGEX",       "lines such as `^https://www.(.*) https://${1} permanent`" },
 		{ "REQUEST_HEADERS",      "lines such as `Name: value` or `-Name`" },
+		{ "REWRITE_PATH",         "a regular expression and a path, such as `^/old/(.*) /new/${1}`" },
 		{ "TLS_PASSTHROUGH",      "true or false" },
 		{ "TRUSTED_PROXIES",      "networks such as 10.0.0.0/8, or none" },
 	};

@@ -340,3 +340,76 @@ TEST(compose, traefik_routers_become_sites_but_never_lose_their_protection)
 	refused(ROUTER("Host(`a`)", "traefik.http.routers.r.entrypoints: vpn"),
 		"may restrict access");
 }
+
+#define MIDDLEWARES(list, more)                                                                    \
+	ROUTER("Host(`a`)", "traefik.http.routers.r.middlewares: '" list "', " more)
+#define OPTION(name, value) "traefik.http.middlewares." name ": '" value "', "
+#define SHA1_HASH           "{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ="
+#define REWRITE                                                                                    \
+	OPTION("w.replacePathRegex.regex", "^/a/(.*)")                                             \
+	OPTION("w.replacePathRegex.replacement", "/b/$$1")
+
+TEST(compose, passwords_redirects_and_rewrites_of_traefik_are_followed_or_refused)
+{
+	becomes(MIDDLEWARES("m", OPTION("m.basicauth.users", "anna:" SHA1_HASH ", ben:" SHA1_HASH)
+					 OPTION("m.basicauth.removeheader", "true")),
+		"labels",
+		"AUTH':'traefik:anna:" SHA1_HASH ",ben:" SHA1_HASH
+		"','HAPROXY_0_GROUP':'external','HAPROXY_0_REQUEST_HEADERS':'-Authorization'");
+	refused(MIDDLEWARES("m", OPTION("m.basicauth.users", "anna:$$apr1$$salt$$hash")),
+		"htpasswd -nB");
+	refused(MIDDLEWARES("m", OPTION("m.basicauth.usersfile", "/users")),
+		"no equal of this basicauth.usersfile");
+	refused(MIDDLEWARES("m", OPTION("m.basicauth.realm", "office")), "list 1 to 64 users");
+	becomes(MIDDLEWARES("m", OPTION("m.redirectregex.regex", "^https://www.(.*)")
+					 OPTION("m.redirectregex.replacement", "https://$${1}")
+						 OPTION("m.redirectregex.permanent", "true")),
+		"labels.HAPROXY_0_REDIRECT_REGEX", "'^https://www.(.*) https://${1} permanent'");
+	refused(MIDDLEWARES("m", OPTION("m.redirectregex.regex", "(?i)a")
+					 OPTION("m.redirectregex.replacement", "b")),
+		"flags and look-around");
+	becomes(MIDDLEWARES("w", REWRITE), "labels.HAPROXY_0_REWRITE_PATH", "'^/a/(.*) /b/$1'");
+	refused(MIDDLEWARES("s,w", REWRITE OPTION("s.stripprefix.prefixes", "/a")),
+		"has changed the path");
+	refused(MIDDLEWARES("w,s", REWRITE OPTION("s.stripprefix.prefixes", "/a")),
+		"change the path twice");
+}
+
+static void becomes_when_new(const char *file, const char *path, const char *part)
+{
+	LOAD(file);
+	const struct compose_target to = { .group = "/p", .is_new = true };
+	const struct dom *app = dom_first(dom_find(compose_translate(&c, &to), "apps"));
+	HAS(app && path ? at(app, path) : at(c.notes, ""), part);
+}
+
+TEST(compose, a_new_project_gets_the_defaults_of_its_proxy_and_an_old_one_can_ask)
+{
+	const char *label = "labels.HAPROXY_0_DEFAULTS";
+	becomes_when_new(SERVICE("x-dcos: a.example"), label, "'caddy'");
+	becomes_when_new(ROUTER("Host(`a`)", ""), label, "'traefik'");
+	becomes(SERVICE("x-dcos: a.example"), label, "absent");
+	becomes("x-dcos: {edge: {DEFAULTS: caddy}}\n" SERVICE("x-dcos: a.example"), label,
+		"'caddy'");
+	becomes("x-dcos: {edge: {DEFAULTS: caddy}}\n" ROUTER("Host(`a`)", ""), label, "'traefik'");
+	becomes("x-dcos: {edge: {ACCESS_LOG: true}}\n" SERVICE(
+			"x-dcos: {domain: a.example, edge: {ACCESS_LOG: false}}"),
+		"labels.HAPROXY_0_ACCESS_LOG", "'false'");
+}
+
+#define PROXY(x_dcos) SERVICE("ports: ['80:80', '443:443'], x-dcos: " x_dcos)
+
+TEST(compose, a_proxy_with_its_own_https_is_told_its_line)
+{
+	becomes_when_new(PROXY("a.example"), NULL,
+			 "'x-dcos: {domain: a.example, edge: {TLS_PASSTHROUGH: true}}'");
+	becomes(PROXY("{domain: a.example, edge: {TLS_PASSTHROUGH: true}}"),
+		"container.portMappings", "[{'containerPort':443,");
+	becomes_when_new(PROXY("'a.example:443'"), "labels.HAPROXY_0_BACKEND_TLS", "'true'");
+}
+
+TEST(compose, a_host_name_outside_ascii_gets_a_hint)
+{
+	refused(SERVICE("x-dcos: m\xc3\xbcnchen.example"), "xn--");
+	becomes_when_new(ROUTER("Host(`m\xc3\xbcnchen.example`)", ""), "labels", "xn--");
+}

@@ -388,8 +388,7 @@ TEST(edge_labels, who_may_use_a_port_and_where_its_requests_go)
 	EQ_STR(warned("/a"), "");
 	const struct edge_rules *r = &service("a_10000")->rules;
 	EQ_STR(r->realm, "The realm");
-	EQ_STR(r->user, "paul");
-	EQ_STR(r->password, HASH);
+	EQ_STR(r->users, "paul:" HASH);
 	EQ_STR(r->strip, "/app");
 	EQ_STR(r->below, "/app");
 	EQ_STR(r->root, "/app/start");
@@ -940,4 +939,43 @@ TEST(edge_labels, with_caddys_defaults_a_path_matches_whole_segments_unless_it_i
 	TRUE(edge_table_is_ambiguous(&table, STR("a"), STR("/api%2Forders")));
 	TRUE(edge_table_is_ambiguous(&table, STR("a"), STR("/api;/../admin")));
 	edge_table_fini(&table);
+}
+
+static bool may_rewrite(const char *from, const char *to, const char *fixed)
+{
+	return edge_table_may_rewrite(&table, STR("a"), str_of(from), str_of(to), str_of(fixed));
+}
+
+TEST(edge_labels, a_rewrite_lets_no_visitor_choose_a_restricted_path)
+{
+	const mesos_v1_Label labels[] = {
+		L("0_VHOST", "a"), L("0_PATH", "/old"), L("1_VHOST", "a"), L("1_PATH", "/admin"), L("1_AUTH", "r:paul:" HASH),
+	};
+	begin("*");
+	edge_table_app(&table, &(struct edge_app_in){ .id = "/shop", .labels = labels, .label_count = ARRAY_LEN(labels),
+						      .ports = (uint16_t[]){ 0, 0 }, .port_count = 2 });
+	APP("/root", 1, 0, L("0_VHOST", "a"));
+	APP("/office", 1, 0, L("0_VHOST", "a"), L("0_PATH", "/office"), L("0_BACKEND_NETWORK_ALLOWED_ACL", "10.0.0.0/8"));
+	edge_table_finish(&table);
+	TRUE(may_rewrite("/old/cart", "/cart", "/"));
+	FALSE(may_rewrite("/old/admin", "/admin", "/"));
+	FALSE(may_rewrite("/old/%41dmin", "/%41dmin", "/"));
+	FALSE(may_rewrite("/old./admin", "/./admin", "/"));
+	FALSE(may_rewrite("/oldmin", "/admin", "/ad"));
+	TRUE(may_rewrite("/old/logo", "/admin/public/logo", "/admin/public/"));      /* the author's choice */
+	FALSE(may_rewrite("/old../users", "/admin/public/../users", "/admin/public/"));
+	FALSE(may_rewrite("/old..%2Fx", "/static/..%2Fx", "/static/"));
+	TRUE(may_rewrite("/old/office", "/office", "/"));        /* the shop's own page, not that of the other app */
+	FALSE(may_rewrite("/en/office", "/office", "/"));        /* that route hides this page of the root app */
+	edge_table_fini(&table);
+}
+
+TEST(edge_labels, labels_that_older_edges_misread_are_known)
+{
+	TRUE(edge_label_is_new(STR("REWRITE_PATH"), STR("a /b")));
+	TRUE(edge_label_is_new(STR("AUTH"), STR("r:paul:" HASH ",anna:" HASH)));
+	TRUE(edge_label_is_new(STR("AUTH"), STR("r:paul:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=")));
+	FALSE(edge_label_is_new(STR("AUTH"), STR("r:paul:" HASH)));
+	FALSE(edge_label_is_new(STR("AUTH"), STR("r:paul:plain")));
+	FALSE(edge_label_is_new(STR("VHOST"), STR("a")));
 }
