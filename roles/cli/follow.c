@@ -13,6 +13,7 @@
 #include "net/http/sse.h"
 #include "roles/cli/marathon.h"
 
+#define POLL_EVERY_US (2 * SEC)          /* for a reader's own sources */
 #define LOOK_EVERY_US (5 * SEC)          /* state polling interval without events */
 #define SETTLE_US (200 * MSEC)           /* coalesces a burst of events into one poll */
 #define WAIT_SECONDS 10                  /* duration of one long poll */
@@ -230,6 +231,7 @@ struct follow_watch {
 	bool dirty;                      /* an event concerned a matching task */
 	bool waits;                      /* no task is left, but another is expected */
 	int64_t look_at_us, wake_us;     /* next state poll; next step() */
+	int64_t poll_at_us;
 	bool look_refused;               /* the last poll was refused */
 	struct err refusal;              /* the command's result */
 };
@@ -333,6 +335,15 @@ static bool look(struct follow_watch *w, int64_t now)
 	return true;
 }
 
+static void poll_reader(struct follow_watch *w, int64_t now)
+{
+	if (now >= w->poll_at_us) {
+		w->all->reader->poll(w->all->reader->arg);
+		w->poll_at_us = time_now_us() + POLL_EVERY_US;
+	}
+	w->wake_us = MIN(w->wake_us, w->poll_at_us);
+}
+
 /* Handles streams, events and timers once. Returns false if nothing is left to wait for. */
 static bool step(struct follow_watch *w)
 {
@@ -344,6 +355,8 @@ static bool step(struct follow_watch *w)
 	if (now >= w->look_at_us && !look(w, now))
 		return false;
 	w->wake_us = w->look_at_us;
+	if (all->reader && all->reader->poll)
+		poll_reader(w, now);
 	for (size_t i = 0; i < all->count; i++) {
 		struct source *s = all->rows[i];
 		if (s->over || !s->stream.ended)

@@ -27,6 +27,7 @@ struct source_reader {
 	bool (*wants)(void *arg, const char *task_id);      /* NULL: all that match the filter */
 	void (*print)(void *arg, const struct source *s, struct str text);
 	void *arg;
+	void (*poll)(void *arg);         /* while following: at first, and then every two seconds; may be NULL */
 };
 
 struct sources {

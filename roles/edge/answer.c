@@ -28,7 +28,7 @@ static void answer_upgrade(struct edge_conn *c, const struct http_head *head)
 	struct stream *server = MOVE(c->back->stream);
 	struct edge_server *s = MOVE(c->server);
 	edge_back_free(MOVE(c->back));
-	edge_relay_tunnel(c->edge, s, MOVE(c->client), server);
+	edge_relay_tunnel(s, &c->visitor, MOVE(c->client), server);
 	edge_conn_unlink(c);
 }
 
@@ -79,6 +79,15 @@ static bool is_event_stream(const struct http_headers *h)
 	return str_starts(type, STR("text/event-stream")) || str_starts(type, STR("application/grpc"));
 }
 
+/* An app that insists on its own HTTPS sends a visitor who has used the edge's back to the same address. */
+static bool redirects_to_itself(const struct edge_conn *c, const struct http_headers *h)
+{
+	if (c->status / 100 != 3 || !c->secure || !str_eq_c(c->method, "GET") || http_header_get(h, "Set-Cookie").p)
+		return false;
+	AUTO_FREE char *url = xasprintf("https://" STR_FMT STR_FMT, STR_ARG(c->authority), STR_ARG(c->target));
+	return str_eq_c(http_header_get(h, "Location"), url);
+}
+
 static void answer_begin(struct edge_conn *c, const struct http_head *head)
 {
 	struct buf *out = &c->edge->scratch;
@@ -90,6 +99,8 @@ static void answer_begin(struct edge_conn *c, const struct http_head *head)
 	if (c->framing == EDGE_UNTIL_CLOSE)
 		stream_guard_end(c->client);
 	c->state = CONN_BODY;
+	if (redirects_to_itself(c, &head->headers))
+		c->visit.failure = "the app redirects HTTPS to the same address; let it trust X-Forwarded-Proto, or set TLS_PASSTHROUGH if it is a proxy with its own certificates";
 	c->streams_events = length < 0 && is_event_stream(&head->headers);
 	if (c->streams_events) {
 		edge_back_be_patient(c->back);
@@ -233,8 +244,7 @@ static void answer_end(struct edge_conn *c)
 static void answer_broken(struct edge_conn *c)
 {
 	if (c->state == CONN_BODY) {
-		c->svc->counts->answer_errors++;
-		edge_conn_gone(c);                            /* only a close tells the client of the truncation */
+		edge_conn_break_off(c);
 	} else if (c->back->eof && http_parser_idle(&c->back->parser)) {
 		edge_conn_try_another(c);
 	} else {

@@ -75,13 +75,13 @@ static void back_on_drained(struct stream *s)
 		b->events->drained(b->conn);
 }
 
-static void back_on_closed(struct stream *s, const struct err *e UNUSED)
+static void back_on_closed(struct stream *s, const struct err *e)
 {
 	struct edge_back *b = stream_arg(s);
 	/* Many servers end a response of unknown length without TLS' close_notify. */
 	b->eof |= b->open && tls_ended_by_fin(stream_tls(s));
 	if (b->conn)
-		b->events->closed(b->conn);
+		b->events->closed(b->conn, e);
 	else
 		edge_back_free(b);
 }

@@ -60,7 +60,7 @@ void edge_busy_report(struct edge *e)
 	jw_end(&w);
 	if (!any)
 		return;
-	AUTO_FREE char *url = xasprintf("%s/edge/v1/traffic", edge_sub_state(e->sub).url);
+	AUTO_FREE char *url = xasprintf("%s" EDGE_REPORT_PATH, edge_sub_state(e->sub).url);
 	const struct http_call_spec spec = {
 		.method = POST, .url = url, .body = buf_view(&body), .timeout_us = TIMEOUT_US
 	};

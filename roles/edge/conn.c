@@ -27,6 +27,7 @@
 #define KEPT_BYTES 1024             /* buffer kept between requests; fits a typical one */
 #define QUIET_LOOK_US (10 * SEC)    /* at a request that has no timeout */
 #define PAUSED_UPLOAD_US (5 * MINUTE)       /* Caddy's idle timeout */
+#define TOO_SLOW "the instance was silent for too long; allow more by the label BACKEND_HEAD='timeout server 5m'"
 
 static void conn_step(struct edge_conn *c);
 static void conn_on_timer(struct loop_timer *t);
@@ -86,6 +87,7 @@ static void request_reset(struct edge_conn *c)
 	c->body_bytes = 0;
 	if (c->visit.head_us > 0 && c->edge->log)
 		edge_log_request(c->edge->log, c);
+	edge_app_log_request(c);
 	c->visit = (struct edge_visit){ .given_before = c->given_bytes };
 	edge_conn_release(c, false);
 	if (c->svc)
@@ -112,6 +114,13 @@ void edge_conn_gone(struct edge_conn *c)
 {
 	stream_break_off(MOVE(c->client));
 	edge_conn_unlink(c);
+}
+
+void edge_conn_break_off(struct edge_conn *c)
+{
+	c->svc->counts->answer_errors++;
+	c->visit.failure = "the instance broke off its answer";
+	edge_conn_gone(c);               /* only a close tells the client of the truncation */
 }
 
 /* Close at once, which frees the descriptor. */
@@ -338,9 +347,19 @@ static void conn_send(struct edge_conn *c)
 	conn_await_server(c);
 }
 
+static const char *why_given_up(const struct edge_conn *c)
+{
+	if (c->state < CONN_ANSWER)
+		return edge_svc_why_none(c->svc, c->attempts);
+	if (c->back && (!http_parser_idle(&c->back->parser) || c->back->parser.ll.error != HPE_OK))
+		return "the instance's answer is not valid HTTP; check the port, and set BACKEND_TLS if it speaks TLS";
+	return "the instance closed the connection without an answer; its own log may say why";
+}
+
 void edge_conn_give_up(struct edge_conn *c, bool late)
 {
 	bool asked = c->state >= CONN_ANSWER;            /* the last attempt had a connection */
+	c->visit.failure = late ? TOO_SLOW : why_given_up(c);
 	edge_conn_release(c, false);
 	if (late)
 		edge_reply(c, 504, "", "The server did not answer in time");
@@ -686,16 +705,16 @@ static void back_on_drained(struct edge_conn *c)
 	conn_leave(c);
 }
 
-static void back_on_closed(struct edge_conn *c)
+static void back_on_closed(struct edge_conn *c, const struct err *e)
 {
 	conn_enter(c);
+	c->visit.detail = e->code != 0 ? arena_strdup(&c->arena, e->text) : NULL;
 	c->back->broken = true;
 	if (c->back->open)
 		edge_answer_read(c);                          /* process what arrived before the close */
 	const bool pending = c->client && c->back && c->back->broken;        /* not a retry's connection */
 	if (pending && c->state == CONN_BODY) {
-		c->svc->counts->answer_errors++;
-		edge_conn_gone(c);
+		edge_conn_break_off(c);
 	} else if (pending && http_parser_idle(&c->back->parser)) {
 		edge_conn_try_another(c);
 	} else if (pending) {
@@ -739,10 +758,14 @@ static void conn_on_eof(struct stream *s)
 	conn_leave(c);
 }
 
-static void conn_on_closed(struct stream *s, const struct err *e UNUSED)
+static void conn_on_closed(struct stream *s, const struct err *e)
 {
 	struct edge_conn *c = stream_arg(s);
 	conn_enter(c);
+	if (e->code == E_BUSY)
+		c->visit.failure = "the edge is out of memory, and has cut off the client";
+	else if (e->code == E_TIMEOUT && c->svc)
+		c->visit.failure = "the client has stopped reading";
 	edge_conn_gone(c);
 	conn_leave(c);
 }
@@ -807,10 +830,12 @@ static void conn_late(struct edge_conn *c)
 			edge_conn_give_up(c, true);
 		break;
 	case CONN_BODY:
-		if (request_alive(c))
+		if (request_alive(c)) {
 			conn_await_server(c);
-		else
+		} else {
+			c->visit.failure = TOO_SLOW;
 			edge_conn_gone(c);
+		}
 		break;
 	case CONN_LINGER:
 		if (stream_undelivered(c->client) > 0)

@@ -17,6 +17,8 @@ struct edge_visit {
 	int64_t begun_us, head_us, asked_us, answer_us;
 	uint64_t given_before;           /* bytes sent for earlier requests */
 	int status;                      /* 0: none yet */
+	const char *failure;             /* static; why the edge did not pass on a whole answer; NULL: it did */
+	const char *detail;              /* the last error of a connection; in the arena; may be NULL */
 	char server[64];
 	char trace[56];                  /* received or generated traceparent; "": none */
 };
@@ -101,7 +103,10 @@ void edge_rewrite_tell(const struct edge_conn *c, struct buf *head);
 /* ---- reply.c ---- */
 /* Send a whole response. Closes the connection afterwards unless the request body was read. */
 void edge_reply_whole(struct edge_conn *c, int status, const struct http_headers *fields, struct str body);
-/* Respond with HTML: the service's own page, or `text`. `header` is one line, or "". */
+/*
+ * Respond with HTML: the service's own page, or `text`. `header` is one line, or "". For an error,
+ * `text` must be static: it goes to the app's log, unless visit.failure says more.
+ */
 void edge_reply(struct edge_conn *c, int status, const char *header, const char *text);
 /* Reject a malformed or unsupported request and close the connection. */
 void edge_refuse(struct edge_conn *c, int status, const char *text);
@@ -130,7 +135,11 @@ void edge_site_headers(const struct edge_conn *c, struct buf *head, const char *
 /* Set `compressing` for a response with these fields. Returns header rules for it, or NULL. */
 const char *edge_site_choose_gzip(struct edge_conn *c, const struct http_headers *h, int64_t length);
 
+/* ---- app_log.c ---- */
+void edge_app_log_request(const struct edge_conn *c);    /* at its end */
+
 /* ---- log.c ---- */
+void edge_log_line(struct buf *out, const struct edge_conn *c);
 void edge_log_request(struct edge_log *l, const struct edge_conn *c);
 
 /* ---- conn.c ---- */
@@ -153,6 +162,8 @@ void edge_conn_try_another(struct edge_conn *c);
 void edge_conn_give_up(struct edge_conn *c, bool late);
 /* Give up the client connection. It still gets what has been written, but no clean end of a response. */
 void edge_conn_gone(struct edge_conn *c);
+/* The same for a server that has failed in the middle of its answer. */
+void edge_conn_break_off(struct edge_conn *c);
 /* Remove the connection from the edge. Its stream must already be freed or handed over. */
 void edge_conn_unlink(struct edge_conn *c);
 

@@ -222,6 +222,7 @@ static int start(struct edge_role *r, struct err *err)
 	list_init(&e->greetings);
 	list_init(&e->h2_fronts);
 	buf_init(&e->scratch, 3 * LIMIT_HTTP_HEAD_BYTES);
+	e->app_log = edge_app_log_new(e);
 	int rc = share(r, err);
 	if (rc == 0)
 		rc = parse_address("bind-addr", c->bind_addr, &e->listen, err);
@@ -406,6 +407,7 @@ static void finish(struct edge_role *r)
 	edge_conn_cut_all(e);
 	edge_services_close(e);
 	edge_report_stop(e);
+	edge_app_log_free(MOVE(e->app_log));
 	loop_timer_stop(&e->aside_look);
 	loop_timer_stop(&e->hold_look);
 	edge_sub_free(MOVE(e->sub));

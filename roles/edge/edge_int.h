@@ -24,7 +24,7 @@
  *   aside.c    follows the order to step aside
  *   last_pages.c      error pages of apps without tasks
  *   hold.c     requests that wait for a successor          busy.c     keeps busy old instances from being stopped
- *   rewrite.c  redirects and paths by regular expressions
+ *   rewrite.c  redirects and paths by regular expressions  app_log.c  failures and requests, for the apps' logs
  *   proxy_protocol.c  the client's address from an upstream proxy
  */
 #pragma once
@@ -154,6 +154,7 @@ struct edge {
 	struct map own_certs;           /* struct own_cert (certs.c): per-service certificates */
 	bool accept_proxy;              /* on 80 and 443 */
 	struct edge_log *log;           /* owned; NULL: none */
+	struct edge_app_log *app_log;   /* owned */
 	bool trace;                     /* requests without a traceparent get one */
 	size_t checks;                  /* password checks in progress */
 	struct list greetings;          /* struct greeting, oldest first */
@@ -198,6 +199,7 @@ struct edge {
 #define EDGE_LOG(e, ...) do { if ((e)->shared.worker == 0) LOG(__VA_ARGS__); } while (0)
 
 #define EDGE_NO_TIMEOUT_US (365 * DAY)
+#define EDGE_REPORT_PATH "/edge/v1/traffic"      /* lb passes it to the leading master */
 
 #define EDGE_READY_PATH "/_dcos/ready"
 static inline bool edge_is_ready_path(struct str target) { return str_eq(str_cut(&target, '?'), STR(EDGE_READY_PATH)); }
@@ -271,6 +273,8 @@ void edge_front_close(struct edge_front *f);
 
 /* ---- pick.c ---- */
 unsigned edge_svc_up(const struct edge_svc *s);       /* number of servers that accept requests */
+/* Why no server takes a request, after `attempts` servers were tried. */
+const char *edge_svc_why_none(const struct edge_svc *s, size_t attempts);
 /* Pick the next eligible server that is not in `tried`. Returns NULL if there is none. */
 struct edge_server *edge_pick(struct edge_svc *s, struct edge_server *const *tried, size_t tried_count, int64_t now_us);
 /* Like edge_pick, but with BALANCE_SOURCE a client keeps its server while that is available. */
@@ -293,7 +297,7 @@ struct edge_back_events {
 	void (*open)(struct edge_conn *c);
 	void (*data)(struct edge_conn *c);             /* also called at EOF */
 	void (*drained)(struct edge_conn *c);
-	void (*closed)(struct edge_conn *c);
+	void (*closed)(struct edge_conn *c, const struct err *e);
 };
 struct edge_back {
 	struct list link;               /* in the server's idle list */
@@ -355,13 +359,19 @@ void edge_relay_accept(struct edge_front *f, struct edge_svc *svc, int fd, const
  * Join the streams into a tunnel that counts as a connection of the server. Takes ownership of both
  * streams and of the request's server reference.
  */
-void edge_relay_tunnel(struct edge *e, struct edge_server *s, struct stream *client, struct stream *server);
+void edge_relay_tunnel(struct edge_server *s, const struct edge_client *peer, struct stream *client, struct stream *server);
 void edge_relay_close_all(struct edge *e);
 
 /* ---- log.c ---- */
 /* Open the access log; "-" is standard output. Returns NULL and sets *e on error. */
 struct edge_log *edge_log_new(struct edge *edge, const char *path);      /* a file that cannot be opened is tried again */
 void edge_log_free(struct edge_log *l);        /* NULL ok */
+
+/* ---- app_log.c ---- */
+struct edge_app_log *edge_app_log_new(struct edge *e);
+void edge_app_log_free(struct edge_app_log *l);
+/* Report a failure of a connection that is no HTTP request. */
+void edge_app_log_failure(const struct edge_svc *s, const struct edge_client *client, const char *reason);
 
 /* ---- certs.c ---- */
 /* Load the certificates from the environment and e->cert_paths, and watch those paths. */

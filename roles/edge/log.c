@@ -166,18 +166,17 @@ static const char *ending(const struct edge_visit *v)
 	return v->status == 504 ? "sH--" : "SH--";
 }
 
-void edge_log_request(struct edge_log *l, const struct edge_conn *c)
+void edge_log_line(struct buf *out, const struct edge_conn *c)
 {
-	struct buf *out = &l->lines;
 	const struct edge_visit *v = &c->visit;
-	int64_t now = loop_now_us(l->loop);
-	size_t connections = edge_slot_sum(l->shared, c->edge->slot).connections;
+	int64_t now = loop_now_us(c->edge->loop);
+	size_t connections = edge_slot_sum(&c->edge->shared, c->edge->slot).connections;
 	const char *service = c->svc ? c->svc->name : front_name(c->front);
 	char sender[INET6_ADDRSTRLEN];
 	if (c->from.unknown)             /* an ignored PROXY line must not hide its sender from the log */
 		edge_client_text(&(struct edge_client){ .ip = c->from.ip }, sender);
 	(void)buf_printf(out, "%s:%u ", c->from.unknown ? sender : c->peer, c->from.port);
-	put_time(out, loop_unix_us(l->loop) - (now - v->begun_us));
+	put_time(out, loop_unix_us(c->edge->loop) - (now - v->begun_us));
 	(void)buf_putc(out, ' ');
 	put_quoted(out, str_of(front_name(c->front)));
 	(void)buf_puts(out, c->front->tls ? "~ " : " ");
@@ -198,6 +197,11 @@ void edge_log_request(struct edge_log *l, const struct edge_conn *c)
 	(void)buf_putc(out, ' ');
 	put_quoted(out, c->head.target);
 	(void)buf_printf(out, " HTTP/%s\"\n", c->http10 ? "1.0" : c->h2 ? "2.0" : "1.1");
+}
+
+void edge_log_request(struct edge_log *l, const struct edge_conn *c)
+{
+	edge_log_line(&l->lines, c);
 	if (!list_linked(&l->flush.link))
 		loop_hook_add(l->loop, &l->flush, on_flush);
 }

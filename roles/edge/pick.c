@@ -36,6 +36,15 @@ unsigned edge_svc_up(const struct edge_svc *s)
 	return up;
 }
 
+const char *edge_svc_why_none(const struct edge_svc *s, size_t attempts)
+{
+	if (attempts > 0)
+		return "no instance accepts the connection; check that the app listens on this port at 0.0.0.0";
+	if (s->replaced_until_us > 0)
+		return "the old instance has stopped, and its successor is not ready yet";
+	return s->server_count == 0 ? "no instance is running" : "every instance is starting, unhealthy or stopping";
+}
+
 struct edge_server *edge_pick(struct edge_svc *s, struct edge_server *const *tried, size_t tried_count, int64_t now_us)
 {
 	struct edge_server *best = NULL;

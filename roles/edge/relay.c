@@ -20,7 +20,7 @@ struct edge_relay {
 	struct edge_svc *svc;            /* holds a reference */
 	struct edge_server *server;      /* begun; NULL: none yet */
 	struct edge_front *front;        /* holds a reference; NULL for a tunnel */
-	struct edge_client from;         /* the client; valid if there is a front */
+	struct edge_client from;         /* the client */
 	struct edge_server *tried[TRIES];/* hold no reference: compared only */
 	size_t tries;
 	struct stream *ends[2];          /* client, server; owned; NULL: closed */
@@ -147,6 +147,7 @@ static void relay_on_closed(struct stream *s, const struct err *e)
 			r->svc->counts->redispatches++;
 			return;
 		}
+		edge_app_log_failure(r->svc, &r->from, edge_svc_why_none(r->svc, r->tries));
 	}
 	relay_free(r);
 }
@@ -193,6 +194,7 @@ static void relay_on_timer(struct loop_timer *t)
 	if (r->moved_bytes != r->moved_seen_bytes || is_delivering(r->ends[0]) || is_delivering(r->ends[1]))
 		r->moved_us = now_us;
 	if (now_us - r->moved_us >= relay_timeout_us(r)) {
+		edge_app_log_failure(r->svc, &r->from, "the connection was silent for too long; allow more by the label BACKEND_HEAD='timeout tunnel 8h'");
 		relay_free(r);
 		return;
 	}
@@ -215,6 +217,7 @@ void edge_relay_accept(struct edge_front *f, struct edge_svc *svc, int fd, const
 {
 	if (!edge_client_allowed(peer, &svc->rules) || !edge_guard_rate(svc, edge_client_id(peer), loop_now_us(f->edge->loop))) {
 		svc->counts->refused++;
+		edge_app_log_failure(svc, peer, "the client's address is not allowed, or is over the rate limit");
 		(void)close(fd);
 		return;
 	}
@@ -227,12 +230,14 @@ void edge_relay_accept(struct edge_front *f, struct edge_svc *svc, int fd, const
 	if (relay_connect(r))
 		return;
 	svc->counts->refused++;
+	edge_app_log_failure(svc, peer, edge_svc_why_none(svc, 0));
 	relay_free(r);
 }
 
-void edge_relay_tunnel(struct edge *e, struct edge_server *s, struct stream *client, struct stream *server)
+void edge_relay_tunnel(struct edge_server *s, const struct edge_client *peer, struct stream *client, struct stream *server)
 {
-	struct edge_relay *r = relay_new(e, s->svc);
+	struct edge_relay *r = relay_new(s->svc->edge, s->svc);
+	r->from = *peer;
 	r->server = s;
 	r->connected = true;
 	relay_set_end(r, 0, client);

@@ -28,10 +28,19 @@ void edge_reply_whole(struct edge_conn *c, int status, const struct http_headers
 	edge_conn_answered(c);
 }
 
+/* A browser asks for a password only after its first request was refused. */
+static bool is_failure(const struct edge_conn *c, int status)
+{
+	return status >= 400 &&
+	       (status != 401 || http_header_get(&c->head.headers, "Authorization").p);
+}
+
 void edge_reply(struct edge_conn *c, int status, const char *header, const char *text)
 {
 	const struct edge_rules *r = c->svc && status >= 502 ? &c->svc->rules : NULL;
 	const char *page = !r ? NULL : r->maintenance ? r->maintenance_page : r->error_page;
+	if (!c->visit.failure && is_failure(c, status))
+		c->visit.failure = text;
 	if (!c->svc && status == 503)
 		page = edge_last_page(c->edge, c->host);
 	struct str value = str_n(header, strcspn(header, "\r")), name = str_cut(&value, ':');
@@ -58,7 +67,7 @@ void edge_refuse(struct edge_conn *c, int status, const char *text)
 void edge_redirect(struct edge_conn *c, bool https, struct str host)
 {
 	const bool moved = !str_ieq(host, c->host);
-	/* After 301, clients repeat a POST as a GET. Marathon-LB sends it for HTTPS all the same. */
+	/* After 301, clients repeat a POST as a GET. Marathon-LB sends it all the same. */
 	const bool keeps_method = (moved || (c->svc && edge_rules_are_modern(&c->svc->rules))) &&
 				  !c->is_head && !str_eq(c->method, STR("GET"));
 	AUTO_FREE char *header = xasprintf("Location: http%s://" STR_FMT STR_FMT "\r\n",

@@ -34,7 +34,7 @@ static void report_on_timer(struct loop_timer *t)
 {
 	static const struct http_call_events events = { .done = report_on_done };
 	struct edge *e = container_of(t, struct edge, report_timer);
-	AUTO_FREE char *url = xasprintf("%s/edge/v1/traffic", edge_sub_state(e->sub).url);
+	AUTO_FREE char *url = xasprintf("%s" EDGE_REPORT_PATH, edge_sub_state(e->sub).url);
 	AUTO_BUF struct buf body = BUF_INIT;
 	struct jw w = jw_start(&body);
 	bool any = false;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Edges have no credentials. This decides which of the node's processes count as edges, and passes
- * their reports to the leading master in the node's name.
+ * their reports to the leading master in the node's name. It also writes their logs (edge_logs.h).
  */
 #pragma once
 

@@ -15,6 +15,7 @@
 #define LOGGED_DEPLOYMENT_STARTED     "deployment started"
 #define LOGGED_DISK_FREE              "disk has room again"
 #define LOGGED_DISK_FULL              "disk is nearly full"
+#define LOGGED_EDGE_FAILURE           "requests fail at an edge"
 #define LOGGED_FRAMEWORK_DISCONNECTED "framework disconnected"
 #define LOGGED_FRAMEWORK_REMOVED      "framework removed"
 #define LOGGED_FRAMEWORK_SUBSCRIBED   "framework subscribed"

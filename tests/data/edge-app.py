@@ -4,7 +4,7 @@
 /sleep/N  answers after N seconds           /wait    answers when the file `go` exists
 /events   begins an event stream            /silent  never answers
 /close    closes without an answer          /cut     closes in the middle of its answer
-/junk     answers with something else
+/junk     answers with something else       /loop    redirects to itself, by HTTPS
 
 It prints `began PATH` for each request, and `left PATH` when the edge closes a waiting one.
 """
@@ -21,6 +21,7 @@ ODD = {
     "/cut": b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf",
     "/junk": b"SSH-2.0\r\n",
 }
+ODD["/loop"] = b"HTTP/1.0 308 Moved\r\nLocation: https://new.test/loop\r\n\r\n"
 
 
 async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -137,6 +137,43 @@ static char *app_that_ends_in(struct cli *c, const char *name)
 	return count == 1 ? xstrdup(found) : NULL;
 }
 
+static void print_edge_failures(yyjson_val *failures)
+{
+	yyjson_val *f;
+	size_t i, n;
+	if (yyjson_arr_size(failures) == 0)
+		return;
+	struct table *t = table_new("<FAILED AT THE EDGE|REQUESTS|STATUS|<LAST|<REASON");
+	yyjson_arr_foreach(failures, i, n, f) {
+		const char *detail = json_str(f, "detail", "");
+		AUTO_FREE char *count = xasprintf("%lld", (long long)json_int(f, "count", 0));
+		AUTO_FREE char *status = xasprintf("%lld", (long long)json_int(f, "status", 0));
+		AUTO_FREE char *reason = xasprintf("%s%s%s%s", json_str(f, "reason", ""), detail[0] ? " (" : "", detail, detail[0] ? ")" : "");
+		table_add(t, (const char *[]){ json_str(f, "app", ""), count, cstr_eq(status, "0") ? "-" : status, json_str(f, "last", ""), reason });
+	}
+	puts("");
+	table_print(t);
+	table_free(t);
+}
+
+/* NULL if `id` is no app or group, or the masters are too old to know. */
+static yyjson_val *get_edge_failures(struct cli *c, const char *id, struct answer *a)
+{
+	AUTO_FREE char *path = xasprintf("/dcos/v1/edge-failures%s", id);
+	return id[0] == '/' && client_get(c, path, a, &(struct err){ 0 }) == 0 ? answer_json(a) : NULL;
+}
+
+static void print_json_with(yyjson_val *explanation, yyjson_val *failures)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_mut_doc *doc = json_new_in(&a);
+	yyjson_mut_val *root = yyjson_val_mut_copy(doc, explanation);
+	if (yyjson_arr_size(failures) > 0)
+		(void)yyjson_mut_obj_add_val(doc, root, "edgeFailures", yyjson_val_mut_copy(doc, failures));
+	AUTO_JSON yyjson_doc *whole = yyjson_mut_val_imut_copy(root, NULL);
+	print_json(yyjson_doc_get_root(whole));
+}
+
 static int explain(struct cli *c, const char *name, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -146,9 +183,10 @@ static int explain(struct cli *c, const char *name, struct err *e)
 	int rc = client_get(c, buf_cstr(&path), &a, e);
 	if (rc != 0)
 		return rc;
-	yyjson_val *v = answer_json(&a);
+	AUTO_ANSWER struct answer of_edges = { 0 };
+	yyjson_val *v = answer_json(&a), *failures = get_edge_failures(c, json_str(v, "id", ""), &of_edges);
 	if (c->flags.json) {
-		print_json(v);
+		print_json_with(v, failures);
 		return 0;
 	}
 	printf("%s %s: %s\n", json_str(v, "kind", ""), json_str(v, "id", ""), json_str(v, "summary", ""));
@@ -173,6 +211,7 @@ static int explain(struct cli *c, const char *name, struct err *e)
 	if (!json_at(v, "failing"))              /* it found a node, and failed there */
 		print_rules(json_at(v, "rules"));
 	print_offers(json_at(v, "offers"));
+	print_edge_failures(failures);
 	print_timeline(json_at(v, "timeline"));
 	return 0;
 }

@@ -10,6 +10,7 @@
 #include "net/base/array.h"
 #include "net/base/time.h"
 #include "roles/cli/cli.h"
+#include "roles/discovery/edge_logs.h"
 
 #define SLOWEST_SHOWN 20
 #define TRACE_ID_LEN 32
@@ -209,6 +210,17 @@ static char *id_of(const char *given)
 	return lower;
 }
 
+/* A package's edge is a task. The lines of a server's edge count as those of a component. */
+static int search(struct cli *c, const struct line_search *s, struct err *e)
+{
+	int rc = cli_search_tasks(c, s, e);
+	c->flags.component = (char *)EDGE_TRACES_LOG;
+	if (rc == 0)
+		(void)cli_search_tasks(c, s, &(struct err){ 0 });    /* a tenant may not read those */
+	c->flags.component = NULL;
+	return rc;
+}
+
 static int cmd_trace(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -219,12 +231,12 @@ static int cmd_trace(struct cli *c, struct err *e)
 	if (rc != 0)
 		return rc;
 	t.tasks = id ? json_at(answer_json(&a), "tasks") : NULL;
-	rc = cli_search_tasks(c, &(struct line_search){ id ? id : "{00-", id ? on_line : on_request, &t }, e);
+	rc = search(c, &(struct line_search){ id ? id : "{00-", id ? on_line : on_request, &t }, e);
 	if (rc == 0 && t.count == 0)
 		rc = id ? err_set(e, E_NOTFOUND, "no task logged '%s'%s; `dcos log trace` lists trace IDs", id, when)
 			: err_set(e, E_NOTFOUND,
-				  "no edge load balancer logged a traced request%s; start it with "
-				  "--trace-headers and --access-log -, or set the package option "
+				  "no edge load balancer logged a traced request%s; on servers run `dcos-node "
+				  "install --role-flag edge.trace-headers=true`, or else set the package option "
 				  "marathon-lb.trace-requests. TCP ports are not traced: give the app "
 				  "the label HAPROXY_0_MODE=http", when);
 	else if (rc == 0 && id)

@@ -2,13 +2,18 @@
 /* `dcos compose logs`: stdout and stderr of a project's tasks, each line after its service. */
 #include <stdio.h>
 
+#include "net/base/time.h"
+#include "net/limits.h"
 #include "roles/cli/compose/project_int.h"
+#include "roles/cli/compose/request_lines.h"
 #include "roles/cli/follow.h"
 
 struct project_logs {
 	struct project *project;
 	struct dom *tasks; /* for each service the list of task ids; a task's place is its number */
 	int width;
+	struct request_lines requests; /* `found` is NULL if no chosen service has a domain */
+	bool skips_requests;           /* those of the past, for --tail 0 */
 };
 
 /* The runs of a scheduled service are named as if they were apps below it. Caller frees. */
@@ -61,16 +66,11 @@ static unsigned number_of(struct project_logs *l, const char *service, const cha
 	return number;
 }
 
-static void print_lines(struct project_logs *l, const char *task_id, bool ended, struct str text)
+static void print_as(const struct project_logs *l, const char *name, struct str text)
 {
 	static const enum colour colours[] = { COLOUR_BLUE, COLOUR_GREEN, COLOUR_YELLOW,
 					       COLOUR_BOLD };
 	const struct cli_flags *f = &l->project->cli->flags;
-	const char *service = service_of(l->project, task_id);
-	bool replaced = ended && json_at(app_of(l->project, task_id), "tasks.0");
-	AUTO_FREE char *name =
-		replaced ? xasprintf("%s (ended)", service)
-			 : xasprintf("%s-%u", service, number_of(l, service, task_id));
 	AUTO_FREE char *padded = xasprintf("%-*s | ", l->width, name);
 	AUTO_BUF struct buf prefix = BUF_INIT;
 	if (!f->compose.no_prefix)
@@ -82,6 +82,41 @@ static void print_lines(struct project_logs *l, const char *task_id, bool ended,
 		(void)fwrite(line.p, 1, line.len, stdout); /* with its colours, as in Docker */
 		(void)putchar('\n');
 	}
+}
+
+static void print_lines(struct project_logs *l, const char *task_id, bool ended, struct str text)
+{
+	const char *service = service_of(l->project, task_id);
+	bool replaced = ended && json_at(app_of(l->project, task_id), "tasks.0");
+	AUTO_FREE char *name =
+		replaced ? xasprintf("%s (ended)", service)
+			 : xasprintf("%s-%u", service, number_of(l, service, task_id));
+	print_as(l, name, text);
+}
+
+static void logs_request(void *arg, const char *time, const char *id, struct str text)
+{
+	const struct project_logs *l = arg;
+	yyjson_val *app = compose_find_app(&l->project->to, id);
+	const bool timed = l->project->cli->flags.compose.timestamps;
+	if (l->skips_requests || !app || !project_selects(l->project, app))
+		return;
+	AUTO_FREE char *name = xasprintf("%s (edge)", project_service_of(l->project, app));
+	AUTO_FREE char *line =
+		xasprintf("%s%s" STR_FMT, timed ? time : "", timed ? " " : "", STR_ARG(text));
+	print_as(l, name, str_of(line));
+}
+
+/* --tail limits only the first round. */
+static void print_requests(void *arg)
+{
+	struct project_logs *l = arg;
+	if (!l->requests.found)
+		return;
+	request_lines_read(l->project->cli, &l->requests);
+	(void)fflush(stdout);
+	l->requests.limit = LIMIT_LOG_SEARCH_LINES;
+	l->skips_requests = false;
 }
 
 static void logs_print(void *arg, const struct source *s, struct str text)
@@ -154,7 +189,7 @@ static int print_tails(struct project_logs *l, int64_t lines, struct err *e)
 {
 	AUTO_TASKS struct tasks t = { 0 };
 	struct cli *c = l->project->cli;
-	const struct source_reader reader = { logs_want, logs_print, l };
+	const struct source_reader reader = { logs_want, logs_print, l, print_requests };
 	struct sources all = {
 		.cli = c, .filter = l->project->to.group, .file = "stdout", .reader = &reader
 	};
@@ -181,10 +216,35 @@ static int print_tails(struct project_logs *l, int64_t lines, struct err *e)
 	return drain(&all, c->flags.follow, e);
 }
 
+/* The edges' lines follow those of the tasks. */
+static int print_all(struct project_logs *l, int64_t lines, struct err *e)
+{
+	struct project *p = l->project;
+	const struct cli_flags *f = &p->cli->flags;
+	const bool by_time = f->since || f->until || f->compose.timestamps;
+	l->requests.of = p->named->count == 1
+				 ? compose_id(&p->compose, p->to.group, p->named->first->text)
+				 : p->to.group;
+	l->requests.arg = l;
+	l->requests.limit = MIN(MAX(lines, (int64_t)1), (int64_t)LIMIT_LOG_SEARCH_LINES);
+	l->skips_requests = lines == 0;
+	/* print_by_time reports an invalid time. */
+	if (f->since)
+		(void)time_parse_when(str_of(f->since), time_unix_us(), &l->requests.since_us);
+	if (f->until)
+		(void)time_parse_when(str_of(f->until), time_unix_us(), &l->requests.until_us);
+	int rc = by_time ? print_by_time(l, l->requests.of, e) : print_tails(l, lines, e);
+	if (rc == 0 && by_time && f->follow)
+		return print_tails(l, 0, e);
+	if (rc == 0 && !f->follow)
+		print_requests(l);
+	return rc;
+}
+
 int project_print_logs(struct project *p, struct err *e)
 {
 	struct cli_flags *f = &p->cli->flags;
-	struct project_logs l = { p, dom_new(&p->compose.arena, DOM_MAP), 0 };
+	struct project_logs l = { .project = p, .tasks = dom_new(&p->compose.arena, DOM_MAP) };
 	int64_t lines = INT64_MAX;
 	yyjson_val *app, *task;
 	size_t i, n, k, m;
@@ -196,17 +256,14 @@ int project_print_logs(struct project *p, struct err *e)
 		if (!project_selects(p, app))
 			continue;
 		l.width = MAX(l.width, (int)(strlen(project_service_of(p, app)) + strlen("-10")));
+		if (json_at(app, "labels.HAPROXY_0_VHOST"))
+			l.requests.found = logs_request;
 		yyjson_arr_foreach(json_at(app, "tasks"), k, m, task) /* as `exec --index` counts */
 			(void)number_of(&l, project_service_of(p, app), json_str(task, "id", ""));
 	}
-	if (!f->since && !f->until && !f->compose.timestamps)
-		return print_tails(&l, lines, e);
-	int rc = print_by_time(&l,
-			       p->named->count == 1
-				       ? compose_id(&p->compose, p->to.group, p->named->first->text)
-				       : p->to.group,
-			       e);
-	return rc == 0 && f->follow ? print_tails(&l, 0, e) : rc;
+	const int rc = print_all(&l, lines, e);
+	request_lines_fini(&l.requests);
+	return rc;
 }
 
 int compose_cmd_logs(struct cli *c, struct err *e)

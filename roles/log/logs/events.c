@@ -22,6 +22,7 @@ static const struct event_row {
 	{ LOGGED_DEPLOYMENT_STARTED,     "master",   "deployment {id} begins[ and changes {of}]" },
 	{ LOGGED_DISK_FREE,              "log",      "the disk of {of} has room again" },
 	{ LOGGED_DISK_FULL,              "log",      "the disk of {of} is {percent} % full[; {by} has written the most]" },
+	{ LOGGED_EDGE_FAILURE,           "master",   "a request for {of} failed at an edge: {reason}" },
 	{ LOGGED_FRAMEWORK_DISCONNECTED, "master",   "framework {name} disconnected" },
 	{ LOGGED_FRAMEWORK_REMOVED,      "master",   "framework {name} was removed, with {tasks} tasks" },
 	{ LOGGED_FRAMEWORK_SUBSCRIBED,   "master",   "framework {name} subscribed" },

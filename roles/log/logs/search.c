@@ -13,6 +13,7 @@
 #include "net/base/array.h"
 #include "net/base/time.h"
 #include "net/limits.h"
+#include "roles/discovery/edge_logs.h"
 #include "roles/log/logs/events.h"
 #include "roles/log/logs/log_files.h"
 #include "roles/log/log_int.h"
@@ -30,7 +31,8 @@
 #define SAME_MESSAGE_US (2 * MINUTE)     /* precision of the times from log_times.h */
 #define BEFORE_MATCH_BYTES 200           /* context kept before the match in a long line */
 
-enum kind { COMPONENTS, EVENTS, TASKS };         /* EVENTS: component lines as event sentences */
+/* EVENTS: component lines as event sentences. REQUESTS: the edges' lines about apps. */
+enum kind { COMPONENTS, EVENTS, TASKS, REQUESTS };
 
 struct hit {
 	int64_t at_us, offset;
@@ -217,6 +219,15 @@ static bool shows_event(const struct app_sight *sight, struct str line)
 	return shown;
 }
 
+/* The line begins "TIME app=ID ". `only` is an app or a group. */
+static bool shows_request(const struct log_search *s, struct str line)
+{
+	(void)str_cut(&line, '=');
+	const struct str app = line.p ? str_cut(&line, ' ') : STR("");
+	return str_starts(app, STR("/")) && str_starts(app, s->only) &&
+	       (app.len == s->only.len || app.p[s->only.len] == '/') && app_sight_has(&s->sight, app);
+}
+
 static bool on_line(void *arg, size_t offset, struct str line)
 {
 	struct search_reader *d = arg;
@@ -224,6 +235,8 @@ static bool on_line(void *arg, size_t offset, struct str line)
 	AUTO_BUF struct buf sentence = BUF_INIT;
 	if (s->kind == EVENTS && !(event_is_about(line, s->only) && event_read(line, &sentence) &&
 				   shows_event(&s->sight, line)))
+		return true;
+	if (s->kind == REQUESTS && !shows_request(s, line))
 		return true;
 	int64_t at = time_of(d, offset, line) / MSEC * MSEC;     /* clients see and query milliseconds */
 	if (at >= s->since_us && at <= s->until_us && at >= atomic_load(&s->oldest_us))
@@ -277,6 +290,8 @@ static bool names_task(struct str name, struct str task)
 
 static bool wanted(const struct log_search *s, const struct log_source *f)
 {
+	if (s->kind == REQUESTS)
+		return cstr_eq(f->component, EDGE_REQUESTS_LOG);
 	if (s->only.len == 0 || s->kind == EVENTS)
 		return true;
 	if (f->task)
@@ -492,7 +507,7 @@ static void start(struct http_req *r, enum kind kind)
 	struct log_search *s = xcalloc(1, sizeof(*s));
 	s->lg = lg;
 	s->kind = kind;
-	if (kind == TASKS)
+	if (kind == TASKS || kind == REQUESTS)
 		s->sight = app_sight_of(access_door_of(&lg->routes), r, "agent:files", "task:files");
 	else if (kind == EVENTS)
 		s->sight = app_sight_of(access_door_of(&lg->routes), r, "logs:read", "task:metrics");
@@ -514,6 +529,7 @@ static void start(struct http_req *r, enum kind kind)
 }
 
 static void search_components(struct http_req *r) { start(r, COMPONENTS); }
+static void search_requests(struct http_req *r) { start(r, REQUESTS); }
 static void search_events(struct http_req *r) { start(r, EVENTS); }
 
 /* ---- task search: needs the agent's work directory ---- */
@@ -546,6 +562,7 @@ const struct route search_routes[] = {
 	/* method path                      handler            permission     body help */
 	{ GET, "/v2/search/components",     search_components, "logs:read",   0,   "Lines of this node's components" HELP },
 	{ GET, "/v2/search/tasks",          search_tasks,      "logs:tasks",  0,   "Lines of this node's tasks, including ended ones," HELP },
+	{ GET, "/v2/search/requests",       search_requests,   "logs:tasks",  0,   "Lines of this node's edges about apps" HELP },
 	{ GET, "/v2/events",                search_events,     "logs:events", 0,   "Events on this node ?name=APP,NODE,… ?since= ?until= ?limit=" },
 	ROUTE_END,
 };

@@ -319,6 +319,7 @@ const struct route domains_routes[] = {
 	{ POST,    V1 "/certificates",        post_own,       "dcos:superuser", 64 * KIB,  "Add or replace one: its chain and key as PEM" },
 	{ DELETE,  V1 "/certificates/{name}", delete_own,     "dcos:superuser", 0,         "Remove one" },
 	{ POST,    V1 "/{name}/renew",        post_renew,     "dcos:superuser", 0,         "Order a name's certificate now" },
+	{ GET,     "/dcos/v1/edge-failures/{*id}", domain_failures_get, "login", 0,        "Why requests of an app or group have failed at the edges in the last hour" },
 	{ GET,     "/dcos/v1/traffic/{*app}", domain_traffic_get, "login",      0,         "An app's requests, errors and latency by the minute" },
 	ROUTE_END,
 };

@@ -356,6 +356,8 @@ void domains_free(struct domains *d)
 	sweep_names(d);
 	map_fini(&d->names);
 	domain_traffic_forget(d, INT64_MAX);
+	domain_failures_forget(d, INT64_MAX);
+	map_fini(&d->failures);
 	map_fini(&d->traffic);
 	domain_shelf_fini(&d->shelf);
 	explicit_bzero(d, sizeof(*d));

@@ -4,10 +4,12 @@
  *   plan.c     what to order when (pure)           orders.c  talks to the authority
  *   hook.c     runs the DNS hook                   api.c     /dcos/v1/domains
  *   traffic.c  what the edges have served          problems.c
+ *   failures.c why requests have failed there
  */
 #pragma once
 
 #include "net/http/acme.h"
+#include "net/json.h"
 #include "net/tls/seal.h"
 #include "roles/master/domains/domains.h"
 #include "roles/master/domains/plan.h"
@@ -36,6 +38,7 @@ struct domains {
 	struct domain_orders *orders; /* owned; NULL unless this master leads and HTTPS is on */
 	struct call *seeding;         /* stores the flags as the first settings */
 	struct map traffic;           /* app -> struct app_traffic, owned */
+	struct map failures;          /* struct edge_failure, owned */
 	struct loop_timer look;
 	bool looks_soon;
 	struct store_fresh fresh; /* asks, after the start, whether the state has caught up */
@@ -76,6 +79,11 @@ void domain_orders_wake(struct domain_orders *o); /* the names or the shelf have
 void domain_traffic_get(struct http_req *r);
 void domain_traffic_find_problems(const struct domains *d, struct problem_list *l);
 void domain_traffic_forget(struct domains *d, int64_t before_us); /* apps that were silent since */
+
+/* ---- failures.c ---- */
+void domain_failures_add(struct domains *d, yyjson_val *row); /* of roles/edge/app_log.c */
+void domain_failures_get(struct http_req *r);
+void domain_failures_forget(struct domains *d, int64_t before_us); /* wall clock */
 
 /* ---- hook.c ---- */
 struct domain_hook;

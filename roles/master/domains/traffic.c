@@ -65,10 +65,13 @@ static void post_traffic(struct http_req *r)
 		return;
 	}
 	domain_traffic_forget(d, loop_now_us(r->loop) - MINUTES * MINUTE);
+	domain_failures_forget(d, loop_unix_us(r->loop) - HOUR);
 	yyjson_arr_foreach(rows, i, n, row)
 		if (json_at(row, "task"))
 			mesos_task_busy(d->master->mesos, str_of(json_str(row, "task", "")),
 					json_bool(row, "busy", false));
+		else if (json_at(row, "failure"))
+			domain_failures_add(d, row);
 		else
 			add_report(d, row);
 	http_reply(r, 204, NULL, STR(""));
@@ -110,10 +113,16 @@ void domain_traffic_get(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
+/* Visitors of a stopped app get 503, and that is no fault. */
+static bool should_serve(const struct app *app)
+{
+	return app && app->spec && (app->spec->instances > 0 || app->spec->every_node);
+}
+
 void domain_traffic_find_problems(const struct domains *d, struct problem_list *l)
 {
 	map_each(&d->traffic, entry)
-		if (app_find(d->master->marathon, entry->key) &&
+		if (should_serve(app_find(d->master->marathon, entry->key)) &&
 		    site_health_fails(&((const struct app_traffic *)entry->value)->health,
 				      loop_now_us(d->master->node.loop)))
 			problems_add(

@@ -199,6 +199,45 @@ test_a_rewritten_path_reaches_the_app_but_no_guarded_page() {
 	feed '{"gone": ["f/office"]}'
 }
 
+logged() { get "$LB/posted/logs/edge-requests" | grep -E "$1"; }
+counted() { get "$LB/posted/traffic" | jq -se --arg why "$2" "any(.[][]; .status == $1 and (.failure | contains(\$why)))"; }
+
+test_each_failure_has_a_reason() {
+	site
+	ask 502 /close
+	ask 502 /junk
+	not get -H 'Host: new.test' http://127.0.0.1/cut
+	NAME=old.test ask 504 /silent
+	NAME=nobody.test ask 503 /
+	PORT=31009 site
+	ask 503 /
+	site '' ', "healthy": false'
+	ask 503 /
+	eventually 10 logged '^app=/new .* status=503 .* failure="every instance is starting, unhealthy'
+	logged '^app=/new client=127.0.0.1 request="GET new.test/close" status=502 .* failure="the instance closed the connection'
+	logged '/junk" status=502 .* failure="the instance.s answer is not valid HTTP'
+	logged '/cut" status=200 .* failure="the instance broke off'
+	logged '^app=/old .* status=504 .* failure=.*timeout server'
+	logged '^app=- .*nobody.test.* failure="No running service has this name'
+	logged 'failure="no instance accepts the connection.* detail="connect to 127.0.0.1:31009: Connection refused'
+	eventually 10 counted 503 'no instance accepts'
+}
+
+test_an_app_that_redirects_https_to_itself_is_told_so() {
+	site
+	SCHEME=https ask 308 /loop
+	eventually 10 logged '/loop" status=308 .* failure=.*TLS_PASSTHROUGH'
+}
+
+test_requests_are_logged_for_apps_that_ask() {
+	site
+	ask 200 /private
+	site "$(label ACCESS_LOG true)"
+	ask 200 /public -A 'a "browser"'
+	eventually 10 logged '^app=/new client=127.0.0.1 request="GET new.test/public" status=200 .* agent="a ."browser.""$'
+	not logged /private
+}
+
 test_a_new_cluster_takes_PROXY_lines_only_from_named_senders() {
 	local row
 	row=$(row proxied proxied 31001 10001 "$(label MODE http)$(label BIND_OPTIONS accept-proxy)")
