@@ -14,6 +14,7 @@
 #include "proto/cluster.pb.h"
 #include "roles/discovery/overlay.h"
 #include "roles/master/adminrouter/adminrouter.h"
+#include "roles/master/adminrouter/allowed.h"
 #include "roles/master/adminrouter/https.h"
 #include "roles/master/backup/backup.h"
 #include "roles/master/cosmos/cosmos.h"
@@ -70,6 +71,7 @@ static const struct flag master_flags[] = {
 	{ "adminrouter-port",         FLAG_PORT,     AT(adminrouter_port),        "80",     1,   65535, "DCOS_ADMINROUTER_PORT",           "Admin Router: web page and all APIs" },
 	{ "adminrouter-tls-port",     FLAG_PORT,     AT(adminrouter_tls_port),    "443",    0,   65535, "DCOS_ADMINROUTER_TLS_PORT",       "Admin Router over TLS; 0 disables it" },
 	{ "adminrouter-ip",           FLAG_STRING,   AT(adminrouter_ip),          NULL,     0,   0,     "DCOS_ADMINROUTER_IP",             "0.0.0.0: open both ports on all addresses, despite --ip" },
+	{ "allowed-networks",         FLAG_STRING,   AT(allowed_networks),        NULL,     0,   0,     "DCOS_ALLOWED_NETWORKS",           "only these networks and the cluster itself may use both ports" },
 	{ "edge-dir",                 FLAG_STRING,   AT(edge_dir),                NULL,     0,   0,     "DCOS_EDGE_DIR",                   "on a server: directory shared with the edge on ports 80 and 443" },
 	{ "tls-old-clients",          FLAG_BOOL,     AT(tls_old_clients),         "false",  0,   0,     "DCOS_TLS_OLD_CLIENTS",            "also accept ciphers without forward secrecy or AEAD" },
 	{ "https-only",               FLAG_BOOL,     AT(https_only),              "false",  0,   0,     "DCOS_HTTPS_ONLY",                 "redirect programs to that port in permissive mode too" },
@@ -131,6 +133,7 @@ static const struct flag *const flag_tables[] = { node_flags, master_flags, NULL
 
 struct listeners {
 	struct http_routes mesos_routes, marathon_routes, metronome_routes, adminrouter_routes, exhibitor_routes;
+	struct allowed_networks *allowed;
 	struct http_server *mesos, *marathon, *metronome, *adminrouter, *exhibitor;
 	struct https *https;
 	struct renewal renewal;          /* of the certificate on the RPC port */
@@ -410,6 +413,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	access_guard(&ls->metronome_routes, iam_door(m->iam, IAM_METRONOME));
 	access_guard(&ls->adminrouter_routes, iam_door(m->iam, IAM_ADMINROUTER));
 	access_guard(&ls->exhibitor_routes, iam_door(m->iam, IAM_EXHIBITOR));
+	ls->allowed = allowed_networks_new(m, &ls->adminrouter_routes);
 	int rc = mesos_read_credentials(m->mesos, e);
 	if (rc == 0)
 		rc = mesos_read_rates(m->mesos, e);
@@ -608,6 +612,8 @@ static void begin(struct master *m)
 	if (rc == 0)
 		rc = overlay_check(&m->config, &e);
 	if (rc == 0)
+		rc = allowed_networks_check(&m->config, &e);
+	if (rc == 0)
 		rc = zookeeper_check(&m->config.zookeeper, &e);
 	if (rc == 0)
 		rc = restore_check(&m->node, &e);
@@ -648,6 +654,7 @@ static void stop(struct master *m, struct listeners *ls)
 	http_server_free(ls->exhibitor);
 	https_free(ls->https);
 	http_server_free(ls->adminrouter);
+	allowed_networks_free(ls->allowed);
 	http_server_free(ls->metronome);
 	http_server_free(ls->marathon);
 	http_server_free(ls->mesos);

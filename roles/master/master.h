@@ -50,7 +50,7 @@ struct master_config {
 	char *tls_cert, *tls_key;
 	bool https_only;
 	char *acme_names, *acme_directory, *acme_contact, *acme_ca, *acme_dns_hook;
-	char *edge_dir, *adminrouter_ip;
+	char *edge_dir, *adminrouter_ip, *allowed_networks;
 	bool tls_old_clients;
 	int64_t agent_ping_timeout_us;
 	int64_t max_agent_ping_timeouts;

@@ -17,7 +17,8 @@
 #define RETRY_US      (10 * SEC)
 
 struct behind_edge {
-	struct master *master; /* borrowed */
+	struct master *master;         /* borrowed */
+	const struct http_routes *own; /* borrowed; of Admin Router's own ports */
 	struct http_routes routes;
 	struct access_door door; /* Admin Router's, but it redirects to port 443 */
 	struct http_server *server;
@@ -40,7 +41,9 @@ static const struct route *only_own_names(void *arg, const struct http_req *r)
 	};
 	const struct behind_edge *b = arg;
 	const struct edge_bundle own = { .names = b->names, .machine = b->master->node.hostname };
-	return edge_bundle_owner(&own, http_req_header(r, "Host")) == EDGE_OWNER_APPS ? &row : NULL;
+	if (edge_bundle_owner(&own, http_req_header(r, "Host")) == EDGE_OWNER_APPS)
+		return &row;
+	return b->own->gate ? b->own->gate(b->own->gate_arg, r) : NULL;
 }
 
 static void behind_edge_on_retry(struct loop_timer *t)
@@ -121,6 +124,7 @@ int behind_edge_listen(struct master *m, const struct http_routes *routes, struc
 		return err_sys(e, "give '%s' to the edge", path);
 	struct behind_edge *b = *out = xmalloc(sizeof(*b));
 	*b = (struct behind_edge){ .master = m,
+				   .own = routes,
 				   .routes = *routes,
 				   .door = *iam_door(m->iam, IAM_ADMINROUTER) };
 	b->door.tls_port = 443;
