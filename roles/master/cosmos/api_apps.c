@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Install, list and uninstall. Installed packages are recognised by their apps' labels. */
+#include "proto/cluster.pb.h"
 #include "roles/discovery/vip_names.h"
 #include "roles/master/cosmos/cosmos_int.h"
 #include "roles/master/cosmos/password.h"
 #include "roles/master/cosmos/url_secret.h"
+#include "store/view.h"
 
+#define PUBLIC_ROLE "slave_public"
 #define INSTALLED "/v2/apps?label=DCOS_PACKAGE_NAME"
 
 /* ---- install ---- */
@@ -17,6 +20,7 @@ struct install {
 	struct password password;
 	struct url_secret url;
 	const char *definition;          /* of the app, for Marathon */
+	const char *instead;             /* why no app is needed; replaces the package's notes; or NULL */
 	yyjson_val *app;                 /* as Marathon has created it */
 	struct name_holder holder;       /* an app that took the virtual name first */
 };
@@ -51,7 +55,7 @@ static const char *notes_for(struct http_req *r, const struct package *p, yyjson
 static void reply_installed(struct http_req *r, const struct install *in, yyjson_val *app)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
-	const char *notes = notes_for(r, in->package, app);
+	const char *notes = in->instead ? in->instead : notes_for(r, in->package, app);
 	struct jw w = jw_start(&out);
 	if (in->password.secret)
 		notes = arena_printf(&r->arena, "%s%s%s", notes ? notes : "", notes ? "\n" : "",
@@ -168,6 +172,24 @@ static void create_app(struct http_req *r, void *arg)
 	marathon_ask(r, POST, "/v2/apps", str_of(in->definition), on_created, in);
 }
 
+static bool find_public_agent(void *found, struct str key UNUSED, struct str row)
+{
+	*(bool *)found = memmem(row.p, row.len, PUBLIC_ROLE, strlen(PUBLIC_ROLE)) != NULL;
+	return !*(bool *)found;
+}
+
+/* Whether the app is an edge for public agents, in a cluster of servers that has none. It would wait for ever. */
+static bool servers_replace(const struct install *in, yyjson_mut_val *app)
+{
+	AUTO_TXN struct kv_txn *view = NULL;
+	const struct master *m = in->ask->cosmos->master;
+	yyjson_mut_val *role = yyjson_mut_arr_get_first(yyjson_mut_obj_get(app, "acceptedResourceRoles"));
+	bool found = false;
+	return m->config.edge_dir && cstr_eq(in->package->name, "marathon-lb") && yyjson_mut_equals_str(role, PUBLIC_ROLE) &&
+	       view_begin(m->node.view, &view, NULL) == 0 &&
+	       view_each(view, dcos_ViewTable_VIEW_AGENT, find_public_agent, &found, NULL) == 0 && !found;
+}
+
 static void install(struct http_req *r)
 {
 	struct install *in = arena_alloc(&r->arena, sizeof(*in));
@@ -194,6 +216,13 @@ static void install(struct http_req *r)
 	yyjson_mut_val *app = ask_render(r, &wish, json_new_in(&r->arena));
 	if (!app || !virtual_names_free(r, in->package, app, &in->notes))
 		return;
+	if (servers_replace(in, app)) {
+		in->instead = "Each server has an edge already, and there is no public agent, so no app was added.\n"
+			      "Give an app the labels HAPROXY_GROUP=external and HAPROXY_0_VHOST=<host name>. The package's "
+			      "options have no effect; `dcos-node help balancers` says how to change a server's edge.";
+		reply_installed(r, in, NULL);
+		return;
+	}
 	AUTO_FREE char *text = yyjson_mut_val_write(app, 0, NULL);
 	in->definition = arena_strdup(&r->arena, text);
 	password_create(r, &in->password, create_app, in);

@@ -319,17 +319,27 @@ static void metrics_get(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
-/* GET / and /ui/: redirects to Admin Router's web page, keeping the client's host name. */
+/*
+ * GET / and /ui/: redirects to Admin Router's web page, keeping the client's host name. A client that
+ * came through Admin Router keeps its port too.
+ */
 static void to_page(struct http_req *r)
 {
 	const struct marathon *ma = r->arg;
+	const struct master_config *c = &ma->master->config;
 	struct str host = http_req_header(r, "Host");
 	ssize_t colon = str_rfind(host, ':');
-	if (colon >= 0 && !str_ends(host, STR("]")))
+	const bool has_port = colon >= 0 && !str_ends(host, STR("]"));
+	if ((host.len > 0 && !has_port) || str_starts(r->target, STR("/service/")) || str_starts(r->target, STR("/marathon"))) {
+		http_redirect(r, 302, "/#/services");
+		return;
+	}
+	if (has_port)
 		host = str_head(host, (size_t)colon);
 	if (host.len == 0)
 		host = str_of(ma->master->node.ip);
-	http_redirect(r, 302, arena_printf(&r->arena, "//" STR_FMT ":%u/#/services", STR_ARG(host), ma->master->config.adminrouter_port));
+	http_redirect(r, 302, arena_printf(&r->arena, "//" STR_FMT ":%u/#/services", STR_ARG(host),
+					   r->tls ? c->adminrouter_tls_port : c->adminrouter_port));
 }
 
 static void help(struct http_req *r)

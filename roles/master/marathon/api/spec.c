@@ -24,6 +24,23 @@ static int64_t port_of(yyjson_mut_val *row)
 	return yyjson_mut_get_sint(own ? own : yyjson_mut_obj_get(row, port_keys[0]));
 }
 
+/* A definition that names a service port expects it to answer, as it does on DC/OS' public agents. */
+static void warn_of_local_ports(yyjson_mut_val *app, struct faults *f)
+{
+	yyjson_mut_val *labels = yyjson_mut_obj_get(app, "labels"), *row;
+	yyjson_mut_val *mappings = yyjson_mut_obj_get(yyjson_mut_obj_get(app, "container"), "portMappings");
+	yyjson_mut_val *ports = mappings ? mappings : yyjson_mut_obj_get(app, "portDefinitions");
+	size_t i, n;
+	yyjson_mut_arr_foreach(ports, i, n, row) {
+		const bool exposed = yyjson_mut_obj_get(labels, "HAPROXY_GROUP") ||
+				     yyjson_mut_obj_get(labels, arena_printf(f->arena, "HAPROXY_%zu_GROUP", i));
+		const long long port = port_of(row);
+		if (exposed && port > 0 && !yyjson_mut_obj_get(labels, arena_printf(f->arena, "HAPROXY_%zu_BIND_ADDR", i)))
+			fault_warn(f, "on servers, the service port %lld is open only at 127.0.0.1; for visitors, add the label "
+				   "HAPROXY_%zu_BIND_ADDR=* and run `ufw allow %lld/tcp`", port, i, port);
+	}
+}
+
 static bool in_pool(int64_t port) { return port >= SERVICE_PORT_MIN && port < SERVICE_PORT_MAX; }
 
 /* State of a single pass through the pool for all ports of an app. */
@@ -168,6 +185,8 @@ struct spec *api_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *in,
 	yyjson_mut_val *stored = before ? spec_definition(doc, before) : NULL;
 	if (app && !f.types && stored)
 		app_check_resident_update(stored, app, &roles, &f);
+	if (app && !before && f.count == 0 && c->ma->master->config.edge_dir)
+		warn_of_local_ports(app, &f);
 	change_warn(c, &f);
 	if (!app || f.count > 0) {
 		api_faults(r, &f);
