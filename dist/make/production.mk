@@ -13,6 +13,7 @@ $(SERVER_ROOT): | $(D)/.packages-servers
 python_IMAGE = python3
 postgres_IMAGE = postgresql
 postfix_IMAGE = postfix netbase findutils
+frameworks_IMAGE = nginx node-express puma ruby-rack
 $(D)/servers/%/index.json: | $(D)/.packages-test
 	@$(call say,IMAGE,$*)
 	$(Q)ADD=$(wildcard tests/production/$*) CONFIG=$(wildcard tests/production/$*.json) dist/scripts/debian-image $(@D).tar $*:1 $($*_IMAGE)
@@ -21,6 +22,7 @@ $(D)/servers/%/index.json: | $(D)/.packages-test
 test-long: $(SERVER_ROOT)
 test-faults: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json
 bench bench-published_port: $(SERVER_IMAGES)
+test-slow: $(SERVER_IMAGES) $(D)/servers/frameworks/index.json
 
 ##@ Test
 test-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## a year of a small team's cluster; STEP=NAME: one step; SEED=N: in random order

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Holds requests while a service is between two instances, because the old one had to stop first.
- * A held request's body stays unread. The request is admitted again afterwards, as the successor may
- * have other restrictions.
+ * A held request's body stays unread. The request is admitted again afterwards, as the successor
+ * may have other restrictions.
  */
 #include "net/budget.h"
 #include "roles/edge/conn_int.h"

@@ -7,6 +7,7 @@ h1|h2 PORT COUNT KIB SECONDS  COUNT visitors over TLS ask for such files, by h2 
                               hardly read for SECONDS; then the first five must get all of theirs.
 visits PORT COUNT RESUME      one request on each of COUNT connections; with 1, by resumed sessions
 heads PORT COUNT              as many clients as are let in send 60 KB of a head, and no end
+silent PORT COUNT SECONDS     as many requests for /silent over TLS get neither answer nor close
 """
 
 import asyncio
@@ -137,6 +138,22 @@ def heads(port: int, count: int) -> None:
     time.sleep(2)
 
 
+def silent(port: int, count: int, seconds: int) -> None:
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+    clients = []
+    for _ in range(count):
+        clients.append(tls.wrap_socket(socket.create_connection(("127.0.0.1", port), 60)))
+        clients[-1].sendall(
+            b"GET /silent HTTP/1.1\r\nHost: photos.test\r\nCookie: %s\r\n\r\n" % (b"x" * 1000)
+        )
+    time.sleep(seconds)
+    for client in clients:
+        client.setblocking(False)
+        with contextlib.suppress(ssl.SSLWantReadError):
+            raise AssertionError(client.recv(100))
+
+
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 mode, numbers = sys.argv[1], [int(word) for word in sys.argv[2:]]
 if mode == "site":
@@ -145,6 +162,8 @@ elif mode == "far":
     asyncio.run(far(*numbers))
 elif mode == "visits":
     visits(*numbers)
+elif mode == "silent":
+    silent(*numbers)
 elif mode == "heads":
     heads(*numbers)
 else:
