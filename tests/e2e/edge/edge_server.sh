@@ -76,7 +76,7 @@ test_a_request_can_be_traced() {
 	id=$(visit / -i | sed -n 's/^traceresponse: 00-\([0-9a-f]*\)-.*/\1/p')
 	is_traced() { on s1 dcos log trace "$id" | grep -F 'GET / '; }
 	eventually 10 is_traced
-	on s1 dcos log trace | grep -F "$id"
+	on s1 dcos log trace | grep -F 'POST /beside'
 }
 
 test_the_habits_of_dcos_work_or_get_an_answer() {
@@ -96,7 +96,8 @@ test_the_habits_of_dcos_work_or_get_an_answer() {
 test_the_page_can_be_limited_to_some_networks() {
 	local page
 	page=https://$(public_ip s1)/dcos-metadata/dcos-version.json
-	refused 'must be none, or networks' on s1 dcos-node install --role-flag master.allowed-networks=office
+	refused 'runs with its former settings' on s1 dcos-node install --role-flag master.allowed-networks=office
+	on s1 grep 'must be none, or networks' /var/lib/dcos/master.log
 	on s1 dcos-node install --role-flag master.allowed-networks=192.0.2.0/24
 	CURL_FLAGS=-k eventually 10 expect 403 GET "$page"
 	grep "$INTERNET is not among" "$WORK/body"
