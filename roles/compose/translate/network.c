@@ -105,9 +105,17 @@ static struct dom *mapping_of(struct compose_service *s, int64_t port, const cha
 /* Returns false if the edge serves the port instead. */
 static bool check_web_port(struct compose_service *s, const struct dom *port, int64_t published)
 {
-	if ((published != 80 && published != 443) ||
-	    !cstr_eq(dom_text(port, "protocol", ""), "tcp"))
+	if (published != 80 && published != 443)
 		return true;
+	if (!cstr_eq(dom_text(port, "protocol", ""), "tcp")) {
+		/* HTTP/3 would bypass the edge, and keep other projects from the port. */
+		const bool drops = published == 443 && s->has_site && s->to->is_new;
+		if (drops)
+			compose_inform(s->compose, port,
+				       "%s: the edge has no HTTP/3, so 443/udp stays closed",
+				       s->name);
+		return !drops;
+	}
 	if (s->has_site)
 		compose_inform(s->compose, port,
 			       "%s: the edge serves its domain on ports 80 and 443", s->name);

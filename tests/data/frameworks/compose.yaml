@@ -1,5 +1,5 @@
 x-dcos:
-  edge: {DEFAULTS: caddy, ACCESS_LOG: true}
+  edge: {ACCESS_LOG: true}
 x-app: &app
   image: frameworks:1
   init: true

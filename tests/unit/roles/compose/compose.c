@@ -408,6 +408,12 @@ TEST(compose, a_proxy_with_its_own_https_is_told_its_line)
 	becomes_when_new(PROXY("'a.example:443'"), "labels.HAPROXY_0_BACKEND_TLS", "'true'");
 }
 
+TEST(compose, a_site_of_a_new_project_leaves_the_port_of_http3_to_others)
+{
+	becomes_when_new(SERVICE("ports: ['80:80', '443:443/udp'], x-dcos: a.example"),
+			 "container.portMappings", "{'containerPort':443,'protocol':'udp'}");
+}
+
 TEST(compose, a_host_name_outside_ascii_gets_a_hint)
 {
 	refused(SERVICE("x-dcos: m\xc3\xbcnchen.example"), "xn--");
