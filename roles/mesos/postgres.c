@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/mesos/postgres.h"
+
+static bool ties(struct str line)
+{
+	return (str_starts(line, STR("synchronous_standby_names")) ||
+		str_starts(line, STR("primary_conninfo"))) &&
+	       memmem(line.p, line.len, POSTGRES_STANDBY, strlen(POSTGRES_STANDBY));
+}
+
+void postgres_conf_detached(struct str conf, struct buf *out)
+{
+	while (conf.len > 0) {
+		const struct str line = str_cut(&conf, '\n');
+		if (ties(line))
+			continue;
+		buf_str(out, line);
+		buf_putc(out, '\n');
+	}
+}
