@@ -1,19 +1,24 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# Makes Debian's PostgreSQL take the variables of Docker Hub's image `postgres`.
+# Gives PostgreSQL the user, variables, defaults and paths of Docker Hub's image `postgres`.
+# As there, initdb decides about data checksums: they are off before version 18.
 set -eu
-[ "$1" = postgres ] || exec "$@"
+case $1 in -*) set -- postgres "$@" ;; postgres) ;; *) exec "$@" ;; esac
+export PGDATA="${PGDATA:-/var/lib/postgresql/data}"
 if [ "$(id -u)" = 0 ]; then
 	mkdir -p "$PGDATA" /var/run/postgresql
-	chown service: "$PGDATA" /var/run/postgresql
-	exec chroot --userspec=service:service / "$0" "$@"
+	chown 999:999 "$PGDATA" /var/run/postgresql
+	chmod 700 "$PGDATA"
+	exec /usr/sbin/chroot --userspec=999:999 / "$0" "$@"
 fi
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
+	user=${POSTGRES_USER:-postgres}
+	database=${POSTGRES_DB:-$user}
 	echo "$POSTGRES_PASSWORD" >/tmp/password
-	initdb --username "$POSTGRES_USER" --pwfile /tmp/password --encoding UTF8 --auth-local trust --data-checksums
+	initdb --username "$user" --pwfile /tmp/password --encoding UTF8
 	rm /tmp/password
 	echo "host all all all scram-sha-256" >>"$PGDATA/pg_hba.conf"
 	printf "listen_addresses = '*'\njit = off\n" >>"$PGDATA/postgresql.conf"
-	[ "$POSTGRES_DB" = postgres ] || echo "CREATE DATABASE \"$POSTGRES_DB\"" | postgres --single postgres
+	[ "$database" = postgres ] || echo "CREATE DATABASE \"$database\"" | postgres --single postgres
 fi
 exec "$@"
