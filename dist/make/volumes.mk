@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 PACKAGES_test += restic rsync
 PACKAGES_test += xfsprogs            # a store with reflinks, in tests/durability/shared_room.sh
+PACKAGES_test += postgresql          # tests/lib/postgres.sh makes an image of it
 
 .PHONY: test-durability test-vm-nfs
 test-durability: all $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up

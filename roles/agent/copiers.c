@@ -24,7 +24,8 @@ struct copier_child {
 	struct stream *stream; /* NULL: closed */
 	struct rpc_req *req;   /* waits for the copier's answer */
 	struct map frozen;     /* the cgroups that it may have frozen */
-	struct rpc_call place; /* DUMP: asks the task's supervisor how its processes are started */
+	struct rpc_call place; /* asks the task's supervisor how its processes are started */
+	const char *inside;    /* the container in which it runs a program, or NULL */
 };
 
 static void copier_step(struct copier_child *k)
@@ -129,6 +130,12 @@ int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, stru
 	if (!k || !k->stream || k->req)
 		return err_set(e, E_CLOSED,
 			       "the process that copies the files has ended; try again");
+	const struct container *c = k->inside ? container_find(a, k->inside) : NULL;
+	if (k->work->verb == volume_Ask_Verb_CONSOLE && (!c || c->kill_wanted)) {
+		(void)kill(-k->child.pid,
+			   SIGKILL); /* on SIGTERM, PostgreSQL waits for its clients */
+		return err_set(e, E_CLOSED, "its task is stopping");
+	}
 	ask->cgroups_count = 0;
 	if (ask->last && k->work->verb == volume_Ask_Verb_PACK &&
 	    find_users(k, &k->arena, ask, e) != 0)
@@ -136,7 +143,13 @@ int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, stru
 	return pass_on(k, ask, req, e);
 }
 
-/* ---- dumps ---- */
+/* ---- programs in containers ---- */
+
+static bool runs_inside(const volume_Ask *work)
+{
+	return work->verb == volume_Ask_Verb_DUMP || work->verb == volume_Ask_Verb_CONSOLE ||
+	       work->verb == volume_Ask_Verb_BASE;
+}
 
 static char *dump_command(const struct container *c)
 {
@@ -147,13 +160,22 @@ static char *dump_command(const struct container *c)
 	return NULL;
 }
 
-static struct container *find_dumper(const struct agent *a, const volume_Ask *work, struct err *e)
+static bool is_meant(const struct container *c, const volume_Ask *work)
 {
-	bool declared = false;
+	if (c->terminal || work->sources_count != 1 ||
+	    !volume_is_used_by(work->sources[0], c->info))
+		return false;
+	return work->verb == volume_Ask_Verb_DUMP
+		       ? dump_command(c) != NULL
+		       : !c->session && !c->kill_wanted && cstr_eq(c->task_id, work->task);
+}
+
+static struct container *find_host(const struct agent *a, const volume_Ask *work, struct err *e)
+{
+	bool declared = work->verb != volume_Ask_Verb_DUMP;
 	map_each(&a->by_container, row) {
 		struct container *c = row->value;
-		if (c->terminal || !dump_command(c) || work->sources_count != 1 ||
-		    !volume_is_used_by(work->sources[0], c->info))
+		if (!is_meant(c, work))
 			continue;
 		if (c->peer && c->state == mesos_v1_TaskState_TASK_RUNNING)
 			return c;
@@ -166,32 +188,39 @@ static struct container *find_dumper(const struct agent *a, const volume_Ask *wo
 	return NULL;
 }
 
-static int start_dump(struct copier_child *k, struct str place, struct err *e)
+static int set_dump_command(struct arena *a, const struct container *c, dcos_ContainerSpec *spec,
+			    struct err *e)
+{
+	mesos_v1_CommandInfo command = { .shell = true, .value = dump_command(c) };
+	dcos_ContainerCheck run = { 0 };
+	if (checks_command(a, &command, spec, &run, e) != 0)
+		return e->code;
+	spec->argv = run.argv;
+	spec->argv_count = run.argv_count;
+	return 0;
+}
+
+static int start_inside(struct copier_child *k, struct str place, struct err *e)
 {
 	AUTO_BUF struct buf bytes = BUF_INIT;
-	const struct container *c = find_dumper(k->agent, k->work, e);
+	const struct container *c = find_host(k->agent, k->work, e);
 	dcos_ContainerSpec spec;
-	dcos_ContainerCheck run = { 0 };
 	if (!c || pb_read(&k->arena, dcos_ContainerSpec_fields, place, &spec, e) != 0)
 		return e->code;
 	if (!cstr_eq(spec.container_id, c->id) || !k->stream)
 		return err_set(e, E_CLOSED, "its task has just restarted; try again");
-	mesos_v1_CommandInfo command = { .shell = true, .value = dump_command(c) };
-	if (checks_command(&k->arena, &command, &spec, &run, e) != 0)
+	if (k->work->verb == volume_Ask_Verb_DUMP && set_dump_command(&k->arena, c, &spec, e) != 0)
 		return e->code;
-	spec.argv = run.argv;
-	spec.argv_count = run.argv_count;
 	spec.has_session = spec.session = true;
 	if (pb_write(dcos_ContainerSpec_fields, &spec, &bytes, e) != 0)
 		return e->code;
 	AUTO_FREE char *cgroup = container_cgroup(k->agent, c->id);
-	volume_Ask ask = { .verb = volume_Ask_Verb_DUMP,
-			   .session = k->work->session,
-			   .limit_bytes = k->work->limit_bytes,
-			   .cgroups = &cgroup,
-			   .cgroups_count = cgroup != NULL,
-			   .spec = pb_bytes_put(&k->arena, buf_view(&bytes)),
-			   .first_pid = c->first_pid };
+	volume_Ask ask = *k->work;
+	ask.cgroups = &cgroup;
+	ask.cgroups_count = cgroup != NULL;
+	ask.spec = pb_bytes_put(&k->arena, buf_view(&bytes));
+	ask.first_pid = c->first_pid;
+	k->inside = arena_strdup(&k->arena, c->id);
 	return pass_on(k, &ask, k->req, e);
 }
 
@@ -199,7 +228,7 @@ static void copier_on_place(struct rpc_call *call, struct str place, const struc
 {
 	struct copier_child *k = container_of(call, struct copier_child, place);
 	struct err e = *failure;
-	if ((e.code != 0 || start_dump(k, place, &e) != 0) && k->req)
+	if ((e.code != 0 || start_inside(k, place, &e) != 0) && k->req)
 		rpc_fail(MOVE(k->req), &e);
 }
 
@@ -210,14 +239,15 @@ static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err 
 {
 	if (ask->verb == volume_Ask_Verb_FIND_RESTIC || ask->verb == volume_Ask_Verb_LIST_OFF_SITE)
 		return 0;
-	if (ask->verb >= volume_Ask_Verb_PUT)
+	const bool fetches = ask->verb == volume_Ask_Verb_FILES && ask->tag;
+	if (ask->verb >= volume_Ask_Verb_PUT && ask->sources_count == 0 && !fetches)
 		return ask->path && ask->path[0] == '/'
 			       ? 0
 			       : err_set(e, E_INVALID, "a backup store needs an absolute path");
-	if (ask->dirs_count + ask->sources_count == 0)
+	if (ask->dirs_count + ask->sources_count == 0 && !fetches)
 		return err_set(e, E_MALFORMED, "no volume is named");
-	const mesos_v1_Resource *r =
-		volume_files_resource(f, ask->dirs_count > 0 ? ask->dirs[0] : ask->sources[0]);
+	char **named = ask->dirs_count > 0 ? ask->dirs : ask->sources;
+	const mesos_v1_Resource *r = fetches ? NULL : volume_files_resource(f, named[0]);
 	if (ask->dirs_count > 0 && volume_files_mount(r))
 		return err_set(e, E_UNSUPPORTED,
 			       "a volume that is a whole disk cannot be replaced; choose another "
@@ -266,9 +296,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	if (map_count(&a->copiers) >= LIMIT_VOLUME_COPIERS)
 		return err_set(e, E_BUSY, "%d copies are in progress; try again later",
 			       LIMIT_VOLUME_COPIERS);
-	bool dumps = ask->verb == volume_Ask_Verb_DUMP;
-	const struct container *dumper = dumps ? find_dumper(a, ask, e) : NULL;
-	if (dumps ? !dumper : find_paths(f, ask, e) != 0)
+	const struct container *host = runs_inside(ask) ? find_host(a, ask, e) : NULL;
+	if ((runs_inside(ask) && !host) || find_paths(f, ask, e) != 0)
 		return e->code;
 	struct copier_child *k = xcalloc(1, sizeof(*k));
 	*k = (struct copier_child){ .agent = a, .arena = ARENA_INIT };
@@ -279,19 +308,20 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 		return e->code;
 	}
 	(void)map_put_c(&a->copiers, ask->session, k);
-	if (!dumper)
+	if (!host)
 		return pass_on(k, ask, req, e);
 	k->req = req;
-	rpc_call_start(dumper->peer, &k->place, dcos_Method_EXECUTOR_PLACE, STR(""), PLACE_US,
+	rpc_call_start(host->peer, &k->place, dcos_Method_EXECUTOR_PLACE, STR(""), PLACE_US,
 		       copier_on_place);
 	return 0;
 }
 
-void copiers_close(struct agent *a, const char *job)
+void copiers_close(struct agent *a, const char *job, const char *session)
 {
 	map_each(&a->copiers, row) {
 		struct copier_child *k = row->value;
-		if (!k->exited && (!job || cstr_eq(job, k->work->job)))
+		if (!k->exited && (!job || cstr_eq(job, k->work->job)) &&
+		    (!session || cstr_eq(session, row->key)))
 			(void)kill(-k->child.pid, SIGKILL);
 	}
 }

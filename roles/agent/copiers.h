@@ -11,6 +11,6 @@
 /* On success these two answer `req` later. */
 int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *req, struct err *e);
 int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, struct err *e);
-void copiers_close(struct agent *a, const char *job); /* NULL: those of all jobs */
+void copiers_close(struct agent *a, const char *job, const char *session); /* NULL: any */
 /* Cleans up after the copiers of an earlier agent process. Call once the containers are known. */
 void copiers_recover(struct agent *a);

@@ -153,7 +153,7 @@ static void on_silence(struct loop_timer *t)
 	LOG(WARN, "no ping from the master, reconnecting", "after_s=%lld", (long long)(a->ping_timeout_us / SEC));
 	rpc_call_cancel(&a->register_call);
 	a->registered = false;
-	copiers_close(a, NULL);
+	copiers_close(a, NULL, NULL);
 	leader_stop(a->leader);
 	follow(a);
 }
@@ -270,7 +270,7 @@ static void on_down(void *arg)
 	rpc_call_cancel(&a->register_call);
 	loop_timer_stop(&a->register_retry);
 	loop_timer_stop(&a->ping_silence);
-	copiers_close(a, NULL);
+	copiers_close(a, NULL, NULL);
 }
 
 /* ---- calls from the master ---- */

@@ -4,6 +4,7 @@
 #include "net/base/log.h"
 #include "roles/agent/containers.h"
 #include "roles/agent/copiers.h"
+#include "roles/agent/copier/data_dir.h"
 #include "roles/agent/pulls.h"
 #include "roles/agent/volume_report.h"
 
@@ -45,6 +46,9 @@ static int install(const struct volume_files *f, const volume_Ask *ask, struct e
 	if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0 ||
 	    check_unused(f->agent, ask->sources, ask->sources_count, e) != 0)
 		return e->code;
+	for (size_t i = 0; ask->detach && i < ask->sources_count; i++)
+		if (data_dir_detach(volume_files_path(f, ask->sources[i]), e) != 0)
+			return e->code;
 	return volume_files_install(f, ask, e);
 }
 
@@ -92,7 +96,7 @@ static int change(const struct volume_files *f, const volume_Ask *ask, struct er
 	case volume_Ask_Verb_EVICT:
 		return evict(f->agent, ask, e);
 	case volume_Ask_Verb_CLOSE:
-		copiers_close(f->agent, ask->job);
+		copiers_close(f->agent, ask->job, ask->session);
 		return 0;
 	default:
 		return err_set(e, E_UNSUPPORTED, "this agent is older than the master; upgrade it");
@@ -115,7 +119,9 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 	if (ask.verb >= volume_Ask_Verb_SEND)
 		return copiers_open(&f, &ask, req, e);
 	int rc = change(&f, &ask, e);
-	volume_report_send(a); /* before the answer, so that the job's next list shows the change */
+	/* Before the answer, so that the job's next list shows the change. */
+	if (ask.verb != volume_Ask_Verb_CLOSE || !ask.session)
+		volume_report_send(a);
 	if (rc == 0 && req)
 		rpc_reply(req, STR(""));
 	return rc;

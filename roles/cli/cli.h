@@ -47,6 +47,8 @@ struct cli_flags {
 	bool replace;
 	char *node, *backup, *backup_store, *passphrase_file, *cron, *restic, *restic_env;       /* of volumes and backups */
 	int64_t keep;
+	char *at;
+	bool no_standby;
 	bool purge, pause, resume, move_volumes, abandon_volumes;
 	char *image_dir, *registry_mirror, *insecure_registry;       /* of `image pull` */
 	struct {

@@ -143,6 +143,7 @@ static void note_operation(const volume_Operation *o, const char *id)
 		[volume_Operation_Type_BACKUP_CREATE] = "backup",
 		[volume_Operation_Type_BACKUP_VERIFY] = "verification",
 		[volume_Operation_Type_BACKUP_RESTORE] = "restore",
+		[volume_Operation_Type_PROTECT] = "protection",
 	};
 	const char *name = names[o->type];
 	if (!name)
@@ -182,13 +183,32 @@ static int follow(struct cli *c, const volume_Operation *o, int fd, struct answe
 	return error ? err_set(e, E_IO, "%s", error) : 0;
 }
 
+/* Masters refuse members that they do not know, so those with their default are left out. */
+static void write_operation(struct buf *out, const volume_Operation *o)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf whole = BUF_INIT;
+	yyjson_val *members = NULL, *key, *value;
+	size_t i, n;
+	(void)pb_json_write(&whole, &volume_Operation_json, o); /* far below the buffer's limit */
+	(void)json_parse_in(&a, buf_view(&whole), &members, NULL);
+	buf_putc(out, '{');
+	yyjson_obj_foreach(members, i, n, key, value) {
+		if (yyjson_is_false(value) || (yyjson_is_int(value) && yyjson_get_sint(value) == 0))
+			continue;
+		buf_printf(out, "%s\"%s\":", out->len > 1 ? "," : "", yyjson_get_str(key));
+		json_write(out, value, false);
+	}
+	buf_putc(out, '}');
+}
+
 int cli_volumes_run(struct cli *c, const volume_Operation *o, int fd, struct answer *out,
 		    struct err *e)
 {
 	AUTO_BUF struct buf body = BUF_INIT;
 	AUTO_ANSWER struct answer own = { 0 };
 	struct answer *a = out ? out : &own;
-	(void)pb_json_write(&body, &volume_Operation_json, o); /* far below the buffer's limit */
+	write_operation(&body, o);
 	note_operation(o, NULL);
 	int rc = client_call(c, POST, VOLUMES_PATH "/operations", buf_cstr(&body), NULL, a, e);
 	if (rc == E_NOTFOUND)

@@ -16,7 +16,14 @@ copier_fn copier_pack;                                                    /* sna
 copier_fn copier_put, copier_get, copier_sum, copier_list, copier_delete; /* backups.c */
 copier_fn copier_upload, copier_find_restic, copier_list_off_site;        /* restic.c */
 copier_fn copier_dump;                                                    /* dump.c */
+copier_fn copier_files, copier_console;                                   /* files.c */
+copier_fn copier_base;                                                    /* postgres.c */
 
 typedef int copier_sink(void *arg, struct str bytes, struct err *e);
 /* Passes the file work->path of work->snapshot to the sink. restic checks what it delivers. */
 int copier_read_off_site(const volume_Ask *work, copier_sink *sink, void *arg, struct err *e);
+
+/* The copy off site of a database's log. ask->path: its directory in the store; ask->tag: its id. */
+int copier_upload_history(const char *store, const volume_Ask *ask, struct err *e);
+int copier_forget_history(const char *store, const volume_Ask *ask, struct err *e);
+int copier_fetch_history(const volume_Ask *work, struct err *e); /* into work->stage */

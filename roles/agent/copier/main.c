@@ -18,6 +18,9 @@ static copier_fn *const verbs[] = {
 	[volume_Ask_Verb_DELETE]  = copier_delete,
 	[volume_Ask_Verb_UPLOAD]  = copier_upload,
 	[volume_Ask_Verb_DUMP]    = copier_dump,
+	[volume_Ask_Verb_FILES]   = copier_files,
+	[volume_Ask_Verb_CONSOLE] = copier_console,
+	[volume_Ask_Verb_BASE]    = copier_base,
 	[volume_Ask_Verb_FIND_RESTIC]   = copier_find_restic,
 	[volume_Ask_Verb_LIST_OFF_SITE] = copier_list_off_site,
 };

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
@@ -16,9 +17,11 @@
 #include "net/json.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/mesos/postgres.h"
 #include "roles/mesos/volume_names.h"
 
 #define WORDS(...)       ((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", NULL })
+#define UPLOAD_MS        (60 * 60 * 1000) /* for a history */
 #define OUTPUT_BYTES_MAX (64 * MIB)
 /* restic retries for a quarter of an hour, also if a bucket does not exist. */
 #define ANSWER_MS        (45 * 1000)
@@ -133,6 +136,13 @@ static int open_repository(struct arena *a, const char *known_id, const char **o
 	return run_restic(WORDS("unlock"), NULL, NULL, e); /* only the locks of dead processes */
 }
 
+/* restic fails rather than wait when snapshots are added and forgotten at once. */
+static int lock_store(int how)
+{
+	AUTO_FD int dir = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return flock(dir, how) == 0 ? MOVE_FD(dir) : -1;
+}
+
 int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -142,9 +152,11 @@ int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *
 	prepare(work);
 	if (chdir(work->path) != 0 || chdir("..") != 0)
 		return err_sys(e, "open '%s'", work->path);
+	AUTO_FD int shared = lock_store(LOCK_SH);
 	if (open_repository(&a, work->repository_id, &id, e) != 0 ||
 	    run_restic(WORDS("backup", "--tag", work->tag, backup), NULL, NULL, e) != 0)
 		return e->code;
+	(void)flock(shared, LOCK_EX); /* without locks, pruning may fail and says so */
 	if (work->keep > 0)
 		(void)run_restic(
 			WORDS("forget", "--tag", work->tag, "--group-by=tags", keep, "--prune"),
@@ -152,6 +164,44 @@ int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *
 	const volume_Piece done = { .repository_id = (char *)id,
 				    .warning = pruning.code != 0 ? pruning.text : NULL };
 	return channel_answer(c, &done, e);
+}
+
+/* A history's snapshots have its id as their tag, and each holds all of it that the store has. */
+int copier_upload_history(const char *store, const volume_Ask *ask, struct err *e)
+{
+	prepare(ask);
+	if (chdir(store) != 0)
+		return err_sys(e, "open '%s'", store);
+	AUTO_FD int lock = lock_store(LOCK_SH);
+	if (run_restic_within(UPLOAD_MS,
+			      WORDS("backup", "--tag", ask->tag, "--exclude", POSTGRES_HEAD_FILE,
+				    "--exclude=*.next", ask->path),
+			      NULL, NULL, e) != 0)
+		return e->code;
+	/* The next pruning of the backups frees the room. An append-only repository refuses. */
+	if (ask->keep > 0 && flock(lock, LOCK_EX | LOCK_NB) == 0)
+		(void)run_restic(
+			WORDS("forget", "--tag", ask->tag, "--group-by=tags", "--keep-last=1"),
+			NULL, NULL, e);
+	return 0;
+}
+
+int copier_forget_history(const char *store, const volume_Ask *ask, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *all, *snapshot;
+	size_t i, n;
+	prepare(ask);
+	if (chdir(store) != 0)
+		return err_sys(e, "open '%s'", store);
+	AUTO_FD int lock = lock_store(LOCK_EX);
+	if (ask_restic(&a, 4 * ANSWER_MS,
+		       WORDS("snapshots", "--json", "--no-lock", "--tag", ask->tag), &all, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(all, i, n, snapshot)
+		if (run_restic(WORDS("forget", json_str(snapshot, "id", "")), NULL, NULL, e) != 0)
+			return e->code;
+	return 0;
 }
 
 /* ---- reading; it takes no locks, so a repository may be read-only ---- */
@@ -182,4 +232,12 @@ int copier_read_off_site(const volume_Ask *work, copier_sink *sink, void *arg, s
 	return run_restic((const char *[]){ "restic", "dump", "--quiet", "--no-cache", "--no-lock",
 					    "--", work->snapshot, work->path, NULL },
 			  sink, arg, e);
+}
+
+int copier_fetch_history(const volume_Ask *work, struct err *e)
+{
+	prepare(work);
+	return run_restic(WORDS("restore", "latest", "--no-lock", "--tag", work->tag, "--target",
+				work->stage),
+			  NULL, NULL, e);
 }

@@ -17,7 +17,9 @@ struct tar_stream {
 	struct err err; /* of those two functions */
 	pb_bytes_array_t *chunk;
 	int64_t written_bytes;
-	struct buf *held; /* collects what libarchive writes; NULL: it passes */
+	struct buf *held;              /* collects what libarchive writes; NULL: it passes */
+	const struct tar_graft *graft; /* may be NULL */
+	uint32_t graft_uid, graft_gid;
 };
 
 static int tar_failed(const struct tar_stream *t, struct err *e)
@@ -142,9 +144,25 @@ static int pack_data(struct tar_stream *t, const struct walk_entry *entry, struc
 	return 0;
 }
 
+static bool is_grafted_over(const struct tar_stream *t, const char *path)
+{
+	return t->graft && cstr_starts(path, t->graft->path) && path[strlen(t->graft->path)] == '/';
+}
+
+static bool tar_on_known(void *arg, const char *path, const struct stat *st UNUSED)
+{
+	return is_grafted_over(arg, path);
+}
+
 static int tar_on_entry(void *arg, struct walk_entry *entry, struct err *e)
 {
 	struct tar_stream *t = arg;
+	if (is_grafted_over(t, entry->record.path))
+		return 0;
+	if (t->graft && cstr_eq(entry->record.path, t->graft->path)) {
+		t->graft_uid = entry->record.uid;
+		t->graft_gid = entry->record.gid;
+	}
 	struct archive_entry *header = header_of(&entry->record);
 	bool has_data = archive_entry_size(header) > 0;
 	int rc = has_data ? add_extents(header, entry, e) : 0;
@@ -153,27 +171,6 @@ static int tar_on_entry(void *arg, struct walk_entry *entry, struct err *e)
 	archive_entry_free(header);
 	return rc == 0 && has_data ? pack_data(t, entry, e) : rc;
 }
-
-int tar_pack(const char *root, tar_write_fn *fn, void *arg, struct err *e)
-{
-	AUTO_FREE pb_bytes_array_t *chunk = xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(CHUNK_BYTES));
-	struct tar_stream t = {
-		.archive = archive_write_new(), .write = fn, .arg = arg, .chunk = chunk
-	};
-	(void)archive_write_set_format_pax(t.archive);
-	(void)archive_write_set_bytes_per_block(t.archive, 0); /* unbuffered, for write_header */
-	(void)archive_write_set_format_option(t.archive, "pax", "xattrheader", "SCHILY");
-	int rc = archive_write_open(t.archive, &t, NULL, tar_on_write, NULL) != ARCHIVE_OK
-			 ? tar_failed(&t, e)
-			 : walk_tree(root, NULL, tar_on_entry, &t, e);
-	if (rc == 0 && archive_write_close(t.archive) != ARCHIVE_OK)
-		rc = tar_failed(&t, e);
-	t.err.code = rc; /* a failed archive must not get a proper end */
-	(void)archive_write_free(t.archive);
-	return rc;
-}
-
-/* ---- unpacking ---- */
 
 static la_ssize_t tar_on_read(struct archive *a UNUSED, void *arg, const void **out)
 {
@@ -184,6 +181,99 @@ static la_ssize_t tar_on_read(struct archive *a UNUSED, void *arg, const void **
 	*out = piece.p;
 	return (la_ssize_t)piece.len;
 }
+
+/* Passes on an entry's data, or with `text` collects them. */
+static int graft_data(struct tar_stream *t, struct tar_stream *in, struct buf *text, struct err *e)
+{
+	la_ssize_t n;
+	while ((n = archive_read_data(in->archive, t->chunk->bytes, CHUNK_BYTES)) > 0) {
+		if (text && !buf_append(text, t->chunk->bytes, (size_t)n))
+			return err_set(e, E_TOOBIG, "'%s' is too long", t->graft->edited);
+		if (!text && archive_write_data(t->archive, t->chunk->bytes, (size_t)n) != n)
+			return tar_failed(t, e);
+	}
+	return n < 0 ? tar_failed(in, e) : 0;
+}
+
+static int graft_entry(struct tar_stream *t, struct tar_stream *in, struct archive_entry *entry,
+		       struct err *e)
+{
+	AUTO_BUF struct buf text = { .max = MIB }, edited = BUF_INIT;
+	const char *name = archive_entry_pathname(entry) ? archive_entry_pathname(entry) : "";
+	AUTO_FREE char *path = xasprintf("%s/%s", t->graft->path, name);
+	const bool edits = cstr_eq(name, t->graft->edited);
+	volume_Record r = { .path = path,
+			    .mode = archive_entry_mode(entry) & (S_IFMT | 0777),
+			    .uid = t->graft_uid,
+			    .gid = t->graft_gid,
+			    .size = archive_entry_size(entry),
+			    .mtime_s = archive_entry_mtime(entry) };
+	if (!S_ISREG(r.mode) && !S_ISDIR(r.mode))
+		return err_set(e, E_UNSUPPORTED, "'%s' is neither a file nor a directory", path);
+	if (edits && graft_data(t, in, &text, e) != 0)
+		return e->code;
+	if (edits) {
+		t->graft->edit(buf_view(&text), &edited);
+		r.size = (int64_t)edited.len;
+	}
+	struct archive_entry *header = header_of(&r);
+	const int rc = write_header(t, header);
+	archive_entry_free(header);
+	if (rc != 0 ||
+	    (edited.len > 0 && archive_write_data(t->archive, edited.data, edited.len) < 0))
+		return tar_failed(t, e);
+	return edits ? 0 : graft_data(t, in, NULL, e);
+}
+
+static int graft_entries(struct tar_stream *t, struct err *e)
+{
+	struct tar_stream in = { .archive = archive_read_new(),
+				 .read = t->graft->read,
+				 .arg = t->graft->arg };
+	struct archive_entry *entry;
+	(void)archive_read_support_format_tar(in.archive);
+	int rc = 0, status = archive_read_open(in.archive, &in, NULL, tar_on_read, NULL);
+	while (rc == 0 && status >= ARCHIVE_WARN &&
+	       (status = archive_read_next_header(in.archive, &entry)) != ARCHIVE_EOF)
+		rc = status < ARCHIVE_WARN ? 0 : graft_entry(t, &in, entry, e);
+	if (rc == 0 && in.err.code == 0) /* its error says more than "the archive is cut short" */
+		rc = t->graft->end(t->graft->arg, e);
+	if (rc == 0 && status != ARCHIVE_EOF)
+		rc = tar_failed(&in, e);
+	(void)archive_read_free(in.archive);
+	return rc;
+}
+
+int tar_pack_grafted(const char *root, const struct tar_graft *graft, tar_write_fn *fn, void *arg,
+		     struct err *e)
+{
+	AUTO_FREE pb_bytes_array_t *chunk = xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(CHUNK_BYTES));
+	struct tar_stream t = { .archive = archive_write_new(),
+				.write = fn,
+				.arg = arg,
+				.chunk = chunk,
+				.graft = graft };
+	(void)archive_write_set_format_pax(t.archive);
+	(void)archive_write_set_bytes_per_block(t.archive, 0); /* unbuffered, for write_header */
+	(void)archive_write_set_format_option(t.archive, "pax", "xattrheader", "SCHILY");
+	int rc = archive_write_open(t.archive, &t, NULL, tar_on_write, NULL) != ARCHIVE_OK
+			 ? tar_failed(&t, e)
+			 : walk_tree(root, tar_on_known, tar_on_entry, &t, e);
+	if (rc == 0 && graft)
+		rc = graft_entries(&t, e);
+	if (rc == 0 && archive_write_close(t.archive) != ARCHIVE_OK)
+		rc = tar_failed(&t, e);
+	t.err.code = rc; /* a failed archive must not get a proper end */
+	(void)archive_write_free(t.archive);
+	return rc;
+}
+
+int tar_pack(const char *root, tar_write_fn *fn, void *arg, struct err *e)
+{
+	return tar_pack_grafted(root, NULL, fn, arg, e);
+}
+
+/* ---- unpacking ---- */
 
 static volume_Record record_of(struct arena *a, struct archive_entry *in, bool own)
 {

@@ -17,6 +17,19 @@ typedef int tar_read_fn(void *arg, struct str *out, struct err *e);
 
 /* Nothing may change the tree meanwhile. */
 int tar_pack(const char *root, tar_write_fn *fn, void *arg, struct err *e);
+
+/* A tar stream that takes the place of the contents of one directory. */
+struct tar_graft {
+	const char *path; /* of the directory: "." or "./a/b" */
+	tar_read_fn *read;
+	int (*end)(void *arg, struct err *e); /* says whether the stream is whole */
+	void *arg;
+	const char *edited; /* a small file in the stream, whose text passes through `edit` */
+	void (*edit)(struct str text, struct buf *out);
+};
+/* The stream may come from anybody: its files get the directory's owner, and no privileges. */
+int tar_pack_grafted(const char *root, const struct tar_graft *graft, tar_write_fn *fn, void *arg,
+		     struct err *e);
 /*
  * Also takes gzip and zstd. Unless the archive is `own`, devices are refused, and attributes that
  * only root can set are dropped.

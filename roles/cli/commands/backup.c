@@ -103,13 +103,20 @@ static int cmd_create(struct cli *c, struct err *e)
 	return run(c, (volume_Operation){ .type = volume_Operation_Type_BACKUP_CREATE }, NULL, e);
 }
 
+static const char *kind_of(yyjson_val *backup)
+{
+	if (json_bool(backup, "base_only", false))
+		return "base";
+	return json_bool(backup, "scheduled", false) ? "scheduled" : "manual";
+}
+
 static void add_row(struct table *t, yyjson_val *b)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	table_add(t, (const char *[]){
 			     json_str(b, "id", ""),
 			     amounts_age(&a, time_unix_us() - json_int(b, "unix_us", 0)),
-			     json_bool(b, "scheduled", false) ? "scheduled" : "manual",
+			     kind_of(b),
 			     amounts_bytes(&a, json_int(b, "bytes", 0)),
 			     arena_printf(&a, "%zu", yyjson_arr_size(json_at(b, "volumes"))),
 			     json_str(b, "lacking.0", ""),
@@ -162,6 +169,8 @@ static int print_affected(struct cli *c, const char *word, struct err *e)
 		return e->code;
 	yyjson_arr_foreach(json_at(answer_json(&a), "volumes"), i, n, v) {
 		const char *name = json_str(v, "name", ""), *node = json_str(v, "node", "");
+		if (json_at(v, "standby_of"))
+			continue;
 		if (cstr_eq(json_str(v, "state", NULL), "MISSING"))
 			printf("%s is missing on %s.\n", name, node);
 		else if (cstr_eq(json_str(v, "state", NULL), "UNREACHABLE"))
@@ -171,10 +180,35 @@ static int print_affected(struct cli *c, const char *word, struct err *e)
 			continue;
 		AUTO_ARENA struct arena arena = ARENA_INIT;
 		int64_t backup_us = json_int(v, "backup_us", 0);
-		if (backup_us != 0 && !c->flags.backup && !c->flags.backup_store)
+		if (backup_us != 0 && !c->flags.at && !c->flags.backup && !c->flags.backup_store)
 			printf("The last backup of %s is %s old.\n", name,
 			       amounts_age(&arena, time_unix_us() - backup_us));
 	}
+	return 0;
+}
+
+/* The client, the servers and the database's own messages may each have another time zone. */
+static int read_time(const char *text, volume_Operation *o, struct err *e)
+{
+	AUTO_FREE char *in_utc = xasprintf("%sZ", text);
+	int64_t unused;
+	o->latest = cstr_eq(text, "latest");
+	if (o->latest)
+		return 0;
+	if (!time_parse_when(str_of(text), time_unix_us(), &o->at_us) || o->at_us <= 0)
+		return err_set(e, E_USAGE,
+			       "'%s' is not a time; write one like 2026-01-31T14:05:00Z, '10m ago' "
+			       "or latest",
+			       text);
+	if (time_parse_iso(str_of(text), &unused) && !strchr(text, ':'))
+		return err_set(e, E_USAGE,
+			       "'%s' is ambiguous, as it is a whole day; add a time and its zone",
+			       text);
+	if (time_parse_iso(str_of(in_utc), &unused))
+		return err_set(e, E_USAGE,
+			       "'%s' is ambiguous, as it has no time zone; add Z for UTC, or one "
+			       "like +01:00",
+			       text);
 	return 0;
 }
 
@@ -186,7 +220,8 @@ static int cmd_restore(struct cli *c, struct err *e)
 			       .node = c->flags.node,
 			       .backup = c->flags.backup };
 	const char *what = o.volume ? o.volume : "every volume that is unreachable or missing";
-	if (print_affected(c, o.volume, e) != 0)
+	if ((c->flags.at && read_time(c->flags.at, &o, e) != 0) ||
+	    print_affected(c, o.volume, e) != 0)
 		return e->code;
 	if (cli_volumes_confirm(
 		    c, e, "Restore %s from a backup? Its apps will not see what was written since.",
@@ -278,6 +313,7 @@ static const struct flag verify_flags[] = { FLAG_STORE, FLAG_END };
 static const struct flag remove_flags[] = { FLAG_STORE, FLAG_YES, FLAG_END };
 static const struct flag restore_flags[] = {
 	{ "backup", FLAG_STRING, FLAG_AT(backup), NULL, 0, 0, NULL, "id of the backup (default: the newest that has the volume)" },
+	{ "at",     FLAG_STRING, FLAG_AT(at),     NULL, 0, 0, NULL, "for a protected database: a time with its zone, or latest" },
 	FLAG_STORE, FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END,
 };
 static const struct flag schedule_flags[] = {

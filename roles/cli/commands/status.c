@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "roles/cli/protect.h"
 #include "roles/cli/wide.h"
 #include "roles/terminal/remedies.h"
 #include "roles/terminal/term.h"
@@ -48,6 +49,8 @@ static int cmd_status(struct cli *c, struct err *e)
 		if (!c->flags.json)
 			print_problem(p);
 	}
+	if (!c->flags.json)
+		cli_protect_print_all(c);
 	if (c->flags.json)
 		print_json(problems);
 	else if (serious == 0)

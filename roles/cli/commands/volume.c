@@ -7,6 +7,7 @@
 
 #include "net/base/parse.h"
 #include "net/base/time.h"
+#include "roles/cli/protect.h"
 #include "roles/cli/volumes.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/terminal/amounts.h"
@@ -19,6 +20,8 @@ static const char *state_of(struct arena *a, const volume_Volume *v)
 {
 	if (v->full)
 		return "full";
+	if (v->state == volume_Volume_State_READY && v->standby_of)
+		return "standby";
 	if (v->state == volume_Volume_State_READY)
 		return v->users_count > 0 ? "in use" : "unused";
 	if (v->state == volume_Volume_State_TRASH)
@@ -41,7 +44,7 @@ static const char *backup_of(struct arena *a, const volume_Volume *v)
 {
 	if (v->backup_us != 0)
 		return arena_printf(a, "%s ago", amounts_age(a, time_unix_us() - v->backup_us));
-	return v->state <= volume_Volume_State_MISSING ? "never" : "";
+	return v->state <= volume_Volume_State_MISSING && !v->standby_of ? "never" : "";
 }
 
 static int add_row(struct table *t, yyjson_val *json, struct err *e)
@@ -80,6 +83,7 @@ static int cmd_list(struct cli *c, struct err *e)
 		rc = rc != 0 ? rc : add_row(t, v, e);
 	table_print(t);
 	table_free(t);
+	cli_protect_print(all);
 	return rc;
 }
 
@@ -185,6 +189,30 @@ static int cmd_move(struct cli *c, struct err *e)
 	return cli_volumes_run(c, &o, -1, NULL, e);
 }
 
+static int cmd_protect(struct cli *c, struct err *e)
+{
+	return cli_protect(c, c->args, 1, false, e);
+}
+
+static int cmd_unprotect(struct cli *c, struct err *e)
+{
+	return cli_unprotect(c, c->args, 1, e);
+}
+
+static int cmd_takeover(struct cli *c, struct err *e)
+{
+	volume_Operation o = { .type = volume_Operation_Type_TAKEOVER,
+			       .volume = c->args[0],
+			       .node = c->argc > 1 ? c->args[1] : NULL,
+			       .dry_run = true };
+	const int rc = cli_volumes_run(c, &o, -1, NULL, e);
+	if (rc != 0 || c->flags.dry_run)
+		return rc;
+	o.dry_run = false;
+	return cli_volumes_confirm(c, e, "Go on?") != 0 ? e->code
+							: cli_volumes_run(c, &o, -1, NULL, e);
+}
+
 static int write_archive(struct cli *c, int fd, struct err *e)
 {
 	return run(c, volume_Operation_Type_EXPORT, fd, e);
@@ -217,6 +245,7 @@ static const struct flag list_flags[] = { FLAG_JSON, FLAG_END };
 static const struct flag create_flags[] = { FLAG_VOLUME_NODE, FLAG_END };
 static const struct flag import_flags[] = { FLAG_VOLUME_NODE, FLAG_YES, FLAG_END };
 static const struct flag restore_flags[] = { FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END };
+static const struct flag takeover_flags[] = { FLAG_PLAN_ONLY, FLAG_YES, FLAG_END };
 static const struct flag remove_flags[] = {
 	{ "purge", FLAG_BOOL, FLAG_AT(purge), "false", 0, 0, NULL, "delete its copies in the trash for good" },
 	FLAG_YES,
@@ -231,10 +260,13 @@ const struct command volume_commands[] = {
 	{ "volume import",  "<volume> [<file>]", 1,  2,  import_flags,  cmd_import,  "Create or replace a volume from a tar archive" },
 	{ "volume list",    "",                  0,  0,  list_flags,    cmd_list,    "List volumes, including the trash" },
 	{ "volume move",    "<volume> [<node>]", 1,  2,  NULL,          cmd_move,    "Move a volume and its apps to another node" },
+	{ "volume protect", "<volume>",          1,  1,  cli_protect_flags, cmd_protect, "Give a database a standby, and a return to any second" },
 	{ "volume remove",  "<volume>",          1,  1,  remove_flags,  cmd_remove,  "Move a volume to the trash, or give up a lost one" },
 	{ "volume resize",  "<volume> <size>",   2,  2,  NULL,          cmd_resize,  "Change the size of a named volume; 0: none" },
 	{ "volume restore", "<volume>",          1,  1,  restore_flags, cmd_restore, "Bring back a volume from the trash or an unknown copy" },
 	{ "volume show",    "<volume>",          1,  1,  list_flags,    cmd_list,    "Show a volume and its other copies" },
+	{ "volume takeover", "<volume> [<node>]", 1, 2,  takeover_flags, cmd_takeover, "Go on with the standby, or with the copy on this node" },
+	{ "volume unprotect", "<volume>",        1,  1,  cli_unprotect_flags, cmd_unprotect, "Remove a volume's standby, and stop saving its log" },
 	CMD_END,
 };
 /* clang-format on */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs and flags of `dcos compose`. */
 #include "roles/cli/compose/instances.h"
+#include "roles/cli/compose/protect.h"
 
 /* clang-format off */
 #define SWITCH(name, field, help) { name, FLAG_BOOL,   FLAG_AT(field), "false", 0, 0, NULL, help }
@@ -160,6 +161,8 @@ static const struct flag env_list_flags[] = { SWITCH("values", long_form, "also 
 static const struct flag restart_flags[] = { NO_DEPS, TIMEOUT, FLAG_FORCE, PROJECT, FLAG_END };
 static const struct flag stop_flags[] = { TIMEOUT, PROJECT, FLAG_END };
 static const struct flag ls_flags[] = { FLAG_QUIET, FORMAT, FLAG_END };
+static const struct flag protect_flags[] = { FLAG_NO_STANDBY, FLAG_PLAN_ONLY, FLAG_YES, PROJECT, FLAG_END };
+static const struct flag unprotect_flags[] = { FLAG_YES, PROJECT, FLAG_END };
 static const struct flag project_flags[] = { PROJECT, FLAG_END };
 
 #define SERVICES "[<service>...]", 0, 1000
@@ -179,6 +182,7 @@ const struct command compose_commands[] = {
 	{ "compose logs",    SERVICES, logs_flags,    compose_cmd_logs,    "Show the services' output" },
 	{ "compose ls",      "", 0, 0, ls_flags,      compose_cmd_ls,      "List the cluster's projects" },
 	{ "compose port",    "<service> <port>", 2, 2, port_flags, compose_cmd_port, "Print where a container's port is published" },
+	{ "compose protect", SERVICES, protect_flags, compose_cmd_protect, "Give the databases a standby, and a return to any second" },
 	{ "compose ps",      SERVICES, ps_flags,      compose_cmd_ps,      "List the services' instances" },
 	{ "compose pull",    SERVICES, pull_flags,    compose_cmd_pull,    "Look up what the images' tags mean now, for the next `up`" },
 	{ "compose releases", "", 0, 0, releases_flags, compose_cmd_releases, "List the project's releases" },
@@ -191,6 +195,7 @@ const struct command compose_commands[] = {
 	{ "compose stats",   "[<service>]", 0, 1, stats_flags, compose_cmd_stats, "Show the instances' use of CPU, memory and network" },
 	{ "compose stop",    SERVICES, stop_flags,    compose_cmd_stop,    "Stop the services, and keep their definitions" },
 	{ "compose top",     SERVICES, project_flags, compose_cmd_top,     "List the instances' processes" },
+	{ "compose unprotect", SERVICES, unprotect_flags, compose_cmd_unprotect, "Remove the standbys, and stop saving the logs" },
 	{ "compose up",      SERVICES, up_flags,      compose_cmd_up,      "Deploy what has changed; roll back if it fails" },
 	{ "compose version", "", 0, 0, version_flags, compose_cmd_version, "Print the release of Docker Compose that is followed" },
 	CMD_END,

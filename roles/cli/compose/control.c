@@ -55,6 +55,7 @@ static int settle_volumes(struct project *p, const struct dom *own, struct err *
 		bool goes = dom_lists(own, name);
 		if ((!goes && !cstr_eq(compose_path(&p->compose, name, ".."), p->to.group)) ||
 		    cstr_eq(json_str(volume, "state", ""), "TRASH") ||
+		    json_at(volume, "standby_of") ||
 		    (json_at(volume, "users.0") && !c->flags.dry_run))
 			continue;
 		if (!goes || !cstr_eq(json_str(volume, "state", ""), "READY"))

@@ -5,6 +5,7 @@
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/waiting.h"
 #include "roles/master/mesos/maintenance.h"
+#include "roles/master/volume_index/volume_index.h"
 
 #define EXACT_VISITS 20000 /* after so many agents, an app that found no room is not tried again */
 
@@ -93,6 +94,16 @@ static bool quota_allows(const struct app *app)
 		s->disk_milli <= left.disk_milli);
 }
 
+static void note_protection(const struct app *app, struct departure *d)
+{
+	const struct volume_index *x = app->ma->master->volumes;
+	const struct volume_mounts *mounts = &app->spec->mounts;
+	const char *key =
+		mounts->count == 1 ? mounts->rows[0].name : app->instances[0]->reservation;
+	d->switches = key && app->instance_count == 1 && volume_index_is_switchable(x, key);
+	d->is_standby = key && volume_index_is_standby(x, key);
+}
+
 static void fill_row(struct room_search *s, struct drain_row *row)
 {
 	const struct app *app = row->app;
@@ -102,6 +113,7 @@ static void fill_row(struct room_search *s, struct drain_row *row)
 			 (app_fails(app) && app->failure.times > 2),
 	};
 	departure_count(&row->is, app->instances, app->instance_count, s->from);
+	note_protection(app, &row->is);
 	if (row->is.forced_us == 0)
 		row->is.forced_us = s->forced_us;
 	s->row = row;

@@ -147,6 +147,8 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 		why = mesos_agent_trouble(app->ma->master->mesos, rv->agent_id, &a, &at);
 		if (!why && volume_index_is_full(app->ma->master->volumes, rv->id))
 			why = "has it beyond its group's quota; see `dcos status`";
+		if (!why && volume_index_is_unadmitted(app->ma->master->volumes, rv->id))
+			why = "must compare it with its standby; see `dcos status`";
 		if (!why && volume_index_holds(app->ma->master->volumes, rv->id))
 			why = "is moving or restoring it";
 		usable += why == NULL;

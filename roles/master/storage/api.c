@@ -23,6 +23,9 @@ static const enum may actions[_volume_Operation_Type_ARRAYSIZE] = {
 	[volume_Operation_Type_IMPORT]  = MAY_UPDATE,
 	[volume_Operation_Type_RESIZE]  = MAY_UPDATE,
 	[volume_Operation_Type_CANCEL]  = MAY_UPDATE,
+	[volume_Operation_Type_PROTECT]   = MAY_UPDATE,
+	[volume_Operation_Type_UNPROTECT] = MAY_UPDATE,
+	[volume_Operation_Type_TAKEOVER]  = MAY_UPDATE,
 };
 /* clang-format on */
 
@@ -122,16 +125,24 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 	    unknown_parameter(r->query, (const char *[]){ NULL }, e) != 0 ||
 	    pb_json_read(&r->arena, &volume_Operation_json, body, out, e) != 0)
 		return e->code;
-	if (out->type == volume_Operation_Type_NONE || out->type >= ARRAY_LEN(actions))
+	if (out->type == volume_Operation_Type_NONE || out->type >= ARRAY_LEN(actions) ||
+	    storage_op_is_keeper(out))
 		return err_set(e, E_INVALID,
 			       "the operation has no valid type; see `dcos-node help volumes`");
 	if (actions[out->type] && (!out->volume || !out->volume[0]))
 		return err_set(e, E_INVALID, "the operation names no volume");
 	if (out->type == volume_Operation_Type_EVACUATE && !out->node)
 		return err_set(e, E_INVALID, "the operation names no node");
+	if (out->dry_run && out->type != volume_Operation_Type_PROTECT &&
+	    out->type != volume_Operation_Type_TAKEOVER)
+		return err_set(e, E_INVALID, "this operation has no dry run");
+	if (out->at_us < 0)
+		return err_set(e, E_INVALID, "the time is before 1970");
 	if (out->size_mb < 0 || out->size_mb > INT32_MAX)
 		return err_set(e, E_INVALID, "the size must be from 0 to %d MB", INT32_MAX);
 	out->scheduled = false;
+	if (out->type == volume_Operation_Type_BACKUP_CREATE)
+		out->volume = NULL; /* only the leader orders a base backup */
 	return 0;
 }
 

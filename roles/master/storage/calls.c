@@ -71,6 +71,9 @@ static bool is_cancelled(const struct storage_op *op)
 		(c->ask->verb == volume_Ask_Verb_EXCHANGE || c->ask->verb >= volume_Ask_Verb_SEND);
 	return op->cancelled &&
 	       (copies || c->verb == volume_Call_Verb_TRANSFER ||
+		(c->verb == volume_Call_Verb_WATCH &&
+		 (op->operation->type == volume_Operation_Type_PROTECT ||
+		  storage_op_is_keeper(op->operation))) ||
 		c->verb == volume_Call_Verb_LOCK || c->verb == volume_Call_Verb_HOLD ||
 		c->verb == volume_Call_Verb_STOP || c->verb == volume_Call_Verb_PULL);
 }
@@ -234,11 +237,27 @@ static int check_agent(const struct storage_op *op, const volume_Volume *v, stru
 	return 0;
 }
 
+/* Other files in a standby could be taken for a copy that is ahead. */
+static int check_standby(const struct storage_op *op, const volume_Volume *v, struct err *e)
+{
+	const volume_Operation_Type type = op->operation->type;
+	const char *primary = map_find_c(&op->storage->index.standbys, v->name);
+	const bool keeps_files =
+		type == volume_Operation_Type_MOVE || type == volume_Operation_Type_EVACUATE ||
+		type == volume_Operation_Type_EXPORT || type == volume_Operation_Type_TAKEOVER ||
+		type == volume_Operation_Type_KEEP_STANDBY;
+	if (!primary || keeps_files || select_is_spare(v))
+		return 0;
+	return err_set(e, E_CONFLICT,
+		       "%s is the standby of %s; `dcos volume protect --no-standby %s` removes it",
+		       v->name, primary, primary);
+}
+
 static int call_lock(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
 	call_each(op, v) {
 		const struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
-		if (check_agent(op, v, e) != 0)
+		if (check_agent(op, v, e) != 0 || check_standby(op, v, e) != 0)
 			return e->code;
 		if (owner && owner != op)
 			return err_set(e, E_BUSY,
@@ -401,7 +420,7 @@ static int call_unlock(struct storage_op *op, volume_Answer *out UNUSED, struct 
 
 /* clang-format off */
 static const struct {
-	int (*fn)(struct storage_op *op, volume_Answer *out, struct err *e);
+	storage_call_fn *fn;
 	bool needs_volumes;
 } verbs[] = {
 	[volume_Call_Verb_BEGIN]     = { call_begin,     false },
@@ -427,6 +446,10 @@ static const struct {
 	[volume_Call_Verb_CANCEL]    = { call_cancel,    false },
 	[volume_Call_Verb_PULL]      = { call_pull,      true },
 	[volume_Call_Verb_WRITERS]   = { call_writers,   true },
+	[volume_Call_Verb_WATCH]         = { protection_watch,         false },
+	[volume_Call_Verb_ADMIT]         = { protection_admit,         false },
+	[volume_Call_Verb_SERVE_STANDBY] = { protection_serve_standby, false },
+	[volume_Call_Verb_MAY_PROTECT]   = { protection_may_begin,     false },
 };
 /* clang-format on */
 static_assert(ARRAY_LEN(verbs) == _volume_Call_Verb_ARRAYSIZE, "a row for each verb");
@@ -488,6 +511,7 @@ void storage_peer_gone(struct storage *s, const struct rpc_peer *p)
 {
 	static const struct err lost = { E_CLOSED,
 					 "the connection to its agent was lost; try again" };
+	protection_peer_gone(s, p);
 	map_each(&s->operations, row) {
 		struct storage_op *op = row->value;
 		if (op->peer == p) {

@@ -146,6 +146,7 @@ static void set_backup(struct volume_census *c, volume_Volume *v, const volume_S
 		      !mesos_agent_address(c->storage->master->mesos, last->agent_id, &host, &ip)))
 		return;
 	v->backup_us = last->unix_us;
+	v->frozen_us = last->frozen_us;
 	v->backup_beside = cstr_eq(last->agent_id, v->agent_id);
 }
 
@@ -173,6 +174,33 @@ static void add_backup_times(struct volume_census *c)
 	map_fini(&saved);
 }
 
+static void add_protection(struct volume_census *c, volume_Volume *v)
+{
+	struct storage *s = c->storage;
+	const struct protected_volume *p =
+		select_is_live(v) ? map_find_c(&s->protected, v->id) : NULL;
+	if (!select_is_trash(v))
+		v->standby_of = map_find_c(&s->index.standbys, v->name);
+	if (!p)
+		return;
+	const bool has_store = inventory_backups(s, c->arena).schedule != NULL;
+	v->protection = p->record->method;
+	v->history = p->record->history;
+	v->replicas = arena_array(c->arena, protect_Replica, ARRAY_LEN(p->replicas));
+	for (const protect_Replica *r = p->replicas; r < p->replicas + ARRAY_LEN(p->replicas);
+	     r++) {
+		const bool is_standby = r->kind == protect_Replica_Kind_STANDBY;
+		if (r->state == protect_Replica_State_UNWANTED || p->record->ending ||
+		    (is_standby ? p->record->no_standby : !has_store))
+			continue;
+		protect_Replica *shown = &v->replicas[v->replicas_count++];
+		*shown = *r;
+		if (r->as_of_us != 0)
+			shown->behind_us =
+				MAX(loop_unix_us(s->master->node.loop) - r->as_of_us, (int64_t)0);
+	}
+}
+
 struct volume_list inventory_list(struct storage *s, struct arena *a)
 {
 	struct volume_census c = { .storage = s, .marathon = s->master->marathon, .arena = a };
@@ -187,6 +215,8 @@ struct volume_list inventory_list(struct storage *s, struct arena *a)
 	}
 	map_fini(&c.listed);
 	add_backup_times(&c);
+	volume_each(&c.list, v)
+		add_protection(&c, v);
 	select_arrange(a, &c.list);
 	return c.list;
 }

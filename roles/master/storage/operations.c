@@ -58,7 +58,8 @@ int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *
 		return e->code;
 	(void)map_put_c(&op->agents, agent_id, op);
 	slot->agent = agent;
-	rpc_call_start(agent, &slot->call, dcos_Method_VOLUME_ASK, buf_view(&bytes), ASK_US, done);
+	rpc_call_start(agent, &slot->call, dcos_Method_VOLUME_ASK, buf_view(&bytes),
+		       ask->patience_us > 0 ? ask->patience_us : ASK_US, done);
 	return 0;
 }
 
@@ -192,18 +193,24 @@ static int check_rehearsal(const struct storage *s, const volume_Operation *o, s
 	return writes ? rehearsal_forbids(&s->master->node, "only reads backups", e) : 0;
 }
 
+bool storage_op_is_keeper(const volume_Operation *o)
+{
+	return o->type == volume_Operation_Type_KEEP_STANDBY ||
+	       o->type == volume_Operation_Type_KEEP_LOG;
+}
+
 static int check_room(const struct storage *s, const volume_Operation *next, struct err *e)
 {
 	size_t running = 0;
 	map_each(&s->operations, row) {
 		const struct storage_op *op = row->value;
-		running += op->running;
+		running += op->running && !storage_op_is_keeper(op->operation);
 		if (!op->progress.done && changes_backups(op->operation) && changes_backups(next))
 			return err_set(
 				e, E_CONFLICT,
 				"a backup is being made or verified; try again when it is done");
 	}
-	if (running >= LIMIT_VOLUME_JOBS && !changes_backups(next) &&
+	if (running >= LIMIT_VOLUME_JOBS && !changes_backups(next) && !storage_op_is_keeper(next) &&
 	    next->type != volume_Operation_Type_BACKUP_CANCEL)
 		return err_set(e, E_CONFLICT,
 			       "%zu operations on volumes are in progress; try again later",

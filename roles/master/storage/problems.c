@@ -6,6 +6,7 @@
 #include "roles/terminal/amounts.h"
 
 #define OVERDUE_US      (6 * HOUR)
+#define FREEZE_US       (5 * SEC)
 #define LOW_DISK_PART   10 /* a disk is short when less than this part of it is free */
 #define RESTORE_COMMAND "`dcos backup restore`"
 
@@ -72,8 +73,12 @@ static void add_lost(struct problem_list *l, const volume_Volume *v)
 static void check_volume(struct storage *s, struct problem_list *l, const volume_Volume *v)
 {
 	const char *host, *ip;
-	if (map_find_c(&s->locks, select_key(v)))
+	if (map_find_c(&s->locks, select_key(v)) || v->standby_of)
 		return;
+	if (v->frozen_us > FREEZE_US && v->users_count > 0 && !v->protection)
+		problems_add(l, PROBLEM_BACKUP_FREEZES, v->name,
+			     "its last backup has paused %s for %s", v->users[0],
+			     amounts_age(&l->arena, v->frozen_us));
 	if (v->state == volume_Volume_State_MISSING ||
 	    (v->state == volume_Volume_State_UNREACHABLE &&
 	     !mesos_agent_address(s->master->mesos, v->agent_id, &host, &ip)))
@@ -116,12 +121,18 @@ static void explain_cut_off(struct storage *s, struct problem_list *l, const cha
 		blame_network(l, master);
 }
 
+static bool has_standby(const volume_Volume *v)
+{
+	return v->replicas_count > 0 && v->replicas[0].kind == protect_Replica_Kind_STANDBY &&
+	       v->replicas[0].place;
+}
+
 static void advise_restore(struct problem_list *l, const volume_Volume *v)
 {
 	struct problem *node = v->state == volume_Volume_State_UNREACHABLE && v->backup_us != 0
 				       ? problems_find(l, PROBLEM_NODE_LOST, v->node)
 				       : NULL;
-	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
+	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST] || has_standby(v))
 		return;
 	offer_restore(l, node, v);
 	if (!strstr(node->remedy, RESTORE_COMMAND))
@@ -269,6 +280,7 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 		check_backups(l, &backups, &all);
 	check_store(s, l, backups.schedule);
 	check_together(l, &all);
+	protection_find_problems(&all, l);
 	bounds_find_problems(s, &all, l);
 	if (s->images_error) /* a backup has found that, so there is nothing to wait for */
 		problems_add(l, PROBLEM_IMAGE_LOST, "images", "%s", s->images_error)

@@ -132,6 +132,7 @@ static void begin(struct storage *s)
 	if (volume_index_load(&s->index, &e) != 0)
 		LOG(ERROR, "cannot read the records of volumes; their apps do not start",
 		    "error=\"%s\"", e.text);
+	protection_begin(s);
 	marathon_volumes_settle(s->master->marathon);
 	look_for_gaps(s);
 	s->images_after_us = s->backup_after_us = loop_now_us(l) + AGENTS_BACK_US;
@@ -144,6 +145,7 @@ void storage_lead(struct storage *s, bool leads)
 		storage_op_free(row->value);
 	loop_timer_stop(&s->tick);
 	loop_defer_cancel(&s->wake);
+	protection_end(s);
 	volume_index_clear(&s->index);
 	map_fini(&s->used);
 	fence_clear(s);

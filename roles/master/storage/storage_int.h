@@ -4,8 +4,9 @@
  *
  *   storage.c     leadership, agents' reports, the clock of scheduled backups
  *   api.c         HTTP
- *   problems.c    what is wrong with volumes and backups
+ *   problems.c    what is wrong with volumes and backups; protection_problems.c is its part
  *   calls.c       the calls of jobs; commit.c, choose.c and relay.c serve one each
+ *   protection.c  protected volumes: their keepers, and the calls of those
  *   fence.c       answers agents that are cut off
  *   bounds.c      sizes and quotas
  *   space.c       the Mesos resources of volumes
@@ -36,6 +37,21 @@ struct storage {
 	char *images_error;      /* of the last check, owned; NULL: none */
 	struct map cut_off;      /* agent id -> struct fence_report, owned */
 	struct node_tokens tokens;
+	struct map protected; /* id of a volume -> struct protected_volume, owned */
+	struct loop_timer protected_look;
+};
+
+struct protected_volume {
+	struct arena arena;
+	const protect_Record *record; /* in the arena, as of `revision` */
+	uint64_t revision;
+	bool is_stored, was_held_back;
+	/* The connection of its agent: at the keeper's last look, and if its app may start. */
+	const struct rpc_peer *watched, *admitted;
+	protect_Replica replicas[_protect_Replica_Kind_ARRAYSIZE]; /* their strings are owned */
+	int64_t start_after_us[2]; /* loop times: of its two keepers, */
+	int64_t base_after_us;     /* and of a base backup */
+	int64_t base_pause_us;
 };
 
 /* The last question of an agent that is cut off. */
@@ -102,6 +118,8 @@ typedef void storage_ask_fn(struct rpc_call *c, struct str piece, const struct e
 /* `done` does not run once the job's call is answered. */
 int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *agent_id,
 		   volume_Ask *ask, storage_ask_fn *done, struct err *e);
+/* Whether it runs for as long as a volume is protected. */
+bool storage_op_is_keeper(const volume_Operation *o);
 void storage_op_say(struct storage_op *op, const char *line);
 /* Exchanges data if both the job and the client are waiting. */
 void storage_op_transfer(struct storage_op *op);
@@ -133,6 +151,15 @@ const struct fence_report *fence_report(struct storage *s, const char *agent_id)
 volume_Answer_Writers fence_writers(const struct storage_op *op, const volume_Volume *v);
 void fence_trim(struct storage *s);
 void fence_clear(struct storage *s);
+
+/* ---- protection.c, protection_problems.c ---- */
+void protection_begin(struct storage *s); /* before any app may start */
+void protection_end(struct storage *s);
+void protection_peer_gone(struct storage *s, const struct rpc_peer *peer);
+void protection_moves(struct storage *s, const volume_Volume *v); /* its home is changed */
+typedef int storage_call_fn(struct storage_op *op, volume_Answer *out, struct err *e);
+storage_call_fn protection_watch, protection_admit, protection_may_begin, protection_serve_standby;
+void protection_find_problems(const struct volume_list *all, struct problem_list *l);
 
 /* ---- choose.c, commit.c, relay.c ---- */
 int choose_agent(struct storage *s, const volume_Call *call, const char **out_id, struct err *e);

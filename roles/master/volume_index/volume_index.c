@@ -172,6 +172,9 @@ void volume_index_clear(struct volume_index *x)
 	map_fini(&x->reports);
 	map_fini(&x->holds);
 	map_fini(&x->full);
+	map_fini(&x->unadmitted);
+	map_fini(&x->switchable);
+	map_fini(&x->standbys);
 	*x = (struct volume_index){ .master = x->master };
 }
 
@@ -182,9 +185,25 @@ bool volume_index_is_full(const struct volume_index *x, const char *key)
 	return x && map_find_c(&x->full, key);
 }
 
+bool volume_index_is_unadmitted(const struct volume_index *x, const char *key)
+{
+	return x && map_find_c(&x->unadmitted, key);
+}
+
+bool volume_index_is_switchable(const struct volume_index *x, const char *key)
+{
+	return x && map_find_c(&x->switchable, key);
+}
+
+bool volume_index_is_standby(const struct volume_index *x, const char *name)
+{
+	return x && map_find_c(&x->standbys, name);
+}
+
 bool volume_index_holds(const struct volume_index *x, const char *key)
 {
-	return x && (map_find_c(&x->holds, key) || volume_index_is_full(x, key));
+	return x && (map_find_c(&x->holds, key) || volume_index_is_full(x, key) ||
+		     volume_index_is_unadmitted(x, key));
 }
 
 static bool is_named(const struct volume_mount *m)
@@ -220,6 +239,8 @@ static bool admits(const struct volume_index *x, const struct volume_mount *m, c
 		return false;
 	if (at)
 		return strcmp(at, agent_id) == 0;
+	if (volume_index_is_standby(x, m->name)) /* only its keeper creates it */
+		return false;
 	return !is_named(m) ||
 	       (volume_index_report(x, agent_id) && !x->has_gaps && !has_unknown_copy(x, m) &&
 		store_has_level(x->master->store, VOLUME_FEATURE_LEVEL));
@@ -311,6 +332,11 @@ bool volume_index_explain(const struct volume_index *x, const struct volume_moun
 			at ? mesos_agent_trouble(x->master->mesos, at, &a, &host) : NULL;
 		if (volume_index_is_full(x, name))
 			buf_printf(out, "its volume %s is full; see `dcos status`", name);
+		else if (volume_index_is_unadmitted(x, name) && !map_find_c(&x->holds, name))
+			buf_printf(out,
+				   "its volume %s must be compared with its standby; see `dcos "
+				   "status`",
+				   name);
 		else if (volume_index_holds(x, name))
 			buf_printf(out, "its volume %s is being moved or restored", name);
 		else if (trouble)

@@ -6,6 +6,7 @@
  *   reports  the files that each agent has
  *   holds    volumes on which no task may start, because a job works on them
  *   full     likewise, because they have outgrown their size or quota
+ *   unadmitted  likewise, because they have not been compared with their standby
  *
  * The home of an app's persistent volume is its reservation in Marathon. The functions for
  * schedulers accept a NULL index, as in simulations.
@@ -21,6 +22,11 @@
 #define VOLUME_KEY_STATUS     VOLUME_KEYS "backup-status"
 /* With the id of a copy that was replaced while unreachable: a volume.Saved, of its successor. */
 #define VOLUME_KEY_SUPERSEDED VOLUME_KEYS "superseded/"
+#define VOLUME_KEY_PROTECTED  VOLUME_KEYS "protected/" /* with a volume's id: a protect.Record */
+
+/* Older releases would start a database that waits for its standby for ever. */
+#define PROTECTED_FEATURE       "protected volumes"
+#define PROTECTED_FEATURE_LEVEL 5
 
 /* Older releases cannot tell a volume from the copy that a move or restore has left behind. */
 #define VOLUME_RESTORE_HINT  "; if that node is gone, run `dcos backup restore`"
@@ -41,6 +47,9 @@ struct volume_index {
 	struct map reports; /* agent id -> struct agent_volumes, owned */
 	struct map holds;   /* name, or id of a reservation -> its holder */
 	struct map full;    /* a set with the same keys */
+	/* Likewise, of protected volumes; `switchable` ones can leave a node without downtime: */
+	struct map unadmitted, switchable;
+	struct map standbys; /* name of a standby volume -> that of its primary, borrowed */
 };
 
 int volume_index_load(struct volume_index *x, struct err *e);
@@ -71,7 +80,10 @@ void volume_index_set_home(struct volume_index *x, const char *name, const volum
 /* ---- for schedulers ---- */
 
 bool volume_index_is_full(const struct volume_index *x, const char *key);
-/* Whether it is held or full. */
+bool volume_index_is_unadmitted(const struct volume_index *x, const char *key);
+bool volume_index_is_switchable(const struct volume_index *x, const char *key);
+bool volume_index_is_standby(const struct volume_index *x, const char *name);
+/* Whether it is held, full or unadmitted. */
 bool volume_index_holds(const struct volume_index *x, const char *key);
 /* Whether a task with these volumes may start on the agent now. */
 bool volume_index_admits(const struct volume_index *x, const struct volume_mounts *mounts,

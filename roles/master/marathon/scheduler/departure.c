@@ -42,6 +42,8 @@ enum fate departure_fate(const struct departure *d)
 {
 	if (d->spec->every_node)
 		return FATE_ENDS;
+	if (d->switches || d->is_standby)
+		return d->switches ? FATE_SWITCHES : FATE_PAUSES;
 	if (departure_is_bound(d->spec))
 		return FATE_WAITS;
 	if (d->fails)
@@ -55,6 +57,8 @@ int64_t departure_remaining(const struct departure *d)
 {
 	int64_t now = MIN(d->ready_here + d->ready_elsewhere, d->spec->instances);
 	bool replaced = !departure_is_bound(d->spec) && !d->fails;
+	if (d->switches)
+		return now;
 	return MIN(now, replaced ? d->elsewhere + d->room : d->ready_elsewhere);
 }
 
@@ -71,7 +75,8 @@ bool departure_is_blocked(const struct departure *d)
 bool departure_has_downtime(const struct departure *d)
 {
 	bool gap = d->ready_elsewhere == 0 && reconcile_health_floor(d->spec) == 0;
-	return d->ready_here > 0 && (gap || departure_remaining(d) == 0);
+	return d->ready_here > 0 && !d->switches && !d->is_standby &&
+	       (gap || departure_remaining(d) == 0);
 }
 
 bool departure_goes_first(const struct departure *d)
@@ -82,7 +87,8 @@ bool departure_goes_first(const struct departure *d)
 
 bool departure_holds_others(const struct departure *d)
 {
-	return departure_goes_first(d) || (departure_is_blocked(d) && d->forced_us == 0);
+	return departure_goes_first(d) || d->switches ||
+	       (departure_is_blocked(d) && d->forced_us == 0);
 }
 
 bool departure_is_due(const struct departure *d, int64_t drain_us, bool last)
@@ -129,9 +135,11 @@ enum departure_move departure_decide(const struct drain_facts *f, const struct d
 	if (!f->draining && host_data)
 		return DEPARTURE_STAYS; /* nobody is asked before a maintenance window */
 	bool last = only_last_are_left(f) || (f->draining && can_only_queue(d));
+	bool overdue = f->unix_us - d->forced_us > patience_us(f, LEAST_US, FORCED_US);
+	if (d->switches)
+		return d->forced_us != 0 && overdue ? DEPARTURE_EVICTED : DEPARTURE_STAYS;
 	if (!departure_is_due(d, age_us(f), last))
 		return DEPARTURE_STAYS;
-	bool overdue = f->unix_us - d->forced_us > patience_us(f, LEAST_US, FORCED_US);
 	bool forced = d->forced_us != 0 && (overdue || !departure_goes_first(d));
 	return d->spec->every_node || forced ? DEPARTURE_EVICTED : DEPARTURE_LEAVES;
 }

@@ -19,6 +19,8 @@
 	X(FATE_MOVES,     "moves",    "moves to another node") \
 	X(FATE_RESTARTS,  "restarts", "stops first and starts on another node: it has an exclusive volume or a minimumHealthCapacity of 0") \
 	X(FATE_WAITS,     "waits",    "stops and waits for the node, which has its volume") \
+	X(FATE_SWITCHES,  "switches", "switches over to its standby on another node") \
+	X(FATE_PAUSES,    "pauses",   "is a standby; its database goes on without it") \
 	X(FATE_NO_ROOM,   "no-room",  "cannot be replaced: no other node has room for it") \
 	X(FATE_FAILS,     "fails",    "cannot be replaced: its new instances fail or wait for a deployment")
 #define FATE_ENUM(name, ...) name,
@@ -32,6 +34,8 @@ struct departure {
 	int64_t room;                       /* for how many of departure_needs there is room */
 	int64_t forced_us;                  /* of those here; 0: the drain is not forced */
 	bool fails;                         /* new instances cannot become ready now */
+	bool switches; /* its volume's keeper takes it to a standby elsewhere */
+	bool is_standby;
 };
 
 /* An agent that is drained, or whose maintenance window is near. Times are wall clock. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Exports a volume to the client as a tar archive, and imports one. */
-#include "roles/master/storage/job/job.h"
+#include "roles/master/storage/job/postgres.h"
 
 static int send_to_client(void *job, struct str bytes, struct err *e UNUSED)
 {
@@ -9,12 +9,23 @@ static int send_to_client(void *job, struct str bytes, struct err *e UNUSED)
 	return leader_transfer(job, bytes, &a, &nothing);
 }
 
+static int send_archive(struct volume_job *j, const struct volume_list *one)
+{
+	struct pg_base base = { 0 };
+	int rc = 0;
+	if (!one->rows->protection || pg_base_open(j, one->rows, &base) != 0)
+		rc = remote_snapshot(j, one, &base.archive);
+	if (rc == 0)
+		rc = remote_read(&base.archive, send_to_client, j);
+	pg_console_close(&base.console);
+	return rc;
+}
+
 int archive_export(struct volume_job *j)
 {
 	const char *word = j->operation->volume;
 	bool is_live = select_matching(j->arena, &j->all, word, select_is_live).count > 0;
 	struct volume_list found;
-	struct remote_copier snapshot;
 	if (select_one(j->arena, &j->all, word, is_live ? select_is_live : NULL, &found, &j->err) !=
 	    0)
 		return j->err.code;
@@ -23,8 +34,7 @@ int archive_export(struct volume_job *j)
 			       "'%s' has several volumes; name one, such as %s", word,
 			       found.rows->name);
 	if (leader_order(j, volume_Call_Verb_LOCK, &found, NULL) != 0 ||
-	    remote_snapshot(j, &found, &snapshot) != 0 ||
-	    remote_read(&snapshot, send_to_client, j) != 0)
+	    send_archive(j, &found) != 0)
 		return j->err.code;
 	return send_to_client(j, STR(""), &j->err);
 }

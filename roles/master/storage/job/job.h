@@ -15,7 +15,7 @@ struct volume_job {
 	struct arena *arena;
 	struct err err;
 	const volume_Operation *operation;
-	char *cluster_id;
+	char *id, *cluster_id;
 	int64_t recovered_us;
 	uint16_t registry_port;
 	struct volume_list all; /* as of the last leader_list */
@@ -65,9 +65,11 @@ struct remote_copier {
 	struct volume_job *job;
 	struct job_node node;
 	char *session;
-	volume_Piece first; /* its first answer */
-	int64_t bytes;      /* of that answer */
-	bool last;          /* the coming pass is the last */
+	volume_Piece first;  /* its first answer */
+	int64_t bytes;       /* of that answer */
+	bool last;           /* the coming pass is the last */
+	int64_t patience_us; /* with each exchange; 0: hours */
+	int64_t frozen_us;   /* for how long remote_snapshot has paused the volumes' users */
 };
 typedef int remote_sink(void *arg, struct str bytes, struct err *e);
 
@@ -84,6 +86,21 @@ int remote_end(struct remote_copier *c);
 /* Copies one file or pass, and ends it. Sets to->bytes to its length. */
 int remote_relay(struct remote_copier *from, struct remote_copier *to);
 char *remote_stage(const struct remote_copier *c);
+/* Like remote_open, but *out lasts as long as `a`. */
+int remote_open_lasting(struct volume_job *j, struct arena *a, struct job_node node, volume_Ask ask,
+			struct remote_copier *out);
+/* Ends one session, and leaves j->err as it is. leader_unlock ends all. */
+void remote_close(struct remote_copier *c);
+
+/* For sessions of FILES and CONSOLE. After an error other than E_NOTFOUND, the session has ended. */
+int remote_step(struct remote_copier *c, volume_Ask ask, struct arena *a, volume_Piece *out);
+int remote_file_read(struct remote_copier *c, const char *path, int64_t offset, size_t most,
+		     struct arena *a, struct str *out);
+int remote_file_write(struct remote_copier *c, const char *path, int64_t offset, struct str bytes,
+		      bool durably);
+int remote_file_replace(struct remote_copier *c, const char *path, struct str bytes);
+int remote_file_remove(struct remote_copier *c, const char *path);
+int remote_file_names(struct remote_copier *c, const char *dir, struct str *out_lines);
 
 /* ---- replace.c: puts other files, or the same files on another node, in the place of volumes ---- */
 struct replacement {
@@ -92,6 +109,7 @@ struct replacement {
 	char **sources; /* for each volume, where on that node its new files are; set by `fill` */
 	int64_t limit_bytes; /* of a single volume, by its size or quota; 0: unknown */
 	int64_t as_of_us;    /* when the new files were saved; 0: unknown */
+	bool moves;          /* they are the volumes' present files */
 	/* Brings the files there, while the users run. */
 	int (*fill)(struct volume_job *j, struct replacement *r);
 	/* Optional. Completes them, while the users are stopped. */
@@ -109,6 +127,8 @@ bool replace_repeats(const struct replacement *r, size_t index);
 /* Tells the user what became of a replaced volume, or what to do with a new one. */
 void replace_say_sequel(struct volume_job *j, const volume_Volume *v);
 int replace_discard(struct volume_job *j, volume_Volume *copy);
+/* If an unreachable copy returns, this tells whether it has writes that the new files lack. */
+int replace_note_superseded(struct volume_job *j, const volume_Volume *v, int64_t as_of_us);
 
 /* ---- one function for each type of operation ---- */
 typedef int job_fn(struct volume_job *j);
@@ -118,3 +138,4 @@ job_fn archive_export, archive_import;
 job_fn save_backup, save_check_images;
 job_fn saved_list, saved_verify, saved_restore, saved_remove;
 job_fn schedule_set, schedule_pause;
+job_fn protect_volume, protect_end, protect_take_over, pg_keep_standby, pg_keep_log;

@@ -24,6 +24,11 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_BACKUP_CANCEL]   = manage_cancel,
 	[volume_Operation_Type_CHECK_IMAGES]    = save_check_images,
 	[volume_Operation_Type_BACKUP_REMOVE]   = saved_remove,
+	[volume_Operation_Type_PROTECT]         = protect_volume,
+	[volume_Operation_Type_UNPROTECT]       = protect_end,
+	[volume_Operation_Type_TAKEOVER]        = protect_take_over,
+	[volume_Operation_Type_KEEP_STANDBY]    = pg_keep_standby,
+	[volume_Operation_Type_KEEP_LOG]        = pg_keep_log,
 };
 /* clang-format on */
 static_assert(ARRAY_LEN(operations) == _volume_Operation_Type_ARRAYSIZE, "a row for each type");
@@ -46,6 +51,7 @@ static int begin(struct volume_job *j, struct node *n, char *id)
 	    leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_BEGIN, .text = id }, j->arena,
 			&answer) != 0)
 		return j->err.code;
+	j->id = id;
 	j->operation = answer.operation;
 	j->cluster_id = answer.cluster_id;
 	j->recovered_us = answer.recovered_us;

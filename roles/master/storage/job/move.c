@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Moves volumes to another node, and empties a node of its data. */
 #include "net/base/time.h"
-#include "roles/master/storage/job/shelf.h"
+#include "roles/master/storage/job/postgres.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/runtime/image/names.h"
 #include "roles/terminal/amounts.h"
@@ -98,7 +98,9 @@ static int check_movable(struct volume_job *j, const volume_Volume *v)
 static int plan_move(struct volume_job *j, struct volume_list volumes, char *node,
 		     struct replacement *out)
 {
-	*out = (struct replacement){ .volumes = volumes, .fill = move_fill, .finish = move_finish };
+	*out = (struct replacement){
+		.volumes = volumes, .moves = true, .fill = move_fill, .finish = move_finish
+	};
 	volume_each(&volumes, v) {
 		if (volume_is_anchor(v->name))
 			return err_set(&j->err, E_CONFLICT,
@@ -112,15 +114,24 @@ static int plan_move(struct volume_job *j, struct volume_list volumes, char *nod
 	return leader_choose(j, &volumes, node, false, &out->to);
 }
 
-static int move_together(struct volume_job *j, struct volume_list volumes, char *node)
+static int copy_together(struct volume_job *j, struct volume_list volumes, char *node)
 {
 	struct replacement r;
-	bool served = leader_await_serving(j, &volumes, 0) == 0;
 	if (plan_move(j, volumes, node, &r) != 0 || replace_run(j, &r) != 0)
 		return j->err.code;
 	volume_each(&volumes, v)
 		leader_say(j, "%s is now on %s", v->name, r.to.name);
-	return served ? leader_await_serving(j, &volumes, JOB_SERVING_US) : 0;
+	return 0;
+}
+
+static int move_together(struct volume_job *j, struct volume_list volumes, char *node)
+{
+	bool served = leader_await_serving(j, &volumes, 0) == 0;
+	const bool may_switch = volumes.count == 1 && volumes.rows->protection;
+	int rc = may_switch ? pg_move(j, volumes.rows, node) : PG_NO_STANDBY;
+	if (rc == PG_NO_STANDBY)
+		rc = copy_together(j, volumes, node);
+	return rc == 0 && served ? leader_await_serving(j, &volumes, JOB_SERVING_US) : rc;
 }
 
 /* The volumes of a group that are on a node, or that are not. */
@@ -161,8 +172,8 @@ static int check_evacuation(struct volume_job *j, struct job_node node)
 	size_t stuck = 0;
 	volume_each(&j->all, v) {
 		struct replacement r;
-		if (!cstr_eq(v->agent_id, node.agent_id) || select_is_trash(v))
-			continue;
+		if (!cstr_eq(v->agent_id, node.agent_id) || select_is_trash(v) || v->standby_of)
+			continue; /* a standby is built anew elsewhere */
 		if (select_is_live(v) &&
 		    plan_move(j, part_of_group(j, v->group, node.agent_id, true), NULL, &r) != 0) {
 			leader_say(j, "Volume %s: %s", v->id, j->err.text);
@@ -202,7 +213,8 @@ static int move_all(struct volume_job *j, struct job_node node)
 	for (;;) {
 		const char *group = NULL;
 		volume_each(&j->all, v)
-			if (!group && select_is_live(v) && cstr_eq(v->agent_id, node.agent_id))
+			if (!group && select_is_live(v) && !v->standby_of &&
+			    cstr_eq(v->agent_id, node.agent_id))
 				group = v->group;
 		if (!group)
 			return 0;

@@ -13,6 +13,15 @@ static void set_environment(const struct shelf *s, const volume_Operation *secre
 		ask->env[ask->env_count++] = secrets->restic_env[i];
 }
 
+int off_site_environment(const struct shelf *s, volume_Ask *ask)
+{
+	volume_Operation secrets;
+	if (schedule_secrets(s->job, &s->schedule, &secrets) != 0)
+		return s->job->err.code;
+	set_environment(s, &secrets, ask);
+	return 0;
+}
+
 int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volume_Ask ask,
 		    volume_Piece *out)
 {

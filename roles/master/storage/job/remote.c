@@ -3,8 +3,11 @@
  * Talks to agents and their copiers. Everything passes through the leader's connections to them, one
  * piece at a time, so that copying needs no further port and no credentials between agents.
  */
+#include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/master/storage/job/job.h"
+
+#define CLOSE_US SEC
 
 static int ask_node(struct volume_job *j, struct job_node node, volume_Ask *ask, struct arena *a,
 		    volume_Piece *out)
@@ -31,19 +34,49 @@ int remote_open(struct volume_job *j, struct job_node node, volume_Ask ask,
 	volume_Piece first;
 	ask.session = arena_alloc(j->arena, 37);
 	rnd_uuid4(ask.session);
-	if (ask_node(j, node, &ask, j->arena, &first) != 0)
-		return j->err.code;
-	*out = (struct remote_copier){
-		.job = j, .node = node, .session = ask.session, .first = first, .bytes = first.bytes
+	const int rc = ask_node(j, node, &ask, j->arena, &first);
+	struct remote_copier c = {
+		.job = j, .node = node, .session = ask.session, .patience_us = ask.patience_us
 	};
+	if (rc == E_TIMEOUT) /* it may still start */
+		remote_close(&c);
+	if (rc != 0)
+		return rc;
+	c.first = first;
+	c.bytes = first.bytes;
+	*out = c;
 	return 0;
+}
+
+int remote_open_lasting(struct volume_job *j, struct arena *a, struct job_node node, volume_Ask ask,
+			struct remote_copier *out)
+{
+	struct arena *const passing = j->arena;
+	node = (struct job_node){ arena_strdup(a, node.agent_id), arena_strdup(a, node.name),
+				  NULL };
+	j->arena = a;
+	const int rc = remote_open(j, node, ask, out);
+	j->arena = passing;
+	return rc;
 }
 
 static int exchange(struct remote_copier *c, volume_Ask ask, struct arena *a, volume_Piece *out)
 {
 	ask.session = c->session;
 	ask.last |= c->last;
+	ask.patience_us = ask.patience_us != 0 ? ask.patience_us : c->patience_us;
 	return ask_node(c->job, c->node, &ask, a, out);
+}
+
+void remote_close(struct remote_copier *c)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct err before = c->job->err;
+	volume_Piece closed;
+	/* An agent that does not answer closes all sessions when it loses the leader. */
+	(void)exchange(c, (volume_Ask){ .verb = volume_Ask_Verb_CLOSE, .patience_us = CLOSE_US },
+		       &a, &closed);
+	c->job->err = before;
 }
 
 int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
@@ -58,8 +91,10 @@ int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
 		return j->err.code;
 	if (select_is_live(volumes->rows) && leader_await(j, volume_Call_Verb_HOLD, volumes) != 0)
 		return j->err.code;
+	const int64_t begun_us = time_now_us();
 	if (exchange(out, (volume_Ask){ .last = true }, j->arena, &done) != 0)
 		return j->err.code;
+	out->frozen_us = time_now_us() - begun_us;
 	return leader_order(j, volume_Call_Verb_RESUME, NULL, NULL);
 }
 
@@ -116,4 +151,71 @@ int remote_relay(struct remote_copier *from, struct remote_copier *to)
 char *remote_stage(const struct remote_copier *c)
 {
 	return arena_printf(c->job->arena, VOLUME_DIR_INCOMING "%s", c->session);
+}
+
+/* ---- steps on files ---- */
+
+int remote_step(struct remote_copier *c, volume_Ask ask, struct arena *a, volume_Piece *out)
+{
+	return exchange(c, ask, a, out);
+}
+
+int remote_file_read(struct remote_copier *c, const char *path, int64_t offset, size_t most,
+		     struct arena *a, struct str *out)
+{
+	const volume_Ask read = { .path = (char *)path, .offset = offset, .bytes = (int64_t)most };
+	volume_Piece piece;
+	if (exchange(c, read, a, &piece) != 0)
+		return c->job->err.code;
+	if (piece.absent)
+		return err_set(&c->job->err, E_NOTFOUND, "node %s has no file '%s'", c->node.name,
+			       path);
+	*out = pb_bytes_view(piece.data);
+	return 0;
+}
+
+static int change_file(struct remote_copier *c, volume_Ask ask, const char *path, struct str bytes)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	volume_Piece done;
+	ask.path = (char *)path;
+	ask.data = pb_bytes_put(&a, bytes);
+	return exchange(c, ask, &a, &done);
+}
+
+int remote_file_write(struct remote_copier *c, const char *path, int64_t offset, struct str bytes,
+		      bool durably)
+{
+	const volume_Ask write = { .step = volume_Ask_Step_WRITE,
+				   .offset = offset,
+				   .last = durably };
+	return change_file(c, write, path, bytes);
+}
+
+int remote_file_replace(struct remote_copier *c, const char *path, struct str bytes)
+{
+	return change_file(c, (volume_Ask){ .step = volume_Ask_Step_REPLACE }, path, bytes);
+}
+
+int remote_file_remove(struct remote_copier *c, const char *path)
+{
+	return change_file(c, (volume_Ask){ .step = volume_Ask_Step_REMOVE }, path, STR(""));
+}
+
+int remote_file_names(struct remote_copier *c, const char *dir, struct str *out_lines)
+{
+	AUTO_BUF struct buf lines = BUF_INIT;
+	volume_Ask list = { .step = volume_Ask_Step_NAMES, .path = (char *)dir };
+	for (size_t len = LIMIT_VOLUME_PIECE_BYTES; len == LIMIT_VOLUME_PIECE_BYTES;) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		volume_Piece piece;
+		list.offset = (int64_t)lines.len;
+		if (exchange(c, list, &a, &piece) != 0)
+			return c->job->err.code;
+		len = pb_bytes_view(piece.data).len;
+		if (!buf_str(&lines, pb_bytes_view(piece.data)))
+			return err_set(&c->job->err, E_TOOBIG, "'%s' has too many files", dir);
+	}
+	*out_lines = str_of(arena_strdup(c->job->arena, buf_cstr(&lines)));
+	return 0;
 }

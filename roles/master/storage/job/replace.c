@@ -11,6 +11,7 @@
  * report (roles/mesos/standing.h). On the same node the install decides. The old files always go to the trash.
  */
 #include "roles/master/storage/job/shelf.h"
+#include "roles/master/storage/job/watch.h"
 #include "roles/master/volume_index/volume_index.h"
 
 bool replace_repeats(const struct replacement *r, size_t index)
@@ -107,7 +108,9 @@ static int reserve(struct volume_job *j, struct replacement *r)
 
 static int install(struct volume_job *j, const struct replacement *r)
 {
-	volume_Ask ask = { .verb = volume_Ask_Verb_INSTALL, .reserve_later = reserves_last(r) };
+	volume_Ask ask = { .verb = volume_Ask_Verb_INSTALL,
+			   .reserve_later = reserves_last(r),
+			   .detach = !r->moves };
 	ask.dirs = arena_array(j->arena, char *, r->volumes.count);
 	ask.sources = arena_array(j->arena, char *, r->volumes.count);
 	for (size_t i = 0; i < r->volumes.count; i++) {
@@ -119,13 +122,18 @@ static int install(struct volume_job *j, const struct replacement *r)
 	return remote_ask(j, r->to, ask);
 }
 
-/* If an unreachable copy returns, this tells whether it has writes that the new files lack. */
-static int note_superseded(struct volume_job *j, const struct replacement *r)
+int replace_note_superseded(struct volume_job *j, const volume_Volume *v, int64_t as_of_us)
 {
-	const volume_Saved successor = { .unix_us = MAX(r->as_of_us, (int64_t)1) };
+	const volume_Saved successor = { .unix_us = MAX(as_of_us, (int64_t)1) };
+	return schedule_store(j, superseded_key(j, v), volume_Saved_fields, &successor);
+}
+
+static int part_with_old_files(struct volume_job *j, const struct replacement *r)
+{
 	volume_each(&r->volumes, v)
-		if (v->state == volume_Volume_State_UNREACHABLE &&
-		    schedule_store(j, superseded_key(j, v), volume_Saved_fields, &successor) != 0)
+		if ((v->state == volume_Volume_State_UNREACHABLE &&
+		     replace_note_superseded(j, v, r->as_of_us) != 0) ||
+		    (v->protection && !r->moves && watch_begin_anew(j, v) != 0))
 			return j->err.code;
 	return 0;
 }
@@ -140,7 +148,7 @@ static int prepare(struct volume_job *j, struct replacement *r)
 	if (rc == 0)
 		rc = leader_await_writers(j, &r->volumes);
 	if (rc == 0)
-		rc = note_superseded(j, r);
+		rc = part_with_old_files(j, r);
 	if (rc == 0 && r->finish)
 		rc = r->finish(j, r);
 	if (rc == 0)

@@ -10,7 +10,7 @@
 #include "net/protobuf/pb_json_volume.h"
 #include "roles/master/backup/blobs.h"
 #include "roles/master/backup/take.h"
-#include "roles/master/storage/job/shelf.h"
+#include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/terminal/amounts.h"
 
@@ -28,6 +28,7 @@ struct saving {
 	pb_size_t lacking_cap;
 	struct err dump_failure; /* the first one; the backup is complete all the same */
 	volume_Piece uploaded;   /* the answer of the node that has copied it off site */
+	struct map frozen;       /* id of a saved volume -> how long it was frozen, in the arena */
 	int relisted;
 	bool written, off_site;
 };
@@ -122,6 +123,37 @@ static void save_dump(struct saving *s, volume_Volume *v)
 		   amounts_bytes(j->arena, s->backup.bytes - before));
 }
 
+static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier *archive)
+{
+	struct volume_job *j = s->job;
+	const int64_t before = s->backup.bytes;
+	v->file = file_of(j->arena, v, "tar");
+	if (shelf_put(&s->shelf, &s->backup, v->file, produce_volume, archive, &v->sha256) != 0)
+		return j->err.code;
+	v->used_bytes = s->backup.bytes - before;
+	leader_say(j, "Saved %s (%s)", v->name, amounts_bytes(j->arena, v->used_bytes));
+	return 0;
+}
+
+static void note_saved(struct saving *s, const volume_Volume *v)
+{
+	volume_Volume *entry = select_add(s->job->arena, &s->saved, v);
+	entry->replicas_count = 0;
+	entry->frozen_us = 0;
+}
+
+/* With a volume in the operation, this is only the base backup that its log needs. */
+static bool is_base_only(const struct saving *s)
+{
+	return s->job->operation->volume != NULL;
+}
+
+static bool is_wanted(const struct saving *s, const volume_Volume *v)
+{
+	return select_is_live(v) && !v->standby_of &&
+	       (!is_base_only(s) || cstr_eq(v->id, s->job->operation->volume));
+}
+
 static int save_together(struct saving *s, struct volume_list *volumes)
 {
 	struct volume_job *j = s->job;
@@ -129,18 +161,33 @@ static int save_together(struct saving *s, struct volume_list *volumes)
 	if (leader_order(j, volume_Call_Verb_LOCK, volumes, NULL) != 0 ||
 	    remote_snapshot(j, volumes, &snapshot) != 0)
 		return j->err.code;
-	volume_each(volumes, v) {
-		int64_t before = s->backup.bytes;
-		v->file = file_of(j->arena, v, "tar");
-		if (shelf_put(&s->shelf, &s->backup, v->file, produce_volume, &snapshot,
-			      &v->sha256) != 0)
-			return j->err.code;
-		v->used_bytes = s->backup.bytes - before;
-		leader_say(j, "Saved %s (%s)", v->name, amounts_bytes(j->arena, v->used_bytes));
-	}
 	volume_each(volumes, v)
-		(void)select_add(j->arena, &s->saved, v);
+		if (save_archive(s, v, &snapshot) != 0)
+			return j->err.code;
+	int64_t *frozen_us = arena_new(j->arena, int64_t);
+	*frozen_us = snapshot.frozen_us;
+	volume_each(volumes, v) {
+		note_saved(s, v);
+		(void)map_put_c(&s->frozen, v->id, frozen_us);
+	}
 	return 0;
+}
+
+/* A database that does not answer is saved like any other volume, and its log cannot follow that. */
+static int save_base(struct saving *s, volume_Volume v)
+{
+	struct volume_job *j = s->job;
+	const struct volume_list one = watch_only(&v);
+	struct pg_base base = { 0 };
+	const bool failed = leader_order(j, volume_Call_Verb_LOCK, &one, NULL) ||
+			    pg_base_open(j, &v, &base) || save_archive(s, &v, &base.archive);
+	if (!failed) {
+		(void)pg_base_finish(j, &v, &base); /* else it is an archive without a log */
+		note_saved(s, &v);
+	}
+	pg_console_close(&base.console);
+	leader_unlock(j);
+	return failed ? j->err.code : 0;
 }
 
 /* Saves the volumes of one group and node that are not yet in `tried`. */
@@ -167,9 +214,21 @@ static void save_group(struct saving *s, const volume_Volume *first, struct map 
 static void save_volumes(struct saving *s)
 {
 	struct map tried = { 0 };
-	for (const volume_Volume *next = NULL;; next = NULL) {
+	volume_each(&s->job->all, v) {
+		if (!v->protection || !is_wanted(s, v))
+			continue;
+		if (save_base(s, *v) == 0)
+			(void)map_put_c(&tried, v->id, s);
+		else if (is_base_only(s))
+			note_lacking(s, arena_printf(s->job->arena, "%s: %s", v->name,
+						     s->job->err.text));
+		else
+			leader_say(s->job, "No base backup of %s, so its files are copied: %s",
+				   v->name, s->job->err.text);
+	}
+	for (const volume_Volume *next = NULL; !is_base_only(s); next = NULL) {
 		volume_each(&s->job->all, v)
-			if (!next && select_is_live(v) && !map_find_c(&tried, v->id))
+			if (!next && is_wanted(s, v) && !map_find_c(&tried, v->id))
 				next = v;
 		if (!next)
 			break;
@@ -189,7 +248,8 @@ static void name_backup(struct saving *s)
 	master_client_pause(&j->client, SEC); /* so that its id differs from that of the last one */
 	*b = (volume_Backup){ .cluster_id = j->cluster_id,
 			      .unix_us = time_unix_us(),
-			      .scheduled = j->operation->scheduled };
+			      .scheduled = j->operation->scheduled,
+			      .base_only = is_base_only(s) };
 	b->id = id_of_time(j->arena, b->unix_us);
 }
 
@@ -205,7 +265,8 @@ static int write_backup(struct saving *s)
 		   amounts_bytes(j->arena, b->bytes));
 	save_volumes(s);
 	volume_each(&s->saved, v) {
-		save_dump(s, v);
+		if (!is_base_only(s))
+			save_dump(s, v);
 		leader_unlock(j); /* ends its copiers */
 	}
 	s->written = shelf_put(&s->shelf, b, BACKUP_MANIFEST_FILE, produce_manifest, s, &sum) == 0;
@@ -217,6 +278,8 @@ static int write_backup(struct saving *s)
 /* A backup replaces only older ones of its own series. */
 static const char *series_of(const volume_Backup *b)
 {
+	if (b->base_only)
+		return "base";
 	if (b->lacking_count > 0)
 		return "incomplete";
 	return b->scheduled ? "scheduled" : "manual";
@@ -246,7 +309,7 @@ static struct volume_list list_unsaved(const struct saving *s)
 {
 	struct volume_list out = { 0 };
 	volume_each(&s->job->all, v)
-		if (select_is_live(v))
+		if (is_wanted(s, v))
 			(void)select_add(s->job->arena, &out, v);
 	(void)cross_off(&out, &s->backup);
 	return out;
@@ -290,7 +353,7 @@ static int upload(struct saving *s)
 	if (!s->shelf.scheduled || !s->shelf.schedule.restic)
 		return 0;
 	ask.tag = arena_printf(j->arena, "%s,%s%s", j->cluster_id, series_of(&s->backup),
-			       s->backup.lacking_count == 0 ? ",complete" : "");
+			       s->backup.lacking_count == 0 && !is_base_only(s) ? ",complete" : "");
 	s->off_site = off_site_upload(&s->shelf, &s->secrets, ask, &s->uploaded) == 0;
 	return s->off_site
 		       ? 0
@@ -313,9 +376,11 @@ static void update_volumes(const struct saving *s, volume_Status *status)
 	status->volumes_count = 0;
 	volume_each(&j->all, v) {
 		const volume_Saved *saved = map_find_c(&last, v->id);
+		const int64_t *frozen_us = map_find_c(&s->frozen, v->id);
 		if (saved)
 			status->volumes[status->volumes_count++] =
-				(volume_Saved){ v->id, saved->unix_us, saved->agent_id, v->name };
+				(volume_Saved){ v->id, saved->unix_us, saved->agent_id, v->name,
+						frozen_us ? *frozen_us : saved->frozen_us };
 	}
 	map_fini(&last);
 }
@@ -335,7 +400,9 @@ static int record(const struct saving *s, struct err *outcome)
 		status.unpruned = s->uploaded.warning;
 	if (j->operation->scheduled)
 		status.tried_us = time_unix_us();
-	if (s->shelf.scheduled) {
+	if (s->shelf.scheduled && is_base_only(s) && (outcome->code != 0 || status.good_us == 0)) {
+		status.error = outcome->code != 0 ? outcome->text : NULL;
+	} else if (s->shelf.scheduled && !is_base_only(s)) {
 		status.error = outcome->code != 0 ? outcome->text : NULL;
 		status.good_us = outcome->code == 0 ? s->backup.unix_us : status.good_us;
 	}
@@ -363,8 +430,13 @@ static int save(struct saving *s)
 	if (write_backup(s) != 0)
 		return j->err.code;
 	leader_say(j, "Backup %s is in %s", b->id, shelf_name(&s->shelf));
-	if (prune(s) != 0 || upload(s) != 0)
+	if (prune(s) != 0)
 		return j->err.code;
+	const struct err sending = upload(s) != 0 ? j->err : (struct err){ 0 };
+	if (s->shelf.scheduled && pg_backup_done(&s->shelf, b, count_to_keep(s)) != 0)
+		return j->err.code;
+	if (sending.code != 0)
+		return err_set(&j->err, sending.code, "%s", sending.text);
 	if (b->lacking_count > 0)
 		return err_set(&j->err, E_IO, "the backup %s is incomplete: %s", b->id,
 			       b->lacking[0]);
@@ -382,6 +454,7 @@ int save_backup(struct volume_job *j)
 	if ((s.backup.state_sha256 || (s.backup.id && outcome.code == E_CLOSED)) && !s.written)
 		(void)shelf_delete(&s.shelf, s.backup.id); /* or a later backup prunes it */
 	int rc = record(&s, &outcome);
+	map_fini(&s.frozen);
 	if (outcome.code == 0)
 		return rc;
 	j->err = outcome;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lists, verifies and removes backups, and restores volumes from them. */
 #include "net/base/time.h"
-#include "roles/master/storage/job/shelf.h"
+#include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/terminal/amounts.h"
@@ -17,7 +17,7 @@ struct saved_backups {
 /* Each backup that is read off site costs seconds, and a site may be down meanwhile. */
 static bool has_enough(const struct volume_job *j, const struct saved_backups *all)
 {
-	return all->shelf.off_site && all->count == OFF_SITE_NEWEST &&
+	return all->shelf.off_site && all->count == OFF_SITE_NEWEST && j->operation->at_us == 0 &&
 	       j->operation->type != volume_Operation_Type_BACKUP_LIST;
 }
 
@@ -141,7 +141,7 @@ static void fall_back(const struct shelf *shelf, const volume_Backup *gone, volu
 			if (v->unix_us == gone->unix_us && v->agent_id &&
 			    select_matching(j->arena, &held, v->id, NULL).count > 0)
 				*v = (volume_Saved){ v->id, b.unix_us, shelf->node.agent_id,
-						     v->name };
+						     v->name, 0 };
 		}
 		if (status->good_us == gone->unix_us && b.lacking_count == 0)
 			status->good_us = b.unix_us;
@@ -197,11 +197,12 @@ struct saved_copies {
 	const struct shelf *shelf;
 	const volume_Backup *backup;
 	struct volume_list volumes;
+	struct pg_replay replay; /* of the volume that was asked for, if `base` is set */
 };
 
 static int saved_fill(struct volume_job *j, struct replacement *r)
 {
-	const struct saved_copies *from = r->arg;
+	struct saved_copies *from = r->arg;
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		const volume_Volume *copy = &from->volumes.rows[i];
 		volume_Ask get =
@@ -222,6 +223,9 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		    remote_relay(&archive, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
+		if (from->replay.base && cstr_eq(from->replay.base->id, copy->id) &&
+		    pg_replay_apply(j, &from->replay, r->to, r->sources[i]) != 0)
+			return j->err.code;
 	}
 	return 0;
 }
@@ -230,13 +234,34 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 static int find_copies(struct volume_job *j, const struct saved_backups *all, const char *word,
 		       struct saved_copies *out)
 {
+	const volume_Operation *o = j->operation;
+	const volume_Volume *newer = NULL;
+	bool is_saved = false;
 	for (const volume_Backup *b = all->rows; b && b < all->rows + all->count; b++) {
 		struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
-		bool usable = j->operation->backup || cstr_eq(b->cluster_id, j->cluster_id);
-		*out = (struct saved_copies){ .shelf = &all->shelf, .backup = b };
-		if (usable && select_matching(j->arena, &saved, word, NULL).count > 0)
+		bool usable = o->backup || cstr_eq(b->cluster_id, j->cluster_id);
+		const volume_Volume *v = select_matching(j->arena, &saved, word, NULL).rows;
+		*out = (struct saved_copies){ .shelf = &all->shelf,
+					      .backup = b,
+					      .replay.newer = newer };
+		if (!usable || !v)
+			continue;
+		if (o->at_us == 0 ? !o->latest || v->log_us != 0
+				  : v->log_us != 0 && v->log_us <= o->at_us)
 			return select_one(j->arena, &saved, word, NULL, &out->volumes, &j->err);
+		newer = v->log_us != 0 ? v : newer;
+		is_saved = true;
 	}
+	if (newer)
+		return err_set(&j->err, E_NOTFOUND,
+			       "the saved log of %s begins at %s; give a later time", newer->name,
+			       pg_time(j->arena, newer->log_us + SEC));
+	if (is_saved)
+		return err_set(
+			&j->err, E_NOTFOUND,
+			"no log of '%s' is saved, as that needs `dcos volume protect`; leave out "
+			"--at, and choose a backup with --backup",
+			word);
 	return err_set(
 		&j->err, E_NOTFOUND,
 		"no backup of this cluster in %s has the volume '%s'; see `dcos backup list`",
@@ -261,29 +286,80 @@ static void add_lost_siblings(struct volume_job *j, struct saved_copies *from)
 			(void)select_add(j->arena, &from->volumes, v);
 }
 
+/* A lost volume comes back with all of its log, unless the user has chosen a backup. */
+static int open_log(struct volume_job *j, struct saved_copies *from)
+{
+	const volume_Operation *o = j->operation;
+	const volume_Volume *copy = from->volumes.rows;
+	const bool is_asked = o->at_us != 0 || o->latest;
+	const bool is_implied = copy->log_us != 0 && !o->backup && !o->to &&
+				select_matching(j->arena, &j->all, copy->id, is_lost).count > 0;
+	if (!is_asked && !is_implied)
+		return 0;
+	from->replay.base = copy;
+	from->replay.until_us = o->at_us != 0 ? o->at_us : INT64_MAX;
+	if (pg_replay_open(from->shelf, from->backup->cluster_id, &from->replay) == 0)
+		return 0;
+	from->replay.base = NULL;
+	if (is_asked)
+		return j->err.code;
+	leader_say(j, "Only the backup is restored: %s", j->err.text);
+	return 0;
+}
+
+static int64_t restored_us(const struct saved_copies *from)
+{
+	const struct pg_replay *log = &from->replay;
+	return log->base ? MIN(log->until_us, MAX(log->head.unix_us, log->base->log_us))
+			 : from->backup->unix_us;
+}
+
+static void say_restored(struct volume_job *j, const struct saved_copies *from,
+			 const struct replacement *r, size_t index)
+{
+	const volume_Volume *v = &r->volumes.rows[index];
+	const struct pg_replay *log = &from->replay;
+	struct arena *a = j->arena;
+	if (log->base && cstr_eq(log->base->id, from->volumes.rows[index].id))
+		leader_say(j, "Restored %s on %s as of %s, from the backup %s and its log%s%s",
+			   v->name, r->to.name, pg_time(a, restored_us(from)), from->backup->id,
+			   log->commit_us != 0 ? "; the last commit was at " : "",
+			   log->commit_us != 0 ? pg_time(a, log->commit_us) : "");
+	else
+		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
+			   r->to.name, from->backup->id,
+			   amounts_age(a, time_unix_us() - from->backup->unix_us));
+	replace_say_sequel(j, v);
+}
+
 static int restore_one(struct volume_job *j, const struct saved_backups *all, const char *word)
 {
 	struct saved_copies from;
 	struct replacement r = { .fill = saved_fill, .arg = &from };
-	if (find_copies(j, all, word, &from) != 0)
+	if (find_copies(j, all, word, &from) != 0 || open_log(j, &from) != 0)
 		return j->err.code;
 	if (!j->operation->to)
 		add_lost_siblings(j, &from);
 	if (replace_find_targets(j, &from.volumes, &r) != 0 || replace_choose(j, &r) != 0)
 		return j->err.code;
-	r.as_of_us = from.backup->unix_us;
+	r.as_of_us = restored_us(&from);
 	bool served = leader_await_serving(j, &r.volumes, 0) == 0;
 	if (replace_run(j, &r) != 0)
 		return j->err.code;
-	volume_each(&r.volumes, v) {
-		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
-			   r.to.name, from.backup->id,
-			   amounts_age(j->arena, time_unix_us() - from.backup->unix_us));
-		replace_say_sequel(j, v);
-	}
+	for (size_t i = 0; i < r.volumes.count; i++)
+		say_restored(j, &from, &r, i);
 	if (served && leader_await_serving(j, &r.volumes, JOB_SERVING_US) != 0)
 		leader_say(j, "%s", j->err.text);
 	return leader_list(j);
+}
+
+static bool has_ready_standby(const struct volume_job *j, const volume_Volume *v)
+{
+	volume_each(&j->all, other)
+		if (other->state == volume_Volume_State_READY &&
+		    cstr_eq(other->standby_of, v->name))
+			return true;
+	return false;
 }
 
 static int restore_lost(struct volume_job *j, const struct saved_backups *all)
@@ -291,10 +367,17 @@ static int restore_lost(struct volume_job *j, const struct saved_backups *all)
 	struct volume_list before = j->all;
 	size_t lost = 0, failed = 0;
 	volume_each(&before, v) {
-		if (!is_lost(v) || select_matching(j->arena, &j->all, v->id, is_lost).count == 0)
+		if (!is_lost(v) || v->standby_of ||
+		    select_matching(j->arena, &j->all, v->id, is_lost).count == 0)
 			continue;
 		lost++;
-		if (volume_is_anchor(v->name)) {
+		if (has_ready_standby(j, v)) {
+			leader_say(j,
+				   "Not restored: %s has a standby; run `dcos volume takeover "
+				   "--yes %s`",
+				   v->name, v->name);
+			failed++;
+		} else if (volume_is_anchor(v->name)) {
 			leader_say(j,
 				   "Not restored: %s stands for a hostPath, which no backup holds; "
 				   "copy those files to a node, then run `dcos backup restore %s "
@@ -318,6 +401,11 @@ int saved_restore(struct volume_job *j)
 	struct saved_backups all;
 	if (j->operation->to && !j->operation->volume)
 		return err_set(&j->err, E_USAGE, "--to needs the name of a volume to restore");
+	if ((j->operation->at_us != 0 || j->operation->latest) && !j->operation->volume)
+		return err_set(&j->err, E_USAGE, "--at needs the name of a volume to restore");
+	if (j->operation->at_us > time_unix_us())
+		return err_set(&j->err, E_USAGE, "%s is in the future; check the time's zone",
+			       pg_time(j->arena, j->operation->at_us));
 	if (need_backups(j, &all) != 0)
 		return j->err.code;
 	return j->operation->volume ? restore_one(j, &all, j->operation->volume)

@@ -57,6 +57,8 @@ int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_p
 /* Copies a backup there. `ask` has path, tag and keep. An old agent gives no repository's id. */
 int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volume_Ask ask,
 		    volume_Piece *out);
+/* Gives an ask the variables with which restic reaches the schedule's repository. */
+int off_site_environment(const struct shelf *s, volume_Ask *ask);
 /* Lets the next upload create a repository. */
 int off_site_forget_repository(struct volume_job *j);
 /* Makes the shelf read from the schedule's repository, through a node that has restic. */

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/copier/data_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "net/base/file.h"
+#include "roles/mesos/postgres.h"
+#include "roles/runtime/container/paths.h"
+#include "roles/runtime/host/dir_tree.h"
+
+#define SEARCH_DEPTH   2
+#define SEARCH_NAMES   32 /* of each directory, so that a volume of uploads is not read */
+#define CONF_BYTES_MAX MIB
+
+/* ---- files ---- */
+
+static int open_dir(int root, const char *path)
+{
+	return paths_open_plain(root, path, O_RDONLY | O_DIRECTORY);
+}
+
+static int give_to_owner(int root, int fd)
+{
+	struct stat st;
+	return fstat(root, &st) != 0 || (fchown(fd, st.st_uid, st.st_gid) != 0 && geteuid() == 0)
+		       ? -1
+		       : 0;
+}
+
+static int descend(int root, int dir, const char *name, bool create)
+{
+	const bool made = create && mkdirat(dir, name, 0700) == 0;
+	AUTO_FD int below = open_dir(dir, name);
+	if (made && below >= 0 && (give_to_owner(root, below) != 0 || fsync(dir) != 0))
+		return -1;
+	return MOVE_FD(below);
+}
+
+/* Opens the directory that holds `path`. *out_name points into `path`. */
+static int open_parent(int root, const char *path, bool create, const char **out_name)
+{
+	AUTO_FD int dir = open_dir(root, ".");
+	for (const char *slash; dir >= 0 && (slash = strchr(path, '/')); path = slash + 1) {
+		AUTO_FREE char *name = str_dup(str_n(path, (size_t)(slash - path)));
+		AUTO_FD int above = MOVE_FD(dir);
+		dir = descend(root, above, name, create);
+	}
+	*out_name = path;
+	if (path[0] && !cstr_eq(path, ".") && !cstr_eq(path, ".."))
+		return MOVE_FD(dir);
+	errno = EINVAL;
+	return -1;
+}
+
+int data_dir_file(int root, const char *path, int flags, int *out_fd, struct err *e)
+{
+	const int safe = O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
+	const char *name;
+	struct stat st;
+	AUTO_FD int dir = open_parent(root, path, flags & O_CREAT, &name);
+	const bool exists = dir >= 0 && fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+	if (exists && !S_ISREG(st.st_mode))
+		return err_set(e, E_INVALID, "'%s' is not a regular file", path);
+	AUTO_FD int fd = dir < 0 ? -1 : openat(dir, name, flags | safe, 0600);
+	if (fd < 0 || fstat(fd, &st) != 0)
+		return err_sys(e, "open '%s'", path);
+	if (!S_ISREG(st.st_mode))
+		return err_set(e, E_INVALID, "'%s' is not a regular file", path);
+	if (!exists && (flags & O_CREAT) && (give_to_owner(root, fd) != 0 || fsync(dir) != 0))
+		return err_sys(e, "create '%s'", path);
+	*out_fd = MOVE_FD(fd);
+	return 0;
+}
+
+int data_dir_read(int root, const char *path, int64_t offset, size_t most, struct buf *out,
+		  struct err *e)
+{
+	AUTO_FD int fd = -1;
+	if (data_dir_file(root, path, O_RDONLY, &fd, e) != 0)
+		return e->code;
+	uint8_t *room = buf_room(out, most);
+	const ssize_t n = room ? pread(fd, room, most, offset) : -1;
+	if (n < 0)
+		return err_sys(e, "read '%s'", path);
+	buf_grew(out, (size_t)n);
+	return 0;
+}
+
+int data_dir_replace(int root, const char *path, struct str bytes, struct err *e)
+{
+	AUTO_FREE char *next = xasprintf("%s.next", path);
+	AUTO_FD int fd = -1;
+	const char *name;
+	if (data_dir_file(root, next, O_WRONLY | O_CREAT | O_TRUNC, &fd, e) != 0)
+		return e->code;
+	AUTO_FD int dir = open_parent(root, path, false, &name);
+	if (dir < 0 || file_write_all(fd, bytes) != 0 || fsync(fd) != 0 ||
+	    renameat(dir, next + (name - path), dir, name) != 0 || fsync(dir) != 0)
+		return err_sys(e, "write '%s'", path);
+	return 0;
+}
+
+int data_dir_remove(int root, const char *path, struct err *e)
+{
+	const char *name;
+	AUTO_FD int dir = open_parent(root, path, false, &name);
+	if ((dir >= 0 && unlinkat(dir, name, 0) == 0) || errno == ENOENT)
+		return 0;
+	if (dir < 0 || errno != EISDIR)
+		return err_sys(e, "remove '%s'", path);
+	AUTO_FREE char *tree = xasprintf("/proc/self/fd/%d/%s", dir, name);
+	return dir_tree_remove(tree, e);
+}
+
+void data_dir_list(int root, const char *path, size_t most, struct buf *out)
+{
+	const int fd = open_dir(root, path);
+	DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+	for (const struct dirent *de; d && most > 0 && (de = readdir(d));) {
+		if (de->d_name[0] == '.' || strchr(de->d_name, '\n'))
+			continue;
+		buf_printf(out, "%s\n", de->d_name);
+		most--;
+	}
+	if (d)
+		(void)closedir(d);
+}
+
+/* ---- the data directory ---- */
+
+struct data_dir_search {
+	int volume;
+	char *path; /* owned; NULL: none yet */
+	time_t used_s;
+};
+
+static void search(struct data_dir_search *s, const char *path, int depth)
+{
+	AUTO_FREE char *control = xasprintf("%s/global/pg_control", path);
+	AUTO_FD int fd = paths_open_plain(s->volume, control, O_PATH);
+	AUTO_BUF struct buf names = BUF_INIT;
+	struct stat st;
+	if (fd >= 0 && fstat(fd, &st) == 0 && (!s->path || st.st_mtime > s->used_s)) {
+		free(s->path);
+		s->path = xstrdup(path);
+		s->used_s = st.st_mtime;
+	}
+	if (fd >= 0 || depth == SEARCH_DEPTH)
+		return;
+	data_dir_list(s->volume, path, SEARCH_NAMES, &names);
+	for (struct str rest = buf_view(&names); rest.len > 0;) {
+		const struct str name = str_cut(&rest, '\n');
+		AUTO_FREE char *below = xasprintf("%s/" STR_FMT, path, STR_ARG(name));
+		search(s, below, depth + 1);
+	}
+}
+
+int data_dir_open(const char *volume, char **out_path, int *out_fd, struct err *e)
+{
+	AUTO_FD int root = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct data_dir_search s = { .volume = root };
+	if (root >= 0)
+		search(&s, ".", 0);
+	AUTO_FREE char *path = s.path;
+	const int fd = path ? open_dir(root, path) : -1;
+	if (fd < 0)
+		return err_set(e, E_NOTFOUND, "the volume holds no PostgreSQL database");
+	*out_fd = fd;
+	*out_path = MOVE(path);
+	return 0;
+}
+
+static int detach_conf(int dir, struct err *e)
+{
+	AUTO_BUF struct buf before = BUF_INIT, after = BUF_INIT;
+	if (data_dir_read(dir, POSTGRES_OWN_CONF, 0, CONF_BYTES_MAX, &before, e) != 0 ||
+	    before.len == CONF_BYTES_MAX)
+		return 0; /* PostgreSQL has not written it */
+	postgres_conf_detached(buf_view(&before), &after);
+	return after.len < before.len
+		       ? data_dir_replace(dir, POSTGRES_OWN_CONF, buf_view(&after), e)
+		       : 0;
+}
+
+int data_dir_detach(const char *volume, struct err *e)
+{
+	AUTO_FREE char *path = NULL;
+	AUTO_FD int dir = -1;
+	if (data_dir_open(volume, &path, &dir, e) != 0)
+		return 0;
+	const bool was_standby = faccessat(dir, POSTGRES_STANDBY_HBA, F_OK, 0) == 0;
+	if (was_standby && data_dir_remove(dir, "standby.signal", e) != 0)
+		return e->code;
+	/* In most databases these do not exist, and pg_replslot may be anything. */
+	(void)data_dir_remove(dir, "pg_replslot/" POSTGRES_STANDBY, e);
+	(void)data_dir_remove(dir, "pg_replslot/" POSTGRES_LOG_SLOT, e);
+	return detach_conf(dir, e);
+}

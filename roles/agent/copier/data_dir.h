@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * PostgreSQL's data directory in a volume, and files below a directory that a container may be
+ * changing. No symlink is followed.
+ */
+#pragma once
+
+#include "net/base/buf.h"
+#include "net/base/err.h"
+
+/*
+ * Finds the data directory at most two levels below `volume`. Of several, as after a major upgrade,
+ * it takes the one that was used last. *out_path is on the heap, and "." for the volume itself. The
+ * caller owns *out_fd. E_NOTFOUND.
+ */
+int data_dir_open(const char *volume, char **out_path, int *out_fd, struct err *e);
+/* Makes a copy of a protected database run by itself. Changes nothing in any other volume. */
+int data_dir_detach(const char *volume, struct err *e);
+
+/* Opens a regular file. With O_CREAT, new files and directories get the owner of `root`. */
+int data_dir_file(int root, const char *path, int flags, int *out_fd, struct err *e);
+/* Appends up to `most` bytes from `offset`. E_NOTFOUND. */
+int data_dir_read(int root, const char *path, int64_t offset, size_t most, struct buf *out,
+		  struct err *e);
+/* Replaces a small file as a whole, so that it survives a power failure. */
+int data_dir_replace(int root, const char *path, struct str bytes, struct err *e);
+/* Removes a file or tree, if it exists. */
+int data_dir_remove(int root, const char *path, struct err *e);
+/* Appends up to `most` names in a directory, each with a newline. A missing one has none. */
+void data_dir_list(int root, const char *path, size_t most, struct buf *out);

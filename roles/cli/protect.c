@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/protect.h"
+
+#include <stdio.h>
+
+#include "roles/terminal/amounts.h"
+
+const struct flag cli_protect_flags[] = { FLAG_NO_STANDBY, FLAG_PLAN_ONLY, FLAG_YES, FLAG_END };
+const struct flag cli_unprotect_flags[] = { FLAG_YES, FLAG_END };
+
+int cli_protect(struct cli *c, char *const *volumes, size_t count, bool some, struct err *e)
+{
+	AUTO_FREE char **possible = xcalloc(count + 1, sizeof(*possible));
+	volume_Operation o = { .type = volume_Operation_Type_PROTECT,
+			       .no_standby = c->flags.no_standby,
+			       .dry_run = true };
+	size_t found = 0;
+	for (size_t i = 0; i < count; i++) {
+		o.volume = volumes[i];
+		if (cli_volumes_run(c, &o, -1, NULL, e) == 0)
+			possible[found++] = volumes[i];
+		else if (!some)
+			return e->code;
+		else
+			printf("%s stays unprotected\n  %s\n", volumes[i], e->text);
+	}
+	if (found == 0)
+		return err_set(
+			e, E_UNSUPPORTED,
+			"none of these volumes can be protected; see `dcos-node help protect`");
+	if (c->flags.dry_run)
+		return 0;
+	int rc = cli_volumes_confirm(c, e, "Protect %s?",
+				     found == 1 ? possible[0] : "these volumes");
+	o.dry_run = false;
+	for (size_t i = 0; rc == 0 && i < found; i++) {
+		o.volume = possible[i];
+		rc = cli_volumes_run(c, &o, -1, NULL, e);
+	}
+	return rc;
+}
+
+int cli_unprotect(struct cli *c, char *const *volumes, size_t count, struct err *e)
+{
+	int rc = cli_volumes_confirm(c, e, "Leave %s with one disk and the scheduled backups?",
+				     count == 1 ? volumes[0] : "these volumes");
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		const volume_Operation o = { .type = volume_Operation_Type_UNPROTECT,
+					     .volume = volumes[i] };
+		rc = cli_volumes_run(c, &o, -1, NULL, e);
+	}
+	return rc;
+}
+
+static void add_replica(struct table *t, struct arena *a, const char *volume,
+			const protect_Replica *r)
+{
+	static const char *const kinds[_protect_Replica_Kind_ARRAYSIZE] = { "standby", "log",
+									    "log" };
+	static const char *const states[_protect_Replica_State_ARRAYSIZE] = {
+		[protect_Replica_State_STARTING] = "starting",
+		[protect_Replica_State_IN_SYNC] = "in sync",
+		[protect_Replica_State_FOLLOWING] = "following",
+		[protect_Replica_State_IDLE] = "idle",
+		[protect_Replica_State_TROUBLED] = "failing",
+		[protect_Replica_State_UNDECIDED] = "undecided",
+		[protect_Replica_State_UNWANTED] = "none",
+	};
+	if (r->kind >= ARRAY_LEN(kinds) || r->state >= ARRAY_LEN(states))
+		return; /* of a later release */
+	const char *place = r->kind == protect_Replica_Kind_OFF_SITE ? "off site" : r->place;
+	const char *behind = r->as_of_us == 0 || r->state == protect_Replica_State_IDLE
+				     ? ""
+				     : amounts_age(a, r->behind_us);
+	table_add(t, (const char *[]){ volume, kinds[r->kind], place ? place : "", states[r->state],
+				       r->state == protect_Replica_State_IN_SYNC ? "nothing"
+										 : behind });
+}
+
+static bool print_replicas(yyjson_val *volumes, const char *before)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct table *t = table_new("<PROTECTED|<COPY|<ON|<STATE|<BEHIND");
+	bool any = false;
+	yyjson_val *json;
+	size_t i, n;
+	yyjson_arr_foreach(volumes, i, n, json) {
+		volume_Volume v;
+		if (!json_at(json, "replicas.0") ||
+		    pb_json_read(&a, &volume_Volume_json, json, &v, &(struct err){ 0 }) != 0)
+			continue;
+		for (size_t k = 0; k < v.replicas_count; k++)
+			add_replica(t, &a, v.name, &v.replicas[k]);
+		any = true;
+	}
+	if (any) {
+		(void)fputs(before, stdout);
+		table_print(t);
+	}
+	table_free(t);
+	return any;
+}
+
+void cli_protect_print(yyjson_val *volumes)
+{
+	(void)print_replicas(volumes, "\n");
+}
+
+void cli_protect_print_all(struct cli *c)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	if (cli_volumes_get(c, NULL, &a, &(struct err){ 0 }) == 0 &&
+	    print_replicas(json_at(answer_json(&a), "volumes"), ""))
+		puts("");
+}

@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/marathon/standby.h"
+
+#include "net/base/log.h"
+#include "net/base/time.h"
+#include "roles/master/marathon/change.h"
+#include "roles/master/marathon/data_image.h"
+#include "roles/master/marathon/failing.h"
+#include "roles/master/marathon/pull_ahead.h"
+
+#define GRACE_S       300 /* for the checkpoint of its shutdown */
+#define FAILURES_MOST 2
+
+static struct app *find_defined(struct marathon *ma, const char *id)
+{
+	struct app *app = id ? app_find(ma, id) : NULL;
+	return app && app->spec ? app : NULL;
+}
+
+const char *standby_only_service(struct marathon *ma, const volume_Volume *v)
+{
+	const struct app *found = NULL;
+	for (size_t i = 0; i < v->users_count; i++) {
+		const struct app *app = find_defined(ma, v->users[i]);
+		if (!app || app->spec->run_once || app->spec->at_most_once)
+			continue;
+		if (found || app->spec->instances > 1 || !app->spec->image)
+			return NULL;
+		found = app;
+	}
+	return found ? found->id : NULL;
+}
+
+static const struct instance *find_running(const struct app *app, const char *agent_id)
+{
+	for (size_t k = 0; app && k < app->instance_count; k++) {
+		const struct instance *i = app->instances[k];
+		if (instance_running(i) && !i->killing &&
+		    (!agent_id || cstr_eq(i->agent_id, agent_id)))
+			return i;
+	}
+	return NULL;
+}
+
+const char *standby_running_task(struct marathon *ma, const char *app_id, const char *agent_id)
+{
+	const struct instance *i = find_running(find_defined(ma, app_id), agent_id);
+	return i ? i->task_id : NULL;
+}
+
+bool standby_service_fails(struct marathon *ma, const char *app_id)
+{
+	const struct app *app = find_defined(ma, app_id);
+	return app && app_wanted(app) > 0 && !app->deployment && !find_running(app, NULL) &&
+	       app_fails(app) && app->failure.times > FAILURES_MOST;
+}
+
+int standby_find_primary(struct marathon *ma, const protect_StandbyApp *wanted, char **out_ip,
+			 uint32_t *out_port, struct err *e)
+{
+	const struct app *app = find_defined(ma, wanted->of_app);
+	const struct instance *i = find_running(app, NULL);
+	if (!i)
+		return err_set(e, E_BUSY, "%s does not run", wanted->of_app);
+	const struct spec *s = app->spec;
+	*out_ip = s->network == NETWORK_CONTAINER && i->ip_count > 0 ? i->ips[0] : i->agent_ip;
+	*out_port = s->network == NETWORK_BRIDGE ? 0 : wanted->port;
+	for (size_t k = 0; s->network == NETWORK_BRIDGE && k < MIN(s->port_count, i->port_count);
+	     k++)
+		if (s->mappings[k].container == wanted->port)
+			*out_port = i->ports[k];
+	if (!*out_ip || *out_port == 0)
+		return err_set(e, E_UNSUPPORTED,
+			       "other nodes cannot reach port %u of %s; add a port mapping with a "
+			       "hostPort",
+			       (unsigned)wanted->port, app->id);
+	return 0;
+}
+
+/* ---- the definition ---- */
+
+static void copy_member(struct jw *w, yyjson_val *from, const char *key)
+{
+	AUTO_BUF struct buf json = BUF_INIT;
+	if (!yyjson_obj_get(from, key))
+		return;
+	json_write(&json, yyjson_obj_get(from, key), false);
+	jw_raw(w, key, buf_view(&json));
+}
+
+static void write_parameter(struct jw *w, const char *key, const char *value)
+{
+	jw_obj(w, NULL);
+	jw_str(w, "key", key);
+	jw_str(w, "value", value);
+	jw_end(w);
+}
+
+static void write_container(struct jw *w, const protect_StandbyApp *wanted, const char *image)
+{
+	jw_obj(w, "container");
+	jw_str(w, "type", "DOCKER");
+	jw_obj(w, "docker");
+	jw_str(w, "image", image);
+	jw_arr(w, "parameters");
+	write_parameter(w, "user", wanted->user);
+	write_parameter(w, "stop-signal", "SIGINT");
+	jw_end(w);
+	jw_end(w);
+	jw_arr(w, "volumes");
+	jw_obj(w, NULL);
+	jw_str(w, "containerPath", wanted->path);
+	jw_str(w, "mode", "RW");
+	jw_obj(w, "external");
+	jw_str(w, "provider", VOLUME_PROVIDER);
+	jw_str(w, "name", wanted->volume);
+	for (int depth = 0; depth < 4; depth++)
+		jw_end(w);
+}
+
+/* Without the networks' labels, which may give the app further names. */
+static void write_networks(struct jw *w, const struct spec *s, yyjson_val *primary)
+{
+	yyjson_val *network;
+	size_t i, n;
+	jw_arr(w, "networks");
+	yyjson_arr_foreach(json_at(primary, "networks"), i, n, network) {
+		jw_obj(w, NULL);
+		copy_member(w, network, "mode");
+		copy_member(w, network, "name");
+		jw_end(w);
+	}
+	jw_end(w);
+	if (s->network == NETWORK_HOST)
+		jw_raw(w, "portDefinitions", STR("[]"));
+}
+
+static void write_definition(struct buf *out, struct arena *a, const struct app *app,
+			     const protect_StandbyApp *wanted)
+{
+	static const char *const inherited[] = { "cpus", "mem", "resourceLimits", "role",
+						 "acceptedResourceRoles" };
+	struct jw w = jw_start(out);
+	yyjson_val *primary = NULL;
+	(void)json_parse_in(a, str_of(app->spec->json), &primary, NULL); /* it was parsed before */
+	jw_obj(&w, NULL);
+	jw_str(&w, "id", wanted->id);
+	jw_str(&w, "cmd", wanted->command);
+	for (size_t i = 0; i < ARRAY_LEN(inherited); i++)
+		copy_member(&w, primary, inherited[i]);
+	write_container(&w, wanted, data_image_of(app->ma, a, app->spec));
+	write_networks(&w, app->spec, primary);
+	jw_obj(&w, "env");
+	for (size_t i = 0; i < wanted->env_count; i++) {
+		struct str value = str_of(wanted->env[i]);
+		const char *name = arena_str(a, str_cut(&value, '='));
+		jw_strn(&w, name, value);
+	}
+	jw_end(&w);
+	jw_obj(&w, "labels");
+	jw_str(&w, STANDBY_LABEL, app->id);
+	jw_end(&w);
+	jw_int(&w, "taskKillGracePeriodSeconds", GRACE_S);
+	jw_int(&w, "maxLaunchDelaySeconds", 10);
+	jw_str(&w, "unreachableStrategy", "disabled");
+	jw_raw(&w, "upgradeStrategy",
+	       STR("{\"minimumHealthCapacity\":0,\"maximumOverCapacity\":0}"));
+	jw_end(&w);
+}
+
+static int define(struct arena *a, const struct app *primary, const protect_StandbyApp *wanted,
+		  char **out_json, struct err *e)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	const struct app_roles roles = { .usual = primary->spec->role,
+					 .valid = { primary->spec->role } };
+	struct faults f = { .arena = a };
+	yyjson_mut_doc *doc = json_new_in(a);
+	yyjson_val *given;
+	write_definition(&text, a, primary, wanted);
+	if (json_parse_in(a, buf_view(&text), &given, e) != 0)
+		return e->code;
+	yyjson_mut_val *app = app_read(doc, yyjson_val_mut_copy(doc, given), "/", &f);
+	if (app)
+		app = app_complete(doc, app, &roles, &f);
+	if (app && !f.types)
+		app_check(app, &roles, &f);
+	if (!app || f.count > 0)
+		return err_set(e, E_INVALID, "the app %s cannot be defined: %s %s", wanted->id,
+			       f.count > 0 ? f.rows[0].path : "",
+			       f.count > 0 ? f.rows[0].text : "");
+	*out_json = yyjson_mut_val_write(app, 0, NULL);
+	return 0;
+}
+
+/* ---- changes ---- */
+
+static bool is_standby(const struct spec *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *app;
+	return json_parse_in(&a, str_of(s->json), &app, NULL) == 0 &&
+	       json_at(app, "labels." STANDBY_LABEL);
+}
+
+static void standby_on_changed(struct change *c UNUSED, const struct err *e)
+{
+	if (e->code != 0)
+		LOG(WARN, "the change of a standby's app is not recorded, trying again",
+		    "reason=\"%s\"", e->text);
+}
+
+static void start(struct change *c)
+{
+	if (change_must_wait(c))
+		change_free(c);
+	else
+		change_start(c, standby_on_changed);
+}
+
+static int put_version(struct marathon *ma, const char *id, char *json, const struct spec *before,
+		       struct err *e)
+{
+	struct change *c = change_new(ma, NULL);
+	struct spec *next;
+	char now[32];
+	const int64_t now_us = change_version_us(c);
+	time_iso(now_us, now);
+	const rec_App record = { .id = (char *)id,
+				 .version = now,
+				 .json = json,
+				 .has_unix_us = true,
+				 .unix_us = now_us,
+				 .has_first_us = true,
+				 .first_us = before ? before->first_us : now_us,
+				 .last_scaling_at = now,
+				 .last_config_change_at = now };
+	if (spec_new(&record, &next, e) != 0) {
+		change_free(c);
+		return e->code;
+	}
+	change_put(c, next);
+	start(c);
+	return 0;
+}
+
+int standby_put(struct marathon *ma, const protect_StandbyApp *wanted, const char *agent_id,
+		struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *json = NULL;
+	struct app *primary = find_defined(ma, wanted->of_app);
+	const struct app *now = find_defined(ma, wanted->id);
+	if (now && !is_standby(now->spec))
+		return err_set(e, E_CONFLICT,
+			       "the standby needs the id of the app %s; remove that app",
+			       wanted->id);
+	/* An update of the primary may still be rolled back. */
+	if (!primary || !agent_id || (now && primary->deployment))
+		return 0;
+	if (define(&a, primary, wanted, &json, e) != 0)
+		return e->code;
+	if (now && cstr_eq(now->spec->json, json))
+		return 0;
+	/* Only the primary's app has the login for the image. */
+	const int pulled = pull_ahead(primary, agent_id, e);
+	if (pulled != 0)
+		return pulled == PULL_GOES_ON ? 0 : pulled;
+	return put_version(ma, wanted->id, json, now ? now->spec : NULL, e);
+}
+
+int standby_remove(struct marathon *ma, const char *id, struct err *e UNUSED)
+{
+	const struct app *app = find_defined(ma, id);
+	if (!app || !is_standby(app->spec))
+		return 0;
+	struct change *c = change_new(ma, NULL);
+	change_remove(c, id);
+	start(c);
+	return 0;
+}

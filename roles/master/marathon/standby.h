@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The app that serves the standby of a protected volume (storage/protection.c). It takes image,
+ * resources, role and network from the primary's app, so it may do nothing that that app may not.
+ */
+#pragma once
+
+#include "proto/volume.pb.h"
+#include "roles/master/marathon/marathon.h"
+
+#define STANDBY_LABEL "DCOS_STANDBY_OF" /* the id of the primary's app */
+
+/* The one app with at most one instance that uses the volume, besides those that run once; or NULL. */
+const char *standby_only_service(struct marathon *ma, const volume_Volume *v);
+/* These two accept a NULL app_id. */
+const char *standby_running_task(struct marathon *ma, const char *app_id, const char *agent_id);
+bool standby_service_fails(struct marathon *ma, const char *app_id);
+
+/* Where other nodes reach the primary's port. *out_ip is borrowed for this turn. */
+int standby_find_primary(struct marathon *ma, const protect_StandbyApp *wanted, char **out_ip,
+			 uint32_t *out_port, struct err *e);
+/* Both begin the change if one is needed and possible now, so call them again until it shows. */
+int standby_put(struct marathon *ma, const protect_StandbyApp *wanted, const char *agent_id,
+		struct err *e);
+int standby_remove(struct marathon *ma, const char *id, struct err *e);

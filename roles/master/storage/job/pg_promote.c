@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A takeover is a move of the volume whose files are already there:
+ *
+ *   lock -> promote -> record -> stop both -> check -> install -> commit -> record -> resume
+ *
+ * The user's own app then starts on the standby's node, so its name leads nowhere else. Until the
+ * commit no client has seen the standby. If the job dies, the keeper finishes or undoes its work.
+ */
+#include "net/base/time.h"
+#include "roles/master/storage/job/postgres.h"
+
+#define PROMOTE_US    HOUR /* the standby first replays all that it has */
+#define CHECKPOINT_US (10 * MINUTE)
+#define CATCH_UP_US   (15 * SEC)
+#define LOOK_US       (20 * MSEC)
+
+static struct failover_end end_of(const protect_Position *p)
+{
+	return p ? (struct failover_end){ p->timeline, p->lsn } : (struct failover_end){ 0 };
+}
+
+struct failover_record pg_roles_of(const protect_Record *r)
+{
+	return (struct failover_record){ .epoch = MAX(r->epoch, (uint64_t)1),
+					 .has_standby = r->has_standby,
+					 .in_sync = r->has_standby && r->in_sync,
+					 .standby_run = r->standby_run,
+					 .promoted = end_of(r->promoted) };
+}
+
+static void set_roles(struct arena *a, protect_Record *r, struct failover_record roles)
+{
+	r->epoch = roles.epoch;
+	r->has_standby = roles.has_standby;
+	r->in_sync = roles.in_sync;
+	r->standby_run = roles.standby_run;
+	r->promoted = roles.promoted.timeline != 0 ? arena_new(a, protect_Position) : NULL;
+	if (r->promoted)
+		*r->promoted = (protect_Position){ .timeline = roles.promoted.timeline,
+						   .lsn = roles.promoted.lsn };
+	else
+		r->successor = NULL;
+}
+
+int pg_record_step(struct volume_job *j, struct volume_watch *w, enum failover_step step,
+		   const struct failover_facts *f)
+{
+	set_roles(j->arena, w->record, failover_apply(pg_roles_of(w->record), step, f));
+	return watch_store(j, w->record->id, w);
+}
+
+char *pg_successor_source(const struct volume_watch *w)
+{
+	return w->standby->state == volume_Volume_State_MISSING ? w->primary->dir : w->standby->dir;
+}
+
+static struct volume_list both_of(struct volume_job *j, const struct volume_watch *w)
+{
+	struct volume_list both = { 0 };
+	(void)select_add(j->arena, &both, w->primary);
+	(void)select_add(j->arena, &both, w->standby);
+	return both;
+}
+
+/* Whatever can be refused comes before the promotion. */
+static int lock(struct volume_job *j, const struct volume_watch *w)
+{
+	const struct volume_list both = both_of(j, w), primary = watch_only(w->primary);
+	int64_t limit_bytes;
+	if (leader_order(j, volume_Call_Verb_LOCK, &both, NULL) != 0)
+		return j->err.code;
+	return leader_reserve(j, &primary, w->standby->agent_id, &limit_bytes);
+}
+
+/* Such a primary may have commits that its standby lacks, and may even go on taking them. */
+static bool is_left_with_commits(const struct volume_watch *w)
+{
+	return !w->record->in_sync && w->primary->state == volume_Volume_State_UNREACHABLE;
+}
+
+static void retire(struct arena *a, protect_Record *r, char *agent_id)
+{
+	const size_t bytes = r->retired_count * sizeof(char *);
+	for (size_t i = 0; i < r->retired_count; i++)
+		if (cstr_eq(r->retired[i], agent_id))
+			return;
+	r->retired = arena_resize(a, r->retired, bytes, bytes + sizeof(char *));
+	r->retired[r->retired_count++] = agent_id;
+}
+
+static int promote(struct volume_job *j, struct volume_watch *w, struct pg_console *standby)
+{
+	const int64_t last_commit_us = json_int(standby->state, "commit", 0);
+	if (pg_slot_renew(standby, POSTGRES_STANDBY) !=
+		    0 || /* for the old primary, if it follows */
+	    pg_console_run(standby, PROMOTE_US,
+			   "SELECT pg_promote(true, %d) WHERE pg_is_in_recovery();\n"
+			   "ALTER SYSTEM RESET primary_conninfo;",
+			   (int)(PROMOTE_US / SEC)) != 0 ||
+	    pg_console_poll(j, standby, w->standby, standby->task) != 0)
+		return j->err.code;
+	if (json_bool(standby->state, "recovery", true))
+		return err_set(&j->err, E_TIMEOUT,
+			       "the standby was not promoted; see `dcos task log %s`",
+			       standby->task);
+	if (!is_left_with_commits(w))
+		retire(j->arena, w->record, w->primary->agent_id);
+	else if (replace_note_superseded(j, w->primary, last_commit_us) != 0)
+		return j->err.code;
+	w->record->successor = w->standby->agent_id;
+	const struct failover_facts f = { .standby.end = { standby->end.timeline,
+							   (uint64_t)json_int(standby->state,
+									      "replayed", 0) } };
+	pg_console_close(standby);
+	return pg_record_step(j, w, FAILOVER_PROMOTE, &f);
+}
+
+/* If its task has restarted since the promotion, it has made itself a standby again. */
+static int check_successor(struct volume_job *j, const struct volume_watch *w, char *source)
+{
+	const volume_Ask open = { .verb = volume_Ask_Verb_FILES,
+				  .sources = &source,
+				  .sources_count = 1 };
+	struct remote_copier files;
+	protect_Position end;
+	if (pg_read_end(j, job_node_of(w->standby), source, &end) != 0)
+		return j->err.code;
+	if (end.timeline < w->record->promoted->timeline || end.lsn < w->record->promoted->lsn)
+		return err_set(&j->err, E_CORRUPT,
+			       "the disk of %s has gone back since the promotion",
+			       w->standby->node);
+	if (remote_open(j, job_node_of(w->standby), open, &files) != 0)
+		return j->err.code;
+	return remote_file_remove(&files, "standby.signal");
+}
+
+static int put_in_place(struct volume_job *j, volume_Volume *v, struct job_node node, char *source)
+{
+	const struct volume_list one = watch_only(v);
+	const volume_Ask install = { .verb = volume_Ask_Verb_INSTALL,
+				     .dirs = &v->dir,
+				     .dirs_count = 1,
+				     .sources = &source,
+				     .sources_count = 1 };
+	if (remote_ask(j, node, install) != 0)
+		return j->err.code;
+	return leader_order(j, volume_Call_Verb_COMMIT, &one, node.agent_id);
+}
+
+/* `swaps`: the old primary has no log that its successor lacks, so it becomes the standby. */
+static int install(struct volume_job *j, struct volume_watch *w, bool swaps)
+{
+	const struct volume_list both = both_of(j, w);
+	const struct failover_facts none = { 0 };
+	char *source = pg_successor_source(w);
+	struct volume_watch seen;
+	if (leader_await(j, volume_Call_Verb_STOP, &both) != 0 ||
+	    (is_left_with_commits(w) && leader_await_writers(j, &both) != 0) ||
+	    check_successor(j, w, source) != 0 ||
+	    put_in_place(j, w->primary, job_node_of(w->standby), source) != 0)
+		return j->err.code;
+	/* Without that, a new standby is built. */
+	const bool follows =
+		swaps && put_in_place(j, w->standby, job_node_of(w->primary), w->primary->dir) == 0;
+	if (pg_record_step(j, w, follows ? FAILOVER_BUILD : FAILOVER_FINISH, &none) != 0 ||
+	    (!follows && pg_standby_stop(j, w) != 0))
+		return j->err.code;
+	if (follows) /* only its reservation is left, which `dcos volume list` would not show */
+		(void)replace_discard(j, w->primary);
+	leader_say(j, "%s is now on %s", w->primary->name, w->standby->node);
+	return watch_take(j, w->record->id, NULL, &seen); /* so that the leader learns it at once */
+}
+
+static int unlock(struct volume_job *j, int rc)
+{
+	leader_unlock(j);
+	return rc != 0 ? j->err.code : 0;
+}
+
+int pg_take_over(struct volume_job *j, struct volume_watch *w, struct pg_console *standby)
+{
+	return unlock(j, lock(j, w) || promote(j, w, standby) || install(j, w, false));
+}
+
+int pg_resume_take_over(struct volume_job *j, struct volume_watch *w)
+{
+	return unlock(j, lock(j, w) || install(j, w, false));
+}
+
+/* ---- planned ---- */
+
+static int await_standby(struct volume_job *j, const struct volume_watch *w,
+			 struct pg_console *standby)
+{
+	protect_Position stopped;
+	if (pg_read_end(j, job_node_of(w->primary), w->primary->dir, &stopped) != 0)
+		return j->err.code;
+	for (const int64_t end_us = time_now_us() + CATCH_UP_US; time_now_us() < end_us;
+	     master_client_pause(&j->client, LOOK_US)) {
+		if (pg_console_poll(j, standby, w->standby, w->is.standby->task) != 0)
+			return j->err.code;
+		const struct failover_end replayed = {
+			standby->end.timeline, (uint64_t)json_int(standby->state, "replayed", 0)
+		};
+		if (standby->end.system == stopped.system &&
+		    failover_may_switch(end_of(&stopped), replayed))
+			return 0;
+	}
+	return err_set(
+		&j->err, E_TIMEOUT,
+		"the standby of %s has not caught up, so the database stays on %s; try again",
+		w->primary->name, w->primary->node);
+}
+
+/* The keeper may have changed the record while the primary was stopping. */
+static int take_again(struct volume_job *j, struct volume_watch *w)
+{
+	if (watch_take(j, w->record->id, NULL, w) != 0)
+		return j->err.code;
+	if (!w->record || !w->record->has_standby || !w->primary || !w->standby)
+		return err_set(&j->err, E_CONFLICT,
+			       "the standby was given up meanwhile; try again");
+	return 0;
+}
+
+static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg_console *primary,
+			 struct pg_console *standby)
+{
+	const struct volume_list old = watch_only(w->primary);
+	/* The checkpoints shorten the two shutdowns, for which clients wait. */
+	if (leader_await_images(j, &old, job_node_of(w->standby)) != 0 ||
+	    pg_console_run(primary, CHECKPOINT_US, "CHECKPOINT;") != 0 ||
+	    pg_console_run(standby, CHECKPOINT_US, "CHECKPOINT;") != 0 ||
+	    pg_copy_settings(primary, standby) != 0)
+		return j->err.code;
+	pg_console_close(primary);
+	if (leader_await(j, volume_Call_Verb_STOP, &old) != 0 || take_again(j, w) != 0 ||
+	    await_standby(j, w, standby) != 0 || promote(j, w, standby) != 0)
+		return j->err.code;
+	return install(j, w, true);
+}
+
+int pg_switch_over(struct volume_job *j, struct volume_watch *w, struct pg_console *primary,
+		   struct pg_console *standby)
+{
+	return unlock(j, lock(j, w) || switch_locked(j, w, primary, standby));
+}
+
+int pg_move(struct volume_job *j, const volume_Volume *v, const char *to)
+{
+	AUTO_CONSOLE struct pg_console primary = { 0 }, standby = { 0 };
+	struct volume_watch w;
+	if (watch_take(j, v->id, NULL, &w) != 0)
+		return j->err.code;
+	const bool is_there = w.record && w.record->has_standby && !w.record->promoted &&
+			      w.primary && w.standby && !w.is.standby->leaving &&
+			      (!to || cstr_eq(to, w.standby->agent_id));
+	if (!is_there || pg_console_poll(j, &standby, w.standby, w.is.standby->task) != 0 ||
+	    pg_console_poll(j, &primary, w.primary, w.is.primary->task) != 0 ||
+	    !json_at(primary.state, arena_printf(j->arena, "senders.%s",
+						 pg_standby_name(j->arena, w.record->epoch))))
+		return PG_NO_STANDBY;
+	leader_say(j, "Switching %s over to its standby on %s", v->name, w.standby->node);
+	return pg_switch_over(j, &w, &primary, &standby);
+}

@@ -1,0 +1,427 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The user's commands on protected volumes. `protect` and `unprotect` only change the record and wait;
+ * the keepers do the work, as they do after every failure.
+ */
+#include <inttypes.h>
+
+#include "net/base/time.h"
+#include "roles/master/storage/job/postgres.h"
+#include "roles/master/volume_index/volume_index.h"
+#include "roles/terminal/amounts.h"
+
+#define LOOK_US    (200 * MSEC)
+#define TROUBLE_US (45 * SEC) /* a copy that is troubled for so long makes `protect` fail */
+#define UNDO_US    (2 * MINUTE)
+
+static int watch_named(struct volume_job *j, struct volume_watch *out)
+{
+	struct volume_list found;
+	if (select_one(j->arena, &j->all, j->operation->volume, select_is_live, &found, &j->err) !=
+	    0)
+		return j->err.code;
+	if (found.count > 1)
+		return err_set(&j->err, E_CONFLICT,
+			       "'%s' has several volumes; name one, such as %s",
+			       j->operation->volume, found.rows->name);
+	if (found.rows->standby_of)
+		return err_set(&j->err, E_INVALID, "%s is the standby of %s; name that volume",
+			       found.rows->name, found.rows->standby_of);
+	if (watch_take(j, found.rows->id, NULL, out) != 0)
+		return j->err.code;
+	return out->primary
+		       ? 0
+		       : err_set(&j->err, E_NOTFOUND, "%s was removed meanwhile", found.rows->name);
+}
+
+static int watch_protected(struct volume_job *j, struct volume_watch *out)
+{
+	if (watch_named(j, out) != 0)
+		return j->err.code;
+	return out->record
+		       ? 0
+		       : err_set(&j->err, E_NOTFOUND, "%s is not protected; see `dcos volume list`",
+				 out->primary->name);
+}
+
+/* ---- the plan ---- */
+
+struct protect_plan {
+	struct volume_watch w;
+	struct pg_console database;
+	volume_Schedule schedule;
+	int64_t bytes;
+	const char *no_standby; /* why there will be none, or NULL */
+	struct job_node node;   /* of the standby */
+};
+
+static void say_row(struct volume_job *j, const char *title, const char *text)
+{
+	leader_say(j, "  %-9s%s", title, text);
+}
+
+static int refuse_without_method(struct volume_job *j, const volume_Volume *v)
+{
+	const char *loses =
+		v->backup_us == 0
+			? "all of its files, as it has no backup"
+			: arena_printf(j->arena, "what was written since its last backup, %s ago",
+				       amounts_age(j->arena, time_unix_us() - v->backup_us));
+	return err_set(
+		&j->err, E_UNSUPPORTED,
+		"there is no method yet for %s, which holds no PostgreSQL database. With the disk "
+		"of "
+		"%s it would lose %s; `dcos backup schedule --cron` sets how often it is saved",
+		v->name, v->node, loses);
+}
+
+static int inspect(struct volume_job *j, struct protect_plan *p)
+{
+	const volume_Volume *v = p->w.primary;
+	char *dir = v->dir;
+	yyjson_val *size;
+	if (v->state != volume_Volume_State_READY)
+		return err_set(&j->err, E_CONFLICT,
+			       "the files of %s cannot be read; see `dcos status`", v->name);
+	/* Given a path, an agent of an older release says that it is one. */
+	const volume_Ask look = {
+		.verb = volume_Ask_Verb_FILES, .sources = &dir, .sources_count = 1, .path = "/"
+	};
+	const int rc = remote_ask(j, job_node_of(v), look);
+	if (rc != 0)
+		return rc == E_NOTFOUND ? refuse_without_method(j, v) : rc;
+	if (v->kind == volume_Volume_Kind_DOCKER)
+		return err_set(
+			&j->err, E_UNSUPPORTED,
+			"%s is a Docker volume of one node; copy it to a named volume with `dcos "
+			"volume export` and `import`",
+			v->name);
+	if (!p->w.is.app || !p->w.is.primary->task)
+		return err_set(&j->err, E_CONFLICT,
+			       "exactly one instance of one service must run on %s; see `dcos "
+			       "volume show %s`",
+			       v->name, v->name);
+	if (pg_console_poll(j, &p->database, v, p->w.is.primary->task) != 0)
+		return err_wrap(&j->err, "the database in %s does not answer as POSTGRES_USER",
+				p->w.is.app);
+	if (pg_obstacle(&p->database))
+		return err_set(&j->err, E_UNSUPPORTED, "%s cannot be protected: %s", v->name,
+			       pg_obstacle(&p->database));
+	if (pg_console_ask(&p->database, j->arena,
+			   "SELECT sum(pg_database_size(oid)) FROM pg_database;", &size) != 0)
+		return j->err.code;
+	p->bytes = yyjson_get_sint(size);
+	return schedule_load(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &p->schedule);
+}
+
+static int place_standby(struct volume_job *j, struct protect_plan *p)
+{
+	const struct volume_list primary = watch_only(p->w.primary);
+	p->no_standby = j->operation->no_standby ? "you gave --no-standby"
+						 : pg_standby_obstacle(j, &p->w, &p->database);
+	if (p->w.standby && !p->no_standby)
+		p->node = job_node_of(p->w.standby);
+	else if (!p->no_standby && p->w.is.agents > 1 &&
+		 leader_choose(j, &primary, NULL, false, &p->node) != 0)
+		return err_wrap(&j->err, "no node can take a standby (--no-standby does without)");
+	if (p->node.agent_id || p->schedule.store)
+		return 0;
+	return err_set(
+		&j->err, E_NOTFOUND,
+		"%s can have no standby (%s), and no backups are scheduled; run `dcos backup "
+		"schedule --store NODE:DIRECTORY --passphrase-file FILE` first",
+		p->w.primary->name, p->no_standby ? p->no_standby : "there is no other node");
+}
+
+static const char *loss_with_node(struct volume_job *j, const struct protect_plan *p)
+{
+	const char *async = pg_sync_obstacle(&p->w, &p->database);
+	const bool store_survives =
+		p->schedule.store && !cstr_eq(p->schedule.store_agent_id, p->w.primary->agent_id);
+	if (p->node.agent_id && !async)
+		return "no acknowledged commit; the standby takes over by itself";
+	if (p->node.agent_id)
+		return arena_printf(j->arena,
+				    "the last moments; it is down until `dcos volume takeover %s`",
+				    p->w.primary->name);
+	if (store_survives || p->schedule.restic)
+		return arena_printf(j->arena, "the last %s; it is down until `dcos backup restore`",
+				    store_survives ? "second" : "minute");
+	return "everything, as the store is on the same node";
+}
+
+static void say_plan(struct volume_job *j, const struct protect_plan *p)
+{
+	struct arena *a = j->arena;
+	const volume_Volume *v = p->w.primary;
+	const char *size = amounts_bytes(a, p->bytes);
+	const char *async = pg_sync_obstacle(&p->w, &p->database);
+	const char *version = pg_setting(&p->database, "server_version");
+	int64_t limit_mb = -1;
+	(void)str_i64(str_of(pg_setting(&p->database, "max_slot_wal_keep_size")), &limit_mb);
+	if (limit_mb < 0)
+		limit_mb = pg_slot_limit_mb(&p->w, &p->database);
+
+	leader_say(j, "%s on %s", v->name, v->node);
+	say_row(j, "method",
+		arena_printf(a, "PostgreSQL %.*s, by the programs of %s",
+			     (int)strcspn(version, " "), version, p->w.is.app));
+	if (!p->node.agent_id)
+		say_row(j, "standby",
+			p->no_standby ? arena_printf(a, "none: %s", p->no_standby)
+				      : "none until the cluster has a second node");
+	else
+		say_row(j, "standby",
+			async ? arena_printf(a, "asynchronous on %s, as %s", p->node.name, async)
+			      : arena_printf(a, "synchronous on %s", p->node.name));
+	say_row(j, "log",
+		p->schedule.store ? arena_printf(a, "each second to %s%s", p->schedule.store,
+						 p->schedule.restic ? ", each minute off site" : "")
+				  : "not saved until `dcos backup schedule` names a store");
+	if (p->node.agent_id)
+		say_row(j, "room",
+			arena_printf(a, "%s and the memory of %s on %s", size, p->w.is.app,
+				     p->node.name));
+	if (p->schedule.store)
+		say_row(j, p->node.agent_id ? "" : "room",
+			arena_printf(a,
+				     "%s in the store, and the log since the oldest of %u backups",
+				     size, (unsigned)p->schedule.keep));
+	say_row(j, "",
+		arena_printf(a, "up to %s of log on %s while a copy is away",
+			     amounts_bytes(a, limit_mb * MIB), v->node));
+	say_row(j, "pause", "none");
+	say_row(j, "loses", arena_printf(a, "with %s: %s", v->node, loss_with_node(j, p)));
+	say_row(j, "",
+		p->schedule.restic
+			? "with all nodes: the last minute"
+			: "with all nodes: everything; see `dcos backup schedule --restic`");
+}
+
+/* ---- protecting ---- */
+
+static const char *const kind_words[] = { [protect_Replica_Kind_STANDBY] = "the standby",
+					  [protect_Replica_Kind_LOG] = "the log in the store",
+					  [protect_Replica_Kind_OFF_SITE] = "the log off site" };
+
+static bool is_up(const protect_Replica *r)
+{
+	return r->state == protect_Replica_State_IN_SYNC ||
+	       r->state == protect_Replica_State_FOLLOWING;
+}
+
+struct protect_progress {
+	bool said[ARRAY_LEN(kind_words)];
+	int64_t troubled_us[ARRAY_LEN(kind_words)]; /* since when; 0: it is not */
+	int rc;
+};
+
+/* Returns whether the copy is still to come. */
+static bool follow_replica(struct volume_job *j, struct protect_progress *p,
+			   const protect_Replica *r)
+{
+	const size_t kind = r->kind;
+	const bool troubled = !is_up(r) && r->state != protect_Replica_State_STARTING;
+	if (is_up(r) && !p->said[kind])
+		leader_say(j, "Ready: %s%s%s%s", kind_words[kind], r->place ? " (" : "",
+			   r->place ? r->place : "", r->place ? ")" : "");
+	p->said[kind] |= is_up(r);
+	if (!troubled || p->troubled_us[kind] == 0)
+		p->troubled_us[kind] = troubled ? time_now_us() : 0;
+	if (troubled && time_now_us() - p->troubled_us[kind] > TROUBLE_US)
+		p->rc = err_set(&j->err, E_IO, "%s does not work: %s", kind_words[kind],
+				r->why ? r->why : "the database was stopped");
+	return !is_up(r);
+}
+
+struct protect_wait {
+	struct volume_job *job;
+	const char *id;
+	struct protect_progress progress;
+	int64_t end_us; /* for the record to go */
+};
+
+static int64_t await_replicas(void *wait)
+{
+	struct protect_wait *a = wait;
+	struct volume_job *j = a->job;
+	struct volume_watch w;
+	bool waits = false;
+	a->progress.rc = watch_take(j, a->id, NULL, &w);
+	if (a->progress.rc == 0 && (!w.primary || !w.record || w.record->ending))
+		a->progress.rc = err_set(&j->err, E_CONFLICT, "the protection was ended meanwhile");
+	for (size_t i = 0; a->progress.rc == 0 && i < w.primary->replicas_count; i++)
+		waits |= follow_replica(j, &a->progress, &w.primary->replicas[i]);
+	return waits && a->progress.rc == 0 ? LOOK_US : 0;
+}
+
+static void end_trial(protect_Record *r, const void *arg UNUSED)
+{
+	r->trial_job = NULL;
+}
+
+static int record_protection(struct volume_job *j, struct protect_plan *p)
+{
+	const volume_Volume *v = p->w.primary;
+	if (p->w.record && (p->w.record->ending || p->w.record->trial_job))
+		return err_set(&j->err, E_BUSY,
+			       "the protection of %s is being changed; try again later", v->name);
+	if (!p->w.record) {
+		p->w.record = arena_new(j->arena, protect_Record);
+		*p->w.record = (protect_Record){
+			.id = v->id,
+			.name = v->name,
+			.key = (char *)select_key(v),
+			.method = protect_Record_Method_POSTGRES,
+			.trial_job = j->id,
+			.recovered_us = j->recovered_us,
+			.epoch = (uint64_t)(time_unix_us() /
+					    SEC), /* beyond those of earlier records */
+			.limits_slots =
+				cstr_eq(pg_setting(&p->database, "max_slot_wal_keep_size"), "-1"),
+		};
+	}
+	p->w.record->no_standby = p->no_standby != NULL;
+	if (leader_order(j, volume_Call_Verb_MAY_PROTECT, NULL, NULL) != 0)
+		return j->err.code;
+	return watch_store(j, v->id, &p->w);
+}
+
+int protect_volume(struct volume_job *j)
+{
+	struct protect_plan p = { 0 };
+	int rc = watch_named(j, &p.w) || inspect(j, &p) || place_standby(j, &p) ? j->err.code : 0;
+	if (rc == 0 && j->operation->dry_run)
+		say_plan(j, &p);
+	else if (rc == 0)
+		rc = record_protection(j, &p);
+	pg_console_close(&p.database);
+	if (rc != 0 || j->operation->dry_run)
+		return rc;
+	struct protect_wait wait = { .job = j, .id = p.w.primary->id };
+	if (watch_keep(j, await_replicas, &wait) != 0 || wait.progress.rc != 0)
+		return p.w.record->trial_job
+			       ? err_wrap(&j->err, "%s stays unprotected", p.w.primary->name)
+			       : j->err.code;
+	if (watch_change(j, wait.id, end_trial, NULL) != 0)
+		return j->err.code;
+	leader_say(j, "%s is protected", p.w.primary->name);
+	return 0;
+}
+
+static void set_ending(protect_Record *r, const void *arg UNUSED)
+{
+	r->ending = true;
+}
+
+static int64_t await_end(void *wait)
+{
+	struct protect_wait *a = wait;
+	struct volume_watch w;
+	a->progress.rc = watch_take(a->job, a->id, NULL, &w);
+	if (a->progress.rc == 0 && w.record && (!w.is.primary->task || time_now_us() > a->end_us))
+		a->progress.rc = err_set(&a->job->err, E_TIMEOUT,
+					 "the database must run for its settings to be taken back; "
+					 "start it, and the protection ends by itself");
+	return a->progress.rc == 0 && w.record ? LOOK_US : 0;
+}
+
+int protect_end(struct volume_job *j)
+{
+	struct volume_watch w;
+	if (watch_protected(j, &w) != 0 || watch_change(j, w.primary->id, set_ending, NULL) != 0)
+		return j->err.code;
+	struct protect_wait wait = { .job = j,
+				     .id = w.primary->id,
+				     .end_us = time_now_us() + UNDO_US };
+	if (watch_keep(j, await_end, &wait) != 0 || wait.progress.rc != 0)
+		return j->err.code;
+	leader_say(j, "%s is no longer protected%s", w.primary->name,
+		   w.standby ? ". Its standby's files stay in the trash for 7 days" : "");
+	return 0;
+}
+
+/* ---- choosing a copy ---- */
+
+static int keep_primary(struct volume_job *j, struct volume_watch *w)
+{
+	const struct failover_facts none = { 0 };
+	if (w->primary->state != volume_Volume_State_READY)
+		return err_set(&j->err, E_CONFLICT,
+			       "the files of %s on %s cannot be read; see `dcos status`",
+			       w->primary->name, w->primary->node);
+	if (j->operation->dry_run) {
+		leader_say(j,
+			   "%s goes on with its files on %s. Commits that only the standby has are "
+			   "lost; "
+			   "the standby's files go to the trash, and a new standby is built",
+			   w->primary->name, w->primary->node);
+		return 0;
+	}
+	if (pg_record_step(j, w, FAILOVER_DROP, &none) != 0)
+		return j->err.code;
+	leader_say(j, "%s stays on %s, and gets a new standby", w->primary->name, w->primary->node);
+	return 0;
+}
+
+static void say_loss(struct volume_job *j, const struct volume_watch *w,
+		     const struct pg_console *standby)
+{
+	const int64_t commit_us = json_int(standby->state, "commit", 0);
+	const char *loses = "Commits that had not reached the standby are lost";
+	if (w->record->in_sync && w->record->standby_run == standby->run)
+		loses = "No acknowledged commit is lost";
+	else if (w->record->in_sync)
+		loses = "No acknowledged commit is lost, unless the standby's disk has gone back "
+			"in time";
+	else if (commit_us != 0)
+		loses = arena_printf(j->arena, "Commits after %s, %s ago, are lost",
+				     pg_time(j->arena, commit_us),
+				     amounts_age(j->arena, time_unix_us() - commit_us));
+	leader_say(j, "%s goes on with its standby on %s. %s", w->primary->name, w->standby->node,
+		   loses);
+}
+
+static int take_standby(struct volume_job *j, struct volume_watch *w)
+{
+	AUTO_CONSOLE struct pg_console primary = { 0 }, standby = { 0 };
+	if (pg_console_poll(j, &standby, w->standby, w->is.standby->task) != 0)
+		return err_wrap(&j->err, "the standby does not run (see `dcos explain %s`)",
+				w->record->standby_app);
+	const bool runs = w->is.primary->connected &&
+			  pg_console_poll(j, &primary, w->primary, w->is.primary->task) == 0 &&
+			  primary.end.lsn >= standby.end.lsn;
+	if (runs && j->operation->dry_run)
+		leader_say(j,
+			   "%s switches over to its standby on %s. It pauses for a moment, and "
+			   "loses nothing",
+			   w->primary->name, w->standby->node);
+	else if (j->operation->dry_run)
+		say_loss(j, w, &standby);
+	if (j->operation->dry_run)
+		return 0;
+	const struct volume_list volume = watch_only(w->primary);
+	if ((runs ? pg_switch_over(j, w, &primary, &standby) : pg_take_over(j, w, &standby)) != 0)
+		return j->err.code;
+	return leader_await_serving(j, &volume, JOB_SERVING_US);
+}
+
+int protect_take_over(struct volume_job *j)
+{
+	const char *word = j->operation->node;
+	struct volume_watch w;
+	struct job_node node = { 0 };
+	if (watch_protected(j, &w) != 0 || (word && leader_find_node(j, (char *)word, &node) != 0))
+		return j->err.code;
+	if (w.record->has_standby && cstr_eq(node.agent_id, w.primary->agent_id))
+		return keep_primary(j, &w);
+	if (!w.record->has_standby || !w.standby)
+		return err_set(&j->err, E_NOTFOUND,
+			       "%s has no standby; `dcos backup restore %s --at latest` takes it "
+			       "from its log",
+			       w.primary->name, w.primary->name);
+	if (word && !cstr_eq(node.agent_id, w.standby->agent_id))
+		return err_set(&j->err, E_NOTFOUND, "%s has no copy of %s; name %s or %s",
+			       node.name, w.primary->name, w.primary->node, w.standby->node);
+	return take_standby(j, &w);
+}

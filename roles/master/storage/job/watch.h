@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A job's view of one protected volume, whatever the method, and changes of its record. */
+#pragma once
+
+#include "roles/master/storage/job/job.h"
+
+/* Everything is in the job's arena. */
+struct volume_watch {
+	protect_Watch is;
+	protect_Record *record;           /* NULL: the volume is not protected */
+	volume_Volume *primary, *standby; /* NULL: there is no such volume */
+	struct volume_list kin; /* those two, their unknown copies, and the primary's group */
+};
+
+/* `report` may be NULL; it has what a keeper tells the leader. */
+int watch_take(struct volume_job *j, const char *id, const volume_Call *report,
+	       struct volume_watch *out);
+/* Stores w->record, or with NULL deletes it. E_CONFLICT: it has changed since it was taken. */
+int watch_store(struct volume_job *j, const char *id, struct volume_watch *w);
+/* Changes the present record, if there is one. Repeats after a conflict. */
+int watch_change(struct volume_job *j, const char *id,
+		 void (*change)(protect_Record *r, const void *arg), const void *arg);
+/* Call while a volume is stopped for new files: its standby and its log no longer belong to it. */
+int watch_begin_anew(struct volume_job *j, const volume_Volume *v);
+
+/*
+ * Runs `round` with a fresh arena until it returns 0; any other result is the pause before the next.
+ * Fails when the leader has gone.
+ */
+int watch_keep(struct volume_job *j, int64_t (*round)(void *arg), void *arg);
+
+static inline struct volume_list watch_only(volume_Volume *v)
+{
+	return (struct volume_list){ .rows = v, .count = 1 };
+}

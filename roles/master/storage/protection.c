@@ -1,0 +1,381 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The leader's part for protected volumes: keeps their keepers running, answers them, and holds an
+ * app back until its keeper has admitted it. A disk cannot go back in time while its agent stays
+ * connected, so an admission lasts as long as that connection. Only jobs change the records.
+ */
+#include "net/protobuf/pb_util.h"
+#include "roles/master/kv/table.h"
+#include "roles/master/marathon/standby.h"
+#include "roles/master/mesos/maintenance.h"
+#include "roles/master/mesos/volumes.h"
+#include "roles/master/quorum/quorum.h"
+#include "roles/master/storage/storage_int.h"
+#include "store/features.h"
+
+#define LOOK_US    (250 * MSEC)
+#define RESTART_US SEC /* between two starts of a keeper */
+#define BASE_US    (15 * SEC)
+#define NEAR_US    MINUTE /* a drain does not wait for a standby that is further behind */
+
+/* ---- the records ---- */
+
+static void protected_free(struct protected_volume *p)
+{
+	for (size_t i = 0; i < ARRAY_LEN(p->replicas); i++) {
+		free(p->replicas[i].place);
+		free(p->replicas[i].why);
+	}
+	arena_fini(&p->arena);
+	free(p);
+}
+
+static struct protected_volume *protected_new(struct storage *s, const char *id)
+{
+	struct protected_volume *p = xcalloc(1, sizeof(*p));
+	p->arena = (struct arena)ARENA_INIT_LASTING;
+	for (size_t i = 0; i < ARRAY_LEN(p->replicas); i++)
+		p->replicas[i].kind = (protect_Replica_Kind)i;
+	p->replicas[protect_Replica_Kind_OFF_SITE].state = protect_Replica_State_UNWANTED;
+	(void)map_put_c(&s->protected, id, p);
+	return p;
+}
+
+static bool load_record(void *storage, struct str key, struct str row)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct storage *s = storage;
+	struct err e = { 0 };
+	keyval_Item item;
+	protect_Record record;
+	if (!str_starts(key, STR(VOLUME_KEY_PROTECTED)))
+		return false;
+	if (table_item(&a, key, row, &item, &e) != 0 ||
+	    pb_read(&a, protect_Record_fields, pb_bytes_view(item.value), &record, &e) != 0 ||
+	    !record.id || !record.name || !record.key)
+		return true;
+	struct protected_volume *p = map_find_c(&s->protected, record.id);
+	p = p ? p : protected_new(s, record.id);
+	p->is_stored = true;
+	if (p->revision == item.revision)
+		return true;
+	arena_reset(&p->arena);
+	p->record = PB_DUP(&p->arena, protect_Record, &record, &e);
+	p->revision = item.revision;
+	return true;
+}
+
+static bool is_held_back(const struct protected_volume *p)
+{
+	return p->record->promoted || (p->record->has_standby && !p->admitted);
+}
+
+static bool can_switch(const struct storage *s, const struct protected_volume *p)
+{
+	const protect_Replica *r = &p->replicas[protect_Replica_Kind_STANDBY];
+	return p->record->has_standby &&
+	       loop_unix_us(s->master->node.loop) - r->as_of_us < NEAR_US &&
+	       r->state != protect_Replica_State_UNDECIDED;
+}
+
+/* Tells the schedulers. */
+static void publish(struct storage *s)
+{
+	struct volume_index *x = &s->index;
+	map_clear(&x->unadmitted);
+	map_clear(&x->switchable);
+	map_clear(&x->standbys);
+	map_each(&s->protected, row) {
+		struct protected_volume *p = row->value;
+		if (p->was_held_back && !is_held_back(p))
+			storage_wake_soon(s);
+		p->was_held_back = is_held_back(p);
+		if (p->was_held_back)
+			(void)map_put_c(&x->unadmitted, p->record->key, p);
+		if (can_switch(s, p))
+			(void)map_put_c(&x->switchable, p->record->key, p);
+		if (p->record->standby_volume)
+			(void)map_put_c(&x->standbys, p->record->standby_volume, p->record->name);
+	}
+}
+
+static void protection_on_look(struct loop_timer *t);
+
+static void load_records(struct storage *s)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	map_each(&s->protected, row)
+		((struct protected_volume *)row->value)->is_stored = false;
+	const bool complete =
+		store_read(s->master->store, &txn, NULL) == 0 &&
+		kv_each(txn, &keyval_rows, STR(VOLUME_KEY_PROTECTED), load_record, s, NULL) == 0;
+	map_each(&s->protected, row) {
+		struct protected_volume *p = row->value;
+		if (!complete || p->is_stored)
+			continue;
+		if (p->was_held_back)
+			storage_wake_soon(s);
+		protected_free(map_remove_c(&s->protected, row->key));
+	}
+	publish(s);
+	if (map_count(&s->protected) > 0 && !loop_timer_active(&s->protected_look))
+		loop_timer_start(s->master->node.loop, &s->protected_look, 0, protection_on_look);
+}
+
+/* ---- keepers ---- */
+
+static bool is_running(const struct storage *s, const char *id, volume_Operation_Type type)
+{
+	map_each(&s->operations, row) {
+		const struct storage_op *op = row->value;
+		if (op->running && op->operation->type == type &&
+		    cstr_eq(op->operation->volume, id))
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether it runs. */
+static bool keep_running(struct storage *s, struct protected_volume *p, volume_Operation_Type type)
+{
+	const volume_Operation keeper = { .type = type, .volume = p->record->id };
+	const int64_t now_us = loop_now_us(s->master->node.loop);
+	int64_t *after_us = &p->start_after_us[type == volume_Operation_Type_KEEP_LOG];
+	struct storage_op *op;
+	if (is_running(s, keeper.volume, type))
+		return true;
+	if (now_us < *after_us || storage_op_start(s, &keeper, NULL, &op, &(struct err){ 0 }) != 0)
+		return false;
+	*after_us = now_us + RESTART_US;
+	return true;
+}
+
+static void protection_on_look(struct loop_timer *t)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct storage *s = container_of(t, struct storage, protected_look);
+	loop_timer_start(t->loop, t, LOOK_US, protection_on_look);
+	load_records(s);
+	const bool has_store = inventory_backups(s, &a).schedule != NULL;
+	bool all_run = true;
+	map_each(&s->protected, row) {
+		struct protected_volume *p = row->value;
+		all_run &= keep_running(s, p, volume_Operation_Type_KEEP_STANDBY);
+		if (has_store && !p->record->ending)
+			all_run &= keep_running(s, p, volume_Operation_Type_KEEP_LOG);
+	}
+	if (map_count(&s->protected) == 0)
+		loop_timer_stop(t);
+	else if (all_run)
+		loop_timer_start_lazy(t->loop, t, RESTART_US, protection_on_look);
+}
+
+void protection_begin(struct storage *s)
+{
+	load_records(s);
+}
+
+void protection_end(struct storage *s)
+{
+	loop_timer_stop(&s->protected_look);
+	map_each(&s->protected, row)
+		protected_free(row->value);
+	map_fini(&s->protected);
+}
+
+void protection_peer_gone(struct storage *s, const struct rpc_peer *peer)
+{
+	map_each(&s->protected, row) {
+		struct protected_volume *p = row->value;
+		p->watched = p->watched == peer ? NULL : p->watched;
+		p->admitted = p->admitted == peer ? NULL : p->admitted;
+	}
+	publish(s);
+}
+
+void protection_moves(struct storage *s, const volume_Volume *v)
+{
+	struct protected_volume *p = v->id ? map_find_c(&s->protected, v->id) : NULL;
+	if (!p)
+		return;
+	p->watched = p->admitted = NULL;
+	load_records(s);
+}
+
+/* ---- the calls of jobs ---- */
+
+static char *copy_of(const char *text)
+{
+	return text ? xstrdup(text) : NULL;
+}
+
+static void take_reports(struct protected_volume *p, const volume_Call *call)
+{
+	for (const protect_Replica *r = call->replicas;
+	     r && r < call->replicas + call->replicas_count; r++) {
+		if (r->kind >= ARRAY_LEN(p->replicas))
+			continue;
+		protect_Replica *kept = &p->replicas[r->kind];
+		free(kept->place);
+		free(kept->why);
+		*kept = *r;
+		kept->place = copy_of(r->place);
+		kept->why = copy_of(r->why);
+	}
+}
+
+static void start_base_backup(struct storage *s, struct protected_volume *p)
+{
+	const volume_Operation base = { .type = volume_Operation_Type_BACKUP_CREATE,
+					.volume = p->record->id };
+	const int64_t now_us = loop_now_us(s->master->node.loop);
+	struct storage_op *op;
+	if (now_us < p->base_after_us ||
+	    storage_op_start(s, &base, NULL, &op, &(struct err){ 0 }) != 0)
+		return; /* as while another backup is made */
+	p->base_pause_us = MIN(MAX(2 * p->base_pause_us, (int64_t)BASE_US), (int64_t)HOUR);
+	p->base_after_us = now_us + p->base_pause_us;
+}
+
+static protect_Site *site_of(struct storage *s, struct arena *a, const volume_Volume *v,
+			     const char *app)
+{
+	struct master *m = s->master;
+	protect_Site *site = arena_new(a, protect_Site);
+	struct agent_absence absence = { 0 };
+	struct agent_standing standing;
+	if (!v)
+		return site;
+	const struct agent_volumes *has = volume_index_report(&s->index, v->agent_id);
+	const bool known = mesos_volumes_absence(m->mesos, v->agent_id, &absence);
+	(void)mesos_standing(m->mesos, v->agent_id, &standing);
+	*site = (protect_Site){ .connected = has != NULL,
+				.lost = absence.lost,
+				.gone = absence.gone || !known,
+				.leaving = standing.draining || standing.drained,
+				.task = (char *)standby_running_task(m->marathon, app, v->agent_id),
+				.free_bytes = has ? has->report.free_bytes : 0 };
+	return site;
+}
+
+static uint32_t count_voters(struct master *m)
+{
+	struct quorum_master all[STORE_MEMBERS_MAX];
+	uint32_t voters = 0;
+	for (size_t i = quorum_masters(m->quorum, all); i-- > 0;)
+		voters += all[i].voter;
+	return voters;
+}
+
+static void count_agent(void *count, const struct agent_standing *agent UNUSED)
+{
+	++*(uint32_t *)count;
+}
+
+static const volume_Volume *find_live(const struct volume_list *all, const char *id,
+				      const char *name)
+{
+	volume_each(all, v)
+		if (select_is_live(v) && (id ? cstr_eq(v->id, id) : cstr_eq(v->name, name)))
+			return v;
+	return NULL;
+}
+
+static void list_kin(struct arena *a, const struct volume_list *all, const volume_Volume *primary,
+		     const char *standby, volume_Answer *out)
+{
+	struct volume_list kin = { 0 };
+	volume_each(all, v)
+		if (!select_is_trash(v) && ((standby && cstr_eq(v->name, standby)) ||
+					    (primary && (cstr_eq(v->dir, primary->dir) ||
+							 cstr_eq(v->group, primary->group)))))
+			(void)select_add(a, &kin, v);
+	out->volumes = kin.rows;
+	out->volumes_count = kin.count;
+}
+
+int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	struct storage *s = op->storage;
+	struct master *m = s->master;
+	struct arena *a = &op->call_arena;
+	if (!op->call.text)
+		return err_set(e, E_MALFORMED, "the job names no volume");
+	load_records(s);
+	struct protected_volume *p = map_find_c(&s->protected, op->call.text);
+	if (p) {
+		take_reports(p, &op->call);
+		publish(s);
+	}
+	const protect_Record *r = p ? p->record : NULL;
+	const struct volume_list all = inventory_list(s, a);
+	const volume_Volume *primary = find_live(&all, op->call.text, NULL);
+	const volume_Volume *standby =
+		r && r->standby_volume ? find_live(&all, NULL, r->standby_volume) : NULL;
+	const struct storage_op *locker =
+		primary ? map_find_c(&s->locks, select_key(primary)) : NULL;
+	const struct storage_op *trial =
+		r && r->trial_job ? map_find_c(&s->operations, r->trial_job) : NULL;
+	const volume_Schedule *schedule = inventory_backups(s, a).schedule;
+	protect_Watch *w = out->watch = arena_new(a, protect_Watch);
+	*w = (protect_Watch){
+		.record = (protect_Record *)r,
+		.revision = p ? p->revision : 0,
+		.admitted = p && p->admitted,
+		.locked = locker && locker != op,
+		.trial_goes_on = trial && !trial->progress.done,
+		.keeps_log = is_running(s, op->call.text, volume_Operation_Type_KEEP_LOG),
+		.voters = count_voters(m),
+		.app = primary ? (char *)standby_only_service(m->marathon, primary) : NULL,
+		.schedule_us = schedule ? schedule->since_us : 0,
+		.schedule_paused = schedule && schedule->paused
+	};
+	w->app_fails = standby_service_fails(m->marathon, w->app);
+	w->primary = site_of(s, a, primary, w->app);
+	w->standby = site_of(s, a, standby, r ? r->standby_app : NULL);
+	mesos_each_standing(m->mesos, count_agent, &w->agents);
+	list_kin(a, &all, primary, r ? r->standby_volume : NULL, out);
+
+	if (p && op->operation->type == volume_Operation_Type_KEEP_STANDBY)
+		p->watched = w->primary->connected ? mesos_volumes_peer(m->mesos, primary->agent_id)
+						   : NULL;
+	if (p && op->call.wants_base && !cstr_eq(r->history, r->based_history))
+		start_base_backup(s, p);
+	else if (p &&
+		 p->replicas[protect_Replica_Kind_LOG].state == protect_Replica_State_FOLLOWING)
+		p->base_pause_us = 0;
+	return 0;
+}
+
+int protection_admit(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
+{
+	struct protected_volume *p =
+		op->call.text ? map_find_c(&op->storage->protected, op->call.text) : NULL;
+	if (p)
+		p->admitted = p->watched;
+	publish(op->storage);
+	return 0;
+}
+
+int protection_may_begin(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	if (map_count(&op->storage->protected) >= LIMIT_VOLUME_JOBS) /* each has jobs for good */
+		return err_set(e, E_TOOBIG,
+			       "%d volumes are protected, which is the most; unprotect one",
+			       LIMIT_VOLUME_JOBS);
+	return store_use_feature(op->storage->master->store, PROTECTED_FEATURE_LEVEL,
+				 PROTECTED_FEATURE, e);
+}
+
+int protection_serve_standby(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	struct marathon *ma = op->storage->master->marathon;
+	const protect_StandbyApp *app = op->call.standby_app;
+	if (!app || !app->id)
+		return err_set(e, E_MALFORMED, "the job names no app");
+	if (!app->of_app)
+		return standby_remove(ma, app->id, e);
+	if (standby_find_primary(ma, app, &out->ip, &out->port, e) != 0)
+		return e->code;
+	return standby_put(ma, app, op->call.agent_id, e);
+}

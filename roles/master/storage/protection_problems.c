@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the copies of protected volumes that are behind, by their keepers' reports. */
+#include "roles/master/storage/storage_int.h"
+#include "roles/terminal/amounts.h"
+
+/* clang-format off */
+static const struct {
+	enum problem_code code;
+	int64_t behind_us; /* the most that is usual */
+	const char *subject;
+} kinds[] = {
+	[protect_Replica_Kind_STANDBY]  = { PROBLEM_STANDBY_BEHIND,   30 * SEC,   "the standby" },
+	[protect_Replica_Kind_LOG]      = { PROBLEM_LOG_BEHIND,       30 * SEC,   "the log in the store" },
+	[protect_Replica_Kind_OFF_SITE] = { PROBLEM_LOG_NOT_OFF_SITE, 5 * MINUTE, "the log off site" },
+};
+/* clang-format on */
+
+static struct remedy takeover(struct problem_list *l, const volume_Volume *v, const char *node,
+			      const char *summary, const char *loses)
+{
+	struct arena *a = &l->arena;
+	const char *run = arena_printf(a, "dcos volume takeover --yes %s %s",
+				       remedy_word(a, v->name), remedy_word(a, node));
+	return (struct remedy){ .summary = summary, .steps = { { .run = run } }, .loses = loses };
+}
+
+static void add_undecided(struct problem_list *l, const volume_Volume *v, const protect_Replica *r,
+			  const volume_Volume *standby)
+{
+	struct problem *p = problems_add(l, PROBLEM_TAKEOVER_NEEDED, v->name,
+					 "the database is down: %s", r->why ? r->why : "");
+	p->node = arena_strdup(&l->arena, v->node);
+	if (v->state == volume_Volume_State_READY)
+		problems_offer(l, p,
+			       takeover(l, v, v->node, "go on with the primary's files",
+					"commits that only the standby has"));
+	if (standby && standby->state == volume_Volume_State_READY)
+		problems_offer(l, p,
+			       takeover(l, v, standby->node, "go on with the standby",
+					"commits that have not reached the standby"));
+}
+
+static void check_replica(struct problem_list *l, const volume_Volume *v, const protect_Replica *r,
+			  const volume_Volume *standby)
+{
+	const bool follows = r->state == protect_Replica_State_IN_SYNC ||
+			     r->state == protect_Replica_State_FOLLOWING;
+	if (r->state == protect_Replica_State_UNDECIDED)
+		add_undecided(l, v, r, standby);
+	if (r->state == protect_Replica_State_UNDECIDED || r->state == protect_Replica_State_IDLE ||
+	    (follows && r->behind_us <= kinds[r->kind].behind_us))
+		return;
+	const char *subject = kinds[r->kind].subject;
+	const char *lag = r->as_of_us == 0 ? "is not ready"
+					   : arena_printf(&l->arena, "is %s behind",
+							  amounts_age(&l->arena, r->behind_us));
+	const bool explains = r->why && !follows;
+	struct problem *p = problems_add(l, kinds[r->kind].code, v->name, "%s %s%s%s", subject, lag,
+					 explains ? ": " : "", explains ? r->why : "");
+	if (r->kind != protect_Replica_Kind_STANDBY || !standby)
+		return;
+	p->node = arena_strdup(&l->arena, standby->node);
+	if (r->state == protect_Replica_State_TROUBLED && v->state == volume_Volume_State_READY)
+		problems_offer(
+			l, p,
+			takeover(l, v, v->node, "build a new standby now", "the present standby"));
+}
+
+void protection_find_problems(const struct volume_list *all, struct problem_list *l)
+{
+	volume_each(all, v) {
+		const volume_Volume *standby = NULL;
+		if (v->replicas_count == 0)
+			continue;
+		volume_each(all, other)
+			if (select_is_live(other) && cstr_eq(other->standby_of, v->name))
+				standby = other;
+		for (size_t i = 0; i < v->replicas_count; i++)
+			check_replica(l, v, &v->replicas[i], standby);
+	}
+}
