@@ -13,6 +13,7 @@
 #include "net/base/log.h"
 #include "net/linux/netlink.h"
 #include "net/linux/sysctl.h"
+#include "net/linux/uplink.h"
 #include "roles/discovery/overlay.h"
 #include "roles/runtime/network/group_rules.h"
 
@@ -23,6 +24,7 @@
 #define LOOK_US         (2 * SEC)
 #define AFTER_FIREWALLS 1000
 #define PRIORITY_DNAT   (-100)
+#define NO_FLOW         0x01 /* ct state invalid */
 #define KNOWN_FLOW      0x06 /* ct state established, related */
 #define NEW_FLOW        0x08
 #define DNAT_DONE       0x20 /* IPS_DST_NAT */
@@ -108,7 +110,10 @@ static void chain_enter(struct nft *t)
 	nft_meta(t, NFT_META_IIF, NFT_REG_1);
 	nft_cmp(t, NFT_CMP_EQ, NFT_REG_1, &(uint32_t){ if_nametoindex("lo") }, sizeof(uint32_t));
 	end(t, ACCEPT);
+	AUTO_FREE char *uplink = uplink_name();
 	for (size_t i = 0; i < ARRAY_LEN(inner); i++) {
+		if (uplink && cstr_starts(uplink, inner[i])) /* such as "br-lan" */
+			continue;
 		nft_rule(t, "enter");
 		if_came_by(t, NFT_CMP_EQ, inner[i]);
 		end(t, ACCEPT);
@@ -122,6 +127,10 @@ static void chain_enter(struct nft *t)
 	if_flow(t, NFT_CT_STATE, NEW_FLOW);
 	if_port_in(t, PORTS);
 	send_round(t);
+	nft_rule(t, "enter"); /* NAT skips such a packet, so the proxy would reset its connection */
+	if_flow(t, NFT_CT_STATE, NO_FLOW);
+	if_port_in(t, PORTS);
+	end(t, DROP);
 	nft_rule(t, "enter");
 	if_port_in(t, SHIELDED);
 	end(t, DROP);

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Published ports on two installed servers that have one address each: whom they reach, and whom the service sees.
 # Also the private range that they get, and what their project reaches.
-# shellcheck disable=SC2016
+# shellcheck disable=SC2016,SC2053
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/servers.sh

@@ -71,6 +71,17 @@ test_this_build_finds_all_of_it_and_uses_no_new_feature() {
 	not grep -v '^4 ' "$WORK/state/m1/master/features"
 }
 
+test_the_project_keeps_its_addresses_and_its_reach() {
+	local address
+	dcos marathon app update --wait /notes/web mem=77
+	address=$(eventually 10 inside 'echo $MESOS_CONTAINER_IP')
+	[[ $address == 9.0.* ]]
+	reaches() { nsenter --net="$WORK/state/a1/netns" nft list set ip dcos-m--groups "$1" | grep -Fw "$address"; }
+	eventually 5 reaches to-cluster
+	reaches to-link-local
+	not grep -v '^4 ' "$WORK/state/m1/master/features"
+}
+
 test_the_release_finds_all_of_it_again() {
 	run_with "$RELEASED"
 	everything_is_there
