@@ -8,7 +8,7 @@
 #include "roles/terminal/term.h"
 
 #define LEFT_MAX 34              /* after a longer name, help starts on the next line */
-#define ROWS_MAX 256             /* at least the number of commands */
+#define ROWS_MAX 256             /* of one list: a group's commands, or a command's flags */
 
 const struct global_option global_options[] = {
 	{ "-v", LOG_INFO, "Log what the command does; -vv logs more" },
@@ -229,8 +229,10 @@ static void man_command(const struct command *row, struct buf *out)
 
 void help_man(struct buf *out)
 {
-	const struct command *rows[ROWS_MAX];
-	size_t n = 0;
+	size_t n = 0, count = 0;
+	for (const struct command *row = cli_next(NULL); row; row = cli_next(row))
+		count++;
+	AUTO_FREE const struct command **rows = xcalloc(count + 1, sizeof(rows[0]));
 	buf_puts(out, ".TH DCOS 1\n.SH NAME\ndcos \\- command line utility for the datacenter operating system\n.SH SYNOPSIS\n"
 		 ".B dcos\n[options] command [args]\n.SH OPTIONS\n");
 	for (const struct global_option *o = global_options; o->word; o++) {
