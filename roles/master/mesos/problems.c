@@ -7,9 +7,22 @@
 #include "store/cluster_id.h"
 #include "store/features.h"
 
+#define REBOOT_US (2 * MINUTE) /* a machine that has announced its shutdown may be away for so long */
+
 static bool is_silent(const struct agent *a)
 {
 	return a->sm.state != AGENT_ACTIVE || a->suspect;
+}
+
+static bool is_lost(const struct agent *a)
+{
+	return a->lost_us != 0 || a->sm.state == AGENT_UNREACHABLE;
+}
+
+static bool may_be_rebooting(const struct agent *a, int64_t unix_us)
+{
+	const int64_t since_us = a->lost_us != 0 ? a->lost_us : a->unreachable_us;
+	return a->leaving && (!is_lost(a) || unix_us - since_us < REBOOT_US);
 }
 
 /* No command can start the master of a machine that does not answer. */
@@ -26,14 +39,14 @@ static void add_silent(struct problem_list *l, const struct agent *a)
 {
 	const char *host = a->info->hostname;
 	struct problem *p;
-	if (a->lost_us != 0 || a->sm.state == AGENT_UNREACHABLE)
-		p = problems_add(l, PROBLEM_NODE_LOST, host, "the node does not answer");
+	if (is_lost(a))
+		p = problems_add(l, PROBLEM_NODE_LOST, host, "%s",
+				 a->leaving ? "the machine was shut down, and has not come back"
+					    : "the node does not answer");
 	else
 		p = problems_add(l, PROBLEM_NODE_DISCONNECTED, host,
 				 "its agent is not connected to the masters");
 	p->node = p->object;
-	if (p->rule == &problem_rules[PROBLEM_NODE_LOST])
-		blame_machine(l, problems_find(l, PROBLEM_MASTER_DOWN, a->ip));
 	if (a->sm.state == AGENT_UNREACHABLE && a->unreachable_us != 0)
 		p->since_us = a->unreachable_us;
 }
@@ -97,7 +110,9 @@ void mesos_find_problems(struct master *m, struct problem_list *l)
 		return;
 	list_each(&m->mesos->model->agent_list, it) {
 		const struct agent *a = list_entry(it, struct agent, link);
-		if (a->going || a->leaving)
+		if (is_lost(a))
+			blame_machine(l, problems_find(l, PROBLEM_MASTER_DOWN, a->ip));
+		if (a->going || may_be_rebooting(a, l->unix_us))
 			continue;
 		if (is_silent(a))
 			add_silent(l, a);
