@@ -8,7 +8,7 @@ here=192.168.65.1 got=$WORK/got
 mkdir -p "$got"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=receivers -keyout "$got/key.pem" -out "$got/cert.pem" 2>/dev/null
 e2e_cluster=1
-start_cluster --masters 3 --agents 2 --public-agents 0 >/dev/null
+start_cluster --masters 3 --agents 3 --public-agents 0 >/dev/null
 /usr/bin/python3 tests/lib/alert_receivers.py $here "$got" 2>"$WORK/receivers.log" &
 echo $! >"$WORK/receivers.pid"
 e2e_before_end() { cat "$WORK"/*.pid | xargs kill; }
@@ -42,6 +42,17 @@ test_an_image_that_only_one_node_can_get() {
 	mv "$WORK/withdrawn" "$WORK/registry/docker/registry/v2/repositories"
 	eventually 20 ended image-on-one-node
 	[ "$(grep -c '"GET /v2/kept/manifests/' "$WORK/registry.log")" = 1 ] # the other node has only looked
+}
+
+test_a_site_whose_instances_share_a_node() {
+	for node in a2 a3; do dcos node deactivate $node; done
+	app '{id: "/site", instances: 2, ports: [0], cmd: "exec python3 -m http.server $PORT0", labels: {HAPROXY_GROUP: "external"}}'
+	eventually 10 eval 'dcos marathon app show /site | jq -e ".tasksRunning == 2 and .deployments == []"'
+	for node in a2 a3; do dcos node reactivate $node; done
+	remedy=$(eventually 20 alert site-on-one-node | jq -er '.remedies[0].steps[0].run')
+	sh -c "$remedy"
+	eventually 10 ended site-on-one-node
+	eventually 10 eval 'dcos marathon task list --json /site | jq -e "length == 2 and .[0].host != .[1].host"'
 }
 
 test_paused_backups() {

@@ -27,6 +27,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(APP_DEGRADED,      "app-degraded",       APP,     "running",  WARNING,  30 * SEC, "run `dcos explain {}`") \
 	X(DEPLOYMENT_STUCK,  "deployment-stuck",   APP,     "running",  WARNING,  0,        "run `dcos explain {}`; `dcos marathon deployment rollback` undoes the change") \
 	X(SITE_CLOSED,       "site-closed",        APP,     "labels",   CRITICAL, 0,        "correct its labels; see `dcos-node help sites`") \
+	X(SITE_ONE_NODE,     "site-on-one-node",   APP,     "spread",   WARNING,  30 * SEC, "run `dcos marathon app rebalance {}`") \
 	X(SITE_STOPPED,      "site-stopped",       APP,     "labels",   NOTICE,   5 * SEC,  "run `dcos marathon app start {}`") \
 	X(SITE_ERRORS,       "site-errors",        APP,     "traffic",  WARNING,  MINUTE,   "run `dcos explain {}`, and read its log") \
 	X(IMAGE_ONE_NODE,    "image-on-one-node",  APP,     "image",    WARNING,  0,        "deploy it with a registry login, or push its image to the cluster: `dcos-node help images`") \
@@ -36,7 +37,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(CERT_EXPIRED,      "certificate-expired", CLUSTER, "https",   CRITICAL, 0,        "run `dcos domain renew {}`, or `dcos domain certificate add` for one of your own") \
 	X(JOB_FAILED,        "job-failed",         JOB,     "outcome",  WARNING,  0,        "see `dcos job history --failures {}`, then `dcos job run {}`") \
 	X(JOB_MISSED,        "job-missed",         JOB,     "outcome",  WARNING,  0,        "`dcos job run {}` runs it now") \
-	X(NODE_LOST,         "node-lost",          NODE,    "answers",  CRITICAL, 5 * SEC,  "check that the machine is up; if it is gone for good, run `dcos node decommission {}`") \
+	X(NODE_LOST,         "node-lost",          NODE,    "answers",  CRITICAL, 5 * SEC,  "check that the machine is up, and run `dcos-node doctor` on it; if it is gone for good, run `dcos node decommission {}`") \
 	X(NODE_DISCONNECTED, "node-disconnected",  NODE,    "answers",  WARNING,  30 * SEC, "run `dcos-node doctor` on it") \
 	X(NODE_DRAINING,     "node-draining",      NODE,    "drained",  NOTICE,   0,        "keep it running until it is empty; `dcos node drain --dry-run {}` shows what is left") \
 	X(NODE_DRAINED,      "node-drained",       NODE,    "drained",  NOTICE,   0,        "when the work on it is done, run `dcos node reactivate {}`") \

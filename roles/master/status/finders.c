@@ -4,6 +4,7 @@
 #include "roles/master/cosmos/cosmos.h"
 #include "roles/master/domains/domains.h"
 #include "roles/master/iam/problems.h"
+#include "roles/master/marathon/api/rebalance.h"
 #include "roles/master/marathon/problems.h"
 #include "roles/master/mesos/problems.h"
 #include "roles/master/metronome/problems.h"
@@ -16,10 +17,11 @@
 
 /* Each runs on the leader every few seconds. It must be quick and change nothing. */
 static void (*const finders[])(struct master *m, struct problem_list *l) = {
-	quorum_find_problems,   iam_find_problems,       mesos_find_problems,
-	marathon_find_problems, metronome_find_problems, storage_find_problems,
-	reboot_find_problems,   domains_find_problems,   tenants_find_problems,
-	overlay_find_problems,  cosmos_find_problems,    upgrade_find_problems,
+	quorum_find_problems,    iam_find_problems,       mesos_find_problems,
+	marathon_find_problems,  metronome_find_problems, storage_find_problems,
+	reboot_find_problems,    domains_find_problems,   tenants_find_problems,
+	overlay_find_problems,   cosmos_find_problems,    upgrade_find_problems,
+	rebalance_find_problems,
 };
 
 void finders_run(struct master *m, struct problem_list *l)

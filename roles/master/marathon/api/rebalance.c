@@ -5,6 +5,8 @@
  * (reconcile.c): its replacement is placed as usual, upgradeStrategy limits how many move at once,
  * and it is killed once DNS names and virtual IPs point to the new one.
  */
+#include "roles/master/marathon/api/rebalance.h"
+
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/avoid.h"
@@ -16,6 +18,8 @@
 #include "roles/master/mesos/maintenance.h"
 
 #define MOVED "moved"                    /* an instance's `config` that matches no version */
+#define SURVIVING_AGENTS 3
+#define CROWDED_MAX 20                   /* sites that one search tests against all agents */
 
 struct agents {
 	struct arena *arena;
@@ -97,8 +101,10 @@ static void move(struct instance *i, const char *to, struct jw *w)
 	app_touch(i->app);
 }
 
-static void look_at_app(struct agents *all, const struct spots *spots, struct app *app, struct jw *w)
+/* Returns how many instances have a better agent. Without `w` they stay where they are. */
+static size_t look_at_app(struct agents *all, const struct spots *spots, struct app *app, struct jw *w)
 {
+	size_t moves = 0;
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct spec *s = app->spec;
 	struct placed placed = { app->instances, app->instance_count };
@@ -116,11 +122,50 @@ static void look_at_app(struct agents *all, const struct spots *spots, struct ap
 		size_t stands = to >= 0 ? (size_t)to : known - 1;
 		spread_take(sp, stands);
 		hold(all, stands, s, 1);
-		if (to >= 0)
+		moves += to >= 0;
+		if (to >= 0 && w)
 			move(i, all->spots[to].at.hostname, w);
 		tally_count(others, i, 1);      /* a moved one no longer counts */
 	}
 	tally_free(others);
+	return moves;
+}
+
+static bool may_move(const struct app *app)
+{
+	return !app->deployment && !app->changing && !departure_is_bound(app->spec) && !drain_awaits(app->spec) && app->instance_count > 0;
+}
+
+static bool is_crowded_site(const struct app *app)
+{
+	if (!app->spec || !app->spec->edge_labels || app->instance_count < 2 || !may_move(app))
+		return false;
+	for (size_t k = 0; k < app->instance_count; k++)
+		if (!instance_ready(app->instances[k]) || !cstr_eq(app->instances[k]->agent_id, app->instances[0]->agent_id))
+			return false;
+	return true;
+}
+
+void rebalance_find_problems(struct master *m, struct problem_list *l)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct agents all = { .arena = &a, .ma = m->marathon };
+	struct app *crowded[CROWDED_MAX];
+	size_t count = 0;
+	map_each(&m->marathon->apps, entry)
+		if (count < CROWDED_MAX && is_crowded_site(entry->value))
+			crowded[count++] = entry->value;
+	if (count == 0)
+		return;
+	mesos_each_agent(m->mesos, add_agent, &all);
+	struct spots *spots = spots_new(&a, all.spots, all.count);
+	for (size_t i = 0; all.count >= SURVIVING_AGENTS && i < count; i++)
+		if (look_at_app(&all, spots, crowded[i], NULL) > 0)
+			(void)problems_add(l, PROBLEM_SITE_ONE_NODE, crowded[i]->id,
+					   "all %zu instances run on %s, so the loss of that node would interrupt the site",
+					   crowded[i]->instance_count, crowded[i]->instances[0]->host);
+	spots_fini(spots);
+	agents_fini(&all);
 }
 
 static void rebalance(struct http_req *r)
@@ -142,10 +187,9 @@ static void rebalance(struct http_req *r)
 	jw_obj(&w, NULL);
 	jw_arr(&w, "moved");
 	for (size_t i = 0; i < count; i++) {
-		bool busy = apps[i]->deployment || apps[i]->changing;
-		locked += busy;
-		if (!busy && !departure_is_bound(apps[i]->spec) && !drain_awaits(apps[i]->spec) && apps[i]->instance_count > 0)
-			look_at_app(&all, spots, apps[i], &w);
+		locked += apps[i]->deployment || apps[i]->changing;
+		if (may_move(apps[i]))
+			(void)look_at_app(&all, spots, apps[i], &w);
 	}
 	jw_end(&w);
 	jw_int(&w, "apps", (int64_t)count);
