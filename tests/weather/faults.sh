@@ -129,11 +129,11 @@ take_snapshot() {
 	target_database >"$WORK/fault/database"
 }
 
-# What only that disk held is gone, through no fault of the cluster.
+# What only that disk held is gone, through no fault of the cluster. A standby holds the orders too.
 strike_disk_back() {
 	sleep 5 # for changes that the snapshot lacks
 	server_cut "$1"
-	[ "$1" != "$(<"$WORK/fault/database")" ] || orders_may_be_lost "$(<"$WORK/fault/snapshot")"
+	[ "$1" != "$(<"$WORK/fault/database")" ] || has_failover || orders_may_be_lost "$(<"$WORK/fault/snapshot")"
 	touch "$WORK/moment/undone"
 	server_copy "$WORK/snapshot" "$SERVERS/$1"
 	server "$1"

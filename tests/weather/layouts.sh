@@ -6,6 +6,7 @@ STORE=/var/backups/dcos
 servers() { case $LAYOUT in one) echo s1 ;; two) printf 's%s\n' 1 2 ;; *) printf 's%s\n' 1 2 3 ;; esac; }
 machines() { servers; [ "$LAYOUT" != three-agent ] || echo s4; }
 voters() { case $LAYOUT in one | two) echo 1 ;; *) echo 3 ;; esac; }
+has_failover() { [ "${PROTECT:-}" = yes ] && [ "$(voters)" = 3 ]; }
 node_network() { if [ -n "${SERVERS_PUBLIC_ONLY:-}" ]; then echo public; else echo private; fi; }
 node_ip() { "$(node_network)_ip" "$1"; }
 machine_at() { echo "s${1: -1}"; } # ADDRESS: all addresses of sN end in N
@@ -63,6 +64,7 @@ lay_out() {
 	dcos alert add "http://$INTERNET:9099/pager"
 	dcos backup schedule --store "$store:$STORE" --passphrase-file passphrase
 	type_in cat passphrase >"$WORK/passphrase"
+	[ "${PROTECT:-}" != yes ] || dcos compose protect --yes
 	eventually 30 shop /
 	touch "$WORK/open"
 	eventually 30 promises_hold

@@ -19,7 +19,7 @@ moment_move() {
 	to=$(machines | grep -vx "$(target_database)" | pick)
 	printf '%s\n' "dcos volume move /shop/data $to" "database_is_on $to"
 }
-database_is_on() { [ "$(target_database)" = "$1" ]; }
+database_is_on() { has_failover || [ "$(target_database)" = "$1" ]; } # a standby may take over at any time
 
 moment_drain() {
 	local host
@@ -70,6 +70,7 @@ moment_finish() { # MOMENT
 	diary "the team's command has ended with $(<"$WORK/moment/status"): $(<"$WORK/moment/said")"
 	if [ "$(<"$WORK/moment/status")" != 0 ] || [ -e "$WORK/moment/undone" ]; then
 		moment_run timeout 400
+		! grep -q 'try again' "$WORK/moment/said" || moment_run timeout 400
 		[ "$(<"$WORK/moment/status")" = 0 ] || broken 'it heals' "the team's command fails again: $(<"$WORK/moment/said")"
 	fi
 	echo "$check" >"$WORK/effects/$1"

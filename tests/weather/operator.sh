@@ -103,7 +103,7 @@ can_reach_all() { # REMEDY
 	for address in $(jq -r '.steps[].on // empty' <<<"$1"); do can_log_in "$(machine_at "$address")" || return; done
 }
 
-# Succeeds if the operator has acted. The operator gives up no machine, and data only while an app is down.
+# Succeeds if the operator has acted. The operator gives up no machine, and data only while an app without a standby is down.
 try_remedy() { # PROBLEM REMEDY
 	local summary loses kind address
 	IFS='|' read -r summary loses kind address < <(jq -r '[.summary, .loses, .steps[0].repair, .steps[0].on] | join("|")' <<<"$2")
@@ -118,7 +118,7 @@ try_remedy() { # PROBLEM REMEDY
 	fi
 	[[ $summary != *'gone for good'* ]] && can_reach_all "$2" || return 1
 	[[ $summary != once* ]] || ! fault_lasts || return 1
-	[ -z "$loses" ] || { [[ $summary = restore* ]] && grep -q '"app-down"' "$WORK/problems"; } || return 1
+	[ -z "$loses" ] || { [[ $summary = restore* ]] && ! has_failover && grep -q '"app-down"' "$WORK/problems"; } || return 1
 	once "$1 $summary" || return 1
 	run_steps "$2"
 	if [ -n "$loses" ]; then

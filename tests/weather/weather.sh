@@ -4,6 +4,7 @@
 #
 #   SEED=N                              a layout and four rounds, chosen by plan.py
 #   LAYOUT=three ROUNDS="FAULT:TARGET:MOMENT:REPAIR ..."     these instead; plan.py lists the values
+#   PROTECT=yes                         protect the database with `dcos compose protect`
 #   FINALE=no                           leave out the last cut and the reboot of all machines
 #
 # A round begins a command (moments.sh), strikes a machine (faults.sh), lets the operator work (operator.sh), and
@@ -46,10 +47,12 @@ weather_case() { # NAME COMMAND...
 	[ "$e2e_failed" = "$failed" ] || tear_down "failed-$e2e_failed"
 }
 
+origin="seed ${SEED:-1}"
+[ -z "${LAYOUT:-}" ] || origin="as given"
 # shellcheck disable=SC2086
 plan=$(python3 -B tests/weather/plan.py ${LAYOUT:-${SEED:-1}} ${LAYOUT:+${ROUNDS:-}}) || exit
 read -r LAYOUT ROUNDS <<<"$plan"
-echo "# seed ${SEED:-1}: LAYOUT=$LAYOUT ROUNDS='$ROUNDS'"
+echo "# $origin: LAYOUT=$LAYOUT ROUNDS='$ROUNDS'"
 [[ $LAYOUT != one && $LAYOUT != three-public ]] || SERVERS_PUBLIC_ONLY=1
 e2e_before_end() { tear_down last; }
 
