@@ -7,9 +7,10 @@
 #include "net/json.h"
 #include "roles/install/install.h"
 
-#define LOOK_US   (250 * MSEC)
-/* Agents that run reconnect within this time, and the masters declare the others lost. */
-#define AGENTS_US (10 * SEC)
+#define LOOK_US           (500 * MSEC)
+/* For agents to reconnect, and for the masters to report the others lost: */
+#define BEFORE_RESTORE_US MINUTE
+#define BEFORE_ADVICE_US  (15 * SEC)
 
 #define DCOS(...) ((const char *const[]){ (BIN_DIR "/dcos"), __VA_ARGS__, NULL })
 
@@ -68,21 +69,49 @@ static bool is_lost(yyjson_val *volume)
 	return cstr_eq(state, "UNREACHABLE") || cstr_eq(state, "MISSING");
 }
 
-/* The volumes of an agent that has not reconnected yet look lost too. */
-static int count_lost(size_t *out, struct err *e)
+static bool is_reported_lost(yyjson_val *volume, yyjson_val *problems)
 {
-	for (const int64_t end_us = time_now_us() + AGENTS_US;; (void)usleep((useconds_t)LOOK_US)) {
-		AUTO_ARENA struct arena a = ARENA_INIT;
-		yyjson_val *volumes = NULL, *volume;
-		size_t i, count;
-		if (ask_json(&a, DCOS("volume", "list", "--json"), &volumes, e) != 0)
-			return e->code;
-		*out = 0;
-		yyjson_arr_foreach(volumes, i, count, volume)
-			*out += is_lost(volume);
-		if (*out == 0 || time_now_us() >= end_us)
-			return 0;
+	yyjson_val *p;
+	size_t i, count;
+	yyjson_arr_foreach(problems, i, count, p) {
+		const char *code = json_str(p, "code", ""), *object = json_str(p, "object", "");
+		if ((cstr_eq(code, "node-lost") && cstr_eq(object, json_str(volume, "node", ""))) ||
+		    (cstr_eq(code, "volume-lost") && cstr_eq(object, json_str(volume, "name", ""))))
+			return true;
 	}
+	return false;
+}
+
+struct lost_volumes {
+	size_t count;
+	size_t doubtful; /* of these: its machine may run, and its agent reconnect at any moment */
+};
+
+static int look_for_lost(struct lost_volumes *out, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *volumes = NULL, *problems = NULL, *volume;
+	size_t i, count;
+	if (ask_json(&a, DCOS("status", "--json"), &problems, e) != 0 ||
+	    ask_json(&a, DCOS("volume", "list", "--json"), &volumes, e) != 0)
+		return e->code;
+	*out = (struct lost_volumes){ 0 };
+	yyjson_arr_foreach(volumes, i, count, volume) {
+		out->count += is_lost(volume);
+		out->doubtful += is_lost(volume) && !is_reported_lost(volume, problems);
+	}
+	return 0;
+}
+
+static int find_lost(int64_t patience_us, struct lost_volumes *out, struct err *e)
+{
+	const int64_t end_us = time_now_us() + patience_us;
+	while (look_for_lost(out, e) == 0) {
+		if (out->doubtful == 0 || time_now_us() >= end_us)
+			return 0;
+		(void)usleep((useconds_t)LOOK_US);
+	}
+	return e->code;
 }
 
 /* "NODE:DIRECTORY", or NULL if no backups are scheduled. */
@@ -125,12 +154,18 @@ int take_over_data(const char *address, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *store = NULL;
-	size_t lost = 0;
+	struct lost_volumes lost = { 0 };
 	printf("\n");
 	(void)fflush(stdout);
-	if (count_lost(&lost, e) != 0 || find_store(&a, &store, e) != 0)
+	if (find_lost(BEFORE_RESTORE_US, &lost, e) != 0 || find_store(&a, &store, e) != 0)
 		return e->code;
-	if (lost > 0 && program_run_dcos(DCOS("backup", "restore", "--yes"), NULL, e) != 0)
+	if (lost.doubtful > 0)
+		return err_set(e, E_CONFLICT,
+			       "this server leads, but no volume was restored, because some are on "
+			       "a node that may still run; look at `dcos status`, then run `dcos "
+			       "backup restore` "
+			       "and `dcos backup schedule --resume`");
+	if (lost.count > 0 && program_run_dcos(DCOS("backup", "restore", "--yes"), NULL, e) != 0)
 		return err_set(e, E_IO,
 			       "this server leads, but not all volumes are back, see above; with a "
 			       "copy of the backups, run `dcos backup restore --store DIRECTORY`");
@@ -145,15 +180,15 @@ int take_over_advise(struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *store = NULL;
-	size_t lost = 0;
+	struct lost_volumes lost = { 0 };
 	/* The recovery has succeeded, whether or not root may ask these questions. */
-	if (count_lost(&lost, e) != 0 || find_store(&a, &store, e) != 0)
+	if (find_lost(BEFORE_ADVICE_US, &lost, e) != 0 || find_store(&a, &store, e) != 0)
 		return 0;
-	if (lost > 0)
+	if (lost.count > 0)
 		printf("\nApps wait for %zu %s on nodes that do not answer. If those are gone, "
 		       "run:\n"
 		       "  dcos backup restore\n",
-		       lost, lost == 1 ? "volume" : "volumes");
+		       lost.count, lost.count == 1 ? "volume" : "volumes");
 	if (store)
 		printf("\nBackups are paused now. Once all volumes are back, run:\n"
 		       "  dcos backup schedule --resume\n");

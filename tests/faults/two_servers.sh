@@ -12,6 +12,12 @@ servers_start
 FIRST=10.9.0.21
 join() { on s1 dcos-node install token server | on s2 dcos-node install server --masters $FIRST --join -; }
 keeps_data() { on "$1" dcos task exec keeper cat data/README.md | cmp - README.md; }
+# Its roles cannot become ready before the operator has acted.
+boot() {
+	server_switch_on "$1"
+	eventually 20 on "$1" systemctl is-active multi-user.target
+	eventually 20 on "$1" systemctl is-active network-online.target
+}
 schedule() { on "$1" dcos backup schedule --json | jq -e "$2"; }
 
 test_one_server_with_an_app_and_backups() {
@@ -26,7 +32,7 @@ test_one_server_with_an_app_and_backups() {
 test_a_new_private_address_needs_one_command() {
 	server_cut s1
 	server_readdress s1 private $FIRST
-	server s1
+	boot s1
 	on s1 dcos-node install | grep "^$FIRST is a server"
 	eventually 20 keeps_data s1
 	schedule s1 ".schedule.store == \"$FIRST:/var/backups/dcos\""
@@ -76,7 +82,7 @@ test_one_command_takes_over_when_the_first_server_is_lost() {
 }
 
 test_the_first_server_returns_and_joins_again() {
-	server s1
+	boot s1
 	on s2 dcos-node install token server | on s1 dcos-node install server --masters 10.9.0.12 --join - | grep 'only 10.9.0.12 votes'
 	eventually 20 keeps_data s1
 }
