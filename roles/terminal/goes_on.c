@@ -8,6 +8,7 @@
 
 static char note[1024];
 static volatile sig_atomic_t note_bytes; /* 0 while `note` is being written */
+static volatile sig_atomic_t at_terminal;
 
 void goes_on_clear(void)
 {
@@ -19,7 +20,7 @@ void goes_on_tell(void)
 {
 	if (note_bytes == 0)
 		return;
-	if (isatty(STDERR_FILENO))
+	if (at_terminal)
 		(void)!write(STDERR_FILENO, "\n", 1); /* after the terminal's ^C */
 	(void)!write(STDERR_FILENO, note, (size_t)note_bytes);
 	(void)!write(STDERR_FILENO, "\n", 1);
@@ -42,6 +43,7 @@ void goes_on_note(const char *fmt, ...)
 	va_start(ap, fmt);
 	(void)format_list(note, sizeof(note), fmt, ap);
 	va_end(ap);
+	at_terminal = isatty(STDERR_FILENO);
 	note_bytes = (sig_atomic_t)strlen(note);
 	if (sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler == SIG_DFL)
 		(void)signal(SIGINT, goes_on_on_interrupt);
