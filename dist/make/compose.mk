@@ -13,5 +13,8 @@ test-compose: all $(D)/compose/image.tar ## ten real projects, on three servers 
 	$(Q)RELEASED=$(call released,8d0dbe67) E2E_SECONDS=2400 tests/run tests/compose/real_projects.sh tests/compose/compose_*.sh \
 		$(if $(CORPUS),tests/compose/corpus.sh)
 test-compose: $(addprefix $(D)/servers/,root python/index.json postgres/index.json)
-test-deep: test-compose
-.PHONY: test-compose
+
+test-twin: all $(D)/servers/root              ## projects by seed under Docker and here, on one server and on three; SEEDS=from-to
+	$(Q)E2E_SECONDS=14400 tests/run tests/twin/one_server.sh tests/twin/three_servers.sh tests/twin/from_docker.sh
+test-deep: test-compose test-twin
+.PHONY: test-compose test-twin
