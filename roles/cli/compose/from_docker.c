@@ -526,13 +526,22 @@ static bool is_copied(const struct docker_move *m, const char *volume)
 	return false;
 }
 
+/* A release that is still on its way would bring the services back. */
+static int cancel_release(struct project *p, struct err *e)
+{
+	static const int none[] = { 404, 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = client_path(COMPOSE_API "/releases", p->to.group, "");
+	return p->is_stored ? client_call(p->cli, DELETE, path, NULL, none, &a, e) : 0;
+}
+
 static int remove_ours(struct docker_move *m, struct err *e)
 {
 	struct project *p = m->project;
 	struct dom *ids = dom_new(m->arena, DOM_LIST);
 	yyjson_val *app;
 	size_t i, n;
-	if (project_fetch(p, e) != 0)
+	if (cancel_release(p, e) != 0 || project_fetch(p, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(p->to.apps, i, n, app)
 		if (project_service_of(p, app))

@@ -86,7 +86,7 @@ int compose_cmd_kill(struct cli *c, struct err *e)
 
 static bool has_stopped(yyjson_val *app)
 {
-	return !json_at(app, "tasks.0") &&
+	return !json_at(app, "tasks.0") && !members_is_scheduled(app) &&
 	       json_int(app, "tasksWanted", json_int(app, "instances", 0)) == 0;
 }
 

@@ -220,6 +220,7 @@ void plan_define_files(struct release_plan *p)
 	p->to.logins = logins_for(p);
 	p->to.domains = compose_source_lines(c, json_at(p->in->order, "domains"));
 	p->to.pasted = compose_source_is_pasted(&p->source);
+	p->to.several_nodes &= !plan_asks(p, "anyNode");
 	dom_each(c->failed ? NULL : dom_find(compose_translate(c, &p->to), "apps"), app) {
 		yyjson_val *running = compose_find_app(&p->to, dom_text(app, "id", ""));
 		if (plan_asks(p, "noRecreate") && json_int(running, "instances", 0) > 0)

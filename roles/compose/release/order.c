@@ -48,6 +48,7 @@ static const struct order_member of_release[] = {
 	COUNT("stopSeconds"),
 	TEXT("commit", LIMIT_RELEASE_TEXT_BYTES), TEXT("author", LIMIT_RELEASE_TEXT_BYTES), TEXT("message", LIMIT_RELEASE_TEXT_BYTES),
 	SWITCH("force"), SWITCH("noDeps"), SWITCH("recreate"), SWITCH("noRecreate"), SWITCH("removeOrphans"),
+	SWITCH("anyNode"),
 	{ .name = NULL },
 };
 static const struct order_member of_pull[] = { PLACE, IMAGES("pulled"), { .name = NULL } };
