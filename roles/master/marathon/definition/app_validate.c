@@ -12,6 +12,7 @@
 #include "roles/discovery/vips.h"
 #include "roles/master/marathon/definition/group_networks.h"
 #include "roles/mesos/stopping.h"
+#include "roles/mesos/capability.h"
 #include "roles/mesos/docker_run.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/like.h"
@@ -812,6 +813,10 @@ static void check_parameters(yyjson_mut_val *parameters, struct faults *f)
 		else if (ignored)
 			fault_warn(f, "docker parameter '%s' has no effect: %s", key, ignored);
 	}
+	if (cstr_eq(run.users, "private") && !run.privileged &&
+	    (run.host_namespaces || run.devices_count > 0 || (run.cap_add & ~CAPABILITIES_DOCKER)))
+		fault_warn(f, WILL_FAIL "userns=private goes with no device, no namespace of the host, and no "
+			   "capability beyond Docker's defaults");
 }
 
 static void warn_of_docker_volumes(yyjson_mut_val *app, struct faults *f)

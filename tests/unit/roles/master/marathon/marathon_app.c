@@ -554,6 +554,8 @@ TEST(marathon_app, unknown_members_are_named_with_the_nearest_known)
 	}
 	(void)normalise(DOCKER(",\"parameters\":[{\"key\":\"name\",\"value\":\"n\"}]", "", ""), NULL);
 	EQ_STR(warning, "docker parameter 'name' has no effect: containers are named after their tasks");
+	(void)normalise(DOCKER(",\"parameters\":[{\"key\":\"userns\",\"value\":\"private\"},{\"key\":\"cap-add\",\"value\":\"NET_ADMIN\"}]", "", ""), NULL);
+	HAS(warning, "its tasks will fail to start: userns=private");
 }
 
 TEST(marathon_app, long_lists_are_refused_at_once)
