@@ -467,12 +467,12 @@ static bool advance(struct pattern_search *s, size_t i, uint32_t at)
 		if (step->kind == TAKE && (at == s->text.len || !set_has(s->p->sets[step->set], (uint8_t)s->text.p[at++])))
 			return false;
 		if (step->kind == BOTH)
-			push(s, (size_t)((int)i + step->or_to), at, false);
+			push(s, (size_t)((ptrdiff_t)i + step->or_to), at, false);
 		if (step->kind == MARK) {
 			push(s, step->set, s->bounds[step->set], true);
 			s->bounds[step->set] = at;
 		}
-		i = (size_t)((int)i + step->to);
+		i = (size_t)((ptrdiff_t)i + step->to);
 	}
 	s->bounds[1] = at;
 	return true;

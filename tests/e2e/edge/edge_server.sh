@@ -64,6 +64,9 @@ test_a_failure_and_its_reason_are_in_the_logs_and_in_explain() {
 	eventually 10 grep 'status=502 .* failure="the instance closed the connection' "$WORK/followed"
 	logs_have beside 'POST shop.example.com/beside/crash" status=502'
 	not logs_have express crash
+	curl -sS -o /dev/null -H 'Host: nobody.example.com' "http://$(public_ip s1)/"
+	unknown_is_found() { on s1 dcos log search --component edge-requests | grep 'app=- .*nobody.example.com'; }
+	eventually 10 unknown_is_found
 	explained() { on s1 dcos explain "$@" | grep 'the instance closed the connection'; }
 	eventually 10 explained /frameworks/beside
 	explained /frameworks
