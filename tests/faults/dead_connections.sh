@@ -67,12 +67,12 @@ test_three_clients_wait_on_both_instances() {
 	on s1 dcos-node install server --role-flag master.replace-lost-after=10secs "${OWN_SERVICES[@]}"
 	on s1 dcos-node install token agent |
 		on s2 dcos-node install agent --masters "$(private_ip s1)" --join - --registry-mirror "http://$INTERNET:5000"
-	on s1 ufw allow 7000/tcp
 	put s1 "$WORK/site"
 	on s1 env -C site DCOS_REGISTRY_MIRROR="http://$INTERNET:5000" timeout 400 dcos compose up -d
 	runs_on '["10.9.0.11", "10.9.0.12"]'
 	daemon visitor python3 "$WORK/site/app/client.py" "$(public_ip s1)" 80
-	daemon published python3 "$WORK/site/app/client.py" "$(public_ip s1)" 7000
+	# At 127.0.0.1 the proxy serves the port. From outside, a node uses only its own instance.
+	daemon published nsenter --net --target "$(<"$SERVERS/s1.init")" python3 "$WORK/site/app/client.py" 127.0.0.1 7000
 	eventually 10 all_hold 2
 }
 
