@@ -404,7 +404,11 @@ static void report_without_stream(struct standby_keeper *k)
 	const struct volume_watch *w = &k->w;
 	struct arena *a = k->job->arena;
 	const char *why = "the standby's node does not answer";
-	if (k->facts.standby.answers && time_now_us() - k->moved_us < RESTING_US) {
+	/* A large standby replays for minutes before it answers. One that crashes ends at once. */
+	const bool replays = k->standby.failure.code == E_BUSY &&
+			     k->standby.failing_since_us != 0 &&
+			     time_now_us() - k->standby.failing_since_us > RESTING_US;
+	if (k->facts.standby.answers ? time_now_us() - k->moved_us < RESTING_US : replays) {
 		report(k, protect_Replica_State_STARTING, "the standby is catching up");
 		return;
 	}
