@@ -80,6 +80,8 @@ static int copy_in(const struct copy_order *o, const struct service_instance *to
 	if (o->project->cli->flags.compose.archive &&
 	    instances_run_tool(o->project, to, &id, &owner, e) != 0)
 		return e->code;
+	if (cstr_eq(owner, "0:0")) /* as in Docker for a service that names no user */
+		owner = "packed";
 	const struct tool_call call = {
 		.words = { "unpack", is_stream(o->from) ? "archive" : "file", owner, o->to.path },
 		.in_fd = &local.fd,

@@ -34,6 +34,7 @@ static void add_process(struct dom *rows, const struct service_instance *in, yyj
 	struct dom *row = dom_open(rows, NULL, DOM_MAP);
 	const double age = json_num(process, "ageSeconds", 0);
 	const long long used = (long long)json_num(process, "cpuSeconds", 0);
+	const long long percent = age < 1 ? 0 : 100 * used / (long long)age;
 	const dev_t tty = (dev_t)json_int(process, "tty", 0);
 	dom_put_text(row, "service", in->service);
 	dom_put_number(row, "number", (double)in->number);
@@ -43,7 +44,7 @@ static void add_process(struct dom *rows, const struct service_instance *in, yyj
 		dom_put_number(row, "uid", json_num(process, "uid", 0));
 	dom_put_number(row, "pid", json_num(process, "pid", 0));
 	dom_put_number(row, "parent", json_num(process, "parent", 0));
-	dom_put_number(row, "share", age < 1 ? 0 : (double)(100 * used / (long long)age));
+	dom_put_number(row, "share", (double)percent);
 	dom_put_text(row, "start", start_text(a, (int64_t)age * SEC));
 	dom_put_text(row, "tty",
 		     major(tty) == PTS_MAJOR ? arena_printf(a, "pts/%u", minor(tty)) : "?");
