@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The saved state is {steps, expected, deployed, awaited}: the steps still to take, the two members
- * of a verdict_question, and the deployment of the last step as {id, version, applies}.
+ * The saved state is {steps, expected, deployed, outdated, awaited}: the steps still to take, three
+ * members of a verdict_question, and the deployment of the last step as {id, version, applies}.
  */
 #include "roles/compose/release/rollout.h"
 
@@ -322,6 +322,8 @@ static int take_step(struct rollout *r, const struct dom *step)
 		     id ? arena_strdup(&r->arena, json_str(r->answer, "version", "")) : NULL);
 	dom_put_bool(awaited, "applies", dom_true(step, "applies"));
 	add_deployed(r, dom_text(step, "restarts", NULL));
+	dom_put_text(dom_open(r->state, "outdated", DOM_LIST), NULL,
+		     dom_text(step, "outdates", NULL));
 	dom_remove(dom_find(r->state, "steps"), step);
 	(void)enter(r, dom_true(step, "applies") ? NOTE : AWAIT);
 	return r->plan ? GO_ON : ROLLOUT_SAVE;
@@ -530,6 +532,7 @@ static int in_verify(struct rollout *r)
 		.apps = json_at(r->answer, "apps"),
 		.expected = dom_find(r->state, "expected"),
 		.deployed = dom_find(r->state, "deployed"),
+		.outdated = dom_find(r->state, "outdated"),
 		.watches = left_us > -LOOK_EVERY_US,
 		.is_strict = steady_us(r) > 0,
 	};

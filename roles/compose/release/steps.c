@@ -85,9 +85,11 @@ static void add_restarts(struct release_plan *p, const struct dom *wanted,
 /* The cause of its failures may have been elsewhere, so it is tried again without its delay. */
 static void add_retry(struct release_plan *p, yyjson_val *app)
 {
-	if (json_at(app, "failedTask") || json_bool(app, "stuck", false))
-		dom_put_bool(add_step(p, "DELETE", path_of(p, "queue", app, "/delay")), "optional",
-			     true);
+	if (!json_at(app, "failedTask") && !json_bool(app, "stuck", false))
+		return;
+	struct dom *step = add_step(p, "DELETE", path_of(p, "queue", app, "/delay"));
+	dom_put_bool(step, "optional", true);
+	dom_put_text(step, "outdates", json_str(app, "failedTask", NULL));
 }
 
 void plan_make_steps(struct release_plan *p)

@@ -82,14 +82,17 @@ static void judge_deployed(struct arena *a, yyjson_val *app, struct release_verd
 				  has_failed ? json_str(last, "message", "") : "");
 }
 
-static void judge_unchanged(struct arena *a, yyjson_val *app, bool is_strict,
+static void judge_unchanged(struct arena *a, const struct verdict_question *q, yyjson_val *app,
 			    struct release_verdict *v)
 {
-	const char *id = json_str(app, "id", "");
-	const char *why =
-		json_str(app, "waitingFor", is_strict ? json_str(app, "failing", NULL) : NULL);
+	const char *id = json_str(app, "id", ""), *cause = json_str(app, "failing", NULL);
+	const char *why = json_str(app, "waitingFor", q->is_strict ? cause : NULL);
 	if (!why)
 		return;
+	if (cause && dom_lists(q->outdated, json_str(app, "failedTask", ""))) {
+		const char *head = arena_printf(a, "%s; ", cause);
+		why = cstr_starts(why, head) ? why + strlen(head) : "it was started again";
+	}
 	if (!v->awaits)
 		v->awaits = arena_printf(a, "%s: %s", id, why);
 	v->task = arena_strdup(a, json_str(app, "failedTask", v->task));
@@ -111,7 +114,7 @@ static void judge(struct arena *a, const struct verdict_question *q, const struc
 		v->failure = arena_printf(
 			a, "%s has ended with status %lld; see `dcos compose logs`", id, status);
 	} else if (!dom_lists(q->deployed, id)) {
-		judge_unchanged(a, app, q->is_strict, v);
+		judge_unchanged(a, q, app, v);
 	} else if (q->watches) {
 		judge_deployed(a, app, v);
 	}

@@ -22,6 +22,7 @@ struct verdict_question {
 	yyjson_val *apps;           /* as /v2/apps lists them */
 	const struct dom *expected; /* app id -> the time of the configuration that it must have */
 	const struct dom *deployed; /* the ids of those that the release has started */
+	const struct dom *outdated; /* tasks that had failed before their app was tried again */
 	bool watches;               /* those count as failed if an instance is missing */
 	bool is_strict;             /* an app that has failed lately is not ready */
 };
