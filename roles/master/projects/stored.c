@@ -40,8 +40,10 @@ static int unseal(const uint8_t key[SEAL_KEY_BYTES], const char *project, const 
 {
 	AUTO_BUF struct buf packed = BUF_INIT, json = BUF_INIT;
 	AUTO_FREE char *bound = xasprintf("%s:%s", project, what);
-	if (seal_open_by_key(key, str_of(bound), sealed, &packed, e) != 0 ||
-	    gzip_read(buf_view(&packed), &json, e) != 0 ||
+	if (seal_open_by_key(key, str_of(bound), sealed, &packed, e) != 0)
+		return err_set(e, E_NOTFOUND, "the project %s was stored under other keys",
+			       project);
+	if (gzip_read(buf_view(&packed), &json, e) != 0 ||
 	    json_parse_in(a, buf_view(&json), out, e) != 0) {
 		e->code = E_CORRUPT;
 		return err_wrap(e, "read what is stored of the project %s", project);
@@ -134,11 +136,10 @@ int stored_read_record(const struct projects *ps, const char *id, struct arena *
 	if (store_read(ps->master->store, &txn, e) != 0)
 		return e->code;
 	int rc = table_get(txn, &scratch, arena_printf(&scratch, RECORD_KEYS "%s", id), &item, e);
-	if (rc == E_NOTFOUND)
-		return e->code = 0;
-	if (rc != 0 ||
-	    unseal(ps->key, id, "record", pb_bytes_view(item.value), &scratch, &json, e) != 0)
-		return e->code;
+	if (rc == 0)
+		rc = unseal(ps->key, id, "record", pb_bytes_view(item.value), &scratch, &json, e);
+	if (rc != 0) /* after a restore without keys, the project begins anew */
+		return rc == E_NOTFOUND ? e->code = 0 : rc;
 	*out = dom_json_read(a, json);
 	return 0;
 }
@@ -183,6 +184,30 @@ static void change(struct stored_changes *c, char *key, struct str value)
 	free(key);
 }
 
+/* Deletes the parts of a record that could not be read, and that this one replaces. */
+static int delete_strays(const struct projects *ps, struct stored_changes *c,
+			 const struct dom *record, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *id = dom_text(record, "id", "");
+	struct id_listing l = { str_of(arena_printf(&a, PART_KEYS "%s:", id)),
+				dom_new(&a, DOM_LIST) };
+	struct dom *earlier;
+	int rc = stored_read_record(ps, id, &a, &earlier, e);
+	if (rc != 0 || earlier)
+		return rc;
+	if (store_read(ps->master->store, &txn, e) != 0 ||
+	    kv_each(txn, &keyval_rows, l.prefix, add_id, &l, e) != 0)
+		return e->code;
+	dom_each(l.ids, piece) {
+		struct str rest = str_of(piece->text + strlen(":"));
+		if (!dom_find(dom_find(record, "parts"), arena_str(&a, str_cut(&rest, '.'))))
+			change(c, xasprintf(PART_KEYS "%s%s", id, piece->text), str_n(NULL, 0));
+	}
+	return 0;
+}
+
 int stored_put_record(const struct projects *ps, struct stored_changes *c, const struct dom *record,
 		      struct err *e)
 {
@@ -195,6 +220,8 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c, const
 		return e->code;
 	if (MAX(sealed.len, digests.len) > PIECE_BYTES)
 		return err_set(e, E_TOOBIG, "the list of the project's releases is too large");
+	if (delete_strays(ps, c, record, e) != 0)
+		return e->code;
 	change(c, xasprintf(RECORD_KEYS "%s", id), buf_view(&sealed));
 	change(c, xasprintf(PROJECT_IMAGE_KEYS "%s", id), buf_view(&digests));
 	change(c, xasprintf(BUSY_KEYS "%s", id),

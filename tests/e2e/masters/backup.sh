@@ -29,6 +29,14 @@ start_agent() {                              # NAME
 }
 running() { [ "$(curl -sS -m 5 $MARATHON/v2/apps//sleeper | jq .app.tasksRunning)" = "$1" ]; }
 
+COMPOSE=http://127.0.0.1:8000/dcos/v1/compose
+release_runs() { expect 200 GET $COMPOSE/releases/shop && json ".release | .state == \"succeeded\" and .message == \"$1\""; }
+release() {                                  # MESSAGE
+	expect 201 POST $COMPOSE/releases "$(jq -n --arg message "$1" '{name: "shop", $message, environment: {WORD: "open sesame"},
+		source: {files: {"compose.yaml": "services: {web: {image: \($message), scale: 0}}"}}}')"
+	eventually 10 release_runs "$1"
+}
+
 test_case 'a cluster with an app' '
 	start_master "$WORK/m1"
 	eventually 5 test -s "$WORK/m1/identity/token"
@@ -37,6 +45,7 @@ test_case 'a cluster with an app' '
 	expect 201 POST $MARATHON/v2/apps "{\"id\": \"/sleeper\", \"cmd\": \"sleep 1000\", \"cpus\": 0.1, \"mem\": 32}"
 	eventually 20 running 1
 	secret 201 PUT "{\"value\": \"open sesame\"}"
+	release first
 '
 
 test_case 'backup FILE writes its state, with the keys sealed' '
@@ -125,6 +134,8 @@ test_case 'restored on a bare node, its app runs again on the agent that knew it
 	start_agent a1
 	eventually 30 running 1
 	secret 200 GET && json ".value == \"open sesame\""
+	release_runs first
+	expect 200 GET "$COMPOSE/projects/shop?embed=variables" && json ".variables.shell.WORD == \"open sesame\""
 '
 
 test_case 'a new agent joins with the old token' '
@@ -168,6 +179,11 @@ test_case 'restored without keys, users log in, and secrets can be set again' '
 	secret 201 PUT "{\"value\": \"another\"}"
 	secret 200 GET
 	json ".value == \"another\""
+	expect 200 GET "$ROUTER/kv/v1/keys/?prefix=dcos/projects/parts/&recurse=true"
+	lost=$(jq -er ".items[0].key" "$WORK/body")
+	release second
+	expect 200 GET "$ROUTER/kv/v1/keys/?prefix=dcos/projects/parts/&recurse=true"
+	not grep -F "$lost" "$WORK/body"
 	end master TERM
 '
 
