@@ -159,12 +159,12 @@ retire_clone() {
 }
 
 strike_restore_nearby() {
-	local flags=()
-	[ $((DICE % 2)) = 0 ] || flags=(--rehearse)
+	local mode=()
+	[ $((DICE % 2)) = 0 ] || mode=(--rehearse)
 	rent "$SPARE"
 	on "$(target_backups)" tar -c -C "${STORE%/*}" "${STORE##*/}" --warning=no-file-changed --ignore-failed-read | on "$SPARE" tar -x || [ $? = 1 ]
 	put "$SPARE" "$WORK/passphrase"
-	on "$SPARE" timeout 300 dcos-node install server --restore /root/dcos --passphrase-file passphrase "${flags[@]}" "${OWN_SERVICES[@]}"
+	on "$SPARE" timeout 300 dcos-node install server --restore /root/dcos --passphrase-file passphrase "${mode[@]}" "${OWN_SERVICES[@]}"
 	on "$SPARE" timeout 300 dcos backup restore --yes --store /root/dcos
 	lasts none cancel_spare
 }

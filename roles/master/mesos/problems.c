@@ -7,7 +7,8 @@
 #include "store/cluster_id.h"
 #include "store/features.h"
 
-#define REBOOT_US (2 * MINUTE) /* a machine that has announced its shutdown may be away for so long */
+/* A machine that has announced its shutdown may be away for so long. */
+#define REBOOT_US (2 * MINUTE)
 
 static bool is_silent(const struct agent *a)
 {
