@@ -133,9 +133,11 @@ test_case 'restored on a bare node, its app runs again on the agent that knew it
 	start_master "$WORK/new"
 	start_agent a1
 	eventually 30 running 1
-	secret 200 GET && json ".value == \"open sesame\""
+	secret 200 GET
+	json ".value == \"open sesame\""
 	release_runs first
-	expect 200 GET "$COMPOSE/projects/shop?embed=variables" && json ".variables.shell.WORD == \"open sesame\""
+	expect 200 GET "$COMPOSE/projects/shop?embed=variables"
+	json ".variables.shell.WORD == \"open sesame\""
 '
 
 test_case 'a new agent joins with the old token' '
