@@ -612,7 +612,7 @@ TEST(lb_proxy, of_too_many_datagram_clients_the_longest_silent_one_is_forgotten)
 	int fd, backend = server_of(SOCK_DGRAM, &b.port), clients[2];
 	EQ_INT(sock_listen(&vip, SOCK_DGRAM, &fd, NULL), 0);
 	EQ_INT(sock_local_addr(fd, &vip, NULL), 0);
-	struct udp_relay *r = udp_relay_new(w.loop, fd, &flows, NULL);
+	struct udp_relay *r = udp_relay_new(w.loop, fd, &flows, NULL, NULL);
 	udp_relay_set(r, &b, 1, VIP_RANDOM);
 	for (int i = 0; i < 2; i++) {
 		char text[16];
