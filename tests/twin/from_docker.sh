@@ -86,6 +86,7 @@ test_the_next_up_changes_nothing_and_docker_stays_down_after_a_reboot() {
 	eventually 30 dcos_compose exec -T db grep later /small/mine
 	dcos_compose down
 	dcos_compose up -d 2>&1 | not grep 'Docker on this machine'
+	[ "$(dcos_compose exec -T db cat /version)" = 1 ]
 }
 
 test_volumes_move_after_dockers_down() {

@@ -2,6 +2,7 @@
 #include "roles/cli/compose/prepare.h"
 
 #include "net/base/file.h"
+#include "net/tls/tls.h"
 #include "roles/cli/commands/node_find.h"
 #include "roles/cli/compose/anonymous.h"
 #include "roles/cli/compose/disk.h"
@@ -125,15 +126,46 @@ int prepare_push_image(struct project *p, const char *image, const char *name,
 	return rc;
 }
 
+/* "/shop/db-1a2b3c4d". It changes with the service's `image`. */
+static const char *local_repository(struct project *p, const struct dom *service)
+{
+	const char *name = compose_image_name(&p->compose, service);
+	uint8_t sum[32];
+	sha256(name, strlen(name), sum);
+	return arena_printf(service->arena, "%s-%02x%02x%02x%02x",
+			    compose_id(&p->compose, p->to.group, service->key), sum[0], sum[1],
+			    sum[2], sum[3]);
+}
+
 int prepare_local_image(struct project *p, const struct dom *service, struct err *e)
 {
 	const char *name = compose_image_name(&p->compose, service), *pinned = NULL;
-	const char *id = compose_id(&p->compose, p->to.group, service->key);
-	if (prepare_push_image(p, name, arena_printf(service->arena, "%s:local", id + 1), &pinned,
-			       e) != 0)
+	const char *there =
+		arena_printf(service->arena, "%s:local", local_repository(p, service) + 1);
+	if (prepare_push_image(p, name, there, &pinned, e) != 0)
 		return e->code;
 	dom_put_text(p->given_images, name, pinned);
 	return 0;
+}
+
+/* A service keeps an image that was sent from Docker until its `image` changes or is pulled. */
+static void keep_sent_images(struct project *p)
+{
+	yyjson_val *pulled = json_at(answer_json(&p->stored), "pulled");
+	const char *flag = p->cli->flags.compose.pull;
+	dom_each(p->services, service) {
+		const char *name = compose_image_name(&p->compose, service);
+		const char *policy = flag ? flag : dom_text(service, "pull_policy", "");
+		const char *last =
+			json_str(project_app(p, service->key), "container.docker.image",
+				 json_str(project_released(p, service->key), "image", ""));
+		const char *sent = arena_printf(service->arena, COMPOSE_REGISTRY "%s@",
+						local_repository(p, service));
+		if (cstr_starts(last, sent) && !project_built_name(p, service) &&
+		    !cstr_eq(policy, "always") && !yyjson_obj_get(pulled, name) &&
+		    !dom_find(p->given_images, name))
+			dom_put_text(p->given_images, name, arena_strdup(service->arena, last));
+	}
 }
 
 /* Newer engines give a digest also to what they have built, so the registry must know the name too. */
@@ -216,5 +248,6 @@ int prepare_and_up(struct project *p, struct err *e)
 	     prepare_host_paths(p, prepare_try(p, &on_any_node, false), e) != 0) ||
 	    send_unpulled_images(p, e) != 0 || (f->compose.renew && renew(p, e) != 0))
 		return e->code;
+	keep_sent_images(p);
 	return project_up(p, e);
 }
