@@ -137,7 +137,9 @@ def restarts_for_files(d):
 
 
 def is_unavailable(d):
-    return d.observer == "visitor" and (d.docker, d.dcos) == ((502,), (503,))
+    """Caddy may close the connection before an upload has been sent."""
+    is_cut = d.subject == "upload" and d.docker == "no answer"
+    return d.observer == "visitor" and (d.docker == (502,) or is_cut) and d.dcos == (503,)
 
 
 def refuses_unpublished(d):
