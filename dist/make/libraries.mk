@@ -12,7 +12,7 @@ FORTIFY = $(wildcard dist/fortify/*.h)
 
 # A library's own lines of the lock, so that a change rebuilds only that library. Only `outdated` reads `releases`.
 $(LOCKED:%=$(D)/lock/%): $(D)/lock/%: $(LOCK)
-	$(Q)mkdir -p $(@D) && sed -n '/^releases/d; /^\[$*]/,/^$$/p' $< > $@.new && { cmp -s $@.new $@ || cp $@.new $@; }
+	$(Q)mkdir -p $(@D) && sed -n '/^releases/d; /^\[$*]/,/^$$/p' $< > $@.$$$$ && { cmp -s $@.$$$$ $@ && rm $@.$$$$ || mv $@.$$$$ $@; }
 $(ALL_UNPACKED): $(D)/src/%/.unpacked: $(D)/lock/% | $(D)/.packages-build
 	@$(call say,FETCH,$*)
 	$(Q)$(libraries) unpack $*
