@@ -100,7 +100,8 @@ static void answer_begin(struct edge_conn *c, const struct http_head *head)
 		stream_guard_end(c->client);
 	c->state = CONN_BODY;
 	if (redirects_to_itself(c, &head->headers))
-		c->visit.failure = "the app redirects HTTPS to the same address; let it trust X-Forwarded-Proto, or set TLS_PASSTHROUGH if it is a proxy with its own certificates";
+		c->visit.failure = "the app redirects HTTPS to the same address; let it trust X-Forwarded-Proto, "
+				   "or set TLS_PASSTHROUGH if it is a proxy with its own certificates";
 	c->streams_events = length < 0 && is_event_stream(&head->headers);
 	if (c->streams_events) {
 		edge_back_be_patient(c->back);

@@ -70,7 +70,9 @@ test_a_primary_whose_disk_went_back_does_not_start() {
 	dcos volume export /shop/rows "$WORK/earlier.tar"
 	buyer_buys
 	lose_both "$old" "$next"
-	rm -r "$files" && mkdir "$files" && tar -xpf "$WORK/earlier.tar" -C "$files"
+	rm -r "$files"
+	mkdir "$files"
+	tar -xpf "$WORK/earlier.tar" -C "$files"
 	node_up "$old"
 	eventually 30 has_problem takeover-needed
 	explains /shop/db 'must be compared with its standby'

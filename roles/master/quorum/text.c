@@ -83,7 +83,7 @@ void text_warnings(const dcos_MasterMembers *all, struct buf *out)
 			   "then dcos-node master --join) or remove one (dcos-node master remove NAME)\n", voters, voters - 1);
 	if (!led && voters == 1 && all->members_count == 2)
 		buf_puts(out, "no master leads; nothing can be changed until the only voter runs again, or, if it is lost, the other "
-			 "master takes over (dcos-node install --take-over, or without the installer dcos-node master recover)\n");
+			 "master takes over (`dcos-node install --take-over`, or without the installer dcos-node master recover)\n");
 	else if (!led)
 		buf_puts(out, "no master leads; nothing can be changed until a majority of the voters runs again, or, if the others are "
 			 "lost for ever, one is made a cluster of its own (dcos-node master recover, or on an installed "
