@@ -65,7 +65,8 @@ static bool runs_here(const struct project *p)
 
 static bool is_in_group(const struct project *p, const char *volume)
 {
-	return cstr_starts(volume, p->to.group) && volume[strlen(p->to.group)] == '/';
+	return cstr_starts(volume, p->to.group) &&
+	       strrchr(volume, '/') == volume + strlen(p->to.group);
 }
 
 /* The volumes that the cluster has now, apart from the trash. */

@@ -231,8 +231,11 @@ static int renew(struct project *p, struct err *e)
 {
 	if (!prepare_try(p, &p->to, true))
 		return err_set(e, E_INVALID, "%s", "");
-	p->cli->flags.compose.recreate = !p->cli->flags.compose.no_recreate; /* as in Docker */
-	return prepare_builds(p, e) != 0 ? e->code : anonymous_renew(p, p->to.services, e);
+	p->cli->flags.compose.recreate = true; /* as in Docker */
+	if (prepare_builds(p, e) != 0)
+		return e->code;
+	/* A service that was not named, but is needed by a named one, keeps its data. */
+	return anonymous_renew(p, p->named->first ? p->named : NULL, e);
 }
 
 int prepare_and_up(struct project *p, struct err *e)

@@ -105,6 +105,8 @@ int compose_cmd_up(struct cli *c, struct err *e)
 	const struct cli_flags *f = &c->flags;
 	if (f->compose.recreate && f->compose.no_recreate)
 		return err_set(e, E_USAGE, "give either --force-recreate or --no-recreate");
+	if (f->compose.renew && f->compose.no_recreate)
+		return err_set(e, E_USAGE, "give either --renew-anon-volumes or --no-recreate");
 	if (project_open(&p, c, NEEDS_FILES, c->argc, e) != 0 ||
 	    read_scale(&p, dom_new(&p.facts, DOM_MAP), e) != 0)
 		return e->code;

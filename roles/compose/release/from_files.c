@@ -271,8 +271,23 @@ static const struct dom *find_service(const struct dom *apps, const char *servic
 	return NULL;
 }
 
-static void add_affected(struct release_plan *p, struct dom *app)
+/* After `up SERVICE`, the stored files may name an image that another service has never run. */
+static void refuse_unreleased_image(struct release_plan *p, struct compose *before,
+				    const char *service)
 {
+	const struct dom *earlier = dom_find(dom_find(before->model, "services"), service);
+	yyjson_val *row = yyjson_obj_get(json_at(p->in->standing.head, "services"), service);
+	const char *name = earlier ? compose_image_name(before, earlier) : NULL;
+	if (name && !cstr_eq(json_str(row, "name", name), name) && !plan_asks(p, "force"))
+		compose_fail(&p->compose, NULL,
+			     "%s would also get the image %s, which the files name but no release "
+			     "has deployed; " COMPOSE_NEEDS_DIRECTORY ", or add --force",
+			     service, name);
+}
+
+static void add_affected(struct release_plan *p, struct compose *before, struct dom *app)
+{
+	refuse_unreleased_image(p, before, plan_service_in(app));
 	if (plan_was_edited(p, dom_text(app, "id", "")) && !plan_asks(p, "force"))
 		compose_fail(&p->compose, NULL,
 			     "%s was changed after release %lld, and would lose that "
@@ -298,7 +313,7 @@ static void define_affected(struct release_plan *p)
 	}
 	dom_each(dom_find(compose_translate(c, &p->to), "apps"), app)
 		if (!is_same(app, find_service(old, plan_service_in(app))))
-			add_affected(p, app);
+			add_affected(p, &before, app);
 	dom_each(dom_find(c->model, "services"), service) {
 		const struct dom *earlier =
 			dom_find(dom_find(before.model, "services"), service->key);

@@ -53,6 +53,14 @@ static void adapt(struct dom *app, yyjson_val *running)
 		dom_remove(mapping, dom_find(mapping, "servicePort"));
 }
 
+/* A release that was made while the service was stopped must not stop the service again. */
+static void keep_running(struct dom *app, yyjson_val *running)
+{
+	if (dom_number(app, "instances", 1) == 0 && json_int(running, "instances", 0) > 0 &&
+	    !dom_at(app, "labels." COMPOSE_SCHEDULE_LABEL))
+		dom_put_number(app, "instances", json_num(running, "instances", 1));
+}
+
 static void note_data(struct release_plan *p, const struct dom *app, yyjson_val *running)
 {
 	const char *image = dom_text(app, "container.docker.image", "");
@@ -113,6 +121,7 @@ void plan_define_restored(struct release_plan *p)
 		dom_put(p->apps, NULL, app);
 		pin_image(p, app, row);
 		adapt(app, running);
+		keep_running(app, running);
 		note_data(p, app, running);
 	}
 	yyjson_arr_foreach(p->to.apps, i, n, running) {

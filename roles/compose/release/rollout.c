@@ -14,6 +14,7 @@
 #define LOOK_LAST_US  (5 * SEC)
 #define AGAIN_US      (500 * MSEC)
 #define WATCH_US      (900 * MSEC) /* at least, after a deployment with early exits */
+#define VERIFY_US     (5 * MINUTE) /* later releases queue behind a service that waits */
 #define UNDO_US       (2 * MINUTE) /* a rollback may hang too */
 #define STEADY_S      2
 
@@ -540,6 +541,8 @@ static int in_verify(struct rollout *r)
 	note_failed_task(r, v.task);
 	if (v.failure)
 		return end(r, RELEASE_FAILED, v.failure);
+	if (v.awaits && r->now_us - r->since_us > watch_us + VERIFY_US)
+		return end(r, RELEASE_FAILED, v.awaits);
 	if (v.awaits)
 		return look_again(r, v.awaits);
 	if (v.is_young && left_us > 0)

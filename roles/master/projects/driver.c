@@ -526,7 +526,9 @@ static void record_plan(struct release_driver *d)
 	slot_attach(s, d->release, "variables", &d->outputs[NEW_VARIABLES]);
 	slot_attach(s, d->release, "plan", &d->outputs[NEW_PLAN]);
 	dom_put(d->release, "services", copy_to(s, plan->services));
-	dom_put_bool(d->release, "changed", yyjson_arr_size(plan->changes) > 0);
+	/* A release that is planned again finds no change where it has had its effect. */
+	dom_put_bool(d->release, "changed",
+		     dom_true(d->release, "changed") || yyjson_arr_size(plan->changes) > 0);
 	d->logins = copy_to(s, dom_find(plan->variables, "logins"));
 }
 

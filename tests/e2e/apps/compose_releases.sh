@@ -107,6 +107,11 @@ test_a_stored_variable_counts_as_a_line_of_dot_env() {
 	dcos compose env list | grep -E '^WORD +stored *$'
 	dcos compose env unset WORD
 	[ "$(inside a sh -c 'echo $WORD')" = stale ]
+	sed -i 's#^services: {#&b: {image: $BOX, init: true, healthcheck: {test: "true"}}, #' compose.yaml
+	up
+	sed -i 's#a: {image: $BOX#a: {image: $WEB#' compose.yaml
+	up --force-recreate --no-deps b
+	refused 'no release has deployed' dcos compose env set WORD=new
 	refused 'has no stored variable WORD' dcos compose env unset WORD
 	refused 'LONG is required' dcos compose env unset LONG
 	dcos compose down --purge

@@ -129,15 +129,19 @@ test_up_renews_anonymous_volumes_and_keeps_named_ones() {
 	push_code 2
 	project code <<'END'
 services:
-  app: {image: "master.mesos:5000/code:${V:-2}", init: true, healthcheck: {test: "true"}, volumes: [/modules, rows:/rows]}
+  app: {image: "master.mesos:5000/code:${V:-2}", init: true, healthcheck: {test: "true"}, volumes: [/modules, rows:/rows], depends_on: [db]}
+  db: {image: master.mesos:5000/code:1, init: true, healthcheck: {test: "true"}, volumes: [/modules]}
 volumes: {rows: }
 END
 	V=1 up
 	inside app sh -c 'echo mine >/rows/version'
 	up
 	[ "$(versions)" = '1 mine' ]
-	up -V
+	inside db sh -c 'echo kept >/modules/version'
+	refused 'give either' dcos compose up -d -V --no-recreate
+	up -V app
 	[ "$(versions)" = '2 mine' ]
+	[ "$(inside db cat /modules/version)" = kept ]
 	dcos compose rm -fsv
 	[ "$(dcos volume list --json | jq -r '.[] | select(.state == "READY").name')" = /code/rows ]
 }
