@@ -31,6 +31,35 @@ test_a_database_is_protected_while_it_is_written_to() {
 	no_order_is_lost
 }
 
+keepers() { pgrep -f master-job; } # the test has a pid namespace of its own
+waiting_is_over() { [ "$(wc -l <"$WORK/crowd")" -gt 0 ]; }
+
+test_commits_go_on_although_clients_have_taken_all_connections() {
+	local lost n
+	lost=$(standby_node)
+	stop_buyer
+	: >"$WORK/crowd"
+	# shellcheck disable=SC2046
+	kill -STOP $(keepers)
+	cut_off "$lost"
+	for n in $(seq 40); do
+		until sql "INSERT INTO orders VALUES (-$n)" && echo >>"$WORK/crowd"; do waiting_is_over && break || sleep 0.2; done 2>/dev/null &
+	done
+	eventually 10 refused 'too many clients' sql 'SELECT 1'
+	sql_sessions() { pgrep -f '^postgres: shop postgres .local'; }
+	# shellcheck disable=SC2046
+	kill $(sql_sessions)
+	eventually 10 not sql_sessions
+	eventually 10 refused 'too many clients' sql 'SELECT 1'
+	# shellcheck disable=SC2046
+	kill -KILL $(keepers)
+	eventually 20 waiting_is_over
+	reconnect "$lost"
+	in_sync
+	start_buyer
+	no_order_is_lost
+}
+
 test_a_drain_switches_over_and_the_old_primary_follows() {
 	old=$(node_of /shop/rows) next=$(standby_node)
 	sql "ALTER SYSTEM SET work_mem = '7MB'"

@@ -69,12 +69,21 @@ static int start_program(struct inside_program *p, const volume_Ask *work, int d
 
 /* ---- the console ---- */
 
+/*
+ * While commits wait for a lost standby, clients may take all connections, and only the console can
+ * end that wait. A replication connection runs SQL too, and does not count against max_connections.
+ */
+static const char console[] =
+	"database=postgres\n"
+	"case $(psql -Xw --command= postgres 2>&1 </dev/null) in\n"
+	"*'too many clients'*) database='dbname=postgres replication=database' ;;\n"
+	"esac\n"
+	"exec psql -XqAtw --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse \"$database\"\n";
+
 int postgres_console_start(struct inside_program *psql, const volume_Ask *work, int dir,
 			   struct err *e)
 {
-	static const char *const words[] = {
-		"psql", "-XqAtw", "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse", "postgres", NULL
-	};
+	static const char *const words[] = { "/bin/sh", "-c", console, NULL };
 	if (start_program(psql, work, dir, words, e) != 0)
 		return e->code;
 	(void)signal(SIGCHLD, SIG_IGN); /* a container cannot end while it has a zombie */

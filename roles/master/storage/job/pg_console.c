@@ -47,7 +47,9 @@
 	"'system', (pg_control_system()).system_identifier," \
 	"'segment', (pg_control_init()).bytes_per_wal_segment," \
 	"'tablespaces', (SELECT count(*) - 2 FROM pg_tablespace)," \
-	"'hba_inside', current_setting('hba_file') = current_setting('data_directory') || '/pg_hba.conf'," \
+	"'hba_inside', current_setting('hba_file') = current_setting('data_directory') || '/pg_hba.conf'" \
+	"              AND strpos(coalesce(pg_read_file('/proc/self/mountinfo', 0, 1000000, true), '')," \
+	"                         ' ' || current_setting('hba_file') || ' ') = 0," \
 	"'hba_ready', EXISTS (SELECT FROM pg_hba_file_rules WHERE '" POSTGRES_STANDBY "' = ANY (user_name))," \
 	"'settings', (SELECT json_object_agg(name, json_build_object('value', reset_val, 'source', source))" \
 	"             FROM pg_settings WHERE name NOT LIKE '%.%' AND name <> 'primary_conninfo'));"

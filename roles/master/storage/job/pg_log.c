@@ -190,6 +190,9 @@ static int follow_fork(struct log_keeper *k, struct wal_history h)
 	uint64_t fork_lsn;
 	if (!wal_timeline_end(h, k->head.end.timeline, &fork_lsn))
 		return GAP;
+	/* A base backup from beyond the fork would no longer fit, so a new history makes another. */
+	if (fork_lsn / k->head.end.segment_bytes < k->head.end.lsn / k->head.end.segment_bytes)
+		return GAP;
 	const uint64_t from_lsn = MIN(fork_lsn, k->head.end.lsn);
 	rewind_head(k, from_lsn);
 	return store_timelines(k, h);
@@ -403,7 +406,10 @@ static int64_t log_round(void *keeper)
 		return 0;
 	const char *obstacle = find_obstacle(k);
 	k->wants_base = false;
-	if (obstacle && !k->w.is.primary->task) {
+	if (!k->w.is.app && k->w.primary->users_count > 0) {
+		report(k, OF_STORE, protect_Replica_State_TROUBLED,
+		       "several services or instances use the volume");
+	} else if (obstacle && !k->w.is.primary->task) {
 		report(k, OF_STORE, protect_Replica_State_IDLE, NULL);
 		if (k->reports[OF_OFF_SITE].state != protect_Replica_State_UNWANTED)
 			report(k, OF_OFF_SITE, protect_Replica_State_IDLE, NULL);

@@ -238,6 +238,7 @@ struct protect_wait {
 	struct volume_job *job;
 	const char *id;
 	struct protect_progress progress;
+	bool wants_standby;
 	int64_t end_us; /* for the record to go */
 };
 
@@ -252,6 +253,8 @@ static int64_t await_replicas(void *wait)
 		a->progress.rc = err_set(&j->err, E_CONFLICT, "the protection was ended meanwhile");
 	for (size_t i = 0; a->progress.rc == 0 && i < w.primary->replicas_count; i++)
 		waits |= follow_replica(j, &a->progress, &w.primary->replicas[i]);
+	/* An unwanted standby is not listed, and its keeper needs a moment to notice the change. */
+	waits |= a->wants_standby && !a->progress.said[protect_Replica_Kind_STANDBY];
 	return waits && a->progress.rc == 0 ? LOOK_US : 0;
 }
 
@@ -298,7 +301,9 @@ int protect_volume(struct volume_job *j)
 	pg_console_close(&p.database);
 	if (rc != 0 || j->operation->dry_run)
 		return rc;
-	struct protect_wait wait = { .job = j, .id = p.w.primary->id };
+	struct protect_wait wait = { .job = j,
+				     .id = p.w.primary->id,
+				     .wants_standby = !p.no_standby };
 	if (watch_keep(j, await_replicas, &wait) != 0 || wait.progress.rc != 0)
 		return p.w.record->trial_job
 			       ? err_wrap(&j->err, "%s stays unprotected", p.w.primary->name)

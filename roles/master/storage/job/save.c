@@ -305,11 +305,12 @@ static bool cross_off(struct volume_list *wanted, const volume_Backup *b)
 	return wanted->count < before;
 }
 
+/* The base backups of all protected volumes are one series. */
 static struct volume_list list_unsaved(const struct saving *s)
 {
 	struct volume_list out = { 0 };
 	volume_each(&s->job->all, v)
-		if (is_wanted(s, v))
+		if (is_base_only(s) ? select_is_live(v) && v->protection : is_wanted(s, v))
 			(void)select_add(s->job->arena, &out, v);
 	(void)cross_off(&out, &s->backup);
 	return out;

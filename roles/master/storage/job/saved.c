@@ -17,7 +17,10 @@ struct saved_backups {
 /* Each backup that is read off site costs seconds, and a site may be down meanwhile. */
 static bool has_enough(const struct volume_job *j, const struct saved_backups *all)
 {
-	return all->shelf.off_site && all->count == OFF_SITE_NEWEST && j->operation->at_us == 0 &&
+	size_t whole = 0;
+	for (size_t i = 0; i < all->count; i++)
+		whole += !all->rows[i].base_only;
+	return all->shelf.off_site && whole >= OFF_SITE_NEWEST && j->operation->at_us == 0 &&
 	       j->operation->type != volume_Operation_Type_BACKUP_LIST;
 }
 
@@ -143,7 +146,7 @@ static void fall_back(const struct shelf *shelf, const volume_Backup *gone, volu
 				*v = (volume_Saved){ v->id, b.unix_us, shelf->node.agent_id,
 						     v->name, 0 };
 		}
-		if (status->good_us == gone->unix_us && b.lacking_count == 0)
+		if (status->good_us == gone->unix_us && b.lacking_count == 0 && !b.base_only)
 			status->good_us = b.unix_us;
 	}
 }
@@ -169,6 +172,40 @@ static int forget_backup(const struct shelf *shelf, const volume_Backup *gone)
 	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
 }
 
+static bool is_base_of(const volume_Backup *b, const char *history)
+{
+	for (size_t i = 0; i < b->volumes_count; i++)
+		if (b->volumes[i].log_us != 0 && cstr_eq(b->volumes[i].history, history))
+			return true;
+	return false;
+}
+
+static bool has_other_base(const struct shelf *shelf, char **ids, const char *except,
+			   const char *history)
+{
+	volume_Backup other;
+	for (; *ids; ids++)
+		if (!cstr_eq(*ids, except) && shelf_read(shelf, *ids, &other) == 0 &&
+		    is_base_of(&other, history))
+			return true;
+	return false;
+}
+
+/* A saved log can be replayed only on a base backup of its history. */
+static int check_not_last_base(const struct shelf *shelf, char **ids, const volume_Backup *b)
+{
+	struct volume_job *j = shelf->job;
+	volume_each(&j->all, v)
+		if (select_is_live(v) && v->protection && v->history && is_base_of(b, v->history) &&
+		    !has_other_base(shelf, ids, b->id, v->history))
+			return err_set(
+				&j->err, E_CONFLICT,
+				"the saved log of %s needs this backup, so nothing was deleted; "
+				"first run `dcos backup create` or `dcos volume unprotect %s`",
+				v->name, v->name);
+	return 0;
+}
+
 int saved_remove(struct volume_job *j)
 {
 	const char *id = j->operation->backup;
@@ -177,13 +214,16 @@ int saved_remove(struct volume_job *j)
 	char **ids;
 	if (shelf_open(j, &shelf) != 0 || shelf_list(&shelf, &ids) != 0)
 		return j->err.code;
-	while (*ids && !cstr_eq(*ids, id))
-		ids++;
-	if (!*ids)
+	char **found = ids;
+	while (*found && !cstr_eq(*found, id))
+		found++;
+	if (!*found)
 		return err_set(&j->err, E_NOTFOUND,
 			       "there is no such backup in %s; see `dcos backup list`",
 			       shelf_name(&shelf));
 	const bool is_readable = shelf_read(&shelf, id, &backup) == 0; /* a damaged one goes too */
+	if (is_readable && shelf.scheduled && check_not_last_base(&shelf, ids, &backup) != 0)
+		return j->err.code;
 	if (shelf_delete(&shelf, id) != 0)
 		return j->err.code;
 	leader_say(j, "Deleted the backup %s in %s%s", id, shelf_name(&shelf),
@@ -268,6 +308,15 @@ static int find_copies(struct volume_job *j, const struct saved_backups *all, co
 		shelf_name(&all->shelf), word);
 }
 
+static bool has_ready_standby(const struct volume_job *j, const volume_Volume *v)
+{
+	volume_each(&j->all, other)
+		if (other->state == volume_Volume_State_READY &&
+		    cstr_eq(other->standby_of, v->name))
+			return true;
+	return false;
+}
+
 static bool is_lost(const volume_Volume *v)
 {
 	return v->state == volume_Volume_State_UNREACHABLE ||
@@ -292,8 +341,19 @@ static int open_log(struct volume_job *j, struct saved_copies *from)
 	const volume_Operation *o = j->operation;
 	const volume_Volume *copy = from->volumes.rows;
 	const bool is_asked = o->at_us != 0 || o->latest;
-	const bool is_implied = copy->log_us != 0 && !o->backup && !o->to &&
-				select_matching(j->arena, &j->all, copy->id, is_lost).count > 0;
+	const struct volume_list lost = select_matching(j->arena, &j->all, copy->id, is_lost);
+	const bool wants_newest = lost.count > 0 && !o->backup && !o->to;
+	const bool is_implied = wants_newest && copy->log_us != 0;
+	if (wants_newest && !is_asked && !is_implied && lost.rows->protection && lost.rows->history)
+		return err_set(&j->err, E_CONFLICT,
+			       "the saved log of %s cannot be replayed on its newest backup; add "
+			       "`--at latest` to use the log, or `--backup %s` to use that backup",
+			       lost.rows->name, from->backup->id);
+	if (wants_newest && !is_asked && has_ready_standby(j, lost.rows))
+		return err_set(&j->err, E_CONFLICT,
+			       "%s has a standby, which is newer than any backup; run `dcos volume "
+			       "takeover %s`",
+			       lost.rows->name, lost.rows->name);
 	if (!is_asked && !is_implied)
 		return 0;
 	from->replay.base = copy;
@@ -351,15 +411,6 @@ static int restore_one(struct volume_job *j, const struct saved_backups *all, co
 	if (served && leader_await_serving(j, &r.volumes, JOB_SERVING_US) != 0)
 		leader_say(j, "%s", j->err.text);
 	return leader_list(j);
-}
-
-static bool has_ready_standby(const struct volume_job *j, const volume_Volume *v)
-{
-	volume_each(&j->all, other)
-		if (other->state == volume_Volume_State_READY &&
-		    cstr_eq(other->standby_of, v->name))
-			return true;
-	return false;
 }
 
 static int restore_lost(struct volume_job *j, const struct saved_backups *all)
