@@ -85,6 +85,8 @@ int recover_check(const struct settings *s, enum machine_kind k, bool again, str
 {
 	if (s->recover && (!has_master(k) || !again))
 		return err_set(e, E_USAGE, "--recover works only on the surviving master of a cluster");
+	if (s->recover && s->rehearse)
+		return err_set(e, E_USAGE, "only --restore can be rehearsed; nothing was changed");
 	if (s->take_over && !s->start)
 		return err_set(e, E_USAGE, "--take-over needs the services running; leave --no-start out");
 	if (s->take_over)

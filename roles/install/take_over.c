@@ -137,12 +137,17 @@ static bool is_connected(struct arena *a, struct str node)
 }
 
 /* A store that was on the lost server begins anew on this one. The copy off site continues. */
-static int resume_backups(struct arena *a, const char *store, const char *address, struct err *e)
+static const char *resume_flag(struct arena *a, const char *store, const char *address)
 {
 	struct str dir = str_of(store), node = str_cut(&dir, ':');
-	const char *resume = is_connected(a, node) ? "--resume"
-						   : arena_printf(a, "--store=%s:" STR_FMT, address,
-								  STR_ARG(dir));
+	return is_connected(a, node)
+		       ? "--resume"
+		       : arena_printf(a, "--store=%s:" STR_FMT, address, STR_ARG(dir));
+}
+
+static int resume_backups(struct arena *a, const char *store, const char *address, struct err *e)
+{
+	const char *resume = resume_flag(a, store, address);
 	if (program_run_dcos(DCOS("backup", "schedule", resume), NULL, e) != 0)
 		return err_set(e, E_IO,
 			       "the volumes are back, but backups stay paused, see above; run "
@@ -167,8 +172,10 @@ int take_over_data(const char *address, struct err *e)
 			       "and `dcos backup schedule --resume`");
 	if (lost.count > 0 && program_run_dcos(DCOS("backup", "restore", "--yes"), NULL, e) != 0)
 		return err_set(e, E_IO,
-			       "this server leads, but not all volumes are back, see above; with a "
-			       "copy of the backups, run `dcos backup restore --store DIRECTORY`");
+			       "this server leads, but not all volumes are back, and backups stay "
+			       "paused. Run the commands above, or with a "
+			       "copy of the backups `dcos backup restore --store DIRECTORY`. Then "
+			       "repeat `dcos-node install --take-over`");
 	if (store && resume_backups(&a, store, address, e) != 0)
 		return e->code;
 	printf("This server has taken over. `dcos status` lists the lost one until it joins again "
@@ -176,7 +183,7 @@ int take_over_data(const char *address, struct err *e)
 	return 0;
 }
 
-int take_over_advise(struct err *e)
+int take_over_advise(const char *address, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *store = NULL;
@@ -191,6 +198,7 @@ int take_over_advise(struct err *e)
 		       lost.count, lost.count == 1 ? "volume" : "volumes");
 	if (store)
 		printf("\nBackups are paused now. Once all volumes are back, run:\n"
-		       "  dcos backup schedule --resume\n");
+		       "  dcos backup schedule %s\n",
+		       resume_flag(&a, store, address));
 	return 0;
 }

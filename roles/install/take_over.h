@@ -14,4 +14,4 @@ void take_over_explain(void);
 /* After the recovery: restore the lost volumes, and resume the backups. */
 int take_over_data(const char *address, struct err *e);
 /* After a plain --recover: print the commands for the same. */
-int take_over_advise(struct err *e);
+int take_over_advise(const char *address, struct err *e);

@@ -91,7 +91,7 @@ test_a_plain_recovery_names_the_next_commands() {
 	server_cut s2
 	on s1 dcos-node install --recover --yes | tee "$WORK/said"
 	grep -x '  dcos backup restore' "$WORK/said"
-	grep -x '  dcos backup schedule --resume' "$WORK/said"
+	grep -x '  dcos backup schedule --store=.*' "$WORK/said"
 	on s1 dcos status --json | jq -e 'any(.code == "node-lost")'
 }
 

@@ -13,6 +13,7 @@
 struct spare_check {
 	char *config, *agent_id; /* of the app when the check began */
 	size_t refusals;         /* in this round */
+	unsigned failed_rounds;  /* in a row */
 	int64_t due_us;          /* loop time */
 	char *cause;             /* the last round found no spare node, for this reason; or NULL */
 };
@@ -90,8 +91,20 @@ static void end_round(struct spare_check *c, int64_t due_us, char *cause)
 {
 	free(c->cause);
 	c->cause = cause;
-	c->refusals = 0;
+	c->refusals = c->failed_rounds = 0;
 	c->due_us = due_us;
+}
+
+/* One failed round may be a passing fault of the registry. The pause grows, to spare the registry. */
+static void fail_round(struct spare_check *c, int64_t now_us, const char *host, const struct err *e)
+{
+	const unsigned failed = c->failed_rounds + 1;
+	end_round(c, now_us + MIN(failed * BAD_US, HOUR),
+		  failed < 2 ? NULL
+			     : xasprintf("only the node that runs it can get its image, so it "
+					 "would not survive that node; on %s: %s",
+					 host, e->text));
+	c->failed_rounds = failed;
 }
 
 static void check_step(struct spare_check *c, struct app *app)
@@ -110,10 +123,7 @@ static void check_step(struct spare_check *c, struct app *app)
 	if (rc == 0)
 		end_round(c, now_us + GOOD_US, NULL);
 	else if (rc != PULL_GOES_ON && ++c->refusals == spare.count)
-		end_round(c, now_us + BAD_US,
-			  xasprintf("only the node that runs it can get its image, so it would not "
-				    "survive that node; on %s: %s",
-				    asked->host, e.text));
+		fail_round(c, now_us, asked->host, &e);
 }
 
 void spare_nodes_step(struct spare_nodes *s, struct master *m)

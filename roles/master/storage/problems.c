@@ -209,8 +209,6 @@ static void check_backups(struct problem_list *l, const volume_Overview *o,
 	if (o->next_us != 0 && l->unix_us - o->next_us > OVERDUE_US)
 		problems_add(l, PROBLEM_BACKUP_OVERDUE, "backups", "a backup was due %s ago",
 			     amounts_age(&l->arena, l->unix_us - o->next_us));
-	else if (o->schedule && o->schedule->paused)
-		problems_add(l, PROBLEM_BACKUP_PAUSED, "backups", "the schedule is paused");
 	else if (!o->schedule && live)
 		problems_add(l, PROBLEM_BACKUP_NONE, "backups",
 			     "none is scheduled, and volumes such as %s are on one disk only",
@@ -240,21 +238,30 @@ static const char *node_for_store(struct storage *s)
 static void check_store(struct storage *s, struct problem_list *l, const volume_Schedule *schedule)
 {
 	struct arena *a = &l->arena;
-	struct str dir = str_of(schedule && !schedule->paused ? schedule->store : NULL);
-	if (dir.len == 0 ||
-	    mesos_volumes_knows_agent(s->master->mesos, arena_str(a, str_cut(&dir, ':'))))
+	struct str dir = str_of(schedule ? schedule->store : NULL);
+	if (dir.len == 0)
 		return;
-	struct problem *p =
-		problems_add(l, PROBLEM_BACKUP_STORE_GONE, "backups",
-			     "the node of the store %s has left the cluster", schedule->store);
-	const char *node = node_for_store(s);
+	const char *old = arena_str(a, str_cut(&dir, ':')), *id;
+	struct problem *p = NULL;
+	if (schedule->paused) {
+		p = problems_add(l, PROBLEM_BACKUP_PAUSED, "backups", "the schedule is paused");
+		if (mesos_volumes_find_agent(s->master->mesos, old, &id, &(struct err){ 0 }) == 0)
+			return; /* the usual remedy, --resume, works */
+	} else if (!mesos_volumes_knows_agent(s->master->mesos, old)) {
+		p = problems_add(l, PROBLEM_BACKUP_STORE_GONE, "backups",
+				 "the node of the store %s has left the cluster", schedule->store);
+	}
+	const char *node = p ? node_for_store(s) : NULL;
 	if (!node)
 		return;
 	const char *store = remedy_word(a, arena_printf(a, "%s:" STR_FMT, node, STR_ARG(dir)));
-	problems_offer(
+	problems_offer_instead(
 		l, p,
 		(struct remedy){
-			.summary = "begin a store on another node, and make a backup",
+			.summary = schedule->paused
+					   ? "once all volumes are restored, begin a store on "
+					     "another node"
+					   : "begin a store on another node, and make a backup",
 			.steps = { { .run = arena_printf(a, "dcos backup schedule --store %s --now",
 							 store) } } });
 }
@@ -276,9 +283,10 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 		check_disk(s, l, row->key, &agent->report);
 		check_trash(s, l, row->key, &agent->report);
 	}
-	if (!m->node.rehearsal) /* it makes no backups */
+	if (!m->node.rehearsal) { /* it makes no backups */
 		check_backups(l, &backups, &all);
-	check_store(s, l, backups.schedule);
+		check_store(s, l, backups.schedule);
+	}
 	check_together(l, &all);
 	protection_find_problems(&all, l);
 	bounds_find_problems(s, &all, l);
