@@ -21,6 +21,12 @@ struct private_range {
 	int prefix;
 };
 
+/* A visitor whose bytes are passed on unchanged must come to containers in `range` from `ip4`, a public address. */
+struct visitor_source {
+	struct private_range range;
+	uint32_t ip4;
+};
+
 /* Errors: E_USAGE. */
 int private_range_parse(const char *text, struct private_range *out, struct err *e);
 /* NULL and invalid text give none. */

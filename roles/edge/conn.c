@@ -26,7 +26,7 @@
 
 #define KEPT_BYTES 1024             /* buffer kept between requests; fits a typical one */
 #define QUIET_LOOK_US (10 * SEC)    /* at a request that has no timeout */
-#define PAUSED_UPLOAD_US (5 * MINUTE)       /* Caddy's idle timeout */
+#define PAUSED_UPLOAD_US (5 * MINUTE)       /* a client that sends nothing holds memory */
 #define TOO_SLOW "the instance was silent for too long; allow more by the label BACKEND_HEAD='timeout server 5m'"
 
 static void conn_step(struct edge_conn *c);

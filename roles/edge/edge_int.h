@@ -37,6 +37,7 @@
 #include "net/tls/tls.h"
 #include "roles/discovery/edge_bundle.h"
 #include "roles/discovery/edge_labels.h"
+#include "roles/discovery/private_range.h"
 #include "roles/edge/handover.h"
 #include "roles/edge/head.h"
 #include "roles/edge/shared.h"
@@ -187,6 +188,7 @@ struct edge {
 	const char *master_dir;         /* borrowed; NULL: this is no server */
 	bool aside;                     /* this server is cut off, and its public ports are closed */
 	struct loop_timer aside_look;
+	struct visitor_source visitors; /* as lb says */
 	bool old_cluster;               /* it began before release 0.4.0, or lb does not say */
 	bool node_drains;               /* this node is about to stop */
 	struct buf scratch;             /* a head being written */

@@ -170,6 +170,17 @@ static const struct stream_events relay_events = {
 	.opened = relay_on_opened, .data = relay_on_data, .drained = relay_on_drained, .eof = relay_on_eof, .closed = relay_on_closed,
 };
 
+/* Apps trust private addresses, and a relay adds no header that names the visitor. A PROXY line does. */
+static struct stream *connect_as_visitor(struct edge_relay *r, struct edge_server *s)
+{
+	const struct edge *e = r->edge;
+	const bool is_private = e->visitors.ip4 != 0 && s->addr.sa.sa_family == AF_INET &&
+				private_range_overlaps(e->visitors.range, sock_addr_ip4(&s->addr), 32);
+	if (!is_private || r->svc->rules.send_proxy || edge_back_tls(s))
+		return edge_back_connect(s, &relay_events, r);
+	return stream_connect_from(e->loop, e->visitors.ip4, &s->addr, e->times.connect_us, &relay_events, r);
+}
+
 /* Connect to the next server. Returns false if none is left to try. */
 static bool relay_connect(struct edge_relay *r)
 {
@@ -181,7 +192,7 @@ static bool relay_connect(struct edge_relay *r)
 	r->tried[r->tries++] = s;
 	r->server = s;
 	edge_server_begin(s, false, loop_now_us(r->edge->loop));
-	relay_set_end(r, 1, edge_back_connect(s, &relay_events, r));
+	relay_set_end(r, 1, connect_as_visitor(r, s));
 	return true;
 }
 

@@ -352,6 +352,8 @@ static void group_end(struct edge_sub *s, yyjson_val *in)
 	s->newest = (struct view_version){ (uint64_t)json_int(in, "term", 0), (uint64_t)json_int(in, "seq", 0) };
 	s->edge->node_drains = json_bool(in, "draining", false);
 	s->edge->old_cluster = !json_bool(in, "namedProxies", false);
+	s->edge->visitors = (struct visitor_source){ .range = private_range_of(json_str(in, "privateRange", NULL)),
+						     .ip4 = (uint32_t)json_int(in, "visitorSource", 0) };
 	s->outdated = true;
 	build_next(s);
 }

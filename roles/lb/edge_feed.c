@@ -4,7 +4,7 @@
  * "gone": [key…]}. The first event has "snapshot": true and the "subscriber" ID for POST
  * /edge/v1/applied. An event with "term" and "seq" ends a group that must be applied atomically.
  * It has "draining": true while this node is about to stop, and "namedProxies": true in a cluster
- * that began with release 0.4.0 or later.
+ * that began with release 0.4.0 or later. "privateRange" and "visitorSource" are a struct visitor_source.
  * Comments serve as heartbeats, so that edges notice a dead lb.
  */
 #include "roles/lb/edge_feed.h"
@@ -52,6 +52,7 @@ struct edge_feed {
 	bool ready;                   /* edge_feed_end has run */
 	int64_t agent_since_us;       /* when this node's agent registered */
 	bool named_proxies;
+	struct visitor_source visitors;
 	bool draining, told_draining; /* this node; as the subscribers know it */
 	struct view_version version;  /* from the last edge_feed_end */
 	struct list subscribers, changes;
@@ -144,6 +145,11 @@ static void event_send(struct edge_feed *f, struct feed_subscriber *to, const st
 		jw_bool(&f->w, "draining", true);
 	if (end && f->named_proxies)
 		jw_bool(&f->w, "namedProxies", true);
+	if (end && f->visitors.ip4 != 0) {
+		AUTO_FREE char *range = private_range_text(f->visitors.range);
+		jw_str(&f->w, "privateRange", range);
+		jw_int(&f->w, "visitorSource", f->visitors.ip4);
+	}
 	if (end) {
 		jw_int(&f->w, "term", (int64_t)end->term);
 		jw_int(&f->w, "seq", (int64_t)end->seq);
@@ -251,6 +257,7 @@ void edge_feed_agent(struct edge_feed *f, struct str value)
 }
 
 void edge_feed_name_proxies(struct edge_feed *f, bool only_named) { f->named_proxies = only_named; }
+void edge_feed_visitor_source(struct edge_feed *f, struct visitor_source source) { f->visitors = source; }
 
 /* Send the pending changes to all subscribers. Returns false if there are none. */
 static bool send_changes(struct edge_feed *f)

@@ -270,6 +270,7 @@ static void on_settled(struct view_rows *r)
 	if (lb->plane != &l4_proxy)
 		group_guard_settle(lb->groups, NULL);
 	edge_feed_name_proxies(lb->edges, safe_defaults_level(&lb->node) >= NAMED_PROXIES_LEVEL);
+	edge_feed_visitor_source(lb->edges, tunnel_edge_source(lb->tunnel));
 	edge_feed_end(lb->edges, r->seen);
 	publisher_settle(lb->publisher);
 	if (lb->tunnel) {

@@ -123,6 +123,13 @@ uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *c
 	return replies_by_node ? overlay_tunnel_ip((uint32_t)t->number) : 0;
 }
 
+struct visitor_source tunnel_edge_source(const struct tunnel *t)
+{
+	if (!t || t->number < 0 || t->range.prefix == 0 || (t->failed && !t->encrypted))
+		return (struct visitor_source){ 0 };
+	return (struct visitor_source){ .range = t->range, .ip4 = overlay_tunnel_ip((uint32_t)t->number) };
+}
+
 size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **out)
 {
 	*out = t->networks;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "roles/discovery/overlay.h"
+#include "roles/discovery/private_range.h"
 #include "roles/node/node.h"
 
 struct tunnel;
@@ -23,5 +24,7 @@ bool tunnel_has_ip6(const struct tunnel *t);                           /* this n
  * come from the tunnel's address, which no app takes for a private one or a sibling's. NULL ok.
  */
 uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t container4);
+/* The same for edges: the address for containers in the private range; all zeros without one. NULL ok. */
+struct visitor_source tunnel_edge_source(const struct tunnel *t);
 /* Get the networks that must be kept apart, and return their number. They last as long as t. */
 size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **out);

@@ -109,6 +109,42 @@ test_through_another_node_a_visitor_is_no_sibling() {
 	udp_sees "$S2:53" '44.128.0.* 1'
 }
 
+test_a_visitor_that_the_edge_passes_through_is_no_sibling() {
+	on s1 timeout 300 dcos compose -p own -f - up -d <<'END'
+services:
+  proxy:
+    image: python:3.13-slim
+    init: true
+    expose: [443]
+    x-dcos: {domain: own.test, edge: {TLS_PASSTHROUGH: true}}
+    command:
+      - python3
+      - -c
+      - |
+        import contextlib, socket
+        server = socket.create_server(("", 443))
+        while True:
+            client, (address, _) = server.accept()
+            with client, contextlib.suppress(OSError):
+                client.recv(65535)
+                client.send(address.encode())
+END
+	is_seen_outside() {
+		python3 - "$1" <<'END' | grep '^44\.128\.0\.'
+import contextlib, socket, ssl, sys
+hello = ssl.MemoryBIO()
+with contextlib.suppress(ssl.SSLWantReadError):
+    ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), hello, server_hostname="own.test").do_handshake()
+edge = socket.create_connection((sys.argv[1], 443), 3)
+edge.send(hello.read())
+print(edge.recv(99).decode("latin-1"))
+END
+	}
+	eventually 5 is_seen_outside "$S1"
+	eventually 5 is_seen_outside "$S2"
+	on s1 dcos compose -p own down
+}
+
 reads() { # SERVICE HOST PORT
 	compose exec -T "$1" python3 -c "import socket; s = socket.create_connection(('$2', $3), 2); print(s.recv(99).decode())" </dev/null
 }

@@ -311,6 +311,18 @@ static void drop_neighbours(struct nft *t)
 	end(t, DROP);
 }
 
+/* A published port keeps its visitor's address, which must not be a sibling's. */
+static void drop_impostors(struct nft *t, struct private_range range)
+{
+	if (range.prefix == 0)
+		return;
+	nft_rule(t, "check");
+	if_from_beyond(t);
+	if_came_by(t, NFT_CMP_NEQ, "lo");
+	if_within(t, SOURCE, (struct rules_network){ range.ip4, range.prefix });
+	end(t, DROP);
+}
+
 static struct rules_network private_apps(struct private_range range)
 {
 	const struct private_range r = private_range_apps(range);
@@ -402,6 +414,7 @@ static void chain_check(struct nft *t, struct rules_network tunnel, struct priva
 	drop_stray(t);
 	accept_local_host(t);
 	drop_neighbours(t);
+	drop_impostors(t, range);
 	accept_peers(t, range);
 	drop_wrapped(t);
 	accept_ports(t, GROUP_PORTS);
