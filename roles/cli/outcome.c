@@ -152,7 +152,8 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 			   running, running == 1 ? "" : "s", image ? " of " : "",
 			   image ? image : "");
 	if (w->found <= NAMED_MAX && json_int(app, "tasksUnhealthy", 0) > 0)
-		buf_printf(&w->runs, " (%lld unhealthy)", (long long)json_int(app, "tasksUnhealthy", 0));
+		buf_printf(&w->runs, " (%lld unhealthy)",
+			   (long long)json_int(app, "tasksUnhealthy", 0));
 
 	const char *why =
 		json_str(app, "waitingFor", w->steady ? json_str(app, "failing", NULL) : NULL);

@@ -14,7 +14,7 @@
 
 #include "roles/node/node.h"
 
-#define REHEARSAL_FILE "rehearsal" /* in the state directory */
+#define REHEARSAL_FILE         "rehearsal" /* in the state directory */
 /* The packet rules of roles/agent/no_outbound.h, which `uninstall` removes. */
 #define REHEARSAL_RULES_TABLE  "dcos-rehearsal"
 #define REHEARSAL_RULES_FAMILY 1 /* NFPROTO_INET */

@@ -40,7 +40,8 @@ const char *app_replaced_version(const struct app *app)
 static bool lacks_checker(const struct instance *i)
 {
 	for (size_t k = 0; k < i->check_count; k++)
-		if (i->checks[k].cause && cstr_starts(i->checks[k].cause, "command exited with status 127"))
+		if (i->checks[k].cause &&
+		    cstr_starts(i->checks[k].cause, "command exited with status 127"))
 			return true;
 	return false;
 }
