@@ -326,7 +326,8 @@ static void add_local(struct compose_service *s, const struct dom *mount, const 
 	int files = imported ? 0 : compose_add_files(s, mount, root != NULL);
 	if (imported)
 		compose_warn(c, mount,
-			     "%s is too large or too private to be sent, so %s sees only what its "
+			     "%s is too large or too private to be copied into a service, so %s "
+			     "sees only what its "
 			     "volume has; change files there with `dcos compose cp`, and move %s "
 			     "away to end this warning",
 			     shown, s->name, shown);
