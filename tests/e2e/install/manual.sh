@@ -25,7 +25,7 @@ test_case 'the commands under "Look" answer' '
 	section Look >"$WORK/look.md"
 	blocks "$WORK/look.md" >"$WORK/look.sh"
 	bash -eux "$WORK/look.sh"
-	dcos marathon app remove hello
+	dcos compose -p hello down --purge
 '
 
 run_examples() { # PAGE
@@ -49,8 +49,22 @@ test_case 'the users of the page "security" have the password that it chose' '
 	expect 401 POST http://192.168.65.90/acs/api/v1/auth/login "{\"uid\": \"alice\", \"password\": \"password\"}"
 '
 
-# This page comes last, because it closes the cluster.
+# This page and the next case come last, because they close the cluster.
 run_examples dist/docs/tenants.md
+
+test_case 'the job of the page "compose-ci" logs in by its variables, and rolls back after a failed check' '
+	sed -n "/^\`\`\`bash/,/^\`\`\`$/{/^\`/!p}" dist/docs/compose-ci.md >"$WORK/job.sh"
+	cd "$WORK/compose-ci"
+	echo "{name: shop, services: {site: {image: \"mhausenblas/simpleservice:0.3.0\", environment: [V=1]}}}" >compose.yaml
+	ln -s /bin/false smoke-test
+	dcos compose up -d
+	sed -i s/V=1/V=2/ compose.yaml
+	dcos security enable strict
+	curl -fsS -o dcos-ca.crt http://192.168.65.90/ca/dcos-ca.crt
+	refused "Returning to release 1" env DCOS_DIR="$PWD/home" DCOS_URL=https://192.168.65.90 DCOS_USERNAME=ci \
+		DCOS_PRIVATE_KEY_PATH=ci.pem DCOS_SSL_VERIFY=dcos-ca.crt bash "$WORK/job.sh"
+	dcos compose releases | grep -E "^3 \(current\) +rollback to 1 +succeeded .* ci "
+'
 
 test_case 'every page is shown in 100 columns, and by man' '
 	for page in dist/docs/*.md; do
