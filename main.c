@@ -58,7 +58,7 @@ static int usage_main(FILE *out)
 	AUTO_FREE char *dcos = file_program("dcos");
 	(void)fprintf(out, "dcos-node %s: DC/OS in one file. Try first:\n%s"
 		"  dcos-node up --detach        start a cluster on this machine\n"
-		"  dcos marathon app add FILE   run an app (`dcos-node help apps`)\n\n"
+		"  dcos compose up -d           run compose.yaml on it (`dcos-node help compose`)\n\n"
 		"Usage: dcos-node COMMAND [FLAG…]; COMMAND --help lists its flags\n", DCOS_NODE_VERSION,
 		dcos ? "" : "  dcos-node install-links DIR  make the `dcos` command; DIR: /usr/local/bin\n");
 	for (const struct role *r = roles; r->name; r++)
