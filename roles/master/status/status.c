@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/status/status.h"
 
+#include "net/base/time.h"
 #include "net/base/prometheus.h"
 #include "roles/master/alerts/alerts.h"
 #include "roles/master/iam/iam.h"
@@ -27,13 +28,15 @@ struct cluster_status {
 	struct alerts *alerts;        /* owned */
 	struct reported_problems reported;
 	struct spare_nodes spare_nodes;
-	int64_t looked_us;
+	int64_t looked_us, cost_us; /* of the last look */
+	uint64_t looked_index;      /* of the replicated state then */
 	struct loop_timer timer;
 };
 
 static void look(struct cluster_status *s)
 {
 	struct loop *loop = s->master->node.loop;
+	const int64_t began_us = time_now_us();
 	struct problem_list previous = s->problems;
 	problems_init(&s->problems, loop_unix_us(loop));
 	s->problems.previous = &previous;
@@ -45,6 +48,16 @@ static void look(struct cluster_status *s)
 	problems_settle(&s->problems, &previous);
 	problems_fini(&previous);
 	s->looked_us = loop_now_us(loop);
+	s->cost_us = time_now_us() - began_us;
+	s->looked_index = store_applied(s->master->store);
+}
+
+/* A script sees the effect of its last command, unless looks would take a fifth of the leader's time. */
+static bool is_stale(const struct cluster_status *s)
+{
+	const int64_t age_us = loop_now_us(s->master->node.loop) - s->looked_us;
+	return age_us > FRESH_US ||
+	       (s->looked_index != store_applied(s->master->store) && age_us > 5 * s->cost_us);
 }
 
 static void status_on_time(struct loop_timer *t)
@@ -107,7 +120,7 @@ static void get_problems(struct http_req *r)
 	struct cluster_status *s = r->arg;
 	if (!at_leader(s->master, r, get_problems))
 		return;
-	if (loop_now_us(r->loop) - s->looked_us > FRESH_US)
+	if (is_stale(s))
 		look(s);
 
 	AUTO_BUF struct buf out = BUF_INIT;
