@@ -43,7 +43,7 @@ test_commits_go_on_although_clients_have_taken_all_connections() {
 	kill -STOP $(keepers)
 	cut_off "$lost"
 	for n in $(seq 40); do
-		until sql "INSERT INTO orders VALUES (-$n)" && echo >>"$WORK/crowd"; do waiting_is_over && break || sleep 0.2; done 2>/dev/null &
+		until sql "INSERT INTO orders VALUES (100 + $n)" && echo >>"$WORK/crowd"; do waiting_is_over && break || sleep 0.2; done 2>/dev/null &
 	done
 	eventually 10 refused 'too many clients' sql 'SELECT 1'
 	sql_sessions() { pgrep -f '^postgres: shop postgres .local'; }
