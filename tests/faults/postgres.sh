@@ -84,6 +84,18 @@ test_an_update_keeps_the_protection() {
 	in_sync
 }
 
+test_the_standby_follows_a_limit_that_was_lowered_while_it_was_away() {
+	in_shop
+	node=$(standby_node)
+	node_down "$node"
+	CONNECTIONS=25 up
+	eventually 20 sql_is 'SHOW max_connections' 25
+	node_up "$node"
+	in_sync
+	dcos marathon app show /shop/db-standby | grep max_connections=40
+	no_order_is_lost
+}
+
 test_writes_go_on_without_the_standby() {
 	node=$(standby_node)
 	cut_off "$node"

@@ -357,7 +357,7 @@ static int keep_up(struct standby_keeper *k)
 			return j->err.code;
 		const int rc =
 			r->has_standby
-				? pg_standby_connect(j, w, &k->primary,
+				? pg_standby_connect(j, &k->w, &k->primary,
 						     k->facts.standby.answers ? &k->standby : NULL)
 				: pg_slot_drop(&k->primary, POSTGRES_STANDBY);
 		if (rc != 0)

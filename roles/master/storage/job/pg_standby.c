@@ -226,6 +226,33 @@ static int name_standby(struct volume_job *j, struct volume_watch *w)
 	return watch_store(j, r->id, w);
 }
 
+/* A standby refuses log that was written under a higher limit than its own. The order is stored. */
+static const char *const limits[] = {
+	"max_connections",           "max_worker_processes",      "max_wal_senders",
+	"max_prepared_transactions", "max_locks_per_transaction",
+};
+
+/* So the limits of a standby never fall, even if the primary's do. */
+static int raise_limits(struct volume_job *j, struct volume_watch *w,
+			const struct pg_console *primary)
+{
+	protect_Record *r = w->record;
+	bool raised = false;
+	if (r->standby_limits_count < ARRAY_LEN(limits)) {
+		r->standby_limits = arena_array(j->arena, uint32_t, ARRAY_LEN(limits));
+		r->standby_limits_count = ARRAY_LEN(limits);
+	}
+	for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
+		uint64_t value;
+		if (str_u64(str_of(pg_setting(primary, limits[i])), &value) &&
+		    value > r->standby_limits[i]) {
+			r->standby_limits[i] = (uint32_t)value;
+			raised = true;
+		}
+	}
+	return raised ? watch_store(j, r->id, w) : 0;
+}
+
 static int standby_fill(struct volume_job *j, struct replacement *r)
 {
 	volume_Volume *primary = r->arg;
@@ -252,8 +279,9 @@ int pg_standby_build(struct volume_job *j, struct volume_watch *w, struct pg_con
 		     struct job_node node)
 {
 	const struct volume_list primaries = watch_only(w->primary);
-	if (name_standby(j, w) != 0 || leader_await_images(j, &primaries, node) != 0 ||
-	    prepare_primary(primary) != 0)
+	w->record->standby_limits_count = 0;
+	if (name_standby(j, w) != 0 || raise_limits(j, w, primary) != 0 ||
+	    leader_await_images(j, &primaries, node) != 0 || prepare_primary(primary) != 0)
 		return j->err.code;
 	volume_Volume standby = { .name = w->record->standby_volume,
 				  .dir = volume_dir_of_name(j->arena, w->record->standby_volume) };
@@ -266,20 +294,12 @@ int pg_standby_build(struct volume_job *j, struct volume_watch *w, struct pg_con
 /* ---- running ---- */
 
 /* The primary's own files of settings may name others that only its container has. */
-static char *standby_command(struct arena *a, const struct pg_console *primary)
+static char *standby_command(struct arena *a, const protect_Record *r,
+			     const struct pg_console *primary)
 {
 	static const char *const inherited[] = {
-		"max_connections",
-		"max_worker_processes",
-		"max_wal_senders",
-		"max_prepared_transactions",
-		"max_replication_slots",
-		"max_locks_per_transaction",
-		"track_commit_timestamp",
-		"shared_preload_libraries",
-		"shared_buffers",
-		"max_wal_size",
-		"wal_level",
+		"max_replication_slots", "track_commit_timestamp", "shared_preload_libraries",
+		"shared_buffers",        "max_wal_size",           "wal_level",
 		"wal_log_hints",
 	};
 	AUTO_BUF struct buf out = BUF_INIT;
@@ -293,6 +313,8 @@ static char *standby_command(struct arena *a, const struct pg_console *primary)
 		"restore_command= "
 		"-c recovery_min_apply_delay=0 -c wal_retrieve_retry_interval=1s "
 		"-c primary_slot_name=" POSTGRES_STANDBY);
+	for (size_t i = 0; i < ARRAY_LEN(limits); i++)
+		buf_printf(&out, " -c %s=%" PRIu32, limits[i], r->standby_limits[i]);
 	for (size_t i = 0; i < ARRAY_LEN(inherited); i++)
 		buf_printf(&out, " -c %s=%s", inherited[i],
 			   remedy_word(a, pg_setting(primary, inherited[i])));
@@ -330,7 +352,7 @@ static int serve_standby(struct volume_job *j, const struct volume_watch *w,
 				   .volume = w->record->standby_volume,
 				   .path = MOUNT_PATH,
 				   .user = found->owner,
-				   .command = standby_command(j->arena, primary),
+				   .command = standby_command(j->arena, w->record, primary),
 				   .env = env,
 				   .env_count = ARRAY_LEN(env),
 				   .port = (uint32_t)port };
@@ -422,11 +444,11 @@ static int mirror_log_slot(const struct pg_console *primary, struct pg_console *
 	return rc != 0 ? rc : pg_slot_advance(standby, POSTGRES_LOG_SLOT, MIN(lsn, replayed));
 }
 
-int pg_standby_connect(struct volume_job *j, const struct volume_watch *w,
-		       struct pg_console *primary, struct pg_console *standby)
+int pg_standby_connect(struct volume_job *j, struct volume_watch *w, struct pg_console *primary,
+		       struct pg_console *standby)
 {
 	volume_Answer address;
-	if (admit_standby(j, w->record, primary) != 0 ||
+	if (raise_limits(j, w, primary) != 0 || admit_standby(j, w->record, primary) != 0 ||
 	    serve_standby(j, w, primary, &address) != 0)
 		return j->err.code;
 	if (!standby)

@@ -111,8 +111,8 @@ int64_t pg_slot_limit_mb(const struct volume_watch *w, const struct pg_console *
 int pg_standby_build(struct volume_job *j, struct volume_watch *w, struct pg_console *primary,
 		     struct job_node node);
 /* Runs the standby's app, and lets it stream under the record's epoch. standby NULL: it is down. */
-int pg_standby_connect(struct volume_job *j, const struct volume_watch *w,
-		       struct pg_console *primary, struct pg_console *standby);
+int pg_standby_connect(struct volume_job *j, struct volume_watch *w, struct pg_console *primary,
+		       struct pg_console *standby);
 /* Their files are not in the log, and the standby needs them once it is the primary. */
 int pg_copy_settings(struct pg_console *primary, struct pg_console *standby);
 int pg_standby_stop(struct volume_job *j, const struct volume_watch *w); /* removes its app */
