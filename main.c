@@ -16,6 +16,7 @@
 #include "net/base/file.h"
 #include "net/base/str.h"
 #include "net/http/gzip.h"
+#include "roles/cli/reference.h"
 #include "roles/node/access/callers.h"
 #include "roles/roles.h"
 #include "roles/terminal/manual.h"
@@ -121,7 +122,7 @@ static int help_main(int argc, char **argv)
 	if (!word)
 		return usage_main(stdout);
 	if (manual_find(&pages, str_of(word), &page)) {
-		manual_print(&page, man);
+		reference_print(&page, man);
 		return 0;
 	}
 	const struct role *r = role_find(word);

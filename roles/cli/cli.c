@@ -15,7 +15,7 @@
 #include "roles/cli/foreign_words.h"
 #include "roles/cli/help.h"
 #include "roles/cli/plugin.h"
-#include "roles/terminal/manual.h"
+#include "roles/cli/reference.h"
 #include "roles/terminal/term.h"
 #include "roles/roles.h"
 
@@ -225,7 +225,7 @@ static int help_command(struct cli *c, char *const *words, int count)
 	struct manual_page page;
 	if (count > 1 || !manual_find(&pages, str_of(words[0]), &page))
 		return help_for(stdout, words, count);
-	manual_print(&page, false);
+	reference_print(&page, false);
 	return 0;
 }
 

@@ -199,7 +199,7 @@ void help_top(struct buf *out, size_t columns)
 	buf_puts(out, "\nRun `dcos help <command>` or `dcos <command> --help` for details.\n");
 }
 
-/* ---- man ---- */
+/* ---- all commands, for man and for the manual ---- */
 
 static int by_words(const void *a, const void *b)
 {
@@ -227,12 +227,36 @@ static void man_command(const struct command *row, struct buf *out)
 	}
 }
 
-void help_man(struct buf *out)
+static void write_each_command(void (*write)(const struct command *row, struct buf *out), struct buf *out)
 {
 	size_t n = 0, count = 0;
 	for (const struct command *row = cli_next(NULL); row; row = cli_next(row))
 		count++;
 	AUTO_FREE const struct command **rows = xcalloc(count + 1, sizeof(rows[0]));
+	for (const struct command *row = cli_next(NULL); row; row = cli_next(row))
+		if (row->fn && !command_hidden(row))
+			rows[n++] = row;
+	qsort(rows, n, sizeof(rows[0]), by_words);
+	for (size_t i = 0; i < n; i++)
+		write(rows[i], out);
+}
+
+static void markdown_command(const struct command *row, struct buf *out)
+{
+	buf_printf(out, "\n## dcos %s\n\n`", row->words);
+	usage_line(row, out);
+	buf_printf(out, "`\n\n%s.\n\n", row->help);
+	for (const struct flag *f = row->flags; f && f->name; f++) {
+		AUTO_FREE char *left = f->help ? flag_left(f) : NULL;
+		if (left)
+			buf_printf(out, "- `%s`: %s\n", left, f->help);
+	}
+}
+
+void help_markdown(struct buf *out) { write_each_command(markdown_command, out); }
+
+void help_man(struct buf *out)
+{
 	buf_puts(out, ".TH DCOS 1\n.SH NAME\ndcos \\- command line utility for the datacenter operating system\n.SH SYNOPSIS\n"
 		 ".B dcos\n[options] command [args]\n.SH OPTIONS\n");
 	for (const struct global_option *o = global_options; o->word; o++) {
@@ -245,11 +269,6 @@ void help_man(struct buf *out)
 		buf_putc(out, '\n');
 	}
 	buf_puts(out, ".SH COMMANDS\n");
-	for (const struct command *row = cli_next(NULL); row; row = cli_next(row))
-		if (row->fn && !command_hidden(row))
-			rows[n++] = row;
-	qsort(rows, n, sizeof(rows[0]), by_words);
-	for (size_t i = 0; i < n; i++)
-		man_command(rows[i], out);
+	write_each_command(man_command, out);
 	buf_puts(out, ".SH EXIT STATUS\n0 on success, 1 on a failure or usage error. Errors are printed to standard error.\n");
 }

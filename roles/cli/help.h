@@ -16,5 +16,7 @@ extern const struct global_option global_options[];    /* ends with a NULL word 
 void help_top(struct buf *out, size_t columns);
 /* Writes the help of a command or group. Returns false if there is no such command. */
 bool help_words(char *const *words, int count, struct buf *out, size_t columns);
+/* Writes all commands with their flags, for the manual. */
+void help_markdown(struct buf *out);
 /* Writes the manual page dcos(1). */
 void help_man(struct buf *out);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The keys that are valid in Compose but are not translated. None may pass without a word. */
+#include "roles/compose/translate/support.h"
+
 #include "net/base/parse.h"
 #include "roles/compose/translate/service_int.h"
 
@@ -119,4 +121,23 @@ void compose_check_support(struct compose_service *s)
 		search(s->compose, &of_services[i], s->in, str_of(of_services[i].path));
 	for (size_t i = 0; i < ARRAY_LEN(of_projects); i++)
 		search(s->compose, &of_projects[i], s->compose->model, str_of(of_projects[i].path));
+}
+
+bool compose_describe_support(const char *path, struct buf *out)
+{
+	const bool of_service = cstr_starts(path, "services.*.");
+	const struct unsupported *rows = of_service ? of_services : of_projects;
+	const size_t count = of_service ? ARRAY_LEN(of_services) : ARRAY_LEN(of_projects);
+	path += of_service ? strlen("services.*.") : 0;
+	AUTO_FREE char *each = xasprintf("%s.*", path);
+	for (const struct unsupported *row = rows; row < rows + count; row++) {
+		if (!cstr_eq(row->path, path) && !cstr_eq(row->path, each))
+			continue;
+		buf_puts(out, row->verdict == REFUSED ? " **Refused**" : " **Ignored**");
+		if (row->harmless)
+			buf_printf(out, ", except for %s", row->harmless);
+		buf_printf(out, ": %s.", row->advice);
+		return false;
+	}
+	return true;
 }

@@ -86,6 +86,16 @@ test_case 'every page is shown in 100 columns, and by man' '
 	dcos-node help --man fields | grep -x "default: 128"
 '
 
+test_case 'the reference is made of the tables of commands and keys' '
+	dcos help commands >"$WORK/shown"
+	grep -F "dcos compose rollback [flags]" "$WORK/shown"
+	grep -F -- --from-docker "$WORK/shown"
+	dcos-node help compose-keys >"$WORK/shown"
+	grep -E "services...ports...mode.*one of ingress, host; default ingress" "$WORK/shown"
+	grep -E "services...volumes_from.*Refused" "$WORK/shown"
+	grep -E " .?volumes...labels.*Ignored" "$WORK/shown"
+'
+
 test_case 'links between the pages lead somewhere' '
 	for link in $(grep -oh "](\([^)]*\))" README.md ARCHITECTURE.md HACKING.md | tr -d "]()" | grep -v ^http); do ls "$link"; done
 	for link in $(grep -oh "](\([^)]*\))" dist/docs/*.md | tr -d "]()" | grep -v ^http); do ls "dist/docs/$link"; done
