@@ -50,6 +50,7 @@
 #define LIMIT_VOLUME_ENTRY_BYTES   (4 * 1024 * 1024)   /* one file's path and attributes, or one block */
 #define LIMIT_VOLUME_DEPTH         512                 /* nested directories in a volume: each takes a descriptor */
 #define LIMIT_VOLUME_COPIERS       64                  /* copier processes of one agent */
+#define LIMIT_VOLUME_DUPLICATES    64                  /* volumes that one operation copies, as for a clone: each takes a process */
 #define LIMIT_VOLUME_JOBS          32                  /* moves, restores and backups at a time */
 #define LIMIT_BACKUP_HEAD_BYTES    (64 * 1024)         /* a backup's header */
 #define LIMIT_BACKUP_KEYS_BYTES    (1024 * 1024)       /* keys sealed in a backup */
@@ -233,6 +234,8 @@
 #define LIMIT_RELEASES             50                  /* that a project keeps, as Marathon keeps versions */
 #define LIMIT_RELEASES_BYTES       (64LL * 1024 * 1024) /* their compressed files and definitions, on every master */
 #define LIMIT_RELEASES_PENDING     8                   /* of one project that wait for their turn or have it */
+#define LIMIT_DEPLOY_TOKENS        4000                /* that one user has made: a few for each of 1,000 projects */
+#define LIMIT_DEPLOY_TOKEN_RIGHTS  32                  /* of one token beyond its project; every role has them in memory */
 #define LIMIT_COMPOSE_SERVICES     200                 /* of one project; the largest of those has 29 */
 #define LIMIT_LIVE_READERS         100                 /* open live pages of a cluster: each may have a snapshot in memory */
 

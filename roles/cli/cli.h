@@ -59,6 +59,9 @@ struct cli_flags {
 		bool service_ports, implied;
 		bool archive, stop, no_stream, renew, from_docker;
 		char *signal, *protocol, *filter;
+		char *expires, *allow;       /* of a deploy token */
+		char *clone_of, *clone_domain;
+		bool with_data;
 		char *looks;         /* of Docker's output: accepted and unused */
 		int64_t index;
 	} compose;

@@ -85,6 +85,9 @@ int client_explain(int status, const char *body, struct err *e)
 	/* DC/OS' IAM and certificate APIs use other members for the message. */
 	const char *message = json_str(root, "message", json_str(root, "description", json_str(root, "errors.0.message", NULL)));
 	AUTO_BUF struct buf text = BUF_INIT;
+	if (status == 401 && getenv("DCOS_ACS_TOKEN"))
+		return err_set(e, E_UNAUTHORIZED, "Authentication failed: the token in DCOS_ACS_TOKEN is wrong, expired or revoked. "
+			       "Replace it, or unset it and run `dcos auth login`");
 	if (status == 401)
 		return err_set(e, E_UNAUTHORIZED, "Authentication failed. Please run `dcos auth login`");
 	if (status == 403 && !message)

@@ -54,6 +54,8 @@ static const struct flag up_flags[] = {
 	SWITCH("d", compose.detach, NULL), SWITCH("wait", wait, "the same"),
 	WAITING,
 	VALUES("domain", compose.domains, "[SERVICE=]HOST[:PORT]: a public name, kept until SERVICE="),
+	VALUE("clone-of", compose.clone_of, "deploy these files as a clone of that project"),
+	VALUE("clone-domain", compose.clone_domain, "the clone's name in place of the files' domains"),
 	BUILD, SWITCH("no-build", compose.no_build, "build nothing"),
 	VALUE("pull", compose.pull, "always: deploy what the tags mean now"),
 	QUIET_PULL, TIMEOUT,
@@ -156,6 +158,18 @@ static const struct flag pull_flags[] = {
 static const struct flag release_flags[] = {
 	WAITING, SWITCH("force", force, "override a running release, and changes made by hand"), DRY_RUN, PROJECT, FLAG_END,
 };
+static const struct flag clone_flags[] = {
+	VALUE("domain", compose.clone_domain, "the clone's public name, in place of the original's"),
+	SWITCH("with-data", compose.with_data, "copy the volumes; the clone's own go to the trash"),
+	VALUES("env", env, "NAME=VALUE in place of the original's (repeat)"), VALUES("e", env, NULL),
+	VALUES("env-file", compose.env_files, "a file of such variables (repeat)"),
+	VALUE("group", compose.group, "group above both projects; or DCOS_COMPOSE_GROUP"),
+	WAITING, DRY_RUN, FLAG_END,
+};
+static const struct flag token_flags[] = {
+	VALUE("expires", compose.expires, "after this time, such as 90days, or never (default: a year)"),
+	VALUES("allow", compose.allow, "a permission dcos:host:..., or another /PROJECT (repeat)"), PROJECT, FLAG_END,
+};
 static const struct flag releases_flags[] = { FORMAT, PROJECT, FLAG_END };
 static const struct flag env_list_flags[] = { SWITCH("values", long_form, "also print the values"), FORMAT, PROJECT, FLAG_END };
 static const struct flag restart_flags[] = { NO_DEPS, TIMEOUT, FLAG_FORCE, PROJECT, FLAG_END };
@@ -169,6 +183,7 @@ static const struct flag project_flags[] = { PROJECT, FLAG_END };
 const struct command compose_commands[] = {
 	{ "compose",         "", 0, 0, NULL,          NULL,                "Run Docker Compose projects" },
 	{ "compose build",   SERVICES, build_flags,   compose_cmd_build,   "Build the images, and push them to the cluster" },
+	{ "compose clone",   "<project> <name>", 2, 2, clone_flags, compose_cmd_clone, "Run a copy of a project, such as for staging" },
 	{ "compose config",  SERVICES, config_flags,  compose_cmd_config,  "Print the merged files; needs no cluster" },
 	{ "compose cp",      "<source> <target>", 2, 2, cp_flags, compose_cmd_cp, "Copy files to or from SERVICE:PATH; - is a tar stream" },
 	{ "compose down",    SERVICES, down_flags,    compose_cmd_down,    "Remove the services, and keep their volumes" },
@@ -194,6 +209,10 @@ const struct command compose_commands[] = {
 	{ "compose start",   SERVICES, project_flags, compose_cmd_start,   "Start stopped services" },
 	{ "compose stats",   "[<service>]", 0, 1, stats_flags, compose_cmd_stats, "Show the instances' use of CPU, memory and network" },
 	{ "compose stop",    SERVICES, stop_flags,    compose_cmd_stop,    "Stop the services, and keep their definitions" },
+	{ "compose token",   "", 0, 0, NULL,          NULL,                "Manage the tokens with which CI and git deploy a project" },
+	{ "compose token create", "<name>", 1, 1, token_flags, compose_cmd_token_create, "Make a deploy token, and print it" },
+	{ "compose token list", "", 0, 0, releases_flags, compose_cmd_token_list, "List the project's deploy tokens" },
+	{ "compose token revoke", "<name>", 1, 1, project_flags, compose_cmd_token_revoke, "End a deploy token" },
 	{ "compose top",     SERVICES, project_flags, compose_cmd_top,     "List the instances' processes" },
 	{ "compose unprotect", SERVICES, unprotect_flags, compose_cmd_unprotect, "Remove the standbys, and stop saving the logs" },
 	{ "compose up",      SERVICES, up_flags,      compose_cmd_up,      "Deploy what has changed; roll back if it fails" },
@@ -224,6 +243,6 @@ void compose_reorder_words(char **words, int count)
 	if (!cstr_eq(words[0], "compose"))
 		return;
 	bring_forward(words, count, 1);
-	if (count > 2 && cstr_eq(words[1], "env"))
+	if (count > 2 && (cstr_eq(words[1], "env") || cstr_eq(words[1], "token")))
 		bring_forward(words, count, 2);
 }

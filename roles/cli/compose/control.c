@@ -11,12 +11,18 @@ static bool is_named(const struct project *p, const char *service)
 	return !p->named->first || dom_lists(p->named, service);
 }
 
+/* A clone's volumes stand for no directory of the user, so none has to outlast `down -v`. */
+static bool takes_all_volumes(const struct project *p)
+{
+	return p->to.clone && p->cli->flags.compose.volumes && !p->named->first;
+}
+
 /* The volumes that go with the services: as the files say, or else as the standing release does. */
 static int find_own_volumes(struct project *p, struct dom *out, struct err *e)
 {
 	yyjson_val *release, *name, *service, *volume;
 	size_t i, n, k, m, v, count;
-	bool is_known = p->services;
+	bool is_known = p->services || takes_all_volumes(p);
 	dom_each(p->services, own)
 		dom_each(is_named(p, own->key) ? members_own_volumes(&p->compose, &p->to, own)
 					       : NULL,
@@ -52,9 +58,9 @@ static int settle_volumes(struct project *p, const struct dom *own, struct err *
 		const char *name = json_str(volume, "name", "");
 		const volume_Operation removal = { .type = volume_Operation_Type_REMOVE,
 						   .volume = (char *)name };
-		bool goes = dom_lists(own, name);
-		if ((!goes && !cstr_eq(compose_path(&p->compose, name, ".."), p->to.group)) ||
-		    cstr_eq(json_str(volume, "state", ""), "TRASH") ||
+		bool is_inside = cstr_eq(compose_path(&p->compose, name, ".."), p->to.group);
+		bool goes = takes_all_volumes(p) ? is_inside : dom_lists(own, name);
+		if ((!goes && !is_inside) || cstr_eq(json_str(volume, "state", ""), "TRASH") ||
 		    json_at(volume, "standby_of") ||
 		    (json_at(volume, "users.0") && !c->flags.dry_run))
 			continue;

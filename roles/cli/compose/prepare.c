@@ -2,13 +2,14 @@
 #include "roles/cli/compose/prepare.h"
 
 #include "net/base/file.h"
+#include "net/base/time.h"
 #include "net/tls/tls.h"
 #include "roles/cli/commands/node_find.h"
-#include "roles/cli/compose/anonymous.h"
 #include "roles/cli/compose/disk.h"
 #include "roles/cli/compose/docker.h"
 #include "roles/cli/image_build.h"
 #include "roles/cli/volumes.h"
+#include "roles/compose/load/model.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/node/machine/versions.h"
 
@@ -210,6 +211,40 @@ static int send_unpulled_images(struct project *p, struct err *e)
 	return 0;
 }
 
+static bool is_pull_due(struct project *p, const struct dom *service, const char *name)
+{
+	const char *flag = p->cli->flags.compose.pull;
+	yyjson_val *last = yyjson_obj_get(json_at(answer_json(&p->stored), "pulledAt"), name);
+	int64_t period_us, last_us;
+	if ((flag && !cstr_eq(flag, "policy")) || !is_wanted(p, service) ||
+	    project_built_name(p, service) || !compose_model_pull_period(service, &period_us))
+		return false;
+	return !time_parse_iso(str_of(json_str(last, "", "")), &last_us) ||
+	       time_unix_us() - last_us >= period_us;
+}
+
+/* `pull_policy: daily` and its kin are a `pull` before this `up`, if the last one is that old. */
+static int pull_due_images(struct project *p, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct dom *order = project_order(p), *pulled = dom_open(order, "pulled", DOM_MAP);
+	dom_each(p->services, service) {
+		const char *name = compose_image_name(&p->compose, service), *image = NULL;
+		if (dom_find(p->given_images, name) || !is_pull_due(p, service, name))
+			continue;
+		if (p->cli->flags.dry_run)
+			printf("%s would be pulled\n", name);
+		else if (image_pin(p->cli, &p->facts, name, &image, e) != 0)
+			return err_wrap(e, "pull %s from this machine (--pull missing skips that)",
+					service->key);
+		dom_put_text(p->given_images, name, image);
+		dom_put_text(pulled, name, cstr_eq(image, name) ? NULL : image);
+	}
+	if (!pulled->first || !p->is_stored)
+		return 0;
+	return client_call(p->cli, POST, COMPOSE_API "/pulls", project_json(order), NULL, &a, e);
+}
+
 int prepare_builds(struct project *p, struct err *e)
 {
 	bool any = false;
@@ -226,18 +261,6 @@ int prepare_builds(struct project *p, struct err *e)
 
 /* ---- all of it ---- */
 
-/* Nothing is stopped or emptied for files that would be refused, or that do not build. */
-static int renew(struct project *p, struct err *e)
-{
-	if (!prepare_try(p, &p->to, true))
-		return err_set(e, E_INVALID, "%s", "");
-	p->cli->flags.compose.recreate = true; /* as in Docker */
-	if (prepare_builds(p, e) != 0)
-		return e->code;
-	/* A service that was not named, but is needed by a named one, keeps its data. */
-	return anonymous_renew(p, p->named->first ? p->named : NULL, e);
-}
-
 int prepare_and_up(struct project *p, struct err *e)
 {
 	const struct cli_flags *f = &p->cli->flags;
@@ -249,7 +272,7 @@ int prepare_and_up(struct project *p, struct err *e)
 	from_docker_notice(p);
 	if ((p->to.several_nodes &&
 	     prepare_host_paths(p, prepare_try(p, &on_any_node, false), e) != 0) ||
-	    send_unpulled_images(p, e) != 0 || (f->compose.renew && renew(p, e) != 0))
+	    send_unpulled_images(p, e) != 0 || pull_due_images(p, e) != 0)
 		return e->code;
 	keep_sent_images(p);
 	return project_up(p, e);

@@ -101,7 +101,11 @@ static int load_with_stored(struct project *p, enum project_needs needs, const c
 	begin(p, cwd);
 	p->compose.stored = dom_json_read(&p->compose.arena,
 					  json_at(answer_json(&p->stored), "variables.stored"));
-	return load(p, needs, false, e);
+	int rc = load(p, needs, false, e);
+	if (rc == 0 || p->stored.status != 403)
+		return rc;
+	(void)project_require_stored(p, e);
+	return err_wrap(e, "read the stored variables of %s", p->name);
 }
 
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
@@ -157,6 +161,9 @@ int project_ask_stored(struct project *p, bool with_variables, struct err *e)
 					   with_variables ? "?embed=variables" : "");
 	int rc = client_call(p->cli, GET, path, NULL, not_stored, &p->stored, e);
 	p->is_stored = rc == 0 && json_at(answer_json(&p->stored), "releases");
+	yyjson_val *clone = json_at(answer_json(&p->stored), "clone");
+	if (clone || p->cli->flags.compose.clone_of)
+		p->to.clone = dom_json_read(&p->facts, clone);
 	return rc;
 }
 
@@ -169,6 +176,14 @@ int project_require_stored(const struct project *p, struct err *e)
 	return err_set(e, E_UNSUPPORTED,
 		       "the cluster keeps no releases before its masters run 0.4.0; see `dcos-node "
 		       "help upgrades`");
+}
+
+int project_open_stored(struct project *p, struct cli *c, bool with_variables, struct err *e)
+{
+	if (project_open(p, c, NEEDS_NAME, 0, e) != 0 ||
+	    project_ask_stored(p, with_variables, e) != 0)
+		return e->code;
+	return project_require_stored(p, e);
 }
 
 yyjson_val *project_released(const struct project *p, const char *service)

@@ -43,6 +43,8 @@ void project_close(struct project *p);
 int project_ask_stored(struct project *p, bool with_variables, struct err *e);
 /* Fails with the reason unless p->is_stored. */
 int project_require_stored(const struct project *p, struct err *e);
+/* For commands that need only the name: project_open, and the two above. */
+int project_open_stored(struct project *p, struct cli *c, bool with_variables, struct err *e);
 /* The row of the service in the standing release, or NULL. */
 yyjson_val *project_released(const struct project *p, const char *service);
 /* Fetches p->to.apps, also again. */
@@ -76,6 +78,14 @@ struct dom *project_order(struct project *p);
 /* Adds the flags that all releases have, makes the release, and waits for its outcome. */
 int project_release(struct project *p, struct dom *order, bool only_checks, struct err *e);
 
+/* releases.c: both add to a map of variables */
+int project_read_env_files(struct project *p, struct dom *variables, struct err *e);
+/* `word` is NAME=VALUE, or a NAME of the shell. The map borrows from it. */
+int project_read_variable(struct dom *variables, const char *word, struct err *e);
+
+/* clone.c: adds --clone-of and --clone-domain to a request */
+void project_put_clone(struct project *p, struct dom *order);
+
 /* apps.c */
 /* Restarts the listed services, and those that depend on them with `restart`. */
 int project_restart(struct project *p, const struct dom *services, struct err *e);
@@ -104,3 +114,5 @@ compose_command_fn compose_cmd_build, compose_cmd_config, compose_cmd_down, comp
 	compose_cmd_start, compose_cmd_stop, compose_cmd_up;
 compose_command_fn compose_cmd_env_list, compose_cmd_env_set, compose_cmd_env_unset,
 	compose_cmd_pull, compose_cmd_releases, compose_cmd_rollback;
+compose_command_fn compose_cmd_clone, compose_cmd_token_create, compose_cmd_token_list,
+	compose_cmd_token_revoke;

@@ -140,8 +140,8 @@ static void print_sites(const struct release_watch *w)
 {
 	yyjson_val *site, *id;
 	size_t i, n;
-	yyjson_obj_foreach(dom_find(w->order, "source") ? json_at(w->plan, "sites") : NULL, i, n,
-			   site, id)
+	const bool has_files = dom_find(w->order, "source") || dom_find(w->order, "cloneOf");
+	yyjson_obj_foreach(has_files ? json_at(w->plan, "sites") : NULL, i, n, site, id)
 		printf("%s is at %s; `dcos domain list` shows its certificate\n",
 		       json_str(id, "", ""), yyjson_get_str(site));
 }

@@ -10,19 +10,11 @@
 
 #define COMMIT_SHOWN 8
 
-static int open_stored(struct project *p, struct cli *c, bool with_variables, struct err *e)
-{
-	if (project_open(p, c, NEEDS_NAME, 0, e) != 0 ||
-	    project_ask_stored(p, with_variables, e) != 0)
-		return e->code;
-	return project_require_stored(p, e);
-}
-
 /* ---- releases ---- */
 
 static const char *what_of(struct arena *a, yyjson_val *release)
 {
-	const char *kind = json_str(release, "kind", "");
+	const char *kind = json_str(release, "via", json_str(release, "kind", ""));
 	if (cstr_eq(kind, "rollback"))
 		return arena_printf(a, "rollback to %lld",
 				    (long long)json_int(release, "restores", 0));
@@ -52,7 +44,7 @@ static void add_release(struct table *t, struct arena *a, yyjson_val *release)
 int compose_cmd_releases(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
-	if (rows_check_format(c, NULL, e) != 0 || open_stored(&p, c, false, e) != 0)
+	if (rows_check_format(c, NULL, e) != 0 || project_open_stored(&p, c, false, e) != 0)
 		return e->code;
 	yyjson_val *releases = json_at(answer_json(&p.stored), "releases");
 	if (c->flags.json) {
@@ -82,7 +74,7 @@ int compose_cmd_rollback(struct cli *c, struct err *e)
 			       "'%s' is not the number of a release; `dcos compose releases` lists "
 			       "them, and -p names the project",
 			       c->args[0]);
-	if (open_stored(&p, c, false, e) != 0)
+	if (project_open_stored(&p, c, false, e) != 0)
 		return e->code;
 	struct dom *order = project_order(&p);
 	dom_put_number(order, "restore", (double)number);
@@ -117,7 +109,7 @@ static struct dom *variables_of(struct project *p)
 int compose_cmd_env_list(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
-	if (rows_check_format(c, NULL, e) != 0 || open_stored(&p, c, true, e) != 0)
+	if (rows_check_format(c, NULL, e) != 0 || project_open_stored(&p, c, true, e) != 0)
 		return e->code;
 	struct table *t = table_new(c->flags.long_form ? "<NAME|<FROM|<VALUE" : "<NAME|<FROM");
 	dom_each(variables_of(&p), row)
@@ -132,7 +124,7 @@ int compose_cmd_env_list(struct cli *c, struct err *e)
 	return 0;
 }
 
-static int read_env_files(struct project *p, struct dom *variables, struct err *e)
+int project_read_env_files(struct project *p, struct dom *variables, struct err *e)
 {
 	struct compose *c = &p->compose;
 	const struct variables own = { variables, NULL }, known = { c->variables, &own };
@@ -150,38 +142,42 @@ static int read_env_files(struct project *p, struct dom *variables, struct err *
 	return project_report(p, e);
 }
 
+int project_read_variable(struct dom *variables, const char *word, struct err *e)
+{
+	struct str value = str_of(word);
+	const char *name = arena_str(variables->arena, str_cut(&value, '='));
+	value = value.p ? value : str_of(getenv(name));
+	if (!value.p)
+		return err_set(e, E_USAGE, "%s has no value; write %s=VALUE, or export it first",
+			       name, name);
+	if (!str_is_text(value))
+		return err_set(e, E_USAGE,
+			       "the value of %s is not UTF-8; encode it, as with base64", name);
+	dom_put_text(variables, name, value.p);
+	return 0;
+}
+
 int compose_cmd_env_set(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
 	if (c->argc == 0 && !c->flags.compose.env_files)
 		return err_set(e, E_USAGE,
 			       "give NAME=VALUE, or a file of such lines with --env-file");
-	if (open_stored(&p, c, false, e) != 0)
+	if (project_open_stored(&p, c, false, e) != 0)
 		return e->code;
 	struct dom *order = project_order(&p), *variables = dom_open(order, "variables", DOM_MAP);
-	if (read_env_files(&p, variables, e) != 0)
+	if (project_read_env_files(&p, variables, e) != 0)
 		return e->code;
-	for (int i = 0; i < c->argc; i++) {
-		struct str value = str_of(c->args[i]);
-		const char *name = arena_str(&p.facts, str_cut(&value, '='));
-		value = value.p ? value : str_of(getenv(name));
-		if (!value.p)
-			return err_set(e, E_USAGE,
-				       "%s has no value; write %s=VALUE, or export it first", name,
-				       name);
-		if (!str_is_text(value))
-			return err_set(e, E_USAGE,
-				       "the value of %s is not UTF-8; encode it, as with base64",
-				       name);
-		dom_put_text(variables, name, value.p);
-	}
+	for (int i = 0; i < c->argc; i++)
+		if (project_read_variable(variables, c->args[i], e) != 0)
+			return e->code;
 	return project_release(&p, order, false, e);
 }
 
 int compose_cmd_env_unset(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
-	if (open_stored(&p, c, false, e) != 0)
+	if (project_open_stored(&p, c, false, e) != 0)
 		return e->code;
 	struct dom *order = project_order(&p), *variables = dom_open(order, "variables", DOM_MAP);
 	for (int i = 0; i < c->argc; i++)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "net/base/parse.h"
+#include "roles/cli/compose/anonymous.h"
 #include "roles/cli/compose/prepare.h"
 #include "roles/compose/load/model.h"
 
@@ -56,9 +57,37 @@ static void put_services(struct project *p, struct dom *order)
 	dom_put_bool(order, "noDeps", is_exact || p->cli->flags.compose.no_deps);
 }
 
+/* The first line of a variable, cut between two characters to what a release keeps; or NULL. */
+static const char *line_from(struct arena *a, const char *variable)
+{
+	const char *text = getenv(variable);
+	size_t len = text ? MIN(strcspn(text, "\r\n"), (size_t)LIMIT_RELEASE_TEXT_BYTES) : 0;
+	while (len > 0 && !str_is_text(str_n(text, len)))
+		len--;
+	return len > 0 ? arena_str(a, str_n(text, len)) : NULL;
+}
+
+static void put_commit(struct project *p, struct dom *order)
+{
+	const char *commit = line_from(&p->facts, "DCOS_COMMIT");
+	dom_put_text(order, "commit", commit ? commit : capture_commit(&p->compose));
+	dom_put_text(order, "author", line_from(&p->facts, "DCOS_COMMIT_AUTHOR"));
+	dom_put_text(order, "message", line_from(&p->facts, "DCOS_COMMIT_MESSAGE"));
+}
+
+/* Nothing is stopped or emptied for a release that the master would refuse. */
+static int renew(struct project *p, struct dom *order, struct err *e)
+{
+	if (project_release(p, order, true, e) != 0)
+		return e->code;
+	/* A service that was not named, but is needed by a named one, keeps its data. */
+	return anonymous_renew(p, p->named->first ? p->named : NULL, e);
+}
+
 int project_up(struct project *p, struct err *e)
 {
 	const struct cli_flags *f = &p->cli->flags;
+	const bool renews = f->compose.renew && !f->compose.from_docker;
 	struct dom *order = project_order(p);
 	if (read_scale(p, dom_open(order, "scale", DOM_MAP), e) != 0 ||
 	    project_find_images(p, e) != 0 || project_report(p, e) != 0)
@@ -69,8 +98,9 @@ int project_up(struct project *p, struct err *e)
 	dom_put(order, "environment", capture_environment(&p->compose));
 	dom_put(order, "logins", dom_copy(p->to.logins));
 	dom_put(order, "images", dom_copy(p->to.images));
-	dom_put_text(order, "commit", capture_commit(&p->compose));
-	dom_put_bool(order, "recreate", f->compose.recreate);
+	put_commit(p, order);
+	project_put_clone(p, order);
+	dom_put_bool(order, "recreate", f->compose.recreate || renews); /* as in Docker */
 	dom_put_bool(order, "noRecreate", f->compose.no_recreate);
 	dom_put_bool(order, "removeOrphans", f->compose.orphans);
 	dom_put_bool(order, "anyNode", f->dry_run && !p->to.several_nodes); /* see prepare.c */
@@ -80,6 +110,8 @@ int project_up(struct project *p, struct err *e)
 	if (project_build_images(p, e) != 0)
 		return e->code;
 	dom_put(order, "images", dom_copy(p->to.images));
+	if (renews && renew(p, order, e) != 0)
+		return e->code;
 	return project_release(p, order, false, e);
 }
 

@@ -271,7 +271,7 @@ static void search_upwards(struct compose *c, const char *directory, struct dom 
 }
 
 /* Sets the directory and the variables too, since .env may name the files, and they its place. */
-static struct dom *find_files(struct compose *c, const struct compose_request *r)
+struct dom *compose_find_files(struct compose *c, const struct compose_request *r)
 {
 	const char *start = compose_path(c, c->cwd, r->directory ? r->directory : ".");
 	const struct dom *env_files =
@@ -326,7 +326,7 @@ int compose_load(struct compose *c, const struct compose_request *r)
 		if (!dom_find(c->variables, variable->key))
 			dom_put_text(c->variables, variable->key, variable->text)->marks =
 				COMPOSE_STORED;
-	const struct dom *paths = find_files(c, r);
+	const struct dom *paths = compose_find_files(c, r);
 	if (!paths->first && !c->failed)
 		return E_NOTFOUND;
 	const char *name = project_name(c, r, paths);

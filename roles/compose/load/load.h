@@ -17,3 +17,5 @@ struct compose_request {
 
 /* Sets c->model, or fails with E_INVALID and notes. E_NOTFOUND: there is no file to read. */
 int compose_load(struct compose *c, const struct compose_request *r);
+/* Its first step alone: lists the absolute paths of the Compose files. */
+struct dom *compose_find_files(struct compose *c, const struct compose_request *r);

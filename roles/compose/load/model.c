@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/load/model.h"
 
+#include "net/base/time.h"
 #include "net/base/closest.h"
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -239,4 +240,15 @@ struct dom *compose_model_printable(const struct compose *c)
 	struct dom *copy = dom_copy(c->model);
 	make_printable(copy);
 	return copy;
+}
+
+bool compose_model_pull_period(const struct dom *service, int64_t *out_us)
+{
+	const char *policy = dom_text(service, "pull_policy", "");
+	if (cstr_eq(policy, "daily"))
+		policy = "every_1d";
+	else if (cstr_eq(policy, "weekly"))
+		policy = "every_1w";
+	return cstr_starts(policy, "every_") &&
+	       time_parse_duration(str_of(policy + strlen("every_")), out_us);
 }

@@ -13,3 +13,5 @@ void compose_model_select(struct compose *c, const struct dom *profiles, const s
 void compose_model_add_needed(const struct compose *c, struct dom *names);
 /* A copy of the model to print: sorted, and with $$ for $, so that it can be read again. */
 struct dom *compose_model_printable(const struct compose *c);
+/* Reads a pull_policy of daily, weekly or every_DURATION. False: the service has another. */
+bool compose_model_pull_period(const struct dom *service, int64_t *out_us);

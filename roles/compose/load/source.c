@@ -10,7 +10,7 @@
 #define FOLDER "/project"
 
 /* It is copied, so that reading it again and again meets the limit. */
-static int content_of(yyjson_val *file, struct arena *a, struct str *out, struct err *e)
+int compose_source_content(yyjson_val *file, struct arena *a, struct str *out, struct err *e)
 {
 	yyjson_val *text = yyjson_is_str(file) ? file : yyjson_obj_get(file, "text");
 	if (yyjson_is_str(text)) {
@@ -60,7 +60,8 @@ static int folder_read(void *arg, struct arena *a, const char *path, struct str 
 	const struct compose_source *s = arg;
 	const char *name = note_name(s->read, path);
 	yyjson_val *file = yyjson_obj_get(json_at(s->json, "files"), name);
-	return !file || yyjson_is_null(file) ? missing(name, e) : content_of(file, a, out, e);
+	return !file || yyjson_is_null(file) ? missing(name, e)
+					     : compose_source_content(file, a, out, e);
 }
 
 /* Browsers do not tell modes. */
@@ -69,7 +70,7 @@ static int fill_entry(yyjson_val *file, struct arena *a, struct compose_entry *f
 	f->mode = S_IFDIR | 0755;
 	if (yyjson_is_null(file))
 		return 0;
-	if (content_of(file, a, &f->content, e) != 0)
+	if (compose_source_content(file, a, &f->content, e) != 0)
 		return e->code;
 	bool program = str_starts(f->content, STR("#!")) || str_starts(f->content, STR("\177ELF"));
 	f->mode = S_IFREG | (json_bool(file, "executable", program) ? 0755 : 0644);
@@ -124,7 +125,8 @@ static int copy_read(void *arg, struct arena *a, const char *path, struct str *o
 {
 	const struct compose_source *s = arg;
 	yyjson_val *file = yyjson_obj_get(json_at(s->json, "files"), path);
-	return repeat_failure(file, path, e) != 0 ? e->code : content_of(file, a, out, e);
+	return repeat_failure(file, path, e) != 0 ? e->code
+						  : compose_source_content(file, a, out, e);
 }
 
 static int copy_list(void *arg, struct arena *a, const char *path, struct compose_entry **out,
@@ -146,7 +148,7 @@ static int copy_list(void *arg, struct arena *a, const char *path, struct compos
 		f->uid = (uint32_t)json_int(row, "uid", 0);
 		f->gid = (uint32_t)json_int(row, "gid", 0);
 		f->mine = json_bool(row, "mine", false);
-		if (!S_ISDIR(f->mode) && content_of(row, a, &f->content, e) != 0)
+		if (!S_ISDIR(f->mode) && compose_source_content(row, a, &f->content, e) != 0)
 			return e->code;
 	}
 	*out = first;
@@ -190,9 +192,10 @@ static struct dom *names_at(struct compose *c, yyjson_val *json, const char *key
 	return names;
 }
 
-int compose_source_load(struct compose *c, const struct compose_source *s, const char *name)
+static struct compose_request request_of(struct compose *c, const struct compose_source *s,
+					 const char *name)
 {
-	const struct compose_request request = {
+	return (struct compose_request){
 		.files = compose_source_lines(c, json_at(s->json, "composeFiles")),
 		.env_files = compose_source_lines(c, json_at(s->json, "envFiles")),
 		.profiles = compose_source_lines(c, json_at(s->json, "profiles")),
@@ -200,6 +203,17 @@ int compose_source_load(struct compose *c, const struct compose_source *s, const
 		.directory = json_str(s->json, "projectDirectory", NULL),
 		.services = names_at(c, s->json, "enabled"),
 	};
+}
+
+struct dom *compose_source_find(struct compose *c, const struct compose_source *s)
+{
+	const struct compose_request request = request_of(c, s, NULL);
+	return compose_find_files(c, &request);
+}
+
+int compose_source_load(struct compose *c, const struct compose_source *s, const char *name)
+{
+	const struct compose_request request = request_of(c, s, name);
 	if (yyjson_obj_size(json_at(s->json, "files")) > LIMIT_APP_FILES ||
 	    yyjson_obj_size(json_at(s->json, "trees")) > LIMIT_APP_FILES)
 		compose_fail(c, NULL,

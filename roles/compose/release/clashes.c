@@ -38,7 +38,7 @@ static struct dom *sites_of_running(struct release_plan *p, yyjson_val *app)
 /* The list of all apps with sites can be long, so names that the project has are not checked again. */
 bool plan_claims_sites(struct release_plan *p)
 {
-	dom_each(plan_asks(p, "force") ? NULL : p->sites, site)
+	dom_each(plan_asks(p, "force") && !p->to.clone ? NULL : p->sites, site)
 		if (!dom_find(sites_of_running(p, compose_find_app(&p->to, site->text)), site->key))
 			return true;
 	return false;
@@ -55,11 +55,12 @@ void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 			continue;
 		dom_each(sites_of_running(p, app), taken)
 			if (dom_find(p->sites, taken->key))
-				compose_fail(
-					&p->compose, NULL,
-					"the app %s has the name %s already; take it from that "
-					"app, or add --force",
-					taken->text, taken->key);
+				compose_fail(&p->compose, NULL,
+					     "the service %s has the name %s already; %s",
+					     taken->text, taken->key,
+					     p->to.clone
+						     ? "give the clone another domain"
+						     : "take it from that service, or add --force");
 	}
 }
 

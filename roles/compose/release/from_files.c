@@ -2,6 +2,7 @@
 /* The apps that a release's files and variables stand for. */
 #include <ctype.h>
 
+#include "net/base/parse.h"
 #include "net/dom_json.h"
 #include "net/limits.h"
 #include "roles/compose/load/model.h"
@@ -10,7 +11,7 @@
 
 /* ---- variables ---- */
 
-static bool is_variable_name(const char *name)
+bool plan_can_store(const char *name)
 {
 	for (const unsigned char *p = (const unsigned char *)name; *p; p++)
 		if (!isalnum(*p) && !strchr("_.-", *p))
@@ -22,7 +23,7 @@ static void change_variable(struct release_plan *p, const char *name, const char
 {
 	struct dom *stored = dom_find(p->variables, "stored"),
 		   *shell = dom_find(p->variables, "shell");
-	if (!is_variable_name(name))
+	if (!plan_can_store(name))
 		compose_fail(&p->compose, NULL,
 			     "'%.80s' cannot be stored; a variable's name has letters, digits and "
 			     "'_', and is not one of Compose's own settings",
@@ -147,6 +148,10 @@ static void describe(struct release_plan *p, const struct dom *app)
 	dom_put_text(row, "schedule", dom_text(app, "labels." COMPOSE_SCHEDULE_LABEL, NULL));
 	dom_put_text(row, "timezone", dom_text(app, "labels." COMPOSE_TIMEZONE_LABEL, NULL));
 	dom_put(row, "volumes", members_own_volumes(c, &p->to, service));
+	struct str domains = str_of(dom_text(app, "labels." COMPOSE_DOMAINS_LABEL, "")), domain;
+	while (parse_item(&domains, &domain))
+		dom_put_text(dom_open(row, "domains", DOM_LIST), NULL,
+			     arena_str(&c->arena, domain));
 	if (dom_true(app, "everyNode"))
 		dom_put_bool(row, "global", true);
 	if (dom_find(row, "schedule") && !p->in->record)
@@ -218,7 +223,6 @@ void plan_define_files(struct release_plan *p)
 	p->to.services = wanted_services(p, services);
 	p->to.images = images->first || json_at(p->in->order, "images") ? images : NULL;
 	p->to.logins = logins_for(p);
-	p->to.domains = compose_source_lines(c, json_at(p->in->order, "domains"));
 	p->to.pasted = compose_source_is_pasted(&p->source);
 	p->to.several_nodes &= !plan_asks(p, "anyNode");
 	dom_each(c->failed ? NULL : dom_find(compose_translate(c, &p->to), "apps"), app) {
@@ -231,7 +235,7 @@ void plan_define_files(struct release_plan *p)
 		find_orphans(p, services);
 }
 
-/* ---- `env set` ---- */
+/* ---- `env set`, and a change of domains ---- */
 
 /* The services that run and that the files enable, with the images of the standing release. */
 static void aim_at_running(struct release_plan *p, struct compose *c, struct compose_target *to)
@@ -305,6 +309,7 @@ static void define_affected(struct release_plan *p)
 	struct compose_source source;
 	struct compose_target was = p->to;
 	const struct dom *old = NULL;
+	was.domains = NULL;
 	compose_source_open(&before, &source, p->in->source);
 	if (load(&before, &source, p->in->name,
 		 dom_json_read(&before.arena, p->in->standing.variables)) == 0) {
@@ -325,7 +330,7 @@ static void define_affected(struct release_plan *p)
 	}
 }
 
-static bool has_apps(const struct release_plan *p)
+bool plan_has_apps(const struct release_plan *p)
 {
 	yyjson_val *app;
 	size_t i, n;
@@ -338,7 +343,11 @@ static bool has_apps(const struct release_plan *p)
 void plan_define_variables(struct release_plan *p)
 {
 	struct compose *c = &p->compose;
-	if (!c->model && has_apps(p))
+	if (p->to.domains && (!c->model || !plan_has_apps(p)))
+		compose_fail(
+			c, NULL,
+			"a domain needs a running service and its files; " COMPOSE_NEEDS_DIRECTORY);
+	else if (!c->model && plan_has_apps(p))
 		compose_warn(c, NULL,
 			     "the cluster does not have the files of what runs, so the services "
 			     "stay as they are; " COMPOSE_NEEDS_DIRECTORY);
@@ -354,7 +363,7 @@ void plan_define_variables(struct release_plan *p)
 	if (!p->to.services->first)
 		return;
 	define_affected(p);
-	if (!p->apps->first && !c->failed)
+	if (!p->apps->first && !c->failed && !p->to.domains)
 		compose_warn(c, NULL,
 			     "no running service changes; a service sees a variable only if its "
 			     "`environment` names it, or its `env_file` is .env");

@@ -4,7 +4,8 @@
 
 #include "roles/compose/translate/target.h"
 
-#define COMPOSE_MARATHON "/service/marathon"
+#define COMPOSE_MARATHON   "/service/marathon"
+#define COMPOSE_OPERATIONS "/dcos/v1/volumes/operations"
 
 /* The app's service, or NULL if the app is not of the project `name` in `group`. */
 const char *members_service(const char *group, const char *name, yyjson_val *app);

@@ -5,6 +5,7 @@
 #include "net/limits.h"
 
 #define IMAGE_BYTES 1000
+#define HOST_BYTES  253
 #define LOGIN_BYTES ((size_t)LIMIT_APP_SEALED_BYTES)
 
 enum shape { SINGLE, LIST, MAP };
@@ -26,6 +27,10 @@ static bool is_object(yyjson_val *v) { return yyjson_is_obj(v); }
 static bool is_count(yyjson_val *v) { return json_int(v, "", -1) >= 0; }
 static bool is_amount(yyjson_val *v) { return json_num(v, "", -1) >= 0; }
 static bool is_image(yyjson_val *v) { return is_text(v) && !strpbrk(yyjson_get_str(v), " \t\n"); }
+static bool is_host(yyjson_val *v)
+{
+	return is_text(v) && yyjson_get_len(v) > 0 && strspn(yyjson_get_str(v), "abcdefghijklmnopqrstuvwxyz0123456789.-") == yyjson_get_len(v);
+}
 
 #define TEXT(name, bytes) { name, SINGLE, is_text, 0, bytes, "a text" }
 #define SWITCH(name)      { name, SINGLE, is_switch, 0, 0, "true or false" }
@@ -37,7 +42,10 @@ static const struct order_member of_release[] = {
 	PLACE,
 	{ "source",        SINGLE, is_object,       0,                      0,                  "an object with files" },
 	{ "variables",     MAP,    is_text_or_null, LIMIT_YAML_KEYS,        LIMIT_APP_SEALED_BYTES, "a map from names to a text or null" },
-	COUNT("restore"),
+	{ "edit",          MAP,    is_text,         LIMIT_APP_FILES,        LIMIT_YAML_BYTES,   "a map from paths to texts" },
+	COUNT("restore"), COUNT("basedOn"),
+	TEXT("cloneOf", LIMIT_APP_ID_BYTES), SWITCH("withData"), SWITCH("withVariables"),
+	{ "cloneDomain",   SINGLE, is_host,         0,                      HOST_BYTES,         "a host name in small letters, such as staging.example.com" },
 	{ "environment",   MAP,    is_text,         LIMIT_YAML_KEYS,        LIMIT_YAML_BYTES,   "a map from names to texts" },
 	IMAGES("images"),
 	{ "logins",        MAP,    is_text,         LIMIT_COMPOSE_SERVICES, LOGIN_BYTES,        "a map from services to a config.json" },
@@ -51,7 +59,21 @@ static const struct order_member of_release[] = {
 	SWITCH("anyNode"),
 	{ .name = NULL },
 };
+/* Members that need or exclude each other. */
+static const struct { const char *one; bool needs; const char *other; } pairs[] = {
+	{ "basedOn",       true,  "edit" },
+	{ "cloneDomain",   true,  "cloneOf" },
+	{ "withData",      true,  "cloneOf" },
+	{ "withVariables", true,  "cloneOf" },
+	{ "edit",          false, "cloneOf" },
+	{ "edit",          false, "source" },
+};
 static const struct order_member of_pull[] = { PLACE, IMAGES("pulled"), { .name = NULL } };
+static const struct order_member of_token[] = {
+	TEXT("name", LIMIT_RELEASE_TEXT_BYTES), COUNT("expiresSeconds"),
+	{ "allow",         LIST,   is_text,         LIMIT_DEPLOY_TOKEN_RIGHTS, LIMIT_APP_ID_BYTES, "a list of permissions and groups" },
+	{ .name = NULL },
+};
 /* clang-format on */
 
 static int check_value(const struct order_member *m, yyjson_val *v, struct err *e)
@@ -110,11 +132,10 @@ static int check_members(const struct order_member *members, yyjson_val *order, 
 	const char *name = json_str(order, "name", "");
 	if (!name[0] || strchr("_-", name[0]) ||
 	    name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_-")])
-		return err_set(
-			e, E_INVALID,
-			"'%.80s' cannot be a project's name; give one of small letters, digits, "
-			"'-' and '_'",
-			name);
+		return err_set(e, E_INVALID,
+			       "'%.80s' cannot be a %s's name; give one of small letters, digits, "
+			       "'-' and '_'",
+			       name, members == of_token ? "token" : "project");
 	return 0;
 }
 
@@ -122,12 +143,24 @@ int release_order_check(yyjson_val *order, enum release_kind *out_kind, struct e
 {
 	if (check_members(of_release, order, e) != 0)
 		return e->code;
-	bool has_files = json_at(order, "source"), has_variables = json_at(order, "variables");
+	for (size_t i = 0; i < ARRAY_LEN(pairs); i++)
+		if (json_at(order, pairs[i].one) &&
+		    (json_at(order, pairs[i].other) != NULL) != pairs[i].needs)
+			return err_set(e, E_INVALID,
+				       pairs[i].needs ? "'%s' needs '%s'; add that"
+						      : "'%s' excludes '%s'; remove one",
+				       pairs[i].one, pairs[i].other);
+	if (!json_bool(order, "withVariables", true) && !json_at(order, "source"))
+		return err_set(e, E_INVALID,
+			       "the original's files may hold its variables; for a clone without "
+			       "them, send 'source'");
+	bool has_files =
+		json_at(order, "source") || json_at(order, "edit") || json_at(order, "cloneOf");
 	bool restores = json_at(order, "restore");
-	if (restores == (has_files || has_variables))
-		return err_set(
-			e, E_INVALID,
-			"a release has either 'source' and 'variables', one of them, or 'restore'");
+	if (restores == (has_files || json_at(order, "variables") || json_at(order, "domains")))
+		return err_set(e, E_INVALID,
+			       "a release has either 'restore', or some of 'source', 'edit', "
+			       "'cloneOf', 'variables' and 'domains'");
 	*out_kind = restores ? RELEASE_ROLLBACK : has_files ? RELEASE_FILES : RELEASE_VARIABLES;
 	return 0;
 }
@@ -135,4 +168,9 @@ int release_order_check(yyjson_val *order, enum release_kind *out_kind, struct e
 int release_order_check_pull(yyjson_val *order, struct err *e)
 {
 	return check_members(of_pull, order, e);
+}
+
+int release_order_check_token(yyjson_val *order, struct err *e)
+{
+	return check_members(of_token, order, e);
 }

@@ -8,3 +8,5 @@
 int release_order_check(yyjson_val *order, enum release_kind *out_kind, struct err *e);
 /* The same for {"name", "group", "pulled"}, with which `dcos compose pull` leaves digests. */
 int release_order_check_pull(yyjson_val *order, struct err *e);
+/* The same for {"name", "expiresSeconds", "allow"}, which asks for a deploy token. */
+int release_order_check_token(yyjson_val *order, struct err *e);

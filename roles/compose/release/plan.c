@@ -110,6 +110,9 @@ static void describe_staying(struct release_plan *p)
 void release_plan_define(struct release_plan *p, yyjson_val *compared)
 {
 	p->to.is_new = is_new(p);
+	plan_aim(p);
+	if (p->compose.failed)
+		return;
 	plan_find_differences(p, compared);
 	switch (p->in->kind) {
 	case RELEASE_FILES:
@@ -124,6 +127,11 @@ void release_plan_define(struct release_plan *p, yyjson_val *compared)
 	}
 	describe_staying(p);
 	p->sites = plan_sites_of(p->apps);
+	dom_each(p->in->kind == RELEASE_ROLLBACK ? NULL : p->sites, site) {
+		struct dom *row =
+			dom_find(p->services, plan_service_in(plan_definition(p, site->text)));
+		dom_put_text(dom_open(row, "sites", DOM_LIST), NULL, site->key);
+	}
 }
 
 /* ---- the request to Marathon ---- */

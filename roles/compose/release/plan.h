@@ -19,7 +19,7 @@
 
 enum release_kind {
 	RELEASE_FILES,     /* `up` */
-	RELEASE_VARIABLES, /* the standing release's files with other variables */
+	RELEASE_VARIABLES, /* the standing release's files with other variables or domains */
 	RELEASE_ROLLBACK,  /* the apps of an earlier release */
 };
 
@@ -53,7 +53,10 @@ struct release_plan {
 	struct dom *sites;    /* HOST[/PATH] -> app id */
 	yyjson_val *changes;  /* as Marathon's dry run lists them */
 	struct dom *restarts; /* services */
-	/* [{method, path}], in order. The one with `applies` sends release_plan_body, if it has a path. */
+	/*
+	 * [{method, path}], in order. The one with `applies` sends release_plan_body, if it has a path.
+	 * One with an `operation` on volumes sends that, and lasts until it is done.
+	 */
 	struct dom *steps;
 };
 

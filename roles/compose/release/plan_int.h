@@ -17,7 +17,14 @@ yyjson_val *plan_change_of(yyjson_val *changes, const char *id);
 /* Whether the plan creates the app, or changes a field whose name begins with `field`. */
 bool plan_touches(const struct release_plan *p, const char *id, const char *field);
 
+/* clone.c */
+void plan_aim(struct release_plan *p); /* sets the target's clone and domains */
+/* The operation that copies the original's volumes, or NULL. */
+struct dom *plan_data_copy(struct release_plan *p);
+
 /* from_files.c */
+bool plan_can_store(const char *name);
+bool plan_has_apps(const struct release_plan *p);
 void plan_load_files(struct release_plan *p);
 void plan_define_files(struct release_plan *p);
 void plan_define_variables(struct release_plan *p);

@@ -126,6 +126,35 @@ struct dom *project_record_previous(const struct dom *record)
 	return newest(record, before, is_good);
 }
 
+static void write_brief_release(struct jw *w, const char *key, const struct dom *release)
+{
+	static const char *const texts[] = { "kind", "via",    "state",  "created",
+					     "user", "author", "commit", "message" };
+	if (!release)
+		return;
+	jw_obj(w, key);
+	jw_int(w, "number", project_record_number(release));
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		if (dom_find(release, texts[i]))
+			jw_str(w, texts[i], dom_text(release, texts[i], ""));
+	if (dom_find(release, "reason") && !has_state(release, RELEASE_SUCCEEDED))
+		jw_str(w, "reason", dom_text(release, "reason", ""));
+	jw_end(w);
+}
+
+void project_record_write_brief(const struct dom *record, struct buf *out)
+{
+	struct jw w = jw_start(out);
+	jw_obj(&w, NULL);
+	jw_str(&w, "id", dom_text(record, "id", ""));
+	jw_str(&w, "name", dom_text(record, "name", ""));
+	if (dom_find(record, "clone"))
+		jw_str(&w, "cloneOf", dom_text(record, "clone.of", ""));
+	write_brief_release(&w, "current", project_record_standing(record));
+	write_brief_release(&w, "newest", dom_find(record, "releases")->last);
+	jw_end(&w);
+}
+
 /* ---- images ---- */
 
 void project_record_correct(const struct dom *record, struct dom *release, yyjson_val *result)

@@ -3,13 +3,15 @@
  * The record of a project, as the masters store it:
  *
  *     id, name, isNew
+ *     clone       {of, domain, domains} if it is one (translate/clone.c)
  *     last        the number of its newest release
  *     releases    oldest first
  *     parts       id -> {sum, bytes}: larger documents, stored by themselves and shared by releases
  *     digests     image name -> the digest for which that name stands in this project
  *     pulled      image name -> NAME@DIGEST: found by `pull`, for the next `up`
+ *     pulledAt    image name -> the time of its last `pull`, for `pull_policy: daily`
  *
- * A release has number, kind, state, created, ended, user, author, commit, message, restores,
+ * A release has number, kind, via, state, created, ended, user, author, commit, message, restores,
  * changed, reason, failedTasks, services (plan.h), rollout (rollout.h), and the ids of its parts.
  * A release that has a `result` has changed what runs; the newest such release is the standing one.
  */
@@ -39,6 +41,8 @@ bool project_record_is_pending(const struct dom *release);
 size_t project_record_count_pending(const struct dom *record);
 /* Whether the release has run services, whose definitions are stored. */
 bool project_record_can_restore(const struct dom *release);
+/* What a list of projects shows of it: {id, name, cloneOf, current, newest}. */
+void project_record_write_brief(const struct dom *record, struct buf *out);
 /* After a failure: describes the services that have gone back, or are gone, as they are in `result`. */
 void project_record_correct(const struct dom *record, struct dom *release, yyjson_val *result);
 /* Notes the digests of a release that has ended, and forgets the pulls that it has used. */

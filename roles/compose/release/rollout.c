@@ -30,6 +30,7 @@ enum {
 	PLANNED,
 	BLOCKED,
 	STEP,
+	COPY,
 	NOTE,
 	AWAIT,
 	FATE,
@@ -145,7 +146,7 @@ static int refuse(struct rollout *r)
 {
 	struct compose *c = &r->plan->compose;
 	r->refusal = r->status == 401 || r->status == 403 || r->status == 413 ? r->status : 422;
-	if (r->status == 403 && !r->plan->to.tenant)
+	if (r->status == 403 && !r->plan->to.tenant && !r->in->record)
 		compose_fail(c, NULL,
 			     "the project would be %s (for a tenant's group, add --group): %s",
 			     r->in->group, complaint(r));
@@ -330,9 +331,26 @@ static int take_step(struct rollout *r, const struct dom *step)
 	return r->plan ? GO_ON : ROLLOUT_SAVE;
 }
 
+/* Nothing is saved before the copy is done, so a new leader plans and copies again. */
+static int in_copy(struct rollout *r)
+{
+	struct dom *steps = dom_find(r->state, "steps");
+	if (!r->has_answer)
+		return ask(r, "GET", dom_text(steps->first, "progress", ""));
+	if (json_str(r->answer, "error", "")[0])
+		return end(r, RELEASE_FAILED,
+			   arena_printf(&r->latest, "the data was not copied: %s",
+					json_str(r->answer, "error", "")));
+	if (!json_bool(r->answer, "done", false))
+		return look_again(r,
+				  yyjson_get_str(yyjson_arr_get_last(json_at(r->answer, "lines"))));
+	dom_remove(steps, steps->first);
+	return enter(r, STEP);
+}
+
 static int in_step(struct rollout *r)
 {
-	const struct dom *step = dom_first(dom_find(r->state, "steps"));
+	struct dom *step = dom_first(dom_find(r->state, "steps"));
 	if (!step)
 		return enter(r, VERIFY);
 	if (!dom_find(step, "path"))
@@ -340,12 +358,20 @@ static int in_step(struct rollout *r)
 	if (!r->has_answer) {
 		if (dom_true(step, "applies"))
 			release_plan_body(r->plan, &r->call.body);
+		if (dom_find(step, "operation"))
+			dom_write_json(dom_find(step, "operation"), &r->call.body);
 		return ask(r, dom_text(step, "method", ""), dom_text(step, "path", ""));
 	}
 	if (r->status == 409 && json_at(r->answer, "deployments")) { /* one began after the plan */
 		if (r->plan)
 			(void)enter(r, START);
 		return pause_for(r, AGAIN_US);
+	}
+	if (is_ok(r) && dom_find(step, "operation")) {
+		dom_put_text(step, "progress",
+			     arena_printf(&r->arena, COMPOSE_OPERATIONS "/%s",
+					  json_str(r->answer, "id", "")));
+		return enter(r, COPY);
 	}
 	if (is_ok(r) || dom_true(step, "optional"))
 		return take_step(r, step);
@@ -561,7 +587,7 @@ static int (*const phases[])(struct rollout *r) = {
 	[START] = in_start, [SURVEY] = in_survey,   [COMPARE] = in_compare, [DRY_RUN] = in_dry_run,
 	[SITES] = in_sites, [PLANNED] = in_planned, [BLOCKED] = in_blocked, [STEP] = in_step,
 	[NOTE] = in_note,   [AWAIT] = in_await,     [FATE] = in_fate,       [JUDGE] = in_judge,
-	[UNDO] = in_undo,   [VERIFY] = in_verify,   [ENDED] = in_ended,
+	[UNDO] = in_undo,   [VERIFY] = in_verify,   [ENDED] = in_ended,     [COPY] = in_copy,
 };
 
 /* Handles the answers that mean the same in every phase. */

@@ -9,6 +9,7 @@
  *                                                           v  |
  *                                  NOTE (save) -> AWAIT -> FATE -> JUDGE -> UNDO -> ENDED
  *
+ * A step that brings a clone its data waits in COPY.
  * Marathon rolls a failed deployment back by itself; the rollout only learns of it. A new leader
  * resumes from the last saved state. Before the first one, it plans again.
  */

@@ -96,6 +96,9 @@ void plan_make_steps(struct release_plan *p)
 {
 	struct dom *updated = updated_services(p), *needed = dom_copy(updated);
 	struct dom *before = dom_new(&p->compose.arena, DOM_LIST), *after = dom_copy(before);
+	struct dom *copy = plan_data_copy(p);
+	if (copy)
+		dom_put(add_step(p, "POST", COMPOSE_OPERATIONS), "operation", copy);
 	compose_model_add_needed(&p->compose, needed);
 	dom_each(p->apps, app) {
 		const char *service = plan_service_in(app);

@@ -87,8 +87,7 @@ static struct dom *add_external(struct compose_service *s, const struct dom *mou
 
 /* ---- binds ---- */
 
-/* What every node has by itself. */
-static bool is_of_system(const char *path)
+bool compose_is_of_system(const char *path)
 {
 	static const char *const places[] = {
 		"/dev", "/etc/localtime", "/etc/timezone", "/lib/modules",   "/proc",
@@ -161,8 +160,28 @@ static bool is_written(const struct compose_service *s, const char *path)
 static bool must_exist(const struct compose_service *s, const struct dom *mount, const char *path)
 {
 	return dom_at(mount, "bind.create_host_path") /* only false is kept */ ||
-	       (dom_true(mount, "read_only") && !is_of_system(path) && !is_global(s->in) &&
+	       (dom_true(mount, "read_only") && !compose_is_of_system(path) && !is_global(s->in) &&
 		!is_written(s, path));
+}
+
+/* A clone must not write to the original's directory. Nested paths share the outermost one's volume. */
+static void add_path_of_clone(struct compose_service *s, const struct dom *mount, const char *path)
+{
+	struct compose *c = s->compose;
+	const char *root = path;
+	for (const struct dom *other = s->all->first; other; other = next_service(s, other))
+		dom_each(dom_find(other, "volumes"), outer)
+			if (has_type(outer, "bind") && !local_source(c, outer) &&
+			    is_within(root, dom_text(outer, "source", "?")))
+				root = dom_text(outer, "source", "");
+	const char *name = compose_volume_for(c, compose_path(c, s->to->group, "host"), root + 1);
+	struct dom *row = add_external(s, mount, "dcos", name, true);
+	dom_put_text(row, "subPath", cstr_eq(root, path) ? NULL : compose_relative(c, root, path));
+	if (!compose_has_volume(s->to, name))
+		compose_warn(c, mount,
+			     "a clone gets the empty volume %s in place of %s; a path that all "
+			     "services mount with :ro would stay",
+			     name, root);
 }
 
 static void add_host_path(struct compose_service *s, const struct dom *mount, const char *path)
@@ -170,13 +189,17 @@ static void add_host_path(struct compose_service *s, const struct dom *mount, co
 	if (path[0] != '/')
 		compose_fail(s->compose, mount, "%s: %s needs a source such as ./data or /srv/data",
 			     s->name, target_of(s, mount));
+	if (s->to->clone && path[0] == '/' && !compose_is_of_system(path) && is_written(s, path)) {
+		add_path_of_clone(s, mount, path);
+		return;
+	}
 	struct dom *row = add_row(s, mount);
 	dom_put_text(row, "hostPath", path);
 	if (must_exist(s, mount, path))
 		dom_put_bool(row, "mustExist", true);
-	if (!is_of_system(path) && !chooses_nodes(s->in))
+	if (!compose_is_of_system(path) && !chooses_nodes(s->in))
 		add_anchor(s, mount, path);
-	if (dom_true(mount, "read_only") || is_of_system(path)) {
+	if (dom_true(mount, "read_only") || compose_is_of_system(path)) {
 		compose_inform(s->compose, mount, "%s: %s is %s of the node that runs it", s->name,
 			       target_of(s, mount), path);
 		return;
@@ -289,7 +312,7 @@ static const char *foreign_volume(const struct compose_service *s, const char *p
 static void check_outside(struct compose_service *s, const struct dom *mount, const char *path)
 {
 	struct compose *c = s->compose;
-	if (is_within(path, c->directory) || s->to->replaces ||
+	if (is_within(path, c->directory) || s->to->replaces || s->to->clone ||
 	    compose_has_volume(s->to, volume_of_path(s, path)) ||
 	    compose_row_at(json_at(s->running, "container.volumes"), target_of(s, mount)) ||
 	    compose_row_at(json_at(s->running, "files"), target_of(s, mount)))
@@ -474,7 +497,8 @@ static void add_volume(struct compose_service *s, const struct dom *mount)
 	struct compose *c = s->compose;
 	const char *key = dom_text(mount, "source", NULL), *target = target_of(s, mount);
 	const struct dom *declared = dom_find(dom_find(c->model, "volumes"), key);
-	if (has_options(declared)) {
+	const bool is_memory = cstr_eq(dom_text(declared, "driver_opts.type", ""), "tmpfs");
+	if (has_options(declared) && (!s->to->clone || is_memory)) {
 		add_driven(s, mount, dom_find(declared, "driver_opts"));
 	} else if (!key && (s->several || s->to->one_off)) {
 		compose_add_parameter(s, mount, "volume", target);
@@ -500,7 +524,7 @@ static void check_left_behind(struct compose_service *s, yyjson_val *old)
 	const char *name = json_str(old, "external.name", json_str(old, "hostPath", NULL));
 	const char *target = json_str(old, "containerPath", ""), *successor = NULL;
 	if (!name || !cstr_eq(json_str(old, "mode", "RW"), "RW") ||
-	    (json_at(old, "hostPath") && is_of_system(name)))
+	    (json_at(old, "hostPath") && compose_is_of_system(name)))
 		return;
 	dom_each(dom_find(s->container, "volumes"), row) {
 		const char *place = dom_text(row, "external.name", dom_text(row, "hostPath", NULL));

@@ -66,7 +66,12 @@ static void add_networks(struct compose_service *s)
 				 "labels", DOM_MAP);
 		if (!s->to->one_off)
 			dom_put_text(labels, "aliases", aliases_in(s, attachment));
-		if (dom_true(network, "external"))
+		if (dom_true(network, "external") && s->to->clone)
+			compose_warn(c, network,
+				     "a clone has its own network in place of %s, and does not "
+				     "reach the other projects there",
+				     network->key);
+		else if (dom_true(network, "external"))
 			compose_inform(c, network, "%s: the external network %s is %s", s->name,
 				       network->key, compose_network_name(c, s->to, network));
 		if (dom_true(network, "internal"))
@@ -147,7 +152,9 @@ static void publish(struct compose_service *s, const struct dom *port)
 		return;
 	}
 	struct dom *row = mapping_of(s, target, dom_text(port, "protocol", "tcp"));
-	if (published == 0 && anywhere) {
+	if (s->to->clone) {
+		compose_inform(s->compose, port, "%s: a clone publishes no ports", s->name);
+	} else if (published == 0 && anywhere) {
 		dom_put_number(row, "hostPort", 0);
 	} else if (published == 0) {
 		compose_warn(s->compose, port,

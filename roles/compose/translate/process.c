@@ -2,6 +2,7 @@
 /* What a service runs, with which environment, options and resources. */
 #include <math.h>
 
+#include "roles/compose/load/model.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/mesos/volume_names.h"
 
@@ -89,7 +90,8 @@ static void add_image(struct compose_service *s)
 	const char *name = compose_image_name(s->compose, s->in);
 	const char *known = dom_text(dom_find(s->to->images, name), "", NULL);
 	const char *image = known ? known : last_pulled(s, name);
-	if (!s->to->images && cstr_eq(dom_text(s->in, "pull_policy", ""), "always"))
+	if (!s->to->images && (cstr_eq(dom_text(s->in, "pull_policy", ""), "always") ||
+			       compose_model_pull_period(s->in, &(int64_t){ 0 })))
 		compose_warn(s->compose, dom_find(s->in, "pull_policy"),
 			     "%s keeps the image that it has; to look for a newer "
 			     "one, " COMPOSE_NEEDS_DIRECTORY,

@@ -15,6 +15,8 @@ struct compose_service {
 	bool several;        /* it may have more than one instance */
 	bool exclusive; /* it writes to a volume or takes a node's ports, so two must not overlap */
 	bool has_site;
+	struct dom *site_hosts; /* the labels HAPROXY_n_VHOST that its sites stand for; or NULL */
+	const char *main_host;  /* in a clone: the host that its domain stands for, or NULL */
 	size_t file_count, file_bytes;
 };
 
@@ -37,6 +39,18 @@ void compose_translate_mounts(struct compose_service *s);
 void compose_translate_sites(struct compose_service *s);
 void compose_translate_network(struct compose_service *s); /* after the sites */
 void compose_translate_life(struct compose_service *s);    /* after mounts and network */
+
+/* sites.c: the first host with the fewest labels, unless the clone's own domain is among them */
+const char *compose_main_host(struct compose *c, const struct compose_target *to);
+
+/* clone.c */
+/* Gives the sites names after the clone's domain, or drops them if it has none. */
+void compose_clone_rename(struct compose_service *s, struct dom *sites);
+/* Takes from the finished app what it would share with the original, or refuses it. */
+void compose_clone_separate(struct compose_service *s);
+
+/* mounts.c: whether every node has the path by itself */
+bool compose_is_of_system(const char *path);
 
 /* files.c */
 void compose_translate_configs(struct compose_service *s); /* and secrets */

@@ -65,16 +65,16 @@ static const char *obvious_service(const struct dom *services)
 	return found;
 }
 
-/* What --domain says about this service, now or at an earlier `up`. */
-static const char *flagged_domains(struct compose_service *s)
+/* What the lines of --domain say about this service; NULL: nothing. */
+static const char *domains_for(struct compose_service *s, const char *lines, bool must_exist)
 {
 	AUTO_BUF struct buf own = BUF_INIT;
-	for (struct str rest = str_of(s->to->domains); rest.len > 0;) {
+	for (struct str rest = str_of(lines); rest.len > 0;) {
 		struct str line = str_cut(&rest, '\n'), domain = line, name;
 		const char *service = parse_pair(line, &name, &domain)
 					      ? arena_str(s->app->arena, name)
 					      : obvious_service(s->all);
-		if (!dom_find(s->all, service))
+		if (must_exist && !dom_find(s->all, service))
 			compose_fail(s->compose, NULL,
 				     "the domain '" STR_FMT
 				     "' names none of the project's services; write SERVICE=HOST",
@@ -82,10 +82,70 @@ static const char *flagged_domains(struct compose_service *s)
 		if (cstr_eq(service, s->name))
 			buf_printf(&own, "," STR_FMT, STR_ARG(domain));
 	}
-	return arena_strdup(s->app->arena,
-			    own.len > 0
-				    ? buf_cstr(&own) + 1
-				    : json_str(s->running, "labels." COMPOSE_DOMAINS_LABEL, ""));
+	return own.len > 0 ? arena_strdup(s->app->arena, buf_cstr(&own) + 1) : NULL;
+}
+
+/* Domains from a flag replace those of the files. */
+static struct dom *read_sites(struct compose_service *s, const char *flagged)
+{
+	struct dom *sites = dom_new(s->app->arena, DOM_LIST);
+	if (flagged && flagged[0])
+		add_domains(s, sites, s->in, flagged);
+	else
+		dom_each(dom_at(s->in, "x-dcos.domain"), domain)
+			add_domains(s, sites, domain, domain->text);
+	compose_read_traefik(s, sites);
+	return sites;
+}
+
+/* The sites that a clone's service would have in the original. */
+static struct dom *original_sites(struct compose_service *s)
+{
+	return read_sites(s, domains_for(s, dom_text(s->to->clone, "domains", NULL), false));
+}
+
+static size_t count_labels(const char *host)
+{
+	size_t count = 1;
+	for (; *host; host++)
+		count += *host == '.';
+	return count;
+}
+
+const char *compose_main_host(struct compose *c, const struct compose_target *to)
+{
+	const struct dom *services = dom_find(c->model, "services");
+	const char *main = NULL, *domain = dom_text(to->clone, "domain", NULL);
+	dom_each(domain ? services : NULL, service) {
+		struct compose_service s = { .compose = c,
+					     .to = to,
+					     .name = service->key,
+					     .in = service,
+					     .all = services,
+					     .app = dom_new(&c->arena, DOM_MAP) };
+		dom_each(compose_fits(c) ? original_sites(&s) : NULL, site)
+			dom_each(dom_find(site, "hosts"), host) {
+				if (cstr_eq(host->text, domain))
+					return domain;
+				if (!main || count_labels(host->text) < count_labels(main))
+					main = host->text;
+			}
+	}
+	if (domain && !main && !obvious_service(services))
+		compose_warn(c, NULL,
+			     "no service has a domain, so %s leads nowhere; name the service by "
+			     "--domain SERVICE=%s",
+			     domain, domain);
+	return main;
+}
+
+static struct dom *sites_of_clone(struct compose_service *s)
+{
+	struct dom *sites = original_sites(s);
+	compose_clone_rename(s, sites);
+	if (!s->main_host && cstr_eq(obvious_service(s->all), s->name))
+		add_domains(s, sites, s->in, dom_text(s->to->clone, "domain", ""));
+	return sites;
 }
 
 static bool has_https_port(const struct compose_service *s)
@@ -173,6 +233,8 @@ static void add_site(struct compose_service *s, struct dom *site, unsigned index
 		buf_printf(&hosts, "%s%s", host->text, host->next ? "," : "");
 	dom_put_text(edge, "GROUP", dom_text(s->compose->model, "x-dcos.edge.GROUP", "external"));
 	dom_put_text(edge, "VHOST", arena_strdup(site->arena, buf_cstr(&hosts)));
+	dom_put_text(s->site_hosts, arena_printf(site->arena, "HAPROXY_%u_VHOST", index),
+		     dom_text(edge, "VHOST", ""));
 	add_labels(s, site, edge);
 
 	if (!dom_find(site, "port"))
@@ -199,17 +261,17 @@ static void add_site(struct compose_service *s, struct dom *site, unsigned index
 
 void compose_translate_sites(struct compose_service *s)
 {
-	struct dom *sites = dom_new(s->app->arena, DOM_LIST);
-	const char *flagged = flagged_domains(s);
+	const char *flagged = domains_for(s, s->to->domains, true);
 	unsigned index = 0;
-	if (flagged[0]) {
-		dom_put_text(s->labels, COMPOSE_DOMAINS_LABEL, flagged);
-		add_domains(s, sites, s->in, flagged);
-	}
-	dom_each(flagged[0] ? NULL : dom_at(s->in, "x-dcos.domain"), domain)
-		add_domains(s, sites, domain, domain->text);
-	compose_read_traefik(s, sites);
+	if (!flagged) /* those of an earlier `up` stay */
+		flagged = arena_strdup(s->app->arena,
+				       json_str(s->running, "labels." COMPOSE_DOMAINS_LABEL, ""));
+	dom_put_text(s->labels, COMPOSE_DOMAINS_LABEL, flagged[0] ? flagged : NULL);
+	const bool has_own =
+		parse_item(&(struct str){ flagged, strlen(flagged) }, &(struct str){ 0 });
+	struct dom *sites = s->to->clone && !has_own ? sites_of_clone(s) : read_sites(s, flagged);
 
+	s->site_hosts = dom_new(s->app->arena, DOM_MAP);
 	s->has_site = sites->first;
 	if (sites->count > SITES_MAX)
 		compose_fail(s->compose, s->in, "%s has more than %d sites", s->name, SITES_MAX);

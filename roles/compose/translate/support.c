@@ -3,6 +3,7 @@
 #include "roles/compose/translate/support.h"
 
 #include "net/base/parse.h"
+#include "roles/compose/load/model.h"
 #include "roles/compose/translate/service_int.h"
 
 struct unsupported {
@@ -64,7 +65,6 @@ static const struct unsupported of_services[] = {
 	{ "post_start",                  REFUSED, NULL, "make it a service that depends on this one" },
 	{ "pre_stop",                    REFUSED, NULL, "handle stop_signal in the entrypoint" },
 	{ "provider",                    REFUSED, NULL, "run it as a service with an image" },
-	{ "pull_policy",                 IGNORED, "always, missing, build, never", "a node pulls the images that it lacks" },
 	{ "runtime",                     REFUSED, "runc, crun", "remove it; for NVIDIA's, use 'gpus:'" },
 	{ "storage_opt",                 IGNORED, NULL, "x-dcos.app.disk limits a service's files" },
 	{ "use_api_socket",              REFUSED, NULL, "there is no Docker daemon; see `dcos-node help api`" },
@@ -74,6 +74,8 @@ static const struct unsupported of_services[] = {
 	{ "volumes.*.volume.labels",     IGNORED, NULL, "volumes have no labels" },
 	{ "volumes_from",                REFUSED, NULL, "mount a named volume in both services" },
 };
+static const struct unsupported of_pulls =
+	{ "pull_policy",                 IGNORED, "always, missing, build, never", "write always, missing, daily, weekly or every_12h" };
 static const struct unsupported of_projects[] = {
 	{ "configs.*.template_driver",   REFUSED, NULL, "use 'content:' with variables" },
 	{ "networks.*.driver",           REFUSED, "bridge, overlay", "remove it, or use network_mode: host" },
@@ -119,6 +121,8 @@ void compose_check_support(struct compose_service *s)
 {
 	for (size_t i = 0; i < ARRAY_LEN(of_services); i++)
 		search(s->compose, &of_services[i], s->in, str_of(of_services[i].path));
+	if (!compose_model_pull_period(s->in, &(int64_t){ 0 }))
+		search(s->compose, &of_pulls, s->in, str_of(of_pulls.path));
 	for (size_t i = 0; i < ARRAY_LEN(of_projects); i++)
 		search(s->compose, &of_projects[i], s->compose->model, str_of(of_projects[i].path));
 }

@@ -25,6 +25,7 @@ struct compose_target {
 	const struct dom *images;   /* a map from compose_image_name to what was built or pulled */
 	const struct dom *logins;   /* a map from a service to its registry's config.json */
 	const char *domains;        /* lines of [SERVICE=]HOST[:PORT][/PATH] */
+	const struct dom *clone;    /* {of, domain, domains} if the project is one; see clone.c */
 	yyjson_val *apps, *volumes; /* what the cluster has, as its API lists them */
 	bool one_off; /* for `run`: one instance beside the service's own, without its names */
 	bool pasted;  /* a file that is missing may well exist where the user is */

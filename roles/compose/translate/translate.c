@@ -119,6 +119,8 @@ static void translate_service(struct compose_service *s)
 	compose_translate_network(s);
 	compose_translate_life(s);
 	add_own_fields(s);
+	if (s->to->clone)
+		compose_clone_separate(s);
 
 	s->labels = dom_open(s->app, "labels", DOM_MAP);
 	dom_put_text(s->labels, COMPOSE_PROJECT_LABEL, dom_text(s->compose->model, "name", ""));
@@ -163,19 +165,30 @@ struct dom *compose_translate(struct compose *c, const struct compose_target *to
 		return NULL;
 	}
 	check_volume_names(c, to);
+	const char *main_host = compose_main_host(c, to);
+	bool has_schedule_off = false;
 	dom_each(services, service) {
 		if ((to->services && !dom_lists(to->services, service->key)) || !compose_fits(c))
 			continue;
+		if (to->clone && !to->one_off && dom_at(service, "x-dcos.schedule")) {
+			compose_warn(c, NULL,
+				     "the schedule of %s is off in a clone; `dcos compose run` "
+				     "still runs the service",
+				     service->key);
+			has_schedule_off = true;
+			continue;
+		}
 		translate_service(&(struct compose_service){
 			.compose = c,
 			.to = to,
 			.name = service->key,
 			.in = service,
 			.all = services,
+			.main_host = main_host,
 			.app = dom_open(apps, NULL, DOM_MAP),
 		});
 	}
-	if (!apps->first && !c->failed)
+	if (!apps->first && !c->failed && !has_schedule_off)
 		compose_fail(c, NULL, "every service has a profile; choose one with --profile");
 	return c->failed ? NULL : group;
 }

@@ -245,7 +245,7 @@ static int write_users(struct http_req *r, struct kv_txn *txn, struct jw *w, str
 	jw_obj(w, NULL);
 	jw_arr(w, "array");
 	for (size_t i = 0; i < count; i++)
-		if ((users[i].public_key != NULL) == services)
+		if ((users[i].public_key != NULL) == services && !users[i].delegation)
 			iam_write_user(w, NULL, &users[i]);
 	jw_end(w);
 	jw_end(w);

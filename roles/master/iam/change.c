@@ -106,6 +106,8 @@ static int use_features(struct store *s, struct str payload, struct err *e)
 		rc = store_use_feature(s, 4, "claims of login providers", e);
 	if (rc == 0 && c.kind == iam_Kind_RESOURCE_CREATE && c.rid && cstr_starts(c.rid, TENANT_RID))
 		rc = store_use_feature(s, 4, "tenants", e);
+	if (rc == 0 && c.user && c.user->delegation)
+		rc = store_use_feature(s, 5, "deploy tokens", e);
 	return rc;
 }
 

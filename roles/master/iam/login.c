@@ -395,8 +395,10 @@ static void reply_token(struct http_req *r, const iam_User *u, const char *token
 	jw_bool(&w, "is_remote", u->provider_type != NULL);
 	jw_end(&w);
 	base64_write(&info_text, buf_view(&info));
-	set_cookie(r, AUTH_COOKIE, token, seconds, true);
-	set_cookie(r, INFO_COOKIE, buf_cstr(&info_text), seconds, false);
+	if (!u->delegation) {            /* its maker's browser stays logged in as the maker */
+		set_cookie(r, AUTH_COOKIE, token, seconds, true);
+		set_cookie(r, INFO_COOKIE, buf_cstr(&info_text), seconds, false);
+	}
 	if (target)                      /* otherwise iam_reply_json says it */
 		http_set_header(r, "Cache-Control", "no-store");
 	if (target && target[0] == '/') {
@@ -501,6 +503,7 @@ static void login_done(struct login_job *j)
 	struct reply *p = arena_new(&r->arena, struct reply);
 	p->user = (iam_User){ .uid = arena_strdup(&r->arena, j->user.uid), .description = arena_strdup(&r->arena, j->user.description),
 			      .provider_type = arena_strdup(&r->arena, j->user.provider_type) };
+	p->user.delegation = j->user.delegation ? arena_new(&r->arena, iam_Delegation) : NULL;
 	p->token = arena_strdup(&r->arena, j->signed_token);
 	p->target = arena_strdup(&r->arena, j->target);
 	p->seconds = j->until_us == 0 ? TOKEN_LIFE_US / SEC : (j->until_us - j->now_us) / SEC;
@@ -564,6 +567,8 @@ static void proved(struct http_req *r, const char *uid, const char *info, const 
 	int rc = load_user(iam, j, uid, &e);
 	if (rc == 0 && !j->known)
 		rc = err_set(&e, E_NOTFOUND, "ERR_UNKNOWN_USER_ID: the user was deleted meanwhile");
+	if (rc == 0 && j->user.delegation)
+		j->until_us = j->user.delegation->until_us;
 	if (rc == 0)
 		rc = iam_signing_key(iam, key_for(j), &j->key_pem, &j->kid, &e);
 	if (rc == 0 || (rc == E_NOTFOUND && j->known)) {

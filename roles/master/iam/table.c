@@ -168,12 +168,23 @@ static bool same(const char *a, const char *b) { return cstr_eq(a, b); }
 
 /* ---- users ---- */
 
+/* The maker may have been deleted since the request, and a namesake must inherit no token. */
+static int check_maker(struct apply *a, const char *maker)
+{
+	iam_User u;
+	if (!maker)
+		return err_set(a->e, E_MALFORMED, "ERR_INVALID_DATA: a deploy token needs a maker");
+	return same(maker, LOCAL_ROOT) ? 0 : get_user(a, maker, &u);
+}
+
 static int user_create(struct apply *a)
 {
 	iam_User *u = a->in->user;
 	int rc = iam_check_uid(u->uid, a->e);
 	if (rc == 0)
 		rc = check_new(a, &iam_users, u->uid, "ERR_USER_EXISTS", "user");
+	if (rc == 0 && u->delegation)
+		rc = check_maker(a, u->delegation->maker);
 	u->has_since_us = true;
 	u->since_us = a->ctx->unix_us;
 	return rc == 0 ? put(a, &iam_users, u->uid, iam_User_fields, u) : rc;
@@ -186,6 +197,8 @@ static int user_update(struct apply *a)
 	int rc = get_user(a, in->uid, &u);
 	if (rc != 0)
 		return rc;
+	if (u.delegation)                /* a password would outlast the token's expiry */
+		return err_set(a->e, E_INVALID, "ERR_INVALID_DATA: '%s' is a deploy token and cannot be changed", in->uid);
 	if (in->password && u.public_key)
 		return err_set(a->e, E_INVALID, "ERR_INVALID_DATA: '%s' is a service account and has no password", in->uid);
 	/* A password would outlast the user's removal at the provider. */
@@ -251,6 +264,22 @@ static int drop_grants(struct apply *a, const char *uid, const char *gid)
 	return rc;
 }
 
+static int drop_delegates(struct apply *a, const char *maker)
+{
+	iam_User *users;
+	size_t count;
+	int rc = IAM_LIST(a->txn, &iam_users, iam_User, a->arena, &users, &count, a->e);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (!users[i].delegation || !same(users[i].delegation->maker, maker))
+			continue;
+		AUTO_ARENA struct arena scratch = ARENA_INIT;
+		rc = drop_grants(&(struct apply){ .txn = a->txn, .arena = &scratch, .e = a->e }, users[i].uid, NULL);
+		if (rc == 0)
+			rc = kv_del(a->txn, &iam_users, str_of(users[i].uid), a->e);
+	}
+	return rc;
+}
+
 static int user_delete(struct apply *a)
 {
 	const char *uid = a->in->uid;
@@ -268,6 +297,8 @@ static int user_delete(struct apply *a)
 	}
 	if (rc == 0)
 		rc = drop_grants(a, uid, NULL);
+	if (rc == 0 && !u.delegation)
+		rc = drop_delegates(a, uid);
 	return rc == 0 ? kv_del(a->txn, &iam_users, str_of(uid), a->e) : rc;
 }
 
@@ -316,6 +347,8 @@ static int member_add(struct apply *a)
 		rc = get_user(a, a->in->uid, &u);
 	if (rc != 0)
 		return rc;
+	if (u.delegation)
+		return err_set(a->e, E_INVALID, "ERR_INVALID_DATA: '%s' is a deploy token, which joins no group; grant to the token itself", u.uid);
 	char **members = arena_array(a->arena, char *, g.members_count + 1);
 	size_t n = 0;
 	for (; n < g.members_count && strcmp(g.members[n], u.uid) < 0; n++)

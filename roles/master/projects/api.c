@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The routes of projects. Whoever may read a project's group sees its releases. Variables and plans,
- * which may quote variables, are only for those who may also update the group.
+ * The routes of projects. Whoever may read a project's group sees its releases. Variables, and the
+ * files and plans that may quote variables, are only for those who may also update the group.
  */
+#include "net/base/time.h"
 #include "net/json_request.h"
+#include "roles/compose/release/derive.h"
 #include "roles/compose/release/order.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/kv/table.h"
@@ -13,7 +15,7 @@
 #include "roles/master/secrets/secret.h"
 #include "roles/node/access/permissions.h"
 
-#define PERMISSION "dcos:adminrouter:service:marathon"
+#define PERMISSION PROJECTS_PERMISSION
 
 static const struct access_door *door_of(const struct http_req *r)
 {
@@ -115,6 +117,29 @@ static void write_images(struct jw *w, const struct dom *record)
 	map_fini(&seen);
 }
 
+/* Both leave out a project that was stored under other keys. */
+static void write_brief(struct jw *w, const struct projects *ps, const char *id)
+{
+	AUTO_BUF struct buf json = BUF_INIT;
+	if (stored_read_brief(ps, id, &json, &(struct err){ 0 }) == 0)
+		jw_raw(w, NULL, buf_view(&json));
+}
+
+static void write_with_images(struct jw *w, const struct projects *ps, const char *id)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *record = NULL;
+	if (stored_read_record(ps, id, &a, &record, &(struct err){ 0 }) != 0 || !record)
+		return;
+	jw_obj(w, NULL);
+	jw_str(w, "id", id);
+	jw_str(w, "name", dom_text(record, "name", ""));
+	jw_int(w, "current", project_record_number(project_record_standing(record)));
+	jw_str(w, "state", dom_text(dom_find(record, "releases")->last, "state", NULL));
+	write_images(w, record);
+	jw_end(w);
+}
+
 static void projects_get(struct http_req *r)
 {
 	struct projects *ps = r->arg;
@@ -130,20 +155,10 @@ static void projects_get(struct http_req *r)
 	}
 	jw_obj(&w, NULL);
 	jw_arr(&w, "projects");
-	dom_each(ids, id) {
-		AUTO_ARENA struct arena a = ARENA_INIT;
-		struct dom *record = NULL;
-		if (!access_sees(door_of(r), r, rid_of(r, id->text), MAY_READ) ||
-		    stored_read_record(ps, id->text, &a, &record, &e) != 0 || !record)
-			continue;
-		jw_obj(&w, NULL);
-		jw_str(&w, "id", id->text);
-		jw_str(&w, "name", dom_text(record, "name", ""));
-		jw_int(&w, "current", project_record_number(project_record_standing(record)));
-		jw_str(&w, "state", dom_text(dom_find(record, "releases")->last, "state", NULL));
-		write_images(&w, record);
-		jw_end(&w);
-	}
+	const bool is_brief = http_query_bool(r, "brief", false);
+	dom_each(ids, id)
+		if (access_sees(door_of(r), r, rid_of(r, id->text), MAY_READ))
+			(is_brief ? write_brief : write_with_images)(&w, ps, id->text);
 	jw_end(&w);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
@@ -158,24 +173,24 @@ static bool secrets_are_sealed(struct http_req *r)
 	       table_get(txn, &r->arena, SECRET_SEAL, &item, &e) == 0;
 }
 
-/* Logins are never shown. */
+static int refuse_as_sealed(struct err *e)
+{
+	return err_set(
+		e, E_CONFLICT,
+		"the secret store is sealed; run `dcos security cluster secret-store unseal`");
+}
+
 static int write_variables(struct http_req *r, struct jw *w, const struct dom *record,
 			   struct err *e)
 {
-	static const char *const origins[] = { "stored", "shell", "files" };
 	yyjson_val *variables = NULL;
 	if (stored_read_json(r->arg, record, project_record_standing(record), "variables",
 			     &r->arena, &variables, e) != 0)
 		return e->code;
 	bool is_sealed = secrets_are_sealed(r);
 	if (is_sealed && yyjson_obj_size(json_at(variables, "stored")) > 0)
-		return err_set(e, E_CONFLICT,
-			       "the secret store is sealed; run `dcos security cluster "
-			       "secret-store unseal`");
-	jw_obj(w, "variables");
-	for (size_t i = 0; i < ARRAY_LEN(origins); i++)
-		write_json(w, origins[i], is_sealed ? NULL : json_at(variables, origins[i]));
-	jw_end(w);
+		return refuse_as_sealed(e);
+	sources_write_variables(w, is_sealed ? NULL : variables);
 	return 0;
 }
 
@@ -195,8 +210,10 @@ static void project_get(struct http_req *r)
 	jw_str(&w, "id", id);
 	jw_str(&w, "name", dom_text(record, "name", NULL));
 	jw_int(&w, "current", project_record_number(project_record_standing(record)));
-	jw_raw(&w, "pulled",
-	       str_of(record ? dom_json_text(&r->arena, dom_find(record, "pulled")) : "{}"));
+	write_json(&w, "pulled", dom_json_value(&r->arena, dom_find(record, "pulled")));
+	write_json(&w, "pulledAt", dom_json_value(&r->arena, dom_find(record, "pulledAt")));
+	if (dom_find(record, "clone"))
+		write_json(&w, "clone", dom_json_value(&r->arena, dom_find(record, "clone")));
 	jw_arr(&w, "releases");
 	dom_each(dom_find(record, "releases"), release)
 		driver_write_release(&w, NULL, record, release,
@@ -216,12 +233,13 @@ static void release_get(struct http_req *r)
 	struct jw w = jw_start(&out);
 	const char *id = id_in_path(r);
 	bool with_plan = str_eq(http_query(r, "embed"), STR("plan"));
+	bool with_source = str_eq(http_query(r, "embed"), STR("source"));
 	struct dom *record = NULL;
 	yyjson_val *plan = NULL;
 	struct err e = { 0 };
 	int64_t number = 0;
 	if (!serves(r, release_get) ||
-	    !admits(r, id, with_plan ? MAY_UPDATE : MAY_READ, release_get) ||
+	    !admits(r, id, with_plan || with_source ? MAY_UPDATE : MAY_READ, release_get) ||
 	    !read_record(r, id, &record))
 		return;
 	const struct str wanted = http_query(r, "number");
@@ -231,8 +249,10 @@ static void release_get(struct http_req *r)
 	if (!release)
 		(void)err_set(&e, E_NOTFOUND,
 			      "%s has no such release; `dcos compose releases` lists them", id);
-	if (!release || (with_plan && stored_read_json(r->arg, record, release, "plan", &r->arena,
-						       &plan, &e) != 0)) {
+	else if (with_source && secrets_are_sealed(r))
+		(void)refuse_as_sealed(&e);
+	if (e.code != 0 || (with_plan && stored_read_json(r->arg, record, release, "plan",
+							  &r->arena, &plan, &e) != 0)) {
 		http_reply_err(r, &e);
 		return;
 	}
@@ -240,6 +260,10 @@ static void release_get(struct http_req *r)
 	jw_str(&w, "id", id);
 	driver_write_release(&w, "release", record, release,
 			     map_find_c(&((struct projects *)r->arg)->slots, id));
+	if (with_source) {
+		sources_reply(r->arg, r, record, release, &w);
+		return;
+	}
 	if (plan)
 		write_json(&w, "plan", plan);
 	jw_end(&w);
@@ -272,6 +296,64 @@ static int choose_restored(const struct dom *record, struct release_request *req
 		       number);
 }
 
+/* An edit of older files would silently undo the release that came between. */
+static int check_edited(const struct dom *record, yyjson_val *order, struct err *e)
+{
+	const int64_t standing = project_record_number(project_record_standing(record));
+	if (project_record_first_pending(record) ||
+	    json_int(order, "basedOn", standing) != standing)
+		return err_set(e, E_CONFLICT, PROJECTS_EDIT_IS_STALE);
+	return 0;
+}
+
+static int check_base(const struct dom *record, const char *id, yyjson_val *order, struct err *e)
+{
+	const struct dom *standing = project_record_standing(record);
+	if (!standing || (!json_at(order, "source") && !dom_at(standing, "parts.source")))
+		return err_set(e, E_CONFLICT,
+			       "the cluster does not have the files of %s; check the name with "
+			       "`dcos compose ls`, or " COMPOSE_NEEDS_DIRECTORY,
+			       id);
+	return json_at(order, "edit") ? check_edited(record, order, e) : 0;
+}
+
+/* Services may use the secrets and volumes of the groups above them. */
+static int check_original(const char *original, const char *id, struct err *e)
+{
+	if (original[0] != '/' || path_fault(original))
+		return err_set(e, E_INVALID,
+			       "'%.200s' is not a project's id; write one such as /shop", original);
+	if (cstr_eq(id, original) || path_within(id, original) || path_within(original, id))
+		return err_set(e, E_INVALID,
+			       "%s is not apart from %s; give the clone another name or group", id,
+			       original);
+	return 0;
+}
+
+static void release_post(struct http_req *r);
+
+/* Sets request->base. Returns false as `admits` does. */
+static bool find_base(struct release_request *request, struct dom *record)
+{
+	struct http_req *r = request->req;
+	yyjson_val *order = yyjson_doc_get_root(request->body);
+	const char *original = json_str(order, "cloneOf", NULL);
+	struct err e = { 0 };
+	if (original && check_original(original, request->id, &e) != 0) {
+		http_reply_err(r, &e);
+		return false;
+	}
+	if (!release_derive_needs_original(order) && !json_at(order, "edit"))
+		return true;
+	if (original &&
+	    (!admits(r, original, MAY_UPDATE, release_post) || !read_record(r, original, &record)))
+		return false;
+	request->base = record;
+	if (check_base(record, original ? original : request->id, order, &e) != 0)
+		http_reply_err(r, &e);
+	return e.code == 0;
+}
+
 static void release_post(struct http_req *r)
 {
 	AUTO_JSON yyjson_doc *body = NULL;
@@ -292,7 +374,7 @@ static void release_post(struct http_req *r)
 	request.name = json_str(yyjson_doc_get_root(body), "name", "");
 	request.id = id_in_body(r, yyjson_doc_get_root(body));
 	if (!admits(r, request.id, MAY_UPDATE, release_post) ||
-	    !read_record(r, request.id, &record))
+	    !read_record(r, request.id, &record) || !find_base(&request, record))
 		return;
 	if (record && !cstr_eq(dom_text(record, "name", ""), request.name))
 		(void)err_set(&e, E_CONFLICT,
@@ -336,6 +418,15 @@ static void project_delete(struct http_req *r)
 	slot_reply(s, r, 200, STR("{}"));
 }
 
+/* A full map loses its oldest member. */
+static void put_newest(struct dom *map, const char *key, const char *text)
+{
+	dom_remove(map, dom_find(map, key));
+	dom_put_text(map, key, text);
+	if (map->count > LIMIT_COMPOSE_SERVICES)
+		dom_remove(map, map->first);
+}
+
 static void pulls_post(struct http_req *r)
 {
 	AUTO_JSON yyjson_doc *doc = NULL;
@@ -353,27 +444,36 @@ static void pulls_post(struct http_req *r)
 	if (!admits(r, id, MAY_UPDATE, pulls_post) ||
 	    !open_slot(r, id, json_str(body, "name", ""), &s))
 		return;
-	struct dom *pulled = dom_find(s->record, "pulled");
+	char *now = arena_alloc(&s->arena, 32);
+	time_iso(loop_unix_us(r->loop), now);
 	dom_each(dom_json_read(&s->arena, json_at(body, "pulled")), image) {
-		dom_remove(pulled, dom_find(pulled, image->key));
-		dom_put(pulled, image->key, image);
+		put_newest(dom_find(s->record, "pulled"), image->key, image->text);
+		put_newest(dom_open(s->record, "pulledAt", DOM_MAP), image->key, now);
 	}
-	while (pulled->count > LIMIT_COMPOSE_SERVICES)
-		dom_remove(pulled, pulled->first);
 	slot_save(s);
 	slot_reply(s, r, 200, STR("{}"));
+}
+
+static void tokens_call(struct http_req *r)
+{
+	const char *id = id_in_path(r);
+	if (serves(r, tokens_call) && admits(r, id, MAY_UPDATE, tokens_call))
+		tokens_serve(r->arg, r, id);
 }
 
 /* clang-format off */
 const struct route project_routes[] = {
 	/* method path                               handler          permission  body                 help */
-	{ GET,    "/dcos/v1/compose/projects",       projects_get,    PERMISSION, 0,                   "The stored projects, and the images of their releases" },
+	{ GET,    "/dcos/v1/compose/projects",       projects_get,    PERMISSION, 0,                   "The stored projects, and the images of their releases. ?brief=" },
 	{ GET,    "/dcos/v1/compose/projects/{*id}", project_get,     PERMISSION, 0,                   "A project's releases. ?embed=variables" },
 	{ DELETE, "/dcos/v1/compose/projects/{*id}", project_delete,  PERMISSION, 0,                   "Forget its releases and variables; its services stay" },
 	{ POST,   "/dcos/v1/compose/pulls",          pulls_post,      PERMISSION, MIB,                 "Leave digests for the next release" },
 	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun=" },
-	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan" },
+	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan|source" },
 	{ DELETE, "/dcos/v1/compose/releases/{*id}", releases_delete, PERMISSION, 0,                   "Cancel the releases that have not ended" },
+	{ GET,    "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 0,                   "A project's deploy tokens" },
+	{ POST,   "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 64 * KIB,            "Make one: {name, expiresSeconds, allow}" },
+	{ DELETE, "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 0,                   "Revoke one. ?name=" },
 	ROUTE_END,
 };
 /* clang-format on */

@@ -12,6 +12,7 @@
  */
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "roles/compose/release/derive.h"
 #include "roles/compose/release/members.h"
 #include "roles/master/metronome/of_apps.h"
 #include "roles/master/projects/projects_int.h"
@@ -27,6 +28,9 @@ enum {
 	STANDING_RESULT,
 	RESTORED_VARIABLES,
 	RESTORED_RESULT,
+	BASE_SOURCE, /* these three may be of another project */
+	BASE_VARIABLES,
+	BASE_RESULT,
 	INPUTS
 };
 enum { NEW_ORDER, NEW_SOURCE, NEW_VARIABLES, NEW_PLAN, NEW_RESULT, NEW_ADOPTED, OUTPUTS };
@@ -58,6 +62,8 @@ struct release_driver {
 	yyjson_doc *body; /* of the request; NULL for a stored release */
 	const char *authorization;
 	struct release_input in;
+	const char *base_id; /* NULL: the request builds on no release */
+	struct release_base base;
 	yyjson_val *saved;
 	struct release_part inputs[INPUTS], outputs[OUTPUTS];
 	struct rollout *rollout;
@@ -81,15 +87,24 @@ static int unpack_inputs(struct release_driver *d, struct err *e)
 		&d->in.standing.result,
 		&d->in.restored.variables,
 		&d->in.restored.result,
+		&d->base.source,
+		&d->base.release.variables,
+		&d->base.release.result,
 	};
 	for (size_t i = 0; i < INPUTS; i++) {
-		if (stored_unpack(d->key, d->in.group, &d->inputs[i], &d->arena, places[i], e) != 0)
+		const char *project = i < BASE_SOURCE ? d->in.group : d->base_id;
+		if (stored_unpack(d->key, project, &d->inputs[i], &d->arena, places[i], e) != 0)
 			return e->code;
 		stored_part_fini(&d->inputs[i]);
 	}
 	if (order)
 		d->authorization = json_str(order, "authorization", NULL);
 	d->in.order = order ? order : yyjson_doc_get_root(d->body);
+	if (d->base_id)
+		d->in.order = release_derive(&d->arena, &d->in, &d->base);
+	if (!d->in.order)
+		return err_set(e, E_TOOBIG,
+			       "the project's files are too large; " COMPOSE_NEEDS_DIRECTORY);
 	d->in.source = source ? source : json_at(d->in.order, "source");
 	return 0;
 }
@@ -257,8 +272,9 @@ static void think(struct release_driver *d)
 
 /* Reads what the plan needs of the record. `own` is the stored release, or NULL for a request. */
 static int read_inputs(struct release_driver *d, const struct dom *record, const struct dom *own,
-		       struct err *e)
+		       const struct dom *base_record, struct err *e)
 {
+	const struct dom *base = project_record_standing(base_record);
 	const struct dom *standing = project_record_standing_before(
 		record, own ? project_record_number(own) : INT64_MAX);
 	const struct dom *restored = project_record_find(record, d->restores);
@@ -275,6 +291,9 @@ static int read_inputs(struct release_driver *d, const struct dom *record, const
 		{ standing, "result" },
 		{ restored, "variables" },
 		{ restored, "result" },
+		{ base, "source" },
+		{ base, "variables" },
+		{ base, "result" },
 	};
 	struct dom *facts = dom_new(&d->arena, DOM_MAP);
 	if (d->in.kind == RELEASE_ROLLBACK && !restored && !dom_find(own, "rollout"))
@@ -282,17 +301,21 @@ static int read_inputs(struct release_driver *d, const struct dom *record, const
 			       (long long)d->restores);
 	for (size_t i = 0; i < INPUTS; i++) {
 		struct err why = { 0 };
-		int rc = stored_read_part(d->projects, record, wanted[i].release, wanted[i].role,
-					  &d->inputs[i], &why);
+		int rc = stored_read_part(d->projects, i < BASE_SOURCE ? record : base_record,
+					  wanted[i].release, wanted[i].role, &d->inputs[i], &why);
 		if (rc == E_NOTFOUND && i == STANDING_RESULT) /* what runs is then adopted */
 			stored_part_fini(&d->inputs[i]);
 		else if (rc != 0)
 			return err_set(e, rc, "%s", why.text);
 	}
-	if (dom_find(record, "isNew"))
-		dom_put_bool(facts, "isNew", dom_true(record, "isNew"));
-	dom_put(facts, "pulled",
-		dom_json_read(&d->arena, dom_json_value(&d->arena, dom_find(record, "pulled"))));
+	dom_each(record, fact)
+		if (cstr_eq(fact->key, "isNew") || cstr_eq(fact->key, "pulled") ||
+		    cstr_eq(fact->key, "clone"))
+			dom_put(facts, fact->key,
+				dom_json_read(&d->arena, dom_json_value(&d->arena, fact)));
+	d->base_id = arena_strdup(&d->arena, dom_text(base_record, "id", NULL));
+	d->base.name = arena_strdup(&d->arena, dom_text(base_record, "name", NULL));
+	d->base.release.head = dom_json_value(&d->arena, base);
 	d->in.record = dom_json_value(&d->arena, facts);
 	d->in.standing.head = dom_json_value(&d->arena, standing);
 	d->in.restored.head = dom_json_value(&d->arena, restored);
@@ -376,7 +399,7 @@ void driver_write_release(struct jw *w, const char *key, const struct dom *recor
 	static const char *const shown[] = { "number",      "kind",     "state",   "created",
 					     "ended",       "user",     "author",  "commit",
 					     "message",     "restores", "changed", "reason",
-					     "failedTasks", "services" };
+					     "failedTasks", "services", "via" };
 	const struct release_driver *d =
 		slot && slot->driver && slot->driver->release == release ? slot->driver : NULL;
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -497,7 +520,7 @@ static int check_schedules(struct release_driver *d, struct err *e)
 	return e->code;
 }
 
-/* An earlier release would run without the variables, and could not run the jobs. */
+/* An earlier release would run without the variables, run no jobs, and keep no clone apart. */
 static int note_features(struct release_driver *d, struct err *e)
 {
 	struct store *store = d->projects->master->store;
@@ -505,6 +528,9 @@ static int note_features(struct release_driver *d, struct err *e)
 	if (dom_first(dom_find(plan->variables, "stored")) &&
 	    store_use_feature(store, PROJECTS_LEVEL, "stored variables of Compose projects", e) !=
 		    0)
+		return e->code;
+	if (plan->to.clone &&
+	    store_use_feature(store, PROJECTS_LEVEL, "clones of Compose projects", e) != 0)
 		return e->code;
 	return has_schedules(plan) ? of_apps_use_feature(d->projects->master->metronome, e) : 0;
 }
@@ -517,6 +543,8 @@ static void record_plan(struct release_driver *d)
 		return;
 	if (!dom_find(s->record, "isNew"))
 		dom_put_bool(s->record, "isNew", plan->to.is_new);
+	if (plan->to.clone)
+		dom_put(s->record, "clone", copy_to(s, plan->to.clone));
 	if (d->in.kind != RELEASE_FILES)
 		share_part(d->release,
 			   project_record_find(s->record, d->in.kind == RELEASE_ROLLBACK
@@ -629,6 +657,18 @@ static void adopt(struct release_driver *d, struct project_slot *s)
 	}
 }
 
+/* How a release was asked for, where its kind does not tell; or NULL. */
+static const char *via_of(yyjson_val *request)
+{
+	if (json_at(request, "source"))
+		return NULL;
+	if (json_at(request, "edit"))
+		return "edit";
+	return json_at(request, "cloneOf")   ? "clone"
+	       : json_at(request, "domains") ? "domains"
+					     : NULL;
+}
+
 static struct dom *add_release(struct release_driver *d, struct project_slot *s)
 {
 	static const char *const texts[] = { "commit", "author", "message" };
@@ -637,6 +677,7 @@ static struct dom *add_release(struct release_driver *d, struct project_slot *s)
 	struct dom *release = project_record_add(s->record, kinds[d->in.kind], RELEASE_WAITING);
 	put_now(s, release, "created");
 	put_copy(release, "user", d->req->uid);
+	dom_put_text(release, "via", via_of(yyjson_doc_get_root(d->body)));
 	if (d->in.kind != RELEASE_FILES)
 		put_copy(release, "commit", dom_text(like, "commit", NULL));
 	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
@@ -673,6 +714,12 @@ static void admit(struct release_driver *d)
 		answer_only(d, 200, s->record, project_record_standing(s->record));
 		return;
 	}
+	bool is_fresh = !d->had_pending && d->last == (int64_t)dom_number(s->record, "last", 0);
+	if (!is_fresh && cstr_eq(d->base_id, s->id)) {
+		(void)err_set(&e, E_CONFLICT, PROJECTS_EDIT_IS_STALE);
+		fail(d, &e);
+		return;
+	}
 	make_way(d, s);
 	if (project_record_count_pending(s->record) >= LIMIT_RELEASES_PENDING) {
 		http_reply_message(
@@ -682,7 +729,6 @@ static void admit(struct release_driver *d)
 		driver_stop(d);
 		return;
 	}
-	bool is_fresh = !d->had_pending && d->last == (int64_t)dom_number(s->record, "last", 0);
 	if (is_fresh && d->rollout->plan->adopts)
 		adopt(d, s);
 	struct dom *release = add_release(d, s);
@@ -831,7 +877,7 @@ void driver_submit(struct projects *ps, const struct release_request *request,
 			arena_printf(&d->arena, "Authorization: token=" STR_FMT, STR_ARG(token));
 	r->user = d;
 	r->gone = driver_on_gone;
-	if (read_inputs(d, record, NULL, &e) != 0)
+	if (read_inputs(d, record, NULL, request->base, &e) != 0)
 		fail(d, &e);
 	else
 		think(d);
@@ -847,7 +893,7 @@ void driver_resume(struct project_slot *s)
 			d->in.kind = (enum release_kind)i;
 	d->restores = (int64_t)dom_number(release, "restores", 0);
 	take_turn(d, s, release);
-	if (read_inputs(d, s->record, release, &e) != 0)
+	if (read_inputs(d, s->record, release, NULL, &e) != 0)
 		fail(d, &e);
 	else
 		think(d);

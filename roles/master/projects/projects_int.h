@@ -4,6 +4,8 @@
  *
  *   projects.c   leadership
  *   api.c        HTTP
+ *   sources.c    shows the files of a release
+ *   tokens.c     deploy tokens
  *   driver.c     one release, from its plan to its outcome
  *   digests.c    asks agents what the names of images stand for
  *   slots.c      the records that are being changed, and the requests that wait for them
@@ -18,7 +20,11 @@
 #include "roles/master/kv/call.h"
 #include "roles/master/projects/projects.h"
 
-#define PROJECTS_LEVEL 5
+#define PROJECTS_LEVEL      5
+#define PROJECTS_PERMISSION "dcos:adminrouter:service:marathon"
+#define PROJECTS_EDIT_IS_STALE                                                                     \
+	"the project has a newer release than the one that was edited; when that has ended, edit " \
+	"its files"
 
 struct project_slot;
 
@@ -63,6 +69,9 @@ int stored_read_record(const struct projects *ps, const char *id, struct arena *
 		       struct err *e);
 /* The ids of all projects, or of those with pending releases. */
 int stored_list(const struct projects *ps, bool only_busy, struct dom *out_ids, struct err *e);
+
+/* Appends project_record_write_brief of the project without reading its record. */
+int stored_read_brief(const struct projects *ps, const char *id, struct buf *out, struct err *e);
 
 /* Changes of the key-value service, as many calls as their size needs. */
 struct stored_changes {
@@ -140,7 +149,8 @@ struct release_request {
 	yyjson_doc *body; /* the driver takes it */
 	enum release_kind kind;
 	const char *id, *name;
-	int64_t restores; /* the release of a rollback; else 0 */
+	int64_t restores;       /* the release of a rollback; else 0 */
+	const struct dom *base; /* the record on whose standing release it builds, or NULL */
 };
 /* Plans the release and answers the request. `record` is stored as it is, or NULL. */
 void driver_submit(struct projects *ps, const struct release_request *request,
@@ -158,3 +168,16 @@ size_t driver_count_planning(const struct projects *ps);
 /* Writes a release as the API shows it to readers. `slot` may be NULL. */
 void driver_write_release(struct jw *w, const char *key, const struct dom *record,
 			  const struct dom *release, const struct project_slot *slot);
+
+/* ---- tokens.c ---- */
+
+/* Lists, makes or revokes a token, by r's method. r's user may update the project. */
+void tokens_serve(struct projects *ps, struct http_req *r, const char *project);
+
+/* ---- sources.c ---- */
+
+/* Writes the member "variables" from that part of a release, which may be NULL. */
+void sources_write_variables(struct jw *w, yyjson_val *variables);
+/* Adds the release's files and variables to the open object of `w`, and answers r. Takes w's buffer. */
+void sources_reply(struct projects *ps, struct http_req *r, const struct dom *record,
+		   const struct dom *release, struct jw *w);

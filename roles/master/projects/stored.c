@@ -3,6 +3,7 @@
  * The keys of a project, below dcos/projects/:
  *
  *     records/ID          its record (roles/compose/release/record.h), compressed and sealed
+ *     briefs/ID           its line in the list of projects, sealed
  *     parts/ID:PART.N     the pieces of a part
  *     busy/ID             exists while a release is pending
  *     images/ID           the record's digests in plain text, for Marathon (data_image.h)
@@ -19,6 +20,7 @@
 #include "roles/master/projects/projects_int.h"
 
 #define RECORD_KEYS "dcos/projects/records"
+#define BRIEF_KEYS  "dcos/projects/briefs"
 #define PART_KEYS   "dcos/projects/parts"
 #define BUSY_KEYS   "dcos/projects/busy"
 #define PIECE_BYTES ((size_t)LIMIT_KV_VALUE_BYTES)
@@ -144,6 +146,19 @@ int stored_read_record(const struct projects *ps, const char *id, struct arena *
 	return 0;
 }
 
+int stored_read_brief(const struct projects *ps, const char *id, struct buf *out, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *key = arena_printf(&a, BRIEF_KEYS "%s", id);
+	keyval_Item item;
+	int rc = store_read(ps->master->store, &txn, e);
+	if (rc == 0)
+		rc = table_get(txn, &a, key, &item, e);
+	return rc != 0 ? rc
+		       : seal_open_by_key(ps->key, str_of(key), pb_bytes_view(item.value), out, e);
+}
+
 struct id_listing {
 	struct str prefix;
 	struct dom *ids;
@@ -208,6 +223,18 @@ static int delete_strays(const struct projects *ps, struct stored_changes *c,
 	return 0;
 }
 
+static int put_brief(const struct projects *ps, struct stored_changes *c, const struct dom *record,
+		     struct err *e)
+{
+	AUTO_BUF struct buf json = BUF_INIT, sealed = BUF_INIT;
+	AUTO_FREE char *key = xasprintf(BRIEF_KEYS "%s", dom_text(record, "id", ""));
+	project_record_write_brief(record, &json);
+	if (seal_write_by_key(ps->key, str_of(key), buf_view(&json), &sealed, e) != 0)
+		return e->code;
+	change(c, MOVE(key), buf_view(&sealed));
+	return 0;
+}
+
 int stored_put_record(const struct projects *ps, struct stored_changes *c, const struct dom *record,
 		      struct err *e)
 {
@@ -226,12 +253,13 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c, const
 	change(c, xasprintf(PROJECT_IMAGE_KEYS "%s", id), buf_view(&digests));
 	change(c, xasprintf(BUSY_KEYS "%s", id),
 	       project_record_first_pending(record) ? STR("") : str_n(NULL, 0));
-	return 0;
+	return put_brief(ps, c, record, e);
 }
 
 void stored_delete_record(struct stored_changes *c, const struct dom *record)
 {
-	static const char *const prefixes[] = { RECORD_KEYS, PROJECT_IMAGE_KEYS, BUSY_KEYS };
+	static const char *const prefixes[] = { RECORD_KEYS, BRIEF_KEYS, PROJECT_IMAGE_KEYS,
+						BUSY_KEYS };
 	const char *id = dom_text(record, "id", "");
 	stored_delete_parts(c, id, dom_find(record, "parts"));
 	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)

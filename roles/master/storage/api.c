@@ -101,6 +101,15 @@ static bool permits_word(struct http_req *r, const char *word, enum may may)
 	return is_id || access_permits(door_of(r), r, rid_of(r, select_name(&r->arena, word)), may);
 }
 
+static bool permits_pairs(struct http_req *r, const volume_Operation *o)
+{
+	for (size_t i = 0; i < o->sources_count; i++)
+		if (!permits_word(r, o->sources[i], actions[volume_Operation_Type_EXPORT]) ||
+		    !permits_word(r, o->targets[i], actions[volume_Operation_Type_IMPORT]))
+			return false;
+	return true;
+}
+
 static bool permits(struct http_req *r, const volume_Operation *o)
 {
 	enum may may = actions[o->type];
@@ -108,6 +117,8 @@ static bool permits(struct http_req *r, const volume_Operation *o)
 		return access_permits(door_of(r), r, "dcos:adminrouter:ops:mesos", MAY_FULL) &&
 		       (access_mode(door_of(r)->access) != iam_Mode_STRICT ||
 			access_permits(door_of(r), r, "dcos:mesos:master:agent", MAY_DELETE));
+	if (o->type == volume_Operation_Type_DUPLICATE)
+		return permits_pairs(r, o);
 	if (!may)
 		return access_permits(door_of(r), r, SUPERUSER, MAY_FULL);
 	return permits_word(r, o->volume, may) && (!o->to || permits_word(r, o->to, may));
@@ -131,6 +142,12 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 			       "the operation has no valid type; see `dcos-node help volumes`");
 	if (actions[out->type] && (!out->volume || !out->volume[0]))
 		return err_set(e, E_INVALID, "the operation names no volume");
+	if (out->type == volume_Operation_Type_DUPLICATE &&
+	    (out->sources_count == 0 || out->sources_count > LIMIT_VOLUME_DUPLICATES ||
+	     out->sources_count != out->targets_count))
+		return err_set(e, E_INVALID,
+			       "the operation needs 1 to %d sources, and a target for each",
+			       LIMIT_VOLUME_DUPLICATES);
 	if (out->type == volume_Operation_Type_EVACUATE && !out->node)
 		return err_set(e, E_INVALID, "the operation names no node");
 	if (out->dry_run && out->type != volume_Operation_Type_PROTECT &&

@@ -3,6 +3,7 @@
  * See policy.h. The facts, whose keys are sorted so that each question is one search:
  *
  *   key                            value
+ *   D uid                          the uid of this delegate's maker
  *   G SUBJECT RESOURCE CHECKSUM    actions u8, the resource as it was written
  *   K kid                          public key, PEM
  *   M uid gid                      1
@@ -12,7 +13,8 @@
  *   U uid                          since_us i64
  *
  * A subject is "u" + uid or "g" + gid, so a user and a group may share a name. RESOURCE is
- * normalized; the checksum keeps its spellings apart.
+ * normalized; the checksum keeps its spellings apart. Delegated rights have the subject "d" + uid,
+ * which nodes of earlier releases do not look for, and so deny.
  */
 #include "roles/node/access/policy.h"
 
@@ -129,6 +131,17 @@ static void list_grants(struct buf *out, const iam_Resource *r)
 	}
 }
 
+static void list_delegation(struct buf *out, const char *uid, const iam_Delegation *d)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	list_fact(out, "D", str_of(uid), str_of(d->maker));
+	for (size_t i = 0; i < d->rids_count; i++) {
+		struct str plain = plain_rid(&a, d->rids[i]);
+		list_fact(out, "Gd", str_of(arena_printf(&a, "%s " STR_FMT " %zu", uid, STR_ARG(plain), i)),
+			  str_of(arena_printf(&a, "%c%s", MAY_FULL, d->rids[i])));
+	}
+}
+
 void policy_list_facts(const iam_Policy *part, struct buf *out)
 {
 	char mode = (char)part->mode;
@@ -137,6 +150,8 @@ void policy_list_facts(const iam_Policy *part, struct buf *out)
 	for (size_t i = 0; i < part->users_count; i++) {
 		const iam_User *u = &part->users[i];
 		list_fact(out, "U", str_of(u->uid), str_n((const char *)&u->since_us, sizeof(u->since_us)));
+		if (u->delegation)
+			list_delegation(out, u->uid, u->delegation);
 	}
 	for (size_t i = 0; i < part->groups_count; i++)
 		list_members(out, &part->groups[i]);
@@ -312,12 +327,8 @@ static size_t parent(const char *rid, size_t len)
 	return cut > (ssize_t)root ? (size_t)cut : root;
 }
 
-bool policy_allows(const struct policy *p, const char *uid, const char *rid, enum may action, struct reason *out)
+static bool holds(const struct policy *p, const char *uid, const char *rid, enum may action, struct reason *out)
 {
-	struct reason ignored;
-	out = out ? out : &ignored;
-	if (p == policy_of_callers())
-		return granted_to_caller(uid, rid, action, out);
 	bool known = is_user(p, uid);
 	if (known && is_superuser(p, uid, out))
 		return true;
@@ -328,12 +339,58 @@ bool policy_allows(const struct policy *p, const char *uid, const char *rid, enu
 	return false;
 }
 
-bool policy_allows_some(const struct policy *p, const char *uid, const char *rid, enum may action)
+static bool holds_some(const struct policy *p, const char *uid, const char *rid, enum may action)
 {
 	struct reason ignored;
-	return is_user(p, uid) && (policy_allows(p, uid, rid, action, NULL) ||
+	return is_user(p, uid) && (holds(p, uid, rid, action, &ignored) ||
 				   granted_to(p, &(struct grant_query){ uid, str_of(rid), ':', action }, &ignored) ||
 				   granted_to(p, &(struct grant_query){ uid, str_of(rid), '/', action }, &ignored));
+}
+
+/* NULL unless uid is a delegate. */
+static const char *maker_of(const struct policy *p, const char *uid)
+{
+	const struct fact_row *row = uid ? find(p, "D", str_of(uid)) : NULL;
+	return row ? row->value.p : NULL;
+}
+
+bool policy_is_delegate(const struct policy *p, const char *uid) { return p && maker_of(p, uid); }
+
+/* The delegated resource that covers rid, or NULL. */
+static const char *delegated(const struct policy *p, const char *uid, const char *rid)
+{
+	const char *found = NULL;
+	for (size_t len = strlen(rid); !found && len > 0; len = parent(rid, len))
+		found = granted(p, "Gd", uid, &(struct grant_query){ uid, str_n(rid, len), ' ', MAY_FULL });
+	return found;
+}
+
+bool policy_allows(const struct policy *p, const char *uid, const char *rid, enum may action, struct reason *out)
+{
+	struct reason ignored;
+	out = out ? out : &ignored;
+	if (p == policy_of_callers())
+		return granted_to_caller(uid, rid, action, out);
+	if (holds(p, uid, rid, action, out))
+		return true;
+	const char *maker = maker_of(p, uid), *cover = maker ? delegated(p, uid, rid) : NULL;
+	if (!cover)
+		return false;
+	bool allowed = holds(p, maker, rid, action, out);
+	*out = allowed ? (struct reason){ "given to the deploy token", cover, NULL }
+		       : (struct reason){ "not granted to the deploy token's maker", NULL, NULL };
+	return allowed;
+}
+
+bool policy_allows_some(const struct policy *p, const char *uid, const char *rid, enum may action)
+{
+	const char *maker = maker_of(p, uid);
+	if (holds_some(p, uid, rid, action))
+		return true;
+	return maker && holds_some(p, maker, rid, action) &&
+	       (delegated(p, uid, rid) ||
+		granted(p, "Gd", uid, &(struct grant_query){ uid, str_of(rid), ':', action }) ||
+		granted(p, "Gd", uid, &(struct grant_query){ uid, str_of(rid), '/', action }));
 }
 
 bool policy_allows_app(const struct policy *p, struct arena *a, const char *uid,

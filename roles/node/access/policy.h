@@ -6,6 +6,8 @@
  * but not "…:services:/dev2", and "…:role" covers "…:role:web". A trailing slash, with or without a
  * star, makes no difference. Any action on "dcos:superuser" grants everything, as does membership
  * in the group "superusers".
+ *
+ * A delegate, the user of a deploy token, has each delegated right only while its maker has it too.
  */
 #pragma once
 
@@ -49,6 +51,7 @@ struct reason {
 bool policy_allows(const struct policy *p, const char *uid, const char *rid, enum may action, struct reason *out);
 /* Whether the action is granted on rid or on anything below it. */
 bool policy_allows_some(const struct policy *p, const char *uid, const char *rid, enum may action);
+bool policy_is_delegate(const struct policy *p, const char *uid);      /* either may be NULL */
 /* Whether a grant on the app, or on its job, gives this permission. Allocates in the arena. */
 bool policy_allows_app(const struct policy *p, struct arena *a, const char *uid,
 		       const struct app_permission *of, const char *app, struct reason *out);

@@ -133,6 +133,31 @@ test_all_nodes_run_the_digest_of_the_release() {
 	dcos compose down
 }
 
+test_a_pull_policy_with_a_period_pulls_when_that_has_passed() {
+	export DAILY=master.mesos:5000/daily
+	project daily <<<'services: {a: {image: $DAILY, init: true, healthcheck: {test: "true"}, pull_policy: $POLICY}}'
+	runs_after_up() { POLICY=$1 up && [ "$(inside a sh -c 'echo $VERSION')" = "$2" ]; }
+	WEB=$DAILY push_web 1
+	runs_after_up daily 1
+	WEB=$DAILY push_web 2
+	for policy in daily weekly every_1w2d12h; do
+		runs_after_up $policy 1
+		not said 'has no effect'
+	done
+	eventually 10 runs_after_up every_1s 2
+	dcos compose -p daily down
+}
+
+test_a_refused_release_renews_no_volume() {
+	project renewed <<<'services: {a: {image: $BOX, init: true, healthcheck: {test: "true"}, volumes: [/data]}}'
+	up
+	inside a sh -c 'echo kept >/data/file'
+	echo 'services: {b: {image: $BOX, x-dcos: {schedule: never}}}' >compose.override.yaml
+	refused 'the schedule of b' up -V
+	[ "$(inside a cat /data/file)" = kept ]
+	dcos compose down
+}
+
 # SITUATION | what brings it about | flags of `up` | the same in a request | the plan says
 SITUATIONS='
 	nothing new      | :                                               |                      | {}                         | Nothing to change

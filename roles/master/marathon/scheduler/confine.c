@@ -307,6 +307,11 @@ bool confine_permits(const struct confine_request *c, const struct spec *s, cons
 	    !permits(c, PERMISSION_HOST_RESOURCES, shown_id, "had no limits in that version",
 		     "send its definition instead"))
 		return false;
+	/* Outside of tenants that is free for people, but a pushed file must not take the node's ports. */
+	if ((has.reach & ~had.reach & IN_HOST_NETWORK) && c->door &&
+	    policy_is_delegate(access_policy(c->door->access), c->req->uid) &&
+	    !permits(c, ways_out[0].rid, shown_id, ways_out[0].effect, "remove network_mode"))
+		return false;
 	if (tenant_of(c->door, c->path).len == 0)
 		return !has.limited || spec_burst_milli(s) == 0 ||
 		       permits(c, PERMISSION_HOST_RESOURCES, shown_id,

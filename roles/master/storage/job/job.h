@@ -134,7 +134,7 @@ int replace_note_superseded(struct volume_job *j, const volume_Volume *v, int64_
 typedef int job_fn(struct volume_job *j);
 job_fn manage_create, manage_remove, manage_purge, manage_restore, manage_resize, manage_cancel;
 job_fn move_volume, move_evacuate;
-job_fn archive_export, archive_import;
+job_fn archive_export, archive_import, duplicate_volumes;
 job_fn save_backup, save_check_images;
 job_fn saved_list, saved_verify, saved_restore, saved_remove;
 job_fn schedule_set, schedule_pause;

@@ -12,6 +12,7 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_MOVE]            = move_volume,
 	[volume_Operation_Type_EXPORT]          = archive_export,
 	[volume_Operation_Type_IMPORT]          = archive_import,
+	[volume_Operation_Type_DUPLICATE]       = duplicate_volumes,
 	[volume_Operation_Type_EVACUATE]        = move_evacuate,
 	[volume_Operation_Type_BACKUP_CREATE]   = save_backup,
 	[volume_Operation_Type_BACKUP_LIST]     = saved_list,

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The part of a plan that makes a project a clone, and brings the original's data. */
+#include "net/dom_json.h"
+#include "roles/compose/release/plan_int.h"
+#include "roles/mesos/anchor_volume.h"
+
+/* Its volumes and domains would be exchanged under a project that serves. */
+static void check_vacant(struct release_plan *p, const char *original)
+{
+	const char *present = json_str(p->in->record, "clone.of", NULL);
+	if (!p->in->record)
+		compose_fail(&p->compose, NULL,
+			     "a clone needs masters of release 0.4.0 and the right to update %s; "
+			     "see `dcos-node help upgrades`",
+			     p->to.group);
+	else if (present ? !cstr_eq(present, original)
+			 : plan_has_apps(p) ||
+				   yyjson_obj_size(json_at(p->in->standing.head, "services")) > 0)
+		compose_fail(&p->compose, NULL,
+			     "the project %s exists, and is no clone of %s; choose another name",
+			     p->in->name, original);
+}
+
+void plan_aim(struct release_plan *p)
+{
+	yyjson_val *order = p->in->order, *stored = json_at(p->in->record, "clone");
+	const char *original = json_str(order, "cloneOf", NULL);
+	const char *domains = compose_source_lines(&p->compose, json_at(order, "domains"));
+	struct dom *clone = stored || original ? dom_json_read(&p->compose.arena, stored) : NULL;
+	p->to.clone = clone;
+	if (!original) {
+		p->to.domains = domains;
+		return;
+	}
+	check_vacant(p, original);
+	dom_put_text(clone, "of", original);
+	dom_put_text(clone, "domain", json_str(order, "cloneDomain", NULL));
+	dom_put_text(clone, "domains", domains);
+	p->to.is_moving = plan_asks(p, "withData");
+}
+
+/* Returns whether the original has a volume at this place of the service. */
+static bool add_copy(struct release_plan *p, struct dom *copy, const char *service,
+		     const char *place, const char *target)
+{
+	yyjson_val *mounts = yyjson_obj_get(json_at(p->in->order, "copies"), service);
+	const char *source = yyjson_get_str(yyjson_obj_get(mounts, place));
+	if (dom_lists(dom_find(copy, "targets"), target))
+		return true;
+	if (!source || !compose_has_volume(&p->to, source))
+		return false;
+	dom_put_text(dom_open(copy, "sources", DOM_LIST), NULL, source);
+	dom_put_text(dom_open(copy, "targets", DOM_LIST), NULL, target);
+	if (compose_has_volume(&p->to, target))
+		compose_warn(&p->compose, NULL,
+			     "a copy of %s replaces the data in %s, which goes to the trash",
+			     source, target);
+	else
+		compose_inform(&p->compose, NULL, "%s: %s begins as a copy of %s", service, target,
+			       source);
+	return true;
+}
+
+struct dom *plan_data_copy(struct release_plan *p)
+{
+	struct dom *copy = dom_new(&p->compose.arena, DOM_MAP);
+	dom_put_text(copy, "type", "DUPLICATE");
+	dom_each(plan_asks(p, "withData") ? p->apps : NULL, app) {
+		const char *service = plan_service_in(app);
+		const char *of_image = arena_printf(copy->arena, "%s" COMPOSE_IMAGE_VOLUME,
+						    dom_text(app, "id", ""));
+		(void)add_copy(p, copy, service, COMPOSE_IMAGE_VOLUME, of_image); /* few have one */
+		dom_each(dom_at(app, "container.volumes"), row) {
+			const char *name = dom_text(row, "external.name", NULL),
+				   *place = dom_text(row, "containerPath", "");
+			if (name && !volume_is_anchor(name) &&
+			    !add_copy(p, copy, service, place, name))
+				compose_warn(&p->compose, NULL,
+					     "%s of %s is not copied, because the original has no "
+					     "volume of the cluster there; `dcos volume import %s` "
+					     "fills it",
+					     place, service, name);
+		}
+	}
+	return dom_find(copy, "targets") ? copy : NULL;
+}

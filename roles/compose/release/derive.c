@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/derive.h"
+
+#include "net/dom_json.h"
+#include "roles/compose/load/source_files.h"
+#include "roles/compose/release/plan_int.h"
+
+static bool takes_variables(yyjson_val *order)
+{
+	return json_bool(order, "withVariables", !json_at(order, "source"));
+}
+
+bool release_derive_needs_original(yyjson_val *order)
+{
+	return json_at(order, "cloneOf") &&
+	       (takes_variables(order) || json_bool(order, "withData", false));
+}
+
+/* What the request says itself wins. */
+static void offer(struct dom *order, const char *member, const char *key, const char *text)
+{
+	struct dom *map = dom_open(order, member, DOM_MAP);
+	if (!dom_find(map, key))
+		dom_put_text(map, key, text);
+}
+
+static void offer_all(struct dom *order, const char *member, yyjson_val *map)
+{
+	dom_each(dom_json_read(order->arena, map), item)
+		offer(order, member, item->key, item->text);
+}
+
+/* A built image without `image:` is called after its project. */
+static void take_images(struct dom *order, const struct release_base *base, bool pins)
+{
+	struct arena *a = order->arena;
+	dom_each(dom_json_read(a, json_at(base->release.head, "services")), service) {
+		const char *name = dom_text(service, "name", NULL),
+			   *image = dom_text(service, "image", "");
+		if (!name)
+			continue;
+		if (pins && dom_find(service, "digest") && !strchr(image, '@'))
+			image = arena_printf(a, "%s@%s", image, dom_text(service, "digest", ""));
+		offer(order, "images", name, image);
+		if (cstr_eq(name, arena_printf(a, "%s-%s", base->name, service->key)))
+			offer(order, "images",
+			      arena_printf(a, "%s-%s", dom_text(order, "name", ""), service->key),
+			      image);
+	}
+}
+
+/* These describe the machine on which the files were read, and belong to the files. */
+static bool is_of_place(const char *variable)
+{
+	return !plan_can_store(variable) || cstr_eq(variable, "HOME") || cstr_eq(variable, "PWD");
+}
+
+/* Only at first: cloning again must not bring back a production key that the clone has replaced. */
+static void take_variables(struct dom *order, const struct release_input *in,
+			   const struct release_base *base)
+{
+	static const char *const origins[] = { "shell", "stored", "files" }; /* the first wins */
+	yyjson_val *own = json_at(in->standing.variables, "stored");
+	const size_t count = ARRAY_LEN(origins) - (json_at(in->order, "source") ? 0 : 1);
+	offer_all(order, "logins", json_at(base->release.variables, "logins"));
+	if (json_at(in->record, "clone") &&
+	    yyjson_obj_size(json_at(in->standing.head, "services")) > 0)
+		return;
+	for (size_t i = 0; i < count; i++)
+		dom_each(dom_json_read(order->arena, json_at(base->release.variables, origins[i])),
+			 variable)
+			if (!is_of_place(variable->key) && !yyjson_obj_get(own, variable->key))
+				offer(order, "variables", variable->key, variable->text);
+}
+
+static void take_files(struct dom *order, const struct release_base *base)
+{
+	struct arena *a = order->arena;
+	const bool has_domains = dom_first(dom_find(order, "domains"));
+	dom_put(order, "source", dom_json_read(a, base->source));
+	if (!dom_find(order, "commit"))
+		dom_put_text(order, "commit", json_str(base->release.head, "commit", NULL));
+	take_images(order, base, true);
+	dom_each(dom_json_read(a, json_at(base->release.variables, "shell")), variable)
+		if (is_of_place(variable->key))
+			offer(order, "environment", variable->key, variable->text);
+	dom_each(has_domains ? NULL : dom_json_read(a, json_at(base->release.head, "services")),
+		 service)
+		dom_each(dom_find(service, "domains"), domain)
+			dom_put_text(dom_open(order, "domains", DOM_LIST), NULL,
+				     arena_printf(a, "%s=%s", service->key, domain->text));
+}
+
+static void take_volumes(struct dom *order, const struct release_base *base)
+{
+	struct dom *copies = dom_open(order, "copies", DOM_MAP);
+	yyjson_val *app, *row;
+	size_t i, n, k, m;
+	yyjson_arr_foreach(json_at(base->release.result, "apps"), i, n, app) {
+		struct dom *mounts = dom_open(
+			copies, json_str(app, "labels." COMPOSE_SERVICE_LABEL, ""), DOM_MAP);
+		dom_put_text(mounts, COMPOSE_IMAGE_VOLUME,
+			     arena_printf(order->arena, "%s" COMPOSE_IMAGE_VOLUME,
+					  json_str(app, "id", "")));
+		yyjson_arr_foreach(json_at(app, "container.volumes"), k, m, row)
+			if (cstr_eq(json_str(row, "external.provider", ""), "dcos"))
+				dom_put_text(mounts, json_str(row, "containerPath", ""),
+					     json_str(row, "external.name", NULL));
+	}
+}
+
+static void apply_edit(struct dom *order, const struct release_base *base)
+{
+	struct dom *source = dom_put(order, "source", dom_json_read(order->arena, base->source));
+	source_files_edit(source, dom_find(order, "edit"));
+	dom_remove(order, dom_find(order, "edit"));
+	offer_all(order, "environment", json_at(base->release.variables, "shell"));
+	take_images(order, base, false);
+}
+
+yyjson_val *release_derive(struct arena *a, const struct release_input *in,
+			   const struct release_base *base)
+{
+	AUTO_ARENA struct arena scratch = ARENA_INIT;
+	struct dom *order = dom_json_read(&scratch, in->order);
+	if (dom_find(order, "edit")) {
+		apply_edit(order, base);
+		return dom_json_value(a, order);
+	}
+	if (takes_variables(in->order))
+		take_variables(order, in, base);
+	if (!dom_find(order, "source"))
+		take_files(order, base);
+	if (dom_true(order, "withData"))
+		take_volumes(order, base);
+	return dom_json_value(a, order);
+}

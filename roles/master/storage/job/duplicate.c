@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Copies volumes into others while their users run, as an export and an import would. The sources
+ * of one node are of one instant, as in a backup; a protected PostgreSQL is copied by itself,
+ * without a pause. A new volume is made on the node of its source.
+ */
+#include "roles/master/storage/job/postgres.h"
+
+struct duplication {
+	struct volume_list sources;
+	struct replacement targets;
+	struct pg_base base; /* its `archive` sends the sources, also those of a snapshot */
+};
+
+static bool is_database(const volume_Volume *v)
+{
+	return v->protection == protect_Record_Method_POSTGRES;
+}
+
+static int duplicate_fill(struct volume_job *j, struct replacement *r)
+{
+	struct duplication *d = container_of(r, struct duplication, targets);
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		const volume_Volume *source = &d->sources.rows[i];
+		const volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
+					    .dirs = &r->volumes.rows[i].dir,
+					    .dirs_count = 1,
+					    .bytes = source->used_bytes,
+					    .own_archive = true };
+		struct remote_copier stage;
+		leader_say(j, "Copying %s to %s", source->name, r->volumes.rows[i].name);
+		if (remote_open(j, r->to, unpack, &stage) != 0 ||
+		    remote_relay(&d->base.archive, &stage) != 0)
+			return j->err.code;
+		r->sources[i] = remote_stage(&stage);
+	}
+	return 0;
+}
+
+static int copy_together(struct volume_job *j, struct duplication *d)
+{
+	d->targets.to = job_node_of(d->sources.rows);
+	volume_each(&d->targets.volumes, v)
+		if (v->state == volume_Volume_State_READY)
+			d->targets.to = job_node_of(v);
+	int rc = leader_order(j, volume_Call_Verb_LOCK, &d->sources, NULL);
+	if (rc == 0 &&
+	    (!is_database(d->sources.rows) || pg_base_open(j, d->sources.rows, &d->base) != 0))
+		rc = remote_snapshot(j, &d->sources, &d->base.archive);
+	if (rc == 0)
+		rc = replace_run(j, &d->targets);
+	pg_console_close(&d->base.console);
+	return rc;
+}
+
+static bool has(const struct volume_list *l, const volume_Volume *wanted)
+{
+	volume_each(l, v)
+		if (cstr_eq(v->dir, wanted->dir))
+			return true;
+	return false;
+}
+
+/* Each volume is written once, and none is both read and written. */
+static int find_pair(struct volume_job *j, size_t index, struct volume_list *sources,
+		     struct volume_list *targets)
+{
+	const char *from = j->operation->sources[index], *to = j->operation->targets[index];
+	volume_Volume source, target;
+	if (select_or_new(j->arena, &j->all, from, &source, &j->err) != 0 ||
+	    select_or_new(j->arena, &j->all, to, &target, &j->err) != 0)
+		return j->err.code;
+	if (source.state != volume_Volume_State_READY)
+		return err_set(&j->err, E_NOTFOUND, "%s cannot be read now; see `dcos volume list`",
+			       from);
+	(void)select_add(j->arena, sources, &source);
+	if (has(sources, &target) || has(targets, &target) || has(targets, &source))
+		return err_set(&j->err, E_INVALID,
+			       "%s or %s is named twice; give each copy a volume of its own", from,
+			       to);
+	target.used_bytes = source.used_bytes;
+	(void)select_add(j->arena, targets, &target);
+	return 0;
+}
+
+int duplicate_volumes(struct volume_job *j)
+{
+	const size_t count = j->operation->sources_count;
+	struct volume_list sources = { 0 }, targets = { 0 };
+	bool *is_done = arena_array(j->arena, bool, count);
+	for (size_t i = 0; i < count; i++)
+		if (find_pair(j, i, &sources, &targets) != 0)
+			return j->err.code;
+	for (size_t i = 0; i < count; i++) {
+		struct duplication d = { .targets.fill = duplicate_fill };
+		if (is_done[i])
+			continue;
+		for (size_t k = i; k < count; k++) {
+			const volume_Volume *first = &sources.rows[i], *v = &sources.rows[k];
+			if (k > i && (is_database(first) || is_database(v) ||
+				      !cstr_eq(first->agent_id, v->agent_id)))
+				continue;
+			is_done[k] = true;
+			(void)select_add(j->arena, &d.sources, v);
+			(void)select_add(j->arena, &d.targets.volumes, &targets.rows[k]);
+		}
+		if (copy_together(j, &d) != 0)
+			return j->err.code;
+	}
+	return 0;
+}

@@ -1,0 +1,136 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Releases that build on a stored one: clones, edits of the files, and changes of domains.
+# shellcheck disable=SC2016
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+exec </dev/null
+
+e2e_cluster=1
+start_cluster --agents 2 --public-agents 0 >/dev/null
+push_box >/dev/null 2>&1
+API=/dcos/v1/compose
+
+clone() { env -C / dcos compose clone --wait-timeout 120s "$@" 2>&1 | tee "$WORK/said"; }
+in_web() { dcos compose -p "$1" exec web sh -c "$2"; }
+newest() { dcos compose -p "$1" releases --json | jq -e ".[-1] | $2"; }
+release() { # MEMBERS
+	expect 201 POST $API/releases "$(jq -n "{name: \"shop\", steadySeconds: 0} + $1")"
+	eventually 20 newest shop '.state == "succeeded"'
+}
+is_apart() {
+	dcos marathon app show /staging/web | jq -e '.labels.HAPROXY_0_VHOST == "staging.example.org" and
+		all(.container.portMappings[]; .publish == null) and
+		all(.container.volumes[].external.name, .networks[].name; startswith("/staging/"))'
+	dcos job list --json | jq -e 'map(.id) == ["shop.nightly"]'
+}
+
+test_a_clone_has_the_code_and_one_instant_of_the_data() {
+	local instance first second
+	project shop <<'END'
+services:
+  web:
+    image: $BOX
+    init: true
+    command: httpd -f
+    healthcheck: {test: "true"}
+    environment: [KEY, WORD]
+    ports: ["8000:80"]
+    volumes: ["first:/first", "./second:/second", "./conf:/conf:ro"]
+  nightly: {image: $BOX, x-dcos: {schedule: "0 3 29 2 *"}}
+volumes: {first: {name: common}}
+networks: {default: {name: common}}
+END
+	mkdir conf
+	echo one >conf/page
+	printf '\xff\x00' >conf/logo
+	dcos compose env set KEY=live
+	WORD=shell DCOS_COMMIT_MESSAGE=$'Open the shop\n\nAt last.' up --domain web=shop.example.com
+	instance=$(dcos compose ps -q)
+	dcos compose exec -d web sh -c 'until test -e /tmp/end; do echo >>/first/n; echo >>/second/n; sleep 0.001; done'
+	eventually 10 in_web shop 'test -s /second/n'
+	clone shop staging --with-data --domain staging.example.org -e KEY=test
+	said 'the schedule of nightly is off'
+	in_web shop '>/tmp/end'
+	read -r first second < <(in_web staging 'stat -c %s /first/n /second/n' | xargs)
+	((second > 0 && (first == second || first == second + 1)))
+	[ "$(in_web staging 'echo $KEY $WORD $(cat /conf/page)')" = 'test shell one' ]
+	[ "$(dcos compose ps -q)" = "$instance" ]
+	is_apart
+}
+
+test_later_releases_of_a_clone_stay_apart() {
+	cd "$WORK/shop"
+	WORD=later up -p staging
+	is_apart
+	dcos compose -p staging run web sh -c '>/first/of-staging'
+	in_web shop 'test ! -e /first/of-staging'
+	refused 'give the clone another domain' up -p staging --force --domain web=shop.example.com
+	dcos compose -p staging env unset KEY
+	clone shop staging --with-data
+	said 'replaces the data in /staging/first'
+	in_web staging 'test ! -e /first/of-staging -a -s /first/n -a -z "$KEY"'
+	is_apart
+}
+
+test_a_project_that_is_no_clone_is_not_replaced() {
+	refused 'the project shop exists, and is no clone' clone staging shop --with-data
+	refused 'is not apart from' clone shop shop
+	refused 'is not apart from' clone /shop inner --group /shop
+	refused 'does not have the files of /shpo' clone shpo other
+	refused 'must be a host name' clone shop other --domain 'a.example,shop.example.com'
+	expect 200 GET "$API/projects?brief=true"
+	json '.projects | map([.name, .cloneOf, .current.via]) == [["shop", null, null], ["staging", "/shop", "clone"]]'
+	json '.projects[0].newest | .number == 2 and .message == "Open the shop"'
+}
+
+test_removing_a_clone_leaves_the_volumes_of_the_original() {
+	cd "$WORK/shop"
+	dcos compose -p staging down -v --purge
+	dcos volume list --json | jq -e 'map(select(.state != "TRASH").name) == ["/common", "/shop/local.second"]'
+}
+
+test_the_files_of_a_release_are_shown_and_edited() {
+	expect 200 GET "$API/releases/shop?embed=source"
+	json '.source | .composeFiles == ["compose.yaml"] and .files["conf/page"] == "one\n" and .files["conf/logo"].bytes == 2'
+	json '.variables.stored.KEY == "live"'
+	release "$(jq '{basedOn: 2, edit: {"conf/page": "two",
+		"compose.yaml": (.source.files["compose.yaml"] | sub("KEY,"; "KEY, NEW=new,"))}}' "$WORK/body")"
+	[ "$(in_web shop 'echo $KEY $WORD $NEW $(cat /conf/page)')" = 'live shell new two' ]
+	expect 409 POST $API/releases '{"name": "shop", "basedOn": 2, "edit": {"conf/page": "stale"}}'
+	expect 422 POST $API/releases '{"name": "shop", "edit": {"compose.yaml": "services: ["}}'
+	json '.plan.notes[0].file == "compose.yaml"'
+	expect 200 GET "$API/releases/shop?number=2&embed=source"
+	json '.source.files["conf/page"] == "one\n"'
+}
+
+test_domains_change_without_the_files() {
+	newest shop '.services.web.domains == ["shop.example.com"]'
+	release '{domains: ["web=shop.example.com", "web=www.example.com"]}'
+	newest shop '.via == "domains" and .services.web.sites == ["shop.example.com", "www.example.com"]'
+	release '{domains: ["web="]}'
+	dcos marathon app show /shop/web | jq -e '.labels.HAPROXY_0_VHOST == null'
+	expect 422 POST $API/releases '{"name": "shop", "domains": ["wbe=a.example.com"]}'
+}
+
+test_only_who_may_change_a_project_gets_its_files_and_data() {
+	local token
+	cd "$WORK/shop"
+	dcos security enable permissive
+	token=$(dcos compose -p previews token create ci)
+	dcos security org users grant ci@previews.deploy /shop read
+	dcos security org users grant ci@previews.deploy dcos:registry:/box read
+	ask() { curl -sS -H "Authorization: token=$token" "${@:2}" "http://192.168.65.90$1"; }
+	ask $API/releases/shop | jq -e .release
+	ask "$API/releases/shop?embed=source" | jq -e '.missing.action == "update"'
+	ask /dcos/v1/volumes/operations --json '{"type": "DUPLICATE", "sources": ["/shop/local.second"], "targets": ["/previews/x"]}' |
+		jq -e '.missing.action == "update"'
+	export DCOS_ACS_TOKEN=$token DCOS_COMPOSE_GROUP=/previews
+	refused 'not authorized' clone /shop branch
+	up -p branch --clone-of /shop --clone-domain branch.example.org
+	said 'is at branch.example.org'
+	in_web branch 'test -z "$KEY" -a ! -e /first/n'
+	dcos compose -p branch down -v --purge
+}
+
+run_tests
