@@ -41,11 +41,10 @@ class Difference:
         return any(re.match(pattern, command) for command in self.twin.history[self.twin.checked :])
 
     def is_restart(self):
-        return (
-            self.subject in ("not restarted", "signals")
-            and self.docker != self.dcos
-            and not self.dcos
-        )
+        if self.subject == "signals":  # a text for each instance
+            return self.dcos and not any(self.dcos)
+        is_in_tmpfs = self.subject.endswith(" /scratch/mine")
+        return (self.subject == "not restarted" or is_in_tmpfs) and not self.dcos
 
     def pairs(self):
         return zip(self.docker or [], self.dcos or [], strict=False)
@@ -127,7 +126,7 @@ def restarts_to_share(d):
 
 
 def restarts_for_files(d):
-    if d.subject == "signals":
+    if d.subject != "not restarted":  # what the restart has wiped stays away
         return d.is_restart() and d.followed("edit configuration")
     return (
         d.is_restart()
@@ -177,6 +176,7 @@ ROWS = [
     Row("a site without an instance",            "no server has given a bad answer, so the status is 503", is_unavailable),
     Row("a restart",                             "the next instance may start on another node"),
     Row("a stopped or killed service",           "it has no instance, so there is no status to show", forgets_status),
+    Row("`kill -s HUP`",                         "safer: a reload must not switch the restart policy off"),
     Row("from one instance to several",          "its volumes become shared, which is part of its definition", restarts_to_share),
     Row("an edit of a mounted file",             "the nodes get a copy with the release, and can roll it back", restarts_for_files),
     Row("anonymous volumes",                     "safer: a database without a named volume survives `down`", outlasts_down),

@@ -95,6 +95,11 @@ def hang_up(t):
     t.compare("kill", status, "kill", "-s", "HUP", *some_services(t))
 
 
+def was_signalled(t):
+    """Docker then takes the container for stopped by hand, and restarts it no more."""
+    return any(command.startswith("kill -s") for command in t.history)
+
+
 def remove(t):
     t.compare("rm", status, "rm", t.random.choice(["-f", "-fs", "-fsv"]), *some_services(t))
 
@@ -115,7 +120,7 @@ def write(t):
 
 def crash(t):
     name, code = a_running_service(t), t.random.choice([0, 3])
-    if not name:
+    if not name or was_signalled(t):
         return False
     t.history.append(f"crash {name} {code}")
     t.both(lambda side: [one.order(f"exit {code}") for one in side.observed[name]])
