@@ -243,6 +243,8 @@ static int run_plan(struct upgrade_run *r, struct err *e)
 	rnd_uuid4(plan_id);
 	if (!package_active(active) || version_feature_level(active) <= FEATURE_LEVEL_UNNUMBERED)
 		return refuse_old_origin(r, e);
+	goes_on_note("the masters may have begun to switch machines, and then go on; repeat the "
+		     "command, or stop them with `dcos-node upgrade --all --cancel`");
 	if (call_plan(&r->link, &call, &a, &begun, e) != 0)
 		return e->code;
 	if (begun.too_old_count > 0)
@@ -272,6 +274,7 @@ int upgrade_by_masters(const char *file, struct err *e)
 	AUTO_FREE struct upgrade_run *r = xcalloc(1, sizeof(*r));
 	enum machine_kind k;
 	r->began_us = time_now_us();
+	goes_on_note("cancelled before this command has switched a machine");
 	if (check_is_master(&k, r->origin, e) != 0 || find_target(r, file, e) != 0)
 		return e->code;
 	int rc = link_open(&r->link, k, e);

@@ -305,6 +305,7 @@ static int cmd_drain(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE,
 			       "invalid duration '%s' (expected one such as 30s or 5mins)",
 			       c->flags.grace);
+	goes_on_note("cancelled before the drain began");
 	int rc = cli_find_agent(c, &agent_id, e);
 	if (rc == 0)
 		rc = evacuate(c, agent_id, e);
@@ -327,6 +328,9 @@ static int cmd_drain(struct cli *c, struct err *e)
 	if (c->flags.dry_run)
 		return 0;
 	bool forced = c->flags.force || c->flags.grace || cli_drain_find(plan, "blocked");
+	goes_on_note("the drain may have begun, and then continues; cancel it with `dcos node "
+		     "reactivate %s`",
+		     c->args[0]);
 	rc = start(c, agent_id, forced, a.status == 200, e);
 	return rc == 0 && c->flags.wait ? wait_drained(c, agent_id, plan, forced, e) : rc;
 }
