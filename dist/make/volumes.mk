@@ -4,8 +4,8 @@ PACKAGES_test += xfsprogs            # a store with reflinks, in tests/durabilit
 PACKAGES_test += postgresql          # tests/lib/postgres.sh makes an image of it
 
 .PHONY: test-durability test-vm-nfs
-test-durability: all $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up
-	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh shared_room.sh)
+test-durability: all $(SERVER_ROOT) $(SERVER_IMAGES) $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up
+	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh shared_room.sh postgres_s3.sh postgres_large.sh)
 test-deep: test-durability
 bench bench-volumes: $(D)/programs/image.tar
 

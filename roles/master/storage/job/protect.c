@@ -303,7 +303,7 @@ int protect_volume(struct volume_job *j)
 		return rc;
 	struct protect_wait wait = { .job = j,
 				     .id = p.w.primary->id,
-				     .wants_standby = !p.no_standby };
+				     .wants_standby = !p.no_standby && p.w.is.agents > 1 };
 	if (watch_keep(j, await_replicas, &wait) != 0 || wait.progress.rc != 0)
 		return p.w.record->trial_job
 			       ? err_wrap(&j->err, "%s stays unprotected", p.w.primary->name)
