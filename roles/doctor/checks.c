@@ -21,6 +21,7 @@
 #include "net/base/time.h"
 #include "net/json.h"
 #include "net/tls/issue.h"
+#include "roles/discovery/edge_aside.h"
 #include "roles/node/log_reason.h"
 #include "roles/node/identity/own_user.h"
 #include "roles/node/presence.h"
@@ -350,6 +351,11 @@ static void check_masters(const struct node *n, struct finding *f)
 	const char *text = yyjson_get_str(yyjson_arr_get_first(json_at(root, "warnings")));
 	if (!text) {
 		found(f, CHECK_OK, "", "%zu, with a leader", yyjson_arr_size(json_at(root, "members")));
+		return;
+	}
+	if (!any_leads(json_at(root, "members")) && edge_aside_is_ordered(EDGE_DIR, time_now_us())) {
+		found(f, CHECK_FAIL, "repair the network between the servers; this server then comes back by itself",
+		      "this server is cut off, and the cluster goes on without it");
 		return;
 	}
 	size_t sentence = strcspn(text, ";");

@@ -6,7 +6,9 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "net/base/time.h"
 #include "net/json.h"
+#include "roles/discovery/edge_aside.h"
 #include "roles/install/install.h"
 #include "roles/install/settings.h"
 #include "roles/install/take_over.h"
@@ -77,6 +79,10 @@ static int restore(struct settings *s, struct err *e)
 static int check_lost(struct err *e)
 {
 	const char *const argv[] = { "/proc/self/exe", "master", "recover", "--check", NULL };
+	if (edge_aside_is_ordered(EDGE_DIR, time_now_us()))
+		return err_set(e, E_CONFLICT,
+			       "the cluster goes on without this server, so nothing is to be recovered; repair the "
+			       "network between the servers, or switch the others off and wait a minute");
 	int status = program_run(argv, INHERIT, NULL, e);
 	return status <= 0 ? status : err_set(e, E_CONFLICT, "this master was not recovered, see above; nothing was changed");
 }

@@ -57,6 +57,8 @@ test_the_leader_steps_aside_when_it_is_cut_off_and_comes_back() {
 	steps_aside s1
 	refused 503 on s1 curl -sSf "http://127.0.0.1:9090/_dcos/ready"
 	refused 'has stepped aside' on s1 dcos status
+	refused 'the cluster goes on without this server' on s1 dcos-node install --take-over --yes
+	refused 'this server is cut off' on s1 dcos-node doctor | grep -E 'ok +firewall'
 	eventually 10 problem node-lost '.cause | select(test("has stepped aside"))'
 	problem node-lost .remedy | grep '^repair its network'
 	dcos task | grep -E "$(private_ip s1) .* U "

@@ -23,7 +23,11 @@ fault_end() {
 
 can_log_in() { [ -e "$SERVERS/$1.on" ] && ip -o link show "$1-public" | grep -q ' master '; }
 
-needs_repair() { fault_lasts && [ "$2" = "$(<"$WORK/fault/machine")" ] && grep -qw "$1" "$WORK/fault/kinds"; } # KIND MACHINE
+# With two servers, nobody can tell at which end the network between them is broken.
+needs_repair() { # KIND MACHINE
+	fault_lasts && grep -qw "$1" "$WORK/fault/kinds" || return
+	[ "$2" = "$(<"$WORK/fault/machine")" ] || [ "$LAYOUT $1" = 'two network' ]
+}
 repair() { needs_repair "$@" && fault_may_end && fault_end; } # KIND MACHINE: fails while the repair is not done
 
 fault_prepare() { # FAULT MACHINE

@@ -162,11 +162,13 @@ static bool reaches_machine(const struct firewall_probe *p, const struct probe_s
 			    uint32_t ip4, uint16_t port)
 {
 	AUTO_FD int raw = socket_in(p, p->home_fd, SOCK_RAW, IPPROTO_TCP);
-	const struct sockaddr_in sender = address_of(from->far_ip4, 0);
+	const struct sockaddr_in sender = address_of(from->far_ip4, 0), own = address_of(ip4, 0);
 	struct sockaddr_in heard = { 0 };
 	socklen_t len = sizeof(heard);
 	char byte;
-	(void)connect(raw, (const struct sockaddr *)&sender, sizeof(sender)); /* only a filter */
+	/* Both only filter. Without bind, connect would choose the link's address as the local one. */
+	(void)bind(raw, (const struct sockaddr *)&own, sizeof(own));
+	(void)connect(raw, (const struct sockaddr *)&sender, sizeof(sender));
 	if (connects(p, from, ip4, port))
 		return true;
 	while (recvfrom(raw, &byte, 1, 0, (struct sockaddr *)&heard, &len) >= 0)
