@@ -52,11 +52,13 @@ test_a_bare_server_returns_to_the_second_before() {
 	server_cut s1
 	rent_with_restic s2
 	type_in tee passphrase <"$WORK/passphrase"
-	type_in sh -ac ". ./s3.env; restic -r $BUCKET -p passphrase restore latest --tag complete --target /root/saved"
+	type_in sh -ac ". ./s3.env; restic -r $BUCKET -p passphrase restore latest --tag complete --tag base --target /root/saved"
 	type_in dcos-node install server --restore /root/saved --passphrase-file passphrase "${OWN_SERVICES[@]}"
 	dcos backup restore --yes /shop/data --at "$(<"$WORK/before")"
 	eventually 30 shop /orders
 	[ "$(sql 'SELECT count(*) FROM precious')" = 5000 ]
+	dcos backup schedule --store s2:/var/backups/dcos
+	eventually 30 is_off_site "${EPOCHREALTIME/./}"
 }
 
 run_tests

@@ -458,6 +458,8 @@ static bool amend_record(struct standby_keeper *k)
 {
 	struct volume_watch *w = &k->w;
 	protect_Record *r = w->record;
+	if (r->recovered_us != k->job->recovered_us)
+		r->trial_job = NULL; /* `protect` makes its base backup before it succeeds */
 	if (!r->ending && (!w->primary || (r->trial_job && !w->is.trial_goes_on))) {
 		r->ending = true;
 	} else if (r->recovered_us != k->job->recovered_us) {
