@@ -80,6 +80,18 @@ test_a_site_that_is_left_stopped() {
 	eventually 5 ended site-stopped
 }
 
+test_a_stopped_site_of_a_project_gets_a_remedy_of_compose() {
+	dcos compose --group /team -p stall -f - up -d <<<'services: {my_web: {image: "mhausenblas/simpleservice:0.3.0", x-dcos: "stall.example:9876"}}'
+	dcos compose --group /team -p stall stop
+	eventually 5 listed site-stopped /team/stall/my-web
+	remedy=$(dcos status --json | jq -r '.[] | select(.code == "site-stopped").remedies[0].steps[0].run')
+	[ "$remedy" = 'dcos compose --group /team -p stall start my_web' ]
+	$remedy
+	eventually 5 ended site-stopped
+	dcos node rebalance /team/stall/my-web | grep 'Nothing to move'
+	dcos compose --group /team -p stall down
+}
+
 test_an_authority_that_does_not_answer() {
 	eventually 20 listed certificate-missing shop.example.com
 	openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=shop.example.com -days 90 -keyout "$WORK/key" -out "$WORK/crt"

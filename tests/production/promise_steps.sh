@@ -18,7 +18,7 @@ step_two_drains() {
 	for host in $spare; do dcos node drain "$host"; done
 	for host in $spare; do dcos node drain --wait "$(public_ip "$host")"; done
 	for host in $spare; do dcos node reactivate "$host"; done
-	dcos marathon app rebalance --wait /shop/web
+	dcos node rebalance --wait /shop/web
 	web_server_without_database
 	nothing_failed
 	pager_is_silent

@@ -507,6 +507,7 @@ const struct command app_commands[] = {
 	{ "marathon app diff",         "[<file|url>]",          0,  1,   diff_flags,    cmd_diff,         "Show what applying a definition would change" },
 	{ "marathon app kill",         "<app-id>",              1,  1,   kill_flags,    cmd_kill,         "Kill an app's tasks; replaced unless --scale is given" },
 	{ "marathon app list",         "",                      0,  0,   list_flags,    cmd_list,         "List apps and their running tasks" },
+	{ "node rebalance",            "[<app-id>]",            0,  1,   rebalance_flags, cmd_rebalance,  "Spread instances over the nodes, as after a node has returned" },
 	{ "marathon app rebalance",    "[<app-id>]",            0,  1,   rebalance_flags, cmd_rebalance,  "Move instances to agents that suit them better" },
 	{ "marathon app remove",       "<app-id>",              1,  1,   change_flags,  cmd_remove,       "Destroy an app and its tasks" },
 	{ "marathon app restart",      "<app-id>",              1,  1,   change_flags,  cmd_restart,      "Restart an app's tasks one after another" },

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/marathon/problems.h"
 
+#include <libgen.h>
+
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/waiting.h"
 #include "roles/master/marathon/warnings.h"
 #include "roles/master/mesos/problems.h"
+#include "roles/mesos/group_network.h"
 
 /* An explanation may test every agent, so further apps get only their counts. */
 #define EXPLAINED_MAX 100
@@ -113,6 +116,35 @@ static bool is_stopped_site(const struct spec *s)
 	return s->instances == 0 && s->edge_labels && strstr(s->json, "_VHOST\":");
 }
 
+/* A change through Marathon would differ from the project's files, so these remedies name Compose. */
+static void advise_for_project(struct problem_list *l, struct problem *p, const struct app *app)
+{
+	struct arena *a = &l->arena;
+	const bool is_stopped = p->rule == &problem_rules[PROBLEM_SITE_STOPPED];
+	yyjson_val *json = NULL;
+	if (!is_stopped && p->rule != &problem_rules[PROBLEM_APP_OUT_OF_MEMORY])
+		return;
+	(void)json_parse_in(a, str_of(app->spec->json), &json, NULL); /* it was parsed before */
+	const char *project = json_str(json, "labels." GROUP_LABEL_PROJECT, NULL),
+		   *service = json_str(json, "labels." GROUP_LABEL_SERVICE, NULL);
+	if (!project || !service)
+		return;
+	if (!is_stopped) {
+		p->remedy = arena_printf(
+			a, "raise `mem_limit` of %s in the Compose file, and deploy the project",
+			service);
+		return;
+	}
+	const char *group = dirname(dirname(arena_strdup(a, app->id)));
+	const char *start = arena_printf(a, "dcos compose%s%s -p %s start %s",
+					 group[1] ? " --group " : "", group[1] ? group : "",
+					 remedy_word(a, project), remedy_word(a, service));
+	p->remedy = arena_printf(a, "run `%s`", start);
+	problems_offer_instead(
+		l, p,
+		(struct remedy){ .summary = "start the service", .steps = { { .run = start } } });
+}
+
 void marathon_find_problems(struct master *m, struct problem_list *l)
 {
 	struct map absent_volumes = { 0 };
@@ -126,9 +158,12 @@ void marathon_find_problems(struct master *m, struct problem_list *l)
 		if (closed)
 			(void)problems_add(l, PROBLEM_SITE_CLOSED, app->id, "%s", closed);
 		if (is_stopped_site(app->spec))
-			(void)problems_add(
-				l, PROBLEM_SITE_STOPPED, app->id,
-				"it has a host name but was stopped, which sends no alert");
+			advise_for_project(
+				l,
+				problems_add(
+					l, PROBLEM_SITE_STOPPED, app->id,
+					"it has a host name but was stopped, which sends no alert"),
+				app);
 		struct app_condition c = condition_of(app, l->unix_us);
 		enum problem_code code = problem_of_app(&c);
 		if (code == PROBLEM_NONE || is_moving(app, l->unix_us))
@@ -137,6 +172,7 @@ void marathon_find_problems(struct master *m, struct problem_list *l)
 		struct problem *p = problems_add(
 			l, code, app->id, "%s%s%lld of %lld instances ready", why ? why : "",
 			why ? "; " : "", (long long)c.ready, (long long)c.wanted);
+		advise_for_project(l, p, app);
 		if (c.fails)
 			continue; /* no node is an excuse for that */
 		p->lacks_room = c.unplaced;

@@ -20,7 +20,7 @@ static const struct {
 } rows[] = {
 	/*  code               .summary, .steps, .loses */
 	ROW(DEPLOYMENT_STUCK,  .summary = "undo the change",                   .steps = RUN("dcos marathon deployment rollback {}")),
-	ROW(SITE_ONE_NODE,     .summary = "spread the instances",              .steps = RUN("dcos marathon app rebalance {}")),
+	ROW(SITE_ONE_NODE,     .summary = "spread the instances",              .steps = RUN("dcos node rebalance {}")),
 	ROW(SITE_STOPPED,      .summary = "start the app",                     .steps = RUN("dcos marathon app start {}")),
 	ROW(NO_CERTIFICATE,    .summary = "once the cause is mended, order the certificate", .steps = RUN("dcos domain renew {}")),
 	ROW(CERT_NOT_RENEWED,  .summary = "order a certificate",               .steps = RUN("dcos domain renew {}")),

@@ -27,7 +27,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(APP_DEGRADED,      "app-degraded",       APP,     "running",  WARNING,  30 * SEC, "run `dcos explain {}`") \
 	X(DEPLOYMENT_STUCK,  "deployment-stuck",   APP,     "running",  WARNING,  0,        "run `dcos explain {}`; `dcos marathon deployment rollback` undoes the change") \
 	X(SITE_CLOSED,       "site-closed",        APP,     "labels",   CRITICAL, 0,        "correct its labels; see `dcos-node help sites`") \
-	X(SITE_ONE_NODE,     "site-on-one-node",   APP,     "spread",   WARNING,  30 * SEC, "run `dcos marathon app rebalance {}`") \
+	X(SITE_ONE_NODE,     "site-on-one-node",   APP,     "spread",   WARNING,  30 * SEC, "run `dcos node rebalance {}`") \
 	X(SITE_STOPPED,      "site-stopped",       APP,     "labels",   NOTICE,   5 * SEC,  "run `dcos marathon app start {}`") \
 	X(SITE_ERRORS,       "site-errors",        APP,     "traffic",  WARNING,  MINUTE,   "run `dcos explain {}`, and read its log") \
 	X(IMAGE_ONE_NODE,    "image-on-one-node",  APP,     "image",    WARNING,  0,        "deploy it with a registry login, or push its image to the cluster: `dcos-node help images`") \
