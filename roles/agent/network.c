@@ -8,12 +8,14 @@
  */
 #include "roles/agent/network.h"
 
+#include <arpa/inet.h>
 #include <dirent.h>
 
 #include "net/base/log.h"
 #include "net/limits.h"
 #include "net/linux/firewall.h"
 #include "net/linux/nft_watch.h"
+#include "roles/discovery/own_subnets.h"
 #include "roles/mesos/group_network.h"
 #include "roles/runtime/container/ids.h"
 #include "roles/agent/host/job.h"
@@ -381,6 +383,33 @@ void network_recover(struct agent *a)
 	check_networks(a, true);
 }
 
+static bool is_stranded(const struct network *n, const struct own_subnets *own)
+{
+	for (size_t i = 0; i < n->record.attachments_count; i++) {
+		const mesos_v1_NetworkInfo *info = n->record.attachments[i].info;
+		struct in_addr in;
+		for (size_t k = 0; info && info->name && k < info->ip_addresses_count; k++)
+			if (inet_pton(AF_INET, info->ip_addresses[k].ip_address, &in) == 1 && own_subnets_lack(own, info->name, ntohl(in.s_addr)))
+				return true;
+	}
+	return false;
+}
+
+/* Such a container passes its checks, although no other node reaches it. Its scheduler replaces it. */
+static void end_stranded(struct agent *a)
+{
+	struct own_subnets own;
+	if (!a->node.view || !own_subnets_read(a->node.view, a->node.ip, &own))
+		return;
+	map_each(&a->by_container, entry) {
+		struct container *c = entry->value;
+		if (c->phase != CONTAINER_LAUNCHED || c->kill_wanted || !c->network || !is_stranded(c->network, &own))
+			continue;
+		LOG(WARN, "ending a container whose address is of this node's former subnet", "task=%s ip=%s", c->task_id, network_ip(c));
+		container_kill(c, NULL);
+	}
+}
+
 /*
  * A firewall that reloads may flush all tables, Docker may start and drop what is forwarded, and a
  * reload of sysctl files may end forwarding.
@@ -392,6 +421,7 @@ static void on_rules_look(struct loop_timer *t)
 	const bool forwards = forwarding_is_on();
 	bool lost = a->rules_tables > 0 && (shape != a->firewall_shape || (a->forwarded && !forwards));
 	lost |= rules_were_lost(&a->rules_newest, &a->rules_tables);
+	end_stranded(a);
 	a->firewall_shape = shape;
 	a->forwarded = forwards;
 	if (lost || a->rules_tables > 0)

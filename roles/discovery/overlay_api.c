@@ -121,6 +121,15 @@ static int read_row(struct arena *a, struct kv_txn *txn, struct str key, dcos_Vi
 	return rc == 0 ? pb_read(a, dcos_ViewOverlay_fields, value, out, e) : rc;
 }
 
+int overlay_read_rows(struct arena *a, struct view *view, const char *ip, dcos_ViewOverlay *out_all, dcos_ViewOverlay *out_own, struct err *e)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	int rc = view_begin(view, &txn, e);
+	if (rc == 0)
+		rc = read_row(a, txn, STR(OVERLAY_NETWORKS_KEY), out_all, e);
+	return rc == 0 ? read_row(a, txn, str_of(ip), out_own, e) : rc;
+}
+
 /* Return what this node's end of the tunnel still lacks, or NULL. */
 static const char *own_pending(const dcos_ViewOverlay *all, const dcos_ViewOverlay *own)
 {
@@ -134,15 +143,10 @@ static const char *own_pending(const dcos_ViewOverlay *all, const dcos_ViewOverl
 
 int overlay_write_own(struct jw *w, struct arena *a, struct view *view, const char *ip, struct err *e)
 {
-	AUTO_TXN struct kv_txn *txn = NULL;
 	struct overlay_network networks[OVERLAY_NETWORKS_MAX];
 	size_t count = 0;
 	dcos_ViewOverlay all, own;
-	int rc = view_begin(view, &txn, e);
-	if (rc == 0)
-		rc = read_row(a, txn, STR(OVERLAY_NETWORKS_KEY), &all, e);
-	if (rc == 0)
-		rc = read_row(a, txn, str_of(ip), &own, e);
+	int rc = overlay_read_rows(a, view, ip, &all, &own, e);
 	if (rc == 0)
 		rc = overlay_read(all.networks ? all.networks : "", networks, &count, e);
 	if (rc == 0 && own.number >= overlay_room(networks, count))

@@ -20,6 +20,8 @@ struct overlay_node {
 	const char *pending;           /* what its setup still waits for; NULL: nothing */
 };
 void overlay_write_node(struct jw *w, struct arena *a, const struct overlay_network *networks, size_t count, const struct overlay_node *node);
+/* Read the view's rows of all networks and of one node. E_NOTFOUND. */
+int overlay_read_rows(struct arena *a, struct view *view, const char *ip, dcos_ViewOverlay *out_all, dcos_ViewOverlay *out_own, struct err *e);
 /* Write this node, which has that address. E_NOTFOUND: it has no subnet yet. */
 int overlay_write_own(struct jw *w, struct arena *a, struct view *view, const char *ip, struct err *e);
 /* Return the network that `name` is part of: the first one for the IPv6 network, otherwise `name`. */
