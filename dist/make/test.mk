@@ -68,6 +68,7 @@ mutants:                                     ## plant bugs one at a time (MUTANT
 	$(Q)tests/mutants/run tests/mutants/mesos.list $(B)/mutants $(D) $(MUTANTS)
 	$(Q)tests/mutants/run tests/mutants/planned.list $(B)/mutants $(D) $(MUTANTS)
 	$(Q)tests/mutants/run tests/mutants/failover.list $(B)/mutants $(D) $(MUTANTS)
+	$(Q)tests/mutants/run tests/mutants/second_copy.list $(B)/mutants $(D) $(MUTANTS)
 fuzz-%: $(B)/fuzz/%                          ## run tests/fuzz/NAME.c for FUZZ_SECONDS (60)
 	$(Q)mkdir -p $(B)/corpus/$*
 	$(Q)$< -max_total_time=$(or $(FUZZ_SECONDS),60) -timeout=5 -rss_limit_mb=2048 -print_final_stats=1 \

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 PACKAGES_test += restic rsync
 PACKAGES_test += xfsprogs            # a store with reflinks, in tests/durability/shared_room.sh
+PACKAGES_test += btrfs-progs         # second copies of volumes
 PACKAGES_test += postgresql          # tests/lib/postgres.sh makes an image of it
 
 .PHONY: test-durability test-vm-nfs
 test-durability: all $(SERVER_ROOT) $(SERVER_IMAGES) $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up
-	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh shared_room.sh postgres_s3.sh postgres_large.sh)
+	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh copied_mariadb.sh shared_room.sh postgres_s3.sh postgres_large.sh)
 test-deep: test-durability
-bench bench-volumes: $(D)/programs/image.tar
+bench bench-volumes bench-second_copy: $(D)/programs/image.tar
 
 # Unpacked only, as installing them would start a server on this machine.
 test-vm-nfs: all $(D)/.packages-test $(D)/.packages-vm

@@ -20,6 +20,7 @@
 #include "roles/agent/copiers.h"
 #include "roles/agent/cut_off.h"
 #include "roles/agent/no_outbound.h"
+#include "roles/agent/pools.h"
 #include "roles/agent/pulls.h"
 #include "roles/node/machine/pkgpanda.h"
 #include "roles/runtime/command.h"
@@ -187,6 +188,7 @@ static void on_identity(struct node *n)
 	usage_start(a);
 	disk_guard_start(a);
 	a->image_gc = image_gc_start(a);
+	pools_start(a);
 	int rc = supervisors_listen(a, &e);
 	if (rc == 0)
 		rc = recover_all(a, &e);

@@ -85,6 +85,7 @@ struct agent {
 	struct fetch_cache *fetch_cache;
 	struct operations *operations;   /* reservations and volumes */
 	struct volume_reporter *volume_reporter;     /* NULL until recovery is done */
+	struct pool_tender *pools;
 	struct cut_off *cut_off;         /* likewise */
 	struct map pulls;                /* session id -> struct early_pull, see pulls.h */
 	struct map copiers;              /* session id -> struct copier_child, see copiers.h */

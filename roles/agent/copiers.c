@@ -9,6 +9,7 @@
 #include "roles/agent/checks.h"
 #include "roles/agent/containers.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/agent/pools.h"
 #include "roles/runtime/container/freezer.h"
 
 #define PLACE_US (30 * SEC)
@@ -124,8 +125,15 @@ static int pass_on(struct copier_child *k, const volume_Ask *ask, struct rpc_req
 	return 0;
 }
 
+static bool may_freeze(const volume_Ask *work)
+{
+	return work->verb == volume_Ask_Verb_PACK ||
+	       (work->verb == volume_Ask_Verb_LEAD && !work->snapshots);
+}
+
 int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, struct err *e)
 {
+	AUTO_ARENA struct arena arena = ARENA_INIT;
 	struct copier_child *k = ask->session ? map_find_c(&a->copiers, ask->session) : NULL;
 	if (!k || !k->stream || k->req)
 		return err_set(e, E_CLOSED,
@@ -137,8 +145,7 @@ int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, stru
 		return err_set(e, E_CLOSED, "its task is stopping");
 	}
 	ask->cgroups_count = 0;
-	if (ask->last && k->work->verb == volume_Ask_Verb_PACK &&
-	    find_users(k, &k->arena, ask, e) != 0)
+	if (ask->last && may_freeze(k->work) && find_users(k, &arena, ask, e) != 0)
 		return e->code;
 	return pass_on(k, ask, req, e);
 }
@@ -237,6 +244,9 @@ static void copier_on_place(struct rpc_call *call, struct str place, const struc
 /* The stage is on the disk of the volume that it is for. */
 static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err *e)
 {
+	ask->top = volume_files_top(f->agent, f->arena, NULL);
+	if (ask->copy_id && ask->sources_count == 0)
+		return 0;
 	if (ask->verb == volume_Ask_Verb_FIND_RESTIC || ask->verb == volume_Ask_Verb_LIST_OFF_SITE)
 		return 0;
 	const bool fetches = ask->verb == volume_Ask_Verb_FILES && ask->tag;
@@ -308,6 +318,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 		return e->code;
 	}
 	(void)map_put_c(&a->copiers, ask->session, k);
+	if (ask->snapshots)
+		pools_wake(a);
 	if (!host)
 		return pass_on(k, ask, req, e);
 	k->req = req;

@@ -34,6 +34,7 @@
 #include "roles/agent/host/fstab.h"
 #include "roles/agent/host/withheld.h"
 #include "roles/agent/tenancy.h"
+#include "roles/agent/volume_leases.h"
 #include "roles/agent/tenant_limits.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/statsd.h"
@@ -470,7 +471,7 @@ static int supervisor_spawn(struct container *c, struct err *e)
 	struct agent *a = c->agent;
 	AUTO_FREE char *recovery = xasprintf("%llds", (long long)(a->config.recovery_timeout_us / SEC));
 	AUTO_FREE char *own_cgroup = xasprintf("%s/executors", a->config.common.cgroup);
-	char *argv[20] = { "dcos-node", "executor", "--socket", a->supervisor_socket, "--container-id", c->id,
+	char *argv[22] = { "dcos-node", "executor", "--socket", a->supervisor_socket, "--container-id", c->id,
 			   "--recovery-timeout", recovery, "--log-level", a->config.common.log_level };
 	char *env[] = { NULL };
 	struct child_spec spec = CHILD_SPEC_INIT;
@@ -481,6 +482,11 @@ static int supervisor_spawn(struct container *c, struct err *e)
 		argv[n++] = c->spec->cgroup;
 		argv[n++] = "--own-cgroup";
 		argv[n++] = own_cgroup;
+	}
+	char *lease = volume_leases_find(a, &c->spec_arena, c->info);
+	if (lease) {
+		argv[n++] = "--lease";
+		argv[n++] = lease;
 	}
 	if (nested_args(c, argv, n, e) != 0)
 		return e->code;

@@ -4,8 +4,10 @@
 #include "net/base/log.h"
 #include "roles/agent/containers.h"
 #include "roles/agent/copiers.h"
+#include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/agent/pulls.h"
+#include "roles/agent/volume_leases.h"
 #include "roles/agent/volume_report.h"
 
 static int check_valid(char *const *dirs, size_t count, struct err *e)
@@ -88,7 +90,18 @@ static int change(const struct volume_files *f, const volume_Ask *ask, struct er
 	case volume_Ask_Verb_TRASH:
 		if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0)
 			return e->code;
-		return for_each(f, ask->dirs, ask->dirs_count, give_up, e);
+		return for_each(f, ask->dirs, ask->dirs_count,
+				ask->keeps_empty ? volume_files_trash_even_empty : give_up, e);
+	case volume_Ask_Verb_SWAP:
+	case volume_Ask_Verb_ADOPT:
+		if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0)
+			return e->code;
+		return ask->verb == volume_Ask_Verb_SWAP ? volume_files_swap(f, ask, e)
+							 : volume_files_adopt(f, ask, e);
+	case volume_Ask_Verb_DROP:
+		return volume_files_drop(f, ask, e);
+	case volume_Ask_Verb_RELEASE:
+		return volume_leases_release(f->agent, ask, e);
 	case volume_Ask_Verb_PURGE:
 		return for_each(f, ask->sources, ask->sources_count, volume_files_purge, e);
 	case volume_Ask_Verb_INSTALL:
@@ -103,6 +116,21 @@ static int change(const struct volume_files *f, const volume_Ask *ask, struct er
 	}
 }
 
+static int serve_lease(struct agent *a, const volume_Ask *ask, struct rpc_req *req, struct err *e)
+{
+	AUTO_BUF struct buf answer = BUF_INIT;
+	const volume_Piece now = { .clock_us = lease_file_clock_us() };
+	bool is_new = false;
+	if ((ask->clock_us != 0 && volume_leases_renew(a, ask, &is_new, e) != 0) ||
+	    pb_write(volume_Piece_fields, &now, &answer, e) != 0)
+		return e->code;
+	if (is_new)
+		volume_report_send(a);
+	if (req)
+		rpc_reply(req, buf_view(&answer));
+	return 0;
+}
+
 static int serve(struct agent *a, struct rpc_req *req, struct str payload, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
@@ -113,10 +141,15 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 		return e->code;
 	if (ask.verb == volume_Ask_Verb_EXCHANGE)
 		return copiers_exchange(a, &ask, req, e);
+	if (ask.verb == volume_Ask_Verb_LEASE)
+		return serve_lease(a, &ask, req, e);
+	if (ask.verb >= volume_Ask_Verb_LOOK && ask.verb <= volume_Ask_Verb_DROP &&
+	    !copy_dir_is_name(ask.copy_id))
+		return err_set(e, E_MALFORMED, "the copy's id is invalid");
 	if (ask.verb == volume_Ask_Verb_PULL)
 		return pulls_serve(a, &ask, req, e);
 	struct volume_files f = volume_report_files(a, &arena);
-	if (ask.verb >= volume_Ask_Verb_SEND)
+	if (ask.verb >= volume_Ask_Verb_SEND && ask.verb < volume_Ask_Verb_SWAP)
 		return copiers_open(&f, &ask, req, e);
 	int rc = change(&f, &ask, e);
 	/* Before the answer, so that the job's next list shows the change. */

@@ -5,13 +5,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include "net/base/array.h"
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/base/read_whole.h"
+#include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/gc.h"
 
 /* ---- paths ---- */
@@ -115,8 +118,11 @@ static char **entries_of(const struct volume_files *f, const char *top, const ch
 static volume_Copy describe(const struct volume_files *f, const char *dir)
 {
 	const mesos_v1_Resource *r = volume_files_resource(f, dir);
+	struct pool_place at = { 0 };
+	(void)pool_find(f->arena, volume_files_path(f, dir), dir, &at);
 	return (volume_Copy){
 		.dir = (char *)dir,
+		.subvolume = at.subvolume,
 		.size_mb = r ? MAX((int64_t)r->scalar->value, (int64_t)1) : 0,
 		.empty = !entries_of(f, volume_files_path(f, dir), "", 1)[0],
 		.own_disk = source_of(r) != NULL,
@@ -139,7 +145,8 @@ static void add_copy(struct copy_list *l, volume_Copy copy)
 static void add_volumes(struct copy_list *l, const char *top, const char *prefix)
 {
 	for (char **dir = entries_of(l->files, top, prefix, SIZE_MAX); *dir; dir++)
-		add_copy(l, describe(l->files, *dir));
+		if (access(join(l->files, top, *dir), F_OK) == 0) /* its pool may not be mounted */
+			add_copy(l, describe(l->files, *dir));
 }
 
 static void add_trash(struct copy_list *l, const char *slot)
@@ -162,6 +169,9 @@ void volume_files_list(const struct volume_files *f, volume_Report *out)
 	(void)statvfs(f->agent->config.work_dir, &disk); /* then it has no room */
 	*out = (volume_Report){ .free_bytes = (int64_t)(disk.f_bavail * disk.f_frsize),
 				.total_bytes = (int64_t)(disk.f_blocks * disk.f_frsize) };
+	out->copy_ids = entries_of(f, join(f, all_tops(f)[0], COPY_DIRS), "", SIZE_MAX);
+	while (out->copy_ids[out->copy_ids_count])
+		out->copy_ids_count++;
 	for (char **top = all_tops(f); *top; top++) {
 		add_volumes(&l, *top, VOLUME_DIR_NAMED);
 		add_volumes(&l, *top, VOLUME_DIR_DOCKER);
@@ -214,12 +224,14 @@ static int make_slot(const struct volume_files *f, const char *dir, char **out_s
 	return file_write(join(f, *out_slot, "about"), 0600, buf_view(&about), e);
 }
 
-int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e)
+static int move_to_trash(const struct volume_files *f, const char *dir, bool even_empty,
+			 struct err *e)
 {
+	struct stat st;
 	char *path = volume_files_path(f, dir), *slot;
 	if (volume_files_mount(volume_files_resource(f, dir)))
 		return err_set(e, E_UNSUPPORTED, "'%s' is a whole disk, which has no trash", path);
-	if (rmdir(path) == 0 || errno == ENOENT)
+	if ((!even_empty && rmdir(path) == 0) || (lstat(path, &st) != 0 && errno == ENOENT))
 		return 0;
 	if (make_slot(f, dir, &slot, e) != 0 ||
 	    move_durably(f, path, join(f, slot, "data"), e) != 0)
@@ -228,11 +240,19 @@ int volume_files_trash(const struct volume_files *f, const char *dir, struct err
 	return 0;
 }
 
-int volume_files_purge(const struct volume_files *f, const char *source, struct err *e)
+int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e)
+{
+	return move_to_trash(f, dir, false, e);
+}
+
+int volume_files_trash_even_empty(const struct volume_files *f, const char *dir, struct err *e)
+{
+	return move_to_trash(f, dir, true, e);
+}
+
+static int delete_soon(const struct volume_files *f, const char *source, struct err *e)
 {
 	char id[37];
-	if (!cstr_starts(source, VOLUME_DIR_TRASH) && !cstr_starts(source, VOLUME_DIR_INCOMING))
-		return err_set(e, E_INVALID, "'%s' is not in the trash", source);
 	rnd_uuid4(id);
 	char *top = top_of(f, source), *path = join(f, top, source);
 	char *removed = join(f, top, "removed"), *aside = join(f, removed, id);
@@ -246,6 +266,15 @@ int volume_files_purge(const struct volume_files *f, const char *source, struct 
 	}
 	gc_now(f->agent->gc, aside);
 	return 0;
+}
+
+int volume_files_purge(const struct volume_files *f, const char *source, struct err *e)
+{
+	if (cstr_starts(source, VOLUME_DIR_TRASH))
+		pool_unlink(volume_files_path(f, source));
+	else if (!cstr_starts(source, VOLUME_DIR_INCOMING))
+		return err_set(e, E_INVALID, "'%s' is not in the trash", source);
+	return delete_soon(f, source, e);
 }
 
 static int check_install(const struct volume_files *f, const volume_Ask *ask, size_t index,
@@ -291,4 +320,49 @@ void volume_files_sweep(const struct volume_files *f)
 		for (char **stage = entries_of(f, *top, VOLUME_DIR_INCOMING, SIZE_MAX); *stage;
 		     stage++)
 			gc_now(f->agent->gc, join(f, *top, *stage));
+}
+
+/* ---- second copies ---- */
+
+static char *staged_path(const struct volume_files *f, const volume_Ask *ask, const char *stage,
+			 const char *dir)
+{
+	const struct copy_dir d = copy_dir_at(f->arena, all_tops(f)[0], ask->copy_id);
+	return copy_dir_path(&d, stage, pool_entry(f->arena, dir));
+}
+
+int volume_files_swap(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	for (size_t i = 0; i < ask->dirs_count; i++) {
+		const char *staged = staged_path(f, ask, COPY_CONVERTED, ask->dirs[i]);
+		const char *path = volume_files_path(f, ask->dirs[i]);
+		if (syscall(SYS_renameat2, AT_FDCWD, staged, AT_FDCWD, path, RENAME_EXCHANGE) !=
+			    0 ||
+		    file_sync_parent(path) != 0 || file_sync_parent(staged) != 0)
+			return err_sys(e, "exchange '%s' and '%s'", staged, path);
+	}
+	return 0;
+}
+
+int volume_files_adopt(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	for (size_t i = 0; i < ask->dirs_count; i++) {
+		const char *staged = staged_path(f, ask, COPY_PROMOTED, ask->dirs[i]);
+		const char *path = volume_files_path(f, ask->dirs[i]);
+		struct stat st;
+		const bool is_adopted = lstat(staged, &st) != 0 && errno == ENOENT;
+		if (!is_adopted && (volume_files_trash(f, ask->dirs[i], e) != 0 ||
+				    move_durably(f, staged, path, e) != 0))
+			return e->code;
+		if (access(path, F_OK) != 0)
+			return err_sys(e, "find '%s'", path);
+	}
+	return 0;
+}
+
+int volume_files_drop(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	const struct copy_dir d = copy_dir_at(f->arena, all_tops(f)[0], ask->copy_id);
+	copy_dir_unlink_pools(&d);
+	return delete_soon(f, join(f, COPY_DIRS, ask->copy_id), e);
 }

@@ -6,6 +6,7 @@
  *   cluster/ named/ roles/    volumes, see roles/mesos/volume_names.h
  *   trash/ID/data, about      a removed or replaced volume, and its volume.Copy
  *   incoming/SESSION          a copier's stage
+ *   pools/ copies/            of protected volumes, see copier/pool.h and copier/copy_dir.h
  *   removed/                  what is being deleted
  */
 #pragma once
@@ -35,6 +36,7 @@ void volume_files_list(const struct volume_files *f, volume_Report *out);
 int volume_files_create(const struct volume_files *f, const char *dir, struct err *e);
 /* An empty or missing directory leaves nothing in the trash. */
 int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e);
+int volume_files_trash_even_empty(const struct volume_files *f, const char *dir, struct err *e);
 /*
  * Puts each source in the place of its dir, whose files go to the trash. All old ones go first: after
  * a crash some may be missing, but no task finds a mix of old and new.
@@ -42,5 +44,9 @@ int volume_files_trash(const struct volume_files *f, const char *dir, struct err
 int volume_files_install(const struct volume_files *f, const volume_Ask *ask, struct err *e);
 /* Deletes "trash/ID" or "incoming/SESSION" in the background. */
 int volume_files_purge(const struct volume_files *f, const char *source, struct err *e);
+/* These three serve the verbs of the same names. After a crash, ADOPT can be repeated. */
+int volume_files_swap(const struct volume_files *f, const volume_Ask *ask, struct err *e);
+int volume_files_adopt(const struct volume_files *f, const volume_Ask *ask, struct err *e);
+int volume_files_drop(const struct volume_files *f, const volume_Ask *ask, struct err *e);
 /* At startup: deletes the stages of an earlier process. */
 void volume_files_sweep(const struct volume_files *f);

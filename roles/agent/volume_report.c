@@ -5,9 +5,10 @@
 
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "roles/agent/copier/pool.h"
 #include "roles/agent/operations.h"
+#include "roles/agent/volume_leases.h"
 #include "roles/mesos/disk_space.h"
-#include "roles/runtime/host/dir_tree.h"
 
 #define SOON_US     (2 * SEC)
 #define USUAL_US    (30 * SEC)
@@ -50,6 +51,7 @@ static void send_report(struct volume_reporter *r)
 		c->used_bytes = u ? u->bytes : 0;
 		c->written_us = u ? u->written_us : 0;
 	}
+	report.leases = volume_leases_list(r->agent, &arena, &report.leases_count);
 	r->space = disk_space_of(report.free_bytes, report.total_bytes);
 	if (leader && pb_write(volume_Report_fields, &report, &out, NULL) == 0)
 		rpc_send(leader, dcos_Method_VOLUME_REPORT, buf_view(&out));
@@ -61,7 +63,7 @@ static void reporter_measure(struct work *w)
 {
 	map_each(&container_of(w, struct volume_reporter, work)->measuring, row) {
 		struct dir_tree_usage *u = row->value = xmalloc(sizeof(*u));
-		*u = dir_tree_measure(row->key);
+		*u = pool_measure(row->key);
 	}
 }
 

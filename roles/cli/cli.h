@@ -48,7 +48,7 @@ struct cli_flags {
 	char *node, *backup, *backup_store, *passphrase_file, *cron, *restic, *restic_env;       /* of volumes and backups */
 	int64_t keep;
 	char *at;
-	bool no_standby;
+	bool no_standby, failover;
 	bool purge, pause, resume, move_volumes, abandon_volumes;
 	char *image_dir, *registry_mirror, *insecure_registry;       /* of `image pull` */
 	struct {

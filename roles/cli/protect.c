@@ -5,17 +5,46 @@
 
 #include "roles/terminal/amounts.h"
 
-const struct flag cli_protect_flags[] = { FLAG_NO_STANDBY, FLAG_PLAN_ONLY, FLAG_YES, FLAG_END };
+const struct flag cli_protect_flags[] = { FLAG_FAILOVER, FLAG_NO_STANDBY, FLAG_PLAN_ONLY, FLAG_YES,
+					  FLAG_END };
 const struct flag cli_unprotect_flags[] = { FLAG_YES, FLAG_END };
+
+static const char *member_of(yyjson_val *volumes, const char *name, const char *member)
+{
+	yyjson_val *v;
+	size_t i, n;
+	yyjson_arr_foreach(volumes, i, n, v) /* the one in use comes first */
+		if (cstr_eq(json_str(v, "name", ""), name))
+			return json_str(v, member, "");
+	return "";
+}
+
+/* Whether the operation on one of `others` includes this volume, as they agree in `member`. */
+static bool is_covered(struct answer *all, const char *member, const char *name,
+		       char *const *others, size_t count)
+{
+	yyjson_val *volumes = count > 0 ? json_at(answer_json(all), "volumes") : NULL;
+	const char *own = member_of(volumes, name, member);
+	for (size_t i = 0; own[0] && i < count; i++)
+		if (cstr_eq(member_of(volumes, others[i], member), own))
+			return true;
+	return false;
+}
 
 int cli_protect(struct cli *c, char *const *volumes, size_t count, bool some, struct err *e)
 {
 	AUTO_FREE char **possible = xcalloc(count + 1, sizeof(*possible));
 	volume_Operation o = { .type = volume_Operation_Type_PROTECT,
 			       .no_standby = c->flags.no_standby,
+			       .failover = c->flags.failover,
 			       .dry_run = true };
 	size_t found = 0;
+	AUTO_ANSWER struct answer all = { 0 };
+	if (count > 1 && cli_volumes_get(c, NULL, &all, e) != 0)
+		return e->code;
 	for (size_t i = 0; i < count; i++) {
+		if (is_covered(&all, "group", volumes[i], possible, found))
+			continue;
 		o.volume = volumes[i];
 		if (cli_volumes_run(c, &o, -1, NULL, e) == 0)
 			possible[found++] = volumes[i];
@@ -31,7 +60,7 @@ int cli_protect(struct cli *c, char *const *volumes, size_t count, bool some, st
 	if (c->flags.dry_run)
 		return 0;
 	int rc = cli_volumes_confirm(c, e, "Protect %s?",
-				     found == 1 ? possible[0] : "these volumes");
+				     count == 1 ? possible[0] : "these volumes");
 	o.dry_run = false;
 	for (size_t i = 0; rc == 0 && i < found; i++) {
 		o.volume = possible[i];
@@ -42,17 +71,23 @@ int cli_protect(struct cli *c, char *const *volumes, size_t count, bool some, st
 
 int cli_unprotect(struct cli *c, char *const *volumes, size_t count, struct err *e)
 {
-	int rc = cli_volumes_confirm(c, e, "Leave %s with one disk and the scheduled backups?",
-				     count == 1 ? volumes[0] : "these volumes");
+	AUTO_ANSWER struct answer all = { 0 };
+	if (count > 1 && cli_volumes_get(c, NULL, &all, e) != 0)
+		return e->code;
+	int rc = cli_volumes_confirm(
+		c, e,
+		"Services on btrfs restart. Leave %s with one disk and the scheduled backups?",
+		count == 1 ? volumes[0] : "these volumes");
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		const volume_Operation o = { .type = volume_Operation_Type_UNPROTECT,
 					     .volume = volumes[i] };
-		rc = cli_volumes_run(c, &o, -1, NULL, e);
+		if (!is_covered(&all, "copy_id", volumes[i], volumes, i))
+			rc = cli_volumes_run(c, &o, -1, NULL, e);
 	}
 	return rc;
 }
 
-static void add_replica(struct table *t, struct arena *a, const char *volume,
+static void add_replica(struct table *t, struct arena *a, const volume_Volume *v,
 			const protect_Replica *r)
 {
 	static const char *const kinds[_protect_Replica_Kind_ARRAYSIZE] = { "standby", "log",
@@ -72,9 +107,11 @@ static void add_replica(struct table *t, struct arena *a, const char *volume,
 	const char *behind = r->as_of_us == 0 || r->state == protect_Replica_State_IDLE
 				     ? ""
 				     : amounts_age(a, r->behind_us);
-	table_add(t, (const char *[]){ volume, kinds[r->kind], place ? place : "", states[r->state],
-				       r->state == protect_Replica_State_IN_SYNC ? "nothing"
-										 : behind });
+	const char *files = v->failover ? "files, fails over" : "files";
+	table_add(t, (const char *[]){
+			     v->name, v->copy_id && v->copy_id[0] ? files : kinds[r->kind],
+			     place ? place : "", states[r->state],
+			     r->state == protect_Replica_State_IN_SYNC ? "nothing" : behind });
 }
 
 static bool print_replicas(yyjson_val *volumes, const char *before)
@@ -90,7 +127,7 @@ static bool print_replicas(yyjson_val *volumes, const char *before)
 		    pb_json_read(&a, &volume_Volume_json, json, &v, &(struct err){ 0 }) != 0)
 			continue;
 		for (size_t k = 0; k < v.replicas_count; k++)
-			add_replica(t, &a, v.name, &v.replicas[k]);
+			add_replica(t, &a, &v, &v.replicas[k]);
 		any = true;
 	}
 	if (any) {

@@ -5,7 +5,8 @@
 #include "roles/cli/volumes.h"
 
 /* clang-format off */
-#define FLAG_NO_STANDBY { "no-standby", FLAG_BOOL, FLAG_AT(no_standby), "false", 0, 0, NULL, "only save the log; keep no second server" }
+#define FLAG_NO_STANDBY { "no-standby", FLAG_BOOL, FLAG_AT(no_standby), "false", 0, 0, NULL, "keep no second copy, only a log or snapshots for backups" }
+#define FLAG_FAILOVER   { "failover",   FLAG_BOOL, FLAG_AT(failover),   "false", 0, 0, NULL, "let copies of files take over by themselves, under a lease" }
 #define FLAG_PLAN_ONLY  { "dry-run",    FLAG_BOOL, FLAG_AT(dry_run),    "false", 0, 0, NULL, "only show the plan" }
 /* clang-format on */
 extern const struct flag cli_protect_flags[], cli_unprotect_flags[];

@@ -13,6 +13,7 @@
 #include "roles/node/machine/resolv_conf.h"
 #include "roles/node/rehearsal.h"
 #include "roles/runtime/container/cgroup.h"
+#include "roles/runtime/host/pool_mounts.h"
 
 #define PIN_DIR "/sys/fs/bpf/dcos"
 
@@ -68,8 +69,10 @@ int machine_clean(struct err *e)
 	int rc = resolv_conf_give_back(RESOLV_CONF, e);       /* its service may have been killed */
 	if (rc == 0)
 		rc = machine_end_tasks(e);
-	if (rc == 0)
+	if (rc == 0) {
+		pool_mounts_end(WORK_DIR);
 		drop_rules();
+	}
 	if (rc == 0)
 		rc = vip_leftovers_drop_addresses(e);
 	if (rc == 0)

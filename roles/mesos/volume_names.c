@@ -185,3 +185,8 @@ bool volume_is_backup_id(const char *name)
 	return strspn(name, DIGITS) == 8 && name[8] == 'T' && strspn(name + 9, DIGITS) == 6 &&
 	       strcmp(name + 15, "Z") == 0;
 }
+
+int64_t volume_pool_bytes(int64_t bytes)
+{
+	return bytes + MAX(bytes / 4, (int64_t)GIB);
+}

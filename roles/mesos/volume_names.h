@@ -19,6 +19,7 @@
 #define VOLUME_DUMP_LABEL    "DCOS_DUMP"     /* a shell command that prints the app's data */
 #define VOLUME_RESTORE_LABEL "DCOS_DUMP_RESTORE" /* one that reads them */
 #define VOLUME_TRASH_US      WEEK
+#define VOLUME_LEASE_US      (20 * SEC) /* see roles/master/storage/lessor.c */
 
 #define VOLUME_DIR_NAMED    "cluster/"
 #define VOLUME_DIR_DOCKER   "named/"
@@ -62,6 +63,8 @@ struct app_volume {
 bool volume_dir_split(struct arena *a, const char *dir, struct app_volume *out);
 
 bool volume_is_used_by(const char *dir, const mesos_v1_TaskInfo *task);
+/* The room that protected files of this size take on btrfs, with what is kept spare. */
+int64_t volume_pool_bytes(int64_t bytes);
 
 /* Whether `name` is the id of a backup, such as 20260131T030000Z. */
 bool volume_is_backup_id(const char *name);

@@ -10,8 +10,6 @@ exec </dev/null
 e2e_cluster=1
 e2e_before_end() { stop_buyer; }
 
-node_down() { dcos-node down --state-dir "$WORK/state" --node "$(short_name "$1")"; }
-node_up() { dcos-node up --detach --state-dir "$WORK/state" --node "$(short_name "$1")"; }
 lose_both() { # at the same moment, so that the standby stays recorded as in sync
 	cut_off "$1"
 	cut_off "$2"

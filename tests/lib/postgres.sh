@@ -64,8 +64,6 @@ copy_is() { # KIND STATE [VOLUME]
 		jq -e --arg kind "$1" --arg state "$2" 'any(.[].replicas[]?; .kind == $kind and .state == $state)'
 }
 runs_on() { [ "$(node_of "${2:-/shop/rows}")" = "$1" ]; } # NODE [VOLUME]
-cut_off() { ip link set "dcos0-$(short_name "$1")" down; }
-reconnect() { ip link set "dcos0-$(short_name "$1")" up; }
 
 # The client has no timeout for its queries, so only a reset frees it from a lost server.
 start_buyer() {

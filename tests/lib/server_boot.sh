@@ -46,6 +46,10 @@ done </proc/self/cgroup
 
 mount -t tmpfs -o mode=755 tmpfs dev
 cp -a /dev/{null,zero,full,random,urandom,tty} dev
+if [ -n "${SERVERS_HAVE_LOOPS:-}" ]; then
+	cp -a /dev/loop-control dev
+	for minor in {0..127}; do mknod "dev/loop$minor" b 7 "$minor"; done
+fi
 mkdir dev/pts
 mount -t devpts -o newinstance,ptmxmode=666,gid=5 devpts dev/pts
 ln -s pts/ptmx dev/ptmx

@@ -13,7 +13,7 @@
 #   server_cut NAME        cut its power; the disk stays
 #   server_copy FROM TO    copy a disk's files, as a provider's snapshot does; each is $SERVERS/NAME or another directory
 #   server_readdress NAME public|private ADDRESS     from its next boot on
-# With SERVERS_PUBLIC_ONLY=1, new servers have no private address.
+# With SERVERS_PUBLIC_ONLY=1, new servers have no private address. With SERVERS_HAVE_LOOPS=1 exported, they can mount files.
 export SERVER_ROOT=$E2E_TOP/build/deps/servers/root SERVERS=$WORK/servers INTERNET=203.0.113.1
 
 server_ip() { if [ -e "$SERVERS/$1.$2" ]; then echo "$(<"$SERVERS/$1.$2")"; else echo "$3${1#s}"; fi; } # NAME NETWORK PREFIX

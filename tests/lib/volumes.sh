@@ -15,6 +15,8 @@ volume() { # NAME STATE FIELD
 }
 node_of() { volume "$1" READY node; }
 short_name() { echo "a${1: -1}"; } # ADDRESS: the name that `up` gave this agent
+cut_off() { ip link set "dcos0-$(short_name "$1")" down; }
+reconnect() { ip link set "dcos0-$(short_name "$1")" up; }
 files_of() { find "$WORK/state/$(short_name "$(node_of "$1")")" -path "*/volumes/$(volume "$1" READY dir)" -prune; }
 has_problem() { dcos status --json | grep "\"$1\"" || [ "${PIPESTATUS[1]}" = 0 ]; }
 
@@ -43,3 +45,6 @@ rows_in_archive() { # FILE
 	tar -xf "$1" -C "$dir"
 	tests/lib/ledger.py check "$dir/db"
 }
+
+node_down() { dcos-node down --state-dir "$WORK/state" --node "$(short_name "$1")"; }
+node_up() { dcos-node up --detach --state-dir "$WORK/state" --node "$(short_name "$1")"; }

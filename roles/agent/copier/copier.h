@@ -18,6 +18,9 @@ copier_fn copier_upload, copier_find_restic, copier_list_off_site;        /* res
 copier_fn copier_dump;                                                    /* dump.c */
 copier_fn copier_files, copier_console;                                   /* files.c */
 copier_fn copier_base;                                                    /* postgres.c */
+copier_fn copier_look, copier_convert, copier_promote, copier_demote;     /* copy_change.c */
+copier_fn copier_lead;                                                    /* copy_lead.c */
+copier_fn copier_follow;                                                  /* copy_follow.c */
 
 typedef int copier_sink(void *arg, struct str bytes, struct err *e);
 /* Passes the file work->path of work->snapshot to the sink. restic checks what it delivers. */

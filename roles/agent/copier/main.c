@@ -21,6 +21,12 @@ static copier_fn *const verbs[] = {
 	[volume_Ask_Verb_FILES]   = copier_files,
 	[volume_Ask_Verb_CONSOLE] = copier_console,
 	[volume_Ask_Verb_BASE]    = copier_base,
+	[volume_Ask_Verb_LOOK]    = copier_look,
+	[volume_Ask_Verb_CONVERT] = copier_convert,
+	[volume_Ask_Verb_LEAD]    = copier_lead,
+	[volume_Ask_Verb_FOLLOW]  = copier_follow,
+	[volume_Ask_Verb_PROMOTE] = copier_promote,
+	[volume_Ask_Verb_DEMOTE]  = copier_demote,
 	[volume_Ask_Verb_FIND_RESTIC]   = copier_find_restic,
 	[volume_Ask_Verb_LIST_OFF_SITE] = copier_list_off_site,
 };

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/mman.h>
@@ -17,6 +16,7 @@
 #include "net/json.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/agent/copier/tool.h"
 #include "roles/mesos/postgres.h"
 #include "roles/mesos/volume_names.h"
 
@@ -26,22 +26,6 @@
 /* restic retries for a quarter of an hour, also if a bucket does not exist. */
 #define ANSWER_MS        (45 * 1000)
 #define NO_LIMIT         (-1)
-
-static int spawn_restic(const char *const *argv, int out_fd, int log_fd, pid_t *out_pid,
-			struct err *e)
-{
-	posix_spawn_file_actions_t actions;
-	(void)posix_spawn_file_actions_init(&actions);
-	(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	(void)posix_spawn_file_actions_adddup2(&actions, out_fd, STDOUT_FILENO);
-	(void)posix_spawn_file_actions_adddup2(&actions, log_fd, STDERR_FILENO);
-	int failure = posix_spawnp(out_pid, argv[0], &actions, NULL, (char *const *)argv, environ);
-	(void)posix_spawn_file_actions_destroy(&actions);
-	if (failure != 0)
-		return err_set(e, E_UNSUPPORTED, "cannot run restic: %s; install it on this node",
-			       strerror(failure));
-	return 0;
-}
 
 static int explain_failure(const char *verb, int log_fd, struct err *e)
 {
@@ -64,7 +48,7 @@ static int run_restic_within(int limit_ms, const char *const *argv, copier_sink 
 	if (log_fd < 0 || pipe2(ends, O_CLOEXEC) != 0)
 		return err_sys(e, "start restic");
 	(void)fcntl(ends[0], F_SETPIPE_SZ, LIMIT_VOLUME_PIECE_BYTES); /* only for speed */
-	int started = spawn_restic(argv, ends[1], log_fd, &pid, e), rc = started;
+	int started = tool_spawn(argv, -1, ends[1], log_fd, &pid, e), rc = started;
 	(void)close(ends[1]);
 	if (started == 0 && poll(&(struct pollfd){ ends[0], POLLIN, 0 }, 1, limit_ms) == 0) {
 		(void)dprintf(log_fd, "the repository does not answer; check its address, and that "

@@ -4,37 +4,38 @@
  * pass the receiver reads back what it has written; after the last, the two trees' digests must be
  * equal.
  */
+#include "roles/agent/copier/transfer.h"
+
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
-#include "roles/agent/copier/scan.h"
+#include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/tar.h"
-#include "roles/runtime/host/dir_tree.h"
 
-static int send_record(void *channel, const volume_Record *r, struct err *e)
+int transfer_send_record(void *channel, const volume_Record *r, struct err *e)
 {
 	AUTO_BUF struct buf frame = BUF_INIT;
 	int rc = channel_frame_put(&frame, volume_Record_fields, r, e);
 	return rc != 0 ? rc : channel_write(channel, buf_view(&frame), e);
 }
 
-static int send_pass(struct copier_channel *c, struct tree_scan *scan, struct err *e)
+int transfer_send_pass(struct copier_channel *c, struct tree_scan *scan, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	if (channel_await(c, e) != 0 || tree_scan_pass(scan, c->ask.last, e) != 0)
 		return e->code;
 	volume_Record end = { .type = volume_Record_Type_DIGEST };
 	end.data = pb_bytes_put(&a, str_n((const char *)scan->digest, sizeof(scan->digest)));
-	return send_record(c, &end, e) != 0 ? e->code : channel_end(c, e);
+	return transfer_send_record(c, &end, e) != 0 ? e->code : channel_end(c, e);
 }
 
 int copier_send(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	if (work->paths_count != 1)
 		return err_set(e, E_MALFORMED, "a copier sends one volume");
-	struct tree_scan scan = { .root = work->paths[0], .emit = send_record, .arg = c };
-	int rc = channel_answer(c, &(volume_Piece){ .bytes = dir_tree_bytes(scan.root) }, e);
+	struct tree_scan scan = { .root = work->paths[0], .emit = transfer_send_record, .arg = c };
+	int rc = channel_answer(c, &(volume_Piece){ .bytes = pool_measure(scan.root).bytes }, e);
 	while (rc == 0)
-		rc = send_pass(c, &scan, e);
+		rc = transfer_send_pass(c, &scan, e);
 	tree_scan_fini(&scan);
 	return rc;
 }
@@ -62,8 +63,8 @@ static int apply_records(struct tree_writer *w, struct tree_scan *check, struct 
 		       : 0;
 }
 
-static int receive_pass(struct copier_channel *c, struct tree_writer *w, struct tree_scan *check,
-			struct err *e)
+int transfer_receive_pass(struct copier_channel *c, struct tree_writer *w, struct tree_scan *check,
+			  struct err *e)
 {
 	AUTO_BUF struct buf in = BUF_INIT, digest = BUF_INIT;
 	struct str piece;
@@ -81,7 +82,7 @@ static int receive_pass(struct copier_channel *c, struct tree_writer *w, struct 
 		return err_set(e, E_CORRUPT,
 			       "the copy differs from the original, which stays in use; check this "
 			       "node's disk");
-	return channel_confirm(c, e);
+	return 0;
 }
 
 int copier_receive(struct copier_channel *c, const volume_Ask *work, struct err *e)
@@ -92,7 +93,7 @@ int copier_receive(struct copier_channel *c, const volume_Ask *work, struct err 
 	if (rc == 0)
 		rc = channel_confirm(c, e);
 	while (rc == 0)
-		rc = receive_pass(c, &w, &check, e);
+		rc = transfer_receive_pass(c, &w, &check, e) != 0 ? e->code : channel_confirm(c, e);
 	tree_scan_fini(&check);
 	tree_writer_close(&w);
 	return rc;

@@ -260,13 +260,13 @@ const struct command volume_commands[] = {
 	{ "volume import",  "<volume> [<file>]", 1,  2,  import_flags,  cmd_import,  "Create or replace a volume from a tar archive" },
 	{ "volume list",    "",                  0,  0,  list_flags,    cmd_list,    "List volumes, including the trash" },
 	{ "volume move",    "<volume> [<node>]", 1,  2,  NULL,          cmd_move,    "Move a volume and its apps to another node" },
-	{ "volume protect", "<volume>",          1,  1,  cli_protect_flags, cmd_protect, "Give a database a standby, and a return to any second" },
+	{ "volume protect", "<volume>",          1,  1,  cli_protect_flags, cmd_protect, "Keep a second copy of a volume on another node" },
 	{ "volume remove",  "<volume>",          1,  1,  remove_flags,  cmd_remove,  "Move a volume to the trash, or give up a lost one" },
 	{ "volume resize",  "<volume> <size>",   2,  2,  NULL,          cmd_resize,  "Change the size of a named volume; 0: none" },
 	{ "volume restore", "<volume>",          1,  1,  restore_flags, cmd_restore, "Bring back a volume from the trash or an unknown copy" },
 	{ "volume show",    "<volume>",          1,  1,  list_flags,    cmd_list,    "Show a volume and its other copies" },
-	{ "volume takeover", "<volume> [<node>]", 1, 2,  takeover_flags, cmd_takeover, "Go on with the standby, or with the copy on this node" },
-	{ "volume unprotect", "<volume>",        1,  1,  cli_unprotect_flags, cmd_unprotect, "Remove a volume's standby, and stop saving its log" },
+	{ "volume takeover", "<volume> [<node>]", 1, 2,  takeover_flags, cmd_takeover, "Go on with the second copy, or with the one on this node" },
+	{ "volume unprotect", "<volume>",        1,  1,  cli_unprotect_flags, cmd_unprotect, "Remove a volume's second copy, and stop saving its log" },
 	CMD_END,
 };
 /* clang-format on */

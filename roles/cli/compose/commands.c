@@ -175,7 +175,7 @@ static const struct flag env_list_flags[] = { SWITCH("values", long_form, "also 
 static const struct flag restart_flags[] = { NO_DEPS, TIMEOUT, FLAG_FORCE, PROJECT, FLAG_END };
 static const struct flag stop_flags[] = { TIMEOUT, PROJECT, FLAG_END };
 static const struct flag ls_flags[] = { FLAG_QUIET, FORMAT, FLAG_END };
-static const struct flag protect_flags[] = { FLAG_NO_STANDBY, FLAG_PLAN_ONLY, FLAG_YES, PROJECT, FLAG_END };
+static const struct flag protect_flags[] = { FLAG_FAILOVER, FLAG_NO_STANDBY, FLAG_PLAN_ONLY, FLAG_YES, PROJECT, FLAG_END };
 static const struct flag unprotect_flags[] = { FLAG_YES, PROJECT, FLAG_END };
 static const struct flag project_flags[] = { PROJECT, FLAG_END };
 
@@ -197,7 +197,7 @@ const struct command compose_commands[] = {
 	{ "compose logs",    SERVICES, logs_flags,    compose_cmd_logs,    "Show the services' output" },
 	{ "compose ls",      "", 0, 0, ls_flags,      compose_cmd_ls,      "List the cluster's projects" },
 	{ "compose port",    "<service> <port>", 2, 2, port_flags, compose_cmd_port, "Print where a container's port is published" },
-	{ "compose protect", SERVICES, protect_flags, compose_cmd_protect, "Give the databases a standby, and a return to any second" },
+	{ "compose protect", SERVICES, protect_flags, compose_cmd_protect, "Keep a second copy of the volumes on another node" },
 	{ "compose ps",      SERVICES, ps_flags,      compose_cmd_ps,      "List the services' instances" },
 	{ "compose pull",    SERVICES, pull_flags,    compose_cmd_pull,    "Look up what the images' tags mean now, for the next `up`" },
 	{ "compose releases", "", 0, 0, releases_flags, compose_cmd_releases, "List the project's releases" },
@@ -214,7 +214,7 @@ const struct command compose_commands[] = {
 	{ "compose token list", "", 0, 0, releases_flags, compose_cmd_token_list, "List the project's deploy tokens" },
 	{ "compose token revoke", "<name>", 1, 1, project_flags, compose_cmd_token_revoke, "End a deploy token" },
 	{ "compose top",     SERVICES, project_flags, compose_cmd_top,     "List the instances' processes" },
-	{ "compose unprotect", SERVICES, unprotect_flags, compose_cmd_unprotect, "Remove the standbys, and stop saving the logs" },
+	{ "compose unprotect", SERVICES, unprotect_flags, compose_cmd_unprotect, "Remove the second copies, and stop saving the logs" },
 	{ "compose up",      SERVICES, up_flags,      compose_cmd_up,      "Deploy what has changed; roll back if it fails" },
 	{ "compose version", "", 0, 0, version_flags, compose_cmd_version, "Print the release of Docker Compose that is followed" },
 	CMD_END,

@@ -26,6 +26,7 @@
 #include "roles/cli/up/uplink.h"
 #include "roles/discovery/vip_leftovers.h"
 #include "roles/node/node.h"
+#include "roles/runtime/host/pool_mounts.h"
 
 #define OWNER_BYTES 4096
 #define VIP_NET 0x0b000000u             /* 11.0.0.0/8 */
@@ -397,11 +398,13 @@ static void unmount_all(const char *path, long magic)
 		;
 }
 
-/* Releases the network namespaces of the node's containers. The agent keeps its records of them. */
-static void let_go_of_networks(const struct plan_node *n)
+/* Releases the network namespaces of the node's containers, and its pools. The agent keeps its records of them. */
+static void let_go_of_mounts(const struct plan_node *n)
 {
 	AUTO_FREE char *dir = xasprintf("%s/run/netns", n->dir);
+	AUTO_FREE char *work_dir = xasprintf("%s/slave", n->dir);
 	unmount_all(dir, TMPFS_MAGIC);
+	pool_mounts_end(work_dir);
 }
 
 /* ---- setup and teardown ---- */
@@ -446,7 +449,7 @@ int isolate_kill_node(const struct plan *p, const struct plan_node *n, struct er
 	bool has_tasks = n->kind == NODE_AGENT || n->kind == NODE_PUBLIC_AGENT;
 	if (p->config->isolate) {
 		int rc = clear_cgroup(path, e);
-		let_go_of_networks(n);
+		let_go_of_mounts(n);
 		return rc;
 	}
 	return has_tasks ? end_executors(n, e) : 0;
@@ -494,7 +497,7 @@ int isolate_down(const struct plan *p, struct err *e)
 		const struct plan_node *n = &p->nodes[i];
 		if (!n->netns)
 			continue;
-		let_go_of_networks(n);
+		let_go_of_mounts(n);
 		if (access(n->netns, F_OK) == 0)
 			rc = netns_delete(n->netns, e);
 	}

@@ -98,9 +98,9 @@ static void note_protection(const struct app *app, struct departure *d)
 {
 	const struct volume_index *x = app->ma->master->volumes;
 	const struct volume_mounts *mounts = &app->spec->mounts;
-	const char *key =
-		mounts->count == 1 ? mounts->rows[0].name : app->instances[0]->reservation;
-	d->switches = key && app->instance_count == 1 && volume_index_is_switchable(x, key);
+	const char *key = mounts->count > 0 ? mounts->rows[0].name : app->instances[0]->reservation;
+	d->switches = key && (mounts->count > 0 || app->instance_count == 1) &&
+		      volume_index_is_switchable(x, key);
 	d->is_standby = key && volume_index_is_standby(x, key);
 }
 

@@ -66,10 +66,10 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(VOLUME_FULL,       "volume-full",        CLUSTER, "size",     CRITICAL, 0,        "raise that limit: `dcos-node help volumes-sizes`") \
 	X(VOLUMES_APART,     "volumes-apart",      CLUSTER, "place",    WARNING,  15 * SEC, "`dcos volume move {} NODE` brings all of them there") \
 	X(TAKEOVER_NEEDED,   "takeover-needed",    CLUSTER, "standby",  CRITICAL, 10 * SEC, "bring the absent node back, or choose the copy that counts: `dcos volume takeover {} NODE`") \
-	X(STANDBY_BEHIND,    "standby-behind",     CLUSTER, "standby",  WARNING,  30 * SEC, "until it has caught up, the loss of one node stops the database; see `dcos-node help protect`") \
+	X(STANDBY_BEHIND,    "standby-behind",     CLUSTER, "standby",  WARNING,  30 * SEC, "until it has caught up, the loss of one node stops its services or loses writes; see `dcos-node help protect`") \
 	X(LOG_BEHIND,        "log-behind",         CLUSTER, "log",      WARNING,  15 * SEC, "remove the cause, or choose another store: `dcos backup schedule --store NODE:DIRECTORY`") \
 	X(LOG_NOT_OFF_SITE,  "log-not-off-site",   CLUSTER, "off-site", WARNING,  2 * MINUTE, "remove the cause; the upload is tried again each minute") \
-	X(BACKUP_FREEZES,    "backup-freezes",     CLUSTER, "freeze",   NOTICE,   0,        "if it holds PostgreSQL, `dcos volume protect {}` saves it without a pause") \
+	X(BACKUP_FREEZES,    "backup-freezes",     CLUSTER, "freeze",   NOTICE,   0,        "`dcos volume protect {}` saves it without a pause") \
 	X(TRASH_FILLS_DISK,  "trash-fills-disk",   NODE,    "trash",    WARNING,  0,        "see `dcos volume list`; `dcos volume remove --purge ID` deletes one early") \
 	X(BACKUP_FAILED,     "backup-failed",      CLUSTER, "outcome",  WARNING,  0,        "remove the cause, then run `dcos backup create`") \
 	X(BACKUP_STORE_GONE, "backup-store-gone",  CLUSTER, "store",    WARNING,  0,        "run `dcos backup schedule --store NODE:DIRECTORY`, then `dcos backup create`") \

@@ -3,7 +3,7 @@
  * Keeps volumes within their sizes and their groups' quotas. A volume counts with its size, or with
  * its files if they take more. Agents only measure, so a volume can pass its limit; if it is seen
  * growing there, its tasks are killed and wait. As in Mesos, an app's persistent volume may exceed
- * its size, unless a quota forbids that.
+ * its size, unless a quota forbids that. A second copy counts as much as its volume.
  */
 #include "net/base/log.h"
 #include "roles/master/iam/quota.h"
@@ -27,9 +27,14 @@ struct disk_accounts {
 	struct map by_group;
 };
 
+static int copies_of(const volume_Volume *v)
+{
+	return v->copy_id && v->replicas_count > 0 ? 2 : 1;
+}
+
 static int64_t charge_of(const volume_Volume *v)
 {
-	return select_is_live(v) ? MAX(v->size_mb * MIB, v->used_bytes) : 0;
+	return select_is_live(v) ? copies_of(v) * MAX(v->size_mb * MIB, v->used_bytes) : 0;
 }
 
 static struct disk_account account_of(struct disk_accounts *d, const char *group)
@@ -74,7 +79,7 @@ static int64_t limit_of(const volume_Volume *v, struct disk_account account, int
 	if (has_own_limit(v))
 		return v->size_mb * MIB;
 	int64_t least = MAX(v->size_mb, (int64_t)1) * MIB;
-	return account.group ? MAX(least, account.left_bytes + charge) : INT64_MAX;
+	return account.group ? MAX(least, (account.left_bytes + charge) / copies_of(v)) : INT64_MAX;
 }
 
 int bounds_admit(struct storage *s, const volume_Volume *v, int64_t *out_bytes, struct err *e)
@@ -92,15 +97,41 @@ int bounds_admit(struct storage *s, const volume_Volume *v, int64_t *out_bytes, 
 		}
 	}
 	bool takes_more = v->state == volume_Volume_State_NEW || v->size_mb > size_mb;
-	if (account.group && takes_more && v->size_mb * MIB > account.left_bytes + charge)
+	const int64_t most = (account.left_bytes + charge) / copies_of(v);
+	if (account.group && takes_more && v->size_mb * MIB > most)
 		return err_set(e, E_NOSPACE,
 			       "the quota of group %s leaves %s for %s; choose a smaller size, or "
 			       "remove a volume",
-			       account.group,
-			       amounts_bytes(&a, MAX(account.left_bytes + charge, (int64_t)0)),
-			       v->name);
+			       account.group, amounts_bytes(&a, MAX(most, (int64_t)0)), v->name);
 	*out_bytes = limit_of(v, account, charge);
 	return 0;
+}
+
+int bounds_admit_copy(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	struct arena *a = &op->call_arena;
+	const struct volume_list all = inventory_list(op->storage, a);
+	const struct volume_list copied = { .rows = op->call.volumes,
+					    .count = op->call.volumes_count };
+	struct disk_accounts d = { .store = op->storage->master->store, .all = &all, .arena = a };
+	int rc = 0;
+	volume_each(&copied, v) {
+		const struct disk_account account = tightest_account(&d, v->name);
+		int64_t bytes = 0;
+		volume_each(&copied, other)
+			if (account.group && volume_is_within(other->name, account.group) &&
+			    copies_of(other) == 1)
+				bytes += charge_of(other);
+		if (account.group && bytes > account.left_bytes)
+			rc = err_set(e, E_NOSPACE,
+				     "the quota of group %s leaves %s, and the copy needs %s; "
+				     "raise the quota, or remove a volume",
+				     account.group,
+				     amounts_bytes(a, MAX(account.left_bytes, (int64_t)0)),
+				     amounts_bytes(a, bytes));
+	}
+	map_fini(&d.by_group);
+	return rc;
 }
 
 static void evict(struct storage *s, volume_Volume *v, int64_t limit)

@@ -72,7 +72,7 @@ static bool is_cancelled(const struct storage_op *op)
 	return op->cancelled &&
 	       (copies || c->verb == volume_Call_Verb_TRANSFER ||
 		(c->verb == volume_Call_Verb_WATCH &&
-		 (op->operation->type == volume_Operation_Type_PROTECT ||
+		 (c->waits || op->operation->type == volume_Operation_Type_PROTECT ||
 		  storage_op_is_keeper(op->operation))) ||
 		c->verb == volume_Call_Verb_LOCK || c->verb == volume_Call_Verb_HOLD ||
 		c->verb == volume_Call_Verb_STOP || c->verb == volume_Call_Verb_PULL);
@@ -314,7 +314,12 @@ static int call_hold(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (check_current(op, e) != 0)
 		return e->code;
 	call_each(op, v) {
-		(void)map_put_c(&op->storage->index.holds, select_key(v), op);
+		/* A keeper holds volumes without a lock, and gives way to the job that has it. */
+		if (map_find_c(&op->storage->locks, select_key(v)) == op ||
+		    !map_find_c(&op->storage->index.holds, select_key(v)))
+			(void)map_put_c(&op->storage->index.holds, select_key(v), op);
+		else if (map_find_c(&op->storage->index.holds, select_key(v)) != op)
+			return err_set(e, E_BUSY, "another operation is working on %s", v->name);
 		if (!v->agent_id)
 			continue;
 		bool away = !mesos_volumes_peer(m->mesos, v->agent_id);
@@ -360,10 +365,10 @@ static int call_discard(struct storage_op *op, volume_Answer *out UNUSED, struct
 			       v->node);
 	if (marathon_volumes_release(op->storage->master->marathon, v, e) != 0)
 		return e->code;
-	return ask_agent(
-		op, v->agent_id,
-		&(volume_Ask){ .verb = volume_Ask_Verb_TRASH, .dirs = &v->dir, .dirs_count = 1 },
-		e);
+	volume_Ask trash = { .verb = volume_Ask_Verb_TRASH, .dirs = &v->dir, .dirs_count = 1 };
+	trash.keeps_empty = op->operation->type == volume_Operation_Type_REMOVE &&
+			    v->kind == volume_Volume_Kind_NAMED && select_is_live(v);
+	return ask_agent(op, v->agent_id, &trash, e);
 }
 
 static int call_serving(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
@@ -450,6 +455,7 @@ static const struct {
 	[volume_Call_Verb_ADMIT]         = { protection_admit,         false },
 	[volume_Call_Verb_SERVE_STANDBY] = { protection_serve_standby, false },
 	[volume_Call_Verb_MAY_PROTECT]   = { protection_may_begin,     false },
+	[volume_Call_Verb_MAY_COPY]      = { bounds_admit_copy,        true },
 };
 /* clang-format on */
 static_assert(ARRAY_LEN(verbs) == _volume_Call_Verb_ARRAYSIZE, "a row for each verb");

@@ -35,6 +35,7 @@ static volume_Volume *add(struct volume_census *c, const char *name, const char 
 		v.removed_us = copy->removed_us;
 		v.own_disk = copy->own_disk;
 		v.empty = copy->empty;
+		v.subvolume = copy->subvolume;
 	}
 	return select_add(c->arena, &c->list, &v);
 }
@@ -174,16 +175,29 @@ static void add_backup_times(struct volume_census *c)
 	map_fini(&saved);
 }
 
+struct protected_volume *inventory_protected(const struct storage *s, const char *id)
+{
+	struct protected_volume *found = map_find_c(&s->protected, id);
+	map_each(&s->protected, row) {
+		struct protected_volume *p = row->value;
+		for (size_t i = 0; !found && i < p->record->members_count; i++)
+			if (cstr_eq(p->record->members[i].id, id))
+				found = p;
+	}
+	return found;
+}
+
 static void add_protection(struct volume_census *c, volume_Volume *v)
 {
 	struct storage *s = c->storage;
-	const struct protected_volume *p =
-		select_is_live(v) ? map_find_c(&s->protected, v->id) : NULL;
+	const struct protected_volume *p = select_is_live(v) ? inventory_protected(s, v->id) : NULL;
 	if (!select_is_trash(v))
 		v->standby_of = map_find_c(&s->index.standbys, v->name);
 	if (!p)
 		return;
-	const bool has_store = inventory_backups(s, c->arena).schedule != NULL;
+	v->copy_id = p->record->members_count > 0 ? p->record->id : NULL;
+	v->failover = p->record->failover;
+	const bool has_store = !v->copy_id && inventory_backups(s, c->arena).schedule != NULL;
 	v->protection = p->record->method;
 	v->history = p->record->history;
 	v->replicas = arena_array(c->arena, protect_Replica, ARRAY_LEN(p->replicas));

@@ -26,6 +26,7 @@ static void protected_free(struct protected_volume *p)
 		free(p->replicas[i].place);
 		free(p->replicas[i].why);
 	}
+	lessor_forget(p);
 	arena_fini(&p->arena);
 	free(p);
 }
@@ -37,6 +38,7 @@ static struct protected_volume *protected_new(struct storage *s, const char *id)
 	for (size_t i = 0; i < ARRAY_LEN(p->replicas); i++)
 		p->replicas[i].kind = (protect_Replica_Kind)i;
 	p->replicas[protect_Replica_Kind_OFF_SITE].state = protect_Replica_State_UNWANTED;
+	p->lease.begun_us = loop_now_us(s->master->node.loop);
 	(void)map_put_c(&s->protected, id, p);
 	return p;
 }
@@ -62,20 +64,40 @@ static bool load_record(void *storage, struct str key, struct str row)
 	arena_reset(&p->arena);
 	p->record = PB_DUP(&p->arena, protect_Record, &record, &e);
 	p->revision = item.revision;
+	lessor_forget(p);
+	if (record.failover)
+		lessor_start(s);
 	return true;
 }
 
 static bool is_held_back(const struct protected_volume *p)
 {
+	if (p->record->members_count > 0)
+		return p->record->successor || (p->record->failover && !p->lease.is_held);
 	return p->record->promoted || (p->record->has_standby && !p->admitted);
 }
 
 static bool can_switch(const struct storage *s, const struct protected_volume *p)
 {
 	const protect_Replica *r = &p->replicas[protect_Replica_Kind_STANDBY];
+	struct agent_standing copy;
+	if (p->record->copy_agent) {
+		(void)mesos_standing(s->master->mesos, p->record->copy_agent, &copy);
+		return r->state == protect_Replica_State_FOLLOWING && !copy.draining &&
+		       !copy.drained;
+	}
 	return p->record->has_standby &&
 	       loop_unix_us(s->master->node.loop) - r->as_of_us < NEAR_US &&
 	       r->state != protect_Replica_State_UNDECIDED;
+}
+
+static void put_keys(struct map *set, struct protected_volume *p)
+{
+	(void)map_put_c(set, p->record->key, p);
+	for (size_t i = 0; i < p->record->members_count; i++) {
+		const volume_Volume v = select_member(&p->record->members[i]);
+		(void)map_put_c(set, select_key(&v), p);
+	}
 }
 
 /* Tells the schedulers. */
@@ -91,9 +113,9 @@ static void publish(struct storage *s)
 			storage_wake_soon(s);
 		p->was_held_back = is_held_back(p);
 		if (p->was_held_back)
-			(void)map_put_c(&x->unadmitted, p->record->key, p);
+			put_keys(&x->unadmitted, p);
 		if (can_switch(s, p))
-			(void)map_put_c(&x->switchable, p->record->key, p);
+			put_keys(&x->switchable, p);
 		if (p->record->standby_volume)
 			(void)map_put_c(&x->standbys, p->record->standby_volume, p->record->name);
 	}
@@ -101,7 +123,7 @@ static void publish(struct storage *s)
 
 static void protection_on_look(struct loop_timer *t);
 
-static void load_records(struct storage *s)
+bool protection_refresh(struct storage *s)
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
 	map_each(&s->protected, row)
@@ -120,6 +142,7 @@ static void load_records(struct storage *s)
 	publish(s);
 	if (map_count(&s->protected) > 0 && !loop_timer_active(&s->protected_look))
 		loop_timer_start(s->master->node.loop, &s->protected_look, 0, protection_on_look);
+	return complete;
 }
 
 /* ---- keepers ---- */
@@ -155,13 +178,14 @@ static void protection_on_look(struct loop_timer *t)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct storage *s = container_of(t, struct storage, protected_look);
 	loop_timer_start(t->loop, t, LOOK_US, protection_on_look);
-	load_records(s);
+	(void)protection_refresh(s);
 	const bool has_store = inventory_backups(s, &a).schedule != NULL;
 	bool all_run = true;
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
 		all_run &= keep_running(s, p, volume_Operation_Type_KEEP_STANDBY);
-		if (has_store && !p->record->ending)
+		if (has_store && !p->record->ending &&
+		    p->record->method == protect_Record_Method_POSTGRES)
 			all_run &= keep_running(s, p, volume_Operation_Type_KEEP_LOG);
 	}
 	if (map_count(&s->protected) == 0)
@@ -172,12 +196,13 @@ static void protection_on_look(struct loop_timer *t)
 
 void protection_begin(struct storage *s)
 {
-	load_records(s);
+	(void)protection_refresh(s);
 }
 
 void protection_end(struct storage *s)
 {
 	loop_timer_stop(&s->protected_look);
+	lessor_stop(s);
 	map_each(&s->protected, row)
 		protected_free(row->value);
 	map_fini(&s->protected);
@@ -189,17 +214,20 @@ void protection_peer_gone(struct storage *s, const struct rpc_peer *peer)
 		struct protected_volume *p = row->value;
 		p->watched = p->watched == peer ? NULL : p->watched;
 		p->admitted = p->admitted == peer ? NULL : p->admitted;
+		if (p->lease.agent == peer)
+			lessor_forget(p);
 	}
 	publish(s);
 }
 
 void protection_moves(struct storage *s, const volume_Volume *v)
 {
-	struct protected_volume *p = v->id ? map_find_c(&s->protected, v->id) : NULL;
+	struct protected_volume *p = v->id ? inventory_protected(s, v->id) : NULL;
 	if (!p)
 		return;
 	p->watched = p->admitted = NULL;
-	load_records(s);
+	lessor_forget(p);
+	(void)protection_refresh(s);
 }
 
 /* ---- the calls of jobs ---- */
@@ -249,7 +277,10 @@ static protect_Site *site_of(struct storage *s, struct arena *a, const volume_Vo
 	const struct agent_volumes *has = volume_index_report(&s->index, v->agent_id);
 	const bool known = mesos_volumes_absence(m->mesos, v->agent_id, &absence);
 	(void)mesos_standing(m->mesos, v->agent_id, &standing);
+	const char *host = v->agent_id, *ip;
+	(void)mesos_agent_address(m->mesos, v->agent_id, &host, &ip);
 	*site = (protect_Site){ .connected = has != NULL,
+				.node = (char *)host,
 				.lost = absence.lost,
 				.gone = absence.gone || !known,
 				.leaving = standing.draining || standing.drained,
@@ -294,6 +325,42 @@ static void list_kin(struct arena *a, const struct volume_list *all, const volum
 	out->volumes_count = kin.count;
 }
 
+/* If they are apart: one that is out of reach, or has not reached the copy's node yet. */
+static const volume_Volume *find_member(const struct volume_list *all, const protect_Record *r)
+{
+	const volume_Volume *found = NULL;
+	for (size_t i = 0; i < r->members_count; i++) {
+		const volume_Volume *v = find_live(all, r->members[i].id, NULL);
+		if (v && (!found || cstr_eq(found->agent_id, r->copy_agent) ||
+			  (v->state == volume_Volume_State_UNREACHABLE &&
+			   !cstr_eq(v->agent_id, r->copy_agent))))
+			found = v;
+	}
+	return found;
+}
+
+static void watch_copy(struct storage_op *op, struct protected_volume *p, volume_Answer *out)
+{
+	struct storage *s = op->storage;
+	const protect_Record *r = p->record;
+	const struct storage_op *wisher =
+		r->wish && r->wish->job ? map_find_c(&s->operations, r->wish->job) : NULL;
+	protect_Watch *w = out->watch;
+	if (r->copy_agent)
+		w->standby = site_of(s, &op->call_arena,
+				     &(volume_Volume){ .agent_id = r->copy_agent }, NULL);
+	w->wish_goes_on = wisher && !wisher->progress.done;
+	w->unleased_us = loop_now_us(s->master->node.loop) - p->lease.begun_us;
+	w->report = &p->replicas[protect_Replica_Kind_STANDBY];
+	for (size_t i = 0; i < out->volumes_count; i++) {
+		const char *key = select_key(&out->volumes[i]);
+		const struct storage_op *locker = map_find_c(&s->locks, key);
+		const struct storage_op *holder = map_find_c(&s->index.holds, key);
+		w->locked |= locker && locker != op;
+		w->held |= holder && holder != op;
+	}
+}
+
 int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	struct storage *s = op->storage;
@@ -301,15 +368,17 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	struct arena *a = &op->call_arena;
 	if (!op->call.text)
 		return err_set(e, E_MALFORMED, "the job names no volume");
-	load_records(s);
-	struct protected_volume *p = map_find_c(&s->protected, op->call.text);
+	(void)protection_refresh(s);
+	struct protected_volume *p = inventory_protected(s, op->call.text);
 	if (p) {
 		take_reports(p, &op->call);
 		publish(s);
 	}
 	const protect_Record *r = p ? p->record : NULL;
 	const struct volume_list all = inventory_list(s, a);
-	const volume_Volume *primary = find_live(&all, op->call.text, NULL);
+	const volume_Volume *primary = r && r->members_count > 0
+					       ? find_member(&all, r)
+					       : find_live(&all, op->call.text, NULL);
 	const volume_Volume *standby =
 		r && r->standby_volume ? find_live(&all, NULL, r->standby_volume) : NULL;
 	const struct storage_op *locker =
@@ -335,6 +404,8 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	w->standby = site_of(s, a, standby, r ? r->standby_app : NULL);
 	mesos_each_standing(m->mesos, count_agent, &w->agents);
 	list_kin(a, &all, primary, r ? r->standby_volume : NULL, out);
+	if (r && r->members_count > 0)
+		watch_copy(op, p, out);
 
 	if (p && op->operation->type == volume_Operation_Type_KEEP_STANDBY)
 		p->watched = w->primary->connected ? mesos_volumes_peer(m->mesos, primary->agent_id)

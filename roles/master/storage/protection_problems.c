@@ -40,6 +40,13 @@ static void add_undecided(struct problem_list *l, const volume_Volume *v, const 
 					"commits that have not reached the standby"));
 }
 
+static const char *lag_of(struct problem_list *l, const protect_Replica *r)
+{
+	return r->as_of_us == 0 ? "is not ready"
+				: arena_printf(&l->arena, "is %s behind",
+					       amounts_age(&l->arena, r->behind_us));
+}
+
 static void check_replica(struct problem_list *l, const volume_Volume *v, const protect_Replica *r,
 			  const volume_Volume *standby)
 {
@@ -51,12 +58,10 @@ static void check_replica(struct problem_list *l, const volume_Volume *v, const 
 	    (follows && r->behind_us <= kinds[r->kind].behind_us))
 		return;
 	const char *subject = kinds[r->kind].subject;
-	const char *lag = r->as_of_us == 0 ? "is not ready"
-					   : arena_printf(&l->arena, "is %s behind",
-							  amounts_age(&l->arena, r->behind_us));
 	const bool explains = r->why && !follows;
-	struct problem *p = problems_add(l, kinds[r->kind].code, v->name, "%s %s%s%s", subject, lag,
-					 explains ? ": " : "", explains ? r->why : "");
+	struct problem *p =
+		problems_add(l, kinds[r->kind].code, v->name, "%s %s%s%s", subject, lag_of(l, r),
+			     explains ? ": " : "", explains ? r->why : "");
 	if (r->kind != protect_Replica_Kind_STANDBY || !standby)
 		return;
 	p->node = arena_strdup(&l->arena, standby->node);
@@ -66,12 +71,48 @@ static void check_replica(struct problem_list *l, const volume_Volume *v, const 
 			takeover(l, v, v->node, "build a new standby now", "the present standby"));
 }
 
+static void offer_copies(struct problem_list *l, const volume_Volume *v, const protect_Replica *r)
+{
+	const char *age = amounts_age(&l->arena, r->behind_us);
+	struct problem *p = problems_add(l, PROBLEM_TAKEOVER_NEEDED, v->name,
+					 "%s; the copy on %s is %s old", r->why, r->place, age);
+	p->node = arena_strdup(&l->arena, v->node);
+	problems_offer(l, p,
+		       takeover(l, v, r->place, "go on with the copy",
+				arena_printf(&l->arena, "any writes of the last %s", age)));
+	if (v->state == volume_Volume_State_READY)
+		problems_offer(l, p,
+			       takeover(l, v, v->node, "go on with the older files",
+					"what only the copy has"));
+}
+
+/* The volumes of a group share one copy, and so one problem. */
+static void check_copy(struct problem_list *l, const struct volume_list *all,
+		       const volume_Volume *v)
+{
+	const protect_Replica *r = v->replicas;
+	const int64_t usual_us =
+		v->protection == protect_Record_Method_SNAPSHOTS ? MINUTE : 10 * MINUTE;
+	for (const volume_Volume *earlier = all->rows; earlier < v; earlier++)
+		if (cstr_eq(earlier->copy_id, v->copy_id))
+			return;
+	if (r->state == protect_Replica_State_UNDECIDED && r->why && r->place)
+		offer_copies(l, v, r);
+	else if (r->state != protect_Replica_State_FOLLOWING || r->behind_us > usual_us)
+		problems_add(l, PROBLEM_STANDBY_BEHIND, v->name, "the copy %s%s%s", lag_of(l, r),
+			     r->why ? ": " : "", r->why ? r->why : "");
+}
+
 void protection_find_problems(const struct volume_list *all, struct problem_list *l)
 {
 	volume_each(all, v) {
 		const volume_Volume *standby = NULL;
 		if (v->replicas_count == 0)
 			continue;
+		if (v->copy_id) {
+			check_copy(l, all, v);
+			continue;
+		}
 		volume_each(all, other)
 			if (select_is_live(other) && cstr_eq(other->standby_of, v->name))
 				standby = other;

@@ -99,6 +99,7 @@ static void storage_on_tick(struct loop_timer *t)
 	marathon_volumes_settle(s->master->marathon);
 	look_for_gaps(s);
 	bounds_enforce(s);
+	strays_end(s);
 	start_due_backup(s);
 	start_due_image_check(s);
 	loop_timer_start_lazy(l, t, TICK_US, storage_on_tick);

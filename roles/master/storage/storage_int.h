@@ -6,7 +6,9 @@
  *   api.c         HTTP
  *   problems.c    what is wrong with volumes and backups; protection_problems.c is its part
  *   calls.c       the calls of jobs; commit.c, choose.c and relay.c serve one each
+ *   strays.c      second copies and leases that no record wants
  *   protection.c  protected volumes: their keepers, and the calls of those
+ *   lessor.c      the leases of volumes that fail over by themselves
  *   fence.c       answers agents that are cut off
  *   bounds.c      sizes and quotas
  *   space.c       the Mesos resources of volumes
@@ -37,8 +39,24 @@ struct storage {
 	char *images_error;      /* of the last check, owned; NULL: none */
 	struct map cut_off;      /* agent id -> struct fence_report, owned */
 	struct node_tokens tokens;
-	struct map protected; /* id of a volume -> struct protected_volume, owned */
+	struct map protected; /* id of a record -> struct protected_volume, owned */
 	struct loop_timer protected_look;
+	bool has_leases; /* then one of the next two is pending */
+	struct loop_timer lease_timer;
+	struct store_fresh lease_check;
+};
+
+struct volume_lease {
+	int64_t begun_us; /* loop time; no lease of any leader has begun later */
+	/* Of one connection: */
+	const struct rpc_peer *agent;
+	struct lease_reading {
+		int64_t clock_us, heard_us; /* the agent's clock, and the loop time */
+	} heard, confirmed;
+	struct rpc_call call;
+	struct storage *asker; /* NULL: the call is answered */
+	bool grants;           /* that call */
+	bool is_held;          /* so the agent starts tasks under the lease */
 };
 
 struct protected_volume {
@@ -52,6 +70,7 @@ struct protected_volume {
 	int64_t start_after_us[2]; /* loop times: of its two keepers, */
 	int64_t base_after_us;     /* and of a base backup */
 	int64_t base_pause_us;
+	struct volume_lease lease;
 };
 
 /* The last question of an agent that is cut off. */
@@ -107,6 +126,8 @@ struct volume_list inventory_list(struct storage *s, struct arena *a);
 const char *inventory_home(struct storage *s, const volume_Volume *v);
 /* The volumes of removed apps that have not reached the trash yet; only their names are set. */
 struct volume_list inventory_leaving(struct storage *s, struct arena *a);
+/* By the id of a record, or of one of its volumes. NULL if there is none. */
+struct protected_volume *inventory_protected(const struct storage *s, const char *id);
 volume_Overview inventory_backups(struct storage *s, struct arena *a);
 
 /* ---- operations.c ---- */
@@ -141,6 +162,7 @@ void space_settle(struct storage *s, const char *agent_id);
 /* ---- bounds.c ---- */
 /* Checks a volume's new size against its groups' quotas. *out_bytes: the most that it may take. */
 int bounds_admit(struct storage *s, const volume_Volume *v, int64_t *out_bytes, struct err *e);
+int bounds_admit_copy(struct storage_op *op, volume_Answer *out, struct err *e);
 void bounds_enforce(struct storage *s);
 void bounds_find_problems(struct storage *s, const struct volume_list *all, struct problem_list *l);
 
@@ -152,8 +174,15 @@ volume_Answer_Writers fence_writers(const struct storage_op *op, const volume_Vo
 void fence_trim(struct storage *s);
 void fence_clear(struct storage *s);
 
+/* ---- lessor.c, strays.c ---- */
+void lessor_start(struct storage *s);           /* a record has asked for one */
+void lessor_forget(struct protected_volume *p); /* its agent or its volumes have changed */
+void lessor_stop(struct storage *s);
+void strays_end(struct storage *s);
+
 /* ---- protection.c, protection_problems.c ---- */
-void protection_begin(struct storage *s); /* before any app may start */
+void protection_begin(struct storage *s);   /* before any app may start */
+bool protection_refresh(struct storage *s); /* returns whether all records were read */
 void protection_end(struct storage *s);
 void protection_peer_gone(struct storage *s, const struct rpc_peer *peer);
 void protection_moves(struct storage *s, const volume_Volume *v); /* its home is changed */

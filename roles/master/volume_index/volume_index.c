@@ -146,7 +146,7 @@ bool volume_index_has_trash(const struct volume_index *x, const char *owner)
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		const volume_Report *r = &((const struct agent_volumes *)row->value)->report;
 		for (size_t i = 0; i < r->copies_count; i++)
-			if (r->copies[i].trash &&
+			if (r->copies[i].trash && !r->copies[i].empty &&
 			    cstr_eq(volume_owner(&a, volume_name_of_dir(&a, r->copies[i].dir)),
 				    owner))
 				return true;
@@ -334,8 +334,8 @@ bool volume_index_explain(const struct volume_index *x, const struct volume_moun
 			buf_printf(out, "its volume %s is full; see `dcos status`", name);
 		else if (volume_index_is_unadmitted(x, name) && !map_find_c(&x->holds, name))
 			buf_printf(out,
-				   "its volume %s must be compared with its standby; see `dcos "
-				   "status`",
+				   "its volume %s must be compared with its standby, or waits for "
+				   "a takeover or a lease; see `dcos status`",
 				   name);
 		else if (volume_index_holds(x, name))
 			buf_printf(out, "its volume %s is being moved or restored", name);

@@ -39,6 +39,7 @@
 #include "roles/runtime/supervisor/covers.h"
 #include "roles/runtime/supervisor/data_watch.h"
 #include "roles/runtime/supervisor/host_user.h"
+#include "roles/runtime/supervisor/lease_file.h"
 #include "roles/runtime/container/limits.h"
 #include "roles/runtime/supervisor/log_pump.h"
 #include "roles/runtime/supervisor/outcome.h"
@@ -61,7 +62,7 @@
 enum supervisor_state { EX_IDLE, EX_STARTING, EX_RUNNING, EX_TERM, EX_KILL, EX_EMPTYING, EX_DONE };
 
 struct supervisor_config {
-	char *socket, *container_id, *cgroup, *own_cgroup, *log_level;
+	char *socket, *container_id, *cgroup, *own_cgroup, *lease, *log_level;
 	int64_t launch_timeout_us, recovery_timeout_us;
 	int64_t join, host_namespaces;
 	bool session;
@@ -79,6 +80,7 @@ static const struct flag executor_flags[] = {
 	{ "host-namespaces", FLAG_INT,      AT(host_namespaces),      "0",     0, INT32_MAX,     NULL, "namespaces shared with the host, as CLONE_ bits" },
 	{ "launch-timeout",  FLAG_DURATION, AT(launch_timeout_us),    "1mins", SEC, DAY,         NULL, "exit if no launch arrives within this time" },
 	{ "recovery-timeout", FLAG_DURATION, AT(recovery_timeout_us), "24hrs", SEC, 52 * WEEK,   NULL, "kill the task after this long without an agent" },
+	{ "lease",           FLAG_STRING,   AT(lease),                NULL,    0, 0,             NULL, "kill the task when the lease in this file expires" },
 	{ "log-level",       FLAG_STRING,   AT(log_level),            "info",  0, 0,             NULL, "error, warn, info or debug" },
 	FLAG_END,
 };
@@ -125,7 +127,8 @@ struct supervisor {
 	bool runs, exited, out_of_memory, out_of_time, kill_wanted, overdue, told_to_end;
 	int wait_status, fatal;                      /* fatal: a signal that we replaced by SIGKILL because PID 1 ignores it */
 	struct outcome final;                        /* set at the exit, reported once the container is empty */
-	struct loop_timer deadline, look, end_of_time, stop_delay;
+	struct loop_timer deadline, look, end_of_time, stop_delay, lease;
+	int lease_fd;
 	int64_t look_us;
 	int64_t term_since_us;                       /* start of its grace period; 0: it has none, as after a crash */
 
@@ -444,6 +447,23 @@ static int start(struct supervisor *x, const dcos_ContainerSpec *s, struct err *
 	return rc;
 }
 
+/* Looks each second, because timers stand still while the machine is suspended. */
+static void on_lease(struct loop_timer *t)
+{
+	struct supervisor *x = container_of(t, struct supervisor, lease);
+	const int64_t left_us = lease_file_left_us(x->lease_fd), no_grace = 0;
+	if (left_us == LEASE_FILE_RELEASED || x->state >= EX_KILL)
+		return;
+	if (left_us > 0) {
+		loop_timer_start(x->loop, t, MIN(left_us, (int64_t)SEC), on_lease);
+		return;
+	}
+	if (!x->unhealthy)
+		x->unhealthy = xstrdup("The lease of its volume has expired, as no master has renewed it");
+	want_kill(x, &no_grace);
+	LOG(WARN, "task killed, as the lease of its volume has expired", "task=%s", x->task_id);
+}
+
 static void on_launch(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str payload)
 {
 	struct supervisor *x = rpc_peer_arg(p);
@@ -461,6 +481,10 @@ static void on_launch(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str
 	keep_of_spec(x, msg.spec);
 	set_state(x, EX_STARTING);
 	loop_timer_start(x->loop, &x->deadline, START_DEADLINE_US, on_deadline);
+	if (x->config.lease) {
+		x->lease_fd = open(x->config.lease, O_RDONLY | O_CLOEXEC);      /* without the file, it has expired */
+		loop_timer_start(x->loop, &x->lease, 0, on_lease);
+	}
 	if (start(x, msg.spec, &e) != 0) {
 		if (x->report.len == 0)
 			buf_puts(&x->report, e.text);

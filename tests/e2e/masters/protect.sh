@@ -18,9 +18,6 @@ test_protect_shows_its_plan_and_restarts_nothing() {
 	dcos compose protect --dry-run | tee "$WORK/plan"
 	grep 'standby  synchronous on' "$WORK/plan"
 	sql_is 'SELECT count(*) FROM pg_replication_slots' 0
-	dcos volume create /shop/uploads
-	refused 'no method yet for /shop/uploads' dcos volume protect --yes /shop/uploads
-	dcos volume remove /shop/uploads
 
 	dcos backup schedule --store "$(node_of /shop/rows):$WORK/store" --passphrase-file "$WORK/pass"
 	dcos compose protect --yes

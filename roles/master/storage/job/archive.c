@@ -13,7 +13,7 @@ static int send_archive(struct volume_job *j, const struct volume_list *one)
 {
 	struct pg_base base = { 0 };
 	int rc = 0;
-	if (!one->rows->protection || pg_base_open(j, one->rows, &base) != 0)
+	if (!select_is_database(one->rows) || pg_base_open(j, one->rows, &base) != 0)
 		rc = remote_snapshot(j, one, &base.archive);
 	if (rc == 0)
 		rc = remote_read(&base.archive, send_to_client, j);

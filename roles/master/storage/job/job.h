@@ -38,7 +38,8 @@ int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volum
 /* *out_bytes: the most that the last of the volumes may take. */
 int leader_reserve(struct volume_job *j, const struct volume_list *volumes, char *agent_id,
 		   int64_t *out_bytes);
-void leader_unlock(struct volume_job *j); /* this and the next leave j->err as it is */
+void leader_unlock(struct volume_job *j); /* this and the next two leave j->err as it is */
+void leader_resume(struct volume_job *j);
 void leader_say(struct volume_job *j, const char *fmt, ...) PRINTF(2, 3);
 int leader_list(struct volume_job *j);
 int leader_find_node(struct volume_job *j, char *word, struct job_node *out);
@@ -110,10 +111,13 @@ struct replacement {
 	int64_t limit_bytes; /* of a single volume, by its size or quota; 0: unknown */
 	int64_t as_of_us;    /* when the new files were saved; 0: unknown */
 	bool moves;          /* they are the volumes' present files */
+	bool fenced;         /* an unreachable node has no writers any more */
 	/* Brings the files there, while the users run. */
 	int (*fill)(struct volume_job *j, struct replacement *r);
 	/* Optional. Completes them, while the users are stopped. */
 	int (*finish)(struct volume_job *j, struct replacement *r);
+	/* For a takeover: puts them in place without `sources`, and leaves the record alone. */
+	int (*install)(struct volume_job *j, const struct replacement *r);
 	void *arg;
 };
 /* Sets r->volumes to those that the copies replace, or to the operation's `to`. */
@@ -138,4 +142,4 @@ job_fn archive_export, archive_import, duplicate_volumes;
 job_fn save_backup, save_check_images;
 job_fn saved_list, saved_verify, saved_restore, saved_remove;
 job_fn schedule_set, schedule_pause;
-job_fn protect_volume, protect_end, protect_take_over, pg_keep_standby, pg_keep_log;
+job_fn protect_volume, protect_end, protect_take_over, protect_keep, pg_keep_standby, pg_keep_log;

@@ -74,6 +74,11 @@ void leader_unlock(struct volume_job *j)
 	tell(j, volume_Call_Verb_UNLOCK, NULL);
 }
 
+void leader_resume(struct volume_job *j)
+{
+	tell(j, volume_Call_Verb_RESUME, NULL);
+}
+
 void leader_say(struct volume_job *j, const char *fmt, ...)
 {
 	char line[1024];

@@ -28,7 +28,7 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_PROTECT]         = protect_volume,
 	[volume_Operation_Type_UNPROTECT]       = protect_end,
 	[volume_Operation_Type_TAKEOVER]        = protect_take_over,
-	[volume_Operation_Type_KEEP_STANDBY]    = pg_keep_standby,
+	[volume_Operation_Type_KEEP_STANDBY]    = protect_keep,
 	[volume_Operation_Type_KEEP_LOG]        = pg_keep_log,
 };
 /* clang-format on */

@@ -105,9 +105,7 @@ static int remove_files(struct volume_job *j, volume_Volume *v)
 	else if (v->state == volume_Volume_State_MISSING)
 		leader_say(j, "Gave up %s; its users get an empty volume", v->name);
 	else
-		leader_say(j,
-			   "Removed %s. For 7 days, `dcos volume restore` brings back any files "
-			   "that it had",
+		leader_say(j, "Removed %s. For 7 days, `dcos volume restore` brings it back",
 			   v->name);
 	return 0;
 }

@@ -2,6 +2,7 @@
 /* Moves volumes to another node, and empties a node of its data. */
 #include "net/base/time.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/master/storage/job/second_copy.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/runtime/image/names.h"
 #include "roles/terminal/amounts.h"
@@ -127,8 +128,12 @@ static int copy_together(struct volume_job *j, struct volume_list volumes, char 
 static int move_together(struct volume_job *j, struct volume_list volumes, char *node)
 {
 	bool served = leader_await_serving(j, &volumes, 0) == 0;
-	const bool may_switch = volumes.count == 1 && volumes.rows->protection;
-	int rc = may_switch ? pg_move(j, volumes.rows, node) : PG_NO_STANDBY;
+	bool switches = false;
+	int rc = volumes.rows->copy_id ? copy_move(j, volumes.rows, node, &switches) : 0;
+	if (volumes.count == 1 && select_is_database(volumes.rows))
+		rc = pg_move(j, volumes.rows, node);
+	else if (rc == 0 && !switches)
+		rc = PG_NO_STANDBY;
 	if (rc == PG_NO_STANDBY)
 		rc = copy_together(j, volumes, node);
 	return rc == 0 && served ? leader_await_serving(j, &volumes, JOB_SERVING_US) : rc;

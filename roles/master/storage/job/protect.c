@@ -7,6 +7,7 @@
 
 #include "net/base/time.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/master/storage/job/second_copy.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/terminal/amounts.h"
 
@@ -20,10 +21,6 @@ static int watch_named(struct volume_job *j, struct volume_watch *out)
 	if (select_one(j->arena, &j->all, j->operation->volume, select_is_live, &found, &j->err) !=
 	    0)
 		return j->err.code;
-	if (found.count > 1)
-		return err_set(&j->err, E_CONFLICT,
-			       "'%s' has several volumes; name one, such as %s",
-			       j->operation->volume, found.rows->name);
 	if (found.rows->standby_of)
 		return err_set(&j->err, E_INVALID, "%s is the standby of %s; name that volume",
 			       found.rows->name, found.rows->standby_of);
@@ -60,26 +57,11 @@ static void say_row(struct volume_job *j, const char *title, const char *text)
 	leader_say(j, "  %-9s%s", title, text);
 }
 
-static int refuse_without_method(struct volume_job *j, const volume_Volume *v)
+/* A standby would leave a database's other volumes behind, so such a group is copied as files. */
+static int choose_method(struct volume_job *j, const struct volume_watch *w, bool *out_as_files)
 {
-	const char *loses =
-		v->backup_us == 0
-			? "all of its files, as it has no backup"
-			: arena_printf(j->arena, "what was written since its last backup, %s ago",
-				       amounts_age(j->arena, time_unix_us() - v->backup_us));
-	return err_set(
-		&j->err, E_UNSUPPORTED,
-		"there is no method yet for %s, which holds no PostgreSQL database. With the disk "
-		"of "
-		"%s it would lose %s; `dcos backup schedule --cron` sets how often it is saved",
-		v->name, v->node, loses);
-}
-
-static int inspect(struct volume_job *j, struct protect_plan *p)
-{
-	const volume_Volume *v = p->w.primary;
+	const volume_Volume *v = w->primary;
 	char *dir = v->dir;
-	yyjson_val *size;
 	if (v->state != volume_Volume_State_READY)
 		return err_set(&j->err, E_CONFLICT,
 			       "the files of %s cannot be read; see `dcos status`", v->name);
@@ -87,9 +69,19 @@ static int inspect(struct volume_job *j, struct protect_plan *p)
 	const volume_Ask look = {
 		.verb = volume_Ask_Verb_FILES, .sources = &dir, .sources_count = 1, .path = "/"
 	};
-	const int rc = remote_ask(j, job_node_of(v), look);
-	if (rc != 0)
-		return rc == E_NOTFOUND ? refuse_without_method(j, v) : rc;
+	*out_as_files = w->record ? v->copy_id != NULL
+				  : w->group.count > 1 && w->is.agents > 1 &&
+					    !j->operation->no_standby &&
+					    !copy_obstacle(j->arena, &w->group);
+	const int rc = *out_as_files || w->record ? 0 : remote_ask(j, job_node_of(v), look);
+	*out_as_files |= rc == E_NOTFOUND;
+	return *out_as_files ? 0 : rc;
+}
+
+static int inspect(struct volume_job *j, struct protect_plan *p)
+{
+	const volume_Volume *v = p->w.primary;
+	yyjson_val *size;
 	if (v->kind == volume_Volume_Kind_DOCKER)
 		return err_set(
 			&j->err, E_UNSUPPORTED,
@@ -258,11 +250,6 @@ static int64_t await_replicas(void *wait)
 	return waits && a->progress.rc == 0 ? LOOK_US : 0;
 }
 
-static void end_trial(protect_Record *r, const void *arg UNUSED)
-{
-	r->trial_job = NULL;
-}
-
 static int record_protection(struct volume_job *j, struct protect_plan *p)
 {
 	const volume_Volume *v = p->w.primary;
@@ -293,7 +280,12 @@ static int record_protection(struct volume_job *j, struct protect_plan *p)
 int protect_volume(struct volume_job *j)
 {
 	struct protect_plan p = { 0 };
-	int rc = watch_named(j, &p.w) || inspect(j, &p) || place_standby(j, &p) ? j->err.code : 0;
+	bool as_files = false;
+	if (watch_named(j, &p.w) != 0 || choose_method(j, &p.w, &as_files) != 0)
+		return j->err.code;
+	if (as_files)
+		return copy_protect(j, &p.w);
+	int rc = inspect(j, &p) || place_standby(j, &p) ? j->err.code : 0;
 	if (rc == 0 && j->operation->dry_run)
 		say_plan(j, &p);
 	else if (rc == 0)
@@ -308,7 +300,7 @@ int protect_volume(struct volume_job *j)
 		return p.w.record->trial_job
 			       ? err_wrap(&j->err, "%s stays unprotected", p.w.primary->name)
 			       : j->err.code;
-	if (watch_change(j, wait.id, end_trial, NULL) != 0)
+	if (watch_end_trial(j, wait.id) != 0)
 		return j->err.code;
 	leader_say(j, "%s is protected", p.w.primary->name);
 	return 0;
@@ -334,7 +326,11 @@ static int64_t await_end(void *wait)
 int protect_end(struct volume_job *j)
 {
 	struct volume_watch w;
-	if (watch_protected(j, &w) != 0 || watch_change(j, w.primary->id, set_ending, NULL) != 0)
+	if (watch_protected(j, &w) != 0)
+		return j->err.code;
+	if (w.primary->copy_id)
+		return copy_unprotect(j, &w);
+	if (watch_change(j, w.primary->id, set_ending, NULL) != 0)
 		return j->err.code;
 	struct protect_wait wait = { .job = j,
 				     .id = w.primary->id,
@@ -418,6 +414,8 @@ int protect_take_over(struct volume_job *j)
 	struct job_node node = { 0 };
 	if (watch_protected(j, &w) != 0 || (word && leader_find_node(j, (char *)word, &node) != 0))
 		return j->err.code;
+	if (w.primary->copy_id)
+		return copy_take_over(j, &w, node);
 	if (w.record->has_standby && cstr_eq(node.agent_id, w.primary->agent_id))
 		return keep_primary(j, &w);
 	if (!w.record->has_standby || !w.standby)
@@ -429,4 +427,12 @@ int protect_take_over(struct volume_job *j)
 		return err_set(&j->err, E_NOTFOUND, "%s has no copy of %s; name %s or %s",
 			       node.name, w.primary->name, w.primary->node, w.standby->node);
 	return take_standby(j, &w);
+}
+
+int protect_keep(struct volume_job *j)
+{
+	struct volume_watch w;
+	if (watch_take(j, j->operation->volume, NULL, &w) != 0)
+		return j->err.code;
+	return w.record && w.record->members_count > 0 ? copy_keep(j) : pg_keep_standby(j);
 }

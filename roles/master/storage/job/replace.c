@@ -128,12 +128,18 @@ int replace_note_superseded(struct volume_job *j, const volume_Volume *v, int64_
 	return schedule_store(j, superseded_key(j, v), volume_Saved_fields, &successor);
 }
 
+/* A database's log goes on after a move, but the snapshots of a group stay behind. */
+static bool ends_its_copies(const struct replacement *r, const volume_Volume *v)
+{
+	return v->copy_id ? !r->install : v->protection && !r->moves;
+}
+
 static int part_with_old_files(struct volume_job *j, const struct replacement *r)
 {
 	volume_each(&r->volumes, v)
 		if ((v->state == volume_Volume_State_UNREACHABLE &&
 		     replace_note_superseded(j, v, r->as_of_us) != 0) ||
-		    (v->protection && !r->moves && watch_begin_anew(j, v) != 0))
+		    (ends_its_copies(r, v) && watch_begin_anew(j, v) != 0))
 			return j->err.code;
 	return 0;
 }
@@ -145,14 +151,14 @@ static int prepare(struct volume_job *j, struct replacement *r)
 		rc = r->fill(j, r);
 	if (rc == 0)
 		rc = leader_await(j, volume_Call_Verb_STOP, &r->volumes);
-	if (rc == 0)
+	if (rc == 0 && !r->fenced)
 		rc = leader_await_writers(j, &r->volumes);
 	if (rc == 0)
 		rc = part_with_old_files(j, r);
 	if (rc == 0 && r->finish)
 		rc = r->finish(j, r);
 	if (rc == 0)
-		rc = install(j, r);
+		rc = r->install ? r->install(j, r) : install(j, r);
 	return rc == 0 && reserves_last(r) ? reserve(j, r) : rc;
 }
 

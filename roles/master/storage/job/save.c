@@ -140,6 +140,7 @@ static void note_saved(struct saving *s, const volume_Volume *v)
 	volume_Volume *entry = select_add(s->job->arena, &s->saved, v);
 	entry->replicas_count = 0;
 	entry->frozen_us = 0;
+	entry->copy_id = entry->subvolume = NULL;
 }
 
 /* With a volume in the operation, this is only the base backup that its log needs. */
@@ -215,7 +216,7 @@ static void save_volumes(struct saving *s)
 {
 	struct map tried = { 0 };
 	volume_each(&s->job->all, v) {
-		if (!v->protection || !is_wanted(s, v))
+		if (!select_is_database(v) || !is_wanted(s, v))
 			continue;
 		if (save_base(s, *v) == 0)
 			(void)map_put_c(&tried, v->id, s);
@@ -310,7 +311,7 @@ static struct volume_list list_unsaved(const struct saving *s)
 {
 	struct volume_list out = { 0 };
 	volume_each(&s->job->all, v)
-		if (is_base_only(s) ? select_is_live(v) && v->protection : is_wanted(s, v))
+		if (is_base_only(s) ? select_is_live(v) && select_is_database(v) : is_wanted(s, v))
 			(void)select_add(s->job->arena, &out, v);
 	(void)cross_off(&out, &s->backup);
 	return out;

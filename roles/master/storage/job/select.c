@@ -34,6 +34,11 @@ bool select_is_valid(const volume_Volume *v)
 	       (v->kind == select_kind(v->dir) || v->kind == volume_Volume_Kind_FRAMEWORK);
 }
 
+bool select_is_database(const volume_Volume *v)
+{
+	return v->protection == protect_Record_Method_POSTGRES;
+}
+
 volume_Volume_Kind select_kind(const char *dir)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -44,6 +49,13 @@ volume_Volume_Kind select_kind(const char *dir)
 		return volume_Volume_Kind_DOCKER;
 	return volume_dir_split(&a, dir, &parts) ? volume_Volume_Kind_APP
 						 : volume_Volume_Kind_FRAMEWORK;
+}
+
+volume_Volume select_member(const protect_Member *m)
+{
+	return (volume_Volume){
+		.id = m->id, .name = m->name, .kind = select_kind(m->dir), .dir = m->dir
+	};
 }
 
 const char *select_key(const volume_Volume *v)
@@ -123,6 +135,8 @@ void select_arrange(struct arena *a, struct volume_list *l)
 			arena_printf(a, "%d %s %s", standing, v->agent_id,
 				     of_app ? select_key(v) : v->dir),
 			&sets[v - l->rows]);
+		if (v->copy_id) /* also while their services are down */
+			join_by(&bonds, v->copy_id, &sets[v - l->rows]);
 		for (size_t i = 0; !of_app && i < v->users_count; i++)
 			join_by(&bonds, v->users[i], &sets[v - l->rows]);
 	}
@@ -180,6 +194,8 @@ int select_newest_spare(struct arena *a, const struct volume_list *l, const char
 			struct volume_list *out, struct err *e)
 {
 	struct volume_list found = select_matching(a, l, word, select_is_spare);
+	if (found.count == 0)
+		found = select_matching(a, l, word, select_is_trash);
 	const volume_Volume *newest = found.rows;
 	if (found.count == 0)
 		return err_set(e, E_NOTFOUND,

@@ -18,9 +18,11 @@ volume_filter select_is_live;  /* a record points to it */
 volume_filter select_is_spare; /* an unused copy, in the trash or not */
 volume_filter select_is_trash;
 volume_filter select_is_valid;
+volume_filter select_is_database; /* protected as one */
 
 volume_Volume *select_add(struct arena *a, struct volume_list *l, const volume_Volume *v);
 volume_Volume_Kind select_kind(const char *dir);
+volume_Volume select_member(const protect_Member *m); /* enough of it to find its key and home */
 /* What its record is stored under: the id of its reservation, or its name. */
 const char *select_key(const volume_Volume *v);
 /* The id of a volume. `owner` is its name or, for a copy that no record points to, its agent's id. */
@@ -37,7 +39,7 @@ struct volume_list select_matching(struct arena *a, const struct volume_list *l,
 /* Like select_matching, but E_NOTFOUND for none, and E_CONFLICT for those of several instances. */
 int select_one(struct arena *a, const struct volume_list *l, const char *word, volume_filter *is,
 	       struct volume_list *out, struct err *e);
-/* The most recently removed copies that match, or the unknown ones. */
+/* The most recently removed copies that match, or the unknown ones; empty ones come last. */
 int select_newest_spare(struct arena *a, const struct volume_list *l, const char *word,
 			struct volume_list *out, struct err *e);
 

@@ -24,6 +24,8 @@ int watch_take(struct volume_job *j, const char *id, const volume_Call *report,
 		else if (select_is_live(v) && out->record &&
 			 cstr_eq(v->name, out->record->standby_volume))
 			out->standby = v;
+		if (select_is_live(v) && v != out->standby)
+			(void)select_add(j->arena, &out->group, v);
 	}
 	return 0;
 }
@@ -61,9 +63,29 @@ int watch_change(struct volume_job *j, const char *id,
 		if (rc != 0 || !w.record)
 			return rc;
 		change(w.record, arg);
-		rc = watch_store(j, id, &w);
+		rc = watch_store(j, w.record->id, &w);
 	}
 	return rc;
+}
+
+static void end_trial(protect_Record *r, const void *arg UNUSED)
+{
+	r->trial_job = NULL;
+}
+
+int watch_end_trial(struct volume_job *j, const char *id)
+{
+	return watch_change(j, id, end_trial, NULL);
+}
+
+void watch_set_members(struct arena *a, protect_Record *r, const struct volume_list *group)
+{
+	r->name = group->rows->name;
+	r->key = (char *)select_key(group->rows);
+	r->members = arena_array(a, protect_Member, group->count);
+	r->members_count = 0;
+	volume_each(group, v)
+		r->members[r->members_count++] = (protect_Member){ v->id, v->name, v->dir };
 }
 
 static void begin_anew(protect_Record *r, const void *arg UNUSED)

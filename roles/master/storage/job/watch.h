@@ -9,10 +9,11 @@ struct volume_watch {
 	protect_Watch is;
 	protect_Record *record;           /* NULL: the volume is not protected */
 	volume_Volume *primary, *standby; /* NULL: there is no such volume */
-	struct volume_list kin; /* those two, their unknown copies, and the primary's group */
+	struct volume_list kin;   /* those two, their unknown copies, and the primary's group */
+	struct volume_list group; /* the live volumes of that group */
 };
 
-/* `report` may be NULL; it has what a keeper tells the leader. */
+/* `id` is of a volume or a record. `report` may be NULL; it has what a keeper tells the leader. */
 int watch_take(struct volume_job *j, const char *id, const volume_Call *report,
 	       struct volume_watch *out);
 /* Stores w->record, or with NULL deletes it. E_CONFLICT: it has changed since it was taken. */
@@ -20,6 +21,8 @@ int watch_store(struct volume_job *j, const char *id, struct volume_watch *w);
 /* Changes the present record, if there is one. Repeats after a conflict. */
 int watch_change(struct volume_job *j, const char *id,
 		 void (*change)(protect_Record *r, const void *arg), const void *arg);
+int watch_end_trial(struct volume_job *j, const char *id); /* `protect` has succeeded */
+void watch_set_members(struct arena *a, protect_Record *r, const struct volume_list *group);
 /* Call while a volume is stopped for new files: its standby and its log no longer belong to it. */
 int watch_begin_anew(struct volume_job *j, const volume_Volume *v);
 

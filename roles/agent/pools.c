@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/pools.h"
+
+#include "net/base/log.h"
+#include "roles/agent/copier/pool.h"
+#include "roles/agent/volume_files.h"
+
+#define TEND_US SEC
+
+struct pool_tender {
+	struct agent *agent;
+	const char *top;
+	struct loop_timer timer;
+	struct work work;
+	bool awake, woken;
+	int logged;
+	/* Set by the worker: */
+	bool has_pools;
+	struct err failure;
+};
+
+static void tender_on_due(struct loop_timer *timer);
+
+static void tender_work(struct work *w)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct pool_tender *t = container_of(w, struct pool_tender, work);
+	char **pool = pool_list(&a, t->top);
+	t->has_pools = *pool != NULL;
+	t->failure.code = 0;
+	for (; *pool; pool++)
+		(void)pool_tend(*pool, &t->failure);
+}
+
+static void tender_on_done(struct work *w)
+{
+	struct pool_tender *t = container_of(w, struct pool_tender, work);
+	if (t->failure.code != 0 && t->failure.code != t->logged)
+		LOG(WARN, "cannot resize or clean a pool of volumes; trying again", "error=\"%s\"",
+		    t->failure.text);
+	t->logged = t->failure.code;
+	t->awake = t->has_pools || t->woken;
+	if (t->awake)
+		loop_timer_start_lazy(t->agent->node.loop, &t->timer, TEND_US, tender_on_due);
+}
+
+static void tender_on_due(struct loop_timer *timer)
+{
+	struct pool_tender *t = container_of(timer, struct pool_tender, timer);
+	t->woken = map_count(&t->agent->copiers) > 0;
+	work_submit(t->agent->node.loop, &t->work, tender_work, tender_on_done);
+}
+
+void pools_wake(struct agent *a)
+{
+	struct pool_tender *t = a->pools;
+	if (!t->awake)
+		loop_timer_start(a->node.loop, &t->timer, TEND_US, tender_on_due);
+	t->awake = t->woken = true;
+}
+
+void pools_start(struct agent *a)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	a->pools = arena_new(&a->arena, struct pool_tender);
+	a->pools->agent = a;
+	a->pools->top = volume_files_top(a, &a->arena, NULL);
+	for (char **pool = pool_list(&arena, a->pools->top); *pool; pool++) {
+		struct err e = { 0 };
+		if (pool_mount(*pool, &e) != 0)
+			LOG(ERROR,
+			    "cannot mount a pool; its volumes are missing until the agent restarts",
+			    "pool=\"%s\" error=\"%s\"", *pool, e.text);
+		pools_wake(a);
+	}
+}
