@@ -5,7 +5,7 @@
 PAGE = roles/master/page/ui
 PACKAGES_build += $(if $(shell command -v npm)$(wildcard sources),,npm)
 
-PAGE_FILES = $(foreach f,$(wildcard $(PAGE)/*.* $(PAGE)/views/*.*),$(f:$(PAGE)/%=%)=$(f)) \
+PAGE_FILES = $(foreach f,$(wildcard $(PAGE)/*.* $(PAGE)/*/*.*),$(f:$(PAGE)/%=%)=$(f)) \
 	preact.js=$(call src,preact)/dist/preact.mjs \
 	hooks.js=$(call src,preact)/hooks/dist/hooks.mjs \
 	htm.js=$(call src,htm)/dist/htm.mjs \

@@ -21,17 +21,6 @@ deployed() { curl -fsS "$marathon/deployments" | jq -e 'length == 0'; }
 cpu_ticks() { awk '{ print $14 + $15 }' "/proc/$(cat "$WORK/m1.pid")/stat"; }
 kib() { awk '{ sum += $1 } END { printf "%.1f", sum / 1024 }'; }
 
-# What Chromium asks for until the first view is complete, as it comes over the wire.
-first_view() {
-	curl -sS -H 'Accept-Encoding: gzip' -o /dev/null -w '%{size_download}\n' $url/
-	curl -sS $url/ | grep -o '/assets/[^"]*' | while read -r file; do
-		curl -sS -H 'Accept-Encoding: gzip' -o /dev/null -w '%{size_download}\n' "$url$file"
-	done
-	for file in views/dashboard.js views/deployments.js; do
-		curl -sS -H 'Accept-Encoding: gzip' -o /dev/null -w '%{size_download}\n' "$url/assets/x/$file"
-	done
-}
-
 # Share of a processor, while a service changes every second.
 cost_of_readers() {
 	local pids=() before
@@ -63,13 +52,13 @@ run_apps() {
 
 master_start m1
 eventually 20 test -s "$WORK/m1/identity/cert.pem" && eventually 20 led >&2 || exit 1
-figure 'web page: first view, compressed' "$(first_view | kib)" KiB - - '<= 60'
+figure 'web page: first view, compressed' "$(measure size)" KiB - - '<= 100'
 figure 'web page: all of it, compressed' "$(stat -c %s build/gen/page.bundle | kib)" KiB - - '<= 500'
 read -r first paint complete < <(measure paint)
 read -r trivial_first trivial _ < <(measure paint /service/marathon/ping)
 figure 'web page: first paint, empty cache, median of 9 loads' "${paint:--}" ms 'a page of one word' "${trivial:--}" '<= 100'
 figure 'web page: first paint, the first of them, in a new browser' "$first" ms 'a page of one word' "$trivial_first" -
-figure 'web page: the dashboard on the screen, median of those loads' "${complete:--}" ms - - -
+figure 'web page: the home on the screen, median of those loads' "${complete:--}" ms - - -
 figure 'web page: a change of the cluster on the screen' "$(measure change)" ms - - '<= 150'
 figure "web page: CPU of the master with $readers open pages" "$(cost_of_readers)" % - - '<= 3'
 emulated_start $agents

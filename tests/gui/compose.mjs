@@ -12,6 +12,9 @@ const FILE = `services:
     volumes: [/cache]
 `;
 
+const released = (name) =>
+	wait('it is released', () => dcos('compose', '-p', name, 'releases').includes('succeeded'));
+
 journey('a pasted file is checked, deployed, shown as a project and taken down', async (page) => {
 	const press = (name) => page.getByRole('button', { name, exact: true }).click();
 	const picture = (name) => page.screenshot({ path: `${process.env.WORK}/${name}.png` });
@@ -30,28 +33,40 @@ journey('a pasted file is checked, deployed, shown as a project and taken down',
 	await picture('review');
 	await press('Deploy');
 	await page.getByRole('row', { name: /web running/i }).waitFor();
+	await released('pasted');
 	await picture('project');
 	assert.match(dcos('compose', '-p', 'pasted', 'exec', 'web', 'env'), /^WORD=<b>$/m);
 
-	await page.getByRole('link', { name: 'Update' }).click();
-	await page.reload();
-	await wait(
-		'.env is back',
-		async () => (await page.getByLabel('.env').inputValue()) === 'WORD=<b>',
-	);
+	await show(page, 'services/edit/%2Fpasted%2Fweb');
+	assert.equal(await page.getByLabel('Value', { exact: true }).inputValue(), 'Stored encrypted');
+	assert.equal(await page.getByLabel('Instances', { exact: true }).isDisabled(), true);
+	await page.getByRole('link', { name: 'Edit the files' }).click();
+	await page.getByText('Files of release 1').waitFor();
+	assert.equal(await page.getByLabel('compose.yaml').inputValue(), FILE);
 	await page.getByLabel('compose.yaml').fill(FILE.replace('[WORD]', '[WORD, MORE=1]'));
 	await press('Review…');
 	await page.getByText('It stops first').waitFor();
-	await press('Cancel');
-	await page.getByLabel('compose.yaml').fill(FILE);
 	await picture('update');
-	await press('Review…');
-	await page.getByText('Nothing changes.').waitFor();
-	await press('Deploy');
+	await press('Cancel');
+	await press('Discard');
 
+	await page.getByRole('link', { name: 'Upload a folder' }).click();
+	assert.equal(await page.getByLabel('.env').inputValue(), 'WORD=<b>');
+	await page.getByLabel('compose.yaml').fill(FILE);
+	await press('Review…');
+	await page.getByText('No service changes.').waitFor();
+	await press('Deploy');
+	await page.getByRole('row', { name: /web running/i }).waitFor();
+
+	const tabs = page.getByRole('navigation', { name: 'Parts of the project' }).getByRole('link');
+	for (const tab of await tabs.allTextContents()) {
+		await show(page, `projects/pasted/${tab.toLowerCase()}`);
+		await accessible(page, tab);
+	}
 	await press('Take down…');
+	await page.getByLabel('Also delete its releases').check();
 	await press('Take down');
-	await page.getByRole('link', { name: 'Run a project' }).waitFor();
+	await page.getByRole('link', { name: 'New project' }).waitFor();
 	assert.doesNotMatch(dcos('compose', 'ls'), /pasted/);
 });
 
@@ -117,11 +132,11 @@ journey('the tutorial is done in forms, from a folder', async (page) => {
 	await press('Review…');
 	await press('Deploy');
 	await page.getByRole('row', { name: /web running/i }).waitFor();
-	await wait('it is deployed', () => dcos('marathon', 'deployment', 'history').includes('/chosen'));
+	await released('chosen');
 	const logo = dcos('task', 'exec', 'chosen/web', 'busybox', 'base64', '/app/logo');
 	assert.equal(logo.trim(), BYTES.toString('base64'));
 
-	await page.getByRole('link', { name: 'Update' }).click();
+	await page.getByRole('link', { name: 'Deploy a change' }).click();
 	await fill('compose.yaml', FOLDER['docker-compose.yml'].replace('/app/bin/run', 'cat /typo'));
 	await press('Review…');
 	await press('Deploy');
@@ -151,17 +166,18 @@ journey('the tutorial is done in forms, from a folder', async (page) => {
 
 	await show(page, 'volumes');
 	await press('Schedule backups…');
-	await fill('Store', `a1:${process.env.WORK}/backups`);
+	await fill('Directory', `${process.env.WORK}/backups`);
 	await fill('Passphrase', 'several words');
+	await page.getByLabel('I keep the passphrase').check();
 	await accessible(page, 'the schedule');
 	await picture('backups');
 	await press('Save');
 	await page.getByText(/Backups go to .*backups/).waitFor();
 	await press('Actions for /pasted/web.cache');
 	await page.getByText('Restore from backup…').click();
-	await page.getByText('The newest: ').waitFor({ state: 'attached' });
+	await page.getByText('The newest backup: ').waitFor({ state: 'attached' });
 	await picture('restore');
-	await press('Restore from backup');
+	await press('Restore');
 	await page.getByRole('dialog').waitFor({ state: 'detached' });
 	dcos('compose', '-p', 'chosen', 'down');
 });

@@ -119,6 +119,7 @@ journey('on a slow connection the first view comes, stays usable, and follows th
 	await wire.send('Network.emulateNetworkConditions', { offline: false, latency: 400, downloadThroughput: 50000, uploadThroughput: 20000 });
 	page.setDefaultTimeout(60000);
 	await page.reload();
+	await press(page, 'DC/OS views');
 	await page.getByRole('link', { name: 'Services', exact: true }).click();
 	await page.locator('main h1', { hasText: 'Services' }).waitFor();
 	await page.request.post(base + '/service/marathon/v2/apps', { data: { id: '/slowly', cmd: 'sleep 1000', instances: 0, mem: 32 } });

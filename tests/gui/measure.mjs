@@ -7,6 +7,8 @@
  *   change  milliseconds from Marathon's answer to a scaling until the page shows it, median of 15
  *   memory  MiB with the list of all tasks open: JavaScript heap; private memory of the renderer, which is what the browser's task manager
  *           shows for a tab; resident size of the renderer, which includes the code that all of Chromium's processes share
+ *   size    KiB of the page's own files that the first view needs, as they come over the wire
+ *   home    milliseconds until the home lists its projects; until a filter's result shows; then as for scroll
  *   scroll  milliseconds of a frame in that list: 95th percentile while it scrolls as by a wheel; longest while it is dragged to its end
  */
 import fs from 'node:fs';
@@ -70,8 +72,8 @@ async function memory(page) {
 	return [(await devtools.send('Runtime.getHeapUsage')).usedSize / 1048576, ...await renderer()];
 }
 
-async function scroll(page) {
-	await show(page, 'tasks');
+async function scroll(page, at = 'tasks') {
+	await show(page, at);
 	await page.getByRole('table').waitFor({ timeout: 120000 });
 	return page.evaluate(async () => {
 		const frames = async step => {
@@ -86,7 +88,25 @@ async function scroll(page) {
 	});
 }
 
+/* The palette is loaded later, behind the first view. */
+async function size(page) {
+	await show(page, 'projects');
+	return page.evaluate(() => performance.getEntries().filter(e => e.entryType === 'navigation' || /\/assets\/(?!.*palette)/.test(e.name))
+		.reduce((sum, e) => sum + e.encodedBodySize, 0) / 1024);
+}
+
+async function home(page) {
+	await show(page, 'projects');
+	const times = await page.evaluate(async () => {
+		const listed = performance.now(), find = document.querySelector('.find');
+		Object.assign(find, { value: 'shop77.' }).dispatchEvent(new Event('input'));
+		while (!document.querySelector('.project')) await new Promise(requestAnimationFrame);
+		return [listed, performance.now() - listed];
+	});
+	return [...times, ...await scroll(page, 'projects')];
+}
+
 const browser = await launch(), page = await (await browser.newContext({ viewport: { width: 1280, height: 850 } })).newPage();
 page.setDefaultTimeout(120000);
-console.log([await { paint, change, memory, scroll }[process.argv[3]](page)].flat().map(n => n.toFixed(1)).join(' '));
+console.log([await { paint, change, memory, scroll, size, home }[process.argv[3]](page)].flat().map(n => n.toFixed(1)).join(' '));
 await browser.close();

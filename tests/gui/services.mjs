@@ -10,6 +10,7 @@ const press = (page, ...names) => names.reduce((done, name) => done.then(() => p
 const choose = async (page, menu, item) => { await press(page, menu); await page.getByRole('menuitem', { name: item }).click(); };
 
 journey('from an empty cluster to a running, scaled, exposed service with its log open', async page => {
+	await press(page, 'DC/OS views');
 	await page.getByRole('link', { name: 'Services', exact: true }).click();
 	await page.getByRole('link', { name: 'Run a service' }).first().click();
 	await page.getByLabel('Name', { exact: true }).fill('/Web_1');
@@ -1020,11 +1021,13 @@ journey('alerts: a receiver is added, tested and removed, and a silence ends', a
 journey('"Reactivate" stays with its node when another problem appears above it', async page => {
 	const tell = (type, n) => page.request.post(base + '/mesos/api/v1', { data: { type, [type.toLowerCase()]: { agent_id: { value: n.id } } } });
 	const { slaves } = await (await page.request.get(base + '/mesos/slaves')).json();
-	const buttons = page.getByRole('button', { name: /^Reactivate: / });
+	const buttons = page.getByRole('button', { name: /^Reactivate…: / });
 	for (const n of slaves) await tell('DEACTIVATE_AGENT', n);
 	await buttons.nth(slaves.length - 1).waitFor();
 	const last = await buttons.last().getAttribute('aria-label');
 	await buttons.first().click();
+	await press(page, 'Reactivate');
+	await page.getByRole('dialog').waitFor({ state: 'detached' });
 	await buttons.nth(slaves.length - 1).waitFor({ state: 'detached' });
 	await buttons.last().focus();
 	for (const n of slaves) await tell('DEACTIVATE_AGENT', n);

@@ -108,7 +108,7 @@ journey('a node is lost: the dashboard says so, its instances come back elsewher
 	await wait('it runs', () => JSON.parse(dcos('marathon', 'app', 'show', 'kept')).tasksRunning === 2, 60);
 	await show(page, 'dashboard');
 	node('down', '--node', 'a1');
-	const silent = page.getByRole('listitem').filter({ hasText: 'Node a1' }).filter({ hasText: /does not answer|is not connected/ });
+	const silent = page.getByRole('listitem').filter({ hasText: 'Server a1' }).filter({ hasText: /does not answer|is not connected/ });
 	await silent.waitFor({ timeout: 60000 });
 	await page.getByRole('listitem').filter({ hasText: '/kept' }).waitFor({ timeout: 60000 });
 	await show(page, 'services/detail/%2Fkept');

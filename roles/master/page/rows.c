@@ -68,6 +68,10 @@ void row_agent(struct jw *w, const char *id, const dcos_ViewAgent *a, const dcos
 	jw_str(w, "ip", a->ip);
 	jw_str(w, "role", reserved_for(info, "slave_public") ? "public agent" : "agent");
 	jw_str(w, "state", agent_state(a));
+	if (a->version)
+		jw_str(w, "version", a->version);
+	if (a->public_ip)
+		jw_str(w, "publicIp", a->public_ip);
 	share(w, "cpus", used.cpus_milli, total.cpus_milli);
 	share(w, "mem", used.mem_milli, total.mem_milli);
 	share(w, "disk", used.disk_milli, total.disk_milli);

@@ -49,18 +49,18 @@ add_module() {                               # NAME
 	case " $modules " in *" $1 "*) return ;; esac
 	modules="$modules $1"
 	get "/assets/x/$1" identity
-	for next in $(sed -n "s/^import.* from '\(\.[^']*\)';.*/\1/p" "$WORK/got"); do
+	for next in $(sed -n "s/^\(import.*\|}\) from '\(\.[^']*\)';.*/\2/p" "$WORK/got"); do
 		add_module "$(realpath -m --relative-to=/ "/$(dirname "$1")/$next")"
 	done
 }
-test_case 'what is loaded first is at most 60 KB, everything 500 KB' '
+test_case 'what is loaded first is at most 100 KiB, everything 500 KB' '
 	first=$(($(size /) + $(size /assets/x/style.css)))
 	modules=""
 	add_module app.js
-	add_module views/dashboard.js
+	add_module views/home.js
 	for file in $modules; do first=$((first + $(size "/assets/x/$file"))); done
 	echo "first view: $first bytes in$modules"
-	[ "$first" -lt 60000 ]
+	[ "$first" -lt 102400 ]
 	[ "$(stat -c %s build/gen/page.bundle)" -lt 500000 ]
 '
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Apps and deployments for the live page (marathon.h): minimal JSON, generated on request. */
+#include "roles/compose/translate/target.h"
 #include "roles/master/marathon/api/out.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/rollback.h"
@@ -22,6 +23,52 @@ void marathon_each_waiting(struct marathon *ma, void (*fn)(void *arg, const char
 {
 	list_each(&ma->queue, it)
 		fn(arg, list_entry(it, struct app, queued)->id);
+}
+
+/* The host names and the published ports at which visitors reach an app. */
+static void write_addresses(struct jw *w, yyjson_val *app)
+{
+	yyjson_val *labels = json_at(app, "labels"), *ports = json_at(app, "container.portMappings");
+	yyjson_val *key, *row;
+	size_t i, n;
+	jw_arr(w, "sites");
+	yyjson_obj_foreach(labels, i, n, key, row) {
+		struct str name = str_of(yyjson_get_str(key));
+		if (!str_starts(name, STR("HAPROXY_")) || !str_ends(name, STR("_VHOST")))
+			continue;
+		for (struct str hosts = str_of(yyjson_get_str(row)); hosts.len > 0;)
+			jw_strn(w, NULL, str_trim(str_cut(&hosts, ',')));
+	}
+	jw_end(w);
+	jw_arr(w, "published");
+	yyjson_arr_foreach(ports, i, n, row) {
+		yyjson_val *places = json_at(row, "publish"), *place;
+		size_t k, count;
+		yyjson_arr_foreach(places, k, count, place)
+			jw_str(w, NULL, yyjson_get_str(place));
+	}
+	jw_end(w);
+}
+
+/* What only the definition's text has. Other apps than sites and members of a set are not parsed. */
+static void write_from_definition(struct jw *w, const struct spec *s)
+{
+	static const struct {
+		const char *key, *path;
+	} texts[] = {
+		{ "project", "labels." COMPOSE_PROJECT_LABEL },
+		{ "service", "labels." COMPOSE_SERVICE_LABEL },
+		{ "schedule", "labels." COMPOSE_SCHEDULE_LABEL },
+		{ "timezone", "labels." COMPOSE_TIMEZONE_LABEL },
+	};
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *app = NULL;
+	if (!(s->managed_by || s->edge_labels) || json_parse_in(&a, str_of(s->json), &app, NULL) != 0)
+		return;
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		if (json_at(app, texts[i].path))
+			jw_str(w, texts[i].key, json_str(app, texts[i].path, ""));
+	write_addresses(w, app);
 }
 
 void marathon_live_app(struct marathon *ma, const char *id, struct jw *w)
@@ -47,6 +94,7 @@ void marathon_live_app(struct marathon *ma, const char *id, struct jw *w)
 		jw_str(w, "image", s->image);
 	if (app->deployment)
 		jw_str(w, "deployment", app->deployment->id);
+	write_from_definition(w, s);
 	out_waiting(w, app);
 	jw_end(w);
 }

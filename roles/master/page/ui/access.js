@@ -114,6 +114,7 @@ export function ownGroup() {
 }
 export const mayNotSee = kind => mayNotAnywhere('read', kind, `see ${kind}s`);
 export const mayNotListSecrets = () => mayNotSee('secret name') && mayNotSee('secret');
+export const loginIsOff = () => me.open;
 export const mayNotDo = what => denied(...POWERS[what], what);
 export const mayNotOnNodes = what => mayNotDo('see nodes') || mayNotDo(what);
 

@@ -3,7 +3,7 @@
 import { html, useLayoutEffect, useMemo, useState, count, memory } from './lib.js';
 import { call, marathon, appPath, podPath, groupPath, definitionsIn, mayBeApplied } from './api.js';
 import { open, Ask, toast, useLoad, isOwnLock } from './parts.js';
-import { rows, runOf } from './live.js';
+import { rows, runOf, groupOf } from './live.js';
 import { go, route } from './router.js';
 import { mayNot, mayNotCreate, mayNotOnNodes, mayNotOpenTerminal } from './access.js';
 
@@ -124,14 +124,27 @@ function Restart({ id, n, close }) {
 	return html`
 		<${Ask} title="Restart ${id}?" yes="Restart" close=${close} run=${async force => { await restart(id, force, pull); toast(`Restarting ${id}`); }}>
 			<p>${n === 0 ? 'Its program will run again.' : value ? replacement(value.spec, n) : `${count(n, 'instance')} will be replaced.`}</p>
-			${docker && !docker.forcePullImage && !docker.image.includes('@') && html`<label class="check"><input type="checkbox" checked=${pull} onChange=${e => setPull(e.target.checked)} />Pull ${docker.image} again, now and each time an instance starts</label>`}
+			${docker && !rows.apps.get(id)?.project && !docker.forcePullImage && !docker.image.includes('@') && html`<label class="check"><input type="checkbox" checked=${pull} onChange=${e => setPull(e.target.checked)} />Pull ${docker.image} again, now and each time an instance starts</label>`}
 		<//>`;
 }
 
 const ask = props => open(close => html`<${Ask} ...${props} close=${close} />`);
 
+/* As `dcos compose restart`, `stop` and `start`. All other changes go through the project's files. */
+function composeActions(a) {
+	const { id } = a, why = mayNot('update', 'service', id), lasts = !a.runOnce && !a.ended && !a.schedule;
+	const change = (yes, text, instances) => ({ name: yes + '…', why, run: () => ask({ title: `${yes} ${a.service}?`, yes, text, run: async force => scale(id, await instances(), force) }) });
+	return [
+		{ name: 'Edit the files', why, run: () => go('projects', groupOf(id).slice(1), 'files') },
+		{ name: 'Variables', why, run: () => go('projects', groupOf(id).slice(1), 'variables') },
+		{ name: 'Restart…', why: why || (a.schedule && 'The service runs on a schedule') || (lasts && a.instances === 0 && 'The service is stopped'), run: () => open(close => html`<${Restart} id=${id} n=${a.instances} close=${close} />`) },
+		...!lasts ? [] : a.instances > 0 ? [change('Stop', 'Its containers stop. Its volumes are kept.', () => 0)] : [change('Start', 'It gets as many containers as it had before.', () => beforeSuspended(id))],
+	];
+}
+
 /* a: a row of live.js */
 export function appActions(a) {
+	if (a.project) return composeActions(a);
 	const { id } = a, left = () => { const [, what, shown] = route().parts; if (shown === id && what !== 'overview') go('services'); };
 	const no = mayNot('update', 'service', id);
 	return [

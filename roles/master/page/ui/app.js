@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The frame around all views: navigation, connection, command palette. */
 import { html, render, useState, useEffect, useRef, useErrorBoundary, store, when } from './lib.js';
-import { cluster, useLive, start, connect } from './live.js';
+import { cluster, rows, useLive, start, connect } from './live.js';
 import { useRoute, link } from './router.js';
 import { Icon, Copy, Toasts, Problem, switchTheme, toast } from './parts.js';
 import { views } from './views.js';
@@ -9,25 +9,33 @@ import { Account } from './access.js';
 
 const states = { live: ['good', 'live'], connecting: ['busy', 'connecting'], reconnecting: ['wait', 'reconnecting'], 'logged out': ['wait', 'logged out'] };
 
-function Side({ at }) {
-	const [shown, show] = useState(false), [more, setMore] = useState(false), allowed = views.filter(v => !v.needs?.());
+/* The entry of the navigation that an address belongs to. The services of a project and their instances belong to "Projects". */
+function entryOf([at, what, id]) {
+	const service = at === 'services' ? id : at === 'tasks' && rows.tasks.get(what)?.app;
+	return rows.apps.get(service)?.project ? 'projects' : views.find(v => v.path === at)?.within ?? at;
+}
+
+function Side({ parts }) {
+	const [shown, show] = useState(false), [chosen, setMore] = useState(null), allowed = views.filter(v => !v.within && !v.needs?.());
+	const at = entryOf(parts), more = chosen ?? allowed.some(v => v.section && v.path === at);
 	useLive('state', 'deployments');
-	useEffect(() => show(false), [at]);
+	useEffect(() => show(false), [parts.join()]);
+	const entry = v => html`<a href=${link(v.path)} aria-current=${v.path === at ? 'page' : null}><${Icon} name=${v.icon} />${v.title}
+		${v.path === 'deployments' && cluster.deployments.length > 0 && html`<span class="badge">${cluster.deployments.length}</span>`}</a>`;
 	const [kind, word] = states[cluster.state];
 	return html`
 		<header class="side ${shown ? 'shown' : ''}">
 			<div class="brand">
-				<a class="cluster" href="#/dashboard" title="dcos-node ${cluster.version}">
+				<a class="cluster" href="#/projects" title="dcos-node ${cluster.version}">
 					<svg viewBox="0 0 16 16" aria-hidden="true"><path d="M8 1l6 3.500v7L8 15l-6-3.500v-7z" /></svg>${cluster.name || 'DC/OS'}</a>
 				<button class="round burger" aria-label="Navigation" aria-expanded=${shown} onClick=${() => show(!shown)}><${Icon} name=${shown ? 'close' : 'menu'} /></button>
-				${cluster.leader && html`<div class="master"><span>${cluster.leader}</span><${Copy} text=${cluster.leader} what="the master's address" /></div>`}
+				${cluster.leader && html`<div class="master"><span>${cluster.leader}</span><${Copy} text=${cluster.leader} what="the cluster's address" /></div>`}
 				<div class="link" role="status"><span class="dot ${kind}"></span>${word}</div>
 			</div>
 			<nav aria-label="Views">
-				${allowed.filter(v => more || !v.rare || v.path === at).map((v, i, all) => html`${v.section !== all[i - 1]?.section && html`<span class="section">${v.section}</span>`}
-					<a href=${link(v.path)} aria-current=${v.path === at ? 'page' : null}><${Icon} name=${v.icon} />${v.title}
-					${v.path === 'deployments' && cluster.deployments.length > 0 && html`<span class="badge">${cluster.deployments.length}</span>`}</a>`)}
-				${allowed.some(v => v.rare) && html`<button class="plain" aria-expanded=${more} onClick=${() => setMore(!more)}>${more ? 'Fewer views' : 'More views'}</button>`}
+				${allowed.filter(v => !v.section).map(entry)}
+				<button class="fold" aria-expanded=${more} onClick=${() => setMore(!more)}><${Icon} name="unfold" />DC/OS views</button>
+				${more && allowed.filter(v => v.section).map((v, i, all) => html`${v.section !== all[i - 1]?.section && html`<span class="section">${v.section}</span>`}${entry(v)}`)}
 			</nav>
 			<${Account} />
 			<div class="foot">
@@ -64,7 +72,7 @@ function View({ route }) {
 	};
 	useEffect(load, [at]);
 	const address = route.parts.join('/');
-	useEffect(() => { if (broken) mend(); }, [address]);
+	useEffect(() => { if (broken) mend(); }, [address, state.at]);
 	useEffect(() => {                          /* as after loading a page: at its top, read from its title on */
 		if (first.current) { first.current = false; return; }
 		if (document.activeElement.closest('.tabs')) return;       /* the next tab may be wanted, too */
@@ -75,7 +83,7 @@ function View({ route }) {
 	return html`<main ref=${main} id="main" data-at=${state.at === at ? location.hash : ''}>
 		${state.error || broken ? html`<${Problem} error=${state.error || new Error(`This page has failed: ${broken.message}`)} /><p><button onClick=${() => location.reload()}>Try again</button> ${broken && html`<button onClick=${() => { store.dropAll('draft:'); location.reload(); }}>Discard drafts and reload</button>`}</p>`
 			: Content ? html`<${Content} key=${state.at} parts=${state.at === at ? route.parts : [state.at]} query=${route.query} />`
-			: state.at && !view ? html`<h1>Page not found</h1><p><a href="#/dashboard">Go to the dashboard</a></p>`
+			: state.at && !view ? html`<h1>Page not found</h1><p><a href="#/projects">Go to your projects</a></p>`
 			: html`<p class="quiet">Loading…</p>`}
 	</main>`;
 }
@@ -101,7 +109,7 @@ function App() {
 	return html`
 		<${Offline} />
 		<a class="skip" href="#main" onClick=${e => { e.preventDefault(); document.querySelector('h1')?.focus(); }}>Skip to content</a>
-		<div class="frame"><${Side} at=${route.parts[0]} /><${View} route=${route} /></div>
+		<div class="frame"><${Side} parts=${route.parts} /><${View} route=${route} /></div>
 		<${Toasts} />`;
 }
 

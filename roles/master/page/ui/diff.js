@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Definitions as text, and the differences between two of them. */
-import { html, count } from './lib.js';
+import { html, useMemo, count } from './lib.js';
 
 /* What Marathon adds to a definition, and nobody writes. */
 const hidden = new Set(['version', 'versionInfo', 'tasksStaged', 'tasksRunning', 'tasksWanted', 'ended', 'tasksHealthy', 'tasksUnhealthy', 'deployments', 'tasks', 'waitingFor', 'waitingForReason', 'waiting', 'failing', 'failedTask', 'stuck', 'warnings', 'lastTaskFailure']);
@@ -24,7 +24,7 @@ export function summary(before, after) {
 
 /* Lines of both texts: [[mark, line]], mark '+', '-' or ' ' (longest common subsequence) */
 function diff(before, after) {
-	const a = before.split('\n'), b = after.split('\n'), table = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1)), out = [];
+	const [a, b] = [before, after].map(text => text ? text.split('\n') : []), table = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1)), out = [];
 	for (let i = a.length - 1; i >= 0; i--)
 		for (let k = b.length - 1; k >= 0; k--) table[i][k] = a[i] === b[k] ? table[i + 1][k + 1] + 1 : Math.max(table[i + 1][k], table[i][k + 1]);
 	let i = 0, k = 0;
@@ -42,7 +42,9 @@ function unfolded(texts) {
 	return long.every(text => text.split('\n').length <= LINES_MAX) ? long : texts;
 }
 export function Diff({ before, after }) {
-	const lines = diff(...unfolded([before, after])), near = new Set();
+	const large = before.split('\n').length * after.split('\n').length > 4 * LINES_MAX ** 2;
+	const lines = useMemo(() => large ? [] : diff(...unfolded([before, after])), [before, after]), near = new Set();
+	if (large && before !== after) return html`<p class="quiet">The texts differ, and are too long to compare.</p>`;
 	lines.forEach(([mark], i) => { if (mark !== ' ') for (let k = i - 2; k <= i + 2; k++) near.add(k); });
 	if (near.size === 0) return html`<p class="quiet">No differences.</p>`;
 	return html`<pre class="diff" tabindex="0" aria-label="Changes">${lines.map(([mark, line], i) => near.has(i)

@@ -12,7 +12,9 @@ export function portsOf(spec) {
 
 /* Marathon-LB leads to it from outside. */
 export const edgeGroups = spec => String(spec.labels?.HAPROXY_GROUP ?? '').split(',').filter(Boolean);
-export const exposed = spec => edgeGroups(spec).includes('external');
+/* The labels that expose a single port, as Compose writes them. */
+export const portExposures = spec => Object.keys(spec.labels ?? {}).filter(key => /^HAPROXY_\d+_GROUP$/.test(key) && spec.labels[key] === 'external');
+export const exposed = spec => edgeGroups(spec).includes('external') || portExposures(spec).length > 0;
 /* Servers have an edge of their own. Who may not see Marathon-LB cannot tell that it is missing. */
 export const balanced = () => cluster.edge || [...rows.apps.keys()].some(id => id.endsWith('marathon-lb')) || !!mayNot('read', 'service', '/marathon-lb');
 

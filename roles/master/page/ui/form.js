@@ -74,6 +74,28 @@ export function fieldsOf(spec, set, errors) {
 	return { text, num };
 }
 
+/* The state of a small form. Returns [its values, bind(name), change(some values)]; bind gives the properties of a Field, Choice or Check. */
+export function useFields(first) {
+	const [values, set] = useState(first), change = some => set(old => ({ ...old, ...some }));
+	return [values, name => ({ at: 'field-' + name, errors: [], value: values[name], onInput: value => change({ [name]: value }) }), change];
+}
+
+/* options: [[value, name]] */
+export const Choice = ({ label, at, value, onInput, options, hint, required }) => html`
+	<div class="field"><label for=${at}>${label}</label>
+		<select id=${at} value=${value} required=${required} onChange=${e => onInput(e.target.value)}>${options.map(([key, name = key]) => html`<option value=${key}>${name}</option>`)}</select>
+		${hint && html`<small>${hint}</small>`}</div>`;
+
+export const Check = ({ label, value, onInput, required }) => html`
+	<label class="check"><input type="checkbox" checked=${value} required=${required} onChange=${e => onInput(e.target.checked)} />${label}</label>`;
+
+/* A Field for a file, in which Enter always begins a line. */
+export const FileField = ({ height, ...rest }) => html`
+	<${Field} ...${rest} lines wrap="off" style=${{ minHeight: height, maxHeight: '65vh' }} onKeyDownCapture=${e => e.key === 'Enter' && e.stopImmediatePropagation()} />`;
+
+/* A password that is easy to type: 100 random bits. */
+export const randomPassword = () => Array.from(crypto.getRandomValues(new Uint8Array(20)), n => 'abcdefghijkmnpqrstuvwxyz23456789'[n % 32]).join('').match(/.{5}/g).join('-');
+
 /*
  * For a field whose text affects other fields. Returns retype(change, field), which applies
  * change() to the document as it was before the first key: half-typed text leaves no trace.

@@ -111,7 +111,7 @@ export function ClusterGraphs({ nodes }) {
 	const [span, set] = useState('1h'), ids = nodes.map(n => n.id.slice(6)), h = useHistory(() => ofCluster(ids, span), span + ids.join());
 	const allocated = what => { const sum = i => nodes.reduce((n, x) => n + x[what][i], 0), share = sum(0) / (sum(1) || 1); return [share, percent(share) + ' allocated']; };
 	const graph = (title, points, what) => html`<${Graph} title=${title} points=${points} step=${h.step} limit=${1} share text=${percent} marked=${allocated(what)} />`;
-	const some = h?.asked < nodes.length && html`<span class="quiet">at ${h.asked} of ${nodes.length} agents</span>`;
+	const some = h?.asked < nodes.length && html`<span class="quiet">at ${h.asked} of ${nodes.length} servers</span>`;
 	return h?.asked !== 0 && html`<section><div class="between"><h2>Cluster usage ${some}</h2><${SpanSwitch} span=${span} set=${set} /></div>
 		<div class="graphs">${h ? [graph('CPU used', h.cpus, 'cpus'), graph('Memory used', h.memory, 'mem')] : [1, 2].map(() => html`<div class="graph card pad quiet">Loading…</div>`)}</div></section>`;
 }

@@ -10,6 +10,7 @@ export const html = htm.bind(h);
 const collator = new Intl.Collator('en', { numeric: true });
 export const byText = (a, b) => collator.compare(a, b);
 export const count = (n, one, many) => n + ' ' + (n === 1 ? one : many || one + 's');
+export const capital = text => text.replace(/^./, c => c.toUpperCase());
 export const amount = n => n >= 100 ? Math.round(n).toString() : Number(n.toFixed(n < .01 ? 3 : 2)).toString();
 export const cpus = n => amount(n) + (n === 1 ? ' CPU' : ' CPUs');
 export const memory = mb => mb >= 1024 ? amount(mb / 1024) + ' GiB' : amount(mb) + ' MiB';

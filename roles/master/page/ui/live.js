@@ -306,7 +306,8 @@ export function appState(a) {
 	if (a.waitingFor && needsHelp(a.waitingForReason)) return ['wait', 'waiting'];
 	if (a.deployment && (a.waitingFor || a.tasksRunning !== a.instances)) return ['busy', 'deploying'];      /* its part of a larger deployment may be done */
 	if (a.ended && a.instances === 0) return a.ended.exitCode === 0 ? ['idle', 'finished'] : ['bad', 'failed'];
-	return a.instances === 0 ? ['idle', a.runOnce ? 'finished' : 'suspended'] : a.tasksRunning < a.instances ? ['busy', 'starting'] : ['good', 'running'];
+	if (a.schedule) return ['idle', 'scheduled'];
+	return a.instances === 0 ? ['idle', a.runOnce ? 'finished' : a.project ? 'stopped' : 'suspended'] : a.tasksRunning < a.instances ? ['busy', 'starting'] : ['good', 'running'];
 }
 
 const taskKinds = { TASK_RUNNING: 'good', TASK_STAGING: 'busy', TASK_STARTING: 'busy', TASK_KILLING: 'wait', TASK_FINISHED: 'idle',
@@ -322,6 +323,8 @@ export function taskState(t) {
 const nodeKinds = { leading: 'good', following: 'good', active: 'good', disconnected: 'bad', lost: 'bad', unreachable: 'bad', draining: 'busy', drained: 'wait', deactivated: 'wait' };
 export const nodeState = n => [nodeKinds[n.state] || 'idle', n.state];
 
+/* The group of a service. That of a Compose service is the id of its project. */
+export const groupOf = id => id.slice(0, id.lastIndexOf('/'));
 export const agentOf = task => rows.nodes.get('agent:' + task.agent);
 export const nodeName = n => n.name || n.ip;
 export const bySort = (a, b) => a.sort < b.sort ? -1 : a.sort > b.sort ? 1 : 0;

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Ctrl-K: to every page and object, and every action on one, by typing some of its letters. */
 import { html, useState, useMemo, useRef, useEffect } from './lib.js';
-import { rows, cluster, appState, nodeState, taskState, nodeName } from './live.js';
+import { rows, cluster, appState, nodeState, taskState, nodeName, groupOf } from './live.js';
 import { get, cosmos } from './api.js';
 import { go } from './router.js';
 import { PageDialog, open, copyText, toast, switchTheme } from './parts.js';
 import { views } from './views.js';
 import { appActions, groupActions, taskActions, rollBack, mayNotRollBack } from './actions.js';
-import { mayNotCreate, mayNotDo, secretNames, accountActions } from './access.js';
+import { lazy } from './remedies.js';
+import { mayNot, mayNotCreate, mayNotDo, secretNames, accountActions } from './access.js';
 
 const SHOWN = 40, OF_A_KIND = 200;
 const TAGGED = 5, PARENTS = 30;            /* images whose tags, ZooKeeper nodes whose children are loaded */
@@ -24,6 +25,10 @@ const verbsOf = actions => 'resume suspend reactivate deactivate pause cancel re
 const serviceTabs = { Logs: 'log', Explain: 'explain', Configuration: 'configuration', Versions: 'versions' };
 const serviceActions = a => [...appActions(a),
 	...Object.entries(serviceTabs).map(([name, tab]) => ({ name, run: to('services', 'detail', a.id, tab) }))];
+
+const projectActions = project => [
+	{ name: 'Roll back…', why: mayNot('update', 'service', project.id), run: lazy('./project/deploy.js', 'Rollback', { project }) },
+	...['Releases', 'Logs', 'Variables', 'Domains', 'Data'].map(name => ({ name, run: to('projects', project.id.slice(1), name.toLowerCase()) }))];
 
 /* Pages below a view: [title, view, part] */
 const subpages = [['Repositories', 'catalog', 'repositories'], ['DNS names', 'networking', 'names'],
@@ -99,6 +104,8 @@ const copyAddress = n => ({ name: 'Copy the address of', run: () => copyText(n.i
 function basics({ object, action, all, known, words }, m) {
 	for (const v of views) if (!v.needs?.()) object('page', v.title, to(v.path), 5);
 	action({ name: 'Run a service', why: mayNotCreate('service'), run: to('services', 'create') }, '', 4);
+	const projects = new Map([...rows.apps.values()].filter(a => a.project).map(a => [groupOf(a.id), { id: groupOf(a.id), name: a.project }]));
+	all('project', [...projects.values()], { text: p => p.id.slice(1), actions: projectActions, add: p => object('project', p.id.slice(1), to('projects', p.id.slice(1)), 4) });
 	all('service', [...rows.apps.values()], { text: a => a.id, actions: serviceActions, add: a => object('service', a.id, to('services', 'detail', a.id), 3, appState(a)[1]) });
 	const plan = m.schedule && words.length > 0 && !mayNotDo('see nodes') ? known('maintenance', m.schedule) : {};
 	all('node', [...rows.nodes.values()].filter(n => n.cpus), { text: n => `${nodeName(n)} ${n.ip}`, name: nodeName,

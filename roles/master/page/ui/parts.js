@@ -31,6 +31,9 @@ const icons = {
 	sun: 'M10 13.600a3.600 3.600 0 1 0 0-7.200 3.600 3.600 0 0 0 0 7.200M10 1.800v1.800M10 16.400v1.800M1.800 10h1.800M16.400 10h1.800M4.200 4.200l1.300 1.300M14.500 14.500l1.300 1.300M15.800 4.200l-1.300 1.300M5.500 14.500l-1.300 1.300',
 	folder: 'M2.500 5h5l2 2h8v9h-15z',
 	unfold: 'M8 5l5 5-5 5',
+	shield: 'M10 2.5l6 2.200v5c0 3.600-2.400 6.300-6 7.800-3.600-1.500-6-4.200-6-7.800v-5z',
+	commit: 'M10 13a3 3 0 1 0 0-6 3 3 0 0 0 0 6zM2 10h5M13 10h5',
+	branch: 'M6 3v10M6 17a2 2 0 1 0 0-4 2 2 0 0 0 0 4zM14 8a2 2 0 1 0 0-4 2 2 0 0 0 0 4zM14 8c0 4-3 7-6 7',
 	plus: 'M10 4v12M4 10h12',
 	file: 'M5 2.500h7l3 3v12H5z',
 	link: 'M8 5H4v11h11v-4M11 3h6v6M17 3l-8 8',
@@ -107,17 +110,20 @@ export async function copyText(text, what = text.length > 60 ? text.slice(0, 57)
 export const Copy = ({ text, what }) => html`
 	<button type="button" class="copy" title="Copy ${what || text}" aria-label="Copy ${what || text}" onClick=${e => { e.preventDefault(); copyText(text, what); }}><${Icon} name="copy" /></button>`;
 
+/* A command or a token that the user takes elsewhere. */
+export const Snippet = ({ text, what = 'the command' }) => html`<div class="snippet"><pre>${text}</pre><${Copy} text=${text} what=${what} /></div>`;
+
 /* ---- dialogs ---- */
 
 /* The browser's own dialog keeps the focus inside, ends with Escape and gives the focus back.
- * A click beside it closes it, unless it has fields. */
+ * A click beside it closes it, unless it has fields or something to copy. */
 let dialogs = 0;
 export function Dialog({ title, onClose, children, wide }) {
 	const box = useRef(), [titleId] = useState(() => 'dialog-title-' + ++dialogs);
 	useLayoutEffect(() => { box.current.showModal(); return () => box.current?.close(); }, []);       /* at once: the next key is for it */
 	return html`
 		<dialog ref=${box} class=${wide ? 'wide' : ''} aria-labelledby=${titleId} onCancel=${e => { e.preventDefault(); onClose(); }}
-				onMouseDown=${e => { if (e.target === box.current && !box.current.querySelector('.field')) onClose(); }}>
+				onMouseDown=${e => { if (e.target === box.current && !box.current.querySelector('.field, .snippet')) onClose(); }}>
 			<div class="inside">
 				<h2 id=${titleId}>${title}</h2>
 				${children}
@@ -143,6 +149,16 @@ export function open(make) {
 	render(make(close), place);
 	return close;
 }
+
+/* The same for a component that takes `close` beside these properties. */
+export const openDialog = (Content, props) => open(close => html`<${Content} ...${props} close=${close} />`);
+
+/* A dialog that asks nothing. */
+export const Tell = ({ title, close, children }) => html`
+	<${PageDialog} title=${title} onClose=${close}>${children}<div class="buttons"><button class="primary" autofocus onClick=${close}>Done</button></div><//>`;
+
+/* Has all views load their data again. */
+export const refresh = () => dispatchEvent(new Event('changed'));
 
 /* A deployment of one service alone gives way to the next change of that service: a broken one would never end. */
 export const isOwnLock = error => error.body?.deployments?.length > 0
@@ -243,9 +259,10 @@ function Locked({ change }) {
 		${' '}<button type="button" onClick=${change.stop}>Stop waiting</button></div>`;
 }
 
-/* A question with one way to say yes. run() may fail: its error is shown, and the dialog stays. */
-export function Ask({ title, text, yes, danger, run, close, children, fields }) {
-	const change = useChange(run, close, { quiet: true });       /* run() reports its success */
+/* A question with one way to say yes. run() may fail: its error is shown, and the dialog stays. unready: yes cannot be said yet.
+ * stays: success does not close it, because its owner shows a result. */
+export function Ask({ title, text, yes, danger, run, close, children, fields, unready, stays }) {
+	const change = useChange(run, stays ? () => {} : close, { quiet: true });       /* run() reports its success */
 	return html`
 		<${PageDialog} title=${title} onClose=${close}>
 			<form onSubmit=${change.submit}>
@@ -255,7 +272,7 @@ export function Ask({ title, text, yes, danger, run, close, children, fields }) 
 				<${Waiting} change=${change} />
 				<div class="buttons">
 					<button type="button" onClick=${close} autofocus=${danger}>Cancel</button>
-					<button class=${danger ? 'danger' : 'primary'} disabled=${change.busy} autofocus=${!danger && !fields}>${change.busy ? 'Working…' : yes}</button>
+					<button class=${danger ? 'danger' : 'primary'} disabled=${change.busy || unready} autofocus=${!danger && !fields}>${change.busy ? 'Working…' : yes}</button>
 				</div>
 			</form>
 		<//>`;
@@ -275,7 +292,7 @@ export function Problem({ error }) {
 export function Act({ why, to, primary, danger, run, label, children }) {
 	const kind = primary ? 'primary' : danger ? 'danger' : to ? 'button' : '';
 	if (why) return html`<button type="button" class=${kind} aria-label=${label} aria-disabled="true" title=${why} onClick=${() => toast(why, 'wait')}>${children}</button>`;
-	return to ? html`<a class=${kind} href=${to}>${children}</a>` : html`<button type="button" class=${kind} aria-label=${label} onClick=${run}>${children}</button>`;
+	return to ? html`<a class=${kind} aria-label=${label} href=${to}>${children}</a>` : html`<button type="button" class=${kind} aria-label=${label} onClick=${run}>${children}</button>`;
 }
 
 /* ---- a menu of actions: [{ name, run, danger, why }]; why: it cannot be done, as that says ---- */
@@ -330,12 +347,15 @@ export function Page({ title, path, children, actions, note }) {
 		${children}`;
 }
 
-/* tabs: [[name, address, selected]]: each is a page of its own */
 /* tabs: [[name, link, current, why]]; with `why`, the tab only names a missing permission. */
 export const Tabs = ({ tabs, label }) => html`
 	<nav class="tabs" aria-label=${label}>${tabs.map(([name, to, on, why]) => html`
 		<a href=${to} aria-current=${on ? 'page' : null} class=${why ? 'denied' : null}
 			title=${why || null}>${name}</a>`)}</nav>`;
+
+/* A part of a page, with a line that says what it is for. */
+export const Section = ({ title, note, actions, children }) => html`
+	<section><div class="between heading"><div><h2>${title}</h2>${note && html`<p class="quiet">${note}</p>`}</div>${actions && html`<div class="actions">${actions}</div>`}</div>${children}</section>`;
 
 export const Empty = ({ icon, title, children }) => html`
 	<div class="card none">${icon && html`<span class="emblem"><${Icon} name=${icon} /></span>`}${title && html`<h2>${title}</h2>`}${children}</div>`;
@@ -360,6 +380,24 @@ export function useLoad(load, keys = []) {
 		return () => removeEventListener('live', look);
 	}, []);
 	return { ...state, again };
+}
+
+/* As useLoad, and again `ms` after each answer while the tab is visible. Slow answers lengthen the pause, to spare the master. */
+const PAUSE_FACTOR = 4, PAUSE_MAX_MS = 15000;
+export function usePoll(load, ms, keys = []) {
+	const due = useRef(Infinity);
+	const state = useLoad(async () => {
+		const start = Date.now();
+		due.current = start + ms + PAUSE_MAX_MS;       /* if no answer comes */
+		try { return await load(); } finally { due.current = Date.now() + Math.max(ms, Math.min(PAUSE_MAX_MS, PAUSE_FACTOR * (Date.now() - start))); }
+	}, keys);
+	useEffect(() => {
+		let forget = () => {};
+		const look = () => { if (!document.hidden && Date.now() >= due.current) { forget(); forget = state.again(); } };
+		clocks.add(look);
+		return () => { clocks.delete(look); forget(); };
+	}, keys);
+	return state;
 }
 
 /* `value`, updated at most once in `ms`: as a key of useLoad it limits requests in a busy cluster. */

@@ -6,13 +6,16 @@
 import { useState, useEffect } from './lib.js';
 
 /* Links to DC/OS' and Mesos' pages that have another name here. */
-const elsewhere = { slaves: 'nodes', agents: 'nodes', universe: 'catalog', catalogue: 'catalog', system: 'components', organization: 'users', login: 'dashboard', '': 'dashboard' };
+const elsewhere = { slaves: 'nodes', agents: 'nodes', universe: 'catalog', catalogue: 'catalog', system: 'components', organization: 'users', login: 'projects', '': 'projects' };
+
+/* #/compose, #/compose/detail/ID and #/compose/up are the addresses of earlier releases. */
+const fromCompose = ([, what, id]) => what === 'up' ? ['new', 'file'] : id ? ['projects', id.replace(/^\//, '')] : ['projects'];
 
 export function route() {
 	const [path, query] = location.hash.replace(/^#!?\/?/, '').split('?');
 	const parts = path.split('/').filter(Boolean).map(part => { try { return decodeURIComponent(part); } catch { return part; } });
 	parts[0] = elsewhere[parts[0] || ''] || parts[0];
-	return { parts, query: new URLSearchParams(query || '') };
+	return { parts: parts[0] === 'compose' ? fromCompose(parts) : parts, query: new URLSearchParams(query || '') };
 }
 
 /* link('services', 'detail', '/web'): "#/services/detail/%2Fweb"; an object at the end becomes the query */
@@ -21,6 +24,9 @@ export function link(...parts) {
 	const text = new URLSearchParams(Object.entries(query).filter(([, value]) => value)).toString();
 	return '#/' + parts.filter(part => part !== undefined).map(encodeURIComponent).join('/') + (text ? '?' + text : '');
 }
+
+/* A project's id is its group: projectLink('/shop', 'logs') is "#/projects/shop/logs". */
+export const projectLink = (id, ...more) => link('projects', id.slice(1), ...more);
 
 export const go = (...parts) => { location.hash = link(...parts); };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The API of volumes and backups; see proto/volume.proto. */
+import { ago } from './lib.js';
 import { get, call } from './api.js';
 
 /**
@@ -16,7 +17,14 @@ import { get, call } from './api.js';
  * @property {number} size_mb
  * @property {number} backup_us
  * @property {number} removed_us
+ * @property {boolean} [backup_beside]
+ * @property {string} [protection]
+ * @property {boolean} [failover]
+ * @property {string} [standby_of]
+ * @property {Replica[]} [replicas]
  */
+/** @typedef {{ kind: string, state: string, place?: string, behind_us?: number, why?: string }} Replica */
+/** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, volumes?: Volume[], lacking?: string[] }} Backup */
 
 const PATH = '/dcos/v1/volumes';
 const LOOK_MS = 300;
@@ -24,10 +32,11 @@ const LOOK_MS = 300;
 /** @returns {Promise<Volume[]>} */
 export const listVolumes = async () => (await get(PATH)).volumes;
 
-/** @param {object} operation */
-async function finish(operation) {
+/** @type {(operation: object, tell?: (lines: string[]) => void) => Promise<any>} */
+export async function finish(operation, tell) {
 	let progress = await call('POST', `${PATH}/operations`, operation);
 	while (!progress.done) {
+		tell?.(progress.lines ?? []);
 		await new Promise((wake) => setTimeout(wake, LOOK_MS));
 		progress = await get(`${PATH}/operations/${progress.id}`);
 	}
@@ -39,5 +48,29 @@ async function finish(operation) {
 /** Runs an operation to its end, and returns its last message. @type {(operation: object) => Promise<string>} */
 export const operate = async (operation) => (await finish(operation)).lines?.at(-1) || 'Done';
 
-/** The newest first. */
-export const listBackups = async () => (await finish({ type: 'BACKUP_LIST' })).backups;
+/** The newest first. @returns {Promise<Backup[]>} */
+export const listBackups = async () => (await finish({ type: 'BACKUP_LIST' })).backups ?? [];
+
+const BACKUP_OLD_MS = 2 * 86400000;
+
+/** Whether a volume holds a service's present data, and is no copy. @param {Volume} v */
+export const isOriginal = (v) => !v.standby_of && v.state !== 'TRASH' && v.state !== 'UNKNOWN';
+/** @param {Volume} v */
+export const isProtected = (v) => (v.protection ?? 'NONE') !== 'NONE';
+/** @param {Replica} copy */
+export const keepsUp = (copy) => ['IN_SYNC', 'FOLLOWING', 'IDLE'].includes(copy.state);
+
+/** What the loss of its server would do to a volume. @returns {string[]} colour and words @param {Volume} v */
+export function safetyOf(v) {
+	const copies = v.replicas ?? [];
+	if (v.state === 'UNREACHABLE') return ['bad', 'data unreachable'];
+	if (v.state === 'MISSING') return ['bad', 'data missing'];
+	if (v.full) return ['bad', 'volume full'];
+	if (copies.some((c) => c.state !== 'STARTING' && !keepsUp(c))) return ['wait', 'copy behind'];
+	if (!copies.every(keepsUp)) return ['busy', 'making a copy'];
+	if (copies.some((c) => c.place?.split(':')[0] !== v.node)) return ['good', 'protected'];
+	if (!v.backup_us) return ['wait', 'no backup'];
+	if (v.backup_beside) return ['wait', 'backup on the same server'];
+	const at = v.backup_us / 1000;
+	return [Date.now() - at > BACKUP_OLD_MS ? 'wait' : 'good', `backed up ${ago(at)} ago`];
+}

@@ -1,108 +1,204 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* When and where backups are made. */
-import { html, useState, when } from '../lib.js';
+/* When and where backups are made, and those that there are. */
+import { html, byText, bytes, count, when } from '../lib.js';
 import { get } from '../api.js';
-import { Act, Ask, open, toast, useLoad } from '../parts.js';
-import { Field, fieldsOf } from '../form.js';
-import { listBackups, operate } from '../volumes.js';
+import { rows, nodeName } from '../live.js';
+import {
+	Page,
+	Section,
+	Act,
+	Ask,
+	Tell,
+	Empty,
+	Facts,
+	Loaded,
+	Menu,
+	State,
+	openDialog,
+	refresh,
+	toast,
+	useLoad,
+	usePoll,
+} from '../parts.js';
+import { mayNotDo } from '../access.js';
+import { Check, Choice, Field, randomPassword, useFields } from '../form.js';
+import { Table } from '../table.js';
+import { parseEnv } from '../envfile.js';
+import { isOriginal, listBackups, listVolumes, operate, safetyOf } from '../volumes.js';
+import { Operate, protectionActions } from './protection.js';
 
-/** @typedef {{ store: string, cron: string, keep: number, restic?: string }} Schedule */
+/** @typedef {{ store: string, cron: string, keep: number, restic?: string, paused?: boolean }} Plan */
+/** @typedef {{ schedule?: Plan, status: { good_us?: number, tried_us?: number, error?: string }, next_us: number }} Overview */
+/** @typedef {import('../volumes.js').Volume} Volume */
 
-/** @type {Schedule} */
-const FIRST = { store: '/var/backups/dcos', cron: '0 3 * * *', keep: 7 };
+const FIRST = { store: '/var/backups/dcos', cron: '0 3 * * *', keep: 7, restic: '' };
+const POLL_MS = 3000;
+/** @returns {Promise<Overview>} */
+const overview = () => get('/dcos/v1/backups');
 
-/** An env file as NAME=VALUE texts. @param {string} text */
-function variablesOf(text) {
-	const lines = text.split('\n').filter((line) => !/^\s*(#|$)/.test(line));
-	return lines.map((line) => {
-		const found = /^(?:export )?(\w+)=(["']?)(.*)\2$/.exec(line.trim());
-		if (!found) throw new Error('A line of the credentials is not NAME=VALUE.');
-		return `${found[1]}=${found[3]}`;
-	});
+/** [address, name]. The best place for backups comes first: the server with the fewest volumes. @param {Volume[]} volumes */
+function serversFor(volumes) {
+	const held = (id = '') =>
+		volumes.filter((v) => isOriginal(v) && `agent:${v.agent_id}` === id).length;
+	return [...rows.nodes.values()]
+		.filter((n) => n.state === 'active')
+		.sort((a, b) => held(a.id) - held(b.id) || byText(a.ip, b.ip))
+		.map((n) => [n.ip, nodeName(n)]);
 }
 
-/** @param {{ schedule?: Schedule, close: () => void }} props */
-function Settings({ schedule, close }) {
-	const [typed, setTyped] = useState(/** @type {any} */ (schedule ?? FIRST));
-	const [now, setNow] = useState(!schedule);
-	const { text, num } = fieldsOf(typed, setTyped, []);
+/** @param {{ schedule?: Plan, servers: string[][], close: () => void }} props */
+function Settings({ schedule, servers, close }) {
+	const [, node = servers[0]?.[0], directory] =
+		/^(?:([^/]+):)?(.*)$/.exec((schedule ?? FIRST).store) ?? [];
+	const [typed, bind] = useFields({
+		...FIRST,
+		...schedule,
+		node,
+		directory,
+		now: !schedule,
+		passphrase: schedule ? '' : randomPassword(),
+	});
 	async function run() {
-		const { store, cron, keep, passphrase, restic = '', credentials = '' } = typed;
-		const copy = { restic: restic.trim(), restic_env: variablesOf(credentials) };
 		await operate({
 			type: 'BACKUP_SCHEDULE',
-			store: store.trim(),
-			cron,
-			keep,
-			passphrase,
-			...copy,
+			store: `${typed.node}:${typed.directory.trim()}`,
+			cron: typed.cron,
+			keep: Number(typed.keep),
+			passphrase: typed.passphrase || undefined,
+			restic: typed.restic.trim(),
+			restic_env: parseEnv(typed.credentials).map((pair) => pair.join('=')),
 		});
 		try {
-			toast(now ? await operate({ type: 'BACKUP_CREATE' }) : 'Backups are scheduled');
+			toast(typed.now ? await operate({ type: 'BACKUP_CREATE' }) : 'Backups are scheduled');
 		} finally {
-			dispatchEvent(new Event('changed'));
+			refresh();
 		}
 	}
-	const credentials = html`<${Field} label="Its credentials" ...${text(['credentials'])} lines
+	const credentials = html`<${Field} label="Its credentials" ...${bind('credentials')} lines
 		placeholder=${schedule?.restic && 'Unchanged'} hint="Lines of NAME=VALUE. Shift-Enter adds one." />`;
 	return html`
 		<${Ask} title="Schedule backups" yes="Save" close=${close} fields run=${run}>
-			<${Field} label="Store" ...${text(['store'])} required autofocus
-				hint="A directory of the only node, or NODE:DIRECTORY." />
-			<${Field} label="Passphrase" ...${text(['passphrase'])} required=${!schedule} autocomplete="off"
-				spellcheck=${false} placeholder=${schedule && 'Unchanged'}
-				hint="Keep it outside the cluster. Without it, secrets cannot be restored." />
 			<div class="pair">
-				<${Field} label="When (cron, UTC)" ...${text(['cron'])} required class="mono" />
-				<${Field} label="Backups to keep" ...${num(['keep'], { min: 1, max: 1000, step: 1 })} required />
-			</div>
-			<${Field} label="Copy off site" ...${text(['restic'])} placeholder="Optional"
-				hint="A restic repository, such as s3:s3.example.com/bucket. Install restic on the store's node." />
+				<${Choice} label="Server" required ...${bind('node')} options=${servers.some(([ip]) => ip === node) ? servers : [[node], ...servers]} />
+				<${Field} label="Directory" ...${bind('directory')} required /></div>
+			<div class="pair">
+				<${Field} label="When (cron, UTC)" ...${bind('cron')} required class="mono" />
+				<${Field} label="Backups to keep" type="number" min="1" max="1000" ...${bind('keep')} required /></div>
+			<${Field} label="Copy off site" ...${bind('restic')} placeholder="Optional"
+				hint="A restic repository, such as s3:s3.example.com/bucket. Install restic on that server." />
 			${typed.restic && credentials}
-			<label class="check"><input type="checkbox" checked=${now} onChange=${() => setNow(!now)} />Also back up now</label>
+			<${Field} label="Passphrase" ...${bind('passphrase')} required=${!schedule} autocomplete="off" class="mono"
+				spellcheck=${false} placeholder=${schedule && 'Unchanged'} hint="Without it, variables and the copy off site cannot be restored." />
+			${typed.passphrase && html`<${Check} label="I keep the passphrase outside the cluster" required ...${bind('kept')} />`}
+			<${Check} label="Also back up now" ...${bind('now')} />
 		<//>`;
 }
 
-/** @typedef {import('../volumes.js').Volume} Volume */
-
-/** @param {{ volume: Volume, close: () => void }} props */
-function Restore({ volume, close }) {
-	const { value, error } = useLoad(listBackups);
-	const [chosen, choose] = useState('');
-	/** @type {{ id: string, unix_us: number, volumes?: Volume[] }[]} */
-	const all = value ?? [];
-	const own = all.filter((b) => b.volumes?.some((v) => v.name === volume.name));
-	async function run() {
-		toast(
-			await operate({ type: 'BACKUP_RESTORE', volume: volume.id, backup: chosen || undefined }),
-		);
-		dispatchEvent(new Event('changed'));
-	}
-	return html`
-		<${Ask} title="Restore from backup: ${volume.name}" yes="Restore from backup" danger close=${close} run=${run}
-			text="Its services restart, and will not see what was written since. The present files go to the trash.">
-			<div class="field"><label for="backup">Backup</label>
-				<select id="backup" onChange=${(/** @type {any} */ e) => choose(e.target.value)}>
-					<option value="">The newest${own[0] && `: ${when(own[0].unix_us / 1000)}`}</option>
-					${own.slice(1).map((b) => html`<option value=${b.id}>${when(b.unix_us / 1000)}</option>`)}
-				</select><small class="wrong">${error?.message}</small></div>
-		<//>`;
+/** @param {{ close: () => void }} props */
+export function Schedule({ close }) {
+	const { value, error } = useLoad(() => Promise.all([overview(), listVolumes()]));
+	if (value)
+		return html`<${Settings} schedule=${value[0].schedule} servers=${serversFor(value[1])} close=${close} />`;
+	return (
+		error &&
+		html`<${Tell} title="Schedule backups" close=${close}><p class="problem">${error.message}</p><//>`
+	);
 }
 
-/** @param {Volume} volume */
-export const askRestore = (volume) =>
-	open((/** @type {() => void} */ close) => html`<${Restore} ...${{ volume, close }} />`);
+export const backUp = () =>
+	openDialog(Operate, {
+		title: 'Back up the cluster now?',
+		yes: 'Back up',
+		operation: () => ({ type: 'BACKUP_CREATE' }),
+		text: 'Services with volumes pause briefly, one after the other.',
+	});
 
-export function Backups() {
-	const { value } = useLoad(() => get('/dcos/v1/backups'));
+/** @param {Overview} all */
+const troubleOf = ({ schedule, status }) => html`
+	${schedule?.paused && html`<p class="hint">Backups are paused until you save their schedule again.</p>`}
+	${status.error && html`<p class="problem">The last backup failed: ${status.error}</p>`}`;
+
+/** The schedule in one line, for administrators. */
+export function BackupLine() {
+	const { value } = useLoad(() => !mayNotDo('administer the cluster') && overview());
 	if (!value) return null;
-	const { schedule, status, next_us: next } = value;
-	const edit = () =>
-		open((/** @type {() => void} */ close) => html`<${Settings} ...${{ schedule, close }} />`);
-	let text = 'Each volume is on one disk only, and no backups are scheduled.';
-	if (schedule?.paused) text = 'Backups are paused until you save their schedule again.';
-	else if (schedule) text = `Backups go to ${schedule.store}. Next: ${when(next / 1000)}.`;
-	return html`
-		<p class="between"><span class="quiet">${text}</span><${Act} run=${edit}>Schedule backups…<//></p>
-		${status.error && html`<p class="problem">The last backup failed: ${status.error}</p>`}`;
+	const { schedule, next_us: next } = value;
+	const text = schedule ? `Backups go to ${schedule.store}.` : 'No backups are scheduled.';
+	return html`<p class="between"><span class="quiet">${text} ${next > 0 && `Next: ${when(next / 1000)}.`}</span>
+		<${Act} run=${() => openDialog(Schedule)}>Schedule backups…<//></p>${troubleOf(value)}`;
+}
+
+/** @param {string} backup */
+const verify = (backup) =>
+	openDialog(Operate, {
+		title: 'Verify this backup?',
+		text: 'The cluster reads the backup again, and compares its checksums.',
+		yes: 'Verify',
+		operation: () => ({ type: 'BACKUP_VERIFY', backup }),
+	});
+
+/** @type {import('../project/model.js').Column<import('../volumes.js').Backup>[]} */
+const BACKUP_COLUMNS = [
+	{ name: 'Made', kind: 'first', cell: (b) => when(b.unix_us / 1000) },
+	{
+		name: 'Contents',
+		cell: (b) =>
+			b.lacking?.length
+				? html`<${State} of=${['wait', `lacks ${b.lacking.join(', ')}`]} />`
+				: count(b.volumes?.length ?? 0, 'volume'),
+	},
+	{ name: 'Size', cell: (b) => bytes(b.bytes) },
+	{
+		name: 'Actions',
+		kind: 'tool',
+		hidden: true,
+		cell: (b) =>
+			html`<${Menu} label="Actions for ${b.id}" items=${() => [{ name: 'Verify…', run: () => verify(b.id) }]} />`,
+	},
+];
+
+/** @type {import('../project/model.js').Column<Volume>[]} */
+const VOLUME_COLUMNS = [
+	{ name: 'Volume', kind: 'first', cell: (v) => v.name },
+	{ name: 'Safety', cell: (v) => html`<${State} of=${safetyOf(v)} />` },
+	{ name: 'Server', cell: (v) => v.node },
+	{
+		name: 'Actions',
+		kind: 'tool',
+		hidden: true,
+		cell: (v) =>
+			html`<${Menu} label="Actions for ${v.name}" items=${() => protectionActions(v)} />`,
+	},
+];
+
+/** @param {Overview & { schedule: Plan }} props */
+function Scheduled({ schedule, status, next_us: next }) {
+	const list = useLoad(listBackups, [status.tried_us]);
+	const facts = [
+		['Last good backup', status.good_us ? when(status.good_us / 1000) : 'None yet'],
+		['Next', next > 0 && when(next / 1000)],
+		['Store', `${schedule.store}, the last ${schedule.keep}`],
+		['Copy off site', schedule.restic || html`<${State} of=${['wait', 'none']} />`],
+	];
+	return html`<section class="card pad"><${Facts} facts=${facts} /></section>
+		<${Section} title="Kept backups"><${Loaded} from=${list}>
+			${() => html`<${Table} label="Backups" columns=${BACKUP_COLUMNS} rows=${list.value} none="No backup has been made yet." />`}<//><//>`;
+}
+
+export default function Backups() {
+	const state = usePoll(overview, POLL_MS);
+	const volumes = usePoll(listVolumes, POLL_MS).value?.filter(isOriginal) ?? [];
+	const actions = html`${state.value?.schedule && html`<${Act} run=${backUp}>Back up now…<//>`}
+		<${Act} primary why=${mayNotDo('administer the cluster')} run=${() => openDialog(Schedule)}>Schedule backups…<//>`;
+	const none = html`<${Empty} icon="shield" title="No backups are scheduled">One schedule saves the data, releases and variables of all projects.<//>`;
+	/** @param {Overview} all */
+	const content = (
+		all,
+	) => html`${troubleOf(all)}${all.schedule ? html`<${Scheduled} ...${all} />` : none}
+		${
+			volumes.length > 0 &&
+			html`<${Section} title="Volumes" note="Restore or protect a volume by its menu.">
+			<${Table} label="Volumes" columns=${VOLUME_COLUMNS} rows=${volumes} /><//>`
+		}`;
+	return html`<${Page} title="Backups" actions=${actions}><${Loaded} from=${state}>${content}<//><//>`;
 }

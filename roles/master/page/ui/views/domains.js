@@ -25,7 +25,7 @@ import { FilteredTable } from '../lists.js';
 
 const API = '/dcos/v1/domains';
 const REFRESH_MS = 3000;
-const STATES = {
+export const STATES = {
 	valid: ['good', 'Valid'],
 	ordering: ['busy', 'Ordering'],
 	failed: ['bad', 'Failed'],
@@ -54,7 +54,7 @@ function SettingsForm({ was, close, done }) {
 }
 
 /** @param {DialogProps} props */
-function SettingsDialog(props) {
+export function SettingsDialog(props) {
 	const settings = useLoad(() => get(API + '/settings'));
 	/** @param {Settings} was */
 	const form = (was) => html`<${SettingsForm} was=${was} ...${props} />`;
@@ -73,7 +73,7 @@ function AddDialog({ close, done }) {
 }
 
 /** @param {DialogProps & { name: string }} props */
-function RenewDialog({ name, close, done }) {
+export function RenewDialog({ name, close, done }) {
 	const run = () => call('POST', `${API}/${encodeURIComponent(name)}/renew`).then(done);
 	return html`<${Ask} title="Order a certificate for ${name}?" yes="Order" close=${close} run=${run}
 		text="Let's Encrypt allows a name five certificates a week, and five failures an hour." />`;
@@ -118,7 +118,9 @@ function columnsOf(done) {
 }
 
 /** @param {Domain} d */
-const failure = (d) => html`<p class="problem"><b>${d.name}</b>: <${Words} text=${d.failure} />.
+export const failure = (
+	d,
+) => html`<p class="problem"><b>${d.name}</b>: <${Words} text=${d.failure} />.
 	${' '}Next attempt: ${when(d.nextAttempt)}.</p>`;
 
 export default function Domains() {
@@ -139,6 +141,6 @@ export default function Domains() {
 			label="Domains" columns=${columnsOf(done)} sorted=${{ name: 'Name' }}
 			rows=${domains.map((d) => ({ ...d, id: d.name })).sort((a, b) => byText(a.id, b.id))}
 			empty=${{ icon: 'link', title: 'No host names yet' }}
-			none="Expose a service publicly and give it a host name." />`;
+			none="Open a project, and add a domain in its tab Domains." />`;
 	return html`<${Page} title="Domains" actions=${actions}><${Loaded} from=${list}>${content}<//><//>`;
 }

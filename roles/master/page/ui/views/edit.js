@@ -5,8 +5,8 @@
  */
 import { html, useState, useEffect, useLayoutEffect, useRef, count, store, cpus, memory } from '../lib.js';
 import { call, get, marathon, appPath, podPath, cosmos } from '../api.js';
-import { rows } from '../live.js';
-import { link, go } from '../router.js';
+import { rows, groupOf } from '../live.js';
+import { link, go, projectLink } from '../router.js';
 import { Page, Problem, useLoad, Loaded, toast, useChange, Waiting } from '../parts.js';
 import { definition, persistent, replacement } from '../actions.js';
 import { SiteOptions } from './site.js';
@@ -148,7 +148,7 @@ function Health({ spec, set, errors }) {
 				<label for="health-port">Port to check</label>
 				<select id="health-port" value=${index} onChange=${setPort}>${ports.map((p, i) =>
 					html`<option value=${i}>${p.name || `Port ${i + 1}`}</option>`)}</select></div>`}
-			${kind === 'COMMAND' && html`<${Field} label="Check command" lines at="/healthChecks/0/command" errors=${errors} value=${check.command?.value} onInput=${v => set(put(spec, ['healthChecks', 0, 'command'], { value: v }))} />`}
+			${kind === 'COMMAND' && html`<${Field} label="Check command" lines at="/healthChecks/0/command" errors=${errors} value=${check.command?.value ?? check.command?.argv?.join(' ')} onInput=${v => set(put(spec, ['healthChecks', 0, 'command'], { value: v }))} />`}
 		</div>${others.length > 0 && html`<p class="quiet">The JSON tab has ${count(others.length, 'more health check')}.</p>`}</fieldset>`;
 }
 
@@ -526,6 +526,14 @@ function copyOf(spec) {
 	return rename(put(next, ['managedBy'], undefined), spec.id + '-copy');
 }
 
+/* The next release would undo a change to a Compose service, so its form only shows what the project's files have made. */
+const Derived = ({ spec, project = groupOf(spec.id) }) => html`
+	<div class="edit">
+		<div class="hint between"><span>This service is made from the files of the project ${project.slice(1)}. Change it there.</span>
+			<span class="actions"><a class="button" href=${projectLink(project, 'variables')}>Change variables</a><a class="primary" href=${projectLink(project, 'files')}>Edit the files</a></span></div>
+		<fieldset class="bare" disabled><${Guarded}><${Form} spec=${spec} set=${() => {}} errors=${[]} known=${spec.id} had=${spec} /><//></fieldset>
+	</div>`;
+
 /* cpus, mem: what a waiting service was advised to have */
 export default function Edit({ id, version, group, image, tried, like, cpus, mem }) {
 	const state = useLoad(async () => {
@@ -541,6 +549,7 @@ export default function Edit({ id, version, group, image, tried, like, cpus, mem
 	return html`
 		<${Page} title=${id ? `Edit ${id}` : 'Run a service'} path=${[['Services', '#/services'], ...(id ? [[id.slice(1), link('services', 'detail', id)]] : [])]}>
 			<${Loaded} from=${state}>${({ pod, first, old, newest, original }) => {
+				if ((original ?? first).managedBy?.startsWith('compose:')) return html`<${Derived} spec=${original ?? first} />`;
 				if (old && !store.get(draft)) store.set(draft, { spec: { ...old, ...(pod ? { scaling: first.scaling } : { instances: first.instances }) }, text: null, json: false });
 				return html`<${Editor} first=${first} known=${id} pod=${pod} old=${old} version=${newest} draft=${draft} original=${original} />`;
 			}}<//>

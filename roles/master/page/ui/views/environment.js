@@ -11,7 +11,7 @@ import { mayNot, secretNames } from '../access.js';
  */
 export function SecretNames({ id, owner, wanted = [], needed }) {
 	const names = useLoad(secretNames);
-	const absent = name => !name.startsWith('identity:')
+	const absent = name => !/^(identity|sealed):/.test(name)
 		&& !names.value.includes(name.replace(/^\//, ''));
 	const missing = names.value ? wanted.filter(name => name && absent(name) && !mayNot('read', 'secret', name)) : [];
 	useEffect(() => { addEventListener('focus', names.again); return () => removeEventListener('focus', names.again); }, []);       /* made on another page */
@@ -51,16 +51,17 @@ export function Environment({ env, secrets = {}, set, whole, owner, errors = [],
 		if (isSecret(list[i][1]) && uses(whole, list[i][1].secret) <= 1) delete kept[list[i][1].secret];
 		change(without(list, i), kept);
 	};
+	const isSealed = value => String(secrets[value?.secret]?.source).startsWith('sealed:');
 	const refused = value => isSecret(value) ? errors.filter(e => norm(e.path).includes(`/secrets/${value.secret}`)).map(e => e.text).join('; ') : '';
 	return html`
 		${list.map(([name, value], i) => html`<div class="line" key=${i}>
 			<${PairName} label="Variable" value=${name} required=${value !== ''} wrong=${repeated(list, i)} onInput=${text => typed(i, 0, text)} />
-			<label><span>${isSecret(value) ? 'Secret' : 'Value'}</span>${isSecret(value)
+			<label><span>${isSecret(value) && !isSealed(value) ? 'Secret' : 'Value'}</span>${isSealed(value) ? html`<input disabled value="Stored encrypted" />` : isSecret(value)
 				? html`<input class="mono" required list=${'secret-names' + id} placeholder="shop/db-password" value=${secrets[value.secret]?.source || ''} onInput=${e => change(list, { ...secrets, [value.secret]: { source: e.target.value } })} />`
 				: html`<${Lines} value=${value} onInput=${e => typed(i, 1, e.target.value)} />`}</label>
 			<${RemoveLine} what=${name || 'this variable'} onClick=${() => remove(i)} />
 			${(repeated(list, i) || refused(value)) && html`<small class="wrong" role="status">${repeated(list, i) || refused(value)}</small>`}</div>`)}
 		<p><button type="button" onClick=${() => change([...list, ['', '']])}>Add a variable</button> <button type="button" onClick=${addSecret}>Add a secret</button></p>
-		${list.some(([, value]) => isSecret(value)) && html`<${SecretNames} id=${'secret-names' + id} owner=${owner} wanted=${list.map(([, value]) => secrets[value?.secret]?.source)} />
+		${list.some(([, value]) => isSecret(value) && !isSealed(value)) && html`<${SecretNames} id=${'secret-names' + id} owner=${owner} wanted=${list.map(([, value]) => secrets[value?.secret]?.source)} />
 			<p class="quiet">Manage secrets on the <a href="#/secrets">Secrets</a> page. Only services in /shop can use shop/key; all services can use a name without a slash.</p>`}`;
 }

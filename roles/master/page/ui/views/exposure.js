@@ -3,7 +3,7 @@
 import { html } from '../lib.js';
 import { useLive, cluster } from '../live.js';
 import { mayNotDo } from '../access.js';
-import { edgeGroups, exposed, balanced } from '../endpoints.js';
+import { edgeGroups, portExposures, exposed, balanced } from '../endpoints.js';
 import { put } from '../form.js';
 
 /*
@@ -41,7 +41,8 @@ function Needs() {
 /* children: the fields that appear once the service is exposed. */
 export function Exposure({ spec, set, children }) {
 	const on = exposed(spec), others = edgeGroups(spec).filter(g => g !== 'external');
-	const toggle = e => set(put(spec, ['labels', 'HAPROXY_GROUP'],
+	const closed = portExposures(spec).reduce((rest, key) => put(rest, ['labels', key], undefined), spec);
+	const toggle = e => set(put(closed, ['labels', 'HAPROXY_GROUP'],
 		[...others, ...(e.target.checked ? ['external'] : [])].join()));
 	return html`
 		<label class="check"><input type="checkbox" checked=${on} onChange=${toggle} />

@@ -12,12 +12,12 @@ const jobs = (method, path = '', body) => call(method, '/service/metronome/v1/jo
 const part = encodeURIComponent, ask = props => open(close => html`<${Ask} ...${props} close=${close} />`);
 
 /* [colour, word] */
-function jobState(j) {
+export function jobState(j) {
 	const h = j.historySummary || j.history || {}, last = lastFailed(h);
 	if (j.activeRuns?.length > 0) return j.activeRuns.some(r => r.status === 'ACTIVE') ? ['busy', 'running'] : ['busy', 'starting'];
 	return last ? ['bad', 'last run failed'] : h.lastSuccessAt ? ['good', 'last run succeeded'] : ['idle', 'never run'];
 }
-const next = j => (j.schedules || []).filter(s => s.enabled && s.nextRunAt).map(s => s.nextRunAt).sort()[0];
+export const nextRun = j => (j.schedules || []).filter(s => s.enabled && s.nextRunAt).map(s => s.nextRunAt).sort()[0];
 
 const run = (j, again) => jobs('POST', `/${part(j.id)}/runs`).then(() => { toast(`Started ${j.id}`); again(); }, e => toast(e.message, 'bad'));
 
@@ -56,14 +56,14 @@ function useJobs(load, keys) {
 	return useLoad(load, [...keys, useCalm(changes.tasks)]);
 }
 
-const listJobs = () => jobs('GET', '?embed=activeRuns&embed=schedules&embed=historySummary');
+export const listJobs = () => jobs('GET', '?embed=activeRuns&embed=schedules&embed=historySummary');
 
 function Overview({ query }) {
 	const typed = query.get('find') || '', find = typed.trim().toLowerCase(), list = useJobs(listJobs, []);
 	const columns = useMemo(() => [
 		{ name: 'Job', kind: 'first', width: '30%', by: (a, b) => byText(a.id, b.id), cell: j => html`<a href=${link('jobs', 'detail', j.id)}>${j.id}</a>` },
 		{ name: 'Status', width: '22%', cell: j => html`<${State} of=${jobState(j)} />` },
-		{ name: 'Next run', width: '22%', by: (a, b) => byText(next(a) || '~', next(b) || '~'), cell: j => next(j) ? when(next(j)) : html`<span class="quiet">${j.schedules?.length > 0 ? 'paused' : 'on demand'}</span>` },
+		{ name: 'Next run', width: '22%', by: (a, b) => byText(nextRun(a) || '~', nextRun(b) || '~'), cell: j => nextRun(j) ? when(nextRun(j)) : html`<span class="quiet">${j.schedules?.length > 0 ? 'paused' : 'on demand'}</span>` },
 		{ name: 'Runs', kind: 'num rare', cell: j => html`${j.historySummary.successCount} succeeded, ${j.historySummary.failureCount} failed` },
 		{ name: 'Actions', kind: 'tool', hidden: true, cell: j => html`<${Menu} label="Actions for ${j.id}" items=${() => jobActions(j, list.again)} />` },
 	], []);
@@ -96,7 +96,7 @@ function Job({ id }) {
 		const all = jobActions(j, state.again);
 		return html`<${Page} title=${id} path=${[['Jobs', '#/jobs']]} note=${html`<${State} of=${jobState(j)} /> <span class="quiet">${j.description}</span>`} actions=${html`<${Act} primary why=${all[0].why} run=${all[0].run}>Run now<//><${Menu} label="More actions" items=${() => all.slice(1)} />`}>
 			<section><div class="card pad"><${Facts} facts=${[['Command', j.run.cmd && html`<code>${j.run.cmd}</code>`], ['Image', j.run.docker?.image || j.run.ucr?.image?.id], ['Resources per run', `${cpus(j.run.cpus)}, ${memory(j.run.mem)}`],
-				['Schedule', j.schedules.length > 0 && j.schedules.map(s => html`<div><code>${s.cron}</code> ${s.timezone}${s.enabled ? '' : ', paused'}</div>`)], ['Next run', next(j) && when(next(j))]]} /></div></section>
+				['Schedule', j.schedules.length > 0 && j.schedules.map(s => html`<div><code>${s.cron}</code> ${s.timezone}${s.enabled ? '' : ', paused'}</div>`)], ['Next run', nextRun(j) && when(nextRun(j))]]} /></div></section>
 			<section><h2>${count(list.length, 'run')}</h2><${Table} label="Runs" columns=${columns} rows=${list} none="This job has not run yet." /></section><//>`;
 	}}<//>`;
 }

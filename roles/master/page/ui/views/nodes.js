@@ -98,7 +98,7 @@ export function nodeActions(n) {
 /* ---- all of them ---- */
 
 const share = pair => pair[1] > 0 ? pair[0] / pair[1] : 0;
-const Use = ({ pair, text, what }) => pair[1] > 0 && html`<span title="${text(pair[0])} of ${text(pair[1])} ${what} allocated">${text(pair[0])} / ${text(pair[1])}</span>
+export const Use = ({ pair, text, what }) => pair[1] > 0 && html`<span title="${text(pair[0])} of ${text(pair[1])} ${what} allocated">${text(pair[0])} / ${text(pair[1])}</span>
 	<${Bar} whole=${pair[1]} parts=${[[pair[0], share(pair) > .9 ? 'wait' : '']]} />`;
 
 const columns = [

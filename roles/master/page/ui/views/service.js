@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One app or pod: its instances, why it is as it is, its configuration and versions. */
 import { html, useMemo, useState, useRef, count, cpus, amount, memory, byText, when, ago } from '../lib.js';
-import { useLive, rows, cluster, changes, instanceOf, appState, needsHelp, failure, failingWhy, oldOnes, answering, unreachable, agentOf, nodeName } from '../live.js';
+import { useLive, rows, cluster, changes, instanceOf, appState, needsHelp, failure, failingWhy, oldOnes, answering, unreachable, agentOf, groupOf, nodeName } from '../live.js';
 import { get, marathon } from '../api.js';
 import { mayNot } from '../access.js';
-import { link } from '../router.js';
+import { link, projectLink } from '../router.js';
 import { Page, Tabs, State, Menu, Act, Later, Copy, Facts, Loaded, Words, useLoad, useCalm } from '../parts.js';
 import { Table } from '../table.js';
 import { appActions, definition, versionPath, versionsOf } from '../actions.js';
@@ -132,13 +132,13 @@ export default function Service({ id, tab = 'tasks', item }) {
 	const { apps } = useLive('apps', 'deployments', 'state'), a = apps.get(id);
 	const state = useLoad(() => definition(id), [id, a?.version]);
 	const parts = id.split('/').filter(Boolean), running = cluster.deployments.filter(d => d.affectedApps.includes(id));
-	const path = [['Services', '#/services'], ...parts.slice(0, -1).map((name, i) => [name, link('services', 'overview', '/' + parts.slice(0, i + 1).join('/'))])];
+	const path = a?.project ? [['Projects', '#/projects'], [groupOf(id).slice(1), projectLink(groupOf(id))]] : [['Services', '#/services'], ...parts.slice(0, -1).map((name, i) => [name, link('services', 'overview', '/' + parts.slice(0, i + 1).join('/'))])];
 	if (!a) return html`<${Page} title=${parts.at(-1) || id} path=${path}>${cluster.loaded && (!state.value || state.error) ? html`
 		<p>${mayNot('read', 'service', id) || `The service ${id} does not exist.`}</p>
 		<p><a href="#/services">All services</a></p>` : html`<p class="quiet">Loading…</p>`}<//>`;
 	const away = unreachable(a), actions = appActions(a), failed = failure(a), why = failingWhy(a), old = why ? oldOnes(a) : 0, to = (t, ...more) => link('services', 'detail', id, t, ...more);
 	return html`
-		<${Page} title=${parts.at(-1)} path=${path} note=${html`<${State} of=${appState(a)} /> <span class="quiet">${howMany(a)} · ${cpus(a.cpus)} and ${memory(a.mem)} each</span>`}
+		<${Page} title=${a.service ?? parts.at(-1)} path=${path} note=${html`<${State} of=${appState(a)} /> <span class="quiet">${howMany(a)} · ${cpus(a.cpus)} and ${memory(a.mem)} each</span>`}
 			actions=${html`${actions.slice(0, 2).map(x => html`<${Act} why=${x.why} run=${x.run}>${x.name}<//>`)}
 				<${Menu} label="More actions" items=${() => actions.slice(2)} />`}>
 			${away && html`<p class="problem">${howMany(a)} running: <${Away} a=${a} /></p>`}
@@ -147,7 +147,7 @@ export default function Service({ id, tab = 'tasks', item }) {
 			${why && !away && html`<div class="problem">${old > 0 && `The new version fails; ${count(old, 'old instance is', 'old instances are')} still serving. `}${why} <${Mend} id=${id} task=${failed} />${failed && html`<${LastLines} key=${failed.id} t=${failed} lines=${4} />`}</div>`}
 			${a.rolledBack && !why && html`<${LastFailure} group=${id} />`}
 			${running.map(d => html`<${Deployment} key=${d.id} d=${d} only=${id} brief=${!!why || away} />`)}
-			<${Tabs} label="Parts of ${id}" tabs=${[['Instances', to('tasks'), tab === 'tasks'], ['Logs', to('log'), tab === 'log'], ['Explain', to('explain'), tab === 'explain'], ['Configuration', to('configuration'), tab === 'configuration'], ['Versions', to('versions'), tab === 'versions']]} />
+			<${Tabs} label="Parts of ${id}" tabs=${[['Instances', to('tasks'), tab === 'tasks'], ['Logs', to('log'), tab === 'log'], ['Explain', to('explain'), tab === 'explain'], ['Configuration', to('configuration'), tab === 'configuration'], a.project ? ['Releases', projectLink(groupOf(id), 'releases')] : ['Versions', to('versions'), tab === 'versions']]} />
 			${tab === 'tasks' && html`${state.value && html`<${Overview} ...${overviewOf(a, state.value.spec)} /><${Endpoints} spec=${state.value.spec} />`}<${Instances} a=${a} spec=${state.value?.spec} />`}
 			${tab === 'tasks' && Object.keys(state.value?.spec.labels ?? {}).some(key => /^HAPROXY_(\d+_)?GROUP$/.test(key)) && html`<${Later} load=${traffic} key=${'traffic' + id} id=${id} />`}
 			${tab === 'log' && html`<${Later} load=${allLogs} key=${id} id=${id} />`}

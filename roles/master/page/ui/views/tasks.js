@@ -145,7 +145,7 @@ function Task({ id, tab, item }) {
 	const t = live || kept || past.value;
 	useEffect(() => { if (live) keep(live); }, [live]);
 	const to = (...more) => link('tasks', id, ...more);
-	const ofService = rows.apps.has(t?.app), path = ofService ? [['Services', '#/services'], [t.app.slice(1), link('services', 'detail', t.app)]] : [['Tasks', '#/tasks']];
+	const ofService = rows.apps.has(t?.app), path = ofService ? [rows.apps.get(t.app).project ? ['Projects', '#/projects'] : ['Services', '#/services'], [t.app.slice(1), link('services', 'detail', t.app)]] : [['Tasks', '#/tasks']];
 	if (!t) return html`<${Page} title=${id.split('/').at(-1)} path=${path}>${past.value === null || past.error ? html`<p>The cluster no longer knows this task, or you may not see it.</p>` : html`<p class="quiet">Loading…</p>`}<//>`;
 	const away = !agentOf(t) ? t.lost : nodeState(agentOf(t))[0] === 'bad';
 	return html`

@@ -8,6 +8,7 @@ import { Table } from '../table.js';
 import { FilteredTable } from '../lists.js';
 import { rows } from '../live.js';
 import { learn, hasMoved, mayNotDo, tryLogin, Authority } from '../access.js';
+import { addColleague } from './colleague.js';
 import { Tenants } from './tenants.js';
 
 const acs = path => '/acs/api/v1/' + path, part = encodeURIComponent, resource = rid => part(part(rid));
@@ -59,7 +60,7 @@ function List({ kind }) {
 		{ name: 'Description', cell: x => x.description },
 		{ name: 'Actions', kind: 'tool', hidden: true, cell: x => html`<${Menu} label="Actions for ${idOf(x)}" items=${() => userActions(kind, idOf(x), list.again)} />` },
 	];
-	return html`${!service && html`<p><${Act} primary why=${create.why} run=${create.run}>${create.name}<//></p>`}
+	return html`${!service && html`<p><${Act} why=${create.why} run=${create.run}>${create.name}<//></p>`}
 		<${Loaded} from=${list}>${all => html`<${FilteredTable} texts=${x => [idOf(x), x.description]} label=${kind} id=${idOf} columns=${columns} rows=${all} empty=${{ icon: 'users', title: `No ${service ? 'service accounts' : kind} yet` }} none=${{ users: 'Users log in with a name and a password. They have their own permissions and those of their groups.',
 			groups: 'All users in a group share its permissions.', services: html`Programs log in with a service account. Create one with <code>dcos security org service-accounts create</code>` }[kind]} />`}<//>`;
 }
@@ -92,7 +93,7 @@ function toggled(chosen, action, on) {
 }
 
 function Grant({ path, close, done }) {
-	const [kind, setKind] = useState('services'), [name, setName] = useState(''), [rid, setRid] = useState(''), [chosen, choose] = useState(['full']), wish = wishes[kind], ofGroup = wish.ask === 'Group';
+	const [kind, setKind] = useState('services'), [name, setName] = useState(''), [rid, setRid] = useState(''), [chosen, choose] = useState(['read']), wish = wishes[kind], ofGroup = wish.ask === 'Group';
 	/* "+": doors, which know no other action than full */
 	const grants = wish.rids ? wish.rids.map(r => r[0] === '+' ? [r.slice(1), ['full']] : [r.replace('%', name.trim().replace(/^\/+|\/+$/g, '')), chosen]) : [[rid.trim(), chosen]];
 	return html`
@@ -219,7 +220,7 @@ export default function Users({ parts: [, kind = 'users', id] }) {
 	const [round, again] = useState(0);
 	if (id) return html`<${One} key=${kind + id} kind=${kind} id=${id} />`;
 	return html`
-		<${Page} title="Users">
+		<${Page} title="Users" actions=${html`<${Act} primary ...${addColleague()}>Add a colleague…<//>`}>
 			<${Mode} changed=${() => again(round + 1)} />
 			<${Tabs} label="Kinds" tabs=${[['Users', '#/users', kind === 'users'], ['Groups', '#/users/groups', kind === 'groups'], ['Service accounts', '#/users/services', kind === 'services'], ['Tenants', '#/users/tenants', kind === 'tenants']]} />
 			<${kind === 'tenants' ? Tenants : List} key=${kind + round} kind=${kind} />

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Volumes with their use and last backup, and the trash. */
-import { html, useEffect, useState, ago, bytes, byText, memory } from '../lib.js';
+import { html, useState, ago, bytes, byText, memory } from '../lib.js';
 import { link } from '../router.js';
-import { Page, Loaded, useLoad, Menu, Act, State, open, Ask, toast } from '../parts.js';
+import { Page, Loaded, usePoll, Menu, Act, State, openDialog, Ask, toast } from '../parts.js';
 import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { FilteredTable } from '../lists.js';
 import { listVolumes, operate } from '../volumes.js';
-import { Backups, askRestore } from './backups.js';
+import { BackupLine, backUp } from './backups.js';
+import { Restore } from './protection.js';
 
 /** @typedef {import('../volumes.js').Volume} Volume */
 /**
@@ -42,8 +43,7 @@ function Operation({ operation, field, ...rest }) {
 }
 
 /** @param {Question} question */
-const ask = (question) =>
-	open((/** @type {() => void} */ close) => html`<${Operation} ...${question} close=${close} />`);
+const ask = (question) => openDialog(Operation, question);
 
 const ACTIONS = [
 	{
@@ -76,7 +76,7 @@ const ACTIONS = [
 		type: 'BACKUP_RESTORE',
 		states: ['READY', 'UNREACHABLE', 'MISSING'],
 		danger: true,
-		dialog: askRestore,
+		dialog: Restore,
 	},
 	{
 		yes: 'Remove',
@@ -113,7 +113,7 @@ const actionsOf = (v) =>
 			why: needs ? mayNot(needs, 'service', v.name.split(':')[0]) : notAdministrator(),
 			run: () =>
 				dialog
-					? dialog(v)
+					? openDialog(dialog, { volume: v })
 					: ask({
 							title: `${yes}: ${v.name}`,
 							operation: { type, volume: v.id },
@@ -175,20 +175,9 @@ const create = () =>
 		text: 'Services and jobs of its group can mount it by its name.',
 		field: { key: 'volume', label: 'Name', placeholder: '/shop/uploads', required: true },
 	});
-const backUp = () =>
-	ask({
-		title: 'Back up the cluster now?',
-		yes: 'Back up',
-		operation: { type: 'BACKUP_CREATE' },
-		text: 'Services with volumes pause briefly, one after the other.',
-	});
 
 export default function Volumes() {
-	const list = useLoad(listVolumes);
-	useEffect(() => {
-		const timer = setInterval(() => document.hidden || list.again(), FOLLOW_MS);
-		return () => clearInterval(timer);
-	}, []);
+	const list = usePoll(listVolumes, FOLLOW_MS);
 	const actions = html`
 		<${Act} why=${notAdministrator()} run=${backUp}>Back up now…<//>
 		<${Act} primary why=${mayNotCreate('service')} run=${create}>New volume<//>`;
@@ -198,7 +187,7 @@ export default function Volumes() {
 			<section><h2>Trash</h2><${List} all=${all} trash /></section>`;
 	return html`
 		<${Page} title="Volumes" actions=${actions}>
-			${!notAdministrator() && html`<${Backups} />`}
+			<${BackupLine} />
 			<${Loaded} from=${list}>${lists}<//>
 		<//>`;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A project's folder on the user's machine. Only the files that the project names leave it. */
 import { bytes } from '../lib.js';
-import { call, get } from '../api.js';
+import { get } from '../api.js';
+import { dryRun } from './deploy.js';
+import { COMPOSE } from './model.js';
 
 /** @typedef {Map<string, File | null>} Folder by path, parents first; null is a directory */
 
-const PATH = '/dcos/v1/compose';
-export const RELEASES = `${PATH}/releases`;
 const COMPOSE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 
 /** @type {(chosen: File[]) => Folder} */
@@ -49,21 +49,13 @@ const isWanted = ({ read, listed }, path) =>
 	read.includes(path) || listed.some((top) => top === '' || `${path}/`.startsWith(`${top}/`));
 
 /**
- * The answer to a dry run, also if the plan is refused.
- * @type {(request: Record<string, unknown>) => Promise<any>}
- */
-const dryRun = (request) =>
-	call('POST', `${RELEASES}?dryRun=true`, request).catch((/** @type {{ body?: any }} */ error) =>
-		error.body?.plan ? error.body : Promise.reject(error),
-	);
-
-/**
  * Has a master plan the release, again and again until it has all the files that it looks for.
  * Returns the plan with the request that has them.
  * @type {(request: { source: { files: Record<string, string> } }, folder?: Folder) => Promise<any>}
  */
 export async function planWith(request, folder = new Map()) {
-	let room = folder.size > 0 ? (await get(PATH)).releaseBytes - JSON.stringify(request).length : 0;
+	let room =
+		folder.size > 0 ? (await get(COMPOSE)).releaseBytes - JSON.stringify(request).length : 0;
 	const sent = new Map(/** @type {[string, unknown][]} */ (Object.entries(request.source.files)));
 	if (folder.size > 0) sent.set('.', null);
 	for (;;) {

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The master's list of problems, each with buttons for its remedies. */
+import { html, useState, count, capital } from './lib.js';
+import { get } from './api.js';
+import { link, projectLink } from './router.js';
+import {
+	rows,
+	changes,
+	failure,
+	failingWhy,
+	checksFail,
+	oldOnes,
+	unreachable,
+	answering,
+	nodeName,
+	groupOf,
+} from './live.js';
+import { Act, Words, usePoll, useCalm } from './parts.js';
+import { appActions } from './actions.js';
+import { LastLines, Away, Mend } from './reasons.js';
+import { agentAt, remediesOf, lazy } from './remedies.js';
+import { mayNotChange, plainly } from './project/model.js';
+
+/** @typedef {{ summary: string, loses?: string, steps: { run?: string, on?: string, piped?: boolean }[] }} Remedy */
+/** @typedef {Record<'code' | 'severity' | 'kind' | 'object' | 'cause' | 'remedy', string> & { remedies?: Remedy[] }} Listed */
+/** @typedef {import('./remedies.js').Button} Button */
+/** @typedef {import('./project/model.js').Service} Service */
+/** @typedef {{ what?: string, to?: string, why?: unknown, buttons?: Button[] }} Shown */
+
+const SHOWN = 6;
+const SHOWN_MAX = 200;
+const POLL_MS = 1500;
+/** @type {Record<string, string>} */
+const DOTS = { critical: 'bad', warning: 'wait', notice: '' };
+const RUNS_BADLY = /^(app-(?!unconfined)|deployment-stuck|site-errors|site-closed)/;
+
+/** @type {(p: Listed, a: Service) => string} */
+function whyUnhealthy(p, a) {
+	const ill = [...rows.tasks.values()].find(
+		(t) => t.app === a.id && t.healthy === false && t.message,
+	);
+	const who = count(a.tasksUnhealthy, 'instance fails its', 'instances fail their');
+	return `${p.code === 'app-down' ? 'It is down: ' : ''}${who} health check${ill ? `: ${ill.detail ?? ill.message}` : ''}.`;
+}
+
+/** @param {Service} a */
+function effectOfFailing(a) {
+	const old = oldOnes(a);
+	if (old > 0)
+		return `The new version fails; ${count(old, 'old instance is', 'old instances are')} still serving.`;
+	if (a.tasksRunning >= a.instances) return 'It keeps restarting.';
+	return `It keeps failing: ${a.tasksRunning} of ${count(a.instances, 'instance')} running.`;
+}
+
+/** Live rows say more than the master's sentence, and say it sooner. @type {(p: Listed, a: Service) => unknown} */
+function whyOf(p, a) {
+	const failed = failure(a);
+	if (unreachable(a))
+		return html`${answering(a)} of ${count(a.instances, 'instance')} running: <${Away} a=${a} />`;
+	let text = html`<${Words} text=${a.waitingFor || p.cause} />`;
+	if (a.tasksUnhealthy > 0) text = whyUnhealthy(p, a);
+	else if (checksFail(a) && !failed) text = `${checksFail(a)}.`;
+	else if (failingWhy(a)) text = `${failingWhy(a)}. ${effectOfFailing(a)}`;
+	return html`${text}${failed && html` <${Mend} id=${a.id} task=${failed} /><${LastLines} t=${failed} />`}`;
+}
+
+/** @type {(a: Service) => Button[]} */
+function buttonsOf(a) {
+	const project = { id: groupOf(a.id), name: a.project };
+	if (!a.project)
+		return [
+			{ name: 'Explain', to: link('services', 'detail', a.id, 'explain') },
+			{ name: 'Edit', to: link('services', 'edit', a.id, a.waiting?.change ?? {}) },
+		];
+	if (unreachable(a)) return [{ name: 'Data', to: projectLink(project.id, 'data') }];
+	const why = mayNotChange(project);
+	return [
+		{ name: 'Roll back…', why, run: lazy('./project/deploy.js', 'Rollback', { project }) },
+		{ name: 'Logs', to: projectLink(project.id, 'logs', { service: a.service }) },
+		{ name: 'Edit', why, to: projectLink(project.id, 'files') },
+	];
+}
+
+/** @type {Record<string, (p: Listed) => Shown>} */
+const KINDS = {
+	app(p) {
+		const a = rows.apps.get(p.object);
+		if (!a) return {};
+		return {
+			what: a.project ? `${groupOf(a.id).slice(1)}/${a.service}` : a.id,
+			to: link('services', 'detail', a.id),
+			...(p.code === 'site-stopped' && {
+				buttons: appActions(a).filter((/** @type {Button} */ b) => /^(Start|Resume)/.test(b.name)),
+			}),
+			...(RUNS_BADLY.test(p.code) && { why: whyOf(p, a), buttons: buttonsOf(a) }),
+		};
+	},
+	node(p) {
+		const n = agentAt(p.object);
+		return {
+			what: `Server ${n ? nodeName(n) : p.object}`,
+			to: n ? link('nodes', n.id.slice(6)) : '#/servers',
+		};
+	},
+	master: (p) => ({ what: `Server ${p.object}`, to: '#/servers' }),
+	job(p) {
+		const a = rows.apps.get('/' + p.object.replaceAll('.', '/'));
+		return a?.schedule
+			? {
+					what: `${groupOf(a.id).slice(1)}/${a.service}`,
+					to: projectLink(groupOf(a.id), 'schedules'),
+				}
+			: { what: `Job ${p.object}`, to: link('jobs', 'detail', p.object) };
+	},
+};
+
+/** @param {Listed} p */
+function item(p) {
+	const { what = p.object, to, why, buttons = remediesOf(p) } = KINDS[p.kind]?.(p) ?? {};
+	return html`<li key="${RUNS_BADLY.test(p.code) && p.code.startsWith('app-') ? '' : p.code} ${p.object}">
+		<span class="dot ${DOTS[p.severity]}"></span>
+		<div>${to ? html`<a href=${to}><b>${what}</b></a>` : html`<b>${what}</b>`}
+			<div>${why ?? html`<${Words} text="${capital(plainly(p.cause))}." />`}</div></div>
+		<span class="remedies">${buttons.map((b) => html`<${Act} ...${b} label="${b.name}: ${what}">${b.name}<//>`)}</span></li>`;
+}
+
+/** @returns {Listed[] | undefined} */
+export const useProblems = () =>
+	usePoll(() => get('/dcos/v1/problems'), POLL_MS, [useCalm(changes.nodes + changes.apps)]).value
+		?.problems;
+
+/** @param {{ list: Listed[] }} props */
+export function Problems({ list }) {
+	const [all, showAll] = useState(false);
+	const grave = list.filter((p) => p.severity !== 'notice').length;
+	if (list.length === 0) return null;
+	const toggle = all ? 'Show fewer' : `Show ${Math.min(list.length, SHOWN_MAX) - SHOWN} more`;
+	return html`<section><h2>${grave > 0 ? 'Problems' : 'Notices'} <span class="quiet">${grave || list.length}</span></h2>
+		<ul class="card problems">${list.slice(0, all ? SHOWN_MAX : SHOWN).map(item)}</ul>
+		${list.length > SHOWN && html`<p><button class="plain" onClick=${() => showAll(!all)}>${toggle}</button></p>`}</section>`;
+}

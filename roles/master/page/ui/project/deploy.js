@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Every change of a project is a release: a master plans it, and the user sees the plan first. */
+import { html, useState } from '../lib.js';
+import { call } from '../api.js';
+import { rows } from '../live.js';
+import { Ask, Loaded, Problem, Words, openDialog, refresh, toast, useLoad } from '../parts.js';
+import { Check } from '../form.js';
+import { COMPOSE, addressOf } from './model.js';
+
+/** @typedef {{ level: string, message: string, file?: string, line?: number }} Note */
+/** @typedef {{ id: string, change: keyof typeof VERBS, fields: { field: string }[] }} Change */
+/** @typedef {{ refused: boolean, notes: Note[], changes: Change[], restarts: string[], pauses: string[], read: string[], listed: string[] }} Plan */
+/** @typedef {{ id: string, plan: Plan, request: Record<string, unknown> }} Planned */
+
+const RELEASES = `${COMPOSE}/releases`;
+const VERBS = { create: 'Create', update: 'Update', remove: 'Remove' };
+
+/** Plans name the fields of Marathon's apps. These are Compose's words for them. @type {[RegExp, string][]} */
+const FIELDS = [
+	[/^(?:env\.|secrets\.env-)([^.]+).*/, 'variable $1'],
+	[/^(env|secrets)\b.*/, 'variables'],
+	[/^container\.docker\.image.*/, 'image'],
+	[/^(cmd|args)\b.*/, 'command'],
+	[/^labels\.(HAPROXY|DCOS_COMPOSE_DOMAINS).*/, 'domains'],
+	[/^labels\.DCOS_COMPOSE_(SCHEDULE|TIMEZONE)/, 'schedule'],
+	[/^container\.portMappings.*/, 'ports'],
+	[/^(?:container\.)?(volumes|files|networks|labels)\b.*/, '$1'],
+	[/^healthChecks.*/, 'health check'],
+	[/^instances$/, 'replicas'],
+	[/^(mem|cpus|resourceLimits)\b.*/, 'resources'],
+];
+
+/** @param {{ field: string }} difference */
+function wordFor({ field }) {
+	const row = FIELDS.find(([pattern]) => pattern.test(field));
+	return row ? field.replace(row[0], row[1]) : 'other settings';
+}
+
+/** The plan of a request, also if it is refused. @type {(request: Record<string, unknown>) => Promise<Planned>} */
+export async function dryRun(request) {
+	const answer = await call('POST', `${RELEASES}?dryRun=true`, request).catch(
+		(/** @type {{ body?: any }} */ error) =>
+			error.body?.plan ? error.body : Promise.reject(error),
+	);
+	return { ...answer, request };
+}
+
+/** Stores a release, and returns its project's id. @param {Record<string, unknown>} request */
+export async function deploy(request) {
+	const { id, release } = await call('POST', RELEASES, request);
+	if (release && !release.ended) toast(`Release ${release.number} of ${id.slice(1)} has begun`);
+	refresh();
+	return id;
+}
+
+/** @param {Note} note */
+const noteLine = ({ level, message, file, line }) => html`
+	<p class=${{ error: 'problem', warning: 'hint' }[level] ?? 'quiet'} role=${level === 'error' ? 'alert' : null}>
+		${level === 'warning' && html`<b>Warning: </b>`}
+		${level !== 'info' && file && `${file}, line ${line}: `}<${Words} text=${message} /></p>`;
+
+/** @param {string} id */
+const nameOf = (id) => rows.apps.get(id)?.service ?? id.split('/').at(-1);
+
+/** @param {{ plan: Plan, kept?: Change[] }} props */
+function Changes({ plan, kept = [] }) {
+	if (plan.refused) return plan.notes.filter((n) => n.level !== 'info').map(noteLine);
+	/** @param {Change} change */
+	const line = ({ id, change, fields }) => html`<li>${VERBS[change]} <b>${nameOf(id)}</b>
+		<span class="quiet"> ${[...new Set(fields.map(wordFor))].join(', ')}</span>
+		${plan.pauses.includes(id) && html`<div class="wait-text">It stops first, and is unavailable until it has started again.</div>`}</li>`;
+	const lines = [
+		...plan.changes.filter((c) => !kept.includes(c)).map(line),
+		...plan.restarts.map((service) => html`<li>Restart <b>${service}</b></li>`),
+	];
+	return html`${lines.length > 0 ? html`<ul class="plan">${lines}</ul>` : html`<p>No service changes.</p>`}${plan.notes.map(noteLine)}`;
+}
+
+/**
+ * A request with `removeOrphans` only offers to remove the services that its files lack.
+ * @param {Planned & { done?: (id: string) => void, children?: unknown, close: () => void }} props
+ */
+export function Review({ id, plan, request, done, children, close }) {
+	const [prune, setPrune] = useState(false);
+	// A change of variables alone is no occasion for remarks on the files.
+	const notes = plan.notes.filter((n) => request.source || request.edit || !n.file);
+	const orphans = request.removeOrphans ? plan.changes.filter((c) => c.change === 'remove') : [];
+	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
+	async function run(_force, wanted) {
+		await deploy({ ...request, removeOrphans: prune || undefined });
+		if (wanted()) done?.(id);
+	}
+	return html`
+		<${Ask} title="Deploy ${id.slice(1)}?" yes="Deploy" close=${close} run=${run}>
+			<${Changes} plan=${{ ...plan, notes }} kept=${prune ? [] : orphans} />
+			${orphans.length > 0 && html`<${Check} value=${prune} onInput=${setPrune} label="Remove the others: ${orphans.map((c) => nameOf(c.id)).join(', ')}" />`}
+			${children}
+		<//>`;
+}
+
+/** Without a number, to the previous good release. @param {{ project: import('./model.js').Named, number?: number, yes?: string, close: () => void }} props */
+export function Rollback({ project, number = 0, yes = 'Roll back', close }) {
+	const request = { ...addressOf(project), restore: number, force: true };
+	const planned = useLoad(() => dryRun(request));
+	const restore = planned.value?.restores ?? number;
+	return html`
+		<${Ask} title="Return ${project.id.slice(1)} to ${restore ? `release ${restore}` : 'an earlier release'}?" yes=${yes} close=${close}
+			unready=${planned.value?.plan.refused ?? true} run=${() => deploy({ ...request, restore })}
+			text="Images, files and variables return together, as a new release. Data in volumes stays as it is.">
+			<${Loaded} from=${planned}>${(/** @type {Planned} */ { plan }) => html`<${Changes} plan=${plan} />`}<//>
+		<//>`;
+}
+
+/**
+ * A form that ends in the review of a release. `plan` plans what the user has typed.
+ * @param {{ plan: () => Promise<Planned>, done?: (id: string) => void, shown?: unknown, buttons?: unknown, unchanged?: boolean, children: unknown }} props
+ */
+export function ReleaseForm({ plan, done, shown, buttons, unchanged, children }) {
+	const [{ busy, refused, error }, set] = useState({});
+	/** @param {Event} event */
+	async function submit(event) {
+		event.preventDefault();
+		set({ busy: true });
+		try {
+			const planned = await plan();
+			set({ refused: planned.plan.refused && planned.plan });
+			if (!planned.plan.refused) openDialog(Review, { ...planned, done, children: shown });
+		} catch (cause) {
+			set({ error: cause });
+		}
+	}
+	return html`<form onSubmit=${submit}>${children}
+		${refused && html`<${Changes} plan=${refused} />`}${error && html`<${Problem} error=${error} />`}
+		<div class="buttons">${buttons}<button class="primary" disabled=${busy || unchanged}>Review…</button></div></form>`;
+}
+
+/** @typedef {{ composeFiles: string[], files: Record<string, string | { sha256: string }> }} Source */
+/** @typedef {Record<'stored' | 'shell' | 'files', Record<string, string>>} Variables */
+
+/** The files and variables of a release. @type {(id: string, number?: number) => Promise<{ number?: number, source?: Source, variables?: Variables }>} */
+export const contentOf = async (id, number) =>
+	number
+		? { ...(await call('GET', `${RELEASES}${id}?number=${number}&embed=source`)), number }
+		: {};
+
+/** The values that count. @param {Variables} [variables] */
+export const valuesOf = (variables) => ({
+	...variables?.files,
+	...variables?.stored,
+	...variables?.shell,
+});
+
+/** Edits may have passwords, so they are kept in memory only. @type {Map<string, object>} */
+const unsent = new Map();
+addEventListener('beforeunload', (event) => {
+	if ([...unsent.values()].some((edits) => Object.keys(edits).length > 0)) event.preventDefault();
+});
+
+/** State that outlasts a look at another view. It begins as {}. @type {(key: string) => [any, (edits: object) => void]} */
+export function useUnsent(key) {
+	const [edits, set] = useState(unsent.get(key) ?? {});
+	return [edits, (next) => set(unsent.set(key, next).get(key))];
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The files of the current release. An edit becomes the next release. */
+import { html, useState } from '../lib.js';
+import { get, secretPath } from '../api.js';
+import { go, projectLink } from '../router.js';
+import { Section, Act, Loaded, useLoad } from '../parts.js';
+import { Choice, FileField } from '../form.js';
+import { Diff } from '../diff.js';
+import { ReleaseForm, contentOf, dryRun, useUnsent } from './deploy.js';
+import { Upload } from './upload.js';
+import { addressOf } from './model.js';
+
+/** @typedef {import('./model.js').Project} Project */
+
+/** By project. A release that is rolled back leaves no files in the cluster. @type {Map<string, object>} */
+const lastSent = new Map();
+
+/** @param {Project} project */
+export const editNote = ({ git }) =>
+	git
+		? 'The next commit replaces these files, so make lasting changes in the repository.'
+		: 'The next dcos compose up replaces these files, so change your own copy too.';
+
+/** @param {{ project: Project, source: import('./deploy.js').Source, number: number }} props */
+function Editor({ project, source: { files, composeFiles }, number }) {
+	/** @type {[Record<string, { before: string, after: string }>, (all: object) => void]} */
+	const [edits, setEdits] = useUnsent(`files ${project.id}`);
+	const [path, choose] = useState(composeFiles[0]);
+	const paths = Object.keys(files).filter((name) => typeof files[name] === 'string');
+	const changed = Object.keys(edits).filter((name) => edits[name].after !== files[name]);
+	const overtaken = changed.filter((name) => edits[name].before !== files[name]);
+	const edit = Object.fromEntries(changed.map((name) => [name, edits[name].after]));
+	/** A text area turns CRLF into LF. @param {string} text */
+	function onInput(text) {
+		const before = edits[path]?.before ?? String(files[path]);
+		setEdits({
+			...edits,
+			[path]: { before, after: before.includes('\r\n') ? text.replaceAll('\n', '\r\n') : text },
+		});
+	}
+	function done() {
+		lastSent.set(project.id, edits);
+		setEdits({});
+		go('projects', project.id.slice(1));
+	}
+	const undone =
+		changed.length === 0 &&
+		project.releases.at(-1)?.state === 'rolled-back' &&
+		lastSent.get(project.id);
+	const actions = html`${undone && html`<${Act} run=${() => setEdits(undone)}>Bring back my last edit<//>`}
+		<${Act} to=${projectLink(project.id, 'files', 'upload')}>Upload a folder<//>`;
+	return html`<${Section} title="Files of release ${number}" note=${editNote(project)} actions=${actions}>
+		<${ReleaseForm} plan=${() => dryRun({ ...addressOf(project), edit, basedOn: number, removeOrphans: true })} done=${done}
+			unchanged=${changed.length === 0} buttons=${changed.length > 0 && html`<${Act} run=${() => setEdits({})}>Discard<//>`}
+			shown=${changed.map((name) => html`<h3>${name}</h3><${Diff} before=${files[name] ?? ''} after=${edit[name]} />`)}>
+			${overtaken.length > 0 && html`<p class="problem" role="alert">Another release has changed ${overtaken.join(', ')} while you were editing. Your text would undo that change; the review shows how.</p>`}
+			${paths.length > 1 && html`<${Choice} label="File" at="path" value=${path} onInput=${choose} options=${paths.map((name) => [name])} />`}
+			<${FileField} key=${path} label=${path} at="text" errors=${[]} height="20rem" onInput=${onInput}
+				value=${String(edits[path]?.after ?? files[path] ?? '').replaceAll('\r\n', '\n')} />
+		<//><//>`;
+}
+
+/** Before the cluster stored releases, the page kept .env in a secret. @param {Project} project */
+async function load({ id, current }) {
+	const content = await contentOf(id, current?.number);
+	if (content.source) return { ...content, env: content.source.files['.env'] };
+	return { env: (await get(secretPath(`${id}/compose-env`)).catch(() => ({}))).value };
+}
+
+/** @param {import('./model.js').TabProps} props */
+export default function Files({ project, item }) {
+	const state = useLoad(() => load(project), [project.current?.number]);
+	const { source, number, env } = state.value ?? {};
+	const note = source
+		? 'They replace all files of the current release.'
+		: 'The cluster has no files of the current release.';
+	const content = () =>
+		source && item !== 'upload'
+			? html`<${Editor} ...${{ project, source, number }} />`
+			: html`<${Section} title="Upload the project's files" note=${note}><${Upload} project=${project} env=${env} /><//>`;
+	return html`<${Loaded} from=${state}>${content}<//>`;
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The repository that a project follows. */
+import { html } from '../lib.js';
+import { call } from '../api.js';
+import { projectLink } from '../router.js';
+import {
+	Section,
+	Act,
+	Ask,
+	Facts,
+	Since,
+	Snippet,
+	Copy,
+	Words,
+	openDialog,
+	refresh,
+	toast,
+} from '../parts.js';
+import { Choice, Field, FileField, useFields } from '../form.js';
+import { GIT, mayNotChange, plainly, wordsOf } from './model.js';
+
+/** @typedef {Record<'branch' | 'project' | 'state' | 'time', string> & { preview?: boolean, commit?: string, host?: string, message?: string, reason?: string, log?: string }} Deployment */
+/**
+ * @typedef {object} Git
+ * @property {string} [branch]
+ * @property {string[]} [files]
+ * @property {{ url: string, forge?: string, authority?: string, hasToken?: boolean }} [repository]
+ * @property {{ domain: string, of?: string, days?: number, max?: number, inherit?: string[], variables?: Record<string, string> }} [previews]
+ * @property {{ path: string, secret: string }} [webhook]
+ * @property {string} [checked]
+ * @property {boolean} [checking]
+ * @property {string} [trouble]
+ * @property {Deployment[]} [deployments]
+ */
+/** @typedef {{ project: import('./model.js').Project }} Props */
+
+const FORGES = [
+	['', 'By its address'],
+	['github', 'GitHub'],
+	['gitlab', 'GitLab'],
+	['gitea', 'Gitea or Forgejo'],
+];
+
+/** @type {(id: string, members: object) => Promise<void>} */
+export const saveGit = (id, members) => call('PUT', `${GIT}/projects${id}`, members).then(refresh);
+
+/** Also repeats commits that have failed. @param {string} id */
+const checkNow = (id) =>
+	call('POST', `${GIT}/checks${id}?retry=true`).then(refresh, (/** @type {Error} */ e) =>
+		toast(e.message, 'bad'),
+	);
+
+/** What RepositoryFields has gathered, for saveGit. @param {Record<string, string | undefined>} typed */
+export const settingsOf = ({ url, token, forge, authority, branch, files }) => ({
+	repository: {
+		url: url?.trim(),
+		token: token?.trim() || undefined,
+		forge: forge || null,
+		authority: authority || null,
+	},
+	branch: branch?.trim() || null,
+	files: files?.trim() ? wordsOf(files) : null,
+});
+
+/** @param {{ bind: (name: string) => object, hasToken?: boolean, children?: unknown }} props */
+export const RepositoryFields = ({ bind, hasToken, children }) => html`
+	<${Field} label="Repository" type="url" required autofocus ...${bind('url')} placeholder="https://git.example.com/you/shop" hint="It needs a compose.yaml." />
+	<div class="pair"><${Field} label="Branch" ...${bind('branch')} placeholder="The default branch" />
+		<${Field} label="Access token" type="password" autocomplete="new-password" ...${bind('token')} placeholder=${hasToken ? 'Unchanged' : ''} hint="For a private repository." /></div>
+	${children}
+	<details><summary>More options</summary>
+		<div class="pair"><${Field} label="Compose files" ...${bind('files')} placeholder="compose.yaml" />
+			<${Choice} label="Kind of host" ...${bind('forge')} options=${FORGES} /></div>
+		<${FileField} label="Certificate authority" height="3rem" ...${bind('authority')} hint="As PEM, if the host has no public certificate." /></details>`;
+
+/** @param {import('./model.js').DialogProps} props */
+export function Connect({ project: { id, git }, close }) {
+	const [typed, bind] = useFields({
+		...git?.repository,
+		branch: git?.branch,
+		files: git?.files?.join(' '),
+	});
+	return html`<${Ask} title="Follow a repository" yes="Save and deploy" fields close=${close} run=${() => saveGit(id, settingsOf(typed))}>
+		<${RepositoryFields} bind=${bind} hasToken=${git?.repository?.hasToken} /><//>`;
+}
+
+/** What happens to the newest commit before it becomes a release. @param {Props} props */
+export function GitNews({ project }) {
+	const { id, git, releases } = project;
+	const last = git?.deployments?.find((d) => !d.preview);
+	const commit = last?.commit?.slice(0, 8);
+	const builds = html`<${Act} to=${projectLink(id, 'builds')}>Build logs<//>`;
+	/** @type {(title: string, why?: string, more?: unknown) => unknown} */
+	const failure = (title, why, more) => html`<div class="problem between" role="alert">
+		<span class="said"><b>${title}${why && ': '}</b><${Words} text=${plainly(why)} /></span>
+		<span class="actions">${more}${git?.repository && html`<${Act} why=${mayNotChange(project)} run=${() => checkNow(id)}>Try again<//>`}</span></div>`;
+	if (git?.trouble)
+		return failure(
+			'The repository cannot be read',
+			git.trouble,
+			html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Connect, { project })}>Correct it…<//>`,
+		);
+	if (last?.state === 'failed' && !releases.some((r) => commit && r.commit?.startsWith(commit)))
+		return failure(`Commit ${commit} was not deployed`, last.reason, builds);
+	if (last ? last.state !== 'deploying' : !git?.checking) return null;
+	return html`<div class="card pad deployment" role="status">
+		<div class="between"><span><b>${last ? `Preparing commit ${commit}` : 'Reading the repository'}</b> <span class="quiet">${last?.message}</span></span>${builds}</div>
+		<div class="steps" aria-hidden="true"><i class="busy"></i></div></div>`;
+}
+
+/** @param {Props} props */
+export function Repository({ project }) {
+	const { id, git } = project;
+	const connect = () => openDialog(Connect, { project });
+	if (!git?.repository)
+		return html`<${Section} title="Git" note="Follow a repository, and the cluster builds and deploys each new commit."
+			actions=${html`<${Act} run=${connect}>Follow a repository…<//>`}><div class="card pad">
+			<p>Or push to the cluster, with any user name and a deploy token as the password:</p>
+			<${Snippet} text="git push ${location.origin}/git${id}.git ${git?.branch ?? 'main'}" /></div><//>`;
+	const disconnect = () =>
+		openDialog(Ask, {
+			title: 'Stop following the repository?',
+			text: 'The project keeps running, but new commits are no longer deployed. Its previews are removed.',
+			yes: 'Stop following',
+			danger: true,
+			run: () => saveGit(id, { repository: null, previews: null }),
+		});
+	const hook = git.webhook && location.origin + git.webhook.path;
+	const facts = [
+		['Repository', git.repository.url],
+		['Branch', git.branch ?? 'The default branch'],
+		[
+			'Last checked',
+			git.checking
+				? 'Checking now'
+				: git.checked && html`<${Since} at=${Date.parse(git.checked)} /> ago`,
+		],
+		[
+			'Webhook, to deploy without delay',
+			hook && html`${hook} <${Copy} text=${hook} what="the webhook's address" />`,
+		],
+		[
+			'Secret of the webhook',
+			hook && html`•••••••• <${Copy} text=${git.webhook?.secret} what="the webhook's secret" />`,
+		],
+	];
+	const actions = html`<${Act} run=${() => checkNow(id)}>Check now<//><${Act} run=${connect}>Change…<//><${Act} run=${disconnect}>Stop following…<//>`;
+	return html`<${Section} title="Git" note="The cluster builds and deploys each new commit." actions=${actions}>
+		<div class="card pad"><${Facts} facts=${facts} /></div><//>`;
+}

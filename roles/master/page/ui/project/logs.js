@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a project's containers have written, in this release and in earlier ones. Each server searches its own files. */
+import { html, useLayoutEffect, useMemo, useRef, byText, count, when } from '../lib.js';
+import { get } from '../api.js';
+import { amend } from '../router.js';
+import { rows, nodeName } from '../live.js';
+import { Filter, Problem, useCalm, usePoll } from '../parts.js';
+import { coloured, rank } from '../log.js';
+
+/** @typedef {{ time: string, message: string, task?: string }} Line a line without a task marks a release */
+/** @typedef {{ lines: Line[], more: boolean, silent: string[] }} Found */
+
+const LINES = 1000;
+const LINE_CHARS = 4000;
+const POLL_MS = 2000;
+const TYPING_MS = 400;
+const PATIENCE_MS = 15000;
+const AT_ONCE = 3; /* browsers open few connections */
+const LEVELS = [
+	['', 'All levels'],
+	['warn', 'Warnings and errors'],
+	['error', 'Errors'],
+];
+const SPANS = [
+	['', 'All releases'],
+	['1h', 'Last hour'],
+	['1d', 'Last day'],
+	['7d', 'Last week'],
+];
+const clock = new Intl.DateTimeFormat(undefined, {
+	month: 'short',
+	day: '2-digit',
+	hour: '2-digit',
+	minute: '2-digit',
+	second: '2-digit',
+	hourCycle: 'h23',
+});
+
+/** A user who may not list the nodes finds them in Mesos' state. @returns {Promise<{ id: string, hostname: string }[]>} */
+async function servers() {
+	const live = [...rows.nodes.values()].filter((n) => n.cpus);
+	if (live.length === 0) return (await get('/mesos/master/state')).slaves;
+	return live.map((n) => ({ id: n.id.slice('agent:'.length), hostname: nodeName(n) }));
+}
+
+/** @type {(a: Line, b: Line) => number} */
+const byTime = (a, b) => Date.parse(a.time) - Date.parse(b.time);
+
+/** @type {(query: string) => Promise<Found>} */
+async function search(query) {
+	const left = await servers();
+	/** @type {Found} */
+	const found = { lines: [], more: false, silent: [] };
+	async function askNext() {
+		for (let server; (server = left.shift());)
+			try {
+				const path = `/system/v1/agent/${encodeURIComponent(server.id)}/logs/v2/search/tasks?${query}`;
+				const { lines, more } = await get(path, { signal: AbortSignal.timeout(PATIENCE_MS) });
+				found.lines.push(...lines);
+				found.more ||= more;
+			} catch (/** @type {any} */ error) {
+				if ([400, 403].includes(error.status)) throw error;
+				found.silent.push(server.hostname);
+			}
+	}
+	await Promise.all(Array.from({ length: AT_ONCE }, askNext));
+	found.lines.sort((a, b) => byTime(a, b) || byText(a.task, b.task));
+	return {
+		...found,
+		lines: found.lines.slice(-LINES),
+		more: found.more || found.lines.length > LINES,
+	};
+}
+
+/** "shop_web.UUID", and "shop_report_RUN.UUID" of a schedule. @type {(project: string, task: string) => string} */
+function serviceOf(project, task) {
+	const [name] = task.slice(project.length).split(/[._]/);
+	return rows.apps.get(`${project}/${name}`)?.service ?? name;
+}
+
+/** @param {{ project: import('./model.js').Project, lines: Line[], until: string }} props */
+function Lines({ project, lines, until }) {
+	const marks = project.releases
+		.filter((r) => r.created > lines[0].time && (!until || r.created < until))
+		.map((r) => ({ time: r.created, message: `Release ${r.number} began` }));
+	/** @param {Line} line */
+	const row = ({
+		time,
+		task,
+		message,
+	}) => html`<p class=${task ? ['', 'warned', 'grave'][rank(message)] : 'marker'}>
+		<time>${clock.format(new Date(time))}</time> <b>${task && serviceOf(project.id, task)}</b> <span>${coloured(message.slice(0, LINE_CHARS))}</span></p>`;
+	return useMemo(() => [...lines, ...marks].sort(byTime).map(row), [lines, marks.length]);
+}
+
+/** @param {import('./model.js').TabProps} props */
+export default function Logs({ project, query }) {
+	const [find, service, level, since, until] = ['find', 'service', 'level', 'since', 'until'].map(
+		(key) => query.get(key) ?? '',
+	);
+	const name =
+		project.services.find((s) => s.service === service)?.id ?? `${project.id}/${service}`;
+	const asked = String(
+		new URLSearchParams({
+			name,
+			text: useCalm(find, TYPING_MS),
+			level,
+			since,
+			until,
+			limit: String(LINES),
+		}),
+	);
+	/** @type {{ value?: Found, error?: Error }} */
+	const { value, error } = usePoll(() => search(asked), POLL_MS, [asked]);
+	const box = useRef();
+	const atEnd = useRef(true);
+	useLayoutEffect(() => {
+		if (atEnd.current) box.current.scrollTop = box.current.scrollHeight;
+	}, [value]);
+	const scrolled = () =>
+		(atEnd.current =
+			box.current.scrollHeight - box.current.scrollTop - box.current.clientHeight < 30);
+	/** @type {(label: string, key: string, options: string[][]) => unknown} */
+	const select = (
+		label,
+		key,
+		options,
+	) => html`<select aria-label=${label} value=${query.get(key) ?? ''}
+		onChange=${(/** @type {any} */ e) => amend({ [key]: e.target.value, until: '' })}>${options.map(([id, text = id]) => html`<option value=${id}>${text}</option>`)}</select>`;
+	const releases = project.releases.map((r) => [r.created, `Since release ${r.number}`]).reverse();
+	const none = find || level ? 'No line matches.' : 'No output yet.';
+	return html`
+		${error && html`<${Problem} error=${error} />`}
+		${value?.silent[0] && html`<p class="hint">Lines may be missing, because these servers do not answer: ${value.silent.join(', ')}.</p>`}
+		<div class="log">
+			<div class="logtop"><${Filter} label="Search the logs" value=${find} onInput=${(text = '') => amend({ find: text, until: '' })} />
+				${select('Service', 'service', [['', 'All services'], ...project.services.map((s) => [s.service])])}
+				${select('Level', 'level', LEVELS)}${select('Time', 'since', [...SPANS, ...releases])}
+				<span class="space"></span><span class="quiet">${value && count(value.lines.length, 'line')}${Date.parse(until) > 0 && ` until ${when(until)}`}</span>
+				${value?.more && html`<button onClick=${() => amend({ until: value.lines[0].time })}>Older</button>`}
+				${until && html`<button onClick=${() => amend({ until: '' })}>Newest</button>`}</div>
+			<div class="lines dated" ref=${box} tabindex="0" role="log" aria-live="off" aria-label="Log of ${project.name}" onScroll=${scrolled}>
+				${value?.lines[0] ? html`<${Lines} project=${project} lines=${value.lines} until=${until} />` : !error && html`<p class="quiet">${value ? none : 'Loading…'}</p>`}
+			</div>
+		</div>`;
+}

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the page knows of a Compose project; dist/docs/compose-api.md has the routes. */
+import { html, byText } from '../lib.js';
+import { get } from '../api.js';
+import { rows, appState, groupOf, cluster } from '../live.js';
+import { mayNot } from '../access.js';
+import { usePoll } from '../parts.js';
+import { isOriginal, isProtected, listVolumes, safetyOf } from '../volumes.js';
+
+/**
+ * @typedef {object} Release
+ * @property {number} number
+ * @property {string} kind
+ * @property {string} state
+ * @property {string} created
+ * @property {string} [via]
+ * @property {string} [user]
+ * @property {string} [author]
+ * @property {string} [commit]
+ * @property {string} [message]
+ * @property {string} [reason]
+ * @property {string} [progress]
+ * @property {number} [restores]
+ * @property {boolean} [current]
+ * @property {boolean} [restorable]
+ * @property {Record<string, { image?: string, digest?: string, domains?: string[], sites?: string[] }>} [services]
+ */
+/** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */
+/** @typedef {{ id: string, name: string }} Named `id` is the project's group */
+/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, git?: import('./git.js').Git }} Project */
+/** @typedef {{ project: Project, item?: string, query: URLSearchParams }} TabProps */
+/** @typedef {{ project: Project, close: () => void }} DialogProps */
+/**
+ * @template Row
+ * @typedef {{ name: string, cell: (row: Row) => unknown, [more: string]: unknown }} Column
+ */
+
+export const COMPOSE = '/dcos/v1/compose';
+export const GIT = '/dcos/v1/git';
+
+/** 501 is the answer while a master has a release without that API. @type {(path: string) => Promise<any>} */
+export const getIfAny = (path) =>
+	get(path).catch((/** @type {{ status: number }} */ error) =>
+		[404, 501].includes(error.status) ? undefined : Promise.reject(error),
+	);
+
+/** The members of a request that name the project. @param {Named} project */
+export const addressOf = ({ id, name }) => ({ name, group: groupOf(id) || '/' });
+/** @param {{ id: string }} project */
+export const mayNotChange = ({ id }) => mayNot('update', 'service', id);
+/** @param {Release} [release] */
+export const isPending = (release) => ['waiting', 'deploying'].includes(release?.state ?? '');
+/** @param {Release} [release] */
+export const hasFailed = (release) => ['failed', 'rolled-back'].includes(release?.state ?? '');
+
+/** @type {(id: string) => Service[]} */
+export const servicesOf = (id) =>
+	[...rows.apps.values()]
+		.filter((a) => a.project && groupOf(a.id) === id)
+		.sort((a, b) => byText(a.id, b.id));
+
+const WORST_FIRST = ['bad', 'wait', 'busy', 'good', 'idle'];
+/** Of states, which are a colour and words. @type {(a: string[], b: string[]) => number} */
+export const worstFirst = (a, b) => WORST_FIRST.indexOf(a[0]) - WORST_FIRST.indexOf(b[0]);
+
+/** @type {(services: Service[], newest?: Release) => string[]} */
+export function stateOf(services, newest) {
+	/** @type {string[][]} */
+	const states = services.map(appState);
+	const [worst] = states.sort(worstFirst);
+	if (isPending(newest) && !['bad', 'wait'].includes(worst?.[0])) return ['busy', 'deploying'];
+	if (!worst) return hasFailed(newest) ? ['bad', 'failed'] : ['idle', 'not running'];
+	const stopped = states.find(([, word]) => word === 'stopped');
+	if (stopped && worst[0] === 'good') return ['wait', 'partly stopped'];
+	return stopped && worst[0] === 'idle' ? stopped : worst;
+}
+
+const VOLUMES_MS = 3000;
+/** A project's own volumes, and the others that it mounts. @param {string} id */
+export const useVolumes = (id) =>
+	usePoll(
+		async () =>
+			(await listVolumes()).filter(
+				(v) => isOriginal(v) && [v.name, ...(v.users ?? [])].some((name) => groupOf(name) === id),
+			),
+		VOLUMES_MS,
+	);
+
+/** The state of the volume that would lose the most. @param {import('../volumes.js').Volume[]} volumes */
+export const safetyOfAll = (volumes) =>
+	[...volumes]
+		.sort((a, b) => Number(isProtected(a)) - Number(isProtected(b)) || a.backup_us - b.backup_us)
+		.map(safetyOf)
+		.sort(worstFirst)[0] ?? ['idle', 'no stored data'];
+
+/** @type {Record<string, string>} */
+const OUTCOMES = {
+	succeeded: 'good',
+	failed: 'bad',
+	'rolled-back': 'bad',
+	cancelled: 'idle',
+	removed: 'idle',
+};
+/** Of a release, a build or a preview. @param {{ state: string }} row */
+export const outcomeOf = ({ state }) => [OUTCOMES[state] ?? 'busy', state.replace('-', ' ')];
+
+/** @type {Record<string, string>} */
+const PURPOSES = {
+	files: 'Deployed from files',
+	variables: 'Changed variables',
+	adopted: 'Changes made by hand',
+	edit: 'Edited files',
+	domains: 'Changed domains',
+	clone: 'Copied from another project',
+};
+/** @param {Release} release */
+export function titleOf({ kind, via, restores, message }) {
+	if (restores) return `Rollback to release ${restores}`;
+	return message || (PURPOSES[via ?? kind] ?? kind);
+}
+
+/** Who has made a release, and from which commit. @param {{ author?: string, user?: string, commit?: string }} release */
+export const signatureOf = ({ author, user, commit }) =>
+	[author || user, commit?.slice(0, 8)].map((part) => (part ? ` · ${part}` : '')).join('');
+
+/** Without its digest, and without the name of the cluster's own registry. */
+export const imageName = (image = '') => image.split('@')[0].replace(/^master\.mesos:5000\//, '');
+
+/** A sentence of the cluster, with the names of services in place of the ids of their tasks. */
+export const plainly = (text = '') =>
+	text
+		.replace(/^the deployment was rolled back: /, '')
+		.replace(
+			/(?:new )?(?:instance |task )?([\w-]+)\.(?:instance-)?[-0-9a-f]{36}(?:\._app\.\d+)?/g,
+			(_, name) =>
+				rows.apps.get('/' + name.replaceAll('_', '/'))?.service ?? name.split('_').at(-1),
+		);
+
+/** @param {string} host */
+export const siteLink = (host) =>
+	/^[\w-]/.test(host)
+		? html`<a href="//${host}" target="_blank" rel="noreferrer">${host}</a>`
+		: html`<span>${host}</span>`;
+
+/** Every server has a published port, unless it names an address. @param {string} port */
+function portText(port) {
+	const where = cluster.edge ? `${location.hostname}:` : 'port ';
+	return html`<span>${port.includes(':') ? '' : where}${port}</span>`;
+}
+
+/** Where visitors reach these services: their sites, then their ports. @param {Service[]} services */
+export const addressesOf = (services) => [
+	...[...new Set(services.flatMap((s) => s.sites ?? []))].map(siteLink),
+	...[...new Set(services.flatMap((s) => s.published ?? []))].map(portText),
+];
+
+/** A list as people type it. */
+export const wordsOf = (text = '') => text.split(/[\s,]+/).filter(Boolean);
+
+/** Properties of a field for the name of a project, a service or a token. */
+export const NAME_RULE = {
+	required: true,
+	pattern: '[a-z0-9]([a-z0-9\\-]*[a-z0-9])?',
+	title: 'Lower-case letters, digits and hyphens',
+};

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A project at a glance: its problems, release, data and services. */
+import { html, count } from '../lib.js';
+import { link, go, projectLink } from '../router.js';
+import { rows, appState, answering, failingWhy, isLost } from '../live.js';
+import { Section, State, Since, Menu, Icon, Act, openDialog } from '../parts.js';
+import { mayNotOpenTerminal } from '../access.js';
+import { appActions } from '../actions.js';
+import { Table } from '../table.js';
+import { Problems, useProblems } from '../problems.js';
+import { Rollback } from './deploy.js';
+import { imageName, mayNotChange, signatureOf, safetyOfAll, titleOf, useVolumes } from './model.js';
+
+/** @typedef {import('./model.js').Service} Service */
+
+/** @type {(project: string, s: Service) => unknown[]} */
+function actionsOf(project, s) {
+	const task = [...rows.tasks.values()].find(
+		(t) => t.app === s.id && t.state === 'TASK_RUNNING' && !isLost(t),
+	);
+	return [
+		{ name: 'Logs', run: () => go('projects', project.slice(1), 'logs', { service: s.service }) },
+		{
+			name: 'Open a shell',
+			why: mayNotOpenTerminal('service', s.id) || (!task && 'No container is running'),
+			run: () => go('tasks', task.id, 'terminal'),
+		},
+		...appActions(s),
+	];
+}
+
+/** @type {(project: string) => import('./model.js').Column<Service>[]} */
+const columnsOf = (project) => [
+	{
+		name: 'Service',
+		kind: 'first',
+		cell: (s) => html`<a href=${link('services', 'detail', s.id)}>${s.service}</a>`,
+	},
+	{
+		name: 'Status',
+		width: '38%',
+		cell: (s) =>
+			html`<${State} of=${appState(s)} /><span class="why">${failingWhy(s) || s.waitingFor || s.schedule}</span>`,
+	},
+	{
+		name: 'Running',
+		kind: 'num',
+		width: '11%',
+		cell: (s) => (s.instances > 0 ? `${answering(s)} of ${s.instances}` : '–'),
+	},
+	{ name: 'Image', kind: 'rare', width: '26%', cell: (s) => imageName(s.image) },
+	{
+		name: 'Actions',
+		kind: 'tool',
+		hidden: true,
+		cell: (s) =>
+			html`<${Menu} label="Actions for ${s.service}" items=${() => actionsOf(project, s)} />`,
+	},
+];
+
+/** @param {{ to: string, icon: string, name: string, value: unknown, children: unknown }} props */
+const Tile = ({ to, icon, name, value, children }) => html`<li><a class="card tile" href=${to}>
+	<span class="quiet"><${Icon} name=${icon} />${name}</span><b>${value}</b><span class="quiet">${children}</span></a></li>`;
+
+/** @param {import('./model.js').Project} project */
+function originOf({ git, cloneOf }) {
+	if (git?.repository)
+		return [git.repository.url.split('/').slice(-2).join('/'), 'Each new commit is deployed'];
+	if (cloneOf) return [`Copy of ${cloneOf.slice(1)}`, 'With volumes of its own'];
+	return git
+		? ['Git push', 'Each push is deployed']
+		: ['Compose file', 'No repository is connected'];
+}
+
+/** @param {import('./model.js').TabProps} props */
+export default function Overview({ project }) {
+	const { id, current, services } = project;
+	const volumes = useVolumes(id).value;
+	const names = services.flatMap((s) => [s.id.slice(1).replaceAll('/', '.'), ...(s.sites ?? [])]);
+	const problems = useProblems()?.filter(
+		(p) => p.object.startsWith(`${id}/`) || names.includes(p.object),
+	);
+	const [origin, note] = originOf(project);
+	return html`
+		<${Problems} list=${problems ?? []} />
+		<ul class="cards" aria-label="Summary">
+			<${Tile} to=${projectLink(id, 'releases')} icon="commit" name=${current ? `Release ${current.number}` : 'Release'} value=${current ? titleOf(current) : 'None yet'}>
+				${current && html`<${Since} at=${Date.parse(current.created)} /> ago${signatureOf(current)}`}<//>
+			<${Tile} to=${projectLink(id, 'data')} icon="shield" name="Data" value=${volumes && html`<${State} of=${safetyOfAll(volumes)} />`}>
+				${volumes && count(volumes.length, 'volume')}<//>
+			<${Tile} to=${projectLink(id, 'settings')} icon="branch" name="Source" value=${origin}>${note}<//>
+		</ul>
+		<${Section} title="Services">
+			<${Table} label="Services" columns=${columnsOf(id)} rows=${services}
+				none=${
+					current?.restorable
+						? html`<p>The project was taken down. Its releases, variables and volumes are kept.</p>
+					<p><${Act} why=${mayNotChange(project)} run=${() => openDialog(Rollback, { project, number: current.number, yes: 'Deploy' })}>Start it again…<//></p>`
+						: 'No service runs yet.'
+				} />
+		<//>`;
+}

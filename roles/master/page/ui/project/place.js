@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A project's one place: its heading, what is happening to it, and a tab for each of its parts. */
+import { html } from '../lib.js';
+import { call } from '../api.js';
+import { projectLink } from '../router.js';
+import { useLive, rows, cluster, changes, groupOf } from '../live.js';
+import {
+	Page,
+	Tabs,
+	Later,
+	Loaded,
+	Act,
+	Ask,
+	State,
+	Empty,
+	Words,
+	openDialog,
+	refresh,
+	usePoll,
+	useCalm,
+} from '../parts.js';
+import { LastLines } from '../reasons.js';
+import { Rollback } from './deploy.js';
+import { GitNews } from './git.js';
+import {
+	COMPOSE,
+	GIT,
+	getIfAny,
+	servicesOf,
+	stateOf,
+	addressesOf,
+	isPending,
+	hasFailed,
+	mayNotChange,
+	plainly,
+} from './model.js';
+
+/** @typedef {import('./model.js').Project} Project */
+/** @typedef {{ project: Project, release: import('./model.js').Release }} NewsProps */
+
+const POLL_MS = 1500;
+const PATH = [['Projects', '#/projects']];
+const ADDRESSES_SHOWN = 3;
+
+/** Each is the module of its name. `secret`: it may show passwords. `deploys`: it makes releases. */
+const TABS = [
+	{ name: 'Overview' },
+	{ name: 'Releases' },
+	{ name: 'Logs' },
+	{ name: 'Variables', deploys: true, secret: true },
+	{ name: 'Files', deploys: true, secret: true },
+	{ name: 'Domains', deploys: true },
+	{ name: 'Data' },
+	{ name: 'Schedules', deploys: true },
+	{ name: 'Previews' },
+	{ name: 'Usage' },
+	{ name: 'Settings', secret: true },
+].map((tab) => ({ ...tab, path: tab.name.toLowerCase() }));
+
+/** @param {NewsProps} props */
+function Underway({ project, release }) {
+	const cancel = () =>
+		openDialog(Ask, {
+			title: `Stop release ${release.number}?`,
+			text: 'Later releases that wait are cancelled too. The services stay as they are now; roll back afterwards to return to a good release.',
+			yes: 'Stop the release',
+			danger: true,
+			run: () => call('DELETE', `${COMPOSE}/releases${project.id}`).then(refresh),
+		});
+	return html`<div class="card pad deployment" role="status">
+		<div class="between"><span><b>Deploying release ${release.number}</b>
+			<span class="quiet"> <${Words} text=${plainly(release.progress)} /></span></span>
+			<${Act} why=${mayNotChange(project)} run=${cancel}>Stop…<//></div>
+		<div class="steps" aria-hidden="true"><i class="busy"></i></div></div>`;
+}
+
+/** @param {NewsProps} props */
+function Failure({ project, release }) {
+	const task = [...rows.tasks.values()].findLast(
+		(t) =>
+			t.state === 'TASK_FAILED' &&
+			groupOf(t.app) === project.id &&
+			t.since >= Date.parse(release.created),
+	);
+	const outcome = release.state === 'rolled-back' ? 'has failed and was rolled back' : 'has failed';
+	return html`<div class="problem" role="alert"><b>Release ${release.number} ${outcome}: </b>
+		<${Words} text=${plainly(release.reason)} />${task && html`<${LastLines} t=${task} lines=${8} />`}</div>`;
+}
+
+/** @param {import('./model.js').TabProps & { tab?: string }} props */
+function Known({ project, tab, ...rest }) {
+	const { id, services, releases } = project;
+	const newest = releases.at(-1);
+	const pending = releases.find(isPending);
+	const why = mayNotChange(project);
+	const shown = TABS.find((t) => t.path === tab) ?? TABS[0];
+	const tabs = TABS.filter((t) => !(t.secret && why)).map((t) => [
+		t.name,
+		projectLink(id, t.path),
+		t === shown,
+	]);
+	const earlier = releases.some((r) => r !== newest && r.restorable && r.state === 'succeeded');
+	const note = html`<div class="addresses"><${State} of=${stateOf(services, newest)} />${addressesOf(services).slice(0, ADDRESSES_SHOWN)}</div>`;
+	const actions = html`
+		<${Act} why=${why || (!earlier && 'There is no earlier good release.')} run=${() => openDialog(Rollback, { project })}>Roll back…<//>
+		${!shown.deploys && html`<${Act} primary why=${why} to=${projectLink(id, 'files')}>Deploy a change<//>`}`;
+	const content =
+		shown.secret && why
+			? html`<${Empty} icon="secrets" title="No permission">${why}<//>`
+			: html`<${Later} key=${shown.path} load=${() => import(`./${shown.path}.js`)} project=${project} ...${rest} />`;
+	return html`
+		<${Page} title=${id.slice(1)} path=${PATH} note=${note} actions=${actions}>
+			<${Tabs} label="Parts of the project" tabs=${tabs} />
+			${pending ? html`<${Underway} project=${project} release=${pending} />` : html`<${GitNews} project=${project} />`}
+			${hasFailed(newest) && (shown === TABS[0] || shown.deploys) && html`<${Failure} project=${project} release=${newest} />`}
+			${content}
+		<//>`;
+}
+
+/** @param {{ id: string }} props */
+export default function Place({ id, ...rest }) {
+	useLive('apps', 'tasks', 'state');
+	const load = () =>
+		Promise.all([COMPOSE, GIT].map((api) => getIfAny(`${api}/projects${encodeURI(id)}`)));
+	const state = usePoll(load, POLL_MS, [useCalm(changes.apps)]);
+	const [stored, git] = state.value ?? [];
+	const services = servicesOf(id);
+	/** @type {import('./model.js').Release[]} */
+	const releases = stored?.releases ?? [];
+	if (state.value && cluster.loaded && (git || services.length + releases.length > 0)) {
+		const name = stored?.name ?? services[0]?.project ?? id.split('/').at(-1);
+		const current = releases.find((r) => r.current);
+		return html`<${Known} project=${{ id, name, services, releases, current, git, cloneOf: stored?.clone?.of }} ...${rest} />`;
+	}
+	const none = () => html`<${Empty} icon="components" title="There is no such project">
+		<p><a href="#/projects">All projects</a></p><//>`;
+	return html`<${Page} title=${id.slice(1)} path=${PATH}><${Loaded} from=${cluster.loaded ? state : {}}>${none}<//><//>`;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where a project's code comes from, who may reach the project, and its end. */
+import { html, count } from '../lib.js';
+import { call, marathon } from '../api.js';
+import { go } from '../router.js';
+import { Section, Act, Ask, openDialog, toast } from '../parts.js';
+import { mayNot } from '../access.js';
+import { Check, useFields } from '../form.js';
+import { addColleague } from '../views/colleague.js';
+import { Tokens } from './tokens.js';
+import { COMPOSE } from './model.js';
+
+/** As `dcos compose down`, with or without --purge. @param {import('./model.js').DialogProps} props */
+function Down({ project: { id, name, services, releases, git }, close }) {
+	const [{ purge }, bind] = useFields({ purge: false });
+	const query = new URLSearchParams({
+		partialUpdate: 'true',
+		prune: 'true',
+		force: 'true',
+		managedBy: 'compose:' + id,
+	});
+	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
+	async function run(_force, wanted) {
+		// A release that waits would bring the services back.
+		if (releases.length > 0) await call('DELETE', `${COMPOSE}/releases${id}`);
+		await marathon('PUT', `groups?${query}`, { apps: [] });
+		if (purge) await call('DELETE', `${COMPOSE}/projects${id}`);
+		toast(`${name} is being taken down`);
+		if (wanted()) go('projects');
+	}
+	return html`<${Ask} title="Take ${name} down?" yes="Take down" danger close=${close} run=${run}
+			text="This removes ${count(services.length, 'service')}. The volumes are kept.">
+		<${Check} label="Also delete its releases, variables, previews and settings for good" ...${bind('purge')} />
+		${git?.repository && !purge && html`<p class="hint">The next commit in the repository starts the project again.</p>`}<//>`;
+}
+
+/** @param {import('./model.js').TabProps} props */
+export default function Settings({ project }) {
+	const colleague = addColleague(project.id);
+	return html`<${Tokens} project=${project} />
+		<${Section} title="Colleagues" note="Let somebody see this project, or deploy it too."
+			actions=${html`<${Act} ...${colleague}>${colleague.name}<//>`} />
+		<${Section} title="Take down" note="Stops and removes the services. The data is kept."
+			actions=${html`<${Act} danger why=${mayNot('delete', 'service', project.id)} run=${() => openDialog(Down, { project })}>Take down…<//>`} />`;
+}

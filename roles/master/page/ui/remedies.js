@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Buttons for the remedies of a problem. The master states each remedy as commands (see
+ * roles/master/problems/remedy.h). The page carries out those that it knows, and shows the others.
+ */
+import { html, capital } from './lib.js';
+import { call, marathon } from './api.js';
+import { link } from './router.js';
+import { rows, forgetNode } from './live.js';
+import { Ask, Tell, Snippet, Words, openDialog, refresh, toast } from './parts.js';
+import { mayNotDo } from './access.js';
+import { agentId, operator } from './actions.js';
+import { operate } from './volumes.js';
+
+/** @typedef {import('./problems.js').Listed} Listed */
+/** @typedef {import('./problems.js').Remedy} Remedy */
+/** @typedef {{ name: string, to?: string, run?: () => unknown, why?: string | false }} Button */
+
+/** @param {string} address */
+export const agentAt = (address) =>
+	[...rows.nodes.values()].find((n) => n.cpus && (n.ip === address || n.name === address));
+
+/** Opens a dialog whose module is no part of the first view. @type {(module: string, name: string, props?: object) => () => void} */
+export const lazy = (module, name, props) => () =>
+	import(module).then(
+		(loaded) => openDialog(loaded[name], props),
+		() => toast('The dialog could not be loaded. Reload the page.', 'bad'),
+	);
+
+/** @type {(type: string, address: string) => Promise<any>} */
+async function onAgent(type, address) {
+	const node = agentAt(address);
+	if (!node) throw new Error(`The cluster no longer lists ${address}. Reload the page.`);
+	await operator(type, { agent_id: { value: agentId(node) } });
+	return node;
+}
+
+/** Each * is one word of the command, and an argument. @type {[string, string, (...words: string[]) => Promise<unknown>][]} */
+// prettier-ignore
+const COMMANDS = [
+	['alert test *',                    'Send a test',        (name) => call('POST', `/dcos/v1/alerts/receivers/${name}/test`)],
+	['backup create',                   'Back up now',        () => operate({ type: 'BACKUP_CREATE' })],
+	['backup restore --yes *',          'Restore',            (volume) => operate({ type: 'BACKUP_RESTORE', volume })],
+	['backup schedule --resume',        'Resume backups',     () => operate({ type: 'BACKUP_SCHEDULE' })],
+	['domain renew *',                  'Order again',        (name) => call('POST', `/dcos/v1/domains/${name}/renew`)],
+	['job run *',                       'Run now',            (id) => call('POST', `/service/metronome/v1/jobs/${id}/runs`)],
+	['node rebalance *',                'Spread',             (id) => marathon('POST', `rebalance?id=${id}`)],
+	['node decommission --yes *',       'Remove the server',  async (ip) => forgetNode((await onAgent('MARK_AGENT_GONE', ip)).id)],
+	['node reactivate *',               'Reactivate',         (ip) => onAgent('REACTIVATE_AGENT', ip)],
+	['node reboot cancel',              'Reboot no more',     () => call('DELETE', '/dcos/v1/reboot')],
+	['volume remove --yes *',           'Give up',            (volume) => operate({ type: 'REMOVE', volume })],
+	['volume restore * --to * --yes',   'Keep the copy',      (volume, to) => operate({ type: 'RESTORE', volume, to })],
+	['volume takeover --yes * *',       'Take over',          (volume, node) => operate({ type: 'TAKEOVER', volume, node })],
+];
+
+/** @type {(name: string) => Button} */
+const schedule = (name) => ({
+	name,
+	why: mayNotDo('administer the cluster'),
+	run: lazy('./views/backups.js', 'Schedule'),
+});
+
+/** Problems whose remedy needs the user's choice. @type {[RegExp, (p: Listed) => Button][]} */
+const FORMS = [
+	[/^backup-none$/, () => schedule('Schedule backups…')],
+	[/^backup-beside$/, () => schedule('Add a copy off site…')],
+	[/^(backup-store-gone|log-behind)$/, () => schedule('Choose another store…')],
+	[
+		/^(node-old|node-lacks-tls)$/,
+		() => ({ name: 'Upgrade…', run: lazy('./views/servers.js', 'Upgrade') }),
+	],
+	[/^(volume-f|volumes-apart|trash-|backup-freezes)/, () => ({ name: 'Volumes', to: '#/volumes' })],
+	[/^package-outdated$/, () => ({ name: 'Catalogue', to: '#/catalog' })],
+	[/^ports-open$/, () => ({ name: 'Choose the mode', to: '#/users' })],
+	[/^group-unconfined$/, () => ({ name: 'Tenants', to: link('users', 'tenants') })],
+];
+
+/** @param {Remedy} remedy */
+const loss = ({ loses }) => loses && html`<p class="problem">This loses ${loses}.</p>`;
+
+/** @type {(p: Listed, remedy: Remedy) => Button | undefined} */
+function buttonFor(p, remedy) {
+	const [step, ...further] = remedy.steps;
+	if (!step?.run || step.on || further.length > 0) return undefined;
+	for (const [pattern, yes, act] of COMMANDS) {
+		const words = new RegExp(`^dcos ${pattern.replaceAll('*', "([^ ']+)")}$`).exec(step.run);
+		if (!words) continue;
+		const run = async () => {
+			const said = await act(...words.slice(1));
+			toast(typeof said === 'string' ? said : 'The cluster has accepted the request');
+			refresh();
+		};
+		const question = {
+			title: `${yes}: ${p.object}`,
+			text: `${capital(remedy.summary)}.`,
+			yes,
+			run,
+		};
+		return {
+			name: `${yes}…`,
+			run: () => openDialog(Ask, { ...question, danger: !!remedy.loses, children: loss(remedy) }),
+		};
+	}
+	return undefined;
+}
+
+/** @param {Remedy['steps'][0]} step */
+const command = ({ run, on, piped }) =>
+	run &&
+	html`${on && html`<p class="quiet">As root on ${on}${piped && ', with that output as its input'}:</p>`}<${Snippet} text=${run} />`;
+
+/** @param {{ p: Listed, remedies: Remedy[], close: () => void }} props */
+const Advice = ({ p, remedies, close }) => html`
+	<${Tell} title="How to fix: ${p.object}" close=${close}>
+		<p><${Words} text="${capital(p.cause)}. ${capital(p.remedy)}." /></p>
+		${remedies.filter((r) => r.steps[0]?.run).map((r) => html`<h3>${capital(r.summary)}</h3>${r.steps.map(command)}${loss(r)}`)}
+	<//>`;
+
+/** @type {(p: Listed) => Button[]} */
+export function remediesOf(p) {
+	const all = p.remedies ?? [];
+	const buttons = [
+		...FORMS.filter(([codes]) => codes.test(p.code)).map(([, button]) => button(p)),
+		...all.flatMap((remedy) => buttonFor(p, remedy) ?? []),
+	];
+	const remedies = all.filter((remedy) => !buttonFor(p, remedy));
+	if (remedies.length === 0 && buttons.length > 0 && !buttons[0].to) return buttons;
+	return [{ name: 'How to fix…', run: () => openDialog(Advice, { p, remedies }) }, ...buttons];
+}

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Volumes with their copies and backups, and the dialogs that protect and restore them. */
+import { html, useState, ago, bytes, when } from '../lib.js';
+import { rows } from '../live.js';
+import {
+	Act,
+	Ask,
+	Facts,
+	Loaded,
+	Menu,
+	State,
+	Words,
+	openDialog,
+	refresh,
+	toast,
+	useLoad,
+} from '../parts.js';
+import { mayNot, mayNotDo } from '../access.js';
+import { Check, Choice, Field, useFields } from '../form.js';
+import { finish, isProtected, keepsUp, listBackups, safetyOf } from '../volumes.js';
+
+/** @typedef {import('../volumes.js').Volume} Volume */
+/** @typedef {{ volume: Volume, close: () => void }} Props */
+
+/** @type {Record<string, string>} */
+const COPIES = { STANDBY: 'Second copy', LOG: 'Log of changes', OFF_SITE: 'Log off site' };
+
+/** A question whose answer runs an operation, and shows how far that is. @param {{ operation: () => object, children?: unknown }} props */
+export function Operate({ operation, children, ...question }) {
+	const [progress, setProgress] = useState('');
+	async function run() {
+		try {
+			const { lines = ['Done'] } = await finish(operation(), (all) => setProgress(all.at(-1)));
+			toast(lines.slice(-2).join('\n'));
+		} finally {
+			setProgress('');
+			refresh();
+		}
+	}
+	return html`<${Ask} ...${question} run=${run}>${children}${progress && html`<p role="status">${progress}</p>`}<//>`;
+}
+
+/** The same after the cluster's own account of what would happen. @param {{ operation: object, children?: unknown }} props */
+function Planned({ operation, children, ...question }) {
+	const key = JSON.stringify(operation);
+	const plan = useLoad(
+		async () => ({ key, ...(await finish({ ...operation, dry_run: true })) }),
+		[key],
+	);
+	return html`<${Operate} ...${question} operation=${() => operation} unready=${plan.value?.key !== key}>
+		<${Loaded} from=${plan}>${() => html`<pre class="lines output" tabindex="0">${plan.value.lines?.join('\n')}</pre>`}<//>${children}<//>`;
+}
+
+/** @param {Props} props */
+function Protect({ volume, close }) {
+	const [{ failover }, bind] = useFields({ failover: Boolean(volume.failover) });
+	return html`<${Planned} title="Protect ${volume.name}?" yes="Protect" close=${close} operation=${{ type: 'PROTECT', volume: volume.id, failover: failover || undefined }}>
+		<${Check} label="For data other than PostgreSQL: let the copy take over by itself, losing the newest writes" ...${bind('failover')} /><//>`;
+}
+
+/** As a field for a date and a time has it. @param {number} ms */
+const localTime = (ms) =>
+	new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, 19);
+
+/** @param {Props} props */
+export function Restore({ volume, close }) {
+	const hasLog = volume.replicas?.some((copy) => copy.kind === 'LOG');
+	const isHere = volume.state === 'READY';
+	const [{ backup, at, to }, bind] = useFields({
+		backup: hasLog && isHere ? 'time' : '',
+		at: localTime(Date.now() - 60000),
+		to: '',
+	});
+	/** @type {{ value?: import('../volumes.js').Backup[], error?: Error }} */
+	const { value = [], error } = useLoad(listBackups);
+	const [newest, ...older] = value.filter((b) => b.volumes?.some((v) => v.name === volume.name));
+	const options = [
+		...(hasLog ? [['time', 'A time of my choice']] : []),
+		[
+			'',
+			hasLog && !isHere
+				? 'The last change that was saved'
+				: `The newest backup${newest ? `: ${when(newest.unix_us / 1000)}` : ''}`,
+		],
+		...older.map((b) => [b.id, `The backup of ${when(b.unix_us / 1000)}`]),
+	];
+	const operation = () => ({
+		type: 'BACKUP_RESTORE',
+		volume: volume.id,
+		to: to.trim() || undefined,
+		...(backup === 'time' ? { at_us: Date.parse(at) * 1000 } : { backup: backup || undefined }),
+	});
+	return html`<${Operate} title="Restore ${volume.name}" yes="Restore" danger close=${close} operation=${operation}>
+		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${error?.message} />
+		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}." />`}
+		<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${volume.name.split(':')[0]}-before" />
+		<p class="hint">The services of ${to.trim() || volume.name} restart, and will not see what was written since. Its present files stay in the trash for 7 days.</p><//>`;
+}
+
+/** @param {Volume} volume */
+export function protectionActions(volume) {
+	const why = mayNot('update', 'service', volume.name.split(':')[0]);
+	const restore = {
+		name: 'Restore…',
+		why: mayNotDo('administer the cluster'),
+		run: () => openDialog(Restore, { volume }),
+	};
+	if (!isProtected(volume))
+		return [{ name: 'Protect…', why, run: () => openDialog(Protect, { volume }) }, restore];
+	const takeOver = {
+		title: `Let the copy of ${volume.name} take over?`,
+		yes: 'Take over',
+		operation: { type: 'TAKEOVER', volume: volume.id },
+	};
+	const end = {
+		title: `End the protection of ${volume.name}?`,
+		text: 'Its copies end, and its services may restart once. Scheduled backups go on.',
+		yes: 'End protection',
+		operation: () => ({ type: 'UNPROTECT', volume: volume.id }),
+	};
+	const alone =
+		!volume.replicas?.some((copy) => copy.kind === 'STANDBY') && 'There is no second copy.';
+	return [
+		{
+			name: 'Switch to the copy…',
+			why: why || alone,
+			run: () => openDialog(Planned, { ...takeOver, danger: true }),
+		},
+		restore,
+		{ name: 'Change protection…', why, run: () => openDialog(Protect, { volume }) },
+		{
+			name: 'End protection…',
+			danger: true,
+			why,
+			run: () => openDialog(Operate, { ...end, danger: true }),
+		},
+	];
+}
+
+/** @param {import('../volumes.js').Replica} copy */
+function copyFact(copy) {
+	const state = [keepsUp(copy) ? 'good' : 'wait', copy.state.toLowerCase().replace('_', ' ')];
+	const behind =
+		copy.state !== 'IN_SYNC' && copy.behind_us
+			? `, ${ago(Date.now() - copy.behind_us / 1000)} behind`
+			: '';
+	return [
+		COPIES[copy.kind],
+		html`<${State} of=${state} />${behind}<div class="quiet">${copy.place} <${Words} text=${copy.why ?? ''} /></div>`,
+	];
+}
+
+/** @param {Volume} v */
+function fateOf(v) {
+	const copy = v.replicas?.find((c) => c.kind === 'STANDBY' && keepsUp(c));
+	if (copy?.state === 'IN_SYNC') return 'The copy takes over by itself.';
+	if (copy)
+		return `${v.failover ? 'The copy takes over by itself' : 'You switch to the copy'}, without the newest writes.`;
+	if (safetyOf(v)[1] === 'protected') return 'You restore it from the log.';
+	return v.backup_us && !v.backup_beside
+		? 'You restore the last backup.'
+		: 'The data would be lost.';
+}
+
+/** @param {{ volume: Volume, name: string }} props */
+export function VolumeCard({ volume: v, name }) {
+	const [first, second, ...more] = protectionActions(v);
+	const facts = [
+		['Server', v.node],
+		['Size', v.used_bytes > 0 && bytes(v.used_bytes)],
+		['Used by', v.users?.map((id) => rows.apps.get(id)?.service ?? id).join(', ')],
+		['Last backup', v.backup_us ? `${ago(v.backup_us / 1000)} ago` : 'Never'],
+		...(v.replicas ?? []).map(copyFact),
+		['If its server is lost', fateOf(v)],
+	];
+	return html`<div class="card pad volume" role="group" aria-label=${name}>
+		<div class="between"><div><h3>${name}</h3><${State} of=${safetyOf(v)} /></div>
+			<div class="actions">${[first, second].map((x) => html`<${Act} ...${x}>${x.name}<//>`)}
+				${more.length > 0 && html`<${Menu} label="More actions for ${name}" items=${() => more} />`}</div></div>
+		<${Facts} facts=${facts} /></div>`;
+}

@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A project's everyday tasks, all done in the page. Each builds on those before it. For tests/e2e/gui/gui_project.sh. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { finish, show, tabTo, wait, dcos, node, base } from './journey.mjs';
+import { task } from './owner.mjs';
+
+const FILE = `services:
+  web:
+    image: ${process.env.BOX}
+    init: true
+    restart: always
+    command: sh -c 'echo "version 1 of $$TITLE"; echo "ERROR <b>no mail</b>"; exec httpd -f'
+    expose: [80]
+    env_file: .env
+  db:
+    image: ${process.env.POSTGRES_IMAGE}
+    command: postgres -c shared_buffers=16MB
+    restart: always
+    stop_signal: SIGINT
+    environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: secret}
+    volumes: ["rows:${process.env.POSTGRES_MOUNT}"]
+volumes: {rows: }
+`;
+
+const inside = (project, ...command) =>
+	dcos('compose', '-p', project, 'exec', '-T', ...command).trim();
+const sql = (query, project = 'shop') =>
+	inside(project, 'db', 'psql', '-XqAt', '-U', 'shop', '-c', query);
+const pins = (expected, project) =>
+	wait(
+		`the database has ${expected}`,
+		() => {
+			try {
+				return sql('SELECT count(*) FROM pins', project) === String(expected);
+			} catch {
+				return false;
+			}
+		},
+		180,
+	);
+const volume = async (page) =>
+	(await (await page.request.get(`${base}/dcos/v1/volumes?volume=/shop/rows`)).json()).volumes.find(
+		(v) => v.state !== 'TRASH',
+	);
+
+async function ship({ field, press, confirm }, from, to) {
+	const file = field('compose.yaml');
+	await file.fill((await file.inputValue()).replace(from, to));
+	await press('Review…');
+	await confirm('Deploy');
+}
+
+task(
+	'a pasted file goes live',
+	'projects',
+	async ({ page, look, follow, fill, press, confirm, released, see, row }) => {
+		assert.equal(
+			await page.getByRole('navigation', { name: 'Views' }).getByRole('link').count(),
+			7,
+		);
+		await look('home-empty');
+		await follow('A Compose file');
+		await fill({
+			'Project name': 'shop',
+			'compose.yaml': FILE,
+			'.env': 'TITLE=Pins',
+			Domains: 'web=shop.example.test',
+		});
+		await look('new-file');
+		await press('Review…');
+		await see('Create web');
+		await confirm('Deploy');
+		await released('shop');
+		await row(/web running/);
+		await look('overview');
+		for (const tab of ['schedules', 'builds', 'previews', 'data']) {
+			await show(page, `projects/shop/${tab}`);
+			await look(`${tab}-empty`);
+		}
+		await show(page, 'projects');
+		await page
+			.getByRole('listitem')
+			.filter({ hasText: /shop.example.test.*running.*Release 1.*no backup/ })
+			.waitFor();
+	},
+);
+
+task('a shell reaches psql', 'projects/shop', async ({ page, choose, see }) => {
+	await choose('Actions for db', 'Open a shell');
+	await see(/^connected$/);
+	await page.keyboard.type(
+		'until pg_isready -h 127.0.0.1; do sleep 1; done; psql -U shop -c "CREATE TABLE pins AS SELECT generate_series(1, 42)"\n',
+	);
+	await see('SELECT 42');
+});
+
+task('variables change, by keyboard alone', 'projects', async ({ page, look, see, released }) => {
+	const enter = async (name) => {
+		await tabTo(page, name);
+		await page.keyboard.press('Enter');
+	};
+	for (const name of ['shop', 'Variables', 'Change TITLE']) await enter(name);
+	await tabTo(page, 'Value');
+	await page.keyboard.press('Control+a');
+	await page.keyboard.type('My <i>pins\n');
+	await see('1 change is not deployed');
+	await enter('Paste .env…');
+	await tabTo(page, 'Lines of NAME=VALUE');
+	await page.keyboard.insertText(
+		'\uFEFF# mail\r\nexport SMTP="a #b$c" # the server\r\n\r\nEMPTY=\r\n',
+	);
+	await enter('Add');
+	await see('3 changes are not deployed');
+	await look('variables');
+	await enter('Review…');
+	await see('variable TITLE');
+	await look('review');
+	await enter('Deploy');
+	await see('has begun');
+	await released('shop');
+	const env = inside('shop', 'web', 'env').split('\n');
+	for (const line of ['TITLE=My <i>pins', 'SMTP=a #b$c', 'EMPTY='])
+		assert.ok(env.includes(line), line);
+});
+
+task('a change ships, shows its difference, and is rolled back', 'projects/shop', async (hands) => {
+	const { follow, look, see, press, confirm, released } = hands;
+	await follow('Deploy a change');
+	await see('Files of release');
+	await look('files');
+	await ship(hands, 'version 1', 'version 2');
+	const number = await released('shop');
+	await follow('Releases');
+	await see(/^\+ .*version 2/);
+	await look('releases');
+	await press('Roll back…');
+	await see(`Return shop to release ${number - 1}?`);
+	await confirm('Roll back');
+	await released('shop');
+	await see(/^- .*version 2/);
+	assert.match(dcos('marathon', 'app', 'show', '/shop/web'), /version 1/);
+});
+
+task('a broken change says why', 'projects/shop/files', async (hands) => {
+	const { page, look, see, released } = hands;
+	await ship(hands, 'exec httpd -f', 'cat /typo');
+	const number = await released('shop', 'rolled-back');
+	await see(/typo.*No such file/);
+	await look('overview-failed');
+	await hands.follow('Deploy a change');
+	await hands.press('Bring back my last edit');
+	assert.match(await hands.field('compose.yaml').inputValue(), /typo/);
+	await show(page, 'projects');
+	await see(`release ${number} failed`);
+});
+
+task(
+	'a release that crashes later is rolled back from the home',
+	'projects/shop/files',
+	async (hands) => {
+		const { page, look, press, confirm, released } = hands;
+		await ship(
+			hands,
+			"exec httpd -f'",
+			"httpd; until test -e /flag/end; do sleep 1; done; cat /lost'\n    volumes: [/flag]",
+		);
+		await released('shop');
+		inside('shop', 'web', 'busybox', 'touch', '/flag/end');
+		await show(page, 'projects');
+		const button = page.getByRole('button', { name: 'Roll back…: shop/web' });
+		await button.waitFor();
+		await look('home-failing');
+		await press('Roll back…: shop/web');
+		await confirm('Roll back');
+		await released('shop');
+		await button.waitFor({ state: 'detached' });
+		dcos('volume', 'remove', '--yes', '/shop/web.flag');
+	},
+);
+
+task(
+	'a stopped site starts by its notice, and by the advice of dcos status',
+	'projects/shop',
+	async ({ page, choose, press, confirm, see, row }) => {
+		async function byButton() {
+			await press('Start…: shop/web');
+			await confirm('Start');
+		}
+		function byAdvice() {
+			assert.match(
+				spawnSync('dcos', ['status'], { encoding: 'utf8' }).stdout,
+				/dcos compose -p shop start web/,
+			);
+			dcos('compose', '-p', 'shop', 'start', 'web');
+		}
+		for (const start of [byButton, byAdvice]) {
+			await choose('Actions for web', 'Stop…');
+			await confirm('Stop');
+			await see('but was stopped');
+			await start();
+			await row(/web running/);
+			await page.getByText('but was stopped').waitFor({ state: 'detached' });
+		}
+	},
+);
+
+task(
+	'the logs of earlier releases are searched',
+	'projects/shop/logs',
+	async ({ page, look, see, fill, field }) => {
+		await see('ERROR <b>no mail</b>');
+		await look('logs');
+		await fill({ 'Search the logs': 'of Pins' });
+		await see(/^1 line$/);
+		assert.match(await page.getByRole('log').innerText(), /web\s+version 1 of Pins/);
+		await field('Service').selectOption('db');
+		await see('No line matches.');
+	},
+);
+
+task(
+	'a domain is added and removed',
+	'projects/shop/domains',
+	async ({ page, look, press, fill, confirm, released, row, choose }) => {
+		await press('Add a domain…');
+		await fill({ Domain: 'https://www.example.test/' });
+		await confirm('Add and deploy');
+		await released('shop');
+		await row(/www.example.test/);
+		await look('domains');
+		await page.reload();
+		await choose('Actions for www.example.test', 'Remove…');
+		await confirm('Remove');
+		await released('shop');
+		assert.deepEqual(dcos('domain', 'list').match(/\w+.example.test/g), ['shop.example.test']);
+	},
+);
+
+task(
+	'a nightly command runs with the variables',
+	'projects/shop/schedules',
+	async ({ look, press, fill, confirm, released, row, choose, see }) => {
+		await press('Add a schedule…');
+		await fill({ Command: 'echo "digest: $TITLE"' });
+		await look('schedule-dialog');
+		await confirm('Add and deploy');
+		await released('shop');
+		await choose('Actions for nightly', 'Run now');
+		await row(/nightly last run succeeded 0 3 \* \* \* Asia\/Tokyo/);
+		await look('schedules');
+		await choose('Actions for nightly', 'Logs');
+		await see('digest: My <i>pins');
+	},
+);
+
+task(
+	'staging gets a copy of the data',
+	'projects/shop/previews',
+	async ({ page, look, press, fill, confirm, released }) => {
+		await press('Copy to staging…');
+		await fill({ Domain: 'staging.example.test' });
+		await page.getByLabel('Copy the data too').check();
+		await look('staging-dialog');
+		await confirm('Make the copy');
+		await released('shop-staging');
+		await pins(42, 'shop-staging');
+	},
+);
+
+task(
+	'a deploy token reaches one project until it is revoked',
+	'projects/shop/settings',
+	async ({ page, look, press, confirm, see }) => {
+		await press('New token…');
+		await press('Create');
+		await see('shown only once');
+		await look('token-dialog');
+		const headers = {
+			Authorization: `token=${await page.locator('dialog pre').first().innerText()}`,
+			Cookie: '',
+		};
+		const status = async (id) =>
+			(await page.request.get(`${base}/dcos/v1/compose/projects/${id}`, { headers })).status();
+		assert.deepEqual([await status('shop'), await status('other')], [200, 403]);
+		await confirm('Done');
+		await look('settings');
+		await press('Revoke ci');
+		await confirm('Revoke');
+		assert.equal(await status('shop'), 401);
+	},
+);
+
+task(
+	'a colleague only reads',
+	'users',
+	async ({ page, look, press, fill, field, confirm, see, logIn, follow }) => {
+		await press('Add a colleague…');
+		await fill({ Name: 'ann' });
+		await field('Project').selectOption('shop');
+		await press('Add');
+		const [, password] = /Password: (.*)/.exec(await page.locator('dialog pre').innerText());
+		await confirm('Done');
+		await show(page, 'projects');
+		await Promise.all([page.waitForEvent('load'), press('Log out')]);
+		await logIn('ann', password);
+		await see(/^Release \d/);
+		assert.deepEqual(
+			await page.getByRole('list', { name: 'Projects' }).getByRole('heading').allTextContents(),
+			['shop'],
+		);
+		await follow(/^shop$/);
+		await follow('Logs');
+		await see('version 1 of Pins');
+		await follow('Releases');
+		await see('only to those who may change');
+		await look('read-only');
+		assert.equal(await page.getByRole('button', { name: 'Roll back…' }).isDisabled(), true);
+		assert.equal(
+			(await page.request.get(`${base}/dcos/v1/compose/projects/shop?embed=variables`)).status(),
+			403,
+		);
+	},
+);
+
+task(
+	"the home's notice schedules backups",
+	'projects',
+	async ({ page, look, press, fill, confirm, see, row, choose }) => {
+		await press('Schedule backups…: backups');
+		await fill({ Directory: `${process.env.WORK}/backups` });
+		await page.getByLabel('I keep the passphrase').check();
+		await look('backups-dialog');
+		await confirm('Save');
+		await see(/backed up .* ago/);
+		await show(page, 'backups');
+		await row(/\d volume/);
+		await look('backups');
+		await choose(/^Actions for \d/, 'Verify…');
+		await confirm('Verify');
+		await see('is intact');
+	},
+);
+
+task(
+	'the database is protected, and returns to a second',
+	'projects/shop/data',
+	async ({ page, look, press, fill, confirm, see }) => {
+		await press('Protect…');
+		await see('synchronous on');
+		await look('protect-dialog');
+		await confirm('Protect');
+		await see('The copy takes over by itself.');
+		await look('data');
+		sql('INSERT INTO pins VALUES (43)');
+		const second = Math.ceil(Date.now() / 1000) * 1000;
+		await wait('that second has passed', () => Date.now() > second + 1000);
+		sql('DELETE FROM pins');
+		await press('Restore…');
+		const inTokyo = new Date(second + 9 * 3600000).toISOString().slice(0, 19);
+		await fill({ Time: inTokyo.replace(/:00$/, '') });
+		await look('restore-dialog');
+		await confirm('Restore');
+		await pins(43);
+		await show(page, 'projects');
+		await see(/^protected$/);
+		await look('home');
+		await show(page, 'projects/shop/usage');
+		await page
+			.getByRole('img', { name: /^Memory/ })
+			.first()
+			.waitFor();
+		await look('usage');
+	},
+);
+
+task(
+	"the project survives the loss of the database's server",
+	'projects/shop/data',
+	async ({ page, look, press, see, confirm }) => {
+		await see('The copy takes over by itself.');
+		const { node: lost } = await volume(page);
+		const { name } = JSON.parse(node('status', '--json')).nodes.find((n) => n.ip === lost);
+		await show(page, 'projects');
+		node('down', '--node', name);
+		await see(`Server ${name}`);
+		await pins(43);
+		assert.notEqual((await volume(page)).node, lost);
+		await look('home-server-lost');
+		await press(`Remove the server…: Server ${name}`);
+		await see("This loses the node's volumes");
+		await confirm('Remove the server');
+		await page.getByText(`Server ${name}`).waitFor({ state: 'detached' });
+	},
+);
+
+task('the dialogs of servers give commands', 'servers', async ({ look, press, see, confirm }) => {
+	await look('servers');
+	await press('Add a server…');
+	await see(/ssh -t root@192.168.65.\d+ dcos-node install token agent/);
+	await look('server-dialog');
+	await confirm('Done');
+	await press('Upgrade…');
+	await see(/\d servers run \d+\.\d+/);
+	await look('upgrade-dialog');
+});
+
+await finish();
