@@ -132,7 +132,8 @@ on() ( # NAME COMMAND...
 		[ ! -e "$group/cgroup.controllers" ] || group=$group/init.scope
 		echo 0 >"$group/cgroup.procs" || exit
 	done
-	exec nsenter --all --target "$init" env -i -C /root HOME=/root LANG=C.UTF-8 \
+	# A shell forks in place of nsenter, which would stop for good when a shutdown stops the command.
+	exec nsenter --all --no-fork --target "$init" sh -c '"$@"; exit' - env -i -C /root HOME=/root LANG=C.UTF-8 \
 		setpriv --bounding-set -sys_time,-sys_module,-sys_rawio,-syslog sh -lc 'exec "$@"' - "${@:2}"
 )
 
