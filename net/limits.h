@@ -239,6 +239,27 @@
 #define LIMIT_COMPOSE_SERVICES     200                 /* of one project; the largest of those has 29 */
 #define LIMIT_LIVE_READERS         100                 /* open live pages of a cluster: each may have a snapshot in memory */
 
+/* Deployment from git. */
+#define LIMIT_GIT_PROJECTS         500                 /* the leader keeps their records in memory */
+#define LIMIT_GIT_SETTINGS_BYTES   (64LL * 1024)       /* these four keep a record within one store value */
+#define LIMIT_GIT_LOG_BYTES        8192                /* the end of a deployment's output */
+#define LIMIT_GIT_PREVIEWS         20                  /* of one project */
+#define LIMIT_GIT_BRANCHES         500                 /* that ask for a preview */
+#define LIMIT_GIT_JOBS             12                  /* pushes at a time, and as many looks at repositories */
+#define LIMIT_GIT_PROJECT_PUSHES   3                   /* of those for one project; all but one wait */
+#define LIMIT_GIT_PUSH_REFS        32                  /* of one push; each is a deployment */
+#define LIMIT_GIT_HOOK_BYTES       (2LL * 1024 * 1024) /* a stranger's body is hashed on the loop; polling finds larger pushes */
+#define LIMIT_GIT_PACK_BYTES       (256LL * 1024 * 1024) /* a push, a fetch, and a master's copy of a repository */
+#define LIMIT_GIT_CACHES_BYTES     (1024LL * 1024 * 1024) /* all copies on one master */
+#define LIMIT_GIT_TREE_BYTES       (512LL * 1024 * 1024) /* the files of a commit, which are written beside the master's state */
+#define LIMIT_GIT_TREE_FILES       100000              /* Linux has 90,000 */
+#define LIMIT_GIT_PATH_BYTES       1024                /* leaves room within PATH_MAX */
+#define LIMIT_GIT_LISTING_BYTES    (32LL * 1024 * 1024) /* a list of files, branches or pull requests */
+#define LIMIT_GIT_SPARE_BYTES      (512LL * 1024 * 1024) /* stay free on the master's disk */
+#define LIMIT_GIT_MEMORY_BYTES     (1024LL * 1024 * 1024) /* of git, or of the client */
+#define LIMIT_GIT_PROGRAM_US       (600LL * 1000000)   /* one run of git */
+#define LIMIT_GIT_DEPLOY_US        (7200LL * 1000000)  /* all builds of a commit, and its release */
+
 /*
  * Retries for a held file lock: a killed process keeps its locks until the kernel has cleaned up.
  */

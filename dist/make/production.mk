@@ -8,7 +8,7 @@ SERVER_IMAGES = $(D)/servers/python/index.json $(D)/servers/postgres/index.json
 
 $(SERVER_ROOT): | $(D)/.packages-servers
 	@$(call say,ROOT,$@)
-	$(Q)dist/scripts/debian-root $@ trixie systemd-sysv dbus iproute2 procps ca-certificates curl jq ufw nftables firewalld docker.io docker-cli
+	$(Q)dist/scripts/debian-root $@ trixie systemd-sysv dbus iproute2 procps ca-certificates curl git jq ufw nftables firewalld docker.io docker-cli
 
 python_IMAGE = python3
 postgres_IMAGE = postgresql

@@ -65,6 +65,11 @@ struct cli_flags {
 		char *looks;         /* of Docker's output: accepted and unused */
 		int64_t index;
 	} compose;
+	struct {
+		char *branch, *files, *forge, *token_file, *ca_file, *allow, *of, *inherit, *unset;
+		int64_t poll_us, life_us, most, per_week;
+		bool retry;
+	} git;
 };
 
 #define CLI_URLS_MAX 16
@@ -113,7 +118,7 @@ extern const struct command app_commands[], apply_commands[], auth_commands[], c
 	pod_commands[], quota_commands[], search_commands[], secrets_commands[], security_commands[], service_commands[], signal_commands[],
 	ssh_commands[], task_commands[], trace_commands[], backup_commands[], volume_commands[];
 
-extern const struct command compose_commands[];
+extern const struct command compose_commands[], git_commands[];
 /* Docker has a project's flags before the verb: `compose -f x up`. This puts the verb first. */
 void compose_reorder_words(char **words, int count);
 

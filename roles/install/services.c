@@ -14,8 +14,10 @@
 #define ONLY_ITS_STATE CONFINED \
 	"ProtectSystem=strict\nReadWritePaths=" STATE_DIR "\nProtectKernelTunables=yes\nProtectControlGroups=yes\nRestrictNamespaces=yes\n" \
 	"CapabilityBoundingSet=CAP_NET_BIND_SERVICE CAP_DAC_OVERRIDE CAP_CHOWN CAP_FOWNER\n"
+/* To run git and a pushed project's client as another user; see roles/master/git/job/job.h. */
+#define CONFINES_GIT "CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_SYS_CHROOT CAP_KILL\n"
 /* Root's login token is in /run, which ProtectSystem=strict covers in some versions of systemd. */
-#define MASTER ONLY_ITS_STATE \
+#define MASTER ONLY_ITS_STATE CONFINES_GIT \
 	"RuntimeDirectory=dcos/login\nRuntimeDirectoryMode=0700\nRuntimeDirectoryPreserve=yes\n" \
 	"ReadWritePaths=-" EDGE_DIR "\nOOMScoreAdjust=-900\n"
 #define NETWORK CONFINED "ProtectSystem=full\nCapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_BIND_SERVICE CAP_NET_RAW CAP_DAC_OVERRIDE\n"

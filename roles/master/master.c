@@ -20,6 +20,7 @@
 #include "roles/master/cosmos/cosmos.h"
 #include "roles/master/domains/domains.h"
 #include "roles/master/exhibitor/exhibitor.h"
+#include "roles/master/git/git.h"
 #include "roles/master/history/history.h"
 #include "roles/master/explain/explain.h"
 #include "roles/master/iam/iam.h"
@@ -271,6 +272,7 @@ static void on_prepared(void *arg)
 		history_lead(m->history, true);
 		page_lead(m->page, true);
 		projects_lead(m->projects, true);
+		git_lead(m->git, true);
 		status_lead(m->status, true);
 		reboot_lead(m->reboot, true);
 		upgrade_lead(m->upgrade, true);
@@ -301,6 +303,7 @@ static void on_role(void *arg, bool leads)
 	reboot_lead(m->reboot, false);
 	status_lead(m->status, false);
 	projects_lead(m->projects, false);
+	git_lead(m->git, false);
 	history_lead(m->history, false);
 	storage_lead(m->storage, false);
 	metronome_lead(m->metronome, false);
@@ -402,6 +405,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	http_routes_add(&ls->adminrouter_routes, history_routes, m->history);
 	http_routes_add(&ls->adminrouter_routes, page_routes, m->page);
 	http_routes_add(&ls->adminrouter_routes, project_routes, m->projects);
+	http_routes_add(&ls->adminrouter_routes, git_routes, m->git);
 	http_routes_add(&ls->adminrouter_routes, explain_routes, m);
 	http_routes_add(&ls->adminrouter_routes, storage_routes, m->storage);
 	http_routes_add(&ls->adminrouter_routes, reboot_routes, m->reboot);
@@ -514,6 +518,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->cosmos = cosmos_new(m);
 	m->page = page_new(m);
 	m->projects = projects_new(m);
+	m->git = git_new(m);
 	m->reboot = reboot_new(m);
 	m->upgrade = upgrade_new(m);
 	m->status = status_new(m);
@@ -647,6 +652,7 @@ static void stop(struct master *m, struct listeners *ls)
 	upgrade_lead(m->upgrade, false);
 	reboot_lead(m->reboot, false);
 	projects_lead(m->projects, false);
+	git_lead(m->git, false);
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
 	mesos_lead(m->mesos, false);
@@ -668,6 +674,7 @@ static void stop(struct master *m, struct listeners *ls)
 	reboot_free(m->reboot);
 	page_free(m->page);
 	projects_free(m->projects);
+	git_free(m->git);
 	cosmos_free(m->cosmos);
 	exhibitor_free(m->exhibitor);
 	zookeeper_free(m->zookeeper);

@@ -112,6 +112,7 @@ struct master {
 	void (*masters_changed)(struct master *m);     /* a master joined, left or moved */
 	void (*node_signed)(struct master *m, const char *cert_pem, const struct rpc_peer *joining);     /* may be NULL */
 	struct upgrade *upgrade;
+	struct git *git;
 };
 
 /* The tables of the replicated state, one list per subsystem. All lists end with NULL. */

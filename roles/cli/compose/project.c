@@ -51,7 +51,8 @@ static void begin(struct project *p, const char *cwd)
 	compose_init(&p->compose, &disk, cwd);
 	for (char **variable = environ; *variable; variable++) {
 		struct str name, value;
-		if (parse_pair(str_of(*variable), &name, &value))
+		if (parse_pair(str_of(*variable), &name, &value) &&
+		    !str_eq(name, str_of(getenv("DCOS_COMPOSE_HIDE")))) /* a pusher's token */
 			dom_put_text(p->compose.variables, arena_str(a, name), arena_str(a, value));
 	}
 }

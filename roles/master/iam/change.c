@@ -142,12 +142,20 @@ struct foreign {
 static void on_foreign(struct iam_commit *c, const struct err *e)
 {
 	struct foreign *f = container_of(c, struct foreign, commit);
-	if (e->code != 0)
+	if (f->req && e->code != 0)
 		rpc_fail(f->req, e);
-	else
+	else if (f->req)
 		rpc_reply(f->req, STR(""));
 	list_remove(&f->link);
 	free(f);
+}
+
+void iam_change_encoded(struct iam *iam, struct str change, struct rpc_req *req)
+{
+	struct foreign *f = xcalloc(1, sizeof(*f));
+	f->req = req;
+	list_push(&iam->foreign, &f->link);
+	iam_commit_start(iam, &f->commit, change, CHANGE_TIMEOUT_US, on_foreign);
 }
 
 static void serve_change(struct rpc_peer *p, struct rpc_req *req, struct str payload)
@@ -160,10 +168,7 @@ static void serve_change(struct rpc_peer *p, struct rpc_req *req, struct str pay
 		rpc_fail(req, &e);
 		return;
 	}
-	struct foreign *f = xcalloc(1, sizeof(*f));
-	f->req = req;
-	list_push(&m->iam->foreign, &f->link);
-	iam_commit_start(m->iam, &f->commit, payload, CHANGE_TIMEOUT_US, on_foreign);
+	iam_change_encoded(m->iam, payload, req);
 }
 
 const struct rpc_method iam_rpc_methods[] = {

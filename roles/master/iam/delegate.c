@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/iam/delegate.h"
 
+#include "net/protobuf/pb_util.h"
 #include "roles/master/iam/iam_int.h"
 
 int delegate_list(struct iam *iam, struct arena *a, iam_User **out, size_t *out_count,
@@ -49,4 +50,14 @@ void delegate_delete(struct iam *iam, struct http_req *r, char *uid)
 	const iam_Change change = { .has_kind = true, .kind = iam_Kind_USER_DELETE, .uid = uid };
 	r->arg = iam;
 	iam_change(r, &change, NULL, delegate_on_deleted);
+}
+
+void delegate_drop(struct iam *iam, const char *uid)
+{
+	AUTO_BUF struct buf encoded = BUF_INIT;
+	const iam_Change change = { .has_kind = true,
+				    .kind = iam_Kind_USER_DELETE,
+				    .uid = (char *)uid };
+	if (pb_write(iam_Change_fields, &change, &encoded, NULL) == 0)
+		iam_change_encoded(iam, buf_view(&encoded), NULL);
 }

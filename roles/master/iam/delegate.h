@@ -15,3 +15,5 @@ int delegate_list(struct iam *iam, struct arena *a, iam_User **out, size_t *out_
 void delegate_create(struct iam *iam, struct http_req *r, iam_User *user);
 /* Answers r once the nodes refuse the token. */
 void delegate_delete(struct iam *iam, struct http_req *r, char *uid);
+/* Leader only, for a token that nobody holds any more. After a failure it is still listed. */
+void delegate_drop(struct iam *iam, const char *uid);

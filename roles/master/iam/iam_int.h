@@ -73,6 +73,8 @@ struct iam_ask {
  * Apply `c`, through the leader if necessary. done is called once `c` is in effect (in_effect.h).
  */
 void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)(struct http_req *r, void *arg, const struct err *e));
+/* Leader only. `req` gets the outcome, unless it is NULL. */
+void iam_change_encoded(struct iam *iam, struct str change, struct rpc_req *req);
 /* Call done once store_read reflects all changes acknowledged so far. */
 void iam_freshen(struct http_req *r, void *arg, void (*done)(struct http_req *r, void *arg, const struct err *e));
 /* Call done once root of this machine has a token, or will get none soon. */

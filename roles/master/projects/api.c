@@ -7,6 +7,7 @@
 #include "net/json_request.h"
 #include "roles/compose/release/derive.h"
 #include "roles/compose/release/order.h"
+#include "roles/master/git/git.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/definition/ids.h"
@@ -410,8 +411,10 @@ static void project_delete(struct http_req *r)
 {
 	const char *id = id_in_path(r);
 	struct project_slot *s;
-	if (!serves(r, project_delete) || !admits(r, id, MAY_DELETE, project_delete) ||
-	    !open_slot(r, id, NULL, &s))
+	if (!serves(r, project_delete) || !admits(r, id, MAY_DELETE, project_delete))
+		return;
+	git_forget(((struct projects *)r->arg)->master->git, id); /* even without a release */
+	if (!open_slot(r, id, NULL, &s))
 		return;
 	driver_cancel_pending(s, "the project was removed");
 	slot_remove(s);

@@ -3,6 +3,7 @@
 
 #include "roles/master/cosmos/cosmos.h"
 #include "roles/master/domains/domains.h"
+#include "roles/master/git/git.h"
 #include "roles/master/iam/problems.h"
 #include "roles/master/marathon/api/rebalance.h"
 #include "roles/master/marathon/problems.h"
@@ -21,7 +22,7 @@ static void (*const finders[])(struct master *m, struct problem_list *l) = {
 	marathon_find_problems,  metronome_find_problems, storage_find_problems,
 	reboot_find_problems,    domains_find_problems,   tenants_find_problems,
 	overlay_find_problems,   cosmos_find_problems,    upgrade_find_problems,
-	rebalance_find_problems,
+	rebalance_find_problems, git_find_problems,
 };
 
 void finders_run(struct master *m, struct problem_list *l)

@@ -214,6 +214,11 @@ static void unauthorized(struct http_req *r)
 {
 	static const char login_text[] = "This cluster requires a login: run `dcos auth login`, or open /login in a browser.";
 	const struct access_door *door = r->arg;
+	if (door->front && str_starts(r->path, STR("/git/")) && !http_req_header(r, "Sec-Fetch-Site").p) {
+		http_set_header(r, "WWW-Authenticate", "Basic realm=\"dcos\"");     /* git knows no other */
+		http_reply_text(r, 401, "The password is no valid deploy token; make one with `dcos compose token create NAME`.");
+		return;
+	}
 	http_set_header(r, "WWW-Authenticate", "%s", door->challenge ? door->challenge : "acsjwt");
 	if (wants_page(r)) {
 		reply_page(r, 401, "Authorization Required", login_text, "/login");

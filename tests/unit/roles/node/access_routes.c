@@ -26,6 +26,7 @@
 #include "roles/master/exhibitor/exhibitor.h"
 #include "roles/master/explain/explain.h"
 #include "roles/master/history/history.h"
+#include "roles/master/git/git.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/kv/keyval.h"
 #include "roles/master/marathon/api/api_int.h"
@@ -66,7 +67,7 @@ static struct route adminrouter_routes[128], agent_router_routes[128];
 static const struct { const char *name; const struct route *rows; bool front; } tables[] = {
 	FRONT(adminrouter_routes), FRONT(cosmos_routes), FRONT(explain_routes), FRONT(history_routes),
 	FRONT(alert_routes), FRONT(reboot_routes), FRONT(status_routes), FRONT(storage_routes), FRONT(tenant_routes),
-	FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
+	FRONT(git_routes), FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
 	FRONT(page_routes), FRONT(project_routes), FRONT(secret_store_routes), FRONT(domains_routes),
 	/* the other ports of masters */
 	INNER(adminrouter_metrics_routes), INNER(exhibitor_metrics_routes), INNER(exhibitor_routes), INNER(keyval_routes),
@@ -99,7 +100,7 @@ static const char *const open_paths[] = {
 	"/acs/api/v1/auth/login", "/acs/api/v1/auth/logout", "/acs/api/v1/auth/oidc/callback",
 	"/acs/api/v1/auth/providers", "/acs/api/v1/uiconfig", "/api/v1/executor",
 	"/assets/{version}/{*name}", "/ca/cacerts.jks", "/ca/dcos-ca.crt", "/ca/services.crt",
-	"/dcos-history-service/ping", "/dcos-metadata/bootstrap-config.json",
+	"/dcos/v1/git/hooks/{*id}", "/dcos-history-service/ping", "/dcos-metadata/bootstrap-config.json",
 	"/dcos-metadata/dcos-version.json", "/dcos-metadata/ui-config.json", "/dcos-node",
 	"/dcos/v1/security", "/dcos/v1/standing", "/edge/v1/applied", "/edge/v1/stream", "/exhibitor",
 	"/exhibitor/exhibitor/v1/cluster/status", "/health", "/help", "/login", "/marathon",

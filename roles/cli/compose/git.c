@@ -1,0 +1,468 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `dcos compose remote`, `follow`, `unfollow` and `previews`: clients of dist/docs/git-api.md. */
+#include <stdio.h>
+
+#include "net/base/parse.h"
+#include "net/dom_json.h"
+#include "net/http/http.h"
+#include "roles/cli/compose/project_int.h"
+#include "roles/cli/progress.h"
+
+#define GIT_API       "/dcos/v1/git"
+#define LOOK_EVERY_US (200 * MSEC)
+#define COMMIT_SHOWN  8
+#define BOM           "\xef\xbb\xbf"
+
+/* -f names files of the repository, which need not be here. A lone Dockerfile's project is its folder. */
+static int open_project(struct project *p, struct cli *c, struct err *e)
+{
+	AUTO_FREE char *cwd = getcwd(NULL, 0);
+	const int rc = project_open(p, c, NEEDS_NAME, 0, e);
+	if (rc != E_NOTFOUND || !cwd || access("Dockerfile", F_OK) != 0)
+		return rc == E_NOTFOUND ? err_set(e, rc,
+						  "there is no compose.yaml or Dockerfile here; "
+						  "name the project with -p")
+					: rc;
+	c->flags.compose.project = xstrdup(compose_id(&p->compose, "/", strrchr(cwd, '/') + 1) + 1);
+	project_close(p);
+	*p = (struct project){ 0 };
+	*e = (struct err){ 0 };
+	return project_open(p, c, NEEDS_NAME, 0, e);
+}
+
+/* *out may hold an earlier answer. */
+static int call(struct project *p, enum http_method method, const char *list, const char *query,
+		const struct dom *body, struct answer *out, struct err *e)
+{
+	AUTO_FREE char *path = client_path(list, p->to.group, query);
+	answer_fini(out);
+	const int rc =
+		client_call(p->cli, method, path, body ? project_json(body) : NULL, NULL, out, e);
+	if (rc == E_NOTFOUND && method == PUT)
+		return err_set(e, E_UNSUPPORTED,
+			       "the cluster does not deploy from git before its masters run 0.4.0; "
+			       "see `dcos-node help upgrades`");
+	return rc;
+}
+
+static int get(struct project *p, struct answer *out, struct err *e)
+{
+	return call(p, GET, GIT_API "/projects", "?embed=logs", NULL, out, e);
+}
+
+static int put(struct project *p, const struct dom *patch, struct answer *out, struct err *e)
+{
+	return call(p, PUT, GIT_API "/projects", "", patch, out, e);
+}
+
+/* The address that the user has set up, and not that of the master which has answered. */
+static const char *address_of(struct project *p, yyjson_val *project, const char *path_at)
+{
+	struct str url = str_of(p->cli->own_url ? p->cli->own_url : p->cli->urls[0]);
+	url.len -= str_ends(url, STR("/"));
+	return arena_printf(&p->facts, STR_FMT "%s", STR_ARG(url), json_str(project, path_at, ""));
+}
+
+/* ---- flags become settings ---- */
+
+/* A flag with an empty value empties the list. */
+static void put_list(struct dom *patch, const char *key, const char *lines)
+{
+	for (struct str rest = str_of(lines); rest.p;) {
+		const struct str line = str_cut(&rest, '\n');
+		dom_put_text(dom_open(patch, key, DOM_LIST), NULL,
+			     line.len > 0 ? arena_str(patch->arena, line) : NULL);
+	}
+}
+
+static void put_amount(struct dom *patch, const char *key, double amount)
+{
+	if (amount > 0)
+		dom_put_number(patch, key, amount);
+}
+
+static int put_file(struct dom *patch, const char *key, const char *path, struct err *e)
+{
+	AUTO_BUF struct buf content = { .max = LIMIT_GIT_SETTINGS_BYTES };
+	if (!path)
+		return 0;
+	if (cli_read_file(cstr_eq(path, "-") ? NULL : path, &content, e) != 0)
+		return e->code;
+	struct str text = buf_view(&content);
+	text = str_from(text, str_starts(text, STR(BOM)) ? strlen(BOM) : 0);
+	while (str_ends(text, STR("\n")) || str_ends(text, STR("\r")))
+		text.len--;
+	if (!str_is_text(text))
+		return err_set(e, E_INVALID, "'%s' is not UTF-8; save it as UTF-8", path);
+	dom_put_text(patch, key, arena_str(patch->arena, str_trim(text)));
+	return 0;
+}
+
+static struct dom *common_settings(struct project *p)
+{
+	const struct cli_flags *f = &p->cli->flags;
+	struct dom *patch = dom_new(&p->facts, DOM_MAP);
+	dom_put_text(patch, "branch", f->git.branch);
+	put_list(patch, "domains", f->compose.domains);
+	put_list(patch, "files", f->git.files);
+	put_list(patch, "profiles", f->compose.profiles);
+	return patch;
+}
+
+/* ---- showing and waiting ---- */
+
+static yyjson_val *production_of(yyjson_val *project)
+{
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(project, "deployments"), i, n, row)
+		if (!json_bool(row, "preview", false))
+			return row;
+	return NULL;
+}
+
+static bool is_in(yyjson_val *row, const char *state)
+{
+	return cstr_eq(json_str(row, "state", ""), state);
+}
+
+/* The cluster keeps only a log's end, so the new text begins with some last lines of the old one. */
+static void print_news(struct buf *printed, const char *log)
+{
+	struct str overlap = buf_view(printed);
+	while (overlap.len > 0 && !str_starts(str_of(log), overlap))
+		(void)str_cut(&overlap, '\n');
+	(void)fputs(log + overlap.len, stderr);
+	buf_reset(printed);
+	buf_puts(printed, log);
+}
+
+/* Waits until the leader has nothing left to do. `since`: production's log is shown unless it began then. */
+static int await(struct project *p, const char *since, struct answer *a, struct err *e)
+{
+	AUTO_BUF struct buf printed = BUF_INIT;
+	client_begin_wait(p->cli, cli_wait_end_us(p->cli));
+	while (!p->cli->interrupted && get(p, a, e) == 0) {
+		yyjson_val *row = production_of(answer_json(a));
+		const char *trouble = json_str(answer_json(a), "trouble", NULL);
+		if (since && !cstr_eq(json_str(row, "time", ""), since))
+			print_news(&printed, json_str(row, "log", ""));
+		if (!json_bool(answer_json(a), "checking", false))
+			return trouble ? err_set(e, E_CONFLICT, "%s", trouble) : 0;
+		client_pause(p->cli, LOOK_EVERY_US);
+	}
+	return p->cli->interrupted ? err_set(e, E_CLOSED,
+					     "the cluster goes on; see `dcos compose follow` or "
+					     "`previews list`")
+				   : e->code;
+}
+
+static void print_rows(struct project *p, yyjson_val *project, bool only_previews)
+{
+	struct table *t = table_new("<BRANCH|<COMMIT|<STATE|<PROJECT|<HOST|~NOTE");
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(project, "deployments"), i, n, row) {
+		const char *note = json_str(row, "reason",
+					    json_str(row, "warning", json_str(row, "message", "")));
+		const char *commit =
+			arena_printf(&p->facts, "%.*s", COMMIT_SHOWN, json_str(row, "commit", ""));
+		if (!only_previews || json_bool(row, "preview", false))
+			table_add(t, (const char *[]){ json_str(row, "branch", ""), commit,
+						       json_str(row, "state", ""),
+						       json_str(row, "project", ""),
+						       json_str(row, "host", ""), note });
+	}
+	table_print(t);
+	table_free(t);
+}
+
+static void print_failures(yyjson_val *project)
+{
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(project, "deployments"), i, n, row)
+		if (is_in(row, "failed") && json_str(row, "log", "")[0])
+			printf("\n%s has failed:\n%s", json_str(row, "branch", ""),
+			       json_str(row, "log", ""));
+}
+
+static void print_repository(struct project *p, yyjson_val *project)
+{
+	printf("%s follows %s, and looks every %lld s\n", p->name,
+	       json_str(project, "repository.url", ""),
+	       (long long)json_int(project, "repository.pollSeconds", 0));
+	if (json_at(project, "webhook"))
+		printf("To deploy at once, add a webhook for pushes and pull requests:\n  Address  "
+		       "%s\n  Secret   %s\n",
+		       address_of(p, project, "webhook.path"),
+		       json_str(project, "webhook.secret", ""));
+	else if (!json_at(project, "repository.forge"))
+		puts("For webhooks and statuses, add --forge github, gitlab or gitea");
+	(void)fflush(stdout);
+}
+
+/* ---- remote and follow ---- */
+
+static int cmd_remote(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	if (open_project(&p, c, e) != 0)
+		return e->code;
+	struct dom *patch = common_settings(&p);
+	const bool is_known = !patch->first && get(&p, &a, &(struct err){ 0 }) == 0;
+	dom_put_text(patch, "name", p.name);
+	if (!is_known && put(&p, patch, &a, e) != 0)
+		return e->code;
+	puts(address_of(&p, answer_json(&a), "remotePath"));
+	return 0;
+}
+
+static int show_following(struct project *p, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	if (get(p, &a, e) != 0)
+		return e->code;
+	yyjson_val *project = answer_json(&a);
+	if (p->cli->flags.json) {
+		print_json(project);
+		return 0;
+	}
+	if (json_at(project, "repository"))
+		print_repository(p, project);
+	else
+		printf("%s follows no repository, and takes pushes at %s\n", p->name,
+		       address_of(p, project, "remotePath"));
+	print_rows(p, project, false);
+	print_failures(project);
+	return json_at(project, "trouble")
+		       ? err_set(e, E_CONFLICT, "%s", json_str(project, "trouble", ""))
+		       : 0;
+}
+
+/* Even an empty patch replaces a deploy token that was revoked. */
+static int change_following(struct project *p, const struct dom *patch, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	const struct cli_flags *f = &p->cli->flags;
+	(void)get(p, &a, &(struct err){ 0 }); /* a new project has none */
+	const char *since =
+		arena_strdup(&p->facts, json_str(production_of(answer_json(&a)), "time", ""));
+	if (put(p, patch, &a, e) != 0)
+		return e->code;
+	if (patch->first && json_at(answer_json(&a), "repository"))
+		print_repository(p, answer_json(&a));
+	if ((f->force || !patch->first) &&
+	    call(p, POST, GIT_API "/checks", f->force ? "?force=true" : "?retry=true", NULL, &a,
+		 e) != 0)
+		return e->code;
+	if (await(p, since, &a, e) != 0)
+		return e->code;
+	yyjson_val *row = production_of(answer_json(&a));
+	if (json_at(row, "warning"))
+		(void)fprintf(stderr, "Warning: %s\n", json_str(row, "warning", ""));
+	return is_in(row, "failed") ? err_set(e, E_CONFLICT,
+					      "%.*s was not deployed; push a correction, or run "
+					      "`dcos compose follow --retry`",
+					      COMMIT_SHOWN, json_str(row, "commit", ""))
+				    : 0;
+}
+
+static int cmd_follow(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	const struct cli_flags *f = &c->flags;
+	if (open_project(&p, c, e) != 0)
+		return e->code;
+	struct dom *patch = common_settings(&p), *repository = dom_new(&p.facts, DOM_MAP);
+	if (c->argc > 0) {
+		dom_put_text(patch, "name", p.name);
+		dom_put_text(repository, "url", c->args[0]);
+	}
+	dom_put_text(repository, "forge", f->git.forge);
+	put_amount(repository, "pollSeconds", (double)f->git.poll_us / SEC);
+	put_list(repository, "allow", f->git.allow);
+	if (put_file(repository, "token", f->git.token_file, e) != 0 ||
+	    put_file(repository, "authority", f->git.ca_file, e) != 0)
+		return e->code;
+	if (repository->first)
+		dom_put(patch, "repository", repository);
+	return patch->first || f->git.retry || f->force ? change_following(&p, patch, e)
+							: show_following(&p, e);
+}
+
+/* ---- endings ---- */
+
+/* A repository that cannot be read does not hinder a removal. branch NULL: of all previews. */
+static int await_removal(struct project *p, const char *branch, struct answer *a, struct err *e)
+{
+	yyjson_val *row;
+	size_t i, n;
+	const int rc = await(p, NULL, a, e);
+	if (rc != 0 && rc != E_CONFLICT)
+		return rc;
+	const char *trouble = json_str(answer_json(a), "trouble", "it has a new commit");
+	yyjson_arr_foreach(json_at(answer_json(a), "deployments"), i, n, row)
+		if (json_at(row, "host") &&
+		    (!branch || cstr_eq(json_str(row, "branch", ""), branch)))
+			return err_set(e, E_CONFLICT, "the preview of %s is still there: %s",
+				       json_str(row, "branch", ""),
+				       json_str(row, "reason", trouble));
+	return 0;
+}
+
+static int turn_off(struct cli *c, bool with_following, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	if (open_project(&p, c, e) != 0 || get(&p, &a, e) != 0)
+		return e->code;
+	struct dom *patch = dom_new(&p.facts, DOM_MAP);
+	(void)dom_open(patch, "previews", DOM_NULL);
+	if (with_following)
+		(void)dom_open(patch, "repository", DOM_NULL);
+	if (put(&p, patch, &a, e) != 0 || await_removal(&p, NULL, &a, e) != 0)
+		return e->code;
+	printf("%s %shas no previews; its own services stay\n", p.name,
+	       with_following ? "follows no repository and " : "");
+	return 0;
+}
+
+static int cmd_unfollow(struct cli *c, struct err *e)
+{
+	return turn_off(c, true, e);
+}
+
+static int cmd_previews_off(struct cli *c, struct err *e)
+{
+	return turn_off(c, false, e);
+}
+
+static int cmd_previews_remove(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_BUF struct buf query = BUF_INIT;
+	buf_puts(&query, "?branch=");
+	url_encode(&query, str_of(c->args[0]));
+	if (open_project(&p, c, e) != 0 ||
+	    call(&p, DELETE, GIT_API "/previews", buf_cstr(&query), NULL, &a, e) != 0 ||
+	    await_removal(&p, c->args[0], &a, e) != 0)
+		return e->code;
+	printf("The preview of %s is removed, until the branch gets a new commit\n", c->args[0]);
+	return 0;
+}
+
+/* ---- previews ---- */
+
+static int put_variables(struct dom *variables, const struct cli_flags *f, struct err *e)
+{
+	struct arena *a = variables->arena;
+	for (struct str rest = str_of(f->env); rest.p;) {
+		struct str value = str_cut(&rest, '\n');
+		const char *name = arena_str(a, str_cut(&value, '='));
+		if (!dom_put_text(variables, name, value.p ? arena_str(a, value) : getenv(name)))
+			return err_set(e, E_USAGE,
+				       "%s has no value; write %s=VALUE, or export it first", name,
+				       name);
+	}
+	for (struct str rest = str_of(f->git.unset), name; parse_item(&rest, &name);)
+		(void)dom_open(variables, arena_str(a, name), DOM_NULL);
+	return 0;
+}
+
+static int cmd_previews_on(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	const struct cli_flags *f = &c->flags;
+	if (open_project(&p, c, e) != 0)
+		return e->code;
+	struct dom *patch = dom_new(&p.facts, DOM_MAP),
+		   *previews = dom_open(patch, "previews", DOM_MAP);
+	dom_put_text(previews, "domain", c->argc > 0 ? c->args[0] : NULL);
+	dom_put_text(previews, "of", f->git.of);
+	put_amount(previews, "days", (double)f->git.life_us / DAY);
+	put_amount(previews, "max", (double)f->git.most);
+	put_amount(previews, "perWeek", (double)f->git.per_week);
+	put_list(previews, "inherit", f->git.inherit);
+	if (put_variables(dom_open(previews, "variables", DOM_MAP), f, e) != 0 ||
+	    put(&p, patch, &a, e) != 0)
+		return e->code;
+	yyjson_val *set = json_at(answer_json(&a), "previews");
+	printf("Up to %lld %s get a preview at BRANCH.%s, for %g days after their last commit\n",
+	       (long long)json_int(set, "max", 0),
+	       cstr_eq(json_str(set, "of", ""), "pulls") ? "pull requests" : "branches",
+	       json_str(set, "domain", ""), json_num(set, "days", 0));
+	(void)fflush(stdout);
+	return await(&p, NULL, &a, e);
+}
+
+static int cmd_previews_list(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	if (open_project(&p, c, e) != 0 || get(&p, &a, e) != 0)
+		return e->code;
+	struct dom *rows = dom_json_read(&p.facts, json_at(answer_json(&a), "deployments"));
+	dom_each(rows, row)
+		if (!dom_true(row, "preview"))
+			dom_remove(rows, row);
+	if (c->flags.json)
+		print_json(dom_json_value(&p.facts, rows));
+	else if (rows->first || json_at(answer_json(&a), "previews"))
+		print_rows(&p, answer_json(&a), true);
+	else
+		puts("Previews are off; `dcos compose previews on DOMAIN` turns them on");
+	return 0;
+}
+
+/* clang-format off */
+#define VALUE(name, field, help)  { name, FLAG_STRING, FLAG_AT(field), NULL, 0, 0, NULL, help }
+#define VALUES(name, field, help) { name, FLAG_LIST,   FLAG_AT(field), NULL, 0, 0, NULL, help }
+#define PROJECT \
+	VALUE("project-name", compose.project, "the project's name (default: its directory's)"), VALUE("p", compose.project, NULL), \
+	VALUE("group", compose.group, "group above the project's own; or DCOS_COMPOSE_GROUP")
+#define SETTINGS \
+	VALUE("branch", git.branch, "the branch of production"), \
+	VALUES("domain", compose.domains, "[SERVICE=]HOST[:PORT]: a public name (repeat)"), \
+	VALUES("file", git.files, "Compose file, from the top of the repository (repeat)"), VALUES("f", git.files, NULL), \
+	VALUES("profile", compose.profiles, "also the services of this profile (repeat)")
+
+static const struct flag project_flags[] = { PROJECT, FLAG_END };
+static const struct flag list_flags[] = { FLAG_JSON, PROJECT, FLAG_END };
+static const struct flag remote_flags[] = { SETTINGS, PROJECT, FLAG_END };
+static const struct flag follow_flags[] = {
+	VALUE("forge", git.forge, "github, gitlab or gitea, for a server of your own"),
+	VALUE("token-file", git.token_file, "file with the forge's access token, or - for stdin"),
+	VALUE("ca-file", git.ca_file, "the forge's private certificate authority"),
+	{ "poll", FLAG_DURATION, FLAG_AT(git.poll_us), "0", 0, DAY, NULL, "time between looks (at first 1m)" },
+	VALUES("allow", git.allow, "a further right of commits, as for a deploy token (repeat)"),
+	{ "retry", FLAG_BOOL, FLAG_AT(git.retry), "false", 0, 0, NULL, "deploy the newest commits again" },
+	{ "force", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "the same, with --force of `up`" },
+	SETTINGS, FLAG_JSON, PROJECT, FLAG_END,
+};
+static const struct flag previews_flags[] = {
+	VALUE("of", git.of, "pulls or branches (at first pulls, if a forge lists them)"),
+	VALUES("env", env, "NAME=VALUE for every preview (repeat)"), VALUES("e", env, NULL),
+	VALUES("unset", git.unset, "remove such a variable (repeat)"),
+	VALUES("inherit", git.inherit, "a stored variable of production to pass on (repeat)"),
+	{ "life", FLAG_DURATION, FLAG_AT(git.life_us), "0", 0, 365 * DAY, NULL, "time after the last commit (at first 7days)" },
+	{ "max", FLAG_INT, FLAG_AT(git.most), "0", 0, LIMIT_GIT_PREVIEWS, NULL, "previews at a time (at first 5)" },
+	{ "per-week", FLAG_INT, FLAG_AT(git.per_week), "0", 0, LIMIT_GIT_BRANCHES, NULL, "new host names a week (at first 20)" },
+	PROJECT, FLAG_END,
+};
+
+const struct command git_commands[] = {
+	{ "compose follow",          "[<url>]",    0, 1, follow_flags,   cmd_follow,          "Deploy each new commit of a repository, or show how that goes" },
+	{ "compose previews",        "",           0, 0, NULL,           NULL,                "Give branches or pull requests a site of their own" },
+	{ "compose previews list",   "",           0, 0, list_flags,     cmd_previews_list,   "List the previews" },
+	{ "compose previews off",    "",           0, 0, project_flags,  cmd_previews_off,    "Remove all previews, and make no more" },
+	{ "compose previews on",     "[<domain>]", 0, 1, previews_flags, cmd_previews_on,     "Make previews below a domain, or change their settings" },
+	{ "compose previews remove", "<branch>",   1, 1, project_flags,  cmd_previews_remove, "Remove one preview with its volumes" },
+	{ "compose remote",          "",           0, 0, remote_flags,   cmd_remote,          "Print the address to which `git push` deploys" },
+	{ "compose unfollow",        "",           0, 0, project_flags,  cmd_unfollow,        "Stop following the repository, and remove the previews" },
+	CMD_END,
+};
+/* clang-format on */

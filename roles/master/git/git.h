@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Deployment from git: pushes, followed repositories and previews (dist/docs/git-api.md). The leader
+ * keeps a record for each project and starts the jobs that do the work (job/job.h). Only records
+ * are replicated; a new leader gets the commits from the next push, or from the forge.
+ */
+#pragma once
+
+#include "net/http/http.h"
+#include "roles/master/master.h"
+#include "roles/master/problems/problems.h"
+
+#define GIT_HOOKS_PATH "/dcos/v1/git/hooks"
+
+struct git;
+
+struct git *git_new(struct master *m);
+void git_free(struct git *g);             /* NULL ok */
+void git_lead(struct git *g, bool leads); /* likewise */
+/* For a project that is purged: ends its following and its previews, and then drops its record. */
+void git_forget(struct git *g, const char *id);
+void git_find_problems(struct master *m, struct problem_list *l);
+
+extern const struct route git_routes[]; /* arg: struct git */

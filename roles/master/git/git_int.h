@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Each file calls only those below it:
+ *
+ *   api.c        the routes
+ *   configure.c  changes settings, and gets the deploy tokens that they need
+ *   remote.c     carries git's requests to a job, and its answers back
+ *   git.c        leadership, and when to look at which project
+ *   jobs.c       the jobs' processes and messages
+ *   records.c    the records (model/agenda.h), in memory and in the key-value service
+ */
+#pragma once
+
+#include "net/dom_json.h"
+#include "net/tls/seal.h"
+#include "roles/master/git/git.h"
+#include "roles/master/git/model/agenda.h"
+
+#define GIT_LEVEL 5
+
+struct git {
+	struct master *master; /* borrowed */
+	uint8_t key[SEAL_KEY_BYTES];
+	struct err trouble;  /* why no request can be served */
+	struct map projects; /* id -> struct git_project; owned. Empty unless this master leads */
+	struct list workers, writes; /* owned */
+	struct loop_timer tick;
+};
+
+struct git_project {
+	struct git *git;
+	char *id;
+	struct arena arena;
+	struct dom *record; /* each save moves it */
+	size_t pushes;      /* jobs that serve git's requests */
+	bool is_checking;
+	int64_t due_us; /* of the next look; INT64_MAX: none */
+	bool is_asked;  /* somebody waits for that look */
+	int64_t checked_unix_us;
+	struct err trouble; /* of the last look */
+};
+
+/* ---- records.c ---- */
+
+int git_records_load(struct git *g, struct err *e);
+/* Fails the writes in progress. No job may be left. */
+void git_records_unload(struct git *g);
+/* Makes a missing project, in memory only. E_TOOBIG. */
+int git_record_open(struct git *g, const char *id, struct git_project **out, struct err *e);
+void git_record_delete(struct git_project *p); /* frees p, which has no job */
+
+struct git_write;
+/* `done` may be NULL. It runs in a later turn, and the write is freed then. */
+struct git_write *git_record_save(struct git_project *p,
+				  void (*done)(void *arg, const struct err *e), void *arg);
+void git_record_abandon(struct git_write *w); /* NULL ok; `done` is not called */
+/* Whether the record's login, "follow" or "previews", still has work to do. */
+bool git_record_needs_login(const struct dom *record, const char *use);
+/* The user of that login, in the arena; NULL if it is missing or revoked. */
+const char *git_record_login_user(const struct git_project *p, struct arena *a, const char *use);
+void git_record_revoke_login(struct git_project *p, const char *use);
+
+/* ---- jobs.c ---- */
+
+struct git_order {
+	struct git_project *project;
+	const char *verb;
+	const char *token; /* the pusher's, or NULL; copied */
+	int io_fd;         /* its standard input and output, or -1; the caller keeps it */
+	/* Called once. `again`: the job has left work. */
+	void (*ended)(void *arg, const struct err *outcome, bool again);
+	void *arg;
+};
+int git_jobs_start(const struct git_order *order, struct err *e);
+/* Connected sockets; the first suits a stream, the second a job. */
+int git_jobs_open_pair(int *out_own_fd, int *out_its_fd, struct err *e);
+/* Ends the jobs of a project, or with NULL all. Each process then ends by itself. */
+void git_jobs_dismiss(struct git *g, const struct git_project *p);
+size_t git_jobs_count(const struct git *g, bool of_pushes);
+/* The end of the output of a row's last task, which may still run. */
+const char *git_jobs_log(const struct git_project *p, struct arena *a, const char *row);
+
+/* ---- git.c ---- */
+
+void git_look_soon(struct git_project *p);
+
+/* ---- remote.c and configure.c answer r, whose client may update the project ---- */
+
+void git_remote_serve(struct git_project *p, struct http_req *r);
+/* Merges r's body into the settings. Once they are stored, `answer` gets r. */
+void git_configure(struct git *g, const char *id, struct http_req *r,
+		   void (*answer)(struct http_req *r));

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One look at a project, and at most one task. Another look follows each task, so the newest commit
+ * wins and production goes first. A webhook only causes a look: nothing of its body is believed.
+ */
+#include "net/base/file.h"
+#include "roles/master/git/job/job.h"
+#include "roles/master/git/model/forge.h"
+
+#define PAGES_MAX 20
+
+static const char *setting(const struct git_job *j, const char *name)
+{
+	return dom_text(dom_at(j->record, "settings.repository"), name, NULL);
+}
+
+static int advise(struct err *e, const char *deed, const char *remedy)
+{
+	const struct err cause = *e;
+	return err_set(e, cause.code, "cannot %s (%.300s); %s", deed, cause.text, remedy);
+}
+
+static int call_forge(struct git_job *j, const struct forge *f, const char *path,
+		      const struct dom *body, yyjson_val **out, struct err *e)
+{
+	const struct git_request request = {
+		.url = arena_printf(&j->arena, "%s%s", forge_api(&j->arena, f, setting(j, "url")),
+				    path),
+		.token = setting(j, "token"),
+		.body = body,
+	};
+	return git_run_request(j, &request, out, e);
+}
+
+/* ---- what the repository has ---- */
+
+/* A server may make its pages smaller than it is asked to, so only an empty one ends the list. */
+static int list_pulls(struct git_job *j, struct dom *out_branches, struct err *e)
+{
+	const struct forge *f = forge_find(setting(j, "forge"));
+	for (int page = 1; page <= PAGES_MAX; page++) {
+		yyjson_val *pulls = NULL, *pull;
+		size_t i, n;
+		int rc = call_forge(j, f, arena_printf(&j->arena, "%s&page=%d", f->pulls, page),
+				    NULL, &pulls, e);
+		if (rc == 0 && !yyjson_is_arr(pulls))
+			rc = err_set(e, E_BADGATEWAY, "the answer is no list");
+		if (rc != 0)
+			return advise(e, "list the pull requests",
+				      "let the access token read them");
+		yyjson_arr_foreach(pulls, i, n, pull)
+			dom_put_text(out_branches, NULL, forge_own_branch(f, pull));
+		if (n == 0)
+			return 0;
+	}
+	return err_set(e, E_TOOBIG, "the open pull requests fill %d pages; close some", PAGES_MAX);
+}
+
+static int find_others(struct git_job *j, struct str listing, struct git_heads *heads,
+		       struct err *e)
+{
+	const bool of_pulls = cstr_eq(dom_text(j->record, "settings.previews.of", ""), "pulls");
+	struct dom *pulls = dom_new(&j->arena, DOM_LIST), *others = dom_new(&j->arena, DOM_MAP);
+	if (of_pulls && list_pulls(j, pulls, e) != 0)
+		return e->code;
+	for (const char *name, *commit;
+	     git_wire_next_branch(&j->arena, &listing, &name, &commit);) {
+		if (!cstr_eq(name, heads->branch) && (!of_pulls || dom_lists(pulls, name)))
+			dom_put_text(others, name, commit);
+		if (others->count > LIMIT_GIT_BRANCHES)
+			return err_set(e, E_TOOBIG,
+				       "more than %d branches ask for a preview; delete some",
+				       LIMIT_GIT_BRANCHES);
+	}
+	heads->others = others;
+	return 0;
+}
+
+/* GitLab redirects an address without .git, and the other forges take both. */
+static const char *clone_url(struct git_job *j)
+{
+	struct str url = str_of(setting(j, "url"));
+	url.len -= str_ends(url, STR("/"));
+	const bool is_whole = !setting(j, "forge") || str_ends(url, STR(".git"));
+	return arena_printf(&j->arena, STR_FMT "%s", STR_ARG(url), is_whole ? "" : ".git");
+}
+
+/* After an error, *out has what is known. */
+static int find_heads(struct git_job *j, struct git_heads *out, struct err *e)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	if (git_cache_create(j, e) != 0)
+		return e->code;
+	if (git_run(j, GIT_WORDS("ls-remote", "--symref", clone_url(j), "HEAD", "refs/heads/*"),
+		    &(struct git_io){ .out = &listing }, e) != 0) {
+		if (strstr(e->text, "could not read Username"))
+			(void)err_set(e, E_DENIED,
+				      "it is private or missing, and no valid token was given");
+		return advise(e, "read the repository", "check its address and access token");
+	}
+	struct str rest = buf_view(&listing);
+	const char *usual = git_wire_default_branch(&j->arena, rest);
+	out->branch = dom_text(j->record, "settings.branch", usual ? usual : "main");
+	for (const char *name, *commit; git_wire_next_branch(&j->arena, &rest, &name, &commit);)
+		if (cstr_eq(name, out->branch))
+			out->commit = commit;
+	if (!out->commit)
+		return err_set(e, E_NOTFOUND,
+			       "the repository has no branch %s; push it, or name another",
+			       out->branch);
+	return dom_at(j->record, "settings.previews") ? find_others(j, buf_view(&listing), out, e)
+						      : 0;
+}
+
+/* The branch may have moved on since it was listed. */
+static int fetch(struct git_job *j, struct git_task *t, struct err *e)
+{
+	AUTO_BUF struct buf commit = BUF_INIT;
+	const char *refs = arena_printf(&j->arena, "+" GIT_BRANCHES "%s:" GIT_LAST_REF, t->branch);
+	if (git_cache_has_room(j, LIMIT_GIT_PACK_BYTES, e) != 0)
+		return e->code;
+	j->has_grown = true;
+	if (git_run(j, GIT_WORDS("fetch", "-q", "--depth=1", "--no-tags", clone_url(j), refs), NULL,
+		    e) != 0 ||
+	    git_run(j, GIT_WORDS("rev-parse", GIT_LAST_REF), &(struct git_io){ .out = &commit },
+		    e) != 0) {
+		(void)file_remove_tree(j->git_dir,
+				       NULL); /* it may be the cause, or hold half a pack */
+		if (!strstr(e->text, "File too large"))
+			return advise(e, "fetch the branch", "the next look tries again");
+		return err_set(e, E_TOOBIG,
+			       "the commit has more than %lld MB when packed; keep large data in a "
+			       "volume or a base image",
+			       LIMIT_GIT_PACK_BYTES / MIB);
+	}
+	struct str rest = buf_view(&commit);
+	t->commit = arena_str(&j->arena, str_cut(&rest, '\n'));
+	return 0;
+}
+
+/* ---- statuses ---- */
+
+/* A repository may be public, and a failure's reason may quote a log, so the forge gets no reason. */
+static int send_status(struct git_job *j, const char *commit, const char *host,
+		       enum commit_status status, struct err *e)
+{
+	static const char *const descriptions[COMMIT_STATUSES] = {
+		"Deploying", "Deployed", "Failed; `dcos compose follow` shows why"
+	};
+	const struct forge *f = forge_find(setting(j, "forge"));
+	struct dom *body = dom_new(&j->arena, DOM_MAP);
+	if (!f || !setting(j, "token"))
+		return 0;
+	dom_put_text(body, "state", f->statuses[status]);
+	dom_put_text(body, "context",
+		     arena_printf(&j->arena, "dcos%s%s", j->id, host ? "/preview" : ""));
+	dom_put_text(body, "description", descriptions[status]);
+	dom_put_text(body, "target_url",
+		     host ? arena_printf(&j->arena, "https://%s/", host) : NULL);
+	return call_forge(j, f, arena_printf(&j->arena, "/statuses/%s", commit), body, NULL, e);
+}
+
+/* What the forge does not take is sent again at the next look. */
+static void report_outcomes(struct git_job *j)
+{
+	dom_each(dom_at(j->record, "state.deployments"), row) {
+		const char *state = dom_text(row, "state", "");
+		const bool is_good = cstr_eq(state, GIT_SUCCEEDED);
+		struct err e = { 0 };
+		if (dom_true(row, "reported") || (!is_good && !cstr_eq(state, GIT_FAILED)))
+			continue;
+		if (send_status(j, dom_text(row, "commit", ""), dom_text(row, "host", NULL),
+				is_good ? COMMIT_GOOD : COMMIT_BAD, &e) == 0) {
+			dom_put_bool(row, "reported", true);
+			dom_remove(row, dom_find(row, "warning"));
+			continue;
+		}
+		(void)advise(&e, "set the commit's status", "let the access token write statuses");
+		dom_put_text(row, "warning", arena_strdup(&j->arena, e.text));
+	}
+}
+
+/* ---- the look ---- */
+
+/* Only the pusher has the commit of a push that lost its master. */
+static void fail_lost_pushes(struct git_job *j)
+{
+	dom_each(dom_at(j->record, "state.deployments"), row)
+		if (cstr_eq(dom_text(row, "state", ""), GIT_DEPLOYING))
+			git_agenda_end(
+				j->record,
+				&(struct git_task){ .deed = GIT_DEPLOY, .project = row->key },
+				"the leading master stopped during the push; push again");
+}
+
+/* A task's own failure is in its row, and is no error here. */
+static int carry_out(struct git_job *j, struct git_task *t, struct err *e)
+{
+	struct err failure = { 0 };
+	const int rc = t->deed == GIT_DEPLOY ? fetch(j, t, &failure) : 0;
+	if (rc == E_TOOBIG) {
+		(void)git_agenda_begin(j->record, t, j->read_unix_us);
+		git_agenda_end(j->record, t, failure.text);
+	} else if (rc != 0) {
+		return err_set(e, rc, "%s", failure.text);
+	} else {
+		if (t->deed == GIT_DEPLOY) /* the outcome's status is the one that counts */
+			(void)send_status(j, t->commit, t->host, COMMIT_PENDING,
+					  &(struct err){ 0 });
+		(void)git_deploy(j, t, &failure);
+	}
+	j->has_more = true;
+	return 0;
+}
+
+/* Previews expire even while the repository cannot be read. */
+int git_check(struct git_job *j, struct err *e)
+{
+	struct git_heads heads = { 0 };
+	int rc = git_cache_take_turn(j, e);
+	if (rc != 0)
+		return rc;
+	if (setting(j, "url"))
+		rc = find_heads(j, &heads, e);
+	else
+		fail_lost_pushes(j);
+	struct git_task task = git_agenda_next(j->record, &heads, j->read_unix_us);
+	if (task.deed != GIT_REST && carry_out(j, &task, e) != 0)
+		rc = e->code;
+	if (heads.commit)
+		report_outcomes(j);
+	return git_leader_save(j, e) != 0 ? e->code : rc;
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The client's root directory. Paths and links of a commit are resolved in it, so they lead to
+ * nothing of the master. This file runs as root, and therefore follows no link in the tree.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "net/base/file.h"
+#include "net/base/read_whole.h"
+#include "roles/master/git/job/job.h"
+#include "roles/node/machine/authorities.h"
+
+#define ENTRY_BYTES (4 * KIB) /* that a file takes at least */
+#define USUAL_PORT  80
+
+static const char *inside(struct git_job *j, const char *path)
+{
+	return arena_printf(&j->arena, "%s%s", j->jail, path);
+}
+
+static int create(struct git_job *j, const char *path, mode_t mode, struct str content,
+		  struct err *e)
+{
+	AUTO_FD int fd = open(inside(j, path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+	if (fd < 0 || fchmod(fd, mode) != 0 || file_write_all(fd, content) != 0)
+		return err_sys(e, "write %s for the deployment", path);
+	return 0;
+}
+
+static int copy_in(struct git_job *j, const char *path, mode_t mode, struct err *e)
+{
+	AUTO_BUF struct buf content = BUF_INIT;
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (read_whole(fd, &content) != 0)
+		return errno == ENOENT ? 0 : err_sys(e, "read %s", path);
+	return create(j, path, mode, buf_view(&content), e);
+}
+
+/* The client starts itself again by /proc/self/exe. For `pull_policy` it asks registries. */
+int git_checkout_jail(struct git_job *j, struct err *e)
+{
+	static const char *const of_root[] = { "",          "/dev",           "/etc",
+					       "/etc/ssl",  "/etc/ssl/certs", "/proc",
+					       "/proc/self" };
+	AUTO_BUF struct buf authorities = BUF_INIT;
+	if (file_remove_tree(j->jail, e) != 0)
+		return e->code;
+	for (size_t i = 0; i < ARRAY_LEN(of_root); i++)
+		if (git_cache_make_dir(inside(j, of_root[i]), false, e) != 0)
+			return e->code;
+	(void)read_authorities(NULL, &authorities, &(struct err){ 0 }); /* few projects need them */
+	if (git_cache_make_dir(inside(j, "/tmp"), true, e) != 0 ||
+	    git_cache_make_dir(inside(j, GIT_TREE), true, e) != 0 ||
+	    copy_in(j, "/proc/self/exe", 0755, e) != 0 ||
+	    copy_in(j, "/etc/resolv.conf", 0644, e) != 0 ||
+	    create(j, "/dev/null", 0666, STR(""), e) != 0)
+		return e->code;
+	return create(j, "/etc/ssl/certs/ca-certificates.crt", 0644, buf_view(&authorities), e);
+}
+
+/* A few small objects can stand for a huge tree, so it is measured before it is written. */
+static int measure(struct git_job *j, const char *commit, struct err *e)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	struct git_tree_size size;
+	if (git_run(j, GIT_WORDS("ls-tree", "-r", "-t", "-l", "-z", commit),
+		    &(struct git_io){ .out = &listing }, e) != 0 ||
+	    git_wire_measure_tree(buf_view(&listing), &size, e) != 0)
+		return e->code;
+	if (size.submodules > 0)
+		git_leader_say(j, "Warning: submodules are not fetched, and stay empty; commit "
+				  "their files if the project needs them");
+	return git_cache_has_room(j, size.bytes + (int64_t)size.entries * ENTRY_BYTES, e);
+}
+
+static bool is_in_tree(struct git_job *j, const char *name)
+{
+	struct stat st;
+	return lstat(arena_printf(&j->arena, "%s" GIT_TREE "/%s", j->jail, name), &st) == 0;
+}
+
+/* A file at the top of the tree. One that is missing, or is a link, counts as empty. */
+static void read_plain(struct git_job *j, const char *path, struct buf *out)
+{
+	AUTO_FD int fd = open(inside(j, path), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	(void)read_whole(fd, out);
+}
+
+static bool has_compose_file(struct git_job *j)
+{
+	static const char *const names[] = { "compose.yaml", "compose.yml", "docker-compose.yaml",
+					     "docker-compose.yml" };
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (is_in_tree(j, names[i]))
+			return true;
+	return dom_first(dom_at(j->record, "settings.files"));
+}
+
+/* As an env_file, .env brings all stored variables along. */
+static int wrap_dockerfile(struct git_job *j, struct err *e)
+{
+	AUTO_BUF struct buf dockerfile = { .max = LIMIT_YAML_BYTES };
+	if (!is_in_tree(j, "Dockerfile"))
+		return err_set(
+			e, E_INVALID,
+			"the commit has no compose.yaml or Dockerfile at its top; add one, or "
+			"name the file with -f of `dcos compose remote` or `follow`");
+	read_plain(j, GIT_TREE "/Dockerfile", &dockerfile);
+	const unsigned exposed = git_wire_exposed_port(buf_view(&dockerfile));
+	const unsigned port = exposed != 0 ? exposed : USUAL_PORT;
+	git_leader_say(j,
+		       "The Dockerfile becomes the service web, on port %u unless the variable "
+		       "PORT names another",
+		       port);
+	const char *text = arena_printf(&j->arena,
+					"services:\n"
+					"  web:\n"
+					"    build: .\n"
+					"    restart: unless-stopped\n"
+					"    env_file: [{path: .env, required: false}]\n"
+					"    environment: [\"PORT=${PORT:-%u}\"]\n"
+					"    expose: [\"${PORT:-%u}\"]\n",
+					port, port);
+	return create(j, GIT_TREE "/compose.yaml", 0644, str_of(text), e);
+}
+
+static void write_variable(struct buf *out, const struct dom *variable)
+{
+	buf_printf(out, "\n%s=\"", variable->key);
+	for (const char *p = variable->text; *p; p++)
+		if (strchr("\\\"$\r", *p))
+			buf_printf(out, "\\%c", *p == '\r' ? 'r' : *p);
+		else
+			buf_putc(out, *p);
+	buf_puts(out, "\"\n");
+}
+
+static int add_variables(struct git_job *j, const struct dom *variables, struct err *e)
+{
+	AUTO_BUF struct buf text = { .max = LIMIT_YAML_BYTES };
+	read_plain(j, GIT_TREE "/.env", &text);
+	dom_each(variables, variable)
+		write_variable(&text, variable);
+	if (!buf_ok(&text))
+		return err_set(e, E_TOOBIG, "the commit's .env is too large; remove variables");
+	(void)unlink(inside(j, GIT_TREE "/.env")); /* create() fails if something is left */
+	return create(j, GIT_TREE "/.env", 0644, buf_view(&text), e);
+}
+
+int git_checkout(struct git_job *j, const char *commit, const struct dom *variables, struct err *e)
+{
+	const struct git_io io = { .file_bytes = LIMIT_GIT_TREE_BYTES };
+	if (measure(j, commit, e) != 0 ||
+	    git_run(j,
+		    GIT_WORDS("--work-tree", inside(j, GIT_TREE), "read-tree", "--reset", "-u",
+			      commit),
+		    &io, e) != 0 ||
+	    (variables && add_variables(j, variables, e) != 0))
+		return e->code;
+	return has_compose_file(j) ? 0 : wrap_dockerfile(j, e);
+}

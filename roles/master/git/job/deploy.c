@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Pushes, followed branches and previews all end here, in the `dcos compose up` that users run. */
+#include "roles/master/git/job/job.h"
+#include "roles/master/marathon/definition/ids.h"
+
+#define COMMIT_SHOWN 8
+
+/* A preview's token has no right on production, so a branch's files reach nothing of that. */
+static const char *token_for(const struct git_job *j, const char *project)
+{
+	return cstr_eq(project, j->id) ? dom_text(j->record, "logins.follow.token", j->pusher_token)
+				       : dom_text(j->record, "logins.previews.token", NULL);
+}
+
+static int read_project(struct git_job *j, const char *project, yyjson_val **out, struct err *e)
+{
+	const struct git_request request = {
+		.url = arena_printf(&j->arena, "%s/dcos/v1/compose/projects%s?embed=variables",
+				    j->cluster_url, project),
+		.token = token_for(j, project),
+		.is_own = true,
+	};
+	return git_run_request(j, &request, out, e);
+}
+
+static struct dom *command_of(struct git_job *j, const char *const *words)
+{
+	struct dom *all = dom_new(&j->arena, DOM_LIST);
+	for (dom_put_text(all, NULL, "dcos"); *words; words++)
+		dom_put_text(all, NULL, *words);
+	return all;
+}
+
+/* As one word, so that no value can be taken for a flag. */
+static void add_flag(struct dom *words, const char *name, const char *value)
+{
+	dom_put_text(words, NULL, arena_printf(words->arena, "--%s=%s", name, value));
+}
+
+static void add_flags(struct dom *words, const char *name, const struct dom *values)
+{
+	dom_each(values, value)
+		add_flag(words, name, value->text);
+}
+
+/* name NULL: as its group. */
+static void add_project(struct dom *words, const char *id, const char *name)
+{
+	add_flag(words, "group", path_parent(words->arena, id));
+	add_flag(words, "project-name", name ? name : strrchr(id, '/') + 1);
+}
+
+/* ---- deploying ---- */
+
+static int describe(struct git_job *j, const char *commit, struct dom *row, struct err *e)
+{
+	static const char *const texts[] = { "author", "message" };
+	AUTO_BUF struct buf out = { .max = LIMIT_GIT_LISTING_BYTES };
+	if (git_run(j, GIT_WORDS("log", "-1", "--format=%an%n%s", commit, "--"),
+		    &(struct git_io){ .out = &out }, e) != 0)
+		return e->code;
+	struct str rest = buf_view(&out);
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		dom_put_text(
+			row, texts[i],
+			git_wire_text(&j->arena, str_cut(&rest, '\n'), LIMIT_RELEASE_TEXT_BYTES));
+	return 0;
+}
+
+static struct dom *preview_variables(struct git_job *j, yyjson_val *production)
+{
+	struct dom *variables = dom_new(&j->arena, DOM_MAP);
+	yyjson_val *stored = json_at(production, "variables.stored");
+	dom_each(dom_at(j->record, "settings.previews.inherit"), name)
+		if (!dom_put_text(variables, name->text,
+				  yyjson_get_str(yyjson_obj_get(stored, name->text))))
+			git_leader_say(j, "Warning: %s has no stored variable %s to pass on", j->id,
+				       name->text);
+	dom_each(dom_at(j->record, "settings.previews.variables"), variable)
+		dom_put_text(variables, variable->key, variable->text);
+	return variables;
+}
+
+/* A clone renames its sites, and must learn of those that are not in the files. */
+static void add_sites_of(struct git_job *j, struct dom *words, yyjson_val *production)
+{
+	const unsigned before = words->count;
+	dom_each(dom_json_read(&j->arena, json_at(production, "releases")), release)
+		dom_each(dom_true(release, "current") ? dom_find(release, "services") : NULL,
+			 service)
+			dom_each(dom_find(service, "domains"), domain)
+				add_flag(words, "domain",
+					 arena_printf(&j->arena, "%s=%s", service->key,
+						      domain->text));
+	if (words->count == before)
+		add_flags(words, "domain", dom_at(j->record, "settings.domains"));
+}
+
+static struct dom *up_command(struct git_job *j, const struct git_task *t, yyjson_val *production)
+{
+	struct dom *words =
+		command_of(j, GIT_WORDS("compose", "up", "-d", "--build", "--remove-orphans"));
+	const struct dom *settings = dom_find(j->record, "settings");
+	add_flags(words, "file", dom_find(settings, "files"));
+	add_flags(words, "profile", dom_find(settings, "profiles"));
+	dom_put_text(words, NULL, t->forces ? "--force" : NULL);
+	if (t->host) {
+		add_project(words, t->project, NULL);
+		add_flag(words, "clone-of", j->id);
+		add_flag(words, "clone-domain", t->host);
+		add_sites_of(j, words, production);
+		return words;
+	}
+	add_project(words, t->project,
+		    json_str(production, "name", dom_text(settings, "name", NULL)));
+	/* A project keeps its domains. Giving them again would undo a later change on the page. */
+	if (!cstr_eq(dom_text(j->record, "wishes.domains", ""),
+		     dom_text(j->record, "state.domains", "")))
+		add_flags(words, "domain", dom_find(settings, "domains"));
+	return words;
+}
+
+static int deploy(struct git_job *j, const struct git_task *t, const struct dom *row, struct err *e)
+{
+	struct dom *variables = dom_new(&j->arena, DOM_MAP);
+	yyjson_val *production = NULL;
+	git_leader_say(j, "Deploying %.*s of %s to %s", COMMIT_SHOWN, t->commit, t->branch,
+		       t->project);
+	if (read_project(j, j->id, &production, e) != 0 ||
+	    git_checkout(j, t->commit, t->host ? preview_variables(j, production) : NULL, e) != 0)
+		return e->code;
+	dom_put_text(variables, "DCOS_BUILDER", "cluster");
+	dom_put_text(variables, "DCOS_COMMIT", t->commit);
+	dom_put_text(variables, "DCOS_COMMIT_AUTHOR", dom_text(row, "author", NULL));
+	dom_put_text(variables, "DCOS_COMMIT_MESSAGE", dom_text(row, "message", NULL));
+	if (git_run_client(j, up_command(j, t, production), variables, token_for(j, t->project),
+			   e) != 0)
+		return e->code;
+	if (!t->host)
+		dom_put_text(dom_find(j->record, "state"), "domains",
+			     dom_text(j->record, "wishes.domains", NULL));
+	return 0;
+}
+
+/* ---- removing ---- */
+
+static int remove_preview(struct git_job *j, const struct git_task *t, struct err *e)
+{
+	struct dom *words = command_of(j, GIT_WORDS("compose", "down", "--purge"));
+	yyjson_val *preview = NULL;
+	git_leader_say(j, "Removing the preview of %s", t->branch);
+	if (read_project(j, t->project, &preview, e) != 0)
+		return e->code;
+	add_project(words, t->project, NULL);
+	/* A preview whose first build has failed is no clone yet, and has no volumes. */
+	dom_put_text(words, NULL, json_at(preview, "clone") ? "--volumes" : NULL);
+	return git_run_client(j, words, NULL, token_for(j, t->project), e);
+}
+
+static int perform(struct git_job *j, const struct git_task *t, struct err *e)
+{
+	struct dom *row = git_agenda_begin(j->record, t, j->read_unix_us);
+	git_leader_begin_log(j, t->project);
+	if ((t->deed == GIT_DEPLOY && describe(j, t->commit, row, e) != 0) ||
+	    git_leader_save(j, e) != 0 || git_checkout_jail(j, e) != 0)
+		return e->code;
+	return t->deed == GIT_DEPLOY ? deploy(j, t, row, e) : remove_preview(j, t, e);
+}
+
+int git_deploy(struct git_job *j, const struct git_task *t, struct err *e)
+{
+	const int rc = perform(j, t, e);
+	if (rc != 0 && rc != GIT_E_SAID)
+		git_leader_say(j, "%s", e->text);
+	git_agenda_end(j->record, t, rc != 0 ? e->text : NULL);
+	return git_leader_save(j, e) != 0 ? e->code : rc;
+}

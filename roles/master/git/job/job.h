@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * `dcos-node master-git VERB`: blocking code in a process of its own, started by the leader
+ * (../jobs.c). It keeps root only to confine its children: git runs as a user of its own, and so
+ * does `dcos compose`, whose root directory holds nothing but the commit's files.
+ *
+ * Each file calls only those below it:
+ *
+ *   main.c      the verbs
+ *   push.c      answers `git push`
+ *   check.c     compares a followed repository with what runs, and ends old previews
+ *   deploy.c    deploys a commit, or removes a preview
+ *   checkout.c  the client's root directory
+ *   cache.c     this master's copies of repositories, and the project's turn
+ *   run.c       git, the client, and HTTP
+ *   leader.c    talks to the leader and the pusher
+ */
+#pragma once
+
+#include "net/dom_json.h"
+#include "roles/master/git/model/agenda.h"
+#include "roles/master/git/model/wire.h"
+
+#define GIT_USER_ID  61084            /* follows those of roles/node/identity/own_user.h */
+#define GIT_TREE     "/src"           /* in the client's root directory */
+#define GIT_LAST_REF "refs/dcos/last" /* deployed or not, so that the next transfer is small */
+
+struct git_job {
+	struct arena arena;
+	int leader_fd;
+	const char *id, *cluster_url;
+	const char *pusher_token;                 /* NULL: no push, or an open cluster */
+	const char *caches;                       /* the directory of all projects */
+	const char *home, *git_dir, *work, *jail; /* this project's; `work` lasts for one turn */
+	struct dom *record;
+	int64_t read_unix_us;     /* when the record was read: later wishes are not in it */
+	const char *stored_state; /* the JSON that the leader has */
+	int turn_fd;
+	bool has_pusher; /* standard output takes git's bands */
+	bool has_more;   /* another check should follow at once */
+	bool has_grown;  /* the copy has received objects */
+};
+
+/* ---- leader.c ---- */
+
+int git_leader_read_record(struct git_job *j, struct err *e);
+/* Returns once the record's state is durable. */
+int git_leader_save(struct git_job *j, struct err *e);
+void git_leader_begin_log(struct git_job *j, const char *row);
+/* A line for the pusher, and for that log. */
+void git_leader_say(struct git_job *j, const char *fmt, ...) PRINTF(2, 3);
+void git_leader_end(struct git_job *j, const struct err *outcome);
+/* Waits a moment, or until one of `fds` (-1: none) is readable. E_CLOSED: the job is unwanted. */
+int git_leader_wait(struct git_job *j, const int fds[2], struct err *e);
+void git_leader_send_band(enum git_band band, struct str data);
+
+/* ---- run.c ---- */
+
+#define GIT_WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+struct git_io {
+	int in_fd;          /* 0: none */
+	struct buf *out;    /* NULL: it is dropped. E_TOOBIG beyond out->max */
+	int64_t file_bytes; /* of each file that is written; 0: LIMIT_GIT_PACK_BYTES */
+};
+/* Runs git on the project's copy. The error has git's last words. io may be NULL. */
+int git_run(struct git_job *j, const char *const *words, const struct git_io *io, struct err *e);
+#define GIT_E_SAID E_CONFLICT /* the client has failed, and has said why */
+/* Runs `dcos` in j->jail and says its output. `variables` is a map, and may be NULL. */
+int git_run_client(struct git_job *j, const struct dom *words, const struct dom *variables,
+		   const char *token, struct err *e);
+
+struct git_request {
+	const char *url, *token;
+	const struct dom *body; /* to POST; NULL: GET */
+	bool is_own;            /* to the cluster; errors quote no other server */
+};
+/* out may be NULL, unless r->is_own. */
+int git_run_request(struct git_job *j, const struct git_request *r, yyjson_val **out,
+		    struct err *e);
+
+/* ---- cache.c ---- */
+
+int git_cache_locate(struct git_job *j, struct err *e);
+/* Waits for the project's turn, and reads its record again. */
+int git_cache_take_turn(struct git_job *j, struct err *e);
+/* Whether another job has the turn, and is past its changes of the copy. */
+bool git_cache_is_deploying(const struct git_job *j);
+/* Makes j->git_dir if it is missing. Needs the turn. */
+int git_cache_create(struct git_job *j, struct err *e);
+int git_cache_make_dir(const char *path, bool is_for_user, struct err *e);
+/* E_NOSPACE unless that much can be written without endangering the master's own state. */
+int git_cache_has_room(const struct git_job *j, int64_t bytes, struct err *e);
+/* Ends the turn, if the job has it, and brings the copies within their bounds. */
+void git_cache_end_turn(struct git_job *j);
+
+/* ---- checkout.c ---- */
+
+/* A root directory with the client and an empty tree. */
+int git_checkout_jail(struct git_job *j, struct err *e);
+/* Fills the tree, and gives a lone Dockerfile a Compose file. `variables` are added to its .env. */
+int git_checkout(struct git_job *j, const char *commit, const struct dom *variables, struct err *e);
+
+/* ---- deploy.c ---- */
+
+/* Carries the task out, and stores its beginning and its outcome. The commit is in the copy. */
+int git_deploy(struct git_job *j, const struct git_task *t, struct err *e);
+
+/* ---- the verbs ---- */
+
+int git_push_advertise(struct git_job *j, struct err *e);
+int git_push_receive(struct git_job *j, struct err *e);
+int git_check(struct git_job *j, struct err *e);

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * git receive-pack lists the refs and takes the pack. Its report is held back, since a ref counts
+ * only once it is deployed. The record says what is deployed; the copy's branches follow the record.
+ */
+#include <fcntl.h>
+
+#include "net/base/file.h"
+#include "roles/master/git/job/job.h"
+
+#define HEAD_BYTES ((size_t)(256 * KIB)) /* holds the list of updates */
+
+static int refuse_if_following(const struct git_job *j, struct err *e)
+{
+	const char *url = dom_text(j->record, "settings.repository.url", NULL);
+	return url ? err_set(e, E_CONFLICT,
+			     "%s follows %.200s; push there, or run `dcos compose unfollow`", j->id,
+			     url)
+		   : 0;
+}
+
+/* ref -> commit */
+static struct dom *deployed_refs(struct git_job *j)
+{
+	struct dom *refs = dom_new(&j->arena, DOM_MAP);
+	dom_each(dom_at(j->record, "state.deployments"), row)
+		dom_put_text(
+			refs,
+			arena_printf(&j->arena, GIT_BRANCHES "%s", dom_text(row, "branch", "")),
+			dom_text(row, "deployed", NULL));
+	return refs;
+}
+
+static const char *commit_of(const struct dom *refs, const char *ref)
+{
+	return dom_text(dom_find(refs, ref), "", NULL);
+}
+
+static int read_refs(struct git_job *j, struct dom **out, struct err *e)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	if (git_run(j, GIT_WORDS("for-each-ref", "--format=%(refname) %(objectname)"),
+		    &(struct git_io){ .out = &listing }, e) != 0)
+		return e->code;
+	*out = dom_new(&j->arena, DOM_MAP);
+	for (struct str rest = buf_view(&listing); rest.len > 0;) {
+		struct str commit = str_cut(&rest, '\n');
+		const char *ref = arena_str(&j->arena, str_cut(&commit, ' '));
+		dom_put_text(*out, ref, arena_str(&j->arena, commit));
+	}
+	return 0;
+}
+
+/* commit NULL deletes it. */
+static int set_ref(struct git_job *j, const char *ref, const char *commit, struct err *e)
+{
+	return git_run(j,
+		       commit ? GIT_WORDS("update-ref", ref, commit)
+			      : GIT_WORDS("update-ref", "-d", ref),
+		       NULL, e);
+}
+
+/* A commit that was pushed to another master gets no ref here, so the next push sends it again. */
+static int follow_record(struct git_job *j, struct err *e)
+{
+	struct dom *wanted = deployed_refs(j), *present = NULL;
+	if (git_cache_create(j, e) != 0 || read_refs(j, &present, e) != 0)
+		return e->code;
+	dom_each(present, ref)
+		if (!cstr_eq(ref->key, GIT_LAST_REF) &&
+		    !cstr_eq(commit_of(wanted, ref->key), ref->text) &&
+		    set_ref(j, ref->key, NULL, e) != 0)
+			return e->code;
+	dom_each(wanted, ref)
+		if (!cstr_eq(commit_of(present, ref->key), ref->text))
+			(void)set_ref(j, ref->key, ref->text, &(struct err){ 0 });
+	return 0;
+}
+
+/* Git can show no message while it waits for this list, so a push in progress is not waited for. */
+int git_push_advertise(struct git_job *j, struct err *e)
+{
+	AUTO_BUF struct buf out = { .max = LIMIT_GIT_LISTING_BYTES };
+	if (refuse_if_following(j, e) != 0 || git_cache_has_room(j, LIMIT_GIT_PACK_BYTES, e) != 0 ||
+	    (!git_cache_is_deploying(j) &&
+	     (git_cache_take_turn(j, e) != 0 || follow_record(j, e) != 0)))
+		return e->code;
+	git_wire_write_packet(&out, STR("# service=git-receive-pack\n"));
+	buf_puts(&out, GIT_FLUSH);
+	if (git_run(j, GIT_WORDS("receive-pack", "--stateless-rpc", "--advertise-refs", j->git_dir),
+		    &(struct git_io){ .out = &out }, e) != 0)
+		return e->code;
+	git_cache_end_turn(j);
+	return file_write_all(STDOUT_FILENO, buf_view(&out)) == 0 ? 0 : err_sys(e, "list the refs");
+}
+
+/* ---- receiving ---- */
+
+/* Saves the request, whose size the leader bounds, and reads its head. */
+static int spool(struct git_job *j, int fd, struct git_push *out, struct err *e)
+{
+	char *piece = arena_alloc(&j->arena, HEAD_BYTES);
+	ssize_t got;
+	while ((got = read(STDIN_FILENO, piece, HEAD_BYTES)) > 0) {
+		if (git_cache_has_room(j, LIMIT_GIT_PACK_BYTES, e) != 0)
+			return e->code;
+		if (file_write_all(fd, str_n(piece, (size_t)got)) != 0)
+			break;
+	}
+	got = got == 0 && lseek(fd, 0, SEEK_SET) == 0 ? pread(fd, piece, HEAD_BYTES, 0) : -1;
+	if (got < 0)
+		return err_sys(e, "save the push on the leading master");
+	return git_wire_read_push(&j->arena, str_n(piece, (size_t)got), out, e);
+}
+
+static bool is_production(const struct git_job *j, const char *branch)
+{
+	const char *chosen = dom_text(j->record, "settings.branch", NULL);
+	return chosen ? cstr_eq(branch, chosen)
+		      : cstr_eq(branch, "main") || cstr_eq(branch, "master");
+}
+
+static int plan_preview(struct git_job *j, const char *branch, const char *commit,
+			struct git_task *out, struct err *e)
+{
+	const char *production = dom_text(j->record, "settings.branch", "main");
+	if (!dom_at(j->record, "settings.previews"))
+		return err_set(
+			e, E_INVALID,
+			"only %s is deployed; push HEAD:%s, or see `dcos-node help previews`",
+			production, production);
+	*out = git_agenda_preview(j->record, branch, commit);
+	if (!commit &&
+	    !cstr_eq(dom_text(git_agenda_row(j->record, out->project), "branch", ""), branch))
+		return err_set(e, E_NOTFOUND,
+			       "this branch has no preview; see `dcos compose previews list`");
+	const char *obstacle = commit ? git_agenda_obstacle(j->record, out, j->read_unix_us) : NULL;
+	return obstacle ? err_set(e, E_CONFLICT, "%s", obstacle) : 0;
+}
+
+static int plan(struct git_job *j, const struct git_update *u, struct git_task *out, struct err *e)
+{
+	if (!cstr_starts(u->ref, GIT_BRANCHES))
+		return err_set(e, E_INVALID, "only branches are deployed; push no tags here");
+	const char *branch = u->ref + strlen(GIT_BRANCHES);
+	if (!git_wire_is_branch(branch))
+		return err_set(
+			e, E_INVALID,
+			"the name is not UTF-8, or has more than %d bytes; rename the branch",
+			LIMIT_RELEASE_TEXT_BYTES);
+	if (!is_production(j, branch))
+		return plan_preview(j, branch, u->new, out, e);
+	if (!u->new)
+		return err_set(
+			e, E_INVALID,
+			"this branch is production; to remove that, run `dcos compose down`");
+	*out = (struct git_task){
+		.deed = GIT_DEPLOY, .project = j->id, .branch = branch, .commit = u->new
+	};
+	return 0;
+}
+
+/* Git has checked a ref's old value, and that all its objects are there, if *out_refs has the new one. */
+static int unpack(struct git_job *j, int request_fd, struct dom **out_refs, struct err *e)
+{
+	AUTO_BUF struct buf report = { .max = LIMIT_GIT_LISTING_BYTES };
+	const struct git_io io = { .in_fd = request_fd, .out = &report };
+	j->has_grown = true;
+	if (git_cache_take_turn(j, e) != 0 || refuse_if_following(j, e) != 0 ||
+	    follow_record(j, e) != 0 ||
+	    git_run(j, GIT_WORDS("receive-pack", "--stateless-rpc", j->git_dir), &io, e) != 0)
+		return e->code;
+	const char *remarks = git_wire_read_remarks(&j->arena, buf_view(&report));
+	if (remarks[0])
+		git_leader_say(j, "%s", remarks);
+	return read_refs(j, out_refs, e) != 0 ? e->code : follow_record(j, e);
+}
+
+static int deploy_update(struct git_job *j, const struct git_update *u, const struct dom *refs,
+			 bool forces, struct err *e)
+{
+	struct git_task task = { 0 };
+	if (plan(j, u, &task, e) != 0)
+		return e->code;
+	if (!cstr_eq(commit_of(refs, u->ref), u->new))
+		return err_set(
+			e, E_CONFLICT,
+			"the branch has changed meanwhile, or the pack is incomplete; push again");
+	if (u->new &&set_ref(j, GIT_LAST_REF, u->new, e) != 0)
+		return e->code;
+	task.forces = forces;
+	return git_deploy(j, &task, e) != 0 ? e->code : follow_record(j, e);
+}
+
+static void deploy_all(struct git_job *j, const struct git_push *push, int request_fd,
+		       struct buf *report)
+{
+	struct dom *refs = NULL;
+	struct err of_all = { 0 };
+	const int rc = unpack(j, request_fd, &refs, &of_all);
+	git_wire_write_packet(report, STR("unpack ok\n"));
+	for (const struct git_update *u = push->updates; u < push->updates + push->count; u++) {
+		struct err e = of_all;
+		const bool is_done = rc == 0 && deploy_update(j, u, refs, push->forces, &e) == 0;
+		git_wire_write_packet(
+			report,
+			str_of(is_done ? arena_printf(&j->arena, "ok %s\n", u->ref)
+				       : arena_printf(&j->arena, "ng %s %s\n", u->ref, e.text)));
+	}
+	buf_puts(report, GIT_FLUSH);
+}
+
+int git_push_receive(struct git_job *j, struct err *e)
+{
+	AUTO_BUF struct buf report = BUF_INIT;
+	char *path = arena_printf(&j->arena, "%s/.push-XXXXXX", j->caches);
+	AUTO_FD int request_fd = mkostemp(path, O_CLOEXEC);
+	struct git_push push = { 0 };
+	if (request_fd < 0 || unlink(path) != 0)
+		return err_sys(e, "save the push on the leading master");
+	const int rc = spool(j, request_fd, &push, e);
+	if (rc != 0 ||
+	    push.count == 0) /* before a large push, git tries its login on an empty one */
+		return rc;
+	j->has_pusher = push.has_bands;
+	j->has_more = dom_at(j->record, "settings.previews");
+	deploy_all(j, &push, request_fd, &report);
+	if (push.has_bands)
+		git_leader_send_band(GIT_BAND_REPORT, buf_view(&report));
+	const struct str last = push.has_bands ? STR(GIT_FLUSH) : buf_view(&report);
+	return file_write_all(STDOUT_FILENO, last) == 0 ? 0 : err_sys(e, "answer the push");
+}

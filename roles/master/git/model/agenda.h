@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Decides what to deploy or remove next. Pure. It works on a project's record:
+ *
+ *     id, secret     the project's group, and the secret of its webhooks
+ *     settings       settings.h
+ *     logins         follow, previews: deploy tokens
+ *     wishes         times: production, previews, force (deploy again), domains (were set), remove.ID
+ *     logs           the id of the project or a preview -> the end of its last output
+ *     forgotten      the record goes with its last preview
+ *     state          written only by the job that has the project's turn:
+ *       deployments    the id of the project or a preview -> its row in dist/docs/git-api.md
+ *       passed         branch -> the commit that gets no preview
+ *       hosts          a preview's name -> when that was first used, within the last week
+ *       waiting        branch -> why it has no preview yet
+ *       domains        the wish of that name that has been deployed
+ *
+ * A wish concerns the rows that began before it, so nobody has to take it back.
+ */
+#pragma once
+
+#include "net/dom.h"
+
+#define GIT_DEPLOYING "deploying"
+#define GIT_SUCCEEDED "succeeded"
+#define GIT_FAILED    "failed"
+#define GIT_REMOVING  "removing"
+
+#define GIT_PREVIEWS_SUFFIX "-previews" /* makes their group of the project's id */
+
+/* What the followed repository has now. */
+struct git_heads {
+	const char *branch, *commit; /* of production; commit NULL: there is no such branch */
+	struct dom *others; /* branch -> commit, of those that deserve a preview; NULL: unknown */
+};
+
+enum git_deed { GIT_REST, GIT_DEPLOY, GIT_REMOVE };
+
+struct git_task {
+	enum git_deed deed;
+	const char *project, *branch, *commit;
+	const char *host; /* NULL: production */
+	bool forces;
+};
+
+/* Also brings `passed`, `hosts` and `waiting` up to date. */
+struct git_task git_agenda_next(struct dom *record, const struct git_heads *heads, int64_t unix_us);
+/* The task that deploys a preview, or removes it if commit is NULL. */
+struct git_task git_agenda_preview(const struct dom *record, const char *branch,
+				   const char *commit);
+/* Why that preview cannot be deployed now, or NULL. */
+const char *git_agenda_obstacle(struct dom *record, const struct git_task *t, int64_t unix_us);
+
+struct dom *git_agenda_row(const struct dom *record, const char *project); /* or NULL */
+size_t git_agenda_count_previews(const struct dom *record);
+/* Notes that a task begins, and returns its row. */
+struct dom *git_agenda_begin(struct dom *record, const struct git_task *t, int64_t unix_us);
+/* failure NULL: the task has succeeded. */
+void git_agenda_end(struct dom *record, const struct git_task *t, const char *failure);
+void git_agenda_put_time(struct dom *parent, const char *key, int64_t unix_us);
