@@ -11,7 +11,8 @@ static void print_value(const char *field, yyjson_val *v)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	json_write(&text, v, false);
-	if (cstr_starts(field, "secrets") && strstr(buf_cstr(&text), "\"sealed:"))
+	if ((cstr_starts(field, "secrets") || cstr_starts(field, "environment")) &&
+	    strstr(buf_cstr(&text), "\"sealed:"))
 		(void)fputs("(hidden)", stdout);
 	else if (cstr_starts(field, "files") && text.len > SHOWN_BYTES)
 		printf("(%zu characters)", text.len);
@@ -96,7 +97,9 @@ static void print_text_change(const char *field, struct str before, struct str a
 static void print_field(yyjson_val *row)
 {
 	yyjson_val *before = yyjson_obj_get(row, "before"), *after = yyjson_obj_get(row, "after");
-	const char *field = json_str(row, "field", "");
+	const char *field = json_str(row, "key", json_str(row, "field", "")); /* key: of Compose */
+	if (json_at(row, "key") && !before != !after && json_at(before ? before : after, "secret"))
+		return; /* the secret itself has a row */
 	if (print_list_change(field, before, after))
 		return;
 	if (cstr_starts(field, "files") && str_ends(str_of(field), STR(".text")) &&
@@ -134,7 +137,7 @@ size_t print_changes(yyjson_val *changes)
 		       goes                            ? "-"
 		       : strcmp(change, "create") == 0 ? "+"
 						       : "~",
-		       json_str(one, "id", ""),
+		       json_str(one, "service", json_str(one, "id", "")),
 		       json_bool(one, "removesVolumes", false)
 			       ? " (with the data in its persistent volumes)"
 			       : "");

@@ -95,7 +95,15 @@ struct cli {
 	int64_t wait_end_us;     /* set by client_begin_wait; else 0 */
 	bool interrupted;        /* by Ctrl-C, after client_catch_interrupt */
 	int exit_code;           /* returned if the command succeeds; default 0 */
+	/* Optional: puts a sentence about apps and tasks into this command's words. */
+	const char *(*reword)(void *reword_arg, const char *text);
+	void *reword_arg;
 };
+/* The result lasts until the next call. */
+static inline const char *cli_reword(const struct cli *c, const char *text)
+{
+	return c->reword ? c->reword(c->reword_arg, text) : text;
+}
 
 struct command {
 	const char *words;       /* "marathon app add" */

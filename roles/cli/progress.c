@@ -247,7 +247,7 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 	outcome_add_deployment(w->outcome, d);
 	buf_reset(&w->awaits);
 	cli_deployment_text(d, &w->awaits);
-	progress_say(&w->progress, buf_cstr(&w->awaits));
+	progress_say(&w->progress, cli_reword(c, buf_cstr(&w->awaits)));
 	return judge_actions(c, w, d, e);
 }
 
@@ -421,12 +421,12 @@ static int await_outcome(struct cli *c, struct wait *w, int64_t end_us, struct e
 		if (reached) {
 			progress_clear(&w->progress);
 			if (!w->outcome->quiet)
-				(void)fprintf(stderr, "Done: %s.\n", buf_cstr(&w->awaits));
+				(void)fprintf(stderr, "Done: %s.\n", cli_reword(c, buf_cstr(&w->awaits)));
 			break;
 		}
 		if (loop_now_us(c->loop) >= end_us)
 			return err_set(e, E_TIMEOUT, "not ready in time: %s", buf_cstr(&w->awaits));
-		progress_say(&w->progress, buf_cstr(&w->awaits));
+		progress_say(&w->progress, cli_reword(c, buf_cstr(&w->awaits)));
 	}
 	return 0;
 }
@@ -460,7 +460,11 @@ int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, stru
 	progress_clear(&w.progress);
 	if (rc != 0 && o->failed_task)
 		cli_task_last_words(c, o->failed_task);
-	if (w.over)
+	if (rc != 0 && c->reword)
+		(void)err_set(e, rc, "%s", cli_reword(c, e->text));
+	if (c->reword)
+		goes_on_note("the change continues; `dcos compose ps` shows how far it is");
+	else if (w.over)
 		goes_on_note("the change is made, and the cluster goes on starting its apps; `dcos status` shows what is missing");
 	else
 		goes_on_note("the deployment continues; follow it with `dcos marathon deployment watch %s`, or undo it "

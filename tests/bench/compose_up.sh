@@ -58,7 +58,7 @@ project ten < <(services)
 
 ours=$(first_up dcos compose) idle=$(idle_up dcos compose)
 dcos compose down >/dev/null 2>&1
-figure 'compose up, ten services' "$ours" ms 'docker compose' "$(first_up docker_compose)" 'a fifth'
+figure 'compose up, ten services' "$ours" ms 'docker compose' "$(first_up docker_compose)" 'a tenth'
 figure 'compose up without a change' "$idle" ms 'docker compose' "$(idle_up docker_compose)" '100 ms'
 docker_compose down 2>/dev/null
 
@@ -70,6 +70,6 @@ docker_compose down 2>/dev/null
 dcos compose down >/dev/null 2>&1
 
 docker swarm init --advertise-addr docker0 >/dev/null
-figure 'compose up, ten services' "$ours" ms Swarm "$(ms_of stack_up || echo -)" 'a fifth'
+figure 'compose up, ten services' "$ours" ms Swarm "$(ms_of stack_up || echo -)" 'a tenth'
 docker swarm leave --force >/dev/null
 stop_docker

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rolls out a release. The input is its request and the cluster's answers, between form feeds. */
+#include "roles/compose/load/source_files.h"
+#include "roles/compose/release/derive.h"
 #include "roles/compose/release/order.h"
 #include "roles/compose/release/rollout.h"
 
@@ -26,14 +28,31 @@ static bool goes_on(struct rollout *r, struct str *answers, int64_t now_us)
 	}
 }
 
+/* The first answer is then the stored source, which is as a user has sent it. */
+static void derive(struct arena *a, struct release_input *in, struct str *answers)
+{
+	AUTO_BUF struct buf shown = BUF_INIT;
+	struct jw w = jw_start(&shown);
+	yyjson_val *stored = NULL;
+	(void)json_parse_in(a, answers->p ? str_cut(answers, '\f') : STR("{}"), &stored, NULL);
+	(void)json_parse_in(a, STR("{}"), &in->record, NULL);
+	const struct release_base base = { .name = "base",
+					   .source = yyjson_is_obj(stored) ? stored : NULL };
+	source_files_write(base.source, NULL, &w, NULL);
+	in->order = release_derive(a, in, &base);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct str rest = str_n((const char *)data, size), request = str_cut(&rest, '\f');
 	AUTO_JSON yyjson_doc *order = yyjson_read(request.p, request.len, 0);
 	struct release_input in = { .group = "/p", .order = yyjson_doc_get_root(order) };
 	if (release_order_check(in.order, &in.kind, &(struct err){ 0 }) != 0 ||
 	    in.kind != RELEASE_FILES)
 		return 0;
+	if (json_at(in.order, "edit") || json_at(in.order, "cloneOf"))
+		derive(&a, &in, &rest);
 	in.name = json_str(in.order, "name", "");
 	in.source = json_at(in.order, "source");
 	struct rollout *r = rollout_new(&in, NULL);

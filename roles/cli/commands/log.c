@@ -223,7 +223,7 @@ static bool quote_tail(struct cli *c, const struct task_ref *task, const char *f
 	struct err ignored = { 0 };
 	bool any = source_tail(c, s, LINES_DEFAULT, &ignored) == 0 && s->held.len > 0;
 	if (any)
-		(void)fprintf(stderr, "The %s of %s ends with:\n", file, task->id);
+		(void)fprintf(stderr, "The %s of %s ends with:\n", file, cli_reword(c, task->id));
 	for (struct str rest = buf_view(&s->held); any && rest.len > 0;) {
 		struct str line = str_cut(&rest, '\n');
 		char quote[QUOTE_BYTES + 1] = "";

@@ -66,7 +66,7 @@ static const struct flag up_flags[] = {
 	SWITCH("from-docker", compose.from_docker, "stop the project in this machine's Docker, and move it here"),
 	SWITCH("renew-anon-volumes", compose.renew, "start on empty anonymous volumes; the old go to the trash"),
 	SWITCH("V", compose.renew, NULL),
-	SWITCH("force", force, "override a running deployment, foreign apps, other volumes"),
+	SWITCH("force", force, "override a running deployment, foreign services and volumes"),
 	NO_DEPS, ORPHANS, DRY_RUN, PREFIX, PROJECT, FLAG_END,
 };
 static const struct flag down_flags[] = {
@@ -108,7 +108,7 @@ static const struct flag exec_flags[] = {
 	PROCESS, PROJECT, FLAG_END,
 };
 static const struct flag run_flags[] = {
-	SWITCH("detach", compose.detach, "print its app's id, and do not wait"), SWITCH("d", compose.detach, NULL),
+	SWITCH("detach", compose.detach, "print its id, and do not wait"), SWITCH("d", compose.detach, NULL),
 	SWITCH("rm", compose.implied, "remove it afterwards (the default without -d)"),
 	VALUE("entrypoint", compose.entrypoint, "in place of the image's"),
 	VALUES("volume", compose.mounts, "one more mount (repeat)"), VALUES("v", compose.mounts, NULL),

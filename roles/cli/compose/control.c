@@ -84,7 +84,9 @@ static bool is_meant(const struct project *p, yyjson_val *app)
 static void plan_removal(const struct project *p, yyjson_val *app, struct dom *ids)
 {
 	const char *domains = json_str(app, "labels." COMPOSE_DOMAINS_LABEL, NULL);
-	printf("- %s\n", dom_put_text(ids, NULL, json_str(app, "id", ""))->text);
+	dom_put_text(ids, NULL, json_str(app, "id", ""));
+	printf("- %s%s\n", project_service_of(p, app),
+	       project_is_one_off(app) ? " (of `run`)" : "");
 	if (domains)
 		(void)fprintf(stderr,
 			      "Warning: a domain from a flag ends with its service; give the next "

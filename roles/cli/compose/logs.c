@@ -212,7 +212,8 @@ static int print_tails(struct project_logs *l, int64_t lines, struct err *e)
 		}
 	}
 	if (!any)
-		(void)fprintf(stderr, "No task has run in %s; see `dcos compose ps`\n", all.filter);
+		(void)fprintf(stderr, "No container has run in %s; see `dcos compose ps`\n",
+			      all.filter);
 	return drain(&all, c->flags.follow, e);
 }
 
@@ -276,19 +277,19 @@ int compose_cmd_logs(struct cli *c, struct err *e)
 	return rc != 0 ? rc : project_print_logs(&p, e);
 }
 
-static void print_notices(void *arg UNUSED, const struct source *s, struct str text)
+static void print_notices(void *cli, const struct source *s, struct str text)
 {
 	static const char mark[] = "dcos: ";
-	AUTO_FREE char *app = cli_task_app_id(s->id);
 	while (str_starts(text, str_of(mark))) {
 		struct str line = str_from(str_cut(&text, '\n'), strlen(mark));
-		(void)fprintf(stderr, "Warning: %s: " STR_FMT "\n", app, STR_ARG(line));
+		(void)fprintf(stderr, "Warning: %s: " STR_FMT "\n", cli_reword(cli, s->id),
+			      STR_ARG(line));
 	}
 }
 
 void project_relay_notices(struct project *p, const char *task_id)
 {
-	static const struct source_reader reader = { .print = print_notices };
+	const struct source_reader reader = { .print = print_notices, .arg = p->cli };
 	AUTO_TASKS struct tasks t = { 0 };
 	struct sources all = {
 		.cli = p->cli, .filter = task_id, .file = "stdout", .reader = &reader

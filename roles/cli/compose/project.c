@@ -9,6 +9,7 @@
 #include "roles/cli/compose/project_int.h"
 #include "roles/compose/load/load.h"
 #include "roles/compose/release/survey.h"
+#include "roles/compose/release/wording.h"
 
 static void print_note(const struct dom *note, enum colour colour, const char *heading)
 {
@@ -109,6 +110,13 @@ static int load_with_stored(struct project *p, enum project_needs needs, const c
 	return err_wrap(e, "read the stored variables of %s", p->name);
 }
 
+static const char *project_reword(void *arg, const char *text)
+{
+	struct project *p = arg;
+	arena_reset(&p->sentence);
+	return wording_sentence(&p->sentence, p->names, text);
+}
+
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
 		 struct err *e)
 {
@@ -122,6 +130,10 @@ int project_open(struct project *p, struct cli *c, enum project_needs needs, int
 			       f->grace);
 	p->cli = c;
 	arena_init(&p->facts, ARENA_MAX_DEFAULT);
+	arena_init(&p->sentence, ARENA_MAX_DEFAULT);
+	p->names = dom_new(&p->facts, DOM_MAP);
+	c->reword = project_reword;
+	c->reword_arg = p;
 	p->without_build = dom_new(&p->facts, DOM_LIST);
 	p->named = dom_new(&p->facts, DOM_LIST);
 	for (int i = 0; i < named; i++)
@@ -146,6 +158,9 @@ void project_close(struct project *p)
 {
 	answer_fini(&p->apps);
 	answer_fini(&p->stored);
+	if (p->cli)
+		p->cli->reword = NULL;
+	arena_fini(&p->sentence);
 	map_fini(&p->files);
 	compose_fini(&p->compose);
 	arena_fini(&p->facts);
@@ -204,6 +219,7 @@ int project_fetch(struct project *p, struct err *e)
 	answer_fini(&p->apps);
 	int rc = client_get(p->cli, path, &p->apps, e);
 	p->to.apps = json_at(answer_json(&p->apps), "apps");
+	wording_learn(p->names, p->to.group, p->name, p->to.apps);
 	return rc;
 }
 
@@ -253,6 +269,7 @@ int project_survey(struct project *p, struct err *e)
 		if (!compose_survey_take(&survey, json))
 			return client_explain(a.status, a.body, e);
 	}
+	wording_learn(p->names, p->to.group, p->name, p->to.apps);
 	return 0;
 }
 

@@ -26,6 +26,8 @@ struct project {
 	bool keeps_logins;         /* the masters can store a registry's login with a service */
 	struct map files;
 	struct dom *given_images;    /* that prepare.c has chosen, as in `to`; or NULL */
+	struct dom *names;           /* app id -> service, of all that the command has seen */
+	struct arena sentence;       /* the last of cli_reword */
 	const struct dom *last_note; /* that has been printed */
 };
 

@@ -13,6 +13,7 @@
 #include "roles/cli/tasks.h"
 #include "roles/compose/release/record.h"
 #include "roles/compose/release/rollout.h"
+#include "roles/terminal/goes_on.h"
 
 #define LOOK_FIRST_US (10 * MSEC) /* the pauses then grow with the wait */
 #define LOOK_EVERY_US (200 * MSEC)
@@ -89,6 +90,9 @@ static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 	if (report_notes(p, plan, e) != 0 ||
 	    json_parse_in(&p->facts, buf_view(&text), &w->plan, e) != 0)
 		return e->code;
+	yyjson_arr_foreach(json_at(w->plan, "changes"), i, n, service)
+		dom_put_text(p->names, json_str(service, "id", ""),
+			     json_str(service, "service", NULL));
 	print_infos(p, plan);
 	(void)print_changes(json_at(plan, "changes"));
 	if (!json_at(plan, "changes.0") && !dom_true(w->order, "recreate"))
@@ -114,9 +118,10 @@ static void report_others(struct project *p, const char *reported_task)
 		    cstr_eq(id, reported) ||
 		    (!json_at(app, "failing") && json_int(app, "ended.exitCode", 0) == 0))
 			continue;
-		(void)fprintf(stderr, "%s fails too: %s\n", id,
-			      json_str(app, "failing",
-				       json_str(app, "lastTaskFailure.message", "it has ended")));
+		(void)fprintf(stderr, "%s fails too: %s\n", project_service_of(p, app),
+			      cli_reword(p->cli, json_str(app, "failing",
+							  json_str(app, "lastTaskFailure.message",
+								   "it has ended"))));
 		cli_task_last_words(p->cli, json_str(app, "lastTaskFailure.taskId", ""));
 	}
 }
@@ -143,7 +148,7 @@ static void print_sites(const struct release_watch *w)
 	const bool has_files = dom_find(w->order, "source") || dom_find(w->order, "cloneOf");
 	yyjson_obj_foreach(has_files ? json_at(w->plan, "sites") : NULL, i, n, site, id)
 		printf("%s is at %s; `dcos domain list` shows its certificate\n",
-		       json_str(id, "", ""), yyjson_get_str(site));
+		       cli_reword(w->project->cli, json_str(id, "", "")), yyjson_get_str(site));
 }
 
 /* `release` has state, reason and failedTasks, and a number if it is stored. */
@@ -215,6 +220,29 @@ static int get_release(struct release_watch *w, int64_t number, const char *more
 	return client_get(w->project->cli, path, out, e);
 }
 
+/* The beginning of a command for this project, from any directory. */
+static const char *command_for(struct project *p)
+{
+	const char *parent = compose_path(&p->compose, p->to.group, "..");
+	return arena_printf(&p->facts, "dcos compose -p %s%s%s", p->name,
+			    parent[1] ? " --group " : "", parent[1] ? parent : "");
+}
+
+/* A number keeps the command right even if the release has ended meanwhile. */
+static void note_way_back(struct project *p, int64_t number)
+{
+	const char *verb = p->names->first || number > 1 ? "rollback --force" : "down";
+	yyjson_val *release;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(answer_json(&p->stored), "releases"), i, n, release)
+		if (json_bool(release, "restorable", false) &&
+		    cstr_eq(json_str(release, "state", ""), RELEASE_SUCCEEDED))
+			verb = arena_printf(&p->facts, "rollback --force %lld",
+					    (long long)json_int(release, "number", 0));
+	goes_on_note("release %lld continues; `%s releases` shows it, and `%s %s` undoes it",
+		     (long long)number, command_for(p), command_for(p), verb);
+}
+
 static int follow(struct release_watch *w, int64_t number, struct err *e)
 {
 	struct cli *c = w->project->cli;
@@ -243,6 +271,10 @@ static int release_on_master(struct release_watch *w, struct err *e)
 	AUTO_ANSWER struct answer a = { 0 };
 	struct project *p = w->project;
 	bool is_dry = w->only_checks || p->cli->flags.dry_run;
+	if (!is_dry)
+		goes_on_note(
+			"the release may have been stored, and then continues; see `%s releases`",
+			command_for(p));
 	if (client_call(p->cli, POST,
 			is_dry ? COMPOSE_API "/releases?dryRun=true" : COMPOSE_API "/releases",
 			project_json(w->order), with_plan, &a, e) != 0)
@@ -251,6 +283,8 @@ static int release_on_master(struct release_watch *w, struct err *e)
 	long long restores = (long long)json_int(answer, "restores", 0);
 	if (!json_at(answer, "plan"))
 		return client_explain(a.status, a.body, e);
+	if (a.status == 201)
+		note_way_back(p, json_int(release, "number", 0));
 	if (restores > 0 && a.status < 400)
 		printf(release && a.status == 200 ? "Release %lld runs already; `dcos compose "
 						    "releases` lists the others\n"
@@ -330,6 +364,8 @@ static int drive(struct release_watch *w, struct rollout *r, struct err *e)
 				     : show_own_plan(w, r, e);
 			if (is_dry)
 				return rc;
+			goes_on_note("the deployment continues; see `%s ps`",
+				     command_for(w->project));
 			client_begin_wait(c, w->end_us);
 			break;
 		case ROLLOUT_SAVE:
@@ -373,8 +409,5 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 	progress_init(&w.progress);
 	int rc = p->is_stored ? release_on_master(&w, e) : release_here(&w, e);
 	progress_fini(&w.progress);
-	if (c->interrupted)
-		(void)fprintf(stderr, "the deployment continues; see `dcos compose %s`\n",
-			      p->is_stored ? "releases" : "ps");
-	return cli_wait_result(c, rc);
+	return only_checks && !c->interrupted ? rc : cli_wait_result(c, rc);
 }

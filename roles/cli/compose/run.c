@@ -190,8 +190,9 @@ static int attend(struct cli *c, const char *id, struct err *e)
 		}
 		if (json_at(app, "lastTaskFailure") || json_at(app, "ended") ||
 		    json_bool(app, "stuck", false))
-			return err_set(e, E_CONFLICT, "the command does not start: %s",
-				       json_str(app, "lastTaskFailure.message", why));
+			return err_set(
+				e, E_CONFLICT, "the command does not start: %s",
+				cli_reword(c, json_str(app, "lastTaskFailure.message", why)));
 		if (why[0] && looks > QUIET_LOOKS)
 			progress_say(&progress, why);
 		client_pause(c, looks > QUIET_LOOKS ? SEC / 2 : LOOK_EVERY_US);
@@ -221,6 +222,9 @@ int compose_cmd_run(struct cli *c, struct err *e)
 	AUTO_FREE char *path = marathon_path("/v2/apps", id, "?force=true");
 	c->interrupted = false;
 	if (client_call(c, DELETE, path, NULL, NULL, &removal, &left) != 0)
-		(void)fprintf(stderr, "Warning: %s; remove the app %s yourself\n", left.text, id);
+		(void)fprintf(stderr,
+			      "Warning: %s; `dcos compose rm %s` removes the container once it has "
+			      "ended\n",
+			      left.text, c->args[0]);
 	return rc;
 }

@@ -281,7 +281,8 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 	}
 	if ((int64_t)n < json_int(app, "tasksWanted", instances))
 		add_row(p, rows, app, json_at(app, "failing") ? "restarting" : "created",
-			json_str(app, "failing", json_str(app, "waitingFor", "Waiting")));
+			cli_reword(p->cli, json_str(app, "failing",
+						    json_str(app, "waitingFor", "Waiting"))));
 	else if (json_at(app, "ended"))
 		dom_put_text(add_row(p, rows, app, "exited",
 				     arena_printf(rows->arena, "Exited (%lld)",
@@ -298,11 +299,11 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 
 static void print_instances(const struct dom *rows)
 {
-	struct table *t = table_new("<SERVICE|<APP|~IMAGE|<NODE|~STATUS|~PORTS");
+	struct table *t = table_new("<SERVICE|~IMAGE|<NODE|~STATUS|~PORTS");
 	dom_each(rows, row) {
 		struct str image = str_of(dom_text(row, "Image", ""));
 		table_add(t,
-			  (const char *[]){ dom_text(row, "Service", ""), dom_text(row, "Name", ""),
+			  (const char *[]){ dom_text(row, "Service", ""),
 					    arena_str(row->arena, str_cut(&image, '@')),
 					    dom_text(row, "Node", ""), dom_text(row, "Status", ""),
 					    dom_text(row, "Ports", "") });

@@ -95,7 +95,8 @@ static int confirm_removal(struct project *p, const struct dom *ids, struct err 
 	AUTO_BUF struct buf question = BUF_INIT;
 	buf_puts(&question, "Going to remove");
 	dom_each(ids, id)
-		buf_printf(&question, " %s%s", id->text, id->next ? "," : ". Are you sure?");
+		buf_printf(&question, " %s%s", cli_reword(p->cli, id->text),
+			   id->next ? "," : ". Are you sure?");
 	p->cli->flags.yes = p->cli->flags.force || p->cli->flags.dry_run;
 	int yes = cli_confirm(p->cli, buf_cstr(&question), e);
 	return yes < 0 ? err_set(e, yes, "no answer on standard input; add -f to remove them")
@@ -127,7 +128,7 @@ int compose_cmd_rm(struct cli *c, struct err *e)
 	if (yes <= 0)
 		return yes;
 	dom_each(ids, id)
-		printf("- %s\n", id->text);
+		printf("- %s\n", cli_reword(c, id->text));
 	if (f->dry_run)
 		return 0;
 	if (project_remove(&p, ids, e) != 0)

@@ -6,6 +6,7 @@
 #include "roles/cli/compose/anonymous.h"
 #include "roles/cli/compose/prepare.h"
 #include "roles/compose/load/model.h"
+#include "roles/terminal/goes_on.h"
 
 /* Fills a map from services to numbers. */
 static int read_scale(struct project *p, struct dom *out, struct err *e)
@@ -139,6 +140,8 @@ int compose_cmd_up(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE, "give either --force-recreate or --no-recreate");
 	if (f->compose.renew && f->compose.no_recreate)
 		return err_set(e, E_USAGE, "give either --renew-anon-volumes or --no-recreate");
+	if (!f->compose.from_docker)
+		goes_on_note("cancelled before anything was deployed");
 	if (project_open(&p, c, NEEDS_FILES, c->argc, e) != 0 ||
 	    read_scale(&p, dom_new(&p.facts, DOM_MAP), e) != 0)
 		return e->code;

@@ -4,9 +4,10 @@
 #include "net/base/closest.h"
 #include "net/limits.h"
 
-#define IMAGE_BYTES 1000
-#define HOST_BYTES  253
-#define LOGIN_BYTES ((size_t)LIMIT_APP_SEALED_BYTES)
+#define IMAGE_BYTES    1000
+#define HOST_BYTES     253
+#define SOURCE_MEMBERS 32
+#define LOGIN_BYTES    ((size_t)LIMIT_APP_SEALED_BYTES)
 
 enum shape { SINGLE, LIST, MAP };
 
@@ -139,10 +140,31 @@ static int check_members(const struct order_member *members, yyjson_val *order, 
 	return 0;
 }
 
+/* Edits and clones copy a source by searching its objects. Only its lists of files are long. */
+static bool is_bounded(yyjson_val *v, int depth)
+{
+	yyjson_val *key, *item;
+	size_t i, n;
+	if (yyjson_obj_size(v) > (depth == 1 ? LIMIT_APP_FILES : SOURCE_MEMBERS))
+		return false;
+	yyjson_obj_foreach(v, i, n, key, item)
+		if (!is_bounded(item, depth + 1))
+			return false;
+	yyjson_arr_foreach(v, i, n, item)
+		if (!is_bounded(item, depth + 1))
+			return false;
+	return true;
+}
+
 int release_order_check(yyjson_val *order, enum release_kind *out_kind, struct err *e)
 {
 	if (check_members(of_release, order, e) != 0)
 		return e->code;
+	if (!is_bounded(json_at(order, "source"), 0))
+		return err_set(e, E_TOOBIG,
+			       "the project has over %d files, or 'source' has too many members; "
+			       "send only what the services mount",
+			       LIMIT_APP_FILES);
 	for (size_t i = 0; i < ARRAY_LEN(pairs); i++)
 		if (json_at(order, pairs[i].one) &&
 		    (json_at(order, pairs[i].other) != NULL) != pairs[i].needs)

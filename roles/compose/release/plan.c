@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/release/wording.h"
 #include "roles/mesos/anchor_volume.h"
 
 bool plan_asks(const struct release_plan *p, const char *option)
@@ -58,6 +59,7 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 	p->removed = dom_new(a, DOM_LIST);
 	p->services = dom_new(a, DOM_MAP);
 	p->sites = dom_new(a, DOM_MAP);
+	p->names = dom_new(a, DOM_MAP);
 	p->restarts = dom_new(a, DOM_LIST);
 	p->steps = dom_new(a, DOM_LIST);
 	if (in->kind == RELEASE_ROLLBACK)
@@ -110,6 +112,7 @@ static void describe_staying(struct release_plan *p)
 void release_plan_define(struct release_plan *p, yyjson_val *compared)
 {
 	p->to.is_new = is_new(p);
+	wording_learn(p->names, p->in->group, p->in->name, p->to.apps);
 	plan_aim(p);
 	if (p->compose.failed)
 		return;
@@ -126,6 +129,8 @@ void release_plan_define(struct release_plan *p, yyjson_val *compared)
 		break;
 	}
 	describe_staying(p);
+	dom_each(p->apps, app)
+		dom_put_text(p->names, dom_text(app, "id", ""), plan_service_in(app));
 	p->sites = plan_sites_of(p->apps);
 	dom_each(p->in->kind == RELEASE_ROLLBACK ? NULL : p->sites, site) {
 		struct dom *row =
@@ -183,7 +188,9 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	p->changes = json_at(dry_run, "changes");
 	yyjson_arr_foreach(json_at(dry_run, "warnings"), i, n, warning)
 		if (yyjson_is_str(warning) && yyjson_arr_size(p->changes) > 0)
-			compose_warn(&p->compose, NULL, "%s", yyjson_get_str(warning));
+			compose_warn(&p->compose, NULL, "%s",
+				     wording_sentence(&p->compose.arena, p->names,
+						      yyjson_get_str(warning)));
 	plan_check_sites(p, exposed);
 	if (p->in->kind != RELEASE_ROLLBACK)
 		plan_check_shared_files(p);
@@ -242,15 +249,48 @@ static bool stops_first(const struct release_plan *p, const struct dom *app)
 	       dom_number(app, "upgradeStrategy.minimumHealthCapacity", 1) == 0;
 }
 
+/* The first variables of an app come as one row, and the last ones go as one. */
+static void split_variables(struct dom *fields, const struct dom *row)
+{
+	const struct dom *before = dom_find(row, "before"), *after = dom_find(row, "after");
+	const struct dom *all = before ? before : after;
+	const char *field = dom_text(row, "field", "");
+	if ((before && after) || row->key || !dom_is(all, DOM_MAP) ||
+	    (!cstr_eq(field, "env") && !cstr_eq(field, "secrets")))
+		return;
+	dom_each(all, one) {
+		struct dom *own = dom_open(fields, NULL, DOM_MAP);
+		dom_put_text(own, "field", arena_printf(own->arena, "%s.%s", field, one->key));
+		dom_put(own, all->key, one);
+	}
+	dom_remove(fields, row);
+}
+
+/* Marathon's rows, with the service of each app and the Compose key of each field. */
+static void write_changes(const struct release_plan *p, struct jw *w)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *changes =
+		yyjson_is_arr(p->changes) ? dom_json_read(&a, p->changes) : dom_new(&a, DOM_LIST);
+	dom_each(changes, change) {
+		dom_put_text(change, "service",
+			     dom_text(dom_find(p->names, dom_text(change, "id", NULL)), "", NULL));
+		dom_each(dom_find(change, "fields"), row)
+			split_variables(dom_find(change, "fields"), row);
+		dom_each(dom_find(change, "fields"), row)
+			if (dom_text(row, "field", NULL))
+				dom_put_text(row, "key",
+					     wording_key(&a, dom_text(row, "field", "")));
+	}
+	write_dom(w, "changes", changes);
+}
+
 void release_plan_write(const struct release_plan *p, struct jw *w, const char *key)
 {
-	AUTO_BUF struct buf changes = BUF_INIT;
-	if (p->changes)
-		json_write(&changes, p->changes, false);
 	jw_obj(w, key);
 	jw_bool(w, "refused", p->compose.failed);
 	write_dom(w, "notes", p->compose.notes);
-	jw_raw(w, "changes", p->changes ? buf_view(&changes) : STR("[]"));
+	write_changes(p, w);
 	write_dom(w, "restarts", p->restarts);
 	jw_arr(w, "pauses");
 	dom_each(p->apps, app)

@@ -50,6 +50,7 @@ struct release_plan {
 	struct dom *apps;     /* the definitions to deploy */
 	struct dom *removed;  /* app ids */
 	struct dom *services; /* service -> {app, name, image, instances, volumes, …} afterwards */
+	struct dom *names;    /* app id -> service, of those that run and those that will */
 	struct dom *sites;    /* HOST[/PATH] -> app id */
 	yyjson_val *changes;  /* as Marathon's dry run lists them */
 	struct dom *restarts; /* services */

@@ -92,7 +92,8 @@ static void check_choice(struct release_plan *p)
 				&p->compose, NULL,
 				"%s was changed after release %lld, so name the release to "
 				"return to; `dcos compose rollback %lld` undoes only that change",
-				app->key, number_of(&p->in->standing), number_of(&p->in->standing));
+				dom_text(dom_find(p->names, app->key), "", app->key),
+				number_of(&p->in->standing), number_of(&p->in->standing));
 }
 
 void plan_define_restored(struct release_plan *p)
@@ -109,10 +110,11 @@ void plan_define_restored(struct release_plan *p)
 					  dom_json_read(a, description(&p->in->restored, service)));
 		running = compose_find_app(&p->to, json_str(old, "id", ""));
 		if (running && !plan_service_of(p, running) && !plan_asks(p, "force"))
-			compose_fail(&p->compose, NULL,
-				     "the app %s is not of this project any more; replace it with "
-				     "--force",
-				     json_str(old, "id", ""));
+			compose_fail(
+				&p->compose, NULL,
+				"the service %s is not of this project any more; replace it with "
+				"--force",
+				json_str(old, "id", ""));
 		struct dom *app = dom_json_read(a, old);
 		if (skips_step(p, service, old)) {
 			note_data(p, app, NULL);

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The saved state is {steps, expected, deployed, outdated, awaited}: the steps still to take, three
- * members of a verdict_question, and the deployment of the last step as {id, version, applies}.
+ * The saved state is {steps, names, expected, deployed, outdated, awaited}: the steps still to take,
+ * the plan's names, three members of a verdict_question, and the deployment of the last step as
+ * {id, version, applies}.
  */
 #include "roles/compose/release/rollout.h"
 
 #include "net/dom_json.h"
 #include "roles/compose/release/members.h"
 #include "roles/compose/release/verdict.h"
+#include "roles/compose/release/wording.h"
 
 #define LOOK_FIRST_US (20 * MSEC) /* the pauses then grow with the wait */
 #define LOOK_EVERY_US (300 * MSEC)
@@ -39,6 +41,13 @@ enum {
 	VERIFY,
 	ENDED
 };
+
+static const char *reworded(const struct rollout *r, struct arena *a, const char *text)
+{
+	if (r->phase == COPY) /* it speaks of volumes */
+		return arena_strdup(a, text);
+	return wording_sentence(a, r->plan ? r->plan->names : dom_find(r->state, "names"), text);
+}
 
 static int enter(struct rollout *r, int phase)
 {
@@ -72,7 +81,7 @@ static int look_again(struct rollout *r, const char *progress)
 {
 	int64_t waited_us = r->now_us - r->since_us;
 	buf_reset(&r->progress);
-	buf_puts(&r->progress, progress ? progress : "");
+	buf_puts(&r->progress, progress ? reworded(r, &r->latest, progress) : "");
 	return pause_for(r, MAX(MIN(LOOK_FIRST_US + waited_us / 10, LOOK_EVERY_US),
 				MIN(waited_us / 200, LOOK_LAST_US)));
 }
@@ -88,7 +97,7 @@ static int end(struct rollout *r, const char *outcome, const char *reason)
 	if (!cstr_eq(outcome, RELEASE_SUCCEEDED) && !r->failed_tasks->first)
 		add_failed_task(r, r->failed_task);
 	r->outcome = outcome;
-	r->reason = arena_strdup(&r->arena, reason);
+	r->reason = reworded(r, &r->arena, reason);
 	return enter(r, ENDED);
 }
 
@@ -149,9 +158,9 @@ static int refuse(struct rollout *r)
 	if (r->status == 403 && !r->plan->to.tenant && !r->in->record)
 		compose_fail(c, NULL,
 			     "the project would be %s (for a tenant's group, add --group): %s",
-			     r->in->group, complaint(r));
+			     r->in->group, reworded(r, &r->latest, complaint(r)));
 	else
-		compose_fail(c, NULL, "%s", complaint(r));
+		compose_fail(c, NULL, "%s", reworded(r, &r->latest, complaint(r)));
 	return planned(r);
 }
 
@@ -220,7 +229,7 @@ static const char *find_idle(struct rollout *r)
 					    .expected = expect(r, p->to.apps),
 					    .is_strict = steady_us(r) > 0 };
 	const struct release_verdict v = verdict_on_apps(&r->arena, &q);
-	return v.failure || v.awaits ? NULL : v.runs;
+	return v.failure || v.awaits ? NULL : reworded(r, &r->arena, v.runs);
 }
 
 static int in_sites(struct rollout *r)
@@ -242,6 +251,8 @@ static int in_planned(struct rollout *r)
 	r->state = dom_new(&r->arena, DOM_MAP);
 	dom_put(r->state, "steps",
 		dom_json_read(&r->arena, dom_json_value(&r->latest, r->plan->steps)));
+	dom_put(r->state, "names",
+		dom_json_read(&r->arena, dom_json_value(&r->latest, r->plan->names)));
 	dom_open(r->state, "deployed", DOM_LIST);
 	buf_reset(&r->progress);
 	return enter(r, r->is_blocked ? BLOCKED : STEP);

@@ -9,11 +9,10 @@ static const char *stuck_text(struct arena *a, const char *id, yyjson_val *told)
 {
 	if (!json_bool(told, "stuck", false))
 		return NULL;
-	return arena_printf(
-		a,
-		"'%s' does not come up: %.280s. See `dcos explain %s`; then correct the "
-		"files and run `up` again",
-		id, json_str(told, "failing", json_str(told, "waitingFor", "")), id);
+	return arena_printf(a,
+			    "%s does not come up: %.280s. See `dcos explain %s`; then correct the "
+			    "files and run `up` again",
+			    id, json_str(told, "failing", json_str(told, "waitingFor", "")), id);
 }
 
 /* "RestartApplication" is "restart". */
@@ -76,7 +75,7 @@ static void judge_deployed(struct arena *a, yyjson_val *app, struct release_verd
 		return;
 	v->task = has_failed ? arena_strdup(a, json_str(last, "taskId", NULL)) : NULL;
 	v->failure = arena_printf(a,
-				  "app '%s' was started, but its program ended right away%s%s; see "
+				  "%s was started, but its program ended right away%s%s; see "
 				  "`dcos compose logs`",
 				  json_str(app, "id", ""), has_failed ? ": " : "",
 				  has_failed ? json_str(last, "message", "") : "");
@@ -105,10 +104,10 @@ static void judge(struct arena *a, const struct verdict_question *q, const struc
 	const char *id = expected->key;
 	long long status = (long long)json_int(app, "ended.exitCode", 0);
 	if (!app) {
-		v->failure = arena_printf(a, "app '%s' was removed in the meantime", id);
+		v->failure = arena_printf(a, "%s was removed in the meantime", id);
 	} else if (strcmp(json_str(app, "versionInfo.lastConfigChangeAt", ""), expected->text) <
 		   0) {
-		v->failure = arena_printf(a, "app '%s' was rolled back in the meantime", id);
+		v->failure = arena_printf(a, "%s was rolled back in the meantime", id);
 	} else if (status != 0) { /* a service that is not restarted lets its deployment finish */
 		v->task = arena_strdup(a, json_str(app, "ended.taskId", NULL));
 		v->failure = arena_printf(

@@ -199,7 +199,7 @@ static void constrain(struct compose_service *s, const struct dom *at, struct st
 	} else if (str_eq_c(field, "node.hostname")) {
 		field = STR("hostname");
 	} else if (str_eq_c(field, "node.role") || str_starts(field, STR("node.platform."))) {
-		compose_warn(s->compose, at, "'%.80s' has no effect; all agents are alike in that",
+		compose_warn(s->compose, at, "'%.80s' has no effect; all nodes are alike in that",
 			     at->text);
 		return;
 	} else {

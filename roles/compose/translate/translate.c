@@ -13,11 +13,11 @@ static void check_id(struct compose_service *s)
 	for (const struct dom *other = s->all->first; other != s->in && compose_fits(c);
 	     other = other->next)
 		if (cstr_eq(compose_id(c, s->to->group, other->key), s->id))
-			compose_fail(c, s->in, "%s and %s would both be the app %s; rename one",
+			compose_fail(c, s->in, "%s and %s would both have the path %s; rename one",
 				     other->key, s->name, s->id);
 	if (s->running && !s->to->replaces && !cstr_eq(owner, dom_text(c->model, "name", "")))
 		compose_fail(c, s->in,
-			     "the app %s exists, and is not of this project; choose another "
+			     "the service %s exists, and is not of this project; choose another "
 			     "project name, or replace it with --force",
 			     s->id);
 }
@@ -30,7 +30,7 @@ static void add_labels(struct compose_service *s, const struct dom *labels)
 		if (label->marks & COMPOSE_HIDDEN)
 			compose_warn(s->compose, label,
 				     "the label %.80s shows a variable's value to all who may read "
-				     "the app",
+				     "the project",
 				     label->key);
 		dom_put_text(s->labels, label->key, label->text);
 	}

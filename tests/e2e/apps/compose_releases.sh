@@ -161,11 +161,11 @@ test_a_refused_release_renews_no_volume() {
 # SITUATION | what brings it about | flags of `up` | the same in a request | the plan says
 SITUATIONS='
 	nothing new      | :                                               |                      | {}                         | Nothing to change
-	a variable       | echo WORD=new >>.env                            |                      | {}                         | ~ /plans/a
-	more instances   | :                                               | --scale a=2          | {scale: {a: 2}}            | ~ /plans/a
+	a variable       | echo WORD=new >>.env                            |                      | {}                         | ~ a
+	more instances   | :                                               | --scale a=2          | {scale: {a: 2}}            | ~ a
 	a restart        | :                                               | --force-recreate     | {recreate: true}           | a would be restarted
 	an orphan        | sed -i 3,5d compose.yaml                        |                      | {}                         | b is no longer in the files
-	its removal      | sed -i 3,5d compose.yaml                        | --remove-orphans     | {removeOrphans: true}      | - /plans/b
+	its removal      | sed -i 3,5d compose.yaml                        | --remove-orphans     | {removeOrphans: true}      | - b
 	a taken name     | :                                               | --domain a=x.example | {domains: ["a=x.example"]} | has the name x.example already
 	a wrong key      | echo "    prots: [80]" >>compose.yaml           |                      | {}                         | is not a key
 	a wrong schedule | echo "    x-dcos: {schedule: x}" >>compose.yaml |                      | {}                         | the schedule of b
@@ -175,7 +175,7 @@ SITUATIONS='
 a_has_ended() { dcos marathon app show /plans/a | jq -e '.ended.exitCode == 0'; }
 plan_as_text() {
 	jq -r '.plan | (.notes[] | select(.level != "info").message), (select(.refused | not) |
-		(.changes[] | {create: "+", update: "~", remove: "-"}[.change] + " " + .id), (.restarts[] + " would be restarted"))' "$WORK/body"
+		(.changes[] | {create: "+", update: "~", remove: "-"}[.change] + " " + .service), (.restarts[] + " would be restarted"))' "$WORK/body"
 }
 
 test_the_command_and_the_api_make_the_same_plans() {
@@ -214,6 +214,8 @@ test_oversized_and_half_sent_releases_change_nothing() {
 	request | jq --rawfile noise noise '.source.files.noise = {base64: $noise}' >large
 	expect 413 POST $API/releases @large
 	json '.message | contains("8 MB when compressed")'
+	request | jq '.source.files += ([range(1999) | {key: tostring, value: ""}] | from_entries)' >many
+	expect 413 POST $API/releases @many
 	request '{scale: {a: 3}}' >whole
 	{ printf 'POST %s/releases HTTP/1.1\r\nHost: x\r\nContent-Length: %s\r\n\r\n' $API "$(wc -c <whole)" && head -c -1 whole; } |
 		socat - TCP:192.168.65.90:80
@@ -255,6 +257,36 @@ END
 	done
 	dcos compose down
 	states_are turns 'succeeded succeeded rolled-back succeeded cancelled cancelled'
+}
+
+test_an_interrupted_release_names_the_command_that_undoes_it() {
+	cd "$WORK/turns"
+	WORD=first up
+	WORD=never env --default-signal=INT dcos compose up -d >"$WORK/said" 2>&1 &
+	eventually 10 said 'has to become healthy'
+	kill -INT $!
+	not wait $!
+	eval "env -C / $(grep -o 'dcos compose -p turns rollback[^`]*' "$WORK/said")"
+	[ "$(inside a sh -c 'echo $WORD')" = first ]
+	dcos compose down
+}
+
+test_the_output_has_only_the_words_of_the_file() {
+	project words <<<'services: {my_db: {image: $BOX, init: true, command: "${RUN:-sleep 100000}", environment: [WORD],
+  mem_reservation: "${MEM:-32m}", healthcheck: {test: "${CHECK:-true}"}}}'
+	{
+		up
+		WORD=new up
+		RUN='cat /absent' CHECK=false refused 'new instance of my_db failed' up
+		for verb in ps restart stop start releases logs down; do dcos compose $verb; done
+		MEM=9000g not up --wait-timeout 1s
+		dcos compose ps
+		dcos compose down
+	} 2>&1 | sed "s#$BOX##g"'; s/`dcos explain [^`]*`//' | tee output
+	grep -F '+ environment.WORD: (hidden)' output
+	grep -F 'The stderr of my_db ends with' output
+	[ "$(tail -n1 output)" = 'Done: the services are removed.' ]
+	not grep -iE '\b(apps?|tasks?|agents?|offers?|marathon|mesos)\b|my-db' output
 }
 
 test_a_schedule_runs_the_current_release() {

@@ -145,7 +145,7 @@ TEST(compose, faults_are_named_with_their_line)
 	refused(SERVICE("volumes: [data:/d]"), "'data' is not among the project's volumes");
 	refused(SERVICE("volumes: ['C:\\d:/d']"), "drive of Windows");
 	refused(SERVICE("networks: {default: {ipv4_address: 10.0.0.2}}"), "use the service's name");
-	refused(SERVICE("") "  A: {image: i}", "both be the app /p/a");
+	refused(SERVICE("") "  A: {image: i}", "both have the path /p/a");
 }
 
 TEST(compose, bombs_and_projects_over_the_limit_are_refused)
