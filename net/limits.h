@@ -226,6 +226,16 @@
 #define LIMIT_YAML_KEYS            2000                /* of one YAML map: they are searched one by one */
 #define LIMIT_YAML_DEPTH           32                  /* nesting of YAML, of ${A:-${B}}, and of include and extends */
 #define LIMIT_COMPOSE_BYTES        (64 * 1024 * 1024)  /* memory for one Compose project, with all that it expands to */
+#define LIMIT_BUILD_CONTEXT_BYTES  (1LL << 30)         /* the files of a build on the cluster: both sides read them all each time */
+#define LIMIT_BUILD_CONTEXT_FILES  200000              /* with directories and links */
+#define LIMIT_BUILD_ORDER_BYTES    ((size_t)64 << 20)  /* their list, with the Dockerfile and the secrets */
+#define LIMIT_BUILD_NAMES          200                 /* bases, stages and arguments that are searched for logins */
+#define LIMIT_BUILD_PROCESSES      4096                /* with threads */
+#define LIMIT_BUILD_LOG_BYTES      ((size_t)256 << 10) /* the end of its log, on every master */
+#define LIMIT_BUILDS_PENDING       8                   /* of one project that have not ended */
+#define LIMIT_BUILDS_QUEUED        200                 /* of all projects */
+#define LIMIT_BUILDS_AN_HOUR       300                 /* of one project: each is kept at least that long */
+#define LIMIT_BUILDS_KEPT          100                 /* of one project, besides those whose images are needed */
 #define LIMIT_RELEASE_BYTES        (32LL * 1024 * 1024) /* the request for a release, with its files: as much as Marathon takes at once */
 #define LIMIT_RELEASE_PACKED_BYTES (8LL * 1024 * 1024) /* the same compressed; its apps must fit half of that, one replicated command */
 #define LIMIT_RELEASE_TEXT_BYTES   200                 /* its commit, author and message: the list of releases has them all */

@@ -52,6 +52,7 @@ const struct role roles[] = {
 	{ "agent-cleanup", { NULL },                                     agent_cleanup_main, "end what a dead agent left running", true },
 	{ "cni",           { "bridge", "host-local", "loopback", "portmap" }, cni_main,      "our network plugins, for other container runtimes", true },
 	{ "agent-network", { NULL },                                     agent_network_main, "put containers into networks (started by the agent)", true },
+	{ "builder",       { NULL },                                     builder_main,       "run one build inside its container (started by the agent)", true },
 	{ "simpleservice", { "simpleservice" },                          simpleservice_main, "program of the built-in image", true },
 	{ .name = NULL },
 };

@@ -35,6 +35,7 @@ int agent_network_main(int argc, char **argv); /* roles/agent: puts containers i
 int image_main(int argc, char **argv);       /* roles/agent: the `image` command */
 int container_main(int argc, char **argv);   /* roles/agent: the `container` command */
 int agent_cleanup_main(int argc, char **argv); /* roles/agent: ends what a dead agent left running */
+int builder_main(int argc, char **argv);
 int simpleservice_main(int argc, char **argv); /* roles/agent: the built-in image's program */
 int dns_main(int argc, char **argv);         /* roles/dns */
 int gen_resolvconf_main(int argc, char **argv);

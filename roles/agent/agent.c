@@ -16,6 +16,7 @@
 #include "net/linux/nft_watch.h"
 #include "roles/agent/api/http_auth.h"
 #include "roles/agent/api/supervisor_api.h"
+#include "roles/agent/build_caches.h"
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/copiers.h"
 #include "roles/agent/cut_off.h"
@@ -187,6 +188,7 @@ static void on_identity(struct node *n)
 	a->gc = gc_start(a);
 	usage_start(a);
 	disk_guard_start(a);
+	build_caches_start(a);
 	a->image_gc = image_gc_start(a);
 	pools_start(a);
 	int rc = supervisors_listen(a, &e);

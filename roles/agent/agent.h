@@ -59,6 +59,7 @@ struct image_gc;
 struct layer_share;
 struct operations;
 struct statsd;
+struct build_caches;
 struct disk_usage;
 
 struct agent {
@@ -91,6 +92,7 @@ struct agent {
 	struct map copiers;              /* session id -> struct copier_child, see copiers.h */
 	struct map expected_volumes;     /* dirs of Docker volumes that a launch must not create */
 	struct files *files;             /* clients tailing files; created on first use */
+	struct build_caches *build_caches;
 	struct disk_usage *usage;             /* disk usage of sandboxes */
 	struct statsd *statsd;           /* task metrics; NULL until recovery is done */
 

@@ -15,10 +15,12 @@
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "proto/jobs.pb.h"
+#include "roles/agent/build_spec.h"
 #include "roles/agent/checks.h"
 #include "roles/agent/from_image.h"
 #include "roles/agent/pulls.h"
 #include "roles/agent/secret_words.h"
+#include "roles/mesos/build_task.h"
 #include "roles/mesos/task_cause.h"
 #include "roles/runtime/command.h"
 #include "roles/runtime/container/paths.h"
@@ -409,9 +411,13 @@ static int build_spec(struct container *c, struct err *e)
 	network_spec(c, hostname, s);
 	if (rc == 0)
 		rc = gpus_give(c, image != NULL, &run, e);
+	if (rc == 0 && build_task_is(c->info))
+		rc = build_spec_equip(c, s, e);
 	struct runtime_tenancy tenancy = tenancy_of(a, arena, c->info, image != NULL);
 	if (rc == 0)
 		rc = runtime_build(&a->runtime, arena, c->info, image, &run, &tenancy, s, e);
+	if (rc == 0 && build_task_is(c->info))
+		build_spec_limit(c, s);
 	if (rc == 0 && !network_namespace(c))
 		withheld_deny(a, arena, s);
 	if (rc == 0)

@@ -7,6 +7,7 @@
 #include "roles/agent/containers.h"
 #include "roles/agent/nested/read.h"
 #include "roles/agent/tasks.h"
+#include "roles/mesos/build_task.h"
 #include "roles/mesos/secrets.h"
 #include "roles/mesos/task.h"
 #include "roles/node/access/access.h"
@@ -200,6 +201,12 @@ static const struct host_need *terminal_needs(struct http_req *r, const char *co
 	if (!inner)
 		inner = map_find(&a->by_container, str_n(container_id, container_id_parent(container_id)));
 	mesos_v1_TaskInfo info = *task->info;
+	mesos_v1_ContainerInfo of_build;
+	if (build_task_is(&info)) {              /* any Dockerfile's commands get that profile */
+		of_build = *info.container;
+		of_build.linux_info = NULL;
+		info.container = &of_build;
+	}
 	if (inner && inner->session)
 		info.command = inner->info->command;
 	return host_needs(&r->arena, &info, HOST_APP);

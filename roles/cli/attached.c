@@ -110,7 +110,7 @@ static struct http_call *start(struct attached *a, const char *const more[2],
 	AUTO_HEAD struct client_head head = { 0 };
 	const char *lines[ARRAY_LEN(head.lines) + 4] = { more[0], more[1] };
 	size_t n = 2;
-	if (client_head_fill(a->cli, a->path, NULL, a->master, &head, &a->err) != 0) {
+	if (client_head_fill(a->cli, a->path, "Accept: application/recordio", a->master, &head, &a->err) != 0) {
 		end(a);
 		return NULL;
 	}
@@ -578,30 +578,56 @@ static void attached_fini(struct attached *a)
 	free(a->key_line);
 }
 
-int attached_run(struct cli *c, const struct attached_spec *spec, struct attached_end *out_end,
-		 struct err *e)
+struct attached *attached_start(struct cli *c, const struct attached_spec *spec)
 {
+	struct attached *a = xmalloc(sizeof(*a));
 	char key[37];
 	rnd_uuid4(key);
-	struct attached a = {
+	*a = (struct attached){
 		.cli = c, .spec = spec, .path = xasprintf("/slave/%s/api/v1", spec->agent_id),
 		.key_line = xasprintf(RESUME_HEADER ": %s", spec->detached ? RESUME_DETACHED : key),
 		.result = { .wait_status = -1 },
 		.refusal = { .max = ERROR_BYTES_MAX },
 	};
-	list_init(&a.queue.records);
-	record_reader_init(&a.records);
-	c->accept = "Accept: application/recordio";
-	loop_signal(c->loop, SIGTERM, on_term, &a);
-	loop_signal(c->loop, SIGHUP, on_term, &a);
-	loop_signal(c->loop, SIGINT, on_term, &a);
-	open_output(&a);
-	while (!a.over)
+	list_init(&a->queue.records);
+	record_reader_init(&a->records);
+	loop_signal(c->loop, SIGTERM, on_term, a);
+	loop_signal(c->loop, SIGHUP, on_term, a);
+	loop_signal(c->loop, SIGINT, on_term, a);
+	open_output(a);
+	return a;
+}
+
+bool attached_is_over(const struct attached *a) { return a->over; }
+
+void attached_reconnect(struct attached *a)
+{
+	if (!a->resumable || a->over || a->leaving)
+		return;
+	http_call_cancel(MOVE(a->out));
+	loop_timer_stop(&a->out_retry);
+	drop_input(a);
+	a->broken_us = time_now_us();
+	a->master = 0;
+	open_output(a);
+}
+
+int attached_finish(struct attached *a, struct attached_end *out_end, struct err *e)
+{
+	const int rc = a->err.code;
+	attached_fini(a);
+	*out_end = a->result;
+	if (rc != 0)
+		*e = a->err;
+	free(a);
+	return rc;
+}
+
+int attached_run(struct cli *c, const struct attached_spec *spec, struct attached_end *out_end,
+		 struct err *e)
+{
+	struct attached *a = attached_start(c, spec);
+	while (!a->over)
 		loop_run(c->loop);
-	attached_fini(&a);
-	c->accept = NULL;
-	*out_end = a.result;
-	if (a.err.code != 0)
-		*e = a.err;
-	return a.err.code;
+	return attached_finish(a, out_end, e);
 }

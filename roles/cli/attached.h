@@ -30,5 +30,10 @@ struct attached_end {
 /* Runs until the program exits, the user leaves or a signal arrives. */
 int attached_run(struct cli *c, const struct attached_spec *spec, struct attached_end *out_end,
 		 struct err *e);
+/* The same in parts. The session goes on whenever the loop runs, as in client_call. */
+struct attached *attached_start(struct cli *c, const struct attached_spec *spec);
+bool attached_is_over(const struct attached *a);
+void attached_reconnect(struct attached *a);                 /* by the master that answered last */
+int attached_finish(struct attached *a, struct attached_end *out_end, struct err *e);        /* frees a */
 /* Gets the terminal's size. Returns false if stdin is not a terminal. */
 bool attached_window(mesos_v1_TTYInfo_WindowSize *out);

@@ -28,7 +28,7 @@ struct cli_flags {
 	char *format, *group, *severity, *from, *to, *headers;                  /* of an alert receiver */
 	int64_t for_us;
 	bool wide, try_now;
-	char *build_args, *stage;            /* of `image build` */
+	char *build_args, *stage, *builder;  /* of `image build` */
 	char *contact;               /* for an ACME authority */
 	bool strict;
 	bool internal;               /* of a network */

@@ -92,13 +92,14 @@ static int run_image_command(char **argv, int out_fd, struct err *e)
 	return status == 0 ? 0 : err_set(e, E_IO, "the image was not built and pushed; see above");
 }
 
-static int build(struct arena *a, const struct image_order *o, const char *name, int digest_fd,
-		 struct err *e)
+static int build_file(const struct cli *c, struct arena *a, const struct image_order *o,
+		      const char *name, int digest_fd, struct err *e)
 {
 	const char *file = o->dockerfile ? o->dockerfile : dockerfile_in(a, o->context);
 	const char *const flags[][2] = {
 		{ "tag", name },
 		{ "file", file ? file : arena_printf(a, "%s/Dockerfile", o->context) },
+		{ "builder", c->flags.builder },
 		{ "target", o->target },
 		{ "build-arg", o->build_args },
 		{ "builder-flag", o->builder_flags },
@@ -111,6 +112,23 @@ static int build(struct arena *a, const struct image_order *o, const char *name,
 			argv[argc++] = arena_printf(a, "--%s=%s", flags[i][0], flags[i][1]);
 	argv[argc] = (char *)o->context;
 	return run_image_command(argv, -1, e);
+}
+
+static int build(const struct cli *c, struct arena *a, struct image_order o, const char *name,
+		 int digest_fd, struct err *e)
+{
+	char directory[] = "/tmp/dcos-build-XXXXXX";
+	if (!o.text)
+		return build_file(c, a, &o, name, digest_fd, e);
+	if (!mkdtemp(directory))
+		return err_sys(e, "make a directory for the Dockerfile of %s", o.name);
+	o.dockerfile = arena_printf(a, "%s/Dockerfile", directory);
+	o.context = o.context ? o.context : directory;
+	int rc = file_write_text(o.dockerfile, 0600, o.text, e);
+	if (rc == 0)
+		rc = build_file(c, a, &o, name, digest_fd, e);
+	(void)file_remove_tree(directory, NULL);
+	return rc;
 }
 
 /* A login should fail before the build. */
@@ -132,7 +150,7 @@ int image_build_and_push(struct cli *c, struct arena *a, const struct image_orde
 	char digest[sizeof("sha256:") + 64] = "";
 	const char *name = NULL;
 	if (image_full_name(a, o->name, &name, e) != 0 || check_registry(c, e) != 0 ||
-	    export_cluster(c, a, ca_fd, e) != 0 || build(a, o, name, digest_fd, e) != 0)
+	    export_cluster(c, a, ca_fd, e) != 0 || build(c, a, *o, name, digest_fd, e) != 0)
 		return e->code;
 	if (read(digest_fd, digest, sizeof(digest) - 1) <= 0)
 		return err_sys(e, "read the digest of '%s'", name);

@@ -4,10 +4,11 @@
 
 #include "roles/cli/cli.h"
 
-/* All but name and context may be NULL. */
+/* All but name, and one of context and text, may be NULL. */
 struct image_order {
 	const char *name; /* "shop/web:1" */
 	const char *context, *dockerfile, *target;
+	const char *text;          /* of the Dockerfile, in place of its path */
 	const char *build_args;    /* lines of NAME=VALUE */
 	const char *builder_flags; /* lines, each one more argument of the builder */
 };

@@ -35,6 +35,7 @@
 #include "roles/master/page/page.h"
 #include "roles/master/projects/projects.h"
 #include "roles/master/backup/restore.h"
+#include "roles/master/builds/builds.h"
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/secrets/secrets.h"
 #include "roles/master/quorum/quorum.h"
@@ -269,6 +270,7 @@ static void on_prepared(void *arg)
 		marathon_lead(m->marathon, true);
 		metronome_lead(m->metronome, true);
 		storage_lead(m->storage, true);
+		builds_lead(m->builds, true);
 		history_lead(m->history, true);
 		page_lead(m->page, true);
 		projects_lead(m->projects, true);
@@ -305,6 +307,7 @@ static void on_role(void *arg, bool leads)
 	projects_lead(m->projects, false);
 	git_lead(m->git, false);
 	history_lead(m->history, false);
+	builds_lead(m->builds, false);
 	storage_lead(m->storage, false);
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
@@ -401,6 +404,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	http_routes_add(&ls->adminrouter_routes, keyval_routes, m->keyval);
 	http_routes_add(&ls->adminrouter_routes, secret_store_routes, m->secret_store);
 	http_routes_add(&ls->adminrouter_routes, domains_routes, m->domains);
+	http_routes_add(&ls->adminrouter_routes, build_routes, m->builds);
 	http_routes_add(&ls->adminrouter_routes, cosmos_routes, m->cosmos);
 	http_routes_add(&ls->adminrouter_routes, history_routes, m->history);
 	http_routes_add(&ls->adminrouter_routes, page_routes, m->page);
@@ -515,6 +519,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->domains = domains_new(m);
 	m->zookeeper = zookeeper_new(m);
 	m->exhibitor = exhibitor_new(m);
+	m->builds = builds_new(m);
 	m->cosmos = cosmos_new(m);
 	m->page = page_new(m);
 	m->projects = projects_new(m);
@@ -648,6 +653,7 @@ static void stop(struct master *m, struct listeners *ls)
 {
 	if (!m->store)
 		return;                          /* still joining */
+	builds_lead(m->builds, false);
 	storage_lead(m->storage, false);
 	upgrade_lead(m->upgrade, false);
 	reboot_lead(m->reboot, false);
@@ -676,6 +682,7 @@ static void stop(struct master *m, struct listeners *ls)
 	projects_free(m->projects);
 	git_free(m->git);
 	cosmos_free(m->cosmos);
+	builds_free(m->builds);
 	exhibitor_free(m->exhibitor);
 	zookeeper_free(m->zookeeper);
 	domains_free(m->domains);

@@ -20,6 +20,7 @@ struct quorum;
 struct listeners;
 struct keyval;
 struct secret_store;
+struct builds;
 struct cosmos;
 struct page;
 struct projects;
@@ -93,6 +94,7 @@ struct master {
 	struct keyval *keyval;
 	struct secret_store *secret_store;
 	struct domains *domains;
+	struct builds *builds;
 	struct cosmos *cosmos;
 	struct page *page;
 	struct projects *projects;

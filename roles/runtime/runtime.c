@@ -24,6 +24,7 @@
 #include "roles/runtime/container/tree.h"
 #include "roles/runtime/container/users.h"
 #include "roles/mesos/stopping.h"
+#include "roles/mesos/build_task.h"
 #include "roles/mesos/capability.h"
 #include "roles/node/access/host_needs.h"
 
@@ -153,9 +154,10 @@ static int set_filter(struct runtime_host *host, struct arena *arena, const meso
 	char *path = NULL;
 	if (cstr_eq(asked, "unconfined") || (!limited && !asked))
 		return 0;
-	if (name && profile_path(host, arena, name, &path, e) != 0)
+	const uint64_t nests = cstr_eq(name, BUILD_PROFILE) ? SECCOMP_NESTS : 0;
+	if (name && !nests && profile_path(host, arena, name, &path, e) != 0)
 		return e->code;
-	int rc = seccomp_program(&host->seccomp, path, r->has_bounding ? r->bounding : CAPABILITIES_ALL, &program, e);
+	int rc = seccomp_program(&host->seccomp, path, (r->has_bounding ? r->bounding : CAPABILITIES_ALL) | nests, &program, e);
 	if (rc == 0)
 		r->seccomp = pb_bytes_put(arena, program);
 	return rc;

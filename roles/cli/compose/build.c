@@ -6,11 +6,11 @@
  */
 #include <stdio.h>
 
-#include "net/base/file.h"
 #include "net/tls/tls.h"
-#include "roles/cli/compose/project_int.h"
+#include "roles/cli/compose/build_remote.h"
 #include "roles/cli/image_build.h"
 #include "roles/compose/load/model.h"
+#include "roles/runtime/image/dockerfile.h"
 
 #define UNBUILT ":to-be-built"
 
@@ -367,26 +367,11 @@ static void write_builder_flags(struct project *p, const struct dom *build, stru
 	add_lines(p, out, "", more, false);
 }
 
-static int build_inline(struct project *p, struct image_order order, const char *text,
-			const char **out, struct err *e)
-{
-	char directory[] = "/tmp/dcos-compose-XXXXXX";
-	if (!mkdtemp(directory))
-		return err_sys(e, "make a directory for dockerfile_inline");
-	order.dockerfile = compose_path(&p->compose, directory, "Dockerfile");
-	int rc = file_write_text(order.dockerfile, 0600, text, e);
-	if (rc == 0)
-		rc = image_build_and_push(p->cli, &p->compose.arena, &order, out, e);
-	(void)file_remove_tree(directory, NULL);
-	return rc;
-}
-
-static int build_one(struct project *p, const struct dom *builder, const char **out, struct err *e)
+static int build_here(struct project *p, const struct dom *builder, const char **out, struct err *e)
 {
 	AUTO_BUF struct buf args = BUF_INIT, flags = BUF_INIT;
 	const struct dom *build = dom_find(builder, "build");
-	const char *context = dom_text(build, "context", ""),
-		   *text = dom_text(build, "dockerfile_inline", NULL);
+	const char *context = dom_text(build, "context", "");
 	add_lines(p, &args, "", dom_find(build, "args"), false);
 	if (p->cli->flags.build_args)
 		buf_printf(&args, "%s%s", args.len > 0 ? "\n" : "", p->cli->flags.build_args);
@@ -399,13 +384,22 @@ static int build_one(struct project *p, const struct dom *builder, const char **
 		.name = project_built_name(p, builder),
 		.context = context,
 		.dockerfile = compose_path(&p->compose, context, dom_text(build, "dockerfile", "")),
+		.text = dom_text(build, "dockerfile_inline", NULL),
 		.target = dom_text(build, "target", NULL),
 		.build_args = args.len > 0 ? buf_cstr(&args) : NULL,
 		.builder_flags = flags.len > 0 ? buf_cstr(&flags) : NULL,
 	};
-	(void)fprintf(stderr, "Building %s\n", builder->key);
-	return text ? build_inline(p, order, text, out, e)
-		    : image_build_and_push(p->cli, build->arena, &order, out, e);
+	return image_build_and_push(p->cli, build->arena, &order, out, e);
+}
+
+static int build_one(struct project *p, const struct dom *builder, const char **out, struct err *e)
+{
+	const char *chosen = p->cli->flags.builder;
+	const bool on_cluster = chosen ? cstr_eq(chosen, DOCKERFILE_ON_CLUSTER)
+				       : !dockerfile_has_builder(builder->arena);
+	(void)fprintf(stderr, "Building %s%s\n", builder->key, on_cluster ? " on the cluster" : "");
+	return on_cluster ? build_remote(p, builder, project_built_name(p, builder), out, e)
+			  : build_here(p, builder, out, e);
 }
 
 /* Its dependencies go first, as it may be built on their images. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs and flags of `dcos compose`. */
+#include "roles/cli/compose/build_remote.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/protect.h"
 
@@ -21,7 +22,8 @@
 #define SHORT_P VALUE("p", compose.project, NULL)
 #define PROJECT FILES, SHORT_F, NAME, SHORT_P, PLACE
 
-#define BUILD   SWITCH("build", compose.build, "build images even if the cluster has them")
+#define BUILDER { "builder", FLAG_STRING, FLAG_AT(builder), NULL, 0, 0, "DCOS_BUILDER", "docker, podman, buildah or cluster (the first found)" }
+#define BUILD   SWITCH("build", compose.build, "build images even if the cluster has them"), BUILDER
 #define DRY_RUN SWITCH("dry-run", dry_run, "only show what would change")
 #define NO_DEPS SWITCH("no-deps", compose.no_deps, "leave related services alone")
 #define ORPHANS SWITCH("remove-orphans", compose.orphans, "remove services that are no longer in the files")
@@ -78,8 +80,9 @@ static const struct flag build_flags[] = {
 	VALUES("build-arg", build_args, "NAME=VALUE for an ARG (repeat)"),
 	SWITCH("push", compose.implied, "push to the cluster's registry (the default)"),
 	SWITCH("no-cache", compose.no_cache, "repeat every step"),
-	SWITCH("pull", compose.newer_base, "look for newer base images"), DRY_RUN, PROJECT, FLAG_END,
+	SWITCH("pull", compose.newer_base, "look for newer base images"), BUILDER, DRY_RUN, PROJECT, FLAG_END,
 };
+static const struct flag build_log_flags[] = { SWITCH("follow", follow, "keep printing until the build ends"), PROJECT, FLAG_END };
 static const struct flag config_flags[] = {
 	VALUE("format", format, "yaml, json, or marathon for the apps that it becomes"),
 	VALUE("output", output, "write to this file"), VALUE("o", output, NULL),
@@ -183,6 +186,10 @@ static const struct flag project_flags[] = { PROJECT, FLAG_END };
 const struct command compose_commands[] = {
 	{ "compose",         "", 0, 0, NULL,          NULL,                "Run Docker Compose projects" },
 	{ "compose build",   SERVICES, build_flags,   compose_cmd_build,   "Build the images, and push them to the cluster" },
+	{ "compose builds",  "", 0, 0, releases_flags, compose_cmd_builds, "List the project's builds on the cluster" },
+	{ "compose builds cancel", "[<build>]", 0, 1, project_flags, compose_cmd_builds_cancel, "Cancel this build, or all that have not ended" },
+	{ "compose builds log", "[<build>]", 0, 1, build_log_flags, compose_cmd_builds_log, "Print the log of this build, or of the newest" },
+	{ "compose builds settings", "[<name=value>...]", 0, 1000, NULL, compose_cmd_builds_settings, "Show or change the builder's image and limits" },
 	{ "compose clone",   "<project> <name>", 2, 2, clone_flags, compose_cmd_clone, "Run a copy of a project, such as for staging" },
 	{ "compose config",  SERVICES, config_flags,  compose_cmd_config,  "Print the merged files; needs no cluster" },
 	{ "compose cp",      "<source> <target>", 2, 2, cp_flags, compose_cmd_cp, "Copy files to or from SERVICE:PATH; - is a tar stream" },
@@ -243,6 +250,7 @@ void compose_reorder_words(char **words, int count)
 	if (!cstr_eq(words[0], "compose"))
 		return;
 	bring_forward(words, count, 1);
-	if (count > 2 && (cstr_eq(words[1], "env") || cstr_eq(words[1], "token")))
+	if (count > 2 &&
+	    (cstr_eq(words[1], "env") || cstr_eq(words[1], "token") || cstr_eq(words[1], "builds")))
 		bring_forward(words, count, 2);
 }

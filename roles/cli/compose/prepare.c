@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/cli/compose/prepare.h"
 
-#include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/tls/tls.h"
 #include "roles/cli/commands/node_find.h"
@@ -109,22 +108,11 @@ int prepare_push_image(struct project *p, const char *image, const char *name,
 		       const char **out_pinned, struct err *e)
 {
 	struct arena *a = &p->compose.arena;
-	char directory[] = "/tmp/dcos-compose-XXXXXX";
+	const struct image_order order = { .name = name,
+					   .text = arena_printf(a, "FROM %s\n", image) };
 	(void)fprintf(stderr, "%s the local image %s\n",
 		      p->cli->flags.dry_run ? "Would send" : "Sending", image);
-	if (p->cli->flags.dry_run)
-		return 0;
-	if (!mkdtemp(directory))
-		return err_sys(e, "make a directory to send %s", image);
-	const struct image_order order = { .name = name,
-					   .context = directory,
-					   .dockerfile =
-						   arena_printf(a, "%s/Dockerfile", directory) };
-	int rc = file_write_text(order.dockerfile, 0600, arena_printf(a, "FROM %s\n", image), e);
-	if (rc == 0)
-		rc = image_build_and_push(p->cli, a, &order, out_pinned, e);
-	(void)file_remove_tree(directory, NULL);
-	return rc;
+	return p->cli->flags.dry_run ? 0 : image_build_and_push(p->cli, a, &order, out_pinned, e);
 }
 
 /* "/shop/db-1a2b3c4d". It changes with the service's `image`. */

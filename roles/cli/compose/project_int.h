@@ -109,6 +109,7 @@ void project_relay_notices(struct project *p, const char *task_id);
 
 /* up.c: checks, builds and deploys p->to.services */
 int project_up(struct project *p, struct err *e);
+const char *project_commit(struct project *p); /* of its files, or NULL */
 
 typedef int compose_command_fn(struct cli *c, struct err *e);
 compose_command_fn compose_cmd_build, compose_cmd_config, compose_cmd_down, compose_cmd_exec,

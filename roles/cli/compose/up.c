@@ -68,10 +68,15 @@ static const char *line_from(struct arena *a, const char *variable)
 	return len > 0 ? arena_str(a, str_n(text, len)) : NULL;
 }
 
-static void put_commit(struct project *p, struct dom *order)
+const char *project_commit(struct project *p)
 {
 	const char *commit = line_from(&p->facts, "DCOS_COMMIT");
-	dom_put_text(order, "commit", commit ? commit : capture_commit(&p->compose));
+	return commit ? commit : capture_commit(&p->compose);
+}
+
+static void put_commit(struct project *p, struct dom *order)
+{
+	dom_put_text(order, "commit", project_commit(p));
 	dom_put_text(order, "author", line_from(&p->facts, "DCOS_COMMIT_AUTHOR"));
 	dom_put_text(order, "message", line_from(&p->facts, "DCOS_COMMIT_MESSAGE"));
 }

@@ -209,6 +209,9 @@ static int write_number(const struct cgroup_host *h, const char *path, enum cgro
 
 int limits_cpu_shares(const struct cgroup_host *h, const char *path, int64_t shares, struct err *e)
 {
+	if (shares == LIMITS_SHARES_IDLE && write_number(h, path, CGROUP_CPU, "cpu.idle", "cpu.idle", 1, &(struct err){ 0 }) == 0)
+		return 0;
+	shares = MAX(shares, (int64_t)2);        /* the least; cpu.idle needs Linux 5.15 */
 	return write_number(h, path, CGROUP_CPU, "cpu.shares", "cpu.weight", h->v1[CGROUP_CPU][0] ? shares : 1 + (shares - 2) * 9999 / 262142, e);
 }
 
@@ -273,6 +276,8 @@ int limits_set(const struct cgroup_host *h, const char *path, pid_t first, const
 		(void)deny_ports(h, path, l, false);     /* without eBPF they are merely not offered */
 	if (l->no_swap)                          /* unlike v1's memsw, these let the memory limit grow later */
 		(void)write_number(h, path, CGROUP_MEMORY, "memory.swappiness", "memory.swap.max", 0, &(struct err){ 0 });
+	if (l->cpu_shares == LIMITS_SHARES_IDLE) /* few disks' schedulers have weights */
+		(void)limit_disks(h, path, first, &(dcos_ContainerLimits){ .has_io_weight = true, .io_weight = 10 }, &(struct err){ 0 });
 	if (l->has_pids_max)
 		rc = write_number(h, path, CGROUP_PIDS, "pids.max", "pids.max", l->pids_max, e);
 	if (rc == 0 && l->has_swappiness)

@@ -13,6 +13,8 @@
 #include "net/base/map.h"
 
 #define SECCOMP_ARGS_MAX 6
+/* Beside the capabilities, for builds: the built-in profile lets them mount in namespaces of their own. */
+#define SECCOMP_NESTS (1ULL << 63)
 
 /* MASKED: the argument and `value` are equal in the bits of `mask`. */
 enum seccomp_test { SECCOMP_EQ, SECCOMP_GE, SECCOMP_GT, SECCOMP_LE, SECCOMP_LT, SECCOMP_MASKED, SECCOMP_NE };

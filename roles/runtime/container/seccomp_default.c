@@ -65,6 +65,9 @@ static const struct seccomp_rule rules[] = {
 	ALLOW("bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie lsm_get_self_attr lsm_list_modules "
 	      "lsm_set_self_attr mount mount_setattr move_mount open_tree perf_event_open quotactl quotactl_fd setdomainname sethostname "
 	      "setns syslog umount umount2 unshare", WITH(SYS_ADMIN)),
+	/* A network namespace would open the packet filter's code, and buildah needs none. */
+	ALLOW("clone unshare", IF(SECCOMP_MASKED, 0, CLONE_NEWNET | CLONE_NEWCGROUP), .with = SECCOMP_NESTS),
+	ALLOW("fsconfig fsmount fsopen mount mount_setattr move_mount open_tree pivot_root sethostname umount umount2", .with = SECCOMP_NESTS),
 	ALLOW("bpf", WITH(BPF)),
 	ALLOW("open_by_handle_at", WITH(DAC_READ_SEARCH)),
 	ALLOW("perf_event_open", WITH(PERFMON)),

@@ -9,6 +9,10 @@
 #include "net/base/file.h"
 #include "net/tls/tls.h"
 #include "roles/runtime/host/dir_tree.h"
+#include "roles/runtime/image/installed.h"
+#include "roles/runtime/image/registries_conf.h"
+
+#define REGISTRIES_VARIABLE "CONTAINERS_REGISTRIES_CONF"
 
 /* A builder's command line, in the arena. */
 struct builder_call {
@@ -60,17 +64,28 @@ static bool is_installed(struct arena *a, const char *name)
 	return false;
 }
 
-/* Docker comes first, unless this user cannot reach its daemon. */
-static const char *find_builder(struct arena *a)
+static bool docker_answers(void)
 {
 	static const char *const ping[] = { "/bin/sh", "-c", "docker version >/dev/null 2>&1",
 					    NULL };
-	const char *other = is_installed(a, "podman")    ? "podman"
-			    : is_installed(a, "buildah") ? "buildah"
-							 : NULL;
-	return is_installed(a, "docker") && (!other || run(ping, &(struct err){ 0 }) == 0)
-		       ? "docker"
-		       : other;
+	return run(ping, &(struct err){ 0 }) == 0;
+}
+
+static const char *find_daemonless(struct arena *a)
+{
+	return is_installed(a, "podman") ? "podman" : is_installed(a, "buildah") ? "buildah" : NULL;
+}
+
+/* Docker comes first, unless this user cannot reach its daemon. */
+static const char *find_builder(struct arena *a)
+{
+	const char *other = find_daemonless(a);
+	return is_installed(a, "docker") && (!other || docker_answers()) ? "docker" : other;
+}
+
+bool dockerfile_has_builder(struct arena *a)
+{
+	return find_daemonless(a) || (is_installed(a, "docker") && docker_answers());
 }
 
 const char *dockerfile_in(struct arena *a, const char *dir)
@@ -157,6 +172,39 @@ static void add_ignore_file(struct builder_call *call, const char *dockerfile)
 	}
 }
 
+static bool has_settings(const char *path)
+{
+	AUTO_FREE char *text = NULL;
+	(void)file_read(path, &text, NULL); /* there may be none */
+	for (struct str rest = str_of(text); rest.p;) {
+		const struct str line = str_trim(str_cut(&rest, '\n'));
+		if (line.len > 0 && line.p[0] != '#')
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Debian's buildah and podman refuse `FROM nginx`. Unless the user has chosen registries, they get
+ * Docker's rule, with the mirror of this machine's agent. `path` is a template for mkstemp.
+ */
+static bool lend_registries(struct image_cmd *c, char *path)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	AUTO_FREE char *home = file_home();
+	dcos_ImageJob job = { .mirrors = c->config->mirrors, .insecure = c->config->insecure };
+	if (getenv(REGISTRIES_VARIABLE) || has_settings("/etc/containers/registries.conf") ||
+	    (home &&
+	     has_settings(arena_printf(&c->arena, "%s/.config/containers/registries.conf", home))))
+		return false;
+	installed_agent_settings(&c->arena, &job);
+	registries_conf_begin(&text, job.mirrors, job.insecure);
+	AUTO_FD int fd = mkstemp(path);
+	if (fd >= 0 && file_write_all(fd, buf_view(&text)) == 0)
+		(void)setenv(REGISTRIES_VARIABLE, path, 1);
+	return fd >= 0;
+}
+
 static int build(struct image_cmd *c, const char *builder, const char *dockerfile, struct err *e)
 {
 	struct builder_call call = { .arena = &c->arena };
@@ -185,7 +233,11 @@ static int build(struct image_cmd *c, const char *builder, const char *dockerfil
 		add_word(&call, arena_str(&c->arena, str_cut(&rest, '\n')));
 	add_word(&call, c->words[0]);
 	add_word(&call, NULL);
+	char registries[] = "/tmp/registries-XXXXXX";
+	const bool lends = uses_buildah && lend_registries(c, registries);
 	int rc = run(call.words, e);
+	if (lends && unsetenv(REGISTRIES_VARIABLE) == 0)
+		(void)unlink(registries);
 	if (marks)
 		(void)unlink(copy);
 	return rc != 0 ? rc : remove_proof(builder, proof, e);
@@ -225,7 +277,9 @@ static int take(struct image_cmd *c, const char *builder, char **out_digest, str
 
 int dockerfile_build(struct image_cmd *c, const char *dockerfile, char **out_digest, struct err *e)
 {
-	const char *builder = c->config->builder ? c->config->builder : find_builder(&c->arena);
+	const char *builder = c->config->builder;
+	if (!builder || cstr_eq(builder, DOCKERFILE_ON_CLUSTER))
+		builder = find_builder(&c->arena);
 	if (!builder)
 		return err_set(e, E_NOTFOUND,
 			       "a Dockerfile needs docker, podman or buildah, and none is "

@@ -4,6 +4,10 @@
 
 #include "roles/runtime/image/cmd.h"
 
+#define DOCKERFILE_ON_CLUSTER "cluster" /* as the builder; only `dcos compose` follows it */
+
+/* Whether this machine has a builder that this user can use. */
+bool dockerfile_has_builder(struct arena *a);
 /* The Dockerfile or Containerfile of a directory; NULL if there is none. */
 const char *dockerfile_in(struct arena *a, const char *dir);
 /* -f, or else that. */

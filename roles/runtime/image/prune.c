@@ -15,15 +15,19 @@
 
 #include "net/base/file.h"
 #include "net/base/map.h"
+#include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/runtime/host/read.h"
 #include "roles/runtime/host/dir_tree.h"
 #include "roles/node/node.h"
+#include "roles/node/own_registry.h"
 #include "roles/runtime/image/offered.h"
 
 #define MOUNTINFO_BYTES_MAX (64 * MIB)
 #define HELD "held"                      /* subdirectory with one file per image_store_hold */
 #define HELD_BYTES_MAX (64 * KIB)
+#define RELEASES_KEPT 5                  /* unpacked images of one service */
+#define RELEASE_UNUSED_US (30 * DAY)
 
 /* ---- layers in use ---- */
 
@@ -244,6 +248,22 @@ static int longest_unused_first(const void *a, const void *b)
 	return x->used_unix_s != y->used_unix_s ? (x->used_unix_s < y->used_unix_s ? -1 : 1) : strcmp(x->ref, y->ref);
 }
 
+/*
+ * Each release of a project brings an image that is named by its digest in the cluster's registry,
+ * which keeps it for as long as a rollback needs it. `later`: the images that were used after it.
+ */
+static bool is_superseded(const struct image_entry *image, const struct image_entry *later, size_t count)
+{
+	struct str rest = str_of(image->ref);
+	const struct str repository = str_head(rest, (size_t)(str_find(rest, '@') + 1));
+	AUTO_FREE char *host = str_dup(str_cut(&rest, '/'));
+	size_t newer = 0;
+	for (size_t i = 0; i < count; i++)
+		newer += str_starts(str_of(later[i].ref), repository);
+	return repository.len > 0 && registry_is_own(host) &&
+	       (newer >= RELEASES_KEPT || time_unix_us() - image->used_unix_s * SEC > RELEASE_UNUSED_US);
+}
+
 static int prune(struct image_prune *p, const struct mounted *m, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -253,8 +273,10 @@ static int prune(struct image_prune *p, const struct mounted *m, struct err *e)
 	size_t count = image_store_list(&a, p->store, &all);
 	if (count > 0)
 		qsort(all, count, sizeof(*all), longest_unused_first);
-	for (size_t i = 0; i < count && rc == 0 && (p->all || is_short(p->store, p->headroom)); i++) {
-		if (is_kept(p->keep, all[i].ref) || is_used(m, &all[i].image))
+	for (size_t i = 0; i < count && rc == 0; i++) {
+		const bool is_due = p->all || is_short(p->store, p->headroom) ||
+				    (p->headroom > 0 && is_superseded(&all[i], all + i + 1, count - i - 1));
+		if (!is_due || is_kept(p->keep, all[i].ref) || is_used(m, &all[i].image))
 			continue;
 		rc = forget(p->store, all[i].ref, e);
 		if (rc == 0 && !p->all)          /* free the space before checking again */

@@ -21,6 +21,7 @@
 #include "roles/log/log_int.h"
 #include "roles/master/adminrouter/adminrouter.h"
 #include "roles/master/alerts/alerts.h"
+#include "roles/master/builds/builds.h"
 #include "roles/master/cosmos/cosmos.h"
 #include "roles/master/domains/domains.h"
 #include "roles/master/exhibitor/exhibitor.h"
@@ -68,7 +69,7 @@ static const struct { const char *name; const struct route *rows; bool front; } 
 	FRONT(adminrouter_routes), FRONT(cosmos_routes), FRONT(explain_routes), FRONT(history_routes),
 	FRONT(alert_routes), FRONT(reboot_routes), FRONT(status_routes), FRONT(storage_routes), FRONT(tenant_routes),
 	FRONT(git_routes), FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
-	FRONT(page_routes), FRONT(project_routes), FRONT(secret_store_routes), FRONT(domains_routes),
+	FRONT(page_routes), FRONT(project_routes), FRONT(build_routes), FRONT(secret_store_routes), FRONT(domains_routes),
 	/* the other ports of masters */
 	INNER(adminrouter_metrics_routes), INNER(exhibitor_metrics_routes), INNER(exhibitor_routes), INNER(keyval_routes),
 	INNER(marathon_rebalance_routes), INNER(marathon_routes), INNER(mesos_routes),

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "net/base/log.h"
+#include "roles/master/builds/builds_int.h"
+
+struct builds *builds_new(struct master *m)
+{
+	struct builds *bs = xcalloc(1, sizeof(*bs));
+	bs->master = m;
+	list_init(&bs->all);
+	return bs;
+}
+
+void builds_lead(struct builds *bs, bool leads)
+{
+	if (!bs)
+		return;
+	sched_client_stop(&bs->client);
+	loop_timer_stop(&bs->step);
+	loop_timer_stop(&bs->tidy);
+	call_cancel(MOVE(bs->saving_id));
+	call_cancel(MOVE(bs->removing));
+	builds_unload(bs);
+	if (!leads)
+		return;
+	bs->trouble.code = 0;
+	if (identity_derive(&bs->master->node, IDENTITY_CLUSTER, "builds", bs->key, &bs->trouble) !=
+		    0 ||
+	    builds_load(bs, &bs->trouble) != 0) {
+		LOG(ERROR, "no build can run", "reason=%s", bs->trouble.text);
+	} else if (bs->client.id) { /* a cluster that has never built has no such framework */
+		builds_wake(bs);
+		builds_tidy_soon(bs);
+	}
+}
+
+void builds_free(struct builds *bs)
+{
+	if (!bs)
+		return;
+	builds_lead(bs, false);
+	explicit_bzero(bs->key, sizeof(bs->key));
+	free(bs);
+}

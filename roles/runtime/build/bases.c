@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/runtime/build/bases.h"
+
+#include <ctype.h>
+
+#include "net/limits.h"
+
+#define NAME_BYTES_MAX 1024
+#define BOM            "\xef\xbb\xbf"
+
+struct base_search {
+	const struct dom *arguments;
+	struct dom *defaults, *stages, *found;
+	bool in_stage;
+};
+
+static struct str next_word(struct str *rest)
+{
+	size_t len = 0;
+	*rest = str_trim(*rest);
+	while (len < rest->len && !isblank((unsigned char)rest->p[len]))
+		len++;
+	const struct str word = str_head(*rest, len);
+	*rest = str_from(*rest, len);
+	return word;
+}
+
+/* Takes NAME, {NAME} or {NAME:-FALLBACK} from *rest, and returns its value. */
+static struct str take_variable(const struct base_search *s, struct str *rest)
+{
+	const bool braced = str_starts(*rest, STR("{"));
+	struct str text = braced ? str_from(str_cut(rest, '}'), 1) : *rest;
+	size_t len = 0;
+	while (len < text.len && (isalnum((unsigned char)text.p[len]) || text.p[len] == '_'))
+		len++;
+	AUTO_FREE char *name = str_dup(str_head(text, len));
+	const struct dom *given = dom_find(s->arguments, name);
+	const char *value = dom_text(given ? given : dom_find(s->defaults, name), "", "");
+	text = str_from(text, len);
+	if (!braced)
+		*rest = text;
+	return braced && !value[0] && str_starts(text, STR(":-")) ? str_from(text, 2)
+								  : str_of(value);
+}
+
+static const char *expand(const struct base_search *s, struct str word)
+{
+	AUTO_BUF struct buf out = { .max = NAME_BYTES_MAX };
+	while (word.len > 0) {
+		const char c = word.p[0];
+		word = str_from(word, 1);
+		if (c == '$')
+			buf_str(&out, take_variable(s, &word));
+		else if (c != '"' && c != '\'')
+			buf_putc(&out, c);
+	}
+	return buf_ok(&out) && out.len > 0 ? arena_str(s->found->arena, buf_view(&out)) : "";
+}
+
+static void add_image(struct base_search *s, struct str word)
+{
+	if (s->found->count >= LIMIT_BUILD_NAMES)
+		return;
+	const char *name = expand(s, word);
+	bool is_stage = name[strspn(name, "0123456789")] == '\0' || cstr_eq(name, "scratch");
+	dom_each(s->stages, stage)
+		is_stage |= str_ieq(str_of(stage->text), str_of(name));
+	if (!is_stage && !dom_lists(s->found, name))
+		dom_put_text(s->found, NULL, name);
+}
+
+static void read_flag(struct base_search *s, struct str flag)
+{
+	const struct str name = str_cut(&flag, '=');
+	if (str_eq_c(name, "--from"))
+		add_image(s, flag);
+	while (str_eq_c(name, "--mount") && flag.p) {
+		struct str option = str_cut(&flag, ',');
+		if (str_eq_c(str_cut(&option, '='), "from"))
+			add_image(s, option);
+	}
+}
+
+static void read_instruction(struct base_search *s, struct str rest)
+{
+	struct arena *a = s->found->arena;
+	const struct str verb = next_word(&rest);
+	struct str word = next_word(&rest);
+	for (; str_starts(word, STR("--")); word = next_word(&rest))
+		read_flag(s, word);
+	if (str_ieq(verb, STR("FROM"))) {
+		s->in_stage = true;
+		add_image(s, word);
+		if (str_ieq(next_word(&rest), STR("AS")) && s->stages->count < LIMIT_BUILD_NAMES)
+			dom_put_text(s->stages, NULL, arena_str(a, next_word(&rest)));
+	}
+	for (; str_ieq(verb, STR("ARG")) && !s->in_stage && word.len > 0; word = next_word(&rest)) {
+		const struct str name = str_cut(&word, '=');
+		if (word.p && s->defaults->count < LIMIT_BUILD_NAMES)
+			dom_put_text(s->defaults, arena_str(a, name), expand(s, word));
+	}
+}
+
+void bases_find(struct str dockerfile, const struct dom *arguments, struct dom *out)
+{
+	AUTO_BUF struct buf instruction = BUF_INIT;
+	struct base_search s = { .arguments = arguments,
+				 .defaults = dom_new(out->arena, DOM_MAP),
+				 .stages = dom_new(out->arena, DOM_LIST),
+				 .found = out };
+	struct str rest = str_from(dockerfile, str_starts(dockerfile, STR(BOM)) ? strlen(BOM) : 0);
+	while (rest.p) {
+		struct str line = str_cut(&rest, '\n');
+		line = str_trim(str_head(line, line.len - str_ends(line, STR("\r"))));
+		if (line.len == 0 || line.p[0] == '#')
+			continue;
+		const bool continues = str_ends(line, STR("\\"));
+		buf_str(&instruction, str_head(line, line.len - continues));
+		buf_putc(&instruction, ' ');
+		if (continues)
+			continue;
+		read_instruction(&s, buf_view(&instruction));
+		buf_reset(&instruction);
+	}
+}
