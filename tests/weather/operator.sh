@@ -5,6 +5,7 @@ LOOK_SECONDS=3
 SETTLE_SECONDS=20   # after an action, before the next one
 PATIENCE_SECONDS=100 # for a remedy to end its problem, and for a silent cluster to notice one
 HEAL_SECONDS=180     # after the last action
+[ "${PROTECT:-}" != yes ] || HEAL_SECONDS=$((HEAL_SECONDS + 300)) # protect.md: a standby's node is awaited that long
 
 log_in() { can_log_in "$1" && on "$1" env -C shop timeout "${LIMIT:-200}" "${@:2}"; } # MACHINE COMMAND...
 

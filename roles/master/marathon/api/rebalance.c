@@ -27,6 +27,7 @@ struct agents {
 	struct spot *spots;
 	struct room { const mesos_v1_AgentInfo *info; struct resources left; } *rooms;      /* free resources */
 	size_t count, cap;
+	size_t known;                    /* also those that take no tasks now */
 	struct map numbers;              /* agent id -> index + 1 */
 };
 
@@ -34,6 +35,7 @@ static bool add_agent(void *arg, const mesos_v1_AgentInfo *info, const struct re
 {
 	struct agents *all = arg;
 	struct agent_standing agent;
+	all->known++;
 	if (!mesos_standing(all->ma->master->mesos, info->id->value, &agent) || agent.deactivated || agent.in_window ||
 	    avoid_agent(all->ma->master, &agent))
 		return true;
@@ -159,7 +161,7 @@ void rebalance_find_problems(struct master *m, struct problem_list *l)
 		return;
 	mesos_each_agent(m->mesos, add_agent, &all);
 	struct spots *spots = spots_new(&a, all.spots, all.count);
-	for (size_t i = 0; all.count >= SURVIVING_AGENTS && i < count; i++)
+	for (size_t i = 0; all.known >= SURVIVING_AGENTS && i < count; i++)
 		if (look_at_app(&all, spots, crowded[i], NULL) > 0)
 			(void)problems_add(l, PROBLEM_SITE_ONE_NODE, crowded[i]->id,
 					   "all %zu instances run on %s, so the loss of that node would interrupt the site",

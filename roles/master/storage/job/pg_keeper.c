@@ -441,10 +441,15 @@ static void report_standby(struct standby_keeper *k, enum failover_step step)
 		report(k, protect_Replica_State_TROUBLED,
 		       arena_printf(a, "the database does not answer: %s",
 				    k->primary.failure.text));
+	else if (f->standby.leaving && (!f->streams || !f->standby.answers))
+		report(k, protect_Replica_State_TROUBLED,
+		       "its node is drained; after five minutes another node gets a new standby");
 	else if (!f->streams || !f->standby.answers)
 		report_without_stream(k);
 	else if (w->record->in_sync && w->record->standby_run == f->standby.run)
 		report(k, protect_Replica_State_IN_SYNC, NULL);
+	else if (f->wants_sync && f->standby.leaving)
+		report(k, protect_Replica_State_STARTING, "its node is being drained");
 	else if (f->wants_sync)
 		report(k, protect_Replica_State_STARTING, "the standby is catching up");
 	else
