@@ -2,6 +2,7 @@
 #include "roles/discovery/group_lookup.h"
 
 #include "net/base/parse.h"
+#include "roles/mesos/group_network.h"
 
 #define EACH_TASK "tasks."
 
@@ -167,6 +168,23 @@ size_t group_lookup_name(const struct group_tasks *g, const struct group_task *a
 		}
 	}
 	return count;
+}
+
+const char *group_lookup_package(const struct group_tasks *g, const struct group_task *asker,
+				 struct str name)
+{
+	const struct str app = str_of(asker->app);
+	const struct str group = str_head(app, (size_t)(str_rfind(app, '/') + 1));
+	if (app.p[0] != '/' || group.len == 1 || str_find(name, '.') >= 0 ||
+	    !(asker->reach & (REACH_GROUP | REACH_CLUSTER)))
+		return NULL;
+	map_each(&g->publishers, entry) {
+		const struct group_task *t = entry->value;
+		const struct str other = str_of(t->app);
+		if (t->vip && str_starts(other, group) && str_ieq(str_from(other, group.len), name))
+			return t->vip;
+	}
+	return NULL;
 }
 
 /* ---- from addresses to names ---- */

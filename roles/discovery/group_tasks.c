@@ -8,6 +8,7 @@
 #include "net/base/parse.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/cluster_ports.h"
+#include "roles/discovery/vips.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/task.h"
 #include "roles/node/access/permissions.h"
@@ -166,6 +167,13 @@ static int rank_of(const dcos_ViewName *row)
 	return row->draining ? 1 : GROUP_RANK_STAYS;
 }
 
+static void keep_first_vip(void *arg, struct str name)
+{
+	struct group_task *t = arg;
+	if (!t->vip)
+		t->vip = arena_str(&t->arena, name);
+}
+
 /* NULL: the task has nothing to do with groups' networks. */
 static struct group_task *task_of(const dcos_ViewName *row)
 {
@@ -180,6 +188,8 @@ static struct group_task *task_of(const dcos_ViewName *row)
 	read_ports(t, row);
 	if (is_member)
 		read_networks(t, row);
+	else
+		vips_each_name(row, keep_first_vip, t);
 	return t;
 }
 

@@ -43,6 +43,7 @@ struct group_task {
 	const char *app, *id;
 	const char
 		*stem; /* "shop-db", as Docker's containers are "shop-db-1"; NULL: of no project */
+	const char *vip; /* the first virtual name of a task in no network: "shopdb.marathon" */
 	uint32_t ip4, app_ip4; /* 0: it only publishes ports */
 	bool local;
 	unsigned reach;   /* enum group_reach */

@@ -58,6 +58,17 @@ static size_t answer_reverse(struct dns *d, const struct group_task *asker, uint
 	return dns_answer_end(&w, q, true, true, name ? DNS_NOERROR : DNS_NXDOMAIN);
 }
 
+static size_t find_addresses(const struct records_view *v, const struct group_task *asker,
+			     struct str name, uint32_t out[ADDRESSES_MAX])
+{
+	const size_t count = group_lookup_name(&v->groups, asker, name, out, ADDRESSES_MAX);
+	const char *vip = count == 0 ? group_lookup_package(&v->groups, asker, name) : NULL;
+	if (!vip)
+		return count;
+	out[0] = vip_names_address(&v->records.vips, str_of(vip));
+	return out[0] != 0;
+}
+
 size_t group_names_answer(struct dns *d, uint32_t from4, const struct dns_query *q, size_t max)
 {
 	const struct group_task *asker = group_tasks_local(&d->names.groups, from4);
@@ -68,8 +79,7 @@ size_t group_names_answer(struct dns *d, uint32_t from4, const struct dns_query 
 	const uint32_t reversed = reversed_address(q->name.text);
 	if (reversed != 0)
 		return answer_reverse(d, asker, reversed, q, max);
-	const size_t count = group_lookup_name(&d->names.groups, asker, str_of(q->name.text), found,
-					       ARRAY_LEN(found));
+	const size_t count = find_addresses(&d->names, asker, str_of(q->name.text), found);
 	if (count == 0 && !ends_here(asker, q))
 		return 0;
 	const size_t turn = rnd_below(&d->order, ADDRESSES_MAX);

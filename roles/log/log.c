@@ -11,6 +11,7 @@
 #include "net/json.h"
 #include "net/limits.h"
 #include "roles/log/root_jobs.h"
+#include "roles/log/logs/collector_watch.h"
 #include "roles/log/logs/journal.h"
 #include "roles/log/logs/log_forward.h"
 #include "roles/log/log_int.h"
@@ -185,6 +186,8 @@ static int start(struct logs *lg, struct err *e)
 		rc = log_forward_start(lg, lg->config.forward_url, &lg->forward, e);
 	if (rc != 0)
 		return rc;
+	if (!lg->forward)
+		lg->collector = collector_watch_new(lg);
 	lg->router = agent_router_new(lg, lg->config.router_port);
 	lg->statsd = node_statsd_new(lg->node.loop, lg->config.statsd_port);
 	lg->rotation = log_rotation_start(lg);
@@ -212,6 +215,7 @@ int log_main(int argc, char **argv)
 		view_watch_stop(&lg->joined);
 		tls_ctx_free(lg->tls);
 		log_rotation_stop(lg->rotation);
+		collector_watch_free(lg->collector);
 		log_forward_stop(lg->forward);
 		node_statsd_free(lg->statsd);
 		usage_free(lg->usage);

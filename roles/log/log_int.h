@@ -22,7 +22,7 @@
  *   bundles.c       diagnostics bundles of the cluster; zip.c writes the archive
  *   other_masters.c requests for the bundles that other masters keep
  *   checks_api.c    the operator's custom checks
- *   log_forward.c   forwarding logs to a collector
+ *   log_forward.c   forwarding logs to a collector; collector_watch.c finds one among the tasks
  *   search.c        log search by text, level and time; log_files.c finds the files, scan.c
  *                   parses lines, log_times.c dates them, events.c turns them into events
  */
@@ -44,6 +44,7 @@ struct log_config {
 	int64_t rotate_bytes, rotate_files, rotate_age_us, rotate_every_us, metrics_bytes;
 };
 
+struct collector_watch;
 struct log_forward;
 struct log_rotation;
 struct health_service;
@@ -58,6 +59,7 @@ struct logs {
 	struct journal *journal;
 	struct bundles *bundles;
 	struct log_forward *forward;                     /* NULL: no forwarding */
+	struct collector_watch *collector;               /* NULL: only --forward counts */
 	struct log_rotation *rotation;
 	struct cpu_times cpu_read, cpu_scraped;      /* baseline of CPU shares, set by usage.c */
 	/* container metrics as of measured_us (loop clock; 0: never) */

@@ -99,6 +99,11 @@ package_image() {                            # NAME REFERENCE
 		printf 'root:x:0:\npostgres:x:999:\nmysql:x:998:\nredis:x:997:\ngit:x:1000:\nmosquitto:x:1883:\nnogroup:x:65534:\n' >"$tree/etc/group"
 		{ echo '#!/bin/sh'; entry_point "$1"; } >"$tree/bin/docker-entrypoint.sh"
 		chmod +x "$tree/bin/docker-entrypoint.sh"
+		if [ "$1" = gitea ]; then
+			install -D "$tree/bin/docker-entrypoint.sh" "$tree/usr/bin/entrypoint"
+			ln -s /bin/busybox "$tree/usr/bin/env"       # its hooks begin with `env bash`
+			printf '#!/bin/sh\nexec sh "$@"\n' | install /dev/stdin "$tree/bin/bash"
+		fi
 		if [ "$1" = nginx ]; then
 			mkdir -p "$tree/usr/share/nginx/html" "$tree/etc/nginx"
 			echo 'Welcome to nginx' >"$tree/usr/share/nginx/html/index.html"

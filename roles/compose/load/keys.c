@@ -112,7 +112,8 @@ static const struct compose_key mount[] = {
 };
 
 /* Our extension. */
-static const struct compose_key x_dcos[] = { TEXTS("domain"), TEXTS("reach"), LABELS("edge"), TEXT("schedule"), TEXT("timezone"), ANY("app"), END };
+static const struct compose_key x_dcos[] = { TEXTS("domain"), TEXTS("reach"), LABELS("edge"), LABELS("packages"),
+					     TEXT("schedule"), TEXT("timezone"), ANY("app"), END };
 
 static const struct compose_key service[] = {
 	/* what runs */

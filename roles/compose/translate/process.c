@@ -136,11 +136,32 @@ static void add_command(struct compose_service *s)
 		dom_remove(s->app, args);
 }
 
+/* The package /shop/queue keeps its URL in the secret shop/queue-url. */
+static void add_package_urls(struct compose_service *s, struct dom *env)
+{
+	dom_each(dom_at(s->in, "x-dcos.packages"), variable) {
+		const char *package = dom_text(variable, "", "");
+		const char *name = arena_printf(env->arena, "url-%s", variable->key);
+		if (!package[0] ||
+		    package[strspn(package, "abcdefghijklmnopqrstuvwxyz0123456789-")])
+			compose_fail(s->compose, variable,
+				     "%s names no package; write 'db' for the package %s/db",
+				     variable->key, s->to->group);
+		dom_put_text(dom_open(dom_open(s->app, "secrets", DOM_MAP), name, DOM_MAP),
+			     "source",
+			     arena_printf(env->arena, "%s/%s-url", s->to->group + 1, package));
+		dom_put_text(dom_open(env, variable->key, DOM_MAP), "secret", name);
+	}
+}
+
 static void add_environment(struct compose_service *s)
 {
 	struct dom *env = dom_open(s->app, "env", DOM_MAP);
 	dom_put_bool(s->app, "portVariables", false);
+	add_package_urls(s, env);
 	dom_each(dom_find(s->in, "environment"), variable) {
+		if (dom_find(dom_at(s->in, "x-dcos.packages"), variable->key))
+			continue; /* the value for Docker */
 		if (!(variable->marks & COMPOSE_HIDDEN) || !dom_text(variable, "", "")[0]) {
 			dom_put_text(env, variable->key, variable->text);
 			continue;

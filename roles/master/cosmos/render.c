@@ -7,6 +7,7 @@
 #include "roles/master/cosmos/mustache.h"
 
 #define ADDRESS_NAME "service.address"
+#define GROUP_TAG    "{{service.group}}"
 
 yyjson_mut_val *render_options(yyjson_mut_doc *doc, const struct package *p, yyjson_val *options)
 {
@@ -43,6 +44,22 @@ static void add_address(yyjson_mut_doc *doc, const struct package *p, yyjson_mut
 	yyjson_mut_obj_put(service, yyjson_mut_str(doc, "address"), yyjson_mut_strcpy(doc, buf_cstr(&out)));
 }
 
+/* Extension: sets {{service.group}} to "shop" for the app /shop/db, unless it is an option. */
+static int add_group(yyjson_mut_doc *doc, const struct package *p, yyjson_mut_val *options, struct err *e)
+{
+	yyjson_mut_val *service = yyjson_mut_obj_get(options, "service");
+	const char *name = yyjson_mut_get_str(yyjson_mut_obj_get(service, "name"));
+	if (!name || json_at(p->definition, "config.properties.service.properties.group") ||
+	    !memmem(p->template.p, p->template.len, GROUP_TAG, strlen(GROUP_TAG)))
+		return 0;
+	name += name[0] == '/';
+	const char *slash = strrchr(name, '/');
+	if (!slash)
+		return err_set(e, E_INVALID, "Package [%s] works only in a group: install it with --app-id /GROUP/%s", p->name, name);
+	yyjson_mut_obj_put(service, yyjson_mut_str(doc, "group"), yyjson_mut_strncpy(doc, name, (size_t)(slash - name)));
+	return 0;
+}
+
 /* Returns the template's context (merged options and resource.json), or NULL if invalid. */
 static yyjson_val *context_of(yyjson_mut_doc *doc, const struct render_wish *wish, struct option_faults *faults,
 			      enum cosmos_error *out_why, struct err *e)
@@ -65,6 +82,10 @@ static yyjson_val *context_of(yyjson_mut_doc *doc, const struct render_wish *wis
 	}
 	name_service(doc, wish, merged);
 	add_address(doc, wish->package, merged);
+	if (add_group(doc, wish->package, merged, e) != 0) {
+		*out_why = COSMOS_OPTIONS_NOT_ALLOWED;
+		return NULL;
+	}
 	if (resource) {                          /* merge: options may be named "resource" too */
 		yyjson_mut_val *beside = yyjson_mut_obj(doc);
 		yyjson_mut_obj_add_val(doc, beside, "resource", yyjson_val_mut_copy(doc, resource));

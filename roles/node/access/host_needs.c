@@ -11,6 +11,7 @@
 #include "roles/mesos/published.h"
 #include "roles/mesos/sdk.h"
 #include "roles/mesos/secrets.h"
+#include "roles/mesos/view_labels.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/node/access/permissions.h"
 
@@ -160,6 +161,18 @@ static bool reads_edge_file(const struct facts *f)
 	return false;
 }
 
+static bool collects_logs(const struct facts *f)
+{
+	const mesos_v1_Ports *ports = f->task->discovery ? f->task->discovery->ports : NULL;
+	for (size_t i = 0; ports && i < ports->ports_count; i++) {
+		const mesos_v1_Labels *labels = ports->ports[i].labels;
+		for (size_t k = 0; labels && k < labels->labels_count; k++)
+			if (cstr_eq(labels->labels[k].key, VIEW_LABEL_LOG_COLLECTOR))
+				return true;
+	}
+	return false;
+}
+
 static void find_edge_secret(void *found, mesos_v1_Secret *s)
 {
 	*(bool *)found |= s->reference && cstr_eq(s->reference->name, SECRET_EDGE);
@@ -285,6 +298,8 @@ static const struct feature {
 	  "is not an HTTP or FTP URL, so it is read with the rights of the agent" },
 	{ reads_edge_file,     FILES,      { "the label HAPROXY_n_SSL_CERT" },
 	  "reads a key on the edge's machine" },
+	{ collects_logs,       FILES,      { "the label " VIEW_LABEL_LOG_COLLECTOR },
+	  "receives the logs of all nodes and tasks" },
 	{ reads_site_keys,     PRIVILEGED, { "the secret " SECRET_EDGE },
 	  "has the private keys of all sites" },
 	{ takes_address,       NAMES,      { "a VIP label" },

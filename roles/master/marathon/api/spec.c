@@ -3,6 +3,8 @@
  * Turns a request's definition into an app's next version: canonical form, service ports, version
  * and versionInfo.
  */
+#include <unistd.h>
+
 #include "net/base/time.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/marathon/api/api_int.h"
@@ -12,6 +14,7 @@
 #include "roles/master/marathon/created_networks.h"
 #include "roles/master/marathon/scheduler/confine.h"
 #include "roles/master/marathon/scheduler/host_use.h"
+#include "roles/node/machine/versions.h"
 
 /* ---- service ports (AssignDynamicServiceLogic) ---- */
 
@@ -24,8 +27,11 @@ static int64_t port_of(yyjson_mut_val *row)
 	return yyjson_mut_get_sint(own ? own : yyjson_mut_obj_get(row, port_keys[0]));
 }
 
-/* A definition that names a service port expects it to answer, as it does on DC/OS' public agents. */
-static void warn_of_local_ports(yyjson_mut_val *app, struct faults *f)
+/*
+ * A definition that names a service port expects it to answer, as it does on DC/OS' public agents.
+ * If `install` has found a firewall on this master, those probably have one too.
+ */
+static void warn_of_closed_ports(yyjson_mut_val *app, bool on_servers, struct faults *f)
 {
 	yyjson_mut_val *labels = yyjson_mut_obj_get(app, "labels"), *row;
 	yyjson_mut_val *mappings = yyjson_mut_obj_get(yyjson_mut_obj_get(app, "container"), "portMappings");
@@ -35,7 +41,12 @@ static void warn_of_local_ports(yyjson_mut_val *app, struct faults *f)
 		const bool exposed = yyjson_mut_obj_get(labels, "HAPROXY_GROUP") ||
 				     yyjson_mut_obj_get(labels, arena_printf(f->arena, "HAPROXY_%zu_GROUP", i));
 		const long long port = port_of(row);
-		if (exposed && port > 0 && !yyjson_mut_obj_get(labels, arena_printf(f->arena, "HAPROXY_%zu_BIND_ADDR", i)))
+		if (!exposed || port <= 0)
+			continue;
+		if (!on_servers && access(FIREWALL_UNDO, F_OK) == 0)
+			fault_warn(f, "the service port %lld answers once the public agents' firewall allows it; "
+				   "with ufw, run `ufw allow %lld/tcp` there", port, port);
+		if (on_servers && !yyjson_mut_obj_get(labels, arena_printf(f->arena, "HAPROXY_%zu_BIND_ADDR", i)))
 			fault_warn(f, "on servers, the service port %lld is open only at 127.0.0.1; for visitors, add the label "
 				   "HAPROXY_%zu_BIND_ADDR=* and run `ufw allow %lld/tcp`", port, i, port);
 	}
@@ -185,8 +196,8 @@ struct spec *api_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *in,
 	yyjson_mut_val *stored = before ? spec_definition(doc, before) : NULL;
 	if (app && !f.types && stored)
 		app_check_resident_update(stored, app, &roles, &f);
-	if (app && !before && f.count == 0 && c->ma->master->config.edge_dir)
-		warn_of_local_ports(app, &f);
+	if (app && !before && f.count == 0)
+		warn_of_closed_ports(app, c->ma->master->config.edge_dir != NULL, &f);
 	change_warn(c, &f);
 	if (!app || f.count > 0) {
 		api_faults(r, &f);

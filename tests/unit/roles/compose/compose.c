@@ -69,6 +69,15 @@ static void refused(const char *file, const char *part)
 	HAS(at(c.notes, ""), part);
 }
 
+TEST(compose, the_url_of_a_package_replaces_a_variable)
+{
+	const char *file = SERVICE("environment: {URL: local}, x-dcos: {packages: {URL: db}}");
+	becomes(file, "env.URL.secret", "'url-URL'");
+	becomes(file, "secrets.url-URL.source", "/db-url'");
+	refused(SERVICE("x-dcos: {packages: {URL: ../bank/db}}"), "URL names no package");
+	refused(SERVICE("x-dcos: {packages: [db]}"), "db names no package");
+}
+
 TEST(compose, scalars_and_merge_keys_are_read_as_by_docker)
 {
 	LOAD("x-a: &a {A: 0, Z: z}\n" SERVICE(

@@ -99,6 +99,37 @@ TEST(group_plan, a_name_is_relative_to_the_group_of_the_network)
 	group_tasks_fini(&g);
 }
 
+static void put_package(struct group_tasks *g, char *task_id, char *vip)
+{
+	const dcos_ViewName row = {
+		.task_id = task_id,
+		.framework = "marathon",
+		.agent_ip = HERE,
+		.ports =
+			&(dcos_ViewPort){
+				.number = 1, .protocol = "tcp", .vips = &vip, .vips_count = 1 },
+		.ports_count = 1,
+		.state = mesos_v1_TaskState_TASK_RUNNING,
+	};
+	(void)group_tasks_put(g, str_of(task_id), &row, 0);
+}
+
+TEST(group_plan, only_a_package_of_the_same_group_has_a_short_name)
+{
+	struct group_tasks g = { .node_ip = HERE };
+	put(&g, "shop_web", "/shop/a", 1, SERVES);
+	put_package(&g, "shop_db.00000000-0000-0000-0000-000000000001", "/orders:5432");
+	put_package(&g, "bank_cache.00000000-0000-0000-0000-000000000002", "/bank/cache:6379");
+	put_package(&g, "shop_eu_queue.00000000-0000-0000-0000-000000000003", "/queue:4222");
+	struct group_task web = *group_tasks_local(&g, NET + 1);
+	EQ_STR(group_lookup_package(&g, &web, STR("db")), "orders.marathon");
+	FALSE(group_lookup_package(&g, &web, STR("cache")));
+	FALSE(group_lookup_package(&g, &web, STR("queue")));
+	web.reach = 0;
+	FALSE(group_lookup_package(&g, &web, STR("db")));
+	group_tasks_fini(&g);
+}
+
 /* The value that the plan has in a map for this key, or 0. */
 static uint32_t planned(const struct group_tasks *g, enum group_set set, const uint32_t *key)
 {

@@ -17,8 +17,9 @@
 #define VOLUME(from, to) "'volumes':[{'mode':'RO','host_path':'" from "','container_path':'" to "'}]"
 #define FETCH(uri) "'command':{'user':'nobody','uris':[{'value':'" uri "'}]}"
 #define LABEL(key, value) "'labels':{'labels':[{'key':'" key "','value':'" value "'}]}"
-#define VIP(value) SAFE "'discovery':{'visibility':'FRAMEWORK'," \
-		   "'ports':{'ports':[{'number':1," LABEL("VIP_0", value) "}]}}"
+#define PORT(key, value) SAFE "'discovery':{'visibility':'FRAMEWORK'," \
+		   "'ports':{'ports':[{'number':1," LABEL(key, value) "}]}}"
+#define VIP(value) PORT("VIP_0", value)
 
 static const char *needs_of(struct arena *a, const char *members)
 {
@@ -89,6 +90,7 @@ TEST(host_needs, each_feature_needs_its_permission_and_ordinary_tasks_none)
 		{ FETCH("hdfs://a/b"),                                ":files" },
 		{ FETCH("https://example.com/a"),                     "" },
 		{ SAFE LABEL("HAPROXY_0_SSL_CERT", "/a.pem"),         ":files" },
+		{ PORT("DCOS_LOG_COLLECTOR", "syslog"),               ":files" },
 		{ VIP("1.2.3.4:80"),                                  ":names" },
 		{ VIP("fd01:c::2:80"),                                ":names" },
 		{ VIP("[2001:db8::1]:80"),                            ":names" },

@@ -181,12 +181,23 @@ TEST(cosmos_catalogue, an_option_replaces_the_image_of_each_newest_package)
 /* Killing a database while it recovers or upgrades its files makes it begin again, for ever. */
 TEST(cosmos_catalogue, a_database_gets_an_hour_to_open_its_files)
 {
-	static const char *const names[] = { "postgresql", "mysql", "redis", "prometheus", "gitea", "seaweedfs" };
+	static const char *const names[] = { "postgresql", "mysql", "redis", "prometheus", "gitea", "seaweedfs",
+					     "nats", "victorialogs", "buildbot", "spark" };
 	struct catalogue c = built_in();
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
 		yyjson_val *app = app_of(&c, catalogue_find(&c, names[i], NULL), "{}", NULL);
 		EQ_INT(json_int(yyjson_arr_get_first(json_at(app, "healthChecks")), "gracePeriodSeconds", 0), 3600);
 	}
+	catalogue_fini(&c);
+}
+
+TEST(cosmos_catalogue, a_worker_finds_its_master_in_its_own_group)
+{
+	struct catalogue c = built_in();
+	yyjson_val *app = app_of(&c, catalogue_find(&c, "spark-worker", NULL), "{}", "/team/shop/workers");
+	EQ_STR(json_str(app, "secrets.master.source", ""), "team/shop/spark-url");
+	EQ_STR(json_str(app, "networks.0.name", ""), "/team/shop/default");
+	HAS(json_str(app, "files.0.text", ""), "#!/bin/bash\n");
 	catalogue_fini(&c);
 }
 
@@ -224,21 +235,21 @@ TEST(cosmos_catalogue, definitions_of_many_apps_leave_room_for_the_response)
 	catalogue_fini(&c);
 }
 
-/* Two instances would not share their data. */
+/* Two instances would not share their data. Only the members of NATS replicate theirs. */
 TEST(cosmos_catalogue, built_in_packages_with_a_volume_have_one_instance)
 {
 	struct catalogue c = built_in();
 	size_t volumes = 0;
 	for (size_t i = 0; i < c.count; i++) {
 		yyjson_val *app = app_of(&c, &c.rows[i], "{}", NULL);
-		if (!json_at(app, "container.volumes.0.persistent"))
+		if (!json_at(app, "container.volumes.0.persistent") || cstr_eq(c.rows[i].name, "nats"))
 			continue;
 		app = app_of(&c, &c.rows[i], "{\"service\":{\"labels\":{\"team\":\"a\"}}}", NULL);
 		EQ_STR(json_str(app, "labels.MARATHON_SINGLE_INSTANCE_APP", ""), "true");
 		EQ_STR(json_str(app, "labels.team", ""), "a");
 		volumes++;
 	}
-	EQ_INT(volumes, 27);
+	EQ_INT(volumes, 31);
 	catalogue_fini(&c);
 }
 
