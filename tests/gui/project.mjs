@@ -114,7 +114,7 @@ task('variables change, by keyboard alone', 'projects', async ({ page, look, see
 	await see('3 changes are not deployed');
 	await look('variables');
 	await enter('Review…');
-	await see('variable TITLE');
+	await see('environment.TITLE');
 	await look('review');
 	await enter('Deploy');
 	await see('has begun');
@@ -380,7 +380,8 @@ task(
 	async ({ page, look, press, see, confirm }) => {
 		await see('The copy takes over by itself.');
 		const { node: lost } = await volume(page);
-		const { name } = JSON.parse(node('status', '--json')).nodes.find((n) => n.ip === lost);
+		await show(page, 'servers');
+		const name = await page.getByRole('row', { name: lost }).getByRole('link').innerText();
 		await show(page, 'projects');
 		node('down', '--node', name);
 		await see(`Server ${name}`);

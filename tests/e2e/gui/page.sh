@@ -64,6 +64,8 @@ test_case 'what is loaded first is at most 100 KiB, everything 500 KB' '
 	[ "$(stat -c %s build/gen/page.bundle)" -lt 500000 ]
 '
 
+test_case 'the page reads env files as people save them' 'node tests/gui/envfile.mjs'
+
 test_case 'the stream tells all rows, then what changes, on any master' '
 	listen "$(follower)" stream
 	eventually 10 told stream "event: end"

@@ -50,7 +50,7 @@ const COMMANDS = [
 	['node reboot cancel',              'Reboot no more',     () => call('DELETE', '/dcos/v1/reboot')],
 	['volume remove --yes *',           'Give up',            (volume) => operate({ type: 'REMOVE', volume })],
 	['volume restore * --to * --yes',   'Keep the copy',      (volume, to) => operate({ type: 'RESTORE', volume, to })],
-	['volume takeover --yes * *',       'Take over',          (volume, node) => operate({ type: 'TAKEOVER', volume, node })],
+	['volume takeover --yes * *',       'Take over on $2',    (volume, node) => operate({ type: 'TAKEOVER', volume, node })],
 ];
 
 /** @type {(name: string) => Button} */
@@ -82,9 +82,10 @@ const loss = ({ loses }) => loses && html`<p class="problem">This loses ${loses}
 function buttonFor(p, remedy) {
 	const [step, ...further] = remedy.steps;
 	if (!step?.run || step.on || further.length > 0) return undefined;
-	for (const [pattern, yes, act] of COMMANDS) {
+	for (const [pattern, name, act] of COMMANDS) {
 		const words = new RegExp(`^dcos ${pattern.replaceAll('*', "([^ ']+)")}$`).exec(step.run);
 		if (!words) continue;
+		const yes = name.replace('$2', words[2]);
 		const run = async () => {
 			const said = await act(...words.slice(1));
 			toast(typeof said === 'string' ? said : 'The cluster has accepted the request');

@@ -2,39 +2,17 @@
 /* Every change of a project is a release: a master plans it, and the user sees the plan first. */
 import { html, useState } from '../lib.js';
 import { call } from '../api.js';
-import { rows } from '../live.js';
 import { Ask, Loaded, Problem, Words, openDialog, refresh, toast, useLoad } from '../parts.js';
 import { Check } from '../form.js';
 import { COMPOSE, addressOf } from './model.js';
 
 /** @typedef {{ level: string, message: string, file?: string, line?: number }} Note */
-/** @typedef {{ id: string, change: keyof typeof VERBS, fields: { field: string }[] }} Change */
+/** @typedef {{ id: string, service: string, change: keyof typeof VERBS, fields: { key: string }[] }} Change */
 /** @typedef {{ refused: boolean, notes: Note[], changes: Change[], restarts: string[], pauses: string[], read: string[], listed: string[] }} Plan */
 /** @typedef {{ id: string, plan: Plan, request: Record<string, unknown> }} Planned */
 
 const RELEASES = `${COMPOSE}/releases`;
 const VERBS = { create: 'Create', update: 'Update', remove: 'Remove' };
-
-/** Plans name the fields of Marathon's apps. These are Compose's words for them. @type {[RegExp, string][]} */
-const FIELDS = [
-	[/^(?:env\.|secrets\.env-)([^.]+).*/, 'variable $1'],
-	[/^(env|secrets)\b.*/, 'variables'],
-	[/^container\.docker\.image.*/, 'image'],
-	[/^(cmd|args)\b.*/, 'command'],
-	[/^labels\.(HAPROXY|DCOS_COMPOSE_DOMAINS).*/, 'domains'],
-	[/^labels\.DCOS_COMPOSE_(SCHEDULE|TIMEZONE)/, 'schedule'],
-	[/^container\.portMappings.*/, 'ports'],
-	[/^(?:container\.)?(volumes|files|networks|labels)\b.*/, '$1'],
-	[/^healthChecks.*/, 'health check'],
-	[/^instances$/, 'replicas'],
-	[/^(mem|cpus|resourceLimits)\b.*/, 'resources'],
-];
-
-/** @param {{ field: string }} difference */
-function wordFor({ field }) {
-	const row = FIELDS.find(([pattern]) => pattern.test(field));
-	return row ? field.replace(row[0], row[1]) : 'other settings';
-}
 
 /** The plan of a request, also if it is refused. @type {(request: Record<string, unknown>) => Promise<Planned>} */
 export async function dryRun(request) {
@@ -59,15 +37,12 @@ const noteLine = ({ level, message, file, line }) => html`
 		${level === 'warning' && html`<b>Warning: </b>`}
 		${level !== 'info' && file && `${file}, line ${line}: `}<${Words} text=${message} /></p>`;
 
-/** @param {string} id */
-const nameOf = (id) => rows.apps.get(id)?.service ?? id.split('/').at(-1);
-
 /** @param {{ plan: Plan, kept?: Change[] }} props */
 function Changes({ plan, kept = [] }) {
 	if (plan.refused) return plan.notes.filter((n) => n.level !== 'info').map(noteLine);
 	/** @param {Change} change */
-	const line = ({ id, change, fields }) => html`<li>${VERBS[change]} <b>${nameOf(id)}</b>
-		<span class="quiet"> ${[...new Set(fields.map(wordFor))].join(', ')}</span>
+	const line = ({ id, service, change, fields }) => html`<li>${VERBS[change]} <b>${service}</b>
+		<span class="quiet"> ${[...new Set(fields.map((f) => f.key))].join(', ')}</span>
 		${plan.pauses.includes(id) && html`<div class="wait-text">It stops first, and is unavailable until it has started again.</div>`}</li>`;
 	const lines = [
 		...plan.changes.filter((c) => !kept.includes(c)).map(line),
@@ -93,7 +68,7 @@ export function Review({ id, plan, request, done, children, close }) {
 	return html`
 		<${Ask} title="Deploy ${id.slice(1)}?" yes="Deploy" close=${close} run=${run}>
 			<${Changes} plan=${{ ...plan, notes }} kept=${prune ? [] : orphans} />
-			${orphans.length > 0 && html`<${Check} value=${prune} onInput=${setPrune} label="Remove the others: ${orphans.map((c) => nameOf(c.id)).join(', ')}" />`}
+			${orphans.length > 0 && html`<${Check} value=${prune} onInput=${setPrune} label="Remove the others: ${orphans.map((c) => c.service).join(', ')}" />`}
 			${children}
 		<//>`;
 }

@@ -96,7 +96,7 @@ export function GitNews({ project }) {
 		<span class="actions">${more}${git?.repository && html`<${Act} why=${mayNotChange(project)} run=${() => checkNow(id)}>Try again<//>`}</span></div>`;
 	if (git?.trouble)
 		return failure(
-			'The repository cannot be read',
+			'Commits are not deployed',
 			git.trouble,
 			html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Connect, { project })}>Correct it…<//>`,
 		);

@@ -52,6 +52,7 @@ const TABS = [
 	{ name: 'Domains', deploys: true },
 	{ name: 'Data' },
 	{ name: 'Schedules', deploys: true },
+	{ name: 'Builds' },
 	{ name: 'Previews' },
 	{ name: 'Usage' },
 	{ name: 'Settings', secret: true },

@@ -62,7 +62,7 @@ function Settings({ project: { id, git }, close }) {
 		([name, value]) => `${name}=${JSON.stringify(value)}`,
 	);
 	const [typed, bind] = useFields({
-		of: 'branches',
+		of: git?.repository?.hasToken ? 'pulls' : 'branches',
 		days: 7,
 		max: 5,
 		...was,
@@ -167,7 +167,7 @@ export default function Previews({ project }) {
 	return html`
 		<${Section} title="Previews" note="Each branch or pull request runs at an address of its own, without production's data." actions=${actions}>
 			<${Table} label="Previews" columns=${previewColumns(project)} rows=${previews} id=${(/** @type {Deployment} */ d) => d.branch}
-				none=${git?.previews ? 'No branch has a preview now.' : 'Previews are off.'} /><//>
+				none=${git?.previews ? 'No branch has a preview now. A branch gets one with its next commit.' : 'Previews are off.'} /><//>
 		<${Section} title="Staging" note="A copy of the current release, with production's data if you wish."
 			actions=${html`<${Act} why=${why} run=${() => openDialog(Clone, { project })}>Copy to staging…<//>`}>
 			<${Loaded} from=${stored}>${copies}<//><//>`;

@@ -7,6 +7,7 @@ import { Section, Act, Ask, openDialog, toast } from '../parts.js';
 import { mayNot } from '../access.js';
 import { Check, useFields } from '../form.js';
 import { addColleague } from '../views/colleague.js';
+import { Repository } from './git.js';
 import { Tokens } from './tokens.js';
 import { COMPOSE } from './model.js';
 
@@ -37,7 +38,7 @@ function Down({ project: { id, name, services, releases, git }, close }) {
 /** @param {import('./model.js').TabProps} props */
 export default function Settings({ project }) {
 	const colleague = addColleague(project.id);
-	return html`<${Tokens} project=${project} />
+	return html`<${Repository} project=${project} /><${Tokens} project=${project} />
 		<${Section} title="Colleagues" note="Let somebody see this project, or deploy it too."
 			actions=${html`<${Act} ...${colleague}>${colleague.name}<//>`} />
 		<${Section} title="Take down" note="Stops and removes the services. The data is kept."

@@ -4,6 +4,12 @@ import { html } from '../lib.js';
 import { Icon } from '../parts.js';
 
 const STARTS = [
+	[
+		'#/new/repository',
+		'branch',
+		'A Git repository',
+		'The cluster builds it, and deploys each new commit.',
+	],
 	['#/new/file', 'file', 'A Compose file', 'Paste a compose.yaml, or choose its folder.'],
 	['#/catalog', 'catalog', 'The catalogue', 'Databases and applications that are ready to run.'],
 ];

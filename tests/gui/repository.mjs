@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* From a repository to builds and previews, and a volume of files. For tests/e2e/gui/gui_repository.sh. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import { finish, show, wait, dcos, base } from './journey.mjs';
+import { task } from './owner.mjs';
+
+const { WORK } = process.env;
+const sh = (line, env) =>
+	execFileSync('sh', ['-ec', line], {
+		cwd: `${WORK}/blog`,
+		stdio: 'pipe',
+		env: { ...process.env, ...env },
+	});
+const commit = (word) => sh(`echo ${word} >page; git add -A; git commit -qm 'Say ${word}'`);
+const push = (branch) => sh(`git push ../team/shop.git HEAD:refs/heads/${branch}`);
+const served = () =>
+	dcos('compose', '-p', 'blog', 'exec', '-T', 'web', 'sh', '-c', 'echo $(cat /page) $WORD').trim();
+
+task(
+	'a private repository is built and deployed',
+	'new',
+	async ({ page, look, follow, fill, field, press, see, confirm, row, released }) => {
+		commit('one');
+		push('main');
+		await follow('A Git repository');
+		await fill({ Repository: 'https://192.168.65.1:3000/team/shop' });
+		assert.equal(await field('Project name').inputValue(), 'shop');
+		await fill({ 'Project name': 'blog', Domains: 'blog.example.test', Variables: 'WORD=hush' });
+		await look('new-repository');
+		await page.getByText('More options').click();
+		await field('Kind of host').selectOption('github');
+		await fill({ 'Certificate authority': fs.readFileSync(`${WORK}/forge.pem`, 'utf8') });
+		await press('Deploy');
+		await see('Commits are not deployed');
+		await look('repository-failing');
+		await press('Correct it…');
+		await fill({ 'Access token': 'made-up' });
+		await confirm('Save and deploy');
+		await row(/web running/);
+		await released('blog');
+		assert.equal(served(), 'one hush');
+		await see('blog.example.test');
+		await follow(/^Builds$/);
+		await see('COPY page');
+		await look('builds');
+		await follow(/^Release \d/);
+		await see('Say one');
+	},
+);
+
+task(
+	'a schedule runs the built image',
+	'projects/blog/schedules',
+	async ({ press, fill, confirm, released, choose, see }) => {
+		await press('Add a schedule…');
+		await fill({ Command: 'echo "page $(cat /page)"' });
+		await confirm('Add and deploy');
+		await released('blog');
+		await choose('Actions for nightly', 'Run now');
+		await choose('Actions for nightly', 'Logs');
+		await see('page one');
+	},
+);
+
+task(
+	'a branch gets a preview',
+	'projects/blog/previews',
+	async ({ page, look, press, fill, confirm, row, choose, see }) => {
+		await press('Turn previews on…');
+		await fill({ Domain: 'preview.example.test' });
+		await page.getByLabel('A preview for').selectOption('branches');
+		await confirm('Save');
+		await show(page, 'projects/blog/settings');
+		await see(/ago$/);
+		commit('draft');
+		push('topic');
+		await press('Check now');
+		await show(page, 'projects/blog/previews');
+		await row(/topic succeeded.*topic.preview.example.test/);
+		await look('previews');
+		await choose('Actions for topic', 'Remove…');
+		await confirm('Remove');
+		await see('No branch has a preview now.');
+	},
+);
+
+task(
+	'a failed build leads to its log',
+	'projects/blog/settings',
+	async ({ look, press, see, follow }) => {
+		await look('settings-repository');
+		sh('git rm -q page; git commit -qm "Lose the page"');
+		push('main');
+		await press('Check now');
+		await see(/Commit \w+ was not deployed/);
+		await follow('Build logs');
+		await see(/no such file/);
+		await look('builds-failing');
+		assert.equal(served(), 'one hush');
+	},
+);
+
+task(
+	"the token's command deploys",
+	'projects/blog/settings',
+	async ({ page, press, confirm, see }) => {
+		await press('Stop following…');
+		await confirm('Stop following');
+		await see('Or push to the cluster');
+		await press('New token…');
+		await press('Create');
+		await see('shown only once');
+		const [token, command] = await page.locator('dialog pre').allTextContents();
+		fs.writeFileSync(
+			`${WORK}/ca.crt`,
+			await (await page.request.get(`${base}/ca/dcos-ca.crt`)).text(),
+		);
+		commit('two');
+		sh(command, { DCOS_ACS_TOKEN: token, GIT_SSL_CAINFO: `${WORK}/ca.crt` });
+		assert.equal(served(), 'two hush');
+	},
+);
+
+task(
+	'uploads get a second copy',
+	'projects/blog/data',
+	async ({ look, press, confirm, see, choose }) => {
+		await press('Protect…');
+		await confirm('Protect');
+		await see('You switch to the copy');
+		await look('data-files');
+		await press('Switch to the copy…');
+		await confirm('Take over');
+		await choose('More actions for uploads', 'End protection…');
+		await confirm('End protection');
+		await see('The data would be lost.');
+	},
+);
+
+task(
+	'a project is taken down, and starts again',
+	'projects/blog/settings',
+	async ({ page, press, confirm, see, row }) => {
+		await press('Take down…');
+		await confirm('Take down');
+		await see('not running');
+		await wait('it has stopped', () => !dcos('task').includes('blog_web'));
+		await show(page, 'projects/blog');
+		await press('Start it again…');
+		await confirm('Deploy');
+		await row(/web running/);
+	},
+);
+
+await finish();
