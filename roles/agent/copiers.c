@@ -11,8 +11,11 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/pools.h"
 #include "roles/runtime/container/freezer.h"
+#include "store/features.h"
 
-#define PLACE_US (30 * SEC)
+#define PLACE_US      (30 * SEC)
+#define LAST_ROUND_US (30 * SEC)
+#define COPIES_LEVEL  5 /* older agents mount no pool and keep no lease */
 
 /* In agent->copiers until both its process and its socket have ended. */
 struct copier_child {
@@ -27,6 +30,8 @@ struct copier_child {
 	struct map frozen;     /* the cgroups that it may have frozen */
 	struct rpc_call place; /* asks the task's supervisor how its processes are started */
 	const char *inside;    /* the container in which it runs a program, or NULL */
+	int64_t awaited_us;    /* since when a shutdown waits for a round; 0: none does */
+	int rounds;            /* that have begun since */
 };
 
 static void copier_step(struct copier_child *k)
@@ -144,6 +149,7 @@ int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, stru
 			   SIGKILL); /* on SIGTERM, PostgreSQL waits for its clients */
 		return err_set(e, E_CLOSED, "its task is stopping");
 	}
+	k->rounds += k->awaited_us != 0 && ask->instant;
 	ask->cgroups_count = 0;
 	if (ask->last && may_freeze(k->work) && find_users(k, &arena, ask, e) != 0)
 		return e->code;
@@ -306,6 +312,10 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	if (map_count(&a->copiers) >= LIMIT_VOLUME_COPIERS)
 		return err_set(e, E_BUSY, "%d copies are in progress; try again later",
 			       LIMIT_VOLUME_COPIERS);
+	if (ask->verb > volume_Ask_Verb_LOOK &&
+	    features_note(a->config.common.state_dir, COPIES_LEVEL, "second copies of volumes",
+			  e) != 0)
+		return e->code;
 	const struct container *host = runs_inside(ask) ? find_host(a, ask, e) : NULL;
 	if ((runs_inside(ask) && !host) || find_paths(f, ask, e) != 0)
 		return e->code;
@@ -336,6 +346,21 @@ void copiers_close(struct agent *a, const char *job, const char *session)
 		    (!session || cstr_eq(session, row->key)))
 			(void)kill(-k->child.pid, SIGKILL);
 	}
+}
+
+/* A round is over when the next one begins. */
+bool copiers_owe_round(struct agent *a)
+{
+	const int64_t now_us = loop_now_us(a->node.loop);
+	bool owes = false;
+	map_each(&a->copiers, row) {
+		struct copier_child *k = row->value;
+		if (k->work->verb != volume_Ask_Verb_LEAD || !k->work->snapshots)
+			continue;
+		k->awaited_us = k->awaited_us != 0 ? k->awaited_us : now_us;
+		owes |= k->rounds < 2 && now_us - k->awaited_us < LAST_ROUND_US;
+	}
+	return owes;
 }
 
 void copiers_recover(struct agent *a)

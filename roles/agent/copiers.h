@@ -12,5 +12,7 @@
 int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *req, struct err *e);
 int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, struct err *e);
 void copiers_close(struct agent *a, const char *job, const char *session); /* NULL: any */
+/* At shutdown: whether a second copy lacks writes from before the first call, and may yet get them. */
+bool copiers_owe_round(struct agent *a);
 /* Cleans up after the copiers of an earlier agent process. Call once the containers are known. */
 void copiers_recover(struct agent *a);

@@ -7,7 +7,12 @@
 
 #define TEND_US SEC
 
+typedef int pool_chore(const char *pool, struct err *e);
+/* Each has a tender of its own, so that a long deletion keeps no pool from growing. */
+static pool_chore *const chores[] = { pool_grow, pool_tidy };
+
 struct pool_tender {
+	pool_chore *chore;
 	struct agent *agent;
 	const char *top;
 	struct loop_timer timer;
@@ -29,7 +34,7 @@ static void tender_work(struct work *w)
 	t->has_pools = *pool != NULL;
 	t->failure.code = 0;
 	for (; *pool; pool++)
-		(void)pool_tend(*pool, &t->failure);
+		(void)t->chore(*pool, &t->failure);
 }
 
 static void tender_on_done(struct work *w)
@@ -53,18 +58,21 @@ static void tender_on_due(struct loop_timer *timer)
 
 void pools_wake(struct agent *a)
 {
-	struct pool_tender *t = a->pools;
-	if (!t->awake)
-		loop_timer_start(a->node.loop, &t->timer, TEND_US, tender_on_due);
-	t->awake = t->woken = true;
+	for (struct pool_tender *t = a->pools; t < a->pools + ARRAY_LEN(chores); t++) {
+		if (!t->awake)
+			loop_timer_start(a->node.loop, &t->timer, TEND_US, tender_on_due);
+		t->awake = t->woken = true;
+	}
 }
 
 void pools_start(struct agent *a)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	a->pools = arena_new(&a->arena, struct pool_tender);
-	a->pools->agent = a;
-	a->pools->top = volume_files_top(a, &a->arena, NULL);
+	a->pools = arena_array(&a->arena, struct pool_tender, ARRAY_LEN(chores));
+	for (size_t i = 0; i < ARRAY_LEN(chores); i++)
+		a->pools[i] = (struct pool_tender){ .chore = chores[i],
+						    .agent = a,
+						    .top = volume_files_top(a, &a->arena, NULL) };
 	for (char **pool = pool_list(&arena, a->pools->top); *pool; pool++) {
 		struct err e = { 0 };
 		if (pool_mount(*pool, &e) != 0)

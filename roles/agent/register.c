@@ -421,7 +421,8 @@ static void on_ending(struct loop_timer *t)
 	struct agent *a = container_of(t, struct agent, ending);
 	if (a->returns && count_left(a, false) == 0)     /* the masters may be going down too */
 		a->ending_us = MIN(a->ending_us, loop_now_us(a->node.loop) + LEAVE_TIMEOUT_US);
-	if (count_left(a, a->leaving && a->registered) > 0 && loop_now_us(a->node.loop) < a->ending_us)
+	const bool awaits_tasks = count_left(a, a->leaving && a->registered) > 0 && loop_now_us(a->node.loop) < a->ending_us;
+	if (awaits_tasks || (a->returns && copiers_owe_round(a) && loop_now_us(a->node.loop) < a->ending_us + ENDING_MAX_US))
 		loop_timer_start(a->node.loop, &a->ending, ENDING_LOOK_US, on_ending);
 	else if (a->returns)
 		presence_end(&a->node);          /* the shutdown waits for that; an exit would cause a restart */

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "net/base/map.h"
 #include "net/base/time.h"
 #include "net/json.h"
 #include "roles/install/install.h"
@@ -44,8 +45,9 @@ void take_over_announce(const char *address)
 
 void take_over_explain(void)
 {
-	printf("After the recovery, the volumes of lost nodes are restored from their last backup, "
-	       "without\nwhat was written since. Switch the lost server off first, if it may still "
+	printf("After the recovery, the volumes of lost nodes come from their second copy or last "
+	       "backup,\nwithout what was written since. Switch the lost server off first, if it "
+	       "may still "
 	       "run.\n");
 	(void)fflush(stdout);
 }
@@ -114,6 +116,26 @@ static int find_lost(int64_t patience_us, struct lost_volumes *out, struct err *
 	return e->code;
 }
 
+/* A volume whose copy does not take over stays lost, and the restore then names it. */
+static int take_over_copies(struct arena *a, struct err *e)
+{
+	struct map tried = { .borrows = true };
+	yyjson_val *volumes = NULL, *v;
+	size_t i, count;
+	if (ask_json(a, DCOS("volume", "list", "--json"), &volumes, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(volumes, i, count, v) {
+		const char *copy = json_str(v, "copy_id", ""),
+			   *node = json_str(v, "replicas.0.place", "");
+		if (is_lost(v) && copy[0] && node[0] && !map_put_c(&tried, copy, v))
+			(void)program_run_dcos(
+				DCOS("volume", "takeover", "--yes", json_str(v, "id", ""), node),
+				NULL, e);
+	}
+	map_fini(&tried);
+	return 0;
+}
+
 /* "NODE:DIRECTORY", or NULL if no backups are scheduled. */
 static int find_store(struct arena *a, const char **out, struct err *e)
 {
@@ -170,6 +192,8 @@ int take_over_data(const char *address, struct err *e)
 			       "a node that may still run; look at `dcos status`, then run `dcos "
 			       "backup restore` "
 			       "and `dcos backup schedule --resume`");
+	if (lost.count > 0 && (take_over_copies(&a, e) != 0 || look_for_lost(&lost, e) != 0))
+		return e->code;
 	if (lost.count > 0 && program_run_dcos(DCOS("backup", "restore", "--yes"), NULL, e) != 0)
 		return err_set(e, E_IO,
 			       "this server leads, but not all volumes are back, and backups stay "

@@ -89,13 +89,18 @@ test_a_copy_that_is_ahead_is_not_overwritten() {
 	eventually 20 shop_is_on "$home"
 	ledger_writes
 	mark_row
-	copy_catches_up /shop/rows
+	for node in "$next" "$home"; do
+		copy_catches_up /shop/rows
+		dcos volume move /shop/rows "$node"
+	done
 	copy_catches_up /shop/rows
 	node_down "$home"
 	rm -r "${DISK:?}"/*
 	cp -a "$WORK/earlier/." "$DISK"
 	node_up "$home"
 	eventually 20 has_problem '[^"]*has gone back in time; the copy on[^"]*'
+	has_writers 0
+	refused 'is newer than the volume' dcos volume protect --yes --no-standby /shop/rows
 	{ dcos status --json || true; } | jq -er '[.. | .run? | strings | select(test("takeover"))][0]' | sh
 	shop_is_on "$next"
 	ledger_has_the_mark

@@ -78,6 +78,17 @@ test_a_reboot_of_their_server_switches_them_over() {
 	copy_catches_up /shop/rows
 }
 
+test_a_plain_poweroff_sends_the_last_writes() {
+	host=$(server_of /shop/db)
+	leave "$host"
+	eventually 30 has_three_voters
+	copy_catches_up /shop/rows
+	inside web touch /files/before-the-poweroff
+	on "$host" systemctl poweroff || true # the shutdown may end the command itself
+	eventually 40 has_left "$host"
+	has_its_data before-the-poweroff
+}
+
 test_down_and_uninstall_leave_nothing_mounted() {
 	host=$(server_of /shop/db)
 	dcos compose down -v --yes

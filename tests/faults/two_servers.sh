@@ -74,9 +74,12 @@ test_taking_over_is_refused_while_the_first_server_leads() {
 }
 
 test_one_command_takes_over_when_the_first_server_is_lost() {
+	tar -c LICENSE | on s1 dcos volume import --node $FIRST /uploads - # which no backup has
+	on s1 dcos volume protect --yes /uploads
 	server_cut s1
 	on s2 sh -c "$(<"$WORK/remedy") --yes"
 	eventually 20 keeps_data s2
+	on s2 dcos volume export /uploads - | tar -xO ./LICENSE | cmp - LICENSE
 	schedule s2 '.schedule.store == "10.9.0.12:/var/backups/dcos" and (.schedule.paused | not)'
 	on s2 dcos backup create | grep 'off site'
 }

@@ -191,6 +191,9 @@ bool btrfs_is_unchanged(const char *top, const char *name, const char *snapshot)
 {
 	AUTO_FD int fd = open_dir(AT_FDCWD, top);
 	const uint64_t then = last_change(fd, snapshot);
+	struct statvfs fs;
+	if (fstatvfs(fd, &fs) != 0 || fs.f_flag & ST_RDONLY)
+		return false; /* as after an error of the disk, which the snapshot then reports */
 	/* A write counts only once it has left the cache. */
 	return then != 0 && last_change(fd, name) == then && syncfs(fd) == 0 &&
 	       last_change(fd, name) == then;

@@ -136,6 +136,8 @@ int copier_promote(struct copier_channel *c, const volume_Ask *work, struct err 
 	const protect_Instant *head = copy_dir_head(&d);
 	if (!head || !work->instant || !cstr_eq(head->name, work->instant->name))
 		return err_set(e, E_CONFLICT, "the copy has changed meanwhile; try again");
+	if (copy_dir_set_serial(&d, work->instant->serial, e) != 0)
+		return e->code;
 	return !copy_dir_is_promoted(&d) && promote(&d, head, e) != 0 ? e->code
 								      : channel_confirm(c, e);
 }

@@ -57,17 +57,22 @@ static bool has_files(const struct copy_dir *d, const protect_Instant *head)
 	return access(path, F_OK) == 0 || copy_dir_is_promoted(d);
 }
 
-protect_Instant *copy_dir_head(const struct copy_dir *d)
+protect_Instant *copy_dir_last_head(const struct copy_dir *d)
 {
 	AUTO_BUF struct buf bytes = { .max = MIB };
 	AUTO_FD int fd = open(copy_dir_path(d, "head", NULL), O_RDONLY | O_CLOEXEC);
 	protect_Instant *head = arena_new(d->arena, protect_Instant);
-	const bool is_whole =
+	const bool is_valid =
 		read_whole(fd, &bytes) == 0 &&
 		pb_read(d->arena, protect_Instant_fields, buf_view(&bytes), head, NULL) == 0 &&
-		copy_dir_is_name(head->name) && copy_dir_is_name(head->holder) &&
-		has_files(d, head);
-	return is_whole ? head : NULL;
+		copy_dir_is_name(head->name) && copy_dir_is_name(head->holder);
+	return is_valid ? head : NULL;
+}
+
+protect_Instant *copy_dir_head(const struct copy_dir *d)
+{
+	protect_Instant *head = copy_dir_last_head(d);
+	return head && has_files(d, head) ? head : NULL;
 }
 
 int copy_dir_set_head(const struct copy_dir *d, const protect_Instant *head, struct err *e)

@@ -32,6 +32,7 @@ int copy_dir_open(struct arena *a, const volume_Ask *work, struct copy_dir *out,
 
 /* NULL if there is no whole copy. */
 protect_Instant *copy_dir_head(const struct copy_dir *d);
+protect_Instant *copy_dir_last_head(const struct copy_dir *d); /* even if its pool is not mounted */
 int copy_dir_set_head(const struct copy_dir *d, const protect_Instant *head, struct err *e);
 uint64_t copy_dir_serial(const struct copy_dir *d);
 int copy_dir_set_serial(const struct copy_dir *d, uint64_t serial, struct err *e);

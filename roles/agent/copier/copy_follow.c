@@ -19,7 +19,7 @@ struct copy_tree {
 /* Deletes all that the head does not need. */
 static int tidy(const struct copy_dir *d, const volume_Ask *work, struct err *e)
 {
-	const protect_Instant *head = copy_dir_head(d);
+	const protect_Instant *head = copy_dir_last_head(d);
 	struct pool_place at;
 	if (head && pool_find(d->arena, copy_dir_path(d, COPY_HOLDERS, head->holder), NULL, &at) &&
 	    pool_prune(at.top, work->copy_id, head->name, e) != 0)

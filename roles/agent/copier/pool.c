@@ -70,7 +70,9 @@ void pool_name_subvolume(struct arena *a, struct pool_place *at)
 struct dir_tree_usage pool_measure(const char *path)
 {
 	AUTO_FREE char *inside = xasprintf("%s/.", path);
-	return dir_tree_measure(inside);
+	char first;
+	const bool is_pooled = readlink(path, &first, 1) > 0;
+	return is_pooled ? dir_tree_measure_across(inside) : dir_tree_measure(inside);
 }
 
 int64_t pool_measure_all(const volume_Ask *work)
@@ -202,7 +204,7 @@ int pool_create(struct arena *a, const char *volumes, int64_t bytes, const char 
 		return err_sys(e, "find '%s'", volumes);
 	char *all = join(a, real, "pools"), *name = pool_unique(a, "pool"),
 	     *pool = join(a, all, name);
-	/* Hidden until it has a mark, or pool_tend would delete it. */
+	/* Hidden until it has a mark, or pool_tidy would delete it. */
 	struct pool_place at = { .pool = arena_printf(a, "%s/.%s", all, name),
 				 .top = join(a, pool, "top") };
 	pool_name_subvolume(a, &at);
@@ -243,7 +245,14 @@ static int sweep_subvolume(struct arena *a, const struct pool_place *at, struct 
 	return 0;
 }
 
-int pool_tend(const char *pool, struct err *e)
+int pool_grow(const char *pool, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *top = join(&a, pool, "top");
+	return btrfs_is_mounted(top) ? btrfs_grow(join(&a, pool, "disk"), top, e) : 0;
+}
+
+int pool_tidy(const char *pool, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	char *top = join(&a, pool, "top");
@@ -253,11 +262,11 @@ int pool_tend(const char *pool, struct err *e)
 	}
 	if (!btrfs_is_mounted(top))
 		return 0;
-	const int rc = btrfs_grow(join(&a, pool, "disk"), top, e);
+	int rc = 0;
 	for (char **name = pool_names(&a, top); *name; name++)
 		if (cstr_starts(*name, LIVE "-") &&
 		    sweep_subvolume(&a, &(struct pool_place){ (char *)pool, top, *name }, e) != 0)
-			return e->code;
+			rc = e->code;
 	AUTO_FD int fd = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return flock(fd, LOCK_EX | LOCK_NB) == 0 && pool_prune(top, BACKUP, NULL, e) != 0 ? e->code
 											  : rc;

@@ -50,5 +50,6 @@ int pool_borrow(struct arena *a, const struct pool_place *at, char **out_path, i
 int pool_prune(const char *top, const char *prefix, const char *kept, struct err *e);
 
 int pool_mount(const char *pool, struct err *e);
-/* Enlarges the pool, and deletes what has no mark: entries, subvolumes, or the whole pool. */
-int pool_tend(const char *pool, struct err *e);
+int pool_grow(const char *pool, struct err *e);
+/* Deletes what has no mark: entries, subvolumes, or the whole pool. */
+int pool_tidy(const char *pool, struct err *e);

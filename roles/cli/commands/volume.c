@@ -205,6 +205,13 @@ static int cmd_takeover(struct cli *c, struct err *e)
 			       .volume = c->args[0],
 			       .node = c->argc > 1 ? c->args[1] : NULL,
 			       .dry_run = true };
+	AUTO_ANSWER struct answer now = { 0 };
+	if (cli_volumes_get(c, o.volume, &now, e) != 0)
+		return e->code;
+	/* The user then agrees to a takeover without a loss, and to no other. */
+	yyjson_val *v = json_at(answer_json(&now), "volumes.0");
+	o.lossless = cstr_eq(json_str(v, "state", ""), "READY") &&
+		     cstr_eq(json_str(v, "replicas.0.state", ""), "FOLLOWING");
 	const int rc = cli_volumes_run(c, &o, -1, NULL, e);
 	if (rc != 0 || c->flags.dry_run)
 		return rc;

@@ -34,7 +34,7 @@ static void commit_step(struct storage_op *op, int which, const struct err *e)
 		const volume_Volume *v = &op->call.volumes[i];
 		rec_Reservation row;
 		bool reserved = reservation_of(op, v, &row);
-		protection_moves(op->storage, v);
+		protection_moves(op->storage, v, op->call.agent_id);
 		if (reserved && which == OF_RESERVATIONS)
 			marathon_volumes_set(op->storage->master->marathon, &row);
 		else if (!reserved && which == OF_HOMES)

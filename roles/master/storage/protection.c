@@ -73,7 +73,9 @@ static bool load_record(void *storage, struct str key, struct str row)
 static bool is_held_back(const struct protected_volume *p)
 {
 	if (p->record->members_count > 0)
-		return p->record->successor || (p->record->failover && !p->lease.is_held);
+		return p->record->successor || p->record->ahead ||
+		       (p->record->copy_agent && !p->admitted) ||
+		       (p->record->failover && !p->lease.is_held);
 	return p->record->promoted || (p->record->has_standby && !p->admitted);
 }
 
@@ -220,12 +222,14 @@ void protection_peer_gone(struct storage *s, const struct rpc_peer *peer)
 	publish(s);
 }
 
-void protection_moves(struct storage *s, const volume_Volume *v)
+void protection_moves(struct storage *s, const volume_Volume *v, const char *to)
 {
 	struct protected_volume *p = v->id ? inventory_protected(s, v->id) : NULL;
 	if (!p)
 		return;
 	p->watched = p->admitted = NULL;
+	if (to && p->record->members_count > 0) /* its keeper may be busy with a long round */
+		p->admitted = mesos_volumes_peer(s->master->mesos, to);
 	lessor_forget(p);
 	(void)protection_refresh(s);
 }

@@ -77,13 +77,14 @@ static void offer_copies(struct problem_list *l, const volume_Volume *v, const p
 	struct problem *p = problems_add(l, PROBLEM_TAKEOVER_NEEDED, v->name,
 					 "%s; the copy on %s is %s old", r->why, r->place, age);
 	p->node = arena_strdup(&l->arena, v->node);
-	problems_offer(l, p,
-		       takeover(l, v, r->place, "go on with the copy",
-				arena_printf(&l->arena, "any writes of the last %s", age)));
 	if (v->state == volume_Volume_State_READY)
 		problems_offer(l, p,
 			       takeover(l, v, v->node, "go on with the older files",
 					"what only the copy has"));
+	/* The last offer is listed first. */
+	problems_offer(l, p,
+		       takeover(l, v, r->place, "go on with the copy",
+				arena_printf(&l->arena, "any writes of the last %s", age)));
 }
 
 /* The volumes of a group share one copy, and so one problem. */

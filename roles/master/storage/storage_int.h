@@ -185,7 +185,8 @@ void protection_begin(struct storage *s);   /* before any app may start */
 bool protection_refresh(struct storage *s); /* returns whether all records were read */
 void protection_end(struct storage *s);
 void protection_peer_gone(struct storage *s, const struct rpc_peer *peer);
-void protection_moves(struct storage *s, const volume_Volume *v); /* its home is changed */
+void protection_moves(struct storage *s, const volume_Volume *v,
+		      const char *to); /* its home is changed */
 typedef int storage_call_fn(struct storage_op *op, volume_Answer *out, struct err *e);
 storage_call_fn protection_watch, protection_admit, protection_may_begin, protection_serve_standby;
 void protection_find_problems(const struct volume_list *all, struct problem_list *l);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #define TREE_DEPTH_MAX 512
+#define ANY_DEVICE     0
 
 /* Empties the directory fd (takes ownership) without crossing into other file systems. */
 static int empty_dir(int fd, dev_t dev, int depth, struct err *e)
@@ -68,7 +69,7 @@ static void add_dir(struct dir_tree_usage *u, int fd, dev_t dev, int depth)
 		if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0 ||
 		    fstatat(dirfd(d), de->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 			continue;
-		if (S_ISDIR(st.st_mode) &&
+		if (S_ISDIR(st.st_mode) && dev != ANY_DEVICE &&
 		    st.st_dev != dev) /* a mount; overlay files may report a lower layer's device */
 			continue;
 		add_entry(u, &st);
@@ -83,7 +84,7 @@ static void add_dir(struct dir_tree_usage *u, int fd, dev_t dev, int depth)
 		(void)closedir(d);
 }
 
-struct dir_tree_usage dir_tree_measure(const char *path)
+static struct dir_tree_usage measure(const char *path, bool crosses)
 {
 	struct dir_tree_usage u = { 0 };
 	struct stat st;
@@ -94,8 +95,18 @@ struct dir_tree_usage dir_tree_measure(const char *path)
 		return u;
 	}
 	add_entry(&u, &st);
-	add_dir(&u, fd, st.st_dev, 0);
+	add_dir(&u, fd, crosses ? ANY_DEVICE : st.st_dev, 0);
 	return u;
+}
+
+struct dir_tree_usage dir_tree_measure(const char *path)
+{
+	return measure(path, false);
+}
+
+struct dir_tree_usage dir_tree_measure_across(const char *path)
+{
+	return measure(path, true);
 }
 
 int64_t dir_tree_bytes(const char *path)

@@ -12,3 +12,5 @@ struct dir_tree_usage {
 };
 struct dir_tree_usage dir_tree_measure(const char *path); /* blocking call */
 int64_t dir_tree_bytes(const char *path);                 /* disk usage; blocking call */
+/* Also what is on other devices, such as the btrfs subvolumes that any task may create. */
+struct dir_tree_usage dir_tree_measure_across(const char *path);

@@ -24,7 +24,6 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "net/base/flag.h"
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "net/linux/sock_diag.h"
@@ -44,6 +43,7 @@
 #include "roles/runtime/supervisor/log_pump.h"
 #include "roles/runtime/supervisor/outcome.h"
 #include "roles/runtime/supervisor/recipients.h"
+#include "roles/runtime/supervisor/supervisor_config.h"
 #include "roles/runtime/supervisor/switchboard.h"
 #include "roles/runtime/supervisor/updates.h"
 #include "roles/roles.h"
@@ -60,31 +60,6 @@
 #define SIGNALLED 128                        /* our init exits with 128 + the signal that killed the program */
 
 enum supervisor_state { EX_IDLE, EX_STARTING, EX_RUNNING, EX_TERM, EX_KILL, EX_EMPTYING, EX_DONE };
-
-struct supervisor_config {
-	char *socket, *container_id, *cgroup, *own_cgroup, *lease, *log_level;
-	int64_t launch_timeout_us, recovery_timeout_us;
-	int64_t join, host_namespaces;
-	bool session;
-};
-
-#define AT(field) offsetof(struct supervisor_config, field)
-static const struct flag executor_flags[] = {
-	/* name              type           field                     default  min max           env   help */
-	{ "socket",          FLAG_STRING,   AT(socket),               NULL,    0, 0,             NULL, "the agent's socket for executors" },
-	{ "container-id",    FLAG_STRING,   AT(container_id),         NULL,    0, 0,             NULL, "id of the container to supervise" },
-	{ "cgroup",          FLAG_STRING,   AT(cgroup),               NULL,    0, 0,             NULL, "the container's cgroup (default: no isolation)" },
-	{ "own-cgroup",      FLAG_STRING,   AT(own_cgroup),           NULL,    0, 0,             NULL, "cgroup of the executor itself" },
-	{ "join",            FLAG_INT,      AT(join),                 "0",     0, INT32_MAX,     NULL, "PID of the first process of the parent container" },
-	{ "session",         FLAG_BOOL,     AT(session),              "false", 0, 0,             NULL, "with --join: run as a session in the parent" },
-	{ "host-namespaces", FLAG_INT,      AT(host_namespaces),      "0",     0, INT32_MAX,     NULL, "namespaces shared with the host, as CLONE_ bits" },
-	{ "launch-timeout",  FLAG_DURATION, AT(launch_timeout_us),    "1mins", SEC, DAY,         NULL, "exit if no launch arrives within this time" },
-	{ "recovery-timeout", FLAG_DURATION, AT(recovery_timeout_us), "24hrs", SEC, 52 * WEEK,   NULL, "kill the task after this long without an agent" },
-	{ "lease",           FLAG_STRING,   AT(lease),                NULL,    0, 0,             NULL, "kill the task when the lease in this file expires" },
-	{ "log-level",       FLAG_STRING,   AT(log_level),            "info",  0, 0,             NULL, "error, warn, info or debug" },
-	FLAG_END,
-};
-static const struct flag *const executor_tables[] = { executor_flags, NULL };
 
 struct supervisor {
 	struct supervisor_config config;
@@ -975,34 +950,12 @@ static void connect_agent(struct supervisor *x)
 
 /* ---- main ---- */
 
-static int parse_config(struct supervisor_config *c, int argc, char **argv)
-{
-	struct err e = { 0 };
-	enum log_level level;
-	int argi;
-	if (flag_parse(executor_tables, c, argc - 1, argv + 1, false, &argi, &e) == 0 && (!c->socket || !c->container_id))
-		(void)err_set(&e, E_USAGE,
-			      "--socket and --container-id are required; this is an internal "
-			      "command of the agent");
-	if (e.code == 0 && !log_level_parse(c->log_level, &level))
-		(void)err_set(&e, E_USAGE,
-			      "--log-level: expected error, warn, info or debug, got '%s'",
-			      c->log_level);
-	if (e.code != 0) {
-		(void)fprintf(stderr, "dcos-node executor: %s\n", e.text);
-		return err_exit(e.code);
-	}
-	log_set_level(level);
-	log_set_name("executor");
-	return 0;
-}
-
 int executor_main(int argc, char **argv)
 {
 	struct supervisor x = { .seed = { .spec_fd = -1, .report_fd = -1, .output_fds = { -1, -1 } }, .oom_fd = -1, .retry_us = RETRY_MIN_US, .wait_status = -1,
 			      .rights_arena = ARENA_INIT, .report = BUF_INIT, .final = { .message = BUF_INIT }, .join = { .pid_fd = -1 } };
 	struct err e = { 0 };
-	int rc = parse_config(&x.config, argc, argv);
+	int rc = supervisor_config_parse(&x.config, argc, argv);
 	if (rc != 0)
 		return rc;
 	(void)signal(SIGPIPE, SIG_IGN);

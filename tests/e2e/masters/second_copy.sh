@@ -44,6 +44,7 @@ test_one_command_takes_over_and_states_the_age() {
 	cut_off "$old"
 	eventually 20 copy_state_is /shop/rows UNDECIDED
 	refused 'may need its copy' dcos volume unprotect --yes /shop/rows
+	refused 'may be the only one' dcos volume remove --yes /shop/rows
 	dcos volume takeover --yes /shop/rows | tee "$WORK/said"
 	grep -E "on $next is [0-9]+ (second|minute)s? old" "$WORK/said"
 	shop_is_on "$next"

@@ -4,6 +4,7 @@
 #include "roles/master/storage/job/second_copy.h"
 #include "roles/terminal/amounts.h"
 
+#define STUCK_US   (2 * MINUTE) /* the age of a failing copy that is not expected to catch up */
 #define LOOK_US    (200 * MSEC)
 #define TROUBLE_US (20 * SEC) /* a copy that is troubled for so long makes a command fail */
 
@@ -158,6 +159,10 @@ static int check_changeable(struct volume_job *j, const struct volume_watch *w)
 	const protect_Record *r = w->record;
 	const char *obstacle = copy_obstacle(j->arena, &w->group);
 	bool changes = r && (r->ending || r->trial_job || r->successor);
+	if (r && r->ahead)
+		return err_set(&j->err, E_CONFLICT,
+			       "the copy of %s is newer than the volume; see `dcos status`",
+			       r->name);
 	if (obstacle)
 		return err_set(&j->err, E_UNSUPPORTED, "%s", obstacle);
 	if (check_readable(j, &w->group) != 0)
@@ -291,7 +296,7 @@ int copy_unprotect(struct volume_job *j, struct volume_watch *w)
 	/* The copy may be all that is left. */
 	volume_each(&w->group, v)
 		if (v->copy_id && (v->state != volume_Volume_State_READY || w->record->successor ||
-				   w->is.report->state == protect_Replica_State_UNDECIDED))
+				   w->record->ahead))
 			return err_set(&j->err, E_CONFLICT,
 				       "%s may need its copy; see `dcos status`, or run `dcos "
 				       "volume takeover %s` first",
@@ -336,6 +341,7 @@ static int keep_volumes(struct volume_job *j, struct volume_watch *w, const stru
 {
 	if (check_readable(j, &w->group) != 0)
 		return j->err.code;
+	w->record->ahead = false;
 	w->record->epoch = MAX(w->record->epoch, l->head ? l->head->epoch : 0) + 1;
 	if (!w->is.standby->connected && !w->record->successor)
 		w->record->copy_agent = NULL;
@@ -365,8 +371,22 @@ static void say_loss(struct volume_job *j, const struct volume_watch *w,
 
 static int take_copy(struct volume_job *j, struct volume_watch *w, const struct copy_link *l)
 {
-	const bool loses = !copy_is_readable(&w->group) || l->ahead;
+	/* As on a failing disk, whose files are still listed. */
+	const bool is_stuck = w->is.report->state == protect_Replica_State_TROUBLED &&
+			      !copy_lacks(l->head, &w->group) &&
+			      time_unix_us() - l->head->unix_us > STUCK_US;
+	const bool loses = !copy_is_readable(&w->group) || l->ahead || w->record->ahead || is_stuck;
 	const volume_Volume *lacking = loses ? copy_lacks(l->head, &w->group) : NULL;
+	if (loses && j->operation->lossless)
+		return err_set(
+			&j->err, E_CONFLICT,
+			"%s has failed meanwhile, so writes would be lost; run the command again",
+			w->is.primary->node);
+	if (lacking && l->head)
+		return err_set(&j->err, E_NOTFOUND,
+			       "%s is too new to be in the copy; give it up with `dcos volume "
+			       "remove %s`, then run this command again",
+			       lacking->name, lacking->name);
 	if (!w->is.standby->connected || lacking) {
 		const char *name = (lacking ? lacking : w->primary)->name;
 		return err_set(&j->err, E_NOTFOUND,
@@ -409,7 +429,7 @@ int copy_move(struct volume_job *j, const volume_Volume *v, const char *to, bool
 		return j->err.code;
 	if (!w.record || !w.primary || !copy_is_readable(&w.group))
 		return 0;
-	if (w.is.report->state == protect_Replica_State_UNDECIDED)
+	if (w.record->ahead)
 		return err_set(&j->err, E_CONFLICT,
 			       "the copy of %s is newer than the volume; see `dcos status`",
 			       v->name);

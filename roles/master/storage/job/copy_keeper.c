@@ -13,7 +13,8 @@
 #define RESTART_MAX_US HOUR
 #define SERVING_US     MINUTE /* a restart waits this long for a deployment to end */
 #define PULL_ROUNDS    60
-#define FROZEN_PART    20 /* of the time, at most */
+#define COMPARE_US     (15 * SEC) /* users wait this long for a copy that may be ahead */
+#define FROZEN_PART    20         /* of the time, at most */
 
 struct copy_backoff {
 	int64_t pause_us, until_us;
@@ -119,18 +120,18 @@ static void gather_copy(struct copy_keeper *k, const struct volume_watch *w, str
 	f->copy.leaving = site->leaving;
 	if (!f->copy.placed)
 		copy_link_fini(l);
-	if (!site->connected || !f->volumes.ready || l->epoch != r->epoch)
+	if (!site->connected || !f->volumes.ready || !w->is.admitted || l->epoch != r->epoch)
 		copy_link_close(l);
 	f->copy.connected = f->copy.placed && site->connected &&
 			    (l->sessions || copy_link_look(k->job, l, w) == 0);
 	if (f->copy.connected && !site->leaving)
 		k->present_us = time_now_us();
 	f->copy.away_us = time_now_us() - k->present_us;
+	f->copy.ahead = r->ahead || (f->copy.connected && l->ahead && !f->claimed);
 	if (!f->copy.connected || !l->head)
 		return;
 	f->copy.whole = !copy_lacks(l->head, &w->group);
 	f->copy.current = l->head->epoch == r->epoch;
-	f->copy.ahead = l->ahead;
 	f->copy.age_us = time_unix_us() - l->head->unix_us;
 }
 
@@ -142,6 +143,7 @@ static struct copy_facts gather(struct copy_keeper *k, const struct volume_watch
 				.claimed = r->successor != NULL,
 				.locked = w->is.locked,
 				.held = w->is.held,
+				.failing = k->failure.code != 0 || k->restarts.pause_us != 0,
 				.may_restart = time_now_us() >= k->restarts.until_us,
 				.unleased_us = w->is.unleased_us };
 	if (r->wish && !r->wish->refusal)
@@ -198,6 +200,19 @@ static int report(struct copy_keeper *k, const struct volume_watch *w, const str
 }
 
 /* ---- steps ---- */
+
+/* After their agent was away, the users start only once the disks have been compared. */
+static int admit(struct volume_job *j, struct volume_watch *w, const struct copy_facts *f)
+{
+	const volume_Call call = { .verb = volume_Call_Verb_ADMIT, .text = w->record->id };
+	volume_Answer answer;
+	if (f->copy.ahead && !w->record->ahead) {
+		w->record->ahead = true;
+		return watch_store(j, w->record->id, w);
+	}
+	const bool waits = f->copy.placed && !f->copy.connected && f->copy.away_us < COMPARE_US;
+	return w->is.admitted || waits ? 0 : leader_call(j, &call, j->arena, &answer);
+}
 
 static int place_copy(struct volume_job *j, struct copy_link *l, struct volume_watch *w)
 {
@@ -304,6 +319,8 @@ static int64_t keeper_round(void *keeper)
 	if (f.volumes.ready && !f.volumes.unsettled && !f.volumes.leaving && !f.ending)
 		k->restarts = (struct copy_backoff){ 0 }; /* none is due any more */
 	const enum copy_step step = copy_rules_decide(&f);
+	if (admit(j, &w, &f) != 0)
+		return LOOK_US;
 	if (report(k, &w, &f, step) != 0)
 		return 0;
 	return steps[step].fn ? take_step(k, &w, &f, step) : LOOK_US;

@@ -205,12 +205,13 @@ static int send_instant(struct volume_job *j, struct copy_link *l, const struct 
 			bool stopped)
 {
 	const volume_Ask all = copy_ask(j->arena, volume_Ask_Verb_LEAD, w->record, &w->group);
-	protect_Instant next = { .parent = l->head && l->failures < FAILURES_MAX ? l->head->name
-										 : NULL,
-				 .epoch = l->epoch,
-				 .serial = l->head ? l->head->serial + 1 : 1,
-				 .dirs = all.sources,
-				 .dirs_count = all.sources_count };
+	protect_Instant next = {
+		.parent = l->head && l->failures < FAILURES_MAX ? l->head->name : NULL,
+		.epoch = l->epoch,
+		.serial = MAX(l->head ? l->head->serial : 0, copy_first_serial(l->epoch)) + 1,
+		.dirs = all.sources,
+		.dirs_count = all.sources_count
+	};
 	struct volume_watch now;
 	volume_Piece ready;
 	l->failures %= FAILURES_MAX;
@@ -223,6 +224,9 @@ static int send_instant(struct volume_job *j, struct copy_link *l, const struct 
 		return j->err.code;
 	if (remote_relay(&l->from, &l->to) != 0) {
 		l->failures += j->err.code == E_IO && !strstr(j->err.text, strerror(ENOSPC));
+		/* After a switchover, older versions of `btrfs receive` miss the source of a clone. */
+		if (strstr(j->err.text, "ERROR: clone"))
+			l->failures = FAILURES_MAX;
 		return j->err.code;
 	}
 	l->failures = 0;

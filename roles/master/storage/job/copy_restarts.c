@@ -131,7 +131,9 @@ static int takeover_install(struct volume_job *j, const struct replacement *r)
 {
 	const struct copy_takeover *t = r->arg;
 	volume_Ask promote = copy_ask(j->arena, volume_Ask_Verb_PROMOTE, t->watch->record, NULL);
-	promote.instant = (protect_Instant *)t->link->head;
+	promote.instant =
+		&(protect_Instant){ .name = t->link->head->name,
+				    .serial = copy_first_serial(t->watch->record->epoch + 1) };
 	if (remote_ask(j, r->to, promote) != 0)
 		return j->err.code;
 	return put_in_place(j, r->to, volume_Ask_Verb_ADOPT, t->watch->record, &r->volumes);
@@ -143,6 +145,7 @@ static void end_claim(protect_Record *r, const void *takeover)
 	r->epoch++;
 	r->successor = NULL;
 	r->wish = NULL;
+	r->ahead = false;
 	r->copy_agent = t->swaps ? t->old_agent : NULL;
 }
 
@@ -194,7 +197,7 @@ static int switch_finish(struct volume_job *j, struct replacement *r)
 		copy_ask(j->arena, volume_Ask_Verb_DEMOTE, t->watch->record, &r->volumes);
 	protect_Instant head = *t->link->head;
 	head.epoch++;
-	head.serial = 0;
+	head.serial = copy_first_serial(head.epoch);
 	demote.instant = &head;
 	/* Without that, a new copy is built. */
 	t->swaps = demote.snapshots && remote_ask(j, job_node_of(r->volumes.rows), demote) == 0;

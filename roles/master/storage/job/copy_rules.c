@@ -12,7 +12,8 @@ static enum copy_step decide_claimed(const struct copy_facts *f)
 		return COPY_FINISH;
 	const bool is_needless =
 		f->volumes.ready && !f->volumes.some_moved && f->wish != WISH_AT_A_LOSS;
-	if (is_needless || !f->copy.placed || (f->copy.connected && !f->copy.whole))
+	const bool is_cancelled = !f->leased && !f->volumes.some_moved && f->wish == WISH_NONE;
+	if (is_needless || is_cancelled || !f->copy.placed || (f->copy.connected && !f->copy.whole))
 		return COPY_UNCLAIM;
 	if (!f->copy.connected)
 		return f->wish != WISH_NONE ? COPY_REFUSE : COPY_WAIT;
@@ -23,7 +24,7 @@ static enum copy_step decide_wished(const struct copy_facts *f)
 {
 	if (!f->copy.connected)
 		return COPY_REFUSE;
-	if (f->volumes.ready && !f->copy.ahead)
+	if (f->volumes.ready && !f->copy.ahead && !(f->failing && f->wish == WISH_AT_A_LOSS))
 		return f->volumes.unsettled ? COPY_SETTLE : COPY_SWITCH;
 	return f->copy.whole && f->wish == WISH_AT_A_LOSS ? COPY_CLAIM : COPY_REFUSE;
 }

@@ -25,6 +25,7 @@ struct copy_facts {
 	enum copy_wish wish;
 	bool locked, held;   /* by another job */
 	bool may_restart;    /* no restart of the users has failed just now */
+	bool failing;        /* the last round or restart */
 	bool is_due;         /* the next round */
 	int64_t unleased_us; /* since the last lease has begun */
 	struct {

@@ -12,11 +12,6 @@ struct duplication {
 	struct pg_base base; /* its `archive` sends the sources, also those of a snapshot */
 };
 
-static bool is_database(const volume_Volume *v)
-{
-	return v->protection == protect_Record_Method_POSTGRES;
-}
-
 static int duplicate_fill(struct volume_job *j, struct replacement *r)
 {
 	struct duplication *d = container_of(r, struct duplication, targets);
@@ -44,8 +39,8 @@ static int copy_together(struct volume_job *j, struct duplication *d)
 		if (v->state == volume_Volume_State_READY)
 			d->targets.to = job_node_of(v);
 	int rc = leader_order(j, volume_Call_Verb_LOCK, &d->sources, NULL);
-	if (rc == 0 &&
-	    (!is_database(d->sources.rows) || pg_base_open(j, d->sources.rows, &d->base) != 0))
+	if (rc == 0 && (!select_is_database(d->sources.rows) ||
+			pg_base_open(j, d->sources.rows, &d->base) != 0))
 		rc = remote_snapshot(j, &d->sources, &d->base.archive);
 	if (rc == 0)
 		rc = replace_run(j, &d->targets);
@@ -97,7 +92,7 @@ int duplicate_volumes(struct volume_job *j)
 			continue;
 		for (size_t k = i; k < count; k++) {
 			const volume_Volume *first = &sources.rows[i], *v = &sources.rows[k];
-			if (k > i && (is_database(first) || is_database(v) ||
+			if (k > i && (select_is_database(first) || select_is_database(v) ||
 				      !cstr_eq(first->agent_id, v->agent_id)))
 				continue;
 			is_done[k] = true;

@@ -92,6 +92,12 @@ static int check_removable(struct volume_job *j, const volume_Volume *v)
 	if (v->state == volume_Volume_State_READY && v->users_count > 0)
 		return err_set(&j->err, E_CONFLICT, "%s is used by %s; remove that first", v->name,
 			       v->users[0]);
+	if (v->copy_id && v->replicas_count > 0 &&
+	    v->replicas->state == protect_Replica_State_UNDECIDED)
+		return err_set(&j->err, E_CONFLICT,
+			       "the copy of %s on %s would be deleted, and it may be the only one; "
+			       "run `dcos volume takeover %s` first",
+			       v->name, v->replicas->place, v->name);
 	return 0;
 }
 

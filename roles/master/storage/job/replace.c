@@ -174,7 +174,8 @@ static int abandon(struct volume_job *j, const struct replacement *r)
 			volume_each(&r->volumes, v)
 				ours |= cstr_eq(v->dir, copy->dir) &&
 					cstr_eq(r->to.agent_id, copy->agent_id);
-			if (ours && copy->empty && copy->state == volume_Volume_State_UNKNOWN)
+			if (ours && !r->install && copy->empty &&
+			    copy->state == volume_Volume_State_UNKNOWN)
 				(void)replace_discard(j, copy); /* or it stays in the list */
 		}
 	}

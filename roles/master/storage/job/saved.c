@@ -314,7 +314,7 @@ static bool has_ready_standby(const struct volume_job *j, const volume_Volume *v
 		if (other->state == volume_Volume_State_READY &&
 		    cstr_eq(other->standby_of, v->name))
 			return true;
-	return v->copy_id && v->replicas_count > 0 && v->replicas->as_of_us != 0;
+	return v->copy_id && v->replicas_count > 0;
 }
 
 static bool is_lost(const volume_Volume *v)

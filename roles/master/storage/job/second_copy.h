@@ -33,6 +33,10 @@ static inline bool copy_has_snapshots(const protect_Record *r)
 {
 	return r->method == protect_Record_Method_SNAPSHOTS;
 }
+static inline uint64_t copy_first_serial(uint64_t epoch)
+{
+	return epoch << 32;
+}
 /* An ask about the record's copy, with the volumes as its sources. */
 volume_Ask copy_ask(struct arena *a, volume_Ask_Verb verb, const protect_Record *r,
 		    const struct volume_list *volumes);

@@ -91,7 +91,7 @@ void watch_set_members(struct arena *a, protect_Record *r, const struct volume_l
 static void begin_anew(protect_Record *r, const void *arg UNUSED)
 {
 	r->epoch++;
-	r->has_standby = r->in_sync = false;
+	r->has_standby = r->in_sync = r->ahead = false;
 	r->promoted = NULL;
 	r->successor = r->history = NULL;
 }
