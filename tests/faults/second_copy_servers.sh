@@ -34,6 +34,7 @@ test_a_project_is_protected_on_three_servers() {
 		on s1 dcos-node install token server | on $host dcos-node install server --masters "$(private_ip s1)" --join - "${OWN_SERVICES[@]}"
 	done
 	eventually 10 has_three_voters
+	site_points_to s1 s2 s3
 	dcos volume create /shop/files --node s2
 	type_in tee ledger.py <tests/lib/ledger.py >/dev/null
 	type_in tee compose.yaml <<-END
@@ -91,8 +92,8 @@ test_a_plain_poweroff_sends_the_last_writes() {
 
 test_down_and_uninstall_leave_nothing_mounted() {
 	host=$(server_of /shop/db)
-	dcos compose down -v --yes
-	dcos volume restore --yes /shop/files
+	dcos compose down -v
+	dcos volume show --json /shop/files | jq -e 'all(.state != "READY")'
 	on "$host" dcos-node uninstall --purge --yes --force
 	not on "$host" findmnt -t btrfs
 }

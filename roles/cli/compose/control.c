@@ -57,7 +57,7 @@ static int settle_volumes(struct project *p, const struct dom *own, struct err *
 	yyjson_arr_foreach(p->to.volumes, i, n, volume) {
 		const char *name = json_str(volume, "name", "");
 		const volume_Operation removal = { .type = volume_Operation_Type_REMOVE,
-						   .volume = (char *)name };
+						   .volume = (char *)json_str(volume, "id", name) };
 		bool is_inside = cstr_eq(compose_path(&p->compose, name, ".."), p->to.group);
 		bool goes = takes_all_volumes(p) ? is_inside : dom_lists(own, name);
 		if ((!goes && !is_inside) || cstr_eq(json_str(volume, "state", ""), "TRASH") ||
