@@ -19,7 +19,7 @@ has_three_voters() { [ "$(on s1 dcos-node master members | grep -cE 'voter +(lea
 queue() { dcos task exec /shop/client node -e "$(<tests/services/queue.cjs)" "$@"; }
 has_orders() { queue read | diff - <(seq "$1"); }
 is_replicated() { queue members | jq -e '[.replicas[].current] == [true, true]'; }
-queue_volumes() { dcos volume list --json | jq -r '.[] | select(.name == "/shop/queue:data" and .state == "READY").id'; }
+queue_volumes() { dcos volume list --json | jq -r --arg state "${1:-READY}" '.[] | select(.name == "/shop/queue:data" and .state == $state).id'; }
 logs() { client 'curl -sSf -m 20 "${LOGS_URL}select/logsql/query" --data-urlencode "query=$0"' "$1" | jq -se "$2"; } # QUERY FILTER
 say() { client 'echo "$0" >>said' "$1"; }
 metrics() { client 'curl -sSf -m 20 "${METRICS_URL}api/v1/query" --data-urlencode "query=$0"' "$1" | jq -e ".data.result | $2"; }
@@ -129,13 +129,18 @@ test_the_whole_queue_is_restored_while_it_is_stopped() {
 }
 
 test_an_empty_member_takes_the_place_of_one_that_is_forgotten() {
-	dcos marathon app stop --wait /shop/queue
-	dcos volume remove --purge --yes "$(queue_volumes | sed -n 1p)"
-	dcos marathon app start --wait /shop/queue 3
+	lost_volume() { queue_volumes UNREACHABLE | grep .; }
+	eventually 20 queue create
+	eventually 20 queue send 401 410
+	eventually 20 queue read >"$WORK/orders"
+	server_cut s3
+	dcos volume remove --yes "$(eventually 30 lost_volume)"
+	server s3
+	eventually 60 is_healthy queue
 	is_whole() { is_replicated || { queue forget && false; }; }
-	not is_replicated
+	eventually 20 not is_replicated
 	eventually 30 is_whole
-	eventually 30 has_orders 302
+	eventually 20 queue read | diff - "$WORK/orders"
 }
 
 run_tests
