@@ -36,6 +36,8 @@ export function Away({ a }) {
 	if (!value) return silent;
 	const { spec } = value, strategy = spec.unreachableStrategy ?? spec.scheduling?.unreachableStrategy;
 	if (strategy === 'disabled') return html`${silent} ${missing === 1 ? 'The missing instance waits' : `The ${missing} missing instances wait`} for ${one ? 'it' : 'them'}${persistent(spec).length > 0 && ', as the data of persistent volumes is there'}. If ${one ? 'it never comes' : 'they never come'} back, remove ${one ? 'it' : 'them'} on the <a href="#/nodes">Nodes</a> page.`;
+	if (spec.container?.volumes?.some(v => v.external?.name?.startsWith('/')))
+		return html`${silent} The service's data is there, so the service waits until that server is back, a copy takes over, or you restore a backup.`;
 	return html`${silent} Unless ${one ? 'it comes' : 'they come'} back, ${missing === 1 ? 'the missing instance is started on another node' : `the ${missing} missing instances are started on other nodes`}<${In} at=${a.replacedAt} />.`;
 }
 

@@ -40,7 +40,7 @@ async function onAgent(type, address) {
 const COMMANDS = [
 	['alert test *',                    'Send a test',        (name) => call('POST', `/dcos/v1/alerts/receivers/${name}/test`)],
 	['backup create',                   'Back up now',        () => operate({ type: 'BACKUP_CREATE' })],
-	['backup restore --yes *',          'Restore',            (volume) => operate({ type: 'BACKUP_RESTORE', volume })],
+	['backup restore --yes *',          'Restore $1',         (volume) => operate({ type: 'BACKUP_RESTORE', volume })],
 	['backup schedule --resume',        'Resume backups',     () => operate({ type: 'BACKUP_SCHEDULE' })],
 	['domain renew *',                  'Order again',        (name) => call('POST', `/dcos/v1/domains/${name}/renew`)],
 	['job run *',                       'Run now',            (id) => call('POST', `/service/metronome/v1/jobs/${id}/runs`)],
@@ -85,14 +85,14 @@ function buttonFor(p, remedy) {
 	for (const [pattern, name, act] of COMMANDS) {
 		const words = new RegExp(`^dcos ${pattern.replaceAll('*', "([^ ']+)")}$`).exec(step.run);
 		if (!words) continue;
-		const yes = name.replace('$2', words[2]);
+		const yes = name.replace(/\$(\d)/, (_, n) => words[n]);
 		const run = async () => {
 			const said = await act(...words.slice(1));
 			toast(typeof said === 'string' ? said : 'The cluster has accepted the request');
 			refresh();
 		};
 		const question = {
-			title: `${yes}: ${p.object}`,
+			title: `${yes}${yes.includes(p.object) ? '' : `: ${p.object}`}`,
 			text: `${capital(remedy.summary)}.`,
 			yes,
 			run,
