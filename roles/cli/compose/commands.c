@@ -173,6 +173,7 @@ static const struct flag token_flags[] = {
 	VALUE("expires", compose.expires, "after this time, such as 90days, or never (default: a year)"),
 	VALUES("allow", compose.allow, "a permission dcos:host:..., or another /PROJECT (repeat)"), PROJECT, FLAG_END,
 };
+static const struct flag token_list_flags[] = { SWITCH("all", all, "those of all projects"), FORMAT, PROJECT, FLAG_END };
 static const struct flag releases_flags[] = { FORMAT, PROJECT, FLAG_END };
 static const struct flag env_list_flags[] = { SWITCH("values", long_form, "also print the values"), FORMAT, PROJECT, FLAG_END };
 static const struct flag restart_flags[] = { NO_DEPS, TIMEOUT, FLAG_FORCE, PROJECT, FLAG_END };
@@ -218,7 +219,7 @@ const struct command compose_commands[] = {
 	{ "compose stop",    SERVICES, stop_flags,    compose_cmd_stop,    "Stop the services, and keep their definitions" },
 	{ "compose token",   "", 0, 0, NULL,          NULL,                "Manage the tokens with which CI and git deploy a project" },
 	{ "compose token create", "<name>", 1, 1, token_flags, compose_cmd_token_create, "Make a deploy token, and print it" },
-	{ "compose token list", "", 0, 0, releases_flags, compose_cmd_token_list, "List the project's deploy tokens" },
+	{ "compose token list", "", 0, 0, token_list_flags, compose_cmd_token_list, "List the project's deploy tokens" },
 	{ "compose token revoke", "<name>", 1, 1, project_flags, compose_cmd_token_revoke, "End a deploy token" },
 	{ "compose top",     SERVICES, project_flags, compose_cmd_top,     "List the instances' processes" },
 	{ "compose unprotect", SERVICES, unprotect_flags, compose_cmd_unprotect, "Remove the second copies, and stop saving the logs" },

@@ -74,7 +74,12 @@ const char *project_stopping(struct project *p, const char *path);
 /* Takes from the list of app ids those that no other one of them depends on. */
 struct dom *project_take_dependants(struct project *p, struct dom *ids);
 
+/* tokens.c */
+void project_warn_of_tokens(struct project *p);
+
 /* release.c */
+/* The beginning of a command for this project, from any directory. */
+const char *project_command(struct project *p);
 /* A request of dist/docs/compose-api.md that names the project. */
 struct dom *project_order(struct project *p);
 /* Adds the flags that all releases have, makes the release, and waits for its outcome. */

@@ -220,8 +220,7 @@ static int get_release(struct release_watch *w, int64_t number, const char *more
 	return client_get(w->project->cli, path, out, e);
 }
 
-/* The beginning of a command for this project, from any directory. */
-static const char *command_for(struct project *p)
+const char *project_command(struct project *p)
 {
 	const char *parent = compose_path(&p->compose, p->to.group, "..");
 	return arena_printf(&p->facts, "dcos compose -p %s%s%s", p->name,
@@ -240,7 +239,7 @@ static void note_way_back(struct project *p, int64_t number)
 			verb = arena_printf(&p->facts, "rollback --force %lld",
 					    (long long)json_int(release, "number", 0));
 	goes_on_note("release %lld continues; `%s releases` shows it, and `%s %s` undoes it",
-		     (long long)number, command_for(p), command_for(p), verb);
+		     (long long)number, project_command(p), project_command(p), verb);
 }
 
 static int follow(struct release_watch *w, int64_t number, struct err *e)
@@ -274,7 +273,7 @@ static int release_on_master(struct release_watch *w, struct err *e)
 	if (!is_dry)
 		goes_on_note(
 			"the release may have been stored, and then continues; see `%s releases`",
-			command_for(p));
+			project_command(p));
 	if (client_call(p->cli, POST,
 			is_dry ? COMPOSE_API "/releases?dryRun=true" : COMPOSE_API "/releases",
 			project_json(w->order), with_plan, &a, e) != 0)
@@ -365,7 +364,7 @@ static int drive(struct release_watch *w, struct rollout *r, struct err *e)
 			if (is_dry)
 				return rc;
 			goes_on_note("the deployment continues; see `%s ps`",
-				     command_for(w->project));
+				     project_command(w->project));
 			client_begin_wait(c, w->end_us);
 			break;
 		case ROLLOUT_SAVE:

@@ -297,19 +297,19 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 	return 0;
 }
 
+/* Scripts count the columns, so APP is left out only on a terminal. */
 static void print_instances(const struct dom *rows)
 {
-	struct table *t = table_new("<SERVICE|~IMAGE|<NODE|~STATUS|~PORTS");
 	dom_each(rows, row) {
 		struct str image = str_of(dom_text(row, "Image", ""));
-		table_add(t,
-			  (const char *[]){ dom_text(row, "Service", ""),
-					    arena_str(row->arena, str_cut(&image, '@')),
-					    dom_text(row, "Node", ""), dom_text(row, "Status", ""),
-					    dom_text(row, "Ports", "") });
+		dom_put_text(row, "Image", arena_str(row->arena, str_cut(&image, '@')));
 	}
-	table_print(t);
-	table_free(t);
+	if (isatty(STDOUT_FILENO))
+		rows_print_table(rows, "<SERVICE|~IMAGE|<NODE|~STATUS|~PORTS",
+				 "Service|Image|Node|Status|Ports");
+	else
+		rows_print_table(rows, "<SERVICE|<APP|~IMAGE|<NODE|~STATUS|~PORTS",
+				 "Service|Name|Image|Node|Status|Ports");
 }
 
 int compose_cmd_ps(struct cli *c, struct err *e)

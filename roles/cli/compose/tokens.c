@@ -58,16 +58,21 @@ static void add_token(struct table *t, struct arena *a, yyjson_val *token)
 	const char *created = arena_printf(a, "%.10s", json_str(token, "created", ""));
 	const char *expires = arena_printf(a, "%.10s%s", json_str(token, "expires", "never"),
 					   json_bool(token, "expired", false) ? " (expired)" : "");
-	table_add(t, (const char *[]){ json_str(token, "name", ""), json_str(token, "maker", ""),
-				       created, expires, buf_cstr(&allow) });
+	table_add(t, (const char *[]){ json_str(token, "name", ""), json_str(token, "project", ""),
+				       json_str(token, "maker", ""), created, expires,
+				       buf_cstr(&allow) });
 }
 
 int compose_cmd_token_list(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
 	AUTO_ANSWER struct answer a = { 0 };
-	if (rows_check_format(c, NULL, e) != 0 || project_open_stored(&p, c, false, e) != 0 ||
-	    call_tokens(&p, GET, "", NULL, &a, e) != 0)
+	AUTO_ARENA struct arena texts = ARENA_INIT;
+	if (rows_check_format(c, NULL, e) != 0)
+		return e->code;
+	if (c->flags.all ? client_get(c, COMPOSE_API "/tokens", &a, e) != 0
+			 : project_open_stored(&p, c, false, e) != 0 ||
+				   call_tokens(&p, GET, "", NULL, &a, e) != 0)
 		return e->code;
 	yyjson_val *tokens = json_at(answer_json(&a), "tokens"), *token;
 	size_t i, n;
@@ -75,9 +80,9 @@ int compose_cmd_token_list(struct cli *c, struct err *e)
 		print_json(tokens);
 		return 0;
 	}
-	struct table *t = table_new("<NAME|<MADE BY|<CREATED|<EXPIRES|~ALSO ALLOWED");
+	struct table *t = table_new("<NAME|<PROJECT|<MADE BY|<CREATED|<EXPIRES|~ALSO ALLOWED");
 	yyjson_arr_foreach(tokens, i, n, token)
-		add_token(t, &p.facts, token);
+		add_token(t, &texts, token);
 	table_print(t);
 	table_free(t);
 	return 0;
@@ -95,4 +100,18 @@ int compose_cmd_token_revoke(struct cli *c, struct err *e)
 		return e->code;
 	printf("Revoked the token %s of %s\n", c->args[0], p.name);
 	return 0;
+}
+
+void project_warn_of_tokens(struct project *p)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *token;
+	size_t i, n;
+	(void)call_tokens(p, GET, "", NULL, &a, &(struct err){ 0 }); /* a token may not list them */
+	yyjson_arr_foreach(json_at(answer_json(&a), "tokens"), i, n, token)
+		if (!json_bool(token, "expired", false))
+			(void)fprintf(stderr,
+				      "Warning: a deploy token stays valid for any later project "
+				      "of this name; end it with `%s token revoke %s`\n",
+				      project_command(p), json_str(token, "name", ""));
 }

@@ -3,6 +3,56 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
+#include "roles/mesos/volume_names.h"
+
+/* A project that is down still has its volumes. */
+static bool is_group_used(const struct release_plan *p)
+{
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, row)
+		if (volume_is_within(json_str(row, "id", ""), p->to.group))
+			return true;
+	yyjson_arr_foreach(p->to.volumes, i, n, row) {
+		const char *name = json_str(row, "name", "");
+		if (volume_is_within(name, p->to.group) && !cstr_eq(name, p->to.group) &&
+		    !volume_is_anchor(name) && !cstr_eq(json_str(row, "state", ""), "TRASH"))
+			return true;
+	}
+	return false;
+}
+
+/* Whoever replaces a production key must learn if the clone would still get it. */
+static void check_replaced(struct release_plan *p, const char *name)
+{
+	const struct dom *variable = dom_find(p->compose.variables, name);
+	bool is_used = !variable || (variable->marks & COMPOSE_ASKED);
+	dom_each(dom_find(p->compose.model, "services"), service) {
+		const struct dom *value = dom_find(dom_find(service, "environment"), name);
+		is_used |= value != NULL;
+		if (variable && value && !(value->marks & COMPOSE_HIDDEN) &&
+		    !cstr_eq(value->text, variable->text))
+			compose_fail(&p->compose, value,
+				     "%s would keep the original's %s, which the file spells out; "
+				     "write ${%s} there, and deploy the original first",
+				     service->key, name, name);
+	}
+	if (!is_used)
+		compose_warn(&p->compose, NULL,
+			     "no service uses the variable %s; check its spelling", name);
+}
+
+static void check_variables(struct release_plan *p)
+{
+	struct arena *a = &p->compose.arena;
+	dom_each(dom_json_read(a, json_at(p->in->order, "replaced")), name)
+		check_replaced(p, name->text);
+	dom_each(dom_json_read(a, json_at(p->in->order, "lacking")), name)
+		compose_warn(&p->compose, NULL,
+			     "the original has the variable %s, and the clone does not; set it "
+			     "with -e if the clone needs it",
+			     name->text);
+}
 
 /* Its volumes and domains would be exchanged under a project that serves. */
 static void check_vacant(struct release_plan *p, const char *original)
@@ -14,7 +64,7 @@ static void check_vacant(struct release_plan *p, const char *original)
 			     "see `dcos-node help upgrades`",
 			     p->to.group);
 	else if (present ? !cstr_eq(present, original)
-			 : plan_has_apps(p) ||
+			 : is_group_used(p) ||
 				   yyjson_obj_size(json_at(p->in->standing.head, "services")) > 0)
 		compose_fail(&p->compose, NULL,
 			     "the project %s exists, and is no clone of %s; choose another name",
@@ -33,6 +83,7 @@ void plan_aim(struct release_plan *p)
 		return;
 	}
 	check_vacant(p, original);
+	check_variables(p);
 	dom_put_text(clone, "of", original);
 	dom_put_text(clone, "domain", json_str(order, "cloneDomain", NULL));
 	dom_put_text(clone, "domains", domains);

@@ -63,20 +63,38 @@ static void take_variables(struct dom *order, const struct release_input *in,
 	yyjson_val *own = json_at(in->standing.variables, "stored");
 	const size_t count = ARRAY_LEN(origins) - (json_at(in->order, "source") ? 0 : 1);
 	offer_all(order, "logins", json_at(base->release.variables, "logins"));
-	if (json_at(in->record, "clone") &&
-	    yyjson_obj_size(json_at(in->standing.head, "services")) > 0)
-		return;
+	const bool is_first = !json_at(in->record, "clone") ||
+			      yyjson_obj_size(json_at(in->standing.head, "services")) == 0;
+	dom_each(dom_find(order, "variables"), variable)
+		dom_put_text(dom_open(order, "replaced", DOM_LIST), NULL, variable->key);
 	for (size_t i = 0; i < count; i++)
 		dom_each(dom_json_read(order->arena, json_at(base->release.variables, origins[i])),
-			 variable)
-			if (!is_of_place(variable->key) && !yyjson_obj_get(own, variable->key))
+			 variable) {
+			if (is_of_place(variable->key) || yyjson_obj_get(own, variable->key) ||
+			    dom_find(dom_find(order, "variables"), variable->key))
+				continue;
+			if (is_first)
 				offer(order, "variables", variable->key, variable->text);
+			else
+				dom_put_text(dom_open(order, "lacking", DOM_LIST), NULL,
+					     variable->key);
+		}
+}
+
+/* A domain without a service is for the only one that can have a site. */
+static bool gives_domain(const struct dom *order, const char *service)
+{
+	dom_each(dom_find(order, "domains"), line) {
+		struct str host = str_of(line->text);
+		if (str_eq_c(str_cut(&host, '='), service) || !host.p)
+			return true;
+	}
+	return false;
 }
 
 static void take_files(struct dom *order, const struct release_base *base)
 {
 	struct arena *a = order->arena;
-	const bool has_domains = dom_first(dom_find(order, "domains"));
 	dom_put(order, "source", dom_json_read(a, base->source));
 	if (!dom_find(order, "commit"))
 		dom_put_text(order, "commit", json_str(base->release.head, "commit", NULL));
@@ -84,9 +102,9 @@ static void take_files(struct dom *order, const struct release_base *base)
 	dom_each(dom_json_read(a, json_at(base->release.variables, "shell")), variable)
 		if (is_of_place(variable->key))
 			offer(order, "environment", variable->key, variable->text);
-	dom_each(has_domains ? NULL : dom_json_read(a, json_at(base->release.head, "services")),
-		 service)
-		dom_each(dom_find(service, "domains"), domain)
+	dom_each(dom_json_read(a, json_at(base->release.head, "services")), service)
+		dom_each(gives_domain(order, service->key) ? NULL : dom_find(service, "domains"),
+			 domain)
 			dom_put_text(dom_open(order, "domains", DOM_LIST), NULL,
 				     arena_printf(a, "%s=%s", service->key, domain->text));
 }

@@ -330,7 +330,7 @@ static void define_affected(struct release_plan *p)
 	}
 }
 
-bool plan_has_apps(const struct release_plan *p)
+static bool has_apps(const struct release_plan *p)
 {
 	yyjson_val *app;
 	size_t i, n;
@@ -343,11 +343,11 @@ bool plan_has_apps(const struct release_plan *p)
 void plan_define_variables(struct release_plan *p)
 {
 	struct compose *c = &p->compose;
-	if (p->to.domains && (!c->model || !plan_has_apps(p)))
+	if (p->to.domains && (!c->model || !has_apps(p)))
 		compose_fail(
 			c, NULL,
 			"a domain needs a running service and its files; " COMPOSE_NEEDS_DIRECTORY);
-	else if (!c->model && plan_has_apps(p))
+	else if (!c->model && has_apps(p))
 		compose_warn(c, NULL,
 			     "the cluster does not have the files of what runs, so the services "
 			     "stay as they are; " COMPOSE_NEEDS_DIRECTORY);

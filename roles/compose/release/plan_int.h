@@ -24,7 +24,6 @@ struct dom *plan_data_copy(struct release_plan *p);
 
 /* from_files.c */
 bool plan_can_store(const char *name);
-bool plan_has_apps(const struct release_plan *p);
 void plan_load_files(struct release_plan *p);
 void plan_define_files(struct release_plan *p);
 void plan_define_variables(struct release_plan *p);

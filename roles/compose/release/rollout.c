@@ -2,7 +2,7 @@
 /*
  * The saved state is {steps, names, expected, deployed, outdated, awaited}: the steps still to take,
  * the plan's names, three members of a verdict_question, and the deployment of the last step as
- * {id, version, applies}.
+ * {id, version, applies}. `copied` says that a clone's data has been replaced.
  */
 #include "roles/compose/release/rollout.h"
 
@@ -96,6 +96,10 @@ static int end(struct rollout *r, const char *outcome, const char *reason)
 {
 	if (!cstr_eq(outcome, RELEASE_SUCCEEDED) && !r->failed_tasks->first)
 		add_failed_task(r, r->failed_task);
+	if (!cstr_eq(outcome, RELEASE_SUCCEEDED) && dom_true(r->state, "copied")) {
+		outcome = RELEASE_FAILED;
+		reason = arena_printf(&r->latest, "%s. The clone has the copied data", reason);
+	}
 	r->outcome = outcome;
 	r->reason = reworded(r, &r->arena, reason);
 	return enter(r, ENDED);
@@ -353,9 +357,10 @@ static int in_copy(struct rollout *r)
 			   arena_printf(&r->latest, "the data was not copied: %s",
 					json_str(r->answer, "error", "")));
 	if (!json_bool(r->answer, "done", false))
-		return look_again(r,
-				  yyjson_get_str(yyjson_arr_get_last(json_at(r->answer, "lines"))));
+		return look_again(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")), "",
+					      "copying the data"));
 	dom_remove(steps, steps->first);
+	dom_put_bool(r->state, "copied", true);
 	return enter(r, STEP);
 }
 

@@ -92,13 +92,31 @@ static void add_retry(struct release_plan *p, yyjson_val *app)
 	dom_put_text(step, "outdates", json_str(app, "failedTask", NULL));
 }
 
+/* A clone's earlier code must never see the new data, and its one-time steps must run on it. */
+static void start_on_copy(struct release_plan *p, struct dom *copy)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *id = json_str(app, "id", "");
+		if (plan_definition(p, id) || dom_lists(p->removed, id))
+			add_step(p, "DELETE", path_of(p, "apps", app, "?force=true"));
+		if (plan_definition(p, id))
+			dom_put_text(p->restarts, NULL, plan_service_of(p, app));
+	}
+	dom_put(add_step(p, "POST", COMPOSE_OPERATIONS), "operation", copy);
+	dom_put_bool(add_step(p, "PUT", release_plan_path(p, "")), "applies", true);
+}
+
 void plan_make_steps(struct release_plan *p)
 {
 	struct dom *updated = updated_services(p), *needed = dom_copy(updated);
 	struct dom *before = dom_new(&p->compose.arena, DOM_LIST), *after = dom_copy(before);
 	struct dom *copy = plan_data_copy(p);
-	if (copy)
-		dom_put(add_step(p, "POST", COMPOSE_OPERATIONS), "operation", copy);
+	if (copy) {
+		start_on_copy(p, copy);
+		return;
+	}
 	compose_model_add_needed(&p->compose, needed);
 	dom_each(p->apps, app) {
 		const char *service = plan_service_in(app);

@@ -37,6 +37,7 @@ static const struct wording_pair phrases[] = {
 	{ "container.volumes.hostPath",             "an entry of volumes" },
 	{ "container.volumes.external",             "driver_opts" },
 	{ "resourceLimits.mem",                     "mem_limit" },
+	{ "without the field networks",             "without network_mode and x-dcos.reach" },
 	{ "set runOnce",                            "use service_completed_successfully" },
 	{ "App is locked by",                       "The service is locked by" },
 };

@@ -103,7 +103,7 @@ static void check_volume(struct compose_service *s, const struct dom *row)
 	if (name ? !cstr_eq(dom_text(row, "external.provider", ""), "dcos") ||
 			    !volume_is_within(name, s->to->group)
 		 : path[0] == '/' && !cstr_eq(dom_text(row, "mode", ""), "RO") &&
-			    !compose_is_of_system(path))
+			    compose_can_hold_data(path))
 		refuse_sharing(s, name ? name : path,
 			       "mount that under 'volumes:' instead of x-dcos.app");
 }
@@ -129,7 +129,9 @@ void compose_clone_separate(struct compose_service *s)
 		const char *name = dom_text(network, "name", "");
 		if (cstr_eq(dom_text(network, "mode", ""), "host"))
 			refuse_sharing(s, "the ports of its node", "remove 'network_mode: host'");
-		else if (name[0] == '/' && !volume_is_within(name, s->to->group))
+		else if (name[0] != '/')
+			refuse_sharing(s, "a network", "remove 'network_mode'");
+		else if (!volume_is_within(name, s->to->group))
 			refuse_sharing(s, name,
 				       "join that under 'networks:' instead of x-dcos.app");
 	}

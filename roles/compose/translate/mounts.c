@@ -87,7 +87,8 @@ static struct dom *add_external(struct compose_service *s, const struct dom *mou
 
 /* ---- binds ---- */
 
-bool compose_is_of_system(const char *path)
+/* What every node has by itself. */
+static bool is_of_system(const char *path)
 {
 	static const char *const places[] = {
 		"/dev", "/etc/localtime", "/etc/timezone", "/lib/modules",   "/proc",
@@ -97,6 +98,12 @@ bool compose_is_of_system(const char *path)
 		if (is_within(path, places[i]))
 			return true;
 	return false;
+}
+
+bool compose_can_hold_data(const char *path)
+{
+	return !is_of_system(path) || is_within(path, "/run") || is_within(path, "/var/run") ||
+	       is_within(path, "/dev/shm");
 }
 
 static bool is_taken(const struct compose_service *s, const char *target)
@@ -160,7 +167,7 @@ static bool is_written(const struct compose_service *s, const char *path)
 static bool must_exist(const struct compose_service *s, const struct dom *mount, const char *path)
 {
 	return dom_at(mount, "bind.create_host_path") /* only false is kept */ ||
-	       (dom_true(mount, "read_only") && !compose_is_of_system(path) && !is_global(s->in) &&
+	       (dom_true(mount, "read_only") && !is_of_system(path) && !is_global(s->in) &&
 		!is_written(s, path));
 }
 
@@ -189,17 +196,22 @@ static void add_host_path(struct compose_service *s, const struct dom *mount, co
 	if (path[0] != '/')
 		compose_fail(s->compose, mount, "%s: %s needs a source such as ./data or /srv/data",
 			     s->name, target_of(s, mount));
-	if (s->to->clone && path[0] == '/' && !compose_is_of_system(path) && is_written(s, path)) {
+	if (s->to->clone && path[0] == '/' && compose_can_hold_data(path) && is_written(s, path)) {
 		add_path_of_clone(s, mount, path);
 		return;
 	}
+	if (s->to->clone && compose_can_hold_data(path))
+		compose_warn(
+			s->compose, mount,
+			"the clone reads %s as its original does, and reaches any socket there",
+			path);
 	struct dom *row = add_row(s, mount);
 	dom_put_text(row, "hostPath", path);
 	if (must_exist(s, mount, path))
 		dom_put_bool(row, "mustExist", true);
-	if (!compose_is_of_system(path) && !chooses_nodes(s->in))
+	if (!is_of_system(path) && !chooses_nodes(s->in))
 		add_anchor(s, mount, path);
-	if (dom_true(mount, "read_only") || compose_is_of_system(path)) {
+	if (dom_true(mount, "read_only") || is_of_system(path)) {
 		compose_inform(s->compose, mount, "%s: %s is %s of the node that runs it", s->name,
 			       target_of(s, mount), path);
 		return;
@@ -524,7 +536,7 @@ static void check_left_behind(struct compose_service *s, yyjson_val *old)
 	const char *name = json_str(old, "external.name", json_str(old, "hostPath", NULL));
 	const char *target = json_str(old, "containerPath", ""), *successor = NULL;
 	if (!name || !cstr_eq(json_str(old, "mode", "RW"), "RW") ||
-	    (json_at(old, "hostPath") && compose_is_of_system(name)))
+	    (json_at(old, "hostPath") && is_of_system(name)))
 		return;
 	dom_each(dom_find(s->container, "volumes"), row) {
 		const char *place = dom_text(row, "external.name", dom_text(row, "hostPath", NULL));

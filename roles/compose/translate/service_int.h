@@ -49,8 +49,8 @@ void compose_clone_rename(struct compose_service *s, struct dom *sites);
 /* Takes from the finished app what it would share with the original, or refuses it. */
 void compose_clone_separate(struct compose_service *s);
 
-/* mounts.c: whether every node has the path by itself */
-bool compose_is_of_system(const char *path);
+/* mounts.c: whether a node's path may have a project's files or sockets */
+bool compose_can_hold_data(const char *path);
 
 /* files.c */
 void compose_translate_configs(struct compose_service *s); /* and secrets */

@@ -464,6 +464,12 @@ static void tokens_call(struct http_req *r)
 		tokens_serve(r->arg, r, id);
 }
 
+static void all_tokens_get(struct http_req *r)
+{
+	if (serves(r, all_tokens_get) && access_permits(door_of(r), r, rid_of(r, "/"), MAY_UPDATE))
+		tokens_serve(r->arg, r, NULL);
+}
+
 /* clang-format off */
 const struct route project_routes[] = {
 	/* method path                               handler          permission  body                 help */
@@ -474,6 +480,7 @@ const struct route project_routes[] = {
 	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun=" },
 	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan|source" },
 	{ DELETE, "/dcos/v1/compose/releases/{*id}", releases_delete, PERMISSION, 0,                   "Cancel the releases that have not ended" },
+	{ GET,    "/dcos/v1/compose/tokens",         all_tokens_get,  PERMISSION, 0,                   "The deploy tokens of all projects" },
 	{ GET,    "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 0,                   "A project's deploy tokens" },
 	{ POST,   "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 64 * KIB,            "Make one: {name, expiresSeconds, allow}" },
 	{ DELETE, "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 0,                   "Revoke one. ?name=" },

@@ -49,6 +49,7 @@ struct release_driver {
 	bool had_pending, is_dry_run;
 	struct dom *logins;  /* in the slot's arena */
 	char *progress;      /* heap */
+	char *copy_url;      /* heap: of the operation that brings a clone its data; or NULL */
 	struct dom *adopted; /* a release whose digests have not been looked for yet */
 	bool is_working, has_searched;
 	struct http_call *call;
@@ -211,6 +212,7 @@ static void driver_free(struct release_driver *d)
 	buf_fini(&d->answer);
 	arena_fini(&d->arena);
 	explicit_bzero(d->key, sizeof(d->key));
+	free(d->copy_url);
 	free(d->progress);
 	free(d);
 }
@@ -374,8 +376,29 @@ void driver_end_release(struct project_slot *s, struct dom *release, const char 
 	    (long long)project_record_number(release), state);
 }
 
+static void copy_on_cancelled(struct http_call *c UNUSED, const struct http_answer *a UNUSED,
+			      const struct err *e)
+{
+	if (e->code != 0)
+		LOG(WARN, "the copy for a cancelled clone goes on", "error=\"%s\"", e->text);
+}
+
+/* Harmless if the copy has ended. */
+static void cancel_copy(const struct release_driver *d)
+{
+	static const struct http_call_events events = { .done = copy_on_cancelled };
+	const char *headers[] = { d->authorization, NULL };
+	const struct http_call_spec spec = {
+		.method = DELETE, .url = d->copy_url, .headers = headers, .timeout_us = CALL_US
+	};
+	(void)http_call_start(d->projects->master->node.loop, &spec, &events,
+			      NULL); /* it frees itself */
+}
+
 void driver_cancel_pending(struct project_slot *s, const char *reason)
 {
+	if (s->driver && s->driver->copy_url)
+		cancel_copy(s->driver);
 	if (s->driver)
 		driver_stop(s->driver);
 	for (struct dom *release; (release = project_record_first_pending(s->record));)
@@ -804,6 +827,10 @@ static void send_call(struct release_driver *d)
 	for (size_t i = 0; i < ARRAY_LEN(methods); i++)
 		if (cstr_eq(http_method_name(methods[i]), r->call.method))
 			spec.method = methods[i];
+	if (cstr_starts(r->call.path, COMPOSE_OPERATIONS "/")) {
+		free(d->copy_url);
+		d->copy_url = xstrdup(url);
+	}
 	d->call = http_call_start(m->node.loop, &spec, &events, d);
 }
 

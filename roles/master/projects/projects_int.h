@@ -171,7 +171,7 @@ void driver_write_release(struct jw *w, const char *key, const struct dom *recor
 
 /* ---- tokens.c ---- */
 
-/* Lists, makes or revokes a token, by r's method. r's user may update the project. */
+/* Lists, makes or revokes a token, by r's method. r's user may update the project; NULL: all. */
 void tokens_serve(struct projects *ps, struct http_req *r, const char *project);
 
 /* ---- sources.c ---- */

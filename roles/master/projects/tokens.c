@@ -191,6 +191,7 @@ static void write_token(struct jw *w, const iam_User *u, int64_t now_us)
 	const iam_Delegation *d = u->delegation;
 	jw_obj(w, NULL);
 	jw_str(w, "name", d->name);
+	jw_str(w, "project", d->project);
 	jw_str(w, "uid", u->uid);
 	jw_str(w, "maker", d->maker);
 	jw_time(w, "created", u->since_us);
@@ -211,7 +212,7 @@ static void list_tokens(const struct token_call *c)
 	jw_obj(&w, NULL);
 	jw_arr(&w, "tokens");
 	for (size_t i = 0; i < c->count; i++)
-		if (cstr_eq(c->delegates[i].delegation->project, c->project))
+		if (!c->project || cstr_eq(c->delegates[i].delegation->project, c->project))
 			write_token(&w, &c->delegates[i], loop_unix_us(c->req->loop));
 	jw_end(&w);
 	jw_end(&w);

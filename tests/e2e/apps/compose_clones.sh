@@ -3,6 +3,7 @@
 # Releases that build on a stored one: clones, edits of the files, and changes of domains.
 # shellcheck disable=SC2016
 . tests/lib/e2e.sh
+. tests/lib/app_fields.sh
 . tests/lib/compose.sh
 exec </dev/null
 
@@ -34,7 +35,7 @@ services:
     init: true
     command: httpd -f
     healthcheck: {test: "true"}
-    environment: [KEY, WORD]
+    environment: [KEY, WORD, MODE=live]
     ports: ["8000:80"]
     volumes: ["first:/first", "./second:/second", "./conf:/conf:ro"]
   nightly: {image: $BOX, x-dcos: {schedule: "0 3 29 2 *"}}
@@ -61,13 +62,15 @@ END
 
 test_later_releases_of_a_clone_stay_apart() {
 	cd "$WORK/shop"
-	WORD=later up -p staging
+	echo 'services: {web: {command: "sh -c \">/first/of-staging; exec httpd -f\""}}' >trial.yaml
+	WORD=later up -p staging -f compose.yaml -f trial.yaml
 	is_apart
 	dcos compose -p staging run web sh -c '>/first/of-staging'
 	in_web shop 'test ! -e /first/of-staging'
 	refused 'give the clone another domain' up -p staging --force --domain web=shop.example.com
 	dcos compose -p staging env unset KEY
 	clone shop staging --with-data
+	said 'the original has the variable KEY'
 	said 'replaces the data in /staging/first'
 	in_web staging 'test ! -e /first/of-staging -a -s /first/n -a -z "$KEY"'
 	is_apart
@@ -75,6 +78,10 @@ test_later_releases_of_a_clone_stay_apart() {
 
 test_a_project_that_is_no_clone_is_not_replaced() {
 	refused 'the project shop exists, and is no clone' clone staging shop --with-data
+	dcos volume create /blog/posts
+	refused 'the project blog exists' clone shop blog
+	dcos volume remove /blog/posts
+	refused "web would keep the original's MODE" clone shop other -e MODE=test
 	refused 'is not apart from' clone shop shop
 	refused 'is not apart from' clone /shop inner --group /shop
 	refused 'does not have the files of /shpo' clone shpo other
@@ -82,6 +89,19 @@ test_a_project_that_is_no_clone_is_not_replaced() {
 	expect 200 GET "$API/projects?brief=true"
 	json '.projects | map([.name, .cloneOf, .current.via]) == [["shop", null, null], ["staging", "/shop", "clone"]]'
 	json '.projects[0].newest | .number == 2 and .message == "Open the shop"'
+}
+
+test_a_cancelled_clone_leaves_no_copy() {
+	local node agent
+	node=$(dcos compose -p shop ps --format '{{.Node}}' web)
+	agent=$(pid_of "a${node: -1}" agent)
+	kill -STOP "$agent"
+	expect 201 POST $API/releases '{"name": "late", "cloneOf": "/shop", "withData": true}'
+	eventually 10 newest late '.progress == "copying the data"'
+	expect 200 DELETE $API/releases/late
+	kill -CONT "$agent"
+	eventually 10 grep 'volume operation failed.*cancel' "$WORK/state/m1/master.log"
+	dcos volume list | not grep /late/
 }
 
 test_removing_a_clone_leaves_the_volumes_of_the_original() {

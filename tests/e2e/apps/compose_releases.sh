@@ -278,12 +278,14 @@ test_the_output_has_only_the_words_of_the_file() {
 		up
 		WORD=new up
 		RUN='cat /absent' CHECK=false refused 'new instance of my_db failed' up
-		for verb in ps restart stop start releases logs down; do dcos compose $verb; done
+		for verb in restart stop start releases logs down; do dcos compose $verb; done
 		MEM=9000g not up --wait-timeout 1s
-		dcos compose ps
+		script -qec 'dcos compose ps' /dev/null
+		dcos compose ps >piped
 		dcos compose down
 	} 2>&1 | sed "s#$BOX##g"'; s/`dcos explain [^`]*`//' | tee output
 	grep -F '+ environment.WORD: (hidden)' output
+	grep -E '^my_db +/words/my-db ' piped
 	grep -F 'The stderr of my_db ends with' output
 	[ "$(tail -n1 output)" = 'Done: the services are removed.' ]
 	not grep -iE '\b(apps?|tasks?|agents?|offers?|marathon|mesos)\b|my-db' output

@@ -41,7 +41,7 @@ END
 	with ci dcos compose logs --since 1h | grep 'stored two'
 	with ci dcos compose rollback
 	as_git /dcos/v1/compose/releases/shop | jq -e '.release.user == "ci@shop.deploy"'
-	dcos compose -p shop token list | grep -E '^ci +admin .* dcos:host:port:8000'
+	dcos compose -p shop token list | grep -E '^ci +/shop +admin .* dcos:host:port:8000'
 	dcos security org users show | not grep deploy
 	refused "has a token 'ci' already" dcos compose token create ci
 }
@@ -56,6 +56,9 @@ test_a_token_reaches_neither_the_host_nor_another_project() {
 privileged: true|privileged
 volumes: ["/etc/localtime:/time:ro"]|files
 network_mode: host|reach:host
+network_mode: bridge|reach:shared
+x-dcos: {reach: [outside, link-local]}|reach:link-local
+x-dcos: {domain: a.test, edge: {FORWARD_AUTH: "/blog/login:/verify"}}|share:/blog/login
 ports: ["8001:80"]|port:8001
 END
 	eval "$(grep -o 'dcos security org users grant .* full' "$WORK/said")"
@@ -80,6 +83,7 @@ test_a_token_has_a_right_only_while_its_maker_has_it() {
 	dcos security org users create --password 'a password' dev
 	dcos security org users grant dev /shop full
 	refused dcos:host:files as_dev dcos compose token create own --allow dcos:host:files
+	refused 'not authorized' as_dev dcos compose token list --all
 	as_dev dcos compose token create own --expires never >"$WORK/own"
 	with own dcos compose env list
 	dcos security org users revoke dev /shop full
@@ -100,6 +104,8 @@ test_a_token_ends_when_it_expires_or_is_revoked() {
 	refused 'expired or revoked' with ci dcos compose ps
 	with successor dcos compose ps
 	refused 'has no token of that name' dcos compose -p blog token revoke ci
+	dcos compose down --purge 2>&1 | grep -o 'dcos compose -p shop token revoke [a-z]*' | sh -e
+	env -C / dcos compose token list --all --json | jq -e 'map(.name) == ["brief"]'
 }
 
 run_tests

@@ -29,6 +29,16 @@ test_protect_shows_its_plan_and_restarts_nothing() {
 	refused 'is the standby of /shop/rows' dcos volume import --yes /shop/db-standby
 }
 
+test_a_clone_gets_the_rows_and_waits_for_no_standby() {
+	in_clone() { timeout 60 dcos compose -p staging exec db psql -XqAt -U shop -c "$1"; }
+	sql 'CREATE TABLE cloned AS SELECT 1 AS n'
+	dcos compose clone shop staging --with-data
+	eventually 10 in_clone 'INSERT INTO cloned VALUES (2)'
+	[ "$(in_clone 'SELECT sum(n) FROM cloned')" = 3 ]
+	sql_is 'SELECT sum(n) FROM cloned' 1
+	dcos compose -p staging down -v --purge
+}
+
 test_the_standby_takes_over_and_the_old_primary_goes_to_the_trash() {
 	old=$(node_of /shop/rows) next=$(standby_node)
 	use_spare_door

@@ -226,11 +226,18 @@ static bool is_project_of_new_cluster(const struct confine_request *c, yyjson_mu
 	       safe_defaults_level(access_node(c->door->access)) >= PROJECT_REACH_LEVEL;
 }
 
+bool confine_is_by_token(const struct access_door *door, const struct http_req *r)
+{
+	return door && r && policy_is_delegate(access_policy(door->access), r->uid);
+}
+
 void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yyjson_mut_val *whole,
 			yyjson_mut_val *run)
 {
 	confine_sender(c, doc, whole, run);
-	if (is_project_of_new_cluster(c, whole))
+	if (is_project_of_new_cluster(c, whole) ||
+	    (confine_is_by_token(c->door, c->req) &&
+	     (confinement_of(c->before).reach & REACH_ALL) != REACH_ALL))
 		(void)narrow_reach(doc, run,
 				   asks_for_host(run) ? "outside,cluster" : PROJECT_REACH);
 }
@@ -263,10 +270,16 @@ static bool permits_edge_label(const struct confine_request *c, struct str key, 
 			       "opens a port of the edge's machines",
 			       "remove BIND_ADDR and use a VHOST");
 	const struct str judge = str_cut(&value, ':');
-	if (!str_ends(key, STR("_FORWARD_AUTH")) ||
-	    group_contains(tenant_of(c->door, c->path), judge))
+	if (!str_ends(key, STR("_FORWARD_AUTH")))
 		return true;
+	const struct str tenant = tenant_of(c->door, c->path);
 	const char *app = arena_str(a, judge);
+	if (tenant.len > 0
+		    ? group_contains(tenant, judge)
+		    : app[0] == '/' && !path_fault(app) &&
+			      access_sees(c->door, c->req,
+					  arena_printf(a, PERMISSION_APPS ":%s", app), MAY_UPDATE))
+		return true;
 	return permits(c,
 		       arena_printf(a, PERMISSION_HOST ":share:%s",
 				    app[0] != '/' || path_fault(app) ? "/" : app),
@@ -300,32 +313,12 @@ static bool permits_edge_labels(const struct confine_request *c, const struct sp
 	return true;
 }
 
-bool confine_permits(const struct confine_request *c, const struct spec *s, const char *shown_id)
+/* `gained` is the reach that the definition did not have before. */
+static bool permits_ways_out(const struct confine_request *c, const struct spec *s, unsigned gained,
+			     const char *shown_id)
 {
-	const struct confinement has = confinement_of(s), had = confinement_of(c->before);
-	if (had.limited && !has.limited &&
-	    !permits(c, PERMISSION_HOST_RESOURCES, shown_id, "had no limits in that version",
-		     "send its definition instead"))
-		return false;
-	/* Outside of tenants that is free for people, but a pushed file must not take the node's ports. */
-	if ((has.reach & ~had.reach & IN_HOST_NETWORK) && c->door &&
-	    policy_is_delegate(access_policy(c->door->access), c->req->uid) &&
-	    !permits(c, ways_out[0].rid, shown_id, ways_out[0].effect, "remove network_mode"))
-		return false;
-	if (tenant_of(c->door, c->path).len == 0)
-		return !has.limited || spec_burst_milli(s) == 0 ||
-		       permits(c, PERMISSION_HOST_RESOURCES, shown_id,
-			       "has resourceLimits.mem, but no tenant's quota",
-			       "raise mem instead, or ask for `dcos security tenant create GROUP`");
-	if (s->gpus_milli > (c->before ? c->before->gpus_milli : 0) &&
-	    !permits(c, PERMISSION_HOST ":gpus", shown_id, "asks for GPUs", "no quota counts them"))
-		return false;
-	if (takes_any_host_port(s) && !takes_any_host_port(c->before) &&
-	    !permits(c, PERMISSION_HOST ":port:0", shown_id, "has a hostPort",
-		     "its group and the edge reach it without one"))
-		return false;
 	for (const struct way_out *w = ways_out; w < ways_out + ARRAY_LEN(ways_out); w++)
-		if ((has.reach & ~had.reach & w->bit) &&
+		if ((gained & w->bit) &&
 		    !permits(c, w->rid, shown_id, w->effect,
 			     "without the field networks it gets its group's own"))
 			return false;
@@ -333,4 +326,31 @@ bool confine_permits(const struct confine_request *c, const struct spec *s, cons
 		if (!permits_edge_labels(c, s->members[i].app, shown_id))
 			return false;
 	return permits_edge_labels(c, s, shown_id);
+}
+
+bool confine_permits(const struct confine_request *c, const struct spec *s, const char *shown_id)
+{
+	const struct confinement has = confinement_of(s), had = confinement_of(c->before);
+	if (had.limited && !has.limited &&
+	    !permits(c, PERMISSION_HOST_RESOURCES, shown_id, "had no limits in that version",
+		     "send its definition instead"))
+		return false;
+	if (tenant_of(c->door, c->path).len == 0) {
+		if (confine_is_by_token(c->door, c->req) &&
+		    !permits_ways_out(c, s, has.reach & ~had.reach & ~(unsigned)REACH_PUBLISHED,
+				      shown_id))
+			return false;
+		return !has.limited || spec_burst_milli(s) == 0 ||
+		       permits(c, PERMISSION_HOST_RESOURCES, shown_id,
+			       "has resourceLimits.mem, but no tenant's quota",
+			       "raise mem instead, or ask for `dcos security tenant create GROUP`");
+	}
+	if (s->gpus_milli > (c->before ? c->before->gpus_milli : 0) &&
+	    !permits(c, PERMISSION_HOST ":gpus", shown_id, "asks for GPUs", "no quota counts them"))
+		return false;
+	if (takes_any_host_port(s) && !takes_any_host_port(c->before) &&
+	    !permits(c, PERMISSION_HOST ":port:0", shown_id, "has a hostPort",
+		     "its group and the edge reach it without one"))
+		return false;
+	return permits_ways_out(c, s, has.reach & ~had.reach, shown_id);
 }

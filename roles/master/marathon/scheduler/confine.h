@@ -27,3 +27,5 @@ void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yy
 bool confine_permits(const struct confine_request *c, const struct spec *s, const char *shown_id);
 /* How the networks of a stored definition lead out of its tenant, or NULL. */
 const char *confine_fault(yyjson_val *run);
+/* Whether a deploy token sends r. Its networks and ports need permissions outside of tenants too. */
+bool confine_is_by_token(const struct access_door *door, const struct http_req *r);

@@ -4,6 +4,7 @@
 
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/shared_use.h"
+#include "roles/master/marathon/scheduler/confine.h"
 #include "roles/master/marathon/scheduler/pod_launch.h"
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/node/access/tenant.h"
@@ -123,7 +124,7 @@ bool host_use_permits_ports(const struct access_door *door, struct http_req *r, 
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	if (!permits_every_node(door, r, s, before))
 		return false;
-	if (!tenant_rules_apply(door, s->id))
+	if (!tenant_rules_apply(door, s->id) && !confine_is_by_token(door, r))
 		return true;
 	if (accepts_public(s) && !accepts_public(before) &&
 	    !access_permits_because(door, r, PERMISSION_HOST ":public", MAY_FULL,

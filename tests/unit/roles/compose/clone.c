@@ -30,6 +30,7 @@ static const struct {
 	{ "volumes: ['outer:/a']",                                           "/copy/outer" },
 	{ "volumes: ['remote:/a']",                                          "/copy/remote" },
 	{ "volumes: ['/LIVE/data:/a']",                                      "/copy/host." },
+	{ "volumes: ['/var/run/LIVE:/a']",                                   "/copy/host." },
 	{ "volumes: ['/srv/fonts:/a:ro']",                                   "\"hostPath\":\"/srv/fonts\"" },
 	{ "networks: [proxy]",                                               "/copy/proxy" },
 	{ "x-dcos: LIVE.example",                                            "_VHOST\":\"copy.test\"" },
@@ -84,6 +85,7 @@ TEST(compose_clone, what_cannot_be_kept_apart_is_refused)
 {
 	static const char *const keys[] = {
 		"network_mode: host",
+		"network_mode: bridge",
 		"x-dcos: {app: {networks: [{mode: container, name: /shop/default}]}}",
 		"x-dcos: {app: {container: {volumes: [{hostPath: /srv, mode: RW}]}}}",
 		"x-dcos: {app: {container: {volumes: [{external: {provider: dcos, name: /a}}]}}}",
