@@ -15,7 +15,8 @@
 	"ProtectSystem=strict\nReadWritePaths=" STATE_DIR "\nProtectKernelTunables=yes\nProtectControlGroups=yes\nRestrictNamespaces=yes\n" \
 	"CapabilityBoundingSet=CAP_NET_BIND_SERVICE CAP_DAC_OVERRIDE CAP_CHOWN CAP_FOWNER\n"
 /* To run git and a pushed project's client as another user; see roles/master/git/job/job.h. */
-#define CONFINES_GIT "CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_SYS_CHROOT CAP_KILL\n"
+#define CONFINES_GIT "OOMPolicy=continue\n" \
+	"CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_SYS_CHROOT CAP_KILL\n"
 /* Root's login token is in /run, which ProtectSystem=strict covers in some versions of systemd. */
 #define MASTER ONLY_ITS_STATE CONFINES_GIT \
 	"RuntimeDirectory=dcos/login\nRuntimeDirectoryMode=0700\nRuntimeDirectoryPreserve=yes\n" \

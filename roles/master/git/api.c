@@ -98,15 +98,17 @@ static void project_get(struct http_req *r)
 	if (!p)
 		return;
 	const bool is_writer = access_sees(door_of(r), r, rid_of(r), MAY_UPDATE);
+	const bool sees_secrets =
+		is_writer && !policy_is_delegate(access_policy(door_of(r)->access), r->uid);
 	struct dom *out = copy_for(r, dom_find(p->record, "settings"));
 	struct dom *repository = dom_find(out, "repository"), *previews = dom_find(out, "previews");
 	dom_put_text(out, "id", p->id);
 	dom_put_text(out, "remotePath", arena_printf(&r->arena, "/git%s.git", p->id));
-	dom_remove(previews, is_writer ? NULL : dom_find(previews, "variables"));
+	dom_remove(previews, sees_secrets ? NULL : dom_find(previews, "variables"));
 	if (repository)
 		dom_put_bool(repository, "hasToken", dom_find(repository, "token"));
 	dom_remove(repository, dom_find(repository, "token"));
-	if (dom_find(repository, "forge") && is_writer) {
+	if (dom_find(repository, "forge") && sees_secrets) {
 		struct dom *webhook = dom_open(out, "webhook", DOM_MAP);
 		dom_put_text(webhook, "path", arena_printf(&r->arena, GIT_HOOKS_PATH "%s", p->id));
 		dom_put_text(webhook, "secret", dom_text(p->record, "secret", ""));
@@ -161,8 +163,10 @@ static void check_post(struct http_req *r)
 		git_agenda_put_time(wishes, "production", loop_unix_us(r->loop));
 		git_agenda_put_time(wishes, "previews", loop_unix_us(r->loop));
 	}
-	if (http_query_bool(r, "force", false))
+	if (http_query_bool(r, "force", false)) {
 		git_agenda_put_time(wishes, "force", loop_unix_us(r->loop));
+		git_jobs_interrupt(p, "/");
+	}
 	(void)git_record_save(p, accept_wish, r);
 	git_look_soon(p);
 }
@@ -179,6 +183,7 @@ static void preview_delete(struct http_req *r)
 		git_agenda_put_time(
 			dom_open(dom_open(p->record, "wishes", DOM_MAP), "remove", DOM_MAP),
 			row->key, loop_unix_us(r->loop));
+		git_jobs_interrupt(p, row->key);
 		(void)git_record_save(p, accept_wish, r);
 		git_look_soon(p);
 		return;

@@ -100,6 +100,11 @@ static void ask_for_token(struct git_change *c, const struct dom *record, const 
 	(void)http_call_start(m->node.loop, &spec, &events, c);
 }
 
+static bool is_only_of_previews(const struct git_change *c)
+{
+	return yyjson_obj_size(c->patch) == 1 && json_at(c->patch, "previews");
+}
+
 static const char *missing_login(const struct git_change *c, const struct git_project *p,
 				 const struct dom *record)
 {
@@ -107,8 +112,10 @@ static const char *missing_login(const struct git_change *c, const struct git_pr
 	for (size_t i = 0; i < ARRAY_LEN(uses); i++) {
 		const char *terms =
 			dom_text(dom_find(dom_find(record, "logins"), uses[i]), "terms", "");
-		const bool is_good = cstr_eq(terms, terms_of(c, record, uses[i])) &&
-				     git_record_login_user(p, &c->req->arena, uses[i]);
+		const bool is_untouched = p && cstr_eq(uses[i], "follow") && is_only_of_previews(c);
+		const bool is_good =
+			(is_untouched || cstr_eq(terms, terms_of(c, record, uses[i]))) &&
+			git_record_login_user(p, &c->req->arena, uses[i]);
 		if (git_record_needs_login(record, uses[i]) && !is_good &&
 		    !dom_find(c->logins, uses[i]))
 			return uses[i];
@@ -136,6 +143,17 @@ static void change_on_stored(void *arg, const struct err *e)
 		c->answer(c->req);
 }
 
+/* A new token or interval is no reason to undo a rollback. */
+static bool concerns_production(const struct git_change *c, const struct git_project *p)
+{
+	static const char *const members[] = { "domains", "files", "profiles", "repository.allow" };
+	for (size_t i = 0; i < ARRAY_LEN(members); i++)
+		if (json_at(c->patch, members[i]))
+			return true;
+	return json_at(c->patch, "repository.url") &&
+	       cstr_eq(dom_text(git_agenda_row(p->record, p->id), "state", ""), GIT_FAILED);
+}
+
 /* The save copies what is put into the record here. */
 static void apply(struct git_change *c, struct git_project *p, struct dom *settings)
 {
@@ -148,10 +166,14 @@ static void apply(struct git_change *c, struct git_project *p, struct dom *setti
 	}
 	if (json_at(c->patch, "domains"))
 		git_agenda_put_time(wishes, "domains", unix_us);
-	/* New settings of previews are no reason to undo a rollback of production. */
-	if (yyjson_obj_size(c->patch) > (json_at(c->patch, "previews") ? 1U : 0U))
+	if (yyjson_is_null(json_at(c->patch, "repository")))
+		git_jobs_interrupt(p, "/");
+	if (yyjson_is_null(json_at(c->patch, "previews")))
+		git_jobs_interrupt(p,
+				   arena_printf(&c->req->arena, "%s" GIT_PREVIEWS_SUFFIX, p->id));
+	if (concerns_production(c, p))
 		git_agenda_put_time(wishes, "production", unix_us);
-	if (yyjson_obj_size(c->patch) > 0)
+	if (concerns_production(c, p) || json_at(c->patch, "previews"))
 		git_agenda_put_time(wishes, "previews", unix_us);
 	(void)git_record_save(p, change_on_stored, c);
 	git_look_soon(p);

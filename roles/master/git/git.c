@@ -34,34 +34,47 @@ static int64_t pause_of(const struct git_project *p)
 	return is_restless && (poll_us == 0 || poll_us > AGAIN_US) ? AGAIN_US : poll_us;
 }
 
+/* A job would only be told to log in. */
+static int check_login(const struct git_project *p, const char *use, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct dom *login = dom_find(dom_find(p->record, "logins"), use);
+	if (!login || git_record_login_user(p, &a, use))
+		return 0;
+	return err_set(e, E_UNAUTHORIZED,
+		       "the deploy token '%s' was revoked, or its maker is gone; `dcos compose "
+		       "follow --retry` makes another",
+		       dom_text(login, "name", ""));
+}
+
+/* What does not hinder production. */
+static void check_previews(const struct git_project *p, struct err *e)
+{
+	if (check_login(p, "previews", e) != 0)
+		return;
+	dom_each(dom_at(p->record, "state.deployments"), row)
+		if (cstr_eq(dom_text(row, "state", ""), GIT_REMOVING))
+			(void)err_set(e, E_CONFLICT,
+				      "%s cannot be removed; `dcos compose previews list` says why",
+				      row->key);
+}
+
 static void look_on_ended(void *arg, const struct err *outcome, bool again)
 {
 	struct git_project *p = arg;
 	struct git *g = p->git;
 	p->is_checking = false;
 	p->trouble = *outcome;
+	if (outcome->code == 0)
+		check_previews(p, &p->trouble);
 	p->checked_unix_us = loop_unix_us(g->master->node.loop);
 	if (again)
 		git_look_soon(p);
 	else if (pause_of(p) > 0)
 		p->due_us = MIN(p->due_us, now_of(g) + pause_of(p));
-	else if (dom_true(p->record, "forgotten") && !p->is_asked)
+	else if (git_record_is_empty(p) && p->pushes == 0 && !p->is_asked)
 		git_record_delete(p);
 	tick_in(g, 0);
-}
-
-/* Without this, each commit would fail with a call to log in. */
-static int check_logins(const struct git_project *p, struct err *e)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	dom_each(dom_find(p->record, "logins"), login)
-		if (!git_record_login_user(p, &a, login->key))
-			return err_set(
-				e, E_UNAUTHORIZED,
-				"the deploy token '%s' was revoked, or its maker is gone; `dcos "
-				"compose follow --retry` makes another",
-				dom_text(login, "name", ""));
-	return 0;
 }
 
 static void look(struct git_project *p)
@@ -74,7 +87,7 @@ static void look(struct git_project *p)
 	p->is_asked = false;
 	p->is_checking = true;
 	if (rehearsal_forbids(&p->git->master->node, "follows no repository", &e) != 0 ||
-	    check_logins(p, &e) != 0 || git_jobs_start(&order, &e) != 0)
+	    check_login(p, "follow", &e) != 0 || git_jobs_start(&order, &e) != 0)
 		look_on_ended(p, &e, false);
 }
 

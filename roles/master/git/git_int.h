@@ -48,6 +48,8 @@ void git_records_unload(struct git *g);
 /* Makes a missing project, in memory only. E_TOOBIG. */
 int git_record_open(struct git *g, const char *id, struct git_project **out, struct err *e);
 void git_record_delete(struct git_project *p); /* frees p, which has no job */
+/* Without settings and rows, as after a purge or a push that deployed nothing. */
+bool git_record_is_empty(const struct git_project *p);
 
 struct git_write;
 /* `done` may be NULL. It runs in a later turn, and the write is freed then. */
@@ -76,6 +78,8 @@ int git_jobs_start(const struct git_order *order, struct err *e);
 int git_jobs_open_pair(int *out_own_fd, int *out_its_fd, struct err *e);
 /* Ends the jobs of a project, or with NULL all. Each process then ends by itself. */
 void git_jobs_dismiss(struct git *g, const struct git_project *p);
+/* Ends only the job that changes something in that group. */
+void git_jobs_interrupt(const struct git_project *p, const char *group);
 size_t git_jobs_count(const struct git *g, bool of_pushes);
 /* The end of the output of a row's last task, which may still run. */
 const char *git_jobs_log(const struct git_project *p, struct arena *a, const char *row);

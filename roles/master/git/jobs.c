@@ -15,6 +15,7 @@
 
 #include "net/base/log.h"
 #include "roles/master/git/git_int.h"
+#include "roles/master/marathon/definition/ids.h"
 
 struct git_worker {
 	struct list link;
@@ -185,6 +186,17 @@ void git_jobs_dismiss(struct git *g, const struct git_project *p)
 		struct git_worker *w = list_entry(it, struct git_worker, link);
 		if (!p || w->order.project == p)
 			worker_free(w, p ? &purged : &g->trouble);
+	}
+}
+
+void git_jobs_interrupt(const struct git_project *p, const char *group)
+{
+	static const struct err overruled = { E_CONFLICT,
+					      "another command has ended this deployment" };
+	list_each_safe(&p->git->workers, it) {
+		struct git_worker *w = list_entry(it, struct git_worker, link);
+		if (w->order.project == p && w->row && path_within(w->row, group))
+			worker_free(w, &overruled);
 	}
 }
 

@@ -65,6 +65,12 @@ int git_record_open(struct git *g, const char *id, struct git_project **out, str
 	return 0;
 }
 
+bool git_record_is_empty(const struct git_project *p)
+{
+	return !dom_find(p->record, "settings") &&
+	       !dom_first(dom_at(p->record, "state.deployments"));
+}
+
 /* ---- logins ---- */
 
 bool git_record_needs_login(const struct dom *record, const char *use)

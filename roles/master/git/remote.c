@@ -79,7 +79,7 @@ static void relay_on_ended(void *arg, const struct err *outcome, bool again)
 {
 	struct git_relay *x = arg;
 	x->project->pushes--;
-	if (again || outcome->code != 0)
+	if (again || outcome->code != 0 || git_record_is_empty(x->project))
 		git_look_soon(x->project);
 	x->project = NULL;
 	x->outcome = *outcome;

@@ -114,7 +114,7 @@ test_a_revoked_deploy_token_is_named_and_replaced() {
 	dcos compose unfollow
 	dcos compose token list | not grep follow-
 	commit
-	push "$(dcos compose remote)" main
+	push "$(dcos compose remote)" main:trunk
 	said 'This is release'
 }
 

@@ -56,6 +56,8 @@ test_a_broken_commit_fails_the_push_and_changes_nothing() {
 	revise two
 	push dcos main
 	refused non-fast-forward push dcos HEAD^:main
+	dcos compose rollback 2
+	push dcos main
 	shows shop 'two live'
 }
 
@@ -65,6 +67,9 @@ test_only_a_token_of_the_project_may_push_and_only_its_branch() {
 	refused 403 push "https://git:$(<"$WORK/token")@192.168.65.90/git/other.git" main
 	DCOS_ACS_TOKEN=$(<"$WORK/token") refused 'cannot change these settings' dcos compose remote --branch x
 	refused 'only main is deployed' push dcos main:topic
+	refused 'only main is deployed' push dcos HEAD^:refs/heads/master
+	printf 0000 | gzip | curl -fsS --cacert "$GIT_SSL_CAINFO" --data-binary @- -H 'Content-Encoding: gzip' \
+		-H 'Content-Type: application/x-git-receive-pack-request' "$(git remote get-url dcos)/git-receive-pack"
 	refused 'only branches' push dcos main:refs/tags/v1
 	refused 'this branch is production' push dcos :main
 	refused 'only takes pushes' git fetch dcos

@@ -7,11 +7,17 @@
 #include "roles/master/git/job/job.h"
 #include "roles/master/git/model/forge.h"
 
-#define PAGES_MAX 20
+#define PAGES_MAX    20
+#define STATUS_TRIES 20
 
 static const char *setting(const struct git_job *j, const char *name)
 {
 	return dom_text(dom_at(j->record, "settings.repository"), name, NULL);
+}
+
+static bool is_in(const struct dom *row, const char *state)
+{
+	return cstr_eq(dom_text(row, "state", ""), state);
 }
 
 static int advise(struct err *e, const char *deed, const char *remedy)
@@ -127,7 +133,7 @@ static int fetch(struct git_job *j, struct git_task *t, struct err *e)
 		(void)file_remove_tree(j->git_dir,
 				       NULL); /* it may be the cause, or hold half a pack */
 		if (!strstr(e->text, "File too large"))
-			return advise(e, "fetch the branch", "the next look tries again");
+			return advise(e, "fetch the branch", "run `dcos compose follow --retry`");
 		return err_set(e, E_TOOBIG,
 			       "the commit has more than %lld MB when packed; keep large data in a "
 			       "volume or a base image",
@@ -141,8 +147,8 @@ static int fetch(struct git_job *j, struct git_task *t, struct err *e)
 /* ---- statuses ---- */
 
 /* A repository may be public, and a failure's reason may quote a log, so the forge gets no reason. */
-static int send_status(struct git_job *j, const char *commit, const char *host,
-		       enum commit_status status, struct err *e)
+static int send_status(struct git_job *j, const struct git_task *t, enum commit_status status,
+		       struct err *e)
 {
 	static const char *const descriptions[COMMIT_STATUSES] = {
 		"Deploying", "Deployed", "Failed; `dcos compose follow` shows why"
@@ -153,30 +159,38 @@ static int send_status(struct git_job *j, const char *commit, const char *host,
 		return 0;
 	dom_put_text(body, "state", f->statuses[status]);
 	dom_put_text(body, "context",
-		     arena_printf(&j->arena, "dcos%s%s", j->id, host ? "/preview" : ""));
+		     arena_printf(&j->arena, "dcos%s%s", j->id, t->host ? "/preview" : ""));
+	if (f->branch_in_status)
+		dom_put_text(body, f->branch_in_status, t->branch);
 	dom_put_text(body, "description", descriptions[status]);
 	dom_put_text(body, "target_url",
-		     host ? arena_printf(&j->arena, "https://%s/", host) : NULL);
-	return call_forge(j, f, arena_printf(&j->arena, "/statuses/%s", commit), body, NULL, e);
+		     t->host ? arena_printf(&j->arena, "https://%s/", t->host) : NULL);
+	return call_forge(j, f, arena_printf(&j->arena, "/statuses/%s", t->commit), body, NULL, e);
 }
 
-/* What the forge does not take is sent again at the next look. */
+static int send_outcome(struct git_job *j, const struct dom *row, struct err *e)
+{
+	const struct git_task t = { .branch = dom_text(row, "branch", ""),
+				    .commit = dom_text(row, "commit", ""),
+				    .host = dom_text(row, "host", NULL) };
+	return send_status(j, &t, is_in(row, GIT_SUCCEEDED) ? COMMIT_GOOD : COMMIT_BAD, e);
+}
+
+/* What the forge does not take is sent again at the next looks. */
 static void report_outcomes(struct git_job *j)
 {
 	dom_each(dom_at(j->record, "state.deployments"), row) {
-		const char *state = dom_text(row, "state", "");
-		const bool is_good = cstr_eq(state, GIT_SUCCEEDED);
+		const double tries = dom_number(row, "reported", 0);
 		struct err e = { 0 };
-		if (dom_true(row, "reported") || (!is_good && !cstr_eq(state, GIT_FAILED)))
+		if (tries >= STATUS_TRIES ||
+		    (!is_in(row, GIT_SUCCEEDED) && !is_in(row, GIT_FAILED)))
 			continue;
-		if (send_status(j, dom_text(row, "commit", ""), dom_text(row, "host", NULL),
-				is_good ? COMMIT_GOOD : COMMIT_BAD, &e) == 0) {
-			dom_put_bool(row, "reported", true);
-			dom_remove(row, dom_find(row, "warning"));
-			continue;
-		}
-		(void)advise(&e, "set the commit's status", "let the access token write statuses");
-		dom_put_text(row, "warning", arena_strdup(&j->arena, e.text));
+		const int rc = send_outcome(j, row, &e);
+		dom_put_number(row, "reported", rc == 0 ? STATUS_TRIES : tries + 1);
+		dom_remove(row, dom_find(row, "warning"));
+		if (rc != 0 && advise(&e, "set the commit's status",
+				      "let the access token write statuses") != 0)
+			dom_put_text(row, "warning", arena_strdup(&j->arena, e.text));
 	}
 }
 
@@ -186,7 +200,7 @@ static void report_outcomes(struct git_job *j)
 static void fail_lost_pushes(struct git_job *j)
 {
 	dom_each(dom_at(j->record, "state.deployments"), row)
-		if (cstr_eq(dom_text(row, "state", ""), GIT_DEPLOYING))
+		if (is_in(row, GIT_DEPLOYING))
 			git_agenda_end(
 				j->record,
 				&(struct git_task){ .deed = GIT_DEPLOY, .project = row->key },
@@ -198,15 +212,17 @@ static int carry_out(struct git_job *j, struct git_task *t, struct err *e)
 {
 	struct err failure = { 0 };
 	const int rc = t->deed == GIT_DEPLOY ? fetch(j, t, &failure) : 0;
-	if (rc == E_TOOBIG) {
+	const struct dom *row = git_agenda_row(j->record, t->project);
+	if (is_in(row, GIT_DEPLOYING) && !cstr_eq(dom_text(row, "commit", ""), t->commit))
+		(void)send_outcome(j, row, &(struct err){ 0 }); /* it would stay pending */
+	if (rc == E_TOOBIG || (rc != 0 && t->host)) { /* or no other branch would get its turn */
 		(void)git_agenda_begin(j->record, t, j->read_unix_us);
 		git_agenda_end(j->record, t, failure.text);
 	} else if (rc != 0) {
 		return err_set(e, rc, "%s", failure.text);
 	} else {
 		if (t->deed == GIT_DEPLOY) /* the outcome's status is the one that counts */
-			(void)send_status(j, t->commit, t->host, COMMIT_PENDING,
-					  &(struct err){ 0 });
+			(void)send_status(j, t, COMMIT_PENDING, &(struct err){ 0 });
 		(void)git_deploy(j, t, &failure);
 	}
 	j->has_more = true;

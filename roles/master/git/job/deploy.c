@@ -4,6 +4,7 @@
 #include "roles/master/marathon/definition/ids.h"
 
 #define COMMIT_SHOWN 8
+#define PREVIEW_WAIT "5m" /* production may be waiting for the turn */
 
 /* A preview's token has no right on production, so a branch's files reach nothing of that. */
 static const char *token_for(const struct git_job *j, const char *project)
@@ -12,7 +13,7 @@ static const char *token_for(const struct git_job *j, const char *project)
 				       : dom_text(j->record, "logins.previews.token", NULL);
 }
 
-static int read_project(struct git_job *j, const char *project, yyjson_val **out, struct err *e)
+int git_deploy_read_project(struct git_job *j, const char *project, yyjson_val **out, struct err *e)
 {
 	const struct git_request request = {
 		.url = arena_printf(&j->arena, "%s/dcos/v1/compose/projects%s?embed=variables",
@@ -108,6 +109,7 @@ static struct dom *up_command(struct git_job *j, const struct git_task *t, yyjso
 		add_project(words, t->project, NULL);
 		add_flag(words, "clone-of", j->id);
 		add_flag(words, "clone-domain", t->host);
+		add_flag(words, "wait-timeout", PREVIEW_WAIT);
 		add_sites_of(j, words, production);
 		return words;
 	}
@@ -126,7 +128,7 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 	yyjson_val *production = NULL;
 	git_leader_say(j, "Deploying %.*s of %s to %s", COMMIT_SHOWN, t->commit, t->branch,
 		       t->project);
-	if (read_project(j, j->id, &production, e) != 0 ||
+	if (git_deploy_read_project(j, j->id, &production, e) != 0 ||
 	    git_checkout(j, t->commit, t->host ? preview_variables(j, production) : NULL, e) != 0)
 		return e->code;
 	dom_put_text(variables, "DCOS_BUILDER", "cluster");
@@ -146,14 +148,15 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 
 static int remove_preview(struct git_job *j, const struct git_task *t, struct err *e)
 {
-	struct dom *words = command_of(j, GIT_WORDS("compose", "down", "--purge"));
+	struct dom *words = command_of(j, GIT_WORDS("compose", "down", "--volumes", "--purge"));
 	yyjson_val *preview = NULL;
 	git_leader_say(j, "Removing the preview of %s", t->branch);
-	if (read_project(j, t->project, &preview, e) != 0)
+	if (git_deploy_read_project(j, t->project, &preview, e) != 0)
 		return e->code;
 	add_project(words, t->project, NULL);
-	/* A preview whose first build has failed is no clone yet, and has no volumes. */
-	dom_put_text(words, NULL, json_at(preview, "clone") ? "--volumes" : NULL);
+	/* No commit has got as far as a release, so whatever has this name is somebody else's. */
+	if (!cstr_eq(json_str(preview, "clone.of", ""), j->id))
+		return 0;
 	return git_run_client(j, words, NULL, token_for(j, t->project), e);
 }
 

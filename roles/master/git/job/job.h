@@ -103,6 +103,9 @@ int git_checkout(struct git_job *j, const char *commit, const struct dom *variab
 
 /* ---- deploy.c ---- */
 
+/* Its releases and variables, as in dist/docs/compose-api.md. */
+int git_deploy_read_project(struct git_job *j, const char *project, yyjson_val **out,
+			    struct err *e);
 /* Carries the task out, and stores its beginning and its outcome. The commit is in the copy. */
 int git_deploy(struct git_job *j, const struct git_task *t, struct err *e);
 

@@ -6,6 +6,8 @@
 #include <fcntl.h>
 
 #include "net/base/file.h"
+#include "net/base/read_whole.h"
+#include "net/http/gzip.h"
 #include "roles/master/git/job/job.h"
 
 #define HEAD_BYTES ((size_t)(256 * KIB)) /* holds the list of updates */
@@ -19,15 +21,33 @@ static int refuse_if_following(const struct git_job *j, struct err *e)
 		   : 0;
 }
 
-/* ref -> commit */
-static struct dom *deployed_refs(struct git_job *j)
+/* The commit of the newest release that has an effect, or may still get one. */
+static const char *commit_in_effect(yyjson_val *project)
+{
+	const char *commit = "";
+	yyjson_val *release;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(project, "releases"), i, n, release) {
+		const char *state = json_str(release, "state", "");
+		if (cstr_eq(state, "succeeded") || !json_at(release, "ended") ||
+		    (json_bool(release, "current", false) && !cstr_eq(state, "rolled-back")))
+			commit = json_str(release, "commit", "");
+	}
+	return commit;
+}
+
+/* ref -> commit. After a rollback or an interrupted push, git must not say "up-to-date". */
+static struct dom *deployed_refs(struct git_job *j, yyjson_val *production)
 {
 	struct dom *refs = dom_new(&j->arena, DOM_MAP);
-	dom_each(dom_at(j->record, "state.deployments"), row)
-		dom_put_text(
-			refs,
-			arena_printf(&j->arena, GIT_BRANCHES "%s", dom_text(row, "branch", "")),
-			dom_text(row, "deployed", NULL));
+	dom_each(dom_at(j->record, "state.deployments"), row) {
+		const char *commit = dom_text(row, "deployed", NULL);
+		if (dom_true(row, "preview") || cstr_eq(commit, commit_in_effect(production)))
+			dom_put_text(refs,
+				     arena_printf(&j->arena, GIT_BRANCHES "%s",
+						  dom_text(row, "branch", "")),
+				     commit);
+	}
 	return refs;
 }
 
@@ -63,9 +83,12 @@ static int set_ref(struct git_job *j, const char *ref, const char *commit, struc
 /* A commit that was pushed to another master gets no ref here, so the next push sends it again. */
 static int follow_record(struct git_job *j, struct err *e)
 {
-	struct dom *wanted = deployed_refs(j), *present = NULL;
-	if (git_cache_create(j, e) != 0 || read_refs(j, &present, e) != 0)
+	struct dom *present = NULL;
+	yyjson_val *production = NULL;
+	if (git_cache_create(j, e) != 0 || read_refs(j, &present, e) != 0 ||
+	    git_deploy_read_project(j, j->id, &production, e) != 0)
 		return e->code;
+	const struct dom *wanted = deployed_refs(j, production);
 	dom_each(present, ref)
 		if (!cstr_eq(ref->key, GIT_LAST_REF) &&
 		    !cstr_eq(commit_of(wanted, ref->key), ref->text) &&
@@ -96,6 +119,24 @@ int git_push_advertise(struct git_job *j, struct err *e)
 
 /* ---- receiving ---- */
 
+/* Some clients compress a small push. No packet begins like gzip. */
+static int inflate_request(int fd, struct err *e)
+{
+	AUTO_BUF struct buf packed = { .max = LIMIT_GIT_LISTING_BYTES },
+			    plain = { .max = LIMIT_GIT_LISTING_BYTES };
+	char first;
+	if (pread(fd, &first, 1, 0) != 1 || first != '\x1f')
+		return 0;
+	if (lseek(fd, 0, SEEK_SET) != 0 || read_whole(fd, &packed) != 0)
+		return err_sys(e, "read the compressed push");
+	if (gzip_read(buf_view(&packed), &plain, e) != 0)
+		return e->code;
+	if (ftruncate(fd, 0) != 0 || lseek(fd, 0, SEEK_SET) != 0 ||
+	    file_write_all(fd, buf_view(&plain)) != 0)
+		return err_sys(e, "save the push on the leading master");
+	return 0;
+}
+
 /* Saves the request, whose size the leader bounds, and reads its head. */
 static int spool(struct git_job *j, int fd, struct git_push *out, struct err *e)
 {
@@ -107,15 +148,25 @@ static int spool(struct git_job *j, int fd, struct git_push *out, struct err *e)
 		if (file_write_all(fd, str_n(piece, (size_t)got)) != 0)
 			break;
 	}
+	if (got == 0 && inflate_request(fd, e) != 0)
+		return e->code;
 	got = got == 0 && lseek(fd, 0, SEEK_SET) == 0 ? pread(fd, piece, HEAD_BYTES, 0) : -1;
 	if (got < 0)
 		return err_sys(e, "save the push on the leading master");
 	return git_wire_read_push(&j->arena, str_n(piece, (size_t)got), out, e);
 }
 
+/* Once `main` is deployed, an old clone's `master` must not replace it. */
+static const char *production_branch(const struct git_job *j, const char *fallback)
+{
+	const struct dom *row = git_agenda_row(j->record, j->id);
+	return dom_text(j->record, "settings.branch",
+			dom_find(row, "deployed") ? dom_text(row, "branch", "") : fallback);
+}
+
 static bool is_production(const struct git_job *j, const char *branch)
 {
-	const char *chosen = dom_text(j->record, "settings.branch", NULL);
+	const char *chosen = production_branch(j, NULL);
 	return chosen ? cstr_eq(branch, chosen)
 		      : cstr_eq(branch, "main") || cstr_eq(branch, "master");
 }
@@ -123,7 +174,7 @@ static bool is_production(const struct git_job *j, const char *branch)
 static int plan_preview(struct git_job *j, const char *branch, const char *commit,
 			struct git_task *out, struct err *e)
 {
-	const char *production = dom_text(j->record, "settings.branch", "main");
+	const char *production = production_branch(j, "main");
 	if (!dom_at(j->record, "settings.previews"))
 		return err_set(
 			e, E_INVALID,

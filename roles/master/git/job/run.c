@@ -226,7 +226,8 @@ static int add_repository(struct git_job *j, struct dom *variables, struct err *
 
 int git_run(struct git_job *j, const char *const *words, const struct git_io *io, struct err *e)
 {
-	static const char *const inherited[] = { "PATH", "http_proxy", "https_proxy", "no_proxy" };
+	static const char *const inherited[] = { "PATH",     "http_proxy",  "https_proxy",
+						 "no_proxy", "HTTPS_PROXY", "NO_PROXY" };
 	AUTO_FREE char *path = file_program("git");
 	struct dom *all = dom_new(&j->arena, DOM_LIST), *variables = dom_new(&j->arena, DOM_MAP);
 	struct git_program p = { .path = path,

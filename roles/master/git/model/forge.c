@@ -10,13 +10,13 @@
 /* clang-format off */
 static const struct forge forges[] = {
 	{ "github", "/api/v3/repos", false, "x-access-token", "X-Hub-Signature-256", "sha256=",
-	  { "pending", "success", "failure" },
+	  { "pending", "success", "failure" }, NULL,
 	  "/pulls?state=open&per_page=100", "head.ref", "head.repo.id", "base.repo.id" },
 	{ "gitlab", "/api/v4/projects", true, "oauth2", "X-Gitlab-Token", NULL,
-	  { "running", "success", "failed" },
+	  { "running", "success", "failed" }, "ref",
 	  "/merge_requests?state=opened&per_page=100", "source_branch", "source_project_id", "target_project_id" },
 	{ "gitea", "/api/v1/repos", false, "oauth2", "X-Gitea-Signature", "",
-	  { "pending", "success", "failure" },
+	  { "pending", "success", "failure" }, NULL,
 	  "/pulls?state=open&limit=50", "head.ref", "head.repo.id", "base.repo.id" },
 };
 

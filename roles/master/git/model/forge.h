@@ -14,6 +14,7 @@ struct forge {
 	const char *proof_header;
 	const char *signature_prefix; /* NULL: the header holds the secret itself */
 	const char *statuses[COMMIT_STATUSES];
+	const char *branch_in_status;                  /* the member that names it, or NULL */
 	const char *pulls;                             /* the list of open ones, without its page */
 	const char *branch_at, *source_at, *target_at; /* paths in one of them */
 };
