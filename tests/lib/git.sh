@@ -3,6 +3,7 @@
 # A developer's git, after `. tests/lib/e2e.sh`.
 export GIT_{AUTHOR,COMMITTER}_NAME=Developer GIT_{AUTHOR,COMMITTER}_EMAIL=developer@example.com
 export GIT_TERMINAL_PROMPT=0 GIT_CONFIG_NOSYSTEM=1
+unset GIT_SSL_CAINFO # it would win over the settings of a repository
 
 commit() { git add -A && git commit -q --allow-empty -m "${1:-Change}"; }
 revise() { echo "$1" >page && commit "Say $1"; }

@@ -387,6 +387,7 @@ static int cmd_previews_on(struct cli *c, struct err *e)
 	put_amount(previews, "max", (double)f->git.most);
 	put_amount(previews, "perWeek", (double)f->git.per_week);
 	put_list(previews, "inherit", f->git.inherit);
+	put_list(previews, "allow", f->git.allow);
 	if (put_variables(dom_open(previews, "variables", DOM_MAP), f, e) != 0 ||
 	    put(&p, patch, &a, e) != 0)
 		return e->code;
@@ -448,6 +449,7 @@ static const struct flag previews_flags[] = {
 	VALUES("env", env, "NAME=VALUE for every preview (repeat)"), VALUES("e", env, NULL),
 	VALUES("unset", git.unset, "remove such a variable (repeat)"),
 	VALUES("inherit", git.inherit, "a stored variable of production to pass on (repeat)"),
+	VALUES("allow", git.allow, "a further right of previews, as for a deploy token (repeat)"),
 	{ "life", FLAG_DURATION, FLAG_AT(git.life_us), "0", 0, 365 * DAY, NULL, "time after the last commit (at first 7days)" },
 	{ "max", FLAG_INT, FLAG_AT(git.most), "0", 0, LIMIT_GIT_PREVIEWS, NULL, "previews at a time (at first 5)" },
 	{ "per-week", FLAG_INT, FLAG_AT(git.per_week), "0", 0, LIMIT_GIT_BRANCHES, NULL, "new host names a week (at first 20)" },

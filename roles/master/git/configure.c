@@ -56,7 +56,8 @@ static void change_on_token(struct http_call *call, const struct http_answer *a,
 
 static const struct dom *allowed_for(const struct dom *record, const char *use)
 {
-	return cstr_eq(use, "follow") ? dom_at(record, "settings.repository.allow") : NULL;
+	return dom_at(record, cstr_eq(use, "follow") ? "settings.repository.allow"
+						     : "settings.previews.allow");
 }
 
 /* Who wants a login, and with which further rights. */

@@ -32,7 +32,7 @@ test_a_push_through_a_follower_makes_the_first_release() {
 	dcos security enable strict
 	dcos compose remote --domain shop.example.com | grep '^https://.*/git/shop.git$'
 	dcos compose env set KEY=live
-	dcos compose token create laptop >"$WORK/token"
+	dcos compose token create laptop --allow /box >"$WORK/token"
 	git remote add dcos "https://git:$(<"$WORK/token")@$(master_ip false)/git/shop.git"
 	push dcos main
 	said 'remote: This is release 2 of shop'
@@ -85,11 +85,11 @@ test_a_commit_reaches_no_file_of_the_master_and_not_the_token() {
 	ln -s /etc link
 	override 'env_file: link/outside.env'
 	refused_push 'No such file'
-	override 'volumes: ["/etc/outside.env:/outside"]'
+	override 'privileged: true'
 	refused_push dcos:host
 	override 'environment: ["WORD=${DCOS_ACS_TOKEN:?is hidden}"]'
 	refused_push 'is hidden'
-	refused 'invalid path' push dcos "$(printf '040000 tree %s\t..\n' "$(git rev-parse 'HEAD^{tree}')" | commit_of_tree):main"
+	refused 'invalid path' push dcos "$(printf '040000 tree %s\t..\n' "$(git rev-parse 'HEAD^{tree}')" | commit_of_tree):refs/heads/main"
 }
 
 test_what_is_too_large_is_refused() {
@@ -98,7 +98,7 @@ test_what_is_too_large_is_refused() {
 	cd "$WORK/large"
 	git remote add dcos "$(git -C ../shop remote get-url dcos)"
 	blob=$(head -c 1M /dev/zero | git hash-object -w --stdin)
-	refused 'or 512 MB' push dcos "$(seq -f "100644 blob $blob	%g" 513 | commit_of_tree):main"
+	refused 'or 512 MB' push dcos "$(seq -f "100644 blob $blob	%g" 513 | commit_of_tree):refs/heads/main"
 	git config core.compression 0
 	truncate -s 257M video
 	refused_push 413
@@ -125,7 +125,7 @@ test_a_change_by_hand_is_replaced_on_request() {
 test_a_branch_gets_a_preview_without_the_secrets_of_production() {
 	local branch='Fix/$(id);"<b>'
 	cd "$WORK/shop"
-	dcos compose previews on preview.example.com --max 1 -e 'WORD=a$b"c'
+	dcos compose previews on preview.example.com --allow /box --max 1 -e 'WORD=a$b"c'
 	revise draft
 	push dcos main:topic
 	said 'is at .*topic.preview.example.com'
@@ -183,7 +183,7 @@ test_pushes_go_on_when_the_leader_is_lost_during_one() {
 
 test_a_purged_project_is_forgotten() {
 	cd "$WORK/shop"
-	dcos compose previews on preview.example.com
+	dcos compose previews on preview.example.com --allow /box
 	push dcos main:topic
 	dcos compose down -v --purge
 	eventually 20 refused 'is not deployed from git' dcos compose follow

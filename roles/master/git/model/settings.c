@@ -59,6 +59,7 @@ static const struct git_setting of_previews[] = {
 	{ "perWeek",     NUMBER,    .least = 1, .most = LIMIT_GIT_BRANCHES, .fallback = 20 },
 	{ "variables",   VARIABLES, is_variable, .what = "a map from names of variables to a text or null" },
 	{ "inherit",     TEXT_LIST, is_variable, .what = "a list of names of variables" },
+	{ "allow",       TEXT_LIST, is_line,     .what = "a list of permissions" },
 	{ .name = NULL },
 };
 static const struct git_setting of_project[] = {
