@@ -95,7 +95,7 @@ test_down_and_uninstall_leave_nothing_mounted() {
 	dcos compose down -v
 	dcos volume show --json /shop/files | jq -e 'all(.state != "READY")'
 	on "$host" dcos-node uninstall --purge --yes --force
-	not on "$host" findmnt -t btrfs
+	not on "$host" grep btrfs /proc/mounts
 }
 
 run_tests
