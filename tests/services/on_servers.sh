@@ -139,7 +139,7 @@ test_an_empty_member_takes_the_place_of_one_that_is_forgotten() {
 	eventually 60 is_healthy queue
 	is_whole() { is_replicated || { queue forget && false; }; }
 	eventually 20 not is_replicated
-	eventually 30 is_whole
+	eventually 80 is_whole # NATS takes minutes to call a member offline
 	eventually 20 queue read | diff - "$WORK/orders"
 }
 
