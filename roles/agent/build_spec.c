@@ -7,6 +7,7 @@
 #include "net/protobuf/pb_util.h"
 #include "roles/agent/build_caches.h"
 #include "roles/mesos/build_task.h"
+#include "roles/mesos/capability.h"
 #include "roles/node/machine/authorities.h"
 #include "roles/runtime/container/limits.h"
 
@@ -86,6 +87,7 @@ void build_spec_limit(struct container *c, dcos_ContainerSpec *s)
 	add_variable(&c->spec_arena, s, BUILD_ENV_MEMORY_MB,
 		     arena_printf(&c->spec_arena, "%lld", (long long)(s->mem_bytes / MIB)));
 	s->cfs = false;
+	s->rights->bounding &= ~CAPABILITY(NET_RAW);
 	s->rights->has_oom_score_adj = true;
 	s->rights->oom_score_adj = OOM_FIRST;
 	s->limits->has_no_swap = s->limits->no_swap = true;

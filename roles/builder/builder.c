@@ -23,7 +23,7 @@
 
 /* ---- buildah ---- */
 
-static struct dom *command_of(struct image_builder *b, const char *words)
+static struct dom *command_of(struct build_program *b, const char *words)
 {
 	struct dom *command = dom_new(&b->arena, DOM_LIST);
 	for (struct str rest = str_of(words); rest.p;)
@@ -33,7 +33,7 @@ static struct dom *command_of(struct image_builder *b, const char *words)
 
 static void builder_on_exit(struct child *c, int wait_status)
 {
-	struct image_builder *b = container_of(c, struct image_builder, buildah);
+	struct build_program *b = container_of(c, struct build_program, buildah);
 	b->wait_status = wait_status;
 	loop_stop(b->loop);
 }
@@ -52,7 +52,7 @@ static bool ran_out_of_memory(void)
 }
 
 /* The relay serves meanwhile. out_fd -1 drops the standard output. */
-static int run(struct image_builder *b, const struct dom *command, int out_fd, struct err *e)
+static int run(struct build_program *b, const struct dom *command, int out_fd, struct err *e)
 {
 	AUTO_FREE char *program = file_program("buildah");
 	char **argv = arena_array(&b->arena, char *, command->count + 1), **next = argv;
@@ -81,7 +81,7 @@ static int run(struct image_builder *b, const struct dom *command, int out_fd, s
 
 /* ---- the steps ---- */
 
-static int receive_files(struct image_builder *b, struct err *e)
+static int receive_files(struct build_program *b, struct err *e)
 {
 	AUTO_BUF struct buf missing = BUF_INIT;
 	struct context_list list = { .arena = &b->arena };
@@ -105,12 +105,12 @@ static int receive_files(struct image_builder *b, struct err *e)
 	return 0;
 }
 
-static const struct dom *ordered(struct image_builder *b, const char *member)
+static const struct dom *ordered(struct build_program *b, const char *member)
 {
 	return dom_json_read(&b->arena, json_at(b->order, member));
 }
 
-static int add_secrets(struct image_builder *b, struct dom *command, struct err *e)
+static int add_secrets(struct build_program *b, struct dom *command, struct err *e)
 {
 	dom_each(ordered(b, "secrets"), secret) {
 		const struct str encoded = str_of(secret->text);
@@ -128,8 +128,17 @@ static int add_secrets(struct image_builder *b, struct dom *command, struct err 
 	return 0;
 }
 
+/* buildah would give the node's proxy to every step, and so sooner or later to the log. */
+static bool proxy_has_login(void)
+{
+	for (char **variable = environ; *variable; variable++)
+		if (strcasestr(*variable, "_proxy=") && strchr(*variable, '@'))
+			return true;
+	return false;
+}
+
 /* Docker's format, because OCI's has no HEALTHCHECK and no SHELL. */
-static int build(struct image_builder *b, struct err *e)
+static int build(struct build_program *b, struct err *e)
 {
 	struct arena *a = &b->arena;
 	struct dom *command = command_of(
@@ -139,6 +148,7 @@ static int build(struct image_builder *b, struct err *e)
 	    builder_write(NO_RULES, STR(".dcos-ignores-nothing\n"), e) != 0 ||
 	    add_secrets(b, command, e) != 0)
 		return e->code;
+	dom_put_text(command, NULL, proxy_has_login() ? "--http-proxy=false" : NULL);
 	dom_each(ordered(b, "flags"), flag)
 		dom_put_text(command, NULL, flag->text);
 	dom_each(ordered(b, "contexts"), top)
@@ -155,7 +165,7 @@ static int build(struct image_builder *b, struct err *e)
 	return file_remove_tree(UNFINISHED, e);
 }
 
-static int push(struct image_builder *b, struct err *e)
+static int push(struct build_program *b, struct err *e)
 {
 	AUTO_FREE char *id = NULL;
 	struct dom *command =
@@ -170,9 +180,9 @@ static int push(struct image_builder *b, struct err *e)
 	return channel_ask_text(STDOUT_FILENO, "manifest", b->manifest, e);
 }
 
-static int serve(struct image_builder *b, struct err *e)
+static int serve(struct build_program *b, struct err *e)
 {
-	static int (*const steps[])(struct image_builder * b,
+	static int (*const steps[])(struct build_program * b,
 				    struct err * e) = { builder_setup_cache, builder_setup_buildah,
 							receive_files, build, push };
 	struct http_routes routes = { 0 };
@@ -207,7 +217,7 @@ int builder_main(int argc, char **argv UNUSED)
 			    stderr);
 		return 2;
 	}
-	struct image_builder b = { .loop = loop_new(), .arena = ARENA_INIT };
+	struct build_program b = { .loop = loop_new(), .arena = ARENA_INIT };
 	b.outbox = arena_printf(&b.arena, "%s/" BUILD_OUTBOX, sandbox);
 	(void)umask(022);
 	yield_the_disk();

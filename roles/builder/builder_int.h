@@ -20,7 +20,7 @@
 #define BUILDER_RELAY_PORT 61023
 #define BUILDER_RELAY      "127.0.0.1:61023" /* fixed: buildah remembers where a layer went */
 
-struct image_builder {
+struct build_program {
 	struct loop *loop;
 	struct arena arena;
 	yyjson_val *order;
@@ -32,8 +32,8 @@ struct image_builder {
 };
 
 /* Locks the cache for the life of this process, and clears it of what cannot be trusted. */
-int builder_setup_cache(struct image_builder *b, struct err *e);
-int builder_setup_buildah(struct image_builder *b, struct err *e);
+int builder_setup_cache(struct build_program *b, struct err *e);
+int builder_setup_buildah(struct build_program *b, struct err *e);
 int builder_write(const char *path, struct str text, struct err *e);
 
-extern const struct route builder_relay_routes[]; /* arg: struct image_builder */
+extern const struct route builder_relay_routes[]; /* arg: struct build_program */

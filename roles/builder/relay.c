@@ -66,7 +66,7 @@ static void get_manifest(struct http_req *r)
 
 static void head_blob(struct http_req *r)
 {
-	const struct image_builder *b = r->arg;
+	const struct build_program *b = r->arg;
 	yyjson_val *size =
 		yyjson_obj_getn(json_at(b->order, "known"), r->params[1].p, r->params[1].len);
 	http_stream_start(r, size ? 200 : 404, "application/octet-stream", json_int(size, "", 0));
@@ -86,13 +86,13 @@ static void get_blob(struct http_req *r)
 
 static char *upload_path(struct http_req *r)
 {
-	const struct image_builder *b = r->arg;
+	const struct build_program *b = r->arg;
 	return xasprintf("%s/upload-" STR_FMT, b->outbox, STR_ARG(r->params[0]));
 }
 
 static void begin_upload(struct http_req *r)
 {
-	struct image_builder *b = r->arg;
+	struct build_program *b = r->arg;
 	http_set_header(r, "Location", "/uploads/%u", ++b->upload_count);
 	http_reply(r, 202, NULL, STR(""));
 }
@@ -110,7 +110,7 @@ static void upload_on_piece(struct http_req *r, struct str piece)
 
 static void upload_on_end(struct http_req *r)
 {
-	const struct image_builder *b = r->arg;
+	const struct build_program *b = r->arg;
 	AUTO_FREE char *path = upload_path(r);
 	char digest[NAMES_DIGEST];
 	http_set_header(r, "Location", STR_FMT, STR_ARG(r->path));
@@ -130,7 +130,7 @@ static void take_upload(struct http_req *r)
 
 static void put_manifest(struct http_req *r)
 {
-	struct image_builder *b = r->arg;
+	struct build_program *b = r->arg;
 	b->manifest = str_n(arena_str(&b->arena, r->body), r->body.len);
 	http_reply(r, 201, NULL, STR(""));
 }

@@ -74,7 +74,7 @@ static int discard_after_crash(struct err *e)
 	return file_write_text(UNSYNCED, 0600, boot, e);
 }
 
-int builder_setup_cache(struct image_builder *b, struct err *e)
+int builder_setup_cache(struct build_program *b, struct err *e)
 {
 	const int lock = open(BUILD_CACHE, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (lock < 0 || flock(lock, LOCK_EX) != 0)
@@ -89,7 +89,7 @@ int builder_setup_cache(struct image_builder *b, struct err *e)
 	return node_mkdirs(b->outbox, 0755, e);
 }
 
-static int write_registries(const struct image_builder *b, struct err *e)
+static int write_registries(const struct build_program *b, struct err *e)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	const char *insecure = getenv(BUILD_ENV_INSECURE);
@@ -106,7 +106,7 @@ static int write_registries(const struct image_builder *b, struct err *e)
 	return builder_write(ETC "/registries.conf", buf_view(&text), e);
 }
 
-int builder_setup_buildah(struct image_builder *b, struct err *e)
+int builder_setup_buildah(struct build_program *b, struct err *e)
 {
 	if (remove_matches(ETC "/*", NULL, e) != 0 || node_mkdirs(ETC, 0755, e) != 0)
 		return e->code;

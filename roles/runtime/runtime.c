@@ -359,7 +359,7 @@ static int set_users(struct runtime_host *host, const mesos_v1_TaskInfo *task, c
 	bool asked = cstr_eq(run->users, "private");
 	if (!limited || cstr_eq(run->users, "host") || (!asked && !host->container_users))
 		return 0;
-	if (!asked && expects_raw_sockets(separated, run, s))
+	if (!asked && !build_task_is(task) && expects_raw_sockets(separated, run, s))
 		return 0;
 	if (s->host_namespaces)
 		(void)err_set(&why, E_INVALID,

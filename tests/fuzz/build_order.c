@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct context_list list = { .arena = &a };
 	struct err e = { 0 };
 	yyjson_val *json = NULL;
-	bases_find(text, NULL, dom_new(&a, DOM_LIST));
+	(void)bases_find(&a, text, NULL);
 	if (json_parse_in(&a, text, &json, &e) == 0 && context_read(&list, json, &e) == 0)
 		for (size_t i = 0; i < list.count; i++)
 			assert(list.rows[i].path[0] != '/' &&

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # Builds on the cluster, after `. tests/lib/e2e.sh`. The image is that of dist/make/builder.mk.
-BUILDER_ARCHIVE=$E2E_TOP/build/deps/builder/image.tar
+BUILDER_ARCHIVE=$E2E_TOP/build/deps/buildah/image.tar
 
 builder_image() { # DIR: an agent's --image-dir gets the stand-in under the default builder's name
 	mkdir -p "$1"

@@ -93,7 +93,6 @@ static int add_flags(struct order_draft *d, struct err *e UNUSED)
 				      STR_ARG(address)));
 	}
 	add_flag(d, "target", dom_text(d->build, "target", NULL));
-	add_flag(d, "tag", dom_text(d->service, "image", NULL)); /* for another service's FROM */
 	add_flag(d, "no-cache",
 		 f->compose.no_cache || dom_true(d->build, "no_cache") ? "true" : NULL);
 	add_flag(d, "pull", f->compose.newer_base || dom_true(d->build, "pull") ? "always" : NULL);
@@ -136,10 +135,18 @@ static int add_dockerfile(struct order_draft *d, struct err *e)
 				     dom_text(d->build, "dockerfile", "Dockerfile"));
 		if (file_read(d->dockerfile, &read, e) != 0)
 			return e->code;
-		text = arena_strdup(d->arena, read);
+		text = read;
 	}
-	dom_put_text(d->order->members, "dockerfile", text);
-	bases_find(str_of(text), d->arguments, d->bases);
+	const struct dockerfile_reading found = bases_find(d->arena, str_of(text), d->arguments);
+	dom_put_text(d->order->members, "dockerfile", found.text);
+	d->bases = found.images;
+	if (found.mounts_stage) {
+		(void)fprintf(stderr,
+			      "%s mounts a stage, whose changes buildah's cache would miss, so "
+			      "every step runs; COPY --from is cached\n",
+			      d->service->key);
+		add_flag(d, "no-cache", "true");
+	}
 	return 0;
 }
 
@@ -214,6 +221,65 @@ static void add_login(struct order_draft *d, yyjson_val *config, const char *ima
 	dom_put_text(dom_open(auths, host, DOM_MAP), "identitytoken", login.identity_token);
 }
 
+/* Where the cluster's registry has the image of that name, if another service builds it; or NULL. */
+static const char *built_by_sibling(struct order_draft *d, const char *full)
+{
+	struct project *p = d->project;
+	const struct dom *const all[] = { p->services, p->compose.inactive };
+	const char *own = project_built_name(p, d->service);
+	for (size_t i = 0; i < ARRAY_LEN(all); i++)
+		dom_each(all[i], other) {
+			const char *built = project_built_name(p, other);
+			char *name = NULL;
+			if (built && !cstr_eq(built, own) &&
+			    image_ref_normalize(d->arena,
+						str_of(compose_image_name(&p->compose, other)),
+						&name, &(struct err){ 0 }) == 0 &&
+			    cstr_eq(name, full))
+				return arena_printf(d->arena, COMPOSE_REGISTRY "/%s", built);
+		}
+	return NULL;
+}
+
+/* Names the base by its digest, as a node's cache may know an older image by that tag. */
+static int add_own_base(struct order_draft *d, const char *name, const struct registry_ref *ref,
+			struct err *e)
+{
+	AUTO_ANSWER struct answer manifest = { 0 };
+	uint8_t sum[32];
+	char hex[2 * sizeof(sum) + 1];
+	const int rc =
+		client_get(d->project->cli,
+			   arena_printf(d->arena, "/v2/%s/manifests/%s", ref->repo, ref->version),
+			   &manifest, e);
+	if (rc == E_NOTFOUND)
+		return err_set(e, rc,
+			       "the cluster does not have %s, a base of %s; build or push it "
+			       "first, or name its service in depends_on",
+			       name, d->service->key);
+	if (rc != 0)
+		return rc;
+	sha256(manifest.body, manifest.len, sum);
+	hex_encode(sum, sizeof(sum), hex);
+	dom_put_text(d->order->own_bases, NULL, ref->repo);
+	add_flag(d, "build-context",
+		 arena_printf(d->arena, "%s=" IMAGE_CONTEXT "%s/%s@sha256:%s", name, ref->host,
+			      ref->repo, hex));
+	return 0;
+}
+
+/* Returns false for a context, and for an invalid name, which buildah will explain. */
+static bool locate_base(struct order_draft *d, const char *name, struct registry_ref *out)
+{
+	struct err invalid = { 0 };
+	char *full;
+	if (dom_find(dom_find(d->build, "additional_contexts"), name) ||
+	    image_ref_normalize(d->arena, str_of(name), &full, &invalid) != 0)
+		return false;
+	const char *built = built_by_sibling(d, full);
+	return registry_ref_split(d->arena, built ? built : full, out, &invalid) == 0;
+}
+
 static int add_bases(struct order_draft *d, struct err *e)
 {
 	struct dom *logins = dom_new(d->arena, DOM_MAP),
@@ -226,18 +292,15 @@ static int add_bases(struct order_draft *d, struct err *e)
 			       LOGINS_VARIABLE
 			       " is not JSON; set it to the text of Docker's config.json");
 	dom_each(d->bases, base) {
-		struct err invalid = { 0 }; /* buildah says why */
 		struct registry_ref ref;
-		char *full;
-		if (image_ref_normalize(d->arena, str_of(base->text), &full, &invalid) != 0 ||
-		    registry_ref_split(d->arena, full, &ref, &invalid) != 0)
+		if (!locate_base(d, base->text, &ref))
 			continue;
 		if (!dom_lists(hosts, ref.host))
 			dom_put_text(hosts, NULL, ref.host);
-		if (registry_is_own(ref.host))
-			dom_put_text(d->order->own_bases, NULL, ref.repo);
-		else if (!dom_find(auths, ref.host))
-			add_login(d, config, full, ref.host, auths);
+		if (!registry_is_own(ref.host))
+			add_login(d, config, base->text, ref.host, auths);
+		else if (add_own_base(d, base->text, &ref, e) != 0)
+			return e->code;
 	}
 	dom_put_text(d->order->members, "logins", dom_json_text(d->arena, logins));
 	return 0;
@@ -260,7 +323,6 @@ int build_order_make(struct project *p, const struct dom *service, struct build_
 		.order = out,
 		.arguments = dom_new(a, DOM_MAP),
 		.flags = dom_open(out->members, "flags", DOM_LIST),
-		.bases = dom_new(a, DOM_LIST),
 	};
 	for (size_t i = 0; i < ARRAY_LEN(steps); i++)
 		if (steps[i](&d, e) != 0)

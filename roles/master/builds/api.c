@@ -70,11 +70,14 @@ static struct dom *read_body(struct http_req *r, size_t text_bytes_max)
 	return fits ? body : NULL;
 }
 
+/* After a purge, only a build's client still finds it, to learn why it has ended. */
 static struct cluster_build *find_by(const struct builds *bs, const char *project,
 				     const char *member, struct str value)
 {
 	builds_each(bs, b)
-		if (cstr_eq(b->project, project) && str_eq(str_of(build_text(b, member)), value))
+		if ((cstr_eq(member, "key") ? cstr_eq(b->project, project)
+					    : build_is_of(b, project)) &&
+		    str_eq(str_of(build_text(b, member)), value))
 			return b;
 	return NULL;
 }
@@ -115,7 +118,7 @@ static void builds_get(struct http_req *r)
 	jw_obj(&w, NULL);
 	jw_arr(&w, "builds");
 	builds_each((struct builds *)r->arg, b) {
-		if (!cstr_eq(b->project, id))
+		if (!build_is_of(b, id))
 			continue;
 		jw_obj(&w, NULL);
 		write_members(&w, b);
@@ -286,7 +289,8 @@ static void result_put(struct http_req *r)
 	char digest[NAMES_DIGEST];
 	if (!body)
 		return;
-	const bool has_image = names_digest(str_of(dom_text(body, "digest", "")), digest);
+	const bool has_image = build_text(b, "container") &&
+			       names_digest(str_of(dom_text(body, "digest", "")), digest);
 	/* Also if it was cancelled meanwhile: the image is stored, and tidy.c has to know. */
 	if (has_image && !build_text(b, "image"))
 		build_set(r->arg, b, "image",

@@ -1,6 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/log.h"
 #include "roles/master/builds/builds_int.h"
+#include "roles/master/projects/named_images.h"
+
+/* The records stay for tidy.c, because a clone may run their images. */
+static void builds_on_purge(void *arg, const char *project)
+{
+	struct builds *bs = arg;
+	builds_each(bs, b) {
+		if (!build_is_of(b, project))
+			continue;
+		build_end(bs, b, BUILD_CANCELLED, "the project was removed");
+		build_set(bs, b, "purged", "true");
+	}
+}
 
 struct builds *builds_new(struct master *m)
 {
@@ -22,6 +35,7 @@ void builds_lead(struct builds *bs, bool leads)
 	builds_unload(bs);
 	if (!leads)
 		return;
+	projects_on_purge(bs->master->projects, builds_on_purge, bs);
 	bs->trouble.code = 0;
 	if (identity_derive(&bs->master->node, IDENTITY_CLUSTER, "builds", bs->key, &bs->trouble) !=
 		    0 ||

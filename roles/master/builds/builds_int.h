@@ -41,7 +41,7 @@
  *   agent       where it runs or ran
  *   task        until that has ended, and `container` once it runs
  *   lost        its node has failed, not the build
- *   deployed    the project has had releases
+ *   purged      its project was purged; a new one of that name inherits nothing
  */
 struct cluster_build {
 	struct list link;
@@ -98,6 +98,7 @@ struct cluster_build *build_add(struct builds *bs, const char *project);
 void build_free(struct cluster_build *b);
 const char *build_text(const struct cluster_build *b, const char *member); /* or NULL */
 int64_t build_number(const struct cluster_build *b);
+bool build_is_of(const struct cluster_build *b, const char *project); /* and not purged */
 bool build_is(const struct cluster_build *b, const char *state);
 /* How long ago the time in this member was; 0 if there is none. */
 int64_t build_age_us(const struct builds *bs, const struct cluster_build *b, const char *member);

@@ -117,6 +117,11 @@ int64_t build_number(const struct cluster_build *b)
 	return (int64_t)dom_number(b->record, "number", 0);
 }
 
+bool build_is_of(const struct cluster_build *b, const char *project)
+{
+	return cstr_eq(b->project, project) && !build_text(b, "purged");
+}
+
 bool build_is(const struct cluster_build *b, const char *state)
 {
 	return cstr_eq(build_text(b, "state"), state);
@@ -227,7 +232,7 @@ struct cluster_build *build_add(struct builds *bs, const char *project)
 	char cache[37];
 	builds_each(bs, other) {
 		newest = other->record;
-		previous = cstr_eq(other->project, project) ? other->record : previous;
+		previous = build_is_of(other, project) ? other->record : previous;
 	}
 	struct cluster_build *b = append(bs, str_n(NULL, 0));
 	rnd_uuid4(cache);

@@ -48,7 +48,7 @@ static const struct build_setting {
 } settings[] = {
 	{ "cache",  "10GB",  AT(cache_bytes),  read_size,     "a size from 64MB" },
 	{ "disk",   "20GB",  AT(disk_bytes),   read_size,     "a size from 64MB" },
-	{ "image",  "quay.io/buildah/stable:v1.39", AT(image), read_image, "the name of an image" },
+	{ "image",  "quay.io/buildah/stable:v1.43", AT(image), read_image, "the name of an image" },
 	{ "keep",   "7days", AT(keep_us),      read_duration, "a duration from a second to a year" },
 	{ "memory", "auto",  AT(memory_bytes), read_memory,   "auto, or a size from 64MB" },
 	{ "nodes",  "any",   AT(nodes),        read_nodes,    "any, or host names or addresses with commas" },

@@ -130,9 +130,8 @@ static bool is_needed(struct tidy_round *t, const struct cluster_build *b)
 	if (map_find_c(&t->named, digest_of(b)))
 		return true;
 	const keyval_Answer tags = list_keys(t, &a, META_TAGS, b, true);
-	const bool is_abandoned = build_text(b, "deployed") &&
-				  !map_find_c(&t->released, b->project) &&
-				  !map_find_c(&t->named, build_text(b, "repository"));
+	const bool is_abandoned =
+		build_text(b, "purged") && !map_find_c(&t->named, build_text(b, "repository"));
 	for (const keyval_Item *tag = tags.items; tag && tag < tags.items + tags.items_count; tag++)
 		if (str_eq_c(pb_bytes_view(tag->value), digest_of(b)) &&
 		    !(is_abandoned && cstr_eq(strrchr(tag->key, '/') + 1, build_text(b, "tag"))))
@@ -206,8 +205,6 @@ static void tidy_project(struct tidy_round *t, const char *project, int64_t keep
 	builds_each(t->builds, b) {
 		if (!cstr_eq(b->project, project))
 			continue;
-		if (is_released && !build_text(b, "deployed"))
-			build_set(t->builds, b, "deployed", "true");
 		is_building |= !build_text(b, "ended") || build_text(b, "task");
 		ARRAY_GROW_ONE(own, count);
 		own[count++] = b;

@@ -413,7 +413,10 @@ static void project_delete(struct http_req *r)
 	struct project_slot *s;
 	if (!serves(r, project_delete) || !admits(r, id, MAY_DELETE, project_delete))
 		return;
-	git_forget(((struct projects *)r->arg)->master->git, id); /* even without a release */
+	struct projects *ps = r->arg;
+	git_forget(ps->master->git, id); /* even without a release */
+	if (ps->on_purge)
+		ps->on_purge(ps->purge_arg, id);
 	if (!open_slot(r, id, NULL, &s))
 		return;
 	driver_cancel_pending(s, "the project was removed");

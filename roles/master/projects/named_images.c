@@ -3,6 +3,12 @@
 
 #include "roles/master/projects/projects_int.h"
 
+void projects_on_purge(struct projects *ps, void (*fn)(void *arg, const char *id), void *arg)
+{
+	ps->on_purge = fn;
+	ps->purge_arg = arg;
+}
+
 int projects_name_images(struct projects *ps,
 			 void (*fn)(void *arg, const char *id, struct str releases), void *arg,
 			 struct err *e)

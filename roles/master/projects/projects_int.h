@@ -39,6 +39,8 @@ struct projects {
 	void (*on_turn)(struct project_slot *slot);
 	/* Called before a slot is dropped because it could not be stored. */
 	void (*on_lost)(struct project_slot *slot);
+	void (*on_purge)(void *arg, const char *id); /* may be NULL */
+	void *purge_arg;
 };
 
 /* ---- stored.c ---- */

@@ -6,12 +6,14 @@
 #include "net/limits.h"
 
 #define NAME_BYTES_MAX 1024
+#define MOUNT          "--mount="
 #define BOM            "\xef\xbb\xbf"
 
 struct base_search {
 	const struct dom *arguments;
 	struct dom *defaults, *stages, *found;
-	bool in_stage;
+	struct dom *untyped; /* the options of mounts without a type */
+	bool in_stage, mounts_stage;
 };
 
 static struct str next_word(struct str *rest)
@@ -57,28 +59,52 @@ static const char *expand(const struct base_search *s, struct str word)
 	return buf_ok(&out) && out.len > 0 ? arena_str(s->found->arena, buf_view(&out)) : "";
 }
 
-static void add_image(struct base_search *s, struct str word)
+/* Returns false if the word names a stage. */
+static bool add_image(struct base_search *s, struct str word)
 {
-	if (s->found->count >= LIMIT_BUILD_NAMES)
-		return;
 	const char *name = expand(s, word);
 	bool is_stage = name[strspn(name, "0123456789")] == '\0' || cstr_eq(name, "scratch");
 	dom_each(s->stages, stage)
 		is_stage |= str_ieq(str_of(stage->text), str_of(name));
-	if (!is_stage && !dom_lists(s->found, name))
+	if (!is_stage && !dom_lists(s->found, name) && s->found->count < LIMIT_BUILD_NAMES)
 		dom_put_text(s->found, NULL, name);
+	return !is_stage;
+}
+
+static void read_mount(struct base_search *s, struct str options)
+{
+	struct str type = { 0 };
+	bool of_stage = false;
+	for (struct str rest = options; rest.p;) {
+		struct str value = str_cut(&rest, ','), name = str_cut(&value, '=');
+		type = str_eq_c(name, "type") ? value : type;
+		of_stage |= str_eq_c(name, "from") && !add_image(s, value);
+	}
+	s->mounts_stage |= of_stage && (!type.p || str_eq_c(type, "bind"));
+	if (!type.p && s->untyped->count < LIMIT_BUILD_NAMES)
+		dom_put_text(s->untyped, NULL, arena_str(s->untyped->arena, options));
 }
 
 static void read_flag(struct base_search *s, struct str flag)
 {
-	const struct str name = str_cut(&flag, '=');
-	if (str_eq_c(name, "--from"))
-		add_image(s, flag);
-	while (str_eq_c(name, "--mount") && flag.p) {
-		struct str option = str_cut(&flag, ',');
-		if (str_eq_c(str_cut(&option, '='), "from"))
-			add_image(s, option);
+	if (str_starts(flag, STR(MOUNT)))
+		read_mount(s, str_from(flag, strlen(MOUNT)));
+	else if (str_eq_c(str_cut(&flag, '='), "--from"))
+		(void)add_image(s, flag);
+}
+
+static const char *with_types(const struct base_search *s, const char *rest)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	for (const char *at; (at = strstr(rest, MOUNT));) {
+		at += strlen(MOUNT);
+		AUTO_FREE char *options = str_dup(str_n(at, strcspn(at, " \t\r\n\\")));
+		buf_append(&out, rest, (size_t)(at - rest));
+		buf_printf(&out, "%s%s", dom_lists(s->untyped, options) ? "type=bind," : "",
+			   options);
+		rest = at + strlen(options);
 	}
+	return arena_printf(s->found->arena, "%s%s", buf_cstr(&out), rest);
 }
 
 static void read_instruction(struct base_search *s, struct str rest)
@@ -90,7 +116,7 @@ static void read_instruction(struct base_search *s, struct str rest)
 		read_flag(s, word);
 	if (str_ieq(verb, STR("FROM"))) {
 		s->in_stage = true;
-		add_image(s, word);
+		(void)add_image(s, word);
 		if (str_ieq(next_word(&rest), STR("AS")) && s->stages->count < LIMIT_BUILD_NAMES)
 			dom_put_text(s->stages, NULL, arena_str(a, next_word(&rest)));
 	}
@@ -101,13 +127,15 @@ static void read_instruction(struct base_search *s, struct str rest)
 	}
 }
 
-void bases_find(struct str dockerfile, const struct dom *arguments, struct dom *out)
+struct dockerfile_reading bases_find(struct arena *a, struct str dockerfile,
+				     const struct dom *arguments)
 {
 	AUTO_BUF struct buf instruction = BUF_INIT;
 	struct base_search s = { .arguments = arguments,
-				 .defaults = dom_new(out->arena, DOM_MAP),
-				 .stages = dom_new(out->arena, DOM_LIST),
-				 .found = out };
+				 .defaults = dom_new(a, DOM_MAP),
+				 .stages = dom_new(a, DOM_LIST),
+				 .untyped = dom_new(a, DOM_LIST),
+				 .found = dom_new(a, DOM_LIST) };
 	struct str rest = str_from(dockerfile, str_starts(dockerfile, STR(BOM)) ? strlen(BOM) : 0);
 	while (rest.p) {
 		struct str line = str_cut(&rest, '\n');
@@ -122,4 +150,6 @@ void bases_find(struct str dockerfile, const struct dom *arguments, struct dom *
 		read_instruction(&s, buf_view(&instruction));
 		buf_reset(&instruction);
 	}
+	return (struct dockerfile_reading){ s.found, with_types(&s, arena_str(a, dockerfile)),
+					    s.mounts_stage };
 }

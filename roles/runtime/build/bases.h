@@ -7,8 +7,14 @@
 
 #include "net/dom.h"
 
-/*
- * Appends the names after FROM, --from= and --mount=from= to the list `out`, except those of stages.
- * `arguments` maps the names of build arguments to their values.
- */
-void bases_find(struct str dockerfile, const struct dom *arguments, struct dom *out);
+struct dockerfile_reading {
+	struct dom *
+		images; /* the names after FROM, --from= and --mount=from=, except those of stages */
+	/* buildah 1.43 takes a step from its cache although the files that it mounts have changed, */
+	const char *text;  /* unless the mount states its type, as all do in this copy; */
+	bool mounts_stage; /* and even then, if they are another stage's (buildah's issue 6609) */
+};
+
+/* `arguments` maps the names of build arguments to their values. */
+struct dockerfile_reading bases_find(struct arena *a, struct str dockerfile,
+				     const struct dom *arguments);

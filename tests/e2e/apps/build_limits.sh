@@ -65,8 +65,9 @@ FROM scratch AS base
 COPY root /
 RUN sleep 1000 &
 FROM base AS bound
-RUN --mount=type=bind,source=input,target=/input cp /input /bound
+RUN --mount=source=input,target=/input cp /input /bound
 FROM base AS written
+ARG UNCHANGED=1
 RUN <<EOF
 true
 echo $word >/written
@@ -83,12 +84,19 @@ END
 	done
 }
 
-test_what_the_manual_says_that_buildah_lacks_fails() {
-	local step
-	enter modern true
-	for step in 'COPY --link root /' 'COPY --parents root /' 'RUN --security=insecure true'; do
-		printf 'FROM scratch\n%s\n' "$step" >Dockerfile
-		refused support dcos compose build
+test_a_service_builds_on_the_newest_image_of_another() {
+	local word
+	enter layered true
+	cat >compose.yaml <<'END'
+services:
+  base: {build: .}
+  web: {depends_on: [base], build: {dockerfile_inline: "FROM layered-base\nRUN cat /word"}}
+END
+	echo 'COPY --link word /' >>Dockerfile
+	for word in one two; do
+		echo $word >word
+		dcos compose build
+		build_has_said $word
 	done
 }
 
@@ -111,8 +119,8 @@ test_images_and_logs_go_once_nothing_needs_them() {
 	layer=$(curl -fsS 192.168.65.90:5000/v2/shop/web/manifests/latest | jq -r '.layers[-1].digest[7:]')
 	has_files -path "*/registry/blobs/$layer"
 	dcos compose down --purge
-	eventually 10 has_images shop/web 0
 	refused 'has no builds' dcos compose builds
+	eventually 10 has_images shop/web 0
 	eventually 20 not has_files -path "*/registry/blobs/$layer"
 	has_images builder 1
 	has_images chatty/web 1

@@ -113,6 +113,7 @@ test_builds_queue_and_are_cancelled() {
 	refused 'it was cancelled' dcos compose build &
 	first=$!
 	eventually 20 build_has_said begun
+	[ "$(stat -c %u "/proc/$(eventually 5 pgrep -fx 'sleep 1000')")" -gt 65535 ]
 	dcos compose build &
 	second=$!
 	eventually 10 newest_build '.progress == "waiting for build 1"'

@@ -86,6 +86,7 @@ static const struct { const char *name; const struct route *rows; bool front; } 
 /* Tables that the cluster's access control does not guard, as "FILE:NAME". */
 static const char *const other_tables[] = {
 	"roles/agent/simpleservice.c:routes",                        /* a task */
+	"roles/builder/relay.c:builder_relay_routes",                /* on the loopback of a task */
 	"roles/cli/up/control.c:control_routes",                     /* a Unix socket */
 	"roles/install/supervisor.c:routes",                         /* a Unix socket */
 	"roles/install/web/web.c:routes",                            /* before there is a cluster */

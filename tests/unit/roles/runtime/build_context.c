@@ -143,17 +143,31 @@ TEST(build_context, no_entry_leads_out_of_the_copy)
 TEST(build_context, bases_are_found_through_arguments_but_stages_are_not)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct dom *arguments = dom_new(&a, DOM_MAP), *found = dom_new(&a, DOM_LIST);
+	struct dom *arguments = dom_new(&a, DOM_MAP);
 	dom_put_text(arguments, "TAG", "2");
-	bases_find(STR("\xef\xbb\xbf"
-		       "ARG HOST=\"r.example\" TAG=1\r\n"
-		       "from --platform=$BUILDPLATFORM \\\r\n# a comment\r\n ${HOST}/base:$TAG as "
-		       "First\r\n"
-		       "FROM first\nFROM scratch\nFROM ${OTHER:-nginx}\nCOPY --from=0 a b\n"
-		       "COPY --chown=1 --from=tools a b\nRUN --mount=type=bind,from=data,target=/d "
-		       "x --from=no"),
-		   arguments, found);
-	EQ_STR(dom_json_text(&a, found), "[\"r.example/base:2\",\"nginx\",\"tools\",\"data\"]");
+	const struct dockerfile_reading found = bases_find(
+		&a,
+		STR("\xef\xbb\xbf"
+		    "ARG HOST=\"r.example\" TAG=1\r\n"
+		    "from --platform=$BUILDPLATFORM \\\r\n# a comment\r\n ${HOST}/base:$TAG as "
+		    "First\r\n"
+		    "FROM first\nFROM scratch\nFROM ${OTHER:-nginx}\nCOPY --from=0 a b\n"
+		    "COPY --chown=1 --from=tools a b\nRUN --mount=type=bind,from=data,target=/d "
+		    "x --from=no"),
+		arguments);
+	FALSE(found.mounts_stage);
+	EQ_STR(dom_json_text(&a, found.images),
+	       "[\"r.example/base:2\",\"nginx\",\"tools\",\"data\"]");
+}
+
+TEST(build_context, mounts_get_their_type)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct dockerfile_reading found = bases_find(
+		&a, STR("FROM a AS b\nRUN --mount=from=b --mount=type=cache x --mount=y"), NULL);
+	EQ_STR(found.text,
+	       "FROM a AS b\nRUN --mount=type=bind,from=b --mount=type=cache x --mount=y");
+	TRUE(found.mounts_stage);
 }
 
 TEST(build_context, mirrors_become_locations)
