@@ -8,13 +8,14 @@
 . tests/production/team.sh
 . tests/production/steps.sh
 . tests/production/albums_step.sh
+. tests/production/push_step.sh
 . tests/production/data_steps.sh
 . tests/production/tenant_step.sh
 . tests/production/mixed.sh
 . tests/production/promise_steps.sh
 
 routine=(release bad_releases drain crowd edge upgrade full_disks no_pulls power retire mistake tenant)
-steps="install reboot grow albums ${routine[*]} database_dies calm all_lost"
+steps="install reboot grow albums push ${routine[*]} database_dies calm all_lost"
 case ${STEP:-} in
 '') ;;
 install) steps=install ;;
