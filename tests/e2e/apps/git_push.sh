@@ -1,16 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `git push` to a strict cluster of three masters: failures, limits, previews, and a change of leader.
-# deep: the year has a push, and git_follow.sh the same deployment
+# deep: git_follow.sh has a push, and the same deployment
 # shellcheck disable=SC2016
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
+. tests/lib/builder.sh
 . tests/lib/git.sh
 exec </dev/null
 
 e2e_cluster=1
-start_cluster --masters 3 --agents 1 --public-agents 0 >/dev/null
+builder_image "$WORK/images"
+start_cluster --masters 3 --agents 1 --public-agents 0 --role-flag "agent.image-dir=$WORK/images" >/dev/null
 push_box >/dev/null 2>&1
 export GIT_SSL_CAINFO=$WORK/ca.crt
 curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
@@ -110,7 +112,7 @@ test_an_author_and_a_message_stay_text_from_a_shallow_clone() {
 	echo three >page
 	GIT_AUTHOR_NAME='$(id) %s' commit $'--force \e[2J"${KEY}"'
 	git clone -q --depth 1 "file://$PWD" ../shallow
-	git -C ../shallow push --force "$(git remote get-url dcos)" main
+	git -C ../shallow -c http.version=HTTP/1.1 push --force "$(git remote get-url dcos)" main
 	newest '.author == "$(id) %s" and .message == "--force ?[2J\"${KEY}\""'
 }
 
@@ -150,7 +152,22 @@ test_a_branch_gets_a_preview_without_the_secrets_of_production() {
 	dcos compose -p shop-previews token list --json | not grep previews
 }
 
+test_a_lone_Dockerfile_becomes_a_service_with_the_stored_variables() {
+	git init -q -b main "$WORK/notes"
+	cd "$WORK/notes"
+	builder_root root
+	printf '%s\r\n' 'FROM scratch' 'COPY root page /' 'EXPOSE 8000' 'CMD httpd -f -p $PORT' >Dockerfile
+	revise one
+	dcos compose remote --domain notes.example.com | grep '/git/notes.git$'
+	dcos compose -p notes env set WORD=stored
+	push "https://git:$(dcos compose -p notes token create laptop)@$(master_ip false)/git/notes.git" main
+	shows notes 'one stored'
+	dcos compose -p notes exec web wget -qO- http://127.0.0.1:8000/page | grep one
+}
+
 test_many_pushes_leave_few_files() {
+	# Over HTTP/2, some large pushes arrive damaged; see "Limits" in dist/docs/git.md.
+	export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=http.version GIT_CONFIG_VALUE_0=HTTP/1.1
 	cd "$WORK/shop"
 	for _ in {1..25}; do
 		head -c 1M /dev/urandom >photo
@@ -171,7 +188,7 @@ test_pushes_go_on_when_the_leader_is_lost_during_one() {
 	pusher=$!
 	eventually 20 shows shop 'five live'
 	leader=$(dirname "$WORK"/state/*/git)
-	dcos-node down --state-dir "$WORK/state" "${leader##*/}"
+	dcos-node down --state-dir "$WORK/state" --node "${leader##*/}"
 	not wait $pusher
 	eventually 20 git_state '.deployments[0].reason | contains("push again")'
 	eventually 20 inside web sh -c ': >/tmp/go'
