@@ -94,12 +94,19 @@ static void print_text_change(const char *field, struct str before, struct str a
 	print_lines('+', after);
 }
 
+/* In a Compose plan, a variable's reference to a secret is left out: the secret has its own row. */
+static yyjson_val *side_of(yyjson_val *row, const char *side)
+{
+	yyjson_val *value = yyjson_obj_get(row, side);
+	return json_at(row, "key") && json_at(value, "secret") ? NULL : value;
+}
+
 static void print_field(yyjson_val *row)
 {
-	yyjson_val *before = yyjson_obj_get(row, "before"), *after = yyjson_obj_get(row, "after");
+	yyjson_val *before = side_of(row, "before"), *after = side_of(row, "after");
 	const char *field = json_str(row, "key", json_str(row, "field", "")); /* key: of Compose */
-	if (json_at(row, "key") && !before != !after && json_at(before ? before : after, "secret"))
-		return; /* the secret itself has a row */
+	if (json_at(row, "key") && !before && !after)
+		return;
 	if (print_list_change(field, before, after))
 		return;
 	if (cstr_starts(field, "files") && str_ends(str_of(field), STR(".text")) &&

@@ -79,7 +79,10 @@ static int cmd_list(struct cli *c, struct err *e)
 	if (yyjson_arr_size(domains) > 0)
 		print_domains(domains);
 	else
-		puts("No app has a host name. Give it the labels HAPROXY_GROUP=external and "
+		puts("No service has a host name. Write `x-dcos: {domain: NAME}` in its Compose "
+		     "file,\n"
+		     "or run `dcos compose up --domain SERVICE=NAME`.\n"
+		     "A Marathon app takes the labels HAPROXY_GROUP=external and "
 		     "HAPROXY_0_VHOST=NAME.");
 	if (!json_bool(answer_json(&a), "enabled", false))
 		puts("\nAutomatic HTTPS is off. Run `dcos domain enable --contact EMAIL`.");

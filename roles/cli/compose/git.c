@@ -55,10 +55,16 @@ static int put(struct project *p, const struct dom *patch, struct answer *out, s
 	return call(p, PUT, GIT_API "/projects", "", patch, out, e);
 }
 
-/* The address that the user has set up, and not that of the master which has answered. */
+/*
+ * The address that the user has set up, and not that of the master which has answered. But a port
+ * beside the edge, which root on a server uses, is closed to laptops and forges.
+ */
 static const char *address_of(struct project *p, yyjson_val *project, const char *path_at)
 {
-	struct str url = str_of(p->cli->own_url ? p->cli->own_url : p->cli->urls[0]);
+	const char *own = p->cli->own_url ? p->cli->own_url : p->cli->urls[0];
+	struct url parsed;
+	const bool skips_edge = url_parse(own, &parsed) && parsed.port != 80 && parsed.port != 443;
+	struct str url = str_of(skips_edge ? json_str(project, "publicUrl", own) : own);
 	url.len -= str_ends(url, STR("/"));
 	return arena_printf(&p->facts, STR_FMT "%s", STR_ARG(url), json_str(project, path_at, ""));
 }

@@ -21,8 +21,9 @@
 struct release_watch {
 	struct project *project;
 	const struct dom *order;
-	bool only_checks; /* nothing is shown but refusals */
-	yyjson_val *plan; /* that has been shown; in the project's `facts` */
+	bool only_checks;            /* nothing is shown but refusals */
+	yyjson_val *plan;            /* that has been shown; in the project's `facts` */
+	const struct dom *variables; /* that a new release stores or removes; or NULL */
 	int64_t start_us, end_us;
 	struct progress progress;
 };
@@ -95,7 +96,8 @@ static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 			     json_str(service, "service", NULL));
 	print_infos(p, plan);
 	(void)print_changes(json_at(plan, "changes"));
-	if (!json_at(plan, "changes.0") && !dom_true(w->order, "recreate"))
+	if (!json_at(plan, "changes.0") && !dom_true(w->order, "recreate") &&
+	    !dom_first(w->variables))
 		puts("Nothing to change");
 	yyjson_arr_foreach(json_at(plan, "restarts"), i, n, service)
 		printf(p->cli->flags.dry_run ? "%s would be restarted\n" : "Restarting %s\n",
@@ -164,6 +166,10 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 	if (project_fetch(p, &(struct err){ 0 }) == 0)
 		relay_warnings(p, w->plan);
 	if (cstr_eq(state, RELEASE_SUCCEEDED)) {
+		dom_each(w->variables, variable)
+			printf("%s %s\n", dom_is(variable, DOM_NULL) ? "Removed" : "Stored",
+			       variable->key);
+		(void)fflush(stdout);
 		(void)fprintf(stderr, "Done: %s.\n", reason);
 		if (number > 0)
 			printf("This is release %lld of %s\n", number, p->name);
@@ -282,8 +288,10 @@ static int release_on_master(struct release_watch *w, struct err *e)
 	long long restores = (long long)json_int(answer, "restores", 0);
 	if (!json_at(answer, "plan"))
 		return client_explain(a.status, a.body, e);
-	if (a.status == 201)
+	if (a.status == 201) {
 		note_way_back(p, json_int(release, "number", 0));
+		w->variables = dom_find(w->order, "variables");
+	}
 	if (restores > 0 && a.status < 400)
 		printf(release && a.status == 200 ? "Release %lld runs already; `dcos compose "
 						    "releases` lists the others\n"

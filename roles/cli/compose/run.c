@@ -4,7 +4,7 @@
 
 #include "net/base/rnd.h"
 #include "roles/cli/commands/exec.h"
-#include "roles/cli/compose/project_int.h"
+#include "roles/cli/compose/deployed.h"
 #include "roles/cli/progress.h"
 #include "roles/compose/load/canon.h"
 #include "roles/compose/load/model.h"
@@ -125,7 +125,7 @@ static void apply_flags(struct project *p, struct dom *service)
 }
 
 /* Starts what the service needs and the cluster lacks. It updates nothing. */
-static int start_dependencies(struct project *p, struct err *e)
+static int start_dependencies(struct project *p, bool has_files, struct err *e)
 {
 	struct dom *missing = dom_copy(p->named);
 	compose_model_add_needed(&p->compose, missing);
@@ -134,20 +134,42 @@ static int start_dependencies(struct project *p, struct err *e)
 		if (json_int(project_app(p, name->text), "instances", 0) > 0)
 			dom_remove(missing, name);
 	p->to.services = missing;
-	return missing->first && !p->cli->flags.compose.no_deps ? project_up(p, e) : 0;
+	if (!missing->first || p->cli->flags.compose.no_deps)
+		return 0;
+	if (has_files)
+		return project_up(p, e);
+	const char *name = missing->first->text;
+	if (!project_app(p, name))
+		return err_set(e, E_CONFLICT,
+			       "%s is needed, and is not deployed; deploy it, or add --no-deps",
+			       name);
+	return err_set(e, E_CONFLICT,
+		       "%s is needed, and is stopped; run `%s start %s`, or add --no-deps", name,
+		       project_command(p), name);
 }
 
-static int create(struct project *p, const char *id, struct err *e)
+static int find_images(struct project *p, bool has_files, struct err *e)
+{
+	const int rc = project_find_images(p, e);
+	if (rc == E_NOTFOUND && !has_files &&
+	    dom_find(dom_find(p->services, p->named->first->text), "build"))
+		return err_set(e, rc,
+			       "%s has not been built; run this command in the project's directory",
+			       p->named->first->text);
+	return rc;
+}
+
+static int create(struct project *p, bool has_files, const char *id, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	if (project_survey(p, e) != 0 || start_dependencies(p, e) != 0)
+	if (project_survey(p, e) != 0 || start_dependencies(p, has_files, e) != 0)
 		return e->code;
 	if (p->cli->interrupted)
 		return err_set(e, E_CLOSED, "the command was not started");
 	apply_flags(p, dom_find(p->services, p->named->first->text));
 	p->to.services = p->named;
 	p->to.one_off = true;
-	if (project_find_images(p, e) != 0 || project_report(p, e) != 0 ||
+	if (find_images(p, has_files, e) != 0 || project_report(p, e) != 0 ||
 	    project_build_images(p, e) != 0)
 		return e->code;
 	struct dom *app = dom_first(dom_find(compose_translate(&p->compose, &p->to), "apps"));
@@ -162,12 +184,12 @@ static int create(struct project *p, const char *id, struct err *e)
 }
 
 /* Standard output is the command's alone. */
-static int create_quietly(struct project *p, const char *id, struct err *e)
+static int create_quietly(struct project *p, bool has_files, const char *id, struct err *e)
 {
 	AUTO_FD int output = dup(STDOUT_FILENO);
 	if (output < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
 		return err_sys(e, "redirect the output");
-	int rc = create(p, id, e);
+	int rc = create(p, has_files, id, e);
 	(void)fflush(stdout);
 	return dup2(output, STDOUT_FILENO) < 0 ? err_sys(e, "restore the output") : rc;
 }
@@ -200,19 +222,35 @@ static int attend(struct cli *c, const char *id, struct err *e)
 	return err_set(e, E_CLOSED, "interrupted");
 }
 
+/* Where there are no files, -p means the project's current release. */
+static int open_project(struct project *p, struct cli *c, bool *out_has_files, struct err *e)
+{
+	const struct cli_flags *f = &c->flags;
+	const int rc = project_open(p, c, NEEDS_FILES, 1, e);
+	*out_has_files = rc == 0;
+	if (rc != E_NOTFOUND || !f->compose.project || f->compose.files || f->compose.env_files ||
+	    f->compose.directory || f->compose.build)
+		return rc;
+	project_close(p);
+	*p = (struct project){ 0 };
+	*e = (struct err){ 0 };
+	return deployed_open(p, c, e);
+}
+
 int compose_cmd_run(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
 	AUTO_ANSWER struct answer removal = { 0 };
 	struct err left = { 0 };
 	char uuid[37];
-	if (project_open(&p, c, NEEDS_FILES, 1, e) != 0)
+	bool has_files;
+	if (open_project(&p, c, &has_files, e) != 0)
 		return e->code;
 	c->flags.tty = wants_terminal(c);
 	rnd_uuid4(uuid);
 	AUTO_FREE char *id =
 		xasprintf("%s-run-%.8s", compose_id(&p.compose, p.to.group, c->args[0]), uuid);
-	if (create_quietly(&p, id, e) != 0)
+	if (create_quietly(&p, has_files, id, e) != 0)
 		return cli_wait_result(c, e->code);
 	if (c->flags.compose.detach) {
 		puts(id);

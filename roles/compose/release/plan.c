@@ -194,6 +194,8 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	plan_check_sites(p, exposed);
 	if (p->in->kind != RELEASE_ROLLBACK)
 		plan_check_shared_files(p);
+	else if (yyjson_arr_size(p->changes) > 0)
+		plan_warn_of_data(p);
 	plan_warn_of_differences(p);
 	if (!p->compose.failed)
 		plan_make_steps(p);

@@ -30,6 +30,7 @@ void plan_define_variables(struct release_plan *p);
 
 /* restore.c */
 void plan_define_restored(struct release_plan *p);
+void plan_warn_of_data(struct release_plan *p);
 
 /* differences.c */
 void plan_find_differences(struct release_plan *p, yyjson_val *compared);

@@ -80,6 +80,20 @@ static void note_data(struct release_plan *p, const struct dom *app, yyjson_val 
 	}
 }
 
+void plan_warn_of_data(struct release_plan *p)
+{
+	yyjson_val *old;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(p->in->restored.result, "apps"), i, n, old) {
+		const char *id = json_str(old, "id", "");
+		const struct dom *app = plan_definition(p, id);
+		if (app)
+			note_data(p, app, compose_find_app(&p->to, id));
+		else /* a step that is skipped */
+			note_data(p, dom_json_read(&p->compose.arena, old), NULL);
+	}
+}
+
 /* It is unclear whether such a change is what the user wants undone, or is itself a way back. */
 static void check_choice(struct release_plan *p)
 {
@@ -115,16 +129,12 @@ void plan_define_restored(struct release_plan *p)
 				"the service %s is not of this project any more; replace it with "
 				"--force",
 				json_str(old, "id", ""));
-		struct dom *app = dom_json_read(a, old);
-		if (skips_step(p, service, old)) {
-			note_data(p, app, NULL);
+		if (skips_step(p, service, old))
 			continue;
-		}
-		dom_put(p->apps, NULL, app);
+		struct dom *app = dom_put(p->apps, NULL, dom_json_read(a, old));
 		pin_image(p, app, row);
 		adapt(app, running);
 		keep_running(app, running);
-		note_data(p, app, running);
 	}
 	yyjson_arr_foreach(p->to.apps, i, n, running) {
 		const char *service = plan_service_of(p, running);

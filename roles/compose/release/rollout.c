@@ -163,6 +163,12 @@ static int refuse(struct rollout *r)
 		compose_fail(c, NULL,
 			     "the project would be %s (for a tenant's group, add --group): %s",
 			     r->in->group, reworded(r, &r->latest, complaint(r)));
+	else if (cstr_starts(json_str(r->answer, "missing.resource", ""), "dcos:host:port:") &&
+		 strstr(complaint(r), "`expose`"))
+		compose_fail(c, NULL,
+			     "use `expose` in place of `ports`, unless the port itself must be "
+			     "public. %s",
+			     reworded(r, &r->latest, complaint(r)));
 	else
 		compose_fail(c, NULL, "%s", reworded(r, &r->latest, complaint(r)));
 	return planned(r);

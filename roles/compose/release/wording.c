@@ -38,6 +38,8 @@ static const struct wording_pair phrases[] = {
 	{ "container.volumes.external",             "driver_opts" },
 	{ "resourceLimits.mem",                     "mem_limit" },
 	{ "without the field networks",             "without network_mode and x-dcos.reach" },
+	{ "publish takes port",                     "'ports' takes port" },
+	{ "a domain, and in Compose `expose`",      "a domain" },
 	{ "set runOnce",                            "use service_completed_successfully" },
 	{ "App is locked by",                       "The service is locked by" },
 };

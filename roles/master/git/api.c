@@ -3,12 +3,15 @@
  * Whoever may read a project's group sees what is deployed. Logs, variables and the webhook's secret
  * are for those who may also update the group. Nobody is shown a token.
  */
+#include "net/base/parse.h"
+#include "roles/master/domains/domains.h"
 #include "roles/master/git/git_int.h"
 #include "roles/master/git/model/forge.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/node/access/permissions.h"
+#include "roles/node/machine/public_ip.h"
 
 #define PERMISSION "dcos:adminrouter:service:marathon"
 
@@ -92,6 +95,19 @@ static void put_deployments(struct http_req *r, const struct git_project *p, boo
 	}
 }
 
+/* Where the edge leads to this API; NULL if this master is no server. */
+static const char *public_url(struct arena *a, const struct master *m)
+{
+	char ip[INET_ADDRSTRLEN];
+	if (!m->config.edge_dir)
+		return NULL;
+	for (struct str rest = str_of(domains_bundle(m->domains)->names), name;
+	     parse_item(&rest, &name);)
+		if (!str_starts(name, STR("*")))
+			return arena_printf(a, "https://" STR_FMT, STR_ARG(name));
+	return arena_printf(a, "https://%s", public_ip_read(&m->node, ip) ? ip : m->node.ip);
+}
+
 static void project_get(struct http_req *r)
 {
 	const struct git_project *p = find(r, MAY_READ, project_get);
@@ -103,6 +119,7 @@ static void project_get(struct http_req *r)
 	struct dom *out = copy_for(r, dom_find(p->record, "settings"));
 	struct dom *repository = dom_find(out, "repository"), *previews = dom_find(out, "previews");
 	dom_put_text(out, "id", p->id);
+	dom_put_text(out, "publicUrl", public_url(&r->arena, ((struct git *)r->arg)->master));
 	dom_put_text(out, "remotePath", arena_printf(&r->arena, "/git%s.git", p->id));
 	dom_remove(previews, sees_secrets ? NULL : dom_find(previews, "variables"));
 	if (repository)

@@ -10,6 +10,7 @@ struct source_answer {
 	uint8_t key[SEAL_KEY_BYTES];
 	char *project;
 	struct release_part source, variables;
+	bool is_whole; /* the source is wanted as it was sent */
 	struct buf out;
 	struct jw w;
 	struct err failure;
@@ -31,6 +32,13 @@ void sources_write_variables(struct jw *w, yyjson_val *variables)
 	jw_end(w);
 }
 
+static void write_whole(struct jw *w, yyjson_val *source)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	json_write(&text, source, false);
+	jw_raw(w, "source", buf_view(&text));
+}
+
 static void source_work(struct work *w)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -39,7 +47,9 @@ static void source_work(struct work *w)
 	if (stored_unpack(s->key, s->project, &s->source, &a, &source, &s->failure) != 0 ||
 	    stored_unpack(s->key, s->project, &s->variables, &a, &variables, &s->failure) != 0)
 		return;
-	if (source)
+	if (source && s->is_whole)
+		write_whole(&s->w, source);
+	else if (source)
 		source_files_write(source, json_at(variables, "shell"), &s->w, "source");
 	sources_write_variables(&s->w, variables);
 	jw_end(&s->w);
@@ -78,6 +88,7 @@ void sources_reply(struct projects *ps, struct http_req *r, const struct dom *re
 		.req = r, .project = xstrdup(dom_text(record, "id", "")), .out = *w->out, .w = *w
 	};
 	*w->out = (struct buf)BUF_INIT;
+	s->is_whole = str_eq(http_query(r, "whole"), STR("true"));
 	s->w.out = &s->out;
 	memcpy(s->key, ps->key, sizeof(s->key));
 	r->user = s;

@@ -133,6 +133,55 @@ test_domains_change_without_the_files() {
 	expect 422 POST $API/releases '{"name": "shop", "domains": ["wbe=a.example.com"]}'
 }
 
+test_a_second_clone_waits_for_its_database() {
+	project notes <<'END'
+x-box: &box {image: $BOX, init: true}
+services:
+  db:
+    <<: *box
+    command: sh -c 'sleep 1; echo ready >/rows/index.html; exec httpd -f -h /rows'
+    healthcheck: {test: "wget -qO- 127.0.0.1", interval: 1s}
+    volumes: ["rows:/rows"]
+  web:
+    <<: *box
+    command: sh -c 'wget -qO- db >>/uploads/seen 2>&1; exec httpd -f'
+    healthcheck: {test: "true"}
+    environment: ["WORD=${WORD:-hello}", KEY]
+    volumes: ["uploads:/uploads", "./logo:/logo:ro"]
+    depends_on: {db: {condition: service_healthy}}
+  report: {build: ., command: "sh -c 'echo $KEY'", x-dcos: {schedule: "0 3 29 2 *"}}
+volumes: {rows: , uploads: }
+END
+	dcos compose env set KEY=live | tee "$WORK/said"
+	said '^Stored KEY$'
+	not said 'Nothing to change'
+	printf '\xff\x00' >logo
+	dcos-node image build -t master.mesos:5000/notes/report --push --own-registry 192.168.65.90:5000 "$WORK/box"
+	up
+	clone notes trial --with-data -e KEY=test
+	dcos compose env set WORD=bonjour | tee "$WORK/said"
+	said 'environment.WORD: "hello"$'
+	not said secret
+	clone notes trial --with-data -e WORD=again
+	in_web trial 'cat /uploads/seen' | xargs | diff - <(echo ready ready ready)
+}
+
+test_run_takes_the_current_release_where_there_are_no_files() {
+	cd /
+	[ "$(OWN=mine dcos compose -p notes run -e OWN web sh -c 'echo $WORD $OWN $(stat -c %s /logo)')" = 'bonjour mine 2' ]
+	[ "$(dcos compose -p notes run report)" = live ]
+	[ "$(dcos compose -p trial run report)" = test ]
+	dcos compose -p notes rollback 3 2>&1 | not grep 'not rolled back'
+	dcos compose -p notes rollback 2 2>&1 | grep 'the data in /notes/rows is not rolled back'
+	[ "$(dcos compose -p notes run web sh -c 'echo $WORD')" = hello ]
+	refused wbe dcos compose -p notes run wbe
+	refused 'has no files of ntoes' dcos compose -p ntoes run web
+	dcos compose -p trial stop db
+	refused 'run `dcos compose -p trial start db`' dcos compose -p trial run web
+	dcos compose -p trial start db
+	dcos domain list | grep '^No service has a host name.*x-dcos'
+}
+
 test_only_who_may_change_a_project_gets_its_files_and_data() {
 	local token
 	cd "$WORK/shop"

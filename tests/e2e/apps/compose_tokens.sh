@@ -61,6 +61,7 @@ x-dcos: {reach: [outside, link-local]}|reach:link-local
 x-dcos: {domain: a.test, edge: {FORWARD_AUTH: "/blog/login:/verify"}}|share:/blog/login
 ports: ["8001:80"]|port:8001
 END
+	said '^Error: use `expose` in place of `ports`'
 	eval "$(grep -o 'dcos security org users grant .* full' "$WORK/said")"
 	with ci up --dry-run
 	refused 'not authorized' with ci up -p blog

@@ -100,6 +100,10 @@ test_the_edge_may_only_bind_ports() {
 	not setpriv --reuid 65534 --regid 65534 --clear-groups cat /run/edge-m1/bundle.json
 }
 
+test_the_git_remote_is_the_public_address() {
+	dcos compose -p notes remote | grep -Ex 'https://10\.9\.0\.[0-9]+/git/notes.git'
+}
+
 test_a_refusal_is_shown_and_new_settings_mend_it() {
 	define /shop shop.example,www.shop.example
 	eventually 10 domain www.shop.example '.state == "failed" and (.failure | test("external ?account"; "i"))'
@@ -112,6 +116,7 @@ test_a_refusal_is_shown_and_new_settings_mend_it() {
 		eventually 10 visit $m www.shop.example
 		eventually 10 visit $m dcos.example /metadata | jq -e .CLUSTER_ID
 	done
+	[ "$(dcos compose -p notes remote)" = https://dcos.example/git/notes.git ]
 	dcos domain list | grep -E '^shop.example +/shop +valid +20[0-9-]{8} '
 }
 

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A project as its current release has it, for a user who does not have the files. */
+#pragma once
+
+#include "roles/cli/compose/project_int.h"
+
+/*
+ * Like project_open, with the release's files and variables. The first argument is a service, which
+ * gets the released image. Such a project is not for project_up.
+ */
+int deployed_open(struct project *p, struct cli *c, struct err *e);
