@@ -45,10 +45,10 @@ void take_over_announce(const char *address)
 
 void take_over_explain(void)
 {
-	printf("After the recovery, the volumes of lost nodes come from their second copy or last "
-	       "backup,\nwithout what was written since. Switch the lost server off first, if it "
-	       "may still "
-	       "run.\n");
+	printf("After the recovery, the volumes of lost nodes come from their standby, second copy "
+	       "or last\n"
+	       "backup, without what was written since. Switch the lost server off first, if it "
+	       "may still run.\n");
 	(void)fflush(stdout);
 }
 
@@ -85,8 +85,8 @@ static bool is_reported_lost(yyjson_val *volume, yyjson_val *problems)
 }
 
 struct lost_volumes {
-	size_t count;
-	size_t doubtful; /* of these: its machine may run, and its agent reconnect at any moment */
+	size_t count;    /* without standbys, which their keepers build anew */
+	size_t doubtful; /* its machine may run, and its agent reconnect at any moment */
 };
 
 static int look_for_lost(struct lost_volumes *out, struct err *e)
@@ -99,7 +99,7 @@ static int look_for_lost(struct lost_volumes *out, struct err *e)
 		return e->code;
 	*out = (struct lost_volumes){ 0 };
 	yyjson_arr_foreach(volumes, i, count, volume) {
-		out->count += is_lost(volume);
+		out->count += is_lost(volume) && !json_at(volume, "standby_of");
 		out->doubtful += is_lost(volume) && !is_reported_lost(volume, problems);
 	}
 	return 0;
@@ -116,6 +116,18 @@ static int find_lost(int64_t patience_us, struct lost_volumes *out, struct err *
 	return e->code;
 }
 
+/* The node of the volume's standby or second copy, or NULL. */
+static const char *node_of_copy(yyjson_val *volumes, yyjson_val *v)
+{
+	yyjson_val *other;
+	size_t i, count;
+	yyjson_arr_foreach(volumes, i, count, other)
+		if (cstr_eq(json_str(other, "standby_of", NULL), json_str(v, "name", "")) &&
+		    cstr_eq(json_str(other, "state", NULL), "READY"))
+			return json_str(other, "node", NULL);
+	return json_at(v, "copy_id") ? json_str(v, "replicas.0.place", NULL) : NULL;
+}
+
 /* A volume whose copy does not take over stays lost, and the restore then names it. */
 static int take_over_copies(struct arena *a, struct err *e)
 {
@@ -125,12 +137,10 @@ static int take_over_copies(struct arena *a, struct err *e)
 	if (ask_json(a, DCOS("volume", "list", "--json"), &volumes, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(volumes, i, count, v) {
-		const char *copy = json_str(v, "copy_id", ""),
-			   *node = json_str(v, "replicas.0.place", "");
-		if (is_lost(v) && copy[0] && node[0] && !map_put_c(&tried, copy, v))
-			(void)program_run_dcos(
-				DCOS("volume", "takeover", "--yes", json_str(v, "id", ""), node),
-				NULL, e);
+		const char *id = json_str(v, "id", ""), *node = node_of_copy(volumes, v);
+		if (is_lost(v) && node && !map_put_c(&tried, json_str(v, "copy_id", id), v))
+			(void)program_run_dcos(DCOS("volume", "takeover", "--yes", id, node), NULL,
+					       e);
 	}
 	map_fini(&tried);
 	return 0;

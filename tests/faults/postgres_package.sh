@@ -79,6 +79,8 @@ test_an_asynchronous_standby_takes_over_only_by_command() {
 	cut_off "$old"
 	eventually 20 has_problem takeover-needed
 	refused 'has a standby' dcos backup restore --yes
+	refused 'volume takeover /postgresql' dcos backup restore /postgresql
+	eventually 10 explains /postgresql 'dcos volume takeover /postgresql:'
 	dcos volume takeover --yes /postgresql | grep 'Commits after .* are lost'
 	runs_on "$next" /postgresql
 	sql_is 'SELECT max(id) FROM orders' 4

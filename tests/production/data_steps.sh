@@ -23,6 +23,7 @@ step_retire() {
 	old=$(server_of /shop/db)
 	add_server s4
 	keep_backups_on s4
+	dcos backup create
 	leave "$old"
 	# shellcheck disable=SC2046
 	site_points_to $(others "$old")

@@ -160,31 +160,74 @@ static int cmd_remove(struct cli *c, struct err *e)
 	return run(c, o, NULL, e);
 }
 
-static int print_affected(struct cli *c, const char *word, struct err *e)
+/* Whether the leader would refuse to restore this lost volume, in favour of a takeover. */
+static bool has_copy(yyjson_val *all, yyjson_val *v)
 {
-	AUTO_ANSWER struct answer a = { 0 };
-	yyjson_val *v;
+	yyjson_val *other;
 	size_t i, n;
-	if (cli_volumes_get(c, word, &a, e) != 0)
+	yyjson_arr_foreach(all, i, n, other)
+		if (cstr_eq(json_str(other, "standby_of", NULL), json_str(v, "name", "")) &&
+		    cstr_eq(json_str(other, "state", NULL), "READY"))
+			return true;
+	return json_at(v, "copy_id") && json_at(v, "replicas.0.place");
+}
+
+static bool print_if_lost(yyjson_val *v)
+{
+	const char *name = json_str(v, "name", ""), *node = json_str(v, "node", "");
+	if (cstr_eq(json_str(v, "state", NULL), "MISSING"))
+		printf("%s is missing on %s.\n", name, node);
+	else if (cstr_eq(json_str(v, "state", NULL), "UNREACHABLE"))
+		printf("%s is on %s, which does not answer but may still be running.\n", name,
+		       node);
+	else
+		return false;
+	return true;
+}
+
+static void print_last_backup(const struct cli *c, yyjson_val *v)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	int64_t backup_us = json_int(v, "backup_us", 0);
+	if (backup_us != 0 && !c->flags.at && !c->flags.backup && !c->flags.backup_store)
+		printf("The last backup of %s is %s old.\n", json_str(v, "name", ""),
+		       amounts_age(&a, time_unix_us() - backup_us));
+}
+
+/* Fails if all affected volumes are left out for their copies. */
+static int print_affected(struct cli *c, const char *word, bool *out_left_out, struct err *e)
+{
+	AUTO_ANSWER struct answer named = { 0 }, all = { 0 };
+	const bool insists = word && (c->flags.backup || c->flags.at || c->flags.to);
+	yyjson_val *v;
+	size_t i, n, offered = 0;
+	if (cli_volumes_get(c, NULL, &all, e) != 0 ||
+	    (word && cli_volumes_get(c, word, &named, e) != 0))
 		return e->code;
-	yyjson_arr_foreach(json_at(answer_json(&a), "volumes"), i, n, v) {
-		const char *name = json_str(v, "name", ""), *node = json_str(v, "node", "");
-		if (json_at(v, "standby_of"))
+	yyjson_val *volumes = json_at(answer_json(&all), "volumes");
+	yyjson_val *affected = word ? json_at(answer_json(&named), "volumes") : volumes;
+	yyjson_arr_foreach(affected, i, n, v) {
+		const char *name = json_str(v, "name", "");
+		if (json_at(v, "standby_of") || cstr_eq(json_str(v, "state", NULL), "TRASH"))
 			continue;
-		if (cstr_eq(json_str(v, "state", NULL), "MISSING"))
-			printf("%s is missing on %s.\n", name, node);
-		else if (cstr_eq(json_str(v, "state", NULL), "UNREACHABLE"))
-			printf("%s is on %s, which does not answer but may still be running.\n",
-			       name, node);
-		else if (!word)
-			continue;
-		AUTO_ARENA struct arena arena = ARENA_INIT;
-		int64_t backup_us = json_int(v, "backup_us", 0);
-		if (backup_us != 0 && !c->flags.at && !c->flags.backup && !c->flags.backup_store)
-			printf("The last backup of %s is %s old.\n", name,
-			       amounts_age(&arena, time_unix_us() - backup_us));
+		const bool is_lost = print_if_lost(v);
+		if (is_lost && !insists && has_copy(volumes, v)) {
+			printf("%s is left out; to go on with its copy, run `dcos volume takeover "
+			       "%s`.\n",
+			       name, name);
+			*out_left_out = true;
+		} else if (is_lost || word) {
+			print_last_backup(c, v);
+			offered++;
+		}
 	}
-	return 0;
+	if (offered > 0 || !*out_left_out)
+		return 0;
+	return err_set(e, E_CONFLICT,
+		       "%s has a standby or second copy, which a restore would discard; run `dcos "
+		       "volume takeover %s`, or %schoose a backup with --backup",
+		       word ? word : "each lost volume", word ? word : "VOLUME",
+		       word ? "" : "name the volume and ");
 }
 
 /* The client, the servers and the database's own messages may each have another time zone. */
@@ -219,10 +262,13 @@ static int cmd_restore(struct cli *c, struct err *e)
 			       .to = c->flags.to,
 			       .node = c->flags.node,
 			       .backup = c->flags.backup };
-	const char *what = o.volume ? o.volume : "every volume that is unreachable or missing";
+	bool left_out = false;
 	if ((c->flags.at && read_time(c->flags.at, &o, e) != 0) ||
-	    print_affected(c, o.volume, e) != 0)
+	    print_affected(c, o.volume, &left_out, e) != 0)
 		return e->code;
+	const char *lost = left_out ? "the lost volumes that have no copy"
+				    : "every volume that is unreachable or missing";
+	const char *what = o.volume ? o.volume : lost;
 	if (cli_volumes_confirm(
 		    c, e, "Restore %s from a backup? Its apps will not see what was written since.",
 		    o.to ? o.to : what) != 0)

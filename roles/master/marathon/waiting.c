@@ -130,11 +130,28 @@ static bool over_quota(struct buf *out, const struct app *app)
 	return over > 0;
 }
 
+/* For volumes on an absent node, which are unadmitted if they have a copy. `reservation` may be NULL. */
+static bool advise_takeover(struct buf *out, const struct app *app, const char *reservation)
+{
+	static const char advice[] = "if that node is gone, run `dcos volume takeover";
+	const struct volume_index *x = app->ma->master->volumes;
+	const struct volume_mounts *mounts = &app->spec->mounts;
+	for (size_t i = 0; i < mounts->count; i++)
+		if (volume_index_is_unadmitted(x, mounts->rows[i].name)) {
+			buf_printf(out, "; %s %s`", advice, mounts->rows[i].name);
+			return true;
+		}
+	if (!reservation || app->spec->volume_count == 0 || !volume_index_is_unadmitted(x, reservation))
+		return false;
+	buf_printf(out, "; %s %s:%s`", advice, app->id, app->spec->volumes[0].path);
+	return true;
+}
+
 /* Whether so many of its volumes are on unusable agents that an instance has none to use. */
 static bool waits_for_volume(struct buf *out, const struct app *app)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *host = NULL, *trouble = NULL;
+	const char *host = NULL, *trouble = NULL, *troubled = NULL;
 	int64_t usable = 0;
 	bool gone = false, silent = false;
 	if (app->spec->volume_count == 0 || !reservations_suffice(app))
@@ -156,6 +173,7 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 		gone |= !mesos_agent_address(app->ma->master->mesos, rv->agent_id, &at, &(const char *){ NULL });
 		silent |= mesos_agent_is_silent(app->ma->master->mesos, rv->agent_id);
 		trouble = why ? why : trouble;
+		troubled = why ? rv->id : troubled;
 	}
 	if (usable >= app->to_launch)
 		return false;
@@ -164,6 +182,8 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 	else
 		buf_printf(out, "%lld instances are waiting for a volume", (long long)app->to_launch);
 	buf_printf(out, " on %s, which %s", host, trouble);
+	if ((gone || silent) && advise_takeover(out, app, troubled))
+		return true;
 	if (gone)
 		buf_puts(out, "; `dcos backup restore` brings it back, `dcos volume remove` gives it up");
 	else if (silent)
@@ -282,12 +302,14 @@ static void waiting_for_machine(struct buf *out, const struct app *app, const st
 	buf_printf(out, "machine %s does not answer: ", i->host);
 	f->replace_us = app->spec->unreachable_kept ? 0 : i->since_us + patience;
 	if (app->spec->unreachable_kept)
-		buf_printf(out, "its instance waits for it, since its unreachableStrategy is disabled%s",
-			   app->spec->volume_count + app->spec->mounts.count > 0 ? VOLUME_RESTORE_HINT : "");
+		buf_puts(out, "its instance waits for it, since its unreachableStrategy is disabled");
 	else if (left > 0)
 		buf_printf(out, "its instance is replaced elsewhere in %lld s, unless it returns", (long long)((left + SEC - 1) / SEC));
 	else
 		buf_puts(out, "its instance is being replaced elsewhere");
+	if (app->spec->unreachable_kept && app->spec->volume_count + app->spec->mounts.count > 0 &&
+	    !advise_takeover(out, app, i->reservation))
+		buf_puts(out, VOLUME_RESTORE_HINT);
 }
 
 /* Appends why an old instance does not end, if its machine is lost. */

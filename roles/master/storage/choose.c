@@ -5,6 +5,9 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/storage/storage_int.h"
 
+/* Free space changes all the time. Less than this part more must not overturn a plan's choice. */
+#define NOTABLE_PART 16
+
 struct agent_choice {
 	struct storage *storage;
 	const volume_Call *call;
@@ -101,8 +104,8 @@ static bool consider(void *arg, const mesos_v1_AgentInfo *info,
 		return true;
 	bool fits = check_disks(c, info, &c->refusal) == 0 &&
 		    check_fit(c, info, free_, &c->refusal) == 0;
-	bool better =
-		!c->best || (fits != c->best_fits ? fits : has->report.free_bytes > c->best_bytes);
+	bool is_roomier = has->report.free_bytes - c->best_bytes > c->best_bytes / NOTABLE_PART;
+	bool better = !c->best || (fits != c->best_fits ? fits : is_roomier);
 	if (better && (fits || call->any)) {
 		c->best = id;
 		c->best_fits = fits;

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds what puts data at risk. */
 #include "roles/master/mesos/volumes.h"
+#include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/disk_space.h"
 #include "roles/terminal/amounts.h"
 
-#define OVERDUE_US      (6 * HOUR)
-#define FREEZE_US       (5 * SEC)
-#define LOW_DISK_PART   10 /* a disk is short when less than this part of it is free */
-#define RESTORE_COMMAND "`dcos backup restore`"
+#define OVERDUE_US       (6 * HOUR)
+#define NEW_STORE_US     (15 * SEC) /* for a person to begin its first backup */
+#define FREEZE_US        (5 * SEC)
+#define LOW_DISK_PART    10 /* a disk is short when less than this part of it is free */
+#define RESTORE_COMMAND  "`dcos backup restore`"
+#define TAKEOVER_COMMAND "dcos volume takeover"
 
 /* Whether the copy was replaced while unreachable, by files that lack some of its writes. */
 static bool has_diverged(struct storage *s, struct arena *a, const volume_Volume *v)
@@ -60,17 +63,34 @@ static void offer_restore(struct problem_list *l, struct problem *p, const volum
 	problems_offer(l, p, restore);
 }
 
-static void add_lost(struct problem_list *l, const volume_Volume *v)
+static struct remedy takeover_of(struct arena *a, const volume_Volume *v)
+{
+	return (struct remedy){
+		.summary = arena_printf(a, "go on with the copy of %s", v->name),
+		.steps[0].run =
+			arena_printf(a, TAKEOVER_COMMAND " --yes %s", remedy_word(a, v->name)),
+		.loses = "writes that have not reached the copy",
+	};
+}
+
+static void add_lost(struct problem_list *l, const struct volume_list *all, const volume_Volume *v)
 {
 	const char *cause =
 		v->state == volume_Volume_State_MISSING
 			? arena_printf(&l->arena, "the volume's files are not on %s", v->node)
 			: "the volume's node was removed from the cluster; if its disk is "
 			  "intact, install that machine again";
-	offer_restore(l, problems_add(l, PROBLEM_VOLUME_LOST, v->name, "%s", cause), v);
+	struct problem *p = problems_add(l, PROBLEM_VOLUME_LOST, v->name, "%s", cause);
+	if (fallback_has_copy(all, v)) {
+		p->remedy = arena_printf(&l->arena, "run `" TAKEOVER_COMMAND " %s`", v->name);
+		problems_offer_instead(l, p, takeover_of(&l->arena, v));
+	} else {
+		offer_restore(l, p, v);
+	}
 }
 
-static void check_volume(struct storage *s, struct problem_list *l, const volume_Volume *v)
+static void check_volume(struct storage *s, struct problem_list *l, const struct volume_list *all,
+			 const volume_Volume *v)
 {
 	const char *host, *ip;
 	if (map_find_c(&s->locks, select_key(v)) || v->standby_of)
@@ -82,7 +102,7 @@ static void check_volume(struct storage *s, struct problem_list *l, const volume
 	if (v->state == volume_Volume_State_MISSING ||
 	    (v->state == volume_Volume_State_UNREACHABLE &&
 	     !mesos_agent_address(s->master->mesos, v->agent_id, &host, &ip)))
-		add_lost(l, v);
+		add_lost(l, all, v);
 	else if (v->state != volume_Volume_State_UNKNOWN || v->empty)
 		return;
 	else if (has_diverged(s, &l->arena, v))
@@ -121,19 +141,18 @@ static void explain_cut_off(struct storage *s, struct problem_list *l, const cha
 		blame_network(l, master);
 }
 
-static bool has_standby(const volume_Volume *v)
+/* The problem takeover-needed offers the command for each group, with the age of its copy. */
+static void advise_takeover(struct problem_list *l, struct problem *node, const volume_Volume *v)
 {
-	return v->replicas_count > 0 && v->replicas[0].kind == protect_Replica_Kind_STANDBY &&
-	       v->replicas[0].place;
+	if (!strstr(node->remedy, TAKEOVER_COMMAND))
+		node->remedy = arena_printf(
+			&l->arena,
+			"%s; to go on with the copy of %s, run `" TAKEOVER_COMMAND " %s`",
+			node->remedy, v->name, v->name);
 }
 
-static void advise_restore(struct problem_list *l, const volume_Volume *v)
+static void advise_restore(struct problem_list *l, struct problem *node, const volume_Volume *v)
 {
-	struct problem *node = v->state == volume_Volume_State_UNREACHABLE && v->backup_us != 0
-				       ? problems_find(l, PROBLEM_NODE_LOST, v->node)
-				       : NULL;
-	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST] || has_standby(v))
-		return;
 	offer_restore(l, node, v);
 	if (!strstr(node->remedy, RESTORE_COMMAND))
 		node->remedy = arena_printf(
@@ -141,6 +160,20 @@ static void advise_restore(struct problem_list *l, const volume_Volume *v)
 			"%s; to run %s elsewhere from its last backup, which is "
 			"%s old, run " RESTORE_COMMAND,
 			node->remedy, v->name, amounts_age(&l->arena, l->unix_us - v->backup_us));
+}
+
+static void advise_on_node(struct problem_list *l, const struct volume_list *all,
+			   const volume_Volume *v)
+{
+	struct problem *node = v->state == volume_Volume_State_UNREACHABLE
+				       ? problems_find(l, PROBLEM_NODE_LOST, v->node)
+				       : NULL;
+	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
+		return;
+	if (fallback_has_copy(all, v))
+		advise_takeover(l, node, v);
+	else if (v->backup_us != 0)
+		advise_restore(l, node, v);
 }
 
 /* After a move that was only half recorded, or when an app is given another's volume. */
@@ -218,6 +251,39 @@ static void check_backups(struct problem_list *l, const volume_Overview *o,
 			     "the backup of %s is only on the volume's own node", beside->name);
 }
 
+static bool is_backing_up(const struct storage *s)
+{
+	map_each(&s->operations, row) {
+		const struct storage_op *op = row->value;
+		if (op->running && op->operation->type == volume_Operation_Type_BACKUP_CREATE)
+			return true;
+	}
+	return false;
+}
+
+static void check_new_store(struct storage *s, struct problem_list *l, const volume_Overview *o)
+{
+	volume_Schedule former;
+	if (!o->schedule || o->schedule->paused || o->status->good_us != 0 ||
+	    problems_find(l, PROBLEM_BACKUP_OVERDUE, "backups") ||
+	    volume_index_read(&s->index, FALLBACK_KEY_FORMER_STORE, &l->arena,
+			      volume_Schedule_fields, &former, &(struct err){ 0 }) != 0 ||
+	    !former.store)
+		return;
+	if (!problems_had(l, PROBLEM_BACKUP_OVERDUE, "backups") &&
+	    (l->unix_us - o->schedule->since_us < NEW_STORE_US || is_backing_up(s)))
+		return;
+	struct problem *p = problems_add(l, PROBLEM_BACKUP_OVERDUE, "backups",
+					 "the new store %s has no complete backup; to restore an "
+					 "earlier one, add `--store %s`",
+					 o->schedule->store, former.store);
+	p->rule_since_us = 0; /* the next backup may be a day away */
+	p->remedy = "run `dcos backup create`";
+	problems_offer_instead(l, p,
+			       (struct remedy){ .summary = "make a backup now",
+						.steps = { { .run = "dcos backup create" } } });
+}
+
 /* The connected node with the fewest volumes, since a backup is lost with its node. NULL if none. */
 static const char *node_for_store(struct storage *s)
 {
@@ -275,8 +341,8 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 	map_each(&s->cut_off, row)
 		explain_cut_off(s, l, row->key);
 	volume_each(&all, v) {
-		check_volume(s, l, v);
-		advise_restore(l, v);
+		check_volume(s, l, &all, v);
+		advise_on_node(l, &all, v);
 	}
 	map_each(&s->index.reports, row) {
 		const struct agent_volumes *agent = row->value;
@@ -285,6 +351,7 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 	}
 	if (!m->node.rehearsal) { /* it makes no backups */
 		check_backups(l, &backups, &all);
+		check_new_store(s, l, &backups);
 		check_store(s, l, backups.schedule);
 	}
 	check_together(l, &all);

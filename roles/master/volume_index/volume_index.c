@@ -332,6 +332,13 @@ bool volume_index_explain(const struct volume_index *x, const struct volume_moun
 			at ? mesos_agent_trouble(x->master->mesos, at, &a, &host) : NULL;
 		if (volume_index_is_full(x, name))
 			buf_printf(out, "its volume %s is full; see `dcos status`", name);
+		else if (trouble && volume_index_is_unadmitted(x, name) &&
+			 !map_find_c(&x->holds, name) &&
+			 mesos_agent_is_silent(x->master->mesos, at))
+			buf_printf(out,
+				   "its volume %s is on %s, which %s; if that node is gone, run "
+				   "`dcos volume takeover %s`",
+				   name, host, trouble, name);
 		else if (volume_index_is_unadmitted(x, name) && !map_find_c(&x->holds, name))
 			buf_printf(out,
 				   "its volume %s must be compared with its standby, or waits for "

@@ -233,6 +233,9 @@ static void say_losses(struct volume_job *j, const struct copy_plan *p)
 	else
 		leader_say(j, "  loses    with %s: %s; down until `dcos volume takeover %s`",
 			   v->node, recent, v->name);
+	if (p->node.agent_id && !r->failover)
+		leader_say(j, "  takeover only by that command; with --failover, the copy takes "
+			      "over by itself");
 	if (!r->failover)
 		return;
 	leader_say(j, "  warning  an outage of the masters stops these services after %d seconds",
@@ -391,7 +394,7 @@ static int take_copy(struct volume_job *j, struct volume_watch *w, const struct 
 		const char *name = (lacking ? lacking : w->primary)->name;
 		return err_set(&j->err, E_NOTFOUND,
 			       "no node that answers has a copy of %s; see `dcos status`, or run "
-			       "`dcos backup restore %s`",
+			       "`dcos backup restore %s --backup ID`",
 			       name, name);
 	}
 	if (!j->operation->dry_run)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lists, verifies and removes backups, and restores volumes from them. */
 #include "net/base/time.h"
+#include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
@@ -51,6 +52,21 @@ static int read_backups(struct volume_job *j, struct saved_backups *out)
 	return 0;
 }
 
+/* What to do if the store lacks a backup: `usual`, unless the schedule has had another store. */
+static const char *advise_store(const struct shelf *shelf, const char *usual)
+{
+	struct volume_job *j = shelf->job;
+	volume_Schedule former = { 0 };
+	if (j->operation->store ||
+	    schedule_load(j, FALLBACK_KEY_FORMER_STORE, volume_Schedule_fields, &former) != 0 ||
+	    !former.store || cstr_eq(former.store, shelf->schedule.store))
+		return usual;
+	return arena_printf(
+		j->arena,
+		"%s, or add `--store %s` for the backups from before the store was changed", usual,
+		former.store);
+}
+
 static int need_backups(struct volume_job *j, struct saved_backups *out)
 {
 	if (read_backups(j, out) != 0)
@@ -60,9 +76,9 @@ static int need_backups(struct volume_job *j, struct saved_backups *out)
 			       "the backup in %s is damaged; give the id of another one",
 			       shelf_name(&out->shelf));
 	if (out->count == 0)
-		return err_set(&j->err, E_NOTFOUND,
-			       "there is no such backup in %s; see `dcos backup list`",
-			       shelf_name(&out->shelf));
+		return err_set(&j->err, E_NOTFOUND, "there is no such backup in %s; %s",
+			       shelf_name(&out->shelf),
+			       advise_store(&out->shelf, "see `dcos backup list`"));
 	return 0;
 }
 
@@ -293,9 +309,9 @@ static int find_copies(struct volume_job *j, const struct saved_backups *all, co
 		is_saved = true;
 	}
 	if (newer)
-		return err_set(&j->err, E_NOTFOUND,
-			       "the saved log of %s begins at %s; give a later time", newer->name,
-			       pg_time(j->arena, newer->log_us + SEC));
+		return err_set(&j->err, E_NOTFOUND, "the saved log of %s begins at %s; %s",
+			       newer->name, pg_time(j->arena, newer->log_us + SEC),
+			       advise_store(&all->shelf, "give a later time"));
 	if (is_saved)
 		return err_set(
 			&j->err, E_NOTFOUND,
@@ -303,24 +319,27 @@ static int find_copies(struct volume_job *j, const struct saved_backups *all, co
 			"--at, and choose a backup with --backup",
 			word);
 	return err_set(
-		&j->err, E_NOTFOUND,
-		"no backup of this cluster in %s has the volume '%s'; see `dcos backup list`",
-		shelf_name(&all->shelf), word);
-}
-
-static bool has_ready_standby(const struct volume_job *j, const volume_Volume *v)
-{
-	volume_each(&j->all, other)
-		if (other->state == volume_Volume_State_READY &&
-		    cstr_eq(other->standby_of, v->name))
-			return true;
-	return v->copy_id && v->replicas_count > 0;
+		&j->err, E_NOTFOUND, "no backup of this cluster in %s has the volume '%s'; %s",
+		shelf_name(&all->shelf), word, advise_store(&all->shelf, "see `dcos backup list`"));
 }
 
 static bool is_lost(const volume_Volume *v)
 {
 	return v->state == volume_Volume_State_UNREACHABLE ||
 	       v->state == volume_Volume_State_MISSING;
+}
+
+/* A restore would discard a copy that has what the volume has lost. */
+static int check_no_newer_copy(struct volume_job *j, const volume_Volume *v)
+{
+	const bool is_undecided =
+		v->replicas_count > 0 && v->replicas->state == protect_Replica_State_UNDECIDED;
+	if (!(is_lost(v) || is_undecided) || !fallback_has_copy(&j->all, v))
+		return 0;
+	return err_set(&j->err, E_CONFLICT,
+		       "%s has a %s, which a restore would discard; run `dcos volume takeover %s`, "
+		       "or name the volume and choose a backup with --backup",
+		       v->name, v->copy_id ? "second copy" : "standby", v->name);
 }
 
 /* Volumes that were lost together return together: from one instant, and to one node. */
@@ -349,11 +368,6 @@ static int open_log(struct volume_job *j, struct saved_copies *from)
 			       "the saved log of %s cannot be replayed on its newest backup; add "
 			       "`--at latest` to use the log, or `--backup %s` to use that backup",
 			       lost.rows->name, from->backup->id);
-	if (wants_newest && !is_asked && has_ready_standby(j, lost.rows))
-		return err_set(&j->err, E_CONFLICT,
-			       "%s has a standby, which is newer than any backup; run `dcos volume "
-			       "takeover %s`",
-			       lost.rows->name, lost.rows->name);
 	if (!is_asked && !is_implied)
 		return 0;
 	from->replay.base = copy;
@@ -422,11 +436,8 @@ static int restore_lost(struct volume_job *j, const struct saved_backups *all)
 		    select_matching(j->arena, &j->all, v->id, is_lost).count == 0)
 			continue;
 		lost++;
-		if (has_ready_standby(j, v)) {
-			leader_say(j,
-				   "Not restored: %s has a standby; run `dcos volume takeover "
-				   "--yes %s`",
-				   v->name, v->name);
+		if (check_no_newer_copy(j, v) != 0) {
+			leader_say(j, "Not restored: %s", j->err.text);
 			failed++;
 		} else if (volume_is_anchor(v->name)) {
 			leader_say(j,
@@ -447,6 +458,19 @@ static int restore_lost(struct volume_job *j, const struct saved_backups *all)
 			  : 0;
 }
 
+static int check_named(struct volume_job *j)
+{
+	const volume_Operation *o = j->operation;
+	if (!o->volume || o->backup || o->to || o->at_us != 0 || o->latest)
+		return 0;
+	const struct volume_list named =
+		select_matching(j->arena, &j->all, o->volume, select_is_live);
+	volume_each(&named, v)
+		if (check_no_newer_copy(j, v) != 0)
+			return j->err.code;
+	return 0;
+}
+
 int saved_restore(struct volume_job *j)
 {
 	struct saved_backups all;
@@ -457,7 +481,7 @@ int saved_restore(struct volume_job *j)
 	if (j->operation->at_us > time_unix_us())
 		return err_set(&j->err, E_USAGE, "%s is in the future; check the time's zone",
 			       pg_time(j->arena, j->operation->at_us));
-	if (need_backups(j, &all) != 0)
+	if (check_named(j) != 0 || need_backups(j, &all) != 0)
 		return j->err.code;
 	return j->operation->volume ? restore_one(j, &all, j->operation->volume)
 				    : restore_lost(j, &all);

@@ -3,6 +3,7 @@
 #include "net/base/time.h"
 #include "net/tls/seal.h"
 #include "roles/master/metronome/cron.h"
+#include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/shelf.h"
 #include "roles/master/volume_index/volume_index.h"
 
@@ -126,13 +127,40 @@ int schedule_follow_store(struct shelf *s)
 	return schedule_store(s->job, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &s->schedule);
 }
 
+/* The time of this cluster's newest complete backup in the store, or 0. */
+static int64_t newest_good_us(const struct shelf *shelf)
+{
+	char **ids = NULL;
+	volume_Backup b;
+	for (int rc = shelf_list(shelf, &ids); rc == 0 && *ids; ids++)
+		if (shelf_read(shelf, *ids, &b) == 0 && b.lacking_count == 0 && !b.base_only &&
+		    cstr_eq(b.cluster_id, shelf->job->cluster_id))
+			return b.unix_us;
+	return 0;
+}
+
+/* The backups stay behind in the former store. */
+static int note_new_store(const struct shelf *shelf, const volume_Schedule *former)
+{
+	struct volume_job *j = shelf->job;
+	volume_Status status = { 0 };
+	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0 ||
+	    (status.good_us != 0 &&
+	     schedule_store(j, FALLBACK_KEY_FORMER_STORE, volume_Schedule_fields, former) != 0))
+		return j->err.code;
+	status.good_us = newest_good_us(shelf);
+	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
+}
+
 int schedule_set(struct volume_job *j)
 {
 	const volume_Operation *o = j->operation;
 	struct shelf shelf;
 	volume_Schedule *s = &shelf.schedule;
-	if (shelf_open(j, &shelf) != 0 || locate_store(&shelf, o->store != NULL) != 0 ||
-	    seal_secrets(j, s) != 0)
+	if (shelf_open(j, &shelf) != 0)
+		return j->err.code;
+	const volume_Schedule former = { .store = s->store };
+	if (locate_store(&shelf, o->store != NULL) != 0 || seal_secrets(j, s) != 0)
 		return j->err.code;
 	if (o->cron || !s->cron)
 		s->cron = o->cron ? o->cron : DEFAULT_CRON;
@@ -147,7 +175,9 @@ int schedule_set(struct volume_job *j)
 		return j->err.code;
 	if (o->restic && off_site_forget_repository(j) != 0)
 		return j->err.code;
-	return schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s);
+	if (schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s) != 0)
+		return j->err.code;
+	return former.store && !shelf.scheduled ? note_new_store(&shelf, &former) : 0;
 }
 
 int schedule_pause(struct volume_job *j)

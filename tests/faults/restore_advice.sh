@@ -1,0 +1,60 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Plans, problems and refusals name the place that has a volume's newest data.
+. tests/lib/e2e.sh
+. tests/lib/volumes.sh
+. tests/lib/second_copy.sh
+exec </dev/null
+e2e_cluster=1
+
+status_says() { { dcos status || true; } | grep -e "$1"; }
+
+test_the_plan_names_the_node_of_the_copy_and_how_it_takes_over() {
+	start_cluster --agents 3 --public-agents 0
+	dcos volume create /files --node a1
+	add_app /web "{$(mounting /files)}"
+	dcos volume protect --dry-run /files | tee "$WORK/plan"
+	grep 'only by that command; with --failover' "$WORK/plan"
+	planned=$(grep -oP 'copy +on \K.*' "$WORK/plan")
+	head -c 20M /dev/zero >"$WORK/filler"
+	tar -C "$WORK" -c filler | dcos volume import --node "$planned" /filler - # it reports less room
+	dcos volume protect --yes /files
+	[ "$(copy_node /files)" = "$planned" ]
+}
+
+test_a_new_store_is_a_problem_until_it_has_a_backup() {
+	former=192.168.65.112:$WORK/former
+	dcos backup schedule --store "$former" --passphrase-file "$WORK/pass" --now
+	dcos backup schedule --store "a3:$WORK/store" | grep 'none yet.*dcos backup create'
+	eventually 10 status_says "no complete backup.*--store $former"
+	not dcos status
+	refused "--store $former" dcos backup restore --yes /files --to /earlier
+	dcos backup restore --yes /files --to /earlier --node a1 --store "$former"
+	dcos backup schedule --store "$former" | grep '^last .* ago'
+	dcos backup schedule --store "a3:$WORK/store" --now
+	eventually 10 not has_problem backup-overdue
+}
+
+test_a_lost_volume_with_a_copy_is_taken_over_and_not_restored() {
+	echo newer >"$(files_of /files)/upload"
+	copy_catches_up /files
+	cut_off a1
+	eventually 20 explains /web 'dcos volume takeover /files'
+	eventually 20 status_says 'dcos volume takeover /files.; 0 of 1'
+	eventually 20 status_says 'decommission.*dcos volume takeover /files'
+	not dcos backup restore --yes >"$WORK/said" 2>&1
+	grep 'Restored /earlier' "$WORK/said"
+	grep 'Not restored: /files has a second copy' "$WORK/said"
+	not grep 'last backup of /files' "$WORK/said"
+	refused 'each lost volume has a standby or second copy' dcos backup restore
+	refused 'dcos volume takeover /files' dcos backup restore --yes /files
+	expect 202 POST /dcos/v1/volumes/operations '{"type": "BACKUP_RESTORE", "volume": "/files"}'
+	operation=$(jq -er .id "$WORK/body")
+	is_refused() { expect 200 GET "/dcos/v1/volumes/operations/$operation" && grep 'volume takeover /files' "$WORK/body"; }
+	eventually 10 is_refused
+	dcos backup restore --yes /files --to /older
+	dcos volume takeover --yes /files
+	grep -x newer "$(files_of /files)/upload"
+}
+
+run_tests
