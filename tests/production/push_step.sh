@@ -5,7 +5,7 @@
 
 use_mirrored_builder() {
 	skopeo copy --quiet --dest-tls-verify=false --dest-compress-level 1 \
-		"docker-archive:$E2E_TOP/build/deps/builder/image.tar" "docker://$INTERNET:5000/library/buildah:1"
+		"docker-archive:$E2E_TOP/build/deps/buildah/image.tar" "docker://$INTERNET:5000/library/buildah:1"
 	dcos compose builds settings image=buildah:1
 }
 
