@@ -24,6 +24,7 @@ test_a_database_is_protected_on_three_servers() {
 		rent $host
 		on s1 dcos-node install token server | on $host dcos-node install server --masters "$(private_ip s1)" --join - "${OWN_SERVICES[@]}"
 	done
+	site_points_to s1 s2 s3
 	eventually 10 has_three_voters
 	dcos volume create /shop/data --node s2
 	type_in tee compose.yaml <<-END

@@ -166,7 +166,7 @@ test_a_lone_Dockerfile_becomes_a_service_with_the_stored_variables() {
 }
 
 test_many_pushes_leave_few_files() {
-	# Over HTTP/2, some large pushes arrive damaged; see "Limits" in dist/docs/git.md.
+	# Debian 12's git damages some large pushes over HTTP/2; see "Limits" in dist/docs/git.md.
 	export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=http.version GIT_CONFIG_VALUE_0=HTTP/1.1
 	cd "$WORK/shop"
 	for _ in {1..25}; do

@@ -1,0 +1,38 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The first of two servers is lost with the database and the backups. One command promotes the standby.
+# alone: it boots two machines
+. tests/lib/e2e.sh
+. tests/lib/servers.sh
+. tests/production/outside.sh
+. tests/production/team.sh
+exec </dev/null
+e2e_before_end() { outside_end; }
+
+sql() { dcos compose -p shop exec -T db psql -XqAt -v ON_ERROR_STOP=1 -U postgres -c "$1"; }
+is_replayed() { sql "SELECT replay_lsn >= '$1' FROM pg_stat_replication" | grep -x t; }
+
+test_the_shop_is_protected_on_two_servers() {
+	start_internet
+	start_mirror
+	rent s1
+	echo s1 >"$WORK/terminal"
+	site_points_to s1
+	follow_tutorial Install 'Start the shop'
+	add_server s2
+	dcos backup schedule --store s1:/var/backups/dcos --passphrase-file passphrase --now
+	dcos compose protect --yes
+	sql 'CREATE TABLE recent AS SELECT 7 n'
+	eventually 10 is_replayed "$(sql 'SELECT pg_current_wal_lsn()')"
+}
+
+test_the_second_server_takes_over_with_the_last_row() {
+	leave s1
+	server_cut s1
+	site_points_to s2
+	on s2 timeout 400 dcos-node install --take-over --yes
+	eventually 30 shop /orders
+	[ "$(sql 'SELECT n FROM recent')" = 7 ]
+}
+
+run_tests
