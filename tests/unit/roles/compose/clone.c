@@ -89,8 +89,8 @@ TEST(compose_clone, what_cannot_be_kept_apart_is_refused)
 		"x-dcos: {app: {networks: [{mode: container, name: /shop/default}]}}",
 		"x-dcos: {app: {container: {volumes: [{hostPath: /srv, mode: RW}]}}}",
 		"x-dcos: {app: {container: {volumes: [{external: {provider: dcos, name: /a}}]}}}",
-		"x-dcos: {app: {container: {docker: {parameters: [{key: volume, value: "
-		"'a:/a'}]}}}}",
+		("x-dcos: {app: {container: {docker: {parameters: [{key: volume, value: "
+		 "'a:/a'}]}}}}"),
 	};
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
