@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The workshop on the web page: tests/gui/workshop.mjs
+# deep: slow, and gui.sh uses the same forms
 if [ -z "${E2E_INSIDE:-}" ] && ! MAKEFLAGS='' make -s build/npm/node_modules/playwright-core build/npm/node_modules/axe-core; then      # there is no registry inside
 	echo "skip gui_workshop: npm cannot fetch playwright-core"
 	exit 0

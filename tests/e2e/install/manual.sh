@@ -61,9 +61,9 @@ test_case 'the job of the page "compose-ci" logs in by its variables, and rolls 
 	sed -i s/V=1/V=2/ compose.yaml
 	dcos security enable strict
 	curl -fsS -o dcos-ca.crt http://192.168.65.90/ca/dcos-ca.crt
-	refused "Returning to release 1" env DCOS_DIR="$PWD/home" DCOS_URL=https://192.168.65.90 DCOS_USERNAME=ci \
-		DCOS_PRIVATE_KEY_PATH=ci.pem DCOS_SSL_VERIFY=dcos-ca.crt bash "$WORK/job.sh"
-	dcos compose releases | grep -E "^3 \(current\) +rollback to 1 +succeeded .* ci "
+	refused "Returning to release 1" env DCOS_DIR="$PWD/home" DCOS_URL=https://192.168.65.90 \
+		DCOS_ACS_TOKEN="$(<ci.token)" DCOS_SSL_VERIFY=dcos-ca.crt bash "$WORK/job.sh"
+	dcos compose releases | grep -E "^3 \(current\) +rollback to 1 +succeeded .* ci@shop.deploy "
 '
 
 test_case 'every page is shown in 100 columns, and by man' '
