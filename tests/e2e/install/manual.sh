@@ -62,7 +62,7 @@ test_case 'the job of the page "compose-ci" logs in by its variables, and rolls 
 	dcos security enable strict
 	curl -fsS -o dcos-ca.crt http://192.168.65.90/ca/dcos-ca.crt
 	refused "Returning to release 1" env DCOS_DIR="$PWD/home" DCOS_URL=https://192.168.65.90 \
-		DCOS_ACS_TOKEN="$(<ci.token)" DCOS_SSL_VERIFY=dcos-ca.crt bash "$WORK/job.sh"
+		DCOS_ACS_TOKEN="$(dcos compose token create ci)" DCOS_SSL_VERIFY=dcos-ca.crt bash "$WORK/job.sh"
 	dcos compose releases | grep -E "^3 \(current\) +rollback to 1 +succeeded .* ci@shop.deploy "
 '
 
