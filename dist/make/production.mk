@@ -21,7 +21,7 @@ $(D)/servers/%/index.json: | $(D)/.packages-test
 
 test-long: $(SERVER_ROOT)
 test-faults: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json
-bench bench-published_port: $(SERVER_IMAGES)
+bench bench-published_port bench-stepping_aside: $(SERVER_IMAGES)
 test-slow: $(SERVER_IMAGES) $(D)/servers/frameworks/index.json
 
 ##@ Test
