@@ -1,0 +1,93 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A protected PostgreSQL beside two servers under Patroni, which has its defaults except for synchronous_mode.
+# Patroni keeps its state in this cluster's ZooKeeper, and replicates over loopback without TLS.
+. tests/lib/bench.sh
+[ -n "${E2E_INSIDE:-}" ] || peer patroni patroni python3-{click,dateutil,prettytable,wcwidth,psutil,urllib3,six,yaml,psycopg2} || exit
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/volumes.sh
+. tests/lib/postgres.sh
+exec </dev/null 3>&1 >&2
+e2e_cluster=1
+export PGSSLMODE=disable
+PATRONI='host=127.0.0.1,127.0.0.2 port=6432 dbname=postgres target_session_attrs=read-write'
+
+start_patroni() { # N
+	install -d -o postgres "/run/patroni$1"
+	cat >"/run/patroni$1.yaml" <<-END
+		{scope: bench, name: p$1, zookeeper: {hosts: ["192.168.65.90:2181"]},
+		 restapi: {listen: "127.0.0.$1:8008"},
+		 bootstrap: {dcs: {synchronous_mode: true}},
+		 postgresql: {listen: "127.0.0.$1:6432", data_dir: /run/disk/$1, bin_dir: $POSTGRES_PREFIX/bin, pgpass: /run/patroni$1/pass,
+		   parameters: {unix_socket_directories: /run/patroni$1, shared_buffers: 16MB},
+		   pg_hba: [host all all all md5, host replication all all md5],
+		   authentication: {superuser: {username: shop, password: secret}, replication: {username: copy, password: secret}}}}
+	END
+	unshare --pid --fork --kill-child --mount-proc setpriv --reuid postgres --regid postgres --clear-groups --pdeathsig KILL \
+		env -i -C / HOME="/run/patroni$1" PYTHONPATH=/run/peer/usr/lib/python3/dist-packages \
+		/usr/bin/python3 -m patroni "/run/patroni$1.yaml" 3>&- &
+	echo $! >"$WORK/p$1.pid"
+}
+
+e2e_before_end() {
+	cat "$WORK"/p?.pid | xargs kill -KILL
+	umount -l /run/disk /run/peer
+}
+
+patroni_is_in_sync() { curl -fs "http://127.0.0.$1:8008/synchronous"; } # N
+
+# Prints the longest gap between two commits, from before COMMAND until after it.
+pause_of() { # CONNECTION COMMAND...
+	local writer
+	: >"$WORK/acknowledged"
+	while :; do
+		! timeout 1 psql -Xq "$1" -c 'UPDATE pgbench_branches SET bbalance = 0' || echo "$EPOCHREALTIME" >>"$WORK/acknowledged"
+		sleep 0.05
+	done >/dev/null 2>&1 &
+	writer=$!
+	{ buyer_buys && "${@:2}" && buyer_buys; } >&2 || { kill $writer; return 1; }
+	kill $writer
+	awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { printf "%.1f\n", most }' "$WORK/acknowledged"
+}
+
+rate_of() { pgbench -c 4 -T 5 "$1" | grep -oP '^tps = \K\d+'; } # CONNECTION
+
+measure() {
+	local ours our_pause their_pause
+	start_cluster --masters 3 --agents 3 --public-agents 0
+	push_postgres
+	start_shop
+	dcos compose protect --yes
+	install -d -o postgres "$WORK/patroni"
+	mount --mkdir --bind "$WORK/patroni" /run/disk
+	mount --mkdir --bind "$PEERS/patroni" /run/peer
+	start_patroni 1
+	eventually 20 curl -fs http://127.0.0.1:8008/primary
+	start_patroni 2
+	eventually 20 patroni_is_in_sync 2
+
+	ours="host=$(door)"
+	pgbench -iq -s 4 "$ours"
+	pgbench -iq -s 4 "$PATRONI"
+	for _ in 1 2 3 4 5; do
+		rate_of "$ours" >>"$WORK/our-rates"
+		rate_of "$PATRONI" >>"$WORK/their-rates"
+	done
+	figure 'pgbench with a synchronous standby' "$(median <"$WORK/our-rates")" /s Patroni "$(median <"$WORK/their-rates")" '>= 0.95 x' >&3
+
+	use_spare_door
+	ours="host=$(door)"
+	our_pause=$(pause_of "$ours" dcos volume takeover --yes /shop/rows)
+	their_pause=$(pause_of "$PATRONI" curl -fsS http://127.0.0.1:8008/switchover -d '{"leader": "p1", "candidate": "p2"}')
+	figure 'pause of a switchover' "$our_pause" s Patroni "$their_pause" '<= 2 s' >&3
+
+	eventually 40 copy_is STANDBY IN_SYNC
+	eventually 20 patroni_is_in_sync 1
+	our_pause=$(pause_of "$ours" cut_off "$(node_of /shop/rows)")
+	their_pause=$(pause_of "$PATRONI" kill -KILL "$(<"$WORK/p2.pid")")
+	figure "pause after the loss of the primary's node" "$our_pause" s Patroni "$their_pause" '<= 10 s, 0.33 x' >&3
+}
+
+test_case 'the databases are measured' measure
