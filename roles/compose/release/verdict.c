@@ -131,8 +131,10 @@ static void say_runs(struct buf *out, yyjson_val *app)
 	else
 		buf_printf(out, "runs %lld instance%s of %s", running, running == 1 ? "" : "s",
 			   json_str(app, "container.docker.image", ""));
-	if (json_int(app, "tasksUnhealthy", 0) > 0)
-		buf_printf(out, " (%lld unhealthy)", (long long)json_int(app, "tasksUnhealthy", 0));
+	/* tasksUnhealthy lacks an instance whose check has failed only within its grace period. */
+	long long unhealthy = running - (long long)json_int(app, "tasksHealthy", 0);
+	if (json_at(app, "healthChecks.0") && unhealthy > 0)
+		buf_printf(out, " (%lld unhealthy)", unhealthy);
 }
 
 struct release_verdict verdict_on_apps(struct arena *a, const struct verdict_question *q)

@@ -99,7 +99,7 @@ bool app_is_stuck(const struct app *app)
 	if (pull_ahead_failure(app))
 		return true;
 	const struct instance *unready = app_longest_unready(app, now);
-	if (unready && now - unready->started_us > app->spec->ready_us + SEC)
+	if (unready && now > instance_ready_by_us(unready, app->spec) + SEC)
 		return true;
 	if (app->spec->run_once)
 		return app->deployment && app_has_failed(app) && app->deployment->for_good;

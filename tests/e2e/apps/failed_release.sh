@@ -108,6 +108,8 @@ test_a_check_blocks_an_update_only_if_it_could_pass_before() {
 	said 'Done.*1 unhealthy'
 	CHECK=true V=3 up
 	CHECK=curl V=4 refused 'rolled back' up
+	CHECK='sleep 4' V=5 up
+	not said unhealthy
 	dcos marathon group remove --force /stale
 }
 

@@ -144,6 +144,7 @@ struct spec {
 	bool may_end;                           /* not every task that ends by itself is replaced */
 	int64_t retries_max;                    /* if so: this many failed ones are */
 	int64_t ready_us;                       /* a new instance fails if it is not ready by then; 0: never */
+	int64_t first_check_us;                 /* added to ready_us while the first health check has not answered */
 	bool irreversible, writes_data;         /* with both, a new image that has run is not rolled back */
 	bool keeps_image_volumes, shares_image_volume;
 	char *anchor;                           /* among `mounts`, see anchor_volume.h; or NULL */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the fields that Marathon does not have into a spec. */
 #include "net/base/array.h"
+#include "roles/compose/translate/target.h"
 #include "roles/master/marathon/definition/spec.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/group_network.h"
@@ -167,6 +168,8 @@ void spec_read_extensions(struct spec *s, yyjson_val *app)
 			(struct constraint){ "hostname", OP_UNIQUE, NULL };
 	s->any_agent |= s->every_node;
 	s->ready_us = json_int(app, "upgradeStrategy.readySeconds", 0) * SEC;
+	if (json_at(app, "labels." COMPOSE_PROJECT_LABEL)) /* Docker awaits a check's answer */
+		s->first_check_us = json_int(app, "healthChecks.0.timeoutSeconds", 0) * SEC;
 	read_ends(s, app);
 	read_order(s, yyjson_obj_get(app, "startAfter"));
 	read_data(s, app);

@@ -166,8 +166,8 @@ static void watch_unready(struct deciding *c)
 {
 	const struct app *app = c->app;
 	const struct instance *i = app_longest_unready(app, c->facts->unix_us);
-	if (i && c->facts->unix_us < i->started_us + app->spec->ready_us)
-		look_again(c, i->started_us + app->spec->ready_us);
+	if (i && c->facts->unix_us < instance_ready_by_us(i, app->spec))
+		look_again(c, instance_ready_by_us(i, app->spec));
 	else if (i && rolls_back(app))
 		fail(c, (struct update_fault){ FAULT_UNREADY, app, .instance = i });
 }

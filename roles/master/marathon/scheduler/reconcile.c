@@ -108,11 +108,17 @@ bool instance_has_served(const struct instance *i)
 	return instance_running(i) && !i->awaits_readiness;
 }
 
+int64_t instance_ready_by_us(const struct instance *i, const struct spec *s)
+{
+	bool awaits_answer = i->check_count > 0 && !i->checks[0].has_healthy && !i->checks[0].cause;
+	return i->started_us + s->ready_us + (awaits_answer ? s->first_check_us : 0);
+}
+
 bool instance_is_excused(const struct instance *i, const struct spec *s, int64_t check_failed_us, int64_t unix_us)
 {
 	return s && s->ready_us > 0 && check_failed_us != 0 && i->staged_us > check_failed_us &&
 	       instance_current(i, s) && instance_running(i) && !instance_healthy(i) && !i->killing &&
-	       unix_us >= i->started_us + s->ready_us;
+	       unix_us >= instance_ready_by_us(i, s);
 }
 
 /* It serves nobody and must not hold up its drain. */

@@ -161,6 +161,8 @@ static inline bool instance_ready(const struct instance *i)
 }
 /* Whether it runs and has been ready, although a check may be failing now. */
 bool instance_has_served(const struct instance *i);
+/* Returns when the readySeconds of a running instance end. */
+int64_t instance_ready_by_us(const struct instance *i, const struct spec *s);
 /*
  * Whether a deployment goes on although the instance has not become healthy within readySeconds,
  * because the app's check had failed before the instance was launched.
