@@ -22,16 +22,25 @@ static const char *read_text(struct arena *a, const char *path)
 	return file_read(path, &text, NULL) == 0 ? arena_strdup(a, text) : NULL;
 }
 
-static bool machine_works(void)
+/* Each mask has a bit for each row of services_states. */
+struct role_census {
+	unsigned all, working, failed;
+};
+
+static struct role_census count_roles(void)
 {
 	struct service_state states[SERVICES_MAX];
+	struct role_census c = { 0 };
 	size_t count = 0;
 	if (services_states(states, &count, &(struct err){ 0 }) != 0)
-		return false;
-	for (size_t i = 0; i < count; i++)
-		if (!states[i].ready || states[i].why.text[0])
-			return false;
-	return true;
+		return c;
+	for (size_t i = 0; i < count; i++) {
+		const bool has_trouble = states[i].why.text[0];
+		c.all |= 1u << i;
+		c.working |= (unsigned)(states[i].ready && !has_trouble) << i;
+		c.failed |= (unsigned)(!states[i].ready && has_trouble) << i;
+	}
+	return c;
 }
 
 /* Settings that were neither tried nor put back would be those of the next boot. */
@@ -46,8 +55,13 @@ void trial_begin(struct trial *t)
 {
 	edge_processes_find(&t->edge);
 	t->edge_conf = read_text(&t->arena, EDGE_CONF);
-	if (!machine_works())
+	const struct role_census roles = count_roles();
+	char trouble[256];
+	if (roles.working == 0 || settings_address_trouble("master", trouble, sizeof(trouble)) ||
+	    settings_address_trouble("agent", trouble, sizeof(trouble)))
 		return;
+	t->working = roles.working;
+	t->all_worked = roles.working == roles.all;
 	(void)signal(SIGINT, on_interrupt);
 	(void)signal(SIGHUP, on_interrupt);
 	while (settings_sources[t->count])
@@ -89,9 +103,16 @@ static int put_back(struct trial *t, struct err *e)
 int trial_end(struct trial *t, int rc, struct err *e)
 {
 	struct err undo = { 0 };
-	if (rc == 0 && has_changed(&t->arena, EDGE_CONF, t->edge_conf))
-		rc = edge_processes_wait(&t->edge, e);
-	int changed = rc == 0 ? 0 : put_back(t, &undo);
+	/* If a role failed before, the new settings may be the first half of its repair. */
+	bool is_worse = rc != 0 && t->count > 0 &&
+			(t->all_worked || (count_roles().failed & t->working) != 0);
+	if ((rc == 0 || (t->count > 0 && !is_worse)) &&
+	    has_changed(&t->arena, EDGE_CONF, t->edge_conf) &&
+	    edge_processes_wait(&t->edge, e) != 0) {
+		rc = e->code;
+		is_worse = true;
+	}
+	int changed = is_worse ? put_back(t, &undo) : 0;
 	if (changed == 0)
 		return rc;
 	(void)fprintf(stderr, "The new settings do not work: %s\n", e->text);

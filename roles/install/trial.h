@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * New settings for a working machine are on trial: they stay only if every role runs with them.
+ * New settings are on trial: they stay only if every role that worked before runs with them.
  * Otherwise the former settings are put back and applied, so that the next boot succeeds too.
  */
 #pragma once
@@ -12,7 +12,9 @@ struct trial_file;
 struct trial {
 	struct arena arena;
 	struct trial_file *files; /* as they were before the change */
-	size_t count;             /* 0: the machine did not work before, so nothing is put back */
+	size_t count;             /* 0: the former settings are of no use, so nothing is put back */
+	unsigned working;         /* the roles that worked before, a bit each */
+	bool all_worked;
 	struct edge_processes edge;
 	const char *edge_conf;
 };

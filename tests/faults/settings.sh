@@ -33,6 +33,15 @@ test_a_setting_that_stops_the_edge_is_undone() {
 	is_undone 'runs with its former settings again' edge.bind-addr=198.18.0.1
 }
 
+test_a_setting_is_undone_although_another_role_was_down() {
+	local unit flag
+	unit=$(on s1 dcos-node services --json | jq -er '.[] | select(.role == "registry").unit')
+	for flag in agent.work-dir=/proc/nowhere edge.bind-addr=198.18.0.1; do
+		on s1 systemctl stop "$unit"
+		is_undone 'runs with its former settings again' $flag
+	done
+}
+
 test_an_access_log_that_cannot_be_written_is_refused() {
 	is_undone 'give a full path below /var/log' edge.access-log=/root/access.log
 	is_undone 'name a new file below /var/log' edge.access-log=/var/lib/dcos/master.log
