@@ -69,6 +69,8 @@ mutants:                                     ## plant bugs one at a time (MUTANT
 	$(Q)tests/mutants/run tests/mutants/planned.list $(B)/mutants $(D) $(MUTANTS)
 	$(Q)tests/mutants/run tests/mutants/failover.list $(B)/mutants $(D) $(MUTANTS)
 	$(Q)tests/mutants/run tests/mutants/second_copy.list $(B)/mutants $(D) $(MUTANTS)
+mutants-weather: $(SERVER_ROOT) $(SERVER_IMAGES) ## put mended faults back, see that seeds of the weather find them
+	$(Q)tests/mutants/run tests/mutants/weather.list $(B)/mutants $(D) $(MUTANTS)
 fuzz-%: $(B)/fuzz/%                          ## run tests/fuzz/NAME.c for FUZZ_SECONDS (60)
 	$(Q)mkdir -p $(B)/corpus/$*
 	$(Q)$< -max_total_time=$(or $(FUZZ_SECONDS),60) -timeout=5 -rss_limit_mb=2048 -print_final_stats=1 \
@@ -94,4 +96,4 @@ bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; als
 	$(Q)tests/bench/run
 bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
 	$(Q)tests/bench/run $*
-.PHONY: prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants bench test-deep fuzz test-orders test-large test-faults test-bare
+.PHONY: prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants mutants-weather bench test-deep fuzz test-orders test-large test-faults test-bare
