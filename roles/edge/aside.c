@@ -24,7 +24,7 @@ void edge_aside_follow(struct edge *e)
 		return;
 	}
 	EDGE_LOG(e, WARN, "closed the public ports", "reason=\"%s\"",
-		 "this server is cut off, and the others go on without it");
+		 "the other servers go on without this one; the agent's log has the cause");
 	/* Requests end by themselves, but a WebSocket would keep its visitor here. */
 	(void)edge_greetings_close(e, INT64_MAX);
 	edge_relay_close_all(e);

@@ -261,7 +261,7 @@ static bool lacks_web_port(const struct edge *e)
 const char *edge_not_ready(const struct edge *e)
 {
 	return e->stopping ? "This edge is stopping" : e->node_drains ? "This node is being drained"
-	       : e->aside ? "This server is cut off from its cluster, and has stepped aside"
+	       : e->aside ? "This server cannot serve its sites, and has stepped aside"
 	       : !e->has_table ? "This edge does not know the apps yet"
 	       : edge_awaits_master(e) ? "The master of this server has not given the edge its certificates"
 	       : e->master_dir && lacks_web_port(e) ? "This edge cannot listen on its HTTP or HTTPS port" : NULL;

@@ -690,9 +690,10 @@ static int leave_cluster(bool *out_left, struct err *e)
 	if (!*out_left)
 		return 0;
 	AUTO_BUF struct buf said = BUF_INIT;      /* discard its advice: we do the next steps */
-	const bool is_clone = clone_check(STATE_DIR, NULL) != 0;         /* `leave` then changes nothing, and says so */
-	int status = machine_removed() ? 0 : program_run(argv, STR(""), is_clone ? NULL : &said, e);
-	if (status == 0 && !is_clone)
+	int status = machine_removed() ? 0 : program_run(argv, STR(""), &said, e);
+	if (strstr(buf_cstr(&said), CLONE_ORIGINAL_STAYS))
+		(void)fputs(buf_cstr(&said), stdout);
+	else if (status == 0)
 		printf("This machine is no longer a master of the cluster.\n");
 	return status <= 0 ? status
 			  : err_set(e, E_CONFLICT,

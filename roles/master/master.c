@@ -216,7 +216,15 @@ static const struct rpc_method master_methods[] = {
 static void on_rpc_opened(struct rpc_peer *p)
 {
 	struct master *m = rpc_peer_arg(p);
-	iam_node_opened(m->iam, p);
+	struct sock_addr from;
+	char host[SOCK_ADDR_TEXT];
+	rpc_peer_addr(p, &from);
+	sock_addr_host(&from, host);
+	/* Production may still dial this address, and would accept the rehearsal's certificate. */
+	if (m->node.rehearsal && !cstr_eq(host, m->node.ip))
+		rpc_peer_close(p);
+	else
+		iam_node_opened(m->iam, p);
 }
 
 /* Also called when this side closes the connection. */

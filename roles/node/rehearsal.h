@@ -5,7 +5,7 @@
  * `dcos-node restore --rehearse` leaves a marker file, which sets `rehearsal` in every role's node:
  *
  *   master  sends no alerts or heartbeats, starts no scheduled job, orders no certificate, writes
- *           and deletes no backup, and admits no other machine
+ *           and deletes no backup, and neither admits nor answers another node
  *   agent   mounts no external volume, and lets no task connect to another machine
  *
  * A rehearsal never becomes an ordinary cluster.

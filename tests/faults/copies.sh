@@ -57,6 +57,18 @@ test_a_clone_leaves_its_original_alone() {
 	eventually 20 on s1 dcos status
 }
 
+test_a_clone_that_is_wiped_while_its_original_is_off_removes_no_master() {
+	server_cut s4
+	server_copy "$WORK/snapshot" "$SERVERS/s4"
+	server_cut s3
+	server s4
+	on s4 dcos-node uninstall --purge --yes | tee "$WORK/said"
+	server s3
+	eventually 10 three_vote
+	grep 'lacks the address 10.9.0.13' "$WORK/said"
+	eventually 20 on s1 dcos status
+}
+
 test_a_server_without_its_master_is_a_problem_until_it_has_joined_again() {
 	on s1 dcos-node master remove --yes s2
 	eventually 30 has_problem master-removed
@@ -101,6 +113,19 @@ test_a_backup_that_is_restored_nearby_stays_apart_from_production() {
 	on s4 nft list table ip watch | grep 'packets 0 '
 	on s1 dcos node list --json | jq -e 'all(.ip != "10.9.0.14")'
 	on s1 dcos status
+}
+
+test_a_rehearsal_at_a_dead_masters_address_leaves_production_alone() {
+	on s4 dcos-node uninstall --purge --yes
+	server_cut s3
+	server_cut s4
+	server_readdress s4 private 10.9.0.13
+	server s4
+	on s4 dcos-node install server --restore /root/saved --passphrase-file passphrase --rehearse
+	on s4 nft 'table ip dials { chain in { type filter hook input priority 0; iifname eth1 tcp dport 5060 tcp flags == syn counter; }; }'
+	eventually 30 on s4 sh -c 'nft list table ip dials | grep -E "packets [2-9][0-9]"'
+	on s1 dcos marathon app add <<<'{"id": "/still", "cmd": "true", "instances": 0}'
+	for name in s1 s2; do on $name test ! -e /var/lib/dcos/master/excluded; done
 }
 
 run_tests

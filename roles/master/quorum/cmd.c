@@ -192,6 +192,14 @@ static int cmd_remove(struct master_session *s, int argc, char **argv, struct er
 	return rc == 0 ? take_out(s, m, e) : rc;
 }
 
+static bool lacks_address(const char *ip)
+{
+	struct sock_addr a;
+	AUTO_FD int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	return ip && sock_addr_parse(&a, ip, 0, NULL) == 0 && bind(fd, &a.sa, sizeof(struct sockaddr_in)) != 0 &&
+	       errno == EADDRNOTAVAIL;
+}
+
 /* Whether the member with this machine's key is another machine. */
 static bool is_elsewhere(const struct master_session *s, const dcos_MasterMember *m)
 {
@@ -215,7 +223,13 @@ static int cmd_leave(struct master_session *s, int argc, char **argv, struct err
 		return 0;
 	}
 	if (is_elsewhere(s, m)) {
-		printf("This machine is a copy of %s, which stays a master of the cluster.\n", m->ip);
+		printf("This machine is a copy of %s, " CLONE_ORIGINAL_STAYS ".\n", m->ip);
+		return 0;
+	}
+	if (lacks_address(m->ip)) {              /* the original may only be rebooting */
+		printf("This machine lacks the address %s, so it may be a copy of that machine, " CLONE_ORIGINAL_STAYS ".\n"
+		       "If that machine is gone, run `dcos-node master remove %llu` on another master.\n", m->ip,
+		       (unsigned long long)m->id);
 		return 0;
 	}
 	rc = confirm(s, "Take the master of this machine out of the cluster?", e);

@@ -11,6 +11,9 @@
 
 #define CLONE_FILE "clone" /* in the state directory; holds the cause */
 
+/* `master leave` says this on a clone, and `uninstall` passes it on. */
+#define CLONE_ORIGINAL_STAYS "which stays a master of the cluster"
+
 /* Set the marker. `cause` names the original; a remedy that follows a semicolon is left out. */
 void clone_note(const struct node *n, const char *cause);
 /* For an agent: remember the address at which it has registered. */
