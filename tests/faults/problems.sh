@@ -36,11 +36,13 @@ test_all_is_well_at_first() {
 }
 
 test_faults_begin() {
+	app "{id: \"/shop/web\", healthChecks: $(checked_by "test -z \$BAD"), labels: {DCOS_COMPOSE_PROJECT: \"shop\", DCOS_COMPOSE_SERVICE: \"web\"}}"
 	app "{id: \"/stuck\", healthChecks: $(checked_by "test -z \$BAD")}"
 	app '{id: "/crash"}'
 	app '{id: "/relapse", cmd: "sleep 70; exit 1"}'
-	eventually 30 eval 'problems && dcos marathon deployment history --json | jq -e "length == 6"'
+	eventually 30 eval 'problems && dcos marathon deployment history --json | jq -e "length == 7"'
 	dcos marathon app update /stuck env='{"BAD": "1"}'
+	dcos marathon app update /shop/web env='{"BAD": "1"}'
 	dcos marathon app update /crash cmd='exit 4' backoffSeconds=10
 	jq -n '{id: "huge", run: {cmd: "true", cpus: 999, mem: 32, disk: 0},
 		schedules: [{id: "s", cron: "* * * * *", concurrencyPolicy: "FORBID"}]}' | dcos job add /dev/stdin
@@ -93,6 +95,8 @@ test_slow_faults() {
 	eventually 20 ended app-crashing
 	eventually 120 listed deployment-stuck /stuck
 	dcos marathon app update --force /stuck env='{}'
+	eventually 10 listed deployment-stuck /shop/web
+	eval "$({ dcos status --json || true; } | grep -o '"dcos compose -p shop cancel"' | xargs)"
 	eventually 20 ended deployment-stuck
 }
 

@@ -101,7 +101,7 @@ test_volumes_move_after_dockers_down() {
 test_absolute_paths_are_those_of_the_server_that_gets_the_command() {
 	on s3 install -D /dev/stdin /srv/site/page <<<third
 	on s3 tee site.yaml <<<'{name: site, services: {web: {image: "box:1", volumes: ["/srv/site:/site:ro"]}}}'
-	on s3 dcos compose -f site.yaml up --dry-run | grep '^+ web'
+	on s3 dcos compose -f site.yaml up --dry-run | grep '^+ /site/web'
 	on s3 dcos compose -f site.yaml up -d | grep 'those of this server'
 	[ "$(on s1 dcos compose -p site exec -T web cat /site/page)" = third ]
 }

@@ -161,6 +161,7 @@ static const struct flag pull_flags[] = {
 static const struct flag release_flags[] = {
 	WAITING, SWITCH("force", force, "override a running release, and changes made by hand"), DRY_RUN, PROJECT, FLAG_END,
 };
+static const struct flag cancel_flags[] = { WAITING, PROJECT, FLAG_END };
 static const struct flag clone_flags[] = {
 	VALUE("domain", compose.clone_domain, "the clone's public name, in place of the original's"),
 	SWITCH("with-data", compose.with_data, "copy the volumes; the clone's own go to the trash"),
@@ -191,6 +192,7 @@ const struct command compose_commands[] = {
 	{ "compose builds cancel", "[<build>]", 0, 1, project_flags, compose_cmd_builds_cancel, "Cancel this build, or all that have not ended" },
 	{ "compose builds log", "[<build>]", 0, 1, build_log_flags, compose_cmd_builds_log, "Print the log of this build, or of the newest" },
 	{ "compose builds settings", "[<name=value>...]", 0, 1000, NULL, compose_cmd_builds_settings, "Show or change the builder's image and limits" },
+	{ "compose cancel",  "", 0, 0, cancel_flags,  compose_cmd_cancel,  "End the releases in progress, and undo what they have begun" },
 	{ "compose clone",   "<project> <name>", 2, 2, clone_flags, compose_cmd_clone, "Run a copy of a project, such as for staging" },
 	{ "compose config",  SERVICES, config_flags,  compose_cmd_config,  "Print the merged files; needs no cluster" },
 	{ "compose cp",      "<source> <target>", 2, 2, cp_flags, compose_cmd_cp, "Copy files to or from SERVICE:PATH; - is a tar stream" },

@@ -85,8 +85,8 @@ static void plan_removal(const struct project *p, yyjson_val *app, struct dom *i
 {
 	const char *domains = json_str(app, "labels." COMPOSE_DOMAINS_LABEL, NULL);
 	dom_put_text(ids, NULL, json_str(app, "id", ""));
-	printf("- %s%s\n", project_service_of(p, app),
-	       project_is_one_off(app) ? " (of `run`)" : "");
+	printf("- %s%s\n", p->prints_ids ? ids->last->text : project_service_of(p, app),
+	       project_is_one_off(app) && !p->prints_ids ? " (of `run`)" : "");
 	if (domains)
 		(void)fprintf(stderr,
 			      "Warning: a domain from a flag ends with its service; give the next "

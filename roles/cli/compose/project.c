@@ -114,7 +114,15 @@ static const char *project_reword(void *arg, const char *text)
 {
 	struct project *p = arg;
 	arena_reset(&p->sentence);
-	return wording_sentence(&p->sentence, p->names, text);
+	return p->prints_ids ? arena_strdup(&p->sentence, text)
+			     : wording_sentence(&p->sentence, p->names, text);
+}
+
+/* Scripts that were written before 0.4.0 match the ids of apps. */
+static bool wants_ids(void)
+{
+	const char *names = getenv("DCOS_COMPOSE_NAMES");
+	return names ? !cstr_eq(names, "services") : !isatty(STDOUT_FILENO);
 }
 
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
@@ -132,6 +140,7 @@ int project_open(struct project *p, struct cli *c, enum project_needs needs, int
 	arena_init(&p->facts, ARENA_MAX_DEFAULT);
 	arena_init(&p->sentence, ARENA_MAX_DEFAULT);
 	p->names = dom_new(&p->facts, DOM_MAP);
+	p->prints_ids = wants_ids();
 	c->reword = project_reword;
 	c->reword_arg = p;
 	p->without_build = dom_new(&p->facts, DOM_LIST);

@@ -27,6 +27,7 @@ struct project {
 	struct map files;
 	struct dom *given_images;    /* that prepare.c has chosen, as in `to`; or NULL */
 	struct dom *names;           /* app id -> service, of all that the command has seen */
+	bool prints_ids;             /* "/shop/web" and Marathon's fields, for scripts */
 	struct arena sentence;       /* the last of cli_reword */
 	const struct dom *last_note; /* that has been printed */
 };
@@ -121,6 +122,6 @@ compose_command_fn compose_cmd_build, compose_cmd_config, compose_cmd_down, comp
 	compose_cmd_logs, compose_cmd_ls, compose_cmd_ps, compose_cmd_restart, compose_cmd_run,
 	compose_cmd_start, compose_cmd_stop, compose_cmd_up;
 compose_command_fn compose_cmd_env_list, compose_cmd_env_set, compose_cmd_env_unset,
-	compose_cmd_pull, compose_cmd_releases, compose_cmd_rollback;
+	compose_cmd_pull, compose_cmd_releases, compose_cmd_rollback, compose_cmd_cancel;
 compose_command_fn compose_cmd_clone, compose_cmd_token_create, compose_cmd_token_list,
 	compose_cmd_token_revoke;

@@ -78,6 +78,20 @@ static int report_notes(struct project *p, yyjson_val *plan, struct err *e)
 	return project_report(p, e);
 }
 
+/* The rows as Marathon's dry run has given them. */
+static yyjson_val *changes_of_apps(struct arena *a, yyjson_val *plan)
+{
+	struct dom *changes = dom_json_read(a, json_at(plan, "changes"));
+	dom_each(changes, change) {
+		dom_remove(change, dom_find(change, "service"));
+		if (dom_find(change, "appFields"))
+			dom_put(change, "fields", dom_copy(dom_find(change, "appFields")));
+		dom_each(dom_find(change, "fields"), row)
+			dom_remove(row, dom_find(row, "key"));
+	}
+	return dom_json_value(a, changes);
+}
+
 static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 {
 	struct project *p = w->project;
@@ -95,7 +109,7 @@ static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 		dom_put_text(p->names, json_str(service, "id", ""),
 			     json_str(service, "service", NULL));
 	print_infos(p, plan);
-	(void)print_changes(json_at(plan, "changes"));
+	(void)print_changes(p->prints_ids ? changes_of_apps(&p->facts, plan) : json_at(plan, "changes"));
 	if (!json_at(plan, "changes.0") && !dom_true(w->order, "recreate") &&
 	    !dom_first(w->variables))
 		puts("Nothing to change");
@@ -120,7 +134,7 @@ static void report_others(struct project *p, const char *reported_task)
 		    cstr_eq(id, reported) ||
 		    (!json_at(app, "failing") && json_int(app, "ended.exitCode", 0) == 0))
 			continue;
-		(void)fprintf(stderr, "%s fails too: %s\n", project_service_of(p, app),
+		(void)fprintf(stderr, "%s fails too: %s\n", p->prints_ids ? id : project_service_of(p, app),
 			      cli_reword(p->cli, json_str(app, "failing",
 							  json_str(app, "lastTaskFailure.message",
 								   "it has ended"))));
@@ -153,13 +167,19 @@ static void print_sites(const struct release_watch *w)
 		       cli_reword(w->project->cli, json_str(id, "", "")), yyjson_get_str(site));
 }
 
+static const char *sentence_of(struct project *p, yyjson_val *parent, const char *key)
+{
+	const char *text = json_str(parent, key, "");
+	return p->prints_ids ? json_str(parent, arena_printf(&p->facts, "%sWithIds", key), text) : text;
+}
+
 /* `release` has state, reason and failedTasks, and a number if it is stored. */
 static int show_outcome(struct release_watch *w, yyjson_val *release, struct err *e)
 {
 	struct project *p = w->project;
 	long long number = (long long)json_int(release, "number", 0);
 	const char *state = json_str(release, "state", ""),
-		   *reason = json_str(release, "reason", "");
+		   *reason = sentence_of(p, release, "reason");
 	yyjson_val *task;
 	size_t i, n;
 	progress_clear(&w->progress);
@@ -304,7 +324,7 @@ static int release_on_master(struct release_watch *w, struct err *e)
 	if (a.status == 201)
 		return follow(w, json_int(release, "number", 0), e);
 	if (release)
-		show_idle(w, json_str(answer, "runs", ""));
+		show_idle(w, sentence_of(p, answer, "runs"));
 	return 0;
 }
 
@@ -347,6 +367,7 @@ static int show_own_outcome(struct release_watch *w, const struct rollout *r, st
 	struct dom *release = dom_new(&w->project->facts, DOM_MAP);
 	dom_put_text(release, "state", r->outcome);
 	dom_put_text(release, "reason", r->reason);
+	dom_put_text(release, "reasonWithIds", r->reason_with_ids);
 	dom_put(release, "failedTasks", dom_copy(r->failed_tasks));
 	return show_outcome(w, dom_json_value(release->arena, release), e);
 }

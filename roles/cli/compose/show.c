@@ -298,13 +298,13 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 }
 
 /* Scripts count the columns, so APP is left out only on a terminal. */
-static void print_instances(const struct dom *rows)
+static void print_instances(const struct project *p, const struct dom *rows)
 {
 	dom_each(rows, row) {
 		struct str image = str_of(dom_text(row, "Image", ""));
 		dom_put_text(row, "Image", arena_str(row->arena, str_cut(&image, '@')));
 	}
-	if (isatty(STDOUT_FILENO))
+	if (!p->prints_ids)
 		rows_print_table(rows, "<SERVICE|~IMAGE|<NODE|~STATUS|~PORTS",
 				 "Service|Image|Node|Status|Ports");
 	else
@@ -330,7 +330,7 @@ int compose_cmd_ps(struct cli *c, struct err *e)
 	if (c->flags.quiet || c->flags.compose.services)
 		rows_print_column(rows, c->flags.quiet ? "ID" : "Service");
 	else if (!rows_print_formatted(c, PS_FIELDS, rows))
-		print_instances(rows);
+		print_instances(&p, rows);
 	return 0;
 }
 

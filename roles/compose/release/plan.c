@@ -252,14 +252,17 @@ static bool stops_first(const struct release_plan *p, const struct dom *app)
 }
 
 /* The first variables of an app come as one row, and the last ones go as one. */
-static void split_variables(struct dom *fields, const struct dom *row)
+static void split_variables(struct dom *change, const struct dom *row)
 {
+	struct dom *fields = dom_find(change, "fields");
 	const struct dom *before = dom_find(row, "before"), *after = dom_find(row, "after");
 	const struct dom *all = before ? before : after;
 	const char *field = dom_text(row, "field", "");
 	if ((before && after) || row->key || !dom_is(all, DOM_MAP) ||
 	    (!cstr_eq(field, "env") && !cstr_eq(field, "secrets")))
 		return;
+	if (!dom_find(change, "appFields"))
+		dom_put(change, "appFields", dom_copy(fields));
 	dom_each(all, one) {
 		struct dom *own = dom_open(fields, NULL, DOM_MAP);
 		dom_put_text(own, "field", arena_printf(own->arena, "%s.%s", field, one->key));
@@ -278,7 +281,7 @@ static void write_changes(const struct release_plan *p, struct jw *w)
 		dom_put_text(change, "service",
 			     dom_text(dom_find(p->names, dom_text(change, "id", NULL)), "", NULL));
 		dom_each(dom_find(change, "fields"), row)
-			split_variables(dom_find(change, "fields"), row);
+			split_variables(change, row);
 		dom_each(dom_find(change, "fields"), row)
 			if (dom_text(row, "field", NULL))
 				dom_put_text(row, "key",

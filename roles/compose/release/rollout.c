@@ -102,6 +102,7 @@ static int end(struct rollout *r, const char *outcome, const char *reason)
 	}
 	r->outcome = outcome;
 	r->reason = reworded(r, &r->arena, reason);
+	r->reason_with_ids = arena_strdup(&r->arena, reason);
 	return enter(r, ENDED);
 }
 
@@ -239,6 +240,7 @@ static const char *find_idle(struct rollout *r)
 					    .expected = expect(r, p->to.apps),
 					    .is_strict = steady_us(r) > 0 };
 	const struct release_verdict v = verdict_on_apps(&r->arena, &q);
+	r->idle_with_ids = v.runs;
 	return v.failure || v.awaits ? NULL : reworded(r, &r->arena, v.runs);
 }
 
@@ -566,8 +568,8 @@ static int in_undo(struct rollout *r)
 		return enter(r, ENDED);
 	if (!verdict_on_deployment(&r->latest, awaited_deployment(r)).failure)
 		return look_again(r, "returning to the earlier version");
-	r->reason = arena_printf(&r->arena, "%s. The earlier version does not come up either",
-				 r->reason);
+	r->reason_with_ids = arena_printf(&r->arena, "%s. The earlier version does not come up either", r->reason_with_ids);
+	r->reason = reworded(r, &r->arena, r->reason_with_ids);
 	return enter(r, ENDED);
 }
 
@@ -623,7 +625,7 @@ static int check_answer(struct rollout *r)
 	bool needs_list = r->phase >= BLOCKED && r->phase != STEP && r->phase != FATE;
 	if (needs_list && !is_ok(r))
 		return end(r, r->outcome ? r->outcome : RELEASE_FAILED,
-			   r->reason ? r->reason : complaint(r));
+			   r->reason ? r->reason_with_ids : complaint(r));
 	return GO_ON;
 }
 

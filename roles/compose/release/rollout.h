@@ -47,6 +47,7 @@ struct rollout {
 	struct buf result;   /* {apps}: the project's definitions with this release; may be empty */
 	struct buf progress; /* one line for people */
 	const char *outcome, *reason;
+	const char *idle_with_ids, *reason_with_ids; /* the same two before wording.h */
 	struct dom *failed_tasks;
 
 	/* rollout.c */

@@ -11,7 +11,7 @@ static const char *stuck_text(struct arena *a, const char *id, yyjson_val *told)
 		return NULL;
 	return arena_printf(a,
 			    "%s does not come up: %.280s. See `dcos explain %s`; then correct the "
-			    "files and run `up` again",
+			    "files and deploy again",
 			    id, json_str(told, "failing", json_str(told, "waitingFor", "")), id);
 }
 

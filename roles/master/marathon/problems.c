@@ -121,28 +121,29 @@ static void advise_for_project(struct problem_list *l, struct problem *p, const 
 {
 	struct arena *a = &l->arena;
 	const bool is_stopped = p->rule == &problem_rules[PROBLEM_SITE_STOPPED];
+	const bool is_stuck = p->rule == &problem_rules[PROBLEM_DEPLOYMENT_STUCK];
 	yyjson_val *json = NULL;
-	if (!is_stopped && p->rule != &problem_rules[PROBLEM_APP_OUT_OF_MEMORY])
+	if (!is_stopped && !is_stuck && p->rule != &problem_rules[PROBLEM_APP_OUT_OF_MEMORY])
 		return;
 	(void)json_parse_in(a, str_of(app->spec->json), &json, NULL); /* it was parsed before */
 	const char *project = json_str(json, "labels." GROUP_LABEL_PROJECT, NULL),
 		   *service = json_str(json, "labels." GROUP_LABEL_SERVICE, NULL);
 	if (!project || !service)
 		return;
-	if (!is_stopped) {
+	if (!is_stopped && !is_stuck) {
 		p->remedy = arena_printf(
 			a, "raise `mem_limit` of %s in the Compose file, and deploy the project",
 			service);
 		return;
 	}
 	const char *group = dirname(dirname(arena_strdup(a, app->id)));
-	const char *start = arena_printf(a, "dcos compose%s%s -p %s start %s",
-					 group[1] ? " --group " : "", group[1] ? group : "",
-					 remedy_word(a, project), remedy_word(a, service));
-	p->remedy = arena_printf(a, "run `%s`", start);
-	problems_offer_instead(
-		l, p,
-		(struct remedy){ .summary = "start the service", .steps = { { .run = start } } });
+	const char *run = arena_printf(a, "dcos compose%s%s -p %s %s%s", group[1] ? " --group " : "",
+				       group[1] ? group : "", remedy_word(a, project),
+				       is_stuck ? "cancel" : "start ", is_stuck ? "" : remedy_word(a, service));
+	p->remedy = is_stuck ? arena_printf(a, "run `dcos explain %s`; `%s` undoes the change", app->id, run)
+			     : arena_printf(a, "run `%s`", run);
+	problems_offer_instead(l, p,
+		(struct remedy){ .summary = is_stuck ? "undo the change" : "start the service", .steps = { { .run = run } } });
 }
 
 void marathon_find_problems(struct master *m, struct problem_list *l)

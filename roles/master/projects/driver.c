@@ -422,7 +422,7 @@ void driver_write_release(struct jw *w, const char *key, const struct dom *recor
 	static const char *const shown[] = { "number",      "kind",     "state",   "created",
 					     "ended",       "user",     "author",  "commit",
 					     "message",     "restores", "changed", "reason",
-					     "failedTasks", "services", "via" };
+					     "failedTasks", "services", "via", "reasonWithIds" };
 	const struct release_driver *d =
 		slot && slot->driver && slot->driver->release == release ? slot->driver : NULL;
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -448,10 +448,22 @@ void driver_write_release(struct jw *w, const char *key, const struct dom *recor
 
 /* ---- digests ---- */
 
+/* Only the client that waits for a release reads this, so older releases give it up. */
+static void put_reason_with_ids(struct release_driver *d)
+{
+	char cut[LIMIT_RELEASE_REASON_BYTES];
+	dom_each(dom_find(d->slot->record, "releases"), old)
+		if (project_record_number(old) + LIMIT_RELEASES_PENDING < project_record_number(d->release))
+			dom_remove(old, dom_find(old, "reasonWithIds"));
+	(void)str_put(cut, sizeof(cut), str_of(d->rollout->reason_with_ids));
+	put_copy(d->release, "reasonWithIds", cut);
+}
+
 static void finish(struct release_driver *d)
 {
 	const struct rollout *r = d->rollout;
 	driver_end_release(d->slot, d->release, r->outcome, r->reason);
+	put_reason_with_ids(d);
 	if (r->failed_tasks->first)
 		dom_put(d->release, "failedTasks", copy_to(d->slot, r->failed_tasks));
 	project_record_settle_images(d->slot->record, d->release);
@@ -609,8 +621,10 @@ static void write_answer(struct release_driver *d, const struct dom *record,
 		jw_str(&w, "message", dom_text(refusal, "message", ""));
 	if (d->restores != 0)
 		jw_int(&w, "restores", d->restores);
-	if (d->rollout->idle)
+	if (d->rollout->idle) {
 		jw_str(&w, "runs", d->rollout->idle);
+		jw_str(&w, "runsWithIds", d->rollout->idle_with_ids);
+	}
 	release_plan_write(plan, &w, "plan");
 	if (release)
 		driver_write_release(&w, "release", record, release, slot);

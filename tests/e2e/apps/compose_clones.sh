@@ -159,7 +159,7 @@ END
 	dcos-node image build -t master.mesos:5000/notes/report --push --own-registry 192.168.65.90:5000 "$WORK/box"
 	up
 	clone notes trial --with-data -e KEY=test
-	dcos compose env set WORD=bonjour | tee "$WORK/said"
+	DCOS_COMPOSE_NAMES=services dcos compose env set WORD=bonjour | tee "$WORK/said"
 	said 'environment.WORD: "hello"$'
 	not said secret
 	clone notes trial --with-data -e WORD=again

@@ -64,7 +64,7 @@ test_a_release_that_fails_under_the_next_leader_is_rolled_back() {
 	touch "$WORK/gate/bad.fails"
 	not wait $!
 	cat bad.log
-	grep 'Release 4 has failed: the deployment was rolled back: new instance of web failed' bad.log
+	grep 'Release 4 has failed: the deployment was rolled back: new instance [a-z]*_web\..* failed' bad.log
 	states_are 'succeeded succeeded succeeded rolled-back'
 	runs third
 }

@@ -42,8 +42,11 @@ END
 	git -c user.name=a -c user.email=a@example.com commit -qm first --allow-empty
 	COLOUR=red up
 	said 'This is release 1 of shop'
+	said '^\+ /shop/web$'
+	said '^Done: .*/shop/web runs'
 	COLOUR=red up
 	not said 'This is release'
+	said '^Done: .*/shop/web runs'
 	by_name env set COLOUR=blue
 	web_shows '1 blue one'
 
@@ -89,6 +92,7 @@ test_a_change_by_hand_is_shown_and_can_be_returned_to() {
 	by_name rollback 7
 	dcos marathon app show /shop/web | jq -e '.mem == 48'
 	by_name down -v
+	said '^- /shop/web$'
 	dcos volume list --json | jq -e 'length > 0 and all(.state == "TRASH")'
 	digest=$(by_name releases --json | jq -r '.[0].services.web.digest')
 	refused 'belongs to a release' dcos image remove "web@$digest"
@@ -161,11 +165,11 @@ test_a_refused_release_renews_no_volume() {
 # SITUATION | what brings it about | flags of `up` | the same in a request | the plan says
 SITUATIONS='
 	nothing new      | :                                               |                      | {}                         | Nothing to change
-	a variable       | echo WORD=new >>.env                            |                      | {}                         | ~ a
-	more instances   | :                                               | --scale a=2          | {scale: {a: 2}}            | ~ a
+	a variable       | echo WORD=new >>.env                            |                      | {}                         | ~ /plans/a
+	more instances   | :                                               | --scale a=2          | {scale: {a: 2}}            | ~ /plans/a
 	a restart        | :                                               | --force-recreate     | {recreate: true}           | a would be restarted
 	an orphan        | sed -i 3,5d compose.yaml                        |                      | {}                         | b is no longer in the files
-	its removal      | sed -i 3,5d compose.yaml                        | --remove-orphans     | {removeOrphans: true}      | - b
+	its removal      | sed -i 3,5d compose.yaml                        | --remove-orphans     | {removeOrphans: true}      | - /plans/b
 	a taken name     | :                                               | --domain a=x.example | {domains: ["a=x.example"]} | has the name x.example already
 	a wrong key      | echo "    prots: [80]" >>compose.yaml           |                      | {}                         | is not a key
 	a wrong schedule | echo "    x-dcos: {schedule: x}" >>compose.yaml |                      | {}                         | the schedule of b
@@ -175,7 +179,7 @@ SITUATIONS='
 a_has_ended() { dcos marathon app show /plans/a | jq -e '.ended.exitCode == 0'; }
 plan_as_text() {
 	jq -r '.plan | (.notes[] | select(.level != "info").message), (select(.refused | not) |
-		(.changes[] | {create: "+", update: "~", remove: "-"}[.change] + " " + .service), (.restarts[] + " would be restarted"))' "$WORK/body"
+		(.changes[] | {create: "+", update: "~", remove: "-"}[.change] + " " + .id), (.restarts[] + " would be restarted"))' "$WORK/body"
 }
 
 test_the_command_and_the_api_make_the_same_plans() {
@@ -271,17 +275,36 @@ test_an_interrupted_release_names_the_command_that_undoes_it() {
 	dcos compose down
 }
 
+test_cancel_ends_the_releases_and_undoes_the_one_that_has_begun() {
+	local word
+	cd "$WORK/turns"
+	WORD=never refused continues up --wait-timeout 0.1s
+	eventually 10 dcos marathon app show /turns/a
+	dcos compose -p turns cancel
+	not dcos marathon app show /turns/a
+	WORD=first up
+	for word in never later; do
+		WORD=$word refused continues up --wait-timeout 0.1s
+	done
+	dcos compose -p turns cancel
+	[ "$(inside a sh -c 'echo $WORD')" = first ]
+	dcos compose env list --values | grep -w first
+	dcos compose -p turns cancel | grep 'Nothing to cancel'
+	dcos compose down
+}
+
 test_the_output_has_only_the_words_of_the_file() {
 	project words <<<'services: {my_db: {image: $BOX, init: true, command: "${RUN:-sleep 100000}", environment: [WORD],
   mem_reservation: "${MEM:-32m}", healthcheck: {test: "${CHECK:-true}"}}}'
 	{
-		up
+		script -qec 'dcos compose up -d' /dev/null
+		export DCOS_COMPOSE_NAMES=services
 		WORD=new up
 		RUN='cat /absent' CHECK=false refused 'new instance of my_db failed' up
 		for verb in restart stop start releases logs down; do dcos compose $verb; done
 		MEM=9000g not up --wait-timeout 1s
-		script -qec 'dcos compose ps' /dev/null
-		dcos compose ps >piped
+		dcos compose ps
+		env -u DCOS_COMPOSE_NAMES dcos compose ps >piped
 		dcos compose down
 	} 2>&1 | sed "s#$BOX##g"'; s/`dcos explain [^`]*`//' | tee output
 	grep -F '+ environment.WORD: (hidden)' output

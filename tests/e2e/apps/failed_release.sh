@@ -52,7 +52,7 @@ services:
 volumes: {data: }
 END
 	IMAGE=$BOX up
-	IMAGE=$BROKEN refused 'web was not rolled back' up
+	IMAGE=$BROKEN refused '/migrates/web was not rolled back' up
 	said 'not rolled back'
 	dcos marathon app show /migrates/web | jq -e --arg image $BROKEN '.container.docker.image == $image'
 	dcos marathon group remove --force /migrates
@@ -60,7 +60,7 @@ END
 
 test_a_version_that_has_written_stays_and_the_named_command_goes_back() {
 	with_uploads writes 'echo b >>/uploads/a'
-	IMAGE=$BROKEN refused 'web was not rolled back' up
+	IMAGE=$BROKEN refused '/writes/web was not rolled back' up
 	remedy=$(grep -o 'dcos compose -p writes rollback[^`]*' "$WORK/said")
 	$remedy 2>&1 | grep 'the data in /writes/uploads is not rolled back'
 	dcos marathon app show /writes/web | jq -e '(.container.docker.image | startswith(env.BOX + "@")) and .tasksHealthy == 1'

@@ -71,6 +71,16 @@ test_this_build_finds_all_of_it_and_uses_no_new_feature() {
 	not grep -v '^4 ' "$WORK/state/m1/master/features"
 }
 
+test_both_clients_print_the_same_changes_into_a_pipe() {
+	changes_by() { # EXECUTABLE COMMAND
+		TOKEN=other env -C "$WORK/notes" bash -c 'exec -a dcos "$0" compose "$1" --dry-run' "$@" | grep -E '^ *[-+~] '
+	}
+	for command in up down; do
+		changes_by "$RELEASED" $command >"$WORK/theirs"
+		changes_by "$E2E_BIN" $command | diff "$WORK/theirs" -
+	done
+}
+
 test_the_project_keeps_its_addresses_and_its_reach() {
 	local address
 	dcos marathon app update --wait /notes/web mem=77

@@ -272,6 +272,7 @@ int git_run_client(struct git_job *j, const struct dom *words, const struct dom 
 	dom_put_text(p.variables, "PWD", GIT_TREE);
 	dom_put_text(p.variables, "DCOS_URL", j->cluster_url);
 	dom_put_text(p.variables, "DCOS_ACS_TOKEN", token);
+	dom_put_text(p.variables, "DCOS_COMPOSE_NAMES", "services");
 	dom_put_text(p.variables, "DCOS_COMPOSE_HIDE", "DCOS_ACS_TOKEN");
 	return run(j, &p, e);
 }
