@@ -168,7 +168,7 @@ void env_file_read(struct compose *c, const struct dom *file, const struct varia
 			compose_fail(c, file, "%s", e.text);
 		return;
 	}
-	dom_put_text(c->env_files, NULL, path);
+	dom_put_text(c->env_files, NULL, path)->tag = dom_text(file, "format", NULL);
 	struct env_cursor r = {
 		.compose = c,
 		.known = known,
@@ -181,4 +181,71 @@ void env_file_read(struct compose *c, const struct dom *file, const struct varia
 	for (skip_blanks_and_comments(&r); *r.p && !c->failed && compose_fits(c);
 	     skip_blanks_and_comments(&r))
 		read_variable(&r, into);
+}
+
+/* ---- writing ---- */
+
+void env_file_write_value(struct buf *out, const char *text)
+{
+	if (!strpbrk(text, " \t\n\v\f\r\\\"'`$#&|;<>()")) { /* a shell may read the file too */
+		buf_puts(out, text);
+		return;
+	}
+	buf_putc(out, '"');
+	for (const char *p = text; *p; p++)
+		if (strchr("\\\"$\r", *p))
+			buf_printf(out, "\\%c", *p == '\r' ? 'r' : *p);
+		else
+			buf_putc(out, *p);
+	buf_putc(out, '"');
+}
+
+/* Returns the value as it is written, without a comment after it. */
+static struct str skip_value(struct env_cursor *r)
+{
+	struct dom *value = dom_from(&r->place, DOM_TEXT, NULL);
+	r->p += r->raw ? 0 : strspn(r->p, " \t");
+	const char *start = r->p;
+	if (r->raw || (*r->p != '"' && *r->p != '\'')) {
+		read_bare(r, value);
+		return str_of(value->text);
+	}
+	read_quoted(r, value);
+	return str_n(start, (size_t)(r->p - start));
+}
+
+static void rewrite_variable(struct env_cursor *r, const struct dom *values, struct buf *out)
+{
+	struct str name = take_until(r, "=:\n");
+	buf_str(out, name);
+	if (*r->p != '=' && *r->p != ':')
+		return;
+	r->p++;
+	buf_putc(out, '=');
+	if (str_starts(name, STR("export ")) || str_starts(name, STR("export\t")))
+		name = str_from(name, strlen("export "));
+	const struct dom *value = dom_find(values, arena_str(r->place.arena, str_trim(name)));
+	const struct str old = skip_value(r);
+	if (!value || !value->text)
+		buf_str(out, old);
+	else if (r->raw)
+		buf_str(out, str_n(value->text, strcspn(value->text, "\r\n")));
+	else
+		env_file_write_value(out, value->text);
+}
+
+void env_file_rewrite(struct compose *c, const struct dom *file, const struct dom *values,
+		      struct buf *out)
+{
+	struct str text;
+	if (c->disk.read(c->disk.arg, &c->arena, file->text, &text, &(struct err){ 0 }) != 0)
+		return;
+	struct env_cursor r = { .compose = c,
+				.raw = cstr_eq(file->tag, "raw"),
+				.p = unix_text(&c->arena, text),
+				.place = { .arena = &c->arena } };
+	for (skip_blanks_and_comments(&r); *r.p && compose_fits(c); skip_blanks_and_comments(&r)) {
+		rewrite_variable(&r, values, out);
+		buf_putc(out, '\n');
+	}
 }

@@ -10,3 +10,11 @@
  */
 void env_file_read(struct compose *c, const struct dom *file, const struct variables *known,
 		   struct dom *into);
+/* Appends a value as such a file has it, in quotes if it needs them. */
+void env_file_write_value(struct buf *out, const char *text);
+/*
+ * Appends a file without its comments, and with the texts of the map `values` in place of its own
+ * for those names. `file` is an item of c->env_files, whose tag is the file's format.
+ */
+void env_file_rewrite(struct compose *c, const struct dom *file, const struct dom *values,
+		      struct buf *out);

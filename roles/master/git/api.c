@@ -75,11 +75,17 @@ static struct dom *copy_for(struct http_req *r, const struct dom *t)
 	return dom_json_read(&r->arena, dom_json_value(&r->arena, t));
 }
 
-static void put_deployments(struct http_req *r, const struct git_project *p, bool is_writer,
-			    struct dom *rows)
+static const char *rid_of_row(struct http_req *r, const struct dom *row)
 {
-	const bool with_logs = str_eq(http_query(r, "embed"), STR("logs")) && is_writer;
+	return arena_printf(&r->arena, PERMISSION_APPS ":%s", row->key);
+}
+
+static void put_deployments(struct http_req *r, const struct git_project *p, struct dom *rows)
+{
 	dom_each(dom_at(p->record, "state.deployments"), stored) {
+		const bool is_writer =
+			access_sees(door_of(r), r, rid_of_row(r, stored), MAY_UPDATE);
+		const bool with_logs = str_eq(http_query(r, "embed"), STR("logs")) && is_writer;
 		struct dom *row = dom_put(rows, NULL, copy_for(r, stored));
 		dom_remove(row, dom_find(row, "reported"));
 		dom_remove(row, is_writer ? NULL : dom_find(row, "reason")); /* a line of the log */
@@ -134,7 +140,7 @@ static void project_get(struct http_req *r)
 	if (p->checked_unix_us != 0)
 		git_agenda_put_time(out, "checked", p->checked_unix_us);
 	dom_put_text(out, "trouble", p->trouble.code != 0 ? p->trouble.text : NULL);
-	put_deployments(r, p, is_writer, dom_open(out, "deployments", DOM_LIST));
+	put_deployments(r, p, dom_open(out, "deployments", DOM_LIST));
 	http_set_header(r, "Cache-Control", "no-store");
 	http_reply(r, 200, "application/json", str_of(dom_json_text(&r->arena, out)));
 }
@@ -197,6 +203,8 @@ static void preview_delete(struct http_req *r)
 		if (!dom_true(row, "preview") ||
 		    !str_eq_c(http_query(r, "branch"), dom_text(row, "branch", "")))
 			continue;
+		if (!access_permits(door_of(r), r, rid_of_row(r, row), MAY_UPDATE))
+			return;
 		git_agenda_put_time(
 			dom_open(dom_open(p->record, "wishes", DOM_MAP), "remove", DOM_MAP),
 			row->key, loop_unix_us(r->loop));
@@ -206,6 +214,28 @@ static void preview_delete(struct http_req *r)
 		return;
 	}
 	http_reply_message(r, 404, "that branch has no preview; see `dcos compose previews list`");
+}
+
+/* For the leader's own jobs: nobody else has the previews' login. */
+static void preview_token_post(struct http_req *r)
+{
+	yyjson_val *body = NULL;
+	if (!serves(r, preview_token_post))
+		return;
+	const struct git *g = r->arg;
+	const struct git_project *p = map_find_c(&g->projects, id_of(r));
+	const char *parent = p ? git_record_login_user(p, &r->arena, "previews") : NULL;
+	const struct str token = access_token(r, &(bool){ false });
+	(void)json_parse_in(&r->arena, r->body, &body, NULL); /* it then names no preview */
+	const char *preview = json_str(body, "preview", "");
+	if (parent && token.p &&
+	    cstr_eq(access_identify(iam_access(g->master->iam), &r->arena, token), parent) &&
+	    dom_true(git_agenda_row(p->record, preview), "preview"))
+		git_preview_token_reply(p, r, parent, preview);
+	else
+		http_reply_message(r, 403,
+				   "this is not the previews' deploy token; `dcos compose previews "
+				   "on` replaces one that was revoked");
 }
 
 /* A stranger does not learn which projects exist. */
@@ -237,6 +267,12 @@ static void remote_call(struct http_req *r)
 	struct err e = { 0 };
 	if (!serves(r, remote_call))
 		return;
+	if (str_ends(r->params[0], STR(".git/info/lfs/objects/batch"))) {
+		http_reply(r, 422, "application/vnd.git-lfs+json",
+			   STR("{\"message\":\"the cluster stores no files of Git LFS; see "
+			       "`dcos-node help git`\"}"));
+		return;
+	}
 	/* Another site cannot make a browser send this type. */
 	const bool is_push = r->method == GET
 				     ? str_eq(http_query(r, "service"), STR("git-receive-pack"))
@@ -262,6 +298,7 @@ const struct route git_routes[] = {
 	/* method path                           handler         permission  body                      help */
 	{ POST,   "/dcos/v1/git/checks/{*id}",   check_post,     PERMISSION, 0,                        "Look at the followed repository now. ?retry= ?force=" },
 	{ POST,   GIT_HOOKS_PATH "/{*id}",       hook_post,      "public",   LIMIT_GIT_HOOK_BYTES,     "The same, for a forge that knows the secret" },
+	{ POST,   "/dcos/v1/git/preview-tokens/{*id}", preview_token_post, PERMISSION, 4 * KIB,        "For the leader itself: the deploy token of one preview" },
 	{ DELETE, "/dcos/v1/git/previews/{*id}", preview_delete, PERMISSION, 0,                        "Remove a preview. ?branch=" },
 	{ GET,    "/dcos/v1/git/projects",       projects_get,   PERMISSION, 0,                        "The projects that are deployed from git" },
 	{ GET,    "/dcos/v1/git/projects/{*id}", project_get,    PERMISSION, 0,                        "A project's settings for git, and its deployments. ?embed=logs" },

@@ -22,6 +22,7 @@ void git_look_soon(struct git_project *p)
 {
 	p->due_us = MIN(p->due_us, now_of(p->git));
 	p->is_asked = true;
+	p->asks++;
 	tick_in(p->git, 0);
 }
 

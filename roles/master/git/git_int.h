@@ -8,6 +8,7 @@
  *   git.c        leadership, and when to look at which project
  *   jobs.c       the jobs' processes and messages
  *   records.c    the records (model/agenda.h), in memory and in the key-value service
+ *   preview_tokens.c  the deploy token of each preview
  */
 #pragma once
 
@@ -36,9 +37,18 @@ struct git_project {
 	bool is_checking;
 	int64_t due_us; /* of the next look; INT64_MAX: none */
 	bool is_asked;  /* somebody waits for that look */
+	int64_t asks;   /* how often, so that a busy job notices */
 	int64_t checked_unix_us;
 	struct err trouble; /* of the last look */
 };
+
+/* ---- preview_tokens.c ---- */
+
+/* Answers r with a token that has the rights of the previews' login, `parent`, on one preview. */
+void git_preview_token_reply(const struct git_project *p, struct http_req *r, const char *parent,
+			     const char *preview);
+/* Revokes those of previews that have ended, or else all of the project. */
+void git_preview_tokens_drop(const struct git_project *p, bool only_ended);
 
 /* ---- records.c ---- */
 

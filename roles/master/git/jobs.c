@@ -2,7 +2,8 @@
 /*
  * A job sends lines of JSON, each an object with one member:
  *
- *     read    answered with {record, url, directory, token, time}
+ *     read    answered with {record, url, directory, token, time, asks, pushes}
+ *     peek    answered with {asks, wish}
  *     state   replaces the record's state; answered with {} once that is stored
  *     begin   names the row whose log follows
  *     log     a piece of that log
@@ -60,9 +61,19 @@ static void on_read(struct git_worker *w, yyjson_val *v UNUSED)
 	jw_str(&out, "directory", directory);
 	jw_str(&out, "token", w->token);
 	jw_int(&out, "time", loop_unix_us(m->node.loop));
+	jw_int(&out, "asks", w->order.project->asks);
+	jw_int(&out, "pushes", (int64_t)w->order.project->pushes);
 	jw_end(&out);
 	buf_putc(&line, '\n');
 	stream_write(w->messages, line.data, line.len);
+}
+
+static void on_peek(struct git_worker *w, yyjson_val *v UNUSED)
+{
+	const struct git_project *p = w->order.project;
+	AUTO_FREE char *line = xasprintf("{\"asks\":%lld,\"wish\":\"%s\"}\n", (long long)p->asks,
+					 dom_text(p->record, "wishes.production", ""));
+	stream_write(w->messages, line, strlen(line));
 }
 
 static void worker_on_stored(void *arg, const struct err *e)
@@ -78,8 +89,11 @@ static void worker_on_stored(void *arg, const struct err *e)
 static void on_state(struct git_worker *w, yyjson_val *state)
 {
 	struct git_project *p = w->order.project;
+	const size_t previews = git_agenda_count_previews(p->record);
 	assert(!w->write);
 	dom_put(p->record, "state", dom_json_read(&p->arena, state));
+	if (git_agenda_count_previews(p->record) < previews)
+		git_preview_tokens_drop(p, true);
 	if (w->row)
 		dom_put_text(dom_open(p->record, "logs", DOM_MAP), w->row, buf_cstr(&w->log));
 	w->write = git_record_save(p, worker_on_stored, w);
@@ -116,7 +130,7 @@ static void worker_on_data(struct stream *s)
 		void (*handle)(struct git_worker *w, yyjson_val *v);
 	} kinds[] = {
 		{ "read", on_read }, { "state", on_state }, { "begin", on_begin },
-		{ "log", on_log },   { "end", on_end },
+		{ "log", on_log },   { "end", on_end },     { "peek", on_peek },
 	};
 	struct git_worker *w = stream_arg(s);
 	struct buf *in = stream_in(s);

@@ -92,6 +92,8 @@ void git_record_revoke_login(struct git_project *p, const char *use)
 	const char *uid = git_record_login_user(p, &p->arena, use);
 	if (uid)
 		delegate_drop(p->git->master->iam, uid);
+	if (cstr_eq(use, "previews"))
+		git_preview_tokens_drop(p, false);
 	dom_remove(logins, dom_find(logins, use));
 }
 

@@ -37,6 +37,12 @@ void delegate_create(struct iam *iam, struct http_req *r, iam_User *user)
 	iam_change(r, &change, user->uid, delegate_on_created);
 }
 
+void delegate_renew(struct iam *iam, struct http_req *r, char *uid)
+{
+	r->arg = iam;
+	login_proved(r, uid, NULL);
+}
+
 static void delegate_on_deleted(struct http_req *r, void *arg UNUSED, const struct err *e)
 {
 	if (e->code != 0)

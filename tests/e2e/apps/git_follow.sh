@@ -76,6 +76,25 @@ test_a_pull_request_gets_a_preview_and_a_fork_does_not() {
 	shows shop-previews/topic draft
 }
 
+test_production_does_not_wait_for_a_preview() {
+	cd "$WORK/shop"
+	git checkout -q -b slow
+	echo 'services: {web: {healthcheck: {test: test -e /tmp/go, interval: 1s, retries: 1000}}}' >compose.override.yaml
+	revise slow
+	push origin slow:topic
+	github_calls 202 "$(secret)"
+	eventually 20 shows shop-previews/topic slow
+	git checkout -q main
+	revise three
+	push origin main:trunk
+	github_calls 202 "$(secret)"
+	eventually 10 has_status 'dcos/shop success'
+	previews_are topic:deploying
+	dcos compose --group shop-previews -p topic exec web sh -c ': >/tmp/go'
+	eventually 20 previews_are topic:succeeded
+	revise draft
+}
+
 test_GitLab_is_told_of_a_failure_that_polling_has_found() {
 	cd "$WORK/shop"
 	dcos compose follow --forge gitlab --poll 1s

@@ -129,10 +129,17 @@ test_a_branch_gets_a_preview_without_the_secrets_of_production() {
 	cd "$WORK/shop"
 	dcos compose previews on preview.example.com --allow /box --max 1 -e 'WORD=a$b"c'
 	revise draft
+	refused 'made with --allow /shop-previews' push dcos main:topic
+	git remote set-url dcos "https://git:$(dcos compose token create branches --allow /box,/shop-previews)@$(master_ip false)/git/shop.git"
 	push dcos main:topic
 	said 'is at .*topic.preview.example.com'
 	shows shop-previews/topic 'draft a$b"c'
 	shows shop 'four live'
+	DCOS_ACS_TOKEN=$(<"$WORK/token") refused 'not authorized' dcos compose previews remove topic
+	override 'image: "master.mesos:5000/shop-previews/other/web"'
+	commit
+	refused dcos:registry:/shop-previews/other push dcos main:topic
+	git reset -q --hard HEAD^
 	refused 'as many previews as it may' push dcos "main:$branch"
 	push dcos --delete topic
 	previews_left_nothing
@@ -149,7 +156,46 @@ test_a_branch_gets_a_preview_without_the_secrets_of_production() {
 	git reset -q --hard HEAD^
 	dcos compose previews off
 	previews_left_nothing
-	dcos compose -p shop-previews token list --json | not grep previews
+	dcos compose token list --all --json | jq -e 'all(.project == "/shop")'
+}
+
+test_production_interrupts_the_build_of_a_preview_which_then_continues() {
+	local pusher
+	cd "$WORK/shop"
+	of_preview() { DCOS_COMPOSE_GROUP=/shop-previews COMPOSE_PROJECT_NAME=slow "$@"; }
+	dcos compose previews on preview.example.com --allow /box
+	git checkout -q -b slow
+	override 'build: ., image: !reset '
+	printf 'FROM %s\nRUN echo pausing && sleep 1000\n' "$BOX" >Dockerfile
+	commit
+	git push dcos slow >"$WORK/slow" 2>&1 &
+	pusher=$!
+	eventually 30 of_preview build_has_said pausing
+	git checkout -q main
+	revise urgent
+	push dcos main
+	shows shop 'urgent live'
+	eventually 20 of_preview newest_build '.number == 2 and .state == "running"'
+	grep 'Production goes first' "$WORK/slow"
+	dcos compose previews off
+	not wait $pusher
+}
+
+test_submodules_and_LFS_are_refused_by_name_unless_they_are_not_needed() {
+	cd "$WORK/shop"
+	mkdir theme
+	git update-index --add --cacheinfo "160000,$(git rev-parse HEAD),theme"
+	printf 'version https://git-lfs.github.com/spec/v1\noid sha256:%064d\nsize 1\n' 0 >logo.psd
+	echo '*.psd filter=lfs' >.gitattributes
+	commit
+	refused 'theme is a submodule' push dcos main
+	echo 'theme export-ignore' >>.gitattributes
+	commit
+	refused 'logo.psd is in Git LFS' push dcos main
+	echo '*.psd export-ignore' >>.gitattributes
+	commit
+	push dcos main
+	curl -sS --cacert "$GIT_SSL_CAINFO" -d '{}' "$(git remote get-url dcos)/info/lfs/objects/batch" | grep 'no files of Git LFS'
 }
 
 test_a_lone_Dockerfile_becomes_a_service_with_the_stored_variables() {

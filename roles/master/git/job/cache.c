@@ -4,6 +4,8 @@
  *
  *     repository/   bare. It only saves transfers, and may be removed between turns
  *     work/         exists only during a turn
+ *
+ * A push to production claims the next turn by a lock on the project's byte of STATE/git/.claims.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -50,6 +52,8 @@ int git_cache_locate(struct git_job *j, struct err *e)
 		return e->code;
 	sha256(j->id, strlen(j->id), sum);
 	hex_encode(sum, HASH_BYTES, name);
+	memcpy(&j->claim_at, sum, sizeof(j->claim_at));
+	j->claim_at &= INT64_MAX / 2;
 	j->caches = within_reach(j->caches);
 	j->home = arena_printf(&j->arena, "%s/%s", j->caches, name);
 	j->git_dir = arena_printf(&j->arena, "%s/repository", j->home);
@@ -68,18 +72,38 @@ static int try_turn(const char *home)
 	return is_ours ? MOVE_FD(fd) : -1;
 }
 
-bool git_cache_is_deploying(const struct git_job *j)
+static bool is_deploying(const struct git_job *j)
 {
 	AUTO_FD int turn_fd = try_turn(j->home);
 	return turn_fd < 0 && access(j->jail, F_OK) == 0 && access(j->git_dir, F_OK) == 0;
 }
 
-int git_cache_take_turn(struct git_job *j, struct err *e)
+static int open_claims(const struct git_job *j)
 {
+	AUTO_FREE char *path = xasprintf("%s/.claims", j->caches);
+	return open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+}
+
+bool git_cache_is_claimed(struct git_job *j)
+{
+	AUTO_FD int fd = open_claims(j);
+	struct flock claim = { .l_type = F_WRLCK, .l_start = j->claim_at, .l_len = 1 };
+	return fcntl(fd, F_OFD_GETLK, &claim) == 0 && claim.l_type != F_UNLCK;
+}
+
+int git_cache_take_turn(struct git_job *j, enum git_turn kind, struct err *e)
+{
+	AUTO_FD int claim_fd = kind == GIT_TURN_FIRST ? open_claims(j) : -1;
+	const struct flock claim = { .l_type = F_RDLCK, .l_start = j->claim_at, .l_len = 1 };
+	if (kind == GIT_TURN_FIRST && fcntl(claim_fd, F_OFD_SETLK, &claim) != 0)
+		return err_sys(e, "claim the project's turn on the leading master");
 	for (int tries = 0;; tries++) {
 		if (git_cache_make_dir(j->home, false, e) != 0)
 			return e->code;
-		j->turn_fd = try_turn(j->home);
+		if (kind == GIT_TURN_TO_READ && is_deploying(j))
+			return 0;
+		if (kind == GIT_TURN_FIRST || !git_cache_is_claimed(j))
+			j->turn_fd = try_turn(j->home);
 		if (j->turn_fd >= 0)
 			break;
 		if (tries == 1)

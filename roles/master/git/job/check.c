@@ -4,6 +4,7 @@
  * wins and production goes first. A webhook only causes a look: nothing of its body is believed.
  */
 #include "net/base/file.h"
+#include "net/base/time.h"
 #include "roles/master/git/job/job.h"
 #include "roles/master/git/model/forge.h"
 
@@ -92,7 +93,7 @@ static const char *clone_url(struct git_job *j)
 }
 
 /* After an error, *out has what is known. */
-static int find_heads(struct git_job *j, struct git_heads *out, struct err *e)
+static int find_heads(struct git_job *j, bool with_others, struct git_heads *out, struct err *e)
 {
 	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
 	if (git_cache_create(j, e) != 0)
@@ -114,8 +115,7 @@ static int find_heads(struct git_job *j, struct git_heads *out, struct err *e)
 		return err_set(e, E_NOTFOUND,
 			       "the repository has no branch %s; push it, or name another",
 			       out->branch);
-	return dom_at(j->record, "settings.previews") ? find_others(j, buf_view(&listing), out, e)
-						      : 0;
+	return with_others ? find_others(j, buf_view(&listing), out, e) : 0;
 }
 
 /* The branch may have moved on since it was listed. */
@@ -196,15 +196,40 @@ static void report_outcomes(struct git_job *j)
 
 /* ---- the look ---- */
 
-/* Only the pusher has the commit of a push that lost its master. */
+/* Only the pusher has the commit of a push that lost its master. A preview may have given way. */
 static void fail_lost_pushes(struct git_job *j)
 {
 	dom_each(dom_at(j->record, "state.deployments"), row)
-		if (is_in(row, GIT_DEPLOYING))
+		if (is_in(row, GIT_DEPLOYING) && !(j->has_pushes && dom_true(row, "preview")))
 			git_agenda_end(
 				j->record,
 				&(struct git_task){ .deed = GIT_DEPLOY, .project = row->key },
 				"the leading master stopped during the push; push again");
+}
+
+/* The looks that the leader would start if this job were not busy. Their errors can wait. */
+static bool has_news_for_production(struct git_job *j)
+{
+	const int64_t poll_us =
+		(int64_t)dom_number(j->record, "settings.repository.pollSeconds", 0) * SEC;
+	struct git_job look = *j; /* with an arena of its own, since a preview may take hours */
+	struct git_heads heads = { 0 };
+	struct err e = { 0 };
+	yyjson_val *news = NULL;
+	look.arena = (struct arena)ARENA_INIT;
+	bool has_news =
+		git_leader_peek(&look, &news, &e) == 0 &&
+		!cstr_eq(json_str(news, "wish", ""), dom_text(j->record, "wishes.production", ""));
+	if (json_int(news, "asks", j->asks) != j->asks ||
+	    time_now_us() - j->looked_us >= MIN(poll_us, MINUTE)) {
+		has_news |= find_heads(&look, false, &heads, &e) == 0 &&
+			    !cstr_eq(heads.commit,
+				     dom_text(git_agenda_row(j->record, j->id), "commit", ""));
+		j->asks = json_int(news, "asks", j->asks);
+		j->looked_us = time_now_us();
+	}
+	arena_fini(&look.arena);
+	return has_news;
 }
 
 /* A task's own failure is in its row, and is no error here. */
@@ -233,11 +258,13 @@ static int carry_out(struct git_job *j, struct git_task *t, struct err *e)
 int git_check(struct git_job *j, struct err *e)
 {
 	struct git_heads heads = { 0 };
-	int rc = git_cache_take_turn(j, e);
+	int rc = git_cache_take_turn(j, GIT_TURN_USUAL, e);
 	if (rc != 0)
 		return rc;
+	j->production_waits = has_news_for_production;
+	j->looked_us = time_now_us();
 	if (setting(j, "url"))
-		rc = find_heads(j, &heads, e);
+		rc = find_heads(j, dom_at(j->record, "settings.previews"), &heads, e);
 	else
 		fail_lost_pushes(j);
 	struct git_task task = git_agenda_next(j->record, &heads, j->read_unix_us);

@@ -9,11 +9,14 @@
 
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
+#include "roles/compose/load/env_file.h"
 #include "roles/master/git/job/job.h"
 #include "roles/node/machine/authorities.h"
 
-#define ENTRY_BYTES (4 * KIB) /* that a file takes at least */
-#define USUAL_PORT  80
+#define ENTRY_BYTES   (4 * KIB) /* that a file takes at least */
+#define USUAL_PORT    80
+#define LFS_POINTER   "^version https://git-lfs\\.github\\.com/spec/"
+#define UNLESS_NEEDED ". If the project runs without it, mark it export-ignore in .gitattributes"
 
 static const char *inside(struct git_job *j, const char *path)
 {
@@ -69,10 +72,52 @@ static int measure(struct git_job *j, const char *commit, struct err *e)
 		    &(struct git_io){ .out = &listing }, e) != 0 ||
 	    git_wire_measure_tree(buf_view(&listing), &size, e) != 0)
 		return e->code;
-	if (size.submodules > 0)
-		git_leader_say(j, "Warning: submodules are not fetched, and stay empty; commit "
-				  "their files if the project needs them");
 	return git_cache_has_room(j, size.bytes + (int64_t)size.entries * ENTRY_BYTES, e);
+}
+
+static const char *shown_path(struct git_job *j, struct str path)
+{
+	return git_wire_text(&j->arena, str_cut(&path, '\n'), LIMIT_RELEASE_TEXT_BYTES);
+}
+
+/* A submodule would be an empty directory, and the site would break without an error. */
+static int refuse_submodules(struct git_job *j, struct err *e)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	if (git_run(j,
+		    GIT_WORDS("-C", inside(j, GIT_TREE), "--work-tree=.", "ls-files", "--stage",
+			      "-z", ":(attr:!export-ignore)"),
+		    &(struct git_io){ .out = &listing }, e) != 0)
+		return e->code;
+	for (struct str rest = buf_view(&listing); rest.len > 0;) {
+		struct str path = str_cut(&rest, '\0');
+		if (str_starts(str_cut(&path, '\t'), STR("160000 ")))
+			return err_set(
+				e, E_UNSUPPORTED,
+				"%s is a submodule, which the cluster does not fetch; commit its "
+				"files, or run `dcos compose up` in a full checkout" UNLESS_NEEDED,
+				shown_path(j, path));
+	}
+	return 0;
+}
+
+/* git grep also fails if nothing matches, but not fatally. */
+static int refuse_lfs(struct git_job *j, struct err *e)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	struct err why = { 0 };
+	if (git_run(j,
+		    GIT_WORDS("-C", inside(j, GIT_TREE), "--work-tree=.", "grep", "--cached",
+			      "--threads=1", "-l", LFS_POINTER, "--",
+			      ":(attr:filter=lfs !export-ignore)"),
+		    &(struct git_io){ .out = &listing }, &why) != 0)
+		return why.code == E_IO && !cstr_starts(why.text, "fatal:")
+			       ? 0
+			       : err_set(e, why.code, "%s", why.text);
+	return err_set(e, E_UNSUPPORTED,
+		       "%s is in Git LFS, which the cluster does not fetch; commit the file "
+		       "itself, or run `dcos compose up` in a full checkout" UNLESS_NEEDED,
+		       shown_path(j, buf_view(&listing)));
 }
 
 static bool is_in_tree(struct git_job *j, const char *name)
@@ -128,13 +173,9 @@ static int wrap_dockerfile(struct git_job *j, struct err *e)
 
 static void write_variable(struct buf *out, const struct dom *variable)
 {
-	buf_printf(out, "\n%s=\"", variable->key);
-	for (const char *p = variable->text; *p; p++)
-		if (strchr("\\\"$\r", *p))
-			buf_printf(out, "\\%c", *p == '\r' ? 'r' : *p);
-		else
-			buf_putc(out, *p);
-	buf_puts(out, "\"\n");
+	buf_printf(out, "\n%s=", variable->key);
+	env_file_write_value(out, variable->text);
+	buf_putc(out, '\n');
 }
 
 static int add_variables(struct git_job *j, const struct dom *variables, struct err *e)
@@ -157,6 +198,7 @@ int git_checkout(struct git_job *j, const char *commit, const struct dom *variab
 		    GIT_WORDS("--work-tree", inside(j, GIT_TREE), "read-tree", "--reset", "-u",
 			      commit),
 		    &io, e) != 0 ||
+	    refuse_submodules(j, e) != 0 || refuse_lfs(j, e) != 0 ||
 	    (variables && add_variables(j, variables, e) != 0))
 		return e->code;
 	return has_compose_file(j) ? 0 : wrap_dockerfile(j, e);

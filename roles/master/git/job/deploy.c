@@ -4,21 +4,40 @@
 #include "roles/master/marathon/definition/ids.h"
 
 #define COMMIT_SHOWN 8
-#define PREVIEW_WAIT "5m" /* production may be waiting for the turn */
+#define PREVIEW_WAIT "5m" /* other previews may be waiting for the turn */
 
-/* A preview's token has no right on production, so a branch's files reach nothing of that. */
+/* A preview's token covers only that preview, so a branch's files reach no other project. */
 static const char *token_for(const struct git_job *j, const char *project)
 {
 	return cstr_eq(project, j->id) ? dom_text(j->record, "logins.follow.token", j->pusher_token)
-				       : dom_text(j->record, "logins.previews.token", NULL);
+				       : j->preview_token;
 }
 
-int git_deploy_read_project(struct git_job *j, const char *project, yyjson_val **out, struct err *e)
+static int log_in_for_preview(struct git_job *j, const char *project, struct err *e)
+{
+	struct dom *body = dom_new(&j->arena, DOM_MAP);
+	const struct git_request request = {
+		.url = arena_printf(&j->arena, "%s/dcos/v1/git/preview-tokens%s", j->cluster_url,
+				    j->id),
+		.token = dom_text(j->record, "logins.previews.token", NULL),
+		.body = body,
+		.is_own = true,
+	};
+	yyjson_val *answer = NULL;
+	dom_put_text(body, "preview", project);
+	if (git_run_request(j, &request, &answer, e) != 0)
+		return err_wrap(e, "get the preview's deploy token");
+	j->preview_token = json_str(answer, "token", "");
+	return 0;
+}
+
+int git_deploy_read_project(struct git_job *j, const char *project, const char *token,
+			    yyjson_val **out, struct err *e)
 {
 	const struct git_request request = {
 		.url = arena_printf(&j->arena, "%s/dcos/v1/compose/projects%s?embed=variables",
 				    j->cluster_url, project),
-		.token = token_for(j, project),
+		.token = token,
 		.is_own = true,
 	};
 	return git_run_request(j, &request, out, e);
@@ -128,7 +147,8 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 	yyjson_val *production = NULL;
 	git_leader_say(j, "Deploying %.*s of %s to %s", COMMIT_SHOWN, t->commit, t->branch,
 		       t->project);
-	if (git_deploy_read_project(j, j->id, &production, e) != 0 ||
+	if ((t->host && log_in_for_preview(j, t->project, e) != 0) ||
+	    git_deploy_read_project(j, j->id, token_for(j, j->id), &production, e) != 0 ||
 	    git_checkout(j, t->commit, t->host ? preview_variables(j, production) : NULL, e) != 0)
 		return e->code;
 	dom_put_text(variables, "DCOS_BUILDER", "cluster");
@@ -136,7 +156,7 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 	dom_put_text(variables, "DCOS_COMMIT_AUTHOR", dom_text(row, "author", NULL));
 	dom_put_text(variables, "DCOS_COMMIT_MESSAGE", dom_text(row, "message", NULL));
 	if (git_run_client(j, up_command(j, t, production), variables, token_for(j, t->project),
-			   e) != 0)
+			   t->host != NULL, e) != 0)
 		return e->code;
 	if (!t->host)
 		dom_put_text(dom_find(j->record, "state"), "domains",
@@ -149,15 +169,16 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 static int remove_preview(struct git_job *j, const struct git_task *t, struct err *e)
 {
 	struct dom *words = command_of(j, GIT_WORDS("compose", "down", "--volumes", "--purge"));
+	const char *token = dom_text(j->record, "logins.previews.token", NULL);
 	yyjson_val *preview = NULL;
 	git_leader_say(j, "Removing the preview of %s", t->branch);
-	if (git_deploy_read_project(j, t->project, &preview, e) != 0)
+	if (git_deploy_read_project(j, t->project, token, &preview, e) != 0)
 		return e->code;
 	add_project(words, t->project, NULL);
 	/* No commit has got as far as a release, so whatever has this name is somebody else's. */
 	if (!cstr_eq(json_str(preview, "clone.of", ""), j->id))
 		return 0;
-	return git_run_client(j, words, NULL, token_for(j, t->project), e);
+	return git_run_client(j, words, NULL, token, false, e);
 }
 
 static int perform(struct git_job *j, const struct git_task *t, struct err *e)
@@ -175,6 +196,8 @@ int git_deploy(struct git_job *j, const struct git_task *t, struct err *e)
 	const int rc = perform(j, t, e);
 	if (rc != 0 && rc != GIT_E_SAID)
 		git_leader_say(j, "%s", e->text);
+	if (rc == GIT_E_YIELD)
+		return rc;
 	git_agenda_end(j->record, t, rc != 0 ? e->text : NULL);
 	return git_leader_save(j, e) != 0 ? e->code : rc;
 }

@@ -33,17 +33,25 @@ struct git_job {
 	const char *caches;                       /* the directory of all projects */
 	const char *home, *git_dir, *work, *jail; /* this project's; `work` lasts for one turn */
 	struct dom *record;
-	int64_t read_unix_us;     /* when the record was read: later wishes are not in it */
-	const char *stored_state; /* the JSON that the leader has */
+	int64_t read_unix_us;      /* when the record was read: later wishes are not in it */
+	const char *stored_state;  /* the JSON that the leader has */
+	const char *preview_token; /* for the preview of the present task */
 	int turn_fd;
-	bool has_pusher; /* standard output takes git's bands */
-	bool has_more;   /* another check should follow at once */
-	bool has_grown;  /* the copy has received objects */
+	int64_t claim_at; /* this project's byte in the file of claims (cache.c) */
+	/* Asked every second while a preview is deployed. */
+	bool (*production_waits)(struct git_job *j);
+	int64_t asks, looked_us; /* the leader's count of wanted looks, as of the job's last look */
+	bool has_pusher;         /* standard output takes git's bands */
+	bool has_pushes;         /* some were in progress when the record was read */
+	bool has_more;           /* another check should follow at once */
+	bool has_grown;          /* the copy has received objects */
 };
 
 /* ---- leader.c ---- */
 
 int git_leader_read_record(struct git_job *j, struct err *e);
+/* *out has `asks`, and `wish`: the time of the last wish for production. */
+int git_leader_peek(struct git_job *j, yyjson_val **out, struct err *e);
 /* Returns once the record's state is durable. */
 int git_leader_save(struct git_job *j, struct err *e);
 void git_leader_begin_log(struct git_job *j, const char *row);
@@ -65,10 +73,11 @@ struct git_io {
 };
 /* Runs git on the project's copy. The error has git's last words. io may be NULL. */
 int git_run(struct git_job *j, const char *const *words, const struct git_io *io, struct err *e);
-#define GIT_E_SAID E_CONFLICT /* the client has failed, and has said why */
+#define GIT_E_SAID  E_CONFLICT /* the client has failed, and has said why */
+#define GIT_E_YIELD E_BUSY     /* the client was interrupted, because production waits */
 /* Runs `dcos` in j->jail and says its output. `variables` is a map, and may be NULL. */
 int git_run_client(struct git_job *j, const struct dom *words, const struct dom *variables,
-		   const char *token, struct err *e);
+		   const char *token, bool yields, struct err *e);
 
 struct git_request {
 	const char *url, *token;
@@ -82,10 +91,15 @@ int git_run_request(struct git_job *j, const struct git_request *r, yyjson_val *
 /* ---- cache.c ---- */
 
 int git_cache_locate(struct git_job *j, struct err *e);
+enum git_turn {
+	GIT_TURN_USUAL,
+	GIT_TURN_FIRST,   /* for production: other jobs give way */
+	GIT_TURN_TO_READ, /* not taken if the job that has it is past its changes of the copy */
+};
 /* Waits for the project's turn, and reads its record again. */
-int git_cache_take_turn(struct git_job *j, struct err *e);
-/* Whether another job has the turn, and is past its changes of the copy. */
-bool git_cache_is_deploying(const struct git_job *j);
+int git_cache_take_turn(struct git_job *j, enum git_turn kind, struct err *e);
+/* Whether another job waits with GIT_TURN_FIRST. */
+bool git_cache_is_claimed(struct git_job *j);
 /* Makes j->git_dir if it is missing. Needs the turn. */
 int git_cache_create(struct git_job *j, struct err *e);
 int git_cache_make_dir(const char *path, bool is_for_user, struct err *e);
@@ -103,10 +117,13 @@ int git_checkout(struct git_job *j, const char *commit, const struct dom *variab
 
 /* ---- deploy.c ---- */
 
-/* Its releases and variables, as in dist/docs/compose-api.md. */
-int git_deploy_read_project(struct git_job *j, const char *project, yyjson_val **out,
-			    struct err *e);
-/* Carries the task out, and stores its beginning and its outcome. The commit is in the copy. */
+/* Its releases and variables, as in dist/docs/compose-api.md. Needs the right to update it. */
+int git_deploy_read_project(struct git_job *j, const char *project, const char *token,
+			    yyjson_val **out, struct err *e);
+/*
+ * Carries the task out, and stores its beginning and its outcome. The commit is in the copy. After
+ * GIT_E_YIELD the row stays as it began.
+ */
 int git_deploy(struct git_job *j, const struct git_task *t, struct err *e);
 
 /* ---- the verbs ---- */

@@ -50,6 +50,8 @@ int git_leader_read_record(struct git_job *j, struct err *e)
 	j->record = dom_json_read(&j->arena, json_at(answer, "record"));
 	j->stored_state = state_text(j);
 	j->read_unix_us = json_int(answer, "time", 0);
+	j->asks = json_int(answer, "asks", 0);
+	j->has_pushes = json_int(answer, "pushes", 0) > 0;
 	if (j->id)
 		return 0;
 	j->id = dom_text(j->record, "id", "");
@@ -57,6 +59,12 @@ int git_leader_read_record(struct git_job *j, struct err *e)
 	j->caches = json_str(answer, "directory", "");
 	j->pusher_token = json_str(answer, "token", NULL);
 	return 0;
+}
+
+int git_leader_peek(struct git_job *j, yyjson_val **out, struct err *e)
+{
+	tell(j, "peek", "true");
+	return read_answer(j, out, e);
 }
 
 int git_leader_save(struct git_job *j, struct err *e)

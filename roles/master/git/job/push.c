@@ -86,7 +86,7 @@ static int follow_record(struct git_job *j, struct err *e)
 	struct dom *present = NULL;
 	yyjson_val *production = NULL;
 	if (git_cache_create(j, e) != 0 || read_refs(j, &present, e) != 0 ||
-	    git_deploy_read_project(j, j->id, &production, e) != 0)
+	    git_deploy_read_project(j, j->id, j->pusher_token, &production, e) != 0)
 		return e->code;
 	const struct dom *wanted = deployed_refs(j, production);
 	dom_each(present, ref)
@@ -105,8 +105,8 @@ int git_push_advertise(struct git_job *j, struct err *e)
 {
 	AUTO_BUF struct buf out = { .max = LIMIT_GIT_LISTING_BYTES };
 	if (refuse_if_following(j, e) != 0 || git_cache_has_room(j, LIMIT_GIT_PACK_BYTES, e) != 0 ||
-	    (!git_cache_is_deploying(j) &&
-	     (git_cache_take_turn(j, e) != 0 || follow_record(j, e) != 0)))
+	    git_cache_take_turn(j, GIT_TURN_TO_READ, e) != 0 ||
+	    (j->turn_fd >= 0 && follow_record(j, e) != 0))
 		return e->code;
 	git_wire_write_packet(&out, STR("# service=git-receive-pack\n"));
 	buf_puts(&out, GIT_FLUSH);
@@ -171,6 +171,19 @@ static bool is_production(const struct git_job *j, const char *branch)
 		      : cstr_eq(branch, "main") || cstr_eq(branch, "master");
 }
 
+/* A preview runs with the previews' variables and rights, which production's token does not cover. */
+static int check_pusher(struct git_job *j, const char *preview, struct err *e)
+{
+	yyjson_val *unused = NULL;
+	const int rc = git_deploy_read_project(j, preview, j->pusher_token, &unused, e);
+	if (rc != E_DENIED)
+		return rc;
+	return err_set(e, rc,
+		       "this login may not deploy %s; push with a token that was made with --allow "
+		       "%s" GIT_PREVIEWS_SUFFIX,
+		       preview, j->id);
+}
+
 static int plan_preview(struct git_job *j, const char *branch, const char *commit,
 			struct git_task *out, struct err *e)
 {
@@ -181,6 +194,8 @@ static int plan_preview(struct git_job *j, const char *branch, const char *commi
 			"only %s is deployed; push HEAD:%s, or see `dcos-node help previews`",
 			production, production);
 	*out = git_agenda_preview(j->record, branch, commit);
+	if (check_pusher(j, out->project, e) != 0)
+		return e->code;
 	if (!commit &&
 	    !cstr_eq(dom_text(git_agenda_row(j->record, out->project), "branch", ""), branch))
 		return err_set(e, E_NOTFOUND,
@@ -212,12 +227,15 @@ static int plan(struct git_job *j, const struct git_update *u, struct git_task *
 }
 
 /* Git has checked a ref's old value, and that all its objects are there, if *out_refs has the new one. */
-static int unpack(struct git_job *j, int request_fd, struct dom **out_refs, struct err *e)
+static int unpack(struct git_job *j, int request_fd, enum git_turn turn, struct dom **out_refs,
+		  struct err *e)
 {
 	AUTO_BUF struct buf report = { .max = LIMIT_GIT_LISTING_BYTES };
 	const struct git_io io = { .in_fd = request_fd, .out = &report };
 	j->has_grown = true;
-	if (git_cache_take_turn(j, e) != 0 || refuse_if_following(j, e) != 0 ||
+	if (lseek(request_fd, 0, SEEK_SET) != 0)
+		return err_sys(e, "read the push on the leading master");
+	if (git_cache_take_turn(j, turn, e) != 0 || refuse_if_following(j, e) != 0 ||
 	    follow_record(j, e) != 0 ||
 	    git_run(j, GIT_WORDS("receive-pack", "--stateless-rpc", j->git_dir), &io, e) != 0)
 		return e->code;
@@ -243,16 +261,34 @@ static int deploy_update(struct git_job *j, const struct git_update *u, const st
 	return git_deploy(j, &task, e) != 0 ? e->code : follow_record(j, e);
 }
 
+static enum git_turn turn_for(const struct git_job *j, const struct git_push *push)
+{
+	for (const struct git_update *u = push->updates; u < push->updates + push->count; u++)
+		if (cstr_starts(u->ref, GIT_BRANCHES) &&
+		    is_production(j, u->ref + strlen(GIT_BRANCHES)))
+			return GIT_TURN_FIRST;
+	return GIT_TURN_USUAL;
+}
+
+/* After it has given way, the pack is taken again: the copy and its refs may have changed. */
 static void deploy_all(struct git_job *j, const struct git_push *push, int request_fd,
 		       struct buf *report)
 {
 	struct dom *refs = NULL;
 	struct err of_all = { 0 };
-	const int rc = unpack(j, request_fd, &refs, &of_all);
+	int rc = unpack(j, request_fd, turn_for(j, push), &refs, &of_all);
+	j->production_waits = git_cache_is_claimed;
 	git_wire_write_packet(report, STR("unpack ok\n"));
 	for (const struct git_update *u = push->updates; u < push->updates + push->count; u++) {
 		struct err e = of_all;
-		const bool is_done = rc == 0 && deploy_update(j, u, refs, push->forces, &e) == 0;
+		int outcome = rc;
+		while (rc == 0 &&
+		       (outcome = deploy_update(j, u, refs, push->forces, &e)) == GIT_E_YIELD) {
+			git_cache_end_turn(j);
+			rc = unpack(j, request_fd, GIT_TURN_USUAL, &refs, &of_all);
+			e = of_all;
+		}
+		const bool is_done = outcome == 0;
 		git_wire_write_packet(
 			report,
 			str_of(is_done ? arena_printf(&j->arena, "ok %s\n", u->ref)

@@ -30,6 +30,7 @@ struct git_program {
 	struct git_io io;
 	int64_t most_us;
 	bool is_heard; /* all its output is said */
+	bool yields;   /* to production */
 	char last_words[LAST_WORDS_BYTES + 1];
 };
 
@@ -109,7 +110,15 @@ static int listen_to(struct git_job *j, struct git_program *p, int *out_fd, int 
 {
 	AUTO_BUF struct buf heard = BUF_INIT;
 	const int64_t end_us = time_now_us() + p->most_us;
+	int64_t asked_us = time_now_us();
 	while (*out_fd >= 0 || *err_fd >= 0) {
+		if (p->yields && time_now_us() - asked_us >= SEC) {
+			if (j->production_waits(j))
+				return err_set(
+					e, GIT_E_YIELD,
+					"Production goes first; this preview continues afterwards");
+			asked_us = time_now_us();
+		}
 		if (git_leader_wait(j, (int[]){ *out_fd, *err_fd }, e) != 0)
 			return e->code;
 		if (time_now_us() > end_us)
@@ -257,7 +266,7 @@ int git_run(struct git_job *j, const char *const *words, const struct git_io *io
 /* ---- the client ---- */
 
 int git_run_client(struct git_job *j, const struct dom *words, const struct dom *variables,
-		   const char *token, struct err *e)
+		   const char *token, bool yields, struct err *e)
 {
 	struct git_program p = {
 		.path = "/proc/self/exe",
@@ -267,6 +276,7 @@ int git_run_client(struct git_job *j, const struct dom *words, const struct dom 
 		.io.file_bytes = 2 * LIMIT_GIT_TREE_BYTES,
 		.most_us = LIMIT_GIT_DEPLOY_US,
 		.is_heard = true,
+		.yields = yields,
 	};
 	dom_put_text(p.variables, "HOME", "/tmp");
 	dom_put_text(p.variables, "PWD", GIT_TREE);
@@ -320,7 +330,8 @@ int git_run_request(struct git_job *j, const struct git_request *r, yyjson_val *
 		return rc;
 	if (status / 100 != 2 && r->is_own &&
 	    json_parse_in(&j->arena, buf_view(&answer), out, NULL) == 0)
-		return err_set(e, E_BADGATEWAY, "%s", json_str(*out, "message", ""));
+		return err_set(e, status == 403 ? E_DENIED : E_BADGATEWAY, "%s",
+			       json_str(*out, "message", ""));
 	if (status / 100 != 2)
 		return err_set(e, E_BADGATEWAY, "%.200s answers %ld", r->url, status);
 	return out ? json_parse_in(&j->arena, buf_view(&answer), out, e) : 0;

@@ -187,7 +187,6 @@ int git_wire_measure_tree(struct str listing, struct git_tree_size *out, struct 
 				"in a volume or a base image",
 				LIMIT_GIT_TREE_FILES, LIMIT_GIT_TREE_BYTES / MIB);
 		out->bytes += (int64_t)bytes;
-		out->submodules += has_word(facts, "commit");
 	}
 	return 0;
 }

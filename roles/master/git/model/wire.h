@@ -49,7 +49,7 @@ const char *git_wire_default_branch(struct arena *a, struct str listing);
 
 struct git_tree_size {
 	int64_t bytes;
-	size_t entries, submodules;
+	size_t entries;
 };
 /* Sums up `git ls-tree -r -t -l -z`. E_TOOBIG beyond a limit. */
 int git_wire_measure_tree(struct str listing, struct git_tree_size *out, struct err *e);
