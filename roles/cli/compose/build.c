@@ -389,7 +389,10 @@ static int build_here(struct project *p, const struct dom *builder, const char *
 		.build_args = args.len > 0 ? buf_cstr(&args) : NULL,
 		.builder_flags = flags.len > 0 ? buf_cstr(&flags) : NULL,
 	};
-	return image_build_and_push(p->cli, build->arena, &order, out, e);
+	if (image_build_and_push(p->cli, build->arena, &order, out, e) != 0)
+		return e->code;
+	build_remote_record(p, builder, order.name, *out);
+	return 0;
 }
 
 static int build_one(struct project *p, const struct dom *builder, const char **out, struct err *e)

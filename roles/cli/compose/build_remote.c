@@ -238,19 +238,45 @@ static int converse(struct remote_build *b, const char **out_digest, struct err 
 	return rc;
 }
 
+static struct dom *request_for(struct project *p, const struct dom *service, const char *name)
+{
+	struct dom *request = dom_new(&p->facts, DOM_MAP);
+	struct str tag = str_of(name);
+	dom_put_text(request, "service", service->key);
+	dom_put_text(request, "repository", arena_str(&p->facts, str_cut(&tag, ':')));
+	dom_put_text(request, "tag", tag.p);
+	dom_put_text(request, "commit", project_commit(p));
+	return request;
+}
+
+void build_remote_record(struct project *p, const struct dom *service, const char *name,
+			 const char *pinned)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path = client_path(COMPOSE_API "/builds", p->to.group, "");
+	struct dom *request = request_for(p, service, name);
+	const char *at = strchr(pinned, '@');
+	char *key = arena_alloc(&p->facts, 37);
+	struct err e = { 0 };
+	if (!p->is_stored || !at)
+		return;
+	rnd_uuid4(key);
+	dom_put_text(request, "key", key);
+	dom_put_text(request, "pushed", at + 1);
+	if (client_call(p->cli, PUT, path, project_json(request), NULL, &a, &e) != 0)
+		(void)fprintf(stderr,
+			      "Warning: the image of %s stays until `dcos image remove`: %s\n",
+			      service->key, e.text);
+}
+
 int build_remote(struct project *p, const struct dom *service, const char *name,
 		 const char **out_pinned, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct remote_build b = { .cli = p->cli, .arena = &a, .order.files.arena = &a };
-	struct dom *request = dom_new(&a, DOM_MAP);
-	struct str tag = str_of(name);
-	b.repository = arena_str(&a, str_cut(&tag, ':'));
-	b.tag = tag.p;
-	dom_put_text(request, "service", service->key);
-	dom_put_text(request, "repository", b.repository);
-	dom_put_text(request, "tag", b.tag);
-	dom_put_text(request, "commit", project_commit(p));
+	struct dom *request = request_for(p, service, name);
+	b.repository = dom_text(request, "repository", "");
+	b.tag = dom_text(request, "tag", "");
 	if (project_ask_stored(p, false, e) != 0 || project_require_stored(p, e) != 0)
 		return err_wrap(e, "build on the cluster, in place of docker, podman or buildah");
 	if (build_order_make(p, service, &b.order, e) != 0)

@@ -11,3 +11,6 @@ int build_remote(struct project *p, const struct dom *service, const char *name,
 /* builds.c */
 compose_command_fn compose_cmd_builds, compose_cmd_builds_cancel, compose_cmd_builds_log,
 	compose_cmd_builds_settings;
+/* Tells the cluster of an image that was built here, so that it is cleaned up like the others. */
+void build_remote_record(struct project *p, const struct dom *service, const char *name,
+			 const char *pinned);

@@ -224,6 +224,24 @@ static int check_room(const struct builds *bs, const char *project, struct err *
 	return 0;
 }
 
+static void set_image(struct http_req *r, struct cluster_build *b, const char *digest)
+{
+	build_set(r->arg, b, "image",
+		  arena_printf(&r->arena, "master.mesos:5000/%s@sha256:%s",
+			       build_text(b, "repository"), digest));
+}
+
+/* A client has built and pushed the image itself. The record only lets tidy.c remove it in time. */
+static void record_pushed(struct http_req *r, struct cluster_build *b, const char *digest)
+{
+	set_image(r, b, digest);
+	build_set(r->arg, b, "node", "client");
+	build_enter(r->arg, b, BUILD_RUNNING, "started");
+	build_enter(r->arg, b, BUILD_SUCCEEDED, "ended");
+	b->heard_us = 0;
+	builds_tidy_soon(r->arg);
+}
+
 static void build_put(struct http_req *r)
 {
 	static const char *const taken[] = { "key", "service", "repository", "tag", "commit" };
@@ -232,6 +250,7 @@ static void build_put(struct http_req *r)
 	const struct dom *body = id ? read_body(r, LIMIT_REGISTRY_REPO_BYTES) : NULL;
 	const char *key = dom_text(body, "key", ""), *repository = dom_text(body, "repository", "");
 	struct err e = { 0 };
+	char digest[NAMES_DIGEST];
 	if (!body)
 		return;
 	if (!key[0] || !names_repo(str_of(repository)) ||
@@ -253,7 +272,10 @@ static void build_put(struct http_req *r)
 		for (size_t i = 0; i < ARRAY_LEN(taken); i++)
 			build_set(bs, b, taken[i], dom_text(body, taken[i], NULL));
 		build_set(bs, b, "user", r->uid);
-		builds_wake(bs);
+		if (names_digest(str_of(dom_text(body, "pushed", "")), digest))
+			record_pushed(r, b, digest);
+		else
+			builds_wake(bs);
 	}
 	answer_client(r, b);
 }
@@ -293,9 +315,7 @@ static void result_put(struct http_req *r)
 			       names_digest(str_of(dom_text(body, "digest", "")), digest);
 	/* Also if it was cancelled meanwhile: the image is stored, and tidy.c has to know. */
 	if (has_image && !build_text(b, "image"))
-		build_set(r->arg, b, "image",
-			  arena_printf(&r->arena, "master.mesos:5000/%s@sha256:%s",
-				       build_text(b, "repository"), digest));
+		set_image(r, b, digest);
 	const char *cancelled = dom_text(body, "cancelled", NULL);
 	build_end(r->arg, b,
 		  has_image   ? BUILD_SUCCEEDED
@@ -357,7 +377,7 @@ static void settings_put(struct http_req *r)
 const struct route build_routes[] = {
 	/* method path                        handler        permission        body      help */
 	{ GET,    API "/builds/{*id}",        builds_get,    PERMISSION,       0,        "A project's builds" },
-	{ PUT,    API "/builds/{*id}",        build_put,     PERMISSION,       8 * KIB,  "Queue a build" },
+	{ PUT,    API "/builds/{*id}",        build_put,     PERMISSION,       8 * KIB,  "Queue a build, or record one of the client" },
 	{ DELETE, API "/builds/{*id}",        builds_delete, PERMISSION,       0,        "Cancel the builds that have not ended. ?number=" },
 	{ PUT,    API "/build-layers/{*id}",  layer_put,     PERMISSION,       0,        "Copy a blob from the builder to the registry. ?key= ?digest=" },
 	{ GET,    API "/build-logs/{*id}",    log_get,       PERMISSION,       0,        "A build's log. ?number= ?offset=" },

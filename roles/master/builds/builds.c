@@ -41,10 +41,12 @@ void builds_lead(struct builds *bs, bool leads)
 		    0 ||
 	    builds_load(bs, &bs->trouble) != 0) {
 		LOG(ERROR, "no build can run", "reason=%s", bs->trouble.text);
-	} else if (bs->client.id) { /* a cluster that has never built has no such framework */
-		builds_wake(bs);
-		builds_tidy_soon(bs);
+		return;
 	}
+	if (bs->client.id) /* a cluster that has never built has no such framework */
+		builds_wake(bs);
+	if (!list_empty(&bs->all))
+		builds_tidy_soon(bs);
 }
 
 void builds_free(struct builds *bs)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Forgets old builds (expiry.h), and removes the manifests of their images; the registries then drop
- * the blobs. Images that were pushed in any other way are never touched. An image is needed while
+ * the blobs. Images that were pushed without `dcos compose` are never touched. An image is needed while
  *
  *   - a kept release of any project, a job, or any version of an existing app or pod has its digest;
  *   - it has a tag that its build did not give it; or

@@ -100,6 +100,18 @@ END
 	done
 }
 
+test_images_that_a_client_has_built_go_too() {
+	only_setting keep=1s
+	project laptop <<<'services: {web: {build: .}}'
+	printf 'FROM scratch\nCOPY version /\n' >Dockerfile
+	for version in 1 2 3; do
+		echo $version >version
+		dcos compose build --builder buildah
+	done
+	eventually 10 has_images laptop/web 1
+	dcos compose builds --json | jq -e 'map([.number, .node]) == [[3, "client"]]'
+}
+
 test_images_and_logs_go_once_nothing_needs_them() {
 	local layer
 	only_setting keep=1s
