@@ -51,7 +51,8 @@ static struct dom *deployments_of(struct project *p)
 	size_t i, n;
 	yyjson_arr_foreach(p->to.apps, i, n, app) {
 		const char *id = json_str(app, "deployments.0.id", NULL);
-		if (id && project_service_of(p, app) && !project_is_one_off(app) && !dom_lists(ids, id))
+		if (id && project_service_of(p, app) && !project_is_one_off(app) &&
+		    !dom_lists(ids, id))
 			dom_put_text(ids, NULL, arena_strdup(&p->facts, id));
 	}
 	return ids;

@@ -152,7 +152,7 @@ int compose_cmd_down(struct cli *c, struct err *e)
 	if (settle_volumes(&p, own, e) != 0 || !c->flags.purge)
 		return e->code;
 	printf("- the releases and variables of %s\n", p.to.group);
-	project_warn_of_tokens(&p);
+	project_print_purged_tokens(&p);
 	return delete_stored(&p, COMPOSE_API "/projects", e);
 }
 

@@ -76,7 +76,7 @@ const char *project_stopping(struct project *p, const char *path);
 struct dom *project_take_dependants(struct project *p, struct dom *ids);
 
 /* tokens.c */
-void project_warn_of_tokens(struct project *p);
+void project_print_purged_tokens(struct project *p);
 
 /* release.c */
 /* The beginning of a command for this project, from any directory. */

@@ -109,7 +109,8 @@ static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 		dom_put_text(p->names, json_str(service, "id", ""),
 			     json_str(service, "service", NULL));
 	print_infos(p, plan);
-	(void)print_changes(p->prints_ids ? changes_of_apps(&p->facts, plan) : json_at(plan, "changes"));
+	(void)print_changes(p->prints_ids ? changes_of_apps(&p->facts, plan)
+					  : json_at(plan, "changes"));
 	if (!json_at(plan, "changes.0") && !dom_true(w->order, "recreate") &&
 	    !dom_first(w->variables))
 		puts("Nothing to change");
@@ -134,7 +135,8 @@ static void report_others(struct project *p, const char *reported_task)
 		    cstr_eq(id, reported) ||
 		    (!json_at(app, "failing") && json_int(app, "ended.exitCode", 0) == 0))
 			continue;
-		(void)fprintf(stderr, "%s fails too: %s\n", p->prints_ids ? id : project_service_of(p, app),
+		(void)fprintf(stderr, "%s fails too: %s\n",
+			      p->prints_ids ? id : project_service_of(p, app),
 			      cli_reword(p->cli, json_str(app, "failing",
 							  json_str(app, "lastTaskFailure.message",
 								   "it has ended"))));
@@ -170,7 +172,8 @@ static void print_sites(const struct release_watch *w)
 static const char *sentence_of(struct project *p, yyjson_val *parent, const char *key)
 {
 	const char *text = json_str(parent, key, "");
-	return p->prints_ids ? json_str(parent, arena_printf(&p->facts, "%sWithIds", key), text) : text;
+	return p->prints_ids ? json_str(parent, arena_printf(&p->facts, "%sWithIds", key), text)
+			     : text;
 }
 
 /* `release` has state, reason and failedTasks, and a number if it is stored. */

@@ -102,16 +102,12 @@ int compose_cmd_token_revoke(struct cli *c, struct err *e)
 	return 0;
 }
 
-void project_warn_of_tokens(struct project *p)
+void project_print_purged_tokens(struct project *p)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	yyjson_val *token;
 	size_t i, n;
 	(void)call_tokens(p, GET, "", NULL, &a, &(struct err){ 0 }); /* a token may not list them */
 	yyjson_arr_foreach(json_at(answer_json(&a), "tokens"), i, n, token)
-		if (!json_bool(token, "expired", false))
-			(void)fprintf(stderr,
-				      "Warning: a deploy token stays valid for any later project "
-				      "of this name; end it with `%s token revoke %s`\n",
-				      project_command(p), json_str(token, "name", ""));
+		printf("- the deploy token %s\n", json_str(token, "name", ""));
 }

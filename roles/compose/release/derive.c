@@ -2,6 +2,7 @@
 #include "roles/compose/release/derive.h"
 
 #include "net/dom_json.h"
+#include "roles/compose/load/env_file.h"
 #include "roles/compose/load/source_files.h"
 #include "roles/compose/release/plan_int.h"
 
@@ -109,6 +110,36 @@ static void take_files(struct dom *order, const struct release_base *base)
 				     arena_printf(a, "%s=%s", service->key, domain->text));
 }
 
+/*
+ * Whoever deploys the clone can read its files, and a service may mount them. So they lose each value
+ * that the clone has replaced, and their comments, where old keys linger. False: they are too large.
+ */
+static bool clean_env_files(struct dom *order, const struct release_input *in,
+			    const struct release_base *base)
+{
+	AUTO_COMPOSE struct compose c;
+	struct compose_source source;
+	struct arena *a = order->arena;
+	struct dom *values = dom_json_read(a, json_at(in->standing.variables, "stored")),
+		   *texts = dom_new(a, DOM_MAP);
+	dom_each(dom_find(order, "variables"), variable)
+		dom_put_text(values, variable->key, variable->text);
+	compose_source_open(&c, &source, base->source);
+	c.variables = dom_json_read(&c.arena, json_at(base->release.variables, "shell"));
+	c.stored = dom_json_read(&c.arena, json_at(base->release.variables, "stored"));
+	(void)compose_source_load(&c, &source, base->name); /* as it did for its own release */
+	dom_each(c.env_files, file) {
+		AUTO_BUF struct buf text = BUF_INIT;
+		const char *path = compose_relative(&c, c.cwd, file->text);
+		if (dom_find(texts, path))
+			continue;
+		env_file_rewrite(&c, file, values, &text);
+		dom_put_text(texts, arena_strdup(a, path), arena_strdup(a, buf_cstr(&text)));
+	}
+	source_files_edit(dom_find(order, "source"), texts);
+	return compose_fits(&c);
+}
+
 static void take_volumes(struct dom *order, const struct release_base *base)
 {
 	struct dom *copies = dom_open(order, "copies", DOM_MAP);
@@ -147,8 +178,11 @@ yyjson_val *release_derive(struct arena *a, const struct release_input *in,
 	}
 	if (takes_variables(in->order))
 		take_variables(order, in, base);
-	if (!dom_find(order, "source"))
+	if (!dom_find(order, "source")) {
 		take_files(order, base);
+		if (!clean_env_files(order, in, base))
+			return NULL;
+	}
 	if (dom_true(order, "withData"))
 		take_volumes(order, base);
 	return dom_json_value(a, order);

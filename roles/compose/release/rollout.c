@@ -568,7 +568,8 @@ static int in_undo(struct rollout *r)
 		return enter(r, ENDED);
 	if (!verdict_on_deployment(&r->latest, awaited_deployment(r)).failure)
 		return look_again(r, "returning to the earlier version");
-	r->reason_with_ids = arena_printf(&r->arena, "%s. The earlier version does not come up either", r->reason_with_ids);
+	r->reason_with_ids = arena_printf(
+		&r->arena, "%s. The earlier version does not come up either", r->reason_with_ids);
 	r->reason = reworded(r, &r->arena, r->reason_with_ids);
 	return enter(r, ENDED);
 }

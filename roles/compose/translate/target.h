@@ -10,6 +10,7 @@
 #define COMPOSE_SERVICE_LABEL  "DCOS_COMPOSE_SERVICE"
 #define COMPOSE_DOMAINS_LABEL  "DCOS_COMPOSE_DOMAINS" /* from --domain, kept for the next `up` */
 #define COMPOSE_RUN_LABEL      "DCOS_COMPOSE_RUN"
+#define COMPOSE_CLONE_LABEL    "DCOS_COMPOSE_CLONE"    /* roles/master/marathon/api/clones.h */
 #define COMPOSE_SCHEDULE_LABEL "DCOS_COMPOSE_SCHEDULE" /* roles/master/metronome/of_apps.h */
 #define COMPOSE_TIMEZONE_LABEL "DCOS_COMPOSE_TIMEZONE"
 #define COMPOSE_ROLLBACK_LABEL "DCOS_ROLLBACK_DESPITE_DATA"

@@ -125,6 +125,7 @@ static void translate_service(struct compose_service *s)
 	s->labels = dom_open(s->app, "labels", DOM_MAP);
 	dom_put_text(s->labels, COMPOSE_PROJECT_LABEL, dom_text(s->compose->model, "name", ""));
 	dom_put_text(s->labels, COMPOSE_SERVICE_LABEL, s->name);
+	dom_put_text(s->labels, COMPOSE_CLONE_LABEL, s->to->clone ? "true" : NULL);
 	dom_put_text(s->labels, COMPOSE_RUN_LABEL, is_run ? "true" : NULL);
 	dom_put_text(s->labels, "DCOS_AT_MOST_ONCE", is_run ? "true" : NULL);
 	dom_sort(s->labels);

@@ -137,13 +137,17 @@ static void advise_for_project(struct problem_list *l, struct problem *p, const 
 		return;
 	}
 	const char *group = dirname(dirname(arena_strdup(a, app->id)));
-	const char *run = arena_printf(a, "dcos compose%s%s -p %s %s%s", group[1] ? " --group " : "",
-				       group[1] ? group : "", remedy_word(a, project),
-				       is_stuck ? "cancel" : "start ", is_stuck ? "" : remedy_word(a, service));
-	p->remedy = is_stuck ? arena_printf(a, "run `dcos explain %s`; `%s` undoes the change", app->id, run)
+	const char *run = arena_printf(a, "dcos compose%s%s -p %s %s%s",
+				       group[1] ? " --group " : "", group[1] ? group : "",
+				       remedy_word(a, project), is_stuck ? "cancel" : "start ",
+				       is_stuck ? "" : remedy_word(a, service));
+	p->remedy = is_stuck ? arena_printf(a, "run `dcos explain %s`; `%s` undoes the change",
+					    app->id, run)
 			     : arena_printf(a, "run `%s`", run);
-	problems_offer_instead(l, p,
-		(struct remedy){ .summary = is_stuck ? "undo the change" : "start the service", .steps = { { .run = run } } });
+	problems_offer_instead(
+		l, p,
+		(struct remedy){ .summary = is_stuck ? "undo the change" : "start the service",
+				 .steps = { { .run = run } } });
 }
 
 void marathon_find_problems(struct master *m, struct problem_list *l)

@@ -414,6 +414,12 @@ static void project_delete(struct http_req *r)
 	if (!serves(r, project_delete) || !admits(r, id, MAY_DELETE, project_delete))
 		return;
 	struct projects *ps = r->arg;
+	struct err e = { 0 };
+	if (tokens_revoke_all(ps, id, &e) !=
+	    0) { /* they would serve a later project of this name */
+		http_reply_err(r, &e);
+		return;
+	}
 	git_forget(ps->master->git, id); /* even without a release */
 	if (ps->on_purge)
 		ps->on_purge(ps->purge_arg, id);
@@ -478,7 +484,7 @@ const struct route project_routes[] = {
 	/* method path                               handler          permission  body                 help */
 	{ GET,    "/dcos/v1/compose/projects",       projects_get,    PERMISSION, 0,                   "The stored projects, and the images of their releases. ?brief=" },
 	{ GET,    "/dcos/v1/compose/projects/{*id}", project_get,     PERMISSION, 0,                   "A project's releases. ?embed=variables" },
-	{ DELETE, "/dcos/v1/compose/projects/{*id}", project_delete,  PERMISSION, 0,                   "Forget its releases and variables; its services stay" },
+	{ DELETE, "/dcos/v1/compose/projects/{*id}", project_delete,  PERMISSION, 0,                   "Forget its releases, variables and tokens; its services stay" },
 	{ POST,   "/dcos/v1/compose/pulls",          pulls_post,      PERMISSION, MIB,                 "Leave digests for the next release" },
 	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun=" },
 	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan|source" },

@@ -419,10 +419,11 @@ static void fail(struct release_driver *d, const struct err *e)
 void driver_write_release(struct jw *w, const char *key, const struct dom *record,
 			  const struct dom *release, const struct project_slot *slot)
 {
-	static const char *const shown[] = { "number",      "kind",     "state",   "created",
-					     "ended",       "user",     "author",  "commit",
-					     "message",     "restores", "changed", "reason",
-					     "failedTasks", "services", "via", "reasonWithIds" };
+	static const char *const shown[] = {
+		"number",      "kind",     "state",   "created",      "ended",   "user",
+		"author",      "commit",   "message", "restores",     "changed", "reason",
+		"failedTasks", "services", "via",     "reasonWithIds"
+	};
 	const struct release_driver *d =
 		slot && slot->driver && slot->driver->release == release ? slot->driver : NULL;
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -453,7 +454,8 @@ static void put_reason_with_ids(struct release_driver *d)
 {
 	char cut[LIMIT_RELEASE_REASON_BYTES];
 	dom_each(dom_find(d->slot->record, "releases"), old)
-		if (project_record_number(old) + LIMIT_RELEASES_PENDING < project_record_number(d->release))
+		if (project_record_number(old) + LIMIT_RELEASES_PENDING <
+		    project_record_number(d->release))
 			dom_remove(old, dom_find(old, "reasonWithIds"));
 	(void)str_put(cut, sizeof(cut), str_of(d->rollout->reason_with_ids));
 	put_copy(d->release, "reasonWithIds", cut);

@@ -175,6 +175,8 @@ void driver_write_release(struct jw *w, const char *key, const struct dom *recor
 
 /* Lists, makes or revokes a token, by r's method. r's user may update the project; NULL: all. */
 void tokens_serve(struct projects *ps, struct http_req *r, const char *project);
+/* Proposes their removal, which so precedes every later change of the store. */
+int tokens_revoke_all(struct projects *ps, const char *project, struct err *e);
 
 /* ---- sources.c ---- */
 

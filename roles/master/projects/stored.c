@@ -7,6 +7,7 @@
  *     parts/ID:PART.N     the pieces of a part
  *     busy/ID             exists while a release is pending
  *     images/ID           the record's digests in plain text, for Marathon (data_image.h)
+ *     clones/ID           exists for a clone, likewise (api/clones.h)
  *
  * Earlier releases replicate and back up these keys without reading them, so storing a release is no
  * new feature. A record is written before its parts, so that no crash leaves a part without an owner.
@@ -16,6 +17,7 @@
 #include "net/protobuf/pb_util.h"
 #include "net/tls/tls.h"
 #include "roles/master/kv/table.h"
+#include "roles/master/marathon/api/clones.h"
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/projects/projects_int.h"
 
@@ -253,13 +255,15 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c, const
 	change(c, xasprintf(PROJECT_IMAGE_KEYS "%s", id), buf_view(&digests));
 	change(c, xasprintf(BUSY_KEYS "%s", id),
 	       project_record_first_pending(record) ? STR("") : str_n(NULL, 0));
+	change(c, xasprintf(PROJECT_CLONE_KEYS "%s", id),
+	       dom_find(record, "clone") ? STR("") : str_n(NULL, 0));
 	return put_brief(ps, c, record, e);
 }
 
 void stored_delete_record(struct stored_changes *c, const struct dom *record)
 {
 	static const char *const prefixes[] = { RECORD_KEYS, BRIEF_KEYS, PROJECT_IMAGE_KEYS,
-						BUSY_KEYS };
+						PROJECT_CLONE_KEYS, BUSY_KEYS };
 	const char *id = dom_text(record, "id", "");
 	stored_delete_parts(c, id, dom_find(record, "parts"));
 	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)

@@ -230,6 +230,19 @@ static void revoke_token(const struct token_call *c)
 				   "list` shows its tokens");
 }
 
+int tokens_revoke_all(struct projects *ps, const char *project, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	iam_User *all = NULL;
+	size_t count = 0;
+	if (delegate_list(ps->master->iam, &a, &all, &count, e) != 0)
+		return e->code;
+	for (size_t i = 0; i < count; i++)
+		if (cstr_eq(all[i].delegation->project, project))
+			delegate_drop(ps->master->iam, all[i].uid);
+	return 0;
+}
+
 void tokens_serve(struct projects *ps, struct http_req *r, const char *project)
 {
 	struct iam *iam = ps->master->iam;

@@ -166,6 +166,21 @@ END
 	in_web trial 'cat /uploads/seen' | xargs | diff - <(echo ready ready ready)
 }
 
+test_a_clone_has_no_value_that_it_has_replaced() {
+	project keys <<<'services: {web: {image: $BOX, scale: 0, env_file: [more.env], environment: [KEY, URL], volumes: ["./.env:/.env:ro"]}}'
+	printf '%s\n' '# KEY=hush-old' 'export KEY="hush' 'hush" # hush' 'URL=db:${KEY}' >.env
+	echo MAIL=hush >more.env
+	up
+	clone keys copy -e 'KEY=a $b' -e MAIL=test
+	clone keys copy
+	expect 200 GET "$API/releases/copy?embed=source&whole=true"
+	not grep hush "$WORK/body"
+	json '.variables.files.URL == "db:a $b"'
+	dcos marathon app show /copy/web | not grep hush
+	expect 422 PUT /service/marathon/v2/apps/copy/web '{"labels": {"DCOS_COMPOSE_PROJECT": "copy"}}'
+	grep 'is a clone' "$WORK/body"
+}
+
 test_run_takes_the_current_release_where_there_are_no_files() {
 	cd /
 	[ "$(OWN=mine dcos compose -p notes run -e OWN web sh -c 'echo $WORD $OWN $(stat -c %s /logo)')" = 'bonjour mine 2' ]

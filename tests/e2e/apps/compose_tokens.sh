@@ -105,8 +105,9 @@ test_a_token_ends_when_it_expires_or_is_revoked() {
 	refused 'expired or revoked' with ci dcos compose ps
 	with successor dcos compose ps
 	refused 'has no token of that name' dcos compose -p blog token revoke ci
-	dcos compose down --purge 2>&1 | grep -o 'dcos compose -p shop token revoke [a-z]*' | sh -e
-	env -C / dcos compose token list --all --json | jq -e 'map(.name) == ["brief"]'
+	dcos compose down --purge | grep -x -- '- the deploy token wide'
+	refused 'expired or revoked' with successor dcos compose ps
+	env -C / dcos compose token list --all --json | jq -e '. == []'
 }
 
 run_tests

@@ -114,4 +114,9 @@ test_the_client_of_the_release_deploys_on_these_masters_and_can_be_undone() {
 	grep '^5 stored variables' "$WORK/state/m1/master/features"
 }
 
+test_the_client_of_the_release_cannot_deploy_a_clone() {
+	dcos compose clone notes staging
+	COMPOSE_PROJECT_NAME=staging refused 'is a clone' notes_up "$RELEASED"
+}
+
 run_tests

@@ -10,6 +10,7 @@
 #include "roles/discovery/netcheck.h"
 #include "roles/discovery/overlay.h"
 #include "roles/master/marathon/api/api_int.h"
+#include "roles/master/marathon/api/clones.h"
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/old_data.h"
 #include "roles/master/marathon/change.h"
@@ -222,6 +223,7 @@ bool api_refuse_claims(struct change *c)
 	if (!r)
 		return false;
 	struct faults f = { .arena = &r->arena };
+	api_check_clones(c, &f);
 	check_volumes(c, &f);
 	check_persistent(c, &f);
 	check_scaling(c, &f);
