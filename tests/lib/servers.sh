@@ -106,7 +106,11 @@ server_run() { # NAME
 	rm "$SERVERS/$1.on"
 }
 
-server_has_booted() { [[ $(on "$1" systemctl is-system-running --wait) =~ running|degraded ]]; }
+# The roles of a clone, or of a server with a new address, may wait for `dcos-node install`.
+server_has_booted() {
+	[[ $(on "$1" timeout 15 systemctl is-system-running --wait) =~ running|degraded ]] ||
+		{ on "$1" systemctl is-active -q multi-user.target && [[ $(on "$1" dcos-node services 2>&1) = *'no longer one of its addresses'* ]]; }
+}
 
 # Does not wait, as for a server whose roles cannot become ready.
 server_switch_on() { # NAME
@@ -120,7 +124,7 @@ server() { # NAME
 	[ -d "$SERVERS/$1" ] || new=1
 	[ -z "$new" ] || server_make_disk "$1"
 	server_switch_on "$1"
-	eventually 20 server_has_booted "$1"
+	eventually 50 server_has_booted "$1"
 	[ -z "$new" ] || on "$1" sh -c 'ufw allow ssh && ufw --force enable' >/dev/null
 }
 
@@ -144,7 +148,7 @@ server_reboot() { # NAME
 	read -r init <"$SERVERS/$1.init"
 	on "$1" systemctl reboot || true # the shutdown may end the command itself
 	eventually 30 test ! -e "/proc/$init"
-	eventually 20 server_has_booted "$1"
+	eventually 50 server_has_booted "$1"
 }
 
 server_cut() { # NAME

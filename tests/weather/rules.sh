@@ -30,13 +30,15 @@ back_up() {
 }
 
 promises_hold() {
-	local host
+	local host site
 	verdict all_serve $((EPOCHSECONDS - 5)) || return
 	has_its_voters || { echo "a master is missing: $(members)"; return 1; }
 	apps_are_whole >/dev/null || { echo 'an app lacks instances'; return 1; }
 	dcos backup schedule --json | jq -e '.next_us > 0' >/dev/null || { echo 'no backup is due'; return 1; }
-	[ "$(voters)" = 1 ] || dcos marathon task list --json /shop/web | jq -e 'map(.host) | unique | length > 1' >/dev/null ||
-		{ echo 'the site runs on one machine'; return 1; }
+	for site in web chat; do
+		[ "$(voters)" = 1 ] || dcos marathon task list --json /shop/$site | jq -e 'map(.host) | unique | length > 1' >/dev/null ||
+			{ echo "$site runs on one machine"; return 1; }
+	done
 	for host in $(machines); do on "$host" dcos-node services >"$WORK/services" 2>&1 || { echo "$host: $(<"$WORK/services")"; return 1; }; done
 }
 
