@@ -71,6 +71,25 @@ static int load(struct compose *c, const struct compose_source *source, const ch
 	return compose_source_load(c, source, name);
 }
 
+/* A repository usually lacks the .env with which the project was deployed by hand. */
+static void refuse_lost_env_file(struct release_plan *p)
+{
+	yyjson_val *name, *value;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(p->in->standing.variables, "files"), i, n, name, value) {
+		const char *key = yyjson_get_str(name);
+		if (yyjson_get_len(value) == 0 || !plan_can_store(key) ||
+		    dom_find(p->compose.variables, key) || dom_find(p->compose.stored, key))
+			continue;
+		compose_fail(&p->compose, NULL,
+			     "%.80s came from a file .env, which this commit lacks. Beside that "
+			     "file, run `dcos compose -p %s env set --env-file .env`; or drop its "
+			     "variables with `git push -o force`",
+			     key, p->in->name);
+		return;
+	}
+}
+
 void plan_load_files(struct release_plan *p)
 {
 	struct compose *c = &p->compose;
@@ -81,6 +100,10 @@ void plan_load_files(struct release_plan *p)
 	dom_each(c->variables, variable)
 		if (variable->file)
 			dom_put_text(of_files, variable->key, variable->text);
+	const bool is_from_git =
+		json_at(p->in->order, "commit") && json_at(p->in->order, "message");
+	if (is_from_git && !of_files->first && !plan_asks(p, "force"))
+		refuse_lost_env_file(p);
 }
 
 /* ---- what the translation is told ---- */

@@ -211,6 +211,21 @@ test_a_lone_Dockerfile_becomes_a_service_with_the_stored_variables() {
 	dcos compose -p notes exec web wget -qO- http://127.0.0.1:8000/page | grep one
 }
 
+test_a_push_does_not_lose_the_variables_of_an_ignored_env_file() {
+	site_repository board
+	echo .env >.gitignore
+	echo KEY=secret >.env
+	up
+	dcos compose remote
+	git remote add dcos "https://git:$(dcos compose token create laptop --allow /box)@$(master_ip false)/git/board.git"
+	revise two
+	refused 'run `dcos compose -p board env set --env-file .env`' push dcos main
+	dcos compose -p board env set --env-file .env
+	push dcos main
+	shows board 'two secret'
+	dcos compose down -v --purge
+}
+
 test_many_pushes_leave_few_files() {
 	# Debian 12's git damages some large pushes over HTTP/2; see "Limits" in dist/docs/git.md.
 	export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=http.version GIT_CONFIG_VALUE_0=HTTP/1.1
