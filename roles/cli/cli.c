@@ -276,7 +276,7 @@ static void explain_arguments(const struct cli *c, const struct command *row, ch
 	}
 	(void)help_for(stderr, words, used);
 	if (surplus)
-		(void)fprintf(stderr, "\nUnexpected argument '%s'; put quotes around a text with spaces.\n",
+		(void)fprintf(stderr, "\nUnexpected argument '%s'; put quotes around a text with spaces, or run the command once for each.\n",
 			      c->args[row->args_max]);
 }
 

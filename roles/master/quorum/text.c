@@ -87,7 +87,7 @@ void text_warnings(const dcos_MasterMembers *all, struct buf *out)
 	else if (!led)
 		buf_puts(out, "no master leads; nothing can be changed until a majority of the voters runs again, or, if the others are "
 			 "lost for ever, one is made a cluster of its own (dcos-node master recover, or on an installed "
-			 "machine dcos-node install --recover)\n");
+			 "machine dcos-node install --recover). First run this command on another master: only this one may be cut off\n");
 	for (size_t i = 0; led && i < all->members_count; i++) {
 		const dcos_MasterMember *m = &all->members[i];
 		if (m->trouble && m->trouble[0])

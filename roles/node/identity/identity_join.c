@@ -279,7 +279,7 @@ static int read_token(struct join *j, struct err *e)
 	struct node_config *c = j->node->config;
 	AUTO_FREE char *text = NULL;
 	if (node_master_count(j->node) == 0 || !c->join_token_file)
-		return err_set(e, E_USAGE, "a new node needs --masters and --join-token-file");
+		return err_set(e, E_USAGE, "no role of this node has joined yet; one role of a new node needs --masters and --join-token-file");
 	int rc = identity_file_read(c->join_token_file, &text, e);
 	if (rc == 0)
 		rc = join_token_read(str_of(text), j->kind, &j->token, e);
