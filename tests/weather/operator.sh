@@ -104,6 +104,8 @@ can_reach_all() { # REMEDY
 	for address in $(jq -r '.steps[].on // empty' <<<"$1"); do can_log_in "$(machine_at "$address")" || return; done
 }
 
+cause_may_be_gone() { ! fault_lasts && ! grep -Eq '"(master-down|majority-at-risk|node-lost|node-disconnected)"' "$WORK/problems"; }
+
 # Succeeds if the operator has acted. The operator gives up no machine, and data only while an app without a standby is down.
 try_remedy() { # PROBLEM REMEDY
 	local summary loses kind address
@@ -118,7 +120,7 @@ try_remedy() { # PROBLEM REMEDY
 		return
 	fi
 	[[ $summary != *'gone for good'* ]] && can_reach_all "$2" || return 1
-	[[ $summary != once* ]] || ! fault_lasts || return 1
+	[[ $summary != once* ]] || cause_may_be_gone || return 1
 	[ -z "$loses" ] || { [[ $summary = restore* ]] && ! has_failover && grep -q '"app-down"' "$WORK/problems"; } || return 1
 	once "$1 $summary" || return 1
 	run_steps "$2"
