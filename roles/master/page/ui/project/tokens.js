@@ -14,7 +14,7 @@ import {
 	refresh,
 	useLoad,
 } from '../parts.js';
-import { Choice, Field, useFields } from '../form.js';
+import { Check, Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
 import { COMPOSE, NAME_RULE, addressOf } from './model.js';
 
@@ -45,7 +45,7 @@ function commandFor({ id, name, git }) {
 
 /** @param {import('./model.js').DialogProps} props */
 function NewToken({ project, close }) {
-	const [{ name, days }, bind] = useFields({ name: 'ci', days: LIVES[0][0] });
+	const [{ name, days, previews }, bind] = useFields({ name: 'ci', days: LIVES[0][0] });
 	const [token, setToken] = useState('');
 	async function run() {
 		setToken(
@@ -53,6 +53,7 @@ function NewToken({ project, close }) {
 				await call('POST', `${COMPOSE}/tokens${project.id}`, {
 					name,
 					expiresSeconds: days * DAY_SECONDS,
+					allow: previews ? [`${project.id}-previews`] : undefined,
 				})
 			).token,
 		);
@@ -68,7 +69,8 @@ function NewToken({ project, close }) {
 	return html`<${Ask} title="New deploy token" yes="Create" fields stays close=${close} run=${run}
 			text="The token can deploy ${project.name}, and so read its variables and data. It reaches no other project.">
 		<div class="pair"><${Field} label="Name" autofocus ...${bind('name')} ...${NAME_RULE} />
-			<${Choice} label="Expires" ...${bind('days')} options=${LIVES} /></div><//>`;
+			<${Choice} label="Expires" ...${bind('days')} options=${LIVES} /></div>
+		<${Check} label="It may also push previews" ...${bind('previews')} /><//>`;
 }
 
 /** @param {{ project: import('./model.js').Project }} props */
