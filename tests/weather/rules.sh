@@ -33,6 +33,7 @@ promises_hold() {
 	local host site
 	verdict all_serve $((EPOCHSECONDS - 5)) || return
 	has_its_voters || { echo "a master is missing: $(members)"; return 1; }
+	members | jq -e '.members | all((.lag // 0) == 0)' >/dev/null || { echo "a master lags: $(members)"; return 1; }
 	apps_are_whole >/dev/null || { echo 'an app lacks instances'; return 1; }
 	dcos backup schedule --json | jq -e '.next_us > 0' >/dev/null || { echo 'no backup is due'; return 1; }
 	for site in web chat; do
