@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A protected PostgreSQL beside two servers under Patroni, which has its defaults except for synchronous_mode.
 # Patroni keeps its state in this cluster's ZooKeeper, and replicates over loopback without TLS.
+# pgbench also runs against plain synchronous replication, set up by hand in containers on the same two nodes.
 . tests/lib/bench.sh
 [ -n "${E2E_INSIDE:-}" ] || peer patroni patroni python3-{click,dateutil,prettytable,wcwidth,psutil,urllib3,six,yaml,psycopg2} || exit
 needs_static=1
@@ -52,7 +53,46 @@ pause_of() { # CONNECTION COMMAND...
 	awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { printf "%.1f\n", most }' "$WORK/acknowledged"
 }
 
-rate_of() { pgbench -c 4 -T 5 "$1" | grep -oP '^tps = \K\d+'; } # CONNECTION
+start_plain() {
+	dcos volume create /plain/primary --node "$(node_of /shop/rows)"
+	dcos volume create /plain/standby --node "$(standby_node)"
+	project plain <<'END'
+services:
+  primary:
+    image: $POSTGRES_IMAGE
+    command: postgres -c max_connections=30 -c shared_buffers=16MB -c synchronous_standby_names=*
+    environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: secret}
+    ports: ["5433:5432"]
+    volumes: ["primary:$POSTGRES_MOUNT"]
+  standby:
+    image: $POSTGRES_IMAGE
+    command: sh -c 'pg_basebackup -R -c fast -h primary -U shop -D $$PGDATA && chown -R 999:999 $$PGDATA &&
+      exec docker-entrypoint.sh postgres -c shared_buffers=16MB'
+    environment: {PGPASSWORD: secret}
+    volumes: ["standby:$POSTGRES_MOUNT"]
+volumes: {primary: , standby: }
+END
+	up primary
+	PGPORT=5433 eventually 20 sql 'SELECT 1'
+	inside primary sh -c "echo host replication all all scram-sha-256 >>$POSTGRES_DATA/pg_hba.conf"
+	PGPORT=5433 sql 'SELECT pg_reload_conf()'
+	up standby
+	PGPORT=5433 eventually 20 sql_is 'SELECT sync_state FROM pg_stat_replication' sync
+}
+
+rate_of() { pgbench -c 4 -T 2 "$1" | grep -oP '^tps = \K\d+'; } # CONNECTION
+
+# Short runs take turns, so that a change in the machine's load meets all three.
+measure_rates() {
+	local who
+	local -A at=([ours]="host=$(door)" [plain]="host=$(door) port=5433" [patroni]=$PATRONI)
+	for who in "${!at[@]}"; do pgbench -iq -s 4 "${at[$who]}"; done
+	for _ in {1..11}; do
+		for who in "${!at[@]}"; do rate_of "${at[$who]}" >>"$WORK/$who.rates"; done
+	done
+	figure 'pgbench with a synchronous standby' "$(median <"$WORK/ours.rates")" /s 'plain, on the same nodes' "$(median <"$WORK/plain.rates")" '>= 0.95 x' >&3
+	figure 'pgbench with a synchronous standby' "$(median <"$WORK/ours.rates")" /s 'Patroni, on loopback' "$(median <"$WORK/patroni.rates")" '>= 0.95 x' >&3
+}
 
 measure() {
 	local ours our_pause their_pause
@@ -67,15 +107,9 @@ measure() {
 	eventually 20 curl -fs http://127.0.0.1:8008/primary
 	start_patroni 2
 	eventually 20 patroni_is_in_sync 2
-
-	ours="host=$(door)"
-	pgbench -iq -s 4 "$ours"
-	pgbench -iq -s 4 "$PATRONI"
-	for _ in 1 2 3 4 5; do
-		rate_of "$ours" >>"$WORK/our-rates"
-		rate_of "$PATRONI" >>"$WORK/their-rates"
-	done
-	figure 'pgbench with a synchronous standby' "$(median <"$WORK/our-rates")" /s Patroni "$(median <"$WORK/their-rates")" '>= 0.95 x' >&3
+	start_plain
+	measure_rates
+	dcos compose down
 
 	use_spare_door
 	ours="host=$(door)"
