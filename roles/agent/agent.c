@@ -36,6 +36,7 @@
 #include "roles/agent/fetch/fetch.h"
 #include "roles/agent/nested/attach.h"
 #include "roles/agent/image_gc.h"
+#include "roles/agent/interim.h"
 #include "roles/agent/layer_share.h"
 #include "roles/agent/statsd.h"
 #include "roles/agent/usage.h"
@@ -202,6 +203,7 @@ static void on_identity(struct node *n)
 		exit(node_die("agent", &e));     /* a supervisor restarts us; tasks keep running */
 	copiers_recover(a);
 	a->volume_reporter = volume_report_start(a);
+	interim_start(a);
 	register_start(a);
 	a->cut_off = cut_off_start(a);
 }

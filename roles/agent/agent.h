@@ -87,6 +87,8 @@ struct agent {
 	struct operations *operations;   /* reservations and volumes */
 	struct volume_reporter *volume_reporter;     /* NULL until recovery is done */
 	struct pool_tender *pools;
+	struct disk_pulse *pulse;        /* NULL until a volume here is protected */
+	struct map permits;              /* see interim.h */
 	struct cut_off *cut_off;         /* likewise */
 	struct map pulls;                /* session id -> struct early_pull, see pulls.h */
 	struct map copiers;              /* session id -> struct copier_child, see copiers.h */

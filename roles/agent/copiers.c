@@ -9,6 +9,7 @@
 #include "roles/agent/checks.h"
 #include "roles/agent/containers.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/agent/disk_pulse.h"
 #include "roles/agent/pools.h"
 #include "roles/runtime/container/freezer.h"
 #include "store/features.h"
@@ -274,6 +275,9 @@ static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err 
 	ask->paths = arena_array(f->arena, char *, ask->sources_count + 1);
 	for (ask->paths_count = 0; ask->paths_count < ask->sources_count; ask->paths_count++)
 		ask->paths[ask->paths_count] = volume_files_path(f, ask->sources[ask->paths_count]);
+	if (access(incoming, F_OK) ==
+	    0) /* even a needless mkdir would wait for a disk that hangs */
+		return 0;
 	return node_mkdirs(top, 0755, e) != 0 ? e->code : node_mkdirs(incoming, 0700, e);
 }
 
@@ -330,6 +334,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	(void)map_put_c(&a->copiers, ask->session, k);
 	if (ask->snapshots)
 		pools_wake(a);
+	if (ask->verb == volume_Ask_Verb_CONSOLE || ask->verb > volume_Ask_Verb_LOOK)
+		disk_pulse_wake(a);
 	if (!host)
 		return pass_on(k, ask, req, e);
 	k->req = req;

@@ -3,9 +3,10 @@
 
 #include "net/base/log.h"
 #include "roles/agent/copier/pool.h"
-#include "roles/agent/volume_files.h"
+#include "roles/agent/volume_report.h"
 
-#define TEND_US SEC
+#define TEND_US  SEC
+#define MOUNT_US (10 * SEC)
 
 typedef int pool_chore(const char *pool, struct err *e);
 /* Each has a tender of its own, so that a long deletion keeps no pool from growing. */
@@ -65,6 +66,52 @@ void pools_wake(struct agent *a)
 	}
 }
 
+/* A pool whose mount has failed, for example for lack of a loop device. */
+struct pool_retry {
+	struct agent *agent;
+	const char *pool;
+	struct loop_timer timer;
+	struct work work;
+	bool is_over;
+};
+
+static void retry_on_due(struct loop_timer *timer);
+
+static void retry_work(struct work *w)
+{
+	struct pool_retry *r = container_of(w, struct pool_retry, work);
+	r->is_over = access(r->pool, F_OK) != 0 || pool_mount(r->pool, &(struct err){ 0 }) == 0;
+}
+
+static void retry_on_done(struct work *w)
+{
+	struct pool_retry *r = container_of(w, struct pool_retry, work);
+	if (!r->is_over) {
+		loop_timer_start_lazy(r->agent->node.loop, &r->timer, MOUNT_US, retry_on_due);
+		return;
+	}
+	LOG(INFO, "a pool is no longer missing", "pool=\"%s\"", r->pool);
+	volume_report_send(r->agent);
+}
+
+static void retry_on_due(struct loop_timer *timer)
+{
+	struct pool_retry *r = container_of(timer, struct pool_retry, timer);
+	work_submit(r->agent->node.loop, &r->work, retry_work, retry_on_done);
+}
+
+static void mount_pool(struct agent *a, const char *pool)
+{
+	struct err e = { 0 };
+	if (pool_mount(pool, &e) == 0)
+		return;
+	LOG(ERROR, "cannot mount a pool, so its volumes are missing; trying again",
+	    "pool=\"%s\" error=\"%s\"", pool, e.text);
+	struct pool_retry *r = arena_new(&a->arena, struct pool_retry);
+	*r = (struct pool_retry){ .agent = a, .pool = arena_strdup(&a->arena, pool) };
+	loop_timer_start(a->node.loop, &r->timer, TEND_US, retry_on_due);
+}
+
 void pools_start(struct agent *a)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
@@ -74,11 +121,7 @@ void pools_start(struct agent *a)
 						    .agent = a,
 						    .top = volume_files_top(a, &a->arena, NULL) };
 	for (char **pool = pool_list(&arena, a->pools->top); *pool; pool++) {
-		struct err e = { 0 };
-		if (pool_mount(*pool, &e) != 0)
-			LOG(ERROR,
-			    "cannot mount a pool; its volumes are missing until the agent restarts",
-			    "pool=\"%s\" error=\"%s\"", *pool, e.text);
+		mount_pool(a, *pool);
 		pools_wake(a);
 	}
 }

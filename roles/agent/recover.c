@@ -18,6 +18,7 @@
 #include "roles/agent/executors.h"
 #include "roles/agent/external.h"
 #include "roles/agent/gc.h"
+#include "roles/agent/interim.h"
 #include "roles/agent/nested/nested.h"
 #include "roles/agent/network.h"
 #include "roles/agent/operations.h"
@@ -54,6 +55,8 @@ static void read_boot_id(struct agent *a)
 
 static int restore(struct agent *a, const rec_CheckpointTask *row, struct err *e)
 {
+	if (interim_is_row(row))
+		return interim_restore(a, row, e);
 	return row->nested ? nested_restore(a, row, e) : row->has_box && row->box ? executor_restore(a, row, e) : task_restore(a, row, e);
 }
 

@@ -11,7 +11,9 @@
 #include "net/base/log.h"
 #include "roles/agent/checkpoint.h"
 #include "roles/agent/copiers.h"
+#include "roles/agent/disk_pulse.h"
 #include "roles/agent/executors.h"
+#include "roles/agent/interim.h"
 #include "roles/agent/operations.h"
 #include "roles/agent/peer.h"
 #include "roles/agent/secret_files.h"
@@ -246,6 +248,10 @@ static void register_now(struct agent *a)
 	struct rpc_peer *p = leader_peer(a->leader);
 	if (!p)
 		return;
+	if (disk_pulse_hangs(a) || !interim_yield(a)) {
+		loop_timer_start(a->node.loop, &a->register_retry, RETRY_US, on_retry);
+		return;
+	}
 	fill(a, &arena, &msg);
 	if (pb_write(dcos_AgentRegister_fields, &msg, &out, &e) != 0) {
 		LOG(ERROR, "cannot encode the registration", "reason=%s", e.text);
@@ -406,7 +412,7 @@ static void announce_leaving(struct agent *a) { tell_leave(a, false, on_leaving)
 /* Counts executors and live tasks. With `all`, also counts ended but unacknowledged tasks. */
 static size_t count_left(const struct agent *a, bool all)
 {
-	size_t left = map_count(&a->executors);
+	size_t left = map_count(&a->executors) + interim_count(a);
 	list_each(&a->tasks, it)
 		left += all || !list_entry(it, struct task, link)->terminal;
 	return left;

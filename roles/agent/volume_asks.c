@@ -6,6 +6,7 @@
 #include "roles/agent/copiers.h"
 #include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/copier/data_dir.h"
+#include "roles/agent/interim.h"
 #include "roles/agent/pulls.h"
 #include "roles/agent/volume_leases.h"
 #include "roles/agent/volume_report.h"
@@ -102,6 +103,8 @@ static int change(const struct volume_files *f, const volume_Ask *ask, struct er
 		return volume_files_drop(f, ask, e);
 	case volume_Ask_Verb_RELEASE:
 		return volume_leases_release(f->agent, ask, e);
+	case volume_Ask_Verb_PERMIT:
+		return interim_permit(f->agent, ask, e);
 	case volume_Ask_Verb_PURGE:
 		return for_each(f, ask->sources, ask->sources_count, volume_files_purge, e);
 	case volume_Ask_Verb_INSTALL:

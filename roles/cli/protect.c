@@ -108,10 +108,12 @@ static void add_replica(struct table *t, struct arena *a, const volume_Volume *v
 				     ? ""
 				     : amounts_age(a, r->behind_us);
 	const char *files = v->failover ? "files, fails over" : "files";
-	table_add(t, (const char *[]){
-			     v->name, v->copy_id && v->copy_id[0] ? files : kinds[r->kind],
-			     place ? place : "", states[r->state],
-			     r->state == protect_Replica_State_IN_SYNC ? "nothing" : behind });
+	const bool is_files =
+		v->copy_id && v->copy_id[0] && r->kind == protect_Replica_Kind_STANDBY;
+	table_add(t, (const char *[]){ v->name, is_files ? files : kinds[r->kind],
+				       place ? place : "", states[r->state],
+				       r->state == protect_Replica_State_IN_SYNC ? "nothing"
+										 : behind });
 }
 
 static bool print_replicas(yyjson_val *volumes, const char *before)

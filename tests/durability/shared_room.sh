@@ -4,8 +4,8 @@
 . tests/lib/e2e.sh
 . tests/lib/volumes.sh
 e2e_cluster=1
-disk=$WORK/disk
-e2e_before_end() { umount -l "$disk"; rm "$disk.image"; }
+disk=$WORK/disk volumes=$WORK/state/a1/slave/volumes
+e2e_before_end() { umount -ql "$volumes" "$disk"; rm "$disk.image"; }
 
 used_mb() { sync -f "$disk"; df --output=used -m "$disk" | tail -n 1; }
 back_up() { dcos backup create --store "a1:$disk/store" --passphrase-file "$WORK/pass"; }
@@ -46,6 +46,18 @@ test_other_programs_read_the_padded_archive() {
 		(cd "$dir" && $reader) <"$(newest_archive)" 2>&1 | not grep -i -e pax -e error
 		diff -r "$(files_of /data)" "$dir"
 	done
+}
+
+# The stage lasts while the client does not read.
+test_a_busy_file_is_shared_during_the_freeze() {
+	mkdir "$disk/volumes"
+	mount --bind "$disk/volumes" "$volumes"
+	add_app /db "{$(mounting /rows), cmd: \"while sleep 0.1; do date +%s%N | dd of=data/table conv=notrunc status=none; done\"}"
+	table=$(files_of /rows)/table
+	eventually 10 test -s "$table"
+	head -c 64M /dev/urandom >>"$table"
+	is_shared() { filefrag -v "$volumes"/incoming/*/*/table | grep shared; }
+	dcos volume export /rows - | { eventually 10 is_shared >&2 && tar -xO ./table; } | cmp -i 20 - "$table"
 }
 
 run_tests

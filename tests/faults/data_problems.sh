@@ -22,9 +22,12 @@ test_a_volume_without_a_backup_elsewhere() {
 	eventually 5 listed backup-none ''
 	echo several words >"$WORK/pass"
 	dcos backup schedule --store "a1:$WORK/near" --passphrase-file "$WORK/pass"
+	dcos volume create /files --node a1
 	dcos backup create
 	ended backup-none
 	eventually 5 listed backup-beside ''
+	grep 'the backup of /db, /files is only' "$WORK/body"
+	dcos volume remove --purge --yes /files
 	dcos backup schedule --store "a2:$WORK/far"
 	dcos backup create
 	eventually 5 ended backup-beside

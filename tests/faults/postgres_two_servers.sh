@@ -26,6 +26,20 @@ test_the_shop_is_protected_on_two_servers() {
 	eventually 10 is_replayed "$(sql 'SELECT pg_current_wal_lsn()')"
 }
 
+test_the_primary_starts_after_a_power_cut_although_the_voter_stays_off() {
+	dcos volume takeover --yes /shop/data
+	eventually 10 on s2 sh -c 'ls /var/lib/mesos/slave/permits/*'
+	server_cut s1
+	server_cut s2
+	server_switch_on s2
+	eventually 40 on s2 sh -c 'cat /proc/[0-9]*/cmdline | grep -aq "postgres: [w]alwriter"'
+	server s1
+	lsn=$(eventually 40 sql 'SELECT pg_current_wal_lsn()')
+	eventually 40 is_replayed "$lsn"
+	dcos volume takeover --yes /shop/data
+	eventually 40 is_replayed "$(eventually 10 sql 'SELECT pg_current_wal_lsn()')"
+}
+
 test_the_second_server_takes_over_with_the_last_row() {
 	leave s1
 	server_cut s1

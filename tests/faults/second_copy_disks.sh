@@ -81,6 +81,40 @@ test_the_pool_grows_and_a_full_disk_beneath_it_loses_nothing() {
 	rm "$DISK/filler" "$files/large"
 }
 
+test_an_import_without_room_for_its_protection_stops_nothing() {
+	writer=$(writers)
+	fallocate -l "$(($(df --output=avail -m "$DISK" | tail -1) - 800))M" "$DISK/filler"
+	trap 'rm "$DISK/filler"' EXIT
+	dcos volume export /shop/files "$WORK/files.tar"
+	refused 'nothing was stopped: node 192.168.65.111: its disk has' dcos volume import --yes /shop/files "$WORK/files.tar"
+	[ "$(writers)" = "$writer" ]
+	is_on_btrfs /shop/files
+}
+
+test_a_subvolume_in_a_volume_is_backed_up_and_reported() {
+	files=$(files_of /shop/files)
+	mkdir "$files/deep"
+	btrfs subvolume create "$files/deep/own"
+	echo hidden >"$files/deep/own/file"
+	dcos volume export /shop/files - | tar -xO ./deep/own/file | grep hidden
+	eventually 20 has_problem "[^\"]*lacks the btrfs subvolume 'deep/own'[^\"]*"
+	refused 'lacks the btrfs subvolume' dcos volume takeover --yes /shop/files
+	dcos volume unprotect --yes /shop/files
+	dcos volume protect --yes /shop/files
+	grep hidden "$(files_of /shop/files)/deep/own/file"
+}
+
+test_a_pool_that_could_not_be_mounted_returns_by_itself() {
+	home=$(node_of /shop/rows) pool=$(readlink "$(files_of /shop/rows)" | sed 's|/top/.*||')
+	node_down "$home"
+	mv "$pool"/{disk,aside}
+	node_up "$home"
+	eventually 20 volume /shop/rows MISSING id
+	mv "$pool"/{aside,disk}
+	eventually 20 shop_is_on "$home"
+	no_row_is_lost
+}
+
 test_a_copy_that_is_ahead_is_not_overwritten() {
 	home=$(node_of /shop/rows) next=$(copy_node /shop/rows)
 	node_down "$home"

@@ -28,8 +28,11 @@ push_postgres() {
 	for file in "/usr/share/postgresql/$POSTGRES_MAJOR" "$POSTGRES_PREFIX"/share/{*.sample,*.bki,*.sql,*.txt,extension,timezonesets,tsearch_data,zoneinfo}; do
 		[ ! -e "$file" ] || cp -rL --parents "$file" "$tree"
 	done
+	build_postgres
+}
+build_postgres() {
 	dcos-node image build -t "$POSTGRES_IMAGE" -e "PATH=/usr/local/bin:$POSTGRES_PREFIX/bin:/usr/sbin:/bin" -e "PGDATA=$POSTGRES_DATA" \
-		--entrypoint '["docker-entrypoint.sh"]' --cmd '["postgres"]' --push --own-registry 192.168.65.90:5000 "$tree"
+		--entrypoint '["docker-entrypoint.sh"]' --cmd '["postgres"]' --push --own-registry 192.168.65.90:5000 "$WORK/postgres-image"
 }
 
 start_shop() {
@@ -62,6 +65,9 @@ use_spare_door() {
 copy_is() { # KIND STATE [VOLUME]
 	dcos volume show --json "${3:-/shop/rows}" |
 		jq -e --arg kind "$1" --arg state "$2" 'any(.[].replicas[]?; .kind == $kind and .state == $state)'
+}
+log_is_after() { # MICROSECONDS
+	dcos volume show --json /shop/rows | jq -e "any(.[].replicas[]?; .kind == \"LOG\" and .state == \"FOLLOWING\" and .as_of_us > $1 + 1e6)"
 }
 runs_on() { [ "$(node_of "${2:-/shop/rows}")" = "$1" ]; } # NODE [VOLUME]
 

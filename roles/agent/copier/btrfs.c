@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/copier/btrfs.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/btrfs.h>
 #include <linux/fs.h>
@@ -177,6 +178,26 @@ int btrfs_snapshot(const char *top, const char *of, const char *name, bool writa
 	    control(fd, BTRFS_IOC_SNAP_CREATE_V2, &args) != 0)
 		return err_sys(e, "take a snapshot of '%s/%s'", top, of);
 	return 0;
+}
+
+char *btrfs_find_nested(const char *dir)
+{
+	AUTO_FD int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FREE struct btrfs_ioctl_get_subvol_rootref_args *all = xcalloc(1, sizeof(*all));
+	AUTO_FREE struct btrfs_ioctl_ino_lookup_user_args *one = xcalloc(1, sizeof(*one));
+	for (bool more = true; more;) {
+		all->num_items = 0;
+		more = control(fd, BTRFS_IOC_GET_SUBVOL_ROOTREF, all) != 0 && errno == EOVERFLOW;
+		for (size_t i = 0; i < all->num_items; i++) {
+			memset(one, 0, sizeof(*one));
+			one->dirid = all->rootref[i].dirid;
+			one->treeid = all->rootref[i].treeid;
+			if (control(fd, BTRFS_IOC_INO_LOOKUP_USER, one) ==
+			    0) /* else it is elsewhere */
+				return xasprintf("%s%s", one->path, one->name);
+		}
+	}
+	return NULL;
 }
 
 /* The transaction that has last changed one of its inodes; 0: unknown. */

@@ -23,4 +23,6 @@ int btrfs_snapshot(const char *top, const char *of, const char *name, bool writa
 int btrfs_delete(const char *top, const char *name, struct err *e);
 /* Whether nothing was written to a subvolume since its snapshot. */
 bool btrfs_is_unchanged(const char *top, const char *name, const char *snapshot);
+/* The path below `dir` of a subvolume, which no snapshot includes; or NULL. The caller frees it. */
+char *btrfs_find_nested(const char *dir);
 int btrfs_sync(const char *top, struct err *e);

@@ -64,8 +64,10 @@ static int send_snapshot(struct copier_channel *c, const volume_Ask *work, struc
 	if (!pool_find_all(&a, work, &at))
 		return err_set(e, E_CONFLICT, "the volumes are not on btrfs yet");
 	if (pool_prune(at.top, work->copy_id, next->parent, e) != 0 || channel_confirm(c, e) != 0 ||
-	    channel_await(c, e) != 0 || take_snapshot(&a, &at, next, e) != 0 ||
-	    channel_answer(c, &(volume_Piece){ .instant = next }, e) != 0)
+	    channel_await(c, e) != 0 || take_snapshot(&a, &at, next, e) != 0)
+		return e->code;
+	const volume_Piece taken = { .instant = next, .warning = pool_find_nested(&a, work) };
+	if (channel_answer(c, &taken, e) != 0)
 		return e->code;
 	const char *path = path_of(&a, &at, next->name);
 	int rc = 0;

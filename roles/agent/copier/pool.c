@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/copier/pool.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -161,6 +162,19 @@ void pool_unlink(const char *link)
 }
 
 /* ---- snapshots ---- */
+
+char *pool_find_nested(struct arena *a, const volume_Ask *work)
+{
+	for (size_t i = 0; i < work->paths_count; i++) {
+		AUTO_FREE char *path = btrfs_find_nested(work->paths[i]);
+		if (!path)
+			continue;
+		for (char *c = path; *c; c++) /* a task has chosen it, and people read it */
+			*c = isgraph((unsigned char)*c) && *c != '`' ? *c : '?';
+		return arena_strdup(a, path);
+	}
+	return NULL;
+}
 
 int pool_borrow(struct arena *a, const struct pool_place *at, char **out_path, int *out_fd,
 		struct err *e)

@@ -43,6 +43,8 @@ int pool_create(struct arena *a, const char *volumes, int64_t bytes, const char 
 int pool_link(const struct pool_place *at, const char *dir, const char *link, struct err *e);
 void pool_unlink(const char *link); /* does nothing to other files */
 
+/* A subvolume that a task has created in one of the sources, or NULL. Snapshots leave it out. */
+char *pool_find_nested(struct arena *a, const volume_Ask *work);
 /* Takes a snapshot that lasts until *out_fd is closed. */
 int pool_borrow(struct arena *a, const struct pool_place *at, char **out_path, int *out_fd,
 		struct err *e);

@@ -19,8 +19,9 @@
 #include "net/base/time.h"
 #include "net/tls/tls.h"
 
-#define SETTLE_S 3
-#define STALL_S  300
+#define SETTLE_S    3
+#define STALL_S     300
+#define SHARE_BYTES (4 * MIB) /* a smaller file is read sooner than it is written to the disk */
 
 struct block_sum {
 	uint32_t index;
@@ -247,9 +248,12 @@ static int send_entry(struct scan_pass *p, struct walk_entry *entry, const struc
 	bool is_old = entry->st.st_ctim.tv_sec + STALL_S <= time_unix_us() / SEC;
 	now.aged = now.has_data && p->may_settle && settle(entry);
 	p->sum_count = 0;
-	p->unsent = before->aged && looks_same(before, &entry->st) ? r : NULL;
-	if ((!p->unsent && emit(p, r, e) != 0) ||
-	    (now.has_data && send_data(p, entry, before, e) != 0))
+	const bool may_share = now.has_data && p->scan->share && now.size >= SHARE_BYTES;
+	p->unsent = !may_share && before->aged && looks_same(before, &entry->st) ? r : NULL;
+	if (!p->unsent && emit(p, r, e) != 0)
+		return e->code;
+	const bool is_shared = may_share && p->scan->share(p->scan->arg, entry->fd);
+	if (now.has_data && !is_shared && send_data(p, entry, before, e) != 0)
 		return e->code;
 	p->unsent = NULL;
 	now.settled =

@@ -15,6 +15,8 @@ typedef int record_fn(void *arg, const volume_Record *r, struct err *e);
 struct tree_scan {
 	const char *root; /* borrowed */
 	record_fn *emit;  /* NULL: only compute the digest */
+	/* Optional: gives the entry just emitted all data of `fd`. The digest then means nothing. */
+	bool (*share)(void *arg, int fd);
 	void *arg;
 	bool own;           /* the tree changes only by the records given to tree_scan_note */
 	uint8_t digest[32]; /* of names, contents and metadata, as of the last pass */

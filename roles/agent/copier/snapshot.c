@@ -14,6 +14,7 @@ static int pack_staged(struct copier_channel *c, const volume_Ask *work, struct 
 	if (mkdir(work->stage, 0700) != 0)
 		return err_sys(e, "create '%s'", work->stage);
 	if (staging_open(&s, work, work->stage, e) != 0 || staging_warm(&s, e) != 0 ||
+	    staging_use_reflinks(&s, e) != 0 ||
 	    channel_answer(c, &(volume_Piece){ .bytes = s.bytes }, e) != 0 ||
 	    channel_await(c, e) != 0 || staging_freeze(&s, &c->ask, e) != 0 ||
 	    channel_confirm(c, e) != 0)
@@ -31,7 +32,7 @@ int copier_pack(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	AUTO_FD int borrowed = -1;
 	struct pool_place at;
 	char *snapshot;
-	if (!pool_find_all(&a, work, &at))
+	if (!pool_find_all(&a, work, &at) || pool_find_nested(&a, work))
 		return pack_staged(c, work, e);
 	if (pool_borrow(&a, &at, &snapshot, &borrowed, e) != 0 ||
 	    channel_answer(c, &(volume_Piece){ .bytes = pool_measure_all(work) }, e) != 0 ||

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/copier/staging.h"
 
+#include <linux/fs.h>
+#include <linux/magic.h>
 #include <signal.h>
+#include <sys/ioctl.h>
+#include <sys/statfs.h>
 #include <sys/wait.h>
 
 #include "roles/agent/copier/copier.h"
@@ -101,6 +105,27 @@ int staging_warm(struct staging *s, struct err *e)
 {
 	/* The second catches up with a long first one. */
 	return staging_pass(s, false, e) != 0 ? e->code : staging_pass(s, false, e);
+}
+
+static bool reflink(void *volume, int fd)
+{
+	const struct staged_volume *v = volume;
+	return ioctl(v->writer.file, (int)FICLONE, fd) == 0;
+}
+
+/* A reflink first writes the copy's pages to the disk, which must not happen during the freeze. */
+int staging_use_reflinks(struct staging *s, struct err *e)
+{
+	for (struct staged_volume *v = s->volumes; v < s->volumes + s->count; v++) {
+		struct statfs fs;
+		if (fstatfs(v->writer.root, &fs) != 0 ||
+		    (fs.f_type != XFS_SUPER_MAGIC && fs.f_type != BTRFS_SUPER_MAGIC))
+			continue;
+		if (tree_writer_sync(&v->writer, e) != 0)
+			return e->code;
+		v->scan.share = reflink;
+	}
+	return 0;
 }
 
 int staging_check(struct staging *s, bool last, struct err *e)

@@ -22,6 +22,8 @@ struct staging {
 int staging_open(struct staging *s, const volume_Ask *work, const char *into, struct err *e);
 int staging_pass(struct staging *s, bool last, struct err *e);
 int staging_warm(struct staging *s, struct err *e); /* the passes before a last one */
+/* Lets the last pass share large files instead of reading them, if it can. Nothing may follow it. */
+int staging_use_reflinks(struct staging *s, struct err *e);
 /* A last pass, with ask->cgroups frozen. */
 int staging_freeze(struct staging *s, const volume_Ask *ask, struct err *e);
 /* Syncs the copies and reads them back. After a last pass, E_CORRUPT unless they are equal. */

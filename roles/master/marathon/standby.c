@@ -7,9 +7,12 @@
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/pull_ahead.h"
+#include "roles/master/marathon/scheduler/constraints.h"
+#include "roles/master/volume_index/volume_index.h"
 
 #define GRACE_S       300 /* for the checkpoint of its shutdown */
 #define FAILURES_MOST 2
+#define UPDATE_US     (5 * MINUTE) /* for the standby to run a new image, and to catch up */
 
 static struct app *find_defined(struct marathon *ma, const char *id)
 {
@@ -193,7 +196,7 @@ static int define(struct arena *a, const struct app *primary, const protect_Stan
 	return 0;
 }
 
-/* ---- changes ---- */
+/* ---- updates of the image ---- */
 
 static bool is_standby(const struct spec *s)
 {
@@ -202,6 +205,82 @@ static bool is_standby(const struct spec *s)
 	return json_parse_in(&a, str_of(s->json), &app, NULL) == 0 &&
 	       json_at(app, "labels." STANDBY_LABEL);
 }
+
+static const struct app *standby_of(const struct app *app)
+{
+	const bool at_root = strrchr(app->id, '/') == app->id;
+	AUTO_FREE char *id = xasprintf("%s-standby%s", app->id, at_root ? "/server" : "");
+	const struct app *standby = find_defined(app->ma, id);
+	return standby && is_standby(standby->spec) ? standby : NULL;
+}
+
+static bool has_image_of(const struct app *standby, const struct app *app)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	return cstr_eq(standby->spec->image, data_image_of(app->ma, &a, app->spec));
+}
+
+/* Whether an old instance still serves, on a volume that has a standby close behind. */
+static bool could_switch(const struct app *app)
+{
+	const struct spec *s = app->spec;
+	if (!s || !app->deployment || !s->image || s->instances != 1 || app->instance_count != 1 ||
+	    s->mounts.count + s->volume_count != 1)
+		return false;
+	const struct instance *i = app->instances[0];
+	const char *key = s->mounts.count > 0 ? s->mounts.rows[0].name : i->reservation;
+	return key && instance_ready(i) && !instance_current(i, s) &&
+	       volume_index_is_switchable(app->ma->master->volumes, key);
+}
+
+static bool may_run_beside(const struct spec *s, const struct instance *i)
+{
+	const struct place at = { .hostname = i->host,
+				  .attributes = i->attributes,
+				  .attribute_count = i->attribute_count };
+	return !i->leaving && i->state != mesos_v1_TaskState_TASK_UNREACHABLE &&
+	       constraints_hold(s, NULL, at);
+}
+
+bool standby_goes_first(const struct app *app)
+{
+	const struct app *standby = could_switch(app) ? standby_of(app) : NULL;
+	if (!standby)
+		return false;
+	const struct spec *s = app->spec;
+	const int64_t begun_us = app->deployment->unix_us;
+	const int64_t most_us = s->deadline_us > 0 ? MIN(s->deadline_us / 2, UPDATE_US) : UPDATE_US;
+	if (loop_unix_us(app->ma->loop) - begun_us > most_us ||
+	    (standby->instance_count > 0 && !may_run_beside(s, standby->instances[0])))
+		return false;
+	if (!has_image_of(standby, app))
+		return find_running(standby, NULL) != NULL;
+	return standby->spec->unix_us > begun_us &&
+	       !(app_fails(standby) && standby->failure.times >= FAILURES_MOST);
+}
+
+void standby_note_turn(const struct app *app, bool is_due)
+{
+	struct volume_index *x = app->ma->master->volumes;
+	if (is_due)
+		(void)map_put_c(&x->updates, app->id, x);
+	else if (x)
+		(void)map_remove_c(&x->updates, app->id);
+}
+
+protect_Watch_Update standby_update(struct marathon *ma, const char *app_id)
+{
+	const struct app *app = find_defined(ma, app_id);
+	if (!app || !map_find_c(&ma->master->volumes->updates, app->id) || !standby_goes_first(app))
+		return protect_Watch_Update_NO_UPDATE;
+	const struct app *standby = standby_of(app);
+	const struct instance *i = find_running(standby, NULL);
+	return i && instance_current(i, standby->spec) && has_image_of(standby, app)
+		       ? protect_Watch_Update_SWITCHOVER
+		       : protect_Watch_Update_STANDBY_FIRST;
+}
+
+/* ---- changes ---- */
 
 static void standby_on_changed(struct change *c UNUSED, const struct err *e)
 {
@@ -255,8 +334,10 @@ int standby_put(struct marathon *ma, const protect_StandbyApp *wanted, const cha
 		return err_set(e, E_CONFLICT,
 			       "the standby needs the id of the app %s; remove that app",
 			       wanted->id);
-	/* An update of the primary may still be rolled back. */
-	if (!primary || !agent_id || (now && primary->deployment))
+	/* Any other update of the primary may still be rolled back. */
+	const bool goes_first =
+		standby_update(ma, wanted->of_app) == protect_Watch_Update_STANDBY_FIRST;
+	if (!primary || !agent_id || (now && primary->deployment && !goes_first))
 		return 0;
 	if (define(&a, primary, wanted, &json, e) != 0)
 		return e->code;

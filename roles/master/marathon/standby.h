@@ -16,6 +16,16 @@ const char *standby_only_service(struct marathon *ma, const volume_Volume *v);
 const char *standby_running_task(struct marathon *ma, const char *app_id, const char *agent_id);
 bool standby_service_fails(struct marathon *ma, const char *app_id);
 
+/*
+ * A new image runs on the standby first, and the old instance stops only for the switchover. If the
+ * standby is away, fails with that image or takes too long, the app is updated in place.
+ */
+struct app;
+bool standby_goes_first(const struct app *app);
+/* Call after each decision. `is_due`: nothing else keeps the old instance from stopping. */
+void standby_note_turn(const struct app *app, bool is_due);
+protect_Watch_Update standby_update(struct marathon *ma, const char *app_id); /* NULL ok */
+
 /* Where other nodes reach the primary's port. *out_ip is borrowed for this turn. */
 int standby_find_primary(struct marathon *ma, const protect_StandbyApp *wanted, char **out_ip,
 			 uint32_t *out_port, struct err *e);

@@ -149,3 +149,27 @@ const char *mesos_volumes_user(struct mesos *ms, const char *agent_id, const cha
 	}
 	return NULL;
 }
+
+mesos_v1_FrameworkInfo *mesos_volumes_task(struct mesos *ms, const char *agent_id,
+					   const char *task_id, struct arena *arena,
+					   mesos_v1_TaskInfo *out)
+{
+	const struct agent *a = find_connected(ms, agent_id);
+	if (!a)
+		return NULL;
+	list_each(&a->tasks, it) {
+		const struct task *t = list_entry(it, struct task, agent_link);
+		if (cstr_eq(t->id, task_id)) {
+			blob_unpack(&t->info, arena, mesos_v1_TaskInfo_fields, out);
+			return t->framework->info;
+		}
+	}
+	return NULL;
+}
+
+void mesos_volumes_lose(struct mesos *ms, const char *agent_id)
+{
+	struct agent *a = find_connected(ms, agent_id);
+	if (a)
+		agents_lose(mesos_enter(ms), a);
+}

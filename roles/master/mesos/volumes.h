@@ -47,3 +47,9 @@ int mesos_volumes_operate(struct mesos *ms, const char *agent_id,
  */
 const char *mesos_volumes_user(struct mesos *ms, const char *agent_id, const char *dir,
 			       bool starting, const char *except_framework);
+/* Reads a task of a connected agent, without its secrets' values. Returns its framework, or NULL. */
+mesos_v1_FrameworkInfo *mesos_volumes_task(struct mesos *ms, const char *agent_id,
+					   const char *task_id, struct arena *arena,
+					   mesos_v1_TaskInfo *out);
+/* Treats a connected agent as if its machine had stopped answering, until it registers again. */
+void mesos_volumes_lose(struct mesos *ms, const char *agent_id);

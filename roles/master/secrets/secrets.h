@@ -8,6 +8,7 @@
 
 #include "net/http/http.h"
 #include "net/rpc.h"
+#include "proto/mesos.pb.h"
 #include "roles/master/master.h"
 
 struct secret_store;
@@ -26,6 +27,8 @@ void secret_store_launch(struct secret_store *v, struct rpc_peer *agent, struct 
  * replicated state, since secrets or the apps using them may have changed.
  */
 void secret_store_follow(struct secret_store *v, void (*fn)(void *arg), void *arg);
+/* Resolves a task's secrets into the arena. False if one is unavailable: see its dcos_missing. */
+bool secret_store_fill(struct secret_store *v, struct kv_txn *txn, struct arena *a, const mesos_v1_FrameworkInfo *framework, mesos_v1_TaskInfo *task);
 /* Gets a stored or sealed secret, if a task of the app would. */
 int secret_store_value(struct secret_store *v, struct arena *a, const char *app_id, const char *source, struct str *out, struct err *e);
 /* Gets the log index of the last change to the secret `source`. E_NOTFOUND. */

@@ -19,5 +19,3 @@ struct secret_store {
 /* ---- launch.c ---- */
 #define SEALED_TEXT "the secret store is sealed; run `dcos security cluster secret-store unseal`"
 bool secret_store_is_sealed(struct kv_txn *state);
-/* Resolves a task's secrets into the arena. False if one is unavailable: see its dcos_missing. */
-bool secret_store_fill(struct secret_store *v, struct kv_txn *txn, struct arena *a, const mesos_v1_FrameworkInfo *framework, mesos_v1_TaskInfo *task);

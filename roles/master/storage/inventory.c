@@ -197,9 +197,10 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 		return;
 	v->copy_id = p->record->members_count > 0 ? p->record->id : NULL;
 	v->failover = p->record->failover;
-	const bool has_store = !v->copy_id && inventory_backups(s, c->arena).schedule != NULL;
+	const bool has_log = !v->copy_id || cstr_eq(p->record->database, v->id);
+	const bool has_store = has_log && inventory_backups(s, c->arena).schedule != NULL;
 	v->protection = p->record->method;
-	v->history = p->record->history;
+	v->history = has_log ? p->record->history : NULL;
 	v->replicas = arena_array(c->arena, protect_Replica, ARRAY_LEN(p->replicas));
 	for (const protect_Replica *r = p->replicas; r < p->replicas + ARRAY_LEN(p->replicas);
 	     r++) {

@@ -10,6 +10,7 @@
 #define NEW_STORE_US     (15 * SEC) /* for a person to begin its first backup */
 #define FREEZE_US        (5 * SEC)
 #define LOW_DISK_PART    10 /* a disk is short when less than this part of it is free */
+#define NAMES_MAX        8  /* in one problem */
 #define RESTORE_COMMAND  "`dcos backup restore`"
 #define TAKEOVER_COMMAND "dcos volume takeover"
 
@@ -38,10 +39,12 @@ static void add_diverged(struct problem_list *l, const volume_Volume *v)
 	const char *keep =
 		arena_printf(&l->arena, "dcos volume restore %s --to %s --yes",
 			     remedy_word(&l->arena, v->id), remedy_word(&l->arena, name));
-	p->remedy = arena_printf(&l->arena,
-				 "to fetch them, make the copy a volume of its own: `%s`; or "
-				 "discard them: `dcos volume remove --yes %s`",
-				 keep, v->id);
+	p->remedy =
+		arena_printf(&l->arena,
+			     "to fetch them, make the copy a volume of its own: `%s`, and "
+			     "mount that in a second service (`dcos-node help "
+			     "volumes-returned`); or discard them: `dcos volume remove --yes %s`",
+			     keep, v->id);
 	problems_offer(l, p,
 		       (struct remedy){ .summary = "make the copy a volume of its own",
 					.steps = { { .run = keep } } });
@@ -141,6 +144,23 @@ static void explain_cut_off(struct storage *s, struct problem_list *l, const cha
 		blame_network(l, master);
 }
 
+static void explain_hanging(struct storage *s, struct problem_list *l, const char *agent_id)
+{
+	const char *host, *ip;
+	if (!mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
+		return;
+	struct problem *node = problems_find(l, PROBLEM_NODE_LOST, host);
+	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
+		return;
+	node->cause = "the node runs, but its disk has stopped answering";
+	node->remedy = "look at `dmesg` there, and repair the disk or reset the machine; it then "
+		       "comes back by itself";
+	problems_offer_instead(
+		l, node,
+		(struct remedy){ .summary = "repair its disk, or reset the machine",
+				 .steps = { { .repair = REPAIR_MACHINE, .on = node->object } } });
+}
+
 /* The problem takeover-needed offers the command for each group, with the age of its copy. */
 static void advise_takeover(struct problem_list *l, struct problem *node, const volume_Volume *v)
 {
@@ -226,14 +246,27 @@ static void check_trash(struct storage *s, struct problem_list *l, const char *a
 			     amounts_bytes(&l->arena, bytes));
 }
 
+static void check_beside(struct problem_list *l, const struct volume_list *all)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	size_t count = 0;
+	volume_each(all, v)
+		if (v->backup_beside && ++count <= NAMES_MAX)
+			buf_printf(&names, "%s%s", count > 1 ? ", " : "", v->name);
+	if (count > NAMES_MAX)
+		buf_printf(&names, " and %zu more", count - NAMES_MAX);
+	if (count > 0)
+		problems_add(l, PROBLEM_BACKUP_BESIDE, "backups",
+			     "the backup of %s is only on the %s own node", buf_cstr(&names),
+			     count > 1 ? "volumes'" : "volume's");
+}
+
 static void check_backups(struct problem_list *l, const volume_Overview *o,
 			  const struct volume_list *all)
 {
-	const volume_Volume *live = NULL, *beside = NULL;
-	volume_each(all, v) {
+	const volume_Volume *live = NULL;
+	volume_each(all, v)
 		live = select_is_live(v) ? v : live;
-		beside = v->backup_beside ? v : beside;
-	}
 	if (o->status->error)
 		problems_add(l, PROBLEM_BACKUP_FAILED, "backups", "%s", o->status->error);
 	if (o->status && o->status->unpruned)
@@ -246,9 +279,7 @@ static void check_backups(struct problem_list *l, const volume_Overview *o,
 		problems_add(l, PROBLEM_BACKUP_NONE, "backups",
 			     "none is scheduled, and volumes such as %s are on one disk only",
 			     live->name);
-	if (beside)
-		problems_add(l, PROBLEM_BACKUP_BESIDE, "backups",
-			     "the backup of %s is only on the volume's own node", beside->name);
+	check_beside(l, all);
 }
 
 static bool is_backing_up(const struct storage *s)
@@ -340,6 +371,9 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 	volume_Overview backups = inventory_backups(s, &a);
 	map_each(&s->cut_off, row)
 		explain_cut_off(s, l, row->key);
+	map_each(&s->index.reports, row)
+		if (((const struct agent_volumes *)row->value)->report.hangs)
+			explain_hanging(s, l, row->key);
 	volume_each(&all, v) {
 		check_volume(s, l, &all, v);
 		advise_on_node(l, &all, v);

@@ -26,6 +26,7 @@ static void protected_free(struct protected_volume *p)
 		free(p->replicas[i].place);
 		free(p->replicas[i].why);
 	}
+	free(p->permitted_task);
 	lessor_forget(p);
 	arena_fini(&p->arena);
 	free(p);
@@ -163,7 +164,10 @@ static bool is_running(const struct storage *s, const char *id, volume_Operation
 /* Returns whether it runs. */
 static bool keep_running(struct storage *s, struct protected_volume *p, volume_Operation_Type type)
 {
-	const volume_Operation keeper = { .type = type, .volume = p->record->id };
+	const bool of_member = type == volume_Operation_Type_KEEP_LOG && p->record->database;
+	const volume_Operation keeper = { .type = type,
+					  .volume =
+						  of_member ? p->record->database : p->record->id };
 	const int64_t now_us = loop_now_us(s->master->node.loop);
 	int64_t *after_us = &p->start_after_us[type == volume_Operation_Type_KEEP_LOG];
 	struct storage_op *op;
@@ -173,6 +177,14 @@ static bool keep_running(struct storage *s, struct protected_volume *p, volume_O
 		return false;
 	*after_us = now_us + RESTART_US;
 	return true;
+}
+
+/* In a group of files, that keeper also takes the database's settings back. */
+static bool needs_log_keeper(const protect_Record *r, bool has_store)
+{
+	if (r->database)
+		return has_store || r->ending;
+	return has_store && !r->ending && r->method == protect_Record_Method_POSTGRES;
 }
 
 static void protection_on_look(struct loop_timer *t)
@@ -186,8 +198,7 @@ static void protection_on_look(struct loop_timer *t)
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
 		all_run &= keep_running(s, p, volume_Operation_Type_KEEP_STANDBY);
-		if (has_store && !p->record->ending &&
-		    p->record->method == protect_Record_Method_POSTGRES)
+		if (needs_log_keeper(p->record, has_store))
 			all_run &= keep_running(s, p, volume_Operation_Type_KEEP_LOG);
 	}
 	if (map_count(&s->protected) == 0)
@@ -214,12 +225,29 @@ void protection_peer_gone(struct storage *s, const struct rpc_peer *peer)
 {
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
+		if (p->watched == peer || !p->watched)
+			free(MOVE(p->permitted_task));
 		p->watched = p->watched == peer ? NULL : p->watched;
 		p->admitted = p->admitted == peer ? NULL : p->admitted;
 		if (p->lease.agent == peer)
 			lessor_forget(p);
 	}
 	publish(s);
+}
+
+bool protection_has_pair_on(struct storage *s, const char *agent_id)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct volume_list all = inventory_list(s, &a);
+	volume_each(&all, v) {
+		const struct protected_volume *p = inventory_protected(s, v->id);
+		const bool is_paired =
+			v->standby_of || (p && (p->record->has_standby || p->record->copy_agent));
+		if ((is_paired && select_is_live(v) && cstr_eq(v->agent_id, agent_id)) ||
+		    (p && cstr_eq(p->record->copy_agent, agent_id)))
+			return true;
+	}
+	return false;
 }
 
 void protection_moves(struct storage *s, const volume_Volume *v, const char *to)
@@ -259,7 +287,8 @@ static void take_reports(struct protected_volume *p, const volume_Call *call)
 static void start_base_backup(struct storage *s, struct protected_volume *p)
 {
 	const volume_Operation base = { .type = volume_Operation_Type_BACKUP_CREATE,
-					.volume = p->record->id };
+					.volume = p->record->database ? p->record->database
+								      : p->record->id };
 	const int64_t now_us = loop_now_us(s->master->node.loop);
 	struct storage_op *op;
 	if (now_us < p->base_after_us ||
@@ -380,9 +409,8 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	}
 	const protect_Record *r = p ? p->record : NULL;
 	const struct volume_list all = inventory_list(s, a);
-	const volume_Volume *primary = r && r->members_count > 0
-					       ? find_member(&all, r)
-					       : find_live(&all, op->call.text, NULL);
+	const volume_Volume *named = find_live(&all, op->call.text, NULL);
+	const volume_Volume *primary = r && r->members_count > 0 ? find_member(&all, r) : named;
 	const volume_Volume *standby =
 		r && r->standby_volume ? find_live(&all, NULL, r->standby_volume) : NULL;
 	const struct storage_op *locker =
@@ -399,11 +427,12 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		.trial_goes_on = trial && !trial->progress.done,
 		.keeps_log = is_running(s, op->call.text, volume_Operation_Type_KEEP_LOG),
 		.voters = count_voters(m),
-		.app = primary ? (char *)standby_only_service(m->marathon, primary) : NULL,
+		.app = named ? (char *)standby_only_service(m->marathon, named) : NULL,
 		.schedule_us = schedule ? schedule->since_us : 0,
 		.schedule_paused = schedule && schedule->paused
 	};
 	w->app_fails = standby_service_fails(m->marathon, w->app);
+	w->update = standby_update(m->marathon, w->app);
 	w->primary = site_of(s, a, primary, w->app);
 	w->standby = site_of(s, a, standby, r ? r->standby_app : NULL);
 	mesos_each_standing(m->mesos, count_agent, &w->agents);
@@ -411,9 +440,12 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (r && r->members_count > 0)
 		watch_copy(op, p, out);
 
-	if (p && op->operation->type == volume_Operation_Type_KEEP_STANDBY)
+	if (p && op->operation->type == volume_Operation_Type_KEEP_STANDBY) {
 		p->watched = w->primary->connected ? mesos_volumes_peer(m->mesos, primary->agent_id)
 						   : NULL;
+		if (p->watched)
+			permit_update(s, p, w, primary);
+	}
 	if (p && op->call.wants_base && !cstr_eq(r->history, r->based_history))
 		start_base_backup(s, p);
 	else if (p &&

@@ -110,14 +110,14 @@ void protection_find_problems(const struct volume_list *all, struct problem_list
 		const volume_Volume *standby = NULL;
 		if (v->replicas_count == 0)
 			continue;
-		if (v->copy_id) {
+		const bool has_copy =
+			v->copy_id && v->replicas->kind == protect_Replica_Kind_STANDBY;
+		if (has_copy)
 			check_copy(l, all, v);
-			continue;
-		}
 		volume_each(all, other)
 			if (select_is_live(other) && cstr_eq(other->standby_of, v->name))
 				standby = other;
-		for (size_t i = 0; i < v->replicas_count; i++)
+		for (size_t i = has_copy; i < v->replicas_count; i++)
 			check_replica(l, v, &v->replicas[i], standby);
 	}
 }

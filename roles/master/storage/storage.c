@@ -105,6 +105,23 @@ static void storage_on_tick(struct loop_timer *t)
 	loop_timer_start_lazy(l, t, TICK_US, storage_on_tick);
 }
 
+/* Returns whether the report says that. Without a copy elsewhere, giving the node up helps nobody. */
+static bool take_hanging(struct storage *s, const char *agent_id, struct str payload)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct agent_volumes *last = map_find_c(&s->index.reports, agent_id);
+	volume_Report report;
+	if (pb_read(&a, volume_Report_fields, payload, &report, NULL) != 0 || !report.hangs)
+		return false;
+	if (last && protection_has_pair_on(s, agent_id)) {
+		LOG(WARN, "giving up an agent whose disk has stopped answering", "agent=%s",
+		    agent_id);
+		last->report.hangs = true;
+		mesos_volumes_lose(s->master->mesos, agent_id);
+	}
+	return true;
+}
+
 void storage_serve_report(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct master *m = rpc_peer_arg(p);
@@ -112,7 +129,7 @@ void storage_serve_report(struct rpc_peer *p, struct rpc_req *req, struct str pa
 	struct err e = { 0 };
 	if (req)
 		rpc_reply(req, STR(""));
-	if (!agent_id)
+	if (!agent_id || take_hanging(m->storage, agent_id, payload))
 		return;
 	bool first = !map_find_c(&m->volumes->reports, agent_id);
 	if (volume_index_take_report(m->volumes, agent_id, payload, &e) != 0) {

@@ -9,6 +9,7 @@
  *   strays.c      second copies and leases that no record wants
  *   protection.c  protected volumes: their keepers, and the calls of those
  *   lessor.c      the leases of volumes that fail over by themselves
+ *   permit.c      lets a primary start without masters
  *   fence.c       answers agents that are cut off
  *   bounds.c      sizes and quotas
  *   space.c       the Mesos resources of volumes
@@ -71,6 +72,7 @@ struct protected_volume {
 	int64_t base_after_us;     /* and of a base backup */
 	int64_t base_pause_us;
 	struct volume_lease lease;
+	char *permitted_task; /* over the watched connection; owned, may be NULL */
 };
 
 /* The last question of an agent that is cut off. */
@@ -174,7 +176,9 @@ volume_Answer_Writers fence_writers(const struct storage_op *op, const volume_Vo
 void fence_trim(struct storage *s);
 void fence_clear(struct storage *s);
 
-/* ---- lessor.c, strays.c ---- */
+/* ---- lessor.c, permit.c, strays.c ---- */
+void permit_update(struct storage *s, struct protected_volume *p, const protect_Watch *w,
+		   const volume_Volume *primary);
 void lessor_start(struct storage *s);           /* a record has asked for one */
 void lessor_forget(struct protected_volume *p); /* its agent or its volumes have changed */
 void lessor_stop(struct storage *s);
@@ -185,6 +189,8 @@ void protection_begin(struct storage *s);   /* before any app may start */
 bool protection_refresh(struct storage *s); /* returns whether all records were read */
 void protection_end(struct storage *s);
 void protection_peer_gone(struct storage *s, const struct rpc_peer *peer);
+/* Whether the agent has one of the two copies of a protected volume. */
+bool protection_has_pair_on(struct storage *s, const char *agent_id);
 void protection_moves(struct storage *s, const volume_Volume *v,
 		      const char *to); /* its home is changed */
 typedef int storage_call_fn(struct storage_op *op, volume_Answer *out, struct err *e);

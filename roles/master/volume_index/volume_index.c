@@ -175,6 +175,7 @@ void volume_index_clear(struct volume_index *x)
 	map_fini(&x->unadmitted);
 	map_fini(&x->switchable);
 	map_fini(&x->standbys);
+	map_fini(&x->updates);
 	*x = (struct volume_index){ .master = x->master };
 }
 

@@ -49,6 +49,7 @@ struct volume_index {
 	struct map full;    /* a set with the same keys */
 	/* Likewise, of protected volumes; `switchable` ones can leave a node without downtime: */
 	struct map unadmitted, switchable;
+	struct map updates;  /* ids of apps whose update waits only for a switchover */
 	struct map standbys; /* name of a standby volume -> that of its primary, borrowed */
 };
 

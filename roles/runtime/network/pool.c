@@ -152,6 +152,20 @@ int pool_take(const char *dir, const char *network, const char *owner, const cha
 	return rc;
 }
 
+int pool_offer(const char *dir, const char *network, const char *address, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *path = NULL;
+	AUTO_FD int lock = open_network(dir, network, true, &path, e);
+	uint32_t ip4;
+	if (lock < 0)
+		return e->code;
+	if (!cni_ip4(address, &ip4))
+		return err_set(e, E_INVALID, "'%s' is not an IPv4 address", address);
+	errno = -write_file(path, LAST, O_TRUNC, cni_ip4_text(&a, ip4 - 1));
+	return errno != 0 ? err_sys(e, "record an address in '%s'", path) : 0;
+}
+
 static size_t each_of(const char *path, const char *row, bool remove)
 {
 	DIR *d = opendir(path);

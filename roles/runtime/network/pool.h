@@ -23,6 +23,8 @@ uint32_t pool_next(const struct pool_range *r, uint32_t before);
  */
 int pool_take(const char *dir, const char *network, const char *owner, const char *interface, const struct pool_range *ranges, size_t count,
 	      uint32_t *out_ip4, const struct pool_range **out_range, struct err *e);
+/* Make `address` the next one that is allocated, if it is free then. */
+int pool_offer(const char *dir, const char *network, const char *address, struct err *e);
 /* Release the addresses of (owner, interface), if any. */
 int pool_give_back(const char *dir, const char *network, const char *owner, const char *interface, struct err *e);
 /* Release all addresses except those in `valid`, CNI's list of {"containerID", "ifname"}. */

@@ -20,6 +20,7 @@ void agents_pong(struct model *m, struct agent *a, bool answered);
 /* ---- agents_lost.c ---- */
 void agents_look_start(struct model *m);                                          /* call after agents_load */
 void agents_answered(struct agent *a, int64_t when_us);                           /* its machine replied to ACT_ASK at when_us */
+void agents_lose(struct model *m, struct agent *a);                               /* although its machine answers */
 bool agents_mass_loss(const struct model *m);                                     /* see mesos_mass_loss */
 
 /* ---- agents_life.c: operator commands ---- */

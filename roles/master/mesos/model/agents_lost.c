@@ -84,6 +84,8 @@ static size_t lose(struct model *m, struct agent *a)
 	return count;
 }
 
+void agents_lose(struct model *m, struct agent *a) { (void)lose(m, a); }
+
 /* ---- deciding ---- */
 
 struct agent_census { size_t all, missing, answering; };

@@ -281,14 +281,11 @@ int copy_protect(struct volume_job *j, struct volume_watch *w)
 		   served = leader_await_serving(j, &w->group, 0) == 0;
 	if ((is_new && leader_order(j, volume_Call_Verb_MAY_PROTECT, NULL, NULL) != 0) ||
 	    order(j, w, judge_protected) != 0 ||
-	    (served && leader_await_serving(j, &w->group, JOB_SERVING_US) != 0) ||
-	    watch_end_trial(j, w->record->id) != 0)
+	    (served && leader_await_serving(j, &w->group, JOB_SERVING_US) != 0))
 		return is_new ? err_wrap(&j->err, "%s stays unprotected", w->primary->name)
 			      : j->err.code;
 	if (p.node.agent_id)
 		leader_say(j, "Ready: the copy (%s)", p.node.name);
-	volume_each(&w->group, v)
-		leader_say(j, "%s is protected", v->name);
 	return 0;
 }
 

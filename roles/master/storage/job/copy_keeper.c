@@ -40,24 +40,39 @@ static bool has_members(const protect_Record *r, const struct volume_list *group
 }
 
 /* A service has joined two protected groups. The record that fails over, or the first, takes both. */
-static bool yields(const protect_Record *r, const struct volume_list *group)
+static const char *yields_to(const protect_Record *r, const struct volume_list *group)
 {
 	volume_each(group, v)
 		if (v->copy_id &&
 		    (v->failover != r->failover ? v->failover : strcmp(v->copy_id, r->id) < 0))
-			return true;
-	return false;
+			return v->copy_id;
+	return NULL;
+}
+
+static void inherit_log(protect_Record *r, const void *yielding)
+{
+	const protect_Record *from = yielding;
+	if (r->database)
+		return;
+	r->database = from->database;
+	r->history = from->history;
+	r->based_history = from->based_history;
+	r->limits_slots = from->limits_slots;
 }
 
 /* Follows the services' mounts. Returns whether the record has changed. */
-static bool regroup(struct arena *a, struct volume_watch *w)
+static bool regroup(struct volume_job *j, struct volume_watch *w)
 {
+	struct arena *a = j->arena;
 	protect_Record *r = w->record;
 	bool grows = false;
 	if (r->successor || r->ending || has_members(r, &w->group) ||
 	    !copy_is_readable(&w->group) || copy_obstacle(a, &w->group))
 		return false;
-	if (yields(r, &w->group)) {
+	const char *heir = yields_to(r, &w->group);
+	if (heir) {
+		if (r->database && watch_change(j, heir, inherit_log, r) != 0)
+			return false;
 		w->record = NULL;
 		return true;
 	}
@@ -71,7 +86,7 @@ static bool regroup(struct arena *a, struct volume_watch *w)
 	return true;
 }
 
-static bool tidy_record(struct arena *a, struct volume_watch *w)
+static bool tidy_record(struct volume_job *j, struct volume_watch *w)
 {
 	protect_Record *r = w->record;
 	if (w->group.count == 0) {
@@ -81,8 +96,11 @@ static bool tidy_record(struct arena *a, struct volume_watch *w)
 		r->failover = r->leased = false;
 	} else if (r->wish && !w->is.wish_goes_on) {
 		r->wish = NULL;
+	} else if (r->database &&
+		   select_matching(j->arena, &w->group, r->database, NULL).count == 0) {
+		r->database = r->history = NULL;
 	} else {
-		return regroup(a, w);
+		return regroup(j, w);
 	}
 	return true;
 }
@@ -148,6 +166,7 @@ static struct copy_facts gather(struct copy_keeper *k, const struct volume_watch
 				.unleased_us = w->is.unleased_us };
 	if (r->wish && !r->wish->refusal)
 		f.wish = r->wish->accepts_loss ? WISH_AT_A_LOSS : WISH_LOSSLESS;
+	f.may_restart &= !(r->ending && r->database); /* the keeper of its log ends first */
 	gather_volumes(k, w, &f);
 	gather_copy(k, w, &f);
 	f.is_due = time_now_us() >= (k->link.sessions ? k->due_us : k->rounds.until_us);
@@ -166,6 +185,9 @@ static const char *trouble_of(struct copy_keeper *k, const struct volume_watch *
 		return arena_printf(a, "the disk of %s has gone back in time", w->is.primary->node);
 	if (!f->volumes.connected)
 		return arena_printf(a, "%s does not answer", w->is.primary->node);
+	if (f->ending && w->record->database)
+		return "the database must run for its settings to be taken back; start it, and the "
+		       "protection ends by itself";
 	if (f->ending)
 		return k->restarts.pause_us != 0 ? k->restart_failure.text : NULL;
 	if (!f->volumes.ready)
@@ -175,7 +197,8 @@ static const char *trouble_of(struct copy_keeper *k, const struct volume_watch *
 		return arena_printf(a, "%s does not answer", w->is.standby->node);
 	if (k->restarts.pause_us != 0)
 		return k->restart_failure.text;
-	return k->failure.code != 0 && f->copy.wanted ? k->failure.text : NULL;
+	const struct err *last = k->failure.code != 0 ? &k->failure : &k->link.omission;
+	return last->code != 0 && f->copy.wanted ? last->text : NULL;
 }
 
 static int report(struct copy_keeper *k, const struct volume_watch *w, const struct copy_facts *f,
@@ -211,7 +234,9 @@ static int admit(struct volume_job *j, struct volume_watch *w, const struct copy
 		return watch_store(j, w->record->id, w);
 	}
 	const bool waits = f->copy.placed && !f->copy.connected && f->copy.away_us < COMPARE_US;
-	return w->is.admitted || waits ? 0 : leader_call(j, &call, j->arena, &answer);
+	/* The disks are compared only once the volumes are there, which a late mount delays. */
+	const bool is_missing = f->copy.placed && !copy_is_readable(&w->group);
+	return w->is.admitted || waits || is_missing ? 0 : leader_call(j, &call, j->arena, &answer);
 }
 
 static int place_copy(struct volume_job *j, struct copy_link *l, struct volume_watch *w)
@@ -311,7 +336,7 @@ static int64_t keeper_round(void *keeper)
 		k->restarts = (struct copy_backoff){ 0 };
 		k->ending = true;
 	}
-	if (tidy_record(j->arena, &w)) {
+	if (tidy_record(j, &w)) {
 		copy_link_close(&k->link);
 		return watch_store(j, id, &w) == 0 ? AT_ONCE_US : LOOK_US;
 	}

@@ -101,6 +101,44 @@ int copy_choose(struct volume_job *j, const protect_Record *r, const struct volu
 	return refusal.code;
 }
 
+/* Where a volume's files are on r->to after the replacement, or NULL. */
+static char *future_source(const struct replacement *r, const volume_Volume *v)
+{
+	for (size_t i = 0; i < r->volumes.count; i++)
+		if (cstr_eq(r->volumes.rows[i].dir, v->dir))
+			return r->sources[i];
+	return cstr_eq(v->agent_id, r->to.agent_id) ? v->dir : NULL;
+}
+
+static int check_both_nodes(struct volume_job *j, const struct replacement *r,
+			    const struct volume_watch *w)
+{
+	volume_Ask look = copy_ask(j->arena, volume_Ask_Verb_LOOK, w->record, &w->group);
+	struct remote_copier found;
+	look.sources_count = 0;
+	volume_each(&w->group, v)
+		if (future_source(r, v))
+			look.sources[look.sources_count++] = future_source(r, v);
+	if (remote_open(j, r->to, look, &found) != 0)
+		return j->err.code;
+	look.sources_count = 0;
+	look.bytes = look.snapshots ? volume_pool_bytes(found.bytes) : found.bytes;
+	if (remote_ask(j, r->to, look) != 0)
+		return j->err.code;
+	return w->is.standby->connected ? remote_ask(j, copy_node(w), look) : 0;
+}
+
+int copy_check_room(struct volume_job *j, const struct replacement *r, const volume_Volume *member)
+{
+	struct volume_watch w;
+	if (watch_take(j, member->id, NULL, &w) != 0)
+		return j->err.code;
+	if (!w.record || w.record->ahead || check_both_nodes(j, r, &w) == 0)
+		return 0;
+	return err_wrap(&j->err, "%s could not be protected again, so nothing was stopped",
+			member->name);
+}
+
 /* ---- the link ---- */
 
 static struct arena *new_arena(void)
@@ -195,6 +233,13 @@ static int take_instant(struct volume_job *j, struct copy_link *l, const struct 
 		return rc;
 	if (!taken.instant)
 		return err_set(&j->err, E_MALFORMED, "the copier names no instant");
+	l->omission.code = 0;
+	if (taken.warning)
+		(void)err_set(
+			&l->omission, E_UNSUPPORTED,
+			"it lacks the btrfs subvolume '%.80s'; `dcos volume unprotect %s` and "
+			"`protect` make that a plain directory",
+			taken.warning, w->record->name);
 	next->name = taken.instant->name;
 	next->parent = taken.instant->parent;
 	next->bytes = taken.instant->bytes;

@@ -107,6 +107,7 @@ struct copy_takeover {
 	struct volume_watch *watch;
 	char *old_agent;
 	bool swaps; /* the old pool has become the copy */
+	bool loses;
 };
 
 int copy_claim(struct volume_job *j, struct copy_link *l, struct volume_watch *w)
@@ -146,13 +147,17 @@ static void end_claim(protect_Record *r, const void *takeover)
 	r->successor = NULL;
 	r->wish = NULL;
 	r->ahead = false;
+	if (t->loses) /* a database's saved log may go beyond the copy */
+		r->history = NULL;
 	r->copy_agent = t->swaps ? t->old_agent : NULL;
 }
 
 static int take_over(struct volume_job *j, struct copy_link *l, struct volume_watch *w,
 		     struct replacement r)
 {
-	struct copy_takeover t = { .link = l, .watch = w, .old_agent = w->group.rows->agent_id };
+	struct copy_takeover t = {
+		.link = l, .watch = w, .old_agent = w->group.rows->agent_id, .loses = !r.moves
+	};
 	r.to = copy_node(w);
 	r.install = takeover_install;
 	r.arg = &t;
@@ -177,21 +182,28 @@ int copy_finish(struct volume_job *j, struct copy_link *l, struct volume_watch *
 	return take_over(j, l, w, r);
 }
 
+static int send_all(struct volume_job *j, const struct copy_takeover *t, bool stopped)
+{
+	if (copy_link_round(j, t->link, t->watch, stopped) != 0)
+		return j->err.code;
+	j->err = t->link->omission;
+	return j->err.code != 0 ? err_wrap(&j->err, "the copy cannot take over") : 0;
+}
+
 /* Without btrfs, the second round prepares the tree that the last one updates. */
 static int switch_fill(struct volume_job *j, struct replacement *r)
 {
 	const struct copy_takeover *t = r->arg;
 	int rc = leader_await_images(j, &r->volumes, r->to);
 	for (int round = 0; rc == 0 && round < 2; round++)
-		rc = copy_link_round(j, t->link, t->watch, false);
+		rc = send_all(j, t, false);
 	return rc != 0 ? rc : takeover_check(j, r);
 }
 
 static int switch_finish(struct volume_job *j, struct replacement *r)
 {
 	struct copy_takeover *t = r->arg;
-	if (copy_link_round(j, t->link, t->watch, true) != 0 ||
-	    copy_claim(j, t->link, t->watch) != 0)
+	if (send_all(j, t, true) != 0 || copy_claim(j, t->link, t->watch) != 0)
 		return j->err.code;
 	volume_Ask demote =
 		copy_ask(j->arena, volume_Ask_Verb_DEMOTE, t->watch->record, &r->volumes);

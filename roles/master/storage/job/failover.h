@@ -41,7 +41,7 @@ struct failover_record {
 
 struct failover_copy {
 	bool lost;    /* its machine does not answer, or its files are missing or unusable */
-	bool leaving; /* its node is being drained */
+	bool leaving; /* its node is being drained, or its image is to be updated */
 	bool answers; /* its server runs */
 	uint64_t run; /* of that server */
 	struct failover_end end; /* of its log; the standby's is read before the primary's */

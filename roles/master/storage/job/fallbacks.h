@@ -16,5 +16,6 @@ static inline bool fallback_has_copy(const struct volume_list *all, const volume
 		    cstr_eq(other->standby_of, v->name))
 			return true;
 	return v->copy_id && v->replicas_count > 0 &&
+	       v->replicas->kind == protect_Replica_Kind_STANDBY &&
 	       (v->replicas->place || v->replicas->state == protect_Replica_State_STARTING);
 }

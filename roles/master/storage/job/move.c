@@ -130,7 +130,7 @@ static int move_together(struct volume_job *j, struct volume_list volumes, char 
 	bool served = leader_await_serving(j, &volumes, 0) == 0;
 	bool switches = false;
 	int rc = volumes.rows->copy_id ? copy_move(j, volumes.rows, node, &switches) : 0;
-	if (volumes.count == 1 && select_is_database(volumes.rows))
+	if (volumes.count == 1 && !volumes.rows->copy_id && select_is_database(volumes.rows))
 		rc = pg_move(j, volumes.rows, node);
 	else if (rc == 0 && !switches)
 		rc = PG_NO_STANDBY;

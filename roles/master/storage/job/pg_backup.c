@@ -263,10 +263,10 @@ int pg_replay_open(const struct shelf *shelf, const char *cluster_id, struct pg_
 		return 0;
 	const char *ends = pg_time(a, MAX(r->head.unix_us, r->base->log_us));
 	if (r->newer)
-		return err_set(
-			&j->err, E_NOTFOUND,
-			"the log of %s has a gap from %s to %s; give a time before or after it",
-			r->base->name, ends, pg_time(a, r->newer->log_us + SEC));
+		return err_set(&j->err, E_NOTFOUND,
+			       "the log of %s has a gap from %s to %s, as after a takeover or a "
+			       "restore; give a time before or after it",
+			       r->base->name, ends, pg_time(a, r->newer->log_us + SEC));
 	return err_set(&j->err, E_NOTFOUND,
 		       "the saved log of %s ends at %s; give an earlier time, or `--at latest`",
 		       r->base->name, ends);

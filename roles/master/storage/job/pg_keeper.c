@@ -3,7 +3,6 @@
  * The keeper of a database's standby. Each round gathers facts, asks failover.h for one step, and
  * takes it. All that must last is in the record, so a new leader's keeper goes on where this stops.
  */
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "net/base/time.h"
@@ -158,6 +157,8 @@ static void gather(struct standby_keeper *k)
 	k->obstacle = NULL;
 	f->standby = ask_server(k, &k->standby, r->has_standby ? w->standby : NULL, w->is.standby);
 	f->primary = ask_server(k, &k->primary, w->primary, w->is.primary);
+	f->standby.leaving |= w->is.update == protect_Watch_Update_STANDBY_FIRST;
+	f->primary.leaving |= w->is.update == protect_Watch_Update_SWITCHOVER;
 	f->primary.leaving &= time_now_us() >= k->switch_after_us;
 	f->primary.lost |= w->is.app_fails && f->admitted && !f->primary.answers;
 	const bool is_gated = r->has_standby && !f->admitted && !f->primary.answers &&
@@ -264,7 +265,8 @@ static int take_step(struct standby_keeper *k, enum failover_step step)
 	case FAILOVER_INSTALL:
 		return pg_resume_take_over(j, w);
 	case FAILOVER_SWITCH:
-		leader_say(j, "%s switches over, as its node is drained", w->record->name);
+		leader_say(j, "%s switches over, as its %s", w->record->name,
+			   w->is.primary->leaving ? "node is drained" : "image is updated");
 		return pg_switch_over(j, w, &k->primary, &k->standby);
 	case FAILOVER_SYNC:
 	case FAILOVER_UNSYNC:
@@ -278,21 +280,6 @@ static int take_step(struct standby_keeper *k, enum failover_step step)
 }
 
 /* ---- upkeep ---- */
-
-static int limit_slots(struct standby_keeper *k)
-{
-	const int64_t wanted_mb = pg_slot_limit_mb(&k->w, &k->primary);
-	int64_t mb = -1;
-	(void)str_i64(str_of(pg_setting(&k->primary, "max_slot_wal_keep_size")), &mb);
-	if (pg_obstacle(&k->primary) ||
-	    pg_setting_is_fixed(&k->primary, "max_slot_wal_keep_size") ||
-	    (mb >= 0 && (!k->w.record->limits_slots || (mb <= wanted_mb && wanted_mb <= 2 * mb))))
-		return 0;
-	return pg_console_run(&k->primary, PG_QUICK_US,
-			      "ALTER SYSTEM SET max_slot_wal_keep_size = %" PRId64 ";\n"
-			      "SELECT pg_reload_conf();",
-			      wanted_mb);
-}
 
 static int remove_standby(struct standby_keeper *k)
 {
@@ -352,7 +339,7 @@ static int keep_up(struct standby_keeper *k)
 	if (r->has_standby && w->primary->users_count == 0 && pg_standby_stop(j, w) != 0)
 		return j->err.code;
 	if (k->facts.primary.answers) {
-		if ((!r->ending && limit_slots(k) != 0) ||
+		if ((!r->ending && pg_limit_slots(w, &k->primary) != 0) ||
 		    (w->is.schedule_us == 0 && pg_slot_drop(&k->primary, POSTGRES_LOG_SLOT) != 0))
 			return j->err.code;
 		const int rc =
@@ -441,6 +428,8 @@ static void report_standby(struct standby_keeper *k, enum failover_step step)
 		report(k, protect_Replica_State_TROUBLED,
 		       arena_printf(a, "the database does not answer: %s",
 				    k->primary.failure.text));
+	else if (w->is.update != protect_Watch_Update_NO_UPDATE)
+		report(k, protect_Replica_State_STARTING, "the standby gets the new image first");
 	else if (f->standby.leaving && (!f->streams || !f->standby.answers))
 		report(k, protect_Replica_State_TROUBLED,
 		       "its node is drained; after five minutes another node gets a new standby");

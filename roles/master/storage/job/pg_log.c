@@ -389,9 +389,24 @@ static const char *find_obstacle(struct log_keeper *k)
 				    k->database.failure.text);
 	if (!was_open || run != k->database.run) /* a restore may have ended the history since */
 		return "the database has just started";
+	/* In a group of files, no keeper of a standby does that. */
+	if (k->w.record->database && pg_limit_slots(&k->w, &k->database) != 0)
+		return k->job->err.text;
 	if (cstr_eq(pg_setting(&k->database, "max_slot_wal_keep_size"), "-1"))
 		return "the size of its slots is not limited yet";
 	return pg_obstacle(&k->database);
+}
+
+/* The keeper of the copy waits for this before it ends the protection. */
+static int64_t leave_group(struct log_keeper *k)
+{
+	struct volume_watch *w = &k->w;
+	if (w->is.schedule_us != 0 &&
+	    (!pg_console_keep(k->job, &k->database, w->primary, w->is.primary->task) ||
+	     pg_undo_log(w, &k->database) != 0))
+		return ROUND_US;
+	w->record->database = w->record->history = NULL;
+	return watch_store(k->job, w->record->id, w) == 0 ? 0 : ROUND_US;
 }
 
 static int64_t log_round(void *keeper)
@@ -402,7 +417,12 @@ static int64_t log_round(void *keeper)
 				   .replicas_count = ARRAY_LEN(k->reports),
 				   .wants_base = k->wants_base };
 	if (watch_take(j, j->operation->volume, &call, &k->w) != 0 || !k->w.record ||
-	    k->w.record->ending || !k->w.primary || k->w.is.schedule_us == 0)
+	    !k->w.primary ||
+	    (k->w.primary->copy_id && !cstr_eq(k->w.record->database, k->w.primary->id)))
+		return 0;
+	if (k->w.record->ending && k->w.record->database)
+		return leave_group(k);
+	if (k->w.record->ending || k->w.is.schedule_us == 0)
 		return 0;
 	const char *obstacle = find_obstacle(k);
 	k->wants_base = false;

@@ -180,6 +180,9 @@ static int unlock(struct volume_job *j, int rc)
 
 int pg_take_over(struct volume_job *j, struct volume_watch *w, struct pg_console *standby)
 {
+	/* The new log may lack commits, so it must not answer for the time before the takeover. */
+	if (!w->record->in_sync || w->record->standby_run != standby->run)
+		w->record->history = NULL;
 	return unlock(j, lock(j, w) || promote(j, w, standby) || install(j, w, false));
 }
 

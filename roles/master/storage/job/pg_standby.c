@@ -73,6 +73,20 @@ int64_t pg_slot_limit_mb(const struct volume_watch *w, const struct pg_console *
 	return mb;
 }
 
+int pg_limit_slots(const struct volume_watch *w, struct pg_console *primary)
+{
+	const int64_t wanted_mb = pg_slot_limit_mb(w, primary);
+	int64_t mb = -1;
+	(void)str_i64(str_of(pg_setting(primary, "max_slot_wal_keep_size")), &mb);
+	if (pg_obstacle(primary) || pg_setting_is_fixed(primary, "max_slot_wal_keep_size") ||
+	    (mb >= 0 && (!w->record->limits_slots || (mb <= wanted_mb && wanted_mb <= 2 * mb))))
+		return 0;
+	return pg_console_run(primary, PG_QUICK_US,
+			      "ALTER SYSTEM SET max_slot_wal_keep_size = %" PRId64 ";\n"
+			      "SELECT pg_reload_conf();",
+			      wanted_mb);
+}
+
 /* ---- waiting for the standby ---- */
 
 char *pg_standby_name(struct arena *a, uint64_t epoch)
@@ -189,17 +203,23 @@ static int prepare_primary(struct pg_console *primary)
 	return rc != 0 ? rc : pg_slot_renew(primary, POSTGRES_STANDBY);
 }
 
+int pg_undo_log(const struct volume_watch *w, struct pg_console *primary)
+{
+	if (pg_slot_drop(primary, POSTGRES_LOG_SLOT) != 0)
+		return primary->files.job->err.code;
+	return pg_console_run(primary, PG_QUICK_US, "%s\nSELECT pg_reload_conf();",
+			      w->record->limits_slots ? "ALTER SYSTEM RESET max_slot_wal_keep_size;"
+						      : "");
+}
+
 int pg_undo(const struct volume_watch *w, struct pg_console *primary)
 {
 	if (pg_release(primary, INT64_MAX) != 0 || edit_hba(primary, false) != 0 ||
-	    pg_slot_drop(primary, POSTGRES_STANDBY) != 0 ||
-	    pg_slot_drop(primary, POSTGRES_LOG_SLOT) != 0 || withdraw_tls(primary) != 0 ||
-	    remote_file_remove(&primary->files, POSTGRES_STANDBY_HBA) != 0)
+	    pg_slot_drop(primary, POSTGRES_STANDBY) != 0 || withdraw_tls(primary) != 0 ||
+	    remote_file_remove(&primary->files, POSTGRES_STANDBY_HBA) != 0 ||
+	    pg_console_run(primary, PG_QUICK_US, "DROP ROLE IF EXISTS " POSTGRES_STANDBY ";") != 0)
 		return primary->files.job->err.code;
-	return pg_console_run(
-		primary, PG_QUICK_US,
-		"DROP ROLE IF EXISTS " POSTGRES_STANDBY ";\n%s\nSELECT pg_reload_conf();",
-		w->record->limits_slots ? "ALTER SYSTEM RESET max_slot_wal_keep_size;" : "");
+	return pg_undo_log(w, primary);
 }
 
 /* ---- building ---- */

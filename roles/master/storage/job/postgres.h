@@ -107,6 +107,7 @@ uint64_t pg_waits_for(const struct pg_console *primary); /* an epoch, or 0 */
 int pg_demand(struct pg_console *primary, uint64_t epoch);
 int pg_release(struct pg_console *primary, uint64_t epoch);
 int64_t pg_slot_limit_mb(const struct volume_watch *w, const struct pg_console *primary);
+int pg_limit_slots(const struct volume_watch *w, struct pg_console *primary);
 /* Copies the primary into the standby volume on `node`. The caller then records it. */
 int pg_standby_build(struct volume_job *j, struct volume_watch *w, struct pg_console *primary,
 		     struct job_node node);
@@ -118,6 +119,7 @@ int pg_copy_settings(struct pg_console *primary, struct pg_console *standby);
 int pg_standby_stop(struct volume_job *j, const struct volume_watch *w); /* removes its app */
 /* Takes back all settings, files, slots and the role. */
 int pg_undo(const struct volume_watch *w, struct pg_console *primary);
+int pg_undo_log(const struct volume_watch *w, struct pg_console *primary); /* only the log's part */
 
 /* ---- pg_promote.c ---- */
 struct failover_record pg_roles_of(const protect_Record *r);

@@ -49,6 +49,7 @@ struct protect_plan {
 	volume_Schedule schedule;
 	int64_t bytes;
 	const char *no_standby; /* why there will be none, or NULL */
+	const char *no_log;     /* likewise, for a database among files */
 	struct job_node node;   /* of the standby */
 };
 
@@ -142,6 +143,14 @@ static const char *loss_with_node(struct volume_job *j, const struct protect_pla
 	return "everything, as the store is on the same node";
 }
 
+static const char *way_of_log(struct arena *a, const struct protect_plan *p)
+{
+	if (!p->schedule.store)
+		return "not saved until `dcos backup schedule` names a store";
+	return arena_printf(a, "each second to %s%s", p->schedule.store,
+			    p->schedule.restic ? ", each minute off site" : "");
+}
+
 static void say_plan(struct volume_job *j, const struct protect_plan *p)
 {
 	struct arena *a = j->arena;
@@ -166,10 +175,7 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 		say_row(j, "standby",
 			async ? arena_printf(a, "asynchronous on %s, as %s", p->node.name, async)
 			      : arena_printf(a, "synchronous on %s", p->node.name));
-	say_row(j, "log",
-		p->schedule.store ? arena_printf(a, "each second to %s%s", p->schedule.store,
-						 p->schedule.restic ? ", each minute off site" : "")
-				  : "not saved until `dcos backup schedule` names a store");
+	say_row(j, "log", way_of_log(a, p));
 	if (p->node.agent_id)
 		say_row(j, "room",
 			arena_printf(a, "%s and the memory of %s on %s", size, p->w.is.app,
@@ -277,6 +283,86 @@ static int record_protection(struct volume_job *j, struct protect_plan *p)
 	return watch_store(j, v->id, &p->w);
 }
 
+/* ---- a database among files ---- */
+
+/* Leaves p->w.primary NULL unless the group has a database whose log can be saved. */
+static int find_database(struct volume_job *j, const struct volume_watch *w, struct protect_plan *p)
+{
+	volume_each(&w->group, v) {
+		const volume_Ask look = { .verb = volume_Ask_Verb_FILES,
+					  .sources = &v->dir,
+					  .sources_count = 1,
+					  .path = "/" };
+		const char *known = w->record ? w->record->database : NULL;
+		if (remote_ask(j, job_node_of(v), look) != 0)
+			continue;
+		if (p->w.primary || (known && !cstr_eq(known, v->id))) {
+			p->no_log =
+				arena_printf(j->arena, "%s: a group saves only one log", v->name);
+		} else if (watch_take(j, v->id, NULL, &p->w) != 0) {
+			return j->err.code;
+		} else if (p->w.primary && inspect(j, p) != 0) {
+			p->no_log = known ? NULL
+					  : arena_printf(j->arena, "%s: %s", v->name, j->err.text);
+			p->w.primary = NULL;
+		}
+	}
+	return 0;
+}
+
+static void add_database(protect_Record *r, const void *plan)
+{
+	const struct protect_plan *p = plan;
+	r->database = p->w.primary->id;
+	r->limits_slots |= cstr_eq(pg_setting(&p->database, "max_slot_wal_keep_size"), "-1");
+}
+
+static int protect_log(struct volume_job *j, struct protect_plan *p)
+{
+	struct protect_wait wait = { .job = j,
+				     .id = p->w.primary->id,
+				     .progress.said[protect_Replica_Kind_STANDBY] = true };
+	if (j->operation->dry_run) {
+		say_row(j, "log",
+			arena_printf(j->arena, "of %s: %s", p->w.primary->name,
+				     way_of_log(j->arena, p)));
+		say_row(j, "standby",
+			"none: it would leave the other volumes of the service behind");
+		return 0;
+	}
+	if (watch_change(j, wait.id, add_database, p) != 0 ||
+	    watch_keep(j, await_replicas, &wait) != 0)
+		return j->err.code;
+	return wait.progress.rc;
+}
+
+static int protect_files(struct volume_job *j, struct volume_watch *w)
+{
+	struct protect_plan p = { 0 };
+	const bool is_new = !w->record;
+	int rc = find_database(j, w, &p);
+	if (p.database.files
+		    .session) /* a client would delay the restart; the settings stay known */
+		remote_close(&p.database.files);
+	if (rc == 0)
+		rc = copy_protect(j, w);
+	if (rc == 0 && p.w.primary && protect_log(j, &p) != 0)
+		rc = is_new ? err_wrap(&j->err, "%s stays unprotected", w->primary->name)
+			    : j->err.code;
+	pg_console_close(&p.database);
+	if (rc == 0 && j->operation->dry_run && p.no_log)
+		say_row(j, "log", arena_printf(j->arena, "not saved for %s", p.no_log));
+	if (rc != 0 || j->operation->dry_run)
+		return rc;
+	if (watch_end_trial(j, w->record->id) != 0)
+		return j->err.code;
+	volume_each(&w->group, v)
+		leader_say(j, "%s is protected", v->name);
+	return 0;
+}
+
+/* ---- the commands ---- */
+
 int protect_volume(struct volume_job *j)
 {
 	struct protect_plan p = { 0 };
@@ -284,7 +370,7 @@ int protect_volume(struct volume_job *j)
 	if (watch_named(j, &p.w) != 0 || choose_method(j, &p.w, &as_files) != 0)
 		return j->err.code;
 	if (as_files)
-		return copy_protect(j, &p.w);
+		return protect_files(j, &p.w);
 	int rc = inspect(j, &p) || place_standby(j, &p) ? j->err.code : 0;
 	if (rc == 0 && j->operation->dry_run)
 		say_plan(j, &p);

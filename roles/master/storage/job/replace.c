@@ -10,8 +10,8 @@
  * as unknown. A node that is cut off is told to stop its writers, and the job waits briefly for its
  * report (roles/mesos/standing.h). On the same node the install decides. The old files always go to the trash.
  */
+#include "roles/master/storage/job/second_copy.h"
 #include "roles/master/storage/job/shelf.h"
-#include "roles/master/storage/job/watch.h"
 #include "roles/master/volume_index/volume_index.h"
 
 bool replace_repeats(const struct replacement *r, size_t index)
@@ -144,11 +144,22 @@ static int part_with_old_files(struct volume_job *j, const struct replacement *r
 	return 0;
 }
 
+/* A lost volume has nothing that would stop, and is better back without a copy than not at all. */
+static int check_room_of_copy(struct volume_job *j, const struct replacement *r)
+{
+	volume_each(&r->volumes, v)
+		if (v->copy_id && ends_its_copies(r, v) && v->state == volume_Volume_State_READY)
+			return copy_check_room(j, r, v);
+	return 0;
+}
+
 static int prepare(struct volume_job *j, struct replacement *r)
 {
 	int rc = reserves_last(r) ? 0 : reserve(j, r);
 	if (rc == 0)
 		rc = r->fill(j, r);
+	if (rc == 0)
+		rc = check_room_of_copy(j, r);
 	if (rc == 0)
 		rc = leader_await(j, volume_Call_Verb_STOP, &r->volumes);
 	if (rc == 0 && !r->fenced)

@@ -253,16 +253,23 @@ struct saved_copies {
 	const struct shelf *shelf;
 	const volume_Backup *backup;
 	struct volume_list volumes;
+	const volume_Backup *older; /* has the volumes from `first_older` on; may be NULL */
+	size_t first_older;
 	struct pg_replay replay; /* of the volume that was asked for, if `base` is set */
 };
+
+static const volume_Backup *backup_of(const struct saved_copies *from, size_t index)
+{
+	return from->older && index >= from->first_older ? from->older : from->backup;
+}
 
 static int saved_fill(struct volume_job *j, struct replacement *r)
 {
 	struct saved_copies *from = r->arg;
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		const volume_Volume *copy = &from->volumes.rows[i];
-		volume_Ask get =
-			shelf_ask(from->shelf, volume_Ask_Verb_GET, from->backup->id, copy->file);
+		const char *id = backup_of(from, i)->id;
+		volume_Ask get = shelf_ask(from->shelf, volume_Ask_Verb_GET, id, copy->file);
 		volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
 				      .dirs = &r->volumes.rows[i].dir,
 				      .dirs_count = 1,
@@ -273,7 +280,7 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 			continue;
 		/* restic checks what it delivers, so a file off site is not fetched twice. */
 		if ((!from->shelf->off_site &&
-		     shelf_check(from->shelf, from->backup->id, copy->file, copy->sha256) != 0) ||
+		     shelf_check(from->shelf, id, copy->file, copy->sha256) != 0) ||
 		    remote_open(j, r->to, unpack, &stage) != 0 ||
 		    remote_open(j, from->shelf->node, get, &archive) != 0 ||
 		    remote_relay(&archive, &stage) != 0)
@@ -343,10 +350,17 @@ static int check_no_newer_copy(struct volume_job *j, const volume_Volume *v)
 }
 
 /* Volumes that were lost together return together: from one instant, and to one node. */
-static void add_lost_siblings(struct volume_job *j, struct saved_copies *from)
+static void add_lost_siblings(struct volume_job *j, const struct saved_backups *all,
+			      struct saved_copies *from)
 {
-	struct volume_list saved = { .rows = from->backup->volumes,
-				     .count = from->backup->volumes_count };
+	const volume_Backup *b = from->backup;
+	/* A base backup has only its database. */
+	while (b->base_only || !cstr_eq(b->cluster_id, from->backup->cluster_id))
+		if (++b == all->rows + all->count)
+			return;
+	from->older = b;
+	from->first_older = from->volumes.count;
+	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
 	volume_each(&saved, v)
 		if (cstr_eq(v->group, from->volumes.rows->group) && !volume_is_anchor(v->name) &&
 		    select_matching(j->arena, &from->volumes, v->id, NULL).count == 0 &&
@@ -401,22 +415,37 @@ static void say_restored(struct volume_job *j, const struct saved_copies *from,
 			   log->commit_us != 0 ? pg_time(a, log->commit_us) : "");
 	else
 		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
-			   r->to.name, from->backup->id,
-			   amounts_age(a, time_unix_us() - from->backup->unix_us));
+			   r->to.name, backup_of(from, index)->id,
+			   amounts_age(a, time_unix_us() - backup_of(from, index)->unix_us));
 	replace_say_sequel(j, v);
+}
+
+/* Only the volume that leads a restore gets its log, so in a lost group that is the database. */
+static const char *leading_word(struct volume_job *j, const char *word)
+{
+	const volume_Operation *o = j->operation;
+	const struct volume_list lost = select_matching(j->arena, &j->all, word, is_lost);
+	if (o->to || o->backup || o->at_us != 0 || lost.count != 1 || lost.rows->history ||
+	    lost.rows->backup_us == 0)
+		return word;
+	volume_each(&j->all, v)
+		if (is_lost(v) && v->history && cstr_eq(v->group, lost.rows->group))
+			return v->id;
+	return word;
 }
 
 static int restore_one(struct volume_job *j, const struct saved_backups *all, const char *word)
 {
 	struct saved_copies from;
 	struct replacement r = { .fill = saved_fill, .arg = &from };
-	if (find_copies(j, all, word, &from) != 0 || open_log(j, &from) != 0)
+	if (find_copies(j, all, leading_word(j, word), &from) != 0 || open_log(j, &from) != 0)
 		return j->err.code;
 	if (!j->operation->to)
-		add_lost_siblings(j, &from);
+		add_lost_siblings(j, all, &from);
 	if (replace_find_targets(j, &from.volumes, &r) != 0 || replace_choose(j, &r) != 0)
 		return j->err.code;
-	r.as_of_us = restored_us(&from);
+	r.as_of_us = from.volumes.count > 1 ? backup_of(&from, from.volumes.count - 1)->unix_us
+					    : restored_us(&from);
 	bool served = leader_await_serving(j, &r.volumes, 0) == 0;
 	if (replace_run(j, &r) != 0)
 		return j->err.code;

@@ -25,7 +25,8 @@ struct copy_link {
 	struct arena *memory;        /* owned; holds the head */
 	const protect_Instant *head; /* of the copy, when last seen; NULL: it had none */
 	bool ahead;
-	int failures; /* of the last rounds to be received */
+	struct err omission; /* what the last instant lacks; code 0: nothing */
+	int failures;        /* of the last rounds to be received */
 	int64_t frozen_us;
 };
 
@@ -50,6 +51,8 @@ const volume_Volume *copy_lacks(const protect_Instant *head, const struct volume
 int copy_choose(struct volume_job *j, const protect_Record *r, const struct volume_list *group,
 		int64_t bytes, struct job_node *out);
 int64_t copy_room_bytes(const protect_Record *r, int64_t bytes); /* on that node */
+/* After `fill`: checks the room for putting the group on btrfs again, and for a whole new copy. */
+int copy_check_room(struct volume_job *j, const struct replacement *r, const volume_Volume *member);
 
 /* Sets `head` and `ahead` from the two disks. */
 int copy_link_look(struct volume_job *j, struct copy_link *l, const struct volume_watch *w);
@@ -68,7 +71,7 @@ copy_step_fn copy_settle, copy_switch, copy_claim, copy_finish, copy_unclaim, co
 job_fn copy_keep;
 
 /* ---- copy_commands.c ---- */
-int copy_protect(struct volume_job *j, struct volume_watch *w);
+int copy_protect(struct volume_job *j, struct volume_watch *w); /* the caller ends the trial */
 int copy_unprotect(struct volume_job *j, struct volume_watch *w);
 int copy_take_over(struct volume_job *j, struct volume_watch *w, struct job_node named);
 /* Moves the group to the agent `to`, or with NULL to any, if its copy is there. */

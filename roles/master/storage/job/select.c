@@ -36,7 +36,7 @@ bool select_is_valid(const volume_Volume *v)
 
 bool select_is_database(const volume_Volume *v)
 {
-	return v->protection == protect_Record_Method_POSTGRES;
+	return v->protection == protect_Record_Method_POSTGRES || v->history;
 }
 
 volume_Volume_Kind select_kind(const char *dir)

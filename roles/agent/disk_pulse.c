@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/disk_pulse.h"
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+
+#include "net/base/log.h"
+#include "roles/agent/volume_files.h"
+
+/* Beats are counted instead of time, so a machine that was paused does not blame its disk. */
+#define BEAT_US    (5 * SEC)
+#define HUNG_BEATS 6
+#define IDLE_BEATS 12
+
+struct disk_pulse {
+	struct agent *agent;
+	const char *path;
+	struct loop_timer timer;
+	atomic_bool writing;
+	int64_t missed, idle; /* beats */
+};
+
+/* On a thread of its own, as the loop's workers may be busy or stuck. An error is an answer too. */
+static void *pulse_write(void *pulse)
+{
+	struct disk_pulse *p = pulse;
+	AUTO_FD int fd = open(p->path, O_WRONLY | O_CREAT | O_DSYNC | O_CLOEXEC, 0600);
+	const ssize_t written UNUSED = write(fd, "\n", 1);
+	atomic_store(&p->writing, false);
+	return NULL;
+}
+
+static void begin_write(struct disk_pulse *p)
+{
+	pthread_t thread;
+	sigset_t all, before; /* only the loop's thread handles signals */
+	(void)sigfillset(&all);
+	(void)pthread_sigmask(SIG_SETMASK, &all, &before);
+	atomic_store(&p->writing, true);
+	if (pthread_create(&thread, NULL, pulse_write, p) == 0)
+		(void)pthread_detach(thread);
+	else
+		atomic_store(&p->writing, false);
+	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+}
+
+static void tell_leader(struct agent *a)
+{
+	static const volume_Report hangs = { .hangs = true };
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct rpc_peer *leader = a->registered ? leader_peer(a->leader) : NULL;
+	if (leader && pb_write(volume_Report_fields, &hangs, &out, NULL) == 0)
+		rpc_send(leader, dcos_Method_VOLUME_REPORT, buf_view(&out));
+}
+
+static void pulse_on_beat(struct loop_timer *t)
+{
+	struct disk_pulse *p = container_of(t, struct disk_pulse, timer);
+	struct agent *a = p->agent;
+	p->missed = atomic_load(&p->writing) ? p->missed + 1 : 0;
+	p->idle = p->missed > 0 || map_count(&a->copiers) > 0 ? 0 : p->idle + 1;
+	if (p->idle > IDLE_BEATS)
+		return;
+	loop_timer_start_lazy(a->node.loop, t, BEAT_US, pulse_on_beat);
+	if (p->missed == 0)
+		begin_write(p);
+	if (disk_pulse_hangs(a))
+		tell_leader(a);
+	if (p->missed == HUNG_BEATS)
+		LOG(ERROR, "the disk of the volumes has stopped answering", "path=\"%s\"", p->path);
+}
+
+void disk_pulse_wake(struct agent *a)
+{
+	if (!a->pulse) {
+		a->pulse = arena_new(&a->arena, struct disk_pulse);
+		a->pulse->agent = a;
+		a->pulse->path =
+			arena_printf(&a->arena, "%s/pulse", volume_files_top(a, &a->arena, NULL));
+	}
+	a->pulse->idle = 0;
+	if (!loop_timer_active(&a->pulse->timer))
+		loop_timer_start(a->node.loop, &a->pulse->timer, BEAT_US, pulse_on_beat);
+}
+
+bool disk_pulse_hangs(const struct agent *a)
+{
+	return a->pulse && a->pulse->missed >= HUNG_BEATS;
+}

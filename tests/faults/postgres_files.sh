@@ -1,0 +1,69 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# PostgreSQL with a second volume is copied as files, and its log is saved as well.
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/volumes.sh
+. tests/lib/postgres.sh
+. tests/lib/second_copy.sh
+exec </dev/null
+e2e_cluster=1
+
+buy() { eventually 20 sql "INSERT INTO orders VALUES ($1) ON CONFLICT DO NOTHING"; }
+has_orders() { eventually 20 sql_is 'SELECT array_agg(id ORDER BY id) FROM orders' "{$1}"; }
+log_catches_up() { eventually 30 log_is_after "${EPOCHREALTIME/./}"; }
+
+test_the_group_gets_a_copy_and_the_database_a_log() {
+	start_cluster --agents 3 --public-agents 0
+	push_postgres
+	start_shop
+	echo '{services: {db: {volumes: ["dumps:/dumps"]}}, volumes: {dumps: }}' >compose.override.yaml
+	up
+	buy 1
+	echo old >"$(files_of /shop/dumps)/dump"
+	dcos backup schedule --store "$(door):$WORK/backups" --passphrase-file "$WORK/pass" --now
+	door >"$WORK/store-node"
+	dcos compose protect --yes | tee "$WORK/said"
+	said 'log +of /shop/rows: each second'
+	said 'Ready: the log in the store'
+	dcos volume list | tee "$WORK/said"
+	said '^/shop/rows +log .* following'
+	said '^/shop/dumps +files .* following'
+	not said '^/shop/dumps +log'
+}
+
+test_it_returns_to_a_second_after_a_switchover() {
+	dcos volume takeover --yes /shop/rows
+	buy 2
+	before=$(date -u +%FT%T.%6NZ)
+	sql 'DROP TABLE orders'
+	log_catches_up
+	dcos backup restore --yes /shop/rows --at "$before"
+	eventually 30 is_on_btrfs /shop/rows
+	has_orders 1,2
+	copy_catches_up /shop/rows
+	log_catches_up
+}
+
+test_a_lost_group_returns_with_the_log_whichever_volume_is_named() {
+	lost=$(node_of /shop/rows)
+	[ "$lost" != "$(<"$WORK/store-node")" ]
+	dcos volume protect --yes --no-standby /shop/rows
+	buy 3
+	log_catches_up
+	node_down "$lost"
+	eventually 20 volume /shop/rows UNREACHABLE id
+	dcos backup restore --yes /shop/dumps
+	eventually 30 is_on_btrfs /shop/rows
+	has_orders 1,2,3
+	grep old "$(files_of /shop/dumps)/dump"
+	log_catches_up
+}
+
+test_unprotect_takes_the_slot_and_its_limit_back() {
+	dcos volume unprotect --yes /shop/dumps
+	eventually 20 sql_is "SELECT count(*), current_setting('max_slot_wal_keep_size') FROM pg_replication_slots" '0|-1'
+}
+
+run_tests
