@@ -17,7 +17,7 @@ test_a_large_database_is_protected_under_pgbench() {
 	start_shop
 	pgbench -iq -I dtGp -s "${SCALE:-340}" -h "$(door)"
 	dcos backup schedule --store "$(node_of /shop/rows):$WORK/store" --passphrase-file "$WORK/pass"
-	pgbench -n -R 40 -T 1200 -h "$(door)" & # its only client ends at the first error
+	pgbench -n -R 40 -T 86400 -h "$(door)" & # its only client ends at the first error
 	dcos compose protect --yes
 	kill $!
 }
