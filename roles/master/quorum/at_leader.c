@@ -10,10 +10,10 @@
 static void nobody_leads(struct http_req *r)
 {
 	http_set_header(r, "Retry-After", "1");
-	http_reply_text(
-		r, 503,
-		"no master leads now, or this server is cut off from the others; try again, also on "
-		"another server, or run `dcos-node master members` on a master");
+	http_reply_text(r, 503,
+			"no master leads now, or this server is cut off from the others; try "
+			"again, also on "
+			"another server, or run `dcos-node master members` on a master");
 }
 
 /* A server without `lb` steps aside too, but its master still reaches the others. */
