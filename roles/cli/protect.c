@@ -38,7 +38,7 @@ int cli_protect(struct cli *c, char *const *volumes, size_t count, bool some, st
 			       .no_standby = c->flags.no_standby,
 			       .failover = c->flags.failover,
 			       .dry_run = true };
-	size_t found = 0;
+	size_t found = 0, refused = 0;
 	AUTO_ANSWER struct answer all = { 0 };
 	if (count > 1 && cli_volumes_get(c, NULL, &all, e) != 0)
 		return e->code;
@@ -46,12 +46,14 @@ int cli_protect(struct cli *c, char *const *volumes, size_t count, bool some, st
 		if (is_covered(&all, "group", volumes[i], possible, found))
 			continue;
 		o.volume = volumes[i];
-		if (cli_volumes_run(c, &o, -1, NULL, e) == 0)
+		if (cli_volumes_run(c, &o, -1, NULL, e) == 0) {
 			possible[found++] = volumes[i];
-		else if (!some)
+			continue;
+		}
+		if (!some)
 			return e->code;
-		else
-			printf("%s stays unprotected\n  %s\n", volumes[i], e->text);
+		printf("%s stays unprotected\n  %s\n", volumes[i], e->text);
+		refused++;
 	}
 	if (found == 0)
 		return err_set(
@@ -66,7 +68,12 @@ int cli_protect(struct cli *c, char *const *volumes, size_t count, bool some, st
 		o.volume = possible[i];
 		rc = cli_volumes_run(c, &o, -1, NULL, e);
 	}
-	return rc;
+	if (rc != 0 || refused == 0)
+		return rc;
+	return err_set(e, E_UNSUPPORTED,
+		       "only %zu of %zu volumes are protected; remove the causes above, and run "
+		       "this command again",
+		       found, found + refused);
 }
 
 int cli_unprotect(struct cli *c, char *const *volumes, size_t count, struct err *e)

@@ -28,6 +28,14 @@ test_a_cancelled_protect_leaves_the_database_as_it_was() {
 	sql_is "SELECT current_setting('ssl'), count(*) FROM pg_replication_slots" 'off|0'
 }
 
+test_the_plan_of_a_project_has_the_packages_of_its_group() {
+	dcos compose -p board -f - up -d <<<"services: {web: {image: '$POSTGRES_IMAGE', scale: 0}}"
+	dcos package install postgresql --yes --wait --app-id /board/stats --options "{\"postgresql\": {\"image\": \"$POSTGRES_IMAGE\"}, \"service\": {\"cpus\": 0.1}}"
+	eventually 10 in_app /board/stats 'SELECT 1'
+	dcos compose -p board protect --dry-run | grep /board/stats
+	dcos package uninstall postgresql --yes --app-id /board/stats
+}
+
 test_a_move_to_the_standby_is_a_switchover() {
 	sql "ALTER SYSTEM SET max_slot_wal_keep_size = '64MB'"
 	sql 'SELECT pg_reload_conf()'

@@ -124,6 +124,7 @@ try_remedy() { # PROBLEM REMEDY
 	[ -z "$loses" ] || { [[ $summary = restore* ]] && ! has_failover && grep -q '"app-down"' "$WORK/problems"; } || return 1
 	once "$1 $summary" || return 1
 	run_steps "$2"
+	[[ $summary != *reactivate* ]] || touch "$WORK/moment/undone"
 	if [ -n "$loses" ]; then
 		database_was_restored
 		eventually 30 verdict some_serve "$EPOCHREALTIME" || broken 'remedies work' 'the shop takes no orders after its restore'

@@ -16,6 +16,14 @@ static bool is_used_by_selected(const struct project *p, yyjson_val *volume)
 	return false;
 }
 
+/* Such as a package that was installed into the project's group. */
+static bool is_used_by_neighbour(const struct project *p, yyjson_val *volume)
+{
+	const char *user = json_str(volume, "users.0", ""), *slash = strrchr(user, '/');
+	return !p->named->first && !json_str(volume, "standby_of", "")[0] && slash &&
+	       str_eq_c(str_n(user, (size_t)(slash - user)), p->to.group);
+}
+
 static int change(struct cli *c, bool protects, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
@@ -28,7 +36,8 @@ static int change(struct cli *c, bool protects, struct err *e)
 	size_t i, n, count = 0;
 	yyjson_arr_foreach(volumes, i, n, v) {
 		const char *name = json_str(v, "name", "");
-		if (is_used_by_selected(&p, v) && !volume_is_anchor(name) &&
+		if ((is_used_by_selected(&p, v) || is_used_by_neighbour(&p, v)) &&
+		    !volume_is_anchor(name) &&
 		    (protects || !cstr_eq(json_str(v, "protection", "NONE"), "NONE")))
 			names[count++] = (char *)name;
 	}

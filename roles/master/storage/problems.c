@@ -389,7 +389,7 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 		check_store(s, l, backups.schedule);
 	}
 	check_together(l, &all);
-	protection_find_problems(&all, l);
+	protection_find_problems(m->mesos, &all, l);
 	bounds_find_problems(s, &all, l);
 	if (s->images_error) /* a backup has found that, so there is nothing to wait for */
 		problems_add(l, PROBLEM_IMAGE_LOST, "images", "%s", s->images_error)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the copies of protected volumes that are behind, by their keepers' reports. */
+#include "roles/master/mesos/maintenance.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/terminal/amounts.h"
 
@@ -47,8 +48,16 @@ static const char *lag_of(struct problem_list *l, const protect_Replica *r)
 					       amounts_age(&l->arena, r->behind_us));
 }
 
-static void check_replica(struct problem_list *l, const volume_Volume *v, const protect_Replica *r,
-			  const volume_Volume *standby)
+static struct remedy reactivation(struct problem_list *l, const char *node)
+{
+	struct arena *a = &l->arena;
+	const char *run = arena_printf(a, "dcos node reactivate %s", remedy_word(a, node));
+	return (struct remedy){ .summary = "when the work on its node is done, reactivate the node",
+				.steps = { { .run = run } } };
+}
+
+static void check_replica(struct mesos *mesos, struct problem_list *l, const volume_Volume *v,
+			  const protect_Replica *r, const volume_Volume *standby)
 {
 	const bool follows = r->state == protect_Replica_State_IN_SYNC ||
 			     r->state == protect_Replica_State_FOLLOWING;
@@ -65,6 +74,9 @@ static void check_replica(struct problem_list *l, const volume_Volume *v, const 
 	if (r->kind != protect_Replica_Kind_STANDBY || !standby)
 		return;
 	p->node = arena_strdup(&l->arena, standby->node);
+	struct agent_standing node;
+	if (mesos_standing(mesos, standby->agent_id, &node) && node.drained)
+		problems_offer(l, p, reactivation(l, standby->node));
 	if (r->state == protect_Replica_State_TROUBLED && v->state == volume_Volume_State_READY)
 		problems_offer(
 			l, p,
@@ -104,7 +116,8 @@ static void check_copy(struct problem_list *l, const struct volume_list *all,
 			     r->why ? ": " : "", r->why ? r->why : "");
 }
 
-void protection_find_problems(const struct volume_list *all, struct problem_list *l)
+void protection_find_problems(struct mesos *mesos, const struct volume_list *all,
+			      struct problem_list *l)
 {
 	volume_each(all, v) {
 		const volume_Volume *standby = NULL;
@@ -118,6 +131,6 @@ void protection_find_problems(const struct volume_list *all, struct problem_list
 			if (select_is_live(other) && cstr_eq(other->standby_of, v->name))
 				standby = other;
 		for (size_t i = has_copy; i < v->replicas_count; i++)
-			check_replica(l, v, &v->replicas[i], standby);
+			check_replica(mesos, l, v, &v->replicas[i], standby);
 	}
 }

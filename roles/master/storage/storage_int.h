@@ -195,7 +195,8 @@ void protection_moves(struct storage *s, const volume_Volume *v,
 		      const char *to); /* its home is changed */
 typedef int storage_call_fn(struct storage_op *op, volume_Answer *out, struct err *e);
 storage_call_fn protection_watch, protection_admit, protection_may_begin, protection_serve_standby;
-void protection_find_problems(const struct volume_list *all, struct problem_list *l);
+void protection_find_problems(struct mesos *mesos, const struct volume_list *all,
+			      struct problem_list *l);
 
 /* ---- choose.c, commit.c, relay.c ---- */
 int choose_agent(struct storage *s, const volume_Call *call, const char **out_id, struct err *e);

@@ -33,7 +33,9 @@ def hold_siblings():
     report = socket.socket(type=socket.SOCK_DGRAM)
     while True:
         with contextlib.suppress(OSError, IndexError):
-            for address in set(socket.gethostbyname_ex("tasks.chat")[2]) - {a for a, _ in held.values()}:
+            for address in set(socket.gethostbyname_ex("tasks.chat")[2]) - {
+                a for a, _ in held.values()
+            }:
                 sibling = socket.create_connection((address, 8000), 2)
                 sibling.sendall(b"GET /chat HTTP/1.1\r\n%b\r\n" % UPGRADE)
                 held[sibling] = address, sibling.recv(999).decode().split("Instance: ")[1].strip()

@@ -99,9 +99,10 @@ static enum failover_step with_both(const struct failover_record *r, const struc
 		return FAILOVER_UNSYNC;
 	if (f->waits_for != 0 && !waits)
 		return FAILOVER_RELEASE;
+	if (!f->streams && !f->standby_stays && f->away_us > FAILOVER_REBUILD_US)
+		return FAILOVER_DROP;
 	if (!f->streams || !f->standby.answers)
-		return !f->streams && f->away_us > FAILOVER_REBUILD_US ? FAILOVER_DROP
-								       : FAILOVER_WAIT;
+		return FAILOVER_WAIT;
 	if (f->primary.leaving && !f->standby.leaving && f->near && !f->locked)
 		return FAILOVER_SWITCH;
 	return should_wait ? towards_sync(r, f) : FAILOVER_WAIT;

@@ -55,6 +55,7 @@ struct failover_facts {
 	bool moved;     /* the volume's home is the promoted standby's node */
 	bool wants_standby, wants_sync;
 	bool standby_useless; /* it can never catch up */
+	bool standby_stays;   /* its node is drained, and there is no node for a successor */
 
 	/* By the primary's server: */
 	uint64_t waits_for; /* the epoch of the standby that commits wait for; 0: none */

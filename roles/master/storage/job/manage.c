@@ -110,6 +110,10 @@ static int remove_files(struct volume_job *j, volume_Volume *v)
 		return j->err.code;
 	else if (v->state == volume_Volume_State_MISSING)
 		leader_say(j, "Gave up %s; its users get an empty volume", v->name);
+	else if (v->state == volume_Volume_State_UNKNOWN)
+		leader_say(j,
+			   "Removed an unused copy of %s on %s. It stays in the trash for 7 days",
+			   v->name, v->node);
 	else
 		leader_say(j, "Removed %s. For 7 days, `dcos volume restore` brings it back",
 			   v->name);

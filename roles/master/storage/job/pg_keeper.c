@@ -176,6 +176,7 @@ static void gather(struct standby_keeper *k)
 	}
 	const bool is_there = is_gated ? f->standby.end.timeline != 0
 				       : w->is.standby->connected && !w->is.standby->leaving;
+	f->standby_stays = f->standby.leaving && k->w.is.agents <= 2;
 	if (is_there || !r->has_standby || !f->connected)
 		k->known_us = now_us;
 	f->silent_us = now_us - k->heard_us;
@@ -430,6 +431,8 @@ static void report_standby(struct standby_keeper *k, enum failover_step step)
 				    k->primary.failure.text));
 	else if (w->is.update != protect_Watch_Update_NO_UPDATE)
 		report(k, protect_Replica_State_STARTING, "the standby gets the new image first");
+	else if (f->standby_stays && !f->streams)
+		report(k, protect_Replica_State_TROUBLED, "its node is drained");
 	else if (f->standby.leaving && (!f->streams || !f->standby.answers))
 		report(k, protect_Replica_State_TROUBLED,
 		       "its node is drained; after five minutes another node gets a new standby");
