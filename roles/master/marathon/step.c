@@ -21,6 +21,7 @@
 #include "roles/master/marathon/roles.h"
 #include "roles/master/marathon/rollback.h"
 #include "roles/master/marathon/scheduler/decide.h"
+#include "roles/master/marathon/standby.h"
 #include "roles/master/marathon/scheduler/order.h"
 #include "roles/master/marathon/versions.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -100,6 +101,7 @@ static struct app_facts gather(const struct cluster_facts *f, struct app *app)
 		app->nodes = every_node_count(app);
 	return (struct app_facts){
 		.fails = fails,
+		.switches = standby_goes_first(app),
 		.volume_held = decide_needs_holders(app) && app_volume_is_held(app),
 		.doubts_loss = app->spec && app->spec->claim_count > 0 && mesos_mass_loss(app->ma->master->mesos),
 	};
@@ -184,6 +186,7 @@ static void act(struct app *app, const struct app_decision *d, int64_t unix_us)
 		records_put_ends(app);
 	}
 	note_progress(app, out);
+	standby_note_turn(app, d->may_switch);
 	set_timer(app, out->wake_us, unix_us);
 	for (size_t i = 0; i < d->pull_count; i++)
 		pull_ahead_start(app->ma, d->pulls[i].app, d->pulls[i].agent_id);

@@ -19,6 +19,7 @@ struct deciding {
 	const struct app *app;
 	struct app_decision out;
 	int64_t surplus;    /* ready instances that may stop before the app has too few */
+	bool switches;      /* as in app_facts */
 	bool knows_others;  /* awaits_others is valid */
 	bool awaits_others; /* another app of the deployment may still lack its image */
 };
@@ -150,7 +151,10 @@ static bool may_stop(void *arg, const struct instance *i)
 	bool lacks_image = state == PULL_FAILED && pulls_must_succeed(c->facts, app);
 	if (lacks_image && rolls_back(app))
 		fail(c, (struct update_fault){ FAULT_PULL, app, .error = error });
-	return !lacks_image && state != PULL_RUNNING && !awaits_others;
+	if (lacks_image || state == PULL_RUNNING || awaits_others)
+		return false;
+	c->out.may_switch = c->switches;
+	return !c->switches;
 }
 
 /* ---- failed updates ---- */
@@ -237,7 +241,7 @@ struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 			       const struct app *app, const struct app_facts *is)
 {
 	const struct spec *s = app->spec;
-	struct deciding c = { .arena = a, .facts = f, .app = app };
+	struct deciding c = { .arena = a, .facts = f, .app = app, .switches = is->switches };
 	struct spec wanted = s ? *s : (struct spec){ 0 };
 	wanted.instances = s ? app_wanted(app) : 0;
 	c.surplus = count_ready(app) - wanted.instances;
@@ -266,7 +270,7 @@ struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 	c.out.instances.expunge = arena_array(a, struct instance *, in.count + 1);
 	reconcile(&in, &c.out.instances);
 
-	if (is->doubts_loss || c.out.instances.waits == WAIT_VOLUME)
+	if (is->doubts_loss || is->switches || c.out.instances.waits == WAIT_VOLUME)
 		look_again(&c, f->unix_us + VOLUME_LOOK_US);
 	if (s && app->deployment)
 		watch_update(&c, has_failed);

@@ -19,6 +19,7 @@ struct app_facts {
 	bool fails;       /* instances of its current version fail */
 	bool volume_held; /* a task of another app still has one of its exclusive volumes */
 	bool doubts_loss; /* it has such volumes, and many machines are silent that may still write */
+	bool switches;    /* its old instance stops only for the switchover to a standby */
 };
 
 /* Why a deployment has to be rolled back. */
@@ -42,6 +43,7 @@ struct app_decision {
 	size_t pull_count, pull_cap;
 	struct update_fault fault;
 	bool awaits_apps; /* its deployment has to ask order_releases for it */
+	bool may_switch;  /* only that switchover keeps the old instance from stopping */
 	bool is_gone;     /* it is removed and its turn has come, so its volumes are given up */
 	bool clears_ends; /* it is scaled to zero, so that it can run again later */
 };
