@@ -5,6 +5,7 @@
 #include "net/base/log.h"
 #include "proto/standing.pb.h"
 #include "roles/agent/containers.h"
+#include "roles/agent/interim.h"
 #include "roles/agent/role_watch.h"
 #include "roles/agent/volume_report.h"
 #include "roles/discovery/edge_aside.h"
@@ -76,6 +77,7 @@ static void tell_edge(struct cut_off *c)
 static void stop_writers(struct agent *a, const char *dir)
 {
 	static const int64_t grace_us = GRACE_US;
+	interim_revoke(a, dir);
 	map_each(&a->by_container, row) {
 		struct container *c = row->value;
 		const bool hurries =
@@ -118,7 +120,7 @@ static bool is_in_use(const struct agent *a, const char *dir)
 		if (!c->terminal && volume_is_used_by(dir, c->info))
 			return true;
 	}
-	return false;
+	return interim_may_start(a, dir);
 }
 
 static standing_Question question_of(const struct cut_off *c, struct arena *arena)

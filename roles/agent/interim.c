@@ -299,6 +299,19 @@ int interim_permit(struct agent *a, const volume_Ask *ask, struct err *e)
 	return 0;
 }
 
+bool interim_may_start(const struct agent *a, const char *dir)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	return map_find_c(&a->permits, pool_entry(&arena, dir)) != NULL;
+}
+
+void interim_revoke(struct agent *a, const char *dir)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	if (interim_may_start(a, dir))
+		end_permit(a, pool_entry(&arena, dir));
+}
+
 bool interim_yield(struct agent *a)
 {
 	map_each(&a->permits, row)

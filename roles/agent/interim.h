@@ -15,6 +15,9 @@ void interim_start(struct agent *a); /* after recovery */
 int interim_permit(struct agent *a, const volume_Ask *ask, struct err *e);
 /* A leader answers: ends all permits and containers. Returns whether nothing is left of those. */
 bool interim_yield(struct agent *a);
+/* A permit counts as a writer, so it ends when its volume is given to another node. */
+bool interim_may_start(const struct agent *a, const char *dir);
+void interim_revoke(struct agent *a, const char *dir);
 size_t interim_count(const struct agent *a); /* of containers */
 
 bool interim_is_row(const rec_CheckpointTask *row);

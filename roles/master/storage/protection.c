@@ -235,16 +235,23 @@ void protection_peer_gone(struct storage *s, const struct rpc_peer *peer)
 	publish(s);
 }
 
-bool protection_has_pair_on(struct storage *s, const char *agent_id)
+static bool has_live_copy(struct storage *s, const struct volume_list *all, const protect_Record *r)
+{
+	const char *agent_id = r->copy_agent;
+	volume_each(all, v)
+		if (r->has_standby && select_is_live(v) && cstr_eq(v->name, r->standby_volume))
+			agent_id = v->agent_id;
+	return agent_id && mesos_volumes_peer(s->master->mesos, agent_id);
+}
+
+bool protection_can_leave(struct storage *s, const char *agent_id)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct volume_list all = inventory_list(s, &a);
 	volume_each(&all, v) {
 		const struct protected_volume *p = inventory_protected(s, v->id);
-		const bool is_paired =
-			v->standby_of || (p && (p->record->has_standby || p->record->copy_agent));
-		if ((is_paired && select_is_live(v) && cstr_eq(v->agent_id, agent_id)) ||
-		    (p && cstr_eq(p->record->copy_agent, agent_id)))
+		if (p && select_is_live(v) && cstr_eq(v->agent_id, agent_id) &&
+		    has_live_copy(s, &all, p->record))
 			return true;
 	}
 	return false;

@@ -113,7 +113,7 @@ static bool take_hanging(struct storage *s, const char *agent_id, struct str pay
 	volume_Report report;
 	if (pb_read(&a, volume_Report_fields, payload, &report, NULL) != 0 || !report.hangs)
 		return false;
-	if (last && protection_has_pair_on(s, agent_id)) {
+	if (last && protection_can_leave(s, agent_id)) {
 		LOG(WARN, "giving up an agent whose disk has stopped answering", "agent=%s",
 		    agent_id);
 		last->report.hangs = true;

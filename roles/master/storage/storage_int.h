@@ -189,8 +189,8 @@ void protection_begin(struct storage *s);   /* before any app may start */
 bool protection_refresh(struct storage *s); /* returns whether all records were read */
 void protection_end(struct storage *s);
 void protection_peer_gone(struct storage *s, const struct rpc_peer *peer);
-/* Whether the agent has one of the two copies of a protected volume. */
-bool protection_has_pair_on(struct storage *s, const char *agent_id);
+/* Whether the agent has a protected volume whose copy is on a connected agent. */
+bool protection_can_leave(struct storage *s, const char *agent_id);
 void protection_moves(struct storage *s, const volume_Volume *v,
 		      const char *to); /* its home is changed */
 typedef int storage_call_fn(struct storage_op *op, volume_Answer *out, struct err *e);

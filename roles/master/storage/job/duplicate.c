@@ -32,6 +32,12 @@ static int duplicate_fill(struct volume_job *j, struct replacement *r)
 	return 0;
 }
 
+/* A database in a group of files is copied with that group, as of one instant. */
+static bool goes_alone(const volume_Volume *v)
+{
+	return v->protection == protect_Record_Method_POSTGRES;
+}
+
 static int copy_together(struct volume_job *j, struct duplication *d)
 {
 	d->targets.to = job_node_of(d->sources.rows);
@@ -39,8 +45,8 @@ static int copy_together(struct volume_job *j, struct duplication *d)
 		if (v->state == volume_Volume_State_READY)
 			d->targets.to = job_node_of(v);
 	int rc = leader_order(j, volume_Call_Verb_LOCK, &d->sources, NULL);
-	if (rc == 0 && (!select_is_database(d->sources.rows) ||
-			pg_base_open(j, d->sources.rows, &d->base) != 0))
+	if (rc == 0 &&
+	    (!goes_alone(d->sources.rows) || pg_base_open(j, d->sources.rows, &d->base) != 0))
 		rc = remote_snapshot(j, &d->sources, &d->base.archive);
 	if (rc == 0)
 		rc = replace_run(j, &d->targets);
@@ -92,7 +98,7 @@ int duplicate_volumes(struct volume_job *j)
 			continue;
 		for (size_t k = i; k < count; k++) {
 			const volume_Volume *first = &sources.rows[i], *v = &sources.rows[k];
-			if (k > i && (select_is_database(first) || select_is_database(v) ||
+			if (k > i && (goes_alone(first) || goes_alone(v) ||
 				      !cstr_eq(first->agent_id, v->agent_id)))
 				continue;
 			is_done[k] = true;

@@ -438,10 +438,16 @@ static int restore_one(struct volume_job *j, const struct saved_backups *all, co
 {
 	struct saved_copies from;
 	struct replacement r = { .fill = saved_fill, .arg = &from };
-	if (find_copies(j, all, leading_word(j, word), &from) != 0 || open_log(j, &from) != 0)
+	const char *leading = leading_word(j, word);
+	if (find_copies(j, all, leading, &from) != 0 || open_log(j, &from) != 0)
 		return j->err.code;
 	if (!j->operation->to)
 		add_lost_siblings(j, all, &from);
+	if (leading != word && select_matching(j->arena, &from.volumes, word, NULL).count == 0)
+		return err_set(&j->err, E_NOTFOUND,
+			       "the last backup of %s lacks %s; restore that database first, then "
+			       "run this command again",
+			       from.volumes.rows->name, word);
 	if (replace_find_targets(j, &from.volumes, &r) != 0 || replace_choose(j, &r) != 0)
 		return j->err.code;
 	r.as_of_us = from.volumes.count > 1 ? backup_of(&from, from.volumes.count - 1)->unix_us
