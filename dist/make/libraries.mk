@@ -80,6 +80,7 @@ yaml_FROM    = libyaml
 yaml_SRC     = src/*.c
 yaml_CFLAGS  = -Iinclude -DYAML_VERSION_MAJOR=0 -DYAML_VERSION_MINOR=2 -DYAML_VERSION_PATCH=5 -DYAML_VERSION_STRING="0.2.5"
 yaml_HEADERS = include/yaml.h
+apr1_SRC     = crypt_md5.c
 cmocka_SRC   = src/cmocka.c
 cmocka_CFLAGS  = -Iinclude -D_GNU_SOURCE -DHAVE_MALLOC_H -DHAVE_INTTYPES_H -DHAVE_SIGNAL_H -DHAVE_STRINGS_H -DHAVE_CLOCK_REALTIME \
 	-DHAVE_GCC_THREAD_LOCAL_STORAGE -DHAVE_SIGLONGJMP -DHAVE_STRSIGNAL -DHAVE_STRUCT_TIMESPEC
@@ -112,7 +113,7 @@ curl_MAKE = -C lib libcurl.la
 curl_ARCHIVE = lib/.libs/libcurl.a
 curl_HEADERS = include/curl
 curl_NEEDS = mbedtls mbedx509 mbedcrypto
-LIBS = curl crypt archive seccomp ev lmdb mbedtls x25519 yyjson llhttp nghttp2 raft yaml zstd z isal deflate
+LIBS = curl crypt apr1 archive seccomp ev lmdb mbedtls x25519 yyjson llhttp nghttp2 raft yaml zstd z isal deflate
 
 # ---- musl, and the headers of the kernel and the compiler without those of the machine's libc ----
 LIBC_musl = $(D)/musl/libc/lib/libc.a
@@ -147,6 +148,8 @@ $(foreach f,musl san fuzz,$(B)/$(f)/obj/roles/runtime/image/pack.o): $(call src,
 $(call archives,raft): $(call src,raft)/include/raft.h
 $(call src,raft)/include/raft.h: $(call src,raft)/.unpacked
 	$(Q)sed 's/@enable_v0@/no/' $@.in > $@
+$(call src,apr1)/.unpacked: $(call src,musl)/.unpacked dist/patches/apr1/prefix.patch
+	$(Q)mkdir -p $(@D) && cp $(<D)/src/crypt/crypt_md5.c $(@D) && patch -s -p1 -d $(@D) < $(word 2,$^) && touch $@
 
 # Mbed TLS' options change the layout of its structs. Its headers are system headers, so -MMD does not list what they include.
 $(call archives,mbedtls): net/tls/mbedtls_config.h net/tls/hooks.h net/tls/sha256.h

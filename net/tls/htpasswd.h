@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The hashes of password files for HTTP: bcrypt, SHA-512 crypt and "{SHA}". Safe on any thread. */
+/* The hashes of password files for HTTP: bcrypt, SHA-512 crypt, $apr1$ and {SHA}. Thread-safe. */
 #pragma once
 
 #include "net/base/str.h"

@@ -156,12 +156,13 @@ test_requests_do_not_wait_for_an_app_that_is_stopped_or_has_crashed() {
 	ask 503 /
 }
 
-# The hashes have the forms of htpasswd -B and htpasswd -s; the password is `secret`.
+# The hashes have the forms of htpasswd -B, -s and -m; the password is `secret`.
 test_several_users_have_passwords_and_those_of_traefik_cover_no_other_app() {
 	local users='anna:$2y$05$abcdefghijklmnopqrstuuOQiyCxlgf/oeuTqixKmWdcYUh4Hjl0a,ben:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ='
+	users+=',dora:$apr1$abcdefgh$h9FWgUz3n9YxylKLlR5SQ/'
 	feed "{\"rows\": [$(row door door 31001 0 "$(label VHOST door.test)$(label DEFAULTS traefik)$(label AUTH "Door:$users")"),
 		$(row hook hook 31002 0 "$(label VHOST door.test)$(label PATH /hook)")]}"
-	for user in anna ben; do
+	for user in anna ben dora; do
 		NAME=door.test ask 200 / -u $user:secret
 		NAME=door.test ask 401 / -u $user:wrong
 	done
