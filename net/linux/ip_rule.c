@@ -69,13 +69,13 @@ void ip_rule_flush(uint32_t priority)
 }
 
 static void route_begin(struct nl_msg *m, uint16_t type, uint16_t flags, uint32_t table,
-			uint32_t to)
+			uint32_t to, uint8_t scope)
 {
 	struct rtmsg *route = nl_begin(m, type, flags | NLM_F_ACK, sizeof(*route));
 	*route = (struct rtmsg){ .rtm_family = AF_INET,
 				 .rtm_dst_len = 32,
 				 .rtm_protocol = RTPROT_STATIC,
-				 .rtm_scope = RT_SCOPE_LINK,
+				 .rtm_scope = scope,
 				 .rtm_type = RTN_UNICAST };
 	nl_put_u32(m, RTA_TABLE, table);
 	nl_put_be32(m, RTA_DST, to);
@@ -85,15 +85,24 @@ int ip_rule_route_add(uint32_t table, uint32_t to, const char *device, uint32_t 
 		      struct err *e)
 {
 	NL_MSG(m, REQUEST_BYTES);
-	route_begin(&m, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, table, to);
+	route_begin(&m, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, table, to, RT_SCOPE_LINK);
 	nl_put_u32(&m, RTA_OIF, if_nametoindex(device));
 	nl_put_be32(&m, RTA_PREFSRC, source);
+	return ask(&m, "add a route", e);
+}
+
+int ip_rule_route_via(uint32_t table, uint32_t to, const char *device, uint32_t gateway, struct err *e)
+{
+	NL_MSG(m, REQUEST_BYTES);
+	route_begin(&m, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, table, to, RT_SCOPE_UNIVERSE);
+	nl_put_u32(&m, RTA_OIF, if_nametoindex(device));
+	nl_put_be32(&m, RTA_GATEWAY, gateway);
 	return ask(&m, "add a route", e);
 }
 
 void ip_rule_route_delete(uint32_t table, uint32_t to)
 {
 	NL_MSG(m, REQUEST_BYTES);
-	route_begin(&m, RTM_DELROUTE, 0, table, to);
+	route_begin(&m, RTM_DELROUTE, 0, table, to, RT_SCOPE_NOWHERE);
 	(void)nl_ask(NETLINK_ROUTE, &m);
 }

@@ -3,11 +3,9 @@
 
 #include <netinet/in.h>
 
-#include "net/base/array.h"
 #include "net/base/buf.h"
 #include "net/base/parse.h"
 #include "net/tls/tls.h"
-#include "roles/discovery/cluster_ports.h"
 #include "roles/discovery/vips.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/task.h"
@@ -43,7 +41,7 @@ static bool publishes(const dcos_ViewName *row)
 {
 	for (size_t i = 0; i < row->ports_count; i++) {
 		const dcos_ViewPort *p = &row->ports[i];
-		if (published_to(p) || published_label(p->labels, p->labels_count) ||
+		if (published_to(p) ||
 		    (p->vips_count > 0 && row->group_networks_count == 0))
 			return true;
 	}
@@ -62,28 +60,9 @@ static void publish_to_group(struct group_task *t, struct group_port *p)
 	t->port_count++;
 }
 
-/* At a port that a component has too, a task would reach the component. */
-static void read_published(struct group_task *t, const dcos_ViewPort *p, size_t *cap)
-{
-	const struct str label = str_of(published_label(p->labels, p->labels_count));
-	struct published_port port;
-	for (struct str rest = label, one; parse_item(&rest, &one);) {
-		if (!published_parse(one, &port) || port.ip4 != 0)
-			continue;
-		for (struct str all = str_of(p->protocol ? p->protocol : "tcp"); all.p;) {
-			port.udp = str_eq_c(str_cut(&all, ','), "udp");
-			if (cluster_port_places(port.port, port.udp) & ~(unsigned)AT_EDGE)
-				continue;
-			ARRAY_GROW_IN(&t->arena, t->published, t->published_count, *cap, 2);
-			t->published[t->published_count++] = port;
-		}
-	}
-}
-
 static void read_ports(struct group_task *t, const dcos_ViewName *row)
 {
 	t->ports = arena_array(&t->arena, struct group_port, 2u * row->ports_count + 1u);
-	size_t cap = 0;
 	for (size_t i = 0; i < row->ports_count; i++) {
 		const dcos_ViewPort *p = &row->ports[i];
 		t->ports[t->port_count++] = (struct group_port){
@@ -94,7 +73,6 @@ static void read_ports(struct group_task *t, const dcos_ViewName *row)
 		};
 		if (p->vips_count > 0 && row->group_networks_count == 0)
 			publish_to_group(t, &t->ports[t->port_count - 1]);
-		read_published(t, p, &cap);
 	}
 }
 

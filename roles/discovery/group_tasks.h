@@ -9,7 +9,6 @@
 #include "net/base/map.h"
 #include "proto/cluster.pb.h"
 #include "roles/discovery/private_range.h"
-#include "roles/mesos/published.h"
 
 /*
  * An app's address is a hash of its id in 240.0.0.0/5, which no network uses. It has a meaning only
@@ -51,8 +50,7 @@ struct group_task {
 	int64_t since_us; /* when this process learned of it */
 	struct group_membership *networks;
 	struct group_port *ports;
-	struct published_port *published; /* on all addresses of the nodes */
-	size_t network_count, port_count, published_count;
+	size_t network_count, port_count;
 };
 
 /* Zeroed: empty. All maps of tasks have the keys of the view. */

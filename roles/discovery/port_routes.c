@@ -10,7 +10,8 @@
 
 #define NAT_TABLE         "dcos-wg"
 #define BEFORE_MASQUERADE 99
-#define IP_TARGET         16 /* offset in the IPv4 header */
+#define IP_SOURCE         12 /* offsets in the IPv4 header */
+#define IP_TARGET         16
 
 /* Priorities, ahead of the rules that cloud images make for each interface. */
 enum {
@@ -118,11 +119,11 @@ void port_routes_forget_masters(void)
 	ip_rule_flush(RULE_DIRECT_MASTERS);
 }
 
-static void unless_to(struct nft *t, uint32_t network, int prefix)
+static void unless_within(struct nft *t, uint32_t field, uint32_t network, int prefix)
 {
 	const uint32_t mask = prefix == 0 ? 0 : htonl(~0u << (32 - prefix)),
 		       ip = htonl(network) & mask;
-	nft_payload(t, NFT_PAYLOAD_NETWORK_HEADER, IP_TARGET, sizeof(ip), NFT_REG_1);
+	nft_payload(t, NFT_PAYLOAD_NETWORK_HEADER, field, sizeof(ip), NFT_REG_1);
 	nft_mask(t, NFT_REG_1, mask);
 	nft_cmp(t, NFT_CMP_NEQ, NFT_REG_1, &ip, sizeof(ip));
 }
@@ -138,9 +139,10 @@ int port_routes_set_source(uint32_t own_ip4, const struct overlay_network *netwo
 	nft_rule(&t, "source");
 	nft_meta(&t, NFT_META_OIFNAME, NFT_REG_1);
 	nft_cmp(&t, NFT_CMP_EQ, NFT_REG_1, device, sizeof(device));
-	unless_to(&t, overlay_tunnel_ip(0), OVERLAY_TUNNEL_PREFIX);
+	unless_within(&t, IP_SOURCE, overlay_tunnel_ip(0), OVERLAY_TUNNEL_PREFIX); /* visitors */
+	unless_within(&t, IP_TARGET, overlay_tunnel_ip(0), OVERLAY_TUNNEL_PREFIX);
 	for (size_t i = 0; i < count; i++)
-		unless_to(&t, networks[i].ip4, networks[i].prefix);
+		unless_within(&t, IP_TARGET, networks[i].ip4, networks[i].prefix);
 	nft_load(&t, NFT_REG_1, &source, sizeof(source));
 	nft_snat(&t, NFT_REG_1);
 	nft_rule_end(&t);

@@ -10,6 +10,7 @@
 #include "roles/discovery/overlay.h"
 #include "roles/discovery/port_routes.h"
 #include "roles/discovery/vip_leftovers.h"
+#include "roles/discovery/visitor_routes.h"
 #include "roles/node/machine/resolv_conf.h"
 #include "roles/node/rehearsal.h"
 #include "roles/runtime/container/cgroup.h"
@@ -58,6 +59,7 @@ static void drop_rules(void)
 	(void)nft_drop(VIP_RULES_TABLE, &ignored);
 	(void)nft_drop("dcos-isolation", &ignored);
 	port_routes_delete();
+	visitor_routes_delete_rule();
 	struct nft t;
 	nft_begin_family(&t, REHEARSAL_RULES_FAMILY, REHEARSAL_RULES_TABLE, 0);
 	nft_table_del(&t);

@@ -16,9 +16,12 @@ struct group_guard {
 	struct group_tasks tasks;
 	struct nft_mirror mirror;
 	struct map nodes;     /* struct in_addr; one that has left may come back */
+	struct map public_ips; /* uint32_t of a node -> its public address, as a number */
+	struct entrances entrances;
 	struct map addresses; /* of the last plan */
 	struct loop_timer look;
 	struct nft_watch *watch; /* from this node's first container on */
+	const struct vips *proxied; /* borrowed; of the last group_guard_settle */
 	bool changed, failed;
 	bool any_task; /* a row has changed, which may be a backend of a virtual IP */
 };
@@ -44,6 +47,8 @@ void group_guard_free(struct group_guard *f)
 	group_tasks_fini(&f->tasks);
 	nft_mirror_fini(&f->mirror);
 	map_fini(&f->nodes);
+	map_fini(&f->public_ips);
+	free(f->entrances.rows);
 	map_fini(&f->addresses);
 	free(f);
 }
@@ -62,12 +67,36 @@ void group_guard_range(struct group_guard *f, struct private_range range)
 	f->tasks.range = range;
 }
 
-static void add_node(struct group_guard *f, const char *ip)
+void group_guard_entrances(struct group_guard *f, struct entrances all)
+{
+	const bool same = all.count == f->entrances.count &&
+		(all.count == 0 || memcmp(all.rows, f->entrances.rows, all.count * sizeof(*all.rows)) == 0);
+	f->changed |= !same && map_count(&f->tasks.local) > 0;
+	free(f->entrances.rows);
+	f->entrances = all;
+}
+
+static struct str key_of(const uint32_t *ip)
+{
+	return str_n((const char *)ip, sizeof(*ip));
+}
+
+/* Returns it in host byte order, or 0. */
+static uint32_t add_address(struct group_guard *f, const char *ip)
 {
 	struct in_addr in;
-	if (ip && inet_pton(AF_INET, ip, &in) == 1 &&
-	    !map_put(&f->nodes, str_n((const char *)&in, sizeof(in)), f))
+	if (!ip || inet_pton(AF_INET, ip, &in) != 1)
+		return 0;
+	if (!map_put(&f->nodes, key_of(&in.s_addr), f))
 		f->changed |= map_count(&f->tasks.local) > 0;
+	return ntohl(in.s_addr);
+}
+
+static void add_node(struct group_guard *f, const char *ip, const char *public_ip)
+{
+	const uint32_t ip4 = add_address(f, ip), public4 = add_address(f, public_ip);
+	if (ip4 != 0 && public4 != 0)
+		(void)map_put(&f->public_ips, key_of(&ip4), (void *)(uintptr_t)public4);
 }
 
 void group_guard_node(struct group_guard *f, int table, struct str value)
@@ -79,12 +108,10 @@ void group_guard_node(struct group_guard *f, int table, struct str value)
 		return;
 	if (table == dcos_ViewTable_VIEW_MASTER &&
 	    pb_read(&a, dcos_ViewMaster_fields, value, &master, NULL) == 0) {
-		add_node(f, master.ip);
-		add_node(f, master.public_ip);
+		add_node(f, master.ip, master.public_ip);
 	} else if (table == dcos_ViewTable_VIEW_AGENT &&
 		   pb_read(&a, dcos_ViewAgent_fields, value, &agent, NULL) == 0) {
-		add_node(f, agent.ip);
-		add_node(f, agent.public_ip);
+		add_node(f, agent.ip, agent.public_ip);
 	}
 }
 
@@ -148,11 +175,23 @@ static void on_table(void *arg)
 	on_look(&f->look);
 }
 
+static void plan_entrances(struct group_guard *f, struct map *addresses)
+{
+	for (size_t i = 0; i < f->entrances.count; i++) {
+		struct entrance way = f->entrances.rows[i];
+		group_plan_entrance(&way, &f->mirror, addresses);
+		way.asked4 = (uint32_t)(uintptr_t)map_find(&f->public_ips, key_of(&way.asked4));
+		if (way.asked4 != 0)
+			group_plan_entrance(&way, &f->mirror, addresses);
+	}
+}
+
 void group_guard_settle(struct group_guard *f, const struct vips *proxied)
 {
 	struct map addresses = { 0 };
 	f->changed |= proxied && f->any_task && map_count(&f->tasks.local) > 0;
 	f->any_task = false;
+	f->proxied = proxied;
 	if (!f->changed)
 		return;
 	f->changed = false;
@@ -163,9 +202,17 @@ void group_guard_settle(struct group_guard *f, const struct vips *proxied)
 		nft_mirror_want(&f->mirror, GROUP_NODES, entry->key, 0);
 	}
 	group_plan(&f->tasks, &f->mirror, &addresses);
+	if (map_count(&f->tasks.local) > 0)
+		plan_entrances(f, &addresses);
 	if (proxied)
 		group_plan_proxied(&f->tasks, proxied, &f->mirror);
 	apply(f);
 	replace_addresses(f, addresses);
 	loop_timer_start_lazy(f->node->loop, &f->look, LOOK_US, on_look);
+}
+
+void group_guard_refresh(struct group_guard *f)
+{
+	if (!f->any_task) /* else a batch of rows is under way */
+		group_guard_settle(f, f->proxied);
 }

@@ -157,20 +157,8 @@ static void want_reach(struct nft_mirror *out, const struct group_task *t)
 		nft_mirror_want(out, GROUP_TO_CLUSTER, &ip, 0);
 	if (t->reach & REACH_LINK_LOCAL)
 		nft_mirror_want(out, GROUP_TO_LINK_LOCAL, &ip, 0);
-	if (t->reach & REACH_PUBLISHED)
+	if ((t->reach & REACH_PUBLISHED) && !(t->reach & REACH_CLUSTER))
 		nft_mirror_want(out, GROUP_TO_PUBLISHED, &ip, 0);
-}
-
-static void want_node_ports(struct nft_mirror *out, const struct group_task *t)
-{
-	for (size_t i = 0; i < t->published_count; i++) {
-		const struct published_port *p = &t->published[i];
-		const struct {
-			uint8_t protocol[4];
-			uint16_t port[2];
-		} key = { { p->udp ? IPPROTO_UDP : IPPROTO_TCP }, { htons(p->port) } };
-		nft_mirror_want(out, GROUP_PUBLISHED, &key, 0);
-	}
 }
 
 static void want_published(struct nft_mirror *out, const struct group_port *p,
@@ -194,9 +182,7 @@ void group_plan(const struct group_tasks *g, struct nft_mirror *out, struct map 
 {
 	if (map_count(&g->local) == 0)
 		return;
-	unsigned reach = 0;
 	map_each(&g->local, entry) {
-		reach |= ((const struct group_task *)entry->value)->reach;
 		want_networks(g, entry->value, out, out_addresses);
 		want_reach(out, entry->value);
 	}
@@ -204,9 +190,26 @@ void group_plan(const struct group_tasks *g, struct nft_mirror *out, struct map 
 		const struct group_task *t = entry->value;
 		for (size_t i = 0; i < t->port_count; i++)
 			want_published(out, &t->ports[i], t->local ? &g->all : &g->local);
-		if (reach & REACH_PUBLISHED)
-			want_node_ports(out, t);
 	}
+}
+
+void group_plan_entrance(const struct entrance *way, struct nft_mirror *out, struct map *out_addresses)
+{
+	const struct group_port asked = { .ip4 = way->asked4,
+					  .number = way->asked_port,
+					  .protocol = way->udp ? IPPROTO_UDP : IPPROTO_TCP };
+	const struct port_element key = element_of(0, &asked);
+	const char *with_address = (const char *)&key + offsetof(struct port_element, ip);
+	const char *number = (const char *)&key + offsetof(struct port_element, protocol);
+	const uint32_t ip = htonl(way->to4);
+	const uint64_t target = ip | (uint64_t)htons(way->to_port) << 32;
+	nft_mirror_want(out, GROUP_PUBLISHED, number, 0);
+	if (way->asked4 != 0)
+		nft_mirror_want(out, GROUP_AT_ONE_NODE, with_address, target);
+	else
+		nft_mirror_want(out, GROUP_AT_ANY_NODE, number, target);
+	if (way->udp && way->to_container) /* its flows would outlast the container */
+		(void)map_put(out_addresses, str_n((const char *)&ip, sizeof(ip)), out);
 }
 
 /* ---- virtual IPs that the proxy serves ---- */

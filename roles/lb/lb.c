@@ -267,12 +267,12 @@ static void on_settled(struct view_rows *r)
 	if (!lb->known)
 		return;
 	resets_prepare(&lb->resets);
+	publisher_settle(lb->publisher);
 	if (lb->plane != &l4_proxy)
 		group_guard_settle(lb->groups, NULL);
 	edge_feed_name_proxies(lb->edges, safe_defaults_level(&lb->node) >= NAMED_PROXIES_LEVEL);
 	edge_feed_visitor_source(lb->edges, tunnel_edge_source(lb->tunnel));
 	edge_feed_end(lb->edges, r->seen);
-	publisher_settle(lb->publisher);
 	if (lb->tunnel) {
 		tunnel_settle(lb->tunnel);
 		lb->reach.network_count = tunnel_isolated(lb->tunnel, &lb->reach.networks);
@@ -656,7 +656,7 @@ static int start(struct lb *lb, struct err *e)
 		tunnel_encrypt_ports(lb->tunnel, lb->config.encrypt_ports, lb->config.direct_ports);
 	lb->groups = group_guard_new(&lb->node);
 	lb->edges = edge_feed_new(lb->node.loop, lb->node.ip, on_edges, lb);
-	lb->publisher = publisher_new(&lb->node, &lb->node_ports, lb->tunnel);
+	lb->publisher = publisher_new(&lb->node, &lb->node_ports, lb->tunnel, lb->groups);
 	lb->edge_ports = edge_ports_new(lb->node.loop);
 	http_routes_add(&lb->routes, lb_routes, lb);
 	metrics_add(&lb->node.metrics, (struct metric_set){ lb_metric_rows, ARRAY_LEN(lb_metric_rows), &lb->metrics, refresh_metrics, lb, NULL });

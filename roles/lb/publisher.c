@@ -6,6 +6,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 
+#include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/base/parse.h"
 #include "net/protobuf/pb_util.h"
@@ -35,12 +36,15 @@ struct publisher {
 	struct node *node;
 	const struct node_ports *taken;
 	const struct tunnel *tunnel;
+	struct group_guard *groups;
 	struct vips ports;
 	struct port_paths paths;
 	char *claimed;    /* the view's list of shared ports */
 	bool claims_due;  /* that list, or this node's roles, may have changed */
 	struct l4 *proxy; /* NULL until the first port */
 	struct own_addresses addresses;
+	struct map held; /* vip_front of each address and port that the proxy serves */
+	bool entrances_due;
 	struct map failed; /* vip_front of a port -> why it is not open, on the heap */
 	struct problem_report report;
 };
@@ -133,6 +137,7 @@ static void close_at(struct publisher *p, const struct vip_front *port, const st
 	if (!is_at(port, ip))
 		return;
 	l4_proxy.remove(p->proxy, &socket);
+	(void)map_remove(&p->held, key_of(&at));
 	port_paths_set(&p->paths, &at, NULL);
 }
 
@@ -149,7 +154,9 @@ static void open_at(struct publisher *p, struct vip v, const struct in6_addr *ip
 		close_at(p, &at, ip);
 		return;
 	}
-	port_paths_set(&p->paths, &at, l4_proxy.set(p->proxy, &v, e) == 0 ? &v : NULL);
+	const bool is_open = l4_proxy.set(p->proxy, &v, e) == 0 && v.backend_count > 0;
+	port_paths_set(&p->paths, &at, is_open ? &v : NULL);
+	(void)(is_open ? map_put(&p->held, key_of(&at), p) : map_remove(&p->held, key_of(&at)));
 }
 
 static void open_port(struct publisher *p, const struct vip *v)
@@ -173,19 +180,64 @@ static void open_port(struct publisher *p, const struct vip *v)
 
 static void publisher_on_set(void *arg, const struct vip *v)
 {
-	open_port(arg, v);
+	struct publisher *p = arg;
+	p->entrances_due = true;
+	open_port(p, v);
 }
 
 /* While an update moves a port to other addresses, the old and the new one share a socket. */
 static void publisher_on_left(void *arg, const struct vip_front *port)
 {
 	struct publisher *p = arg;
+	p->entrances_due = true;
 	free(map_remove(&p->failed, key_of(port)));
 	for (size_t i = 0; i < p->addresses.count; i++)
 		close_at(p, port, &p->addresses.rows[i]);
 	map_each(&p->ports.by_key, entry)
 		if (((const struct vip *)entry->value)->port == port->port)
 			open_port(p, entry->value);
+}
+
+/* An IPv4 address at which containers find the proxy's socket for this port; 0: none. */
+static uint32_t held_address(const struct publisher *p, const struct vip_front *port)
+{
+	for (size_t i = 0; i < p->addresses.count; i++) {
+		const struct vip_front at = { p->addresses.rows[i], port->port, port->udp }, socket = socket_of(p, &at);
+		const uint32_t ip4 = vip_front_ip4(&socket);
+		if (ip4 != 0 && ip4 != INADDR_LOOPBACK && is_at(port, &at.ip) && map_find(&p->held, key_of(&at)))
+			return ip4;
+	}
+	return 0;
+}
+
+/* Its `to4` is 0 if there is none. Ports 80 and 443 stay those of the cluster's sites. */
+static struct entrance entrance_of(const struct publisher *p, const struct vip *v)
+{
+	const struct vip_front port = vip_front(v);
+	struct entrance way = { .asked4 = v->ip4 == ALL_ADDRESSES ? 0 : v->ip4, .asked_port = v->port, .to_port = v->port, .udp = v->udp };
+	if (v->backend_count == 0 || v->ip4 >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET || (!v->udp && (v->port == 80 || v->port == 443)))
+		return way;
+	if (v->ip4 == ALL_ADDRESSES || has_address(&p->addresses, &port.ip)) {
+		way.to4 = held_address(p, &port);
+		return way;
+	}
+	const struct vip_backend *to = &v->backends[p->node->ip4 % v->backend_count];
+	way.to4 = to->ip4;
+	way.to_port = to->port;
+	way.to_container = to->ip4 != to->node4;
+	return way;
+}
+
+static void tell_entrances(struct publisher *p)
+{
+	struct entrances all = { 0 };
+	map_each(&p->ports.by_key, entry) {
+		ARRAY_GROW(all.rows, all.count, all.cap, 16);
+		all.rows[all.count] = entrance_of(p, entry->value);
+		all.count += all.rows[all.count].to4 != 0;
+	}
+	group_guard_entrances(p->groups, all);
+	p->entrances_due = false;
 }
 
 /* Follows the machine's addresses, and tries again what has failed. */
@@ -202,6 +254,8 @@ static void publisher_on_look(struct problem_report *r)
 		open_port(p, entry->value);
 	}
 	port_paths_settle(&p->paths);
+	tell_entrances(p);
+	group_guard_refresh(p->groups);
 	const struct err *of_rules = &p->paths.rules.failed;
 	const char *cause =
 		of_rules->code != 0 && map_count(&p->paths.shared) > 0 ? of_rules->text : NULL;
@@ -253,6 +307,8 @@ void publisher_settle(struct publisher *p)
 		share_claimed(p);
 	vips_settle(&p->ports, &events, p);
 	port_paths_settle(&p->paths);
+	if (p->entrances_due)
+		tell_entrances(p);
 }
 
 /* ---- tasks ---- */
@@ -270,16 +326,20 @@ static bool is_for_own_node(const dcos_ViewPort *port, uint16_t published)
 	return false;
 }
 
-/* Returns the port with the entries of its label that this node serves as its only virtual IPs. */
-static dcos_ViewPort as_vips(struct arena *a, dcos_ViewPort port, struct str label, bool is_local)
+/* Returns the port with the entries of its label as its only virtual IPs. other4: its node, or 0 for this one. */
+static dcos_ViewPort as_vips(struct arena *a, dcos_ViewPort port, struct str label, uint32_t other4)
 {
 	port.vips = arena_array(a, char *, label.len + 1);
 	port.vips_count = 0;
 	for (struct published_port one; label.p;) {
 		char ip[INET_ADDRSTRLEN];
-		if (!published_parse(str_cut(&label, ','), &one) ||
-		    (!is_local && is_for_own_node(&port, one.port)))
+		if (!published_parse(str_cut(&label, ','), &one))
 			continue;
+		if (other4 != 0 && is_for_own_node(&port, one.port)) {
+			if (one.ip4 != 0 && one.ip4 != other4)
+				continue;
+			one.ip4 = other4; /* this node opens nothing, but its tasks get an entrance */
+		}
 		const struct in_addr in = { htonl(one.ip4 != 0 ? one.ip4 : ALL_ADDRESSES) };
 		port.vips[port.vips_count++] =
 			arena_printf(a, "%s:%u", inet_ntop(AF_INET, &in, ip, sizeof(ip)), one.port);
@@ -314,6 +374,7 @@ void publisher_put(struct publisher *p, struct str key, const dcos_ViewName *tas
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	dcos_ViewName row = task ? *task : (dcos_ViewName){ 0 };
 	const bool is_local = cstr_eq(row.agent_ip, p->node->ip);
+	const uint32_t other4 = is_local || !row.agent_ip ? 0 : ntohl(inet_addr(row.agent_ip));
 	if (row.has_healthy && !row.healthy && is_service(&row)) { /* give it the lowest rank */
 		row.has_healthy = false;
 		row.has_lost = row.lost = true;
@@ -328,18 +389,19 @@ void publisher_put(struct publisher *p, struct str key, const dcos_ViewName *tas
 			row.ports = arena_array(&a, dcos_ViewPort, task->ports_count);
 		row.ports[row.ports_count++] =
 			as_vips(&a, past_host_port(task, task->ports[i], is_local), str_of(label),
-				is_local);
+				other4);
 	}
 	vips_put(&p->ports, key, row.ports_count > 0 ? &row : NULL);
 }
 
 struct publisher *publisher_new(struct node *n, const struct node_ports *taken,
-				const struct tunnel *tunnel)
+				const struct tunnel *tunnel, struct group_guard *groups)
 {
 	struct publisher *p = xcalloc(1, sizeof(*p));
 	p->node = n;
 	p->taken = taken;
 	p->tunnel = tunnel;
+	p->groups = groups;
 	port_paths_init(&p->paths, n, taken);
 	vips_init(&p->ports);
 	p->ports.node4 = n->ip4;
@@ -356,6 +418,7 @@ void publisher_free(struct publisher *p)
 	map_each(&p->failed, entry)
 		free(entry->value);
 	map_fini(&p->failed);
+	map_fini(&p->held);
 	vips_fini(&p->ports);
 	port_paths_fini(&p->paths);
 	free(p->claimed);

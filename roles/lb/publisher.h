@@ -6,13 +6,14 @@
  */
 #pragma once
 
+#include "roles/lb/group_guard.h"
 #include "roles/lb/node_ports.h"
 #include "roles/lb/tunnel.h"
 #include "roles/node/node.h"
 
 /* All are borrowed; `tunnel` may be NULL. */
 struct publisher *publisher_new(struct node *n, const struct node_ports *taken,
-				const struct tunnel *tunnel);
+				const struct tunnel *tunnel, struct group_guard *groups);
 void publisher_free(struct publisher *p);
 /* As vips_put. */
 void publisher_put(struct publisher *p, struct str key, const dcos_ViewName *task);
@@ -20,5 +21,5 @@ void publisher_put(struct publisher *p, struct str key, const dcos_ViewName *tas
 void publisher_put_shared(struct publisher *p, struct str row);
 /* A row of the masters has changed: this node may have more components now. */
 void publisher_put_master(struct publisher *p);
-/* Opens, changes and closes the ports. */
+/* Opens, changes and closes the ports. Call group_guard_settle after it. */
 void publisher_settle(struct publisher *p);

@@ -25,10 +25,12 @@
 #include "proto/cluster.pb.h"
 #include "roles/discovery/overlay.h"
 #include "roles/discovery/private_range.h"
+#include "roles/discovery/visitor_routes.h"
 #include "roles/lb/isolation.h"
 #include "roles/lb/tunnel_announce.h"
 #include "roles/lb/tunnel_ports.h"
 #include "roles/lb/tunnel_wg.h"
+#include "roles/node/safe_defaults.h"
 #include "roles/runtime/network/config.h"
 #include "roles/runtime/network/group_rules.h"
 
@@ -36,6 +38,8 @@
 #define LOOK_US (10 * SEC)                   /* others may flush our rules and routes */
 #define SESSION_US (3 * MINUTE)              /* WireGuard uses no older one */
 #define RETRY_US (5 * SEC)                   /* retry interval for creating the tunnel */
+#define NAME_SERVER 0xc6336401u              /* 198.51.100.1: every node has it, and it is not private */
+#define ALL_VISITORS_LEVEL 5                 /* apps of older clusters may admit only the nodes' addresses */
 
 struct tunnel_peer {
 	uint32_t ip4, number;
@@ -68,6 +72,8 @@ struct tunnel {
 	bool isolated;                       /* networks must be isolated */
 	struct err isolation_error;
 	bool encrypted;                      /* the cluster requires it */
+	bool marks_all_visitors;             /* also those of host ports come from visitor_address */
+	bool tried_visitor_rule;
 	bool alone;                          /* no node answers WireGuard */
 	struct tunnel_wg wg;
 	struct tunnel_ports ports;
@@ -111,23 +117,39 @@ void tunnel_free(struct tunnel *t)
 
 bool tunnel_has_ip6(const struct tunnel *t) { return t && t->number >= 0 && t->six; }
 
-uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t container4)
+static const char *ip_text(uint32_t ip4, char out[INET_ADDRSTRLEN]) { return inet_ntop(AF_INET, &(struct in_addr){ htonl(ip4) }, out, INET_ADDRSTRLEN); }
+
+/* Without a tunnel, visitors reach only this node's instances: other nodes drop NAME_SERVER as a sender. */
+static uint32_t visitor_address(const struct tunnel *t)
+{
+	if (!t->failed || t->encrypted)
+		return overlay_tunnel_ip((uint32_t)t->number);
+	return t->marks_all_visitors ? NAME_SERVER : 0;
+}
+
+static bool is_node(const struct tunnel *t, uint32_t ip4)
+{
+	char ip[INET_ADDRSTRLEN];
+	return ip4 == t->node->ip4 || map_find_c(&t->peers, ip_text(ip4, ip));
+}
+
+uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t backend4)
 {
 	const bool is_own = client->sa.sa_family == AF_INET6 ? IN6_IS_ADDR_LOOPBACK(&client->in6.sin6_addr)
 							     : sock_addr_ip4(client) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
-	if (!t || t->number < 0 || !t->ready || (t->failed && !t->encrypted) || is_own)
+	if (!t || t->number < 0 || !t->ready || is_own)
 		return 0;
-	bool replies_by_node = cni_bridge_has(container4);
+	bool replies_by_node = cni_bridge_has(backend4);
 	for (size_t i = 0; i < t->routed_count; i++)
-		replies_by_node |= overlay_has(&t->networks[i], container4);
-	return replies_by_node ? overlay_tunnel_ip((uint32_t)t->number) : 0;
+		replies_by_node |= overlay_has(&t->networks[i], backend4);
+	return replies_by_node || (t->marks_all_visitors && is_node(t, backend4)) ? visitor_address(t) : 0;
 }
 
 struct visitor_source tunnel_edge_source(const struct tunnel *t)
 {
-	if (!t || t->number < 0 || t->range.prefix == 0 || (t->failed && !t->encrypted))
+	if (!t || t->number < 0 || t->range.prefix == 0)
 		return (struct visitor_source){ 0 };
-	return (struct visitor_source){ .range = t->range, .ip4 = overlay_tunnel_ip((uint32_t)t->number) };
+	return (struct visitor_source){ .range = t->range, .ip4 = visitor_address(t) };
 }
 
 size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **out)
@@ -145,8 +167,6 @@ static uint32_t private_gateway(const struct tunnel *t)
 }
 
 /* ---- the agent's CNI configuration ---- */
-
-static const char *ip_text(uint32_t ip4, char out[INET_ADDRSTRLEN]) { return inet_ntop(AF_INET, &(struct in_addr){ htonl(ip4) }, out, INET_ADDRSTRLEN); }
 
 static char *net6_text(const uint8_t ip6[16], int prefix)
 {
@@ -308,6 +328,13 @@ static int set_peer6(const struct tunnel *t, const struct tunnel_peer *p, const 
 	return p->gone ? nl_tunnel_peer6(OVERLAY_DEVICE, false, inside, mac, e) : nl_route6_add(subnet, prefix, inside, OVERLAY_DEVICE, e);
 }
 
+static int set_visitor_route(const struct tunnel *t, const struct tunnel_peer *p, const char *device, struct err *e)
+{
+	if (p->gone)
+		visitor_routes_delete(p->ip4);
+	return p->gone || !t->marks_all_visitors ? 0 : visitor_routes_add(p->ip4, p->number, device, e);
+}
+
 static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
 {
 	uint32_t inside = overlay_tunnel_ip(p->number);
@@ -318,6 +345,8 @@ static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct 
 		rc = nl_tunnel_peer(OVERLAY_DEVICE, true, inside, mac, p->ip4, e);
 	if (rc == 0)
 		rc = set_route(t, p, inside, OVERLAY_DEVICE, e);
+	if (rc == 0)
+		rc = set_visitor_route(t, p, OVERLAY_DEVICE, e);
 	if (rc == 0 && t->six)
 		rc = set_peer6(t, p, mac, e);
 	return rc == 0 && p->gone ? nl_tunnel_peer(OVERLAY_DEVICE, false, inside, mac, p->ip4, e) : rc;
@@ -332,6 +361,8 @@ static int set_encrypted_peer(const struct tunnel *t, const struct tunnel_peer *
 	const struct tunnel_wg_config c = wg_config(t);
 	const struct wg_peer peer = tunnel_wg_peer(&c, p->number, p->ip4, &p->key);
 	int rc = wg_peer_set(&t->wg.device, &peer, e);
+	if (rc == 0)
+		rc = set_visitor_route(t, p, OVERLAY_WG_DEVICE, e);
 	return rc == 0 ? tunnel_ports_set_peer(&t->ports, p->ip4, true, e) : rc;
 }
 
@@ -582,6 +613,17 @@ static int open_encrypted(struct tunnel *t, struct err *e)
 	return rc;
 }
 
+/* A routing rule slows all look-ups a little, so a single server has none. */
+static void keep_visitor_rule(struct tunnel *t)
+{
+	struct err e;
+	if (!t->marks_all_visitors || t->number < 0 || map_count(&t->peers) == 0)
+		return;
+	if (visitor_routes_add_rule((uint32_t)t->number, &e) != 0 && !t->tried_visitor_rule)
+		LOG(WARN, "published ports do not reach the host ports of other nodes", "error=\"%s\"", e.text);
+	t->tried_visitor_rule = true;
+}
+
 static void on_retry(struct loop_timer *timer);
 
 static void open_device(struct tunnel *t)
@@ -655,6 +697,7 @@ static void on_look(struct loop_timer *timer)
 	loop_timer_start_lazy(t->node->loop, timer, LOOK_US, on_look);
 	if (t->isolated && t->network_count > 1)
 		isolate(t);
+	keep_visitor_rule(t);
 	if (has_lost_routes(t)) {
 		LOG(WARN, "restoring the routes of the overlay", "nodes=%zu", map_count(&t->peers));
 		on_retry(&t->retry);
@@ -676,6 +719,9 @@ static void open_end(struct tunnel *t)
 	loop_timer_start_lazy(t->node->loop, &t->look, LOOK_US, on_look);
 	t->ready = true;
 	t->mtu = find_mtu(t);
+	t->marks_all_visitors = safe_defaults_level(t->node) >= ALL_VISITORS_LEVEL;
+	t->tried_visitor_rule = false;
+	visitor_routes_delete_rule();        /* the node may have had another number */
 	isolate(t);
 	open_device(t);
 	all_peers_due(t);
@@ -691,6 +737,8 @@ void tunnel_settle(struct tunnel *t)
 		return;
 	if (t->number >= 0 && !t->ready)
 		open_end(t);
+	if (!t->tried_visitor_rule)
+		keep_visitor_rule(t);
 	tunnel_ports_follow_masters(&t->ports);
 	announce(t);
 	if ((!t->failed || t->encrypted) && !loop_timer_active(&t->more))

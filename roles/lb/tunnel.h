@@ -20,10 +20,10 @@ void tunnel_row(struct tunnel *t, struct str key, struct str value);   /* a VIEW
 void tunnel_settle(struct tunnel *t);                                  /* call after a batch of rows */
 bool tunnel_has_ip6(const struct tunnel *t);                           /* this node reaches containers by IPv6; NULL ok */
 /*
- * The address from which the proxy connects to this container for that client; 0: any. Visitors
+ * The address from which the proxy connects to this backend for that client; 0: any. Visitors
  * come from the tunnel's address, which no app takes for a private one or a sibling's. NULL ok.
  */
-uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t container4);
+uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t backend4);
 /* The same for edges: the address for containers in the private range; all zeros without one. NULL ok. */
 struct visitor_source tunnel_edge_source(const struct tunnel *t);
 /* Get the networks that must be kept apart, and return their number. They last as long as t. */

@@ -145,6 +145,25 @@ END
 	on s1 dcos compose -p own down
 }
 
+test_an_app_in_the_hosts_network_sees_no_node_also_without_the_tunnel() {
+	on s1 dcos apply --wait -f - <<END
+id: /hosted
+cmd: exec systemd-socket-activate --listen $S1:\$PORT0 --accept --inetd printenv REMOTE_ADDR
+constraints: [[hostname, IS, $S1]]
+portDefinitions: [{port: 0, publish: ["8090"]}]
+END
+	on s1 ufw allow 8090/tcp
+	on s2 ufw allow 8090/tcp
+	eventually 5 sees "$S1:8090" '44.128.0.*'
+	eventually 5 sees "$S2:8090" '44.128.0.*'
+	on s1 sh -c 'ip link del vtep1024; ip link add rival type vxlan id 1024 dstport 64000'
+	eventually 10 sees "$S1:8090" 198.51.100.1
+	not sees "$S2:8090" '?*'
+	on s1 ip link del rival
+	eventually 10 sees "$S2:8090" '44.128.0.*'
+	on s1 dcos marathon app remove /hosted
+}
+
 reads() { # SERVICE HOST PORT
 	compose exec -T "$1" python3 -c "import socket; s = socket.create_connection(('$2', $3), 2); print(s.recv(99).decode())" </dev/null
 }
@@ -162,8 +181,11 @@ test_only_a_service_that_asks_for_the_host_reaches_its_hidden_ports() {
 	for host in s1 s2; do on $host systemd-run systemd-socket-activate --listen 7777 --accept --inetd echo hidden; done
 	eventually 5 reads admin host.docker.internal 7777
 	refused 'timed out' reads app "$S1" 7777
-	refused 'timed out' reads app "$S1" 8080
-	reads app "$S1" 8081
+	refused 'timed out' reads app "$S1" 5050
+	for host in "$S1" "$S2"; do
+		reads app "$host" 8080 | grep '^44\.128\.' # the service, not Marathon
+		reads app "$host" 8081 | grep '^44\.128\.'
+	done
 }
 
 test_postfix_relays_for_its_sibling_and_for_nobody_outside() {
@@ -270,6 +292,7 @@ test_after_down_and_a_reboot_strangers_get_nothing() {
 test_uninstall_removes_rules_and_links() {
 	on s2 dcos-node uninstall --purge --yes --force
 	on s2 sh -c 'nft list tables; ip link' | not grep m-_
+	on s2 ip rule | not grep 44.128
 }
 
 run_tests

@@ -3,6 +3,7 @@
  *   chain check  who may reach a container, and what it may send. It precedes NAT, so it sees the
  *                ports of nodes. Programs of this node do not pass here
  *   chain apps   DNAT from an app's address to one of its containers
+ *   chain entrances  DNAT of what confined members send to the published ports of nodes
  *   chain peers  shows a Compose service under its app's address, if the cluster has a private range.
  *                Else it keeps the sender's address, which other chains would masquerade after DNAT
  *
@@ -25,6 +26,7 @@
 
 #define NO_FLOW       0x01 /* ct state invalid */
 #define KNOWN_FLOW    0x06 /* ct state established, related */
+#define NEW_FLOW      0x08
 #define DNAT_DONE     0x20 /* IPS_DST_NAT */
 #define PRIORITY_DNAT (-100)
 #define PRIORITY_SNAT 100
@@ -49,6 +51,8 @@ const struct nft_map group_sets[GROUP_SETS] = {
 	[GROUP_SENDERS]       = { "senders",       ADDRESS << 6 | ADDRESS,                               8,  ADDRESS, 4 },
 	[GROUP_TO_PUBLISHED]  = { "to-published",  ADDRESS,                                              4,  0, 0 },
 	[GROUP_PUBLISHED]     = { "published",     PROTOCOL << 6 | PORT,                                 8,  0, 0 },
+	[GROUP_AT_ONE_NODE]   = { "at-one-node",   ADDRESS << 12 | PROTOCOL << 6 | PORT,                 12, ADDRESS << 6 | PORT, 8 },
+	[GROUP_AT_ANY_NODE]   = { "at-any-node",   PROTOCOL << 6 | PORT,                                 8,  ADDRESS << 6 | PORT, 8 },
 };
 /* clang-format on */
 
@@ -139,16 +143,24 @@ static void if_flow(struct nft *t, enum nft_ct_keys key, uint32_t bits)
 	nft_cmp(t, NFT_CMP_NEQ, NFT_REG_1, &(uint32_t){ 0 }, sizeof(bits));
 }
 
-static void accept_ports(struct nft *t, enum group_set set)
+/* Looks up as much of sender . target . protocol . port, from the right, as the set's key has. */
+static void if_target_in(struct nft *t, enum group_set set)
 {
+	const size_t parts = group_sets[set].key_len / sizeof(uint32_t);
 	uint32_t reg = NFT_REG32_00;
-	nft_rule(t, "check");
-	if (set == GROUP_PORTS)
+	if (parts > 3)
 		load_address(t, SOURCE, reg++);
-	load_address(t, TARGET, reg++);
+	if (parts > 2)
+		load_address(t, TARGET, reg++);
 	nft_meta(t, NFT_META_L4PROTO, reg++);
 	nft_payload(t, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_AT, sizeof(uint16_t), reg);
 	nft_lookup(t, &group_sets[set], NFT_REG_1);
+}
+
+static void accept_ports(struct nft *t, const char *chain, enum group_set set)
+{
+	nft_rule(t, chain);
+	if_target_in(t, set);
 	end(t, ACCEPT);
 }
 
@@ -194,25 +206,29 @@ static void guard_inside(struct nft *t, int verdict)
 	decide(t, GROUP_TO_CLUSTER, verdict);
 }
 
-static void begin_published_rule(struct nft *t)
-{
-	nft_rule(t, "check");
-	nft_meta(t, NFT_META_L4PROTO, NFT_REG32_00);
-	nft_payload(t, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_AT, sizeof(uint16_t), NFT_REG32_01);
-	nft_lookup(t, &group_sets[GROUP_PUBLISHED], NFT_REG_1);
-}
+enum node_address { OF_THE_VIEW, OF_THIS_MACHINE };
 
-static void accept_published(struct nft *t)
+static void begin_published_rule(struct nft *t, const char *chain, enum node_address kind)
 {
-	begin_published_rule(t);
-	if_in_set(t, TARGET, GROUP_NODES);
-	decide(t, GROUP_TO_PUBLISHED, ACCEPT);
-	begin_published_rule(t);
-	if_range(t, TARGET, NFT_CMP_NEQ,
-		 (struct rules_network){ VIP_NAMED_FIRST, VIP_NAMED_PREFIX });
+	nft_rule(t, chain);
+	if_in_set(t, SOURCE, GROUP_TO_PUBLISHED);
+	if_target_in(t, GROUP_PUBLISHED);
+	if (kind == OF_THE_VIEW) {
+		if_in_set(t, TARGET, GROUP_NODES);
+		return;
+	}
+	if_range(t, TARGET, NFT_CMP_NEQ, (struct rules_network){ VIP_NAMED_FIRST, VIP_NAMED_PREFIX });
+	if_range(t, TARGET, NFT_CMP_NEQ, name_servers);
 	nft_daddr_type(t, NFT_REG_1);
 	nft_cmp(t, NFT_CMP_EQ, NFT_REG_1, &(uint32_t){ RTN_LOCAL }, sizeof(uint32_t));
-	decide(t, GROUP_TO_PUBLISHED, ACCEPT);
+}
+
+/* Only what the chain `entrances` will see. */
+static void accept_published(struct nft *t, enum node_address kind)
+{
+	begin_published_rule(t, "check", kind);
+	if_flow(t, NFT_CT_STATE, NEW_FLOW);
+	end(t, ACCEPT);
 }
 
 static void accept_names(struct nft *t, uint8_t protocol)
@@ -393,7 +409,8 @@ static void limit_reach(struct nft *t)
 	guard_link_local(t, DROP);
 	accept_sites(t, 80);
 	accept_sites(t, 443);
-	accept_published(t);
+	accept_published(t, OF_THE_VIEW);
+	accept_published(t, OF_THIS_MACHINE);
 	guard_inside(t, ACCEPT);
 	guard_inside(t, DROP);
 	nft_rule(t, "check");
@@ -417,8 +434,8 @@ static void chain_check(struct nft *t, struct rules_network tunnel, struct priva
 	drop_impostors(t, range);
 	accept_peers(t, range);
 	drop_wrapped(t);
-	accept_ports(t, GROUP_PORTS);
-	accept_ports(t, GROUP_OPEN_PORTS);
+	accept_ports(t, "check", GROUP_PORTS);
+	accept_ports(t, "check", GROUP_OPEN_PORTS);
 	admit_nodes(t, tunnel, range);
 	limit_reach(t);
 }
@@ -456,6 +473,31 @@ static void chain_apps(struct nft *t, struct private_range range)
 	end(t, DROP);
 }
 
+static void lead_published(struct nft *t, enum node_address kind)
+{
+	static const enum group_set maps[] = { GROUP_AT_ONE_NODE, GROUP_AT_ANY_NODE };
+	for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
+		begin_published_rule(t, "entrances", kind);
+		if_target_in(t, maps[i]);
+		nft_dnat(t, NFT_REG_1, NFT_REG32_01);
+		nft_rule_end(t);
+	}
+	begin_published_rule(t, "entrances", kind);
+	end(t, DROP);
+}
+
+static void chain_entrances(struct nft *t)
+{
+	nft_chain(t, "entrances", "nat", NFT_HOOK_PREROUTING, PRIORITY_DNAT - 1);
+	nft_rule(t, "entrances");
+	if_sent_by_member(t, NFT_CMP_NEQ);
+	end(t, ACCEPT);
+	accept_ports(t, "entrances", GROUP_PORTS);
+	accept_ports(t, "entrances", GROUP_OPEN_PORTS);
+	lead_published(t, OF_THE_VIEW);
+	lead_published(t, OF_THIS_MACHINE);
+}
+
 static void chain_peers(struct nft *t)
 {
 	nft_chain(t, "peers", "nat", NFT_HOOK_POSTROUTING, PRIORITY_SNAT - 2);
@@ -483,6 +525,7 @@ int group_rules_make(struct rules_network own, const struct rules_network *near,
 		nft_map(&t, &group_sets[i]);
 	chain_check(&t, near[near_count - 1], range);
 	chain_apps(&t, range);
+	chain_entrances(&t);
 	chain_peers(&t);
 	rules_add_gateway(&t, own, near, near_count);
 	return nft_commit(&t, "keep the networks of groups apart", e);

@@ -31,6 +31,8 @@ enum group_set {
 	GROUP_SENDERS,  /* container . container of this node -> address of the first one's app */
 	GROUP_TO_PUBLISHED, /* container with that reach */
 	GROUP_PUBLISHED,    /* protocol . port that the nodes publish */
+	GROUP_AT_ONE_NODE,  /* address . protocol . port -> address . port (roles/lb/entrances.h) */
+	GROUP_AT_ANY_NODE,  /* protocol . port -> the same */
 	GROUP_SETS,
 };
 extern const struct nft_map group_sets[GROUP_SETS];

@@ -196,7 +196,39 @@ test_a_project_reaches_only_what_is_meant_for_it() {
 	is_kept_from blog_web 192.168.65.111:1050 192.168.65.90:8080 169.254.77.1:7401 "$(ip_of /plain):7000" \
 		bankcache.marathon.l4lb.thisdcos.directory:80
 	kill $!
+}
+
+# The nodes' own programs have 7201 on a2, 7202 on a1, and 7203 where the app does not publish it.
+test_a_published_number_does_not_open_a_program_of_a_node() {
+	local own=() place
+	for place in a2:7201 a1:7202 a1:7203; do
+		nsenter --net="$WORK/state/${place%:*}/netns" socat "TCP4-LISTEN:${place#*:},fork" 'SYSTEM:read -r _; echo hidden' &
+		own+=($!)
+		eventually 5 asks shop_proxy "192.168.65.11${place#a}" hidden
+	done
+	add /bank/rival 2 '{name: "/bank/default"}' \
+		"$(ports '{containerPort: 7000, publish: ["7201", "7202", "7203"], labels: {PUBLISH_LOCAL: "7203"}}')"
+	for place in 111:7201 112:7201 112:7203; do
+		eventually 10 asks blog_web 192.168.65.$place '^/bank/rival .* 44\.128\.'
+	done
+	is_kept_from blog_web 192.168.65.111:7202 192.168.65.111:7203
+	asks shop_proxy 192.168.65.112:7201 hidden
+	kill "${own[@]}"
 	dcos marathon group remove /blog
+}
+
+test_a_visitor_of_a_host_port_does_not_look_like_a_node() {
+	is_visitor() { echo | socat -t 1 - "$1" | grep ' 44\.128\.'; }
+	in_node a1 sysctl -w net.ipv4.conf.all.rp_filter=1
+	app /bridged 2 '{mode: "container/bridge"}' "$(ports '{containerPort: 7000, protocol: "udp,tcp", publish: ["7210"]}')" |
+		dcos marathon app add
+	add /hosted 2 '{mode: "host"}' '{requirePorts: true, portDefinitions: [{port: 7001, publish: ["7211"]}]}'
+	for to in TCP4:192.168.65.{111:7210,111:7211,112:7211} UDP4:192.168.65.111:7210; do
+		eventually 10 is_visitor "$to"
+	done
+	in_node a1 sysctl -w net.ipv4.conf.all.rp_filter=0
+	dcos marathon app remove --force /bridged
+	dcos marathon app remove /hosted
 }
 
 test_the_rules_can_be_saved_and_return_after_a_flush() {
