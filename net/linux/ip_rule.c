@@ -91,7 +91,8 @@ int ip_rule_route_add(uint32_t table, uint32_t to, const char *device, uint32_t 
 	return ask(&m, "add a route", e);
 }
 
-int ip_rule_route_via(uint32_t table, uint32_t to, const char *device, uint32_t gateway, struct err *e)
+int ip_rule_route_via(uint32_t table, uint32_t to, const char *device, uint32_t gateway,
+		      struct err *e)
 {
 	NL_MSG(m, REQUEST_BYTES);
 	route_begin(&m, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, table, to, RT_SCOPE_UNIVERSE);

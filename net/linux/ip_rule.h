@@ -21,5 +21,6 @@ void ip_rule_flush(uint32_t priority);
 /* Route one address through a device, with `source` for sockets that have none. */
 int ip_rule_route_add(uint32_t table, uint32_t to, const char *device, uint32_t source,
 		      struct err *e);
-int ip_rule_route_via(uint32_t table, uint32_t to, const char *device, uint32_t gateway, struct err *e);
+int ip_rule_route_via(uint32_t table, uint32_t to, const char *device, uint32_t gateway,
+		      struct err *e);
 void ip_rule_route_delete(uint32_t table, uint32_t to);

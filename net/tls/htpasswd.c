@@ -46,7 +46,8 @@ static bool is_apr1(struct str hash)
 bool htpasswd_is_hash(struct str hash)
 {
 	struct str setting;
-	return is_bcrypt(hash) || is_sha1(hash) || is_apr1(hash) || sha512_crypt_is_hash(hash, &setting);
+	return is_bcrypt(hash) || is_sha1(hash) || is_apr1(hash) ||
+	       sha512_crypt_is_hash(hash, &setting);
 }
 
 static bool sha1_fits(struct str password, struct str hash)

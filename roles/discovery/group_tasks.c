@@ -41,8 +41,7 @@ static bool publishes(const dcos_ViewName *row)
 {
 	for (size_t i = 0; i < row->ports_count; i++) {
 		const dcos_ViewPort *p = &row->ports[i];
-		if (published_to(p) ||
-		    (p->vips_count > 0 && row->group_networks_count == 0))
+		if (published_to(p) || (p->vips_count > 0 && row->group_networks_count == 0))
 			return true;
 	}
 	return false;

@@ -23,6 +23,7 @@
 #include "net/linux/memlock.h"
 #include "net/linux/netlink.h"
 #include "net/linux/nft.h"
+#include "net/linux/uplink.h"
 #include "net/resolv.h"
 #include "net/sock.h"
 #include "roles/discovery/overlay.h"
@@ -211,7 +212,7 @@ static void check_mtu(const struct node *n, struct finding *f)
 		      "'%s' (%s) has an MTU of %u bytes: too small for overlay networks", name, n->ip, mtu);
 	else
 		found(f, CHECK_OK, "", "'%s' (%s) has an MTU of %u bytes; overlay networks get %u",
-		      name, n->ip, mtu, overlay_mtu(mtu, encrypted));
+		      name, n->ip, mtu, uplink_fit_mtu(overlay_mtu(mtu, encrypted)));
 }
 
 /* ---- ports ---- */

@@ -15,12 +15,12 @@ struct group_guard {
 	struct node *node;
 	struct group_tasks tasks;
 	struct nft_mirror mirror;
-	struct map nodes;     /* struct in_addr; one that has left may come back */
+	struct map nodes;      /* struct in_addr; one that has left may come back */
 	struct map public_ips; /* uint32_t of a node -> its public address, as a number */
 	struct entrances entrances;
 	struct map addresses; /* of the last plan */
 	struct loop_timer look;
-	struct nft_watch *watch; /* from this node's first container on */
+	struct nft_watch *watch;    /* from this node's first container on */
 	const struct vips *proxied; /* borrowed; of the last group_guard_settle */
 	bool changed, failed;
 	bool any_task; /* a row has changed, which may be a backend of a virtual IP */
@@ -70,7 +70,8 @@ void group_guard_range(struct group_guard *f, struct private_range range)
 void group_guard_entrances(struct group_guard *f, struct entrances all)
 {
 	const bool same = all.count == f->entrances.count &&
-		(all.count == 0 || memcmp(all.rows, f->entrances.rows, all.count * sizeof(*all.rows)) == 0);
+			  (all.count == 0 ||
+			   memcmp(all.rows, f->entrances.rows, all.count * sizeof(*all.rows)) == 0);
 	f->changed |= !same && map_count(&f->tasks.local) > 0;
 	free(f->entrances.rows);
 	f->entrances = all;

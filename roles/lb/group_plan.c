@@ -193,7 +193,8 @@ void group_plan(const struct group_tasks *g, struct nft_mirror *out, struct map 
 	}
 }
 
-void group_plan_entrance(const struct entrance *way, struct nft_mirror *out, struct map *out_addresses)
+void group_plan_entrance(const struct entrance *way, struct nft_mirror *out,
+			 struct map *out_addresses)
 {
 	const struct group_port asked = { .ip4 = way->asked4,
 					  .number = way->asked_port,

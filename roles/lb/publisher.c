@@ -202,9 +202,11 @@ static void publisher_on_left(void *arg, const struct vip_front *port)
 static uint32_t held_address(const struct publisher *p, const struct vip_front *port)
 {
 	for (size_t i = 0; i < p->addresses.count; i++) {
-		const struct vip_front at = { p->addresses.rows[i], port->port, port->udp }, socket = socket_of(p, &at);
+		const struct vip_front at = { p->addresses.rows[i], port->port, port->udp },
+				       socket = socket_of(p, &at);
 		const uint32_t ip4 = vip_front_ip4(&socket);
-		if (ip4 != 0 && ip4 != INADDR_LOOPBACK && is_at(port, &at.ip) && map_find(&p->held, key_of(&at)))
+		if (ip4 != 0 && ip4 != INADDR_LOOPBACK && is_at(port, &at.ip) &&
+		    map_find(&p->held, key_of(&at)))
 			return ip4;
 	}
 	return 0;
@@ -214,8 +216,12 @@ static uint32_t held_address(const struct publisher *p, const struct vip_front *
 static struct entrance entrance_of(const struct publisher *p, const struct vip *v)
 {
 	const struct vip_front port = vip_front(v);
-	struct entrance way = { .asked4 = v->ip4 == ALL_ADDRESSES ? 0 : v->ip4, .asked_port = v->port, .to_port = v->port, .udp = v->udp };
-	if (v->backend_count == 0 || v->ip4 >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET || (!v->udp && (v->port == 80 || v->port == 443)))
+	struct entrance way = { .asked4 = v->ip4 == ALL_ADDRESSES ? 0 : v->ip4,
+				.asked_port = v->port,
+				.to_port = v->port,
+				.udp = v->udp };
+	if (v->backend_count == 0 || v->ip4 >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET ||
+	    (!v->udp && (v->port == 80 || v->port == 443)))
 		return way;
 	if (v->ip4 == ALL_ADDRESSES || has_address(&p->addresses, &port.ip)) {
 		way.to4 = held_address(p, &port);
@@ -338,7 +344,8 @@ static dcos_ViewPort as_vips(struct arena *a, dcos_ViewPort port, struct str lab
 		if (other4 != 0 && is_for_own_node(&port, one.port)) {
 			if (one.ip4 != 0 && one.ip4 != other4)
 				continue;
-			one.ip4 = other4; /* this node opens nothing, but its tasks get an entrance */
+			one.ip4 =
+				other4; /* this node opens nothing, but its tasks get an entrance */
 		}
 		const struct in_addr in = { htonl(one.ip4 != 0 ? one.ip4 : ALL_ADDRESSES) };
 		port.vips[port.vips_count++] =
@@ -387,9 +394,8 @@ void publisher_put(struct publisher *p, struct str key, const dcos_ViewName *tas
 			continue;
 		if (row.ports_count == 0)
 			row.ports = arena_array(&a, dcos_ViewPort, task->ports_count);
-		row.ports[row.ports_count++] =
-			as_vips(&a, past_host_port(task, task->ports[i], is_local), str_of(label),
-				other4);
+		row.ports[row.ports_count++] = as_vips(
+			&a, past_host_port(task, task->ports[i], is_local), str_of(label), other4);
 	}
 	vips_put(&p->ports, key, row.ports_count > 0 ? &row : NULL);
 }

@@ -21,6 +21,7 @@
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/linux/netlink.h"
+#include "net/linux/uplink.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/discovery/overlay.h"
@@ -248,7 +249,7 @@ static int tell_agent(const struct tunnel *t, struct err *e)
 	return write_network(t, dir, t->networks->six.name, overlay_subnet_of6(&t->networks[0], number), subnet6, e);
 }
 
-/* Return the containers' MTU: that of the node's interface less the tunnel's headers. */
+/* Return the containers' MTU: that of the node's interface less the tunnel's headers, or the uplink's. */
 static uint32_t find_mtu(const struct tunnel *t)
 {
 	char name[IFNAMSIZ];
@@ -259,7 +260,7 @@ static uint32_t find_mtu(const struct tunnel *t)
 	uint32_t inside = overlay_mtu(mtu, t->encrypted);
 	if (inside == 0)
 		LOG(WARN, "the MTU between nodes is too small for overlay networks", "interface=%s bytes=%u", name, mtu);
-	return inside == 0 ? OVERLAY_MTU : inside;
+	return inside == 0 ? OVERLAY_MTU : uplink_fit_mtu(inside);
 }
 
 /* ---- the tunnel ---- */

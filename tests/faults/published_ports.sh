@@ -148,7 +148,15 @@ END
 test_an_app_in_the_hosts_network_sees_no_node_also_without_the_tunnel() {
 	on s1 dcos apply --wait -f - <<END
 id: /hosted
-cmd: exec systemd-socket-activate --listen $S1:\$PORT0 --accept --inetd printenv REMOTE_ADDR
+args:
+  - python3
+  - -c
+  - |
+    import os, socket
+    server = socket.create_server(("$S1", int(os.environ["PORT0"])))
+    while True:
+        with server.accept()[0] as client:
+            client.send(client.getpeername()[0].encode())
 constraints: [[hostname, IS, $S1]]
 portDefinitions: [{port: 0, publish: ["8090"]}]
 END

@@ -217,11 +217,10 @@ static int apply_basicauth(const struct traefik_middleware *m, struct err *e)
 		struct str hash = user;
 		const struct str name = str_cut(&hash, ':');
 		if (name.len == 0 || !hash.p || !htpasswd_is_hash(hash))
-			return err_set(
-				e, E_INVALID,
-				"user %zu has no valid password hash; "
-				"make one with `htpasswd -nB NAME`, and write each $ as $$",
-				count + 1);
+			return err_set(e, E_INVALID,
+				       "user %zu has no valid password hash; "
+				       "make one with `htpasswd -nB NAME`, and write each $ as $$",
+				       count + 1);
 		buf_printf(&users, "%s" STR_FMT, count > 0 ? "," : "", STR_ARG(user));
 	}
 	if (count == 0 || count > LIMIT_EDGE_USERS)

@@ -217,7 +217,8 @@ static void begin_published_rule(struct nft *t, const char *chain, enum node_add
 		if_in_set(t, TARGET, GROUP_NODES);
 		return;
 	}
-	if_range(t, TARGET, NFT_CMP_NEQ, (struct rules_network){ VIP_NAMED_FIRST, VIP_NAMED_PREFIX });
+	if_range(t, TARGET, NFT_CMP_NEQ,
+		 (struct rules_network){ VIP_NAMED_FIRST, VIP_NAMED_PREFIX });
 	if_range(t, TARGET, NFT_CMP_NEQ, name_servers);
 	nft_daddr_type(t, NFT_REG_1);
 	nft_cmp(t, NFT_CMP_EQ, NFT_REG_1, &(uint32_t){ RTN_LOCAL }, sizeof(uint32_t));

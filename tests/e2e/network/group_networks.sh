@@ -17,7 +17,7 @@ app() { # ID AGENT NETWORKS [FIELDS]
 add() { app "$@" | dcos marathon app add --wait; }
 ports() { echo "{container: {type: \"MESOS\", portMappings: [$1]}}"; }
 address() { dcos task exec "$1" getent ahostsv4 "$2" | awk '/STREAM/ { print $1 }'; }
-first_agent() { dcos-node status --json --state-dir "$WORK/state" | jq '.processes[] | select(.node == "a1" and .role == "agent").pid'; }
+pid_of() { dcos-node status --json --state-dir "$WORK/state" | jq ".processes[] | select(.node == \"$1\" and .role == \"$2\").pid"; }
 pid_in() { lsns -n -o NS,PID -t net | awk -v ns="$(dcos task exec "$1" stat -Lc %i /proc/self/ns/net)" '$1 == ns { print $2 }'; }
 has_file() { dcos task exec "$1" cat "$2" | grep -- "$3"; }
 
@@ -112,7 +112,7 @@ while True:
 }
 
 test_without_the_rules_a_member_reaches_nobody() {
-	agent=$(first_agent)
+	agent=$(pid_of a1 agent)
 	member=$(pid_in shop_proxy)
 	targets=("$(ip_of /shop/web):7000" "$(ip_of /plain):7000" 192.168.65.111:1050)
 	connects() { nsenter -n -t "$member" socat -u /dev/null "TCP4:$1,connect-timeout=0.5"; }
@@ -144,7 +144,7 @@ test_a_created_network_outlasts_its_members_and_can_be_internal() {
 
 test_the_outside_has_sites_on_floating_addresses_but_no_foreign_containers() {
 	add /shop/crawler 1 '{name: "/shop/front", labels: {reach: "outside"}}'
-	ip link add foreign type veth peer docker0 netns "$(first_agent)"
+	ip link add foreign type veth peer docker0 netns "$(pid_of a1 agent)"
 	ip address add 172.17.0.2/24 dev foreign
 	ip link set foreign up
 	in_node a1 ip -b - <<-END
@@ -244,13 +244,21 @@ test_with_host_ports_from_no_container_can_be_routed_to() {
 	connects() { socat -u /dev/null "TCP4:$1,connect-timeout=0.7"; }
 	eventually 5 connects "$(ip_of /plain):7000"
 	echo 'host-ports-from = 0.0.0.0/0' >"$WORK/agent.conf"
-	kill -9 "$(first_agent)"
+	kill -9 "$(pid_of a1 agent)"
 	is_guarded() { in_node a1 nft list table ip6 dcos-forward | grep '"m-\*" drop'; }
 	eventually 10 is_guarded
 	not connects "$(ip_of /plain):7000"
 	not connects "$(ip_of /shop/web):7000"
 	eventually 5 connects 192.168.65.111:7100
 	asks bank_db "$(ip_of /plain):7000" ^/plain
+}
+
+test_packets_fit_an_uplink_that_is_thinner_than_the_nodes_network() {
+	printf '%s\n' 'link add thin mtu 1400 up type bridge' 'route replace default dev thin' | in_node a2 ip -b -
+	kill -9 "$(pid_of a2 lb)"
+	eventually 10 grep '"mtu":1400' "$WORK/state/a2/networks/dcos.groups.conflist"
+	add /shop/thin 2 '{name: "/shop/back"}'
+	dcos task exec shop_thin ip route | grep '^default.*mtu 1400'
 }
 
 test_a_wrong_definition_is_refused_with_its_cause() {
