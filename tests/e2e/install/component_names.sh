@@ -15,6 +15,7 @@ test_each_name_leads_to_the_unit_that_contains_the_component() {
 	server s1
 	on s1 dcos-node install server "${LOCAL[@]}"
 	for name in marathon:mesos-master exhibitor:mesos-master adminrouter:mesos-master \
+		adminrouter-reload:mesos-master signal:mesos-master rexray:mesos-slave networking_api:minuteman \
 		spartan:mesos-dns navstar:minuteman 3dt:log adminrouter-agent:mesos-slave; do
 		on s1 systemctl status "dcos-${name%:*}" >"$WORK/said"
 		grep -F "dcos-${name#*:}.service - DC/OS" "$WORK/said"
