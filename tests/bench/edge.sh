@@ -48,6 +48,7 @@ nginx front
 "$P/usr/sbin/haproxy" -f "$WORK/haproxy.cfg" >"$WORK/haproxy.log" 2>&1 &
 haproxy_pid=$!
 python3 tests/data/edge-lb.py 62080 &
+feed_pid=$!
 dcos-node lb --edge --group external --lb-url http://127.0.0.1:62080 2>"$WORK/edge.log" &
 edge_pid=$(eventually 10 pgrep -P $!)        # its worker
 fed() {
@@ -101,6 +102,5 @@ END
 coproc IDLE { python3 "$WORK/idle.py"; }
 read -r _ <&"${IDLE[0]}"
 figure 'edge: memory of an idle connection' "$((($(rss_kb $edge_pid) - before) * 1024 / 2000))" B - - '<= 8192'
-kill $edge_pid $haproxy_pid "$(cat "$WORK/front.pid")" "$(cat "$WORK/servers.pid")" %python3 "$IDLE_PID" 2>/dev/null
-pkill -f edge-lb.py
+kill $edge_pid $haproxy_pid "$(cat "$WORK/front.pid")" "$(cat "$WORK/servers.pid")" $feed_pid "$IDLE_PID" 2>/dev/null
 wait
