@@ -19,8 +19,12 @@ $(D)/servers/%/index.json: | $(D)/.packages-test
 	$(Q)ADD=$(wildcard tests/production/$*) CONFIG=$(wildcard tests/production/$*.json) dist/scripts/debian-image $(@D).tar $*:1 $($*_IMAGE)
 	$(Q)skopeo copy --quiet --dest-compress-level 1 docker-archive:$(@D).tar oci:$(@D):1 && rm $(@D).tar
 
+$(D)/servers/guests: | $(D)/.packages-servers
+	@$(call say,FETCH,Podman and libvirt)
+	$(Q)dist/scripts/debian-unpack $@ trixie podman runc aardvark-dns libvirt-daemon libvirt-daemon-config-network libvirt-clients
+
 test-long: $(SERVER_ROOT)
-test-faults: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json
+test-faults: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json $(D)/servers/guests
 bench bench-published_port bench-stepping_aside: $(SERVER_IMAGES)
 test-slow: $(SERVER_IMAGES) $(D)/servers/frameworks/index.json
 
