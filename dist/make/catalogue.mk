@@ -46,6 +46,6 @@ bench bench-package_starts: $(SERVICE_IMAGES)
 
 ##@ Test
 test-services: all $(SERVICE_IMAGES) $(SERVICES)/sshd $(D)/servers/root $(D)/.packages-test ## DC/OS' workshop on servers, and each kind of package at work
-	$(Q)E2E_SECONDS=$${E2E_SECONDS:-2400} tests/run $(patsubst %,tests/services/%.sh,ci on_servers streams workshop_servers)
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-2400} tests/run $(patsubst %,tests/services/%.sh,backups ci on_servers streams workshop_servers)
 test-deep: test-services
 .PHONY: test-services

@@ -52,6 +52,12 @@ test_buildbot_shows_nothing_without_its_password_and_no_password_in_a_log() {
 	for step in git test; do buildbot "builds/1/steps/$step/logs/stdio/raw"; done >"$WORK/logs"
 	grep 'install answer.in' "$WORK/logs"
 	not grep -F -e "$(dcos security secrets get shop/git-reader | grep -oE '[0-9a-f]{40}')" -e %41 -e %2541 "$WORK/logs"
+	key=$(dcos security secrets get shop/buildbot-key)
+	not grep -F "$key" "$WORK/logs"
+	needs_login "http://admin:$key@buildbot:8010/"
+	dcos task exec /shop/worker cat /proc/self/environ >"$WORK/environment"
+	grep -aqF "$key" "$WORK/environment"
+	not grep -aF -e %41 -e %2541 "$WORK/environment"
 }
 
 test_a_backup_brings_back_packages_and_builds() {
@@ -68,6 +74,14 @@ test_a_backup_brings_back_packages_and_builds() {
 	client 'git -C app reset --hard HEAD~'
 	push_answer 42
 	eventually 60 results_are '[0, 2, 0]'
+}
+
+test_old_logs_are_deleted_and_their_results_stay() {
+	has_no_log() { buildbot builds/1/steps/test/logs | jq -e '.logs[0].type == "d"'; }
+	not has_no_log
+	dcos package update --app-id /shop/buildbot --options '{"buildbot": {"log_days": 0.00005}}' buildbot
+	eventually 60 has_no_log
+	results_are '[0, 2, 0]'
 }
 
 run_tests

@@ -51,6 +51,14 @@ test_a_service_finds_packages_by_short_names_and_needs_their_passwords() {
 	client 'exec 3<>/dev/tcp/queue/4222; printf "CONNECT {}\r\n" >&3; cat <&3' | grep 'Authorization Violation'
 }
 
+test_a_service_cannot_add_lines_by_syslog() {
+	local address
+	address=$(dcos marathon app show /shop/logs | jq -r '.tasks[0].ipAddresses[0].ipAddress')
+	on s1 bash -c ": >/dev/tcp/$address/5514"
+	needs_login "http://$address:9428/select/logsql/query"
+	not client "timeout 2 bash -c ': >/dev/tcp/$address/5514'"
+}
+
 test_the_lines_of_a_task_arrive_also_from_a_time_without_the_collector() {
 	say 'order 4711 failed'
 	eventually 20 logs 'app_name:shop_client "order 4711"' '.[0]._msg == "order 4711 failed"'

@@ -61,7 +61,8 @@ static void reply_installed(struct http_req *r, const struct install *in, yyjson
 		notes = arena_printf(&r->arena, "%s%s%s", notes ? notes : "", notes ? "\n" : "",
 				     password_hint(r, &in->password));
 	if (in->url.name)
-		notes = arena_printf(&r->arena, "%s\nApps of its group find address and login in the secret %s", notes ? notes : "", in->url.name);
+		notes = arena_printf(&r->arena, "%s\nApps of its group find %s in the secret %s", notes ? notes : "",
+				     in->password.secret ? "address and login" : "its address", in->url.name);
 	jw_obj(&w, NULL);
 	jw_str(&w, "packageName", in->package->name);
 	jw_str(&w, "packageVersion", in->package->version);

@@ -138,6 +138,9 @@ struct password password_of(struct http_req *r, const struct render_wish *wish)
 	const char *own = secret ? own_secret(a, wish) : NULL;
 	if (!own || path_fault(app_path(a, wish)))       /* Marathon refuses the app */
 		return p;
+	const char *key = arena_printf(a, "%s-key", without_slash(app_path(a, wish)));
+	if (json_bool(wish->package->definition, "data.workerKey", false) && !secret_exists(r->arg, key))
+		p.key = key;
 
 	const char *advice = arena_printf(a, "For a generated password that only this app can read, "
 					  "install it with --options='{\"%s\": {\"%s\": \"%s\"}}'",
@@ -172,6 +175,7 @@ const char *password_hint(struct http_req *r, const struct password *p)
 
 struct creation {                        /* in the request's arena */
 	const char *secret;
+	struct password rest;            /* what remains after it */
 	void (*then)(struct http_req *r, void *arg);
 	void *arg;
 };
@@ -180,7 +184,7 @@ static void on_created(struct http_req *r, void *arg, const struct marathon_answ
 {
 	const struct creation *c = arg;
 	if (a->status == 201 || a->status == 409)        /* 409: a concurrent request created it */
-		c->then(r, c->arg);
+		password_create(r, &c->rest, c->then, c->arg);
 	else if (a->status == 403)
 		ask_fail(r, COSMOS_FORBIDDEN, NULL,
 			 "You may not create the secret [%s] for the password. Ask for the "
@@ -197,16 +201,17 @@ void password_create(struct http_req *r, const struct password *p,
 	AUTO_BUF struct buf path = BUF_INIT;
 	uint8_t random[PASSWORD_BYTES];
 	char text[2 * PASSWORD_BYTES + 1];
-	if (!p->generate) {
+	if (!p->generate && !p->key) {
 		then(r, arg);
 		return;
 	}
 	struct creation *c = arena_new(&r->arena, struct creation);
-	*c = (struct creation){ .secret = p->secret, .then = then, .arg = arg };
+	*c = (struct creation){ .secret = p->generate ? p->secret : p->key, .then = then, .arg = arg };
+	c->rest.key = p->generate ? p->key : NULL;
 	rnd_bytes(random, sizeof(random));
 	hex_encode(random, sizeof(random), text);
 	buf_puts(&path, "/secrets/v1/secret/default/");
-	url_encode_path(&path, str_of(p->secret));
+	url_encode_path(&path, str_of(c->secret));
 	const char *body = arena_printf(&r->arena, "{\"value\":\"%s\"}", text);
 	adminrouter_ask(r, PUT, buf_cstr(&path), str_of(body), on_created, c);
 }

@@ -13,6 +13,9 @@
  * Only the app APP may use the secret APP/password. Cosmos creates it with a random value if the
  * option names it and it does not exist. Cosmos never changes or deletes a secret. The chosen name
  * is stored with the user's options, so that updates keep it.
+ *
+ * With `data.workerKey` in its package.json, a package also gets the random secret APP-key, which
+ * its group can read. Workers that run foreign code log in with that, and never see the password.
  */
 #pragma once
 
@@ -21,6 +24,7 @@
 struct password {                        /* strings are in the request's arena */
 	const char *secret;              /* NULL: the app has no password */
 	bool generate;                   /* password_create has to create the secret */
+	const char *key;                 /* the workers' secret if that has to be created too, or NULL */
 	const char *missing;             /* a warning that the user has to create it, or NULL */
 	const char *risk;                /* a warning that other apps can log in, or NULL */
 };
