@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A second copy of MariaDB: its age, and its cost beside the same database unprotected. Then the pause of a backup.
 # DURATION is of each measurement, and SIZES_MB are those of the backups.
+# ONLY=backups measures only those, without a copy on a second node, in half the room.
 . tests/lib/e2e.sh
 . tests/lib/bench.sh
 . tests/lib/volumes.sh
@@ -68,10 +69,10 @@ measure_backup() { # MB
 	local files from
 	files=$(files_of /mariadb)
 	while [ "$(du -sm "$files/" | cut -f1)" -lt "$1" ]; do
-		head -c 128M /dev/urandom >>"$files/filler"
+		cat "$WORK/noise" >>"$files/filler"
 		sync "$files/filler"
 	done
-	eventually 200 copy_is_after /mariadb "${EPOCHREALTIME/./}"
+	[ "${ONLY:-}" = backups ] || eventually 200 copy_is_after /mariadb "${EPOCHREALTIME/./}"
 	from=$(acknowledged mariadb)
 	dcos backup create >&2
 	database_writes mariadb >&2
@@ -83,7 +84,8 @@ measure_backup() { # MB
 	set -e
 	shopt -s inherit_errexit
 	start_database
-	measure_copy
+	if [ "${ONLY:-}" = backups ]; then dcos volume protect --yes --no-standby /mariadb >&2; else measure_copy; fi
+	head -c 128M /dev/urandom >"$WORK/noise"
 	echo 'several words' >"$WORK/pass"
 	dcos backup schedule --store "a2:$WORK/store" --passphrase-file "$WORK/pass" >&2
 	for size in $SIZES_MB; do measure_backup "$size"; done

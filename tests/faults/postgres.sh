@@ -37,6 +37,7 @@ test_commits_go_on_although_clients_have_taken_all_connections() {
 	lost=$(standby_node)
 	stop_buyer
 	: >"$WORK/crowd"
+	trap 'echo >>"$WORK/crowd"' EXIT # or a failure would leave the clients spinning
 	# shellcheck disable=SC2046
 	kill -STOP $(keepers)
 	cut_off "$lost"
@@ -45,8 +46,7 @@ test_commits_go_on_although_clients_have_taken_all_connections() {
 	done
 	eventually 10 refused 'too many clients' sql 'SELECT 1'
 	sql_sessions() { pgrep -f '^postgres: shop postgres .local'; }
-	# shellcheck disable=SC2046
-	kill $(sql_sessions)
+	{ sql_sessions || :; } | xargs -r kill # they end anyway once the leader gives its keepers up
 	eventually 10 not sql_sessions
 	eventually 10 refused 'too many clients' sql 'SELECT 1'
 	# shellcheck disable=SC2046
