@@ -99,11 +99,11 @@ test_an_asynchronous_standby_takes_over_only_by_command() {
 test_the_log_is_kept_from_the_oldest_scheduled_backup_on() {
 	eventually 40 copy_is LOG FOLLOWING /postgresql
 	histories=("$WORK"/store/log-*/*)
-	[ ${#histories[@]} = 2 ]
-	first=$(find "${histories[1]}" -name '0*' ! -name '*.history' | sort | head -1)
+	[ ${#histories[@]} = 3 ] # the gap and the takeover have each begun one
+	first=$(find "${histories[2]}" -name '0*' ! -name '*.history' | sort | head -1)
 	sql 'INSERT INTO orders VALUES (5); SELECT pg_switch_wal()'
 	dcos backup schedule --cron '* * * * *' --keep 1
-	eventually 40 test ! -e "${histories[0]}" -a ! -e "$first"
+	eventually 40 test ! -e "${histories[0]}" -a ! -e "${histories[1]}" -a ! -e "$first"
 	dcos backup schedule --cron '0 3 * * *'
 	sql 'INSERT INTO orders VALUES (6)'
 	eventually 20 dcos backup restore --yes /postgresql --at latest
