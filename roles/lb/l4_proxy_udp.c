@@ -20,9 +20,10 @@
 struct udp_flow {
 	struct list link;                /* least recently used first */
 	struct udp_relay *relay;
-	struct sock_addr client;
+	struct sock_addr client, to;
 	struct vip_backend backend;
-	int fd;                          /* connected to the backend */
+	uint32_t alias4;                 /* the backend may also answer from this address; 0: no */
+	int fd;                          /* connected to the backend, unless that has an alias */
 	struct loop_fd *watch;
 	int64_t used_us;
 };
@@ -78,6 +79,12 @@ static void relay_on_idle(struct loop_timer *t)
 		loop_timer_start_lazy(r->loop, t, LOOK_US, relay_on_idle);
 }
 
+static bool is_backend(const struct udp_flow *f, const struct sock_addr *sender)
+{
+	const uint32_t ip4 = sock_addr_ip4(sender);
+	return sock_addr_port(sender) == f->backend.port && (ip4 == f->backend.ip4 || ip4 == f->alias4);
+}
+
 /* Backend to client. */
 static void flow_ready(struct loop_fd *watch, int events)
 {
@@ -85,22 +92,28 @@ static void flow_ready(struct loop_fd *watch, int events)
 	struct udp_relay *r = f->relay;
 	(void)events;
 	for (int i = 0; i < PER_TURN; i++) {
-		ssize_t n = recv(f->fd, r->datagram, sizeof(r->datagram), 0);
+		struct sock_addr sender = { .len = sizeof(sender.storage) };
+		ssize_t n = recvfrom(f->fd, r->datagram, sizeof(r->datagram), 0, &sender.sa, &sender.len);
 		if (n < 0)
 			return;            /* drained, or refused; the client gets no reply */
+		if (f->alias4 != 0 && !is_backend(f, &sender))
+			continue;
 		flow_used(f);
 		(void)sendto(r->fd, r->datagram, (size_t)n, 0, &f->client.sa, f->client.len);
 	}
 }
 
-static int connect_to(const struct udp_relay *r, const struct sock_addr *client, struct l4_addr backend)
+/* Returns the socket of a flow that has its client and backend, or -1. */
+static int flow_open(struct udp_flow *f)
 {
-	const struct sock_addr to = l4_addr_sock(&backend);
-	const uint32_t from4 = tunnel_visitor_source(r->visitors, client, sock_addr_ip4(&to));
-	AUTO_FD int fd = socket(to.sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const struct l4_addr backend = l4_addr_of(&f->backend, f->client.sa.sa_family == AF_INET6);
+	f->to = l4_addr_sock(&backend);
+	const uint32_t from4 = tunnel_visitor_source(f->relay->visitors, &f->client, sock_addr_ip4(&f->to));
+	AUTO_FD int fd = socket(f->to.sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0 || (from4 != 0 && sock_bind_source(fd, from4, &(struct err){ 0 }) != 0))
 		return -1;
-	return connect(fd, &to.sa, to.len) == 0 ? MOVE_FD(fd) : -1;
+	f->alias4 = from4 != 0 ? tunnel_reply_source(f->relay->visitors, f->backend.ip4) : 0;
+	return f->alias4 != 0 || connect(fd, &f->to.sa, f->to.len) == 0 ? MOVE_FD(fd) : -1;
 }
 
 /* Create a flow, evicting the least recently used one at the limit. Returns NULL on failure. */
@@ -114,12 +127,14 @@ static struct udp_flow *flow_new(struct udp_relay *r, const struct sock_addr *cl
 	struct vip_backend backend = r->backends[draw % r->backend_count];
 	if (!l4_reach_allows(r->reach, client, backend.ip4))
 		return NULL;
-	int fd = connect_to(r, client, l4_addr_of(&backend, client->sa.sa_family == AF_INET6));
-	if (fd < 0)
-		return NULL;
 	struct udp_flow *f = xcalloc(1, sizeof(*f));
-	*f = (struct udp_flow){ .relay = r, .client = *client, .backend = backend, .fd = fd };
-	f->watch = loop_fd_new(r->loop, fd, LOOP_READ, flow_ready, f);
+	*f = (struct udp_flow){ .relay = r, .client = *client, .backend = backend };
+	f->fd = flow_open(f);
+	if (f->fd < 0) {
+		free(f);
+		return NULL;
+	}
+	f->watch = loop_fd_new(r->loop, f->fd, LOOP_READ, flow_ready, f);
 	list_push(&r->flows, &f->link);
 	(void)map_put(&r->by_client, client_key(client), f);
 	(*r->flow_count)++;
@@ -144,7 +159,7 @@ static void relay_ready(struct loop_fd *watch, int events)
 		if (!f)
 			continue;
 		flow_used(f);
-		(void)send(f->fd, r->datagram, (size_t)n, 0);      /* UDP may be lost */
+		(void)sendto(f->fd, r->datagram, (size_t)n, 0, f->alias4 != 0 ? &f->to.sa : NULL, f->to.len);      /* UDP may be lost */
 	}
 }
 

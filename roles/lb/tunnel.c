@@ -128,10 +128,13 @@ static uint32_t visitor_address(const struct tunnel *t)
 	return t->marks_all_visitors ? NAME_SERVER : 0;
 }
 
-static bool is_node(const struct tunnel *t, uint32_t ip4)
+uint32_t tunnel_reply_source(const struct tunnel *t, uint32_t node4)
 {
 	char ip[INET_ADDRSTRLEN];
-	return ip4 == t->node->ip4 || map_find_c(&t->peers, ip_text(ip4, ip));
+	if (node4 == t->node->ip4)
+		return visitor_address(t);
+	const struct tunnel_peer *p = map_find_c(&t->peers, ip_text(node4, ip));
+	return p ? overlay_tunnel_ip(p->number) : 0;
 }
 
 uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t backend4)
@@ -143,7 +146,7 @@ uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *c
 	bool replies_by_node = cni_bridge_has(backend4);
 	for (size_t i = 0; i < t->routed_count; i++)
 		replies_by_node |= overlay_has(&t->networks[i], backend4);
-	return replies_by_node || (t->marks_all_visitors && is_node(t, backend4)) ? visitor_address(t) : 0;
+	return replies_by_node || (t->marks_all_visitors && tunnel_reply_source(t, backend4) != 0) ? visitor_address(t) : 0;
 }
 
 struct visitor_source tunnel_edge_source(const struct tunnel *t)

@@ -26,5 +26,7 @@ bool tunnel_has_ip6(const struct tunnel *t);                           /* this n
 uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *client, uint32_t backend4);
 /* The same for edges: the address for containers in the private range; all zeros without one. NULL ok. */
 struct visitor_source tunnel_edge_source(const struct tunnel *t);
+/* The address from which a UDP socket on all addresses of that node answers visitors; 0: it is no node. */
+uint32_t tunnel_reply_source(const struct tunnel *t, uint32_t node4);
 /* Get the networks that must be kept apart, and return their number. They last as long as t. */
 size_t tunnel_isolated(const struct tunnel *t, const struct overlay_network **out);
