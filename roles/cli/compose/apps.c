@@ -17,7 +17,7 @@ static int restart_one(struct project *p, const char *service, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	yyjson_val *app = project_app(p, service);
-	bool forces = p->cli->flags.force || json_bool(app, "stuck", false);
+	bool forces = p->cli->flags.force || members_is_held_up(p->to.apps, app);
 	AUTO_FREE char *path = marathon_path("/v2/apps", json_str(app, "id", ""),
 					     forces ? "/restart?force=true" : "/restart");
 	printf("Restarting %s\n", service);
@@ -26,8 +26,10 @@ static int restart_one(struct project *p, const char *service, struct err *e)
 		       : wait_for(p->cli, &a, false, e);
 }
 
+/* As in Docker, a service that was unhealthy before keeps no other one from its restart. */
 int project_restart(struct project *p, const struct dom *services, struct err *e)
 {
+	struct err last = { 0 };
 	struct dom *running = dom_new(services->arena, DOM_LIST);
 	yyjson_val *app;
 	size_t i, n;
@@ -36,10 +38,20 @@ int project_restart(struct project *p, const struct dom *services, struct err *e
 			dom_put_text(running, NULL, project_service_of(p, app));
 	dom_each(members_restart_order(p->services, running, services, NULL,
 				       !p->cli->flags.compose.no_deps),
-		 service)
-		if (!p->cli->interrupted && restart_one(p, service->text, e) != 0)
-			return e->code;
-	return 0;
+		 service) {
+		const bool was_unhealthy =
+			json_int(project_app(p, service->text), "tasksUnhealthy", 0) > 0 ||
+			json_bool(project_app(p, service->text), "stuck", false);
+		struct err why = { 0 };
+		if (p->cli->interrupted || restart_one(p, service->text, &why) == 0)
+			continue;
+		if (last.code != 0)
+			(void)fprintf(stderr, "%s\n", last.text);
+		last = why;
+		if (!was_unhealthy)
+			break;
+	}
+	return last.code != 0 ? err_set(e, last.code, "%s", last.text) : 0;
 }
 
 static bool is_of_set(struct project *p, yyjson_val *app)

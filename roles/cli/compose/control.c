@@ -196,6 +196,8 @@ static int scale(struct project *p, const struct dom *ids, bool on, struct err *
 		double instances = dom_number(service, "scale",
 					      dom_number(service, "deploy.replicas", released));
 		struct dom *change = dom_open(changes, NULL, DOM_MAP);
+		if (on && members_is_held_up(p->to.apps, compose_find_app(&p->to, id->text)))
+			path = MARATHON "/v2/apps?force=true";
 		dom_put_text(change, "id", id->text);
 		dom_put_number(change, "instances", on ? instances : 0);
 	}

@@ -15,6 +15,18 @@ bool members_is_one_off(yyjson_val *app)
 	return json_at(app, "labels." COMPOSE_RUN_LABEL);
 }
 
+bool members_is_held_up(yyjson_val *apps, yyjson_val *app)
+{
+	const char *deployment = json_str(app, "deployments.0.id", NULL);
+	bool is_stuck = json_bool(app, "stuck", false);
+	yyjson_val *other;
+	size_t i, n;
+	yyjson_arr_foreach(deployment ? apps : NULL, i, n, other)
+		is_stuck |= json_bool(other, "stuck", false) &&
+			    cstr_eq(json_str(other, "deployments.0.id", ""), deployment);
+	return is_stuck;
+}
+
 bool members_is_scheduled(yyjson_val *app)
 {
 	return json_at(app, "labels." COMPOSE_SCHEDULE_LABEL);

@@ -25,3 +25,5 @@ struct dom *members_restart_order(const struct dom *services, const struct dom *
 /* Lists the volumes that `down --volumes` removes with this service of the model. */
 struct dom *members_own_volumes(struct compose *c, const struct compose_target *to,
 				const struct dom *service);
+/* Whether the app, or one of `apps` in its deployment, is stuck. That lock would never end. */
+bool members_is_held_up(yyjson_val *apps, yyjson_val *app);

@@ -74,7 +74,7 @@ static void add_restarts(struct release_plan *p, const struct dom *wanted,
 				       updated, !plan_asks(p, "noDeps")),
 		 service) {
 		app = plan_app_of(p, service->text);
-		bool forces = plan_asks(p, "force") || json_bool(app, "stuck", false);
+		bool forces = plan_asks(p, "force") || members_is_held_up(p->to.apps, app);
 		const char *rest = forces ? "/restart?force=true" : "/restart?force=false";
 		dom_put_text(add_step(p, "POST", path_of(p, "apps", app, rest)), "restarts",
 			     json_str(app, "id", ""));

@@ -40,6 +40,7 @@ static const struct wording_pair phrases[] = {
 	{ "without the field networks",             "without network_mode and x-dcos.reach" },
 	{ "publish takes port",                     "'ports' takes port" },
 	{ "a domain, and in Compose `expose`",      "a domain" },
+	{ "remove the app and that volume first",   "run `dcos compose rm -fsv SERVICE` first" },
 	{ "set runOnce",                            "use service_completed_successfully" },
 	{ "App is locked by",                       "The service is locked by" },
 };

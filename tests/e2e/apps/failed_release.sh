@@ -100,10 +100,13 @@ END
 
 test_a_check_blocks_an_update_only_if_it_could_pass_before() {
 	project stale <<<'services: {app: {image: $BOX, init: true, environment: [V], healthcheck: {test: $CHECK, interval: 1s, retries: 1}}}'
+	echo 'services: {sibling: {image: $BOX, init: true, healthcheck: {test: "true"}}}' >compose.override.yaml
 	CHECK=false V=1 refused 'does not come up' up
+	CHECK=false V=1 up --force-recreate sibling
 	CHECK=false V=2 refused 'status 1' up
 	dcos compose -p stale down
 	CHECK=curl V=1 refused 'curl: not found' up
+	dcos compose -p stale restart sibling # the stuck deployment has locked it too
 	CHECK=curl V=2 up
 	said 'Done.*1 unhealthy'
 	CHECK=true V=3 up

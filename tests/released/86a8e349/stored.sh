@@ -115,6 +115,7 @@ test_the_client_of_the_release_deploys_on_these_masters_and_can_be_undone() {
 }
 
 test_the_client_of_the_release_cannot_deploy_a_clone() {
+	notes_up
 	dcos compose clone notes staging
 	COMPOSE_PROJECT_NAME=staging refused 'is a clone' notes_up "$RELEASED"
 }

@@ -21,6 +21,8 @@ TEST(compose_wording, apps_and_tasks_are_named_as_in_the_file)
 	says("new instance " TASK " failed", "new instance of my_db failed");
 	says("has to become healthy: " TASK ": no check", "has to become healthy: no check");
 	says("for an offer: 1 of 2 agents have room", "for a node: 1 of 2 nodes have room");
+	says("and remove the app and that volume first",
+	     "and run `dcos compose rm -fsv SERVICE` first");
 	says("see `dcos task log --completed " TASK "`", "see `dcos compose logs`");
 }
 
