@@ -46,8 +46,10 @@ class Difference:
         is_in_tmpfs = self.subject.endswith(" /scratch/mine")
         return (self.subject == "not restarted" or is_in_tmpfs) and not self.dcos
 
-    def pairs(self):
-        return zip(self.docker or [], self.dcos or [], strict=False)
+    def holds_for_each(self, test):
+        """Whether both sides have a value for each instance, and each pair passes."""
+        is_paired = self.docker and self.dcos and len(self.docker) == len(self.dcos)
+        return is_paired and all(map(test, self.docker, self.dcos))
 
 
 @dataclass
@@ -58,14 +60,18 @@ class Row:
 
 
 def lacks_raw_sockets(d):
-    return d.subject == "capabilities" and all(
-        int(theirs, 16) & ~NET_RAW == int(ours, 16) for theirs, ours in d.pairs()
+    return d.subject == "capabilities" and d.holds_for_each(
+        lambda theirs, ours: int(theirs, 16) & ~NET_RAW == int(ours, 16)
     )
 
 
 def has_executors_memory(d):
-    return d.subject == "memory" and all(
-        theirs.isdigit() and str(int(theirs) + EXECUTOR_BYTES) == ours for theirs, ours in d.pairs()
+    """On a machine with cgroup v1, the twin's Docker discards the limit; the file's then counts."""
+    if d.subject == "memory" and d.docker is None:
+        megabytes = int(d.twin.project.services[d.service].get("mem_limit", "0m")[:-1])
+        return megabytes and set(d.dcos) == {str((megabytes << 20) + EXECUTOR_BYTES)}
+    return d.subject == "memory" and d.holds_for_each(
+        lambda theirs, ours: theirs.isdigit() and str(int(theirs) + EXECUTOR_BYTES) == ours
     )
 
 
@@ -80,6 +86,8 @@ def is_stale(d, name):
 def fails_for_check(d):
     """An update of a running service is no such case: a check that has failed before blocks none."""
     stale = [name for name in d.twin.project.servers() if is_stale(d, name)]
+    if d.service == "restart" and (named := d.twin.history[-1].split()[1:]):
+        stale = set(stale) & set(named)
     is_update = d.just_followed("edit release") and set(stale) <= set(d.twin.running)
     return (
         (d.observer, d.docker, d.dcos) == ("command", "success", "failure")
@@ -94,10 +102,14 @@ def closes_port(d):
 
 
 def is_given_to_user(d):
-    """Under Docker, only root may write to the twin's ./data."""
-    return (
-        d.observer == "program" and " /data" in d.subject and d.twin.project.runs_as_user(d.service)
-    )
+    """Under Docker, only root may write to the twin's ./data. A sibling of root sees the new owner."""
+    project = d.twin.project
+    users = [
+        n for n in project.servers() if project.runs_as_user(n) and project.mounts(n, "relative")
+    ]
+    if d.observer != "program" or " /data" not in d.subject:
+        return False
+    return d.service in users or (users and d.subject.startswith("owner "))
 
 
 def is_secret_of_user(d):
@@ -133,6 +145,13 @@ def restarts_for_files(d):
         and d.just_followed("edit configuration")
         and d.twin.project.mounts(d.service, "configuration")
     )
+
+
+def loses_copied_files(d):
+    """The step `copy` cannot always remove its files, as from a container without capabilities."""
+    later = "\n".join(d.twin.history).partition("\ncp ")[2]
+    has_restarted = re.search("^(restart|stop|kill|crash|reboot)", later, re.MULTILINE)
+    return d.observer == "program" and " /tmp/" in d.subject and not d.dcos and has_restarted
 
 
 def is_unavailable(d):
@@ -174,13 +193,15 @@ ROWS = [
     Row("`NET_RAW`",                             "safer: the machine's root could read other projects' traffic", lacks_raw_sockets),
     Row("an unhealthy instance",                 "safer: visitors go to the healthy ones", closes_port),
     Row("a site without an instance",            "no server has given a bad answer, so the status is 503", is_unavailable),
-    Row("a restart",                             "the next instance may start on another node"),
+    Row("a restart",                             "the next instance may start on another node", loses_copied_files),
+    Row("a reboot",                              "the cluster reboots and drains nodes by itself, which must end or start no service"),
     Row("a stopped or killed service",           "it has no instance, so there is no status to show", forgets_status),
     Row("`kill -s HUP`",                         "safer: a reload must not switch the restart policy off"),
     Row("from one instance to several",          "its volumes become shared, which is part of its definition", restarts_to_share),
     Row("an edit of a mounted file",             "the nodes get a copy with the release, and can roll it back", restarts_for_files),
     Row("anonymous volumes",                     "safer: a database without a named volume survives `down`", outlasts_down),
     Row("anonymous volumes of replicas",         "a new instance may be on another node", ends_with_instance),
+    Row("replicas of an image with a `VOLUME`",  "safer: the single instance's data would vanish from the service"),
     Row("`./data` of root",                      "the user cannot change the owner of a directory on a node", is_given_to_user),
     Row("a secret's file",                       "its owner on the user's machine means nothing on a node", is_secret_of_user),
     Row("`image` beside `build`",                "safer: a build is not published by accident, and all nodes can get it"),

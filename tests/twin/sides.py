@@ -86,7 +86,11 @@ class Side:
         return done
 
     def reboot(self):
-        subprocess.run(["server_reboot", self.server], check=True)
+        """All its servers at once, as Docker's only one."""
+        has_three = self.server == "s1" and os.environ["LAYOUT"] == "three"
+        servers = ["s1", "s2", "s3"] if has_three else [self.server]
+        reboots = [subprocess.Popen(["server_reboot", server]) for server in servers]
+        assert not any([reboot.wait() for reboot in reboots])
 
     def rows(self):
         return [

@@ -11,7 +11,7 @@ from visitors import SLOW_REQUEST
 
 
 def status(done):
-    return "success" if done.returncode == 0 else "failure"
+    return {0: "success", 124: "no end"}.get(done.returncode, "failure")
 
 
 def output(done):
@@ -67,8 +67,14 @@ def scale(t):
     choices = [name for name in t.project.servers() if name != "db" and not t.project.port_of(name)]
     if not choices:
         return False
-    count = f"{t.random.choice(choices)}={t.random.choice([1, 2, 3])}"
-    t.compare("scale", status, *t.random.choice([["scale"], ["up", "-d", "--scale"]]), count)
+    name = t.random.choice(choices)
+    count = f"{name}={t.random.choice([1, 2, 3])}"
+    words = [*t.random.choice([["scale"], ["up", "-d", "--scale"]]), count]
+    if "declared" in t.project.services[name].get("image", ""):
+        if "several instances would lose" in t.dcos.run(*words, "--dry-run").stderr:
+            t.explained.add("replicas of an image with a `VOLUME`")
+            t.compare("rm", status, "rm", "-fsv", name)  # the refusal's remedy
+    t.compare("scale", status, *words)
 
 
 def recreate(t):
@@ -196,8 +202,15 @@ def visit_slowly(t):
 
 
 def reboot(t):
+    """Here exactly those services return that ran. Docker is brought to that, so all else is compared."""
+    before = t.docker.rows()
     t.history.append("reboot")
     t.both(lambda side: side.reboot())
+    for row in before:
+        policy, ran = t.project.services[row["Service"]]["restart"], row["State"] == "running"
+        if policy in (("no", "on-failure") if ran else ("always",)):
+            t.explained.add("a reboot")
+            t.docker.shell("docker", "start" if ran else "stop", row["Name"])
 
 
 STEPS = [

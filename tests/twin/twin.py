@@ -109,6 +109,7 @@ class Twin:
             self.play()
         except Fault as fault:
             faults = fault.args[0]
+            self.both(lambda side: side.run("ps", "-a"))
         record = [
             self.project.files()["compose.yaml"],
             *self.docker.transcript,

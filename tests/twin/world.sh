@@ -83,7 +83,8 @@ export_commands() {
 	for command in on server_reboot; do
 		{
 			echo '#!/bin/bash'
-			declare -f on server_cgroups server_reboot server_has_booted eventually
+			declare -f on server_reboot server_has_booted eventually
+			echo "server_cgroups() { echo $(server_cgroups '$1' | xargs); }" # saves two programs a command
 			echo "$command \"\$@\""
 		} | install /dev/stdin "$WORK/bin/$command"
 	done
