@@ -27,7 +27,7 @@ test_a_volume_without_a_backup_elsewhere() {
 	ended backup-none
 	eventually 5 listed backup-beside ''
 	grep 'the backup of /db, /files is only' "$WORK/body"
-	dcos volume remove --purge --yes /files
+	dcos volume remove /files
 	dcos backup schedule --store "a2:$WORK/far"
 	dcos backup create
 	eventually 5 ended backup-beside
