@@ -64,8 +64,18 @@ static void give_up(struct given_up *g, struct silent_task *t)
 	g->news |= t->peer_count > 0;
 }
 
+static void note_answering(struct given_up *g, struct str key, const dcos_ViewName *task)
+{
+	struct silent_task *before = map_remove(&g->answering, key);
+	task_free(before && !task ? map_put(&g->removed, key, before) : before);
+	if (task && !task->suspect && !task->lost && task->container_ips_count > 0 &&
+	    !cstr_eq(task->container_ips[0], task->agent_ip))
+		(void)map_put(&g->answering, key, task_new(task));
+}
+
 void given_up_put_task(struct given_up *g, struct str key, const dcos_ViewName *task)
 {
+	note_answering(g, key, task);
 	struct silent_task *before = map_remove(&g->silent, key);
 	if (!task && before)
 		give_up(g, before);
@@ -88,6 +98,29 @@ void given_up_remove_agent(struct given_up *g, struct str agent_id)
 	}
 }
 
+void given_up_put_own_agent(struct given_up *g, const dcos_ViewAgent *agent)
+{
+	g->is_away = agent->lost || agent->suspect;
+	g->was_away |= g->is_away || agent->reregistered_us != g->reregistered_us;
+	g->reregistered_us = agent->reregistered_us;
+}
+
+static void tasks_free(struct map *tasks)
+{
+	map_each(tasks, entry)
+		task_free(entry->value);
+	map_fini(tasks);
+}
+
+void given_up_settle(struct given_up *g)
+{
+	map_each(&g->removed, entry)
+		if (g->was_away)
+			give_up(g, entry->value);
+	tasks_free(&g->removed);
+	g->was_away = g->is_away;
+}
+
 bool given_up_has(const struct given_up *g, const struct tcp_end *peer, bool unread)
 {
 	const char *rule = map_find(&g->peers, key_of(peer));
@@ -103,8 +136,8 @@ void given_up_forget_peers(struct given_up *g)
 
 void given_up_fini(struct given_up *g)
 {
-	map_each(&g->silent, entry)
-		task_free(entry->value);
-	map_fini(&g->silent);
+	tasks_free(&g->silent);
+	tasks_free(&g->answering);
+	tasks_free(&g->removed);
 	map_fini(&g->peers);
 }

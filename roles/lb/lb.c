@@ -124,8 +124,11 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 	if (table == dcos_ViewTable_VIEW_AGENT) {
 		lb->behind |= zones_put(&lb->zones, key, value);
 		edge_feed_agent(lb->edges, value);
+		dcos_ViewAgent agent;
 		if (!value.p)
 			given_up_remove_agent(&lb->resets.given_up, key);
+		else if (pb_read(&a, dcos_ViewAgent_fields, value, &agent, &e) == 0 && cstr_eq(agent.ip, lb->node.ip))
+			given_up_put_own_agent(&lb->resets.given_up, &agent);
 		return;
 	}
 	if (table == dcos_ViewTable_VIEW_OVERLAY) {

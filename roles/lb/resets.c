@@ -121,6 +121,7 @@ static void resets_on_swept(struct l4_sweep *s)
 
 void resets_prepare(struct resets *r)
 {
+	given_up_settle(&r->given_up);
 	if (!r->given_up.news)
 		return;
 	if (r->interfaces)

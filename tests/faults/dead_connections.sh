@@ -83,4 +83,19 @@ test_only_the_connections_to_the_dead_machine_end() {
 	on s1 grep 'ended connections' /var/lib/dcos/lb.log
 }
 
+test_a_node_that_was_cut_off_learns_which_instances_have_stopped() {
+	server s2
+	on s1 sed -i -e 's/== 10.9.0.11/== 10.9.0.12/' site/compose.yaml
+	on s1 env -C site timeout 400 dcos compose up -d
+	held() { on s1 dcos task log site_client | tail -n 1 | grep "open: $1"; }
+	eventually 10 held 2
+	# The client must outlast the cut.
+	on s1 dcos-node install --role-flag master.replace-lost-after=5mins
+	ip link set s2-private nomaster
+	on s1 dcos marathon app kill /site/server
+	sleep 25 # the agent's connection ends after 20 s
+	ip link set s2-private master private
+	eventually 10 held 0
+}
+
 run_tests

@@ -73,6 +73,30 @@ TEST(given_up, a_suspect_task_that_has_ended_may_still_deliver_to_a_slow_reader)
 	given_up_fini(&g);
 }
 
+TEST(given_up, a_node_that_was_cut_off_ends_the_connections_to_tasks_that_stopped_meanwhile)
+{
+	static const struct {
+		dcos_ViewAgent own;
+		bool ends;
+	} rounds[] = { { { .lost = false }, false },
+		       { { .lost = true }, true },
+		       { { .lost = false }, true },
+		       { { .reregistered_us = 7 }, true },
+		       { { .reregistered_us = 7 }, false } };
+	struct given_up g = { 0 };
+	for (size_t i = 0; i < ARRAY_LEN(rounds); i++) {
+		put(&g, 0);
+		given_up_settle(&g);
+		remove_row(&g);
+		given_up_put_own_agent(&g, &rounds[i].own);
+		given_up_settle(&g);
+		EQ_INT(ends(&g, "::ffff:9.0.2.130", 8000, false), rounds[i].ends);
+		FALSE(ends(&g, "::ffff:9.0.2.130", 8000, true));
+		given_up_forget_peers(&g);
+	}
+	given_up_fini(&g);
+}
+
 TEST(given_up, a_task_is_given_up_with_its_agent_and_only_once)
 {
 	struct given_up g = { 0 };
