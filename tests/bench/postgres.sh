@@ -80,14 +80,14 @@ END
 	PGPORT=5433 eventually 20 sql_is 'SELECT sync_state FROM pg_stat_replication' sync
 }
 
-rate_of() { pgbench -c 4 -T 2 "$1" | grep -oP '^tps = \K\d+'; } # CONNECTION
+rate_of() { pgbench -c 4 -T 5 "$1" | grep -oP '^tps = \K\d+'; } # CONNECTION
 
 # Short runs take turns, so that a change in the machine's load meets all three.
 measure_rates() {
 	local who
 	local -A at=([ours]="host=$(door)" [plain]="host=$(door) port=5433" [patroni]=$PATRONI)
 	for who in "${!at[@]}"; do pgbench -iq -s 4 "${at[$who]}"; done
-	for _ in {1..11}; do
+	for _ in {1..5}; do
 		for who in "${!at[@]}"; do rate_of "${at[$who]}" >>"$WORK/$who.rates"; done
 	done
 	figure 'pgbench with a synchronous standby' "$(median <"$WORK/ours.rates")" /s 'plain, on the same nodes' "$(median <"$WORK/plain.rates")" '>= 0.95 x' >&3
