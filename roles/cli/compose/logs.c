@@ -280,9 +280,10 @@ int compose_cmd_logs(struct cli *c, struct err *e)
 static void print_notices(void *cli, const struct source *s, struct str text)
 {
 	static const char mark[] = "dcos: ";
+	AUTO_FREE char *app = cli_task_app_id(s->id);
 	while (str_starts(text, str_of(mark))) {
 		struct str line = str_from(str_cut(&text, '\n'), strlen(mark));
-		(void)fprintf(stderr, "Warning: %s: " STR_FMT "\n", cli_reword(cli, s->id),
+		(void)fprintf(stderr, "Warning: %s: " STR_FMT "\n", cli_reword(cli, app),
 			      STR_ARG(line));
 	}
 }
