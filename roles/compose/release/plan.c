@@ -83,7 +83,7 @@ static bool is_new(const struct release_plan *p)
 	yyjson_arr_foreach(p->to.volumes, i, n, row) {
 		const char *name = json_str(row, "name", "");
 		if (cstr_starts(name, p->to.group) && name[strlen(p->to.group)] == '/' &&
-		    !volume_is_anchor(name))
+		    !volume_is_anchor(name) && !cstr_eq(json_str(row, "state", ""), "TRASH"))
 			return false;
 	}
 	return true;

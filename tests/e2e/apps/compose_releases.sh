@@ -162,6 +162,19 @@ test_a_refused_release_renews_no_volume() {
 	dcos compose down
 }
 
+test_volumes_in_the_trash_do_not_make_a_project_an_old_one() {
+	project reborn <<<'services: {a: {image: $BOX, scale: 0, x-dcos: "reborn.example:80", volumes: [rows:/rows]}}
+volumes: {rows: }'
+	up
+	dcos marathon app show /reborn/a | jq .labels >labels
+	sed -i 's/scale: 0/init: true, command: httpd -f, healthcheck: {test: "true"}/' compose.yaml
+	up
+	dcos compose down -v --purge
+	up --scale a=0
+	dcos marathon app show /reborn/a | jq .labels | diff labels -
+	dcos compose down
+}
+
 # SITUATION | what brings it about | flags of `up` | the same in a request | the plan says
 SITUATIONS='
 	nothing new      | :                                               |                      | {}                         | Nothing to change
