@@ -16,6 +16,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/node/identity/clone.h"
 #include "roles/node/identity/removed.h"
+#include "roles/node/machine/versions.h"
 #include "roles/node/masters/master_call.h"
 #include "roles/node/state_dir.h"
 #include "roles/terminal/verb.h"
@@ -226,7 +227,8 @@ static int cmd_leave(struct master_session *s, int argc, char **argv, struct err
 		printf("This machine is a copy of %s, " CLONE_ORIGINAL_STAYS ".\n", m->ip);
 		return 0;
 	}
-	if (lacks_address(m->ip)) {              /* the original may only be rebooting */
+	/* The original may only be rebooting. A master that is not installed may be in another network namespace. */
+	if (cstr_eq(s->config.common.state_dir, INSTALLED_STATE_DIR) && lacks_address(m->ip)) {
 		printf("This machine lacks the address %s, so it may be a copy of that machine, " CLONE_ORIGINAL_STAYS ".\n"
 		       "If that machine is gone, run `dcos-node master remove %llu` on another master.\n", m->ip,
 		       (unsigned long long)m->id);
