@@ -75,7 +75,9 @@ def open_means_serving():
                 for a in series
                 if bisect.bisect(served, a["start"] - 1) < bisect.bisect(served, a["start"] + 1)
             ]
-            if in_vain and in_vain[-1]["start"] - in_vain[0]["start"] > GRACE_SECONDS:
+            gaps = (b["start"] - a["start"] for a, b in itertools.pairwise(in_vain))
+            # In a long gap no server has served, as between the two ends of an outage.
+            if sum(gap for gap in gaps if gap <= GRACE_SECONDS) > GRACE_SECONDS:
                 first, last = in_vain[0], in_vain[-1]
                 yield (
                     f"{first['address']} was open and failed each {who} from {clock(first['start'])} "
