@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * How a server's agent tells its edge to step aside (roles/mesos/standing.h): by a file in the
- * edge's directory, which holds a time of the monotonic clock. The order ends by itself at that
- * time, so an agent that dies does not keep the edge closed.
+ * What a server's edge is told about a cut between the servers (roles/mesos/standing.h). Each order
+ * is a file in the edge's directory, which begins with a time of the monotonic clock. The order ends
+ * by itself at that time, so a role that dies leaves no order behind.
  */
 #pragma once
 
-#include "net/base/err.h"
+#include "net/sock.h"
 
-/* until_us 0 withdraws the order. E_IO. */
+/* The agent closes the public ports. until_us 0 withdraws the order. E_IO. */
 int edge_aside_order(const char *dir, int64_t until_us, struct err *e);
 bool edge_aside_is_ordered(const char *dir, int64_t now_us);
+
+/* The master names a server that is cut off and still serves (roles/edge/detour.h). E_IO. */
+int edge_aside_offer_detour(const char *dir, int64_t until_us, const struct sock_addr *server,
+			    struct err *e);
+/* That server's address, or "". */
+void edge_aside_detour(const char *dir, int64_t now_us, char out[SOCK_ADDR_TEXT]);

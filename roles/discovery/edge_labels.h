@@ -117,6 +117,8 @@ bool edge_labels_any(const mesos_v1_Label *labels, size_t count);
 const struct edge_warning *edge_table_warning(const struct edge_table *t, const char *app, const struct edge_warning *at);
 /* Return the route for a request, or NULL. `host` is in lower case and has no port. */
 const struct edge_route *edge_table_route(const struct edge_table *t, struct str host, struct str path);
+/* The first route of the host, with any path, that `fits`; or NULL. */
+const struct edge_route *edge_table_find(const struct edge_table *t, struct str host, bool (*fits)(const struct edge_route *r, struct str path));
 /*
  * Return the service whose password covers this path of the route's host, or NULL. As in
  * Marathon-LB, it does so whichever app serves the request.

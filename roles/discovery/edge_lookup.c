@@ -79,6 +79,11 @@ const struct edge_route *edge_table_route(const struct edge_table *t, struct str
 	return route_of(t, host, path, fits_as_written);
 }
 
+const struct edge_route *edge_table_find(const struct edge_table *t, struct str host, fits_fn *fits)
+{
+	return route_of(t, host, STR("/"), fits);
+}
+
 const struct edge_service *edge_table_guard(const struct edge_table *t, const struct edge_route *r,
 					    struct str path)
 {

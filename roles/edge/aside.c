@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Closes a server's public ports while its agent says so (roles/discovery/edge_aside.h). */
+/* Follows the orders of roles/discovery/edge_aside.h. */
 #include "net/base/log.h"
 #include "roles/discovery/edge_aside.h"
 #include "roles/edge/edge_int.h"
@@ -15,6 +15,7 @@ void edge_aside_follow(struct edge *e)
 {
 	const bool aside = edge_aside_is_ordered(e->master_dir, loop_now_us(e->loop));
 	loop_timer_start_lazy(e->loop, &e->aside_look, LOOK_US, aside_on_look);
+	edge_aside_detour(e->master_dir, loop_now_us(e->loop), e->detour);
 	if (aside == e->aside)
 		return;
 	edge_services_set_aside(e, aside);

@@ -21,7 +21,7 @@
  *   forward_auth.c    asks another app whether to admit a request
  *   admit.c    a request's service and its rules           reply.c    the edge's own responses
  *   report.c   the apps' traffic, for the GUI and alerts
- *   aside.c    follows the order to step aside
+ *   aside.c    follows the order to step aside            detour.c   names the visitor to another server
  *   last_pages.c      error pages of apps without tasks
  *   hold.c     requests that wait for a successor          busy.c     keeps busy old instances from being stopped
  *   rewrite.c  redirects and paths by regular expressions  app_log.c  failures and requests, for the apps' logs
@@ -187,6 +187,7 @@ struct edge {
 	bool has_table;                 /* a table has arrived from lb */
 	const char *master_dir;         /* borrowed; NULL: this is no server */
 	bool aside;                     /* this server is cut off, and its public ports are closed */
+	char detour[SOCK_ADDR_TEXT];    /* another server that is cut off and still serves, or "" */
 	struct loop_timer aside_look;
 	struct visitor_source visitors; /* as lb says */
 	bool old_cluster;               /* it began before release 0.4.0, or lb does not say */
@@ -362,6 +363,8 @@ void edge_relay_accept(struct edge_front *f, struct edge_svc *svc, int fd, const
  * streams and of the request's server reference.
  */
 void edge_relay_tunnel(struct edge_server *s, const struct edge_client *peer, struct stream *client, struct stream *server);
+/* Relay a connection to another server's edge, after the bytes of `first`. Takes ownership of `fd`. */
+void edge_relay_detour(struct edge_front *f, int fd, const struct sock_addr *to, struct str first);
 void edge_relay_close_all(struct edge *e);
 
 /* ---- log.c ---- */

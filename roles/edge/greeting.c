@@ -4,13 +4,14 @@
  * by peeking, so the socket can still go to TLS or to another process.
  *
  *   PROXY, if a balancer sends that --> NAME, if that matters --> a connection or a relay
- *                                         `--one of the cluster's--> PASS to Admin Router
+ *                                         |--one of the cluster's--> PASS to Admin Router
+ *                                         `--a site without an instance--> a detour, if there is one
  */
 #include <errno.h>
 
 #include "net/base/log.h"
 #include "net/sock_pass.h"
-#include "roles/edge/edge_int.h"
+#include "roles/edge/detour.h"
 #include "roles/edge/hello.h"
 
 #define PROXY_PATIENCE_US (3 * SEC)
@@ -26,7 +27,8 @@ struct greeting {
 	enum greeting_state state;
 	int fd; /* owned; -1: handed on */
 	struct edge_client client;
-	size_t seen; /* bytes that were too few */
+	bool detoured; /* it comes from another server's edge */
+	size_t seen;   /* bytes that were too few */
 	int64_t since_us;
 	struct loop_fd *watch;
 	struct loop_timer timer;
@@ -34,14 +36,19 @@ struct greeting {
 
 static void greeting_step(struct greeting *g);
 
+static void note_destination(const struct edge_front *f, int fd, struct edge_client *client)
+{
+	struct sock_addr own;
+	if (client->to_port == 0 && sock_local_addr(fd, &own, NULL) == 0) {
+		client->to = edge_client_of(&own).ip;
+		client->to_port = f->port;
+	}
+}
+
 /* Takes ownership of `fd`. `svc` is NULL if each request finds its own. */
 static void serve(struct edge_front *f, struct edge_svc *svc, int fd, struct edge_client client)
 {
-	struct sock_addr own;
-	if (client.to_port == 0 && sock_local_addr(fd, &own, NULL) == 0) {
-		client.to = edge_client_of(&own).ip;
-		client.to_port = f->port;
-	}
+	note_destination(f, fd, &client);
 	if (svc && !svc->http)
 		edge_relay_accept(f, svc, fd, &client);
 	else
@@ -200,6 +207,48 @@ static struct edge_svc *passthrough_for(const struct edge *e, struct str name)
 	return r && r->service->rules.passes_tls ? edge_svc_of(r) : NULL;
 }
 
+static bool can_serve(const struct edge_route *r, struct str path UNUSED)
+{
+	const struct edge_svc *s = edge_svc_of(r);
+	return edge_svc_up(s) > 0 || loop_now_us(s->edge->loop) < s->replaced_until_us;
+}
+
+static bool needs_detour(const struct edge *e, struct str name, struct str target)
+{
+	char text[256];
+	struct str host;
+	return e->detour[0] && e->bundle.ticket_secret && !edge_is_ready_path(target) &&
+	       edge_host(name, text, sizeof(text), &host) &&
+	       !edge_table_find(&e->table, host, can_serve);
+}
+
+static void take_detour(struct greeting *g)
+{
+	AUTO_BUF struct buf line = BUF_INIT;
+	const struct edge *e = g->front->edge;
+	struct sock_addr to;
+	stop_watching(g);
+	note_destination(g->front, g->fd, &g->client);
+	edge_detour_write(e->ticket_secret, loop_unix_us(e->loop), &g->client, &line);
+	if (sock_addr_parse(&to, e->detour, g->front->port, NULL) == 0)
+		edge_relay_detour(g->front, MOVE_FD(g->fd), &to, buf_view(&line));
+	greeting_free(g);
+}
+
+static bool read_detour(struct greeting *g, uint8_t *bytes, size_t len)
+{
+	const struct edge *e = g->front->edge;
+	const int taken = edge_detour_read(e->ticket_secret, loop_unix_us(e->loop),
+					   str_n((const char *)bytes, len), &g->client);
+	if (taken == 0)
+		return false;
+	g->detoured = true;
+	set_seen(g, 0);
+	if (taken < 0 || recv(g->fd, bytes, (size_t)taken, MSG_DONTWAIT) != taken)
+		greeting_free(g);
+	return true;
+}
+
 static bool read_name(struct greeting *g, struct str bytes)
 {
 	struct str name, target = STR("");
@@ -207,13 +256,26 @@ static bool read_name(struct greeting *g, struct str bytes)
 						    : edge_hello_http(bytes, &name, &target);
 	if (hello == EDGE_HELLO_MORE && bytes.len < PEEK_BYTES)
 		return false;
-	if (hello == EDGE_HELLO_READ && is_for_router(g->front->edge, name, target))
+	/* A detour ends here. Admin Router would take the visitor for the other server. */
+	const bool may_leave = hello == EDGE_HELLO_READ && !g->detoured;
+	if (may_leave && is_for_router(g->front->edge, name, target))
 		pass(g);
+	else if (may_leave && needs_detour(g->front->edge, name, target))
+		take_detour(g);
 	else
 		greeting_serve(g, hello == EDGE_HELLO_READ && g->front->tls
 					  ? passthrough_for(g->front->edge, name)
 					  : NULL);
 	return true;
+}
+
+static bool read_next(struct greeting *g, uint8_t *bytes, size_t len)
+{
+	if (g->state == GREETING_PROXY)
+		return read_proxy(g, bytes, len);
+	if (bytes[0] == EDGE_DETOUR_MARK && !g->detoured && g->front->edge->bundle.ticket_secret)
+		return read_detour(g, bytes, len);
+	return read_name(g, str_n((const char *)bytes, len));
 }
 
 static void greeting_step(struct greeting *g)
@@ -228,8 +290,7 @@ static void greeting_step(struct greeting *g)
 		return;
 	if (n <= (ssize_t)g->seen) /* readable without new bytes: the client has closed */
 		greeting_free(g);
-	else if (g->state == GREETING_PROXY ? !read_proxy(g, bytes, (size_t)n)
-					    : !read_name(g, str_n((const char *)bytes, (size_t)n)))
+	else if (!read_next(g, bytes, (size_t)n))
 		set_seen(g, (size_t)n);
 }
 

@@ -155,8 +155,8 @@ static void relay_on_closed(struct stream *s, const struct err *e)
 static void relay_on_opened(struct stream *s)
 {
 	struct edge_relay *r = stream_arg(s);
-	if (s != r->ends[1])
-		return;                  /* the client's TLS handshake finished */
+	if (s != r->ends[1] || r->connected)
+		return;                  /* the client's TLS handshake finished, or this is a detour */
 	r->connected = true;
 	edge_server_worked(r->server);
 	if (r->svc->rules.send_proxy) {
@@ -260,6 +260,21 @@ void edge_relay_tunnel(struct edge_server *s, const struct edge_client *peer, st
 		relay_move(r, i);        /* data that arrived with the HTTP heads */
 		stream_pause(r->ends[i], stream_full(r->ends[1 - i]));
 	}
+}
+
+void edge_relay_detour(struct edge_front *f, int fd, const struct sock_addr *to, struct str first)
+{
+	/* The other edge applies the site's rules and timeouts, and counts its traffic. */
+	static struct edge_counts uncounted;
+	static struct edge_svc unknown = { .refs = 1, .app = "", .counts = &uncounted, .rules.defaults = EDGE_LIKE_CADDY };
+	struct edge *e = unknown.edge = f->edge;
+	struct edge_relay *r = relay_new(e, &unknown);
+	r->front = f;
+	f->refs++;
+	r->connected = true;
+	relay_set_end(r, 0, stream_accepted(e->loop, fd, NULL, &relay_events, r));
+	relay_set_end(r, 1, stream_connect(e->loop, to, NULL, NULL, e->times.connect_us, &relay_events, r));
+	stream_write(r->ends[1], first.p, first.len);
 }
 
 void edge_relay_close_all(struct edge *e)

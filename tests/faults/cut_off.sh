@@ -104,6 +104,27 @@ test_without_a_majority_all_servers_stay_open() {
 	all_is_well
 }
 
+test_visitors_of_a_site_that_runs_only_on_a_cut_off_server_are_passed_on() {
+	leave s2
+	visitor=$(ip -j route get "$(public_ip s1)" | jq -r '.[0].prefsrc')
+	jq -n --arg node "$(private_ip s2)" --arg visitor "$visitor" \
+		--arg image "$(dcos marathon app show /shop/web | jq -r .container.docker.image)" '{
+		id: "/pinned", cpus: 0.1, mem: 64, cmd: "exec python3 -m http.server $PORT0", portDefinitions: [{}],
+		container: {type: "MESOS", docker: {$image}}, constraints: [["hostname", "IS", $node]],
+		labels: {HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "pinned.test", HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL: $visitor}}' |
+		dcos marathon app add --wait
+	pinned=(curl -sSfk -m 5 --resolve "pinned.test:443:$(public_ip s1)" https://pinned.test/)
+	eventually 10 "${pinned[@]}"
+	cut_off s2
+	eventually 10 problem node-lost .cause
+	eventually 10 "${pinned[@]}"
+	refused 403 on s3 "${pinned[@]}"
+	refused 503 curl -sSfk -m 5 --resolve "s2:443:$(public_ip s1)" https://s2/
+	repair s2
+	dcos marathon app remove --wait /pinned
+	all_is_well
+}
+
 test_the_databases_server_serves_until_a_restore_stops_it() {
 	leave s2
 	cut_off s2

@@ -93,7 +93,8 @@ test_a_node_that_was_cut_off_learns_which_instances_have_stopped() {
 	on s1 dcos-node install --role-flag master.replace-lost-after=5mins
 	ip link set s2-private nomaster
 	on s1 dcos marathon app kill /site/server
-	sleep 25 # the agent's connection ends after 20 s
+	is_disconnected() { not on s2 sh -c 'ss -Htn state established dst 10.9.0.11:5060 | grep .'; }
+	eventually 10 is_disconnected
 	ip link set s2-private master private
 	eventually 10 held 0
 }

@@ -24,6 +24,11 @@ static bool has_stepped_aside(const struct master *m)
 	       presence_works(m->config.common.state_dir, "lb");
 }
 
+bool at_leader_was_forwarded(const struct http_req *r)
+{
+	return str_eq(http_req_header(r, FORWARDED), STR("true"));
+}
+
 bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http_req *r))
 {
 	static const char *const headers[] = { FORWARDED ": true", NULL };
@@ -36,7 +41,7 @@ bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http
 		leadership_wait(m->lead, r, handler, nobody_leads);
 	} else if (leader.self) {
 		return true;
-	} else if (str_eq(http_req_header(r, FORWARDED), STR("true"))) {
+	} else if (at_leader_was_forwarded(r)) {
 		nobody_leads(r); /* each master believes that the other leads */
 	} else {
 		struct leader_service to = { LEADER_ADMINROUTER, arena_str(&r->arena, r->target),

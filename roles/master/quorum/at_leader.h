@@ -10,3 +10,4 @@
  * one and then comes to `handler` again.
  */
 bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http_req *r));
+bool at_leader_was_forwarded(const struct http_req *r);

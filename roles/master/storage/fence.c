@@ -3,7 +3,9 @@
  * The leader's part of roles/mesos/standing.h: answers agents that are cut off, and keeps their
  * reports. An answer follows from the records and the jobs' holds, so a new leader gives the same.
  */
+#include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
+#include "roles/discovery/edge_aside.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/sides.h"
 #include "roles/master/mesos/volumes.h"
@@ -16,6 +18,7 @@
 
 #define CONFIRM_US (2 * SEC) /* for a majority to confirm this leader */
 #define SILENT_US  (2 * SEC)
+#define DETOUR_US  (4 * SEC)                  /* a server asks every second */
 #define VIA_SERVER STANDING_PATH "?edge=true" /* the master that was asked has an edge that works */
 
 struct fence_request {
@@ -177,6 +180,32 @@ static const struct proof_signer *signer_of(struct storage *s, struct http_req *
 	return node_tokens_check(&s->tokens, &s->master->node, token, loop_unix_us(r->loop));
 }
 
+static bool is_member(const struct master *m, const struct proof_signer *signer)
+{
+	struct store_member all[STORE_MEMBERS_MAX];
+	char key[RPC_FINGERPRINT];
+	const size_t count = store_members(m->store, all);
+	hex_encode(signer->key_sha256, sizeof(signer->key_sha256), key);
+	for (size_t i = 0; i < count; i++)
+		if (cstr_eq(all[i].address, key))
+			return !all[i].self;
+	return false;
+}
+
+/* Only a server that asks by itself shows at which address it can be reached. */
+static void offer_detour(const struct master *m, const struct http_req *r,
+			 const struct fence_request *f)
+{
+	const standing_Question *q = &f->question;
+	struct err e = { 0 };
+	if (!m->config.edge_dir || !is_member(m, &f->signer) || at_leader_was_forwarded(r) ||
+	    q->aside || q->blind_us > 0 || q->apps_count == 0)
+		return;
+	if (edge_aside_offer_detour(m->config.edge_dir, loop_now_us(m->node.loop) + DETOUR_US,
+				    &r->peer, &e) != 0)
+		LOG(ERROR, "cannot tell the edge about a cut-off server", "reason=\"%s\"", e.text);
+}
+
 void fence_serve(struct http_req *r)
 {
 	struct storage *s = r->arg;
@@ -192,6 +221,7 @@ void fence_serve(struct http_req *r)
 		http_reply_message(r, 400, "The body is no standing.Question with an agent's id");
 		return;
 	}
+	offer_detour(s->master, r, f);
 	if (s->master->config.edge_dir && presence_works(s->master->config.common.state_dir, "lb"))
 		r->target = STR(VIA_SERVER);
 	if (!at_leader(s->master, r, fence_serve))
