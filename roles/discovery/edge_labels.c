@@ -444,7 +444,7 @@ static void add_backends(struct edge_table *t, const struct edge_app *app, struc
 			.key = arena_printf(&t->arena, "%s/%u", k->key, s->index),
 			.name = server_name(&t->arena, ip, k->ports[s->index]),
 			.ip4 = k->ip4s[s->index], .port = k->ports[s->index],
-			.up = k->up && (k->draining || k->rank == best), .draining = k->draining,
+			.up = k->up && (k->draining || k->rank == best), .draining = k->draining, .lost = k->rank == TASK_RANK_LOST,
 		};
 		list[n++] = b;
 	}

@@ -41,6 +41,7 @@ struct edge_backend {
 	uint16_t port;
 	bool up;                       /* running, and not known to be unhealthy */
 	bool draining;                 /* gets no new request or connection */
+	bool lost;                     /* its machine does not answer; it is `up` only for want of others */
 	struct edge_backend *next;
 };
 

@@ -210,7 +210,10 @@ static struct edge_svc *passthrough_for(const struct edge *e, struct str name)
 static bool can_serve(const struct edge_route *r, struct str path UNUSED)
 {
 	const struct edge_svc *s = edge_svc_of(r);
-	return edge_svc_up(s) > 0 || loop_now_us(s->edge->loop) < s->replaced_until_us;
+	for (const struct edge_backend *b = r->service->backends; b; b = b->next)
+		if (b->up && !b->draining && !b->lost)
+			return true;
+	return loop_now_us(s->edge->loop) < s->replaced_until_us;
 }
 
 static bool needs_detour(const struct edge *e, struct str name, struct str target)

@@ -110,7 +110,7 @@ test_visitors_of_a_site_that_runs_only_on_a_cut_off_server_are_passed_on() {
 	jq -n --arg node "$(private_ip s2)" --arg visitor "$visitor" \
 		--arg image "$(dcos marathon app show /shop/web | jq -r .container.docker.image)" '{
 		id: "/pinned", cpus: 0.1, mem: 64, cmd: "exec python3 -m http.server $PORT0", portDefinitions: [{}],
-		container: {type: "MESOS", docker: {$image}}, constraints: [["hostname", "IS", $node]],
+		container: {type: "MESOS", docker: {$image}}, constraints: [["hostname", "IS", $node]], unreachableStrategy: "disabled",
 		labels: {HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "pinned.test", HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL: $visitor}}' |
 		dcos marathon app add --wait
 	pinned=(curl -sSfk -m 5 --resolve "pinned.test:443:$(public_ip s1)" https://pinned.test/)
@@ -122,6 +122,8 @@ test_visitors_of_a_site_that_runs_only_on_a_cut_off_server_are_passed_on() {
 	refused 503 curl -sSfk -m 5 --resolve "s2:443:$(public_ip s1)" https://s2/
 	repair s2
 	dcos marathon app remove --wait /pinned
+	all_is_well
+	dcos compose restart web # the next case needs an instance on s2
 	all_is_well
 }
 
