@@ -196,6 +196,7 @@ void login_fini(struct login *l);
 #define AUTO_LOGIN __attribute__((cleanup(login_fini)))
 /* Logs in if required, using flags, the environment or a prompt. E_UNAUTHORIZED. */
 int login_where_asked(struct cli *c, struct login *out, struct err *e);
+const char *config_variable(const char *name);       /* NULL also if empty, as CI systems set a missing secret */
 /*
  * Call after a 401. If DCOS_URL and the variables name a user and a password or key, logs in for
  * this command alone and returns 1. Returns 0 if they do not, or if that was tried already.

@@ -293,11 +293,17 @@ static bool is_token_of(const char *token, const char *uid)
 	return same;
 }
 
+const char *config_variable(const char *name)
+{
+	const char *value = getenv(name);
+	return value && value[0] ? value : NULL;
+}
+
 /* With DCOS_URL the variables say who acts, whoever else has logged in on this account. */
 static const char *stored_token(struct cli_settings *s)
 {
 	const char *token = settings_get(s, KEY_TOKEN, NULL), *uid = getenv("DCOS_USERNAME");
-	bool named = getenv("DCOS_URL") && uid && getenv("DCOS_PASSWORD");
+	bool named = getenv("DCOS_URL") && uid && (config_variable("DCOS_PASSWORD") || config_variable("DCOS_PRIVATE_KEY_PATH"));
 	return token && named && !is_token_of(token, uid) ? NULL : token;
 }
 

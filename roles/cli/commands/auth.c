@@ -192,7 +192,7 @@ static int log_in(struct cli *c, struct login *out, struct err *e)
 		return login_by_provider(c, provider, &out->token, e);
 	AUTO_FREE char *uid = NULL;
 	AUTO_FREE char *password = NULL;
-	const char *key_path = c->flags.file ? c->flags.file : getenv("DCOS_PRIVATE_KEY_PATH");
+	const char *key_path = c->flags.file ? c->flags.file : config_variable("DCOS_PRIVATE_KEY_PATH");
 	int rc = get_principal(c, &uid, e);
 	if (rc == 0 && key_path)
 		return login_by_key(c, uid, key_path, &out->token, e);
@@ -234,9 +234,9 @@ int login_where_asked(struct cli *c, struct login *out, struct err *e)
 int login_by_variables(struct cli *c, struct err *e)
 {
 	const char *uid = getenv("DCOS_USERNAME"), *password = getenv("DCOS_PASSWORD");
-	const char *key_path = getenv("DCOS_PRIVATE_KEY_PATH");
+	const char *key_path = config_variable("DCOS_PRIVATE_KEY_PATH");
 	AUTO_FREE char *token = NULL;
-	if (c->logged_in || getenv("DCOS_ACS_TOKEN") || !getenv("DCOS_URL") || !uid || (!password && !key_path))
+	if (c->logged_in || config_variable("DCOS_ACS_TOKEN") || !getenv("DCOS_URL") || !uid || (!password && !key_path))
 		return 0;
 	/* These fields describe the refused request, which is repeated afterwards. */
 	const char *content_type = MOVE(c->content_type), *accept = MOVE(c->accept);
@@ -251,10 +251,27 @@ int login_by_variables(struct cli *c, struct err *e)
 	return rc == 0 ? 1 : rc;
 }
 
+static int log_in_by_token(struct cli *c, const char *token, struct login *out, struct err *e)
+{
+	static const int allow[] = { 401, 403, 404, 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	const char *url;
+	if (cli_url(c, &url, e) != 0)
+		return e->code;
+	out->token = xstrdup(token);
+	cli_be_token(c, token);
+	int rc = client_call(c, GET, ASKED, NULL, allow, &a, e);
+	if (rc == 0 && a.status == 401)
+		return err_set(e, E_UNAUTHORIZED, "the token in DCOS_CLUSTER_SETUP_ACS_TOKEN is not valid; replace or unset that variable");
+	return rc;
+}
+
 static int cmd_login(struct cli *c, struct err *e)
 {
 	AUTO_LOGIN struct login l = { 0 };
-	int rc = login_where_asked(c, &l, e);
+	const char *token = config_variable("DCOS_CLUSTER_SETUP_ACS_TOKEN");
+	const bool names_user = c->flags.username || c->flags.provider || config_variable("DCOS_USERNAME");
+	int rc = token && !names_user ? log_in_by_token(c, token, &l, e) : login_where_asked(c, &l, e);
 	if (rc == 0)
 		rc = login_remember(&l, e);
 	if (rc == 0)

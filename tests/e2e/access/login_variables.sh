@@ -30,6 +30,10 @@ test_case 'a token in DCOS_CLUSTER_SETUP_ACS_TOKEN becomes the login' '
 	export DCOS_DIR=$WORK/by-token
 	DCOS_CLUSTER_SETUP_ACS_TOKEN=$token setsid -w dcos cluster setup --no-check https://192.168.65.90 </dev/null
 	[ "$(dcos config show core.dcos_acs_token)" = "$token" ]
+	dcos config unset core.dcos_acs_token
+	refused "is not valid" env DCOS_CLUSTER_SETUP_ACS_TOKEN=no.longer.valid dcos auth login </dev/null
+	DCOS_CLUSTER_SETUP_ACS_TOKEN=$token setsid -w dcos auth login </dev/null
+	[ "$(dcos config show core.dcos_acs_token)" = "$token" ]
 '
 
 # STORED VARIABLES ACTOR: who acts, given the stored login and the variables. "-" is nobody.
@@ -47,6 +51,8 @@ COMBINATIONS="
 	admin admin,password            admin
 	admin token                     bob
 	bob   url,admin,password        admin
+	bob   url,robot,key             robot
+	-     url,admin,password,empty  admin
 	bob   admin,password            bob
 	stale url,admin,password        admin
 	stale admin,password            -"
@@ -54,7 +60,7 @@ COMBINATIONS="
 test_each_combination_of_variables_acts_as_the_right_user() {
 	local stored words actor word variables user
 	local -A token=([stale]=no.longer.valid) variable=(
-		[url]=DCOS_URL=https://192.168.65.90 [admin]=DCOS_USERNAME=admin [robot]=DCOS_USERNAME=robot
+		[url]=DCOS_URL=https://192.168.65.90 [admin]=DCOS_USERNAME=admin [robot]=DCOS_USERNAME=robot [empty]=DCOS_ACS_TOKEN=
 		[password]=DCOS_PASSWORD=secret-admin [wrong]=DCOS_PASSWORD=guess [key]=DCOS_PRIVATE_KEY_PATH=$WORK/robot.key)
 	as_script security org service-accounts keypair "$WORK/robot.key" "$WORK/robot.pub"
 	as_script security org service-accounts create -p "$WORK/robot.pub" robot
