@@ -62,17 +62,18 @@ def open_websocket(address):
 
 
 def hold_websockets(address):
-    held = {}  # socket: instance
+    held = {}  # socket: (instance, when it answered)
     while address in observing.addresses():
         with contextlib.suppress(OSError, IndexError):
             while len(held) < WEBSOCKETS:
                 connection, instance = open_websocket(address)
-                held[connection] = instance
+                held[connection] = instance, time.time()
         time.sleep(PAUSE_SECONDS)
         for ended in select.select(held, [], [], 0)[0]:
             del held[ended]
             ended.close()
-        note("held", time.time(), address=address, held=list(held.values()))
+        oldest = dict(reversed(held.values()))
+        note("held", time.time(), address=address, held=list(oldest), opened=oldest)
 
 
 def follow_addresses():

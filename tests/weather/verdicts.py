@@ -4,6 +4,7 @@
 The test adds lines of its own to $WORK/weather.log:
 
     {"who": "look", "end": TIME, "instances": [the chat's tasks], "struck": the public address of the fault's target}
+    {"who": "cut", "end": TIME}                     the target has lost its private network
     {"who": "loss", "start": TIME, "end": TIME}     the loss of orders from that time was announced
 """
 
@@ -86,7 +87,11 @@ def open_means_serving():
 
 
 def nobody_waits():
-    """Connections through the fault's target count only after the fault, as nothing can reach that server before."""
+    """Connections through the fault's target count only after the fault, as nothing can reach that server before.
+
+    An instance there that answers a visitor after a private cut was reached through that server's edge too.
+    """
+    cut = min((line["end"] for line in lines_of("cut")), default=float("inf"))
     looks = lines_of("look")
     first_seen = {}
     for line in lines_of("held"):
@@ -99,6 +104,8 @@ def nobody_waits():
         if holder == before["struck"] or ("holder" in line and holder not in live):
             continue
         for instance in set(line["held"]) - live:
+            if before["struck"] and line.get("opened", {}).get(instance, 0) > cut:
+                continue
             since = first_seen.setdefault((holder, instance), line["end"])
             if since and line["end"] - since > GRACE_SECONDS:
                 first_seen[holder, instance] = None

@@ -31,6 +31,7 @@ play() { # FAULT TARGET MOMENT REPAIR
 	fault_prepare "$1" "$host"
 	moment_begin "$3" "$1"
 	fault_strike "$1" "$host" "$4"
+	[[ $1 != private-cut* ]] || jq -nc '{who: "cut", end: now}' >>"$WORK/weather.log"
 	look_on "$HOLD_SECONDS"
 	operate
 	moment_finish "$3"
