@@ -33,6 +33,14 @@ test_the_group_gets_a_copy_and_the_database_a_log() {
 	not said '^/shop/dumps +log'
 }
 
+test_a_clone_has_the_group_as_of_one_instant() {
+	dcos compose clone shop staging --with-data
+	eventually 10 dcos compose -p staging exec db psql -XqAt -U shop -c 'TABLE orders' | grep -x 1
+	grep old "$(files_of /staging/dumps)/dump"
+	[ -z "$(find "$(files_of /staging/rows)/" -name 'backup_label*')" ] # a base backup would be of another instant
+	dcos compose -p staging down -v --purge
+}
+
 test_it_returns_to_a_second_after_a_switchover() {
 	dcos volume takeover --yes /shop/rows
 	buy 2
@@ -54,11 +62,21 @@ test_a_lost_group_returns_with_the_log_whichever_volume_is_named() {
 	log_catches_up
 	node_down "$lost"
 	eventually 20 volume /shop/rows UNREACHABLE id
+	whole=$(dirname "$WORK"/backups/*/shop-dumps.*.tar)
+	mv "$whole" "$WORK/aside"
+	refused 'lacks /shop/dumps' dcos backup restore --yes /shop/dumps
+	mv "$WORK/aside" "$whole"
 	dcos backup restore --yes /shop/dumps
 	eventually 30 is_on_btrfs /shop/rows
 	has_orders 1,2,3
 	grep old "$(files_of /shop/dumps)/dump"
 	log_catches_up
+}
+
+test_a_saved_log_does_not_count_as_a_copy_in_the_quota() {
+	dcos security org quotas set /shop --disk 700
+	dcos volume resize /shop/rows 500MB
+	dcos security org quotas delete /shop
 }
 
 test_unprotect_takes_the_slot_and_its_limit_back() {

@@ -29,7 +29,9 @@ struct disk_accounts {
 
 static int copies_of(const volume_Volume *v)
 {
-	return v->copy_id && v->replicas_count > 0 ? 2 : 1;
+	const bool has_copy = v->copy_id && v->replicas_count > 0 &&
+			      v->replicas->kind == protect_Replica_Kind_STANDBY;
+	return has_copy ? 2 : 1;
 }
 
 static int64_t charge_of(const volume_Volume *v)
