@@ -27,7 +27,12 @@ test_a_minor_update_switches_over() {
 	start_buyer
 	old=$(node_of /shop/rows) next=$(standby_node)
 	push_version 1
-	up
+	keeper=$(pgrep -f '^dcos-node master-job') # the test has a pid namespace of its own
+	xargs kill -STOP <<<"$keeper"
+	up &
+	eventually 5 explains /shop/db 'until its standby runs the new image'
+	xargs kill -CONT <<<"$keeper"
+	wait $!
 	runs_on "$next"
 	inside db cat /version | grep -x 1
 	no_order_is_lost

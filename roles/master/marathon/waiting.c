@@ -11,6 +11,7 @@
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/pull_ahead.h"
 #include "roles/master/marathon/reservations.h"
+#include "roles/master/marathon/standby.h"
 #include "roles/master/mesos/explain.h"
 #include "roles/master/volume_index/volume_index.h"
 
@@ -147,13 +148,28 @@ static bool advise_takeover(struct buf *out, const struct app *app, const char *
 	return true;
 }
 
+/* For an app with volumes on an absent node. One that has a backup goes first. */
+static void advise_on_loss(struct buf *out, const struct app *app, const char *agent_id)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct volume_index *x = app->ma->master->volumes;
+	const struct spec *s = app->spec;
+	const char *name = NULL;
+	for (size_t i = 0; i < s->volume_count + s->mounts.count; i++) {
+		const char *next = i < s->volume_count ? arena_printf(&a, "%s:%s", app->id, s->volumes[i].path)
+						       : s->mounts.rows[i - s->volume_count].name;
+		if (!name || volume_index_may_restore(x, next, agent_id))
+			name = next;
+	}
+	volume_index_advise(x, name, agent_id, out);
+}
+
 /* Whether so many of its volumes are on unusable agents that an instance has none to use. */
 static bool waits_for_volume(struct buf *out, const struct app *app)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *host = NULL, *trouble = NULL, *troubled = NULL;
+	const char *host = NULL, *trouble = NULL, *troubled = NULL, *absent = NULL;
 	int64_t usable = 0;
-	bool gone = false, silent = false;
 	if (app->spec->volume_count == 0 || !reservations_suffice(app))
 		return false;
 	map_each(&app->ma->reservations, entry) {
@@ -170,8 +186,9 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 			why = "is moving or restoring it";
 		usable += why == NULL;
 		host = why ? at : host;
-		gone |= !mesos_agent_address(app->ma->master->mesos, rv->agent_id, &at, &(const char *){ NULL });
-		silent |= mesos_agent_is_silent(app->ma->master->mesos, rv->agent_id);
+		if (!mesos_agent_address(app->ma->master->mesos, rv->agent_id, &at, &(const char *){ NULL }) ||
+		    mesos_agent_is_silent(app->ma->master->mesos, rv->agent_id))
+			absent = rv->agent_id;
 		trouble = why ? why : trouble;
 		troubled = why ? rv->id : troubled;
 	}
@@ -182,12 +199,8 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 	else
 		buf_printf(out, "%lld instances are waiting for a volume", (long long)app->to_launch);
 	buf_printf(out, " on %s, which %s", host, trouble);
-	if ((gone || silent) && advise_takeover(out, app, troubled))
-		return true;
-	if (gone)
-		buf_puts(out, "; `dcos backup restore` brings it back, `dcos volume remove` gives it up");
-	else if (silent)
-		buf_puts(out, VOLUME_RESTORE_HINT);
+	if (absent && !advise_takeover(out, app, troubled))
+		advise_on_loss(out, app, absent);
 	return true;
 }
 
@@ -309,7 +322,7 @@ static void waiting_for_machine(struct buf *out, const struct app *app, const st
 		buf_puts(out, "its instance is being replaced elsewhere");
 	if (app->spec->unreachable_kept && app->spec->volume_count + app->spec->mounts.count > 0 &&
 	    !advise_takeover(out, app, i->reservation))
-		buf_puts(out, VOLUME_RESTORE_HINT);
+		advise_on_loss(out, app, i->agent_id);
 }
 
 /* Appends why an old instance does not end, if its machine is lost. */
@@ -366,12 +379,26 @@ static bool say_outage(struct buf *out, const struct app *app)
 	return false;
 }
 
+/* The scheduler spares the old instance for a standby as it does for an image. */
+static bool waits_for_standby(struct buf *out, const struct app *app, struct wait_facts *f)
+{
+	const protect_Watch_Update update = standby_update(app->ma, app->id);
+	if (update == protect_Watch_Update_NO_UPDATE)
+		return false;
+	f->reason = "Standby";
+	buf_printf(out, "the old version keeps serving until its standby %s",
+		   update == protect_Watch_Update_STANDBY_FIRST ? "runs the new image" : "has caught up and takes over");
+	return true;
+}
+
 static void waiting_for_instances(struct buf *out, const struct app *app, struct wait_facts *f)
 {
 	if (app->waits == WAIT_RUNNING && unreachable(app, false)) {
 		waiting_for_machine(out, app, unreachable(app, false), f);
 		return;
 	}
+	if (app->waits == WAIT_IMAGE && waits_for_standby(out, app, f))
+		return;
 	if (app->waits == WAIT_TURN)
 		buf_puts(out, "an earlier step of the deployment is not done");
 	else if (pull_ahead_failure(app))

@@ -8,6 +8,7 @@
 #include "roles/master/kv/table.h"
 #include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/volumes.h"
+#include "roles/master/quorum/recovery.h"
 #include "store/features.h"
 
 #define HOME_KEYS VOLUME_KEYS "homes" /* a name follows, with its slash */
@@ -321,6 +322,64 @@ void volume_index_follow(struct volume_index *x, const struct volume_mounts *mou
 	}
 }
 
+static bool is_member(const struct volume_index *x, const char *agent_id)
+{
+	const char *host, *ip;
+	return mesos_agent_address(x->master->mesos, agent_id, &host, &ip);
+}
+
+bool volume_index_may_restore(const struct volume_index *x, const char *name, const char *agent_id)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct err e = { 0 };
+	volume_Status status;
+	volume_Schedule schedule;
+	if (!x)
+		return false;
+	if (volume_index_read(x, VOLUME_KEY_STATUS, &a, volume_Status_fields, &status, &e) != 0)
+		status = (volume_Status){ 0 };
+	for (size_t i = 0; i < status.volumes_count; i++) {
+		const volume_Saved *last = &status.volumes[i];
+		if (!cstr_eq(last->name, name))
+			continue;
+		if (!last->agent_id || status.repository_id ||
+		    (!cstr_eq(last->agent_id, agent_id) && is_member(x, last->agent_id)))
+			return true;
+	}
+	/* Restored masters have no record of the backup that they came from. */
+	return quorum_recovered_us(x->master->quorum) > status.good_us &&
+	       volume_index_read(x, VOLUME_KEY_SCHEDULE, &a, volume_Schedule_fields, &schedule,
+				 &e) == 0;
+}
+
+void volume_index_advise(const struct volume_index *x, const char *name, const char *agent_id,
+			 struct buf *out)
+{
+	if (!x || volume_index_is_standby(x, name)) /* its keeper builds another */
+		return;
+	if (!volume_index_may_restore(x, name, agent_id))
+		buf_printf(out,
+			   "; no backup is within reach, so bring that node back, or give the "
+			   "data up with `dcos volume remove %s`",
+			   name);
+	else if (is_member(x, agent_id))
+		buf_puts(out, "; if that node is gone, run `dcos backup restore`");
+	else
+		buf_puts(
+			out,
+			"; `dcos backup restore` brings it back, `dcos volume remove` gives it up");
+}
+
+static void explain_trouble(const struct volume_index *x, const char *name, const char *agent_id,
+			    struct buf *out)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *host, *trouble = mesos_agent_trouble(x->master->mesos, agent_id, &a, &host);
+	buf_printf(out, "its volume %s is on %s, which %s", name, host, trouble);
+	if (mesos_agent_is_silent(x->master->mesos, agent_id))
+		volume_index_advise(x, name, agent_id, out);
+}
+
 bool volume_index_explain(const struct volume_index *x, const struct volume_mounts *mounts,
 			  struct buf *out)
 {
@@ -348,9 +407,7 @@ bool volume_index_explain(const struct volume_index *x, const struct volume_moun
 		else if (volume_index_holds(x, name))
 			buf_printf(out, "its volume %s is being moved or restored", name);
 		else if (trouble)
-			buf_printf(out, "its volume %s is on %s, which %s%s", name, host, trouble,
-				   mesos_agent_is_silent(x->master->mesos, at) ? VOLUME_RESTORE_HINT
-									       : "");
+			explain_trouble(x, name, at, out);
 		else if (!at && is_named(&mounts->rows[i]) && has_unknown_copy(x, &mounts->rows[i]))
 			buf_printf(out,
 				   "a node has an unknown copy of its volume %s; run `dcos volume "

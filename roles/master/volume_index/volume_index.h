@@ -29,7 +29,6 @@
 #define PROTECTED_FEATURE_LEVEL 5
 
 /* Older releases cannot tell a volume from the copy that a move or restore has left behind. */
-#define VOLUME_RESTORE_HINT  "; if that node is gone, run `dcos backup restore`"
 #define VOLUME_FEATURE       "named, moved or restored volumes"
 #define VOLUME_FEATURE_LEVEL 4
 
@@ -98,6 +97,11 @@ void volume_index_settle(struct volume_index *x, const struct volume_mounts *mou
  */
 void volume_index_follow(struct volume_index *x, const struct volume_mounts *mounts,
 			 const char *agent_id);
+/* Whether a backup may have this volume, apart from one on its absent agent. */
+bool volume_index_may_restore(const struct volume_index *x, const char *name, const char *agent_id);
+/* Appends "; " and what to do about a volume without a copy, whose agent is silent or removed. */
+void volume_index_advise(const struct volume_index *x, const char *name, const char *agent_id,
+			 struct buf *out);
 /* If the volumes keep a task from starting anywhere, says why and returns true. */
 bool volume_index_explain(const struct volume_index *x, const struct volume_mounts *mounts,
 			  struct buf *out);
