@@ -29,6 +29,12 @@ test_a_database_is_protected_while_it_is_written_to() {
 	no_order_is_lost
 }
 
+test_replication_needs_its_password_and_tls() {
+	replicate() { psql -Xw "host=$(door) user=dcos_standby replication=true sslmode=$1" -c IDENTIFY_SYSTEM; }
+	refused 'password authentication failed' replicate require
+	refused pg_hba.conf replicate disable
+}
+
 keepers() { pgrep -f master-job; } # the test has a pid namespace of its own
 waiting_is_over() { [ "$(wc -l <"$WORK/crowd")" -gt 0 ]; }
 
@@ -165,6 +171,13 @@ test_unprotect_takes_everything_back() {
 		+ (SELECT count(*) FROM pg_file_settings WHERE name ~ '^(ssl|max_slot|synchronous|primary)')" 0
 	sql 'INSERT INTO orders VALUES (3)'
 	refused 'does not exist' dcos marathon app show /shop/db-standby
+}
+
+test_protect_fails_if_no_base_backup_can_be_made() {
+	in_shop
+	inside db rm "$POSTGRES_PREFIX/bin/pg_basebackup"
+	refused 'stays unprotected' timeout 400 dcos compose protect --yes --no-standby | grep 'base backup has failed.*pg_basebackup'
+	eventually 20 sql_is 'SELECT count(*) FROM pg_replication_slots' 0
 }
 
 run_tests

@@ -57,4 +57,21 @@ test_a_lost_volume_with_a_copy_is_taken_over_and_not_restored() {
 	grep -x newer "$(files_of /files)/upload"
 }
 
+test_a_volume_without_a_backup_in_reach_is_not_sent_to_a_restore() {
+	dcos volume create /beside --node a3
+	dcos backup create
+	dcos volume create /unsaved --node a3
+	for name in /beside /unsaved; do add_app $name "{$(mounting $name)}"; done
+	cut_off a3
+	for name in /beside /unsaved; do eventually 20 status_says "no backup is within reach.*dcos volume remove $name"; done
+	not status_says 'backup restore'
+	dcos volume remove --yes /beside
+	eventually 20 dcos task exec beside true
+	echo yes | dcos node decommission a3
+	eventually 20 status_says 'no backup of it is within reach.*dcos volume remove /unsaved'
+	not status_says 'backup restore'
+	dcos volume remove --yes /unsaved
+	eventually 20 dcos task exec unsaved true
+}
+
 run_tests

@@ -46,6 +46,26 @@ void storage_op_answer(struct storage_op *op, const volume_Answer *answer, const
 		rpc_fail(MOVE(op->req), &why);
 }
 
+/* A keeper relays its own copy. Each log waits for a base backup, and that for any other backup. */
+static void note_progress(const struct storage_op *op, const volume_Ask *ask)
+{
+	const volume_Operation *o = op->operation;
+	const bool saves = o->type == volume_Operation_Type_BACKUP_CREATE;
+	const bool copies = o->type == volume_Operation_Type_KEEP_STANDBY &&
+			    (ask->end || op->call.verb == volume_Call_Verb_RELAY);
+	if (!(saves || copies) || (!ask->end && pb_bytes_view(ask->data).len == 0))
+		return;
+	const int64_t unix_us = loop_unix_us(op->storage->master->node.loop);
+	map_each(&op->storage->protected, row) {
+		struct protected_volume *p = row->value;
+		const bool is_own = copies && cstr_eq(o->volume, row->key);
+		for (size_t i = 0; i < ARRAY_LEN(p->firsts); i++)
+			if (i == protect_Replica_Kind_STANDBY ? is_own : saves)
+				first_copy_note_piece(&p->firsts[i], &p->replicas[i], ask->end,
+						      unix_us);
+	}
+}
+
 int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *agent_id,
 		   volume_Ask *ask, storage_ask_fn *done, struct err *e)
 {
@@ -57,6 +77,7 @@ int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *
 	if (pb_write(volume_Ask_fields, ask, &bytes, e) != 0)
 		return e->code;
 	(void)map_put_c(&op->agents, agent_id, op);
+	note_progress(op, ask);
 	slot->agent = agent;
 	rpc_call_start(agent, &slot->call, dcos_Method_VOLUME_ASK, buf_view(&bytes),
 		       ask->patience_us > 0 ? ask->patience_us : ASK_US, done);

@@ -50,12 +50,16 @@ static void add_diverged(struct problem_list *l, const volume_Volume *v)
 					.steps = { { .run = keep } } });
 }
 
+/* A backup beside the volume is as far out of reach as an unreachable volume. */
+static bool has_backup(const volume_Volume *v)
+{
+	return v->backup_us != 0 &&
+	       !(v->backup_beside && v->state == volume_Volume_State_UNREACHABLE);
+}
+
 static void offer_restore(struct problem_list *l, struct problem *p, const volume_Volume *v)
 {
 	struct arena *a = &l->arena;
-	/* A backup beside the volume is as far out of reach as an unreachable volume. */
-	if (v->backup_us == 0 || (v->backup_beside && v->state == volume_Volume_State_UNREACHABLE))
-		return;
 	struct remedy restore = {
 		.summary = arena_printf(a, "restore %s from its last backup", v->name),
 		.steps[0].run =
@@ -76,7 +80,8 @@ static struct remedy takeover_of(struct arena *a, const volume_Volume *v)
 	};
 }
 
-static void add_lost(struct problem_list *l, const struct volume_list *all, const volume_Volume *v)
+static void add_lost(struct storage *s, struct problem_list *l, const struct volume_list *all,
+		     const volume_Volume *v)
 {
 	const char *cause =
 		v->state == volume_Volume_State_MISSING
@@ -87,8 +92,13 @@ static void add_lost(struct problem_list *l, const struct volume_list *all, cons
 	if (fallback_has_copy(all, v)) {
 		p->remedy = arena_printf(&l->arena, "run `" TAKEOVER_COMMAND " %s`", v->name);
 		problems_offer_instead(l, p, takeover_of(&l->arena, v));
-	} else {
+	} else if (has_backup(v)) {
 		offer_restore(l, p, v);
+	} else if (!volume_index_may_restore(&s->index, v->name, v->agent_id)) {
+		p->remedy = arena_printf(&l->arena,
+					 "no backup of it is within reach; bring its disk back, or "
+					 "give it up: `dcos volume remove %s`",
+					 v->name);
 	}
 }
 
@@ -105,7 +115,7 @@ static void check_volume(struct storage *s, struct problem_list *l, const struct
 	if (v->state == volume_Volume_State_MISSING ||
 	    (v->state == volume_Volume_State_UNREACHABLE &&
 	     !mesos_agent_address(s->master->mesos, v->agent_id, &host, &ip)))
-		add_lost(l, all, v);
+		add_lost(s, l, all, v);
 	else if (v->state != volume_Volume_State_UNKNOWN || v->empty)
 		return;
 	else if (has_diverged(s, &l->arena, v))
@@ -192,7 +202,7 @@ static void advise_on_node(struct problem_list *l, const struct volume_list *all
 		return;
 	if (fallback_has_copy(all, v))
 		advise_takeover(l, node, v);
-	else if (v->backup_us != 0)
+	else if (has_backup(v))
 		advise_restore(l, node, v);
 }
 
@@ -389,7 +399,7 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 		check_store(s, l, backups.schedule);
 	}
 	check_together(l, &all);
-	protection_find_problems(m->mesos, &all, l);
+	protection_find_problems(s, &all, l);
 	bounds_find_problems(s, &all, l);
 	if (s->images_error) /* a backup has found that, so there is nothing to wait for */
 		problems_add(l, PROBLEM_IMAGE_LOST, "images", "%s", s->images_error)

@@ -32,7 +32,12 @@ static void protected_free(struct protected_volume *p)
 	free(p);
 }
 
-static struct protected_volume *protected_new(struct storage *s, const char *id)
+static void expect_first(struct storage *s, struct protected_volume *p, size_t kind)
+{
+	p->firsts[kind] = (struct first_copy){ .moved_us = loop_unix_us(s->master->node.loop) };
+}
+
+static struct protected_volume *protected_new(struct storage *s, const protect_Record *r)
 {
 	struct protected_volume *p = xcalloc(1, sizeof(*p));
 	p->arena = (struct arena)ARENA_INIT_LASTING;
@@ -40,7 +45,9 @@ static struct protected_volume *protected_new(struct storage *s, const char *id)
 		p->replicas[i].kind = (protect_Replica_Kind)i;
 	p->replicas[protect_Replica_Kind_OFF_SITE].state = protect_Replica_State_UNWANTED;
 	p->lease.begun_us = loop_now_us(s->master->node.loop);
-	(void)map_put_c(&s->protected, id, p);
+	for (size_t i = 0; r->trial_job && i < ARRAY_LEN(p->firsts); i++)
+		expect_first(s, p, i);
+	(void)map_put_c(&s->protected, r->id, p);
 	return p;
 }
 
@@ -58,7 +65,7 @@ static bool load_record(void *storage, struct str key, struct str row)
 	    !record.id || !record.name || !record.key)
 		return true;
 	struct protected_volume *p = map_find_c(&s->protected, record.id);
-	p = p ? p : protected_new(s, record.id);
+	p = p ? p : protected_new(s, &record);
 	p->is_stored = true;
 	if (p->revision == item.revision)
 		return true;
@@ -187,6 +194,20 @@ static bool needs_log_keeper(const protect_Record *r, bool has_store)
 	return has_store && !r->ending && r->method == protect_Record_Method_POSTGRES;
 }
 
+/* A first copy may also begin long after `protect`, with a second node or a store. */
+static void follow_firsts(struct storage *s, struct protected_volume *p, bool has_store)
+{
+	for (size_t i = 0; i < ARRAY_LEN(p->firsts); i++) {
+		const protect_Replica *r = &p->replicas[i];
+		if (i == protect_Replica_Kind_STANDBY ? r->state == protect_Replica_State_UNWANTED
+						      : !needs_log_keeper(p->record, has_store))
+			expect_first(s, p, i);
+		else
+			first_copy_note_report(&p->firsts[i], r,
+					       loop_unix_us(s->master->node.loop));
+	}
+}
+
 static void protection_on_look(struct loop_timer *t)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -197,6 +218,7 @@ static void protection_on_look(struct loop_timer *t)
 	bool all_run = true;
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
+		follow_firsts(s, p, has_store);
 		all_run &= keep_running(s, p, volume_Operation_Type_KEEP_STANDBY);
 		if (needs_log_keeper(p->record, has_store))
 			all_run &= keep_running(s, p, volume_Operation_Type_KEEP_LOG);
@@ -289,6 +311,27 @@ static void take_reports(struct protected_volume *p, const volume_Call *call)
 		kept->place = copy_of(r->place);
 		kept->why = copy_of(r->why);
 	}
+}
+
+/* The keeper of the log knows only that it waits. Without the cause, `protect` would wait for ever. */
+static void report_failed_base(const struct storage *s, struct protected_volume *p, const char *id)
+{
+	const struct storage_op *last = NULL;
+	protect_Replica *log = &p->replicas[protect_Replica_Kind_LOG];
+	if (p->base_pause_us == 0 || cstr_eq(p->record->history, p->record->based_history) ||
+	    is_running(s, id, volume_Operation_Type_BACKUP_CREATE))
+		return;
+	map_each(&s->operations, row) {
+		const struct storage_op *op = row->value;
+		if (op->operation->type == volume_Operation_Type_BACKUP_CREATE &&
+		    cstr_eq(op->operation->volume, id) && (!last || op->ended_us > last->ended_us))
+			last = op;
+	}
+	if (!last || !last->progress.error)
+		return;
+	free(log->why);
+	log->why = xasprintf("its base backup has failed: %s", last->progress.error);
+	log->state = protect_Replica_State_TROUBLED;
 }
 
 static void start_base_backup(struct storage *s, struct protected_volume *p)
@@ -412,6 +455,8 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	struct protected_volume *p = inventory_protected(s, op->call.text);
 	if (p) {
 		take_reports(p, &op->call);
+		if (op->call.wants_base)
+			report_failed_base(s, p, op->call.text);
 		publish(s);
 	}
 	const protect_Record *r = p ? p->record : NULL;

@@ -116,7 +116,23 @@ static void check_copy(struct problem_list *l, const struct volume_list *all,
 			     r->why ? ": " : "", r->why ? r->why : "");
 }
 
-void protection_find_problems(struct mesos *mesos, const struct volume_list *all,
+/* A problem that is listed stays until the copy works, or each new attempt would end its alert. */
+static bool is_excused(struct storage *s, struct problem_list *l, const struct volume_list *all,
+		       const volume_Volume *v, const protect_Replica *r)
+{
+	const char *key = problem_key(&l->arena, &problem_rules[kinds[r->kind].code], v->name);
+	const struct problem *before = l->previous ? map_find_c(&l->previous->by_key, key) : NULL;
+	const struct protected_volume *p = inventory_protected(s, v->id);
+	int64_t bytes = 0;
+	if (!p || (before && before->listed_us != 0))
+		return false;
+	volume_each(all, other)
+		if (select_is_live(other) && cstr_eq(other->group, v->group))
+			bytes += other->used_bytes;
+	return first_copy_goes_on(&p->firsts[r->kind], r, bytes, l->unix_us);
+}
+
+void protection_find_problems(struct storage *s, const struct volume_list *all,
 			      struct problem_list *l)
 {
 	volume_each(all, v) {
@@ -125,12 +141,13 @@ void protection_find_problems(struct mesos *mesos, const struct volume_list *all
 			continue;
 		const bool has_copy =
 			v->copy_id && v->replicas->kind == protect_Replica_Kind_STANDBY;
-		if (has_copy)
+		if (has_copy && !is_excused(s, l, all, v, v->replicas))
 			check_copy(l, all, v);
 		volume_each(all, other)
 			if (select_is_live(other) && cstr_eq(other->standby_of, v->name))
 				standby = other;
 		for (size_t i = has_copy; i < v->replicas_count; i++)
-			check_replica(mesos, l, v, &v->replicas[i], standby);
+			if (!is_excused(s, l, all, v, &v->replicas[i]))
+				check_replica(s->master->mesos, l, v, &v->replicas[i], standby);
 	}
 }

@@ -20,6 +20,7 @@
 
 #include "proto/standing.pb.h"
 #include "roles/master/mesos/mesos.h"
+#include "roles/master/storage/first_copy.h"
 #include "roles/master/storage/job/select.h"
 #include "roles/master/storage/storage.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -68,6 +69,7 @@ struct protected_volume {
 	/* The connection of its agent: at the keeper's last look, and if its app may start. */
 	const struct rpc_peer *watched, *admitted;
 	protect_Replica replicas[_protect_Replica_Kind_ARRAYSIZE]; /* their strings are owned */
+	struct first_copy firsts[_protect_Replica_Kind_ARRAYSIZE];
 	int64_t start_after_us[2]; /* loop times: of its two keepers, */
 	int64_t base_after_us;     /* and of a base backup */
 	int64_t base_pause_us;
@@ -195,7 +197,7 @@ void protection_moves(struct storage *s, const volume_Volume *v,
 		      const char *to); /* its home is changed */
 typedef int storage_call_fn(struct storage_op *op, volume_Answer *out, struct err *e);
 storage_call_fn protection_watch, protection_admit, protection_may_begin, protection_serve_standby;
-void protection_find_problems(struct mesos *mesos, const struct volume_list *all,
+void protection_find_problems(struct storage *s, const struct volume_list *all,
 			      struct problem_list *l);
 
 /* ---- choose.c, commit.c, relay.c ---- */
