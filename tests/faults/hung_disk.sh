@@ -54,4 +54,21 @@ test_the_node_returns_with_its_disk() {
 	no_order_is_lost
 }
 
+test_a_node_is_kept_if_no_copy_could_take_over() {
+	complaints() { grep -c 'the disk of the volumes has stopped answering' "$WORK/state/a1/agent.log"; }
+	complains_again() { [ "$(complaints)" -gt "$1" ]; }
+	stop_buyer
+	dcos volume move /notes/files a1
+	eventually 20 is_on_btrfs /notes/files
+	copy_catches_up /notes/files
+	dcos volume unprotect --yes /shop/rows
+	before=$(complaints)
+	cut_off "$(copy_node /notes/files)"
+	trap 'fsfreeze --unfreeze "$DISK"' EXIT
+	fsfreeze --freeze "$DISK"
+	eventually 20 complains_again "$before"
+	sleep 6 # nothing may happen, so there is no event to wait for
+	is_on /notes/files 192.168.65.111
+}
+
 run_tests

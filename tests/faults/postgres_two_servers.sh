@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The first of two servers is lost with the database and the backups. One command promotes the standby.
 # alone: it boots two machines
+# shellcheck disable=SC2016
 . tests/lib/e2e.sh
 . tests/lib/servers.sh
 . tests/production/outside.sh
@@ -37,6 +38,21 @@ test_the_primary_starts_after_a_power_cut_although_the_voter_stays_off() {
 	lsn=$(eventually 40 sql 'SELECT pg_current_wal_lsn()')
 	eventually 40 is_replayed "$lsn"
 	dcos volume takeover --yes /shop/data
+	eventually 40 is_replayed "$(eventually 10 sql 'SELECT pg_current_wal_lsn()')"
+}
+
+test_a_takeover_revokes_the_permit_of_a_server_that_is_cut_off() {
+	has_permit() { on s2 sh -c 'ls /var/lib/mesos/slave/permits/*'; }
+	dcos volume takeover --yes /shop/data
+	eventually 40 is_replayed "$(eventually 10 sql 'SELECT pg_current_wal_lsn()')"
+	eventually 10 has_permit
+	on s2 nft 'add table ip cut; add chain ip cut in { type filter hook input priority -500; }; add rule ip cut in iif eth1 drop'
+	eventually 20 on s1 sh -c 'dcos status --json | grep takeover-needed'
+	# Now no container shows that the volume is in use.
+	on s2 sh -c 'kill -KILL $(grep -lx postgres /proc/[0-9]*/comm | cut -d/ -f3)'
+	dcos volume takeover --yes /shop/data | grep 'confirms that nothing writes to /shop/data'
+	not has_permit
+	on s2 nft delete table ip cut
 	eventually 40 is_replayed "$(eventually 10 sql 'SELECT pg_current_wal_lsn()')"
 }
 

@@ -231,6 +231,8 @@ test_a_tenant_has_the_volumes_of_its_group_only() {
 	not as_ann volume export "$(volume /bank/money READY id)" "$WORK/stolen"
 	not as_ann volume import --yes /bank/money "$WORK/db.tar"
 	not as_ann volume restore --yes --to /bank/money /shop/copy
+	as_ann volume protect --dry-run /shop/more
+	for verb in protect unprotect takeover; do refused 'services:/bank/money' as_ann volume $verb --yes /bank/money; done
 	not as_ann backup list --store "$WORK"
 	mounting() { app /shop/own "{user: \"nobody\", container: {type: \"MESOS\", volumes: [$uploads | .external.name = \"$1\"]}}"; }
 	mounting /bank/money | not as_ann marathon app add
