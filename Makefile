@@ -62,7 +62,7 @@ FLAGS_san  = $(FLAGS) -O1 $(SANITIZE)
 FLAGS_fuzz = $(FLAGS) -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
 LDFLAGS = -Wl,--gc-sections
 LDFLAGS_musl = $(call musl,$(D),.) -Wl,-z,relro,-z,now,-z,noexecstack,-z,pack-relative-relocs,--build-id=none $(LDFLAGS)
-LDFLAGS_san  = $(SANITIZE) $(LDFLAGS)
+LDFLAGS_san  = $(SANITIZE) $(LDFLAGS) -static-libgcc   # builds run the executable in an image that has only libc
 LDFLAGS_fuzz = $(SANITIZE) -fsanitize=fuzzer $(LDFLAGS)
 DEPS_musl = musl
 DEPS_san  = san
