@@ -353,7 +353,7 @@ static int64_t token_life_us(const struct settings *s, const char *word)
 	struct node n = { .config = &config };
 	if (s->expires_us > 0)
 		return s->expires_us;
-	return !cstr_eq(word, "agent") || (isatty(STDOUT_FILENO) && safe_defaults_apply(&n)) ? DAY : 0;
+	return !cstr_eq(word, "agent") || s->as_line || (isatty(STDOUT_FILENO) && safe_defaults_apply(&n)) ? DAY : 0;
 }
 
 /* The settings that all machines of a cluster should share. */
@@ -371,7 +371,7 @@ static void print_shared_flags(const struct settings *s)
 	printf("\n\n");
 }
 
-/* Print the full join command on a terminal, otherwise only the token. */
+/* Print the full join command on a terminal or with --line, otherwise only the token. */
 static int print_token(struct settings *s, const char *word, struct err *e)
 {
 	AUTO_FREE char *text = NULL;
@@ -387,7 +387,7 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 	if (rc != 0)
 		return rc;
 	struct str rest = str_of(text), token = str_cut(&rest, '\n');
-	if (!isatty(STDOUT_FILENO)) {
+	if (!isatty(STDOUT_FILENO) && !s->as_line) {
 		printf(STR_FMT "\n", STR_ARG(token));
 		if (cstr_eq(word, "server"))
 			(void)fprintf(stderr, "Give this token to: dcos-node install server --masters %s --join -\n", s->address);
@@ -395,12 +395,12 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 	}
 	AUTO_FREE char *valid = xasprintf(" (valid%s until %.10s %.5s UTC)", cstr_eq(word, "agent") ? "" : " for one machine,",
 					  end, strchr(end, 'T') + 1);
-	printf("As root on the next machine%s:\n\n"
-	       "  curl -fsSO http://%s/dcos-node && echo '%s  dcos-node' | sha256sum -c && chmod "
-	       "+x dcos-node\n"
-	       "  echo " STR_FMT " |\n    ./dcos-node install %s%s --masters %s --join -",
-	       life_us > 0 ? valid : "",
-	       s->address, digest, STR_ARG(token), word, s->is_public ? " --public" : "", s->address);
+	if (!s->as_line)
+		printf("As root on the next machine%s:\n\n  ", life_us > 0 ? valid : "");
+	printf("curl -fsSO http://%s/dcos-node && echo '%s  dcos-node' | sha256sum -c && chmod +x dcos-node%s",
+	       s->address, digest, s->as_line ? " && " : "\n  ");
+	printf("echo " STR_FMT " |%s./dcos-node install %s%s --masters %s --join -", STR_ARG(token),
+	       s->as_line ? " " : "\n    ", word, s->is_public ? " --public" : "", s->address);
 	print_shared_flags(s);
 	AUTO_FREE char *nodes = settings_nodes(s);
 	if (host_firewall_is_managed())

@@ -68,6 +68,7 @@ const struct flag settings_once_flags[] = {    /* not saved */
 	{ "start",      FLAG_BOOL,   AT(start),      "true",  0, 0,   NULL, FLAG_UNDER("This run only") "start the services and wait until they are ready" },
 	{ "firewall",   FLAG_BOOL,   AT(firewall),   "true",  0, 0,   NULL, "add rules to ufw or firewalld; --no-firewall prints them" },
 	{ "expires",    FLAG_DURATION, AT(expires_us), "0secs", 0, 366 * DAY, NULL, "with `token`: how long it is valid" },
+	{ "line",       FLAG_BOOL,   AT(as_line),    "false", 0, 0,   NULL, "with `token`: print the next machine's commands as one line" },
 	{ "preflight",  FLAG_BOOL,   AT(preflight),  "false", 0, 0,   NULL, "only check whether this machine can be installed" },
 	{ "recover",    FLAG_BOOL,   AT(recover),    "false", 0, 0,   NULL, "continue with this master alone after losing the majority" },
 	{ "take-over",  FLAG_BOOL,   AT(take_over),  "false", 0, 0,   NULL, "--recover, then restore the lost volumes and resume backups" },

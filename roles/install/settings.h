@@ -43,6 +43,7 @@ struct settings {
 	bool guards_host_ports;             /* the agent has to, because the firewall does not */
 	bool is_public;
 	int64_t expires_us;    /* of `install token`; 0: the default */
+	bool as_line;          /* of `install token` */
 	bool start;
 	bool preflight;
 	bool no_keys, rehearse;             /* of --restore */

@@ -346,7 +346,7 @@ static int upgrade_all(const char *file, const char *config, bool revert, struct
 
 struct upgrade_config {
 	char *site, *order;
-	bool all, revert, cancel, level;
+	bool all, revert, cancel, begin, level;
 };
 
 /* words: the arguments that are no flags. */
@@ -365,6 +365,8 @@ static int upgrade_run(const struct upgrade_config *c, int count, char **words, 
 		printf("%d\n", FEATURE_LEVEL);
 		return 0;
 	}
+	if (c->begin)
+		return upgrade_begin(e);
 	if (c->cancel)
 		return upgrade_cancel(e);
 	if (c->all && (names_site || access(c->site, F_OK) == 0 || errno != ENOENT))
@@ -391,6 +393,7 @@ int upgrade_main(int argc, char **argv)
 		{ "config-yaml", FLAG_STRING, AT(site),   CONFIG_DEFAULT,        0, 0, NULL, "machine list for --all; alias: --config" },
 		{ "revert",      FLAG_BOOL,   AT(revert), "false",               0, 0, NULL, "return to the previous version" },
 		{ "cancel",      FLAG_BOOL,   AT(cancel), "false",               0, 0, NULL, "end an upgrade by the masters after the current machine" },
+		{ "begin",       FLAG_BOOL,   AT(begin),  "false",               0, 0, NULL, "used by the page: start --all with the file on stdin" },
 		{ "order",       FLAG_STRING, AT(order),  NULL,                  0, 0, NULL, "used by the masters to switch one machine" },
 		{ "feature-level", FLAG_BOOL, AT(level),  "false",               0, 0, NULL, "only print the feature level of this executable" },
 		FLAG_END,

@@ -15,6 +15,8 @@ int version_revert_to(const char *id, struct err *e);
 /* ---- upgrade_masters.c: all machines, by the masters ---- */
 /* A NULL file returns to this machine's previous version. */
 int upgrade_by_masters(const char *file, struct err *e);
+/* Starts the same with the executable on standard input, and prints only the plan's id. */
+int upgrade_begin(struct err *e);
 int upgrade_cancel(struct err *e);
 /* Switches this machine for the leader and reports the outcome. words: SHA256 [SOURCE…] */
 int upgrade_obey(const char *ticket, bool revert, int count, char **words, struct err *e);

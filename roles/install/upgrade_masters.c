@@ -89,6 +89,7 @@ struct upgrade_run {
 	char sha256[PACKAGE_DIGEST_MAX];
 	upgrade_Target target;
 	int64_t began_us;
+	bool only_begins;
 };
 
 static int check_is_master(enum machine_kind *out_kind, char out_ip[INSTALLED_ADDRESS_MAX],
@@ -243,13 +244,21 @@ static int run_plan(struct upgrade_run *r, struct err *e)
 	rnd_uuid4(plan_id);
 	if (!package_active(active) || version_feature_level(active) <= FEATURE_LEVEL_UNNUMBERED)
 		return refuse_old_origin(r, e);
+	bool origin_last = r->target.feature_level <= FEATURE_LEVEL_UNNUMBERED;
+	if (origin_last && r->only_begins)
+		return err_set(e, E_UNSUPPORTED,
+			       "the file is a release before 0.4.0; to return to it, run "
+			       "`dcos-node upgrade FILE --all` as root on a server");
 	goes_on_note("the masters may have begun to switch machines, and then go on; repeat the "
 		     "command, or stop them with `dcos-node upgrade --all --cancel`");
 	if (call_plan(&r->link, &call, &a, &begun, e) != 0)
 		return e->code;
 	if (begun.too_old_count > 0)
 		return refuse_old_nodes(r, &begun, active, e);
-	bool origin_last = r->target.feature_level <= FEATURE_LEVEL_UNNUMBERED;
+	if (r->only_begins) {
+		printf("%s\n", begun.plan.id);
+		return 0;
+	}
 	size_t count = begun.plan.nodes_count + (size_t)origin_last;
 	printf("Switching %zu machine%s to %s, one at a time.\n%s\n", count, count == 1 ? "" : "s",
 	       r->id,
@@ -269,10 +278,11 @@ static int run_plan(struct upgrade_run *r, struct err *e)
 	return 0;
 }
 
-int upgrade_by_masters(const char *file, struct err *e)
+static int run(const char *file, bool only_begins, struct err *e)
 {
 	AUTO_FREE struct upgrade_run *r = xcalloc(1, sizeof(*r));
 	enum machine_kind k;
+	r->only_begins = only_begins;
 	r->began_us = time_now_us();
 	goes_on_note("cancelled before this command has switched a machine");
 	if (check_is_master(&k, r->origin, e) != 0 || find_target(r, file, e) != 0)
@@ -282,6 +292,27 @@ int upgrade_by_masters(const char *file, struct err *e)
 		rc = run_plan(r, e);
 	link_close(&r->link);
 	return rc;
+}
+
+int upgrade_by_masters(const char *file, struct err *e)
+{
+	return run(file, false, e);
+}
+
+int upgrade_begin(struct err *e)
+{
+	AUTO_FREE char *file = xasprintf(PACKAGES_DIR "/.received-%d", (int)getpid());
+	char id[PACKAGE_ID_MAX];
+	if (file_copy("/dev/stdin", file, 0700, e) != 0)
+		return e->code;
+	int rc = package_add(file, id, e);
+	(void)unlink(file);
+	if (rc == E_INVALID)
+		return err_set(e, rc, "the file is not a dcos-node executable for this machine");
+	if (rc != 0)
+		return rc;
+	AUTO_FREE char *installed = xasprintf(PACKAGES_DIR "/%s/bin/dcos-node", id);
+	return run(installed, true, e);
 }
 
 int upgrade_cancel(struct err *e)

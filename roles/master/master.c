@@ -421,6 +421,7 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	http_routes_add(&ls->adminrouter_routes, explain_routes, m);
 	http_routes_add(&ls->adminrouter_routes, storage_routes, m->storage);
 	http_routes_add(&ls->adminrouter_routes, reboot_routes, m->reboot);
+	http_routes_add(&ls->adminrouter_routes, upgrade_routes, m->upgrade);
 	status_routes_add(&ls->adminrouter_routes, &ls->mesos_routes, m->status);
 	exhibitor_routes_add(&ls->exhibitor_routes, m->exhibitor);
 	mesos_serve_drivers(m->mesos, &ls->mesos_routes);

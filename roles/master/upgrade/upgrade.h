@@ -4,11 +4,12 @@
  * replicated and the leader carries it out, so it survives the restart of every master.
  *
  * A plan runs a program as root on every node. Only a master's certificate can start one, that is
- * root on a master, whatever the security mode. A plan names the executable by its SHA-256. The
- * master that has the executable switches first, and the other nodes download it from the masters.
+ * root on a master, for whom api.c lets a superuser act. A plan names the executable by its SHA-256.
+ * The master that has it switches first, and the other nodes download it from the masters.
  */
 #pragma once
 
+#include "net/http/http.h"
 #include "net/rpc.h"
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
@@ -21,3 +22,5 @@ void upgrade_find_problems(struct master *m, struct problem_list *l);
 /* The peer's arg is the struct master. */
 void upgrade_serve_call(struct rpc_peer *p, struct rpc_req *req, struct str payload);
 void upgrade_serve_report(struct rpc_peer *p, struct rpc_req *req, struct str payload);
+
+extern const struct route upgrade_routes[]; /* arg: struct upgrade * */

@@ -3,14 +3,11 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/mman.h>
 
 #include "gen/version.h"
 #include "net/json.h"
 #include "roles/node/machine/unconfined.h"
 #include "roles/node/machine/versions.h"
-
-#define SAID_MAX 4096
 
 static const char *const components[] = {
 	"adminrouter", "bouncer", "cosmos", "dcos-log", "dcos-net", "dcos-ui", "exhibitor", "marathon", "mesos", "mesos-dns", "metronome",
@@ -125,62 +122,15 @@ void pkgpanda_get_active(struct http_req *r) { show(r, true); }
 
 /* ---- changes: run `dcos-node pkgpanda` ---- */
 
-struct pkgpanda_job {
-	struct child child;
-	struct http_req *req;        /* NULL: no client is waiting */
-	int said;                    /* file that receives its output */
-};
-
-static void on_gone(struct http_req *r)
+static void reply_outcome(struct http_req *r, bool succeeded, struct str said)
 {
-	struct pkgpanda_job *j = r->user;
-	j->req = NULL;
-}
-
-static void on_exit_of(struct child *c, int status)
-{
-	struct pkgpanda_job *j = container_of(c, struct pkgpanda_job, child);
-	char text[SAID_MAX] = "";
-	struct http_req *r = j->req;
-	ssize_t n = pread(j->said, text, sizeof(text) - 1, 0);
-	(void)close(j->said);
-	free(j);
-	if (!r)
-		return;
-	r->gone = NULL;
-	struct str said = str_n(text, n > 0 ? (size_t)n : 0), before = STR("dcos-node pkgpanda: ");
-	if (status == 0) {
-		http_reply(r, 204, NULL, STR(""));
-		return;
-	}
+	struct str before = STR("dcos-node pkgpanda: ");
 	if (str_starts(said, before))
 		said = str_from(said, before.len);
-	refuse(r, 500,
-	       said.len > 0 ? arena_str(&r->arena, str_cut(&said, '\n'))
-			    : "the command failed without output");
-}
-
-/*
- * Run `dcos-node pkgpanda` with up to three words (NULL-padded). Its output goes to fd, which the
- * job takes over. r, if not NULL, gets its reply when the command exits.
- */
-static int run(struct loop *l, const char *const words[3], int fd, struct http_req *r, struct err *e)
-{
-	const char *const argv[] = { (EXECUTABLE), "pkgpanda", words[0], words[1], words[2], NULL };
-	struct pkgpanda_job *j = xcalloc(1, sizeof(*j));
-	j->said = fd;
-	int rc = unconfined_start(l, &j->child, argv, fd, on_exit_of, e);
-	if (rc != 0) {
-		(void)close(fd);
-		free(j);
-		return rc;
-	}
-	j->req = r;
-	if (r) {
-		r->user = j;
-		r->gone = on_gone;
-	}
-	return 0;
+	if (succeeded)
+		http_reply(r, 204, NULL, STR(""));
+	else
+		refuse(r, 500, arena_str(&r->arena, str_cut(&said, '\n')));
 }
 
 /*
@@ -202,9 +152,8 @@ static bool may_change(struct http_req *r)
 
 static void run_for(struct http_req *r, const char *const words[3])
 {
-	struct err e = { 0 };
-	if (run(r->loop, words, memfd_create("said", MFD_CLOEXEC), r, &e) != 0)
-		refuse(r, 500, arena_strdup(&r->arena, e.text));
+	const char *const argv[] = { (EXECUTABLE), "pkgpanda", words[0], words[1], words[2], NULL };
+	unconfined_serve(r, argv, -1, reply_outcome);
 }
 
 void pkgpanda_fetch(struct http_req *r)
@@ -308,11 +257,15 @@ void pkgpanda_activate(struct http_req *r)
 		refuse(r, 409, "This machine is being upgraded already.");
 		return;
 	}
-	int log = open(ACTIVATION_LOG, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-	if (run(r->loop, (const char *const[]){ "activate", id, NULL }, log, NULL, &e) != 0)
+	AUTO_FD int log = open(ACTIVATION_LOG, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+	const char *const argv[] = { (EXECUTABLE), "pkgpanda", "activate", id, NULL };
+	struct child child = { 0 };
+	if (unconfined_start(r->loop, &child, argv, log, NULL, &e) != 0) {
 		refuse(r, 500, arena_strdup(&r->arena, e.text));
-	else
-		http_reply(r, 204, NULL, STR(""));
+		return;
+	}
+	child_forget(&child);
+	http_reply(r, 204, NULL, STR(""));
 }
 
 const struct route pkgpanda_change_routes[] = {
