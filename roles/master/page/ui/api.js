@@ -48,7 +48,7 @@ async function failure(answer) {
 export async function send(method, path, body, headers = {}, options = {}) {
 	const init = { method, headers: { ...headers }, ...options };
 	if (body !== undefined) {
-		init.body = typeof body === 'string' ? body : JSON.stringify(body);
+		init.body = typeof body === 'string' || body instanceof Blob ? body : JSON.stringify(body);
 		init.headers['Content-Type'] ||= 'application/json';
 	}
 	let answer;

@@ -44,6 +44,7 @@ const COMMANDS = [
 	['backup schedule --resume',        'Resume backups',     () => operate({ type: 'BACKUP_SCHEDULE' })],
 	['domain renew *',                  'Order again',        (name) => call('POST', `/dcos/v1/domains/${name}/renew`)],
 	['job run *',                       'Run now',            (id) => call('POST', `/service/metronome/v1/jobs/${id}/runs`)],
+	['master remove --yes *',           'Remove its master',  (name) => call('DELETE', `/dcos/v1/masters/${name}`)],
 	['node rebalance *',                'Spread',             (id) => marathon('POST', `rebalance?id=${id}`)],
 	['node decommission --yes *',       'Remove the server',  async (ip) => forgetNode((await onAgent('MARK_AGENT_GONE', ip)).id)],
 	['node reactivate *',               'Reactivate',         (ip) => onAgent('REACTIVATE_AGENT', ip)],
@@ -66,8 +67,8 @@ const FORMS = [
 	[/^backup-beside$/, () => schedule('Add a copy off site…')],
 	[/^(backup-store-gone|log-behind)$/, () => schedule('Choose another store…')],
 	[
-		/^(node-old|node-lacks-tls)$/,
-		() => ({ name: 'Upgrade…', run: lazy('./views/servers.js', 'Upgrade') }),
+		/^(node-old|node-lacks-tls|upgrade-stopped)$/,
+		() => ({ name: 'Upgrade…', run: lazy('./views/machines.js', 'Upgrade') }),
 	],
 	[/^(volume-f|volumes-apart|trash-|backup-freezes)/, () => ({ name: 'Volumes', to: '#/volumes' })],
 	[/^package-outdated$/, () => ({ name: 'Catalogue', to: '#/catalog' })],
@@ -81,9 +82,11 @@ const loss = ({ loses }) => loses && html`<p class="problem">This loses ${loses}
 /** @type {(p: Listed, remedy: Remedy) => Button | undefined} */
 function buttonFor(p, remedy) {
 	const [step, ...further] = remedy.steps;
-	if (!step?.run || step.on || further.length > 0) return undefined;
+	if (!step?.run || further.length > 0) return undefined;
 	for (const [pattern, name, act] of COMMANDS) {
-		const words = new RegExp(`^dcos ${pattern.replaceAll('*', "([^ ']+)")}$`).exec(step.run);
+		const words = new RegExp(
+			`^dcos${step.on ? '-node' : ''} ${pattern.replaceAll('*', "([^ ']+)")}$`,
+		).exec(step.run);
 		if (!words) continue;
 		const yes = name.replace(/\$(\d)/, (_, n) => words[n]);
 		const run = async () => {
@@ -124,7 +127,8 @@ export function remediesOf(p) {
 		...FORMS.filter(([codes]) => codes.test(p.code)).map(([, button]) => button(p)),
 		...all.flatMap((remedy) => buttonFor(p, remedy) ?? []),
 	];
-	const remedies = all.filter((remedy) => !buttonFor(p, remedy));
+	/* The masters may refuse to act for root, so root's commands stay in sight. */
+	const remedies = all.filter((remedy) => remedy.steps[0]?.on || !buttonFor(p, remedy));
 	if (remedies.length === 0 && buttons.length > 0 && !buttons[0].to) return buttons;
 	return [{ name: 'How to fix…', run: () => openDialog(Advice, { p, remedies }) }, ...buttons];
 }
