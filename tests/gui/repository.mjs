@@ -124,6 +124,36 @@ task(
 );
 
 task(
+	'a token pushes previews only if its box was ticked',
+	'projects/blog/previews',
+	async ({ page, press, fill, field, confirm, see, row }) => {
+		async function pushWith(name, ticked) {
+			await press('New token…');
+			await fill({ Name: name });
+			const box = field('It may also push previews');
+			assert.equal(await box.isChecked(), false);
+			await box.setChecked(ticked);
+			await press('Create');
+			await see('shown only once');
+			const [token, command] = await page.locator('dialog pre').allTextContents();
+			await confirm('Done');
+			sh(command.replace(/main$/, 'idea'), {
+				DCOS_ACS_TOKEN: token,
+				GIT_SSL_CAINFO: `${WORK}/ca.crt`,
+			});
+		}
+		await press('Turn previews on…');
+		await fill({ Domain: 'preview.example.test' });
+		await confirm('Save');
+		await show(page, 'projects/blog/settings');
+		await assert.rejects(pushWith('plain', false), /may not deploy \/blog-previews/);
+		await pushWith('drafts', true);
+		await show(page, 'projects/blog/previews');
+		await row(/idea succeeded/);
+	},
+);
+
+task(
 	'uploads get a second copy',
 	'projects/blog/data',
 	async ({ look, press, confirm, see, choose }) => {
