@@ -2,6 +2,8 @@
 /* A project's everyday tasks, all done in the page. Each builds on those before it. For tests/e2e/gui/gui_project.sh. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import fs from 'node:fs';
 import { finish, show, tabTo, wait, dcos, node, base } from './journey.mjs';
 import { task } from './owner.mjs';
 
@@ -86,14 +88,43 @@ task(
 	},
 );
 
-task('a shell reaches psql', 'projects/shop', async ({ page, choose, see }) => {
+task('a shell reaches psql', 'projects/shop', async ({ page, choose, see, look }) => {
 	await choose('Actions for db', 'Open a shell');
 	await see(/^connected$/);
 	await page.keyboard.type(
 		'until pg_isready -h 127.0.0.1; do sleep 1; done; psql -U shop -c "CREATE TABLE pins AS SELECT generate_series(1, 42)"\n',
 	);
 	await see('SELECT 42');
+	await look('shell');
 });
+
+task(
+	'a dump is downloaded whole, or not at all',
+	'projects/shop',
+	async ({ page, choose, fill, press, confirm, see, look }) => {
+		const files = [];
+		page.on('download', (file) => files.push(file));
+		async function download() {
+			await confirm('Download');
+			await wait('one file has come', () => files.length === 1);
+			return fs.readFileSync(await files.pop().path());
+		}
+		await choose('Actions for db', 'Download a dump…');
+		await look('dump-dialog');
+		assert.match(String(await download()), /CREATE TABLE public.pins/);
+		await choose('Actions for web', 'Download a dump…');
+		await fill({ Command: 'echo half; cat /typo' });
+		await press('Download');
+		await see(/nothing was saved.*typo/);
+		await fill({
+			Command: 'echo noise >&2; busybox head -c 10000000 /dev/urandom | busybox tee /random',
+		});
+		const digest = createHash('sha256')
+			.update(await download())
+			.digest('hex');
+		assert.equal(inside('shop', 'web', 'busybox', 'sha256sum', '/random'), `${digest}  /random`);
+	},
+);
 
 task('variables change, by keyboard alone', 'projects', async ({ page, look, see, released }) => {
 	const enter = async (name) => {
@@ -247,6 +278,7 @@ task(
 		await confirm('Add and deploy');
 		await released('shop');
 		await choose('Actions for nightly', 'Run now');
+		await see('Started nightly');
 		await row(/nightly last run succeeded 0 3 \* \* \* Asia\/Tokyo/);
 		await look('schedules');
 		await choose('Actions for nightly', 'Logs');
@@ -343,6 +375,17 @@ task(
 );
 
 task(
+	'a backup brings deleted rows back',
+	'projects/shop-staging/data',
+	async ({ press, confirm }) => {
+		sql('DELETE FROM pins', 'shop-staging');
+		await press('Restore…');
+		await confirm('Restore');
+		await pins(42, 'shop-staging');
+	},
+);
+
+task(
 	'the database is protected, and returns to a second',
 	'projects/shop/data',
 	async ({ page, look, press, fill, confirm, see }) => {
@@ -395,15 +438,26 @@ task(
 	},
 );
 
-task('the dialogs of servers give commands', 'servers', async ({ look, press, see, confirm }) => {
-	await look('servers');
-	await press('Add a server…');
-	await see(/ssh -t root@192.168.65.\d+ dcos-node install token agent/);
-	await look('server-dialog');
-	await confirm('Done');
-	await press('Upgrade…');
-	await see(/\d servers run \d+\.\d+/);
-	await look('upgrade-dialog');
-});
+task(
+	'without installed machines, the dialogs of servers give commands',
+	'servers',
+	async ({ page, look, press, see, confirm }) => {
+		for (const path of ['upgrade', 'invitations/server']) {
+			const answer = await page.request.post(`${base}/dcos/v1/${path}`);
+			assert.equal(answer.status(), 403);
+			assert.match(await answer.text(), /was not set up by/);
+		}
+		await look('servers');
+		await press('Add a server…');
+		await see(/ssh -t root@192.168.65.\d+ dcos-node install token agent/);
+		await see('was not set up by');
+		await look('server-dialog');
+		await confirm('Done');
+		await press('Upgrade…');
+		await see(/\d servers run \d+\.\d+/);
+		await see('dcos-node upgrade ./dcos-node --all');
+		await look('upgrade-dialog');
+	},
+);
 
 await finish();

@@ -33,3 +33,10 @@ export const store = {
 	drop(key) { try { sessionStorage.removeItem(key); } catch { /* nothing was kept */ } },
 	dropAll(prefix) { try { for (const key of Object.keys(sessionStorage)) if (key.startsWith(prefix)) this.drop(key); } catch { /* nothing was kept */ } },
 };
+
+/* Has the browser save a Blob as a download. */
+export function saveFile(name, blob) {
+	const href = URL.createObjectURL(blob);
+	Object.assign(document.createElement('a'), { href, download: name }).click();
+	setTimeout(() => URL.revokeObjectURL(href), 1000);
+}

@@ -328,3 +328,5 @@ export const groupOf = id => id.slice(0, id.lastIndexOf('/'));
 export const agentOf = task => rows.nodes.get('agent:' + task.agent);
 export const nodeName = n => n.name || n.ip;
 export const bySort = (a, b) => a.sort < b.sort ? -1 : a.sort > b.sort ? 1 : 0;
+/* "10.0.0.2" or "10.0.0.2:/backups", with the server's name where that is known. */
+export const placeName = (place = '') => place.replace(/^[\d.]+(?=:|$)/, ip => nodeName([...rows.nodes.values()].find(n => n.ip === ip) ?? { ip }));

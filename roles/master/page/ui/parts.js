@@ -47,6 +47,7 @@ export function switchTheme() {
 	try { localStorage.theme = dataset.theme; } catch { /* for this time only */ }
 	dispatchEvent(new Event('theme'));
 }
+matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => dispatchEvent(new Event('theme')));
 
 /* A dot with the word for it: colour alone says nothing. */
 export const State = ({ of: [kind, word] }) => html`<span class="state ${kind}"><span class="dot ${kind}"></span>${word}</span>`;

@@ -13,6 +13,7 @@ import {
 	unreachable,
 	answering,
 	nodeName,
+	placeName,
 	groupOf,
 } from './live.js';
 import { Act, Words, usePoll, useCalm } from './parts.js';
@@ -102,7 +103,7 @@ const KINDS = {
 			to: n ? link('nodes', n.id.slice(6)) : '#/servers',
 		};
 	},
-	master: (p) => ({ what: `Server ${p.object}`, to: '#/servers' }),
+	master: (p) => ({ what: `Server ${placeName(p.object)}`, to: '#/servers' }),
 	job(p) {
 		const a = rows.apps.get('/' + p.object.replaceAll('.', '/'));
 		return a?.schedule

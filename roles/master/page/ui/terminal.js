@@ -70,8 +70,8 @@ const RETRY_MS = 250, RETURN_MS = 60000;
 /* Input stays within the window of 4 MiB, and output is confirmed after a quarter of it. */
 const PIECE_BYTES = 32768, PIECES_MAX = 100, RECORD_BYTES = 128, CONFIRM_BYTES = 1 << 20;
 
-/* Reports through write(bytes) and state(kind, text). */
-class Session {
+/* Reports through write(bytes, stream) and state(kind, text). */
+export class Session {
 	constructor(t, write, state) {
 		Object.assign(this, { api: `/agent/${encodeURIComponent(t.agent)}/api/v1`, t, write, state, key: random(), abort: new AbortController() });
 		/* queue: input that is not confirmed; last, sent, received: numbers of records; owed: bytes of output that we have not confirmed */
@@ -80,12 +80,20 @@ class Session {
 	open(call) {
 		return send('POST', this.api, call, { Accept: 'application/recordio', 'Message-Accept': 'application/json', 'Dcos-Session': this.key }, { signal: this.abort.signal });
 	}
-	async run(size) {
+	runShell(size) {
+		return this.run('export LANG="${LANG:-C.UTF-8}" PROMPT_DIRTRIM=1; command -v bash >/dev/null && exec bash; exec sh',
+			{ type: 'MESOS', tty_info: { window_size: size } }, { variables: [{ name: 'TERM', value: 'xterm-256color' }] });
+	}
+	/* Without a terminal or input. Returns the wait status; undefined: it is not known. */
+	async runCommand(line) {
+		await this.run(`exec </dev/null; ${line}`);
+		return this.status;
+	}
+	async run(line, container, environment) {
 		const parent = await containerOf(this.t);
 		this.id = { value: random(), parent };
 		let answer = await this.open({ type: 'LAUNCH_NESTED_CONTAINER_SESSION', launch_nested_container_session: {
-			container_id: this.id, container: { type: 'MESOS', tty_info: { window_size: size } },
-			command: { shell: false, value: '/bin/sh', arguments: ['sh', '-c', 'export LANG="${LANG:-C.UTF-8}" PROMPT_DIRTRIM=1; command -v bash >/dev/null && exec bash; exec sh'], environment: { variables: [{ name: 'TERM', value: 'xterm-256color' }] } } } });
+			container_id: this.id, container, command: { shell: false, value: '/bin/sh', arguments: ['sh', '-c', line], environment } } });
 		this.resumable = answer.headers.has('Dcos-Session');
 		while (!await this.show(answer) && !this.closed)
 			answer = await this.reopen();
@@ -101,9 +109,9 @@ class Session {
 			for await (const io of records(answer.body)) {
 				if (io.dcos_received) this.confirm(Number(io.dcos_received));
 				if (this.resumable && Number(io.dcos_number) !== this.received + 1) continue;
-				if ('dcos_wait_status' in io) return true;
+				if ('dcos_wait_status' in io) { this.status = Number(io.dcos_wait_status); return true; }
 				const bytes = unbase64(io.data?.data || '');
-				this.write(bytes);
+				this.write(bytes, io.data?.type);
 				this.received++;
 				this.owed += bytes.length + RECORD_BYTES;
 				this.flush();
@@ -193,7 +201,7 @@ export function Terminal({ t }) {
 		fit.fit();
 		const session = new Session(t, data => term.write(data), (kind, text) => setState([kind, text]));
 		setState(['busy', 'connecting']);
-		session.run(size()).catch(e => { if (!session.closed) setState(['bad', explained(e.message)]); session.close(); });
+		session.runShell(size()).catch(e => { if (!session.closed) setState(['bad', explained(e.message)]); session.close(); });
 		term.onData(text => session.type(text));
 		/* Mouse reports are bytes, not text. */
 		term.onBinary(report => session.input(Uint8Array.from(report, c => c.charCodeAt(0))));

@@ -121,7 +121,7 @@ export function titleOf({ kind, via, restores, message }) {
 
 /** Who has made a release, and from which commit. @param {{ author?: string, user?: string, commit?: string }} release */
 export const signatureOf = ({ author, user, commit }) =>
-	[author || user, commit?.slice(0, 8)].map((part) => (part ? ` · ${part}` : '')).join('');
+	[commit?.slice(0, 8), author || user].map((part) => (part ? ` · ${part}` : '')).join('');
 
 /** Without its digest, and without the name of the cluster's own registry. */
 export const imageName = (image = '') => image.split('@')[0].replace(/^master\.mesos:5000\//, '');

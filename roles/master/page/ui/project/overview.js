@@ -8,6 +8,7 @@ import { mayNotOpenTerminal } from '../access.js';
 import { appActions } from '../actions.js';
 import { Table } from '../table.js';
 import { Problems, useProblems } from '../problems.js';
+import { lazy } from '../remedies.js';
 import { Rollback } from './deploy.js';
 import { imageName, mayNotChange, signatureOf, safetyOfAll, titleOf, useVolumes } from './model.js';
 
@@ -18,13 +19,11 @@ function actionsOf(project, s) {
 	const task = [...rows.tasks.values()].find(
 		(t) => t.app === s.id && t.state === 'TASK_RUNNING' && !isLost(t),
 	);
+	const why = mayNotOpenTerminal('service', s.id) || (!task && 'No container is running');
 	return [
 		{ name: 'Logs', run: () => go('projects', project.slice(1), 'logs', { service: s.service }) },
-		{
-			name: 'Open a shell',
-			why: mayNotOpenTerminal('service', s.id) || (!task && 'No container is running'),
-			run: () => go('tasks', task.id, 'terminal'),
-		},
+		{ name: 'Open a shell', why, run: () => go('tasks', task.id, 'terminal') },
+		{ name: 'Download a dump…', why, run: lazy('./project/dump.js', 'Dump', { service: s, task }) },
 		...appActions(s),
 	];
 }

@@ -87,7 +87,7 @@ export default function Schedules({ project }) {
 		jobs.value?.find((/** @type {{ id: string }} */ j) => j.id === idOf(s));
 	/** @param {Service} s */
 	const actionsOf = (s) => [
-		jobActions({ id: idOf(s) }, jobs.again)[0],
+		jobActions({ id: idOf(s), service: s.service }, jobs.again)[0],
 		{
 			name: 'Logs',
 			run: () => go('projects', project.id.slice(1), 'logs', { service: s.service }),

@@ -2,7 +2,7 @@
 /* When and where backups are made, and those that there are. */
 import { html, byText, bytes, count, when } from '../lib.js';
 import { get } from '../api.js';
-import { rows, nodeName } from '../live.js';
+import { rows, nodeName, placeName } from '../live.js';
 import {
 	Page,
 	Section,
@@ -123,7 +123,9 @@ export function BackupLine() {
 	const { value } = useLoad(() => !mayNotDo('administer the cluster') && overview());
 	if (!value) return null;
 	const { schedule, next_us: next } = value;
-	const text = schedule ? `Backups go to ${schedule.store}.` : 'No backups are scheduled.';
+	const text = schedule
+		? `Backups go to ${placeName(schedule.store)}.`
+		: 'No backups are scheduled.';
 	return html`<p class="between"><span class="quiet">${text} ${next > 0 && `Next: ${when(next / 1000)}.`}</span>
 		<${Act} run=${() => openDialog(Schedule)}>Schedule backups…<//></p>${troubleOf(value)}`;
 }
@@ -161,7 +163,7 @@ const BACKUP_COLUMNS = [
 const VOLUME_COLUMNS = [
 	{ name: 'Volume', kind: 'first', cell: (v) => v.name },
 	{ name: 'Safety', cell: (v) => html`<${State} of=${safetyOf(v)} />` },
-	{ name: 'Server', cell: (v) => v.node },
+	{ name: 'Server', cell: (v) => placeName(v.node) },
 	{
 		name: 'Actions',
 		kind: 'tool',
@@ -177,7 +179,7 @@ function Scheduled({ schedule, status, next_us: next }) {
 	const facts = [
 		['Last good backup', status.good_us ? when(status.good_us / 1000) : 'None yet'],
 		['Next', next > 0 && when(next / 1000)],
-		['Store', `${schedule.store}, the last ${schedule.keep}`],
+		['Store', `${placeName(schedule.store)}, the last ${schedule.keep}`],
 		['Copy off site', schedule.restic || html`<${State} of=${['wait', 'none']} />`],
 	];
 	return html`<section class="card pad"><${Facts} facts=${facts} /></section>

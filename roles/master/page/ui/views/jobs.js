@@ -19,7 +19,7 @@ export function jobState(j) {
 }
 export const nextRun = j => (j.schedules || []).filter(s => s.enabled && s.nextRunAt).map(s => s.nextRunAt).sort()[0];
 
-const run = (j, again) => jobs('POST', `/${part(j.id)}/runs`).then(() => { toast(`Started ${j.id}`); again(); }, e => toast(e.message, 'bad'));
+const run = (j, again) => jobs('POST', `/${part(j.id)}/runs`).then(() => { toast(`Started ${j.service ?? j.id}`); again(); }, e => toast(e.message, 'bad'));
 
 /* Change fields of a schedule. Read it first: somebody may have changed others since it was shown. */
 async function changeSchedule(job, id, changed) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Volumes with their copies and backups, and the dialogs that protect and restore them. */
-import { html, useState, ago, bytes, when } from '../lib.js';
-import { rows } from '../live.js';
+import { html, useState, ago, bytes, capital, when } from '../lib.js';
+import { rows, placeName } from '../live.js';
 import {
 	Act,
 	Ask,
@@ -40,6 +40,14 @@ export function Operate({ operation, children, ...question }) {
 	return html`<${Ask} ...${question} run=${run}>${children}${progress && html`<p role="status">${progress}</p>`}<//>`;
 }
 
+/** An indented line has a title, or continues the line before it. @param {string} line */
+function plannedLine(line) {
+	const [, title, text] = /^ {2}(\w*) {2,}(.*)/.exec(line) ?? [];
+	return text
+		? html`<span class="quiet">${title && capital(title)}</span><span><${Words} text=${text} /></span>`
+		: html`<p><${Words} text=${line} /></p>`;
+}
+
 /** The same after the cluster's own account of what would happen. @param {{ operation: object, children?: unknown }} props */
 function Planned({ operation, children, ...question }) {
 	const key = JSON.stringify(operation);
@@ -48,7 +56,7 @@ function Planned({ operation, children, ...question }) {
 		[key],
 	);
 	return html`<${Operate} ...${question} operation=${() => operation} unready=${plan.value?.key !== key}>
-		<${Loaded} from=${plan}>${() => html`<pre class="lines output" tabindex="0">${plan.value.lines?.join('\n')}</pre>`}<//>${children}<//>`;
+		<${Loaded} from=${plan}>${() => html`<div class="planned">${plan.value.lines?.map(plannedLine)}</div>`}<//>${children}<//>`;
 }
 
 /** @param {Props} props */
@@ -146,7 +154,7 @@ function copyFact(copy) {
 			: '';
 	return [
 		COPIES[copy.kind],
-		html`<${State} of=${state} />${behind}<div class="quiet">${copy.place} <${Words} text=${copy.why ?? ''} /></div>`,
+		html`<${State} of=${state} />${behind}<div class="quiet">${placeName(copy.place)} <${Words} text=${copy.why ?? ''} /></div>`,
 	];
 }
 
@@ -166,7 +174,7 @@ function fateOf(v) {
 export function VolumeCard({ volume: v, name }) {
 	const [first, second, ...more] = protectionActions(v);
 	const facts = [
-		['Server', v.node],
+		['Server', placeName(v.node)],
 		['Size', v.used_bytes > 0 && bytes(v.used_bytes)],
 		['Used by', v.users?.map((id) => rows.apps.get(id)?.service ?? id).join(', ')],
 		['Last backup', v.backup_us ? `${ago(v.backup_us / 1000)} ago` : 'Never'],

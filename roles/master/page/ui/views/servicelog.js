@@ -3,7 +3,7 @@
  * What the instances of a service write, together, as it comes. Their files are read a few at a time, as browsers open few connections to
  * one server. Lines that came together are sorted by the times in them.
  */
-import { html, useState, useEffect, useLayoutEffect, useRef, count } from '../lib.js';
+import { html, useState, useEffect, useLayoutEffect, useRef, count, saveFile } from '../lib.js';
 import { send } from '../api.js';
 import { rows, instanceOf, isLost } from '../live.js';
 import { link } from '../router.js';
@@ -99,11 +99,7 @@ export default function ServiceLog({ id }) {
 	}, [id]);
 	const low = find.toLowerCase(), all = low || only ? lines.current.filter(l => (!only || l.who === only) && (l.who + ' ' + l.line).toLowerCase().includes(low)) : lines.current;
 	const names = [...new Set(lines.current.map(l => l.who))].sort();
-	const save = () => {
-		const file = URL.createObjectURL(new Blob(all.map(l => `${l.who} ${l.line}\n`), { type: 'text/plain' }));
-		Object.assign(document.createElement('a'), { href: file, download: id.slice(1).replaceAll('/', '-') + '.log' }).click();
-		setTimeout(() => URL.revokeObjectURL(file), 1000);
-	};
+	const save = () => saveFile(id.slice(1).replaceAll('/', '-') + '.log', new Blob(all.map(l => `${l.who} ${l.line}\n`), { type: 'text/plain' }));
 	const first = Math.max(0, Math.floor(top / LINE) - 30), last = Math.min(all.length, Math.ceil((top + (box.current?.clientHeight || 600)) / LINE) + 30);
 	useLayoutEffect(() => { if (atEnd.current) box.current.scrollTop = box.current.scrollHeight; });
 	const scrolled = ({ target: b }) => { setTop(b.scrollTop); atEnd.current = b.scrollHeight - b.scrollTop - b.clientHeight < 2 * LINE; };

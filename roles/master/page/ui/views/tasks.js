@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* All tasks, of Marathon and of other frameworks; and one task with its logs, files and terminal. */
 import { html, useMemo, useState, useEffect, byText, bytes, cpus, memory, when } from '../lib.js';
-import { useLive, changes, taskState, messageOf, nodeState, namesOf, agentOf, nodeName, bySort, tasksInOrder, appOf, OF_POD, cluster, rows } from '../live.js';
+import { useLive, changes, taskState, messageOf, nodeState, namesOf, agentOf, nodeName, bySort, tasksInOrder, appOf, groupOf, OF_POD, cluster, rows } from '../live.js';
 import { get } from '../api.js';
-import { link, amend } from '../router.js';
+import { link, projectLink, amend } from '../router.js';
 import { Page, Tabs, State, Menu, Copy, Since, Filter, Facts, Loaded, Problem, Icon, useLoad, fits } from '../parts.js';
 import { Table } from '../table.js';
 import { mayNotSee, mayNotDo } from '../access.js';
@@ -137,6 +137,12 @@ async function pastTask(id) {
 		sandbox: OF_POD.test(task) ? `${top}/tasks/${task}` : top };
 }
 
+function pathTo(app) {
+	if (!app) return [['Tasks', '#/tasks']];
+	const to = link('services', 'detail', app.id), group = groupOf(app.id);
+	return app.project ? [['Projects', '#/projects'], [group.slice(1), projectLink(group)], [app.service, to]] : [['Services', '#/services'], [app.id.slice(1), to]];
+}
+
 function Task({ id, tab, item }) {
 	useLive('tasks', 'nodes', 'state');
 	const live = useMemo(() => liveTask(id), [changes.tasks]), [kept, keep] = useState(null);
@@ -145,11 +151,11 @@ function Task({ id, tab, item }) {
 	const t = live || kept || past.value;
 	useEffect(() => { if (live) keep(live); }, [live]);
 	const to = (...more) => link('tasks', id, ...more);
-	const ofService = rows.apps.has(t?.app), path = ofService ? [rows.apps.get(t.app).project ? ['Projects', '#/projects'] : ['Services', '#/services'], [t.app.slice(1), link('services', 'detail', t.app)]] : [['Tasks', '#/tasks']];
+	const app = rows.apps.get(t?.app), path = pathTo(app);
 	if (!t) return html`<${Page} title=${id.split('/').at(-1)} path=${path}>${past.value === null || past.error ? html`<p>The cluster no longer knows this task, or you may not see it.</p>` : html`<p class="quiet">Loading…</p>`}<//>`;
 	const away = !agentOf(t) ? t.lost : nodeState(agentOf(t))[0] === 'bad';
 	return html`
-		<${Page} title=${ofService ? `Instance ${namesOf(t)[1]}` : namesOf(t)[0]} path=${path} note=${html`<${State} of=${taskState(t)} /> <span class="quiet mono">${t.task}</span>`}
+		<${Page} title=${app ? `Instance ${namesOf(t)[1]}` : namesOf(t)[0]} path=${path} note=${html`<${State} of=${taskState(t)} /> ${!app?.project && html`<span class="quiet mono">${t.task}</span>`}`}
 			actions=${!t.ended && html`<${Menu} label="More actions" items=${() => taskActions(t)} />`}>
 			<${Tabs} label="Parts of the task" tabs=${[['Logs', to('log'), tab === 'log'], ['Details', to('details'), tab === 'details'], ['Files', to('files'), tab === 'files'], ['Terminal', to('terminal'), tab === 'terminal', mayNotEnter(t)]]} />
 			${away && tab !== 'details' ? html`<p class="problem">The task's node is not responding. Logs, files and the terminal are unavailable until it returns.</p>` : html`
