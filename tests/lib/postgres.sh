@@ -14,8 +14,8 @@ else
 	export POSTGRES_MOUNT=/var/lib/postgresql POSTGRES_DATA=/var/lib/postgresql/$POSTGRES_MAJOR/docker
 fi
 
-push_postgres() {
-	local tree=$WORK/postgres-image file programs=("$POSTGRES_PREFIX"/bin/{postgres,initdb,psql,pg_basebackup,pg_isready} /usr/sbin/chroot)
+push_postgres() { # [FURTHER-PROGRAM...]
+	local tree=$WORK/postgres-image file programs=("$POSTGRES_PREFIX"/bin/{postgres,initdb,psql,pg_basebackup,pg_isready} /usr/sbin/chroot "$@")
 	mkdir -p "$tree"/{bin,etc,tmp,var/run/postgresql}
 	chmod 1777 "$tree/tmp"
 	cp -r "$POSTGRES_ENTRY/." "$tree"

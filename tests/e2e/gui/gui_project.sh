@@ -12,7 +12,7 @@ exec </dev/null
 test_case 'a cluster that needs a login' '
 	start_cluster --masters 3 --agents 3 --public-agents 0
 	push_box
-	push_postgres
+	push_postgres "$POSTGRES_PREFIX"/bin/pg_dump{,all}
 	dcos security enable strict --password secret-admin
 '
 e2e_cluster=1
