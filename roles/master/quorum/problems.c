@@ -9,8 +9,8 @@ static void add_down(struct problem_list *l, const struct quorum_master *down, s
 	bool at_risk = down->voter && up <= voters / 2 + 1;
 	struct problem *p =
 		problems_add(l, at_risk ? PROBLEM_MAJORITY_AT_RISK : PROBLEM_MASTER_DOWN,
-			     down->host, "this master is down; %zu of %zu are left%s", up, voters,
-			     at_risk ? ", and the cluster needs each of them" : "");
+			     down->host, "this master is down; %zu of %zu voters are left%s", up,
+			     voters, at_risk ? ", and the cluster needs each of them" : "");
 	struct remedy remove = {
 		.summary = "if the machine is gone for good, remove its master",
 		.steps[0] = { .run = arena_printf(&l->arena, "dcos-node master remove --yes %s",
