@@ -6,4 +6,4 @@ ask() { wget -qO- "http://127.0.0.1:8222/$1"; }
 [ -e /tmp/caught-up ] || ask healthz >/dev/null
 touch /tmp/caught-up
 ask 'healthz?js-enabled-only=true' >/dev/null
-ask routez | grep -q remote_id
+[ "$(cat /data/members)" = 1 ] || ask routez | grep -q remote_id

@@ -4,6 +4,13 @@
 set -eu
 umask 077
 
+# A member of a new cluster would delete the streams that it had alone.
+[ -s /data/members ] || { echo "$MEMBERS" >/data/members && sync /data/members; }
+if [ "$(cat /data/members)" != "$MEMBERS" ]; then
+	echo "The number of members cannot change; set nats.members back to $(cat /data/members)" >&2
+	exit 1
+fi
+
 # The tasks of /shop/queue are "queue-shop".
 members=$(echo "$MARATHON_APP_ID" | awk -F/ '{ for (i = NF; i > 2; i--) printf "%s-", $i; print $2 }')
 members=$members.marathon.containerip.dcos.thisdcos.directory
@@ -23,6 +30,11 @@ jetstream {
   max_memory_store: $((MEMORY_MB / 4))MB
   sync_interval: always
 }
+END
+export GOMEMLIMIT=$((MEMORY_MB * 3 / 4))MiB
+[ "$MEMBERS" != 1 ] || exec nats-server --config /tmp/nats.conf
+
+cat >>/tmp/nats.conf <<END
 cluster {
   name: nats
   port: 6222
@@ -37,4 +49,4 @@ END
 # NATS gives up a route that leads only to itself.
 echo "Waiting for a second member at $members"
 until [ "$(nslookup -type=a "$members." | grep -c ^Name:)" -ge 2 ]; do sleep 0.1; done
-GOMEMLIMIT=$((MEMORY_MB * 3 / 4))MiB exec nats-server --config /tmp/nats.conf
+exec nats-server --config /tmp/nats.conf
