@@ -87,9 +87,9 @@ bool outcome_can_roll_back(struct cli *c, const struct wait_outcome *o)
 
 static const char *remedy_for(struct cli *c, const char *id)
 {
-	return has_good_version(c, id)
-		       ? "`dcos marathon app rollback`, or deploy a fix with --force"
-		       : "deploy a fix with --force";
+	return has_good_version(c, id) ? "`dcos marathon app rollback`, or deploy a fix by `app "
+					 "update` or `apply`, with --force"
+				       : "deploy a fix by `app update` or `apply`, with --force";
 }
 
 int outcome_check_stuck(struct cli *c, struct wait_outcome *o, const char *id, yyjson_val *told,

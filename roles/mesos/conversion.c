@@ -184,3 +184,11 @@ int conversion_restore(struct resource_set *total, const mesos_v1_Resource *made
 	resource_set_fini(&out);
 	return rc;
 }
+
+bool reserved_by_flags(const mesos_v1_AgentInfo *info, const char *role)
+{
+	for (size_t i = 0; i < info->resources_count; i++)
+		if (cstr_eq(info->resources[i].role, role) && !conversion_made(&info->resources[i]))
+			return true;
+	return false;
+}

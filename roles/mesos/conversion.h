@@ -21,6 +21,8 @@ int conversion_of(struct conversion *out, const mesos_v1_Offer_Operation *op, st
 
 /* Whether an operation created the resource: a dynamic reservation or a persistent volume. */
 bool conversion_made(const mesos_v1_Resource *row);
+/* Whether the agent's flags reserve resources for the role; dynamic reservations do not count. */
+bool reserved_by_flags(const mesos_v1_AgentInfo *info, const char *role);
 /*
  * The resource before any operation: no volume, only its static reservation. Shares the memory of
  * *row.

@@ -36,6 +36,20 @@ test_prometheus_scrapes_a_single_server_and_a_service() {
 	eventually 15 metrics orders_total '.[0].value[1] == "7"'
 }
 
+test_a_server_with_a_packages_volume_is_no_public_agent() {
+	dcos package install --yes marathon-lb | grep 'has an edge already'
+}
+
+test_a_queue_of_one_member_keeps_its_messages_over_a_restart() {
+	install_as single nats '{"nats": {"members": 1}}'
+	start_client 'QUEUE_URL: single'
+	eventually 20 queue create 1
+	queue send 1 10
+	dcos marathon app restart --wait /shop/single
+	eventually 20 has_orders 10
+	dcos package uninstall --yes --wait --app-id /shop/single nats
+}
+
 test_a_service_finds_packages_by_short_names_and_needs_their_passwords() {
 	for host in s2 s3; do
 		on s1 dcos-node install token server | on $host dcos-node install server --masters "$(private_ip s1)" --join - "${LOCAL[@]}"

@@ -121,7 +121,7 @@ test_one_server_does_the_same_with_its_own_edge() {
 	run_scale_and_follow s4
 	dcos package install --yes marathon-lb | grep 'has an edge already'
 	expose s4
-	dcos marathon app update sise "labels.$(grep -o 'HAPROXY_0_BIND_ADDR=[^ ]*' "$WORK/said")"
+	eval "$(grep -o 'dcos marathon app update [^`]*' "$WORK/said")"
 	eventually 20 is_well visit "http://$(public_ip s4):10010/endpoint0"
 }
 

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Install, list and uninstall. Installed packages are recognised by their apps' labels. */
+#include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/discovery/vip_names.h"
 #include "roles/master/cosmos/cosmos_int.h"
 #include "roles/master/cosmos/password.h"
 #include "roles/master/cosmos/url_secret.h"
+#include "roles/mesos/conversion.h"
 #include "store/view.h"
 
 #define PUBLIC_ROLE "slave_public"
@@ -175,7 +177,9 @@ static void create_app(struct http_req *r, void *arg)
 
 static bool find_public_agent(void *found, struct str key UNUSED, struct str row)
 {
-	*(bool *)found = memmem(row.p, row.len, PUBLIC_ROLE, strlen(PUBLIC_ROLE)) != NULL;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ViewAgent agent;
+	*(bool *)found = pb_read(&a, dcos_ViewAgent_fields, row, &agent, NULL) == 0 && agent.info && reserved_by_flags(agent.info, PUBLIC_ROLE);
 	return !*(bool *)found;
 }
 

@@ -32,15 +32,6 @@ static void share(struct jw *w, const char *key, int64_t used_milli, int64_t tot
 	jw_end(w);
 }
 
-/* Whether the agent's flags reserve resources for the role; dynamic reservations do not count. */
-static bool reserved_for(const mesos_v1_AgentInfo *info, const char *role)
-{
-	for (size_t i = 0; i < info->resources_count; i++)
-		if (cstr_eq(info->resources[i].role, role) && !conversion_made(&info->resources[i]))
-			return true;
-	return false;
-}
-
 /* Operator states take precedence, but "lost" overrides "draining", which cannot finish then. */
 static const char *agent_state(const dcos_ViewAgent *a)
 {
@@ -66,7 +57,7 @@ void row_agent(struct jw *w, const char *id, const dcos_ViewAgent *a, const dcos
 	jw_str(w, "id", id);
 	jw_str(w, "name", a->node ? a->node : info->hostname);
 	jw_str(w, "ip", a->ip);
-	jw_str(w, "role", reserved_for(info, "slave_public") ? "public agent" : "agent");
+	jw_str(w, "role", reserved_by_flags(info, "slave_public") ? "public agent" : "agent");
 	jw_str(w, "state", agent_state(a));
 	if (a->version)
 		jw_str(w, "version", a->version);

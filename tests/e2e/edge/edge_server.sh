@@ -88,9 +88,8 @@ test_the_habits_of_dcos_work_or_get_an_answer() {
 	jq -n '{id: "old", cpus: 0.01, mem: 64, labels: {HAPROXY_GROUP: "external"}, networks: [{mode: "container/bridge"}],
 		cmd: "exec python3 -m http.server 80", container: {docker: {image: "python:3.13-slim"},
 		portMappings: [{containerPort: 80, hostPort: 0, servicePort: 10010}]}}' |
-		on s1 dcos marathon app add --wait 2>&1 | grep 'HAPROXY_0_BIND_ADDR=\* and run `ufw allow 10010/tcp`'
-	on s1 dcos marathon app update --wait old 'labels.HAPROXY_0_BIND_ADDR=*'
-	on s1 ufw allow 10010/tcp
+		on s1 dcos marathon app add --wait 2>&1 | grep 'service port 10010' >"$WORK/said"
+	on s1 sh -ec "$(cut -d '`' -f 2,4 --output-delimiter ';' "$WORK/said")"
 	eventually 10 curl -sSf -m 5 -o /dev/null "http://$(public_ip s1):10010/"
 	curl -sSk -o /dev/null -w '%{redirect_url}' -H "Authorization: token=$(on s1 sh -c 'cat /run/dcos/login/*')" \
 		"https://$(public_ip s1)/marathon/" | grep -xF "https://$(public_ip s1)/#/services"

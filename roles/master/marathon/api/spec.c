@@ -47,8 +47,9 @@ static void warn_of_closed_ports(yyjson_mut_val *app, bool on_servers, struct fa
 			fault_warn(f, "the service port %lld answers once the public agents' firewall allows it; "
 				   "with ufw, run `ufw allow %lld/tcp` there", port, port);
 		if (on_servers && !yyjson_mut_obj_get(labels, arena_printf(f->arena, "HAPROXY_%zu_BIND_ADDR", i)))
-			fault_warn(f, "on servers, the service port %lld is open only at 127.0.0.1; for visitors, add the label "
-				   "HAPROXY_%zu_BIND_ADDR=* and run `ufw allow %lld/tcp`", port, i, port);
+			fault_warn(f, "on servers, the service port %lld is open only at 127.0.0.1; for visitors, run "
+				   "`dcos marathon app update --force %s 'labels.HAPROXY_%zu_BIND_ADDR=*'` and `ufw allow %lld/tcp`",
+				   port, yyjson_mut_get_str(yyjson_mut_obj_get(app, "id")), i, port);
 	}
 }
 
