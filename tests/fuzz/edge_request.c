@@ -51,7 +51,7 @@ static void request(struct http_parser *p, struct arena *a, uint8_t how)
 		.method = str_of(http_parser_method(p)), .target = target, .host = host_lower, .headers = &head.headers,
 		.body_length = http_parser_body_length(p), .peer = STR("10.0.0.1"), .port = STR("80"), .tls = how & 2, .sticky = how & 4,
 	};
-	if (p->ll.method == HTTP_CONNECT)
+	if (p->ll.method == HTTP_CONNECT || p->ll.http_major != 1)       /* conn.c refuses these */
 		return;
 	edge_head_request(&out, &r);
 	check(&out, false, false, r.body_length);
