@@ -476,7 +476,7 @@ int client_learn_masters(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_ARENA struct arena arena = ARENA_INIT;
-	char hosts[MASTERS_MAX][64];
+	char hosts[2 * MASTERS_MAX][64];
 	const char *urls[CLI_URLS_MAX];
 	const char *base;
 	struct url u;
@@ -490,7 +490,8 @@ int client_learn_masters(struct cli *c, struct err *e)
 	urls[count++] = arena_strdup(&arena, c->urls[0]);
 	if (!url_parse(urls[0], &u))
 		return err_set(e, E_INVALID, "'%s' is not a valid cluster URL", urls[0]);
-	size_t n = masters_hosts(answer_json(&a), hosts);
+	size_t n = masters_public_hosts(answer_json(&a), hosts);
+	n += masters_hosts(answer_json(&a), hosts + n);
 	for (size_t i = 0; i < n && count < CLI_URLS_MAX - 1; i++) {
 		AUTO_FREE char *url = url_of_host(&u, hosts[i]);
 		struct url check;

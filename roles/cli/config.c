@@ -528,7 +528,8 @@ int cli_set_urls(struct cli *c, const char *const *urls, size_t count, struct er
 	assert(count > 0);
 	forget_urls(c);
 	for (size_t i = 0; i < count; i++)
-		add_url(c, str_of(urls[i]));
+		if (!has_url(c, urls[i]))
+			add_url(c, str_of(urls[i]));
 	if (!c->dir)
 		return 0;
 	if (!has_url(c, c->own_url))

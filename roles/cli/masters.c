@@ -8,18 +8,21 @@
 
 /* ---- reading answers ---- */
 
-size_t masters_hosts(yyjson_val *answer, char out[MASTERS_MAX][64])
+static size_t addresses_in(yyjson_val *answer, const char *field, char out[MASTERS_MAX][64])
 {
 	yyjson_arr_iter it;
 	yyjson_val *row;
 	size_t n = 0;
 	yyjson_arr_iter_init(answer, &it);
 	while (n < MASTERS_MAX && (row = yyjson_arr_iter_next(&it))) {
-		struct str host = str_of(json_str(row, "hostname", ""));
+		struct str host = str_of(json_str(row, field, ""));
 		n += host.len > 0 && str_put(out[n], sizeof(out[n]), host);
 	}
 	return n;
 }
+
+size_t masters_hosts(yyjson_val *answer, char out[MASTERS_MAX][64]) { return addresses_in(answer, "hostname", out); }
+size_t masters_public_hosts(yyjson_val *answer, char out[MASTERS_MAX][64]) { return addresses_in(answer, "publicIp", out); }
 
 /* Returns the host's row in an answer, or NULL. */
 static yyjson_val *row_in(yyjson_val *answer, const char *host)

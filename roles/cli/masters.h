@@ -27,6 +27,8 @@ struct masters {
 
 /* Copies the addresses from one master's answer. Returns their count, at most MASTERS_MAX. */
 size_t masters_hosts(yyjson_val *answer, char out[MASTERS_MAX][64]);
+/* A master that was asked at its public address names those of the others. */
+size_t masters_public_hosts(yyjson_val *answer, char out[MASTERS_MAX][64]);
 /* answers[i] is the answer of hosts[i], or NULL. No I/O. */
 void masters_merge(struct masters *m, const char *const *hosts, yyjson_val *const *answers, size_t count);
 const struct master_seen *masters_find(const struct masters *m, const char *host);

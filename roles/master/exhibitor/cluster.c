@@ -7,6 +7,7 @@
 #include "roles/master/exhibitor/exhibitor_int.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/zookeeper/zookeeper.h"
+#include "roles/node/machine/public_ip.h"
 
 /* InstanceStateTypes */
 enum { DOWN = 1, NOT_SERVING = 2, SERVING = 3 };
@@ -37,7 +38,15 @@ static const struct quorum_master *self(const struct ensemble *all)
 	return &all->rows[0];
 }
 
-/* The fields `node`, `voter` and `trouble` are our extensions. */
+/* This route needs no login, and a site behind a CDN hides its servers' addresses. */
+static bool knows_public_address(const struct http_req *r, const struct master *m)
+{
+	char own[INET_ADDRSTRLEN];
+	struct str authority = http_req_header(r, "Host");
+	return authority.p && public_ip_read(&m->node, own) && str_eq_c(str_cut(&authority, ':'), own);
+}
+
+/* The fields `node`, `publicIp`, `voter` and `trouble` are our extensions. */
 void cluster_status(struct http_req *r)
 {
 	struct exhibitor *ex = r->arg;
@@ -53,6 +62,8 @@ void cluster_status(struct http_req *r)
 		jw_str(&w, "hostname", all.rows[i].host);
 		if (all.rows[i].name[0])
 			jw_str(&w, "node", all.rows[i].name);
+		if (all.rows[i].public_ip[0] && knows_public_address(r, ex->master))
+			jw_str(&w, "publicIp", all.rows[i].public_ip);
 		jw_bool(&w, "isLeader", all.rows[i].leads);
 		jw_bool(&w, "voter", all.rows[i].voter);
 		if (all.rows[i].trouble[0])
