@@ -390,7 +390,8 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 	if (!isatty(STDOUT_FILENO) && !s->as_line) {
 		printf(STR_FMT "\n", STR_ARG(token));
 		if (cstr_eq(word, "server"))
-			(void)fprintf(stderr, "Give this token to: dcos-node install server --masters %s --join -\n", s->address);
+			(void)fprintf(stderr, "Give this token to: dcos-node install server --masters %s --join -\n"
+				      "With --line, this command prints all that the next machine must run.\n", s->address);
 		return 0;
 	}
 	AUTO_FREE char *valid = xasprintf(" (valid%s until %.10s %.5s UTC)", cstr_eq(word, "agent") ? "" : " for one machine,",

@@ -314,14 +314,16 @@ static void waiting_for_machine(struct buf *out, const struct app *app, const st
 	int64_t left = i->since_us + patience - loop_unix_us(ma->loop);
 	buf_printf(out, "machine %s does not answer: ", i->host);
 	f->replace_us = app->spec->unreachable_kept ? 0 : i->since_us + patience;
-	if (app->spec->unreachable_kept)
+	const bool has_volume = app->spec->volume_count + app->spec->mounts.count > 0;
+	if (app->spec->unreachable_kept && has_volume)
+		buf_puts(out, "its instance waits for it, since its volume is there");
+	else if (app->spec->unreachable_kept)
 		buf_puts(out, "its instance waits for it, since its unreachableStrategy is disabled");
 	else if (left > 0)
 		buf_printf(out, "its instance is replaced elsewhere in %lld s, unless it returns", (long long)((left + SEC - 1) / SEC));
 	else
 		buf_puts(out, "its instance is being replaced elsewhere");
-	if (app->spec->unreachable_kept && app->spec->volume_count + app->spec->mounts.count > 0 &&
-	    !advise_takeover(out, app, i->reservation))
+	if (app->spec->unreachable_kept && has_volume && !advise_takeover(out, app, i->reservation))
 		advise_on_loss(out, app, i->agent_id);
 }
 
