@@ -50,6 +50,7 @@ struct release_driver {
 	struct dom *logins;  /* in the slot's arena */
 	char *progress;      /* heap */
 	char *copy_url;      /* heap: of the operation that brings a clone its data; or NULL */
+	char *rolled_back;   /* heap: why, while the earlier version returns; or NULL */
 	struct dom *adopted; /* a release whose digests have not been looked for yet */
 	bool is_working, has_searched;
 	struct http_call *call;
@@ -181,7 +182,7 @@ static void driver_work(struct work *w)
 	d->need = rollout_step(d->rollout, d->now_us);
 	if (d->need == ROLLOUT_PLANNED)
 		(void)pack_plan(d, &d->failure);
-	if ((d->need == ROLLOUT_SAVE || d->need == ROLLOUT_ENDED) && d->rollout->result.len > 0)
+	if ((d->need == ROLLOUT_SAVE || d->rollout->outcome) && d->rollout->result.len > 0)
 		(void)stored_pack(d->key, d->in.group, buf_view(&d->rollout->result),
 				  &d->outputs[NEW_RESULT], &d->failure);
 	if (d->need == ROLLOUT_SAVE)
@@ -213,6 +214,7 @@ static void driver_free(struct release_driver *d)
 	arena_fini(&d->arena);
 	explicit_bzero(d->key, sizeof(d->key));
 	free(d->copy_url);
+	free(d->rolled_back);
 	free(d->progress);
 	free(d);
 }
@@ -516,16 +518,26 @@ static void driver_on_digests(void *arg)
 		prepare(d);
 }
 
-static void conclude(struct release_driver *d)
+/* Notes at once what a rollback leaves, as a newer release may replace this one before it ends. */
+static void note_outcome(struct release_driver *d)
 {
-	const struct rollout *r = d->rollout;
-	bool has_succeeded = cstr_eq(r->outcome, RELEASE_SUCCEEDED);
+	struct rollout *r = d->rollout;
 	yyjson_val *result = NULL;
 	if (r->result.len > 0 &&
 	    json_parse_in(&d->arena, buf_view(&r->result), &result, NULL) == 0) {
 		slot_attach(d->slot, d->release, "result", &d->outputs[NEW_RESULT]);
 		project_record_correct(d->slot->record, d->release, result);
+		if (d->need != ROLLOUT_ENDED)
+			slot_save(d->slot);
 	}
+	buf_fini(&r->result);
+	if (!d->rolled_back && cstr_eq(r->outcome, RELEASE_ROLLED_BACK))
+		d->rolled_back = xstrdup(r->reason);
+}
+
+static void conclude(struct release_driver *d)
+{
+	bool has_succeeded = cstr_eq(d->rollout->outcome, RELEASE_SUCCEEDED);
 	if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
 		finish(d);
 }
@@ -734,9 +746,15 @@ static void make_way(struct release_driver *d, struct project_slot *s)
 {
 	const struct release_plan *plan = d->rollout->plan;
 	size_t pending = project_record_count_pending(s->record);
-	if (pending > 0 && (json_bool(d->in.order, "force", false) ||
-			    (pending == 1 && release_plan_forces(plan, plan->to.apps))))
-		driver_cancel_pending(s, "a newer release has replaced it");
+	const bool replaces = json_bool(d->in.order, "force", false) ||
+			      (pending == 1 && release_plan_forces(plan, plan->to.apps));
+	if (pending == 0 || !replaces)
+		return;
+	/* As a cancelled one it would stand, and its rollback would count as a change by hand. */
+	if (s->driver && s->driver->rolled_back)
+		driver_end_release(s, s->driver->release, RELEASE_ROLLED_BACK,
+				   s->driver->rolled_back);
+	driver_cancel_pending(s, "a newer release has replaced it");
 }
 
 static void admit(struct release_driver *d)
@@ -881,6 +899,8 @@ static void driver_on_thought(struct work *w)
 	free(d->progress);
 	d->progress =
 		d->rollout->progress.len > 0 ? str_dup(buf_view(&d->rollout->progress)) : NULL;
+	if (d->rollout->outcome)
+		note_outcome(d);
 	switch (d->need) {
 	case ROLLOUT_CALL:
 		send_call(d);
