@@ -389,8 +389,13 @@ static int build_here(struct project *p, const struct dom *builder, const char *
 		.build_args = args.len > 0 ? buf_cstr(&args) : NULL,
 		.builder_flags = flags.len > 0 ? buf_cstr(&flags) : NULL,
 	};
-	if (image_build_and_push(p->cli, build->arena, &order, out, e) != 0)
-		return e->code;
+	if (image_build_and_push(p->cli, build->arena, &order, out, e) != 0) {
+		if (e->code != E_IO)
+			return e->code;
+		return err_set(e, E_IO,
+			       "%s. If this machine's builder is at fault, add `--builder cluster`",
+			       arena_strdup(build->arena, e->text));
+	}
 	build_remote_record(p, builder, order.name, *out);
 	return 0;
 }

@@ -101,7 +101,8 @@ static const struct flag ps_flags[] = {
 static const struct flag logs_flags[] = {
 	FLAG_FOLLOW, SWITCH("f", follow, NULL),
 	VALUE("tail", lines, "only the last N lines of each instance"), VALUE("n", lines, NULL),
-	VALUE("since", since, "start: a time, or an age such as 1h"), VALUE("until", until, "end: a time, or an age"),
+	VALUE("since", since, "start: a time, or an age such as 1h; includes ended containers"),
+	VALUE("until", until, "end: a time, or an age"),
 	SWITCH("timestamps", compose.timestamps, "show the times of past lines"), SWITCH("t", compose.timestamps, NULL),
 	PREFIX, FILES, NAME, SHORT_P, PLACE, FLAG_END,
 };

@@ -92,6 +92,20 @@ static yyjson_val *changes_of_apps(struct arena *a, yyjson_val *plan)
 	return dom_json_value(a, changes);
 }
 
+/* As in Docker, `up` does not notice that the code has changed. */
+static void print_no_change(const struct project *p)
+{
+	const struct cli_flags *f = &p->cli->flags;
+	bool could_build = false;
+	dom_each(p->services, service)
+		could_build |= dom_find(service, "build") &&
+			       !cstr_eq(dom_text(service, "pull_policy", ""), "build") &&
+			       (!p->to.services || dom_lists(p->to.services, service->key));
+	puts("Nothing to change");
+	if (could_build && !f->compose.build && !f->compose.no_build && isatty(STDOUT_FILENO))
+		puts("If the code has changed, add --build");
+}
+
 static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 {
 	struct project *p = w->project;
@@ -113,7 +127,7 @@ static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 					  : json_at(plan, "changes"));
 	if (!json_at(plan, "changes.0") && !dom_true(w->order, "recreate") &&
 	    !dom_first(w->variables))
-		puts("Nothing to change");
+		print_no_change(p);
 	yyjson_arr_foreach(json_at(plan, "restarts"), i, n, service)
 		printf(p->cli->flags.dry_run ? "%s would be restarted\n" : "Restarting %s\n",
 		       json_str(service, "", ""));

@@ -70,7 +70,10 @@ static bool substitute(struct interpolation *x, struct str inner, int depth)
 		return expand(x, rest, depth + 1);
 	} else if (sign == '?') {
 		compose_fail(x->compose, x->value, "the variable %s is required: " STR_FMT "%s",
-			     name, STR_ARG(rest), rest.len > 0 ? "" : "set it in .env");
+			     name, STR_ARG(rest),
+			     rest.len > 0
+				     ? ""
+				     : "set it in .env, or store it with `dcos compose env set`");
 	} else {
 		compose_warn(x->compose, x->value, "the variable %s is not set, so it is empty",
 			     name);

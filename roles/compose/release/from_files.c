@@ -9,6 +9,8 @@
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/translate/translate.h"
 
+#define VARIABLES_SAID 10
+
 /* ---- variables ---- */
 
 bool plan_can_store(const char *name)
@@ -71,23 +73,38 @@ static int load(struct compose *c, const struct compose_source *source, const ch
 	return compose_source_load(c, source, name);
 }
 
-/* A repository usually lacks the .env with which the project was deployed by hand. */
-static void refuse_lost_env_file(struct release_plan *p)
+/* A checkout usually lacks the .env with which the project was deployed by hand. */
+static void check_lost_env_file(struct release_plan *p)
 {
+	AUTO_BUF struct buf lost = BUF_INIT;
+	const bool is_from_git =
+		json_at(p->in->order, "commit") && json_at(p->in->order, "message");
 	yyjson_val *name, *value;
-	size_t i, n;
+	size_t i, n, count = 0;
 	yyjson_obj_foreach(json_at(p->in->standing.variables, "files"), i, n, name, value) {
 		const char *key = yyjson_get_str(name);
 		if (yyjson_get_len(value) == 0 || !plan_can_store(key) ||
 		    dom_find(p->compose.variables, key) || dom_find(p->compose.stored, key))
 			continue;
-		compose_fail(&p->compose, NULL,
-			     "%.80s came from a file .env, which this commit lacks. Beside that "
-			     "file, run `dcos compose -p %s env set --env-file .env`; or drop its "
-			     "variables with `git push -o force`",
-			     key, p->in->name);
-		return;
+		if (is_from_git && !plan_asks(p, "force")) {
+			compose_fail(
+				&p->compose, NULL,
+				"%.80s came from a file .env, which this commit lacks. Beside that "
+				"file, run `dcos compose -p %s env set --env-file .env`; or drop "
+				"its "
+				"variables with `git push -o force`",
+				key, p->in->name);
+			return;
+		}
+		if (count++ < VARIABLES_SAID)
+			buf_printf(&lost, "%s%.80s", lost.len > 0 ? ", " : "", key);
 	}
+	if (count > 0)
+		compose_warn(
+			&p->compose, NULL,
+			"this release drops what the last `up` took from .env: %s%s. To keep "
+			"that, run `dcos compose -p %s env set --env-file .env` beside the file",
+			buf_cstr(&lost), count > VARIABLES_SAID ? ", and more" : "", p->in->name);
 }
 
 void plan_load_files(struct release_plan *p)
@@ -100,10 +117,8 @@ void plan_load_files(struct release_plan *p)
 	dom_each(c->variables, variable)
 		if (variable->file)
 			dom_put_text(of_files, variable->key, variable->text);
-	const bool is_from_git =
-		json_at(p->in->order, "commit") && json_at(p->in->order, "message");
-	if (is_from_git && !of_files->first && !plan_asks(p, "force"))
-		refuse_lost_env_file(p);
+	if (!of_files->first)
+		check_lost_env_file(p);
 }
 
 /* ---- what the translation is told ---- */

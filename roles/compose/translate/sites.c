@@ -182,7 +182,7 @@ static int64_t usual_port(struct compose_service *s, const struct dom *site)
 	if (found == 0)
 		compose_warn(s->compose, site,
 			     "%s declares no port, so its domain leads to 80; for another, add "
-			     "'expose: [PORT]'",
+			     "'expose: [PORT]' (a Dockerfile's EXPOSE does not count)",
 			     s->name);
 	return found != 0 ? found : 80;
 }

@@ -207,6 +207,9 @@ END
 	echo two >../box/code
 	up
 	said 'Nothing to change'
+	not said 'add --build'
+	script -qec 'dcos compose up -d' /dev/null </dev/null | grep 'add --build'
+	refused 'add `--builder cluster`' up --build -f compose.yaml -f - <<<'services: {app: {build: {target: absent}}}'
 	up --build
 	[ "$(inside app sh -c 'echo $WORD $(cat /code)')" = 'one two' ]
 	echo bad >../box/code

@@ -125,6 +125,58 @@ test_a_stored_variable_counts_as_a_line_of_dot_env() {
 	not grep /envs "$WORK/body"
 }
 
+test_a_checkout_without_dot_env_is_told_what_it_drops() {
+	project fresh <<<'services: {a: {image: $BOX, scale: 0, environment: [GREETING, WORD, KEPT]}}'
+	printf '%s\n' GREETING=hush WORD=hush KEPT=hush >.env
+	up
+	mv .env elsewhere
+	KEPT=shell up
+	said 'Warning: .* from .env: GREETING, WORD\. .* env set --env-file .env'
+	not said hush
+	up --env-file elsewhere
+	dcos compose env set --env-file elsewhere
+	up
+	not said Warning
+	dcos compose down
+}
+
+test_a_rollback_under_way_is_no_change_by_hand() {
+	project undone <<'END'
+services:
+  a:
+    image: $BOX
+    init: true
+    command: sh -c 'test $$WORD != bad && exec sleep 100000'
+    environment: [WORD]
+    healthcheck: {test: 'test -e /gate/$$WORD', retries: 500, interval: 1s}
+    volumes: ["$WORK/undone:/gate:ro"]
+    deploy: {update_config: {order: stop-first}}
+END
+	is_returning() { dcos compose releases --json | grep 'returning to the earlier version'; }
+	dcos volume create /undone/project.node.host-path
+	touch first
+	WORD=first up
+	mv first third
+	WORD=bad refused continues up --wait-timeout 0.1s
+	eventually 30 is_returning
+	WORD=third up --force
+	not said 'by hand'
+	states_are undone 'succeeded rolled-back succeeded'
+
+	cat >>compose.yaml <<'END' # a new database outlasts the rollback
+    depends_on: {db: {condition: service_healthy}}
+  db: {image: $BOX, init: true, healthcheck: {test: "true"}, volumes: [rows:/rows]}
+volumes: {rows: }
+END
+	mv third fifth
+	WORD=bad refused continues up --wait-timeout 0.1s
+	eventually 30 is_returning
+	WORD=fifth up --force
+	not said 'by hand'
+	states_are undone 'succeeded rolled-back succeeded cancelled succeeded'
+	dcos compose down
+}
+
 test_all_nodes_run_the_digest_of_the_release() {
 	export PINNED=master.mesos:5000/pinned
 	project pinned <<<'services: {a: {image: $PINNED, init: true, healthcheck: {test: "true"}}}'
@@ -347,6 +399,7 @@ END
 	dcos job schedule show --json jobs.report | jq -e '.[0] | .cron == "0 3 29 2 *" and .timezone == "Europe/Berlin"'
 	dcos compose ps | grep -F 'Scheduled (0 3 29 2 *)'
 	dcos compose logs | grep -E '^report-1 +\| two page-two'
+	dcos compose logs --help | grep 'includes ended containers'
 	dcos compose logs --since 1h report | grep -E '^report-. +\| one page-one'
 	dcos compose rollback
 	dcos job run --wait jobs.report

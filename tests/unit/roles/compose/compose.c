@@ -148,6 +148,7 @@ TEST(compose, faults_are_named_with_their_line)
 	refused("services:\n\ta: {}", "indent with spaces");
 	refused(SERVICE("image: j"), "in line 2 already");
 	refused(SERVICE("user: '${U:?who}'"), "U is required: who");
+	refused(SERVICE("user: '${U:?}'"), "store it with `dcos compose env set`");
 	refused(SERVICE("depends_on: [a]"), "wait for each other");
 	refused(SERVICE("extends: a"), "leads back");
 	refused("include: [compose.yaml]", "leads back");
