@@ -61,8 +61,8 @@ static int on_header_field_complete(llhttp_t *ll)
 {
 	struct http_parser *p = parser_of(ll);
 	const struct http_row *row = last_row(p);
+	int rc = add_text(p, "", 1);                 /* may move the text */
 	struct str name = str_n((const char *)p->text.data + row->name_at, row->name_len);
-	int rc = add_text(p, "", 1);
 	last_row(p)->value_at = (uint32_t)p->text.len;
 	p->value_open = true;
 	if (rc == 0 && ll->type == HTTP_RESPONSE && !p->head_done && (ll->flags & F_CONTENT_LENGTH) && str_ieq(name, STR("Content-Length"))) {
