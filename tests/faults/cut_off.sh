@@ -53,7 +53,7 @@ test_only_nodes_may_ask() {
 test_a_laptop_turns_to_the_other_public_addresses() {
 	dcos security org users update --password of-the-laptop admin
 	command dcos cluster setup --yes --username admin --password of-the-laptop "https://$(public_ip s1)"
-	curl -sSfk -H 'Host: s1' "https://$(public_ip s1)/exhibitor/exhibitor/v1/cluster/status" | jq -e 'all(.publicIp == null)'
+	on s1 curl -sSfk "https://$(private_ip s1)/exhibitor/exhibitor/v1/cluster/status" | jq -e 'all(.publicIp == null)'
 	trap 'ip link set s1-public master public' EXIT
 	ip link set s1-public nomaster
 	command dcos compose -p shop ps | grep web

@@ -8,7 +8,11 @@ async function main(verb, first, last) {
 	const nats = await connect({ servers: url.host, user: url.username, pass, timeout: 5000 });
 	const { streams } = await nats.jetstreamManager();
 	if (verb === 'create')
-		await streams.add({ name: 'orders', num_replicas: Number(first ?? 3), duplicate_window: 3600e9 });
+		await streams.add({
+			name: 'orders',
+			num_replicas: Number(first ?? 3),
+			duplicate_window: 3600e9,
+		});
 	if (verb === 'send')
 		for (let n = Number(first); n <= Number(last); n++)
 			await nats.jetstream().publish('orders', `${n}`, { msgID: `${n}` });
