@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The list of volumes: what the records say, compared with what the agents have. */
 #include "roles/master/marathon/reservations.h"
+#include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/metronome/cron.h"
 #include "roles/master/quorum/recovery.h"
+#include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/storage_int.h"
 
 struct volume_census {
@@ -149,6 +151,24 @@ static void set_backup(struct volume_census *c, volume_Volume *v, const volume_S
 	v->backup_us = last->unix_us;
 	v->frozen_us = last->frozen_us;
 	v->backup_beside = cstr_eq(last->agent_id, v->agent_id);
+	struct agent_standing node;
+	v->backup_away = last->agent_id &&
+			 !(mesos_standing(c->storage->master->mesos, last->agent_id, &node) &&
+			   node.connected);
+}
+
+/* Call if the store has no complete backup. A restore does not look into the former store. */
+static void mark_former_backups(struct volume_census *c)
+{
+	const volume_Schedule *schedule = inventory_backups(c->storage, c->arena).schedule;
+	volume_Schedule former;
+	if (!schedule ||
+	    volume_index_read(&c->storage->index, FALLBACK_KEY_FORMER_STORE, c->arena,
+			      volume_Schedule_fields, &former, &(struct err){ 0 }) != 0 ||
+	    !former.store)
+		return;
+	volume_each(&c->list, v)
+		v->backup_former = v->backup_us != 0 && v->backup_us < schedule->since_us;
 }
 
 /* The volume of an app that was added again has another id; a restore then goes by its name too. */
@@ -171,6 +191,8 @@ static void add_backup_times(struct volume_census *c)
 	volume_each(&c->list, v)
 		if (v->backup_us == 0 && select_is_live(v))
 			set_backup(c, v, map_remove_c(&by_name, v->name));
+	if (status.good_us == 0)
+		mark_former_backups(c);
 	map_fini(&by_name);
 	map_fini(&saved);
 }
@@ -210,6 +232,8 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 			continue;
 		protect_Replica *shown = &v->replicas[v->replicas_count++];
 		*shown = *r;
+		shown->first = p->firsts[r->kind].moved_us != 0 && !p->has_problem[r->kind] &&
+			       r->state != protect_Replica_State_UNDECIDED;
 		if (r->as_of_us != 0)
 			shown->behind_us =
 				MAX(loop_unix_us(s->master->node.loop) - r->as_of_us, (int64_t)0);

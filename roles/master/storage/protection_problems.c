@@ -122,9 +122,12 @@ static bool is_excused(struct storage *s, struct problem_list *l, const struct v
 {
 	const char *key = problem_key(&l->arena, &problem_rules[kinds[r->kind].code], v->name);
 	const struct problem *before = l->previous ? map_find_c(&l->previous->by_key, key) : NULL;
-	const struct protected_volume *p = inventory_protected(s, v->id);
+	struct protected_volume *p = inventory_protected(s, v->id);
 	int64_t bytes = 0;
-	if (!p || (before && before->listed_us != 0))
+	if (!p)
+		return false;
+	p->has_problem[r->kind] = before && before->listed_us != 0;
+	if (p->has_problem[r->kind])
 		return false;
 	volume_each(all, other)
 		if (select_is_live(other) && cstr_eq(other->group, v->group))

@@ -70,8 +70,9 @@ struct protected_volume {
 	const struct rpc_peer *watched, *admitted;
 	protect_Replica replicas[_protect_Replica_Kind_ARRAYSIZE]; /* their strings are owned */
 	struct first_copy firsts[_protect_Replica_Kind_ARRAYSIZE];
-	int64_t start_after_us[2]; /* loop times: of its two keepers, */
-	int64_t base_after_us;     /* and of a base backup */
+	bool has_problem[_protect_Replica_Kind_ARRAYSIZE]; /* in the last list of problems */
+	int64_t start_after_us[2];                         /* loop times: of its two keepers, */
+	int64_t base_after_us;                             /* and of a base backup */
 	int64_t base_pause_us;
 	struct volume_lease lease;
 	char *permitted_task; /* over the watched connection; owned, may be NULL */
