@@ -19,7 +19,7 @@
 #include "roles/node/machine/authorities.h"
 
 #define PIECE_BYTES      ((size_t)(16 * KIB))
-#define LAST_WORDS_BYTES 300
+#define LAST_WORDS_BYTES (sizeof(((struct err *)NULL)->text) - 1)
 #define GRACE_MS         10000 /* for the client to cancel its build */
 #define REQUEST_SECONDS  30L
 
