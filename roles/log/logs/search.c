@@ -38,7 +38,7 @@ struct hit {
 	int64_t at_us, offset;
 	const struct log_source *source;
 	char *text;
-	bool cut;
+	bool cut, approximate;
 };
 
 /* One worker's state; it reads one file at a time. */
@@ -51,6 +51,7 @@ struct search_reader {
 	int fd;
 	int64_t shift_us;                /* see scan_zone_shift; set at the first match */
 	bool shift_known;
+	bool approximate;                /* the last result of time_of is from log_times.h */
 };
 
 struct log_search {
@@ -129,7 +130,8 @@ static void keep(struct search_reader *d, int64_t at_us, int64_t offset, struct 
 	char *text = excerpt(line, &s->query);
 	pthread_mutex_lock(&s->lock);
 	ARRAY_GROW(s->hits, s->count, s->cap, 256);
-	s->hits[s->count++] = (struct hit){ at_us, offset, d->source, text, line.len > MESSAGE_BYTES_MAX };
+	s->hits[s->count++] = (struct hit){ at_us, offset, d->source, text,
+					    line.len > MESSAGE_BYTES_MAX, d->approximate };
 	if (s->count >= 2 * s->limit)
 		thin_out(s);
 	pthread_mutex_unlock(&s->lock);
@@ -190,19 +192,21 @@ static int64_t time_of(struct search_reader *d, size_t offset, struct str line)
 	if (!d->shift_known)
 		d->shift_us = log_file_zone_shift(d->fd);
 	d->shift_known = true;
+	d->approximate = false;
 	if (scan_time_shifted(line, changed_us, d->shift_us, &at))
 		return at;
 	bool follows = time_before(d, offset, changed_us, &at);
 	if (follows && (d->s->kind != TASKS || str_trim(line).p != line.p))
 		return at;
 	int64_t written_us = time_written(d, offset + line.len);
-	if (!follows || written_us - at < SAME_MESSAGE_US)
-		return follows ? at : written_us;
+	if (follows && written_us - at < SAME_MESSAGE_US)
+		return at;
 	/*
 	 * Without a note, written_us is the file's mtime, which is right only for its last lines.
 	 */
 	bool noted = written_us < changed_us;
-	return !noted && time_follows(d, offset + line.len, changed_us) ? at : written_us;
+	d->approximate = !follows || noted || !time_follows(d, offset + line.len, changed_us);
+	return d->approximate ? written_us : at;
 }
 
 /* A tenant sees an event only if all that it names is theirs. */
@@ -320,6 +324,9 @@ static void write_hit(const struct log_search *s, struct jw *w, const struct hit
 	}
 	jw_str(w, "file", f->file);
 	jw_str(w, "message", h->text);
+	jw_int(w, "offset", h->offset);
+	if (h->approximate)
+		jw_bool(w, "approximate", true);
 	if (h->cut)
 		jw_bool(w, "cut", true);
 	jw_end(w);
